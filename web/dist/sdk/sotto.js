@@ -270,8 +270,8 @@ var w = () => new l("sealed", "malformed message"), T = class {
 	"outbox",
 	"cache",
 	"callChats"
-], se = (e) => e === "trust" || e === "lock" || e === "outbox", ce = (e) => `encrypted ${e}`;
-async function le(e, t, n) {
+], se = ["flowKeys", "signIn"], ce = (e) => e === "trust" || e === "lock" || e === "outbox", le = (e) => `encrypted ${e}`;
+async function ue(e, t, n) {
 	let r = [], i = JSON.stringify(t, (e, t) => t instanceof CryptoKey ? { $key: r.push(t) - 1 } : t instanceof Uint8Array || t instanceof ArrayBuffer ? { $bytes: S(new Uint8Array(t)) } : t), a = n ?? await crypto.subtle.generateKey({
 		name: "AES-GCM",
 		length: 256
@@ -287,7 +287,7 @@ async function le(e, t, n) {
 		}, a, v(i))
 	};
 }
-async function ue(e, { iv: t, data: n, keys: r }, i) {
+async function de(e, { iv: t, data: n, keys: r }, i) {
 	if (!i) return;
 	let a = new TextDecoder().decode(await crypto.subtle.decrypt({
 		name: "AES-GCM",
@@ -296,55 +296,55 @@ async function ue(e, { iv: t, data: n, keys: r }, i) {
 	}, i, n));
 	return JSON.parse(a, (e, t) => typeof t?.$key == "number" ? r[t.$key] : typeof t?.$bytes == "string" ? C(t.$bytes) : t);
 }
-function de(e, t) {
+function fe(e, t) {
 	let n = async (e) => oe.includes(e) ? t?.() : void 0;
 	async function r(t) {
 		let r = await n(t), i = await e.get(t);
-		if (se(t) && !r) return i;
-		i !== void 0 && await e.move(t, ce(t), await le(t, i, r)).catch(() => void 0);
-		let a = await e.get(ce(t));
-		return a ? ue(t, a, a.key ?? r ?? await n(t)).catch(() => void 0) : i && e.get(t);
+		if (ce(t) && !r) return i;
+		i !== void 0 && await e.move(t, le(t), await ue(t, i, r)).catch(() => void 0);
+		let a = await e.get(le(t));
+		return a ? de(t, a, a.key ?? r ?? await n(t)).catch(() => void 0) : i && e.get(t);
 	}
 	return {
 		get: (e) => r(e),
 		put: async (t, r) => {
 			let i = await n(t);
-			return se(t) && !i ? e.write(t, r, [ce(t)]) : e.write(ce(t), await le(t, r, i), [t]);
+			return ce(t) && !i ? e.write(t, r, [le(t)]) : e.write(le(t), await ue(t, r, i), [t]);
 		},
-		delete: (t) => e.write(t, void 0, [t, ce(t)])
+		delete: (t) => e.write(t, void 0, [t, le(t)])
 	};
 }
 // src/lib/account/vault.ts
-var fe = "account", pe = 1e4;
-async function me(e = "sotto", t) {
+var pe = "account", me = 1e4;
+async function he(e = "sotto", t) {
 	try {
-		return ve(de(_e(await he(e)), t));
+		return ye(fe(ve(await ge(e)), t));
 	} catch {
-		return ye();
+		return be();
 	}
 }
-function he(e) {
-	let t = indexedDB.open(e, 1);
-	return t.onupgradeneeded = () => t.result.createObjectStore(fe), ge(t);
-}
 function ge(e) {
-	return new Promise((t, n) => {
-		setTimeout(n, pe, "timeout"), e.onsuccess = () => t(e.result), e.onerror = () => n(e.error);
-	});
+	let t = indexedDB.open(e, 1);
+	return t.onupgradeneeded = () => t.result.createObjectStore(pe), _e(t);
 }
 function _e(e) {
+	return new Promise((t, n) => {
+		setTimeout(n, me, "timeout"), e.onsuccess = () => t(e.result), e.onerror = () => n(e.error);
+	});
+}
+function ve(e) {
 	let t = Promise.resolve(e), n = 0, r = (r) => {
 		if (Date.now() < n) return Promise.reject(new l("browser_storage", "timeout"));
 		let i = t;
-		return i.then(r).catch(() => (t === i && (t = i.then((e) => e.close(), () => void 0).then(() => he(e.name))), t.then(r))).catch((e) => {
-			throw e === "timeout" && (n = Date.now() + 3 * pe), new l("browser_storage", String(e));
+		return i.then(r).catch(() => (t === i && (t = i.then((e) => e.close(), () => void 0).then(() => ge(e.name))), t.then(r))).catch((e) => {
+			throw e === "timeout" && (n = Date.now() + 3 * me), new l("browser_storage", String(e));
 		});
 	}, i = (e) => r((t) => new Promise((n, r) => {
-		let i = t.transaction(fe, "readwrite", { durability: "strict" });
-		e(i.objectStore(fe)), setTimeout(r, pe, "timeout"), i.oncomplete = () => n(), i.onabort = () => r(i.error);
+		let i = t.transaction(pe, "readwrite", { durability: "strict" });
+		e(i.objectStore(pe)), setTimeout(r, me, "timeout"), i.oncomplete = () => n(), i.onabort = () => r(i.error);
 	}));
 	return {
-		get: (e) => r((t) => ge(t.transaction(fe).objectStore(fe).get(e))),
+		get: (e) => r((t) => _e(t.transaction(pe).objectStore(pe).get(e))),
 		write: (e, t, n) => i((r) => {
 			t !== void 0 && r.put(t, e);
 			for (let e of n) r.delete(e);
@@ -357,8 +357,8 @@ function _e(e) {
 		})
 	};
 }
-function ve(e) {
-	let t = ye();
+function ye(e) {
+	let t = be();
 	return {
 		get: async (n) => await t.get(n) ?? e.get(n),
 		put: (n, r) => e.put(n, r).then(() => t.delete(n), () => t.put(n, r)),
@@ -367,7 +367,7 @@ function ve(e) {
 		}
 	};
 }
-function ye() {
+function be() {
 	let e = {};
 	return {
 		get: async (t) => e[t],
@@ -380,7 +380,7 @@ function ye() {
 	};
 }
 // src/lib/storage.ts
-function be(e) {
+function xe(e) {
 	try {
 		return e();
 	} catch {
@@ -389,42 +389,45 @@ function be(e) {
 }
 Promise.resolve();
 // src/lib/meeting/look.ts
-var xe = {
+var Se = {
 	layout: "auto",
 	self: "auto",
 	corner: 2
-}, Se = "sotto.";
-function Ce(e) {
-	return be(() => localStorage.getItem(Se + e)) ?? null;
+}, Ce = "sotto.";
+function we(e) {
+	return xe(() => localStorage.getItem(Ce + e)) ?? null;
 }
-function we(e, t) {
-	be(() => t === "" ? localStorage.removeItem(Se + e) : localStorage.setItem(Se + e, t));
+function Te(e, t) {
+	xe(() => t === "" ? localStorage.removeItem(Ce + e) : localStorage.setItem(Ce + e, t));
 }
-function Te(e) {
-	return be(() => sessionStorage.getItem(Se + e)) ?? "";
+function Ee(e) {
+	return xe(() => sessionStorage.getItem(Ce + e)) ?? "";
 }
-var Ee = /* @__PURE__ */ new Map();
-function De(e) {
-	return Ee.get(e) ?? Ce(e) ?? "";
+function De(e, t) {
+	xe(() => t === "" ? sessionStorage.removeItem(Ce + e) : sessionStorage.setItem(Ce + e, t));
 }
-function Oe(e, t) {
-	we(e, t), (Ce(e) ?? "") === t ? Ee.delete(e) : Ee.set(e, t);
+var Oe = /* @__PURE__ */ new Map();
+function ke(e) {
+	return Oe.get(e) ?? we(e) ?? "";
+}
+function Ae(e, t) {
+	Te(e, t), (we(e) ?? "") === t ? Oe.delete(e) : Oe.set(e, t);
 }
 // src/lib/meeting/entry.ts
-function ke(e) {
+function je(e) {
 	let t = new URL("/ws", e);
 	return t.protocol = t.protocol.replace("http", "ws"), t.href;
 }
 // src/lib/trace.ts
-var Ae = 400, je = [];
+var Me = 400, Ne = [];
 function E(e, t) {
-	je.push(`${(performance.now() / 1e3).toFixed(3)} ${e}${t === void 0 ? "" : " " + String(t)}`), je.length > Ae && je.splice(0, je.length - Ae);
+	Ne.push(`${(performance.now() / 1e3).toFixed(3)} ${e}${t === void 0 ? "" : " " + String(t)}`), Ne.length > Me && Ne.splice(0, Ne.length - Me);
 }
 // src/lib/meeting/interruption.ts
-var Me = 3e3, Ne = 1e3;
-function Pe(e, t, n) {
+var Pe = 3e3, Fe = 1e3;
+function Ie(e, t, n) {
 	let [r, i] = [-Infinity, Infinity], a, o = () => {
-		clearTimeout(a), document.hidden ? i = Date.now() : r > i - Me && matchMedia("(pointer: coarse)").matches && (a = setTimeout(() => e.muted && n(), Ne));
+		clearTimeout(a), document.hidden ? i = Date.now() : r > i - Pe && matchMedia("(pointer: coarse)").matches && (a = setTimeout(() => e.muted && n(), Fe));
 	};
 	return e.onmute = e.onunmute = () => {
 		r = e.muted ? Date.now() : -Infinity, t();
@@ -433,12 +436,12 @@ function Pe(e, t, n) {
 	};
 }
 // src/lib/meeting/media.ts
-var Fe = class extends Error {
+var Le = class extends Error {
 	problem;
 	constructor(e, t) {
 		super(String(t)), this.name = "MediaFailure", this.problem = e;
 	}
-}, Ie = /* @__PURE__ */ new WeakSet(), Le = class {
+}, Re = /* @__PURE__ */ new WeakSet(), ze = class {
 	unwatch = /* @__PURE__ */ new Map();
 	opened = /* @__PURE__ */ new Map();
 	opening = /* @__PURE__ */ new Map();
@@ -464,18 +467,18 @@ var Fe = class extends Error {
 		return this.opened.get("camera")?.device.getSettings().facingMode === "environment";
 	}
 	async findOtherCamera() {
-		let e = (await Ge()).filter((e) => e.kind === "videoinput"), t = e.findIndex((e) => e.deviceId === this.device("camera")), n = this.usesRearCamera() ? "user" : "environment", r = e.find((e) => e.getCapabilities?.().facingMode?.includes(n)) ?? e[(t + 1) % e.length];
+		let e = (await qe()).filter((e) => e.kind === "videoinput"), t = e.findIndex((e) => e.deviceId === this.device("camera")), n = this.usesRearCamera() ? "user" : "environment", r = e.find((e) => e.getCapabilities?.().facingMode?.includes(n)) ?? e[(t + 1) % e.length];
 		return r && r !== e[t] ? r.deviceId : "";
 	}
 	async open(e, t = !1) {
 		let n = this.begin(e), { device: r, problem: i } = await this.acquireDevice(e, t, n);
-		e === "camera" && await Ke(r);
+		e === "camera" && await Je(r);
 		let a = await this.applyEffects(e, r, n);
-		return e === "camera" && (a.track.contentHint ||= "motion"), this.keep(e, a, n), !n.aborted && Ie.has(r) && this.unwatch.set(e, Pe(r, () => this.onInterruption?.(e), () => this.onStall?.(e))), n.aborted ? "" : i;
+		return e === "camera" && (a.track.contentHint ||= "motion"), this.keep(e, a, n), !n.aborted && Re.has(r) && this.unwatch.set(e, Ie(r, () => this.onInterruption?.(e), () => this.onStall?.(e))), n.aborted ? "" : i;
 	}
 	async openScreen() {
 		let e = this.begin("screen"), t = this.nextScreen ? new MediaStream([this.nextScreen]) : await this.acquireScreen(), [n] = t.getVideoTracks(), [r] = t.getAudioTracks();
-		if (!n) throw new Fe("missing", "screen");
+		if (!n) throw new Le("missing", "screen");
 		n.contentHint ||= "detail", this.keep("screen", {
 			track: n,
 			device: n
@@ -486,7 +489,7 @@ var Fe = class extends Error {
 	}
 	close(e) {
 		let t = this.opened.get(e);
-		this.opened.delete(e), this.unwatch.get(e)?.(), this.unwatch.delete(e), t && Re(t);
+		this.opened.delete(e), this.unwatch.get(e)?.(), this.unwatch.delete(e), t && Be(t);
 	}
 	giveUp(e) {
 		this.opening.get(e)?.abort();
@@ -497,7 +500,7 @@ var Fe = class extends Error {
 		for (let e of [...this.opened.keys()]) this.close(e);
 	}
 	acquireScreen() {
-		return Ve(() => navigator.mediaDevices.getDisplayMedia({
+		return Ue(() => navigator.mediaDevices.getDisplayMedia({
 			video: { frameRate: {
 				ideal: 15,
 				max: 30
@@ -507,7 +510,7 @@ var Fe = class extends Error {
 	}
 	async applyEffects(e, t, n) {
 		let { effects: r } = this;
-		return e === "camera" && r && ze() ? this.awaitEffect(t, n, () => r.hideBackground(t, n)) : {
+		return e === "camera" && r && Ve() ? this.awaitEffect(t, n, () => r.hideBackground(t, n)) : {
 			track: t,
 			device: t,
 			...e === "microphone" && await r?.processMicrophone(t, n)
@@ -515,11 +518,11 @@ var Fe = class extends Error {
 	}
 	async acquireDevice(e, t, n) {
 		let r = this.device(e);
-		(t && r === De(e) || this.isInterrupted(e)) && this.close(e);
+		(t && r === ke(e) || this.isInterrupted(e)) && this.close(e);
 		let i;
 		for (let t of /* @__PURE__ */ new Set([
-			De(e),
-			r || De(e),
+			ke(e),
+			r || ke(e),
 			""
 		])) try {
 			return {
@@ -527,17 +530,17 @@ var Fe = class extends Error {
 				problem: i?.problem ?? ""
 			};
 		} catch (e) {
-			if (!(e instanceof Fe) || n.aborted || e.problem !== "missing" && e.problem !== "busy" && (!r || t === r)) throw e;
+			if (!(e instanceof Le) || n.aborted || e.problem !== "missing" && e.problem !== "busy" && (!r || t === r)) throw e;
 			i?.problem !== "busy" && (i = e);
 		}
 		throw i;
 	}
 	async requestOrSwapDevice(e, t, n) {
 		try {
-			return await Be(e, t);
+			return await He(e, t);
 		} catch (r) {
-			if (!(r instanceof Fe) || r.problem !== "busy" || !this.opened.has(e) || n.aborted) throw r;
-			return this.close(e), Be(e, t);
+			if (!(r instanceof Le) || r.problem !== "busy" || !this.opened.has(e) || n.aborted) throw r;
+			return this.close(e), He(e, t);
 		}
 	}
 	begin(e) {
@@ -545,7 +548,7 @@ var Fe = class extends Error {
 		return this.opening.set(e, t), t.signal;
 	}
 	keep(e, t, n) {
-		if (this.opening.delete(e), this.close(e), n.aborted) return Re(t);
+		if (this.opening.delete(e), this.close(e), n.aborted) return Be(t);
 		this.opened.set(e, t);
 		let { width: r, height: i } = t.device.getSettings();
 		E("opened", `${e} ${r ?? ""}x${i ?? ""}`), t.track.onended = () => {
@@ -567,17 +570,17 @@ var Fe = class extends Error {
 		try {
 			return await Promise.race([i, a]);
 		} catch (t) {
-			throw e.stop(), new Fe("blur", t);
+			throw e.stop(), new Le("blur", t);
 		}
 	}
 };
-function Re({ track: e, device: t, stop: n }) {
+function Be({ track: e, device: t, stop: n }) {
 	e.onended = null, n?.(), t.stop();
 }
-function ze() {
-	return De("blur") === "on";
+function Ve() {
+	return ke("blur") === "on";
 }
-async function Be(e, t) {
+async function He(e, t) {
 	let n = t ? { deviceId: { exact: t } } : {}, r = e === "microphone" ? { audio: {
 		...n,
 		echoCancellation: !0,
@@ -588,26 +591,26 @@ async function Be(e, t) {
 		width: { ideal: 1280 },
 		height: { ideal: 720 },
 		frameRate: { ideal: 30 }
-	} }, [i] = (await Ve(() => navigator.mediaDevices.getUserMedia(r))).getTracks();
-	if (!i) throw new Fe("missing", e);
-	return Ie.add(i), i;
+	} }, [i] = (await Ue(() => navigator.mediaDevices.getUserMedia(r))).getTracks();
+	if (!i) throw new Le("missing", e);
+	return Re.add(i), i;
 }
-async function Ve(e) {
-	if (!window.isSecureContext || !navigator.mediaDevices) throw new Fe("insecure", "no secure context");
+async function Ue(e) {
+	if (!window.isSecureContext || !navigator.mediaDevices) throw new Le("insecure", "no secure context");
 	try {
 		return await e();
 	} catch (e) {
 		let t = e?.name ?? "";
-		throw E("capture refused", t), t === "NotAllowedError" && /system/i.test(String(e)) ? new Fe("system", e) : t === "NotAllowedError" || t === "SecurityError" ? new Fe("denied", e) : t === "NotFoundError" || t === "OverconstrainedError" ? new Fe("missing", e) : new Fe("busy", e);
+		throw E("capture refused", t), t === "NotAllowedError" && /system/i.test(String(e)) ? new Le("system", e) : t === "NotAllowedError" || t === "SecurityError" ? new Le("denied", e) : t === "NotFoundError" || t === "OverconstrainedError" ? new Le("missing", e) : new Le("busy", e);
 	}
 }
-function He() {
+function We() {
 	return "userAgentData" in navigator || /Chrom/.test(navigator.userAgent) ? "chromium" : /Firefox/.test(navigator.userAgent) ? "firefox" : "safari";
 }
-function Ue() {
+function Ge() {
 	return "setSinkId" in HTMLMediaElement.prototype;
 }
-async function We() {
+async function Ke() {
 	let e = {
 		microphone: [],
 		camera: [],
@@ -617,16 +620,16 @@ async function We() {
 		videoinput: e.camera,
 		audiooutput: e.speaker
 	};
-	for (let e of await Ge()) t[e.kind].push({
+	for (let e of await qe()) t[e.kind].push({
 		id: e.deviceId,
 		label: e.label
 	});
 	return e;
 }
-async function Ge() {
+async function qe() {
 	return (await navigator.mediaDevices?.enumerateDevices().catch(() => []) ?? []).filter((e) => e.deviceId);
 }
-async function Ke(e) {
+async function Je(e) {
 	let { width: t = 0, height: n = 0, resizeMode: r } = e.getSettings();
 	if (r !== "crop-and-scale" || n > t) return;
 	let { width: i, height: a } = e.getCapabilities();
@@ -639,7 +642,7 @@ async function Ke(e) {
 	await e.applyConstraints(o).catch((e) => E("camera stays cropped", String(e)));
 }
 // src/lib/meeting/permissions.ts
-var qe = {
+var Ye = {
 	publish: [
 		"microphone",
 		"camera",
@@ -651,11 +654,11 @@ var qe = {
 	readChat: !0,
 	data: !0
 };
-function Je(e) {
+function Xe(e) {
 	try {
 		let t = atob((e.split(".")[1] ?? "").replace(/-/g, "+").replace(/_/g, "/")), { iss: n, room: r, name: i, permissions: a } = JSON.parse(new TextDecoder().decode(Uint8Array.from(t, (e) => e.charCodeAt(0))));
 		if (typeof n != "string" || !n.startsWith("ak_") || typeof r != "string") return null;
-		let o = a ?? qe;
+		let o = a ?? Ye;
 		return {
 			room: r,
 			name: typeof i == "string" ? i : "",
@@ -669,13 +672,13 @@ function Je(e) {
 		return null;
 	}
 }
-function Ye({ application: e }, t) {
+function Ze({ application: e }, t) {
 	if (!e) return !0;
 	let { permissions: n } = e;
 	return !!(t === "subscribe" || t === "chat" || t === "readChat" ? n[t] : n.publish?.includes(t));
 }
 // src/lib/meeting/screencodec.ts
-var Xe = 4, Ze = () => Te("av1Test") === "passed", Qe = () => Ze() && navigator.hardwareConcurrency >= Xe, $e = ({ people: e, recording: t }) => !t.active && e.every((e) => e.decodesAv1), et = 5e3, tt = class {
+var Qe = 4, $e = () => Ee("av1Test") === "passed", et = () => $e() && navigator.hardwareConcurrency >= Qe, tt = ({ people: e, recording: t }) => !t.active && e.every((e) => e.decodesAv1), nt = 5e3, rt = class {
 	store;
 	media;
 	failed;
@@ -693,7 +696,7 @@ var Xe = 4, Ze = () => Te("av1Test") === "passed", Qe = () => Ze() && navigator.
 	chains = /* @__PURE__ */ new Map();
 	constructor(e, t, n) {
 		this.store = e, this.media = t, this.codec = n.codec, this.scalability = n.scalability, this.failed = n.failed, this.fellBack = n.fellBack, this.refused = n.refused, t.onInterruption = (e) => void this.after(e, () => this.reportInterruption(e)), t.onStall = (t) => void (e.get().own[t].on && this.set(t, !0)), e.subscribe((e) => {
-			this.sharesAV1 && !$e(e) && (this.sharesAV1 = !1, this.after("screen", () => this.republish("screen")));
+			this.sharesAV1 && !tt(e) && (this.sharesAV1 = !1, this.after("screen", () => this.republish("screen")));
 		});
 	}
 	async publications() {
@@ -705,10 +708,10 @@ var Xe = 4, Ze = () => Te("av1Test") === "passed", Qe = () => Ze() && navigator.
 			...this.video("camera"),
 			muted: !e.camera.on
 		}];
-		return this.media.track("screen") && t.push(this.video("screen")), this.media.track("screen-audio") && t.push({ source: "screen-audio" }), t.filter(({ source: e }) => Ye(this.store.get(), e));
+		return this.media.track("screen") && t.push(this.video("screen")), this.media.track("screen-audio") && t.push({ source: "screen-audio" }), t.filter(({ source: e }) => Ze(this.store.get(), e));
 	}
 	applyToken(e) {
-		let t = Je(e);
+		let t = Xe(e);
 		(t || this.store.get().application) && this.store.dispatch({
 			type: "application",
 			claims: t
@@ -717,7 +720,7 @@ var Xe = 4, Ze = () => Te("av1Test") === "passed", Qe = () => Ze() && navigator.
 			"microphone",
 			"camera",
 			"screen"
-		]) Ye(this.store.get(), e) || (this.set(e, !1), this.after(e, async () => this.media.close(e)));
+		]) Ze(this.store.get(), e) || (this.set(e, !1), this.after(e, async () => this.media.close(e)));
 	}
 	attach(e, t, n) {
 		this.session = e, this.ids.clear(), this.told.clear();
@@ -753,15 +756,15 @@ var Xe = 4, Ze = () => Te("av1Test") === "passed", Qe = () => Ze() && navigator.
 		}]));
 	}
 	set(e, t) {
-		return t && !Ye(this.store.get(), e) ? Promise.resolve() : (this.own(e, t ? {
+		return t && !Ze(this.store.get(), e) ? Promise.resolve() : (this.own(e, t ? {
 			on: t,
 			problem: ""
 		} : { on: t }), this.obey(e), e === "camera" && !t && this.media.giveUp(e), t && e !== "screen" && this.media.isInterrupted(e) && this.reopen(e), this.settle(e));
 	}
 	async selectDevice(e, t) {
-		let n = De(e);
-		Oe(e, t), await this.reopen(e, { revert: () => {
-			De(e) === t && Oe(e, n);
+		let n = ke(e);
+		Ae(e, t), await this.reopen(e, { revert: () => {
+			ke(e) === t && Ae(e, n);
 		} });
 	}
 	reopen(e, t) {
@@ -775,7 +778,7 @@ var Xe = 4, Ze = () => Te("av1Test") === "passed", Qe = () => Ze() && navigator.
 			this.ids.delete(e), t && this.session?.unpublish([t]).catch(() => void 0);
 			return;
 		}
-		let t = e === "microphone" && this.store.get().own.microphone.on && performance.now() - this.microphoneReplacedAt > et;
+		let t = e === "microphone" && this.store.get().own.microphone.on && performance.now() - this.microphoneReplacedAt > nt;
 		t && (this.microphoneReplacedAt = performance.now()), await this.set(e, t);
 	}
 	stopUnencryptable(e) {
@@ -816,9 +819,9 @@ var Xe = 4, Ze = () => Te("av1Test") === "passed", Qe = () => Ze() && navigator.
 	}
 	async startScreen() {
 		if (!this.media.track("screen") && !await this.open("screen") || !this.session || this.ids.has("screen")) return;
-		this.sharesAV1 = !this.codec && Qe() && $e(this.store.get());
+		this.sharesAV1 = !this.codec && et() && tt(this.store.get());
 		let e = [this.video("screen")];
-		this.media.track("screen-audio") && Ye(this.store.get(), "screen-audio") && e.push({ source: "screen-audio" }), await this.publish(e), this.ids.has("screen") || (this.own("screen", { on: !1 }), await this.stopScreen());
+		this.media.track("screen-audio") && Ze(this.store.get(), "screen-audio") && e.push({ source: "screen-audio" }), await this.publish(e), this.ids.has("screen") || (this.own("screen", { on: !1 }), await this.stopScreen());
 	}
 	async stopScreen() {
 		this.media.close("screen"), this.media.close("screen-audio");
@@ -865,7 +868,7 @@ var Xe = 4, Ze = () => Te("av1Test") === "passed", Qe = () => Ze() && navigator.
 			}
 			return this.own(e, { busy: !1 }), this.obey(e), this.media.track(e) !== null;
 		} catch (t) {
-			let n = t instanceof Fe ? t.problem : "busy";
+			let n = t instanceof Le ? t.problem : "busy";
 			return this.own(e, {
 				busy: !1,
 				on: !1,
@@ -891,31 +894,31 @@ var Xe = 4, Ze = () => Te("av1Test") === "passed", Qe = () => Ze() && navigator.
 		let { closings: n } = this.media, r = (this.chains.get(e) ?? Promise.resolve()).then(() => n === this.media.closings ? t() : void 0).catch((t) => E(e, String(t)));
 		return this.chains.set(e, r), r;
 	}
-}, nt = /* @__PURE__ */ new WeakMap(), rt = {
+}, it = /* @__PURE__ */ new WeakMap(), at = {
 	width: 1280,
 	height: 720
-}, it = [
+}, ot = [
 	[518400, 3],
 	[129600, 2],
 	[0, 1]
 ];
-function at(e) {
+function st(e) {
 	return e <= 150 ? 8e4 : e <= 200 ? 13e4 : e <= 300 ? 35e4 : e <= 400 ? 5e5 : e <= 600 ? 1e6 : e <= 800 ? 17e5 : 25e5;
 }
-function ot(e, t, n, r = t, i = Infinity) {
-	if (e === "screen") return st(t, r, i);
-	let { width: a, height: o } = n.width > 0 && n.height > 0 ? n : rt, s = Math.min(t, it.find(([e]) => a * o >= e)[1]), c = Math.min(a, o);
+function ct(e, t, n, r = t, i = Infinity) {
+	if (e === "screen") return lt(t, r, i);
+	let { width: a, height: o } = n.width > 0 && n.height > 0 ? n : at, s = Math.min(t, ot.find(([e]) => a * o >= e)[1]), c = Math.min(a, o);
 	return Array.from({ length: t }, (e, t) => {
 		let n = 2 ** Math.max(0, s - 1 - t);
 		return {
 			active: t < Math.min(s, Math.max(r, 1)),
 			scaleResolutionDownBy: n,
-			maxBitrate: Math.min(at(c / n), i),
+			maxBitrate: Math.min(st(c / n), i),
 			...t > 0 && { scalabilityMode: "L1T1" }
 		};
 	});
 }
-function st(e, t, n) {
+function lt(e, t, n) {
 	let r = {
 		active: !0,
 		scaleResolutionDownBy: 1,
@@ -934,7 +937,7 @@ function st(e, t, n) {
 		}
 	}));
 }
-function ct(e, { rid: t, scaleResolutionDownBy: n = 1 }) {
+function ut(e, { rid: t, scaleResolutionDownBy: n = 1 }) {
 	let { frameWidth: r, frameHeight: i, qualityLimitationReason: a } = [...e].find((e) => e.type === "outbound-rtp" && e.rid === t) ?? {};
 	return a === "cpu" && r && i ? {
 		width: r * n,
@@ -942,33 +945,33 @@ function ct(e, { rid: t, scaleResolutionDownBy: n = 1 }) {
 	} : void 0;
 }
 // src/lib/meeting/roomsystems.ts
-var lt = [{
+var dt = [{
 	width: 1920,
 	height: 1080
 }, {
 	width: 1280,
 	height: 720
-}], ut = 3e5, dt = .75, ft = 1e4;
-function pt(e, t) {
+}], ft = 3e5, pt = .75, mt = 1e4;
+function ht(e, t) {
 	let n = e.flatMap(({ video: e }) => Array.isArray(e?.codecs) ? [{
 		maxPixels: 0,
 		maxBitrate: 0,
 		...e,
 		codecs: e.codecs
-	}] : []), r = (e) => n.filter((t) => t.codecs.includes(e)).length, i = ["vp8", "h264"].filter((e) => t.includes(e)), a = Math.max(1, ...i.map(r)), o = i.filter((e) => r(e) === a), s = n.filter((e) => e.maxBitrate >= ut && lt.some((t) => t.width * t.height <= e.maxPixels)), c = lt.find(({ width: e, height: t }) => s.every((n) => e * t <= n.maxPixels));
+	}] : []), r = (e) => n.filter((t) => t.codecs.includes(e)).length, i = ["vp8", "h264"].filter((e) => t.includes(e)), a = Math.max(1, ...i.map(r)), o = i.filter((e) => r(e) === a), s = n.filter((e) => e.maxBitrate >= ft && dt.some((t) => t.width * t.height <= e.maxPixels)), c = dt.find(({ width: e, height: t }) => s.every((n) => e * t <= n.maxPixels));
 	return !c || s.length === 0 || o.length === 0 ? { codecs: o } : {
 		codecs: o,
 		screen: {
 			...c,
-			bitrate: Math.round(dt * Math.min(...s.map((e) => e.maxBitrate)))
+			bitrate: Math.round(pt * Math.min(...s.map((e) => e.maxBitrate)))
 		}
 	};
 }
-function mt() {
+function gt() {
 	return RTCRtpSender.getCapabilities("video")?.codecs.map(({ mimeType: e }) => e.toLowerCase().replace("video/", "")) ?? [];
 }
-async function ht(e, t) {
-	nt.set(e, t?.bitrate ?? Infinity);
+async function _t(e, t) {
+	it.set(e, t?.bitrate ?? Infinity);
 	let n = {
 		...e.getConstraints(),
 		width: t ? { max: t.width } : {},
@@ -976,20 +979,20 @@ async function ht(e, t) {
 	};
 	await e.applyConstraints(n).catch((e) => E("screen limit refused", String(e)));
 }
-function gt(e, t) {
+function vt(e, t) {
 	let n, r = "", i, a = ({ codecs: e, screen: n }) => {
 		let r = t.trackFor("screen");
-		r && ht(r, n), t.restrictCodec(e);
+		r && _t(r, n), t.restrictCodec(e);
 	}, o = (e) => {
 		if (e.people === n) return;
 		n = e.people;
-		let o = n.some((e) => e.video?.codecs) && pt(n, mt()), s = o ? JSON.stringify([o, t.trackFor("screen")?.id]) : "";
-		s !== r && (r = s, clearTimeout(i), o ? a(o) : i = setTimeout(() => a({ codecs: [] }), ft));
+		let o = n.some((e) => e.video?.codecs) && ht(n, gt()), s = o ? JSON.stringify([o, t.trackFor("screen")?.id]) : "";
+		s !== r && (r = s, clearTimeout(i), o ? a(o) : i = setTimeout(() => a({ codecs: [] }), mt));
 	};
 	e.subscribe(o), o(e.get());
 }
 // src/lib/e2ee/connectors.ts
-var _t = 3e4, vt = 12e4, yt = class {
+var yt = 3e4, bt = 12e4, xt = class {
 	self;
 	kind;
 	requestedUntil = -Infinity;
@@ -1000,22 +1003,22 @@ var _t = 3e4, vt = 12e4, yt = class {
 	get isClaimed() {
 		return this.admitted !== null;
 	}
-	grant(e, t = _t) {
+	grant(e, t = yt) {
 		this.requestedUntil = e + t;
 	}
 	cancel() {
 		this.requestedUntil = -Infinity;
 	}
 	noteLeft(e, t = !1) {
-		this.admitted?.participant === e && (this.admitted = null, t && this.grant(performance.now(), vt));
+		this.admitted?.participant === e && (this.admitted = null, t && this.grant(performance.now(), bt));
 	}
 	admit(e, t) {
 		return e.connector?.admittedBy !== this.self || e.connector.kind !== this.kind ? !1 : this.admitted?.participant === e.participant ? this.admitted.connector?.key === e.connector.key : t > this.requestedUntil ? !1 : (this.cancel(), this.admitted = e, !0);
 	}
-}, bt = {
+}, St = {
 	admit: 6e4,
 	dial: 18e4
-}, xt = class {
+}, Ct = class {
 	self;
 	consents = /* @__PURE__ */ new Map();
 	resumableUntil = /* @__PURE__ */ new Map();
@@ -1024,7 +1027,7 @@ var _t = 3e4, vt = 12e4, yt = class {
 	}
 	grant(e, t, n, r = "telephone") {
 		if (this.consents.has(e)) return;
-		let i = new yt(this.self, r);
+		let i = new xt(this.self, r);
 		i.grant(t, n), this.consents.set(e, i);
 	}
 	cancel(e) {
@@ -1034,7 +1037,7 @@ var _t = 3e4, vt = 12e4, yt = class {
 		for (let t of this.consents.values()) t.noteLeft(e);
 	}
 	noteEpoch(e, t) {
-		for (let [e, n] of this.resumableUntil) this.resumableUntil.set(e, Math.min(n, t + bt.admit));
+		for (let [e, n] of this.resumableUntil) this.resumableUntil.set(e, Math.min(n, t + St.admit));
 		for (let { connector: t } of e) t?.kind === "telephone" && t.admittedBy === this.self && this.resumableUntil.set(t.key, Infinity);
 	}
 	admit(e, t) {
@@ -1043,21 +1046,21 @@ var _t = 3e4, vt = 12e4, yt = class {
 	}
 };
 // src/lib/meeting/admissions.ts
-function St(e, t) {
-	return e.type === "dial" ? [[[e.call, "telephone"]], bt.dial] : e.type === "captioner.start" ? [[[e.admission, "captions"]], bt.admit] : e.type !== "admit" || !e.connectors || e.refuse ? [[], 0] : [t.filter((t) => (t.telephone || t.connector) && e.knocks?.includes(t.knock)).map((e) => [e.knock, e.telephone ? "telephone" : "streaming"]), bt.admit];
+function wt(e, t) {
+	return e.type === "dial" ? [[[e.call, "telephone"]], St.dial] : e.type === "captioner.start" ? [[[e.admission, "captions"]], St.admit] : e.type !== "admit" || !e.connectors || e.refuse ? [[], 0] : [t.filter((t) => (t.telephone || t.connector) && e.knocks?.includes(t.knock)).map((e) => [e.knock, e.telephone ? "telephone" : "streaming"]), St.admit];
 }
 // src/lib/meeting/archive.ts
-var Ct = (e) => e.encryption.pin !== "zero-trust" && !e.breakout && e.people.some((e) => e.archivesSince), wt = v("sotto1"), Tt = {
+var Tt = (e) => e.encryption.pin !== "zero-trust" && !e.breakout && e.people.some((e) => e.archivesSince), Et = v("sotto1"), Dt = {
 	"": 0,
 	required: 1,
 	"zero-trust": 3
-}, Et = 4096, Dt = 64, Ot = 320, kt = ["viewers"];
-function At({ room: e, pin: t, epochOffset: n }) {
-	return y(wt, b(Tt[t], 1), b(n, 4), crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(16)), v(e));
+}, Ot = 4096, kt = 64, At = 320, jt = ["viewers"];
+function Mt({ room: e, pin: t, epochOffset: n }) {
+	return y(Et, b(Dt[t], 1), b(n, 4), crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(16)), v(e));
 }
-function jt(e) {
-	let t = new T(e), n = t.take(wt.length), r = t.integer(1), i = Object.keys(Tt).find((e) => Tt[e] === r);
-	if (!x(n, wt) || i === void 0) throw Error("e2ee: unknown kind of group");
+function Nt(e) {
+	let t = new T(e), n = t.take(Et.length), r = t.integer(1), i = Object.keys(Dt).find((e) => Dt[e] === r);
+	if (!x(n, Et) || i === void 0) throw Error("e2ee: unknown kind of group");
 	let a = t.integer(4);
 	return t.take(16), {
 		pin: i,
@@ -1065,45 +1068,45 @@ function jt(e) {
 		room: new TextDecoder().decode(t.take(t.left))
 	};
 }
-function Mt(e) {
+function Pt(e) {
 	let t = JSON.parse(new TextDecoder("utf-8", { fatal: !0 }).decode(e));
 	if (typeof t != "object" || !t) throw Error("e2ee: not a JSON object");
 	return t;
 }
-function Nt(e) {
+function Ft(e) {
 	return e.replace(/[^\P{Cc}\n\t]|[\u202a-\u202e\u2066-\u2069]/gu, "").replace(/(\p{M}{8})\p{M}+/gu, "$1");
 }
-var Pt = (e) => [...Nt(e).replace(/[\n\t]/g, " ")].slice(0, Dt).join("");
-function Ft({ participant: e, name: t }, n = null) {
+var It = (e) => [...Ft(e).replace(/[\n\t]/g, " ")].slice(0, kt).join("");
+function Lt({ participant: e, name: t }, n = null) {
 	let r = v(JSON.stringify({
 		participant: e,
 		name: t,
-		features: kt,
+		features: jt,
 		...n && { identity: n }
 	}));
-	return n && r.length > Et ? Ft({
+	return n && r.length > Ot ? Lt({
 		participant: e,
 		name: t
 	}) : r;
 }
-function It(e) {
-	if (e.length > Et) throw Error("e2ee: the credential is too large");
-	let { participant: t, name: n } = Mt(e);
+function Rt(e) {
+	if (e.length > Ot) throw Error("e2ee: the credential is too large");
+	let { participant: t, name: n } = Pt(e);
 	if (typeof t != "string" || t === "" || typeof n != "string") throw Error("e2ee: malformed credential");
 	return {
 		participant: t,
-		name: Pt(n)
+		name: It(n)
 	};
 }
-function Lt({ credential: e }, t) {
-	let { features: n } = Mt(e);
+function zt({ credential: e }, t) {
+	let { features: n } = Pt(e);
 	return Array.isArray(n) && n.includes(t);
 }
-function Rt({ credential: e, signatureKey: t }) {
-	let n = It(e), { connector: r, admittedBy: i, admission: a, destination: o } = Mt(e);
+function Bt({ credential: e, signatureKey: t }) {
+	let n = Rt(e), { connector: r, admittedBy: i, admission: a, destination: o } = Pt(e);
 	if (r === void 0) return n;
 	if (typeof r != "string" || r === "" || typeof i != "string" || i === "") throw Error("e2ee: malformed credential");
-	let s = (r === "telephone" || r === "captions" || r === "streaming" && o === void 0) && { admission: typeof a == "string" ? a : "" }, c = (r === "streaming" || r === "captions") && typeof o == "string" && { destination: Nt(o).slice(0, Ot) };
+	let s = (r === "telephone" || r === "captions" || r === "streaming" && o === void 0) && { admission: typeof a == "string" ? a : "" }, c = (r === "streaming" || r === "captions") && typeof o == "string" && { destination: Ft(o).slice(0, At) };
 	return {
 		...n,
 		connector: {
@@ -1115,22 +1118,22 @@ function Rt({ credential: e, signatureKey: t }) {
 		}
 	};
 }
-function zt(e) {
+function Vt(e) {
 	let t = new T(e);
 	return Array.from({ length: 6 }, () => String(t.integer(5) % 1e5).padStart(5, "0")).join(" ");
 }
-// src/lib/e2ee/plainsession.ts
-var Bt = [
+// src/lib/e2ee/frames.ts
+var Ht = (e, t) => !!e && e.participant === t?.participant && e.source === t.source, Ut = (e, t) => (e - t | 0) > 0, Wt = [
 	"microphone",
 	"camera",
 	"screen",
 	"screen-audio"
 ];
-function Vt(e) {
+function Gt(e) {
 	let t = { ...e };
 	return delete t.sealed, t;
 }
-var Ht = class {
+var Kt = class {
 	cipher = {
 		sealObject: () => this.maySend ? Promise.resolve("") : Promise.reject(new l("e2ee_consent")),
 		openObject: async () => null,
@@ -1149,7 +1152,7 @@ var Ht = class {
 		this.consent.onChange(() => {
 			if (n !== this.maySend) {
 				n = this.maySend;
-				for (let e of Bt) t(e).catch((t) => E(e, String(t)));
+				for (let e of Wt) t(e).catch((t) => E(e, String(t)));
 			}
 		}), this.consent.requirePlaintext([e]), this.consent.require("uncertified", []);
 	}
@@ -1164,22 +1167,22 @@ var Ht = class {
 		let n = await this.send(e, t);
 		return e === "history" ? {
 			...n,
-			lines: n.lines.map(Vt)
+			lines: n.lines.map(Gt)
 		} : n;
 	}
 	receive(e, t) {
-		t(e.type === "chat" || e.type === "chatEdited" || e.type === "caption" ? Vt(e) : e);
+		t(e.type === "chat" || e.type === "chatEdited" || e.type === "caption" ? Gt(e) : e);
 	}
-}, Ut = {
+}, qt = {
 	pending: [],
 	declined: !1,
 	confirming: "",
 	adding: null
-}, Wt = 3e4, Gt = {
+}, Jt = 3e4, Yt = {
 	topic: "plaintext",
 	id: "",
 	name: ""
-}, Kt = ({ topic: e, id: t }) => `${e} ${t}`, qt = class {
+}, Xt = ({ topic: e, id: t }) => `${e} ${t}`, Zt = class {
 	store;
 	asksUser;
 	reasons = [];
@@ -1196,7 +1199,7 @@ var Ht = class {
 		return this.listPending().length > 0;
 	}
 	get allowsPlaintext() {
-		return this.agreed.has(Kt(Gt)) && !this.holds;
+		return this.agreed.has(Xt(Yt)) && !this.holds;
 	}
 	onChange(e) {
 		this.listener = e;
@@ -1205,9 +1208,9 @@ var Ht = class {
 		this.replaceReasons(e, t), this.publish();
 	}
 	requirePlaintext(e) {
-		this.replaceReasons("plaintext", e ? [Gt] : []);
+		this.replaceReasons("plaintext", e ? [Yt] : []);
 		let t = e?.filter((e) => performance.now() < (this.expected.get(e) ?? 0)) ?? [];
-		e && (this.agreedAtJoin || t.length > 0) && this.agreed.add(Kt(Gt));
+		e && (this.agreedAtJoin || t.length > 0) && this.agreed.add(Xt(Yt));
 		for (let e of t) this.expected.delete(e);
 		this.agreedAtJoin = !1, this.publish();
 	}
@@ -1215,12 +1218,12 @@ var Ht = class {
 		this.agreedAtJoin = e;
 	}
 	agree(e) {
-		let { adding: t } = this.store.get().consent, n = new Set([...this.reasons, ...t ? [t] : []].map(Kt));
-		for (let t of e.map(Kt)) n.has(t) && this.agreed.add(t);
+		let { adding: t } = this.store.get().consent, n = new Set([...this.reasons, ...t ? [t] : []].map(Xt));
+		for (let t of e.map(Xt)) n.has(t) && this.agreed.add(t);
 		t && this.hasAgreed(t) && this.endAsking(), this.publish();
 	}
 	hasAgreed(e) {
-		return !this.asksUser || this.agreed.has(Kt(e));
+		return !this.asksUser || this.agreed.has(Xt(e));
 	}
 	askToAdd(e, t) {
 		this.onDecline = t, this.store.get().consent.adding || this.store.dispatch({
@@ -1243,14 +1246,14 @@ var Ht = class {
 			set: { declined: e && this.holds }
 		});
 	}
-	expectFallback(e, t = Wt) {
+	expectFallback(e, t = Jt) {
 		this.expected.set(e, performance.now() + t);
 	}
 	cancelFallback(e) {
 		this.expected.delete(e);
 	}
-	async confirmFallback(e, t = Wt, n = "") {
-		return this.answerConfirmation(!1), !this.asksUser || this.agreed.has(Kt(Gt)) ? !0 : (this.store.dispatch({
+	async confirmFallback(e, t = Jt, n = "") {
+		return this.answerConfirmation(!1), !this.asksUser || this.agreed.has(Xt(Yt)) ? !0 : (this.store.dispatch({
 			type: "consent",
 			set: {
 				confirming: e,
@@ -1258,7 +1261,7 @@ var Ht = class {
 			}
 		}), await new Promise((e) => {
 			this.answer = e;
-		}) ? (this.agree([Gt]), this.expectFallback(e, t), !0) : !1);
+		}) ? (this.agree([Yt]), this.expectFallback(e, t), !0) : !1);
 	}
 	answerConfirmation(e) {
 		this.answer && (this.answer(e), this.answer = null, this.store.dispatch({
@@ -1275,14 +1278,14 @@ var Ht = class {
 			id: t,
 			name: n
 		}))];
-		let n = new Set(this.reasons.map(Kt));
-		if (n.has(Kt(Gt)) || this.agreed.delete(Kt(Gt)), !this.asksUser) for (let e of n) this.agreed.add(e);
+		let n = new Set(this.reasons.map(Xt));
+		if (n.has(Xt(Yt)) || this.agreed.delete(Xt(Yt)), !this.asksUser) for (let e of n) this.agreed.add(e);
 	}
 	listPending() {
-		return this.reasons.filter((e) => !this.agreed.has(Kt(e)));
+		return this.reasons.filter((e) => !this.agreed.has(Xt(e)));
 	}
 	publish() {
-		let { consent: e } = this.store.get(), t = new Set(e.pending.map(Kt)), n = this.listPending(), r = n.some((e) => !t.has(Kt(e)));
+		let { consent: e } = this.store.get(), t = new Set(e.pending.map(Xt)), n = this.listPending(), r = n.some((e) => !t.has(Xt(e)));
 		(r || n.length !== t.size) && this.store.dispatch({
 			type: "consent",
 			set: {
@@ -1291,31 +1294,31 @@ var Ht = class {
 			}
 		}), this.listener();
 	}
-}, Jt = ({ state: e }) => e === "dialing" || e === "ringing";
-function Yt(e, t, n) {
-	return [...e.filter((e) => Jt(e) || e.number !== n), {
+}, Qt = ({ state: e }) => e === "dialing" || e === "ringing";
+function $t(e, t, n) {
+	return [...e.filter((e) => Qt(e) || e.number !== n), {
 		call: t,
 		number: n,
 		state: "dialing"
 	}];
 }
-function Xt(e, { call: t, state: n, cause: r = "" }) {
-	return e.flatMap((e) => e.call !== t || !Jt(e) ? [e] : n === "answered" || n === "canceled" ? [] : [{
+function en(e, { call: t, state: n, cause: r = "" }) {
+	return e.flatMap((e) => e.call !== t || !Qt(e) ? [e] : n === "answered" || n === "canceled" ? [] : [{
 		...e,
 		state: n,
 		cause: r
 	}]);
 }
 // src/lib/e2ee/status.ts
-var Zt = [
+var tn = [
 	"",
 	"required",
 	"zero-trust"
-], Qt = (e, t) => Zt.indexOf(e) < Zt.indexOf(t), $t = (e, t) => Qt(e, t) ? t : e;
-function en({ policy: e, zeroTrust: t }) {
+], nn = (e, t) => tn.indexOf(e) < tn.indexOf(t), rn = (e, t) => nn(e, t) ? t : e;
+function an({ policy: e, zeroTrust: t }) {
 	return e === "required" ? t ? "zero-trust" : "required" : "";
 }
-var tn = {
+var on = {
 	mode: "starting",
 	policy: "preferred",
 	pin: "",
@@ -1329,21 +1332,21 @@ var tn = {
 	alarms: [],
 	alarmCounts: {},
 	keyHolders: []
-}, nn = ({ connector: e }) => e?.admission !== void 0 && e.kind === "telephone", rn = ({ connector: e }) => e?.kind === "recorder", an = [
+}, sn = ({ connector: e }) => e?.admission !== void 0 && e.kind === "telephone", cn = ({ connector: e }) => e?.kind === "recorder", ln = [
 	"recorder",
 	"telephone",
 	"streaming",
 	"captions",
 	"viewers"
-], on = (e) => an.find((t) => t === e) ?? "unknown", sn = ({ connector: e }) => e ? on(e.kind) : null, cn = ({ mode: e, policy: t }) => e === "encrypted" || e === "fallback" && t !== "off";
-function ln(e, t) {
+], un = (e) => ln.find((t) => t === e) ?? "unknown", dn = ({ connector: e }) => e ? un(e.kind) : null, fn = ({ mode: e, policy: t }) => e === "encrypted" || e === "fallback" && t !== "off";
+function pn(e, t) {
 	return e?.identity?.state === "verified" ? e.identity.name : t;
 }
-function un(e, t) {
+function mn(e, t) {
 	if ("set" in t) return {
 		...e,
 		...t.set,
-		pin: $t(e.pin, t.set.pin ?? "")
+		pin: rn(e.pin, t.set.pin ?? "")
 	};
 	if ("log" in t) return {
 		...e,
@@ -1359,7 +1362,7 @@ function un(e, t) {
 		}
 	};
 }
-function dn(e) {
+function hn(e) {
 	return { set: e ? {
 		mode: "unsupported",
 		policy: e.policy
@@ -1370,69 +1373,69 @@ function dn(e) {
 	} };
 }
 // src/lib/meeting/rows.ts
-function fn(e) {
+function gn(e) {
 	return typeof e?.id == "string" && typeof e.name == "string" && Array.isArray(e.tracks) && e.tracks.every((e) => typeof e?.id == "string");
 }
-var pn = (e) => Array.isArray(e) ? e.filter(fn) : [], mn = (e) => e.replace(/[\p{Default_Ignorable_Code_Point}\p{Z}\p{C}\p{M}\u2800]/gu, ""), hn = (...e) => e.map(Pt).find((e) => mn(e) !== "")?.trim() ?? "";
-function gn(e, t, n) {
+var _n = (e) => Array.isArray(e) ? e.filter(gn) : [], vn = (e) => e.replace(/[\p{Default_Ignorable_Code_Point}\p{Z}\p{C}\p{M}\u2800]/gu, ""), yn = (...e) => e.map(It).find((e) => vn(e) !== "")?.trim() ?? "";
+function bn(e, t, n) {
 	let { participant: r, name: i, connector: a, presence: o } = e;
 	return {
 		id: r,
-		name: hn(ln(n ? e : void 0, t?.name ?? ""), i),
-		kind: a ? on(a.kind) : "person",
+		name: yn(pn(n ? e : void 0, t?.name ?? ""), i),
+		kind: a ? un(a.kind) : "person",
 		presence: o,
 		keyHolder: e,
 		...t && { entry: t }
 	};
 }
-function _n(e) {
+function xn(e) {
 	let t = e.broadcast ? "viewers" : e.connector || e.telephone && "telephone";
 	return {
 		id: e.id,
-		name: hn(e.name),
-		kind: t ? on(t) : "person",
+		name: yn(e.name),
+		kind: t ? un(t) : "person",
 		presence: "here",
 		entry: e
 	};
 }
-var vn = /* @__PURE__ */ new WeakMap();
-function yn({ people: e, encryption: t }) {
-	let { keyHolders: n } = t, r = cn(t), i = vn.get(e);
+var Sn = /* @__PURE__ */ new WeakMap();
+function Cn({ people: e, encryption: t }) {
+	let { keyHolders: n } = t, r = fn(t), i = Sn.get(e);
 	if (i?.keyHolders === n && i.hasBadges === r) return i.rows;
-	let a = new Map(e.map((e) => [e.id, _n(e)]));
-	for (let e of n) a.set(e.participant, gn(e, a.get(e.participant)?.entry, r));
+	let a = new Map(e.map((e) => [e.id, xn(e)]));
+	for (let e of n) a.set(e.participant, bn(e, a.get(e.participant)?.entry, r));
 	let o = [...a.values()];
-	return vn.set(e, {
+	return Sn.set(e, {
 		keyHolders: n,
 		hasBadges: r,
 		rows: o
 	}), o;
 }
-var bn = ({ kind: e }) => e === "person" || e === "telephone", xn = 4, Sn = {
+var wn = ({ kind: e }) => e === "person" || e === "telephone", Tn = 4, En = {
 	on: !1,
 	busy: !1,
 	problem: "",
 	track: ""
-}, Cn = {
+}, Dn = {
 	unrecorded: [],
 	recorderLost: !1,
 	recordingLacksKey: !1
-}, wn = {
+}, On = {
 	active: !1,
 	since: 0,
 	by: ""
-}, Tn = {
+}, kn = {
 	lobby: !1,
 	locked: !1
-}, En = {
+}, An = {
 	rooms: [],
 	endsAt: 0
-}, Dn = {
+}, jn = {
 	microphone: [],
 	camera: [],
 	speaker: []
 };
-function On(e, t, n = xe) {
+function Mn(e, t, n = Se) {
 	return {
 		screen: "start",
 		page: "mine",
@@ -1443,7 +1446,7 @@ function On(e, t, n = xe) {
 		problem: "",
 		needsOwner: !1,
 		over: "left",
-		devices: Dn,
+		devices: jn,
 		code: "",
 		when: null,
 		scheduled: null,
@@ -1458,30 +1461,30 @@ function On(e, t, n = xe) {
 		slots: [],
 		speaker: "",
 		spoke: "",
-		encryption: tn,
-		consent: Ut,
+		encryption: on,
+		consent: qt,
 		application: null,
-		recording: wn,
-		...Cn,
+		recording: On,
+		...Dn,
 		canRecord: !1,
 		recordingSpaceLow: !1,
 		recordingBusy: !1,
-		door: Tn,
+		door: kn,
 		guard: null,
 		knocks: [],
 		dialIn: {},
 		calls: [],
 		own: {
-			microphone: Sn,
-			camera: Sn,
-			screen: Sn
+			microphone: En,
+			camera: En,
+			screen: En
 		},
 		link: "joining",
 		media: "connecting",
 		receivers: 0,
 		soundBlocked: !1,
 		interruptedStream: "",
-		breakouts: En,
+		breakouts: An,
 		breakout: "",
 		reactions: [],
 		captionsIn: "",
@@ -1504,15 +1507,15 @@ function On(e, t, n = xe) {
 		language: t
 	};
 }
-function kn(e, t) {
+function Nn(e, t) {
 	switch (t.type) {
 		case "start": return {
-			...On(e.name, e.language, e.look),
+			...Mn(e.name, e.language, e.look),
 			needsOwner: e.needsOwner,
 			devices: e.devices
 		};
 		case "preview": return {
-			...On(e.name, e.language, e.look),
+			...Mn(e.name, e.language, e.look),
 			screen: "preview",
 			room: t.room,
 			linkedRoom: t.room,
@@ -1520,10 +1523,10 @@ function kn(e, t) {
 			devices: e.devices,
 			own: {
 				...e.own,
-				screen: Sn
+				screen: En
 			},
 			encryption: {
-				...tn,
+				...on,
 				pin: t.pin ?? ""
 			}
 		};
@@ -1542,20 +1545,20 @@ function kn(e, t) {
 		};
 		case "dialing": return {
 			...e,
-			calls: Yt(e.calls, t.call, t.number)
+			calls: $t(e.calls, t.call, t.number)
 		};
 		case "callDismissed": return {
 			...e,
 			calls: e.calls.filter((e) => e.call !== t.call)
 		};
 		case "messages": return {
-			...On(e.name, e.language, e.look),
+			...Mn(e.name, e.language, e.look),
 			screen: "messages",
 			devices: e.devices,
 			notices: e.notices
 		};
 		case "account": return {
-			...On(e.name, e.language),
+			...Mn(e.name, e.language),
 			screen: "account",
 			page: t.page,
 			devices: e.devices
@@ -1594,7 +1597,7 @@ function kn(e, t) {
 			planned: t.plan
 		};
 		case "over": return {
-			...On(e.name, e.language, e.look),
+			...Mn(e.name, e.language, e.look),
 			screen: "over",
 			over: t.over,
 			problem: t.code ?? "",
@@ -1603,11 +1606,11 @@ function kn(e, t) {
 			devices: e.devices,
 			own: {
 				...e.own,
-				screen: Sn
+				screen: En
 			},
 			needsOwner: e.needsOwner,
 			encryption: {
-				...tn,
+				...on,
 				pin: e.encryption.pin
 			}
 		};
@@ -1625,12 +1628,12 @@ function kn(e, t) {
 				}
 			}
 		};
-		case "joined": return Nn(e, t.reply);
-		case "event": return Pn(e, t.event);
+		case "joined": return Ln(e, t.reply);
+		case "event": return Rn(e, t.event);
 		case "encryption": {
-			let n = un(e.encryption, t.update);
+			let n = mn(e.encryption, t.update);
 			return n.mode === "encrypted" && e.encryption.mode !== "encrypted" ? {
-				...Mn(e),
+				...In(e),
 				encryption: n
 			} : n === e.encryption ? e : {
 				...e,
@@ -1702,7 +1705,7 @@ function kn(e, t) {
 				...t.set
 			}
 		};
-		case "panel": return t.panel === "chat" && !Ye(e, "readChat") ? e : t.panel === "chat" ? {
+		case "panel": return t.panel === "chat" && !Ze(e, "readChat") ? e : t.panel === "chat" ? {
 			...e,
 			panel: t.panel,
 			confirming: "",
@@ -1716,7 +1719,7 @@ function kn(e, t) {
 		};
 		case "history": return {
 			...e,
-			chat: In(e.chat, t.lines)
+			chat: Bn(e.chat, t.lines)
 		};
 		case "edit": return {
 			...e,
@@ -1750,7 +1753,7 @@ function kn(e, t) {
 		};
 		case "notice": return {
 			...e,
-			notices: An(e.notices, t.notice)
+			notices: Pn(e.notices, t.notice)
 		};
 		case "noticeGone": return {
 			...e,
@@ -1762,20 +1765,20 @@ function kn(e, t) {
 		};
 	}
 }
-function An(e, t) {
+function Pn(e, t) {
 	if (e.some((e) => e.id === t.id)) return e.map((e) => e.id === t.id ? t : e);
-	let n = e.length < xn ? void 0 : e.find((e) => e.tone !== "member") ?? (t.tone === "member" ? e[0] : void 0);
+	let n = e.length < Tn ? void 0 : e.find((e) => e.tone !== "member") ?? (t.tone === "member" ? e[0] : void 0);
 	return [...e.filter((e) => e !== n), t];
 }
-var jn = (e) => Array.isArray(e?.rooms) ? e : En;
-function Mn(e) {
+var Fn = (e) => Array.isArray(e?.rooms) ? e : An;
+function In(e) {
 	return {
 		...e,
 		captions: e.captions.filter((e) => e.sealed),
 		notices: e.notices.filter((e) => e.tone !== "chat")
 	};
 }
-function Nn(e, t) {
+function Ln(e, t) {
 	let n = (e) => t.tracks.find((t) => t.source === e)?.track ?? "", r = {
 		microphone: {
 			...e.own.microphone,
@@ -1800,30 +1803,30 @@ function Nn(e, t) {
 		room: t.room,
 		me: t.participant,
 		role: t.role,
-		people: pn(t.roster),
+		people: _n(t.roster),
 		slots: [],
 		droppedSlots: [],
 		speaker: "",
 		spoke: "",
 		quality: {},
 		own: r,
-		recording: t.recording ?? wn,
-		...Cn,
+		recording: t.recording ?? On,
+		...Dn,
 		canRecord: t.canRecord ?? !1,
 		recordingSpaceLow: t.recordingSpaceLow ?? !1,
 		hasWhiteboard: !!t.limits?.whiteboardBytes,
 		recordingBusy: !1,
-		door: t.door ?? Tn,
+		door: t.door ?? kn,
 		guard: t.guard ?? null,
 		knocks: t.knocks ?? [],
-		breakouts: jn(t.breakouts),
+		breakouts: Fn(t.breakouts),
 		breakout: "",
 		calls: [],
 		reactions: [],
 		captions: [],
 		mine: [...e.mine, t.participant],
 		encryption: {
-			...tn,
+			...on,
 			pin: e.encryption.pin,
 			log: e.encryption.log,
 			alarms: e.encryption.alarms,
@@ -1831,18 +1834,18 @@ function Nn(e, t) {
 		}
 	};
 }
-function Pn(e, t) {
+function Rn(e, t) {
 	switch (t.type) {
-		case "joined": return fn(t.participant) ? Rn({
+		case "joined": return gn(t.participant) ? Hn({
 			...e,
 			people: [...e.people.filter((e) => e.id !== t.participant.id), t.participant]
 		}, t.resumed ? void 0 : t.participant, !0) : e;
-		case "updated": return fn(t.participant) ? {
+		case "updated": return gn(t.participant) ? {
 			...e,
 			people: e.people.map((e) => e.id === t.participant.id ? t.participant : e)
 		} : e;
 		case "left": return {
-			...Rn(e, t.resuming ? void 0 : e.people.find((e) => e.id === t.participant), !1),
+			...Hn(e, t.resuming ? void 0 : e.people.find((e) => e.id === t.participant), !1),
 			people: e.people.filter((e) => e.id !== t.participant),
 			slots: e.slots.map((e) => e.participant === t.participant ? {
 				...e,
@@ -1853,20 +1856,20 @@ function Pn(e, t) {
 			spoke: e.spoke === t.participant ? "" : e.spoke,
 			confirming: e.confirming === t.participant ? "" : e.confirming
 		};
-		case "trackAdded": return typeof t.track?.id == "string" ? zn(e, t.participant, (e) => [...e.filter((e) => e.id !== t.track.id), t.track]) : e;
+		case "trackAdded": return typeof t.track?.id == "string" ? Un(e, t.participant, (e) => [...e.filter((e) => e.id !== t.track.id), t.track]) : e;
 		case "trackRemoved": return {
-			...zn(e, t.participant, (e) => e.filter((e) => e.id !== t.track)),
+			...Un(e, t.participant, (e) => e.filter((e) => e.id !== t.track)),
 			slots: e.slots.map((e) => e.track === t.track ? {
 				...e,
 				track: "",
 				participant: ""
 			} : e)
 		};
-		case "trackMuted": return zn(e, t.participant, (e) => e.map((e) => e.id === t.track ? {
+		case "trackMuted": return Un(e, t.participant, (e) => e.map((e) => e.id === t.track ? {
 			...e,
 			muted: t.muted
 		} : e));
-		case "trackLive": return zn(e, t.participant, (e) => e.map((e) => e.id === t.track ? {
+		case "trackLive": return Un(e, t.participant, (e) => e.map((e) => e.id === t.track ? {
 			...e,
 			live: !0
 		} : e));
@@ -1908,7 +1911,7 @@ function Pn(e, t) {
 		};
 		case "call": return {
 			...e,
-			calls: Xt(e.calls, t)
+			calls: en(e.calls, t)
 		};
 		case "knocked": return {
 			...e,
@@ -1920,7 +1923,7 @@ function Pn(e, t) {
 		};
 		case "chat": {
 			if (e.chat.some((e) => e.id === t.id)) return e;
-			let { type: n, ...r } = t, i = In(e.chat, [r]);
+			let { type: n, ...r } = t, i = Bn(e.chat, [r]);
 			return e.panel === "chat" || t.from === e.me ? {
 				...e,
 				chat: i
@@ -1943,7 +1946,7 @@ function Pn(e, t) {
 		case "chatDeleted": {
 			let n = e.chat[e.chat.findIndex((e) => e.id === t.id) + 1]?.id ?? "";
 			return {
-				...e.editing === t.id ? Fn(e) : e,
+				...e.editing === t.id ? zn(e) : e,
 				chat: e.chat.filter((e) => e.id !== t.id),
 				unreadFrom: e.unreadFrom === t.id ? n : e.unreadFrom
 			};
@@ -1961,12 +1964,12 @@ function Pn(e, t) {
 		}
 		case "breakouts": return {
 			...e,
-			breakouts: jn(t.breakouts)
+			breakouts: Fn(t.breakouts)
 		};
 		case "moved": return {
-			...Fn(e),
+			...zn(e),
 			breakout: t.room,
-			people: pn(t.roster),
+			people: _n(t.roster),
 			speaker: "",
 			quality: {},
 			pinned: "",
@@ -1995,7 +1998,7 @@ function Pn(e, t) {
 		default: return e;
 	}
 }
-function Fn(e) {
+function zn(e) {
 	return e.editing ? {
 		...e,
 		editing: "",
@@ -2003,12 +2006,12 @@ function Fn(e) {
 		draftStatus: ""
 	} : e;
 }
-function In(e, t) {
-	return [...new Map([...e, ...t].map((e) => [e.id, e])).values()].sort((e, t) => Ln(e.id) - Ln(t.id)).slice(-500);
+function Bn(e, t) {
+	return [...new Map([...e, ...t].map((e) => [e.id, e])).values()].sort((e, t) => Vn(e.id) - Vn(t.id)).slice(-500);
 }
-var Ln = (e) => Number(e.slice(1));
-function Rn(e, t, n) {
-	if (!t || !Bn(t)) return e;
+var Vn = (e) => Number(e.slice(1));
+function Hn(e, t, n) {
+	if (!t || !Wn(t)) return e;
 	let r = {
 		id: t.id,
 		name: t.name,
@@ -2020,7 +2023,7 @@ function Rn(e, t, n) {
 		passages: [...e.passages, r].slice(-100)
 	};
 }
-function zn(e, t, n) {
+function Un(e, t, n) {
 	return {
 		...e,
 		people: e.people.map((e) => e.id === t ? {
@@ -2029,20 +2032,20 @@ function zn(e, t, n) {
 		} : e)
 	};
 }
-var Bn = (e) => !e.broadcast && (!e.connector || e.connector === "telephone");
-function Vn(e) {
-	return e.people.filter(Bn);
+var Wn = (e) => !e.broadcast && (!e.connector || e.connector === "telephone");
+function Gn(e) {
+	return e.people.filter(Wn);
 }
-function Hn(e) {
-	return Ye(e, "subscribe") ? e.people.filter((t) => t.id !== e.me).flatMap((e) => e.tracks.map((e) => e.id)) : [];
+function Kn(e) {
+	return Ze(e, "subscribe") ? e.people.filter((t) => t.id !== e.me).flatMap((e) => e.tracks.map((e) => e.id)) : [];
 }
-function Un(e, ...t) {
+function qn(e, ...t) {
 	let n = t.map((t) => e.quality[t?.id ?? ""]);
 	return n.find((e) => e === "poor") ?? n.find((e) => e === "fair") ?? "good";
 }
-function Wn(e) {
+function Jn(e) {
 	let t = (t) => e.slots.find((e) => e.track === t)?.mid ?? "", n = [], r = [];
-	for (let i of yn(e).filter(({ kind: e, presence: t }) => e !== "viewers" && t !== "elsewhere")) {
+	for (let i of Cn(e).filter(({ kind: e, presence: t }) => e !== "viewers" && t !== "elsewhere")) {
 		let a = i.entry ?? {
 			id: i.id,
 			name: i.name,
@@ -2056,7 +2059,7 @@ function Wn(e) {
 			host: a.role === "host",
 			connected: a.connected || o,
 			hand: !!a.hand,
-			...i.kind !== "person" && !bn(i) && { connector: i.kind },
+			...i.kind !== "person" && !wn(i) && { connector: i.kind },
 			...i.kind === "telephone" && { telephone: !0 }
 		};
 		l && !l.muted && !o && n.push({
@@ -2070,7 +2073,7 @@ function Wn(e) {
 			spoke: !1,
 			pinned: e.pinned === `${a.id}/screen`,
 			spotlight: !1,
-			quality: d ? "good" : Un(e, l)
+			quality: d ? "good" : qn(e, l)
 		});
 		let p = o ? e.own.camera.on && !e.own.camera.busy : c !== void 0 && !c.muted, m = o ? !e.own.microphone.on || !!e.own.microphone.interrupted : u?.muted ?? !0, h = {
 			...f,
@@ -2083,29 +2086,29 @@ function Wn(e) {
 			spoke: e.spoke === a.id,
 			pinned: !o && e.pinned === a.id,
 			spotlight: a.spotlight ?? !1,
-			quality: d ? "good" : Un(e, u, c)
+			quality: d ? "good" : qn(e, u, c)
 		};
 		o ? r.unshift(h) : r.push(h);
 	}
 	return [...n, ...r];
 }
 // src/lib/e2ee/alarms.ts
-var Gn = 3e4, Kn = class {
+var Yn = 3e4, Xn = class {
 	request;
 	reportedAt = /* @__PURE__ */ new Map();
 	constructor(e) {
 		this.request = e;
 	}
 	report(e, t) {
-		t - (this.reportedAt.get(e) ?? -Infinity) < Gn || (this.reportedAt.set(e, t), this.request("e2ee.alarm", { alarm: e }).catch(() => void 0));
+		t - (this.reportedAt.get(e) ?? -Infinity) < Yn || (this.reportedAt.set(e, t), this.request("e2ee.alarm", { alarm: e }).catch(() => void 0));
 	}
-}, qn = class extends Error {
+}, Zn = class extends Error {
 	constructor(e) {
 		let t;
 		t = e instanceof Error ? e.message : typeof e == "string" ? e : "", super(t), this.name = this.constructor.name;
 	}
-}, Jn = class extends qn {}, Yn = class extends qn {}, Xn = class extends qn {}, Zn = class extends qn {}, Qn = class extends qn {}, $n = class extends qn {}, er = class extends qn {}, tr = class extends qn {}, nr = class extends qn {}, rr = class extends qn {}, ir = class extends qn {}, ar = or(globalThis, {});
-function or(e, t) {
+}, Qn = class extends Zn {}, $n = class extends Zn {}, er = class extends Zn {}, tr = class extends Zn {}, nr = class extends Zn {}, rr = class extends Zn {}, ir = class extends Zn {}, ar = class extends Zn {}, or = class extends Zn {}, sr = class extends Zn {}, cr = class extends Zn {}, lr = ur(globalThis, {});
+function ur(e, t) {
 	return new Proxy(e, {
 		get(n, r, i) {
 			return r in t ? t[r] : e[r];
@@ -2133,16 +2136,16 @@ function or(e, t) {
 	});
 }
 // node_modules/@hpke/common/esm/src/algorithm.js
-async function sr() {
-	if (ar !== void 0 && globalThis.crypto !== void 0) return globalThis.crypto.subtle;
+async function dr() {
+	if (lr !== void 0 && globalThis.crypto !== void 0) return globalThis.crypto.subtle;
 	try {
 		let { webcrypto: e } = await Promise.reject(/* @__PURE__ */ Error("no WebCrypto"));
 		return e.subtle;
 	} catch (e) {
-		throw new ir(e);
+		throw new cr(e);
 	}
 }
-var cr = class {
+var fr = class {
 	constructor() {
 		Object.defineProperty(this, "_api", {
 			enumerable: !0,
@@ -2152,14 +2155,14 @@ var cr = class {
 		});
 	}
 	async _setup() {
-		this._api === void 0 && (this._api = await sr());
+		this._api === void 0 && (this._api = await dr());
 	}
-}, lr = {
+}, pr = {
 	Base: 0,
 	Psk: 1,
 	Auth: 2,
 	AuthPsk: 3
-}, ur = {
+}, mr = {
 	NotAssigned: 0,
 	DhkemP256HkdfSha256: 16,
 	DhkemP384HkdfSha384: 17,
@@ -2172,71 +2175,71 @@ var cr = class {
 	MlKem768: 65,
 	MlKem1024: 66,
 	XWing: 25722
-}, dr = {
+}, hr = {
 	Aes128Gcm: 1,
 	Aes256Gcm: 2,
 	Chacha20Poly1305: 3,
 	ExportOnly: 65535
-}, D = /* @__PURE__ */ new Uint8Array(), fr = 0n, pr = 1n, mr = 2n, hr = /* @__PURE__ */ new Uint8Array([
+}, D = /* @__PURE__ */ new Uint8Array(), gr = 0n, _r = 1n, vr = 2n, yr = /* @__PURE__ */ new Uint8Array([
 	75,
 	69,
 	77,
 	0,
 	0
-]), gr = /* @__PURE__ */ t(((e, t) => {
+]), br = /* @__PURE__ */ t(((e, t) => {
 	t.exports = {};
-})), _r = (e) => typeof e == "object" && !!e && typeof e.privateKey == "object" && typeof e.publicKey == "object";
-function vr(e, t) {
+})), xr = (e) => typeof e == "object" && !!e && typeof e.privateKey == "object" && typeof e.publicKey == "object";
+function Sr(e, t) {
 	if (t <= 0) throw Error("i2Osp: too small size");
 	if (e >= 256 ** t) throw Error("i2Osp: too large integer");
 	let n = new Uint8Array(t);
 	for (let r = 0; r < t && e; r++) n[t - (r + 1)] = e % 256, e = Math.floor(e / 256);
 	return n;
 }
-function yr(...e) {
+function Cr(...e) {
 	let t = 0;
 	for (let n of e) t += n.length;
 	let n = new Uint8Array(t), r = 0;
 	for (let t of e) n.set(t, r), r += t.length;
 	return n;
 }
-function br(e) {
+function wr(e) {
 	let t = e.replace(/-/g, "+").replace(/_/g, "/"), n = atob(t), r = new Uint8Array(n.length);
 	for (let e = 0; e < n.length; e++) r[e] = n.charCodeAt(e);
 	return r;
 }
-var xr;
-function Sr() {
-	if (xr) return xr;
-	if (ar !== void 0 && globalThis.crypto !== void 0) return xr = globalThis.crypto, xr;
+var Tr;
+function Er() {
+	if (Tr) return Tr;
+	if (lr !== void 0 && globalThis.crypto !== void 0) return Tr = globalThis.crypto, Tr;
 	try {
 		if (typeof r == "function") {
-			let { webcrypto: e } = gr();
-			return xr = e, xr;
+			let { webcrypto: e } = br();
+			return Tr = e, Tr;
 		}
 	} catch {}
 	throw Error("crypto.getRandomValues must be defined");
 }
-async function Cr() {
+async function Dr() {
 	try {
-		return Sr();
+		return Er();
 	} catch {
 		try {
 			let { webcrypto: e } = await Promise.reject(/* @__PURE__ */ Error("no WebCrypto"));
-			return xr = e, xr;
+			return Tr = e, Tr;
 		} catch {
 			throw Error("failed to load Crypto");
 		}
 	}
 }
-function wr(e, t) {
+function Or(e, t) {
 	if (e.byteLength !== t.byteLength) throw Error("xor: different length inputs");
 	let n = new Uint8Array(e.byteLength);
 	for (let r = 0; r < e.byteLength; r++) n[r] = e[r] ^ t[r];
 	return n;
 }
 // node_modules/@hpke/common/esm/src/kdfs/hkdf.js
-var Tr = /* @__PURE__ */ new Uint8Array([
+var kr = /* @__PURE__ */ new Uint8Array([
 	72,
 	80,
 	75,
@@ -2245,13 +2248,13 @@ var Tr = /* @__PURE__ */ new Uint8Array([
 	118,
 	49
 ]);
-function Er(e) {
+function Ar(e) {
 	return new Uint8Array(O(e));
 }
 function O(e) {
 	return e instanceof ArrayBuffer ? e : ArrayBuffer.isView(e) ? new Uint8Array(e.buffer, e.byteOffset, e.byteLength).slice().buffer : new Uint8Array(e).slice().buffer;
 }
-var Dr = class extends cr {
+var jr = class extends fr {
 	constructor(e) {
 		super(), Object.defineProperty(this, "id", {
 			enumerable: !0,
@@ -2288,10 +2291,10 @@ var Dr = class extends cr {
 		this._suiteId = e;
 	}
 	buildLabeledIkm(e, t) {
-		return this._checkInit(), yr(Tr, this._suiteId, e, t);
+		return this._checkInit(), Cr(kr, this._suiteId, e, t);
 	}
 	buildLabeledInfo(e, t, n) {
-		return this._checkInit(), yr(new Uint8Array([n >> 8, n]), Tr, this._suiteId, e, t);
+		return this._checkInit(), Cr(new Uint8Array([n >> 8, n]), kr, this._suiteId, e, t);
 	}
 	async extract(e, t) {
 		await this._setup();
@@ -2305,7 +2308,7 @@ var Dr = class extends cr {
 	}
 	async expand(e, t, n) {
 		if (await this._setup(), n > 255 * this.hashSize) throw Error("Entropy limit reached");
-		let r = O(e), i = await this._api.importKey("raw", r, this.algHash, !1, ["sign"]), a = new Uint8Array(n), o = D, s = Er(t);
+		let r = O(e), i = await this._api.importKey("raw", r, this.algHash, !1, ["sign"]), a = new Uint8Array(n), o = D, s = Ar(t);
 		for (let e = 1, t = 0; t < a.length; e++) {
 			let n = new Uint8Array(o.length + s.length + 1);
 			n.set(o), n.set(s, o.length), n[n.length - 1] = e, o = new Uint8Array(await this._api.sign("HMAC", i, n));
@@ -2333,7 +2336,7 @@ var Dr = class extends cr {
 	_checkInit() {
 		if (this._suiteId === D) throw Error("Not initialized. Call init()");
 	}
-}, Or = class extends Dr {
+}, Mr = class extends jr {
 	constructor() {
 		super(...arguments), Object.defineProperty(this, "id", {
 			enumerable: !0,
@@ -2356,7 +2359,7 @@ var Dr = class extends cr {
 			}
 		});
 	}
-}, kr = /* @__PURE__ */ new Uint8Array([
+}, Nr = /* @__PURE__ */ new Uint8Array([
 	101,
 	97,
 	101,
@@ -2364,7 +2367,7 @@ var Dr = class extends cr {
 	112,
 	114,
 	107
-]), Ar = /* @__PURE__ */ new Uint8Array([
+]), Pr = /* @__PURE__ */ new Uint8Array([
 	115,
 	104,
 	97,
@@ -2378,7 +2381,7 @@ var Dr = class extends cr {
 	114,
 	101,
 	116
-]), jr = class {
+]), Fr = class {
 	constructor(e, t, n) {
 		Object.defineProperty(this, "id", {
 			enumerable: !0,
@@ -2416,8 +2419,8 @@ var Dr = class extends cr {
 			writable: !0,
 			value: void 0
 		}), this.id = e, this._prim = t, this._kdf = n;
-		let r = new Uint8Array(hr);
-		r.set(vr(this.id, 2), 3), this._kdf.init(r);
+		let r = new Uint8Array(yr);
+		r.set(Sr(this.id, 2), 3), this._kdf.init(r);
 	}
 	async serializePublicKey(e) {
 		return await this._prim.serializePublicKey(e);
@@ -2439,57 +2442,57 @@ var Dr = class extends cr {
 	}
 	async deriveKeyPair(e) {
 		let t = O(e);
-		if (t.byteLength > 8192) throw new Jn("Too long ikm");
+		if (t.byteLength > 8192) throw new Qn("Too long ikm");
 		return await this._prim.deriveKeyPair(t);
 	}
 	async encap(e) {
 		let t;
-		t = e.ekm === void 0 ? await this.generateKeyPair() : _r(e.ekm) ? e.ekm : await this.deriveKeyPair(e.ekm);
+		t = e.ekm === void 0 ? await this.generateKeyPair() : xr(e.ekm) ? e.ekm : await this.deriveKeyPair(e.ekm);
 		let n = await this._prim.serializePublicKey(t.publicKey), r = await this._prim.serializePublicKey(e.recipientPublicKey), i = D, a = D, o = D;
 		try {
 			a = new Uint8Array(await this._prim.dh(t.privateKey, e.recipientPublicKey)), i = a;
 			let s = D;
 			if (e.senderKey !== void 0) {
-				let t = _r(e.senderKey) ? e.senderKey.privateKey : e.senderKey;
-				o = new Uint8Array(await this._prim.dh(t, e.recipientPublicKey)), i = yr(a, o), a.fill(0), o.fill(0);
-				let n = _r(e.senderKey) ? e.senderKey.publicKey : await this._prim.derivePublicKey(e.senderKey);
+				let t = xr(e.senderKey) ? e.senderKey.privateKey : e.senderKey;
+				o = new Uint8Array(await this._prim.dh(t, e.recipientPublicKey)), i = Cr(a, o), a.fill(0), o.fill(0);
+				let n = xr(e.senderKey) ? e.senderKey.publicKey : await this._prim.derivePublicKey(e.senderKey);
 				s = new Uint8Array(await this._prim.serializePublicKey(n));
 			}
-			let c = yr(new Uint8Array(n), new Uint8Array(r), s);
+			let c = Cr(new Uint8Array(n), new Uint8Array(r), s);
 			return {
 				enc: n,
 				sharedSecret: await this._generateSharedSecret(i, c)
 			};
 		} catch (e) {
-			throw new Zn(e);
+			throw new tr(e);
 		} finally {
 			i.fill(0), a.fill(0), o.fill(0);
 		}
 	}
 	async decap(e) {
-		let t = O(e.enc), n = await this._prim.deserializePublicKey(t), r = _r(e.recipientKey) ? e.recipientKey.privateKey : e.recipientKey, i = _r(e.recipientKey) ? e.recipientKey.publicKey : await this._prim.derivePublicKey(e.recipientKey), a = await this._prim.serializePublicKey(i), o = D, s = D, c = D;
+		let t = O(e.enc), n = await this._prim.deserializePublicKey(t), r = xr(e.recipientKey) ? e.recipientKey.privateKey : e.recipientKey, i = xr(e.recipientKey) ? e.recipientKey.publicKey : await this._prim.derivePublicKey(e.recipientKey), a = await this._prim.serializePublicKey(i), o = D, s = D, c = D;
 		try {
 			s = new Uint8Array(await this._prim.dh(r, n)), o = s;
 			let i = D;
-			e.senderPublicKey !== void 0 && (c = new Uint8Array(await this._prim.dh(r, e.senderPublicKey)), o = yr(s, c), s.fill(0), c.fill(0), i = new Uint8Array(await this._prim.serializePublicKey(e.senderPublicKey)));
-			let l = yr(new Uint8Array(t), new Uint8Array(a), i);
+			e.senderPublicKey !== void 0 && (c = new Uint8Array(await this._prim.dh(r, e.senderPublicKey)), o = Cr(s, c), s.fill(0), c.fill(0), i = new Uint8Array(await this._prim.serializePublicKey(e.senderPublicKey)));
+			let l = Cr(new Uint8Array(t), new Uint8Array(a), i);
 			return await this._generateSharedSecret(o, l);
 		} catch (e) {
-			throw new Qn(e);
+			throw new nr(e);
 		} finally {
 			o.fill(0), s.fill(0), c.fill(0);
 		}
 	}
 	async _generateSharedSecret(e, t) {
-		let n = this._kdf.buildLabeledIkm(kr, e);
+		let n = this._kdf.buildLabeledIkm(Nr, e);
 		try {
-			let e = this._kdf.buildLabeledInfo(Ar, t, this.secretSize);
+			let e = this._kdf.buildLabeledInfo(Pr, t, this.secretSize);
 			return await this._kdf.extractAndExpand(D, n, e, this.secretSize);
 		} finally {
 			n.fill(0);
 		}
 	}
-}, Mr = ["deriveBits"], Nr = /* @__PURE__ */ new Uint8Array([
+}, Ir = ["deriveBits"], Lr = /* @__PURE__ */ new Uint8Array([
 	100,
 	107,
 	112,
@@ -2497,7 +2500,7 @@ var Dr = class extends cr {
 	112,
 	114,
 	107
-]), Pr = /* @__PURE__ */ new Uint8Array([115, 107]), Fr = /* @__PURE__ */ new Uint8Array([
+]), Rr = /* @__PURE__ */ new Uint8Array([115, 107]), zr = /* @__PURE__ */ new Uint8Array([
 	99,
 	97,
 	110,
@@ -2507,7 +2510,7 @@ var Dr = class extends cr {
 	97,
 	116,
 	101
-]), Ir = {
+]), Br = {
 	namedCurve: "P-256",
 	size: 32,
 	bitmask: 255,
@@ -2549,7 +2552,7 @@ var Dr = class extends cr {
 		32
 	]),
 	n: 115792089210356248762697446949407573529996955224135760342422259061068512044369n
-}, Lr = {
+}, Vr = {
 	namedCurve: "P-384",
 	size: 48,
 	bitmask: 255,
@@ -2588,7 +2591,7 @@ var Dr = class extends cr {
 		48
 	]),
 	n: 39402006196394479212279040100143613805079739270465446667946905279627659399113263569398956308152294913554433653942643n
-}, Rr = {
+}, Hr = {
 	namedCurve: "P-521",
 	size: 66,
 	bitmask: 1,
@@ -2628,22 +2631,22 @@ var Dr = class extends cr {
 	]),
 	n: 6864797660130609714981900799081393217269435300143305409394463459185543183397655394245057746333217197532963996371363321113864768612440380340372808892707005449n
 };
-function zr(e, t) {
+function Ur(e, t) {
 	let n = new Uint8Array(t), r = e;
 	for (let e = t - 1; e >= 0; e--) n[e] = Number(r & 255n), r >>= 8n;
 	if (r !== 0n) throw Error("Invalid coordinate length");
 	return n;
 }
-function Br(e, t) {
+function Wr(e, t) {
 	for (let n = 0; n < e.length; n++) if (e[n] !== t[n]) return e[n] < t[n];
 	return !1;
 }
-function Vr(e) {
+function Gr(e) {
 	let t = 0;
 	for (let n = 0; n < e.length; n++) t |= e[n];
 	return t === 0;
 }
-var Hr = class extends cr {
+var Kr = class extends fr {
 	constructor(e, t) {
 		super(), Object.defineProperty(this, "_hkdf", {
 			enumerable: !0,
@@ -2680,7 +2683,7 @@ var Hr = class extends cr {
 		try {
 			return await this._api.exportKey("raw", e);
 		} catch (e) {
-			throw new Yn(e);
+			throw new $n(e);
 		}
 	}
 	async deserializePublicKey(e) {
@@ -2688,7 +2691,7 @@ var Hr = class extends cr {
 		try {
 			return await this._importRawKey(O(e), !0);
 		} catch (e) {
-			throw new Xn(e);
+			throw new er(e);
 		}
 	}
 	async serializePrivateKey(e) {
@@ -2696,9 +2699,9 @@ var Hr = class extends cr {
 		try {
 			let t = await this._api.exportKey("jwk", e);
 			if (!("d" in t)) throw Error("Not private key");
-			return br(t.d).buffer;
+			return wr(t.d).buffer;
 		} catch (e) {
-			throw new Yn(e);
+			throw new $n(e);
 		}
 	}
 	async deserializePrivateKey(e) {
@@ -2706,7 +2709,7 @@ var Hr = class extends cr {
 		try {
 			return await this._importRawKey(O(e), !1);
 		} catch (e) {
-			throw new Xn(e);
+			throw new er(e);
 		}
 	}
 	async importKey(e, t, n) {
@@ -2716,32 +2719,32 @@ var Hr = class extends cr {
 			if (t instanceof ArrayBuffer) throw Error("Invalid jwk key format");
 			return await this._importJWK(t, n);
 		} catch (e) {
-			throw new Xn(e);
+			throw new er(e);
 		}
 	}
 	async generateKeyPair() {
 		await this._setup();
 		try {
-			return await this._api.generateKey(this._alg, !0, Mr);
+			return await this._api.generateKey(this._alg, !0, Ir);
 		} catch (e) {
-			throw new ir(e);
+			throw new cr(e);
 		}
 	}
 	async deriveKeyPair(e) {
 		await this._setup();
 		try {
-			let t = O(e), n = await this._hkdf.labeledExtract(D, Nr, new Uint8Array(t)), r = zr(this._curve.n, this._nSk), i;
+			let t = O(e), n = await this._hkdf.labeledExtract(D, Lr, new Uint8Array(t)), r = Ur(this._curve.n, this._nSk), i;
 			for (let e = 0; i === void 0; e++) {
 				if (e > 255) throw Error("Faild to derive a key pair");
-				let t = new Uint8Array(await this._hkdf.labeledExpand(n, Fr, vr(e, 1), this._nSk));
-				t[0] &= this._curve.bitmask, !Vr(t) && Br(t, r) && (i = await this._deserializePkcs8Key(t)), t.fill(0);
+				let t = new Uint8Array(await this._hkdf.labeledExpand(n, zr, Sr(e, 1), this._nSk));
+				t[0] &= this._curve.bitmask, !Gr(t) && Wr(t, r) && (i = await this._deserializePkcs8Key(t)), t.fill(0);
 			}
 			return {
 				privateKey: i,
 				publicKey: await this.derivePublicKey(i)
 			};
 		} catch (e) {
-			throw new rr(e);
+			throw new sr(e);
 		}
 	}
 	async derivePublicKey(e) {
@@ -2752,11 +2755,11 @@ var Hr = class extends cr {
 			try {
 				n = await t.exportKey("jwk", e);
 			} catch {
-				n = await t.exportKey("jwk", await t.importKey("pkcs8", await t.exportKey("pkcs8", e), this._alg, !0, Mr));
+				n = await t.exportKey("jwk", await t.importKey("pkcs8", await t.exportKey("pkcs8", e), this._alg, !0, Ir));
 			}
 			return delete n.d, delete n.key_ops, await t.importKey("jwk", n, this._alg, !0, []);
 		} catch (e) {
-			throw new Xn(e);
+			throw new er(e);
 		}
 	}
 	async dh(e, t) {
@@ -2766,7 +2769,7 @@ var Hr = class extends cr {
 				public: t
 			}, e, this._nSk * 8);
 		} catch (e) {
-			throw new Yn(e);
+			throw new $n(e);
 		}
 	}
 	async _importRawKey(e, t) {
@@ -2781,32 +2784,32 @@ var Hr = class extends cr {
 			return await this._api.importKey("jwk", e, this._alg, !0, []);
 		}
 		if (e.d === void 0) throw Error("Invalid key: `d` not found");
-		return await this._api.importKey("jwk", e, this._alg, !0, Mr);
+		return await this._api.importKey("jwk", e, this._alg, !0, Ir);
 	}
 	async _deserializePkcs8Key(e) {
 		let t = this._curve.pkcs8AlgId, n = new Uint8Array(t.length + e.length);
 		n.set(t, 0), n.set(e, t.length);
 		try {
-			return await this._api.importKey("pkcs8", n, this._alg, !0, Mr);
+			return await this._api.importKey("pkcs8", n, this._alg, !0, Ir);
 		} finally {
 			n.fill(0);
 		}
 	}
 };
 // node_modules/@hpke/common/esm/src/kems/dhkemPrimitives/ec.js
-function Ur(e) {
+function qr(e) {
 	switch (e) {
-		case ur.DhkemP256HkdfSha256: return Ir;
-		case ur.DhkemP384HkdfSha384: return Lr;
-		case ur.DhkemP521HkdfSha512: return Rr;
-		default: throw new ir(`Unsupported KEM ID for Ec: ${e}`);
+		case mr.DhkemP256HkdfSha256: return Br;
+		case mr.DhkemP384HkdfSha384: return Vr;
+		case mr.DhkemP521HkdfSha512: return Hr;
+		default: throw new cr(`Unsupported KEM ID for Ec: ${e}`);
 	}
 }
-var Wr = class extends Hr {
+var Jr = class extends Kr {
 	constructor(e, t) {
-		super(Ur(e), t);
+		super(qr(e), t);
 	}
-}, Gr = class {
+}, Yr = class {
 	constructor(e, t, n, r = []) {
 		Object.defineProperty(this, "key", {
 			enumerable: !0,
@@ -2835,7 +2838,7 @@ var Wr = class extends Hr {
 			value: void 0
 		}), this.key = t, this.type = n, this.algorithm = { name: e }, this.usages = r, n === "public" && (this.usages = []);
 	}
-}, Kr = class {
+}, Xr = class {
 	constructor(e, t, n, r) {
 		Object.defineProperty(this, "_algName", {
 			enumerable: !0,
@@ -2868,28 +2871,28 @@ var Wr = class extends Hr {
 		try {
 			return Promise.resolve(e.key.buffer);
 		} catch (e) {
-			return Promise.reject(new Yn(e));
+			return Promise.reject(new $n(e));
 		}
 	}
 	async deserializePublicKey(e) {
 		try {
 			return await this._importRawKey(O(e), !0);
 		} catch (e) {
-			throw new Xn(e);
+			throw new er(e);
 		}
 	}
 	serializePrivateKey(e) {
 		try {
 			return Promise.resolve(e.key.buffer);
 		} catch (e) {
-			return Promise.reject(new Yn(e));
+			return Promise.reject(new $n(e));
 		}
 	}
 	async deserializePrivateKey(e) {
 		try {
 			return await this._importRawKey(O(e), !1);
 		} catch (e) {
-			throw new Xn(e);
+			throw new er(e);
 		}
 	}
 	async importKey(e, t, n) {
@@ -2898,7 +2901,7 @@ var Wr = class extends Hr {
 			if (t instanceof ArrayBuffer) throw Error("Invalid jwk key format");
 			return await this._importJWK(t, n);
 		} catch (e) {
-			throw new Xn(e);
+			throw new er(e);
 		}
 	}
 	async generateKeyPair() {
@@ -2907,120 +2910,120 @@ var Wr = class extends Hr {
 			try {
 				e = this._curve.utils.randomSecretKey();
 			} catch {
-				let t = await Cr(), n = new Uint8Array(this._nSk);
+				let t = await Dr(), n = new Uint8Array(this._nSk);
 				t.getRandomValues(n), e = n;
 			}
-			let t = new Gr(this._algName, e, "private", Mr), n = this._curve.getPublicKey(e);
+			let t = new Yr(this._algName, e, "private", Ir), n = this._curve.getPublicKey(e);
 			return {
-				publicKey: new Gr(this._algName, n, "public"),
+				publicKey: new Yr(this._algName, n, "public"),
 				privateKey: t
 			};
 		} catch (e) {
-			throw new ir(e);
+			throw new cr(e);
 		}
 	}
 	async deriveKeyPair(e) {
 		try {
-			let t = O(e), n = await this._hkdf.labeledExtract(D.buffer, Nr, new Uint8Array(t)), r = await this._hkdf.labeledExpand(n, Pr, D, this._nSk), i = new Gr(this._algName, new Uint8Array(r), "private", Mr);
+			let t = O(e), n = await this._hkdf.labeledExtract(D.buffer, Lr, new Uint8Array(t)), r = await this._hkdf.labeledExpand(n, Rr, D, this._nSk), i = new Yr(this._algName, new Uint8Array(r), "private", Ir);
 			return {
 				privateKey: i,
 				publicKey: await this.derivePublicKey(i)
 			};
 		} catch (e) {
-			throw new rr(e);
+			throw new sr(e);
 		}
 	}
 	derivePublicKey(e) {
 		try {
 			let t = this._curve.getPublicKey(e.key);
-			return Promise.resolve(new Gr(this._algName, t, "public"));
+			return Promise.resolve(new Yr(this._algName, t, "public"));
 		} catch (e) {
-			return Promise.reject(new Xn(e));
+			return Promise.reject(new er(e));
 		}
 	}
 	dh(e, t) {
 		try {
 			return Promise.resolve(this._curve.getSharedSecret(e.key, t.key).buffer);
 		} catch (e) {
-			return Promise.reject(new Yn(e));
+			return Promise.reject(new $n(e));
 		}
 	}
 	_importRawKey(e, t) {
 		return new Promise((n, r) => {
-			t && e.byteLength !== this._nPk && r(/* @__PURE__ */ Error("Invalid length of the key")), !t && e.byteLength !== this._nSk && r(/* @__PURE__ */ Error("Invalid length of the key")), n(new Gr(this._algName, new Uint8Array(e), t ? "public" : "private", t ? [] : Mr));
+			t && e.byteLength !== this._nPk && r(/* @__PURE__ */ Error("Invalid length of the key")), !t && e.byteLength !== this._nSk && r(/* @__PURE__ */ Error("Invalid length of the key")), n(new Yr(this._algName, new Uint8Array(e), t ? "public" : "private", t ? [] : Ir));
 		});
 	}
 	_importJWK(e, t) {
 		return new Promise((n, r) => {
-			e.kty !== "OKP" && r(/* @__PURE__ */ Error(`Invalid kty: ${e.kty}`)), e.crv !== this._algName && r(/* @__PURE__ */ Error(`Invalid crv: ${e.crv}`)), t ? (e.d !== void 0 && r(/* @__PURE__ */ Error("Invalid key: `d` should not be set")), typeof e.x != "string" && r(/* @__PURE__ */ Error("Invalid key: `x` not found")), n(new Gr(this._algName, br(e.x), "public"))) : (typeof e.d != "string" && r(/* @__PURE__ */ Error("Invalid key: `d` not found")), n(new Gr(this._algName, br(e.d), "private", Mr)));
+			e.kty !== "OKP" && r(/* @__PURE__ */ Error(`Invalid kty: ${e.kty}`)), e.crv !== this._algName && r(/* @__PURE__ */ Error(`Invalid crv: ${e.crv}`)), t ? (e.d !== void 0 && r(/* @__PURE__ */ Error("Invalid key: `d` should not be set")), typeof e.x != "string" && r(/* @__PURE__ */ Error("Invalid key: `x` not found")), n(new Yr(this._algName, wr(e.x), "public"))) : (typeof e.d != "string" && r(/* @__PURE__ */ Error("Invalid key: `d` not found")), n(new Yr(this._algName, wr(e.d), "private", Ir)));
 		});
 	}
-}, qr = ["encrypt", "decrypt"];
+}, Zr = ["encrypt", "decrypt"];
 // node_modules/@hpke/common/esm/src/utils/noble.js
-function Jr(e) {
+function Qr(e) {
 	return e instanceof Uint8Array || ArrayBuffer.isView(e) && e.constructor.name === "Uint8Array";
 }
-function Yr(e, t = "") {
+function $r(e, t = "") {
 	if (!Number.isSafeInteger(e) || e < 0) {
 		let n = t && `"${t}" `;
 		throw Error(`${n}expected integer >0, got ${e}`);
 	}
 }
-function Xr(e, t, n = "") {
-	let r = Jr(e), i = e?.length, a = t !== void 0;
+function ei(e, t, n = "") {
+	let r = Qr(e), i = e?.length, a = t !== void 0;
 	if (!r || a && i !== t) {
 		let o = n && `"${n}" `, s = a ? ` of length ${t}` : "", c = r ? `length=${i}` : `type=${typeof e}`;
 		throw Error(o + "expected Uint8Array" + s + ", got " + c);
 	}
 	return e;
 }
-function Zr(e) {
+function ti(e) {
 	if (typeof e == "bigint") {
-		if (!ti(e)) throw Error("positive bigint expected, got " + e);
-	} else Yr(e);
+		if (!ai(e)) throw Error("positive bigint expected, got " + e);
+	} else $r(e);
 	return e;
 }
 (/* @__PURE__ */ new Uint8Array((/* @__PURE__ */ new Uint32Array([287454020])).buffer))[0];
-function Qr(e) {
-	Xr(e);
-	let t = fr;
+function ni(e) {
+	ei(e);
+	let t = gr;
 	for (let n = e.length - 1; n >= 0; n--) t = t << 8n | BigInt(e[n]);
 	return t;
 }
-function $r(e, t) {
-	Yr(t);
-	let n = BigInt(Zr(e)), r = new Uint8Array(t);
+function ri(e, t) {
+	$r(t);
+	let n = BigInt(ti(e)), r = new Uint8Array(t);
 	for (let e = 0; e < t; e++) r[e] = Number(n & 255n), n >>= 8n;
 	if (n !== 0n) throw Error("number too large");
 	return r;
 }
-function ei(e) {
+function ii(e) {
 	return Uint8Array.from(e);
 }
-function ti(e) {
+function ai(e) {
 	return typeof e == "bigint" && 0n <= e;
 }
-function ni(e, t, n) {
-	return ti(e) && ti(t) && ti(n) && t <= e && e < n;
+function oi(e, t, n) {
+	return ai(e) && ai(t) && ai(n) && t <= e && e < n;
 }
-function ri(e, t, n, r) {
-	if (!ni(t, n, r)) throw Error("expected valid " + e + ": " + n + " <= n < " + r + ", got " + t);
+function si(e, t, n, r) {
+	if (!oi(t, n, r)) throw Error("expected valid " + e + ": " + n + " <= n < " + r + ", got " + t);
 }
-function ii(e = 32) {
-	return Sr().getRandomValues(new Uint8Array(e));
+function ci(e = 32) {
+	return Er().getRandomValues(new Uint8Array(e));
 }
 // node_modules/@hpke/common/esm/src/curve/modular.js
-function ai(e, t) {
+function li(e, t) {
 	let n = e % t;
 	return n >= 0n ? n : t + n;
 }
-function oi(e, t, n) {
+function ui(e, t, n) {
 	let r = e;
-	for (; t-- > fr;) r *= r, r %= n;
+	for (; t-- > gr;) r *= r, r %= n;
 	return r;
 }
 // node_modules/@hpke/common/esm/src/curve/curve.js
-function si(e, t) {
+function di(e, t) {
 	return function(n) {
 		let r = e(n);
 		return {
@@ -3030,10 +3033,10 @@ function si(e, t) {
 	};
 }
 // node_modules/@hpke/common/esm/src/curve/montgomery.js
-function ci(e, t) {
-	return e + t - (t >> pr << pr);
+function fi(e, t) {
+	return e + t - (t >> _r << _r);
 }
-function li(e) {
+function pi(e) {
 	let t = 6n * e;
 	return (n, r, i) => {
 		let a = r + i, o = ((t + i - r) * n + r) % e;
@@ -3043,7 +3046,7 @@ function li(e) {
 		};
 	};
 }
-function ui(e) {
+function mi(e) {
 	if (!e || typeof e != "object") throw Error("expected valid options object");
 	for (let t of ["adjustScalarBytes", "powPminus2"]) {
 		let n = typeof e[t];
@@ -3051,32 +3054,32 @@ function ui(e) {
 	}
 	return Object.freeze({ ...e });
 }
-function di(e) {
-	let { P: t, type: n, adjustScalarBytes: r, powPminus2: i, randomBytes: a } = ui(e), o = n === "x25519";
+function hi(e) {
+	let { P: t, type: n, adjustScalarBytes: r, powPminus2: i, randomBytes: a } = mi(e), o = n === "x25519";
 	if (!o && n !== "x448") throw Error("invalid type");
-	let s = a || ii, c = o ? 255 : 448, l = li(t), u = o ? 32 : 56, d = o ? 9n : 5n, f = o ? 121665n : 39081n, p = o ? mr ** 254n : mr ** 447n, m = p + (o ? 8n * mr ** 251n - pr : 4n * mr ** 445n - pr) + pr, h = (e) => ai(e, t), g = _(d);
+	let s = a || ci, c = o ? 255 : 448, l = pi(t), u = o ? 32 : 56, d = o ? 9n : 5n, f = o ? 121665n : 39081n, p = o ? vr ** 254n : vr ** 447n, m = p + (o ? 8n * vr ** 251n - _r : 4n * vr ** 445n - _r) + _r, h = (e) => li(e, t), g = _(d);
 	function _(e) {
-		return $r(h(e), u);
+		return ri(h(e), u);
 	}
-	let ee = o ? (pr << 255n) - pr : fr;
+	let ee = o ? (_r << 255n) - _r : gr;
 	function te(e) {
-		Xr(e, u, "uCoordinate");
-		let t = Qr(e);
+		ei(e, u, "uCoordinate");
+		let t = ni(e);
 		return o && (t &= ee), h(t);
 	}
 	function ne(e) {
-		return Qr(r(ei(Xr(e, u, "scalar"))));
+		return ni(r(ii(ei(e, u, "scalar"))));
 	}
 	let v = new Set(o ? [
-		fr,
-		pr,
-		t - pr,
+		gr,
+		_r,
+		t - _r,
 		325606250916557431795983626356110631294008115727848805560023387167927233504n,
 		39382357235489614581723060781553021112529911719440698176882885853963445705823n
 	] : [
-		fr,
-		pr,
-		t - pr
+		gr,
+		_r,
+		t - _r
 	]);
 	function y(e, t) {
 		let n = te(t);
@@ -3093,15 +3096,15 @@ function di(e) {
 	}
 	let x = re, S = y;
 	function C(e, n) {
-		ri("u", e, fr, t), ri("scalar", n, p, m);
-		let r = n, a = e, o = pr, s = fr, u = e, d = pr, g = r ^ r >> pr;
+		si("u", e, gr, t), si("scalar", n, p, m);
+		let r = n, a = e, o = _r, s = gr, u = e, d = _r, g = r ^ r >> _r;
 		for (let e = c - 1; e >= 0; e--) {
-			let n = ci(t, g >> BigInt(e));
+			let n = fi(t, g >> BigInt(e));
 			({x_2: o, x_3: u} = l(n, o, u)), {x_2: s, x_3: d} = l(n, s, d);
 			let r = o + s, i = h(r * r), c = o - s, p = h(c * c), m = i - p, _ = u + d, ee = u - d, te = h(ee * r), ne = h(_ * c), v = te + ne, y = te - ne;
 			u = h(v * v), d = h(a * h(y * y)), o = h(i * p), s = h(m * (i + f * m));
 		}
-		let _ = ci(t, r);
+		let _ = fi(t, r);
 		({x_2: o, x_3: u} = l(_, o, u)), {x_2: s, x_3: d} = l(_, s, d);
 		let ee = i(s);
 		return h(o * ee);
@@ -3110,9 +3113,9 @@ function di(e) {
 		secretKey: u,
 		publicKey: u,
 		seed: u
-	}, ae = (e) => (e === void 0 && (e = s(u)), Xr(e, ie.seed, "seed"), e), w = { randomSecretKey: ae };
+	}, ae = (e) => (e === void 0 && (e = s(u)), ei(e, ie.seed, "seed"), e), w = { randomSecretKey: ae };
 	return Object.freeze({
-		keygen: si(ae, x),
+		keygen: di(ae, x),
 		getSharedSecret: S,
 		getPublicKey: x,
 		scalarMult: y,
@@ -3123,34 +3126,34 @@ function di(e) {
 	});
 }
 // node_modules/@hpke/common/esm/src/curve/x25519.js
-var fi = 1n, pi = 2n, mi = 3n, hi = 5n, gi = 57896044618658097711785492504343953926634992332820282019728792003956564819949n;
-function _i(e) {
-	let t = 10n, n = 80n, r = gi, i = e * e % r * e % r, a = oi(oi(i, pi, r) * i % r, fi, r) * e % r, o = oi(a, hi, r) * a % r, s = oi(o, t, r) * o % r, c = oi(s, 20n, r) * s % r, l = oi(c, 40n, r) * c % r;
+var gi = 1n, _i = 2n, vi = 3n, yi = 5n, bi = 57896044618658097711785492504343953926634992332820282019728792003956564819949n;
+function xi(e) {
+	let t = 10n, n = 80n, r = bi, i = e * e % r * e % r, a = ui(ui(i, _i, r) * i % r, gi, r) * e % r, o = ui(a, yi, r) * a % r, s = ui(o, t, r) * o % r, c = ui(s, 20n, r) * s % r, l = ui(c, 40n, r) * c % r;
 	return {
-		pow_p_5_8: oi(oi(oi(oi(l, n, r) * l % r, n, r) * l % r, t, r) * o % r, pi, r) * e % r,
+		pow_p_5_8: ui(ui(ui(ui(l, n, r) * l % r, n, r) * l % r, t, r) * o % r, _i, r) * e % r,
 		b2: i
 	};
 }
-function vi(e) {
+function Si(e) {
 	return e[0] &= 248, e[31] &= 127, e[31] |= 64, e;
 }
-var yi = /* @__PURE__ */ (() => {
-	let e = gi;
-	return di({
+var Ci = /* @__PURE__ */ (() => {
+	let e = bi;
+	return hi({
 		P: e,
 		type: "x25519",
 		powPminus2: (t) => {
-			let { pow_p_5_8: n, b2: r } = _i(t);
-			return ai(oi(n, mi, e) * r, e);
+			let { pow_p_5_8: n, b2: r } = xi(t);
+			return li(ui(n, vi, e) * r, e);
 		},
-		adjustScalarBytes: vi
+		adjustScalarBytes: Si
 	});
-})(), bi = /* @__PURE__ */ n({
-	createKem: () => xi,
-	derivePublicKey: () => Si
+})(), wi = /* @__PURE__ */ n({
+	createKem: () => Ti,
+	derivePublicKey: () => Ei
 });
-function xi() {
-	let e = new Or(), t = new jr(ur.DhkemX25519HkdfSha256, new Kr("X25519", 32, yi, e), e);
+function Ti() {
+	let e = new Mr(), t = new Fr(mr.DhkemX25519HkdfSha256, new Xr("X25519", 32, Ci, e), e);
 	return Object.assign(t, {
 		secretSize: 32,
 		encSize: 32,
@@ -3158,23 +3161,23 @@ function xi() {
 		privateKeySize: 32
 	});
 }
-var Si = async (e) => yi.getPublicKey(e), Ci = Object.freeze, wi = 57896044618658097711785492504343953926634992332820282019728792003956564819949n, Ti = 7237005577332262213973186563042994240857116359379907606001950938285454250989n, Ei = 37095705934669439343138083508754565189542113879843219016388785533085940283555n, Di = 15112221349535400772501151409588531511454012693041857206046113283949847762202n, Oi = 46316835694926478169428394003475163141307993866256225615783033603165251855960n, ki = wi - 1n, Ai = Ci({
-	p: wi,
-	n: Ti,
+var Ei = async (e) => Ci.getPublicKey(e), Di = Object.freeze, Oi = 57896044618658097711785492504343953926634992332820282019728792003956564819949n, ki = 7237005577332262213973186563042994240857116359379907606001950938285454250989n, Ai = 37095705934669439343138083508754565189542113879843219016388785533085940283555n, ji = 15112221349535400772501151409588531511454012693041857206046113283949847762202n, Mi = 46316835694926478169428394003475163141307993866256225615783033603165251855960n, Ni = Oi - 1n, Pi = Di({
+	p: Oi,
+	n: ki,
 	h: 8n,
-	a: ki,
-	d: Ei,
-	Gx: Di,
-	Gy: Oi
-}), ji = 32, Mi = (e) => e instanceof Uint8Array || ArrayBuffer.isView(e) && e.constructor.name === "Uint8Array" && e.BYTES_PER_ELEMENT === 1, Ni = (e, t, n = "") => {
-	if (Mi(e) && (t === void 0 || e.length === t)) return e;
-	let r = Mi(e), i = t === void 0 ? "" : ` of length ${t}`, a = r ? `length=${e.length}` : `type=${typeof e}`, o = (n ? `"${n}" ` : "") + "expected Uint8Array" + i + ", got " + a;
+	a: Ni,
+	d: Ai,
+	Gx: ji,
+	Gy: Mi
+}), Fi = 32, Ii = (e) => e instanceof Uint8Array || ArrayBuffer.isView(e) && e.constructor.name === "Uint8Array" && e.BYTES_PER_ELEMENT === 1, Li = (e, t, n = "") => {
+	if (Ii(e) && (t === void 0 || e.length === t)) return e;
+	let r = Ii(e), i = t === void 0 ? "" : ` of length ${t}`, a = r ? `length=${e.length}` : `type=${typeof e}`, o = (n ? `"${n}" ` : "") + "expected Uint8Array" + i + ", got " + a;
 	throw r ? RangeError(o) : TypeError(o);
-}, Pi = (e, t = "", n) => Uint8Array.from(Ni(e, n, t)), Fi = (e, t) => e.toString(16).padStart(t, "0"), Ii = (e) => {
+}, Ri = (e, t = "", n) => Uint8Array.from(Li(e, n, t)), zi = (e, t) => e.toString(16).padStart(t, "0"), Bi = (e) => {
 	let t = "";
-	for (let n of Ni(e)) t += Fi(n, 2);
+	for (let n of Li(e)) t += zi(n, 2);
 	return t;
-}, Li = (e) => {
+}, Vi = (e) => {
 	let t = "hex invalid";
 	if (typeof e != "string") throw TypeError(t);
 	if (e.length % 2 || !/^[\da-f]*$/i.test(e)) throw RangeError(t);
@@ -3184,25 +3187,25 @@ var Si = async (e) => yi.getPublicKey(e), Ci = Object.freeze, wi = 5789604461865
 		n[t] = ((i & 15) + (i >> 6) * 9) * 16 + (a & 15) + (a >> 6) * 9;
 	}
 	return n;
-}, Ri = (...e) => {
+}, Hi = (...e) => {
 	let t = 0;
-	for (let n of e) t += Ni(n).length;
+	for (let n of e) t += Li(n).length;
 	let n = new Uint8Array(t), r = 0;
 	for (let t of e) n.set(t, r), r += t.length;
 	return n;
-}, zi = (e = ji) => {
+}, Ui = (e = Fi) => {
 	let t = globalThis?.crypto;
 	if (typeof t?.getRandomValues != "function") throw Error("crypto.getRandomValues must be defined, consider polyfill");
 	return t.getRandomValues(new Uint8Array(e));
-}, Bi = (e, t, n, r = "bad number: out of range") => {
+}, Wi = (e, t, n, r = "bad number: out of range") => {
 	if (typeof e != "bigint") throw TypeError(r);
 	if (t <= e && e < n) return e;
 	throw RangeError(r);
-}, k = (e, t = wi) => (e %= t) >= 0n ? e : t + e, Vi = (1n << 255n) - 1n, A = (e) => {
+}, k = (e, t = Oi) => (e %= t) >= 0n ? e : t + e, Gi = (1n << 255n) - 1n, A = (e) => {
 	if (e < 0n) throw RangeError("negative coordinate");
-	let t = (e >> 255n) * 19n + (e & Vi);
-	return t = (t >> 255n) * 19n + (t & Vi), t % wi;
-}, Hi = (e) => k(e, Ti), Ui = (e, t) => {
+	let t = (e >> 255n) * 19n + (e & Gi);
+	return t = (t >> 255n) * 19n + (t & Gi), t % Oi;
+}, Ki = (e) => k(e, ki), qi = (e, t) => {
 	if (e === 0n) throw Error("invert: expected non-zero number");
 	if (t <= 1n) throw Error("invert: expected modulus > 1, got " + t);
 	let n = k(e, t), r = t, i = 0n, a = 1n;
@@ -3212,14 +3215,14 @@ var Si = async (e) => yi.getPublicKey(e), Ci = Object.freeze, wi = 5789604461865
 	}
 	if (r !== 1n) throw Error("invert: does not exist");
 	return k(i, t);
-}, Wi = (e) => {
-	let t = pa[e];
+}, Ji = (e) => {
+	let t = _a[e];
 	if (typeof t != "function") throw Error("hashes." + e + " not set");
 	return t;
-}, Gi = async (e, ...t) => Ni(await Wi(e)(Ri(...t)), 64, "digest"), Ki = (e) => {
-	if (e instanceof Ji) return e;
+}, Yi = async (e, ...t) => Li(await Ji(e)(Hi(...t)), 64, "digest"), Xi = (e) => {
+	if (e instanceof Qi) return e;
 	throw TypeError("Point expected");
-}, qi = 2n ** 256n, Ji = class e {
+}, Zi = 2n ** 256n, Qi = class e {
 	static BASE;
 	static ZERO;
 	X;
@@ -3227,28 +3230,28 @@ var Si = async (e) => yi.getPublicKey(e), Ci = Object.freeze, wi = 5789604461865
 	Z;
 	T;
 	constructor(e, t, n, r) {
-		let i = qi;
-		this.X = Bi(e, 0n, i), this.Y = Bi(t, 0n, i), this.Z = Bi(n, 1n, i), this.T = Bi(r, 0n, i), Ci(this);
+		let i = Zi;
+		this.X = Wi(e, 0n, i), this.Y = Wi(t, 0n, i), this.Z = Wi(n, 1n, i), this.T = Wi(r, 0n, i), Di(this);
 	}
 	static CURVE() {
-		return Ai;
+		return Pi;
 	}
 	static fromAffine(t) {
 		return new e(t.x, t.y, 1n, A(t.x * t.y));
 	}
 	static fromBytes(t, n = !1) {
-		let r = Pi(t, "point", ji), i = r[31];
+		let r = Ri(t, "point", Fi), i = r[31];
 		r[31] = i & -129;
-		let a = Qi(r);
-		n || Bi(a, 0n, wi);
-		let o = A(a * a), { isValid: s, value: c } = na(k(o - 1n), A(Ei * o + 1n));
+		let a = na(r);
+		n || Wi(a, 0n, Oi);
+		let o = A(a * a), { isValid: s, value: c } = oa(k(o - 1n), A(Ai * o + 1n));
 		if (!s) throw Error("bad point: y not sqrt");
 		let l = !!(i & 128);
 		if (!n && c === 0n && l) throw Error("bad point: x==0, isLastByteOdd");
 		return l !== !!(c & 1n) && (c = k(-c)), new e(c, a, 1n, A(c * a));
 	}
 	static fromHex(t, n) {
-		return e.fromBytes(Li(t), n);
+		return e.fromBytes(Vi(t), n);
 	}
 	get x() {
 		return this.toAffine().x;
@@ -3257,7 +3260,7 @@ var Si = async (e) => yi.getPublicKey(e), Ci = Object.freeze, wi = 5789604461865
 		return this.toAffine().y;
 	}
 	assertValidity() {
-		let e = ki, t = Ei, n = this;
+		let e = Ni, t = Ai, n = this;
 		if (n.is0()) throw Error("bad point: ZERO");
 		let { X: r, Y: i, Z: a, T: o } = n, s = A(r * r), c = A(i * i), l = A(a * a), u = A(l * l);
 		if (A(l * (A(s * e) + c)) !== k(u + A(t * A(s * c)))) throw Error("bad point: equation left != right (1)");
@@ -3265,31 +3268,31 @@ var Si = async (e) => yi.getPublicKey(e), Ci = Object.freeze, wi = 5789604461865
 		return this;
 	}
 	equals(e) {
-		let { X: t, Y: n, Z: r } = this, { X: i, Y: a, Z: o } = Ki(e);
+		let { X: t, Y: n, Z: r } = this, { X: i, Y: a, Z: o } = Xi(e);
 		return A(t * o) === A(i * r) && A(n * o) === A(a * r);
 	}
 	is0() {
-		return this.equals(Xi);
+		return this.equals(ea);
 	}
 	negate() {
 		return new e(k(-this.X), this.Y, this.Z, k(-this.T));
 	}
 	double() {
-		let { X: t, Y: n, Z: r } = this, i = ki, a = A(t * t), o = A(n * n), s = A(2n * r * r), c = A(i * a), l = k(t + n), u = k(A(l * l) - a - o), d = k(c + o), f = k(d - s), p = k(c - o), m = A(u * f), h = A(d * p), g = A(u * p), _ = A(f * d);
+		let { X: t, Y: n, Z: r } = this, i = Ni, a = A(t * t), o = A(n * n), s = A(2n * r * r), c = A(i * a), l = k(t + n), u = k(A(l * l) - a - o), d = k(c + o), f = k(d - s), p = k(c - o), m = A(u * f), h = A(d * p), g = A(u * p), _ = A(f * d);
 		return new e(m, h, _, g);
 	}
 	add(t) {
-		let { X: n, Y: r, Z: i, T: a } = this, { X: o, Y: s, Z: c, T: l } = Ki(t), u = ki, d = Ei, f = A(n * o), p = A(r * s), m = A(A(a * d) * l), h = A(i * c), g = k(A(k(n + r) * k(o + s)) - f - p), _ = k(h - m), ee = k(h + m), te = k(p - A(u * f)), ne = A(g * _), v = A(ee * te), y = A(g * te), b = A(_ * ee);
+		let { X: n, Y: r, Z: i, T: a } = this, { X: o, Y: s, Z: c, T: l } = Xi(t), u = Ni, d = Ai, f = A(n * o), p = A(r * s), m = A(A(a * d) * l), h = A(i * c), g = k(A(k(n + r) * k(o + s)) - f - p), _ = k(h - m), ee = k(h + m), te = k(p - A(u * f)), ne = A(g * _), v = A(ee * te), y = A(g * te), b = A(_ * ee);
 		return new e(ne, v, b, y);
 	}
 	subtract(e) {
-		return this.add(Ki(e).negate());
+		return this.add(Xi(e).negate());
 	}
 	multiply(e, t = !0) {
-		if (!t && e === 0n || (Bi(e, 1n, Ti), !t && this.is0())) return Xi;
+		if (!t && e === 0n || (Wi(e, 1n, ki), !t && this.is0())) return ea;
 		if (e === 1n) return this;
-		if (this.equals(Yi)) return ya(e).p;
-		let n = Xi, r = Yi, i = this;
+		if (this.equals($i)) return Ca(e).p;
+		let n = ea, r = $i, i = this;
 		for (let a = 0; t ? a < 256 : e > 0n; a++) e & 1n ? n = n.add(i) : t && (r = r.add(i)), i = i.double(), e >>= 1n;
 		return n;
 	}
@@ -3298,11 +3301,11 @@ var Si = async (e) => yi.getPublicKey(e), Ci = Object.freeze, wi = 5789604461865
 	}
 	toAffine() {
 		let { X: e, Y: t, Z: n } = this;
-		if (this.equals(Xi)) return {
+		if (this.equals(ea)) return {
 			x: 0n,
 			y: 1n
 		};
-		let r = Ui(n, wi);
+		let r = qi(n, Oi);
 		if (A(n * r) !== 1n) throw Error("invalid inverse");
 		return {
 			x: A(e * r),
@@ -3310,11 +3313,11 @@ var Si = async (e) => yi.getPublicKey(e), Ci = Object.freeze, wi = 5789604461865
 		};
 	}
 	toBytes() {
-		let { x: e, y: t } = this.toAffine(), n = Zi(t);
+		let { x: e, y: t } = this.toAffine(), n = ta(t);
 		return n[31] |= e & 1n ? 128 : 0, n;
 	}
 	toHex() {
-		return Ii(this.toBytes());
+		return Bi(this.toBytes());
 	}
 	clearCofactor() {
 		return this.multiply(8n, !1);
@@ -3323,27 +3326,27 @@ var Si = async (e) => yi.getPublicKey(e), Ci = Object.freeze, wi = 5789604461865
 		return this.clearCofactor().is0();
 	}
 	isTorsionFree() {
-		return this.multiply(Ti / 2n, !1).double().add(this).is0();
+		return this.multiply(ki / 2n, !1).double().add(this).is0();
 	}
-}, Yi = new Ji(Di, Oi, 1n, k(Di * Oi)), Xi = new Ji(0n, 1n, 1n, 0n);
-Ji.BASE = Yi, Ji.ZERO = Xi;
-var Zi = (e) => Li(Fi(Bi(e, 0n, qi), 64)).reverse(), Qi = (e) => BigInt("0x" + Ii(Uint8Array.from(Ni(e)).reverse())), $i = (e, t) => {
+}, $i = new Qi(ji, Mi, 1n, k(ji * Mi)), ea = new Qi(0n, 1n, 1n, 0n);
+Qi.BASE = $i, Qi.ZERO = ea;
+var ta = (e) => Vi(zi(Wi(e, 0n, Zi), 64)).reverse(), na = (e) => BigInt("0x" + Bi(Uint8Array.from(Li(e)).reverse())), ra = (e, t) => {
 	let n = e;
 	for (; t-- > 0;) n = A(n * n);
 	return n;
-}, ea = (e) => {
-	let t = A(A(e * e) * e), n = A($i(A($i(t, 2) * t), 1) * e), r = A($i(n, 5) * n), i = A($i(r, 10) * r), a = A($i(i, 20) * i), o = A($i(a, 40) * a);
-	return A($i(A($i(A($i(A($i(o, 80) * o), 80) * o), 10) * r), 2) * e);
-}, ta = 19681161376707505956807079304988542015446066515923890162744021073123829784752n, na = (e, t) => {
-	let n = A(t * A(t * t)), r = A(e * A(n * ea(A(e * A(A(n * n) * t))))), i = A(t * A(r * r)), a = r, o = A(r * ta), s = i === e, c = i === k(-e), l = i === k(-e * ta);
+}, ia = (e) => {
+	let t = A(A(e * e) * e), n = A(ra(A(ra(t, 2) * t), 1) * e), r = A(ra(n, 5) * n), i = A(ra(r, 10) * r), a = A(ra(i, 20) * i), o = A(ra(a, 40) * a);
+	return A(ra(A(ra(A(ra(A(ra(o, 80) * o), 80) * o), 10) * r), 2) * e);
+}, aa = 19681161376707505956807079304988542015446066515923890162744021073123829784752n, oa = (e, t) => {
+	let n = A(t * A(t * t)), r = A(e * A(n * ia(A(e * A(A(n * n) * t))))), i = A(t * A(r * r)), a = r, o = A(r * aa), s = i === e, c = i === k(-e), l = i === k(-e * aa);
 	return s && (r = a), (c || l) && (r = o), (k(r) & 1n) == 1n && (r = k(-r)), {
 		isValid: s || c,
 		value: r
 	};
-}, ra = (e) => Hi(Qi(e)), ia = (e) => {
-	let t = Pi(e), n = t.slice(0, 32);
+}, sa = (e) => Ki(na(e)), ca = (e) => {
+	let t = Ri(e), n = t.slice(0, 32);
 	n[0] &= 248, n[31] &= 127, n[31] |= 64;
-	let r = t.slice(32), i = ra(n), a = Yi.multiply(i);
+	let r = t.slice(32), i = sa(n), a = $i.multiply(i);
 	return {
 		head: n,
 		prefix: r,
@@ -3351,77 +3354,77 @@ var Zi = (e) => Li(Fi(Bi(e, 0n, qi), 64)).reverse(), Qi = (e) => BigInt("0x" + I
 		point: a,
 		pointBytes: a.toBytes()
 	};
-}, aa = (e) => Gi("sha512Async", Ni(e, ji, "secretKey")).then(ia), oa = (e) => aa(e).then((e) => e.pointBytes), sa = async (e) => e[1](await Gi("sha512Async", e[0])), ca = (e, t, n) => {
-	let { pointBytes: r, scalar: i } = e, a = ra(t), o = Yi.multiply(a).toBytes();
-	return [Ri(o, r, n), (e) => {
-		let t = Hi(a + ra(e) * i);
-		return Ni(Ri(o, Zi(t)), 64);
+}, la = (e) => Yi("sha512Async", Li(e, Fi, "secretKey")).then(ca), ua = (e) => la(e).then((e) => e.pointBytes), da = async (e) => e[1](await Yi("sha512Async", e[0])), fa = (e, t, n) => {
+	let { pointBytes: r, scalar: i } = e, a = sa(t), o = $i.multiply(a).toBytes();
+	return [Hi(o, r, n), (e) => {
+		let t = Ki(a + sa(e) * i);
+		return Li(Hi(o, ta(t)), 64);
 	}];
-}, la = async (e, t) => {
-	let n = Pi(e, "message"), r = await aa(t);
-	return sa(ca(r, await Gi("sha512Async", r.prefix, n), n));
-}, ua = (e) => {
+}, pa = async (e, t) => {
+	let n = Ri(e, "message"), r = await la(t);
+	return da(fa(r, await Yi("sha512Async", r.prefix, n), n));
+}, ma = (e) => {
 	if (typeof e != "object" || !e) throw TypeError("expected valid options object");
 	return e.zip215 ?? !0;
-}, da = (e, t, n, r) => {
-	e = Ni(e, 64, "signature"), t = Ni(t, void 0, "message"), n = Ni(n, ji, "publicKey");
-	let i = ua(r), a = e.subarray(0, ji), o = Qi(e.subarray(ji, 64)), s, c, l, u = Uint8Array.of(), d = !1;
+}, ha = (e, t, n, r) => {
+	e = Li(e, 64, "signature"), t = Li(t, void 0, "message"), n = Li(n, Fi, "publicKey");
+	let i = ma(r), a = e.subarray(0, Fi), o = na(e.subarray(Fi, 64)), s, c, l, u = Uint8Array.of(), d = !1;
 	try {
-		s = Ji.fromBytes(n, i), c = Ji.fromBytes(a, i), l = Yi.multiply(o, !1), u = Ri(a, n, t), d = !0;
+		s = Qi.fromBytes(n, i), c = Qi.fromBytes(a, i), l = $i.multiply(o, !1), u = Hi(a, n, t), d = !0;
 	} catch {}
 	return [u, (e) => {
 		if (!d || !i && s.isSmallOrder()) return !1;
-		let t = ra(e);
+		let t = sa(e);
 		return c.add(s.multiply(t, !1)).subtract(l).clearCofactor().is0();
 	}];
-}, fa = async (e, t, n, r = {}) => sa(da(e, t, n, r)), pa = {
+}, ga = async (e, t, n, r = {}) => da(ha(e, t, n, r)), _a = {
 	sha512Async: async (e) => {
 		let t = globalThis?.crypto?.subtle;
 		if (!t) throw Error("crypto.subtle must be defined, consider polyfill");
-		return new Uint8Array(await t.digest("SHA-512", Ri(e)));
+		return new Uint8Array(await t.digest("SHA-512", Hi(e)));
 	},
 	sha512: void 0
-}, ma = (e) => Ni(e === void 0 ? zi() : e, ji, "seed"), ha = async (e) => {
-	let t = ma(e);
+}, va = (e) => Li(e === void 0 ? Ui() : e, Fi, "seed"), ya = async (e) => {
+	let t = va(e);
 	return {
 		secretKey: t,
-		publicKey: await oa(t)
+		publicKey: await ua(t)
 	};
-}, ga = () => {
-	let e = [], t = Yi, n;
+}, ba = () => {
+	let e = [], t = $i, n;
 	for (let r = 0; r < 33; r++) {
 		n = t, e.push(n);
 		for (let r = 1; r < 128; r++) n = n.add(t), e.push(n);
 		t = n.double();
 	}
 	return e;
-}, _a = void 0, va = (e, t) => {
+}, xa = void 0, Sa = (e, t) => {
 	let n = t.negate();
 	return e ? n : t;
-}, ya = (e) => {
-	let t = _a ||= ga(), n = Xi, r = Yi;
+}, Ca = (e) => {
+	let t = xa ||= ba(), n = ea, r = $i;
 	for (let i = 0; i < 33; i++) {
 		let a = Number(e & 255n);
 		e >>= 8n, a > 128 && (a -= 256, e += 1n);
 		let o = i * 128, s = o + Math.abs(a) - 1, c = i % 2 != 0, l = a < 0;
-		a === 0 ? r = r.add(va(c, t[o])) : n = n.add(va(l, t[s]));
+		a === 0 ? r = r.add(Sa(c, t[o])) : n = n.add(Sa(l, t[s]));
 	}
 	if (e !== 0n) throw Error("invalid wnaf");
 	return {
 		p: n,
 		f: r
 	};
-}, ba = /* @__PURE__ */ n({ ed25519: () => xa }), xa = {
+}, wa = /* @__PURE__ */ n({ ed25519: () => Ta }), Ta = {
 	async keygen() {
-		let { publicKey: e, secretKey: t } = await ha();
+		let { publicKey: e, secretKey: t } = await ya();
 		return {
 			publicKey: e,
 			signKey: t
 		};
 	},
-	sign: (e, t) => la(t, e),
-	verify: (e, t, n) => fa(n, t, e, { zip215: !1 })
-}, Sa = (e) => e, Ca = {
+	sign: (e, t) => pa(t, e),
+	verify: (e, t, n) => ga(n, t, e, { zip215: !1 })
+}, Ea = (e) => e, Da = {
 	async keygen() {
 		let { publicKey: e, privateKey: t } = await crypto.subtle.generateKey("Ed25519", !0, ["sign", "verify"]);
 		return {
@@ -3430,22 +3433,22 @@ var Zi = (e) => Li(Fi(Bi(e, 0n, qi), 64)).reverse(), Qi = (e) => BigInt("0x" + I
 		};
 	},
 	async sign(e, t) {
-		let n = await crypto.subtle.importKey("pkcs8", Sa(e), "Ed25519", !1, ["sign"]);
-		return new Uint8Array(await crypto.subtle.sign("Ed25519", n, Sa(t)));
+		let n = await crypto.subtle.importKey("pkcs8", Ea(e), "Ed25519", !1, ["sign"]);
+		return new Uint8Array(await crypto.subtle.sign("Ed25519", n, Ea(t)));
 	},
 	async verify(e, t, n) {
-		let r = await crypto.subtle.importKey("raw", Sa(e), "Ed25519", !1, ["verify"]);
-		return crypto.subtle.verify("Ed25519", r, Sa(n), Sa(t));
+		let r = await crypto.subtle.importKey("raw", Ea(e), "Ed25519", !1, ["verify"]);
+		return crypto.subtle.verify("Ed25519", r, Ea(n), Ea(t));
 	}
-}, wa;
-async function Ta() {
-	let { publicKey: e, signKey: t } = await Ca.keygen();
-	return Ca.verify(e, e, await Ca.sign(t, e));
+}, Oa;
+async function ka() {
+	let { publicKey: e, signKey: t } = await Da.keygen();
+	return Da.verify(e, e, await Da.sign(t, e));
 }
-async function Ea() {
-	return wa ??= Ta().catch(() => !1), await wa ? Ca : (await ba).ed25519;
+async function Aa() {
+	return Oa ??= ka().catch(() => !1), await Oa ? Da : (await wa).ed25519;
 }
-var Da = async (...e) => (await Ea()).verify(...e), Oa = class extends cr {
+var ja = async (...e) => (await Aa()).verify(...e), Ma = class extends fr {
 	constructor(e) {
 		super(), Object.defineProperty(this, "_rawKey", {
 			enumerable: !0,
@@ -3484,15 +3487,15 @@ var Da = async (...e) => (await Ea()).verify(...e), Oa = class extends cr {
 		new Uint8Array(this._rawKey).fill(0), this._key = e;
 	}
 	async _importKey(e) {
-		return await this._api.importKey("raw", e, { name: "AES-GCM" }, !0, qr);
+		return await this._api.importKey("raw", e, { name: "AES-GCM" }, !0, Zr);
 	}
-}, ka = class {
+}, Na = class {
 	constructor() {
 		Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: dr.Aes128Gcm
+			value: hr.Aes128Gcm
 		}), Object.defineProperty(this, "keySize", {
 			enumerable: !0,
 			configurable: !0,
@@ -3511,15 +3514,15 @@ var Da = async (...e) => (await Ea()).verify(...e), Oa = class extends cr {
 		});
 	}
 	createEncryptionContext(e) {
-		return new Oa(e);
+		return new Ma(e);
 	}
-}, Aa = class extends ka {
+}, Pa = class extends Na {
 	constructor() {
 		super(...arguments), Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: dr.Aes256Gcm
+			value: hr.Aes256Gcm
 		}), Object.defineProperty(this, "keySize", {
 			enumerable: !0,
 			configurable: !0,
@@ -3537,13 +3540,13 @@ var Da = async (...e) => (await Ea()).verify(...e), Oa = class extends cr {
 			value: 16
 		});
 	}
-}, ja = class {
+}, Fa = class {
 	constructor() {
 		Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: dr.ExportOnly
+			value: hr.ExportOnly
 		}), Object.defineProperty(this, "keySize", {
 			enumerable: !0,
 			configurable: !0,
@@ -3562,21 +3565,21 @@ var Da = async (...e) => (await Ea()).verify(...e), Oa = class extends cr {
 		});
 	}
 	createEncryptionContext(e) {
-		throw new ir("Export only");
+		throw new cr("Export only");
 	}
 };
 // node_modules/@hpke/core/esm/src/utils/emitNotSupported.js
-function Ma() {
+function Ia() {
 	return new Promise((e, t) => {
-		t(new ir("Not supported"));
+		t(new cr("Not supported"));
 	});
 }
 // node_modules/@hpke/core/esm/src/exporterContext.js
-var Na = new Uint8Array([
+var La = new Uint8Array([
 	115,
 	101,
 	99
-]), Pa = class {
+]), Ra = class {
 	constructor(e, t, n) {
 		Object.defineProperty(this, "_api", {
 			enumerable: !0,
@@ -3596,21 +3599,21 @@ var Na = new Uint8Array([
 		}), this._api = e, this._kdf = t, this.exporterSecret = n;
 	}
 	async seal(e, t) {
-		return await Ma();
+		return await Ia();
 	}
 	async open(e, t) {
-		return await Ma();
+		return await Ia();
 	}
 	async export(e, t) {
 		let n = O(e);
-		if (n.byteLength > 8192) throw new Jn("Too long exporter context");
+		if (n.byteLength > 8192) throw new Qn("Too long exporter context");
 		try {
-			return await this._kdf.labeledExpand(this.exporterSecret, Na, new Uint8Array(n), t);
+			return await this._kdf.labeledExpand(this.exporterSecret, La, new Uint8Array(n), t);
 		} catch (e) {
-			throw new $n(e);
+			throw new rr(e);
 		}
 	}
-}, Fa = class extends Pa {}, Ia = class extends Pa {
+}, za = class extends Ra {}, Ba = class extends Ra {
 	constructor(e, t, n, r) {
 		super(e, t, n), Object.defineProperty(this, "enc", {
 			enumerable: !0,
@@ -3619,7 +3622,7 @@ var Na = new Uint8Array([
 			value: void 0
 		}), this.enc = r;
 	}
-}, La = class extends Pa {
+}, Va = class extends Ra {
 	constructor(e, t, n) {
 		if (super(e, t, n.exporterSecret), Object.defineProperty(this, "_aead", {
 			enumerable: !0,
@@ -3656,36 +3659,14 @@ var Na = new Uint8Array([
 		};
 	}
 	computeNonce(e) {
-		let t = vr(e.seq, e.baseNonce.byteLength);
-		return wr(e.baseNonce, t).buffer;
+		let t = Sr(e.seq, e.baseNonce.byteLength);
+		return Or(e.baseNonce, t).buffer;
 	}
 	incrementSeq(e) {
-		if (e.seq > 2 ** 53 - 1) throw new nr("Message limit reached");
+		if (e.seq > 2 ** 53 - 1) throw new or("Message limit reached");
 		e.seq += 1;
 	}
-}, Ra = function(e, t, n, r) {
-	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
-	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
-	return n === "m" ? r : n === "a" ? r.call(e) : r ? r.value : t.get(e);
-}, za = function(e, t, n, r, i) {
-	if (r === "m") throw TypeError("Private method is not writable");
-	if (r === "a" && !i) throw TypeError("Private accessor was defined without a setter");
-	if (typeof t == "function" ? e !== t || !i : !t.has(e)) throw TypeError("Cannot write private member to an object whose class did not declare it");
-	return r === "a" ? i.call(e, n) : i ? i.value = n : t.set(e, n), n;
-}, Ba, Va = class {
-	constructor() {
-		Ba.set(this, Promise.resolve());
-	}
-	async lock() {
-		let e, t = new Promise((t) => {
-			e = t;
-		}), n = Ra(this, Ba, "f");
-		return za(this, Ba, t, "f"), await n, e;
-	}
-};
-Ba = /* @__PURE__ */ new WeakMap();
-// node_modules/@hpke/core/esm/src/recipientContext.js
-var Ha = function(e, t, n, r) {
+}, Ha = function(e, t, n, r) {
 	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
 	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
 	return n === "m" ? r : n === "a" ? r.call(e) : r ? r.value : t.get(e);
@@ -3694,25 +3675,19 @@ var Ha = function(e, t, n, r) {
 	if (r === "a" && !i) throw TypeError("Private accessor was defined without a setter");
 	if (typeof t == "function" ? e !== t || !i : !t.has(e)) throw TypeError("Cannot write private member to an object whose class did not declare it");
 	return r === "a" ? i.call(e, n) : i ? i.value = n : t.set(e, n), n;
-}, Wa, Ga = class extends La {
+}, Wa, Ga = class {
 	constructor() {
-		super(...arguments), Wa.set(this, void 0);
+		Wa.set(this, Promise.resolve());
 	}
-	async open(e, t = D.buffer) {
-		Ua(this, Wa, Ha(this, Wa, "f") ?? new Va(), "f");
-		let n = await Ha(this, Wa, "f").lock(), r;
-		try {
-			r = await this._ctx.key.open(this.computeNonce(this._ctx), O(e), O(t));
-		} catch (e) {
-			throw new tr(e);
-		} finally {
-			n();
-		}
-		return this.incrementSeq(this._ctx), r;
+	async lock() {
+		let e, t = new Promise((t) => {
+			e = t;
+		}), n = Ha(this, Wa, "f");
+		return Ua(this, Wa, t, "f"), await n, e;
 	}
 };
 Wa = /* @__PURE__ */ new WeakMap();
-// node_modules/@hpke/core/esm/src/senderContext.js
+// node_modules/@hpke/core/esm/src/recipientContext.js
 var Ka = function(e, t, n, r) {
 	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
 	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
@@ -3722,22 +3697,17 @@ var Ka = function(e, t, n, r) {
 	if (r === "a" && !i) throw TypeError("Private accessor was defined without a setter");
 	if (typeof t == "function" ? e !== t || !i : !t.has(e)) throw TypeError("Cannot write private member to an object whose class did not declare it");
 	return r === "a" ? i.call(e, n) : i ? i.value = n : t.set(e, n), n;
-}, Ja, Ya = class extends La {
-	constructor(e, t, n, r) {
-		super(e, t, n), Object.defineProperty(this, "enc", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: void 0
-		}), Ja.set(this, void 0), this.enc = r;
+}, Ja, Ya = class extends Va {
+	constructor() {
+		super(...arguments), Ja.set(this, void 0);
 	}
-	async seal(e, t = D.buffer) {
-		qa(this, Ja, Ka(this, Ja, "f") ?? new Va(), "f");
+	async open(e, t = D.buffer) {
+		qa(this, Ja, Ka(this, Ja, "f") ?? new Ga(), "f");
 		let n = await Ka(this, Ja, "f").lock(), r;
 		try {
-			r = await this._ctx.key.seal(this.computeNonce(this._ctx), O(e), O(t));
+			r = await this._ctx.key.open(this.computeNonce(this._ctx), O(e), O(t));
 		} catch (e) {
-			throw new er(e);
+			throw new ar(e);
 		} finally {
 			n();
 		}
@@ -3745,8 +3715,41 @@ var Ka = function(e, t, n, r) {
 	}
 };
 Ja = /* @__PURE__ */ new WeakMap();
+// node_modules/@hpke/core/esm/src/senderContext.js
+var Xa = function(e, t, n, r) {
+	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
+	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
+	return n === "m" ? r : n === "a" ? r.call(e) : r ? r.value : t.get(e);
+}, Za = function(e, t, n, r, i) {
+	if (r === "m") throw TypeError("Private method is not writable");
+	if (r === "a" && !i) throw TypeError("Private accessor was defined without a setter");
+	if (typeof t == "function" ? e !== t || !i : !t.has(e)) throw TypeError("Cannot write private member to an object whose class did not declare it");
+	return r === "a" ? i.call(e, n) : i ? i.value = n : t.set(e, n), n;
+}, Qa, $a = class extends Va {
+	constructor(e, t, n, r) {
+		super(e, t, n), Object.defineProperty(this, "enc", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: void 0
+		}), Qa.set(this, void 0), this.enc = r;
+	}
+	async seal(e, t = D.buffer) {
+		Za(this, Qa, Xa(this, Qa, "f") ?? new Ga(), "f");
+		let n = await Xa(this, Qa, "f").lock(), r;
+		try {
+			r = await this._ctx.key.seal(this.computeNonce(this._ctx), O(e), O(t));
+		} catch (e) {
+			throw new ir(e);
+		} finally {
+			n();
+		}
+		return this.incrementSeq(this._ctx), r;
+	}
+};
+Qa = /* @__PURE__ */ new WeakMap();
 // node_modules/@hpke/core/esm/src/cipherSuiteNative.js
-var Xa = new Uint8Array([
+var eo = new Uint8Array([
 	98,
 	97,
 	115,
@@ -3757,11 +3760,11 @@ var Xa = new Uint8Array([
 	110,
 	99,
 	101
-]), Za = new Uint8Array([
+]), to = new Uint8Array([
 	101,
 	120,
 	112
-]), Qa = new Uint8Array([
+]), no = new Uint8Array([
 	105,
 	110,
 	102,
@@ -3771,11 +3774,11 @@ var Xa = new Uint8Array([
 	97,
 	115,
 	104
-]), $a = new Uint8Array([
+]), ro = new Uint8Array([
 	107,
 	101,
 	121
-]), eo = new Uint8Array([
+]), io = new Uint8Array([
 	112,
 	115,
 	107,
@@ -3787,14 +3790,14 @@ var Xa = new Uint8Array([
 	97,
 	115,
 	104
-]), to = new Uint8Array([
+]), ao = new Uint8Array([
 	115,
 	101,
 	99,
 	114,
 	101,
 	116
-]), no = new Uint8Array([
+]), oo = new Uint8Array([
 	72,
 	80,
 	75,
@@ -3805,7 +3808,7 @@ var Xa = new Uint8Array([
 	0,
 	0,
 	0
-]), ro = class extends cr {
+]), so = class extends fr {
 	constructor(e) {
 		if (super(), Object.defineProperty(this, "_kem", {
 			enumerable: !0,
@@ -3827,10 +3830,10 @@ var Xa = new Uint8Array([
 			configurable: !0,
 			writable: !0,
 			value: void 0
-		}), typeof e.kem == "number") throw new Jn("KemId cannot be used");
-		if (this._kem = e.kem, typeof e.kdf == "number") throw new Jn("KdfId cannot be used");
-		if (this._kdf = e.kdf, typeof e.aead == "number") throw new Jn("AeadId cannot be used");
-		this._aead = e.aead, this._suiteId = new Uint8Array(no), this._suiteId.set(vr(this._kem.id, 2), 4), this._suiteId.set(vr(this._kdf.id, 2), 6), this._suiteId.set(vr(this._aead.id, 2), 8), this._kdf.init(this._suiteId);
+		}), typeof e.kem == "number") throw new Qn("KemId cannot be used");
+		if (this._kem = e.kem, typeof e.kdf == "number") throw new Qn("KdfId cannot be used");
+		if (this._kdf = e.kdf, typeof e.aead == "number") throw new Qn("AeadId cannot be used");
+		this._aead = e.aead, this._suiteId = new Uint8Array(oo), this._suiteId.set(Sr(this._kem.id, 2), 4), this._suiteId.set(Sr(this._kdf.id, 2), 6), this._suiteId.set(Sr(this._aead.id, 2), 8), this._kdf.init(this._suiteId);
 	}
 	get kem() {
 		return this._kem;
@@ -3844,12 +3847,12 @@ var Xa = new Uint8Array([
 	async createSenderContext(e) {
 		this._validateInputLength(e), await this._setup();
 		let t = await this._kem.encap(e), n;
-		return n = e.psk === void 0 ? e.senderKey === void 0 ? lr.Base : lr.Auth : e.senderKey === void 0 ? lr.Psk : lr.AuthPsk, await this._keyScheduleS(n, t.sharedSecret, t.enc, e);
+		return n = e.psk === void 0 ? e.senderKey === void 0 ? pr.Base : pr.Auth : e.senderKey === void 0 ? pr.Psk : pr.AuthPsk, await this._keyScheduleS(n, t.sharedSecret, t.enc, e);
 	}
 	async createRecipientContext(e) {
 		this._validateInputLength(e), await this._setup();
 		let t = await this._kem.decap(e), n;
-		return n = e.psk === void 0 ? e.senderPublicKey === void 0 ? lr.Base : lr.Auth : e.senderPublicKey === void 0 ? lr.Psk : lr.AuthPsk, await this._keyScheduleR(n, t, e);
+		return n = e.psk === void 0 ? e.senderPublicKey === void 0 ? pr.Base : pr.Auth : e.senderPublicKey === void 0 ? pr.Psk : pr.AuthPsk, await this._keyScheduleR(n, t, e);
 	}
 	async seal(e, t, n = D.buffer) {
 		let r = await this.createSenderContext(e);
@@ -3862,14 +3865,14 @@ var Xa = new Uint8Array([
 		return await (await this.createRecipientContext(e)).open(t, n);
 	}
 	async _keySchedule(e, t, n) {
-		let r = n.psk === void 0 ? D : Er(n.psk.id), i = await this._kdf.labeledExtract(D, eo, r), a = n.info === void 0 ? D : Er(n.info), o = await this._kdf.labeledExtract(D, Qa, a), s = new Uint8Array(1 + i.byteLength + o.byteLength);
+		let r = n.psk === void 0 ? D : Ar(n.psk.id), i = await this._kdf.labeledExtract(D, io, r), a = n.info === void 0 ? D : Ar(n.info), o = await this._kdf.labeledExtract(D, no, a), s = new Uint8Array(1 + i.byteLength + o.byteLength);
 		s.set(new Uint8Array([e]), 0), s.set(new Uint8Array(i), 1), s.set(new Uint8Array(o), 1 + i.byteLength);
-		let c = n.psk === void 0 ? D : Er(n.psk.key), l = this._kdf.buildLabeledIkm(to, c), u = this._kdf.buildLabeledInfo(Za, s, this._kdf.hashSize), d = await this._kdf.extractAndExpand(t, l, u, this._kdf.hashSize);
-		if (this._aead.id === dr.ExportOnly) return {
+		let c = n.psk === void 0 ? D : Ar(n.psk.key), l = this._kdf.buildLabeledIkm(ao, c), u = this._kdf.buildLabeledInfo(to, s, this._kdf.hashSize), d = await this._kdf.extractAndExpand(t, l, u, this._kdf.hashSize);
+		if (this._aead.id === hr.ExportOnly) return {
 			aead: this._aead,
 			exporterSecret: d
 		};
-		let f = this._kdf.buildLabeledInfo($a, s, this._aead.keySize), p = await this._kdf.extractAndExpand(t, l, f, this._aead.keySize), m = this._kdf.buildLabeledInfo(Xa, s, this._aead.nonceSize), h = await this._kdf.extractAndExpand(t, l, m, this._aead.nonceSize);
+		let f = this._kdf.buildLabeledInfo(ro, s, this._aead.keySize), p = await this._kdf.extractAndExpand(t, l, f, this._aead.keySize), m = this._kdf.buildLabeledInfo(eo, s, this._aead.nonceSize), h = await this._kdf.extractAndExpand(t, l, m, this._aead.nonceSize);
 		return {
 			aead: this._aead,
 			exporterSecret: d,
@@ -3880,28 +3883,28 @@ var Xa = new Uint8Array([
 	}
 	async _keyScheduleS(e, t, n, r) {
 		let i = await this._keySchedule(e, t, r);
-		return i.key === void 0 ? new Ia(this._api, this._kdf, i.exporterSecret, n) : new Ya(this._api, this._kdf, i, n);
+		return i.key === void 0 ? new Ba(this._api, this._kdf, i.exporterSecret, n) : new $a(this._api, this._kdf, i, n);
 	}
 	async _keyScheduleR(e, t, n) {
 		let r = await this._keySchedule(e, t, n);
-		return r.key === void 0 ? new Fa(this._api, this._kdf, r.exporterSecret) : new Ga(this._api, this._kdf, r);
+		return r.key === void 0 ? new za(this._api, this._kdf, r.exporterSecret) : new Ya(this._api, this._kdf, r);
 	}
 	_validateInputLength(e) {
-		if (e.info !== void 0 && e.info.byteLength > 268435456) throw new Jn("Too long info");
+		if (e.info !== void 0 && e.info.byteLength > 268435456) throw new Qn("Too long info");
 		if (e.psk !== void 0) {
-			if (e.psk.key.byteLength < 32) throw new Jn("PSK must have at least 32 bytes");
-			if (e.psk.key.byteLength > 8192) throw new Jn("Too long psk.key");
-			if (e.psk.id.byteLength > 8192) throw new Jn("Too long psk.id");
+			if (e.psk.key.byteLength < 32) throw new Qn("PSK must have at least 32 bytes");
+			if (e.psk.key.byteLength > 8192) throw new Qn("Too long psk.key");
+			if (e.psk.id.byteLength > 8192) throw new Qn("Too long psk.id");
 		}
 	}
-}, io = class extends jr {
+}, co = class extends Fr {
 	constructor() {
-		let e = new Or(), t = new Wr(ur.DhkemP256HkdfSha256, e);
-		super(ur.DhkemP256HkdfSha256, t, e), Object.defineProperty(this, "id", {
+		let e = new Mr(), t = new Jr(mr.DhkemP256HkdfSha256, e);
+		super(mr.DhkemP256HkdfSha256, t, e), Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: ur.DhkemP256HkdfSha256
+			value: mr.DhkemP256HkdfSha256
 		}), Object.defineProperty(this, "secretSize", {
 			enumerable: !0,
 			configurable: !0,
@@ -3924,7 +3927,7 @@ var Xa = new Uint8Array([
 			value: 32
 		});
 	}
-}, ao = class extends ro {}, oo = class extends io {}, so = class extends Or {}, co = "X25519", lo = new Uint8Array([
+}, lo = class extends so {}, uo = class extends co {}, fo = class extends Mr {}, po = "X25519", mo = new Uint8Array([
 	48,
 	46,
 	2,
@@ -3941,10 +3944,10 @@ var Xa = new Uint8Array([
 	34,
 	4,
 	32
-]), uo = /* @__PURE__ */ (() => {
+]), ho = /* @__PURE__ */ (() => {
 	let e = /* @__PURE__ */ new Uint8Array(32);
 	return e[0] = 9, e;
-})(), fo = class extends cr {
+})(), go = class extends fr {
 	constructor(e) {
 		super(), Object.defineProperty(this, "_hkdf", {
 			enumerable: !0,
@@ -3976,14 +3979,14 @@ var Xa = new Uint8Array([
 			configurable: !0,
 			writable: !0,
 			value: void 0
-		}), this._alg = { name: co }, this._hkdf = e, this._nPk = 32, this._nSk = 32, this._nDh = 32, this._pkcs8AlgId = lo;
+		}), this._alg = { name: po }, this._hkdf = e, this._nPk = 32, this._nSk = 32, this._nDh = 32, this._pkcs8AlgId = mo;
 	}
 	async serializePublicKey(e) {
 		await this._setup();
 		try {
 			return await this._api.exportKey("raw", e);
 		} catch (e) {
-			throw new Yn(e);
+			throw new $n(e);
 		}
 	}
 	async deserializePublicKey(e) {
@@ -3991,7 +3994,7 @@ var Xa = new Uint8Array([
 		try {
 			return await this._importRawKey(O(e), !0);
 		} catch (e) {
-			throw new Xn(e);
+			throw new er(e);
 		}
 	}
 	async serializePrivateKey(e) {
@@ -3999,9 +4002,9 @@ var Xa = new Uint8Array([
 		try {
 			let t = await this._api.exportKey("jwk", e);
 			if (!("d" in t)) throw Error("Not private key");
-			return br(t.d).buffer;
+			return wr(t.d).buffer;
 		} catch (e) {
-			throw new Yn(e);
+			throw new $n(e);
 		}
 	}
 	async deserializePrivateKey(e) {
@@ -4009,7 +4012,7 @@ var Xa = new Uint8Array([
 		try {
 			return await this._importRawKey(O(e), !1);
 		} catch (e) {
-			throw new Xn(e);
+			throw new er(e);
 		}
 	}
 	async importKey(e, t, n) {
@@ -4019,27 +4022,27 @@ var Xa = new Uint8Array([
 			if (t instanceof ArrayBuffer) throw Error("Invalid jwk key format");
 			return await this._importJWK(t, n);
 		} catch (e) {
-			throw new Xn(e);
+			throw new er(e);
 		}
 	}
 	async generateKeyPair() {
 		await this._setup();
 		try {
-			return await this._api.generateKey(co, !0, Mr);
+			return await this._api.generateKey(po, !0, Ir);
 		} catch (e) {
-			throw new ir(e);
+			throw new cr(e);
 		}
 	}
 	async deriveKeyPair(e) {
 		await this._setup();
 		try {
-			let t = O(e), n = await this._hkdf.labeledExtract(D, Nr, new Uint8Array(t)), r = await this._hkdf.labeledExpand(n, Pr, D, this._nSk), i = new Uint8Array(r), a = await this._deserializePkcs8Key(i);
+			let t = O(e), n = await this._hkdf.labeledExtract(D, Lr, new Uint8Array(t)), r = await this._hkdf.labeledExpand(n, Rr, D, this._nSk), i = new Uint8Array(r), a = await this._deserializePkcs8Key(i);
 			return i.fill(0), {
 				privateKey: a,
 				publicKey: await this.derivePublicKey(a)
 			};
 		} catch (e) {
-			throw new rr(e);
+			throw new sr(e);
 		}
 	}
 	async derivePublicKey(e) {
@@ -4049,13 +4052,13 @@ var Xa = new Uint8Array([
 			return delete t.d, delete t.key_ops, await this._api.importKey("jwk", t, this._alg, !0, []);
 		} catch {
 			try {
-				let t = await this._api.importKey("raw", uo.buffer, this._alg, !0, []), n = await this._api.deriveBits({
-					name: co,
+				let t = await this._api.importKey("raw", ho.buffer, this._alg, !0, []), n = await this._api.deriveBits({
+					name: po,
 					public: t
 				}, e, this._nPk * 8);
 				return await this._api.importKey("raw", n, this._alg, !0, []);
 			} catch (e) {
-				throw new Xn(e);
+				throw new er(e);
 			}
 		}
 	}
@@ -4063,11 +4066,11 @@ var Xa = new Uint8Array([
 		await this._setup();
 		try {
 			return await this._api.deriveBits({
-				name: co,
+				name: po,
 				public: t
 			}, e, this._nDh * 8);
 		} catch (e) {
-			throw new Yn(e);
+			throw new $n(e);
 		}
 	}
 	async _importRawKey(e, t) {
@@ -4077,26 +4080,26 @@ var Xa = new Uint8Array([
 	}
 	async _importJWK(e, t) {
 		if (e.kty === void 0 || e.kty !== "OKP") throw Error(`Invalid kty: ${e.crv}`);
-		if (e.crv === void 0 || e.crv !== co) throw Error(`Invalid crv: ${e.crv}`);
+		if (e.crv === void 0 || e.crv !== po) throw Error(`Invalid crv: ${e.crv}`);
 		if (t) {
 			if (e.d !== void 0) throw Error("Invalid key: `d` should not be set");
 			return await this._api.importKey("jwk", e, this._alg, !0, []);
 		}
 		if (e.d === void 0) throw Error("Invalid key: `d` not found");
-		return await this._api.importKey("jwk", e, this._alg, !0, Mr);
+		return await this._api.importKey("jwk", e, this._alg, !0, Ir);
 	}
 	async _deserializePkcs8Key(e) {
 		let t = new Uint8Array(this._pkcs8AlgId.length + e.length);
-		return t.set(this._pkcs8AlgId, 0), t.set(e, this._pkcs8AlgId.length), await this._api.importKey("pkcs8", t, this._alg, !0, Mr);
+		return t.set(this._pkcs8AlgId, 0), t.set(e, this._pkcs8AlgId.length), await this._api.importKey("pkcs8", t, this._alg, !0, Ir);
 	}
-}, po = class extends jr {
+}, _o = class extends Fr {
 	constructor() {
-		let e = new Or();
-		super(ur.DhkemX25519HkdfSha256, new fo(e), e), Object.defineProperty(this, "id", {
+		let e = new Mr();
+		super(mr.DhkemX25519HkdfSha256, new go(e), e), Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: ur.DhkemX25519HkdfSha256
+			value: mr.DhkemX25519HkdfSha256
 		}), Object.defineProperty(this, "secretSize", {
 			enumerable: !0,
 			configurable: !0,
@@ -4128,19 +4131,19 @@ function j(e) {
 		return new Uint8Array(t).set(e, 0), t;
 	}
 }
-function mo(e) {
+function vo(e) {
 	if (e.buffer instanceof ArrayBuffer) return e;
 	let t = new ArrayBuffer(e.byteLength);
 	return new Uint8Array(t).set(e, 0), t;
 }
-function ho(e) {
+function yo(e) {
 	if (typeof Buffer < "u") return Buffer.from(e).toString("base64");
 	{
 		let t = "";
 		return e.forEach((e) => t += String.fromCharCode(e)), globalThis.btoa(t);
 	}
 }
-function go(e) {
+function bo(e) {
 	if (typeof Buffer < "u") return Uint8Array.from(Buffer.from(e, "base64"));
 	{
 		let t = globalThis.atob(e), n = new Uint8Array(t.length);
@@ -4148,38 +4151,38 @@ function go(e) {
 		return n;
 	}
 }
-function _o(e, t) {
+function xo(e, t) {
 	let n = new Uint8Array(e.length + t.length);
 	return n.set(e, 0), n.set(t, e.length), n;
 }
-function vo(e) {
+function So(e) {
 	crypto.getRandomValues(e);
 	for (let t = 0; t < e.length; t++) e[t] ^= e[t];
 }
 // node_modules/ts-mls/dist/src/crypto/implementation/default/makeHashImpl.js
-function yo(e, t) {
+function Co(e, t) {
 	return {
 		async digest(n) {
-			let r = await e.digest(t, mo(n));
+			let r = await e.digest(t, vo(n));
 			return new Uint8Array(r);
 		},
 		async mac(n, r) {
-			let i = await e.sign("HMAC", await bo(n, t), mo(r));
+			let i = await e.sign("HMAC", await wo(n, t), vo(r));
 			return new Uint8Array(i);
 		},
 		async verifyMac(n, r, i) {
-			return e.verify("HMAC", await bo(n, t), mo(r), mo(i));
+			return e.verify("HMAC", await wo(n, t), vo(r), vo(i));
 		}
 	};
 }
-function bo(e, t) {
-	return crypto.subtle.importKey("raw", mo(e), {
+function wo(e, t) {
+	return crypto.subtle.importKey("raw", vo(e), {
 		name: "HMAC",
 		hash: { name: t }
 	}, !1, ["sign", "verify"]);
 }
 // node_modules/ts-mls/dist/src/crypto/implementation/default/makeKdfImpl.js
-function xo(e) {
+function To(e) {
 	return {
 		async extract(t, n) {
 			let r = await e.extract(j(t), j(n));
@@ -4193,39 +4196,39 @@ function xo(e) {
 	};
 }
 // node_modules/ts-mls/dist/src/crypto/implementation/default/rng.js
-var So = { randomBytes(e) {
+var Eo = { randomBytes(e) {
 	return crypto.getRandomValues(new Uint8Array(e));
-} }, Co = class extends Error {
+} }, Do = class extends Error {
 	constructor(e) {
 		super(e), this.name = "MlsError";
 	}
-}, M = class extends Co {
+}, M = class extends Do {
 	constructor(e) {
 		super(e), this.name = "ValidationError";
 	}
-}, wo = class extends Co {
+}, Oo = class extends Do {
 	constructor(e) {
 		super(e), this.name = "CodecError";
 	}
-}, To = class extends Co {
+}, ko = class extends Do {
 	constructor(e) {
 		super(e), this.name = "UsageError";
 	}
-}, Eo = class extends Co {
+}, Ao = class extends Do {
 	constructor(e) {
 		super(e), this.name = "CryptoVerificationError";
 	}
-}, Do = class extends Co {
+}, jo = class extends Do {
 	constructor(e) {
 		super(e), this.name = "CryptoError";
 	}
-}, N = class extends Co {
+}, N = class extends Do {
 	constructor(e) {
 		super(`This error should never occur, if you see this please submit a bug report. Message: ${e}`), this.name = "InternalError";
 	}
 };
 // node_modules/ts-mls/dist/src/crypto/implementation/hpke.js
-async function Oo(e, t, n) {
+async function Mo(e, t, n) {
 	return {
 		async open(e, t, r, i, a) {
 			try {
@@ -4236,7 +4239,7 @@ async function Oo(e, t, n) {
 				}, j(r), a ? j(a) : /* @__PURE__ */ new ArrayBuffer());
 				return new Uint8Array(o);
 			} catch (e) {
-				throw new Do(`${e}`);
+				throw new jo(`${e}`);
 			}
 		},
 		async seal(e, t, r, i) {
@@ -4268,22 +4271,22 @@ async function Oo(e, t, n) {
 				});
 				return new Uint8Array(await o.export(j(t), i));
 			} catch (e) {
-				throw new Do(`${e}`);
+				throw new jo(`${e}`);
 			}
 		},
 		async importPrivateKey(t) {
 			try {
-				let r = e.kem === "DHKEM-P521-HKDF-SHA512" ? ko(t) : t;
+				let r = e.kem === "DHKEM-P521-HKDF-SHA512" ? No(t) : t;
 				return await n.kem.deserializePrivateKey(j(r));
 			} catch (e) {
-				throw new Do(`${e}`);
+				throw new jo(`${e}`);
 			}
 		},
 		async importPublicKey(e) {
 			try {
 				return await n.kem.deserializePublicKey(j(e));
 			} catch (e) {
-				throw new Do(`${e}`);
+				throw new jo(`${e}`);
 			}
 		},
 		async exportPublicKey(e) {
@@ -4299,7 +4302,7 @@ async function Oo(e, t, n) {
 			try {
 				return await t.decrypt(e, n, r || /* @__PURE__ */ new Uint8Array(), i);
 			} catch (e) {
-				throw new Do(`${e}`);
+				throw new jo(`${e}`);
 			}
 		},
 		async deriveKeyPair(e) {
@@ -4320,34 +4323,34 @@ async function Oo(e, t, n) {
 		nonceLength: n.aead.nonceSize
 	};
 }
-function ko(e) {
+function No(e) {
 	let t = 66 - e.byteLength;
-	return _o(new Uint8Array(t), e);
+	return xo(new Uint8Array(t), e);
 }
 // src/lib/e2ee/suite.ts
-var Ao = "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519", jo = (e) => e, Mo = (e) => async (t, n, r, i) => {
-	let a = await crypto.subtle.importKey("raw", jo(t), "AES-GCM", !1, [e]), o = {
+var Po = "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519", Fo = (e) => e, Io = (e) => async (t, n, r, i) => {
+	let a = await crypto.subtle.importKey("raw", Fo(t), "AES-GCM", !1, [e]), o = {
 		name: "AES-GCM",
-		iv: jo(n),
-		additionalData: jo(r)
+		iv: Fo(n),
+		additionalData: Fo(r)
 	};
-	return new Uint8Array(await crypto.subtle[e](o, a, jo(i)));
-}, No = {
-	encrypt: Mo("encrypt"),
-	decrypt: Mo("decrypt")
-}, Po = y(v("HPKE-v1KEM"), b(32, 2));
-function Fo(e) {
+	return new Uint8Array(await crypto.subtle[e](o, a, Fo(i)));
+}, Lo = {
+	encrypt: Io("encrypt"),
+	decrypt: Io("decrypt")
+}, Ro = y(v("HPKE-v1KEM"), b(32, 2));
+function zo(e) {
 	let t = /* @__PURE__ */ new WeakMap();
 	return {
 		...e,
 		async deriveKeyPair(n) {
-			let r = await e.deriveKeyPair(n), i = y(Po, v("dkp_prk"), n);
+			let r = await e.deriveKeyPair(n), i = y(Ro, v("dkp_prk"), n);
 			return t.set(r.privateKey, await crypto.subtle.importKey("raw", i, "HKDF", !1, ["deriveBits"]).finally(() => i.fill(0))), r;
 		},
 		async exportPrivateKey(n) {
 			let r = t.get(n);
 			if (!r) return e.exportPrivateKey(n);
-			let i = y(b(32, 2), Po, v("sk"));
+			let i = y(b(32, 2), Ro, v("sk"));
 			return new Uint8Array(await crypto.subtle.deriveBits({
 				name: "HKDF",
 				hash: "SHA-256",
@@ -4357,86 +4360,98 @@ function Fo(e) {
 		}
 	};
 }
-var Io = {
-	createKem: () => new po(),
+var Bo = {
+	createKem: () => new _o(),
 	async derivePublicKey(e) {
-		let t = new po(), n = await t.deserializePublicKey(Uint8Array.from({ length: 32 }, (e, t) => t === 0 ? 9 : 0));
+		let t = new _o(), n = await t.deserializePublicKey(Uint8Array.from({ length: 32 }, (e, t) => t === 0 ? 9 : 0));
 		return new Uint8Array(await crypto.subtle.deriveBits({
 			name: "X25519",
 			public: n
 		}, await t.deserializePrivateKey(e), 256));
 	}
-}, Lo;
-async function Ro() {
-	let e = Io.createKem(), { privateKey: t, publicKey: n } = await e.generateKeyPair(), r = await Io.derivePublicKey(new Uint8Array(await e.serializePrivateKey(t)));
+}, Vo;
+async function Ho() {
+	let e = Bo.createKem(), { privateKey: t, publicKey: n } = await e.generateKeyPair(), r = await Bo.derivePublicKey(new Uint8Array(await e.serializePrivateKey(t)));
 	return await e.deriveKeyPair(r), r.join() === new Uint8Array(await e.serializePublicKey(n)).join();
 }
-async function zo() {
-	return Lo ??= Ro().catch(() => !1), await Lo ? Io : bi;
+async function Uo() {
+	return Vo ??= Ho().catch(() => !1), await Vo ? Bo : wi;
 }
-async function Bo() {
-	let [e, t] = await Promise.all([zo(), Ea()]), n = new ao({
+async function Wo() {
+	let [e, t] = await Promise.all([Uo(), Aa()]), n = new lo({
 		kem: e.createKem(),
-		kdf: new so(),
-		aead: new ka()
+		kdf: new fo(),
+		aead: new Na()
 	});
 	return {
-		name: Ao,
-		kdf: xo(new so()),
-		hash: yo(crypto.subtle, "SHA-256"),
-		hpke: Fo(await Oo({
+		name: Po,
+		kdf: To(new fo()),
+		hash: Co(crypto.subtle, "SHA-256"),
+		hpke: zo(await Mo({
 			kem: "DHKEM-X25519-HKDF-SHA256",
 			kdf: "HKDF-SHA256",
 			aead: "AES128GCM"
-		}, No, n)),
+		}, Lo, n)),
 		signature: t,
-		rng: So
+		rng: Eo
 	};
 }
-async function Vo(e) {
-	return (await zo()).derivePublicKey(e);
+async function Go(e) {
+	return (await Uo()).derivePublicKey(e);
 }
 // src/lib/e2ee/chatkeys.ts
-var Ho = 16, Uo = 12, Wo = 1024, Go = /* @__PURE__ */ new Uint8Array();
-async function Ko(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(Uo));
-	return y(r, await No.encrypt(e, r, t, n));
+var Ko = 16, qo = 12, Jo = 1024, Yo = /* @__PURE__ */ new Uint8Array();
+async function Xo(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(qo));
+	return y(r, await Lo.encrypt(e, r, t, n));
 }
-var qo = class {
+function Zo(e) {
+	let t = [];
+	for (let n = new T(e); n.left > 0;) t.push([n.integer(4), n.take(Ko)]);
+	return t;
+}
+var Qo = class {
 	keys = /* @__PURE__ */ new Map();
+	earlier = /* @__PURE__ */ new Map();
+	restore(e, t) {
+		let n = Zo(e);
+		n.every(([e]) => e <= t) && (this.earlier = new Map(n));
+	}
+	serialize() {
+		return y(...[...new Map([...this.earlier, ...this.keys])].slice(-1024).flatMap(([e, t]) => [b(e, 4), t]));
+	}
 	add(e, t) {
-		if (this.keys.has(e) || this.keys.set(e, t), this.keys.size <= Wo) return;
+		if (this.keys.has(e) || this.keys.set(e, t), this.keys.size <= Jo) return;
 		let n = Math.min(...this.keys.keys());
 		this.keys.get(n)?.fill(0), this.keys.delete(n);
 	}
 	async wrap(e) {
-		let t = y(...[...this.keys].flatMap(([e, t]) => [b(e, 4), t])), n = await Ko(e, Go, t);
+		let t = this.serialize(), n = await Xo(e, Yo, t);
 		return t.fill(0), S(n);
 	}
 	async unwrap(e, t, n) {
-		let r = new T(C(t)), i = await No.decrypt(e, r.take(Uo), Go, r.take(r.left));
-		for (let e = new T(i); e.left > 0;) {
-			let [t, r] = [e.integer(4), e.take(Ho)];
-			t < n && this.add(t, r);
-		}
+		let r = new T(C(t)), i = await Lo.decrypt(e, r.take(qo), Yo, r.take(r.left));
+		for (let [e, t] of Zo(i)) e < n && this.add(e, t);
 		i.fill(0);
 	}
 	async seal(e, t, n) {
 		let r = this.keys.get(e);
 		if (!r) throw Error("e2ee: no chat key");
 		let i = b(e, 4);
-		return S(y(i, await Ko(r, y(i, v(t)), v(JSON.stringify(n)))));
+		return S(y(i, await Xo(r, y(i, v(t)), v(JSON.stringify(n)))));
 	}
 	async open(e, t) {
-		let n = new T(C(t)), r = n.integer(4), i = n.take(Uo), a = this.keys.get(r);
+		let n = new T(C(t)), r = n.integer(4), i = n.take(qo), a = this.keys.get(r) ?? this.earlier.get(r);
 		return a ? {
-			fields: Mt(await No.decrypt(a, i, y(b(r, 4), v(e)), n.take(n.left))),
+			fields: Pt(await Lo.decrypt(a, i, y(b(r, 4), v(e)), n.take(n.left))),
 			nonce: ie(i)
 		} : null;
 	}
 	erase() {
-		for (let e of this.keys.values()) e.fill(0);
-		this.keys.clear();
+		for (let e of [this.keys, this.earlier]) {
+			for (let t of e.values()) t.fill(0);
+			e.clear();
+		}
 	}
 }, P = {
 	boolean: 1,
@@ -4456,7 +4471,7 @@ var qo = class {
 	permitted: 160,
 	excluded: 161
 };
-function Jo(e) {
+function $o(e) {
 	let t = [];
 	for (let n = 0; n < e.length;) {
 		let r = n, i = e[n++], a = e[n++] ?? 128;
@@ -4475,67 +4490,67 @@ function Jo(e) {
 	return t;
 }
 function F(e, t) {
-	return Jo(I(e, t));
+	return $o(I(e, t));
 }
 function I(e, t) {
 	if (e?.tag !== t) throw w();
 	return e.content;
 }
-function Yo(e) {
+function es(e) {
 	let t = [], n = 0;
 	for (let r of I(e, P.oid)) n = n * 128 + (r & 127), r < 128 && (t.length === 0 ? t.push(Math.min(2, Math.floor(n / 40)), n - 40 * Math.min(2, Math.floor(n / 40))) : t.push(n), n = 0);
 	return t.join(".");
 }
-var Xo = (e) => String.fromCharCode(...e);
-function Zo(e) {
-	let t = Xo(I(e, e?.tag === P.time ? P.time : P.utcTime)), n = e?.tag === P.time ? t : (Number(t.slice(0, 2)) < 50 ? "20" : "19") + t, r = /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)Z$/.exec(n)?.slice(1).map(Number);
+var ts = (e) => String.fromCharCode(...e);
+function ns(e) {
+	let t = ts(I(e, e?.tag === P.time ? P.time : P.utcTime)), n = e?.tag === P.time ? t : (Number(t.slice(0, 2)) < 50 ? "20" : "19") + t, r = /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)Z$/.exec(n)?.slice(1).map(Number);
 	if (!r) throw w();
 	let [i = 0, a = 0, o, s, c, l] = r;
 	return Date.UTC(i, a - 1, o, s, c, l);
 }
-function Qo(e) {
+function rs(e) {
 	if (e.length === 0 || e[0] >= 128) throw w();
 	return e.reduce((e, t) => e * 256 + t, 0);
 }
 // src/lib/account/constraints.ts
-var $o = [
+var is = [
 	P.email,
 	P.dns,
 	P.uri,
 	P.address
 ];
-function es(e, t) {
+function as(e, t) {
 	let n = e.filter((e) => e.base.tag === t.tag);
 	if (n.length === 0) return !0;
 	let r = n.filter((e) => e.permitted);
-	return t.tag !== P.address && !ts(t) ? !1 : (r.length === 0 || r.some((e) => ns(t, e))) && !n.some((e) => !e.permitted && ns(t, e));
+	return t.tag !== P.address && !os(t) ? !1 : (r.length === 0 || r.some((e) => ss(t, e))) && !n.some((e) => !e.permitted && ss(t, e));
 }
-function ts(e) {
-	let t = Xo(e.content).toLowerCase(), n = e.tag === P.uri ? /^[a-z][a-z0-9+.-]*:\/\/(?:[^/?#]*@)?([\w.-]+)(?::\d*)?(?:[/?#]|$)/.exec(t)?.[1] : e.tag === P.email ? /^.+@([^@]+)$/.exec(t)?.[1] : t, r = e.tag === P.uri && /^[\d.]+$/.test(n ?? "");
+function os(e) {
+	let t = ts(e.content).toLowerCase(), n = e.tag === P.uri ? /^[a-z][a-z0-9+.-]*:\/\/(?:[^/?#]*@)?([\w.-]+)(?::\d*)?(?:[/?#]|$)/.exec(t)?.[1] : e.tag === P.email ? /^.+@([^@]+)$/.exec(t)?.[1] : t, r = e.tag === P.uri && /^[\d.]+$/.test(n ?? "");
 	return n?.split(".").every((e) => /^[!-~]+$/.test(e)) && !r ? n : "";
 }
-function ns(e, { permitted: t, base: n }) {
+function ss(e, { permitted: t, base: n }) {
 	if (e.tag === P.address) {
 		let { length: t } = e.content;
 		return n.content.length === 2 * t && e.content.every((e, r) => ((e ^ n.content[r]) & n.content[t + r]) === 0);
 	}
-	let r = ts(e), i = Xo(n.content), a = i.lastIndexOf("@"), o = i.slice(e.tag === P.email ? a + 1 : 0).toLowerCase();
-	if (e.tag === P.email && a >= 0) return r === o && Xo(e.content).slice(0, -r.length) === i.slice(0, a + 1);
+	let r = os(e), i = ts(n.content), a = i.lastIndexOf("@"), o = i.slice(e.tag === P.email ? a + 1 : 0).toLowerCase();
+	if (e.tag === P.email && a >= 0) return r === o && ts(e.content).slice(0, -r.length) === i.slice(0, a + 1);
 	let s = (e) => e.replace(/^[^.]*/, "");
 	return !t && r.startsWith("*") && s(r) !== "" && s(r) === s(o) ? !0 : o === "" || r === o || r.endsWith(o.startsWith(".") ? o : `.${o}`);
 }
-var rs = "2.5.29.32.0";
-function is(e) {
+var cs = "2.5.29.32.0";
+function ls(e) {
 	let [t, n, r] = [
 		Infinity,
 		Infinity,
 		Infinity
-	], i = [rs];
+	], i = [cs];
 	for (let a = e.length - 1; a >= 0; a--) {
-		let { policies: o, selfIssued: s } = e[a], c = o.asserted.filter((e) => e !== rs && (i.includes(e) || i.includes(rs)));
-		if (o.asserted.includes(rs) && (r > 0 || a > 0 && s) && c.push(...i), a === 0) return c.length > 0 || t > 1 && o.requireExplicit > 0;
-		if (t <= 0 && c.length === 0 || o.mappings.some((e) => e.issuer === rs || e.subject === rs)) return !1;
-		let l = o.mappings.filter((e) => n > 0 && (c.includes(e.issuer) || c.includes(rs)));
+		let { policies: o, selfIssued: s } = e[a], c = o.asserted.filter((e) => e !== cs && (i.includes(e) || i.includes(cs)));
+		if (o.asserted.includes(cs) && (r > 0 || a > 0 && s) && c.push(...i), a === 0) return c.length > 0 || t > 1 && o.requireExplicit > 0;
+		if (t <= 0 && c.length === 0 || o.mappings.some((e) => e.issuer === cs || e.subject === cs)) return !1;
+		let l = o.mappings.filter((e) => n > 0 && (c.includes(e.issuer) || c.includes(cs)));
 		i = [.../* @__PURE__ */ new Set([...c.filter((e) => !o.mappings.some((t) => t.issuer === e)), ...l.map((e) => e.subject)])];
 		let u = +!s;
 		t = Math.min(t - u, o.requireExplicit), n = Math.min(n - u, o.inhibitMapping), r = Math.min(r - u, o.inhibitAny);
@@ -4543,23 +4558,23 @@ function is(e) {
 	return !0;
 }
 // src/lib/account/signature.ts
-var { subtle: as } = crypto, os = 1024, ss = {
+var { subtle: us } = crypto, ds = 1024, fs = {
 	"1.2.840.10045.3.1.7": "P-256",
 	"1.3.132.0.34": "P-384",
 	"1.3.132.0.35": "P-521"
-}, cs = {
+}, ps = {
 	"P-256": 32,
 	"P-384": 48,
 	"P-521": 66
-}, ls = {
+}, ms = {
 	"2.16.840.1.101.3.4.2.1": "SHA-256",
 	"2.16.840.1.101.3.4.2.2": "SHA-384",
 	"2.16.840.1.101.3.4.2.3": "SHA-512"
-}, us = {
+}, hs = {
 	"SHA-256": 32,
 	"SHA-384": 48,
 	"SHA-512": 64
-}, ds = {
+}, gs = {
 	"1.2.840.10045.4.3.2": {
 		name: "ECDSA",
 		hash: "SHA-256"
@@ -4586,19 +4601,19 @@ var { subtle: as } = crypto, os = 1024, ss = {
 	},
 	"1.3.101.112": { name: "Ed25519" }
 };
-function fs(e) {
+function _s(e) {
 	if (!e) throw w();
 	let [t, n] = F(e, P.sequence), [r, i] = F(t, P.sequence), a;
-	switch (Yo(r)) {
+	switch (es(r)) {
 		case "1.2.840.10045.2.1":
-			a = ss[Yo(i)];
+			a = fs[es(i)];
 			break;
 		case "1.3.101.112":
 			a = "Ed25519";
 			break;
 		case "1.2.840.113549.1.1.1": {
-			let [e] = F(Jo(I(n, P.bits).slice(1))[0], P.sequence);
-			ps(I(e, P.integer)) >= os && (a = "RSA");
+			let [e] = F($o(I(n, P.bits).slice(1))[0], P.sequence);
+			vs(I(e, P.integer)) >= ds && (a = "RSA");
 		}
 	}
 	return a ? {
@@ -4606,15 +4621,15 @@ function fs(e) {
 		kind: a
 	} : null;
 }
-function ps(e) {
+function vs(e) {
 	let t = e.findIndex((e) => e !== 0);
 	return t < 0 ? 0 : (e.length - t - 1) * 8 + 32 - Math.clz32(e[t]);
 }
-function ms(e) {
+function ys(e) {
 	let [t, n] = F(e, P.sequence);
-	return Yo(t) === "1.2.840.113549.1.1.10" ? hs(n) : ds[Yo(t)] ?? null;
+	return es(t) === "1.2.840.113549.1.1.10" ? bs(n) : gs[es(t)] ?? null;
 }
-function hs(e) {
+function bs(e) {
 	let [t, n, r, i] = [
 		160,
 		161,
@@ -4622,51 +4637,51 @@ function hs(e) {
 		163
 	].map((t) => {
 		let n = F(e, P.sequence).find((e) => e.tag === t);
-		return n && Jo(n.content)[0];
+		return n && $o(n.content)[0];
 	});
 	if (!t || !n || !r || i) return null;
-	let a = (e) => ls[Yo(F(e, P.sequence)[0])], [o, s] = F(n, P.sequence), c = a(t);
-	return !c || Yo(o) !== "1.2.840.113549.1.1.8" || a(s) !== c ? null : Qo(I(r, P.integer)) === us[c] ? {
+	let a = (e) => ms[es(F(e, P.sequence)[0])], [o, s] = F(n, P.sequence), c = a(t);
+	return !c || es(o) !== "1.2.840.113549.1.1.8" || a(s) !== c ? null : rs(I(r, P.integer)) === hs[c] ? {
 		name: "RSA-PSS",
 		hash: c
 	} : null;
 }
-function gs(e, t) {
+function xs(e, t) {
 	let n = new Uint8Array(2 * t);
-	return F(Jo(e)[0], P.sequence).forEach((e, r) => {
+	return F($o(e)[0], P.sequence).forEach((e, r) => {
 		let i = I(e, P.integer), a = i.slice(+(i[0] === 0));
 		if (r > 1 || a.length > t) throw w();
 		n.set(a, (r + 1) * t - a.length);
 	}), n;
 }
-async function _s({ spki: e, kind: t }, n, r, i) {
-	let a = (t) => as.importKey("spki", e, t, !1, ["verify"]);
+async function Ss({ spki: e, kind: t }, n, r, i) {
+	let a = (t) => us.importKey("spki", e, t, !1, ["verify"]);
 	switch (n.name) {
-		case "Ed25519": return t === "Ed25519" && e.length === 44 && Da(e.slice(12), r, i);
-		case "ECDSA": return t !== "Ed25519" && t !== "RSA" && as.verify(n, await a({
+		case "Ed25519": return t === "Ed25519" && e.length === 44 && ja(e.slice(12), r, i);
+		case "ECDSA": return t !== "Ed25519" && t !== "RSA" && us.verify(n, await a({
 			name: "ECDSA",
 			namedCurve: t
-		}), gs(i, cs[t]), r);
-		default: return t === "RSA" && as.verify({
+		}), xs(i, ps[t]), r);
+		default: return t === "RSA" && us.verify({
 			name: n.name,
-			saltLength: us[n.hash]
+			saltLength: hs[n.hash]
 		}, await a(n), i, r);
 	}
 }
 // src/lib/account/certificate.ts
-var vs = 100;
-function ys(e, t, n) {
+var Cs = 100;
+function ws(e, t, n) {
 	switch (e) {
 		case "2.5.29.15": {
 			let e = I(t, P.bits).slice(1);
 			return n.signsCertificates = e.every((e) => e === 0) || !!(e[0] & 4), !0;
 		}
-		case "2.5.29.17": return n.altNames = F(t, P.sequence).filter((e) => $o.includes(e.tag)), n.altNames.length > 0;
+		case "2.5.29.17": return n.altNames = F(t, P.sequence).filter((e) => is.includes(e.tag)), n.altNames.length > 0;
 		case "2.5.29.19":
-			for (let e of F(t, P.sequence)) e.tag === P.boolean ? n.isCA = e.content[0] !== 0 : n.maxPathLength = Qo(I(e, P.integer));
+			for (let e of F(t, P.sequence)) e.tag === P.boolean ? n.isCA = e.content[0] !== 0 : n.maxPathLength = rs(I(e, P.integer));
 			return !0;
 		case "2.5.29.30": {
-			let e = F(t, P.sequence).flatMap((e) => Jo(e.content).map((t) => {
+			let e = F(t, P.sequence).flatMap((e) => $o(e.content).map((t) => {
 				let [n] = F(t, P.sequence);
 				if (!n || e.tag !== P.permitted && e.tag !== P.excluded) throw w();
 				return {
@@ -4674,26 +4689,26 @@ function ys(e, t, n) {
 					base: n
 				};
 			}));
-			return n.subtrees = e, e.every((e) => $o.includes(e.base.tag));
+			return n.subtrees = e, e.every((e) => is.includes(e.base.tag));
 		}
 		case "2.5.29.31": return !0;
-		case "2.5.29.32": return n.policies.asserted = F(t, P.sequence).map((e) => Yo(F(e, P.sequence)[0])), !0;
+		case "2.5.29.32": return n.policies.asserted = F(t, P.sequence).map((e) => es(F(e, P.sequence)[0])), !0;
 		case "2.5.29.33": return n.policies.mappings = F(t, P.sequence).map((e) => {
 			let [t, n] = F(e, P.sequence);
 			return {
-				issuer: Yo(t),
-				subject: Yo(n)
+				issuer: es(t),
+				subject: es(n)
 			};
 		}), !0;
 		case "2.5.29.36":
-			for (let e of F(t, P.sequence)) n.policies[e.tag === 128 ? "requireExplicit" : "inhibitMapping"] = Qo(e.content);
+			for (let e of F(t, P.sequence)) n.policies[e.tag === 128 ? "requireExplicit" : "inhibitMapping"] = rs(e.content);
 			return !0;
-		case "2.5.29.37": return n.allowsServerAuth = F(t, P.sequence).some((e) => ["1.3.6.1.5.5.7.3.1", "2.5.29.37.0"].includes(Yo(e))), !0;
-		case "2.5.29.54": return n.policies.inhibitAny = Qo(I(t, P.integer)), !0;
+		case "2.5.29.37": return n.allowsServerAuth = F(t, P.sequence).some((e) => ["1.3.6.1.5.5.7.3.1", "2.5.29.37.0"].includes(es(e))), !0;
+		case "2.5.29.54": return n.policies.inhibitAny = rs(I(t, P.integer)), !0;
 		default: return !1;
 	}
 }
-function bs(e) {
+function Ts(e) {
 	let t = {
 		altNames: [],
 		subtrees: [],
@@ -4711,36 +4726,36 @@ function bs(e) {
 		}
 	}, n = /* @__PURE__ */ new Set();
 	for (let r of e ? F(F(e, P.extensions)[0], P.sequence) : []) {
-		let [e, ...i] = F(r, P.sequence), a = Yo(e);
+		let [e, ...i] = F(r, P.sequence), a = es(e);
 		if (n.has(a)) throw w();
 		n.add(a);
-		let o = i[0]?.tag === P.boolean && i[0].content[0] !== 0, s = I(i.at(-1), P.octets), c = a.startsWith("2.5.29.") && ys(a, Jo(s)[0], t);
+		let o = i[0]?.tag === P.boolean && i[0].content[0] !== 0, s = I(i.at(-1), P.octets), c = a.startsWith("2.5.29.") && ws(a, $o(s)[0], t);
 		o && !c && (t.understood = !1);
 	}
 	return t;
 }
-function xs(e) {
-	let t = Jo(e), [n, r, i] = F(t[0], P.sequence), a = F(n, P.sequence), o = a[0]?.tag === P.version ? Qo(I(F(a.shift(), P.version)[0], P.integer)) + 1 : 1, [s, c, l, u, d, f, ...p] = a;
+function Es(e) {
+	let t = $o(e), [n, r, i] = F(t[0], P.sequence), a = F(n, P.sequence), o = a[0]?.tag === P.version ? rs(I(F(a.shift(), P.version)[0], P.integer)) + 1 : 1, [s, c, l, u, d, f, ...p] = a;
 	if (t.length !== 1 || !n || o > 3 || !l || !d || !x(I(r, P.sequence), I(c, P.sequence))) throw w();
-	Qo(I(s, P.integer));
-	let [m, h] = F(u, P.sequence), g = bs(o === 3 ? p.find((e) => e.tag === P.extensions) : void 0);
+	rs(I(s, P.integer));
+	let [m, h] = F(u, P.sequence), g = Ts(o === 3 ? p.find((e) => e.tag === P.extensions) : void 0);
 	return {
 		...g,
 		der: e,
 		version: o,
-		names: g.altNames.filter((e) => e.tag === P.dns).map((e) => Xo(e.content)),
-		from: Zo(m),
-		until: Zo(h),
-		publicKey: fs(f),
+		names: g.altNames.filter((e) => e.tag === P.dns).map((e) => ts(e.content)),
+		from: ns(m),
+		until: ns(h),
+		publicKey: _s(f),
 		issuer: l.whole,
 		subject: d.whole,
 		selfIssued: x(l.whole, d.whole),
 		signed: n.whole,
-		scheme: ms(r),
+		scheme: ys(r),
 		signature: I(i, P.bits).slice(1)
 	};
 }
-var Ss = {
+var Ds = {
 	"P-256": {
 		name: "ECDSA",
 		hash: "SHA-256"
@@ -4755,59 +4770,59 @@ var Ss = {
 		hash: "SHA-256"
 	}
 };
-async function Cs({ publicKey: e }, t, n) {
-	let r = e && Ss[e.kind];
-	return e && r ? _s(e, r, t, n) : !1;
+async function Os({ publicKey: e }, t, n) {
+	let r = e && Ds[e.kind];
+	return e && r ? Ss(e, r, t, n) : !1;
 }
-function ws(e, t) {
+function ks(e, t) {
 	return e.understood && e.allowsServerAuth && t >= e.from && t <= e.until;
 }
-function Ts(e, t, n) {
-	return (t.isCA || n && t.version < 3) && t.signsCertificates && t.maxPathLength >= e.length - 1 && !e.some((e) => x(e.der, t.der)) && e.every((e) => e.altNames.every((e) => es(t.subtrees, e))) && (!n || is(e));
+function As(e, t, n) {
+	return (t.isCA || n && t.version < 3) && t.signsCertificates && t.maxPathLength >= e.length - 1 && !e.some((e) => x(e.der, t.der)) && e.every((e) => e.altNames.every((e) => as(t.subtrees, e))) && (!n || ls(e));
 }
-async function Es(e, t, n) {
-	let [r, ...i] = e.map(xs);
-	if (!r || !ws(r, n)) return null;
+async function js(e, t, n) {
+	let [r, ...i] = e.map(Es);
+	if (!r || !ks(r, n)) return null;
 	if (t.some((e) => x(e, r.der))) return r;
 	let a = t.flatMap((e) => {
 		try {
-			return [xs(e)];
+			return [Es(e)];
 		} catch {
 			return [];
 		}
-	}), o = [...a, ...i].filter((e) => ws(e, n)), s = 0, c = async (e) => {
+	}), o = [...a, ...i].filter((e) => ks(e, n)), s = 0, c = async (e) => {
 		let { issuer: t, scheme: n, signed: r, signature: i } = e.at(-1);
 		for (let l of o) {
 			let o = a.includes(l);
-			if (!(!n || !l.publicKey || !x(l.subject, t) || ++s > vs || !Ts(e, l, o)) && await _s(l.publicKey, n, r, i).catch(() => !1) && (o || await c([...e, l]))) return !0;
+			if (!(!n || !l.publicKey || !x(l.subject, t) || ++s > Cs || !As(e, l, o)) && await Ss(l.publicKey, n, r, i).catch(() => !1) && (o || await c([...e, l]))) return !0;
 		}
 		return !1;
 	};
 	return await c([r]) ? r : null;
 }
 // src/lib/account/hpke.ts
-var Ds = new Aa(), Os = new ja();
-async function ks(e, t, n, r) {
-	let { enc: i, secret: a } = await e.encapsulate(n), o = await Ms(e, t, a, i).createSenderContext({
-		recipientPublicKey: js,
+var Ms = new Pa(), Ns = new Fa();
+async function Ps(e, t, n, r) {
+	let { enc: i, secret: a } = await e.encapsulate(n), o = await Ls(e, t, a, i).createSenderContext({
+		recipientPublicKey: Is,
 		info: r
 	});
 	return a.fill(0), {
 		enc: i,
-		context: Ns(o)
+		context: Rs(o)
 	};
 }
-async function As(e, t, n, r, i) {
-	let a = await n.decapsulate(r), o = await Ms(e, t, a, r).createRecipientContext({
-		recipientKey: js,
+async function Fs(e, t, n, r, i) {
+	let a = await n.decapsulate(r), o = await Ls(e, t, a, r).createRecipientContext({
+		recipientKey: Is,
 		enc: r,
 		info: i
 	});
-	return a.fill(0), Ns(o);
+	return a.fill(0), Rs(o);
 }
-var js = {};
-function Ms({ id: e }, t, n, r) {
-	return new ao({
+var Is = {};
+function Ls({ id: e }, t, n, r) {
+	return new lo({
 		kem: {
 			id: e,
 			encap: async () => ({
@@ -4816,11 +4831,11 @@ function Ms({ id: e }, t, n, r) {
 			}),
 			decap: async () => n.buffer
 		},
-		kdf: new so(),
+		kdf: new fo(),
 		aead: t
 	});
 }
-function Ns(e) {
+function Rs(e) {
 	return {
 		seal: async (t) => new Uint8Array(await e.seal(t)),
 		open: async (t) => new Uint8Array(await e.open(t)),
@@ -4828,82 +4843,82 @@ function Ns(e) {
 	};
 }
 // node_modules/@noble/hashes/_u64.js
-var Ps = /* @__PURE__ */ BigInt(2 ** 32 - 1), Fs = /* @__PURE__ */ BigInt(32);
-function Is(e, t = !1) {
+var zs = /* @__PURE__ */ BigInt(2 ** 32 - 1), Bs = /* @__PURE__ */ BigInt(32);
+function Vs(e, t = !1) {
 	return t ? {
-		h: Number(e & Ps),
-		l: Number(e >> Fs & Ps)
+		h: Number(e & zs),
+		l: Number(e >> Bs & zs)
 	} : {
-		h: Number(e >> Fs & Ps) | 0,
-		l: Number(e & Ps) | 0
+		h: Number(e >> Bs & zs) | 0,
+		l: Number(e & zs) | 0
 	};
 }
-function Ls(e, t = !1) {
+function Hs(e, t = !1) {
 	let n = e.length, r = new Uint32Array(n), i = new Uint32Array(n);
 	for (let a = 0; a < n; a++) {
-		let { h: n, l: o } = Is(e[a], t);
+		let { h: n, l: o } = Vs(e[a], t);
 		[r[a], i[a]] = [n, o];
 	}
 	return [r, i];
 }
-var Rs = (e, t, n) => e << n | t >>> 32 - n, zs = (e, t, n) => t << n | e >>> 32 - n, Bs = (e, t, n) => t << n - 32 | e >>> 64 - n, Vs = (e, t, n) => e << n - 32 | t >>> 64 - n;
+var Us = (e, t, n) => e << n | t >>> 32 - n, Ws = (e, t, n) => t << n | e >>> 32 - n, Gs = (e, t, n) => t << n - 32 | e >>> 64 - n, Ks = (e, t, n) => e << n - 32 | t >>> 64 - n;
 // node_modules/@noble/hashes/utils.js
-function Hs(e) {
+function qs(e) {
 	return e instanceof Uint8Array || ArrayBuffer.isView(e) && e.constructor.name === "Uint8Array";
 }
-function Us(e, t = "") {
+function Js(e, t = "") {
 	if (!Number.isSafeInteger(e) || e < 0) {
 		let n = t && `"${t}" `;
 		throw Error(`${n}expected integer >= 0, got ${e}`);
 	}
 }
-function Ws(e, t, n = "") {
-	let r = Hs(e), i = e?.length, a = t !== void 0;
+function Ys(e, t, n = "") {
+	let r = qs(e), i = e?.length, a = t !== void 0;
 	if (!r || a && i !== t) {
 		let o = n && `"${n}" `, s = a ? ` of length ${t}` : "", c = r ? `length=${i}` : `type=${typeof e}`;
 		throw Error(o + "expected Uint8Array" + s + ", got " + c);
 	}
 	return e;
 }
-function Gs(e) {
+function Xs(e) {
 	if (typeof e != "function" || typeof e.create != "function") throw Error("Hash must wrapped by utils.createHasher");
-	Us(e.outputLen), Us(e.blockLen);
+	Js(e.outputLen), Js(e.blockLen);
 }
-function Ks(e, t = !0) {
+function Zs(e, t = !0) {
 	if (e.destroyed) throw Error("Hash instance has been destroyed");
 	if (t && e.finished) throw Error("Hash#digest() has already been called");
 }
-function qs(e, t) {
-	Ws(e, void 0, "digestInto() output");
+function Qs(e, t) {
+	Ys(e, void 0, "digestInto() output");
 	let n = t.outputLen;
 	if (e.length < n) throw Error("\"digestInto() output\" expected to be of length >=" + n);
 }
-function Js(e) {
+function $s(e) {
 	return new Uint32Array(e.buffer, e.byteOffset, Math.floor(e.byteLength / 4));
 }
-function Ys(...e) {
+function ec(...e) {
 	for (let t = 0; t < e.length; t++) e[t].fill(0);
 }
-function Xs(e) {
+function tc(e) {
 	return new DataView(e.buffer, e.byteOffset, e.byteLength);
 }
-function Zs(e, t) {
+function nc(e, t) {
 	return e << 32 - t | e >>> t;
 }
-var Qs = new Uint8Array(new Uint32Array([287454020]).buffer)[0] === 68;
-function $s(e) {
+var rc = new Uint8Array(new Uint32Array([287454020]).buffer)[0] === 68;
+function ic(e) {
 	return e << 24 & 4278190080 | e << 8 & 16711680 | e >>> 8 & 65280 | e >>> 24 & 255;
 }
-function ec(e) {
-	for (let t = 0; t < e.length; t++) e[t] = $s(e[t]);
+function ac(e) {
+	for (let t = 0; t < e.length; t++) e[t] = ic(e[t]);
 	return e;
 }
-var tc = Qs ? (e) => e : ec;
-function nc(e, t = {}) {
+var oc = rc ? (e) => e : ac;
+function sc(e, t = {}) {
 	let n = (t, n) => e(n).update(t).digest(), r = e(void 0);
 	return n.outputLen = r.outputLen, n.blockLen = r.blockLen, n.create = (t) => e(t), Object.assign(n, t), Object.freeze(n);
 }
-var rc = (e) => ({ oid: Uint8Array.from([
+var cc = (e) => ({ oid: Uint8Array.from([
 	6,
 	9,
 	96,
@@ -4915,36 +4930,36 @@ var rc = (e) => ({ oid: Uint8Array.from([
 	4,
 	2,
 	e
-]) }), ic = BigInt(0), ac = BigInt(1), oc = BigInt(2), sc = BigInt(7), cc = BigInt(256), lc = BigInt(113), uc = [], dc = [], fc = [];
-for (let e = 0, t = ac, n = 1, r = 0; e < 24; e++) {
-	[n, r] = [r, (2 * n + 3 * r) % 5], uc.push(2 * (5 * r + n)), dc.push((e + 1) * (e + 2) / 2 % 64);
-	let i = ic;
-	for (let e = 0; e < 7; e++) t = (t << ac ^ (t >> sc) * lc) % cc, t & oc && (i ^= ac << (ac << BigInt(e)) - ac);
-	fc.push(i);
+]) }), lc = BigInt(0), uc = BigInt(1), dc = BigInt(2), fc = BigInt(7), pc = BigInt(256), mc = BigInt(113), hc = [], gc = [], _c = [];
+for (let e = 0, t = uc, n = 1, r = 0; e < 24; e++) {
+	[n, r] = [r, (2 * n + 3 * r) % 5], hc.push(2 * (5 * r + n)), gc.push((e + 1) * (e + 2) / 2 % 64);
+	let i = lc;
+	for (let e = 0; e < 7; e++) t = (t << uc ^ (t >> fc) * mc) % pc, t & dc && (i ^= uc << (uc << BigInt(e)) - uc);
+	_c.push(i);
 }
-var pc = Ls(fc, !0), mc = pc[0], hc = pc[1], gc = (e, t, n) => n > 32 ? Bs(e, t, n) : Rs(e, t, n), _c = (e, t, n) => n > 32 ? Vs(e, t, n) : zs(e, t, n);
-function vc(e, t = 24) {
+var vc = Hs(_c, !0), yc = vc[0], bc = vc[1], xc = (e, t, n) => n > 32 ? Gs(e, t, n) : Us(e, t, n), Sc = (e, t, n) => n > 32 ? Ks(e, t, n) : Ws(e, t, n);
+function Cc(e, t = 24) {
 	let n = /* @__PURE__ */ new Uint32Array(10);
 	for (let r = 24 - t; r < 24; r++) {
 		for (let t = 0; t < 10; t++) n[t] = e[t] ^ e[t + 10] ^ e[t + 20] ^ e[t + 30] ^ e[t + 40];
 		for (let t = 0; t < 10; t += 2) {
-			let r = (t + 8) % 10, i = (t + 2) % 10, a = n[i], o = n[i + 1], s = gc(a, o, 1) ^ n[r], c = _c(a, o, 1) ^ n[r + 1];
+			let r = (t + 8) % 10, i = (t + 2) % 10, a = n[i], o = n[i + 1], s = xc(a, o, 1) ^ n[r], c = Sc(a, o, 1) ^ n[r + 1];
 			for (let n = 0; n < 50; n += 10) e[t + n] ^= s, e[t + n + 1] ^= c;
 		}
 		let t = e[2], i = e[3];
 		for (let n = 0; n < 24; n++) {
-			let r = dc[n], a = gc(t, i, r), o = _c(t, i, r), s = uc[n];
+			let r = gc[n], a = xc(t, i, r), o = Sc(t, i, r), s = hc[n];
 			t = e[s], i = e[s + 1], e[s] = a, e[s + 1] = o;
 		}
 		for (let t = 0; t < 50; t += 10) {
 			for (let r = 0; r < 10; r++) n[r] = e[t + r];
 			for (let r = 0; r < 10; r++) e[t + r] ^= ~n[(r + 2) % 10] & n[(r + 4) % 10];
 		}
-		e[0] ^= mc[r], e[1] ^= hc[r];
+		e[0] ^= yc[r], e[1] ^= bc[r];
 	}
-	Ys(n);
+	ec(n);
 }
-var yc = class e {
+var wc = class e {
 	state;
 	pos = 0;
 	posOut = 0;
@@ -4957,17 +4972,17 @@ var yc = class e {
 	enableXOF = !1;
 	rounds;
 	constructor(e, t, n, r = !1, i = 24) {
-		if (this.blockLen = e, this.suffix = t, this.outputLen = n, this.enableXOF = r, this.rounds = i, Us(n, "outputLen"), !(0 < e && e < 200)) throw Error("only keccak-f1600 function is supported");
-		this.state = /* @__PURE__ */ new Uint8Array(200), this.state32 = Js(this.state);
+		if (this.blockLen = e, this.suffix = t, this.outputLen = n, this.enableXOF = r, this.rounds = i, Js(n, "outputLen"), !(0 < e && e < 200)) throw Error("only keccak-f1600 function is supported");
+		this.state = /* @__PURE__ */ new Uint8Array(200), this.state32 = $s(this.state);
 	}
 	clone() {
 		return this._cloneInto();
 	}
 	keccak() {
-		tc(this.state32), vc(this.state32, this.rounds), tc(this.state32), this.posOut = 0, this.pos = 0;
+		oc(this.state32), Cc(this.state32, this.rounds), oc(this.state32), this.posOut = 0, this.pos = 0;
 	}
 	update(e) {
-		Ks(this), Ws(e);
+		Zs(this), Ys(e);
 		let { blockLen: t, state: n } = this, r = e.length;
 		for (let i = 0; i < r;) {
 			let a = Math.min(t - this.pos, r - i);
@@ -4983,7 +4998,7 @@ var yc = class e {
 		e[n] ^= t, t & 128 && n === r - 1 && this.keccak(), e[r - 1] ^= 128, this.keccak();
 	}
 	writeInto(e) {
-		Ks(this, !1), Ws(e), this.finish();
+		Zs(this, !1), Ys(e), this.finish();
 		let t = this.state, { blockLen: n } = this;
 		for (let r = 0, i = e.length; r < i;) {
 			this.posOut >= n && this.keccak();
@@ -4997,51 +5012,51 @@ var yc = class e {
 		return this.writeInto(e);
 	}
 	xof(e) {
-		return Us(e), this.xofInto(new Uint8Array(e));
+		return Js(e), this.xofInto(new Uint8Array(e));
 	}
 	digestInto(e) {
-		if (qs(e, this), this.finished) throw Error("digest() was already called");
+		if (Qs(e, this), this.finished) throw Error("digest() was already called");
 		return this.writeInto(e), this.destroy(), e;
 	}
 	digest() {
 		return this.digestInto(new Uint8Array(this.outputLen));
 	}
 	destroy() {
-		this.destroyed = !0, Ys(this.state);
+		this.destroyed = !0, ec(this.state);
 	}
 	_cloneInto(t) {
 		let { blockLen: n, suffix: r, outputLen: i, rounds: a, enableXOF: o } = this;
 		return t ||= new e(n, r, i, o, a), t.state32.set(this.state32), t.pos = this.pos, t.posOut = this.posOut, t.finished = this.finished, t.rounds = a, t.suffix = r, t.outputLen = i, t.enableXOF = o, t.destroyed = this.destroyed, t;
 	}
-}, bc = /* @__PURE__ */ ((e, t, n, r = {}) => nc(() => new yc(t, e, n), r))(6, 136, 32, /* @__PURE__ */ rc(8)), { subtle: xc } = crypto, Sc = xc, Cc = { name: "ML-KEM-768" }, wc = "raw-public", Tc = async (e, t) => new Uint8Array(await xc.deriveBits({
+}, Tc = /* @__PURE__ */ ((e, t, n, r = {}) => sc(() => new wc(t, e, n), r))(6, 136, 32, /* @__PURE__ */ cc(8)), { subtle: Ec } = crypto, Dc = Ec, Oc = { name: "ML-KEM-768" }, kc = "raw-public", Ac = async (e, t) => new Uint8Array(await Ec.deriveBits({
 	name: "X25519",
 	public: t
-}, e, 256)), Ec = async (e, t = "raw") => new Uint8Array(await xc.exportKey(t, e)), Dc = new oo(), Oc = {
+}, e, 256)), jc = async (e, t = "raw") => new Uint8Array(await Ec.exportKey(t, e)), Mc = new uo(), Nc = {
 	id: 16,
 	async generate() {
-		let e = await xc.generateKey({
+		let e = await Ec.generateKey({
 			name: "ECDH",
 			namedCurve: "P-256"
 		}, !1, ["deriveBits"]);
-		return kc(e.privateKey, await Ec(e.publicKey));
+		return Pc(e.privateKey, await jc(e.publicKey));
 	},
 	async encapsulate(e) {
-		let { enc: t, sharedSecret: n } = await Dc.encap({ recipientPublicKey: await Ac(e) });
+		let { enc: t, sharedSecret: n } = await Mc.encap({ recipientPublicKey: await Fc(e) });
 		return {
 			enc: new Uint8Array(t),
 			secret: new Uint8Array(n)
 		};
 	}
 };
-function kc(e, t) {
+function Pc(e, t) {
 	return {
 		publicKey: t,
 		async decapsulate(n) {
 			let r = {
 				privateKey: e,
-				publicKey: await Ac(t)
+				publicKey: await Fc(t)
 			};
-			return new Uint8Array(await Dc.decap({
+			return new Uint8Array(await Mc.decap({
 				enc: n,
 				recipientKey: r
 			}).catch(() => {
@@ -5050,41 +5065,41 @@ function kc(e, t) {
 		}
 	};
 }
-var Ac = (e) => Dc.deserializePublicKey(e).catch(() => {
+var Fc = (e) => Mc.deserializePublicKey(e).catch(() => {
 	throw w();
-}), jc = 1184, Mc = 1088, Nc = {
+}), Ic = 1184, Lc = 1088, Rc = {
 	id: 25722,
 	async generate() {
-		let [e, t] = await Promise.all([xc.generateKey(Cc, !1, ["encapsulateBits", "decapsulateBits"]), xc.generateKey("X25519", !1, ["deriveBits"])]);
-		return Pc(async (t) => new Uint8Array(await Sc.decapsulateBits("ML-KEM-768", e.privateKey, t)), t.privateKey, y(await Ec(e.publicKey, wc), await Ec(t.publicKey)));
+		let [e, t] = await Promise.all([Ec.generateKey(Oc, !1, ["encapsulateBits", "decapsulateBits"]), Ec.generateKey("X25519", !1, ["deriveBits"])]);
+		return zc(async (t) => new Uint8Array(await Dc.decapsulateBits("ML-KEM-768", e.privateKey, t)), t.privateKey, y(await jc(e.publicKey, kc), await jc(t.publicKey)));
 	},
 	async encapsulate(e) {
 		if (e.length !== 1216) throw w();
-		let t = e.slice(jc), [n, r, i] = await Promise.all([
-			xc.importKey(wc, e.slice(0, jc), Cc, !0, ["encapsulateBits"]).catch(() => {
+		let t = e.slice(Ic), [n, r, i] = await Promise.all([
+			Ec.importKey(kc, e.slice(0, Ic), Oc, !0, ["encapsulateBits"]).catch(() => {
 				throw w();
 			}),
-			xc.importKey("raw", t, "X25519", !0, []),
-			xc.generateKey("X25519", !1, ["deriveBits"])
-		]), { sharedKey: a, ciphertext: o } = await Sc.encapsulateBits("ML-KEM-768", n), s = await Ec(i.publicKey), c = Fc(new Uint8Array(a), await Tc(i.privateKey, r), s, t);
+			Ec.importKey("raw", t, "X25519", !0, []),
+			Ec.generateKey("X25519", !1, ["deriveBits"])
+		]), { sharedKey: a, ciphertext: o } = await Dc.encapsulateBits("ML-KEM-768", n), s = await jc(i.publicKey), c = Bc(new Uint8Array(a), await Ac(i.privateKey, r), s, t);
 		return {
 			enc: y(new Uint8Array(o), s),
 			secret: c
 		};
 	}
 };
-function Pc(e, t, n) {
+function zc(e, t, n) {
 	return {
 		publicKey: n,
 		async decapsulate(r) {
 			if (r.length !== 1120) throw w();
-			let i = r.slice(Mc), a = await xc.importKey("raw", i, "X25519", !0, []);
-			return Fc(await e(r.slice(0, Mc)), await Tc(t, a), i, n.slice(jc));
+			let i = r.slice(Lc), a = await Ec.importKey("raw", i, "X25519", !0, []);
+			return Bc(await e(r.slice(0, Lc)), await Ac(t, a), i, n.slice(Ic));
 		}
 	};
 }
-function Fc(e, t, n, r) {
-	let i = y(e, t, n, r, v("\\.//^\\")), a = bc(i);
+function Bc(e, t, n, r) {
+	let i = y(e, t, n, r, v("\\.//^\\")), a = Tc(i);
 	for (let n of [
 		e,
 		t,
@@ -5092,18 +5107,18 @@ function Fc(e, t, n, r) {
 	]) n.fill(0);
 	return a;
 }
-var Ic;
-function Lc() {
-	return Ic ??= Nc.generate().then(() => !0, () => !1), Ic;
+var Vc;
+function Hc() {
+	return Vc ??= Rc.generate().then(() => !0, () => !1), Vc;
 }
 // src/lib/e2ee/connectorcert.ts
-var Rc = 2400, zc = 5, Bc = 2 ** 40, Vc = 8192, Hc = 3e5, Uc = 864e5, Wc = [
+var Uc = 2400, Wc = 5, Gc = 2 ** 40, Kc = 8192, qc = 3e5, Jc = 864e5, Yc = [
 	"recorder",
 	"telephone",
 	"streaming",
 	"captions"
-], Gc = (e, ...t) => y(v(`${e}\0`), ...t.map(re));
-function Kc(e) {
+], Xc = (e, ...t) => y(v(`${e}\0`), ...t.map(re));
+function Zc(e) {
 	let t = new T(e), [n, r] = [t.bytes16(), t.bytes16()], i = Array.from({ length: t.integer(1) }, () => t.bytes16());
 	t.end();
 	let a = new T(n), o = a.integer(1), s = () => String.fromCharCode(...a.take(a.integer(1) + 1)), [c, l, u] = [
@@ -5116,8 +5131,8 @@ function Kc(e) {
 		a.integer(8)
 	];
 	a.end();
-	let m = f < p && p < Bc && (p - f) * 1e3 <= Uc;
-	if (o !== 1 || !m || i.length > zc || e.length > Rc) throw Error("e2ee: malformed connector certificate");
+	let m = f < p && p < Gc && (p - f) * 1e3 <= Jc;
+	if (o !== 1 || !m || i.length > Wc || e.length > Uc) throw Error("e2ee: malformed connector certificate");
 	return {
 		domain: c,
 		type: l,
@@ -5130,20 +5145,20 @@ function Kc(e) {
 		signature: r
 	};
 }
-async function qc(e, t) {
+async function Qc(e, t) {
 	try {
 		let n = C(e), r = new T(n), [i, a, o] = [
-			Kc(r.bytes16()),
+			Zc(r.bytes16()),
 			r.bytes16(),
 			r.take(64)
 		];
-		if (r.end(), S(n) !== e || i.type !== t.kind || !Wc.includes(t.kind) || a.length !== 65) return null;
+		if (r.end(), S(n) !== e || i.type !== t.kind || !Yc.includes(t.kind) || a.length !== 65) return null;
 		await crypto.subtle.importKey("raw", a, {
 			name: "ECDH",
 			namedCurve: "P-256"
 		}, !1, []);
-		let s = Gc("sotto connector 1 leaf", v(t.room), v(t.participant), t.signatureKey, a);
-		return await Da(i.key, s, o) ? {
+		let s = Xc("sotto connector 1 leaf", v(t.room), v(t.participant), t.signatureKey, a);
+		return await ja(i.key, s, o) ? {
 			subject: t,
 			encryptionKey: a,
 			certificate: i
@@ -5152,30 +5167,30 @@ async function qc(e, t) {
 		return null;
 	}
 }
-async function Jc({ statement: e, signature: t, from: n }, r, { domain: i, roots: a }) {
+async function $c({ statement: e, signature: t, from: n }, r, { domain: i, roots: a }) {
 	try {
-		let o = await Es(r, a, n);
-		return o !== null && o.names.includes(i) && await Cs(o, y(v("sotto kms 1 connector\0"), e), t);
+		let o = await js(r, a, n);
+		return o !== null && o.names.includes(i) && await Os(o, y(v("sotto kms 1 connector\0"), e), t);
 	} catch {
 		return !1;
 	}
 }
-async function Yc({ certificate: e }, t, n, r) {
+async function el({ certificate: e }, t, n, r) {
 	let i = e.chain.length > 0;
-	return e.domain === t.domain ? await Jc(e, i ? e.chain : t.chain, t) ? !(n >= e.from - Hc) || !r && n > e.until + Hc ? "invalid" : n > e.until + Uc ? "uncertified" : "certified" : i ? "invalid" : "uncertified" : "invalid";
+	return e.domain === t.domain ? await $c(e, i ? e.chain : t.chain, t) ? !(n >= e.from - qc) || !r && n > e.until + qc ? "invalid" : n > e.until + Jc ? "uncertified" : "certified" : i ? "invalid" : "uncertified" : "invalid";
 }
-async function Xc({ subject: e, encryptionKey: t }, n, r, i) {
-	if (r.length > Vc) throw new l("too_large");
-	let a = Gc(`sotto connector 1 ${i ? "" : "unsigned "}secret`, v(e.room), v(e.participant), v(n), t), o = y(a, r), s = i ? y(await i(o), r) : y(r);
+async function tl({ subject: e, encryptionKey: t }, n, r, i) {
+	if (r.length > Kc) throw new l("too_large");
+	let a = Xc(`sotto connector 1 ${i ? "" : "unsigned "}secret`, v(e.room), v(e.participant), v(n), t), o = y(a, r), s = i ? y(await i(o), r) : y(r);
 	try {
-		let { enc: e, context: n } = await ks(Oc, Ds, t, a);
+		let { enc: e, context: n } = await Ps(Nc, Ms, t, a);
 		return y(e, await n.seal(s));
 	} finally {
 		for (let e of [o, s]) e.fill(0);
 	}
 }
 // src/lib/e2ee/certifications.ts
-var Zc = 5e3, Qc = 6e4, $c = 6e4, el = 1e3, tl = 15e3, nl = 3e4, rl = 3e3, il = ({ connector: e }) => e !== void 0 && e.kind !== "viewers", al = ({ participant: e, connector: t }) => JSON.stringify([e, t?.key]), ol = class {
+var nl = 5e3, rl = 6e4, il = 6e4, al = 1e3, ol = 15e3, sl = 3e4, cl = 3e3, ll = ({ connector: e }) => e !== void 0 && e.kind !== "viewers", ul = ({ participant: e, connector: t }) => JSON.stringify([e, t?.key]), dl = class {
 	provider;
 	room;
 	changed;
@@ -5188,39 +5203,39 @@ var Zc = 5e3, Qc = 6e4, $c = 6e4, el = 1e3, tl = 15e3, nl = 3e4, rl = 3e3, il = 
 		this.provider = e, this.room = t, this.changed = n;
 	}
 	prefetch() {
-		this.fetchTrust(performance.now() - nl, !1);
+		this.fetchTrust(performance.now() - sl, !1);
 	}
 	async verify(e, t) {
 		await Promise.all(e.map((e) => this.startCheck(e, t)));
 	}
 	describe(e) {
-		return !e.connector || !il(e) ? e : {
+		return !e.connector || !ll(e) ? e : {
 			...e,
 			connector: {
 				...e.connector,
-				certification: this.checks.get(al(e))?.result ?? { state: "checking" }
+				certification: this.checks.get(ul(e))?.result ?? { state: "checking" }
 			}
 		};
 	}
 	findProof(e) {
-		let t = this.checks.get(al(e));
+		let t = this.checks.get(ul(e));
 		return t?.result.state === "certified" ? t.proof : null;
 	}
 	isUnverified(e) {
-		let t = this.checks.get(al(e));
+		let t = this.checks.get(ul(e));
 		return t?.result.state === "uncertified" && t.proof !== null;
 	}
 	retain(e) {
-		let t = new Set(e.filter(il).map(al));
+		let t = new Set(e.filter(ll).map(ul));
 		for (let e of this.checks.keys()) t.has(e) || this.checks.delete(e);
 	}
 	close() {
 		this.closed = !0, clearTimeout(this.retryTimer);
 	}
 	startCheck(e, t) {
-		let n = Rt(e);
-		if (!n.connector || !il(n)) return null;
-		let r = this.checks.get(al(n));
+		let n = Bt(e);
+		if (!n.connector || !ll(n)) return null;
+		let r = this.checks.get(ul(n));
 		if (r && (r.result.state === "invalid" || x(r.credential, e.credential))) return r.done;
 		let i = {
 			credential: e.credential,
@@ -5230,9 +5245,9 @@ var Zc = 5e3, Qc = 6e4, $c = 6e4, el = 1e3, tl = 15e3, nl = 3e4, rl = 3e3, il = 
 			result: { state: "uncertified" },
 			done: Promise.resolve()
 		};
-		this.checks.set(al(n), i);
-		let { kind: a } = n.connector, { certificate: o } = Mt(e.credential);
-		return typeof o != "string" || o === "" || !Wc.includes(a) ? null : (i.result = r?.result ?? { state: "checking" }, i.done = qc(o, {
+		this.checks.set(ul(n), i);
+		let { kind: a } = n.connector, { certificate: o } = Pt(e.credential);
+		return typeof o != "string" || o === "" || !Yc.includes(a) ? null : (i.result = r?.result ?? { state: "checking" }, i.done = Qc(o, {
 			kind: a,
 			room: this.room,
 			participant: n.participant,
@@ -5247,7 +5262,7 @@ var Zc = 5e3, Qc = 6e4, $c = 6e4, el = 1e3, tl = 15e3, nl = 3e4, rl = 3e3, il = 
 		}
 		let a = S(t.certificate.key), o = async (e) => {
 			if (!e) return null;
-			let i = await Yc(t, e, e.clockAtZero + n, r);
+			let i = await el(t, e, e.clockAtZero + n, r);
 			i === "certified" && this.trustByServiceKey.set(a, e);
 			let { basis: o, fingerprint: s } = e.service;
 			return i === "certified" ? {
@@ -5258,9 +5273,9 @@ var Zc = 5e3, Qc = 6e4, $c = 6e4, el = 1e3, tl = 15e3, nl = 3e4, rl = 3e3, il = 
 				fingerprint: s
 			} : { state: i };
 		}, s = async (e) => o(await this.fetchTrust(e, t.certificate.chain.length === 0)), c = await o(this.trustByServiceKey.get(a));
-		if (c?.state !== "certified" && (c = await s(n - $c)), c?.state !== "certified" && (c = await s(c ? n : n - tl) ?? c), !c && e.result !== i) return;
+		if (c?.state !== "certified" && (c = await s(n - il)), c?.state !== "certified" && (c = await s(c ? n : n - ol) ?? c), !c && e.result !== i) return;
 		e.result = c ?? { state: "uncertified" };
-		let l = !c && performance.now() - n < nl ? rl : nl;
+		let l = !c && performance.now() - n < sl ? cl : sl;
 		e.result.state === "uncertified" && !this.closed && (this.retryTimer ??= setTimeout(() => void this.retry(), l));
 	}
 	async retry() {
@@ -5274,19 +5289,19 @@ var Zc = 5e3, Qc = 6e4, $c = 6e4, el = 1e3, tl = 15e3, nl = 3e4, rl = 3e3, il = 
 		let n = performance.now(), r = new Promise((e) => {
 			let i = !1, a = setTimeout(() => {
 				i = !0, e(null);
-			}, Zc);
+			}, nl);
 			Promise.resolve(this.provider.fetchKmsTrust?.(t)).then((r) => {
 				let a = r ? {
 					...r,
 					clockAtZero: Date.now() + r.clockOffsetMs - performance.now()
 				} : null;
-				e(a), !a || !i || this.closed || performance.now() - n > Qc || (this.request = {
+				e(a), !a || !i || this.closed || performance.now() - n > rl || (this.request = {
 					at: n,
 					withChain: t,
 					trust: Promise.resolve(a)
 				}, this.settleUnverified());
 			}).catch((t) => {
-				E("KMS roots unavailable", u(t).code), this.request?.trust === r && performance.now() - n < el && (this.request = null), e(null);
+				E("KMS roots unavailable", u(t).code), this.request?.trust === r && performance.now() - n < al && (this.request = null), e(null);
 			}).finally(() => clearTimeout(a));
 		});
 		return this.request = {
@@ -5295,11 +5310,11 @@ var Zc = 5e3, Qc = 6e4, $c = 6e4, el = 1e3, tl = 15e3, nl = 3e4, rl = 3e3, il = 
 			trust: r
 		}, r;
 	}
-}, sl = 6e4, cl = 2e4, ll = (e) => e.connector?.certification?.state, ul = (e) => ({
+}, fl = 6e4, pl = 2e4, ml = (e) => e.connector?.certification?.state, hl = (e) => ({
 	topic: "uncertified",
-	id: sn(e) ?? "",
+	id: dn(e) ?? "",
 	name: e.name
-}), dl = class {
+}), gl = class {
 	certifications;
 	self;
 	hooks;
@@ -5309,21 +5324,21 @@ var Zc = 5e3, Qc = 6e4, $c = 6e4, el = 1e3, tl = 15e3, nl = 3e4, rl = 3e3, il = 
 	forged = /* @__PURE__ */ new Set();
 	requiredKinds = null;
 	constructor(e, t, n) {
-		this.self = t, this.hooks = n, this.certifications = new ol(n.identity, e, n.changed);
+		this.self = t, this.hooks = n, this.certifications = new dl(n.identity, e, n.changed);
 	}
 	async mayAdd(e, t) {
 		await this.certifications.verify([t], !1);
-		let { participant: n, name: r } = e, i = ll(this.certifications.describe(e));
+		let { participant: n, name: r } = e, i = ml(this.certifications.describe(e));
 		if (i === "invalid" && this.hooks.alarm({
 			kind: "certificate",
 			name: r
 		}), i === "invalid" || this.declined.has(n)) return this.stopWaiting(n), !1;
-		if (i !== "uncertified" || this.hooks.sendConsent.hasAgreed(ul(e))) return this.stopWaiting(n), !0;
+		if (i !== "uncertified" || this.hooks.sendConsent.hasAgreed(hl(e))) return this.stopWaiting(n), !0;
 		if (this.certifications.isUnverified(e)) {
 			let e = this.unverifiedSince.get(n) ?? performance.now();
-			if (this.unverifiedSince.set(n, e), performance.now() - e < cl) return !1;
+			if (this.unverifiedSince.set(n, e), performance.now() - e < pl) return !1;
 		}
-		return this.waiting.has(n) || this.waiting.set(n, setTimeout(() => this.decline(n), sl)), this.hooks.sendConsent.askToAdd(ul(e), () => [...this.waiting.keys()].forEach((e) => this.decline(e))), !1;
+		return this.waiting.has(n) || this.waiting.set(n, setTimeout(() => this.decline(n), fl)), this.hooks.sendConsent.askToAdd(hl(e), () => [...this.waiting.keys()].forEach((e) => this.decline(e))), !1;
 	}
 	isDeferred(e) {
 		return this.waiting.has(e) || this.unverifiedSince.has(e);
@@ -5332,20 +5347,20 @@ var Zc = 5e3, Qc = 6e4, $c = 6e4, el = 1e3, tl = 15e3, nl = 3e4, rl = 3e3, il = 
 		this.unverifiedSince.delete(e), clearTimeout(this.waiting.get(e)), this.waiting.delete(e) && this.waiting.size === 0 && this.hooks.sendConsent.endAsking();
 	}
 	review(e) {
-		let t = e.filter((e) => ll(e) === "invalid"), n = this.forged;
+		let t = e.filter((e) => ml(e) === "invalid"), n = this.forged;
 		this.forged = new Set(t.map((e) => e.participant));
 		for (let { participant: e, name: r } of t) n.has(e) || this.hooks.alarm({
 			kind: "certificate",
 			name: r
 		});
-		let r = new Map(e.filter((e) => ll(e) === "uncertified").map(ul).map((e) => [e.id, e])), i = [...r.keys()].join();
+		let r = new Map(e.filter((e) => ml(e) === "uncertified").map(hl).map((e) => [e.id, e])), i = [...r.keys()].join();
 		return i !== this.requiredKinds && (this.requiredKinds = i, this.hooks.sendConsent.require("uncertified", [...r.values()])), t.length > 0;
 	}
 	seal(e, t, n) {
 		return this.hooks.withEpoch(async ({ members: r, mls: i }) => {
 			let a = [...r.values()].find((t) => t.participant === e && t.connector?.admittedBy === this.self), o = a && this.certifications.findProof(a);
 			if (!o) throw new l("connector_uncertified");
-			return Xc(o, t, n, (e) => i.sign(e));
+			return tl(o, t, n, (e) => i.sign(e));
 		});
 	}
 	close() {
@@ -5355,21 +5370,44 @@ var Zc = 5e3, Qc = 6e4, $c = 6e4, el = 1e3, tl = 15e3, nl = 3e4, rl = 3e3, il = 
 	decline(e) {
 		this.stopWaiting(e), this.declined.add(e), this.hooks.remove(e);
 	}
-}, fl = 3, pl = 10, ml = 3, hl = 30, gl = class {
+}, _l = 3, vl = 10, yl = 3, bl = 3, xl = 30;
+function Sl({ slots: e, people: t }) {
+	let n = new Set(e.map((e) => e.track));
+	return t.flatMap(({ id: t, tracks: r, connected: i }) => r.filter(({ id: e }) => n.has(e)).flatMap(({ id: n, source: r }) => e.filter((e) => e.track === n).map(({ mid: e }) => ({
+		mid: e,
+		participant: t,
+		source: r,
+		connected: i
+	}))));
+}
+var Cl = class {
+	needsSignalingCheck = !1;
 	history = [];
 	undecryptable = [];
-	observe(e, t) {
-		let n = e.flatMap((e) => t(e.mid).map((t) => ({
+	suspicions = /* @__PURE__ */ new Map();
+	observe(e, t, n) {
+		let r = this.suspicions;
+		this.suspicions = /* @__PURE__ */ new Map(), this.needsSignalingCheck = !1;
+		let i = e.flatMap((e) => t(e.mid).map((t) => ({
 			report: e,
 			owner: t
 		})));
-		return this.history = [...this.history, n].slice(-30), n.flatMap((e) => {
-			let { participant: t } = e.owner, n = this.history.map((t) => t.find((t) => t.report.mid === e.report.mid && _l(t.owner, e.owner))), r = (e) => n.slice(-10).reduce((t, n) => t + (n?.report[e] ?? 0), 0), i = (e, t) => n.length >= e && n.slice(-e).every((e) => e !== void 0 && t(e)), a = i(hl, ({ report: e, owner: t }) => t.connected && e.undecryptable > 0 && e.decrypted + e.plaintext === 0);
-			return a && !this.undecryptable.some((t) => _l(t, e.owner)) && this.undecryptable.push(e.owner), [
-				["tampered", e.report.forged > 0 && r("forged") >= fl],
-				["replayed", e.report.replayed > 0 && r("replayed") >= pl],
-				["swapped", i(ml, (t) => yl(t) && t.report.origin?.participant === e.report.origin?.participant)],
-				["undecryptable", a]
+		return this.history = [...this.history, i].slice(-30), i.flatMap((e) => {
+			let { participant: t } = e.owner, i = this.history.map((t) => t.find((t) => t.report.mid === e.report.mid && Ht(t.owner, e.owner))), a = (e) => i.slice(-10).reduce((t, n) => t + (n?.report[e] ?? 0), 0), o = (e, t) => i.length >= e && i.slice(-e).every((e) => e !== void 0 && t(e)), s = (i, a, s) => {
+				if (!o(a, s)) return !1;
+				let c = JSON.stringify([
+					i,
+					e.report.mid,
+					t,
+					e.owner.source
+				]), l = r.get(c) ?? n;
+				return this.suspicions.set(c, l), this.needsSignalingCheck ||= n - l < bl, n - l >= bl;
+			}, c = s("undecryptable", xl, ({ report: e, owner: t }) => t.connected && e.undecryptable > 0 && e.decrypted + e.plaintext === 0);
+			return c && !this.undecryptable.some((t) => Ht(t, e.owner)) && this.undecryptable.push(e.owner), [
+				["tampered", e.report.forged > 0 && a("forged") >= _l],
+				["replayed", e.report.replayed > 0 && a("replayed") >= vl],
+				["swapped", s("swapped", yl, Tl)],
+				["undecryptable", c]
 			].filter(([, e]) => e).map(([e]) => ({
 				kind: e,
 				participant: t
@@ -5377,31 +5415,31 @@ var Zc = 5e3, Qc = 6e4, $c = 6e4, el = 1e3, tl = 15e3, nl = 3e4, rl = 3e3, il = 
 		});
 	}
 	listDroppedSlots() {
-		let [e = [], ...t] = this.history.slice(-2).map((e) => e.filter(vl).map((e) => e.report.mid));
+		let [e = [], ...t] = this.history.slice(-2).map((e) => e.filter(wl).map((e) => e.report.mid));
 		return e.filter((e) => t.length > 0 && t.every((t) => t.includes(e)));
 	}
 	takeRecovered() {
 		let e = this.undecryptable;
-		return this.undecryptable = e.filter((e) => !this.history.at(-1)?.some((t) => _l(t.owner, e) && t.report.decrypted > 0)), e.map((e) => e.participant).filter((e) => !this.undecryptable.some((t) => t.participant === e));
+		return this.undecryptable = e.filter((e) => !this.history.at(-1)?.some((t) => Ht(t.owner, e) && t.report.decrypted > 0)), e.map((e) => e.participant).filter((e) => !this.undecryptable.some((t) => t.participant === e));
 	}
-}, _l = (e, t) => e.participant === t.participant && e.source === t.source, vl = ({ report: e }) => e.undecryptable + e.forged > 0 && e.decrypted + e.plaintext === 0;
-function yl({ report: { origin: e }, owner: t }) {
-	return e !== null && !_l(e, t);
+}, wl = ({ report: e }) => e.undecryptable + e.forged > 0 && e.decrypted + e.plaintext === 0;
+function Tl({ report: { origin: e }, owner: t }) {
+	return e !== null && !Ht(e, t);
 }
 // src/lib/account/device.ts
-var { subtle: bl } = crypto;
-async function xl() {
+var { subtle: El } = crypto;
+async function Dl() {
 	try {
-		return await Sl(await bl.generateKey("Ed25519", !1, ["sign", "verify"]));
+		return await Ol(await El.generateKey("Ed25519", !1, ["sign", "verify"]));
 	} catch {
-		return Sl(await bl.generateKey({
+		return Ol(await El.generateKey({
 			name: "ECDSA",
 			namedCurve: "P-256"
 		}, !1, ["sign", "verify"]));
 	}
 }
-async function Sl({ privateKey: e, publicKey: t }) {
-	let { x: n = "", y: r = "" } = await bl.exportKey("jwk", t);
+async function Ol({ privateKey: e, publicKey: t }) {
+	let { x: n = "", y: r = "" } = await El.exportKey("jwk", t);
 	return {
 		key: e,
 		jwk: r ? {
@@ -5416,18 +5454,18 @@ async function Sl({ privateKey: e, publicKey: t }) {
 		}
 	};
 }
-async function Cl({ key: e }, t) {
-	return new Uint8Array(await bl.sign(e.algorithm.name === "ECDSA" ? {
+async function kl({ key: e }, t) {
+	return new Uint8Array(await El.sign(e.algorithm.name === "ECDSA" ? {
 		name: "ECDSA",
 		hash: "SHA-256"
 	} : "Ed25519", e, t));
 }
-function wl(e, t) {
-	return Cl(e, y(v("sotto kms 1 client"), b(0, 1), t));
+function Al(e, t) {
+	return kl(e, y(v("sotto kms 1 client"), b(0, 1), t));
 }
-async function Tl(e, { method: t, url: n, token: r, nonce: i }, a = Date.now()) {
+async function jl(e, { method: t, url: n, token: r, nonce: i }, a = Date.now()) {
 	let o = {
-		jti: El(),
+		jti: Ml(),
 		htm: t,
 		htu: n.replace(/[?#].*$/, ""),
 		iat: Math.floor(a / 1e3)
@@ -5438,54 +5476,54 @@ async function Tl(e, { method: t, url: n, token: r, nonce: i }, a = Date.now()) 
 		alg: e.jwk.kty === "EC" ? "ES256" : "EdDSA",
 		jwk: e.jwk
 	}, o].map((e) => S(v(JSON.stringify(e)))).join(".");
-	return `${s}.${S(await Cl(e, v(s)))}`;
+	return `${s}.${S(await kl(e, v(s)))}`;
 }
-function El() {
+function Ml() {
 	return S(crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(18)));
 }
-async function Dl(e) {
+async function Nl(e) {
 	let t = /-----BEGIN PRIVATE KEY-----([\s\w+/=]+)-----END/.exec(e)?.[1];
 	if (!t) throw TypeError("the key must be in PKCS #8 and PEM");
-	let n = Uint8Array.from(atob(t), (e) => e.charCodeAt(0)), r = await bl.importKey("pkcs8", n, "Ed25519", !0, ["sign"]).catch(() => bl.importKey("pkcs8", n, {
+	let n = Uint8Array.from(atob(t), (e) => e.charCodeAt(0)), r = await El.importKey("pkcs8", n, "Ed25519", !0, ["sign"]).catch(() => El.importKey("pkcs8", n, {
 		name: "ECDSA",
 		namedCurve: "P-256"
 	}, !0, ["sign"]));
-	return Sl({
-		privateKey: await bl.importKey("pkcs8", n, r.algorithm, !1, ["sign"]),
+	return Ol({
+		privateKey: await El.importKey("pkcs8", n, r.algorithm, !1, ["sign"]),
 		publicKey: r
 	});
 }
 // src/lib/account/attestation.ts
-var { subtle: Ol } = crypto, kl = ({ room: e, participant: t, signatureKey: n }) => y(v("sotto e2ee 1 leaf"), b(0, 1), re(v(e)), re(v(t)), re(n));
-async function Al(e, t, n) {
+var { subtle: Pl } = crypto, Fl = ({ room: e, participant: t, signatureKey: n }) => y(v("sotto e2ee 1 leaf"), b(0, 1), re(v(e)), re(v(t)), re(n));
+async function Il(e, t, n) {
 	return {
 		attestation: t,
 		key: e.jwk,
-		signature: S(await Cl(e, kl(n)))
+		signature: S(await kl(e, Fl(n)))
 	};
 }
-async function jl(e, t, n) {
+async function Ll(e, t, n) {
 	try {
-		let { attestation: r, key: i, signature: a } = e, o = await Ml(r, n), s = Nl(i);
+		let { attestation: r, key: i, signature: a } = e, o = await Rl(r, n), s = zl(i);
 		if (!o || o.jkt !== S(await ae(v(JSON.stringify(s))))) return null;
-		if (s.kty !== "EC") return await Da(C(s.x), kl(t), C(a)) ? o : null;
+		if (s.kty !== "EC") return await ja(C(s.x), Fl(t), C(a)) ? o : null;
 		let c = {
 			name: "ECDSA",
 			namedCurve: "P-256",
 			hash: "SHA-256"
-		}, l = await Ol.importKey("jwk", s, c, !1, ["verify"]);
-		return await Ol.verify(c, l, C(a), kl(t)) ? o : null;
+		}, l = await Pl.importKey("jwk", s, c, !1, ["verify"]);
+		return await Pl.verify(c, l, C(a), Fl(t)) ? o : null;
 	} catch {
 		return null;
 	}
 }
-async function Ml(e, t) {
+async function Rl(e, t) {
 	let [n, r = "", i = "", ...a] = e.split(".");
 	if (n !== "sa1" || a.length > 0) return null;
-	for (let e of t) if (await Da(e, v(`${n}.${r}`), C(i))) return JSON.parse(new TextDecoder().decode(C(r)));
+	for (let e of t) if (await ja(e, v(`${n}.${r}`), C(i))) return JSON.parse(new TextDecoder().decode(C(r)));
 	return null;
 }
-function Nl(e) {
+function zl(e) {
 	return e.kty === "EC" ? {
 		crv: "P-256",
 		kty: "EC",
@@ -5498,7 +5536,7 @@ function Nl(e) {
 	};
 }
 // src/lib/e2ee/identities.ts
-var Pl = 6e4, Fl = 2e3, Il = 6e4, Ll = 864e5, Rl = class {
+var Bl = 6e4, Vl = 2e3, Hl = 6e4, Ul = 864e5, Wl = class {
 	service = null;
 	provider;
 	room;
@@ -5509,7 +5547,7 @@ var Pl = 6e4, Fl = 2e3, Il = 6e4, Ll = 864e5, Rl = class {
 	pending = /* @__PURE__ */ new Set();
 	issuer = null;
 	running = !1;
-	retryMs = Fl;
+	retryMs = Vl;
 	retryTimer;
 	constructor(e, t, n) {
 		this.provider = e, this.room = t, this.changed = n;
@@ -5520,13 +5558,13 @@ var Pl = 6e4, Fl = 2e3, Il = 6e4, Ll = 864e5, Rl = class {
 	noteLeaves(e) {
 		let t = e.map((e) => ({
 			...e,
-			participant: It(e.credential).participant
+			participant: Rt(e.credential).participant
 		}));
 		this.noteJoins("group", t.map((e) => e.participant));
 		let n = this.checks;
 		this.checks = /* @__PURE__ */ new Map();
 		for (let { participant: e, credential: r, signatureKey: i } of t) {
-			let t = Mt(r).identity;
+			let t = Pt(r).identity;
 			if (t === void 0) continue;
 			let a = n.get(e);
 			a && x(a.leaf.signatureKey, i) && x(a.credential, r) || (a = {
@@ -5555,7 +5593,7 @@ var Pl = 6e4, Fl = 2e3, Il = 6e4, Ll = 864e5, Rl = class {
 		clearTimeout(this.retryTimer), this.pending.clear();
 	}
 	noteJoins(e, t) {
-		let n = Date.now() - (this.sources.has(e) ? 0 : Ll);
+		let n = Date.now() - (this.sources.has(e) ? 0 : Ul);
 		this.sources.add(e);
 		for (let e of t) this.joinTimes.has(e) || this.joinTimes.set(e, n);
 	}
@@ -5564,7 +5602,7 @@ var Pl = 6e4, Fl = 2e3, Il = 6e4, Ll = 864e5, Rl = class {
 			this.running = !0;
 			try {
 				for (let e of this.pending) e.result = await this.verify(e), this.pending.delete(e);
-				this.retryMs = Fl;
+				this.retryMs = Vl;
 			} catch (e) {
 				let { code: t } = u(e);
 				E("identity service unavailable", t), this.service = t === "identity_changed" || t === "untrusted" ? "mismatch" : "unreachable", this.markPendingUnverified(), this.pending.size > 0 && this.scheduleRetry();
@@ -5575,18 +5613,18 @@ var Pl = 6e4, Fl = 2e3, Il = 6e4, Ll = 864e5, Rl = class {
 	scheduleRetry() {
 		this.retryTimer = setTimeout(() => {
 			this.retryTimer = void 0, this.run();
-		}, this.retryMs), this.retryMs = Math.min(2 * this.retryMs, Il);
+		}, this.retryMs), this.retryMs = Math.min(2 * this.retryMs, Hl);
 	}
 	markPendingUnverified() {
 		for (let e of this.pending) e.result = { state: "unverified" };
 	}
 	async verify({ leaf: e, proof: t, seenAt: n }) {
-		let r = await this.issuerSince(n - Pl), i = await jl(t, e, r.keys);
-		i ||= (r = await this.issuerSince(n), await jl(t, e, r.keys));
+		let r = await this.issuerSince(n - Bl), i = await Ll(t, e, r.keys);
+		i ||= (r = await this.issuerSince(n), await Ll(t, e, r.keys));
 		let a = (this.joinTimes.get(e.participant) ?? n) + r.clockOffsetMs;
 		return !i || !(a < i.exp * 1e3) ? { state: "unverified" } : {
 			state: "verified",
-			name: Pt(i.name),
+			name: It(i.name),
 			email: i.email,
 			organization: i.org,
 			...i.sub && { account: `${i.sub}@${i.org}` }
@@ -5602,7 +5640,7 @@ var Pl = 6e4, Fl = 2e3, Il = 6e4, Ll = 864e5, Rl = class {
 		}
 		return this.issuer;
 	}
-}, zl = class {
+}, Gl = class {
 	epochs = [];
 	beforeOff = /* @__PURE__ */ new Set();
 	enter(e, t) {
@@ -5611,8 +5649,8 @@ var Pl = 6e4, Fl = 2e3, Il = 6e4, Ll = 864e5, Rl = class {
 			number: e,
 			members: r
 		}), {
-			added: Bl(r, n),
-			removed: Bl(n, r)
+			added: Kl(r, n),
+			removed: Kl(n, r)
 		};
 	}
 	invite(e) {
@@ -5632,9 +5670,9 @@ var Pl = 6e4, Fl = 2e3, Il = 6e4, Ll = 864e5, Rl = class {
 		let t = this.list();
 		return e && t.every(({ participant: e }) => this.beforeOff.has(e)) ? [] : (this.beforeOff = new Set(e ? [] : t.map(({ participant: e }) => e)), t);
 	}
-}, Bl = (e, t) => [...e.values()].filter((e) => !t.has(e.participant));
-function Vl(e, t, n = !1) {
-	let r = t.connector && !nn(t) && {
+}, Kl = (e, t) => [...e.values()].filter((e) => !t.has(e.participant));
+function ql(e, t, n = !1) {
+	let r = t.connector && !sn(t) && {
 		connector: !0,
 		connectorKind: t.connector.kind
 	};
@@ -5647,23 +5685,23 @@ function Vl(e, t, n = !1) {
 	};
 }
 // src/lib/e2ee/viewersecret.ts
-var Hl = 32, Ul = v("sottovl2"), Wl = 32, Gl = 16, Kl = 12, ql = 16384, Jl = (e) => /^vl_[\w-]{43}$/.test(e), Yl = (e) => crypto.subtle.importKey("raw", e, "AES-GCM", !1, ["encrypt", "decrypt"]).finally(() => e.fill(0));
-async function Xl(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(Kl));
+var Jl = 32, Yl = v("sottovl2"), Xl = 32, Zl = 16, Ql = 12, $l = 16384, eu = (e) => /^vl_[\w-]{43}$/.test(e), tu = (e) => crypto.subtle.importKey("raw", e, "AES-GCM", !1, ["encrypt", "decrypt"]).finally(() => e.fill(0));
+async function nu(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(Ql));
 	return y(r, new Uint8Array(await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
 		additionalData: t
 	}, e, n)));
 }
-async function Zl(e, t, n) {
+async function ru(e, t, n) {
 	return new Uint8Array(await crypto.subtle.decrypt({
 		name: "AES-GCM",
-		iv: n.slice(0, Kl),
+		iv: n.slice(0, Ql),
 		additionalData: t
-	}, e, n.slice(Kl)));
+	}, e, n.slice(Ql)));
 }
-var Ql = class e {
+var iu = class e {
 	token;
 	id;
 	room;
@@ -5673,14 +5711,14 @@ var Ql = class e {
 	}
 	static async parse(t, n) {
 		let r = C(n);
-		return r.length === 48 ? e.import("", r) : (await $l.parse(t, n)).access;
+		return r.length === 48 ? e.import("", r) : (await au.parse(t, n)).access;
 	}
 	static async import(t, n) {
-		let r = `vl1.${S(n.slice(0, Wl))}`, i = `vl_${S(new Uint8Array(await crypto.subtle.digest("SHA-256", v(r))))}`;
-		return new e(t, r, i, await Yl(n.slice(Wl)));
+		let r = `vl1.${S(n.slice(0, Xl))}`, i = `vl_${S(new Uint8Array(await crypto.subtle.digest("SHA-256", v(r))))}`;
+		return new e(t, r, i, await tu(n.slice(Xl)));
 	}
 	async wrap({ epoch: e, baseKey: t, senders: n }) {
-		let r = ql, i = y(t, ...[...n].sort(([e], [t]) => e - t).flatMap(([e, t]) => {
+		let r = $l, i = y(t, ...[...n].sort(([e], [t]) => e - t).flatMap(([e, t]) => {
 			r -= v(t).length;
 			let n = v(r < 0 ? "" : t);
 			return [
@@ -5690,12 +5728,12 @@ var Ql = class e {
 			];
 		}));
 		t.fill(0);
-		let a = await Xl(this.wrappingKey, this.bindEpoch(e), i);
+		let a = await nu(this.wrappingKey, this.bindEpoch(e), i);
 		return i.fill(0), S(y(b(e, 4), a));
 	}
 	async unwrap(e) {
-		let t = eu(e), n = await Zl(this.wrappingKey, this.bindEpoch(t), C(e).slice(4)), r = new T(n), i = r.take(Gl), a = /* @__PURE__ */ new Map();
-		for (; r.left > 0;) a.set(r.integer(2), Pt(new TextDecoder().decode(r.bytes16())));
+		let t = ou(e), n = await ru(this.wrappingKey, this.bindEpoch(t), C(e).slice(4)), r = new T(n), i = r.take(Zl), a = /* @__PURE__ */ new Map();
+		for (; r.left > 0;) a.set(r.integer(2), It(new TextDecoder().decode(r.bytes16())));
 		return n.fill(0), {
 			epoch: t,
 			baseKey: i,
@@ -5705,7 +5743,7 @@ var Ql = class e {
 	bindEpoch(e) {
 		return y(b(e, 4), v(this.id), v(this.room));
 	}
-}, $l = class e {
+}, au = class e {
 	text;
 	access;
 	keyV2;
@@ -5716,38 +5754,38 @@ var Ql = class e {
 		return this.access.id;
 	}
 	static generate(t, n = 2) {
-		let r = crypto.getRandomValues(new Uint8Array(Hl));
-		return n === 2 && r.set(Ul), e.parse(t, S(r));
+		let r = crypto.getRandomValues(new Uint8Array(Jl));
+		return n === 2 && r.set(Yl), e.parse(t, S(r));
 	}
 	static async parse(t, n) {
 		let r = C(n);
-		if (r.length !== Hl || S(r) !== n) throw Error("e2ee: the secret of the viewer link is incomplete");
+		if (r.length !== Jl || S(r) !== n) throw Error("e2ee: the secret of the viewer link is incomplete");
 		let i = await crypto.subtle.importKey("raw", r, "HKDF", !1, ["deriveBits"]), a = async (e, n) => new Uint8Array(await crypto.subtle.deriveBits({
 			name: "HKDF",
 			hash: "SHA-256",
 			salt: v(t),
 			info: v(e)
-		}, i, 8 * n)), o = Ul.every((e, t) => r[t] === e), s = y(await a("sotto viewer link 1 token", Wl), await a(o ? "sotto viewer link 2 key" : "sotto viewer link 1 key", Gl));
-		return new e(n, await Ql.import(o ? "" : t, s), o ? S(s) : "");
+		}, i, 8 * n)), o = Yl.every((e, t) => r[t] === e), s = y(await a("sotto viewer link 1 token", Xl), await a(o ? "sotto viewer link 2 key" : "sotto viewer link 1 key", Zl));
+		return new e(n, await iu.import(o ? "" : t, s), o ? S(s) : "");
 	}
 	static async open(t, n, r) {
-		return e.parse(t, S(await Zl(await Yl(n), /* @__PURE__ */ new Uint8Array(), C(r))));
+		return e.parse(t, S(await ru(await tu(n), /* @__PURE__ */ new Uint8Array(), C(r))));
 	}
 	async seal(e) {
-		return S(await Xl(await Yl(e), /* @__PURE__ */ new Uint8Array(), C(this.text)));
+		return S(await nu(await tu(e), /* @__PURE__ */ new Uint8Array(), C(this.text)));
 	}
 	formatPath(e) {
 		let t = `r_${e.replaceAll("-", "").slice(0, 16)}`;
 		return this.keyV2 ? `/watch/${t}#key=${this.keyV2}` : `/watch/${e}#key=${this.text}`;
 	}
-}, eu = (e) => new T(C(e)).integer(4), tu = ({ participant: e, connector: t }) => t?.kind === "viewers" || Jl(e), nu = (e) => Lt(e, "viewers") || ["recorder", "viewers"].includes(Rt(e).connector?.kind ?? "");
-async function ru(e, t, n, r, i) {
+}, ou = (e) => new T(C(e)).integer(4), su = ({ participant: e, connector: t }) => t?.kind === "viewers" || eu(e), cu = (e) => zt(e, "viewers") || ["recorder", "viewers"].includes(Bt(e).connector?.kind ?? "");
+async function lu(e, t, n, r, i) {
 	if (!i || n.link !== i) return { active: !1 };
 	let a = t.leaves.map((e) => ({
 		...e,
-		member: Rt(e)
+		member: Bt(e)
 	})), o = a.filter(({ index: e, member: r }) => e === t.ownLeaf || n.keep.includes(r.participant));
-	if (!o.every(nu)) return { active: !1 };
+	if (!o.every(cu)) return { active: !1 };
 	let s = a.find(({ member: e }) => e.participant === i && o.some((t) => t.member.participant === e.connector?.admittedBy));
 	if (s) return {
 		active: !0,
@@ -5763,22 +5801,22 @@ async function ru(e, t, n, r, i) {
 		active: !0,
 		added: {
 			keyPackage: c.keyPackage,
-			member: Rt(await e.inspect(c.keyPackage))
+			member: Bt(await e.inspect(c.keyPackage))
 		}
 	};
 }
-function iu(e) {
-	let t = e.filter(tu);
-	return t.length <= 1 && t.every(({ participant: t, connector: n }) => Jl(t) && n?.kind === "viewers" && e.some((e) => e.participant === n.admittedBy && !e.connector));
+function uu(e) {
+	let t = e.filter(su);
+	return t.length <= 1 && t.every(({ participant: t, connector: n }) => eu(t) && n?.kind === "viewers" && e.some((e) => e.participant === n.admittedBy && !e.connector));
 }
 // src/lib/e2ee/membership.ts
-var au = 4096, ou = class extends Error {
+var du = 4096, fu = class extends Error {
 	kind;
 	member;
 	constructor(e, t, n = "") {
 		super(t), this.member = n, this.kind = e;
 	}
-}, su = class {
+}, pu = class {
 	mls;
 	room;
 	self;
@@ -5797,19 +5835,19 @@ var au = 4096, ou = class extends Error {
 		return this.entered;
 	}
 	async apply() {
-		return this.leave(), this.applicant = this.lastApplicant = await (this.lastApplicant?.renew() ?? this.mls.newApplicant(async (e) => Ft(this.self, await this.hooks.prove(e)))), S(this.applicant.keyPackage);
+		return this.leave(), this.applicant = this.lastApplicant = await (this.lastApplicant?.renew() ?? this.mls.newApplicant(async (e) => Lt(this.self, await this.hooks.prove(e)))), S(this.applicant.keyPackage);
 	}
 	async commit(e, t = "") {
 		this.checkOrder(e.epoch);
-		let n = e.create ? await this.applicant?.createGroup(At({
+		let n = e.create ? await this.applicant?.createGroup(Mt({
 			room: this.room,
 			pin: this.hooks.pin(),
 			epochOffset: e.epoch - 1
 		})) : this.entered?.mls;
-		if (!n || !e.create && e.epoch !== this.lastEpoch + 1) throw new ou("handshake", "the task does not fit the group");
-		let r = lu(n), i = await ru(this.mls, n, e, this.self.participant, t);
+		if (!n || !e.create && e.epoch !== this.lastEpoch + 1) throw new fu("handshake", "the task does not fit the group");
+		let r = hu(n), i = await lu(this.mls, n, e, this.self.participant, t);
 		i.added && this.sponsored.set(t, i.added.member.connector?.key ?? "");
-		let a = new Set(e.keep), o = (e, t) => tu(t) ? e === i.keptLeaf : e === n.ownLeaf || a.has(t.participant), s = [...r].filter(([e, t]) => !o(e, t)).map(([e]) => e), c = new Set([...r].filter(([e]) => !s.includes(e)).map(([, e]) => e.participant)), l = (e) => n.commit(s, [...i.added ? [i.added.keyPackage] : [], ...e.map((e) => C(e.keyPackage))]), u = [];
+		let a = new Set(e.keep), o = (e, t) => su(t) ? e === i.keptLeaf : e === n.ownLeaf || a.has(t.participant), s = [...r].filter(([e, t]) => !o(e, t)).map(([e]) => e), c = new Set([...r].filter(([e]) => !s.includes(e)).map(([, e]) => e.participant)), l = (e) => n.commit(s, [...i.added ? [i.added.keyPackage] : [], ...e.map((e) => C(e.keyPackage))]), u = [];
 		for (let t of e.add) !c.has(t.participant) && await this.isAcceptable(t, i.active) && (u.push(t), c.add(t.participant));
 		let d = await l(u).catch(async () => {
 			let e = u;
@@ -5821,10 +5859,10 @@ var au = 4096, ou = class extends Error {
 		}).finally(() => e.create && n.erase());
 		this.pending?.next.erase(), this.pending = d;
 		let f = d.next.leaves.filter(({ index: e }) => !r.has(e) || s.includes(e));
-		for (let e of f) this.signatureKeys.set(It(e.credential).participant, e.signatureKey);
+		for (let e of f) this.signatureKeys.set(Rt(e.credential).participant, e.signatureKey);
 		return {
 			...d,
-			invited: f.map(Rt),
+			invited: f.map(Bt),
 			refused: e.add.filter((e) => !u.includes(e)).map((e) => e.participant)
 		};
 	}
@@ -5832,30 +5870,30 @@ var au = 4096, ou = class extends Error {
 		this.checkOrder(e);
 		let { pending: n } = this;
 		if (n && S(n.commit) === t) return this.pending = null, this.enter(e, n.next);
-		if (!this.entered) throw new ou("handshake", "a commit arrived outside the group");
+		if (!this.entered) throw new fu("handshake", "a commit arrived outside the group");
 		return this.enter(e, await this.entered.mls.process(C(t)));
 	}
 	async applyWelcome(e, t) {
-		if (this.checkOrder(e), !this.applicant) throw new ou("handshake", "a Welcome arrived without a KeyPackage");
+		if (this.checkOrder(e), !this.applicant) throw new fu("handshake", "a Welcome arrived without a KeyPackage");
 		return this.enter(e, await this.applicant.join(C(t)));
 	}
 	leave() {
 		this.entered?.mls.erase(), this.pending?.next.erase(), this.applicant?.erase(), this.applicant = this.entered = this.pending = null;
 	}
 	checkOrder(e) {
-		if (e <= this.lastEpoch) throw new ou("rollback", `epoch ${e} does not follow epoch ${this.lastEpoch}`);
+		if (e <= this.lastEpoch) throw new fu("rollback", `epoch ${e} does not follow epoch ${this.lastEpoch}`);
 	}
 	async isAcceptable({ participant: e, keyPackage: t }, n) {
 		try {
-			let r = await this.mls.inspect(C(t)), i = Rt(r);
-			return tu(i) || n && !nu(r) || (this.isImpostor(r) && this.hooks.refusedImpostor(i), i.participant !== e || this.isImpostor(r) || !await this.hooks.mayAdd(i, r)) ? !1 : (i.connector && this.sponsored.set(e, i.connector.key), !0);
+			let r = await this.mls.inspect(C(t)), i = Bt(r);
+			return su(i) || n && !cu(r) || (this.isImpostor(r) && this.hooks.refusedImpostor(i), i.participant !== e || this.isImpostor(r) || !await this.hooks.mayAdd(i, r)) ? !1 : (i.connector && this.sponsored.set(e, i.connector.key), !0);
 		} catch {
 			return !1;
 		}
 	}
 	isImpostor({ credential: e, signatureKey: t }) {
-		let { participant: n } = It(e), r = this.signatureKeys.get(n);
-		return r !== void 0 && !Jl(n) && !x(r, t);
+		let { participant: n } = Rt(e), r = this.signatureKeys.get(n);
+		return r !== void 0 && !eu(n) && !x(r, t);
 	}
 	enter(e, t) {
 		try {
@@ -5865,46 +5903,46 @@ var au = 4096, ou = class extends Error {
 		}
 	}
 	checkAndEnter(e, t) {
-		let { room: n, pin: r, epochOffset: i } = jt(t.groupId);
-		if (Qt(r, this.hooks.pin())) throw new ou("downgrade", "the group is weaker than the meeting requires");
-		if (this.checkOrder(i + t.epoch), n !== this.room || r !== this.hooks.pin() || e !== i + t.epoch) throw new ou("handshake", "the group is of another room, policy or epoch");
+		let { room: n, pin: r, epochOffset: i } = Nt(t.groupId);
+		if (nn(r, this.hooks.pin())) throw new fu("downgrade", "the group is weaker than the meeting requires");
+		if (this.checkOrder(i + t.epoch), n !== this.room || r !== this.hooks.pin() || e !== i + t.epoch) throw new fu("handshake", "the group is of another room, policy or epoch");
 		let a = t.leaves.find((e) => this.isImpostor(e));
-		if (a) throw new ou("impostor", "a participant has another signature key", It(a.credential).name);
+		if (a) throw new fu("impostor", "a participant has another signature key", Rt(a.credential).name);
 		let o = {
 			number: e,
 			mls: t,
-			members: lu(t)
+			members: hu(t)
 		};
-		if (cu(this.entered, o, r), !iu([...o.members.values()])) throw new ou("connector", "the leaf of a viewer link is invalid");
-		for (let { participant: e, connector: t } of o.members.values()) if (t?.admittedBy === this.self.participant && this.sponsored.get(e) !== t.key) throw new ou("connector", "a connector names this client, which did not add it");
-		for (let e of t.leaves) this.signatureKeys.set(It(e.credential).participant, e.signatureKey);
+		if (mu(this.entered, o, r), !uu([...o.members.values()])) throw new fu("connector", "the leaf of a viewer link is invalid");
+		for (let { participant: e, connector: t } of o.members.values()) if (t?.admittedBy === this.self.participant && this.sponsored.get(e) !== t.key) throw new fu("connector", "a connector names this client, which did not add it");
+		for (let e of t.leaves) this.signatureKeys.set(Rt(e.credential).participant, e.signatureKey);
 		return this.leave(), this.entered = o, this.lastEpoch = e, o;
 	}
 };
-function cu(e, { mls: t, members: n }, r) {
+function mu(e, { mls: t, members: n }, r) {
 	let i = t.committer === null ? void 0 : n.get(t.committer);
 	for (let [t, { participant: a, connector: o }] of n) {
 		if (!o) continue;
-		if (r === "zero-trust") throw new ou("downgrade", "a Zero-Trust group has a connector");
+		if (r === "zero-trust") throw new fu("downgrade", "a Zero-Trust group has a connector");
 		let n = e?.members.get(t), s = n?.participant !== a || n.connector?.key !== o.key;
-		if (i && (i.connector || s && i.participant !== o.admittedBy)) throw new ou("connector", "a connector commits, or was added by another member than its host");
+		if (i && (i.connector || s && i.participant !== o.admittedBy)) throw new fu("connector", "a connector commits, or was added by another member than its host");
 	}
 }
-function lu({ leaves: e }) {
-	let t = new Map(e.map((e) => [e.index, Rt(e)]));
-	if (new Set([...t.values()].map((e) => e.participant)).size < t.size) throw new ou("hidden", "two leaves name one participant");
-	if (e.some((e) => e.index >= au)) throw new ou("handshake", "the group is too large");
+function hu({ leaves: e }) {
+	let t = new Map(e.map((e) => [e.index, Bt(e)]));
+	if (new Set([...t.values()].map((e) => e.participant)).size < t.size) throw new fu("hidden", "two leaves name one participant");
+	if (e.some((e) => e.index >= du)) throw new fu("handshake", "the group is too large");
 	return t;
 }
 // src/lib/wire.ts
-var uu = "sotto.v1", du = {
+var gu = "sotto.v1", _u = {
 	frameBytes: 65536,
 	chatBytes: 2048,
 	nameChars: 64,
 	publications: 8,
 	tracksPerRequest: 64,
 	viewPixels: 16384
-}, fu = {
+}, vu = {
 	normal: 1e3,
 	goingAway: 1001,
 	violation: 1008,
@@ -5914,7 +5952,7 @@ var uu = "sotto.v1", du = {
 	removed: 4003,
 	expired: 4004,
 	moved: 4005
-}, pu = 4096, mu = class {
+}, yu = 4096, bu = class {
 	keys;
 	hooks;
 	nonces = /* @__PURE__ */ new Map();
@@ -5941,7 +5979,7 @@ var uu = "sotto.v1", du = {
 		return n && {
 			...e,
 			text: n.text,
-			name: Pt(String(n.name ?? ""))
+			name: It(String(n.name ?? ""))
 		};
 	}
 	async openEdit(e, t) {
@@ -5984,8 +6022,8 @@ var uu = "sotto.v1", du = {
 	async seal(e, t, n) {
 		let r = await this.hooks.sendEpoch();
 		if (r === null) return { text: t };
-		if (v(t).length > du.chatBytes) throw new l("too_large");
-		if (Nt(t) !== t || t.trim() === "") throw new l("bad_request", "the text is empty or has control characters");
+		if (v(t).length > _u.chatBytes) throw new l("too_large");
+		if (Ft(t) !== t || t.trim() === "") throw new l("bad_request", "the text is empty or has control characters");
 		return {
 			text: "",
 			sealed: await this.keys.seal(r, e, {
@@ -6004,12 +6042,12 @@ var uu = "sotto.v1", du = {
 		}), null) : this.nonces.has(a.nonce) && this.nonces.get(a.nonce) !== n ? (this.hooks.alarm({
 			kind: "replayed",
 			name: r
-		}), null) : (this.nonces.set(a.nonce, n ?? ""), this.nonces.size > pu && this.nonces.delete(this.nonces.keys().next().value ?? ""), {
+		}), null) : (this.nonces.set(a.nonce, n ?? ""), this.nonces.size > yu && this.nonces.delete(this.nonces.keys().next().value ?? ""), {
 			...a.fields,
-			text: Nt(o.slice(0, du.chatBytes))
+			text: Ft(o.slice(0, _u.chatBytes))
 		});
 	}
-}, hu = 15e3, gu = 2e3, _u = .25, vu = ({ connector: e }) => e?.kind !== "viewers", yu = class {
+}, xu = 15e3, Su = 2e3, Cu = .25, wu = 5e3, Tu = ({ connector: e }) => e?.kind !== "viewers", Eu = class {
 	listed = /* @__PURE__ */ new Set();
 	accounts = /* @__PURE__ */ new Map();
 	services = /* @__PURE__ */ new Set();
@@ -6017,6 +6055,7 @@ var uu = "sotto.v1", du = {
 	breakoutsSeenAt = -Infinity;
 	sendsNoCiphertext = !1;
 	isBusy = !1;
+	signaling = "current";
 	chargedAt = 0;
 	update(e, t, n) {
 		this.chargeGrace(n);
@@ -6042,30 +6081,55 @@ var uu = "sotto.v1", du = {
 	noteBusy(e, t) {
 		this.chargeGrace(t), this.isBusy = e;
 	}
+	noteSignaling(e, t) {
+		this.chargeGrace(t), this.signaling = e;
+	}
+	isOverdue(e) {
+		let t = this.accounts.get(e.participant);
+		return !!t && !this.listed.has(e.participant) && this.isCharged(t) && t.graceUsedMs > wu && this.isExcused(e);
+	}
 	locate(e, t) {
 		let { participant: n, connector: r } = e;
-		if (!vu(e)) return "here";
+		if (!Tu(e)) return "here";
 		if (!r && this.services.has(n)) return "unlisted";
 		if (this.listed.has(n)) return "here";
 		this.chargeGrace(t), this.accounts.has(n) || this.accounts.set(n, {
 			departed: !1,
-			graceUsedMs: t - this.breakoutsSeenAt <= hu ? 0 : Infinity
+			graceUsedMs: t - this.breakoutsSeenAt <= xu ? 0 : Infinity
 		});
 		let { departed: i, graceUsedMs: a } = this.accounts.get(n);
-		return a > hu ? "unlisted" : i ? "leaving" : "elsewhere";
+		return a > xu ? "unlisted" : i ? "leaving" : "elsewhere";
 	}
 	isExcused({ participant: e, connector: t }) {
 		let n = this.accounts.get(e);
-		return !n?.departed || !t && this.services.has(e) ? !1 : n.graceUsedMs - (n.stalledMs ?? 0) <= hu;
+		return !n || !t && this.services.has(e) ? !1 : n.graceUsedMs - (n.stalledMs ?? 0) <= xu;
+	}
+	isCharged({ departed: e }) {
+		return !this.sendsNoCiphertext && (e || !this.breakoutsOpen);
 	}
 	chargeGrace(e) {
 		let t = e - this.chargedAt;
-		if (this.breakoutsOpen && (this.breakoutsSeenAt = e), !(t <= 0)) {
-			this.chargedAt = e;
-			for (let [e, n] of this.accounts) this.listed.has(e) ? n.graceUsedMs = Math.max(0, Math.min(n.graceUsedMs, hu) - t) : this.sendsNoCiphertext || !n.departed && this.breakoutsOpen || (n.graceUsedMs += t, n.stalledMs = (n.stalledMs ?? 0) + t - Math.min(t, gu) * (this.isBusy ? _u : 1));
-		}
+		if (this.breakoutsOpen && (this.breakoutsSeenAt = e), t <= 0) return;
+		this.chargedAt = e;
+		let n = this.signaling === "interrupted" ? 0 : this.isBusy || this.signaling === "late" ? Cu : 1;
+		for (let [e, r] of this.accounts) this.listed.has(e) ? r.graceUsedMs = Math.max(0, Math.min(r.graceUsedMs, xu) - t) : this.isCharged(r) && (r.graceUsedMs += t, r.stalledMs = (r.stalledMs ?? 0) + t - Math.min(t, Su) * n);
 	}
-}, bu = class {
+}, Du = 1e4, Ou = class {
+	completed = 0;
+	isRunning = !1;
+	request;
+	settle;
+	constructor(e, t) {
+		this.request = e, this.settle = t;
+	}
+	start() {
+		this.isRunning || (this.isRunning = !0, new Promise((e) => {
+			setTimeout(e, Du), this.request("ping", {}).then(e, () => void 0);
+		}).then(this.settle).then(() => {
+			this.completed++, this.isRunning = !1;
+		}, () => void 0));
+	}
+}, ku = class {
 	messages;
 	send;
 	state;
@@ -6131,7 +6195,7 @@ var uu = "sotto.v1", du = {
 			lines: r.filter((e) => e !== null)
 		};
 	}
-}, xu = 5e3, Su = 1e3, Cu = class {
+}, Au = 5e3, ju = 1e3, Mu = class {
 	frames;
 	consent;
 	changed;
@@ -6140,6 +6204,7 @@ var uu = "sotto.v1", du = {
 	sendEpoch = 0;
 	sendsPlaintext = !1;
 	acceptsPlaintext = !1;
+	pendingRefusals = 0;
 	paused = !1;
 	closed = !1;
 	drainTimer;
@@ -6148,7 +6213,7 @@ var uu = "sotto.v1", du = {
 		this.frames = e, this.consent = t, this.changed = n;
 	}
 	get mode() {
-		return this.acceptsPlaintext || this.sendsPlaintext ? "fallback" : this.hasSendKey ? "encrypted" : "starting";
+		return this.acceptsPlaintext || this.sendsPlaintext || this.pendingRefusals > 0 ? "fallback" : this.hasSendKey ? "encrypted" : "starting";
 	}
 	get oldestSendEpoch() {
 		return Math.max(this.firstEpoch, this.sendEpoch);
@@ -6156,16 +6221,18 @@ var uu = "sotto.v1", du = {
 	async follow({ phase: e, epoch: t, fallback: n }) {
 		if (this.closed) return;
 		let r = n.length > 0;
-		r && (clearTimeout(this.drainTimer), this.drainTimer = void 0, this.acceptsPlaintext = !0, this.consent.requirePlaintext(n.map((e) => e.kind)), await this.frames.acceptPlaintext(!0)), this.sendsPlaintext && (this.sendEpoch = Math.max(this.sendEpoch, t)), e === "execute" && (this.sendsPlaintext = r, this.sendEpoch = Math.max(this.sendEpoch, t), !r && this.acceptsPlaintext && (this.drainTimer ??= setTimeout(() => void this.endPlaintext().then(this.changed), Su))), !r && !this.sendsPlaintext && this.consent.requirePlaintext(null), await this.applySendMode();
+		r && (clearTimeout(this.drainTimer), this.drainTimer = void 0, this.acceptsPlaintext = !0, this.consent.requirePlaintext(n.map((e) => e.kind)), await this.frames.acceptPlaintext(!0)), this.sendsPlaintext && (this.sendEpoch = Math.max(this.sendEpoch, t)), e === "execute" && (this.sendsPlaintext = r, this.sendEpoch = Math.max(this.sendEpoch, t), !r && this.acceptsPlaintext && (this.drainTimer ??= setTimeout(() => void this.endPlaintext().then(this.changed), ju))), !r && !this.sendsPlaintext && this.consent.requirePlaintext(null), await this.applySendMode();
 	}
 	async endPlaintext() {
-		clearTimeout(this.drainTimer), this.drainTimer = void 0, this.acceptsPlaintext = this.sendsPlaintext = !1, this.consent.requirePlaintext(null), await Promise.all([this.frames.acceptPlaintext(!1), this.applySendMode()]);
+		clearTimeout(this.drainTimer), this.drainTimer = void 0;
+		let e = +!!this.acceptsPlaintext;
+		this.pendingRefusals += e, this.acceptsPlaintext = this.sendsPlaintext = !1, this.consent.requirePlaintext(null), await Promise.all([this.frames.acceptPlaintext(!1), this.applySendMode()]), this.pendingRefusals -= e;
 	}
 	entered(e) {
 		(e !== this.lastEpoch + 1 || this.firstEpoch === Infinity) && (this.firstEpoch = e), this.lastEpoch = e;
 		let t = setTimeout(() => {
 			this.switchTimers.delete(t), this.sendEpoch >= e || (this.sendEpoch = e, this.mode === "encrypted" && this.consent.requirePlaintext(null), this.applySendMode().then(this.changed));
-		}, xu);
+		}, Au);
 		return this.switchTimers.add(t), this.applySendMode();
 	}
 	pause(e) {
@@ -6184,7 +6251,7 @@ var uu = "sotto.v1", du = {
 	get sendMode() {
 		return this.sendsPlaintext ? this.consent.allowsPlaintext ? "plaintext" : "nothing" : this.hasSendKey && !this.paused && !this.consent.holds ? this.sendEpoch : "nothing";
 	}
-}, wu = 75e3, Tu = /* @__PURE__ */ new Uint8Array(), Eu = (e) => e.exportSecret("sotto viewer link 1", Tu, 16), Du = (e) => [...e?.members.values() ?? []].find(tu)?.participant, Ou = class {
+}, Nu = 75e3, Pu = /* @__PURE__ */ new Uint8Array(), Fu = (e) => e.exportSecret("sotto viewer link 1", Pu, 16), Iu = (e) => [...e?.members.values() ?? []].find(su)?.participant, Lu = class {
 	room;
 	version;
 	hooks;
@@ -6204,39 +6271,39 @@ var uu = "sotto.v1", du = {
 	obtainPath() {
 		return this.creating ??= this.findOrCreate().finally(() => this.creating = null);
 	}
-	async revoke(e = Du(this.hooks.currentEpoch()) ?? this.heldId) {
+	async revoke(e = Iu(this.hooks.currentEpoch()) ?? this.heldId) {
 		if (!e) return;
 		await this.hooks.request("viewerLink", {
 			link: e,
 			revoke: !0
 		}), this.revoked.add(e), this.secret?.id === e && (this.secret = null);
-		let t = () => this.hooks.currentEpoch() !== null && Du(this.hooks.currentEpoch()) !== e;
+		let t = () => this.hooks.currentEpoch() !== null && Iu(this.hooks.currentEpoch()) !== e;
 		if (await this.hooks.waitFor(t), !t()) throw new l("viewer_link_stays");
 	}
 	hasRevoked(e) {
 		return this.revoked.has(e);
 	}
 	handle(e) {
-		e.type === "left" && Jl(e.participant) && (this.endedId = e.participant), e.type === "closing" && (this.isInterrupted = this.keepUntil === Infinity && this.heldId !== this.endedId);
+		e.type === "left" && eu(e.participant) && (this.endedId = e.participant), e.type === "closing" && (this.isInterrupted = this.keepUntil === Infinity && this.heldId !== this.endedId);
 	}
 	async wrapKeys(e, t) {
-		let { secret: n } = this, r = t.leaves.map((e) => [e.index, Rt(e)]);
+		let { secret: n } = this, r = t.leaves.map((e) => [e.index, Bt(e)]);
 		if (!n || !r.some(([, e]) => e.participant === n.id)) return {};
-		let i = new Map(r.filter(([, e]) => !tu(e)).map(([e, { name: t }]) => [e, t]));
+		let i = new Map(r.filter(([, e]) => !su(e)).map(([e, { name: t }]) => [e, t]));
 		return {
 			viewerKey: await n.access.wrap({
 				epoch: e,
-				baseKey: await t.exportSecret("SFrame 1.0 Base Key", Tu, 16),
+				baseKey: await t.exportSecret("SFrame 1.0 Base Key", Pu, 16),
 				senders: i
 			}),
-			linkSecret: await n.seal(await Eu(t))
+			linkSecret: await n.seal(await Fu(t))
 		};
 	}
 	async enter(e, t, n = "") {
-		let r = Du(e);
+		let r = Iu(e);
 		if (r === void 0 || r !== this.secret?.id) {
-			if (this.keepUntil === Infinity && (this.keepUntil = t ? 0 : Date.now() + wu), r === void 0 || this.revoked.has(r)) return;
-			let i = await $l.open(this.room, await Eu(e.mls), n).catch(() => null);
+			if (this.keepUntil === Infinity && (this.keepUntil = t ? 0 : Date.now() + Nu), r === void 0 || this.revoked.has(r)) return;
+			let i = await au.open(this.room, await Fu(e.mls), n).catch(() => null);
 			if (i?.id !== r) return this.hooks.alarm({
 				kind: "key",
 				name: ""
@@ -6248,28 +6315,28 @@ var uu = "sotto.v1", du = {
 	async restore(e) {
 		try {
 			let [t = "", n, r] = sessionStorage.getItem(this.storageKey)?.split(" ") ?? [];
-			if (sessionStorage.removeItem(this.storageKey), !t || (this.secret = await $l.parse(this.room, t), this.keepUntil = Number(n) || 0, this.isResumed = e && r === "true" && this.heldId !== "", !this.isResumed)) return;
-			this.keepUntil = Date.now() + wu, this.hooks.request("viewerLink", { link: this.heldId }).catch(() => this.isResumed = !1);
+			if (sessionStorage.removeItem(this.storageKey), !t || (this.secret = await au.parse(this.room, t), this.keepUntil = Number(n) || 0, this.isResumed = e && r === "true" && this.heldId !== "", !this.isResumed)) return;
+			this.keepUntil = Date.now() + Nu, this.hooks.request("viewerLink", { link: this.heldId }).catch(() => this.isResumed = !1);
 		} catch {}
 	}
 	close() {
 		let { heldId: e, secret: t, storageKey: n } = this;
 		if (this.secret = null, e && t) try {
-			let e = `${t.text} ${Math.min(this.keepUntil, Date.now() + wu)} ${this.isInterrupted}`;
-			sessionStorage.setItem(n, e), setTimeout(() => sessionStorage.getItem(n) === e && sessionStorage.removeItem(n), wu);
+			let e = `${t.text} ${Math.min(this.keepUntil, Date.now() + Nu)} ${this.isInterrupted}`;
+			sessionStorage.setItem(n, e), setTimeout(() => sessionStorage.getItem(n) === e && sessionStorage.removeItem(n), Nu);
 		} catch {}
 	}
 	get storageKey() {
 		return `sotto.viewerLink.${this.room}`;
 	}
 	async findOrCreate() {
-		let { hooks: e } = this, t = () => this.heldId !== "" && Du(e.currentEpoch()) === this.heldId;
-		if (await e.waitFor(() => e.status().mode === "fallback" || e.currentEpoch() !== null), await e.waitFor(() => !this.isResumed || this.heldId === ""), Du(e.currentEpoch()) === void 0 && (this.checkGroup(), await this.requestLink(), await e.waitFor(() => t() || e.currentEpoch()?.mls.leaves.every(nu) === !1)), t() && this.secret) return this.secret.formatPath(this.room);
+		let { hooks: e } = this, t = () => this.heldId !== "" && Iu(e.currentEpoch()) === this.heldId;
+		if (await e.waitFor(() => e.status().mode === "fallback" || e.currentEpoch() !== null), await e.waitFor(() => !this.isResumed || this.heldId === ""), Iu(e.currentEpoch()) === void 0 && (this.checkGroup(), await this.requestLink(), await e.waitFor(() => t() || e.currentEpoch()?.mls.leaves.every(cu) === !1)), t() && this.secret) return this.secret.formatPath(this.room);
 		throw this.heldId && await this.revoke(this.heldId).catch(() => void 0), this.checkGroup(), new l("viewer_link_pending");
 	}
 	async requestLink() {
-		let e = await $l.generate(this.room, this.version);
-		Du(this.hooks.currentEpoch()) === void 0 && (this.secret = e, this.keepUntil = Date.now() + wu, await this.hooks.request("viewerLink", { link: e.id }).catch((t) => {
+		let e = await au.generate(this.room, this.version);
+		Iu(this.hooks.currentEpoch()) === void 0 && (this.secret = e, this.keepUntil = Date.now() + Nu, await this.hooks.request("viewerLink", { link: e.id }).catch((t) => {
 			if (u(t).code !== "conflict" || this.hooks.status().mode === "fallback") throw this.secret === e && (this.secret = null), t;
 		}));
 	}
@@ -6278,16 +6345,16 @@ var uu = "sotto.v1", du = {
 		if (e === "zero-trust") throw new l("viewer_link_zero_trust");
 		if (t === "fallback") throw new l("viewer_link_unencrypted");
 		if (!n) throw new l("viewer_link_pending");
-		if (!n.mls.leaves.every(nu)) throw new l("viewer_link_outdated");
+		if (!n.mls.leaves.every(cu)) throw new l("viewer_link_outdated");
 	}
-}, ku = 6e4, Au = 15e3, ju = 5e3, Mu = 1e3, Nu = [
+}, Ru = 6e4, zu = 15e3, Bu = 5e3, Vu = 1e3, Hu = [
 	"policy",
 	"client",
 	"whip",
 	"whep",
 	"recording",
 	"telephone"
-], Pu = /* @__PURE__ */ new Uint8Array(), Fu = (e) => e.exportSecret("sotto chat history 1", Pu, 16), Iu = class {
+], Uu = /* @__PURE__ */ new Uint8Array(), Wu = (e) => e.exportSecret("sotto chat history 1", Uu, 16), Gu = class {
 	frames;
 	text;
 	consent;
@@ -6295,19 +6362,21 @@ var uu = "sotto.v1", du = {
 	telephones;
 	connectors;
 	viewerLinks;
+	chatKeys = new Qo();
 	store;
 	hooks;
 	membership;
 	transitions;
 	identities;
 	alarmReporter;
-	chatKeys = new qo();
-	rosterWatch = new yu();
-	keyHolders = new zl();
+	rosterWatch = new Eu();
+	keyHolders = new Gl();
 	shownHolders = "[]";
 	withholdsCiphertext = !1;
 	isCatchingUp = !1;
-	frameWatch = new gl();
+	frameWatch = new Cl();
+	signalingCheck;
+	stopFollowingSlots;
 	rosterTimer;
 	queue = Promise.resolve();
 	state = null;
@@ -6317,11 +6386,12 @@ var uu = "sotto.v1", du = {
 	closed = !1;
 	constructor(e, t, n, r) {
 		let { room: i, participant: a, roster: o } = n;
-		this.store = t, this.hooks = r, this.alarmReporter = new Kn(r.request), this.consent = new yt(a, "recorder"), this.streaming = new yt(a, "streaming"), this.telephones = new xt(a), this.frames = e.createFrames({
+		this.store = t, this.hooks = r, this.alarmReporter = new Xn(r.request), this.consent = new xt(a, "recorder"), this.streaming = new xt(a, "streaming"), this.telephones = new Ct(a), this.frames = e.createFrames({
 			report: (e) => this.checkFrames(e),
+			videoChanged: () => t.dispatch({ type: "receivers" }),
 			unencryptable: r.unencryptable,
-			failed: r.failed
-		}), this.transitions = new Cu(this.frames, r.sendConsent, () => this.publish()), r.sendConsent.onChange(() => void this.transitions.applySendMode()), this.identities = new Rl(r.identity, i, () => this.enqueue(async () => {})), this.connectors = new dl(i, a, {
+			failed: r.workerFailed
+		}), this.signalingCheck = new Ou(r.request, () => this.queue.then(() => this.frames.confirmTransforms())), this.transitions = new Mu(this.frames, r.sendConsent, () => this.publish()), r.sendConsent.onChange(() => void this.transitions.applySendMode()), this.identities = new Wl(r.identity, i, () => this.enqueue(async () => {})), this.connectors = new gl(i, a, {
 			identity: r.identity,
 			sendConsent: r.sendConsent,
 			alarm: (e) => this.alarm(e),
@@ -6331,7 +6401,7 @@ var uu = "sotto.v1", du = {
 				participant: e
 			})),
 			withEpoch: (e) => this.withEpoch(e)
-		}), this.membership = new su(e.mls, i, {
+		}), this.membership = new pu(e.mls, i, {
 			participant: a,
 			name: o.find((e) => e.id === a)?.name ?? ""
 		}, {
@@ -6346,25 +6416,27 @@ var uu = "sotto.v1", du = {
 				kind: "impostor",
 				name: e
 			})
-		}), this.viewerLinks = new Ou(n, {
+		}), this.viewerLinks = new Lu(n, {
 			request: r.request,
 			currentEpoch: () => this.membership.current,
 			status: () => t.get().encryption,
 			waitFor: (e) => this.waitFor(e),
 			alarm: (e) => this.alarm(e)
 		});
-		let s = new mu(this.chatKeys, {
+		let s = new bu(this.chatKeys, {
 			sendEpoch: (e) => this.chatEpoch(e === "whiteboard" && t.get().encryption.policy !== "off"),
 			keysSettled: () => this.waitFor(() => this.membership.current !== null),
 			plaintextAllowed: async (e) => (await this.queue, this.pin === "" && (!e || this.transitions.mode === "fallback")),
 			alarm: (e) => this.alarm(e)
 		});
-		this.text = new bu(s, r.request, () => t.get());
+		this.text = new ku(s, r.request, () => t.get());
 	}
 	start(e) {
-		this.rosterTimer = setInterval(() => this.checkRoster(), Mu), this.noteRoster(), this.enqueue(() => this.follow(e));
+		this.rosterTimer = setInterval(() => {
+			this.checkRoster(), this.checkSignaling();
+		}, Vu), this.followSlots(), this.noteRoster(), this.enqueue(() => this.follow(e));
 		let { role: t, me: n, people: r } = this.store.get();
-		this.enqueue(() => this.viewerLinks.restore(t === "host" && !r.some((e) => e.broadcast || e.role === "host" && e.id !== n && Bn(e)))), this.enqueue(() => this.offerKeyPackage());
+		this.enqueue(() => this.viewerLinks.restore(t === "host" && !r.some((e) => e.broadcast || e.role === "host" && e.id !== n && Wn(e)))), this.enqueue(() => this.offerKeyPackage());
 	}
 	get started() {
 		return this.hasStarted;
@@ -6394,7 +6466,7 @@ var uu = "sotto.v1", du = {
 				this.alarm({
 					kind: "refused",
 					name: ""
-				}), setTimeout(() => this.enqueue(() => this.offerKeyPackage()), ju);
+				}), setTimeout(() => this.enqueue(() => this.offerKeyPackage()), Bu);
 				return;
 		}
 	}
@@ -6419,7 +6491,7 @@ var uu = "sotto.v1", du = {
 		return this.queue = t.catch(() => void 0), t;
 	}
 	close() {
-		this.closed = !0, clearInterval(this.rosterTimer), this.transitions.close(), this.identities.close(), this.connectors.close(), this.viewerLinks.close(), this.frames.close();
+		this.closed = !0, clearInterval(this.rosterTimer), this.stopFollowingSlots?.(), this.transitions.close(), this.identities.close(), this.connectors.close(), this.viewerLinks.close(), this.frames.close();
 		for (let e of this.waiting) e();
 		this.queue.then(() => {
 			this.membership.leave(), this.chatKeys.erase();
@@ -6433,7 +6505,7 @@ var uu = "sotto.v1", du = {
 	}
 	enqueue(e) {
 		this.queue = this.queue.then(() => (this.rosterWatch.noteBusy(!0, performance.now()), this.closed ? void 0 : e())).catch((e) => {
-			E("e2ee failed", String(e)), this.alarm(e instanceof ou ? {
+			E("e2ee failed", String(e)), this.alarm(e instanceof fu ? {
 				kind: e.kind,
 				name: e.member
 			} : {
@@ -6448,13 +6520,13 @@ var uu = "sotto.v1", du = {
 		e.catch((e) => E("e2ee request refused", u(e).code));
 	}
 	async follow(e) {
-		if (await this.raisePin(en(e)), e.epoch < (this.state?.epoch ?? 0)) throw new ou("rollback", `the state names epoch ${e.epoch}`);
-		(Qt(en(e), this.pin) || this.pin !== "" && e.fallback.length > 0) && this.alarm({
+		if (await this.raisePin(an(e)), e.epoch < (this.state?.epoch ?? 0)) throw new fu("rollback", `the state names epoch ${e.epoch}`);
+		(nn(an(e), this.pin) || this.pin !== "" && e.fallback.length > 0) && this.alarm({
 			kind: "downgrade",
 			name: ""
 		}), this.state = this.pin === "" ? {
 			...e,
-			fallback: Lu(e)
+			fallback: Ku(e)
 		} : {
 			...e,
 			policy: "required",
@@ -6468,7 +6540,7 @@ var uu = "sotto.v1", du = {
 		this.checkRoster(), await t;
 	}
 	async raisePin(e) {
-		Qt(this.pin, e) && (this.update({ set: { pin: e } }), await this.transitions.endPlaintext());
+		nn(this.pin, e) && (this.update({ set: { pin: e } }), await this.transitions.endPlaintext());
 	}
 	async mayAdd(e, t) {
 		let n = performance.now(), r = null;
@@ -6490,10 +6562,10 @@ var uu = "sotto.v1", du = {
 		let o = i.filter((e) => this.connectors.isDeferred(e)), s = {
 			commit: S(t),
 			welcome: n ? S(n) : "",
-			chatKeys: n && !e.omitChatKeys ? await this.chatKeys.wrap(await Fu(r)) : ""
+			chatKeys: n && !e.omitChatKeys ? await this.chatKeys.wrap(await Wu(r)) : ""
 		}, c = await this.viewerLinks.wrapKeys(e.epoch, r);
 		for (let t = !0; t;) {
-			let n = { ...s }, r = ku - (c.viewerKey?.length ?? 0);
+			let n = { ...s }, r = Ru - (c.viewerKey?.length ?? 0);
 			for (let e of [
 				"commit",
 				"welcome",
@@ -6511,7 +6583,7 @@ var uu = "sotto.v1", du = {
 	}
 	async advance(e, t, n, r) {
 		let i = this.membership.current !== null, a = await t().catch((t) => {
-			throw t instanceof ou && t.kind === "rollback" || this.send(this.hooks.request("e2ee.reset", { epoch: e })), t;
+			throw t instanceof fu && t.kind === "rollback" || this.send(this.hooks.request("e2ee.reset", { epoch: e })), t;
 		}), { mls: o, members: s } = a;
 		this.identities.noteLeaves(o.leaves);
 		let c = this.connectors.certifications.verify(o.leaves, this.lastEpoch === 0);
@@ -6521,19 +6593,19 @@ var uu = "sotto.v1", du = {
 			name: ""
 		}] });
 		let { added: l, removed: u } = this.keyHolders.enter(e, s.values());
-		this.telephones.noteEpoch(s.values(), performance.now()), this.lastEpoch = e, this.logChanges(l, u), await c, this.connectors.certifications.retain(this.keyHolders.list()), this.checkRoster(), this.chatKeys.add(e, await o.exportSecret("sotto chat 1", Pu, 16)), n && await this.chatKeys.unwrap(await Fu(o), n, e).catch(() => this.alarm({
+		this.telephones.noteEpoch(s.values(), performance.now()), this.lastEpoch = e, this.logChanges(l, u), await c, this.connectors.certifications.retain(this.keyHolders.list()), this.checkRoster(), this.chatKeys.add(e, await o.exportSecret("sotto chat 1", Uu, 16)), n && await this.chatKeys.unwrap(await Wu(o), n, e).catch(() => this.alarm({
 			kind: "message",
 			name: ""
 		})), await this.hooks.entered?.(a, (e) => this.alarm(e)), await this.viewerLinks.enter(a, i, r), await this.frames.addEpoch({
 			epoch: e,
 			ownLeaf: o.ownLeaf,
-			baseKey: await o.exportSecret("SFrame 1.0 Base Key", Pu, 16),
+			baseKey: await o.exportSecret("SFrame 1.0 Base Key", Uu, 16),
 			senders: new Map([...s].map(([e, t]) => [e, t.participant]))
 		}), E("e2ee epoch", e), await this.transitions.entered(e);
 	}
 	logChanges(e, t) {
 		let n = (e) => ["elsewhere", "unlisted"].includes(this.rosterWatch.locate(e, performance.now()));
-		this.update({ log: [...t.map((e) => Vl("removed", e)), ...e.map((e) => Vl("added", e, n(e)))] }), this.checkRoster();
+		this.update({ log: [...t.map((e) => ql("removed", e)), ...e.map((e) => ql("added", e, n(e)))] }), this.checkRoster();
 	}
 	async chatEpoch(e) {
 		await this.waitFor(() => this.inFallback || this.membership.current !== null);
@@ -6546,7 +6618,7 @@ var uu = "sotto.v1", du = {
 		return r.number;
 	}
 	async waitFor(e) {
-		let t = performance.now() + Au;
+		let t = performance.now() + zu;
 		for (await this.queue; !e() && !this.closed && performance.now() < t; await this.queue) await new Promise((e) => {
 			this.waiting.push(e), setTimeout(e, t - performance.now());
 		});
@@ -6578,27 +6650,35 @@ var uu = "sotto.v1", du = {
 		let l = o || this.isCatchingUp || e;
 		this.withholdsCiphertext !== l && (this.withholdsCiphertext = l, this.transitions.pause(this.withholdsCiphertext));
 	}
+	checkSignaling() {
+		let { link: e, encryption: t } = this.store.get();
+		this.rosterWatch.noteSignaling(e === "open" ? this.signalingCheck.isRunning ? "late" : "current" : "interrupted", performance.now()), t.keyHolders.some((e) => this.rosterWatch.isOverdue(e)) && this.signalingCheck.start();
+	}
 	describe(e) {
 		return this.connectors.certifications.describe(this.identities.describe(e));
 	}
+	followSlots() {
+		let e = {};
+		this.stopFollowingSlots = this.store.subscribe((t) => {
+			if (t.slots === e.slots && t.people === e.people) return;
+			e = t;
+			let n = Sl(t).filter(({ source: e }) => e === "camera" || e === "screen");
+			this.frames.setVideoOwners(new Map(n.map((e) => [e.mid, e])));
+		});
+	}
 	checkFrames(e) {
-		let { slots: t, people: n, link: r } = this.store.get(), i = this.frameWatch.observe(r === "open" ? e : [], (e) => {
-			let r = t.filter((t) => t.mid === e).map((e) => e.track);
-			return n.flatMap((e) => e.tracks.filter((e) => r.includes(e.id)).map(({ source: t }) => ({
-				participant: e.id,
-				source: t,
-				connected: e.connected
-			})));
-		}), a = this.frameWatch.listDroppedSlots();
+		let t = this.store.get(), { people: n, link: r } = t, i = Sl(t), a = this.frameWatch.observe(r === "open" ? e : [], (e) => i.filter((t) => t.mid === e), this.signalingCheck.completed);
+		this.frameWatch.needsSignalingCheck && this.signalingCheck.start();
+		let o = this.frameWatch.listDroppedSlots();
 		this.closed || this.store.dispatch({
 			type: "droppedSlots",
-			mids: a
+			mids: o
 		});
-		let o = (e) => n.find((t) => t.id === e)?.name ?? "";
-		for (let e of this.frameWatch.takeRecovered().map(o)) this.update({ set: { alarms: this.store.get().encryption.alarms.filter((t) => t.kind !== "undecryptable" || t.name !== e) } });
-		for (let { kind: e, participant: t } of i) this.alarm({
+		let s = (e) => n.find((t) => t.id === e)?.name ?? "";
+		for (let e of this.frameWatch.takeRecovered().map(s)) this.update({ set: { alarms: this.store.get().encryption.alarms.filter((t) => t.kind !== "undecryptable" || t.name !== e) } });
+		for (let { kind: e, participant: t } of a) this.alarm({
 			kind: e,
-			name: o(t)
+			name: s(t)
 		});
 	}
 	publish() {
@@ -6609,7 +6689,7 @@ var uu = "sotto.v1", du = {
 			policy: this.state?.policy ?? "preferred",
 			epoch: this.lastEpoch,
 			...t !== "fallback" && { causes: [] },
-			code: e ? zt(e.mls.authenticator) : "",
+			code: e ? Vt(e.mls.authenticator) : "",
 			members: [...e?.members.values() ?? []].map((e) => this.describe(e)),
 			identityService: this.identities.service
 		} });
@@ -6626,52 +6706,77 @@ var uu = "sotto.v1", du = {
 		});
 	}
 };
-function Lu({ fallback: e }) {
+function Ku({ fallback: e }) {
 	return Array.from(e.slice(0, 16), (e) => ({
-		kind: Nu.find((t) => t === e?.kind) ?? "policy",
+		kind: Hu.find((t) => t === e?.kind) ?? "policy",
 		name: typeof e?.name == "string" ? e.name : ""
 	}));
 }
+// src/lib/e2ee/playout.ts
+var qu = 20, Ju = 1e4, Yu = 1e3;
+async function Xu(e, t) {
+	for (let n = performance.now();;) {
+		let r = e?.getSynchronizationSources?.()[0]?.rtpTimestamp, i = performance.now() - n;
+		if (r === void 0 ? i >= Yu : Ut(r, t) || i >= Ju) return;
+		await new Promise((e) => setTimeout(e, qu));
+	}
+}
 // src/lib/e2ee/sframe/worker.ts?worker&inline
-var Ru = "(function(){function e(e){let t=new Uint8Array(e.reduce((e,t)=>e+t.length,0)),n=0;for(let r of e)t.set(r,n),n+=r.length;return t}function t(e,t){let n=new Uint8Array(t);for(let r=t-1;e>0&&r>=0;r--,e=Math.floor(e/256))n[r]=e%256;return n}function n(e){return Uint8Array.from(e.match(/../g)??[],e=>parseInt(e,16))}let r=1023;function i(e){let t=0;for(;e[4*t]===239;)t++;if(e[4*t]!==111||t>32)return null;let n=[],i=4*t+1;for(let a=0;a<t;a++){let t=e[4*a+1]<<16|e[4*a+2]<<8|e[4*a+3],o=i+(t&r);if(o>e.length)return null;n.push({offset:t>>10,data:e.subarray(i,o)}),i=o}return{redundant:n,primary:e.subarray(i)}}function a({redundant:t,primary:n}){let i=t.filter(({data:e})=>e.length<=r);return e([i.flatMap(({offset:e,data:t})=>{let n=e<<10|t.length;return[239,n>>16,n>>8&255,n&255]}),[111],...i.map(({data:e})=>e),n])}let o=[`opus`,`red`,`vp8`,`vp9`,`h264`,`av1`],s=e=>o.find(t=>t===e?.toLowerCase())??null;function c(e){return new Map(e.split(/^m=/m).slice(1).map(e=>{let t=e.split(/\\r?\\n/,1)[0].split(` `).slice(3).map(Number).flatMap(t=>{let n=s(RegExp(`^a=rtpmap:${t} (\\\\w+)/`,`m`).exec(e)?.[1]);return n&&(n!==`red`||e.startsWith(`audio`))?[{payloadType:t,codec:n}]:[]});return[/^a=mid:(\\S+)/m.exec(e)?.[1]??``,t]}))}let l=e=>e[3]===157&&e[4]===1&&e[5]===42;var u=class{direction;sendsVP8;constructor(e){this.direction=e}identify({data:e,type:t},{mimeType:n,payloadType:r},a){if(n){let e=n.toLowerCase()===`video/red`?null:s(n.split(`/`)[1]);return e===`opus`&&r===63?`red`:e}return r===void 0?t===`audio`?a.some(({codec:e})=>e===`red`)&&i(e)?`red`:`opus`:this.direction===`receive`?`unlabeled`:(t===`key`&&(this.sendsVP8=l(e)),a.find(({codec:e})=>this.sendsVP8===void 0||this.sendsVP8===(e===`vp8`))?.codec??null):a.find(e=>e.payloadType===r)?.codec??null}};function d(n,r){let i=f(n),a=f(r);return e([[(i?7+i:n)<<4|(a?7+a:r)],t(n,i),t(r,a)])}function f(e){if(e<8)return 0;let t=1;for(;e>=256**t;)t++;return t}function p(e){let t=e[0];if(t===void 0)return null;let n=1,r=t=>{if(t<8)return t;let r=0;for(let i=7;i<t;i++)r=r*256+(e[n++]??NaN);return r},i=r(t>>4),a=r(t&15);return Number.isSafeInteger(i)&&Number.isSafeInteger(a)?{kid:i,counter:a,length:n}:null}function m(e){let t=crypto.subtle.importKey(`raw`,e,`HKDF`,!1,[`deriveKey`,`deriveBits`]);return e.fill(0),t}var h=class n{kid;key;salt;constructor(e,t,n){this.kid=e,this.key=t,this.salt=n}static async derive(r,i){let a=n=>({name:`HKDF`,hash:`SHA-256`,salt:/* @__PURE__ */ new Uint8Array,info:e([new TextEncoder().encode(n),t(i,8),t(4,2)])}),[o,s]=await Promise.all([crypto.subtle.deriveKey(a(`SFrame 1.0 Secret key `),r,{name:`AES-GCM`,length:128},!1,[`encrypt`,`decrypt`]),crypto.subtle.deriveBits(a(`SFrame 1.0 Secret salt `),r,96)]);return new n(i,o,new Uint8Array(s))}async encrypt(t,n,r){let i=d(this.kid,t),a=await crypto.subtle.encrypt(this.buildParameters(t,i,n),this.key,r);return e([i,new Uint8Array(a)])}async decrypt(e,t,n){let r=this.buildParameters(e.counter,n.subarray(0,e.length),t);try{return new Uint8Array(await crypto.subtle.decrypt(r,this.key,n.subarray(e.length)))}catch{return null}}buildParameters(n,r,i){let a=t(n,12);for(let e=0;e<12;e++)a[e]^=this.salt[e];return{name:`AES-GCM`,iv:a,additionalData:e([r,i])}}};let g=4096;var _=class{highest=-1;seen=new Uint8Array(g);arrivals=[];isFresh(e){return e>this.highest||e>this.highest-4096&&!this.seen[e%4096]}accept(e,t){if(!this.isFresh(e))return!1;for(let t=Math.max(this.highest+1,e-g);t<e;t++)this.seen[t%g]=0;return this.highest=Math.max(this.highest,e),this.seen[e%g]=1,e>this.highest-512&&(this.arrivals[e%512]=t),!0}findArrival(e){return e>this.highest-512?this.arrivals[e%512]:void 0}};let v=[`microphone`,`camera`,`screen`,`screen-audio`],y=4095;function b(e){let t=v[Math.floor(e/2**20)];return t===`camera`||t===`screen`}var x=class{sendMode=`nothing`;acceptsPlaintext=!1;epochs=/* @__PURE__ */ new Map;counters=/* @__PURE__ */ new Map;latest=-1;nextEpoch=null;addEpoch({epoch:e,baseKey:t,ownLeaf:n,senders:r}){e<=this.latest?t.fill(0):(this.latest=e,this.nextEpoch?.notify(),this.nextEpoch=null,this.epochs.set(e%256,{epoch:e,ownLeaf:n,senders:r,baseKey:m(t),contexts:/* @__PURE__ */ new Map}),setTimeout(()=>{for(let[t,n]of this.epochs)n.epoch<e&&this.epochs.delete(t)},1e4))}findContext(e){let t=this.epochs.get(e%256);if(!t)return null;let n=t.contexts.get(e);if(!n){let r=v[Math.floor(e/2**20)],i=t.senders.get(e>>8&y);if(r===void 0||i===void 0)return null;let a=t.baseKey.then(t=>h.derive(t,e));n={origin:{participant:i,source:r},key:a,window:new _},t.contexts.set(e,n)}return n}async awaitContext(e){let t=e-this.latest&255;if(this.epochs.get(this.latest%256)?.ownLeaf!==-1||t===0||t>8)return null;if(!this.nextEpoch){let e;this.nextEpoch={added:new Promise(t=>{e=t}),notify:e},setTimeout(e,2e3)}return await this.nextEpoch.added,this.findContext(e)}async encrypt(e,t,n){let r=typeof this.sendMode==`number`?this.epochs.get(this.sendMode%256):void 0;if(!r||r.epoch!==this.sendMode||r.ownLeaf>y)return null;let i=v.indexOf(e)<<20|r.ownLeaf<<8|r.epoch%256,a=this.findContext(i);if(!a)return null;let o=this.counters.get(i)??0;return this.counters.set(i,o+1),(await a.key).encrypt(o,t,n)}};function S(e){let t=[];for(let n=0;n<e.length;){let r=e[n++],i=e.subarray(n,r&4?++n:n),a=e.length-n;if(r&2){a=0;for(let t=0,r=!0;r;t++){let i=e[n++];if(i===void 0||t===4)return[];a|=(i&127)<<7*t,r=i>127}}if(a<0||n+a>e.length)return[];t.push({type:r>>3&15,extension:i,payload:e.subarray(n,n+a)}),n+=a}return t}function C({type:e,extension:t,payload:n}){let r=[e<<3|(t.length?4:0)|2,...t],i=n.length;for(;i>127;i>>=7)r.push(i&127|128);return r.push(i),[r,n]}let w={id:5,split(t){let n=S(t),r=n.at(-1);if(!r)return null;let i=n.find(e=>e.type===1);return{plaintext:t,wrap:t=>e([...i?C(i):[],...C({type:6,extension:r.extension,payload:t})])}},extract:e=>S(e).filter(e=>e.type===6).map(e=>({ciphertext:e.payload}))},T=[0,0,0,1];function E(e,t){for(let n=e.indexOf(1,t+2);n>=0;n=e.indexOf(1,n+1))if(e[n-1]===0&&e[n-2]===0)return n+1;return-1}function D(e){let t=[];for(let n=E(e,0);n>=0;){let r=E(e,n),i=r<0?e.length:r-3;for(;i>n&&e[i-1]===0;)i--;let a=e.subarray(n,i),o=(a[0]??0)&31;if(o===1||o===5)return{parameterSets:t,slice:a};(o===7||o===8)&&t.push(a),n=r}return null}function O(e){let t=0;for(let n=1;n<=4;n++)t=t<<8|(e[n]??0);let n=0;for(let e=0;e<3;e++){if(n>=32)return 0;n+=2*Math.clz32(t<<n)+1}let r=1+Math.ceil(n/8);return n>32||r>e.length?0:r}function k(e){let t=[],n=0;for(let r=e.indexOf(0);r>=0;r=e.indexOf(0,r+1))e[r+1]!==0||(e[r+2]??4)>3||(t.push(e.subarray(n,r+2),Uint8Array.of(3)),n=++r+1);return t.push(e.subarray(n)),t}function A(t){let n=[],r=0;for(let e=t.indexOf(3,2);e>=0;e=t.indexOf(3,e+1))t[e-1]===0&&t[e-2]===0&&(n.push(t.subarray(r,e)),r=e+1);return r===0?t:e([...n,t.subarray(r)])}let j={id:4,split(t){let n=D(t),r=n?O(n.slice):0;return!n||r===0?null:{plaintext:t,wrap:t=>e([...n.parameterSets.flatMap(e=>[T,e]),T,...k(e([n.slice.subarray(0,r),t,[128]]))])}},extract(e){let t=D(e);if(!t)return[];let n=A(t.slice),r=O(n);return r>0&&n.at(-1)===128?[{ciphertext:n.subarray(r,-1)}]:[]}};function M(e){return{id:e,split:e=>({plaintext:e,wrap:e=>e}),extract:e=>[{ciphertext:e}]}}function N(e){let t=(e[0]??0)&1?1:10;return e.length<t?null:e.subarray(0,t)}let P={opus:M(1),vp8:{id:2,split(t){let n=N(t);return n&&{prefix:n,plaintext:t.subarray(n.length),wrap:t=>e([n,t])}},extract(e){let t=N(e);return t?[{prefix:t,ciphertext:e.subarray(t.length)}]:[]}},vp9:M(3),h264:j,av1:w};function F(t,n){return e([[t.id],n??[]])}var I=class{request;interrupted=!1;requestedAt=-1/0;constructor(e){this.request=e}noteDropped(e){e.type!==`audio`&&(this.interrupted=!0)}checkDecodable(e){if(e.type!==`delta`&&(this.interrupted=!1),!this.interrupted)return!0;let t=performance.now();return t-this.requestedAt>=500&&(this.requestedAt=t,this.request()),!1}};let L={kind:`forged`},R={kind:`undecryptable`},z=()=>({decrypted:0,plaintext:0,forged:0,replayed:0,undecryptable:0}),B=(e,t)=>e.participant===t.participant&&e.source===t.source,V=0;var H=class{ring;mid;slot=V++;recovery;counts=z();origin=null;keyFrameRepeatedAt=-1/0;constructor(e,t,n){this.ring=e,this.mid=t,this.recovery=new I(n)}async process(e){if(e.data.length===0)return null;let t={slot:this.slot,rtpTimestamp:e.rtpTimestamp,time:performance.now()},n=await this.decryptFrame(e,t);if(n.kind===`repeat`)return this.classifyRepeat(e,t,n.first),null;let r=e.data;if(n.kind===`decrypted`)this.counts.decrypted++,this.origin=n.origin,r=n.data;else if(this.ring.acceptsPlaintext)this.counts.plaintext++;else return this.counts[n.kind]++,this.recovery.noteDropped(e),null;return this.recovery.checkDecodable(e)?r:null}takeReport(){if(Object.values(this.counts).every(e=>e===0))return null;let e={mid:this.mid,origin:this.origin,...this.counts};return this.counts=z(),this.origin=null,e}classifyRepeat(e,t,n){if(n?.slot===t.slot&&n.rtpTimestamp===t.rtpTimestamp)return;this.recovery.noteDropped(e);let r=n!==void 0&&t.time-n.time<=2e3;r&&e.type===`key`&&(this.keyFrameRepeatedAt=t.time);let i=t.time-this.keyFrameRepeatedAt<=2e3;(!r||n.slot===t.slot&&!i)&&this.counts.replayed++}async decryptFrame({codec:e,data:t},n){return e===null?R:e===`red`?this.decryptRED(t,n):e===`unlabeled`?this.decryptUnlabeled(t,n):this.decryptUnits(P[e],P[e].extract(t),n)}async decryptUnlabeled(e,t){let n=R;for(let r of[P.vp8,P.vp9,P.av1,P.h264]){let i=r.extract(e),a=i[0]&&p(i[0].ciphertext);if(!a||!b(a.kid))continue;let o=await this.decryptUnits(r,i,t);if(o.kind===`decrypted`||o.kind===`repeat`)return o;o.kind===`forged`&&(n=o)}return n}async decryptUnits(t,n,r){let i=R;for(let a of n){let n=await this.decryptUnit(t,a,r);if(n.kind!==`decrypted`)return n;if(i.kind!==`decrypted`)i=n;else if(B(i.origin,n.origin))i={...n,data:e([i.data,n.data])};else return L}return i}async decryptRED(e,t){let n=i(e);if(!n)return R;let r=await this.decryptUnit(P.opus,{ciphertext:n.primary},t);if(r.kind!==`decrypted`)return r;let o=[];for(let{offset:e,data:i}of n.redundant){let n=p(i),a=n&&this.ring.findContext(n.kid);if(!a||!B(a.origin,r.origin)||!a.window.isFresh(n.counter))continue;let s=await this.decryptUnit(P.opus,{ciphertext:i},{...t,rtpTimestamp:t.rtpTimestamp-e>>>0});s.kind===`decrypted`?o.push({offset:e,data:s.data}):s.kind===`forged`&&this.counts.forged++}return{...r,data:a({redundant:o,primary:r.data})}}async decryptUnit(t,{ciphertext:n,prefix:r},i){let a=p(n),o=a&&(this.ring.findContext(a.kid)??await this.ring.awaitContext(a.kid));if(!o)return R;let s=await(await o.key).decrypt(a,F(t,r),n);return s?o.window.accept(a.counter,i)?{kind:`decrypted`,origin:o.origin,data:r?e([r,s]):s}:{kind:`repeat`,first:o.window.findArrival(a.counter)}:L}};async function U(){let e=new TextEncoder().encode(`IETF SFrame WG`),t=new TextEncoder().encode(`draft-ietf-sframe-enc`),r=n(`9901234567b7412c2513a1b66dbb48841bbaf17f598751176ad847681a69c6d0b091c07018ce4adb34eb`),i=await h.derive(await m(n(`000102030405060708090a0b0c0d0e0f`)),291),a=p(r);return a!==null&&(await i.encrypt(17767,e,t)).join()===r.join()&&(await i.decrypt(a,e,r))?.join()===t.join()&&await i.decrypt(a,t,r)===null}var W=class{ring;recovery;sentBlocks=[];sentCiphertext=!1;paused=!1;resumedAt=null;malformed=0;constructor(e,t){this.ring=e,this.recovery=new I(t)}async process(e,t){if(e.data.length===0)return null;let n=this.ring.sendMode===`plaintext`;if(n&&this.awaitsKeyFrame(e))return null;this.paused=this.ring.sendMode===`nothing`,this.resumedAt=null,n&&this.sentCiphertext&&this.recovery.noteDropped(e),this.sentCiphertext=!n;let r=n?e.data:await this.encryptFrame(e,t);return r?this.recovery.checkDecodable(e):this.recovery.noteDropped(e),r}takeFailure(){return this.malformed<50?!1:(this.malformed=0,!0)}awaitsKeyFrame(e){return!this.paused||this.recovery.checkDecodable(e)?!1:(this.resumedAt??=performance.now(),performance.now()-this.resumedAt<2e3)}async encryptFrame(e,t){return e.codec===null||e.codec===`unlabeled`?this.dropMalformed():e.codec===`red`?this.encryptRED(e,t):this.encryptWithLayout(P[e.codec],e.data,t)}dropMalformed(){return this.malformed++,null}async encryptWithLayout(e,t,n){let r=e.split(t);if(!r)return this.dropMalformed();this.malformed=0;let i=await this.ring.encrypt(n,F(e,r.prefix),r.plaintext);return i&&r.wrap(i)}async encryptRED({data:e,rtpTimestamp:t},n){let r=i(e);if(!r)return this.dropMalformed();if(r.primary.length===0)return null;let o=await this.encryptWithLayout(P.opus,r.primary,n);if(!o)return null;let s=r.redundant.flatMap(({offset:e})=>{let n=this.sentBlocks.findLast(n=>n.rtpTimestamp===t-e>>>0);return n?[{offset:e,data:n.data}]:[]});return this.sentBlocks.push({rtpTimestamp:t,data:o})>16&&this.sentBlocks.shift(),a({redundant:s,primary:o})}};let G=self,K=new x,q=/* @__PURE__ */ new Set,J=/* @__PURE__ */ new Map,Y=/* @__PURE__ */ new Map;function X(e,t,n){let r=e.getMetadata(),i=new Uint8Array(e.data),a=`type`in e?e.type===`key`?`key`:`delta`:`audio`;return{data:i,codec:t.identify({data:i,type:a},r,Y.get(n)??[]),type:a,rtpTimestamp:r.rtpTimestamp??e.timestamp}}async function Z({options:e,readable:t,writable:n},r){let i=new u(`sender`in e?`send`:`receive`),a=t.getReader(),o=n.getWriter();for(;;){let t=(await a.read().catch(()=>null))?.value;if(!t)return;let n=await r(X(t,i,e.mid));n&&(n.buffer!==t.data&&(t.data=n.buffer),o.write(t).catch(()=>void 0))}}async function Q(e){let{options:t}=e;if(!(`sender`in t)){let n=new H(K,t.mid,()=>void e.sendKeyFrameRequest?.().catch(()=>void 0));q.add(n),await Z(e,e=>n.process(e)),q.delete(n);return}let n=new W(K,()=>{let n=()=>G.postMessage({type:`keyFrameNeeded`,sender:t.sender});e.generateKeyFrame?e.generateKeyFrame().catch(n):n()});await Z(e,async e=>{let r=J.get(t.sender)??t.source,i=await n.process(e,r);return n.takeFailure()&&G.postMessage({type:`unencryptable`,source:r}),i})}G.onrtctransform=({transformer:e})=>{Q(e).catch(e=>G.postMessage({type:`failed`,reason:String(e)}))},G.onmessage=({data:e})=>{switch(e.type){case`addEpoch`:K.addEpoch(e.keys);break;case`setSendMode`:K.sendMode=e.mode;break;case`acceptPlaintext`:K.acceptsPlaintext=e.accept;break;case`setSource`:J.set(e.sender,e.source);break;case`setAnswer`:Y=c(e.sdp);break;case`attachStreams`:G.onrtctransform({transformer:e});break;case`selfTest`:U().catch(()=>!1).then(e=>G.postMessage({type:`selfTested`,passed:e}))}G.postMessage({type:`done`})},setInterval(()=>{G.postMessage({type:`report`,slots:[...q].flatMap(e=>e.takeReport()??[])})},1e3)})();", zu = typeof self < "u" && self.Blob && new Blob(["(self.URL || self.webkitURL).revokeObjectURL(self.location.href);", Ru], { type: "text/javascript;charset=utf-8" });
-function Bu(e) {
+var Zu = "(function(){function e(e){let t=new Uint8Array(e.reduce((e,t)=>e+t.length,0)),n=0;for(let r of e)t.set(r,n),n+=r.length;return t}function t(e,t){let n=new Uint8Array(t);for(let r=t-1;e>0&&r>=0;r--,e=Math.floor(e/256))n[r]=e%256;return n}function n(e){return Uint8Array.from(e.match(/../g)??[],e=>parseInt(e,16))}let r=1023;function i(e){let t=0;for(;e[4*t]===239;)t++;if(e[4*t]!==111||t>32)return null;let n=[],i=4*t+1;for(let a=0;a<t;a++){let t=e[4*a+1]<<16|e[4*a+2]<<8|e[4*a+3],o=i+(t&r);if(o>e.length)return null;n.push({offset:t>>10,data:e.subarray(i,o)}),i=o}return{redundant:n,primary:e.subarray(i)}}function a({redundant:t,primary:n}){let i=t.filter(({data:e})=>e.length<=r);return e([i.flatMap(({offset:e,data:t})=>{let n=e<<10|t.length;return[239,n>>16,n>>8&255,n&255]}),[111],...i.map(({data:e})=>e),n])}let o=[`opus`,`red`,`vp8`,`vp9`,`h264`,`av1`],s=e=>o.find(t=>t===e?.toLowerCase())??null;function c(e){return new Map(e.split(/^m=/m).slice(1).map(e=>{let t=e.split(/\\r?\\n/,1)[0].split(` `).slice(3).map(Number).flatMap(t=>{let n=s(RegExp(`^a=rtpmap:${t} (\\\\w+)/`,`m`).exec(e)?.[1]);return n&&(n!==`red`||e.startsWith(`audio`))?[{payloadType:t,codec:n}]:[]});return[/^a=mid:(\\S+)/m.exec(e)?.[1]??``,t]}))}let l=e=>e[3]===157&&e[4]===1&&e[5]===42;var u=class{direction;sendsVP8;constructor(e){this.direction=e}identify({data:e,type:t},{mimeType:n,payloadType:r},a){if(n){let e=n.toLowerCase()===`video/red`?null:s(n.split(`/`)[1]);return e===`opus`&&r===63?`red`:e}return r===void 0?t===`audio`?a.some(({codec:e})=>e===`red`)&&i(e)?`red`:`opus`:this.direction===`receive`?`unlabeled`:(t===`key`&&(this.sendsVP8=l(e)),a.find(({codec:e})=>this.sendsVP8===void 0||this.sendsVP8===(e===`vp8`))?.codec??null):a.find(e=>e.payloadType===r)?.codec??null}};let d=(e,t)=>!!e&&e.participant===t?.participant&&e.source===t.source,ee=(e,t)=>(e-t|0)>0;function f(n,r){let i=p(n),a=p(r);return e([[(i?7+i:n)<<4|(a?7+a:r)],t(n,i),t(r,a)])}function p(e){if(e<8)return 0;let t=1;for(;e>=256**t;)t++;return t}function m(e){let t=e[0];if(t===void 0)return null;let n=1,r=t=>{if(t<8)return t;let r=0;for(let i=7;i<t;i++)r=r*256+(e[n++]??NaN);return r},i=r(t>>4),a=r(t&15);return Number.isSafeInteger(i)&&Number.isSafeInteger(a)?{kid:i,counter:a,length:n}:null}function h(e){let t=crypto.subtle.importKey(`raw`,e,`HKDF`,!1,[`deriveKey`,`deriveBits`]);return e.fill(0),t}var g=class n{kid;key;salt;constructor(e,t,n){this.kid=e,this.key=t,this.salt=n}static async derive(r,i){let a=n=>({name:`HKDF`,hash:`SHA-256`,salt:/* @__PURE__ */ new Uint8Array,info:e([new TextEncoder().encode(n),t(i,8),t(4,2)])}),[o,s]=await Promise.all([crypto.subtle.deriveKey(a(`SFrame 1.0 Secret key `),r,{name:`AES-GCM`,length:128},!1,[`encrypt`,`decrypt`]),crypto.subtle.deriveBits(a(`SFrame 1.0 Secret salt `),r,96)]);return new n(i,o,new Uint8Array(s))}async encrypt(t,n,r){let i=f(this.kid,t),a=await crypto.subtle.encrypt(this.buildParameters(t,i,n),this.key,r);return e([i,new Uint8Array(a)])}async decrypt(e,t,n){let r=this.buildParameters(e.counter,n.subarray(0,e.length),t);try{return new Uint8Array(await crypto.subtle.decrypt(r,this.key,n.subarray(e.length)))}catch{return null}}buildParameters(n,r,i){let a=t(n,12);for(let e=0;e<12;e++)a[e]^=this.salt[e];return{name:`AES-GCM`,iv:a,additionalData:e([r,i])}}};let _=4096;var v=class{highest=-1;seen=new Uint8Array(_);arrivals=[];isFresh(e){return e>this.highest||e>this.highest-4096&&!this.seen[e%4096]}accept(e,t){if(!this.isFresh(e))return!1;for(let t=Math.max(this.highest+1,e-_);t<e;t++)this.seen[t%_]=0;return this.highest=Math.max(this.highest,e),this.seen[e%_]=1,e>this.highest-512&&(this.arrivals[e%512]=t),!0}findArrival(e){return e>this.highest-512?this.arrivals[e%512]:void 0}};let y=[`microphone`,`camera`,`screen`,`screen-audio`],b=4095;function x(e){let t=y[Math.floor(e/2**20)];return t===`camera`||t===`screen`}var S=class{sendMode=`nothing`;acceptsPlaintext=!1;epochs=/* @__PURE__ */ new Map;counters=/* @__PURE__ */ new Map;latest=-1;nextEpoch=null;addEpoch({epoch:e,baseKey:t,ownLeaf:n,senders:r}){e<=this.latest?t.fill(0):(this.latest=e,this.nextEpoch?.notify(),this.nextEpoch=null,this.epochs.set(e%256,{epoch:e,ownLeaf:n,senders:r,baseKey:h(t),contexts:/* @__PURE__ */ new Map}),setTimeout(()=>{for(let[t,n]of this.epochs)n.epoch<e&&this.epochs.delete(t)},1e4))}findContext(e){let t=this.epochs.get(e%256);if(!t)return null;let n=t.contexts.get(e);if(!n){let r=y[Math.floor(e/2**20)],i=t.senders.get(e>>8&b);if(r===void 0||i===void 0)return null;let a=t.baseKey.then(t=>g.derive(t,e));n={origin:{participant:i,source:r},key:a,window:new v},t.contexts.set(e,n)}return n}async awaitContext(e){let t=e-this.latest&255;if(this.epochs.get(this.latest%256)?.ownLeaf!==-1||t===0||t>8)return null;if(!this.nextEpoch){let e;this.nextEpoch={added:new Promise(t=>{e=t}),notify:e},setTimeout(e,2e3)}return await this.nextEpoch.added,this.findContext(e)}async encrypt(e,t,n){let r=typeof this.sendMode==`number`?this.epochs.get(this.sendMode%256):void 0;if(!r||r.epoch!==this.sendMode||r.ownLeaf>b)return null;let i=y.indexOf(e)<<20|r.ownLeaf<<8|r.epoch%256,a=this.findContext(i);if(!a)return null;let o=this.counters.get(i)??0;return this.counters.set(i,o+1),(await a.key).encrypt(o,t,n)}};function C(e){let t=[];for(let n=0;n<e.length;){let r=e[n++],i=e.subarray(n,r&4?++n:n),a=e.length-n;if(r&2){a=0;for(let t=0,r=!0;r;t++){let i=e[n++];if(i===void 0||t===4)return[];a|=(i&127)<<7*t,r=i>127}}if(a<0||n+a>e.length)return[];t.push({type:r>>3&15,extension:i,payload:e.subarray(n,n+a)}),n+=a}return t}function w({type:e,extension:t,payload:n}){let r=[e<<3|(t.length?4:0)|2,...t],i=n.length;for(;i>127;i>>=7)r.push(i&127|128);return r.push(i),[r,n]}let T={id:5,split(t){let n=C(t),r=n.at(-1);if(!r)return null;let i=n.find(e=>e.type===1);return{plaintext:t,wrap:t=>e([...i?w(i):[],...w({type:6,extension:r.extension,payload:t})])}},extract:e=>C(e).filter(e=>e.type===6).map(e=>({ciphertext:e.payload}))},E=[0,0,0,1];function D(e,t){for(let n=e.indexOf(1,t+2);n>=0;n=e.indexOf(1,n+1))if(e[n-1]===0&&e[n-2]===0)return n+1;return-1}function O(e){let t=[];for(let n=D(e,0);n>=0;){let r=D(e,n),i=r<0?e.length:r-3;for(;i>n&&e[i-1]===0;)i--;let a=e.subarray(n,i),o=(a[0]??0)&31;if(o===1||o===5)return{parameterSets:t,slice:a};(o===7||o===8)&&t.push(a),n=r}return null}function k(e){let t=0;for(let n=1;n<=4;n++)t=t<<8|(e[n]??0);let n=0;for(let e=0;e<3;e++){if(n>=32)return 0;n+=2*Math.clz32(t<<n)+1}let r=1+Math.ceil(n/8);return n>32||r>e.length?0:r}function te(e){let t=[],n=0;for(let r=e.indexOf(0);r>=0;r=e.indexOf(0,r+1))e[r+1]!==0||(e[r+2]??4)>3||(t.push(e.subarray(n,r+2),Uint8Array.of(3)),n=++r+1);return t.push(e.subarray(n)),t}function A(t){let n=[],r=0;for(let e=t.indexOf(3,2);e>=0;e=t.indexOf(3,e+1))t[e-1]===0&&t[e-2]===0&&(n.push(t.subarray(r,e)),r=e+1);return r===0?t:e([...n,t.subarray(r)])}let j={id:4,split(t){let n=O(t),r=n?k(n.slice):0;return!n||r===0?null:{plaintext:t,wrap:t=>e([...n.parameterSets.flatMap(e=>[E,e]),E,...te(e([n.slice.subarray(0,r),t,[128]]))])}},extract(e){let t=O(e);if(!t)return[];let n=A(t.slice),r=k(n);return r>0&&n.at(-1)===128?[{ciphertext:n.subarray(r,-1)}]:[]}};function M(e){return{id:e,split:e=>({plaintext:e,wrap:e=>e}),extract:e=>[{ciphertext:e}]}}function N(e){let t=(e[0]??0)&1?1:10;return e.length<t?null:e.subarray(0,t)}let P={opus:M(1),vp8:{id:2,split(t){let n=N(t);return n&&{prefix:n,plaintext:t.subarray(n.length),wrap:t=>e([n,t])}},extract(e){let t=N(e);return t?[{prefix:t,ciphertext:e.subarray(t.length)}]:[]}},vp9:M(3),h264:j,av1:T};function F(t,n){return e([[t.id],n??[]])}var I=class{request;interrupted=!1;requestedAt=-1/0;constructor(e){this.request=e}noteDropped(e){e.type!==`audio`&&(this.interrupted=!0)}checkDecodable(e){if(e.type!==`delta`&&(this.interrupted=!1),!this.interrupted)return!0;let t=performance.now();return t-this.requestedAt>=500&&(this.requestedAt=t,this.request()),!1}};let L={kind:`forged`},R={kind:`undecryptable`},z=()=>({decrypted:0,plaintext:0,forged:0,replayed:0,undecryptable:0}),B=0;var V=class{ring;mid;slot=B++;recovery;gate;counts=z();origin=null;keyFrameRepeatedAt=-1/0;constructor(e,t,n,r){this.ring=e,this.mid=t,this.gate=r,this.recovery=new I(n)}async process(e){if(e.data.length===0)return null;let t={slot:this.slot,rtpTimestamp:e.rtpTimestamp,time:performance.now()},n=await this.decryptFrame(e,t);if(n.kind===`repeat`)return this.classifyRepeat(e,t,n.first),null;let r=e.data;if(n.kind===`decrypted`){this.counts.decrypted++,this.origin=n.origin,r=n.data;let t=await this.gate.admit(e,n.origin);if((!t||this.gate.needsKeyFrame(n.origin))&&this.recovery.noteDropped(e),!t)return null}else if(this.ring.acceptsPlaintext)this.counts.plaintext++;else return this.counts[n.kind]++,this.recovery.noteDropped(e),null;return this.recovery.checkDecodable(e)?(this.gate.notePassed(e,n.kind===`decrypted`?n.origin:null),r):null}takeReport(){if(Object.values(this.counts).every(e=>e===0))return null;let e={mid:this.mid,origin:this.origin,...this.counts};return this.counts=z(),this.origin=null,e}classifyRepeat(e,t,n){if(n?.slot===t.slot&&n.rtpTimestamp===t.rtpTimestamp)return;this.recovery.noteDropped(e);let r=n!==void 0&&t.time-n.time<=2e3;r&&e.type===`key`&&(this.keyFrameRepeatedAt=t.time);let i=t.time-this.keyFrameRepeatedAt<=2e3;(!r||n.slot===t.slot&&!i)&&this.counts.replayed++}async decryptFrame({codec:e,data:t},n){return e===null?R:e===`red`?this.decryptRED(t,n):e===`unlabeled`?this.decryptUnlabeled(t,n):this.decryptUnits(P[e],P[e].extract(t),n)}async decryptUnlabeled(e,t){let n=R;for(let r of[P.vp8,P.vp9,P.av1,P.h264]){let i=r.extract(e),a=i[0]&&m(i[0].ciphertext);if(!a||!x(a.kid))continue;let o=await this.decryptUnits(r,i,t);if(o.kind===`decrypted`||o.kind===`repeat`)return o;o.kind===`forged`&&(n=o)}return n}async decryptUnits(t,n,r){let i=R;for(let a of n){let n=await this.decryptUnit(t,a,r);if(n.kind!==`decrypted`)return n;if(i.kind!==`decrypted`)i=n;else if(d(i.origin,n.origin))i={...n,data:e([i.data,n.data])};else return L}return i}async decryptRED(e,t){let n=i(e);if(!n)return R;let r=await this.decryptUnit(P.opus,{ciphertext:n.primary},t);if(r.kind!==`decrypted`)return r;let o=[];for(let{offset:e,data:i}of n.redundant){let n=m(i),a=n&&this.ring.findContext(n.kid);if(!a||!d(a.origin,r.origin)||!a.window.isFresh(n.counter))continue;let s=await this.decryptUnit(P.opus,{ciphertext:i},{...t,rtpTimestamp:t.rtpTimestamp-e>>>0});s.kind===`decrypted`?o.push({offset:e,data:s.data}):s.kind===`forged`&&this.counts.forged++}return{...r,data:a({redundant:o,primary:r.data})}}async decryptUnit(t,{ciphertext:n,prefix:r},i){let a=m(n),o=a&&(this.ring.findContext(a.kid)??await this.ring.awaitContext(a.kid));if(!o)return R;let s=await(await o.key).decrypt(a,F(t,r),n);return s?o.window.accept(a.counter,i)?{kind:`decrypted`,origin:o.origin,data:r?e([r,s]):s}:{kind:`repeat`,first:o.window.findArrival(a.counter)}:L}};async function H(){let e=new TextEncoder().encode(`IETF SFrame WG`),t=new TextEncoder().encode(`draft-ietf-sframe-enc`),r=n(`9901234567b7412c2513a1b66dbb48841bbaf17f598751176ad847681a69c6d0b091c07018ce4adb34eb`),i=await g.derive(await h(n(`000102030405060708090a0b0c0d0e0f`)),291),a=m(r);return a!==null&&(await i.encrypt(17767,e,t)).join()===r.join()&&(await i.decrypt(a,e,r))?.join()===t.join()&&await i.decrypt(a,t,r)===null}var U=class{ring;recovery;sentBlocks=[];sentPlaintext;paused=!1;resumedAt=null;malformed=0;constructor(e,t){this.ring=e,this.recovery=new I(t)}async process(e,t){if(e.data.length===0)return null;let n=this.ring.sendMode===`plaintext`;if(n&&this.awaitsKeyFrame(e))return null;this.paused=this.ring.sendMode===`nothing`,this.resumedAt=null,this.sentPlaintext===!n&&this.recovery.noteDropped(e),this.sentPlaintext=n;let r=n?e.data:await this.encryptFrame(e,t);return r?this.recovery.checkDecodable(e):this.recovery.noteDropped(e),r}takeFailure(){return this.malformed<50?!1:(this.malformed=0,!0)}awaitsKeyFrame(e){return!this.paused||this.recovery.checkDecodable(e)?!1:(this.resumedAt??=performance.now(),performance.now()-this.resumedAt<2e3)}async encryptFrame(e,t){return e.codec===null||e.codec===`unlabeled`?this.dropMalformed():e.codec===`red`?this.encryptRED(e,t):this.encryptWithLayout(P[e.codec],e.data,t)}dropMalformed(){return this.malformed++,null}async encryptWithLayout(e,t,n){let r=e.split(t);if(!r)return this.dropMalformed();this.malformed=0;let i=await this.ring.encrypt(n,F(e,r.prefix),r.plaintext);return i&&r.wrap(i)}async encryptRED({data:e,rtpTimestamp:t},n){let r=i(e);if(!r)return this.dropMalformed();if(r.primary.length===0)return null;let o=await this.encryptWithLayout(P.opus,r.primary,n);if(!o)return null;let s=r.redundant.flatMap(({offset:e})=>{let n=this.sentBlocks.findLast(n=>n.rtpTimestamp===t-e>>>0);return n?[{offset:e,data:n.data}]:[]});return this.sentBlocks.push({rtpTimestamp:t,data:o})>16&&this.sentBlocks.shift(),a({redundant:s,primary:o})}},W=class{announce;binding=0;owner=null;isAnnounced=!1;decoding=null;newestTimestamp;staleTimestamp;plaintextAudioTimestamp;wake;constructor(e){this.announce=e}resetDecoder(){this.decoding=null,this.newestTimestamp=this.staleTimestamp=void 0}bind(e,t){this.binding=e,this.owner=t,this.isAnnounced=!1,t!==`any`&&(this.newestTimestamp===void 0||d(t,this.decoding))&&this.announceOnce(t),this.wake?.()}async admit({type:e},t){let n=()=>this.owner===`any`||d(t,this.owner);return e===`key`&&!n()&&await new Promise(e=>{this.wake=()=>n()&&e(),setTimeout(e,1e3)}),e===`audio`||n()}needsKeyFrame(e){return this.newestTimestamp!==void 0&&!d(e,this.decoding)}notePassed({type:e,rtpTimestamp:t},n){e===`audio`?n||(this.plaintextAudioTimestamp=G(t,this.plaintextAudioTimestamp)):(d(n,this.decoding)||(this.staleTimestamp=this.newestTimestamp,this.owner===`any`&&(this.isAnnounced=!1)),this.decoding=n,this.newestTimestamp=G(t,this.newestTimestamp),this.announceOnce(this.owner===`any`?n:this.owner))}takePlaintextAudio(){let e=this.plaintextAudioTimestamp;return this.plaintextAudioTimestamp=void 0,e}announceOnce(e){!this.isAnnounced&&e&&(this.isAnnounced=!0,this.announce({binding:this.binding,origin:e,staleTimestamp:this.staleTimestamp}))}};let G=(e,t)=>t===void 0||ee(e,t)?e:t,K=self,q=new S,J=/* @__PURE__ */ new Set,Y=/* @__PURE__ */ new Map,X=/* @__PURE__ */ new Map,Z=/* @__PURE__ */ new Map;function Q(e){let t=X.get(e)??new W(t=>K.postMessage({type:`videoStarted`,mid:e,...t}));return X.set(e,t),t}function ne(e,t,n){let r=e.getMetadata(),i=new Uint8Array(e.data),a=`type`in e?e.type===`key`?`key`:`delta`:`audio`;return{data:i,codec:t.identify({data:i,type:a},r,Z.get(n)??[]),type:a,rtpTimestamp:r.rtpTimestamp??e.timestamp}}async function $({options:e,readable:t,writable:n},r){let i=new u(`sender`in e?`send`:`receive`),a=t.getReader(),o=n.getWriter();for(;;){let t=(await a.read().catch(()=>null))?.value;if(!t)return;let n=await r(ne(t,i,e.mid));n&&(n.buffer!==t.data&&(t.data=n.buffer),o.write(t).catch(()=>void 0))}}async function re(e){let{options:t}=e;if(!(`sender`in t)){Q(t.mid).resetDecoder();let n=new V(q,t.mid,()=>void e.sendKeyFrameRequest?.().catch(()=>void 0),Q(t.mid));J.add(n),await $(e,e=>n.process(e)),J.delete(n);return}let n=new U(q,()=>{let n=()=>K.postMessage({type:`keyFrameNeeded`,sender:t.sender});e.generateKeyFrame?e.generateKeyFrame().catch(n):n()});await $(e,async e=>{let r=Y.get(t.sender)??t.source,i=await n.process(e,r);return n.takeFailure()&&K.postMessage({type:`unencryptable`,source:r}),i})}K.onrtctransform=({transformer:e})=>{re(e).catch(e=>K.postMessage({type:`failed`,reason:String(e)})),K.postMessage({type:`attached`})},K.onmessage=({data:e})=>{switch(e.type){case`addEpoch`:q.addEpoch(e.keys);break;case`setSendMode`:q.sendMode=e.mode;break;case`acceptPlaintext`:q.acceptsPlaintext=e.accept;for(let[t,n]of e.accept?[]:X){let e=n.takePlaintextAudio();e!==void 0&&K.postMessage({type:`plaintextEnded`,mid:t,rtpTimestamp:e})}break;case`bindSlot`:Q(e.mid).bind(e.binding,e.owner);break;case`ping`:break;case`setSource`:Y.set(e.sender,e.source);break;case`setAnswer`:Z=c(e.sdp);break;case`attachStreams`:K.onrtctransform({transformer:e});break;case`selfTest`:H().catch(()=>!1).then(e=>K.postMessage({type:`selfTested`,passed:e}))}K.postMessage({type:`done`})},setInterval(()=>{K.postMessage({type:`report`,slots:[...J].flatMap(e=>e.takeReport()??[])})},1e3)})();", Qu = typeof self < "u" && self.Blob && new Blob(["(self.URL || self.webkitURL).revokeObjectURL(self.location.href);", Zu], { type: "text/javascript;charset=utf-8" });
+function $u(e) {
 	let t;
 	try {
-		if (t = zu && (self.URL || self.webkitURL).createObjectURL(zu), !t) throw "";
+		if (t = Qu && (self.URL || self.webkitURL).createObjectURL(Qu), !t) throw "";
 		let n = new Worker(t, { name: e?.name });
 		return n.addEventListener("error", () => {
 			(self.URL || self.webkitURL).revokeObjectURL(t);
 		}), n;
 	} catch {
-		return new Worker("data:text/javascript;charset=utf-8," + encodeURIComponent(Ru), { name: e?.name });
+		return new Worker("data:text/javascript;charset=utf-8," + encodeURIComponent(Zu), { name: e?.name });
 	}
 }
 // src/lib/e2ee/transform.ts
-var Vu = 1e4, Hu = { encodedInsertableStreams: !0 };
-function Uu(e) {
-	return new Gu(e);
+var ed = 1e4, td = { encodedInsertableStreams: !0 };
+function nd(e) {
+	return new id(e);
 }
-async function Wu() {
+async function rd() {
 	if (typeof RTCRtpScriptTransform != "function" && !("createEncodedStreams" in (globalThis.RTCRtpSender?.prototype ?? {}))) return !1;
 	let e;
 	try {
-		e = new Bu();
+		e = new $u();
 	} catch {
 		return !1;
 	}
 	let t, n = await new Promise((n) => {
-		t = setTimeout(() => n(!0), Vu), e.onerror = () => n(!1), e.onmessage = ({ data: e }) => {
+		t = setTimeout(() => n(!0), ed), e.onerror = (e) => n(!{
+			BASE_URL: "/",
+			DEV: !1,
+			MODE: "production",
+			PROD: !0,
+			SDK: !0,
+			SSR: !1
+		}.SDK || e instanceof ErrorEvent), e.onmessage = ({ data: e }) => {
 			e.type === "selfTested" && n(e.passed);
 		}, e.postMessage({ type: "selfTest" });
 	});
 	return clearTimeout(t), e.terminate(), n;
 }
-var Gu = class {
+var id = class {
 	hooks;
-	worker = new Bu();
+	worker = new $u();
 	senders = [];
-	receivers = /* @__PURE__ */ new WeakSet();
+	receivers = /* @__PURE__ */ new Map();
+	videoSlots = /* @__PURE__ */ new Map();
 	pending = [];
+	attaching = [];
+	watchdog = setInterval(() => this.checkWorker(), 1e3);
+	allAttached;
+	plaintextPlayed;
+	oldestOwed;
+	silentSeconds = 0;
+	bindings = 0;
+	acceptsPlaintext = !1;
 	closed = !1;
 	constructor(e) {
 		this.hooks = e, this.worker.onmessage = ({ data: e }) => this.handleEvent(e), this.worker.onerror = (e) => this.fail(e.message || "the frame worker did not start");
@@ -6689,7 +6794,19 @@ var Gu = class {
 		}), this.senders.push(e));
 	}
 	attachReceiver(e, t) {
-		this.receivers.has(e) || (this.attachTransform(e, { mid: t }), this.receivers.add(e));
+		this.receivers.get(t) !== e && (this.attachTransform(e, { mid: t }), this.receivers.set(t, e));
+	}
+	async confirmTransforms() {
+		if (await this.allAttached, await this.sendCommand({ type: "ping" }), await this.sendCommand({ type: "ping" }), this.closed) throw Error("confirm transforms: the frame worker has ended");
+	}
+	setVideoOwners(e) {
+		for (let t of /* @__PURE__ */ new Set([...this.videoSlots.keys(), ...e.keys()])) {
+			let [n, r] = [this.videoSlots.get(t)?.owner ?? null, e.get(t) ?? null];
+			(n === "any" || r === "any" ? n !== r : (n || r) && !Ht(n, r)) && this.bindSlot(t, r);
+		}
+	}
+	findVideoOrigin(e) {
+		return this.videoSlots.get(e)?.origin ?? null;
 	}
 	setAnswer(e) {
 		return this.sendCommand({
@@ -6715,28 +6832,58 @@ var Gu = class {
 			mode: e
 		});
 	}
-	acceptPlaintext(e) {
-		return this.sendCommand({
+	async acceptPlaintext(e) {
+		let t = this.sendCommand({
 			type: "acceptPlaintext",
 			accept: e
 		});
+		if (this.acceptsPlaintext && !e) for (let [e, { owner: t }] of this.videoSlots) this.bindSlot(e, t);
+		this.acceptsPlaintext = e, await t, e || await this.plaintextPlayed;
 	}
 	close() {
-		this.closed = !0, this.worker.terminate();
-		for (let e of this.pending.splice(0)) e();
+		this.closed = !0, clearInterval(this.watchdog), this.worker.terminate();
+		for (let e of [...this.pending.splice(0), ...this.attaching.splice(0)]) e();
+	}
+	bindSlot(e, t) {
+		let n = ++this.bindings;
+		this.hideVideo(e, n, t), this.sendCommand({
+			type: "bindSlot",
+			mid: e,
+			binding: n,
+			owner: t
+		});
+	}
+	hideVideo(e, t, n) {
+		let [r, i] = [this.findVideoOrigin(e), {
+			binding: t,
+			owner: n,
+			origin: null
+		}];
+		return this.videoSlots.set(e, i), r && this.hooks.videoChanged?.(null), i;
+	}
+	async showVideo(e, { binding: t, origin: n, staleTimestamp: r }) {
+		let i = this.videoSlots.get(e);
+		if (i?.binding !== t) return;
+		let a = this.hideVideo(e, t, i.owner);
+		r !== void 0 && await Xu(this.receivers.get(e), r), this.closed || this.videoSlots.get(e) !== a || (a.origin = n, this.hooks.videoChanged?.(n));
+	}
+	checkWorker() {
+		this.pending.length === 0 && this.sendCommand({ type: "ping" });
+		let e = this.attaching[0] ?? this.pending[0];
+		this.silentSeconds = e === this.oldestOwed ? this.silentSeconds + 1 : 0, this.oldestOwed = e, this.silentSeconds >= 20 && this.fail("the frame worker does not answer");
 	}
 	attachTransform(e, t) {
-		if (typeof RTCRtpScriptTransform == "function") {
-			e.transform = new RTCRtpScriptTransform(this.worker, t);
-			return;
+		if (typeof RTCRtpScriptTransform == "function") e.transform = new RTCRtpScriptTransform(this.worker, t);
+		else {
+			let { readable: n, writable: r } = e.createEncodedStreams();
+			this.sendCommand({
+				type: "attachStreams",
+				options: t,
+				readable: n,
+				writable: r
+			}, [n, r]);
 		}
-		let { readable: n, writable: r } = e.createEncodedStreams();
-		this.sendCommand({
-			type: "attachStreams",
-			options: t,
-			readable: n,
-			writable: r
-		}, [n, r]);
+		this.closed || (this.allAttached = new Promise((e) => this.attaching.push(e)));
 	}
 	sendCommand(e, t = []) {
 		return this.closed ? Promise.resolve() : new Promise((n) => {
@@ -6744,13 +6891,20 @@ var Gu = class {
 		});
 	}
 	handleEvent(e) {
-		this.closed || (e.type === "done" ? this.pending.shift()?.() : e.type === "report" ? this.hooks.report(e.slots) : e.type === "unencryptable" ? this.hooks.unencryptable?.(e.source) : e.type === "failed" ? this.fail(e.reason) : e.type === "keyFrameNeeded" && Ku(this.senders[e.sender]).catch(() => void 0));
+		this.closed || (e.type === "done" ? this.pending.shift()?.() : e.type === "attached" ? this.attaching.shift()?.() : e.type === "videoStarted" ? this.showVideo(e.mid, e) : e.type === "plaintextEnded" ? this.plaintextPlayed = Promise.all([this.plaintextPlayed, Xu(this.receivers.get(e.mid), e.rtpTimestamp - 1)]) : e.type === "report" ? this.hooks.report(e.slots) : e.type === "unencryptable" ? this.hooks.unencryptable?.(e.source) : e.type === "failed" ? this.fail(e.reason) : e.type === "keyFrameNeeded" && ad(this.senders[e.sender]).catch(() => void 0));
 	}
 	fail(e) {
-		this.closed || (this.close(), this.hooks.failed(e));
+		if (!this.closed) {
+			this.closed = !0;
+			try {
+				this.hooks.failed(e);
+			} finally {
+				this.close();
+			}
+		}
 	}
 };
-async function Ku(e) {
+async function ad(e) {
 	let t = e.getParameters();
 	await e.setParameters(t, { encodingOptions: t.encodings.map(() => ({ keyFrame: !0 })) });
 }
@@ -6784,7 +6938,7 @@ function R(e, t) {
 		if (i) return [t(...i.values), i.totalLength];
 	};
 }
-function qu(e, t) {
+function od(e, t) {
 	return (n, r) => {
 		let i = e(n, r);
 		if (i !== void 0) {
@@ -6793,13 +6947,13 @@ function qu(e, t) {
 		}
 	};
 }
-function Ju(e, t) {
-	return Xu(e, t, (e, t) => t);
+function sd(e, t) {
+	return ld(e, t, (e, t) => t);
 }
-function Yu(e, t) {
+function cd(e, t) {
 	return (n, r) => e(n, r) || t(n, r);
 }
-function Xu(e, t, n) {
+function ld(e, t, n) {
 	return (r, i) => {
 		let a = e(r, i);
 		if (a !== void 0) {
@@ -6811,10 +6965,10 @@ function Xu(e, t, n) {
 		}
 	};
 }
-function Zu(e) {
+function ud(e) {
 	return () => [e, 0];
 }
-function Qu() {
+function dd() {
 	return () => void 0;
 }
 // node_modules/ts-mls/dist/src/codec/tlsEncoder.js
@@ -6839,35 +6993,35 @@ function V(e, t) {
 		return [i, a];
 	};
 }
-function $u(e) {
+function fd(e) {
 	return (t) => V(e, (e) => e)(t);
 }
-var ed = [0, () => {}], td = (e) => [1, (t, n) => {
+var pd = [0, () => {}], md = (e) => [1, (t, n) => {
 	new DataView(n).setUint8(t, e);
-}], nd = (e, t) => {
+}], hd = (e, t) => {
 	let n = e.at(t);
 	return n === void 0 ? void 0 : [n, 1];
-}, rd = (e) => [2, (t, n) => {
+}, gd = (e) => [2, (t, n) => {
 	new DataView(n).setUint16(t, e);
-}], id = (e, t) => {
+}], _d = (e, t) => {
 	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	try {
 		return [n.getUint16(t), 2];
 	} catch {
 		return;
 	}
-}, ad = (e) => [4, (t, n) => {
+}, vd = (e) => [4, (t, n) => {
 	new DataView(n).setUint32(t, e);
-}], od = (e, t) => {
+}], yd = (e, t) => {
 	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	try {
 		return [n.getUint32(t), 4];
 	} catch {
 		return;
 	}
-}, sd = (e) => [8, (t, n) => {
+}, bd = (e) => [8, (t, n) => {
 	new DataView(n).setBigUint64(t, e);
-}], cd = (e, t) => {
+}], xd = (e, t) => {
 	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	try {
 		return [n.getBigUint64(t), 8];
@@ -6875,12 +7029,12 @@ var ed = [0, () => {}], td = (e) => [1, (t, n) => {
 		return;
 	}
 }, H = (e) => {
-	let [t, n] = ld(e.length);
+	let [t, n] = Sd(e.length);
 	return [t + e.length, (r, i) => {
 		n(r, i), new Uint8Array(i).set(e, r + t);
 	}];
 };
-function ld(e) {
+function Sd(e) {
 	if (e < 64) return [1, (t, n) => {
 		new DataView(n).setUint8(t, e & 63);
 	}];
@@ -6892,35 +7046,35 @@ function ld(e) {
 		let r = new DataView(n);
 		r.setUint8(t, e >> 24 & 63 | 128), r.setUint8(t + 1, e >> 16 & 255), r.setUint8(t + 2, e >> 8 & 255), r.setUint8(t + 3, e & 255);
 	}];
-	throw new wo("Length too large to encode (max is 2^30 - 1)");
+	throw new Oo("Length too large to encode (max is 2^30 - 1)");
 }
-function ud(e, t = 0) {
-	if (t >= e.length) throw new wo("Offset beyond buffer");
+function Cd(e, t = 0) {
+	if (t >= e.length) throw new Oo("Offset beyond buffer");
 	let n = e[t], r = n >> 6;
 	if (r === 0) return {
 		length: n & 63,
 		lengthFieldSize: 1
 	};
 	if (r === 1) {
-		if (t + 2 > e.length) throw new wo("Incomplete 2-byte length");
+		if (t + 2 > e.length) throw new Oo("Incomplete 2-byte length");
 		return {
 			length: (n & 63) << 8 | e[t + 1],
 			lengthFieldSize: 2
 		};
 	}
 	if (r === 2) {
-		if (t + 4 > e.length) throw new wo("Incomplete 4-byte length");
+		if (t + 4 > e.length) throw new Oo("Incomplete 4-byte length");
 		return {
 			length: (n & 63) << 24 | e[t + 1] << 16 | e[t + 2] << 8 | e[t + 3],
 			lengthFieldSize: 4
 		};
 	}
-	throw new wo("8-byte length not supported in this implementation");
+	throw new Oo("8-byte length not supported in this implementation");
 }
 var U = (e, t) => {
-	if (t >= e.length) throw new wo("Offset beyond buffer");
-	let { length: n, lengthFieldSize: r } = ud(e, t), i = r + n;
-	if (t + i > e.length) throw new wo("Data length exceeds buffer");
+	if (t >= e.length) throw new Oo("Offset beyond buffer");
+	let { length: n, lengthFieldSize: r } = Cd(e, t), i = r + n;
+	if (t + i > e.length) throw new Oo("Data length exceeds buffer");
 	return [e.subarray(t + r, t + i), i];
 };
 function W(e) {
@@ -6932,7 +7086,7 @@ function W(e) {
 				s(e, t), o(e + c, t);
 			}, n += a;
 		}
-		let [i, a] = ld(n);
+		let [i, a] = Sd(n);
 		return [i + n, (e, t) => {
 			a(e, t), r(e + i, t);
 		}];
@@ -6952,42 +7106,42 @@ function G(e) {
 		return [s, a];
 	};
 }
-function dd(e) {
-	return V([W(V([B(H, go), e], ([e, t]) => [e, t]))], (e) => [Object.entries(e)]);
+function wd(e) {
+	return V([W(V([B(H, bo), e], ([e, t]) => [e, t]))], (e) => [Object.entries(e)]);
 }
-function fd(e) {
-	return L(G(R([L(U, ho), e], (e, t) => [e, t])), (e) => {
+function Td(e) {
+	return L(G(R([L(U, yo), e], (e, t) => [e, t])), (e) => {
 		let t = {};
 		for (let [n, r] of e) t[n] = r;
 		return t;
 	});
 }
-function pd(e, t) {
+function Ed(e, t) {
 	return B(W(V([e, t], ([e, t]) => [e, t])), (e) => Object.entries(e).map(([e, t]) => [Number(e), t]));
 }
-function md(e, t) {
+function Dd(e, t) {
 	return L(G(R([e, t], (e, t) => [e, t])), (e) => {
 		let t = {};
 		for (let [n, r] of e) t[n] = r;
 		return t;
 	});
 }
-function hd(e) {
-	return B(W(V([sd, e], ([e, t]) => [e, t])), (e) => Array.from(e.entries()));
+function Od(e) {
+	return B(W(V([bd, e], ([e, t]) => [e, t])), (e) => Array.from(e.entries()));
 }
-function gd(e) {
-	return L(G(R([cd, e], (e, t) => [e, t])), (e) => new Map(e));
+function kd(e) {
+	return L(G(R([xd, e], (e, t) => [e, t])), (e) => new Map(e));
 }
 // node_modules/ts-mls/dist/src/crypto/hash.js
-function _d(e, t, n) {
-	return n.digest(vd(e, t));
+function Ad(e, t, n) {
+	return n.digest(jd(e, t));
 }
-function vd(e, t) {
+function jd(e, t) {
 	let n = new TextEncoder().encode(e);
-	return z($u([H, H]))([n, t]);
+	return z(fd([H, H]))([n, t]);
 }
 // node_modules/ts-mls/dist/src/codec/optional.js
-function yd(e) {
+function Md(e) {
 	return (t) => {
 		if (t) {
 			let [n, r] = e(t);
@@ -7000,9 +7154,9 @@ function yd(e) {
 		}];
 	};
 }
-function bd(e) {
+function Nd(e) {
 	return (t, n) => {
-		if (nd(t, n)?.[0] == 1) {
+		if (hd(t, n)?.[0] == 1) {
 			let r = e(t, n + 1);
 			return r === void 0 ? void 0 : [r[0], r[1] + 1];
 		}
@@ -7010,29 +7164,29 @@ function bd(e) {
 	};
 }
 // node_modules/ts-mls/dist/src/util/enumHelpers.js
-function xd(e) {
-	return (t) => Object.values(e).includes(t) ? Sd(e)[t] : void 0;
+function Pd(e) {
+	return (t) => Object.values(e).includes(t) ? Fd(e)[t] : void 0;
 }
-function Sd(e) {
+function Fd(e) {
 	return Object.entries(e).reduce((e, [t, n]) => ({
 		...e,
 		[n]: t
 	}), {});
 }
-function Cd(e) {
+function Id(e) {
 	return (t) => {
-		let n = xd(e)(t);
+		let n = Pd(e)(t);
 		return n === void 0 ? t.toString() : n;
 	};
 }
-function wd(e) {
+function Ld(e) {
 	return (t) => {
 		let n = e[t];
 		return n === void 0 ? Number(t) : n;
 	};
 }
 // node_modules/ts-mls/dist/src/crypto/ciphersuite.js
-var Td = {
+var Rd = {
 	MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519: 1,
 	MLS_128_DHKEMP256_AES128GCM_SHA256_P256: 2,
 	MLS_128_DHKEMX25519_CHACHA20POLY1305_SHA256_Ed25519: 3,
@@ -7052,219 +7206,219 @@ var Td = {
 	MLS_256_MLKEM1024_CHACHA20POLY1305_SHA512_MLDSA87: 86,
 	MLS_256_XWING_AES256GCM_SHA512_MLDSA87: 87,
 	MLS_256_XWING_CHACHA20POLY1305_SHA512_MLDSA87: 88
-}, Ed = B(rd, wd(Td)), Dd = qu(id, Cd(Td)), Od = {
+}, zd = B(gd, Ld(Rd)), Bd = od(_d, Id(Rd)), Vd = {
 	application_id: 1,
 	ratchet_tree: 2,
 	required_capabilities: 3,
 	external_pub: 4,
 	external_senders: 5
-}, kd = B(rd, (e) => Od[e]), Ad = qu(id, xd(Od));
+}, Hd = B(gd, (e) => Vd[e]), Ud = od(_d, Pd(Vd));
 // node_modules/ts-mls/dist/src/util/constantTimeCompare.js
-function jd(e, t) {
+function Wd(e, t) {
 	if (e.length !== t.length) return !1;
 	let n = 0;
 	for (let r = 0; r < e.length; r++) n |= e[r] ^ t[r];
 	return n === 0;
 }
 // node_modules/ts-mls/dist/src/extension.js
-var Md = (e) => typeof e == "number" ? rd(e) : kd(e), Nd = Yu(Ad, id), Pd = V([Md, H], (e) => [e.extensionType, e.extensionData]), Fd = R([Nd, U], (e, t) => ({
+var Gd = (e) => typeof e == "number" ? gd(e) : Hd(e), Kd = cd(Ud, _d), qd = V([Gd, H], (e) => [e.extensionType, e.extensionData]), Jd = R([Kd, U], (e, t) => ({
 	extensionType: e,
 	extensionData: t
 }));
-function Id(e, t) {
-	return e.filter((e) => !Ld(e.extensionType)).every((e) => t.extensions.includes(Rd(e.extensionType)));
+function Yd(e, t) {
+	return e.filter((e) => !Xd(e.extensionType)).every((e) => t.extensions.includes(Zd(e.extensionType)));
 }
-function Ld(e) {
+function Xd(e) {
 	return typeof e != "number";
 }
-function Rd(e) {
-	return typeof e == "number" ? e : Od[e];
+function Zd(e) {
+	return typeof e == "number" ? e : Vd[e];
 }
 // node_modules/ts-mls/dist/src/crypto/signature.js
-async function zd(e, t, n, r) {
-	return r.sign(e, z($u([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
+async function Qd(e, t, n, r) {
+	return r.sign(e, z(fd([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
 }
-async function Bd(e, t, n, r, i) {
-	return i.verify(e, z($u([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), r);
+async function $d(e, t, n, r, i) {
+	return i.verify(e, z(fd([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), r);
 }
 // node_modules/ts-mls/dist/src/protocolVersion.js
-var Vd = { mls10: 1 }, Hd = B(rd, (e) => Vd[e]), Ud = qu(id, xd(Vd)), Wd = {
+var ef = { mls10: 1 }, tf = B(gd, (e) => ef[e]), nf = od(_d, Pd(ef)), rf = {
 	basic: 1,
 	x509: 2
-}, Gd = B(rd, wd(Wd)), Kd = qu(id, Cd(Wd)), qd = V([
-	W(Hd),
-	W(Ed),
-	W(rd),
-	W(rd),
-	W(Gd)
+}, af = B(gd, Ld(rf)), of = od(_d, Id(rf)), sf = V([
+	W(tf),
+	W(zd),
+	W(gd),
+	W(gd),
+	W(af)
 ], (e) => [
 	e.versions,
 	e.ciphersuites,
 	e.extensions,
 	e.proposals,
 	e.credentials
-]), Jd = R([
-	G(Ud),
-	G(Dd),
-	G(id),
-	G(id),
-	G(Kd)
+]), cf = R([
+	G(nf),
+	G(Bd),
+	G(_d),
+	G(_d),
+	G(of)
 ], (e, t, n, r, i) => ({
 	versions: e,
 	ciphersuites: t,
 	extensions: n,
 	proposals: r,
 	credentials: i
-})), Yd = V([Gd, H], (e) => [e.credentialType, e.identity]), Xd = V([Gd, W(H)], (e) => [e.credentialType, e.certificates]), Zd = V([Gd, H], (e) => [e.credentialType, e.data]), Qd = (e) => {
+})), lf = V([af, H], (e) => [e.credentialType, e.identity]), uf = V([af, W(H)], (e) => [e.credentialType, e.certificates]), df = V([af, H], (e) => [e.credentialType, e.data]), ff = (e) => {
 	switch (e.credentialType) {
-		case "basic": return Yd(e);
-		case "x509": return Xd(e);
-		default: return Zd(e);
+		case "basic": return lf(e);
+		case "x509": return uf(e);
+		default: return df(e);
 	}
-}, $d = L(U, (e) => ({
+}, pf = L(U, (e) => ({
 	credentialType: "basic",
 	identity: e
-})), ef = L(G(U), (e) => ({
+})), mf = L(G(U), (e) => ({
 	credentialType: "x509",
 	certificates: e
-})), tf = Ju(Kd, (e) => {
+})), hf = sd(of, (e) => {
 	switch (e) {
-		case "basic": return $d;
-		case "x509": return ef;
+		case "basic": return pf;
+		case "x509": return mf;
 	}
-}), nf = {
+}), gf = {
 	key_package: 1,
 	update: 2,
 	commit: 3
-}, rf = B(td, (e) => nf[e]), af = qu(nd, xd(nf)), of = V([sd, sd], (e) => [e.notBefore, e.notAfter]), sf = R([cd, cd], (e, t) => ({
+}, _f = B(md, (e) => gf[e]), vf = od(hd, Pd(gf)), yf = V([bd, bd], (e) => [e.notBefore, e.notAfter]), bf = R([xd, xd], (e, t) => ({
 	notBefore: e,
 	notAfter: t
-})), cf = {
+})), xf = {
 	notBefore: 0n,
 	notAfter: 9223372036854775807n
-}, lf = V([
+}, Sf = V([
 	H,
 	H,
-	Qd,
-	qd
+	ff,
+	sf
 ], (e) => [
 	e.hpkePublicKey,
 	e.signaturePublicKey,
 	e.credential,
 	e.capabilities
-]), uf = R([
+]), Cf = R([
 	U,
 	U,
-	tf,
-	Jd
+	hf,
+	cf
 ], (e, t, n, r) => ({
 	hpkePublicKey: e,
 	signaturePublicKey: t,
 	credential: n,
 	capabilities: r
-})), df = V([
-	rf,
-	of,
-	W(Pd)
+})), wf = V([
+	_f,
+	yf,
+	W(qd)
 ], (e) => [
 	"key_package",
 	e.lifetime,
 	e.extensions
-]), ff = V([rf, W(Pd)], (e) => [e.leafNodeSource, e.extensions]), pf = V([
-	rf,
+]), Tf = V([_f, W(qd)], (e) => [e.leafNodeSource, e.extensions]), Ef = V([
+	_f,
 	H,
-	W(Pd)
+	W(qd)
 ], (e) => [
 	e.leafNodeSource,
 	e.parentHash,
 	e.extensions
-]), mf = (e) => {
+]), Df = (e) => {
 	switch (e.leafNodeSource) {
-		case "key_package": return df(e);
-		case "update": return ff(e);
-		case "commit": return pf(e);
+		case "key_package": return wf(e);
+		case "update": return Tf(e);
+		case "commit": return Ef(e);
 	}
-}, hf = R([sf, G(Fd)], (e, t) => ({
+}, Of = R([bf, G(Jd)], (e, t) => ({
 	leafNodeSource: "key_package",
 	lifetime: e,
 	extensions: t
-})), gf = L(G(Fd), (e) => ({
+})), kf = L(G(Jd), (e) => ({
 	leafNodeSource: "update",
 	extensions: e
-})), _f = R([U, G(Fd)], (e, t) => ({
+})), Af = R([U, G(Jd)], (e, t) => ({
 	leafNodeSource: "commit",
 	parentHash: e,
 	extensions: t
-})), vf = Ju(af, (e) => {
+})), jf = sd(vf, (e) => {
 	switch (e) {
-		case "key_package": return hf;
-		case "update": return gf;
-		case "commit": return _f;
+		case "key_package": return Of;
+		case "update": return kf;
+		case "commit": return Af;
 	}
-}), yf = V([
-	ff,
+}), Mf = V([
+	Tf,
 	H,
-	ad
+	vd
 ], (e) => [
 	e,
 	e.groupId,
 	e.leafIndex
-]), bf = V([
-	pf,
+]), Nf = V([
+	Ef,
 	H,
-	ad
+	vd
 ], (e) => [
 	e,
 	e.groupId,
 	e.leafIndex
-]), xf = (e) => {
+]), Pf = (e) => {
 	switch (e.leafNodeSource) {
-		case "key_package": return df(e);
-		case "update": return yf(e);
-		case "commit": return bf(e);
+		case "key_package": return wf(e);
+		case "update": return Mf(e);
+		case "commit": return Nf(e);
 	}
-}, Sf = R([
-	gf,
+}, Ff = R([
+	kf,
 	U,
-	od
+	yd
 ], (e, t, n) => ({
 	...e,
 	groupId: t,
 	leafIndex: n
-})), Cf = R([
-	_f,
+})), If = R([
+	Af,
 	U,
-	od
+	yd
 ], (e, t, n) => ({
 	...e,
 	groupId: t,
 	leafIndex: n
 }));
-Ju(af, (e) => {
+sd(vf, (e) => {
 	switch (e) {
-		case "key_package": return hf;
-		case "update": return Sf;
-		case "commit": return Cf;
+		case "key_package": return Of;
+		case "update": return Ff;
+		case "commit": return If;
 	}
 });
-var wf = V([lf, xf], (e) => [e, e]), Tf = V([
-	lf,
-	mf,
+var Lf = V([Sf, Pf], (e) => [e, e]), Rf = V([
+	Sf,
+	Df,
 	H
 ], (e) => [
 	e,
 	e,
 	e.signature
-]), Ef = R([
-	uf,
-	vf,
+]), zf = R([
+	Cf,
+	jf,
 	U
 ], (e, t, n) => ({
 	...e,
 	...t,
 	signature: n
-})), Df = qu(Ef, (e) => e.leafNodeSource === "key_package" ? e : void 0), Of = qu(Ef, (e) => e.leafNodeSource === "commit" ? e : void 0), kf = qu(Ef, (e) => e.leafNodeSource === "update" ? e : void 0);
-function Af(e, t, n) {
+})), Bf = od(zf, (e) => e.leafNodeSource === "key_package" ? e : void 0), Vf = od(zf, (e) => e.leafNodeSource === "commit" ? e : void 0), Hf = od(zf, (e) => e.leafNodeSource === "update" ? e : void 0);
+function Uf(e, t, n) {
 	switch (e.leafNodeSource) {
 		case "key_package": return {
 			...e,
@@ -7284,66 +7438,66 @@ function Af(e, t, n) {
 		};
 	}
 }
-async function jf(e, t, n) {
+async function Wf(e, t, n) {
 	return {
 		...e,
-		signature: await zd(t, "LeafNodeTBS", z(wf)(e), n)
+		signature: await Qd(t, "LeafNodeTBS", z(Lf)(e), n)
 	};
 }
-async function Mf(e, t, n) {
+async function Gf(e, t, n) {
 	return {
 		...e,
-		signature: await zd(t, "LeafNodeTBS", z(wf)(e), n)
+		signature: await Qd(t, "LeafNodeTBS", z(Lf)(e), n)
 	};
 }
-function Nf(e, t, n, r) {
-	return Bd(e.signaturePublicKey, "LeafNodeTBS", z(wf)(Af(e, t, n)), e.signature, r);
+function Kf(e, t, n, r) {
+	return $d(e.signaturePublicKey, "LeafNodeTBS", z(Lf)(Uf(e, t, n)), e.signature, r);
 }
-function Pf(e, t) {
-	return Bd(e.signaturePublicKey, "LeafNodeTBS", z(wf)(e), e.signature, t);
+function qf(e, t) {
+	return $d(e.signaturePublicKey, "LeafNodeTBS", z(Lf)(e), e.signature, t);
 }
 // node_modules/ts-mls/dist/src/keyPackage.js
-var Ff = V([
-	Hd,
-	Ed,
+var Jf = V([
+	tf,
+	zd,
 	H,
-	Tf,
-	W(Pd)
+	Rf,
+	W(qd)
 ], (e) => [
 	e.version,
 	e.cipherSuite,
 	e.initKey,
 	e.leafNode,
 	e.extensions
-]), If = R([
-	Ud,
-	Dd,
+]), Yf = R([
+	nf,
+	Bd,
 	U,
-	Df,
-	G(Fd)
+	Bf,
+	G(Jd)
 ], (e, t, n, r, i) => ({
 	version: e,
 	cipherSuite: t,
 	initKey: n,
 	leafNode: r,
 	extensions: i
-})), Lf = V([Ff, H], (e) => [e, e.signature]), Rf = R([If, U], (e, t) => ({
+})), Xf = V([Jf, H], (e) => [e, e.signature]), Zf = R([Yf, U], (e, t) => ({
 	...e,
 	signature: t
 }));
-async function zf(e, t, n) {
+async function Qf(e, t, n) {
 	return {
 		...e,
-		signature: await zd(t, "KeyPackageTBS", z(Ff)(e), n)
+		signature: await Qd(t, "KeyPackageTBS", z(Jf)(e), n)
 	};
 }
-async function Bf(e, t) {
-	return Bd(e.leafNode.signaturePublicKey, "KeyPackageTBS", z(Ff)(e), e.signature, t);
+async function $f(e, t) {
+	return $d(e.leafNode.signaturePublicKey, "KeyPackageTBS", z(Jf)(e), e.signature, t);
 }
-function Vf(e, t) {
-	return _d("MLS 1.0 KeyPackage Reference", z(Lf)(e), t);
+function ep(e, t) {
+	return Ad("MLS 1.0 KeyPackage Reference", z(Xf)(e), t);
 }
-async function Hf(e, t, n, r, i, a, o) {
+async function tp(e, t, n, r, i, a, o) {
 	let s = await a.hpke.generateKeyPair(), c = await a.hpke.generateKeyPair(), l = {
 		initPrivateKey: await a.hpke.exportPrivateKey(s.privateKey),
 		hpkePrivateKey: await a.hpke.exportPrivateKey(c.privateKey),
@@ -7358,20 +7512,20 @@ async function Hf(e, t, n, r, i, a, o) {
 		lifetime: n
 	};
 	return {
-		publicPackage: await zf({
+		publicPackage: await Qf({
 			version: "mls10",
 			cipherSuite: a.name,
 			initKey: await a.hpke.exportPublicKey(s.publicKey),
-			leafNode: await Mf(u, i.signKey, a.signature),
+			leafNode: await Gf(u, i.signKey, a.signature),
 			extensions: r
 		}, i.signKey, a.signature),
 		privatePackage: l
 	};
 }
 // node_modules/ts-mls/dist/src/crypto/kdf.js
-function Uf(e, t, n, r, i) {
-	return i.expand(e, z($u([
-		rd,
+function np(e, t, n, r, i) {
+	return i.expand(e, z(fd([
+		gd,
 		H,
 		H
 	]))([
@@ -7381,72 +7535,72 @@ function Uf(e, t, n, r, i) {
 	]), r);
 }
 async function K(e, t, n) {
-	return Uf(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n);
+	return np(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n);
 }
 // node_modules/ts-mls/dist/src/presharedkey.js
-var Wf = {
+var rp = {
 	external: 1,
 	resumption: 2
-}, Gf = B(td, (e) => Wf[e]), Kf = qu(nd, xd(Wf)), qf = {
+}, ip = B(md, (e) => rp[e]), ap = od(hd, Pd(rp)), op = {
 	application: 1,
 	reinit: 2,
 	branch: 3
-}, Jf = B(td, (e) => qf[e]), Yf = qu(nd, xd(qf)), Xf = V([Gf, H], (e) => [e.psktype, e.pskId]), Zf = V([
-	Gf,
-	Jf,
+}, sp = B(md, (e) => op[e]), cp = od(hd, Pd(op)), lp = V([ip, H], (e) => [e.psktype, e.pskId]), up = V([
+	ip,
+	sp,
 	H,
-	sd
+	bd
 ], (e) => [
 	e.psktype,
 	e.usage,
 	e.pskGroupId,
 	e.pskEpoch
-]), Qf = R([
-	Yf,
+]), dp = R([
+	cp,
 	U,
-	cd
+	xd
 ], (e, t, n) => ({
 	usage: e,
 	pskGroupId: t,
 	pskEpoch: n
-})), $f = (e) => {
+})), fp = (e) => {
 	switch (e.psktype) {
-		case "external": return Xf(e);
-		case "resumption": return Zf(e);
+		case "external": return lp(e);
+		case "resumption": return up(e);
 	}
-}, ep = Ju(Kf, (e) => {
+}, pp = sd(ap, (e) => {
 	switch (e) {
 		case "external": return L(U, (t) => ({
 			psktype: e,
 			pskId: t
 		}));
-		case "resumption": return L(Qf, (t) => ({
+		case "resumption": return L(dp, (t) => ({
 			psktype: e,
 			...t
 		}));
 	}
-}), tp = V([$f, H], (e) => [e, e.pskNonce]), np = R([ep, U], (e, t) => ({
+}), mp = V([fp, H], (e) => [e, e.pskNonce]), hp = R([pp, U], (e, t) => ({
 	...e,
 	pskNonce: t
-})), rp = V([
-	tp,
-	rd,
-	rd
+})), gp = V([
+	mp,
+	gd,
+	gd
 ], (e) => [
 	e.id,
 	e.index,
 	e.count
 ]);
-async function ip(e, t, n, r, i, a) {
+async function _p(e, t, n, r, i, a) {
 	let o = new Uint8Array(a.kdf.size);
-	return a.kdf.extract(await Uf(await a.kdf.extract(o, n), "derived psk", z(rp)({
+	return a.kdf.extract(await np(await a.kdf.extract(o, n), "derived psk", z(gp)({
 		id: t,
 		index: r,
 		count: i
 	}), a.kdf.size, a.kdf), e);
 }
 // node_modules/ts-mls/dist/src/defaultProposalType.js
-var ap = {
+var vp = {
 	add: 1,
 	update: 2,
 	remove: 3,
@@ -7454,86 +7608,86 @@ var ap = {
 	reinit: 5,
 	external_init: 6,
 	group_context_extensions: 7
-}, op = B(rd, (e) => ap[e]), sp = qu(id, xd(ap)), cp = B(Lf, (e) => e.keyPackage), lp = L(Rf, (e) => ({ keyPackage: e })), up = B(Tf, (e) => e.leafNode), dp = L(kf, (e) => ({ leafNode: e })), fp = B(ad, (e) => e.removed), pp = L(od, (e) => ({ removed: e })), mp = B(tp, (e) => e.preSharedKeyId), hp = L(np, (e) => ({ preSharedKeyId: e })), gp = V([
+}, yp = B(gd, (e) => vp[e]), bp = od(_d, Pd(vp)), xp = B(Xf, (e) => e.keyPackage), Sp = L(Zf, (e) => ({ keyPackage: e })), Cp = B(Rf, (e) => e.leafNode), wp = L(Hf, (e) => ({ leafNode: e })), Tp = B(vd, (e) => e.removed), Ep = L(yd, (e) => ({ removed: e })), Dp = B(mp, (e) => e.preSharedKeyId), Op = L(hp, (e) => ({ preSharedKeyId: e })), kp = V([
 	H,
-	Hd,
-	Ed,
-	W(Pd)
+	tf,
+	zd,
+	W(qd)
 ], (e) => [
 	e.groupId,
 	e.version,
 	e.cipherSuite,
 	e.extensions
-]), _p = R([
+]), Ap = R([
 	U,
-	Ud,
-	Dd,
-	G(Fd)
+	nf,
+	Bd,
+	G(Jd)
 ], (e, t, n, r) => ({
 	groupId: e,
 	version: t,
 	cipherSuite: n,
 	extensions: r
-})), vp = B(H, (e) => e.kemOutput), yp = L(U, (e) => ({ kemOutput: e })), bp = B(W(Pd), (e) => e.extensions), xp = L(G(Fd), (e) => ({ extensions: e })), Sp = V([op, cp], (e) => [e.proposalType, e.add]), Cp = V([op, up], (e) => [e.proposalType, e.update]), wp = V([op, fp], (e) => [e.proposalType, e.remove]), Tp = V([op, mp], (e) => [e.proposalType, e.psk]), Ep = V([op, gp], (e) => [e.proposalType, e.reinit]), Dp = V([op, vp], (e) => [e.proposalType, e.externalInit]), Op = V([op, bp], (e) => [e.proposalType, e.groupContextExtensions]), kp = V([rd, H], (e) => [e.proposalType, e.proposalData]), Ap = (e) => {
+})), jp = B(H, (e) => e.kemOutput), Mp = L(U, (e) => ({ kemOutput: e })), Np = B(W(qd), (e) => e.extensions), Pp = L(G(Jd), (e) => ({ extensions: e })), Fp = V([yp, xp], (e) => [e.proposalType, e.add]), Ip = V([yp, Cp], (e) => [e.proposalType, e.update]), Lp = V([yp, Tp], (e) => [e.proposalType, e.remove]), Rp = V([yp, Dp], (e) => [e.proposalType, e.psk]), zp = V([yp, kp], (e) => [e.proposalType, e.reinit]), Bp = V([yp, jp], (e) => [e.proposalType, e.externalInit]), Vp = V([yp, Np], (e) => [e.proposalType, e.groupContextExtensions]), Hp = V([gd, H], (e) => [e.proposalType, e.proposalData]), Up = (e) => {
 	switch (e.proposalType) {
-		case "add": return Sp(e);
-		case "update": return Cp(e);
-		case "remove": return wp(e);
-		case "psk": return Tp(e);
-		case "reinit": return Ep(e);
-		case "external_init": return Dp(e);
-		case "group_context_extensions": return Op(e);
-		default: return kp(e);
+		case "add": return Fp(e);
+		case "update": return Ip(e);
+		case "remove": return Lp(e);
+		case "psk": return Rp(e);
+		case "reinit": return zp(e);
+		case "external_init": return Bp(e);
+		case "group_context_extensions": return Vp(e);
+		default: return Hp(e);
 	}
-}, jp = L(lp, (e) => ({
+}, Wp = L(Sp, (e) => ({
 	proposalType: "add",
 	add: e
-})), Mp = L(dp, (e) => ({
+})), Gp = L(wp, (e) => ({
 	proposalType: "update",
 	update: e
-})), Np = L(pp, (e) => ({
+})), Kp = L(Ep, (e) => ({
 	proposalType: "remove",
 	remove: e
-})), Pp = L(hp, (e) => ({
+})), qp = L(Op, (e) => ({
 	proposalType: "psk",
 	psk: e
-})), Fp = L(_p, (e) => ({
+})), Jp = L(Ap, (e) => ({
 	proposalType: "reinit",
 	reinit: e
-})), Ip = L(yp, (e) => ({
+})), Yp = L(Mp, (e) => ({
 	proposalType: "external_init",
 	externalInit: e
-})), Lp = L(xp, (e) => ({
+})), Xp = L(Pp, (e) => ({
 	proposalType: "group_context_extensions",
 	groupContextExtensions: e
 }));
-function Rp(e) {
+function Zp(e) {
 	return L(U, (t) => ({
 		proposalType: e,
 		proposalData: t
 	}));
 }
-var zp = Yu(Ju(sp, (e) => {
+var Qp = cd(sd(bp, (e) => {
 	switch (e) {
-		case "add": return jp;
-		case "update": return Mp;
-		case "remove": return Np;
-		case "psk": return Pp;
-		case "reinit": return Fp;
-		case "external_init": return Ip;
-		case "group_context_extensions": return Lp;
+		case "add": return Wp;
+		case "update": return Gp;
+		case "remove": return Kp;
+		case "psk": return qp;
+		case "reinit": return Jp;
+		case "external_init": return Yp;
+		case "group_context_extensions": return Xp;
 	}
-}), Ju(id, (e) => Rp(e))), Bp = {
+}), sd(_d, (e) => Zp(e))), $p = {
 	proposal: 1,
 	reference: 2
-}, Vp = B(td, (e) => Bp[e]), Hp = qu(nd, xd(Bp)), Up = V([Vp, Ap], (e) => [e.proposalOrRefType, e.proposal]), Wp = V([Vp, H], (e) => [e.proposalOrRefType, e.reference]), Gp = (e) => {
+}, em = B(md, (e) => $p[e]), tm = od(hd, Pd($p)), nm = V([em, Up], (e) => [e.proposalOrRefType, e.proposal]), rm = V([em, H], (e) => [e.proposalOrRefType, e.reference]), im = (e) => {
 	switch (e.proposalOrRefType) {
-		case "proposal": return Up(e);
-		case "reference": return Wp(e);
+		case "proposal": return nm(e);
+		case "reference": return rm(e);
 	}
-}, Kp = Ju(Hp, (e) => {
+}, am = sd(tm, (e) => {
 	switch (e) {
-		case "proposal": return L(zp, (t) => ({
+		case "proposal": return L(Qp, (t) => ({
 			proposalOrRefType: e,
 			proposal: t
 		}));
@@ -7544,21 +7698,21 @@ var zp = Yu(Ju(sp, (e) => {
 	}
 });
 // node_modules/ts-mls/dist/src/crypto/hpke.js
-function qp(e, t, n, r, i) {
-	return i.seal(e, r, z($u([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), /* @__PURE__ */ new Uint8Array());
+function om(e, t, n, r, i) {
+	return i.seal(e, r, z(fd([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), /* @__PURE__ */ new Uint8Array());
 }
-function Jp(e, t, n, r, i, a) {
-	return a.open(e, r, i, z($u([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
+function sm(e, t, n, r, i, a) {
+	return a.open(e, r, i, z(fd([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
 }
 // node_modules/ts-mls/dist/src/groupContext.js
-var Yp = V([
-	Hd,
-	Ed,
+var cm = V([
+	tf,
+	zd,
 	H,
-	sd,
+	bd,
 	H,
 	H,
-	W(Pd)
+	W(qd)
 ], (e) => [
 	e.version,
 	e.cipherSuite,
@@ -7567,14 +7721,14 @@ var Yp = V([
 	e.treeHash,
 	e.confirmedTranscriptHash,
 	e.extensions
-]), Xp = R([
-	Ud,
-	Dd,
+]), lm = R([
+	nf,
+	Bd,
 	U,
-	cd,
+	xd,
 	U,
 	U,
-	G(Fd)
+	G(Jd)
 ], (e, t, n, r, i, a, o) => ({
 	version: e,
 	cipherSuite: t,
@@ -7584,29 +7738,29 @@ var Yp = V([
 	confirmedTranscriptHash: a,
 	extensions: o
 }));
-async function Zp(e, t, n, r) {
+async function um(e, t, n, r) {
 	let i = r === void 0 ? new Uint8Array(n.size) : r;
-	return Uf(await n.extract(t, i), "epoch", z(Yp)(e), n.size, n);
+	return np(await n.extract(t, i), "epoch", z(cm)(e), n.size, n);
 }
-async function Qp(e, t, n, r) {
-	return Uf(await r.extract(t, n), "joiner", z(Yp)(e), r.size, r);
+async function dm(e, t, n, r) {
+	return np(await r.extract(t, n), "joiner", z(cm)(e), r.size, r);
 }
 // node_modules/ts-mls/dist/src/nodeType.js
-var $p = {
+var fm = {
 	leaf: 1,
 	parent: 2
-}, em = B(td, (e) => $p[e]), tm = qu(nd, xd($p)), nm = V([
+}, pm = B(md, (e) => fm[e]), mm = od(hd, Pd(fm)), hm = V([
 	H,
 	H,
-	W(ad)
+	W(vd)
 ], (e) => [
 	e.hpkePublicKey,
 	e.parentHash,
 	e.unmergedLeaves
-]), rm = R([
+]), gm = R([
 	U,
 	U,
-	G(od)
+	G(yd)
 ], (e, t, n) => ({
 	hpkePublicKey: e,
 	parentHash: t,
@@ -7619,119 +7773,119 @@ function q(e) {
 function J(e) {
 	return e;
 }
-function im(e) {
+function _m(e) {
 	if (e === 0) return 0;
 	let t = 0;
 	for (; e >> t > 0;) t++;
 	return t - 1;
 }
-function am(e) {
+function vm(e) {
 	if (!(e & 1)) return 0;
 	let t = 0;
 	for (; (e >> t & 1) == 1;) t++;
 	return t;
 }
-function om(e) {
+function ym(e) {
 	return e % 2 == 0;
 }
 function Y(e) {
 	return q(e * 2);
 }
-function sm(e) {
+function bm(e) {
 	return J(e / 2);
 }
 function X(e) {
 	return e == 0 ? 0 : (e - 1) / 2 + 1;
 }
-function cm(e) {
+function xm(e) {
 	return e === 0 ? 0 : 2 * (e - 1) + 1;
 }
-function lm(e) {
-	return q((1 << im(e)) - 1);
+function Sm(e) {
+	return q((1 << _m(e)) - 1);
 }
-function um(e) {
-	return lm(cm(e));
+function Cm(e) {
+	return Sm(xm(e));
 }
-function dm(e) {
-	let t = am(e);
+function wm(e) {
+	let t = vm(e);
 	if (t === 0) throw new N("leaf node has no children");
 	return q(e ^ 1 << t - 1);
 }
-function fm(e) {
-	let t = am(e);
+function Tm(e) {
+	let t = vm(e);
 	if (t === 0) throw new N("leaf node has no children");
 	return q(e ^ 3 << t - 1);
 }
-function pm(e, t) {
-	if (e === um(t)) throw new N("root node has no parent");
-	let n = am(e), r = e >> n + 1 & 1;
+function Em(e, t) {
+	if (e === Cm(t)) throw new N("root node has no parent");
+	let n = vm(e), r = e >> n + 1 & 1;
 	return q((e | 1 << n) ^ r << n + 1);
 }
-function mm(e, t) {
-	let n = pm(e, t);
-	return e < n ? fm(n) : dm(n);
+function Dm(e, t) {
+	let n = Em(e, t);
+	return e < n ? Tm(n) : wm(n);
 }
-function hm(e, t) {
-	let n = um(t);
+function Om(e, t) {
+	let n = Cm(t);
 	if (e === n) return [];
 	let r = [];
-	for (; e !== n;) e = pm(e, t), r.push(e);
+	for (; e !== n;) e = Em(e, t), r.push(e);
 	return r;
 }
-function gm(e, t) {
-	if (e === um(t)) return [];
-	let n = hm(e, t);
-	return n.unshift(e), n.pop(), n.map((e) => mm(e, t));
+function km(e, t) {
+	if (e === Cm(t)) return [];
+	let n = Om(e, t);
+	return n.unshift(e), n.pop(), n.map((e) => Dm(e, t));
 }
-function _m(e, t, n) {
-	return hm(e, X(n)).includes(t);
+function Am(e, t, n) {
+	return Om(e, X(n)).includes(t);
 }
 // node_modules/ts-mls/dist/src/ratchetTree.js
-var vm = (e) => {
+var jm = (e) => {
 	switch (e.nodeType) {
-		case "parent": return V([em, nm], (e) => [e.nodeType, e.parent])(e);
-		case "leaf": return V([em, Tf], (e) => [e.nodeType, e.leaf])(e);
+		case "parent": return V([pm, hm], (e) => [e.nodeType, e.parent])(e);
+		case "leaf": return V([pm, Rf], (e) => [e.nodeType, e.leaf])(e);
 	}
-}, ym = Ju(tm, (e) => {
+}, Mm = sd(mm, (e) => {
 	switch (e) {
-		case "parent": return L(rm, (t) => ({
+		case "parent": return L(gm, (t) => ({
 			nodeType: e,
 			parent: t
 		}));
-		case "leaf": return L(Ef, (t) => ({
+		case "leaf": return L(zf, (t) => ({
 			nodeType: e,
 			leaf: t
 		}));
 	}
 });
-function bm(e) {
+function Nm(e) {
 	switch (e.nodeType) {
 		case "parent": return e.parent.hpkePublicKey;
 		case "leaf": return e.leaf.hpkePublicKey;
 	}
 }
-function xm(e) {
+function Pm(e) {
 	if (e[e.length - 1] === void 0) throw new N("The last node in the ratchet tree must be non-blank.");
-	let t = Sm(e.length), n = e.slice();
+	let t = Fm(e.length), n = e.slice();
 	for (; n.length < t;) n.push(void 0);
 	return n;
 }
-function Sm(e) {
+function Fm(e) {
 	let t = 0;
 	for (; (1 << t + 1) - 1 < e;) t++;
 	return (1 << t + 1) - 1;
 }
-function Cm(e) {
+function Im(e) {
 	let t = e.length - 1;
 	for (; t >= 0 && e[t] === void 0;) t--;
 	return e.slice(0, t + 1);
 }
-var wm = B(W(yd(vm)), Cm), Tm = L(G(bd(ym)), xm);
-function Em(e) {
-	let t = e.findIndex((e, t) => e === void 0 && om(q(t)));
+var Lm = B(W(Md(jm)), Im), Rm = L(G(Nd(Mm)), Pm);
+function zm(e) {
+	let t = e.findIndex((e, t) => e === void 0 && ym(q(t)));
 	if (!(t < 0)) return q(t);
 }
-function Dm(e, t) {
+function Bm(e, t) {
 	let n = q(e.length + 1);
 	return [[
 		...e,
@@ -7743,10 +7897,10 @@ function Dm(e, t) {
 		...Array(e.length - 1)
 	], n];
 }
-function Om(e, t) {
-	let n = Em(e);
-	if (n === void 0) return Dm(e, t);
-	let r = sm(n), i = hm(n, X(e.length)), a = e.slice();
+function Vm(e, t) {
+	let n = zm(e);
+	if (n === void 0) return Bm(e, t);
+	let r = bm(n), i = Om(n, X(e.length)), a = e.slice();
 	for (let t of i) {
 		let n = e[t];
 		if (n !== void 0) {
@@ -7765,53 +7919,53 @@ function Om(e, t) {
 		leaf: t
 	}, [a, n];
 }
-function km(e, t, n) {
-	let r = Y(n), i = hm(r, X(e.length)), a = e.slice();
+function Hm(e, t, n) {
+	let r = Y(n), i = Om(r, X(e.length)), a = e.slice();
 	for (let t of i) e[t] !== void 0 && (a[t] = void 0);
 	return a[r] = {
 		nodeType: "leaf",
 		leaf: t
 	}, a;
 }
-function Am(e, t) {
-	let n = Y(t), r = hm(n, X(e.length)), i = e.slice();
+function Um(e, t) {
+	let n = Y(t), r = Om(n, X(e.length)), i = e.slice();
 	for (let t of r) e[t] !== void 0 && (i[t] = void 0);
-	return i[n] = void 0, jm(i);
+	return i[n] = void 0, Wm(i);
 }
-function jm(e) {
-	return xm(Cm(e));
+function Wm(e) {
+	return Pm(Im(e));
 }
-function Mm(e, t) {
+function Gm(e, t) {
 	let n = e[t];
 	if (n === void 0) {
-		if (om(t)) return [];
-		let n = dm(t), r = fm(t), i = Mm(e, n), a = Mm(e, r);
+		if (ym(t)) return [];
+		let n = wm(t), r = Tm(t), i = Gm(e, n), a = Gm(e, r);
 		return [...i, ...a];
 	}
-	return om(t) ? [t] : [t, ...(n.nodeType === "parent" ? n.parent.unmergedLeaves : []).map((e) => Y(J(e)))];
+	return ym(t) ? [t] : [t, ...(n.nodeType === "parent" ? n.parent.unmergedLeaves : []).map((e) => Y(J(e)))];
 }
-function Nm(e, t) {
-	let n = Y(e), r = sm(q(t.length)), i = gm(n, r);
-	return hm(n, r).filter((e, n) => Mm(t, i[n]).length !== 0);
+function Km(e, t) {
+	let n = Y(e), r = bm(q(t.length)), i = km(n, r);
+	return Om(n, r).filter((e, n) => Gm(t, i[n]).length !== 0);
 }
-function Pm(e, t) {
-	let n = Y(e), r = X(t.length), i = gm(n, r);
-	return hm(n, r).reduce((e, n, r) => {
-		let a = Mm(t, i[r]);
+function qm(e, t) {
+	let n = Y(e), r = X(t.length), i = km(n, r);
+	return Om(n, r).reduce((e, n, r) => {
+		let a = Gm(t, i[r]);
 		return a.length === 0 ? e : [...e, {
 			nodeIndex: n,
 			resolution: a
 		}];
 	}, []);
 }
-function Fm(e, t) {
+function Jm(e, t) {
 	let n = e.slice();
 	function r(e) {
 		return t.find((t) => e === t) !== void 0;
 	}
 	for (let [t, i] of e.entries()) if (i !== void 0) {
 		let e = q(t);
-		om(e) && r(sm(e)) ? n[t] = void 0 : i.nodeType === "parent" && (n[t] = {
+		ym(e) && r(bm(e)) ? n[t] = void 0 : i.nodeType === "parent" && (n[t] = {
 			...i,
 			parent: {
 				...i.parent,
@@ -7819,12 +7973,12 @@ function Fm(e, t) {
 			}
 		});
 	}
-	return jm(n);
+	return Wm(n);
 }
-function Im(e, t, n) {
-	let r = um(X(e.length)), i = Y(t);
+function Ym(e, t, n) {
+	let r = Cm(X(e.length)), i = Y(t);
 	for (; i != r;) {
-		i = pm(i, X(e.length));
+		i = Em(i, X(e.length));
 		let t = e[i];
 		if (t !== void 0) {
 			if (t.nodeType === "leaf") throw new N("Expected parent node");
@@ -7833,40 +7987,40 @@ function Im(e, t, n) {
 		}
 	}
 }
-function Lm(e, t) {
-	return Im(e, sm(t), (e, t) => e)?.[0] ?? um(X(e.length));
+function Xm(e, t) {
+	return Ym(e, bm(t), (e, t) => e)?.[0] ?? Cm(X(e.length));
 }
-function Rm(e, t) {
+function Zm(e, t) {
 	let n = e.findIndex((e, n) => {
-		if (om(q(n)) && e !== void 0) {
+		if (ym(q(n)) && e !== void 0) {
 			if (e.nodeType === "parent") throw new N("Found parent node in leaf node position");
-			return jd(z(Tf)(e.leaf), z(Tf)(t));
+			return Wd(z(Rf)(e.leaf), z(Rf)(t));
 		}
 		return !1;
 	});
-	return n === -1 ? void 0 : sm(q(n));
+	return n === -1 ? void 0 : bm(q(n));
 }
-function zm(e, t) {
+function Qm(e, t) {
 	let n = e[Y(t)];
 	if (n === void 0 || n.nodeType === "parent") throw new M("Unable to find leafnode for leafIndex");
 	return n.leaf.signaturePublicKey;
 }
 // node_modules/ts-mls/dist/src/treeHash.js
-var Bm = V([
-	em,
-	ad,
-	yd(Tf)
+var $m = V([
+	pm,
+	vd,
+	Md(Rf)
 ], (e) => [
 	e.nodeType,
 	e.leafIndex,
 	e.leafNode
-]), Vm = R([od, bd(Ef)], (e, t) => ({
+]), eh = R([yd, Nd(zf)], (e, t) => ({
 	nodeType: "leaf",
 	leafIndex: e,
 	leafNode: t
-})), Hm = V([
-	em,
-	yd(nm),
+})), th = V([
+	pm,
+	Md(hm),
 	H,
 	H
 ], (e) => [
@@ -7874,8 +8028,8 @@ var Bm = V([
 	e.parentNode,
 	e.leftHash,
 	e.rightHash
-]), Um = R([
-	bd(rm),
+]), nh = R([
+	Nd(gm),
 	U,
 	U
 ], (e, t, n) => ({
@@ -7884,40 +8038,40 @@ var Bm = V([
 	leftHash: t,
 	rightHash: n
 }));
-Ju(tm, (e) => {
+sd(mm, (e) => {
 	switch (e) {
-		case "leaf": return Vm;
-		case "parent": return Um;
+		case "leaf": return eh;
+		case "parent": return nh;
 	}
 });
-async function Wm(e, t) {
-	return qm(e, lm(e.length), t);
+async function rh(e, t) {
+	return oh(e, Sm(e.length), t);
 }
-var Gm = [];
-async function Km(e, t, n, r) {
-	let i = [r, ...Object.values(n)], a = Gm[e];
+var ih = [];
+async function ah(e, t, n, r) {
+	let i = [r, ...Object.values(n)], a = ih[e];
 	if (a?.inputs.every((e, t) => e === i[t])) return a.hash;
 	let o = await r.digest(z(t)(n));
-	return Gm[e] = {
+	return ih[e] = {
 		inputs: i,
 		hash: o
 	}, o;
 }
-async function qm(e, t, n) {
-	if (om(t)) {
+async function oh(e, t, n) {
+	if (ym(t)) {
 		let r = e[t];
 		if (r?.nodeType === "parent") throw new N("Somehow found parent node in leaf position");
-		return await Km(t, Bm, {
+		return await ah(t, $m, {
 			nodeType: "leaf",
-			leafIndex: sm(t),
+			leafIndex: bm(t),
 			leafNode: r?.leaf
 		}, n);
 	}
 	{
 		let r = e[t];
 		if (r?.nodeType === "leaf") throw new N("Somehow found leaf node in parent position");
-		let i = await qm(e, dm(t), n), a = await qm(e, fm(t), n);
-		return await Km(t, Hm, {
+		let i = await oh(e, wm(t), n), a = await oh(e, Tm(t), n);
+		return await ah(t, th, {
 			nodeType: "parent",
 			parentNode: r?.parent,
 			leftHash: i,
@@ -7926,7 +8080,7 @@ async function qm(e, t, n) {
 	}
 }
 // node_modules/ts-mls/dist/src/parentHash.js
-var Jm = V([
+var sh = V([
 	H,
 	H,
 	H
@@ -7935,26 +8089,26 @@ var Jm = V([
 	e.parentHash,
 	e.originalSiblingTreeHash
 ]);
-function Ym(e, t) {
+function ch(e, t) {
 	for (let n of e) if ((t[n] ?? 0) !== 1) return !1;
 	return !0;
 }
-async function Xm(e, t) {
+async function lh(e, t) {
 	let n = e.reduce((e, t, n) => t !== void 0 && t.nodeType === "parent" ? [...e, n] : e, []);
-	return n.length === 0 || Ym(n, await Zm(e, t));
+	return n.length === 0 || ch(n, await uh(e, t));
 }
-function Zm(e, t) {
+function uh(e, t) {
 	return e.reduce(async (n, r, i) => {
 		let a = q(i);
-		if (!om(a) || r === void 0 || Qm(r) === void 0) return n;
-		let o = { ...await n }, s = um(X(e.length));
+		if (!ym(a) || r === void 0 || dh(r) === void 0) return n;
+		let o = { ...await n }, s = Cm(X(e.length));
 		for (; a !== s;) {
 			let n = e[a];
 			if (n === void 0) continue;
-			let [r, i] = await $m(e, a, t);
+			let [r, i] = await fh(e, a, t);
 			if (i === void 0) throw new N("Reached root before completing parent hash coeverage");
-			let s = Qm(n);
-			if (s !== void 0 && jd(r, s)) {
+			let s = dh(n);
+			if (s !== void 0 && Wd(r, s)) {
 				let e = (o[i] ?? 0) + 1;
 				o = {
 					...o,
@@ -7966,41 +8120,41 @@ function Zm(e, t) {
 		return o;
 	}, Promise.resolve({}));
 }
-function Qm(e) {
+function dh(e) {
 	if (e.nodeType === "parent") return e.parent.parentHash;
 	if (e.leaf.leafNodeSource === "commit") return e.leaf.parentHash;
 }
-async function $m(e, t, n) {
-	let r = um(X(e.length));
+async function fh(e, t, n) {
+	let r = Cm(X(e.length));
 	if (t === r) return [/* @__PURE__ */ new Uint8Array(), void 0];
-	let i = Lm(e, t), a = e[i];
+	let i = Xm(e, t), a = e[i];
 	if (i === r && a === void 0) return [/* @__PURE__ */ new Uint8Array(), i];
-	let o = t < i ? fm(i) : dm(i);
+	let o = t < i ? Tm(i) : wm(i);
 	if (a === void 0 || a.nodeType === "leaf") throw new N("Expected non-blank parent Node");
-	let s = await qm(a.parent.unmergedLeaves.length === 0 ? e : Fm(e, a.parent.unmergedLeaves), o, n), c = {
+	let s = await oh(a.parent.unmergedLeaves.length === 0 ? e : Jm(e, a.parent.unmergedLeaves), o, n), c = {
 		encryptionKey: a.parent.hpkePublicKey,
 		parentHash: a.parent.parentHash,
 		originalSiblingTreeHash: s
 	};
-	return [await n.digest(z(Jm)(c)), i];
+	return [await n.digest(z(sh)(c)), i];
 }
 // node_modules/ts-mls/dist/src/hpkeCiphertext.js
-var eh = V([H, H], (e) => [e.kemOutput, e.ciphertext]), th = R([U, U], (e, t) => ({
+var ph = V([H, H], (e) => [e.kemOutput, e.ciphertext]), mh = R([U, U], (e, t) => ({
 	kemOutput: e,
 	ciphertext: t
-})), nh = V([H, W(eh)], (e) => [e.hpkePublicKey, e.encryptedPathSecret]), rh = R([U, G(th)], (e, t) => ({
+})), hh = V([H, W(ph)], (e) => [e.hpkePublicKey, e.encryptedPathSecret]), gh = R([U, G(mh)], (e, t) => ({
 	hpkePublicKey: e,
 	encryptedPathSecret: t
-})), ih = V([Tf, W(nh)], (e) => [e.leafNode, e.nodes]), ah = R([Of, G(rh)], (e, t) => ({
+})), _h = V([Rf, W(hh)], (e) => [e.leafNode, e.nodes]), vh = R([Vf, G(gh)], (e, t) => ({
 	leafNode: e,
 	nodes: t
 }));
-async function oh(e, t, n, r, i, a = []) {
+async function yh(e, t, n, r, i, a = []) {
 	let o = e[Y(t)];
 	if (o === void 0 || o.nodeType === "parent") throw new N("Expected non-blank leaf node");
-	let s = i.rng.randomBytes(i.kdf.size), c = await K(s, "node", i.kdf), l = await i.hpke.deriveKeyPair(c), u = Pm(t, e), d = e.slice();
-	uh(d, t);
-	let [f, p] = await lh(u, s, t, d, i, new Set(a)), m = await ch(u, p, i), h = await $m(m, Y(t), i.hash), g = await jf({
+	let s = i.rng.randomBytes(i.kdf.size), c = await K(s, "node", i.kdf), l = await i.hpke.deriveKeyPair(c), u = qm(t, e), d = e.slice();
+	Ch(d, t);
+	let [f, p] = await Sh(u, s, t, d, i, new Set(a)), m = await xh(u, p, i), h = await fh(m, Y(t), i.hash), g = await Wf({
 		leafNodeSource: "commit",
 		hpkePublicKey: await i.hpke.exportPublicKey(l.publicKey),
 		extensions: o.leaf.extensions,
@@ -8015,7 +8169,7 @@ async function oh(e, t, n, r, i, a = []) {
 		nodeType: "leaf",
 		leaf: g
 	};
-	let _ = await Wm(m, i.hash), ee = {
+	let _ = await rh(m, i.hash), ee = {
 		...n,
 		treeHash: _,
 		epoch: n.epoch + 1n
@@ -8024,17 +8178,17 @@ async function oh(e, t, n, r, i, a = []) {
 		m,
 		{
 			leafNode: g,
-			nodes: await Promise.all(te.map(sh(e, m, ee, i)))
+			nodes: await Promise.all(te.map(bh(e, m, ee, i)))
 		},
 		te,
 		l.privateKey
 	];
 }
-function sh(e, t, n, r) {
+function bh(e, t, n, r) {
 	return async (i) => ({
-		hpkePublicKey: bm(t[i.nodeIndex]),
+		hpkePublicKey: Nm(t[i.nodeIndex]),
 		encryptedPathSecret: await Promise.all(i.sendTo.map(async (t) => {
-			let { ct: a, enc: o } = await qp(await r.hpke.importPublicKey(bm(e[t])), "UpdatePathNode", z(Yp)(n), i.secret, r.hpke);
+			let { ct: a, enc: o } = await om(await r.hpke.importPublicKey(Nm(e[t])), "UpdatePathNode", z(cm)(n), i.secret, r.hpke);
 			return {
 				ciphertext: a,
 				kemOutput: o
@@ -8042,9 +8196,9 @@ function sh(e, t, n, r) {
 		}))
 	});
 }
-async function ch(e, t, n) {
+async function xh(e, t, n) {
 	for (let r = e.length - 1; r >= 0; r--) {
-		let { nodeIndex: i } = e[r], a = await $m(t, i, n.hash), o = t[i];
+		let { nodeIndex: i } = e[r], a = await fh(t, i, n.hash), o = t[i];
 		if (o === void 0 || o.nodeType === "leaf") throw new N("Expected non-blank parent node");
 		t[i] = {
 			nodeType: "parent",
@@ -8056,7 +8210,7 @@ async function ch(e, t, n) {
 	}
 	return t;
 }
-async function lh(e, t, n, r, i, a = /* @__PURE__ */ new Set()) {
+async function Sh(e, t, n, r, i, a = /* @__PURE__ */ new Set()) {
 	return await e.reduce(async (e, { nodeIndex: t, resolution: n }) => {
 		let [r, o] = await e, s = r[0], c = await K(s.secret, "path", i.kdf), l = await K(c, "node", i.kdf), { publicKey: u } = await i.hpke.deriveKeyPair(l);
 		return o[t] = {
@@ -8077,27 +8231,27 @@ async function lh(e, t, n, r, i, a = /* @__PURE__ */ new Set()) {
 		sendTo: []
 	}], r]));
 }
-function uh(e, t) {
-	for (let n of hm(Y(t), X(e.length))) e[n] = void 0;
+function Ch(e, t) {
+	for (let n of Om(Y(t), X(e.length))) e[n] = void 0;
 }
-async function dh(e, t, n, r, i = !1) {
+async function wh(e, t, n, r, i = !1) {
 	if (!i) {
 		let r = e[Y(t)];
 		if (r === void 0 || r.nodeType === "parent") throw new N("Leaf node not defined or is parent");
-		if (jd(r.leaf.hpkePublicKey, n.leafNode.hpkePublicKey)) throw new M("Public key in the LeafNode is the same as the committer's current leaf node");
+		if (Wd(r.leaf.hpkePublicKey, n.leafNode.hpkePublicKey)) throw new M("Public key in the LeafNode is the same as the committer's current leaf node");
 	}
-	if (n.nodes.some((t) => e.some((e) => e?.nodeType === "parent" && jd(e.parent.hpkePublicKey, t.hpkePublicKey)))) throw new M("Public keys in the UpdatePath may not appear in a node of the new ratchet tree");
+	if (n.nodes.some((t) => e.some((e) => e?.nodeType === "parent" && Wd(e.parent.hpkePublicKey, t.hpkePublicKey)))) throw new M("Public keys in the UpdatePath may not appear in a node of the new ratchet tree");
 	let a = e.slice();
 	a[Y(t)] = {
 		nodeType: "leaf",
 		leaf: n.leafNode
 	};
-	let o = Nm(t, e).reverse();
-	uh(a, t);
+	let o = Km(t, e).reverse();
+	Ch(a, t);
 	let s = n.nodes.slice().reverse();
 	if (s.length !== o.length) throw new M("Invalid length of UpdatePath");
 	for (let [e, t] of o.entries()) {
-		let n = await $m(a, t, r);
+		let n = await fh(a, t, r);
 		a[t] = {
 			nodeType: "parent",
 			parent: {
@@ -8107,17 +8261,17 @@ async function dh(e, t, n, r, i = !1) {
 			}
 		};
 	}
-	if (!jd((await $m(a, Y(t), r))[0], n.leafNode.parentHash)) throw new M("Parent hash did not match the UpdatePath");
+	if (!Wd((await fh(a, Y(t), r))[0], n.leafNode.parentHash)) throw new M("Parent hash did not match the UpdatePath");
 	return a;
 }
-function fh(e, t, n) {
-	let r = Pm(n, e);
-	for (let { nodeIndex: n } of r) if (_m(Y(t), n, e.length)) return n;
+function Th(e, t, n) {
+	let r = qm(n, e);
+	for (let { nodeIndex: n } of r) if (Am(Y(t), n, e.length)) return n;
 	throw new M("Could not find common ancestor");
 }
-function ph(e, t, n, r) {
-	let i = Pm(n, e);
-	for (let [n, { nodeIndex: a, resolution: o }] of i.entries()) if (_m(Y(t), a, e.length)) return {
+function Eh(e, t, n, r) {
+	let i = qm(n, e);
+	for (let [n, { nodeIndex: a, resolution: o }] of i.entries()) if (Am(Y(t), a, e.length)) return {
 		nodeIndex: a,
 		resolution: o,
 		updateNode: r.nodes[n]
@@ -8125,38 +8279,38 @@ function ph(e, t, n, r) {
 	throw new M("Could not find common ancestor");
 }
 // node_modules/ts-mls/dist/src/commit.js
-var mh = V([W(Gp), yd(ih)], (e) => [e.proposals, e.path]), hh = R([G(Kp), bd(ah)], (e, t) => ({
+var Dh = V([W(im), Md(_h)], (e) => [e.proposals, e.path]), Oh = R([G(am), Nd(vh)], (e, t) => ({
 	proposals: e,
 	path: t
-})), gh = {
+})), kh = {
 	application: 1,
 	proposal: 2,
 	commit: 3
-}, _h = B(td, (e) => gh[e]), vh = qu(nd, xd(gh)), yh = {
+}, Ah = B(md, (e) => kh[e]), jh = od(hd, Pd(kh)), Mh = {
 	mls_public_message: 1,
 	mls_private_message: 2,
 	mls_welcome: 3,
 	mls_group_info: 4,
 	mls_key_package: 5
-}, bh = (e) => B(rd, (e) => yh[e])(e), xh = qu(id, xd(yh)), Sh = {
+}, Nh = (e) => B(gd, (e) => Mh[e])(e), Ph = od(_d, Pd(Mh)), Fh = {
 	member: 1,
 	external: 2,
 	new_member_proposal: 3,
 	new_member_commit: 4
-}, Ch = B(td, (e) => Sh[e]), wh = qu(nd, xd(Sh)), Th = (e) => {
+}, Ih = B(md, (e) => Fh[e]), Lh = od(hd, Pd(Fh)), Rh = (e) => {
 	switch (e.senderType) {
-		case "member": return V([Ch, ad], (e) => [e.senderType, e.leafIndex])(e);
-		case "external": return V([Ch, ad], (e) => [e.senderType, e.senderIndex])(e);
+		case "member": return V([Ih, vd], (e) => [e.senderType, e.leafIndex])(e);
+		case "external": return V([Ih, vd], (e) => [e.senderType, e.senderIndex])(e);
 		case "new_member_proposal":
-		case "new_member_commit": return Ch(e.senderType);
+		case "new_member_commit": return Ih(e.senderType);
 	}
-}, Eh = Ju(wh, (e) => {
+}, zh = sd(Lh, (e) => {
 	switch (e) {
-		case "member": return L(od, (t) => ({
+		case "member": return L(yd, (t) => ({
 			senderType: e,
 			leafIndex: t
 		}));
-		case "external": return L(od, (t) => ({
+		case "external": return L(yd, (t) => ({
 			senderType: e,
 			senderIndex: t
 		}));
@@ -8164,32 +8318,32 @@ var mh = V([W(Gp), yd(ih)], (e) => [e.proposals, e.path]), hh = R([G(Kp), bd(ah)
 		case "new_member_commit": return L(() => [void 0, 0], () => ({ senderType: e }));
 	}
 });
-function Dh(e) {
+function Bh(e) {
 	return e.senderType === "member" ? e.leafIndex : void 0;
 }
-var Oh = V([_h, H], (e) => [e.contentType, e.applicationData]), kh = V([_h, Ap], (e) => [e.contentType, e.proposal]), Ah = V([_h, mh], (e) => [e.contentType, e.commit]), jh = (e) => {
+var Vh = V([Ah, H], (e) => [e.contentType, e.applicationData]), Hh = V([Ah, Up], (e) => [e.contentType, e.proposal]), Uh = V([Ah, Dh], (e) => [e.contentType, e.commit]), Wh = (e) => {
 	switch (e.contentType) {
-		case "application": return Oh(e);
-		case "proposal": return kh(e);
-		case "commit": return Ah(e);
+		case "application": return Vh(e);
+		case "proposal": return Hh(e);
+		case "commit": return Uh(e);
 	}
-}, Mh = L(U, (e) => ({
+}, Gh = L(U, (e) => ({
 	contentType: "application",
 	applicationData: e
-})), Nh = L(zp, (e) => ({
+})), Kh = L(Qp, (e) => ({
 	contentType: "proposal",
 	proposal: e
-})), Ph = L(hh, (e) => ({
+})), qh = L(Oh, (e) => ({
 	contentType: "commit",
 	commit: e
-})), Fh = Ju(vh, (e) => {
+})), Jh = sd(jh, (e) => {
 	switch (e) {
-		case "application": return Mh;
-		case "proposal": return Nh;
-		case "commit": return Ph;
+		case "application": return Gh;
+		case "proposal": return Kh;
+		case "commit": return qh;
 	}
 });
-function Ih(e, t, n) {
+function Yh(e, t, n) {
 	return {
 		protocolVersion: n.version,
 		wireformat: t,
@@ -8198,40 +8352,40 @@ function Ih(e, t, n) {
 		context: n
 	};
 }
-var Lh = V([
+var Xh = V([
 	H,
-	sd,
-	Th,
+	bd,
+	Rh,
 	H,
-	jh
+	Wh
 ], (e) => [
 	e.groupId,
 	e.epoch,
 	e.sender,
 	e.authenticatedData,
 	e
-]), Rh = R([
+]), Zh = R([
 	U,
-	cd,
-	Eh,
+	xd,
+	zh,
 	U,
-	Fh
+	Jh
 ], (e, t, n, r, i) => ({
 	groupId: e,
 	epoch: t,
 	sender: n,
 	authenticatedData: r,
 	...i
-})), zh = V([
-	Hd,
-	bh,
-	Lh,
+})), Qh = V([
+	tf,
+	Nh,
+	Xh,
 	(e) => {
 		switch (e.senderType) {
 			case "member":
-			case "new_member_commit": return Yp(e.context);
+			case "new_member_commit": return cm(e.context);
 			case "external":
-			case "new_member_proposal": return ed;
+			case "new_member_proposal": return pd;
 		}
 	}
 ], (e) => [
@@ -8239,19 +8393,19 @@ var Lh = V([
 	e.wireformat,
 	e.content,
 	e
-]), Bh = (e) => {
+]), $h = (e) => {
 	switch (e.contentType) {
-		case "commit": return Vh(e);
+		case "commit": return eg(e);
 		case "application":
-		case "proposal": return ed;
+		case "proposal": return pd;
 	}
-}, Vh = B(H, (e) => e.confirmationTag), Hh = V([H, Bh], (e) => [e.signature, e]), Uh = L(U, (e) => ({
+}, eg = B(H, (e) => e.confirmationTag), tg = V([H, $h], (e) => [e.signature, e]), ng = L(U, (e) => ({
 	contentType: "commit",
 	confirmationTag: e
 }));
-function Wh(e) {
+function rg(e) {
 	switch (e) {
-		case "commit": return R([U, Uh], (e, t) => ({
+		case "commit": return R([U, ng], (e, t) => ({
 			signature: e,
 			...t
 		}));
@@ -8262,19 +8416,19 @@ function Wh(e) {
 		}));
 	}
 }
-async function Gh(e, t, n, r, i, a) {
-	return Bd(e, "FramedContentTBS", z(zh)(Ih(n, t, i)), r.signature, a);
+async function ig(e, t, n, r, i, a) {
+	return $d(e, "FramedContentTBS", z(Qh)(Yh(n, t, i)), r.signature, a);
 }
-function Kh(e, t, n) {
-	return zd(e, "FramedContentTBS", z(zh)(t), n);
+function ag(e, t, n) {
+	return Qd(e, "FramedContentTBS", z(Qh)(t), n);
 }
-function qh(e, t, n) {
+function og(e, t, n) {
 	return n.mac(e, t);
 }
-function Jh(e, t, n, r) {
+function sg(e, t, n, r) {
 	return r.verifyMac(e, t, n);
 }
-async function Yh(e, t, n, r, i, a, o) {
+async function cg(e, t, n, r, i, a, o) {
 	let s = {
 		protocolVersion: e.version,
 		wireformat: t,
@@ -8288,94 +8442,94 @@ async function Yh(e, t, n, r, i, a, o) {
 		},
 		senderType: "member",
 		context: e
-	}, c = await Kh(a, s, o);
+	}, c = await ag(a, s, o);
 	return {
 		framedContent: s.content,
 		signature: c
 	};
 }
 // node_modules/ts-mls/dist/src/authenticatedContent.js
-var Xh = V([
-	bh,
-	Lh,
-	Hh
+var lg = V([
+	Nh,
+	Xh,
+	tg
 ], (e) => [
 	e.wireformat,
 	e.content,
 	e.auth
 ]);
-Ju(Rh, (e) => L(Wh(e.contentType), (t) => ({
+sd(Zh, (e) => L(rg(e.contentType), (t) => ({
 	content: e,
 	auth: t
 })));
-var Zh = V([zh, Hh], (e) => [e.contentTbs, e.auth]);
-function Qh(e, t, n) {
-	return n.mac(e, z(Zh)(t));
+var ug = V([Qh, tg], (e) => [e.contentTbs, e.auth]);
+function dg(e, t, n) {
+	return n.mac(e, z(ug)(t));
 }
-function $h(e, t, n, r) {
-	return r.verifyMac(e, n, z(Zh)(t));
+function fg(e, t, n, r) {
+	return r.verifyMac(e, n, z(ug)(t));
 }
-function eg(e, t) {
-	return _d("MLS 1.0 Proposal Reference", z(Xh)(e), t);
+function pg(e, t) {
+	return Ad("MLS 1.0 Proposal Reference", z(lg)(e), t);
 }
 // node_modules/ts-mls/dist/src/groupInfo.js
-var tg = V([
-	Yp,
-	W(Pd),
+var mg = V([
+	cm,
+	W(qd),
 	H,
-	ad
+	vd
 ], (e) => [
 	e.groupContext,
 	e.extensions,
 	e.confirmationTag,
 	e.signer
-]), ng = R([
-	Xp,
-	G(Fd),
+]), hg = R([
+	lm,
+	G(Jd),
 	U,
-	od
+	yd
 ], (e, t, n, r) => ({
 	groupContext: e,
 	extensions: t,
 	confirmationTag: n,
 	signer: r
-})), rg = V([tg, H], (e) => [e, e.signature]), ig = R([ng, U], (e, t) => ({
+})), gg = V([mg, H], (e) => [e, e.signature]), _g = R([hg, U], (e, t) => ({
 	...e,
 	signature: t
 }));
-function ag(e) {
+function vg(e) {
 	let t = e.extensions.find((e) => e.extensionType === "ratchet_tree");
 	if (t !== void 0) {
-		let e = Tm(t.extensionData, 0);
-		if (e === void 0) throw new wo("Could not decode RatchetTree");
+		let e = Rm(t.extensionData, 0);
+		if (e === void 0) throw new Oo("Could not decode RatchetTree");
 		return e[0];
 	}
 }
-async function og(e, t, n) {
-	let r = await zd(t, "GroupInfoTBS", z(tg)(e), n);
+async function yg(e, t, n) {
+	let r = await Qd(t, "GroupInfoTBS", z(mg)(e), n);
 	return {
 		...e,
 		signature: r
 	};
 }
-function sg(e, t, n) {
-	return Bd(t, "GroupInfoTBS", z(tg)(e), e.signature, n);
+function bg(e, t, n) {
+	return $d(t, "GroupInfoTBS", z(mg)(e), e.signature, n);
 }
-async function cg(e, t, n, r) {
-	let i = await K(await Zp(e.groupContext, t, r.kdf, n), "confirm", r.kdf);
+async function xg(e, t, n, r) {
+	let i = await K(await um(e.groupContext, t, r.kdf, n), "confirm", r.kdf);
 	return r.hash.verifyMac(i, e.confirmationTag, e.groupContext.confirmedTranscriptHash);
 }
-async function lg(e, t, n) {
+async function Sg(e, t, n) {
 	return K(await n.extract(e, t), "welcome", n);
 }
-async function ug(e, t, n, r, i) {
-	return Uf(await K(e, t, i.kdf), "exported", await i.hash.digest(n), r, i.kdf);
+async function Cg(e, t, n, r, i) {
+	return np(await K(e, t, i.kdf), "exported", await i.hash.digest(n), r, i.kdf);
 }
-async function dg(e, t, n, r) {
-	let i = await Zp(n, e, r, t), a = await K(i, "encryption", r);
-	return [await fg(i, r), a];
+async function wg(e, t, n, r) {
+	let i = await um(n, e, r, t), a = await K(i, "encryption", r);
+	return [await Tg(i, r), a];
 }
-async function fg(e, t) {
+async function Tg(e, t) {
 	return {
 		initSecret: await K(e, "init", t),
 		senderDataSecret: await K(e, "sender data", t),
@@ -8387,8 +8541,8 @@ async function fg(e, t) {
 		epochAuthenticator: await K(e, "authentication", t)
 	};
 }
-async function pg(e, t, n, r, i) {
-	let a = await Qp(n, e, t, i), o = await lg(a, r, i), [s, c] = await dg(a, r, n, i);
+async function Eg(e, t, n, r, i) {
+	let a = await dm(n, e, t, i), o = await Sg(a, r, i), [s, c] = await wg(a, r, n, i);
 	return {
 		welcomeSecret: o,
 		joinerSecret: a,
@@ -8397,27 +8551,27 @@ async function pg(e, t, n, r, i) {
 	};
 }
 // node_modules/ts-mls/dist/src/secretTree.js
-var mg = V([
+var Dg = V([
 	H,
-	ad,
-	pd(ad, H)
+	vd,
+	Ed(vd, H)
 ], (e) => [
 	e.secret,
 	e.generation,
 	e.unusedGenerations
-]), hg = R([
+]), Og = R([
 	U,
-	od,
-	md(od, U)
+	yd,
+	Dd(yd, U)
 ], (e, t, n) => ({
 	secret: e,
 	generation: t,
 	unusedGenerations: n
-})), gg = V([mg, mg], (e) => [e.handshake, e.application]), _g = R([hg, hg], (e, t) => ({
+})), kg = V([Dg, Dg], (e) => [e.handshake, e.application]), Ag = R([Og, Og], (e, t) => ({
 	handshake: e,
 	application: t
-})), vg = W(gg), yg = G(_g);
-function bg(e) {
+})), jg = W(kg), Mg = G(Ag);
+function Ng(e) {
 	let t = Array(e.length * 2);
 	for (let n of e) {
 		t.push(n.application.secret), t.push(n.handshake.secret);
@@ -8426,121 +8580,121 @@ function bg(e) {
 	}
 	return t;
 }
-async function xg(e, t, n) {
+async function Pg(e, t, n) {
 	return await Promise.all([].map(async (e) => {
-		let t = await Sg(e, "application", n);
+		let t = await Fg(e, "application", n);
 		return {
-			handshake: await Sg(e, "handshake", n),
+			handshake: await Fg(e, "handshake", n),
 			application: t
 		};
 	}));
 }
-async function Sg(e, t, n) {
+async function Fg(e, t, n) {
 	return {
-		secret: await Uf(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n),
+		secret: await np(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n),
 		generation: 0,
 		unusedGenerations: {}
 	};
 }
 // node_modules/ts-mls/dist/src/transcriptHash.js
-var Cg = V([
-	bh,
-	Lh,
+var Ig = V([
+	Nh,
+	Xh,
 	H
 ], (e) => [
 	e.wireformat,
 	e.content,
 	e.signature
 ]);
-function wg(e, t, n) {
-	let [r, i] = Cg(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
+function Lg(e, t, n) {
+	let [r, i] = Ig(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
 	return o.set(e, 0), i(e.byteLength, a), n.digest(o);
 }
-function Tg(e, t, n) {
+function Rg(e, t, n) {
 	let [r, i] = H(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
 	return o.set(e, 0), i(e.byteLength, a), n.digest(o);
 }
 // node_modules/ts-mls/dist/src/groupSecrets.js
-var Eg = V([
+var zg = V([
 	H,
-	yd(H),
-	W(tp)
+	Md(H),
+	W(mp)
 ], (e) => [
 	e.joinerSecret,
 	e.pathSecret,
 	e.psks
-]), Dg = R([
+]), Bg = R([
 	U,
-	bd(U),
-	G(np)
+	Nd(U),
+	G(hp)
 ], (e, t, n) => ({
 	joinerSecret: e,
 	pathSecret: t,
 	psks: n
-})), Og = V([H, eh], (e) => [e.newMember, e.encryptedGroupSecrets]), kg = R([U, th], (e, t) => ({
+})), Vg = V([H, ph], (e) => [e.newMember, e.encryptedGroupSecrets]), Hg = R([U, mh], (e, t) => ({
 	newMember: e,
 	encryptedGroupSecrets: t
-})), Ag = V([
-	Ed,
-	W(Og),
+})), Ug = V([
+	zd,
+	W(Vg),
 	H
 ], (e) => [
 	e.cipherSuite,
 	e.secrets,
 	e.encryptedGroupInfo
-]), jg = R([
-	Dd,
-	G(kg),
+]), Wg = R([
+	Bd,
+	G(Hg),
 	U
 ], (e, t, n) => ({
 	cipherSuite: e,
 	secrets: t,
 	encryptedGroupInfo: n
 }));
-function Mg(e, t) {
-	return Uf(e, "nonce", /* @__PURE__ */ new Uint8Array(), t.hpke.nonceLength, t.kdf);
+function Gg(e, t) {
+	return np(e, "nonce", /* @__PURE__ */ new Uint8Array(), t.hpke.nonceLength, t.kdf);
 }
-function Ng(e, t) {
-	return Uf(e, "key", /* @__PURE__ */ new Uint8Array(), t.hpke.keyLength, t.kdf);
+function Kg(e, t) {
+	return np(e, "key", /* @__PURE__ */ new Uint8Array(), t.hpke.keyLength, t.kdf);
 }
-async function Pg(e, t, n) {
-	let r = await Ng(t, n), i = await Mg(t, n);
-	return await n.hpke.encryptAead(r, i, void 0, z(rg)(e));
+async function qg(e, t, n) {
+	let r = await Kg(t, n), i = await Gg(t, n);
+	return await n.hpke.encryptAead(r, i, void 0, z(gg)(e));
 }
-async function Fg(e, t, n, r) {
-	let i = await lg(t, n, r.kdf), a = await Ng(i, r), o = await Mg(i, r);
-	return ig(await r.hpke.decryptAead(a, o, void 0, e.encryptedGroupInfo), 0)?.[0];
+async function Jg(e, t, n, r) {
+	let i = await Sg(t, n, r.kdf), a = await Kg(i, r), o = await Gg(i, r);
+	return _g(await r.hpke.decryptAead(a, o, void 0, e.encryptedGroupInfo), 0)?.[0];
 }
-function Ig(e, t, n, r) {
-	return qp(e, "Welcome", t, z(Eg)(n), r);
+function Yg(e, t, n, r) {
+	return om(e, "Welcome", t, z(zg)(n), r);
 }
-async function Lg(e, t, n, r) {
-	let i = n.secrets.find((e) => jd(e.newMember, t));
+async function Xg(e, t, n, r) {
+	let i = n.secrets.find((e) => Wd(e.newMember, t));
 	if (i === void 0) throw new M("No matching secret found");
-	return Dg(await Jp(e, "Welcome", n.encryptedGroupInfo, i.encryptedGroupSecrets.kemOutput, i.encryptedGroupSecrets.ciphertext, r), 0)?.[0];
+	return Bg(await sm(e, "Welcome", n.encryptedGroupInfo, i.encryptedGroupSecrets.kemOutput, i.encryptedGroupSecrets.ciphertext, r), 0)?.[0];
 }
 // node_modules/ts-mls/dist/src/pathSecrets.js
-function Rg(e) {
+function Zg(e) {
 	return e.reduce((e, t) => ({
 		...e,
 		[t.nodeIndex]: t.secret
 	}), {});
 }
-async function zg(e, t, n, r) {
-	let i = um(X(e.length)), a = (await Bg(e, t, n, r))[i];
+async function Qg(e, t, n, r) {
+	let i = Cm(X(e.length)), a = (await $g(e, t, n, r))[i];
 	if (a === void 0) throw new N("Could not find secret for root");
 	return K(a, "path", r);
 }
-async function Bg(e, t, n, r) {
-	let i = um(X(e.length)), a = t, o = { [t]: n };
+async function $g(e, t, n, r) {
+	let i = Cm(X(e.length)), a = t, o = { [t]: n };
 	for (; a != i;) {
-		let t = Lm(e, a);
+		let t = Xm(e, a);
 		o[t] = e[t] === void 0 ? o[a] : await K(o[a], "path", r), a = t;
 	}
 	return o;
 }
-pd(ad, H), md(od, U);
-function Vg(e, t) {
+Ed(vd, H), Dd(yd, U);
+function e_(e, t) {
 	return {
 		...e,
 		privateKeys: {
@@ -8549,7 +8703,7 @@ function Vg(e, t) {
 		}
 	};
 }
-function Hg(e, t) {
+function t_(e, t) {
 	return {
 		...e,
 		privateKeys: {
@@ -8558,7 +8712,7 @@ function Hg(e, t) {
 		}
 	};
 }
-async function Ug(e, t, n) {
+async function n_(e, t, n) {
 	let r = await Promise.all(Object.entries(e).map(async ([e, t]) => {
 		let r = await K(t, "node", n.kdf), { privateKey: i } = await n.hpke.deriveKeyPair(r);
 		return [Number(e), await n.hpke.exportPrivateKey(i)];
@@ -8569,13 +8723,13 @@ async function Ug(e, t, n) {
 	};
 }
 // node_modules/ts-mls/dist/src/unappliedProposals.js
-var Wg = V([Ap, yd(ad)], (e) => [e.proposal, e.senderLeafIndex]), Gg = R([zp, bd(od)], (e, t) => ({
+var r_ = V([Up, Md(vd)], (e) => [e.proposal, e.senderLeafIndex]), i_ = R([Qp, Nd(yd)], (e, t) => ({
 	proposal: e,
 	senderLeafIndex: t
 }));
-dd(Wg), fd(Gg);
-function Kg(e, t, n, r) {
-	let i = ho(e);
+wd(r_), Td(i_);
+function a_(e, t, n, r) {
+	let i = yo(e);
 	return {
 		...t,
 		[i]: {
@@ -8585,28 +8739,28 @@ function Kg(e, t, n, r) {
 	};
 }
 // node_modules/ts-mls/dist/src/pskIndex.js
-var qg = { findPsk(e) {} };
-async function Jg(e, t, n, r) {
+var o_ = { findPsk(e) {} };
+async function s_(e, t, n, r) {
 	return e.reduce(async (r, i, a) => {
 		let [o, s] = await r, c = t.findPsk(i);
 		if (c === void 0) throw new M("Could not find pskId referenced in proposal");
-		return [await ip(o, i, c, a, e.length, n), [...s, i]];
+		return [await _p(o, i, c, a, e.length, n), [...s, i]];
 	}, Promise.resolve([r, []]));
 }
 // node_modules/ts-mls/dist/src/util/addToMap.js
-function Yg(e, t, n) {
+function c_(e, t, n) {
 	let r = new Map(e);
 	return r.set(t, n), r;
 }
-var Xg = R([
-	G(id),
-	G(id),
-	G(Kd)
+var l_ = R([
+	G(_d),
+	G(_d),
+	G(of)
 ], (e, t, n) => ({
 	extensionTypes: e,
 	proposalTypes: t,
 	credentialTypes: n
-})), Zg = {
+})), u_ = {
 	keyRetentionConfig: {
 		retainKeysForGenerations: 10,
 		retainKeysForEpochs: 4,
@@ -8618,10 +8772,10 @@ var Xg = R([
 	},
 	keyPackageEqualityConfig: {
 		compareKeyPackages(e, t) {
-			return jd(e.leafNode.signaturePublicKey, t.leafNode.signaturePublicKey);
+			return Wd(e.leafNode.signaturePublicKey, t.leafNode.signaturePublicKey);
 		},
 		compareKeyPackageToLeafNode(e, t) {
-			return jd(e.leafNode.signaturePublicKey, t.signaturePublicKey);
+			return Wd(e.leafNode.signaturePublicKey, t.signaturePublicKey);
 		}
 	},
 	paddingConfig: {
@@ -8631,39 +8785,39 @@ var Xg = R([
 	authService: { async validateCredential(e, t) {
 		return !0;
 	} }
-}, Qg = R([U, tf], (e, t) => ({
+}, d_ = R([U, hf], (e, t) => ({
 	signaturePublicKey: e,
 	credential: t
 }));
-Ju(L(U, (e) => new TextDecoder().decode(e)), (e) => {
+sd(L(U, (e) => new TextDecoder().decode(e)), (e) => {
 	switch (e) {
-		case "active": return Zu({ kind: "active" });
-		case "suspendedPendingReinit": return L(_p, (e) => ({
+		case "active": return ud({ kind: "active" });
+		case "suspendedPendingReinit": return L(Ap, (e) => ({
 			kind: "suspendedPendingReinit",
 			reinit: e
 		}));
-		case "removedFromGroup": return Zu({ kind: "removedFromGroup" });
-		default: return Qu();
+		case "removedFromGroup": return ud({ kind: "removedFromGroup" });
+		default: return dd();
 	}
 });
-var $g = V([
+var f_ = V([
 	H,
-	vg,
-	wm,
+	jg,
+	Lm,
 	H,
-	Yp
+	cm
 ], (e) => [
 	e.resumptionPsk,
 	e.secretTree,
 	e.ratchetTree,
 	e.senderDataSecret,
 	e.groupContext
-]), e_ = R([
+]), p_ = R([
 	U,
-	yg,
-	Tm,
+	Mg,
+	Rm,
 	U,
-	Xp
+	lm
 ], (e, t, n, r, i) => ({
 	resumptionPsk: e,
 	secretTree: t,
@@ -8671,12 +8825,12 @@ var $g = V([
 	senderDataSecret: r,
 	groupContext: i
 }));
-hd($g), gd(e_), hd($g);
-function t_(e) {
-	if (e.groupActiveState.kind === "suspendedPendingReinit") throw new To("Cannot send messages while Group is suspended pending reinit");
-	if (e.groupActiveState.kind === "removedFromGroup") throw new To("Cannot send messages after being removed from group");
+Od(f_), kd(p_), Od(f_);
+function m_(e) {
+	if (e.groupActiveState.kind === "suspendedPendingReinit") throw new ko("Cannot send messages while Group is suspended pending reinit");
+	if (e.groupActiveState.kind === "removedFromGroup") throw new ko("Cannot send messages after being removed from group");
 }
-var n_ = {
+var h_ = {
 	add: [],
 	update: [],
 	remove: [],
@@ -8685,59 +8839,59 @@ var n_ = {
 	external_init: [],
 	group_context_extensions: []
 };
-function r_(e) {
+function g_(e) {
 	return e.reduce((e, { proposal: t }) => [...e, ...t.groupContextExtensions.extensions], []);
 }
-async function i_(e, t, n, r, i, a) {
+async function __(e, t, n, r, i, a) {
 	if (e.update.some((e) => e.senderLeafIndex !== void 0 && e.senderLeafIndex === t)) return new M("Commit cannot contain an update proposal sent by committer");
 	if (e.remove.some((e) => e.proposal.remove.removed === t)) return new M("Commit cannot contain a remove proposal removing committer");
 	if (e.update.some(({ senderLeafIndex: t }, n) => e.update.some(({ senderLeafIndex: e }, r) => t === e && n !== r) || e.remove.some((e) => e.proposal.remove.removed === t)) || e.remove.some((t, n) => e.remove.some((e, r) => e.proposal.remove.removed === t.proposal.remove.removed && n !== r) || e.update.some(({ senderLeafIndex: e }) => t.proposal.remove.removed === e))) return new M("Commit cannot contain multiple update and/or remove proposals that apply to the same leaf");
 	if (e.add.some(({ proposal: t }, n) => e.add.some(({ proposal: e }, i) => r.compareKeyPackages(t.add.keyPackage, e.add.keyPackage) && n !== i))) return new M("Commit cannot contain multiple Add proposals that contain KeyPackages that represent the same client");
-	if (e.add.some(({ proposal: t }) => a.some((n, i) => n !== void 0 && n.nodeType === "leaf" && r.compareKeyPackageToLeafNode(t.add.keyPackage, n.leaf) && e.remove.every((e) => e.proposal.remove.removed !== sm(q(i)))))) return new M("Commit cannot contain an Add proposal for someone already in the group");
-	if (!e.add.every(({ proposal: e }) => Id(n.extensions, e.add.keyPackage.leafNode.capabilities))) return new M("Added leaf node that doesn't support extension in GroupContext");
-	if (e.psk.some((t, n) => e.psk.some((e, r) => jd(z(tp)(t.proposal.psk.preSharedKeyId), z(tp)(e.proposal.psk.preSharedKeyId)) && n !== r))) return new M("Commit cannot contain PreSharedKey proposals that reference the same PreSharedKeyID");
+	if (e.add.some(({ proposal: t }) => a.some((n, i) => n !== void 0 && n.nodeType === "leaf" && r.compareKeyPackageToLeafNode(t.add.keyPackage, n.leaf) && e.remove.every((e) => e.proposal.remove.removed !== bm(q(i)))))) return new M("Commit cannot contain an Add proposal for someone already in the group");
+	if (!e.add.every(({ proposal: e }) => Yd(n.extensions, e.add.keyPackage.leafNode.capabilities))) return new M("Added leaf node that doesn't support extension in GroupContext");
+	if (e.psk.some((t, n) => e.psk.some((e, r) => Wd(z(mp)(t.proposal.psk.preSharedKeyId), z(mp)(e.proposal.psk.preSharedKeyId)) && n !== r))) return new M("Commit cannot contain PreSharedKey proposals that reference the same PreSharedKeyID");
 	if (e.group_context_extensions.length > 1) return new M("Commit cannot contain multiple GroupContextExtensions proposals");
-	let o = r_(e.group_context_extensions), s = o.find((e) => e.extensionType === "required_capabilities");
+	let o = g_(e.group_context_extensions), s = o.find((e) => e.extensionType === "required_capabilities");
 	if (s !== void 0) {
-		let t = Xg(s.extensionData, 0);
-		if (t === void 0) return new wo("Could not decode required_capabilities");
-		if (!a.filter((e) => e !== void 0 && e.nodeType === "leaf").every((e) => o_(t[0], e.leaf.capabilities))) return new M("Not all members support required capabilities");
-		if (!e.add.every((e) => o_(t[0], e.proposal.add.keyPackage.leafNode.capabilities))) return new M("Commit contains add proposals of member without required capabilities");
+		let t = l_(s.extensionData, 0);
+		if (t === void 0) return new Oo("Could not decode required_capabilities");
+		if (!a.filter((e) => e !== void 0 && e.nodeType === "leaf").every((e) => y_(t[0], e.leaf.capabilities))) return new M("Not all members support required capabilities");
+		if (!e.add.every((e) => y_(t[0], e.proposal.add.keyPackage.leafNode.capabilities))) return new M("Commit contains add proposals of member without required capabilities");
 	}
-	return await a_(o, i);
+	return await v_(o, i);
 }
-async function a_(e, t) {
+async function v_(e, t) {
 	let n = e.filter((e) => e.extensionType === "external_senders");
 	for (let e of n) {
-		let n = Qg(e.extensionData, 0);
-		if (n === void 0) return new wo("Could not decode external_senders");
+		let n = d_(e.extensionData, 0);
+		if (n === void 0) return new Oo("Could not decode external_senders");
 		if (!await t.validateCredential(n[0].credential, n[0].signaturePublicKey)) return new M("Could not validate external credential");
 	}
 }
-function o_(e, t) {
+function y_(e, t) {
 	return e.credentialTypes.every((e) => t.credentials.includes(e)) && e.extensionTypes.every((e) => t.extensions.includes(e)) && e.proposalTypes.every((e) => t.proposals.includes(e));
 }
-async function s_(e, t, n, r, i, a) {
+async function b_(e, t, n, r, i, a) {
 	let o = /* @__PURE__ */ new Set(), s = /* @__PURE__ */ new Set(), c = /* @__PURE__ */ new Set();
 	for (let [i, l] of e.entries()) {
 		let u = q(i);
 		if (l?.nodeType === "leaf") {
-			if (!om(u)) return new M("Received Ratchet Tree is not structurally sound");
-			let e = ho(l.leaf.hpkePublicKey);
+			if (!ym(u)) return new M("Received Ratchet Tree is not structurally sound");
+			let e = yo(l.leaf.hpkePublicKey);
 			if (o.has(e)) return new M("hpke keys not unique");
 			o.add(e);
-			let i = ho(l.leaf.signaturePublicKey);
+			let i = yo(l.leaf.signaturePublicKey);
 			if (s.has(i)) return new M("signature keys not unique");
 			s.add(i), c.add(l.leaf.credential.credentialType);
-			let d = l.leaf.leafNodeSource === "key_package" ? await d_(l.leaf, t, !1, n, r, a.signature) : await c_(l.leaf, sm(u), t, r, a.signature);
+			let d = l.leaf.leafNodeSource === "key_package" ? await w_(l.leaf, t, !1, n, r, a.signature) : await x_(l.leaf, bm(u), t, r, a.signature);
 			if (d !== void 0) return d;
 		} else if (l?.nodeType === "parent") {
-			if (om(u)) return new M("Received Ratchet Tree is not structurally sound");
-			let t = ho(l.parent.hpkePublicKey);
+			if (ym(u)) return new M("Received Ratchet Tree is not structurally sound");
+			let t = yo(l.parent.hpkePublicKey);
 			if (o.has(t)) return new M("hpke keys not unique");
 			o.add(t);
 			for (let t of l.parent.unmergedLeaves) {
-				let n = J(t), r = hm(Y(n), X(e.length));
+				let n = J(t), r = Om(Y(n), X(e.length));
 				if (e[Y(n)]?.nodeType !== "leaf" || !r.includes(q(i))) return new M("Unmerged leaf did not represent a non-blank descendant leaf node");
 				for (let n of r.slice(0, r.indexOf(q(i)))) {
 					let r = e[n];
@@ -8752,72 +8906,72 @@ async function s_(e, t, n, r, i, a) {
 	for (let t of e) if (t?.nodeType === "leaf") {
 		for (let e of c) if (!t.leaf.capabilities.credentials.includes(e)) return new M("LeafNode has credential that is not supported by member of the group");
 	}
-	if (!await Xm(e, a.hash)) return new Eo("Unable to verify parent hash");
-	if (!jd(i, await Wm(e, a.hash))) return new M("Unable to verify tree hash");
+	if (!await lh(e, a.hash)) return new Ao("Unable to verify parent hash");
+	if (!Wd(i, await rh(e, a.hash))) return new M("Unable to verify tree hash");
 }
-async function c_(e, t, n, r, i) {
-	if (!await Nf(e, n.groupId, t, i)) return new Eo("Could not verify leaf node signature");
-	let a = await u_(e, n, r);
+async function x_(e, t, n, r, i) {
+	if (!await Kf(e, n.groupId, t, i)) return new Ao("Could not verify leaf node signature");
+	let a = await C_(e, n, r);
 	if (a !== void 0) return a;
 }
-function l_(e) {
+function S_(e) {
 	if (e !== void 0) throw e;
 }
-async function u_(e, t, n) {
+async function C_(e, t, n) {
 	if (!await n.validateCredential(e.credential, e.signaturePublicKey)) return new M("Could not validate credential");
 	let r = t.extensions.find((e) => e.extensionType === "required_capabilities");
 	if (r !== void 0) {
-		let t = Xg(r.extensionData, 0);
-		if (t === void 0) return new wo("Could not decode required_capabilities");
-		if (!o_(t[0], e.capabilities)) return new M("LeafNode does not support required capabilities");
+		let t = l_(r.extensionData, 0);
+		if (t === void 0) return new Oo("Could not decode required_capabilities");
+		if (!y_(t[0], e.capabilities)) return new M("LeafNode does not support required capabilities");
 	}
-	if (!Id(e.extensions, e.capabilities)) return new M("LeafNode contains extension not listed in capabilities");
+	if (!Yd(e.extensions, e.capabilities)) return new M("LeafNode contains extension not listed in capabilities");
 }
-async function d_(e, t, n, r, i, a) {
-	if (!await Pf(e, a)) return new Eo("Could not verify leaf node signature");
+async function w_(e, t, n, r, i, a) {
+	if (!await qf(e, a)) return new Ao("Could not verify leaf node signature");
 	if ((n || r.validateLifetimeOnReceive) && e.leafNodeSource === "key_package") {
 		let t = BigInt(Math.floor(Date.now() / 1e3));
 		if (e.lifetime.notBefore > t || e.lifetime.notAfter < t) return new M("Current time not within Lifetime");
 	}
-	let o = await u_(e, t, i);
+	let o = await C_(e, t, i);
 	if (o !== void 0) return o;
 }
-async function f_(e, t, n) {
+async function T_(e, t, n) {
 	let r = /* @__PURE__ */ new Set(), i = /* @__PURE__ */ new Set();
 	for (let [a, o] of e.entries()) if (o?.nodeType === "leaf") {
 		if (!o.leaf.capabilities.credentials.includes(t.credential.credentialType)) return new M("LeafNode has credential that is not supported by member of the group");
-		let e = ho(o.leaf.hpkePublicKey);
+		let e = yo(o.leaf.hpkePublicKey);
 		if (r.has(e)) return new M("hpke keys not unique");
 		r.add(e);
-		let s = ho(o.leaf.signaturePublicKey);
-		if (i.has(s) && n !== sm(q(a))) return new M("signature keys not unique");
+		let s = yo(o.leaf.signaturePublicKey);
+		if (i.has(s) && n !== bm(q(a))) return new M("signature keys not unique");
 		i.add(s);
 	} else if (o?.nodeType === "parent") {
-		let e = ho(o.parent.hpkePublicKey);
+		let e = yo(o.parent.hpkePublicKey);
 		if (r.has(e)) return new M("hpke keys not unique");
 		r.add(e);
 	}
 }
-async function p_(e, t, n, r, i, a, o) {
+async function E_(e, t, n, r, i, a, o) {
 	if (e.cipherSuite !== t.cipherSuite) return new M("Invalid CipherSuite");
 	if (e.version !== t.version) return new M("Invalid mls version");
-	let s = await f_(n, e.leafNode);
+	let s = await T_(n, e.leafNode);
 	if (s !== void 0) return s;
-	let c = await d_(e.leafNode, t, r, i, a, o);
+	let c = await w_(e.leafNode, t, r, i, a, o);
 	if (c !== void 0) return c;
-	if (!await Bf(e, o)) return new Eo("Invalid keypackage signature");
-	if (jd(e.initKey, e.leafNode.hpkePublicKey)) return new M("Cannot have identicial init and encryption keys");
+	if (!await $f(e, o)) return new Ao("Invalid keypackage signature");
+	if (Wd(e.initKey, e.leafNode.hpkePublicKey)) return new M("Cannot have identicial init and encryption keys");
 }
-function m_(e, t) {
+function D_(e, t) {
 	if (t[Y(J(e.removed))] === void 0) return new M("Tried to remove empty leaf node");
 }
-async function h_(e, t, n, r, i, a) {
+async function O_(e, t, n, r, i, a) {
 	let o = t.reduce((t, r) => {
 		if (r.proposalOrRefType === "proposal") return [...t, {
 			proposal: r.proposal,
 			senderLeafIndex: n
 		}];
-		let i = e.unappliedProposals[ho(r.reference)];
+		let i = e.unappliedProposals[yo(r.reference)];
 		if (i === void 0) throw new M("Could not find proposal with supplied reference");
 		return [...t, i];
 	}, []), s = o.reduce((e, t) => {
@@ -8827,11 +8981,11 @@ async function h_(e, t, n, r, i, a) {
 			...e,
 			[t.proposal.proposalType]: [...n, t]
 		};
-	}, n_), c = new Uint8Array(a.kdf.size);
+	}, h_), c = new Uint8Array(a.kdf.size);
 	if (s.external_init.length > 0 || s.reinit.length > 0) throw new M("Unsupported proposal");
 	{
-		l_(await i_(s, n, e.groupContext, e.clientConfig.keyPackageEqualityConfig, e.clientConfig.authService, e.ratchetTree));
-		let t = r_(s.group_context_extensions), [l, u] = await x_(e.ratchetTree, s, e.groupContext, i, e.clientConfig.authService, e.clientConfig.lifetimeConfig, a.signature), [d, f] = await Jg(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, c), p = l[Y(J(e.privatePath.leafIndex))] === void 0, m = o.length === 0 || Object.values(s.update).length > 0 || Object.values(s.remove).length > 0;
+		S_(await __(s, n, e.groupContext, e.clientConfig.keyPackageEqualityConfig, e.clientConfig.authService, e.ratchetTree));
+		let t = g_(s.group_context_extensions), [l, u] = await P_(e.ratchetTree, s, e.groupContext, i, e.clientConfig.authService, e.clientConfig.lifetimeConfig, a.signature), [d, f] = await s_(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, c), p = l[Y(J(e.privatePath.leafIndex))] === void 0, m = o.length === 0 || Object.values(s.update).length > 0 || Object.values(s.remove).length > 0;
 		return {
 			tree: l,
 			pskSecret: d,
@@ -8847,14 +9001,14 @@ async function h_(e, t, n, r, i, a) {
 		};
 	}
 }
-function g_(e, t) {
+function k_(e, t) {
 	return { findPsk(n) {
-		if (n.psktype === "external") return t[ho(n.pskId)];
-		if (e !== void 0 && jd(n.pskGroupId, e.groupContext.groupId)) return n.pskEpoch === e.groupContext.epoch ? e.keySchedule.resumptionPsk : e.historicalReceiverData.get(n.pskEpoch)?.resumptionPsk;
+		if (n.psktype === "external") return t[yo(n.pskId)];
+		if (e !== void 0 && Wd(n.pskGroupId, e.groupContext.groupId)) return n.pskEpoch === e.groupContext.epoch ? e.keySchedule.resumptionPsk : e.historicalReceiverData.get(n.pskEpoch)?.resumptionPsk;
 	} };
 }
-async function __(e, t, n, r, i, a, o) {
-	let s = await wg(await Tg(e.confirmedTranscriptHash, a, o), {
+async function A_(e, t, n, r, i, a, o) {
+	let s = await Lg(await Rg(e.confirmedTranscriptHash, a, o), {
 		wireformat: t,
 		content: n,
 		signature: r
@@ -8866,34 +9020,34 @@ async function __(e, t, n, r, i, a, o) {
 		confirmedTranscriptHash: s
 	};
 }
-async function v_(e, t, n, r, i, a, o, s = Zg) {
-	return (await y_(e, t, n, r, i, a, o, s))[0];
+async function j_(e, t, n, r, i, a, o, s = u_) {
+	return (await M_(e, t, n, r, i, a, o, s))[0];
 }
-async function y_(e, t, n, r, i, a, o, s = Zg) {
-	let c = await Vf(t, i.hash), l = await Lg(await i.hpke.importPrivateKey(n.initPrivateKey), c, e, i.hpke);
-	if (l === void 0) throw new wo("Could not decode group secrets");
-	let u = new Uint8Array(i.kdf.size), [d, f] = await Jg(l.psks, r, i, u), p = await Fg(e, l.joinerSecret, d, i);
-	if (p === void 0) throw new wo("Could not decode group info");
+async function M_(e, t, n, r, i, a, o, s = u_) {
+	let c = await ep(t, i.hash), l = await Xg(await i.hpke.importPrivateKey(n.initPrivateKey), c, e, i.hpke);
+	if (l === void 0) throw new Oo("Could not decode group secrets");
+	let u = new Uint8Array(i.kdf.size), [d, f] = await s_(l.psks, r, i, u), p = await Jg(e, l.joinerSecret, d, i);
+	if (p === void 0) throw new Oo("Could not decode group info");
 	if (f.find((e) => e.psktype === "resumption") !== void 0) throw new M("No prior state passed for resumption");
-	if (!Id(p.groupContext.extensions, t.leafNode.capabilities)) throw new To("client does not support every extension in the GroupContext");
-	let m = ag(p) ?? a;
-	if (m === void 0) throw new To("No RatchetTree passed and no ratchet_tree extension");
+	if (!Yd(p.groupContext.extensions, t.leafNode.capabilities)) throw new ko("client does not support every extension in the GroupContext");
+	let m = vg(p) ?? a;
+	if (m === void 0) throw new ko("No RatchetTree passed and no ratchet_tree extension");
 	let h = m[Y(J(p.signer))];
 	if (h === void 0) throw new M("Could not find signer leafNode");
 	if (h.nodeType === "parent") throw new M("Expected non blank leaf node");
 	if (!await s.authService.validateCredential(h.leaf.credential, h.leaf.signaturePublicKey)) throw new M("Could not validate credential");
-	if (!await sg(p, h.leaf.signaturePublicKey, i.signature)) throw new Eo("Could not verify groupInfo signature");
+	if (!await bg(p, h.leaf.signaturePublicKey, i.signature)) throw new Ao("Could not verify groupInfo signature");
 	if (p.groupContext.cipherSuite !== t.cipherSuite) throw new M("cipher suite in the GroupInfo does not match the cipher_suite in the KeyPackage");
-	l_(await s_(m, p.groupContext, s.lifetimeConfig, s.authService, p.groupContext.treeHash, i));
-	let g = Rm(m, t.leafNode);
+	S_(await b_(m, p.groupContext, s.lifetimeConfig, s.authService, p.groupContext.treeHash, i));
+	let g = Zm(m, t.leafNode);
 	if (g === void 0) throw new M("Could not find own leaf when processing welcome");
 	let _ = {
 		leafIndex: g,
 		privateKeys: { [Y(g)]: n.hpkePrivateKey }
-	}, ee = fh(m, g, J(p.signer)), te = l.pathSecret === void 0 ? _ : Vg(await Ug(await Bg(m, ee, l.pathSecret, i.kdf), g, i), _), [ne, v] = await dg(l.joinerSecret, d, p.groupContext, i.kdf);
-	if (!await cg(p, l.joinerSecret, d, i)) throw new Eo("Could not verify confirmation tag");
-	let y = await xg(X(m.length), v, i.kdf);
-	return vo(v), vo(l.joinerSecret), [{
+	}, ee = Th(m, g, J(p.signer)), te = l.pathSecret === void 0 ? _ : e_(await n_(await $g(m, ee, l.pathSecret, i.kdf), g, i), _), [ne, v] = await wg(l.joinerSecret, d, p.groupContext, i.kdf);
+	if (!await xg(p, l.joinerSecret, d, i)) throw new Ao("Could not verify confirmation tag");
+	let y = await Pg(X(m.length), v, i.kdf);
+	return So(v), So(l.joinerSecret), [{
 		groupContext: p.groupContext,
 		ratchetTree: m,
 		privatePath: te,
@@ -8907,7 +9061,7 @@ async function y_(e, t, n, r, i, a, o, s = Zg) {
 		clientConfig: s
 	}, p.extensions];
 }
-async function b_(e, t, n, r, i, a = Zg) {
+async function N_(e, t, n, r, i, a = u_) {
 	let o = [{
 		nodeType: "leaf",
 		leaf: t.leafNode
@@ -8918,14 +9072,14 @@ async function b_(e, t, n, r, i, a = Zg) {
 		version: "mls10",
 		cipherSuite: i.name,
 		epoch: 0n,
-		treeHash: await Wm(o, i.hash),
+		treeHash: await rh(o, i.hash),
 		groupId: e,
 		extensions: r,
 		confirmedTranscriptHash: c
 	};
-	l_(await a_(r, a.authService));
-	let u = i.rng.randomBytes(i.kdf.size), d = await fg(u, i.kdf), f = await qh(d.confirmationKey, c, i.hash), p = await xg(1, await K(u, "encryption", i.kdf), i.kdf);
-	return vo(u), {
+	S_(await v_(r, a.authService));
+	let u = i.rng.randomBytes(i.kdf.size), d = await Tg(u, i.kdf), f = await og(d.confirmationKey, c, i.hash), p = await Pg(1, await K(u, "encryption", i.kdf), i.kdf);
+	return So(u), {
 		ratchetTree: o,
 		keySchedule: d,
 		secretTree: p,
@@ -8939,52 +9093,52 @@ async function b_(e, t, n, r, i, a = Zg) {
 		clientConfig: a
 	};
 }
-async function x_(e, t, n, r, i, a, o) {
+async function P_(e, t, n, r, i, a, o) {
 	let s = await t.update.reduce(async (t, { senderLeafIndex: r, proposal: a }) => {
 		if (r === void 0) throw new N("No sender index found for update proposal");
-		return l_(await c_(a.update.leafNode, r, n, i, o)), l_(await f_(e, a.update.leafNode, r)), km(await t, a.update.leafNode, J(r));
-	}, Promise.resolve(e)), c = t.remove.reduce((t, { proposal: n }) => (l_(m_(n.remove, e)), Am(t, J(n.remove.removed))), s), [l, u] = await t.add.reduce(async (t, { proposal: s }) => {
-		l_(await p_(s.add.keyPackage, n, e, r, a, i, o));
-		let [c, l] = await t, [u, d] = Om(c, s.add.keyPackage.leafNode);
-		return [u, [...l, [sm(d), s.add.keyPackage]]];
+		return S_(await x_(a.update.leafNode, r, n, i, o)), S_(await T_(e, a.update.leafNode, r)), Hm(await t, a.update.leafNode, J(r));
+	}, Promise.resolve(e)), c = t.remove.reduce((t, { proposal: n }) => (S_(D_(n.remove, e)), Um(t, J(n.remove.removed))), s), [l, u] = await t.add.reduce(async (t, { proposal: s }) => {
+		S_(await E_(s.add.keyPackage, n, e, r, a, i, o));
+		let [c, l] = await t, [u, d] = Vm(c, s.add.keyPackage.leafNode);
+		return [u, [...l, [bm(d), s.add.keyPackage]]];
 	}, Promise.resolve([c, []]));
 	return [l, u];
 }
-async function S_(e, t, n, r) {
-	let i = await eg(t, r);
+async function F_(e, t, n, r) {
+	let i = await pg(t, r);
 	return {
 		...e,
-		unappliedProposals: Kg(i, e.unappliedProposals, n, Dh(t.content.sender))
+		unappliedProposals: a_(i, e.unappliedProposals, n, Bh(t.content.sender))
 	};
 }
-function C_(e) {
-	let t = Yg(e.historicalReceiverData, e.groupContext.epoch, {
+function I_(e) {
+	let t = c_(e.historicalReceiverData, e.groupContext.epoch, {
 		secretTree: e.secretTree,
 		ratchetTree: e.ratchetTree,
 		senderDataSecret: e.keySchedule.senderDataSecret,
 		groupContext: e.groupContext,
 		resumptionPsk: e.keySchedule.resumptionPsk
 	});
-	return [...t.keys()].length >= e.clientConfig.keyRetentionConfig.retainKeysForEpochs ? w_(t, e.clientConfig.keyRetentionConfig.retainKeysForEpochs) : [t, []];
+	return [...t.keys()].length >= e.clientConfig.keyRetentionConfig.retainKeysForEpochs ? L_(t, e.clientConfig.keyRetentionConfig.retainKeysForEpochs) : [t, []];
 }
-function w_(e, t) {
+function L_(e, t) {
 	let n = [...e.keys()].sort((e, t) => e < t ? -1 : 1), r = n.length - t, i = [], a = /* @__PURE__ */ new Map();
 	for (let [t, o] of n.entries()) {
 		let n = e.get(o);
-		t < r ? i.push(...bg(n.secretTree)) : a.set(o, n);
+		t < r ? i.push(...Ng(n.secretTree)) : a.set(o, n);
 	}
 	return [new Map(n.slice(-t).map((t) => [t, e.get(t)])), []];
 }
 // node_modules/ts-mls/dist/src/publicMessage.js
-var T_ = (e) => {
+var R_ = (e) => {
 	switch (e.senderType) {
 		case "member": return H(e.membershipTag);
 		case "external":
 		case "new_member_proposal":
-		case "new_member_commit": return ed;
+		case "new_member_commit": return pd;
 	}
 };
-function E_(e) {
+function z_(e) {
 	switch (e) {
 		case "member": return L(U, (t) => ({
 			senderType: e,
@@ -8992,27 +9146,27 @@ function E_(e) {
 		}));
 		case "external":
 		case "new_member_proposal":
-		case "new_member_commit": return Zu({ senderType: e });
+		case "new_member_commit": return ud({ senderType: e });
 	}
 }
-var D_ = V([
-	Lh,
-	Hh,
-	T_
+var B_ = V([
+	Xh,
+	tg,
+	R_
 ], (e) => [
 	e.content,
 	e.auth,
 	e
-]), O_ = Ju(Rh, (e) => R([Wh(e.contentType), E_(e.sender.senderType)], (t, n) => ({
+]), V_ = sd(Zh, (e) => R([rg(e.contentType), z_(e.sender.senderType)], (t, n) => ({
 	...n,
 	content: e,
 	auth: t
 })));
-function k_(e, t, n) {
+function H_(e, t, n) {
 	switch (n.sender.senderType) {
-		case "member": return zm(e, J(n.sender.leafIndex));
+		case "member": return Qm(e, J(n.sender.leafIndex));
 		case "external": {
-			let e = A_(t.extensions, n.sender.senderIndex);
+			let e = U_(t.extensions, n.sender.senderIndex);
 			if (e === void 0) throw new M("Received external but no external_sender extension");
 			return e.signaturePublicKey;
 		}
@@ -9026,20 +9180,20 @@ function k_(e, t, n) {
 			return n.commit.path.leafNode.signaturePublicKey;
 	}
 }
-function A_(e, t) {
+function U_(e, t) {
 	let n = e.filter((e) => e.extensionType === "external_senders")[t];
 	if (n !== void 0) {
-		let e = Qg(n.extensionData, 0);
-		if (e === void 0) throw new wo("Could not decode ExternalSender");
+		let e = d_(n.extensionData, 0);
+		if (e === void 0) throw new Oo("Could not decode ExternalSender");
 		return e[0];
 	}
 }
 // node_modules/ts-mls/dist/src/messageProtectionPublic.js
-async function j_(e, t, n, r) {
-	if (n.content.contentType === "application") throw new To("Can't make an application message public");
+async function W_(e, t, n, r) {
+	if (n.content.contentType === "application") throw new ko("Can't make an application message public");
 	if (n.content.sender.senderType == "member") {
-		let i = await Qh(e, {
-			contentTbs: Ih(n.content, "mls_public_message", t),
+		let i = await dg(e, {
+			contentTbs: Yh(n.content, "mls_public_message", t),
 			auth: n.auth
 		}, r.hash);
 		return {
@@ -9055,13 +9209,13 @@ async function j_(e, t, n, r) {
 		senderType: n.content.sender.senderType
 	};
 }
-async function M_(e, t, n, r, i, a) {
-	if (r.content.contentType === "application") throw new To("Can't make an application message public");
-	if (r.senderType === "member" && !await $h(e, {
-		contentTbs: Ih(r.content, "mls_public_message", t),
+async function G_(e, t, n, r, i, a) {
+	if (r.content.contentType === "application") throw new ko("Can't make an application message public");
+	if (r.senderType === "member" && !await fg(e, {
+		contentTbs: Yh(r.content, "mls_public_message", t),
 		auth: r.auth
-	}, r.membershipTag, i.hash)) throw new Eo("Could not verify membership");
-	if (!await Gh(a === void 0 ? k_(n, t, r.content) : a, "mls_public_message", r.content, r.auth, t, i.signature)) throw new Eo("Signature invalid");
+	}, r.membershipTag, i.hash)) throw new Ao("Could not verify membership");
+	if (!await ig(a === void 0 ? H_(n, t, r.content) : a, "mls_public_message", r.content, r.auth, t, i.signature)) throw new Ao("Signature invalid");
 	return {
 		wireformat: "mls_public_message",
 		content: r.content,
@@ -9069,15 +9223,15 @@ async function M_(e, t, n, r, i, a) {
 	};
 }
 // node_modules/ts-mls/dist/src/createCommit.js
-var N_ = () => {
+var K_ = () => {
 	throw Error("mls: PrivateMessage is not supported");
 };
-async function P_(e, t) {
-	let { state: n, pskIndex: r = g_(n, {}), cipherSuite: i } = e, { wireAsPublicMessage: a = !1, extraProposals: o = [], ratchetTreeExtension: s = !1, authenticatedData: c = /* @__PURE__ */ new Uint8Array(), groupInfoExtensions: l = [] } = t ?? {};
-	t_(n);
-	let u = a ? "mls_public_message" : "mls_private_message", d = F_(n, o), f = await h_(n, d, J(n.privatePath.leafIndex), r, !0, i);
-	if (f.additionalResult.kind === "externalCommit") throw new To("Cannot create externalCommit as a member");
-	let p = f.additionalResult.kind === "reinit" ? f.additionalResult.reinit : void 0, m = f.additionalResult.kind === "memberCommit" ? f.additionalResult.addedLeafNodes.map(([e]) => Y(e)) : [], [h, g, _, ee] = f.needsUpdatePath ? await oh(f.tree, J(n.privatePath.leafIndex), n.groupContext, n.signaturePrivateKey, i, m) : [
+async function q_(e, t) {
+	let { state: n, pskIndex: r = k_(n, {}), cipherSuite: i } = e, { wireAsPublicMessage: a = !1, extraProposals: o = [], ratchetTreeExtension: s = !1, authenticatedData: c = /* @__PURE__ */ new Uint8Array(), groupInfoExtensions: l = [] } = t ?? {};
+	m_(n);
+	let u = a ? "mls_public_message" : "mls_private_message", d = J_(n, o), f = await O_(n, d, J(n.privatePath.leafIndex), r, !0, i);
+	if (f.additionalResult.kind === "externalCommit") throw new ko("Cannot create externalCommit as a member");
+	let p = f.additionalResult.kind === "reinit" ? f.additionalResult.reinit : void 0, m = f.additionalResult.kind === "memberCommit" ? f.additionalResult.addedLeafNodes.map(([e]) => Y(e)) : [], [h, g, _, ee] = f.needsUpdatePath ? await yh(f.tree, J(n.privatePath.leafIndex), n.groupContext, n.signaturePrivateKey, i, m) : [
 		f.tree,
 		void 0,
 		[],
@@ -9085,23 +9239,23 @@ async function P_(e, t) {
 	], te = f.additionalResult.kind === "memberCommit" && f.additionalResult.extensions.length > 0 ? f.additionalResult.extensions : n.groupContext.extensions, ne = {
 		...n.groupContext,
 		extensions: te
-	}, v = Vg(ee === void 0 ? n.privatePath : Hg(n.privatePath, await i.hpke.exportPrivateKey(ee)), await Ug(Rg(_), n.privatePath.leafIndex, i)), y = _.at(-1), b = y === void 0 ? g ? i.rng.randomBytes(i.kdf.size) : new Uint8Array(i.kdf.size) : await zg(h, q(y.nodeIndex), y.secret, i.kdf), { signature: re, framedContent: x } = await Yh(n.groupContext, u, {
+	}, v = e_(ee === void 0 ? n.privatePath : t_(n.privatePath, await i.hpke.exportPrivateKey(ee)), await n_(Zg(_), n.privatePath.leafIndex, i)), y = _.at(-1), b = y === void 0 ? g ? i.rng.randomBytes(i.kdf.size) : new Uint8Array(i.kdf.size) : await Qg(h, q(y.nodeIndex), y.secret, i.kdf), { signature: re, framedContent: x } = await cg(n.groupContext, u, {
 		proposals: d,
 		path: g
 	}, {
 		senderType: "member",
 		leafIndex: n.privatePath.leafIndex
-	}, c, n.signaturePrivateKey, i.signature), S = await __(ne, u, x, re, await Wm(h, i.hash), n.confirmationTag, i.hash), C = await pg(n.keySchedule.initSecret, b, S, f.pskSecret, i.kdf), ie = await qh(C.keySchedule.confirmationKey, S.confirmedTranscriptHash, i.hash), [ae, w, T] = await B_(a, n, c, x, {
+	}, c, n.signaturePrivateKey, i.signature), S = await A_(ne, u, x, re, await rh(h, i.hash), n.confirmationTag, i.hash), C = await Eg(n.keySchedule.initSecret, b, S, f.pskSecret, i.kdf), ie = await og(C.keySchedule.confirmationKey, S.confirmedTranscriptHash, i.hash), [ae, w, T] = await $_(a, n, c, x, {
 		contentType: x.contentType,
 		signature: re,
 		confirmationTag: ie
-	}, i), oe = await I_(s, S, ie, n, h, i, C, f, _, l), se = f.selfRemoved ? { kind: "removedFromGroup" } : p === void 0 ? { kind: "active" } : {
+	}, i), oe = await Y_(s, S, ie, n, h, i, C, f, _, l), se = f.selfRemoved ? { kind: "removedFromGroup" } : p === void 0 ? { kind: "active" } : {
 		kind: "suspendedPendingReinit",
 		reinit: p
-	}, [ce, le] = C_(n), ue = {
+	}, [ce, le] = I_(n), ue = {
 		groupContext: S,
 		ratchetTree: h,
-		secretTree: await xg(X(h.length), C.encryptionSecret, i.kdf),
+		secretTree: await Pg(X(h.length), C.encryptionSecret, i.kdf),
 		keySchedule: C.keySchedule,
 		privatePath: v,
 		unappliedProposals: {},
@@ -9111,7 +9265,7 @@ async function P_(e, t) {
 		groupActiveState: se,
 		clientConfig: n.clientConfig
 	};
-	return vo(b), vo(C.encryptionSecret), vo(C.joinerSecret), {
+	return So(b), So(C.encryptionSecret), So(C.joinerSecret), {
 		newState: ue,
 		welcome: oe,
 		commit: ae,
@@ -9122,54 +9276,54 @@ async function P_(e, t) {
 		]
 	};
 }
-function F_(e, t) {
+function J_(e, t) {
 	let n = Object.keys(e.unappliedProposals).map((e) => ({
 		proposalOrRefType: "reference",
-		reference: go(e)
+		reference: bo(e)
 	})), r = t.map((e) => ({
 		proposalOrRefType: "proposal",
 		proposal: e
 	}));
 	return [...n, ...r];
 }
-async function I_(e, t, n, r, i, a, o, s, c, l) {
-	let u = await Pg(e ? await z_(t, n, r, i, l, a) : await R_(t, n, r, l, a), o.welcomeSecret, a), d = s.additionalResult.kind === "memberCommit" ? await Promise.all(s.additionalResult.addedLeafNodes.map(([e, t]) => L_(i, e, r, c, a, t, u, o, s))) : [];
+async function Y_(e, t, n, r, i, a, o, s, c, l) {
+	let u = await qg(e ? await Q_(t, n, r, i, l, a) : await Z_(t, n, r, l, a), o.welcomeSecret, a), d = s.additionalResult.kind === "memberCommit" ? await Promise.all(s.additionalResult.addedLeafNodes.map(([e, t]) => X_(i, e, r, c, a, t, u, o, s))) : [];
 	return d.length > 0 ? {
 		cipherSuite: t.cipherSuite,
 		secrets: d,
 		encryptedGroupInfo: u
 	} : void 0;
 }
-async function L_(e, t, n, r, i, a, o, s, c) {
-	let l = fh(e, t, J(n.privatePath.leafIndex)), u = r.find((e) => e.nodeIndex === l), d = await Ig(await i.hpke.importPublicKey(a.initKey), o, {
+async function X_(e, t, n, r, i, a, o, s, c) {
+	let l = Th(e, t, J(n.privatePath.leafIndex)), u = r.find((e) => e.nodeIndex === l), d = await Yg(await i.hpke.importPublicKey(a.initKey), o, {
 		joinerSecret: s.joinerSecret,
 		pathSecret: u?.secret,
 		psks: c.pskIds
 	}, i.hpke);
 	return {
-		newMember: await Vf(a, i.hash),
+		newMember: await ep(a, i.hash),
 		encryptedGroupSecrets: {
 			kemOutput: d.enc,
 			ciphertext: d.ct
 		}
 	};
 }
-async function R_(e, t, n, r, i) {
-	return og({
+async function Z_(e, t, n, r, i) {
+	return yg({
 		groupContext: e,
 		extensions: r,
 		confirmationTag: t,
 		signer: n.privatePath.leafIndex
 	}, n.signaturePrivateKey, i.signature);
 }
-async function z_(e, t, n, r, i, a) {
-	let o = z(wm)(r);
-	return await R_(e, t, n, [...i, {
+async function Q_(e, t, n, r, i, a) {
+	let o = z(Lm)(r);
+	return await Z_(e, t, n, [...i, {
 		extensionType: "ratchet_tree",
 		extensionData: o
 	}], a);
 }
-async function B_(e, t, n, r, i, a) {
+async function $_(e, t, n, r, i, a) {
 	let o = {
 		wireformat: e ? "mls_public_message" : "mls_private_message",
 		content: r,
@@ -9179,13 +9333,13 @@ async function B_(e, t, n, r, i, a) {
 		{
 			version: "mls10",
 			wireformat: "mls_public_message",
-			publicMessage: await j_(t.keySchedule.membershipKey, t.groupContext, o, a)
+			publicMessage: await W_(t.keySchedule.membershipKey, t.groupContext, o, a)
 		},
 		t.secretTree,
 		[]
 	];
 	{
-		let e = await N_(t.keySchedule.senderDataSecret, n, t.groupContext, t.secretTree, {
+		let e = await K_(t.keySchedule.senderDataSecret, n, t.groupContext, t.secretTree, {
 			...r,
 			auth: i
 		}, t.privatePath.leafIndex, t.clientConfig.paddingConfig, a);
@@ -9200,26 +9354,26 @@ async function B_(e, t, n, r, i, a) {
 		];
 	}
 }
-async function V_(e, t, n, r, i, a, o) {
-	let { nodeIndex: s, resolution: c, updateNode: l } = ph(e, J(t.leafIndex), n, i);
-	for (let [e, n] of H_(c, a).entries()) if (t.privateKeys[n] !== void 0) {
+async function ev(e, t, n, r, i, a, o) {
+	let { nodeIndex: s, resolution: c, updateNode: l } = Eh(e, J(t.leafIndex), n, i);
+	for (let [e, n] of tv(c, a).entries()) if (t.privateKeys[n] !== void 0) {
 		let i = await o.hpke.importPrivateKey(t.privateKeys[n]), a = l.encryptedPathSecret[e];
 		return {
 			nodeIndex: s,
-			pathSecret: await Jp(i, "UpdatePathNode", z(Yp)(r), a.kemOutput, a.ciphertext, o.hpke)
+			pathSecret: await sm(i, "UpdatePathNode", z(cm)(r), a.kemOutput, a.ciphertext, o.hpke)
 		};
 	}
 	throw new N("No overlap between provided private keys and update path");
 }
-function H_(e, t) {
+function tv(e, t) {
 	let n = new Set(t);
 	return e.filter((e) => !n.has(e));
 }
 // node_modules/ts-mls/dist/src/privateMessage.js
-var U_ = V([
+var nv = V([
 	H,
-	sd,
-	_h,
+	bd,
+	Ah,
 	H,
 	H,
 	H
@@ -9230,10 +9384,10 @@ var U_ = V([
 	e.authenticatedData,
 	e.encryptedSenderData,
 	e.ciphertext
-]), W_ = R([
+]), rv = R([
 	U,
-	cd,
-	vh,
+	xd,
+	jh,
 	U,
 	U,
 	U
@@ -9244,51 +9398,51 @@ var U_ = V([
 	authenticatedData: r,
 	encryptedSenderData: i,
 	ciphertext: a
-})), G_ = V([bh, D_], (e) => [e.wireformat, e.publicMessage]), K_ = V([bh, Ag], (e) => [e.wireformat, e.welcome]), q_ = V([bh, U_], (e) => [e.wireformat, e.privateMessage]), J_ = V([bh, rg], (e) => [e.wireformat, e.groupInfo]), Y_ = V([bh, Lf], (e) => [e.wireformat, e.keyPackage]), X_ = (e) => {
+})), iv = V([Nh, B_], (e) => [e.wireformat, e.publicMessage]), av = V([Nh, Ug], (e) => [e.wireformat, e.welcome]), ov = V([Nh, nv], (e) => [e.wireformat, e.privateMessage]), sv = V([Nh, gg], (e) => [e.wireformat, e.groupInfo]), cv = V([Nh, Xf], (e) => [e.wireformat, e.keyPackage]), lv = (e) => {
 	switch (e.wireformat) {
-		case "mls_public_message": return G_(e);
-		case "mls_welcome": return K_(e);
-		case "mls_private_message": return q_(e);
-		case "mls_group_info": return J_(e);
-		case "mls_key_package": return Y_(e);
+		case "mls_public_message": return iv(e);
+		case "mls_welcome": return av(e);
+		case "mls_private_message": return ov(e);
+		case "mls_group_info": return sv(e);
+		case "mls_key_package": return cv(e);
 	}
-}, Z_ = Ju(xh, (e) => {
+}, uv = sd(Ph, (e) => {
 	switch (e) {
-		case "mls_public_message": return L(O_, (t) => ({
+		case "mls_public_message": return L(V_, (t) => ({
 			wireformat: e,
 			publicMessage: t
 		}));
-		case "mls_welcome": return L(jg, (t) => ({
+		case "mls_welcome": return L(Wg, (t) => ({
 			wireformat: e,
 			welcome: t
 		}));
-		case "mls_private_message": return L(W_, (t) => ({
+		case "mls_private_message": return L(rv, (t) => ({
 			wireformat: e,
 			privateMessage: t
 		}));
-		case "mls_group_info": return L(ig, (t) => ({
+		case "mls_group_info": return L(_g, (t) => ({
 			wireformat: e,
 			groupInfo: t
 		}));
-		case "mls_key_package": return L(Rf, (t) => ({
+		case "mls_key_package": return L(Zf, (t) => ({
 			wireformat: e,
 			keyPackage: t
 		}));
 	}
-}), Q_ = z(V([Hd, X_], (e) => [e.version, e])), $_ = R([Ud, Z_], (e, t) => ({
+}), dv = z(V([tf, lv], (e) => [e.version, e])), fv = R([nf, uv], (e, t) => ({
 	...t,
 	version: e
-})), ev = () => "accept";
+})), pv = () => "accept";
 // node_modules/ts-mls/dist/src/processMessages.js
-async function tv(e, t, n, r, i = ev) {
+async function mv(e, t, n, r, i = pv) {
 	if (t.content.epoch < e.groupContext.epoch) throw new M("Cannot process message, epoch too old");
-	let a = await M_(e.keySchedule.membershipKey, e.groupContext, e.ratchetTree, t, r);
+	let a = await G_(e.keySchedule.membershipKey, e.groupContext, e.ratchetTree, t, r);
 	if (a.content.contentType === "proposal") {
 		let t = i({
 			kind: "proposal",
 			proposal: {
 				proposal: a.content.proposal,
-				senderLeafIndex: Dh(a.content.sender)
+				senderLeafIndex: Bh(a.content.sender)
 			}
 		});
 		return t === "reject" ? {
@@ -9296,16 +9450,16 @@ async function tv(e, t, n, r, i = ev) {
 			actionTaken: t,
 			consumed: []
 		} : {
-			newState: await S_(e, a, a.content.proposal, r.hash),
+			newState: await F_(e, a, a.content.proposal, r.hash),
 			actionTaken: t,
 			consumed: []
 		};
 	}
-	return nv(e, a, "mls_public_message", n, i, r);
+	return hv(e, a, "mls_public_message", n, i, r);
 }
-async function nv(e, t, n, r, i, a) {
+async function hv(e, t, n, r, i, a) {
 	if (t.content.epoch !== e.groupContext.epoch) throw new M("Could not validate epoch");
-	let o = t.content.sender.senderType === "member" ? J(t.content.sender.leafIndex) : void 0, s = await h_(e, t.content.commit.proposals, o, r, !1, a), c = i({
+	let o = t.content.sender.senderType === "member" ? J(t.content.sender.leafIndex) : void 0, s = await O_(e, t.content.commit.proposals, o, r, !1, a), c = i({
 		kind: "commit",
 		senderLeafIndex: o,
 		proposals: s.allProposals
@@ -9318,7 +9472,7 @@ async function nv(e, t, n, r, i, a) {
 	if (t.content.commit.path !== void 0) {
 		let n = o ?? (s.additionalResult.kind === "externalCommit" ? s.additionalResult.newMemberLeafIndex : void 0);
 		if (n === void 0) throw new M("Cannot verify commit leaf node because no commiter leaf index found");
-		l_(await c_(t.content.commit.path.leafNode, n, e.groupContext, e.clientConfig.authService, a.signature)), l_(await f_(s.tree, t.content.commit.path.leafNode, n));
+		S_(await x_(t.content.commit.path.leafNode, n, e.groupContext, e.clientConfig.authService, a.signature)), S_(await T_(s.tree, t.content.commit.path.leafNode, n));
 	}
 	if (s.needsUpdatePath && t.content.commit.path === void 0) throw new M("Update path is required");
 	if (s.selfRemoved) return {
@@ -9334,15 +9488,15 @@ async function nv(e, t, n, r, i, a) {
 	let l = s.additionalResult.kind === "memberCommit" && s.additionalResult.extensions.length > 0 ? {
 		...e.groupContext,
 		extensions: s.additionalResult.extensions
-	} : e.groupContext, [u, d, f] = await rv(t.content.commit.path, t.content.sender, s.tree, a, e, l, s.additionalResult.kind === "memberCommit" ? s.additionalResult.addedLeafNodes.map((e) => Y(J(e[0]))) : [Em(s.tree) ?? q(s.tree.length + 1)], a.kdf), p = await Wm(f, a.hash);
+	} : e.groupContext, [u, d, f] = await gv(t.content.commit.path, t.content.sender, s.tree, a, e, l, s.additionalResult.kind === "memberCommit" ? s.additionalResult.addedLeafNodes.map((e) => Y(J(e[0]))) : [zm(s.tree) ?? q(s.tree.length + 1)], a.kdf), p = await rh(f, a.hash);
 	if (t.auth.contentType !== "commit") throw new M("Received content as commit, but not auth");
-	let m = await __(l, n, t.content, t.auth.signature, p, e.confirmationTag, a.hash), h = s.additionalResult.kind === "externalCommit" ? s.additionalResult.externalInitSecret : e.keySchedule.initSecret, g = await pg(h, d, m, s.pskSecret, a.kdf);
-	if (!await Jh(g.keySchedule.confirmationKey, t.auth.confirmationTag, m.confirmedTranscriptHash, a.hash)) throw new Eo("Could not verify confirmation tag");
-	let _ = await xg(X(f.length), g.encryptionSecret, a.kdf), ee = s.additionalResult.kind === "reinit" ? s.additionalResult.reinit : void 0, te = s.selfRemoved ? { kind: "removedFromGroup" } : ee === void 0 ? { kind: "active" } : {
+	let m = await A_(l, n, t.content, t.auth.signature, p, e.confirmationTag, a.hash), h = s.additionalResult.kind === "externalCommit" ? s.additionalResult.externalInitSecret : e.keySchedule.initSecret, g = await Eg(h, d, m, s.pskSecret, a.kdf);
+	if (!await sg(g.keySchedule.confirmationKey, t.auth.confirmationTag, m.confirmedTranscriptHash, a.hash)) throw new Ao("Could not verify confirmation tag");
+	let _ = await Pg(X(f.length), g.encryptionSecret, a.kdf), ee = s.additionalResult.kind === "reinit" ? s.additionalResult.reinit : void 0, te = s.selfRemoved ? { kind: "removedFromGroup" } : ee === void 0 ? { kind: "active" } : {
 		kind: "suspendedPendingReinit",
 		reinit: ee
-	}, [ne, v] = C_(e);
-	vo(d), vo(g.joinerSecret), vo(g.encryptionSecret);
+	}, [ne, v] = I_(e);
+	So(d), So(g.joinerSecret), So(g.encryptionSecret);
 	let y = [...v, h];
 	return {
 		newState: {
@@ -9361,16 +9515,16 @@ async function nv(e, t, n, r, i, a) {
 		consumed: y
 	};
 }
-async function rv(e, t, n, r, i, a, o, s) {
+async function gv(e, t, n, r, i, a, o, s) {
 	if (e === void 0) return [
 		i.privatePath,
 		new Uint8Array(s.size),
 		n
 	];
 	if (t.senderType === "member") {
-		let s = await dh(n, J(t.leafIndex), e, r.hash), [c, l] = await iv(s, i, J(t.leafIndex), {
+		let s = await wh(n, J(t.leafIndex), e, r.hash), [c, l] = await _v(s, i, J(t.leafIndex), {
 			...a,
-			treeHash: await Wm(s, r.hash),
+			treeHash: await rh(s, r.hash),
 			epoch: a.epoch + 1n
 		}, e, o, r);
 		return [
@@ -9380,9 +9534,9 @@ async function rv(e, t, n, r, i, a, o, s) {
 		];
 	}
 	{
-		let [t, s] = Om(n, e.leafNode), c = sm(s), l = await dh(t, c, e, r.hash, !0), [u, d] = await iv(l, i, c, {
+		let [t, s] = Vm(n, e.leafNode), c = bm(s), l = await wh(t, c, e, r.hash, !0), [u, d] = await _v(l, i, c, {
 			...a,
-			treeHash: await Wm(l, r.hash),
+			treeHash: await rh(l, r.hash),
 			epoch: a.epoch + 1n
 		}, e, o, r);
 		return [
@@ -9392,37 +9546,37 @@ async function rv(e, t, n, r, i, a, o, s) {
 		];
 	}
 }
-async function iv(e, t, n, r, i, a, o) {
-	let s = await V_(e, t.privatePath, n, r, i, a, o), c = await Bg(e, q(s.nodeIndex), s.pathSecret, o.kdf), l = Vg(t.privatePath, await Ug(c, t.privatePath.leafIndex, o)), u = c[um(X(e.length))];
+async function _v(e, t, n, r, i, a, o) {
+	let s = await ev(e, t.privatePath, n, r, i, a, o), c = await $g(e, q(s.nodeIndex), s.pathSecret, o.kdf), l = e_(t.privatePath, await n_(c, t.privatePath.leafIndex, o)), u = c[Cm(X(e.length))];
 	if (u === void 0) throw new N("Could not find secret for root");
 	return [l, await K(u, "path", o.kdf)];
 }
 // src/lib/e2ee/tsmls.ts
-var av = (e) => new Uint8Array(Q_(e));
-function ov(e, t) {
-	let [n, r] = $_(e, 0) ?? [];
+var vv = (e) => new Uint8Array(dv(e));
+function yv(e, t) {
+	let [n, r] = fv(e, 0) ?? [];
 	if (n?.wireformat !== t || r !== e.length) throw Error(`mls: malformed ${t}`);
 	return n;
 }
-function sv({ credential: e, capabilities: t, signaturePublicKey: n }) {
+function bv({ credential: e, capabilities: t, signaturePublicKey: n }) {
 	if (e.credentialType !== "basic" || !t.credentials.includes("basic")) throw Error("mls: the credential is not basic");
 	return {
 		credential: e.identity,
 		signatureKey: n
 	};
 }
-function cv(e) {
-	e instanceof Uint8Array ? e.fill(0) : typeof e == "object" && e && Object.values(e).forEach(cv);
+function xv(e) {
+	e instanceof Uint8Array ? e.fill(0) : typeof e == "object" && e && Object.values(e).forEach(xv);
 }
-var lv = (e) => (e?.nodeType === "leaf" ? e.leaf : e?.parent)?.hpkePublicKey;
-async function uv(e, t, n, r = null) {
+var Sv = (e) => (e?.nodeType === "leaf" ? e.leaf : e?.parent)?.hpkePublicKey;
+async function Cv(e, t, n, r = null) {
 	let i = Object.entries(e.privatePath.privateKeys), a = Object.fromEntries(i.filter(([t]) => e.ratchetTree[Number(t)]).map(([e, t]) => [e, t.slice()])), o = i.filter(([, e]) => !n.includes(e));
 	try {
 		for (let [t, n] of o) {
-			let r = lv(e.ratchetTree[Number(t)]);
-			if (r && !x(await Vo(n), r)) throw Error("mls: a path secret does not match the public key of its node");
+			let r = Sv(e.ratchetTree[Number(t)]);
+			if (r && !x(await Go(n), r)) throw Error("mls: a path secret does not match the public key of its node");
 		}
-		return new dv({
+		return new wv({
 			...e,
 			privatePath: {
 				...e.privatePath,
@@ -9431,16 +9585,16 @@ async function uv(e, t, n, r = null) {
 			historicalReceiverData: /* @__PURE__ */ new Map()
 		}, t, r);
 	} catch (t) {
-		throw cv([
+		throw xv([
 			e.keySchedule,
 			e.secretTree,
 			a
 		]), t;
 	} finally {
-		cv(o);
+		xv(o);
 	}
 }
-var dv = class {
+var wv = class {
 	groupId;
 	epoch;
 	ownLeaf;
@@ -9452,14 +9606,14 @@ var dv = class {
 	constructor(e, t, n) {
 		this.state = e, this.suite = t, this.committer = n, this.groupId = e.groupContext.groupId, this.epoch = Number(e.groupContext.epoch), this.ownLeaf = e.privatePath.leafIndex, this.leaves = e.ratchetTree.flatMap((e, t) => e?.nodeType === "leaf" ? [{
 			index: t / 2,
-			...sv(e.leaf)
+			...bv(e.leaf)
 		}] : []);
 		let r = e.ratchetTree.flatMap((e) => e ? [ie((e.nodeType === "leaf" ? e.leaf : e.parent).hpkePublicKey)] : []);
 		if (new Set(r).size < r.length) throw Error("mls: two nodes have one encryption key");
 		this.authenticator = e.keySchedule.epochAuthenticator.slice();
 	}
 	async exportSecret(e, t, n) {
-		return await ug(this.state.keySchedule.exporterSecret, e, t, n, this.suite);
+		return await Cg(this.state.keySchedule.exporterSecret, e, t, n, this.suite);
 	}
 	sign(e) {
 		return this.suite.signature.sign(this.state.signaturePrivateKey, e);
@@ -9470,8 +9624,8 @@ var dv = class {
 			remove: { removed: e }
 		})), ...t.map((e) => ({
 			proposalType: "add",
-			add: { keyPackage: ov(e, "mls_key_package").keyPackage }
-		}))], { commit: r, welcome: i, newState: a } = await P_({
+			add: { keyPackage: yv(e, "mls_key_package").keyPackage }
+		}))], { commit: r, welcome: i, newState: a } = await q_({
 			state: this.state,
 			cipherSuite: this.suite
 		}, {
@@ -9480,28 +9634,28 @@ var dv = class {
 			ratchetTreeExtension: !0
 		});
 		return {
-			commit: av(r),
-			welcome: i ? av({
+			commit: vv(r),
+			welcome: i ? vv({
 				version: "mls10",
 				wireformat: "mls_welcome",
 				welcome: i
 			}) : null,
-			next: await uv(a, this.suite, this.privateKeys)
+			next: await Cv(a, this.suite, this.privateKeys)
 		};
 	}
 	async process(e) {
-		let { publicMessage: t } = ov(e, "mls_public_message"), { content: n } = t;
+		let { publicMessage: t } = yv(e, "mls_public_message"), { content: n } = t;
 		if (n.contentType !== "commit" || n.sender.senderType !== "member") throw Error("mls: not a commit of a member");
 		if (Number(n.epoch) !== this.epoch || !x(n.groupId, this.groupId)) throw Error("mls: the commit is for another epoch");
 		if (!n.commit.proposals.every((e) => e.proposalOrRefType === "proposal" && ["add", "remove"].includes(String(e.proposal.proposalType)))) throw Error("mls: the commit has a proposal other than Add and Remove");
-		let { newState: r } = await tv(this.state, t, qg, this.suite);
+		let { newState: r } = await mv(this.state, t, o_, this.suite);
 		if (r.groupActiveState.kind !== "active") throw Error("mls: the commit removes this member");
-		let { leafIndex: i } = n.sender, a = await uv(r, this.suite, this.privateKeys, i), [o, s] = [this, a].map((e) => e.leaves.find((e) => e.index === i));
+		let { leafIndex: i } = n.sender, a = await Cv(r, this.suite, this.privateKeys, i), [o, s] = [this, a].map((e) => e.leaves.find((e) => e.index === i));
 		if (!o || !s || !x(o.credential, s.credential) || !x(o.signatureKey, s.signatureKey)) throw a.erase(), Error("mls: the committer changes its identity");
 		return a;
 	}
 	erase() {
-		cv([
+		xv([
 			this.state.keySchedule,
 			this.state.secretTree,
 			this.privateKeys
@@ -9511,59 +9665,59 @@ var dv = class {
 		return Object.values(this.state.privatePath.privateKeys);
 	}
 };
-async function fv(e, t) {
-	if (e.cipherSuite !== "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519" || !await Bf(e, t.signature)) throw Error("mls: invalid KeyPackage");
+async function Tv(e, t) {
+	if (e.cipherSuite !== "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519" || !await $f(e, t.signature)) throw Error("mls: invalid KeyPackage");
 	let n = /* @__PURE__ */ new Uint8Array();
-	return await t.hpke.seal(await t.hpke.importPublicKey(e.leafNode.hpkePublicKey), n, n), sv(e.leafNode);
+	return await t.hpke.seal(await t.hpke.importPublicKey(e.leafNode.hpkePublicKey), n, n), bv(e.leafNode);
 }
-async function pv(e, t, n) {
-	let { publicPackage: r, privatePackage: i } = await Hf({
+async function Ev(e, t, n) {
+	let { publicPackage: r, privatePackage: i } = await tp({
 		credentialType: "basic",
 		identity: await n(t.publicKey)
 	}, {
 		versions: ["mls10"],
-		ciphersuites: [Ao],
+		ciphersuites: [Po],
 		extensions: [],
 		proposals: [],
 		credentials: ["basic"]
-	}, cf, [], t, e), a = [i.initPrivateKey, i.hpkePrivateKey];
+	}, xf, [], t, e), a = [i.initPrivateKey, i.hpkePrivateKey];
 	return {
-		keyPackage: av({
+		keyPackage: vv({
 			version: "mls10",
 			wireformat: "mls_key_package",
 			keyPackage: r
 		}),
-		createGroup: async (t) => uv(await b_(t, r, i, [], e), e, a),
-		join: async (t) => uv(await v_(ov(t, "mls_welcome").welcome, r, i, qg, e), e, a),
-		erase: () => cv(a),
-		renew: () => pv(e, t, n)
+		createGroup: async (t) => Cv(await N_(t, r, i, [], e), e, a),
+		join: async (t) => Cv(await j_(yv(t, "mls_welcome").welcome, r, i, o_, e), e, a),
+		erase: () => xv(a),
+		renew: () => Ev(e, t, n)
 	};
 }
-async function mv() {
-	let e = await Bo();
+async function Dv() {
+	let e = await Wo();
 	return {
-		newApplicant: async (t) => pv(e, await e.signature.keygen(), t),
-		inspect: async (t) => fv(ov(t, "mls_key_package").keyPackage, e)
+		newApplicant: async (t) => Ev(e, await e.signature.keygen(), t),
+		inspect: async (t) => Tv(yv(t, "mls_key_package").keyPackage, e)
 	};
 }
 // src/lib/e2ee/support.ts
-var hv;
-function gv() {
-	return hv ??= _v().catch((e) => (E("e2ee unsupported", String(e)), hv = void 0, null)), hv;
+var Ov;
+function kv() {
+	return Ov ??= Av().catch((e) => (E("e2ee unsupported", String(e)), Ov = void 0, null)), Ov;
 }
-async function _v() {
+async function Av() {
 	let [e, t] = await Promise.all([(async () => {
-		let e = await mv();
+		let e = await Dv();
 		return await e.inspect((await e.newApplicant(async () => v("self-test"))).keyPackage), e;
-	})(), Wu()]);
+	})(), rd()]);
 	if (!t) throw Error("no encoded transforms");
 	return {
 		mls: e,
-		createFrames: Uu
+		createFrames: nd
 	};
 }
 // src/lib/e2ee/withholding.ts
-function vv(e, t) {
+function jv(e, t) {
 	let n = !1, r, i = () => {
 		let a = e.get().consent.pending.length > 0;
 		a !== n && (n = a, t("withhold", { withheld: a }).catch((e) => {
@@ -9576,18 +9730,18 @@ function vv(e, t) {
 	};
 }
 // src/lib/filekey.ts
-var yv = (e) => `recording file key ${e}`, bv = [uu, "sotto.keepalive"], xv;
-function Sv(e) {
-	let t = xv;
-	if (!(t?.socket.url !== e || t.socket.readyState > WebSocket.OPEN)) return xv = void 0, t;
+var Mv = (e) => `recording file key ${e}`, Nv = [gu, "sotto.keepalive"], Pv;
+function Fv(e) {
+	let t = Pv;
+	if (!(t?.socket.url !== e || t.socket.readyState > WebSocket.OPEN)) return Pv = void 0, t;
 }
 // src/lib/meeting/keepalive.ts
-var Cv = 200, wv = 6, Tv = 2e4, Ev = [
+var Iv = 200, Lv = 6, Rv = 2e4, zv = [
 	150,
 	300,
 	1500,
 	3500
-], Dv = 6e3, Ov = class {
+], Bv = 6e3, Vv = class {
 	seen = !1;
 	intervalMs = 0;
 	openMs = Infinity;
@@ -9604,14 +9758,14 @@ var Cv = 200, wv = 6, Tv = 2e4, Ev = [
 		this.openMs = Math.min(Math.max(0, e), this.openMs);
 	}
 	getOpenTimeout(e) {
-		return Math.min((Ev[e] ?? Infinity) + 2 * this.openMs, Dv);
+		return Math.min((zv[e] ?? Infinity) + 2 * this.openMs, Bv);
 	}
 	restart(e) {
-		this.stop(), this.keepsSocket = void 0, this.intervalMs <= 0 || (this.seen = !0, this.doublings > 0 && Date.now() - this.changedAt > Tv && this.adjustTolerance(-1), this.timer = setTimeout(() => {
+		this.stop(), this.keepsSocket = void 0, this.intervalMs <= 0 || (this.seen = !0, this.doublings > 0 && Date.now() - this.changedAt > Rv && this.adjustTolerance(-1), this.timer = setTimeout(() => {
 			this.timer = setTimeout(() => {
 				E("keepalive overdue"), this.adjustTolerance(1), this.openSpare(0);
-			}, Cv * 2 ** this.doublings - Cv / 2 + e);
-		}, this.intervalMs + Cv / 2));
+			}, Iv * 2 ** this.doublings - Iv / 2 + e);
+		}, this.intervalMs + Iv / 2));
 	}
 	expectFrame(e, t) {
 		this.intervalMs > 0 || (this.keepsSocket = t, this.spare || (this.stop(), this.timer = setTimeout(() => this.openSpare(0), e)));
@@ -9620,7 +9774,7 @@ var Cv = 200, wv = 6, Tv = 2e4, Ev = [
 		clearTimeout(this.timer), this.spare?.close(1e3), this.spare = null;
 	}
 	adjustTolerance(e) {
-		this.doublings = Math.min(this.doublings + e, wv), this.changedAt = Date.now();
+		this.doublings = Math.min(this.doublings + e, Lv), this.changedAt = Date.now();
 	}
 	openSpare(e) {
 		this.stop();
@@ -9636,36 +9790,36 @@ var Cv = 200, wv = 6, Tv = 2e4, Ev = [
 			this.spare = null, this.hooks.replace(e);
 		}
 	}
-}, kv = /* @__PURE__ */ new Map([
-	[fu.takenOver, "replaced"],
-	[fu.violation, "refused"],
-	[fu.removed, "removed"],
-	[fu.expired, "expired"],
-	[fu.goingAway, "expired"]
-]), Av = 6e3, jv = 15e3, Mv = 10, Nv = 3, Pv = [1500, 3500], Fv = 3e3, Iv = 200, Lv = 2e3, Rv = 2e3, zv = 1e3, Bv = [0, 100], Vv = 5e3, Hv = 64, Uv = [
+}, Hv = /* @__PURE__ */ new Map([
+	[vu.takenOver, "replaced"],
+	[vu.violation, "refused"],
+	[vu.removed, "removed"],
+	[vu.expired, "expired"],
+	[vu.goingAway, "expired"]
+]), Uv = 6e3, Wv = 15e3, Gv = 10, Kv = 3, qv = [1500, 3500], Jv = 3e3, Yv = 200, Xv = 2e3, Zv = 2e3, Qv = 1e3, $v = [0, 100], ey = 5e3, ty = 64, ny = [
 	300,
 	1e3,
 	2e3,
 	4e3
-], Wv = /* @__PURE__ */ new Set([
+], ry = /* @__PURE__ */ new Set([
 	"network",
 	"internal",
 	"rate_limited",
 	"too_many",
 	"unavailable"
-]), Gv = [1012, fu.moved];
-function Kv(e, t) {
-	let n = Uv[Math.min(e, Uv.length - 1)] ?? 0;
+]), iy = [1012, vu.moved];
+function ay(e, t) {
+	let n = ny[Math.min(e, ny.length - 1)] ?? 0;
 	return Math.round(n * (.8 + .4 * t()));
 }
-function qv(e, t) {
-	let n = Bv[e];
-	return n === void 0 ? Kv(e - Bv.length, t) : Math.round(n * (.5 + t()));
+function oy(e, t) {
+	let n = $v[e];
+	return n === void 0 ? ay(e - $v.length, t) : Math.round(n * (.5 + t()));
 }
-function Jv(e) {
-	return e.retryAfterMs > 0 || Wv.has(e.code);
+function sy(e) {
+	return e.retryAfterMs > 0 || ry.has(e.code);
 }
-var Yv = class {
+var cy = class {
 	url;
 	handler;
 	random;
@@ -9690,14 +9844,14 @@ var Yv = class {
 	retryTimer;
 	attemptTimer;
 	heartbeatTimer;
-	keepalive = new Ov({
-		open: () => new WebSocket(this.url, bv),
+	keepalive = new Vv({
+		open: () => new WebSocket(this.url, Nv),
 		replace: (e) => this.dropped(0, e)
 	});
 	constructor(e, t, n = Math.random) {
 		this.url = e, this.handler = t, this.random = n;
 	}
-	join(e, t = Av) {
+	join(e, t = Uv) {
 		return new Promise((n, r) => {
 			this.state = "joining";
 			let i = (e) => {
@@ -9722,7 +9876,7 @@ var Yv = class {
 			};
 			this.pending.set(a, o), this.connect(t, {
 				opened: () => this.send(a, o),
-				failed: (e) => i(new l("network", "", Gv.includes(e) ? 100 : 0))
+				failed: (e) => i(new l("network", "", iy.includes(e) ? 100 : 0))
 			});
 		});
 	}
@@ -9732,7 +9886,7 @@ var Yv = class {
 				r(new l("session_gone"));
 				return;
 			}
-			if (this.pending.size >= Hv) {
+			if (this.pending.size >= ty) {
 				r(new l("rate_limited"));
 				return;
 			}
@@ -9751,17 +9905,17 @@ var Yv = class {
 		if (this.awaitingTurn) return this.hurry();
 		this.state === "resuming" ? (clearTimeout(this.retryTimer), this.resume()) : this.probe();
 	}
-	probe(e = Fv) {
+	probe(e = Jv) {
 		this.ping(Math.min(this.extendTimeout(e) * 2 ** this.failedProbes, this.heartbeatMs));
 	}
 	checkPath(e) {
 		if (this.state !== "open") return;
 		this.probe();
-		let t = Math.min(this.roundTripMs, this.keepalive.openMs / Nv);
-		this.keepalive.expectFrame(Iv + 2 * t, e && (async () => await e() ? (this.probeDeadline = 0, this.probe(), !0) : !1));
+		let t = Math.min(this.roundTripMs, this.keepalive.openMs / Kv);
+		this.keepalive.expectFrame(Yv + 2 * t, e && (async () => await e() ? (this.probeDeadline = 0, this.probe(), !0) : !1));
 	}
 	extendTimeout(e) {
-		return Math.max(e, Math.min(Mv * this.roundTripMs, jv));
+		return Math.max(e, Math.min(Gv * this.roundTripMs, Wv));
 	}
 	get heartbeatMs() {
 		return this.seat?.heartbeatMs || 1e4;
@@ -9769,10 +9923,11 @@ var Yv = class {
 	drop() {
 		this.state === "open" && this.dropped(0);
 	}
-	leave() {
+	leave(e = !1) {
 		this.socket?.readyState === WebSocket.OPEN && this.socket.send(JSON.stringify({
 			id: this.nextId++,
-			type: "leave"
+			type: "leave",
+			...e && { returning: e }
 		})), this.close();
 	}
 	close() {
@@ -9783,9 +9938,9 @@ var Yv = class {
 	}
 	connect(e, t, n) {
 		n || this.detach(1e3);
-		let r = this.state === "joining" ? Sv(this.url) : void 0, i;
+		let r = this.state === "joining" ? Fv(this.url) : void 0, i;
 		try {
-			i = n ?? r?.socket ?? new WebSocket(this.url, bv);
+			i = n ?? r?.socket ?? new WebSocket(this.url, Nv);
 		} catch {
 			t.failed(0);
 			return;
@@ -9798,23 +9953,23 @@ var Yv = class {
 				this.timeouts++, a("timeout", 0);
 			}, e);
 		}, s = () => {
-			o(this.state === "joining" ? jv : this.extendTimeout(Av)), t.opened(i);
+			o(this.state === "joining" ? Wv : this.extendTimeout(Uv)), t.opened(i);
 		};
 		if (i.onmessage = (e) => {
 			let t = this.receive(String(e.data));
-			t === "" ? this.socket === i && this.state === "open" && this.keepalive.restart(Math.min(this.spreadMs, Vv) * this.random()) : a(t, 0);
+			t === "" ? this.socket === i && this.state === "open" && this.keepalive.restart(Math.min(this.spreadMs, ey) * this.random()) : a(t, 0);
 		}, i.onclose = (e) => a("closed", e.code), n) return s();
 		let c = (e) => {
-			this.keepalive.addOpenTime(e), this.roundTripMs = e / Nv, s();
+			this.keepalive.addOpenTime(e), this.roundTripMs = e / Kv, s();
 		};
 		if (r && i.readyState === WebSocket.OPEN) return c(r.openMs);
 		let l = r?.startedAt ?? Date.now();
 		i.onopen = () => c(Date.now() - l), o(e);
 	}
 	getResumeOpenTimeout() {
-		if (!this.keepalive.seen) return this.extendTimeout(Pv[this.timeouts] ?? Av);
+		if (!this.keepalive.seen) return this.extendTimeout(qv[this.timeouts] ?? Uv);
 		let e = this.keepalive.getOpenTimeout(this.timeouts);
-		return this.timeouts < Bv.length ? e : this.extendTimeout(e);
+		return this.timeouts < $v.length ? e : this.extendTimeout(e);
 	}
 	closeReplaced() {
 		this.replaced?.close(1e3), this.replaced = null;
@@ -9832,11 +9987,11 @@ var Yv = class {
 	}
 	dropped(e, t) {
 		this.detach(1e3, !!t);
-		let n = kv.get(e);
+		let n = Hv.get(e);
 		if (n) return this.end(n);
-		if (this.state = "resuming", this.droppedAt = Date.now(), this.timeouts = 0, this.droppedAt - this.resumedAt > zv && (this.attempt = 0), t) return this.handler.status("resuming"), this.resume(t);
+		if (this.state = "resuming", this.droppedAt = Date.now(), this.timeouts = 0, this.droppedAt - this.resumedAt > Qv && (this.attempt = 0), t) return this.handler.status("resuming"), this.resume(t);
 		if (this.awaitingTurn = !0, this.spreadMs <= 0 || this.pending.size > 0) return this.hurry();
-		this.retryTimer = setTimeout(() => this.hurry(), Math.min(this.spreadMs, Vv) * (1 + 7 * this.random()) / 8);
+		this.retryTimer = setTimeout(() => this.hurry(), Math.min(this.spreadMs, ey) * (1 + 7 * this.random()) / 8);
 	}
 	hurry() {
 		this.awaitingTurn && this.state === "resuming" && (this.awaitingTurn = !1, this.handler.status("resuming"), this.retryLater());
@@ -9844,7 +9999,7 @@ var Yv = class {
 	retryLater(e = 0) {
 		let t = this.seat;
 		if (!t || this.state !== "resuming") return;
-		let n = Math.max(e, qv(this.attempt++, this.random));
+		let n = Math.max(e, oy(this.attempt++, this.random));
 		if (Date.now() + n - this.droppedAt > t.resumeWindowMs) return this.end("expired");
 		clearTimeout(this.retryTimer), n === 0 ? this.resume() : this.retryTimer = setTimeout(() => this.resume(), n);
 	}
@@ -9861,7 +10016,7 @@ var Yv = class {
 						this.handler.status("open"), this.handler.resumed?.(e);
 					},
 					reject: (e) => {
-						E("resume refused", e.code), this.detach(1e3), e.code === "unavailable" && e.retryAfterMs > 0 && e.retryAfterMs < 1e3 && (this.attempt = Math.min(this.attempt, Bv.length)), Jv(e) ? this.retryLater(e.retryAfterMs) : this.end("expired");
+						E("resume refused", e.code), this.detach(1e3), e.code === "unavailable" && e.retryAfterMs > 0 && e.retryAfterMs < 1e3 && (this.attempt = Math.min(this.attempt, $v.length)), sy(e) ? this.retryLater(e.retryAfterMs) : this.end("expired");
 					}
 				}), e.send(JSON.stringify({
 					id: n,
@@ -9873,7 +10028,7 @@ var Yv = class {
 				}));
 			},
 			failed: (e) => {
-				let t = kv.get(e);
+				let t = Hv.get(e);
 				t ? this.end(t) : this.retryLater();
 			}
 		}, e);
@@ -9912,8 +10067,8 @@ var Yv = class {
 		if (this.overdueTimer !== void 0) return;
 		let e = [...this.pending].filter(([, e]) => e.body !== null).map(([e]) => e);
 		e.length !== 0 && (this.overdueTimer = setTimeout(() => {
-			this.overdueTimer = void 0, e.some((e) => this.pending.has(e)) && this.probe(Rv), this.watchRequests();
-		}, Lv));
+			this.overdueTimer = void 0, e.some((e) => this.pending.has(e)) && this.probe(Zv), this.watchRequests();
+		}, Xv));
 	}
 	ping(e) {
 		let t = this.socket;
@@ -9941,7 +10096,7 @@ var Yv = class {
 		};
 		a();
 	}
-}, Xv = 1e4, Zv = 4e3, Qv = 100, $v = class {
+}, ly = 1e4, uy = 4e3, dy = 100, fy = class {
 	url;
 	name;
 	hooks;
@@ -9983,7 +10138,7 @@ var Yv = class {
 			return this.again(u(e));
 		}
 		if (this.ended) return;
-		let t = new WebSocket(this.url, uu);
+		let t = new WebSocket(this.url, gu);
 		this.socket = t, t.onopen = () => {
 			clearTimeout(this.openTimer), t.send(JSON.stringify({
 				id: 1,
@@ -9994,7 +10149,7 @@ var Yv = class {
 				resumeToken: this.resumeToken,
 				e2ee: this.hooks.e2ee
 			}));
-		}, t.onmessage = (e) => this.receive(JSON.parse(String(e.data))), t.onclose = () => this.again(new l("network")), this.openTimer = setTimeout(() => this.again(new l("network")), Math.min(Zv * 2 ** this.tries, jv)), this.heard = !0, this.beat(t, 2);
+		}, t.onmessage = (e) => this.receive(JSON.parse(String(e.data))), t.onclose = () => this.again(new l("network")), this.openTimer = setTimeout(() => this.again(new l("network")), Math.min(uy * 2 ** this.tries, Wv)), this.heard = !0, this.beat(t, 2);
 	}
 	beat(e, t) {
 		clearTimeout(this.timer), this.timer = setTimeout(() => {
@@ -10003,7 +10158,7 @@ var Yv = class {
 				id: t,
 				type: "ping"
 			})), this.beat(e, t + 1);
-		}, Xv);
+		}, ly);
 	}
 	receive(e) {
 		if (this.heard = !0, e.type === "error") return this.again(new l(e.error.code, e.error.message, e.error.retryAfterMs));
@@ -10012,8 +10167,8 @@ var Yv = class {
 	again(e) {
 		if (!this.ended) {
 			if (this.drop(), e.code === "conflict") return this.end("");
-			if (!Jv(e) || this.tries >= Qv) return this.end(e);
-			this.hooks.disconnected(), this.timer = setTimeout(() => void this.knock(), Math.max(e.retryAfterMs, qv(this.tries++, Math.random)));
+			if (!sy(e) || this.tries >= dy) return this.end(e);
+			this.hooks.disconnected(), this.timer = setTimeout(() => void this.knock(), Math.max(e.retryAfterMs, oy(this.tries++, Math.random)));
 		}
 	}
 	end(e) {
@@ -10024,7 +10179,7 @@ var Yv = class {
 		let e = this.socket;
 		this.socket = null, e && (e.onopen = e.onmessage = e.onclose = null, e.close(1e3));
 	}
-}, ey = 250, ty = 750, ny = 3, ry = class {
+}, py = 250, my = 750, hy = 3, gy = class {
 	flow = 0;
 	arrivedAt = -Infinity;
 	stopped = !1;
@@ -10033,29 +10188,29 @@ var Yv = class {
 		return this.stopped;
 	}
 	update(e, t) {
-		let n = t - this.arrivedAt >= ty;
-		return e ? (this.flow = n ? 1 : this.flow + 1, this.arrivedAt = t, this.stopped = !1, !1) : !n || this.flow < ny ? !1 : (this.flow = 0, this.stopped = !0);
+		let n = t - this.arrivedAt >= my;
+		return e ? (this.flow = n ? 1 : this.flow + 1, this.arrivedAt = t, this.stopped = !1, !1) : !n || this.flow < hy ? !1 : (this.flow = 0, this.stopped = !0);
 	}
 	async hasReturned(e) {
 		let t = this.counted;
-		return await iy(e) > t || !this.stopped;
+		return await _y(e) > t || !this.stopped;
 	}
 	async watch(e, t) {
 		let n = "";
 		for (; e.signalingState !== "closed";) {
 			let r = [n, this.counted];
-			n = e.getReceivers().flatMap((e) => e.getSynchronizationSources?.()[0]?.rtpTimestamp ?? []).join(), this.counted = n === r[0] ? await iy(e) : NaN, this.update(n !== r[0] || this.counted > r[1], performance.now()) && t(), await new Promise((e) => setTimeout(e, ey));
+			n = e.getReceivers().flatMap((e) => e.getSynchronizationSources?.()[0]?.rtpTimestamp ?? []).join(), this.counted = n === r[0] ? await _y(e) : NaN, this.update(n !== r[0] || this.counted > r[1], performance.now()) && t(), await new Promise((e) => setTimeout(e, py));
 		}
 	}
 };
-async function iy(e) {
+async function _y(e) {
 	let t = 0;
 	return (await e.getStats().catch(() => void 0))?.forEach((e) => {
 		e.type === "candidate-pair" && (t += (e.bytesReceived ?? 0) + (e.responsesReceived ?? 0));
 	}), t;
 }
 // src/lib/serveraddress.ts
-var ay = 1e3, oy = class {
+var vy = 1e3, yy = class {
 	pc;
 	moved;
 	stopped = new AbortController();
@@ -10084,7 +10239,7 @@ var ay = 1e3, oy = class {
 			let e = await this.pc.getStats().catch(() => null), t = /* @__PURE__ */ new Map();
 			e?.forEach((e, n) => t.set(n, e));
 			let n = [...t.values()].find((e) => e.type === "candidate-pair" && e.selected);
-			this.update(t.get(n?.remoteCandidateId ?? "")), await new Promise((e) => setTimeout(e, ay));
+			this.update(t.get(n?.remoteCandidateId ?? "")), await new Promise((e) => setTimeout(e, vy));
 		}
 	}
 	update(e) {
@@ -10092,30 +10247,30 @@ var ay = 1e3, oy = class {
 		let t = this.current;
 		this.current = `${e.address ?? ""}:${e.port ?? 0}`, t !== "" && t !== this.current && (E("server address changed", this.current), this.moved());
 	}
-}, sy = 2e3, cy = 1e5, ly = .3, uy = 3, dy = 30, fy = 150, py = 1e4, my = class {
+}, by = 2e3, xy = 1e5, Sy = .3, Cy = 3, wy = 30, Ty = 150, Ey = 1e4, Dy = class {
 	congested = 0;
-	hold = dy;
+	hold = wy;
 	remaining = 0;
 	get maxBitrate() {
-		return this.remaining > 0 ? py : void 0;
+		return this.remaining > 0 ? Ey : void 0;
 	}
 	update({ availableOutgoingBitrate: e = Infinity, currentRoundTripTime: t = 0 }) {
-		this.remaining > 0 ? this.remaining = e > 2 * cy ? 0 : this.remaining - 1 : (this.congested = e < cy && t > ly ? this.congested + 1 : 0, this.congested < uy || (this.congested = 0, this.remaining = this.hold, this.hold = Math.min(2 * this.hold, fy)));
+		this.remaining > 0 ? this.remaining = e > 2 * xy ? 0 : this.remaining - 1 : (this.congested = e < xy && t > Sy ? this.congested + 1 : 0, this.congested < Cy || (this.congested = 0, this.remaining = this.hold, this.hold = Math.min(2 * this.hold, Ty)));
 	}
 	async watch(e, t, n) {
 		for (; e.signalingState !== "closed";) {
 			let e = this.maxBitrate, r = [...(await t()?.getStats().catch(() => void 0))?.values() ?? []].find((e) => e.availableOutgoingBitrate !== void 0);
-			this.update(r ?? {}), this.maxBitrate !== e && n(), await new Promise((e) => setTimeout(e, sy));
+			this.update(r ?? {}), this.maxBitrate !== e && n(), await new Promise((e) => setTimeout(e, by));
 		}
 	}
-}, hy = 2e3, gy = class {
+}, Oy = 2e3, ky = class {
 	pc;
 	hooks;
 	stream = new MediaStream();
 	sections = /* @__PURE__ */ new Map();
 	wanted = /* @__PURE__ */ new Map();
 	serverAddress;
-	audioLimit = new my();
+	audioLimit = new Dy();
 	reducedCamera;
 	chain = Promise.resolve();
 	end = () => {};
@@ -10127,8 +10282,8 @@ var ay = 1e3, oy = class {
 			iceServers: e,
 			bundlePolicy: "max-bundle",
 			rtcpMuxPolicy: "require",
-			...t.frames && Hu
-		}), this.serverAddress = new oy(this.pc, () => t.serverMoved()), this.audioLimit.watch(this.pc, () => this.sender("microphone"), () => void this.after(() => this.limitAudio())), this.watchCamera(), this.pc.oniceconnectionstatechange = () => {
+			...t.frames && td
+		}), this.serverAddress = new yy(this.pc, () => t.serverMoved()), this.audioLimit.watch(this.pc, () => this.sender("microphone"), () => void this.after(() => this.limitAudio())), this.watchCamera(), this.pc.oniceconnectionstatechange = () => {
 			this.pc.iceConnectionState === "connected" && this.serverAddress.start(), E("ice", this.pc.iceConnectionState), t.iceState(this.pc.iceConnectionState);
 		}, this.pc.ontrack = ({ receiver: e, transceiver: n }) => t.frames?.attachReceiver(e, n.mid ?? ""), this.pc.onconnectionstatechange = () => {
 			E("connection", this.pc.connectionState), this.pc.connectionState === "connected" && t.iceState("connected"), this.pc.getReceivers()[0]?.transport?.state === "failed" && t.failed();
@@ -10151,9 +10306,14 @@ var ay = 1e3, oy = class {
 				r && (await r.sender.replaceTrack(null), r.direction = "inactive");
 			}
 			this.sections.clear();
+			for (let [e, { mid: t }] of n) {
+				let n = this.transceiver(t);
+				n && this.hooks.frames?.attachSender(n.sender, t, e);
+			}
+			await this.hooks.frames?.confirmTransforms();
 			for (let [e, t] of n) {
 				let n = this.transceiver(t.mid);
-				n && (this.sections.set(e, t), this.hooks.frames?.attachSender(n.sender, t.mid, e), await n.sender.replaceTrack(this.hooks.trackFor(e)), n.direction = "sendonly", n.sender.setStreams?.(this.stream), await this.tune(e));
+				n && (this.sections.set(e, t), await n.sender.replaceTrack(this.hooks.trackFor(e)), n.direction = "sendonly", n.sender.setStreams?.(this.stream), await this.tune(e));
 			}
 			let r = await this.pc.createAnswer();
 			this.hooks.frames?.setAnswer(r.sdp ?? ""), await this.pc.setLocalDescription(r), this.hooks.changed(), t = this.pc.localDescription?.sdp ?? "";
@@ -10201,8 +10361,8 @@ var ay = 1e3, oy = class {
 	}
 	async watchCamera() {
 		for (; this.pc.signalingState !== "closed";) {
-			let e = this.sender("camera"), [t, n] = e?.track ? e.getParameters().encodings ?? [] : [], r = n && await e?.getStats().catch(() => void 0), i = t && r && ct(r.values(), t);
-			i?.height !== this.reducedCamera?.height && (this.reducedCamera = i, this.after(() => this.tune("camera"))), await new Promise((e) => setTimeout(e, hy));
+			let e = this.sender("camera"), [t, n] = e?.track ? e.getParameters().encodings ?? [] : [], r = n && await e?.getStats().catch(() => void 0), i = t && r && ut(r.values(), t);
+			i?.height !== this.reducedCamera?.height && (this.reducedCamera = i, this.after(() => this.tune("camera"))), await new Promise((e) => setTimeout(e, Oy));
 		}
 	}
 	async tune(e) {
@@ -10211,10 +10371,10 @@ var ay = 1e3, oy = class {
 		if (!t || e === "screen-audio") return;
 		let n = t.getParameters(), r = n.encodings ?? [];
 		if (r.length === 0) return;
-		let { width: i = 0, height: a = 0 } = this.reducedCamera ?? t.track?.getSettings() ?? {}, o = this.wanted.get(this.sections.get(e)?.track ?? ""), s = ot(e, r.length, {
+		let { width: i = 0, height: a = 0 } = this.reducedCamera ?? t.track?.getSettings() ?? {}, o = this.wanted.get(this.sections.get(e)?.track ?? ""), s = ct(e, r.length, {
 			width: i,
 			height: a
-		}, o, nt.get(t.track));
+		}, o, it.get(t.track));
 		r.forEach((e, t) => Object.assign(e, s[t]));
 		let c = this.hooks.modeFor(e);
 		c && r.length === 1 && Object.assign(r[0], { scalabilityMode: c }), e === "screen" && (n.degradationPreference = "maintain-resolution");
@@ -10228,7 +10388,7 @@ var ay = 1e3, oy = class {
 		let t = this.chain.then(e);
 		return this.chain = t.catch(() => void 0), Promise.race([t, this.ended]);
 	}
-}, _y = 12e3, vy = 5e3, yy = 2e3, by = 6, xy = class {
+}, Ay = 12e3, jy = 5e3, My = 2e3, Ny = 6, Py = class {
 	hooks;
 	connected = !1;
 	wasConnected = !1;
@@ -10244,7 +10404,7 @@ var ay = 1e3, oy = class {
 	ice(e) {
 		if (!this.stopped) switch (e) {
 			case "checking":
-				this.wasConnected || this.later(_y);
+				this.wasConnected || this.later(Ay);
 				break;
 			case "connected":
 			case "completed":
@@ -10270,22 +10430,22 @@ var ay = 1e3, oy = class {
 		this.connected = !1, this.hooks.media(this.wasConnected ? "interrupted" : "blocked"), this.askIf(() => !this.connected);
 	}
 	askIf(e) {
-		let t = this.grantedAt + yy - performance.now();
+		let t = this.grantedAt + My - performance.now();
 		t > 0 ? setTimeout(() => this.askIf(e), t) : e() && this.ask();
 	}
 	ask() {
 		this.asking || this.stopped || (this.asking = !0, E("ask for ICE restart"), this.hooks.restart().then(() => {
 			this.grantedAt = performance.now();
 		}, () => void 0).finally(() => {
-			this.asking = !1, this.connected || this.later(vy);
+			this.asking = !1, this.connected || this.later(jy);
 		}));
 	}
 	later(e) {
 		clearTimeout(this.timer), this.stopped || (this.timer = setTimeout(() => {
-			this.connected || this.stopped || (++this.asks > by ? (this.stop(), this.hooks.rejoin()) : this.lost());
+			this.connected || this.stopped || (++this.asks > Ny ? (this.stop(), this.hooks.rejoin()) : this.lost());
 		}, e));
 	}
-}, Sy = 1e3, Cy = class {
+}, Fy = 1e3, Iy = class {
 	signaling;
 	views;
 	select;
@@ -10334,14 +10494,14 @@ var ay = 1e3, oy = class {
 			standing: {}
 		}).then(async () => {
 			let e = this.select(), t = e?.present.filter((t) => !e.wanted.includes(t)) ?? [];
-			for (let e of wy(t)) await this.signaling.request("unsubscribe", { tracks: e });
+			for (let e of Ly(t)) await this.signaling.request("unsubscribe", { tracks: e });
 		}).catch((e) => {
 			this.standing ??= Symbol(), this.retryAfter(e);
 		});
 	}
 	requestTracks(e) {
 		for (let t of this.requested) e.has(t) || this.requested.delete(t);
-		for (let t of wy([...e].filter((e) => !this.requested.has(e)))) {
+		for (let t of Ly([...e].filter((e) => !this.requested.has(e)))) {
 			for (let e of t) this.requested.add(e);
 			this.signaling.request("subscribe", { tracks: t }).catch((e) => {
 				for (let e of t) this.requested.delete(e);
@@ -10351,25 +10511,51 @@ var ay = 1e3, oy = class {
 	}
 	retryAfter(e) {
 		let { code: t, retryAfterMs: n } = u(e);
-		E("subscribe failed", t), (t === "rate_limited" || t === "internal") && setTimeout(() => this.update(), n || Sy);
+		E("subscribe failed", t), (t === "rate_limited" || t === "internal") && setTimeout(() => this.update(), n || Fy);
 	}
 };
-function wy(e) {
-	let t = du.tracksPerRequest;
+function Ly(e) {
+	let t = _u.tracksPerRequest;
 	return Array.from({ length: Math.ceil(e.length / t) }, (n, r) => e.slice(r * t, (r + 1) * t));
 }
+// src/lib/meeting/vacancy.ts
+var Ry = 12e4;
+function zy(e, { chatKeys: t, recorded: n, sponsors: r, recordingKey: i }) {
+	let a = `vacancy.${e}`, o = [
+		Date.now() + Ry,
+		S(t),
+		n,
+		r,
+		...i ? [i.id, S(i.fileKey)] : []
+	].join(" ");
+	De(a, o), setTimeout(() => Ee(a) === o && De(a, ""), Ry);
+}
+function By(e) {
+	let t = `vacancy.${e}`, [n, r = "", i, a, o, s = ""] = Ee(t).split(" ");
+	De(t, "");
+	let c = Date.now() < Number(n);
+	return {
+		chatKeys: C(c ? r : ""),
+		recorded: i === "true",
+		sponsors: c && a === "true",
+		recordingKey: c && o ? {
+			id: o,
+			fileKey: C(s)
+		} : null
+	};
+}
 // src/lib/meeting/views.ts
-var Ty = {
+var Vy = {
 	width: 0,
 	height: 0,
 	pinned: !1
-}, Ey = 200, Dy = 1e3, Oy = 16;
-function ky(e, t) {
+}, Hy = 200, Uy = 1e3, Wy = 16;
+function Gy(e, t) {
 	let n = /* @__PURE__ */ new Map();
-	for (let r of e.people) if (r.id !== e.me) for (let e of r.tracks) e.kind === "video" && n.set(e.id, t.get(e.source === "screen" ? `${r.id}/screen` : r.id) ?? Ty);
+	for (let r of e.people) if (r.id !== e.me) for (let e of r.tracks) e.kind === "video" && n.set(e.id, t.get(e.source === "screen" ? `${r.id}/screen` : r.id) ?? Vy);
 	return n;
 }
-var Ay = class {
+var Ky = class {
 	send;
 	wanted = /* @__PURE__ */ new Map();
 	told = /* @__PURE__ */ new Map();
@@ -10386,7 +10572,7 @@ var Ay = class {
 		let t = this.changes();
 		if (t.length === 0) return;
 		let n = t.some((e) => e.width > 0 && this.findTold(e.track)?.width === 0);
-		this.schedule(n ? this.sentAt + Ey - performance.now() : Ey);
+		this.schedule(n ? this.sentAt + Hy - performance.now() : Hy);
 	}
 	setHiddenByDefault(e) {
 		this.isHiddenByDefault = e, this.told.clear(), this.schedule(0);
@@ -10395,12 +10581,12 @@ var Ay = class {
 		clearTimeout(this.timer), this.wanted = /* @__PURE__ */ new Map();
 	}
 	findTold(e) {
-		return this.told.get(e) ?? (this.isHiddenByDefault ? jy(e, Ty) : void 0);
+		return this.told.get(e) ?? (this.isHiddenByDefault ? qy(e, Vy) : void 0);
 	}
 	changes() {
 		let e = [];
 		for (let [t, n] of this.wanted) {
-			let r = jy(t, n), i = this.findTold(t);
+			let r = qy(t, n), i = this.findTold(t);
 			(i?.width !== r.width || i.height !== r.height || i.pinned !== r.pinned) && e.push(r);
 		}
 		return e;
@@ -10413,8 +10599,8 @@ var Ay = class {
 		this.due = Infinity;
 		let e = this.changes();
 		e.length > 0 && (this.sentAt = performance.now());
-		for (let t = 0; t < e.length; t += du.tracksPerRequest) {
-			let n = e.slice(t, t + du.tracksPerRequest);
+		for (let t = 0; t < e.length; t += _u.tracksPerRequest) {
+			let n = e.slice(t, t + _u.tracksPerRequest);
 			for (let e of n) this.told.set(e.track, e);
 			this.send(n).catch((e) => this.failed(n, u(e)));
 		}
@@ -10425,12 +10611,12 @@ var Ay = class {
 				...t,
 				width: -1
 			});
-			this.schedule(t.retryAfterMs || Dy);
+			this.schedule(t.retryAfterMs || Uy);
 		}
 	}
 };
-function jy(e, { width: t, height: n, pinned: r }) {
-	let i = (e) => Math.min(Math.ceil(e / Oy) * Oy, du.viewPixels), a = {
+function qy(e, { width: t, height: n, pinned: r }) {
+	let i = (e) => Math.min(Math.ceil(e / Wy) * Wy, _u.viewPixels), a = {
 		track: e,
 		width: i(t),
 		height: i(n)
@@ -10438,7 +10624,7 @@ function jy(e, { width: t, height: n, pinned: r }) {
 	return r && (a.pinned = !0), a;
 }
 // src/lib/meeting/room.ts
-var My = {
+var Jy = {
 	came() {},
 	went() {},
 	mutedByHost() {},
@@ -10447,7 +10633,7 @@ var My = {
 	recordingOver() {},
 	raised() {},
 	role() {}
-}, Ny = 1, Py = 4e3, Fy = 3e5, Iy = 3, Ly = /* @__PURE__ */ new Set([
+}, Yy = 1, Xy = 4e3, Zy = 3e5, Qy = 3, $y = /* @__PURE__ */ new Set([
 	"bad_request",
 	"unsupported_version",
 	"unauthorized",
@@ -10462,13 +10648,14 @@ var My = {
 	"e2ee_unsupported",
 	"e2ee_downgrade",
 	"no_webrtc"
-]), Ry = 6, zy = 2, By = 5e3, Vy = 1500, Hy = 500, Uy = 600, Wy = (e) => new Promise((t) => setTimeout(t, e)), Gy = ({ code: e, retryAfterMs: t }) => t > 0 && t < 1e3 && e !== "rate_limited", Ky = ({ code: e, retryAfterMs: t }) => t >= 1e3 && [
+]), eb = 6, tb = 2, nb = 5e3, rb = 1500, ib = 500, ab = 600, ob = (e) => new Promise((t) => setTimeout(t, e)), sb = ({ code: e, retryAfterMs: t }) => t > 0 && t < 1e3 && e !== "rate_limited", cb = ({ code: e, retryAfterMs: t }) => t >= 1e3 && [
 	"unavailable",
 	"too_many",
 	"network"
-].includes(e), qy = ({ message: e }) => e.includes("database is unavailable"), Jy = class {
+].includes(e), lb = ({ message: e }) => e.includes("database is unavailable"), ub = class {
 	sendConsent;
 	eventListeners = /* @__PURE__ */ new Set();
+	recordingKey = null;
 	store;
 	publishing;
 	sinks;
@@ -10495,14 +10682,23 @@ var My = {
 	};
 	resumeGrace;
 	lastPass = "";
+	resumedRecording = !1;
+	spellings = [];
 	automaticStay = -1;
 	accountRejoin = -1;
 	stay = 0;
 	constructor(e, t, n, r, i) {
-		this.store = e, this.publishing = t, this.sinks = n, this.entry = r, this.hooks = i, this.sendConsent = new qt(e, r.asksConsent);
+		this.store = e, this.publishing = t, this.sinks = n, this.entry = r, this.hooks = i, this.sendConsent = new Zt(e, r.asksConsent);
 	}
 	get peer() {
 		return this.peerNow;
+	}
+	findVideo({ mid: e, participant: t, kind: n }) {
+		let r = !this.encryption || Ht(this.encryption.frames.findVideoOrigin(e), {
+			participant: t,
+			source: n === "screen" ? "screen" : "camera"
+		});
+		return e && r ? this.peerNow?.receiver(e) ?? null : null;
 	}
 	get stats() {
 		return { ...this.counts };
@@ -10512,16 +10708,16 @@ var My = {
 		for (let i = this.entry.pass(n) || (t === this.automaticStay ? this.lastPass : ""), a = 0, o = 0;;) {
 			let n = Date.now();
 			try {
-				await this.openSession(i, o > 0 ? jv : void 0), r && this.endCountDown(t);
+				await this.openSession(i, o > 0 ? Wv : void 0), r && this.endCountDown(t);
 				return;
 			} catch (s) {
 				if (t !== this.stay) throw new l("interrupted");
 				let c = u(s);
-				if (e && Ky(c) && qy(c) ? r = c : r && c.code !== "network" && (r = void 0, this.endCountDown(t)), r) await this.countDown(r, !0);
+				if (e && cb(c) && lb(c) ? r = c : r && c.code !== "network" && (r = void 0, this.endCountDown(t)), r) await this.countDown(r, !0);
 				else if (c.code === "lobby") i = await this.knock();
-				else if (Gy(c) && a++ < Ry) await Wy(Math.max(c.retryAfterMs, qv(a, Math.random)));
-				else if (e && Ky(c)) await this.countDown(c);
-				else if (c.code === "network" && Date.now() - n > By && o++ < zy) E("join timed out");
+				else if (sb(c) && a++ < eb) await ob(Math.max(c.retryAfterMs, oy(a, Math.random)));
+				else if (e && cb(c)) await this.countDown(c);
+				else if (c.code === "network" && Date.now() - n > nb && o++ < tb) E("join timed out");
 				else throw s;
 			}
 			if (t !== this.stay) throw new l("interrupted");
@@ -10532,8 +10728,8 @@ var My = {
 		for (let t = r - Date.now(); t > 0 && n === this.stay; t = r - Date.now()) this.store.dispatch({
 			type: "retryIn",
 			seconds: Math.ceil(t / 1e3),
-			awaitsDatabase: qy(e)
-		}), await Wy(t % 1e3 || 1e3);
+			awaitsDatabase: lb(e)
+		}), await ob(t % 1e3 || 1e3);
 		t || this.endCountDown(n);
 	}
 	endCountDown(e) {
@@ -10543,9 +10739,9 @@ var My = {
 		});
 	}
 	async knock() {
-		let { room: e, name: t } = this.store.get(), n = new $v(this.entry.socket, t, {
+		let { room: e, name: t } = this.store.get(), n = new fy(this.entry.socket, t, {
 			token: () => this.entry.token(e, t),
-			e2ee: this.encrypts ? Ny : void 0,
+			e2ee: this.encrypts ? Yy : void 0,
 			waiting: (e, t) => this.lobby === n && this.store.dispatch({
 				type: "lobby",
 				lobby: e ? "hosted" : "waiting",
@@ -10570,10 +10766,10 @@ var My = {
 		if (!globalThis.RTCPeerConnection) throw new l("no_webrtc");
 		let n = this.stay, { room: r, name: i } = this.store.get(), a = await this.entry.token(r, i);
 		n === this.accountRejoin && n === this.stay && this.hooks.isRevoked?.() && this.over("removed", "signed-out"), n === this.stay && this.publishing.applyToken(a);
-		let [o, s] = await Promise.all([this.publishing.publications(), gv()]);
+		let [o, s] = await Promise.all([this.publishing.publications(), kv()]);
 		if (n !== this.stay) throw new l("interrupted");
 		if (!s && this.store.get().encryption.pin) throw new l("e2ee_unsupported");
-		let c = (e) => this.signaling === d && this.event(e), d = new Yv(this.entry.socket, {
+		let c = (e) => this.signaling === d && this.event(e), d = new cy(this.entry.socket, {
 			joined: (e) => this.joined(d, e, o, s),
 			event: (e) => this.signaling === d && (this.encryption?.text ?? this.plain)?.receive(e, c),
 			status: (e) => this.signaling === d && this.status(e),
@@ -10592,20 +10788,21 @@ var My = {
 			...e && { pass: e },
 			...n === this.automaticStay && { rejoin: !0 },
 			...s && {
-				e2ee: Ny,
+				e2ee: Yy,
 				features: [
-					...kt,
+					...jt,
 					"call-resumption",
+					"recording-resumption",
 					"viewers-2",
-					...Ze() ? ["av1"] : []
+					...$e() ? ["av1"] : []
 				]
 			}
 		}, t).catch((e) => {
 			throw u(e).problem === "e2ee_required" ? new l("e2ee_unsupported", u(e).message) : e;
 		});
 	}
-	leave() {
-		this.stay++, this.inVain = 0, this.acceptsFallback = !1, this.signaling?.leave(), this.tearDown(), this.sendConsent.reset();
+	leave(e = !1) {
+		this.stay++, this.inVain = 0, this.acceptsFallback = !1, e && this.keepForReturn(), this.signaling?.leave(e), this.tearDown(), this.sendConsent.reset();
 	}
 	async end() {
 		await this.need().request("end", {});
@@ -10614,7 +10811,7 @@ var My = {
 		let n = this.encryption?.text ?? this.plain;
 		if (!n) throw new l("session_gone");
 		if (e === "record.start") return await this.requestRecording(t);
-		let r = this.encryption?.telephones, [i, a] = St({
+		let r = this.encryption?.telephones, [i, a] = wt({
 			type: e,
 			...t
 		}, this.store.get().knocks);
@@ -10648,11 +10845,11 @@ var My = {
 		let n = this.store.get().knocks, r = !t && n.some((e) => e.telephone || e.connector), i = r && e.length === 0 ? n.map((e) => e.knock) : e, a = 0;
 		do
 			await this.ask("admit", {
-				knocks: i.slice(a, a + du.tracksPerRequest),
+				knocks: i.slice(a, a + _u.tracksPerRequest),
 				refuse: t,
 				...r && { connectors: r }
 			});
-		while ((a += du.tracksPerRequest) < i.length);
+		while ((a += _u.tracksPerRequest) < i.length);
 	}
 	async setDoor(e) {
 		await this.need().request("door", { door: e });
@@ -10676,7 +10873,7 @@ var My = {
 		await this.ask("chat", {
 			text: e,
 			everywhere: t,
-			archivable: Ct(this.store.get())
+			archivable: Tt(this.store.get())
 		});
 	}
 	async editLine(e, t) {
@@ -10720,12 +10917,15 @@ var My = {
 	}
 	async sendFileKey(e, t, n) {
 		if (!this.encryption) throw new l("e2ee_no_key");
-		let r = await this.encryption.connectors.seal(e, yv(t), n);
+		let r = await this.encryption.connectors.seal(e, Mv(t), n);
 		await this.need().request("record.key", {
 			connector: e,
 			recording: t,
 			sealed: S(r)
-		});
+		}), this.recordingKey = {
+			id: t,
+			fileKey: new Uint8Array(n)
+		};
 	}
 	async stopRecording() {
 		await this.need().request("record.stop", {});
@@ -10752,12 +10952,12 @@ var My = {
 	joined(e, t, n, r) {
 		if (this.signaling !== e) return;
 		let i = t.encryption;
-		if (Qt(i ? en(i) : "", this.store.get().encryption.pin)) throw new l("e2ee_downgrade");
-		E("joined", t.participant), this.views = new Ay((t) => e.request("view", { views: t })), this.subscriptions = new Cy(e, this.views, () => this.signaling === e ? this.selectTracks() : null), this.inVain++;
-		let a = new xy({
+		if (nn(i ? an(i) : "", this.store.get().encryption.pin)) throw new l("e2ee_downgrade");
+		E("joined", t.participant), this.views = new Ky((t) => e.request("view", { views: t })), this.subscriptions = new Iy(e, this.views, () => this.signaling === e ? this.selectTracks() : null), this.inVain++;
+		let a = new Py({
 			restart: () => (e.checkPath(), e.request("restart", {})),
 			rejoin: () => {
-				this.signaling === e && (this.inVain < Iy ? this.rejoin(0) : this.over("failed", "media"));
+				this.signaling === e && (this.inVain < Qy ? this.rejoin(0) : this.over("failed", "media"));
 			},
 			media: (e) => {
 				e === "connected" && ["new", "connecting"].includes(c.pc.connectionState) || (e === "connected" && (this.inVain = 0), this.store.dispatch({
@@ -10767,27 +10967,29 @@ var My = {
 			}
 		});
 		this.encryption = r && i ? this.encrypt(e, r, t) : null;
-		let o = this.encryption ? null : new Ht(this.sendConsent, (t, n) => e.request(t, n)), s = (e) => !o || o.maySend ? e : null, c = new gy(t.iceServers, {
+		let o = this.encryption ? null : new Kt(this.sendConsent, (t, n) => e.request(t, n)), s = (e) => !o || o.maySend ? e : null, c = new ky(t.iceServers, {
 			frames: this.encryption?.frames,
 			trackFor: (e) => s(this.publishing.trackFor(e)),
 			modeFor: (e) => this.publishing.modeFor(e),
 			changed: () => this.receiversChanged(c),
 			iceState: (e) => this.peerNow === c && a.ice(e),
-			serverMoved: () => e.probe(Hy),
+			serverMoved: () => e.probe(ib),
 			failed: () => a.server("failed")
 		});
 		this.recovery = a;
-		let u = this.packets = new ry();
-		u.watch(c.pc, () => e.checkPath(() => u.hasReturned(c.pc))), this.peerNow = c, this.plain = o, this.stopReporting = vv(this.store, (t, n) => e.request(t, n));
-		for (let e of [this.store.get().room, t.room]) this.entry.keep(e, t.pass);
-		this.lastPass = t.pass;
-		let d = this.store.get();
-		d.screen === "meeting" && d.recording.active && !t.recording?.active && this.hooks.recordingOver("interrupted", !1), this.store.dispatch({
+		let u = this.packets = new gy();
+		u.watch(c.pc, () => e.checkPath(() => u.hasReturned(c.pc))), this.peerNow = c, this.plain = o, this.stopReporting = jv(this.store, (t, n) => e.request(t, n)), this.spellings = [.../* @__PURE__ */ new Set([
+			...this.spellings.includes(t.room) ? this.spellings : [],
+			this.store.get().room,
+			t.room
+		])], this.keepPass(t.pass);
+		let d = this.store.get(), f = By(t.room), p = this.resumedRecording = f.sponsors && t.recording.active;
+		this.recordingKey = p ? f.recordingKey : null, t.roster.some((e) => e.role === "host" && e.id !== t.participant) || this.encryption?.chatKeys.restore(f.chatKeys, i?.epoch ?? 0), (f.recorded || d.screen === "meeting" && d.recording.active) && !t.recording?.active && this.hooks.recordingOver("interrupted", !1), this.store.dispatch({
 			type: "joined",
 			reply: t
 		}), this.encryption && i ? this.encryption.start(i) : this.store.dispatch({
 			type: "encryption",
-			update: dn(i)
+			update: hn(i)
 		}), o?.start(i ? "client" : "policy", (e) => c.setTrack(e, s(this.publishing.trackFor(e)))), this.publishing.attach({
 			setTrack: (e, t) => c.setTrack(e, s(t)),
 			mute: (t, n) => e.request("mute", {
@@ -10796,12 +10998,25 @@ var My = {
 			}),
 			publish: (t) => e.request("publish", { publications: t }),
 			unpublish: (t) => e.request("unpublish", { tracks: t })
-		}, n, t.tracks), this.subscribe(), this.readHistory(e);
-		let { captionsIn: f } = this.store.get();
-		f && e.request("captions", { language: f }).catch(() => void 0);
+		}, n, t.tracks), this.subscribe(), this.readHistory(e), p && this.requestRecording({ resume: !0 }).catch(() => this.recordingKey = null);
+		let { captionsIn: m } = this.store.get();
+		m && e.request("captions", { language: m }).catch(() => void 0);
+	}
+	keepPass(e) {
+		this.lastPass = e;
+		for (let t of this.spellings) this.entry.keep(t, e);
+	}
+	keepForReturn() {
+		let { room: e, me: t, people: n, recording: r, encryption: i } = this.store.get();
+		this.peerNow && !n.some((e) => e.id !== t && Wn(e)) && zy(e, {
+			chatKeys: this.encryption?.chatKeys.serialize() ?? /* @__PURE__ */ new Uint8Array(),
+			recorded: r.active,
+			recordingKey: this.recordingKey,
+			sponsors: r.active && (this.resumedRecording || i.members.some((e) => cn(e) && e.connector?.admittedBy === t))
+		});
 	}
 	encrypt(e, t, n) {
-		return new Iu(t, this.store, n, {
+		return new Gu(t, this.store, n, {
 			request: (t, n) => e.request(t, n),
 			identity: this.entry.identity,
 			sendConsent: this.sendConsent,
@@ -10810,6 +11025,16 @@ var My = {
 			unencryptable: (e) => this.publishing.stopUnencryptable(e),
 			failed: (t) => {
 				E("e2ee session failed", t), this.signaling === e && this.rejoin(1e3);
+			},
+			workerFailed: (t) => {
+				if (E("frame worker failed", t), this.signaling === e) {
+					this.inVain < Qy ? this.rejoin(1e3) : this.over("failed", "e2ee_worker");
+					for (let e of [
+						"microphone",
+						"camera",
+						"screen"
+					]) this.publishing.stopUnencryptable(e);
+				}
 			}
 		});
 	}
@@ -10834,14 +11059,14 @@ var My = {
 				E("demand", `${e.track} ${e.layers}`), this.peerNow?.demand(e.track, e.layers);
 				return;
 			case "joined":
-				Bn(e.participant) && !e.resumed && this.hooks.came(e.participant.name);
+				Wn(e.participant) && !e.resumed && this.hooks.came(e.participant.name);
 				break;
 			case "updated":
 				e.participant.hand && e.participant.id !== t.me && !t.people.find((t) => t.id === e.participant.id)?.hand && this.hooks.raised(e.participant.name);
 				break;
 			case "left": {
 				let n = t.people.find((t) => t.id === e.participant);
-				n && Bn(n) && e.reason !== "moved" && !e.resuming && this.hooks.went(n.name, e.reason === "removed"), this.playSound();
+				n && Wn(n) && e.reason !== "moved" && !e.resuming && this.hooks.went(n.name, e.reason === "removed"), this.playSound();
 				break;
 			}
 			case "trackMuted":
@@ -10855,20 +11080,20 @@ var My = {
 				setTimeout(() => this.store.dispatch({
 					type: "reactionGone",
 					id: e
-				}), Py);
+				}), Xy);
 				return;
 			}
 			case "moved":
 				E("moved", e.room), this.subscriptions?.forgetTracks(), this.signaling && this.readHistory(this.signaling), this.playSound();
 				break;
 			case "role":
-				this.entry.keep(t.room, this.lastPass = e.pass), e.role === t.role ? this.hooks.linksReset?.() : this.hooks.role(e.role);
+				this.keepPass(e.pass), this.signaling?.probe(), e.role === t.role ? this.hooks.linksReset?.() : this.hooks.role(e.role);
 				return;
 			case "chat":
 				e.from !== t.me && t.panel !== "chat" && this.hooks.wrote(e.name, e.text);
 				return;
 			case "recording":
-				!e.recording.active && (t.recording.active || e.recording.ended === "failed") && this.hooks.recordingOver(e.recording.ended ?? "", !!e.starterRemoved);
+				e.recording.active || ([this.recordingKey, this.resumedRecording] = [null, !1]), !e.recording.active && (t.recording.active || e.recording.ended === "failed") && this.hooks.recordingOver(e.recording.ended ?? "", !!e.starterRemoved);
 				return;
 			case "removed":
 				this.removed(e.reason === "room_closed" || e.reason === "ended" ? "ended" : "removed", e.cause);
@@ -10883,7 +11108,7 @@ var My = {
 		this.subscribe();
 	}
 	readHistory(e) {
-		Ye(this.store.get(), "readChat") && this.ask("history", {}).then(({ lines: t }) => this.signaling === e && this.store.dispatch({
+		Ze(this.store.get(), "readChat") && this.ask("history", {}).then(({ lines: t }) => this.signaling === e && this.store.dispatch({
 			type: "history",
 			lines: t
 		}), (e) => E("no history", u(e).code));
@@ -10911,18 +11136,18 @@ var My = {
 		}
 	}
 	show() {
-		this.views?.show(ky(this.store.get(), this.sizes));
+		this.views?.show(Gy(this.store.get(), this.sizes));
 	}
 	subscribe() {
 		this.show(), queueMicrotask(() => this.subscriptions?.update());
 	}
 	selectTracks() {
 		if (this.encryption?.started === !1) return null;
-		let e = this.store.get(), t = Hn(e);
+		let e = this.store.get(), t = Kn(e);
 		return {
 			present: t,
 			wanted: this.entry.selectTracks?.(e) ?? t,
-			wantsAll: Ye(e, "subscribe") && (this.entry.wantsAllTracks?.() ?? !0)
+			wantsAll: Ze(e, "subscribe") && (this.entry.wantsAllTracks?.() ?? !0)
 		};
 	}
 	receiversChanged(e) {
@@ -10941,12 +11166,12 @@ var My = {
 			this.resumeGrace = setTimeout(() => this.store.dispatch({
 				type: "link",
 				link: "resuming"
-			}), Vy);
+			}), rb);
 			return;
 		}
 		this.counts.resumes++;
 		let { packets: t, recovery: n } = this;
-		setTimeout(() => n?.suspectPath(() => !!t?.hasStopped), Uy), this.store.get().link === "resuming" && (this.store.dispatch({
+		setTimeout(() => n?.suspectPath(() => !!t?.hasStopped), ab), this.store.get().link === "resuming" && (this.store.dispatch({
 			type: "link",
 			link: "open"
 		}), this.hooks.back());
@@ -10967,15 +11192,15 @@ var My = {
 	}
 	async rejoin(e) {
 		let t = this.automaticStay = ++this.stay, { link: n, media: r, people: i, me: a } = this.store.get();
-		i.some((e) => e.id === a && e.domain) && (this.accountRejoin = t), n === "closing" ? this.signaling?.close() : this.signaling?.leave(), this.tearDown(), n !== "closing" && this.store.dispatch({
+		i.some((e) => e.id === a && e.domain) && (this.accountRejoin = t), n === "closing" ? this.signaling?.close() : this.signaling?.leave(!0), this.keepForReturn(), this.tearDown(), n !== "closing" && this.store.dispatch({
 			type: "link",
 			link: "rejoining"
 		}), r !== "blocked" && this.store.dispatch({
 			type: "media",
 			media: "connecting"
 		});
-		let o = Date.now() + Fy;
-		await Wy(e);
+		let o = Date.now() + Zy;
+		await ob(e);
 		for (let e = 0;; e++) {
 			if (t !== this.stay) return;
 			try {
@@ -10987,11 +11212,11 @@ var My = {
 				if (E("rejoin failed", r.code), r.code === "room_closed" || r.code === "meeting_ended") return this.over("ended");
 				if (r.code === "removed") return this.removed("removed", r.detail);
 				if (r.detail === "replaced") return this.over("replaced");
-				if (Ly.has(r.code) || r.problem === "application_token" || Date.now() > o) return this.over("failed", r.problem);
-				qy(r) && this.store.dispatch({
+				if ($y.has(r.code) || r.problem === "application_token" || Date.now() > o) return this.over("failed", r.problem);
+				lb(r) && this.store.dispatch({
 					type: "link",
 					link: "rejoining"
-				}), Ky(r) && this.store.get().link !== "closing" ? await this.countDown(r) : await Wy(Math.max(r.retryAfterMs, Kv(e, Math.random)));
+				}), cb(r) && this.store.get().link !== "closing" ? await this.countDown(r) : await ob(Math.max(r.retryAfterMs, ay(e, Math.random)));
 			}
 		}
 	}
@@ -11014,12 +11239,12 @@ var My = {
 			seconds: 0
 		}), this.lobby?.leave(), this.lobby = null, this.recovery?.stop(), this.recovery = null, this.views?.close(), this.views = null, this.stopReporting(), this.publishing.detach(), this.peerNow?.close(), this.peerNow = null, this.encryption?.close(), this.encryption = this.plain = null, this.signaling = null, this.sinks.sync(/* @__PURE__ */ new Map());
 	}
-}, Yy = {
+}, db = {
 	vp9: ["L3T3_KEY", "L1T3"],
 	av1: ["L3T3_KEY", "L1T3"]
 };
-async function Xy(e, t) {
-	for (let n of (t && Yy[e]) ?? []) {
+async function fb(e, t) {
+	for (let n of (t && db[e]) ?? []) {
 		let r = {
 			contentType: `video/${e.toUpperCase()}`,
 			width: 1280,
@@ -11040,18 +11265,18 @@ async function Xy(e, t) {
 	return "";
 }
 // src/lib/pageevents.ts
-function Zy(e) {
+function pb(e) {
 	for (let t of [
 		"click",
 		"touchend",
 		"keydown"
 	]) globalThis.addEventListener?.(t, e, { capture: !0 });
 }
-function Qy(e, t) {
+function mb(e, t) {
 	globalThis.document?.addEventListener("visibilitychange", () => document.hidden || e(), { signal: t });
 }
 // src/lib/store.ts
-function $y(e, t) {
+function hb(e, t) {
 	let n = e, r = e, i = !1, a = /* @__PURE__ */ new Set(), o = () => {
 		if (i = !1, n !== r) {
 			r = n;
@@ -11073,7 +11298,7 @@ function $y(e, t) {
 	};
 }
 // src/lib/meeting/picture.ts
-var eb = class {
+var gb = class {
 	video;
 	live;
 	shown = "";
@@ -11082,20 +11307,17 @@ var eb = class {
 	}
 	show(e, t) {
 		let n = e && t ? `${e} ${t.id}` : "";
-		if (n === this.shown || (this.shown = n, this.live(!1), nb(this.video, null), !n)) return;
-		nb(this.video, t);
+		if (n === this.shown || (this.shown = n, this.live(!1), _b(this.video, null), !n)) return;
+		_b(this.video, t);
 		let r = () => this.shown === n && this.live(!0);
 		"requestVideoFrameCallback" in this.video ? this.video.requestVideoFrameCallback(r) : this.video.addEventListener("playing", r, { once: !0 });
 	}
 };
-function tb(e, { mode: t }) {
-	return e && (t === "fallback" || t === "unsupported") ? `${e} plaintext` : e;
-}
-function nb(e, t) {
+function _b(e, t) {
 	(e.srcObject instanceof MediaStream ? e.srcObject.getVideoTracks()[0] ?? null : null) !== t && (e.srcObject = t ? new MediaStream([t]) : null, t && e.play().catch(() => void 0));
 }
 // src/lib/meeting/sizes.ts
-var rb = class {
+var vb = class {
 	changed;
 	tiles = /* @__PURE__ */ new Map();
 	keys = /* @__PURE__ */ new Map();
@@ -11173,7 +11395,7 @@ var rb = class {
 	tell() {
 		let e = /* @__PURE__ */ new Map();
 		for (let [t, n] of this.tiles) {
-			let { video: r, inside: i, pinned: a } = n, { width: o, height: s } = ib(n), c = document.pictureInPictureElement === r || i && !this.covered && document.visibilityState === "visible", l = this.other.key === t ? this.other : {
+			let { video: r, inside: i, pinned: a } = n, { width: o, height: s } = yb(n), c = document.pictureInPictureElement === r || i && !this.covered && document.visibilityState === "visible", l = this.other.key === t ? this.other : {
 				width: 0,
 				height: 0
 			};
@@ -11186,7 +11408,7 @@ var rb = class {
 		this.changed(e);
 	}
 };
-function ib({ video: e, width: t, height: n }) {
+function yb({ video: e, width: t, height: n }) {
 	let { videoWidth: r, videoHeight: i } = e;
 	return !r || !i || getComputedStyle(e).objectFit !== "cover" ? {
 		width: t,
@@ -11197,25 +11419,25 @@ function ib({ video: e, width: t, height: n }) {
 	};
 }
 // src/lib/meeting/wake.ts
-var ab = {
+var bb = {
 	meeting: !1,
 	call: !1
-}, ob = !1, sb = null, cb = !1;
-function lb(e, t = "meeting") {
-	ab[t] !== e && (ab[t] = e, ob = ab.meeting || ab.call, ub());
+}, xb = !1, Sb = null, Cb = !1;
+function wb(e, t = "meeting") {
+	bb[t] !== e && (bb[t] = e, xb = bb.meeting || bb.call, Tb());
 }
-async function ub() {
-	cb || (ob ? sb || document.hidden || !("wakeLock" in navigator) || (cb = !0, sb = await navigator.wakeLock.request("screen").catch(() => null), cb = !1, sb?.addEventListener("release", () => {
-		sb = null;
-	}), ob || await ub()) : (await sb?.release().catch(() => void 0), sb = null));
+async function Tb() {
+	Cb || (xb ? Sb || document.hidden || !("wakeLock" in navigator) || (Cb = !0, Sb = await navigator.wakeLock.request("screen").catch(() => null), Cb = !1, Sb?.addEventListener("release", () => {
+		Sb = null;
+	}), xb || await Tb()) : (await Sb?.release().catch(() => void 0), Sb = null));
 }
-globalThis.document?.addEventListener("visibilitychange", () => void ub());
+globalThis.document?.addEventListener("visibilitychange", () => void Tb());
 // src/lib/captions/passages.ts
-var db = 330;
-function fb(e) {
-	return (Nt(e).replace(/\s+/g, " ").trim().match(/.{1,200}$|.{100,199}[ \u3001\u3002]|.{200}/gu) ?? []).map((e) => e.trim());
+var Eb = 330;
+function Db(e) {
+	return (Ft(e).replace(/\s+/g, " ").trim().match(/.{1,200}$|.{100,199}[ \u3001\u3002]|.{200}/gu) ?? []).map((e) => e.trim());
 }
-var pb = class {
+var Ob = class {
 	send;
 	utterance = crypto.randomUUID();
 	pieces = [];
@@ -11226,7 +11448,7 @@ var pb = class {
 		this.send = e;
 	}
 	write(e, t) {
-		this.pieces = fb(e), this.startTimes = this.pieces.map((e, t) => this.startTimes[t] ?? performance.now()), t ? this.finish() : this.throttle === void 0 && this.sendInterim();
+		this.pieces = Db(e), this.startTimes = this.pieces.map((e, t) => this.startTimes[t] ?? performance.now()), t ? this.finish() : this.throttle === void 0 && this.sendInterim();
 	}
 	finish() {
 		clearTimeout(this.throttle), this.pieces.forEach((e, t) => this.sendPiece(t, !0)), this.throttle = void 0, this.utterance = crypto.randomUUID(), [this.pieces, this.startTimes, this.sent] = [
@@ -11238,7 +11460,7 @@ var pb = class {
 	sendInterim() {
 		let e = [...this.pieces.keys()].slice(-2).filter((e) => this.pieces[e] !== this.sent[e]);
 		for (let t of e) this.sendPiece(t, !1);
-		this.sent = this.pieces, this.throttle = e.length > 0 ? setTimeout(() => this.sendInterim(), db) : void 0;
+		this.sent = this.pieces, this.throttle = e.length > 0 ? setTimeout(() => this.sendInterim(), Eb) : void 0;
 	}
 	sendPiece(e, t) {
 		this.send({
@@ -11250,24 +11472,24 @@ var pb = class {
 	}
 };
 // src/lib/captions/recognizer.ts
-function mb() {
+function kb() {
 	let { SpeechRecognition: e } = globalThis;
 	return typeof e?.available == "function" && "processLocally" in e.prototype ? e : void 0;
 }
-async function hb(e) {
-	return await mb()?.available({
+async function Ab(e) {
+	return await kb()?.available({
 		langs: [e],
 		processLocally: !0
 	}).catch(() => void 0) ?? "unavailable";
 }
-async function gb(e) {
-	return await mb()?.install({
+async function jb(e) {
+	return await kb()?.install({
 		langs: [e],
 		processLocally: !0
 	}).catch(() => !1) ?? !1;
 }
-function _b(e, t, n, r) {
-	let i = mb();
+function Mb(e, t, n, r) {
+	let i = kb();
 	if (!i || n.aborted) return Promise.resolve("aborted");
 	let a = Object.assign(new i(), {
 		lang: t,
@@ -11292,16 +11514,16 @@ function _b(e, t, n, r) {
 	});
 }
 // src/lib/captions/owncaptions.ts
-var vb = 500, yb = 3, bb = 20, xb = 6e4, Sb = /* @__PURE__ */ new Set([
+var Nb = 500, Pb = 3, Fb = 20, Ib = 6e4, Lb = /* @__PURE__ */ new Set([
 	"rate_limited",
 	"unavailable",
 	"session_gone",
 	"e2ee_no_key"
-]), Cb = (e) => new Promise((t) => setTimeout(t, e)), wb = ({ screen: e, link: t }) => e === "meeting" && (t === "open" || t === "resuming");
-function Tb({ own: e, consent: t, encryption: n, recording: r, people: i }) {
+]), Rb = (e) => new Promise((t) => setTimeout(t, e)), zb = ({ screen: e, link: t }) => e === "meeting" && (t === "open" || t === "resuming");
+function Bb({ own: e, consent: t, encryption: n, recording: r, people: i }) {
 	return e.microphone.on && t.pending.length === 0 && !n.paused && n.mode !== "starting" && (r.active || i.some((e) => e.readsCaptions));
 }
-var Eb = class {
+var Vb = class {
 	context;
 	language;
 	onFailure;
@@ -11313,7 +11535,7 @@ var Eb = class {
 	};
 	current = null;
 	constructor(e, t, n) {
-		this.context = e, this.language = t, this.onFailure = n, hb(t).then((t) => {
+		this.context = e, this.language = t, this.onFailure = n, Ab(t).then((t) => {
 			t !== "available" && this.fail(new l("speech_unavailable")), this.isStopped || (this.unsubscribe = e.store.subscribe(() => this.update()), this.update());
 		});
 	}
@@ -11326,8 +11548,8 @@ var Eb = class {
 	update() {
 		if (this.isStopped) return;
 		let e = this.context.store.get(), t = `${e.me} ${e.role}`;
-		wb(e) && t !== this.announcement.sender && this.announce(t);
-		let n = wb(e) && this.announcement.isAccepted && Tb(e) ? this.context.publishing.trackFor("microphone") : null, r = `${e.me} ${e.breakout} ${e.recording.active}`;
+		zb(e) && t !== this.announcement.sender && this.announce(t);
+		let n = zb(e) && this.announcement.isAccepted && Bb(e) ? this.context.publishing.trackFor("microphone") : null, r = `${e.me} ${e.breakout} ${e.recording.active}`;
 		(this.current?.track !== n || this.current.scope !== r) && (this.current?.stop(), this.current = n && {
 			track: n,
 			scope: r,
@@ -11342,21 +11564,21 @@ var Eb = class {
 		try {
 			await this.repeatRequest(() => this.announcement === t, () => this.context.room.ask("captions.own", { language: this.language })), t.isAccepted = !0, this.update();
 		} catch (e) {
-			this.announcement === t && wb(this.context.store.get()) && this.fail(u(e));
+			this.announcement === t && zb(this.context.store.get()) && this.fail(u(e));
 		}
 	}
 	startRecognition(e, t) {
-		let n = new AbortController(), r = new pb((e) => this.sendCaption(e, t));
+		let n = new AbortController(), r = new Ob((e) => this.sendCaption(e, t));
 		return this.keepRecognizing(e, r, n.signal), () => {
 			n.abort(), r.finish();
 		};
 	}
 	async keepRecognizing(e, t, n) {
 		for (let r = 0; !n.aborted;) {
-			let i = Cb(vb << r), a = await _b(e, this.language, n, (e, n) => {
+			let i = Rb(Nb << r), a = await Mb(e, this.language, n, (e, n) => {
 				r = 0, t.write(e, n);
 			});
-			if (t.finish(), r = a ? r + 1 : 0, r === yb) return this.fail(new l("speech_failed", a));
+			if (t.finish(), r = a ? r + 1 : 0, r === Pb) return this.fail(new l("speech_failed", a));
 			await i;
 		}
 	}
@@ -11364,7 +11586,7 @@ var Eb = class {
 		let { store: n, room: r } = this.context, i = performance.now(), a = 0;
 		this.repeatRequest(() => {
 			let r = n.get();
-			return r.screen === "meeting" && r.room === t.room && r.breakout === t.breakout && (e.final ? performance.now() - i < xb : a++ === 0);
+			return r.screen === "meeting" && r.room === t.room && r.breakout === t.breakout && (e.final ? performance.now() - i < Ib : a++ === 0);
 		}, async () => {
 			if (!this.announcement.isAccepted) throw new l("unavailable");
 			let t = e.ageMs + Math.round(performance.now() - i);
@@ -11384,11 +11606,11 @@ var Eb = class {
 			return;
 		} catch (e) {
 			let { code: t, retryAfterMs: r } = u(e);
-			if (n === bb || !Sb.has(t)) throw e;
-			await Cb(Math.max(r, n * 1e3));
+			if (n === Fb || !Lb.has(t)) throw e;
+			await Rb(Math.max(r, n * 1e3));
 		}
 	}
-}, Db = class {
+}, Hb = class {
 	context;
 	own = null;
 	stops = 0;
@@ -11404,25 +11626,25 @@ var Eb = class {
 	async start(e, t = (e) => reportError(e)) {
 		this.stop();
 		let { stops: n } = this;
-		if (await hb(e) !== "available" && !await gb(e)) throw new l("speech_unavailable");
-		n === this.stops && (this.own = new Eb(this.context, e, t));
+		if (await Ab(e) !== "available" && !await jb(e)) throw new l("speech_unavailable");
+		n === this.stops && (this.own = new Vb(this.context, e, t));
 	}
 	stop() {
 		this.stops++, this.own?.stop(), this.own = null;
 	}
-}, Ob = "sotto data 1", kb = 6e4, Ab = 3e4, jb = 12, Mb = 64, Nb = new TextDecoder("utf-8", {
+}, Ub = "sotto data 1", Wb = 6e4, Gb = 3e4, Kb = 12, qb = 64, Jb = new TextDecoder("utf-8", {
 	fatal: !0,
 	ignoreBOM: !0
-}), Pb = ({ mls: e, members: t }, n) => e.leaves.find(({ index: e }) => t.get(e)?.participant === n);
-function Fb({ mls: e }, { label: t, sender: n }, r) {
-	return y(v(Ob), e.authenticator, re(v(t)), re(v(n)), r);
+}), Yb = ({ mls: e, members: t }, n) => e.leaves.find(({ index: e }) => t.get(e)?.participant === n);
+function Xb({ mls: e }, { label: t, sender: n }, r) {
+	return y(v(Ub), e.authenticator, re(v(t)), re(v(n)), r);
 }
-async function Ib(e, t, n) {
+async function Zb(e, t, n) {
 	let r = new Uint8Array(await crypto.subtle.decrypt({
 		name: "AES-GCM",
-		iv: n.take(jb)
-	}, e.key, n.take(n.left))), [i, a] = [r.subarray(0, Mb), r.subarray(Mb)];
-	if (!await Da(new Uint8Array(Pb(e, t.sender)?.signatureKey ?? []), Fb(e, t, a), i)) throw Error("invalid signature");
+		iv: n.take(Kb)
+	}, e.key, n.take(n.left))), [i, a] = [r.subarray(0, qb), r.subarray(qb)];
+	if (!await ja(new Uint8Array(Yb(e, t.sender)?.signatureKey ?? []), Xb(e, t, a), i)) throw Error("invalid signature");
 	let o = new T(a), [s, c, l] = [
 		o.integer(6),
 		o.bytes16(),
@@ -11431,20 +11653,20 @@ async function Ib(e, t, n) {
 	if (c.length > 128 || o.left > 6e4) throw Error("too large");
 	return {
 		sequence: s,
-		topic: Nb.decode(c),
-		to: Nb.decode(l),
+		topic: Jb.decode(c),
+		to: Jb.decode(l),
 		payload: o.take(o.left)
 	};
 }
-var Lb = class {
+var Qb = class {
 	epochs = /* @__PURE__ */ new Map();
 	newest = 0;
 	sequence = 0;
 	async enter(e, t) {
-		let n = await e.mls.exportSecret("sotto application 1", v(Ob), 32), r = await crypto.subtle.importKey("raw", n, "AES-GCM", !1, ["encrypt", "decrypt"]);
+		let n = await e.mls.exportSecret("sotto application 1", v(Ub), 32), r = await crypto.subtle.importKey("raw", n, "AES-GCM", !1, ["encrypt", "decrypt"]);
 		n.fill(0);
 		let i = this.newest;
-		setTimeout(() => this.epochs.delete(i), Ab), this.epochs.set(e.number, {
+		setTimeout(() => this.epochs.delete(i), Gb), this.epochs.set(e.number, {
 			...e,
 			key: r,
 			alarm: t,
@@ -11460,8 +11682,8 @@ var Lb = class {
 	async seal(e, t, { topic: n, to: r, payload: i }) {
 		let a = this.epochs.get(e);
 		if (!a) throw new l("e2ee_no_key");
-		if (r && !Pb(a, r)) throw new l("not_found", "the recipient does not have the meeting's keys");
-		let o = y(b(++this.sequence, 6), re(v(n)), re(v(r)), i), s = await a.mls.sign(Fb(a, t, o)), c = crypto.getRandomValues(new Uint8Array(jb));
+		if (r && !Yb(a, r)) throw new l("not_found", "the recipient does not have the meeting's keys");
+		let o = y(b(++this.sequence, 6), re(v(n)), re(v(r)), i), s = await a.mls.sign(Xb(a, t, o)), c = crypto.getRandomValues(new Uint8Array(Kb));
 		return y(b(e, 4), c, new Uint8Array(await crypto.subtle.encrypt({
 			name: "AES-GCM",
 			iv: c
@@ -11470,30 +11692,30 @@ var Lb = class {
 	async open(e, t) {
 		let n = new T(t), r = n.left >= 4 && this.epochs.get(n.integer(4));
 		if (!r) return null;
-		let i = `${e.sender}/${e.label}`, a = await Ib(r, e, n).catch(() => null);
+		let i = `${e.sender}/${e.label}`, a = await Zb(r, e, n).catch(() => null);
 		if (!a || a.sequence <= (r.received.get(i) ?? 0)) return r.alarm({
 			kind: a ? "replayed" : "message",
-			name: r.members.get(Pb(r, e.sender)?.index ?? -1)?.name ?? ""
+			name: r.members.get(Yb(r, e.sender)?.index ?? -1)?.name ?? ""
 		}), null;
 		let { sequence: o, ...s } = a;
 		return r.received.set(i, o), s;
 	}
-}, Rb = 59e3, zb = 16, Bb = 16 << 20, Vb = 6e4;
-async function* Hb(e) {
+}, $b = 59e3, ex = 16, tx = 16 << 20, nx = 6e4;
+async function* rx(e) {
 	let t = e.getReader();
 	try {
 		for (let e = await t.read(); !e.done; e = await t.read()) {
 			let t = typeof e.value == "string" ? v(e.value) : new Uint8Array(e.value);
-			for (let e = 0; e < t.length; e += Rb) yield t.subarray(e, e + Rb);
+			for (let e = 0; e < t.length; e += $b) yield t.subarray(e, e + $b);
 		}
 	} finally {
 		t.cancel().catch(() => void 0);
 	}
 }
-var Ub = class {
+var ix = class {
 	streams = /* @__PURE__ */ new Map();
 	open(e, t) {
-		let n = e + t, r = this.streams.has(n) || [...this.streams.values()].filter((t) => t.from === e).length >= zb;
+		let n = e + t, r = this.streams.has(n) || [...this.streams.values()].filter((t) => t.from === e).length >= ex;
 		return new ReadableStream({
 			start: (t) => {
 				r ? t.error(new l("interrupted", "the sender has too many open streams")) : this.streams.set(n, {
@@ -11504,7 +11726,7 @@ var Ub = class {
 				});
 			},
 			cancel: () => this.remove(n)
-		}, new ByteLengthQueuingStrategy({ highWaterMark: Bb }));
+		}, new ByteLengthQueuingStrategy({ highWaterMark: tx }));
 	}
 	append(e, t, n, r) {
 		let i = e + t, a = this.streams.get(i);
@@ -11519,7 +11741,7 @@ var Ub = class {
 		for (let [t, { from: n }] of this.streams) n === e && this.fail(t, "the sender has left");
 	}
 	startTimer(e) {
-		return setTimeout(() => this.fail(e, "the stream was idle for a minute"), Vb);
+		return setTimeout(() => this.fail(e, "the stream was idle for a minute"), nx);
 	}
 	fail(e, t) {
 		this.streams.get(e)?.controller.error(new l("interrupted", t)), this.remove(e);
@@ -11527,35 +11749,35 @@ var Ub = class {
 	remove(e) {
 		clearTimeout(this.streams.get(e)?.timer), this.streams.delete(e);
 	}
-}, Wb = 8, Gb = new TextDecoder("utf-8", { ignoreBOM: !0 }), Kb = () => crypto.getRandomValues(new Uint8Array(Wb));
-function qb(e) {
+}, ax = 8, ox = new TextDecoder("utf-8", { ignoreBOM: !0 }), sx = () => crypto.getRandomValues(new Uint8Array(ax));
+function cx(e) {
 	let t = v(e);
 	if (t.length === 0 || t.length > 128 || e.startsWith("sotto.")) throw new l("bad_request", "a topic has 1 to 128 bytes, and does not start with \"sotto.\"");
 	return re(t);
 }
-function Jb(e, t) {
+function lx(e, t) {
 	if (typeof e != "string" && !(e instanceof Uint8Array)) throw TypeError("the payload must be a string or a Uint8Array");
 	let n = typeof e == "string" ? v(e) : new Uint8Array(e);
 	if (n.length > t) throw new l("too_large", `the payload exceeds ${t} bytes`);
 	return n;
 }
-function Yb(e, t) {
+function ux(e, t) {
 	let [n] = Object.keys(t);
 	if (n) throw TypeError(`unknown option ${n}`);
 	if (typeof e != "string") throw TypeError("option to: want one participant ID");
 }
-function Xb(e, t, n) {
+function dx(e, t, n) {
 	return e.set(t, n), () => {
 		e.get(t) === n && e.delete(t);
 	};
 }
-var Zb = class {
+var fx = class {
 	channels;
 	listeners = /* @__PURE__ */ new Set();
 	requestHandlers = /* @__PURE__ */ new Map();
 	streamHandlers = /* @__PURE__ */ new Map();
 	pending = /* @__PURE__ */ new Map();
-	streams = new Ub();
+	streams = new ix();
 	constructor(e) {
 		this.channels = e, e.endSender = (e) => this.streams.endSender(e), e.deliver = (t) => {
 			try {
@@ -11569,10 +11791,10 @@ var Zb = class {
 		return this.channels.dropped;
 	}
 	async send(e, t, { to: n = "", lossy: r = !1, ...i } = {}) {
-		Yb(n, i), qb(e), await this.channels.send({
+		ux(n, i), cx(e), await this.channels.send({
 			topic: e,
 			to: n,
-			payload: Jb(t, kb)
+			payload: lx(t, Wb)
 		}, r);
 	}
 	flush() {
@@ -11587,7 +11809,7 @@ var Zb = class {
 	}
 	async request(e, t, n = "", { timeoutMs: r = 15e3 } = {}) {
 		if (!e) throw new l("bad_request", "a request needs a recipient");
-		let i = Kb(), a = y(i, qb(t), Jb(n, Rb)), o;
+		let i = sx(), a = y(i, cx(t), lx(n, $b)), o;
 		try {
 			return await new Promise((n, s) => {
 				o = setTimeout(() => s(new l("timeout", `no answer to ${t}`)), r), this.pending.set(e + ie(i), (e, r) => {
@@ -11603,19 +11825,19 @@ var Zb = class {
 		}
 	}
 	onRequest(e, t) {
-		return Xb(this.requestHandlers, e, t);
+		return dx(this.requestHandlers, e, t);
 	}
 	async sendStream(e, t, { to: n = "", ...r } = {}) {
-		Yb(n, r);
-		let i = Kb(), a = (e, ...t) => this.channels.send({
+		ux(n, r);
+		let i = sx(), a = (e, ...t) => this.channels.send({
 			topic: `sotto.${e}`,
 			to: n,
 			payload: y(i, ...t)
 		});
-		await a("stream", qb(e), Jb(t instanceof File ? t.name : "", Rb));
+		await a("stream", cx(e), lx(t instanceof File ? t.name : "", $b));
 		let { interruptions: o } = this.channels, s = 0;
 		try {
-			for await (let e of Hb(t instanceof Blob ? t.stream() : t)) if (await a("chunk", b(s++, 4), e), this.channels.interruptions !== o) break;
+			for await (let e of rx(t instanceof Blob ? t.stream() : t)) if (await a("chunk", b(s++, 4), e), this.channels.interruptions !== o) break;
 			if (this.channels.interruptions !== o) throw new l("interrupted", "a failover or a rejoin interrupted the stream");
 		} catch (e) {
 			throw a("chunk", b(s + 1, 4)).catch(() => void 0), e;
@@ -11623,7 +11845,7 @@ var Zb = class {
 		await a("chunk", b(s, 4));
 	}
 	onStream(e, t) {
-		return Xb(this.streamHandlers, e, t);
+		return dx(this.streamHandlers, e, t);
 	}
 	dispatch(e) {
 		let { topic: t, from: n, payload: r } = e;
@@ -11631,9 +11853,9 @@ var Zb = class {
 			for (let n of this.listeners) n.topic === t && queueMicrotask(() => n.listener(e));
 			return;
 		}
-		let i = new T(r), a = i.take(Wb);
+		let i = new T(r), a = i.take(ax);
 		if (t === "sotto.chunk") return this.streams.append(n, ie(a), i.integer(4), i.take(i.left));
-		let [o, s] = [Gb.decode(i.bytes16()), Gb.decode(i.take(i.left))];
+		let [o, s] = [ox.decode(i.bytes16()), ox.decode(i.take(i.left))];
 		t === "sotto.response" && this.pending.get(n + ie(a))?.(o, s), t === "sotto.request" && this.answerRequest(n, a, o, s);
 		let c = t === "sotto.stream" && this.streamHandlers.get(o);
 		if (!c) return;
@@ -11647,7 +11869,7 @@ var Zb = class {
 	async answerRequest(e, t, n, r) {
 		let i = this.requestHandlers.get(n), a = i ? "" : "not_found", o = /* @__PURE__ */ new Uint8Array();
 		try {
-			o = Jb(await i?.(r, e) ?? "", Rb);
+			o = lx(await i?.(r, e) ?? "", $b);
 		} catch (e) {
 			a = "internal", reportError(e);
 		}
@@ -11657,16 +11879,16 @@ var Zb = class {
 			payload: y(t, re(v(a)), o)
 		}).catch(() => void 0);
 	}
-}, Qb = {
+}, px = {
 	reliable: "sotto.reliable.1/",
 	lossy: "sotto.lossy.1/"
-}, $b = 262144, ex = 16 << 20, tx = 15e3, nx = 1e4, rx = 20;
-function ix(e) {
+}, mx = 262144, hx = 16 << 20, gx = 15e3, _x = 1e4, vx = 3e4, yx = 20;
+function bx(e) {
 	return new Promise((t) => {
-		setTimeout(t, rx), e && (e.onbufferedamountlow = t);
+		setTimeout(t, yx), e && (e.onbufferedamountlow = t);
 	});
 }
-var ax = class {
+var xx = class {
 	deliver = () => {};
 	endSender = () => {};
 	dropped = 0;
@@ -11675,6 +11897,8 @@ var ax = class {
 	room;
 	isRequested;
 	isAllowed = !1;
+	sentAt = -Infinity;
+	mayHaveLost = !1;
 	cipher = null;
 	channels = /* @__PURE__ */ new Map();
 	queues = /* @__PURE__ */ new Map();
@@ -11683,40 +11907,41 @@ var ax = class {
 		this.store = e, this.room = t, this.isRequested = n;
 	}
 	startSession() {
-		let e = this.cipher = new Lb();
+		let e = this.cipher = new Qb();
 		return (t, n) => e.enter(t, n);
 	}
 	handleAction(e) {
-		if (e.type === "joined") this.isAllowed = e.reply.limits.dataBytes > 0, this.channels.clear(), this.received.clear(), this.interruptions++, this.room.peer?.pc.addEventListener("datachannel", ({ channel: e }) => this.receive(e));
+		if (e.type === "joined") this.isAllowed = e.reply.limits.dataBytes > 0, this.channels.clear(), this.received.clear(), this.interruptions++, this.noteLoss(), this.room.peer?.pc.addEventListener("datachannel", ({ channel: e }) => this.receive(e));
 		else if (e.type === "over") this.cipher = null;
 		else if (e.type === "event" && e.event.type === "dataClosed" && this.isRequested) {
 			let { reason: t, label: n, restarted: r } = e.event;
-			t === "moved" && this.interruptions++, t === "moved" && !r && queueMicrotask(() => void this.room.rejoin(0));
+			t === "moved" && this.interruptions++, (t === "moved" || n === this.channels.get(px.reliable)?.label) && this.noteLoss(), t === "moved" && !r && queueMicrotask(() => void this.room.rejoin(0));
 			for (let e of this.channels.values()) e.label === n && e.close();
 		}
 	}
 	send(e, t = !1) {
-		let n = t ? Qb.lossy : Qb.reliable, r = performance.now() + tx, i = t ? 0 : performance.now() + nx;
+		let n = t ? px.lossy : px.reliable, r = performance.now() + gx, i = t ? 0 : performance.now() + _x;
 		return this.enqueue(n, async () => {
 			for (; !await this.trySend(n, e, performance.now() < i);) {
 				if (performance.now() > r) throw new l("network", "the data channel was not writable within 15 seconds");
-				await ix(this.channels.get(n));
+				await bx(this.channels.get(n));
 			}
 		});
 	}
 	flush() {
-		let { interruptions: e } = this;
-		return this.enqueue(Qb.reliable, async () => {
-			let t = this.channels.get(Qb.reliable), { peer: n } = this.room, r = performance.now() + tx;
-			if (t) {
-				for (t.close(); t.readyState !== "closed" && this.room.peer === n;) {
-					if (performance.now() > r) throw new l("network", "the server did not take the queued data within 15 seconds");
-					await ix();
-				}
-				if (!n || this.room.peer !== n) throw new l("session_gone");
-				if (this.interruptions !== e) throw new l("interrupted", "a failover may have lost queued data");
+		return this.enqueue(px.reliable, async () => {
+			let e = this.channels.get(px.reliable), { peer: t } = this.room, n = performance.now() + gx;
+			for (e?.close(); e && e.readyState !== "closed" && this.room.peer === t;) {
+				if (performance.now() > n) throw new l("network", "the server did not take the queued data within 15 seconds");
+				await bx();
 			}
+			let { mayHaveLost: r } = this;
+			if (this.mayHaveLost = !1, this.sentAt = -Infinity, e && (!t || this.room.peer !== t)) throw new l("session_gone");
+			if (r) throw new l("interrupted", "a failover, a rejoin or a slow receiver may have lost queued data");
 		});
+	}
+	noteLoss() {
+		this.mayHaveLost ||= performance.now() - this.sentAt < vx;
 	}
 	enqueue(e, t) {
 		let n = Promise.resolve(this.queues.get(e)).then(t);
@@ -11735,32 +11960,32 @@ var ax = class {
 		if (o.policy === "off") throw new l("e2ee_no_key", "data messages need keys; create the room with the encryption preferred or required, not off");
 		if (!s) throw new l("e2ee_unsupported");
 		let c = this.obtainChannel(e);
-		if (c?.readyState !== "open" || c.bufferedAmount > $b) return !1;
-		let { epoch: u, key: d } = await this.room.exportKey(Ob);
+		if (c?.readyState !== "open" || c.bufferedAmount > mx) return !1;
+		let { epoch: u, key: d } = await this.room.exportKey(Ub);
 		if (d.fill(0), this.store.get().consent.pending.length > 0) throw new l("e2ee_consent");
 		if (n && this.hasJoiningRecipient(s, u, t.to)) return !1;
 		let f = await s.seal(u, {
 			label: c.label,
 			sender: i
 		}, t);
-		return c.readyState === "open" && (c.send(f), !0);
+		return c.readyState === "open" && (c.send(f), e === px.reliable && (this.sentAt = performance.now()), !0);
 	}
 	obtainChannel(e) {
 		let t = this.room.peer?.pc;
 		if (t?.connectionState !== "connected") return;
 		let n = this.channels.get(e);
-		return n && n.readyState !== "closed" || (n = t.createDataChannel(e + crypto.randomUUID(), e === Qb.lossy ? { maxRetransmits: 0 } : {}), n.bufferedAmountLowThreshold = $b / 2, this.channels.set(e, n)), n;
+		return n && n.readyState !== "closed" || (n = t.createDataChannel(e + crypto.randomUUID(), e === px.lossy ? { maxRetransmits: 0 } : {}), n.bufferedAmountLowThreshold = mx / 2, this.channels.set(e, n)), n;
 	}
 	async detectDeparture(e, t) {
-		let n = performance.now() + nx, r = () => this.store.get().people.some(({ id: t }) => t === e);
-		for (; r() && performance.now() < n;) await ix();
+		let n = performance.now() + _x, r = () => this.store.get().people.some(({ id: t }) => t === e);
+		for (; r() && performance.now() < n;) await bx();
 		this.received.get(e) === t && (this.received.delete(e), r() || this.endSender(e));
 	}
 	receive(e) {
 		let { cipher: t } = this, { label: n, protocol: r } = e;
-		if (!t || !Object.values(Qb).some((e) => n.startsWith(e))) return;
+		if (!t || !Object.values(px).some((e) => n.startsWith(e))) return;
 		let i = Promise.resolve(), a = 0, o = async (e, i) => {
-			for (; t.isEarly(e) && performance.now() < i;) await ix();
+			for (; t.isEarly(e) && performance.now() < i;) await bx();
 			let o = await t.open({
 				label: n,
 				sender: r
@@ -11773,17 +11998,17 @@ var ax = class {
 				}
 			}) : this.dropped++;
 		};
-		n.startsWith(Qb.reliable) && (this.received.set(r, e), e.onclose = () => void i.then(() => this.detectDeparture(r, e))), e.binaryType = "arraybuffer", e.onmessage = ({ data: e }) => {
-			if (typeof e == "string" || a > ex) {
+		n.startsWith(px.reliable) && (this.received.set(r, e), e.onclose = () => void i.then(() => this.detectDeparture(r, e))), e.binaryType = "arraybuffer", e.onmessage = ({ data: e }) => {
+			if (typeof e == "string" || a > hx) {
 				this.dropped++;
 				return;
 			}
 			a += e.byteLength;
-			let t = performance.now() + tx;
+			let t = performance.now() + gx;
 			i = i.then(() => o(new Uint8Array(e), t)).catch(reportError);
 		};
 	}
-}, ox = class {
+}, Sx = class {
 	oHash;
 	iHash;
 	blockLen;
@@ -11791,20 +12016,20 @@ var ax = class {
 	finished = !1;
 	destroyed = !1;
 	constructor(e, t) {
-		if (Gs(e), Ws(t, void 0, "key"), this.iHash = e.create(), typeof this.iHash.update != "function") throw Error("Expected instance of class which extends utils.Hash");
+		if (Xs(e), Ys(t, void 0, "key"), this.iHash = e.create(), typeof this.iHash.update != "function") throw Error("Expected instance of class which extends utils.Hash");
 		this.blockLen = this.iHash.blockLen, this.outputLen = this.iHash.outputLen;
 		let n = this.blockLen, r = new Uint8Array(n);
 		r.set(t.length > n ? e.create().update(t).digest() : t);
 		for (let e = 0; e < r.length; e++) r[e] ^= 54;
 		this.iHash.update(r), this.oHash = e.create();
 		for (let e = 0; e < r.length; e++) r[e] ^= 106;
-		this.oHash.update(r), Ys(r);
+		this.oHash.update(r), ec(r);
 	}
 	update(e) {
-		return Ks(this), this.iHash.update(e), this;
+		return Zs(this), this.iHash.update(e), this;
 	}
 	digestInto(e) {
-		Ks(this), Ws(e, this.outputLen, "output"), this.finished = !0, this.iHash.digestInto(e), this.oHash.update(e), this.oHash.digestInto(e), this.destroy();
+		Zs(this), Ys(e, this.outputLen, "output"), this.finished = !0, this.iHash.digestInto(e), this.oHash.update(e), this.oHash.digestInto(e), this.destroy();
 	}
 	digest() {
 		let e = new Uint8Array(this.oHash.outputLen);
@@ -11821,31 +12046,31 @@ var ax = class {
 	destroy() {
 		this.destroyed = !0, this.oHash.destroy(), this.iHash.destroy();
 	}
-}, sx = (e, t, n) => new ox(e, t).update(n).digest();
-sx.create = (e, t) => new ox(e, t);
+}, Cx = (e, t, n) => new Sx(e, t).update(n).digest();
+Cx.create = (e, t) => new Sx(e, t);
 // node_modules/@noble/hashes/hkdf.js
-function cx(e, t, n) {
-	return Gs(e), n === void 0 && (n = new Uint8Array(e.outputLen)), sx(e, n, t);
+function wx(e, t, n) {
+	return Xs(e), n === void 0 && (n = new Uint8Array(e.outputLen)), Cx(e, n, t);
 }
-var lx = /* @__PURE__ */ Uint8Array.of(0), ux = /* @__PURE__ */ Uint8Array.of();
-function dx(e, t, n, r = 32) {
-	Gs(e), Us(r, "length");
+var Tx = /* @__PURE__ */ Uint8Array.of(0), Ex = /* @__PURE__ */ Uint8Array.of();
+function Dx(e, t, n, r = 32) {
+	Xs(e), Js(r, "length");
 	let i = e.outputLen;
 	if (r > 255 * i) throw Error("Length must be <= 255*HashLen");
 	let a = Math.ceil(r / i);
-	n === void 0 ? n = ux : Ws(n, void 0, "info");
-	let o = new Uint8Array(a * i), s = sx.create(e, t), c = s._cloneInto(), l = new Uint8Array(s.outputLen);
-	for (let e = 0; e < a; e++) lx[0] = e + 1, c.update(e === 0 ? ux : l).update(n).update(lx).digestInto(l), o.set(l, i * e), s._cloneInto(c);
-	return s.destroy(), c.destroy(), Ys(l, lx), o.slice(0, r);
+	n === void 0 ? n = Ex : Ys(n, void 0, "info");
+	let o = new Uint8Array(a * i), s = Cx.create(e, t), c = s._cloneInto(), l = new Uint8Array(s.outputLen);
+	for (let e = 0; e < a; e++) Tx[0] = e + 1, c.update(e === 0 ? Ex : l).update(n).update(Tx).digestInto(l), o.set(l, i * e), s._cloneInto(c);
+	return s.destroy(), c.destroy(), ec(l, Tx), o.slice(0, r);
 }
 // node_modules/@noble/hashes/_md.js
-function fx(e, t, n) {
+function Ox(e, t, n) {
 	return e & t ^ ~e & n;
 }
-function px(e, t, n) {
+function kx(e, t, n) {
 	return e & t ^ e & n ^ t & n;
 }
-var mx = class {
+var Ax = class {
 	blockLen;
 	outputLen;
 	padOffset;
@@ -11857,27 +12082,27 @@ var mx = class {
 	pos = 0;
 	destroyed = !1;
 	constructor(e, t, n, r) {
-		this.blockLen = e, this.outputLen = t, this.padOffset = n, this.isLE = r, this.buffer = new Uint8Array(e), this.view = Xs(this.buffer);
+		this.blockLen = e, this.outputLen = t, this.padOffset = n, this.isLE = r, this.buffer = new Uint8Array(e), this.view = tc(this.buffer);
 	}
 	update(e) {
-		Ks(this), Ws(e);
+		Zs(this), Ys(e);
 		let { view: t, buffer: n, blockLen: r } = this, i = e.length;
 		for (let a = 0; a < i;) {
 			let o = Math.min(r - this.pos, i - a);
 			if (o === r) {
-				let t = Xs(e);
+				let t = tc(e);
 				for (; r <= i - a; a += r) this.process(t, a);
 			} else n.set(e.subarray(a, a + o), this.pos), this.pos += o, a += o, this.pos === r && (this.process(t, 0), this.pos = 0);
 		}
 		return this.length += e.length, this.roundClean(), this;
 	}
 	digestInto(e) {
-		Ks(this), qs(e, this), this.finished = !0;
+		Zs(this), Qs(e, this), this.finished = !0;
 		let { buffer: t, view: n, blockLen: r, isLE: i } = this, { pos: a } = this;
-		t[a++] = 128, Ys(this.buffer.subarray(a)), this.padOffset > r - a && (this.process(n, 0), a = 0);
+		t[a++] = 128, ec(this.buffer.subarray(a)), this.padOffset > r - a && (this.process(n, 0), a = 0);
 		for (let e = a; e < r; e++) t[e] = 0;
 		n.setBigUint64(r - 8, BigInt(this.length * 8), i), this.process(n, 0);
-		let o = Xs(e), s = this.outputLen;
+		let o = tc(e), s = this.outputLen;
 		if (s % 4) throw Error("_sha2: outputLen must be aligned to 32bit");
 		let c = s / 4, l = this.get();
 		if (c > l.length) throw Error("_sha2: outputLen bigger than state");
@@ -11897,7 +12122,7 @@ var mx = class {
 	clone() {
 		return this._cloneInto();
 	}
-}, hx = /* @__PURE__ */ Uint32Array.from([
+}, jx = /* @__PURE__ */ Uint32Array.from([
 	1779033703,
 	3144134277,
 	1013904242,
@@ -11906,7 +12131,7 @@ var mx = class {
 	2600822924,
 	528734635,
 	1541459225
-]), gx = /* @__PURE__ */ Uint32Array.from([
+]), Mx = /* @__PURE__ */ Uint32Array.from([
 	1116352408,
 	1899447441,
 	3049323471,
@@ -11971,7 +12196,7 @@ var mx = class {
 	2756734187,
 	3204031479,
 	3329325298
-]), _x = /* @__PURE__ */ new Uint32Array(64), vx = class extends mx {
+]), Nx = /* @__PURE__ */ new Uint32Array(64), Px = class extends Ax {
 	constructor(e) {
 		super(64, e, 8, !1);
 	}
@@ -11992,63 +12217,63 @@ var mx = class {
 		this.A = e | 0, this.B = t | 0, this.C = n | 0, this.D = r | 0, this.E = i | 0, this.F = a | 0, this.G = o | 0, this.H = s | 0;
 	}
 	process(e, t) {
-		for (let n = 0; n < 16; n++, t += 4) _x[n] = e.getUint32(t, !1);
+		for (let n = 0; n < 16; n++, t += 4) Nx[n] = e.getUint32(t, !1);
 		for (let e = 16; e < 64; e++) {
-			let t = _x[e - 15], n = _x[e - 2], r = Zs(t, 7) ^ Zs(t, 18) ^ t >>> 3, i = Zs(n, 17) ^ Zs(n, 19) ^ n >>> 10;
-			_x[e] = i + _x[e - 7] + r + _x[e - 16] | 0;
+			let t = Nx[e - 15], n = Nx[e - 2], r = nc(t, 7) ^ nc(t, 18) ^ t >>> 3, i = nc(n, 17) ^ nc(n, 19) ^ n >>> 10;
+			Nx[e] = i + Nx[e - 7] + r + Nx[e - 16] | 0;
 		}
 		let { A: n, B: r, C: i, D: a, E: o, F: s, G: c, H: l } = this;
 		for (let e = 0; e < 64; e++) {
-			let t = Zs(o, 6) ^ Zs(o, 11) ^ Zs(o, 25), u = l + t + fx(o, s, c) + gx[e] + _x[e] | 0, d = (Zs(n, 2) ^ Zs(n, 13) ^ Zs(n, 22)) + px(n, r, i) | 0;
+			let t = nc(o, 6) ^ nc(o, 11) ^ nc(o, 25), u = l + t + Ox(o, s, c) + Mx[e] + Nx[e] | 0, d = (nc(n, 2) ^ nc(n, 13) ^ nc(n, 22)) + kx(n, r, i) | 0;
 			l = c, c = s, s = o, o = a + u | 0, a = i, i = r, r = n, n = u + d | 0;
 		}
 		n = n + this.A | 0, r = r + this.B | 0, i = i + this.C | 0, a = a + this.D | 0, o = o + this.E | 0, s = s + this.F | 0, c = c + this.G | 0, l = l + this.H | 0, this.set(n, r, i, a, o, s, c, l);
 	}
 	roundClean() {
-		Ys(_x);
+		ec(Nx);
 	}
 	destroy() {
-		this.set(0, 0, 0, 0, 0, 0, 0, 0), Ys(this.buffer);
+		this.set(0, 0, 0, 0, 0, 0, 0, 0), ec(this.buffer);
 	}
-}, yx = class extends vx {
-	A = hx[0] | 0;
-	B = hx[1] | 0;
-	C = hx[2] | 0;
-	D = hx[3] | 0;
-	E = hx[4] | 0;
-	F = hx[5] | 0;
-	G = hx[6] | 0;
-	H = hx[7] | 0;
+}, Fx = class extends Px {
+	A = jx[0] | 0;
+	B = jx[1] | 0;
+	C = jx[2] | 0;
+	D = jx[3] | 0;
+	E = jx[4] | 0;
+	F = jx[5] | 0;
+	G = jx[6] | 0;
+	H = jx[7] | 0;
 	constructor() {
 		super(32);
 	}
-}, bx = /* @__PURE__ */ nc(() => new yx(), /* @__PURE__ */ rc(1)), { subtle: xx } = crypto, Sx = {
+}, Ix = /* @__PURE__ */ sc(() => new Fx(), /* @__PURE__ */ cc(1)), { subtle: Lx } = crypto, Rx = {
 	identify: 1,
 	identity: 2,
 	open: 3,
 	accept: 4,
 	data: 5,
 	reset: 6
-}, Cx = {
+}, zx = {
 	unknown: 1,
 	identity: 2,
 	version: 3,
 	refused: 4,
 	expired: 5,
 	busy: 6
-}, wx = 1, Tx = 204800, Ex = 7948800, Dx = 16, Ox = 25, kx = 16, Ax = (e, t) => v(`sotto ${e} 1 ${t}`), jx = b(0, 1);
-async function Mx(e, t, n) {
+}, Bx = 1, Vx = 204800, Hx = 7948800, Ux = 16, Wx = 25, Gx = 16, Kx = (e, t) => v(`sotto ${e} 1 ${t}`), qx = b(0, 1);
+async function Jx(e, t, n) {
 	let r = new T(t);
-	if (r.integer(1) !== Sx.identity) throw w();
+	if (r.integer(1) !== Rx.identity) throw w();
 	let i = r.bytes16(), a = r.integer(1);
 	if (a < 1 || a > 5) throw w();
 	let o = Array.from({ length: a }, () => r.bytes16()), s = r.bytes16();
 	r.end();
-	let c = await Es(o, e.roots, n);
+	let c = await js(o, e.roots, n);
 	if (!c?.names.includes(e.domain)) throw new l("untrusted", "certificate not trusted for the domain");
-	if (!await Cs(c, y(Ax(e.service, "identity"), jx, i), s)) throw new l("untrusted", "invalid identity signature");
+	if (!await Os(c, y(Kx(e.service, "identity"), qx, i), s)) throw new l("untrusted", "invalid identity signature");
 	let u = new T(i);
-	if (u.integer(1) !== wx) throw w();
+	if (u.integer(1) !== Bx) throw w();
 	let d = String.fromCharCode(...u.take(u.integer(1) + 1)), [f, p] = [u.integer(8), u.integer(8)], m = /* @__PURE__ */ new Map();
 	for (let e = u.integer(1); e > 0; e--) {
 		let e = u.integer(2);
@@ -12056,7 +12281,7 @@ async function Mx(e, t, n) {
 		m.set(e, u.bytes16());
 	}
 	if (u.end(), d !== e.domain) throw new l("untrusted", "identity is for a different domain");
-	if (n < f * 1e3 || n >= p * 1e3 || p - f > Ex) throw new l("stale", "identity out of date");
+	if (n < f * 1e3 || n >= p * 1e3 || p - f > Hx) throw new l("stale", "identity out of date");
 	return {
 		service: e.service,
 		domain: d,
@@ -12066,38 +12291,38 @@ async function Mx(e, t, n) {
 		chain: o
 	};
 }
-async function Nx(e) {
-	if (e.keys.has(1) && await Lc()) return {
+async function Yx(e) {
+	if (e.keys.has(1) && await Hc()) return {
 		suite: 1,
-		kem: Nc
+		kem: Rc
 	};
 	if (e.keys.has(2)) return {
 		suite: 2,
-		kem: Oc
+		kem: Nc
 	};
 	throw new l("untrusted", "no common cipher suite");
 }
-async function Px(e, t, n) {
-	let r = await n.generate(), i = y(b(Sx.open, 1), b(wx, 1), b(t, 2), e.hash), { enc: a, context: o } = await ks(n, Ds, e.keys.get(t), y(Ax(e.service, "open"), jx, i)), s = y(i, re(a), re(await o.seal(r.publicKey))), c = await o.export(`sotto ${e.service} 1 static`, 32);
+async function Xx(e, t, n) {
+	let r = await n.generate(), i = y(b(Rx.open, 1), b(Bx, 1), b(t, 2), e.hash), { enc: a, context: o } = await Ps(n, Ms, e.keys.get(t), y(Kx(e.service, "open"), qx, i)), s = y(i, re(a), re(await o.seal(r.publicKey))), c = await o.export(`sotto ${e.service} 1 static`, 32);
 	return {
 		frame: s,
-		finish: (t) => Fx(e.service, n, r, c, s, t)
+		finish: (t) => Zx(e.service, n, r, c, s, t)
 	};
 }
-async function Fx(e, t, n, r, i, a) {
+async function Zx(e, t, n, r, i, a) {
 	let o = new T(a);
-	if (o.integer(1) !== Sx.accept) throw w();
-	let s = o.take(Dx), c = o.bytes16(), u = o.take(32);
+	if (o.integer(1) !== Rx.accept) throw w();
+	let s = o.take(Ux), c = o.bytes16(), u = o.take(32);
 	o.end();
-	let d = await Ix(e, r, await (await As(t, Os, n, c, y(Ax(e, "accept"), jx, await ae(i), s))).export(`sotto ${e} 1 ephemeral`, 32), i, a.slice(0, -32));
+	let d = await Qx(e, r, await (await Fs(t, Ns, n, c, y(Kx(e, "accept"), qx, await ae(i), s))).export(`sotto ${e} 1 ephemeral`, 32), i, a.slice(0, -32));
 	if (!x(u, d.confirm)) throw new l("untrusted", "key confirmation failed");
-	return new Lx(e, s, d.binding, d.toService, d.toClient);
+	return new $x(e, s, d.binding, d.toService, d.toClient);
 }
-async function Ix(e, t, n, r, i) {
-	let a = [r, i].flatMap((e) => [b(e.length, 4), e]), o = await ae(y(Ax(e, "transcript"), jx, ...a)), s = cx(bx, n, t);
+async function Qx(e, t, n, r, i) {
+	let a = [r, i].flatMap((e) => [b(e.length, 4), e]), o = await ae(y(Kx(e, "transcript"), qx, ...a)), s = wx(Ix, n, t);
 	for (let e of [t, n]) e.fill(0);
-	let c = (t, n) => dx(bx, s, y(Ax(e, t), jx, o), n), l = async (e) => {
-		let t = c(`${e} key`, 32), n = await xx.importKey("raw", t, "AES-GCM", !1, ["encrypt", "decrypt"]);
+	let c = (t, n) => Dx(Ix, s, y(Kx(e, t), qx, o), n), l = async (e) => {
+		let t = c(`${e} key`, 32), n = await Lx.importKey("raw", t, "AES-GCM", !1, ["encrypt", "decrypt"]);
 		return t.fill(0), {
 			key: n,
 			iv: c(`${e} iv`, 12)
@@ -12110,7 +12335,7 @@ async function Ix(e, t, n, r, i) {
 	};
 	return s.fill(0), u;
 }
-var Lx = class {
+var $x = class {
 	id;
 	binding;
 	service;
@@ -12122,15 +12347,15 @@ var Lx = class {
 		this.service = e, this.id = t, this.binding = n, this.out = r, this.in = i;
 	}
 	async seal(e) {
-		let t = y(b(Sx.data, 1), this.id, b(this.sent++, 8));
-		if (t.length + e.length + kx > Tx) throw new l("too_large");
-		return y(t, new Uint8Array(await xx.encrypt(this.parameters(1, this.out, t), this.out.key, e)));
+		let t = y(b(Rx.data, 1), this.id, b(this.sent++, 8));
+		if (t.length + e.length + Gx > Vx) throw new l("too_large");
+		return y(t, new Uint8Array(await Lx.encrypt(this.parameters(1, this.out, t), this.out.key, e)));
 	}
 	async open(e) {
-		let t = e.slice(0, Ox);
-		if (!x(t, y(b(Sx.data, 1), this.id, b(this.came++, 8)))) throw w();
+		let t = e.slice(0, Wx);
+		if (!x(t, y(b(Rx.data, 1), this.id, b(this.came++, 8)))) throw w();
 		try {
-			return new Uint8Array(await xx.decrypt(this.parameters(2, this.in, t), this.in.key, e.slice(Ox)));
+			return new Uint8Array(await Lx.decrypt(this.parameters(2, this.in, t), this.in.key, e.slice(Wx)));
 		} catch {
 			throw w();
 		}
@@ -12142,21 +12367,21 @@ var Lx = class {
 		}), {
 			name: "AES-GCM",
 			iv: r,
-			additionalData: y(Ax(this.service, "frame"), jx, b(e, 1), n)
+			additionalData: y(Kx(this.service, "frame"), qx, b(e, 1), n)
 		};
 	}
 };
-function Rx(e) {
+function eS(e) {
 	let t = v(e), n = new Uint8Array(Math.ceil(t.length / 256) * 256).fill(32);
 	return n.set(t), n;
 }
 // src/lib/account/line.ts
-var zx = 2e4, Bx = 6e4, Vx = 33e5, Hx = class extends l {
+var tS = 2e4, nS = 6e4, rS = 33e5, iS = class extends l {
 	reason;
 	constructor(e) {
-		super(e === Cx.busy ? "busy" : e === Cx.version ? "unsupported_version" : "interrupted", `reset ${e}`), this.reason = e;
+		super(e === zx.busy ? "busy" : e === zx.version ? "unsupported_version" : "interrupted", `reset ${e}`), this.reason = e;
 	}
-}, Ux = class {
+}, aS = class {
 	socket;
 	queue = [];
 	wake = () => {};
@@ -12184,7 +12409,7 @@ var zx = 2e4, Bx = 6e4, Vx = 33e5, Hx = class extends l {
 	}
 	async expect(e) {
 		let t = await this.receive();
-		if (t[0] === Sx.reset) throw new Hx(t[t.length - 1] ?? 0);
+		if (t[0] === Rx.reset) throw new iS(t[t.length - 1] ?? 0);
 		if (t[0] !== e) throw new l("sealed", "unexpected frame type");
 		return t;
 	}
@@ -12195,7 +12420,7 @@ var zx = 2e4, Bx = 6e4, Vx = 33e5, Hx = class extends l {
 	close() {
 		this.socket.close();
 	}
-}, Wx = class {
+}, oS = class {
 	session;
 	since = Date.now();
 	received = 0;
@@ -12209,7 +12434,7 @@ var zx = 2e4, Bx = 6e4, Vx = 33e5, Hx = class extends l {
 		this.frames = e, this.session = t, this.id = n, this.read();
 	}
 	get usable() {
-		return !this.over && Date.now() - this.since < Vx;
+		return !this.over && Date.now() - this.since < rS;
 	}
 	ask(e) {
 		return new Promise((t, n) => {
@@ -12217,7 +12442,7 @@ var zx = 2e4, Bx = 6e4, Vx = 33e5, Hx = class extends l {
 			this.waiting.set(String(e[this.id]), {
 				resolve: t,
 				reject: n
-			}), clearTimeout(this.idle), this.sending = this.sending.then(async () => this.frames.send(await this.session.seal(Rx(JSON.stringify(e))))).catch((e) => this.end(e instanceof l ? e : new l("interrupted", String(e))));
+			}), clearTimeout(this.idle), this.sending = this.sending.then(async () => this.frames.send(await this.session.seal(eS(JSON.stringify(e))))).catch((e) => this.end(e instanceof l ? e : new l("interrupted", String(e))));
 		});
 	}
 	end(e) {
@@ -12228,14 +12453,14 @@ var zx = 2e4, Bx = 6e4, Vx = 33e5, Hx = class extends l {
 	async read() {
 		try {
 			for (;;) {
-				let e = await this.session.open(await this.frames.expect(Sx.data)), t = JSON.parse(new TextDecoder().decode(e)), n = String(t[this.id]);
-				this.received++, this.waiting.get(n)?.resolve(t), this.waiting.delete(n), this.waiting.size > 0 || (clearTimeout(this.idle), this.idle = setTimeout(() => this.end(new l("interrupted", "idle")), Bx));
+				let e = await this.session.open(await this.frames.expect(Rx.data)), t = JSON.parse(new TextDecoder().decode(e)), n = String(t[this.id]);
+				this.received++, this.waiting.get(n)?.resolve(t), this.waiting.delete(n), this.waiting.size > 0 || (clearTimeout(this.idle), this.idle = setTimeout(() => this.end(new l("interrupted", "idle")), nS));
 			}
 		} catch (e) {
 			this.end(e instanceof l ? e : new l("sealed", String(e)));
 		}
 	}
-}, Gx = class {
+}, sS = class {
 	way;
 	peer = null;
 	line = null;
@@ -12256,11 +12481,11 @@ var zx = 2e4, Bx = 6e4, Vx = 33e5, Hx = class extends l {
 		this.keepsAlive = !1, this.pending === 0 && this.close();
 	}
 	async sendRequest(e, t) {
-		let n = Date.now() + zx;
+		let n = Date.now() + tS;
 		for (let r = 0;; r++) {
-			let i = await qx(n, this.open()), a = i.received;
+			let i = await lS(n, this.open()), a = i.received;
 			try {
-				return await qx(n, i.ask(typeof e == "function" ? await e() : e));
+				return await lS(n, i.ask(typeof e == "function" ? await e() : e));
 			} catch (e) {
 				if (e instanceof l && e.code === "network" && i.received === a && i.end(new l("interrupted", "no response")), !t || r > 0 || !(e instanceof l) || e.code !== "interrupted") throw e;
 			}
@@ -12277,33 +12502,33 @@ var zx = 2e4, Bx = 6e4, Vx = 33e5, Hx = class extends l {
 		for (let e = 0;; e++) try {
 			return await this.handshake();
 		} catch (t) {
-			if (!(t instanceof Hx) || t.reason !== Cx.identity || e > 0) throw t;
+			if (!(t instanceof iS) || t.reason !== zx.identity || e > 0) throw t;
 			this.peer = null;
 		}
 	}
 	async handshake() {
 		let { url: e, protocol: t, trust: n, greet: r, id: i, connect: a = (e, t) => new WebSocket(e, t) } = this.way, o = a(e, t);
 		try {
-			let e = new Ux(o);
-			await qx(Date.now() + zx, e.opened()), (!this.peer || Date.now() >= this.peer.until) && (e.send(new Uint8Array([Sx.identify])), this.peer = await Mx(n, await e.expect(Sx.identity), Date.now()));
-			let { suite: t, kem: a } = await Nx(this.peer), s = await Px(this.peer, t, a);
+			let e = new aS(o);
+			await lS(Date.now() + tS, e.opened()), (!this.peer || Date.now() >= this.peer.until) && (e.send(new Uint8Array([Rx.identify])), this.peer = await Jx(n, await e.expect(Rx.identity), Date.now()));
+			let { suite: t, kem: a } = await Yx(this.peer), s = await Xx(this.peer, t, a);
 			e.send(s.frame);
-			let c = new Wx(e, await s.finish(await e.expect(Sx.accept)), i);
+			let c = new oS(e, await s.finish(await e.expect(Rx.accept)), i);
 			return await r?.(c), c;
 		} catch (e) {
 			throw o.close(), e;
 		}
 	}
 };
-async function Kx(e, t, n = (e, t) => new WebSocket(e, t)) {
-	let r = new Ux(n(e, t));
+async function cS(e, t, n = (e, t) => new WebSocket(e, t)) {
+	let r = new aS(n(e, t));
 	try {
-		return await qx(Date.now() + zx, r.opened().then(() => (r.send(new Uint8Array([Sx.identify])), r.expect(Sx.identity))));
+		return await lS(Date.now() + tS, r.opened().then(() => (r.send(new Uint8Array([Rx.identify])), r.expect(Rx.identity))));
 	} finally {
 		r.close();
 	}
 }
-async function qx(e, t) {
+async function lS(e, t) {
 	let n, r = new Promise((t, r) => {
 		n = setTimeout(() => r(new l("network", "request timed out")), Math.max(0, e - Date.now()));
 	});
@@ -12314,15 +12539,15 @@ async function qx(e, t) {
 	}
 }
 // src/lib/account/identity.ts
-function Jx(e) {
+function uS(e) {
 	return e.startsWith("b_");
 }
-var Yx = class extends l {}, Xx = class extends l {}, Zx = 6e4, Qx = 1500, $x = class {
+var dS = class extends l {}, fS = class extends l {}, pS = 6e4, mS = 1500, hS = class {
 	domain;
 	asking;
 	nonce = "";
 	constructor(e, t, n) {
-		this.domain = e.domain, this.asking = new Gx({
+		this.domain = e.domain, this.asking = new sS({
 			url: `${t.replace(/^http/, "ws")}/identity/${e.domain}`,
 			protocol: "sotto.identity.v1",
 			id: "id",
@@ -12334,11 +12559,11 @@ var Yx = class extends l {}, Xx = class extends l {}, Zx = 6e4, Qx = 1500, $x = 
 		});
 	}
 	async request(e, t, n = {}) {
-		for (let r = Date.now() + Zx;;) try {
+		for (let r = Date.now() + pS;;) try {
 			return await this.attemptRequest(e, t, n);
 		} catch (e) {
-			if (!(e instanceof Xx) || Date.now() >= r) throw e;
-			await new Promise((e) => setTimeout(e, Qx * (1 + Math.random())));
+			if (!(e instanceof fS) || Date.now() >= r) throw e;
+			await new Promise((e) => setTimeout(e, mS * (1 + Math.random())));
 		}
 	}
 	async attemptRequest(e, t, n) {
@@ -12348,9 +12573,9 @@ var Yx = class extends l {}, Xx = class extends l {}, Zx = 6e4, Qx = 1500, $x = 
 		if (s === "use_dpop_nonce" && o && n.device) {
 			let r = await this.send(e, t, n);
 			if (r.status < 400) return r.body;
-			throw eS(r);
+			throw gS(r);
 		}
-		throw eS({
+		throw gS({
 			status: r,
 			headers: i,
 			body: a
@@ -12364,16 +12589,16 @@ var Yx = class extends l {}, Xx = class extends l {}, Zx = 6e4, Qx = 1500, $x = 
 	}
 	async send(e, t, { body: n, device: r, token: i, once: a = !1 }) {
 		let o = {};
-		i && (o.authorization = `DPoP ${i}`), i && e === "POST" && (o["idempotency-key"] = El());
+		i && (o.authorization = `DPoP ${i}`), i && e === "POST" && (o["idempotency-key"] = Ml());
 		let s = await this.asking.ask(async () => {
-			let a = r && await Tl(r, {
+			let a = r && await jl(r, {
 				method: e,
 				url: `identity://${this.domain}${t}`,
 				...i ? { token: i } : {},
 				...this.nonce ? { nonce: this.nonce } : {}
 			});
 			return {
-				id: El(),
+				id: Ml(),
 				method: e,
 				path: t,
 				headers: {
@@ -12390,26 +12615,26 @@ var Yx = class extends l {}, Xx = class extends l {}, Zx = 6e4, Qx = 1500, $x = 
 		};
 	}
 };
-function eS({ headers: e, body: t }) {
+function gS({ headers: e, body: t }) {
 	let { type: n, code: r = "internal", detail: i = "" } = t ?? {};
-	return n === "/problems/device-unmanaged" ? new Yx(r, i) : n === "/problems/password-queue" ? new Xx(r, i) : new l(n === "/problems/sso-address-subject" ? "sso_address_subject" : r, i, 1e3 * (Number(e["retry-after"]) || 0));
+	return n === "/problems/device-unmanaged" ? new dS(r, i) : n === "/problems/password-queue" ? new fS(r, i) : new l(n === "/problems/sso-address-subject" ? "sso_address_subject" : r, i, 1e3 * (Number(e["retry-after"]) || 0));
 }
 // src/lib/account/issuer.ts
-var tS = 16, nS = ({ domain: e, roots: t }) => Promise.all(t.map(async (t) => S((await ae(y(v(e), b(0, 1), t))).subarray(0, tS))));
-async function rS(e) {
-	return (await nS(e)).join(".");
+var _S = 16, vS = ({ domain: e, roots: t }) => Promise.all(t.map(async (t) => S((await ae(y(v(e), b(0, 1), t))).subarray(0, _S))));
+async function yS(e) {
+	return (await vS(e)).join(".");
 }
-function iS(e) {
-	return aS(e, async (e, t) => t);
+function bS(e) {
+	return xS(e, async (e, t) => t);
 }
-async function aS({ known: e, pinned: t, expected: n, origin: r, connect: i }, a) {
-	let o = t ? "account" : n ? "fingerprint" : "server", s = o === "fingerprint" ? await oS(e, n) : e, c = new $x(s, r, i);
+async function xS({ known: e, pinned: t, expected: n, origin: r, connect: i }, a) {
+	let o = t ? "account" : n ? "fingerprint" : "server", s = o === "fingerprint" ? await SS(e, n) : e, c = new hS(s, r, i);
 	try {
 		let [, e = ""] = (await c.request("GET", "/v1/issuer")).split("."), { at: t, keys: n } = JSON.parse(new TextDecoder().decode(C(e))), r = Date.parse(t) - Date.now();
 		return await a(c, {
 			service: {
 				domain: s.domain,
-				fingerprint: await rS(s),
+				fingerprint: await yS(s),
 				basis: o
 			},
 			keys: n.map(C),
@@ -12419,8 +12644,8 @@ async function aS({ known: e, pinned: t, expected: n, origin: r, connect: i }, a
 		c.close();
 	}
 }
-async function oS(e, t) {
-	let n = await nS(e), r = e.roots.filter((e, r) => t.split(".").includes(n[r]));
+async function SS(e, t) {
+	let n = await vS(e), r = e.roots.filter((e, r) => t.split(".").includes(n[r]));
 	if (r.length === 0) throw new l("identity_changed", "the identity service does not have the expected fingerprint");
 	return {
 		domain: e.domain,
@@ -12428,12 +12653,12 @@ async function oS(e, t) {
 	};
 }
 // src/lib/account/trust.ts
-async function sS(e) {
-	let t = await cS(e);
+async function CS(e) {
+	let t = await wS(e);
 	if (t?.pin === "differs") throw new l("identity_changed");
 	return t?.service ?? null;
 }
-async function cS(e) {
+async function wS(e) {
 	let t;
 	try {
 		t = await e("/api/v1/identity", {
@@ -12446,15 +12671,15 @@ async function cS(e) {
 	}
 	if (t.status === 404) return null;
 	if (!t.ok) throw new l("network", `status ${t.status}`);
-	return lS(uS(await t.json().catch(() => null)), t.headers.get("sotto-identity-pins"));
+	return TS(ES(await t.json().catch(() => null)), t.headers.get("sotto-identity-pins"));
 }
-async function lS(e, t) {
+async function TS(e, t) {
 	if (!t || t === "none") return {
 		service: e,
 		pin: t ? "unset" : "absent",
 		pinned: []
 	};
-	let [, ...n] = await fS(e), r = e.roots.filter((r, i) => t.split(" ").includes(`${e.domain}/${n[i]}`)), i = t.split(/[ /]/);
+	let [, ...n] = await OS(e), r = e.roots.filter((r, i) => t.split(" ").includes(`${e.domain}/${n[i]}`)), i = t.split(/[ /]/);
 	return r.length > 0 ? {
 		service: {
 			...e,
@@ -12468,7 +12693,7 @@ async function lS(e, t) {
 		pinned: i
 	};
 }
-function uS(e) {
+function ES(e) {
 	let { domain: t, roots: n } = e ?? {};
 	if (typeof t != "string" || !Array.isArray(n) || n.length === 0) throw new l("internal", "no identity");
 	return {
@@ -12476,22 +12701,22 @@ function uS(e) {
 		roots: n.map((e) => C(String(e)))
 	};
 }
-function dS(e, t) {
+function DS(e, t) {
 	return e.domain === t.domain && e.roots.some((e) => t.roots.some((t) => x(e, t)));
 }
-async function fS({ domain: e, roots: t }) {
-	return [e, ...await Promise.all(t.map(async (e) => pS(await ae(e))))];
+async function OS({ domain: e, roots: t }) {
+	return [e, ...await Promise.all(t.map(async (e) => kS(await ae(e))))];
 }
-function pS(e) {
+function kS(e) {
 	return ie(e).toUpperCase().replace(/..(?=.)/g, "$&:");
 }
 // src/lib/account/kmstrust.ts
-async function mS(e, t) {
-	let n = await aS(e, async (e, { service: t, clockOffsetMs: n }) => {
+async function AS(e, t) {
+	let n = await xS(e, async (e, { service: t, clockOffsetMs: n }) => {
 		let r = `connector@${t.domain}.bot.invalid`, { kms: i } = await e.request("GET", `/v1/bootstrap?email=${encodeURIComponent(r)}`);
 		if (!i) throw new l("no_keys");
 		return {
-			...uS(i),
+			...ES(i),
 			service: t,
 			clockOffsetMs: n,
 			chain: []
@@ -12499,10 +12724,10 @@ async function mS(e, t) {
 	});
 	if (!t) return n;
 	try {
-		let t = await Kx(`${e.origin.replace(/^http/, "ws")}/kms/${n.domain}`, "sotto.kms.v1", e.connect);
+		let t = await cS(`${e.origin.replace(/^http/, "ws")}/kms/${n.domain}`, "sotto.kms.v1", e.connect);
 		return {
 			...n,
-			chain: (await Mx({
+			chain: (await Jx({
 				service: "kms",
 				domain: n.domain,
 				roots: n.roots
@@ -12513,9 +12738,9 @@ async function mS(e, t) {
 	}
 }
 // sdk/src/identity.ts
-function hS(e, t) {
+function jS(e, t) {
 	let { origin: n } = new URL(e), r = async () => {
-		let e = await sS((e, t) => fetch(n + String(e), t));
+		let e = await CS((e, t) => fetch(n + String(e), t));
 		if (!e) throw new l("no_accounts");
 		return {
 			known: e,
@@ -12526,15 +12751,15 @@ function hS(e, t) {
 	};
 	return {
 		prove: async () => null,
-		fetchIssuer: async () => iS(await r()),
-		fetchKmsTrust: async (e) => mS(await r(), e)
+		fetchIssuer: async () => bS(await r()),
+		fetchKmsTrust: async (e) => AS(await r(), e)
 	};
 }
-function gS(e, t) {
+function MS(e, t) {
 	if (!(e instanceof MediaStreamTrack) || e.kind !== t || e.readyState !== "live") throw TypeError(`want a live ${t} MediaStreamTrack`);
 }
-function _S(e, t = e) {
-	if (e.readyState === "ended") throw new Fe("missing", "the track has ended");
+function NS(e, t = e) {
+	if (e.readyState === "ended") throw new Le("missing", "the track has ended");
 	let n = e.clone();
 	n.enabled = !0;
 	let r = setInterval(() => {
@@ -12546,7 +12771,7 @@ function _S(e, t = e) {
 	}, 100);
 	return n;
 }
-var vS = class extends Le {
+var PS = class extends ze {
 	supplied = /* @__PURE__ */ new Map();
 	processors = /* @__PURE__ */ new Map();
 	async open(e, t = !1) {
@@ -12559,13 +12784,13 @@ var vS = class extends Le {
 	async acquireDevice(e, t, n) {
 		let r = this.supplied.get(e)?.[0];
 		return r ? {
-			device: _S(r),
+			device: NS(r),
 			problem: ""
 		} : super.acquireDevice(e, t, n);
 	}
 	async acquireScreen() {
 		let e = this.supplied.get("screen")?.filter(({ kind: e, readyState: t, enabled: n }) => e === "video" || t === "live" && n);
-		return e ? new MediaStream(e.map((e) => _S(e))) : super.acquireScreen();
+		return e ? new MediaStream(e.map((e) => NS(e))) : super.acquireScreen();
 	}
 	async applyEffects(e, t, n) {
 		let r = this.processors.get(e);
@@ -12577,8 +12802,8 @@ var vS = class extends Le {
 		return n.addEventListener("abort", () => i.abort()), this.awaitEffect(t, n, async () => {
 			try {
 				let e = await r(t, i.signal);
-				gS(e, t.kind);
-				let n = _S(e, t);
+				MS(e, t.kind);
+				let n = NS(e, t);
 				return i.signal.addEventListener("abort", () => n.stop()), {
 					track: n,
 					stop: () => i.abort()
@@ -12587,31 +12812,31 @@ var vS = class extends Le {
 				throw i.abort(), n.aborted || reportError(e), e;
 			}
 		}).catch((e) => {
-			throw new Fe("processor", e);
+			throw new Le("processor", e);
 		});
 	}
 };
 // sdk/src/origin.ts
-function yS(e) {
+function FS(e) {
 	return (t) => {
 		throw globalThis.WebSocket ? !(t instanceof l) || t.code !== "network" || t.retryAfterMs > 0 || !globalThis.location ? t : new l("network", `cannot connect to ${e}: check that its setting server.embedders lists "${location.origin}", that it is reachable, and that this browser trusts its certificate`) : new l("network", "there is no WebSocket: use Node.js 22, or node --experimental-websocket");
 	};
 }
 // src/lib/meeting/speakerpool.ts
-var bS = 8, xS = [], SS = /* @__PURE__ */ new Set(), CS = () => xS.shift() ?? document.createElement("audio");
-function wS(e) {
-	if (He() === "safari" && Ue()) {
-		for (; e && xS.length < bS;) xS.push(document.createElement("audio"));
-		for (let t of [...SS, ...xS]) t.sinkId !== e && t.setSinkId(e).catch(() => void 0);
+var IS = 8, LS = [], RS = /* @__PURE__ */ new Set(), zS = () => LS.shift() ?? document.createElement("audio");
+function BS(e) {
+	if (We() === "safari" && Ge()) {
+		for (; e && LS.length < IS;) LS.push(document.createElement("audio"));
+		for (let t of [...RS, ...LS]) t.sinkId !== e && t.setSinkId(e).catch(() => void 0);
 	}
 }
-Zy(() => wS(De("speaker")));
+pb(() => BS(ke("speaker")));
 // src/lib/meeting/audio.ts
-var TS = [
+var VS = [
 	523.25,
 	659.25,
 	783.99
-], ES = 1400, DS = 1e3, OS = class {
+], HS = 1400, US = 1e3, WS = class {
 	holder;
 	sinks = /* @__PURE__ */ new Map();
 	tracks = /* @__PURE__ */ new WeakMap();
@@ -12621,7 +12846,7 @@ var TS = [
 		this.holder = e, this.blocked = t;
 	}
 	sync(e) {
-		for (let [t, n] of this.sinks) e.has(t) || (this.tracks.delete(n), SS.delete(n), n.srcObject = null, n.remove(), this.sinks.delete(t));
+		for (let [t, n] of this.sinks) e.has(t) || (this.tracks.delete(n), RS.delete(n), n.srcObject = null, n.remove(), this.sinks.delete(t));
 		for (let [t, n] of e) {
 			let e = this.sinks.get(t) ?? this.add(t);
 			this.tracks.get(e) !== n && this.attachTrack(e, n);
@@ -12636,49 +12861,49 @@ var TS = [
 		for (let t of this.sinks.values()) t.muted = e;
 	}
 	async selectSpeaker(e) {
-		wS(e), Ue() && await document.createElement("audio").setSinkId(e), Oe("speaker", e), await Promise.all([...this.sinks.values()].map((e) => AS(e)));
+		BS(e), Ge() && await document.createElement("audio").setSinkId(e), Ae("speaker", e), await Promise.all([...this.sinks.values()].map((e) => KS(e)));
 	}
 	async updateSpeaker() {
-		let e = (await We()).speaker.some((e) => e.id === De("speaker"));
-		await Promise.all([...this.sinks.values()].map((t) => AS(t, e)));
+		let e = (await Ke()).speaker.some((e) => e.id === ke("speaker"));
+		await Promise.all([...this.sinks.values()].map((t) => KS(t, e)));
 	}
-	async chime(e = TS) {
-		let t = new AudioContext(), n = t.createMediaStreamDestination(), r = CS();
-		await AS(r);
+	async chime(e = VS) {
+		let t = new AudioContext(), n = t.createMediaStreamDestination(), r = zS();
+		await KS(r);
 		let i = t.currentTime + .05;
 		e.forEach((e, r) => {
 			let a = t.createOscillator(), o = t.createGain(), s = i + r * .18;
 			a.frequency.value = e, o.gain.setValueAtTime(0, s), o.gain.linearRampToValueAtTime(.22, s + .02), o.gain.exponentialRampToValueAtTime(.001, s + .9), a.connect(o).connect(n), a.start(s), a.stop(s + .9);
-		}), r.srcObject = n.stream, await r.play().catch(() => void 0), await new Promise((e) => setTimeout(e, ES)), r.srcObject = null, await t.close();
+		}), r.srcObject = n.stream, await r.play().catch(() => void 0), await new Promise((e) => setTimeout(e, HS)), r.srcObject = null, await t.close();
 	}
 	add(e) {
-		let t = CS();
-		return SS.add(t), t.onpause = () => this.replayLater(t), t.onplaying = () => [...this.sinks.values()].some(({ paused: e }) => e) || this.blocked(!1), t.autoplay = !0, t.muted = this.muted, t.dataset.mid = e, this.holder.append(t), this.sinks.set(e, t), t;
+		let t = zS();
+		return RS.add(t), t.onpause = () => this.replayLater(t), t.onplaying = () => [...this.sinks.values()].some(({ paused: e }) => e) || this.blocked(!1), t.autoplay = !0, t.muted = this.muted, t.dataset.mid = e, this.holder.append(t), this.sinks.set(e, t), t;
 	}
 	async attachTrack(e, t) {
-		this.tracks.set(e, t), await AS(e), this.tracks.get(e) === t && (e.srcObject = new MediaStream([t]), this.play(e));
+		this.tracks.set(e, t), await KS(e), this.tracks.get(e) === t && (e.srcObject = new MediaStream([t]), this.play(e));
 	}
 	replayLater(e) {
 		setTimeout(() => {
 			e.paused && this.tracks.get(e)?.readyState === "live" && (document.hidden || this.play(e), e.paused && this.replayLater(e));
-		}, DS);
+		}, US);
 	}
 	play(e) {
 		e.play().catch((e) => {
 			e instanceof DOMException && e.name === "NotAllowedError" && this.blocked(!0);
 		});
 	}
-}, kS = /* @__PURE__ */ new WeakMap();
-async function AS(e, t = !0) {
-	if (!Ue()) return;
-	let n = Promise.resolve(kS.get(e)).then(() => {
-		let n = t ? De("speaker") : "";
+}, GS = /* @__PURE__ */ new WeakMap();
+async function KS(e, t = !0) {
+	if (!Ge()) return;
+	let n = Promise.resolve(GS.get(e)).then(() => {
+		let n = t ? ke("speaker") : "";
 		return n === e.sinkId ? void 0 : e.setSinkId(n);
 	}).catch(() => void 0);
-	kS.set(e, n), await n, kS.get(e) !== n && await kS.get(e);
+	GS.set(e, n), await n, GS.get(e) !== n && await GS.get(e);
 }
 // sdk/src/playback.ts
-var jS = (e, t) => `${e}/${t}`, MS = class extends OS {
+var qS = (e, t) => `${e}/${t}`, JS = class extends WS {
 	volumes = /* @__PURE__ */ new Map();
 	container;
 	store;
@@ -12692,23 +12917,23 @@ var jS = (e, t) => `${e}/${t}`, MS = class extends OS {
 		super.sync(e), this.volumes.size > 0 && this.applyVolumes();
 	}
 	applyVolumes() {
-		let { slots: e, people: t } = this.store.get(), n = new Map(t.flatMap(({ id: e, tracks: t }) => t.map((t) => [t.id, jS(e, t.source)])));
+		let { slots: e, people: t } = this.store.get(), n = new Map(t.flatMap(({ id: e, tracks: t }) => t.map((t) => [t.id, qS(e, t.source)])));
 		for (let t of this.container.querySelectorAll("audio")) {
 			let r = e.find(({ mid: e }) => e === t.dataset.mid)?.track ?? "", i = this.volumes.get(n.get(r) ?? "") ?? 1;
 			t.volume = i, t.muted = i === 0;
 		}
 	}
-}, NS = 6e4, PS = 2e3, FS = /* @__PURE__ */ new Set([
+}, YS = 6e4, XS = 2e3, ZS = /* @__PURE__ */ new Set([
 	"bad_request",
 	"forbidden",
 	"not_found",
 	"connector_uncertified"
-]), IS = {
+]), QS = {
 	off: "the server has no recording connector; it needs the program sotto with recording.enabled",
 	unapproved: "the recording connector has not been approved; see `sotto kms approve`",
 	unencrypted: "the meeting is not end-to-end encrypted"
 };
-function LS(e) {
+function $S(e) {
 	let [, t, n] = /^rk_([0-9a-f-]{36})\.([\w-]{43})$/.exec(e) ?? [];
 	if (!t || !n) throw TypeError("the key must be one from createRecordingKey of the server entry");
 	return {
@@ -12716,7 +12941,7 @@ function LS(e) {
 		fileKey: Uint8Array.from(atob(n.replaceAll("-", "+").replaceAll("_", "/")), (e) => e.charCodeAt(0))
 	};
 }
-var RS = class {
+var eC = class {
 	store;
 	room;
 	attempt = null;
@@ -12724,7 +12949,7 @@ var RS = class {
 		this.store = e, this.room = t, e.subscribe(() => this.followRecorder());
 	}
 	async start(e) {
-		let t = LS(e);
+		let t = $S(e);
 		if (this.attempt) throw new l("conflict", "this client is already recording");
 		let n;
 		await new Promise((e, r) => {
@@ -12736,8 +12961,8 @@ var RS = class {
 				resolve: e,
 				reject: r
 			};
-			n = setTimeout(() => this.abandon(i, new l("unavailable", "the recording did not start within a minute")), NS), this.room.startRecording(!0).then((e) => {
-				e && this.finish(i, new l("unavailable", IS[e] ?? "the recording connector does not respond"));
+			n = setTimeout(() => this.abandon(i, new l("unavailable", "the recording did not start within a minute")), YS), this.room.startRecording(!0).then((e) => {
+				e && this.finish(i, new l("unavailable", QS[e] ?? "the recording connector does not respond"));
 			}, (e) => this.finish(i, e));
 		}).finally(() => clearTimeout(n));
 	}
@@ -12746,31 +12971,40 @@ var RS = class {
 		await this.room.stopRecording(), e && this.finish(e, new l("interrupted", "the recording was stopped"));
 	}
 	followRecorder() {
-		let { attempt: e } = this;
-		if (!e) return;
-		let { me: t, screen: n, encryption: r, recording: i } = this.store.get();
-		if (n !== "meeting" || e.hasStarted && !i.active) return this.finish(e, new l("interrupted", "the recording has ended"));
-		e.hasStarted = i.active, e.hasStarted && e.hasKey && e.resolve();
-		let a = r.members.find((e) => rn(e) && e.connector?.admittedBy === t)?.participant ?? "";
-		a !== e.connector && (e.connector = a, a && this.deliverKey(e, a));
+		let { me: e, screen: t, encryption: n, recording: r } = this.store.get(), i = t === "meeting" && r.active ? this.room.recordingKey : null;
+		i && (this.attempt ??= {
+			id: i.id,
+			fileKey: new Uint8Array(i.fileKey),
+			connector: "",
+			hasKey: !1,
+			hasStarted: !0,
+			resolve() {},
+			reject() {}
+		});
+		let { attempt: a } = this;
+		if (!a) return;
+		if (t !== "meeting" || a.hasStarted && !r.active) return this.finish(a, new l("interrupted", "the recording has ended"));
+		a.hasStarted = r.active, a.hasStarted && a.hasKey && a.resolve();
+		let o = n.members.find((t) => cn(t) && t.connector?.admittedBy === e)?.participant ?? "";
+		o !== a.connector && (a.connector = o, o && this.deliverKey(a, o));
 	}
 	async deliverKey(e, t) {
 		for (; this.attempt === e && e.connector === t;) try {
 			return await this.room.sendFileKey(t, e.id, e.fileKey), e.hasKey = !0, this.followRecorder();
 		} catch (t) {
-			if (FS.has(u(t).code)) return this.abandon(e, t);
-			await new Promise((e) => setTimeout(e, PS));
+			if (ZS.has(u(t).code)) return this.abandon(e, t);
+			await new Promise((e) => setTimeout(e, XS));
 		}
 	}
 	abandon(e, t) {
 		this.attempt === e && this.room.stopRecording().catch(() => void 0), this.finish(e, t);
 	}
 	finish(e, t) {
-		this.attempt === e && (this.attempt = null), e.fileKey.fill(0), e.reject(t);
+		this.attempt === e && (this.attempt = this.room.recordingKey = null), e.fileKey.fill(0), e.reject(t);
 	}
 };
 // sdk/src/trackstats.ts
-function zS(e, t) {
+function tC(e, t) {
 	let n = (...e) => [...t.values()].filter(({ type: t }) => e.includes(t)), r = (e, t) => Math.max(0, ...e.map((e) => Number(e[t] ?? 0))), i = (t, n) => {
 		let r = e.get(t.id);
 		return r && Math.max(0, Number(t[n]) - Number(r[n])) * 1e3 / (t.timestamp - r.timestamp) || 0;
@@ -12789,7 +13023,7 @@ function zS(e, t) {
 		audioLevel: r(n("inbound-rtp", "media-source"), "audioLevel")
 	};
 }
-function BS(e, t) {
+function nC(e, t) {
 	if ([...t.values()].some((e) => e.type === "media-source" && "audioLevel" in e) || !("replaceTrack" in e) || e.track?.kind !== "audio") return null;
 	let n = new AudioContext(), r = new AnalyserNode(n, { fftSize: 8192 }), i = n.createMediaStreamSource(new MediaStream([e.track]));
 	return i.connect(r), () => {
@@ -12798,15 +13032,15 @@ function BS(e, t) {
 	};
 }
 // sdk/src/tracks.ts
-var VS = [
+var rC = [
 	"microphone",
 	"camera",
 	"screen"
-], HS = 1e3;
-function US(e, t = [...VS, "screen-audio"]) {
+], iC = 1e3;
+function aC(e, t = [...rC, "screen-audio"]) {
 	if (!t.includes(e)) throw TypeError(`source ${e}: want one of ${t.join(", ")}`);
 }
-var WS = class {
+var oC = class {
 	parts;
 	subscriptions = /* @__PURE__ */ new Map();
 	subscribing = Promise.resolve();
@@ -12815,45 +13049,45 @@ var WS = class {
 	}
 	async publish(e, t, n) {
 		let { store: r, media: i, publishing: a } = this.parts;
-		US(e, n ? ["screen"] : VS), gS(t, e === "microphone" ? "audio" : "video"), n && gS(n, "audio");
-		for (let t of n ? [e, "screen-audio"] : [e]) if (!Ye(r.get(), t)) throw new l("forbidden", `the token does not allow the source ${t}`);
+		aC(e, n ? ["screen"] : rC), MS(t, e === "microphone" ? "audio" : "video"), n && MS(n, "audio");
+		for (let t of n ? [e, "screen-audio"] : [e]) if (!Ze(r.get(), t)) throw new l("forbidden", `the token does not allow the source ${t}`);
 		let o = n ? [t, n] : [t];
 		if (i.supplied.set(e, o), this.closeSource(e), this.followTracks(e, t, o), e !== "screen" && t.enabled || await a.set(e, !1), t.enabled && (i.supplied.get(e) === o && await a.set(e, !0), !r.get().own[e].on)) throw new l("interrupted", `the source ${e} was turned off or refused`);
 	}
 	async unpublish(e) {
-		US(e, VS), this.parts.media.supplied.delete(e), this.closeSource(e), await this.parts.publishing.set(e, !1);
+		aC(e, rC), this.parts.media.supplied.delete(e), this.closeSource(e), await this.parts.publishing.set(e, !1);
 	}
 	async setProcessor(e, t) {
-		US(e, ["microphone", "camera"]), t ? this.parts.media.processors.set(e, t) : this.parts.media.processors.delete(e), await this.parts.publishing.reopen(e);
+		aC(e, ["microphone", "camera"]), t ? this.parts.media.processors.set(e, t) : this.parts.media.processors.delete(e), await this.parts.publishing.reopen(e);
 	}
 	async setSubscribed(e, t, n) {
 		let { store: r, room: i } = this.parts;
-		if (US(t), n && !Ye(r.get(), "subscribe")) throw new l("forbidden", "the token does not allow subscribing");
+		if (aC(t), n && !Ze(r.get(), "subscribe")) throw new l("forbidden", "the token does not allow subscribing");
 		let a = this.subscribing.then(async () => {
-			this.subscriptions.set(jS(e, t), n), i.subscribe();
+			this.subscriptions.set(qS(e, t), n), i.subscribe();
 			let r = this.findTrackId(e, t);
 			!n && r && i.peer && await i.ask("unsubscribe", { tracks: [r] });
 		});
 		this.subscribing = a.catch(() => void 0), await a;
 	}
 	setVolume(e, t, n) {
-		if (US(t, ["microphone", "screen-audio"]), !(n >= 0 && n <= 1)) throw RangeError("the volume must be from 0 to 1");
-		this.parts.playback.volumes.set(jS(e, t), n), this.parts.playback.applyVolumes();
+		if (aC(t, ["microphone", "screen-audio"]), !(n >= 0 && n <= 1)) throw RangeError("the volume must be from 0 to 1");
+		this.parts.playback.volumes.set(qS(e, t), n), this.parts.playback.applyVolumes();
 	}
 	async measure(e, t) {
-		US(t);
+		aC(t);
 		let n = this.findCarrier(e, t);
 		if (!n) return null;
-		let r = await n.getStats(), i = BS(n, r);
-		await new Promise((e) => setTimeout(e, HS));
-		let a = i?.(), o = n === this.findCarrier(e, t) ? zS(r, await n.getStats()) : null;
+		let r = await n.getStats(), i = nC(n, r);
+		await new Promise((e) => setTimeout(e, iC));
+		let a = i?.(), o = n === this.findCarrier(e, t) ? tC(r, await n.getStats()) : null;
 		return o && {
 			...o,
 			audioLevel: a ?? o.audioLevel
 		};
 	}
 	listSubscribed(e) {
-		let t = Ye(e, "subscribe") ? e.people.filter(({ id: t }) => t !== e.me) : [], n = (e, t) => this.subscriptions.get(jS(e, t)) ?? this.parts.autoSubscribe;
+		let t = Ze(e, "subscribe") ? e.people.filter(({ id: t }) => t !== e.me) : [], n = (e, t) => this.subscriptions.get(qS(e, t)) ?? this.parts.autoSubscribe;
 		return t.flatMap(({ id: e, tracks: t }) => t.filter(({ source: t }) => n(e, t))).map(({ id: e }) => e);
 	}
 	wantsAll() {
@@ -12889,11 +13123,11 @@ var WS = class {
 	}
 };
 // sdk/src/meeting.ts
-async function GS(e) {
-	let t = new KS(e);
+async function sC(e) {
+	let t = new cC(e);
 	return await t.join(), t;
 }
-var KS = class {
+var cC = class {
 	tracks;
 	data;
 	captions;
@@ -12918,7 +13152,7 @@ var KS = class {
 			microphone: r,
 			camera: i
 		}, this.server = e;
-		let { get: f, subscribe: p, dispatch: m } = $y(On(n, "en"), kn);
+		let { get: f, subscribe: p, dispatch: m } = hb(Mn(n, "en"), Nn);
 		this.store = {
 			get: f,
 			subscribe: p,
@@ -12926,11 +13160,11 @@ var KS = class {
 		}, m({
 			type: "encryption",
 			update: { set: { pin: c ?? "" } }
-		}), this.media = new vS((e) => void this.tracks.handleEnded(e));
+		}), this.media = new PS((e) => void this.tracks.handleEnded(e));
 		let h = navigator.mediaCapabilities;
-		this.publishing = new tt(this.store, this.media, {
+		this.publishing = new rt(this.store, this.media, {
 			codec: s,
-			scalability: Xy(s, h?.encodingInfo.bind(h)),
+			scalability: fb(s, h?.encodingInfo.bind(h)),
 			failed: (e, t) => this.emit("problem", {
 				source: e,
 				problem: t
@@ -12940,15 +13174,15 @@ var KS = class {
 				problem: t
 			}),
 			refused: (e) => reportError(e)
-		}), gt(this.store, this.publishing), this.speakers.hidden = !0, this.sinks = new MS(this.speakers, this.store), this.stay = new Jy(this.store, this.publishing, this.sinks, {
-			socket: ke(e),
+		}), vt(this.store, this.publishing), this.speakers.hidden = !0, this.sinks = new JS(this.speakers, this.store), this.stay = new ub(this.store, this.publishing, this.sinks, {
+			socket: je(e),
 			client: "sdk/1",
 			asksConsent: l,
-			identity: hS(e, u),
+			identity: jS(e, u),
 			token: async () => typeof t == "function" ? t() : t,
 			pass: () => this.pass,
 			keep: (e, t) => {
-				this.pass = t;
+				t !== this.pass && this.emit("rejoinToken", this.pass = t);
 			},
 			selectTracks: (e) => this.tracks.listSubscribed(e),
 			wantsAllTracks: () => this.tracks.wantsAll(),
@@ -12957,33 +13191,35 @@ var KS = class {
 				observeEpochs: () => this.channels.startSession()
 			}
 		}, {
-			...My,
+			...Jy,
 			recordingOver: (e) => this.emit("recordingEnded", { reason: e || "stopped" })
-		}), this.tracks = new WS({
+		}), this.tracks = new oC({
 			store: this.store,
 			room: this.stay,
 			media: this.media,
 			publishing: this.publishing,
 			playback: this.sinks,
 			autoSubscribe: o
-		}), this.captions = new Db({
+		}), this.captions = new Hb({
 			store: this.store,
 			room: this.stay,
 			publishing: this.publishing
-		}), this.recorder = new RS(this.store, this.stay), this.channels = new ax(this.store, this.stay, a), this.data = new Zb(this.channels), p((e) => {
-			this.draw(e), lb(e.screen === "meeting"), this.emit("change", this);
+		}), this.recorder = new eC(this.store, this.stay), this.channels = new xx(this.store, this.stay, a), this.data = new fx(this.channels), p((e) => {
+			this.draw(e), wb(e.screen === "meeting"), this.emit("change", this);
 		});
 	}
 	join() {
 		return this.joining ??= this.enter();
 	}
 	async enter() {
-		this.sizes = new rb((e) => this.stay.showing(e)), this.life = new AbortController();
+		this.sizes = new vb((e) => this.stay.showing(e)), this.life = new AbortController();
 		let { signal: e } = this.life;
-		Qy(() => this.stay.checkConnection(), e), addEventListener("online", () => this.stay.networkChanged(), { signal: e }), addEventListener("pagehide", () => this.leave(), { signal: e }), navigator.mediaDevices?.addEventListener("devicechange", () => void this.sinks.updateSpeaker(), { signal: e }), document.body.append(this.speakers), this.publishing.applyToken("");
+		mb(() => this.stay.checkConnection(), e), addEventListener("online", () => this.stay.networkChanged(), { signal: e }), addEventListener("pagehide", () => {
+			this.stay.leave(!0), this.leave();
+		}, { signal: e }), navigator.mediaDevices?.addEventListener("devicechange", () => void this.sinks.updateSpeaker(), { signal: e }), document.body.append(this.speakers), this.publishing.applyToken("");
 		for (let e of ["microphone", "camera"]) this.wished[e] && this.set(e, !0);
 		try {
-			await this.stay.enter().catch(yS(this.server));
+			await this.stay.enter().catch(FS(this.server));
 		} catch (t) {
 			throw e.aborted || this.store.dispatch({
 				type: "over",
@@ -13041,10 +13277,10 @@ var KS = class {
 		return this.store.get().role;
 	}
 	get participants() {
-		return yn(this.store.get());
+		return Cn(this.store.get());
 	}
 	get people() {
-		return Vn(this.store.get());
+		return Gn(this.store.get());
 	}
 	get knocks() {
 		return this.store.get().knocks;
@@ -13059,7 +13295,7 @@ var KS = class {
 		return this.stay.stats;
 	}
 	get connection() {
-		return JS(this.store.get());
+		return uC(this.store.get());
 	}
 	get encryption() {
 		return this.store.get().encryption;
@@ -13072,16 +13308,16 @@ var KS = class {
 		return this.store.get().own;
 	}
 	set(e, t) {
-		return t && !Ye(this.store.get(), e) ? Promise.reject(new l("forbidden", `the token does not allow the source ${e}`)) : this.publishing.set(e, t);
+		return t && !Ze(this.store.get(), e) ? Promise.reject(new l("forbidden", `the token does not allow the source ${e}`)) : this.publishing.set(e, t);
 	}
 	devices() {
-		return We();
+		return Ke();
 	}
 	async use(e, { id: t }) {
 		e === "speaker" ? await this.sinks.selectSpeaker(t).catch((e) => reportError(e)) : await this.publishing.selectDevice(e, t);
 	}
 	show(e, t, n = "camera") {
-		let r = qS(t, n), i = new eb(e, (t) => {
+		let r = lC(t, n), i = new gb(e, (t) => {
 			e.style.visibility = t ? "" : "hidden";
 		});
 		return e.style.visibility = "hidden", this.pictures.get(r)?.show("", null), this.pictures.set(r, i), t !== this.me && this.sizes?.watch(r, e, e, !1), this.draw(this.store.get()), () => {
@@ -13089,7 +13325,7 @@ var KS = class {
 		};
 	}
 	track(e, t = "camera") {
-		return this.find(Wn(this.store.get()), qS(e, t))?.track ?? null;
+		return this.find(Jn(this.store.get()), lC(e, t))?.track ?? null;
 	}
 	agree(e) {
 		this.stay.sendConsent.agree(e);
@@ -13116,7 +13352,7 @@ var KS = class {
 		let n = this.store.get();
 		t(e);
 		let r = this.store.get();
-		this.channels.handleAction(e), e.type === "event" && e.event.type !== "lobby" && this.emit(e.event.type, e.event), n.lobby !== r.lobby && this.emit("lobby", r.lobby), (n.link !== r.link || n.media !== r.media) && this.emit("connection", JS(r)), n.soundBlocked !== r.soundBlocked && this.emit("soundBlocked", r.soundBlocked), n.encryption.mode !== r.encryption.mode && r.screen === "meeting" && this.emit("encryptionMode", r.encryption);
+		this.channels.handleAction(e), e.type === "event" && e.event.type !== "lobby" && this.emit(e.event.type, e.event), n.lobby !== r.lobby && this.emit("lobby", r.lobby), (n.link !== r.link || n.media !== r.media) && this.emit("connection", uC(r)), n.soundBlocked !== r.soundBlocked && this.emit("soundBlocked", r.soundBlocked), n.encryption.mode !== r.encryption.mode && r.screen === "meeting" && this.emit("encryptionMode", r.encryption);
 		for (let e of r.encryption.alarms) n.encryption.alarms.includes(e) || this.emit("encryptionAlarm", e);
 		if (e.type === "consent" && (n.consent.pending !== r.consent.pending || n.consent.adding !== r.consent.adding) && this.emit("consent", this.pendingConsent), n.encryption.keyHolders !== r.encryption.keyHolders) {
 			let e = new Set(n.encryption.keyHolders.map((e) => e.participant));
@@ -13136,16 +13372,16 @@ var KS = class {
 		for (let n of this.listeners.get(e) ?? []) queueMicrotask(() => n(t));
 	}
 	draw(e) {
-		let t = Wn(e);
-		for (let [n, r] of this.pictures) {
-			let i = this.find(t, n);
-			r.show(tb(i?.of ?? "", e.encryption), i?.track ?? null);
+		let t = Jn(e);
+		for (let [e, n] of this.pictures) {
+			let r = this.find(t, e);
+			n.show(r?.of ?? "", r?.track ?? null);
 		}
 	}
 	find(e, t) {
 		let n = e.find((e) => e.key === t);
 		if (!n?.video) return null;
-		let r = n.self ? this.media.track("camera") : n.mid ? this.stay.peer?.receiver(n.mid) ?? null : null;
+		let r = n.self ? this.media.track("camera") : this.stay.findVideo(n);
 		return {
 			of: n.video,
 			track: r
@@ -13153,35 +13389,35 @@ var KS = class {
 	}
 };
 for (let [e, { prototype: t }] of Object.entries({
-	Meeting: KS,
-	Tracks: WS,
-	DataExchange: Zb,
-	Captions: Db
+	Meeting: cC,
+	Tracks: oC,
+	DataExchange: fx,
+	Captions: Hb
 })) Object.defineProperty(t, Symbol.toStringTag, { value: e });
-var qS = (e, t) => t === "screen" ? `${e}/screen` : e, JS = ({ link: e, media: t }) => ({
+var lC = (e, t) => t === "screen" ? `${e}/screen` : e, uC = ({ link: e, media: t }) => ({
 	signaling: e,
 	media: t
 });
 // sdk/src/links.ts
-async function YS({ server: e, room: t, hostToken: n }) {
-	return (await p(new URL(`/api/v1/meetings/${encodeURIComponent(t)}/reset-links`, e).href, { hostToken: n }).catch(yS(e))).hostToken;
+async function dC({ server: e, room: t, hostToken: n }) {
+	return (await p(new URL(`/api/v1/meetings/${encodeURIComponent(t)}/reset-links`, e).href, { hostToken: n }).catch(FS(e))).hostToken;
 }
 // src/lib/account/accountstate.ts
-var XS = {
+var fC = {
 	service: "unknown",
 	user: null,
 	device: "",
 	fingerprint: "",
 	ended: "",
 	changed: null
-}, ZS = 18e5, QS = class {
+}, pC = 18e5, mC = class {
 	last = {
 		subject: "",
 		at: 0
 	};
 	async enrollKey(e, t, n = "", r) {
 		let i = n + t.jwk.x;
-		!n || i === this.last.subject && Date.now() - this.last.at < ZS || (await e.request("PUT", "/v1/session/enrollment", {
+		!n || i === this.last.subject && Date.now() - this.last.at < pC || (await e.request("PUT", "/v1/session/enrollment", {
 			body: { token: n },
 			device: t
 		}).catch((e) => {
@@ -13196,8 +13432,8 @@ var XS = {
 			at: Date.now()
 		});
 	}
-}, $S = (e) => Math.min(6e4, 1e3 * e / 3);
-function eC(e, t, n = globalThis) {
+}, hC = (e) => Math.min(6e4, 1e3 * e / 3);
+function gC(e, t, n = globalThis) {
 	for (let r of [
 		"pointerdown",
 		"keydown",
@@ -13209,7 +13445,7 @@ function eC(e, t, n = globalThis) {
 	});
 }
 // src/lib/account/keybatch.ts
-var tC = 100, nC = 20, rC = class {
+var _C = 100, vC = 20, yC = class {
 	prefix;
 	sendMany;
 	collecting = null;
@@ -13227,7 +13463,7 @@ var tC = 100, nC = 20, rC = class {
 		}
 	}
 	joinBatch(e) {
-		if (!this.collecting || this.collecting.uris.length === tC) {
+		if (!this.collecting || this.collecting.uris.length === _C) {
 			let e = [];
 			this.collecting = {
 				uris: e,
@@ -13237,7 +13473,7 @@ var tC = 100, nC = 20, rC = class {
 		return this.collecting.uris.push(e), this.collecting.results;
 	}
 	async sendBatch(e) {
-		await new Promise((e) => setTimeout(e, nC)), this.collecting?.uris === e && (this.collecting = null);
+		await new Promise((e) => setTimeout(e, vC)), this.collecting?.uris === e && (this.collecting = null);
 		try {
 			return await this.sendMany(e);
 		} catch (e) {
@@ -13246,15 +13482,15 @@ var tC = 100, nC = 20, rC = class {
 		}
 	}
 };
-function iC(e, t) {
-	let n = new rC(`kms://${e}/keys/`, async (e) => {
+function bC(e, t) {
+	let n = new yC(`kms://${e}/keys/`, async (e) => {
 		let n = (await t("/keys", { keyUris: e })).keys;
 		return new Map(n?.map((e) => [e.uri, e]));
 	});
 	return (e) => n.request(e, async () => (await t(e)).key);
 }
-function aC(e, t) {
-	let n = `kms://${e}/resources/`, r = (e) => e.slice(n.length).replaceAll("-", ""), i = new rC(n, async (e) => {
+function xC(e, t) {
+	let n = `kms://${e}/resources/`, r = (e) => e.slice(n.length).replaceAll("-", ""), i = new yC(n, async (e) => {
 		let { resourceIds: n = "" } = await t("/resources", {
 			mark: "direct",
 			resourceIds: S(Uint8Array.from(e.map(r).join("").match(/../g) ?? [], (e) => parseInt(e, 16)))
@@ -13264,7 +13500,7 @@ function aC(e, t) {
 	return (e) => i.request(e, () => t(e, { mark: "direct" }));
 }
 // src/lib/account/kms.ts
-var oC = {
+var SC = {
 	400: "bad_request",
 	401: "unauthorized",
 	403: "forbidden",
@@ -13274,7 +13510,7 @@ var oC = {
 	429: "busy",
 	499: "interrupted",
 	503: "busy"
-}, sC = class {
+}, CC = class {
 	caller;
 	asking;
 	fetchKey;
@@ -13282,7 +13518,7 @@ var oC = {
 	shown = "";
 	refused = "";
 	constructor(e, t, n, r) {
-		this.caller = n, this.markDirect = aC(e.domain, (e, t) => this.ask("update", e, t)), this.fetchKey = iC(e.domain, (e, t) => this.ask("retrieve", e, t)), this.asking = new Gx({
+		this.caller = n, this.markDirect = xC(e.domain, (e, t) => this.ask("update", e, t)), this.fetchKey = bC(e.domain, (e, t) => this.ask("retrieve", e, t)), this.asking = new sS({
 			url: `${t.replace(/^http/, "ws")}/kms/${e.domain}`,
 			protocol: "sotto.kms.v1",
 			id: "requestId",
@@ -13295,13 +13531,13 @@ var oC = {
 		});
 	}
 	async createKeys(e, t) {
-		return fC(await this.ask("create", "/keys", {
+		return OC(await this.ask("create", "/keys", {
 			count: e,
 			...t ? { resourceUri: t } : {}
 		}));
 	}
 	async key(e) {
-		return pC((await this.ask("retrieve", e)).key);
+		return kC((await this.ask("retrieve", e)).key);
 	}
 	async derivationKey(e) {
 		let { jwk: t, resourceUri: n = "", ...r } = await this.fetchKey(e), i = C(t.k ?? ""), a = await crypto.subtle.importKey("raw", i, "HKDF", !1, ["deriveKey"]);
@@ -13312,12 +13548,12 @@ var oC = {
 		};
 	}
 	async bindKey(e, t) {
-		return pC((await this.ask("update", e, { resourceUri: t })).key);
+		return kC((await this.ask("update", e, { resourceUri: t })).key);
 	}
 	async createResource(e) {
 		let t = await this.ask("create", "/resources", { ...e });
 		return this.whole(t).catch(() => ({
-			...lC(t),
+			...TC(t),
 			more: !0
 		}));
 	}
@@ -13330,7 +13566,7 @@ var oC = {
 			after: t
 		} : n);
 		return {
-			...lC(r),
+			...TC(r),
 			changes: r.changes ?? []
 		};
 	}
@@ -13338,7 +13574,7 @@ var oC = {
 		await this.ask("update", `${e}/group`, t ? { groupId: t } : {});
 	}
 	async resourceKeys(e, t = {}) {
-		return fC(await this.ask("retrieve", `${e}/keys`, t));
+		return OC(await this.ask("retrieve", `${e}/keys`, t));
 	}
 	async authorize(e, t, n) {
 		return (await this.ask("create", "/authorizations", {
@@ -13380,13 +13616,13 @@ var oC = {
 	async runCommand(e) {
 		await this.ask("update", "/ping");
 		let t = await this.asking.ask({
-			requestId: El(),
+			requestId: Ml(),
 			method: "create",
 			uri: "/commands",
 			command: e
 		}, !1), [, n, r] = /^([a-z_]+): (.*)$/s.exec(String(t.reason ?? "")) ?? [];
 		if (n) throw new l(n, r);
-		return String(cC(t).output);
+		return String(wC(t).output);
 	}
 	close() {
 		this.asking.close();
@@ -13395,10 +13631,10 @@ var oC = {
 		this.asking.disableKeepAlive();
 	}
 	async whole(e) {
-		let t = lC(e), n = [...t.authorizations];
+		let t = TC(e), n = [...t.authorizations];
 		for (let { more: r } = e; r && n.length > 0;) {
-			let e = await this.ask("retrieve", t.uri, { afterUri: n.at(-1).uri }), i = lC(e).authorizations;
-			if (n.push(...i), n.length > uC) throw new l("internal", `more than ${uC} users`);
+			let e = await this.ask("retrieve", t.uri, { afterUri: n.at(-1).uri }), i = TC(e).authorizations;
+			if (n.push(...i), n.length > EC) throw new l("internal", `more than ${EC} users`);
 			r = e.more && i.length > 0;
 		}
 		return {
@@ -13423,10 +13659,10 @@ var oC = {
 	}
 	async send(e) {
 		let t = {
-			requestId: El(),
+			requestId: Ml(),
 			...e
 		}, n = await this.reach(t);
-		return n.status === 499 ? (this.asking.close(), cC(await this.reach(t))) : cC(n);
+		return n.status === 499 ? (this.asking.close(), wC(await this.reach(t))) : wC(n);
 	}
 	async reach(e) {
 		let { refused: t } = this;
@@ -13438,8 +13674,8 @@ var oC = {
 		}
 	}
 	async greet(e) {
-		let { id: t, device: n, token: r } = this.caller, i = await r(this.refused), a = S(await wl(n, e.session.binding)), o = await e.ask({
-			requestId: El(),
+		let { id: t, device: n, token: r } = this.caller, i = await r(this.refused), a = S(await Al(n, e.session.binding)), o = await e.ask({
+			requestId: Ml(),
 			method: "create",
 			uri: "/session",
 			client: {
@@ -13451,23 +13687,23 @@ var oC = {
 				}
 			}
 		});
-		this.refused = o.status === 401 ? i : "", cC(o), this.shown = i;
+		this.refused = o.status === 401 ? i : "", wC(o), this.shown = i;
 	}
 };
-function cC(e) {
+function wC(e) {
 	let t = Number(e.status);
 	if (t < 400) return e;
 	let n = String(e.reason ?? ""), [r = "", i] = /^(daily_limit|unknown_account|account_gone): /.exec(n) ?? [];
-	throw new l(i ?? oC[t] ?? "internal", n.slice(r.length));
+	throw new l(i ?? SC[t] ?? "internal", n.slice(r.length));
 }
-var lC = (e) => ({
-	...dC,
+var TC = (e) => ({
+	...DC,
 	...e.resource
-}), uC = 5e4, dC = {
+}), EC = 5e4, DC = {
 	keyUris: [],
 	authorizations: []
-}, fC = (e) => Promise.all((e.keys ?? []).map(pC));
-async function pC(e) {
+}, OC = (e) => Promise.all((e.keys ?? []).map(kC));
+async function kC(e) {
 	let { jwk: t, ...n } = e;
 	return {
 		...n,
@@ -13475,7 +13711,7 @@ async function pC(e) {
 	};
 }
 // src/lib/account/pending.ts
-var mC = class {
+var AC = class {
 	host;
 	device = null;
 	reserved = null;
@@ -13487,13 +13723,24 @@ var mC = class {
 		return this.host.deviceName;
 	}
 	async reserveKey() {
-		return this.reserved ??= await xl(), this.reserved;
+		return this.reserved ??= await Dl(), this.reserved;
 	}
 	async start() {
-		this.withheld = null, this.device = this.reserved ?? await xl(), await this.host.vault.put("signIn", this.device);
+		this.withheld = null, this.device = this.reserved ?? await Dl();
+	}
+	storeKey(e) {
+		let { vault: t } = this.host;
+		return this.host.alone(async () => t.put("flowKeys", [...await t.get("flowKeys") ?? [], {
+			flow: e,
+			device: this.device
+		}].slice(-20)));
+	}
+	async loadKey(e) {
+		let { vault: t } = this.host;
+		this.device = (await t.get("flowKeys"))?.find((t) => t.flow === e)?.device ?? await t.get("signIn") ?? null;
 	}
 	async post(e, t, n = !1) {
-		if (this.device ??= await this.host.vault.get("signIn") ?? null, !this.device) throw new l("flow_expired");
+		if (!this.device) throw new l("flow_expired");
 		return this.host.request("POST", e, {
 			body: t,
 			device: this.device,
@@ -13506,9 +13753,13 @@ var mC = class {
 	}
 	async finish() {
 		let { withheld: e, device: t } = this;
-		e && t && (this.withheld = this.device = this.reserved = null, await this.host.vault.delete("signIn"), await this.host.openSession(e, t));
+		if (e && t) {
+			this.withheld = this.device = this.reserved = null;
+			for (let e of se) await this.host.vault.delete(e);
+			await this.host.openSession(e, t);
+		}
 	}
-}, hC = "/v1/session/wipe", gC = class {
+}, jC = "/v1/session/wipe", MC = class {
 	host;
 	running = Promise.resolve();
 	constructor(e) {
@@ -13533,20 +13784,21 @@ var mC = class {
 	}
 	async isPending() {
 		let e = new Map((await this.listRetiredKeys()).map(({ user: e, device: t }) => [e, t])), t = [(await this.host.vault.get("session"))?.device, ...[...e.values()].slice(-5)];
-		for (let e of t) if (e && (await this.host.request("GET", hC, { device: e })).pending) return !0;
+		for (let e of t) if (e && (await this.host.request("GET", jC, { device: e })).pending) return !0;
 		return !1;
 	}
 	async wipe() {
 		let { vault: e } = this.host;
-		await this.host.erase(), await e.delete("signIn"), await e.delete("hosts");
-		for (let { device: e } of await this.listRetiredKeys()) await this.host.request("PUT", hC, { device: e });
+		await this.host.erase();
+		for (let t of [...se, "hosts"]) await e.delete(t);
+		for (let { device: e } of await this.listRetiredKeys()) await this.host.request("PUT", jC, { device: e });
 		await e.delete("retiredKeys"), this.host.finish();
 	}
-}, _C = 1e4, vC = 2e3, yC = 6e5, bC = 1500, xC = /^\/api\/v1\/(?!messaging\/(?!phone))/, SC = class {
+}, NC = 1e4, PC = 2e3, FC = 6e5, IC = 1500, LC = /^\/api\/v1\/(?!messaging\/(?!phone))/, RC = class {
 	pendingSignIn;
 	confirmationHost;
 	with;
-	state = XS;
+	state = fC;
 	known = null;
 	doubted = null;
 	chosen = null;
@@ -13559,10 +13811,10 @@ var mC = class {
 	isStopped = !1;
 	lastActivity = 0;
 	wipe;
-	enrollment = new QS();
+	enrollment = new mC();
 	learning = null;
 	constructor(e) {
-		this.with = e, this.wipe = new gC({
+		this.with = e, this.wipe = new MC({
 			vault: e.vault,
 			request: (e, t, n) => this.request(e, t, n),
 			erase: async () => {
@@ -13574,9 +13826,10 @@ var mC = class {
 			request: (e, t, n) => this.request(e, t, n),
 			keys: () => this.keys(),
 			connectKms: (e, t) => this.connectKms(e, t)
-		}, this.pendingSignIn = new mC({
+		}, this.pendingSignIn = new AC({
 			vault: e.vault,
 			deviceName: e.deviceName,
+			alone: (t) => e.alone(t),
 			request: (e, t, n) => this.request(e, t, n),
 			openSession: (e, t) => this.begin(e, t)
 		});
@@ -13594,7 +13847,7 @@ var mC = class {
 		return this.request("GET", `/v1/bootstrap?email=${encodeURIComponent(e)}`);
 	}
 	async signIn(e, t) {
-		let n = await xl(), r = {
+		let n = await Dl(), r = {
 			email: e,
 			password: t,
 			deviceName: this.with.deviceName
@@ -13611,7 +13864,7 @@ var mC = class {
 		}), t);
 	}
 	async signUp({ code: e, ...t }) {
-		let n = await xl(), r = {
+		let n = await Dl(), r = {
 			...t,
 			...e ? { code: e } : {},
 			deviceName: this.with.deviceName
@@ -13681,7 +13934,7 @@ var mC = class {
 		let { code: n } = await this.authorized("POST", "/v1/invitations", {
 			email: e,
 			...t.length > 0 ? { roles: t } : {}
-		}), { domain: r, roots: i } = await this.learn(), a = (await CC(i)).join(".");
+		}), { domain: r, roots: i } = await this.learn(), a = (await zC(i)).join(".");
 		return `/sign-up#${new URLSearchParams({
 			email: e,
 			code: n,
@@ -13692,18 +13945,18 @@ var mC = class {
 	async invited(e, t) {
 		let n = await this.learn();
 		if (this.state.changed || n === this.chosen) return;
-		let r = e.split("."), i = await CC(n.roots), a = n.roots.filter((e, t) => r.includes(i[t]));
-		a.length === 0 || t && t !== n.domain ? await this.doubt([...t ? [t] : [], ...r.map((e) => pS(C(e)))], n) : a.length < n.roots.length && this.trust({
+		let r = e.split("."), i = await zC(n.roots), a = n.roots.filter((e, t) => r.includes(i[t]));
+		a.length === 0 || t && t !== n.domain ? await this.doubt([...t ? [t] : [], ...r.map((e) => kS(C(e)))], n) : a.length < n.roots.length && this.trust({
 			domain: n.domain,
 			roots: a
 		});
 	}
 	async authorization(e, t, n = null) {
 		if (!this.kept) return null;
-		let r = n && !n.nonce ? n.authorization.replace("DPoP ", "") : "", { grant: i, device: a } = await (r || !xC.test(t) ? this.fresh(r) : this.refreshIfReachable()), o = (this.with.appliance ?? this.with.origin) + t;
+		let r = n && !n.nonce ? n.authorization.replace("DPoP ", "") : "", { grant: i, device: a } = await (r || !LC.test(t) ? this.fresh(r) : this.refreshIfReachable()), o = (this.with.appliance ?? this.with.origin) + t;
 		return {
 			authorization: `DPoP ${i.cloudToken}`,
-			dpop: await Tl(a, {
+			dpop: await jl(a, {
 				method: e,
 				url: o,
 				token: i.cloudToken,
@@ -13713,13 +13966,13 @@ var mC = class {
 	}
 	async proveLeaf(e) {
 		let { kept: t } = this;
-		return !t?.grant.attestation || Date.now() > t.renewAt + yC ? null : Al(t.device, t.grant.attestation, e);
+		return !t?.grant.attestation || Date.now() > t.renewAt + FC ? null : Il(t.device, t.grant.attestation, e);
 	}
 	async fetchIssuer(e) {
-		return iS(await this.describeIssuerSource(e));
+		return bS(await this.describeIssuerSource(e));
 	}
 	async fetchKmsTrust(e, t = !0) {
-		return mS(await this.describeIssuerSource(e), t);
+		return AS(await this.describeIssuerSource(e), t);
 	}
 	async describeIssuerSource(e) {
 		let t = await this.with.vault.get("trust"), { origin: n, connect: r } = this.with;
@@ -13732,7 +13985,7 @@ var mC = class {
 		};
 	}
 	async check() {
-		if (!(Date.now() - this.checked < _C)) {
+		if (!(Date.now() - this.checked < NC)) {
 			if (!this.kept) return this.wipe.check();
 			this.checked = Date.now(), await this.checkDevicePolicy().catch(() => this.authorized("GET", "/v1/me")).catch(() => {});
 		}
@@ -13750,7 +14003,7 @@ var mC = class {
 	}
 	async active() {
 		let e = Date.now();
-		if (!(!this.kept?.grant.idleSeconds || e - this.lastActivity < vC)) {
+		if (!(!this.kept?.grant.idleSeconds || e - this.lastActivity < PC)) {
 			if (e >= this.findIdleDeadline(this.kept)) return this.leave("idle");
 			this.lastActivity = e, this.plan(), await this.with.alone(async () => {
 				let t = await this.with.vault.get("session");
@@ -13787,7 +14040,7 @@ var mC = class {
 	async connectKms(e, t) {
 		let { kms: n } = await this.organisation(e);
 		if (!n) throw new l("no_keys");
-		let r = new sC(uS(n), this.with.origin, t, this.with.connect);
+		let r = new CC(ES(n), this.with.origin, t, this.with.connect);
 		return this.isStopped && r.disableKeepAlive(), r;
 	}
 	look(e) {
@@ -13801,26 +14054,26 @@ var mC = class {
 		}), this.learning);
 	}
 	async ask() {
-		let e = await cS(this.with.fetch);
+		let e = await wS(this.with.fetch);
 		if (!e) throw this.show({ service: "none" }), new l("no_accounts");
 		let { service: t, pin: n, pinned: r } = e;
 		if (n === "differs") throw this.show({
 			service: "there",
 			changed: {
 				known: r,
-				offered: await fS(t),
+				offered: await OS(t),
 				isPinned: !0
 			}
 		}), new l("identity_changed");
 		let i = await this.with.vault.get("trust");
-		this.known || this.trust(i ?? t), n === "matches" && i && dS(i, t) && (this.trust(t), await this.with.vault.put("trust", t)), n === "unset" && !i && this.show({ unverifiedService: await fS(this.known) });
+		this.known || this.trust(i ?? t), n === "matches" && i && DS(i, t) && (this.trust(t), await this.with.vault.put("trust", t)), n === "unset" && !i && this.show({ unverifiedService: await OS(this.known) });
 		let a = this.known;
-		return dS(a, t) || await this.doubt(await fS(a), t), this.show({ service: "there" }), a;
+		return DS(a, t) || await this.doubt(await OS(a), t), this.show({ service: "there" }), a;
 	}
 	async doubt(e, t) {
 		let n = {
 			known: e,
-			offered: await fS(t)
+			offered: await OS(t)
 		};
 		this.doubted = t, this.show({ changed: n });
 	}
@@ -13831,7 +14084,7 @@ var mC = class {
 		e === "POST" && n.device && !n.token && await this.enrollKey(n.device);
 		let r = await this.learn();
 		if (this.state.changed || this.state.unverifiedService) throw new l("identity_changed");
-		return this.identity ??= new $x(r, this.with.origin, this.with.connect), this.identity.request(e, t, n);
+		return this.identity ??= new hS(r, this.with.origin, this.with.connect), this.identity.request(e, t, n);
 	}
 	async authorized(e, t, n) {
 		let r = ({ grant: r, device: i }) => this.request(e, t, {
@@ -13847,7 +14100,7 @@ var mC = class {
 		}
 	}
 	async refreshIfReachable() {
-		let e = bC - (this.refreshDueSince && Date.now() - this.refreshDueSince);
+		let e = IC - (this.refreshDueSince && Date.now() - this.refreshDueSince);
 		if (e > 0) {
 			let t;
 			await Promise.race([this.fresh().catch(() => void 0), new Promise((n) => {
@@ -13866,7 +14119,7 @@ var mC = class {
 			try {
 				return await this.keep(await this.renewed(e));
 			} catch (t) {
-				throw ["unauthorized", "sign_in_failed"].includes(u(t).code) && (await this.end(t instanceof Yx ? "unmanaged" : Date.now() >= this.findIdleDeadline(e) ? "idle" : "revoked"), this.wipe.check()), t;
+				throw ["unauthorized", "sign_in_failed"].includes(u(t).code) && (await this.end(t instanceof dS ? "unmanaged" : Date.now() >= this.findIdleDeadline(e) ? "idle" : "revoked"), this.wipe.check()), t;
 			}
 		}));
 	}
@@ -13882,18 +14135,18 @@ var mC = class {
 		}).catch(() => {});
 	}
 	async renewed({ grant: e, device: t, seen: n }) {
-		if (Jx(e.user.id)) return wC(await this.request("POST", "/v1/session/key", {
+		if (uS(e.user.id)) return BC(await this.request("POST", "/v1/session/key", {
 			body: { id: e.user.id },
 			device: t
 		}), t, n);
 		let r = e.idleSeconds ? Math.max(n, this.lastActivity) : Date.now(), i = Math.floor((Date.now() - r) / 1e3), a = `/v1/session/refresh${i > 0 ? `?idleSeconds=${i}` : ""}`;
-		return wC(await this.request("POST", a, {
+		return BC(await this.request("POST", a, {
 			body: { refreshToken: e.refreshToken },
 			device: t
 		}), t, r);
 	}
 	async begin(e, t) {
-		await this.with.vault.put("trust", this.known), await this.loadFingerprint(), await this.with.vault.delete("lock"), await this.keep(wC(e, t, Date.now()));
+		await this.with.vault.put("trust", this.known), await this.loadFingerprint(), await this.with.vault.delete("lock"), await this.keep(BC(e, t, Date.now()));
 	}
 	async keep(e) {
 		return await this.with.vault.put("session", e), this.take(e), this.with.tell(), e;
@@ -13920,18 +14173,18 @@ var mC = class {
 	}
 	plan() {
 		clearTimeout(this.timer);
-		let { kept: e } = this, t = e ? this.findIdleDeadline(e) : Infinity, n = t - $S(e?.grant.idleSeconds ?? 0), r = Date.now() >= n;
+		let { kept: e } = this, t = e ? this.findIdleDeadline(e) : Infinity, n = t - hC(e?.grant.idleSeconds ?? 0), r = Date.now() >= n;
 		r !== (this.state.idleWarning ?? !1) && this.show({ idleWarning: r }), e && !this.isStopped && (this.timer = setTimeout(() => {
 			if (Date.now() >= t) return void this.leave("idle");
 			if (Date.now() < e.renewAt) return this.plan();
-			this.timer = setTimeout(() => this.plan(), _C), this.fresh().catch(() => void 0);
+			this.timer = setTimeout(() => this.plan(), NC), this.fresh().catch(() => void 0);
 		}, Math.max(0, Math.min(e.renewAt, r ? t : n) - Date.now())));
 	}
 	async loadFingerprint() {
 		let e = await this.with.vault.get("trust");
 		e && this.state.unverifiedService && (this.trust(e), this.show({ unverifiedService: null })), this.state = {
 			...this.state,
-			fingerprint: e ? await rS(e) : ""
+			fingerprint: e ? await yS(e) : ""
 		};
 	}
 	show(e) {
@@ -13940,8 +14193,8 @@ var mC = class {
 			...e
 		}, this.with.changed(this.state);
 	}
-}, CC = (e) => Promise.all(e.map(async (e) => S(await ae(e))));
-function wC(e, t, n) {
+}, zC = (e) => Promise.all(e.map(async (e) => S(await ae(e))));
+function BC(e, t, n) {
 	return {
 		grant: e,
 		device: t,
@@ -13950,17 +14203,17 @@ function wC(e, t, n) {
 	};
 }
 // src/lib/account/confirmationservice.ts
-async function TC(e, t, n = {}) {
+async function VC(e, t, n = {}) {
 	return JSON.parse(await e.runCommand({
 		name: t,
 		bearer: "-",
 		input: JSON.stringify(n)
 	}));
 }
-function EC(e) {
+function HC(e) {
 	return new TextDecoder().decode(C(e.split(".")[1] ?? "")).includes("\"unc\":");
 }
-var DC = class {
+var UC = class {
 	host;
 	triedCode = "";
 	constructor(e) {
@@ -13968,8 +14221,8 @@ var DC = class {
 	}
 	async readOwn() {
 		let e = await this.host.vault.get("session");
-		if (!e || !EC(e.grant.kmsToken)) return null;
-		let { code: t, cause: n = "", address: r = "" } = await TC(await this.host.keys(), "get-sign-in");
+		if (!e || !HC(e.grant.kmsToken)) return null;
+		let { code: t, cause: n = "", address: r = "" } = await VC(await this.host.keys(), "get-sign-in");
 		if (!t) return null;
 		if (t !== this.triedCode) {
 			let e = await this.confirm(t).then(() => "", (e) => u(e).code);
@@ -13987,7 +14240,7 @@ var DC = class {
 	}
 	async confirm(e) {
 		let t = e.normalize("NFKC").replace(/[^a-z0-9]/gi, "");
-		if (!await this.useConfirmer((e) => TC(e, "confirm-own-sign-in", { code: t }))) throw new l("wrong_code");
+		if (!await this.useConfirmer((e) => VC(e, "confirm-own-sign-in", { code: t }))) throw new l("wrong_code");
 	}
 	async useConfirmer(e) {
 		for (let t of await this.listDevices()) {
@@ -14001,7 +14254,7 @@ var DC = class {
 				token: () => Promise.resolve(n.kmsToken)
 			});
 			try {
-				if ((await TC(r, "get-sign-in")).waiting === 0) continue;
+				if ((await VC(r, "get-sign-in")).waiting === 0) continue;
 				return await e(r), n.email;
 			} finally {
 				r.close();
@@ -14013,7 +14266,7 @@ var DC = class {
 		let e = await this.host.vault.get("session");
 		return [...(await this.host.vault.get("retiredKeys") ?? []).filter(({ user: t }) => !e || t === e.grant.user.id), ...e ? [e] : []].slice(-3).reverse().map(({ device: e }) => e);
 	}
-}, OC = class {
+}, WC = class {
 	pending;
 	constructor(e) {
 		this.pending = e;
@@ -14057,7 +14310,7 @@ var DC = class {
 	finish() {
 		return this.pending.finish();
 	}
-}, kC = "/api/v1/messaging", AC = 65536, jC = 1e4, MC = 1e3, NC = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(e), PC = (e) => e.slice(e.lastIndexOf("@") + 1), FC = ({ domain: e, id: t }) => `kms://${e}/resources/${t}`, IC = (e, t) => e.includes(t) || e.includes("all@mention.invalid"), LC = 3e3, RC = 5e3, zC = (e, t) => `${e}/${t}`, BC = class {
+}, GC = "/api/v1/messaging", KC = 65536, qC = 1e4, JC = 1e3, YC = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(e), XC = (e) => e.slice(e.lastIndexOf("@") + 1), ZC = ({ domain: e, id: t }) => `kms://${e}/resources/${t}`, QC = (e, t) => e.includes(t) || e.includes("all@mention.invalid"), $C = 3e3, ew = 5e3, tw = (e, t) => `${e}/${t}`, nw = class {
 	socket;
 	changed;
 	states = /* @__PURE__ */ new Map();
@@ -14076,17 +14329,17 @@ var DC = class {
 	}
 	announceTyping(e, t = 0) {
 		let n = {
-			key: zC(e, t),
+			key: tw(e, t),
 			at: Date.now()
 		};
-		n.key === this.announced.key && n.at - this.announced.at < LC || (this.announced = n, this.socket.send({
+		n.key === this.announced.key && n.at - this.announced.at < $C || (this.announced = n, this.socket.send({
 			type: "typing",
 			space: e,
 			thread: t
 		}));
 	}
 	listTyping(e, t = 0) {
-		return [...this.typists.get(zC(e, t))?.keys() ?? []];
+		return [...this.typists.get(tw(e, t))?.keys() ?? []];
 	}
 	setAway(e) {
 		this.socket.sendStanding({
@@ -14131,13 +14384,13 @@ var DC = class {
 		}), this.changed();
 	}
 	noteTyping(e, t, n, r) {
-		let i = zC(e, t), a = this.typists.get(i) ?? /* @__PURE__ */ new Map();
-		clearTimeout(a.get(n)), r ? a.set(n, setTimeout(() => this.noteTyping(e, t, n, !1), RC)) : a.delete(n), a.size > 0 ? this.typists.set(i, a) : this.typists.delete(i), this.changed();
+		let i = tw(e, t), a = this.typists.get(i) ?? /* @__PURE__ */ new Map();
+		clearTimeout(a.get(n)), r ? a.set(n, setTimeout(() => this.noteTyping(e, t, n, !1), ew)) : a.delete(n), a.size > 0 ? this.typists.set(i, a) : this.typists.delete(i), this.changed();
 	}
 	reset() {
 		this.states.clear();
 	}
-}, VC = /[\p{Default_Ignorable_Code_Point}\s\u2800\u{1d159}]/gu, HC = new Map(Object.entries({
+}, rw = /[\p{Default_Ignorable_Code_Point}\s\u2800\u{1d159}]/gu, iw = new Map(Object.entries({
 	a: "АаΑαɑ",
 	b: "ВвΒ",
 	c: "Сс",
@@ -14159,23 +14412,23 @@ var DC = class {
 	y: "УуΥ",
 	z: "Ζ"
 }).flatMap(([e, t]) => [...t].map((t) => [t, e])));
-function UC(e) {
-	return [...e.normalize("NFKD").replace(VC, "").replace(/[\u0300-\u036f\p{P}]/gu, "")].map((e) => HC.get(e) ?? e).join("").toLowerCase();
+function aw(e) {
+	return [...e.normalize("NFKD").replace(rw, "").replace(/[\u0300-\u036f\p{P}]/gu, "")].map((e) => iw.get(e) ?? e).join("").toLowerCase();
 }
-function WC(e) {
+function ow(e) {
 	let t = /\p{sc=Latin}/u.test(e) && /[\p{sc=Cyrillic}\p{sc=Greek}\p{sc=Armenian}\p{sc=Cherokee}]/u.test(e), n = /[\u115f\u1160\u2800\u3164\uffa0\u{1d159}]| {2}|(?:^|[\p{sc=Latin} ])\p{Default_Ignorable_Code_Point}/u.test(e);
-	return t || n || /@\S+\.\S/.test(e.normalize("NFKC")) || !UC(e);
+	return t || n || /@\S+\.\S/.test(e.normalize("NFKC")) || !aw(e);
 }
-var GC = class {
+var sw = class {
 	bearers = /* @__PURE__ */ new Map();
 	add(e, t) {
-		let n = UC(t);
+		let n = aw(t);
 		this.bearers.set(n, (this.bearers.get(n) ?? /* @__PURE__ */ new Set()).add(e));
 	}
 	isAmbiguous(e) {
-		return (this.bearers.get(UC(e))?.size ?? 0) > 1 || WC(e);
+		return (this.bearers.get(aw(e))?.size ?? 0) > 1 || ow(e);
 	}
-}, KC = 3e4, qC = 1e3, JC = 4e3, YC = 6, XC = /* @__PURE__ */ new Set([
+}, cw = 3e4, lw = 1e3, uw = 4e3, dw = 6, fw = /* @__PURE__ */ new Set([
 	"network",
 	"interrupted",
 	"busy",
@@ -14185,19 +14438,19 @@ var GC = class {
 	"browser_storage",
 	"stale_epoch",
 	"use_dpop_nonce"
-]), Z = (e, t) => u(e).code === t, ZC = (e) => XC.has(u(e).code);
-function QC(e) {
-	return Math.min(200 * 2 ** e, JC) * (.5 + Math.random() / 2);
+]), Z = (e, t) => u(e).code === t, pw = (e) => fw.has(u(e).code);
+function mw(e) {
+	return Math.min(200 * 2 ** e, uw) * (.5 + Math.random() / 2);
 }
 async function Q(e) {
 	for (let t = 0;; t++) try {
 		return await e();
 	} catch (e) {
-		if (!ZC(e) || t + 1 === YC) throw e;
-		await new Promise((e) => setTimeout(e, QC(t)));
+		if (!pw(e) || t + 1 === dw) throw e;
+		await new Promise((e) => setTimeout(e, mw(t)));
 	}
 }
-var $C = class {
+var hw = class {
 	backend;
 	nonce = "";
 	onOverdue;
@@ -14205,7 +14458,7 @@ var $C = class {
 		this.backend = e;
 	}
 	watchRequest(e) {
-		let t = setTimeout(() => this.onOverdue?.(), qC);
+		let t = setTimeout(() => this.onOverdue?.(), lw);
 		return e.finally(() => clearTimeout(t));
 	}
 	call(e, t, n) {
@@ -14223,8 +14476,8 @@ var $C = class {
 		}
 	}
 	async fetch(e, t, n, r = null) {
-		let i = await this.authorize(e, t, r), a = await fetch(this.backend.origin + kC + t, {
-			signal: AbortSignal.timeout(KC),
+		let i = await this.authorize(e, t, r), a = await fetch(this.backend.origin + GC + t, {
+			signal: AbortSignal.timeout(cw),
 			...n,
 			method: e,
 			credentials: "omit",
@@ -14246,7 +14499,7 @@ var $C = class {
 	}
 	async authorize(e, t, n) {
 		n && (this.nonce = n.nonce);
-		let r = await this.backend.agent.authorization(e, kC + t, n ?? (this.nonce ? {
+		let r = await this.backend.agent.authorization(e, GC + t, n ?? (this.nonce ? {
 			authorization: "",
 			nonce: this.nonce
 		} : null));
@@ -14256,22 +14509,22 @@ var $C = class {
 			dpop: r.dpop ?? ""
 		};
 	}
-}, ew = "@xmpp.invalid", tw = 256, nw = (e) => e.endsWith(ew);
-function rw(e) {
+}, gw = "@xmpp.invalid", _w = 256, vw = (e) => e.endsWith(gw);
+function yw(e) {
 	let t = e.normalize("NFKC").trim().toLowerCase().replace(/^xmpp:|\.?(\/.*)?$/g, "");
 	if (!/^[^\s\p{C}"&':<>@]+@[\p{L}\p{M}\d-]+(\.[\p{L}\p{M}\d-]+)*$/u.test(t)) return "";
-	let n = `x_${encodeURIComponent(t).replace(/[!()*~]/g, (e) => `%${e.charCodeAt(0).toString(16)}`).toLowerCase().replaceAll("%", ":")}${ew}`;
-	return n.length > tw ? "" : n;
+	let n = `x_${encodeURIComponent(t).replace(/[!()*~]/g, (e) => `%${e.charCodeAt(0).toString(16)}`).toLowerCase().replaceAll("%", ":")}${gw}`;
+	return n.length > _w ? "" : n;
 }
-function iw(e) {
+function bw(e) {
 	try {
 		let t = decodeURIComponent(e.slice(2, -13).replaceAll(":", "%"));
-		return nw(e) && rw(t) === e ? t : "";
+		return vw(e) && yw(t) === e ? t : "";
 	} catch {
 		return "";
 	}
 }
-function aw(e) {
+function xw(e) {
 	let { condition: t, detail: n } = e ?? {};
 	return typeof t == "string" && typeof n == "string" ? {
 		condition: t,
@@ -14279,17 +14532,17 @@ function aw(e) {
 	} : void 0;
 }
 // src/lib/messaging/directory.ts
-var ow = 200, sw = 320, cw = 16, lw = 5e3, uw = class {
+var Sw = 200, Cw = 320, ww = 16, Tw = 5e3, Ew = class {
 	services;
 	suffix;
 	cache = /* @__PURE__ */ new Map();
 	restored = /* @__PURE__ */ new Map();
 	requested = /* @__PURE__ */ new Set();
-	namesakes = new GC();
+	namesakes = new sw();
 	withSharedName = /* @__PURE__ */ new Set();
 	batch = [];
 	constructor(e) {
-		this.services = e, this.suffix = `@${PC(e.backend.account)}`;
+		this.services = e, this.suffix = `@${XC(e.backend.account)}`;
 	}
 	async find(e) {
 		return this.remember(await Q(() => this.services.backend.agent.findPeople(e)));
@@ -14298,13 +14551,13 @@ var ow = 200, sw = 320, cw = 16, lw = 5e3, uw = class {
 		return this.remember(await this.services.backend.agent.findPeople(e, 100, t));
 	}
 	async lookUp(...e) {
-		let t = e.filter((e) => e.length <= sw && !nw(e)).map((e) => e.endsWith(this.suffix) ? e.slice(0, -this.suffix.length) : e), n = e.filter(iw).map((e) => ({
+		let t = e.filter((e) => e.length <= Cw && !vw(e)).map((e) => e.endsWith(this.suffix) ? e.slice(0, -this.suffix.length) : e), n = e.filter(bw).map((e) => ({
 			account: e,
-			name: iw(e),
+			name: bw(e),
 			email: ""
 		}));
 		for (let e of n) this.cache.set(e.account, e);
-		for (let e = 0; e < t.length; e += ow) n.push(...this.remember(await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + ow)))));
+		for (let e = 0; e < t.length; e += Sw) n.push(...this.remember(await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + Sw)))));
 		for (let t of e) this.cache.has(t) || this.cache.set(t, null);
 		return this.services.changed(), n;
 	}
@@ -14329,8 +14582,8 @@ var ow = 200, sw = 320, cw = 16, lw = 5e3, uw = class {
 	}
 	async findRemoved(e) {
 		let t = e.filter((e) => e.endsWith(this.suffix)).map((e) => e.slice(0, -this.suffix.length)), n = new Set(t);
-		for (let e = 0; e < t.length; e += ow) {
-			let r = await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + ow)));
+		for (let e = 0; e < t.length; e += Sw) {
+			let r = await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + Sw)));
 			for (let e of r) e.removed || n.delete(e.id);
 		}
 		return [...n].map((e) => e + this.suffix);
@@ -14338,13 +14591,13 @@ var ow = 200, sw = 320, cw = 16, lw = 5e3, uw = class {
 	lookUpBatch() {
 		let { batch: e } = this;
 		this.batch = [];
-		let t = [.../* @__PURE__ */ new Set([this.suffix.slice(1), ...e.map(PC)])].slice(0, cw), n = (e) => t.indexOf(PC(e));
+		let t = [.../* @__PURE__ */ new Set([this.suffix.slice(1), ...e.map(XC)])].slice(0, ww), n = (e) => t.indexOf(XC(e));
 		for (let t of new Set(e.map(n))) {
 			let r = e.filter((e) => n(e) === t);
 			this.lookUp(...r).catch(() => setTimeout(() => {
 				for (let e of r) this.requested.delete(e);
 				this.services.changed();
-			}, lw));
+			}, Tw));
 		}
 	}
 	remember(e) {
@@ -14361,8 +14614,8 @@ var ow = 200, sw = 320, cw = 16, lw = 5e3, uw = class {
 		for (let [n, r] of t.entries()) this.cache.set(r.account, r), this.namesakes.add(r.account, r.name), e[n]?.sharedName && this.withSharedName.add(r.account);
 		return t;
 	}
-}, dw = 2 ** 31, fw = 4 << 20, pw = 12, mw = 255, hw = (e) => Math.max(1, Math.ceil(e / fw));
-function gw(e) {
+}, Dw = 2 ** 31, Ow = 4 << 20, kw = 12, Aw = 255, jw = (e) => Math.max(1, Math.ceil(e / Ow));
+function Mw(e) {
 	let [t, n] = [16, 32].map((e) => crypto.getRandomValues(new Uint8Array(e)));
 	return {
 		id: ie(t),
@@ -14370,68 +14623,68 @@ function gw(e) {
 		size: e
 	};
 }
-function _w(e = []) {
+function Nw(e = []) {
 	return e.flatMap(({ id: e, preview: t }) => t ? [e, t.id] : [e]);
 }
-function vw(e) {
-	let t = [...e.replace(/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}/\\]/gu, "_").trim()], n = t.length > mw ? [
+function Pw(e) {
+	let t = [...e.replace(/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}/\\]/gu, "_").trim()], n = t.length > Aw ? [
 		...t.slice(0, 234),
 		"…",
 		...t.slice(-20)
 	] : t;
 	return n.every((e) => e === ".") ? "file" : n.join("");
 }
-var yw = (e) => typeof e == "object" && e ? e : {}, bw = (e, t, n) => typeof e == "number" && Number.isInteger(e) && e >= t && e <= n;
-function xw(e) {
-	let { id: t, key: n, size: r } = yw(e);
-	return typeof t == "string" && /^[0-9a-f]{32}$/.test(t) && typeof n == "string" && /^[A-Za-z0-9+/]{43}=$/.test(n) && bw(r, 0, dw) ? {
+var Fw = (e) => typeof e == "object" && e ? e : {}, Iw = (e, t, n) => typeof e == "number" && Number.isInteger(e) && e >= t && e <= n;
+function Lw(e) {
+	let { id: t, key: n, size: r } = Fw(e);
+	return typeof t == "string" && /^[0-9a-f]{32}$/.test(t) && typeof n == "string" && /^[A-Za-z0-9+/]{43}=$/.test(n) && Iw(r, 0, Dw) ? {
 		id: t,
 		key: n,
 		size: r
 	} : null;
 }
-function Sw(e) {
-	let [t, { width: n, height: r }] = [xw(e), yw(e)];
-	return t && t.size <= 524288 && bw(n, 1, 1024) && bw(r, 1, 1024) ? {
+function Rw(e) {
+	let [t, { width: n, height: r }] = [Lw(e), Fw(e)];
+	return t && t.size <= 524288 && Iw(n, 1, 1024) && Iw(r, 1, 1024) ? {
 		...t,
 		width: n,
 		height: r
 	} : null;
 }
-function Cw(e) {
+function zw(e) {
 	return (Array.isArray(e) ? e : []).slice(0, 10).flatMap((e) => {
-		let { name: t, type: n, preview: r } = yw(e), [i, a] = [xw(e), Sw(r)];
+		let { name: t, type: n, preview: r } = Fw(e), [i, a] = [Lw(e), Rw(r)];
 		return !i || typeof t != "string" ? [] : [{
 			...i,
-			name: vw(t),
+			name: Pw(t),
 			...typeof n == "string" && n ? { type: n } : {},
 			...a ? { preview: a } : {}
 		}];
 	});
 }
-function ww({ id: e, size: t }, n) {
+function Bw({ id: e, size: t }, n) {
 	return y(...["sotto messaging 1 file", e].map(v).flatMap((e) => [b(e.length, 4), e]), b(t, 8), b(n, 8));
 }
-var Tw = ({ key: e }, t) => crypto.subtle.importKey("raw", C(e), "AES-GCM", !1, [t]);
-async function Ew(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(pw));
+var Vw = ({ key: e }, t) => crypto.subtle.importKey("raw", C(e), "AES-GCM", !1, [t]);
+async function Hw(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(kw));
 	return y(r, new Uint8Array(await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
-		additionalData: ww(e, t)
-	}, await Tw(e, "encrypt"), n)));
+		additionalData: Bw(e, t)
+	}, await Vw(e, "encrypt"), n)));
 }
-async function Dw(e, t, n) {
+async function Uw(e, t, n) {
 	let r = {
 		name: "AES-GCM",
-		iv: n.subarray(0, pw),
-		additionalData: ww(e, t)
-	}, i = await crypto.subtle.decrypt(r, await Tw(e, "decrypt"), n.subarray(pw)).catch(() => null);
+		iv: n.subarray(0, kw),
+		additionalData: Bw(e, t)
+	}, i = await crypto.subtle.decrypt(r, await Vw(e, "decrypt"), n.subarray(kw)).catch(() => null);
 	if (i?.byteLength !== Math.min(4194304, e.size - t * 4194304)) throw new l("file_damaged", `chunk ${t} fails authentication`);
 	return new Uint8Array(i);
 }
 // src/lib/messaging/callcontent.ts
-function Ow(e) {
+function Ww(e) {
 	let { kind: t, lines: n, parts: r, id: i, key: a } = e ?? {};
 	return t === "card" ? { kind: t } : t === "chat" && Array.isArray(n) ? {
 		kind: t,
@@ -14439,17 +14692,17 @@ function Ow(e) {
 	} : t === "transcript" && typeof r == "number" ? {
 		kind: t,
 		parts: r
-	} : t !== "recording" || typeof i != "string" || typeof a != "string" ? null : (a === "" ? /^\d{8}T\d{6}Z-[a-z2-7]{16}$/.test(i) : NC(i) && /^[\w-]{43}$/.test(a)) ? {
+	} : t !== "recording" || typeof i != "string" || typeof a != "string" ? null : (a === "" ? /^\d{8}T\d{6}Z-[a-z2-7]{16}$/.test(i) : YC(i) && /^[\w-]{43}$/.test(a)) ? {
 		kind: t,
 		id: i,
 		key: a
 	} : null;
 }
 // src/lib/messaging/envelope.ts
-var kw = "sotto messaging 1", Aw = 128, jw = 12, Mw = 16, Nw = 64;
-function Pw({ purpose: e, resource: t, key: n, sender: r, message: i = "", thread: a = 0, revision: o = 0 }) {
+var Gw = "sotto messaging 1", Kw = 128, qw = 12, Jw = 16, Yw = 64;
+function Xw({ purpose: e, resource: t, key: n, sender: r, message: i = "", thread: a = 0, revision: o = 0 }) {
 	return y(...[
-		kw,
+		Gw,
 		e,
 		t,
 		n,
@@ -14457,19 +14710,19 @@ function Pw({ purpose: e, resource: t, key: n, sender: r, message: i = "", threa
 		i
 	].map(v).flatMap((e) => [b(e.length, 4), e]), b(a, 8), b(o, 8));
 }
-function Fw(e) {
+function Zw(e) {
 	let t = {
 		name: "HKDF",
 		hash: "SHA-256",
 		salt: /* @__PURE__ */ new Uint8Array(),
-		info: v(`${kw} content`)
+		info: v(`${Gw} content`)
 	};
 	return crypto.subtle.deriveKey(t, e, {
 		name: "AES-GCM",
 		length: 256
 	}, !1, ["encrypt", "decrypt"]);
 }
-async function Iw(e) {
+async function Qw(e) {
 	let t = {
 		name: "HKDF",
 		hash: "SHA-256",
@@ -14481,22 +14734,22 @@ async function Iw(e) {
 	}, !0, ["encrypt"]);
 	return crypto.subtle.importKey("raw", await crypto.subtle.exportKey("raw", n), "HKDF", !1, ["deriveKey"]);
 }
-function Lw(e) {
-	let t = v(JSON.stringify(e)), n = new Uint8Array(Math.ceil(t.length / Aw) * Aw).fill(32);
+function $w(e) {
+	let t = v(JSON.stringify(e)), n = new Uint8Array(Math.ceil(t.length / Kw) * Kw).fill(32);
 	return n.set(t), n;
 }
-function Rw(e) {
-	return jw + Lw(e).length + Mw;
+function eT(e) {
+	return qw + $w(e).length + Jw;
 }
-async function zw(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(jw)), i = await crypto.subtle.encrypt({
+async function tT(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(qw)), i = await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
-		additionalData: Pw(t)
-	}, e, Lw(n));
+		additionalData: Xw(t)
+	}, e, $w(n));
 	return btoa(Array.from(y(r, new Uint8Array(i)), (e) => String.fromCharCode(e)).join(""));
 }
-function Bw(e) {
+function nT(e) {
 	let t = new TextDecoder("utf-8", { ignoreBOM: !0 }).decode(e), n;
 	try {
 		n = JSON.parse(t);
@@ -14505,54 +14758,54 @@ function Bw(e) {
 	}
 	let r = 0;
 	for (let e of t.replace(/"(?:[^"\\]|\\.)*"/g, "")) {
-		if ("[{".includes(e) && ++r > Nw) return null;
+		if ("[{".includes(e) && ++r > Yw) return null;
 		"]}".includes(e) && r--;
 	}
 	return typeof n == "object" && !Array.isArray(n) ? n : null;
 }
-async function Vw(e, t, n) {
+async function rT(e, t, n) {
 	try {
 		let r = C(n), i = {
 			name: "AES-GCM",
-			iv: r.subarray(0, jw),
-			additionalData: Pw(t)
+			iv: r.subarray(0, qw),
+			additionalData: Xw(t)
 		};
-		return Bw(await crypto.subtle.decrypt(i, e, r.subarray(jw)));
+		return nT(await crypto.subtle.decrypt(i, e, r.subarray(qw)));
 	} catch {
 		return null;
 	}
 }
 // src/lib/messaging/quote.ts
-var Hw = (e) => Number.isSafeInteger(e) && Number(e) >= 0;
-function Uw(e) {
+var iT = (e) => Number.isSafeInteger(e) && Number(e) >= 0;
+function aT(e) {
 	let { sequence: t, thread: n = 0, sender: r, id: i } = e ?? {};
-	return Hw(t) && Hw(n) && n < t && typeof r == "string" && typeof i == "string" ? {
+	return iT(t) && iT(n) && n < t && typeof r == "string" && typeof i == "string" ? {
 		sequence: t,
 		thread: n,
 		sender: r,
 		id: i
 	} : void 0;
 }
-function Ww({ sender: e, thread: t, sequence: n }, r, i) {
+function oT({ sender: e, thread: t, sequence: n }, r, i) {
 	return `> \u21a9 <@${e}> ${i}/messages/${r}?${t ? `thread=${t}&` : ""}message=${n}`;
 }
-function Gw(e, t) {
+function sT(e, t) {
 	let { text: n, quote: r } = e;
 	if (!r) return e;
 	let i = n.slice(n.lastIndexOf("\n") + 1), a = /^> \u21a9 <@[\w.:-]+@[a-z0-9.-]+> (https?:\/\/[\w.:[\]-]{1,260})\//.exec(i)?.[1];
-	return !a || i !== Ww(r, t, a) ? e : {
+	return !a || i !== oT(r, t, a) ? e : {
 		...e,
 		text: n.slice(0, -i.length).replace(/\n\n$/, "")
 	};
 }
 // src/lib/messaging/source.ts
-var Kw = 80, qw = 320, Jw = (e = "") => /^src_[a-z2-7]{16}(@|$)/.test(e);
-function Yw({ sender: e, purpose: t, thread: n, revision: r }, { userId: i }) {
-	return Jw(i) ? e === i && t === "message" && !n && !r : !Jw(e);
+var cT = 80, lT = 320, uT = (e = "") => /^src_[a-z2-7]{16}(@|$)/.test(e);
+function dT({ sender: e, purpose: t, thread: n, revision: r }, { userId: i }) {
+	return uT(i) ? e === i && t === "message" && !n && !r : !uT(e);
 }
-function Xw(e, { userId: t, clientId: n = "" }) {
-	if (!e || !Jw(t)) return e;
-	let { text: r, username: i, files: a } = e, o = n.endsWith(" "), s = typeof i == "string" && i ? { username: Array.from(i).slice(0, o ? qw : Kw).join("") } : {};
+function fT(e, { userId: t, clientId: n = "" }) {
+	if (!e || !uT(t)) return e;
+	let { text: r, username: i, files: a } = e, o = n.endsWith(" "), s = typeof i == "string" && i ? { username: Array.from(i).slice(0, o ? lT : cT).join("") } : {};
 	return {
 		text: r,
 		...o && { files: a },
@@ -14564,14 +14817,14 @@ function Xw(e, { userId: t, clientId: n = "" }) {
 	};
 }
 // src/lib/messaging/message.ts
-var Zw = 32, Qw = (e) => Array.isArray(e) ? e.filter((e) => typeof e == "string") : [];
-function $w(e) {
+var pT = 32, mT = (e) => Array.isArray(e) ? e.filter((e) => typeof e == "string") : [];
+function hT(e) {
 	let { text: t = "", mentions: n, meeting: r } = e ?? {};
 	if (!e || typeof t != "string") return null;
-	let i = Ow(e.call), a = Cw(e.files), o = Uw(e.quote), s = aw(e.undelivered);
+	let i = Ww(e.call), a = zw(e.files), o = aT(e.quote), s = xw(e.undelivered);
 	return {
 		text: t,
-		mentions: Qw(n),
+		mentions: mT(n),
 		...i && { call: i },
 		...o && { quote: o },
 		...s && { undelivered: s },
@@ -14580,26 +14833,26 @@ function $w(e) {
 		...typeof r == "string" && r ? { meeting: r } : {}
 	};
 }
-function eT(e) {
-	if (Rw(e) > 65536) throw new l("too_large", `a message has at most ${AC} bytes of ciphertext`);
+function gT(e) {
+	if (eT(e) > 65536) throw new l("too_large", `a message has at most ${KC} bytes of ciphertext`);
 	if ((e.files?.length ?? 0) > 10) throw new l("too_large", "a message has at most 10 files");
 	if ((e.mentions?.length ?? 0) > 100) throw new l("too_large", "a message has at most 100 mentions");
 }
-function tT(e) {
+function _T(e) {
 	return {
 		purpose: "reactions",
 		message: `${e.sender}/${e.id}`
 	};
 }
-async function nT(e, t, n, { sender: r, content: i }) {
-	let a = Qw((await e.open({
-		...tT(n),
+async function vT(e, t, n, { sender: r, content: i }) {
+	let a = mT((await e.open({
+		..._T(n),
 		resource: t,
 		sender: r
 	}, i))?.emoji);
-	return [...new Set(a)].filter((e) => e && e.length <= Zw);
+	return [...new Set(a)].filter((e) => e && e.length <= pT);
 }
-async function rT(e, t, n) {
+async function yT(e, t, n) {
 	let { sequence: r, version: i, id: a, kind: o, sender: s, thread: c = 0, replies: l = 0, revision: u = 0 } = n, [d, f] = await Promise.all([n.content ? e.open({
 		purpose: "message",
 		resource: t,
@@ -14609,10 +14862,10 @@ async function rT(e, t, n) {
 		revision: u
 	}, n.content) : null, Promise.all((n.reactions ?? []).map(async (r) => ({
 		account: r.sender,
-		emoji: await nT(e, t, n, r)
+		emoji: await vT(e, t, n, r)
 	})))]), p = /* @__PURE__ */ new Map();
 	for (let { account: e, emoji: t } of f) for (let n of t) p.set(n, [...p.get(n) ?? [], e]);
-	let m = $w(d), h = !!n.deletedBy;
+	let m = hT(d), h = !!n.deletedBy;
 	return {
 		sequence: r,
 		version: i,
@@ -14630,11 +14883,11 @@ async function rT(e, t, n) {
 		...n.reactionsVersion ? { reactionsVersion: n.reactionsVersion } : {},
 		created: new Date(n.created),
 		unreadable: o === "text" && !h && !m,
-		...d && Jw(s) && { webhook: d.webhook }
+		...d && uT(s) && { webhook: d.webhook }
 	};
 }
 // src/lib/messaging/reactions.ts
-var iT = 16, aT = class {
+var bT = 16, xT = class {
 	services;
 	path;
 	resource;
@@ -14647,7 +14900,7 @@ var iT = 16, aT = class {
 	}
 	select(e) {
 		let t = e.reactionsVersion ? this.copies.get(e.sequence) : void 0;
-		return t ? sT(t, e.reactions) : e.reactions;
+		return t ? CT(t, e.reactions) : e.reactions;
 	}
 	async load(e) {
 		e.reactionsVersion && await this.enqueue(this.obtainCopy(e));
@@ -14655,9 +14908,9 @@ var iT = 16, aT = class {
 	async complete(e) {
 		if (!e.reactionsVersion) return e;
 		let t = this.obtainCopy(e);
-		return await this.enqueue(t).catch(oT), {
+		return await this.enqueue(t).catch(ST), {
 			...e,
-			reactions: sT(t, e.reactions)
+			reactions: CT(t, e.reactions)
 		};
 	}
 	async apply(e, t) {
@@ -14668,9 +14921,9 @@ var iT = 16, aT = class {
 			version: r,
 			reactionsVersion: r
 		} : void 0;
-		return a && (n.message = a), await this.enqueue(n, t).catch(oT), a && {
+		return a && (n.message = a), await this.enqueue(n, t).catch(ST), a && {
 			...a,
-			reactions: sT(n, a.reactions)
+			reactions: CT(n, a.reactions)
 		};
 	}
 	discard(e = 0, t = Infinity) {
@@ -14687,7 +14940,7 @@ var iT = 16, aT = class {
 		};
 		n > i.message.version && (i.message = e), r <= i.version && (i.version = Math.max(i.version, n)), i.wanted = Math.max(i.wanted, r), this.copies.delete(t), this.copies.set(t, i);
 		let [a = 0] = this.copies.keys();
-		return this.copies.size > iT && !this.services.backend.defersReactions && this.copies.delete(a), i;
+		return this.copies.size > bT && !this.services.backend.defersReactions && this.copies.delete(a), i;
 	}
 	enqueue(e, t) {
 		let n = e.queue.then(async () => {
@@ -14706,7 +14959,7 @@ var iT = 16, aT = class {
 	async applyPage(e, { changes: t, version: n, more: r }) {
 		let i = await Q(() => Promise.all(t.map(async ({ sender: t, content: n }) => ({
 			sender: t,
-			emoji: n ? await nT(this.services.backend.keyring, this.resource, e.message, {
+			emoji: n ? await vT(this.services.backend.keyring, this.resource, e.message, {
 				sender: t,
 				content: n
 			}) : []
@@ -14715,10 +14968,10 @@ var iT = 16, aT = class {
 		e.version = Math.max(e.version, n), e.isLoaded ||= !r, e.merged = void 0, this.services.changed();
 	}
 };
-function oT(e) {
+function ST(e) {
 	if (!Z(e, "not_found")) throw e;
 }
-function sT(e, t) {
+function CT(e, t) {
 	if (e.merged?.carried === t) return e.merged.all;
 	let n = new Map([...t].map(([e, t]) => [e, [...t]])), r = new Set([...t.values()].flat());
 	for (let [t, i] of e.emoji) if (!r.has(t)) for (let e of i) n.has(e) || n.set(e, []), n.get(e)?.push(t);
@@ -14728,9 +14981,9 @@ function sT(e, t) {
 	}, n;
 }
 // src/lib/messaging/zip.ts
-var cT = 65535, lT = 4294967295, uT = 20, dT = 45, fT = 8, pT = 2056, mT;
-function hT(e, t) {
-	let n = mT ??= Int32Array.from({ length: 256 }, (e, t) => {
+var wT = 65535, TT = 4294967295, ET = 20, DT = 45, OT = 8, kT = 2056, AT;
+function jT(e, t) {
+	let n = AT ??= Int32Array.from({ length: 256 }, (e, t) => {
 		for (let e = 0; e < 8; e++) t = t >>> 1 ^ (t & 1 ? 3988292384 : 0);
 		return t;
 	}), r = ~e;
@@ -14738,7 +14991,7 @@ function hT(e, t) {
 	return ~r >>> 0;
 }
 var $ = (e, ...t) => Uint8Array.from(t.flatMap((t) => Array.from({ length: e }, (e, n) => Math.floor(t / 256 ** n) % 256)));
-function gT(e) {
+function MT(e) {
 	let t = e[Symbol.asyncIterator]();
 	return new ReadableStream({
 		async pull(e) {
@@ -14748,7 +15001,7 @@ function gT(e) {
 		cancel: () => void t.return?.().catch(() => void 0)
 	}, { highWaterMark: 0 });
 }
-async function* _T(e) {
+async function* NT(e) {
 	let t = e.getReader();
 	try {
 		for (let e = await t.read(); !e.done; e = await t.read()) yield e.value;
@@ -14756,41 +15009,41 @@ async function* _T(e) {
 		t.cancel().catch(() => void 0);
 	}
 }
-async function* vT(e, t) {
-	let n = $(2, pT, fT, t.getHours() << 11 | t.getMinutes() << 5 | t.getSeconds() >> 1, Math.max(0, t.getFullYear() - 1980) << 9 | t.getMonth() + 1 << 5 | t.getDate()), r = [], i = 0;
+async function* PT(e, t) {
+	let n = $(2, kT, OT, t.getHours() << 11 | t.getMinutes() << 5 | t.getSeconds() >> 1, Math.max(0, t.getFullYear() - 1980) << 9 | t.getMonth() + 1 << 5 | t.getDate()), r = [], i = 0;
 	for await (let t of e) {
-		let e = v(t.name), a = y($(4, 67324752), $(2, uT), n, $(4, 0, 0, 0), $(2, e.length, 0), e);
+		let e = v(t.name), a = y($(4, 67324752), $(2, ET), n, $(4, 0, 0, 0), $(2, e.length, 0), e);
 		yield a;
 		let [o, s, c] = [
 			0,
 			0,
 			0
 		], u = async function* () {
-			for await (let e of t.content) o = hT(o, e), s += e.length, e.length > 0 && (yield e);
+			for await (let e of t.content) o = jT(o, e), s += e.length, e.length > 0 && (yield e);
 		};
-		for await (let e of _T(gT(u()).pipeThrough(new CompressionStream("deflate-raw")))) c += e.length, yield e;
-		if (Math.max(s, c) >= lT) throw new l("too_large", "an entry of the archive exceeds 4 GiB");
+		for await (let e of NT(MT(u()).pipeThrough(new CompressionStream("deflate-raw")))) c += e.length, yield e;
+		if (Math.max(s, c) >= TT) throw new l("too_large", "an entry of the archive exceeds 4 GiB");
 		let d = $(4, 134695760, o, c, s);
 		yield d;
-		let f = i >= lT ? y($(2, 1, 8), $(8, i)) : /* @__PURE__ */ new Uint8Array(), p = f.length > 0 ? dT : uT;
-		r.push(y($(4, 33639248), $(2, p, p), n, $(4, o, c, s), $(2, e.length, f.length, 0, 0, 0), $(4, 0, Math.min(i, lT)), e, f)), i += a.length + c + d.length;
+		let f = i >= TT ? y($(2, 1, 8), $(8, i)) : /* @__PURE__ */ new Uint8Array(), p = f.length > 0 ? DT : ET;
+		r.push(y($(4, 33639248), $(2, p, p), n, $(4, o, c, s), $(2, e.length, f.length, 0, 0, 0), $(4, 0, Math.min(i, TT)), e, f)), i += a.length + c + d.length;
 	}
-	yield* r, yield yT(r.length, r.reduce((e, t) => e + t.length, 0), i);
+	yield* r, yield FT(r.length, r.reduce((e, t) => e + t.length, 0), i);
 }
-function yT(e, t, n) {
-	let r = Math.min(e, cT), i = y($(4, 101010256), $(2, 0, 0, r, r), $(4, Math.min(t, lT), Math.min(n, lT)), $(2, 0));
-	return e < cT && t < lT && n < lT ? i : y($(4, 101075792), $(8, 44), $(2, dT, dT), $(4, 0, 0), $(8, e, e, t, n), $(4, 117853008, 0), $(8, n + t), $(4, 1), i);
+function FT(e, t, n) {
+	let r = Math.min(e, wT), i = y($(4, 101010256), $(2, 0, 0, r, r), $(4, Math.min(t, TT), Math.min(n, TT)), $(2, 0));
+	return e < wT && t < TT && n < TT ? i : y($(4, 101075792), $(8, 44), $(2, DT, DT), $(4, 0, 0), $(8, e, e, t, n), $(4, 117853008, 0), $(8, n + t), $(4, 1), i);
 }
 // src/lib/messaging/export.ts
-var bT = 1, xT = "the content cannot be decrypted";
-function ST(e) {
+var IT = 1, LT = "the content cannot be decrypted";
+function RT(e) {
 	return [...e.replaceAll("..", "_")].slice(-50).join("").replace(/[^\p{L}\p{N}\p{M}.-]/gu, "_").replace(/\.+$/, "");
 }
-var CT = (e) => e.length > 0 ? e : void 0;
-async function* wT(e, t = []) {
+var zT = (e) => e.length > 0 ? e : void 0;
+async function* BT(e, t = []) {
 	e.done || (yield e.value), yield* t;
 }
-var TT = class {
+var VT = class {
 	services;
 	directory;
 	started = /* @__PURE__ */ new Date(Math.floor(Date.now() / 1e3) * 1e3);
@@ -14800,7 +15053,7 @@ var TT = class {
 		this.services = e, this.directory = t;
 	}
 	write(e, t) {
-		return gT(vT(this.listEntries(e, t), this.started));
+		return MT(PT(this.listEntries(e, t), this.started));
 	}
 	async *listEntries(e, t) {
 		let { account: n } = this.services.backend, r = (await e()).sort((e, t) => e.id < t.id ? -1 : 1), i = [], a = () => t?.({
@@ -14828,7 +15081,7 @@ var TT = class {
 				}), a = await n.next();
 				t.failedFiles?.[r] || (yield {
 					name: r,
-					content: wT(a, n)
+					content: BT(a, n)
 				});
 			}
 			t.error && this.gaps++, i.push(t);
@@ -14838,7 +15091,7 @@ var TT = class {
 			name: e.name,
 			email: e.email
 		})), s = {
-			format: bT,
+			format: IT,
 			account: n,
 			exported: this.started.toJSON().replace(".000", ""),
 			spaces: i,
@@ -14846,7 +15099,7 @@ var TT = class {
 		};
 		yield {
 			name: "export.json",
-			content: wT({ value: v(`${JSON.stringify(s, null, 2)}\n`) })
+			content: BT({ value: v(`${JSON.stringify(s, null, 2)}\n`) })
 		}, a();
 	}
 	async *readSpace(e, t, n) {
@@ -14857,13 +15110,13 @@ var TT = class {
 			Object.assign(t, {
 				title: i || void 0,
 				peer: o || void 0,
-				error: a ? xT : void 0
+				error: a ? LT : void 0
 			}), t.members = (await e.members.list().catch((e) => {
 				if (o && u(e).code === "forbidden") return [];
 				throw e;
 			})).map(({ account: e }) => e);
 			for (let e of t.members) this.accounts.add(e);
-			let s = new aT({
+			let s = new xT({
 				...this.services,
 				backend: {
 					...this.services.backend,
@@ -14881,10 +15134,10 @@ var TT = class {
 	}
 	async *readFile(e, t, n) {
 		try {
-			yield* _T(e.files.open(t));
+			yield* NT(e.files.open(t));
 		} catch (e) {
 			let { code: t, message: r } = u(e);
-			if (ZC(e) || t === "unauthorized") throw e;
+			if (pw(e) || t === "unauthorized") throw e;
 			this.gaps++, n(r);
 		}
 	}
@@ -14894,7 +15147,7 @@ var TT = class {
 		for (let e of [a, ...p ?? []].flat()) e && this.accounts.add(e);
 		t.unreadable && this.gaps++;
 		let h = (d?.files ?? []).map((t, i) => {
-			let a = `spaces/${e.id}/files/${r}-${i + 1}-${ST(t.name)}`;
+			let a = `spaces/${e.id}/files/${r}-${i + 1}-${RT(t.name)}`;
 			return n.set(a, t), {
 				name: t.name,
 				type: t.type || void 0,
@@ -14914,14 +15167,14 @@ var TT = class {
 			text: d?.text || void 0,
 			meeting: d?.meeting,
 			quote: d?.quote?.sequence,
-			accounts: CT(f),
+			accounts: zT(f),
 			changedBy: p && Object.fromEntries(p),
 			reactions: m.size > 0 ? Object.fromEntries(m) : void 0,
-			files: CT(h),
-			error: t.unreadable ? xT : void 0
+			files: zT(h),
+			error: t.unreadable ? LT : void 0
 		};
 	}
-}, ET = class {
+}, HT = class {
 	space;
 	transport;
 	report;
@@ -14995,7 +15248,7 @@ var TT = class {
 	}
 };
 // src/lib/messaging/marks.ts
-async function DT({ kms: e }, t, n) {
+async function UT({ kms: e }, t, n) {
 	try {
 		return await e.markResource(t, n), !0;
 	} catch (e) {
@@ -15004,7 +15257,7 @@ async function DT({ kms: e }, t, n) {
 	}
 }
 // src/lib/messaging/refusal.ts
-var OT = [
+var WT = [
 	[
 		"forbidden",
 		/a contact rule of /,
@@ -15026,17 +15279,17 @@ var OT = [
 		"too_many_mentions"
 	]
 ];
-function kT(e) {
+function GT(e) {
 	let { code: t, message: n } = u(e);
-	return OT.find(([e, r]) => t === e && r.test(n))?.[2];
+	return WT.find(([e, r]) => t === e && r.test(n))?.[2];
 }
 // src/lib/messaging/outbox.ts
-var AT = /* @__PURE__ */ new Set([
+var KT = /* @__PURE__ */ new Set([
 	"unauthorized",
 	"identity_changed",
 	"sealed",
 	"no_messaging"
-]), jT = (e) => ZC(e) || AT.has(u(e).code), MT = class {
+]), qT = (e) => pw(e) || KT.has(u(e).code), JT = class {
 	store;
 	submit;
 	changed;
@@ -15092,8 +15345,8 @@ var AT = /* @__PURE__ */ new Set([
 		let r = null;
 		try {
 			r = await this.submit(e).then(() => this.store.remove(t), (e) => {
-				if (jT(e)) throw e;
-				return this.store.setError(t, u(e).code, kT(e));
+				if (qT(e)) throw e;
+				return this.store.setError(t, u(e).code, GT(e));
 			}), this.backoffs.delete(n);
 		} catch {
 			this.backOff(n);
@@ -15108,9 +15361,9 @@ var AT = /* @__PURE__ */ new Set([
 		};
 		this.backoffs.set(e, t), t.timer = setTimeout(() => {
 			t.timer = null, this.store.list().then((e) => this.adopt(e), () => this.backOff(e));
-		}, QC(t.failures++));
+		}, mw(t.failures++));
 	}
-}, NT = class {
+}, YT = class {
 	transport;
 	constructor(e) {
 		this.transport = e;
@@ -15139,28 +15392,28 @@ var AT = /* @__PURE__ */ new Set([
 			if (!Z(e, "not_found")) throw e;
 		});
 	}
-}, PT = new Map("髙高 﨑崎 嵜崎 碕崎 𠮷吉 濵浜 濱浜 邊辺 邉辺 齋斉 齊斉 斎斉 嶋島 嶌島 冨富 峯峰 舘館 桒桑 栁柳 槇槙 籔薮 藪薮\n檜桧 曾曽 埜野 淵渕 德徳 瀨瀬 賴頼 黑黒 龍竜 瀧滝 澤沢 廣広 國国 櫻桜 眞真 惠恵 榮栄 條条 萬万 與与 壽寿 豐豊\n藏蔵 龜亀 關関 鹽塩 橫横 淺浅 增増 淸清 靑青 寬寛 來来 彌弥 禮礼 實実 將将 晉晋 亞亜 惡悪 壓圧 圍囲 爲為 醫医\n壹壱 稻稲 飮飲 隱隠 營営 衞衛 驛駅 圓円 緣縁 艷艶 應応 歐欧 毆殴 奧奥 溫温 穩穏 假仮 價価 畫画 會会 繪絵 壞壊\n懷懐 擴拡 殼殻 覺覚 學学 嶽岳 樂楽 渴渇 卷巻 陷陥 勸勧 歡歓 觀観 巖巌 顏顔 氣気 歸帰 僞偽 戲戯 犧犠 舊旧 據拠\n擧挙 虛虚 峽峡 挾挟 狹狭 鄕郷 曉暁 區区 驅駆 勳勲 薰薫 徑径 莖茎 揭掲 溪渓 經経 螢蛍 輕軽 繼継 鷄鶏 藝芸 擊撃\n缺欠 硏研 縣県 儉倹 劍剣 險険 圈圏 檢検 獻献 權権 顯顕 驗験 嚴厳 效効 恆恒 黃黄 鑛鉱 號号 碎砕 濟済 劑剤 雜雑\n參参 棧桟 蠶蚕 慘惨 贊賛 殘残 絲糸 齒歯 兒児 辭辞 濕湿 寫写 舍舎 釋釈 收収 從従 澁渋 獸獣 縱縦 肅粛 處処 緖緒\n敍叙 稱称 涉渉 燒焼 證証 奬奨 狀状 乘乗 淨浄 剩剰 疊畳 繩縄 壤壌 孃嬢 讓譲 釀醸 觸触 囑嘱 寢寝 愼慎 盡尽 圖図\n粹粋 醉酔 穗穂 隨随 髓髄 樞枢 數数 聲声 靜静 竊窃 攝摂 專専 戰戦 踐践 錢銭 潛潜 纖繊 禪禅 雙双 壯壮 爭争 莊荘\n搜捜 插挿 巢巣 裝装 總総 騷騒 臟臓 卽即 屬属 續続 墮堕 對対 體体 帶帯 滯滞 臺台 擇択 擔担 單単 膽胆 團団 斷断\n彈弾 遲遅 癡痴 蟲虫 晝昼 鑄鋳 廳庁 徵徴 聽聴 鎭鎮 遞逓 鐵鉄 點点 轉転 傳伝 燈灯 當当 黨党 盜盗 鬭闘 獨独 讀読\n屆届 貳弐 惱悩 腦脳 霸覇 拜拝 廢廃 賣売 麥麦 發発 髮髪 拔抜 晚晩 蠻蛮 祕秘 甁瓶 拂払 佛仏 倂併 竝並 變変 辨弁\n瓣弁 辯弁 步歩 舖舗 寶宝 沒没 飜翻 每毎 滿満 默黙 譯訳 藥薬 豫予 餘余 譽誉 搖揺 樣様 謠謡 遙遥 亂乱 覽覧 兩両\n獵猟 綠緑 淚涙 壘塁 勵励 戾戻 靈霊 齡齢 曆暦 歷歴 戀恋 鍊錬 爐炉 勞労 郞郎 樓楼 錄録 灣湾 內内 戶戸 吳呉 彥彦\n產産 歲歳 稅税 說説 悅悦 尙尚 聰聡 鷗鴎 凜凛 堯尭 剝剥 頰頬 塡填 𠮟叱\nぁあ ぃい ぅう ぇえ ぉお ゎわ ゕか ゖけ ぢじ づず ゐい ゑえ ςσ ёе øo łl đd ıi ’'\nœoe æae þth ðd ħh əe ɓb ɗd ƙk ƴy ʼ' ʻ' ѐе ѝи ґг\nٱا ىي یي کك ةه ەه ہه\nךכ םמ ןנ ףפ ץצ\nँं ൺണ് ൻന് ർര് ൽല് ൾള്".split(/\s/).map(([e, ...t]) => [e, t.join("")])), FT = "(?![\\u200b\\u200c])[\\p{Cf}\\u055b\\u055c\\u055e]", IT = /(?![\u{e0020}-\u{e007f}])[\p{Cf}\u055b\u055c\u055e\u0640]|\p{Variation_Selector}|\p{Emoji_Modifier}/u;
-function LT(e) {
+}, XT = new Map("髙高 﨑崎 嵜崎 碕崎 𠮷吉 濵浜 濱浜 邊辺 邉辺 齋斉 齊斉 斎斉 嶋島 嶌島 冨富 峯峰 舘館 桒桑 栁柳 槇槙 籔薮 藪薮\n檜桧 曾曽 埜野 淵渕 德徳 瀨瀬 賴頼 黑黒 龍竜 瀧滝 澤沢 廣広 國国 櫻桜 眞真 惠恵 榮栄 條条 萬万 與与 壽寿 豐豊\n藏蔵 龜亀 關関 鹽塩 橫横 淺浅 增増 淸清 靑青 寬寛 來来 彌弥 禮礼 實実 將将 晉晋 亞亜 惡悪 壓圧 圍囲 爲為 醫医\n壹壱 稻稲 飮飲 隱隠 營営 衞衛 驛駅 圓円 緣縁 艷艶 應応 歐欧 毆殴 奧奥 溫温 穩穏 假仮 價価 畫画 會会 繪絵 壞壊\n懷懐 擴拡 殼殻 覺覚 學学 嶽岳 樂楽 渴渇 卷巻 陷陥 勸勧 歡歓 觀観 巖巌 顏顔 氣気 歸帰 僞偽 戲戯 犧犠 舊旧 據拠\n擧挙 虛虚 峽峡 挾挟 狹狭 鄕郷 曉暁 區区 驅駆 勳勲 薰薫 徑径 莖茎 揭掲 溪渓 經経 螢蛍 輕軽 繼継 鷄鶏 藝芸 擊撃\n缺欠 硏研 縣県 儉倹 劍剣 險険 圈圏 檢検 獻献 權権 顯顕 驗験 嚴厳 效効 恆恒 黃黄 鑛鉱 號号 碎砕 濟済 劑剤 雜雑\n參参 棧桟 蠶蚕 慘惨 贊賛 殘残 絲糸 齒歯 兒児 辭辞 濕湿 寫写 舍舎 釋釈 收収 從従 澁渋 獸獣 縱縦 肅粛 處処 緖緒\n敍叙 稱称 涉渉 燒焼 證証 奬奨 狀状 乘乗 淨浄 剩剰 疊畳 繩縄 壤壌 孃嬢 讓譲 釀醸 觸触 囑嘱 寢寝 愼慎 盡尽 圖図\n粹粋 醉酔 穗穂 隨随 髓髄 樞枢 數数 聲声 靜静 竊窃 攝摂 專専 戰戦 踐践 錢銭 潛潜 纖繊 禪禅 雙双 壯壮 爭争 莊荘\n搜捜 插挿 巢巣 裝装 總総 騷騒 臟臓 卽即 屬属 續続 墮堕 對対 體体 帶帯 滯滞 臺台 擇択 擔担 單単 膽胆 團団 斷断\n彈弾 遲遅 癡痴 蟲虫 晝昼 鑄鋳 廳庁 徵徴 聽聴 鎭鎮 遞逓 鐵鉄 點点 轉転 傳伝 燈灯 當当 黨党 盜盗 鬭闘 獨独 讀読\n屆届 貳弐 惱悩 腦脳 霸覇 拜拝 廢廃 賣売 麥麦 發発 髮髪 拔抜 晚晩 蠻蛮 祕秘 甁瓶 拂払 佛仏 倂併 竝並 變変 辨弁\n瓣弁 辯弁 步歩 舖舗 寶宝 沒没 飜翻 每毎 滿満 默黙 譯訳 藥薬 豫予 餘余 譽誉 搖揺 樣様 謠謡 遙遥 亂乱 覽覧 兩両\n獵猟 綠緑 淚涙 壘塁 勵励 戾戻 靈霊 齡齢 曆暦 歷歴 戀恋 鍊錬 爐炉 勞労 郞郎 樓楼 錄録 灣湾 內内 戶戸 吳呉 彥彦\n產産 歲歳 稅税 說説 悅悦 尙尚 聰聡 鷗鴎 凜凛 堯尭 剝剥 頰頬 塡填 𠮟叱\nぁあ ぃい ぅう ぇえ ぉお ゎわ ゕか ゖけ ぢじ づず ゐい ゑえ ςσ ёе øo łl đd ıi ’'\nœoe æae þth ðd ħh əe ɓb ɗd ƙk ƴy ʼ' ʻ' ѐе ѝи ґг\nٱا ىي یي کك ةه ەه ہه\nךכ םמ ןנ ףפ ץצ\nँं ൺണ് ൻന് ർര് ൽല് ൾള്".split(/\s/).map(([e, ...t]) => [e, t.join("")])), ZT = "(?![\\u200b\\u200c])[\\p{Cf}\\u055b\\u055c\\u055e]", QT = /(?![\u{e0020}-\u{e007f}])[\p{Cf}\u055b\u055c\u055e\u0640]|\p{Variation_Selector}|\p{Emoji_Modifier}/u;
+function $T(e) {
 	let t = e.charCodeAt(0), n = (e, n) => t >= e && t <= n;
 	return n(2304, 3327) ? t % 128 == 60 || n(2385, 2388) : t < 2304 ? !n(1920, 1983) && /\p{Mn}/u.test(e) : n(4957, 4959) || n(6832, 6911) || n(7616, 7679);
 }
-function RT(e) {
+function eE(e) {
 	let t = 0;
 	for (; /\p{Nd}/u.test(String.fromCodePoint(e - t - 1));) t++;
 	return String(t % 10);
 }
-var zT = 96, BT = 4, VT = "(?:[わもがら]?[いきぎしちびみりえけげせてべめれ]|っ)", HT = RegExp(`(\\p{Script=Han})(${VT}?)`, "gu"), UT = "و ف لل ب ك ل ال ו כש ש ב כ ל מ ה".split(" "), WT = "에서는 에서 에게 에는 으로 까지 부터 은 는 을 를 에".split(" "), GT = RegExp(`(?<=..)(?:${WT.join("|")})$`, "u");
-function KT(e) {
-	if (IT.test(e) || LT(e)) return "";
-	if (/\p{Nd}/u.test(e)) return RT(e.codePointAt(0));
+var tE = 96, nE = 4, rE = "(?:[わもがら]?[いきぎしちびみりえけげせてべめれ]|っ)", iE = RegExp(`(\\p{Script=Han})(${rE}?)`, "gu"), aE = "و ف لل ب ك ل ال ו כש ש ב כ ל מ ה".split(" "), oE = "에서는 에서 에게 에는 으로 까지 부터 은 는 을 를 에".split(" "), sE = RegExp(`(?<=..)(?:${oE.join("|")})$`, "u");
+function cE(e) {
+	if (QT.test(e) || $T(e)) return "";
+	if (/\p{Nd}/u.test(e)) return eE(e.codePointAt(0));
 	let t = /[\p{sc=Latin}\p{sc=Greek}\p{sc=Arabic}\p{sc=Devanagari}]/u.test(e) ? [...e.normalize("NFD")][0] : e;
-	return /[ァ-ヶ]/.test(t) && (t = String.fromCharCode(t.charCodeAt(0) - zT)), PT.get(t) ?? t.replace("ß", "ss");
+	return /[ァ-ヶ]/.test(t) && (t = String.fromCharCode(t.charCodeAt(0) - tE)), XT.get(t) ?? t.replace("ß", "ss");
 }
-var qT = (e) => e.toLowerCase().replace(/\P{ASCII}/gu, KT);
-function JT(e) {
+var lE = (e) => e.toLowerCase().replace(/\P{ASCII}/gu, cE);
+function uE(e) {
 	let t = "", n = "", r = [];
 	for (let { 0: i, 1: a, index: o } of e.matchAll(/([ケヶ](?=[月所国年]))|ヴ[ァィェォアイエオ]|[^]/gu)) {
-		let e = a ? "か" : qT(i).replace(/ゔ(.?)/, (e, t) => "ばびぶべぼ"["あいうえお".indexOf(t || "う")]);
+		let e = a ? "か" : lE(i).replace(/ゔ(.?)/, (e, t) => "ばびぶべぼ"["あいうえお".indexOf(t || "う")]);
 		for (e === "々" && n || (n = e), t += n; r.length < t.length;) r.push(o);
 	}
 	return {
@@ -15168,12 +15421,12 @@ function JT(e) {
 		offsets: [...r, e.length]
 	};
 }
-function YT(e) {
-	let t = e.replace(GT, "");
-	return t.length >= BT && (t = t.replace(/(?<!^|\p{Script=Han}.?)(\p{Script=Hiragana})ー?/gu, "$1ー?")), (e.match(HT)?.length ?? 0) < 2 ? t : t.replace(HT, (e, n, r, i) => r ? `${n}(?:[わもがら]?${r.at(-1)})?` : i + e.length < t.length ? `${n}${VT}?` : n);
+function dE(e) {
+	let t = e.replace(sE, "");
+	return t.length >= nE && (t = t.replace(/(?<!^|\p{Script=Han}.?)(\p{Script=Hiragana})ー?/gu, "$1ー?")), (e.match(iE)?.length ?? 0) < 2 ? t : t.replace(iE, (e, n, r, i) => r ? `${n}(?:[わもがら]?${r.at(-1)})?` : i + e.length < t.length ? `${n}${rE}?` : n);
 }
 // src/lib/messaging/matches.ts
-var XT = `${[
+var fE = `${[
 	"Han",
 	"Hiragana",
 	"Katakana",
@@ -15182,12 +15435,12 @@ var XT = `${[
 	"Lao",
 	"Khmer",
 	"Myanmar"
-].map((e) => `\\p{Script=${e}}`).join("")}\\u30fc`, ZT = `(?![${XT}])[\\p{L}\\p{Nd}]\\p{M}*`, QT = RegExp(`^${ZT}`, "u"), $T = RegExp(`${ZT}$`, "u"), eE = /[^][\p{M}\uff9e\uff9f]*/gu, tE = (e) => e.replace(/™/g, " ").normalize("NFKC").toLowerCase().replaceAll("ς", "σ"), nE = (e) => e.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
-function rE(e, t) {
-	let n = t.map(tE).filter(Boolean).sort((e, t) => t.length - e.length).map((e) => (QT.test(e) ? `(?<!${ZT})` : "") + nE(e) + ($T.test(e) ? `(?!\\p{M}|${ZT})` : ""));
+].map((e) => `\\p{Script=${e}}`).join("")}\\u30fc`, pE = `(?![${fE}])[\\p{L}\\p{Nd}]\\p{M}*`, mE = RegExp(`^${pE}`, "u"), hE = RegExp(`${pE}$`, "u"), gE = /[^][\p{M}\uff9e\uff9f]*/gu, _E = (e) => e.replace(/™/g, " ").normalize("NFKC").toLowerCase().replaceAll("ς", "σ"), vE = (e) => e.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
+function yE(e, t) {
+	let n = t.map(_E).filter(Boolean).sort((e, t) => t.length - e.length).map((e) => (mE.test(e) ? `(?<!${pE})` : "") + vE(e) + (hE.test(e) ? `(?!\\p{M}|${pE})` : ""));
 	if (n.length === 0) return [];
 	let r = "", i = [];
-	for (let { 0: t, index: n } of e.matchAll(eE)) for (r += tE(t); i.length < r.length;) i.push({
+	for (let { 0: t, index: n } of e.matchAll(gE)) for (r += _E(t); i.length < r.length;) i.push({
 		start: n,
 		end: n + t.length
 	});
@@ -15202,55 +15455,55 @@ function rE(e, t) {
 	return a;
 }
 // src/lib/messaging/variants.ts
-var iE = 3, aE = /^(?:[stdm]|ll|re|ve|)$/, oE = /^(?:(?:[cdjlmnst]|\w*qu|(?:a|da|de|ne|su|que)ll|un|quest)'(?=..)|ال(?=...))/u;
-function sE(e) {
+var bE = 3, xE = /^(?:[stdm]|ll|re|ve|)$/, SE = /^(?:(?:[cdjlmnst]|\w*qu|(?:a|da|de|ne|su|que)ll|un|quest)'(?=..)|ال(?=...))/u;
+function CE(e) {
 	let [t = "", ...n] = e.split("'"), r = n.join("'");
 	if (n.length > 0) return [
 		t.length > 1 && r !== "t" ? t : "",
 		r,
 		...n
-	].filter((e) => !aE.test(e));
+	].filter((e) => !xE.test(e));
 	let i = [e];
-	for (let e of UT) {
+	for (let e of aE) {
 		let t = i.at(-1);
-		t.startsWith(e) && t.length > iE && i.push(t.slice(e.length));
+		t.startsWith(e) && t.length > bE && i.push(t.slice(e.length));
 	}
 	return i.slice(1);
 }
-function cE(e) {
+function wE(e) {
 	let t = e.toLowerCase(), n = t.replace(/[äöüø]/g, "$&e").replace(/å/g, "aa");
-	return n === t ? [] : [qT(n)];
+	return n === t ? [] : [lE(n)];
 }
-function lE(e, t) {
-	let n = qT(e), r = /^v\d+$/.test(n) && /^\.\d/.test(t) ? n.slice(1) : n.replace(oE, "");
-	return cE(e).concat(r === n ? [] : r);
+function TE(e, t) {
+	let n = lE(e), r = /^v\d+$/.test(n) && /^\.\d/.test(t) ? n.slice(1) : n.replace(SE, "");
+	return wE(e).concat(r === n ? [] : r);
 }
 // src/lib/messaging/localquery.ts
-var uE = 3, dE = 7, fE = 4, pE = 7, mE = `(?:(?![${XT}])[\\p{L}\\p{Nd}]\\p{M}*)`, hE = "\\p{So}[\\p{Variation_Selector}\\p{Emoji_Modifier}\\u{e0020}-\\u{e007f}]*", gE = new RegExp([
-	`([${XT}][${XT}\\p{Variation_Selector}\\u200b]*)`,
+var EE = 3, DE = 7, OE = 4, kE = 7, AE = `(?:(?![${fE}])[\\p{L}\\p{Nd}]\\p{M}*)`, jE = "\\p{So}[\\p{Variation_Selector}\\p{Emoji_Modifier}\\u{e0020}-\\u{e007f}]*", ME = new RegExp([
+	`([${fE}][${fE}\\p{Variation_Selector}\\u200b]*)`,
 	"[1-9]\\d{0,2}(?:,\\d{3})+\\b",
 	"[A-Za-z](?:\\+\\+|#)",
-	`${mE}+(?:(?:['\\u2019]|${FT})+\\p{M}*${mE}+)*`,
+	`${AE}+(?:(?:['\\u2019]|${ZT})+\\p{M}*${AE}+)*`,
 	"\\p{Regional_Indicator}{2}",
-	`${hE}(?:\\u200d${hE})*`
-].join("|"), "gu"), _E = /,|(?<=\p{Nd})(?=[^\p{Nd},])|(?<=[^\p{Nd},])(?=\p{Nd})|(?<!\p{Lu})(?=\p{Lu})|(?=\p{Lu}\p{Ll})(?!.s$)/u, vE = /\[((?:[^[\]]|\[[^[\]]*\])+)\]\(((?:https?:\/\/|mailto:)(?:[^\s()]|\([^\s()]*\))+)\)/g, yE = (e) => [e.replace(vE, "$1"), ...Array.from(e.matchAll(vE), (e) => e[2])].join("\n"), bE = RegExp(`(?<=[${XT}])(?:[*\`]|~~)+(?=[${XT}])`, "gu"), xE = (e) => yE(e.replace(/<@[^\s<>]+>|™/g, " ").normalize("NFKC")).replace(bE, ""), SE = (e) => qT(e.replaceAll(",", "")), CE = (e) => e.length >= dE && /^\d*[a-f][\da-f]*$/.test(e);
-function wE(e) {
-	return [...e.matchAll(gE)].map(({ 0: e, 1: t, index: n }) => ({
+	`${jE}(?:\\u200d${jE})*`
+].join("|"), "gu"), NE = /,|(?<=\p{Nd})(?=[^\p{Nd},])|(?<=[^\p{Nd},])(?=\p{Nd})|(?<!\p{Lu})(?=\p{Lu})|(?=\p{Lu}\p{Ll})(?!.s$)/u, PE = /\[((?:[^[\]]|\[[^[\]]*\])+)\]\(((?:https?:\/\/|mailto:)(?:[^\s()]|\([^\s()]*\))+)\)/g, FE = (e) => [e.replace(PE, "$1"), ...Array.from(e.matchAll(PE), (e) => e[2])].join("\n"), IE = RegExp(`(?<=[${fE}])(?:[*\`]|~~)+(?=[${fE}])`, "gu"), LE = (e) => FE(e.replace(/<@[^\s<>]+>|™/g, " ").normalize("NFKC")).replace(IE, ""), RE = (e) => lE(e.replaceAll(",", "")), zE = (e) => e.length >= DE && /^\d*[a-f][\da-f]*$/.test(e);
+function BE(e) {
+	return [...e.matchAll(ME)].map(({ 0: e, 1: t, index: n }) => ({
 		written: e,
 		start: n,
 		end: n + e.length,
 		isRun: !!t
 	}));
 }
-function TE(e, t) {
+function VE(e, t) {
 	let n = 0;
 	return t.flatMap(({ end: r, isRun: i }, a) => {
 		let o = t[a + 1];
 		if (o && !i && !o.isRun && /^[-\u2010\u2212\u05be\u200c\u00b7\u2027\u05f3\u05f4\u2018"]$/.test(e.slice(r, o.start))) return [];
 		let s = t.slice(n, a + 1);
-		if (n = a + 1, i || s.length > fE) return [];
-		let c = s.map((e) => SE(e.written)).join("-"), l = c.replace(/['-]/g, ""), u = /'(?:d|ll)$/.test(c) || /\d-\d/.test(c) && l.length < pE;
-		return l === c || u ? [] : [l, ...s.length > 1 ? sE(c.replaceAll("-", "")) : []].map((e) => ({
+		if (n = a + 1, i || s.length > OE) return [];
+		let c = s.map((e) => RE(e.written)).join("-"), l = c.replace(/['-]/g, ""), u = /'(?:d|ll)$/.test(c) || /\d-\d/.test(c) && l.length < kE;
+		return l === c || u ? [] : [l, ...s.length > 1 ? CE(c.replaceAll("-", "")) : []].map((e) => ({
 			written: e,
 			start: s[0].start,
 			end: r,
@@ -15258,56 +15511,56 @@ function TE(e, t) {
 		}));
 	});
 }
-function EE({ written: e, start: t }, n) {
-	return !n || n.isRun || n.end !== t ? !1 : WT.includes(e) || /^[이가의와과도로만]$/.test(e) && /[^\d,]/.test(n.written);
+function HE({ written: e, start: t }, n) {
+	return !n || n.isRun || n.end !== t ? !1 : oE.includes(e) || /^[이가의와과도로만]$/.test(e) && /[^\d,]/.test(n.written);
 }
-function DE(e) {
+function UE(e) {
 	return e.split("\"").flatMap((e, t) => {
-		let n = [], r = wE(e);
+		let n = [], r = BE(e);
 		for (let [i, a] of r.entries()) {
 			let o = {
 				...a,
 				exact: t % 2 == 1,
 				prefix: e[a.end] === "*",
-				substitutes: lE(a.written, e.slice(a.end))
+				substitutes: TE(a.written, e.slice(a.end))
 			}, s = r[i - 1];
-			s && (o.exact || !s.isRun && !o.isRun && /^[^\s,;、。]+$/.test(e.slice(s.end, o.start))) ? n.at(-1).push(o) : EE(a, s) || n.push([o]);
+			s && (o.exact || !s.isRun && !o.isRun && /^[^\s,;、。]+$/.test(e.slice(s.end, o.start))) ? n.at(-1).push(o) : HE(a, s) || n.push([o]);
 		}
-		let i = TE(e, r);
+		let i = VE(e, r);
 		return n.map((e) => ({
 			terms: e,
 			joined: i.find(({ start: t, end: n }) => t === e[0].start && n === e.at(-1).end)?.written
 		}));
 	});
 }
-function OE(e, { exact: t, prefix: n }) {
-	let r = !t && /^[\p{L}\p{Nd}]/u.test(e) && e.length >= (/^\d+$/.test(e) ? dE : uE), i = (t) => t.startsWith(e) && (n || r && (CE(t) || !/^\d\d/.test(t.slice(e.length - 1))));
+function WE(e, { exact: t, prefix: n }) {
+	let r = !t && /^[\p{L}\p{Nd}]/u.test(e) && e.length >= (/^\d+$/.test(e) ? DE : EE), i = (t) => t.startsWith(e) && (n || r && (zE(t) || !/^\d\d/.test(t.slice(e.length - 1))));
 	return (n) => {
-		let r = SE(n);
+		let r = RE(n);
 		if ([
 			r,
-			...sE(r),
-			...cE(n)
+			...CE(r),
+			...wE(n)
 		].some((t) => t === e || i(t))) return !0;
-		if (!r.includes(e) || CE(r) && !/^[a-f]+\d+$/.test(r)) return !1;
-		let a = n.split(_E).map(SE), o = (t) => t === e || t.replace(/^0+(?=[1-9]\d\d)/, "") === e;
+		if (!r.includes(e) || zE(r) && !/^[a-f]+\d+$/.test(r)) return !1;
+		let a = n.split(NE).map(RE), o = (t) => t === e || t.replace(/^0+(?=[1-9]\d\d)/, "") === e;
 		return a.some((e, n) => !t && o(e) || i(a.slice(n).join("")));
 	};
 }
-function kE(e) {
-	let t = [SE(e.written), ...e.exact ? [] : e.substitutes].map((t) => OE(t, e));
+function GE(e) {
+	let t = [RE(e.written), ...e.exact ? [] : e.substitutes].map((t) => WE(t, e));
 	return ({ written: e, start: n, end: r, isRun: i }) => !i && t.some((t) => t(e)) ? [[n, r]] : [];
 }
-function AE({ written: e, exact: t, prefix: n }, r, i) {
-	let a = JT(e).folded, o = RegExp((r ? "^" : "") + (t ? a : YT(a)) + (i && !n ? "$" : ""), "gu");
+function KE({ written: e, exact: t, prefix: n }, r, i) {
+	let a = uE(e).folded, o = RegExp((r ? "^" : "") + (t ? a : dE(a)) + (i && !n ? "$" : ""), "gu");
 	return (e) => {
 		if (!e.isRun) return [];
-		let { folded: t, offsets: n } = JT(e.written);
+		let { folded: t, offsets: n } = uE(e.written);
 		return [...t.matchAll(o)].map(({ 0: t, index: r }) => [e.start + n[r], e.start + n[r + t.length]]);
 	};
 }
-function jE(e) {
-	let t = e.map((t, n) => t.isRun ? AE(t, n > 0, n < e.length - 1) : kE(t));
+function qE(e) {
+	let t = e.map((t, n) => t.isRun ? KE(t, n > 0, n < e.length - 1) : GE(t));
 	return (n, r) => r.slice(e.length - 1).flatMap((e, i) => {
 		let a = [];
 		for (let [e, o] of t.entries()) {
@@ -15318,41 +15571,41 @@ function jE(e) {
 		return a.map((e) => n.slice(...e));
 	});
 }
-function ME({ terms: e, joined: t }, n, r) {
+function JE({ terms: e, joined: t }, n, r) {
 	let i = e[0];
 	if (i.exact || !t && e.length > 1) return [];
-	let a = t ?? SE(i.written);
-	return (t ? [...r, ...n] : r).filter(({ written: e }) => [a, `${a}s`].includes(SE(e)));
+	let a = t ?? RE(i.written);
+	return (t ? [...r, ...n] : r).filter(({ written: e }) => [a, `${a}s`].includes(RE(e)));
 }
-var NE = /(?<=\p{sc=Hebrew})"(?=\p{sc=Hebrew}(?:ים|ות|ית)?(?!\p{sc=Hebrew}))/gu, PE = (e) => /^-[\p{L}\p{So}"@:]/u.test(e);
-function FE(e) {
-	return xE(e).replace(/[“”„]/g, "\"").replace(NE, "״").match(/(?:"[^"]*"?|[^\s"])+/g) ?? [];
+var YE = /(?<=\p{sc=Hebrew})"(?=\p{sc=Hebrew}(?:ים|ות|ית)?(?!\p{sc=Hebrew}))/gu, XE = (e) => /^-[\p{L}\p{So}"@:]/u.test(e);
+function ZE(e) {
+	return LE(e).replace(/[“”„]/g, "\"").replace(YE, "״").match(/(?:"[^"]*"?|[^\s"])+/g) ?? [];
 }
-var IE = (e, t, n) => e === "AND" && t > 0 && t < n.length - 1;
-function LE(e) {
+var QE = (e, t, n) => e === "AND" && t > 0 && t < n.length - 1;
+function $E(e) {
 	let t = [[]];
 	for (let [n, r] of e.entries()) r === "OR" && t.at(-1).length > 0 && n < e.length - 1 ? t.push([]) : t.at(-1).push(r);
 	return t.map((e) => e.join(" "));
 }
-function RE(e) {
-	return e.map((e) => DE(e).map((e) => ({
+function eD(e) {
+	return e.map((e) => UE(e).map((e) => ({
 		...e,
-		findMatches: jE(e.terms)
+		findMatches: qE(e.terms)
 	}))).filter(({ length: e }) => e > 0);
 }
-function zE(e) {
-	let t = FE(e).filter((e, t, n) => !IE(e, t, n)), n = RE(t.filter(PE)), r = RE(LE(t.filter((e) => !PE(e)))), i = r.length === 0 && (n.length > 0 || t.join() === "*");
+function tD(e) {
+	let t = ZE(e).filter((e, t, n) => !QE(e, t, n)), n = eD(t.filter(XE)), r = eD($E(t.filter((e) => !XE(e)))), i = r.length === 0 && (n.length > 0 || t.join() === "*");
 	return (e) => {
-		let t = xE(e), a = wE(t), o = TE(t, a), s = (e) => {
-			let n = e.map((e) => e.findMatches(t, a).concat(ME(e, a, o).map(({ start: e, end: n }) => t.slice(e, n))));
+		let t = LE(e), a = BE(t), o = VE(t, a), s = (e) => {
+			let n = e.map((e) => e.findMatches(t, a).concat(JE(e, a, o).map(({ start: e, end: n }) => t.slice(e, n))));
 			return n.every((e) => e.length > 0) ? n.flat() : [];
 		}, c = [...new Set(r.flatMap(s))];
 		return (i || c.length > 0) && n.flatMap(s).length === 0 ? c : null;
 	};
 }
 // src/lib/messaging/threadloading.ts
-var BE = 20;
-async function VE(e) {
+var nD = 20;
+async function rD(e) {
 	let t = e.flatMap((e) => e.listLoaded().filter(({ replies: e }) => e > 0).map((t) => ({
 		space: e,
 		message: t
@@ -15360,31 +15613,31 @@ async function VE(e) {
 	t.sort((e, t) => t.message.created.getTime() - e.message.created.getTime());
 	let n = [];
 	for (let { space: e, message: r } of t) {
-		if (n.length === BE) break;
+		if (n.length === nD) break;
 		let t = e.timeline(r.sequence);
 		t.loaded || n.push(t.loadOlder());
 	}
 	await Promise.allSettled(n);
 }
 // src/lib/messaging/search.ts
-var HE = 1024, UE = 50;
-async function WE(e, t, n) {
+var iD = 1024, aD = 50;
+async function oD(e, t, n) {
 	let { text: r, limit: i = 20 } = n;
-	if (new TextEncoder().encode(r).length > HE) throw new l("too_large", `a query has at most ${HE} bytes`);
-	if (!Number.isInteger(i) || i < 1 || i > UE) throw new l("bad_request", `limit must be 1 to ${UE}`);
+	if (new TextEncoder().encode(r).length > iD) throw new l("too_large", `a query has at most ${iD} bytes`);
+	if (!Number.isInteger(i) || i < 1 || i > aD) throw new l("bad_request", `limit must be 1 to ${aD}`);
 	if (n.before && Number.isNaN(new Date(n.before).getTime())) throw new l("bad_request", "before is not a valid time");
-	if (t.some(({ id: e, info: t }) => e === n.space && t.host)) return qE(t, n, i);
+	if (t.some(({ id: e, info: t }) => e === n.space && t.host)) return lD(t, n, i);
 	try {
-		if ((await e.list()).includes("search")) return await GE(e, t, {
+		if ((await e.list()).includes("search")) return await sD(e, t, {
 			...n,
 			limit: i
 		});
 	} catch (e) {
 		if (!Z(e, "no_consent")) throw e;
 	}
-	return qE(t, n, i);
+	return lD(t, n, i);
 }
-async function GE(e, t, { text: n, space: r, sender: i, mailFrom: a, before: o, limit: s, aliases: c }) {
+async function sD(e, t, { text: n, space: r, sender: i, mailFrom: a, before: o, limit: s, aliases: c }) {
 	let l = await e.call("search", "query", {
 		text: n,
 		space: r,
@@ -15409,14 +15662,14 @@ async function GE(e, t, { text: n, space: r, sender: i, mailFrom: a, before: o, 
 		...l.indexing && { indexing: !0 }
 	};
 }
-function KE({ sender: e, mailFrom: t }) {
+function cD({ sender: e, mailFrom: t }) {
 	if (!t) return (t) => !e || t.sender === e;
-	let n = zE(t);
+	let n = tD(t);
 	return ({ sender: t, webhook: r }) => t === e || r?.mail === !0 && n(r.username ?? "") !== null;
 }
-async function qE(e, t, n) {
-	let r = t.before ? new Date(t.before).getTime() : Infinity, i = zE(t.text), a = KE(t), o = [], s = e.filter(({ id: e }) => !t.space || e === t.space);
-	await VE(s);
+async function lD(e, t, n) {
+	let r = t.before ? new Date(t.before).getTime() : Infinity, i = tD(t.text), a = cD(t), o = [], s = e.filter(({ id: e }) => !t.space || e === t.space);
+	await rD(s);
 	for (let e of s) for (let n of e.listLoaded()) {
 		let { content: s, created: c, webhook: l } = n;
 		if (!s || c.getTime() >= r || !a(n)) continue;
@@ -15443,10 +15696,10 @@ async function qE(e, t, n) {
 	};
 }
 // src/lib/messaging/servicechannel.ts
-var JE = 429e5, YE = {
+var uD = 429e5, dD = {
 	assistant: "summarizer",
 	caldav: "caldav"
-}, XE = class {
+}, fD = class {
 	services;
 	scope;
 	channels = /* @__PURE__ */ new Map();
@@ -15461,7 +15714,7 @@ var JE = 429e5, YE = {
 		return Q(() => r().catch((e) => Z(e, "stale_channel") ? r() : Promise.reject(e)));
 	}
 	async attempt(e, t, n) {
-		let { transport: r, backend: { keyring: i, account: a } } = this.services, o = YE[e], s = this.channels.get(o) ?? this.createChannel(o);
+		let { transport: r, backend: { keyring: i, account: a } } = this.services, o = dD[e], s = this.channels.get(o) ?? this.createChannel(o);
 		this.channels.set(o, s);
 		let c = () => {
 			this.channels.get(o) === s && this.channels.delete(o);
@@ -15470,8 +15723,8 @@ var JE = 429e5, YE = {
 		});
 		try {
 			let o = Date.now() - f;
-			if (o < 0 || o > JE) throw new l("stale_channel");
-			let s = El(), c = {
+			if (o < 0 || o > uD) throw new l("stale_channel");
+			let s = Ml(), c = {
 				scope: this.scope,
 				resource: u,
 				key: d,
@@ -15513,7 +15766,7 @@ var JE = 429e5, YE = {
 			createdAt: Date.now()
 		};
 	}
-}, ZE = "/events", QE = 2e4, $E = 2500, eD = 3e4, tD = class {
+}, pD = "/events", mD = 2e4, hD = 2500, gD = 3e4, _D = class {
 	url;
 	transport;
 	listener;
@@ -15528,7 +15781,7 @@ var JE = 429e5, YE = {
 	failedProbes = 0;
 	lifetime;
 	constructor(e, t, n) {
-		this.url = e.replace(/^http/, "ws") + kC + ZE, this.transport = t, this.listener = n, t.onOverdue = () => this.checkConnection();
+		this.url = e.replace(/^http/, "ws") + GC + pD, this.transport = t, this.listener = n, t.onOverdue = () => this.checkConnection();
 	}
 	get connected() {
 		return this.ready;
@@ -15536,7 +15789,7 @@ var JE = 429e5, YE = {
 	connect() {
 		this.close();
 		let e = new WebSocket(this.url, "sotto.messaging.v1");
-		this.socket = e, this.lifetime = new AbortController(), Qy(() => this.checkConnection(), this.lifetime.signal), e.onopen = () => void this.authenticate(null), e.onclose = () => this.reconnectLater(), e.onmessage = ({ data: e }) => this.handleEvent(JSON.parse(e)), this.schedule(QE, () => this.reconnectLater());
+		this.socket = e, this.lifetime = new AbortController(), mb(() => this.checkConnection(), this.lifetime.signal), e.onopen = () => void this.authenticate(null), e.onclose = () => this.reconnectLater(), e.onmessage = ({ data: e }) => this.handleEvent(JSON.parse(e)), this.schedule(mD, () => this.reconnectLater());
 	}
 	send(e) {
 		this.ready && this.socket?.send(JSON.stringify(e));
@@ -15552,7 +15805,7 @@ var JE = 429e5, YE = {
 	checkConnection() {
 		this.ready && !this.probeTimer && (this.probeTimer = setTimeout(() => {
 			this.failedProbes++, this.reconnectLater();
-		}, Math.min($E * 2 ** this.failedProbes, QE)), this.authenticate(null));
+		}, Math.min(hD * 2 ** this.failedProbes, mD)), this.authenticate(null));
 	}
 	cancelProbe() {
 		clearTimeout(this.probeTimer), this.probeTimer = void 0;
@@ -15561,12 +15814,12 @@ var JE = 429e5, YE = {
 		clearTimeout(this.timer), this.timer = setTimeout(t, e);
 	}
 	reconnectLater() {
-		this.close(), this.schedule(QC(this.failures++), () => this.connect()), this.listener.disconnected();
+		this.close(), this.schedule(mw(this.failures++), () => this.connect()), this.listener.disconnected();
 	}
 	async authenticate(e) {
 		let { socket: t } = this;
-		this.schedule(QE, () => this.reconnectLater()), this.askedAt = Date.now();
-		let n = await this.transport.authorize("GET", ZE, e).catch(() => null);
+		this.schedule(mD, () => this.reconnectLater()), this.askedAt = Date.now();
+		let n = await this.transport.authorize("GET", pD, e).catch(() => null);
 		if (t === this.socket) {
 			if (!n) return this.reconnectLater();
 			this.authorization = n.authorization, t?.send(JSON.stringify({
@@ -15577,19 +15830,19 @@ var JE = 429e5, YE = {
 		}
 	}
 	handleEvent(e) {
-		if (this.cancelProbe(), e.type === "refused") return e.error.code !== "unauthorized" && e.error.code !== "use_dpop_nonce" ? this.reconnectLater() : this.schedule(QC(this.failures++), () => void this.authenticate({
+		if (this.cancelProbe(), e.type === "refused") return e.error.code !== "unauthorized" && e.error.code !== "use_dpop_nonce" ? this.reconnectLater() : this.schedule(mw(this.failures++), () => void this.authenticate({
 			authorization: this.authorization,
 			nonce: e.nonce ?? ""
 		}));
 		if (e.type !== "ready") return this.listener.received(e);
-		if (this.failures = 0, Date.now() - this.askedAt < $E / 2 && (this.failedProbes = 0), this.schedule(eD, () => void this.authenticate(null)), !this.ready) {
+		if (this.failures = 0, Date.now() - this.askedAt < hD / 2 && (this.failedProbes = 0), this.schedule(gD, () => void this.authenticate(null)), !this.ready) {
 			this.ready = !0;
 			for (let e of this.standing.values()) this.send(e);
 			this.listener.connected();
 		}
 	}
-}, nD = 2e3;
-function rD({ floor: e, expired: t, messages: n }, { thread: r, before: i, after: a, limit: o }) {
+}, vD = 2e3;
+function yD({ floor: e, expired: t, messages: n }, { thread: r, before: i, after: a, limit: o }) {
 	let s = n.filter((e) => e.thread === r && e.sequence > a && (!i || e.sequence < i)), c = e <= Math.max(r && t, r, a);
 	return a ? c ? {
 		messages: s.slice(0, o),
@@ -15599,14 +15852,14 @@ function rD({ floor: e, expired: t, messages: n }, { thread: r, before: i, after
 		more: !c || s.length > o
 	} : void 0;
 }
-function iD(e, t) {
+function bD(e, t) {
 	let n = e.messages.filter((e) => e.sequence === t);
 	return n.length > 0 ? {
 		messages: n,
 		more: !1
 	} : void 0;
 }
-function aD(e, t) {
+function xD(e, t) {
 	let n = (e) => JSON.stringify([
 		e.content,
 		e.deleted,
@@ -15615,7 +15868,7 @@ function aD(e, t) {
 	]);
 	return t?.id === e.id ? t.version > e.version || t.version === e.version && n(t) === n(e) : !1;
 }
-var oD = class {
+var SD = class {
 	isRestored = !1;
 	hasFetched = !1;
 	generation = 0;
@@ -15628,13 +15881,13 @@ var oD = class {
 	}
 	async load(e, t) {
 		return this.source ? (this.isRestored || !this.source.isConnected ? await this.readPage(t) : void 0) || (this.hasFetched = !0, new Promise((n, r) => {
-			let i = setTimeout(() => void this.readPage(t).then((e) => e && n(e)), nD);
+			let i = setTimeout(() => void this.readPage(t).then((e) => e && n(e)), vD);
 			e().then(n, r).finally(() => clearTimeout(i));
 		})) : e();
 	}
 	async verify(e) {
 		if (this.floor === Infinity) return [];
-		let { messages: t, more: n } = await e(this.floor), r = new Map(t.map((e) => [e.sequence, e])), i = !n && [...this.unverified.values()].every((e) => aD(e, r.get(e.sequence)));
+		let { messages: t, more: n } = await e(this.floor), r = new Map(t.map((e) => [e.sequence, e])), i = !n && [...this.unverified.values()].every((e) => xD(e, r.get(e.sequence)));
 		return this.unverified.clear(), this.floor = Infinity, i ? t : null;
 	}
 	async readPage(e) {
@@ -15645,39 +15898,39 @@ var oD = class {
 	}
 };
 // src/lib/signals.ts
-function sD(e) {
+function CD(e) {
 	if (typeof AbortSignal.any == "function") return AbortSignal.any(e);
 	let t = new AbortController();
 	for (let n of e) n.aborted && t.abort(n.reason), n.addEventListener("abort", () => t.abort(n.reason), { signal: t.signal });
 	return t.signal;
 }
 // src/lib/messaging/chunks.ts
-var cD = 6e5;
-async function lD({ signal: e, waiting: t }, n) {
+var wD = 6e5;
+async function TD({ signal: e, waiting: t }, n) {
 	for (let r = 0; !e.aborted; r++) try {
-		let r = await n(sD([e, AbortSignal.timeout(cD)]));
+		let r = await n(CD([e, AbortSignal.timeout(wD)]));
 		return t?.(!1), r;
 	} catch (n) {
 		if (e.aborted) break;
-		if (!ZC(n)) throw n;
-		t?.(!0), await new Promise((e) => setTimeout(e, QC(r)));
+		if (!pw(n)) throw n;
+		t?.(!0), await new Promise((e) => setTimeout(e, mw(r)));
 	}
 	throw new l("cancelled");
 }
-var uD = class {
+var ED = class {
 	transport;
 	path;
 	constructor(e, t) {
 		this.transport = e, this.path = `/spaces/${t}/files`;
 	}
 	async store(e, t, n, r) {
-		let i = `${this.path}/${e.id}`, { received: a } = await lD(n, () => this.transport.attempt("PUT", i, { size: e.size }));
+		let i = `${this.path}/${e.id}`, { received: a } = await TD(n, () => this.transport.attempt("PUT", i, { size: e.size }));
 		for (let o = a;; o++) {
-			if (r?.(Math.min(e.size, o * fw)), o >= hw(e.size)) return;
-			let a = await t.slice(o * fw, (o + 1) * fw).arrayBuffer().catch((e) => {
+			if (r?.(Math.min(e.size, o * Ow)), o >= jw(e.size)) return;
+			let a = await t.slice(o * Ow, (o + 1) * Ow).arrayBuffer().catch((e) => {
 				throw new l("file_unreadable", String(e));
-			}), s = await Ew(e, o, a);
-			await lD(n, (e) => this.transport.fetch("PUT", `${i}/chunks/${o}`, {
+			}), s = await Hw(e, o, a);
+			await TD(n, (e) => this.transport.fetch("PUT", `${i}/chunks/${o}`, {
 				body: s,
 				signal: e,
 				headers: { "content-type": "application/octet-stream" }
@@ -15685,27 +15938,27 @@ var uD = class {
 		}
 	}
 	async fetch(e, t, n) {
-		let r = await lD(n, async (n) => (await this.transport.fetch("GET", `${this.path}/${e.id}/chunks/${t}`, { signal: n })).arrayBuffer().catch((e) => {
+		let r = await TD(n, async (n) => (await this.transport.fetch("GET", `${this.path}/${e.id}/chunks/${t}`, { signal: n })).arrayBuffer().catch((e) => {
 			throw new l("network", String(e));
 		}));
-		return Dw(e, t, new Uint8Array(r));
+		return Uw(e, t, new Uint8Array(r));
 	}
 	async discard(e) {
 		await this.transport.call("DELETE", `${this.path}/${e.id}`).catch(() => {});
 	}
-}, dD = "image/jpeg", fD = 640, pD = .8, mD = 50 << 20;
-async function hD(e) {
-	if (!/^image\/(jpeg|png|gif|webp|avif|bmp|heic)$/.test(e.type) || e.size > mD) return null;
+}, DD = "image/jpeg", OD = 640, kD = .8, AD = 50 << 20;
+async function jD(e) {
+	if (!/^image\/(jpeg|png|gif|webp|avif|bmp|heic)$/.test(e.type) || e.size > AD) return null;
 	let t;
 	try {
 		t = await createImageBitmap(e);
-		let n = Math.min(1, fD / Math.max(t.width, t.height)), [r, i] = [Math.max(1, Math.round(t.width * n)), Math.max(1, Math.round(t.height * n))], a = new OffscreenCanvas(r, i), o = a.getContext("2d");
+		let n = Math.min(1, OD / Math.max(t.width, t.height)), [r, i] = [Math.max(1, Math.round(t.width * n)), Math.max(1, Math.round(t.height * n))], a = new OffscreenCanvas(r, i), o = a.getContext("2d");
 		return o.fillStyle = "#fff", o.fillRect(0, 0, r, i), o.imageSmoothingQuality = "high", o.drawImage(t, 0, 0, r, i), {
 			width: r,
 			height: i,
 			image: await a.convertToBlob({
-				type: dD,
-				quality: pD
+				type: DD,
+				quality: kD
 			})
 		};
 	} catch {
@@ -15714,7 +15967,7 @@ async function hD(e) {
 		t?.close();
 	}
 }
-function gD(e) {
+function MD(e) {
 	let t = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	if (e.length < 2 || t.getUint16(0) !== 65496) return null;
 	for (let n = 2; n + 9 <= e.length; n += 2 + t.getUint16(n + 2)) {
@@ -15733,7 +15986,7 @@ function gD(e) {
 	return null;
 }
 // src/lib/messaging/documentpreview.ts
-var _D = 3, vD = 20, yD = class extends EventTarget {
+var ND = 3, PD = 20, FD = class extends EventTarget {
 	transport;
 	space;
 	cache = /* @__PURE__ */ new Map();
@@ -15746,25 +15999,25 @@ var _D = 3, vD = 20, yD = class extends EventTarget {
 	async fetchPages(e) {
 		let t = this.cache.get(e.id);
 		if (t) return t;
-		let n = await Fw(await crypto.subtle.importKey("raw", C(e.key), "HKDF", !1, ["deriveKey"])), r = [];
-		for (let t = 1; r.length < Math.min(t, _D);) {
+		let n = await Zw(await crypto.subtle.importKey("raw", C(e.key), "HKDF", !1, ["deriveKey"])), r = [];
+		for (let t = 1; r.length < Math.min(t, ND);) {
 			let { data: i } = await this.transport.call("GET", `/spaces/${this.space}/files/${e.id}/previews/${r.length}`);
 			if (!i) return [];
-			let a = await Vw(n, {
+			let a = await rT(n, {
 				purpose: "preview",
 				resource: "",
 				key: "",
 				sender: "",
 				message: e.id,
 				thread: r.length
-			}, i), o = C(typeof a?.image == "string" ? a.image : ""), s = gD(o);
+			}, i), o = C(typeof a?.image == "string" ? a.image : ""), s = MD(o);
 			if (!s || Math.max(s.width, s.height) > 1024) throw new l("file_damaged", "the preview is not a small JPEG image");
-			r.push(new Blob([o], { type: dD })), t = Number(a?.pages);
+			r.push(new Blob([o], { type: DD })), t = Number(a?.pages);
 		}
 		let [i] = this.cache.set(e.id, r).keys();
-		return i && this.cache.size > vD && this.cache.delete(i), r;
+		return i && this.cache.size > PD && this.cache.delete(i), r;
 	}
-}, bD = class {
+}, ID = class {
 	name;
 	size;
 	host;
@@ -15779,7 +16032,7 @@ var _D = 3, vD = 20, yD = class extends EventTarget {
 	preview = null;
 	result;
 	constructor(e, t) {
-		this.host = e, this.source = t, this.name = vw(t.name), this.size = t.size, this.result = this.start();
+		this.host = e, this.source = t, this.name = Pw(t.name), this.size = t.size, this.result = this.start();
 	}
 	get state() {
 		return this.status.state;
@@ -15819,10 +16072,10 @@ var _D = 3, vD = 20, yD = class extends EventTarget {
 	}
 	async run(e) {
 		let { name: t, source: { type: n } } = this;
-		if (this.size > dw) throw new l("file_too_large", `a file has at most ${dw} bytes`);
-		let r = await this.storeFile(e), i = await hD(this.source);
+		if (this.size > Dw) throw new l("file_too_large", `a file has at most ${Dw} bytes`);
+		let r = await this.storeFile(e), i = await jD(this.source);
 		return i && i.image.size <= 524288 && (this.preview && await this.host.chunks.discard(this.preview), this.preview = {
-			...gw(i.image.size),
+			...Mw(i.image.size),
 			width: i.width,
 			height: i.height
 		}, await this.host.chunks.store(this.preview, i.image, e), this.host.cachePreview(this.preview.id, i.image)), {
@@ -15840,19 +16093,19 @@ var _D = 3, vD = 20, yD = class extends EventTarget {
 			if (!Z(e, "upload_missing")) throw e;
 			r.remove(this.file);
 		}
-		return this.file = gw(this.size), await r.add(this.file, t), i(this.file);
+		return this.file = Mw(this.size), await r.add(this.file, t), i(this.file);
 	}
-}, xD = "sotto.upload ", SD = 1728e5, CD = ({ name: e, size: t, lastModified: n }) => JSON.stringify([
+}, LD = "sotto.upload ", RD = 1728e5, zD = ({ name: e, size: t, lastModified: n }) => JSON.stringify([
 	e,
 	t,
 	n
 ]);
-function wD() {
+function BD() {
 	try {
-		for (let e of Object.keys(localStorage)) e.startsWith(xD) && localStorage.removeItem(e);
+		for (let e of Object.keys(localStorage)) e.startsWith(LD) && localStorage.removeItem(e);
 	} catch {}
 }
-var TD = class {
+var VD = class {
 	backend;
 	writer;
 	resource;
@@ -15863,15 +16116,15 @@ var TD = class {
 	async take(e) {
 		let { resource: t, backend: { keyring: n, account: r } } = this;
 		try {
-			for (let i of Object.keys(localStorage).filter((e) => e.startsWith(xD))) {
+			for (let i of Object.keys(localStorage).filter((e) => e.startsWith(LD))) {
 				let a = JSON.parse(localStorage.getItem(i) ?? "{}");
-				if (!(Date.now() - a.created < SD)) localStorage.removeItem(i);
+				if (!(Date.now() - a.created < RD)) localStorage.removeItem(i);
 				else if (a.resource === t) {
 					let i = await n.open({
 						purpose: "upload",
 						resource: t,
 						sender: r
-					}, a.sealed), o = i?.source === CD(e) ? xw(i) : null;
+					}, a.sealed), o = i?.source === zD(e) ? Lw(i) : null;
 					if (!o || this.active.has(o.id)) continue;
 					return this.active.add(o.id), o;
 				}
@@ -15885,9 +16138,9 @@ var TD = class {
 			try {
 				let n = await this.writer.prepare({ purpose: "upload" }, {
 					...e,
-					source: CD(t)
+					source: zD(t)
 				}, async (e) => e)();
-				this.active.has(e.id) && localStorage.setItem(xD + e.id, JSON.stringify({
+				this.active.has(e.id) && localStorage.setItem(LD + e.id, JSON.stringify({
 					created: Date.now(),
 					resource: this.resource,
 					sealed: n
@@ -15898,29 +16151,29 @@ var TD = class {
 	remove({ id: e }) {
 		this.active.delete(e);
 		try {
-			localStorage.removeItem(xD + e);
+			localStorage.removeItem(LD + e);
 		} catch {}
 	}
-}, ED = 50, DD = 3e5, OD = class {
+}, HD = 50, UD = 3e5, WD = class {
 	documents;
 	host;
 	previews = /* @__PURE__ */ new Map();
 	constructor({ backend: e, transport: t, changed: n }, r, i) {
-		this.documents = new yD(t, r.id), this.host = {
+		this.documents = new FD(t, r.id), this.host = {
 			changed: n,
-			chunks: new uD(t, r.id),
-			log: new TD(e, i, FC(r)),
+			chunks: new ED(t, r.id),
+			log: new VD(e, i, ZC(r)),
 			cachePreview: (e, t) => this.cachePreview(e, t)
 		};
 	}
 	upload(e) {
-		return new bD(this.host, e);
+		return new ID(this.host, e);
 	}
 	open(e) {
 		let t = new AbortController(), n = 0;
 		return new ReadableStream({
 			pull: async (r) => {
-				r.enqueue(await this.host.chunks.fetch(e, n, t)), ++n === hw(e.size) && r.close();
+				r.enqueue(await this.host.chunks.fetch(e, n, t)), ++n === jw(e.size) && r.close();
 			},
 			cancel: () => t.abort()
 		}, { highWaterMark: 0 });
@@ -15928,9 +16181,9 @@ var TD = class {
 	async fetchPreview(e) {
 		let t = this.previews.get(e.id);
 		if (t) return t;
-		let n = await this.host.chunks.fetch(e, 0, { signal: AbortSignal.timeout(DD) }), r = gD(n);
+		let n = await this.host.chunks.fetch(e, 0, { signal: AbortSignal.timeout(UD) }), r = MD(n);
 		if (!r || Math.max(r.width, r.height) > 1024) throw new l("file_damaged", "the preview is not a small JPEG image");
-		let i = new Blob([n], { type: dD });
+		let i = new Blob([n], { type: DD });
 		return this.cachePreview(e.id, i), i;
 	}
 	fetchDocumentPreview(e) {
@@ -15944,9 +16197,9 @@ var TD = class {
 	}
 	cachePreview(e, t) {
 		let [n] = this.previews.set(e, t).keys();
-		n && this.previews.size > ED && this.previews.delete(n);
+		n && this.previews.size > HD && this.previews.delete(n);
 	}
-}, kD = 64, AD = 1e6, jD = 6e4, MD = 16, ND = ({ kind: e }) => e === "joined" || e === "left", PD = class e {
+}, GD = 64, KD = 1e6, qD = 6e4, JD = 16, YD = ({ kind: e }) => e === "joined" || e === "left", XD = class e {
 	kms;
 	resource;
 	byAccount = /* @__PURE__ */ new Map();
@@ -15982,7 +16235,7 @@ var TD = class {
 					let t = this.byAccount.get(e.authId) ?? [];
 					this.byAccount.set(e.authId, t), t.push(e), this.suspensions.delete(e.authId), e.suspendedUri && this.suspensions.set(e.authId, this.count), this.subjects.push(e.authId);
 				}
-				e = n.length === kD && t < AD;
+				e = n.length === GD && t < KD;
 			}
 		}
 	}
@@ -16007,11 +16260,11 @@ var TD = class {
 		return this.byAccount.get(e)?.findLast(({ removed: t, actorId: n }) => !t && n && n !== e)?.actorId ?? "";
 	}
 	async attributeNotices(e, t = !1) {
-		let n = e.filter(ND);
+		let n = e.filter(YD);
 		if (n.length === 0) return e;
 		let r = t ? await this.fetchLatest([...new Set(n.flatMap(({ accounts: e }) => e))]) : null;
 		return r || await this.refresh(), e.map((e) => {
-			if (!ND(e)) return e;
+			if (!YD(e)) return e;
 			let t = new Map(e.accounts.map((t) => [t, this.findActor(t, e, r ?? this.byAccount)])), [n = e.sender, i] = new Set(t.values());
 			return {
 				...e,
@@ -16022,8 +16275,8 @@ var TD = class {
 	}
 	async fetchLatest(e) {
 		let t = /* @__PURE__ */ new Map();
-		for (let n = 0; n < e.length; n += MD) {
-			let r = e.slice(n, n + MD), i = await Q(async () => this.kms.queryMembers?.(this.resource, { authIds: r })).catch((e) => {
+		for (let n = 0; n < e.length; n += JD) {
+			let r = e.slice(n, n + JD), i = await Q(async () => this.kms.queryMembers?.(this.resource, { authIds: r })).catch((e) => {
 				if (!Z(e, "bad_request") && !Z(e, "forbidden")) throw e;
 			});
 			if (!i) return null;
@@ -16039,16 +16292,16 @@ var TD = class {
 	}
 	findActor(e, { kind: t, created: n, sender: r }, i) {
 		if (e === r && t === "left") return r;
-		let a = i.get(e) ?? [], o = ({ date: e }) => Date.parse(e) - n.getTime(), s = a.findLastIndex((e) => o(e) <= 0), c = a.slice(Math.max(s, 0), s + 2).findLast((e) => !!e.removed == (t === "left") && o(e) <= jD);
+		let a = i.get(e) ?? [], o = ({ date: e }) => Date.parse(e) - n.getTime(), s = a.findLastIndex((e) => o(e) <= 0), c = a.slice(Math.max(s, 0), s + 2).findLast((e) => !!e.removed == (t === "left") && o(e) <= qD);
 		return c ? c.actorId ?? e : r.startsWith("unknown@") ? e : r;
 	}
-}, FD = {
+}, ZD = {
 	added: [],
 	removed: []
-}, ID = 2592e6, LD = ({ restoreDate: e, confirmedBy: t }) => !t && Date.now() - Date.parse(e) < ID;
-async function RD(e, { routed: t, authorized: n, changes: r, fetchTimes: i }) {
-	let a = new Set(t.members.map(({ account: e }) => e)), o = new Set(n), s = LD(e) ? [...a].filter((e) => !o.has(e)) : [], c = n.filter((e) => !a.has(e) && !t.departed?.includes(e));
-	if (s.length + c.length === 0) return FD;
+}, QD = 2592e6, $D = ({ restoreDate: e, confirmedBy: t }) => !t && Date.now() - Date.parse(e) < QD;
+async function eO(e, { routed: t, authorized: n, changes: r, fetchTimes: i }) {
+	let a = new Set(t.members.map(({ account: e }) => e)), o = new Set(n), s = $D(e) ? [...a].filter((e) => !o.has(e)) : [], c = n.filter((e) => !a.has(e) && !t.departed?.includes(e));
+	if (s.length + c.length === 0) return ZD;
 	let { changed: l } = await i(), u = (t) => {
 		let n = Date.parse(l[t] ?? "");
 		return n > r.findLastChange(t) && n < Date.parse(e.restoreDate);
@@ -16058,12 +16311,12 @@ async function RD(e, { routed: t, authorized: n, changes: r, fetchTimes: i }) {
 		removed: c.filter((e) => u(e) || !d(e))
 	};
 }
-var zD = 4;
-async function BD(e) {
+var tO = 4;
+async function nO(e) {
 	let t = e.map(({ account: e, moderator: t }) => `${e} ${t ? "moderator" : "participant"}\n`).sort(), n = new Uint8Array(await crypto.subtle.digest("SHA-256", new TextEncoder().encode(t.join(""))), 0, 16);
 	return Array.from(n, (e) => e.toString(16).padStart(2, "0")).join("");
 }
-async function VD(e, t, n, r = !1) {
+async function rO(e, t, n, r = !1) {
 	if (t.length > Math.max(200, e.length)) return null;
 	let i = [], a;
 	for (let e = 0; e === 0 || e < t.length; e += 200) {
@@ -16079,24 +16332,24 @@ async function VD(e, t, n, r = !1) {
 		moderator: e.role === "moderator",
 		addedBy: e.addedBy ?? ""
 	}))];
-	if (await BD(c) === a) return {
+	if (await nO(c) === a) return {
 		members: c,
 		digest: a
 	};
-	let l = await n.queryResource({ count: Math.min(200, c.filter(({ moderator: e }) => e).length + zD) }), u = new Set(l.authorizations.filter(({ role: e }) => e === "moderator").map((e) => n.accountOf(e)));
+	let l = await n.queryResource({ count: Math.min(200, c.filter(({ moderator: e }) => e).length + tO) }), u = new Set(l.authorizations.filter(({ role: e }) => e === "moderator").map((e) => n.accountOf(e)));
 	return c = c.map((e) => ({
 		...e,
 		moderator: u.has(e.account)
-	})), await BD(c) === a ? {
+	})), await nO(c) === a ? {
 		members: c,
 		digest: a
 	} : null;
 }
 // src/lib/messaging/access.ts
-function HD({ uri: e, authorizations: t }, { authIds: n, after: r = 0, count: i = 0 }) {
+function iO({ uri: e, authorizations: t }, { authIds: n, after: r = 0, count: i = 0 }) {
 	return n ? t.filter(({ authId: t }) => n.includes(t) || n.includes(`${t}@${e.split("/")[2]}`)) : t.toSorted((e, t) => e.role.localeCompare(t.role) || Date.parse(e.createDate) - Date.parse(t.createDate)).slice(r, r + i);
 }
-var UD = class {
+var aO = class {
 	current = null;
 	recovery;
 	isRefused = !1;
@@ -16117,7 +16370,7 @@ var UD = class {
 			let r = await t.resource(this.uri);
 			return {
 				...r,
-				authorizations: HD(r, e)
+				authorizations: iO(r, e)
 			};
 		}));
 	}
@@ -16137,11 +16390,11 @@ var UD = class {
 		}
 		return n;
 	}
-}, WD = 1e4;
-function GD({ authId: e }, t) {
+}, oO = 1e4;
+function sO({ authId: e }, t) {
 	return e.includes("@") ? e : `${e}@${t.domain}`;
 }
-var KD = class {
+var cO = class {
 	access;
 	services;
 	space;
@@ -16149,7 +16402,7 @@ var KD = class {
 	current = null;
 	marked = !1;
 	constructor(e, t, n) {
-		this.repairMembers = n, this.services = e, this.space = t, this.access = new UD(e, FC(t));
+		this.repairMembers = n, this.services = e, this.space = t, this.access = new aO(e, ZC(t));
 	}
 	prepare(e, t, n) {
 		let { keyring: r, account: i } = this.services.backend, a;
@@ -16157,7 +16410,7 @@ var KD = class {
 			let { uri: o, epoch: s } = await this.fetchSendingKey();
 			a?.key !== o && (a = await r.seal({
 				...e,
-				resource: FC(this.space),
+				resource: ZC(this.space),
 				key: o,
 				sender: i
 			}, t));
@@ -16169,28 +16422,28 @@ var KD = class {
 		};
 	}
 	async markDirect() {
-		this.space.peer && !this.marked && (this.marked = await DT(this.services.backend, FC(this.space), "direct"));
+		this.space.peer && !this.marked && (this.marked = await UT(this.services.backend, ZC(this.space), "direct"));
 	}
 	forgetKey() {
 		this.current = null;
 	}
 	async fetchSendingKey() {
 		let e = Date.now();
-		if (this.current && Math.abs(e - this.current.fetchedAt) < WD) return this.current;
+		if (this.current && Math.abs(e - this.current.fetchedAt) < oO) return this.current;
 		let { space: t, services: { transport: n, backend: r } } = this;
-		if (t.peer && ![t.peer, r.account].map(PC).includes(t.domain)) throw new l("foreign_member", "the KMS of a third organization holds the keys of this direct space");
-		let { epoch: i, members: a } = await n.attempt("GET", `/spaces/${t.id}`), o = () => t.peer ? this.access.fetchResource() : this.access.queryResource(), s = await o(), c = t.domain === PC(r.account);
+		if (t.peer && ![t.peer, r.account].map(XC).includes(t.domain)) throw new l("foreign_member", "the KMS of a third organization holds the keys of this direct space");
+		let { epoch: i, members: a } = await n.attempt("GET", `/spaces/${t.id}`), o = () => t.peer ? this.access.fetchResource() : this.access.queryResource(), s = await o(), c = t.domain === XC(r.account);
 		!t.peer && c && (s.memberCount ?? (await this.access.fetchResource()).authorizations.length) > a && (await this.repairMembers(), s = await o());
 		let { authorizations: u, currentKeyUri: d = "" } = s;
-		if (t.peer && u.some((e) => ![t.peer, r.account].includes(GD(e, t)))) throw new l("foreign_member", "a third account has access to this direct space");
-		if (s.services?.includes("xmpp") && !nw(t.peer ?? "")) throw new l("foreign_member", "the appliance conceals that this space has an XMPP contact");
+		if (t.peer && u.some((e) => ![t.peer, r.account].includes(sO(e, t)))) throw new l("foreign_member", "a third account has access to this direct space");
+		if (s.services?.includes("xmpp") && !vw(t.peer ?? "")) throw new l("foreign_member", "the appliance conceals that this space has an XMPP contact");
 		return await this.markDirect(), this.current = {
 			uri: d,
 			epoch: i,
 			fetchedAt: e
 		}, this.current;
 	}
-}, qD = 200, JD = class {
+}, lO = 200, uO = class {
 	recent = [];
 	summary = null;
 	revision = 0;
@@ -16210,23 +16463,23 @@ var KD = class {
 	async listAccounts(e) {
 		let t = [];
 		if (!e && !this.summary?.foreignCount) return t;
-		for (let n = 0;; n += qD) {
+		for (let n = 0;; n += lO) {
 			let { authorizations: r } = await Q(() => this.access.queryResource({
 				after: n,
-				count: qD
+				count: lO
 			}));
 			for (let n of r) {
-				let r = GD(n, this.space);
-				if (e || PC(r) !== this.domain) t.push(r);
+				let r = sO(n, this.space);
+				if (e || XC(r) !== this.domain) t.push(r);
 				else if (n.role !== "moderator") return t;
 			}
-			if (r.length < qD) return t;
+			if (r.length < lO) return t;
 		}
 	}
 	async select(e) {
 		if (e.authIds?.length === 0) return [];
 		let { authorizations: t } = await Q(() => this.access.queryResource(e)), n = t.map((e) => ({
-			account: GD(e, this.space),
+			account: sO(e, this.space),
 			moderator: e.role === "moderator",
 			read: 0,
 			addedBy: e.addedBy ?? "",
@@ -16234,11 +16487,11 @@ var KD = class {
 		})), r = new Set(n.map(({ account: e }) => e));
 		return this.recent = [...n.filter(({ suspended: e }) => !e), ...this.recent.filter(({ account: e }) => !r.has(e))].slice(0, 200), this.changed(), n;
 	}
-}, YD = 50, XD = 1e3, ZD = class {
+}, dO = 50, fO = 1e3, pO = class {
 	changes;
 	pages;
 	restored = null;
-	disputes = FD;
+	disputes = ZD;
 	services;
 	space;
 	writer;
@@ -16254,7 +16507,7 @@ var KD = class {
 	readState;
 	checkedRestore = null;
 	constructor(e, t, n, r) {
-		this.readState = r, this.pages = new JD(t, n.access, e.changed), this.services = e, this.space = t, this.writer = n, this.changes = new PD(e.backend.kms, FC(t)), this.path = `/spaces/${t.id}/members`;
+		this.readState = r, this.pages = new uO(t, n.access, e.changed), this.services = e, this.space = t, this.writer = n, this.changes = new XD(e.backend.kms, ZC(t)), this.path = `/spaces/${t.id}/members`;
 	}
 	get current() {
 		return this.isPaged ? this.pages.recent : this.listed?.map((e) => ({
@@ -16276,14 +16529,14 @@ var KD = class {
 	}
 	get hasExternal() {
 		if (this.isPaged) return !!this.pages.summary?.foreignCount;
-		let e = PC(this.services.backend.account);
-		return this.listed?.some(({ account: t }) => PC(t) !== e) ?? !1;
+		let e = XC(this.services.backend.account);
+		return this.listed?.some(({ account: t }) => XC(t) !== e) ?? !1;
 	}
 	async list() {
 		let e = ++this.requests, t = await this.services.transport.call("GET", this.path), n = await this.confirmDepartures(t.departed ?? []), r = await this.completeDepartures(n), i = (await this.fetchAuthorizations()).toSorted((e, t) => Date.parse(e.createDate) - Date.parse(t.createDate));
 		this.changes.noteRestore(this.writer.access.recovery?.restoreDate), await this.changes.refresh();
 		let a = this.space.peer ? [] : await this.changes.listSuspended(), o = i.map((e) => ({
-			account: GD(e, this.space),
+			account: sO(e, this.space),
 			role: e.role
 		}));
 		this.adoptPositions(t);
@@ -16304,7 +16557,7 @@ var KD = class {
 		let t = /* @__PURE__ */ new Set();
 		for (let n = 0; n < e.length; n += 200) {
 			let { authorizations: r } = await this.writer.access.queryResource({ authIds: e.slice(n, n + 200) });
-			for (let e of r) t.add(GD(e, this.space));
+			for (let e of r) t.add(sO(e, this.space));
 		}
 		return e.filter((e) => !t.has(e));
 	}
@@ -16314,11 +16567,11 @@ var KD = class {
 		if (this.disputes.added.length + this.disputes.removed.length > 0) return void await this.list();
 		if (i !== "moderator" || this.isGuest || this.checkedRestore === o) return;
 		let s = await this.fetchSummary();
-		(((t ?? a) !== a || s.group !== n?.id || s.departed) && !this.listed || r && LD(r)) && await this.list(), this.checkedRestore = o;
+		(((t ?? a) !== a || s.group !== n?.id || s.departed) && !this.listed || r && $D(r)) && await this.list(), this.checkedRestore = o;
 	}
 	async settleDepartures() {
 		if (!this.isLarge) return void await this.list();
-		let { epoch: e, departed: t } = await this.fetchSummary(), n = await this.completeDepartures((t ?? []).filter((e) => PC(e) !== this.space.domain));
+		let { epoch: e, departed: t } = await this.fetchSummary(), n = await this.completeDepartures((t ?? []).filter((e) => XC(e) !== this.space.domain));
 		n.length > 0 && await this.submitRepair({
 			epoch: e,
 			remove: n
@@ -16349,11 +16602,11 @@ var KD = class {
 		let [o, s] = [++this.requests, i.recovery?.restoreDate], c = await this.services.transport.call("GET", `${this.path}?summary=true${a ? "&digest=true" : ""}`);
 		if (!c.digest || c.departed) return !1;
 		await this.changes.refresh();
-		let { count: l, suspended: u } = this.changes, d = await VD(n, this.changes.listChanged(r), {
+		let { count: l, suspended: u } = this.changes, d = await rO(n, this.changes.listChanged(r), {
 			queryResource: (e) => Q(() => i.queryResource(e)),
-			accountOf: (e) => GD(e, this.space)
+			accountOf: (e) => sO(e, this.space)
 		}, a);
-		return o === this.requests ? i.recovery?.restoreDate !== s || (c.group ?? "") !== (i.current?.group?.id ?? "") ? !1 : (d && this.adoptList(d.members, this.space.peer ? [] : u, l), this.services.changed(), !d || d.digest !== c.digest && !this.isGuest && !this.space.peer ? t ? (await new Promise((e) => setTimeout(e, XD)), this.update(e, !1)) : !1 : ((c.readSum ?? 0) !== this.version.readSum && (e || n.length <= YD) && (this.adoptPositions(await this.services.transport.call("GET", this.path)), this.services.changed()), !0)) : !0;
+		return o === this.requests ? i.recovery?.restoreDate !== s || (c.group ?? "") !== (i.current?.group?.id ?? "") ? !1 : (d && this.adoptList(d.members, this.space.peer ? [] : u, l), this.services.changed(), !d || d.digest !== c.digest && !this.isGuest && !this.space.peer ? t ? (await new Promise((e) => setTimeout(e, fO)), this.update(e, !1)) : !1 : ((c.readSum ?? 0) !== this.version.readSum && (e || n.length <= dO) && (this.adoptPositions(await this.services.transport.call("GET", this.path)), this.services.changed()), !0)) : !0;
 	}
 	adoptList(e, t, n) {
 		[this.listed, this.version.changes] = [e, n], this.absent = t.filter((t) => !e.some((e) => e.account === t));
@@ -16363,13 +16616,13 @@ var KD = class {
 		this.version.readSum = e.reduce((e, { read: t = 0 }) => e + t, 0);
 	}
 	get isGuest() {
-		return this.space.domain !== PC(this.services.backend.account);
+		return this.space.domain !== XC(this.services.backend.account);
 	}
 	checkHost() {
 		if (this.isGuest) throw new l("forbidden", `only accounts of ${this.space.domain} can change the members of this space`);
 	}
 	async confirmDepartures(e) {
-		let t = (e) => PC(e) === this.space.domain;
+		let t = (e) => XC(e) === this.space.domain;
 		return e.some(t) && await this.changes.refresh(), e.filter((e) => !t(e) || !this.space.peer && e !== this.services.backend.account && this.changes.isLeaver(e));
 	}
 	async completeDepartures(e) {
@@ -16385,7 +16638,7 @@ var KD = class {
 	}
 	async prepareChange(e) {
 		let t = await this.writer.access.queryResource({ authIds: e });
-		return t.fixed && await DT(this.services.backend, t.uri, "group"), t;
+		return t.fixed && await UT(this.services.backend, t.uri, "group"), t;
 	}
 	async repair({ epoch: e, members: t, departed: n, group: r = "" }, i, a) {
 		let o = this.writer.access.current?.group?.id ?? "";
@@ -16393,7 +16646,7 @@ var KD = class {
 			await this.services.transport.attempt("PUT", `/spaces/${this.space.id}/group`, { group: o }).catch(() => void 0);
 			return;
 		}
-		let s = new Map(t.map((e) => [e.account, e.role])), c = new Set(i.map((e) => e.account)), { recovery: l } = this.writer.access, u = l ? await RD(l, {
+		let s = new Map(t.map((e) => [e.account, e.role])), c = new Set(i.map((e) => e.account)), { recovery: l } = this.writer.access, u = l ? await eO(l, {
 			routed: {
 				epoch: e,
 				members: t,
@@ -16402,16 +16655,16 @@ var KD = class {
 			authorized: [...c],
 			changes: this.changes,
 			fetchTimes: () => this.services.transport.call("GET", `${this.path}/times`)
-		}).catch(() => null) : FD;
+		}).catch(() => null) : ZD;
 		if (!u) return;
 		u !== this.disputes && this.services.changed(), this.disputes = u;
 		let d = [...n ?? [], ...u.removed], f = [...s.keys()].filter((e) => !c.has(e) && !u.added.includes(e)).concat(a), p = i.filter(({ account: e, role: t }) => s.has(e) ? t === "moderator" && s.get(e) !== t : !d.includes(e));
 		f.length > 0 && await this.submitRepair({
 			epoch: e,
-			remove: f.slice(0, MC)
+			remove: f.slice(0, JC)
 		}), p.length > 0 && await this.submitRepair({
 			epoch: e,
-			add: p.slice(0, MC)
+			add: p.slice(0, JC)
 		});
 	}
 	submitRepair(e) {
@@ -16422,16 +16675,16 @@ var KD = class {
 		for (let n = 0; n < t.length; n += 200) await this.authorizeBatch(e, t.slice(n, n + 200));
 	}
 	async authorizeBatch(e, t) {
-		let { authorizations: n, memberCount: r = 0 } = await Q(() => this.prepareChange(t)), i = new Set(n.map((e) => GD(e, this.space))), a = t.length - i.size;
-		if (a > 0 && r + a > 1e4) throw new l("too_large", `a space has at most ${jC} members`);
-		await Q(() => this.services.backend.kms.authorize(FC(this.space), t, e));
+		let { authorizations: n, memberCount: r = 0 } = await Q(() => this.prepareChange(t)), i = new Set(n.map((e) => sO(e, this.space))), a = t.length - i.size;
+		if (a > 0 && r + a > 1e4) throw new l("too_large", `a space has at most ${qC} members`);
+		await Q(() => this.services.backend.kms.authorize(ZC(this.space), t, e));
 		try {
 			await this.change({ add: t.map((t) => ({
 				account: t,
 				role: e
 			})) });
 		} catch (e) {
-			if (!ZC(e)) for (let e of t) i.has(e) || await this.deauthorize(e);
+			if (!pw(e)) for (let e of t) i.has(e) || await this.deauthorize(e);
 			throw e;
 		}
 	}
@@ -16446,19 +16699,19 @@ var KD = class {
 		return this.writer.forgetKey(), this.services.transport.call("PATCH", this.path, e);
 	}
 	async appointSuccessor() {
-		let e = await (this.isLarge ? this.pages.select({ count: 200 }) : this.list()), { account: t } = this.services.backend, n = e.filter((e) => e.account !== t && !Jx(e.account) && PC(e.account) === this.space.domain);
+		let e = await (this.isLarge ? this.pages.select({ count: 200 }) : this.list()), { account: t } = this.services.backend, n = e.filter((e) => e.account !== t && !uS(e.account) && XC(e.account) === this.space.domain);
 		n[0] && e.some((e) => e.moderator && e.account === t) && !n.some((e) => e.moderator) && await this.promote(n[0].account);
 	}
 };
 // src/lib/messaging/unread.ts
-function QD(e, t) {
+function mO(e, t) {
 	return {
 		read: Math.max(t.read, e?.read ?? 0),
 		mentions: [.../* @__PURE__ */ new Set([...e?.mentions ?? [], ...t.mentions])].slice(-200),
 		latest: e && e.latest.sequence >= t.latest.sequence ? e.latest : t.latest
 	};
 }
-function $D({ unread: e, read: t, sequence: n, mentioned: r }) {
+function hO({ unread: e, read: t, sequence: n, mentioned: r }) {
 	return e ?? {
 		threads: n > t ? [{
 			thread: 0,
@@ -16472,7 +16725,7 @@ function $D({ unread: e, read: t, sequence: n, mentioned: r }) {
 		}] : []
 	};
 }
-function eO(e, t, n) {
+function gO(e, t, n) {
 	let r = ({ sequence: t, version: r, thread: i }, a) => t === e.sequence + a + 1 && r === e.version + a + 1 && t <= (n.get(i)?.read ?? 0), i = t.at(-1);
 	return !i || !e.unread || e.unread.threads.some(({ thread: e }) => n.has(e)) || !t.every(r) ? null : {
 		...e,
@@ -16480,8 +16733,8 @@ function eO(e, t, n) {
 		version: i.version
 	};
 }
-function tO(e, t, n) {
-	let r = $D(e), i = new Map(r.threads.map((e) => [e.thread, e])), a = new Map(r.mentions.map((e) => [e.sequence, e]));
+function _O(e, t, n) {
+	let r = hO(e), i = new Map(r.threads.map((e) => [e.thread, e])), a = new Map(r.mentions.map((e) => [e.sequence, e]));
 	for (let [e, { read: t }] of n) {
 		let n = i.get(e);
 		n && t < n.last ? i.set(e, {
@@ -16489,14 +16742,14 @@ function tO(e, t, n) {
 			first: Math.max(n.first, t + 1)
 		}) : i.delete(e);
 	}
-	for (let { sequence: r, thread: o, mention: s } of t) {
-		if (s || a.delete(r), r <= Math.max(e.sequence, n.get(o)?.read ?? 0)) continue;
-		let { first: t = r, last: c = r, count: l = 0 } = i.get(o) ?? {};
+	for (let { sequence: r, thread: o, mention: s, deleted: c } of t) {
+		if (s || a.delete(r), c || r <= Math.max(e.sequence, n.get(o)?.read ?? 0)) continue;
+		let { first: t = r, last: l = r, count: u = 0 } = i.get(o) ?? {};
 		i.set(o, {
 			thread: o,
 			first: Math.min(t, r),
-			last: Math.max(c, r),
-			count: l + 1
+			last: Math.max(l, r),
+			count: u + 1
 		}), s && a.set(r, {
 			thread: o,
 			sequence: r
@@ -16513,10 +16766,10 @@ function tO(e, t, n) {
 	};
 }
 // src/lib/messaging/reads.ts
-var nO = 300, rO = 3e4, iO = 2e3, aO = ({ sequence: e, updated: t }) => ({
+var vO = 300, yO = 3e4, bO = 2e3, xO = ({ sequence: e, updated: t }) => ({
 	sequence: e,
 	createdAt: Date.parse(t)
-}), oO = class {
+}), SO = class {
 	held = /* @__PURE__ */ new Set();
 	services;
 	path;
@@ -16534,10 +16787,10 @@ var nO = 300, rO = 3e4, iO = 2e3, aO = ({ sequence: e, updated: t }) => ({
 	needsFetch = !1;
 	hasFetched = !1;
 	constructor(e, t) {
-		this.services = e, this.state = t, this.path = `/spaces/${t.id}`, this.latest = aO(t), this.marks = new Map(e.backend.marks?.get(t.id)), this.unverified = new Map(this.marks);
+		this.services = e, this.state = t, this.path = `/spaces/${t.id}`, this.latest = xO(t), this.marks = new Map(e.backend.marks?.get(t.id)), this.unverified = new Map(this.marks);
 	}
 	get snapshot() {
-		return this.computed ??= tO(this.state, this.arrivals.values(), this.marks), this.computed;
+		return this.computed ??= _O(this.state, this.arrivals.values(), this.marks), this.computed;
 	}
 	get isPerThread() {
 		return this.state.unread !== void 0;
@@ -16571,7 +16824,7 @@ var nO = 300, rO = 3e4, iO = 2e3, aO = ({ sequence: e, updated: t }) => ({
 		return this.snapshot.mentions.some((t) => t.thread === (e ?? t.thread));
 	}
 	markRead(e, t, n = []) {
-		this.marks.set(e, QD(this.marks.get(e), {
+		this.marks.set(e, mO(this.marks.get(e), {
 			read: t,
 			mentions: n,
 			latest: this.latest
@@ -16593,34 +16846,35 @@ var nO = 300, rO = 3e4, iO = 2e3, aO = ({ sequence: e, updated: t }) => ({
 		this.needsFetch = !0, this.enqueueSync();
 	}
 	noteEvent() {
-		return this.awaitedEvents = this.awaitedEvents.filter((e) => Date.now() - e < iO), !this.awaitedEvents.shift() && (this.scheduleSync(), !0);
+		return this.awaitedEvents = this.awaitedEvents.filter((e) => Date.now() - e < bO), !this.awaitedEvents.shift() && (this.scheduleSync(), !0);
 	}
 	enqueueSync() {
 		!this.isSyncQueued && this.services.backend.tracksThreads && (this.isSyncQueued = !0, this.queue = this.queue.then(async () => {
 			this.isSyncQueued = !1, (this.needsFetch || this.marks.size !== 0) && (clearTimeout(this.retryTimer), await this.synchronize().catch((e) => {
-				this.needsFetch = !0, this.unverified = new Map([...this.marks, ...this.unverified]), ZC(e) && (this.retryTimer = setTimeout(() => this.scheduleSync(), rO));
-			}), await new Promise((e) => setTimeout(e, nO)));
+				this.needsFetch = !0, this.unverified = new Map([...this.marks, ...this.unverified]), pw(e) && (this.retryTimer = setTimeout(() => this.scheduleSync(), yO));
+			}), await new Promise((e) => setTimeout(e, vO)));
 		}));
 	}
-	noteMessage({ sequence: e, version: t, thread: n = 0, replies: r, kind: i, sender: a, accounts: o, revision: s, created: c }) {
-		let { account: l } = this.services.backend;
+	noteMessage({ sequence: e, version: t, thread: n = 0, replies: r, kind: i, sender: a, accounts: o, revision: s, created: c, deletedBy: l }) {
+		let { account: u } = this.services.backend;
 		if (!this.services.backend.tracksThreads || (e > this.latest.sequence && (this.latest = {
 			sequence: e,
 			createdAt: Date.parse(c)
-		}), a === l && (n > 0 || r === 1) && this.joinThread(n || e, t), t <= (this.arrivals.get(e)?.version ?? this.state.version) || a === l)) return;
-		let u = i === "text" && IC(o ?? [], l);
-		this.arrivals.set(e, {
+		}), a === u && (n > 0 || r === 1) && this.joinThread(n || e, t), t <= (this.arrivals.get(e)?.version ?? this.state.version) || a === u)) return;
+		let d = i === "text" && QC(o ?? [], u);
+		l && this.findThread(n) && this.scheduleSync(), this.arrivals.set(e, {
 			sequence: e,
 			version: t,
 			thread: n,
-			mention: u
-		}), u && s && e <= this.state.sequence && this.findThread(n) && this.scheduleSync(), this.invalidate();
+			mention: d,
+			deleted: !!l
+		}), d && s && e <= this.state.sequence && this.findThread(n) && this.scheduleSync(), this.invalidate();
 	}
 	noteState(e) {
-		e.sequence === this.latest.sequence && (this.latest = aO(e)), !this.hasFetched && e.version >= this.state.version && this.adoptState(e), (this.hasFetched && JSON.stringify($D(e)) !== JSON.stringify($D(this.state)) || this.marks.size > 0 || this.hasFetched && this.arrivals.size > 0) && this.scheduleSync();
+		e.sequence === this.latest.sequence && (this.latest = xO(e)), !this.hasFetched && e.version >= this.state.version && this.adoptState(e), (this.hasFetched && JSON.stringify(hO(e)) !== JSON.stringify(hO(this.state)) || this.marks.size > 0 || this.hasFetched && this.arrivals.size > 0) && this.scheduleSync();
 	}
 	rewind(e) {
-		this.arrivals.clear(), this.joinedThreads.clear(), this.unverified = new Map([...this.marks, ...this.unverified]), this.latest = aO(e), this.adoptState(e), this.marks.size > 0 && this.scheduleSync();
+		this.arrivals.clear(), this.joinedThreads.clear(), this.unverified = new Map([...this.marks, ...this.unverified]), this.latest = xO(e), this.adoptState(e), this.marks.size > 0 && this.scheduleSync();
 	}
 	joinThread(e, t) {
 		t <= this.state.version || this.isFollowing(e) || (this.joinedThreads.set(e, t), this.scheduleSync());
@@ -16634,7 +16888,7 @@ var nO = 300, rO = 3e4, iO = 2e3, aO = ({ sequence: e, updated: t }) => ({
 		let t = [...this.marks];
 		for (let [e, n] of t) await this.sendMark(e, n);
 		await e?.();
-		let n = e || this.needsFetch ? null : eO(this.state, [...this.arrivals.values()], new Map(t));
+		let n = e || this.needsFetch ? null : gO(this.state, [...this.arrivals.values()], new Map(t));
 		this.needsFetch = !1;
 		let r = n ?? await this.services.transport.call("GET", this.path);
 		for (let [e, n] of t) this.marks.get(e) === n && this.marks.delete(e);
@@ -16674,7 +16928,7 @@ var nO = 300, rO = 3e4, iO = 2e3, aO = ({ sequence: e, updated: t }) => ({
 			this.isPerThread,
 			this.joinedThreads.size
 		]);
-		this.state = e, e.sequence > this.latest.sequence && (this.latest = aO(e));
+		this.state = e, e.sequence > this.latest.sequence && (this.latest = xO(e));
 		for (let { sequence: t, version: n } of this.arrivals.values()) n <= e.version && this.arrivals.delete(t);
 		for (let [t, n] of this.joinedThreads) n <= e.version && this.joinedThreads.delete(t);
 		this.computed = null, t && t === JSON.stringify([
@@ -16688,7 +16942,7 @@ var nO = 300, rO = 3e4, iO = 2e3, aO = ({ sequence: e, updated: t }) => ({
 	}
 };
 // src/lib/messaging/timeline.ts
-function sO(e, t) {
+function CO(e, t) {
 	let n = 0;
 	for (let r = e.length; n < r;) {
 		let i = n + r >> 1;
@@ -16696,7 +16950,7 @@ function sO(e, t) {
 	}
 	return n;
 }
-var cO = class {
+var wO = class {
 	fetchPage;
 	changed;
 	known = [];
@@ -16723,20 +16977,20 @@ var cO = class {
 		}), this.loading) : Promise.resolve();
 	}
 	find(e) {
-		let t = this.known[sO(this.known, e)];
+		let t = this.known[CO(this.known, e)];
 		return t?.sequence === e ? t : void 0;
 	}
 	listKnown(e = 0, t = Infinity) {
-		return this.known.slice(sO(this.known, e), sO(this.known, t + 1));
+		return this.known.slice(CO(this.known, e), CO(this.known, t + 1));
 	}
 	merge(e) {
 		if (e.sequence <= this.expired && !e.deleted) return;
 		let t = this.find(e.sequence);
-		(t?.version ?? 0) >= e.version || (this.known.splice(sO(this.known, e.sequence), +!!t, e), this.sorted = null);
+		(t?.version ?? 0) >= e.version || (this.known.splice(CO(this.known, e.sequence), +!!t, e), this.sorted = null);
 	}
 	expire(e) {
 		this.expired = Math.max(this.expired, e);
-		let t = this.known.splice(0, sO(this.known, e + 1));
+		let t = this.known.splice(0, CO(this.known, e + 1));
 		return this.sorted = null, t.filter((e) => e.replies > 0);
 	}
 	reload() {
@@ -16748,7 +17002,7 @@ var cO = class {
 		for (let e of t) this.merge(e);
 		this.floor = n ? t[0]?.sequence ?? 0 : 0, this.sorted = null, this.changed();
 	}
-}, lO = class {
+}, TO = class {
 	webhooks = /* @__PURE__ */ new Map();
 	id;
 	resource;
@@ -16773,10 +17027,10 @@ var cO = class {
 		at: 0
 	};
 	constructor(e, t) {
-		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.domain = t.domain, this.resource = FC(t), this.path = `/spaces/${t.id}`, this.reads = new oO(e, t), this.reactions = new aT(e, this.path, this.resource), this.offline = new oD(t.id, e.backend.cache), this.writer = new KD(e, t, () => this.members.settleDepartures()), this.members = new ZD(e, t, this.writer, () => this.state), this.files = new OD(e, t, this.writer);
+		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.domain = t.domain, this.resource = ZC(t), this.path = `/spaces/${t.id}`, this.reads = new SO(e, t), this.reactions = new xT(e, this.path, this.resource), this.offline = new SD(t.id, e.backend.cache), this.writer = new cO(e, t, () => this.members.settleDepartures()), this.members = new pO(e, t, this.writer, () => this.state), this.files = new WD(e, t, this.writer);
 	}
 	get info() {
-		let { peer: e, title: { text: t }, state: { moderated: n, role: r, external: i, members: a, sequence: o, expired: s, read: c, mentioned: l, notify: u } } = this, d = this.domain === PC(this.services.backend.account) ? "" : this.domain;
+		let { peer: e, title: { text: t }, state: { moderated: n, role: r, external: i, members: a, sequence: o, expired: s, read: c, mentioned: l, notify: u } } = this, d = this.domain === XC(this.services.backend.account) ? "" : this.domain;
 		return {
 			host: d,
 			unreachable: this.state.unreachable === !0,
@@ -16799,14 +17053,14 @@ var cO = class {
 		};
 	}
 	timeline(e = 0) {
-		let t = this.timelines.get(e) ?? new cO((t) => this.history({
+		let t = this.timelines.get(e) ?? new wO((t) => this.history({
 			thread: e,
 			before: t
 		}), this.services.changed);
 		return this.timelines.set(e, t), t;
 	}
 	async history({ thread: e = 0, before: t = 0, after: n = 0, limit: r = 50 } = {}) {
-		return this.loadPage(() => this.services.transport.call("GET", `${this.path}/messages?thread=${e}&before=${t}&after=${n}&limit=${r}`), (i) => rD(i, {
+		return this.loadPage(() => this.services.transport.call("GET", `${this.path}/messages?thread=${e}&before=${t}&after=${n}&limit=${r}`), (i) => yD(i, {
 			thread: e,
 			before: t,
 			after: n,
@@ -16817,14 +17071,14 @@ var cO = class {
 		return (await this.loadPage(async () => ({
 			messages: [await this.services.transport.call("GET", `${this.path}/messages/${e}`)],
 			more: !1
-		}), (t) => iD(t, e))).messages[0];
+		}), (t) => bD(t, e))).messages[0];
 	}
 	async edit(e, t) {
 		let n = {
 			...t,
 			files: e.content?.files ?? []
 		};
-		eT(n);
+		gT(n);
 		let r = e.revision + 1;
 		return this.absorbOne(await Q(this.writer.prepare({
 			purpose: "message",
@@ -16846,7 +17100,7 @@ var cO = class {
 			epoch: n,
 			content: t
 		});
-		return this.absorbOne(await Q(t.length === 0 ? n : this.writer.prepare(tT(e), { emoji: t }, n)));
+		return this.absorbOne(await Q(t.length === 0 ? n : this.writer.prepare(_T(e), { emoji: t }, n)));
 	}
 	setTitle(e) {
 		return Q(this.writer.prepare({ purpose: "title" }, { text: e }, (e, t) => this.services.transport.attempt("PUT", `${this.path}/title`, {
@@ -16908,7 +17162,7 @@ var cO = class {
 			thread: t,
 			content: r,
 			mentions: n.mentions,
-			files: _w(n.files)
+			files: Nw(n.files)
 		}))());
 	}
 	async update(e) {
@@ -16983,14 +17237,14 @@ var cO = class {
 		for (let e of this.timelines.values()) e.reload();
 	}
 	async decryptMessages(e) {
-		let { keyring: t, showsQuotes: n, defersReactions: r } = this.services.backend, i = await Promise.all(e.map((e) => Q(() => rT(t, this.resource, e))));
+		let { keyring: t, showsQuotes: n, defersReactions: r } = this.services.backend, i = await Promise.all(e.map((e) => Q(() => yT(t, this.resource, e))));
 		for (let { sender: e, webhook: t, sequence: n } of i) t && n > (this.webhooks.get(e)?.sequence ?? 0) && this.webhooks.set(e, {
 			...t,
 			sequence: n
 		});
 		let a = i.map((e) => n && e.content?.quote ? {
 			...e,
-			content: Gw(e.content, this.id)
+			content: sT(e.content, this.id)
 		} : e);
 		for (let { sequence: e, deleted: t } of i) t && this.reactions.discard(e, e);
 		let o = r ? a : await Promise.all(a.map((e) => this.reactions.complete(e)));
@@ -17004,7 +17258,7 @@ var cO = class {
 				...this.state,
 				sequence: n,
 				updated: a.toJSON()
-			}), r === "text" && IC(i, t) && (this.state = {
+			}), r === "text" && QC(i, t) && (this.state = {
 				...this.state,
 				mentioned: Math.max(this.state.mentioned, n)
 			});
@@ -17052,7 +17306,7 @@ var cO = class {
 	async absorbOne(e) {
 		return (await this.absorb([e]))[0];
 	}
-}, uO = 6e4, dO = class {
+}, EO = 6e4, DO = class {
 	services;
 	known = /* @__PURE__ */ new Map();
 	timer;
@@ -17093,12 +17347,12 @@ var cO = class {
 	reportChange() {
 		clearTimeout(this.timer);
 		let e = [...this.known.values()].map(({ silencedUntil: e }) => e - Date.now()).filter((e) => e > 0);
-		e.length > 0 && (this.timer = setTimeout(() => this.reportChange(), Math.min(uO, ...e))), this.services.changed();
+		e.length > 0 && (this.timer = setTimeout(() => this.reportChange(), Math.min(EO, ...e))), this.services.changed();
 	}
-}, fO = (e) => e.map((e) => ({
+}, OO = (e) => e.map((e) => ({
 	account: e,
 	role: "participant"
-})), pO = class e {
+})), kO = class e {
 	account;
 	directory;
 	outbox;
@@ -17127,15 +17381,15 @@ var cO = class {
 		let t = () => this.scheduleChange();
 		this.account = e.account, this.services = {
 			backend: e,
-			transport: new $C(e),
+			transport: new hw(e),
 			changed: t
-		}, this.channel = new XE(this.services), this.statuses = new dO(this.services), this.push = new NT(this.services.transport), this.directory = new uw(this.services), this.outbox = new MT(e.outbox, (e) => this.services.transport.watchRequest(this.fetchSpace(e.space).then((t) => t.submit(e))), t), this.socket = new tD(e.origin, this.services.transport, {
+		}, this.channel = new fD(this.services), this.statuses = new DO(this.services), this.push = new YT(this.services.transport), this.directory = new Ew(this.services), this.outbox = new JT(e.outbox, (e) => this.services.transport.watchRequest(this.fetchSpace(e.space).then((t) => t.submit(e))), t), this.socket = new _D(e.origin, this.services.transport, {
 			connected: () => this.resync(),
 			disconnected: () => {
 				this.activity.reset(), t();
 			},
 			received: (e) => this.handleEvent(e)
-		}), this.activity = new BC(this.socket, t);
+		}), this.activity = new nw(this.socket, t);
 	}
 	static async start(t) {
 		let n = new e(t);
@@ -17169,13 +17423,13 @@ var cO = class {
 		return this.followers.get(e)?.version ?? 0;
 	}
 	async createGroup({ title: e, members: t, moderated: n = !1 }) {
-		if (t.length >= 1e4) throw new l("too_large", `a space has at most ${jC} members`);
-		let r = t.slice(0, MC - 1), { kms: i, keyring: a } = this.services.backend, { uri: o, currentKeyUri: s = "" } = await Q(() => i.createResource({
+		if (t.length >= 1e4) throw new l("too_large", `a space has at most ${qC} members`);
+		let r = t.slice(0, JC - 1), { kms: i, keyring: a } = this.services.backend, { uri: o, currentKeyUri: s = "" } = await Q(() => i.createResource({
 			authIds: r,
 			moderated: n,
 			count: 1
 		}));
-		n && r.length === 1 && await Q(() => DT(this.services.backend, o, "group"));
+		n && r.length === 1 && await Q(() => UT(this.services.backend, o, "group"));
 		let c = await Q(() => a.seal({
 			purpose: "title",
 			resource: o,
@@ -17186,7 +17440,7 @@ var cO = class {
 			kind: "group",
 			moderated: n,
 			title: c,
-			members: fO(r)
+			members: OO(r)
 		});
 		return await u.members.add(...t.slice(r.length)), u;
 	}
@@ -17198,15 +17452,15 @@ var cO = class {
 			moderated: !0,
 			count: 1
 		}));
-		return await Q(() => DT(this.services.backend, n, "direct")), this.register({
+		return await Q(() => UT(this.services.backend, n, "direct")), this.register({
 			id: n.slice(-36),
 			kind: "direct",
-			members: fO([e])
+			members: OO([e])
 		});
 	}
 	async send(e, { thread: t = 0, ...n }) {
-		eT(n);
-		let r = El();
+		gT(n);
+		let r = Ml();
 		return await this.outbox.add({
 			id: r,
 			space: e.id,
@@ -17216,10 +17470,10 @@ var cO = class {
 		}), e.files.noteQueued(n.files), r;
 	}
 	search(e) {
-		return WE(this.channel, this.spaces, e);
+		return oD(this.channel, this.spaces, e);
 	}
 	export(e) {
-		return new TT(this.services, this.directory).write(() => this.listSpaces().then(() => this.spaces), e);
+		return new VT(this.services, this.directory).write(() => this.listSpaces().then(() => this.spaces), e);
 	}
 	reconnect() {
 		this.closed || (this.socket.connect(), this.activity.reset(), this.scheduleChange());
@@ -17263,8 +17517,8 @@ var cO = class {
 	follow(e) {
 		let t = this.followers.get(e.id);
 		if (t) return t;
-		if (!NC(e.id)) throw new l("sealed", "malformed space ID");
-		let n = new lO(this.services, e), r = new ET(n, this.isListed ? {
+		if (!YC(e.id)) throw new l("sealed", "malformed space ID");
+		let n = new TO(this.services, e), r = new HT(n, this.isListed ? {
 			version: e.joinedVersion,
 			sequence: e.joinedSequence
 		} : {
@@ -17305,7 +17559,7 @@ var cO = class {
 		}, () => this.resyncLater());
 	}
 	resyncLater() {
-		!this.closed && this.socket.connected && (this.resyncTimer ??= setTimeout(() => this.resync(), QC(this.resyncFailures++)));
+		!this.closed && this.socket.connected && (this.resyncTimer ??= setTimeout(() => this.resync(), mw(this.resyncFailures++)));
 	}
 	guard(e, t) {
 		return t.catch((t) => {
@@ -17331,7 +17585,7 @@ var cO = class {
 			}
 		}
 	}
-}, mO = 4096, hO = class {
+}, AO = 4096, jO = class {
 	connect;
 	caches = /* @__PURE__ */ new WeakMap();
 	constructor(e) {
@@ -17342,7 +17596,7 @@ var cO = class {
 		if (!n) throw new l("forbidden", "the KMS does not release the key for this space");
 		return {
 			key: e.key,
-			data: await zw(n, e, t)
+			data: await tT(n, e, t)
 		};
 	}
 	async open(e, t) {
@@ -17350,7 +17604,7 @@ var cO = class {
 			...e,
 			key: t.key
 		}, r = await this.findKey(n);
-		return r && Xw(await Vw(r.key, n, t.data), r.origin);
+		return r && fT(await rT(r.key, n, t.data), r.origin);
 	}
 	async findKey(e) {
 		let { key: t, resource: n, scope: r = "" } = e, i = /^(kms:\/\/[a-z0-9.-]+\/)keys\/[0-9a-f-]{36}$/.exec(t)?.[1];
@@ -17358,20 +17612,20 @@ var cO = class {
 		let a = await this.connect(), o = this.caches.get(a) ?? /* @__PURE__ */ new Map();
 		this.caches.set(a, o);
 		let s = o.get(r + t);
-		s || (o.size >= mO && o.clear(), s = a.derivationKey(t).then(async ({ resourceUri: e, key: t, origin: n = {} }) => ({
+		s || (o.size >= AO && o.clear(), s = a.derivationKey(t).then(async ({ resourceUri: e, key: t, origin: n = {} }) => ({
 			resource: e,
 			origin: n,
-			key: await Fw(r ? await Iw(t) : t)
+			key: await Zw(r ? await Qw(t) : t)
 		})), o.set(r + t, s));
 		try {
 			let t = await s;
-			return t.resource === n && Yw(e, t.origin) ? t : null;
+			return t.resource === n && dT(e, t.origin) ? t : null;
 		} catch (e) {
 			if (o.delete(r + t), ["forbidden", "bad_request"].includes(u(e).code)) return null;
 			throw e;
 		}
 	}
-}, gO = class {
+}, MO = class {
 	vault;
 	lock;
 	constructor(e, t) {
@@ -17430,22 +17684,22 @@ var cO = class {
 			}), n;
 		});
 	}
-}, _O = 3e3, vO = /* @__PURE__ */ new Map();
-async function yO(e, t, n) {
-	let r = `sotto ${e}`, i = (e) => (t) => navigator.locks.request(`${r} ${e}`, t), a = (t, n) => fetch(e + String(t), n), o = await me(r);
-	t && await CO(o, a, t);
+}, NO = 3e3, PO = /* @__PURE__ */ new Map();
+async function FO(e, t, n) {
+	let r = `sotto ${e}`, i = (e) => (t) => navigator.locks.request(`${r} ${e}`, t), a = (t, n) => fetch(e + String(t), n), o = await he(r);
+	t && await zO(o, a, t);
 	let s = new BroadcastChannel(r), c = {
-		state: XS,
+		state: fC,
 		device: "",
 		client: null
-	}, l = new SC({
+	}, l = new RC({
 		origin: e,
 		vault: o,
 		deviceName: te(navigator.userAgent),
 		fetch: a,
 		alone: i("account"),
 		tell: () => s.postMessage(""),
-		eraseSiteData: async () => wD(),
+		eraseSiteData: async () => BD(),
 		readEnrollmentToken: async () => n,
 		changed(e) {
 			c.state = e, e.device !== c.device && c.client?.close();
@@ -17458,43 +17712,43 @@ async function yO(e, t, n) {
 		session: c
 	};
 }
-async function bO({ server: e, credentials: t, secondFactorCode: n, showConfirmationCode: r, identityFingerprint: i, enrollmentToken: a }) {
-	let { origin: o } = new URL(e), { agent: s, vault: c, lock: l, session: u } = await yO(o, i, a);
+async function IO({ server: e, credentials: t, secondFactorCode: n, showConfirmationCode: r, identityFingerprint: i, enrollmentToken: a }) {
+	let { origin: o } = new URL(e), { agent: s, vault: c, lock: l, session: u } = await FO(o, i, a);
 	if (await s.check(), !u.state.user) {
 		let { email: r, password: i } = await t();
-		await (n ? new OC(s.pendingSignIn).signInWithCode(r, i, n) : s.signIn(r, i)).catch(yS(e));
+		await (n ? new WC(s.pendingSignIn).signInWithCode(r, i, n) : s.signIn(r, i)).catch(FS(e));
 	}
-	await xO(s, r), u.device = u.state.device;
-	let d = await wO(o, s, c, l("outbox"));
-	return u.client = d, addEventListener("online", () => d.reconnect()), eC(() => void s.active()), d;
+	await LO(s, r), u.device = u.state.device;
+	let d = await BO(o, s, c, l("outbox"));
+	return u.client = d, addEventListener("online", () => d.reconnect()), gC(() => void s.active()), d;
 }
-async function xO(e, t) {
-	let n = new DC(e.confirmationHost);
+async function LO(e, t) {
+	let n = new UC(e.confirmationHost);
 	if (!t) return void await n.readOwn().catch(() => null);
 	let r = await n.readOwn();
 	if (r) {
 		t(r.code);
 		do
-			await new Promise((e) => setTimeout(e, _O));
+			await new Promise((e) => setTimeout(e, NO));
 		while (await n.readOwn().catch(() => r));
 	}
 }
-async function SO({ server: e, code: t }) {
-	let { origin: n } = new URL(e), r = vO.get(n) ?? new DC((await yO(n)).agent.confirmationHost);
-	vO.set(n, r), await r.confirm(t);
+async function RO({ server: e, code: t }) {
+	let { origin: n } = new URL(e), r = PO.get(n) ?? new UC((await FO(n)).agent.confirmationHost);
+	PO.set(n, r), await r.confirm(t);
 }
-async function CO(e, t, n) {
-	let r = await e.get("trust") ?? await sS(t);
+async function zO(e, t, n) {
+	let r = await e.get("trust") ?? await CS(t);
 	if (!r) throw new l("no_accounts");
-	await e.put("trust", await oS(r, n));
+	await e.put("trust", await SS(r, n));
 }
-async function wO(e, t, n, r) {
-	return pO.start({
+async function BO(e, t, n, r) {
+	return kO.start({
 		origin: e,
 		agent: t,
 		account: await t.accountName(),
-		keyring: new hO(() => t.keys()),
-		outbox: new gO(n, r),
+		keyring: new jO(() => t.keys()),
+		outbox: new MO(n, r),
 		kms: {
 			resource: async (e) => (await t.keys()).resource(e),
 			queryMembers: async (e, n) => (await t.keys()).queryMembers(e, n),
@@ -17507,42 +17761,42 @@ async function wO(e, t, n, r) {
 	});
 }
 // sdk/src/bot.ts
-function TO() {
+function VO() {
 	let e = Promise.resolve();
 	return (t) => {
 		let n = e.then(t);
 		return e = n.catch(() => void 0), n;
 	};
 }
-async function EO({ server: e, id: t, key: n, identityFingerprint: r }) {
-	return DO(e, r, async (e) => e.signInWithKey(t, await Dl(n)));
+async function HO({ server: e, id: t, key: n, identityFingerprint: r }) {
+	return UO(e, r, async (e) => e.signInWithKey(t, await Nl(n)));
 }
-async function DO(e, t, n) {
-	let { origin: r } = new URL(e), i = (e, t) => fetch(r + String(e), t), a = ye();
-	t && await CO(a, i, t);
-	let o = null, s = new SC({
+async function UO(e, t, n) {
+	let { origin: r } = new URL(e), i = (e, t) => fetch(r + String(e), t), a = be();
+	t && await zO(a, i, t);
+	let o = null, s = new RC({
 		origin: r,
 		vault: a,
 		deviceName: "",
 		fetch: i,
-		alone: TO(),
+		alone: VO(),
 		tell: () => void 0,
 		changed({ user: e }) {
 			e || o?.close();
 		}
 	});
 	try {
-		await s.start(), await n(s).catch(yS(e)), o = await wO(r, s, a, TO());
+		await s.start(), await n(s).catch(FS(e)), o = await BO(r, s, a, VO());
 	} catch (e) {
 		throw s.stop(), e;
 	}
 	return o.on("close", () => s.stop()), o;
 }
 // sdk/src/signed.ts
-function OO({ server: e, assertion: t, identityFingerprint: n }) {
-	return DO(e, n, async (e) => {
+function WO({ server: e, assertion: t, identityFingerprint: n }) {
+	return UO(e, n, async (e) => {
 		await e.pendingSignIn.start(), await e.pendingSignIn.step("/v1/session/signed", { assertion: t });
 		for (let t of ["pointerdown", "keydown"]) globalThis.addEventListener?.(t, () => void e.active(), { passive: !0 });
 	});
 }
-export { l as Failure, KS as Meeting, c as SottoRoom, SO as confirmSignIn, EO as connectBot, bO as connectMessaging, OO as connectSignedUser, Jx as isBot, GS as join, rE as locateMatches, YS as resetLinks };
+export { l as Failure, cC as Meeting, c as SottoRoom, RO as confirmSignIn, HO as connectBot, IO as connectMessaging, WO as connectSignedUser, uS as isBot, sC as join, yE as locateMatches, dC as resetLinks };

@@ -42,8 +42,9 @@ export declare class DataExchange {
      */
     send(topic: string, payload: string | Uint8Array, { to, lossy, ...unknown }?: SendOptions): Promise<void>;
     /**
-     * Resolves when the server has the reliable messages sent so far. Await it before `Meeting.leave`,
-     * which discards the queue. Later messages can overtake the earlier ones.
+     * Resolves when the reliable messages sent so far are sure to reach every connected receiver, and
+     * rejects with `interrupted` if some may have been lost. Await it before `Meeting.leave`, which
+     * discards the queue. Later messages can overtake the earlier ones.
      */
     flush(): Promise<void>;
     /** Listens to the messages of a topic. Returns a function that removes the listener. */

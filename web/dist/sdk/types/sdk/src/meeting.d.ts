@@ -54,7 +54,7 @@ export interface JoinOptions {
      */
     identityFingerprint?: string;
     /**
-     * An earlier {@link Meeting.rejoinToken}, with which a user who was admitted passes the waiting room
+     * The latest {@link Meeting.rejoinToken}, with which a user who was admitted passes the waiting room
      * again after a reload.
      */
     rejoinToken?: string;
@@ -74,6 +74,8 @@ export type Picture = 'camera' | 'screen';
 export type Events = {
     /** A property of the meeting changed; render again. Simultaneous changes emit one event. */
     change: Meeting;
+    /** There is a new {@link Meeting.rejoinToken}, and the previous one has ended. Keep it in `sessionStorage`. */
+    rejoinToken: string;
     /** The local participant entered or left the waiting room, or its state changed. */
     lobby: Lobby;
     /** The state of the signaling or media connection changed. */
@@ -176,7 +178,7 @@ export declare class Meeting {
     /**
      * Hosts of an application's room only: records the encrypted meeting, as a video that only `key` decrypts.
      * Your back end makes a new key for each recording, with `createRecordingKey`. Resolves once the recording
-     * runs. It never ends the encryption, and it ends when this host leaves.
+     * runs. It never ends the encryption. It continues while others stay, and if this host reloads the page while alone.
      */
     startRecording(key: string): Promise<void>;
     /** Hosts only: stops the recording. */
@@ -191,7 +193,7 @@ export declare class Meeting {
     get permissions(): Permissions | null;
     /** Whether the meeting is being recorded. Show it to every user. */
     get isRecorded(): boolean;
-    /** A secret that proves this user's admission; '' before it. Keep it in `sessionStorage` for the option of that name. */
+    /** A secret that proves this user's admission; '' before it. The event of that name reports each new one. */
     get rejoinToken(): string;
     /** Role of the local participant. */
     get role(): Role;

@@ -138,6 +138,9 @@ export interface Identity {
     "ConsentResult": {
         readonly "redirect"?: string;
     };
+    "Dependencies": {
+        readonly "dependencies"?: readonly (Identity["Status"])[] | null;
+    };
     "Device": {
         readonly "created": string;
         readonly "current": boolean;
@@ -350,6 +353,9 @@ export interface Identity {
         readonly "findings"?: readonly (Identity["HealthFinding"])[] | null;
         readonly "node": string;
     };
+    "HeldGuests": {
+        readonly "accounts": readonly (string)[];
+    };
     "HoldAnswers": {
         readonly "held"?: {
             readonly [key: string]: boolean;
@@ -466,6 +472,7 @@ export interface Identity {
     "MailReport": {
         readonly "enabled": boolean;
         readonly "failure"?: string;
+        readonly "lastSent"?: string;
         readonly "pending"?: boolean;
         readonly "route"?: Identity["AlertRoute"];
         readonly "stats": Identity["MailStats"];
@@ -904,6 +911,15 @@ export interface Identity {
     };
     "SigningKeys": {
         readonly "keys": readonly (Identity["SigningKey"])[];
+    };
+    "Status": {
+        readonly "error"?: string;
+        readonly "failing"?: boolean;
+        readonly "failingSince"?: string;
+        readonly "finding"?: string;
+        readonly "lastSuccess"?: string;
+        readonly "name": string;
+        readonly "remedy"?: string;
     };
     "SupportLookup": {
         readonly "email": string;

@@ -368,6 +368,8 @@ export interface RecordStartRequest {
     type: "record.start";
     /** Record only through the connector, so that the request never causes a fallback. */
     connectorOnly?: boolean;
+    /** Continue the encrypted recording that this host left as the meeting's last participant. */
+    resume?: boolean;
 }
 /** RecordStopRequest stops the recording. Hosts only. */
 export interface RecordStopRequest {
@@ -480,6 +482,8 @@ export interface RestartRequest {
 /** LeaveRequest ends the session immediately. The server replies and closes the WebSocket with code 1000. */
 export interface LeaveRequest {
     type: "leave";
+    /** The client may be back soon, as after a reload. A meeting that it leaves last then waits for it. */
+    returning?: boolean;
 }
 /** EndMeetingRequest ends the meeting for all participants. The room stays open for later meetings. Hosts only. */
 export interface EndMeetingRequest {

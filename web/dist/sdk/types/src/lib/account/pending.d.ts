@@ -14,6 +14,8 @@ export interface SignInHost {
     readonly vault: Vault;
     readonly deviceName: string;
     request<T>(method: string, path: string, request: Request): Promise<T>;
+    /** Runs work while no other tab runs any. */
+    alone(work: () => Promise<void>): Promise<void>;
     /** Stores the session and tells the page. */
     openSession(grant: Grant, device: Device): Promise<void>;
 }
@@ -28,6 +30,10 @@ export declare class PendingSignIn {
     reserveKey(): Promise<Device>;
     /** Creates the device key of a new sign-in. */
     start(): Promise<void>;
+    /** Stores that key for a flow, so that it survives the navigation to an identity provider. */
+    storeKey(flow: string): Promise<void>;
+    /** Continues the sign-in of a flow. */
+    loadKey(flow: string): Promise<void>;
     /** Posts a request with a proof of that key. `once` forbids sending it again if the response is lost. */
     post<T>(path: string, body: object, once?: boolean): Promise<T>;
     /** Posts a request whose response is a SignInStep, and signs in if that has a session. */

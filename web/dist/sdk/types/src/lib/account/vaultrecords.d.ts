@@ -43,11 +43,17 @@ export interface LockRecord extends RetiredKey {
 }
 /** The records that are encrypted under the key of the application lock, if there is one. */
 export declare const protectedRecords: readonly (keyof Contents)[];
+/** The records of unfinished sign-ins. */
+export declare const pendingRecords: readonly ['flowKeys', 'signIn'];
 export interface Contents {
     lock: LockRecord;
     device: Device;
     trust: Known;
     session: Kept;
+    flowKeys: readonly {
+        flow: string;
+        device: Device;
+    }[];
     signIn: Device;
     outbox: StoredOutbox;
     cache: {

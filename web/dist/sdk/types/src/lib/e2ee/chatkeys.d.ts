@@ -1,3 +1,4 @@
+import type { Bytes } from '../account/bytes.js';
 export type MessageKind = 'chat' | 'caption' | 'poll' | 'vote' | 'whiteboard';
 export interface Opened {
     readonly fields: Record<string, unknown>;
@@ -15,6 +16,11 @@ export interface ObjectCipher {
 }
 export declare class ChatKeys {
     private readonly keys;
+    private earlier;
+    /** Takes the result of `serialize` from before a reload, unless the meeting has not reached those epochs and so is another one. */
+    restore(pairs: Uint8Array, meetingEpoch: number): void;
+    /** Returns the pairs of epoch and key. */
+    serialize(): Bytes;
     /** Takes ownership of the key. An epoch's first key stays. */
     add(epoch: number, key: Uint8Array): void;
     /** Encrypts all keys for new members. */

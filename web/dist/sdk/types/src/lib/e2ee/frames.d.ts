@@ -1,6 +1,17 @@
 import type { Source } from '../wire.js';
 /** The leaf index of a viewer, which is no member and only receives. */
 export declare const NO_LEAF = -1;
+/** The sender and source of a frame, as its KID names them. */
+export interface Origin {
+    readonly participant: string;
+    readonly source: Source;
+}
+/** Whose video a slot may play: one origin's, that of any member, or none. */
+export type VideoOwner = Origin | 'any' | null;
+/** Null equals nothing. */
+export declare const isSameOrigin: (a: Origin | null, b: Origin | null) => boolean;
+/** Compares RTP timestamps, which wrap around. */
+export declare const isLater: (a: number, b: number) => boolean;
 /** The keys of one epoch of the group. */
 export interface EpochKeys {
     readonly epoch: number;
@@ -17,10 +28,7 @@ export type SendMode = number | 'plaintext' | 'nothing';
 export interface SlotReport {
     readonly mid: string;
     /** The authenticated origin of the latest decrypted frame; null if none was decrypted. */
-    readonly origin: {
-        readonly participant: string;
-        readonly source: Source;
-    } | null;
+    readonly origin: Origin | null;
     readonly decrypted: number;
     /** Frames passed on unchanged while plaintext is accepted. */
     readonly plaintext: number;
@@ -32,19 +40,30 @@ export interface SlotReport {
     readonly undecryptable: number;
 }
 /**
- * Encrypts and decrypts the frames of one peer connection. It starts closed: it sends nothing and
- * accepts no plaintext. Calls take effect in order; a promise resolves when its change applies.
+ * Encrypts and decrypts the frames of one peer connection. It starts closed: it sends nothing,
+ * accepts no plaintext and gives no slot video. Calls take effect in order; a promise resolves when
+ * its change applies.
  */
 export interface FrameCrypto {
     /** Call between setRemoteDescription and setLocalDescription; again if the source changes. */
     attachSender(sender: RTCRtpSender, mid: string, source: Source): void;
     /** Call in the `track` event. Repeated calls for a receiver have no effect. */
     attachReceiver(receiver: RTCRtpReceiver, mid: string): void;
+    /**
+     * Resolves when no frame can bypass the worker at any attached sender or receiver, and rejects if
+     * the worker has failed. Until then, give those senders no track, and apply no SDP answer.
+     */
+    confirmTransforms(): Promise<void>;
+    /** Sets whose video each mid may play. Authentic video of any other origin is dropped. */
+    setVideoOwners(owners: ReadonlyMap<string, VideoOwner>): void;
+    /** Whose video a mid's track shows from now on; null while it may still show that of an earlier owner. */
+    findVideoOrigin(mid: string): Origin | null;
     /** Takes the negotiated codecs from an SDP answer. A client that sends calls it before setLocalDescription. */
     setAnswer(sdp: string): Promise<void>;
     /** Makes an epoch available. The keys of earlier epochs are erased 10 s later. */
     addEpoch(keys: EpochKeys): Promise<void>;
     setSendMode(mode: SendMode): Promise<void>;
+    /** With false, it resolves when the plaintext audio that was accepted has been played. */
     acceptPlaintext(accept: boolean): Promise<void>;
     close(): void;
 }
@@ -53,6 +72,8 @@ export interface FrameHooks {
     report(slots: readonly SlotReport[]): void;
     /** All recent frames of an own source were dropped, because they fit no codec's layout. */
     unencryptable?(source: Source): void;
-    /** The worker failed. Its counters are lost, so the session must end. */
+    /** The result of `findVideoOrigin` has changed for a mid. */
+    videoChanged?(origin: Origin | null): void;
+    /** The worker has failed or does not answer. Close the peer connection before returning: the counters are lost. */
     failed(reason: string): void;
 }

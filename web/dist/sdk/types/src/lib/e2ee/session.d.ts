@@ -2,6 +2,7 @@ import type { Signaling } from '../meeting/signaling.js';
 import type { Action, State } from '../meeting/state.js';
 import type { Store } from '../store.js';
 import type { EncryptionState, JoinOK, ServerEvent, Source } from '../wire.js';
+import { ChatKeys } from './chatkeys.js';
 import { ConnectorGuard } from './connectorguard.js';
 import { ConnectorConsent } from './connectors.js';
 import type { FrameCrypto, FrameHooks } from './frames.js';
@@ -30,6 +31,8 @@ export interface SessionHooks {
     unencryptable(source: Source): void;
     /** The session cannot go on and must be replaced by a new one. */
     failed(reason: string): void;
+    /** The same, because the frame worker has failed or does not answer. */
+    workerFailed(reason: string): void;
 }
 export declare class EncryptionSession {
     readonly frames: FrameCrypto;
@@ -39,19 +42,21 @@ export declare class EncryptionSession {
     readonly telephones: TelephoneConsents;
     readonly connectors: ConnectorGuard;
     readonly viewerLinks: ViewerLinks;
+    readonly chatKeys: ChatKeys;
     private readonly store;
     private readonly hooks;
     private readonly membership;
     private readonly transitions;
     private readonly identities;
     private readonly alarmReporter;
-    private readonly chatKeys;
     private readonly rosterWatch;
     private readonly keyHolders;
     private shownHolders;
     private withholdsCiphertext;
     private isCatchingUp;
     private readonly frameWatch;
+    private readonly signalingCheck;
+    private stopFollowingSlots;
     private rosterTimer;
     private queue;
     private state;
@@ -88,7 +93,9 @@ export declare class EncryptionSession {
     private waitFor;
     private noteRoster;
     private checkRoster;
+    private checkSignaling;
     private describe;
+    private followSlots;
     private checkFrames;
     private publish;
     /** Shows an alarm, counts it and reports it to the node. */

@@ -6,8 +6,9 @@ import { Peer } from './peer.js';
 import type { Publishing } from './publishing.js';
 import type { RoomOptions } from './roomoptions.js';
 import type { Fields, RequestType } from './signaling.js';
-import type { Action, OwnSource, State } from './state.js';
+import type { Action, OwnSource, State, Tile } from './state.js';
 import type { Store } from '../store.js';
+import type { RecordingKey } from './vacancy.js';
 import type { Shown } from './views.js';
 import type { Action as HostAction, BreakoutPlan, Door, RecorderAbsence, RecordingEnd, ReplyTo, Role, ServerEvent } from '../wire.js';
 /** What the people in front of the page should hear of. */
@@ -40,6 +41,8 @@ export interface RecoveryStats {
 export declare class Room {
     readonly sendConsent: SendConsent;
     readonly eventListeners: Set<(e: ServerEvent) => void>;
+    /** The key of the recording that this client has started, once a recorder has it. It outlasts a reload. */
+    recordingKey: RecordingKey | null;
     private readonly store;
     private readonly publishing;
     private readonly sinks;
@@ -62,11 +65,15 @@ export declare class Room {
     private readonly counts;
     private resumeGrace;
     private lastPass;
+    private resumedRecording;
+    private spellings;
     private automaticStay;
     private accountRejoin;
     private stay;
     constructor(store: Store<State, Action>, publishing: Publishing, sinks: AudioSinks, entry: RoomOptions, hooks: RoomHooks);
     get peer(): Peer | null;
+    /** The track that another participant's tile may show. With encryption, null until the frames in it are that participant's. */
+    findVideo({ mid, participant, kind }: Tile): MediaStreamTrack | null;
     /** How many offers, resumes and rejoins this client has seen. */
     get stats(): RecoveryStats;
     /**
@@ -82,8 +89,8 @@ export declare class Room {
     /** For a host that waits because it cannot encrypt: joins, which makes the meeting fall back. */
     joinUnencrypted(): void;
     private openSession;
-    /** Gives the seat up. */
-    leave(): void;
+    /** Ends the session. With `returning`, as when the page is unloaded, a meeting that it leaves empty waits. */
+    leave(returning?: boolean): void;
     /** Host only: ends the meeting for all participants. The `removed` event then ends this session too. */
     end(): Promise<void>;
     /** Asks anything that the protocol has. */
@@ -139,6 +146,8 @@ export declare class Room {
     dropSocket(): void;
     private need;
     private joined;
+    private keepPass;
+    private keepForReturn;
     private encrypt;
     private event;
     private readHistory;

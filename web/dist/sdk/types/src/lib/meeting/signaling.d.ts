@@ -72,7 +72,7 @@ export declare class Signaling {
     /** Ends the socket as a broken network would; the session resumes. For tests. */
     drop(): void;
     /** Leaves politely: tells the server, also right behind a join or resume without an answer yet, and is gone. */
-    leave(): void;
+    leave(returning?: boolean): void;
     /** Ends without a word. May be called twice. */
     close(): void;
     private connect;

@@ -1,1 +1,0 @@
-import{_ as e,h as t,n}from"./playerdialog-Cj0Ut28J.js";import{Dn as r,Sr as i,er as a,ir as o}from"./index-Dfdvrj5E.js";function s(s,c,l,u){o(i(a,{name:`recording-player`,title:s,children:i(n,{source:l?{id:c,openVideo:async n=>e.open(await t(c,!1),r(l),u,n),getFileKey:async()=>r(l)}:c,title:s})}))}export{s as playPostedRecording};

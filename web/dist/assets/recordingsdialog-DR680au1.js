@@ -1,1 +1,0 @@
-import"./playerdialog-Cj0Ut28J.js";import{Br as e,Sr as t,er as n}from"./index-Dfdvrj5E.js";import{n as r,t as i}from"./recordinglist-cvqvuPkK.js";function a({app:a,state:o}){let s=r(a,o.room);return o.dialog===`recordings`?t(n,{name:`recordings`,title:e(`recordings.title`),onClose:()=>a.dialog(``),children:t(i,{model:s})}):null}export{a as RecordingsDialog};

@@ -1,1 +1,0 @@
-export{n as playSound}from"./sounds-CxD6z6G1.js";
