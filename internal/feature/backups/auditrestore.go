@@ -31,12 +31,12 @@ func (r *restorer) restoreAuditArchives(ctx context.Context, j *restoreJob) erro
 	t := j.target
 	dir, database := filepath.Join(t.Dir, t.archives.Dir), t.Store
 	if r.cfg.Verify {
-		temporary, err := os.MkdirTemp("", ".sotto-audit-check-")
+		temporary, err := atomicfile.StageDirectory("")
 		if err != nil {
 			return err
 		}
-		defer os.RemoveAll(temporary)
-		dir, database = temporary, store.Config{Database: filepath.Join(temporary, "check.db"), Domains: t.Store.Domains}
+		defer temporary.Discard()
+		dir, database = temporary.Name(), store.Config{Database: filepath.Join(temporary.Name(), "check.db"), Domains: t.Store.Domains}
 		if err := errors.Join(j.staged.Load(ctx, database), j.copyAuditArchives(dir)); err != nil {
 			return err
 		}

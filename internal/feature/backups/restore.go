@@ -147,7 +147,11 @@ func Restore(ctx context.Context, c RestoreConfig, targets []Target, out io.Writ
 	if err := r.applyJobs(ctx); err != nil {
 		return err
 	}
-	err = errors.Join(r.shareLine(ctx), r.restoreFiles(ctx, targets), r.endMembership(), r.finishJobs(ctx))
+	err = errors.Join(r.shareLine(ctx), r.restoreFiles(ctx, targets))
+	if ctx.Err() != nil && c.replacesData() { // the markers stay, so the advice of err to use --files-only is wrong
+		return fmt.Errorf("restore: %w; repeat the command", context.Cause(ctx))
+	}
+	err = errors.Join(err, r.endMembership(), r.finishJobs(ctx))
 	if err == nil && len(r.jobs)+r.recordingLists == 0 {
 		return fmt.Errorf("restore: %s has no keys or recordings of node %s", c.From, c.Node)
 	}

@@ -99,7 +99,7 @@ func installSealKey(file string, key []byte, protect bool, out io.Writer) error 
 			})
 		}
 		if required {
-			return fmt.Errorf("%w; correct that, and run `sotto setup seal-key protect --kit -` with the recovery kit or the key", err)
+			return err
 		}
 		fmt.Fprintf(out, "warning: cannot protect the seal key with a systemd credential: %v\n", err)
 	}

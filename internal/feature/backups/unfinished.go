@@ -45,23 +45,36 @@ func (r *restorer) applyJobs(ctx context.Context) (err error) {
 			marked, err = append(marked, j.target), j.target.putRestoreMarker("")
 		}
 	}
-	if err == nil && len(r.jobs) > 0 {
-		err = r.jobs[0].apply(ctx, r.out)
+	isUntouched := true
+	for i, j := range r.jobs {
+		if err != nil {
+			break
+		}
+		isOriginal := j.target.watchDatabase()
+		err = j.apply(ctx, r.out)
+		isUntouched = i == 0 && isOriginal()
 	}
-	if err != nil { // the earlier data remains usable if, for example, the disk has no room for the new database
+	switch {
+	case err == nil || r.cfg.Verify:
+		return err
+	case isUntouched: // the earlier data remains usable if, for example, the disk has no room for the new database
 		for _, t := range marked {
 			err = errors.Join(err, t.removeRestoreMarker())
 		}
 		return err
 	}
-	for _, j := range r.jobs[min(1, len(r.jobs)):] {
-		if err := j.apply(ctx, r.out); err != nil && r.cfg.Verify {
-			return err
-		} else if err != nil {
-			return fmt.Errorf("%w; after fixing that, repeat the command", err)
-		}
+	return fmt.Errorf("%w; after fixing that, repeat the command", err)
+}
+
+// watchDatabase returns a function that reports whether the target certainly still has its present SQLite
+// database, or still has none. A restore replaces the database before any other file.
+func (t Target) watchDatabase() (isOriginal func() bool) {
+	before, beforeErr := os.Lstat(t.Store.Database)
+	return func() bool {
+		after, afterErr := os.Lstat(t.Store.Database)
+		isAbsent := errors.Is(beforeErr, fs.ErrNotExist) && errors.Is(afterErr, fs.ErrNotExist)
+		return t.hasDatabase() && !store.Remote(t.Store.Database) && (isAbsent || os.SameFile(before, after))
 	}
-	return nil
 }
 
 // finishJobs lets the servers start.

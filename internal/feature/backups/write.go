@@ -65,14 +65,14 @@ func (n Node) WriteSet(ctx context.Context, secret Secret, dir string, out io.Wr
 		return err
 	}
 	sealed, omitted, err := encryptConfiguration(n.ConfigFile, recipients)
-	var finish func() error
+	var end func(isFinished bool) error
 	if err == nil {
-		finish, err = beginSet(dir, n.ListTargets())
+		end, err = beginSet(dir, n.ListTargets())
 	}
 	if err != nil {
 		return fmt.Errorf("backup: %w", err)
 	}
-	defer func() { err = errors.Join(err, finish()) }()
+	defer func() { err = errors.Join(err, end(err == nil || ctx.Err() == nil)) }()
 	seed, unreadable := readSigningSeed(datadir.ServicesRoot(n.Core.Dir))
 	if unreadable != nil {
 		seed = generateSigningSeed() // for this set only
@@ -98,7 +98,9 @@ func (n Node) WriteSet(ctx context.Context, secret Secret, dir string, out io.Wr
 		if t.recordings != "" {
 			write = part.writeRecordings
 		}
-		if failure := write(ctx, t, recipients, out); failure != nil {
+		if failure := write(ctx, t, recipients, out); ctx.Err() != nil {
+			return errors.Join(err, explainInterruptedBackup(ctx))
+		} else if failure != nil {
 			err = errors.Join(err, fmt.Errorf("the set lacks %s: %w", t.Name, failure))
 		}
 	}
@@ -106,11 +108,15 @@ func (n Node) WriteSet(ctx context.Context, secret Secret, dir string, out io.Wr
 	return err
 }
 
-// unfinishedSetFile is in the directory of a manual set until its command ends.
+func explainInterruptedBackup(ctx context.Context) error {
+	return fmt.Errorf("backup: %w; repeat the command", context.Cause(ctx))
+}
+
+// unfinishedSetFile is in the directory of a manual set until its command has tried every part.
 const unfinishedSetFile = "backup-unfinished"
 
-// beginSet claims a directory that is new or empty, or removes the set that a killed command has begun in it.
-func beginSet(dir string, targets []Target) (finish func() error, _ error) {
+// beginSet claims a directory that is new or empty, or removes the set that an interrupted command has begun in it.
+func beginSet(dir string, targets []Target) (end func(isFinished bool) error, _ error) {
 	if err := os.Mkdir(dir, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
 		return nil, err
 	}
@@ -135,7 +141,12 @@ func beginSet(dir string, targets []Target) (finish func() error, _ error) {
 	if err != nil {
 		return nil, errors.Join(err, marker.Close())
 	}
-	return func() error { return errors.Join(os.Remove(name), marker.Close(), atomicfile.Sync(dir)) }, nil
+	return func(isFinished bool) error {
+		if !isFinished {
+			return marker.Close()
+		}
+		return errors.Join(os.Remove(name), marker.Close(), atomicfile.Sync(dir))
+	}, nil
 }
 
 func isPresent(file string) bool {
@@ -193,6 +204,9 @@ func (c WriteConfig) writePart(ctx context.Context, target Target, recipients []
 	// The blobs come first, so that the command can be repeated as long as any are missing.
 	var blobReport bytes.Buffer
 	blobErr := writeBlobs(ctx, target, c.Output, &blobReport)
+	if ctx.Err() != nil {
+		return explainInterruptedBackup(ctx)
+	}
 	if err := part.Create(c.Output); errors.Is(err, os.ErrExist) {
 		return fmt.Errorf("backup: %s: %w; move it away, or choose another --output", c.Output, errors.Unwrap(err))
 	} else if err != nil {
