@@ -65,6 +65,7 @@ type rig struct {
 	oauth    http.Handler // set by eachWithOAuth
 
 	publicConsole bool
+	peers         identity.Peers
 }
 
 func start(t *testing.T, database string) *rig {
@@ -77,7 +78,7 @@ func start(t *testing.T, database string) *rig {
 func (r *rig) open() {
 	r.Helper()
 	s, err := identity.Open(r.Context(), identity.Config{
-		Name: domain, Store: r.store, Shared: r.shared, Seed: r.seed, Password: r.password, Now: r.clock.Now, PublicConsole: r.publicConsole, KeyService: func(string) [][]byte { return [][]byte{[]byte("a certificate")} },
+		Name: domain, Store: r.store, Shared: r.shared, Seed: r.seed, Password: r.password, Now: r.clock.Now, PublicConsole: r.publicConsole, Peers: r.peers, KeyService: func(string) [][]byte { return [][]byte{[]byte("a certificate")} },
 	})
 	if err != nil {
 		r.Fatal(err)

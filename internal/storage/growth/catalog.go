@@ -51,6 +51,7 @@ var Catalog = []Group{
 		id_integration id_oauth_client id_oauth_subject`, "deleted with their account, group or application"},
 	{"accounts", "id_account_status id_removed_account id_former_bot", "one row for each account that has existed, forever: they are its revocation"},
 	{"accounts", "id_guest", "one row for each account of a peer that was looked up, until `sotto ctl users forget`"},
+	{"accounts", "id_guest_former", "at most 20 rows for each row of id_guest"},
 	{"accounts", `id_device id_device_assurance id_device_lock id_device_nickname id_device_status id_wipe id_enrollment id_code id_notice id_approval
 		id_flow id_flow_part id_hold_check id_user_import id_user_import_chunk id_user_import_code id_smtp_queue id_smtp_limit`, "deleted after they end"},
 	{"", `id_organisation id_mail id_counter id_signer id_bot_policy id_factor_policy id_device_policy id_organisation_feature id_feature_limit id_provider

@@ -89,7 +89,7 @@ func (d *Service) eraseName(ctx context.Context, in *eraseNameIn) error {
 			err = accounts.EraseName(tx, in.ID)
 		}
 		if err == nil {
-			_, err = tx.Exec(deleteGuest, in.ID)
+			err = eraseGuest(tx, in.ID)
 		}
 		return c.NewEntry("account.forget", a.Organisation, in.ID), err
 	})

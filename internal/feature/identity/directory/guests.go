@@ -11,6 +11,7 @@ import (
 
 	"github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/control/problem"
+	"github.com/sotto-edge/sotto/internal/feature/identity/accounts"
 	"github.com/sotto-edge/sotto/internal/feature/identity/core"
 	"github.com/sotto-edge/sotto/internal/feature/identity/input"
 	"github.com/sotto-edge/sotto/internal/feature/identity/route"
@@ -22,16 +23,25 @@ import (
 
 // A guest is an account of a peer. The service keeps the name and address of each guest that it has
 // resolved, and not only of held ones, because a hold is often placed after a federation has ended.
-const selectGuests = `SELECT account, email, name, organization FROM id_guest WHERE `
+const guestColumns = `account, email, name, organization`
+
+// maxFormerNames limits the earlier names and addresses of a guest. The oldest ones stay, so that a peer
+// cannot displace them.
+const maxFormerNames = 20
 
 var (
-	getGuest    = core.Domain.Query(selectGuests + `account = ?`)
+	getGuest    = core.Domain.Query(`SELECT ` + guestColumns + ` FROM id_guest WHERE account = ?`)
 	deleteGuest = core.Domain.Query(`DELETE FROM id_guest WHERE account = ?`)
 	putGuest    = core.Domain.Query(`INSERT INTO id_guest (account, email, name, organization) VALUES (?, ?, ?, ?)
 		ON CONFLICT (account) DO UPDATE SET email = excluded.email, name = excluded.name, organization = excluded.organization`)
 
+	deleteFormerNames = core.Domain.Query(`DELETE FROM id_guest_former WHERE account = ?`)
+	keepFormerName    = core.Domain.Query(`INSERT INTO id_guest_former (` + guestColumns + `) SELECT ` + guestColumns + ` FROM id_guest
+		WHERE account = ? AND (SELECT count(*) FROM id_guest_former WHERE account = ?) < ? ON CONFLICT DO NOTHING`)
+
 	guestSearch = search.Source[wire.DirectoryEntry]{
-		SQL:      core.Domain.Query(selectGuests + search.MatchAccount + ` ORDER BY email, account LIMIT ?`),
+		SQL: core.Domain.Query(`SELECT ` + guestColumns + ` FROM (SELECT ` + guestColumns + `, 0 AS former FROM id_guest
+			UNION ALL SELECT ` + guestColumns + `, 1 FROM id_guest_former) AS guests WHERE ` + search.MatchAccount + ` ORDER BY former, email, account LIMIT ?`),
 		Scan:     scanGuest,
 		Describe: func(e wire.DirectoryEntry) (string, string) { return e.Name, e.Email },
 	}
@@ -82,16 +92,36 @@ func (d *Service) readGuests(ctx context.Context, domain string, ids []string) (
 	})
 }
 
-// saveGuests stores the entries of a domain that are new or have changed.
+// hasReleasedAddress reports whether the peer has deleted the account and given its address to another.
+func hasReleasedAddress(e wire.DirectoryEntry) bool {
+	return strings.HasSuffix(e.Email, accounts.ReleasedMailSuffix)
+}
+
+// eraseGuest deletes all names and addresses of a guest.
+func eraseGuest(tx *store.Tx, account string) error {
+	_, err := tx.Exec(deleteGuest, account)
+	if err == nil {
+		_, err = tx.Exec(deleteFormerNames, account)
+	}
+	return err
+}
+
+// saveGuests stores the entries of a domain that are new or have changed, and keeps those that they replace.
 func (d *Service) saveGuests(ctx context.Context, domain string, entries []wire.DirectoryEntry) error {
 	stored, err := d.readGuests(ctx, domain, listIDs(entries))
-	changed := slices.DeleteFunc(slices.Clone(entries), func(e wire.DirectoryEntry) bool { return slices.Contains(stored, e) })
+	changed := slices.DeleteFunc(slices.Clone(entries), func(e wire.DirectoryEntry) bool {
+		return slices.Contains(stored, e) || hasReleasedAddress(e) && slices.Contains(listIDs(stored), e.ID)
+	})
 	if err != nil || len(changed) == 0 {
 		return err
 	}
 	return d.core.Update(ctx, func(tx *store.Tx) error {
 		for _, e := range changed {
-			if _, err := tx.Exec(putGuest, e.ID+"@"+domain, e.Email, e.Name, e.Organization); err != nil {
+			account := e.ID + "@" + domain
+			if _, err := tx.Exec(keepFormerName, account, account, maxFormerNames); err != nil {
+				return err
+			}
+			if _, err := tx.Exec(putGuest, account, e.Email, e.Name, e.Organization); err != nil {
 				return err
 			}
 		}
@@ -118,6 +148,7 @@ func (d *Service) lookUpGuests(ctx context.Context, domain string, ids []string)
 	if peerErr == nil && !isOfficer(ctx) {
 		return current, nil
 	}
+	current = slices.DeleteFunc(current, hasReleasedAddress)
 	stored, err := d.readGuests(ctx, domain, omitFound(ids, current))
 	if err == nil && len(stored) < len(ids) && !isOfficer(ctx) {
 		return nil, peerErr // a client would take the others for unknown accounts
@@ -128,8 +159,9 @@ func (d *Service) lookUpGuests(ctx context.Context, domain string, ids []string)
 	return append(current, stored...), err
 }
 
-// addGuestMatches adds the guests that match an officer's search. For a whole address it asks the peer
-// first, because another of its accounts may have that address by now.
+// addGuestMatches adds the guests that match an officer's search, each under its present or former name that
+// matches best. For a whole address it asks the peer first, because another of its accounts may have that
+// address by now.
 func (d *Service) addGuestMatches(ctx context.Context, local wire.Directory, text string, limit int) (wire.Directory, error) {
 	email, mailDomain, invalid := input.ParseEmail(text)
 	if peer := d.findPeer(d.core.Name, mailDomain); invalid == nil && peer != "" {
@@ -137,10 +169,15 @@ func (d *Service) addGuestMatches(ctx context.Context, local wire.Directory, tex
 	}
 	q := search.ParseQuery(text)
 	guests, err := core.Read(ctx, d.core, func(tx *store.Tx) ([]wire.DirectoryEntry, error) {
-		return guestSearch.ListBest(tx, q, limit, q.Pattern, q.Pattern)
+		return guestSearch.ListBest(tx, q, limit*(1+maxFormerNames), q.Pattern, q.Pattern)
 	})
 	var exact, others []wire.DirectoryEntry
+	isListed := map[string]bool{}
 	for _, e := range append(local.Entries, guests...) {
+		if isListed[e.ID+"@"+e.Domain] {
+			continue
+		}
+		isListed[e.ID+"@"+e.Domain] = true
 		if e.Email == email {
 			exact = append(exact, e)
 		} else {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -27,11 +28,11 @@ const (
 )
 
 var (
-	insertHoldCheck  = core.Domain.Query(`INSERT INTO id_hold_check (id, account, expires) VALUES (?, ?, ?)`)
+	insertHoldCheck  = core.Domain.Query(`INSERT INTO id_hold_check (id, account, expires, answered, open_for_guest) VALUES (?, ?, ?, ?, ?)`)
 	deleteHoldChecks = core.Domain.Query(`DELETE FROM id_hold_check WHERE id = ? OR expires <= ?`)
-	listHoldChecks   = core.Domain.Query(`SELECT id, account FROM id_hold_check WHERE NOT answered LIMIT ?`)
-	answerHoldCheck  = core.Domain.Query(`UPDATE id_hold_check SET answered = TRUE, held = ? WHERE id = ? AND NOT answered`)
-	getHoldAnswer    = core.Domain.Query(`SELECT answered, held FROM id_hold_check WHERE id = ?`)
+	listHoldChecks   = core.Domain.Query(`SELECT id, account FROM id_hold_check WHERE NOT answered OR open_for_guest AND ? LIMIT ?`)
+	answerHoldCheck  = core.Domain.Query(`UPDATE id_hold_check SET answered = TRUE, open_for_guest = FALSE, held = ? WHERE id = ? AND (NOT answered OR open_for_guest)`)
+	getHoldAnswer    = core.Domain.Query(`SELECT answered AND NOT open_for_guest, held FROM id_hold_check WHERE id = ?`)
 )
 
 // holdChecker asks the appliance about legal holds. The checks pass through the database, because
@@ -73,7 +74,8 @@ func (h holdChecker) findHeld(ctx context.Context, accounts []string) ([]string,
 	}
 	if err := h.core.Update(ctx, func(tx *store.Tx) error {
 		for check, account := range checks {
-			if _, err := tx.Exec(insertHoldCheck, check, account, store.Micros(h.core.Now().Add(time.Hour))); err != nil {
+			isGuest := strings.Contains(account, "@")
+			if _, err := tx.Exec(insertHoldCheck, check, account, store.Micros(h.core.Now().Add(time.Hour)), isGuest, isGuest); err != nil {
 				return err
 			}
 		}
@@ -117,16 +119,21 @@ func (h holdChecker) awaitAnswers(ctx context.Context, checks map[string]string)
 	return nil, problem.New(http.StatusServiceUnavailable, "the appliance has not answered whether a legal hold covers the account", "try again when the appliance and its database are running")
 }
 
+type holdAnswersIn struct {
+	Guests bool `query:"guests" hidden:"true"` // see holdcheck.GuestsQuery
+	Body   holdcheck.HoldAnswers
+}
+
 func (h holdChecker) register(api huma.API) {
 	huma.Register(api, route.Describe("answer-hold-checks", http.MethodPost, holdcheck.Path, "Answer checks for legal holds, and get the open ones (the appliance)", route.Needs{}, 200, 400, 403),
-		func(ctx context.Context, in *route.Body[holdcheck.HoldAnswers]) (*route.Body[holdcheck.HoldChecks], error) {
+		func(ctx context.Context, in *holdAnswersIn) (*route.Body[holdcheck.HoldChecks], error) {
 			if !tokens.IsAppliance(ctx) {
 				return nil, problem.New(http.StatusForbidden, "only the appliance answers checks for legal holds", "")
 			}
 			var open holdcheck.HoldChecks
 			err := h.core.Update(ctx, func(tx *store.Tx) (err error) {
 				if err = storeHoldAnswers(tx, in.Body); err == nil {
-					open, err = readHoldChecks(tx)
+					open, err = readHoldChecks(tx, in.Guests)
 				}
 				return err
 			})
@@ -150,9 +157,9 @@ func storeHoldAnswers(tx *store.Tx, answers holdcheck.HoldAnswers) error {
 	return err
 }
 
-func readHoldChecks(tx *store.Tx) (holdcheck.HoldChecks, error) {
+func readHoldChecks(tx *store.Tx, withGuests bool) (holdcheck.HoldChecks, error) {
 	type check struct{ id, account string }
-	checks, err := store.All(tx, listHoldChecks, []any{holdcheck.MaxChecks}, func(row store.Row) (c check, err error) {
+	checks, err := store.All(tx, listHoldChecks, []any{withGuests, holdcheck.MaxChecks}, func(row store.Row) (c check, err error) {
 		err = row.Scan(&c.id, &c.account)
 		return c, err
 	})

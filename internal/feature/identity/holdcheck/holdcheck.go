@@ -8,6 +8,10 @@ import "github.com/sotto-edge/sotto/internal/issuer"
 // relay token on the secure channel.
 const Path = issuer.StatusPath + "/holds"
 
+// GuestsQuery follows Path if the appliance knows the holds on guests. It is not in the body, where a
+// service of version 1.2 would refuse it.
+const GuestsQuery = "?guests=true"
+
 // MaxChecks limits the checks in one message.
 const MaxChecks = 100
 

@@ -46,7 +46,7 @@ func (l *Link) answerOpenChecks(ctx context.Context, holds Holds) error {
 	var answers holdcheck.HoldAnswers
 	for {
 		var open holdcheck.HoldChecks
-		if err := identity.Call(ctx, http.MethodPost, "http://identity"+holdcheck.Path, answers, &open); err != nil || len(open.Accounts) == 0 {
+		if err := identity.Call(ctx, http.MethodPost, "http://identity"+holdcheck.Path+holdcheck.GuestsQuery, answers, &open); err != nil || len(open.Accounts) == 0 {
 			return err
 		}
 		answers.Held = map[string]bool{}
