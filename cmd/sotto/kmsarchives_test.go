@@ -98,7 +98,9 @@ func TestAuditVerifyReadsEveryCopyOfAnArchive(t *testing.T) {
 	removeSearch(t, second)
 	k.expect(1, verify, "NOT intact", second+": row 3 is missing")
 	must.Succeed(t, os.Remove(second))
-	k.expect(0, verify, dir+" has 4 of them", "2 of them are only in the data directory")
+	k.expect(1, verify, k.files[1]+" has no complete copy", dir+" has 4 of them", "2 of them are only in the data directory")
+	k.expect(0, verify+" --archives "+filepath.Dir(k.files[0]))
+	k.expect(1, "audit verify --archives "+t.TempDir(), "NOT intact, 3 problems")
 
 	removeSearch(t, k.files[1])
 	k.expect(1, "audit verify", k.files[1])

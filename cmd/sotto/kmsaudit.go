@@ -36,7 +36,7 @@ type kmsVerify struct {
 	kmsStorageFlags
 	SealKey  string   `help:"Key file that unseals the root key. Without it, chain heads are not verified (default: <data>-seal/key, if it exists)." placeholder:"FILE"`
 	Anchor   []string `help:"Chain head from an earlier run that must still be in the chain. Repeatable." placeholder:"CHAIN/ROW/HASH"`
-	Archives []string `type:"existingdir" help:"Also verify the archives in this directory, and fail if one is neither there nor in <data>/audit-archives. Repeatable." placeholder:"DIR"`
+	Archives []string `type:"existingdir" help:"Also verify the archives in this directory, and fail unless the given directories have a complete copy of each. Repeatable." placeholder:"DIR"`
 }
 
 // Run prints a line for each chain and each problem, and fails if there is a problem.

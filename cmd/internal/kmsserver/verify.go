@@ -84,6 +84,9 @@ func VerifyAudit(ctx context.Context, c VerifyConfig, out io.Writer) (problems i
 			files.Missing = nil // they may be on other nodes
 		}
 		r.Problems = slices.Concat(files.Damaged, files.Missing, r.Problems)
+		if len(c.Archives) > 0 {
+			r.Problems = append(r.Problems, files.ListUncopied(c.Archives...)...)
+		}
 		problems += printReport(out, r)
 		printArchives(out, r.Archived.Seq, files, c.Archives)
 	}
@@ -116,7 +119,7 @@ func printArchives(out io.Writer, archived int64, files auditarchive.Result, dir
 		}
 		switch onlyLocal := verified - files.CountRows(dirs...); {
 		case len(dirs) > 0 && onlyLocal > 0:
-			fmt.Fprintf(out, "  warning: %d of them are only in the data directory\n", onlyLocal)
+			fmt.Fprintf(out, "  %d of them are only in the data directory; copy them, or name its audit-archives in --archives too\n", onlyLocal)
 		case len(dirs) == 0 && verified < archived:
 			fmt.Fprintln(out, "  to verify the others, name their directories in --archives")
 		}

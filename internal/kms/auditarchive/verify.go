@@ -38,13 +38,29 @@ type intactFile struct {
 // CountRows returns how many of the verified rows are in at least one of some directories.
 func (r Result) CountRows(dirs ...string) (rows int64) {
 	for _, copies := range r.links {
-		if i := slices.IndexFunc(copies, func(f intactFile) bool {
-			return slices.ContainsFunc(dirs, func(dir string) bool { return filepath.Clean(dir) == filepath.Dir(f.path) })
-		}); i >= 0 {
-			rows += copies[i].countRows()
-		}
+		rows += countCopiedRows(copies, dirs)
 	}
 	return rows
+}
+
+// ListUncopied returns a problem for each verified file that none of some directories has in full.
+func (r Result) ListUncopied(dirs ...string) (problems []audit.Problem) {
+	for _, copies := range r.links {
+		if f := copies[0]; countCopiedRows(copies, dirs) < f.countRows() {
+			problems = append(problems, audit.Problem{Seq: f.last.Seq, What: f.path + " has no complete copy"})
+		}
+	}
+	return problems
+}
+
+// countCopiedRows returns the rows of the longest copy of a file in some directories.
+func countCopiedRows(copies []intactFile, dirs []string) int64 {
+	for _, f := range copies {
+		if slices.ContainsFunc(dirs, func(dir string) bool { return filepath.Clean(dir) == filepath.Dir(f.path) }) {
+			return f.countRows()
+		}
+	}
+	return 0
 }
 
 // findBreak returns the problem that has ended the verification before the oldest file.

@@ -301,7 +301,7 @@ func TestOrganizationAgesByTwoYears(t *testing.T) {
 		t.Errorf("restored messages: %q", readTexts(t, space))
 	}
 	l.awaitExpiredRecordings(recording)
-	out := must.Get(l.Run(must.Context(t), "kms", "audit", "verify", "--data", datadir.KMS(l.DataDir), "--archives", t.TempDir()))(t)
+	out := must.Get(l.Run(must.Context(t), "kms", "audit", "verify", "--data", datadir.KMS(l.DataDir)))(t)
 	var archived, verified int
 	if _, after, _ := strings.Cut(out, "\n  "); must.Get(fmt.Sscanf(after, "%d earlier rows are archived, %d of them verified", &archived, &verified))(t) != 2 || archived != verified {
 		t.Errorf("verification: %s", out)
