@@ -123,7 +123,7 @@ func (a *Appliance) openOperations(api API) (*operations.Operations, error) {
 		Backups: api.Backups,
 		API:     api.Config, Public: a.Mux, Console: web.ConsoleHandler(), RoomIDs: a.RoomIDs,
 		Certificate: a.HTTPS.Certificate, Store: a.Store, Database: a.Database, Events: a.Events, Meetings: a.Meetings.Service, Services: a.Services,
-		Deferral: a.Deferral, Media: a.Meetings.Node, Identity: a.Identity, Routing: a.Routing, Log: a.Log, Metrics: a.Metrics,
+		Deferral: a.Deferral, Media: a.Meetings.Node, Identity: a.Identity, Routing: a.Routing, Log: a.Log, Metrics: a.Metrics, Dependencies: a.Dependencies,
 	}, a.Health)
 }
 

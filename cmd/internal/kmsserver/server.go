@@ -132,6 +132,7 @@ func (c Config) start(ctx context.Context, p *service.Process, instance enrollme
 	if err != nil {
 		return err
 	}
+	c.Unseal.dependencies = p.Dependencies
 	barrier, err := c.Unseal.OpenBarrier(ctx, database, c.Data, log)
 	if err != nil {
 		return err

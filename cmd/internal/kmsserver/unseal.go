@@ -16,6 +16,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/kms/sealkey"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/telemetry/dependency"
 	"github.com/sotto-edge/sotto/kms/seal"
 )
 
@@ -28,6 +29,8 @@ type UnsealConfig struct {
 
 	Stdin  io.Reader // may be nil
 	Stderr io.Writer // for progress while shares are entered
+
+	dependencies *dependency.Set // tracks a hardware module; may be nil
 }
 
 func (c UnsealConfig) withoutFile() bool { return c.Shares || c.Sealed || c.Module != "" }
@@ -67,6 +70,9 @@ func (c UnsealConfig) OpenBarrier(ctx context.Context, database *store.Store, da
 	}
 	if err != nil {
 		return nil, errors.Join(err, wrapper.Close())
+	}
+	if c.Module != "" {
+		trackModule(c.dependencies, wrapper)
 	}
 	return barrier, nil
 }

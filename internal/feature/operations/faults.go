@@ -5,9 +5,11 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/sotto-edge/sotto/control/tlscert"
+	"github.com/sotto-edge/sotto/internal/control/adminops"
 	"github.com/sotto-edge/sotto/internal/control/health"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
 	"github.com/sotto-edge/sotto/internal/format/oneline"
@@ -15,6 +17,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/storage/localcopy"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/store/lossmarker"
+	"github.com/sotto-edge/sotto/internal/telemetry/dependency"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 	"github.com/sotto-edge/sotto/sfu"
 )
@@ -29,8 +32,14 @@ func addHealthChecks(cfg *Config, monitor *health.Monitor) {
 	})
 	monitor.ExposeMetrics(cfg.Metrics)
 	monitor.AddCheck(time.Second, func(context.Context) []health.Fault { return listFaults(cfg, time.Now()) })
+	var lastBackups atomic.Pointer[[]adminops.BackupStatus] // so that a hung share delays no other service's finding
+	lastBackups.Store(new([]adminops.BackupStatus))
+	cfg.Dependencies.AddSource(func(context.Context) ([]dependency.Status, error) {
+		return append(describeDestinations(*lastBackups.Load(), time.Now()), describeACME(cfg.Certificate.Status(), time.Now())...), nil
+	})
 	monitor.AddCheck(health.Interval, func(context.Context) []health.Fault {
-		backups := listBackupFindings((&backupAdmin{cfg: cfg}).ListStatus(), cfg.Settings.Backup, time.Now())
+		lastBackups.Store(new((&backupAdmin{cfg: cfg}).ListStatus()))
+		backups := listBackupFindings(*lastBackups.Load(), cfg.Settings.Backup, time.Now())
 		return append(listSetupFindings(cfg.Settings, cfg.DataDir, cfg.Services.Descriptors(), cfg.Backups != nil), backups...)
 	})
 	if store.Remote(cfg.Settings.Store.Database) {

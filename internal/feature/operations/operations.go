@@ -27,6 +27,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/system/periodic"
+	"github.com/sotto-edge/sotto/internal/telemetry/dependency"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 	"github.com/sotto-edge/sotto/internal/token"
 	"github.com/sotto-edge/sotto/sfu"
@@ -71,6 +72,8 @@ type Config struct {
 	Routing     *member.Routing // nil on a single node
 	Log         *slog.Logger
 	Metrics     *obs.Metrics
+
+	Dependencies *dependency.Set
 }
 
 // Identity is what the admin API needs to authenticate accounts.

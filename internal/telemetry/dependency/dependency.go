@@ -23,7 +23,8 @@
 //   - A service is failing once all attempts have failed for its Grace. One success ends that.
 //   - A failure outlasts a restart of the process, if the service is tracked again.
 //   - Nothing stays failing for lack of traffic: a service is probed, or its failure lapses.
-//   - Errors are reported without credentials, and URLs only with their scheme and host.
+//   - Errors are reported without credentials, email addresses and control characters, and URLs only
+//     with their scheme and host. Leave out anything else that names a user.
 //   - A nil Set reports nothing, a nil Tracker does nothing, and all methods are safe for concurrent use.
 package dependency
 
@@ -35,6 +36,7 @@ import (
 	"strings"
 	"sync"
 	"time"
+	"unicode"
 
 	"github.com/sotto-edge/sotto/internal/telemetry/logring"
 )
@@ -46,6 +48,9 @@ const (
 	NoGrace = time.Nanosecond
 	// Warning is the Finding of a service without which every feature still works.
 	Warning = "dependency_warning"
+	// NoFinding is the Finding of a service that is never failing, because another check weighs its errors
+	// with more, such as the age of the last backup.
+	NoFinding = "none"
 	// lapse is how long the last failure of a service without a Probe counts.
 	lapse = time.Hour
 )
@@ -88,12 +93,19 @@ func (s Service) Describe(o Outcomes, now time.Time) Status {
 	o.Error = redactError(o.Error)
 	return Status{
 		Name: s.Name, Remedy: s.Remedy, Finding: s.Finding, Outcomes: o,
-		Failing: o.Error != "" && now.Sub(o.FailingSince) >= cmp.Or(s.Grace, DefaultGrace),
+		Failing: o.Error != "" && s.Finding != NoFinding && now.Sub(o.FailingSince) >= cmp.Or(s.Grace, DefaultGrace),
 	}
 }
 
+// redactError makes text from another server fit for a terminal, and for readers without a token.
 func redactError(text string) string {
-	return fmt.Sprintf("%.300s", logring.RedactText(fmt.Sprintf("%.2000s", strings.ReplaceAll(text, "\n", "; "))))
+	text = strings.Map(func(r rune) rune {
+		if !unicode.IsPrint(r) {
+			return ' '
+		}
+		return r
+	}, fmt.Sprintf("%.2000s", strings.ReplaceAll(text, "\n", "; ")))
+	return fmt.Sprintf("%.300s", logring.RedactText(text))
 }
 
 // Tracker records the attempts of this process to use one service.

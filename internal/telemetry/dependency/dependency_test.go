@@ -138,3 +138,10 @@ func TestGroupFollowsItsList(t *testing.T) {
 		expectFailing(t, s, "a is changed and b is removed", "a")
 	})
 }
+
+func TestErrorHasNoControlCharactersOrAddresses(t *testing.T) {
+	got := Service{}.Describe(Outcomes{Error: "a\x1b[2Jb\rc\u009bd\u202ee\nno mailbox 'ann.lee@example.org'"}, time.Now()).Error
+	if want := "a [2Jb c d e; no mailbox '[redacted]'"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

@@ -3,7 +3,9 @@ package provisioning
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/sotto-edge/sotto/control/identity/wire"
@@ -58,9 +60,30 @@ func describeProvisioning(service dependency.Service, d directoryRow, now time.T
 	}
 	var last wire.SyncReport
 	if err := core.DecodeJSON(cmp.Or(d.lastSync, "{}"), &last); err == nil && last.Error != "" {
-		o.Error, service.Remedy = effect+"synchronization "+last.Outcome+": "+last.Error, cmp.Or(last.Hint, service.Remedy)
+		o.Error, service.Remedy = effect+"synchronization failed"+describeFailedStep(last.Error), cmp.Or(last.Hint, service.Remedy)
+		if last.Outcome == wire.SyncBlocked { // its error has only numbers
+			o.Error = effect + "synchronization blocked: " + last.Error
+		}
 	}
 	return service.Describe(o, now)
+}
+
+// describeFailedStep returns only the step from the text of an ldapdir.Error. The rest may name users,
+// and anyone who reaches the admin port can read the findings.
+func describeFailedStep(failure string) string {
+	switch step, _, _ := strings.Cut(failure, ": "); step {
+	case "connect", "tls", "bind", "server", "users", "groups":
+		return " at the step " + step
+	}
+	return ""
+}
+
+// summarizePasswordFailure returns what a finding may say about a failed password check.
+func summarizePasswordFailure(err error) error {
+	if err == nil {
+		return nil
+	}
+	return errors.New("a password check failed" + describeFailedStep(err.Error()))
 }
 
 // formatRevision returns a text that changes with the settings.

@@ -50,7 +50,7 @@ func (s *Service) CheckPassword(ctx context.Context, account, typed string, e co
 	}
 	outcome, err := s.authenticate(ctx, source, typed)
 	if ctx.Err() == nil && typed != "" && !strings.ContainsRune(typed, 0) { // those are refused without a request
-		s.passwordServers.Find(source.directory.formatRevision()).Record(err)
+		s.passwordServers.Find(source.directory.formatRevision()).Record(summarizePasswordFailure(err))
 	}
 	c.Counters.Update(func(all *counters.IdentityCounters) { all.DirectoryPasswords[string(outcome)]++ })
 	cause := core.Cause("directory " + source.directory.Name + ": " + outcome.Describe())

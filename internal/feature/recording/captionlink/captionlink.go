@@ -13,6 +13,7 @@ import (
 	"log/slog"
 	"net"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/control/health"
@@ -24,6 +25,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/internal/signaling/captionhook"
 	"github.com/sotto-edge/sotto/internal/signaling/streamtoken"
+	"github.com/sotto-edge/sotto/internal/telemetry/dependency"
 	"github.com/sotto-edge/sotto/internal/token"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
@@ -58,7 +60,6 @@ type Config struct {
 	Seed     token.Seed
 	Signer   *token.Signer
 	Meetings *captionhook.Hook
-	Health   *health.Monitor
 	Routing  *member.Routing // nil on a single node
 	Log      *slog.Logger
 }
@@ -72,6 +73,8 @@ type Connectors struct {
 	self node.ID // empty on a single node
 	list proxy.Procedure[Query, []connector]
 	call proxy.Procedure[streamlink.Call, streamlink.Result]
+
+	lastSuccess atomic.Pointer[time.Time] // when a connector last had a working recognizer
 }
 
 type connector struct {
@@ -87,8 +90,8 @@ func Open(cfg Config) *Connectors {
 		c.list = proxy.NewProcedure(r.Proxy, "captions-list", func(ctx context.Context, q Query) ([]connector, error) { return c.listLocal(ctx, q), nil })
 		c.call = proxy.NewProcedure(r.Proxy, "captions-call", c.Hub.Call)
 	}
+	c.lastSuccess.Store(new(time.Time))
 	cfg.Meetings.Connectors = c
-	cfg.Health.AddCheck(health.Interval, c.checkHealth)
 	return c
 }
 
@@ -152,17 +155,27 @@ func (c *Connectors) callStart(ctx context.Context, to connector, body []byte) *
 	return cmp.Or(streamlink.AsRefusal(remote.Err), remote.Value.Refusal)
 }
 
-// checkHealth is the health.Check of this node's connectors.
-func (c *Connectors) checkHealth(ctx context.Context) (faults []health.Fault) {
-	for _, connector := range c.listLocal(ctx, Query{}) {
-		if host, _, _ := net.SplitHostPort(connector.Remote); connector.Status.Problem != "" {
-			faults = append(faults, health.Fault{
-				Kind: health.ServiceNotReady, Subject: "captions", Found: connector.Status.Problem,
-				Remedy: "check the recognizer from " + host + ", and its settings with `sotto kms settings list`",
-			})
+// ListDependencies is the dependency.Source of the recognizers that this node's connectors use.
+func (c *Connectors) ListDependencies(ctx context.Context) ([]dependency.Status, error) {
+	return c.describeRecognizers(c.listLocal(ctx, Query{}), time.Now()), nil
+}
+
+func (c *Connectors) describeRecognizers(connectors []connector, now time.Time) (statuses []dependency.Status) {
+	for _, connector := range connectors {
+		if connector.Status.Problem == "" {
+			if len(connector.Status.Offer.Languages) == 0 {
+				continue // it is not approved
+			}
+			c.lastSuccess.Store(&now)
 		}
+		host, _, _ := net.SplitHostPort(connector.Remote)
+		recognizer := dependency.Service{
+			Name: "captions", Finding: string(health.ServiceNotReady),
+			Remedy: "check the recognizer from " + host + ", and its settings with `sotto kms settings list`",
+		}
+		statuses = append(statuses, recognizer.Describe(dependency.Outcomes{LastSuccess: *c.lastSuccess.Load(), Error: connector.Status.Problem}, now))
 	}
-	return faults
+	return statuses
 }
 
 // CheckRedundancy is the redundancy.Check of this node's connectors.
