@@ -5,6 +5,7 @@
 
 import type { FrameCrypto } from '../e2ee/frames';
 import { frameCryptoConfiguration } from '../e2ee/transform';
+import { makeUnsignaledOffer } from '../e2ee/unsignaled';
 import { bitrateLimits, findReducedSize, layersFor } from './encodings';
 import type { Size } from './encodings';
 import { ServerAddressWatch } from '../serveraddress';
@@ -68,7 +69,8 @@ export class Peer {
     let answer = '';
     await this.after(async () => {
       if (offer.iceServers) this.setIceServers(offer.iceServers);
-      await this.pc.setRemoteDescription({ type: 'offer', sdp: offer.sdp });
+      const first = this.hooks.frames ? makeUnsignaledOffer(offer.sdp, this.pc.getTransceivers()) : offer.sdp;
+      await this.pc.setRemoteDescription({ type: 'offer', sdp: first });
       const asked = new Map<Source, { mid: string; track: string }>();
       for (const { source, mid, track = '' } of offer.sections) {
         if (source) asked.set(source, { mid, track });
@@ -88,6 +90,7 @@ export class Peer {
       }
       // Before this, no new sender has a track, and without the answer no new receiver decodes.
       await this.hooks.frames?.confirmTransforms();
+      if (first !== offer.sdp) await this.pc.setRemoteDescription({ type: 'offer', sdp: offer.sdp });
       for (const [source, section] of asked) {
         const transceiver = this.transceiver(section.mid);
         if (!transceiver) continue;
