@@ -36,7 +36,7 @@ function usePreloadedDialogs({ app, state: { screen, room, role } }: ViewProps):
   const mayManageRoom = isInRoom && Boolean(role === 'host' || app.account.state.user || hostToken(room));
   useLayoutEffect(() => {
     if (isInRoom) for (const view of [ChatPanel, ParticipantPanel, HostSettings, ...Object.values(secondaryDialogs)]) void view.preload();
-    if (mayManageRoom) void Promise.allSettled([import('./recordings/recordingsdialog'), import('./recordings/register'), import('./links/resetdialog')]);
+    if (mayManageRoom) void Promise.allSettled([import('./recordings/recordingsdialog'), import('./recordings/register'), import('./links/resetdialog'), import('./streaming/livestream')]);
   }, [isInRoom, mayManageRoom]);
 }
 

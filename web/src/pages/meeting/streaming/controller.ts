@@ -5,6 +5,7 @@ import { hostToken } from '../../../lib/hosttokens';
 import { sendWithHostToken } from '../../../lib/meeting/entry';
 import type { State } from '../../../lib/meeting/state';
 import { createStore } from '../../../lib/store';
+import { showToast } from '../../../ui/components/toast';
 import { t } from '../../../ui/i18n';
 import type { Text } from '../../../ui/i18n';
 import { TranslatedError } from '../../../ui/translatederror';
@@ -114,7 +115,8 @@ export class StreamController {
     if (this.participant === state.me || !mayControlStream(state)) return;
     this.participant = state.me;
     const module = await import('./livestream').catch(() => null); // a guest's first load does not need it
-    if (!module || this.participant !== state.me) return;
+    if (this.participant !== state.me) return;
+    if (!module) return showToast(t('stream.notLoaded'), 'danger');
     this.live ??= this.attachStream(module);
     this.live.restore();
     void this.refreshStatus();
