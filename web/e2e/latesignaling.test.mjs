@@ -156,3 +156,19 @@ test('a viewer whose keys are late gets no warning, and one whose keys are withh
   await changeKeys()
   await until('Vic is warned', async () => (await viewerState(vic)).alarm === 'undecryptable')
 })
+
+test('a viewer whose requests for keys fail is warned', { skip: unless('e2ee'), timeout }, async (t) => {
+  const { ann } = await hostMeeting(t)
+  const vic = await open(t, cr, 'Vic', await copyViewerLink(ann))
+  await watches(vic, [ann])
+  await vic.page.route('**/keys?*', (route) => route.fulfill({ status: 500, json: {} }))
+  const readEpoch = () => ann.do(() => window.sotto.state.encryption.epoch)
+  for (let change = 0; change < 2; change++) { // the request that is already waiting gets the first key
+    const epoch = await readEpoch()
+    await until('the keys have changed', async () => {
+      await ann.do((epoch) => window.sotto.ask('e2ee.reset', { epoch }), epoch)
+      return await readEpoch() > epoch
+    })
+  }
+  await until('Vic is warned', async () => (await viewerState(vic)).alarm === 'undecryptable', 90_000)
+})

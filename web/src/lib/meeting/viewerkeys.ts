@@ -13,9 +13,10 @@ export type ViewerAlarm = 'key' | 'rollback' | 'tampered' | 'undecryptable';
 /**
  * `unknown` is a link that was revoked or has ended before this page asked. `restarted` is one whose
  * epoch numbers have started again. That looks like a replay, so only the user may continue.
- * `disallowed` is one that has ended because the organization forbids guests.
+ * `disallowed` is one that has ended because the organization forbids guests. `stalled` is a frame worker
+ * that has died or does not answer.
  */
-export type LinkEnd = 'incomplete' | 'unsupported' | 'revoked' | 'disallowed' | 'ended' | 'unknown' | 'restarted';
+export type LinkEnd = 'incomplete' | 'unsupported' | 'stalled' | 'revoked' | 'disallowed' | 'ended' | 'unknown' | 'restarted';
 
 export interface ViewerKeysHooks {
   /** The first key has arrived. */
@@ -36,6 +37,7 @@ const unknownAttempts = 4; // a node that is taking the meeting over may not kno
 const restartWaitMs = 75_000; // after an outage, for a host to register the link again
 const rewrapWaitMs = 3000; // for the replacement of a key that a client of version 1 has wrapped
 const failingReports = 5; // about one a second
+const keylessReports = 30; // after which it does not matter whether the node answers
 
 /** Reports whether a fragment is, or is what is left of, that of an encrypted link. It must not reach the node. */
 export const isViewerFragment = (fragment: string): boolean => /^key|=|%3d/i.test(fragment);
@@ -78,7 +80,7 @@ export class ViewerKeys {
     const link = await ViewerAccess.parse(this.room, /^key(?:=|%3D)([\w-]*)/i.exec(this.fragment)?.[1] ?? '').catch(() => null);
     if (!link || this.closing.signal.aborted) return 'incomplete';
     const frames = this.frames = createFrameCrypto({
-      report: (slots) => this.checkFrames(slots), videoChanged: (origin) => this.hooks.sender(origin?.participant ?? ''), failed: () => this.end('unsupported'),
+      report: (slots) => this.checkFrames(slots), videoChanged: (origin) => this.hooks.sender(origin?.participant ?? ''), failed: () => this.end('stalled'),
     });
     this.entered = Math.max(0, recallEpoch(link.id) - 1);
     for (let failures = 0, unknown = 0, outageAt = -Infinity; !this.closing.signal.aborted;) {
@@ -155,6 +157,7 @@ export class ViewerKeys {
     if (slots.length === 0) return;
     this.failing = total('decrypted') === 0 && total('forged') + total('undecryptable') > 0 ? this.failing + 1 : 0;
     if (this.failing >= failingReports && total('forged') > 0) this.raiseFrameAlarm('tampered');
+    else if (this.failing >= keylessReports) this.raiseFrameAlarm('undecryptable');
   }
 
   private raiseFrameAlarm(kind: ViewerAlarm): void {

@@ -21,6 +21,8 @@ export default {
   'watch.denied.text': 'Check that the link is complete, or ask the host for a new one.',
   'error.link_incomplete': 'This viewer link is incomplete.',
   'hint.link_incomplete': 'Copy the whole link, including the part after “#”.',
+  'error.link_stalled': 'Decryption has stopped in this browser.',
+  'hint.link_stalled': 'Reload the page to continue watching.',
   'error.link_unsupported': 'This browser cannot decrypt the broadcast.',
   'hint.link_unsupported': 'Open the link in a current version of Chrome, Edge or Firefox.',
   'error.link_revoked': 'A host has revoked this viewer link.',

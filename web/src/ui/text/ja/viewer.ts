@@ -23,6 +23,8 @@ export default {
   'watch.denied.text': 'リンクが途中で切れていないか確認するか、主催者に新しいリンクを依頼してください。',
   'error.link_incomplete': '視聴リンクが途中で切れています。',
   'hint.link_incomplete': '「#」より後ろの部分も含めて、リンク全体をコピーしてください。',
+  'error.link_stalled': 'このブラウザーで復号が停止しました。',
+  'hint.link_stalled': '視聴を続けるには、ページを再読み込みしてください。',
   'error.link_unsupported': 'このブラウザーでは配信を復号できません。',
   'hint.link_unsupported': '最新の Chrome、Edge、Firefox でリンクを開いてください。',
   'error.link_revoked': 'この視聴リンクは主催者によって無効にされました。',
