@@ -121,6 +121,10 @@ export class RosterWatch {
       else if (this.isCharged(account)) {
         account.graceUsedMs += elapsed;
         account.stalledMs = (account.stalledMs ?? 0) + elapsed - Math.min(elapsed, stallMs) * share;
+      } else if (this.breakoutsOpen && !account.departed && account.graceUsedMs > graceMs && account.graceUsedMs - (account.stalledMs ?? 0) <= graceMs) {
+        // The breakout rooms came late. With its clock stopped, the member would stay excused, and nothing would be sent.
+        account.stalledMs = (account.stalledMs ?? 0) - (account.graceUsedMs - graceMs);
+        account.graceUsedMs = graceMs;
       }
     }
   }

@@ -439,8 +439,9 @@ export class EncryptionSession {
     const state = this.store.get();
     const { people, link } = state;
     const owners = listSlotOwners(state);
+    const { completed, unanswered } = this.signalingCheck;
     // Without signaling, the slots and the keys may be out of date.
-    const due = this.frameWatch.observe(link === 'open' ? reports : [], (mid) => owners.filter((owner) => owner.mid === mid), this.signalingCheck.completed);
+    const due = this.frameWatch.observe(link === 'open' ? reports : [], (mid) => owners.filter((owner) => owner.mid === mid), completed, unanswered);
     if (this.frameWatch.needsSignalingCheck) this.signalingCheck.start();
     const mids = this.frameWatch.listDroppedSlots();
     if (!this.closed) this.store.dispatch({ type: 'droppedSlots', mids });

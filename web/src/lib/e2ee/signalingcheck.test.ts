@@ -18,4 +18,5 @@ test.each([
   expect(check.completed).toBe(0);
   await vi.advanceTimersByTimeAsync(1);
   expect([check.completed, check.isRunning, request.mock.calls.length]).toEqual([1, false, 1]);
+  expect(check.unanswered).toBe(afterMs > 0 ? 1 : 0);
 });

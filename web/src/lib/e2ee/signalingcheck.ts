@@ -8,6 +8,8 @@ export const replyTimeoutMs = 10_000;
 
 export class SignalingCheck {
   completed = 0;
+  /** The checks that have ended without a reply. */
+  unanswered = 0;
   isRunning = false;
   private readonly request: Signaling['request'];
   private readonly settle: () => Promise<void>;
@@ -22,12 +24,14 @@ export class SignalingCheck {
   start(): void {
     if (this.isRunning) return;
     this.isRunning = true;
-    void new Promise((resolve) => {
-      setTimeout(resolve, replyTimeoutMs);
-      this.request('ping', {}).then(resolve, () => undefined);
-    }).then(this.settle).then(() => {
+    void new Promise<boolean>((resolve) => {
+      setTimeout(() => resolve(false), replyTimeoutMs);
+      this.request('ping', {}).then(() => resolve(true), () => undefined);
+    }).then(async (isAnswered) => {
+      await this.settle();
+      if (!isAnswered) this.unanswered++;
       this.completed++;
       this.isRunning = false;
-    }, () => undefined); // the session has ended
+    }).catch(() => undefined); // the session has ended
   }
 }

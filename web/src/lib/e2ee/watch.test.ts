@@ -42,6 +42,31 @@ test.each([{ origin: ben, decrypted: 30 }, { origin: null, undecryptable: 30 }])
   expect(watch.needsSignalingCheck).toBe(false);
 });
 
+/** Returns the second of the first alarm, or -1. The node answers no ping, and `play` gives the slot's sender and owner in each second. */
+function findFirstAlarm(play: (second: number) => [sender: string | null, owner: string]): number {
+  const watch = new FrameWatch();
+  let [checks, checkEndsAt] = [0, Infinity];
+  return Array.from({ length: 600 }).findIndex((_, second) => {
+    if (second === checkEndsAt) [checks, checkEndsAt] = [checks + 1, Infinity];
+    const [sender, owner] = play(second);
+    const reports = sender ? [{ mid: '1', origin: { ...ann, participant: sender }, decrypted: 50, plaintext: 0, forged: 0, replayed: 0, undecryptable: 0 }] : [];
+    const alarms = watch.observe(reports, () => [{ ...ann, participant: owner, connected: true }], checks, checks);
+    if (watch.needsSignalingCheck && checkEndsAt === Infinity) checkEndsAt = second + 10;
+    return alarms.length > 0;
+  });
+}
+
+test('a node that answers no ping cannot hide a swap behind pauses, matching reports or rebinding', () => {
+  expect(findFirstAlarm((second) => [second % 25 === 24 ? null : 'ben', 'ann'])).toBe(32);
+  expect(findFirstAlarm((second) => [second % 2 ? 'ann' : 'ben', 'ann'])).toBe(34);
+  expect(findFirstAlarm((second) => ['ben', `p${Math.floor(second / 15)}`])).toBe(32);
+});
+
+test('rare stalls of signaling, and mismatches before each change of the owner, do not add up', () => {
+  expect(findFirstAlarm((second) => [`p${Math.floor((second + 12) / 100)}`, `p${Math.floor(second / 100)}`])).toBe(-1);
+  expect(findFirstAlarm((second) => [Math.floor((second + 1) / 2) % 2 ? 'ann' : 'ben', Math.floor(second / 2) % 2 ? 'ann' : 'ben'])).toBe(-1);
+});
+
 test('a slot counts as dropped while frames arrive and none is usable', () => {
   const watch = new FrameWatch();
   const none: SlotReport = { mid: '1', origin: null, decrypted: 0, plaintext: 0, forged: 0, replayed: 0, undecryptable: 0 };
@@ -171,4 +196,15 @@ test('a busy client postpones that alarm to at most a minute', () => {
   watch.update([], false, 0);
   watch.noteBusy(true, 0);
   for (let now = 0; now < 70_000; now += 1000) expect([watch.locate(member, now), watch.isExcused(member)]).toEqual([now <= 15_000 ? 'leaving' : 'unlisted', now <= 60_000]);
+});
+
+test('breakout rooms that come after the grace place an excused member elsewhere, and renew no grace', () => {
+  const [watch, member] = [new RosterWatch(), { participant: 'ben', name: '' }];
+  watch.update(listOf('ben'), false, 0);
+  watch.update([], false, 0);
+  watch.noteSignaling('late', 0);
+  watch.update([], true, 20_000);
+  expect(watch.locate(member, 21_000)).toBe('elsewhere');
+  watch.update([], false, 90_000);
+  expect(watch.locate(member, 90_001)).toBe('unlisted');
 });

@@ -33,6 +33,7 @@ export class FrameReceiver {
   private readonly gate: SlotGate;
   private counts = createCounts();
   private origin: Origin | null = null;
+  private originLead = 0;
   /** When a recent key frame last came again, as it does from the SFU's key frame cache. */
   private keyFrameRepeatedAt = -Infinity;
 
@@ -55,7 +56,7 @@ export class FrameReceiver {
     let data = frame.data;
     if (outcome.kind === 'decrypted') {
       this.counts.decrypted++;
-      this.origin = outcome.origin;
+      this.voteForOrigin(outcome.origin);
       data = outcome.data;
       const isAdmitted = await this.gate.admit(frame, outcome.origin);
       if (!isAdmitted || this.gate.needsKeyFrame(outcome.origin)) this.recovery.noteDropped(frame);
@@ -78,7 +79,14 @@ export class FrameReceiver {
     const report = { mid: this.mid, origin: this.origin, ...this.counts };
     this.counts = createCounts();
     this.origin = null;
+    this.originLead = 0;
     return report;
+  }
+
+  // The Boyer-Moore majority vote, so that a few well-timed frames of the slot's owner do not hide another sender.
+  private voteForOrigin(origin: Origin): void {
+    if (this.originLead === 0) this.origin = origin;
+    this.originLead += isSameOrigin(this.origin, origin) ? 1 : -1;
   }
 
   private classifyRepeat(frame: MediaFrame, arrival: Arrival, first: Arrival | undefined): void {

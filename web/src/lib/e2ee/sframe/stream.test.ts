@@ -263,16 +263,24 @@ test('a slot drops and reports the video of anyone but its owner, and plays all 
   slot.gate.bind(1, cameraOf('ann'));
   expect(slot.announce.mock.calls).toEqual([[{ binding: 1, origin: cameraOf('ann'), staleTimestamp: undefined }]]);
   expect(await slot.passes(ann.encrypt(video('key')))).toBe(true);
+  slot.receiver.takeReport();
   const swapped = slot.passes(bob.encrypt(video('key')));
   await vi.waitFor(() => expect(slot.receiver.takeReport()?.origin).toEqual(cameraOf('bob')));
   vi.advanceTimersByTime(OWNER_WAIT_MS);
   expect([await swapped, await slot.passes(bob.encrypt(video('delta'))), await slot.passes(bob.encrypt(audio()))]).toEqual([false, false, true]);
 });
 
+test('a report names the sender of most frames, not that of the last', async () => {
+  const [[ann, bob], slot] = [createPair(), createSlot()];
+  for (const sender of [ann, bob, bob, bob, ann]) await slot.passes(sender.encrypt(audio()));
+  expect(slot.receiver.takeReport()?.origin?.participant).toBe('bob');
+});
+
 test('a key frame that overtakes its slots event waits for it', async () => {
   const [[ann, bob], slot] = [createPair(), createSlot()];
   slot.gate.bind(1, cameraOf('ann'));
   for (const frame of [video('key', 9000), video('delta', 3000)]) await slot.passes(ann.encrypt(frame));
+  slot.receiver.takeReport();
   const early = slot.passes(bob.encrypt(video('key', 12_000)));
   await vi.waitFor(() => expect(slot.receiver.takeReport()?.origin).toEqual(cameraOf('bob')));
   slot.gate.bind(2, cameraOf('bob'));
