@@ -12,7 +12,7 @@ import (
 )
 
 // CheckChain returns why clients cannot build a path from a certificate to a root (RFC 5280 §6), or nil.
-// A chain is complete if this machine trusts it, or if it ends with a self-signed certificate.
+// A chain is complete if it leads to a self-signed certificate that it contains or that this machine trusts.
 func CheckChain(cert *tls.Certificate, now time.Time) *Problem {
 	var others []*x509.Certificate
 	intermediates := x509.NewCertPool()
@@ -25,22 +25,31 @@ func CheckChain(cert *tls.Certificate, now time.Time) *Problem {
 		intermediates.AddCert(c)
 	}
 	problem := followIssuers(cert.Leaf, others, now)
-	if problem == nil {
-		return nil
-	}
-	// The time of the leaf is checked apart.
-	at := time.Unix(min(max(now.Unix(), cert.Leaf.NotBefore.Unix()), cert.Leaf.NotAfter.Unix()), 0)
-	if _, err := cert.Leaf.Verify(x509.VerifyOptions{Intermediates: intermediates, CurrentTime: at, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}}); err == nil {
+	if problem == nil || reachesSystemRoot(*cert.Leaf, intermediates, now) {
 		return nil
 	}
 	return problem
 }
 
+// reachesSystemRoot reports whether the intermediates lead to a self-signed certificate that this machine
+// trusts. Go trusts every file in /etc/ssl/certs, where operators also keep leaves and intermediates
+// that clients do not have.
+func reachesSystemRoot(leaf x509.Certificate, intermediates *x509.CertPool, now time.Time) bool {
+	// Verify builds no path for a leaf whose Raw it finds among the roots. Signatures cover RawTBSCertificate.
+	leaf.Raw = append(slices.Clone(leaf.Raw), 0)
+	// The time of the leaf is checked apart.
+	at := time.Unix(min(max(now.Unix(), leaf.NotBefore.Unix()), leaf.NotAfter.Unix()), 0)
+	chains, err := leaf.Verify(x509.VerifyOptions{Intermediates: intermediates, CurrentTime: at, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}})
+	return err == nil && slices.ContainsFunc(chains, func(chain []*x509.Certificate) bool { return namesItselfAsIssuer(chain[len(chain)-1]) })
+}
+
+func namesItselfAsIssuer(c *x509.Certificate) bool { return bytes.Equal(c.RawIssuer, c.RawSubject) }
+
 const chainRemedy = "put the full chain into tls.cert_file, with the server's certificate first; for a private CA, end it with the root"
 
 // followIssuers returns the first break on the way to a self-signed certificate. It reorders others.
 func followIssuers(c *x509.Certificate, others []*x509.Certificate, now time.Time) *Problem {
-	for !bytes.Equal(c.RawIssuer, c.RawSubject) {
+	for !namesItselfAsIssuer(c) {
 		isIssuer := func(ca *x509.Certificate) bool {
 			return bytes.Equal(ca.RawSubject, c.RawIssuer) && ca.CheckSignature(c.SignatureAlgorithm, c.RawTBSCertificate, c.Signature) == nil
 		}
