@@ -31,6 +31,7 @@ func (a *association) watch(t *webrtc.SCTPTransport) {
 	m := a.media
 	t.OnDataChannel(m.receiveData)
 	t.OnClose(func(error) {
+		m.session.messages.noteInterruption()
 		m.mu.Lock()
 		defer m.mu.Unlock()
 		m.goes(func() { a.renew(t) })

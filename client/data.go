@@ -56,7 +56,8 @@ type dataChannel struct {
 	current atomic.Pointer[webrtc.DataChannel]
 	all     *sync.Map // shared.channels
 
-	lostReceiver atomic.Bool // the server has stopped forwarding it to a slow receiver
+	reply        atomic.Value // the server's last message on current, as a string
+	lostReceiver atomic.Bool  // the server has stopped forwarding it to a slow receiver
 }
 
 // OpenData opens a data channel with the given label and returns once it is open. Other
@@ -110,8 +111,14 @@ func (d *dataChannel) create(s *session) error {
 	if err != nil {
 		return fmt.Errorf("client: open data channel: %w", err)
 	}
-	d.current.Store(dc)
+	d.setCurrent(dc)
 	return nil
+}
+
+func (d *dataChannel) setCurrent(dc *webrtc.DataChannel) {
+	d.reply.Store("")
+	dc.OnMessage(func(m webrtc.DataChannelMessage) { d.reply.Store(string(m.Data)) })
+	d.current.Store(dc)
 }
 
 // Send queues a binary message without blocking. Use Buffered to apply backpressure.

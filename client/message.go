@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
-	"fmt"
 	"log/slog"
 	"slices"
 	"strings"
@@ -27,14 +26,13 @@ const (
 	sendTimeout      = 15 * time.Second
 	epochTimeout     = 15 * time.Second
 	newMemberTimeout = 10 * time.Second
-	flushTimeout     = 5 * time.Second
 	inFlightTime     = 30 * time.Second // from sending a message to its last receiver, or to the news of its loss
 	pollInterval     = 10 * time.Millisecond
 )
 
 var (
 	errSendTimeout = errors.New("client: send message: no keys or no writable data channel within 15 seconds")
-	errInterrupted = errors.New("client: a takeover, a rejoin or a slow receiver may have lost messages")
+	errInterrupted = errors.New("client: a takeover, a lost connection or a slow receiver may have lost messages")
 )
 
 // Message is an end-to-end encrypted data message, as the TypeScript SDK's meeting.data exchanges.
@@ -169,36 +167,6 @@ func (e *Encryption) awaitRecipients(ctx context.Context, to string) error {
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		}
-	}
-	return nil
-}
-
-// flush closes the reliable channel, and waits for the server to close its side, which confirms the messages.
-func (m *messageChannels) flush(ctx context.Context, ended <-chan struct{}) error {
-	channel := m.unflushed.Swap(nil)
-	if channel == nil {
-		return nil
-	}
-	ctx, cancel := context.WithTimeout(ctx, flushTimeout)
-	defer cancel()
-	channel.state.current.Load().OnError(func(error) { m.noteInterruption() }) // the end of the association closes it too
-	_ = channel.Close()                                                        // its state shows the outcome
-	for isClosed := false; !isClosed; {
-		// pion reports an error after it has changed the state, so a pause follows.
-		isClosed = channel.state.current.Load().ReadyState() == webrtc.DataChannelStateClosed
-		select {
-		case <-time.After(pollInterval):
-		case <-ended:
-			return nil
-		case <-ctx.Done():
-			if !isClosed && (channel.Buffered() > 0 || m.isInFlight()) {
-				return fmt.Errorf("client: queued messages were discarded: %w", ctx.Err())
-			}
-			isClosed = true
-		}
-	}
-	if m.mayLack.Load() {
-		return errInterrupted
 	}
 	return nil
 }

@@ -15,9 +15,17 @@ const (
 	stepAnswered                 // the stream can be reset
 )
 
-// offerInterval is the least time between two requests for an offer, each of which costs the client a
-// renegotiation.
-const offerInterval = time.Second
+const (
+	// Each offer costs the client a renegotiation, so requests are offerInterval apart, or
+	// urgentOfferInterval if the client is running out of streams.
+	offerInterval       = 10 * time.Second
+	urgentOfferInterval = time.Second
+	// answerTimeout is how long an acknowledged channel stays open for a client that does not answer.
+	answerTimeout = 30 * time.Second
+	// channelsPerSecond is the sustained rate at which a member's new reliable channels are forwarded.
+	// It keeps one sender from causing urgent offers.
+	channelsPerSecond = 10
+)
 
 // SetOfferRequester sets the function by which the member asks for an SDP offer before it closes a
 // reliable channel. It is called on a goroutine of its own. The caller reports all offers and answers
@@ -48,17 +56,36 @@ func (m *Member) advanceChannels(from, to closingStep) {
 // offerRequests coalesces a member's requests for offers. The member's lock guards it.
 type offerRequests struct {
 	request func()
+	timer   *time.Timer
 	dueAt   time.Time // of the last request, which may be in the future
+	priorAt time.Time // of the request before it
 }
 
-func (r *offerRequests) schedule() {
+// schedule makes sure that a request follows, at the given interval after the previous one.
+func (r *offerRequests) schedule(interval time.Duration) {
 	now := time.Now()
-	if now.Before(r.dueAt) {
+	if !now.Before(r.dueAt) {
+		r.priorAt = r.dueAt
+	} else if !r.priorAt.Add(interval).Before(r.dueAt) || !r.timer.Stop() {
 		return
 	}
-	delay := max(0, r.dueAt.Add(offerInterval).Sub(now))
+	delay := max(0, r.priorAt.Add(interval).Sub(now))
 	r.dueAt = now.Add(delay)
-	time.AfterFunc(delay, r.request)
+	r.timer = time.AfterFunc(delay, r.request)
+}
+
+// chooseOfferInterval compares the channels that wait for an offer with the free streams. The lock is held.
+func (m *Member) chooseOfferInterval() time.Duration {
+	waiting := 0
+	for _, o := range m.turn {
+		if o.step == stepAcknowledged {
+			waiting++
+		}
+	}
+	if waiting >= (maxStream+1)/2-len(m.turn) {
+		return urgentOfferInterval
+	}
+	return offerInterval
 }
 
 // prepareClose advances a channel whose last message has been written, and reports whether its stream
@@ -68,31 +95,18 @@ func (m *Member) prepareClose(o *outgoing) bool {
 		return true
 	}
 	if o.step == stepSending {
-		o.dc.SetBufferedAmountLowThreshold(0)
-		if o.dc.BufferedAmount() > 0 {
+		if !o.checkAcknowledged() {
 			return false
 		}
-		o.step = stepAcknowledged
-		o.settle()
-		if m.offers.request != nil {
-			m.offers.schedule()
+		if m.offers.request == nil {
+			return true
 		}
+		o.step, o.resetAt = stepAcknowledged, time.Now().Add(answerTimeout)
+		o.settle()
+		time.AfterFunc(answerTimeout, m.stir)
+		m.offers.schedule(m.chooseOfferInterval())
 	}
-	return o.step == stepAnswered || m.offers.request == nil
-}
-
-// settle releases the sender that waits for the channel's messages. The member's lock is held.
-func (o *outgoing) settle() {
-	if o.settled != nil {
-		close(o.settled)
-		o.settled = nil
-	}
-}
-
-// receipt is a receiver's pending acknowledgement of a channel's last message.
-type receipt struct {
-	from    *Member
-	settled <-chan struct{}
+	return o.step == stepAnswered || !time.Now().Before(o.resetAt)
 }
 
 // endChannel ends the receivers' copies of a channel, and returns the acknowledgements that are due.
@@ -103,21 +117,4 @@ func (m *Member) endChannel(c *incoming) (receipts []receipt) {
 		}
 	}
 	return receipts
-}
-
-// awaitReceipts waits for at most Config.Patience. It precedes the reset of the sender's stream, which
-// the SDKs take as the confirmation of a flush, so that a failover cannot lose confirmed messages.
-func (m *Member) awaitReceipts(receipts []receipt) {
-	timeout := time.NewTimer(m.hub.cfg.Patience)
-	defer timeout.Stop()
-	for _, r := range receipts {
-		select {
-		case <-r.settled:
-		case <-r.from.ctx.Done():
-		case <-m.ctx.Done():
-			return
-		case <-timeout.C:
-			return
-		}
-	}
 }

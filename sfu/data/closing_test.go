@@ -55,7 +55,7 @@ func (c *tally) acceptChannels(a *sctp.Association) {
 	}
 }
 
-// sendAndClose sends one message on a new channel, as an SDK's flush does.
+// sendAndClose sends one message on a new channel, as the flush of the SDK of 1.2.0 does.
 func (c *tally) sendAndClose(t *testing.T, a *sctp.Association, stream uint16) {
 	dc := must.Get(datachannel.Dial(a, stream, &datachannel.Config{Label: "x", LoggerFactory: logging.NewDefaultLoggerFactory()}))(t)
 	must.Get(dc.Write([]byte("hello")))(t)
@@ -115,9 +115,9 @@ func TestReceiverChannelClosesAfterAnswer(t *testing.T) {
 		for i := range uint16(channels) {
 			sent.sendAndClose(t, ann, 2*i)
 		}
-		time.Sleep(time.Minute)
+		time.Sleep(15 * time.Second)
 		member.NoteAnswer()
-		if time.Sleep(time.Minute); received.closed.Load() != 0 || sent.closed.Load() != channels {
+		if time.Sleep(time.Second); received.closed.Load() != 0 || sent.closed.Load() != channels {
 			t.Fatalf("before the answer, %d channels are closed and %d confirmed", received.closed.Load(), sent.closed.Load())
 		}
 		if n := requests.Load(); n < 1 || n > 2 {
@@ -125,13 +125,44 @@ func TestReceiverChannelClosesAfterAnswer(t *testing.T) {
 		}
 		member.NoteOffer()
 		member.NoteAnswer()
-		if time.Sleep(time.Minute); received.closed.Load() != channels || received.messages.Load() != channels {
+		if time.Sleep(time.Second); received.closed.Load() != channels || received.messages.Load() != channels {
 			t.Errorf("%d channels are closed after %d messages", received.closed.Load(), received.messages.Load())
+		}
+
+		sent.sendAndClose(t, ann, 2*channels)
+		if time.Sleep(time.Minute); received.closed.Load() != channels+1 {
+			t.Error("a receiver that never answers keeps its stream")
 		}
 	})
 }
 
-// A receiver that does not answer runs out of streams. It is then a slow receiver, of which both sides learn.
+func TestOneSenderCausesFewOffers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		hub := data.NewHub(data.Config{}, func(string, data.Closed) {})
+		t.Cleanup(hub.Close)
+		room := hub.Room("room")
+		var sent, received tally
+		var requests atomic.Int32
+		ann := join(t, room, "ann")
+		ben, member := joined(t, room, "ben")
+		member.SetOfferRequester(func() {
+			requests.Add(1)
+			member.NoteOffer()
+			member.NoteAnswer()
+		})
+		go received.acceptChannels(ben)
+		const seconds, perSecond = 20, 40
+		for i := range uint16(seconds * perSecond) {
+			time.Sleep(time.Second / perSecond)
+			sent.sendAndClose(t, ann, 2*i)
+		}
+		if offers, channels := requests.Load(), received.messages.Load(); offers > 3 || channels < 200 || channels > 64+10*seconds {
+			t.Errorf("%d offers and %d channels in %d s", offers, channels, seconds)
+		}
+	})
+}
+
+// A receiver that does not acknowledge runs out of streams. It is then a slow receiver, of which both sides learn.
 func TestReceiverWithoutFreeStreamIsSlow(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var told atomic.Int32
@@ -144,9 +175,12 @@ func TestReceiverWithoutFreeStreamIsSlow(t *testing.T) {
 		room := hub.Room("room")
 		var sent, received tally
 		ann := join(t, room, "ann")
-		ben, member := joined(t, room, "ben")
+		var down atomic.Bool
+		ben, member := joinedBy(t, room, "ben", func(c net.Conn) net.Conn { return faultyLink{c, &down} })
 		member.SetOfferRequester(func() {})
 		go received.acceptChannels(ben)
+		synctest.Wait()
+		down.Store(true)
 		const streams = 512
 		for i := range uint16(streams + 1) {
 			time.Sleep(time.Second)
@@ -155,12 +189,12 @@ func TestReceiverWithoutFreeStreamIsSlow(t *testing.T) {
 		if time.Sleep(time.Minute); told.Load() != 2 {
 			t.Fatalf("%d members were told", told.Load())
 		}
+		down.Store(false)
+		time.Sleep(5 * time.Minute)
+		before := received.messages.Load()
 		sent.sendAndClose(t, ann, 2*(streams+1))
-		time.Sleep(time.Second)
-		member.NoteOffer()
-		member.NoteAnswer()
-		if time.Sleep(time.Minute); received.messages.Load() != streams+1 || told.Load() != 2 {
-			t.Errorf("%d messages arrived, and %d members were told", received.messages.Load(), told.Load())
+		if time.Sleep(time.Minute); received.messages.Load() != before+1 || told.Load() != 2 {
+			t.Errorf("%d messages arrived afterwards, and %d members were told", received.messages.Load()-before, told.Load())
 		}
 	})
 }

@@ -14,9 +14,9 @@
 //   - If it falls behind on a reliable channel, the sender is held back until half the queue has
 //     drained. After Config.Patience the receiver's channel is closed, and both members get the
 //     reason.
-//   - When a sender closes a reliable channel, the server closes its side after the receivers have
-//     acknowledged all messages, or after Config.Patience. A receiver's channel stays open until
-//     its application has them; see [Member.SetOfferRequester].
+//   - When a sender flushes or closes a reliable channel, the server confirms after the receivers
+//     have acknowledged all messages, or after Config.Patience. A receiver's channel stays open
+//     until its application has them, for at most 30 s more; see [Member.SetOfferRequester].
 //   - Hub.Close returns after all goroutines have exited.
 //
 // A shard only copies each DTLS datagram into a bounded queue; SCTP retransmits what overflows.

@@ -162,8 +162,11 @@ func (t *channelTable) reattach(m *Member, a *sctp.Association) (streams []*sctp
 			m.occupy(&m.incoming, len(inherited))
 			m.hub.work.Go(func() { m.closeIncoming(s, &m.incoming, c.forward(s)) })
 		} else if dc, err := datachannel.Client(s, &datachannel.Config{Negotiated: true, LoggerFactory: pionlog.Logger{}}); err == nil {
-			_ = dc.Close()
-			m.hub.work.Go(func() { m.watch(&outgoing{dc: dc, stream: id}) })
+			o := &outgoing{of: &incoming{}, dc: dc, stream: id, ending: true} // the page may not have seen it yet
+			m.mu.Lock()
+			m.turn = append(m.turn, o)
+			m.mu.Unlock()
+			m.hub.work.Go(func() { m.watch(o) })
 		}
 	}
 	return streams

@@ -1,11 +1,16 @@
 package data
 
 import (
+	"errors"
+	"io"
 	"net"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/pion/sctp"
+
+	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/plain"
 )
 
@@ -40,6 +45,33 @@ func TestUnansweredRestartIsReportedAndStateSurvives(t *testing.T) {
 		var s memberState
 		if s.code(plain.NewReader(m.Export())); !s.Muted || s.Takes != 1000 || len(s.Channels) != 2 || s.NextStream != 3+2*streamSkip {
 			t.Errorf("state %+v", s)
+		}
+	})
+}
+
+func TestInheritedChannelClosesAfterAnswer(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		hub := NewHub(Config{}, func(string, Closed) {})
+		t.Cleanup(hub.Close)
+		conn, client := net.Pipe()
+		m := newMember(hub.Room("room"), "a", conn)
+		t.Cleanup(m.Close)
+		m.table.streams[1] = nil
+		m.SetOfferRequester(m.NoteOffer)
+		hub.work.Go(m.run)
+		a := must.Get(sctp.ClientWithOptions(sctp.WithNetConn(client)))(t)
+		t.Cleanup(func() { _ = a.Close() })
+		s := must.Get(a.OpenStream(1, sctp.PayloadTypeWebRTCBinary))(t)
+		isReset := func() bool {
+			must.Succeed(t, s.SetReadDeadline(time.Now().Add(5*time.Second)))
+			_, err := s.Read(make([]byte, 1))
+			return errors.Is(err, io.EOF)
+		}
+		if isReset() {
+			t.Fatal("the stream is reset before the answer")
+		}
+		if m.NoteAnswer(); !isReset() {
+			t.Error("the stream is not reset after the answer")
 		}
 	})
 }

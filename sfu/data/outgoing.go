@@ -2,6 +2,7 @@ package data
 
 import (
 	"slices"
+	"time"
 
 	"github.com/pion/datachannel"
 
@@ -21,7 +22,9 @@ type outgoing struct {
 	closed bool  // nothing is sent any more
 	shut   bool  // the writer is done with it; it stays known while its sender's channel lives, so that none is opened for that anew
 
+	isShed  bool
 	step    closingStep
+	resetAt time.Time     // from stepAcknowledged on, even without an answer
 	settled chan struct{} // not nil while the sender waits for the last acknowledgement
 }
 
@@ -134,6 +137,7 @@ func (m *Member) shed(c *incoming) {
 	}
 	slow := o != nil && !o.closed
 	if slow {
+		o.isShed = true
 		m.hub.counters.overrun.Add(int64(len(o.queue)))
 		m.drop(o)
 	}
@@ -157,12 +161,8 @@ func (m *Member) finish(c *incoming) (settled <-chan struct{}) {
 		}
 		if o.shut {
 			delete(m.outgoing, c)
-		} else if o.step == stepSending && !m.room.isConnecting(m) {
-			if o.settled == nil {
-				o.settled = make(chan struct{})
-			}
-			settled = o.settled
 		}
+		settled = m.expectReceipt(o)
 		m.stir()
 	}
 	return settled
@@ -197,7 +197,9 @@ func (m *Member) write() {
 func (m *Member) writeOne() bool {
 	m.mu.Lock()
 	for i, o := range m.turn {
-		full := o.dc != nil && o.dc.BufferedAmount() >= inFlight
+		if o.settled != nil && len(o.queue) == 0 && o.checkAcknowledged() {
+			o.settle()
+		}
 		switch {
 		case o.closed || o.ending && len(o.queue) == 0 && m.prepareClose(o):
 			m.turn = slices.Delete(m.turn, i, i+1)
@@ -214,7 +216,7 @@ func (m *Member) writeOne() bool {
 				_ = o.dc.Close()
 			}
 			return true
-		case len(o.queue) > 0 && !full:
+		case len(o.queue) > 0 && (o.dc == nil || o.dc.BufferedAmount() < inFlight):
 			msg := m.take(o)
 			m.turn = append(slices.Delete(m.turn, i, i+1), o)
 			m.makeRoom()
@@ -258,13 +260,13 @@ func (m *Member) send(o *outgoing, msg message) {
 			m.fail(o)
 			return
 		}
-		dc.SetBufferedAmountLowThreshold(inFlight / 2)
 		dc.OnBufferedAmountLow(m.stir)
 		m.mu.Lock()
 		o.dc = dc
 		m.mu.Unlock()
 		m.hub.work.Go(func() { m.watch(o) })
 	}
+	o.dc.SetBufferedAmountLowThreshold(inFlight / 2) // checkAcknowledged lowers it
 	if _, err := o.dc.WriteDataChannel(msg.b, msg.text); err != nil {
 		m.fail(o)
 		return

@@ -7,7 +7,7 @@ import { promisify } from 'node:util'
 import { awaitNumbers, embedders, joinWithSdk, post, release, sendNumbers, servePages } from './flush.mjs'
 import { chromium, firefox, Server, until } from './lab.mjs'
 import { buildProgram } from './programs.mjs'
-import { needsCommit } from './require.mjs'
+import { needsCommit, needsTool, toolPath } from './require.mjs'
 
 const server = new Server(embedders)
 const options = { timeout: 300_000 }
@@ -67,6 +67,15 @@ describe('confirmed data messages', { skip: needsCommit(release) }, () => {
       const sender = await joinSender(browsers[name])
       t.after(() => sender.close())
       await sendNumbers(sender, name, 60, { leave: true })
+      await awaitNumbers(receivers, name, 60)
+    })
+  }
+
+  for (const name of ['firefox128', 'firefox140']) {
+    test(`bursts from ${name} outlast their sender`, { ...options, skip: needsTool(name) }, async (t) => {
+      const browser = await firefox({ executable: toolPath(name) })
+      t.after(() => browser.close())
+      await sendNumbers(await joinSender(browser), name, 60, { batch: 20, leave: true })
       await awaitNumbers(receivers, name, 60)
     })
   }

@@ -27,6 +27,7 @@ const maxBacklogBytes = 16 << 20; // of one received channel
 const timeoutMs = 15_000;
 const rosterDelayMs = 10_000; // between a change of the roster and that of the keys or channels
 const inFlightMs = 30_000; // from sending a message to its last receiver, or to the news of its loss
+const readyTimeoutMs = 2000; // a server of version 1.2.0 does not send `ready`
 const pollMs = 20;
 
 /** Resolves after a short time, or when a channel drains: a hidden tab's timers are throttled. */
@@ -53,6 +54,7 @@ export class DataChannels {
   private mayHaveLost = false; // since the last flush
   private cipher: DataCipher | null = null;
   private readonly channels = new Map<string, RTCDataChannel>(); // by prefix
+  private readonly replies = new WeakMap<RTCDataChannel, unknown>(); // the server's last message on each of those
   private readonly queues = new Map<string, Promise<unknown>>(); // by prefix
   private readonly received = new Map<string, RTCDataChannel>(); // the latest reliable channel of each sender
 
@@ -99,23 +101,53 @@ export class DataChannels {
     });
   }
 
-  /** Closes the reliable channel. The server closes its side once the receivers have all messages. */
   flush(): Promise<void> {
     return this.enqueue(prefixes.reliable, async () => {
       const channel = this.channels.get(prefixes.reliable);
       const { peer } = this.room;
-      const deadline = performance.now() + timeoutMs;
-      channel?.close();
-      while (channel && channel.readyState !== 'closed' && this.room.peer === peer) {
-        if (performance.now() > deadline) throw new Failure('network', 'the server did not take the queued data within 15 seconds');
-        await pause();
-      }
+      const outcome = channel && this.sentAt > -Infinity ? await this.requestConfirmation(channel) : 'flushed';
+      if (outcome !== 'flushed') this.retireChannel(channel); // so that a late reply cannot confirm later messages
+      if (outcome === 'interrupted') this.noteLoss();
       const { mayHaveLost } = this;
-      this.mayHaveLost = false;
+      this.mayHaveLost = outcome === 'timeout'; // a retry cannot confirm those messages
       this.sentAt = -Infinity;
       if (channel && (!peer || this.room.peer !== peer)) throw new Failure('session_gone');
-      if (mayHaveLost) throw new Failure('interrupted', 'a failover, a rejoin or a slow receiver may have lost queued data');
+      if (mayHaveLost || outcome === 'lost') throw new Failure('interrupted', 'a failover, a lost connection or a slow receiver may have lost queued data');
+      if (outcome === 'timeout') throw new Failure('network', 'the server did not take the queued data within 15 seconds');
     });
+  }
+
+  /** Asks the server whether the receivers have the messages of the reliable channel. */
+  private async requestConfirmation(channel: RTCDataChannel): Promise<'flushed' | 'lost' | 'interrupted' | 'timeout'> {
+    const { interruptions, room: { peer } } = this;
+    const start = performance.now();
+    const isInterrupted = () => !peer || this.room.peer !== peer || this.interruptions !== interruptions || peer.pc.sctp?.state === 'closed';
+    const isOpen = () => channel.readyState === 'open';
+    const waitUntil = async (isDone: () => boolean, limitMs = timeoutMs) => {
+      while (!isDone() && !isInterrupted() && performance.now() - start < limitMs) await pause();
+    };
+    await waitUntil(() => this.replies.has(channel) || !isOpen(), readyTimeoutMs);
+    if (!isOpen() || isInterrupted()) return 'interrupted';
+    if (this.replies.has(channel)) {
+      this.replies.set(channel, 'pending');
+      channel.send('flush');
+      await waitUntil(() => this.replies.get(channel) === 'flushed' || this.replies.get(channel) === 'lost' || !isOpen());
+      const reply = this.replies.get(channel);
+      if (reply === 'flushed' || reply === 'lost') return reply;
+      return isOpen() && !isInterrupted() ? 'timeout' : 'interrupted';
+    }
+    // Such a server confirms by closing its side. Older Firefox discards what is buffered at close().
+    await waitUntil(() => channel.bufferedAmount === 0);
+    if (channel.bufferedAmount === 0) channel.close();
+    await waitUntil(() => channel.readyState === 'closed');
+    if (isInterrupted()) return 'interrupted';
+    return channel.readyState === 'closed' ? 'flushed' : 'timeout';
+  }
+
+  /** Has the next reliable message open a new channel, even if this one never finishes closing. */
+  private retireChannel(channel: RTCDataChannel | undefined): void {
+    channel?.close();
+    this.channels.delete(prefixes.reliable);
   }
 
   /** Records an event that loses the messages in flight, if there can be any. */
@@ -167,6 +199,8 @@ export class DataChannels {
     if (!channel || channel.readyState === 'closed') {
       channel = pc.createDataChannel(prefix + crypto.randomUUID(), prefix === prefixes.lossy ? { maxRetransmits: 0 } : {});
       channel.bufferedAmountLowThreshold = maxBufferedBytes / 2;
+      const opened = channel;
+      channel.onmessage = ({ data }: MessageEvent<unknown>) => this.replies.set(opened, data);
       this.channels.set(prefix, channel);
     }
     return channel;

@@ -1,0 +1,67 @@
+package client
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/pion/webrtc/v4"
+)
+
+const (
+	flushTimeout = 5 * time.Second
+	readyTimeout = time.Second // a server of version 1.2.0 sends no replyReady
+
+	// The text messages that the client and the server exchange on the channel of reliable Messages.
+	flushRequest = "flush"
+	replyReady   = "ready"
+	replyFlushed = "flushed"
+)
+
+// flush waits for the server to confirm the reliable messages. It is the last use of their channel.
+func (m *messageChannels) flush(ctx context.Context, ended <-chan struct{}) error {
+	channel := m.unflushed.Swap(nil)
+	if channel == nil {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, flushTimeout)
+	defer cancel()
+	isConfirmed := !m.isInFlight() && channel.Buffered() == 0 || awaitConfirmation(ctx, channel, ended)
+	switch {
+	case !isConfirmed && ctx.Err() != nil:
+		return fmt.Errorf("client: queued messages were discarded: %w", ctx.Err())
+	case !isConfirmed || m.mayLack.Load():
+		return errInterrupted
+	}
+	return nil
+}
+
+// awaitConfirmation reports whether the server has confirmed the messages of a channel.
+func awaitConfirmation(ctx context.Context, channel *DataChannel, ended <-chan struct{}) bool {
+	dc, reply := channel.state.current.Load(), &channel.state.reply
+	isClosed := func() bool { return dc.ReadyState() == webrtc.DataChannelStateClosed }
+	await := func(isDone func() bool) bool {
+		for !isDone() && !isClosed() {
+			select {
+			case <-time.After(pollInterval):
+			case <-ended:
+				return false
+			case <-ctx.Done():
+				return false
+			}
+		}
+		return isDone()
+	}
+	readyBy := time.Now().Add(readyTimeout)
+	if !await(func() bool { return reply.Load() == replyReady || time.Now().After(readyBy) }) {
+		return false
+	}
+	if reply.Load() == replyReady {
+		return dc.SendText(flushRequest) == nil && await(func() bool { return reply.Load() != replyReady }) && reply.Load() == replyFlushed
+	}
+	// Such a server confirms by closing its side. The end of the association closes the channel too,
+	// and association.watch records that a moment later.
+	_ = channel.Close() // its state shows the outcome
+	defer time.Sleep(pollInterval)
+	return await(isClosed)
+}
