@@ -11,7 +11,7 @@ import { needsCommit, needsTool, toolPath } from './require.mjs'
 
 const server = new Server(embedders)
 const options = { timeout: 300_000 }
-const topics = ['busy', 'chromium', 'chromium-single', 'firefox', 'firefox-single', 'go', 'go-burst', 'moved']
+const topics = ['busy', 'chromium', 'chromium-single', 'firefox', 'firefox-single', 'firefox128', 'firefox140', 'go', 'go-burst', 'moved']
 const browsers = {}
 const receivers = []
 let room
