@@ -46,6 +46,20 @@ func Put(path string, text []byte, mode fs.FileMode) error {
 	return write(path, text, mode, (*Staging).Replace)
 }
 
+// PutForGroup is [Put] of a file that its owner can write and a group can read. The file never has its name
+// without that group.
+func PutForGroup(path string, text []byte, gid int) error {
+	return write(path, text, 0o600, func(s *Staging, path string) error {
+		if err := s.Chown(-1, gid); err != nil {
+			return err
+		}
+		if err := s.Chmod(0o640); err != nil {
+			return err
+		}
+		return s.Replace(path)
+	})
+}
+
 // Create is [Put] that fails with [fs.ErrExist] if the file exists.
 func Create(path string, text []byte, mode fs.FileMode) error {
 	return write(path, text, mode, (*Staging).Create)

@@ -3,6 +3,7 @@ package systemd
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"os/user"
@@ -43,18 +44,15 @@ func WriteConfig(file string, text []byte) error {
 	if err := CreatePublicDir(filepath.Dir(file)); err != nil {
 		return err
 	}
-	if err := atomicfile.Put(file, text, 0o600); err != nil {
-		return err
-	}
 	group, err := user.LookupGroup("sotto")
 	if err != nil || os.Geteuid() != 0 {
-		return nil // the appliance has no user of its own
+		return atomicfile.Put(file, text, 0o600) // the appliance has no user of its own
 	}
 	gid, err := strconv.Atoi(group.Gid)
 	if err != nil {
 		return err
 	}
-	return errors.Join(os.Chown(file, 0, gid), os.Chmod(file, 0o640))
+	return atomicfile.PutForGroup(file, text, gid)
 }
 
 // CreatePublicDir creates a directory and its parents so that the units' users can enter them,
@@ -63,11 +61,16 @@ func CreatePublicDir(dir string) error {
 	if _, err := os.Stat(dir); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	if err := CreatePublicDir(filepath.Dir(filepath.Clean(dir))); err != nil {
+	dir = filepath.Clean(dir)
+	if err := CreatePublicDir(filepath.Dir(dir)); err != nil {
 		return err
 	}
-	if err := os.Mkdir(dir, 0o755); err != nil {
-		return err
+	staged, err := atomicfile.StageDirectory(filepath.Dir(dir)) // a kill must not leave it with the umask's mode
+	if err != nil {
+		return fmt.Errorf("create %s: %w", dir, err)
 	}
-	return os.Chmod(dir, 0o755)
+	if err = staged.Chmod(0o755); err == nil {
+		err = staged.Replace(dir)
+	}
+	return errors.Join(err, staged.Discard())
 }

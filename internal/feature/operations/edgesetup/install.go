@@ -29,17 +29,24 @@ func (p *plan) changesForwarding(wasGranted bool) bool {
 }
 
 func (p *plan) start(ctx context.Context, wasGranted bool) error {
+	raisesLimits := p.checkBufferLimits()
+	mustRestart := p.running == nil || raisesLimits || p.changesForwarding(wasGranted) || !bytes.Equal(p.previous, p.file.Bytes()) ||
+		dirlock.IsEditedSinceStart(p.server.DataDir, systemd.ConfigFile)
+	if mustRestart {
+		// This is the first change, because the file's time tells the run after a kill that a restart is due.
+		if err := systemd.WriteConfig(systemd.ConfigFile, p.file.Bytes()); err != nil {
+			return err
+		}
+	}
 	if err := hostsetup.ConfigureForwarding(ctx, unit, p.KernelForwarding, p.Stderr); err != nil {
 		return err
 	}
-	hasRaisedLimits := p.raiseBufferLimits()
-	if p.running != nil && !hasRaisedLimits && !p.changesForwarding(wasGranted) && bytes.Equal(p.previous, p.file.Bytes()) &&
-		!dirlock.IsEditedSinceStart(p.server.DataDir, systemd.ConfigFile) {
+	if raisesLimits {
+		p.raiseBufferLimits()
+	}
+	if !mustRestart {
 		p.report("Server", "keeps running, because nothing has changed")
 		return systemd.Control(ctx, "reload", unit.Unit()) // retries ACME
-	}
-	if err := systemd.WriteConfig(systemd.ConfigFile, p.file.Bytes()); err != nil {
-		return err
 	}
 	if err := unit.Restart(ctx); err != nil {
 		return err

@@ -124,6 +124,9 @@ func readLinks() (files tlscert.Files) {
 
 // linkCertificate makes the files the source of the copy. Without files, it removes the copy.
 func linkCertificate(files tlscert.Files) error {
+	if files.Cert != "" && files == readLinks() {
+		return CopyCertificate() // the links are the only record of the files, so a kill must not lose them
+	}
 	if err := errors.Join(os.RemoveAll(certificateLink), os.RemoveAll(keyLink)); err != nil {
 		return err
 	}

@@ -85,7 +85,9 @@ func parseCommandLine(property string) (file string, options []string) {
 	return file, options
 }
 
-func suspendCoturn(ctx context.Context) error {
+// overrideCoturn keeps coturn from starting once the relay has a configuration. Call it before writing that,
+// so that the run after a kill knows that it must stop coturn.
+func overrideCoturn(ctx context.Context) error {
 	text := overrideText
 	if isActive(ctx, coturnUnit) || wasCoturnRunning() {
 		text += wasRunningMark
@@ -93,7 +95,7 @@ func suspendCoturn(ctx context.Context) error {
 	if err := errors.Join(systemd.CreatePublicDir(filepath.Dir(coturnOverride)), atomicfile.Put(coturnOverride, []byte(text), 0o644)); err != nil {
 		return err
 	}
-	return errors.Join(systemd.Control(ctx, "daemon-reload"), systemd.Control(ctx, "stop", coturnUnit))
+	return systemd.Control(ctx, "daemon-reload")
 }
 
 func wasCoturnRunning() bool {
@@ -101,14 +103,16 @@ func wasCoturnRunning() bool {
 	return strings.HasSuffix(string(text), wasRunningMark)
 }
 
-// resumeCoturn undoes suspendCoturn, if that was called.
+// resumeCoturn removes the override, and starts coturn if it was running.
 func (c Config) resumeCoturn(ctx context.Context) error {
-	wasRunning := wasCoturnRunning()
-	if err := os.RemoveAll(coturnOverride); err != nil {
-		return err
+	mustStart := wasCoturnRunning() && isCoturnInstalled(ctx)
+	if mustStart && !exists(systemd.RelayConfigFile) {
+		// The override has no effect now, and keeps its mark in case this process is killed.
+		if err := systemd.Control(ctx, "start", coturnUnit); err != nil {
+			return errors.Join(err, removeOverride(ctx))
+		}
 	}
-	_ = os.Remove(filepath.Dir(coturnOverride)) // fails if the operator has files in it
-	if err := systemd.Control(ctx, "daemon-reload"); err != nil || !wasRunning || !isCoturnInstalled(ctx) {
+	if err := removeOverride(ctx); err != nil || !mustStart {
 		return err
 	}
 	if err := systemd.Control(ctx, "start", coturnUnit); err != nil {
@@ -116,4 +120,12 @@ func (c Config) resumeCoturn(ctx context.Context) error {
 	}
 	c.report("coturn", "running again")
 	return nil
+}
+
+func removeOverride(ctx context.Context) error {
+	if err := os.RemoveAll(coturnOverride); err != nil {
+		return err
+	}
+	_ = os.Remove(filepath.Dir(coturnOverride)) // fails if the operator has files in it
+	return systemd.Control(ctx, "daemon-reload")
 }

@@ -39,11 +39,16 @@ func (p *plan) start(ctx context.Context) error {
 	if p.wasRunning && !p.replacesCoturn && bytes.Equal(p.previous, p.file.Bytes()) && !dirlock.IsEditedSinceStart(dataDir, systemd.RelayConfigFile) {
 		return systemd.Control(ctx, "reload", systemd.RelayUnit) // keeps the allocations, and retries ACME
 	}
+	if p.replacesCoturn {
+		if err := overrideCoturn(ctx); err != nil {
+			return err
+		}
+	}
 	if err := writeForRelay(systemd.RelayConfigFile, p.file.Bytes()); err != nil {
 		return err
 	}
 	if p.replacesCoturn {
-		if err := suspendCoturn(ctx); err != nil {
+		if err := systemd.Control(ctx, "stop", coturnUnit); err != nil {
 			return err
 		}
 	}
@@ -78,16 +83,19 @@ func Undo(ctx context.Context, out io.Writer) error {
 	if err := systemd.Control(ctx, "disable", "--now", systemd.RelayUnit); err != nil {
 		return err
 	}
+	if err := os.RemoveAll(certificateCopy); err != nil {
+		return err
+	}
+	atomicfile.RemoveAbandoned(configDir)
 	c := Config{Stderr: out}
-	if err := c.resumeCoturn(ctx); err != nil || !exists(systemd.RelayConfigFile) {
-		return err
+	if exists(systemd.RelayConfigFile) {
+		const kept = systemd.RelayConfigFile + ".undone"
+		if err := os.Rename(systemd.RelayConfigFile, kept); err != nil {
+			return err
+		}
+		c.report("Relay", "stopped; its configuration is now %s", kept)
 	}
-	const kept = systemd.RelayConfigFile + ".undone"
-	if err := errors.Join(os.Rename(systemd.RelayConfigFile, kept), os.RemoveAll(certificateCopy)); err != nil {
-		return err
-	}
-	c.report("Relay", "stopped; its configuration is now %s", kept)
-	return nil
+	return c.resumeCoturn(ctx)
 }
 
 // writeForRelay writes a file that only root and the relay can read.
@@ -100,10 +108,7 @@ func writeForRelay(name string, text []byte) error {
 	if err != nil {
 		return err
 	}
-	if err := atomicfile.Put(name, text, 0o640); err != nil {
-		return err
-	}
-	return os.Chown(name, 0, gid)
+	return atomicfile.PutForGroup(name, text, gid)
 }
 
 func exists(name string) bool {

@@ -92,6 +92,8 @@ func (p *plan) readFile(ctx context.Context) (err error) {
 		if text, err = p.offerImport(ctx); err != nil {
 			return err
 		}
+	} else if exists(coturnOverride) && isActive(ctx, coturnUnit) {
+		p.replacesCoturn = true // an earlier run was killed before it stopped coturn
 	} else if p.Coturn != "" {
 		p.replacesCoturn = isCoturnInstalled(ctx) && !exists(coturnOverride)
 		p.report("coturn", "nothing is imported, because %s exists; `sotto-turn setup undo` starts over", systemd.RelayConfigFile)

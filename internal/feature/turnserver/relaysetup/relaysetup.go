@@ -4,7 +4,7 @@
 // Call [Run]. It guarantees that:
 //   - nothing is changed until the configuration is valid;
 //   - if the relay does not start, the previous configuration, or coturn, runs again;
-//   - a further run keeps the secret and the operator's edits;
+//   - a further run keeps the secret and the operator's edits, and finishes a run that was killed;
 //   - the configurations of coturn and of web servers are only read.
 package relaysetup
 
