@@ -243,7 +243,6 @@ func (in *installation) formatSetup() []string {
 	}
 }
 
-// The setup of the smaller programs needs systemd.
 func TestSetup(t *testing.T) {
 	scenario{
 		program: full,

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"runtime"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -45,6 +46,8 @@ type tracer struct {
 	root    string // only the files below it count
 	sockets bool   // writes to sockets count too, for a command that changes PostgreSQL
 	target  point  // zero: the command is not killed
+	// machine runs the command, and its files count too. It may be nil.
+	machine lab.Namespace
 
 	process *lab.Process
 	done    chan struct{} // closed when all traced processes have exited
@@ -65,7 +68,7 @@ func (tr *tracer) start(t *testing.T, line ...string) {
 		` sh -c 'exec "$@" 2>&1' sh "$@" 2>&3 3>&-`
 	cmd := exec.Command("sh", append([]string{"-c", script, "sh"}, line...)...)
 	cmd.ExtraFiles, cmd.Env = []*os.File{writer}, append(os.Environ(), formatTempVariable(tr.root))
-	tr.process, tr.done, tr.killing = lab.StartProcess(t, nil, cmd), make(chan struct{}), make(chan struct{})
+	tr.process, tr.done, tr.killing = lab.StartProcess(t, tr.machine, cmd), make(chan struct{}), make(chan struct{})
 	go func() {
 		defer close(tr.done)
 		defer reader.Close()
@@ -124,8 +127,9 @@ func (tr *tracer) classifyCall(packet string) string {
 	}
 	var files string
 	for _, path := range filePath.FindAllStringSubmatch(arguments, -1) {
-		if file, ok := strings.CutPrefix(filepath.Join(path[1:]...), tr.root+"/"); ok {
-			files += " " + stagedFile.ReplaceAllString(randomName.ReplaceAllString(file, "N"), "${1}N")
+		file, ok := strings.CutPrefix(filepath.Join(path[1:]...), tr.root+"/")
+		if ok || tr.machine != nil && slices.ContainsFunc(machineDirs, func(dir string) bool { return strings.HasPrefix(file, dir+"/") }) {
+			files += " " + stagedFile.ReplaceAllString(randomName.ReplaceAllString(strings.TrimPrefix(file, "/"), "N"), "${1}N")
 		}
 	}
 	if files == "" {
