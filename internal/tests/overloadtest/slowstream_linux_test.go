@@ -49,7 +49,7 @@ func TestSlowClientLosesOnlyVideo(t *testing.T) {
 			node := lab.Start(t, lab.Config{TOML: `media = {shards = 1, public_addresses = ["127.0.0.1"]}
 turn = {enabled = true, users = ["ann:her password"]}`}).Nodes[0]
 			n := &limitedNode{Node: node, t: t, url: "https://" + node.HTTPS().String()}
-			server := fmt.Sprintf("%s:%d", n.Addr, n.Ports.TURN)
+			server := net.JoinHostPort(n.Addr.String(), fmt.Sprint(n.Ports.TURN))
 			if transport == "turn-tls" {
 				server = n.HTTPS().String()
 			}

@@ -213,35 +213,35 @@ function b(e, t) {
 	for (let r = t - 1; r >= 0; r--) n[r] = e % 256, e = Math.floor(e / 256);
 	return n;
 }
-function re(e) {
+function x(e) {
 	return y(b(e.length, 2), e);
 }
-function x(e, t) {
+function S(e, t) {
 	let n = e.length ^ t.length;
 	for (let r = 0; r < e.length; r++) n |= e[r] ^ (t[r] ?? 0);
 	return n === 0;
 }
-function S(e) {
+function C(e) {
 	let t = "";
 	for (let n of e) t += String.fromCharCode(n);
 	return btoa(t).replaceAll("+", "-").replaceAll("/", "_").replace(/=+$/, "");
 }
-function C(e) {
+function w(e) {
 	try {
 		let t = atob(e.replaceAll("-", "+").replaceAll("_", "/")), n = new Uint8Array(t.length);
 		for (let e = 0; e < t.length; e++) n[e] = t.charCodeAt(e);
 		return n;
 	} catch {
-		throw w();
+		throw T();
 	}
 }
-function ie(e) {
+function re(e) {
 	return [...e].map((e) => e.toString(16).padStart(2, "0")).join("");
 }
-async function ae(e) {
+async function ie(e) {
 	return new Uint8Array(await crypto.subtle.digest("SHA-256", e));
 }
-var w = () => new l("sealed", "malformed message"), T = class {
+var T = () => new l("sealed", "malformed message"), E = class {
 	bytes;
 	at = 0;
 	constructor(e) {
@@ -251,28 +251,28 @@ var w = () => new l("sealed", "malformed message"), T = class {
 		return this.bytes.length - this.at;
 	}
 	take(e) {
-		if (e > this.left) throw w();
+		if (e > this.left) throw T();
 		return this.at += e, new Uint8Array(this.bytes.subarray(this.at - e, this.at));
 	}
 	integer(e) {
 		let t = this.take(e).reduce((e, t) => e * 256 + t, 0);
-		if (!Number.isSafeInteger(t)) throw w();
+		if (!Number.isSafeInteger(t)) throw T();
 		return t;
 	}
 	bytes16() {
 		return this.take(this.integer(2));
 	}
 	end() {
-		if (this.left > 0) throw w();
+		if (this.left > 0) throw T();
 	}
-}, oe = [
+}, ae = [
 	"session",
 	"outbox",
 	"cache",
 	"callChats"
-], se = ["flowKeys", "signIn"], ce = (e) => e === "trust" || e === "lock" || e === "outbox", le = (e) => `encrypted ${e}`;
-async function ue(e, t, n) {
-	let r = [], i = JSON.stringify(t, (e, t) => t instanceof CryptoKey ? { $key: r.push(t) - 1 } : t instanceof Uint8Array || t instanceof ArrayBuffer ? { $bytes: S(new Uint8Array(t)) } : t), a = n ?? await crypto.subtle.generateKey({
+], oe = ["flowKeys", "signIn"], se = (e) => e === "trust" || e === "lock" || e === "outbox", ce = (e) => `encrypted ${e}`;
+async function le(e, t, n) {
+	let r = [], i = JSON.stringify(t, (e, t) => t instanceof CryptoKey ? { $key: r.push(t) - 1 } : t instanceof Uint8Array || t instanceof ArrayBuffer ? { $bytes: C(new Uint8Array(t)) } : t), a = n ?? await crypto.subtle.generateKey({
 		name: "AES-GCM",
 		length: 256
 	}, !1, ["encrypt", "decrypt"]), o = crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(12));
@@ -287,64 +287,64 @@ async function ue(e, t, n) {
 		}, a, v(i))
 	};
 }
-async function de(e, { iv: t, data: n, keys: r }, i) {
+async function ue(e, { iv: t, data: n, keys: r }, i) {
 	if (!i) return;
 	let a = new TextDecoder().decode(await crypto.subtle.decrypt({
 		name: "AES-GCM",
 		iv: t,
 		additionalData: v(e)
 	}, i, n));
-	return JSON.parse(a, (e, t) => typeof t?.$key == "number" ? r[t.$key] : typeof t?.$bytes == "string" ? C(t.$bytes) : t);
+	return JSON.parse(a, (e, t) => typeof t?.$key == "number" ? r[t.$key] : typeof t?.$bytes == "string" ? w(t.$bytes) : t);
 }
-function fe(e, t) {
-	let n = async (e) => oe.includes(e) ? t?.() : void 0;
+function de(e, t) {
+	let n = async (e) => ae.includes(e) ? t?.() : void 0;
 	async function r(t) {
 		let r = await n(t), i = await e.get(t);
-		if (ce(t) && !r) return i;
-		i !== void 0 && await e.move(t, le(t), await ue(t, i, r)).catch(() => void 0);
-		let a = await e.get(le(t));
-		return a ? de(t, a, a.key ?? r ?? await n(t)).catch(() => void 0) : i && e.get(t);
+		if (se(t) && !r) return i;
+		i !== void 0 && await e.move(t, ce(t), await le(t, i, r)).catch(() => void 0);
+		let a = await e.get(ce(t));
+		return a ? ue(t, a, a.key ?? r ?? await n(t)).catch(() => void 0) : i && e.get(t);
 	}
 	return {
 		get: (e) => r(e),
 		put: async (t, r) => {
 			let i = await n(t);
-			return ce(t) && !i ? e.write(t, r, [le(t)]) : e.write(le(t), await ue(t, r, i), [t]);
+			return se(t) && !i ? e.write(t, r, [ce(t)]) : e.write(ce(t), await le(t, r, i), [t]);
 		},
-		delete: (t) => e.write(t, void 0, [t, le(t)])
+		delete: (t) => e.write(t, void 0, [t, ce(t)])
 	};
 }
 // src/lib/account/vault.ts
-var pe = "account", me = 1e4;
-async function he(e = "sotto", t) {
+var fe = "account", pe = 1e4;
+async function me(e = "sotto", t) {
 	try {
-		return ye(fe(ve(await ge(e)), t));
+		return ve(de(_e(await he(e)), t));
 	} catch {
-		return be();
+		return ye();
 	}
 }
-function ge(e) {
+function he(e) {
 	let t = indexedDB.open(e, 1);
-	return t.onupgradeneeded = () => t.result.createObjectStore(pe), _e(t);
+	return t.onupgradeneeded = () => t.result.createObjectStore(fe), ge(t);
 }
-function _e(e) {
+function ge(e) {
 	return new Promise((t, n) => {
-		setTimeout(n, me, "timeout"), e.onsuccess = () => t(e.result), e.onerror = () => n(e.error);
+		setTimeout(n, pe, "timeout"), e.onsuccess = () => t(e.result), e.onerror = () => n(e.error);
 	});
 }
-function ve(e) {
+function _e(e) {
 	let t = Promise.resolve(e), n = 0, r = (r) => {
 		if (Date.now() < n) return Promise.reject(new l("browser_storage", "timeout"));
 		let i = t;
-		return i.then(r).catch(() => (t === i && (t = i.then((e) => e.close(), () => void 0).then(() => ge(e.name))), t.then(r))).catch((e) => {
-			throw e === "timeout" && (n = Date.now() + 3 * me), new l("browser_storage", String(e));
+		return i.then(r).catch(() => (t === i && (t = i.then((e) => e.close(), () => void 0).then(() => he(e.name))), t.then(r))).catch((e) => {
+			throw e === "timeout" && (n = Date.now() + 3 * pe), new l("browser_storage", String(e));
 		});
 	}, i = (e) => r((t) => new Promise((n, r) => {
-		let i = t.transaction(pe, "readwrite", { durability: "strict" });
-		e(i.objectStore(pe)), setTimeout(r, me, "timeout"), i.oncomplete = () => n(), i.onabort = () => r(i.error);
+		let i = t.transaction(fe, "readwrite", { durability: "strict" });
+		e(i.objectStore(fe)), setTimeout(r, pe, "timeout"), i.oncomplete = () => n(), i.onabort = () => r(i.error);
 	}));
 	return {
-		get: (e) => r((t) => _e(t.transaction(pe).objectStore(pe).get(e))),
+		get: (e) => r((t) => ge(t.transaction(fe).objectStore(fe).get(e))),
 		write: (e, t, n) => i((r) => {
 			t !== void 0 && r.put(t, e);
 			for (let e of n) r.delete(e);
@@ -357,8 +357,8 @@ function ve(e) {
 		})
 	};
 }
-function ye(e) {
-	let t = be();
+function ve(e) {
+	let t = ye();
 	return {
 		get: async (n) => await t.get(n) ?? e.get(n),
 		put: (n, r) => e.put(n, r).then(() => t.delete(n), () => t.put(n, r)),
@@ -367,7 +367,7 @@ function ye(e) {
 		}
 	};
 }
-function be() {
+function ye() {
 	let e = {};
 	return {
 		get: async (t) => e[t],
@@ -380,7 +380,7 @@ function be() {
 	};
 }
 // src/lib/storage.ts
-function xe(e) {
+function be(e) {
 	try {
 		return e();
 	} catch {
@@ -389,45 +389,45 @@ function xe(e) {
 }
 Promise.resolve();
 // src/lib/meeting/look.ts
-var Se = {
+var xe = {
 	layout: "auto",
 	self: "auto",
 	corner: 2
-}, Ce = "sotto.";
-function we(e) {
-	return xe(() => localStorage.getItem(Ce + e)) ?? null;
+}, Se = "sotto.";
+function Ce(e) {
+	return be(() => localStorage.getItem(Se + e)) ?? null;
 }
-function Te(e, t) {
-	xe(() => t === "" ? localStorage.removeItem(Ce + e) : localStorage.setItem(Ce + e, t));
+function we(e, t) {
+	be(() => t === "" ? localStorage.removeItem(Se + e) : localStorage.setItem(Se + e, t));
 }
-function Ee(e) {
-	return xe(() => sessionStorage.getItem(Ce + e)) ?? "";
+function Te(e) {
+	return be(() => sessionStorage.getItem(Se + e)) ?? "";
 }
-function De(e, t) {
-	xe(() => t === "" ? sessionStorage.removeItem(Ce + e) : sessionStorage.setItem(Ce + e, t));
+function Ee(e, t) {
+	be(() => t === "" ? sessionStorage.removeItem(Se + e) : sessionStorage.setItem(Se + e, t));
 }
-var Oe = /* @__PURE__ */ new Map();
-function ke(e) {
-	return Oe.get(e) ?? we(e) ?? "";
+var De = /* @__PURE__ */ new Map();
+function Oe(e) {
+	return De.get(e) ?? Ce(e) ?? "";
 }
-function Ae(e, t) {
-	Te(e, t), (we(e) ?? "") === t ? Oe.delete(e) : Oe.set(e, t);
+function ke(e, t) {
+	we(e, t), (Ce(e) ?? "") === t ? De.delete(e) : De.set(e, t);
 }
 // src/lib/meeting/entry.ts
-function je(e) {
+function Ae(e) {
 	let t = new URL("/ws", e);
 	return t.protocol = t.protocol.replace("http", "ws"), t.href;
 }
 // src/lib/trace.ts
-var Me = 400, Ne = [];
-function E(e, t) {
-	Ne.push(`${(performance.now() / 1e3).toFixed(3)} ${e}${t === void 0 ? "" : " " + String(t)}`), Ne.length > Me && Ne.splice(0, Ne.length - Me);
+var je = 400, Me = [];
+function D(e, t) {
+	Me.push(`${(performance.now() / 1e3).toFixed(3)} ${e}${t === void 0 ? "" : " " + String(t)}`), Me.length > je && Me.splice(0, Me.length - je);
 }
 // src/lib/meeting/interruption.ts
-var Pe = 3e3, Fe = 1e3;
-function Ie(e, t, n) {
+var Ne = 3e3, Pe = 1e3;
+function Fe(e, t, n) {
 	let [r, i] = [-Infinity, Infinity], a, o = () => {
-		clearTimeout(a), document.hidden ? i = Date.now() : r > i - Pe && matchMedia("(pointer: coarse)").matches && (a = setTimeout(() => e.muted && n(), Fe));
+		clearTimeout(a), document.hidden ? i = Date.now() : r > i - Ne && matchMedia("(pointer: coarse)").matches && (a = setTimeout(() => e.muted && n(), Pe));
 	};
 	return e.onmute = e.onunmute = () => {
 		r = e.muted ? Date.now() : -Infinity, t();
@@ -436,12 +436,12 @@ function Ie(e, t, n) {
 	};
 }
 // src/lib/meeting/media.ts
-var Le = class extends Error {
+var Ie = class extends Error {
 	problem;
 	constructor(e, t) {
 		super(String(t)), this.name = "MediaFailure", this.problem = e;
 	}
-}, Re = /* @__PURE__ */ new WeakSet(), ze = class {
+}, Le = /* @__PURE__ */ new WeakSet(), Re = class {
 	unwatch = /* @__PURE__ */ new Map();
 	opened = /* @__PURE__ */ new Map();
 	opening = /* @__PURE__ */ new Map();
@@ -467,18 +467,18 @@ var Le = class extends Error {
 		return this.opened.get("camera")?.device.getSettings().facingMode === "environment";
 	}
 	async findOtherCamera() {
-		let e = (await qe()).filter((e) => e.kind === "videoinput"), t = e.findIndex((e) => e.deviceId === this.device("camera")), n = this.usesRearCamera() ? "user" : "environment", r = e.find((e) => e.getCapabilities?.().facingMode?.includes(n)) ?? e[(t + 1) % e.length];
+		let e = (await Ke()).filter((e) => e.kind === "videoinput"), t = e.findIndex((e) => e.deviceId === this.device("camera")), n = this.usesRearCamera() ? "user" : "environment", r = e.find((e) => e.getCapabilities?.().facingMode?.includes(n)) ?? e[(t + 1) % e.length];
 		return r && r !== e[t] ? r.deviceId : "";
 	}
 	async open(e, t = !1) {
 		let n = this.begin(e), { device: r, problem: i } = await this.acquireDevice(e, t, n);
-		e === "camera" && await Je(r);
+		e === "camera" && await qe(r);
 		let a = await this.applyEffects(e, r, n);
-		return e === "camera" && (a.track.contentHint ||= "motion"), this.keep(e, a, n), !n.aborted && Re.has(r) && this.unwatch.set(e, Ie(r, () => this.onInterruption?.(e), () => this.onStall?.(e))), n.aborted ? "" : i;
+		return e === "camera" && (a.track.contentHint ||= "motion"), this.keep(e, a, n), !n.aborted && Le.has(r) && this.unwatch.set(e, Fe(r, () => this.onInterruption?.(e), () => this.onStall?.(e))), n.aborted ? "" : i;
 	}
 	async openScreen() {
 		let e = this.begin("screen"), t = this.nextScreen ? new MediaStream([this.nextScreen]) : await this.acquireScreen(), [n] = t.getVideoTracks(), [r] = t.getAudioTracks();
-		if (!n) throw new Le("missing", "screen");
+		if (!n) throw new Ie("missing", "screen");
 		n.contentHint ||= "detail", this.keep("screen", {
 			track: n,
 			device: n
@@ -489,7 +489,7 @@ var Le = class extends Error {
 	}
 	close(e) {
 		let t = this.opened.get(e);
-		this.opened.delete(e), this.unwatch.get(e)?.(), this.unwatch.delete(e), t && Be(t);
+		this.opened.delete(e), this.unwatch.get(e)?.(), this.unwatch.delete(e), t && ze(t);
 	}
 	giveUp(e) {
 		this.opening.get(e)?.abort();
@@ -500,7 +500,7 @@ var Le = class extends Error {
 		for (let e of [...this.opened.keys()]) this.close(e);
 	}
 	acquireScreen() {
-		return Ue(() => navigator.mediaDevices.getDisplayMedia({
+		return He(() => navigator.mediaDevices.getDisplayMedia({
 			video: { frameRate: {
 				ideal: 15,
 				max: 30
@@ -510,7 +510,7 @@ var Le = class extends Error {
 	}
 	async applyEffects(e, t, n) {
 		let { effects: r } = this;
-		return e === "camera" && r && Ve() ? this.awaitEffect(t, n, () => r.hideBackground(t, n)) : {
+		return e === "camera" && r && Be() ? this.awaitEffect(t, n, () => r.hideBackground(t, n)) : {
 			track: t,
 			device: t,
 			...e === "microphone" && await r?.processMicrophone(t, n)
@@ -518,11 +518,11 @@ var Le = class extends Error {
 	}
 	async acquireDevice(e, t, n) {
 		let r = this.device(e);
-		(t && r === ke(e) || this.isInterrupted(e)) && this.close(e);
+		(t && r === Oe(e) || this.isInterrupted(e)) && this.close(e);
 		let i;
 		for (let t of /* @__PURE__ */ new Set([
-			ke(e),
-			r || ke(e),
+			Oe(e),
+			r || Oe(e),
 			""
 		])) try {
 			return {
@@ -530,17 +530,17 @@ var Le = class extends Error {
 				problem: i?.problem ?? ""
 			};
 		} catch (e) {
-			if (!(e instanceof Le) || n.aborted || e.problem !== "missing" && e.problem !== "busy" && (!r || t === r)) throw e;
+			if (!(e instanceof Ie) || n.aborted || e.problem !== "missing" && e.problem !== "busy" && (!r || t === r)) throw e;
 			i?.problem !== "busy" && (i = e);
 		}
 		throw i;
 	}
 	async requestOrSwapDevice(e, t, n) {
 		try {
-			return await He(e, t);
+			return await Ve(e, t);
 		} catch (r) {
-			if (!(r instanceof Le) || r.problem !== "busy" || !this.opened.has(e) || n.aborted) throw r;
-			return this.close(e), He(e, t);
+			if (!(r instanceof Ie) || r.problem !== "busy" || !this.opened.has(e) || n.aborted) throw r;
+			return this.close(e), Ve(e, t);
 		}
 	}
 	begin(e) {
@@ -548,10 +548,10 @@ var Le = class extends Error {
 		return this.opening.set(e, t), t.signal;
 	}
 	keep(e, t, n) {
-		if (this.opening.delete(e), this.close(e), n.aborted) return Be(t);
+		if (this.opening.delete(e), this.close(e), n.aborted) return ze(t);
 		this.opened.set(e, t);
 		let { width: r, height: i } = t.device.getSettings();
-		E("opened", `${e} ${r ?? ""}x${i ?? ""}`), t.track.onended = () => {
+		D("opened", `${e} ${r ?? ""}x${i ?? ""}`), t.track.onended = () => {
 			this.opened.get(e) === t && (this.close(e), this.opening.has(e) || this.ended(e));
 		};
 	}
@@ -570,17 +570,17 @@ var Le = class extends Error {
 		try {
 			return await Promise.race([i, a]);
 		} catch (t) {
-			throw e.stop(), new Le("blur", t);
+			throw e.stop(), new Ie("blur", t);
 		}
 	}
 };
-function Be({ track: e, device: t, stop: n }) {
+function ze({ track: e, device: t, stop: n }) {
 	e.onended = null, n?.(), t.stop();
 }
-function Ve() {
-	return ke("blur") === "on";
+function Be() {
+	return Oe("blur") === "on";
 }
-async function He(e, t) {
+async function Ve(e, t) {
 	let n = t ? { deviceId: { exact: t } } : {}, r = e === "microphone" ? { audio: {
 		...n,
 		echoCancellation: !0,
@@ -591,26 +591,26 @@ async function He(e, t) {
 		width: { ideal: 1280 },
 		height: { ideal: 720 },
 		frameRate: { ideal: 30 }
-	} }, [i] = (await Ue(() => navigator.mediaDevices.getUserMedia(r))).getTracks();
-	if (!i) throw new Le("missing", e);
-	return Re.add(i), i;
+	} }, [i] = (await He(() => navigator.mediaDevices.getUserMedia(r))).getTracks();
+	if (!i) throw new Ie("missing", e);
+	return Le.add(i), i;
 }
-async function Ue(e) {
-	if (!window.isSecureContext || !navigator.mediaDevices) throw new Le("insecure", "no secure context");
+async function He(e) {
+	if (!window.isSecureContext || !navigator.mediaDevices) throw new Ie("insecure", "no secure context");
 	try {
 		return await e();
 	} catch (e) {
 		let t = e?.name ?? "";
-		throw E("capture refused", t), t === "NotAllowedError" && /system/i.test(String(e)) ? new Le("system", e) : t === "NotAllowedError" || t === "SecurityError" ? new Le("denied", e) : t === "NotFoundError" || t === "OverconstrainedError" ? new Le("missing", e) : new Le("busy", e);
+		throw D("capture refused", t), t === "NotAllowedError" && /system/i.test(String(e)) ? new Ie("system", e) : t === "NotAllowedError" || t === "SecurityError" ? new Ie("denied", e) : t === "NotFoundError" || t === "OverconstrainedError" ? new Ie("missing", e) : new Ie("busy", e);
 	}
 }
-function We() {
+function Ue() {
 	return "userAgentData" in navigator || /Chrom/.test(navigator.userAgent) ? "chromium" : /Firefox/.test(navigator.userAgent) ? "firefox" : "safari";
 }
-function Ge() {
+function We() {
 	return "setSinkId" in HTMLMediaElement.prototype;
 }
-async function Ke() {
+async function Ge() {
 	let e = {
 		microphone: [],
 		camera: [],
@@ -620,16 +620,16 @@ async function Ke() {
 		videoinput: e.camera,
 		audiooutput: e.speaker
 	};
-	for (let e of await qe()) t[e.kind].push({
+	for (let e of await Ke()) t[e.kind].push({
 		id: e.deviceId,
 		label: e.label
 	});
 	return e;
 }
-async function qe() {
+async function Ke() {
 	return (await navigator.mediaDevices?.enumerateDevices().catch(() => []) ?? []).filter((e) => e.deviceId);
 }
-async function Je(e) {
+async function qe(e) {
 	let { width: t = 0, height: n = 0, resizeMode: r } = e.getSettings();
 	if (r !== "crop-and-scale" || n > t) return;
 	let { width: i, height: a } = e.getCapabilities();
@@ -639,10 +639,10 @@ async function Je(e) {
 		width: { ideal: 720 },
 		height: { ideal: 1280 }
 	};
-	await e.applyConstraints(o).catch((e) => E("camera stays cropped", String(e)));
+	await e.applyConstraints(o).catch((e) => D("camera stays cropped", String(e)));
 }
 // src/lib/meeting/permissions.ts
-var Ye = {
+var Je = {
 	publish: [
 		"microphone",
 		"camera",
@@ -654,11 +654,11 @@ var Ye = {
 	readChat: !0,
 	data: !0
 };
-function Xe(e) {
+function Ye(e) {
 	try {
 		let t = atob((e.split(".")[1] ?? "").replace(/-/g, "+").replace(/_/g, "/")), { iss: n, room: r, name: i, permissions: a } = JSON.parse(new TextDecoder().decode(Uint8Array.from(t, (e) => e.charCodeAt(0))));
 		if (typeof n != "string" || !n.startsWith("ak_") || typeof r != "string") return null;
-		let o = a ?? Ye;
+		let o = a ?? Je;
 		return {
 			room: r,
 			name: typeof i == "string" ? i : "",
@@ -672,13 +672,13 @@ function Xe(e) {
 		return null;
 	}
 }
-function Ze({ application: e }, t) {
+function Xe({ application: e }, t) {
 	if (!e) return !0;
 	let { permissions: n } = e;
 	return !!(t === "subscribe" || t === "chat" || t === "readChat" ? n[t] : n.publish?.includes(t));
 }
 // src/lib/meeting/screencodec.ts
-var Qe = 4, $e = () => Ee("av1Test") === "passed", et = () => $e() && navigator.hardwareConcurrency >= Qe, tt = ({ people: e, recording: t }) => !t.active && e.every((e) => e.decodesAv1), nt = 5e3, rt = class {
+var Ze = 4, Qe = () => Te("av1Test") === "passed", $e = () => Qe() && navigator.hardwareConcurrency >= Ze, et = ({ people: e, recording: t }) => !t.active && e.every((e) => e.decodesAv1), tt = 5e3, nt = class {
 	store;
 	media;
 	failed;
@@ -696,7 +696,7 @@ var Qe = 4, $e = () => Ee("av1Test") === "passed", et = () => $e() && navigator.
 	chains = /* @__PURE__ */ new Map();
 	constructor(e, t, n) {
 		this.store = e, this.media = t, this.codec = n.codec, this.scalability = n.scalability, this.failed = n.failed, this.fellBack = n.fellBack, this.refused = n.refused, t.onInterruption = (e) => void this.after(e, () => this.reportInterruption(e)), t.onStall = (t) => void (e.get().own[t].on && this.set(t, !0)), e.subscribe((e) => {
-			this.sharesAV1 && !tt(e) && (this.sharesAV1 = !1, this.after("screen", () => this.republish("screen")));
+			this.sharesAV1 && !et(e) && (this.sharesAV1 = !1, this.after("screen", () => this.republish("screen")));
 		});
 	}
 	async publications() {
@@ -708,10 +708,10 @@ var Qe = 4, $e = () => Ee("av1Test") === "passed", et = () => $e() && navigator.
 			...this.video("camera"),
 			muted: !e.camera.on
 		}];
-		return this.media.track("screen") && t.push(this.video("screen")), this.media.track("screen-audio") && t.push({ source: "screen-audio" }), t.filter(({ source: e }) => Ze(this.store.get(), e));
+		return this.media.track("screen") && t.push(this.video("screen")), this.media.track("screen-audio") && t.push({ source: "screen-audio" }), t.filter(({ source: e }) => Xe(this.store.get(), e));
 	}
 	applyToken(e) {
-		let t = Xe(e);
+		let t = Ye(e);
 		(t || this.store.get().application) && this.store.dispatch({
 			type: "application",
 			claims: t
@@ -720,7 +720,7 @@ var Qe = 4, $e = () => Ee("av1Test") === "passed", et = () => $e() && navigator.
 			"microphone",
 			"camera",
 			"screen"
-		]) Ze(this.store.get(), e) || (this.set(e, !1), this.after(e, async () => this.media.close(e)));
+		]) Xe(this.store.get(), e) || (this.set(e, !1), this.after(e, async () => this.media.close(e)));
 	}
 	attach(e, t, n) {
 		this.session = e, this.ids.clear(), this.told.clear();
@@ -756,15 +756,15 @@ var Qe = 4, $e = () => Ee("av1Test") === "passed", et = () => $e() && navigator.
 		}]));
 	}
 	set(e, t) {
-		return t && !Ze(this.store.get(), e) ? Promise.resolve() : (this.own(e, t ? {
+		return t && !Xe(this.store.get(), e) ? Promise.resolve() : (this.own(e, t ? {
 			on: t,
 			problem: ""
 		} : { on: t }), this.obey(e), e === "camera" && !t && this.media.giveUp(e), t && e !== "screen" && this.media.isInterrupted(e) && this.reopen(e), this.settle(e));
 	}
 	async selectDevice(e, t) {
-		let n = ke(e);
-		Ae(e, t), await this.reopen(e, { revert: () => {
-			ke(e) === t && Ae(e, n);
+		let n = Oe(e);
+		ke(e, t), await this.reopen(e, { revert: () => {
+			Oe(e) === t && ke(e, n);
 		} });
 	}
 	reopen(e, t) {
@@ -778,7 +778,7 @@ var Qe = 4, $e = () => Ee("av1Test") === "passed", et = () => $e() && navigator.
 			this.ids.delete(e), t && this.session?.unpublish([t]).catch(() => void 0);
 			return;
 		}
-		let t = e === "microphone" && this.store.get().own.microphone.on && performance.now() - this.microphoneReplacedAt > nt;
+		let t = e === "microphone" && this.store.get().own.microphone.on && performance.now() - this.microphoneReplacedAt > tt;
 		t && (this.microphoneReplacedAt = performance.now()), await this.set(e, t);
 	}
 	stopUnencryptable(e) {
@@ -819,15 +819,15 @@ var Qe = 4, $e = () => Ee("av1Test") === "passed", et = () => $e() && navigator.
 	}
 	async startScreen() {
 		if (!this.media.track("screen") && !await this.open("screen") || !this.session || this.ids.has("screen")) return;
-		this.sharesAV1 = !this.codec && et() && tt(this.store.get());
+		this.sharesAV1 = !this.codec && $e() && et(this.store.get());
 		let e = [this.video("screen")];
-		this.media.track("screen-audio") && Ze(this.store.get(), "screen-audio") && e.push({ source: "screen-audio" }), await this.publish(e), this.ids.has("screen") || (this.own("screen", { on: !1 }), await this.stopScreen());
+		this.media.track("screen-audio") && Xe(this.store.get(), "screen-audio") && e.push({ source: "screen-audio" }), await this.publish(e), this.ids.has("screen") || (this.own("screen", { on: !1 }), await this.stopScreen());
 	}
 	async stopScreen() {
 		this.media.close("screen"), this.media.close("screen-audio");
 		let e = ["screen", "screen-audio"], t = e.flatMap((e) => this.ids.get(e) ?? []);
 		for (let t of e) this.ids.delete(t);
-		this.own("screen", { track: "" }), t.length > 0 && await this.session?.unpublish(t).catch((e) => E("unpublish", u(e).code));
+		this.own("screen", { track: "" }), t.length > 0 && await this.session?.unpublish(t).catch((e) => D("unpublish", u(e).code));
 	}
 	async tell(e, t) {
 		let n = this.session;
@@ -868,7 +868,7 @@ var Qe = 4, $e = () => Ee("av1Test") === "passed", et = () => $e() && navigator.
 			}
 			return this.own(e, { busy: !1 }), this.obey(e), this.media.track(e) !== null;
 		} catch (t) {
-			let n = t instanceof Le ? t.problem : "busy";
+			let n = t instanceof Ie ? t.problem : "busy";
 			return this.own(e, {
 				busy: !1,
 				on: !1,
@@ -891,34 +891,34 @@ var Qe = 4, $e = () => Ee("av1Test") === "passed", et = () => $e() && navigator.
 		});
 	}
 	after(e, t) {
-		let { closings: n } = this.media, r = (this.chains.get(e) ?? Promise.resolve()).then(() => n === this.media.closings ? t() : void 0).catch((t) => E(e, String(t)));
+		let { closings: n } = this.media, r = (this.chains.get(e) ?? Promise.resolve()).then(() => n === this.media.closings ? t() : void 0).catch((t) => D(e, String(t)));
 		return this.chains.set(e, r), r;
 	}
-}, it = /* @__PURE__ */ new WeakMap(), at = {
+}, rt = /* @__PURE__ */ new WeakMap(), it = {
 	width: 1280,
 	height: 720
-}, ot = [
+}, at = [
 	[518400, 3],
 	[129600, 2],
 	[0, 1]
 ];
-function st(e) {
+function ot(e) {
 	return e <= 150 ? 8e4 : e <= 200 ? 13e4 : e <= 300 ? 35e4 : e <= 400 ? 5e5 : e <= 600 ? 1e6 : e <= 800 ? 17e5 : 25e5;
 }
-function ct(e, t, n, r = t, i = Infinity) {
-	if (e === "screen") return lt(t, r, i);
-	let { width: a, height: o } = n.width > 0 && n.height > 0 ? n : at, s = Math.min(t, ot.find(([e]) => a * o >= e)[1]), c = Math.min(a, o);
+function st(e, t, n, r = t, i = Infinity) {
+	if (e === "screen") return ct(t, r, i);
+	let { width: a, height: o } = n.width > 0 && n.height > 0 ? n : it, s = Math.min(t, at.find(([e]) => a * o >= e)[1]), c = Math.min(a, o);
 	return Array.from({ length: t }, (e, t) => {
 		let n = 2 ** Math.max(0, s - 1 - t);
 		return {
 			active: t < Math.min(s, Math.max(r, 1)),
 			scaleResolutionDownBy: n,
-			maxBitrate: Math.min(st(c / n), i),
+			maxBitrate: Math.min(ot(c / n), i),
 			...t > 0 && { scalabilityMode: "L1T1" }
 		};
 	});
 }
-function lt(e, t, n) {
+function ct(e, t, n) {
 	let r = {
 		active: !0,
 		scaleResolutionDownBy: 1,
@@ -937,7 +937,7 @@ function lt(e, t, n) {
 		}
 	}));
 }
-function ut(e, { rid: t, scaleResolutionDownBy: n = 1 }) {
+function lt(e, { rid: t, scaleResolutionDownBy: n = 1 }) {
 	let { frameWidth: r, frameHeight: i, qualityLimitationReason: a } = [...e].find((e) => e.type === "outbound-rtp" && e.rid === t) ?? {};
 	return a === "cpu" && r && i ? {
 		width: r * n,
@@ -945,54 +945,54 @@ function ut(e, { rid: t, scaleResolutionDownBy: n = 1 }) {
 	} : void 0;
 }
 // src/lib/meeting/roomsystems.ts
-var dt = [{
+var ut = [{
 	width: 1920,
 	height: 1080
 }, {
 	width: 1280,
 	height: 720
-}], ft = 3e5, pt = .75, mt = 1e4;
-function ht(e, t) {
+}], dt = 3e5, ft = .75, pt = 1e4;
+function mt(e, t) {
 	let n = e.flatMap(({ video: e }) => Array.isArray(e?.codecs) ? [{
 		maxPixels: 0,
 		maxBitrate: 0,
 		...e,
 		codecs: e.codecs
-	}] : []), r = (e) => n.filter((t) => t.codecs.includes(e)).length, i = ["vp8", "h264"].filter((e) => t.includes(e)), a = Math.max(1, ...i.map(r)), o = i.filter((e) => r(e) === a), s = n.filter((e) => e.maxBitrate >= ft && dt.some((t) => t.width * t.height <= e.maxPixels)), c = dt.find(({ width: e, height: t }) => s.every((n) => e * t <= n.maxPixels));
+	}] : []), r = (e) => n.filter((t) => t.codecs.includes(e)).length, i = ["vp8", "h264"].filter((e) => t.includes(e)), a = Math.max(1, ...i.map(r)), o = i.filter((e) => r(e) === a), s = n.filter((e) => e.maxBitrate >= dt && ut.some((t) => t.width * t.height <= e.maxPixels)), c = ut.find(({ width: e, height: t }) => s.every((n) => e * t <= n.maxPixels));
 	return !c || s.length === 0 || o.length === 0 ? { codecs: o } : {
 		codecs: o,
 		screen: {
 			...c,
-			bitrate: Math.round(pt * Math.min(...s.map((e) => e.maxBitrate)))
+			bitrate: Math.round(ft * Math.min(...s.map((e) => e.maxBitrate)))
 		}
 	};
 }
-function gt() {
+function ht() {
 	return RTCRtpSender.getCapabilities("video")?.codecs.map(({ mimeType: e }) => e.toLowerCase().replace("video/", "")) ?? [];
 }
-async function _t(e, t) {
-	it.set(e, t?.bitrate ?? Infinity);
+async function gt(e, t) {
+	rt.set(e, t?.bitrate ?? Infinity);
 	let n = {
 		...e.getConstraints(),
 		width: t ? { max: t.width } : {},
 		height: t ? { max: t.height } : {}
 	};
-	await e.applyConstraints(n).catch((e) => E("screen limit refused", String(e)));
+	await e.applyConstraints(n).catch((e) => D("screen limit refused", String(e)));
 }
-function vt(e, t) {
+function _t(e, t) {
 	let n, r = "", i, a = ({ codecs: e, screen: n }) => {
 		let r = t.trackFor("screen");
-		r && _t(r, n), t.restrictCodec(e);
+		r && gt(r, n), t.restrictCodec(e);
 	}, o = (e) => {
 		if (e.people === n) return;
 		n = e.people;
-		let o = n.some((e) => e.video?.codecs) && ht(n, gt()), s = o ? JSON.stringify([o, t.trackFor("screen")?.id]) : "";
-		s !== r && (r = s, clearTimeout(i), o ? a(o) : i = setTimeout(() => a({ codecs: [] }), mt));
+		let o = n.some((e) => e.video?.codecs) && mt(n, ht()), s = o ? JSON.stringify([o, t.trackFor("screen")?.id]) : "";
+		s !== r && (r = s, clearTimeout(i), o ? a(o) : i = setTimeout(() => a({ codecs: [] }), pt));
 	};
 	e.subscribe(o), o(e.get());
 }
 // src/lib/e2ee/connectors.ts
-var yt = 3e4, bt = 12e4, xt = class {
+var vt = 3e4, yt = 12e4, bt = class {
 	self;
 	kind;
 	requestedUntil = -Infinity;
@@ -1003,22 +1003,22 @@ var yt = 3e4, bt = 12e4, xt = class {
 	get isClaimed() {
 		return this.admitted !== null;
 	}
-	grant(e, t = yt) {
+	grant(e, t = vt) {
 		this.requestedUntil = e + t;
 	}
 	cancel() {
 		this.requestedUntil = -Infinity;
 	}
 	noteLeft(e, t = !1) {
-		this.admitted?.participant === e && (this.admitted = null, t && this.grant(performance.now(), bt));
+		this.admitted?.participant === e && (this.admitted = null, t && this.grant(performance.now(), yt));
 	}
 	admit(e, t) {
 		return e.connector?.admittedBy !== this.self || e.connector.kind !== this.kind ? !1 : this.admitted?.participant === e.participant ? this.admitted.connector?.key === e.connector.key : t > this.requestedUntil ? !1 : (this.cancel(), this.admitted = e, !0);
 	}
-}, St = {
+}, xt = {
 	admit: 6e4,
 	dial: 18e4
-}, Ct = class {
+}, St = class {
 	self;
 	consents = /* @__PURE__ */ new Map();
 	resumableUntil = /* @__PURE__ */ new Map();
@@ -1027,7 +1027,7 @@ var yt = 3e4, bt = 12e4, xt = class {
 	}
 	grant(e, t, n, r = "telephone") {
 		if (this.consents.has(e)) return;
-		let i = new xt(this.self, r);
+		let i = new bt(this.self, r);
 		i.grant(t, n), this.consents.set(e, i);
 	}
 	cancel(e) {
@@ -1037,7 +1037,7 @@ var yt = 3e4, bt = 12e4, xt = class {
 		for (let t of this.consents.values()) t.noteLeft(e);
 	}
 	noteEpoch(e, t) {
-		for (let [e, n] of this.resumableUntil) this.resumableUntil.set(e, Math.min(n, t + St.admit));
+		for (let [e, n] of this.resumableUntil) this.resumableUntil.set(e, Math.min(n, t + xt.admit));
 		for (let { connector: t } of e) t?.kind === "telephone" && t.admittedBy === this.self && this.resumableUntil.set(t.key, Infinity);
 	}
 	admit(e, t) {
@@ -1046,21 +1046,21 @@ var yt = 3e4, bt = 12e4, xt = class {
 	}
 };
 // src/lib/meeting/admissions.ts
-function wt(e, t) {
-	return e.type === "dial" ? [[[e.call, "telephone"]], St.dial] : e.type === "captioner.start" ? [[[e.admission, "captions"]], St.admit] : e.type !== "admit" || !e.connectors || e.refuse ? [[], 0] : [t.filter((t) => (t.telephone || t.connector) && e.knocks?.includes(t.knock)).map((e) => [e.knock, e.telephone ? "telephone" : "streaming"]), St.admit];
+function Ct(e, t) {
+	return e.type === "dial" ? [[[e.call, "telephone"]], xt.dial] : e.type === "captioner.start" ? [[[e.admission, "captions"]], xt.admit] : e.type !== "admit" || !e.connectors || e.refuse ? [[], 0] : [t.filter((t) => (t.telephone || t.connector) && e.knocks?.includes(t.knock)).map((e) => [e.knock, e.telephone ? "telephone" : "streaming"]), xt.admit];
 }
 // src/lib/meeting/archive.ts
-var Tt = (e) => e.encryption.pin !== "zero-trust" && !e.breakout && e.people.some((e) => e.archivesSince), Et = v("sotto1"), Dt = {
+var wt = (e) => e.encryption.pin !== "zero-trust" && !e.breakout && e.people.some((e) => e.archivesSince), Tt = v("sotto1"), Et = {
 	"": 0,
 	required: 1,
 	"zero-trust": 3
-}, Ot = 4096, kt = 64, At = 320, jt = ["viewers"];
-function Mt({ room: e, pin: t, epochOffset: n }) {
-	return y(Et, b(Dt[t], 1), b(n, 4), crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(16)), v(e));
+}, Dt = 4096, Ot = 64, kt = 320, At = ["viewers"];
+function jt({ room: e, pin: t, epochOffset: n }) {
+	return y(Tt, b(Et[t], 1), b(n, 4), crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(16)), v(e));
 }
-function Nt(e) {
-	let t = new T(e), n = t.take(Et.length), r = t.integer(1), i = Object.keys(Dt).find((e) => Dt[e] === r);
-	if (!x(n, Et) || i === void 0) throw Error("e2ee: unknown kind of group");
+function Mt(e) {
+	let t = new E(e), n = t.take(Tt.length), r = t.integer(1), i = Object.keys(Et).find((e) => Et[e] === r);
+	if (!S(n, Tt) || i === void 0) throw Error("e2ee: unknown kind of group");
 	let a = t.integer(4);
 	return t.take(16), {
 		pin: i,
@@ -1068,45 +1068,45 @@ function Nt(e) {
 		room: new TextDecoder().decode(t.take(t.left))
 	};
 }
-function Pt(e) {
+function Nt(e) {
 	let t = JSON.parse(new TextDecoder("utf-8", { fatal: !0 }).decode(e));
 	if (typeof t != "object" || !t) throw Error("e2ee: not a JSON object");
 	return t;
 }
-function Ft(e) {
+function Pt(e) {
 	return e.replace(/[^\P{Cc}\n\t]|[\u202a-\u202e\u2066-\u2069]/gu, "").replace(/(\p{M}{8})\p{M}+/gu, "$1");
 }
-var It = (e) => [...Ft(e).replace(/[\n\t]/g, " ")].slice(0, kt).join("");
-function Lt({ participant: e, name: t }, n = null) {
+var Ft = (e) => [...Pt(e).replace(/[\n\t]/g, " ")].slice(0, Ot).join("");
+function It({ participant: e, name: t }, n = null) {
 	let r = v(JSON.stringify({
 		participant: e,
 		name: t,
-		features: jt,
+		features: At,
 		...n && { identity: n }
 	}));
-	return n && r.length > Ot ? Lt({
+	return n && r.length > Dt ? It({
 		participant: e,
 		name: t
 	}) : r;
 }
-function Rt(e) {
-	if (e.length > Ot) throw Error("e2ee: the credential is too large");
-	let { participant: t, name: n } = Pt(e);
+function Lt(e) {
+	if (e.length > Dt) throw Error("e2ee: the credential is too large");
+	let { participant: t, name: n } = Nt(e);
 	if (typeof t != "string" || t === "" || typeof n != "string") throw Error("e2ee: malformed credential");
 	return {
 		participant: t,
-		name: It(n)
+		name: Ft(n)
 	};
 }
-function zt({ credential: e }, t) {
-	let { features: n } = Pt(e);
+function Rt({ credential: e }, t) {
+	let { features: n } = Nt(e);
 	return Array.isArray(n) && n.includes(t);
 }
-function Bt({ credential: e, signatureKey: t }) {
-	let n = Rt(e), { connector: r, admittedBy: i, admission: a, destination: o } = Pt(e);
+function zt({ credential: e, signatureKey: t }) {
+	let n = Lt(e), { connector: r, admittedBy: i, admission: a, destination: o } = Nt(e);
 	if (r === void 0) return n;
 	if (typeof r != "string" || r === "" || typeof i != "string" || i === "") throw Error("e2ee: malformed credential");
-	let s = (r === "telephone" || r === "captions" || r === "streaming" && o === void 0) && { admission: typeof a == "string" ? a : "" }, c = (r === "streaming" || r === "captions") && typeof o == "string" && { destination: Ft(o).slice(0, At) };
+	let s = (r === "telephone" || r === "captions" || r === "streaming" && o === void 0) && { admission: typeof a == "string" ? a : "" }, c = (r === "streaming" || r === "captions") && typeof o == "string" && { destination: Pt(o).slice(0, kt) };
 	return {
 		...n,
 		connector: {
@@ -1118,22 +1118,22 @@ function Bt({ credential: e, signatureKey: t }) {
 		}
 	};
 }
-function Vt(e) {
-	let t = new T(e);
+function Bt(e) {
+	let t = new E(e);
 	return Array.from({ length: 6 }, () => String(t.integer(5) % 1e5).padStart(5, "0")).join(" ");
 }
 // src/lib/e2ee/frames.ts
-var Ht = (e, t) => !!e && e.participant === t?.participant && e.source === t.source, Ut = (e, t) => (e - t | 0) > 0, Wt = [
+var Vt = (e, t) => !!e && e.participant === t?.participant && e.source === t.source, Ht = (e, t) => (e - t | 0) > 0, Ut = [
 	"microphone",
 	"camera",
 	"screen",
 	"screen-audio"
 ];
-function Gt(e) {
+function Wt(e) {
 	let t = { ...e };
 	return delete t.sealed, t;
 }
-var Kt = class {
+var Gt = class {
 	cipher = {
 		sealObject: () => this.maySend ? Promise.resolve("") : Promise.reject(new l("e2ee_consent")),
 		openObject: async () => null,
@@ -1152,7 +1152,7 @@ var Kt = class {
 		this.consent.onChange(() => {
 			if (n !== this.maySend) {
 				n = this.maySend;
-				for (let e of Wt) t(e).catch((t) => E(e, String(t)));
+				for (let e of Ut) t(e).catch((t) => D(e, String(t)));
 			}
 		}), this.consent.requirePlaintext([e]), this.consent.require("uncertified", []);
 	}
@@ -1167,22 +1167,22 @@ var Kt = class {
 		let n = await this.send(e, t);
 		return e === "history" ? {
 			...n,
-			lines: n.lines.map(Gt)
+			lines: n.lines.map(Wt)
 		} : n;
 	}
 	receive(e, t) {
-		t(e.type === "chat" || e.type === "chatEdited" || e.type === "caption" ? Gt(e) : e);
+		t(e.type === "chat" || e.type === "chatEdited" || e.type === "caption" ? Wt(e) : e);
 	}
-}, qt = {
+}, Kt = {
 	pending: [],
 	declined: !1,
 	confirming: "",
 	adding: null
-}, Jt = 3e4, Yt = {
+}, qt = 3e4, Jt = {
 	topic: "plaintext",
 	id: "",
 	name: ""
-}, Xt = ({ topic: e, id: t }) => `${e} ${t}`, Zt = class {
+}, Yt = ({ topic: e, id: t }) => `${e} ${t}`, Xt = class {
 	store;
 	asksUser;
 	reasons = [];
@@ -1199,7 +1199,7 @@ var Kt = class {
 		return this.listPending().length > 0;
 	}
 	get allowsPlaintext() {
-		return this.agreed.has(Xt(Yt)) && !this.holds;
+		return this.agreed.has(Yt(Jt)) && !this.holds;
 	}
 	onChange(e) {
 		this.listener = e;
@@ -1208,9 +1208,9 @@ var Kt = class {
 		this.replaceReasons(e, t), this.publish();
 	}
 	requirePlaintext(e) {
-		this.replaceReasons("plaintext", e ? [Yt] : []);
+		this.replaceReasons("plaintext", e ? [Jt] : []);
 		let t = e?.filter((e) => performance.now() < (this.expected.get(e) ?? 0)) ?? [];
-		e && (this.agreedAtJoin || t.length > 0) && this.agreed.add(Xt(Yt));
+		e && (this.agreedAtJoin || t.length > 0) && this.agreed.add(Yt(Jt));
 		for (let e of t) this.expected.delete(e);
 		this.agreedAtJoin = !1, this.publish();
 	}
@@ -1218,12 +1218,12 @@ var Kt = class {
 		this.agreedAtJoin = e;
 	}
 	agree(e) {
-		let { adding: t } = this.store.get().consent, n = new Set([...this.reasons, ...t ? [t] : []].map(Xt));
-		for (let t of e.map(Xt)) n.has(t) && this.agreed.add(t);
+		let { adding: t } = this.store.get().consent, n = new Set([...this.reasons, ...t ? [t] : []].map(Yt));
+		for (let t of e.map(Yt)) n.has(t) && this.agreed.add(t);
 		t && this.hasAgreed(t) && this.endAsking(), this.publish();
 	}
 	hasAgreed(e) {
-		return !this.asksUser || this.agreed.has(Xt(e));
+		return !this.asksUser || this.agreed.has(Yt(e));
 	}
 	askToAdd(e, t) {
 		this.onDecline = t, this.store.get().consent.adding || this.store.dispatch({
@@ -1246,14 +1246,14 @@ var Kt = class {
 			set: { declined: e && this.holds }
 		});
 	}
-	expectFallback(e, t = Jt) {
+	expectFallback(e, t = qt) {
 		this.expected.set(e, performance.now() + t);
 	}
 	cancelFallback(e) {
 		this.expected.delete(e);
 	}
-	async confirmFallback(e, t = Jt, n = "") {
-		return this.answerConfirmation(!1), !this.asksUser || this.agreed.has(Xt(Yt)) ? !0 : (this.store.dispatch({
+	async confirmFallback(e, t = qt, n = "") {
+		return this.answerConfirmation(!1), !this.asksUser || this.agreed.has(Yt(Jt)) ? !0 : (this.store.dispatch({
 			type: "consent",
 			set: {
 				confirming: e,
@@ -1261,7 +1261,7 @@ var Kt = class {
 			}
 		}), await new Promise((e) => {
 			this.answer = e;
-		}) ? (this.agree([Yt]), this.expectFallback(e, t), !0) : !1);
+		}) ? (this.agree([Jt]), this.expectFallback(e, t), !0) : !1);
 	}
 	answerConfirmation(e) {
 		this.answer && (this.answer(e), this.answer = null, this.store.dispatch({
@@ -1278,14 +1278,14 @@ var Kt = class {
 			id: t,
 			name: n
 		}))];
-		let n = new Set(this.reasons.map(Xt));
-		if (n.has(Xt(Yt)) || this.agreed.delete(Xt(Yt)), !this.asksUser) for (let e of n) this.agreed.add(e);
+		let n = new Set(this.reasons.map(Yt));
+		if (n.has(Yt(Jt)) || this.agreed.delete(Yt(Jt)), !this.asksUser) for (let e of n) this.agreed.add(e);
 	}
 	listPending() {
-		return this.reasons.filter((e) => !this.agreed.has(Xt(e)));
+		return this.reasons.filter((e) => !this.agreed.has(Yt(e)));
 	}
 	publish() {
-		let { consent: e } = this.store.get(), t = new Set(e.pending.map(Xt)), n = this.listPending(), r = n.some((e) => !t.has(Xt(e)));
+		let { consent: e } = this.store.get(), t = new Set(e.pending.map(Yt)), n = this.listPending(), r = n.some((e) => !t.has(Yt(e)));
 		(r || n.length !== t.size) && this.store.dispatch({
 			type: "consent",
 			set: {
@@ -1294,31 +1294,31 @@ var Kt = class {
 			}
 		}), this.listener();
 	}
-}, Qt = ({ state: e }) => e === "dialing" || e === "ringing";
-function $t(e, t, n) {
-	return [...e.filter((e) => Qt(e) || e.number !== n), {
+}, Zt = ({ state: e }) => e === "dialing" || e === "ringing";
+function Qt(e, t, n) {
+	return [...e.filter((e) => Zt(e) || e.number !== n), {
 		call: t,
 		number: n,
 		state: "dialing"
 	}];
 }
-function en(e, { call: t, state: n, cause: r = "" }) {
-	return e.flatMap((e) => e.call !== t || !Qt(e) ? [e] : n === "answered" || n === "canceled" ? [] : [{
+function $t(e, { call: t, state: n, cause: r = "" }) {
+	return e.flatMap((e) => e.call !== t || !Zt(e) ? [e] : n === "answered" || n === "canceled" ? [] : [{
 		...e,
 		state: n,
 		cause: r
 	}]);
 }
 // src/lib/e2ee/status.ts
-var tn = [
+var en = [
 	"",
 	"required",
 	"zero-trust"
-], nn = (e, t) => tn.indexOf(e) < tn.indexOf(t), rn = (e, t) => nn(e, t) ? t : e;
-function an({ policy: e, zeroTrust: t }) {
+], tn = (e, t) => en.indexOf(e) < en.indexOf(t), nn = (e, t) => tn(e, t) ? t : e;
+function rn({ policy: e, zeroTrust: t }) {
 	return e === "required" ? t ? "zero-trust" : "required" : "";
 }
-var on = {
+var an = {
 	mode: "starting",
 	policy: "preferred",
 	pin: "",
@@ -1332,21 +1332,21 @@ var on = {
 	alarms: [],
 	alarmCounts: {},
 	keyHolders: []
-}, sn = ({ connector: e }) => e?.admission !== void 0 && e.kind === "telephone", cn = ({ connector: e }) => e?.kind === "recorder", ln = [
+}, on = ({ connector: e }) => e?.admission !== void 0 && e.kind === "telephone", sn = ({ connector: e }) => e?.kind === "recorder", cn = [
 	"recorder",
 	"telephone",
 	"streaming",
 	"captions",
 	"viewers"
-], un = (e) => ln.find((t) => t === e) ?? "unknown", dn = ({ connector: e }) => e ? un(e.kind) : null, fn = ({ mode: e, policy: t }) => e === "encrypted" || e === "fallback" && t !== "off";
-function pn(e, t) {
+], ln = (e) => cn.find((t) => t === e) ?? "unknown", un = ({ connector: e }) => e ? ln(e.kind) : null, dn = ({ mode: e, policy: t }) => e === "encrypted" || e === "fallback" && t !== "off";
+function fn(e, t) {
 	return e?.identity?.state === "verified" ? e.identity.name : t;
 }
-function mn(e, t) {
+function pn(e, t) {
 	if ("set" in t) return {
 		...e,
 		...t.set,
-		pin: rn(e.pin, t.set.pin ?? "")
+		pin: nn(e.pin, t.set.pin ?? "")
 	};
 	if ("log" in t) return {
 		...e,
@@ -1362,7 +1362,7 @@ function mn(e, t) {
 		}
 	};
 }
-function hn(e) {
+function mn(e) {
 	return { set: e ? {
 		mode: "unsupported",
 		policy: e.policy
@@ -1373,69 +1373,69 @@ function hn(e) {
 	} };
 }
 // src/lib/meeting/rows.ts
-function gn(e) {
+function hn(e) {
 	return typeof e?.id == "string" && typeof e.name == "string" && Array.isArray(e.tracks) && e.tracks.every((e) => typeof e?.id == "string");
 }
-var _n = (e) => Array.isArray(e) ? e.filter(gn) : [], vn = (e) => e.replace(/[\p{Default_Ignorable_Code_Point}\p{Z}\p{C}\p{M}\u2800]/gu, ""), yn = (...e) => e.map(It).find((e) => vn(e) !== "")?.trim() ?? "";
-function bn(e, t, n) {
+var gn = (e) => Array.isArray(e) ? e.filter(hn) : [], _n = (e) => e.replace(/[\p{Default_Ignorable_Code_Point}\p{Z}\p{C}\p{M}\u2800]/gu, ""), vn = (...e) => e.map(Ft).find((e) => _n(e) !== "")?.trim() ?? "";
+function yn(e, t, n) {
 	let { participant: r, name: i, connector: a, presence: o } = e;
 	return {
 		id: r,
-		name: yn(pn(n ? e : void 0, t?.name ?? ""), i),
-		kind: a ? un(a.kind) : "person",
+		name: vn(fn(n ? e : void 0, t?.name ?? ""), i),
+		kind: a ? ln(a.kind) : "person",
 		presence: o,
 		keyHolder: e,
 		...t && { entry: t }
 	};
 }
-function xn(e) {
+function bn(e) {
 	let t = e.broadcast ? "viewers" : e.connector || e.telephone && "telephone";
 	return {
 		id: e.id,
-		name: yn(e.name),
-		kind: t ? un(t) : "person",
+		name: vn(e.name),
+		kind: t ? ln(t) : "person",
 		presence: "here",
 		entry: e
 	};
 }
-var Sn = /* @__PURE__ */ new WeakMap();
-function Cn({ people: e, encryption: t }) {
-	let { keyHolders: n } = t, r = fn(t), i = Sn.get(e);
+var xn = /* @__PURE__ */ new WeakMap();
+function Sn({ people: e, encryption: t }) {
+	let { keyHolders: n } = t, r = dn(t), i = xn.get(e);
 	if (i?.keyHolders === n && i.hasBadges === r) return i.rows;
-	let a = new Map(e.map((e) => [e.id, xn(e)]));
-	for (let e of n) a.set(e.participant, bn(e, a.get(e.participant)?.entry, r));
+	let a = new Map(e.map((e) => [e.id, bn(e)]));
+	for (let e of n) a.set(e.participant, yn(e, a.get(e.participant)?.entry, r));
 	let o = [...a.values()];
-	return Sn.set(e, {
+	return xn.set(e, {
 		keyHolders: n,
 		hasBadges: r,
 		rows: o
 	}), o;
 }
-var wn = ({ kind: e }) => e === "person" || e === "telephone", Tn = 4, En = {
+var Cn = ({ kind: e }) => e === "person" || e === "telephone", wn = 4, Tn = {
 	on: !1,
 	busy: !1,
 	problem: "",
 	track: ""
-}, Dn = {
+}, En = {
 	unrecorded: [],
 	recorderLost: !1,
 	recordingLacksKey: !1
-}, On = {
+}, Dn = {
 	active: !1,
 	since: 0,
 	by: ""
-}, kn = {
+}, On = {
 	lobby: !1,
 	locked: !1
-}, An = {
+}, kn = {
 	rooms: [],
 	endsAt: 0
-}, jn = {
+}, An = {
 	microphone: [],
 	camera: [],
 	speaker: []
 };
-function Mn(e, t, n = Se) {
+function jn(e, t, n = xe) {
 	return {
 		screen: "start",
 		page: "mine",
@@ -1446,7 +1446,7 @@ function Mn(e, t, n = Se) {
 		problem: "",
 		needsOwner: !1,
 		over: "left",
-		devices: jn,
+		devices: An,
 		code: "",
 		when: null,
 		scheduled: null,
@@ -1461,30 +1461,30 @@ function Mn(e, t, n = Se) {
 		slots: [],
 		speaker: "",
 		spoke: "",
-		encryption: on,
-		consent: qt,
+		encryption: an,
+		consent: Kt,
 		application: null,
-		recording: On,
-		...Dn,
+		recording: Dn,
+		...En,
 		canRecord: !1,
 		recordingSpaceLow: !1,
 		recordingBusy: !1,
-		door: kn,
+		door: On,
 		guard: null,
 		knocks: [],
 		dialIn: {},
 		calls: [],
 		own: {
-			microphone: En,
-			camera: En,
-			screen: En
+			microphone: Tn,
+			camera: Tn,
+			screen: Tn
 		},
 		link: "joining",
 		media: "connecting",
 		receivers: 0,
 		soundBlocked: !1,
 		interruptedStream: "",
-		breakouts: An,
+		breakouts: kn,
 		breakout: "",
 		reactions: [],
 		captionsIn: "",
@@ -1507,15 +1507,15 @@ function Mn(e, t, n = Se) {
 		language: t
 	};
 }
-function Nn(e, t) {
+function Mn(e, t) {
 	switch (t.type) {
 		case "start": return {
-			...Mn(e.name, e.language, e.look),
+			...jn(e.name, e.language, e.look),
 			needsOwner: e.needsOwner,
 			devices: e.devices
 		};
 		case "preview": return {
-			...Mn(e.name, e.language, e.look),
+			...jn(e.name, e.language, e.look),
 			screen: "preview",
 			room: t.room,
 			linkedRoom: t.room,
@@ -1523,10 +1523,10 @@ function Nn(e, t) {
 			devices: e.devices,
 			own: {
 				...e.own,
-				screen: En
+				screen: Tn
 			},
 			encryption: {
-				...on,
+				...an,
 				pin: t.pin ?? ""
 			}
 		};
@@ -1545,20 +1545,20 @@ function Nn(e, t) {
 		};
 		case "dialing": return {
 			...e,
-			calls: $t(e.calls, t.call, t.number)
+			calls: Qt(e.calls, t.call, t.number)
 		};
 		case "callDismissed": return {
 			...e,
 			calls: e.calls.filter((e) => e.call !== t.call)
 		};
 		case "messages": return {
-			...Mn(e.name, e.language, e.look),
+			...jn(e.name, e.language, e.look),
 			screen: "messages",
 			devices: e.devices,
 			notices: e.notices
 		};
 		case "account": return {
-			...Mn(e.name, e.language),
+			...jn(e.name, e.language),
 			screen: "account",
 			page: t.page,
 			devices: e.devices
@@ -1597,7 +1597,7 @@ function Nn(e, t) {
 			planned: t.plan
 		};
 		case "over": return {
-			...Mn(e.name, e.language, e.look),
+			...jn(e.name, e.language, e.look),
 			screen: "over",
 			over: t.over,
 			problem: t.code ?? "",
@@ -1606,11 +1606,11 @@ function Nn(e, t) {
 			devices: e.devices,
 			own: {
 				...e.own,
-				screen: En
+				screen: Tn
 			},
 			needsOwner: e.needsOwner,
 			encryption: {
-				...on,
+				...an,
 				pin: e.encryption.pin
 			}
 		};
@@ -1628,12 +1628,12 @@ function Nn(e, t) {
 				}
 			}
 		};
-		case "joined": return Ln(e, t.reply);
-		case "event": return Rn(e, t.event);
+		case "joined": return In(e, t.reply);
+		case "event": return Ln(e, t.event);
 		case "encryption": {
-			let n = mn(e.encryption, t.update);
+			let n = pn(e.encryption, t.update);
 			return n.mode === "encrypted" && e.encryption.mode !== "encrypted" ? {
-				...In(e),
+				...Fn(e),
 				encryption: n
 			} : n === e.encryption ? e : {
 				...e,
@@ -1705,7 +1705,7 @@ function Nn(e, t) {
 				...t.set
 			}
 		};
-		case "panel": return t.panel === "chat" && !Ze(e, "readChat") ? e : t.panel === "chat" ? {
+		case "panel": return t.panel === "chat" && !Xe(e, "readChat") ? e : t.panel === "chat" ? {
 			...e,
 			panel: t.panel,
 			confirming: "",
@@ -1719,7 +1719,7 @@ function Nn(e, t) {
 		};
 		case "history": return {
 			...e,
-			chat: Bn(e.chat, t.lines)
+			chat: zn(e.chat, t.lines)
 		};
 		case "edit": return {
 			...e,
@@ -1753,7 +1753,7 @@ function Nn(e, t) {
 		};
 		case "notice": return {
 			...e,
-			notices: Pn(e.notices, t.notice)
+			notices: Nn(e.notices, t.notice)
 		};
 		case "noticeGone": return {
 			...e,
@@ -1765,20 +1765,20 @@ function Nn(e, t) {
 		};
 	}
 }
-function Pn(e, t) {
+function Nn(e, t) {
 	if (e.some((e) => e.id === t.id)) return e.map((e) => e.id === t.id ? t : e);
-	let n = e.length < Tn ? void 0 : e.find((e) => e.tone !== "member") ?? (t.tone === "member" ? e[0] : void 0);
+	let n = e.length < wn ? void 0 : e.find((e) => e.tone !== "member") ?? (t.tone === "member" ? e[0] : void 0);
 	return [...e.filter((e) => e !== n), t];
 }
-var Fn = (e) => Array.isArray(e?.rooms) ? e : An;
-function In(e) {
+var Pn = (e) => Array.isArray(e?.rooms) ? e : kn;
+function Fn(e) {
 	return {
 		...e,
 		captions: e.captions.filter((e) => e.sealed),
 		notices: e.notices.filter((e) => e.tone !== "chat")
 	};
 }
-function Ln(e, t) {
+function In(e, t) {
 	let n = (e) => t.tracks.find((t) => t.source === e)?.track ?? "", r = {
 		microphone: {
 			...e.own.microphone,
@@ -1803,30 +1803,30 @@ function Ln(e, t) {
 		room: t.room,
 		me: t.participant,
 		role: t.role,
-		people: _n(t.roster),
+		people: gn(t.roster),
 		slots: [],
 		droppedSlots: [],
 		speaker: "",
 		spoke: "",
 		quality: {},
 		own: r,
-		recording: t.recording ?? On,
-		...Dn,
+		recording: t.recording ?? Dn,
+		...En,
 		canRecord: t.canRecord ?? !1,
 		recordingSpaceLow: t.recordingSpaceLow ?? !1,
 		hasWhiteboard: !!t.limits?.whiteboardBytes,
 		recordingBusy: !1,
-		door: t.door ?? kn,
+		door: t.door ?? On,
 		guard: t.guard ?? null,
 		knocks: t.knocks ?? [],
-		breakouts: Fn(t.breakouts),
+		breakouts: Pn(t.breakouts),
 		breakout: "",
 		calls: [],
 		reactions: [],
 		captions: [],
 		mine: [...e.mine, t.participant],
 		encryption: {
-			...on,
+			...an,
 			pin: e.encryption.pin,
 			log: e.encryption.log,
 			alarms: e.encryption.alarms,
@@ -1834,18 +1834,18 @@ function Ln(e, t) {
 		}
 	};
 }
-function Rn(e, t) {
+function Ln(e, t) {
 	switch (t.type) {
-		case "joined": return gn(t.participant) ? Hn({
+		case "joined": return hn(t.participant) ? Vn({
 			...e,
 			people: [...e.people.filter((e) => e.id !== t.participant.id), t.participant]
 		}, t.resumed ? void 0 : t.participant, !0) : e;
-		case "updated": return gn(t.participant) ? {
+		case "updated": return hn(t.participant) ? {
 			...e,
 			people: e.people.map((e) => e.id === t.participant.id ? t.participant : e)
 		} : e;
 		case "left": return {
-			...Hn(e, t.resuming ? void 0 : e.people.find((e) => e.id === t.participant), !1),
+			...Vn(e, t.resuming ? void 0 : e.people.find((e) => e.id === t.participant), !1),
 			people: e.people.filter((e) => e.id !== t.participant),
 			slots: e.slots.map((e) => e.participant === t.participant ? {
 				...e,
@@ -1856,20 +1856,20 @@ function Rn(e, t) {
 			spoke: e.spoke === t.participant ? "" : e.spoke,
 			confirming: e.confirming === t.participant ? "" : e.confirming
 		};
-		case "trackAdded": return typeof t.track?.id == "string" ? Un(e, t.participant, (e) => [...e.filter((e) => e.id !== t.track.id), t.track]) : e;
+		case "trackAdded": return typeof t.track?.id == "string" ? Hn(e, t.participant, (e) => [...e.filter((e) => e.id !== t.track.id), t.track]) : e;
 		case "trackRemoved": return {
-			...Un(e, t.participant, (e) => e.filter((e) => e.id !== t.track)),
+			...Hn(e, t.participant, (e) => e.filter((e) => e.id !== t.track)),
 			slots: e.slots.map((e) => e.track === t.track ? {
 				...e,
 				track: "",
 				participant: ""
 			} : e)
 		};
-		case "trackMuted": return Un(e, t.participant, (e) => e.map((e) => e.id === t.track ? {
+		case "trackMuted": return Hn(e, t.participant, (e) => e.map((e) => e.id === t.track ? {
 			...e,
 			muted: t.muted
 		} : e));
-		case "trackLive": return Un(e, t.participant, (e) => e.map((e) => e.id === t.track ? {
+		case "trackLive": return Hn(e, t.participant, (e) => e.map((e) => e.id === t.track ? {
 			...e,
 			live: !0
 		} : e));
@@ -1911,7 +1911,7 @@ function Rn(e, t) {
 		};
 		case "call": return {
 			...e,
-			calls: en(e.calls, t)
+			calls: $t(e.calls, t)
 		};
 		case "knocked": return {
 			...e,
@@ -1923,7 +1923,7 @@ function Rn(e, t) {
 		};
 		case "chat": {
 			if (e.chat.some((e) => e.id === t.id)) return e;
-			let { type: n, ...r } = t, i = Bn(e.chat, [r]);
+			let { type: n, ...r } = t, i = zn(e.chat, [r]);
 			return e.panel === "chat" || t.from === e.me ? {
 				...e,
 				chat: i
@@ -1946,7 +1946,7 @@ function Rn(e, t) {
 		case "chatDeleted": {
 			let n = e.chat[e.chat.findIndex((e) => e.id === t.id) + 1]?.id ?? "";
 			return {
-				...e.editing === t.id ? zn(e) : e,
+				...e.editing === t.id ? Rn(e) : e,
 				chat: e.chat.filter((e) => e.id !== t.id),
 				unreadFrom: e.unreadFrom === t.id ? n : e.unreadFrom
 			};
@@ -1964,12 +1964,12 @@ function Rn(e, t) {
 		}
 		case "breakouts": return {
 			...e,
-			breakouts: Fn(t.breakouts)
+			breakouts: Pn(t.breakouts)
 		};
 		case "moved": return {
-			...zn(e),
+			...Rn(e),
 			breakout: t.room,
-			people: _n(t.roster),
+			people: gn(t.roster),
 			speaker: "",
 			quality: {},
 			pinned: "",
@@ -1998,7 +1998,7 @@ function Rn(e, t) {
 		default: return e;
 	}
 }
-function zn(e) {
+function Rn(e) {
 	return e.editing ? {
 		...e,
 		editing: "",
@@ -2006,12 +2006,12 @@ function zn(e) {
 		draftStatus: ""
 	} : e;
 }
-function Bn(e, t) {
-	return [...new Map([...e, ...t].map((e) => [e.id, e])).values()].sort((e, t) => Vn(e.id) - Vn(t.id)).slice(-500);
+function zn(e, t) {
+	return [...new Map([...e, ...t].map((e) => [e.id, e])).values()].sort((e, t) => Bn(e.id) - Bn(t.id)).slice(-500);
 }
-var Vn = (e) => Number(e.slice(1));
-function Hn(e, t, n) {
-	if (!t || !Wn(t)) return e;
+var Bn = (e) => Number(e.slice(1));
+function Vn(e, t, n) {
+	if (!t || !Un(t)) return e;
 	let r = {
 		id: t.id,
 		name: t.name,
@@ -2023,7 +2023,7 @@ function Hn(e, t, n) {
 		passages: [...e.passages, r].slice(-100)
 	};
 }
-function Un(e, t, n) {
+function Hn(e, t, n) {
 	return {
 		...e,
 		people: e.people.map((e) => e.id === t ? {
@@ -2032,20 +2032,20 @@ function Un(e, t, n) {
 		} : e)
 	};
 }
-var Wn = (e) => !e.broadcast && (!e.connector || e.connector === "telephone");
+var Un = (e) => !e.broadcast && (!e.connector || e.connector === "telephone");
+function Wn(e) {
+	return e.people.filter(Un);
+}
 function Gn(e) {
-	return e.people.filter(Wn);
+	return Xe(e, "subscribe") ? e.people.filter((t) => t.id !== e.me).flatMap((e) => e.tracks.map((e) => e.id)) : [];
 }
-function Kn(e) {
-	return Ze(e, "subscribe") ? e.people.filter((t) => t.id !== e.me).flatMap((e) => e.tracks.map((e) => e.id)) : [];
-}
-function qn(e, ...t) {
+function Kn(e, ...t) {
 	let n = t.map((t) => e.quality[t?.id ?? ""]);
 	return n.find((e) => e === "poor") ?? n.find((e) => e === "fair") ?? "good";
 }
-function Jn(e) {
+function qn(e) {
 	let t = (t) => e.slots.find((e) => e.track === t)?.mid ?? "", n = [], r = [];
-	for (let i of Cn(e).filter(({ kind: e, presence: t }) => e !== "viewers" && t !== "elsewhere")) {
+	for (let i of Sn(e).filter(({ kind: e, presence: t }) => e !== "viewers" && t !== "elsewhere")) {
 		let a = i.entry ?? {
 			id: i.id,
 			name: i.name,
@@ -2059,7 +2059,7 @@ function Jn(e) {
 			host: a.role === "host",
 			connected: a.connected || o,
 			hand: !!a.hand,
-			...i.kind !== "person" && !wn(i) && { connector: i.kind },
+			...i.kind !== "person" && !Cn(i) && { connector: i.kind },
 			...i.kind === "telephone" && { telephone: !0 }
 		};
 		l && !l.muted && !o && n.push({
@@ -2073,7 +2073,7 @@ function Jn(e) {
 			spoke: !1,
 			pinned: e.pinned === `${a.id}/screen`,
 			spotlight: !1,
-			quality: d ? "good" : qn(e, l)
+			quality: d ? "good" : Kn(e, l)
 		});
 		let p = o ? e.own.camera.on && !e.own.camera.busy : c !== void 0 && !c.muted, m = o ? !e.own.microphone.on || !!e.own.microphone.interrupted : u?.muted ?? !0, h = {
 			...f,
@@ -2086,29 +2086,29 @@ function Jn(e) {
 			spoke: e.spoke === a.id,
 			pinned: !o && e.pinned === a.id,
 			spotlight: a.spotlight ?? !1,
-			quality: d ? "good" : qn(e, u, c)
+			quality: d ? "good" : Kn(e, u, c)
 		};
 		o ? r.unshift(h) : r.push(h);
 	}
 	return [...n, ...r];
 }
 // src/lib/e2ee/alarms.ts
-var Yn = 3e4, Xn = class {
+var Jn = 3e4, Yn = class {
 	request;
 	reportedAt = /* @__PURE__ */ new Map();
 	constructor(e) {
 		this.request = e;
 	}
 	report(e, t) {
-		t - (this.reportedAt.get(e) ?? -Infinity) < Yn || (this.reportedAt.set(e, t), this.request("e2ee.alarm", { alarm: e }).catch(() => void 0));
+		t - (this.reportedAt.get(e) ?? -Infinity) < Jn || (this.reportedAt.set(e, t), this.request("e2ee.alarm", { alarm: e }).catch(() => void 0));
 	}
-}, Zn = class extends Error {
+}, Xn = class extends Error {
 	constructor(e) {
 		let t;
 		t = e instanceof Error ? e.message : typeof e == "string" ? e : "", super(t), this.name = this.constructor.name;
 	}
-}, Qn = class extends Zn {}, $n = class extends Zn {}, er = class extends Zn {}, tr = class extends Zn {}, nr = class extends Zn {}, rr = class extends Zn {}, ir = class extends Zn {}, ar = class extends Zn {}, or = class extends Zn {}, sr = class extends Zn {}, cr = class extends Zn {}, lr = ur(globalThis, {});
-function ur(e, t) {
+}, Zn = class extends Xn {}, Qn = class extends Xn {}, $n = class extends Xn {}, er = class extends Xn {}, tr = class extends Xn {}, nr = class extends Xn {}, rr = class extends Xn {}, ir = class extends Xn {}, ar = class extends Xn {}, or = class extends Xn {}, sr = class extends Xn {}, cr = lr(globalThis, {});
+function lr(e, t) {
 	return new Proxy(e, {
 		get(n, r, i) {
 			return r in t ? t[r] : e[r];
@@ -2136,16 +2136,16 @@ function ur(e, t) {
 	});
 }
 // node_modules/@hpke/common/esm/src/algorithm.js
-async function dr() {
-	if (lr !== void 0 && globalThis.crypto !== void 0) return globalThis.crypto.subtle;
+async function ur() {
+	if (cr !== void 0 && globalThis.crypto !== void 0) return globalThis.crypto.subtle;
 	try {
 		let { webcrypto: e } = await Promise.reject(/* @__PURE__ */ Error("no WebCrypto"));
 		return e.subtle;
 	} catch (e) {
-		throw new cr(e);
+		throw new sr(e);
 	}
 }
-var fr = class {
+var dr = class {
 	constructor() {
 		Object.defineProperty(this, "_api", {
 			enumerable: !0,
@@ -2155,14 +2155,14 @@ var fr = class {
 		});
 	}
 	async _setup() {
-		this._api === void 0 && (this._api = await dr());
+		this._api === void 0 && (this._api = await ur());
 	}
-}, pr = {
+}, fr = {
 	Base: 0,
 	Psk: 1,
 	Auth: 2,
 	AuthPsk: 3
-}, mr = {
+}, pr = {
 	NotAssigned: 0,
 	DhkemP256HkdfSha256: 16,
 	DhkemP384HkdfSha384: 17,
@@ -2175,71 +2175,71 @@ var fr = class {
 	MlKem768: 65,
 	MlKem1024: 66,
 	XWing: 25722
-}, hr = {
+}, mr = {
 	Aes128Gcm: 1,
 	Aes256Gcm: 2,
 	Chacha20Poly1305: 3,
 	ExportOnly: 65535
-}, D = /* @__PURE__ */ new Uint8Array(), gr = 0n, _r = 1n, vr = 2n, yr = /* @__PURE__ */ new Uint8Array([
+}, O = /* @__PURE__ */ new Uint8Array(), hr = 0n, gr = 1n, _r = 2n, vr = /* @__PURE__ */ new Uint8Array([
 	75,
 	69,
 	77,
 	0,
 	0
-]), br = /* @__PURE__ */ t(((e, t) => {
+]), yr = /* @__PURE__ */ t(((e, t) => {
 	t.exports = {};
-})), xr = (e) => typeof e == "object" && !!e && typeof e.privateKey == "object" && typeof e.publicKey == "object";
-function Sr(e, t) {
+})), br = (e) => typeof e == "object" && !!e && typeof e.privateKey == "object" && typeof e.publicKey == "object";
+function xr(e, t) {
 	if (t <= 0) throw Error("i2Osp: too small size");
 	if (e >= 256 ** t) throw Error("i2Osp: too large integer");
 	let n = new Uint8Array(t);
 	for (let r = 0; r < t && e; r++) n[t - (r + 1)] = e % 256, e = Math.floor(e / 256);
 	return n;
 }
-function Cr(...e) {
+function Sr(...e) {
 	let t = 0;
 	for (let n of e) t += n.length;
 	let n = new Uint8Array(t), r = 0;
 	for (let t of e) n.set(t, r), r += t.length;
 	return n;
 }
-function wr(e) {
+function Cr(e) {
 	let t = e.replace(/-/g, "+").replace(/_/g, "/"), n = atob(t), r = new Uint8Array(n.length);
 	for (let e = 0; e < n.length; e++) r[e] = n.charCodeAt(e);
 	return r;
 }
-var Tr;
-function Er() {
-	if (Tr) return Tr;
-	if (lr !== void 0 && globalThis.crypto !== void 0) return Tr = globalThis.crypto, Tr;
+var wr;
+function Tr() {
+	if (wr) return wr;
+	if (cr !== void 0 && globalThis.crypto !== void 0) return wr = globalThis.crypto, wr;
 	try {
 		if (typeof r == "function") {
-			let { webcrypto: e } = br();
-			return Tr = e, Tr;
+			let { webcrypto: e } = yr();
+			return wr = e, wr;
 		}
 	} catch {}
 	throw Error("crypto.getRandomValues must be defined");
 }
-async function Dr() {
+async function Er() {
 	try {
-		return Er();
+		return Tr();
 	} catch {
 		try {
 			let { webcrypto: e } = await Promise.reject(/* @__PURE__ */ Error("no WebCrypto"));
-			return Tr = e, Tr;
+			return wr = e, wr;
 		} catch {
 			throw Error("failed to load Crypto");
 		}
 	}
 }
-function Or(e, t) {
+function Dr(e, t) {
 	if (e.byteLength !== t.byteLength) throw Error("xor: different length inputs");
 	let n = new Uint8Array(e.byteLength);
 	for (let r = 0; r < e.byteLength; r++) n[r] = e[r] ^ t[r];
 	return n;
 }
 // node_modules/@hpke/common/esm/src/kdfs/hkdf.js
-var kr = /* @__PURE__ */ new Uint8Array([
+var Or = /* @__PURE__ */ new Uint8Array([
 	72,
 	80,
 	75,
@@ -2248,13 +2248,13 @@ var kr = /* @__PURE__ */ new Uint8Array([
 	118,
 	49
 ]);
-function Ar(e) {
-	return new Uint8Array(O(e));
+function kr(e) {
+	return new Uint8Array(k(e));
 }
-function O(e) {
+function k(e) {
 	return e instanceof ArrayBuffer ? e : ArrayBuffer.isView(e) ? new Uint8Array(e.buffer, e.byteOffset, e.byteLength).slice().buffer : new Uint8Array(e).slice().buffer;
 }
-var jr = class extends fr {
+var Ar = class extends dr {
 	constructor(e) {
 		super(), Object.defineProperty(this, "id", {
 			enumerable: !0,
@@ -2270,7 +2270,7 @@ var jr = class extends fr {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: D
+			value: O
 		}), Object.defineProperty(this, "algHash", {
 			enumerable: !0,
 			configurable: !0,
@@ -2291,14 +2291,14 @@ var jr = class extends fr {
 		this._suiteId = e;
 	}
 	buildLabeledIkm(e, t) {
-		return this._checkInit(), Cr(kr, this._suiteId, e, t);
+		return this._checkInit(), Sr(Or, this._suiteId, e, t);
 	}
 	buildLabeledInfo(e, t, n) {
-		return this._checkInit(), Cr(new Uint8Array([n >> 8, n]), kr, this._suiteId, e, t);
+		return this._checkInit(), Sr(new Uint8Array([n >> 8, n]), Or, this._suiteId, e, t);
 	}
 	async extract(e, t) {
 		await this._setup();
-		let n = e.byteLength === 0 ? new ArrayBuffer(this.hashSize) : O(e), r = O(t);
+		let n = e.byteLength === 0 ? new ArrayBuffer(this.hashSize) : k(e), r = k(t);
 		if (n.byteLength !== this.hashSize && this._fallbackExtract !== void 0) return this._fallbackExtract(new Uint8Array(n), new Uint8Array(r)).buffer;
 		let i = await this._api.importKey("raw", n, {
 			name: this.algHash.name,
@@ -2308,7 +2308,7 @@ var jr = class extends fr {
 	}
 	async expand(e, t, n) {
 		if (await this._setup(), n > 255 * this.hashSize) throw Error("Entropy limit reached");
-		let r = O(e), i = await this._api.importKey("raw", r, this.algHash, !1, ["sign"]), a = new Uint8Array(n), o = D, s = Ar(t);
+		let r = k(e), i = await this._api.importKey("raw", r, this.algHash, !1, ["sign"]), a = new Uint8Array(n), o = O, s = kr(t);
 		for (let e = 1, t = 0; t < a.length; e++) {
 			let n = new Uint8Array(o.length + s.length + 1);
 			n.set(o), n.set(s, o.length), n[n.length - 1] = e, o = new Uint8Array(await this._api.sign("HMAC", i, n));
@@ -2319,12 +2319,12 @@ var jr = class extends fr {
 	}
 	async extractAndExpand(e, t, n, r) {
 		await this._setup();
-		let i = O(t), a = await this._api.importKey("raw", i, "HKDF", !1, ["deriveBits"]);
+		let i = k(t), a = await this._api.importKey("raw", i, "HKDF", !1, ["deriveBits"]);
 		return await this._api.deriveBits({
 			name: "HKDF",
 			hash: this.algHash.hash,
-			salt: O(e),
-			info: O(n)
+			salt: k(e),
+			info: k(n)
 		}, a, r * 8);
 	}
 	async labeledExtract(e, t, n) {
@@ -2334,9 +2334,9 @@ var jr = class extends fr {
 		return await this.expand(e, this.buildLabeledInfo(t, n, r), r);
 	}
 	_checkInit() {
-		if (this._suiteId === D) throw Error("Not initialized. Call init()");
+		if (this._suiteId === O) throw Error("Not initialized. Call init()");
 	}
-}, Mr = class extends jr {
+}, jr = class extends Ar {
 	constructor() {
 		super(...arguments), Object.defineProperty(this, "id", {
 			enumerable: !0,
@@ -2359,7 +2359,7 @@ var jr = class extends fr {
 			}
 		});
 	}
-}, Nr = /* @__PURE__ */ new Uint8Array([
+}, Mr = /* @__PURE__ */ new Uint8Array([
 	101,
 	97,
 	101,
@@ -2367,7 +2367,7 @@ var jr = class extends fr {
 	112,
 	114,
 	107
-]), Pr = /* @__PURE__ */ new Uint8Array([
+]), Nr = /* @__PURE__ */ new Uint8Array([
 	115,
 	104,
 	97,
@@ -2381,7 +2381,7 @@ var jr = class extends fr {
 	114,
 	101,
 	116
-]), Fr = class {
+]), Pr = class {
 	constructor(e, t, n) {
 		Object.defineProperty(this, "id", {
 			enumerable: !0,
@@ -2419,20 +2419,20 @@ var jr = class extends fr {
 			writable: !0,
 			value: void 0
 		}), this.id = e, this._prim = t, this._kdf = n;
-		let r = new Uint8Array(yr);
-		r.set(Sr(this.id, 2), 3), this._kdf.init(r);
+		let r = new Uint8Array(vr);
+		r.set(xr(this.id, 2), 3), this._kdf.init(r);
 	}
 	async serializePublicKey(e) {
 		return await this._prim.serializePublicKey(e);
 	}
 	async deserializePublicKey(e) {
-		return await this._prim.deserializePublicKey(O(e));
+		return await this._prim.deserializePublicKey(k(e));
 	}
 	async serializePrivateKey(e) {
 		return await this._prim.serializePrivateKey(e);
 	}
 	async deserializePrivateKey(e) {
-		return await this._prim.deserializePrivateKey(O(e));
+		return await this._prim.deserializePrivateKey(k(e));
 	}
 	async importKey(e, t, n = !0) {
 		return await this._prim.importKey(e, t, n);
@@ -2441,58 +2441,58 @@ var jr = class extends fr {
 		return await this._prim.generateKeyPair();
 	}
 	async deriveKeyPair(e) {
-		let t = O(e);
-		if (t.byteLength > 8192) throw new Qn("Too long ikm");
+		let t = k(e);
+		if (t.byteLength > 8192) throw new Zn("Too long ikm");
 		return await this._prim.deriveKeyPair(t);
 	}
 	async encap(e) {
 		let t;
-		t = e.ekm === void 0 ? await this.generateKeyPair() : xr(e.ekm) ? e.ekm : await this.deriveKeyPair(e.ekm);
-		let n = await this._prim.serializePublicKey(t.publicKey), r = await this._prim.serializePublicKey(e.recipientPublicKey), i = D, a = D, o = D;
+		t = e.ekm === void 0 ? await this.generateKeyPair() : br(e.ekm) ? e.ekm : await this.deriveKeyPair(e.ekm);
+		let n = await this._prim.serializePublicKey(t.publicKey), r = await this._prim.serializePublicKey(e.recipientPublicKey), i = O, a = O, o = O;
 		try {
 			a = new Uint8Array(await this._prim.dh(t.privateKey, e.recipientPublicKey)), i = a;
-			let s = D;
+			let s = O;
 			if (e.senderKey !== void 0) {
-				let t = xr(e.senderKey) ? e.senderKey.privateKey : e.senderKey;
-				o = new Uint8Array(await this._prim.dh(t, e.recipientPublicKey)), i = Cr(a, o), a.fill(0), o.fill(0);
-				let n = xr(e.senderKey) ? e.senderKey.publicKey : await this._prim.derivePublicKey(e.senderKey);
+				let t = br(e.senderKey) ? e.senderKey.privateKey : e.senderKey;
+				o = new Uint8Array(await this._prim.dh(t, e.recipientPublicKey)), i = Sr(a, o), a.fill(0), o.fill(0);
+				let n = br(e.senderKey) ? e.senderKey.publicKey : await this._prim.derivePublicKey(e.senderKey);
 				s = new Uint8Array(await this._prim.serializePublicKey(n));
 			}
-			let c = Cr(new Uint8Array(n), new Uint8Array(r), s);
+			let c = Sr(new Uint8Array(n), new Uint8Array(r), s);
 			return {
 				enc: n,
 				sharedSecret: await this._generateSharedSecret(i, c)
 			};
 		} catch (e) {
-			throw new tr(e);
+			throw new er(e);
 		} finally {
 			i.fill(0), a.fill(0), o.fill(0);
 		}
 	}
 	async decap(e) {
-		let t = O(e.enc), n = await this._prim.deserializePublicKey(t), r = xr(e.recipientKey) ? e.recipientKey.privateKey : e.recipientKey, i = xr(e.recipientKey) ? e.recipientKey.publicKey : await this._prim.derivePublicKey(e.recipientKey), a = await this._prim.serializePublicKey(i), o = D, s = D, c = D;
+		let t = k(e.enc), n = await this._prim.deserializePublicKey(t), r = br(e.recipientKey) ? e.recipientKey.privateKey : e.recipientKey, i = br(e.recipientKey) ? e.recipientKey.publicKey : await this._prim.derivePublicKey(e.recipientKey), a = await this._prim.serializePublicKey(i), o = O, s = O, c = O;
 		try {
 			s = new Uint8Array(await this._prim.dh(r, n)), o = s;
-			let i = D;
-			e.senderPublicKey !== void 0 && (c = new Uint8Array(await this._prim.dh(r, e.senderPublicKey)), o = Cr(s, c), s.fill(0), c.fill(0), i = new Uint8Array(await this._prim.serializePublicKey(e.senderPublicKey)));
-			let l = Cr(new Uint8Array(t), new Uint8Array(a), i);
+			let i = O;
+			e.senderPublicKey !== void 0 && (c = new Uint8Array(await this._prim.dh(r, e.senderPublicKey)), o = Sr(s, c), s.fill(0), c.fill(0), i = new Uint8Array(await this._prim.serializePublicKey(e.senderPublicKey)));
+			let l = Sr(new Uint8Array(t), new Uint8Array(a), i);
 			return await this._generateSharedSecret(o, l);
 		} catch (e) {
-			throw new nr(e);
+			throw new tr(e);
 		} finally {
 			o.fill(0), s.fill(0), c.fill(0);
 		}
 	}
 	async _generateSharedSecret(e, t) {
-		let n = this._kdf.buildLabeledIkm(Nr, e);
+		let n = this._kdf.buildLabeledIkm(Mr, e);
 		try {
-			let e = this._kdf.buildLabeledInfo(Pr, t, this.secretSize);
-			return await this._kdf.extractAndExpand(D, n, e, this.secretSize);
+			let e = this._kdf.buildLabeledInfo(Nr, t, this.secretSize);
+			return await this._kdf.extractAndExpand(O, n, e, this.secretSize);
 		} finally {
 			n.fill(0);
 		}
 	}
-}, Ir = ["deriveBits"], Lr = /* @__PURE__ */ new Uint8Array([
+}, Fr = ["deriveBits"], Ir = /* @__PURE__ */ new Uint8Array([
 	100,
 	107,
 	112,
@@ -2500,7 +2500,7 @@ var jr = class extends fr {
 	112,
 	114,
 	107
-]), Rr = /* @__PURE__ */ new Uint8Array([115, 107]), zr = /* @__PURE__ */ new Uint8Array([
+]), Lr = /* @__PURE__ */ new Uint8Array([115, 107]), Rr = /* @__PURE__ */ new Uint8Array([
 	99,
 	97,
 	110,
@@ -2510,7 +2510,7 @@ var jr = class extends fr {
 	97,
 	116,
 	101
-]), Br = {
+]), zr = {
 	namedCurve: "P-256",
 	size: 32,
 	bitmask: 255,
@@ -2552,7 +2552,7 @@ var jr = class extends fr {
 		32
 	]),
 	n: 115792089210356248762697446949407573529996955224135760342422259061068512044369n
-}, Vr = {
+}, Br = {
 	namedCurve: "P-384",
 	size: 48,
 	bitmask: 255,
@@ -2591,7 +2591,7 @@ var jr = class extends fr {
 		48
 	]),
 	n: 39402006196394479212279040100143613805079739270465446667946905279627659399113263569398956308152294913554433653942643n
-}, Hr = {
+}, Vr = {
 	namedCurve: "P-521",
 	size: 66,
 	bitmask: 1,
@@ -2631,22 +2631,22 @@ var jr = class extends fr {
 	]),
 	n: 6864797660130609714981900799081393217269435300143305409394463459185543183397655394245057746333217197532963996371363321113864768612440380340372808892707005449n
 };
-function Ur(e, t) {
+function Hr(e, t) {
 	let n = new Uint8Array(t), r = e;
 	for (let e = t - 1; e >= 0; e--) n[e] = Number(r & 255n), r >>= 8n;
 	if (r !== 0n) throw Error("Invalid coordinate length");
 	return n;
 }
-function Wr(e, t) {
+function Ur(e, t) {
 	for (let n = 0; n < e.length; n++) if (e[n] !== t[n]) return e[n] < t[n];
 	return !1;
 }
-function Gr(e) {
+function Wr(e) {
 	let t = 0;
 	for (let n = 0; n < e.length; n++) t |= e[n];
 	return t === 0;
 }
-var Kr = class extends fr {
+var Gr = class extends dr {
 	constructor(e, t) {
 		super(), Object.defineProperty(this, "_hkdf", {
 			enumerable: !0,
@@ -2683,15 +2683,15 @@ var Kr = class extends fr {
 		try {
 			return await this._api.exportKey("raw", e);
 		} catch (e) {
-			throw new $n(e);
+			throw new Qn(e);
 		}
 	}
 	async deserializePublicKey(e) {
 		await this._setup();
 		try {
-			return await this._importRawKey(O(e), !0);
+			return await this._importRawKey(k(e), !0);
 		} catch (e) {
-			throw new er(e);
+			throw new $n(e);
 		}
 	}
 	async serializePrivateKey(e) {
@@ -2699,17 +2699,17 @@ var Kr = class extends fr {
 		try {
 			let t = await this._api.exportKey("jwk", e);
 			if (!("d" in t)) throw Error("Not private key");
-			return wr(t.d).buffer;
+			return Cr(t.d).buffer;
 		} catch (e) {
-			throw new $n(e);
+			throw new Qn(e);
 		}
 	}
 	async deserializePrivateKey(e) {
 		await this._setup();
 		try {
-			return await this._importRawKey(O(e), !1);
+			return await this._importRawKey(k(e), !1);
 		} catch (e) {
-			throw new er(e);
+			throw new $n(e);
 		}
 	}
 	async importKey(e, t, n) {
@@ -2719,32 +2719,32 @@ var Kr = class extends fr {
 			if (t instanceof ArrayBuffer) throw Error("Invalid jwk key format");
 			return await this._importJWK(t, n);
 		} catch (e) {
-			throw new er(e);
+			throw new $n(e);
 		}
 	}
 	async generateKeyPair() {
 		await this._setup();
 		try {
-			return await this._api.generateKey(this._alg, !0, Ir);
+			return await this._api.generateKey(this._alg, !0, Fr);
 		} catch (e) {
-			throw new cr(e);
+			throw new sr(e);
 		}
 	}
 	async deriveKeyPair(e) {
 		await this._setup();
 		try {
-			let t = O(e), n = await this._hkdf.labeledExtract(D, Lr, new Uint8Array(t)), r = Ur(this._curve.n, this._nSk), i;
+			let t = k(e), n = await this._hkdf.labeledExtract(O, Ir, new Uint8Array(t)), r = Hr(this._curve.n, this._nSk), i;
 			for (let e = 0; i === void 0; e++) {
 				if (e > 255) throw Error("Faild to derive a key pair");
-				let t = new Uint8Array(await this._hkdf.labeledExpand(n, zr, Sr(e, 1), this._nSk));
-				t[0] &= this._curve.bitmask, !Gr(t) && Wr(t, r) && (i = await this._deserializePkcs8Key(t)), t.fill(0);
+				let t = new Uint8Array(await this._hkdf.labeledExpand(n, Rr, xr(e, 1), this._nSk));
+				t[0] &= this._curve.bitmask, !Wr(t) && Ur(t, r) && (i = await this._deserializePkcs8Key(t)), t.fill(0);
 			}
 			return {
 				privateKey: i,
 				publicKey: await this.derivePublicKey(i)
 			};
 		} catch (e) {
-			throw new sr(e);
+			throw new or(e);
 		}
 	}
 	async derivePublicKey(e) {
@@ -2755,11 +2755,11 @@ var Kr = class extends fr {
 			try {
 				n = await t.exportKey("jwk", e);
 			} catch {
-				n = await t.exportKey("jwk", await t.importKey("pkcs8", await t.exportKey("pkcs8", e), this._alg, !0, Ir));
+				n = await t.exportKey("jwk", await t.importKey("pkcs8", await t.exportKey("pkcs8", e), this._alg, !0, Fr));
 			}
 			return delete n.d, delete n.key_ops, await t.importKey("jwk", n, this._alg, !0, []);
 		} catch (e) {
-			throw new er(e);
+			throw new $n(e);
 		}
 	}
 	async dh(e, t) {
@@ -2769,7 +2769,7 @@ var Kr = class extends fr {
 				public: t
 			}, e, this._nSk * 8);
 		} catch (e) {
-			throw new $n(e);
+			throw new Qn(e);
 		}
 	}
 	async _importRawKey(e, t) {
@@ -2784,32 +2784,32 @@ var Kr = class extends fr {
 			return await this._api.importKey("jwk", e, this._alg, !0, []);
 		}
 		if (e.d === void 0) throw Error("Invalid key: `d` not found");
-		return await this._api.importKey("jwk", e, this._alg, !0, Ir);
+		return await this._api.importKey("jwk", e, this._alg, !0, Fr);
 	}
 	async _deserializePkcs8Key(e) {
 		let t = this._curve.pkcs8AlgId, n = new Uint8Array(t.length + e.length);
 		n.set(t, 0), n.set(e, t.length);
 		try {
-			return await this._api.importKey("pkcs8", n, this._alg, !0, Ir);
+			return await this._api.importKey("pkcs8", n, this._alg, !0, Fr);
 		} finally {
 			n.fill(0);
 		}
 	}
 };
 // node_modules/@hpke/common/esm/src/kems/dhkemPrimitives/ec.js
-function qr(e) {
+function Kr(e) {
 	switch (e) {
-		case mr.DhkemP256HkdfSha256: return Br;
-		case mr.DhkemP384HkdfSha384: return Vr;
-		case mr.DhkemP521HkdfSha512: return Hr;
-		default: throw new cr(`Unsupported KEM ID for Ec: ${e}`);
+		case pr.DhkemP256HkdfSha256: return zr;
+		case pr.DhkemP384HkdfSha384: return Br;
+		case pr.DhkemP521HkdfSha512: return Vr;
+		default: throw new sr(`Unsupported KEM ID for Ec: ${e}`);
 	}
 }
-var Jr = class extends Kr {
+var qr = class extends Gr {
 	constructor(e, t) {
-		super(qr(e), t);
+		super(Kr(e), t);
 	}
-}, Yr = class {
+}, Jr = class {
 	constructor(e, t, n, r = []) {
 		Object.defineProperty(this, "key", {
 			enumerable: !0,
@@ -2838,7 +2838,7 @@ var Jr = class extends Kr {
 			value: void 0
 		}), this.key = t, this.type = n, this.algorithm = { name: e }, this.usages = r, n === "public" && (this.usages = []);
 	}
-}, Xr = class {
+}, Yr = class {
 	constructor(e, t, n, r) {
 		Object.defineProperty(this, "_algName", {
 			enumerable: !0,
@@ -2871,28 +2871,28 @@ var Jr = class extends Kr {
 		try {
 			return Promise.resolve(e.key.buffer);
 		} catch (e) {
-			return Promise.reject(new $n(e));
+			return Promise.reject(new Qn(e));
 		}
 	}
 	async deserializePublicKey(e) {
 		try {
-			return await this._importRawKey(O(e), !0);
+			return await this._importRawKey(k(e), !0);
 		} catch (e) {
-			throw new er(e);
+			throw new $n(e);
 		}
 	}
 	serializePrivateKey(e) {
 		try {
 			return Promise.resolve(e.key.buffer);
 		} catch (e) {
-			return Promise.reject(new $n(e));
+			return Promise.reject(new Qn(e));
 		}
 	}
 	async deserializePrivateKey(e) {
 		try {
-			return await this._importRawKey(O(e), !1);
+			return await this._importRawKey(k(e), !1);
 		} catch (e) {
-			throw new er(e);
+			throw new $n(e);
 		}
 	}
 	async importKey(e, t, n) {
@@ -2901,7 +2901,7 @@ var Jr = class extends Kr {
 			if (t instanceof ArrayBuffer) throw Error("Invalid jwk key format");
 			return await this._importJWK(t, n);
 		} catch (e) {
-			throw new er(e);
+			throw new $n(e);
 		}
 	}
 	async generateKeyPair() {
@@ -2910,120 +2910,120 @@ var Jr = class extends Kr {
 			try {
 				e = this._curve.utils.randomSecretKey();
 			} catch {
-				let t = await Dr(), n = new Uint8Array(this._nSk);
+				let t = await Er(), n = new Uint8Array(this._nSk);
 				t.getRandomValues(n), e = n;
 			}
-			let t = new Yr(this._algName, e, "private", Ir), n = this._curve.getPublicKey(e);
+			let t = new Jr(this._algName, e, "private", Fr), n = this._curve.getPublicKey(e);
 			return {
-				publicKey: new Yr(this._algName, n, "public"),
+				publicKey: new Jr(this._algName, n, "public"),
 				privateKey: t
-			};
-		} catch (e) {
-			throw new cr(e);
-		}
-	}
-	async deriveKeyPair(e) {
-		try {
-			let t = O(e), n = await this._hkdf.labeledExtract(D.buffer, Lr, new Uint8Array(t)), r = await this._hkdf.labeledExpand(n, Rr, D, this._nSk), i = new Yr(this._algName, new Uint8Array(r), "private", Ir);
-			return {
-				privateKey: i,
-				publicKey: await this.derivePublicKey(i)
 			};
 		} catch (e) {
 			throw new sr(e);
 		}
 	}
+	async deriveKeyPair(e) {
+		try {
+			let t = k(e), n = await this._hkdf.labeledExtract(O.buffer, Ir, new Uint8Array(t)), r = await this._hkdf.labeledExpand(n, Lr, O, this._nSk), i = new Jr(this._algName, new Uint8Array(r), "private", Fr);
+			return {
+				privateKey: i,
+				publicKey: await this.derivePublicKey(i)
+			};
+		} catch (e) {
+			throw new or(e);
+		}
+	}
 	derivePublicKey(e) {
 		try {
 			let t = this._curve.getPublicKey(e.key);
-			return Promise.resolve(new Yr(this._algName, t, "public"));
+			return Promise.resolve(new Jr(this._algName, t, "public"));
 		} catch (e) {
-			return Promise.reject(new er(e));
+			return Promise.reject(new $n(e));
 		}
 	}
 	dh(e, t) {
 		try {
 			return Promise.resolve(this._curve.getSharedSecret(e.key, t.key).buffer);
 		} catch (e) {
-			return Promise.reject(new $n(e));
+			return Promise.reject(new Qn(e));
 		}
 	}
 	_importRawKey(e, t) {
 		return new Promise((n, r) => {
-			t && e.byteLength !== this._nPk && r(/* @__PURE__ */ Error("Invalid length of the key")), !t && e.byteLength !== this._nSk && r(/* @__PURE__ */ Error("Invalid length of the key")), n(new Yr(this._algName, new Uint8Array(e), t ? "public" : "private", t ? [] : Ir));
+			t && e.byteLength !== this._nPk && r(/* @__PURE__ */ Error("Invalid length of the key")), !t && e.byteLength !== this._nSk && r(/* @__PURE__ */ Error("Invalid length of the key")), n(new Jr(this._algName, new Uint8Array(e), t ? "public" : "private", t ? [] : Fr));
 		});
 	}
 	_importJWK(e, t) {
 		return new Promise((n, r) => {
-			e.kty !== "OKP" && r(/* @__PURE__ */ Error(`Invalid kty: ${e.kty}`)), e.crv !== this._algName && r(/* @__PURE__ */ Error(`Invalid crv: ${e.crv}`)), t ? (e.d !== void 0 && r(/* @__PURE__ */ Error("Invalid key: `d` should not be set")), typeof e.x != "string" && r(/* @__PURE__ */ Error("Invalid key: `x` not found")), n(new Yr(this._algName, wr(e.x), "public"))) : (typeof e.d != "string" && r(/* @__PURE__ */ Error("Invalid key: `d` not found")), n(new Yr(this._algName, wr(e.d), "private", Ir)));
+			e.kty !== "OKP" && r(/* @__PURE__ */ Error(`Invalid kty: ${e.kty}`)), e.crv !== this._algName && r(/* @__PURE__ */ Error(`Invalid crv: ${e.crv}`)), t ? (e.d !== void 0 && r(/* @__PURE__ */ Error("Invalid key: `d` should not be set")), typeof e.x != "string" && r(/* @__PURE__ */ Error("Invalid key: `x` not found")), n(new Jr(this._algName, Cr(e.x), "public"))) : (typeof e.d != "string" && r(/* @__PURE__ */ Error("Invalid key: `d` not found")), n(new Jr(this._algName, Cr(e.d), "private", Fr)));
 		});
 	}
-}, Zr = ["encrypt", "decrypt"];
+}, Xr = ["encrypt", "decrypt"];
 // node_modules/@hpke/common/esm/src/utils/noble.js
-function Qr(e) {
+function Zr(e) {
 	return e instanceof Uint8Array || ArrayBuffer.isView(e) && e.constructor.name === "Uint8Array";
 }
-function $r(e, t = "") {
+function Qr(e, t = "") {
 	if (!Number.isSafeInteger(e) || e < 0) {
 		let n = t && `"${t}" `;
 		throw Error(`${n}expected integer >0, got ${e}`);
 	}
 }
-function ei(e, t, n = "") {
-	let r = Qr(e), i = e?.length, a = t !== void 0;
+function $r(e, t, n = "") {
+	let r = Zr(e), i = e?.length, a = t !== void 0;
 	if (!r || a && i !== t) {
 		let o = n && `"${n}" `, s = a ? ` of length ${t}` : "", c = r ? `length=${i}` : `type=${typeof e}`;
 		throw Error(o + "expected Uint8Array" + s + ", got " + c);
 	}
 	return e;
 }
-function ti(e) {
+function ei(e) {
 	if (typeof e == "bigint") {
-		if (!ai(e)) throw Error("positive bigint expected, got " + e);
-	} else $r(e);
+		if (!ii(e)) throw Error("positive bigint expected, got " + e);
+	} else Qr(e);
 	return e;
 }
 (/* @__PURE__ */ new Uint8Array((/* @__PURE__ */ new Uint32Array([287454020])).buffer))[0];
-function ni(e) {
-	ei(e);
-	let t = gr;
+function ti(e) {
+	$r(e);
+	let t = hr;
 	for (let n = e.length - 1; n >= 0; n--) t = t << 8n | BigInt(e[n]);
 	return t;
 }
-function ri(e, t) {
-	$r(t);
-	let n = BigInt(ti(e)), r = new Uint8Array(t);
+function ni(e, t) {
+	Qr(t);
+	let n = BigInt(ei(e)), r = new Uint8Array(t);
 	for (let e = 0; e < t; e++) r[e] = Number(n & 255n), n >>= 8n;
 	if (n !== 0n) throw Error("number too large");
 	return r;
 }
-function ii(e) {
+function ri(e) {
 	return Uint8Array.from(e);
 }
-function ai(e) {
+function ii(e) {
 	return typeof e == "bigint" && 0n <= e;
 }
-function oi(e, t, n) {
-	return ai(e) && ai(t) && ai(n) && t <= e && e < n;
+function ai(e, t, n) {
+	return ii(e) && ii(t) && ii(n) && t <= e && e < n;
 }
-function si(e, t, n, r) {
-	if (!oi(t, n, r)) throw Error("expected valid " + e + ": " + n + " <= n < " + r + ", got " + t);
+function oi(e, t, n, r) {
+	if (!ai(t, n, r)) throw Error("expected valid " + e + ": " + n + " <= n < " + r + ", got " + t);
 }
-function ci(e = 32) {
-	return Er().getRandomValues(new Uint8Array(e));
+function si(e = 32) {
+	return Tr().getRandomValues(new Uint8Array(e));
 }
 // node_modules/@hpke/common/esm/src/curve/modular.js
-function li(e, t) {
+function ci(e, t) {
 	let n = e % t;
 	return n >= 0n ? n : t + n;
 }
-function ui(e, t, n) {
+function li(e, t, n) {
 	let r = e;
-	for (; t-- > gr;) r *= r, r %= n;
+	for (; t-- > hr;) r *= r, r %= n;
 	return r;
 }
 // node_modules/@hpke/common/esm/src/curve/curve.js
-function di(e, t) {
+function ui(e, t) {
 	return function(n) {
 		let r = e(n);
 		return {
@@ -3033,10 +3033,10 @@ function di(e, t) {
 	};
 }
 // node_modules/@hpke/common/esm/src/curve/montgomery.js
-function fi(e, t) {
-	return e + t - (t >> _r << _r);
+function di(e, t) {
+	return e + t - (t >> gr << gr);
 }
-function pi(e) {
+function fi(e) {
 	let t = 6n * e;
 	return (n, r, i) => {
 		let a = r + i, o = ((t + i - r) * n + r) % e;
@@ -3046,7 +3046,7 @@ function pi(e) {
 		};
 	};
 }
-function mi(e) {
+function pi(e) {
 	if (!e || typeof e != "object") throw Error("expected valid options object");
 	for (let t of ["adjustScalarBytes", "powPminus2"]) {
 		let n = typeof e[t];
@@ -3054,106 +3054,106 @@ function mi(e) {
 	}
 	return Object.freeze({ ...e });
 }
-function hi(e) {
-	let { P: t, type: n, adjustScalarBytes: r, powPminus2: i, randomBytes: a } = mi(e), o = n === "x25519";
+function mi(e) {
+	let { P: t, type: n, adjustScalarBytes: r, powPminus2: i, randomBytes: a } = pi(e), o = n === "x25519";
 	if (!o && n !== "x448") throw Error("invalid type");
-	let s = a || ci, c = o ? 255 : 448, l = pi(t), u = o ? 32 : 56, d = o ? 9n : 5n, f = o ? 121665n : 39081n, p = o ? vr ** 254n : vr ** 447n, m = p + (o ? 8n * vr ** 251n - _r : 4n * vr ** 445n - _r) + _r, h = (e) => li(e, t), g = _(d);
+	let s = a || si, c = o ? 255 : 448, l = fi(t), u = o ? 32 : 56, d = o ? 9n : 5n, f = o ? 121665n : 39081n, p = o ? _r ** 254n : _r ** 447n, m = p + (o ? 8n * _r ** 251n - gr : 4n * _r ** 445n - gr) + gr, h = (e) => ci(e, t), g = _(d);
 	function _(e) {
-		return ri(h(e), u);
+		return ni(h(e), u);
 	}
-	let ee = o ? (_r << 255n) - _r : gr;
+	let ee = o ? (gr << 255n) - gr : hr;
 	function te(e) {
-		ei(e, u, "uCoordinate");
-		let t = ni(e);
+		$r(e, u, "uCoordinate");
+		let t = ti(e);
 		return o && (t &= ee), h(t);
 	}
 	function ne(e) {
-		return ni(r(ii(ei(e, u, "scalar"))));
+		return ti(r(ri($r(e, u, "scalar"))));
 	}
 	let v = new Set(o ? [
+		hr,
 		gr,
-		_r,
-		t - _r,
+		t - gr,
 		325606250916557431795983626356110631294008115727848805560023387167927233504n,
 		39382357235489614581723060781553021112529911719440698176882885853963445705823n
 	] : [
+		hr,
 		gr,
-		_r,
-		t - _r
+		t - gr
 	]);
 	function y(e, t) {
 		let n = te(t);
 		if (v.has(n)) throw Error("invalid private or public key received");
-		let r = C(n, ne(e));
+		let r = w(n, ne(e));
 		if (r === 0n) throw Error("invalid private or public key received");
 		return _(r);
 	}
 	let b = h(d);
-	function re(e) {
-		let t = C(b, ne(e));
+	function x(e) {
+		let t = w(b, ne(e));
 		if (t === 0n) throw Error("invalid private or public key received");
 		return _(t);
 	}
-	let x = re, S = y;
-	function C(e, n) {
-		si("u", e, gr, t), si("scalar", n, p, m);
-		let r = n, a = e, o = _r, s = gr, u = e, d = _r, g = r ^ r >> _r;
+	let S = x, C = y;
+	function w(e, n) {
+		oi("u", e, hr, t), oi("scalar", n, p, m);
+		let r = n, a = e, o = gr, s = hr, u = e, d = gr, g = r ^ r >> gr;
 		for (let e = c - 1; e >= 0; e--) {
-			let n = fi(t, g >> BigInt(e));
+			let n = di(t, g >> BigInt(e));
 			({x_2: o, x_3: u} = l(n, o, u)), {x_2: s, x_3: d} = l(n, s, d);
 			let r = o + s, i = h(r * r), c = o - s, p = h(c * c), m = i - p, _ = u + d, ee = u - d, te = h(ee * r), ne = h(_ * c), v = te + ne, y = te - ne;
 			u = h(v * v), d = h(a * h(y * y)), o = h(i * p), s = h(m * (i + f * m));
 		}
-		let _ = fi(t, r);
+		let _ = di(t, r);
 		({x_2: o, x_3: u} = l(_, o, u)), {x_2: s, x_3: d} = l(_, s, d);
 		let ee = i(s);
 		return h(o * ee);
 	}
-	let ie = {
+	let re = {
 		secretKey: u,
 		publicKey: u,
 		seed: u
-	}, ae = (e) => (e === void 0 && (e = s(u)), ei(e, ie.seed, "seed"), e), w = { randomSecretKey: ae };
+	}, ie = (e) => (e === void 0 && (e = s(u)), $r(e, re.seed, "seed"), e), T = { randomSecretKey: ie };
 	return Object.freeze({
-		keygen: di(ae, x),
-		getSharedSecret: S,
-		getPublicKey: x,
+		keygen: ui(ie, S),
+		getSharedSecret: C,
+		getPublicKey: S,
 		scalarMult: y,
-		scalarMultBase: re,
-		utils: w,
+		scalarMultBase: x,
+		utils: T,
 		GuBytes: g.slice(),
-		lengths: ie
+		lengths: re
 	});
 }
 // node_modules/@hpke/common/esm/src/curve/x25519.js
-var gi = 1n, _i = 2n, vi = 3n, yi = 5n, bi = 57896044618658097711785492504343953926634992332820282019728792003956564819949n;
-function xi(e) {
-	let t = 10n, n = 80n, r = bi, i = e * e % r * e % r, a = ui(ui(i, _i, r) * i % r, gi, r) * e % r, o = ui(a, yi, r) * a % r, s = ui(o, t, r) * o % r, c = ui(s, 20n, r) * s % r, l = ui(c, 40n, r) * c % r;
+var hi = 1n, gi = 2n, _i = 3n, vi = 5n, yi = 57896044618658097711785492504343953926634992332820282019728792003956564819949n;
+function bi(e) {
+	let t = 10n, n = 80n, r = yi, i = e * e % r * e % r, a = li(li(i, gi, r) * i % r, hi, r) * e % r, o = li(a, vi, r) * a % r, s = li(o, t, r) * o % r, c = li(s, 20n, r) * s % r, l = li(c, 40n, r) * c % r;
 	return {
-		pow_p_5_8: ui(ui(ui(ui(l, n, r) * l % r, n, r) * l % r, t, r) * o % r, _i, r) * e % r,
+		pow_p_5_8: li(li(li(li(l, n, r) * l % r, n, r) * l % r, t, r) * o % r, gi, r) * e % r,
 		b2: i
 	};
 }
-function Si(e) {
+function xi(e) {
 	return e[0] &= 248, e[31] &= 127, e[31] |= 64, e;
 }
-var Ci = /* @__PURE__ */ (() => {
-	let e = bi;
-	return hi({
+var Si = /* @__PURE__ */ (() => {
+	let e = yi;
+	return mi({
 		P: e,
 		type: "x25519",
 		powPminus2: (t) => {
-			let { pow_p_5_8: n, b2: r } = xi(t);
-			return li(ui(n, vi, e) * r, e);
+			let { pow_p_5_8: n, b2: r } = bi(t);
+			return ci(li(n, _i, e) * r, e);
 		},
-		adjustScalarBytes: Si
+		adjustScalarBytes: xi
 	});
-})(), wi = /* @__PURE__ */ n({
-	createKem: () => Ti,
-	derivePublicKey: () => Ei
+})(), Ci = /* @__PURE__ */ n({
+	createKem: () => wi,
+	derivePublicKey: () => Ti
 });
-function Ti() {
-	let e = new Mr(), t = new Fr(mr.DhkemX25519HkdfSha256, new Xr("X25519", 32, Ci, e), e);
+function wi() {
+	let e = new jr(), t = new Pr(pr.DhkemX25519HkdfSha256, new Yr("X25519", 32, Si, e), e);
 	return Object.assign(t, {
 		secretSize: 32,
 		encSize: 32,
@@ -3161,23 +3161,23 @@ function Ti() {
 		privateKeySize: 32
 	});
 }
-var Ei = async (e) => Ci.getPublicKey(e), Di = Object.freeze, Oi = 57896044618658097711785492504343953926634992332820282019728792003956564819949n, ki = 7237005577332262213973186563042994240857116359379907606001950938285454250989n, Ai = 37095705934669439343138083508754565189542113879843219016388785533085940283555n, ji = 15112221349535400772501151409588531511454012693041857206046113283949847762202n, Mi = 46316835694926478169428394003475163141307993866256225615783033603165251855960n, Ni = Oi - 1n, Pi = Di({
-	p: Oi,
-	n: ki,
+var Ti = async (e) => Si.getPublicKey(e), Ei = Object.freeze, Di = 57896044618658097711785492504343953926634992332820282019728792003956564819949n, Oi = 7237005577332262213973186563042994240857116359379907606001950938285454250989n, ki = 37095705934669439343138083508754565189542113879843219016388785533085940283555n, Ai = 15112221349535400772501151409588531511454012693041857206046113283949847762202n, ji = 46316835694926478169428394003475163141307993866256225615783033603165251855960n, Mi = Di - 1n, Ni = Ei({
+	p: Di,
+	n: Oi,
 	h: 8n,
-	a: Ni,
-	d: Ai,
-	Gx: ji,
-	Gy: Mi
-}), Fi = 32, Ii = (e) => e instanceof Uint8Array || ArrayBuffer.isView(e) && e.constructor.name === "Uint8Array" && e.BYTES_PER_ELEMENT === 1, Li = (e, t, n = "") => {
-	if (Ii(e) && (t === void 0 || e.length === t)) return e;
-	let r = Ii(e), i = t === void 0 ? "" : ` of length ${t}`, a = r ? `length=${e.length}` : `type=${typeof e}`, o = (n ? `"${n}" ` : "") + "expected Uint8Array" + i + ", got " + a;
+	a: Mi,
+	d: ki,
+	Gx: Ai,
+	Gy: ji
+}), Pi = 32, Fi = (e) => e instanceof Uint8Array || ArrayBuffer.isView(e) && e.constructor.name === "Uint8Array" && e.BYTES_PER_ELEMENT === 1, Ii = (e, t, n = "") => {
+	if (Fi(e) && (t === void 0 || e.length === t)) return e;
+	let r = Fi(e), i = t === void 0 ? "" : ` of length ${t}`, a = r ? `length=${e.length}` : `type=${typeof e}`, o = (n ? `"${n}" ` : "") + "expected Uint8Array" + i + ", got " + a;
 	throw r ? RangeError(o) : TypeError(o);
-}, Ri = (e, t = "", n) => Uint8Array.from(Li(e, n, t)), zi = (e, t) => e.toString(16).padStart(t, "0"), Bi = (e) => {
+}, Li = (e, t = "", n) => Uint8Array.from(Ii(e, n, t)), Ri = (e, t) => e.toString(16).padStart(t, "0"), zi = (e) => {
 	let t = "";
-	for (let n of Li(e)) t += zi(n, 2);
+	for (let n of Ii(e)) t += Ri(n, 2);
 	return t;
-}, Vi = (e) => {
+}, Bi = (e) => {
 	let t = "hex invalid";
 	if (typeof e != "string") throw TypeError(t);
 	if (e.length % 2 || !/^[\da-f]*$/i.test(e)) throw RangeError(t);
@@ -3187,42 +3187,42 @@ var Ei = async (e) => Ci.getPublicKey(e), Di = Object.freeze, Oi = 5789604461865
 		n[t] = ((i & 15) + (i >> 6) * 9) * 16 + (a & 15) + (a >> 6) * 9;
 	}
 	return n;
-}, Hi = (...e) => {
+}, Vi = (...e) => {
 	let t = 0;
-	for (let n of e) t += Li(n).length;
+	for (let n of e) t += Ii(n).length;
 	let n = new Uint8Array(t), r = 0;
 	for (let t of e) n.set(t, r), r += t.length;
 	return n;
-}, Ui = (e = Fi) => {
+}, Hi = (e = Pi) => {
 	let t = globalThis?.crypto;
 	if (typeof t?.getRandomValues != "function") throw Error("crypto.getRandomValues must be defined, consider polyfill");
 	return t.getRandomValues(new Uint8Array(e));
-}, Wi = (e, t, n, r = "bad number: out of range") => {
+}, Ui = (e, t, n, r = "bad number: out of range") => {
 	if (typeof e != "bigint") throw TypeError(r);
 	if (t <= e && e < n) return e;
 	throw RangeError(r);
-}, k = (e, t = Oi) => (e %= t) >= 0n ? e : t + e, Gi = (1n << 255n) - 1n, A = (e) => {
+}, A = (e, t = Di) => (e %= t) >= 0n ? e : t + e, Wi = (1n << 255n) - 1n, j = (e) => {
 	if (e < 0n) throw RangeError("negative coordinate");
-	let t = (e >> 255n) * 19n + (e & Gi);
-	return t = (t >> 255n) * 19n + (t & Gi), t % Oi;
-}, Ki = (e) => k(e, ki), qi = (e, t) => {
+	let t = (e >> 255n) * 19n + (e & Wi);
+	return t = (t >> 255n) * 19n + (t & Wi), t % Di;
+}, Gi = (e) => A(e, Oi), Ki = (e, t) => {
 	if (e === 0n) throw Error("invert: expected non-zero number");
 	if (t <= 1n) throw Error("invert: expected modulus > 1, got " + t);
-	let n = k(e, t), r = t, i = 0n, a = 1n;
+	let n = A(e, t), r = t, i = 0n, a = 1n;
 	for (; n !== 0n;) {
 		let e = r / n, t = r - n * e, o = i - a * e;
 		r = n, n = t, i = a, a = o;
 	}
 	if (r !== 1n) throw Error("invert: does not exist");
-	return k(i, t);
-}, Ji = (e) => {
-	let t = _a[e];
+	return A(i, t);
+}, qi = (e) => {
+	let t = ga[e];
 	if (typeof t != "function") throw Error("hashes." + e + " not set");
 	return t;
-}, Yi = async (e, ...t) => Li(await Ji(e)(Hi(...t)), 64, "digest"), Xi = (e) => {
-	if (e instanceof Qi) return e;
+}, Ji = async (e, ...t) => Ii(await qi(e)(Vi(...t)), 64, "digest"), Yi = (e) => {
+	if (e instanceof Zi) return e;
 	throw TypeError("Point expected");
-}, Zi = 2n ** 256n, Qi = class e {
+}, Xi = 2n ** 256n, Zi = class e {
 	static BASE;
 	static ZERO;
 	X;
@@ -3230,28 +3230,28 @@ var Ei = async (e) => Ci.getPublicKey(e), Di = Object.freeze, Oi = 5789604461865
 	Z;
 	T;
 	constructor(e, t, n, r) {
-		let i = Zi;
-		this.X = Wi(e, 0n, i), this.Y = Wi(t, 0n, i), this.Z = Wi(n, 1n, i), this.T = Wi(r, 0n, i), Di(this);
+		let i = Xi;
+		this.X = Ui(e, 0n, i), this.Y = Ui(t, 0n, i), this.Z = Ui(n, 1n, i), this.T = Ui(r, 0n, i), Ei(this);
 	}
 	static CURVE() {
-		return Pi;
+		return Ni;
 	}
 	static fromAffine(t) {
-		return new e(t.x, t.y, 1n, A(t.x * t.y));
+		return new e(t.x, t.y, 1n, j(t.x * t.y));
 	}
 	static fromBytes(t, n = !1) {
-		let r = Ri(t, "point", Fi), i = r[31];
+		let r = Li(t, "point", Pi), i = r[31];
 		r[31] = i & -129;
-		let a = na(r);
-		n || Wi(a, 0n, Oi);
-		let o = A(a * a), { isValid: s, value: c } = oa(k(o - 1n), A(Ai * o + 1n));
+		let a = ta(r);
+		n || Ui(a, 0n, Di);
+		let o = j(a * a), { isValid: s, value: c } = aa(A(o - 1n), j(ki * o + 1n));
 		if (!s) throw Error("bad point: y not sqrt");
 		let l = !!(i & 128);
 		if (!n && c === 0n && l) throw Error("bad point: x==0, isLastByteOdd");
-		return l !== !!(c & 1n) && (c = k(-c)), new e(c, a, 1n, A(c * a));
+		return l !== !!(c & 1n) && (c = A(-c)), new e(c, a, 1n, j(c * a));
 	}
 	static fromHex(t, n) {
-		return e.fromBytes(Vi(t), n);
+		return e.fromBytes(Bi(t), n);
 	}
 	get x() {
 		return this.toAffine().x;
@@ -3260,39 +3260,39 @@ var Ei = async (e) => Ci.getPublicKey(e), Di = Object.freeze, Oi = 5789604461865
 		return this.toAffine().y;
 	}
 	assertValidity() {
-		let e = Ni, t = Ai, n = this;
+		let e = Mi, t = ki, n = this;
 		if (n.is0()) throw Error("bad point: ZERO");
-		let { X: r, Y: i, Z: a, T: o } = n, s = A(r * r), c = A(i * i), l = A(a * a), u = A(l * l);
-		if (A(l * (A(s * e) + c)) !== k(u + A(t * A(s * c)))) throw Error("bad point: equation left != right (1)");
-		if (A(r * i) !== A(a * o)) throw Error("bad point: equation left != right (2)");
+		let { X: r, Y: i, Z: a, T: o } = n, s = j(r * r), c = j(i * i), l = j(a * a), u = j(l * l);
+		if (j(l * (j(s * e) + c)) !== A(u + j(t * j(s * c)))) throw Error("bad point: equation left != right (1)");
+		if (j(r * i) !== j(a * o)) throw Error("bad point: equation left != right (2)");
 		return this;
 	}
 	equals(e) {
-		let { X: t, Y: n, Z: r } = this, { X: i, Y: a, Z: o } = Xi(e);
-		return A(t * o) === A(i * r) && A(n * o) === A(a * r);
+		let { X: t, Y: n, Z: r } = this, { X: i, Y: a, Z: o } = Yi(e);
+		return j(t * o) === j(i * r) && j(n * o) === j(a * r);
 	}
 	is0() {
-		return this.equals(ea);
+		return this.equals($i);
 	}
 	negate() {
-		return new e(k(-this.X), this.Y, this.Z, k(-this.T));
+		return new e(A(-this.X), this.Y, this.Z, A(-this.T));
 	}
 	double() {
-		let { X: t, Y: n, Z: r } = this, i = Ni, a = A(t * t), o = A(n * n), s = A(2n * r * r), c = A(i * a), l = k(t + n), u = k(A(l * l) - a - o), d = k(c + o), f = k(d - s), p = k(c - o), m = A(u * f), h = A(d * p), g = A(u * p), _ = A(f * d);
+		let { X: t, Y: n, Z: r } = this, i = Mi, a = j(t * t), o = j(n * n), s = j(2n * r * r), c = j(i * a), l = A(t + n), u = A(j(l * l) - a - o), d = A(c + o), f = A(d - s), p = A(c - o), m = j(u * f), h = j(d * p), g = j(u * p), _ = j(f * d);
 		return new e(m, h, _, g);
 	}
 	add(t) {
-		let { X: n, Y: r, Z: i, T: a } = this, { X: o, Y: s, Z: c, T: l } = Xi(t), u = Ni, d = Ai, f = A(n * o), p = A(r * s), m = A(A(a * d) * l), h = A(i * c), g = k(A(k(n + r) * k(o + s)) - f - p), _ = k(h - m), ee = k(h + m), te = k(p - A(u * f)), ne = A(g * _), v = A(ee * te), y = A(g * te), b = A(_ * ee);
+		let { X: n, Y: r, Z: i, T: a } = this, { X: o, Y: s, Z: c, T: l } = Yi(t), u = Mi, d = ki, f = j(n * o), p = j(r * s), m = j(j(a * d) * l), h = j(i * c), g = A(j(A(n + r) * A(o + s)) - f - p), _ = A(h - m), ee = A(h + m), te = A(p - j(u * f)), ne = j(g * _), v = j(ee * te), y = j(g * te), b = j(_ * ee);
 		return new e(ne, v, b, y);
 	}
 	subtract(e) {
-		return this.add(Xi(e).negate());
+		return this.add(Yi(e).negate());
 	}
 	multiply(e, t = !0) {
-		if (!t && e === 0n || (Wi(e, 1n, ki), !t && this.is0())) return ea;
+		if (!t && e === 0n || (Ui(e, 1n, Oi), !t && this.is0())) return $i;
 		if (e === 1n) return this;
-		if (this.equals($i)) return Ca(e).p;
-		let n = ea, r = $i, i = this;
+		if (this.equals(Qi)) return Sa(e).p;
+		let n = $i, r = Qi, i = this;
 		for (let a = 0; t ? a < 256 : e > 0n; a++) e & 1n ? n = n.add(i) : t && (r = r.add(i)), i = i.double(), e >>= 1n;
 		return n;
 	}
@@ -3301,23 +3301,23 @@ var Ei = async (e) => Ci.getPublicKey(e), Di = Object.freeze, Oi = 5789604461865
 	}
 	toAffine() {
 		let { X: e, Y: t, Z: n } = this;
-		if (this.equals(ea)) return {
+		if (this.equals($i)) return {
 			x: 0n,
 			y: 1n
 		};
-		let r = qi(n, Oi);
-		if (A(n * r) !== 1n) throw Error("invalid inverse");
+		let r = Ki(n, Di);
+		if (j(n * r) !== 1n) throw Error("invalid inverse");
 		return {
-			x: A(e * r),
-			y: A(t * r)
+			x: j(e * r),
+			y: j(t * r)
 		};
 	}
 	toBytes() {
-		let { x: e, y: t } = this.toAffine(), n = ta(t);
+		let { x: e, y: t } = this.toAffine(), n = ea(t);
 		return n[31] |= e & 1n ? 128 : 0, n;
 	}
 	toHex() {
-		return Bi(this.toBytes());
+		return zi(this.toBytes());
 	}
 	clearCofactor() {
 		return this.multiply(8n, !1);
@@ -3326,27 +3326,27 @@ var Ei = async (e) => Ci.getPublicKey(e), Di = Object.freeze, Oi = 5789604461865
 		return this.clearCofactor().is0();
 	}
 	isTorsionFree() {
-		return this.multiply(ki / 2n, !1).double().add(this).is0();
+		return this.multiply(Oi / 2n, !1).double().add(this).is0();
 	}
-}, $i = new Qi(ji, Mi, 1n, k(ji * Mi)), ea = new Qi(0n, 1n, 1n, 0n);
-Qi.BASE = $i, Qi.ZERO = ea;
-var ta = (e) => Vi(zi(Wi(e, 0n, Zi), 64)).reverse(), na = (e) => BigInt("0x" + Bi(Uint8Array.from(Li(e)).reverse())), ra = (e, t) => {
+}, Qi = new Zi(Ai, ji, 1n, A(Ai * ji)), $i = new Zi(0n, 1n, 1n, 0n);
+Zi.BASE = Qi, Zi.ZERO = $i;
+var ea = (e) => Bi(Ri(Ui(e, 0n, Xi), 64)).reverse(), ta = (e) => BigInt("0x" + zi(Uint8Array.from(Ii(e)).reverse())), na = (e, t) => {
 	let n = e;
-	for (; t-- > 0;) n = A(n * n);
+	for (; t-- > 0;) n = j(n * n);
 	return n;
-}, ia = (e) => {
-	let t = A(A(e * e) * e), n = A(ra(A(ra(t, 2) * t), 1) * e), r = A(ra(n, 5) * n), i = A(ra(r, 10) * r), a = A(ra(i, 20) * i), o = A(ra(a, 40) * a);
-	return A(ra(A(ra(A(ra(A(ra(o, 80) * o), 80) * o), 10) * r), 2) * e);
-}, aa = 19681161376707505956807079304988542015446066515923890162744021073123829784752n, oa = (e, t) => {
-	let n = A(t * A(t * t)), r = A(e * A(n * ia(A(e * A(A(n * n) * t))))), i = A(t * A(r * r)), a = r, o = A(r * aa), s = i === e, c = i === k(-e), l = i === k(-e * aa);
-	return s && (r = a), (c || l) && (r = o), (k(r) & 1n) == 1n && (r = k(-r)), {
+}, ra = (e) => {
+	let t = j(j(e * e) * e), n = j(na(j(na(t, 2) * t), 1) * e), r = j(na(n, 5) * n), i = j(na(r, 10) * r), a = j(na(i, 20) * i), o = j(na(a, 40) * a);
+	return j(na(j(na(j(na(j(na(o, 80) * o), 80) * o), 10) * r), 2) * e);
+}, ia = 19681161376707505956807079304988542015446066515923890162744021073123829784752n, aa = (e, t) => {
+	let n = j(t * j(t * t)), r = j(e * j(n * ra(j(e * j(j(n * n) * t))))), i = j(t * j(r * r)), a = r, o = j(r * ia), s = i === e, c = i === A(-e), l = i === A(-e * ia);
+	return s && (r = a), (c || l) && (r = o), (A(r) & 1n) == 1n && (r = A(-r)), {
 		isValid: s || c,
 		value: r
 	};
-}, sa = (e) => Ki(na(e)), ca = (e) => {
-	let t = Ri(e), n = t.slice(0, 32);
+}, oa = (e) => Gi(ta(e)), sa = (e) => {
+	let t = Li(e), n = t.slice(0, 32);
 	n[0] &= 248, n[31] &= 127, n[31] |= 64;
-	let r = t.slice(32), i = sa(n), a = $i.multiply(i);
+	let r = t.slice(32), i = oa(n), a = Qi.multiply(i);
 	return {
 		head: n,
 		prefix: r,
@@ -3354,77 +3354,77 @@ var ta = (e) => Vi(zi(Wi(e, 0n, Zi), 64)).reverse(), na = (e) => BigInt("0x" + B
 		point: a,
 		pointBytes: a.toBytes()
 	};
-}, la = (e) => Yi("sha512Async", Li(e, Fi, "secretKey")).then(ca), ua = (e) => la(e).then((e) => e.pointBytes), da = async (e) => e[1](await Yi("sha512Async", e[0])), fa = (e, t, n) => {
-	let { pointBytes: r, scalar: i } = e, a = sa(t), o = $i.multiply(a).toBytes();
-	return [Hi(o, r, n), (e) => {
-		let t = Ki(a + sa(e) * i);
-		return Li(Hi(o, ta(t)), 64);
+}, ca = (e) => Ji("sha512Async", Ii(e, Pi, "secretKey")).then(sa), la = (e) => ca(e).then((e) => e.pointBytes), ua = async (e) => e[1](await Ji("sha512Async", e[0])), da = (e, t, n) => {
+	let { pointBytes: r, scalar: i } = e, a = oa(t), o = Qi.multiply(a).toBytes();
+	return [Vi(o, r, n), (e) => {
+		let t = Gi(a + oa(e) * i);
+		return Ii(Vi(o, ea(t)), 64);
 	}];
-}, pa = async (e, t) => {
-	let n = Ri(e, "message"), r = await la(t);
-	return da(fa(r, await Yi("sha512Async", r.prefix, n), n));
-}, ma = (e) => {
+}, fa = async (e, t) => {
+	let n = Li(e, "message"), r = await ca(t);
+	return ua(da(r, await Ji("sha512Async", r.prefix, n), n));
+}, pa = (e) => {
 	if (typeof e != "object" || !e) throw TypeError("expected valid options object");
 	return e.zip215 ?? !0;
-}, ha = (e, t, n, r) => {
-	e = Li(e, 64, "signature"), t = Li(t, void 0, "message"), n = Li(n, Fi, "publicKey");
-	let i = ma(r), a = e.subarray(0, Fi), o = na(e.subarray(Fi, 64)), s, c, l, u = Uint8Array.of(), d = !1;
+}, ma = (e, t, n, r) => {
+	e = Ii(e, 64, "signature"), t = Ii(t, void 0, "message"), n = Ii(n, Pi, "publicKey");
+	let i = pa(r), a = e.subarray(0, Pi), o = ta(e.subarray(Pi, 64)), s, c, l, u = Uint8Array.of(), d = !1;
 	try {
-		s = Qi.fromBytes(n, i), c = Qi.fromBytes(a, i), l = $i.multiply(o, !1), u = Hi(a, n, t), d = !0;
+		s = Zi.fromBytes(n, i), c = Zi.fromBytes(a, i), l = Qi.multiply(o, !1), u = Vi(a, n, t), d = !0;
 	} catch {}
 	return [u, (e) => {
 		if (!d || !i && s.isSmallOrder()) return !1;
-		let t = sa(e);
+		let t = oa(e);
 		return c.add(s.multiply(t, !1)).subtract(l).clearCofactor().is0();
 	}];
-}, ga = async (e, t, n, r = {}) => da(ha(e, t, n, r)), _a = {
+}, ha = async (e, t, n, r = {}) => ua(ma(e, t, n, r)), ga = {
 	sha512Async: async (e) => {
 		let t = globalThis?.crypto?.subtle;
 		if (!t) throw Error("crypto.subtle must be defined, consider polyfill");
-		return new Uint8Array(await t.digest("SHA-512", Hi(e)));
+		return new Uint8Array(await t.digest("SHA-512", Vi(e)));
 	},
 	sha512: void 0
-}, va = (e) => Li(e === void 0 ? Ui() : e, Fi, "seed"), ya = async (e) => {
-	let t = va(e);
+}, _a = (e) => Ii(e === void 0 ? Hi() : e, Pi, "seed"), va = async (e) => {
+	let t = _a(e);
 	return {
 		secretKey: t,
-		publicKey: await ua(t)
+		publicKey: await la(t)
 	};
-}, ba = () => {
-	let e = [], t = $i, n;
+}, ya = () => {
+	let e = [], t = Qi, n;
 	for (let r = 0; r < 33; r++) {
 		n = t, e.push(n);
 		for (let r = 1; r < 128; r++) n = n.add(t), e.push(n);
 		t = n.double();
 	}
 	return e;
-}, xa = void 0, Sa = (e, t) => {
+}, ba = void 0, xa = (e, t) => {
 	let n = t.negate();
 	return e ? n : t;
-}, Ca = (e) => {
-	let t = xa ||= ba(), n = ea, r = $i;
+}, Sa = (e) => {
+	let t = ba ||= ya(), n = $i, r = Qi;
 	for (let i = 0; i < 33; i++) {
 		let a = Number(e & 255n);
 		e >>= 8n, a > 128 && (a -= 256, e += 1n);
 		let o = i * 128, s = o + Math.abs(a) - 1, c = i % 2 != 0, l = a < 0;
-		a === 0 ? r = r.add(Sa(c, t[o])) : n = n.add(Sa(l, t[s]));
+		a === 0 ? r = r.add(xa(c, t[o])) : n = n.add(xa(l, t[s]));
 	}
 	if (e !== 0n) throw Error("invalid wnaf");
 	return {
 		p: n,
 		f: r
 	};
-}, wa = /* @__PURE__ */ n({ ed25519: () => Ta }), Ta = {
+}, Ca = /* @__PURE__ */ n({ ed25519: () => wa }), wa = {
 	async keygen() {
-		let { publicKey: e, secretKey: t } = await ya();
+		let { publicKey: e, secretKey: t } = await va();
 		return {
 			publicKey: e,
 			signKey: t
 		};
 	},
-	sign: (e, t) => pa(t, e),
-	verify: (e, t, n) => ga(n, t, e, { zip215: !1 })
-}, Ea = (e) => e, Da = {
+	sign: (e, t) => fa(t, e),
+	verify: (e, t, n) => ha(n, t, e, { zip215: !1 })
+}, Ta = (e) => e, Ea = {
 	async keygen() {
 		let { publicKey: e, privateKey: t } = await crypto.subtle.generateKey("Ed25519", !0, ["sign", "verify"]);
 		return {
@@ -3433,22 +3433,22 @@ var ta = (e) => Vi(zi(Wi(e, 0n, Zi), 64)).reverse(), na = (e) => BigInt("0x" + B
 		};
 	},
 	async sign(e, t) {
-		let n = await crypto.subtle.importKey("pkcs8", Ea(e), "Ed25519", !1, ["sign"]);
-		return new Uint8Array(await crypto.subtle.sign("Ed25519", n, Ea(t)));
+		let n = await crypto.subtle.importKey("pkcs8", Ta(e), "Ed25519", !1, ["sign"]);
+		return new Uint8Array(await crypto.subtle.sign("Ed25519", n, Ta(t)));
 	},
 	async verify(e, t, n) {
-		let r = await crypto.subtle.importKey("raw", Ea(e), "Ed25519", !1, ["verify"]);
-		return crypto.subtle.verify("Ed25519", r, Ea(n), Ea(t));
+		let r = await crypto.subtle.importKey("raw", Ta(e), "Ed25519", !1, ["verify"]);
+		return crypto.subtle.verify("Ed25519", r, Ta(n), Ta(t));
 	}
-}, Oa;
+}, Da;
+async function Oa() {
+	let { publicKey: e, signKey: t } = await Ea.keygen();
+	return Ea.verify(e, e, await Ea.sign(t, e));
+}
 async function ka() {
-	let { publicKey: e, signKey: t } = await Da.keygen();
-	return Da.verify(e, e, await Da.sign(t, e));
+	return Da ??= Oa().catch(() => !1), await Da ? Ea : (await Ca).ed25519;
 }
-async function Aa() {
-	return Oa ??= ka().catch(() => !1), await Oa ? Da : (await wa).ed25519;
-}
-var ja = async (...e) => (await Aa()).verify(...e), Ma = class extends fr {
+var Aa = async (...e) => (await ka()).verify(...e), ja = class extends dr {
 	constructor(e) {
 		super(), Object.defineProperty(this, "_rawKey", {
 			enumerable: !0,
@@ -3460,25 +3460,25 @@ var ja = async (...e) => (await Aa()).verify(...e), Ma = class extends fr {
 			configurable: !0,
 			writable: !0,
 			value: void 0
-		}), this._rawKey = O(e);
+		}), this._rawKey = k(e);
 	}
 	async seal(e, t, n) {
 		await this._setupKey();
 		let r = {
 			name: "AES-GCM",
-			iv: O(e),
-			additionalData: O(n)
+			iv: k(e),
+			additionalData: k(n)
 		};
-		return await this._api.encrypt(r, this._key, O(t));
+		return await this._api.encrypt(r, this._key, k(t));
 	}
 	async open(e, t, n) {
 		await this._setupKey();
 		let r = {
 			name: "AES-GCM",
-			iv: O(e),
-			additionalData: O(n)
+			iv: k(e),
+			additionalData: k(n)
 		};
-		return await this._api.decrypt(r, this._key, O(t));
+		return await this._api.decrypt(r, this._key, k(t));
 	}
 	async _setupKey() {
 		if (this._key !== void 0) return;
@@ -3487,15 +3487,15 @@ var ja = async (...e) => (await Aa()).verify(...e), Ma = class extends fr {
 		new Uint8Array(this._rawKey).fill(0), this._key = e;
 	}
 	async _importKey(e) {
-		return await this._api.importKey("raw", e, { name: "AES-GCM" }, !0, Zr);
+		return await this._api.importKey("raw", e, { name: "AES-GCM" }, !0, Xr);
 	}
-}, Na = class {
+}, Ma = class {
 	constructor() {
 		Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: hr.Aes128Gcm
+			value: mr.Aes128Gcm
 		}), Object.defineProperty(this, "keySize", {
 			enumerable: !0,
 			configurable: !0,
@@ -3514,15 +3514,15 @@ var ja = async (...e) => (await Aa()).verify(...e), Ma = class extends fr {
 		});
 	}
 	createEncryptionContext(e) {
-		return new Ma(e);
+		return new ja(e);
 	}
-}, Pa = class extends Na {
+}, Na = class extends Ma {
 	constructor() {
 		super(...arguments), Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: hr.Aes256Gcm
+			value: mr.Aes256Gcm
 		}), Object.defineProperty(this, "keySize", {
 			enumerable: !0,
 			configurable: !0,
@@ -3540,13 +3540,13 @@ var ja = async (...e) => (await Aa()).verify(...e), Ma = class extends fr {
 			value: 16
 		});
 	}
-}, Fa = class {
+}, Pa = class {
 	constructor() {
 		Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: hr.ExportOnly
+			value: mr.ExportOnly
 		}), Object.defineProperty(this, "keySize", {
 			enumerable: !0,
 			configurable: !0,
@@ -3565,21 +3565,21 @@ var ja = async (...e) => (await Aa()).verify(...e), Ma = class extends fr {
 		});
 	}
 	createEncryptionContext(e) {
-		throw new cr("Export only");
+		throw new sr("Export only");
 	}
 };
 // node_modules/@hpke/core/esm/src/utils/emitNotSupported.js
-function Ia() {
+function Fa() {
 	return new Promise((e, t) => {
-		t(new cr("Not supported"));
+		t(new sr("Not supported"));
 	});
 }
 // node_modules/@hpke/core/esm/src/exporterContext.js
-var La = new Uint8Array([
+var Ia = new Uint8Array([
 	115,
 	101,
 	99
-]), Ra = class {
+]), La = class {
 	constructor(e, t, n) {
 		Object.defineProperty(this, "_api", {
 			enumerable: !0,
@@ -3599,21 +3599,21 @@ var La = new Uint8Array([
 		}), this._api = e, this._kdf = t, this.exporterSecret = n;
 	}
 	async seal(e, t) {
-		return await Ia();
+		return await Fa();
 	}
 	async open(e, t) {
-		return await Ia();
+		return await Fa();
 	}
 	async export(e, t) {
-		let n = O(e);
-		if (n.byteLength > 8192) throw new Qn("Too long exporter context");
+		let n = k(e);
+		if (n.byteLength > 8192) throw new Zn("Too long exporter context");
 		try {
-			return await this._kdf.labeledExpand(this.exporterSecret, La, new Uint8Array(n), t);
+			return await this._kdf.labeledExpand(this.exporterSecret, Ia, new Uint8Array(n), t);
 		} catch (e) {
-			throw new rr(e);
+			throw new nr(e);
 		}
 	}
-}, za = class extends Ra {}, Ba = class extends Ra {
+}, Ra = class extends La {}, za = class extends La {
 	constructor(e, t, n, r) {
 		super(e, t, n), Object.defineProperty(this, "enc", {
 			enumerable: !0,
@@ -3622,7 +3622,7 @@ var La = new Uint8Array([
 			value: void 0
 		}), this.enc = r;
 	}
-}, Va = class extends Ra {
+}, Ba = class extends La {
 	constructor(e, t, n) {
 		if (super(e, t, n.exporterSecret), Object.defineProperty(this, "_aead", {
 			enumerable: !0,
@@ -3659,86 +3659,53 @@ var La = new Uint8Array([
 		};
 	}
 	computeNonce(e) {
-		let t = Sr(e.seq, e.baseNonce.byteLength);
-		return Or(e.baseNonce, t).buffer;
+		let t = xr(e.seq, e.baseNonce.byteLength);
+		return Dr(e.baseNonce, t).buffer;
 	}
 	incrementSeq(e) {
-		if (e.seq > 2 ** 53 - 1) throw new or("Message limit reached");
+		if (e.seq > 2 ** 53 - 1) throw new ar("Message limit reached");
 		e.seq += 1;
 	}
-}, Ha = function(e, t, n, r) {
+}, Va = function(e, t, n, r) {
 	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
 	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
 	return n === "m" ? r : n === "a" ? r.call(e) : r ? r.value : t.get(e);
-}, Ua = function(e, t, n, r, i) {
+}, Ha = function(e, t, n, r, i) {
 	if (r === "m") throw TypeError("Private method is not writable");
 	if (r === "a" && !i) throw TypeError("Private accessor was defined without a setter");
 	if (typeof t == "function" ? e !== t || !i : !t.has(e)) throw TypeError("Cannot write private member to an object whose class did not declare it");
 	return r === "a" ? i.call(e, n) : i ? i.value = n : t.set(e, n), n;
-}, Wa, Ga = class {
+}, Ua, Wa = class {
 	constructor() {
-		Wa.set(this, Promise.resolve());
+		Ua.set(this, Promise.resolve());
 	}
 	async lock() {
 		let e, t = new Promise((t) => {
 			e = t;
-		}), n = Ha(this, Wa, "f");
-		return Ua(this, Wa, t, "f"), await n, e;
+		}), n = Va(this, Ua, "f");
+		return Ha(this, Ua, t, "f"), await n, e;
 	}
 };
-Wa = /* @__PURE__ */ new WeakMap();
+Ua = /* @__PURE__ */ new WeakMap();
 // node_modules/@hpke/core/esm/src/recipientContext.js
-var Ka = function(e, t, n, r) {
+var Ga = function(e, t, n, r) {
 	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
 	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
 	return n === "m" ? r : n === "a" ? r.call(e) : r ? r.value : t.get(e);
-}, qa = function(e, t, n, r, i) {
+}, Ka = function(e, t, n, r, i) {
 	if (r === "m") throw TypeError("Private method is not writable");
 	if (r === "a" && !i) throw TypeError("Private accessor was defined without a setter");
 	if (typeof t == "function" ? e !== t || !i : !t.has(e)) throw TypeError("Cannot write private member to an object whose class did not declare it");
 	return r === "a" ? i.call(e, n) : i ? i.value = n : t.set(e, n), n;
-}, Ja, Ya = class extends Va {
+}, qa, Ja = class extends Ba {
 	constructor() {
-		super(...arguments), Ja.set(this, void 0);
+		super(...arguments), qa.set(this, void 0);
 	}
-	async open(e, t = D.buffer) {
-		qa(this, Ja, Ka(this, Ja, "f") ?? new Ga(), "f");
-		let n = await Ka(this, Ja, "f").lock(), r;
+	async open(e, t = O.buffer) {
+		Ka(this, qa, Ga(this, qa, "f") ?? new Wa(), "f");
+		let n = await Ga(this, qa, "f").lock(), r;
 		try {
-			r = await this._ctx.key.open(this.computeNonce(this._ctx), O(e), O(t));
-		} catch (e) {
-			throw new ar(e);
-		} finally {
-			n();
-		}
-		return this.incrementSeq(this._ctx), r;
-	}
-};
-Ja = /* @__PURE__ */ new WeakMap();
-// node_modules/@hpke/core/esm/src/senderContext.js
-var Xa = function(e, t, n, r) {
-	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
-	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
-	return n === "m" ? r : n === "a" ? r.call(e) : r ? r.value : t.get(e);
-}, Za = function(e, t, n, r, i) {
-	if (r === "m") throw TypeError("Private method is not writable");
-	if (r === "a" && !i) throw TypeError("Private accessor was defined without a setter");
-	if (typeof t == "function" ? e !== t || !i : !t.has(e)) throw TypeError("Cannot write private member to an object whose class did not declare it");
-	return r === "a" ? i.call(e, n) : i ? i.value = n : t.set(e, n), n;
-}, Qa, $a = class extends Va {
-	constructor(e, t, n, r) {
-		super(e, t, n), Object.defineProperty(this, "enc", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: void 0
-		}), Qa.set(this, void 0), this.enc = r;
-	}
-	async seal(e, t = D.buffer) {
-		Za(this, Qa, Xa(this, Qa, "f") ?? new Ga(), "f");
-		let n = await Xa(this, Qa, "f").lock(), r;
-		try {
-			r = await this._ctx.key.seal(this.computeNonce(this._ctx), O(e), O(t));
+			r = await this._ctx.key.open(this.computeNonce(this._ctx), k(e), k(t));
 		} catch (e) {
 			throw new ir(e);
 		} finally {
@@ -3747,9 +3714,42 @@ var Xa = function(e, t, n, r) {
 		return this.incrementSeq(this._ctx), r;
 	}
 };
-Qa = /* @__PURE__ */ new WeakMap();
+qa = /* @__PURE__ */ new WeakMap();
+// node_modules/@hpke/core/esm/src/senderContext.js
+var Ya = function(e, t, n, r) {
+	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
+	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
+	return n === "m" ? r : n === "a" ? r.call(e) : r ? r.value : t.get(e);
+}, Xa = function(e, t, n, r, i) {
+	if (r === "m") throw TypeError("Private method is not writable");
+	if (r === "a" && !i) throw TypeError("Private accessor was defined without a setter");
+	if (typeof t == "function" ? e !== t || !i : !t.has(e)) throw TypeError("Cannot write private member to an object whose class did not declare it");
+	return r === "a" ? i.call(e, n) : i ? i.value = n : t.set(e, n), n;
+}, Za, Qa = class extends Ba {
+	constructor(e, t, n, r) {
+		super(e, t, n), Object.defineProperty(this, "enc", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: void 0
+		}), Za.set(this, void 0), this.enc = r;
+	}
+	async seal(e, t = O.buffer) {
+		Xa(this, Za, Ya(this, Za, "f") ?? new Wa(), "f");
+		let n = await Ya(this, Za, "f").lock(), r;
+		try {
+			r = await this._ctx.key.seal(this.computeNonce(this._ctx), k(e), k(t));
+		} catch (e) {
+			throw new rr(e);
+		} finally {
+			n();
+		}
+		return this.incrementSeq(this._ctx), r;
+	}
+};
+Za = /* @__PURE__ */ new WeakMap();
 // node_modules/@hpke/core/esm/src/cipherSuiteNative.js
-var eo = new Uint8Array([
+var $a = new Uint8Array([
 	98,
 	97,
 	115,
@@ -3760,11 +3760,11 @@ var eo = new Uint8Array([
 	110,
 	99,
 	101
-]), to = new Uint8Array([
+]), eo = new Uint8Array([
 	101,
 	120,
 	112
-]), no = new Uint8Array([
+]), to = new Uint8Array([
 	105,
 	110,
 	102,
@@ -3774,11 +3774,11 @@ var eo = new Uint8Array([
 	97,
 	115,
 	104
-]), ro = new Uint8Array([
+]), no = new Uint8Array([
 	107,
 	101,
 	121
-]), io = new Uint8Array([
+]), ro = new Uint8Array([
 	112,
 	115,
 	107,
@@ -3790,14 +3790,14 @@ var eo = new Uint8Array([
 	97,
 	115,
 	104
-]), ao = new Uint8Array([
+]), io = new Uint8Array([
 	115,
 	101,
 	99,
 	114,
 	101,
 	116
-]), oo = new Uint8Array([
+]), ao = new Uint8Array([
 	72,
 	80,
 	75,
@@ -3808,7 +3808,7 @@ var eo = new Uint8Array([
 	0,
 	0,
 	0
-]), so = class extends fr {
+]), oo = class extends dr {
 	constructor(e) {
 		if (super(), Object.defineProperty(this, "_kem", {
 			enumerable: !0,
@@ -3830,10 +3830,10 @@ var eo = new Uint8Array([
 			configurable: !0,
 			writable: !0,
 			value: void 0
-		}), typeof e.kem == "number") throw new Qn("KemId cannot be used");
-		if (this._kem = e.kem, typeof e.kdf == "number") throw new Qn("KdfId cannot be used");
-		if (this._kdf = e.kdf, typeof e.aead == "number") throw new Qn("AeadId cannot be used");
-		this._aead = e.aead, this._suiteId = new Uint8Array(oo), this._suiteId.set(Sr(this._kem.id, 2), 4), this._suiteId.set(Sr(this._kdf.id, 2), 6), this._suiteId.set(Sr(this._aead.id, 2), 8), this._kdf.init(this._suiteId);
+		}), typeof e.kem == "number") throw new Zn("KemId cannot be used");
+		if (this._kem = e.kem, typeof e.kdf == "number") throw new Zn("KdfId cannot be used");
+		if (this._kdf = e.kdf, typeof e.aead == "number") throw new Zn("AeadId cannot be used");
+		this._aead = e.aead, this._suiteId = new Uint8Array(ao), this._suiteId.set(xr(this._kem.id, 2), 4), this._suiteId.set(xr(this._kdf.id, 2), 6), this._suiteId.set(xr(this._aead.id, 2), 8), this._kdf.init(this._suiteId);
 	}
 	get kem() {
 		return this._kem;
@@ -3847,32 +3847,32 @@ var eo = new Uint8Array([
 	async createSenderContext(e) {
 		this._validateInputLength(e), await this._setup();
 		let t = await this._kem.encap(e), n;
-		return n = e.psk === void 0 ? e.senderKey === void 0 ? pr.Base : pr.Auth : e.senderKey === void 0 ? pr.Psk : pr.AuthPsk, await this._keyScheduleS(n, t.sharedSecret, t.enc, e);
+		return n = e.psk === void 0 ? e.senderKey === void 0 ? fr.Base : fr.Auth : e.senderKey === void 0 ? fr.Psk : fr.AuthPsk, await this._keyScheduleS(n, t.sharedSecret, t.enc, e);
 	}
 	async createRecipientContext(e) {
 		this._validateInputLength(e), await this._setup();
 		let t = await this._kem.decap(e), n;
-		return n = e.psk === void 0 ? e.senderPublicKey === void 0 ? pr.Base : pr.Auth : e.senderPublicKey === void 0 ? pr.Psk : pr.AuthPsk, await this._keyScheduleR(n, t, e);
+		return n = e.psk === void 0 ? e.senderPublicKey === void 0 ? fr.Base : fr.Auth : e.senderPublicKey === void 0 ? fr.Psk : fr.AuthPsk, await this._keyScheduleR(n, t, e);
 	}
-	async seal(e, t, n = D.buffer) {
+	async seal(e, t, n = O.buffer) {
 		let r = await this.createSenderContext(e);
 		return {
 			ct: await r.seal(t, n),
 			enc: r.enc
 		};
 	}
-	async open(e, t, n = D.buffer) {
+	async open(e, t, n = O.buffer) {
 		return await (await this.createRecipientContext(e)).open(t, n);
 	}
 	async _keySchedule(e, t, n) {
-		let r = n.psk === void 0 ? D : Ar(n.psk.id), i = await this._kdf.labeledExtract(D, io, r), a = n.info === void 0 ? D : Ar(n.info), o = await this._kdf.labeledExtract(D, no, a), s = new Uint8Array(1 + i.byteLength + o.byteLength);
+		let r = n.psk === void 0 ? O : kr(n.psk.id), i = await this._kdf.labeledExtract(O, ro, r), a = n.info === void 0 ? O : kr(n.info), o = await this._kdf.labeledExtract(O, to, a), s = new Uint8Array(1 + i.byteLength + o.byteLength);
 		s.set(new Uint8Array([e]), 0), s.set(new Uint8Array(i), 1), s.set(new Uint8Array(o), 1 + i.byteLength);
-		let c = n.psk === void 0 ? D : Ar(n.psk.key), l = this._kdf.buildLabeledIkm(ao, c), u = this._kdf.buildLabeledInfo(to, s, this._kdf.hashSize), d = await this._kdf.extractAndExpand(t, l, u, this._kdf.hashSize);
-		if (this._aead.id === hr.ExportOnly) return {
+		let c = n.psk === void 0 ? O : kr(n.psk.key), l = this._kdf.buildLabeledIkm(io, c), u = this._kdf.buildLabeledInfo(eo, s, this._kdf.hashSize), d = await this._kdf.extractAndExpand(t, l, u, this._kdf.hashSize);
+		if (this._aead.id === mr.ExportOnly) return {
 			aead: this._aead,
 			exporterSecret: d
 		};
-		let f = this._kdf.buildLabeledInfo(ro, s, this._aead.keySize), p = await this._kdf.extractAndExpand(t, l, f, this._aead.keySize), m = this._kdf.buildLabeledInfo(eo, s, this._aead.nonceSize), h = await this._kdf.extractAndExpand(t, l, m, this._aead.nonceSize);
+		let f = this._kdf.buildLabeledInfo(no, s, this._aead.keySize), p = await this._kdf.extractAndExpand(t, l, f, this._aead.keySize), m = this._kdf.buildLabeledInfo($a, s, this._aead.nonceSize), h = await this._kdf.extractAndExpand(t, l, m, this._aead.nonceSize);
 		return {
 			aead: this._aead,
 			exporterSecret: d,
@@ -3883,28 +3883,28 @@ var eo = new Uint8Array([
 	}
 	async _keyScheduleS(e, t, n, r) {
 		let i = await this._keySchedule(e, t, r);
-		return i.key === void 0 ? new Ba(this._api, this._kdf, i.exporterSecret, n) : new $a(this._api, this._kdf, i, n);
+		return i.key === void 0 ? new za(this._api, this._kdf, i.exporterSecret, n) : new Qa(this._api, this._kdf, i, n);
 	}
 	async _keyScheduleR(e, t, n) {
 		let r = await this._keySchedule(e, t, n);
-		return r.key === void 0 ? new za(this._api, this._kdf, r.exporterSecret) : new Ya(this._api, this._kdf, r);
+		return r.key === void 0 ? new Ra(this._api, this._kdf, r.exporterSecret) : new Ja(this._api, this._kdf, r);
 	}
 	_validateInputLength(e) {
-		if (e.info !== void 0 && e.info.byteLength > 268435456) throw new Qn("Too long info");
+		if (e.info !== void 0 && e.info.byteLength > 268435456) throw new Zn("Too long info");
 		if (e.psk !== void 0) {
-			if (e.psk.key.byteLength < 32) throw new Qn("PSK must have at least 32 bytes");
-			if (e.psk.key.byteLength > 8192) throw new Qn("Too long psk.key");
-			if (e.psk.id.byteLength > 8192) throw new Qn("Too long psk.id");
+			if (e.psk.key.byteLength < 32) throw new Zn("PSK must have at least 32 bytes");
+			if (e.psk.key.byteLength > 8192) throw new Zn("Too long psk.key");
+			if (e.psk.id.byteLength > 8192) throw new Zn("Too long psk.id");
 		}
 	}
-}, co = class extends Fr {
+}, so = class extends Pr {
 	constructor() {
-		let e = new Mr(), t = new Jr(mr.DhkemP256HkdfSha256, e);
-		super(mr.DhkemP256HkdfSha256, t, e), Object.defineProperty(this, "id", {
+		let e = new jr(), t = new qr(pr.DhkemP256HkdfSha256, e);
+		super(pr.DhkemP256HkdfSha256, t, e), Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: mr.DhkemP256HkdfSha256
+			value: pr.DhkemP256HkdfSha256
 		}), Object.defineProperty(this, "secretSize", {
 			enumerable: !0,
 			configurable: !0,
@@ -3927,7 +3927,7 @@ var eo = new Uint8Array([
 			value: 32
 		});
 	}
-}, lo = class extends so {}, uo = class extends co {}, fo = class extends Mr {}, po = "X25519", mo = new Uint8Array([
+}, co = class extends oo {}, lo = class extends so {}, uo = class extends jr {}, fo = "X25519", po = new Uint8Array([
 	48,
 	46,
 	2,
@@ -3944,10 +3944,10 @@ var eo = new Uint8Array([
 	34,
 	4,
 	32
-]), ho = /* @__PURE__ */ (() => {
+]), mo = /* @__PURE__ */ (() => {
 	let e = /* @__PURE__ */ new Uint8Array(32);
 	return e[0] = 9, e;
-})(), go = class extends fr {
+})(), ho = class extends dr {
 	constructor(e) {
 		super(), Object.defineProperty(this, "_hkdf", {
 			enumerable: !0,
@@ -3979,22 +3979,22 @@ var eo = new Uint8Array([
 			configurable: !0,
 			writable: !0,
 			value: void 0
-		}), this._alg = { name: po }, this._hkdf = e, this._nPk = 32, this._nSk = 32, this._nDh = 32, this._pkcs8AlgId = mo;
+		}), this._alg = { name: fo }, this._hkdf = e, this._nPk = 32, this._nSk = 32, this._nDh = 32, this._pkcs8AlgId = po;
 	}
 	async serializePublicKey(e) {
 		await this._setup();
 		try {
 			return await this._api.exportKey("raw", e);
 		} catch (e) {
-			throw new $n(e);
+			throw new Qn(e);
 		}
 	}
 	async deserializePublicKey(e) {
 		await this._setup();
 		try {
-			return await this._importRawKey(O(e), !0);
+			return await this._importRawKey(k(e), !0);
 		} catch (e) {
-			throw new er(e);
+			throw new $n(e);
 		}
 	}
 	async serializePrivateKey(e) {
@@ -4002,17 +4002,17 @@ var eo = new Uint8Array([
 		try {
 			let t = await this._api.exportKey("jwk", e);
 			if (!("d" in t)) throw Error("Not private key");
-			return wr(t.d).buffer;
+			return Cr(t.d).buffer;
 		} catch (e) {
-			throw new $n(e);
+			throw new Qn(e);
 		}
 	}
 	async deserializePrivateKey(e) {
 		await this._setup();
 		try {
-			return await this._importRawKey(O(e), !1);
+			return await this._importRawKey(k(e), !1);
 		} catch (e) {
-			throw new er(e);
+			throw new $n(e);
 		}
 	}
 	async importKey(e, t, n) {
@@ -4022,27 +4022,27 @@ var eo = new Uint8Array([
 			if (t instanceof ArrayBuffer) throw Error("Invalid jwk key format");
 			return await this._importJWK(t, n);
 		} catch (e) {
-			throw new er(e);
+			throw new $n(e);
 		}
 	}
 	async generateKeyPair() {
 		await this._setup();
 		try {
-			return await this._api.generateKey(po, !0, Ir);
+			return await this._api.generateKey(fo, !0, Fr);
 		} catch (e) {
-			throw new cr(e);
+			throw new sr(e);
 		}
 	}
 	async deriveKeyPair(e) {
 		await this._setup();
 		try {
-			let t = O(e), n = await this._hkdf.labeledExtract(D, Lr, new Uint8Array(t)), r = await this._hkdf.labeledExpand(n, Rr, D, this._nSk), i = new Uint8Array(r), a = await this._deserializePkcs8Key(i);
+			let t = k(e), n = await this._hkdf.labeledExtract(O, Ir, new Uint8Array(t)), r = await this._hkdf.labeledExpand(n, Lr, O, this._nSk), i = new Uint8Array(r), a = await this._deserializePkcs8Key(i);
 			return i.fill(0), {
 				privateKey: a,
 				publicKey: await this.derivePublicKey(a)
 			};
 		} catch (e) {
-			throw new sr(e);
+			throw new or(e);
 		}
 	}
 	async derivePublicKey(e) {
@@ -4052,13 +4052,13 @@ var eo = new Uint8Array([
 			return delete t.d, delete t.key_ops, await this._api.importKey("jwk", t, this._alg, !0, []);
 		} catch {
 			try {
-				let t = await this._api.importKey("raw", ho.buffer, this._alg, !0, []), n = await this._api.deriveBits({
-					name: po,
+				let t = await this._api.importKey("raw", mo.buffer, this._alg, !0, []), n = await this._api.deriveBits({
+					name: fo,
 					public: t
 				}, e, this._nPk * 8);
 				return await this._api.importKey("raw", n, this._alg, !0, []);
 			} catch (e) {
-				throw new er(e);
+				throw new $n(e);
 			}
 		}
 	}
@@ -4066,11 +4066,11 @@ var eo = new Uint8Array([
 		await this._setup();
 		try {
 			return await this._api.deriveBits({
-				name: po,
+				name: fo,
 				public: t
 			}, e, this._nDh * 8);
 		} catch (e) {
-			throw new $n(e);
+			throw new Qn(e);
 		}
 	}
 	async _importRawKey(e, t) {
@@ -4080,26 +4080,26 @@ var eo = new Uint8Array([
 	}
 	async _importJWK(e, t) {
 		if (e.kty === void 0 || e.kty !== "OKP") throw Error(`Invalid kty: ${e.crv}`);
-		if (e.crv === void 0 || e.crv !== po) throw Error(`Invalid crv: ${e.crv}`);
+		if (e.crv === void 0 || e.crv !== fo) throw Error(`Invalid crv: ${e.crv}`);
 		if (t) {
 			if (e.d !== void 0) throw Error("Invalid key: `d` should not be set");
 			return await this._api.importKey("jwk", e, this._alg, !0, []);
 		}
 		if (e.d === void 0) throw Error("Invalid key: `d` not found");
-		return await this._api.importKey("jwk", e, this._alg, !0, Ir);
+		return await this._api.importKey("jwk", e, this._alg, !0, Fr);
 	}
 	async _deserializePkcs8Key(e) {
 		let t = new Uint8Array(this._pkcs8AlgId.length + e.length);
-		return t.set(this._pkcs8AlgId, 0), t.set(e, this._pkcs8AlgId.length), await this._api.importKey("pkcs8", t, this._alg, !0, Ir);
+		return t.set(this._pkcs8AlgId, 0), t.set(e, this._pkcs8AlgId.length), await this._api.importKey("pkcs8", t, this._alg, !0, Fr);
 	}
-}, _o = class extends Fr {
+}, go = class extends Pr {
 	constructor() {
-		let e = new Mr();
-		super(mr.DhkemX25519HkdfSha256, new go(e), e), Object.defineProperty(this, "id", {
+		let e = new jr();
+		super(pr.DhkemX25519HkdfSha256, new ho(e), e), Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: mr.DhkemX25519HkdfSha256
+			value: pr.DhkemX25519HkdfSha256
 		}), Object.defineProperty(this, "secretSize", {
 			enumerable: !0,
 			configurable: !0,
@@ -4124,26 +4124,26 @@ var eo = new Uint8Array([
 	}
 };
 // node_modules/ts-mls/dist/src/util/byteArray.js
-function j(e) {
+function M(e) {
 	if (e.buffer instanceof ArrayBuffer) return e.byteOffset === 0 && e.byteLength === e.buffer.byteLength ? e.buffer : e.buffer.slice(e.byteOffset, e.byteOffset + e.byteLength);
 	{
 		let t = new ArrayBuffer(e.byteLength);
 		return new Uint8Array(t).set(e, 0), t;
 	}
 }
-function vo(e) {
+function _o(e) {
 	if (e.buffer instanceof ArrayBuffer) return e;
 	let t = new ArrayBuffer(e.byteLength);
 	return new Uint8Array(t).set(e, 0), t;
 }
-function yo(e) {
+function vo(e) {
 	if (typeof Buffer < "u") return Buffer.from(e).toString("base64");
 	{
 		let t = "";
 		return e.forEach((e) => t += String.fromCharCode(e)), globalThis.btoa(t);
 	}
 }
-function bo(e) {
+function yo(e) {
 	if (typeof Buffer < "u") return Uint8Array.from(Buffer.from(e, "base64"));
 	{
 		let t = globalThis.atob(e), n = new Uint8Array(t.length);
@@ -4151,102 +4151,102 @@ function bo(e) {
 		return n;
 	}
 }
-function xo(e, t) {
+function bo(e, t) {
 	let n = new Uint8Array(e.length + t.length);
 	return n.set(e, 0), n.set(t, e.length), n;
 }
-function So(e) {
+function xo(e) {
 	crypto.getRandomValues(e);
 	for (let t = 0; t < e.length; t++) e[t] ^= e[t];
 }
 // node_modules/ts-mls/dist/src/crypto/implementation/default/makeHashImpl.js
-function Co(e, t) {
+function So(e, t) {
 	return {
 		async digest(n) {
-			let r = await e.digest(t, vo(n));
+			let r = await e.digest(t, _o(n));
 			return new Uint8Array(r);
 		},
 		async mac(n, r) {
-			let i = await e.sign("HMAC", await wo(n, t), vo(r));
+			let i = await e.sign("HMAC", await Co(n, t), _o(r));
 			return new Uint8Array(i);
 		},
 		async verifyMac(n, r, i) {
-			return e.verify("HMAC", await wo(n, t), vo(r), vo(i));
+			return e.verify("HMAC", await Co(n, t), _o(r), _o(i));
 		}
 	};
 }
-function wo(e, t) {
-	return crypto.subtle.importKey("raw", vo(e), {
+function Co(e, t) {
+	return crypto.subtle.importKey("raw", _o(e), {
 		name: "HMAC",
 		hash: { name: t }
 	}, !1, ["sign", "verify"]);
 }
 // node_modules/ts-mls/dist/src/crypto/implementation/default/makeKdfImpl.js
-function To(e) {
+function wo(e) {
 	return {
 		async extract(t, n) {
-			let r = await e.extract(j(t), j(n));
+			let r = await e.extract(M(t), M(n));
 			return new Uint8Array(r);
 		},
 		async expand(t, n, r) {
-			let i = await e.expand(j(t), j(n), r);
+			let i = await e.expand(M(t), M(n), r);
 			return new Uint8Array(i);
 		},
 		size: e.hashSize
 	};
 }
 // node_modules/ts-mls/dist/src/crypto/implementation/default/rng.js
-var Eo = { randomBytes(e) {
+var To = { randomBytes(e) {
 	return crypto.getRandomValues(new Uint8Array(e));
-} }, Do = class extends Error {
+} }, Eo = class extends Error {
 	constructor(e) {
 		super(e), this.name = "MlsError";
 	}
-}, M = class extends Do {
+}, N = class extends Eo {
 	constructor(e) {
 		super(e), this.name = "ValidationError";
 	}
-}, Oo = class extends Do {
+}, Do = class extends Eo {
 	constructor(e) {
 		super(e), this.name = "CodecError";
 	}
-}, ko = class extends Do {
+}, Oo = class extends Eo {
 	constructor(e) {
 		super(e), this.name = "UsageError";
 	}
-}, Ao = class extends Do {
+}, ko = class extends Eo {
 	constructor(e) {
 		super(e), this.name = "CryptoVerificationError";
 	}
-}, jo = class extends Do {
+}, Ao = class extends Eo {
 	constructor(e) {
 		super(e), this.name = "CryptoError";
 	}
-}, N = class extends Do {
+}, P = class extends Eo {
 	constructor(e) {
 		super(`This error should never occur, if you see this please submit a bug report. Message: ${e}`), this.name = "InternalError";
 	}
 };
 // node_modules/ts-mls/dist/src/crypto/implementation/hpke.js
-async function Mo(e, t, n) {
+async function jo(e, t, n) {
 	return {
 		async open(e, t, r, i, a) {
 			try {
 				let o = await n.open({
 					recipientKey: e,
-					enc: j(t),
-					info: j(i)
-				}, j(r), a ? j(a) : /* @__PURE__ */ new ArrayBuffer());
+					enc: M(t),
+					info: M(i)
+				}, M(r), a ? M(a) : /* @__PURE__ */ new ArrayBuffer());
 				return new Uint8Array(o);
 			} catch (e) {
-				throw new jo(`${e}`);
+				throw new Ao(`${e}`);
 			}
 		},
 		async seal(e, t, r, i) {
 			let a = await n.seal({
 				recipientPublicKey: e,
-				info: j(r)
-			}, j(t), i ? j(i) : /* @__PURE__ */ new ArrayBuffer());
+				info: M(r)
+			}, M(t), i ? M(i) : /* @__PURE__ */ new ArrayBuffer());
 			return {
 				ct: new Uint8Array(a.ct),
 				enc: new Uint8Array(a.enc)
@@ -4255,38 +4255,38 @@ async function Mo(e, t, n) {
 		async exportSecret(e, t, r, i) {
 			let a = await n.createSenderContext({
 				recipientPublicKey: e,
-				info: j(i)
+				info: M(i)
 			});
 			return {
 				enc: new Uint8Array(a.enc),
-				secret: new Uint8Array(await a.export(j(t), r))
+				secret: new Uint8Array(await a.export(M(t), r))
 			};
 		},
 		async importSecret(e, t, r, i, a) {
 			try {
 				let o = await n.createRecipientContext({
 					recipientKey: e,
-					info: j(a),
-					enc: j(r)
+					info: M(a),
+					enc: M(r)
 				});
-				return new Uint8Array(await o.export(j(t), i));
+				return new Uint8Array(await o.export(M(t), i));
 			} catch (e) {
-				throw new jo(`${e}`);
+				throw new Ao(`${e}`);
 			}
 		},
 		async importPrivateKey(t) {
 			try {
-				let r = e.kem === "DHKEM-P521-HKDF-SHA512" ? No(t) : t;
-				return await n.kem.deserializePrivateKey(j(r));
+				let r = e.kem === "DHKEM-P521-HKDF-SHA512" ? Mo(t) : t;
+				return await n.kem.deserializePrivateKey(M(r));
 			} catch (e) {
-				throw new jo(`${e}`);
+				throw new Ao(`${e}`);
 			}
 		},
 		async importPublicKey(e) {
 			try {
-				return await n.kem.deserializePublicKey(j(e));
+				return await n.kem.deserializePublicKey(M(e));
 			} catch (e) {
-				throw new jo(`${e}`);
+				throw new Ao(`${e}`);
 			}
 		},
 		async exportPublicKey(e) {
@@ -4302,11 +4302,11 @@ async function Mo(e, t, n) {
 			try {
 				return await t.decrypt(e, n, r || /* @__PURE__ */ new Uint8Array(), i);
 			} catch (e) {
-				throw new jo(`${e}`);
+				throw new Ao(`${e}`);
 			}
 		},
 		async deriveKeyPair(e) {
-			let t = await n.kem.deriveKeyPair(j(e));
+			let t = await n.kem.deriveKeyPair(M(e));
 			return {
 				privateKey: t.privateKey,
 				publicKey: t.publicKey
@@ -4323,34 +4323,34 @@ async function Mo(e, t, n) {
 		nonceLength: n.aead.nonceSize
 	};
 }
-function No(e) {
+function Mo(e) {
 	let t = 66 - e.byteLength;
-	return xo(new Uint8Array(t), e);
+	return bo(new Uint8Array(t), e);
 }
 // src/lib/e2ee/suite.ts
-var Po = "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519", Fo = (e) => e, Io = (e) => async (t, n, r, i) => {
-	let a = await crypto.subtle.importKey("raw", Fo(t), "AES-GCM", !1, [e]), o = {
+var No = "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519", Po = (e) => e, Fo = (e) => async (t, n, r, i) => {
+	let a = await crypto.subtle.importKey("raw", Po(t), "AES-GCM", !1, [e]), o = {
 		name: "AES-GCM",
-		iv: Fo(n),
-		additionalData: Fo(r)
+		iv: Po(n),
+		additionalData: Po(r)
 	};
-	return new Uint8Array(await crypto.subtle[e](o, a, Fo(i)));
-}, Lo = {
-	encrypt: Io("encrypt"),
-	decrypt: Io("decrypt")
-}, Ro = y(v("HPKE-v1KEM"), b(32, 2));
-function zo(e) {
+	return new Uint8Array(await crypto.subtle[e](o, a, Po(i)));
+}, Io = {
+	encrypt: Fo("encrypt"),
+	decrypt: Fo("decrypt")
+}, Lo = y(v("HPKE-v1KEM"), b(32, 2));
+function Ro(e) {
 	let t = /* @__PURE__ */ new WeakMap();
 	return {
 		...e,
 		async deriveKeyPair(n) {
-			let r = await e.deriveKeyPair(n), i = y(Ro, v("dkp_prk"), n);
+			let r = await e.deriveKeyPair(n), i = y(Lo, v("dkp_prk"), n);
 			return t.set(r.privateKey, await crypto.subtle.importKey("raw", i, "HKDF", !1, ["deriveBits"]).finally(() => i.fill(0))), r;
 		},
 		async exportPrivateKey(n) {
 			let r = t.get(n);
 			if (!r) return e.exportPrivateKey(n);
-			let i = y(b(32, 2), Ro, v("sk"));
+			let i = y(b(32, 2), Lo, v("sk"));
 			return new Uint8Array(await crypto.subtle.deriveBits({
 				name: "HKDF",
 				hash: "SHA-256",
@@ -4360,91 +4360,91 @@ function zo(e) {
 		}
 	};
 }
-var Bo = {
-	createKem: () => new _o(),
+var zo = {
+	createKem: () => new go(),
 	async derivePublicKey(e) {
-		let t = new _o(), n = await t.deserializePublicKey(Uint8Array.from({ length: 32 }, (e, t) => t === 0 ? 9 : 0));
+		let t = new go(), n = await t.deserializePublicKey(Uint8Array.from({ length: 32 }, (e, t) => t === 0 ? 9 : 0));
 		return new Uint8Array(await crypto.subtle.deriveBits({
 			name: "X25519",
 			public: n
 		}, await t.deserializePrivateKey(e), 256));
 	}
-}, Vo;
-async function Ho() {
-	let e = Bo.createKem(), { privateKey: t, publicKey: n } = await e.generateKeyPair(), r = await Bo.derivePublicKey(new Uint8Array(await e.serializePrivateKey(t)));
+}, Bo;
+async function Vo() {
+	let e = zo.createKem(), { privateKey: t, publicKey: n } = await e.generateKeyPair(), r = await zo.derivePublicKey(new Uint8Array(await e.serializePrivateKey(t)));
 	return await e.deriveKeyPair(r), r.join() === new Uint8Array(await e.serializePublicKey(n)).join();
 }
-async function Uo() {
-	return Vo ??= Ho().catch(() => !1), await Vo ? Bo : wi;
+async function Ho() {
+	return Bo ??= Vo().catch(() => !1), await Bo ? zo : Ci;
 }
-async function Wo() {
-	let [e, t] = await Promise.all([Uo(), Aa()]), n = new lo({
+async function Uo() {
+	let [e, t] = await Promise.all([Ho(), ka()]), n = new co({
 		kem: e.createKem(),
-		kdf: new fo(),
-		aead: new Na()
+		kdf: new uo(),
+		aead: new Ma()
 	});
 	return {
-		name: Po,
-		kdf: To(new fo()),
-		hash: Co(crypto.subtle, "SHA-256"),
-		hpke: zo(await Mo({
+		name: No,
+		kdf: wo(new uo()),
+		hash: So(crypto.subtle, "SHA-256"),
+		hpke: Ro(await jo({
 			kem: "DHKEM-X25519-HKDF-SHA256",
 			kdf: "HKDF-SHA256",
 			aead: "AES128GCM"
-		}, Lo, n)),
+		}, Io, n)),
 		signature: t,
-		rng: Eo
+		rng: To
 	};
 }
-async function Go(e) {
-	return (await Uo()).derivePublicKey(e);
+async function Wo(e) {
+	return (await Ho()).derivePublicKey(e);
 }
 // src/lib/e2ee/chatkeys.ts
-var Ko = 16, qo = 12, Jo = 1024, Yo = /* @__PURE__ */ new Uint8Array();
-async function Xo(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(qo));
-	return y(r, await Lo.encrypt(e, r, t, n));
+var Go = 16, Ko = 12, qo = 1024, Jo = /* @__PURE__ */ new Uint8Array();
+async function Yo(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(Ko));
+	return y(r, await Io.encrypt(e, r, t, n));
 }
-function Zo(e) {
+function Xo(e) {
 	let t = [];
-	for (let n = new T(e); n.left > 0;) t.push([n.integer(4), n.take(Ko)]);
+	for (let n = new E(e); n.left > 0;) t.push([n.integer(4), n.take(Go)]);
 	return t;
 }
-var Qo = class {
+var Zo = class {
 	keys = /* @__PURE__ */ new Map();
 	earlier = /* @__PURE__ */ new Map();
 	restore(e, t) {
-		let n = Zo(e);
+		let n = Xo(e);
 		n.every(([e]) => e <= t) && (this.earlier = new Map(n));
 	}
 	serialize() {
 		return y(...[...new Map([...this.earlier, ...this.keys])].slice(-1024).flatMap(([e, t]) => [b(e, 4), t]));
 	}
 	add(e, t) {
-		if (this.keys.has(e) || this.keys.set(e, t), this.keys.size <= Jo) return;
+		if (this.keys.has(e) || this.keys.set(e, t), this.keys.size <= qo) return;
 		let n = Math.min(...this.keys.keys());
 		this.keys.get(n)?.fill(0), this.keys.delete(n);
 	}
 	async wrap(e) {
-		let t = this.serialize(), n = await Xo(e, Yo, t);
-		return t.fill(0), S(n);
+		let t = this.serialize(), n = await Yo(e, Jo, t);
+		return t.fill(0), C(n);
 	}
 	async unwrap(e, t, n) {
-		let r = new T(C(t)), i = await Lo.decrypt(e, r.take(qo), Yo, r.take(r.left));
-		for (let [e, t] of Zo(i)) e < n && this.add(e, t);
+		let r = new E(w(t)), i = await Io.decrypt(e, r.take(Ko), Jo, r.take(r.left));
+		for (let [e, t] of Xo(i)) e < n && this.add(e, t);
 		i.fill(0);
 	}
 	async seal(e, t, n) {
 		let r = this.keys.get(e);
 		if (!r) throw Error("e2ee: no chat key");
 		let i = b(e, 4);
-		return S(y(i, await Xo(r, y(i, v(t)), v(JSON.stringify(n)))));
+		return C(y(i, await Yo(r, y(i, v(t)), v(JSON.stringify(n)))));
 	}
 	async open(e, t) {
-		let n = new T(C(t)), r = n.integer(4), i = n.take(qo), a = this.keys.get(r) ?? this.earlier.get(r);
+		let n = new E(w(t)), r = n.integer(4), i = n.take(Ko), a = this.keys.get(r) ?? this.earlier.get(r);
 		return a ? {
-			fields: Pt(await Lo.decrypt(a, i, y(b(r, 4), v(e)), n.take(n.left))),
-			nonce: ie(i)
+			fields: Nt(await Io.decrypt(a, i, y(b(r, 4), v(e)), n.take(n.left))),
+			nonce: re(i)
 		} : null;
 	}
 	erase() {
@@ -4453,7 +4453,7 @@ var Qo = class {
 			e.clear();
 		}
 	}
-}, P = {
+}, F = {
 	boolean: 1,
 	integer: 2,
 	bits: 3,
@@ -4471,16 +4471,16 @@ var Qo = class {
 	permitted: 160,
 	excluded: 161
 };
-function $o(e) {
+function Qo(e) {
 	let t = [];
 	for (let n = 0; n < e.length;) {
 		let r = n, i = e[n++], a = e[n++] ?? 128;
 		if (a >= 128) {
 			let t = a & 127;
-			if (t < 1 || t > 3) throw w();
+			if (t < 1 || t > 3) throw T();
 			for (a = 0; t > 0; t--) a = a * 256 + (e[n++] ?? 0);
 		}
-		if (n + a > e.length) throw w();
+		if (n + a > e.length) throw T();
 		t.push({
 			tag: i,
 			whole: e.slice(r, n + a),
@@ -4489,53 +4489,53 @@ function $o(e) {
 	}
 	return t;
 }
-function F(e, t) {
-	return $o(I(e, t));
-}
 function I(e, t) {
-	if (e?.tag !== t) throw w();
+	return Qo($o(e, t));
+}
+function $o(e, t) {
+	if (e?.tag !== t) throw T();
 	return e.content;
 }
 function es(e) {
 	let t = [], n = 0;
-	for (let r of I(e, P.oid)) n = n * 128 + (r & 127), r < 128 && (t.length === 0 ? t.push(Math.min(2, Math.floor(n / 40)), n - 40 * Math.min(2, Math.floor(n / 40))) : t.push(n), n = 0);
+	for (let r of $o(e, F.oid)) n = n * 128 + (r & 127), r < 128 && (t.length === 0 ? t.push(Math.min(2, Math.floor(n / 40)), n - 40 * Math.min(2, Math.floor(n / 40))) : t.push(n), n = 0);
 	return t.join(".");
 }
 var ts = (e) => String.fromCharCode(...e);
 function ns(e) {
-	let t = ts(I(e, e?.tag === P.time ? P.time : P.utcTime)), n = e?.tag === P.time ? t : (Number(t.slice(0, 2)) < 50 ? "20" : "19") + t, r = /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)Z$/.exec(n)?.slice(1).map(Number);
-	if (!r) throw w();
+	let t = ts($o(e, e?.tag === F.time ? F.time : F.utcTime)), n = e?.tag === F.time ? t : (Number(t.slice(0, 2)) < 50 ? "20" : "19") + t, r = /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)Z$/.exec(n)?.slice(1).map(Number);
+	if (!r) throw T();
 	let [i = 0, a = 0, o, s, c, l] = r;
 	return Date.UTC(i, a - 1, o, s, c, l);
 }
 function rs(e) {
-	if (e.length === 0 || e[0] >= 128) throw w();
+	if (e.length === 0 || e[0] >= 128) throw T();
 	return e.reduce((e, t) => e * 256 + t, 0);
 }
 // src/lib/account/constraints.ts
 var is = [
-	P.email,
-	P.dns,
-	P.uri,
-	P.address
+	F.email,
+	F.dns,
+	F.uri,
+	F.address
 ];
 function as(e, t) {
 	let n = e.filter((e) => e.base.tag === t.tag);
 	if (n.length === 0) return !0;
 	let r = n.filter((e) => e.permitted);
-	return t.tag !== P.address && !os(t) ? !1 : (r.length === 0 || r.some((e) => ss(t, e))) && !n.some((e) => !e.permitted && ss(t, e));
+	return t.tag !== F.address && !os(t) ? !1 : (r.length === 0 || r.some((e) => ss(t, e))) && !n.some((e) => !e.permitted && ss(t, e));
 }
 function os(e) {
-	let t = ts(e.content).toLowerCase(), n = e.tag === P.uri ? /^[a-z][a-z0-9+.-]*:\/\/(?:[^/?#]*@)?([\w.-]+)(?::\d*)?(?:[/?#]|$)/.exec(t)?.[1] : e.tag === P.email ? /^.+@([^@]+)$/.exec(t)?.[1] : t, r = e.tag === P.uri && /^[\d.]+$/.test(n ?? "");
+	let t = ts(e.content).toLowerCase(), n = e.tag === F.uri ? /^[a-z][a-z0-9+.-]*:\/\/(?:[^/?#]*@)?([\w.-]+)(?::\d*)?(?:[/?#]|$)/.exec(t)?.[1] : e.tag === F.email ? /^.+@([^@]+)$/.exec(t)?.[1] : t, r = e.tag === F.uri && /^[\d.]+$/.test(n ?? "");
 	return n?.split(".").every((e) => /^[!-~]+$/.test(e)) && !r ? n : "";
 }
 function ss(e, { permitted: t, base: n }) {
-	if (e.tag === P.address) {
+	if (e.tag === F.address) {
 		let { length: t } = e.content;
 		return n.content.length === 2 * t && e.content.every((e, r) => ((e ^ n.content[r]) & n.content[t + r]) === 0);
 	}
-	let r = os(e), i = ts(n.content), a = i.lastIndexOf("@"), o = i.slice(e.tag === P.email ? a + 1 : 0).toLowerCase();
-	if (e.tag === P.email && a >= 0) return r === o && ts(e.content).slice(0, -r.length) === i.slice(0, a + 1);
+	let r = os(e), i = ts(n.content), a = i.lastIndexOf("@"), o = i.slice(e.tag === F.email ? a + 1 : 0).toLowerCase();
+	if (e.tag === F.email && a >= 0) return r === o && ts(e.content).slice(0, -r.length) === i.slice(0, a + 1);
 	let s = (e) => e.replace(/^[^.]*/, "");
 	return !t && r.startsWith("*") && s(r) !== "" && s(r) === s(o) ? !0 : o === "" || r === o || r.endsWith(o.startsWith(".") ? o : `.${o}`);
 }
@@ -4602,8 +4602,8 @@ var { subtle: us } = crypto, ds = 1024, fs = {
 	"1.3.101.112": { name: "Ed25519" }
 };
 function _s(e) {
-	if (!e) throw w();
-	let [t, n] = F(e, P.sequence), [r, i] = F(t, P.sequence), a;
+	if (!e) throw T();
+	let [t, n] = I(e, F.sequence), [r, i] = I(t, F.sequence), a;
 	switch (es(r)) {
 		case "1.2.840.10045.2.1":
 			a = fs[es(i)];
@@ -4612,8 +4612,8 @@ function _s(e) {
 			a = "Ed25519";
 			break;
 		case "1.2.840.113549.1.1.1": {
-			let [e] = F($o(I(n, P.bits).slice(1))[0], P.sequence);
-			vs(I(e, P.integer)) >= ds && (a = "RSA");
+			let [e] = I(Qo($o(n, F.bits).slice(1))[0], F.sequence);
+			vs($o(e, F.integer)) >= ds && (a = "RSA");
 		}
 	}
 	return a ? {
@@ -4626,7 +4626,7 @@ function vs(e) {
 	return t < 0 ? 0 : (e.length - t - 1) * 8 + 32 - Math.clz32(e[t]);
 }
 function ys(e) {
-	let [t, n] = F(e, P.sequence);
+	let [t, n] = I(e, F.sequence);
 	return es(t) === "1.2.840.113549.1.1.10" ? bs(n) : gs[es(t)] ?? null;
 }
 function bs(e) {
@@ -4636,28 +4636,28 @@ function bs(e) {
 		162,
 		163
 	].map((t) => {
-		let n = F(e, P.sequence).find((e) => e.tag === t);
-		return n && $o(n.content)[0];
+		let n = I(e, F.sequence).find((e) => e.tag === t);
+		return n && Qo(n.content)[0];
 	});
 	if (!t || !n || !r || i) return null;
-	let a = (e) => ms[es(F(e, P.sequence)[0])], [o, s] = F(n, P.sequence), c = a(t);
-	return !c || es(o) !== "1.2.840.113549.1.1.8" || a(s) !== c ? null : rs(I(r, P.integer)) === hs[c] ? {
+	let a = (e) => ms[es(I(e, F.sequence)[0])], [o, s] = I(n, F.sequence), c = a(t);
+	return !c || es(o) !== "1.2.840.113549.1.1.8" || a(s) !== c ? null : rs($o(r, F.integer)) === hs[c] ? {
 		name: "RSA-PSS",
 		hash: c
 	} : null;
 }
 function xs(e, t) {
 	let n = new Uint8Array(2 * t);
-	return F($o(e)[0], P.sequence).forEach((e, r) => {
-		let i = I(e, P.integer), a = i.slice(+(i[0] === 0));
-		if (r > 1 || a.length > t) throw w();
+	return I(Qo(e)[0], F.sequence).forEach((e, r) => {
+		let i = $o(e, F.integer), a = i.slice(+(i[0] === 0));
+		if (r > 1 || a.length > t) throw T();
 		n.set(a, (r + 1) * t - a.length);
 	}), n;
 }
 async function Ss({ spki: e, kind: t }, n, r, i) {
 	let a = (t) => us.importKey("spki", e, t, !1, ["verify"]);
 	switch (n.name) {
-		case "Ed25519": return t === "Ed25519" && e.length === 44 && ja(e.slice(12), r, i);
+		case "Ed25519": return t === "Ed25519" && e.length === 44 && Aa(e.slice(12), r, i);
 		case "ECDSA": return t !== "Ed25519" && t !== "RSA" && us.verify(n, await a({
 			name: "ECDSA",
 			namedCurve: t
@@ -4673,38 +4673,38 @@ var Cs = 100;
 function ws(e, t, n) {
 	switch (e) {
 		case "2.5.29.15": {
-			let e = I(t, P.bits).slice(1);
+			let e = $o(t, F.bits).slice(1);
 			return n.signsCertificates = e.every((e) => e === 0) || !!(e[0] & 4), !0;
 		}
-		case "2.5.29.17": return n.altNames = F(t, P.sequence).filter((e) => is.includes(e.tag)), n.altNames.length > 0;
+		case "2.5.29.17": return n.altNames = I(t, F.sequence).filter((e) => is.includes(e.tag)), n.altNames.length > 0;
 		case "2.5.29.19":
-			for (let e of F(t, P.sequence)) e.tag === P.boolean ? n.isCA = e.content[0] !== 0 : n.maxPathLength = rs(I(e, P.integer));
+			for (let e of I(t, F.sequence)) e.tag === F.boolean ? n.isCA = e.content[0] !== 0 : n.maxPathLength = rs($o(e, F.integer));
 			return !0;
 		case "2.5.29.30": {
-			let e = F(t, P.sequence).flatMap((e) => $o(e.content).map((t) => {
-				let [n] = F(t, P.sequence);
-				if (!n || e.tag !== P.permitted && e.tag !== P.excluded) throw w();
+			let e = I(t, F.sequence).flatMap((e) => Qo(e.content).map((t) => {
+				let [n] = I(t, F.sequence);
+				if (!n || e.tag !== F.permitted && e.tag !== F.excluded) throw T();
 				return {
-					permitted: e.tag === P.permitted,
+					permitted: e.tag === F.permitted,
 					base: n
 				};
 			}));
 			return n.subtrees = e, e.every((e) => is.includes(e.base.tag));
 		}
 		case "2.5.29.31": return !0;
-		case "2.5.29.32": return n.policies.asserted = F(t, P.sequence).map((e) => es(F(e, P.sequence)[0])), !0;
-		case "2.5.29.33": return n.policies.mappings = F(t, P.sequence).map((e) => {
-			let [t, n] = F(e, P.sequence);
+		case "2.5.29.32": return n.policies.asserted = I(t, F.sequence).map((e) => es(I(e, F.sequence)[0])), !0;
+		case "2.5.29.33": return n.policies.mappings = I(t, F.sequence).map((e) => {
+			let [t, n] = I(e, F.sequence);
 			return {
 				issuer: es(t),
 				subject: es(n)
 			};
 		}), !0;
 		case "2.5.29.36":
-			for (let e of F(t, P.sequence)) n.policies[e.tag === 128 ? "requireExplicit" : "inhibitMapping"] = rs(e.content);
+			for (let e of I(t, F.sequence)) n.policies[e.tag === 128 ? "requireExplicit" : "inhibitMapping"] = rs(e.content);
 			return !0;
-		case "2.5.29.37": return n.allowsServerAuth = F(t, P.sequence).some((e) => ["1.3.6.1.5.5.7.3.1", "2.5.29.37.0"].includes(es(e))), !0;
-		case "2.5.29.54": return n.policies.inhibitAny = rs(I(t, P.integer)), !0;
+		case "2.5.29.37": return n.allowsServerAuth = I(t, F.sequence).some((e) => ["1.3.6.1.5.5.7.3.1", "2.5.29.37.0"].includes(es(e))), !0;
+		case "2.5.29.54": return n.policies.inhibitAny = rs($o(t, F.integer)), !0;
 		default: return !1;
 	}
 }
@@ -4725,34 +4725,34 @@ function Ts(e) {
 			inhibitAny: Infinity
 		}
 	}, n = /* @__PURE__ */ new Set();
-	for (let r of e ? F(F(e, P.extensions)[0], P.sequence) : []) {
-		let [e, ...i] = F(r, P.sequence), a = es(e);
-		if (n.has(a)) throw w();
+	for (let r of e ? I(I(e, F.extensions)[0], F.sequence) : []) {
+		let [e, ...i] = I(r, F.sequence), a = es(e);
+		if (n.has(a)) throw T();
 		n.add(a);
-		let o = i[0]?.tag === P.boolean && i[0].content[0] !== 0, s = I(i.at(-1), P.octets), c = a.startsWith("2.5.29.") && ws(a, $o(s)[0], t);
+		let o = i[0]?.tag === F.boolean && i[0].content[0] !== 0, s = $o(i.at(-1), F.octets), c = a.startsWith("2.5.29.") && ws(a, Qo(s)[0], t);
 		o && !c && (t.understood = !1);
 	}
 	return t;
 }
 function Es(e) {
-	let t = $o(e), [n, r, i] = F(t[0], P.sequence), a = F(n, P.sequence), o = a[0]?.tag === P.version ? rs(I(F(a.shift(), P.version)[0], P.integer)) + 1 : 1, [s, c, l, u, d, f, ...p] = a;
-	if (t.length !== 1 || !n || o > 3 || !l || !d || !x(I(r, P.sequence), I(c, P.sequence))) throw w();
-	rs(I(s, P.integer));
-	let [m, h] = F(u, P.sequence), g = Ts(o === 3 ? p.find((e) => e.tag === P.extensions) : void 0);
+	let t = Qo(e), [n, r, i] = I(t[0], F.sequence), a = I(n, F.sequence), o = a[0]?.tag === F.version ? rs($o(I(a.shift(), F.version)[0], F.integer)) + 1 : 1, [s, c, l, u, d, f, ...p] = a;
+	if (t.length !== 1 || !n || o > 3 || !l || !d || !S($o(r, F.sequence), $o(c, F.sequence))) throw T();
+	rs($o(s, F.integer));
+	let [m, h] = I(u, F.sequence), g = Ts(o === 3 ? p.find((e) => e.tag === F.extensions) : void 0);
 	return {
 		...g,
 		der: e,
 		version: o,
-		names: g.altNames.filter((e) => e.tag === P.dns).map((e) => ts(e.content)),
+		names: g.altNames.filter((e) => e.tag === F.dns).map((e) => ts(e.content)),
 		from: ns(m),
 		until: ns(h),
 		publicKey: _s(f),
 		issuer: l.whole,
 		subject: d.whole,
-		selfIssued: x(l.whole, d.whole),
+		selfIssued: S(l.whole, d.whole),
 		signed: n.whole,
 		scheme: ys(r),
-		signature: I(i, P.bits).slice(1)
+		signature: $o(i, F.bits).slice(1)
 	};
 }
 var Ds = {
@@ -4778,12 +4778,12 @@ function ks(e, t) {
 	return e.understood && e.allowsServerAuth && t >= e.from && t <= e.until;
 }
 function As(e, t, n) {
-	return (t.isCA || n && t.version < 3) && t.signsCertificates && t.maxPathLength >= e.length - 1 && !e.some((e) => x(e.der, t.der)) && e.every((e) => e.altNames.every((e) => as(t.subtrees, e))) && (!n || ls(e));
+	return (t.isCA || n && t.version < 3) && t.signsCertificates && t.maxPathLength >= e.length - 1 && !e.some((e) => S(e.der, t.der)) && e.every((e) => e.altNames.every((e) => as(t.subtrees, e))) && (!n || ls(e));
 }
 async function js(e, t, n) {
 	let [r, ...i] = e.map(Es);
 	if (!r || !ks(r, n)) return null;
-	if (t.some((e) => x(e, r.der))) return r;
+	if (t.some((e) => S(e, r.der))) return r;
 	let a = t.flatMap((e) => {
 		try {
 			return [Es(e)];
@@ -4794,14 +4794,14 @@ async function js(e, t, n) {
 		let { issuer: t, scheme: n, signed: r, signature: i } = e.at(-1);
 		for (let l of o) {
 			let o = a.includes(l);
-			if (!(!n || !l.publicKey || !x(l.subject, t) || ++s > Cs || !As(e, l, o)) && await Ss(l.publicKey, n, r, i).catch(() => !1) && (o || await c([...e, l]))) return !0;
+			if (!(!n || !l.publicKey || !S(l.subject, t) || ++s > Cs || !As(e, l, o)) && await Ss(l.publicKey, n, r, i).catch(() => !1) && (o || await c([...e, l]))) return !0;
 		}
 		return !1;
 	};
 	return await c([r]) ? r : null;
 }
 // src/lib/account/hpke.ts
-var Ms = new Pa(), Ns = new Fa();
+var Ms = new Na(), Ns = new Pa();
 async function Ps(e, t, n, r) {
 	let { enc: i, secret: a } = await e.encapsulate(n), o = await Ls(e, t, a, i).createSenderContext({
 		recipientPublicKey: Is,
@@ -4822,7 +4822,7 @@ async function Fs(e, t, n, r, i) {
 }
 var Is = {};
 function Ls({ id: e }, t, n, r) {
-	return new lo({
+	return new co({
 		kem: {
 			id: e,
 			encap: async () => ({
@@ -4831,7 +4831,7 @@ function Ls({ id: e }, t, n, r) {
 			}),
 			decap: async () => n.buffer
 		},
-		kdf: new fo(),
+		kdf: new uo(),
 		aead: t
 	});
 }
@@ -5031,7 +5031,7 @@ var wc = class e {
 }, Tc = /* @__PURE__ */ ((e, t, n, r = {}) => sc(() => new wc(t, e, n), r))(6, 136, 32, /* @__PURE__ */ cc(8)), { subtle: Ec } = crypto, Dc = Ec, Oc = { name: "ML-KEM-768" }, kc = "raw-public", Ac = async (e, t) => new Uint8Array(await Ec.deriveBits({
 	name: "X25519",
 	public: t
-}, e, 256)), jc = async (e, t = "raw") => new Uint8Array(await Ec.exportKey(t, e)), Mc = new uo(), Nc = {
+}, e, 256)), jc = async (e, t = "raw") => new Uint8Array(await Ec.exportKey(t, e)), Mc = new lo(), Nc = {
 	id: 16,
 	async generate() {
 		let e = await Ec.generateKey({
@@ -5060,13 +5060,13 @@ function Pc(e, t) {
 				enc: n,
 				recipientKey: r
 			}).catch(() => {
-				throw w();
+				throw T();
 			}));
 		}
 	};
 }
 var Fc = (e) => Mc.deserializePublicKey(e).catch(() => {
-	throw w();
+	throw T();
 }), Ic = 1184, Lc = 1088, Rc = {
 	id: 25722,
 	async generate() {
@@ -5074,10 +5074,10 @@ var Fc = (e) => Mc.deserializePublicKey(e).catch(() => {
 		return zc(async (t) => new Uint8Array(await Dc.decapsulateBits("ML-KEM-768", e.privateKey, t)), t.privateKey, y(await jc(e.publicKey, kc), await jc(t.publicKey)));
 	},
 	async encapsulate(e) {
-		if (e.length !== 1216) throw w();
+		if (e.length !== 1216) throw T();
 		let t = e.slice(Ic), [n, r, i] = await Promise.all([
 			Ec.importKey(kc, e.slice(0, Ic), Oc, !0, ["encapsulateBits"]).catch(() => {
-				throw w();
+				throw T();
 			}),
 			Ec.importKey("raw", t, "X25519", !0, []),
 			Ec.generateKey("X25519", !1, ["deriveBits"])
@@ -5092,7 +5092,7 @@ function zc(e, t, n) {
 	return {
 		publicKey: n,
 		async decapsulate(r) {
-			if (r.length !== 1120) throw w();
+			if (r.length !== 1120) throw T();
 			let i = r.slice(Lc), a = await Ec.importKey("raw", i, "X25519", !0, []);
 			return Bc(await e(r.slice(0, Lc)), await Ac(t, a), i, n.slice(Ic));
 		}
@@ -5117,11 +5117,11 @@ var Uc = 2400, Wc = 5, Gc = 2 ** 40, Kc = 8192, qc = 3e5, Jc = 864e5, Yc = [
 	"telephone",
 	"streaming",
 	"captions"
-], Xc = (e, ...t) => y(v(`${e}\0`), ...t.map(re));
+], Xc = (e, ...t) => y(v(`${e}\0`), ...t.map(x));
 function Zc(e) {
-	let t = new T(e), [n, r] = [t.bytes16(), t.bytes16()], i = Array.from({ length: t.integer(1) }, () => t.bytes16());
+	let t = new E(e), [n, r] = [t.bytes16(), t.bytes16()], i = Array.from({ length: t.integer(1) }, () => t.bytes16());
 	t.end();
-	let a = new T(n), o = a.integer(1), s = () => String.fromCharCode(...a.take(a.integer(1) + 1)), [c, l, u] = [
+	let a = new E(n), o = a.integer(1), s = () => String.fromCharCode(...a.take(a.integer(1) + 1)), [c, l, u] = [
 		s(),
 		s(),
 		s()
@@ -5147,18 +5147,18 @@ function Zc(e) {
 }
 async function Qc(e, t) {
 	try {
-		let n = C(e), r = new T(n), [i, a, o] = [
+		let n = w(e), r = new E(n), [i, a, o] = [
 			Zc(r.bytes16()),
 			r.bytes16(),
 			r.take(64)
 		];
-		if (r.end(), S(n) !== e || i.type !== t.kind || !Yc.includes(t.kind) || a.length !== 65) return null;
+		if (r.end(), C(n) !== e || i.type !== t.kind || !Yc.includes(t.kind) || a.length !== 65) return null;
 		await crypto.subtle.importKey("raw", a, {
 			name: "ECDH",
 			namedCurve: "P-256"
 		}, !1, []);
 		let s = Xc("sotto connector 1 leaf", v(t.room), v(t.participant), t.signatureKey, a);
-		return await ja(i.key, s, o) ? {
+		return await Aa(i.key, s, o) ? {
 			subject: t,
 			encryptionKey: a,
 			certificate: i
@@ -5233,10 +5233,10 @@ var nl = 5e3, rl = 6e4, il = 6e4, al = 1e3, ol = 15e3, sl = 3e4, cl = 3e3, ll = 
 		this.closed = !0, clearTimeout(this.retryTimer);
 	}
 	startCheck(e, t) {
-		let n = Bt(e);
+		let n = zt(e);
 		if (!n.connector || !ll(n)) return null;
 		let r = this.checks.get(ul(n));
-		if (r && (r.result.state === "invalid" || x(r.credential, e.credential))) return r.done;
+		if (r && (r.result.state === "invalid" || S(r.credential, e.credential))) return r.done;
 		let i = {
 			credential: e.credential,
 			seenAt: performance.now(),
@@ -5246,7 +5246,7 @@ var nl = 5e3, rl = 6e4, il = 6e4, al = 1e3, ol = 15e3, sl = 3e4, cl = 3e3, ll = 
 			done: Promise.resolve()
 		};
 		this.checks.set(ul(n), i);
-		let { kind: a } = n.connector, { certificate: o } = Pt(e.credential);
+		let { kind: a } = n.connector, { certificate: o } = Nt(e.credential);
 		return typeof o != "string" || o === "" || !Yc.includes(a) ? null : (i.result = r?.result ?? { state: "checking" }, i.done = Qc(o, {
 			kind: a,
 			room: this.room,
@@ -5260,7 +5260,7 @@ var nl = 5e3, rl = 6e4, il = 6e4, al = 1e3, ol = 15e3, sl = 3e4, cl = 3e3, ll = 
 			e.result = { state: "invalid" };
 			return;
 		}
-		let a = S(t.certificate.key), o = async (e) => {
+		let a = C(t.certificate.key), o = async (e) => {
 			if (!e) return null;
 			let i = await el(t, e, e.clockAtZero + n, r);
 			i === "certified" && this.trustByServiceKey.set(a, e);
@@ -5301,7 +5301,7 @@ var nl = 5e3, rl = 6e4, il = 6e4, al = 1e3, ol = 15e3, sl = 3e4, cl = 3e3, ll = 
 					trust: Promise.resolve(a)
 				}, this.settleUnverified());
 			}).catch((t) => {
-				E("KMS roots unavailable", u(t).code), this.request?.trust === r && performance.now() - n < al && (this.request = null), e(null);
+				D("KMS roots unavailable", u(t).code), this.request?.trust === r && performance.now() - n < al && (this.request = null), e(null);
 			}).finally(() => clearTimeout(a));
 		});
 		return this.request = {
@@ -5312,7 +5312,7 @@ var nl = 5e3, rl = 6e4, il = 6e4, al = 1e3, ol = 15e3, sl = 3e4, cl = 3e3, ll = 
 	}
 }, fl = 6e4, pl = 2e4, ml = (e) => e.connector?.certification?.state, hl = (e) => ({
 	topic: "uncertified",
-	id: dn(e) ?? "",
+	id: un(e) ?? "",
 	name: e.name
 }), gl = class {
 	certifications;
@@ -5370,8 +5370,8 @@ var nl = 5e3, rl = 6e4, il = 6e4, al = 1e3, ol = 15e3, sl = 3e4, cl = 3e3, ll = 
 	decline(e) {
 		this.stopWaiting(e), this.declined.add(e), this.hooks.remove(e);
 	}
-}, _l = 3, vl = 10, yl = 3, bl = 3, xl = 30;
-function Sl({ slots: e, people: t }) {
+}, _l = 10, vl = 3, yl = 10, bl = 3, xl = 60, Sl = 3, Cl = 30;
+function wl({ slots: e, people: t }) {
 	let n = new Set(e.map((e) => e.track));
 	return t.flatMap(({ id: t, tracks: r, connected: i }) => r.filter(({ id: e }) => n.has(e)).flatMap(({ id: n, source: r }) => e.filter((e) => e.track === n).map(({ mid: e }) => ({
 		mid: e,
@@ -5380,34 +5380,35 @@ function Sl({ slots: e, people: t }) {
 		connected: i
 	}))));
 }
-var Cl = class {
+var Tl = class {
 	needsSignalingCheck = !1;
 	history = [];
 	undecryptable = [];
 	suspicions = /* @__PURE__ */ new Map();
-	observe(e, t, n) {
-		let r = this.suspicions;
+	mismatches = [];
+	reportsSinceSuspect = Infinity;
+	unansweredSeen = 0;
+	unansweredWhileSuspect = 0;
+	observe(e, t, n, r = 0) {
+		let i = this.suspicions;
 		this.suspicions = /* @__PURE__ */ new Map(), this.needsSignalingCheck = !1;
-		let i = e.flatMap((e) => t(e.mid).map((t) => ({
+		let a = e.flatMap((e) => t(e.mid).map((t) => ({
 			report: e,
 			owner: t
 		})));
-		return this.history = [...this.history, i].slice(-30), i.flatMap((e) => {
-			let { participant: t } = e.owner, i = this.history.map((t) => t.find((t) => t.report.mid === e.report.mid && Ht(t.owner, e.owner))), a = (e) => i.slice(-10).reduce((t, n) => t + (n?.report[e] ?? 0), 0), o = (e, t) => i.length >= e && i.slice(-e).every((e) => e !== void 0 && t(e)), s = (i, a, s) => {
-				if (!o(a, s)) return !1;
-				let c = JSON.stringify([
-					i,
-					e.report.mid,
-					t,
-					e.owner.source
-				]), l = r.get(c) ?? n;
-				return this.suspicions.set(c, l), this.needsSignalingCheck ||= n - l < bl, n - l >= bl;
-			}, c = s("undecryptable", xl, ({ report: e, owner: t }) => t.connected && e.undecryptable > 0 && e.decrypted + e.plaintext === 0);
-			return c && !this.undecryptable.some((t) => Ht(t, e.owner)) && this.undecryptable.push(e.owner), [
-				["tampered", e.report.forged > 0 && a("forged") >= _l],
-				["replayed", e.report.replayed > 0 && a("replayed") >= vl],
-				["swapped", s("swapped", yl, Tl)],
-				["undecryptable", c]
+		return this.history = [...this.history, a].slice(-30), this.ageMismatches(t, r, e.length > 0), a.flatMap((e) => {
+			let { participant: t } = e.owner, r = this.history.map((t) => t.find((t) => t.report.mid === e.report.mid && Vt(t.owner, e.owner))), a = (e) => r.slice(-10).reduce((t, n) => t + (n?.report[e] ?? 0), 0), o = JSON.stringify([
+				e.report.mid,
+				t,
+				e.owner.source
+			]), s = i.get(o) ?? n, c = r.length === Cl && r.every((e) => e && El(e));
+			c && this.suspicions.set(o, s);
+			let l = c && this.confirmSuspicion(n - s);
+			return l && !this.undecryptable.some((t) => Vt(t, e.owner)) && this.undecryptable.push(e.owner), [
+				["tampered", e.report.forged > 0 && a("forged") >= vl],
+				["replayed", e.report.replayed > 0 && a("replayed") >= yl],
+				["swapped", Ol(e) && this.confirmMismatch(e, n)],
+				["undecryptable", l]
 			].filter(([, e]) => e).map(([e]) => ({
 				kind: e,
 				participant: t
@@ -5415,31 +5416,46 @@ var Cl = class {
 		});
 	}
 	listDroppedSlots() {
-		let [e = [], ...t] = this.history.slice(-2).map((e) => e.filter(wl).map((e) => e.report.mid));
+		let [e = [], ...t] = this.history.slice(-2).map((e) => e.filter(Dl).map((e) => e.report.mid));
 		return e.filter((e) => t.length > 0 && t.every((t) => t.includes(e)));
 	}
 	takeRecovered() {
 		let e = this.undecryptable;
-		return this.undecryptable = e.filter((e) => !this.history.at(-1)?.some((t) => Ht(t.owner, e) && t.report.decrypted > 0)), e.map((e) => e.participant).filter((e) => !this.undecryptable.some((t) => t.participant === e));
+		return this.undecryptable = e.filter((e) => !this.history.at(-1)?.some((t) => Vt(t.owner, e) && t.report.decrypted > 0)), e.map((e) => e.participant).filter((e) => !this.undecryptable.some((t) => t.participant === e));
 	}
-}, wl = ({ report: e }) => e.undecryptable + e.forged > 0 && e.decrypted + e.plaintext === 0;
-function Tl({ report: { origin: e }, owner: t }) {
-	return e !== null && !Ht(e, t);
+	confirmSuspicion(e) {
+		return this.needsSignalingCheck ||= e < Sl, e >= Sl;
+	}
+	ageMismatches(e, t, n) {
+		this.mismatches = this.mismatches.filter((t) => t.quietReports++ < _l && e(t.mid).some((e) => Vt(e, t.owner))), ++this.reportsSinceSuspect > xl && (this.unansweredWhileSuspect = 0), n && this.reportsSinceSuspect <= _l && t > this.unansweredSeen && this.unansweredWhileSuspect++, this.unansweredSeen = t;
+	}
+	confirmMismatch({ report: { mid: e }, owner: t }, n) {
+		let r = this.mismatches.find((n) => n.mid === e && Vt(n.owner, t));
+		return r || this.mismatches.push(r = {
+			mid: e,
+			owner: t,
+			reports: 0,
+			quietReports: 0
+		}), r.quietReports = 0, ++r.reports < bl ? !1 : (this.reportsSinceSuspect = 0, r.since ??= n, this.confirmSuspicion(Math.max(n - r.since, this.unansweredWhileSuspect)));
+	}
+}, El = ({ report: e, owner: t }) => t.connected && e.undecryptable > 0 && e.decrypted + e.plaintext === 0, Dl = ({ report: e }) => e.undecryptable + e.forged > 0 && e.decrypted + e.plaintext === 0;
+function Ol({ report: { origin: e }, owner: t }) {
+	return e !== null && !Vt(e, t);
 }
 // src/lib/account/device.ts
-var { subtle: El } = crypto;
-async function Dl() {
+var { subtle: kl } = crypto;
+async function Al() {
 	try {
-		return await Ol(await El.generateKey("Ed25519", !1, ["sign", "verify"]));
+		return await jl(await kl.generateKey("Ed25519", !1, ["sign", "verify"]));
 	} catch {
-		return Ol(await El.generateKey({
+		return jl(await kl.generateKey({
 			name: "ECDSA",
 			namedCurve: "P-256"
 		}, !1, ["sign", "verify"]));
 	}
 }
-async function Ol({ privateKey: e, publicKey: t }) {
-	let { x: n = "", y: r = "" } = await El.exportKey("jwk", t);
+async function jl({ privateKey: e, publicKey: t }) {
+	let { x: n = "", y: r = "" } = await kl.exportKey("jwk", t);
 	return {
 		key: e,
 		jwk: r ? {
@@ -5454,76 +5470,76 @@ async function Ol({ privateKey: e, publicKey: t }) {
 		}
 	};
 }
-async function kl({ key: e }, t) {
-	return new Uint8Array(await El.sign(e.algorithm.name === "ECDSA" ? {
+async function Ml({ key: e }, t) {
+	return new Uint8Array(await kl.sign(e.algorithm.name === "ECDSA" ? {
 		name: "ECDSA",
 		hash: "SHA-256"
 	} : "Ed25519", e, t));
 }
-function Al(e, t) {
-	return kl(e, y(v("sotto kms 1 client"), b(0, 1), t));
+function Nl(e, t) {
+	return Ml(e, y(v("sotto kms 1 client"), b(0, 1), t));
 }
-async function jl(e, { method: t, url: n, token: r, nonce: i }, a = Date.now()) {
+async function Pl(e, { method: t, url: n, token: r, nonce: i }, a = Date.now()) {
 	let o = {
-		jti: Ml(),
+		jti: Fl(),
 		htm: t,
 		htu: n.replace(/[?#].*$/, ""),
 		iat: Math.floor(a / 1e3)
 	};
-	r && (o.ath = S(await ae(v(r)))), i && (o.nonce = i);
+	r && (o.ath = C(await ie(v(r)))), i && (o.nonce = i);
 	let s = [{
 		typ: "dpop+jwt",
 		alg: e.jwk.kty === "EC" ? "ES256" : "EdDSA",
 		jwk: e.jwk
-	}, o].map((e) => S(v(JSON.stringify(e)))).join(".");
-	return `${s}.${S(await kl(e, v(s)))}`;
+	}, o].map((e) => C(v(JSON.stringify(e)))).join(".");
+	return `${s}.${C(await Ml(e, v(s)))}`;
 }
-function Ml() {
-	return S(crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(18)));
+function Fl() {
+	return C(crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(18)));
 }
-async function Nl(e) {
+async function Il(e) {
 	let t = /-----BEGIN PRIVATE KEY-----([\s\w+/=]+)-----END/.exec(e)?.[1];
 	if (!t) throw TypeError("the key must be in PKCS #8 and PEM");
-	let n = Uint8Array.from(atob(t), (e) => e.charCodeAt(0)), r = await El.importKey("pkcs8", n, "Ed25519", !0, ["sign"]).catch(() => El.importKey("pkcs8", n, {
+	let n = Uint8Array.from(atob(t), (e) => e.charCodeAt(0)), r = await kl.importKey("pkcs8", n, "Ed25519", !0, ["sign"]).catch(() => kl.importKey("pkcs8", n, {
 		name: "ECDSA",
 		namedCurve: "P-256"
 	}, !0, ["sign"]));
-	return Ol({
-		privateKey: await El.importKey("pkcs8", n, r.algorithm, !1, ["sign"]),
+	return jl({
+		privateKey: await kl.importKey("pkcs8", n, r.algorithm, !1, ["sign"]),
 		publicKey: r
 	});
 }
 // src/lib/account/attestation.ts
-var { subtle: Pl } = crypto, Fl = ({ room: e, participant: t, signatureKey: n }) => y(v("sotto e2ee 1 leaf"), b(0, 1), re(v(e)), re(v(t)), re(n));
-async function Il(e, t, n) {
+var { subtle: Ll } = crypto, Rl = ({ room: e, participant: t, signatureKey: n }) => y(v("sotto e2ee 1 leaf"), b(0, 1), x(v(e)), x(v(t)), x(n));
+async function zl(e, t, n) {
 	return {
 		attestation: t,
 		key: e.jwk,
-		signature: S(await kl(e, Fl(n)))
+		signature: C(await Ml(e, Rl(n)))
 	};
 }
-async function Ll(e, t, n) {
+async function Bl(e, t, n) {
 	try {
-		let { attestation: r, key: i, signature: a } = e, o = await Rl(r, n), s = zl(i);
-		if (!o || o.jkt !== S(await ae(v(JSON.stringify(s))))) return null;
-		if (s.kty !== "EC") return await ja(C(s.x), Fl(t), C(a)) ? o : null;
+		let { attestation: r, key: i, signature: a } = e, o = await Vl(r, n), s = Hl(i);
+		if (!o || o.jkt !== C(await ie(v(JSON.stringify(s))))) return null;
+		if (s.kty !== "EC") return await Aa(w(s.x), Rl(t), w(a)) ? o : null;
 		let c = {
 			name: "ECDSA",
 			namedCurve: "P-256",
 			hash: "SHA-256"
-		}, l = await Pl.importKey("jwk", s, c, !1, ["verify"]);
-		return await Pl.verify(c, l, C(a), Fl(t)) ? o : null;
+		}, l = await Ll.importKey("jwk", s, c, !1, ["verify"]);
+		return await Ll.verify(c, l, w(a), Rl(t)) ? o : null;
 	} catch {
 		return null;
 	}
 }
-async function Rl(e, t) {
+async function Vl(e, t) {
 	let [n, r = "", i = "", ...a] = e.split(".");
 	if (n !== "sa1" || a.length > 0) return null;
-	for (let e of t) if (await ja(e, v(`${n}.${r}`), C(i))) return JSON.parse(new TextDecoder().decode(C(r)));
+	for (let e of t) if (await Aa(e, v(`${n}.${r}`), w(i))) return JSON.parse(new TextDecoder().decode(w(r)));
 	return null;
 }
-function zl(e) {
+function Hl(e) {
 	return e.kty === "EC" ? {
 		crv: "P-256",
 		kty: "EC",
@@ -5536,7 +5552,7 @@ function zl(e) {
 	};
 }
 // src/lib/e2ee/identities.ts
-var Bl = 6e4, Vl = 2e3, Hl = 6e4, Ul = 864e5, Wl = class {
+var Ul = 6e4, Wl = 2e3, Gl = 6e4, Kl = 864e5, ql = class {
 	service = null;
 	provider;
 	room;
@@ -5547,7 +5563,7 @@ var Bl = 6e4, Vl = 2e3, Hl = 6e4, Ul = 864e5, Wl = class {
 	pending = /* @__PURE__ */ new Set();
 	issuer = null;
 	running = !1;
-	retryMs = Vl;
+	retryMs = Wl;
 	retryTimer;
 	constructor(e, t, n) {
 		this.provider = e, this.room = t, this.changed = n;
@@ -5558,16 +5574,16 @@ var Bl = 6e4, Vl = 2e3, Hl = 6e4, Ul = 864e5, Wl = class {
 	noteLeaves(e) {
 		let t = e.map((e) => ({
 			...e,
-			participant: Rt(e.credential).participant
+			participant: Lt(e.credential).participant
 		}));
 		this.noteJoins("group", t.map((e) => e.participant));
 		let n = this.checks;
 		this.checks = /* @__PURE__ */ new Map();
 		for (let { participant: e, credential: r, signatureKey: i } of t) {
-			let t = Pt(r).identity;
+			let t = Nt(r).identity;
 			if (t === void 0) continue;
 			let a = n.get(e);
-			a && x(a.leaf.signatureKey, i) && x(a.credential, r) || (a = {
+			a && S(a.leaf.signatureKey, i) && S(a.credential, r) || (a = {
 				leaf: {
 					room: this.room,
 					participant: e,
@@ -5593,7 +5609,7 @@ var Bl = 6e4, Vl = 2e3, Hl = 6e4, Ul = 864e5, Wl = class {
 		clearTimeout(this.retryTimer), this.pending.clear();
 	}
 	noteJoins(e, t) {
-		let n = Date.now() - (this.sources.has(e) ? 0 : Ul);
+		let n = Date.now() - (this.sources.has(e) ? 0 : Kl);
 		this.sources.add(e);
 		for (let e of t) this.joinTimes.has(e) || this.joinTimes.set(e, n);
 	}
@@ -5602,10 +5618,10 @@ var Bl = 6e4, Vl = 2e3, Hl = 6e4, Ul = 864e5, Wl = class {
 			this.running = !0;
 			try {
 				for (let e of this.pending) e.result = await this.verify(e), this.pending.delete(e);
-				this.retryMs = Vl;
+				this.retryMs = Wl;
 			} catch (e) {
 				let { code: t } = u(e);
-				E("identity service unavailable", t), this.service = t === "identity_changed" || t === "untrusted" ? "mismatch" : "unreachable", this.markPendingUnverified(), this.pending.size > 0 && this.scheduleRetry();
+				D("identity service unavailable", t), this.service = t === "identity_changed" || t === "untrusted" ? "mismatch" : "unreachable", this.markPendingUnverified(), this.pending.size > 0 && this.scheduleRetry();
 			}
 			this.running = !1, this.changed();
 		}
@@ -5613,18 +5629,18 @@ var Bl = 6e4, Vl = 2e3, Hl = 6e4, Ul = 864e5, Wl = class {
 	scheduleRetry() {
 		this.retryTimer = setTimeout(() => {
 			this.retryTimer = void 0, this.run();
-		}, this.retryMs), this.retryMs = Math.min(2 * this.retryMs, Hl);
+		}, this.retryMs), this.retryMs = Math.min(2 * this.retryMs, Gl);
 	}
 	markPendingUnverified() {
 		for (let e of this.pending) e.result = { state: "unverified" };
 	}
 	async verify({ leaf: e, proof: t, seenAt: n }) {
-		let r = await this.issuerSince(n - Bl), i = await Ll(t, e, r.keys);
-		i ||= (r = await this.issuerSince(n), await Ll(t, e, r.keys));
+		let r = await this.issuerSince(n - Ul), i = await Bl(t, e, r.keys);
+		i ||= (r = await this.issuerSince(n), await Bl(t, e, r.keys));
 		let a = (this.joinTimes.get(e.participant) ?? n) + r.clockOffsetMs;
 		return !i || !(a < i.exp * 1e3) ? { state: "unverified" } : {
 			state: "verified",
-			name: It(i.name),
+			name: Ft(i.name),
 			email: i.email,
 			organization: i.org,
 			...i.sub && { account: `${i.sub}@${i.org}` }
@@ -5640,7 +5656,7 @@ var Bl = 6e4, Vl = 2e3, Hl = 6e4, Ul = 864e5, Wl = class {
 		}
 		return this.issuer;
 	}
-}, Gl = class {
+}, Jl = class {
 	epochs = [];
 	beforeOff = /* @__PURE__ */ new Set();
 	enter(e, t) {
@@ -5649,8 +5665,8 @@ var Bl = 6e4, Vl = 2e3, Hl = 6e4, Ul = 864e5, Wl = class {
 			number: e,
 			members: r
 		}), {
-			added: Kl(r, n),
-			removed: Kl(n, r)
+			added: Yl(r, n),
+			removed: Yl(n, r)
 		};
 	}
 	invite(e) {
@@ -5670,9 +5686,9 @@ var Bl = 6e4, Vl = 2e3, Hl = 6e4, Ul = 864e5, Wl = class {
 		let t = this.list();
 		return e && t.every(({ participant: e }) => this.beforeOff.has(e)) ? [] : (this.beforeOff = new Set(e ? [] : t.map(({ participant: e }) => e)), t);
 	}
-}, Kl = (e, t) => [...e.values()].filter((e) => !t.has(e.participant));
-function ql(e, t, n = !1) {
-	let r = t.connector && !sn(t) && {
+}, Yl = (e, t) => [...e.values()].filter((e) => !t.has(e.participant));
+function Xl(e, t, n = !1) {
+	let r = t.connector && !on(t) && {
 		connector: !0,
 		connectorKind: t.connector.kind
 	};
@@ -5685,23 +5701,23 @@ function ql(e, t, n = !1) {
 	};
 }
 // src/lib/e2ee/viewersecret.ts
-var Jl = 32, Yl = v("sottovl2"), Xl = 32, Zl = 16, Ql = 12, $l = 16384, eu = (e) => /^vl_[\w-]{43}$/.test(e), tu = (e) => crypto.subtle.importKey("raw", e, "AES-GCM", !1, ["encrypt", "decrypt"]).finally(() => e.fill(0));
-async function nu(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(Ql));
+var Zl = 32, Ql = v("sottovl2"), $l = 32, eu = 16, tu = 12, nu = 16384, ru = (e) => /^vl_[\w-]{43}$/.test(e), iu = (e) => crypto.subtle.importKey("raw", e, "AES-GCM", !1, ["encrypt", "decrypt"]).finally(() => e.fill(0));
+async function au(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(tu));
 	return y(r, new Uint8Array(await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
 		additionalData: t
 	}, e, n)));
 }
-async function ru(e, t, n) {
+async function ou(e, t, n) {
 	return new Uint8Array(await crypto.subtle.decrypt({
 		name: "AES-GCM",
-		iv: n.slice(0, Ql),
+		iv: n.slice(0, tu),
 		additionalData: t
-	}, e, n.slice(Ql)));
+	}, e, n.slice(tu)));
 }
-var iu = class e {
+var su = class e {
 	token;
 	id;
 	room;
@@ -5710,15 +5726,15 @@ var iu = class e {
 		this.room = e, this.token = t, this.id = n, this.wrappingKey = r;
 	}
 	static async parse(t, n) {
-		let r = C(n);
-		return r.length === 48 ? e.import("", r) : (await au.parse(t, n)).access;
+		let r = w(n);
+		return r.length === 48 ? e.import("", r) : (await cu.parse(t, n)).access;
 	}
 	static async import(t, n) {
-		let r = `vl1.${S(n.slice(0, Xl))}`, i = `vl_${S(new Uint8Array(await crypto.subtle.digest("SHA-256", v(r))))}`;
-		return new e(t, r, i, await tu(n.slice(Xl)));
+		let r = `vl1.${C(n.slice(0, $l))}`, i = `vl_${C(new Uint8Array(await crypto.subtle.digest("SHA-256", v(r))))}`;
+		return new e(t, r, i, await iu(n.slice($l)));
 	}
 	async wrap({ epoch: e, baseKey: t, senders: n }) {
-		let r = $l, i = y(t, ...[...n].sort(([e], [t]) => e - t).flatMap(([e, t]) => {
+		let r = nu, i = y(t, ...[...n].sort(([e], [t]) => e - t).flatMap(([e, t]) => {
 			r -= v(t).length;
 			let n = v(r < 0 ? "" : t);
 			return [
@@ -5728,12 +5744,12 @@ var iu = class e {
 			];
 		}));
 		t.fill(0);
-		let a = await nu(this.wrappingKey, this.bindEpoch(e), i);
-		return i.fill(0), S(y(b(e, 4), a));
+		let a = await au(this.wrappingKey, this.bindEpoch(e), i);
+		return i.fill(0), C(y(b(e, 4), a));
 	}
 	async unwrap(e) {
-		let t = ou(e), n = await ru(this.wrappingKey, this.bindEpoch(t), C(e).slice(4)), r = new T(n), i = r.take(Zl), a = /* @__PURE__ */ new Map();
-		for (; r.left > 0;) a.set(r.integer(2), It(new TextDecoder().decode(r.bytes16())));
+		let t = lu(e), n = await ou(this.wrappingKey, this.bindEpoch(t), w(e).slice(4)), r = new E(n), i = r.take(eu), a = /* @__PURE__ */ new Map();
+		for (; r.left > 0;) a.set(r.integer(2), Ft(new TextDecoder().decode(r.bytes16())));
 		return n.fill(0), {
 			epoch: t,
 			baseKey: i,
@@ -5743,7 +5759,7 @@ var iu = class e {
 	bindEpoch(e) {
 		return y(b(e, 4), v(this.id), v(this.room));
 	}
-}, au = class e {
+}, cu = class e {
 	text;
 	access;
 	keyV2;
@@ -5754,38 +5770,38 @@ var iu = class e {
 		return this.access.id;
 	}
 	static generate(t, n = 2) {
-		let r = crypto.getRandomValues(new Uint8Array(Jl));
-		return n === 2 && r.set(Yl), e.parse(t, S(r));
+		let r = crypto.getRandomValues(new Uint8Array(Zl));
+		return n === 2 && r.set(Ql), e.parse(t, C(r));
 	}
 	static async parse(t, n) {
-		let r = C(n);
-		if (r.length !== Jl || S(r) !== n) throw Error("e2ee: the secret of the viewer link is incomplete");
+		let r = w(n);
+		if (r.length !== Zl || C(r) !== n) throw Error("e2ee: the secret of the viewer link is incomplete");
 		let i = await crypto.subtle.importKey("raw", r, "HKDF", !1, ["deriveBits"]), a = async (e, n) => new Uint8Array(await crypto.subtle.deriveBits({
 			name: "HKDF",
 			hash: "SHA-256",
 			salt: v(t),
 			info: v(e)
-		}, i, 8 * n)), o = Yl.every((e, t) => r[t] === e), s = y(await a("sotto viewer link 1 token", Xl), await a(o ? "sotto viewer link 2 key" : "sotto viewer link 1 key", Zl));
-		return new e(n, await iu.import(o ? "" : t, s), o ? S(s) : "");
+		}, i, 8 * n)), o = Ql.every((e, t) => r[t] === e), s = y(await a("sotto viewer link 1 token", $l), await a(o ? "sotto viewer link 2 key" : "sotto viewer link 1 key", eu));
+		return new e(n, await su.import(o ? "" : t, s), o ? C(s) : "");
 	}
 	static async open(t, n, r) {
-		return e.parse(t, S(await ru(await tu(n), /* @__PURE__ */ new Uint8Array(), C(r))));
+		return e.parse(t, C(await ou(await iu(n), /* @__PURE__ */ new Uint8Array(), w(r))));
 	}
 	async seal(e) {
-		return S(await nu(await tu(e), /* @__PURE__ */ new Uint8Array(), C(this.text)));
+		return C(await au(await iu(e), /* @__PURE__ */ new Uint8Array(), w(this.text)));
 	}
 	formatPath(e) {
 		let t = `r_${e.replaceAll("-", "").slice(0, 16)}`;
 		return this.keyV2 ? `/watch/${t}#key=${this.keyV2}` : `/watch/${e}#key=${this.text}`;
 	}
-}, ou = (e) => new T(C(e)).integer(4), su = ({ participant: e, connector: t }) => t?.kind === "viewers" || eu(e), cu = (e) => zt(e, "viewers") || ["recorder", "viewers"].includes(Bt(e).connector?.kind ?? "");
-async function lu(e, t, n, r, i) {
+}, lu = (e) => new E(w(e)).integer(4), uu = ({ participant: e, connector: t }) => t?.kind === "viewers" || ru(e), du = (e) => Rt(e, "viewers") || ["recorder", "viewers"].includes(zt(e).connector?.kind ?? "");
+async function fu(e, t, n, r, i) {
 	if (!i || n.link !== i) return { active: !1 };
 	let a = t.leaves.map((e) => ({
 		...e,
-		member: Bt(e)
+		member: zt(e)
 	})), o = a.filter(({ index: e, member: r }) => e === t.ownLeaf || n.keep.includes(r.participant));
-	if (!o.every(cu)) return { active: !1 };
+	if (!o.every(du)) return { active: !1 };
 	let s = a.find(({ member: e }) => e.participant === i && o.some((t) => t.member.participant === e.connector?.admittedBy));
 	if (s) return {
 		active: !0,
@@ -5801,22 +5817,22 @@ async function lu(e, t, n, r, i) {
 		active: !0,
 		added: {
 			keyPackage: c.keyPackage,
-			member: Bt(await e.inspect(c.keyPackage))
+			member: zt(await e.inspect(c.keyPackage))
 		}
 	};
 }
-function uu(e) {
-	let t = e.filter(su);
-	return t.length <= 1 && t.every(({ participant: t, connector: n }) => eu(t) && n?.kind === "viewers" && e.some((e) => e.participant === n.admittedBy && !e.connector));
+function pu(e) {
+	let t = e.filter(uu);
+	return t.length <= 1 && t.every(({ participant: t, connector: n }) => ru(t) && n?.kind === "viewers" && e.some((e) => e.participant === n.admittedBy && !e.connector));
 }
 // src/lib/e2ee/membership.ts
-var du = 4096, fu = class extends Error {
+var mu = 4096, hu = class extends Error {
 	kind;
 	member;
 	constructor(e, t, n = "") {
 		super(t), this.member = n, this.kind = e;
 	}
-}, pu = class {
+}, gu = class {
 	mls;
 	room;
 	self;
@@ -5835,19 +5851,19 @@ var du = 4096, fu = class extends Error {
 		return this.entered;
 	}
 	async apply() {
-		return this.leave(), this.applicant = this.lastApplicant = await (this.lastApplicant?.renew() ?? this.mls.newApplicant(async (e) => Lt(this.self, await this.hooks.prove(e)))), S(this.applicant.keyPackage);
+		return this.leave(), this.applicant = this.lastApplicant = await (this.lastApplicant?.renew() ?? this.mls.newApplicant(async (e) => It(this.self, await this.hooks.prove(e)))), C(this.applicant.keyPackage);
 	}
 	async commit(e, t = "") {
 		this.checkOrder(e.epoch);
-		let n = e.create ? await this.applicant?.createGroup(Mt({
+		let n = e.create ? await this.applicant?.createGroup(jt({
 			room: this.room,
 			pin: this.hooks.pin(),
 			epochOffset: e.epoch - 1
 		})) : this.entered?.mls;
-		if (!n || !e.create && e.epoch !== this.lastEpoch + 1) throw new fu("handshake", "the task does not fit the group");
-		let r = hu(n), i = await lu(this.mls, n, e, this.self.participant, t);
+		if (!n || !e.create && e.epoch !== this.lastEpoch + 1) throw new hu("handshake", "the task does not fit the group");
+		let r = vu(n), i = await fu(this.mls, n, e, this.self.participant, t);
 		i.added && this.sponsored.set(t, i.added.member.connector?.key ?? "");
-		let a = new Set(e.keep), o = (e, t) => su(t) ? e === i.keptLeaf : e === n.ownLeaf || a.has(t.participant), s = [...r].filter(([e, t]) => !o(e, t)).map(([e]) => e), c = new Set([...r].filter(([e]) => !s.includes(e)).map(([, e]) => e.participant)), l = (e) => n.commit(s, [...i.added ? [i.added.keyPackage] : [], ...e.map((e) => C(e.keyPackage))]), u = [];
+		let a = new Set(e.keep), o = (e, t) => uu(t) ? e === i.keptLeaf : e === n.ownLeaf || a.has(t.participant), s = [...r].filter(([e, t]) => !o(e, t)).map(([e]) => e), c = new Set([...r].filter(([e]) => !s.includes(e)).map(([, e]) => e.participant)), l = (e) => n.commit(s, [...i.added ? [i.added.keyPackage] : [], ...e.map((e) => w(e.keyPackage))]), u = [];
 		for (let t of e.add) !c.has(t.participant) && await this.isAcceptable(t, i.active) && (u.push(t), c.add(t.participant));
 		let d = await l(u).catch(async () => {
 			let e = u;
@@ -5859,41 +5875,41 @@ var du = 4096, fu = class extends Error {
 		}).finally(() => e.create && n.erase());
 		this.pending?.next.erase(), this.pending = d;
 		let f = d.next.leaves.filter(({ index: e }) => !r.has(e) || s.includes(e));
-		for (let e of f) this.signatureKeys.set(Rt(e.credential).participant, e.signatureKey);
+		for (let e of f) this.signatureKeys.set(Lt(e.credential).participant, e.signatureKey);
 		return {
 			...d,
-			invited: f.map(Bt),
+			invited: f.map(zt),
 			refused: e.add.filter((e) => !u.includes(e)).map((e) => e.participant)
 		};
 	}
 	async applyCommit(e, t) {
 		this.checkOrder(e);
 		let { pending: n } = this;
-		if (n && S(n.commit) === t) return this.pending = null, this.enter(e, n.next);
-		if (!this.entered) throw new fu("handshake", "a commit arrived outside the group");
-		return this.enter(e, await this.entered.mls.process(C(t)));
+		if (n && C(n.commit) === t) return this.pending = null, this.enter(e, n.next);
+		if (!this.entered) throw new hu("handshake", "a commit arrived outside the group");
+		return this.enter(e, await this.entered.mls.process(w(t)));
 	}
 	async applyWelcome(e, t) {
-		if (this.checkOrder(e), !this.applicant) throw new fu("handshake", "a Welcome arrived without a KeyPackage");
-		return this.enter(e, await this.applicant.join(C(t)));
+		if (this.checkOrder(e), !this.applicant) throw new hu("handshake", "a Welcome arrived without a KeyPackage");
+		return this.enter(e, await this.applicant.join(w(t)));
 	}
 	leave() {
 		this.entered?.mls.erase(), this.pending?.next.erase(), this.applicant?.erase(), this.applicant = this.entered = this.pending = null;
 	}
 	checkOrder(e) {
-		if (e <= this.lastEpoch) throw new fu("rollback", `epoch ${e} does not follow epoch ${this.lastEpoch}`);
+		if (e <= this.lastEpoch) throw new hu("rollback", `epoch ${e} does not follow epoch ${this.lastEpoch}`);
 	}
 	async isAcceptable({ participant: e, keyPackage: t }, n) {
 		try {
-			let r = await this.mls.inspect(C(t)), i = Bt(r);
-			return su(i) || n && !cu(r) || (this.isImpostor(r) && this.hooks.refusedImpostor(i), i.participant !== e || this.isImpostor(r) || !await this.hooks.mayAdd(i, r)) ? !1 : (i.connector && this.sponsored.set(e, i.connector.key), !0);
+			let r = await this.mls.inspect(w(t)), i = zt(r);
+			return uu(i) || n && !du(r) || (this.isImpostor(r) && this.hooks.refusedImpostor(i), i.participant !== e || this.isImpostor(r) || !await this.hooks.mayAdd(i, r)) ? !1 : (i.connector && this.sponsored.set(e, i.connector.key), !0);
 		} catch {
 			return !1;
 		}
 	}
 	isImpostor({ credential: e, signatureKey: t }) {
-		let { participant: n } = Rt(e), r = this.signatureKeys.get(n);
-		return r !== void 0 && !eu(n) && !x(r, t);
+		let { participant: n } = Lt(e), r = this.signatureKeys.get(n);
+		return r !== void 0 && !ru(n) && !S(r, t);
 	}
 	enter(e, t) {
 		try {
@@ -5903,46 +5919,46 @@ var du = 4096, fu = class extends Error {
 		}
 	}
 	checkAndEnter(e, t) {
-		let { room: n, pin: r, epochOffset: i } = Nt(t.groupId);
-		if (nn(r, this.hooks.pin())) throw new fu("downgrade", "the group is weaker than the meeting requires");
-		if (this.checkOrder(i + t.epoch), n !== this.room || r !== this.hooks.pin() || e !== i + t.epoch) throw new fu("handshake", "the group is of another room, policy or epoch");
+		let { room: n, pin: r, epochOffset: i } = Mt(t.groupId);
+		if (tn(r, this.hooks.pin())) throw new hu("downgrade", "the group is weaker than the meeting requires");
+		if (this.checkOrder(i + t.epoch), n !== this.room || r !== this.hooks.pin() || e !== i + t.epoch) throw new hu("handshake", "the group is of another room, policy or epoch");
 		let a = t.leaves.find((e) => this.isImpostor(e));
-		if (a) throw new fu("impostor", "a participant has another signature key", Rt(a.credential).name);
+		if (a) throw new hu("impostor", "a participant has another signature key", Lt(a.credential).name);
 		let o = {
 			number: e,
 			mls: t,
-			members: hu(t)
+			members: vu(t)
 		};
-		if (mu(this.entered, o, r), !uu([...o.members.values()])) throw new fu("connector", "the leaf of a viewer link is invalid");
-		for (let { participant: e, connector: t } of o.members.values()) if (t?.admittedBy === this.self.participant && this.sponsored.get(e) !== t.key) throw new fu("connector", "a connector names this client, which did not add it");
-		for (let e of t.leaves) this.signatureKeys.set(Rt(e.credential).participant, e.signatureKey);
+		if (_u(this.entered, o, r), !pu([...o.members.values()])) throw new hu("connector", "the leaf of a viewer link is invalid");
+		for (let { participant: e, connector: t } of o.members.values()) if (t?.admittedBy === this.self.participant && this.sponsored.get(e) !== t.key) throw new hu("connector", "a connector names this client, which did not add it");
+		for (let e of t.leaves) this.signatureKeys.set(Lt(e.credential).participant, e.signatureKey);
 		return this.leave(), this.entered = o, this.lastEpoch = e, o;
 	}
 };
-function mu(e, { mls: t, members: n }, r) {
+function _u(e, { mls: t, members: n }, r) {
 	let i = t.committer === null ? void 0 : n.get(t.committer);
 	for (let [t, { participant: a, connector: o }] of n) {
 		if (!o) continue;
-		if (r === "zero-trust") throw new fu("downgrade", "a Zero-Trust group has a connector");
+		if (r === "zero-trust") throw new hu("downgrade", "a Zero-Trust group has a connector");
 		let n = e?.members.get(t), s = n?.participant !== a || n.connector?.key !== o.key;
-		if (i && (i.connector || s && i.participant !== o.admittedBy)) throw new fu("connector", "a connector commits, or was added by another member than its host");
+		if (i && (i.connector || s && i.participant !== o.admittedBy)) throw new hu("connector", "a connector commits, or was added by another member than its host");
 	}
 }
-function hu({ leaves: e }) {
-	let t = new Map(e.map((e) => [e.index, Bt(e)]));
-	if (new Set([...t.values()].map((e) => e.participant)).size < t.size) throw new fu("hidden", "two leaves name one participant");
-	if (e.some((e) => e.index >= du)) throw new fu("handshake", "the group is too large");
+function vu({ leaves: e }) {
+	let t = new Map(e.map((e) => [e.index, zt(e)]));
+	if (new Set([...t.values()].map((e) => e.participant)).size < t.size) throw new hu("hidden", "two leaves name one participant");
+	if (e.some((e) => e.index >= mu)) throw new hu("handshake", "the group is too large");
 	return t;
 }
 // src/lib/wire.ts
-var gu = "sotto.v1", _u = {
+var yu = "sotto.v1", bu = {
 	frameBytes: 65536,
 	chatBytes: 2048,
 	nameChars: 64,
 	publications: 8,
 	tracksPerRequest: 64,
 	viewPixels: 16384
-}, vu = {
+}, xu = {
 	normal: 1e3,
 	goingAway: 1001,
 	violation: 1008,
@@ -5952,7 +5968,7 @@ var gu = "sotto.v1", _u = {
 	removed: 4003,
 	expired: 4004,
 	moved: 4005
-}, yu = 4096, bu = class {
+}, Su = 4096, Cu = class {
 	keys;
 	hooks;
 	nonces = /* @__PURE__ */ new Map();
@@ -5979,7 +5995,7 @@ var gu = "sotto.v1", _u = {
 		return n && {
 			...e,
 			text: n.text,
-			name: It(String(n.name ?? ""))
+			name: Ft(String(n.name ?? ""))
 		};
 	}
 	async openEdit(e, t) {
@@ -6022,8 +6038,8 @@ var gu = "sotto.v1", _u = {
 	async seal(e, t, n) {
 		let r = await this.hooks.sendEpoch();
 		if (r === null) return { text: t };
-		if (v(t).length > _u.chatBytes) throw new l("too_large");
-		if (Ft(t) !== t || t.trim() === "") throw new l("bad_request", "the text is empty or has control characters");
+		if (v(t).length > bu.chatBytes) throw new l("too_large");
+		if (Pt(t) !== t || t.trim() === "") throw new l("bad_request", "the text is empty or has control characters");
 		return {
 			text: "",
 			sealed: await this.keys.seal(r, e, {
@@ -6042,12 +6058,12 @@ var gu = "sotto.v1", _u = {
 		}), null) : this.nonces.has(a.nonce) && this.nonces.get(a.nonce) !== n ? (this.hooks.alarm({
 			kind: "replayed",
 			name: r
-		}), null) : (this.nonces.set(a.nonce, n ?? ""), this.nonces.size > yu && this.nonces.delete(this.nonces.keys().next().value ?? ""), {
+		}), null) : (this.nonces.set(a.nonce, n ?? ""), this.nonces.size > Su && this.nonces.delete(this.nonces.keys().next().value ?? ""), {
 			...a.fields,
-			text: Ft(o.slice(0, _u.chatBytes))
+			text: Pt(o.slice(0, bu.chatBytes))
 		});
 	}
-}, xu = 15e3, Su = 2e3, Cu = .25, wu = 5e3, Tu = ({ connector: e }) => e?.kind !== "viewers", Eu = class {
+}, wu = 15e3, Tu = 2e3, Eu = .25, Du = 5e3, Ou = ({ connector: e }) => e?.kind !== "viewers", ku = class {
 	listed = /* @__PURE__ */ new Set();
 	accounts = /* @__PURE__ */ new Map();
 	services = /* @__PURE__ */ new Set();
@@ -6086,23 +6102,23 @@ var gu = "sotto.v1", _u = {
 	}
 	isOverdue(e) {
 		let t = this.accounts.get(e.participant);
-		return !!t && !this.listed.has(e.participant) && this.isCharged(t) && t.graceUsedMs > wu && this.isExcused(e);
+		return !!t && !this.listed.has(e.participant) && this.isCharged(t) && t.graceUsedMs > Du && this.isExcused(e);
 	}
 	locate(e, t) {
 		let { participant: n, connector: r } = e;
-		if (!Tu(e)) return "here";
+		if (!Ou(e)) return "here";
 		if (!r && this.services.has(n)) return "unlisted";
 		if (this.listed.has(n)) return "here";
 		this.chargeGrace(t), this.accounts.has(n) || this.accounts.set(n, {
 			departed: !1,
-			graceUsedMs: t - this.breakoutsSeenAt <= xu ? 0 : Infinity
+			graceUsedMs: t - this.breakoutsSeenAt <= wu ? 0 : Infinity
 		});
 		let { departed: i, graceUsedMs: a } = this.accounts.get(n);
-		return a > xu ? "unlisted" : i ? "leaving" : "elsewhere";
+		return a > wu ? "unlisted" : i ? "leaving" : "elsewhere";
 	}
 	isExcused({ participant: e, connector: t }) {
 		let n = this.accounts.get(e);
-		return !n || !t && this.services.has(e) ? !1 : n.graceUsedMs - (n.stalledMs ?? 0) <= xu;
+		return !n || !t && this.services.has(e) ? !1 : n.graceUsedMs - (n.stalledMs ?? 0) <= wu;
 	}
 	isCharged({ departed: e }) {
 		return !this.sendsNoCiphertext && (e || !this.breakoutsOpen);
@@ -6111,11 +6127,12 @@ var gu = "sotto.v1", _u = {
 		let t = e - this.chargedAt;
 		if (this.breakoutsOpen && (this.breakoutsSeenAt = e), t <= 0) return;
 		this.chargedAt = e;
-		let n = this.signaling === "interrupted" ? 0 : this.isBusy || this.signaling === "late" ? Cu : 1;
-		for (let [e, r] of this.accounts) this.listed.has(e) ? r.graceUsedMs = Math.max(0, Math.min(r.graceUsedMs, xu) - t) : this.isCharged(r) && (r.graceUsedMs += t, r.stalledMs = (r.stalledMs ?? 0) + t - Math.min(t, Su) * n);
+		let n = this.signaling === "interrupted" ? 0 : this.isBusy || this.signaling === "late" ? Eu : 1;
+		for (let [e, r] of this.accounts) this.listed.has(e) ? r.graceUsedMs = Math.max(0, Math.min(r.graceUsedMs, wu) - t) : this.isCharged(r) ? (r.graceUsedMs += t, r.stalledMs = (r.stalledMs ?? 0) + t - Math.min(t, Tu) * n) : this.breakoutsOpen && !r.departed && r.graceUsedMs > wu && r.graceUsedMs - (r.stalledMs ?? 0) <= wu && (r.stalledMs = (r.stalledMs ?? 0) - (r.graceUsedMs - wu), r.graceUsedMs = wu);
 	}
-}, Du = 1e4, Ou = class {
+}, Au = 1e4, ju = class {
 	completed = 0;
+	unanswered = 0;
 	isRunning = !1;
 	request;
 	settle;
@@ -6124,12 +6141,12 @@ var gu = "sotto.v1", _u = {
 	}
 	start() {
 		this.isRunning || (this.isRunning = !0, new Promise((e) => {
-			setTimeout(e, Du), this.request("ping", {}).then(e, () => void 0);
-		}).then(this.settle).then(() => {
-			this.completed++, this.isRunning = !1;
-		}, () => void 0));
+			setTimeout(() => e(!1), Au), this.request("ping", {}).then(() => e(!0), () => void 0);
+		}).then(async (e) => {
+			await this.settle(), e || this.unanswered++, this.completed++, this.isRunning = !1;
+		}).catch(() => void 0));
 	}
-}, ku = class {
+}, Mu = class {
 	messages;
 	send;
 	state;
@@ -6158,7 +6175,7 @@ var gu = "sotto.v1", _u = {
 		this.inbox = this.inbox.then(async () => {
 			let r = await this.open(e);
 			r && this.state().breakout === n && t(r);
-		}).catch((e) => E("message dropped", String(e)));
+		}).catch((e) => D("message dropped", String(e)));
 	}
 	async seal(e) {
 		let { me: t, people: n, chat: r } = this.state();
@@ -6195,7 +6212,7 @@ var gu = "sotto.v1", _u = {
 			lines: r.filter((e) => e !== null)
 		};
 	}
-}, Au = 5e3, ju = 1e3, Mu = class {
+}, Nu = 5e3, Pu = 1e3, Fu = class {
 	frames;
 	consent;
 	changed;
@@ -6221,7 +6238,7 @@ var gu = "sotto.v1", _u = {
 	async follow({ phase: e, epoch: t, fallback: n }) {
 		if (this.closed) return;
 		let r = n.length > 0;
-		r && (clearTimeout(this.drainTimer), this.drainTimer = void 0, this.acceptsPlaintext = !0, this.consent.requirePlaintext(n.map((e) => e.kind)), await this.frames.acceptPlaintext(!0)), this.sendsPlaintext && (this.sendEpoch = Math.max(this.sendEpoch, t)), e === "execute" && (this.sendsPlaintext = r, this.sendEpoch = Math.max(this.sendEpoch, t), !r && this.acceptsPlaintext && (this.drainTimer ??= setTimeout(() => void this.endPlaintext().then(this.changed), ju))), !r && !this.sendsPlaintext && this.consent.requirePlaintext(null), await this.applySendMode();
+		r && (clearTimeout(this.drainTimer), this.drainTimer = void 0, this.acceptsPlaintext = !0, this.consent.requirePlaintext(n.map((e) => e.kind)), await this.frames.acceptPlaintext(!0)), this.sendsPlaintext && (this.sendEpoch = Math.max(this.sendEpoch, t)), e === "execute" && (this.sendsPlaintext = r, this.sendEpoch = Math.max(this.sendEpoch, t), !r && this.acceptsPlaintext && (this.drainTimer ??= setTimeout(() => void this.endPlaintext().then(this.changed), Pu))), !r && !this.sendsPlaintext && this.consent.requirePlaintext(null), await this.applySendMode();
 	}
 	async endPlaintext() {
 		clearTimeout(this.drainTimer), this.drainTimer = void 0;
@@ -6232,7 +6249,7 @@ var gu = "sotto.v1", _u = {
 		(e !== this.lastEpoch + 1 || this.firstEpoch === Infinity) && (this.firstEpoch = e), this.lastEpoch = e;
 		let t = setTimeout(() => {
 			this.switchTimers.delete(t), this.sendEpoch >= e || (this.sendEpoch = e, this.mode === "encrypted" && this.consent.requirePlaintext(null), this.applySendMode().then(this.changed));
-		}, Au);
+		}, Nu);
 		return this.switchTimers.add(t), this.applySendMode();
 	}
 	pause(e) {
@@ -6251,7 +6268,7 @@ var gu = "sotto.v1", _u = {
 	get sendMode() {
 		return this.sendsPlaintext ? this.consent.allowsPlaintext ? "plaintext" : "nothing" : this.hasSendKey && !this.paused && !this.consent.holds ? this.sendEpoch : "nothing";
 	}
-}, Nu = 75e3, Pu = /* @__PURE__ */ new Uint8Array(), Fu = (e) => e.exportSecret("sotto viewer link 1", Pu, 16), Iu = (e) => [...e?.members.values() ?? []].find(su)?.participant, Lu = class {
+}, Iu = 75e3, Lu = /* @__PURE__ */ new Uint8Array(), Ru = (e) => e.exportSecret("sotto viewer link 1", Lu, 16), zu = (e) => [...e?.members.values() ?? []].find(uu)?.participant, Bu = class {
 	room;
 	version;
 	hooks;
@@ -6271,39 +6288,39 @@ var gu = "sotto.v1", _u = {
 	obtainPath() {
 		return this.creating ??= this.findOrCreate().finally(() => this.creating = null);
 	}
-	async revoke(e = Iu(this.hooks.currentEpoch()) ?? this.heldId) {
+	async revoke(e = zu(this.hooks.currentEpoch()) ?? this.heldId) {
 		if (!e) return;
 		await this.hooks.request("viewerLink", {
 			link: e,
 			revoke: !0
 		}), this.revoked.add(e), this.secret?.id === e && (this.secret = null);
-		let t = () => this.hooks.currentEpoch() !== null && Iu(this.hooks.currentEpoch()) !== e;
+		let t = () => this.hooks.currentEpoch() !== null && zu(this.hooks.currentEpoch()) !== e;
 		if (await this.hooks.waitFor(t), !t()) throw new l("viewer_link_stays");
 	}
 	hasRevoked(e) {
 		return this.revoked.has(e);
 	}
 	handle(e) {
-		e.type === "left" && eu(e.participant) && (this.endedId = e.participant), e.type === "closing" && (this.isInterrupted = this.keepUntil === Infinity && this.heldId !== this.endedId);
+		e.type === "left" && ru(e.participant) && (this.endedId = e.participant), e.type === "closing" && (this.isInterrupted = this.keepUntil === Infinity && this.heldId !== this.endedId);
 	}
 	async wrapKeys(e, t) {
-		let { secret: n } = this, r = t.leaves.map((e) => [e.index, Bt(e)]);
+		let { secret: n } = this, r = t.leaves.map((e) => [e.index, zt(e)]);
 		if (!n || !r.some(([, e]) => e.participant === n.id)) return {};
-		let i = new Map(r.filter(([, e]) => !su(e)).map(([e, { name: t }]) => [e, t]));
+		let i = new Map(r.filter(([, e]) => !uu(e)).map(([e, { name: t }]) => [e, t]));
 		return {
 			viewerKey: await n.access.wrap({
 				epoch: e,
-				baseKey: await t.exportSecret("SFrame 1.0 Base Key", Pu, 16),
+				baseKey: await t.exportSecret("SFrame 1.0 Base Key", Lu, 16),
 				senders: i
 			}),
-			linkSecret: await n.seal(await Fu(t))
+			linkSecret: await n.seal(await Ru(t))
 		};
 	}
 	async enter(e, t, n = "") {
-		let r = Iu(e);
+		let r = zu(e);
 		if (r === void 0 || r !== this.secret?.id) {
-			if (this.keepUntil === Infinity && (this.keepUntil = t ? 0 : Date.now() + Nu), r === void 0 || this.revoked.has(r)) return;
-			let i = await au.open(this.room, await Fu(e.mls), n).catch(() => null);
+			if (this.keepUntil === Infinity && (this.keepUntil = t ? 0 : Date.now() + Iu), r === void 0 || this.revoked.has(r)) return;
+			let i = await cu.open(this.room, await Ru(e.mls), n).catch(() => null);
 			if (i?.id !== r) return this.hooks.alarm({
 				kind: "key",
 				name: ""
@@ -6315,28 +6332,28 @@ var gu = "sotto.v1", _u = {
 	async restore(e) {
 		try {
 			let [t = "", n, r] = sessionStorage.getItem(this.storageKey)?.split(" ") ?? [];
-			if (sessionStorage.removeItem(this.storageKey), !t || (this.secret = await au.parse(this.room, t), this.keepUntil = Number(n) || 0, this.isResumed = e && r === "true" && this.heldId !== "", !this.isResumed)) return;
-			this.keepUntil = Date.now() + Nu, this.hooks.request("viewerLink", { link: this.heldId }).catch(() => this.isResumed = !1);
+			if (sessionStorage.removeItem(this.storageKey), !t || (this.secret = await cu.parse(this.room, t), this.keepUntil = Number(n) || 0, this.isResumed = e && r === "true" && this.heldId !== "", !this.isResumed)) return;
+			this.keepUntil = Date.now() + Iu, this.hooks.request("viewerLink", { link: this.heldId }).catch(() => this.isResumed = !1);
 		} catch {}
 	}
 	close() {
 		let { heldId: e, secret: t, storageKey: n } = this;
 		if (this.secret = null, e && t) try {
-			let e = `${t.text} ${Math.min(this.keepUntil, Date.now() + Nu)} ${this.isInterrupted}`;
-			sessionStorage.setItem(n, e), setTimeout(() => sessionStorage.getItem(n) === e && sessionStorage.removeItem(n), Nu);
+			let e = `${t.text} ${Math.min(this.keepUntil, Date.now() + Iu)} ${this.isInterrupted}`;
+			sessionStorage.setItem(n, e), setTimeout(() => sessionStorage.getItem(n) === e && sessionStorage.removeItem(n), Iu);
 		} catch {}
 	}
 	get storageKey() {
 		return `sotto.viewerLink.${this.room}`;
 	}
 	async findOrCreate() {
-		let { hooks: e } = this, t = () => this.heldId !== "" && Iu(e.currentEpoch()) === this.heldId;
-		if (await e.waitFor(() => e.status().mode === "fallback" || e.currentEpoch() !== null), await e.waitFor(() => !this.isResumed || this.heldId === ""), Iu(e.currentEpoch()) === void 0 && (this.checkGroup(), await this.requestLink(), await e.waitFor(() => t() || e.currentEpoch()?.mls.leaves.every(cu) === !1)), t() && this.secret) return this.secret.formatPath(this.room);
+		let { hooks: e } = this, t = () => this.heldId !== "" && zu(e.currentEpoch()) === this.heldId;
+		if (await e.waitFor(() => e.status().mode === "fallback" || e.currentEpoch() !== null), await e.waitFor(() => !this.isResumed || this.heldId === ""), zu(e.currentEpoch()) === void 0 && (this.checkGroup(), await this.requestLink(), await e.waitFor(() => t() || e.currentEpoch()?.mls.leaves.every(du) === !1)), t() && this.secret) return this.secret.formatPath(this.room);
 		throw this.heldId && await this.revoke(this.heldId).catch(() => void 0), this.checkGroup(), new l("viewer_link_pending");
 	}
 	async requestLink() {
-		let e = await au.generate(this.room, this.version);
-		Iu(this.hooks.currentEpoch()) === void 0 && (this.secret = e, this.keepUntil = Date.now() + Nu, await this.hooks.request("viewerLink", { link: e.id }).catch((t) => {
+		let e = await cu.generate(this.room, this.version);
+		zu(this.hooks.currentEpoch()) === void 0 && (this.secret = e, this.keepUntil = Date.now() + Iu, await this.hooks.request("viewerLink", { link: e.id }).catch((t) => {
 			if (u(t).code !== "conflict" || this.hooks.status().mode === "fallback") throw this.secret === e && (this.secret = null), t;
 		}));
 	}
@@ -6345,16 +6362,16 @@ var gu = "sotto.v1", _u = {
 		if (e === "zero-trust") throw new l("viewer_link_zero_trust");
 		if (t === "fallback") throw new l("viewer_link_unencrypted");
 		if (!n) throw new l("viewer_link_pending");
-		if (!n.mls.leaves.every(cu)) throw new l("viewer_link_outdated");
+		if (!n.mls.leaves.every(du)) throw new l("viewer_link_outdated");
 	}
-}, Ru = 6e4, zu = 15e3, Bu = 5e3, Vu = 1e3, Hu = [
+}, Vu = 6e4, Hu = 15e3, Uu = 5e3, Wu = 1e3, Gu = [
 	"policy",
 	"client",
 	"whip",
 	"whep",
 	"recording",
 	"telephone"
-], Uu = /* @__PURE__ */ new Uint8Array(), Wu = (e) => e.exportSecret("sotto chat history 1", Uu, 16), Gu = class {
+], Ku = /* @__PURE__ */ new Uint8Array(), qu = (e) => e.exportSecret("sotto chat history 1", Ku, 16), Ju = class {
 	frames;
 	text;
 	consent;
@@ -6362,19 +6379,19 @@ var gu = "sotto.v1", _u = {
 	telephones;
 	connectors;
 	viewerLinks;
-	chatKeys = new Qo();
+	chatKeys = new Zo();
 	store;
 	hooks;
 	membership;
 	transitions;
 	identities;
 	alarmReporter;
-	rosterWatch = new Eu();
-	keyHolders = new Gl();
+	rosterWatch = new ku();
+	keyHolders = new Jl();
 	shownHolders = "[]";
 	withholdsCiphertext = !1;
 	isCatchingUp = !1;
-	frameWatch = new Cl();
+	frameWatch = new Tl();
 	signalingCheck;
 	stopFollowingSlots;
 	rosterTimer;
@@ -6386,12 +6403,12 @@ var gu = "sotto.v1", _u = {
 	closed = !1;
 	constructor(e, t, n, r) {
 		let { room: i, participant: a, roster: o } = n;
-		this.store = t, this.hooks = r, this.alarmReporter = new Xn(r.request), this.consent = new xt(a, "recorder"), this.streaming = new xt(a, "streaming"), this.telephones = new Ct(a), this.frames = e.createFrames({
+		this.store = t, this.hooks = r, this.alarmReporter = new Yn(r.request), this.consent = new bt(a, "recorder"), this.streaming = new bt(a, "streaming"), this.telephones = new St(a), this.frames = e.createFrames({
 			report: (e) => this.checkFrames(e),
 			videoChanged: () => t.dispatch({ type: "receivers" }),
 			unencryptable: r.unencryptable,
 			failed: r.workerFailed
-		}), this.signalingCheck = new Ou(r.request, () => this.queue.then(() => this.frames.confirmTransforms())), this.transitions = new Mu(this.frames, r.sendConsent, () => this.publish()), r.sendConsent.onChange(() => void this.transitions.applySendMode()), this.identities = new Wl(r.identity, i, () => this.enqueue(async () => {})), this.connectors = new gl(i, a, {
+		}), this.signalingCheck = new ju(r.request, () => this.queue.then(() => this.frames.confirmTransforms())), this.transitions = new Fu(this.frames, r.sendConsent, () => this.publish()), r.sendConsent.onChange(() => void this.transitions.applySendMode()), this.identities = new ql(r.identity, i, () => this.enqueue(async () => {})), this.connectors = new gl(i, a, {
 			identity: r.identity,
 			sendConsent: r.sendConsent,
 			alarm: (e) => this.alarm(e),
@@ -6401,7 +6418,7 @@ var gu = "sotto.v1", _u = {
 				participant: e
 			})),
 			withEpoch: (e) => this.withEpoch(e)
-		}), this.membership = new pu(e.mls, i, {
+		}), this.membership = new gu(e.mls, i, {
 			participant: a,
 			name: o.find((e) => e.id === a)?.name ?? ""
 		}, {
@@ -6416,27 +6433,27 @@ var gu = "sotto.v1", _u = {
 				kind: "impostor",
 				name: e
 			})
-		}), this.viewerLinks = new Lu(n, {
+		}), this.viewerLinks = new Bu(n, {
 			request: r.request,
 			currentEpoch: () => this.membership.current,
 			status: () => t.get().encryption,
 			waitFor: (e) => this.waitFor(e),
 			alarm: (e) => this.alarm(e)
 		});
-		let s = new bu(this.chatKeys, {
+		let s = new Cu(this.chatKeys, {
 			sendEpoch: (e) => this.chatEpoch(e === "whiteboard" && t.get().encryption.policy !== "off"),
 			keysSettled: () => this.waitFor(() => this.membership.current !== null),
 			plaintextAllowed: async (e) => (await this.queue, this.pin === "" && (!e || this.transitions.mode === "fallback")),
 			alarm: (e) => this.alarm(e)
 		});
-		this.text = new ku(s, r.request, () => t.get());
+		this.text = new Mu(s, r.request, () => t.get());
 	}
 	start(e) {
 		this.rosterTimer = setInterval(() => {
 			this.checkRoster(), this.checkSignaling();
-		}, Vu), this.followSlots(), this.noteRoster(), this.enqueue(() => this.follow(e));
+		}, Wu), this.followSlots(), this.noteRoster(), this.enqueue(() => this.follow(e));
 		let { role: t, me: n, people: r } = this.store.get();
-		this.enqueue(() => this.viewerLinks.restore(t === "host" && !r.some((e) => e.broadcast || e.role === "host" && e.id !== n && Wn(e)))), this.enqueue(() => this.offerKeyPackage());
+		this.enqueue(() => this.viewerLinks.restore(t === "host" && !r.some((e) => e.broadcast || e.role === "host" && e.id !== n && Un(e)))), this.enqueue(() => this.offerKeyPackage());
 	}
 	get started() {
 		return this.hasStarted;
@@ -6466,7 +6483,7 @@ var gu = "sotto.v1", _u = {
 				this.alarm({
 					kind: "refused",
 					name: ""
-				}), setTimeout(() => this.enqueue(() => this.offerKeyPackage()), Bu);
+				}), setTimeout(() => this.enqueue(() => this.offerKeyPackage()), Uu);
 				return;
 		}
 	}
@@ -6505,7 +6522,7 @@ var gu = "sotto.v1", _u = {
 	}
 	enqueue(e) {
 		this.queue = this.queue.then(() => (this.rosterWatch.noteBusy(!0, performance.now()), this.closed ? void 0 : e())).catch((e) => {
-			E("e2ee failed", String(e)), this.alarm(e instanceof fu ? {
+			D("e2ee failed", String(e)), this.alarm(e instanceof hu ? {
 				kind: e.kind,
 				name: e.member
 			} : {
@@ -6517,16 +6534,16 @@ var gu = "sotto.v1", _u = {
 		});
 	}
 	send(e) {
-		e.catch((e) => E("e2ee request refused", u(e).code));
+		e.catch((e) => D("e2ee request refused", u(e).code));
 	}
 	async follow(e) {
-		if (await this.raisePin(an(e)), e.epoch < (this.state?.epoch ?? 0)) throw new fu("rollback", `the state names epoch ${e.epoch}`);
-		(nn(an(e), this.pin) || this.pin !== "" && e.fallback.length > 0) && this.alarm({
+		if (await this.raisePin(rn(e)), e.epoch < (this.state?.epoch ?? 0)) throw new hu("rollback", `the state names epoch ${e.epoch}`);
+		(tn(rn(e), this.pin) || this.pin !== "" && e.fallback.length > 0) && this.alarm({
 			kind: "downgrade",
 			name: ""
 		}), this.state = this.pin === "" ? {
 			...e,
-			fallback: Ku(e)
+			fallback: Yu(e)
 		} : {
 			...e,
 			policy: "required",
@@ -6540,7 +6557,7 @@ var gu = "sotto.v1", _u = {
 		this.checkRoster(), await t;
 	}
 	async raisePin(e) {
-		nn(this.pin, e) && (this.update({ set: { pin: e } }), await this.transitions.endPlaintext());
+		tn(this.pin, e) && (this.update({ set: { pin: e } }), await this.transitions.endPlaintext());
 	}
 	async mayAdd(e, t) {
 		let n = performance.now(), r = null;
@@ -6560,12 +6577,12 @@ var gu = "sotto.v1", _u = {
 		let { commit: t, welcome: n, next: r, refused: i, invited: a } = await this.membership.commit(e, this.viewerLinks.heldId);
 		this.logChanges(this.keyHolders.invite(a), []);
 		let o = i.filter((e) => this.connectors.isDeferred(e)), s = {
-			commit: S(t),
-			welcome: n ? S(n) : "",
-			chatKeys: n && !e.omitChatKeys ? await this.chatKeys.wrap(await Wu(r)) : ""
+			commit: C(t),
+			welcome: n ? C(n) : "",
+			chatKeys: n && !e.omitChatKeys ? await this.chatKeys.wrap(await qu(r)) : ""
 		}, c = await this.viewerLinks.wrapKeys(e.epoch, r);
 		for (let t = !0; t;) {
-			let n = { ...s }, r = Ru - (c.viewerKey?.length ?? 0);
+			let n = { ...s }, r = Vu - (c.viewerKey?.length ?? 0);
 			for (let e of [
 				"commit",
 				"welcome",
@@ -6583,7 +6600,7 @@ var gu = "sotto.v1", _u = {
 	}
 	async advance(e, t, n, r) {
 		let i = this.membership.current !== null, a = await t().catch((t) => {
-			throw t instanceof fu && t.kind === "rollback" || this.send(this.hooks.request("e2ee.reset", { epoch: e })), t;
+			throw t instanceof hu && t.kind === "rollback" || this.send(this.hooks.request("e2ee.reset", { epoch: e })), t;
 		}), { mls: o, members: s } = a;
 		this.identities.noteLeaves(o.leaves);
 		let c = this.connectors.certifications.verify(o.leaves, this.lastEpoch === 0);
@@ -6593,19 +6610,19 @@ var gu = "sotto.v1", _u = {
 			name: ""
 		}] });
 		let { added: l, removed: u } = this.keyHolders.enter(e, s.values());
-		this.telephones.noteEpoch(s.values(), performance.now()), this.lastEpoch = e, this.logChanges(l, u), await c, this.connectors.certifications.retain(this.keyHolders.list()), this.checkRoster(), this.chatKeys.add(e, await o.exportSecret("sotto chat 1", Uu, 16)), n && await this.chatKeys.unwrap(await Wu(o), n, e).catch(() => this.alarm({
+		this.telephones.noteEpoch(s.values(), performance.now()), this.lastEpoch = e, this.logChanges(l, u), await c, this.connectors.certifications.retain(this.keyHolders.list()), this.checkRoster(), this.chatKeys.add(e, await o.exportSecret("sotto chat 1", Ku, 16)), n && await this.chatKeys.unwrap(await qu(o), n, e).catch(() => this.alarm({
 			kind: "message",
 			name: ""
 		})), await this.hooks.entered?.(a, (e) => this.alarm(e)), await this.viewerLinks.enter(a, i, r), await this.frames.addEpoch({
 			epoch: e,
 			ownLeaf: o.ownLeaf,
-			baseKey: await o.exportSecret("SFrame 1.0 Base Key", Uu, 16),
+			baseKey: await o.exportSecret("SFrame 1.0 Base Key", Ku, 16),
 			senders: new Map([...s].map(([e, t]) => [e, t.participant]))
-		}), E("e2ee epoch", e), await this.transitions.entered(e);
+		}), D("e2ee epoch", e), await this.transitions.entered(e);
 	}
 	logChanges(e, t) {
 		let n = (e) => ["elsewhere", "unlisted"].includes(this.rosterWatch.locate(e, performance.now()));
-		this.update({ log: [...t.map((e) => ql("removed", e)), ...e.map((e) => ql("added", e, n(e)))] }), this.checkRoster();
+		this.update({ log: [...t.map((e) => Xl("removed", e)), ...e.map((e) => Xl("added", e, n(e)))] }), this.checkRoster();
 	}
 	async chatEpoch(e) {
 		await this.waitFor(() => this.inFallback || this.membership.current !== null);
@@ -6618,7 +6635,7 @@ var gu = "sotto.v1", _u = {
 		return r.number;
 	}
 	async waitFor(e) {
-		let t = performance.now() + zu;
+		let t = performance.now() + Hu;
 		for (await this.queue; !e() && !this.closed && performance.now() < t; await this.queue) await new Promise((e) => {
 			this.waiting.push(e), setTimeout(e, t - performance.now());
 		});
@@ -6662,23 +6679,23 @@ var gu = "sotto.v1", _u = {
 		this.stopFollowingSlots = this.store.subscribe((t) => {
 			if (t.slots === e.slots && t.people === e.people) return;
 			e = t;
-			let n = Sl(t).filter(({ source: e }) => e === "camera" || e === "screen");
+			let n = wl(t).filter(({ source: e }) => e === "camera" || e === "screen");
 			this.frames.setVideoOwners(new Map(n.map((e) => [e.mid, e])));
 		});
 	}
 	checkFrames(e) {
-		let t = this.store.get(), { people: n, link: r } = t, i = Sl(t), a = this.frameWatch.observe(r === "open" ? e : [], (e) => i.filter((t) => t.mid === e), this.signalingCheck.completed);
+		let t = this.store.get(), { people: n, link: r } = t, i = wl(t), { completed: a, unanswered: o } = this.signalingCheck, s = this.frameWatch.observe(r === "open" ? e : [], (e) => i.filter((t) => t.mid === e), a, o);
 		this.frameWatch.needsSignalingCheck && this.signalingCheck.start();
-		let o = this.frameWatch.listDroppedSlots();
+		let c = this.frameWatch.listDroppedSlots();
 		this.closed || this.store.dispatch({
 			type: "droppedSlots",
-			mids: o
+			mids: c
 		});
-		let s = (e) => n.find((t) => t.id === e)?.name ?? "";
-		for (let e of this.frameWatch.takeRecovered().map(s)) this.update({ set: { alarms: this.store.get().encryption.alarms.filter((t) => t.kind !== "undecryptable" || t.name !== e) } });
-		for (let { kind: e, participant: t } of a) this.alarm({
+		let l = (e) => n.find((t) => t.id === e)?.name ?? "";
+		for (let e of this.frameWatch.takeRecovered().map(l)) this.update({ set: { alarms: this.store.get().encryption.alarms.filter((t) => t.kind !== "undecryptable" || t.name !== e) } });
+		for (let { kind: e, participant: t } of s) this.alarm({
 			kind: e,
-			name: s(t)
+			name: l(t)
 		});
 	}
 	publish() {
@@ -6689,7 +6706,7 @@ var gu = "sotto.v1", _u = {
 			policy: this.state?.policy ?? "preferred",
 			epoch: this.lastEpoch,
 			...t !== "fallback" && { causes: [] },
-			code: e ? Vt(e.mls.authenticator) : "",
+			code: e ? Bt(e.mls.authenticator) : "",
 			members: [...e?.members.values() ?? []].map((e) => this.describe(e)),
 			identityService: this.identities.service
 		} });
@@ -6697,7 +6714,7 @@ var gu = "sotto.v1", _u = {
 		this.hasStarted || t === "starting" || this.closed || (this.hasStarted = !0, this.hooks.started());
 	}
 	alarm(e) {
-		E("e2ee alarm", e.kind), this.update({ alarm: e }), this.closed || this.alarmReporter.report(e.kind, performance.now());
+		D("e2ee alarm", e.kind), this.update({ alarm: e }), this.closed || this.alarmReporter.report(e.kind, performance.now());
 	}
 	update(e) {
 		this.closed || this.store.dispatch({
@@ -6706,50 +6723,50 @@ var gu = "sotto.v1", _u = {
 		});
 	}
 };
-function Ku({ fallback: e }) {
+function Yu({ fallback: e }) {
 	return Array.from(e.slice(0, 16), (e) => ({
-		kind: Hu.find((t) => t === e?.kind) ?? "policy",
+		kind: Gu.find((t) => t === e?.kind) ?? "policy",
 		name: typeof e?.name == "string" ? e.name : ""
 	}));
 }
 // src/lib/e2ee/playout.ts
-var qu = 20, Ju = 1e4, Yu = 1e3;
-async function Xu(e, t) {
+var Xu = 20, Zu = 1e4, Qu = 1e3;
+async function $u(e, t) {
 	for (let n = performance.now();;) {
 		let r = e?.getSynchronizationSources?.()[0]?.rtpTimestamp, i = performance.now() - n;
-		if (r === void 0 ? i >= Yu : Ut(r, t) || i >= Ju) return;
-		await new Promise((e) => setTimeout(e, qu));
+		if (r === void 0 ? i >= Qu : Ht(r, t) || i >= Zu) return;
+		await new Promise((e) => setTimeout(e, Xu));
 	}
 }
 // src/lib/e2ee/sframe/worker.ts?worker&inline
-var Zu = "(function(){function e(e){let t=new Uint8Array(e.reduce((e,t)=>e+t.length,0)),n=0;for(let r of e)t.set(r,n),n+=r.length;return t}function t(e,t){let n=new Uint8Array(t);for(let r=t-1;e>0&&r>=0;r--,e=Math.floor(e/256))n[r]=e%256;return n}function n(e){return Uint8Array.from(e.match(/../g)??[],e=>parseInt(e,16))}let r=1023;function i(e){let t=0;for(;e[4*t]===239;)t++;if(e[4*t]!==111||t>32)return null;let n=[],i=4*t+1;for(let a=0;a<t;a++){let t=e[4*a+1]<<16|e[4*a+2]<<8|e[4*a+3],o=i+(t&r);if(o>e.length)return null;n.push({offset:t>>10,data:e.subarray(i,o)}),i=o}return{redundant:n,primary:e.subarray(i)}}function a({redundant:t,primary:n}){let i=t.filter(({data:e})=>e.length<=r);return e([i.flatMap(({offset:e,data:t})=>{let n=e<<10|t.length;return[239,n>>16,n>>8&255,n&255]}),[111],...i.map(({data:e})=>e),n])}let o=[`opus`,`red`,`vp8`,`vp9`,`h264`,`av1`],s=e=>o.find(t=>t===e?.toLowerCase())??null;function c(e){return new Map(e.split(/^m=/m).slice(1).map(e=>{let t=e.split(/\\r?\\n/,1)[0].split(` `).slice(3).map(Number).flatMap(t=>{let n=s(RegExp(`^a=rtpmap:${t} (\\\\w+)/`,`m`).exec(e)?.[1]);return n&&(n!==`red`||e.startsWith(`audio`))?[{payloadType:t,codec:n}]:[]});return[/^a=mid:(\\S+)/m.exec(e)?.[1]??``,t]}))}let l=e=>e[3]===157&&e[4]===1&&e[5]===42;var u=class{direction;sendsVP8;constructor(e){this.direction=e}identify({data:e,type:t},{mimeType:n,payloadType:r},a){if(n){let e=n.toLowerCase()===`video/red`?null:s(n.split(`/`)[1]);return e===`opus`&&r===63?`red`:e}return r===void 0?t===`audio`?a.some(({codec:e})=>e===`red`)&&i(e)?`red`:`opus`:this.direction===`receive`?`unlabeled`:(t===`key`&&(this.sendsVP8=l(e)),a.find(({codec:e})=>this.sendsVP8===void 0||this.sendsVP8===(e===`vp8`))?.codec??null):a.find(e=>e.payloadType===r)?.codec??null}};let d=(e,t)=>!!e&&e.participant===t?.participant&&e.source===t.source,ee=(e,t)=>(e-t|0)>0;function f(n,r){let i=p(n),a=p(r);return e([[(i?7+i:n)<<4|(a?7+a:r)],t(n,i),t(r,a)])}function p(e){if(e<8)return 0;let t=1;for(;e>=256**t;)t++;return t}function m(e){let t=e[0];if(t===void 0)return null;let n=1,r=t=>{if(t<8)return t;let r=0;for(let i=7;i<t;i++)r=r*256+(e[n++]??NaN);return r},i=r(t>>4),a=r(t&15);return Number.isSafeInteger(i)&&Number.isSafeInteger(a)?{kid:i,counter:a,length:n}:null}function h(e){let t=crypto.subtle.importKey(`raw`,e,`HKDF`,!1,[`deriveKey`,`deriveBits`]);return e.fill(0),t}var g=class n{kid;key;salt;constructor(e,t,n){this.kid=e,this.key=t,this.salt=n}static async derive(r,i){let a=n=>({name:`HKDF`,hash:`SHA-256`,salt:/* @__PURE__ */ new Uint8Array,info:e([new TextEncoder().encode(n),t(i,8),t(4,2)])}),[o,s]=await Promise.all([crypto.subtle.deriveKey(a(`SFrame 1.0 Secret key `),r,{name:`AES-GCM`,length:128},!1,[`encrypt`,`decrypt`]),crypto.subtle.deriveBits(a(`SFrame 1.0 Secret salt `),r,96)]);return new n(i,o,new Uint8Array(s))}async encrypt(t,n,r){let i=f(this.kid,t),a=await crypto.subtle.encrypt(this.buildParameters(t,i,n),this.key,r);return e([i,new Uint8Array(a)])}async decrypt(e,t,n){let r=this.buildParameters(e.counter,n.subarray(0,e.length),t);try{return new Uint8Array(await crypto.subtle.decrypt(r,this.key,n.subarray(e.length)))}catch{return null}}buildParameters(n,r,i){let a=t(n,12);for(let e=0;e<12;e++)a[e]^=this.salt[e];return{name:`AES-GCM`,iv:a,additionalData:e([r,i])}}};let _=4096;var v=class{highest=-1;seen=new Uint8Array(_);arrivals=[];isFresh(e){return e>this.highest||e>this.highest-4096&&!this.seen[e%4096]}accept(e,t){if(!this.isFresh(e))return!1;for(let t=Math.max(this.highest+1,e-_);t<e;t++)this.seen[t%_]=0;return this.highest=Math.max(this.highest,e),this.seen[e%_]=1,e>this.highest-512&&(this.arrivals[e%512]=t),!0}findArrival(e){return e>this.highest-512?this.arrivals[e%512]:void 0}};let y=[`microphone`,`camera`,`screen`,`screen-audio`],b=4095;function x(e){let t=y[Math.floor(e/2**20)];return t===`camera`||t===`screen`}var S=class{sendMode=`nothing`;acceptsPlaintext=!1;epochs=/* @__PURE__ */ new Map;counters=/* @__PURE__ */ new Map;latest=-1;nextEpoch=null;addEpoch({epoch:e,baseKey:t,ownLeaf:n,senders:r}){e<=this.latest?t.fill(0):(this.latest=e,this.nextEpoch?.notify(),this.nextEpoch=null,this.epochs.set(e%256,{epoch:e,ownLeaf:n,senders:r,baseKey:h(t),contexts:/* @__PURE__ */ new Map}),setTimeout(()=>{for(let[t,n]of this.epochs)n.epoch<e&&this.epochs.delete(t)},1e4))}findContext(e){let t=this.epochs.get(e%256);if(!t)return null;let n=t.contexts.get(e);if(!n){let r=y[Math.floor(e/2**20)],i=t.senders.get(e>>8&b);if(r===void 0||i===void 0)return null;let a=t.baseKey.then(t=>g.derive(t,e));n={origin:{participant:i,source:r},key:a,window:new v},t.contexts.set(e,n)}return n}async awaitContext(e){let t=e-this.latest&255;if(this.epochs.get(this.latest%256)?.ownLeaf!==-1||t===0||t>8)return null;if(!this.nextEpoch){let e;this.nextEpoch={added:new Promise(t=>{e=t}),notify:e},setTimeout(e,2e3)}return await this.nextEpoch.added,this.findContext(e)}async encrypt(e,t,n){let r=typeof this.sendMode==`number`?this.epochs.get(this.sendMode%256):void 0;if(!r||r.epoch!==this.sendMode||r.ownLeaf>b)return null;let i=y.indexOf(e)<<20|r.ownLeaf<<8|r.epoch%256,a=this.findContext(i);if(!a)return null;let o=this.counters.get(i)??0;return this.counters.set(i,o+1),(await a.key).encrypt(o,t,n)}};function C(e){let t=[];for(let n=0;n<e.length;){let r=e[n++],i=e.subarray(n,r&4?++n:n),a=e.length-n;if(r&2){a=0;for(let t=0,r=!0;r;t++){let i=e[n++];if(i===void 0||t===4)return[];a|=(i&127)<<7*t,r=i>127}}if(a<0||n+a>e.length)return[];t.push({type:r>>3&15,extension:i,payload:e.subarray(n,n+a)}),n+=a}return t}function w({type:e,extension:t,payload:n}){let r=[e<<3|(t.length?4:0)|2,...t],i=n.length;for(;i>127;i>>=7)r.push(i&127|128);return r.push(i),[r,n]}let T={id:5,split(t){let n=C(t),r=n.at(-1);if(!r)return null;let i=n.find(e=>e.type===1);return{plaintext:t,wrap:t=>e([...i?w(i):[],...w({type:6,extension:r.extension,payload:t})])}},extract:e=>C(e).filter(e=>e.type===6).map(e=>({ciphertext:e.payload}))},E=[0,0,0,1];function D(e,t){for(let n=e.indexOf(1,t+2);n>=0;n=e.indexOf(1,n+1))if(e[n-1]===0&&e[n-2]===0)return n+1;return-1}function O(e){let t=[];for(let n=D(e,0);n>=0;){let r=D(e,n),i=r<0?e.length:r-3;for(;i>n&&e[i-1]===0;)i--;let a=e.subarray(n,i),o=(a[0]??0)&31;if(o===1||o===5)return{parameterSets:t,slice:a};(o===7||o===8)&&t.push(a),n=r}return null}function k(e){let t=0;for(let n=1;n<=4;n++)t=t<<8|(e[n]??0);let n=0;for(let e=0;e<3;e++){if(n>=32)return 0;n+=2*Math.clz32(t<<n)+1}let r=1+Math.ceil(n/8);return n>32||r>e.length?0:r}function te(e){let t=[],n=0;for(let r=e.indexOf(0);r>=0;r=e.indexOf(0,r+1))e[r+1]!==0||(e[r+2]??4)>3||(t.push(e.subarray(n,r+2),Uint8Array.of(3)),n=++r+1);return t.push(e.subarray(n)),t}function A(t){let n=[],r=0;for(let e=t.indexOf(3,2);e>=0;e=t.indexOf(3,e+1))t[e-1]===0&&t[e-2]===0&&(n.push(t.subarray(r,e)),r=e+1);return r===0?t:e([...n,t.subarray(r)])}let j={id:4,split(t){let n=O(t),r=n?k(n.slice):0;return!n||r===0?null:{plaintext:t,wrap:t=>e([...n.parameterSets.flatMap(e=>[E,e]),E,...te(e([n.slice.subarray(0,r),t,[128]]))])}},extract(e){let t=O(e);if(!t)return[];let n=A(t.slice),r=k(n);return r>0&&n.at(-1)===128?[{ciphertext:n.subarray(r,-1)}]:[]}};function M(e){return{id:e,split:e=>({plaintext:e,wrap:e=>e}),extract:e=>[{ciphertext:e}]}}function N(e){let t=(e[0]??0)&1?1:10;return e.length<t?null:e.subarray(0,t)}let P={opus:M(1),vp8:{id:2,split(t){let n=N(t);return n&&{prefix:n,plaintext:t.subarray(n.length),wrap:t=>e([n,t])}},extract(e){let t=N(e);return t?[{prefix:t,ciphertext:e.subarray(t.length)}]:[]}},vp9:M(3),h264:j,av1:T};function F(t,n){return e([[t.id],n??[]])}var I=class{request;interrupted=!1;requestedAt=-1/0;constructor(e){this.request=e}noteDropped(e){e.type!==`audio`&&(this.interrupted=!0)}checkDecodable(e){if(e.type!==`delta`&&(this.interrupted=!1),!this.interrupted)return!0;let t=performance.now();return t-this.requestedAt>=500&&(this.requestedAt=t,this.request()),!1}};let L={kind:`forged`},R={kind:`undecryptable`},z=()=>({decrypted:0,plaintext:0,forged:0,replayed:0,undecryptable:0}),B=0;var V=class{ring;mid;slot=B++;recovery;gate;counts=z();origin=null;keyFrameRepeatedAt=-1/0;constructor(e,t,n,r){this.ring=e,this.mid=t,this.gate=r,this.recovery=new I(n)}async process(e){if(e.data.length===0)return null;let t={slot:this.slot,rtpTimestamp:e.rtpTimestamp,time:performance.now()},n=await this.decryptFrame(e,t);if(n.kind===`repeat`)return this.classifyRepeat(e,t,n.first),null;let r=e.data;if(n.kind===`decrypted`){this.counts.decrypted++,this.origin=n.origin,r=n.data;let t=await this.gate.admit(e,n.origin);if((!t||this.gate.needsKeyFrame(n.origin))&&this.recovery.noteDropped(e),!t)return null}else if(this.ring.acceptsPlaintext)this.counts.plaintext++;else return this.counts[n.kind]++,this.recovery.noteDropped(e),null;return this.recovery.checkDecodable(e)?(this.gate.notePassed(e,n.kind===`decrypted`?n.origin:null),r):null}takeReport(){if(Object.values(this.counts).every(e=>e===0))return null;let e={mid:this.mid,origin:this.origin,...this.counts};return this.counts=z(),this.origin=null,e}classifyRepeat(e,t,n){if(n?.slot===t.slot&&n.rtpTimestamp===t.rtpTimestamp)return;this.recovery.noteDropped(e);let r=n!==void 0&&t.time-n.time<=2e3;r&&e.type===`key`&&(this.keyFrameRepeatedAt=t.time);let i=t.time-this.keyFrameRepeatedAt<=2e3;(!r||n.slot===t.slot&&!i)&&this.counts.replayed++}async decryptFrame({codec:e,data:t},n){return e===null?R:e===`red`?this.decryptRED(t,n):e===`unlabeled`?this.decryptUnlabeled(t,n):this.decryptUnits(P[e],P[e].extract(t),n)}async decryptUnlabeled(e,t){let n=R;for(let r of[P.vp8,P.vp9,P.av1,P.h264]){let i=r.extract(e),a=i[0]&&m(i[0].ciphertext);if(!a||!x(a.kid))continue;let o=await this.decryptUnits(r,i,t);if(o.kind===`decrypted`||o.kind===`repeat`)return o;o.kind===`forged`&&(n=o)}return n}async decryptUnits(t,n,r){let i=R;for(let a of n){let n=await this.decryptUnit(t,a,r);if(n.kind!==`decrypted`)return n;if(i.kind!==`decrypted`)i=n;else if(d(i.origin,n.origin))i={...n,data:e([i.data,n.data])};else return L}return i}async decryptRED(e,t){let n=i(e);if(!n)return R;let r=await this.decryptUnit(P.opus,{ciphertext:n.primary},t);if(r.kind!==`decrypted`)return r;let o=[];for(let{offset:e,data:i}of n.redundant){let n=m(i),a=n&&this.ring.findContext(n.kid);if(!a||!d(a.origin,r.origin)||!a.window.isFresh(n.counter))continue;let s=await this.decryptUnit(P.opus,{ciphertext:i},{...t,rtpTimestamp:t.rtpTimestamp-e>>>0});s.kind===`decrypted`?o.push({offset:e,data:s.data}):s.kind===`forged`&&this.counts.forged++}return{...r,data:a({redundant:o,primary:r.data})}}async decryptUnit(t,{ciphertext:n,prefix:r},i){let a=m(n),o=a&&(this.ring.findContext(a.kid)??await this.ring.awaitContext(a.kid));if(!o)return R;let s=await(await o.key).decrypt(a,F(t,r),n);return s?o.window.accept(a.counter,i)?{kind:`decrypted`,origin:o.origin,data:r?e([r,s]):s}:{kind:`repeat`,first:o.window.findArrival(a.counter)}:L}};async function H(){let e=new TextEncoder().encode(`IETF SFrame WG`),t=new TextEncoder().encode(`draft-ietf-sframe-enc`),r=n(`9901234567b7412c2513a1b66dbb48841bbaf17f598751176ad847681a69c6d0b091c07018ce4adb34eb`),i=await g.derive(await h(n(`000102030405060708090a0b0c0d0e0f`)),291),a=m(r);return a!==null&&(await i.encrypt(17767,e,t)).join()===r.join()&&(await i.decrypt(a,e,r))?.join()===t.join()&&await i.decrypt(a,t,r)===null}var U=class{ring;recovery;sentBlocks=[];sentPlaintext;paused=!1;resumedAt=null;malformed=0;constructor(e,t){this.ring=e,this.recovery=new I(t)}async process(e,t){if(e.data.length===0)return null;let n=this.ring.sendMode===`plaintext`;if(n&&this.awaitsKeyFrame(e))return null;this.paused=this.ring.sendMode===`nothing`,this.resumedAt=null,this.sentPlaintext===!n&&this.recovery.noteDropped(e),this.sentPlaintext=n;let r=n?e.data:await this.encryptFrame(e,t);return r?this.recovery.checkDecodable(e):this.recovery.noteDropped(e),r}takeFailure(){return this.malformed<50?!1:(this.malformed=0,!0)}awaitsKeyFrame(e){return!this.paused||this.recovery.checkDecodable(e)?!1:(this.resumedAt??=performance.now(),performance.now()-this.resumedAt<2e3)}async encryptFrame(e,t){return e.codec===null||e.codec===`unlabeled`?this.dropMalformed():e.codec===`red`?this.encryptRED(e,t):this.encryptWithLayout(P[e.codec],e.data,t)}dropMalformed(){return this.malformed++,null}async encryptWithLayout(e,t,n){let r=e.split(t);if(!r)return this.dropMalformed();this.malformed=0;let i=await this.ring.encrypt(n,F(e,r.prefix),r.plaintext);return i&&r.wrap(i)}async encryptRED({data:e,rtpTimestamp:t},n){let r=i(e);if(!r)return this.dropMalformed();if(r.primary.length===0)return null;let o=await this.encryptWithLayout(P.opus,r.primary,n);if(!o)return null;let s=r.redundant.flatMap(({offset:e})=>{let n=this.sentBlocks.findLast(n=>n.rtpTimestamp===t-e>>>0);return n?[{offset:e,data:n.data}]:[]});return this.sentBlocks.push({rtpTimestamp:t,data:o})>16&&this.sentBlocks.shift(),a({redundant:s,primary:o})}},W=class{announce;binding=0;owner=null;isAnnounced=!1;decoding=null;newestTimestamp;staleTimestamp;plaintextAudioTimestamp;wake;constructor(e){this.announce=e}resetDecoder(){this.decoding=null,this.newestTimestamp=this.staleTimestamp=void 0}bind(e,t){this.binding=e,this.owner=t,this.isAnnounced=!1,t!==`any`&&(this.newestTimestamp===void 0||d(t,this.decoding))&&this.announceOnce(t),this.wake?.()}async admit({type:e},t){let n=()=>this.owner===`any`||d(t,this.owner);return e===`key`&&!n()&&await new Promise(e=>{this.wake=()=>n()&&e(),setTimeout(e,1e3)}),e===`audio`||n()}needsKeyFrame(e){return this.newestTimestamp!==void 0&&!d(e,this.decoding)}notePassed({type:e,rtpTimestamp:t},n){e===`audio`?n||(this.plaintextAudioTimestamp=G(t,this.plaintextAudioTimestamp)):(d(n,this.decoding)||(this.staleTimestamp=this.newestTimestamp,this.owner===`any`&&(this.isAnnounced=!1)),this.decoding=n,this.newestTimestamp=G(t,this.newestTimestamp),this.announceOnce(this.owner===`any`?n:this.owner))}takePlaintextAudio(){let e=this.plaintextAudioTimestamp;return this.plaintextAudioTimestamp=void 0,e}announceOnce(e){!this.isAnnounced&&e&&(this.isAnnounced=!0,this.announce({binding:this.binding,origin:e,staleTimestamp:this.staleTimestamp}))}};let G=(e,t)=>t===void 0||ee(e,t)?e:t,K=self,q=new S,J=/* @__PURE__ */ new Set,Y=/* @__PURE__ */ new Map,X=/* @__PURE__ */ new Map,Z=/* @__PURE__ */ new Map;function Q(e){let t=X.get(e)??new W(t=>K.postMessage({type:`videoStarted`,mid:e,...t}));return X.set(e,t),t}function ne(e,t,n){let r=e.getMetadata(),i=new Uint8Array(e.data),a=`type`in e?e.type===`key`?`key`:`delta`:`audio`;return{data:i,codec:t.identify({data:i,type:a},r,Z.get(n)??[]),type:a,rtpTimestamp:r.rtpTimestamp??e.timestamp}}async function $({options:e,readable:t,writable:n},r){let i=new u(`sender`in e?`send`:`receive`),a=t.getReader(),o=n.getWriter();for(;;){let t=(await a.read().catch(()=>null))?.value;if(!t)return;let n=await r(ne(t,i,e.mid));n&&(n.buffer!==t.data&&(t.data=n.buffer),o.write(t).catch(()=>void 0))}}async function re(e){let{options:t}=e;if(!(`sender`in t)){Q(t.mid).resetDecoder();let n=new V(q,t.mid,()=>void e.sendKeyFrameRequest?.().catch(()=>void 0),Q(t.mid));J.add(n),await $(e,e=>n.process(e)),J.delete(n);return}let n=new U(q,()=>{let n=()=>K.postMessage({type:`keyFrameNeeded`,sender:t.sender});e.generateKeyFrame?e.generateKeyFrame().catch(n):n()});await $(e,async e=>{let r=Y.get(t.sender)??t.source,i=await n.process(e,r);return n.takeFailure()&&K.postMessage({type:`unencryptable`,source:r}),i})}K.onrtctransform=({transformer:e})=>{re(e).catch(e=>K.postMessage({type:`failed`,reason:String(e)})),K.postMessage({type:`attached`})},K.onmessage=({data:e})=>{switch(e.type){case`addEpoch`:q.addEpoch(e.keys);break;case`setSendMode`:q.sendMode=e.mode;break;case`acceptPlaintext`:q.acceptsPlaintext=e.accept;for(let[t,n]of e.accept?[]:X){let e=n.takePlaintextAudio();e!==void 0&&K.postMessage({type:`plaintextEnded`,mid:t,rtpTimestamp:e})}break;case`bindSlot`:Q(e.mid).bind(e.binding,e.owner);break;case`ping`:break;case`setSource`:Y.set(e.sender,e.source);break;case`setAnswer`:Z=c(e.sdp);break;case`attachStreams`:K.onrtctransform({transformer:e});break;case`selfTest`:H().catch(()=>!1).then(e=>K.postMessage({type:`selfTested`,passed:e}))}K.postMessage({type:`done`})},setInterval(()=>{K.postMessage({type:`report`,slots:[...J].flatMap(e=>e.takeReport()??[])})},1e3)})();", Qu = typeof self < "u" && self.Blob && new Blob(["(self.URL || self.webkitURL).revokeObjectURL(self.location.href);", Zu], { type: "text/javascript;charset=utf-8" });
-function $u(e) {
+var ed = "(function(){function e(e){let t=new Uint8Array(e.reduce((e,t)=>e+t.length,0)),n=0;for(let r of e)t.set(r,n),n+=r.length;return t}function t(e,t){let n=new Uint8Array(t);for(let r=t-1;e>0&&r>=0;r--,e=Math.floor(e/256))n[r]=e%256;return n}function n(e){return Uint8Array.from(e.match(/../g)??[],e=>parseInt(e,16))}let r=1023;function i(e){let t=0;for(;e[4*t]===239;)t++;if(e[4*t]!==111||t>32)return null;let n=[],i=4*t+1;for(let a=0;a<t;a++){let t=e[4*a+1]<<16|e[4*a+2]<<8|e[4*a+3],o=i+(t&r);if(o>e.length)return null;n.push({offset:t>>10,data:e.subarray(i,o)}),i=o}return{redundant:n,primary:e.subarray(i)}}function a({redundant:t,primary:n}){let i=t.filter(({data:e})=>e.length<=r);return e([i.flatMap(({offset:e,data:t})=>{let n=e<<10|t.length;return[239,n>>16,n>>8&255,n&255]}),[111],...i.map(({data:e})=>e),n])}let o=[`opus`,`red`,`vp8`,`vp9`,`h264`,`av1`],s=e=>o.find(t=>t===e?.toLowerCase())??null;function c(e){return new Map(e.split(/^m=/m).slice(1).map(e=>{let t=e.split(/\\r?\\n/,1)[0].split(` `).slice(3).map(Number).flatMap(t=>{let n=s(RegExp(`^a=rtpmap:${t} (\\\\w+)/`,`m`).exec(e)?.[1]);return n&&(n!==`red`||e.startsWith(`audio`))?[{payloadType:t,codec:n}]:[]});return[/^a=mid:(\\S+)/m.exec(e)?.[1]??``,t]}))}let l=e=>e[3]===157&&e[4]===1&&e[5]===42;var u=class{direction;sendsVP8;constructor(e){this.direction=e}identify({data:e,type:t},{mimeType:n,payloadType:r},a){if(n){let e=n.toLowerCase()===`video/red`?null:s(n.split(`/`)[1]);return e===`opus`&&r===63?`red`:e}return r===void 0?t===`audio`?a.some(({codec:e})=>e===`red`)&&i(e)?`red`:`opus`:this.direction===`receive`?`unlabeled`:(t===`key`&&(this.sendsVP8=l(e)),a.find(({codec:e})=>this.sendsVP8===void 0||this.sendsVP8===(e===`vp8`))?.codec??null):a.find(e=>e.payloadType===r)?.codec??null}};let d=(e,t)=>!!e&&e.participant===t?.participant&&e.source===t.source,ee=(e,t)=>(e-t|0)>0;function f(n,r){let i=p(n),a=p(r);return e([[(i?7+i:n)<<4|(a?7+a:r)],t(n,i),t(r,a)])}function p(e){if(e<8)return 0;let t=1;for(;e>=256**t;)t++;return t}function m(e){let t=e[0];if(t===void 0)return null;let n=1,r=t=>{if(t<8)return t;let r=0;for(let i=7;i<t;i++)r=r*256+(e[n++]??NaN);return r},i=r(t>>4),a=r(t&15);return Number.isSafeInteger(i)&&Number.isSafeInteger(a)?{kid:i,counter:a,length:n}:null}function h(e){let t=crypto.subtle.importKey(`raw`,e,`HKDF`,!1,[`deriveKey`,`deriveBits`]);return e.fill(0),t}var g=class n{kid;key;salt;constructor(e,t,n){this.kid=e,this.key=t,this.salt=n}static async derive(r,i){let a=n=>({name:`HKDF`,hash:`SHA-256`,salt:/* @__PURE__ */ new Uint8Array,info:e([new TextEncoder().encode(n),t(i,8),t(4,2)])}),[o,s]=await Promise.all([crypto.subtle.deriveKey(a(`SFrame 1.0 Secret key `),r,{name:`AES-GCM`,length:128},!1,[`encrypt`,`decrypt`]),crypto.subtle.deriveBits(a(`SFrame 1.0 Secret salt `),r,96)]);return new n(i,o,new Uint8Array(s))}async encrypt(t,n,r){let i=f(this.kid,t),a=await crypto.subtle.encrypt(this.buildParameters(t,i,n),this.key,r);return e([i,new Uint8Array(a)])}async decrypt(e,t,n){let r=this.buildParameters(e.counter,n.subarray(0,e.length),t);try{return new Uint8Array(await crypto.subtle.decrypt(r,this.key,n.subarray(e.length)))}catch{return null}}buildParameters(n,r,i){let a=t(n,12);for(let e=0;e<12;e++)a[e]^=this.salt[e];return{name:`AES-GCM`,iv:a,additionalData:e([r,i])}}};let _=4096;var v=class{highest=-1;seen=new Uint8Array(_);arrivals=[];isFresh(e){return e>this.highest||e>this.highest-4096&&!this.seen[e%4096]}accept(e,t){if(!this.isFresh(e))return!1;for(let t=Math.max(this.highest+1,e-_);t<e;t++)this.seen[t%_]=0;return this.highest=Math.max(this.highest,e),this.seen[e%_]=1,e>this.highest-512&&(this.arrivals[e%512]=t),!0}findArrival(e){return e>this.highest-512?this.arrivals[e%512]:void 0}};let y=[`microphone`,`camera`,`screen`,`screen-audio`],b=4095;function x(e){let t=y[Math.floor(e/2**20)];return t===`camera`||t===`screen`}var S=class{sendMode=`nothing`;acceptsPlaintext=!1;epochs=/* @__PURE__ */ new Map;counters=/* @__PURE__ */ new Map;latest=-1;nextEpoch=null;addEpoch({epoch:e,baseKey:t,ownLeaf:n,senders:r}){e<=this.latest?t.fill(0):(this.latest=e,this.nextEpoch?.notify(),this.nextEpoch=null,this.epochs.set(e%256,{epoch:e,ownLeaf:n,senders:r,baseKey:h(t),contexts:/* @__PURE__ */ new Map}),setTimeout(()=>{for(let[t,n]of this.epochs)n.epoch<e&&this.epochs.delete(t)},1e4))}findContext(e){let t=this.epochs.get(e%256);if(!t)return null;let n=t.contexts.get(e);if(!n){let r=y[Math.floor(e/2**20)],i=t.senders.get(e>>8&b);if(r===void 0||i===void 0)return null;let a=t.baseKey.then(t=>g.derive(t,e));n={origin:{participant:i,source:r},key:a,window:new v},t.contexts.set(e,n)}return n}async awaitContext(e){let t=e-this.latest&255;if(this.epochs.get(this.latest%256)?.ownLeaf!==-1||t===0||t>8)return null;if(!this.nextEpoch){let e;this.nextEpoch={added:new Promise(t=>{e=t}),notify:e},setTimeout(e,2e3)}return await this.nextEpoch.added,this.findContext(e)}async encrypt(e,t,n){let r=typeof this.sendMode==`number`?this.epochs.get(this.sendMode%256):void 0;if(!r||r.epoch!==this.sendMode||r.ownLeaf>b)return null;let i=y.indexOf(e)<<20|r.ownLeaf<<8|r.epoch%256,a=this.findContext(i);if(!a)return null;let o=this.counters.get(i)??0;return this.counters.set(i,o+1),(await a.key).encrypt(o,t,n)}};function C(e){let t=[];for(let n=0;n<e.length;){let r=e[n++],i=e.subarray(n,r&4?++n:n),a=e.length-n;if(r&2){a=0;for(let t=0,r=!0;r;t++){let i=e[n++];if(i===void 0||t===4)return[];a|=(i&127)<<7*t,r=i>127}}if(a<0||n+a>e.length)return[];t.push({type:r>>3&15,extension:i,payload:e.subarray(n,n+a)}),n+=a}return t}function w({type:e,extension:t,payload:n}){let r=[e<<3|(t.length?4:0)|2,...t],i=n.length;for(;i>127;i>>=7)r.push(i&127|128);return r.push(i),[r,n]}let T={id:5,split(t){let n=C(t),r=n.at(-1);if(!r)return null;let i=n.find(e=>e.type===1);return{plaintext:t,wrap:t=>e([...i?w(i):[],...w({type:6,extension:r.extension,payload:t})])}},extract:e=>C(e).filter(e=>e.type===6).map(e=>({ciphertext:e.payload}))},E=[0,0,0,1];function D(e,t){for(let n=e.indexOf(1,t+2);n>=0;n=e.indexOf(1,n+1))if(e[n-1]===0&&e[n-2]===0)return n+1;return-1}function O(e){let t=[];for(let n=D(e,0);n>=0;){let r=D(e,n),i=r<0?e.length:r-3;for(;i>n&&e[i-1]===0;)i--;let a=e.subarray(n,i),o=(a[0]??0)&31;if(o===1||o===5)return{parameterSets:t,slice:a};(o===7||o===8)&&t.push(a),n=r}return null}function k(e){let t=0;for(let n=1;n<=4;n++)t=t<<8|(e[n]??0);let n=0;for(let e=0;e<3;e++){if(n>=32)return 0;n+=2*Math.clz32(t<<n)+1}let r=1+Math.ceil(n/8);return n>32||r>e.length?0:r}function te(e){let t=[],n=0;for(let r=e.indexOf(0);r>=0;r=e.indexOf(0,r+1))e[r+1]!==0||(e[r+2]??4)>3||(t.push(e.subarray(n,r+2),Uint8Array.of(3)),n=++r+1);return t.push(e.subarray(n)),t}function A(t){let n=[],r=0;for(let e=t.indexOf(3,2);e>=0;e=t.indexOf(3,e+1))t[e-1]===0&&t[e-2]===0&&(n.push(t.subarray(r,e)),r=e+1);return r===0?t:e([...n,t.subarray(r)])}let j={id:4,split(t){let n=O(t),r=n?k(n.slice):0;return!n||r===0?null:{plaintext:t,wrap:t=>e([...n.parameterSets.flatMap(e=>[E,e]),E,...te(e([n.slice.subarray(0,r),t,[128]]))])}},extract(e){let t=O(e);if(!t)return[];let n=A(t.slice),r=k(n);return r>0&&n.at(-1)===128?[{ciphertext:n.subarray(r,-1)}]:[]}};function M(e){return{id:e,split:e=>({plaintext:e,wrap:e=>e}),extract:e=>[{ciphertext:e}]}}function N(e){let t=(e[0]??0)&1?1:10;return e.length<t?null:e.subarray(0,t)}let P={opus:M(1),vp8:{id:2,split(t){let n=N(t);return n&&{prefix:n,plaintext:t.subarray(n.length),wrap:t=>e([n,t])}},extract(e){let t=N(e);return t?[{prefix:t,ciphertext:e.subarray(t.length)}]:[]}},vp9:M(3),h264:j,av1:T};function F(t,n){return e([[t.id],n??[]])}var I=class{request;interrupted=!1;requestedAt=-1/0;constructor(e){this.request=e}noteDropped(e){e.type!==`audio`&&(this.interrupted=!0)}checkDecodable(e){if(e.type!==`delta`&&(this.interrupted=!1),!this.interrupted)return!0;let t=performance.now();return t-this.requestedAt>=500&&(this.requestedAt=t,this.request()),!1}};let L={kind:`forged`},R={kind:`undecryptable`},z=()=>({decrypted:0,plaintext:0,forged:0,replayed:0,undecryptable:0}),B=0;var V=class{ring;mid;slot=B++;recovery;gate;counts=z();origin=null;originLead=0;keyFrameRepeatedAt=-1/0;constructor(e,t,n,r){this.ring=e,this.mid=t,this.gate=r,this.recovery=new I(n)}async process(e){if(e.data.length===0)return null;let t={slot:this.slot,rtpTimestamp:e.rtpTimestamp,time:performance.now()},n=await this.decryptFrame(e,t);if(n.kind===`repeat`)return this.classifyRepeat(e,t,n.first),null;let r=e.data;if(n.kind===`decrypted`){this.counts.decrypted++,this.voteForOrigin(n.origin),r=n.data;let t=await this.gate.admit(e,n.origin);if((!t||this.gate.needsKeyFrame(n.origin))&&this.recovery.noteDropped(e),!t)return null}else if(this.ring.acceptsPlaintext)this.counts.plaintext++;else return this.counts[n.kind]++,this.recovery.noteDropped(e),null;return this.recovery.checkDecodable(e)?(this.gate.notePassed(e,n.kind===`decrypted`?n.origin:null),r):null}takeReport(){if(Object.values(this.counts).every(e=>e===0))return null;let e={mid:this.mid,origin:this.origin,...this.counts};return this.counts=z(),this.origin=null,this.originLead=0,e}voteForOrigin(e){this.originLead===0&&(this.origin=e),this.originLead+=d(this.origin,e)?1:-1}classifyRepeat(e,t,n){if(n?.slot===t.slot&&n.rtpTimestamp===t.rtpTimestamp)return;this.recovery.noteDropped(e);let r=n!==void 0&&t.time-n.time<=2e3;r&&e.type===`key`&&(this.keyFrameRepeatedAt=t.time);let i=t.time-this.keyFrameRepeatedAt<=2e3;(!r||n.slot===t.slot&&!i)&&this.counts.replayed++}async decryptFrame({codec:e,data:t},n){return e===null?R:e===`red`?this.decryptRED(t,n):e===`unlabeled`?this.decryptUnlabeled(t,n):this.decryptUnits(P[e],P[e].extract(t),n)}async decryptUnlabeled(e,t){let n=R;for(let r of[P.vp8,P.vp9,P.av1,P.h264]){let i=r.extract(e),a=i[0]&&m(i[0].ciphertext);if(!a||!x(a.kid))continue;let o=await this.decryptUnits(r,i,t);if(o.kind===`decrypted`||o.kind===`repeat`)return o;o.kind===`forged`&&(n=o)}return n}async decryptUnits(t,n,r){let i=R;for(let a of n){let n=await this.decryptUnit(t,a,r);if(n.kind!==`decrypted`)return n;if(i.kind!==`decrypted`)i=n;else if(d(i.origin,n.origin))i={...n,data:e([i.data,n.data])};else return L}return i}async decryptRED(e,t){let n=i(e);if(!n)return R;let r=await this.decryptUnit(P.opus,{ciphertext:n.primary},t);if(r.kind!==`decrypted`)return r;let o=[];for(let{offset:e,data:i}of n.redundant){let n=m(i),a=n&&this.ring.findContext(n.kid);if(!a||!d(a.origin,r.origin)||!a.window.isFresh(n.counter))continue;let s=await this.decryptUnit(P.opus,{ciphertext:i},{...t,rtpTimestamp:t.rtpTimestamp-e>>>0});s.kind===`decrypted`?o.push({offset:e,data:s.data}):s.kind===`forged`&&this.counts.forged++}return{...r,data:a({redundant:o,primary:r.data})}}async decryptUnit(t,{ciphertext:n,prefix:r},i){let a=m(n),o=a&&(this.ring.findContext(a.kid)??await this.ring.awaitContext(a.kid));if(!o)return R;let s=await(await o.key).decrypt(a,F(t,r),n);return s?o.window.accept(a.counter,i)?{kind:`decrypted`,origin:o.origin,data:r?e([r,s]):s}:{kind:`repeat`,first:o.window.findArrival(a.counter)}:L}};async function H(){let e=new TextEncoder().encode(`IETF SFrame WG`),t=new TextEncoder().encode(`draft-ietf-sframe-enc`),r=n(`9901234567b7412c2513a1b66dbb48841bbaf17f598751176ad847681a69c6d0b091c07018ce4adb34eb`),i=await g.derive(await h(n(`000102030405060708090a0b0c0d0e0f`)),291),a=m(r);return a!==null&&(await i.encrypt(17767,e,t)).join()===r.join()&&(await i.decrypt(a,e,r))?.join()===t.join()&&await i.decrypt(a,t,r)===null}var U=class{ring;recovery;sentBlocks=[];sentPlaintext;paused=!1;resumedAt=null;malformed=0;constructor(e,t){this.ring=e,this.recovery=new I(t)}async process(e,t){if(e.data.length===0)return null;let n=this.ring.sendMode===`plaintext`;if(n&&this.awaitsKeyFrame(e))return null;this.paused=this.ring.sendMode===`nothing`,this.resumedAt=null,this.sentPlaintext===!n&&this.recovery.noteDropped(e),this.sentPlaintext=n;let r=n?e.data:await this.encryptFrame(e,t);return r?this.recovery.checkDecodable(e):this.recovery.noteDropped(e),r}takeFailure(){return this.malformed<50?!1:(this.malformed=0,!0)}awaitsKeyFrame(e){return!this.paused||this.recovery.checkDecodable(e)?!1:(this.resumedAt??=performance.now(),performance.now()-this.resumedAt<2e3)}async encryptFrame(e,t){return e.codec===null||e.codec===`unlabeled`?this.dropMalformed():e.codec===`red`?this.encryptRED(e,t):this.encryptWithLayout(P[e.codec],e.data,t)}dropMalformed(){return this.malformed++,null}async encryptWithLayout(e,t,n){let r=e.split(t);if(!r)return this.dropMalformed();this.malformed=0;let i=await this.ring.encrypt(n,F(e,r.prefix),r.plaintext);return i&&r.wrap(i)}async encryptRED({data:e,rtpTimestamp:t},n){let r=i(e);if(!r)return this.dropMalformed();if(r.primary.length===0)return null;let o=await this.encryptWithLayout(P.opus,r.primary,n);if(!o)return null;let s=r.redundant.flatMap(({offset:e})=>{let n=this.sentBlocks.findLast(n=>n.rtpTimestamp===t-e>>>0);return n?[{offset:e,data:n.data}]:[]});return this.sentBlocks.push({rtpTimestamp:t,data:o})>16&&this.sentBlocks.shift(),a({redundant:s,primary:o})}},W=class{announce;binding=0;owner=null;isAnnounced=!1;decoding=null;newestTimestamp;staleTimestamp;plaintextAudioTimestamp;wake;constructor(e){this.announce=e}resetDecoder(){this.decoding=null,this.newestTimestamp=this.staleTimestamp=void 0}bind(e,t){this.binding=e,this.owner=t,this.isAnnounced=!1,t!==`any`&&(this.newestTimestamp===void 0||d(t,this.decoding))&&this.announceOnce(t),this.wake?.()}async admit({type:e},t){let n=()=>this.owner===`any`||d(t,this.owner);return e===`key`&&!n()&&await new Promise(e=>{this.wake=()=>n()&&e(),setTimeout(e,1e3)}),e===`audio`||n()}needsKeyFrame(e){return this.newestTimestamp!==void 0&&!d(e,this.decoding)}notePassed({type:e,rtpTimestamp:t},n){e===`audio`?n||(this.plaintextAudioTimestamp=G(t,this.plaintextAudioTimestamp)):(d(n,this.decoding)||(this.staleTimestamp=this.newestTimestamp,this.owner===`any`&&(this.isAnnounced=!1)),this.decoding=n,this.newestTimestamp=G(t,this.newestTimestamp),this.announceOnce(this.owner===`any`?n:this.owner))}takePlaintextAudio(){let e=this.plaintextAudioTimestamp;return this.plaintextAudioTimestamp=void 0,e}announceOnce(e){!this.isAnnounced&&e&&(this.isAnnounced=!0,this.announce({binding:this.binding,origin:e,staleTimestamp:this.staleTimestamp}))}};let G=(e,t)=>t===void 0||ee(e,t)?e:t,K=self,q=new S,J=/* @__PURE__ */ new Set,Y=/* @__PURE__ */ new Map,X=/* @__PURE__ */ new Map,Z=/* @__PURE__ */ new Map;function Q(e){let t=X.get(e)??new W(t=>K.postMessage({type:`videoStarted`,mid:e,...t}));return X.set(e,t),t}function ne(e,t,n){let r=e.getMetadata(),i=new Uint8Array(e.data),a=`type`in e?e.type===`key`?`key`:`delta`:`audio`;return{data:i,codec:t.identify({data:i,type:a},r,Z.get(n)??[]),type:a,rtpTimestamp:r.rtpTimestamp??e.timestamp}}async function $({options:e,readable:t,writable:n},r){let i=new u(`sender`in e?`send`:`receive`),a=t.getReader(),o=n.getWriter();for(;;){let t=(await a.read().catch(()=>null))?.value;if(!t)return;let n=await r(ne(t,i,e.mid));n&&(n.buffer!==t.data&&(t.data=n.buffer),o.write(t).catch(()=>void 0))}}async function re(e){let{options:t}=e;if(!(`sender`in t)){Q(t.mid).resetDecoder();let n=new V(q,t.mid,()=>void e.sendKeyFrameRequest?.().catch(()=>void 0),Q(t.mid));J.add(n),await $(e,e=>n.process(e)),J.delete(n);return}let n=new U(q,()=>{let n=()=>K.postMessage({type:`keyFrameNeeded`,sender:t.sender});e.generateKeyFrame?e.generateKeyFrame().catch(n):n()});await $(e,async e=>{let r=Y.get(t.sender)??t.source,i=await n.process(e,r);return n.takeFailure()&&K.postMessage({type:`unencryptable`,source:r}),i})}K.onrtctransform=({transformer:e})=>{re(e).catch(e=>K.postMessage({type:`failed`,reason:String(e)})),K.postMessage({type:`attached`})},K.onmessage=({data:e})=>{switch(e.type){case`addEpoch`:q.addEpoch(e.keys);break;case`setSendMode`:q.sendMode=e.mode;break;case`acceptPlaintext`:q.acceptsPlaintext=e.accept;for(let[t,n]of e.accept?[]:X){let e=n.takePlaintextAudio();e!==void 0&&K.postMessage({type:`plaintextEnded`,mid:t,rtpTimestamp:e})}break;case`bindSlot`:Q(e.mid).bind(e.binding,e.owner);break;case`ping`:break;case`setSource`:Y.set(e.sender,e.source);break;case`setAnswer`:Z=c(e.sdp);break;case`attachStreams`:K.onrtctransform({transformer:e});break;case`selfTest`:H().catch(()=>!1).then(e=>K.postMessage({type:`selfTested`,passed:e}))}K.postMessage({type:`done`})},setInterval(()=>{K.postMessage({type:`report`,slots:[...J].flatMap(e=>e.takeReport()??[])})},1e3)})();", td = typeof self < "u" && self.Blob && new Blob(["(self.URL || self.webkitURL).revokeObjectURL(self.location.href);", ed], { type: "text/javascript;charset=utf-8" });
+function nd(e) {
 	let t;
 	try {
-		if (t = Qu && (self.URL || self.webkitURL).createObjectURL(Qu), !t) throw "";
+		if (t = td && (self.URL || self.webkitURL).createObjectURL(td), !t) throw "";
 		let n = new Worker(t, { name: e?.name });
 		return n.addEventListener("error", () => {
 			(self.URL || self.webkitURL).revokeObjectURL(t);
 		}), n;
 	} catch {
-		return new Worker("data:text/javascript;charset=utf-8," + encodeURIComponent(Zu), { name: e?.name });
+		return new Worker("data:text/javascript;charset=utf-8," + encodeURIComponent(ed), { name: e?.name });
 	}
 }
 // src/lib/e2ee/transform.ts
-var ed = 1e4, td = { encodedInsertableStreams: !0 };
-function nd(e) {
-	return new id(e);
+var rd = 1e4, id = { encodedInsertableStreams: !0 };
+function ad(e) {
+	return new sd(e);
 }
-async function rd() {
+async function od() {
 	if (typeof RTCRtpScriptTransform != "function" && !("createEncodedStreams" in (globalThis.RTCRtpSender?.prototype ?? {}))) return !1;
 	let e;
 	try {
-		e = new $u();
+		e = new nd();
 	} catch {
 		return !1;
 	}
 	let t, n = await new Promise((n) => {
-		t = setTimeout(() => n(!0), ed), e.onerror = (e) => n(!{
+		t = setTimeout(() => n(!0), rd), e.onerror = (e) => n(!{
 			BASE_URL: "/",
 			DEV: !1,
 			MODE: "production",
@@ -6762,9 +6779,9 @@ async function rd() {
 	});
 	return clearTimeout(t), e.terminate(), n;
 }
-var id = class {
+var sd = class {
 	hooks;
-	worker = new $u();
+	worker = new nd();
 	senders = [];
 	receivers = /* @__PURE__ */ new Map();
 	videoSlots = /* @__PURE__ */ new Map();
@@ -6802,7 +6819,7 @@ var id = class {
 	setVideoOwners(e) {
 		for (let t of /* @__PURE__ */ new Set([...this.videoSlots.keys(), ...e.keys()])) {
 			let [n, r] = [this.videoSlots.get(t)?.owner ?? null, e.get(t) ?? null];
-			(n === "any" || r === "any" ? n !== r : (n || r) && !Ht(n, r)) && this.bindSlot(t, r);
+			(n === "any" || r === "any" ? n !== r : (n || r) && !Vt(n, r)) && this.bindSlot(t, r);
 		}
 	}
 	findVideoOrigin(e) {
@@ -6865,7 +6882,7 @@ var id = class {
 		let i = this.videoSlots.get(e);
 		if (i?.binding !== t) return;
 		let a = this.hideVideo(e, t, i.owner);
-		r !== void 0 && await Xu(this.receivers.get(e), r), this.closed || this.videoSlots.get(e) !== a || (a.origin = n, this.hooks.videoChanged?.(n));
+		r !== void 0 && await $u(this.receivers.get(e), r), this.closed || this.videoSlots.get(e) !== a || (a.origin = n, this.hooks.videoChanged?.(n));
 	}
 	checkWorker() {
 		this.pending.length === 0 && this.sendCommand({ type: "ping" });
@@ -6891,7 +6908,7 @@ var id = class {
 		});
 	}
 	handleEvent(e) {
-		this.closed || (e.type === "done" ? this.pending.shift()?.() : e.type === "attached" ? this.attaching.shift()?.() : e.type === "videoStarted" ? this.showVideo(e.mid, e) : e.type === "plaintextEnded" ? this.plaintextPlayed = Promise.all([this.plaintextPlayed, Xu(this.receivers.get(e.mid), e.rtpTimestamp - 1)]) : e.type === "report" ? this.hooks.report(e.slots) : e.type === "unencryptable" ? this.hooks.unencryptable?.(e.source) : e.type === "failed" ? this.fail(e.reason) : e.type === "keyFrameNeeded" && ad(this.senders[e.sender]).catch(() => void 0));
+		this.closed || (e.type === "done" ? this.pending.shift()?.() : e.type === "attached" ? this.attaching.shift()?.() : e.type === "videoStarted" ? this.showVideo(e.mid, e) : e.type === "plaintextEnded" ? this.plaintextPlayed = Promise.all([this.plaintextPlayed, $u(this.receivers.get(e.mid), e.rtpTimestamp - 1)]) : e.type === "report" ? this.hooks.report(e.slots) : e.type === "unencryptable" ? this.hooks.unencryptable?.(e.source) : e.type === "failed" ? this.fail(e.reason) : e.type === "keyFrameNeeded" && cd(this.senders[e.sender]).catch(() => void 0));
 	}
 	fail(e) {
 		if (!this.closed) {
@@ -6904,7 +6921,7 @@ var id = class {
 		}
 	}
 };
-async function ad(e) {
+async function cd(e) {
 	let t = e.getParameters();
 	await e.setParameters(t, { encodingOptions: t.encodings.map(() => ({ keyFrame: !0 })) });
 }
@@ -6938,7 +6955,7 @@ function R(e, t) {
 		if (i) return [t(...i.values), i.totalLength];
 	};
 }
-function od(e, t) {
+function ld(e, t) {
 	return (n, r) => {
 		let i = e(n, r);
 		if (i !== void 0) {
@@ -6947,13 +6964,13 @@ function od(e, t) {
 		}
 	};
 }
-function sd(e, t) {
-	return ld(e, t, (e, t) => t);
+function ud(e, t) {
+	return fd(e, t, (e, t) => t);
 }
-function cd(e, t) {
+function dd(e, t) {
 	return (n, r) => e(n, r) || t(n, r);
 }
-function ld(e, t, n) {
+function fd(e, t, n) {
 	return (r, i) => {
 		let a = e(r, i);
 		if (a !== void 0) {
@@ -6965,10 +6982,10 @@ function ld(e, t, n) {
 		}
 	};
 }
-function ud(e) {
+function pd(e) {
 	return () => [e, 0];
 }
-function dd() {
+function md() {
 	return () => void 0;
 }
 // node_modules/ts-mls/dist/src/codec/tlsEncoder.js
@@ -6993,35 +7010,35 @@ function V(e, t) {
 		return [i, a];
 	};
 }
-function fd(e) {
+function hd(e) {
 	return (t) => V(e, (e) => e)(t);
 }
-var pd = [0, () => {}], md = (e) => [1, (t, n) => {
+var gd = [0, () => {}], _d = (e) => [1, (t, n) => {
 	new DataView(n).setUint8(t, e);
-}], hd = (e, t) => {
+}], vd = (e, t) => {
 	let n = e.at(t);
 	return n === void 0 ? void 0 : [n, 1];
-}, gd = (e) => [2, (t, n) => {
+}, yd = (e) => [2, (t, n) => {
 	new DataView(n).setUint16(t, e);
-}], _d = (e, t) => {
+}], bd = (e, t) => {
 	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	try {
 		return [n.getUint16(t), 2];
 	} catch {
 		return;
 	}
-}, vd = (e) => [4, (t, n) => {
+}, xd = (e) => [4, (t, n) => {
 	new DataView(n).setUint32(t, e);
-}], yd = (e, t) => {
+}], Sd = (e, t) => {
 	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	try {
 		return [n.getUint32(t), 4];
 	} catch {
 		return;
 	}
-}, bd = (e) => [8, (t, n) => {
+}, Cd = (e) => [8, (t, n) => {
 	new DataView(n).setBigUint64(t, e);
-}], xd = (e, t) => {
+}], wd = (e, t) => {
 	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	try {
 		return [n.getBigUint64(t), 8];
@@ -7029,12 +7046,12 @@ var pd = [0, () => {}], md = (e) => [1, (t, n) => {
 		return;
 	}
 }, H = (e) => {
-	let [t, n] = Sd(e.length);
+	let [t, n] = Td(e.length);
 	return [t + e.length, (r, i) => {
 		n(r, i), new Uint8Array(i).set(e, r + t);
 	}];
 };
-function Sd(e) {
+function Td(e) {
 	if (e < 64) return [1, (t, n) => {
 		new DataView(n).setUint8(t, e & 63);
 	}];
@@ -7046,35 +7063,35 @@ function Sd(e) {
 		let r = new DataView(n);
 		r.setUint8(t, e >> 24 & 63 | 128), r.setUint8(t + 1, e >> 16 & 255), r.setUint8(t + 2, e >> 8 & 255), r.setUint8(t + 3, e & 255);
 	}];
-	throw new Oo("Length too large to encode (max is 2^30 - 1)");
+	throw new Do("Length too large to encode (max is 2^30 - 1)");
 }
-function Cd(e, t = 0) {
-	if (t >= e.length) throw new Oo("Offset beyond buffer");
+function Ed(e, t = 0) {
+	if (t >= e.length) throw new Do("Offset beyond buffer");
 	let n = e[t], r = n >> 6;
 	if (r === 0) return {
 		length: n & 63,
 		lengthFieldSize: 1
 	};
 	if (r === 1) {
-		if (t + 2 > e.length) throw new Oo("Incomplete 2-byte length");
+		if (t + 2 > e.length) throw new Do("Incomplete 2-byte length");
 		return {
 			length: (n & 63) << 8 | e[t + 1],
 			lengthFieldSize: 2
 		};
 	}
 	if (r === 2) {
-		if (t + 4 > e.length) throw new Oo("Incomplete 4-byte length");
+		if (t + 4 > e.length) throw new Do("Incomplete 4-byte length");
 		return {
 			length: (n & 63) << 24 | e[t + 1] << 16 | e[t + 2] << 8 | e[t + 3],
 			lengthFieldSize: 4
 		};
 	}
-	throw new Oo("8-byte length not supported in this implementation");
+	throw new Do("8-byte length not supported in this implementation");
 }
 var U = (e, t) => {
-	if (t >= e.length) throw new Oo("Offset beyond buffer");
-	let { length: n, lengthFieldSize: r } = Cd(e, t), i = r + n;
-	if (t + i > e.length) throw new Oo("Data length exceeds buffer");
+	if (t >= e.length) throw new Do("Offset beyond buffer");
+	let { length: n, lengthFieldSize: r } = Ed(e, t), i = r + n;
+	if (t + i > e.length) throw new Do("Data length exceeds buffer");
 	return [e.subarray(t + r, t + i), i];
 };
 function W(e) {
@@ -7086,7 +7103,7 @@ function W(e) {
 				s(e, t), o(e + c, t);
 			}, n += a;
 		}
-		let [i, a] = Sd(n);
+		let [i, a] = Td(n);
 		return [i + n, (e, t) => {
 			a(e, t), r(e + i, t);
 		}];
@@ -7106,42 +7123,42 @@ function G(e) {
 		return [s, a];
 	};
 }
-function wd(e) {
-	return V([W(V([B(H, bo), e], ([e, t]) => [e, t]))], (e) => [Object.entries(e)]);
+function Dd(e) {
+	return V([W(V([B(H, yo), e], ([e, t]) => [e, t]))], (e) => [Object.entries(e)]);
 }
-function Td(e) {
-	return L(G(R([L(U, yo), e], (e, t) => [e, t])), (e) => {
+function Od(e) {
+	return L(G(R([L(U, vo), e], (e, t) => [e, t])), (e) => {
 		let t = {};
 		for (let [n, r] of e) t[n] = r;
 		return t;
 	});
 }
-function Ed(e, t) {
+function kd(e, t) {
 	return B(W(V([e, t], ([e, t]) => [e, t])), (e) => Object.entries(e).map(([e, t]) => [Number(e), t]));
 }
-function Dd(e, t) {
+function Ad(e, t) {
 	return L(G(R([e, t], (e, t) => [e, t])), (e) => {
 		let t = {};
 		for (let [n, r] of e) t[n] = r;
 		return t;
 	});
 }
-function Od(e) {
-	return B(W(V([bd, e], ([e, t]) => [e, t])), (e) => Array.from(e.entries()));
+function jd(e) {
+	return B(W(V([Cd, e], ([e, t]) => [e, t])), (e) => Array.from(e.entries()));
 }
-function kd(e) {
-	return L(G(R([xd, e], (e, t) => [e, t])), (e) => new Map(e));
+function Md(e) {
+	return L(G(R([wd, e], (e, t) => [e, t])), (e) => new Map(e));
 }
 // node_modules/ts-mls/dist/src/crypto/hash.js
-function Ad(e, t, n) {
-	return n.digest(jd(e, t));
+function Nd(e, t, n) {
+	return n.digest(Pd(e, t));
 }
-function jd(e, t) {
+function Pd(e, t) {
 	let n = new TextEncoder().encode(e);
-	return z(fd([H, H]))([n, t]);
+	return z(hd([H, H]))([n, t]);
 }
 // node_modules/ts-mls/dist/src/codec/optional.js
-function Md(e) {
+function Fd(e) {
 	return (t) => {
 		if (t) {
 			let [n, r] = e(t);
@@ -7154,9 +7171,9 @@ function Md(e) {
 		}];
 	};
 }
-function Nd(e) {
+function Id(e) {
 	return (t, n) => {
-		if (hd(t, n)?.[0] == 1) {
+		if (vd(t, n)?.[0] == 1) {
 			let r = e(t, n + 1);
 			return r === void 0 ? void 0 : [r[0], r[1] + 1];
 		}
@@ -7164,29 +7181,29 @@ function Nd(e) {
 	};
 }
 // node_modules/ts-mls/dist/src/util/enumHelpers.js
-function Pd(e) {
-	return (t) => Object.values(e).includes(t) ? Fd(e)[t] : void 0;
+function Ld(e) {
+	return (t) => Object.values(e).includes(t) ? Rd(e)[t] : void 0;
 }
-function Fd(e) {
+function Rd(e) {
 	return Object.entries(e).reduce((e, [t, n]) => ({
 		...e,
 		[n]: t
 	}), {});
 }
-function Id(e) {
+function zd(e) {
 	return (t) => {
-		let n = Pd(e)(t);
+		let n = Ld(e)(t);
 		return n === void 0 ? t.toString() : n;
 	};
 }
-function Ld(e) {
+function Bd(e) {
 	return (t) => {
 		let n = e[t];
 		return n === void 0 ? Number(t) : n;
 	};
 }
 // node_modules/ts-mls/dist/src/crypto/ciphersuite.js
-var Rd = {
+var Vd = {
 	MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519: 1,
 	MLS_128_DHKEMP256_AES128GCM_SHA256_P256: 2,
 	MLS_128_DHKEMX25519_CHACHA20POLY1305_SHA256_Ed25519: 3,
@@ -7206,219 +7223,219 @@ var Rd = {
 	MLS_256_MLKEM1024_CHACHA20POLY1305_SHA512_MLDSA87: 86,
 	MLS_256_XWING_AES256GCM_SHA512_MLDSA87: 87,
 	MLS_256_XWING_CHACHA20POLY1305_SHA512_MLDSA87: 88
-}, zd = B(gd, Ld(Rd)), Bd = od(_d, Id(Rd)), Vd = {
+}, Hd = B(yd, Bd(Vd)), Ud = ld(bd, zd(Vd)), Wd = {
 	application_id: 1,
 	ratchet_tree: 2,
 	required_capabilities: 3,
 	external_pub: 4,
 	external_senders: 5
-}, Hd = B(gd, (e) => Vd[e]), Ud = od(_d, Pd(Vd));
+}, Gd = B(yd, (e) => Wd[e]), Kd = ld(bd, Ld(Wd));
 // node_modules/ts-mls/dist/src/util/constantTimeCompare.js
-function Wd(e, t) {
+function qd(e, t) {
 	if (e.length !== t.length) return !1;
 	let n = 0;
 	for (let r = 0; r < e.length; r++) n |= e[r] ^ t[r];
 	return n === 0;
 }
 // node_modules/ts-mls/dist/src/extension.js
-var Gd = (e) => typeof e == "number" ? gd(e) : Hd(e), Kd = cd(Ud, _d), qd = V([Gd, H], (e) => [e.extensionType, e.extensionData]), Jd = R([Kd, U], (e, t) => ({
+var Jd = (e) => typeof e == "number" ? yd(e) : Gd(e), Yd = dd(Kd, bd), Xd = V([Jd, H], (e) => [e.extensionType, e.extensionData]), Zd = R([Yd, U], (e, t) => ({
 	extensionType: e,
 	extensionData: t
 }));
-function Yd(e, t) {
-	return e.filter((e) => !Xd(e.extensionType)).every((e) => t.extensions.includes(Zd(e.extensionType)));
+function Qd(e, t) {
+	return e.filter((e) => !$d(e.extensionType)).every((e) => t.extensions.includes(ef(e.extensionType)));
 }
-function Xd(e) {
+function $d(e) {
 	return typeof e != "number";
 }
-function Zd(e) {
-	return typeof e == "number" ? e : Vd[e];
+function ef(e) {
+	return typeof e == "number" ? e : Wd[e];
 }
 // node_modules/ts-mls/dist/src/crypto/signature.js
-async function Qd(e, t, n, r) {
-	return r.sign(e, z(fd([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
+async function tf(e, t, n, r) {
+	return r.sign(e, z(hd([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
 }
-async function $d(e, t, n, r, i) {
-	return i.verify(e, z(fd([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), r);
+async function nf(e, t, n, r, i) {
+	return i.verify(e, z(hd([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), r);
 }
 // node_modules/ts-mls/dist/src/protocolVersion.js
-var ef = { mls10: 1 }, tf = B(gd, (e) => ef[e]), nf = od(_d, Pd(ef)), rf = {
+var rf = { mls10: 1 }, af = B(yd, (e) => rf[e]), of = ld(bd, Ld(rf)), sf = {
 	basic: 1,
 	x509: 2
-}, af = B(gd, Ld(rf)), of = od(_d, Id(rf)), sf = V([
-	W(tf),
-	W(zd),
-	W(gd),
-	W(gd),
-	W(af)
+}, cf = B(yd, Bd(sf)), lf = ld(bd, zd(sf)), uf = V([
+	W(af),
+	W(Hd),
+	W(yd),
+	W(yd),
+	W(cf)
 ], (e) => [
 	e.versions,
 	e.ciphersuites,
 	e.extensions,
 	e.proposals,
 	e.credentials
-]), cf = R([
-	G(nf),
-	G(Bd),
-	G(_d),
-	G(_d),
-	G(of)
+]), df = R([
+	G(of),
+	G(Ud),
+	G(bd),
+	G(bd),
+	G(lf)
 ], (e, t, n, r, i) => ({
 	versions: e,
 	ciphersuites: t,
 	extensions: n,
 	proposals: r,
 	credentials: i
-})), lf = V([af, H], (e) => [e.credentialType, e.identity]), uf = V([af, W(H)], (e) => [e.credentialType, e.certificates]), df = V([af, H], (e) => [e.credentialType, e.data]), ff = (e) => {
+})), ff = V([cf, H], (e) => [e.credentialType, e.identity]), pf = V([cf, W(H)], (e) => [e.credentialType, e.certificates]), mf = V([cf, H], (e) => [e.credentialType, e.data]), hf = (e) => {
 	switch (e.credentialType) {
-		case "basic": return lf(e);
-		case "x509": return uf(e);
-		default: return df(e);
+		case "basic": return ff(e);
+		case "x509": return pf(e);
+		default: return mf(e);
 	}
-}, pf = L(U, (e) => ({
+}, gf = L(U, (e) => ({
 	credentialType: "basic",
 	identity: e
-})), mf = L(G(U), (e) => ({
+})), _f = L(G(U), (e) => ({
 	credentialType: "x509",
 	certificates: e
-})), hf = sd(of, (e) => {
+})), vf = ud(lf, (e) => {
 	switch (e) {
-		case "basic": return pf;
-		case "x509": return mf;
+		case "basic": return gf;
+		case "x509": return _f;
 	}
-}), gf = {
+}), yf = {
 	key_package: 1,
 	update: 2,
 	commit: 3
-}, _f = B(md, (e) => gf[e]), vf = od(hd, Pd(gf)), yf = V([bd, bd], (e) => [e.notBefore, e.notAfter]), bf = R([xd, xd], (e, t) => ({
+}, bf = B(_d, (e) => yf[e]), xf = ld(vd, Ld(yf)), Sf = V([Cd, Cd], (e) => [e.notBefore, e.notAfter]), Cf = R([wd, wd], (e, t) => ({
 	notBefore: e,
 	notAfter: t
-})), xf = {
+})), wf = {
 	notBefore: 0n,
 	notAfter: 9223372036854775807n
-}, Sf = V([
+}, Tf = V([
 	H,
 	H,
-	ff,
-	sf
+	hf,
+	uf
 ], (e) => [
 	e.hpkePublicKey,
 	e.signaturePublicKey,
 	e.credential,
 	e.capabilities
-]), Cf = R([
+]), Ef = R([
 	U,
 	U,
-	hf,
-	cf
+	vf,
+	df
 ], (e, t, n, r) => ({
 	hpkePublicKey: e,
 	signaturePublicKey: t,
 	credential: n,
 	capabilities: r
-})), wf = V([
-	_f,
-	yf,
-	W(qd)
+})), Df = V([
+	bf,
+	Sf,
+	W(Xd)
 ], (e) => [
 	"key_package",
 	e.lifetime,
 	e.extensions
-]), Tf = V([_f, W(qd)], (e) => [e.leafNodeSource, e.extensions]), Ef = V([
-	_f,
+]), Of = V([bf, W(Xd)], (e) => [e.leafNodeSource, e.extensions]), kf = V([
+	bf,
 	H,
-	W(qd)
+	W(Xd)
 ], (e) => [
 	e.leafNodeSource,
 	e.parentHash,
 	e.extensions
-]), Df = (e) => {
+]), Af = (e) => {
 	switch (e.leafNodeSource) {
-		case "key_package": return wf(e);
-		case "update": return Tf(e);
-		case "commit": return Ef(e);
+		case "key_package": return Df(e);
+		case "update": return Of(e);
+		case "commit": return kf(e);
 	}
-}, Of = R([bf, G(Jd)], (e, t) => ({
+}, jf = R([Cf, G(Zd)], (e, t) => ({
 	leafNodeSource: "key_package",
 	lifetime: e,
 	extensions: t
-})), kf = L(G(Jd), (e) => ({
+})), Mf = L(G(Zd), (e) => ({
 	leafNodeSource: "update",
 	extensions: e
-})), Af = R([U, G(Jd)], (e, t) => ({
+})), Nf = R([U, G(Zd)], (e, t) => ({
 	leafNodeSource: "commit",
 	parentHash: e,
 	extensions: t
-})), jf = sd(vf, (e) => {
+})), Pf = ud(xf, (e) => {
 	switch (e) {
-		case "key_package": return Of;
-		case "update": return kf;
-		case "commit": return Af;
+		case "key_package": return jf;
+		case "update": return Mf;
+		case "commit": return Nf;
 	}
-}), Mf = V([
-	Tf,
+}), Ff = V([
+	Of,
 	H,
-	vd
+	xd
 ], (e) => [
 	e,
 	e.groupId,
 	e.leafIndex
-]), Nf = V([
-	Ef,
-	H,
-	vd
-], (e) => [
-	e,
-	e.groupId,
-	e.leafIndex
-]), Pf = (e) => {
-	switch (e.leafNodeSource) {
-		case "key_package": return wf(e);
-		case "update": return Mf(e);
-		case "commit": return Nf(e);
-	}
-}, Ff = R([
+]), If = V([
 	kf,
+	H,
+	xd
+], (e) => [
+	e,
+	e.groupId,
+	e.leafIndex
+]), Lf = (e) => {
+	switch (e.leafNodeSource) {
+		case "key_package": return Df(e);
+		case "update": return Ff(e);
+		case "commit": return If(e);
+	}
+}, Rf = R([
+	Mf,
 	U,
-	yd
+	Sd
 ], (e, t, n) => ({
 	...e,
 	groupId: t,
 	leafIndex: n
-})), If = R([
-	Af,
+})), zf = R([
+	Nf,
 	U,
-	yd
+	Sd
 ], (e, t, n) => ({
 	...e,
 	groupId: t,
 	leafIndex: n
 }));
-sd(vf, (e) => {
+ud(xf, (e) => {
 	switch (e) {
-		case "key_package": return Of;
-		case "update": return Ff;
-		case "commit": return If;
+		case "key_package": return jf;
+		case "update": return Rf;
+		case "commit": return zf;
 	}
 });
-var Lf = V([Sf, Pf], (e) => [e, e]), Rf = V([
-	Sf,
-	Df,
+var Bf = V([Tf, Lf], (e) => [e, e]), Vf = V([
+	Tf,
+	Af,
 	H
 ], (e) => [
 	e,
 	e,
 	e.signature
-]), zf = R([
-	Cf,
-	jf,
+]), Hf = R([
+	Ef,
+	Pf,
 	U
 ], (e, t, n) => ({
 	...e,
 	...t,
 	signature: n
-})), Bf = od(zf, (e) => e.leafNodeSource === "key_package" ? e : void 0), Vf = od(zf, (e) => e.leafNodeSource === "commit" ? e : void 0), Hf = od(zf, (e) => e.leafNodeSource === "update" ? e : void 0);
-function Uf(e, t, n) {
+})), Uf = ld(Hf, (e) => e.leafNodeSource === "key_package" ? e : void 0), Wf = ld(Hf, (e) => e.leafNodeSource === "commit" ? e : void 0), Gf = ld(Hf, (e) => e.leafNodeSource === "update" ? e : void 0);
+function Kf(e, t, n) {
 	switch (e.leafNodeSource) {
 		case "key_package": return {
 			...e,
@@ -7438,66 +7455,66 @@ function Uf(e, t, n) {
 		};
 	}
 }
-async function Wf(e, t, n) {
+async function qf(e, t, n) {
 	return {
 		...e,
-		signature: await Qd(t, "LeafNodeTBS", z(Lf)(e), n)
+		signature: await tf(t, "LeafNodeTBS", z(Bf)(e), n)
 	};
 }
-async function Gf(e, t, n) {
+async function Jf(e, t, n) {
 	return {
 		...e,
-		signature: await Qd(t, "LeafNodeTBS", z(Lf)(e), n)
+		signature: await tf(t, "LeafNodeTBS", z(Bf)(e), n)
 	};
 }
-function Kf(e, t, n, r) {
-	return $d(e.signaturePublicKey, "LeafNodeTBS", z(Lf)(Uf(e, t, n)), e.signature, r);
+function Yf(e, t, n, r) {
+	return nf(e.signaturePublicKey, "LeafNodeTBS", z(Bf)(Kf(e, t, n)), e.signature, r);
 }
-function qf(e, t) {
-	return $d(e.signaturePublicKey, "LeafNodeTBS", z(Lf)(e), e.signature, t);
+function Xf(e, t) {
+	return nf(e.signaturePublicKey, "LeafNodeTBS", z(Bf)(e), e.signature, t);
 }
 // node_modules/ts-mls/dist/src/keyPackage.js
-var Jf = V([
-	tf,
-	zd,
+var Zf = V([
+	af,
+	Hd,
 	H,
-	Rf,
-	W(qd)
+	Vf,
+	W(Xd)
 ], (e) => [
 	e.version,
 	e.cipherSuite,
 	e.initKey,
 	e.leafNode,
 	e.extensions
-]), Yf = R([
-	nf,
-	Bd,
+]), Qf = R([
+	of,
+	Ud,
 	U,
-	Bf,
-	G(Jd)
+	Uf,
+	G(Zd)
 ], (e, t, n, r, i) => ({
 	version: e,
 	cipherSuite: t,
 	initKey: n,
 	leafNode: r,
 	extensions: i
-})), Xf = V([Jf, H], (e) => [e, e.signature]), Zf = R([Yf, U], (e, t) => ({
+})), $f = V([Zf, H], (e) => [e, e.signature]), ep = R([Qf, U], (e, t) => ({
 	...e,
 	signature: t
 }));
-async function Qf(e, t, n) {
+async function tp(e, t, n) {
 	return {
 		...e,
-		signature: await Qd(t, "KeyPackageTBS", z(Jf)(e), n)
+		signature: await tf(t, "KeyPackageTBS", z(Zf)(e), n)
 	};
 }
-async function $f(e, t) {
-	return $d(e.leafNode.signaturePublicKey, "KeyPackageTBS", z(Jf)(e), e.signature, t);
+async function np(e, t) {
+	return nf(e.leafNode.signaturePublicKey, "KeyPackageTBS", z(Zf)(e), e.signature, t);
 }
-function ep(e, t) {
-	return Ad("MLS 1.0 KeyPackage Reference", z(Xf)(e), t);
+function rp(e, t) {
+	return Nd("MLS 1.0 KeyPackage Reference", z($f)(e), t);
 }
-async function tp(e, t, n, r, i, a, o) {
+async function ip(e, t, n, r, i, a, o) {
 	let s = await a.hpke.generateKeyPair(), c = await a.hpke.generateKeyPair(), l = {
 		initPrivateKey: await a.hpke.exportPrivateKey(s.privateKey),
 		hpkePrivateKey: await a.hpke.exportPrivateKey(c.privateKey),
@@ -7512,20 +7529,20 @@ async function tp(e, t, n, r, i, a, o) {
 		lifetime: n
 	};
 	return {
-		publicPackage: await Qf({
+		publicPackage: await tp({
 			version: "mls10",
 			cipherSuite: a.name,
 			initKey: await a.hpke.exportPublicKey(s.publicKey),
-			leafNode: await Gf(u, i.signKey, a.signature),
+			leafNode: await Jf(u, i.signKey, a.signature),
 			extensions: r
 		}, i.signKey, a.signature),
 		privatePackage: l
 	};
 }
 // node_modules/ts-mls/dist/src/crypto/kdf.js
-function np(e, t, n, r, i) {
-	return i.expand(e, z(fd([
-		gd,
+function ap(e, t, n, r, i) {
+	return i.expand(e, z(hd([
+		yd,
 		H,
 		H
 	]))([
@@ -7535,72 +7552,72 @@ function np(e, t, n, r, i) {
 	]), r);
 }
 async function K(e, t, n) {
-	return np(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n);
+	return ap(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n);
 }
 // node_modules/ts-mls/dist/src/presharedkey.js
-var rp = {
+var op = {
 	external: 1,
 	resumption: 2
-}, ip = B(md, (e) => rp[e]), ap = od(hd, Pd(rp)), op = {
+}, sp = B(_d, (e) => op[e]), cp = ld(vd, Ld(op)), lp = {
 	application: 1,
 	reinit: 2,
 	branch: 3
-}, sp = B(md, (e) => op[e]), cp = od(hd, Pd(op)), lp = V([ip, H], (e) => [e.psktype, e.pskId]), up = V([
-	ip,
+}, up = B(_d, (e) => lp[e]), dp = ld(vd, Ld(lp)), fp = V([sp, H], (e) => [e.psktype, e.pskId]), pp = V([
 	sp,
+	up,
 	H,
-	bd
+	Cd
 ], (e) => [
 	e.psktype,
 	e.usage,
 	e.pskGroupId,
 	e.pskEpoch
-]), dp = R([
-	cp,
+]), mp = R([
+	dp,
 	U,
-	xd
+	wd
 ], (e, t, n) => ({
 	usage: e,
 	pskGroupId: t,
 	pskEpoch: n
-})), fp = (e) => {
+})), hp = (e) => {
 	switch (e.psktype) {
-		case "external": return lp(e);
-		case "resumption": return up(e);
+		case "external": return fp(e);
+		case "resumption": return pp(e);
 	}
-}, pp = sd(ap, (e) => {
+}, gp = ud(cp, (e) => {
 	switch (e) {
 		case "external": return L(U, (t) => ({
 			psktype: e,
 			pskId: t
 		}));
-		case "resumption": return L(dp, (t) => ({
+		case "resumption": return L(mp, (t) => ({
 			psktype: e,
 			...t
 		}));
 	}
-}), mp = V([fp, H], (e) => [e, e.pskNonce]), hp = R([pp, U], (e, t) => ({
+}), _p = V([hp, H], (e) => [e, e.pskNonce]), vp = R([gp, U], (e, t) => ({
 	...e,
 	pskNonce: t
-})), gp = V([
-	mp,
-	gd,
-	gd
+})), yp = V([
+	_p,
+	yd,
+	yd
 ], (e) => [
 	e.id,
 	e.index,
 	e.count
 ]);
-async function _p(e, t, n, r, i, a) {
+async function bp(e, t, n, r, i, a) {
 	let o = new Uint8Array(a.kdf.size);
-	return a.kdf.extract(await np(await a.kdf.extract(o, n), "derived psk", z(gp)({
+	return a.kdf.extract(await ap(await a.kdf.extract(o, n), "derived psk", z(yp)({
 		id: t,
 		index: r,
 		count: i
 	}), a.kdf.size, a.kdf), e);
 }
 // node_modules/ts-mls/dist/src/defaultProposalType.js
-var vp = {
+var xp = {
 	add: 1,
 	update: 2,
 	remove: 3,
@@ -7608,86 +7625,86 @@ var vp = {
 	reinit: 5,
 	external_init: 6,
 	group_context_extensions: 7
-}, yp = B(gd, (e) => vp[e]), bp = od(_d, Pd(vp)), xp = B(Xf, (e) => e.keyPackage), Sp = L(Zf, (e) => ({ keyPackage: e })), Cp = B(Rf, (e) => e.leafNode), wp = L(Hf, (e) => ({ leafNode: e })), Tp = B(vd, (e) => e.removed), Ep = L(yd, (e) => ({ removed: e })), Dp = B(mp, (e) => e.preSharedKeyId), Op = L(hp, (e) => ({ preSharedKeyId: e })), kp = V([
+}, Sp = B(yd, (e) => xp[e]), Cp = ld(bd, Ld(xp)), wp = B($f, (e) => e.keyPackage), Tp = L(ep, (e) => ({ keyPackage: e })), Ep = B(Vf, (e) => e.leafNode), Dp = L(Gf, (e) => ({ leafNode: e })), Op = B(xd, (e) => e.removed), kp = L(Sd, (e) => ({ removed: e })), Ap = B(_p, (e) => e.preSharedKeyId), jp = L(vp, (e) => ({ preSharedKeyId: e })), Mp = V([
 	H,
-	tf,
-	zd,
-	W(qd)
+	af,
+	Hd,
+	W(Xd)
 ], (e) => [
 	e.groupId,
 	e.version,
 	e.cipherSuite,
 	e.extensions
-]), Ap = R([
+]), Np = R([
 	U,
-	nf,
-	Bd,
-	G(Jd)
+	of,
+	Ud,
+	G(Zd)
 ], (e, t, n, r) => ({
 	groupId: e,
 	version: t,
 	cipherSuite: n,
 	extensions: r
-})), jp = B(H, (e) => e.kemOutput), Mp = L(U, (e) => ({ kemOutput: e })), Np = B(W(qd), (e) => e.extensions), Pp = L(G(Jd), (e) => ({ extensions: e })), Fp = V([yp, xp], (e) => [e.proposalType, e.add]), Ip = V([yp, Cp], (e) => [e.proposalType, e.update]), Lp = V([yp, Tp], (e) => [e.proposalType, e.remove]), Rp = V([yp, Dp], (e) => [e.proposalType, e.psk]), zp = V([yp, kp], (e) => [e.proposalType, e.reinit]), Bp = V([yp, jp], (e) => [e.proposalType, e.externalInit]), Vp = V([yp, Np], (e) => [e.proposalType, e.groupContextExtensions]), Hp = V([gd, H], (e) => [e.proposalType, e.proposalData]), Up = (e) => {
+})), Pp = B(H, (e) => e.kemOutput), Fp = L(U, (e) => ({ kemOutput: e })), Ip = B(W(Xd), (e) => e.extensions), Lp = L(G(Zd), (e) => ({ extensions: e })), Rp = V([Sp, wp], (e) => [e.proposalType, e.add]), zp = V([Sp, Ep], (e) => [e.proposalType, e.update]), Bp = V([Sp, Op], (e) => [e.proposalType, e.remove]), Vp = V([Sp, Ap], (e) => [e.proposalType, e.psk]), Hp = V([Sp, Mp], (e) => [e.proposalType, e.reinit]), Up = V([Sp, Pp], (e) => [e.proposalType, e.externalInit]), Wp = V([Sp, Ip], (e) => [e.proposalType, e.groupContextExtensions]), Gp = V([yd, H], (e) => [e.proposalType, e.proposalData]), Kp = (e) => {
 	switch (e.proposalType) {
-		case "add": return Fp(e);
-		case "update": return Ip(e);
-		case "remove": return Lp(e);
-		case "psk": return Rp(e);
-		case "reinit": return zp(e);
-		case "external_init": return Bp(e);
-		case "group_context_extensions": return Vp(e);
-		default: return Hp(e);
+		case "add": return Rp(e);
+		case "update": return zp(e);
+		case "remove": return Bp(e);
+		case "psk": return Vp(e);
+		case "reinit": return Hp(e);
+		case "external_init": return Up(e);
+		case "group_context_extensions": return Wp(e);
+		default: return Gp(e);
 	}
-}, Wp = L(Sp, (e) => ({
+}, qp = L(Tp, (e) => ({
 	proposalType: "add",
 	add: e
-})), Gp = L(wp, (e) => ({
+})), Jp = L(Dp, (e) => ({
 	proposalType: "update",
 	update: e
-})), Kp = L(Ep, (e) => ({
+})), Yp = L(kp, (e) => ({
 	proposalType: "remove",
 	remove: e
-})), qp = L(Op, (e) => ({
+})), Xp = L(jp, (e) => ({
 	proposalType: "psk",
 	psk: e
-})), Jp = L(Ap, (e) => ({
+})), Zp = L(Np, (e) => ({
 	proposalType: "reinit",
 	reinit: e
-})), Yp = L(Mp, (e) => ({
+})), Qp = L(Fp, (e) => ({
 	proposalType: "external_init",
 	externalInit: e
-})), Xp = L(Pp, (e) => ({
+})), $p = L(Lp, (e) => ({
 	proposalType: "group_context_extensions",
 	groupContextExtensions: e
 }));
-function Zp(e) {
+function em(e) {
 	return L(U, (t) => ({
 		proposalType: e,
 		proposalData: t
 	}));
 }
-var Qp = cd(sd(bp, (e) => {
+var tm = dd(ud(Cp, (e) => {
 	switch (e) {
-		case "add": return Wp;
-		case "update": return Gp;
-		case "remove": return Kp;
-		case "psk": return qp;
-		case "reinit": return Jp;
-		case "external_init": return Yp;
-		case "group_context_extensions": return Xp;
+		case "add": return qp;
+		case "update": return Jp;
+		case "remove": return Yp;
+		case "psk": return Xp;
+		case "reinit": return Zp;
+		case "external_init": return Qp;
+		case "group_context_extensions": return $p;
 	}
-}), sd(_d, (e) => Zp(e))), $p = {
+}), ud(bd, (e) => em(e))), nm = {
 	proposal: 1,
 	reference: 2
-}, em = B(md, (e) => $p[e]), tm = od(hd, Pd($p)), nm = V([em, Up], (e) => [e.proposalOrRefType, e.proposal]), rm = V([em, H], (e) => [e.proposalOrRefType, e.reference]), im = (e) => {
+}, rm = B(_d, (e) => nm[e]), im = ld(vd, Ld(nm)), am = V([rm, Kp], (e) => [e.proposalOrRefType, e.proposal]), om = V([rm, H], (e) => [e.proposalOrRefType, e.reference]), sm = (e) => {
 	switch (e.proposalOrRefType) {
-		case "proposal": return nm(e);
-		case "reference": return rm(e);
+		case "proposal": return am(e);
+		case "reference": return om(e);
 	}
-}, am = sd(tm, (e) => {
+}, cm = ud(im, (e) => {
 	switch (e) {
-		case "proposal": return L(Qp, (t) => ({
+		case "proposal": return L(tm, (t) => ({
 			proposalOrRefType: e,
 			proposal: t
 		}));
@@ -7698,21 +7715,21 @@ var Qp = cd(sd(bp, (e) => {
 	}
 });
 // node_modules/ts-mls/dist/src/crypto/hpke.js
-function om(e, t, n, r, i) {
-	return i.seal(e, r, z(fd([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), /* @__PURE__ */ new Uint8Array());
+function lm(e, t, n, r, i) {
+	return i.seal(e, r, z(hd([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), /* @__PURE__ */ new Uint8Array());
 }
-function sm(e, t, n, r, i, a) {
-	return a.open(e, r, i, z(fd([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
+function um(e, t, n, r, i, a) {
+	return a.open(e, r, i, z(hd([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
 }
 // node_modules/ts-mls/dist/src/groupContext.js
-var cm = V([
-	tf,
-	zd,
+var dm = V([
+	af,
+	Hd,
 	H,
-	bd,
+	Cd,
 	H,
 	H,
-	W(qd)
+	W(Xd)
 ], (e) => [
 	e.version,
 	e.cipherSuite,
@@ -7721,14 +7738,14 @@ var cm = V([
 	e.treeHash,
 	e.confirmedTranscriptHash,
 	e.extensions
-]), lm = R([
-	nf,
-	Bd,
+]), fm = R([
+	of,
+	Ud,
 	U,
-	xd,
+	wd,
 	U,
 	U,
-	G(Jd)
+	G(Zd)
 ], (e, t, n, r, i, a, o) => ({
 	version: e,
 	cipherSuite: t,
@@ -7738,29 +7755,29 @@ var cm = V([
 	confirmedTranscriptHash: a,
 	extensions: o
 }));
-async function um(e, t, n, r) {
+async function pm(e, t, n, r) {
 	let i = r === void 0 ? new Uint8Array(n.size) : r;
-	return np(await n.extract(t, i), "epoch", z(cm)(e), n.size, n);
+	return ap(await n.extract(t, i), "epoch", z(dm)(e), n.size, n);
 }
-async function dm(e, t, n, r) {
-	return np(await r.extract(t, n), "joiner", z(cm)(e), r.size, r);
+async function mm(e, t, n, r) {
+	return ap(await r.extract(t, n), "joiner", z(dm)(e), r.size, r);
 }
 // node_modules/ts-mls/dist/src/nodeType.js
-var fm = {
+var hm = {
 	leaf: 1,
 	parent: 2
-}, pm = B(md, (e) => fm[e]), mm = od(hd, Pd(fm)), hm = V([
+}, gm = B(_d, (e) => hm[e]), _m = ld(vd, Ld(hm)), vm = V([
 	H,
 	H,
-	W(vd)
+	W(xd)
 ], (e) => [
 	e.hpkePublicKey,
 	e.parentHash,
 	e.unmergedLeaves
-]), gm = R([
+]), ym = R([
 	U,
 	U,
-	G(yd)
+	G(Sd)
 ], (e, t, n) => ({
 	hpkePublicKey: e,
 	parentHash: t,
@@ -7773,119 +7790,119 @@ function q(e) {
 function J(e) {
 	return e;
 }
-function _m(e) {
+function bm(e) {
 	if (e === 0) return 0;
 	let t = 0;
 	for (; e >> t > 0;) t++;
 	return t - 1;
 }
-function vm(e) {
+function xm(e) {
 	if (!(e & 1)) return 0;
 	let t = 0;
 	for (; (e >> t & 1) == 1;) t++;
 	return t;
 }
-function ym(e) {
+function Sm(e) {
 	return e % 2 == 0;
 }
 function Y(e) {
 	return q(e * 2);
 }
-function bm(e) {
+function Cm(e) {
 	return J(e / 2);
 }
 function X(e) {
 	return e == 0 ? 0 : (e - 1) / 2 + 1;
 }
-function xm(e) {
+function wm(e) {
 	return e === 0 ? 0 : 2 * (e - 1) + 1;
 }
-function Sm(e) {
-	return q((1 << _m(e)) - 1);
+function Tm(e) {
+	return q((1 << bm(e)) - 1);
 }
-function Cm(e) {
-	return Sm(xm(e));
+function Em(e) {
+	return Tm(wm(e));
 }
-function wm(e) {
-	let t = vm(e);
-	if (t === 0) throw new N("leaf node has no children");
+function Dm(e) {
+	let t = xm(e);
+	if (t === 0) throw new P("leaf node has no children");
 	return q(e ^ 1 << t - 1);
 }
-function Tm(e) {
-	let t = vm(e);
-	if (t === 0) throw new N("leaf node has no children");
+function Om(e) {
+	let t = xm(e);
+	if (t === 0) throw new P("leaf node has no children");
 	return q(e ^ 3 << t - 1);
 }
-function Em(e, t) {
-	if (e === Cm(t)) throw new N("root node has no parent");
-	let n = vm(e), r = e >> n + 1 & 1;
+function km(e, t) {
+	if (e === Em(t)) throw new P("root node has no parent");
+	let n = xm(e), r = e >> n + 1 & 1;
 	return q((e | 1 << n) ^ r << n + 1);
 }
-function Dm(e, t) {
-	let n = Em(e, t);
-	return e < n ? Tm(n) : wm(n);
+function Am(e, t) {
+	let n = km(e, t);
+	return e < n ? Om(n) : Dm(n);
 }
-function Om(e, t) {
-	let n = Cm(t);
+function jm(e, t) {
+	let n = Em(t);
 	if (e === n) return [];
 	let r = [];
-	for (; e !== n;) e = Em(e, t), r.push(e);
+	for (; e !== n;) e = km(e, t), r.push(e);
 	return r;
 }
-function km(e, t) {
-	if (e === Cm(t)) return [];
-	let n = Om(e, t);
-	return n.unshift(e), n.pop(), n.map((e) => Dm(e, t));
+function Mm(e, t) {
+	if (e === Em(t)) return [];
+	let n = jm(e, t);
+	return n.unshift(e), n.pop(), n.map((e) => Am(e, t));
 }
-function Am(e, t, n) {
-	return Om(e, X(n)).includes(t);
+function Nm(e, t, n) {
+	return jm(e, X(n)).includes(t);
 }
 // node_modules/ts-mls/dist/src/ratchetTree.js
-var jm = (e) => {
+var Pm = (e) => {
 	switch (e.nodeType) {
-		case "parent": return V([pm, hm], (e) => [e.nodeType, e.parent])(e);
-		case "leaf": return V([pm, Rf], (e) => [e.nodeType, e.leaf])(e);
+		case "parent": return V([gm, vm], (e) => [e.nodeType, e.parent])(e);
+		case "leaf": return V([gm, Vf], (e) => [e.nodeType, e.leaf])(e);
 	}
-}, Mm = sd(mm, (e) => {
+}, Fm = ud(_m, (e) => {
 	switch (e) {
-		case "parent": return L(gm, (t) => ({
+		case "parent": return L(ym, (t) => ({
 			nodeType: e,
 			parent: t
 		}));
-		case "leaf": return L(zf, (t) => ({
+		case "leaf": return L(Hf, (t) => ({
 			nodeType: e,
 			leaf: t
 		}));
 	}
 });
-function Nm(e) {
+function Im(e) {
 	switch (e.nodeType) {
 		case "parent": return e.parent.hpkePublicKey;
 		case "leaf": return e.leaf.hpkePublicKey;
 	}
 }
-function Pm(e) {
-	if (e[e.length - 1] === void 0) throw new N("The last node in the ratchet tree must be non-blank.");
-	let t = Fm(e.length), n = e.slice();
+function Lm(e) {
+	if (e[e.length - 1] === void 0) throw new P("The last node in the ratchet tree must be non-blank.");
+	let t = Rm(e.length), n = e.slice();
 	for (; n.length < t;) n.push(void 0);
 	return n;
 }
-function Fm(e) {
+function Rm(e) {
 	let t = 0;
 	for (; (1 << t + 1) - 1 < e;) t++;
 	return (1 << t + 1) - 1;
 }
-function Im(e) {
+function zm(e) {
 	let t = e.length - 1;
 	for (; t >= 0 && e[t] === void 0;) t--;
 	return e.slice(0, t + 1);
 }
-var Lm = B(W(Md(jm)), Im), Rm = L(G(Nd(Mm)), Pm);
-function zm(e) {
-	let t = e.findIndex((e, t) => e === void 0 && ym(q(t)));
+var Bm = B(W(Fd(Pm)), zm), Vm = L(G(Id(Fm)), Lm);
+function Hm(e) {
+	let t = e.findIndex((e, t) => e === void 0 && Sm(q(t)));
 	if (!(t < 0)) return q(t);
 }
-function Bm(e, t) {
+function Um(e, t) {
 	let n = q(e.length + 1);
 	return [[
 		...e,
@@ -7897,10 +7914,10 @@ function Bm(e, t) {
 		...Array(e.length - 1)
 	], n];
 }
-function Vm(e, t) {
-	let n = zm(e);
-	if (n === void 0) return Bm(e, t);
-	let r = bm(n), i = Om(n, X(e.length)), a = e.slice();
+function Wm(e, t) {
+	let n = Hm(e);
+	if (n === void 0) return Um(e, t);
+	let r = Cm(n), i = jm(n, X(e.length)), a = e.slice();
 	for (let t of i) {
 		let n = e[t];
 		if (n !== void 0) {
@@ -7919,53 +7936,53 @@ function Vm(e, t) {
 		leaf: t
 	}, [a, n];
 }
-function Hm(e, t, n) {
-	let r = Y(n), i = Om(r, X(e.length)), a = e.slice();
+function Gm(e, t, n) {
+	let r = Y(n), i = jm(r, X(e.length)), a = e.slice();
 	for (let t of i) e[t] !== void 0 && (a[t] = void 0);
 	return a[r] = {
 		nodeType: "leaf",
 		leaf: t
 	}, a;
 }
-function Um(e, t) {
-	let n = Y(t), r = Om(n, X(e.length)), i = e.slice();
+function Km(e, t) {
+	let n = Y(t), r = jm(n, X(e.length)), i = e.slice();
 	for (let t of r) e[t] !== void 0 && (i[t] = void 0);
-	return i[n] = void 0, Wm(i);
+	return i[n] = void 0, qm(i);
 }
-function Wm(e) {
-	return Pm(Im(e));
+function qm(e) {
+	return Lm(zm(e));
 }
-function Gm(e, t) {
+function Jm(e, t) {
 	let n = e[t];
 	if (n === void 0) {
-		if (ym(t)) return [];
-		let n = wm(t), r = Tm(t), i = Gm(e, n), a = Gm(e, r);
+		if (Sm(t)) return [];
+		let n = Dm(t), r = Om(t), i = Jm(e, n), a = Jm(e, r);
 		return [...i, ...a];
 	}
-	return ym(t) ? [t] : [t, ...(n.nodeType === "parent" ? n.parent.unmergedLeaves : []).map((e) => Y(J(e)))];
+	return Sm(t) ? [t] : [t, ...(n.nodeType === "parent" ? n.parent.unmergedLeaves : []).map((e) => Y(J(e)))];
 }
-function Km(e, t) {
-	let n = Y(e), r = bm(q(t.length)), i = km(n, r);
-	return Om(n, r).filter((e, n) => Gm(t, i[n]).length !== 0);
+function Ym(e, t) {
+	let n = Y(e), r = Cm(q(t.length)), i = Mm(n, r);
+	return jm(n, r).filter((e, n) => Jm(t, i[n]).length !== 0);
 }
-function qm(e, t) {
-	let n = Y(e), r = X(t.length), i = km(n, r);
-	return Om(n, r).reduce((e, n, r) => {
-		let a = Gm(t, i[r]);
+function Xm(e, t) {
+	let n = Y(e), r = X(t.length), i = Mm(n, r);
+	return jm(n, r).reduce((e, n, r) => {
+		let a = Jm(t, i[r]);
 		return a.length === 0 ? e : [...e, {
 			nodeIndex: n,
 			resolution: a
 		}];
 	}, []);
 }
-function Jm(e, t) {
+function Zm(e, t) {
 	let n = e.slice();
 	function r(e) {
 		return t.find((t) => e === t) !== void 0;
 	}
 	for (let [t, i] of e.entries()) if (i !== void 0) {
 		let e = q(t);
-		ym(e) && r(bm(e)) ? n[t] = void 0 : i.nodeType === "parent" && (n[t] = {
+		Sm(e) && r(Cm(e)) ? n[t] = void 0 : i.nodeType === "parent" && (n[t] = {
 			...i,
 			parent: {
 				...i.parent,
@@ -7973,54 +7990,54 @@ function Jm(e, t) {
 			}
 		});
 	}
-	return Wm(n);
+	return qm(n);
 }
-function Ym(e, t, n) {
-	let r = Cm(X(e.length)), i = Y(t);
+function Qm(e, t, n) {
+	let r = Em(X(e.length)), i = Y(t);
 	for (; i != r;) {
-		i = Em(i, X(e.length));
+		i = km(i, X(e.length));
 		let t = e[i];
 		if (t !== void 0) {
-			if (t.nodeType === "leaf") throw new N("Expected parent node");
+			if (t.nodeType === "leaf") throw new P("Expected parent node");
 			let e = n(i, t.parent);
 			if (e !== void 0) return [e, i];
 		}
 	}
 }
-function Xm(e, t) {
-	return Ym(e, bm(t), (e, t) => e)?.[0] ?? Cm(X(e.length));
+function $m(e, t) {
+	return Qm(e, Cm(t), (e, t) => e)?.[0] ?? Em(X(e.length));
 }
-function Zm(e, t) {
+function eh(e, t) {
 	let n = e.findIndex((e, n) => {
-		if (ym(q(n)) && e !== void 0) {
-			if (e.nodeType === "parent") throw new N("Found parent node in leaf node position");
-			return Wd(z(Rf)(e.leaf), z(Rf)(t));
+		if (Sm(q(n)) && e !== void 0) {
+			if (e.nodeType === "parent") throw new P("Found parent node in leaf node position");
+			return qd(z(Vf)(e.leaf), z(Vf)(t));
 		}
 		return !1;
 	});
-	return n === -1 ? void 0 : bm(q(n));
+	return n === -1 ? void 0 : Cm(q(n));
 }
-function Qm(e, t) {
+function th(e, t) {
 	let n = e[Y(t)];
-	if (n === void 0 || n.nodeType === "parent") throw new M("Unable to find leafnode for leafIndex");
+	if (n === void 0 || n.nodeType === "parent") throw new N("Unable to find leafnode for leafIndex");
 	return n.leaf.signaturePublicKey;
 }
 // node_modules/ts-mls/dist/src/treeHash.js
-var $m = V([
-	pm,
-	vd,
-	Md(Rf)
+var nh = V([
+	gm,
+	xd,
+	Fd(Vf)
 ], (e) => [
 	e.nodeType,
 	e.leafIndex,
 	e.leafNode
-]), eh = R([yd, Nd(zf)], (e, t) => ({
+]), rh = R([Sd, Id(Hf)], (e, t) => ({
 	nodeType: "leaf",
 	leafIndex: e,
 	leafNode: t
-})), th = V([
-	pm,
-	Md(hm),
+})), ih = V([
+	gm,
+	Fd(vm),
 	H,
 	H
 ], (e) => [
@@ -8028,8 +8045,8 @@ var $m = V([
 	e.parentNode,
 	e.leftHash,
 	e.rightHash
-]), nh = R([
-	Nd(gm),
+]), ah = R([
+	Id(ym),
 	U,
 	U
 ], (e, t, n) => ({
@@ -8038,40 +8055,40 @@ var $m = V([
 	leftHash: t,
 	rightHash: n
 }));
-sd(mm, (e) => {
+ud(_m, (e) => {
 	switch (e) {
-		case "leaf": return eh;
-		case "parent": return nh;
+		case "leaf": return rh;
+		case "parent": return ah;
 	}
 });
-async function rh(e, t) {
-	return oh(e, Sm(e.length), t);
+async function oh(e, t) {
+	return lh(e, Tm(e.length), t);
 }
-var ih = [];
-async function ah(e, t, n, r) {
-	let i = [r, ...Object.values(n)], a = ih[e];
+var sh = [];
+async function ch(e, t, n, r) {
+	let i = [r, ...Object.values(n)], a = sh[e];
 	if (a?.inputs.every((e, t) => e === i[t])) return a.hash;
 	let o = await r.digest(z(t)(n));
-	return ih[e] = {
+	return sh[e] = {
 		inputs: i,
 		hash: o
 	}, o;
 }
-async function oh(e, t, n) {
-	if (ym(t)) {
+async function lh(e, t, n) {
+	if (Sm(t)) {
 		let r = e[t];
-		if (r?.nodeType === "parent") throw new N("Somehow found parent node in leaf position");
-		return await ah(t, $m, {
+		if (r?.nodeType === "parent") throw new P("Somehow found parent node in leaf position");
+		return await ch(t, nh, {
 			nodeType: "leaf",
-			leafIndex: bm(t),
+			leafIndex: Cm(t),
 			leafNode: r?.leaf
 		}, n);
 	}
 	{
 		let r = e[t];
-		if (r?.nodeType === "leaf") throw new N("Somehow found leaf node in parent position");
-		let i = await oh(e, wm(t), n), a = await oh(e, Tm(t), n);
-		return await ah(t, th, {
+		if (r?.nodeType === "leaf") throw new P("Somehow found leaf node in parent position");
+		let i = await lh(e, Dm(t), n), a = await lh(e, Om(t), n);
+		return await ch(t, ih, {
 			nodeType: "parent",
 			parentNode: r?.parent,
 			leftHash: i,
@@ -8080,7 +8097,7 @@ async function oh(e, t, n) {
 	}
 }
 // node_modules/ts-mls/dist/src/parentHash.js
-var sh = V([
+var uh = V([
 	H,
 	H,
 	H
@@ -8089,26 +8106,26 @@ var sh = V([
 	e.parentHash,
 	e.originalSiblingTreeHash
 ]);
-function ch(e, t) {
+function dh(e, t) {
 	for (let n of e) if ((t[n] ?? 0) !== 1) return !1;
 	return !0;
 }
-async function lh(e, t) {
+async function fh(e, t) {
 	let n = e.reduce((e, t, n) => t !== void 0 && t.nodeType === "parent" ? [...e, n] : e, []);
-	return n.length === 0 || ch(n, await uh(e, t));
+	return n.length === 0 || dh(n, await ph(e, t));
 }
-function uh(e, t) {
+function ph(e, t) {
 	return e.reduce(async (n, r, i) => {
 		let a = q(i);
-		if (!ym(a) || r === void 0 || dh(r) === void 0) return n;
-		let o = { ...await n }, s = Cm(X(e.length));
+		if (!Sm(a) || r === void 0 || mh(r) === void 0) return n;
+		let o = { ...await n }, s = Em(X(e.length));
 		for (; a !== s;) {
 			let n = e[a];
 			if (n === void 0) continue;
-			let [r, i] = await fh(e, a, t);
-			if (i === void 0) throw new N("Reached root before completing parent hash coeverage");
-			let s = dh(n);
-			if (s !== void 0 && Wd(r, s)) {
+			let [r, i] = await hh(e, a, t);
+			if (i === void 0) throw new P("Reached root before completing parent hash coeverage");
+			let s = mh(n);
+			if (s !== void 0 && qd(r, s)) {
 				let e = (o[i] ?? 0) + 1;
 				o = {
 					...o,
@@ -8120,41 +8137,41 @@ function uh(e, t) {
 		return o;
 	}, Promise.resolve({}));
 }
-function dh(e) {
+function mh(e) {
 	if (e.nodeType === "parent") return e.parent.parentHash;
 	if (e.leaf.leafNodeSource === "commit") return e.leaf.parentHash;
 }
-async function fh(e, t, n) {
-	let r = Cm(X(e.length));
+async function hh(e, t, n) {
+	let r = Em(X(e.length));
 	if (t === r) return [/* @__PURE__ */ new Uint8Array(), void 0];
-	let i = Xm(e, t), a = e[i];
+	let i = $m(e, t), a = e[i];
 	if (i === r && a === void 0) return [/* @__PURE__ */ new Uint8Array(), i];
-	let o = t < i ? Tm(i) : wm(i);
-	if (a === void 0 || a.nodeType === "leaf") throw new N("Expected non-blank parent Node");
-	let s = await oh(a.parent.unmergedLeaves.length === 0 ? e : Jm(e, a.parent.unmergedLeaves), o, n), c = {
+	let o = t < i ? Om(i) : Dm(i);
+	if (a === void 0 || a.nodeType === "leaf") throw new P("Expected non-blank parent Node");
+	let s = await lh(a.parent.unmergedLeaves.length === 0 ? e : Zm(e, a.parent.unmergedLeaves), o, n), c = {
 		encryptionKey: a.parent.hpkePublicKey,
 		parentHash: a.parent.parentHash,
 		originalSiblingTreeHash: s
 	};
-	return [await n.digest(z(sh)(c)), i];
+	return [await n.digest(z(uh)(c)), i];
 }
 // node_modules/ts-mls/dist/src/hpkeCiphertext.js
-var ph = V([H, H], (e) => [e.kemOutput, e.ciphertext]), mh = R([U, U], (e, t) => ({
+var gh = V([H, H], (e) => [e.kemOutput, e.ciphertext]), _h = R([U, U], (e, t) => ({
 	kemOutput: e,
 	ciphertext: t
-})), hh = V([H, W(ph)], (e) => [e.hpkePublicKey, e.encryptedPathSecret]), gh = R([U, G(mh)], (e, t) => ({
+})), vh = V([H, W(gh)], (e) => [e.hpkePublicKey, e.encryptedPathSecret]), yh = R([U, G(_h)], (e, t) => ({
 	hpkePublicKey: e,
 	encryptedPathSecret: t
-})), _h = V([Rf, W(hh)], (e) => [e.leafNode, e.nodes]), vh = R([Vf, G(gh)], (e, t) => ({
+})), bh = V([Vf, W(vh)], (e) => [e.leafNode, e.nodes]), xh = R([Wf, G(yh)], (e, t) => ({
 	leafNode: e,
 	nodes: t
 }));
-async function yh(e, t, n, r, i, a = []) {
+async function Sh(e, t, n, r, i, a = []) {
 	let o = e[Y(t)];
-	if (o === void 0 || o.nodeType === "parent") throw new N("Expected non-blank leaf node");
-	let s = i.rng.randomBytes(i.kdf.size), c = await K(s, "node", i.kdf), l = await i.hpke.deriveKeyPair(c), u = qm(t, e), d = e.slice();
-	Ch(d, t);
-	let [f, p] = await Sh(u, s, t, d, i, new Set(a)), m = await xh(u, p, i), h = await fh(m, Y(t), i.hash), g = await Wf({
+	if (o === void 0 || o.nodeType === "parent") throw new P("Expected non-blank leaf node");
+	let s = i.rng.randomBytes(i.kdf.size), c = await K(s, "node", i.kdf), l = await i.hpke.deriveKeyPair(c), u = Xm(t, e), d = e.slice();
+	Eh(d, t);
+	let [f, p] = await Th(u, s, t, d, i, new Set(a)), m = await wh(u, p, i), h = await hh(m, Y(t), i.hash), g = await qf({
 		leafNodeSource: "commit",
 		hpkePublicKey: await i.hpke.exportPublicKey(l.publicKey),
 		extensions: o.leaf.extensions,
@@ -8169,7 +8186,7 @@ async function yh(e, t, n, r, i, a = []) {
 		nodeType: "leaf",
 		leaf: g
 	};
-	let _ = await rh(m, i.hash), ee = {
+	let _ = await oh(m, i.hash), ee = {
 		...n,
 		treeHash: _,
 		epoch: n.epoch + 1n
@@ -8178,17 +8195,17 @@ async function yh(e, t, n, r, i, a = []) {
 		m,
 		{
 			leafNode: g,
-			nodes: await Promise.all(te.map(bh(e, m, ee, i)))
+			nodes: await Promise.all(te.map(Ch(e, m, ee, i)))
 		},
 		te,
 		l.privateKey
 	];
 }
-function bh(e, t, n, r) {
+function Ch(e, t, n, r) {
 	return async (i) => ({
-		hpkePublicKey: Nm(t[i.nodeIndex]),
+		hpkePublicKey: Im(t[i.nodeIndex]),
 		encryptedPathSecret: await Promise.all(i.sendTo.map(async (t) => {
-			let { ct: a, enc: o } = await om(await r.hpke.importPublicKey(Nm(e[t])), "UpdatePathNode", z(cm)(n), i.secret, r.hpke);
+			let { ct: a, enc: o } = await lm(await r.hpke.importPublicKey(Im(e[t])), "UpdatePathNode", z(dm)(n), i.secret, r.hpke);
 			return {
 				ciphertext: a,
 				kemOutput: o
@@ -8196,10 +8213,10 @@ function bh(e, t, n, r) {
 		}))
 	});
 }
-async function xh(e, t, n) {
+async function wh(e, t, n) {
 	for (let r = e.length - 1; r >= 0; r--) {
-		let { nodeIndex: i } = e[r], a = await fh(t, i, n.hash), o = t[i];
-		if (o === void 0 || o.nodeType === "leaf") throw new N("Expected non-blank parent node");
+		let { nodeIndex: i } = e[r], a = await hh(t, i, n.hash), o = t[i];
+		if (o === void 0 || o.nodeType === "leaf") throw new P("Expected non-blank parent node");
 		t[i] = {
 			nodeType: "parent",
 			parent: {
@@ -8210,7 +8227,7 @@ async function xh(e, t, n) {
 	}
 	return t;
 }
-async function Sh(e, t, n, r, i, a = /* @__PURE__ */ new Set()) {
+async function Th(e, t, n, r, i, a = /* @__PURE__ */ new Set()) {
 	return await e.reduce(async (e, { nodeIndex: t, resolution: n }) => {
 		let [r, o] = await e, s = r[0], c = await K(s.secret, "path", i.kdf), l = await K(c, "node", i.kdf), { publicKey: u } = await i.hpke.deriveKeyPair(l);
 		return o[t] = {
@@ -8231,27 +8248,27 @@ async function Sh(e, t, n, r, i, a = /* @__PURE__ */ new Set()) {
 		sendTo: []
 	}], r]));
 }
-function Ch(e, t) {
-	for (let n of Om(Y(t), X(e.length))) e[n] = void 0;
+function Eh(e, t) {
+	for (let n of jm(Y(t), X(e.length))) e[n] = void 0;
 }
-async function wh(e, t, n, r, i = !1) {
+async function Dh(e, t, n, r, i = !1) {
 	if (!i) {
 		let r = e[Y(t)];
-		if (r === void 0 || r.nodeType === "parent") throw new N("Leaf node not defined or is parent");
-		if (Wd(r.leaf.hpkePublicKey, n.leafNode.hpkePublicKey)) throw new M("Public key in the LeafNode is the same as the committer's current leaf node");
+		if (r === void 0 || r.nodeType === "parent") throw new P("Leaf node not defined or is parent");
+		if (qd(r.leaf.hpkePublicKey, n.leafNode.hpkePublicKey)) throw new N("Public key in the LeafNode is the same as the committer's current leaf node");
 	}
-	if (n.nodes.some((t) => e.some((e) => e?.nodeType === "parent" && Wd(e.parent.hpkePublicKey, t.hpkePublicKey)))) throw new M("Public keys in the UpdatePath may not appear in a node of the new ratchet tree");
+	if (n.nodes.some((t) => e.some((e) => e?.nodeType === "parent" && qd(e.parent.hpkePublicKey, t.hpkePublicKey)))) throw new N("Public keys in the UpdatePath may not appear in a node of the new ratchet tree");
 	let a = e.slice();
 	a[Y(t)] = {
 		nodeType: "leaf",
 		leaf: n.leafNode
 	};
-	let o = Km(t, e).reverse();
-	Ch(a, t);
+	let o = Ym(t, e).reverse();
+	Eh(a, t);
 	let s = n.nodes.slice().reverse();
-	if (s.length !== o.length) throw new M("Invalid length of UpdatePath");
+	if (s.length !== o.length) throw new N("Invalid length of UpdatePath");
 	for (let [e, t] of o.entries()) {
-		let n = await fh(a, t, r);
+		let n = await hh(a, t, r);
 		a[t] = {
 			nodeType: "parent",
 			parent: {
@@ -8261,56 +8278,56 @@ async function wh(e, t, n, r, i = !1) {
 			}
 		};
 	}
-	if (!Wd((await fh(a, Y(t), r))[0], n.leafNode.parentHash)) throw new M("Parent hash did not match the UpdatePath");
+	if (!qd((await hh(a, Y(t), r))[0], n.leafNode.parentHash)) throw new N("Parent hash did not match the UpdatePath");
 	return a;
 }
-function Th(e, t, n) {
-	let r = qm(n, e);
-	for (let { nodeIndex: n } of r) if (Am(Y(t), n, e.length)) return n;
-	throw new M("Could not find common ancestor");
+function Oh(e, t, n) {
+	let r = Xm(n, e);
+	for (let { nodeIndex: n } of r) if (Nm(Y(t), n, e.length)) return n;
+	throw new N("Could not find common ancestor");
 }
-function Eh(e, t, n, r) {
-	let i = qm(n, e);
-	for (let [n, { nodeIndex: a, resolution: o }] of i.entries()) if (Am(Y(t), a, e.length)) return {
+function kh(e, t, n, r) {
+	let i = Xm(n, e);
+	for (let [n, { nodeIndex: a, resolution: o }] of i.entries()) if (Nm(Y(t), a, e.length)) return {
 		nodeIndex: a,
 		resolution: o,
 		updateNode: r.nodes[n]
 	};
-	throw new M("Could not find common ancestor");
+	throw new N("Could not find common ancestor");
 }
 // node_modules/ts-mls/dist/src/commit.js
-var Dh = V([W(im), Md(_h)], (e) => [e.proposals, e.path]), Oh = R([G(am), Nd(vh)], (e, t) => ({
+var Ah = V([W(sm), Fd(bh)], (e) => [e.proposals, e.path]), jh = R([G(cm), Id(xh)], (e, t) => ({
 	proposals: e,
 	path: t
-})), kh = {
+})), Mh = {
 	application: 1,
 	proposal: 2,
 	commit: 3
-}, Ah = B(md, (e) => kh[e]), jh = od(hd, Pd(kh)), Mh = {
+}, Nh = B(_d, (e) => Mh[e]), Ph = ld(vd, Ld(Mh)), Fh = {
 	mls_public_message: 1,
 	mls_private_message: 2,
 	mls_welcome: 3,
 	mls_group_info: 4,
 	mls_key_package: 5
-}, Nh = (e) => B(gd, (e) => Mh[e])(e), Ph = od(_d, Pd(Mh)), Fh = {
+}, Ih = (e) => B(yd, (e) => Fh[e])(e), Lh = ld(bd, Ld(Fh)), Rh = {
 	member: 1,
 	external: 2,
 	new_member_proposal: 3,
 	new_member_commit: 4
-}, Ih = B(md, (e) => Fh[e]), Lh = od(hd, Pd(Fh)), Rh = (e) => {
+}, zh = B(_d, (e) => Rh[e]), Bh = ld(vd, Ld(Rh)), Vh = (e) => {
 	switch (e.senderType) {
-		case "member": return V([Ih, vd], (e) => [e.senderType, e.leafIndex])(e);
-		case "external": return V([Ih, vd], (e) => [e.senderType, e.senderIndex])(e);
+		case "member": return V([zh, xd], (e) => [e.senderType, e.leafIndex])(e);
+		case "external": return V([zh, xd], (e) => [e.senderType, e.senderIndex])(e);
 		case "new_member_proposal":
-		case "new_member_commit": return Ih(e.senderType);
+		case "new_member_commit": return zh(e.senderType);
 	}
-}, zh = sd(Lh, (e) => {
+}, Hh = ud(Bh, (e) => {
 	switch (e) {
-		case "member": return L(yd, (t) => ({
+		case "member": return L(Sd, (t) => ({
 			senderType: e,
 			leafIndex: t
 		}));
-		case "external": return L(yd, (t) => ({
+		case "external": return L(Sd, (t) => ({
 			senderType: e,
 			senderIndex: t
 		}));
@@ -8318,32 +8335,32 @@ var Dh = V([W(im), Md(_h)], (e) => [e.proposals, e.path]), Oh = R([G(am), Nd(vh)
 		case "new_member_commit": return L(() => [void 0, 0], () => ({ senderType: e }));
 	}
 });
-function Bh(e) {
+function Uh(e) {
 	return e.senderType === "member" ? e.leafIndex : void 0;
 }
-var Vh = V([Ah, H], (e) => [e.contentType, e.applicationData]), Hh = V([Ah, Up], (e) => [e.contentType, e.proposal]), Uh = V([Ah, Dh], (e) => [e.contentType, e.commit]), Wh = (e) => {
+var Wh = V([Nh, H], (e) => [e.contentType, e.applicationData]), Gh = V([Nh, Kp], (e) => [e.contentType, e.proposal]), Kh = V([Nh, Ah], (e) => [e.contentType, e.commit]), qh = (e) => {
 	switch (e.contentType) {
-		case "application": return Vh(e);
-		case "proposal": return Hh(e);
-		case "commit": return Uh(e);
+		case "application": return Wh(e);
+		case "proposal": return Gh(e);
+		case "commit": return Kh(e);
 	}
-}, Gh = L(U, (e) => ({
+}, Jh = L(U, (e) => ({
 	contentType: "application",
 	applicationData: e
-})), Kh = L(Qp, (e) => ({
+})), Yh = L(tm, (e) => ({
 	contentType: "proposal",
 	proposal: e
-})), qh = L(Oh, (e) => ({
+})), Xh = L(jh, (e) => ({
 	contentType: "commit",
 	commit: e
-})), Jh = sd(jh, (e) => {
+})), Zh = ud(Ph, (e) => {
 	switch (e) {
-		case "application": return Gh;
-		case "proposal": return Kh;
-		case "commit": return qh;
+		case "application": return Jh;
+		case "proposal": return Yh;
+		case "commit": return Xh;
 	}
 });
-function Yh(e, t, n) {
+function Qh(e, t, n) {
 	return {
 		protocolVersion: n.version,
 		wireformat: t,
@@ -8352,40 +8369,40 @@ function Yh(e, t, n) {
 		context: n
 	};
 }
-var Xh = V([
+var $h = V([
 	H,
-	bd,
-	Rh,
+	Cd,
+	Vh,
 	H,
-	Wh
+	qh
 ], (e) => [
 	e.groupId,
 	e.epoch,
 	e.sender,
 	e.authenticatedData,
 	e
-]), Zh = R([
+]), eg = R([
 	U,
-	xd,
-	zh,
+	wd,
+	Hh,
 	U,
-	Jh
+	Zh
 ], (e, t, n, r, i) => ({
 	groupId: e,
 	epoch: t,
 	sender: n,
 	authenticatedData: r,
 	...i
-})), Qh = V([
-	tf,
-	Nh,
-	Xh,
+})), tg = V([
+	af,
+	Ih,
+	$h,
 	(e) => {
 		switch (e.senderType) {
 			case "member":
-			case "new_member_commit": return cm(e.context);
+			case "new_member_commit": return dm(e.context);
 			case "external":
-			case "new_member_proposal": return pd;
+			case "new_member_proposal": return gd;
 		}
 	}
 ], (e) => [
@@ -8393,19 +8410,19 @@ var Xh = V([
 	e.wireformat,
 	e.content,
 	e
-]), $h = (e) => {
+]), ng = (e) => {
 	switch (e.contentType) {
-		case "commit": return eg(e);
+		case "commit": return rg(e);
 		case "application":
-		case "proposal": return pd;
+		case "proposal": return gd;
 	}
-}, eg = B(H, (e) => e.confirmationTag), tg = V([H, $h], (e) => [e.signature, e]), ng = L(U, (e) => ({
+}, rg = B(H, (e) => e.confirmationTag), ig = V([H, ng], (e) => [e.signature, e]), ag = L(U, (e) => ({
 	contentType: "commit",
 	confirmationTag: e
 }));
-function rg(e) {
+function og(e) {
 	switch (e) {
-		case "commit": return R([U, ng], (e, t) => ({
+		case "commit": return R([U, ag], (e, t) => ({
 			signature: e,
 			...t
 		}));
@@ -8416,19 +8433,19 @@ function rg(e) {
 		}));
 	}
 }
-async function ig(e, t, n, r, i, a) {
-	return $d(e, "FramedContentTBS", z(Qh)(Yh(n, t, i)), r.signature, a);
+async function sg(e, t, n, r, i, a) {
+	return nf(e, "FramedContentTBS", z(tg)(Qh(n, t, i)), r.signature, a);
 }
-function ag(e, t, n) {
-	return Qd(e, "FramedContentTBS", z(Qh)(t), n);
+function cg(e, t, n) {
+	return tf(e, "FramedContentTBS", z(tg)(t), n);
 }
-function og(e, t, n) {
+function lg(e, t, n) {
 	return n.mac(e, t);
 }
-function sg(e, t, n, r) {
+function ug(e, t, n, r) {
 	return r.verifyMac(e, t, n);
 }
-async function cg(e, t, n, r, i, a, o) {
+async function dg(e, t, n, r, i, a, o) {
 	let s = {
 		protocolVersion: e.version,
 		wireformat: t,
@@ -8442,94 +8459,94 @@ async function cg(e, t, n, r, i, a, o) {
 		},
 		senderType: "member",
 		context: e
-	}, c = await ag(a, s, o);
+	}, c = await cg(a, s, o);
 	return {
 		framedContent: s.content,
 		signature: c
 	};
 }
 // node_modules/ts-mls/dist/src/authenticatedContent.js
-var lg = V([
-	Nh,
-	Xh,
-	tg
+var fg = V([
+	Ih,
+	$h,
+	ig
 ], (e) => [
 	e.wireformat,
 	e.content,
 	e.auth
 ]);
-sd(Zh, (e) => L(rg(e.contentType), (t) => ({
+ud(eg, (e) => L(og(e.contentType), (t) => ({
 	content: e,
 	auth: t
 })));
-var ug = V([Qh, tg], (e) => [e.contentTbs, e.auth]);
-function dg(e, t, n) {
-	return n.mac(e, z(ug)(t));
+var pg = V([tg, ig], (e) => [e.contentTbs, e.auth]);
+function mg(e, t, n) {
+	return n.mac(e, z(pg)(t));
 }
-function fg(e, t, n, r) {
-	return r.verifyMac(e, n, z(ug)(t));
+function hg(e, t, n, r) {
+	return r.verifyMac(e, n, z(pg)(t));
 }
-function pg(e, t) {
-	return Ad("MLS 1.0 Proposal Reference", z(lg)(e), t);
+function gg(e, t) {
+	return Nd("MLS 1.0 Proposal Reference", z(fg)(e), t);
 }
 // node_modules/ts-mls/dist/src/groupInfo.js
-var mg = V([
-	cm,
-	W(qd),
+var _g = V([
+	dm,
+	W(Xd),
 	H,
-	vd
+	xd
 ], (e) => [
 	e.groupContext,
 	e.extensions,
 	e.confirmationTag,
 	e.signer
-]), hg = R([
-	lm,
-	G(Jd),
+]), vg = R([
+	fm,
+	G(Zd),
 	U,
-	yd
+	Sd
 ], (e, t, n, r) => ({
 	groupContext: e,
 	extensions: t,
 	confirmationTag: n,
 	signer: r
-})), gg = V([mg, H], (e) => [e, e.signature]), _g = R([hg, U], (e, t) => ({
+})), yg = V([_g, H], (e) => [e, e.signature]), bg = R([vg, U], (e, t) => ({
 	...e,
 	signature: t
 }));
-function vg(e) {
+function xg(e) {
 	let t = e.extensions.find((e) => e.extensionType === "ratchet_tree");
 	if (t !== void 0) {
-		let e = Rm(t.extensionData, 0);
-		if (e === void 0) throw new Oo("Could not decode RatchetTree");
+		let e = Vm(t.extensionData, 0);
+		if (e === void 0) throw new Do("Could not decode RatchetTree");
 		return e[0];
 	}
 }
-async function yg(e, t, n) {
-	let r = await Qd(t, "GroupInfoTBS", z(mg)(e), n);
+async function Sg(e, t, n) {
+	let r = await tf(t, "GroupInfoTBS", z(_g)(e), n);
 	return {
 		...e,
 		signature: r
 	};
 }
-function bg(e, t, n) {
-	return $d(t, "GroupInfoTBS", z(mg)(e), e.signature, n);
-}
-async function xg(e, t, n, r) {
-	let i = await K(await um(e.groupContext, t, r.kdf, n), "confirm", r.kdf);
-	return r.hash.verifyMac(i, e.confirmationTag, e.groupContext.confirmedTranscriptHash);
-}
-async function Sg(e, t, n) {
-	return K(await n.extract(e, t), "welcome", n);
-}
-async function Cg(e, t, n, r, i) {
-	return np(await K(e, t, i.kdf), "exported", await i.hash.digest(n), r, i.kdf);
+function Cg(e, t, n) {
+	return nf(t, "GroupInfoTBS", z(_g)(e), e.signature, n);
 }
 async function wg(e, t, n, r) {
-	let i = await um(n, e, r, t), a = await K(i, "encryption", r);
-	return [await Tg(i, r), a];
+	let i = await K(await pm(e.groupContext, t, r.kdf, n), "confirm", r.kdf);
+	return r.hash.verifyMac(i, e.confirmationTag, e.groupContext.confirmedTranscriptHash);
 }
-async function Tg(e, t) {
+async function Tg(e, t, n) {
+	return K(await n.extract(e, t), "welcome", n);
+}
+async function Eg(e, t, n, r, i) {
+	return ap(await K(e, t, i.kdf), "exported", await i.hash.digest(n), r, i.kdf);
+}
+async function Dg(e, t, n, r) {
+	let i = await pm(n, e, r, t), a = await K(i, "encryption", r);
+	return [await Og(i, r), a];
+}
+async function Og(e, t) {
 	return {
 		initSecret: await K(e, "init", t),
 		senderDataSecret: await K(e, "sender data", t),
@@ -8541,8 +8558,8 @@ async function Tg(e, t) {
 		epochAuthenticator: await K(e, "authentication", t)
 	};
 }
-async function Eg(e, t, n, r, i) {
-	let a = await dm(n, e, t, i), o = await Sg(a, r, i), [s, c] = await wg(a, r, n, i);
+async function kg(e, t, n, r, i) {
+	let a = await mm(n, e, t, i), o = await Tg(a, r, i), [s, c] = await Dg(a, r, n, i);
 	return {
 		welcomeSecret: o,
 		joinerSecret: a,
@@ -8551,27 +8568,27 @@ async function Eg(e, t, n, r, i) {
 	};
 }
 // node_modules/ts-mls/dist/src/secretTree.js
-var Dg = V([
+var Ag = V([
 	H,
-	vd,
-	Ed(vd, H)
+	xd,
+	kd(xd, H)
 ], (e) => [
 	e.secret,
 	e.generation,
 	e.unusedGenerations
-]), Og = R([
+]), jg = R([
 	U,
-	yd,
-	Dd(yd, U)
+	Sd,
+	Ad(Sd, U)
 ], (e, t, n) => ({
 	secret: e,
 	generation: t,
 	unusedGenerations: n
-})), kg = V([Dg, Dg], (e) => [e.handshake, e.application]), Ag = R([Og, Og], (e, t) => ({
+})), Mg = V([Ag, Ag], (e) => [e.handshake, e.application]), Ng = R([jg, jg], (e, t) => ({
 	handshake: e,
 	application: t
-})), jg = W(kg), Mg = G(Ag);
-function Ng(e) {
+})), Pg = W(Mg), Fg = G(Ng);
+function Ig(e) {
 	let t = Array(e.length * 2);
 	for (let n of e) {
 		t.push(n.application.secret), t.push(n.handshake.secret);
@@ -8580,121 +8597,121 @@ function Ng(e) {
 	}
 	return t;
 }
-async function Pg(e, t, n) {
+async function Lg(e, t, n) {
 	return await Promise.all([].map(async (e) => {
-		let t = await Fg(e, "application", n);
+		let t = await Rg(e, "application", n);
 		return {
-			handshake: await Fg(e, "handshake", n),
+			handshake: await Rg(e, "handshake", n),
 			application: t
 		};
 	}));
 }
-async function Fg(e, t, n) {
+async function Rg(e, t, n) {
 	return {
-		secret: await np(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n),
+		secret: await ap(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n),
 		generation: 0,
 		unusedGenerations: {}
 	};
 }
 // node_modules/ts-mls/dist/src/transcriptHash.js
-var Ig = V([
-	Nh,
-	Xh,
+var zg = V([
+	Ih,
+	$h,
 	H
 ], (e) => [
 	e.wireformat,
 	e.content,
 	e.signature
 ]);
-function Lg(e, t, n) {
-	let [r, i] = Ig(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
+function Bg(e, t, n) {
+	let [r, i] = zg(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
 	return o.set(e, 0), i(e.byteLength, a), n.digest(o);
 }
-function Rg(e, t, n) {
+function Vg(e, t, n) {
 	let [r, i] = H(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
 	return o.set(e, 0), i(e.byteLength, a), n.digest(o);
 }
 // node_modules/ts-mls/dist/src/groupSecrets.js
-var zg = V([
+var Hg = V([
 	H,
-	Md(H),
-	W(mp)
+	Fd(H),
+	W(_p)
 ], (e) => [
 	e.joinerSecret,
 	e.pathSecret,
 	e.psks
-]), Bg = R([
+]), Ug = R([
 	U,
-	Nd(U),
-	G(hp)
+	Id(U),
+	G(vp)
 ], (e, t, n) => ({
 	joinerSecret: e,
 	pathSecret: t,
 	psks: n
-})), Vg = V([H, ph], (e) => [e.newMember, e.encryptedGroupSecrets]), Hg = R([U, mh], (e, t) => ({
+})), Wg = V([H, gh], (e) => [e.newMember, e.encryptedGroupSecrets]), Gg = R([U, _h], (e, t) => ({
 	newMember: e,
 	encryptedGroupSecrets: t
-})), Ug = V([
-	zd,
-	W(Vg),
+})), Kg = V([
+	Hd,
+	W(Wg),
 	H
 ], (e) => [
 	e.cipherSuite,
 	e.secrets,
 	e.encryptedGroupInfo
-]), Wg = R([
-	Bd,
-	G(Hg),
+]), qg = R([
+	Ud,
+	G(Gg),
 	U
 ], (e, t, n) => ({
 	cipherSuite: e,
 	secrets: t,
 	encryptedGroupInfo: n
 }));
-function Gg(e, t) {
-	return np(e, "nonce", /* @__PURE__ */ new Uint8Array(), t.hpke.nonceLength, t.kdf);
+function Jg(e, t) {
+	return ap(e, "nonce", /* @__PURE__ */ new Uint8Array(), t.hpke.nonceLength, t.kdf);
 }
-function Kg(e, t) {
-	return np(e, "key", /* @__PURE__ */ new Uint8Array(), t.hpke.keyLength, t.kdf);
+function Yg(e, t) {
+	return ap(e, "key", /* @__PURE__ */ new Uint8Array(), t.hpke.keyLength, t.kdf);
 }
-async function qg(e, t, n) {
-	let r = await Kg(t, n), i = await Gg(t, n);
-	return await n.hpke.encryptAead(r, i, void 0, z(gg)(e));
+async function Xg(e, t, n) {
+	let r = await Yg(t, n), i = await Jg(t, n);
+	return await n.hpke.encryptAead(r, i, void 0, z(yg)(e));
 }
-async function Jg(e, t, n, r) {
-	let i = await Sg(t, n, r.kdf), a = await Kg(i, r), o = await Gg(i, r);
-	return _g(await r.hpke.decryptAead(a, o, void 0, e.encryptedGroupInfo), 0)?.[0];
+async function Zg(e, t, n, r) {
+	let i = await Tg(t, n, r.kdf), a = await Yg(i, r), o = await Jg(i, r);
+	return bg(await r.hpke.decryptAead(a, o, void 0, e.encryptedGroupInfo), 0)?.[0];
 }
-function Yg(e, t, n, r) {
-	return om(e, "Welcome", t, z(zg)(n), r);
+function Qg(e, t, n, r) {
+	return lm(e, "Welcome", t, z(Hg)(n), r);
 }
-async function Xg(e, t, n, r) {
-	let i = n.secrets.find((e) => Wd(e.newMember, t));
-	if (i === void 0) throw new M("No matching secret found");
-	return Bg(await sm(e, "Welcome", n.encryptedGroupInfo, i.encryptedGroupSecrets.kemOutput, i.encryptedGroupSecrets.ciphertext, r), 0)?.[0];
+async function $g(e, t, n, r) {
+	let i = n.secrets.find((e) => qd(e.newMember, t));
+	if (i === void 0) throw new N("No matching secret found");
+	return Ug(await um(e, "Welcome", n.encryptedGroupInfo, i.encryptedGroupSecrets.kemOutput, i.encryptedGroupSecrets.ciphertext, r), 0)?.[0];
 }
 // node_modules/ts-mls/dist/src/pathSecrets.js
-function Zg(e) {
+function e_(e) {
 	return e.reduce((e, t) => ({
 		...e,
 		[t.nodeIndex]: t.secret
 	}), {});
 }
-async function Qg(e, t, n, r) {
-	let i = Cm(X(e.length)), a = (await $g(e, t, n, r))[i];
-	if (a === void 0) throw new N("Could not find secret for root");
+async function t_(e, t, n, r) {
+	let i = Em(X(e.length)), a = (await n_(e, t, n, r))[i];
+	if (a === void 0) throw new P("Could not find secret for root");
 	return K(a, "path", r);
 }
-async function $g(e, t, n, r) {
-	let i = Cm(X(e.length)), a = t, o = { [t]: n };
+async function n_(e, t, n, r) {
+	let i = Em(X(e.length)), a = t, o = { [t]: n };
 	for (; a != i;) {
-		let t = Xm(e, a);
+		let t = $m(e, a);
 		o[t] = e[t] === void 0 ? o[a] : await K(o[a], "path", r), a = t;
 	}
 	return o;
 }
-Ed(vd, H), Dd(yd, U);
-function e_(e, t) {
+kd(xd, H), Ad(Sd, U);
+function r_(e, t) {
 	return {
 		...e,
 		privateKeys: {
@@ -8703,7 +8720,7 @@ function e_(e, t) {
 		}
 	};
 }
-function t_(e, t) {
+function i_(e, t) {
 	return {
 		...e,
 		privateKeys: {
@@ -8712,7 +8729,7 @@ function t_(e, t) {
 		}
 	};
 }
-async function n_(e, t, n) {
+async function a_(e, t, n) {
 	let r = await Promise.all(Object.entries(e).map(async ([e, t]) => {
 		let r = await K(t, "node", n.kdf), { privateKey: i } = await n.hpke.deriveKeyPair(r);
 		return [Number(e), await n.hpke.exportPrivateKey(i)];
@@ -8723,13 +8740,13 @@ async function n_(e, t, n) {
 	};
 }
 // node_modules/ts-mls/dist/src/unappliedProposals.js
-var r_ = V([Up, Md(vd)], (e) => [e.proposal, e.senderLeafIndex]), i_ = R([Qp, Nd(yd)], (e, t) => ({
+var o_ = V([Kp, Fd(xd)], (e) => [e.proposal, e.senderLeafIndex]), s_ = R([tm, Id(Sd)], (e, t) => ({
 	proposal: e,
 	senderLeafIndex: t
 }));
-wd(r_), Td(i_);
-function a_(e, t, n, r) {
-	let i = yo(e);
+Dd(o_), Od(s_);
+function c_(e, t, n, r) {
+	let i = vo(e);
 	return {
 		...t,
 		[i]: {
@@ -8739,28 +8756,28 @@ function a_(e, t, n, r) {
 	};
 }
 // node_modules/ts-mls/dist/src/pskIndex.js
-var o_ = { findPsk(e) {} };
-async function s_(e, t, n, r) {
+var l_ = { findPsk(e) {} };
+async function u_(e, t, n, r) {
 	return e.reduce(async (r, i, a) => {
 		let [o, s] = await r, c = t.findPsk(i);
-		if (c === void 0) throw new M("Could not find pskId referenced in proposal");
-		return [await _p(o, i, c, a, e.length, n), [...s, i]];
+		if (c === void 0) throw new N("Could not find pskId referenced in proposal");
+		return [await bp(o, i, c, a, e.length, n), [...s, i]];
 	}, Promise.resolve([r, []]));
 }
 // node_modules/ts-mls/dist/src/util/addToMap.js
-function c_(e, t, n) {
+function d_(e, t, n) {
 	let r = new Map(e);
 	return r.set(t, n), r;
 }
-var l_ = R([
-	G(_d),
-	G(_d),
-	G(of)
+var f_ = R([
+	G(bd),
+	G(bd),
+	G(lf)
 ], (e, t, n) => ({
 	extensionTypes: e,
 	proposalTypes: t,
 	credentialTypes: n
-})), u_ = {
+})), p_ = {
 	keyRetentionConfig: {
 		retainKeysForGenerations: 10,
 		retainKeysForEpochs: 4,
@@ -8772,10 +8789,10 @@ var l_ = R([
 	},
 	keyPackageEqualityConfig: {
 		compareKeyPackages(e, t) {
-			return Wd(e.leafNode.signaturePublicKey, t.leafNode.signaturePublicKey);
+			return qd(e.leafNode.signaturePublicKey, t.leafNode.signaturePublicKey);
 		},
 		compareKeyPackageToLeafNode(e, t) {
-			return Wd(e.leafNode.signaturePublicKey, t.signaturePublicKey);
+			return qd(e.leafNode.signaturePublicKey, t.signaturePublicKey);
 		}
 	},
 	paddingConfig: {
@@ -8785,39 +8802,39 @@ var l_ = R([
 	authService: { async validateCredential(e, t) {
 		return !0;
 	} }
-}, d_ = R([U, hf], (e, t) => ({
+}, m_ = R([U, vf], (e, t) => ({
 	signaturePublicKey: e,
 	credential: t
 }));
-sd(L(U, (e) => new TextDecoder().decode(e)), (e) => {
+ud(L(U, (e) => new TextDecoder().decode(e)), (e) => {
 	switch (e) {
-		case "active": return ud({ kind: "active" });
-		case "suspendedPendingReinit": return L(Ap, (e) => ({
+		case "active": return pd({ kind: "active" });
+		case "suspendedPendingReinit": return L(Np, (e) => ({
 			kind: "suspendedPendingReinit",
 			reinit: e
 		}));
-		case "removedFromGroup": return ud({ kind: "removedFromGroup" });
-		default: return dd();
+		case "removedFromGroup": return pd({ kind: "removedFromGroup" });
+		default: return md();
 	}
 });
-var f_ = V([
+var h_ = V([
 	H,
-	jg,
-	Lm,
+	Pg,
+	Bm,
 	H,
-	cm
+	dm
 ], (e) => [
 	e.resumptionPsk,
 	e.secretTree,
 	e.ratchetTree,
 	e.senderDataSecret,
 	e.groupContext
-]), p_ = R([
+]), g_ = R([
 	U,
-	Mg,
-	Rm,
+	Fg,
+	Vm,
 	U,
-	lm
+	fm
 ], (e, t, n, r, i) => ({
 	resumptionPsk: e,
 	secretTree: t,
@@ -8825,12 +8842,12 @@ var f_ = V([
 	senderDataSecret: r,
 	groupContext: i
 }));
-Od(f_), kd(p_), Od(f_);
-function m_(e) {
-	if (e.groupActiveState.kind === "suspendedPendingReinit") throw new ko("Cannot send messages while Group is suspended pending reinit");
-	if (e.groupActiveState.kind === "removedFromGroup") throw new ko("Cannot send messages after being removed from group");
+jd(h_), Md(g_), jd(h_);
+function __(e) {
+	if (e.groupActiveState.kind === "suspendedPendingReinit") throw new Oo("Cannot send messages while Group is suspended pending reinit");
+	if (e.groupActiveState.kind === "removedFromGroup") throw new Oo("Cannot send messages after being removed from group");
 }
-var h_ = {
+var v_ = {
 	add: [],
 	update: [],
 	remove: [],
@@ -8839,140 +8856,140 @@ var h_ = {
 	external_init: [],
 	group_context_extensions: []
 };
-function g_(e) {
+function y_(e) {
 	return e.reduce((e, { proposal: t }) => [...e, ...t.groupContextExtensions.extensions], []);
 }
-async function __(e, t, n, r, i, a) {
-	if (e.update.some((e) => e.senderLeafIndex !== void 0 && e.senderLeafIndex === t)) return new M("Commit cannot contain an update proposal sent by committer");
-	if (e.remove.some((e) => e.proposal.remove.removed === t)) return new M("Commit cannot contain a remove proposal removing committer");
-	if (e.update.some(({ senderLeafIndex: t }, n) => e.update.some(({ senderLeafIndex: e }, r) => t === e && n !== r) || e.remove.some((e) => e.proposal.remove.removed === t)) || e.remove.some((t, n) => e.remove.some((e, r) => e.proposal.remove.removed === t.proposal.remove.removed && n !== r) || e.update.some(({ senderLeafIndex: e }) => t.proposal.remove.removed === e))) return new M("Commit cannot contain multiple update and/or remove proposals that apply to the same leaf");
-	if (e.add.some(({ proposal: t }, n) => e.add.some(({ proposal: e }, i) => r.compareKeyPackages(t.add.keyPackage, e.add.keyPackage) && n !== i))) return new M("Commit cannot contain multiple Add proposals that contain KeyPackages that represent the same client");
-	if (e.add.some(({ proposal: t }) => a.some((n, i) => n !== void 0 && n.nodeType === "leaf" && r.compareKeyPackageToLeafNode(t.add.keyPackage, n.leaf) && e.remove.every((e) => e.proposal.remove.removed !== bm(q(i)))))) return new M("Commit cannot contain an Add proposal for someone already in the group");
-	if (!e.add.every(({ proposal: e }) => Yd(n.extensions, e.add.keyPackage.leafNode.capabilities))) return new M("Added leaf node that doesn't support extension in GroupContext");
-	if (e.psk.some((t, n) => e.psk.some((e, r) => Wd(z(mp)(t.proposal.psk.preSharedKeyId), z(mp)(e.proposal.psk.preSharedKeyId)) && n !== r))) return new M("Commit cannot contain PreSharedKey proposals that reference the same PreSharedKeyID");
-	if (e.group_context_extensions.length > 1) return new M("Commit cannot contain multiple GroupContextExtensions proposals");
-	let o = g_(e.group_context_extensions), s = o.find((e) => e.extensionType === "required_capabilities");
+async function b_(e, t, n, r, i, a) {
+	if (e.update.some((e) => e.senderLeafIndex !== void 0 && e.senderLeafIndex === t)) return new N("Commit cannot contain an update proposal sent by committer");
+	if (e.remove.some((e) => e.proposal.remove.removed === t)) return new N("Commit cannot contain a remove proposal removing committer");
+	if (e.update.some(({ senderLeafIndex: t }, n) => e.update.some(({ senderLeafIndex: e }, r) => t === e && n !== r) || e.remove.some((e) => e.proposal.remove.removed === t)) || e.remove.some((t, n) => e.remove.some((e, r) => e.proposal.remove.removed === t.proposal.remove.removed && n !== r) || e.update.some(({ senderLeafIndex: e }) => t.proposal.remove.removed === e))) return new N("Commit cannot contain multiple update and/or remove proposals that apply to the same leaf");
+	if (e.add.some(({ proposal: t }, n) => e.add.some(({ proposal: e }, i) => r.compareKeyPackages(t.add.keyPackage, e.add.keyPackage) && n !== i))) return new N("Commit cannot contain multiple Add proposals that contain KeyPackages that represent the same client");
+	if (e.add.some(({ proposal: t }) => a.some((n, i) => n !== void 0 && n.nodeType === "leaf" && r.compareKeyPackageToLeafNode(t.add.keyPackage, n.leaf) && e.remove.every((e) => e.proposal.remove.removed !== Cm(q(i)))))) return new N("Commit cannot contain an Add proposal for someone already in the group");
+	if (!e.add.every(({ proposal: e }) => Qd(n.extensions, e.add.keyPackage.leafNode.capabilities))) return new N("Added leaf node that doesn't support extension in GroupContext");
+	if (e.psk.some((t, n) => e.psk.some((e, r) => qd(z(_p)(t.proposal.psk.preSharedKeyId), z(_p)(e.proposal.psk.preSharedKeyId)) && n !== r))) return new N("Commit cannot contain PreSharedKey proposals that reference the same PreSharedKeyID");
+	if (e.group_context_extensions.length > 1) return new N("Commit cannot contain multiple GroupContextExtensions proposals");
+	let o = y_(e.group_context_extensions), s = o.find((e) => e.extensionType === "required_capabilities");
 	if (s !== void 0) {
-		let t = l_(s.extensionData, 0);
-		if (t === void 0) return new Oo("Could not decode required_capabilities");
-		if (!a.filter((e) => e !== void 0 && e.nodeType === "leaf").every((e) => y_(t[0], e.leaf.capabilities))) return new M("Not all members support required capabilities");
-		if (!e.add.every((e) => y_(t[0], e.proposal.add.keyPackage.leafNode.capabilities))) return new M("Commit contains add proposals of member without required capabilities");
+		let t = f_(s.extensionData, 0);
+		if (t === void 0) return new Do("Could not decode required_capabilities");
+		if (!a.filter((e) => e !== void 0 && e.nodeType === "leaf").every((e) => S_(t[0], e.leaf.capabilities))) return new N("Not all members support required capabilities");
+		if (!e.add.every((e) => S_(t[0], e.proposal.add.keyPackage.leafNode.capabilities))) return new N("Commit contains add proposals of member without required capabilities");
 	}
-	return await v_(o, i);
+	return await x_(o, i);
 }
-async function v_(e, t) {
+async function x_(e, t) {
 	let n = e.filter((e) => e.extensionType === "external_senders");
 	for (let e of n) {
-		let n = d_(e.extensionData, 0);
-		if (n === void 0) return new Oo("Could not decode external_senders");
-		if (!await t.validateCredential(n[0].credential, n[0].signaturePublicKey)) return new M("Could not validate external credential");
+		let n = m_(e.extensionData, 0);
+		if (n === void 0) return new Do("Could not decode external_senders");
+		if (!await t.validateCredential(n[0].credential, n[0].signaturePublicKey)) return new N("Could not validate external credential");
 	}
 }
-function y_(e, t) {
+function S_(e, t) {
 	return e.credentialTypes.every((e) => t.credentials.includes(e)) && e.extensionTypes.every((e) => t.extensions.includes(e)) && e.proposalTypes.every((e) => t.proposals.includes(e));
 }
-async function b_(e, t, n, r, i, a) {
+async function C_(e, t, n, r, i, a) {
 	let o = /* @__PURE__ */ new Set(), s = /* @__PURE__ */ new Set(), c = /* @__PURE__ */ new Set();
 	for (let [i, l] of e.entries()) {
 		let u = q(i);
 		if (l?.nodeType === "leaf") {
-			if (!ym(u)) return new M("Received Ratchet Tree is not structurally sound");
-			let e = yo(l.leaf.hpkePublicKey);
-			if (o.has(e)) return new M("hpke keys not unique");
+			if (!Sm(u)) return new N("Received Ratchet Tree is not structurally sound");
+			let e = vo(l.leaf.hpkePublicKey);
+			if (o.has(e)) return new N("hpke keys not unique");
 			o.add(e);
-			let i = yo(l.leaf.signaturePublicKey);
-			if (s.has(i)) return new M("signature keys not unique");
+			let i = vo(l.leaf.signaturePublicKey);
+			if (s.has(i)) return new N("signature keys not unique");
 			s.add(i), c.add(l.leaf.credential.credentialType);
-			let d = l.leaf.leafNodeSource === "key_package" ? await w_(l.leaf, t, !1, n, r, a.signature) : await x_(l.leaf, bm(u), t, r, a.signature);
+			let d = l.leaf.leafNodeSource === "key_package" ? await D_(l.leaf, t, !1, n, r, a.signature) : await w_(l.leaf, Cm(u), t, r, a.signature);
 			if (d !== void 0) return d;
 		} else if (l?.nodeType === "parent") {
-			if (ym(u)) return new M("Received Ratchet Tree is not structurally sound");
-			let t = yo(l.parent.hpkePublicKey);
-			if (o.has(t)) return new M("hpke keys not unique");
+			if (Sm(u)) return new N("Received Ratchet Tree is not structurally sound");
+			let t = vo(l.parent.hpkePublicKey);
+			if (o.has(t)) return new N("hpke keys not unique");
 			o.add(t);
 			for (let t of l.parent.unmergedLeaves) {
-				let n = J(t), r = Om(Y(n), X(e.length));
-				if (e[Y(n)]?.nodeType !== "leaf" || !r.includes(q(i))) return new M("Unmerged leaf did not represent a non-blank descendant leaf node");
+				let n = J(t), r = jm(Y(n), X(e.length));
+				if (e[Y(n)]?.nodeType !== "leaf" || !r.includes(q(i))) return new N("Unmerged leaf did not represent a non-blank descendant leaf node");
 				for (let n of r.slice(0, r.indexOf(q(i)))) {
 					let r = e[n];
 					if (r !== void 0) {
-						if (r.nodeType !== "parent") return new N("Expected parent node");
-						if (!r.parent.unmergedLeaves.includes(t)) return new M("non-blank intermediate node must list leaf node in its unmerged_leaves");
+						if (r.nodeType !== "parent") return new P("Expected parent node");
+						if (!r.parent.unmergedLeaves.includes(t)) return new N("non-blank intermediate node must list leaf node in its unmerged_leaves");
 					}
 				}
 			}
 		}
 	}
 	for (let t of e) if (t?.nodeType === "leaf") {
-		for (let e of c) if (!t.leaf.capabilities.credentials.includes(e)) return new M("LeafNode has credential that is not supported by member of the group");
+		for (let e of c) if (!t.leaf.capabilities.credentials.includes(e)) return new N("LeafNode has credential that is not supported by member of the group");
 	}
-	if (!await lh(e, a.hash)) return new Ao("Unable to verify parent hash");
-	if (!Wd(i, await rh(e, a.hash))) return new M("Unable to verify tree hash");
+	if (!await fh(e, a.hash)) return new ko("Unable to verify parent hash");
+	if (!qd(i, await oh(e, a.hash))) return new N("Unable to verify tree hash");
 }
-async function x_(e, t, n, r, i) {
-	if (!await Kf(e, n.groupId, t, i)) return new Ao("Could not verify leaf node signature");
-	let a = await C_(e, n, r);
+async function w_(e, t, n, r, i) {
+	if (!await Yf(e, n.groupId, t, i)) return new ko("Could not verify leaf node signature");
+	let a = await E_(e, n, r);
 	if (a !== void 0) return a;
 }
-function S_(e) {
+function T_(e) {
 	if (e !== void 0) throw e;
 }
-async function C_(e, t, n) {
-	if (!await n.validateCredential(e.credential, e.signaturePublicKey)) return new M("Could not validate credential");
+async function E_(e, t, n) {
+	if (!await n.validateCredential(e.credential, e.signaturePublicKey)) return new N("Could not validate credential");
 	let r = t.extensions.find((e) => e.extensionType === "required_capabilities");
 	if (r !== void 0) {
-		let t = l_(r.extensionData, 0);
-		if (t === void 0) return new Oo("Could not decode required_capabilities");
-		if (!y_(t[0], e.capabilities)) return new M("LeafNode does not support required capabilities");
+		let t = f_(r.extensionData, 0);
+		if (t === void 0) return new Do("Could not decode required_capabilities");
+		if (!S_(t[0], e.capabilities)) return new N("LeafNode does not support required capabilities");
 	}
-	if (!Yd(e.extensions, e.capabilities)) return new M("LeafNode contains extension not listed in capabilities");
+	if (!Qd(e.extensions, e.capabilities)) return new N("LeafNode contains extension not listed in capabilities");
 }
-async function w_(e, t, n, r, i, a) {
-	if (!await qf(e, a)) return new Ao("Could not verify leaf node signature");
+async function D_(e, t, n, r, i, a) {
+	if (!await Xf(e, a)) return new ko("Could not verify leaf node signature");
 	if ((n || r.validateLifetimeOnReceive) && e.leafNodeSource === "key_package") {
 		let t = BigInt(Math.floor(Date.now() / 1e3));
-		if (e.lifetime.notBefore > t || e.lifetime.notAfter < t) return new M("Current time not within Lifetime");
+		if (e.lifetime.notBefore > t || e.lifetime.notAfter < t) return new N("Current time not within Lifetime");
 	}
-	let o = await C_(e, t, i);
+	let o = await E_(e, t, i);
 	if (o !== void 0) return o;
 }
-async function T_(e, t, n) {
+async function O_(e, t, n) {
 	let r = /* @__PURE__ */ new Set(), i = /* @__PURE__ */ new Set();
 	for (let [a, o] of e.entries()) if (o?.nodeType === "leaf") {
-		if (!o.leaf.capabilities.credentials.includes(t.credential.credentialType)) return new M("LeafNode has credential that is not supported by member of the group");
-		let e = yo(o.leaf.hpkePublicKey);
-		if (r.has(e)) return new M("hpke keys not unique");
+		if (!o.leaf.capabilities.credentials.includes(t.credential.credentialType)) return new N("LeafNode has credential that is not supported by member of the group");
+		let e = vo(o.leaf.hpkePublicKey);
+		if (r.has(e)) return new N("hpke keys not unique");
 		r.add(e);
-		let s = yo(o.leaf.signaturePublicKey);
-		if (i.has(s) && n !== bm(q(a))) return new M("signature keys not unique");
+		let s = vo(o.leaf.signaturePublicKey);
+		if (i.has(s) && n !== Cm(q(a))) return new N("signature keys not unique");
 		i.add(s);
 	} else if (o?.nodeType === "parent") {
-		let e = yo(o.parent.hpkePublicKey);
-		if (r.has(e)) return new M("hpke keys not unique");
+		let e = vo(o.parent.hpkePublicKey);
+		if (r.has(e)) return new N("hpke keys not unique");
 		r.add(e);
 	}
 }
-async function E_(e, t, n, r, i, a, o) {
-	if (e.cipherSuite !== t.cipherSuite) return new M("Invalid CipherSuite");
-	if (e.version !== t.version) return new M("Invalid mls version");
-	let s = await T_(n, e.leafNode);
+async function k_(e, t, n, r, i, a, o) {
+	if (e.cipherSuite !== t.cipherSuite) return new N("Invalid CipherSuite");
+	if (e.version !== t.version) return new N("Invalid mls version");
+	let s = await O_(n, e.leafNode);
 	if (s !== void 0) return s;
-	let c = await w_(e.leafNode, t, r, i, a, o);
+	let c = await D_(e.leafNode, t, r, i, a, o);
 	if (c !== void 0) return c;
-	if (!await $f(e, o)) return new Ao("Invalid keypackage signature");
-	if (Wd(e.initKey, e.leafNode.hpkePublicKey)) return new M("Cannot have identicial init and encryption keys");
+	if (!await np(e, o)) return new ko("Invalid keypackage signature");
+	if (qd(e.initKey, e.leafNode.hpkePublicKey)) return new N("Cannot have identicial init and encryption keys");
 }
-function D_(e, t) {
-	if (t[Y(J(e.removed))] === void 0) return new M("Tried to remove empty leaf node");
+function A_(e, t) {
+	if (t[Y(J(e.removed))] === void 0) return new N("Tried to remove empty leaf node");
 }
-async function O_(e, t, n, r, i, a) {
+async function j_(e, t, n, r, i, a) {
 	let o = t.reduce((t, r) => {
 		if (r.proposalOrRefType === "proposal") return [...t, {
 			proposal: r.proposal,
 			senderLeafIndex: n
 		}];
-		let i = e.unappliedProposals[yo(r.reference)];
-		if (i === void 0) throw new M("Could not find proposal with supplied reference");
+		let i = e.unappliedProposals[vo(r.reference)];
+		if (i === void 0) throw new N("Could not find proposal with supplied reference");
 		return [...t, i];
 	}, []), s = o.reduce((e, t) => {
 		if (typeof t.proposal.proposalType == "number") return e;
@@ -8981,11 +8998,11 @@ async function O_(e, t, n, r, i, a) {
 			...e,
 			[t.proposal.proposalType]: [...n, t]
 		};
-	}, h_), c = new Uint8Array(a.kdf.size);
-	if (s.external_init.length > 0 || s.reinit.length > 0) throw new M("Unsupported proposal");
+	}, v_), c = new Uint8Array(a.kdf.size);
+	if (s.external_init.length > 0 || s.reinit.length > 0) throw new N("Unsupported proposal");
 	{
-		S_(await __(s, n, e.groupContext, e.clientConfig.keyPackageEqualityConfig, e.clientConfig.authService, e.ratchetTree));
-		let t = g_(s.group_context_extensions), [l, u] = await P_(e.ratchetTree, s, e.groupContext, i, e.clientConfig.authService, e.clientConfig.lifetimeConfig, a.signature), [d, f] = await s_(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, c), p = l[Y(J(e.privatePath.leafIndex))] === void 0, m = o.length === 0 || Object.values(s.update).length > 0 || Object.values(s.remove).length > 0;
+		T_(await b_(s, n, e.groupContext, e.clientConfig.keyPackageEqualityConfig, e.clientConfig.authService, e.ratchetTree));
+		let t = y_(s.group_context_extensions), [l, u] = await L_(e.ratchetTree, s, e.groupContext, i, e.clientConfig.authService, e.clientConfig.lifetimeConfig, a.signature), [d, f] = await u_(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, c), p = l[Y(J(e.privatePath.leafIndex))] === void 0, m = o.length === 0 || Object.values(s.update).length > 0 || Object.values(s.remove).length > 0;
 		return {
 			tree: l,
 			pskSecret: d,
@@ -9001,14 +9018,14 @@ async function O_(e, t, n, r, i, a) {
 		};
 	}
 }
-function k_(e, t) {
+function M_(e, t) {
 	return { findPsk(n) {
-		if (n.psktype === "external") return t[yo(n.pskId)];
-		if (e !== void 0 && Wd(n.pskGroupId, e.groupContext.groupId)) return n.pskEpoch === e.groupContext.epoch ? e.keySchedule.resumptionPsk : e.historicalReceiverData.get(n.pskEpoch)?.resumptionPsk;
+		if (n.psktype === "external") return t[vo(n.pskId)];
+		if (e !== void 0 && qd(n.pskGroupId, e.groupContext.groupId)) return n.pskEpoch === e.groupContext.epoch ? e.keySchedule.resumptionPsk : e.historicalReceiverData.get(n.pskEpoch)?.resumptionPsk;
 	} };
 }
-async function A_(e, t, n, r, i, a, o) {
-	let s = await Lg(await Rg(e.confirmedTranscriptHash, a, o), {
+async function N_(e, t, n, r, i, a, o) {
+	let s = await Bg(await Vg(e.confirmedTranscriptHash, a, o), {
 		wireformat: t,
 		content: n,
 		signature: r
@@ -9020,34 +9037,34 @@ async function A_(e, t, n, r, i, a, o) {
 		confirmedTranscriptHash: s
 	};
 }
-async function j_(e, t, n, r, i, a, o, s = u_) {
-	return (await M_(e, t, n, r, i, a, o, s))[0];
+async function P_(e, t, n, r, i, a, o, s = p_) {
+	return (await F_(e, t, n, r, i, a, o, s))[0];
 }
-async function M_(e, t, n, r, i, a, o, s = u_) {
-	let c = await ep(t, i.hash), l = await Xg(await i.hpke.importPrivateKey(n.initPrivateKey), c, e, i.hpke);
-	if (l === void 0) throw new Oo("Could not decode group secrets");
-	let u = new Uint8Array(i.kdf.size), [d, f] = await s_(l.psks, r, i, u), p = await Jg(e, l.joinerSecret, d, i);
-	if (p === void 0) throw new Oo("Could not decode group info");
-	if (f.find((e) => e.psktype === "resumption") !== void 0) throw new M("No prior state passed for resumption");
-	if (!Yd(p.groupContext.extensions, t.leafNode.capabilities)) throw new ko("client does not support every extension in the GroupContext");
-	let m = vg(p) ?? a;
-	if (m === void 0) throw new ko("No RatchetTree passed and no ratchet_tree extension");
+async function F_(e, t, n, r, i, a, o, s = p_) {
+	let c = await rp(t, i.hash), l = await $g(await i.hpke.importPrivateKey(n.initPrivateKey), c, e, i.hpke);
+	if (l === void 0) throw new Do("Could not decode group secrets");
+	let u = new Uint8Array(i.kdf.size), [d, f] = await u_(l.psks, r, i, u), p = await Zg(e, l.joinerSecret, d, i);
+	if (p === void 0) throw new Do("Could not decode group info");
+	if (f.find((e) => e.psktype === "resumption") !== void 0) throw new N("No prior state passed for resumption");
+	if (!Qd(p.groupContext.extensions, t.leafNode.capabilities)) throw new Oo("client does not support every extension in the GroupContext");
+	let m = xg(p) ?? a;
+	if (m === void 0) throw new Oo("No RatchetTree passed and no ratchet_tree extension");
 	let h = m[Y(J(p.signer))];
-	if (h === void 0) throw new M("Could not find signer leafNode");
-	if (h.nodeType === "parent") throw new M("Expected non blank leaf node");
-	if (!await s.authService.validateCredential(h.leaf.credential, h.leaf.signaturePublicKey)) throw new M("Could not validate credential");
-	if (!await bg(p, h.leaf.signaturePublicKey, i.signature)) throw new Ao("Could not verify groupInfo signature");
-	if (p.groupContext.cipherSuite !== t.cipherSuite) throw new M("cipher suite in the GroupInfo does not match the cipher_suite in the KeyPackage");
-	S_(await b_(m, p.groupContext, s.lifetimeConfig, s.authService, p.groupContext.treeHash, i));
-	let g = Zm(m, t.leafNode);
-	if (g === void 0) throw new M("Could not find own leaf when processing welcome");
+	if (h === void 0) throw new N("Could not find signer leafNode");
+	if (h.nodeType === "parent") throw new N("Expected non blank leaf node");
+	if (!await s.authService.validateCredential(h.leaf.credential, h.leaf.signaturePublicKey)) throw new N("Could not validate credential");
+	if (!await Cg(p, h.leaf.signaturePublicKey, i.signature)) throw new ko("Could not verify groupInfo signature");
+	if (p.groupContext.cipherSuite !== t.cipherSuite) throw new N("cipher suite in the GroupInfo does not match the cipher_suite in the KeyPackage");
+	T_(await C_(m, p.groupContext, s.lifetimeConfig, s.authService, p.groupContext.treeHash, i));
+	let g = eh(m, t.leafNode);
+	if (g === void 0) throw new N("Could not find own leaf when processing welcome");
 	let _ = {
 		leafIndex: g,
 		privateKeys: { [Y(g)]: n.hpkePrivateKey }
-	}, ee = Th(m, g, J(p.signer)), te = l.pathSecret === void 0 ? _ : e_(await n_(await $g(m, ee, l.pathSecret, i.kdf), g, i), _), [ne, v] = await wg(l.joinerSecret, d, p.groupContext, i.kdf);
-	if (!await xg(p, l.joinerSecret, d, i)) throw new Ao("Could not verify confirmation tag");
-	let y = await Pg(X(m.length), v, i.kdf);
-	return So(v), So(l.joinerSecret), [{
+	}, ee = Oh(m, g, J(p.signer)), te = l.pathSecret === void 0 ? _ : r_(await a_(await n_(m, ee, l.pathSecret, i.kdf), g, i), _), [ne, v] = await Dg(l.joinerSecret, d, p.groupContext, i.kdf);
+	if (!await wg(p, l.joinerSecret, d, i)) throw new ko("Could not verify confirmation tag");
+	let y = await Lg(X(m.length), v, i.kdf);
+	return xo(v), xo(l.joinerSecret), [{
 		groupContext: p.groupContext,
 		ratchetTree: m,
 		privatePath: te,
@@ -9061,7 +9078,7 @@ async function M_(e, t, n, r, i, a, o, s = u_) {
 		clientConfig: s
 	}, p.extensions];
 }
-async function N_(e, t, n, r, i, a = u_) {
+async function I_(e, t, n, r, i, a = p_) {
 	let o = [{
 		nodeType: "leaf",
 		leaf: t.leafNode
@@ -9072,14 +9089,14 @@ async function N_(e, t, n, r, i, a = u_) {
 		version: "mls10",
 		cipherSuite: i.name,
 		epoch: 0n,
-		treeHash: await rh(o, i.hash),
+		treeHash: await oh(o, i.hash),
 		groupId: e,
 		extensions: r,
 		confirmedTranscriptHash: c
 	};
-	S_(await v_(r, a.authService));
-	let u = i.rng.randomBytes(i.kdf.size), d = await Tg(u, i.kdf), f = await og(d.confirmationKey, c, i.hash), p = await Pg(1, await K(u, "encryption", i.kdf), i.kdf);
-	return So(u), {
+	T_(await x_(r, a.authService));
+	let u = i.rng.randomBytes(i.kdf.size), d = await Og(u, i.kdf), f = await lg(d.confirmationKey, c, i.hash), p = await Lg(1, await K(u, "encryption", i.kdf), i.kdf);
+	return xo(u), {
 		ratchetTree: o,
 		keySchedule: d,
 		secretTree: p,
@@ -9093,52 +9110,52 @@ async function N_(e, t, n, r, i, a = u_) {
 		clientConfig: a
 	};
 }
-async function P_(e, t, n, r, i, a, o) {
+async function L_(e, t, n, r, i, a, o) {
 	let s = await t.update.reduce(async (t, { senderLeafIndex: r, proposal: a }) => {
-		if (r === void 0) throw new N("No sender index found for update proposal");
-		return S_(await x_(a.update.leafNode, r, n, i, o)), S_(await T_(e, a.update.leafNode, r)), Hm(await t, a.update.leafNode, J(r));
-	}, Promise.resolve(e)), c = t.remove.reduce((t, { proposal: n }) => (S_(D_(n.remove, e)), Um(t, J(n.remove.removed))), s), [l, u] = await t.add.reduce(async (t, { proposal: s }) => {
-		S_(await E_(s.add.keyPackage, n, e, r, a, i, o));
-		let [c, l] = await t, [u, d] = Vm(c, s.add.keyPackage.leafNode);
-		return [u, [...l, [bm(d), s.add.keyPackage]]];
+		if (r === void 0) throw new P("No sender index found for update proposal");
+		return T_(await w_(a.update.leafNode, r, n, i, o)), T_(await O_(e, a.update.leafNode, r)), Gm(await t, a.update.leafNode, J(r));
+	}, Promise.resolve(e)), c = t.remove.reduce((t, { proposal: n }) => (T_(A_(n.remove, e)), Km(t, J(n.remove.removed))), s), [l, u] = await t.add.reduce(async (t, { proposal: s }) => {
+		T_(await k_(s.add.keyPackage, n, e, r, a, i, o));
+		let [c, l] = await t, [u, d] = Wm(c, s.add.keyPackage.leafNode);
+		return [u, [...l, [Cm(d), s.add.keyPackage]]];
 	}, Promise.resolve([c, []]));
 	return [l, u];
 }
-async function F_(e, t, n, r) {
-	let i = await pg(t, r);
+async function R_(e, t, n, r) {
+	let i = await gg(t, r);
 	return {
 		...e,
-		unappliedProposals: a_(i, e.unappliedProposals, n, Bh(t.content.sender))
+		unappliedProposals: c_(i, e.unappliedProposals, n, Uh(t.content.sender))
 	};
 }
-function I_(e) {
-	let t = c_(e.historicalReceiverData, e.groupContext.epoch, {
+function z_(e) {
+	let t = d_(e.historicalReceiverData, e.groupContext.epoch, {
 		secretTree: e.secretTree,
 		ratchetTree: e.ratchetTree,
 		senderDataSecret: e.keySchedule.senderDataSecret,
 		groupContext: e.groupContext,
 		resumptionPsk: e.keySchedule.resumptionPsk
 	});
-	return [...t.keys()].length >= e.clientConfig.keyRetentionConfig.retainKeysForEpochs ? L_(t, e.clientConfig.keyRetentionConfig.retainKeysForEpochs) : [t, []];
+	return [...t.keys()].length >= e.clientConfig.keyRetentionConfig.retainKeysForEpochs ? B_(t, e.clientConfig.keyRetentionConfig.retainKeysForEpochs) : [t, []];
 }
-function L_(e, t) {
+function B_(e, t) {
 	let n = [...e.keys()].sort((e, t) => e < t ? -1 : 1), r = n.length - t, i = [], a = /* @__PURE__ */ new Map();
 	for (let [t, o] of n.entries()) {
 		let n = e.get(o);
-		t < r ? i.push(...Ng(n.secretTree)) : a.set(o, n);
+		t < r ? i.push(...Ig(n.secretTree)) : a.set(o, n);
 	}
 	return [new Map(n.slice(-t).map((t) => [t, e.get(t)])), []];
 }
 // node_modules/ts-mls/dist/src/publicMessage.js
-var R_ = (e) => {
+var V_ = (e) => {
 	switch (e.senderType) {
 		case "member": return H(e.membershipTag);
 		case "external":
 		case "new_member_proposal":
-		case "new_member_commit": return pd;
+		case "new_member_commit": return gd;
 	}
 };
-function z_(e) {
+function H_(e) {
 	switch (e) {
 		case "member": return L(U, (t) => ({
 			senderType: e,
@@ -9146,54 +9163,54 @@ function z_(e) {
 		}));
 		case "external":
 		case "new_member_proposal":
-		case "new_member_commit": return ud({ senderType: e });
+		case "new_member_commit": return pd({ senderType: e });
 	}
 }
-var B_ = V([
-	Xh,
-	tg,
-	R_
+var U_ = V([
+	$h,
+	ig,
+	V_
 ], (e) => [
 	e.content,
 	e.auth,
 	e
-]), V_ = sd(Zh, (e) => R([rg(e.contentType), z_(e.sender.senderType)], (t, n) => ({
+]), W_ = ud(eg, (e) => R([og(e.contentType), H_(e.sender.senderType)], (t, n) => ({
 	...n,
 	content: e,
 	auth: t
 })));
-function H_(e, t, n) {
+function G_(e, t, n) {
 	switch (n.sender.senderType) {
-		case "member": return Qm(e, J(n.sender.leafIndex));
+		case "member": return th(e, J(n.sender.leafIndex));
 		case "external": {
-			let e = U_(t.extensions, n.sender.senderIndex);
-			if (e === void 0) throw new M("Received external but no external_sender extension");
+			let e = K_(t.extensions, n.sender.senderIndex);
+			if (e === void 0) throw new N("Received external but no external_sender extension");
 			return e.signaturePublicKey;
 		}
 		case "new_member_proposal":
-			if (n.contentType !== "proposal") throw new M("Received new_member_proposal but contentType is not proposal");
-			if (n.proposal.proposalType !== "add") throw new M("Received new_member_proposal but proposalType was not add");
+			if (n.contentType !== "proposal") throw new N("Received new_member_proposal but contentType is not proposal");
+			if (n.proposal.proposalType !== "add") throw new N("Received new_member_proposal but proposalType was not add");
 			return n.proposal.add.keyPackage.leafNode.signaturePublicKey;
 		case "new_member_commit":
-			if (n.contentType !== "commit") throw new M("Received new_member_commit but contentType is not commit");
-			if (n.commit.path === void 0) throw new M("Commit contains no update path");
+			if (n.contentType !== "commit") throw new N("Received new_member_commit but contentType is not commit");
+			if (n.commit.path === void 0) throw new N("Commit contains no update path");
 			return n.commit.path.leafNode.signaturePublicKey;
 	}
 }
-function U_(e, t) {
+function K_(e, t) {
 	let n = e.filter((e) => e.extensionType === "external_senders")[t];
 	if (n !== void 0) {
-		let e = d_(n.extensionData, 0);
-		if (e === void 0) throw new Oo("Could not decode ExternalSender");
+		let e = m_(n.extensionData, 0);
+		if (e === void 0) throw new Do("Could not decode ExternalSender");
 		return e[0];
 	}
 }
 // node_modules/ts-mls/dist/src/messageProtectionPublic.js
-async function W_(e, t, n, r) {
-	if (n.content.contentType === "application") throw new ko("Can't make an application message public");
+async function q_(e, t, n, r) {
+	if (n.content.contentType === "application") throw new Oo("Can't make an application message public");
 	if (n.content.sender.senderType == "member") {
-		let i = await dg(e, {
-			contentTbs: Yh(n.content, "mls_public_message", t),
+		let i = await mg(e, {
+			contentTbs: Qh(n.content, "mls_public_message", t),
 			auth: n.auth
 		}, r.hash);
 		return {
@@ -9209,13 +9226,13 @@ async function W_(e, t, n, r) {
 		senderType: n.content.sender.senderType
 	};
 }
-async function G_(e, t, n, r, i, a) {
-	if (r.content.contentType === "application") throw new ko("Can't make an application message public");
-	if (r.senderType === "member" && !await fg(e, {
-		contentTbs: Yh(r.content, "mls_public_message", t),
+async function J_(e, t, n, r, i, a) {
+	if (r.content.contentType === "application") throw new Oo("Can't make an application message public");
+	if (r.senderType === "member" && !await hg(e, {
+		contentTbs: Qh(r.content, "mls_public_message", t),
 		auth: r.auth
-	}, r.membershipTag, i.hash)) throw new Ao("Could not verify membership");
-	if (!await ig(a === void 0 ? H_(n, t, r.content) : a, "mls_public_message", r.content, r.auth, t, i.signature)) throw new Ao("Signature invalid");
+	}, r.membershipTag, i.hash)) throw new ko("Could not verify membership");
+	if (!await sg(a === void 0 ? G_(n, t, r.content) : a, "mls_public_message", r.content, r.auth, t, i.signature)) throw new ko("Signature invalid");
 	return {
 		wireformat: "mls_public_message",
 		content: r.content,
@@ -9223,15 +9240,15 @@ async function G_(e, t, n, r, i, a) {
 	};
 }
 // node_modules/ts-mls/dist/src/createCommit.js
-var K_ = () => {
+var Y_ = () => {
 	throw Error("mls: PrivateMessage is not supported");
 };
-async function q_(e, t) {
-	let { state: n, pskIndex: r = k_(n, {}), cipherSuite: i } = e, { wireAsPublicMessage: a = !1, extraProposals: o = [], ratchetTreeExtension: s = !1, authenticatedData: c = /* @__PURE__ */ new Uint8Array(), groupInfoExtensions: l = [] } = t ?? {};
-	m_(n);
-	let u = a ? "mls_public_message" : "mls_private_message", d = J_(n, o), f = await O_(n, d, J(n.privatePath.leafIndex), r, !0, i);
-	if (f.additionalResult.kind === "externalCommit") throw new ko("Cannot create externalCommit as a member");
-	let p = f.additionalResult.kind === "reinit" ? f.additionalResult.reinit : void 0, m = f.additionalResult.kind === "memberCommit" ? f.additionalResult.addedLeafNodes.map(([e]) => Y(e)) : [], [h, g, _, ee] = f.needsUpdatePath ? await yh(f.tree, J(n.privatePath.leafIndex), n.groupContext, n.signaturePrivateKey, i, m) : [
+async function X_(e, t) {
+	let { state: n, pskIndex: r = M_(n, {}), cipherSuite: i } = e, { wireAsPublicMessage: a = !1, extraProposals: o = [], ratchetTreeExtension: s = !1, authenticatedData: c = /* @__PURE__ */ new Uint8Array(), groupInfoExtensions: l = [] } = t ?? {};
+	__(n);
+	let u = a ? "mls_public_message" : "mls_private_message", d = Z_(n, o), f = await j_(n, d, J(n.privatePath.leafIndex), r, !0, i);
+	if (f.additionalResult.kind === "externalCommit") throw new Oo("Cannot create externalCommit as a member");
+	let p = f.additionalResult.kind === "reinit" ? f.additionalResult.reinit : void 0, m = f.additionalResult.kind === "memberCommit" ? f.additionalResult.addedLeafNodes.map(([e]) => Y(e)) : [], [h, g, _, ee] = f.needsUpdatePath ? await Sh(f.tree, J(n.privatePath.leafIndex), n.groupContext, n.signaturePrivateKey, i, m) : [
 		f.tree,
 		void 0,
 		[],
@@ -9239,91 +9256,91 @@ async function q_(e, t) {
 	], te = f.additionalResult.kind === "memberCommit" && f.additionalResult.extensions.length > 0 ? f.additionalResult.extensions : n.groupContext.extensions, ne = {
 		...n.groupContext,
 		extensions: te
-	}, v = e_(ee === void 0 ? n.privatePath : t_(n.privatePath, await i.hpke.exportPrivateKey(ee)), await n_(Zg(_), n.privatePath.leafIndex, i)), y = _.at(-1), b = y === void 0 ? g ? i.rng.randomBytes(i.kdf.size) : new Uint8Array(i.kdf.size) : await Qg(h, q(y.nodeIndex), y.secret, i.kdf), { signature: re, framedContent: x } = await cg(n.groupContext, u, {
+	}, v = r_(ee === void 0 ? n.privatePath : i_(n.privatePath, await i.hpke.exportPrivateKey(ee)), await a_(e_(_), n.privatePath.leafIndex, i)), y = _.at(-1), b = y === void 0 ? g ? i.rng.randomBytes(i.kdf.size) : new Uint8Array(i.kdf.size) : await t_(h, q(y.nodeIndex), y.secret, i.kdf), { signature: x, framedContent: S } = await dg(n.groupContext, u, {
 		proposals: d,
 		path: g
 	}, {
 		senderType: "member",
 		leafIndex: n.privatePath.leafIndex
-	}, c, n.signaturePrivateKey, i.signature), S = await A_(ne, u, x, re, await rh(h, i.hash), n.confirmationTag, i.hash), C = await Eg(n.keySchedule.initSecret, b, S, f.pskSecret, i.kdf), ie = await og(C.keySchedule.confirmationKey, S.confirmedTranscriptHash, i.hash), [ae, w, T] = await $_(a, n, c, x, {
-		contentType: x.contentType,
-		signature: re,
-		confirmationTag: ie
-	}, i), oe = await Y_(s, S, ie, n, h, i, C, f, _, l), se = f.selfRemoved ? { kind: "removedFromGroup" } : p === void 0 ? { kind: "active" } : {
+	}, c, n.signaturePrivateKey, i.signature), C = await N_(ne, u, S, x, await oh(h, i.hash), n.confirmationTag, i.hash), w = await kg(n.keySchedule.initSecret, b, C, f.pskSecret, i.kdf), re = await lg(w.keySchedule.confirmationKey, C.confirmedTranscriptHash, i.hash), [ie, T, E] = await nv(a, n, c, S, {
+		contentType: S.contentType,
+		signature: x,
+		confirmationTag: re
+	}, i), ae = await Q_(s, C, re, n, h, i, w, f, _, l), oe = f.selfRemoved ? { kind: "removedFromGroup" } : p === void 0 ? { kind: "active" } : {
 		kind: "suspendedPendingReinit",
 		reinit: p
-	}, [ce, le] = I_(n), ue = {
-		groupContext: S,
+	}, [se, ce] = z_(n), le = {
+		groupContext: C,
 		ratchetTree: h,
-		secretTree: await Pg(X(h.length), C.encryptionSecret, i.kdf),
-		keySchedule: C.keySchedule,
+		secretTree: await Lg(X(h.length), w.encryptionSecret, i.kdf),
+		keySchedule: w.keySchedule,
 		privatePath: v,
 		unappliedProposals: {},
-		historicalReceiverData: ce,
-		confirmationTag: ie,
+		historicalReceiverData: se,
+		confirmationTag: re,
 		signaturePrivateKey: n.signaturePrivateKey,
-		groupActiveState: se,
+		groupActiveState: oe,
 		clientConfig: n.clientConfig
 	};
-	return So(b), So(C.encryptionSecret), So(C.joinerSecret), {
-		newState: ue,
-		welcome: oe,
-		commit: ae,
+	return xo(b), xo(w.encryptionSecret), xo(w.joinerSecret), {
+		newState: le,
+		welcome: ae,
+		commit: ie,
 		consumed: [
-			...T,
-			...le,
+			...E,
+			...ce,
 			n.keySchedule.initSecret
 		]
 	};
 }
-function J_(e, t) {
+function Z_(e, t) {
 	let n = Object.keys(e.unappliedProposals).map((e) => ({
 		proposalOrRefType: "reference",
-		reference: bo(e)
+		reference: yo(e)
 	})), r = t.map((e) => ({
 		proposalOrRefType: "proposal",
 		proposal: e
 	}));
 	return [...n, ...r];
 }
-async function Y_(e, t, n, r, i, a, o, s, c, l) {
-	let u = await qg(e ? await Q_(t, n, r, i, l, a) : await Z_(t, n, r, l, a), o.welcomeSecret, a), d = s.additionalResult.kind === "memberCommit" ? await Promise.all(s.additionalResult.addedLeafNodes.map(([e, t]) => X_(i, e, r, c, a, t, u, o, s))) : [];
+async function Q_(e, t, n, r, i, a, o, s, c, l) {
+	let u = await Xg(e ? await tv(t, n, r, i, l, a) : await ev(t, n, r, l, a), o.welcomeSecret, a), d = s.additionalResult.kind === "memberCommit" ? await Promise.all(s.additionalResult.addedLeafNodes.map(([e, t]) => $_(i, e, r, c, a, t, u, o, s))) : [];
 	return d.length > 0 ? {
 		cipherSuite: t.cipherSuite,
 		secrets: d,
 		encryptedGroupInfo: u
 	} : void 0;
 }
-async function X_(e, t, n, r, i, a, o, s, c) {
-	let l = Th(e, t, J(n.privatePath.leafIndex)), u = r.find((e) => e.nodeIndex === l), d = await Yg(await i.hpke.importPublicKey(a.initKey), o, {
+async function $_(e, t, n, r, i, a, o, s, c) {
+	let l = Oh(e, t, J(n.privatePath.leafIndex)), u = r.find((e) => e.nodeIndex === l), d = await Qg(await i.hpke.importPublicKey(a.initKey), o, {
 		joinerSecret: s.joinerSecret,
 		pathSecret: u?.secret,
 		psks: c.pskIds
 	}, i.hpke);
 	return {
-		newMember: await ep(a, i.hash),
+		newMember: await rp(a, i.hash),
 		encryptedGroupSecrets: {
 			kemOutput: d.enc,
 			ciphertext: d.ct
 		}
 	};
 }
-async function Z_(e, t, n, r, i) {
-	return yg({
+async function ev(e, t, n, r, i) {
+	return Sg({
 		groupContext: e,
 		extensions: r,
 		confirmationTag: t,
 		signer: n.privatePath.leafIndex
 	}, n.signaturePrivateKey, i.signature);
 }
-async function Q_(e, t, n, r, i, a) {
-	let o = z(Lm)(r);
-	return await Z_(e, t, n, [...i, {
+async function tv(e, t, n, r, i, a) {
+	let o = z(Bm)(r);
+	return await ev(e, t, n, [...i, {
 		extensionType: "ratchet_tree",
 		extensionData: o
 	}], a);
 }
-async function $_(e, t, n, r, i, a) {
+async function nv(e, t, n, r, i, a) {
 	let o = {
 		wireformat: e ? "mls_public_message" : "mls_private_message",
 		content: r,
@@ -9333,13 +9350,13 @@ async function $_(e, t, n, r, i, a) {
 		{
 			version: "mls10",
 			wireformat: "mls_public_message",
-			publicMessage: await W_(t.keySchedule.membershipKey, t.groupContext, o, a)
+			publicMessage: await q_(t.keySchedule.membershipKey, t.groupContext, o, a)
 		},
 		t.secretTree,
 		[]
 	];
 	{
-		let e = await K_(t.keySchedule.senderDataSecret, n, t.groupContext, t.secretTree, {
+		let e = await Y_(t.keySchedule.senderDataSecret, n, t.groupContext, t.secretTree, {
 			...r,
 			auth: i
 		}, t.privatePath.leafIndex, t.clientConfig.paddingConfig, a);
@@ -9354,26 +9371,26 @@ async function $_(e, t, n, r, i, a) {
 		];
 	}
 }
-async function ev(e, t, n, r, i, a, o) {
-	let { nodeIndex: s, resolution: c, updateNode: l } = Eh(e, J(t.leafIndex), n, i);
-	for (let [e, n] of tv(c, a).entries()) if (t.privateKeys[n] !== void 0) {
+async function rv(e, t, n, r, i, a, o) {
+	let { nodeIndex: s, resolution: c, updateNode: l } = kh(e, J(t.leafIndex), n, i);
+	for (let [e, n] of iv(c, a).entries()) if (t.privateKeys[n] !== void 0) {
 		let i = await o.hpke.importPrivateKey(t.privateKeys[n]), a = l.encryptedPathSecret[e];
 		return {
 			nodeIndex: s,
-			pathSecret: await sm(i, "UpdatePathNode", z(cm)(r), a.kemOutput, a.ciphertext, o.hpke)
+			pathSecret: await um(i, "UpdatePathNode", z(dm)(r), a.kemOutput, a.ciphertext, o.hpke)
 		};
 	}
-	throw new N("No overlap between provided private keys and update path");
+	throw new P("No overlap between provided private keys and update path");
 }
-function tv(e, t) {
+function iv(e, t) {
 	let n = new Set(t);
 	return e.filter((e) => !n.has(e));
 }
 // node_modules/ts-mls/dist/src/privateMessage.js
-var nv = V([
+var av = V([
 	H,
-	bd,
-	Ah,
+	Cd,
+	Nh,
 	H,
 	H,
 	H
@@ -9384,10 +9401,10 @@ var nv = V([
 	e.authenticatedData,
 	e.encryptedSenderData,
 	e.ciphertext
-]), rv = R([
+]), ov = R([
 	U,
-	xd,
-	jh,
+	wd,
+	Ph,
 	U,
 	U,
 	U
@@ -9398,51 +9415,51 @@ var nv = V([
 	authenticatedData: r,
 	encryptedSenderData: i,
 	ciphertext: a
-})), iv = V([Nh, B_], (e) => [e.wireformat, e.publicMessage]), av = V([Nh, Ug], (e) => [e.wireformat, e.welcome]), ov = V([Nh, nv], (e) => [e.wireformat, e.privateMessage]), sv = V([Nh, gg], (e) => [e.wireformat, e.groupInfo]), cv = V([Nh, Xf], (e) => [e.wireformat, e.keyPackage]), lv = (e) => {
+})), sv = V([Ih, U_], (e) => [e.wireformat, e.publicMessage]), cv = V([Ih, Kg], (e) => [e.wireformat, e.welcome]), lv = V([Ih, av], (e) => [e.wireformat, e.privateMessage]), uv = V([Ih, yg], (e) => [e.wireformat, e.groupInfo]), dv = V([Ih, $f], (e) => [e.wireformat, e.keyPackage]), fv = (e) => {
 	switch (e.wireformat) {
-		case "mls_public_message": return iv(e);
-		case "mls_welcome": return av(e);
-		case "mls_private_message": return ov(e);
-		case "mls_group_info": return sv(e);
-		case "mls_key_package": return cv(e);
+		case "mls_public_message": return sv(e);
+		case "mls_welcome": return cv(e);
+		case "mls_private_message": return lv(e);
+		case "mls_group_info": return uv(e);
+		case "mls_key_package": return dv(e);
 	}
-}, uv = sd(Ph, (e) => {
+}, pv = ud(Lh, (e) => {
 	switch (e) {
-		case "mls_public_message": return L(V_, (t) => ({
+		case "mls_public_message": return L(W_, (t) => ({
 			wireformat: e,
 			publicMessage: t
 		}));
-		case "mls_welcome": return L(Wg, (t) => ({
+		case "mls_welcome": return L(qg, (t) => ({
 			wireformat: e,
 			welcome: t
 		}));
-		case "mls_private_message": return L(rv, (t) => ({
+		case "mls_private_message": return L(ov, (t) => ({
 			wireformat: e,
 			privateMessage: t
 		}));
-		case "mls_group_info": return L(_g, (t) => ({
+		case "mls_group_info": return L(bg, (t) => ({
 			wireformat: e,
 			groupInfo: t
 		}));
-		case "mls_key_package": return L(Zf, (t) => ({
+		case "mls_key_package": return L(ep, (t) => ({
 			wireformat: e,
 			keyPackage: t
 		}));
 	}
-}), dv = z(V([tf, lv], (e) => [e.version, e])), fv = R([nf, uv], (e, t) => ({
+}), mv = z(V([af, fv], (e) => [e.version, e])), hv = R([of, pv], (e, t) => ({
 	...t,
 	version: e
-})), pv = () => "accept";
+})), gv = () => "accept";
 // node_modules/ts-mls/dist/src/processMessages.js
-async function mv(e, t, n, r, i = pv) {
-	if (t.content.epoch < e.groupContext.epoch) throw new M("Cannot process message, epoch too old");
-	let a = await G_(e.keySchedule.membershipKey, e.groupContext, e.ratchetTree, t, r);
+async function _v(e, t, n, r, i = gv) {
+	if (t.content.epoch < e.groupContext.epoch) throw new N("Cannot process message, epoch too old");
+	let a = await J_(e.keySchedule.membershipKey, e.groupContext, e.ratchetTree, t, r);
 	if (a.content.contentType === "proposal") {
 		let t = i({
 			kind: "proposal",
 			proposal: {
 				proposal: a.content.proposal,
-				senderLeafIndex: Bh(a.content.sender)
+				senderLeafIndex: Uh(a.content.sender)
 			}
 		});
 		return t === "reject" ? {
@@ -9450,16 +9467,16 @@ async function mv(e, t, n, r, i = pv) {
 			actionTaken: t,
 			consumed: []
 		} : {
-			newState: await F_(e, a, a.content.proposal, r.hash),
+			newState: await R_(e, a, a.content.proposal, r.hash),
 			actionTaken: t,
 			consumed: []
 		};
 	}
-	return hv(e, a, "mls_public_message", n, i, r);
+	return vv(e, a, "mls_public_message", n, i, r);
 }
-async function hv(e, t, n, r, i, a) {
-	if (t.content.epoch !== e.groupContext.epoch) throw new M("Could not validate epoch");
-	let o = t.content.sender.senderType === "member" ? J(t.content.sender.leafIndex) : void 0, s = await O_(e, t.content.commit.proposals, o, r, !1, a), c = i({
+async function vv(e, t, n, r, i, a) {
+	if (t.content.epoch !== e.groupContext.epoch) throw new N("Could not validate epoch");
+	let o = t.content.sender.senderType === "member" ? J(t.content.sender.leafIndex) : void 0, s = await j_(e, t.content.commit.proposals, o, r, !1, a), c = i({
 		kind: "commit",
 		senderLeafIndex: o,
 		proposals: s.allProposals
@@ -9471,10 +9488,10 @@ async function hv(e, t, n, r, i, a) {
 	};
 	if (t.content.commit.path !== void 0) {
 		let n = o ?? (s.additionalResult.kind === "externalCommit" ? s.additionalResult.newMemberLeafIndex : void 0);
-		if (n === void 0) throw new M("Cannot verify commit leaf node because no commiter leaf index found");
-		S_(await x_(t.content.commit.path.leafNode, n, e.groupContext, e.clientConfig.authService, a.signature)), S_(await T_(s.tree, t.content.commit.path.leafNode, n));
+		if (n === void 0) throw new N("Cannot verify commit leaf node because no commiter leaf index found");
+		T_(await w_(t.content.commit.path.leafNode, n, e.groupContext, e.clientConfig.authService, a.signature)), T_(await O_(s.tree, t.content.commit.path.leafNode, n));
 	}
-	if (s.needsUpdatePath && t.content.commit.path === void 0) throw new M("Update path is required");
+	if (s.needsUpdatePath && t.content.commit.path === void 0) throw new N("Update path is required");
 	if (s.selfRemoved) return {
 		newState: {
 			...e,
@@ -9488,15 +9505,15 @@ async function hv(e, t, n, r, i, a) {
 	let l = s.additionalResult.kind === "memberCommit" && s.additionalResult.extensions.length > 0 ? {
 		...e.groupContext,
 		extensions: s.additionalResult.extensions
-	} : e.groupContext, [u, d, f] = await gv(t.content.commit.path, t.content.sender, s.tree, a, e, l, s.additionalResult.kind === "memberCommit" ? s.additionalResult.addedLeafNodes.map((e) => Y(J(e[0]))) : [zm(s.tree) ?? q(s.tree.length + 1)], a.kdf), p = await rh(f, a.hash);
-	if (t.auth.contentType !== "commit") throw new M("Received content as commit, but not auth");
-	let m = await A_(l, n, t.content, t.auth.signature, p, e.confirmationTag, a.hash), h = s.additionalResult.kind === "externalCommit" ? s.additionalResult.externalInitSecret : e.keySchedule.initSecret, g = await Eg(h, d, m, s.pskSecret, a.kdf);
-	if (!await sg(g.keySchedule.confirmationKey, t.auth.confirmationTag, m.confirmedTranscriptHash, a.hash)) throw new Ao("Could not verify confirmation tag");
-	let _ = await Pg(X(f.length), g.encryptionSecret, a.kdf), ee = s.additionalResult.kind === "reinit" ? s.additionalResult.reinit : void 0, te = s.selfRemoved ? { kind: "removedFromGroup" } : ee === void 0 ? { kind: "active" } : {
+	} : e.groupContext, [u, d, f] = await yv(t.content.commit.path, t.content.sender, s.tree, a, e, l, s.additionalResult.kind === "memberCommit" ? s.additionalResult.addedLeafNodes.map((e) => Y(J(e[0]))) : [Hm(s.tree) ?? q(s.tree.length + 1)], a.kdf), p = await oh(f, a.hash);
+	if (t.auth.contentType !== "commit") throw new N("Received content as commit, but not auth");
+	let m = await N_(l, n, t.content, t.auth.signature, p, e.confirmationTag, a.hash), h = s.additionalResult.kind === "externalCommit" ? s.additionalResult.externalInitSecret : e.keySchedule.initSecret, g = await kg(h, d, m, s.pskSecret, a.kdf);
+	if (!await ug(g.keySchedule.confirmationKey, t.auth.confirmationTag, m.confirmedTranscriptHash, a.hash)) throw new ko("Could not verify confirmation tag");
+	let _ = await Lg(X(f.length), g.encryptionSecret, a.kdf), ee = s.additionalResult.kind === "reinit" ? s.additionalResult.reinit : void 0, te = s.selfRemoved ? { kind: "removedFromGroup" } : ee === void 0 ? { kind: "active" } : {
 		kind: "suspendedPendingReinit",
 		reinit: ee
-	}, [ne, v] = I_(e);
-	So(d), So(g.joinerSecret), So(g.encryptionSecret);
+	}, [ne, v] = z_(e);
+	xo(d), xo(g.joinerSecret), xo(g.encryptionSecret);
 	let y = [...v, h];
 	return {
 		newState: {
@@ -9515,16 +9532,16 @@ async function hv(e, t, n, r, i, a) {
 		consumed: y
 	};
 }
-async function gv(e, t, n, r, i, a, o, s) {
+async function yv(e, t, n, r, i, a, o, s) {
 	if (e === void 0) return [
 		i.privatePath,
 		new Uint8Array(s.size),
 		n
 	];
 	if (t.senderType === "member") {
-		let s = await wh(n, J(t.leafIndex), e, r.hash), [c, l] = await _v(s, i, J(t.leafIndex), {
+		let s = await Dh(n, J(t.leafIndex), e, r.hash), [c, l] = await bv(s, i, J(t.leafIndex), {
 			...a,
-			treeHash: await rh(s, r.hash),
+			treeHash: await oh(s, r.hash),
 			epoch: a.epoch + 1n
 		}, e, o, r);
 		return [
@@ -9534,9 +9551,9 @@ async function gv(e, t, n, r, i, a, o, s) {
 		];
 	}
 	{
-		let [t, s] = Vm(n, e.leafNode), c = bm(s), l = await wh(t, c, e, r.hash, !0), [u, d] = await _v(l, i, c, {
+		let [t, s] = Wm(n, e.leafNode), c = Cm(s), l = await Dh(t, c, e, r.hash, !0), [u, d] = await bv(l, i, c, {
 			...a,
-			treeHash: await rh(l, r.hash),
+			treeHash: await oh(l, r.hash),
 			epoch: a.epoch + 1n
 		}, e, o, r);
 		return [
@@ -9546,37 +9563,37 @@ async function gv(e, t, n, r, i, a, o, s) {
 		];
 	}
 }
-async function _v(e, t, n, r, i, a, o) {
-	let s = await ev(e, t.privatePath, n, r, i, a, o), c = await $g(e, q(s.nodeIndex), s.pathSecret, o.kdf), l = e_(t.privatePath, await n_(c, t.privatePath.leafIndex, o)), u = c[Cm(X(e.length))];
-	if (u === void 0) throw new N("Could not find secret for root");
+async function bv(e, t, n, r, i, a, o) {
+	let s = await rv(e, t.privatePath, n, r, i, a, o), c = await n_(e, q(s.nodeIndex), s.pathSecret, o.kdf), l = r_(t.privatePath, await a_(c, t.privatePath.leafIndex, o)), u = c[Em(X(e.length))];
+	if (u === void 0) throw new P("Could not find secret for root");
 	return [l, await K(u, "path", o.kdf)];
 }
 // src/lib/e2ee/tsmls.ts
-var vv = (e) => new Uint8Array(dv(e));
-function yv(e, t) {
-	let [n, r] = fv(e, 0) ?? [];
+var xv = (e) => new Uint8Array(mv(e));
+function Sv(e, t) {
+	let [n, r] = hv(e, 0) ?? [];
 	if (n?.wireformat !== t || r !== e.length) throw Error(`mls: malformed ${t}`);
 	return n;
 }
-function bv({ credential: e, capabilities: t, signaturePublicKey: n }) {
+function Cv({ credential: e, capabilities: t, signaturePublicKey: n }) {
 	if (e.credentialType !== "basic" || !t.credentials.includes("basic")) throw Error("mls: the credential is not basic");
 	return {
 		credential: e.identity,
 		signatureKey: n
 	};
 }
-function xv(e) {
-	e instanceof Uint8Array ? e.fill(0) : typeof e == "object" && e && Object.values(e).forEach(xv);
+function wv(e) {
+	e instanceof Uint8Array ? e.fill(0) : typeof e == "object" && e && Object.values(e).forEach(wv);
 }
-var Sv = (e) => (e?.nodeType === "leaf" ? e.leaf : e?.parent)?.hpkePublicKey;
-async function Cv(e, t, n, r = null) {
+var Tv = (e) => (e?.nodeType === "leaf" ? e.leaf : e?.parent)?.hpkePublicKey;
+async function Ev(e, t, n, r = null) {
 	let i = Object.entries(e.privatePath.privateKeys), a = Object.fromEntries(i.filter(([t]) => e.ratchetTree[Number(t)]).map(([e, t]) => [e, t.slice()])), o = i.filter(([, e]) => !n.includes(e));
 	try {
 		for (let [t, n] of o) {
-			let r = Sv(e.ratchetTree[Number(t)]);
-			if (r && !x(await Go(n), r)) throw Error("mls: a path secret does not match the public key of its node");
+			let r = Tv(e.ratchetTree[Number(t)]);
+			if (r && !S(await Wo(n), r)) throw Error("mls: a path secret does not match the public key of its node");
 		}
-		return new wv({
+		return new Dv({
 			...e,
 			privatePath: {
 				...e.privatePath,
@@ -9585,16 +9602,16 @@ async function Cv(e, t, n, r = null) {
 			historicalReceiverData: /* @__PURE__ */ new Map()
 		}, t, r);
 	} catch (t) {
-		throw xv([
+		throw wv([
 			e.keySchedule,
 			e.secretTree,
 			a
 		]), t;
 	} finally {
-		xv(o);
+		wv(o);
 	}
 }
-var wv = class {
+var Dv = class {
 	groupId;
 	epoch;
 	ownLeaf;
@@ -9606,14 +9623,14 @@ var wv = class {
 	constructor(e, t, n) {
 		this.state = e, this.suite = t, this.committer = n, this.groupId = e.groupContext.groupId, this.epoch = Number(e.groupContext.epoch), this.ownLeaf = e.privatePath.leafIndex, this.leaves = e.ratchetTree.flatMap((e, t) => e?.nodeType === "leaf" ? [{
 			index: t / 2,
-			...bv(e.leaf)
+			...Cv(e.leaf)
 		}] : []);
-		let r = e.ratchetTree.flatMap((e) => e ? [ie((e.nodeType === "leaf" ? e.leaf : e.parent).hpkePublicKey)] : []);
+		let r = e.ratchetTree.flatMap((e) => e ? [re((e.nodeType === "leaf" ? e.leaf : e.parent).hpkePublicKey)] : []);
 		if (new Set(r).size < r.length) throw Error("mls: two nodes have one encryption key");
 		this.authenticator = e.keySchedule.epochAuthenticator.slice();
 	}
 	async exportSecret(e, t, n) {
-		return await Cg(this.state.keySchedule.exporterSecret, e, t, n, this.suite);
+		return await Eg(this.state.keySchedule.exporterSecret, e, t, n, this.suite);
 	}
 	sign(e) {
 		return this.suite.signature.sign(this.state.signaturePrivateKey, e);
@@ -9624,8 +9641,8 @@ var wv = class {
 			remove: { removed: e }
 		})), ...t.map((e) => ({
 			proposalType: "add",
-			add: { keyPackage: yv(e, "mls_key_package").keyPackage }
-		}))], { commit: r, welcome: i, newState: a } = await q_({
+			add: { keyPackage: Sv(e, "mls_key_package").keyPackage }
+		}))], { commit: r, welcome: i, newState: a } = await X_({
 			state: this.state,
 			cipherSuite: this.suite
 		}, {
@@ -9634,28 +9651,28 @@ var wv = class {
 			ratchetTreeExtension: !0
 		});
 		return {
-			commit: vv(r),
-			welcome: i ? vv({
+			commit: xv(r),
+			welcome: i ? xv({
 				version: "mls10",
 				wireformat: "mls_welcome",
 				welcome: i
 			}) : null,
-			next: await Cv(a, this.suite, this.privateKeys)
+			next: await Ev(a, this.suite, this.privateKeys)
 		};
 	}
 	async process(e) {
-		let { publicMessage: t } = yv(e, "mls_public_message"), { content: n } = t;
+		let { publicMessage: t } = Sv(e, "mls_public_message"), { content: n } = t;
 		if (n.contentType !== "commit" || n.sender.senderType !== "member") throw Error("mls: not a commit of a member");
-		if (Number(n.epoch) !== this.epoch || !x(n.groupId, this.groupId)) throw Error("mls: the commit is for another epoch");
+		if (Number(n.epoch) !== this.epoch || !S(n.groupId, this.groupId)) throw Error("mls: the commit is for another epoch");
 		if (!n.commit.proposals.every((e) => e.proposalOrRefType === "proposal" && ["add", "remove"].includes(String(e.proposal.proposalType)))) throw Error("mls: the commit has a proposal other than Add and Remove");
-		let { newState: r } = await mv(this.state, t, o_, this.suite);
+		let { newState: r } = await _v(this.state, t, l_, this.suite);
 		if (r.groupActiveState.kind !== "active") throw Error("mls: the commit removes this member");
-		let { leafIndex: i } = n.sender, a = await Cv(r, this.suite, this.privateKeys, i), [o, s] = [this, a].map((e) => e.leaves.find((e) => e.index === i));
-		if (!o || !s || !x(o.credential, s.credential) || !x(o.signatureKey, s.signatureKey)) throw a.erase(), Error("mls: the committer changes its identity");
+		let { leafIndex: i } = n.sender, a = await Ev(r, this.suite, this.privateKeys, i), [o, s] = [this, a].map((e) => e.leaves.find((e) => e.index === i));
+		if (!o || !s || !S(o.credential, s.credential) || !S(o.signatureKey, s.signatureKey)) throw a.erase(), Error("mls: the committer changes its identity");
 		return a;
 	}
 	erase() {
-		xv([
+		wv([
 			this.state.keySchedule,
 			this.state.secretTree,
 			this.privateKeys
@@ -9665,64 +9682,64 @@ var wv = class {
 		return Object.values(this.state.privatePath.privateKeys);
 	}
 };
-async function Tv(e, t) {
-	if (e.cipherSuite !== "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519" || !await $f(e, t.signature)) throw Error("mls: invalid KeyPackage");
+async function Ov(e, t) {
+	if (e.cipherSuite !== "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519" || !await np(e, t.signature)) throw Error("mls: invalid KeyPackage");
 	let n = /* @__PURE__ */ new Uint8Array();
-	return await t.hpke.seal(await t.hpke.importPublicKey(e.leafNode.hpkePublicKey), n, n), bv(e.leafNode);
+	return await t.hpke.seal(await t.hpke.importPublicKey(e.leafNode.hpkePublicKey), n, n), Cv(e.leafNode);
 }
-async function Ev(e, t, n) {
-	let { publicPackage: r, privatePackage: i } = await tp({
+async function kv(e, t, n) {
+	let { publicPackage: r, privatePackage: i } = await ip({
 		credentialType: "basic",
 		identity: await n(t.publicKey)
 	}, {
 		versions: ["mls10"],
-		ciphersuites: [Po],
+		ciphersuites: [No],
 		extensions: [],
 		proposals: [],
 		credentials: ["basic"]
-	}, xf, [], t, e), a = [i.initPrivateKey, i.hpkePrivateKey];
+	}, wf, [], t, e), a = [i.initPrivateKey, i.hpkePrivateKey];
 	return {
-		keyPackage: vv({
+		keyPackage: xv({
 			version: "mls10",
 			wireformat: "mls_key_package",
 			keyPackage: r
 		}),
-		createGroup: async (t) => Cv(await N_(t, r, i, [], e), e, a),
-		join: async (t) => Cv(await j_(yv(t, "mls_welcome").welcome, r, i, o_, e), e, a),
-		erase: () => xv(a),
-		renew: () => Ev(e, t, n)
+		createGroup: async (t) => Ev(await I_(t, r, i, [], e), e, a),
+		join: async (t) => Ev(await P_(Sv(t, "mls_welcome").welcome, r, i, l_, e), e, a),
+		erase: () => wv(a),
+		renew: () => kv(e, t, n)
 	};
 }
-async function Dv() {
-	let e = await Wo();
+async function Av() {
+	let e = await Uo();
 	return {
-		newApplicant: async (t) => Ev(e, await e.signature.keygen(), t),
-		inspect: async (t) => Tv(yv(t, "mls_key_package").keyPackage, e)
+		newApplicant: async (t) => kv(e, await e.signature.keygen(), t),
+		inspect: async (t) => Ov(Sv(t, "mls_key_package").keyPackage, e)
 	};
 }
 // src/lib/e2ee/support.ts
-var Ov;
-function kv() {
-	return Ov ??= Av().catch((e) => (E("e2ee unsupported", String(e)), Ov = void 0, null)), Ov;
+var jv;
+function Mv() {
+	return jv ??= Nv().catch((e) => (D("e2ee unsupported", String(e)), jv = void 0, null)), jv;
 }
-async function Av() {
+async function Nv() {
 	let [e, t] = await Promise.all([(async () => {
-		let e = await Dv();
+		let e = await Av();
 		return await e.inspect((await e.newApplicant(async () => v("self-test"))).keyPackage), e;
-	})(), rd()]);
+	})(), od()]);
 	if (!t) throw Error("no encoded transforms");
 	return {
 		mls: e,
-		createFrames: nd
+		createFrames: ad
 	};
 }
 // src/lib/e2ee/withholding.ts
-function jv(e, t) {
+function Pv(e, t) {
 	let n = !1, r, i = () => {
 		let a = e.get().consent.pending.length > 0;
 		a !== n && (n = a, t("withhold", { withheld: a }).catch((e) => {
 			let { code: t, retryAfterMs: a } = u(e);
-			E("withhold refused", t), t === "rate_limited" && (n = null, clearTimeout(r), r = setTimeout(i, a || 1e3));
+			D("withhold refused", t), t === "rate_limited" && (n = null, clearTimeout(r), r = setTimeout(i, a || 1e3));
 		}));
 	}, a = e.subscribe(i);
 	return () => {
@@ -9730,18 +9747,18 @@ function jv(e, t) {
 	};
 }
 // src/lib/filekey.ts
-var Mv = (e) => `recording file key ${e}`, Nv = [gu, "sotto.keepalive"], Pv;
-function Fv(e) {
-	let t = Pv;
-	if (!(t?.socket.url !== e || t.socket.readyState > WebSocket.OPEN)) return Pv = void 0, t;
+var Fv = (e) => `recording file key ${e}`, Iv = [yu, "sotto.keepalive"], Lv;
+function Rv(e) {
+	let t = Lv;
+	if (!(t?.socket.url !== e || t.socket.readyState > WebSocket.OPEN)) return Lv = void 0, t;
 }
 // src/lib/meeting/keepalive.ts
-var Iv = 200, Lv = 6, Rv = 2e4, zv = [
+var zv = 200, Bv = 6, Vv = 2e4, Hv = [
 	150,
 	300,
 	1500,
 	3500
-], Bv = 6e3, Vv = class {
+], Uv = 6e3, Wv = class {
 	seen = !1;
 	intervalMs = 0;
 	openMs = Infinity;
@@ -9758,14 +9775,14 @@ var Iv = 200, Lv = 6, Rv = 2e4, zv = [
 		this.openMs = Math.min(Math.max(0, e), this.openMs);
 	}
 	getOpenTimeout(e) {
-		return Math.min((zv[e] ?? Infinity) + 2 * this.openMs, Bv);
+		return Math.min((Hv[e] ?? Infinity) + 2 * this.openMs, Uv);
 	}
 	restart(e) {
-		this.stop(), this.keepsSocket = void 0, this.intervalMs <= 0 || (this.seen = !0, this.doublings > 0 && Date.now() - this.changedAt > Rv && this.adjustTolerance(-1), this.timer = setTimeout(() => {
+		this.stop(), this.keepsSocket = void 0, this.intervalMs <= 0 || (this.seen = !0, this.doublings > 0 && Date.now() - this.changedAt > Vv && this.adjustTolerance(-1), this.timer = setTimeout(() => {
 			this.timer = setTimeout(() => {
-				E("keepalive overdue"), this.adjustTolerance(1), this.openSpare(0);
-			}, Iv * 2 ** this.doublings - Iv / 2 + e);
-		}, this.intervalMs + Iv / 2));
+				D("keepalive overdue"), this.adjustTolerance(1), this.openSpare(0);
+			}, zv * 2 ** this.doublings - zv / 2 + e);
+		}, this.intervalMs + zv / 2));
 	}
 	expectFrame(e, t) {
 		this.intervalMs > 0 || (this.keepsSocket = t, this.spare || (this.stop(), this.timer = setTimeout(() => this.openSpare(0), e)));
@@ -9774,7 +9791,7 @@ var Iv = 200, Lv = 6, Rv = 2e4, zv = [
 		clearTimeout(this.timer), this.spare?.close(1e3), this.spare = null;
 	}
 	adjustTolerance(e) {
-		this.doublings = Math.min(this.doublings + e, Lv), this.changedAt = Date.now();
+		this.doublings = Math.min(this.doublings + e, Bv), this.changedAt = Date.now();
 	}
 	openSpare(e) {
 		this.stop();
@@ -9790,36 +9807,36 @@ var Iv = 200, Lv = 6, Rv = 2e4, zv = [
 			this.spare = null, this.hooks.replace(e);
 		}
 	}
-}, Hv = /* @__PURE__ */ new Map([
-	[vu.takenOver, "replaced"],
-	[vu.violation, "refused"],
-	[vu.removed, "removed"],
-	[vu.expired, "expired"],
-	[vu.goingAway, "expired"]
-]), Uv = 6e3, Wv = 15e3, Gv = 10, Kv = 3, qv = [1500, 3500], Jv = 3e3, Yv = 200, Xv = 2e3, Zv = 2e3, Qv = 1e3, $v = [0, 100], ey = 5e3, ty = 64, ny = [
+}, Gv = /* @__PURE__ */ new Map([
+	[xu.takenOver, "replaced"],
+	[xu.violation, "refused"],
+	[xu.removed, "removed"],
+	[xu.expired, "expired"],
+	[xu.goingAway, "expired"]
+]), Kv = 6e3, qv = 15e3, Jv = 10, Yv = 3, Xv = [1500, 3500], Zv = 3e3, Qv = 200, $v = 2e3, ey = 2e3, ty = 1e3, ny = [0, 100], ry = 5e3, iy = 64, ay = [
 	300,
 	1e3,
 	2e3,
 	4e3
-], ry = /* @__PURE__ */ new Set([
+], oy = /* @__PURE__ */ new Set([
 	"network",
 	"internal",
 	"rate_limited",
 	"too_many",
 	"unavailable"
-]), iy = [1012, vu.moved];
-function ay(e, t) {
-	let n = ny[Math.min(e, ny.length - 1)] ?? 0;
+]), sy = [1012, xu.moved];
+function cy(e, t) {
+	let n = ay[Math.min(e, ay.length - 1)] ?? 0;
 	return Math.round(n * (.8 + .4 * t()));
 }
-function oy(e, t) {
-	let n = $v[e];
-	return n === void 0 ? ay(e - $v.length, t) : Math.round(n * (.5 + t()));
+function ly(e, t) {
+	let n = ny[e];
+	return n === void 0 ? cy(e - ny.length, t) : Math.round(n * (.5 + t()));
 }
-function sy(e) {
-	return e.retryAfterMs > 0 || ry.has(e.code);
+function uy(e) {
+	return e.retryAfterMs > 0 || oy.has(e.code);
 }
-var cy = class {
+var dy = class {
 	url;
 	handler;
 	random;
@@ -9844,14 +9861,14 @@ var cy = class {
 	retryTimer;
 	attemptTimer;
 	heartbeatTimer;
-	keepalive = new Vv({
-		open: () => new WebSocket(this.url, Nv),
+	keepalive = new Wv({
+		open: () => new WebSocket(this.url, Iv),
 		replace: (e) => this.dropped(0, e)
 	});
 	constructor(e, t, n = Math.random) {
 		this.url = e, this.handler = t, this.random = n;
 	}
-	join(e, t = Uv) {
+	join(e, t = Kv) {
 		return new Promise((n, r) => {
 			this.state = "joining";
 			let i = (e) => {
@@ -9876,7 +9893,7 @@ var cy = class {
 			};
 			this.pending.set(a, o), this.connect(t, {
 				opened: () => this.send(a, o),
-				failed: (e) => i(new l("network", "", iy.includes(e) ? 100 : 0))
+				failed: (e) => i(new l("network", "", sy.includes(e) ? 100 : 0))
 			});
 		});
 	}
@@ -9886,7 +9903,7 @@ var cy = class {
 				r(new l("session_gone"));
 				return;
 			}
-			if (this.pending.size >= ty) {
+			if (this.pending.size >= iy) {
 				r(new l("rate_limited"));
 				return;
 			}
@@ -9905,17 +9922,17 @@ var cy = class {
 		if (this.awaitingTurn) return this.hurry();
 		this.state === "resuming" ? (clearTimeout(this.retryTimer), this.resume()) : this.probe();
 	}
-	probe(e = Jv) {
+	probe(e = Zv) {
 		this.ping(Math.min(this.extendTimeout(e) * 2 ** this.failedProbes, this.heartbeatMs));
 	}
 	checkPath(e) {
 		if (this.state !== "open") return;
 		this.probe();
-		let t = Math.min(this.roundTripMs, this.keepalive.openMs / Kv);
-		this.keepalive.expectFrame(Yv + 2 * t, e && (async () => await e() ? (this.probeDeadline = 0, this.probe(), !0) : !1));
+		let t = Math.min(this.roundTripMs, this.keepalive.openMs / Yv);
+		this.keepalive.expectFrame(Qv + 2 * t, e && (async () => await e() ? (this.probeDeadline = 0, this.probe(), !0) : !1));
 	}
 	extendTimeout(e) {
-		return Math.max(e, Math.min(Gv * this.roundTripMs, Wv));
+		return Math.max(e, Math.min(Jv * this.roundTripMs, qv));
 	}
 	get heartbeatMs() {
 		return this.seat?.heartbeatMs || 1e4;
@@ -9938,38 +9955,38 @@ var cy = class {
 	}
 	connect(e, t, n) {
 		n || this.detach(1e3);
-		let r = this.state === "joining" ? Fv(this.url) : void 0, i;
+		let r = this.state === "joining" ? Rv(this.url) : void 0, i;
 		try {
-			i = n ?? r?.socket ?? new WebSocket(this.url, Nv);
+			i = n ?? r?.socket ?? new WebSocket(this.url, Iv);
 		} catch {
 			t.failed(0);
 			return;
 		}
 		this.socket = i;
 		let a = (e, n) => {
-			E("ws ended", `${e} ${n}`), this.detach(1e3), this.state === "open" ? this.dropped(n) : t.failed(n);
+			D("ws ended", `${e} ${n}`), this.detach(1e3), this.state === "open" ? this.dropped(n) : t.failed(n);
 		}, o = (e) => {
 			clearTimeout(this.attemptTimer), this.attemptTimer = setTimeout(() => {
 				this.timeouts++, a("timeout", 0);
 			}, e);
 		}, s = () => {
-			o(this.state === "joining" ? Wv : this.extendTimeout(Uv)), t.opened(i);
+			o(this.state === "joining" ? qv : this.extendTimeout(Kv)), t.opened(i);
 		};
 		if (i.onmessage = (e) => {
 			let t = this.receive(String(e.data));
-			t === "" ? this.socket === i && this.state === "open" && this.keepalive.restart(Math.min(this.spreadMs, ey) * this.random()) : a(t, 0);
+			t === "" ? this.socket === i && this.state === "open" && this.keepalive.restart(Math.min(this.spreadMs, ry) * this.random()) : a(t, 0);
 		}, i.onclose = (e) => a("closed", e.code), n) return s();
 		let c = (e) => {
-			this.keepalive.addOpenTime(e), this.roundTripMs = e / Kv, s();
+			this.keepalive.addOpenTime(e), this.roundTripMs = e / Yv, s();
 		};
 		if (r && i.readyState === WebSocket.OPEN) return c(r.openMs);
 		let l = r?.startedAt ?? Date.now();
 		i.onopen = () => c(Date.now() - l), o(e);
 	}
 	getResumeOpenTimeout() {
-		if (!this.keepalive.seen) return this.extendTimeout(qv[this.timeouts] ?? Uv);
+		if (!this.keepalive.seen) return this.extendTimeout(Xv[this.timeouts] ?? Kv);
 		let e = this.keepalive.getOpenTimeout(this.timeouts);
-		return this.timeouts < $v.length ? e : this.extendTimeout(e);
+		return this.timeouts < ny.length ? e : this.extendTimeout(e);
 	}
 	closeReplaced() {
 		this.replaced?.close(1e3), this.replaced = null;
@@ -9987,11 +10004,11 @@ var cy = class {
 	}
 	dropped(e, t) {
 		this.detach(1e3, !!t);
-		let n = Hv.get(e);
+		let n = Gv.get(e);
 		if (n) return this.end(n);
-		if (this.state = "resuming", this.droppedAt = Date.now(), this.timeouts = 0, this.droppedAt - this.resumedAt > Qv && (this.attempt = 0), t) return this.handler.status("resuming"), this.resume(t);
+		if (this.state = "resuming", this.droppedAt = Date.now(), this.timeouts = 0, this.droppedAt - this.resumedAt > ty && (this.attempt = 0), t) return this.handler.status("resuming"), this.resume(t);
 		if (this.awaitingTurn = !0, this.spreadMs <= 0 || this.pending.size > 0) return this.hurry();
-		this.retryTimer = setTimeout(() => this.hurry(), Math.min(this.spreadMs, ey) * (1 + 7 * this.random()) / 8);
+		this.retryTimer = setTimeout(() => this.hurry(), Math.min(this.spreadMs, ry) * (1 + 7 * this.random()) / 8);
 	}
 	hurry() {
 		this.awaitingTurn && this.state === "resuming" && (this.awaitingTurn = !1, this.handler.status("resuming"), this.retryLater());
@@ -9999,7 +10016,7 @@ var cy = class {
 	retryLater(e = 0) {
 		let t = this.seat;
 		if (!t || this.state !== "resuming") return;
-		let n = Math.max(e, oy(this.attempt++, this.random));
+		let n = Math.max(e, ly(this.attempt++, this.random));
 		if (Date.now() + n - this.droppedAt > t.resumeWindowMs) return this.end("expired");
 		clearTimeout(this.retryTimer), n === 0 ? this.resume() : this.retryTimer = setTimeout(() => this.resume(), n);
 	}
@@ -10011,12 +10028,12 @@ var cy = class {
 				this.pending.set(n, {
 					body: null,
 					resolve: (e) => {
-						this.enter(), this.resumedAt = Date.now(), E("signaling resumed", `${this.lastSeq} to ${e.seq}`);
+						this.enter(), this.resumedAt = Date.now(), D("signaling resumed", `${this.lastSeq} to ${e.seq}`);
 						for (let [e, t] of this.pending) this.send(e, t);
 						this.handler.status("open"), this.handler.resumed?.(e);
 					},
 					reject: (e) => {
-						E("resume refused", e.code), this.detach(1e3), e.code === "unavailable" && e.retryAfterMs > 0 && e.retryAfterMs < 1e3 && (this.attempt = Math.min(this.attempt, $v.length)), sy(e) ? this.retryLater(e.retryAfterMs) : this.end("expired");
+						D("resume refused", e.code), this.detach(1e3), e.code === "unavailable" && e.retryAfterMs > 0 && e.retryAfterMs < 1e3 && (this.attempt = Math.min(this.attempt, ny.length)), uy(e) ? this.retryLater(e.retryAfterMs) : this.end("expired");
 					}
 				}), e.send(JSON.stringify({
 					id: n,
@@ -10028,7 +10045,7 @@ var cy = class {
 				}));
 			},
 			failed: (e) => {
-				let t = Hv.get(e);
+				let t = Gv.get(e);
 				t ? this.end(t) : this.retryLater();
 			}
 		}, e);
@@ -10067,8 +10084,8 @@ var cy = class {
 		if (this.overdueTimer !== void 0) return;
 		let e = [...this.pending].filter(([, e]) => e.body !== null).map(([e]) => e);
 		e.length !== 0 && (this.overdueTimer = setTimeout(() => {
-			this.overdueTimer = void 0, e.some((e) => this.pending.has(e)) && this.probe(Zv), this.watchRequests();
-		}, Xv));
+			this.overdueTimer = void 0, e.some((e) => this.pending.has(e)) && this.probe(ey), this.watchRequests();
+		}, $v));
 	}
 	ping(e) {
 		let t = this.socket;
@@ -10096,7 +10113,7 @@ var cy = class {
 		};
 		a();
 	}
-}, ly = 1e4, uy = 4e3, dy = 100, fy = class {
+}, fy = 1e4, py = 4e3, my = 100, hy = class {
 	url;
 	name;
 	hooks;
@@ -10138,7 +10155,7 @@ var cy = class {
 			return this.again(u(e));
 		}
 		if (this.ended) return;
-		let t = new WebSocket(this.url, gu);
+		let t = new WebSocket(this.url, yu);
 		this.socket = t, t.onopen = () => {
 			clearTimeout(this.openTimer), t.send(JSON.stringify({
 				id: 1,
@@ -10149,7 +10166,7 @@ var cy = class {
 				resumeToken: this.resumeToken,
 				e2ee: this.hooks.e2ee
 			}));
-		}, t.onmessage = (e) => this.receive(JSON.parse(String(e.data))), t.onclose = () => this.again(new l("network")), this.openTimer = setTimeout(() => this.again(new l("network")), Math.min(uy * 2 ** this.tries, Wv)), this.heard = !0, this.beat(t, 2);
+		}, t.onmessage = (e) => this.receive(JSON.parse(String(e.data))), t.onclose = () => this.again(new l("network")), this.openTimer = setTimeout(() => this.again(new l("network")), Math.min(py * 2 ** this.tries, qv)), this.heard = !0, this.beat(t, 2);
 	}
 	beat(e, t) {
 		clearTimeout(this.timer), this.timer = setTimeout(() => {
@@ -10158,17 +10175,17 @@ var cy = class {
 				id: t,
 				type: "ping"
 			})), this.beat(e, t + 1);
-		}, ly);
+		}, fy);
 	}
 	receive(e) {
 		if (this.heard = !0, e.type === "error") return this.again(new l(e.error.code, e.error.message, e.error.retryAfterMs));
-		this.tries = 0, e.type === "knock.ok" && (this.resumeToken = e.resumeToken, this.unencrypted = e.mayJoin ? "host" : e.unencrypted ? "guest" : ""), e.type === "lobby" && (E("lobby", e.state), e.state === "waiting" ? this.hooks.waiting(e.hosted, this.unencrypted) : e.state === "admitted" ? this.end(e.pass ?? "") : this.end(new l(e.state === "closed" ? "room_closed" : e.state === "ended" ? "meeting_ended" : "turned_away")));
+		this.tries = 0, e.type === "knock.ok" && (this.resumeToken = e.resumeToken, this.unencrypted = e.mayJoin ? "host" : e.unencrypted ? "guest" : ""), e.type === "lobby" && (D("lobby", e.state), e.state === "waiting" ? this.hooks.waiting(e.hosted, this.unencrypted) : e.state === "admitted" ? this.end(e.pass ?? "") : this.end(new l(e.state === "closed" ? "room_closed" : e.state === "ended" ? "meeting_ended" : "turned_away")));
 	}
 	again(e) {
 		if (!this.ended) {
 			if (this.drop(), e.code === "conflict") return this.end("");
-			if (!sy(e) || this.tries >= dy) return this.end(e);
-			this.hooks.disconnected(), this.timer = setTimeout(() => void this.knock(), Math.max(e.retryAfterMs, oy(this.tries++, Math.random)));
+			if (!uy(e) || this.tries >= my) return this.end(e);
+			this.hooks.disconnected(), this.timer = setTimeout(() => void this.knock(), Math.max(e.retryAfterMs, ly(this.tries++, Math.random)));
 		}
 	}
 	end(e) {
@@ -10179,7 +10196,7 @@ var cy = class {
 		let e = this.socket;
 		this.socket = null, e && (e.onopen = e.onmessage = e.onclose = null, e.close(1e3));
 	}
-}, py = 250, my = 750, hy = 3, gy = class {
+}, gy = 250, _y = 750, vy = 3, yy = class {
 	flow = 0;
 	arrivedAt = -Infinity;
 	stopped = !1;
@@ -10188,29 +10205,38 @@ var cy = class {
 		return this.stopped;
 	}
 	update(e, t) {
-		let n = t - this.arrivedAt >= my;
-		return e ? (this.flow = n ? 1 : this.flow + 1, this.arrivedAt = t, this.stopped = !1, !1) : !n || this.flow < hy ? !1 : (this.flow = 0, this.stopped = !0);
+		let n = t - this.arrivedAt >= _y;
+		return e ? (this.flow = n ? 1 : this.flow + 1, this.arrivedAt = t, this.stopped = !1, !1) : !n || this.flow < vy ? !1 : (this.flow = 0, this.stopped = !0);
 	}
 	async hasReturned(e) {
 		let t = this.counted;
-		return await _y(e) > t || !this.stopped;
+		return await by(e) > t || !this.stopped;
 	}
 	async watch(e, t) {
 		let n = "";
 		for (; e.signalingState !== "closed";) {
 			let r = [n, this.counted];
-			n = e.getReceivers().flatMap((e) => e.getSynchronizationSources?.()[0]?.rtpTimestamp ?? []).join(), this.counted = n === r[0] ? await _y(e) : NaN, this.update(n !== r[0] || this.counted > r[1], performance.now()) && t(), await new Promise((e) => setTimeout(e, py));
+			n = e.getReceivers().flatMap((e) => e.getSynchronizationSources?.()[0]?.rtpTimestamp ?? []).join(), this.counted = n === r[0] ? await by(e) : NaN, this.update(n !== r[0] || this.counted > r[1], performance.now()) && t(), await new Promise((e) => setTimeout(e, gy));
 		}
 	}
 };
-async function _y(e) {
+async function by(e) {
 	let t = 0;
 	return (await e.getStats().catch(() => void 0))?.forEach((e) => {
 		e.type === "candidate-pair" && (t += (e.bytesReceived ?? 0) + (e.responsesReceived ?? 0));
 	}), t;
 }
+// src/lib/e2ee/unsignaled.ts
+function xy(e, t) {
+	if (navigator.userAgent.includes("Firefox/")) return e;
+	let n = t.filter(({ currentDirection: e }) => e === "recvonly").map(({ mid: e }) => `a=mid:${e}`);
+	return e.split(/(?<=\n)(?=m=)/).map((e) => {
+		let [t = "", ...r] = e.split(/\r?\n/).filter((e) => /^a=mid/i.test(e));
+		return n.includes(t) && r.length === 0 ? e : e.replace(/(?<=\n)a=ssrc[^\n]*\n?/gi, "");
+	}).join("");
+}
 // src/lib/serveraddress.ts
-var vy = 1e3, yy = class {
+var Sy = 1e3, Cy = class {
 	pc;
 	moved;
 	stopped = new AbortController();
@@ -10239,38 +10265,38 @@ var vy = 1e3, yy = class {
 			let e = await this.pc.getStats().catch(() => null), t = /* @__PURE__ */ new Map();
 			e?.forEach((e, n) => t.set(n, e));
 			let n = [...t.values()].find((e) => e.type === "candidate-pair" && e.selected);
-			this.update(t.get(n?.remoteCandidateId ?? "")), await new Promise((e) => setTimeout(e, vy));
+			this.update(t.get(n?.remoteCandidateId ?? "")), await new Promise((e) => setTimeout(e, Sy));
 		}
 	}
 	update(e) {
 		if (!e || this.stopped.signal.aborted) return;
 		let t = this.current;
-		this.current = `${e.address ?? ""}:${e.port ?? 0}`, t !== "" && t !== this.current && (E("server address changed", this.current), this.moved());
+		this.current = `${e.address ?? ""}:${e.port ?? 0}`, t !== "" && t !== this.current && (D("server address changed", this.current), this.moved());
 	}
-}, by = 2e3, xy = 1e5, Sy = .3, Cy = 3, wy = 30, Ty = 150, Ey = 1e4, Dy = class {
+}, wy = 2e3, Ty = 1e5, Ey = .3, Dy = 3, Oy = 30, ky = 150, Ay = 1e4, jy = class {
 	congested = 0;
-	hold = wy;
+	hold = Oy;
 	remaining = 0;
 	get maxBitrate() {
-		return this.remaining > 0 ? Ey : void 0;
+		return this.remaining > 0 ? Ay : void 0;
 	}
 	update({ availableOutgoingBitrate: e = Infinity, currentRoundTripTime: t = 0 }) {
-		this.remaining > 0 ? this.remaining = e > 2 * xy ? 0 : this.remaining - 1 : (this.congested = e < xy && t > Sy ? this.congested + 1 : 0, this.congested < Cy || (this.congested = 0, this.remaining = this.hold, this.hold = Math.min(2 * this.hold, Ty)));
+		this.remaining > 0 ? this.remaining = e > 2 * Ty ? 0 : this.remaining - 1 : (this.congested = e < Ty && t > Ey ? this.congested + 1 : 0, this.congested < Dy || (this.congested = 0, this.remaining = this.hold, this.hold = Math.min(2 * this.hold, ky)));
 	}
 	async watch(e, t, n) {
 		for (; e.signalingState !== "closed";) {
 			let e = this.maxBitrate, r = [...(await t()?.getStats().catch(() => void 0))?.values() ?? []].find((e) => e.availableOutgoingBitrate !== void 0);
-			this.update(r ?? {}), this.maxBitrate !== e && n(), await new Promise((e) => setTimeout(e, by));
+			this.update(r ?? {}), this.maxBitrate !== e && n(), await new Promise((e) => setTimeout(e, wy));
 		}
 	}
-}, Oy = 2e3, ky = class {
+}, My = 2e3, Ny = class {
 	pc;
 	hooks;
 	stream = new MediaStream();
 	sections = /* @__PURE__ */ new Map();
 	wanted = /* @__PURE__ */ new Map();
 	serverAddress;
-	audioLimit = new Dy();
+	audioLimit = new jy();
 	reducedCamera;
 	chain = Promise.resolve();
 	end = () => {};
@@ -10282,41 +10308,46 @@ var vy = 1e3, yy = class {
 			iceServers: e,
 			bundlePolicy: "max-bundle",
 			rtcpMuxPolicy: "require",
-			...t.frames && td
-		}), this.serverAddress = new yy(this.pc, () => t.serverMoved()), this.audioLimit.watch(this.pc, () => this.sender("microphone"), () => void this.after(() => this.limitAudio())), this.watchCamera(), this.pc.oniceconnectionstatechange = () => {
-			this.pc.iceConnectionState === "connected" && this.serverAddress.start(), E("ice", this.pc.iceConnectionState), t.iceState(this.pc.iceConnectionState);
+			...t.frames && id
+		}), this.serverAddress = new Cy(this.pc, () => t.serverMoved()), this.audioLimit.watch(this.pc, () => this.sender("microphone"), () => void this.after(() => this.limitAudio())), this.watchCamera(), this.pc.oniceconnectionstatechange = () => {
+			this.pc.iceConnectionState === "connected" && this.serverAddress.start(), D("ice", this.pc.iceConnectionState), t.iceState(this.pc.iceConnectionState);
 		}, this.pc.ontrack = ({ receiver: e, transceiver: n }) => t.frames?.attachReceiver(e, n.mid ?? ""), this.pc.onconnectionstatechange = () => {
-			E("connection", this.pc.connectionState), this.pc.connectionState === "connected" && t.iceState("connected"), this.pc.getReceivers()[0]?.transport?.state === "failed" && t.failed();
+			D("connection", this.pc.connectionState), this.pc.connectionState === "connected" && t.iceState("connected"), this.pc.getReceivers()[0]?.transport?.state === "failed" && t.failed();
 		};
 	}
 	async answer(e) {
 		let t = "";
 		return await this.after(async () => {
-			e.iceServers && this.setIceServers(e.iceServers), await this.pc.setRemoteDescription({
+			e.iceServers && this.setIceServers(e.iceServers);
+			let n = this.hooks.frames ? xy(e.sdp, this.pc.getTransceivers()) : e.sdp;
+			await this.pc.setRemoteDescription({
 				type: "offer",
-				sdp: e.sdp
+				sdp: n
 			});
-			let n = /* @__PURE__ */ new Map();
-			for (let { source: t, mid: r, track: i = "" } of e.sections) t && n.set(t, {
-				mid: r,
+			let r = /* @__PURE__ */ new Map();
+			for (let { source: t, mid: n, track: i = "" } of e.sections) t && r.set(t, {
+				mid: n,
 				track: i
 			});
 			for (let [e, { mid: t }] of this.sections) {
-				let r = n.get(e)?.mid === t ? void 0 : this.transceiver(t);
-				r && (await r.sender.replaceTrack(null), r.direction = "inactive");
+				let n = r.get(e)?.mid === t ? void 0 : this.transceiver(t);
+				n && (await n.sender.replaceTrack(null), n.direction = "inactive");
 			}
 			this.sections.clear();
-			for (let [e, { mid: t }] of n) {
+			for (let [e, { mid: t }] of r) {
 				let n = this.transceiver(t);
 				n && this.hooks.frames?.attachSender(n.sender, t, e);
 			}
-			await this.hooks.frames?.confirmTransforms();
-			for (let [e, t] of n) {
+			await this.hooks.frames?.confirmTransforms(), n !== e.sdp && await this.pc.setRemoteDescription({
+				type: "offer",
+				sdp: e.sdp
+			});
+			for (let [e, t] of r) {
 				let n = this.transceiver(t.mid);
 				n && (this.sections.set(e, t), await n.sender.replaceTrack(this.hooks.trackFor(e)), n.direction = "sendonly", n.sender.setStreams?.(this.stream), await this.tune(e));
 			}
-			let r = await this.pc.createAnswer();
-			this.hooks.frames?.setAnswer(r.sdp ?? ""), await this.pc.setLocalDescription(r), this.hooks.changed(), t = this.pc.localDescription?.sdp ?? "";
+			let i = await this.pc.createAnswer();
+			this.hooks.frames?.setAnswer(i.sdp ?? ""), await this.pc.setLocalDescription(i), this.hooks.changed(), t = this.pc.localDescription?.sdp ?? "";
 		}), t;
 	}
 	setTrack(e, t) {
@@ -10345,7 +10376,7 @@ var vy = 1e3, yy = class {
 				iceServers: e
 			});
 		} catch (e) {
-			E("setConfiguration refused", String(e));
+			D("setConfiguration refused", String(e));
 		}
 	}
 	transceiver(e) {
@@ -10357,12 +10388,12 @@ var vy = 1e3, yy = class {
 	}
 	async limitAudio() {
 		let e = this.sender("microphone"), t = e?.getParameters(), n = t?.encodings?.[0], { maxBitrate: r } = this.audioLimit;
-		e && t && n && n.maxBitrate !== r && (E("audio limit", r ?? "none"), Object.assign(n, { maxBitrate: r }), await e.setParameters(t).catch((e) => E("setParameters refused", String(e))));
+		e && t && n && n.maxBitrate !== r && (D("audio limit", r ?? "none"), Object.assign(n, { maxBitrate: r }), await e.setParameters(t).catch((e) => D("setParameters refused", String(e))));
 	}
 	async watchCamera() {
 		for (; this.pc.signalingState !== "closed";) {
-			let e = this.sender("camera"), [t, n] = e?.track ? e.getParameters().encodings ?? [] : [], r = n && await e?.getStats().catch(() => void 0), i = t && r && ut(r.values(), t);
-			i?.height !== this.reducedCamera?.height && (this.reducedCamera = i, this.after(() => this.tune("camera"))), await new Promise((e) => setTimeout(e, Oy));
+			let e = this.sender("camera"), [t, n] = e?.track ? e.getParameters().encodings ?? [] : [], r = n && await e?.getStats().catch(() => void 0), i = t && r && lt(r.values(), t);
+			i?.height !== this.reducedCamera?.height && (this.reducedCamera = i, this.after(() => this.tune("camera"))), await new Promise((e) => setTimeout(e, My));
 		}
 	}
 	async tune(e) {
@@ -10371,24 +10402,24 @@ var vy = 1e3, yy = class {
 		if (!t || e === "screen-audio") return;
 		let n = t.getParameters(), r = n.encodings ?? [];
 		if (r.length === 0) return;
-		let { width: i = 0, height: a = 0 } = this.reducedCamera ?? t.track?.getSettings() ?? {}, o = this.wanted.get(this.sections.get(e)?.track ?? ""), s = ct(e, r.length, {
+		let { width: i = 0, height: a = 0 } = this.reducedCamera ?? t.track?.getSettings() ?? {}, o = this.wanted.get(this.sections.get(e)?.track ?? ""), s = st(e, r.length, {
 			width: i,
 			height: a
-		}, o, it.get(t.track));
+		}, o, rt.get(t.track));
 		r.forEach((e, t) => Object.assign(e, s[t]));
 		let c = this.hooks.modeFor(e);
 		c && r.length === 1 && Object.assign(r[0], { scalabilityMode: c }), e === "screen" && (n.degradationPreference = "maintain-resolution");
 		try {
 			await t.setParameters(n);
 		} catch (e) {
-			E("setParameters refused", String(e));
+			D("setParameters refused", String(e));
 		}
 	}
 	after(e) {
 		let t = this.chain.then(e);
 		return this.chain = t.catch(() => void 0), Promise.race([t, this.ended]);
 	}
-}, Ay = 12e3, jy = 5e3, My = 2e3, Ny = 6, Py = class {
+}, Py = 12e3, Fy = 5e3, Iy = 2e3, Ly = 6, Ry = class {
 	hooks;
 	connected = !1;
 	wasConnected = !1;
@@ -10404,7 +10435,7 @@ var vy = 1e3, yy = class {
 	ice(e) {
 		if (!this.stopped) switch (e) {
 			case "checking":
-				this.wasConnected || this.later(Ay);
+				this.wasConnected || this.later(Py);
 				break;
 			case "connected":
 			case "completed":
@@ -10430,22 +10461,22 @@ var vy = 1e3, yy = class {
 		this.connected = !1, this.hooks.media(this.wasConnected ? "interrupted" : "blocked"), this.askIf(() => !this.connected);
 	}
 	askIf(e) {
-		let t = this.grantedAt + My - performance.now();
+		let t = this.grantedAt + Iy - performance.now();
 		t > 0 ? setTimeout(() => this.askIf(e), t) : e() && this.ask();
 	}
 	ask() {
-		this.asking || this.stopped || (this.asking = !0, E("ask for ICE restart"), this.hooks.restart().then(() => {
+		this.asking || this.stopped || (this.asking = !0, D("ask for ICE restart"), this.hooks.restart().then(() => {
 			this.grantedAt = performance.now();
 		}, () => void 0).finally(() => {
-			this.asking = !1, this.connected || this.later(jy);
+			this.asking = !1, this.connected || this.later(Fy);
 		}));
 	}
 	later(e) {
 		clearTimeout(this.timer), this.stopped || (this.timer = setTimeout(() => {
-			this.connected || this.stopped || (++this.asks > Ny ? (this.stop(), this.hooks.rejoin()) : this.lost());
+			this.connected || this.stopped || (++this.asks > Ly ? (this.stop(), this.hooks.rejoin()) : this.lost());
 		}, e));
 	}
-}, Fy = 1e3, Iy = class {
+}, zy = 1e3, By = class {
 	signaling;
 	views;
 	select;
@@ -10494,14 +10525,14 @@ var vy = 1e3, yy = class {
 			standing: {}
 		}).then(async () => {
 			let e = this.select(), t = e?.present.filter((t) => !e.wanted.includes(t)) ?? [];
-			for (let e of Ly(t)) await this.signaling.request("unsubscribe", { tracks: e });
+			for (let e of Vy(t)) await this.signaling.request("unsubscribe", { tracks: e });
 		}).catch((e) => {
 			this.standing ??= Symbol(), this.retryAfter(e);
 		});
 	}
 	requestTracks(e) {
 		for (let t of this.requested) e.has(t) || this.requested.delete(t);
-		for (let t of Ly([...e].filter((e) => !this.requested.has(e)))) {
+		for (let t of Vy([...e].filter((e) => !this.requested.has(e)))) {
 			for (let e of t) this.requested.add(e);
 			this.signaling.request("subscribe", { tracks: t }).catch((e) => {
 				for (let e of t) this.requested.delete(e);
@@ -10511,51 +10542,51 @@ var vy = 1e3, yy = class {
 	}
 	retryAfter(e) {
 		let { code: t, retryAfterMs: n } = u(e);
-		E("subscribe failed", t), (t === "rate_limited" || t === "internal") && setTimeout(() => this.update(), n || Fy);
+		D("subscribe failed", t), (t === "rate_limited" || t === "internal") && setTimeout(() => this.update(), n || zy);
 	}
 };
-function Ly(e) {
-	let t = _u.tracksPerRequest;
+function Vy(e) {
+	let t = bu.tracksPerRequest;
 	return Array.from({ length: Math.ceil(e.length / t) }, (n, r) => e.slice(r * t, (r + 1) * t));
 }
 // src/lib/meeting/vacancy.ts
-var Ry = 12e4;
-function zy(e, { chatKeys: t, recorded: n, sponsors: r, recordingKey: i }) {
+var Hy = 12e4;
+function Uy(e, { chatKeys: t, recorded: n, sponsors: r, recordingKey: i }) {
 	let a = `vacancy.${e}`, o = [
-		Date.now() + Ry,
-		S(t),
+		Date.now() + Hy,
+		C(t),
 		n,
 		r,
-		...i ? [i.id, S(i.fileKey)] : []
+		...i ? [i.id, C(i.fileKey)] : []
 	].join(" ");
-	De(a, o), setTimeout(() => Ee(a) === o && De(a, ""), Ry);
+	Ee(a, o), setTimeout(() => Te(a) === o && Ee(a, ""), Hy);
 }
-function By(e) {
-	let t = `vacancy.${e}`, [n, r = "", i, a, o, s = ""] = Ee(t).split(" ");
-	De(t, "");
+function Wy(e) {
+	let t = `vacancy.${e}`, [n, r = "", i, a, o, s = ""] = Te(t).split(" ");
+	Ee(t, "");
 	let c = Date.now() < Number(n);
 	return {
-		chatKeys: C(c ? r : ""),
+		chatKeys: w(c ? r : ""),
 		recorded: i === "true",
 		sponsors: c && a === "true",
 		recordingKey: c && o ? {
 			id: o,
-			fileKey: C(s)
+			fileKey: w(s)
 		} : null
 	};
 }
 // src/lib/meeting/views.ts
-var Vy = {
+var Gy = {
 	width: 0,
 	height: 0,
 	pinned: !1
-}, Hy = 200, Uy = 1e3, Wy = 16;
-function Gy(e, t) {
+}, Ky = 200, qy = 1e3, Jy = 16;
+function Yy(e, t) {
 	let n = /* @__PURE__ */ new Map();
-	for (let r of e.people) if (r.id !== e.me) for (let e of r.tracks) e.kind === "video" && n.set(e.id, t.get(e.source === "screen" ? `${r.id}/screen` : r.id) ?? Vy);
+	for (let r of e.people) if (r.id !== e.me) for (let e of r.tracks) e.kind === "video" && n.set(e.id, t.get(e.source === "screen" ? `${r.id}/screen` : r.id) ?? Gy);
 	return n;
 }
-var Ky = class {
+var Xy = class {
 	send;
 	wanted = /* @__PURE__ */ new Map();
 	told = /* @__PURE__ */ new Map();
@@ -10572,7 +10603,7 @@ var Ky = class {
 		let t = this.changes();
 		if (t.length === 0) return;
 		let n = t.some((e) => e.width > 0 && this.findTold(e.track)?.width === 0);
-		this.schedule(n ? this.sentAt + Hy - performance.now() : Hy);
+		this.schedule(n ? this.sentAt + Ky - performance.now() : Ky);
 	}
 	setHiddenByDefault(e) {
 		this.isHiddenByDefault = e, this.told.clear(), this.schedule(0);
@@ -10581,12 +10612,12 @@ var Ky = class {
 		clearTimeout(this.timer), this.wanted = /* @__PURE__ */ new Map();
 	}
 	findTold(e) {
-		return this.told.get(e) ?? (this.isHiddenByDefault ? qy(e, Vy) : void 0);
+		return this.told.get(e) ?? (this.isHiddenByDefault ? Zy(e, Gy) : void 0);
 	}
 	changes() {
 		let e = [];
 		for (let [t, n] of this.wanted) {
-			let r = qy(t, n), i = this.findTold(t);
+			let r = Zy(t, n), i = this.findTold(t);
 			(i?.width !== r.width || i.height !== r.height || i.pinned !== r.pinned) && e.push(r);
 		}
 		return e;
@@ -10599,24 +10630,24 @@ var Ky = class {
 		this.due = Infinity;
 		let e = this.changes();
 		e.length > 0 && (this.sentAt = performance.now());
-		for (let t = 0; t < e.length; t += _u.tracksPerRequest) {
-			let n = e.slice(t, t + _u.tracksPerRequest);
+		for (let t = 0; t < e.length; t += bu.tracksPerRequest) {
+			let n = e.slice(t, t + bu.tracksPerRequest);
 			for (let e of n) this.told.set(e.track, e);
 			this.send(n).catch((e) => this.failed(n, u(e)));
 		}
 	}
 	failed(e, t) {
-		if (E("view failed", t.code), t.code !== "session_gone") {
+		if (D("view failed", t.code), t.code !== "session_gone") {
 			for (let t of e) this.told.get(t.track) === t && this.told.set(t.track, {
 				...t,
 				width: -1
 			});
-			this.schedule(t.retryAfterMs || Uy);
+			this.schedule(t.retryAfterMs || qy);
 		}
 	}
 };
-function qy(e, { width: t, height: n, pinned: r }) {
-	let i = (e) => Math.min(Math.ceil(e / Wy) * Wy, _u.viewPixels), a = {
+function Zy(e, { width: t, height: n, pinned: r }) {
+	let i = (e) => Math.min(Math.ceil(e / Jy) * Jy, bu.viewPixels), a = {
 		track: e,
 		width: i(t),
 		height: i(n)
@@ -10624,7 +10655,7 @@ function qy(e, { width: t, height: n, pinned: r }) {
 	return r && (a.pinned = !0), a;
 }
 // src/lib/meeting/room.ts
-var Jy = {
+var Qy = {
 	came() {},
 	went() {},
 	mutedByHost() {},
@@ -10633,7 +10664,7 @@ var Jy = {
 	recordingOver() {},
 	raised() {},
 	role() {}
-}, Yy = 1, Xy = 4e3, Zy = 3e5, Qy = 3, $y = /* @__PURE__ */ new Set([
+}, $y = 1, eb = 4e3, tb = 3e5, nb = 3, rb = /* @__PURE__ */ new Set([
 	"bad_request",
 	"unsupported_version",
 	"unauthorized",
@@ -10648,11 +10679,11 @@ var Jy = {
 	"e2ee_unsupported",
 	"e2ee_downgrade",
 	"no_webrtc"
-]), eb = 6, tb = 2, nb = 5e3, rb = 1500, ib = 500, ab = 600, ob = (e) => new Promise((t) => setTimeout(t, e)), sb = ({ code: e, retryAfterMs: t }) => t > 0 && t < 1e3 && e !== "rate_limited", cb = ({ code: e, retryAfterMs: t }) => t >= 1e3 && [
+]), ib = 6, ab = 2, ob = 5e3, sb = 1500, cb = 500, lb = 600, ub = (e) => new Promise((t) => setTimeout(t, e)), db = ({ code: e, retryAfterMs: t }) => t > 0 && t < 1e3 && e !== "rate_limited", fb = ({ code: e, retryAfterMs: t }) => t >= 1e3 && [
 	"unavailable",
 	"too_many",
 	"network"
-].includes(e), lb = ({ message: e }) => e.includes("database is unavailable"), ub = class {
+].includes(e), pb = ({ message: e }) => e.includes("database is unavailable"), mb = class {
 	sendConsent;
 	eventListeners = /* @__PURE__ */ new Set();
 	recordingKey = null;
@@ -10688,13 +10719,13 @@ var Jy = {
 	accountRejoin = -1;
 	stay = 0;
 	constructor(e, t, n, r, i) {
-		this.store = e, this.publishing = t, this.sinks = n, this.entry = r, this.hooks = i, this.sendConsent = new Zt(e, r.asksConsent);
+		this.store = e, this.publishing = t, this.sinks = n, this.entry = r, this.hooks = i, this.sendConsent = new Xt(e, r.asksConsent);
 	}
 	get peer() {
 		return this.peerNow;
 	}
 	findVideo({ mid: e, participant: t, kind: n }) {
-		let r = !this.encryption || Ht(this.encryption.frames.findVideoOrigin(e), {
+		let r = !this.encryption || Vt(this.encryption.frames.findVideoOrigin(e), {
 			participant: t,
 			source: n === "screen" ? "screen" : "camera"
 		});
@@ -10708,16 +10739,16 @@ var Jy = {
 		for (let i = this.entry.pass(n) || (t === this.automaticStay ? this.lastPass : ""), a = 0, o = 0;;) {
 			let n = Date.now();
 			try {
-				await this.openSession(i, o > 0 ? Wv : void 0), r && this.endCountDown(t);
+				await this.openSession(i, o > 0 ? qv : void 0), r && this.endCountDown(t);
 				return;
 			} catch (s) {
 				if (t !== this.stay) throw new l("interrupted");
 				let c = u(s);
-				if (e && cb(c) && lb(c) ? r = c : r && c.code !== "network" && (r = void 0, this.endCountDown(t)), r) await this.countDown(r, !0);
+				if (e && fb(c) && pb(c) ? r = c : r && c.code !== "network" && (r = void 0, this.endCountDown(t)), r) await this.countDown(r, !0);
 				else if (c.code === "lobby") i = await this.knock();
-				else if (sb(c) && a++ < eb) await ob(Math.max(c.retryAfterMs, oy(a, Math.random)));
-				else if (e && cb(c)) await this.countDown(c);
-				else if (c.code === "network" && Date.now() - n > nb && o++ < tb) E("join timed out");
+				else if (db(c) && a++ < ib) await ub(Math.max(c.retryAfterMs, ly(a, Math.random)));
+				else if (e && fb(c)) await this.countDown(c);
+				else if (c.code === "network" && Date.now() - n > ob && o++ < ab) D("join timed out");
 				else throw s;
 			}
 			if (t !== this.stay) throw new l("interrupted");
@@ -10728,8 +10759,8 @@ var Jy = {
 		for (let t = r - Date.now(); t > 0 && n === this.stay; t = r - Date.now()) this.store.dispatch({
 			type: "retryIn",
 			seconds: Math.ceil(t / 1e3),
-			awaitsDatabase: lb(e)
-		}), await ob(t % 1e3 || 1e3);
+			awaitsDatabase: pb(e)
+		}), await ub(t % 1e3 || 1e3);
 		t || this.endCountDown(n);
 	}
 	endCountDown(e) {
@@ -10739,9 +10770,9 @@ var Jy = {
 		});
 	}
 	async knock() {
-		let { room: e, name: t } = this.store.get(), n = new fy(this.entry.socket, t, {
+		let { room: e, name: t } = this.store.get(), n = new hy(this.entry.socket, t, {
 			token: () => this.entry.token(e, t),
-			e2ee: this.encrypts ? Yy : void 0,
+			e2ee: this.encrypts ? $y : void 0,
 			waiting: (e, t) => this.lobby === n && this.store.dispatch({
 				type: "lobby",
 				lobby: e ? "hosted" : "waiting",
@@ -10766,10 +10797,10 @@ var Jy = {
 		if (!globalThis.RTCPeerConnection) throw new l("no_webrtc");
 		let n = this.stay, { room: r, name: i } = this.store.get(), a = await this.entry.token(r, i);
 		n === this.accountRejoin && n === this.stay && this.hooks.isRevoked?.() && this.over("removed", "signed-out"), n === this.stay && this.publishing.applyToken(a);
-		let [o, s] = await Promise.all([this.publishing.publications(), kv()]);
+		let [o, s] = await Promise.all([this.publishing.publications(), Mv()]);
 		if (n !== this.stay) throw new l("interrupted");
 		if (!s && this.store.get().encryption.pin) throw new l("e2ee_unsupported");
-		let c = (e) => this.signaling === d && this.event(e), d = new cy(this.entry.socket, {
+		let c = (e) => this.signaling === d && this.event(e), d = new dy(this.entry.socket, {
 			joined: (e) => this.joined(d, e, o, s),
 			event: (e) => this.signaling === d && (this.encryption?.text ?? this.plain)?.receive(e, c),
 			status: (e) => this.signaling === d && this.status(e),
@@ -10788,13 +10819,13 @@ var Jy = {
 			...e && { pass: e },
 			...n === this.automaticStay && { rejoin: !0 },
 			...s && {
-				e2ee: Yy,
+				e2ee: $y,
 				features: [
-					...jt,
+					...At,
 					"call-resumption",
 					"recording-resumption",
 					"viewers-2",
-					...$e() ? ["av1"] : []
+					...Qe() ? ["av1"] : []
 				]
 			}
 		}, t).catch((e) => {
@@ -10811,7 +10842,7 @@ var Jy = {
 		let n = this.encryption?.text ?? this.plain;
 		if (!n) throw new l("session_gone");
 		if (e === "record.start") return await this.requestRecording(t);
-		let r = this.encryption?.telephones, [i, a] = wt({
+		let r = this.encryption?.telephones, [i, a] = Ct({
 			type: e,
 			...t
 		}, this.store.get().knocks);
@@ -10845,11 +10876,11 @@ var Jy = {
 		let n = this.store.get().knocks, r = !t && n.some((e) => e.telephone || e.connector), i = r && e.length === 0 ? n.map((e) => e.knock) : e, a = 0;
 		do
 			await this.ask("admit", {
-				knocks: i.slice(a, a + _u.tracksPerRequest),
+				knocks: i.slice(a, a + bu.tracksPerRequest),
 				refuse: t,
 				...r && { connectors: r }
 			});
-		while ((a += _u.tracksPerRequest) < i.length);
+		while ((a += bu.tracksPerRequest) < i.length);
 	}
 	async setDoor(e) {
 		await this.need().request("door", { door: e });
@@ -10873,7 +10904,7 @@ var Jy = {
 		await this.ask("chat", {
 			text: e,
 			everywhere: t,
-			archivable: Tt(this.store.get())
+			archivable: wt(this.store.get())
 		});
 	}
 	async editLine(e, t) {
@@ -10917,11 +10948,11 @@ var Jy = {
 	}
 	async sendFileKey(e, t, n) {
 		if (!this.encryption) throw new l("e2ee_no_key");
-		let r = await this.encryption.connectors.seal(e, Mv(t), n);
+		let r = await this.encryption.connectors.seal(e, Fv(t), n);
 		await this.need().request("record.key", {
 			connector: e,
 			recording: t,
-			sealed: S(r)
+			sealed: C(r)
 		}), this.recordingKey = {
 			id: t,
 			fileKey: new Uint8Array(n)
@@ -10952,12 +10983,12 @@ var Jy = {
 	joined(e, t, n, r) {
 		if (this.signaling !== e) return;
 		let i = t.encryption;
-		if (nn(i ? an(i) : "", this.store.get().encryption.pin)) throw new l("e2ee_downgrade");
-		E("joined", t.participant), this.views = new Ky((t) => e.request("view", { views: t })), this.subscriptions = new Iy(e, this.views, () => this.signaling === e ? this.selectTracks() : null), this.inVain++;
-		let a = new Py({
+		if (tn(i ? rn(i) : "", this.store.get().encryption.pin)) throw new l("e2ee_downgrade");
+		D("joined", t.participant), this.views = new Xy((t) => e.request("view", { views: t })), this.subscriptions = new By(e, this.views, () => this.signaling === e ? this.selectTracks() : null), this.inVain++;
+		let a = new Ry({
 			restart: () => (e.checkPath(), e.request("restart", {})),
 			rejoin: () => {
-				this.signaling === e && (this.inVain < Qy ? this.rejoin(0) : this.over("failed", "media"));
+				this.signaling === e && (this.inVain < nb ? this.rejoin(0) : this.over("failed", "media"));
 			},
 			media: (e) => {
 				e === "connected" && ["new", "connecting"].includes(c.pc.connectionState) || (e === "connected" && (this.inVain = 0), this.store.dispatch({
@@ -10967,29 +10998,29 @@ var Jy = {
 			}
 		});
 		this.encryption = r && i ? this.encrypt(e, r, t) : null;
-		let o = this.encryption ? null : new Kt(this.sendConsent, (t, n) => e.request(t, n)), s = (e) => !o || o.maySend ? e : null, c = new ky(t.iceServers, {
+		let o = this.encryption ? null : new Gt(this.sendConsent, (t, n) => e.request(t, n)), s = (e) => !o || o.maySend ? e : null, c = new Ny(t.iceServers, {
 			frames: this.encryption?.frames,
 			trackFor: (e) => s(this.publishing.trackFor(e)),
 			modeFor: (e) => this.publishing.modeFor(e),
 			changed: () => this.receiversChanged(c),
 			iceState: (e) => this.peerNow === c && a.ice(e),
-			serverMoved: () => e.probe(ib),
+			serverMoved: () => e.probe(cb),
 			failed: () => a.server("failed")
 		});
 		this.recovery = a;
-		let u = this.packets = new gy();
-		u.watch(c.pc, () => e.checkPath(() => u.hasReturned(c.pc))), this.peerNow = c, this.plain = o, this.stopReporting = jv(this.store, (t, n) => e.request(t, n)), this.spellings = [.../* @__PURE__ */ new Set([
+		let u = this.packets = new yy();
+		u.watch(c.pc, () => e.checkPath(() => u.hasReturned(c.pc))), this.peerNow = c, this.plain = o, this.stopReporting = Pv(this.store, (t, n) => e.request(t, n)), this.spellings = [.../* @__PURE__ */ new Set([
 			...this.spellings.includes(t.room) ? this.spellings : [],
 			this.store.get().room,
 			t.room
 		])], this.keepPass(t.pass);
-		let d = this.store.get(), f = By(t.room), p = this.resumedRecording = f.sponsors && t.recording.active;
+		let d = this.store.get(), f = Wy(t.room), p = this.resumedRecording = f.sponsors && t.recording.active;
 		this.recordingKey = p ? f.recordingKey : null, t.roster.some((e) => e.role === "host" && e.id !== t.participant) || this.encryption?.chatKeys.restore(f.chatKeys, i?.epoch ?? 0), (f.recorded || d.screen === "meeting" && d.recording.active) && !t.recording?.active && this.hooks.recordingOver("interrupted", !1), this.store.dispatch({
 			type: "joined",
 			reply: t
 		}), this.encryption && i ? this.encryption.start(i) : this.store.dispatch({
 			type: "encryption",
-			update: hn(i)
+			update: mn(i)
 		}), o?.start(i ? "client" : "policy", (e) => c.setTrack(e, s(this.publishing.trackFor(e)))), this.publishing.attach({
 			setTrack: (e, t) => c.setTrack(e, s(t)),
 			mute: (t, n) => e.request("mute", {
@@ -11008,15 +11039,15 @@ var Jy = {
 	}
 	keepForReturn() {
 		let { room: e, me: t, people: n, recording: r, encryption: i } = this.store.get();
-		this.peerNow && !n.some((e) => e.id !== t && Wn(e)) && zy(e, {
+		this.peerNow && !n.some((e) => e.id !== t && Un(e)) && Uy(e, {
 			chatKeys: this.encryption?.chatKeys.serialize() ?? /* @__PURE__ */ new Uint8Array(),
 			recorded: r.active,
 			recordingKey: this.recordingKey,
-			sponsors: r.active && (this.resumedRecording || i.members.some((e) => cn(e) && e.connector?.admittedBy === t))
+			sponsors: r.active && (this.resumedRecording || i.members.some((e) => sn(e) && e.connector?.admittedBy === t))
 		});
 	}
 	encrypt(e, t, n) {
-		return new Gu(t, this.store, n, {
+		return new Ju(t, this.store, n, {
 			request: (t, n) => e.request(t, n),
 			identity: this.entry.identity,
 			sendConsent: this.sendConsent,
@@ -11024,11 +11055,11 @@ var Jy = {
 			entered: this.entry.observeEpochs?.(),
 			unencryptable: (e) => this.publishing.stopUnencryptable(e),
 			failed: (t) => {
-				E("e2ee session failed", t), this.signaling === e && this.rejoin(1e3);
+				D("e2ee session failed", t), this.signaling === e && this.rejoin(1e3);
 			},
 			workerFailed: (t) => {
-				if (E("frame worker failed", t), this.signaling === e) {
-					this.inVain < Qy ? this.rejoin(1e3) : this.over("failed", "e2ee_worker");
+				if (D("frame worker failed", t), this.signaling === e) {
+					this.inVain < nb ? this.rejoin(1e3) : this.over("failed", "e2ee_worker");
 					for (let e of [
 						"microphone",
 						"camera",
@@ -11050,23 +11081,23 @@ var Jy = {
 				this.counts.offers++, this.answer(e);
 				return;
 			case "media":
-				E("media", e.state), this.recovery?.server(e.state);
+				D("media", e.state), this.recovery?.server(e.state);
 				return;
 			case "slots":
 				this.playSound();
 				return;
 			case "demand":
-				E("demand", `${e.track} ${e.layers}`), this.peerNow?.demand(e.track, e.layers);
+				D("demand", `${e.track} ${e.layers}`), this.peerNow?.demand(e.track, e.layers);
 				return;
 			case "joined":
-				Wn(e.participant) && !e.resumed && this.hooks.came(e.participant.name);
+				Un(e.participant) && !e.resumed && this.hooks.came(e.participant.name);
 				break;
 			case "updated":
 				e.participant.hand && e.participant.id !== t.me && !t.people.find((t) => t.id === e.participant.id)?.hand && this.hooks.raised(e.participant.name);
 				break;
 			case "left": {
 				let n = t.people.find((t) => t.id === e.participant);
-				n && Wn(n) && e.reason !== "moved" && !e.resuming && this.hooks.went(n.name, e.reason === "removed"), this.playSound();
+				n && Un(n) && e.reason !== "moved" && !e.resuming && this.hooks.went(n.name, e.reason === "removed"), this.playSound();
 				break;
 			}
 			case "trackMuted":
@@ -11080,11 +11111,11 @@ var Jy = {
 				setTimeout(() => this.store.dispatch({
 					type: "reactionGone",
 					id: e
-				}), Xy);
+				}), eb);
 				return;
 			}
 			case "moved":
-				E("moved", e.room), this.subscriptions?.forgetTracks(), this.signaling && this.readHistory(this.signaling), this.playSound();
+				D("moved", e.room), this.subscriptions?.forgetTracks(), this.signaling && this.readHistory(this.signaling), this.playSound();
 				break;
 			case "role":
 				this.keepPass(e.pass), this.signaling?.probe(), e.role === t.role ? this.hooks.linksReset?.() : this.hooks.role(e.role);
@@ -11108,10 +11139,10 @@ var Jy = {
 		this.subscribe();
 	}
 	readHistory(e) {
-		Ze(this.store.get(), "readChat") && this.ask("history", {}).then(({ lines: t }) => this.signaling === e && this.store.dispatch({
+		Xe(this.store.get(), "readChat") && this.ask("history", {}).then(({ lines: t }) => this.signaling === e && this.store.dispatch({
 			type: "history",
 			lines: t
-		}), (e) => E("no history", u(e).code));
+		}), (e) => D("no history", u(e).code));
 	}
 	stopped(e) {
 		let t = this.publishing.mutedByOther(e);
@@ -11120,34 +11151,34 @@ var Jy = {
 	async answer(e) {
 		let { peerNow: t, signaling: n } = this;
 		if (t && n) {
-			E("offer", e.number);
+			D("offer", e.number);
 			try {
 				let r = await t.answer(e);
 				if (this.peerNow !== t) return;
 				await n.request("answer", {
 					number: e.number,
 					sdp: r
-				}), E("answered", e.number);
+				}), D("answered", e.number);
 			} catch (e) {
 				if (this.peerNow !== t) return;
 				let n = u(e);
-				E("answer failed", `${n.code} ${n.message}`), n.code !== "stale_offer" && this.rejoin(1e3);
+				D("answer failed", `${n.code} ${n.message}`), n.code !== "stale_offer" && this.rejoin(1e3);
 			}
 		}
 	}
 	show() {
-		this.views?.show(Gy(this.store.get(), this.sizes));
+		this.views?.show(Yy(this.store.get(), this.sizes));
 	}
 	subscribe() {
 		this.show(), queueMicrotask(() => this.subscriptions?.update());
 	}
 	selectTracks() {
 		if (this.encryption?.started === !1) return null;
-		let e = this.store.get(), t = Kn(e);
+		let e = this.store.get(), t = Gn(e);
 		return {
 			present: t,
 			wanted: this.entry.selectTracks?.(e) ?? t,
-			wantsAll: Ze(e, "subscribe") && (this.entry.wantsAllTracks?.() ?? !0)
+			wantsAll: Xe(e, "subscribe") && (this.entry.wantsAllTracks?.() ?? !0)
 		};
 	}
 	receiversChanged(e) {
@@ -11166,18 +11197,18 @@ var Jy = {
 			this.resumeGrace = setTimeout(() => this.store.dispatch({
 				type: "link",
 				link: "resuming"
-			}), rb);
+			}), sb);
 			return;
 		}
 		this.counts.resumes++;
 		let { packets: t, recovery: n } = this;
-		setTimeout(() => n?.suspectPath(() => !!t?.hasStopped), ab), this.store.get().link === "resuming" && (this.store.dispatch({
+		setTimeout(() => n?.suspectPath(() => !!t?.hasStopped), lb), this.store.get().link === "resuming" && (this.store.dispatch({
 			type: "link",
 			link: "open"
 		}), this.hooks.back());
 	}
 	lost(e) {
-		switch (E("session lost", e), e) {
+		switch (D("session lost", e), e) {
 			case "expired":
 				this.rejoin(0);
 				break;
@@ -11199,8 +11230,8 @@ var Jy = {
 			type: "media",
 			media: "connecting"
 		});
-		let o = Date.now() + Zy;
-		await ob(e);
+		let o = Date.now() + tb;
+		await ub(e);
 		for (let e = 0;; e++) {
 			if (t !== this.stay) return;
 			try {
@@ -11209,14 +11240,14 @@ var Jy = {
 			} catch (n) {
 				if (t !== this.stay) return;
 				let r = u(n);
-				if (E("rejoin failed", r.code), r.code === "room_closed" || r.code === "meeting_ended") return this.over("ended");
+				if (D("rejoin failed", r.code), r.code === "room_closed" || r.code === "meeting_ended") return this.over("ended");
 				if (r.code === "removed") return this.removed("removed", r.detail);
 				if (r.detail === "replaced") return this.over("replaced");
-				if ($y.has(r.code) || r.problem === "application_token" || Date.now() > o) return this.over("failed", r.problem);
-				lb(r) && this.store.dispatch({
+				if (rb.has(r.code) || r.problem === "application_token" || Date.now() > o) return this.over("failed", r.problem);
+				pb(r) && this.store.dispatch({
 					type: "link",
 					link: "rejoining"
-				}), cb(r) && this.store.get().link !== "closing" ? await this.countDown(r) : await ob(Math.max(r.retryAfterMs, ay(e, Math.random)));
+				}), fb(r) && this.store.get().link !== "closing" ? await this.countDown(r) : await ub(Math.max(r.retryAfterMs, cy(e, Math.random)));
 			}
 		}
 	}
@@ -11239,12 +11270,12 @@ var Jy = {
 			seconds: 0
 		}), this.lobby?.leave(), this.lobby = null, this.recovery?.stop(), this.recovery = null, this.views?.close(), this.views = null, this.stopReporting(), this.publishing.detach(), this.peerNow?.close(), this.peerNow = null, this.encryption?.close(), this.encryption = this.plain = null, this.signaling = null, this.sinks.sync(/* @__PURE__ */ new Map());
 	}
-}, db = {
+}, hb = {
 	vp9: ["L3T3_KEY", "L1T3"],
 	av1: ["L3T3_KEY", "L1T3"]
 };
-async function fb(e, t) {
-	for (let n of (t && db[e]) ?? []) {
+async function gb(e, t) {
+	for (let n of (t && hb[e]) ?? []) {
 		let r = {
 			contentType: `video/${e.toUpperCase()}`,
 			width: 1280,
@@ -11265,18 +11296,18 @@ async function fb(e, t) {
 	return "";
 }
 // src/lib/pageevents.ts
-function pb(e) {
+function _b(e) {
 	for (let t of [
 		"click",
 		"touchend",
 		"keydown"
 	]) globalThis.addEventListener?.(t, e, { capture: !0 });
 }
-function mb(e, t) {
+function vb(e, t) {
 	globalThis.document?.addEventListener("visibilitychange", () => document.hidden || e(), { signal: t });
 }
 // src/lib/store.ts
-function hb(e, t) {
+function yb(e, t) {
 	let n = e, r = e, i = !1, a = /* @__PURE__ */ new Set(), o = () => {
 		if (i = !1, n !== r) {
 			r = n;
@@ -11298,7 +11329,7 @@ function hb(e, t) {
 	};
 }
 // src/lib/meeting/picture.ts
-var gb = class {
+var bb = class {
 	video;
 	live;
 	shown = "";
@@ -11307,17 +11338,17 @@ var gb = class {
 	}
 	show(e, t) {
 		let n = e && t ? `${e} ${t.id}` : "";
-		if (n === this.shown || (this.shown = n, this.live(!1), _b(this.video, null), !n)) return;
-		_b(this.video, t);
+		if (n === this.shown || (this.shown = n, this.live(!1), xb(this.video, null), !n)) return;
+		xb(this.video, t);
 		let r = () => this.shown === n && this.live(!0);
 		"requestVideoFrameCallback" in this.video ? this.video.requestVideoFrameCallback(r) : this.video.addEventListener("playing", r, { once: !0 });
 	}
 };
-function _b(e, t) {
+function xb(e, t) {
 	(e.srcObject instanceof MediaStream ? e.srcObject.getVideoTracks()[0] ?? null : null) !== t && (e.srcObject = t ? new MediaStream([t]) : null, t && e.play().catch(() => void 0));
 }
 // src/lib/meeting/sizes.ts
-var vb = class {
+var Sb = class {
 	changed;
 	tiles = /* @__PURE__ */ new Map();
 	keys = /* @__PURE__ */ new Map();
@@ -11395,7 +11426,7 @@ var vb = class {
 	tell() {
 		let e = /* @__PURE__ */ new Map();
 		for (let [t, n] of this.tiles) {
-			let { video: r, inside: i, pinned: a } = n, { width: o, height: s } = yb(n), c = document.pictureInPictureElement === r || i && !this.covered && document.visibilityState === "visible", l = this.other.key === t ? this.other : {
+			let { video: r, inside: i, pinned: a } = n, { width: o, height: s } = Cb(n), c = document.pictureInPictureElement === r || i && !this.covered && document.visibilityState === "visible", l = this.other.key === t ? this.other : {
 				width: 0,
 				height: 0
 			};
@@ -11408,7 +11439,7 @@ var vb = class {
 		this.changed(e);
 	}
 };
-function yb({ video: e, width: t, height: n }) {
+function Cb({ video: e, width: t, height: n }) {
 	let { videoWidth: r, videoHeight: i } = e;
 	return !r || !i || getComputedStyle(e).objectFit !== "cover" ? {
 		width: t,
@@ -11419,25 +11450,25 @@ function yb({ video: e, width: t, height: n }) {
 	};
 }
 // src/lib/meeting/wake.ts
-var bb = {
+var wb = {
 	meeting: !1,
 	call: !1
-}, xb = !1, Sb = null, Cb = !1;
-function wb(e, t = "meeting") {
-	bb[t] !== e && (bb[t] = e, xb = bb.meeting || bb.call, Tb());
+}, Tb = !1, Eb = null, Db = !1;
+function Ob(e, t = "meeting") {
+	wb[t] !== e && (wb[t] = e, Tb = wb.meeting || wb.call, kb());
 }
-async function Tb() {
-	Cb || (xb ? Sb || document.hidden || !("wakeLock" in navigator) || (Cb = !0, Sb = await navigator.wakeLock.request("screen").catch(() => null), Cb = !1, Sb?.addEventListener("release", () => {
-		Sb = null;
-	}), xb || await Tb()) : (await Sb?.release().catch(() => void 0), Sb = null));
+async function kb() {
+	Db || (Tb ? Eb || document.hidden || !("wakeLock" in navigator) || (Db = !0, Eb = await navigator.wakeLock.request("screen").catch(() => null), Db = !1, Eb?.addEventListener("release", () => {
+		Eb = null;
+	}), Tb || await kb()) : (await Eb?.release().catch(() => void 0), Eb = null));
 }
-globalThis.document?.addEventListener("visibilitychange", () => void Tb());
+globalThis.document?.addEventListener("visibilitychange", () => void kb());
 // src/lib/captions/passages.ts
-var Eb = 330;
-function Db(e) {
-	return (Ft(e).replace(/\s+/g, " ").trim().match(/.{1,200}$|.{100,199}[ \u3001\u3002]|.{200}/gu) ?? []).map((e) => e.trim());
+var Ab = 330;
+function jb(e) {
+	return (Pt(e).replace(/\s+/g, " ").trim().match(/.{1,200}$|.{100,199}[ \u3001\u3002]|.{200}/gu) ?? []).map((e) => e.trim());
 }
-var Ob = class {
+var Mb = class {
 	send;
 	utterance = crypto.randomUUID();
 	pieces = [];
@@ -11448,7 +11479,7 @@ var Ob = class {
 		this.send = e;
 	}
 	write(e, t) {
-		this.pieces = Db(e), this.startTimes = this.pieces.map((e, t) => this.startTimes[t] ?? performance.now()), t ? this.finish() : this.throttle === void 0 && this.sendInterim();
+		this.pieces = jb(e), this.startTimes = this.pieces.map((e, t) => this.startTimes[t] ?? performance.now()), t ? this.finish() : this.throttle === void 0 && this.sendInterim();
 	}
 	finish() {
 		clearTimeout(this.throttle), this.pieces.forEach((e, t) => this.sendPiece(t, !0)), this.throttle = void 0, this.utterance = crypto.randomUUID(), [this.pieces, this.startTimes, this.sent] = [
@@ -11460,7 +11491,7 @@ var Ob = class {
 	sendInterim() {
 		let e = [...this.pieces.keys()].slice(-2).filter((e) => this.pieces[e] !== this.sent[e]);
 		for (let t of e) this.sendPiece(t, !1);
-		this.sent = this.pieces, this.throttle = e.length > 0 ? setTimeout(() => this.sendInterim(), Eb) : void 0;
+		this.sent = this.pieces, this.throttle = e.length > 0 ? setTimeout(() => this.sendInterim(), Ab) : void 0;
 	}
 	sendPiece(e, t) {
 		this.send({
@@ -11472,24 +11503,24 @@ var Ob = class {
 	}
 };
 // src/lib/captions/recognizer.ts
-function kb() {
+function Nb() {
 	let { SpeechRecognition: e } = globalThis;
 	return typeof e?.available == "function" && "processLocally" in e.prototype ? e : void 0;
 }
-async function Ab(e) {
-	return await kb()?.available({
+async function Pb(e) {
+	return await Nb()?.available({
 		langs: [e],
 		processLocally: !0
 	}).catch(() => void 0) ?? "unavailable";
 }
-async function jb(e) {
-	return await kb()?.install({
+async function Fb(e) {
+	return await Nb()?.install({
 		langs: [e],
 		processLocally: !0
 	}).catch(() => !1) ?? !1;
 }
-function Mb(e, t, n, r) {
-	let i = kb();
+function Ib(e, t, n, r) {
+	let i = Nb();
 	if (!i || n.aborted) return Promise.resolve("aborted");
 	let a = Object.assign(new i(), {
 		lang: t,
@@ -11514,16 +11545,16 @@ function Mb(e, t, n, r) {
 	});
 }
 // src/lib/captions/owncaptions.ts
-var Nb = 500, Pb = 3, Fb = 20, Ib = 6e4, Lb = /* @__PURE__ */ new Set([
+var Lb = 500, Rb = 3, zb = 20, Bb = 6e4, Vb = /* @__PURE__ */ new Set([
 	"rate_limited",
 	"unavailable",
 	"session_gone",
 	"e2ee_no_key"
-]), Rb = (e) => new Promise((t) => setTimeout(t, e)), zb = ({ screen: e, link: t }) => e === "meeting" && (t === "open" || t === "resuming");
-function Bb({ own: e, consent: t, encryption: n, recording: r, people: i }) {
+]), Hb = (e) => new Promise((t) => setTimeout(t, e)), Ub = ({ screen: e, link: t }) => e === "meeting" && (t === "open" || t === "resuming");
+function Wb({ own: e, consent: t, encryption: n, recording: r, people: i }) {
 	return e.microphone.on && t.pending.length === 0 && !n.paused && n.mode !== "starting" && (r.active || i.some((e) => e.readsCaptions));
 }
-var Vb = class {
+var Gb = class {
 	context;
 	language;
 	onFailure;
@@ -11535,7 +11566,7 @@ var Vb = class {
 	};
 	current = null;
 	constructor(e, t, n) {
-		this.context = e, this.language = t, this.onFailure = n, Ab(t).then((t) => {
+		this.context = e, this.language = t, this.onFailure = n, Pb(t).then((t) => {
 			t !== "available" && this.fail(new l("speech_unavailable")), this.isStopped || (this.unsubscribe = e.store.subscribe(() => this.update()), this.update());
 		});
 	}
@@ -11548,8 +11579,8 @@ var Vb = class {
 	update() {
 		if (this.isStopped) return;
 		let e = this.context.store.get(), t = `${e.me} ${e.role}`;
-		zb(e) && t !== this.announcement.sender && this.announce(t);
-		let n = zb(e) && this.announcement.isAccepted && Bb(e) ? this.context.publishing.trackFor("microphone") : null, r = `${e.me} ${e.breakout} ${e.recording.active}`;
+		Ub(e) && t !== this.announcement.sender && this.announce(t);
+		let n = Ub(e) && this.announcement.isAccepted && Wb(e) ? this.context.publishing.trackFor("microphone") : null, r = `${e.me} ${e.breakout} ${e.recording.active}`;
 		(this.current?.track !== n || this.current.scope !== r) && (this.current?.stop(), this.current = n && {
 			track: n,
 			scope: r,
@@ -11564,21 +11595,21 @@ var Vb = class {
 		try {
 			await this.repeatRequest(() => this.announcement === t, () => this.context.room.ask("captions.own", { language: this.language })), t.isAccepted = !0, this.update();
 		} catch (e) {
-			this.announcement === t && zb(this.context.store.get()) && this.fail(u(e));
+			this.announcement === t && Ub(this.context.store.get()) && this.fail(u(e));
 		}
 	}
 	startRecognition(e, t) {
-		let n = new AbortController(), r = new Ob((e) => this.sendCaption(e, t));
+		let n = new AbortController(), r = new Mb((e) => this.sendCaption(e, t));
 		return this.keepRecognizing(e, r, n.signal), () => {
 			n.abort(), r.finish();
 		};
 	}
 	async keepRecognizing(e, t, n) {
 		for (let r = 0; !n.aborted;) {
-			let i = Rb(Nb << r), a = await Mb(e, this.language, n, (e, n) => {
+			let i = Hb(Lb << r), a = await Ib(e, this.language, n, (e, n) => {
 				r = 0, t.write(e, n);
 			});
-			if (t.finish(), r = a ? r + 1 : 0, r === Pb) return this.fail(new l("speech_failed", a));
+			if (t.finish(), r = a ? r + 1 : 0, r === Rb) return this.fail(new l("speech_failed", a));
 			await i;
 		}
 	}
@@ -11586,7 +11617,7 @@ var Vb = class {
 		let { store: n, room: r } = this.context, i = performance.now(), a = 0;
 		this.repeatRequest(() => {
 			let r = n.get();
-			return r.screen === "meeting" && r.room === t.room && r.breakout === t.breakout && (e.final ? performance.now() - i < Ib : a++ === 0);
+			return r.screen === "meeting" && r.room === t.room && r.breakout === t.breakout && (e.final ? performance.now() - i < Bb : a++ === 0);
 		}, async () => {
 			if (!this.announcement.isAccepted) throw new l("unavailable");
 			let t = e.ageMs + Math.round(performance.now() - i);
@@ -11597,7 +11628,7 @@ var Vb = class {
 				language: this.language
 			});
 		}).catch((e) => {
-			E("caption dropped", u(e).code), u(e).code === "forbidden" && this.fail(u(e));
+			D("caption dropped", u(e).code), u(e).code === "forbidden" && this.fail(u(e));
 		});
 	}
 	async repeatRequest(e, t) {
@@ -11606,11 +11637,11 @@ var Vb = class {
 			return;
 		} catch (e) {
 			let { code: t, retryAfterMs: r } = u(e);
-			if (n === Fb || !Lb.has(t)) throw e;
-			await Rb(Math.max(r, n * 1e3));
+			if (n === zb || !Vb.has(t)) throw e;
+			await Hb(Math.max(r, n * 1e3));
 		}
 	}
-}, Hb = class {
+}, Kb = class {
 	context;
 	own = null;
 	stops = 0;
@@ -11626,26 +11657,26 @@ var Vb = class {
 	async start(e, t = (e) => reportError(e)) {
 		this.stop();
 		let { stops: n } = this;
-		if (await Ab(e) !== "available" && !await jb(e)) throw new l("speech_unavailable");
-		n === this.stops && (this.own = new Vb(this.context, e, t));
+		if (await Pb(e) !== "available" && !await Fb(e)) throw new l("speech_unavailable");
+		n === this.stops && (this.own = new Gb(this.context, e, t));
 	}
 	stop() {
 		this.stops++, this.own?.stop(), this.own = null;
 	}
-}, Ub = "sotto data 1", Wb = 6e4, Gb = 3e4, Kb = 12, qb = 64, Jb = new TextDecoder("utf-8", {
+}, qb = "sotto data 1", Jb = 6e4, Yb = 3e4, Xb = 12, Zb = 64, Qb = new TextDecoder("utf-8", {
 	fatal: !0,
 	ignoreBOM: !0
-}), Yb = ({ mls: e, members: t }, n) => e.leaves.find(({ index: e }) => t.get(e)?.participant === n);
-function Xb({ mls: e }, { label: t, sender: n }, r) {
-	return y(v(Ub), e.authenticator, re(v(t)), re(v(n)), r);
+}), $b = ({ mls: e, members: t }, n) => e.leaves.find(({ index: e }) => t.get(e)?.participant === n);
+function ex({ mls: e }, { label: t, sender: n }, r) {
+	return y(v(qb), e.authenticator, x(v(t)), x(v(n)), r);
 }
-async function Zb(e, t, n) {
+async function tx(e, t, n) {
 	let r = new Uint8Array(await crypto.subtle.decrypt({
 		name: "AES-GCM",
-		iv: n.take(Kb)
-	}, e.key, n.take(n.left))), [i, a] = [r.subarray(0, qb), r.subarray(qb)];
-	if (!await ja(new Uint8Array(Yb(e, t.sender)?.signatureKey ?? []), Xb(e, t, a), i)) throw Error("invalid signature");
-	let o = new T(a), [s, c, l] = [
+		iv: n.take(Xb)
+	}, e.key, n.take(n.left))), [i, a] = [r.subarray(0, Zb), r.subarray(Zb)];
+	if (!await Aa(new Uint8Array($b(e, t.sender)?.signatureKey ?? []), ex(e, t, a), i)) throw Error("invalid signature");
+	let o = new E(a), [s, c, l] = [
 		o.integer(6),
 		o.bytes16(),
 		o.bytes16()
@@ -11653,20 +11684,20 @@ async function Zb(e, t, n) {
 	if (c.length > 128 || o.left > 6e4) throw Error("too large");
 	return {
 		sequence: s,
-		topic: Jb.decode(c),
-		to: Jb.decode(l),
+		topic: Qb.decode(c),
+		to: Qb.decode(l),
 		payload: o.take(o.left)
 	};
 }
-var Qb = class {
+var nx = class {
 	epochs = /* @__PURE__ */ new Map();
 	newest = 0;
 	sequence = 0;
 	async enter(e, t) {
-		let n = await e.mls.exportSecret("sotto application 1", v(Ub), 32), r = await crypto.subtle.importKey("raw", n, "AES-GCM", !1, ["encrypt", "decrypt"]);
+		let n = await e.mls.exportSecret("sotto application 1", v(qb), 32), r = await crypto.subtle.importKey("raw", n, "AES-GCM", !1, ["encrypt", "decrypt"]);
 		n.fill(0);
 		let i = this.newest;
-		setTimeout(() => this.epochs.delete(i), Gb), this.epochs.set(e.number, {
+		setTimeout(() => this.epochs.delete(i), Yb), this.epochs.set(e.number, {
 			...e,
 			key: r,
 			alarm: t,
@@ -11677,45 +11708,45 @@ var Qb = class {
 		return new Set(Array.from(this.epochs.get(e)?.members.values() ?? [], ({ participant: e }) => e));
 	}
 	isEarly(e) {
-		return e.length >= 4 && new T(e).integer(4) > this.newest;
+		return e.length >= 4 && new E(e).integer(4) > this.newest;
 	}
 	async seal(e, t, { topic: n, to: r, payload: i }) {
 		let a = this.epochs.get(e);
 		if (!a) throw new l("e2ee_no_key");
-		if (r && !Yb(a, r)) throw new l("not_found", "the recipient does not have the meeting's keys");
-		let o = y(b(++this.sequence, 6), re(v(n)), re(v(r)), i), s = await a.mls.sign(Xb(a, t, o)), c = crypto.getRandomValues(new Uint8Array(Kb));
+		if (r && !$b(a, r)) throw new l("not_found", "the recipient does not have the meeting's keys");
+		let o = y(b(++this.sequence, 6), x(v(n)), x(v(r)), i), s = await a.mls.sign(ex(a, t, o)), c = crypto.getRandomValues(new Uint8Array(Xb));
 		return y(b(e, 4), c, new Uint8Array(await crypto.subtle.encrypt({
 			name: "AES-GCM",
 			iv: c
 		}, a.key, y(s, o))));
 	}
 	async open(e, t) {
-		let n = new T(t), r = n.left >= 4 && this.epochs.get(n.integer(4));
+		let n = new E(t), r = n.left >= 4 && this.epochs.get(n.integer(4));
 		if (!r) return null;
-		let i = `${e.sender}/${e.label}`, a = await Zb(r, e, n).catch(() => null);
+		let i = `${e.sender}/${e.label}`, a = await tx(r, e, n).catch(() => null);
 		if (!a || a.sequence <= (r.received.get(i) ?? 0)) return r.alarm({
 			kind: a ? "replayed" : "message",
-			name: r.members.get(Yb(r, e.sender)?.index ?? -1)?.name ?? ""
+			name: r.members.get($b(r, e.sender)?.index ?? -1)?.name ?? ""
 		}), null;
 		let { sequence: o, ...s } = a;
 		return r.received.set(i, o), s;
 	}
-}, $b = 59e3, ex = 16, tx = 16 << 20, nx = 6e4;
-async function* rx(e) {
+}, rx = 59e3, ix = 16, ax = 16 << 20, ox = 6e4;
+async function* sx(e) {
 	let t = e.getReader();
 	try {
 		for (let e = await t.read(); !e.done; e = await t.read()) {
 			let t = typeof e.value == "string" ? v(e.value) : new Uint8Array(e.value);
-			for (let e = 0; e < t.length; e += $b) yield t.subarray(e, e + $b);
+			for (let e = 0; e < t.length; e += rx) yield t.subarray(e, e + rx);
 		}
 	} finally {
 		t.cancel().catch(() => void 0);
 	}
 }
-var ix = class {
+var cx = class {
 	streams = /* @__PURE__ */ new Map();
 	open(e, t) {
-		let n = e + t, r = this.streams.has(n) || [...this.streams.values()].filter((t) => t.from === e).length >= ex;
+		let n = e + t, r = this.streams.has(n) || [...this.streams.values()].filter((t) => t.from === e).length >= ix;
 		return new ReadableStream({
 			start: (t) => {
 				r ? t.error(new l("interrupted", "the sender has too many open streams")) : this.streams.set(n, {
@@ -11726,7 +11757,7 @@ var ix = class {
 				});
 			},
 			cancel: () => this.remove(n)
-		}, new ByteLengthQueuingStrategy({ highWaterMark: tx }));
+		}, new ByteLengthQueuingStrategy({ highWaterMark: ax }));
 	}
 	append(e, t, n, r) {
 		let i = e + t, a = this.streams.get(i);
@@ -11741,7 +11772,7 @@ var ix = class {
 		for (let [t, { from: n }] of this.streams) n === e && this.fail(t, "the sender has left");
 	}
 	startTimer(e) {
-		return setTimeout(() => this.fail(e, "the stream was idle for a minute"), nx);
+		return setTimeout(() => this.fail(e, "the stream was idle for a minute"), ox);
 	}
 	fail(e, t) {
 		this.streams.get(e)?.controller.error(new l("interrupted", t)), this.remove(e);
@@ -11749,35 +11780,35 @@ var ix = class {
 	remove(e) {
 		clearTimeout(this.streams.get(e)?.timer), this.streams.delete(e);
 	}
-}, ax = 8, ox = new TextDecoder("utf-8", { ignoreBOM: !0 }), sx = () => crypto.getRandomValues(new Uint8Array(ax));
-function cx(e) {
+}, lx = 8, ux = new TextDecoder("utf-8", { ignoreBOM: !0 }), dx = () => crypto.getRandomValues(new Uint8Array(lx));
+function fx(e) {
 	let t = v(e);
 	if (t.length === 0 || t.length > 128 || e.startsWith("sotto.")) throw new l("bad_request", "a topic has 1 to 128 bytes, and does not start with \"sotto.\"");
-	return re(t);
+	return x(t);
 }
-function lx(e, t) {
+function px(e, t) {
 	if (typeof e != "string" && !(e instanceof Uint8Array)) throw TypeError("the payload must be a string or a Uint8Array");
 	let n = typeof e == "string" ? v(e) : new Uint8Array(e);
 	if (n.length > t) throw new l("too_large", `the payload exceeds ${t} bytes`);
 	return n;
 }
-function ux(e, t) {
+function mx(e, t) {
 	let [n] = Object.keys(t);
 	if (n) throw TypeError(`unknown option ${n}`);
 	if (typeof e != "string") throw TypeError("option to: want one participant ID");
 }
-function dx(e, t, n) {
+function hx(e, t, n) {
 	return e.set(t, n), () => {
 		e.get(t) === n && e.delete(t);
 	};
 }
-var fx = class {
+var gx = class {
 	channels;
 	listeners = /* @__PURE__ */ new Set();
 	requestHandlers = /* @__PURE__ */ new Map();
 	streamHandlers = /* @__PURE__ */ new Map();
 	pending = /* @__PURE__ */ new Map();
-	streams = new ix();
+	streams = new cx();
 	constructor(e) {
 		this.channels = e, e.endSender = (e) => this.streams.endSender(e), e.deliver = (t) => {
 			try {
@@ -11791,10 +11822,10 @@ var fx = class {
 		return this.channels.dropped;
 	}
 	async send(e, t, { to: n = "", lossy: r = !1, ...i } = {}) {
-		ux(n, i), cx(e), await this.channels.send({
+		mx(n, i), fx(e), await this.channels.send({
 			topic: e,
 			to: n,
-			payload: lx(t, Wb)
+			payload: px(t, Jb)
 		}, r);
 	}
 	flush() {
@@ -11809,10 +11840,10 @@ var fx = class {
 	}
 	async request(e, t, n = "", { timeoutMs: r = 15e3 } = {}) {
 		if (!e) throw new l("bad_request", "a request needs a recipient");
-		let i = sx(), a = y(i, cx(t), lx(n, $b)), o;
+		let i = dx(), a = y(i, fx(t), px(n, rx)), o;
 		try {
 			return await new Promise((n, s) => {
-				o = setTimeout(() => s(new l("timeout", `no answer to ${t}`)), r), this.pending.set(e + ie(i), (e, r) => {
+				o = setTimeout(() => s(new l("timeout", `no answer to ${t}`)), r), this.pending.set(e + re(i), (e, r) => {
 					e === "not_found" ? s(new l(e, `the recipient has no handler for ${t}`)) : e ? s(new l("internal", `the recipient's handler for ${t} failed`)) : n(r);
 				}), this.channels.send({
 					topic: "sotto.request",
@@ -11821,23 +11852,23 @@ var fx = class {
 				}).catch(s);
 			});
 		} finally {
-			clearTimeout(o), this.pending.delete(e + ie(i));
+			clearTimeout(o), this.pending.delete(e + re(i));
 		}
 	}
 	onRequest(e, t) {
-		return dx(this.requestHandlers, e, t);
+		return hx(this.requestHandlers, e, t);
 	}
 	async sendStream(e, t, { to: n = "", ...r } = {}) {
-		ux(n, r);
-		let i = sx(), a = (e, ...t) => this.channels.send({
+		mx(n, r);
+		let i = dx(), a = (e, ...t) => this.channels.send({
 			topic: `sotto.${e}`,
 			to: n,
 			payload: y(i, ...t)
 		});
-		await a("stream", cx(e), lx(t instanceof File ? t.name : "", $b));
+		await a("stream", fx(e), px(t instanceof File ? t.name : "", rx));
 		let { interruptions: o } = this.channels, s = 0;
 		try {
-			for await (let e of rx(t instanceof Blob ? t.stream() : t)) if (await a("chunk", b(s++, 4), e), this.channels.interruptions !== o) break;
+			for await (let e of sx(t instanceof Blob ? t.stream() : t)) if (await a("chunk", b(s++, 4), e), this.channels.interruptions !== o) break;
 			if (this.channels.interruptions !== o) throw new l("interrupted", "a failover or a rejoin interrupted the stream");
 		} catch (e) {
 			throw a("chunk", b(s + 1, 4)).catch(() => void 0), e;
@@ -11845,7 +11876,7 @@ var fx = class {
 		await a("chunk", b(s, 4));
 	}
 	onStream(e, t) {
-		return dx(this.streamHandlers, e, t);
+		return hx(this.streamHandlers, e, t);
 	}
 	dispatch(e) {
 		let { topic: t, from: n, payload: r } = e;
@@ -11853,13 +11884,13 @@ var fx = class {
 			for (let n of this.listeners) n.topic === t && queueMicrotask(() => n.listener(e));
 			return;
 		}
-		let i = new T(r), a = i.take(ax);
-		if (t === "sotto.chunk") return this.streams.append(n, ie(a), i.integer(4), i.take(i.left));
-		let [o, s] = [ox.decode(i.bytes16()), ox.decode(i.take(i.left))];
-		t === "sotto.response" && this.pending.get(n + ie(a))?.(o, s), t === "sotto.request" && this.answerRequest(n, a, o, s);
+		let i = new E(r), a = i.take(lx);
+		if (t === "sotto.chunk") return this.streams.append(n, re(a), i.integer(4), i.take(i.left));
+		let [o, s] = [ux.decode(i.bytes16()), ux.decode(i.take(i.left))];
+		t === "sotto.response" && this.pending.get(n + re(a))?.(o, s), t === "sotto.request" && this.answerRequest(n, a, o, s);
 		let c = t === "sotto.stream" && this.streamHandlers.get(o);
 		if (!c) return;
-		let l = this.streams.open(n, ie(a));
+		let l = this.streams.open(n, re(a));
 		queueMicrotask(() => c({
 			from: n,
 			name: s,
@@ -11869,26 +11900,26 @@ var fx = class {
 	async answerRequest(e, t, n, r) {
 		let i = this.requestHandlers.get(n), a = i ? "" : "not_found", o = /* @__PURE__ */ new Uint8Array();
 		try {
-			o = lx(await i?.(r, e) ?? "", $b);
+			o = px(await i?.(r, e) ?? "", rx);
 		} catch (e) {
 			a = "internal", reportError(e);
 		}
 		await this.channels.send({
 			topic: "sotto.response",
 			to: e,
-			payload: y(t, re(v(a)), o)
+			payload: y(t, x(v(a)), o)
 		}).catch(() => void 0);
 	}
-}, px = {
+}, _x = {
 	reliable: "sotto.reliable.1/",
 	lossy: "sotto.lossy.1/"
-}, mx = 262144, hx = 16 << 20, gx = 15e3, _x = 1e4, vx = 3e4, yx = 20;
-function bx(e) {
+}, vx = 262144, yx = 16 << 20, bx = 15e3, xx = 1e4, Sx = 3e4, Cx = 2e3, wx = 20;
+function Tx(e) {
 	return new Promise((t) => {
-		setTimeout(t, yx), e && (e.onbufferedamountlow = t);
+		setTimeout(t, wx), e && (e.onbufferedamountlow = t);
 	});
 }
-var xx = class {
+var Ex = class {
 	deliver = () => {};
 	endSender = () => {};
 	dropped = 0;
@@ -11901,13 +11932,14 @@ var xx = class {
 	mayHaveLost = !1;
 	cipher = null;
 	channels = /* @__PURE__ */ new Map();
+	replies = /* @__PURE__ */ new WeakMap();
 	queues = /* @__PURE__ */ new Map();
 	received = /* @__PURE__ */ new Map();
 	constructor(e, t, n) {
 		this.store = e, this.room = t, this.isRequested = n;
 	}
 	startSession() {
-		let e = this.cipher = new Qb();
+		let e = this.cipher = new nx();
 		return (t, n) => e.enter(t, n);
 	}
 	handleAction(e) {
@@ -11915,33 +11947,46 @@ var xx = class {
 		else if (e.type === "over") this.cipher = null;
 		else if (e.type === "event" && e.event.type === "dataClosed" && this.isRequested) {
 			let { reason: t, label: n, restarted: r } = e.event;
-			t === "moved" && this.interruptions++, (t === "moved" || n === this.channels.get(px.reliable)?.label) && this.noteLoss(), t === "moved" && !r && queueMicrotask(() => void this.room.rejoin(0));
+			t === "moved" && this.interruptions++, (t === "moved" || n === this.channels.get(_x.reliable)?.label) && this.noteLoss(), t === "moved" && !r && queueMicrotask(() => void this.room.rejoin(0));
 			for (let e of this.channels.values()) e.label === n && e.close();
 		}
 	}
 	send(e, t = !1) {
-		let n = t ? px.lossy : px.reliable, r = performance.now() + gx, i = t ? 0 : performance.now() + _x;
+		let n = t ? _x.lossy : _x.reliable, r = performance.now() + bx, i = t ? 0 : performance.now() + xx;
 		return this.enqueue(n, async () => {
 			for (; !await this.trySend(n, e, performance.now() < i);) {
 				if (performance.now() > r) throw new l("network", "the data channel was not writable within 15 seconds");
-				await bx(this.channels.get(n));
+				await Tx(this.channels.get(n));
 			}
 		});
 	}
 	flush() {
-		return this.enqueue(px.reliable, async () => {
-			let e = this.channels.get(px.reliable), { peer: t } = this.room, n = performance.now() + gx;
-			for (e?.close(); e && e.readyState !== "closed" && this.room.peer === t;) {
-				if (performance.now() > n) throw new l("network", "the server did not take the queued data within 15 seconds");
-				await bx();
-			}
+		return this.enqueue(_x.reliable, async () => {
+			let e = this.channels.get(_x.reliable), { peer: t } = this.room, n = e && this.sentAt > -Infinity ? await this.requestConfirmation(e) : "flushed";
+			n !== "flushed" && this.retireChannel(e), n === "interrupted" && this.noteLoss();
 			let { mayHaveLost: r } = this;
-			if (this.mayHaveLost = !1, this.sentAt = -Infinity, e && (!t || this.room.peer !== t)) throw new l("session_gone");
-			if (r) throw new l("interrupted", "a failover, a rejoin or a slow receiver may have lost queued data");
+			if (this.mayHaveLost = n === "timeout", this.sentAt = -Infinity, e && (!t || this.room.peer !== t)) throw new l("session_gone");
+			if (r || n === "lost") throw new l("interrupted", "a failover, a lost connection or a slow receiver may have lost queued data");
+			if (n === "timeout") throw new l("network", "the server did not take the queued data within 15 seconds");
 		});
 	}
+	async requestConfirmation(e) {
+		let { interruptions: t, room: { peer: n } } = this, r = performance.now(), i = () => !n || this.room.peer !== n || this.interruptions !== t || n.pc.sctp?.state === "closed", a = () => e.readyState === "open", o = async (e, t = bx) => {
+			for (; !e() && !i() && performance.now() - r < t;) await Tx();
+		};
+		if (await o(() => this.replies.has(e) || !a(), Cx), !a() || i()) return "interrupted";
+		if (this.replies.has(e)) {
+			this.replies.set(e, "pending"), e.send("flush"), await o(() => this.replies.get(e) === "flushed" || this.replies.get(e) === "lost" || !a());
+			let t = this.replies.get(e);
+			return t === "flushed" || t === "lost" ? t : a() && !i() ? "timeout" : "interrupted";
+		}
+		return await o(() => e.bufferedAmount === 0), e.bufferedAmount === 0 && e.close(), await o(() => e.readyState === "closed"), i() ? "interrupted" : e.readyState === "closed" ? "flushed" : "timeout";
+	}
+	retireChannel(e) {
+		e?.close(), this.channels.delete(_x.reliable);
+	}
 	noteLoss() {
-		this.mayHaveLost ||= performance.now() - this.sentAt < vx;
+		this.mayHaveLost ||= performance.now() - this.sentAt < Sx;
 	}
 	enqueue(e, t) {
 		let n = Promise.resolve(this.queues.get(e)).then(t);
@@ -11960,32 +12005,37 @@ var xx = class {
 		if (o.policy === "off") throw new l("e2ee_no_key", "data messages need keys; create the room with the encryption preferred or required, not off");
 		if (!s) throw new l("e2ee_unsupported");
 		let c = this.obtainChannel(e);
-		if (c?.readyState !== "open" || c.bufferedAmount > mx) return !1;
-		let { epoch: u, key: d } = await this.room.exportKey(Ub);
+		if (c?.readyState !== "open" || c.bufferedAmount > vx) return !1;
+		let { epoch: u, key: d } = await this.room.exportKey(qb);
 		if (d.fill(0), this.store.get().consent.pending.length > 0) throw new l("e2ee_consent");
 		if (n && this.hasJoiningRecipient(s, u, t.to)) return !1;
 		let f = await s.seal(u, {
 			label: c.label,
 			sender: i
 		}, t);
-		return c.readyState === "open" && (c.send(f), e === px.reliable && (this.sentAt = performance.now()), !0);
+		return c.readyState === "open" && (c.send(f), e === _x.reliable && (this.sentAt = performance.now()), !0);
 	}
 	obtainChannel(e) {
 		let t = this.room.peer?.pc;
 		if (t?.connectionState !== "connected") return;
 		let n = this.channels.get(e);
-		return n && n.readyState !== "closed" || (n = t.createDataChannel(e + crypto.randomUUID(), e === px.lossy ? { maxRetransmits: 0 } : {}), n.bufferedAmountLowThreshold = mx / 2, this.channels.set(e, n)), n;
+		if (!n || n.readyState === "closed") {
+			n = t.createDataChannel(e + crypto.randomUUID(), e === _x.lossy ? { maxRetransmits: 0 } : {}), n.bufferedAmountLowThreshold = vx / 2;
+			let r = n;
+			n.onmessage = ({ data: e }) => this.replies.set(r, e), this.channels.set(e, n);
+		}
+		return n;
 	}
 	async detectDeparture(e, t) {
-		let n = performance.now() + _x, r = () => this.store.get().people.some(({ id: t }) => t === e);
-		for (; r() && performance.now() < n;) await bx();
+		let n = performance.now() + xx, r = () => this.store.get().people.some(({ id: t }) => t === e);
+		for (; r() && performance.now() < n;) await Tx();
 		this.received.get(e) === t && (this.received.delete(e), r() || this.endSender(e));
 	}
 	receive(e) {
 		let { cipher: t } = this, { label: n, protocol: r } = e;
-		if (!t || !Object.values(px).some((e) => n.startsWith(e))) return;
+		if (!t || !Object.values(_x).some((e) => n.startsWith(e))) return;
 		let i = Promise.resolve(), a = 0, o = async (e, i) => {
-			for (; t.isEarly(e) && performance.now() < i;) await bx();
+			for (; t.isEarly(e) && performance.now() < i;) await Tx();
 			let o = await t.open({
 				label: n,
 				sender: r
@@ -11998,17 +12048,17 @@ var xx = class {
 				}
 			}) : this.dropped++;
 		};
-		n.startsWith(px.reliable) && (this.received.set(r, e), e.onclose = () => void i.then(() => this.detectDeparture(r, e))), e.binaryType = "arraybuffer", e.onmessage = ({ data: e }) => {
-			if (typeof e == "string" || a > hx) {
+		n.startsWith(_x.reliable) && (this.received.set(r, e), e.onclose = () => void i.then(() => this.detectDeparture(r, e))), e.binaryType = "arraybuffer", e.onmessage = ({ data: e }) => {
+			if (typeof e == "string" || a > yx) {
 				this.dropped++;
 				return;
 			}
 			a += e.byteLength;
-			let t = performance.now() + gx;
+			let t = performance.now() + bx;
 			i = i.then(() => o(new Uint8Array(e), t)).catch(reportError);
 		};
 	}
-}, Sx = class {
+}, Dx = class {
 	oHash;
 	iHash;
 	blockLen;
@@ -12046,31 +12096,31 @@ var xx = class {
 	destroy() {
 		this.destroyed = !0, this.oHash.destroy(), this.iHash.destroy();
 	}
-}, Cx = (e, t, n) => new Sx(e, t).update(n).digest();
-Cx.create = (e, t) => new Sx(e, t);
+}, Ox = (e, t, n) => new Dx(e, t).update(n).digest();
+Ox.create = (e, t) => new Dx(e, t);
 // node_modules/@noble/hashes/hkdf.js
-function wx(e, t, n) {
-	return Xs(e), n === void 0 && (n = new Uint8Array(e.outputLen)), Cx(e, n, t);
+function kx(e, t, n) {
+	return Xs(e), n === void 0 && (n = new Uint8Array(e.outputLen)), Ox(e, n, t);
 }
-var Tx = /* @__PURE__ */ Uint8Array.of(0), Ex = /* @__PURE__ */ Uint8Array.of();
-function Dx(e, t, n, r = 32) {
+var Ax = /* @__PURE__ */ Uint8Array.of(0), jx = /* @__PURE__ */ Uint8Array.of();
+function Mx(e, t, n, r = 32) {
 	Xs(e), Js(r, "length");
 	let i = e.outputLen;
 	if (r > 255 * i) throw Error("Length must be <= 255*HashLen");
 	let a = Math.ceil(r / i);
-	n === void 0 ? n = Ex : Ys(n, void 0, "info");
-	let o = new Uint8Array(a * i), s = Cx.create(e, t), c = s._cloneInto(), l = new Uint8Array(s.outputLen);
-	for (let e = 0; e < a; e++) Tx[0] = e + 1, c.update(e === 0 ? Ex : l).update(n).update(Tx).digestInto(l), o.set(l, i * e), s._cloneInto(c);
-	return s.destroy(), c.destroy(), ec(l, Tx), o.slice(0, r);
+	n === void 0 ? n = jx : Ys(n, void 0, "info");
+	let o = new Uint8Array(a * i), s = Ox.create(e, t), c = s._cloneInto(), l = new Uint8Array(s.outputLen);
+	for (let e = 0; e < a; e++) Ax[0] = e + 1, c.update(e === 0 ? jx : l).update(n).update(Ax).digestInto(l), o.set(l, i * e), s._cloneInto(c);
+	return s.destroy(), c.destroy(), ec(l, Ax), o.slice(0, r);
 }
 // node_modules/@noble/hashes/_md.js
-function Ox(e, t, n) {
+function Nx(e, t, n) {
 	return e & t ^ ~e & n;
 }
-function kx(e, t, n) {
+function Px(e, t, n) {
 	return e & t ^ e & n ^ t & n;
 }
-var Ax = class {
+var Fx = class {
 	blockLen;
 	outputLen;
 	padOffset;
@@ -12122,7 +12172,7 @@ var Ax = class {
 	clone() {
 		return this._cloneInto();
 	}
-}, jx = /* @__PURE__ */ Uint32Array.from([
+}, Ix = /* @__PURE__ */ Uint32Array.from([
 	1779033703,
 	3144134277,
 	1013904242,
@@ -12131,7 +12181,7 @@ var Ax = class {
 	2600822924,
 	528734635,
 	1541459225
-]), Mx = /* @__PURE__ */ Uint32Array.from([
+]), Lx = /* @__PURE__ */ Uint32Array.from([
 	1116352408,
 	1899447441,
 	3049323471,
@@ -12196,7 +12246,7 @@ var Ax = class {
 	2756734187,
 	3204031479,
 	3329325298
-]), Nx = /* @__PURE__ */ new Uint32Array(64), Px = class extends Ax {
+]), Rx = /* @__PURE__ */ new Uint32Array(64), zx = class extends Fx {
 	constructor(e) {
 		super(64, e, 8, !1);
 	}
@@ -12217,81 +12267,81 @@ var Ax = class {
 		this.A = e | 0, this.B = t | 0, this.C = n | 0, this.D = r | 0, this.E = i | 0, this.F = a | 0, this.G = o | 0, this.H = s | 0;
 	}
 	process(e, t) {
-		for (let n = 0; n < 16; n++, t += 4) Nx[n] = e.getUint32(t, !1);
+		for (let n = 0; n < 16; n++, t += 4) Rx[n] = e.getUint32(t, !1);
 		for (let e = 16; e < 64; e++) {
-			let t = Nx[e - 15], n = Nx[e - 2], r = nc(t, 7) ^ nc(t, 18) ^ t >>> 3, i = nc(n, 17) ^ nc(n, 19) ^ n >>> 10;
-			Nx[e] = i + Nx[e - 7] + r + Nx[e - 16] | 0;
+			let t = Rx[e - 15], n = Rx[e - 2], r = nc(t, 7) ^ nc(t, 18) ^ t >>> 3, i = nc(n, 17) ^ nc(n, 19) ^ n >>> 10;
+			Rx[e] = i + Rx[e - 7] + r + Rx[e - 16] | 0;
 		}
 		let { A: n, B: r, C: i, D: a, E: o, F: s, G: c, H: l } = this;
 		for (let e = 0; e < 64; e++) {
-			let t = nc(o, 6) ^ nc(o, 11) ^ nc(o, 25), u = l + t + Ox(o, s, c) + Mx[e] + Nx[e] | 0, d = (nc(n, 2) ^ nc(n, 13) ^ nc(n, 22)) + kx(n, r, i) | 0;
+			let t = nc(o, 6) ^ nc(o, 11) ^ nc(o, 25), u = l + t + Nx(o, s, c) + Lx[e] + Rx[e] | 0, d = (nc(n, 2) ^ nc(n, 13) ^ nc(n, 22)) + Px(n, r, i) | 0;
 			l = c, c = s, s = o, o = a + u | 0, a = i, i = r, r = n, n = u + d | 0;
 		}
 		n = n + this.A | 0, r = r + this.B | 0, i = i + this.C | 0, a = a + this.D | 0, o = o + this.E | 0, s = s + this.F | 0, c = c + this.G | 0, l = l + this.H | 0, this.set(n, r, i, a, o, s, c, l);
 	}
 	roundClean() {
-		ec(Nx);
+		ec(Rx);
 	}
 	destroy() {
 		this.set(0, 0, 0, 0, 0, 0, 0, 0), ec(this.buffer);
 	}
-}, Fx = class extends Px {
-	A = jx[0] | 0;
-	B = jx[1] | 0;
-	C = jx[2] | 0;
-	D = jx[3] | 0;
-	E = jx[4] | 0;
-	F = jx[5] | 0;
-	G = jx[6] | 0;
-	H = jx[7] | 0;
+}, Bx = class extends zx {
+	A = Ix[0] | 0;
+	B = Ix[1] | 0;
+	C = Ix[2] | 0;
+	D = Ix[3] | 0;
+	E = Ix[4] | 0;
+	F = Ix[5] | 0;
+	G = Ix[6] | 0;
+	H = Ix[7] | 0;
 	constructor() {
 		super(32);
 	}
-}, Ix = /* @__PURE__ */ sc(() => new Fx(), /* @__PURE__ */ cc(1)), { subtle: Lx } = crypto, Rx = {
+}, Vx = /* @__PURE__ */ sc(() => new Bx(), /* @__PURE__ */ cc(1)), { subtle: Hx } = crypto, Ux = {
 	identify: 1,
 	identity: 2,
 	open: 3,
 	accept: 4,
 	data: 5,
 	reset: 6
-}, zx = {
+}, Wx = {
 	unknown: 1,
 	identity: 2,
 	version: 3,
 	refused: 4,
 	expired: 5,
 	busy: 6
-}, Bx = 1, Vx = 204800, Hx = 7948800, Ux = 16, Wx = 25, Gx = 16, Kx = (e, t) => v(`sotto ${e} 1 ${t}`), qx = b(0, 1);
-async function Jx(e, t, n) {
-	let r = new T(t);
-	if (r.integer(1) !== Rx.identity) throw w();
+}, Gx = 1, Kx = 204800, qx = 7948800, Jx = 16, Yx = 25, Xx = 16, Zx = (e, t) => v(`sotto ${e} 1 ${t}`), Qx = b(0, 1);
+async function $x(e, t, n) {
+	let r = new E(t);
+	if (r.integer(1) !== Ux.identity) throw T();
 	let i = r.bytes16(), a = r.integer(1);
-	if (a < 1 || a > 5) throw w();
+	if (a < 1 || a > 5) throw T();
 	let o = Array.from({ length: a }, () => r.bytes16()), s = r.bytes16();
 	r.end();
 	let c = await js(o, e.roots, n);
 	if (!c?.names.includes(e.domain)) throw new l("untrusted", "certificate not trusted for the domain");
-	if (!await Os(c, y(Kx(e.service, "identity"), qx, i), s)) throw new l("untrusted", "invalid identity signature");
-	let u = new T(i);
-	if (u.integer(1) !== Bx) throw w();
+	if (!await Os(c, y(Zx(e.service, "identity"), Qx, i), s)) throw new l("untrusted", "invalid identity signature");
+	let u = new E(i);
+	if (u.integer(1) !== Gx) throw T();
 	let d = String.fromCharCode(...u.take(u.integer(1) + 1)), [f, p] = [u.integer(8), u.integer(8)], m = /* @__PURE__ */ new Map();
 	for (let e = u.integer(1); e > 0; e--) {
 		let e = u.integer(2);
-		if (m.has(e)) throw w();
+		if (m.has(e)) throw T();
 		m.set(e, u.bytes16());
 	}
 	if (u.end(), d !== e.domain) throw new l("untrusted", "identity is for a different domain");
-	if (n < f * 1e3 || n >= p * 1e3 || p - f > Hx) throw new l("stale", "identity out of date");
+	if (n < f * 1e3 || n >= p * 1e3 || p - f > qx) throw new l("stale", "identity out of date");
 	return {
 		service: e.service,
 		domain: d,
-		hash: await ae(i),
+		hash: await ie(i),
 		until: p * 1e3,
 		keys: m,
 		chain: o
 	};
 }
-async function Yx(e) {
+async function eS(e) {
 	if (e.keys.has(1) && await Hc()) return {
 		suite: 1,
 		kem: Rc
@@ -12302,27 +12352,27 @@ async function Yx(e) {
 	};
 	throw new l("untrusted", "no common cipher suite");
 }
-async function Xx(e, t, n) {
-	let r = await n.generate(), i = y(b(Rx.open, 1), b(Bx, 1), b(t, 2), e.hash), { enc: a, context: o } = await Ps(n, Ms, e.keys.get(t), y(Kx(e.service, "open"), qx, i)), s = y(i, re(a), re(await o.seal(r.publicKey))), c = await o.export(`sotto ${e.service} 1 static`, 32);
+async function tS(e, t, n) {
+	let r = await n.generate(), i = y(b(Ux.open, 1), b(Gx, 1), b(t, 2), e.hash), { enc: a, context: o } = await Ps(n, Ms, e.keys.get(t), y(Zx(e.service, "open"), Qx, i)), s = y(i, x(a), x(await o.seal(r.publicKey))), c = await o.export(`sotto ${e.service} 1 static`, 32);
 	return {
 		frame: s,
-		finish: (t) => Zx(e.service, n, r, c, s, t)
+		finish: (t) => nS(e.service, n, r, c, s, t)
 	};
 }
-async function Zx(e, t, n, r, i, a) {
-	let o = new T(a);
-	if (o.integer(1) !== Rx.accept) throw w();
-	let s = o.take(Ux), c = o.bytes16(), u = o.take(32);
+async function nS(e, t, n, r, i, a) {
+	let o = new E(a);
+	if (o.integer(1) !== Ux.accept) throw T();
+	let s = o.take(Jx), c = o.bytes16(), u = o.take(32);
 	o.end();
-	let d = await Qx(e, r, await (await Fs(t, Ns, n, c, y(Kx(e, "accept"), qx, await ae(i), s))).export(`sotto ${e} 1 ephemeral`, 32), i, a.slice(0, -32));
-	if (!x(u, d.confirm)) throw new l("untrusted", "key confirmation failed");
-	return new $x(e, s, d.binding, d.toService, d.toClient);
+	let d = await rS(e, r, await (await Fs(t, Ns, n, c, y(Zx(e, "accept"), Qx, await ie(i), s))).export(`sotto ${e} 1 ephemeral`, 32), i, a.slice(0, -32));
+	if (!S(u, d.confirm)) throw new l("untrusted", "key confirmation failed");
+	return new iS(e, s, d.binding, d.toService, d.toClient);
 }
-async function Qx(e, t, n, r, i) {
-	let a = [r, i].flatMap((e) => [b(e.length, 4), e]), o = await ae(y(Kx(e, "transcript"), qx, ...a)), s = wx(Ix, n, t);
+async function rS(e, t, n, r, i) {
+	let a = [r, i].flatMap((e) => [b(e.length, 4), e]), o = await ie(y(Zx(e, "transcript"), Qx, ...a)), s = kx(Vx, n, t);
 	for (let e of [t, n]) e.fill(0);
-	let c = (t, n) => Dx(Ix, s, y(Kx(e, t), qx, o), n), l = async (e) => {
-		let t = c(`${e} key`, 32), n = await Lx.importKey("raw", t, "AES-GCM", !1, ["encrypt", "decrypt"]);
+	let c = (t, n) => Mx(Vx, s, y(Zx(e, t), Qx, o), n), l = async (e) => {
+		let t = c(`${e} key`, 32), n = await Hx.importKey("raw", t, "AES-GCM", !1, ["encrypt", "decrypt"]);
 		return t.fill(0), {
 			key: n,
 			iv: c(`${e} iv`, 12)
@@ -12335,7 +12385,7 @@ async function Qx(e, t, n, r, i) {
 	};
 	return s.fill(0), u;
 }
-var $x = class {
+var iS = class {
 	id;
 	binding;
 	service;
@@ -12347,17 +12397,17 @@ var $x = class {
 		this.service = e, this.id = t, this.binding = n, this.out = r, this.in = i;
 	}
 	async seal(e) {
-		let t = y(b(Rx.data, 1), this.id, b(this.sent++, 8));
-		if (t.length + e.length + Gx > Vx) throw new l("too_large");
-		return y(t, new Uint8Array(await Lx.encrypt(this.parameters(1, this.out, t), this.out.key, e)));
+		let t = y(b(Ux.data, 1), this.id, b(this.sent++, 8));
+		if (t.length + e.length + Xx > Kx) throw new l("too_large");
+		return y(t, new Uint8Array(await Hx.encrypt(this.parameters(1, this.out, t), this.out.key, e)));
 	}
 	async open(e) {
-		let t = e.slice(0, Wx);
-		if (!x(t, y(b(Rx.data, 1), this.id, b(this.came++, 8)))) throw w();
+		let t = e.slice(0, Yx);
+		if (!S(t, y(b(Ux.data, 1), this.id, b(this.came++, 8)))) throw T();
 		try {
-			return new Uint8Array(await Lx.decrypt(this.parameters(2, this.in, t), this.in.key, e.slice(Wx)));
+			return new Uint8Array(await Hx.decrypt(this.parameters(2, this.in, t), this.in.key, e.slice(Yx)));
 		} catch {
-			throw w();
+			throw T();
 		}
 	}
 	parameters(e, t, n) {
@@ -12367,21 +12417,21 @@ var $x = class {
 		}), {
 			name: "AES-GCM",
 			iv: r,
-			additionalData: y(Kx(this.service, "frame"), qx, b(e, 1), n)
+			additionalData: y(Zx(this.service, "frame"), Qx, b(e, 1), n)
 		};
 	}
 };
-function eS(e) {
+function aS(e) {
 	let t = v(e), n = new Uint8Array(Math.ceil(t.length / 256) * 256).fill(32);
 	return n.set(t), n;
 }
 // src/lib/account/line.ts
-var tS = 2e4, nS = 6e4, rS = 33e5, iS = class extends l {
+var oS = 2e4, sS = 6e4, cS = 33e5, lS = class extends l {
 	reason;
 	constructor(e) {
-		super(e === zx.busy ? "busy" : e === zx.version ? "unsupported_version" : "interrupted", `reset ${e}`), this.reason = e;
+		super(e === Wx.busy ? "busy" : e === Wx.version ? "unsupported_version" : "interrupted", `reset ${e}`), this.reason = e;
 	}
-}, aS = class {
+}, uS = class {
 	socket;
 	queue = [];
 	wake = () => {};
@@ -12409,7 +12459,7 @@ var tS = 2e4, nS = 6e4, rS = 33e5, iS = class extends l {
 	}
 	async expect(e) {
 		let t = await this.receive();
-		if (t[0] === Rx.reset) throw new iS(t[t.length - 1] ?? 0);
+		if (t[0] === Ux.reset) throw new lS(t[t.length - 1] ?? 0);
 		if (t[0] !== e) throw new l("sealed", "unexpected frame type");
 		return t;
 	}
@@ -12420,7 +12470,7 @@ var tS = 2e4, nS = 6e4, rS = 33e5, iS = class extends l {
 	close() {
 		this.socket.close();
 	}
-}, oS = class {
+}, dS = class {
 	session;
 	since = Date.now();
 	received = 0;
@@ -12434,7 +12484,7 @@ var tS = 2e4, nS = 6e4, rS = 33e5, iS = class extends l {
 		this.frames = e, this.session = t, this.id = n, this.read();
 	}
 	get usable() {
-		return !this.over && Date.now() - this.since < rS;
+		return !this.over && Date.now() - this.since < cS;
 	}
 	ask(e) {
 		return new Promise((t, n) => {
@@ -12442,7 +12492,7 @@ var tS = 2e4, nS = 6e4, rS = 33e5, iS = class extends l {
 			this.waiting.set(String(e[this.id]), {
 				resolve: t,
 				reject: n
-			}), clearTimeout(this.idle), this.sending = this.sending.then(async () => this.frames.send(await this.session.seal(eS(JSON.stringify(e))))).catch((e) => this.end(e instanceof l ? e : new l("interrupted", String(e))));
+			}), clearTimeout(this.idle), this.sending = this.sending.then(async () => this.frames.send(await this.session.seal(aS(JSON.stringify(e))))).catch((e) => this.end(e instanceof l ? e : new l("interrupted", String(e))));
 		});
 	}
 	end(e) {
@@ -12453,14 +12503,14 @@ var tS = 2e4, nS = 6e4, rS = 33e5, iS = class extends l {
 	async read() {
 		try {
 			for (;;) {
-				let e = await this.session.open(await this.frames.expect(Rx.data)), t = JSON.parse(new TextDecoder().decode(e)), n = String(t[this.id]);
-				this.received++, this.waiting.get(n)?.resolve(t), this.waiting.delete(n), this.waiting.size > 0 || (clearTimeout(this.idle), this.idle = setTimeout(() => this.end(new l("interrupted", "idle")), nS));
+				let e = await this.session.open(await this.frames.expect(Ux.data)), t = JSON.parse(new TextDecoder().decode(e)), n = String(t[this.id]);
+				this.received++, this.waiting.get(n)?.resolve(t), this.waiting.delete(n), this.waiting.size > 0 || (clearTimeout(this.idle), this.idle = setTimeout(() => this.end(new l("interrupted", "idle")), sS));
 			}
 		} catch (e) {
 			this.end(e instanceof l ? e : new l("sealed", String(e)));
 		}
 	}
-}, sS = class {
+}, fS = class {
 	way;
 	peer = null;
 	line = null;
@@ -12481,11 +12531,11 @@ var tS = 2e4, nS = 6e4, rS = 33e5, iS = class extends l {
 		this.keepsAlive = !1, this.pending === 0 && this.close();
 	}
 	async sendRequest(e, t) {
-		let n = Date.now() + tS;
+		let n = Date.now() + oS;
 		for (let r = 0;; r++) {
-			let i = await lS(n, this.open()), a = i.received;
+			let i = await mS(n, this.open()), a = i.received;
 			try {
-				return await lS(n, i.ask(typeof e == "function" ? await e() : e));
+				return await mS(n, i.ask(typeof e == "function" ? await e() : e));
 			} catch (e) {
 				if (e instanceof l && e.code === "network" && i.received === a && i.end(new l("interrupted", "no response")), !t || r > 0 || !(e instanceof l) || e.code !== "interrupted") throw e;
 			}
@@ -12502,33 +12552,33 @@ var tS = 2e4, nS = 6e4, rS = 33e5, iS = class extends l {
 		for (let e = 0;; e++) try {
 			return await this.handshake();
 		} catch (t) {
-			if (!(t instanceof iS) || t.reason !== zx.identity || e > 0) throw t;
+			if (!(t instanceof lS) || t.reason !== Wx.identity || e > 0) throw t;
 			this.peer = null;
 		}
 	}
 	async handshake() {
 		let { url: e, protocol: t, trust: n, greet: r, id: i, connect: a = (e, t) => new WebSocket(e, t) } = this.way, o = a(e, t);
 		try {
-			let e = new aS(o);
-			await lS(Date.now() + tS, e.opened()), (!this.peer || Date.now() >= this.peer.until) && (e.send(new Uint8Array([Rx.identify])), this.peer = await Jx(n, await e.expect(Rx.identity), Date.now()));
-			let { suite: t, kem: a } = await Yx(this.peer), s = await Xx(this.peer, t, a);
+			let e = new uS(o);
+			await mS(Date.now() + oS, e.opened()), (!this.peer || Date.now() >= this.peer.until) && (e.send(new Uint8Array([Ux.identify])), this.peer = await $x(n, await e.expect(Ux.identity), Date.now()));
+			let { suite: t, kem: a } = await eS(this.peer), s = await tS(this.peer, t, a);
 			e.send(s.frame);
-			let c = new oS(e, await s.finish(await e.expect(Rx.accept)), i);
+			let c = new dS(e, await s.finish(await e.expect(Ux.accept)), i);
 			return await r?.(c), c;
 		} catch (e) {
 			throw o.close(), e;
 		}
 	}
 };
-async function cS(e, t, n = (e, t) => new WebSocket(e, t)) {
-	let r = new aS(n(e, t));
+async function pS(e, t, n = (e, t) => new WebSocket(e, t)) {
+	let r = new uS(n(e, t));
 	try {
-		return await lS(Date.now() + tS, r.opened().then(() => (r.send(new Uint8Array([Rx.identify])), r.expect(Rx.identity))));
+		return await mS(Date.now() + oS, r.opened().then(() => (r.send(new Uint8Array([Ux.identify])), r.expect(Ux.identity))));
 	} finally {
 		r.close();
 	}
 }
-async function lS(e, t) {
+async function mS(e, t) {
 	let n, r = new Promise((t, r) => {
 		n = setTimeout(() => r(new l("network", "request timed out")), Math.max(0, e - Date.now()));
 	});
@@ -12539,15 +12589,15 @@ async function lS(e, t) {
 	}
 }
 // src/lib/account/identity.ts
-function uS(e) {
+function hS(e) {
 	return e.startsWith("b_");
 }
-var dS = class extends l {}, fS = class extends l {}, pS = 6e4, mS = 1500, hS = class {
+var gS = class extends l {}, _S = class extends l {}, vS = 6e4, yS = 1500, bS = class {
 	domain;
 	asking;
 	nonce = "";
 	constructor(e, t, n) {
-		this.domain = e.domain, this.asking = new sS({
+		this.domain = e.domain, this.asking = new fS({
 			url: `${t.replace(/^http/, "ws")}/identity/${e.domain}`,
 			protocol: "sotto.identity.v1",
 			id: "id",
@@ -12559,11 +12609,11 @@ var dS = class extends l {}, fS = class extends l {}, pS = 6e4, mS = 1500, hS = 
 		});
 	}
 	async request(e, t, n = {}) {
-		for (let r = Date.now() + pS;;) try {
+		for (let r = Date.now() + vS;;) try {
 			return await this.attemptRequest(e, t, n);
 		} catch (e) {
-			if (!(e instanceof fS) || Date.now() >= r) throw e;
-			await new Promise((e) => setTimeout(e, mS * (1 + Math.random())));
+			if (!(e instanceof _S) || Date.now() >= r) throw e;
+			await new Promise((e) => setTimeout(e, yS * (1 + Math.random())));
 		}
 	}
 	async attemptRequest(e, t, n) {
@@ -12573,9 +12623,9 @@ var dS = class extends l {}, fS = class extends l {}, pS = 6e4, mS = 1500, hS = 
 		if (s === "use_dpop_nonce" && o && n.device) {
 			let r = await this.send(e, t, n);
 			if (r.status < 400) return r.body;
-			throw gS(r);
+			throw xS(r);
 		}
-		throw gS({
+		throw xS({
 			status: r,
 			headers: i,
 			body: a
@@ -12589,16 +12639,16 @@ var dS = class extends l {}, fS = class extends l {}, pS = 6e4, mS = 1500, hS = 
 	}
 	async send(e, t, { body: n, device: r, token: i, once: a = !1 }) {
 		let o = {};
-		i && (o.authorization = `DPoP ${i}`), i && e === "POST" && (o["idempotency-key"] = Ml());
+		i && (o.authorization = `DPoP ${i}`), i && e === "POST" && (o["idempotency-key"] = Fl());
 		let s = await this.asking.ask(async () => {
-			let a = r && await jl(r, {
+			let a = r && await Pl(r, {
 				method: e,
 				url: `identity://${this.domain}${t}`,
 				...i ? { token: i } : {},
 				...this.nonce ? { nonce: this.nonce } : {}
 			});
 			return {
-				id: Ml(),
+				id: Fl(),
 				method: e,
 				path: t,
 				headers: {
@@ -12615,37 +12665,37 @@ var dS = class extends l {}, fS = class extends l {}, pS = 6e4, mS = 1500, hS = 
 		};
 	}
 };
-function gS({ headers: e, body: t }) {
+function xS({ headers: e, body: t }) {
 	let { type: n, code: r = "internal", detail: i = "" } = t ?? {};
-	return n === "/problems/device-unmanaged" ? new dS(r, i) : n === "/problems/password-queue" ? new fS(r, i) : new l(n === "/problems/sso-address-subject" ? "sso_address_subject" : r, i, 1e3 * (Number(e["retry-after"]) || 0));
+	return n === "/problems/device-unmanaged" ? new gS(r, i) : n === "/problems/password-queue" ? new _S(r, i) : new l(n === "/problems/sso-address-subject" ? "sso_address_subject" : r, i, 1e3 * (Number(e["retry-after"]) || 0));
 }
 // src/lib/account/issuer.ts
-var _S = 16, vS = ({ domain: e, roots: t }) => Promise.all(t.map(async (t) => S((await ae(y(v(e), b(0, 1), t))).subarray(0, _S))));
-async function yS(e) {
-	return (await vS(e)).join(".");
+var SS = 16, CS = ({ domain: e, roots: t }) => Promise.all(t.map(async (t) => C((await ie(y(v(e), b(0, 1), t))).subarray(0, SS))));
+async function wS(e) {
+	return (await CS(e)).join(".");
 }
-function bS(e) {
-	return xS(e, async (e, t) => t);
+function TS(e) {
+	return ES(e, async (e, t) => t);
 }
-async function xS({ known: e, pinned: t, expected: n, origin: r, connect: i }, a) {
-	let o = t ? "account" : n ? "fingerprint" : "server", s = o === "fingerprint" ? await SS(e, n) : e, c = new hS(s, r, i);
+async function ES({ known: e, pinned: t, expected: n, origin: r, connect: i }, a) {
+	let o = t ? "account" : n ? "fingerprint" : "server", s = o === "fingerprint" ? await DS(e, n) : e, c = new bS(s, r, i);
 	try {
-		let [, e = ""] = (await c.request("GET", "/v1/issuer")).split("."), { at: t, keys: n } = JSON.parse(new TextDecoder().decode(C(e))), r = Date.parse(t) - Date.now();
+		let [, e = ""] = (await c.request("GET", "/v1/issuer")).split("."), { at: t, keys: n } = JSON.parse(new TextDecoder().decode(w(e))), r = Date.parse(t) - Date.now();
 		return await a(c, {
 			service: {
 				domain: s.domain,
-				fingerprint: await yS(s),
+				fingerprint: await wS(s),
 				basis: o
 			},
-			keys: n.map(C),
+			keys: n.map(w),
 			clockOffsetMs: r
 		});
 	} finally {
 		c.close();
 	}
 }
-async function SS(e, t) {
-	let n = await vS(e), r = e.roots.filter((e, r) => t.split(".").includes(n[r]));
+async function DS(e, t) {
+	let n = await CS(e), r = e.roots.filter((e, r) => t.split(".").includes(n[r]));
 	if (r.length === 0) throw new l("identity_changed", "the identity service does not have the expected fingerprint");
 	return {
 		domain: e.domain,
@@ -12653,12 +12703,12 @@ async function SS(e, t) {
 	};
 }
 // src/lib/account/trust.ts
-async function CS(e) {
-	let t = await wS(e);
+async function OS(e) {
+	let t = await kS(e);
 	if (t?.pin === "differs") throw new l("identity_changed");
 	return t?.service ?? null;
 }
-async function wS(e) {
+async function kS(e) {
 	let t;
 	try {
 		t = await e("/api/v1/identity", {
@@ -12671,15 +12721,15 @@ async function wS(e) {
 	}
 	if (t.status === 404) return null;
 	if (!t.ok) throw new l("network", `status ${t.status}`);
-	return TS(ES(await t.json().catch(() => null)), t.headers.get("sotto-identity-pins"));
+	return AS(jS(await t.json().catch(() => null)), t.headers.get("sotto-identity-pins"));
 }
-async function TS(e, t) {
+async function AS(e, t) {
 	if (!t || t === "none") return {
 		service: e,
 		pin: t ? "unset" : "absent",
 		pinned: []
 	};
-	let [, ...n] = await OS(e), r = e.roots.filter((r, i) => t.split(" ").includes(`${e.domain}/${n[i]}`)), i = t.split(/[ /]/);
+	let [, ...n] = await NS(e), r = e.roots.filter((r, i) => t.split(" ").includes(`${e.domain}/${n[i]}`)), i = t.split(/[ /]/);
 	return r.length > 0 ? {
 		service: {
 			...e,
@@ -12693,30 +12743,30 @@ async function TS(e, t) {
 		pinned: i
 	};
 }
-function ES(e) {
+function jS(e) {
 	let { domain: t, roots: n } = e ?? {};
 	if (typeof t != "string" || !Array.isArray(n) || n.length === 0) throw new l("internal", "no identity");
 	return {
 		domain: t,
-		roots: n.map((e) => C(String(e)))
+		roots: n.map((e) => w(String(e)))
 	};
 }
-function DS(e, t) {
-	return e.domain === t.domain && e.roots.some((e) => t.roots.some((t) => x(e, t)));
+function MS(e, t) {
+	return e.domain === t.domain && e.roots.some((e) => t.roots.some((t) => S(e, t)));
 }
-async function OS({ domain: e, roots: t }) {
-	return [e, ...await Promise.all(t.map(async (e) => kS(await ae(e))))];
+async function NS({ domain: e, roots: t }) {
+	return [e, ...await Promise.all(t.map(async (e) => PS(await ie(e))))];
 }
-function kS(e) {
-	return ie(e).toUpperCase().replace(/..(?=.)/g, "$&:");
+function PS(e) {
+	return re(e).toUpperCase().replace(/..(?=.)/g, "$&:");
 }
 // src/lib/account/kmstrust.ts
-async function AS(e, t) {
-	let n = await xS(e, async (e, { service: t, clockOffsetMs: n }) => {
+async function FS(e, t) {
+	let n = await ES(e, async (e, { service: t, clockOffsetMs: n }) => {
 		let r = `connector@${t.domain}.bot.invalid`, { kms: i } = await e.request("GET", `/v1/bootstrap?email=${encodeURIComponent(r)}`);
 		if (!i) throw new l("no_keys");
 		return {
-			...ES(i),
+			...jS(i),
 			service: t,
 			clockOffsetMs: n,
 			chain: []
@@ -12724,10 +12774,10 @@ async function AS(e, t) {
 	});
 	if (!t) return n;
 	try {
-		let t = await cS(`${e.origin.replace(/^http/, "ws")}/kms/${n.domain}`, "sotto.kms.v1", e.connect);
+		let t = await pS(`${e.origin.replace(/^http/, "ws")}/kms/${n.domain}`, "sotto.kms.v1", e.connect);
 		return {
 			...n,
-			chain: (await Jx({
+			chain: (await $x({
 				service: "kms",
 				domain: n.domain,
 				roots: n.roots
@@ -12738,9 +12788,9 @@ async function AS(e, t) {
 	}
 }
 // sdk/src/identity.ts
-function jS(e, t) {
+function IS(e, t) {
 	let { origin: n } = new URL(e), r = async () => {
-		let e = await CS((e, t) => fetch(n + String(e), t));
+		let e = await OS((e, t) => fetch(n + String(e), t));
 		if (!e) throw new l("no_accounts");
 		return {
 			known: e,
@@ -12751,15 +12801,15 @@ function jS(e, t) {
 	};
 	return {
 		prove: async () => null,
-		fetchIssuer: async () => bS(await r()),
-		fetchKmsTrust: async (e) => AS(await r(), e)
+		fetchIssuer: async () => TS(await r()),
+		fetchKmsTrust: async (e) => FS(await r(), e)
 	};
 }
-function MS(e, t) {
+function LS(e, t) {
 	if (!(e instanceof MediaStreamTrack) || e.kind !== t || e.readyState !== "live") throw TypeError(`want a live ${t} MediaStreamTrack`);
 }
-function NS(e, t = e) {
-	if (e.readyState === "ended") throw new Le("missing", "the track has ended");
+function RS(e, t = e) {
+	if (e.readyState === "ended") throw new Ie("missing", "the track has ended");
 	let n = e.clone();
 	n.enabled = !0;
 	let r = setInterval(() => {
@@ -12771,7 +12821,7 @@ function NS(e, t = e) {
 	}, 100);
 	return n;
 }
-var PS = class extends ze {
+var zS = class extends Re {
 	supplied = /* @__PURE__ */ new Map();
 	processors = /* @__PURE__ */ new Map();
 	async open(e, t = !1) {
@@ -12784,13 +12834,13 @@ var PS = class extends ze {
 	async acquireDevice(e, t, n) {
 		let r = this.supplied.get(e)?.[0];
 		return r ? {
-			device: NS(r),
+			device: RS(r),
 			problem: ""
 		} : super.acquireDevice(e, t, n);
 	}
 	async acquireScreen() {
 		let e = this.supplied.get("screen")?.filter(({ kind: e, readyState: t, enabled: n }) => e === "video" || t === "live" && n);
-		return e ? new MediaStream(e.map((e) => NS(e))) : super.acquireScreen();
+		return e ? new MediaStream(e.map((e) => RS(e))) : super.acquireScreen();
 	}
 	async applyEffects(e, t, n) {
 		let r = this.processors.get(e);
@@ -12802,8 +12852,8 @@ var PS = class extends ze {
 		return n.addEventListener("abort", () => i.abort()), this.awaitEffect(t, n, async () => {
 			try {
 				let e = await r(t, i.signal);
-				MS(e, t.kind);
-				let n = NS(e, t);
+				LS(e, t.kind);
+				let n = RS(e, t);
 				return i.signal.addEventListener("abort", () => n.stop()), {
 					track: n,
 					stop: () => i.abort()
@@ -12812,31 +12862,31 @@ var PS = class extends ze {
 				throw i.abort(), n.aborted || reportError(e), e;
 			}
 		}).catch((e) => {
-			throw new Le("processor", e);
+			throw new Ie("processor", e);
 		});
 	}
 };
 // sdk/src/origin.ts
-function FS(e) {
+function BS(e) {
 	return (t) => {
 		throw globalThis.WebSocket ? !(t instanceof l) || t.code !== "network" || t.retryAfterMs > 0 || !globalThis.location ? t : new l("network", `cannot connect to ${e}: check that its setting server.embedders lists "${location.origin}", that it is reachable, and that this browser trusts its certificate`) : new l("network", "there is no WebSocket: use Node.js 22, or node --experimental-websocket");
 	};
 }
 // src/lib/meeting/speakerpool.ts
-var IS = 8, LS = [], RS = /* @__PURE__ */ new Set(), zS = () => LS.shift() ?? document.createElement("audio");
-function BS(e) {
-	if (We() === "safari" && Ge()) {
-		for (; e && LS.length < IS;) LS.push(document.createElement("audio"));
-		for (let t of [...RS, ...LS]) t.sinkId !== e && t.setSinkId(e).catch(() => void 0);
+var VS = 8, HS = [], US = /* @__PURE__ */ new Set(), WS = () => HS.shift() ?? document.createElement("audio");
+function GS(e) {
+	if (Ue() === "safari" && We()) {
+		for (; e && HS.length < VS;) HS.push(document.createElement("audio"));
+		for (let t of [...US, ...HS]) t.sinkId !== e && t.setSinkId(e).catch(() => void 0);
 	}
 }
-pb(() => BS(ke("speaker")));
+_b(() => GS(Oe("speaker")));
 // src/lib/meeting/audio.ts
-var VS = [
+var KS = [
 	523.25,
 	659.25,
 	783.99
-], HS = 1400, US = 1e3, WS = class {
+], qS = 1400, JS = 1e3, YS = class {
 	holder;
 	sinks = /* @__PURE__ */ new Map();
 	tracks = /* @__PURE__ */ new WeakMap();
@@ -12846,7 +12896,7 @@ var VS = [
 		this.holder = e, this.blocked = t;
 	}
 	sync(e) {
-		for (let [t, n] of this.sinks) e.has(t) || (this.tracks.delete(n), RS.delete(n), n.srcObject = null, n.remove(), this.sinks.delete(t));
+		for (let [t, n] of this.sinks) e.has(t) || (this.tracks.delete(n), US.delete(n), n.srcObject = null, n.remove(), this.sinks.delete(t));
 		for (let [t, n] of e) {
 			let e = this.sinks.get(t) ?? this.add(t);
 			this.tracks.get(e) !== n && this.attachTrack(e, n);
@@ -12861,49 +12911,49 @@ var VS = [
 		for (let t of this.sinks.values()) t.muted = e;
 	}
 	async selectSpeaker(e) {
-		BS(e), Ge() && await document.createElement("audio").setSinkId(e), Ae("speaker", e), await Promise.all([...this.sinks.values()].map((e) => KS(e)));
+		GS(e), We() && await document.createElement("audio").setSinkId(e), ke("speaker", e), await Promise.all([...this.sinks.values()].map((e) => ZS(e)));
 	}
 	async updateSpeaker() {
-		let e = (await Ke()).speaker.some((e) => e.id === ke("speaker"));
-		await Promise.all([...this.sinks.values()].map((t) => KS(t, e)));
+		let e = (await Ge()).speaker.some((e) => e.id === Oe("speaker"));
+		await Promise.all([...this.sinks.values()].map((t) => ZS(t, e)));
 	}
-	async chime(e = VS) {
-		let t = new AudioContext(), n = t.createMediaStreamDestination(), r = zS();
-		await KS(r);
+	async chime(e = KS) {
+		let t = new AudioContext(), n = t.createMediaStreamDestination(), r = WS();
+		await ZS(r);
 		let i = t.currentTime + .05;
 		e.forEach((e, r) => {
 			let a = t.createOscillator(), o = t.createGain(), s = i + r * .18;
 			a.frequency.value = e, o.gain.setValueAtTime(0, s), o.gain.linearRampToValueAtTime(.22, s + .02), o.gain.exponentialRampToValueAtTime(.001, s + .9), a.connect(o).connect(n), a.start(s), a.stop(s + .9);
-		}), r.srcObject = n.stream, await r.play().catch(() => void 0), await new Promise((e) => setTimeout(e, HS)), r.srcObject = null, await t.close();
+		}), r.srcObject = n.stream, await r.play().catch(() => void 0), await new Promise((e) => setTimeout(e, qS)), r.srcObject = null, await t.close();
 	}
 	add(e) {
-		let t = zS();
-		return RS.add(t), t.onpause = () => this.replayLater(t), t.onplaying = () => [...this.sinks.values()].some(({ paused: e }) => e) || this.blocked(!1), t.autoplay = !0, t.muted = this.muted, t.dataset.mid = e, this.holder.append(t), this.sinks.set(e, t), t;
+		let t = WS();
+		return US.add(t), t.onpause = () => this.replayLater(t), t.onplaying = () => [...this.sinks.values()].some(({ paused: e }) => e) || this.blocked(!1), t.autoplay = !0, t.muted = this.muted, t.dataset.mid = e, this.holder.append(t), this.sinks.set(e, t), t;
 	}
 	async attachTrack(e, t) {
-		this.tracks.set(e, t), await KS(e), this.tracks.get(e) === t && (e.srcObject = new MediaStream([t]), this.play(e));
+		this.tracks.set(e, t), await ZS(e), this.tracks.get(e) === t && (e.srcObject = new MediaStream([t]), this.play(e));
 	}
 	replayLater(e) {
 		setTimeout(() => {
 			e.paused && this.tracks.get(e)?.readyState === "live" && (document.hidden || this.play(e), e.paused && this.replayLater(e));
-		}, US);
+		}, JS);
 	}
 	play(e) {
 		e.play().catch((e) => {
 			e instanceof DOMException && e.name === "NotAllowedError" && this.blocked(!0);
 		});
 	}
-}, GS = /* @__PURE__ */ new WeakMap();
-async function KS(e, t = !0) {
-	if (!Ge()) return;
-	let n = Promise.resolve(GS.get(e)).then(() => {
-		let n = t ? ke("speaker") : "";
+}, XS = /* @__PURE__ */ new WeakMap();
+async function ZS(e, t = !0) {
+	if (!We()) return;
+	let n = Promise.resolve(XS.get(e)).then(() => {
+		let n = t ? Oe("speaker") : "";
 		return n === e.sinkId ? void 0 : e.setSinkId(n);
 	}).catch(() => void 0);
-	GS.set(e, n), await n, GS.get(e) !== n && await GS.get(e);
+	XS.set(e, n), await n, XS.get(e) !== n && await XS.get(e);
 }
 // sdk/src/playback.ts
-var qS = (e, t) => `${e}/${t}`, JS = class extends WS {
+var QS = (e, t) => `${e}/${t}`, $S = class extends YS {
 	volumes = /* @__PURE__ */ new Map();
 	container;
 	store;
@@ -12917,23 +12967,23 @@ var qS = (e, t) => `${e}/${t}`, JS = class extends WS {
 		super.sync(e), this.volumes.size > 0 && this.applyVolumes();
 	}
 	applyVolumes() {
-		let { slots: e, people: t } = this.store.get(), n = new Map(t.flatMap(({ id: e, tracks: t }) => t.map((t) => [t.id, qS(e, t.source)])));
+		let { slots: e, people: t } = this.store.get(), n = new Map(t.flatMap(({ id: e, tracks: t }) => t.map((t) => [t.id, QS(e, t.source)])));
 		for (let t of this.container.querySelectorAll("audio")) {
 			let r = e.find(({ mid: e }) => e === t.dataset.mid)?.track ?? "", i = this.volumes.get(n.get(r) ?? "") ?? 1;
 			t.volume = i, t.muted = i === 0;
 		}
 	}
-}, YS = 6e4, XS = 2e3, ZS = /* @__PURE__ */ new Set([
+}, eC = 6e4, tC = 2e3, nC = /* @__PURE__ */ new Set([
 	"bad_request",
 	"forbidden",
 	"not_found",
 	"connector_uncertified"
-]), QS = {
+]), rC = {
 	off: "the server has no recording connector; it needs the program sotto with recording.enabled",
 	unapproved: "the recording connector has not been approved; see `sotto kms approve`",
 	unencrypted: "the meeting is not end-to-end encrypted"
 };
-function $S(e) {
+function iC(e) {
 	let [, t, n] = /^rk_([0-9a-f-]{36})\.([\w-]{43})$/.exec(e) ?? [];
 	if (!t || !n) throw TypeError("the key must be one from createRecordingKey of the server entry");
 	return {
@@ -12941,7 +12991,7 @@ function $S(e) {
 		fileKey: Uint8Array.from(atob(n.replaceAll("-", "+").replaceAll("_", "/")), (e) => e.charCodeAt(0))
 	};
 }
-var eC = class {
+var aC = class {
 	store;
 	room;
 	attempt = null;
@@ -12949,7 +12999,7 @@ var eC = class {
 		this.store = e, this.room = t, e.subscribe(() => this.followRecorder());
 	}
 	async start(e) {
-		let t = $S(e);
+		let t = iC(e);
 		if (this.attempt) throw new l("conflict", "this client is already recording");
 		let n;
 		await new Promise((e, r) => {
@@ -12961,8 +13011,8 @@ var eC = class {
 				resolve: e,
 				reject: r
 			};
-			n = setTimeout(() => this.abandon(i, new l("unavailable", "the recording did not start within a minute")), YS), this.room.startRecording(!0).then((e) => {
-				e && this.finish(i, new l("unavailable", QS[e] ?? "the recording connector does not respond"));
+			n = setTimeout(() => this.abandon(i, new l("unavailable", "the recording did not start within a minute")), eC), this.room.startRecording(!0).then((e) => {
+				e && this.finish(i, new l("unavailable", rC[e] ?? "the recording connector does not respond"));
 			}, (e) => this.finish(i, e));
 		}).finally(() => clearTimeout(n));
 	}
@@ -12985,15 +13035,15 @@ var eC = class {
 		if (!a) return;
 		if (t !== "meeting" || a.hasStarted && !r.active) return this.finish(a, new l("interrupted", "the recording has ended"));
 		a.hasStarted = r.active, a.hasStarted && a.hasKey && a.resolve();
-		let o = n.members.find((t) => cn(t) && t.connector?.admittedBy === e)?.participant ?? "";
+		let o = n.members.find((t) => sn(t) && t.connector?.admittedBy === e)?.participant ?? "";
 		o !== a.connector && (a.connector = o, o && this.deliverKey(a, o));
 	}
 	async deliverKey(e, t) {
 		for (; this.attempt === e && e.connector === t;) try {
 			return await this.room.sendFileKey(t, e.id, e.fileKey), e.hasKey = !0, this.followRecorder();
 		} catch (t) {
-			if (ZS.has(u(t).code)) return this.abandon(e, t);
-			await new Promise((e) => setTimeout(e, XS));
+			if (nC.has(u(t).code)) return this.abandon(e, t);
+			await new Promise((e) => setTimeout(e, tC));
 		}
 	}
 	abandon(e, t) {
@@ -13004,7 +13054,7 @@ var eC = class {
 	}
 };
 // sdk/src/trackstats.ts
-function tC(e, t) {
+function oC(e, t) {
 	let n = (...e) => [...t.values()].filter(({ type: t }) => e.includes(t)), r = (e, t) => Math.max(0, ...e.map((e) => Number(e[t] ?? 0))), i = (t, n) => {
 		let r = e.get(t.id);
 		return r && Math.max(0, Number(t[n]) - Number(r[n])) * 1e3 / (t.timestamp - r.timestamp) || 0;
@@ -13023,7 +13073,7 @@ function tC(e, t) {
 		audioLevel: r(n("inbound-rtp", "media-source"), "audioLevel")
 	};
 }
-function nC(e, t) {
+function sC(e, t) {
 	if ([...t.values()].some((e) => e.type === "media-source" && "audioLevel" in e) || !("replaceTrack" in e) || e.track?.kind !== "audio") return null;
 	let n = new AudioContext(), r = new AnalyserNode(n, { fftSize: 8192 }), i = n.createMediaStreamSource(new MediaStream([e.track]));
 	return i.connect(r), () => {
@@ -13032,15 +13082,15 @@ function nC(e, t) {
 	};
 }
 // sdk/src/tracks.ts
-var rC = [
+var cC = [
 	"microphone",
 	"camera",
 	"screen"
-], iC = 1e3;
-function aC(e, t = [...rC, "screen-audio"]) {
+], lC = 1e3;
+function uC(e, t = [...cC, "screen-audio"]) {
 	if (!t.includes(e)) throw TypeError(`source ${e}: want one of ${t.join(", ")}`);
 }
-var oC = class {
+var dC = class {
 	parts;
 	subscriptions = /* @__PURE__ */ new Map();
 	subscribing = Promise.resolve();
@@ -13049,45 +13099,45 @@ var oC = class {
 	}
 	async publish(e, t, n) {
 		let { store: r, media: i, publishing: a } = this.parts;
-		aC(e, n ? ["screen"] : rC), MS(t, e === "microphone" ? "audio" : "video"), n && MS(n, "audio");
-		for (let t of n ? [e, "screen-audio"] : [e]) if (!Ze(r.get(), t)) throw new l("forbidden", `the token does not allow the source ${t}`);
+		uC(e, n ? ["screen"] : cC), LS(t, e === "microphone" ? "audio" : "video"), n && LS(n, "audio");
+		for (let t of n ? [e, "screen-audio"] : [e]) if (!Xe(r.get(), t)) throw new l("forbidden", `the token does not allow the source ${t}`);
 		let o = n ? [t, n] : [t];
 		if (i.supplied.set(e, o), this.closeSource(e), this.followTracks(e, t, o), e !== "screen" && t.enabled || await a.set(e, !1), t.enabled && (i.supplied.get(e) === o && await a.set(e, !0), !r.get().own[e].on)) throw new l("interrupted", `the source ${e} was turned off or refused`);
 	}
 	async unpublish(e) {
-		aC(e, rC), this.parts.media.supplied.delete(e), this.closeSource(e), await this.parts.publishing.set(e, !1);
+		uC(e, cC), this.parts.media.supplied.delete(e), this.closeSource(e), await this.parts.publishing.set(e, !1);
 	}
 	async setProcessor(e, t) {
-		aC(e, ["microphone", "camera"]), t ? this.parts.media.processors.set(e, t) : this.parts.media.processors.delete(e), await this.parts.publishing.reopen(e);
+		uC(e, ["microphone", "camera"]), t ? this.parts.media.processors.set(e, t) : this.parts.media.processors.delete(e), await this.parts.publishing.reopen(e);
 	}
 	async setSubscribed(e, t, n) {
 		let { store: r, room: i } = this.parts;
-		if (aC(t), n && !Ze(r.get(), "subscribe")) throw new l("forbidden", "the token does not allow subscribing");
+		if (uC(t), n && !Xe(r.get(), "subscribe")) throw new l("forbidden", "the token does not allow subscribing");
 		let a = this.subscribing.then(async () => {
-			this.subscriptions.set(qS(e, t), n), i.subscribe();
+			this.subscriptions.set(QS(e, t), n), i.subscribe();
 			let r = this.findTrackId(e, t);
 			!n && r && i.peer && await i.ask("unsubscribe", { tracks: [r] });
 		});
 		this.subscribing = a.catch(() => void 0), await a;
 	}
 	setVolume(e, t, n) {
-		if (aC(t, ["microphone", "screen-audio"]), !(n >= 0 && n <= 1)) throw RangeError("the volume must be from 0 to 1");
-		this.parts.playback.volumes.set(qS(e, t), n), this.parts.playback.applyVolumes();
+		if (uC(t, ["microphone", "screen-audio"]), !(n >= 0 && n <= 1)) throw RangeError("the volume must be from 0 to 1");
+		this.parts.playback.volumes.set(QS(e, t), n), this.parts.playback.applyVolumes();
 	}
 	async measure(e, t) {
-		aC(t);
+		uC(t);
 		let n = this.findCarrier(e, t);
 		if (!n) return null;
-		let r = await n.getStats(), i = nC(n, r);
-		await new Promise((e) => setTimeout(e, iC));
-		let a = i?.(), o = n === this.findCarrier(e, t) ? tC(r, await n.getStats()) : null;
+		let r = await n.getStats(), i = sC(n, r);
+		await new Promise((e) => setTimeout(e, lC));
+		let a = i?.(), o = n === this.findCarrier(e, t) ? oC(r, await n.getStats()) : null;
 		return o && {
 			...o,
 			audioLevel: a ?? o.audioLevel
 		};
 	}
 	listSubscribed(e) {
-		let t = Ze(e, "subscribe") ? e.people.filter(({ id: t }) => t !== e.me) : [], n = (e, t) => this.subscriptions.get(qS(e, t)) ?? this.parts.autoSubscribe;
+		let t = Xe(e, "subscribe") ? e.people.filter(({ id: t }) => t !== e.me) : [], n = (e, t) => this.subscriptions.get(QS(e, t)) ?? this.parts.autoSubscribe;
 		return t.flatMap(({ id: e, tracks: t }) => t.filter(({ source: t }) => n(e, t))).map(({ id: e }) => e);
 	}
 	wantsAll() {
@@ -13123,11 +13173,11 @@ var oC = class {
 	}
 };
 // sdk/src/meeting.ts
-async function sC(e) {
-	let t = new cC(e);
+async function fC(e) {
+	let t = new pC(e);
 	return await t.join(), t;
 }
-var cC = class {
+var pC = class {
 	tracks;
 	data;
 	captions;
@@ -13152,7 +13202,7 @@ var cC = class {
 			microphone: r,
 			camera: i
 		}, this.server = e;
-		let { get: f, subscribe: p, dispatch: m } = hb(Mn(n, "en"), Nn);
+		let { get: f, subscribe: p, dispatch: m } = yb(jn(n, "en"), Mn);
 		this.store = {
 			get: f,
 			subscribe: p,
@@ -13160,11 +13210,11 @@ var cC = class {
 		}, m({
 			type: "encryption",
 			update: { set: { pin: c ?? "" } }
-		}), this.media = new PS((e) => void this.tracks.handleEnded(e));
+		}), this.media = new zS((e) => void this.tracks.handleEnded(e));
 		let h = navigator.mediaCapabilities;
-		this.publishing = new rt(this.store, this.media, {
+		this.publishing = new nt(this.store, this.media, {
 			codec: s,
-			scalability: fb(s, h?.encodingInfo.bind(h)),
+			scalability: gb(s, h?.encodingInfo.bind(h)),
 			failed: (e, t) => this.emit("problem", {
 				source: e,
 				problem: t
@@ -13174,11 +13224,11 @@ var cC = class {
 				problem: t
 			}),
 			refused: (e) => reportError(e)
-		}), vt(this.store, this.publishing), this.speakers.hidden = !0, this.sinks = new JS(this.speakers, this.store), this.stay = new ub(this.store, this.publishing, this.sinks, {
-			socket: je(e),
+		}), _t(this.store, this.publishing), this.speakers.hidden = !0, this.sinks = new $S(this.speakers, this.store), this.stay = new mb(this.store, this.publishing, this.sinks, {
+			socket: Ae(e),
 			client: "sdk/1",
 			asksConsent: l,
-			identity: jS(e, u),
+			identity: IS(e, u),
 			token: async () => typeof t == "function" ? t() : t,
 			pass: () => this.pass,
 			keep: (e, t) => {
@@ -13191,35 +13241,35 @@ var cC = class {
 				observeEpochs: () => this.channels.startSession()
 			}
 		}, {
-			...Jy,
+			...Qy,
 			recordingOver: (e) => this.emit("recordingEnded", { reason: e || "stopped" })
-		}), this.tracks = new oC({
+		}), this.tracks = new dC({
 			store: this.store,
 			room: this.stay,
 			media: this.media,
 			publishing: this.publishing,
 			playback: this.sinks,
 			autoSubscribe: o
-		}), this.captions = new Hb({
+		}), this.captions = new Kb({
 			store: this.store,
 			room: this.stay,
 			publishing: this.publishing
-		}), this.recorder = new eC(this.store, this.stay), this.channels = new xx(this.store, this.stay, a), this.data = new fx(this.channels), p((e) => {
-			this.draw(e), wb(e.screen === "meeting"), this.emit("change", this);
+		}), this.recorder = new aC(this.store, this.stay), this.channels = new Ex(this.store, this.stay, a), this.data = new gx(this.channels), p((e) => {
+			this.draw(e), Ob(e.screen === "meeting"), this.emit("change", this);
 		});
 	}
 	join() {
 		return this.joining ??= this.enter();
 	}
 	async enter() {
-		this.sizes = new vb((e) => this.stay.showing(e)), this.life = new AbortController();
+		this.sizes = new Sb((e) => this.stay.showing(e)), this.life = new AbortController();
 		let { signal: e } = this.life;
-		mb(() => this.stay.checkConnection(), e), addEventListener("online", () => this.stay.networkChanged(), { signal: e }), addEventListener("pagehide", () => {
+		vb(() => this.stay.checkConnection(), e), addEventListener("online", () => this.stay.networkChanged(), { signal: e }), addEventListener("pagehide", () => {
 			this.stay.leave(!0), this.leave();
 		}, { signal: e }), navigator.mediaDevices?.addEventListener("devicechange", () => void this.sinks.updateSpeaker(), { signal: e }), document.body.append(this.speakers), this.publishing.applyToken("");
 		for (let e of ["microphone", "camera"]) this.wished[e] && this.set(e, !0);
 		try {
-			await this.stay.enter().catch(FS(this.server));
+			await this.stay.enter().catch(BS(this.server));
 		} catch (t) {
 			throw e.aborted || this.store.dispatch({
 				type: "over",
@@ -13277,10 +13327,10 @@ var cC = class {
 		return this.store.get().role;
 	}
 	get participants() {
-		return Cn(this.store.get());
+		return Sn(this.store.get());
 	}
 	get people() {
-		return Gn(this.store.get());
+		return Wn(this.store.get());
 	}
 	get knocks() {
 		return this.store.get().knocks;
@@ -13295,7 +13345,7 @@ var cC = class {
 		return this.stay.stats;
 	}
 	get connection() {
-		return uC(this.store.get());
+		return hC(this.store.get());
 	}
 	get encryption() {
 		return this.store.get().encryption;
@@ -13308,16 +13358,16 @@ var cC = class {
 		return this.store.get().own;
 	}
 	set(e, t) {
-		return t && !Ze(this.store.get(), e) ? Promise.reject(new l("forbidden", `the token does not allow the source ${e}`)) : this.publishing.set(e, t);
+		return t && !Xe(this.store.get(), e) ? Promise.reject(new l("forbidden", `the token does not allow the source ${e}`)) : this.publishing.set(e, t);
 	}
 	devices() {
-		return Ke();
+		return Ge();
 	}
 	async use(e, { id: t }) {
 		e === "speaker" ? await this.sinks.selectSpeaker(t).catch((e) => reportError(e)) : await this.publishing.selectDevice(e, t);
 	}
 	show(e, t, n = "camera") {
-		let r = lC(t, n), i = new gb(e, (t) => {
+		let r = mC(t, n), i = new bb(e, (t) => {
 			e.style.visibility = t ? "" : "hidden";
 		});
 		return e.style.visibility = "hidden", this.pictures.get(r)?.show("", null), this.pictures.set(r, i), t !== this.me && this.sizes?.watch(r, e, e, !1), this.draw(this.store.get()), () => {
@@ -13325,7 +13375,7 @@ var cC = class {
 		};
 	}
 	track(e, t = "camera") {
-		return this.find(Jn(this.store.get()), lC(e, t))?.track ?? null;
+		return this.find(qn(this.store.get()), mC(e, t))?.track ?? null;
 	}
 	agree(e) {
 		this.stay.sendConsent.agree(e);
@@ -13352,7 +13402,7 @@ var cC = class {
 		let n = this.store.get();
 		t(e);
 		let r = this.store.get();
-		this.channels.handleAction(e), e.type === "event" && e.event.type !== "lobby" && this.emit(e.event.type, e.event), n.lobby !== r.lobby && this.emit("lobby", r.lobby), (n.link !== r.link || n.media !== r.media) && this.emit("connection", uC(r)), n.soundBlocked !== r.soundBlocked && this.emit("soundBlocked", r.soundBlocked), n.encryption.mode !== r.encryption.mode && r.screen === "meeting" && this.emit("encryptionMode", r.encryption);
+		this.channels.handleAction(e), e.type === "event" && e.event.type !== "lobby" && this.emit(e.event.type, e.event), n.lobby !== r.lobby && this.emit("lobby", r.lobby), (n.link !== r.link || n.media !== r.media) && this.emit("connection", hC(r)), n.soundBlocked !== r.soundBlocked && this.emit("soundBlocked", r.soundBlocked), n.encryption.mode !== r.encryption.mode && r.screen === "meeting" && this.emit("encryptionMode", r.encryption);
 		for (let e of r.encryption.alarms) n.encryption.alarms.includes(e) || this.emit("encryptionAlarm", e);
 		if (e.type === "consent" && (n.consent.pending !== r.consent.pending || n.consent.adding !== r.consent.adding) && this.emit("consent", this.pendingConsent), n.encryption.keyHolders !== r.encryption.keyHolders) {
 			let e = new Set(n.encryption.keyHolders.map((e) => e.participant));
@@ -13372,7 +13422,7 @@ var cC = class {
 		for (let n of this.listeners.get(e) ?? []) queueMicrotask(() => n(t));
 	}
 	draw(e) {
-		let t = Jn(e);
+		let t = qn(e);
 		for (let [e, n] of this.pictures) {
 			let r = this.find(t, e);
 			n.show(r?.of ?? "", r?.track ?? null);
@@ -13389,35 +13439,35 @@ var cC = class {
 	}
 };
 for (let [e, { prototype: t }] of Object.entries({
-	Meeting: cC,
-	Tracks: oC,
-	DataExchange: fx,
-	Captions: Hb
+	Meeting: pC,
+	Tracks: dC,
+	DataExchange: gx,
+	Captions: Kb
 })) Object.defineProperty(t, Symbol.toStringTag, { value: e });
-var lC = (e, t) => t === "screen" ? `${e}/screen` : e, uC = ({ link: e, media: t }) => ({
+var mC = (e, t) => t === "screen" ? `${e}/screen` : e, hC = ({ link: e, media: t }) => ({
 	signaling: e,
 	media: t
 });
 // sdk/src/links.ts
-async function dC({ server: e, room: t, hostToken: n }) {
-	return (await p(new URL(`/api/v1/meetings/${encodeURIComponent(t)}/reset-links`, e).href, { hostToken: n }).catch(FS(e))).hostToken;
+async function gC({ server: e, room: t, hostToken: n }) {
+	return (await p(new URL(`/api/v1/meetings/${encodeURIComponent(t)}/reset-links`, e).href, { hostToken: n }).catch(BS(e))).hostToken;
 }
 // src/lib/account/accountstate.ts
-var fC = {
+var _C = {
 	service: "unknown",
 	user: null,
 	device: "",
 	fingerprint: "",
 	ended: "",
 	changed: null
-}, pC = 18e5, mC = class {
+}, vC = 18e5, yC = class {
 	last = {
 		subject: "",
 		at: 0
 	};
 	async enrollKey(e, t, n = "", r) {
 		let i = n + t.jwk.x;
-		!n || i === this.last.subject && Date.now() - this.last.at < pC || (await e.request("PUT", "/v1/session/enrollment", {
+		!n || i === this.last.subject && Date.now() - this.last.at < vC || (await e.request("PUT", "/v1/session/enrollment", {
 			body: { token: n },
 			device: t
 		}).catch((e) => {
@@ -13432,8 +13482,8 @@ var fC = {
 			at: Date.now()
 		});
 	}
-}, hC = (e) => Math.min(6e4, 1e3 * e / 3);
-function gC(e, t, n = globalThis) {
+}, bC = (e) => Math.min(6e4, 1e3 * e / 3);
+function xC(e, t, n = globalThis) {
 	for (let r of [
 		"pointerdown",
 		"keydown",
@@ -13445,7 +13495,7 @@ function gC(e, t, n = globalThis) {
 	});
 }
 // src/lib/account/keybatch.ts
-var _C = 100, vC = 20, yC = class {
+var SC = 100, CC = 20, wC = class {
 	prefix;
 	sendMany;
 	collecting = null;
@@ -13463,7 +13513,7 @@ var _C = 100, vC = 20, yC = class {
 		}
 	}
 	joinBatch(e) {
-		if (!this.collecting || this.collecting.uris.length === _C) {
+		if (!this.collecting || this.collecting.uris.length === SC) {
 			let e = [];
 			this.collecting = {
 				uris: e,
@@ -13473,7 +13523,7 @@ var _C = 100, vC = 20, yC = class {
 		return this.collecting.uris.push(e), this.collecting.results;
 	}
 	async sendBatch(e) {
-		await new Promise((e) => setTimeout(e, vC)), this.collecting?.uris === e && (this.collecting = null);
+		await new Promise((e) => setTimeout(e, CC)), this.collecting?.uris === e && (this.collecting = null);
 		try {
 			return await this.sendMany(e);
 		} catch (e) {
@@ -13482,25 +13532,25 @@ var _C = 100, vC = 20, yC = class {
 		}
 	}
 };
-function bC(e, t) {
-	let n = new yC(`kms://${e}/keys/`, async (e) => {
+function TC(e, t) {
+	let n = new wC(`kms://${e}/keys/`, async (e) => {
 		let n = (await t("/keys", { keyUris: e })).keys;
 		return new Map(n?.map((e) => [e.uri, e]));
 	});
 	return (e) => n.request(e, async () => (await t(e)).key);
 }
-function xC(e, t) {
-	let n = `kms://${e}/resources/`, r = (e) => e.slice(n.length).replaceAll("-", ""), i = new yC(n, async (e) => {
+function EC(e, t) {
+	let n = `kms://${e}/resources/`, r = (e) => e.slice(n.length).replaceAll("-", ""), i = new wC(n, async (e) => {
 		let { resourceIds: n = "" } = await t("/resources", {
 			mark: "direct",
-			resourceIds: S(Uint8Array.from(e.map(r).join("").match(/../g) ?? [], (e) => parseInt(e, 16)))
-		}), i = new Set(ie(C(String(n))).match(/.{32}/g));
+			resourceIds: C(Uint8Array.from(e.map(r).join("").match(/../g) ?? [], (e) => parseInt(e, 16)))
+		}), i = new Set(re(w(String(n))).match(/.{32}/g));
 		return new Map(e.filter((e) => i.has(r(e))).map((e) => [e, !0]));
 	});
 	return (e) => i.request(e, () => t(e, { mark: "direct" }));
 }
 // src/lib/account/kms.ts
-var SC = {
+var DC = {
 	400: "bad_request",
 	401: "unauthorized",
 	403: "forbidden",
@@ -13510,7 +13560,7 @@ var SC = {
 	429: "busy",
 	499: "interrupted",
 	503: "busy"
-}, CC = class {
+}, OC = class {
 	caller;
 	asking;
 	fetchKey;
@@ -13518,7 +13568,7 @@ var SC = {
 	shown = "";
 	refused = "";
 	constructor(e, t, n, r) {
-		this.caller = n, this.markDirect = xC(e.domain, (e, t) => this.ask("update", e, t)), this.fetchKey = bC(e.domain, (e, t) => this.ask("retrieve", e, t)), this.asking = new sS({
+		this.caller = n, this.markDirect = EC(e.domain, (e, t) => this.ask("update", e, t)), this.fetchKey = TC(e.domain, (e, t) => this.ask("retrieve", e, t)), this.asking = new fS({
 			url: `${t.replace(/^http/, "ws")}/kms/${e.domain}`,
 			protocol: "sotto.kms.v1",
 			id: "requestId",
@@ -13531,16 +13581,16 @@ var SC = {
 		});
 	}
 	async createKeys(e, t) {
-		return OC(await this.ask("create", "/keys", {
+		return NC(await this.ask("create", "/keys", {
 			count: e,
 			...t ? { resourceUri: t } : {}
 		}));
 	}
 	async key(e) {
-		return kC((await this.ask("retrieve", e)).key);
+		return PC((await this.ask("retrieve", e)).key);
 	}
 	async derivationKey(e) {
-		let { jwk: t, resourceUri: n = "", ...r } = await this.fetchKey(e), i = C(t.k ?? ""), a = await crypto.subtle.importKey("raw", i, "HKDF", !1, ["deriveKey"]);
+		let { jwk: t, resourceUri: n = "", ...r } = await this.fetchKey(e), i = w(t.k ?? ""), a = await crypto.subtle.importKey("raw", i, "HKDF", !1, ["deriveKey"]);
 		return i.fill(0), {
 			resourceUri: n,
 			key: a,
@@ -13548,12 +13598,12 @@ var SC = {
 		};
 	}
 	async bindKey(e, t) {
-		return kC((await this.ask("update", e, { resourceUri: t })).key);
+		return PC((await this.ask("update", e, { resourceUri: t })).key);
 	}
 	async createResource(e) {
 		let t = await this.ask("create", "/resources", { ...e });
 		return this.whole(t).catch(() => ({
-			...TC(t),
+			...AC(t),
 			more: !0
 		}));
 	}
@@ -13566,7 +13616,7 @@ var SC = {
 			after: t
 		} : n);
 		return {
-			...TC(r),
+			...AC(r),
 			changes: r.changes ?? []
 		};
 	}
@@ -13574,7 +13624,7 @@ var SC = {
 		await this.ask("update", `${e}/group`, t ? { groupId: t } : {});
 	}
 	async resourceKeys(e, t = {}) {
-		return OC(await this.ask("retrieve", `${e}/keys`, t));
+		return NC(await this.ask("retrieve", `${e}/keys`, t));
 	}
 	async authorize(e, t, n) {
 		return (await this.ask("create", "/authorizations", {
@@ -13616,13 +13666,13 @@ var SC = {
 	async runCommand(e) {
 		await this.ask("update", "/ping");
 		let t = await this.asking.ask({
-			requestId: Ml(),
+			requestId: Fl(),
 			method: "create",
 			uri: "/commands",
 			command: e
 		}, !1), [, n, r] = /^([a-z_]+): (.*)$/s.exec(String(t.reason ?? "")) ?? [];
 		if (n) throw new l(n, r);
-		return String(wC(t).output);
+		return String(kC(t).output);
 	}
 	close() {
 		this.asking.close();
@@ -13631,10 +13681,10 @@ var SC = {
 		this.asking.disableKeepAlive();
 	}
 	async whole(e) {
-		let t = TC(e), n = [...t.authorizations];
+		let t = AC(e), n = [...t.authorizations];
 		for (let { more: r } = e; r && n.length > 0;) {
-			let e = await this.ask("retrieve", t.uri, { afterUri: n.at(-1).uri }), i = TC(e).authorizations;
-			if (n.push(...i), n.length > EC) throw new l("internal", `more than ${EC} users`);
+			let e = await this.ask("retrieve", t.uri, { afterUri: n.at(-1).uri }), i = AC(e).authorizations;
+			if (n.push(...i), n.length > jC) throw new l("internal", `more than ${jC} users`);
 			r = e.more && i.length > 0;
 		}
 		return {
@@ -13659,10 +13709,10 @@ var SC = {
 	}
 	async send(e) {
 		let t = {
-			requestId: Ml(),
+			requestId: Fl(),
 			...e
 		}, n = await this.reach(t);
-		return n.status === 499 ? (this.asking.close(), wC(await this.reach(t))) : wC(n);
+		return n.status === 499 ? (this.asking.close(), kC(await this.reach(t))) : kC(n);
 	}
 	async reach(e) {
 		let { refused: t } = this;
@@ -13674,8 +13724,8 @@ var SC = {
 		}
 	}
 	async greet(e) {
-		let { id: t, device: n, token: r } = this.caller, i = await r(this.refused), a = S(await Al(n, e.session.binding)), o = await e.ask({
-			requestId: Ml(),
+		let { id: t, device: n, token: r } = this.caller, i = await r(this.refused), a = C(await Nl(n, e.session.binding)), o = await e.ask({
+			requestId: Fl(),
 			method: "create",
 			uri: "/session",
 			client: {
@@ -13687,23 +13737,23 @@ var SC = {
 				}
 			}
 		});
-		this.refused = o.status === 401 ? i : "", wC(o), this.shown = i;
+		this.refused = o.status === 401 ? i : "", kC(o), this.shown = i;
 	}
 };
-function wC(e) {
+function kC(e) {
 	let t = Number(e.status);
 	if (t < 400) return e;
 	let n = String(e.reason ?? ""), [r = "", i] = /^(daily_limit|unknown_account|account_gone): /.exec(n) ?? [];
-	throw new l(i ?? SC[t] ?? "internal", n.slice(r.length));
+	throw new l(i ?? DC[t] ?? "internal", n.slice(r.length));
 }
-var TC = (e) => ({
-	...DC,
+var AC = (e) => ({
+	...MC,
 	...e.resource
-}), EC = 5e4, DC = {
+}), jC = 5e4, MC = {
 	keyUris: [],
 	authorizations: []
-}, OC = (e) => Promise.all((e.keys ?? []).map(kC));
-async function kC(e) {
+}, NC = (e) => Promise.all((e.keys ?? []).map(PC));
+async function PC(e) {
 	let { jwk: t, ...n } = e;
 	return {
 		...n,
@@ -13711,7 +13761,7 @@ async function kC(e) {
 	};
 }
 // src/lib/account/pending.ts
-var AC = class {
+var FC = class {
 	host;
 	device = null;
 	reserved = null;
@@ -13723,10 +13773,10 @@ var AC = class {
 		return this.host.deviceName;
 	}
 	async reserveKey() {
-		return this.reserved ??= await Dl(), this.reserved;
+		return this.reserved ??= await Al(), this.reserved;
 	}
 	async start() {
-		this.withheld = null, this.device = this.reserved ?? await Dl();
+		this.withheld = null, this.device = this.reserved ?? await Al();
 	}
 	storeKey(e) {
 		let { vault: t } = this.host;
@@ -13755,11 +13805,11 @@ var AC = class {
 		let { withheld: e, device: t } = this;
 		if (e && t) {
 			this.withheld = this.device = this.reserved = null;
-			for (let e of se) await this.host.vault.delete(e);
+			for (let e of oe) await this.host.vault.delete(e);
 			await this.host.openSession(e, t);
 		}
 	}
-}, jC = "/v1/session/wipe", MC = class {
+}, IC = "/v1/session/wipe", LC = class {
 	host;
 	running = Promise.resolve();
 	constructor(e) {
@@ -13784,21 +13834,21 @@ var AC = class {
 	}
 	async isPending() {
 		let e = new Map((await this.listRetiredKeys()).map(({ user: e, device: t }) => [e, t])), t = [(await this.host.vault.get("session"))?.device, ...[...e.values()].slice(-5)];
-		for (let e of t) if (e && (await this.host.request("GET", jC, { device: e })).pending) return !0;
+		for (let e of t) if (e && (await this.host.request("GET", IC, { device: e })).pending) return !0;
 		return !1;
 	}
 	async wipe() {
 		let { vault: e } = this.host;
 		await this.host.erase();
-		for (let t of [...se, "hosts"]) await e.delete(t);
-		for (let { device: e } of await this.listRetiredKeys()) await this.host.request("PUT", jC, { device: e });
+		for (let t of [...oe, "hosts"]) await e.delete(t);
+		for (let { device: e } of await this.listRetiredKeys()) await this.host.request("PUT", IC, { device: e });
 		await e.delete("retiredKeys"), this.host.finish();
 	}
-}, NC = 1e4, PC = 2e3, FC = 6e5, IC = 1500, LC = /^\/api\/v1\/(?!messaging\/(?!phone))/, RC = class {
+}, RC = 1e4, zC = 2e3, BC = 6e5, VC = 1500, HC = /^\/api\/v1\/(?!messaging\/(?!phone))/, UC = class {
 	pendingSignIn;
 	confirmationHost;
 	with;
-	state = fC;
+	state = _C;
 	known = null;
 	doubted = null;
 	chosen = null;
@@ -13811,10 +13861,10 @@ var AC = class {
 	isStopped = !1;
 	lastActivity = 0;
 	wipe;
-	enrollment = new mC();
+	enrollment = new yC();
 	learning = null;
 	constructor(e) {
-		this.with = e, this.wipe = new MC({
+		this.with = e, this.wipe = new LC({
 			vault: e.vault,
 			request: (e, t, n) => this.request(e, t, n),
 			erase: async () => {
@@ -13826,7 +13876,7 @@ var AC = class {
 			request: (e, t, n) => this.request(e, t, n),
 			keys: () => this.keys(),
 			connectKms: (e, t) => this.connectKms(e, t)
-		}, this.pendingSignIn = new AC({
+		}, this.pendingSignIn = new FC({
 			vault: e.vault,
 			deviceName: e.deviceName,
 			alone: (t) => e.alone(t),
@@ -13847,7 +13897,7 @@ var AC = class {
 		return this.request("GET", `/v1/bootstrap?email=${encodeURIComponent(e)}`);
 	}
 	async signIn(e, t) {
-		let n = await Dl(), r = {
+		let n = await Al(), r = {
 			email: e,
 			password: t,
 			deviceName: this.with.deviceName
@@ -13864,7 +13914,7 @@ var AC = class {
 		}), t);
 	}
 	async signUp({ code: e, ...t }) {
-		let n = await Dl(), r = {
+		let n = await Al(), r = {
 			...t,
 			...e ? { code: e } : {},
 			deviceName: this.with.deviceName
@@ -13934,7 +13984,7 @@ var AC = class {
 		let { code: n } = await this.authorized("POST", "/v1/invitations", {
 			email: e,
 			...t.length > 0 ? { roles: t } : {}
-		}), { domain: r, roots: i } = await this.learn(), a = (await zC(i)).join(".");
+		}), { domain: r, roots: i } = await this.learn(), a = (await WC(i)).join(".");
 		return `/sign-up#${new URLSearchParams({
 			email: e,
 			code: n,
@@ -13945,18 +13995,18 @@ var AC = class {
 	async invited(e, t) {
 		let n = await this.learn();
 		if (this.state.changed || n === this.chosen) return;
-		let r = e.split("."), i = await zC(n.roots), a = n.roots.filter((e, t) => r.includes(i[t]));
-		a.length === 0 || t && t !== n.domain ? await this.doubt([...t ? [t] : [], ...r.map((e) => kS(C(e)))], n) : a.length < n.roots.length && this.trust({
+		let r = e.split("."), i = await WC(n.roots), a = n.roots.filter((e, t) => r.includes(i[t]));
+		a.length === 0 || t && t !== n.domain ? await this.doubt([...t ? [t] : [], ...r.map((e) => PS(w(e)))], n) : a.length < n.roots.length && this.trust({
 			domain: n.domain,
 			roots: a
 		});
 	}
 	async authorization(e, t, n = null) {
 		if (!this.kept) return null;
-		let r = n && !n.nonce ? n.authorization.replace("DPoP ", "") : "", { grant: i, device: a } = await (r || !LC.test(t) ? this.fresh(r) : this.refreshIfReachable()), o = (this.with.appliance ?? this.with.origin) + t;
+		let r = n && !n.nonce ? n.authorization.replace("DPoP ", "") : "", { grant: i, device: a } = await (r || !HC.test(t) ? this.fresh(r) : this.refreshIfReachable()), o = (this.with.appliance ?? this.with.origin) + t;
 		return {
 			authorization: `DPoP ${i.cloudToken}`,
-			dpop: await jl(a, {
+			dpop: await Pl(a, {
 				method: e,
 				url: o,
 				token: i.cloudToken,
@@ -13966,13 +14016,13 @@ var AC = class {
 	}
 	async proveLeaf(e) {
 		let { kept: t } = this;
-		return !t?.grant.attestation || Date.now() > t.renewAt + FC ? null : Il(t.device, t.grant.attestation, e);
+		return !t?.grant.attestation || Date.now() > t.renewAt + BC ? null : zl(t.device, t.grant.attestation, e);
 	}
 	async fetchIssuer(e) {
-		return bS(await this.describeIssuerSource(e));
+		return TS(await this.describeIssuerSource(e));
 	}
 	async fetchKmsTrust(e, t = !0) {
-		return AS(await this.describeIssuerSource(e), t);
+		return FS(await this.describeIssuerSource(e), t);
 	}
 	async describeIssuerSource(e) {
 		let t = await this.with.vault.get("trust"), { origin: n, connect: r } = this.with;
@@ -13985,7 +14035,7 @@ var AC = class {
 		};
 	}
 	async check() {
-		if (!(Date.now() - this.checked < NC)) {
+		if (!(Date.now() - this.checked < RC)) {
 			if (!this.kept) return this.wipe.check();
 			this.checked = Date.now(), await this.checkDevicePolicy().catch(() => this.authorized("GET", "/v1/me")).catch(() => {});
 		}
@@ -14003,7 +14053,7 @@ var AC = class {
 	}
 	async active() {
 		let e = Date.now();
-		if (!(!this.kept?.grant.idleSeconds || e - this.lastActivity < PC)) {
+		if (!(!this.kept?.grant.idleSeconds || e - this.lastActivity < zC)) {
 			if (e >= this.findIdleDeadline(this.kept)) return this.leave("idle");
 			this.lastActivity = e, this.plan(), await this.with.alone(async () => {
 				let t = await this.with.vault.get("session");
@@ -14040,7 +14090,7 @@ var AC = class {
 	async connectKms(e, t) {
 		let { kms: n } = await this.organisation(e);
 		if (!n) throw new l("no_keys");
-		let r = new CC(ES(n), this.with.origin, t, this.with.connect);
+		let r = new OC(jS(n), this.with.origin, t, this.with.connect);
 		return this.isStopped && r.disableKeepAlive(), r;
 	}
 	look(e) {
@@ -14054,26 +14104,26 @@ var AC = class {
 		}), this.learning);
 	}
 	async ask() {
-		let e = await wS(this.with.fetch);
+		let e = await kS(this.with.fetch);
 		if (!e) throw this.show({ service: "none" }), new l("no_accounts");
 		let { service: t, pin: n, pinned: r } = e;
 		if (n === "differs") throw this.show({
 			service: "there",
 			changed: {
 				known: r,
-				offered: await OS(t),
+				offered: await NS(t),
 				isPinned: !0
 			}
 		}), new l("identity_changed");
 		let i = await this.with.vault.get("trust");
-		this.known || this.trust(i ?? t), n === "matches" && i && DS(i, t) && (this.trust(t), await this.with.vault.put("trust", t)), n === "unset" && !i && this.show({ unverifiedService: await OS(this.known) });
+		this.known || this.trust(i ?? t), n === "matches" && i && MS(i, t) && (this.trust(t), await this.with.vault.put("trust", t)), n === "unset" && !i && this.show({ unverifiedService: await NS(this.known) });
 		let a = this.known;
-		return DS(a, t) || await this.doubt(await OS(a), t), this.show({ service: "there" }), a;
+		return MS(a, t) || await this.doubt(await NS(a), t), this.show({ service: "there" }), a;
 	}
 	async doubt(e, t) {
 		let n = {
 			known: e,
-			offered: await OS(t)
+			offered: await NS(t)
 		};
 		this.doubted = t, this.show({ changed: n });
 	}
@@ -14084,7 +14134,7 @@ var AC = class {
 		e === "POST" && n.device && !n.token && await this.enrollKey(n.device);
 		let r = await this.learn();
 		if (this.state.changed || this.state.unverifiedService) throw new l("identity_changed");
-		return this.identity ??= new hS(r, this.with.origin, this.with.connect), this.identity.request(e, t, n);
+		return this.identity ??= new bS(r, this.with.origin, this.with.connect), this.identity.request(e, t, n);
 	}
 	async authorized(e, t, n) {
 		let r = ({ grant: r, device: i }) => this.request(e, t, {
@@ -14100,7 +14150,7 @@ var AC = class {
 		}
 	}
 	async refreshIfReachable() {
-		let e = IC - (this.refreshDueSince && Date.now() - this.refreshDueSince);
+		let e = VC - (this.refreshDueSince && Date.now() - this.refreshDueSince);
 		if (e > 0) {
 			let t;
 			await Promise.race([this.fresh().catch(() => void 0), new Promise((n) => {
@@ -14119,7 +14169,7 @@ var AC = class {
 			try {
 				return await this.keep(await this.renewed(e));
 			} catch (t) {
-				throw ["unauthorized", "sign_in_failed"].includes(u(t).code) && (await this.end(t instanceof dS ? "unmanaged" : Date.now() >= this.findIdleDeadline(e) ? "idle" : "revoked"), this.wipe.check()), t;
+				throw ["unauthorized", "sign_in_failed"].includes(u(t).code) && (await this.end(t instanceof gS ? "unmanaged" : Date.now() >= this.findIdleDeadline(e) ? "idle" : "revoked"), this.wipe.check()), t;
 			}
 		}));
 	}
@@ -14135,18 +14185,18 @@ var AC = class {
 		}).catch(() => {});
 	}
 	async renewed({ grant: e, device: t, seen: n }) {
-		if (uS(e.user.id)) return BC(await this.request("POST", "/v1/session/key", {
+		if (hS(e.user.id)) return GC(await this.request("POST", "/v1/session/key", {
 			body: { id: e.user.id },
 			device: t
 		}), t, n);
 		let r = e.idleSeconds ? Math.max(n, this.lastActivity) : Date.now(), i = Math.floor((Date.now() - r) / 1e3), a = `/v1/session/refresh${i > 0 ? `?idleSeconds=${i}` : ""}`;
-		return BC(await this.request("POST", a, {
+		return GC(await this.request("POST", a, {
 			body: { refreshToken: e.refreshToken },
 			device: t
 		}), t, r);
 	}
 	async begin(e, t) {
-		await this.with.vault.put("trust", this.known), await this.loadFingerprint(), await this.with.vault.delete("lock"), await this.keep(BC(e, t, Date.now()));
+		await this.with.vault.put("trust", this.known), await this.loadFingerprint(), await this.with.vault.delete("lock"), await this.keep(GC(e, t, Date.now()));
 	}
 	async keep(e) {
 		return await this.with.vault.put("session", e), this.take(e), this.with.tell(), e;
@@ -14173,18 +14223,18 @@ var AC = class {
 	}
 	plan() {
 		clearTimeout(this.timer);
-		let { kept: e } = this, t = e ? this.findIdleDeadline(e) : Infinity, n = t - hC(e?.grant.idleSeconds ?? 0), r = Date.now() >= n;
+		let { kept: e } = this, t = e ? this.findIdleDeadline(e) : Infinity, n = t - bC(e?.grant.idleSeconds ?? 0), r = Date.now() >= n;
 		r !== (this.state.idleWarning ?? !1) && this.show({ idleWarning: r }), e && !this.isStopped && (this.timer = setTimeout(() => {
 			if (Date.now() >= t) return void this.leave("idle");
 			if (Date.now() < e.renewAt) return this.plan();
-			this.timer = setTimeout(() => this.plan(), NC), this.fresh().catch(() => void 0);
+			this.timer = setTimeout(() => this.plan(), RC), this.fresh().catch(() => void 0);
 		}, Math.max(0, Math.min(e.renewAt, r ? t : n) - Date.now())));
 	}
 	async loadFingerprint() {
 		let e = await this.with.vault.get("trust");
 		e && this.state.unverifiedService && (this.trust(e), this.show({ unverifiedService: null })), this.state = {
 			...this.state,
-			fingerprint: e ? await yS(e) : ""
+			fingerprint: e ? await wS(e) : ""
 		};
 	}
 	show(e) {
@@ -14193,8 +14243,8 @@ var AC = class {
 			...e
 		}, this.with.changed(this.state);
 	}
-}, zC = (e) => Promise.all(e.map(async (e) => S(await ae(e))));
-function BC(e, t, n) {
+}, WC = (e) => Promise.all(e.map(async (e) => C(await ie(e))));
+function GC(e, t, n) {
 	return {
 		grant: e,
 		device: t,
@@ -14203,17 +14253,17 @@ function BC(e, t, n) {
 	};
 }
 // src/lib/account/confirmationservice.ts
-async function VC(e, t, n = {}) {
+async function KC(e, t, n = {}) {
 	return JSON.parse(await e.runCommand({
 		name: t,
 		bearer: "-",
 		input: JSON.stringify(n)
 	}));
 }
-function HC(e) {
-	return new TextDecoder().decode(C(e.split(".")[1] ?? "")).includes("\"unc\":");
+function qC(e) {
+	return new TextDecoder().decode(w(e.split(".")[1] ?? "")).includes("\"unc\":");
 }
-var UC = class {
+var JC = class {
 	host;
 	triedCode = "";
 	constructor(e) {
@@ -14221,8 +14271,8 @@ var UC = class {
 	}
 	async readOwn() {
 		let e = await this.host.vault.get("session");
-		if (!e || !HC(e.grant.kmsToken)) return null;
-		let { code: t, cause: n = "", address: r = "" } = await VC(await this.host.keys(), "get-sign-in");
+		if (!e || !qC(e.grant.kmsToken)) return null;
+		let { code: t, cause: n = "", address: r = "" } = await KC(await this.host.keys(), "get-sign-in");
 		if (!t) return null;
 		if (t !== this.triedCode) {
 			let e = await this.confirm(t).then(() => "", (e) => u(e).code);
@@ -14240,7 +14290,7 @@ var UC = class {
 	}
 	async confirm(e) {
 		let t = e.normalize("NFKC").replace(/[^a-z0-9]/gi, "");
-		if (!await this.useConfirmer((e) => VC(e, "confirm-own-sign-in", { code: t }))) throw new l("wrong_code");
+		if (!await this.useConfirmer((e) => KC(e, "confirm-own-sign-in", { code: t }))) throw new l("wrong_code");
 	}
 	async useConfirmer(e) {
 		for (let t of await this.listDevices()) {
@@ -14254,7 +14304,7 @@ var UC = class {
 				token: () => Promise.resolve(n.kmsToken)
 			});
 			try {
-				if ((await VC(r, "get-sign-in")).waiting === 0) continue;
+				if ((await KC(r, "get-sign-in")).waiting === 0) continue;
 				return await e(r), n.email;
 			} finally {
 				r.close();
@@ -14266,7 +14316,7 @@ var UC = class {
 		let e = await this.host.vault.get("session");
 		return [...(await this.host.vault.get("retiredKeys") ?? []).filter(({ user: t }) => !e || t === e.grant.user.id), ...e ? [e] : []].slice(-3).reverse().map(({ device: e }) => e);
 	}
-}, WC = class {
+}, YC = class {
 	pending;
 	constructor(e) {
 		this.pending = e;
@@ -14310,7 +14360,7 @@ var UC = class {
 	finish() {
 		return this.pending.finish();
 	}
-}, GC = "/api/v1/messaging", KC = 65536, qC = 1e4, JC = 1e3, YC = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(e), XC = (e) => e.slice(e.lastIndexOf("@") + 1), ZC = ({ domain: e, id: t }) => `kms://${e}/resources/${t}`, QC = (e, t) => e.includes(t) || e.includes("all@mention.invalid"), $C = 3e3, ew = 5e3, tw = (e, t) => `${e}/${t}`, nw = class {
+}, XC = "/api/v1/messaging", ZC = 65536, QC = 1e4, $C = 1e3, ew = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(e), tw = (e) => e.slice(e.lastIndexOf("@") + 1), nw = ({ domain: e, id: t }) => `kms://${e}/resources/${t}`, rw = (e, t) => e.includes(t) || e.includes("all@mention.invalid"), iw = 3e3, aw = 5e3, ow = (e, t) => `${e}/${t}`, sw = class {
 	socket;
 	changed;
 	states = /* @__PURE__ */ new Map();
@@ -14329,17 +14379,17 @@ var UC = class {
 	}
 	announceTyping(e, t = 0) {
 		let n = {
-			key: tw(e, t),
+			key: ow(e, t),
 			at: Date.now()
 		};
-		n.key === this.announced.key && n.at - this.announced.at < $C || (this.announced = n, this.socket.send({
+		n.key === this.announced.key && n.at - this.announced.at < iw || (this.announced = n, this.socket.send({
 			type: "typing",
 			space: e,
 			thread: t
 		}));
 	}
 	listTyping(e, t = 0) {
-		return [...this.typists.get(tw(e, t))?.keys() ?? []];
+		return [...this.typists.get(ow(e, t))?.keys() ?? []];
 	}
 	setAway(e) {
 		this.socket.sendStanding({
@@ -14384,13 +14434,13 @@ var UC = class {
 		}), this.changed();
 	}
 	noteTyping(e, t, n, r) {
-		let i = tw(e, t), a = this.typists.get(i) ?? /* @__PURE__ */ new Map();
-		clearTimeout(a.get(n)), r ? a.set(n, setTimeout(() => this.noteTyping(e, t, n, !1), ew)) : a.delete(n), a.size > 0 ? this.typists.set(i, a) : this.typists.delete(i), this.changed();
+		let i = ow(e, t), a = this.typists.get(i) ?? /* @__PURE__ */ new Map();
+		clearTimeout(a.get(n)), r ? a.set(n, setTimeout(() => this.noteTyping(e, t, n, !1), aw)) : a.delete(n), a.size > 0 ? this.typists.set(i, a) : this.typists.delete(i), this.changed();
 	}
 	reset() {
 		this.states.clear();
 	}
-}, rw = /[\p{Default_Ignorable_Code_Point}\s\u2800\u{1d159}]/gu, iw = new Map(Object.entries({
+}, cw = /[\p{Default_Ignorable_Code_Point}\s\u2800\u{1d159}]/gu, lw = new Map(Object.entries({
 	a: "АаΑαɑ",
 	b: "ВвΒ",
 	c: "Сс",
@@ -14412,23 +14462,23 @@ var UC = class {
 	y: "УуΥ",
 	z: "Ζ"
 }).flatMap(([e, t]) => [...t].map((t) => [t, e])));
-function aw(e) {
-	return [...e.normalize("NFKD").replace(rw, "").replace(/[\u0300-\u036f\p{P}]/gu, "")].map((e) => iw.get(e) ?? e).join("").toLowerCase();
+function uw(e) {
+	return [...e.normalize("NFKD").replace(cw, "").replace(/[\u0300-\u036f\p{P}]/gu, "")].map((e) => lw.get(e) ?? e).join("").toLowerCase();
 }
-function ow(e) {
+function dw(e) {
 	let t = /\p{sc=Latin}/u.test(e) && /[\p{sc=Cyrillic}\p{sc=Greek}\p{sc=Armenian}\p{sc=Cherokee}]/u.test(e), n = /[\u115f\u1160\u2800\u3164\uffa0\u{1d159}]| {2}|(?:^|[\p{sc=Latin} ])\p{Default_Ignorable_Code_Point}/u.test(e);
-	return t || n || /@\S+\.\S/.test(e.normalize("NFKC")) || !aw(e);
+	return t || n || /@\S+\.\S/.test(e.normalize("NFKC")) || !uw(e);
 }
-var sw = class {
+var fw = class {
 	bearers = /* @__PURE__ */ new Map();
 	add(e, t) {
-		let n = aw(t);
+		let n = uw(t);
 		this.bearers.set(n, (this.bearers.get(n) ?? /* @__PURE__ */ new Set()).add(e));
 	}
 	isAmbiguous(e) {
-		return (this.bearers.get(aw(e))?.size ?? 0) > 1 || ow(e);
+		return (this.bearers.get(uw(e))?.size ?? 0) > 1 || dw(e);
 	}
-}, cw = 3e4, lw = 1e3, uw = 4e3, dw = 6, fw = /* @__PURE__ */ new Set([
+}, pw = 3e4, mw = 1e3, hw = 4e3, gw = 6, _w = /* @__PURE__ */ new Set([
 	"network",
 	"interrupted",
 	"busy",
@@ -14438,19 +14488,19 @@ var sw = class {
 	"browser_storage",
 	"stale_epoch",
 	"use_dpop_nonce"
-]), Z = (e, t) => u(e).code === t, pw = (e) => fw.has(u(e).code);
-function mw(e) {
-	return Math.min(200 * 2 ** e, uw) * (.5 + Math.random() / 2);
+]), Z = (e, t) => u(e).code === t, vw = (e) => _w.has(u(e).code);
+function yw(e) {
+	return Math.min(200 * 2 ** e, hw) * (.5 + Math.random() / 2);
 }
 async function Q(e) {
 	for (let t = 0;; t++) try {
 		return await e();
 	} catch (e) {
-		if (!pw(e) || t + 1 === dw) throw e;
-		await new Promise((e) => setTimeout(e, mw(t)));
+		if (!vw(e) || t + 1 === gw) throw e;
+		await new Promise((e) => setTimeout(e, yw(t)));
 	}
 }
-var hw = class {
+var bw = class {
 	backend;
 	nonce = "";
 	onOverdue;
@@ -14458,7 +14508,7 @@ var hw = class {
 		this.backend = e;
 	}
 	watchRequest(e) {
-		let t = setTimeout(() => this.onOverdue?.(), lw);
+		let t = setTimeout(() => this.onOverdue?.(), mw);
 		return e.finally(() => clearTimeout(t));
 	}
 	call(e, t, n) {
@@ -14476,8 +14526,8 @@ var hw = class {
 		}
 	}
 	async fetch(e, t, n, r = null) {
-		let i = await this.authorize(e, t, r), a = await fetch(this.backend.origin + GC + t, {
-			signal: AbortSignal.timeout(cw),
+		let i = await this.authorize(e, t, r), a = await fetch(this.backend.origin + XC + t, {
+			signal: AbortSignal.timeout(pw),
 			...n,
 			method: e,
 			credentials: "omit",
@@ -14499,7 +14549,7 @@ var hw = class {
 	}
 	async authorize(e, t, n) {
 		n && (this.nonce = n.nonce);
-		let r = await this.backend.agent.authorization(e, GC + t, n ?? (this.nonce ? {
+		let r = await this.backend.agent.authorization(e, XC + t, n ?? (this.nonce ? {
 			authorization: "",
 			nonce: this.nonce
 		} : null));
@@ -14509,22 +14559,22 @@ var hw = class {
 			dpop: r.dpop ?? ""
 		};
 	}
-}, gw = "@xmpp.invalid", _w = 256, vw = (e) => e.endsWith(gw);
-function yw(e) {
+}, xw = "@xmpp.invalid", Sw = 256, Cw = (e) => e.endsWith(xw);
+function ww(e) {
 	let t = e.normalize("NFKC").trim().toLowerCase().replace(/^xmpp:|\.?(\/.*)?$/g, "");
 	if (!/^[^\s\p{C}"&':<>@]+@[\p{L}\p{M}\d-]+(\.[\p{L}\p{M}\d-]+)*$/u.test(t)) return "";
-	let n = `x_${encodeURIComponent(t).replace(/[!()*~]/g, (e) => `%${e.charCodeAt(0).toString(16)}`).toLowerCase().replaceAll("%", ":")}${gw}`;
-	return n.length > _w ? "" : n;
+	let n = `x_${encodeURIComponent(t).replace(/[!()*~]/g, (e) => `%${e.charCodeAt(0).toString(16)}`).toLowerCase().replaceAll("%", ":")}${xw}`;
+	return n.length > Sw ? "" : n;
 }
-function bw(e) {
+function Tw(e) {
 	try {
 		let t = decodeURIComponent(e.slice(2, -13).replaceAll(":", "%"));
-		return vw(e) && yw(t) === e ? t : "";
+		return Cw(e) && ww(t) === e ? t : "";
 	} catch {
 		return "";
 	}
 }
-function xw(e) {
+function Ew(e) {
 	let { condition: t, detail: n } = e ?? {};
 	return typeof t == "string" && typeof n == "string" ? {
 		condition: t,
@@ -14532,17 +14582,17 @@ function xw(e) {
 	} : void 0;
 }
 // src/lib/messaging/directory.ts
-var Sw = 200, Cw = 320, ww = 16, Tw = 5e3, Ew = class {
+var Dw = 200, Ow = 320, kw = 16, Aw = 5e3, jw = class {
 	services;
 	suffix;
 	cache = /* @__PURE__ */ new Map();
 	restored = /* @__PURE__ */ new Map();
 	requested = /* @__PURE__ */ new Set();
-	namesakes = new sw();
+	namesakes = new fw();
 	withSharedName = /* @__PURE__ */ new Set();
 	batch = [];
 	constructor(e) {
-		this.services = e, this.suffix = `@${XC(e.backend.account)}`;
+		this.services = e, this.suffix = `@${tw(e.backend.account)}`;
 	}
 	async find(e) {
 		return this.remember(await Q(() => this.services.backend.agent.findPeople(e)));
@@ -14551,13 +14601,13 @@ var Sw = 200, Cw = 320, ww = 16, Tw = 5e3, Ew = class {
 		return this.remember(await this.services.backend.agent.findPeople(e, 100, t));
 	}
 	async lookUp(...e) {
-		let t = e.filter((e) => e.length <= Cw && !vw(e)).map((e) => e.endsWith(this.suffix) ? e.slice(0, -this.suffix.length) : e), n = e.filter(bw).map((e) => ({
+		let t = e.filter((e) => e.length <= Ow && !Cw(e)).map((e) => e.endsWith(this.suffix) ? e.slice(0, -this.suffix.length) : e), n = e.filter(Tw).map((e) => ({
 			account: e,
-			name: bw(e),
+			name: Tw(e),
 			email: ""
 		}));
 		for (let e of n) this.cache.set(e.account, e);
-		for (let e = 0; e < t.length; e += Sw) n.push(...this.remember(await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + Sw)))));
+		for (let e = 0; e < t.length; e += Dw) n.push(...this.remember(await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + Dw)))));
 		for (let t of e) this.cache.has(t) || this.cache.set(t, null);
 		return this.services.changed(), n;
 	}
@@ -14582,8 +14632,8 @@ var Sw = 200, Cw = 320, ww = 16, Tw = 5e3, Ew = class {
 	}
 	async findRemoved(e) {
 		let t = e.filter((e) => e.endsWith(this.suffix)).map((e) => e.slice(0, -this.suffix.length)), n = new Set(t);
-		for (let e = 0; e < t.length; e += Sw) {
-			let r = await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + Sw)));
+		for (let e = 0; e < t.length; e += Dw) {
+			let r = await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + Dw)));
 			for (let e of r) e.removed || n.delete(e.id);
 		}
 		return [...n].map((e) => e + this.suffix);
@@ -14591,13 +14641,13 @@ var Sw = 200, Cw = 320, ww = 16, Tw = 5e3, Ew = class {
 	lookUpBatch() {
 		let { batch: e } = this;
 		this.batch = [];
-		let t = [.../* @__PURE__ */ new Set([this.suffix.slice(1), ...e.map(XC)])].slice(0, ww), n = (e) => t.indexOf(XC(e));
+		let t = [.../* @__PURE__ */ new Set([this.suffix.slice(1), ...e.map(tw)])].slice(0, kw), n = (e) => t.indexOf(tw(e));
 		for (let t of new Set(e.map(n))) {
 			let r = e.filter((e) => n(e) === t);
 			this.lookUp(...r).catch(() => setTimeout(() => {
 				for (let e of r) this.requested.delete(e);
 				this.services.changed();
-			}, Tw));
+			}, Aw));
 		}
 	}
 	remember(e) {
@@ -14614,77 +14664,77 @@ var Sw = 200, Cw = 320, ww = 16, Tw = 5e3, Ew = class {
 		for (let [n, r] of t.entries()) this.cache.set(r.account, r), this.namesakes.add(r.account, r.name), e[n]?.sharedName && this.withSharedName.add(r.account);
 		return t;
 	}
-}, Dw = 2 ** 31, Ow = 4 << 20, kw = 12, Aw = 255, jw = (e) => Math.max(1, Math.ceil(e / Ow));
-function Mw(e) {
+}, Mw = 2 ** 31, Nw = 4 << 20, Pw = 12, Fw = 255, Iw = (e) => Math.max(1, Math.ceil(e / Nw));
+function Lw(e) {
 	let [t, n] = [16, 32].map((e) => crypto.getRandomValues(new Uint8Array(e)));
 	return {
-		id: ie(t),
+		id: re(t),
 		key: btoa(String.fromCharCode(...n)),
 		size: e
 	};
 }
-function Nw(e = []) {
+function Rw(e = []) {
 	return e.flatMap(({ id: e, preview: t }) => t ? [e, t.id] : [e]);
 }
-function Pw(e) {
-	let t = [...e.replace(/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}/\\]/gu, "_").trim()], n = t.length > Aw ? [
+function zw(e) {
+	let t = [...e.replace(/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}/\\]/gu, "_").trim()], n = t.length > Fw ? [
 		...t.slice(0, 234),
 		"…",
 		...t.slice(-20)
 	] : t;
 	return n.every((e) => e === ".") ? "file" : n.join("");
 }
-var Fw = (e) => typeof e == "object" && e ? e : {}, Iw = (e, t, n) => typeof e == "number" && Number.isInteger(e) && e >= t && e <= n;
-function Lw(e) {
-	let { id: t, key: n, size: r } = Fw(e);
-	return typeof t == "string" && /^[0-9a-f]{32}$/.test(t) && typeof n == "string" && /^[A-Za-z0-9+/]{43}=$/.test(n) && Iw(r, 0, Dw) ? {
+var Bw = (e) => typeof e == "object" && e ? e : {}, Vw = (e, t, n) => typeof e == "number" && Number.isInteger(e) && e >= t && e <= n;
+function Hw(e) {
+	let { id: t, key: n, size: r } = Bw(e);
+	return typeof t == "string" && /^[0-9a-f]{32}$/.test(t) && typeof n == "string" && /^[A-Za-z0-9+/]{43}=$/.test(n) && Vw(r, 0, Mw) ? {
 		id: t,
 		key: n,
 		size: r
 	} : null;
 }
-function Rw(e) {
-	let [t, { width: n, height: r }] = [Lw(e), Fw(e)];
-	return t && t.size <= 524288 && Iw(n, 1, 1024) && Iw(r, 1, 1024) ? {
+function Uw(e) {
+	let [t, { width: n, height: r }] = [Hw(e), Bw(e)];
+	return t && t.size <= 524288 && Vw(n, 1, 1024) && Vw(r, 1, 1024) ? {
 		...t,
 		width: n,
 		height: r
 	} : null;
 }
-function zw(e) {
+function Ww(e) {
 	return (Array.isArray(e) ? e : []).slice(0, 10).flatMap((e) => {
-		let { name: t, type: n, preview: r } = Fw(e), [i, a] = [Lw(e), Rw(r)];
+		let { name: t, type: n, preview: r } = Bw(e), [i, a] = [Hw(e), Uw(r)];
 		return !i || typeof t != "string" ? [] : [{
 			...i,
-			name: Pw(t),
+			name: zw(t),
 			...typeof n == "string" && n ? { type: n } : {},
 			...a ? { preview: a } : {}
 		}];
 	});
 }
-function Bw({ id: e, size: t }, n) {
+function Gw({ id: e, size: t }, n) {
 	return y(...["sotto messaging 1 file", e].map(v).flatMap((e) => [b(e.length, 4), e]), b(t, 8), b(n, 8));
 }
-var Vw = ({ key: e }, t) => crypto.subtle.importKey("raw", C(e), "AES-GCM", !1, [t]);
-async function Hw(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(kw));
+var Kw = ({ key: e }, t) => crypto.subtle.importKey("raw", w(e), "AES-GCM", !1, [t]);
+async function qw(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(Pw));
 	return y(r, new Uint8Array(await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
-		additionalData: Bw(e, t)
-	}, await Vw(e, "encrypt"), n)));
+		additionalData: Gw(e, t)
+	}, await Kw(e, "encrypt"), n)));
 }
-async function Uw(e, t, n) {
+async function Jw(e, t, n) {
 	let r = {
 		name: "AES-GCM",
-		iv: n.subarray(0, kw),
-		additionalData: Bw(e, t)
-	}, i = await crypto.subtle.decrypt(r, await Vw(e, "decrypt"), n.subarray(kw)).catch(() => null);
+		iv: n.subarray(0, Pw),
+		additionalData: Gw(e, t)
+	}, i = await crypto.subtle.decrypt(r, await Kw(e, "decrypt"), n.subarray(Pw)).catch(() => null);
 	if (i?.byteLength !== Math.min(4194304, e.size - t * 4194304)) throw new l("file_damaged", `chunk ${t} fails authentication`);
 	return new Uint8Array(i);
 }
 // src/lib/messaging/callcontent.ts
-function Ww(e) {
+function Yw(e) {
 	let { kind: t, lines: n, parts: r, id: i, key: a } = e ?? {};
 	return t === "card" ? { kind: t } : t === "chat" && Array.isArray(n) ? {
 		kind: t,
@@ -14692,17 +14742,17 @@ function Ww(e) {
 	} : t === "transcript" && typeof r == "number" ? {
 		kind: t,
 		parts: r
-	} : t !== "recording" || typeof i != "string" || typeof a != "string" ? null : (a === "" ? /^\d{8}T\d{6}Z-[a-z2-7]{16}$/.test(i) : YC(i) && /^[\w-]{43}$/.test(a)) ? {
+	} : t !== "recording" || typeof i != "string" || typeof a != "string" ? null : (a === "" ? /^\d{8}T\d{6}Z-[a-z2-7]{16}$/.test(i) : ew(i) && /^[\w-]{43}$/.test(a)) ? {
 		kind: t,
 		id: i,
 		key: a
 	} : null;
 }
 // src/lib/messaging/envelope.ts
-var Gw = "sotto messaging 1", Kw = 128, qw = 12, Jw = 16, Yw = 64;
-function Xw({ purpose: e, resource: t, key: n, sender: r, message: i = "", thread: a = 0, revision: o = 0 }) {
+var Xw = "sotto messaging 1", Zw = 128, Qw = 12, $w = 16, eT = 64;
+function tT({ purpose: e, resource: t, key: n, sender: r, message: i = "", thread: a = 0, revision: o = 0 }) {
 	return y(...[
-		Gw,
+		Xw,
 		e,
 		t,
 		n,
@@ -14710,19 +14760,19 @@ function Xw({ purpose: e, resource: t, key: n, sender: r, message: i = "", threa
 		i
 	].map(v).flatMap((e) => [b(e.length, 4), e]), b(a, 8), b(o, 8));
 }
-function Zw(e) {
+function nT(e) {
 	let t = {
 		name: "HKDF",
 		hash: "SHA-256",
 		salt: /* @__PURE__ */ new Uint8Array(),
-		info: v(`${Gw} content`)
+		info: v(`${Xw} content`)
 	};
 	return crypto.subtle.deriveKey(t, e, {
 		name: "AES-GCM",
 		length: 256
 	}, !1, ["encrypt", "decrypt"]);
 }
-async function Qw(e) {
+async function rT(e) {
 	let t = {
 		name: "HKDF",
 		hash: "SHA-256",
@@ -14734,22 +14784,22 @@ async function Qw(e) {
 	}, !0, ["encrypt"]);
 	return crypto.subtle.importKey("raw", await crypto.subtle.exportKey("raw", n), "HKDF", !1, ["deriveKey"]);
 }
-function $w(e) {
-	let t = v(JSON.stringify(e)), n = new Uint8Array(Math.ceil(t.length / Kw) * Kw).fill(32);
+function iT(e) {
+	let t = v(JSON.stringify(e)), n = new Uint8Array(Math.ceil(t.length / Zw) * Zw).fill(32);
 	return n.set(t), n;
 }
-function eT(e) {
-	return qw + $w(e).length + Jw;
+function aT(e) {
+	return Qw + iT(e).length + $w;
 }
-async function tT(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(qw)), i = await crypto.subtle.encrypt({
+async function oT(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(Qw)), i = await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
-		additionalData: Xw(t)
-	}, e, $w(n));
+		additionalData: tT(t)
+	}, e, iT(n));
 	return btoa(Array.from(y(r, new Uint8Array(i)), (e) => String.fromCharCode(e)).join(""));
 }
-function nT(e) {
+function sT(e) {
 	let t = new TextDecoder("utf-8", { ignoreBOM: !0 }).decode(e), n;
 	try {
 		n = JSON.parse(t);
@@ -14758,54 +14808,54 @@ function nT(e) {
 	}
 	let r = 0;
 	for (let e of t.replace(/"(?:[^"\\]|\\.)*"/g, "")) {
-		if ("[{".includes(e) && ++r > Yw) return null;
+		if ("[{".includes(e) && ++r > eT) return null;
 		"]}".includes(e) && r--;
 	}
 	return typeof n == "object" && !Array.isArray(n) ? n : null;
 }
-async function rT(e, t, n) {
+async function cT(e, t, n) {
 	try {
-		let r = C(n), i = {
+		let r = w(n), i = {
 			name: "AES-GCM",
-			iv: r.subarray(0, qw),
-			additionalData: Xw(t)
+			iv: r.subarray(0, Qw),
+			additionalData: tT(t)
 		};
-		return nT(await crypto.subtle.decrypt(i, e, r.subarray(qw)));
+		return sT(await crypto.subtle.decrypt(i, e, r.subarray(Qw)));
 	} catch {
 		return null;
 	}
 }
 // src/lib/messaging/quote.ts
-var iT = (e) => Number.isSafeInteger(e) && Number(e) >= 0;
-function aT(e) {
+var lT = (e) => Number.isSafeInteger(e) && Number(e) >= 0;
+function uT(e) {
 	let { sequence: t, thread: n = 0, sender: r, id: i } = e ?? {};
-	return iT(t) && iT(n) && n < t && typeof r == "string" && typeof i == "string" ? {
+	return lT(t) && lT(n) && n < t && typeof r == "string" && typeof i == "string" ? {
 		sequence: t,
 		thread: n,
 		sender: r,
 		id: i
 	} : void 0;
 }
-function oT({ sender: e, thread: t, sequence: n }, r, i) {
+function dT({ sender: e, thread: t, sequence: n }, r, i) {
 	return `> \u21a9 <@${e}> ${i}/messages/${r}?${t ? `thread=${t}&` : ""}message=${n}`;
 }
-function sT(e, t) {
+function fT(e, t) {
 	let { text: n, quote: r } = e;
 	if (!r) return e;
 	let i = n.slice(n.lastIndexOf("\n") + 1), a = /^> \u21a9 <@[\w.:-]+@[a-z0-9.-]+> (https?:\/\/[\w.:[\]-]{1,260})\//.exec(i)?.[1];
-	return !a || i !== oT(r, t, a) ? e : {
+	return !a || i !== dT(r, t, a) ? e : {
 		...e,
 		text: n.slice(0, -i.length).replace(/\n\n$/, "")
 	};
 }
 // src/lib/messaging/source.ts
-var cT = 80, lT = 320, uT = (e = "") => /^src_[a-z2-7]{16}(@|$)/.test(e);
-function dT({ sender: e, purpose: t, thread: n, revision: r }, { userId: i }) {
-	return uT(i) ? e === i && t === "message" && !n && !r : !uT(e);
+var pT = 80, mT = 320, hT = (e = "") => /^src_[a-z2-7]{16}(@|$)/.test(e);
+function gT({ sender: e, purpose: t, thread: n, revision: r }, { userId: i }) {
+	return hT(i) ? e === i && t === "message" && !n && !r : !hT(e);
 }
-function fT(e, { userId: t, clientId: n = "" }) {
-	if (!e || !uT(t)) return e;
-	let { text: r, username: i, files: a } = e, o = n.endsWith(" "), s = typeof i == "string" && i ? { username: Array.from(i).slice(0, o ? lT : cT).join("") } : {};
+function _T(e, { userId: t, clientId: n = "" }) {
+	if (!e || !hT(t)) return e;
+	let { text: r, username: i, files: a } = e, o = n.endsWith(" "), s = typeof i == "string" && i ? { username: Array.from(i).slice(0, o ? mT : pT).join("") } : {};
 	return {
 		text: r,
 		...o && { files: a },
@@ -14817,14 +14867,14 @@ function fT(e, { userId: t, clientId: n = "" }) {
 	};
 }
 // src/lib/messaging/message.ts
-var pT = 32, mT = (e) => Array.isArray(e) ? e.filter((e) => typeof e == "string") : [];
-function hT(e) {
+var vT = 32, yT = (e) => Array.isArray(e) ? e.filter((e) => typeof e == "string") : [];
+function bT(e) {
 	let { text: t = "", mentions: n, meeting: r } = e ?? {};
 	if (!e || typeof t != "string") return null;
-	let i = Ww(e.call), a = zw(e.files), o = aT(e.quote), s = xw(e.undelivered);
+	let i = Yw(e.call), a = Ww(e.files), o = uT(e.quote), s = Ew(e.undelivered);
 	return {
 		text: t,
-		mentions: mT(n),
+		mentions: yT(n),
 		...i && { call: i },
 		...o && { quote: o },
 		...s && { undelivered: s },
@@ -14833,26 +14883,26 @@ function hT(e) {
 		...typeof r == "string" && r ? { meeting: r } : {}
 	};
 }
-function gT(e) {
-	if (eT(e) > 65536) throw new l("too_large", `a message has at most ${KC} bytes of ciphertext`);
+function xT(e) {
+	if (aT(e) > 65536) throw new l("too_large", `a message has at most ${ZC} bytes of ciphertext`);
 	if ((e.files?.length ?? 0) > 10) throw new l("too_large", "a message has at most 10 files");
 	if ((e.mentions?.length ?? 0) > 100) throw new l("too_large", "a message has at most 100 mentions");
 }
-function _T(e) {
+function ST(e) {
 	return {
 		purpose: "reactions",
 		message: `${e.sender}/${e.id}`
 	};
 }
-async function vT(e, t, n, { sender: r, content: i }) {
-	let a = mT((await e.open({
-		..._T(n),
+async function CT(e, t, n, { sender: r, content: i }) {
+	let a = yT((await e.open({
+		...ST(n),
 		resource: t,
 		sender: r
 	}, i))?.emoji);
-	return [...new Set(a)].filter((e) => e && e.length <= pT);
+	return [...new Set(a)].filter((e) => e && e.length <= vT);
 }
-async function yT(e, t, n) {
+async function wT(e, t, n) {
 	let { sequence: r, version: i, id: a, kind: o, sender: s, thread: c = 0, replies: l = 0, revision: u = 0 } = n, [d, f] = await Promise.all([n.content ? e.open({
 		purpose: "message",
 		resource: t,
@@ -14862,10 +14912,10 @@ async function yT(e, t, n) {
 		revision: u
 	}, n.content) : null, Promise.all((n.reactions ?? []).map(async (r) => ({
 		account: r.sender,
-		emoji: await vT(e, t, n, r)
+		emoji: await CT(e, t, n, r)
 	})))]), p = /* @__PURE__ */ new Map();
 	for (let { account: e, emoji: t } of f) for (let n of t) p.set(n, [...p.get(n) ?? [], e]);
-	let m = hT(d), h = !!n.deletedBy;
+	let m = bT(d), h = !!n.deletedBy;
 	return {
 		sequence: r,
 		version: i,
@@ -14883,11 +14933,11 @@ async function yT(e, t, n) {
 		...n.reactionsVersion ? { reactionsVersion: n.reactionsVersion } : {},
 		created: new Date(n.created),
 		unreadable: o === "text" && !h && !m,
-		...d && uT(s) && { webhook: d.webhook }
+		...d && hT(s) && { webhook: d.webhook }
 	};
 }
 // src/lib/messaging/reactions.ts
-var bT = 16, xT = class {
+var TT = 16, ET = class {
 	services;
 	path;
 	resource;
@@ -14900,7 +14950,7 @@ var bT = 16, xT = class {
 	}
 	select(e) {
 		let t = e.reactionsVersion ? this.copies.get(e.sequence) : void 0;
-		return t ? CT(t, e.reactions) : e.reactions;
+		return t ? OT(t, e.reactions) : e.reactions;
 	}
 	async load(e) {
 		e.reactionsVersion && await this.enqueue(this.obtainCopy(e));
@@ -14908,9 +14958,9 @@ var bT = 16, xT = class {
 	async complete(e) {
 		if (!e.reactionsVersion) return e;
 		let t = this.obtainCopy(e);
-		return await this.enqueue(t).catch(ST), {
+		return await this.enqueue(t).catch(DT), {
 			...e,
-			reactions: CT(t, e.reactions)
+			reactions: OT(t, e.reactions)
 		};
 	}
 	async apply(e, t) {
@@ -14921,9 +14971,9 @@ var bT = 16, xT = class {
 			version: r,
 			reactionsVersion: r
 		} : void 0;
-		return a && (n.message = a), await this.enqueue(n, t).catch(ST), a && {
+		return a && (n.message = a), await this.enqueue(n, t).catch(DT), a && {
 			...a,
-			reactions: CT(n, a.reactions)
+			reactions: OT(n, a.reactions)
 		};
 	}
 	discard(e = 0, t = Infinity) {
@@ -14940,7 +14990,7 @@ var bT = 16, xT = class {
 		};
 		n > i.message.version && (i.message = e), r <= i.version && (i.version = Math.max(i.version, n)), i.wanted = Math.max(i.wanted, r), this.copies.delete(t), this.copies.set(t, i);
 		let [a = 0] = this.copies.keys();
-		return this.copies.size > bT && !this.services.backend.defersReactions && this.copies.delete(a), i;
+		return this.copies.size > TT && !this.services.backend.defersReactions && this.copies.delete(a), i;
 	}
 	enqueue(e, t) {
 		let n = e.queue.then(async () => {
@@ -14959,7 +15009,7 @@ var bT = 16, xT = class {
 	async applyPage(e, { changes: t, version: n, more: r }) {
 		let i = await Q(() => Promise.all(t.map(async ({ sender: t, content: n }) => ({
 			sender: t,
-			emoji: n ? await vT(this.services.backend.keyring, this.resource, e.message, {
+			emoji: n ? await CT(this.services.backend.keyring, this.resource, e.message, {
 				sender: t,
 				content: n
 			}) : []
@@ -14968,10 +15018,10 @@ var bT = 16, xT = class {
 		e.version = Math.max(e.version, n), e.isLoaded ||= !r, e.merged = void 0, this.services.changed();
 	}
 };
-function ST(e) {
+function DT(e) {
 	if (!Z(e, "not_found")) throw e;
 }
-function CT(e, t) {
+function OT(e, t) {
 	if (e.merged?.carried === t) return e.merged.all;
 	let n = new Map([...t].map(([e, t]) => [e, [...t]])), r = new Set([...t.values()].flat());
 	for (let [t, i] of e.emoji) if (!r.has(t)) for (let e of i) n.has(e) || n.set(e, []), n.get(e)?.push(t);
@@ -14981,9 +15031,9 @@ function CT(e, t) {
 	}, n;
 }
 // src/lib/messaging/zip.ts
-var wT = 65535, TT = 4294967295, ET = 20, DT = 45, OT = 8, kT = 2056, AT;
-function jT(e, t) {
-	let n = AT ??= Int32Array.from({ length: 256 }, (e, t) => {
+var kT = 65535, AT = 4294967295, jT = 20, MT = 45, NT = 8, PT = 2056, FT;
+function IT(e, t) {
+	let n = FT ??= Int32Array.from({ length: 256 }, (e, t) => {
 		for (let e = 0; e < 8; e++) t = t >>> 1 ^ (t & 1 ? 3988292384 : 0);
 		return t;
 	}), r = ~e;
@@ -14991,7 +15041,7 @@ function jT(e, t) {
 	return ~r >>> 0;
 }
 var $ = (e, ...t) => Uint8Array.from(t.flatMap((t) => Array.from({ length: e }, (e, n) => Math.floor(t / 256 ** n) % 256)));
-function MT(e) {
+function LT(e) {
 	let t = e[Symbol.asyncIterator]();
 	return new ReadableStream({
 		async pull(e) {
@@ -15001,7 +15051,7 @@ function MT(e) {
 		cancel: () => void t.return?.().catch(() => void 0)
 	}, { highWaterMark: 0 });
 }
-async function* NT(e) {
+async function* RT(e) {
 	let t = e.getReader();
 	try {
 		for (let e = await t.read(); !e.done; e = await t.read()) yield e.value;
@@ -15009,41 +15059,41 @@ async function* NT(e) {
 		t.cancel().catch(() => void 0);
 	}
 }
-async function* PT(e, t) {
-	let n = $(2, kT, OT, t.getHours() << 11 | t.getMinutes() << 5 | t.getSeconds() >> 1, Math.max(0, t.getFullYear() - 1980) << 9 | t.getMonth() + 1 << 5 | t.getDate()), r = [], i = 0;
+async function* zT(e, t) {
+	let n = $(2, PT, NT, t.getHours() << 11 | t.getMinutes() << 5 | t.getSeconds() >> 1, Math.max(0, t.getFullYear() - 1980) << 9 | t.getMonth() + 1 << 5 | t.getDate()), r = [], i = 0;
 	for await (let t of e) {
-		let e = v(t.name), a = y($(4, 67324752), $(2, ET), n, $(4, 0, 0, 0), $(2, e.length, 0), e);
+		let e = v(t.name), a = y($(4, 67324752), $(2, jT), n, $(4, 0, 0, 0), $(2, e.length, 0), e);
 		yield a;
 		let [o, s, c] = [
 			0,
 			0,
 			0
 		], u = async function* () {
-			for await (let e of t.content) o = jT(o, e), s += e.length, e.length > 0 && (yield e);
+			for await (let e of t.content) o = IT(o, e), s += e.length, e.length > 0 && (yield e);
 		};
-		for await (let e of NT(MT(u()).pipeThrough(new CompressionStream("deflate-raw")))) c += e.length, yield e;
-		if (Math.max(s, c) >= TT) throw new l("too_large", "an entry of the archive exceeds 4 GiB");
+		for await (let e of RT(LT(u()).pipeThrough(new CompressionStream("deflate-raw")))) c += e.length, yield e;
+		if (Math.max(s, c) >= AT) throw new l("too_large", "an entry of the archive exceeds 4 GiB");
 		let d = $(4, 134695760, o, c, s);
 		yield d;
-		let f = i >= TT ? y($(2, 1, 8), $(8, i)) : /* @__PURE__ */ new Uint8Array(), p = f.length > 0 ? DT : ET;
-		r.push(y($(4, 33639248), $(2, p, p), n, $(4, o, c, s), $(2, e.length, f.length, 0, 0, 0), $(4, 0, Math.min(i, TT)), e, f)), i += a.length + c + d.length;
+		let f = i >= AT ? y($(2, 1, 8), $(8, i)) : /* @__PURE__ */ new Uint8Array(), p = f.length > 0 ? MT : jT;
+		r.push(y($(4, 33639248), $(2, p, p), n, $(4, o, c, s), $(2, e.length, f.length, 0, 0, 0), $(4, 0, Math.min(i, AT)), e, f)), i += a.length + c + d.length;
 	}
-	yield* r, yield FT(r.length, r.reduce((e, t) => e + t.length, 0), i);
+	yield* r, yield BT(r.length, r.reduce((e, t) => e + t.length, 0), i);
 }
-function FT(e, t, n) {
-	let r = Math.min(e, wT), i = y($(4, 101010256), $(2, 0, 0, r, r), $(4, Math.min(t, TT), Math.min(n, TT)), $(2, 0));
-	return e < wT && t < TT && n < TT ? i : y($(4, 101075792), $(8, 44), $(2, DT, DT), $(4, 0, 0), $(8, e, e, t, n), $(4, 117853008, 0), $(8, n + t), $(4, 1), i);
+function BT(e, t, n) {
+	let r = Math.min(e, kT), i = y($(4, 101010256), $(2, 0, 0, r, r), $(4, Math.min(t, AT), Math.min(n, AT)), $(2, 0));
+	return e < kT && t < AT && n < AT ? i : y($(4, 101075792), $(8, 44), $(2, MT, MT), $(4, 0, 0), $(8, e, e, t, n), $(4, 117853008, 0), $(8, n + t), $(4, 1), i);
 }
 // src/lib/messaging/export.ts
-var IT = 1, LT = "the content cannot be decrypted";
-function RT(e) {
+var VT = 1, HT = "the content cannot be decrypted";
+function UT(e) {
 	return [...e.replaceAll("..", "_")].slice(-50).join("").replace(/[^\p{L}\p{N}\p{M}.-]/gu, "_").replace(/\.+$/, "");
 }
-var zT = (e) => e.length > 0 ? e : void 0;
-async function* BT(e, t = []) {
+var WT = (e) => e.length > 0 ? e : void 0;
+async function* GT(e, t = []) {
 	e.done || (yield e.value), yield* t;
 }
-var VT = class {
+var KT = class {
 	services;
 	directory;
 	started = /* @__PURE__ */ new Date(Math.floor(Date.now() / 1e3) * 1e3);
@@ -15053,7 +15103,7 @@ var VT = class {
 		this.services = e, this.directory = t;
 	}
 	write(e, t) {
-		return MT(PT(this.listEntries(e, t), this.started));
+		return LT(zT(this.listEntries(e, t), this.started));
 	}
 	async *listEntries(e, t) {
 		let { account: n } = this.services.backend, r = (await e()).sort((e, t) => e.id < t.id ? -1 : 1), i = [], a = () => t?.({
@@ -15081,7 +15131,7 @@ var VT = class {
 				}), a = await n.next();
 				t.failedFiles?.[r] || (yield {
 					name: r,
-					content: BT(a, n)
+					content: GT(a, n)
 				});
 			}
 			t.error && this.gaps++, i.push(t);
@@ -15091,7 +15141,7 @@ var VT = class {
 			name: e.name,
 			email: e.email
 		})), s = {
-			format: IT,
+			format: VT,
 			account: n,
 			exported: this.started.toJSON().replace(".000", ""),
 			spaces: i,
@@ -15099,7 +15149,7 @@ var VT = class {
 		};
 		yield {
 			name: "export.json",
-			content: BT({ value: v(`${JSON.stringify(s, null, 2)}\n`) })
+			content: GT({ value: v(`${JSON.stringify(s, null, 2)}\n`) })
 		}, a();
 	}
 	async *readSpace(e, t, n) {
@@ -15110,13 +15160,13 @@ var VT = class {
 			Object.assign(t, {
 				title: i || void 0,
 				peer: o || void 0,
-				error: a ? LT : void 0
+				error: a ? HT : void 0
 			}), t.members = (await e.members.list().catch((e) => {
 				if (o && u(e).code === "forbidden") return [];
 				throw e;
 			})).map(({ account: e }) => e);
 			for (let e of t.members) this.accounts.add(e);
-			let s = new xT({
+			let s = new ET({
 				...this.services,
 				backend: {
 					...this.services.backend,
@@ -15134,10 +15184,10 @@ var VT = class {
 	}
 	async *readFile(e, t, n) {
 		try {
-			yield* NT(e.files.open(t));
+			yield* RT(e.files.open(t));
 		} catch (e) {
 			let { code: t, message: r } = u(e);
-			if (pw(e) || t === "unauthorized") throw e;
+			if (vw(e) || t === "unauthorized") throw e;
 			this.gaps++, n(r);
 		}
 	}
@@ -15147,7 +15197,7 @@ var VT = class {
 		for (let e of [a, ...p ?? []].flat()) e && this.accounts.add(e);
 		t.unreadable && this.gaps++;
 		let h = (d?.files ?? []).map((t, i) => {
-			let a = `spaces/${e.id}/files/${r}-${i + 1}-${RT(t.name)}`;
+			let a = `spaces/${e.id}/files/${r}-${i + 1}-${UT(t.name)}`;
 			return n.set(a, t), {
 				name: t.name,
 				type: t.type || void 0,
@@ -15167,14 +15217,14 @@ var VT = class {
 			text: d?.text || void 0,
 			meeting: d?.meeting,
 			quote: d?.quote?.sequence,
-			accounts: zT(f),
+			accounts: WT(f),
 			changedBy: p && Object.fromEntries(p),
 			reactions: m.size > 0 ? Object.fromEntries(m) : void 0,
-			files: zT(h),
-			error: t.unreadable ? LT : void 0
+			files: WT(h),
+			error: t.unreadable ? HT : void 0
 		};
 	}
-}, HT = class {
+}, qT = class {
 	space;
 	transport;
 	report;
@@ -15248,7 +15298,7 @@ var VT = class {
 	}
 };
 // src/lib/messaging/marks.ts
-async function UT({ kms: e }, t, n) {
+async function JT({ kms: e }, t, n) {
 	try {
 		return await e.markResource(t, n), !0;
 	} catch (e) {
@@ -15257,7 +15307,7 @@ async function UT({ kms: e }, t, n) {
 	}
 }
 // src/lib/messaging/refusal.ts
-var WT = [
+var YT = [
 	[
 		"forbidden",
 		/a contact rule of /,
@@ -15279,17 +15329,17 @@ var WT = [
 		"too_many_mentions"
 	]
 ];
-function GT(e) {
+function XT(e) {
 	let { code: t, message: n } = u(e);
-	return WT.find(([e, r]) => t === e && r.test(n))?.[2];
+	return YT.find(([e, r]) => t === e && r.test(n))?.[2];
 }
 // src/lib/messaging/outbox.ts
-var KT = /* @__PURE__ */ new Set([
+var ZT = /* @__PURE__ */ new Set([
 	"unauthorized",
 	"identity_changed",
 	"sealed",
 	"no_messaging"
-]), qT = (e) => pw(e) || KT.has(u(e).code), JT = class {
+]), QT = (e) => vw(e) || ZT.has(u(e).code), $T = class {
 	store;
 	submit;
 	changed;
@@ -15345,8 +15395,8 @@ var KT = /* @__PURE__ */ new Set([
 		let r = null;
 		try {
 			r = await this.submit(e).then(() => this.store.remove(t), (e) => {
-				if (qT(e)) throw e;
-				return this.store.setError(t, u(e).code, GT(e));
+				if (QT(e)) throw e;
+				return this.store.setError(t, u(e).code, XT(e));
 			}), this.backoffs.delete(n);
 		} catch {
 			this.backOff(n);
@@ -15361,9 +15411,9 @@ var KT = /* @__PURE__ */ new Set([
 		};
 		this.backoffs.set(e, t), t.timer = setTimeout(() => {
 			t.timer = null, this.store.list().then((e) => this.adopt(e), () => this.backOff(e));
-		}, mw(t.failures++));
+		}, yw(t.failures++));
 	}
-}, YT = class {
+}, eE = class {
 	transport;
 	constructor(e) {
 		this.transport = e;
@@ -15371,7 +15421,7 @@ var KT = /* @__PURE__ */ new Set([
 	async subscribe({ pushManager: e }) {
 		let { key: t } = await this.transport.call("GET", "/push").catch((e) => {
 			throw Z(e, "not_found") ? new l("no_push") : e;
-		}), n = C(t), r;
+		}), n = w(t), r;
 		try {
 			let t = await e.getSubscription(), i = new Uint8Array(t?.options.applicationServerKey ?? /* @__PURE__ */ new ArrayBuffer(0));
 			t && i.join() !== n.join() && await t.unsubscribe(), r = await e.subscribe({
@@ -15392,28 +15442,28 @@ var KT = /* @__PURE__ */ new Set([
 			if (!Z(e, "not_found")) throw e;
 		});
 	}
-}, XT = new Map("髙高 﨑崎 嵜崎 碕崎 𠮷吉 濵浜 濱浜 邊辺 邉辺 齋斉 齊斉 斎斉 嶋島 嶌島 冨富 峯峰 舘館 桒桑 栁柳 槇槙 籔薮 藪薮\n檜桧 曾曽 埜野 淵渕 德徳 瀨瀬 賴頼 黑黒 龍竜 瀧滝 澤沢 廣広 國国 櫻桜 眞真 惠恵 榮栄 條条 萬万 與与 壽寿 豐豊\n藏蔵 龜亀 關関 鹽塩 橫横 淺浅 增増 淸清 靑青 寬寛 來来 彌弥 禮礼 實実 將将 晉晋 亞亜 惡悪 壓圧 圍囲 爲為 醫医\n壹壱 稻稲 飮飲 隱隠 營営 衞衛 驛駅 圓円 緣縁 艷艶 應応 歐欧 毆殴 奧奥 溫温 穩穏 假仮 價価 畫画 會会 繪絵 壞壊\n懷懐 擴拡 殼殻 覺覚 學学 嶽岳 樂楽 渴渇 卷巻 陷陥 勸勧 歡歓 觀観 巖巌 顏顔 氣気 歸帰 僞偽 戲戯 犧犠 舊旧 據拠\n擧挙 虛虚 峽峡 挾挟 狹狭 鄕郷 曉暁 區区 驅駆 勳勲 薰薫 徑径 莖茎 揭掲 溪渓 經経 螢蛍 輕軽 繼継 鷄鶏 藝芸 擊撃\n缺欠 硏研 縣県 儉倹 劍剣 險険 圈圏 檢検 獻献 權権 顯顕 驗験 嚴厳 效効 恆恒 黃黄 鑛鉱 號号 碎砕 濟済 劑剤 雜雑\n參参 棧桟 蠶蚕 慘惨 贊賛 殘残 絲糸 齒歯 兒児 辭辞 濕湿 寫写 舍舎 釋釈 收収 從従 澁渋 獸獣 縱縦 肅粛 處処 緖緒\n敍叙 稱称 涉渉 燒焼 證証 奬奨 狀状 乘乗 淨浄 剩剰 疊畳 繩縄 壤壌 孃嬢 讓譲 釀醸 觸触 囑嘱 寢寝 愼慎 盡尽 圖図\n粹粋 醉酔 穗穂 隨随 髓髄 樞枢 數数 聲声 靜静 竊窃 攝摂 專専 戰戦 踐践 錢銭 潛潜 纖繊 禪禅 雙双 壯壮 爭争 莊荘\n搜捜 插挿 巢巣 裝装 總総 騷騒 臟臓 卽即 屬属 續続 墮堕 對対 體体 帶帯 滯滞 臺台 擇択 擔担 單単 膽胆 團団 斷断\n彈弾 遲遅 癡痴 蟲虫 晝昼 鑄鋳 廳庁 徵徴 聽聴 鎭鎮 遞逓 鐵鉄 點点 轉転 傳伝 燈灯 當当 黨党 盜盗 鬭闘 獨独 讀読\n屆届 貳弐 惱悩 腦脳 霸覇 拜拝 廢廃 賣売 麥麦 發発 髮髪 拔抜 晚晩 蠻蛮 祕秘 甁瓶 拂払 佛仏 倂併 竝並 變変 辨弁\n瓣弁 辯弁 步歩 舖舗 寶宝 沒没 飜翻 每毎 滿満 默黙 譯訳 藥薬 豫予 餘余 譽誉 搖揺 樣様 謠謡 遙遥 亂乱 覽覧 兩両\n獵猟 綠緑 淚涙 壘塁 勵励 戾戻 靈霊 齡齢 曆暦 歷歴 戀恋 鍊錬 爐炉 勞労 郞郎 樓楼 錄録 灣湾 內内 戶戸 吳呉 彥彦\n產産 歲歳 稅税 說説 悅悦 尙尚 聰聡 鷗鴎 凜凛 堯尭 剝剥 頰頬 塡填 𠮟叱\nぁあ ぃい ぅう ぇえ ぉお ゎわ ゕか ゖけ ぢじ づず ゐい ゑえ ςσ ёе øo łl đd ıi ’'\nœoe æae þth ðd ħh əe ɓb ɗd ƙk ƴy ʼ' ʻ' ѐе ѝи ґг\nٱا ىي یي کك ةه ەه ہه\nךכ םמ ןנ ףפ ץצ\nँं ൺണ് ൻന് ർര് ൽല് ൾള്".split(/\s/).map(([e, ...t]) => [e, t.join("")])), ZT = "(?![\\u200b\\u200c])[\\p{Cf}\\u055b\\u055c\\u055e]", QT = /(?![\u{e0020}-\u{e007f}])[\p{Cf}\u055b\u055c\u055e\u0640]|\p{Variation_Selector}|\p{Emoji_Modifier}/u;
-function $T(e) {
+}, tE = new Map("髙高 﨑崎 嵜崎 碕崎 𠮷吉 濵浜 濱浜 邊辺 邉辺 齋斉 齊斉 斎斉 嶋島 嶌島 冨富 峯峰 舘館 桒桑 栁柳 槇槙 籔薮 藪薮\n檜桧 曾曽 埜野 淵渕 德徳 瀨瀬 賴頼 黑黒 龍竜 瀧滝 澤沢 廣広 國国 櫻桜 眞真 惠恵 榮栄 條条 萬万 與与 壽寿 豐豊\n藏蔵 龜亀 關関 鹽塩 橫横 淺浅 增増 淸清 靑青 寬寛 來来 彌弥 禮礼 實実 將将 晉晋 亞亜 惡悪 壓圧 圍囲 爲為 醫医\n壹壱 稻稲 飮飲 隱隠 營営 衞衛 驛駅 圓円 緣縁 艷艶 應応 歐欧 毆殴 奧奥 溫温 穩穏 假仮 價価 畫画 會会 繪絵 壞壊\n懷懐 擴拡 殼殻 覺覚 學学 嶽岳 樂楽 渴渇 卷巻 陷陥 勸勧 歡歓 觀観 巖巌 顏顔 氣気 歸帰 僞偽 戲戯 犧犠 舊旧 據拠\n擧挙 虛虚 峽峡 挾挟 狹狭 鄕郷 曉暁 區区 驅駆 勳勲 薰薫 徑径 莖茎 揭掲 溪渓 經経 螢蛍 輕軽 繼継 鷄鶏 藝芸 擊撃\n缺欠 硏研 縣県 儉倹 劍剣 險険 圈圏 檢検 獻献 權権 顯顕 驗験 嚴厳 效効 恆恒 黃黄 鑛鉱 號号 碎砕 濟済 劑剤 雜雑\n參参 棧桟 蠶蚕 慘惨 贊賛 殘残 絲糸 齒歯 兒児 辭辞 濕湿 寫写 舍舎 釋釈 收収 從従 澁渋 獸獣 縱縦 肅粛 處処 緖緒\n敍叙 稱称 涉渉 燒焼 證証 奬奨 狀状 乘乗 淨浄 剩剰 疊畳 繩縄 壤壌 孃嬢 讓譲 釀醸 觸触 囑嘱 寢寝 愼慎 盡尽 圖図\n粹粋 醉酔 穗穂 隨随 髓髄 樞枢 數数 聲声 靜静 竊窃 攝摂 專専 戰戦 踐践 錢銭 潛潜 纖繊 禪禅 雙双 壯壮 爭争 莊荘\n搜捜 插挿 巢巣 裝装 總総 騷騒 臟臓 卽即 屬属 續続 墮堕 對対 體体 帶帯 滯滞 臺台 擇択 擔担 單単 膽胆 團団 斷断\n彈弾 遲遅 癡痴 蟲虫 晝昼 鑄鋳 廳庁 徵徴 聽聴 鎭鎮 遞逓 鐵鉄 點点 轉転 傳伝 燈灯 當当 黨党 盜盗 鬭闘 獨独 讀読\n屆届 貳弐 惱悩 腦脳 霸覇 拜拝 廢廃 賣売 麥麦 發発 髮髪 拔抜 晚晩 蠻蛮 祕秘 甁瓶 拂払 佛仏 倂併 竝並 變変 辨弁\n瓣弁 辯弁 步歩 舖舗 寶宝 沒没 飜翻 每毎 滿満 默黙 譯訳 藥薬 豫予 餘余 譽誉 搖揺 樣様 謠謡 遙遥 亂乱 覽覧 兩両\n獵猟 綠緑 淚涙 壘塁 勵励 戾戻 靈霊 齡齢 曆暦 歷歴 戀恋 鍊錬 爐炉 勞労 郞郎 樓楼 錄録 灣湾 內内 戶戸 吳呉 彥彦\n產産 歲歳 稅税 說説 悅悦 尙尚 聰聡 鷗鴎 凜凛 堯尭 剝剥 頰頬 塡填 𠮟叱\nぁあ ぃい ぅう ぇえ ぉお ゎわ ゕか ゖけ ぢじ づず ゐい ゑえ ςσ ёе øo łl đd ıi ’'\nœoe æae þth ðd ħh əe ɓb ɗd ƙk ƴy ʼ' ʻ' ѐе ѝи ґг\nٱا ىي یي کك ةه ەه ہه\nךכ םמ ןנ ףפ ץצ\nँं ൺണ് ൻന് ർര് ൽല് ൾള്".split(/\s/).map(([e, ...t]) => [e, t.join("")])), nE = "(?![\\u200b\\u200c])[\\p{Cf}\\u055b\\u055c\\u055e]", rE = /(?![\u{e0020}-\u{e007f}])[\p{Cf}\u055b\u055c\u055e\u0640]|\p{Variation_Selector}|\p{Emoji_Modifier}/u;
+function iE(e) {
 	let t = e.charCodeAt(0), n = (e, n) => t >= e && t <= n;
 	return n(2304, 3327) ? t % 128 == 60 || n(2385, 2388) : t < 2304 ? !n(1920, 1983) && /\p{Mn}/u.test(e) : n(4957, 4959) || n(6832, 6911) || n(7616, 7679);
 }
-function eE(e) {
+function aE(e) {
 	let t = 0;
 	for (; /\p{Nd}/u.test(String.fromCodePoint(e - t - 1));) t++;
 	return String(t % 10);
 }
-var tE = 96, nE = 4, rE = "(?:[わもがら]?[いきぎしちびみりえけげせてべめれ]|っ)", iE = RegExp(`(\\p{Script=Han})(${rE}?)`, "gu"), aE = "و ف لل ب ك ل ال ו כש ש ב כ ל מ ה".split(" "), oE = "에서는 에서 에게 에는 으로 까지 부터 은 는 을 를 에".split(" "), sE = RegExp(`(?<=..)(?:${oE.join("|")})$`, "u");
-function cE(e) {
-	if (QT.test(e) || $T(e)) return "";
-	if (/\p{Nd}/u.test(e)) return eE(e.codePointAt(0));
+var oE = 96, sE = 4, cE = "(?:[わもがら]?[いきぎしちびみりえけげせてべめれ]|っ)", lE = RegExp(`(\\p{Script=Han})(${cE}?)`, "gu"), uE = "و ف لل ب ك ل ال ו כש ש ב כ ל מ ה".split(" "), dE = "에서는 에서 에게 에는 으로 까지 부터 은 는 을 를 에".split(" "), fE = RegExp(`(?<=..)(?:${dE.join("|")})$`, "u");
+function pE(e) {
+	if (rE.test(e) || iE(e)) return "";
+	if (/\p{Nd}/u.test(e)) return aE(e.codePointAt(0));
 	let t = /[\p{sc=Latin}\p{sc=Greek}\p{sc=Arabic}\p{sc=Devanagari}]/u.test(e) ? [...e.normalize("NFD")][0] : e;
-	return /[ァ-ヶ]/.test(t) && (t = String.fromCharCode(t.charCodeAt(0) - tE)), XT.get(t) ?? t.replace("ß", "ss");
+	return /[ァ-ヶ]/.test(t) && (t = String.fromCharCode(t.charCodeAt(0) - oE)), tE.get(t) ?? t.replace("ß", "ss");
 }
-var lE = (e) => e.toLowerCase().replace(/\P{ASCII}/gu, cE);
-function uE(e) {
+var mE = (e) => e.toLowerCase().replace(/\P{ASCII}/gu, pE);
+function hE(e) {
 	let t = "", n = "", r = [];
 	for (let { 0: i, 1: a, index: o } of e.matchAll(/([ケヶ](?=[月所国年]))|ヴ[ァィェォアイエオ]|[^]/gu)) {
-		let e = a ? "か" : lE(i).replace(/ゔ(.?)/, (e, t) => "ばびぶべぼ"["あいうえお".indexOf(t || "う")]);
+		let e = a ? "か" : mE(i).replace(/ゔ(.?)/, (e, t) => "ばびぶべぼ"["あいうえお".indexOf(t || "う")]);
 		for (e === "々" && n || (n = e), t += n; r.length < t.length;) r.push(o);
 	}
 	return {
@@ -15421,12 +15471,12 @@ function uE(e) {
 		offsets: [...r, e.length]
 	};
 }
-function dE(e) {
-	let t = e.replace(sE, "");
-	return t.length >= nE && (t = t.replace(/(?<!^|\p{Script=Han}.?)(\p{Script=Hiragana})ー?/gu, "$1ー?")), (e.match(iE)?.length ?? 0) < 2 ? t : t.replace(iE, (e, n, r, i) => r ? `${n}(?:[わもがら]?${r.at(-1)})?` : i + e.length < t.length ? `${n}${rE}?` : n);
+function gE(e) {
+	let t = e.replace(fE, "");
+	return t.length >= sE && (t = t.replace(/(?<!^|\p{Script=Han}.?)(\p{Script=Hiragana})ー?/gu, "$1ー?")), (e.match(lE)?.length ?? 0) < 2 ? t : t.replace(lE, (e, n, r, i) => r ? `${n}(?:[わもがら]?${r.at(-1)})?` : i + e.length < t.length ? `${n}${cE}?` : n);
 }
 // src/lib/messaging/matches.ts
-var fE = `${[
+var _E = `${[
 	"Han",
 	"Hiragana",
 	"Katakana",
@@ -15435,12 +15485,12 @@ var fE = `${[
 	"Lao",
 	"Khmer",
 	"Myanmar"
-].map((e) => `\\p{Script=${e}}`).join("")}\\u30fc`, pE = `(?![${fE}])[\\p{L}\\p{Nd}]\\p{M}*`, mE = RegExp(`^${pE}`, "u"), hE = RegExp(`${pE}$`, "u"), gE = /[^][\p{M}\uff9e\uff9f]*/gu, _E = (e) => e.replace(/™/g, " ").normalize("NFKC").toLowerCase().replaceAll("ς", "σ"), vE = (e) => e.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
-function yE(e, t) {
-	let n = t.map(_E).filter(Boolean).sort((e, t) => t.length - e.length).map((e) => (mE.test(e) ? `(?<!${pE})` : "") + vE(e) + (hE.test(e) ? `(?!\\p{M}|${pE})` : ""));
+].map((e) => `\\p{Script=${e}}`).join("")}\\u30fc`, vE = `(?![${_E}])[\\p{L}\\p{Nd}]\\p{M}*`, yE = RegExp(`^${vE}`, "u"), bE = RegExp(`${vE}$`, "u"), xE = /[^][\p{M}\uff9e\uff9f]*/gu, SE = (e) => e.replace(/™/g, " ").normalize("NFKC").toLowerCase().replaceAll("ς", "σ"), CE = (e) => e.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
+function wE(e, t) {
+	let n = t.map(SE).filter(Boolean).sort((e, t) => t.length - e.length).map((e) => (yE.test(e) ? `(?<!${vE})` : "") + CE(e) + (bE.test(e) ? `(?!\\p{M}|${vE})` : ""));
 	if (n.length === 0) return [];
 	let r = "", i = [];
-	for (let { 0: t, index: n } of e.matchAll(gE)) for (r += _E(t); i.length < r.length;) i.push({
+	for (let { 0: t, index: n } of e.matchAll(xE)) for (r += SE(t); i.length < r.length;) i.push({
 		start: n,
 		end: n + t.length
 	});
@@ -15455,55 +15505,55 @@ function yE(e, t) {
 	return a;
 }
 // src/lib/messaging/variants.ts
-var bE = 3, xE = /^(?:[stdm]|ll|re|ve|)$/, SE = /^(?:(?:[cdjlmnst]|\w*qu|(?:a|da|de|ne|su|que)ll|un|quest)'(?=..)|ال(?=...))/u;
-function CE(e) {
+var TE = 3, EE = /^(?:[stdm]|ll|re|ve|)$/, DE = /^(?:(?:[cdjlmnst]|\w*qu|(?:a|da|de|ne|su|que)ll|un|quest)'(?=..)|ال(?=...))/u;
+function OE(e) {
 	let [t = "", ...n] = e.split("'"), r = n.join("'");
 	if (n.length > 0) return [
 		t.length > 1 && r !== "t" ? t : "",
 		r,
 		...n
-	].filter((e) => !xE.test(e));
+	].filter((e) => !EE.test(e));
 	let i = [e];
-	for (let e of aE) {
+	for (let e of uE) {
 		let t = i.at(-1);
-		t.startsWith(e) && t.length > bE && i.push(t.slice(e.length));
+		t.startsWith(e) && t.length > TE && i.push(t.slice(e.length));
 	}
 	return i.slice(1);
 }
-function wE(e) {
+function kE(e) {
 	let t = e.toLowerCase(), n = t.replace(/[äöüø]/g, "$&e").replace(/å/g, "aa");
-	return n === t ? [] : [lE(n)];
+	return n === t ? [] : [mE(n)];
 }
-function TE(e, t) {
-	let n = lE(e), r = /^v\d+$/.test(n) && /^\.\d/.test(t) ? n.slice(1) : n.replace(SE, "");
-	return wE(e).concat(r === n ? [] : r);
+function AE(e, t) {
+	let n = mE(e), r = /^v\d+$/.test(n) && /^\.\d/.test(t) ? n.slice(1) : n.replace(DE, "");
+	return kE(e).concat(r === n ? [] : r);
 }
 // src/lib/messaging/localquery.ts
-var EE = 3, DE = 7, OE = 4, kE = 7, AE = `(?:(?![${fE}])[\\p{L}\\p{Nd}]\\p{M}*)`, jE = "\\p{So}[\\p{Variation_Selector}\\p{Emoji_Modifier}\\u{e0020}-\\u{e007f}]*", ME = new RegExp([
-	`([${fE}][${fE}\\p{Variation_Selector}\\u200b]*)`,
+var jE = 3, ME = 7, NE = 4, PE = 7, FE = `(?:(?![${_E}])[\\p{L}\\p{Nd}]\\p{M}*)`, IE = "\\p{So}[\\p{Variation_Selector}\\p{Emoji_Modifier}\\u{e0020}-\\u{e007f}]*", LE = new RegExp([
+	`([${_E}][${_E}\\p{Variation_Selector}\\u200b]*)`,
 	"[1-9]\\d{0,2}(?:,\\d{3})+\\b",
 	"[A-Za-z](?:\\+\\+|#)",
-	`${AE}+(?:(?:['\\u2019]|${ZT})+\\p{M}*${AE}+)*`,
+	`${FE}+(?:(?:['\\u2019]|${nE})+\\p{M}*${FE}+)*`,
 	"\\p{Regional_Indicator}{2}",
-	`${jE}(?:\\u200d${jE})*`
-].join("|"), "gu"), NE = /,|(?<=\p{Nd})(?=[^\p{Nd},])|(?<=[^\p{Nd},])(?=\p{Nd})|(?<!\p{Lu})(?=\p{Lu})|(?=\p{Lu}\p{Ll})(?!.s$)/u, PE = /\[((?:[^[\]]|\[[^[\]]*\])+)\]\(((?:https?:\/\/|mailto:)(?:[^\s()]|\([^\s()]*\))+)\)/g, FE = (e) => [e.replace(PE, "$1"), ...Array.from(e.matchAll(PE), (e) => e[2])].join("\n"), IE = RegExp(`(?<=[${fE}])(?:[*\`]|~~)+(?=[${fE}])`, "gu"), LE = (e) => FE(e.replace(/<@[^\s<>]+>|™/g, " ").normalize("NFKC")).replace(IE, ""), RE = (e) => lE(e.replaceAll(",", "")), zE = (e) => e.length >= DE && /^\d*[a-f][\da-f]*$/.test(e);
-function BE(e) {
-	return [...e.matchAll(ME)].map(({ 0: e, 1: t, index: n }) => ({
+	`${IE}(?:\\u200d${IE})*`
+].join("|"), "gu"), RE = /,|(?<=\p{Nd})(?=[^\p{Nd},])|(?<=[^\p{Nd},])(?=\p{Nd})|(?<!\p{Lu})(?=\p{Lu})|(?=\p{Lu}\p{Ll})(?!.s$)/u, zE = /\[((?:[^[\]]|\[[^[\]]*\])+)\]\(((?:https?:\/\/|mailto:)(?:[^\s()]|\([^\s()]*\))+)\)/g, BE = (e) => [e.replace(zE, "$1"), ...Array.from(e.matchAll(zE), (e) => e[2])].join("\n"), VE = RegExp(`(?<=[${_E}])(?:[*\`]|~~)+(?=[${_E}])`, "gu"), HE = (e) => BE(e.replace(/<@[^\s<>]+>|™/g, " ").normalize("NFKC")).replace(VE, ""), UE = (e) => mE(e.replaceAll(",", "")), WE = (e) => e.length >= ME && /^\d*[a-f][\da-f]*$/.test(e);
+function GE(e) {
+	return [...e.matchAll(LE)].map(({ 0: e, 1: t, index: n }) => ({
 		written: e,
 		start: n,
 		end: n + e.length,
 		isRun: !!t
 	}));
 }
-function VE(e, t) {
+function KE(e, t) {
 	let n = 0;
 	return t.flatMap(({ end: r, isRun: i }, a) => {
 		let o = t[a + 1];
 		if (o && !i && !o.isRun && /^[-\u2010\u2212\u05be\u200c\u00b7\u2027\u05f3\u05f4\u2018"]$/.test(e.slice(r, o.start))) return [];
 		let s = t.slice(n, a + 1);
-		if (n = a + 1, i || s.length > OE) return [];
-		let c = s.map((e) => RE(e.written)).join("-"), l = c.replace(/['-]/g, ""), u = /'(?:d|ll)$/.test(c) || /\d-\d/.test(c) && l.length < kE;
-		return l === c || u ? [] : [l, ...s.length > 1 ? CE(c.replaceAll("-", "")) : []].map((e) => ({
+		if (n = a + 1, i || s.length > NE) return [];
+		let c = s.map((e) => UE(e.written)).join("-"), l = c.replace(/['-]/g, ""), u = /'(?:d|ll)$/.test(c) || /\d-\d/.test(c) && l.length < PE;
+		return l === c || u ? [] : [l, ...s.length > 1 ? OE(c.replaceAll("-", "")) : []].map((e) => ({
 			written: e,
 			start: s[0].start,
 			end: r,
@@ -15511,56 +15561,56 @@ function VE(e, t) {
 		}));
 	});
 }
-function HE({ written: e, start: t }, n) {
-	return !n || n.isRun || n.end !== t ? !1 : oE.includes(e) || /^[이가의와과도로만]$/.test(e) && /[^\d,]/.test(n.written);
+function qE({ written: e, start: t }, n) {
+	return !n || n.isRun || n.end !== t ? !1 : dE.includes(e) || /^[이가의와과도로만]$/.test(e) && /[^\d,]/.test(n.written);
 }
-function UE(e) {
+function JE(e) {
 	return e.split("\"").flatMap((e, t) => {
-		let n = [], r = BE(e);
+		let n = [], r = GE(e);
 		for (let [i, a] of r.entries()) {
 			let o = {
 				...a,
 				exact: t % 2 == 1,
 				prefix: e[a.end] === "*",
-				substitutes: TE(a.written, e.slice(a.end))
+				substitutes: AE(a.written, e.slice(a.end))
 			}, s = r[i - 1];
-			s && (o.exact || !s.isRun && !o.isRun && /^[^\s,;、。]+$/.test(e.slice(s.end, o.start))) ? n.at(-1).push(o) : HE(a, s) || n.push([o]);
+			s && (o.exact || !s.isRun && !o.isRun && /^[^\s,;、。]+$/.test(e.slice(s.end, o.start))) ? n.at(-1).push(o) : qE(a, s) || n.push([o]);
 		}
-		let i = VE(e, r);
+		let i = KE(e, r);
 		return n.map((e) => ({
 			terms: e,
 			joined: i.find(({ start: t, end: n }) => t === e[0].start && n === e.at(-1).end)?.written
 		}));
 	});
 }
-function WE(e, { exact: t, prefix: n }) {
-	let r = !t && /^[\p{L}\p{Nd}]/u.test(e) && e.length >= (/^\d+$/.test(e) ? DE : EE), i = (t) => t.startsWith(e) && (n || r && (zE(t) || !/^\d\d/.test(t.slice(e.length - 1))));
+function YE(e, { exact: t, prefix: n }) {
+	let r = !t && /^[\p{L}\p{Nd}]/u.test(e) && e.length >= (/^\d+$/.test(e) ? ME : jE), i = (t) => t.startsWith(e) && (n || r && (WE(t) || !/^\d\d/.test(t.slice(e.length - 1))));
 	return (n) => {
-		let r = RE(n);
+		let r = UE(n);
 		if ([
 			r,
-			...CE(r),
-			...wE(n)
+			...OE(r),
+			...kE(n)
 		].some((t) => t === e || i(t))) return !0;
-		if (!r.includes(e) || zE(r) && !/^[a-f]+\d+$/.test(r)) return !1;
-		let a = n.split(NE).map(RE), o = (t) => t === e || t.replace(/^0+(?=[1-9]\d\d)/, "") === e;
+		if (!r.includes(e) || WE(r) && !/^[a-f]+\d+$/.test(r)) return !1;
+		let a = n.split(RE).map(UE), o = (t) => t === e || t.replace(/^0+(?=[1-9]\d\d)/, "") === e;
 		return a.some((e, n) => !t && o(e) || i(a.slice(n).join("")));
 	};
 }
-function GE(e) {
-	let t = [RE(e.written), ...e.exact ? [] : e.substitutes].map((t) => WE(t, e));
+function XE(e) {
+	let t = [UE(e.written), ...e.exact ? [] : e.substitutes].map((t) => YE(t, e));
 	return ({ written: e, start: n, end: r, isRun: i }) => !i && t.some((t) => t(e)) ? [[n, r]] : [];
 }
-function KE({ written: e, exact: t, prefix: n }, r, i) {
-	let a = uE(e).folded, o = RegExp((r ? "^" : "") + (t ? a : dE(a)) + (i && !n ? "$" : ""), "gu");
+function ZE({ written: e, exact: t, prefix: n }, r, i) {
+	let a = hE(e).folded, o = RegExp((r ? "^" : "") + (t ? a : gE(a)) + (i && !n ? "$" : ""), "gu");
 	return (e) => {
 		if (!e.isRun) return [];
-		let { folded: t, offsets: n } = uE(e.written);
+		let { folded: t, offsets: n } = hE(e.written);
 		return [...t.matchAll(o)].map(({ 0: t, index: r }) => [e.start + n[r], e.start + n[r + t.length]]);
 	};
 }
-function qE(e) {
-	let t = e.map((t, n) => t.isRun ? KE(t, n > 0, n < e.length - 1) : GE(t));
+function QE(e) {
+	let t = e.map((t, n) => t.isRun ? ZE(t, n > 0, n < e.length - 1) : XE(t));
 	return (n, r) => r.slice(e.length - 1).flatMap((e, i) => {
 		let a = [];
 		for (let [e, o] of t.entries()) {
@@ -15571,41 +15621,41 @@ function qE(e) {
 		return a.map((e) => n.slice(...e));
 	});
 }
-function JE({ terms: e, joined: t }, n, r) {
+function $E({ terms: e, joined: t }, n, r) {
 	let i = e[0];
 	if (i.exact || !t && e.length > 1) return [];
-	let a = t ?? RE(i.written);
-	return (t ? [...r, ...n] : r).filter(({ written: e }) => [a, `${a}s`].includes(RE(e)));
+	let a = t ?? UE(i.written);
+	return (t ? [...r, ...n] : r).filter(({ written: e }) => [a, `${a}s`].includes(UE(e)));
 }
-var YE = /(?<=\p{sc=Hebrew})"(?=\p{sc=Hebrew}(?:ים|ות|ית)?(?!\p{sc=Hebrew}))/gu, XE = (e) => /^-[\p{L}\p{So}"@:]/u.test(e);
-function ZE(e) {
-	return LE(e).replace(/[“”„]/g, "\"").replace(YE, "״").match(/(?:"[^"]*"?|[^\s"])+/g) ?? [];
+var eD = /(?<=\p{sc=Hebrew})"(?=\p{sc=Hebrew}(?:ים|ות|ית)?(?!\p{sc=Hebrew}))/gu, tD = (e) => /^-[\p{L}\p{So}"@:]/u.test(e);
+function nD(e) {
+	return HE(e).replace(/[“”„]/g, "\"").replace(eD, "״").match(/(?:"[^"]*"?|[^\s"])+/g) ?? [];
 }
-var QE = (e, t, n) => e === "AND" && t > 0 && t < n.length - 1;
-function $E(e) {
+var rD = (e, t, n) => e === "AND" && t > 0 && t < n.length - 1;
+function iD(e) {
 	let t = [[]];
 	for (let [n, r] of e.entries()) r === "OR" && t.at(-1).length > 0 && n < e.length - 1 ? t.push([]) : t.at(-1).push(r);
 	return t.map((e) => e.join(" "));
 }
-function eD(e) {
-	return e.map((e) => UE(e).map((e) => ({
+function aD(e) {
+	return e.map((e) => JE(e).map((e) => ({
 		...e,
-		findMatches: qE(e.terms)
+		findMatches: QE(e.terms)
 	}))).filter(({ length: e }) => e > 0);
 }
-function tD(e) {
-	let t = ZE(e).filter((e, t, n) => !QE(e, t, n)), n = eD(t.filter(XE)), r = eD($E(t.filter((e) => !XE(e)))), i = r.length === 0 && (n.length > 0 || t.join() === "*");
+function oD(e) {
+	let t = nD(e).filter((e, t, n) => !rD(e, t, n)), n = aD(t.filter(tD)), r = aD(iD(t.filter((e) => !tD(e)))), i = r.length === 0 && (n.length > 0 || t.join() === "*");
 	return (e) => {
-		let t = LE(e), a = BE(t), o = VE(t, a), s = (e) => {
-			let n = e.map((e) => e.findMatches(t, a).concat(JE(e, a, o).map(({ start: e, end: n }) => t.slice(e, n))));
+		let t = HE(e), a = GE(t), o = KE(t, a), s = (e) => {
+			let n = e.map((e) => e.findMatches(t, a).concat($E(e, a, o).map(({ start: e, end: n }) => t.slice(e, n))));
 			return n.every((e) => e.length > 0) ? n.flat() : [];
 		}, c = [...new Set(r.flatMap(s))];
 		return (i || c.length > 0) && n.flatMap(s).length === 0 ? c : null;
 	};
 }
 // src/lib/messaging/threadloading.ts
-var nD = 20;
-async function rD(e) {
+var sD = 20;
+async function cD(e) {
 	let t = e.flatMap((e) => e.listLoaded().filter(({ replies: e }) => e > 0).map((t) => ({
 		space: e,
 		message: t
@@ -15613,31 +15663,31 @@ async function rD(e) {
 	t.sort((e, t) => t.message.created.getTime() - e.message.created.getTime());
 	let n = [];
 	for (let { space: e, message: r } of t) {
-		if (n.length === nD) break;
+		if (n.length === sD) break;
 		let t = e.timeline(r.sequence);
 		t.loaded || n.push(t.loadOlder());
 	}
 	await Promise.allSettled(n);
 }
 // src/lib/messaging/search.ts
-var iD = 1024, aD = 50;
-async function oD(e, t, n) {
+var lD = 1024, uD = 50;
+async function dD(e, t, n) {
 	let { text: r, limit: i = 20 } = n;
-	if (new TextEncoder().encode(r).length > iD) throw new l("too_large", `a query has at most ${iD} bytes`);
-	if (!Number.isInteger(i) || i < 1 || i > aD) throw new l("bad_request", `limit must be 1 to ${aD}`);
+	if (new TextEncoder().encode(r).length > lD) throw new l("too_large", `a query has at most ${lD} bytes`);
+	if (!Number.isInteger(i) || i < 1 || i > uD) throw new l("bad_request", `limit must be 1 to ${uD}`);
 	if (n.before && Number.isNaN(new Date(n.before).getTime())) throw new l("bad_request", "before is not a valid time");
-	if (t.some(({ id: e, info: t }) => e === n.space && t.host)) return lD(t, n, i);
+	if (t.some(({ id: e, info: t }) => e === n.space && t.host)) return mD(t, n, i);
 	try {
-		if ((await e.list()).includes("search")) return await sD(e, t, {
+		if ((await e.list()).includes("search")) return await fD(e, t, {
 			...n,
 			limit: i
 		});
 	} catch (e) {
 		if (!Z(e, "no_consent")) throw e;
 	}
-	return lD(t, n, i);
+	return mD(t, n, i);
 }
-async function sD(e, t, { text: n, space: r, sender: i, mailFrom: a, before: o, limit: s, aliases: c }) {
+async function fD(e, t, { text: n, space: r, sender: i, mailFrom: a, before: o, limit: s, aliases: c }) {
 	let l = await e.call("search", "query", {
 		text: n,
 		space: r,
@@ -15662,14 +15712,14 @@ async function sD(e, t, { text: n, space: r, sender: i, mailFrom: a, before: o, 
 		...l.indexing && { indexing: !0 }
 	};
 }
-function cD({ sender: e, mailFrom: t }) {
+function pD({ sender: e, mailFrom: t }) {
 	if (!t) return (t) => !e || t.sender === e;
-	let n = tD(t);
+	let n = oD(t);
 	return ({ sender: t, webhook: r }) => t === e || r?.mail === !0 && n(r.username ?? "") !== null;
 }
-async function lD(e, t, n) {
-	let r = t.before ? new Date(t.before).getTime() : Infinity, i = tD(t.text), a = cD(t), o = [], s = e.filter(({ id: e }) => !t.space || e === t.space);
-	await rD(s);
+async function mD(e, t, n) {
+	let r = t.before ? new Date(t.before).getTime() : Infinity, i = oD(t.text), a = pD(t), o = [], s = e.filter(({ id: e }) => !t.space || e === t.space);
+	await cD(s);
 	for (let e of s) for (let n of e.listLoaded()) {
 		let { content: s, created: c, webhook: l } = n;
 		if (!s || c.getTime() >= r || !a(n)) continue;
@@ -15696,10 +15746,10 @@ async function lD(e, t, n) {
 	};
 }
 // src/lib/messaging/servicechannel.ts
-var uD = 429e5, dD = {
+var hD = 429e5, gD = {
 	assistant: "summarizer",
 	caldav: "caldav"
-}, fD = class {
+}, _D = class {
 	services;
 	scope;
 	channels = /* @__PURE__ */ new Map();
@@ -15714,7 +15764,7 @@ var uD = 429e5, dD = {
 		return Q(() => r().catch((e) => Z(e, "stale_channel") ? r() : Promise.reject(e)));
 	}
 	async attempt(e, t, n) {
-		let { transport: r, backend: { keyring: i, account: a } } = this.services, o = dD[e], s = this.channels.get(o) ?? this.createChannel(o);
+		let { transport: r, backend: { keyring: i, account: a } } = this.services, o = gD[e], s = this.channels.get(o) ?? this.createChannel(o);
 		this.channels.set(o, s);
 		let c = () => {
 			this.channels.get(o) === s && this.channels.delete(o);
@@ -15723,8 +15773,8 @@ var uD = 429e5, dD = {
 		});
 		try {
 			let o = Date.now() - f;
-			if (o < 0 || o > uD) throw new l("stale_channel");
-			let s = Ml(), c = {
+			if (o < 0 || o > hD) throw new l("stale_channel");
+			let s = Fl(), c = {
 				scope: this.scope,
 				resource: u,
 				key: d,
@@ -15766,7 +15816,7 @@ var uD = 429e5, dD = {
 			createdAt: Date.now()
 		};
 	}
-}, pD = "/events", mD = 2e4, hD = 2500, gD = 3e4, _D = class {
+}, vD = "/events", yD = 2e4, bD = 2500, xD = 3e4, SD = class {
 	url;
 	transport;
 	listener;
@@ -15781,7 +15831,7 @@ var uD = 429e5, dD = {
 	failedProbes = 0;
 	lifetime;
 	constructor(e, t, n) {
-		this.url = e.replace(/^http/, "ws") + GC + pD, this.transport = t, this.listener = n, t.onOverdue = () => this.checkConnection();
+		this.url = e.replace(/^http/, "ws") + XC + vD, this.transport = t, this.listener = n, t.onOverdue = () => this.checkConnection();
 	}
 	get connected() {
 		return this.ready;
@@ -15789,7 +15839,7 @@ var uD = 429e5, dD = {
 	connect() {
 		this.close();
 		let e = new WebSocket(this.url, "sotto.messaging.v1");
-		this.socket = e, this.lifetime = new AbortController(), mb(() => this.checkConnection(), this.lifetime.signal), e.onopen = () => void this.authenticate(null), e.onclose = () => this.reconnectLater(), e.onmessage = ({ data: e }) => this.handleEvent(JSON.parse(e)), this.schedule(mD, () => this.reconnectLater());
+		this.socket = e, this.lifetime = new AbortController(), vb(() => this.checkConnection(), this.lifetime.signal), e.onopen = () => void this.authenticate(null), e.onclose = () => this.reconnectLater(), e.onmessage = ({ data: e }) => this.handleEvent(JSON.parse(e)), this.schedule(yD, () => this.reconnectLater());
 	}
 	send(e) {
 		this.ready && this.socket?.send(JSON.stringify(e));
@@ -15805,7 +15855,7 @@ var uD = 429e5, dD = {
 	checkConnection() {
 		this.ready && !this.probeTimer && (this.probeTimer = setTimeout(() => {
 			this.failedProbes++, this.reconnectLater();
-		}, Math.min(hD * 2 ** this.failedProbes, mD)), this.authenticate(null));
+		}, Math.min(bD * 2 ** this.failedProbes, yD)), this.authenticate(null));
 	}
 	cancelProbe() {
 		clearTimeout(this.probeTimer), this.probeTimer = void 0;
@@ -15814,12 +15864,12 @@ var uD = 429e5, dD = {
 		clearTimeout(this.timer), this.timer = setTimeout(t, e);
 	}
 	reconnectLater() {
-		this.close(), this.schedule(mw(this.failures++), () => this.connect()), this.listener.disconnected();
+		this.close(), this.schedule(yw(this.failures++), () => this.connect()), this.listener.disconnected();
 	}
 	async authenticate(e) {
 		let { socket: t } = this;
-		this.schedule(mD, () => this.reconnectLater()), this.askedAt = Date.now();
-		let n = await this.transport.authorize("GET", pD, e).catch(() => null);
+		this.schedule(yD, () => this.reconnectLater()), this.askedAt = Date.now();
+		let n = await this.transport.authorize("GET", vD, e).catch(() => null);
 		if (t === this.socket) {
 			if (!n) return this.reconnectLater();
 			this.authorization = n.authorization, t?.send(JSON.stringify({
@@ -15830,19 +15880,19 @@ var uD = 429e5, dD = {
 		}
 	}
 	handleEvent(e) {
-		if (this.cancelProbe(), e.type === "refused") return e.error.code !== "unauthorized" && e.error.code !== "use_dpop_nonce" ? this.reconnectLater() : this.schedule(mw(this.failures++), () => void this.authenticate({
+		if (this.cancelProbe(), e.type === "refused") return e.error.code !== "unauthorized" && e.error.code !== "use_dpop_nonce" ? this.reconnectLater() : this.schedule(yw(this.failures++), () => void this.authenticate({
 			authorization: this.authorization,
 			nonce: e.nonce ?? ""
 		}));
 		if (e.type !== "ready") return this.listener.received(e);
-		if (this.failures = 0, Date.now() - this.askedAt < hD / 2 && (this.failedProbes = 0), this.schedule(gD, () => void this.authenticate(null)), !this.ready) {
+		if (this.failures = 0, Date.now() - this.askedAt < bD / 2 && (this.failedProbes = 0), this.schedule(xD, () => void this.authenticate(null)), !this.ready) {
 			this.ready = !0;
 			for (let e of this.standing.values()) this.send(e);
 			this.listener.connected();
 		}
 	}
-}, vD = 2e3;
-function yD({ floor: e, expired: t, messages: n }, { thread: r, before: i, after: a, limit: o }) {
+}, CD = 2e3;
+function wD({ floor: e, expired: t, messages: n }, { thread: r, before: i, after: a, limit: o }) {
 	let s = n.filter((e) => e.thread === r && e.sequence > a && (!i || e.sequence < i)), c = e <= Math.max(r && t, r, a);
 	return a ? c ? {
 		messages: s.slice(0, o),
@@ -15852,14 +15902,14 @@ function yD({ floor: e, expired: t, messages: n }, { thread: r, before: i, after
 		more: !c || s.length > o
 	} : void 0;
 }
-function bD(e, t) {
+function TD(e, t) {
 	let n = e.messages.filter((e) => e.sequence === t);
 	return n.length > 0 ? {
 		messages: n,
 		more: !1
 	} : void 0;
 }
-function xD(e, t) {
+function ED(e, t) {
 	let n = (e) => JSON.stringify([
 		e.content,
 		e.deleted,
@@ -15868,7 +15918,7 @@ function xD(e, t) {
 	]);
 	return t?.id === e.id ? t.version > e.version || t.version === e.version && n(t) === n(e) : !1;
 }
-var SD = class {
+var DD = class {
 	isRestored = !1;
 	hasFetched = !1;
 	generation = 0;
@@ -15881,13 +15931,13 @@ var SD = class {
 	}
 	async load(e, t) {
 		return this.source ? (this.isRestored || !this.source.isConnected ? await this.readPage(t) : void 0) || (this.hasFetched = !0, new Promise((n, r) => {
-			let i = setTimeout(() => void this.readPage(t).then((e) => e && n(e)), vD);
+			let i = setTimeout(() => void this.readPage(t).then((e) => e && n(e)), CD);
 			e().then(n, r).finally(() => clearTimeout(i));
 		})) : e();
 	}
 	async verify(e) {
 		if (this.floor === Infinity) return [];
-		let { messages: t, more: n } = await e(this.floor), r = new Map(t.map((e) => [e.sequence, e])), i = !n && [...this.unverified.values()].every((e) => xD(e, r.get(e.sequence)));
+		let { messages: t, more: n } = await e(this.floor), r = new Map(t.map((e) => [e.sequence, e])), i = !n && [...this.unverified.values()].every((e) => ED(e, r.get(e.sequence)));
 		return this.unverified.clear(), this.floor = Infinity, i ? t : null;
 	}
 	async readPage(e) {
@@ -15898,39 +15948,39 @@ var SD = class {
 	}
 };
 // src/lib/signals.ts
-function CD(e) {
+function OD(e) {
 	if (typeof AbortSignal.any == "function") return AbortSignal.any(e);
 	let t = new AbortController();
 	for (let n of e) n.aborted && t.abort(n.reason), n.addEventListener("abort", () => t.abort(n.reason), { signal: t.signal });
 	return t.signal;
 }
 // src/lib/messaging/chunks.ts
-var wD = 6e5;
-async function TD({ signal: e, waiting: t }, n) {
+var kD = 6e5;
+async function AD({ signal: e, waiting: t }, n) {
 	for (let r = 0; !e.aborted; r++) try {
-		let r = await n(CD([e, AbortSignal.timeout(wD)]));
+		let r = await n(OD([e, AbortSignal.timeout(kD)]));
 		return t?.(!1), r;
 	} catch (n) {
 		if (e.aborted) break;
-		if (!pw(n)) throw n;
-		t?.(!0), await new Promise((e) => setTimeout(e, mw(r)));
+		if (!vw(n)) throw n;
+		t?.(!0), await new Promise((e) => setTimeout(e, yw(r)));
 	}
 	throw new l("cancelled");
 }
-var ED = class {
+var jD = class {
 	transport;
 	path;
 	constructor(e, t) {
 		this.transport = e, this.path = `/spaces/${t}/files`;
 	}
 	async store(e, t, n, r) {
-		let i = `${this.path}/${e.id}`, { received: a } = await TD(n, () => this.transport.attempt("PUT", i, { size: e.size }));
+		let i = `${this.path}/${e.id}`, { received: a } = await AD(n, () => this.transport.attempt("PUT", i, { size: e.size }));
 		for (let o = a;; o++) {
-			if (r?.(Math.min(e.size, o * Ow)), o >= jw(e.size)) return;
-			let a = await t.slice(o * Ow, (o + 1) * Ow).arrayBuffer().catch((e) => {
+			if (r?.(Math.min(e.size, o * Nw)), o >= Iw(e.size)) return;
+			let a = await t.slice(o * Nw, (o + 1) * Nw).arrayBuffer().catch((e) => {
 				throw new l("file_unreadable", String(e));
-			}), s = await Hw(e, o, a);
-			await TD(n, (e) => this.transport.fetch("PUT", `${i}/chunks/${o}`, {
+			}), s = await qw(e, o, a);
+			await AD(n, (e) => this.transport.fetch("PUT", `${i}/chunks/${o}`, {
 				body: s,
 				signal: e,
 				headers: { "content-type": "application/octet-stream" }
@@ -15938,27 +15988,27 @@ var ED = class {
 		}
 	}
 	async fetch(e, t, n) {
-		let r = await TD(n, async (n) => (await this.transport.fetch("GET", `${this.path}/${e.id}/chunks/${t}`, { signal: n })).arrayBuffer().catch((e) => {
+		let r = await AD(n, async (n) => (await this.transport.fetch("GET", `${this.path}/${e.id}/chunks/${t}`, { signal: n })).arrayBuffer().catch((e) => {
 			throw new l("network", String(e));
 		}));
-		return Uw(e, t, new Uint8Array(r));
+		return Jw(e, t, new Uint8Array(r));
 	}
 	async discard(e) {
 		await this.transport.call("DELETE", `${this.path}/${e.id}`).catch(() => {});
 	}
-}, DD = "image/jpeg", OD = 640, kD = .8, AD = 50 << 20;
-async function jD(e) {
-	if (!/^image\/(jpeg|png|gif|webp|avif|bmp|heic)$/.test(e.type) || e.size > AD) return null;
+}, MD = "image/jpeg", ND = 640, PD = .8, FD = 50 << 20;
+async function ID(e) {
+	if (!/^image\/(jpeg|png|gif|webp|avif|bmp|heic)$/.test(e.type) || e.size > FD) return null;
 	let t;
 	try {
 		t = await createImageBitmap(e);
-		let n = Math.min(1, OD / Math.max(t.width, t.height)), [r, i] = [Math.max(1, Math.round(t.width * n)), Math.max(1, Math.round(t.height * n))], a = new OffscreenCanvas(r, i), o = a.getContext("2d");
+		let n = Math.min(1, ND / Math.max(t.width, t.height)), [r, i] = [Math.max(1, Math.round(t.width * n)), Math.max(1, Math.round(t.height * n))], a = new OffscreenCanvas(r, i), o = a.getContext("2d");
 		return o.fillStyle = "#fff", o.fillRect(0, 0, r, i), o.imageSmoothingQuality = "high", o.drawImage(t, 0, 0, r, i), {
 			width: r,
 			height: i,
 			image: await a.convertToBlob({
-				type: DD,
-				quality: kD
+				type: MD,
+				quality: PD
 			})
 		};
 	} catch {
@@ -15967,7 +16017,7 @@ async function jD(e) {
 		t?.close();
 	}
 }
-function MD(e) {
+function LD(e) {
 	let t = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	if (e.length < 2 || t.getUint16(0) !== 65496) return null;
 	for (let n = 2; n + 9 <= e.length; n += 2 + t.getUint16(n + 2)) {
@@ -15986,7 +16036,7 @@ function MD(e) {
 	return null;
 }
 // src/lib/messaging/documentpreview.ts
-var ND = 3, PD = 20, FD = class extends EventTarget {
+var RD = 3, zD = 20, BD = class extends EventTarget {
 	transport;
 	space;
 	cache = /* @__PURE__ */ new Map();
@@ -15999,25 +16049,25 @@ var ND = 3, PD = 20, FD = class extends EventTarget {
 	async fetchPages(e) {
 		let t = this.cache.get(e.id);
 		if (t) return t;
-		let n = await Zw(await crypto.subtle.importKey("raw", C(e.key), "HKDF", !1, ["deriveKey"])), r = [];
-		for (let t = 1; r.length < Math.min(t, ND);) {
+		let n = await nT(await crypto.subtle.importKey("raw", w(e.key), "HKDF", !1, ["deriveKey"])), r = [];
+		for (let t = 1; r.length < Math.min(t, RD);) {
 			let { data: i } = await this.transport.call("GET", `/spaces/${this.space}/files/${e.id}/previews/${r.length}`);
 			if (!i) return [];
-			let a = await rT(n, {
+			let a = await cT(n, {
 				purpose: "preview",
 				resource: "",
 				key: "",
 				sender: "",
 				message: e.id,
 				thread: r.length
-			}, i), o = C(typeof a?.image == "string" ? a.image : ""), s = MD(o);
+			}, i), o = w(typeof a?.image == "string" ? a.image : ""), s = LD(o);
 			if (!s || Math.max(s.width, s.height) > 1024) throw new l("file_damaged", "the preview is not a small JPEG image");
-			r.push(new Blob([o], { type: DD })), t = Number(a?.pages);
+			r.push(new Blob([o], { type: MD })), t = Number(a?.pages);
 		}
 		let [i] = this.cache.set(e.id, r).keys();
-		return i && this.cache.size > PD && this.cache.delete(i), r;
+		return i && this.cache.size > zD && this.cache.delete(i), r;
 	}
-}, ID = class {
+}, VD = class {
 	name;
 	size;
 	host;
@@ -16032,7 +16082,7 @@ var ND = 3, PD = 20, FD = class extends EventTarget {
 	preview = null;
 	result;
 	constructor(e, t) {
-		this.host = e, this.source = t, this.name = Pw(t.name), this.size = t.size, this.result = this.start();
+		this.host = e, this.source = t, this.name = zw(t.name), this.size = t.size, this.result = this.start();
 	}
 	get state() {
 		return this.status.state;
@@ -16072,10 +16122,10 @@ var ND = 3, PD = 20, FD = class extends EventTarget {
 	}
 	async run(e) {
 		let { name: t, source: { type: n } } = this;
-		if (this.size > Dw) throw new l("file_too_large", `a file has at most ${Dw} bytes`);
-		let r = await this.storeFile(e), i = await jD(this.source);
+		if (this.size > Mw) throw new l("file_too_large", `a file has at most ${Mw} bytes`);
+		let r = await this.storeFile(e), i = await ID(this.source);
 		return i && i.image.size <= 524288 && (this.preview && await this.host.chunks.discard(this.preview), this.preview = {
-			...Mw(i.image.size),
+			...Lw(i.image.size),
 			width: i.width,
 			height: i.height
 		}, await this.host.chunks.store(this.preview, i.image, e), this.host.cachePreview(this.preview.id, i.image)), {
@@ -16093,19 +16143,19 @@ var ND = 3, PD = 20, FD = class extends EventTarget {
 			if (!Z(e, "upload_missing")) throw e;
 			r.remove(this.file);
 		}
-		return this.file = Mw(this.size), await r.add(this.file, t), i(this.file);
+		return this.file = Lw(this.size), await r.add(this.file, t), i(this.file);
 	}
-}, LD = "sotto.upload ", RD = 1728e5, zD = ({ name: e, size: t, lastModified: n }) => JSON.stringify([
+}, HD = "sotto.upload ", UD = 1728e5, WD = ({ name: e, size: t, lastModified: n }) => JSON.stringify([
 	e,
 	t,
 	n
 ]);
-function BD() {
+function GD() {
 	try {
-		for (let e of Object.keys(localStorage)) e.startsWith(LD) && localStorage.removeItem(e);
+		for (let e of Object.keys(localStorage)) e.startsWith(HD) && localStorage.removeItem(e);
 	} catch {}
 }
-var VD = class {
+var KD = class {
 	backend;
 	writer;
 	resource;
@@ -16116,15 +16166,15 @@ var VD = class {
 	async take(e) {
 		let { resource: t, backend: { keyring: n, account: r } } = this;
 		try {
-			for (let i of Object.keys(localStorage).filter((e) => e.startsWith(LD))) {
+			for (let i of Object.keys(localStorage).filter((e) => e.startsWith(HD))) {
 				let a = JSON.parse(localStorage.getItem(i) ?? "{}");
-				if (!(Date.now() - a.created < RD)) localStorage.removeItem(i);
+				if (!(Date.now() - a.created < UD)) localStorage.removeItem(i);
 				else if (a.resource === t) {
 					let i = await n.open({
 						purpose: "upload",
 						resource: t,
 						sender: r
-					}, a.sealed), o = i?.source === zD(e) ? Lw(i) : null;
+					}, a.sealed), o = i?.source === WD(e) ? Hw(i) : null;
 					if (!o || this.active.has(o.id)) continue;
 					return this.active.add(o.id), o;
 				}
@@ -16138,9 +16188,9 @@ var VD = class {
 			try {
 				let n = await this.writer.prepare({ purpose: "upload" }, {
 					...e,
-					source: zD(t)
+					source: WD(t)
 				}, async (e) => e)();
-				this.active.has(e.id) && localStorage.setItem(LD + e.id, JSON.stringify({
+				this.active.has(e.id) && localStorage.setItem(HD + e.id, JSON.stringify({
 					created: Date.now(),
 					resource: this.resource,
 					sealed: n
@@ -16151,29 +16201,29 @@ var VD = class {
 	remove({ id: e }) {
 		this.active.delete(e);
 		try {
-			localStorage.removeItem(LD + e);
+			localStorage.removeItem(HD + e);
 		} catch {}
 	}
-}, HD = 50, UD = 3e5, WD = class {
+}, qD = 50, JD = 3e5, YD = class {
 	documents;
 	host;
 	previews = /* @__PURE__ */ new Map();
 	constructor({ backend: e, transport: t, changed: n }, r, i) {
-		this.documents = new FD(t, r.id), this.host = {
+		this.documents = new BD(t, r.id), this.host = {
 			changed: n,
-			chunks: new ED(t, r.id),
-			log: new VD(e, i, ZC(r)),
+			chunks: new jD(t, r.id),
+			log: new KD(e, i, nw(r)),
 			cachePreview: (e, t) => this.cachePreview(e, t)
 		};
 	}
 	upload(e) {
-		return new ID(this.host, e);
+		return new VD(this.host, e);
 	}
 	open(e) {
 		let t = new AbortController(), n = 0;
 		return new ReadableStream({
 			pull: async (r) => {
-				r.enqueue(await this.host.chunks.fetch(e, n, t)), ++n === jw(e.size) && r.close();
+				r.enqueue(await this.host.chunks.fetch(e, n, t)), ++n === Iw(e.size) && r.close();
 			},
 			cancel: () => t.abort()
 		}, { highWaterMark: 0 });
@@ -16181,9 +16231,9 @@ var VD = class {
 	async fetchPreview(e) {
 		let t = this.previews.get(e.id);
 		if (t) return t;
-		let n = await this.host.chunks.fetch(e, 0, { signal: AbortSignal.timeout(UD) }), r = MD(n);
+		let n = await this.host.chunks.fetch(e, 0, { signal: AbortSignal.timeout(JD) }), r = LD(n);
 		if (!r || Math.max(r.width, r.height) > 1024) throw new l("file_damaged", "the preview is not a small JPEG image");
-		let i = new Blob([n], { type: DD });
+		let i = new Blob([n], { type: MD });
 		return this.cachePreview(e.id, i), i;
 	}
 	fetchDocumentPreview(e) {
@@ -16197,9 +16247,9 @@ var VD = class {
 	}
 	cachePreview(e, t) {
 		let [n] = this.previews.set(e, t).keys();
-		n && this.previews.size > HD && this.previews.delete(n);
+		n && this.previews.size > qD && this.previews.delete(n);
 	}
-}, GD = 64, KD = 1e6, qD = 6e4, JD = 16, YD = ({ kind: e }) => e === "joined" || e === "left", XD = class e {
+}, XD = 64, ZD = 1e6, QD = 6e4, $D = 16, eO = ({ kind: e }) => e === "joined" || e === "left", tO = class e {
 	kms;
 	resource;
 	byAccount = /* @__PURE__ */ new Map();
@@ -16235,7 +16285,7 @@ var VD = class {
 					let t = this.byAccount.get(e.authId) ?? [];
 					this.byAccount.set(e.authId, t), t.push(e), this.suspensions.delete(e.authId), e.suspendedUri && this.suspensions.set(e.authId, this.count), this.subjects.push(e.authId);
 				}
-				e = n.length === GD && t < KD;
+				e = n.length === XD && t < ZD;
 			}
 		}
 	}
@@ -16260,11 +16310,11 @@ var VD = class {
 		return this.byAccount.get(e)?.findLast(({ removed: t, actorId: n }) => !t && n && n !== e)?.actorId ?? "";
 	}
 	async attributeNotices(e, t = !1) {
-		let n = e.filter(YD);
+		let n = e.filter(eO);
 		if (n.length === 0) return e;
 		let r = t ? await this.fetchLatest([...new Set(n.flatMap(({ accounts: e }) => e))]) : null;
 		return r || await this.refresh(), e.map((e) => {
-			if (!YD(e)) return e;
+			if (!eO(e)) return e;
 			let t = new Map(e.accounts.map((t) => [t, this.findActor(t, e, r ?? this.byAccount)])), [n = e.sender, i] = new Set(t.values());
 			return {
 				...e,
@@ -16275,8 +16325,8 @@ var VD = class {
 	}
 	async fetchLatest(e) {
 		let t = /* @__PURE__ */ new Map();
-		for (let n = 0; n < e.length; n += JD) {
-			let r = e.slice(n, n + JD), i = await Q(async () => this.kms.queryMembers?.(this.resource, { authIds: r })).catch((e) => {
+		for (let n = 0; n < e.length; n += $D) {
+			let r = e.slice(n, n + $D), i = await Q(async () => this.kms.queryMembers?.(this.resource, { authIds: r })).catch((e) => {
 				if (!Z(e, "bad_request") && !Z(e, "forbidden")) throw e;
 			});
 			if (!i) return null;
@@ -16292,16 +16342,16 @@ var VD = class {
 	}
 	findActor(e, { kind: t, created: n, sender: r }, i) {
 		if (e === r && t === "left") return r;
-		let a = i.get(e) ?? [], o = ({ date: e }) => Date.parse(e) - n.getTime(), s = a.findLastIndex((e) => o(e) <= 0), c = a.slice(Math.max(s, 0), s + 2).findLast((e) => !!e.removed == (t === "left") && o(e) <= qD);
+		let a = i.get(e) ?? [], o = ({ date: e }) => Date.parse(e) - n.getTime(), s = a.findLastIndex((e) => o(e) <= 0), c = a.slice(Math.max(s, 0), s + 2).findLast((e) => !!e.removed == (t === "left") && o(e) <= QD);
 		return c ? c.actorId ?? e : r.startsWith("unknown@") ? e : r;
 	}
-}, ZD = {
+}, nO = {
 	added: [],
 	removed: []
-}, QD = 2592e6, $D = ({ restoreDate: e, confirmedBy: t }) => !t && Date.now() - Date.parse(e) < QD;
-async function eO(e, { routed: t, authorized: n, changes: r, fetchTimes: i }) {
-	let a = new Set(t.members.map(({ account: e }) => e)), o = new Set(n), s = $D(e) ? [...a].filter((e) => !o.has(e)) : [], c = n.filter((e) => !a.has(e) && !t.departed?.includes(e));
-	if (s.length + c.length === 0) return ZD;
+}, rO = 2592e6, iO = ({ restoreDate: e, confirmedBy: t }) => !t && Date.now() - Date.parse(e) < rO;
+async function aO(e, { routed: t, authorized: n, changes: r, fetchTimes: i }) {
+	let a = new Set(t.members.map(({ account: e }) => e)), o = new Set(n), s = iO(e) ? [...a].filter((e) => !o.has(e)) : [], c = n.filter((e) => !a.has(e) && !t.departed?.includes(e));
+	if (s.length + c.length === 0) return nO;
 	let { changed: l } = await i(), u = (t) => {
 		let n = Date.parse(l[t] ?? "");
 		return n > r.findLastChange(t) && n < Date.parse(e.restoreDate);
@@ -16311,12 +16361,12 @@ async function eO(e, { routed: t, authorized: n, changes: r, fetchTimes: i }) {
 		removed: c.filter((e) => u(e) || !d(e))
 	};
 }
-var tO = 4;
-async function nO(e) {
+var oO = 4;
+async function sO(e) {
 	let t = e.map(({ account: e, moderator: t }) => `${e} ${t ? "moderator" : "participant"}\n`).sort(), n = new Uint8Array(await crypto.subtle.digest("SHA-256", new TextEncoder().encode(t.join(""))), 0, 16);
 	return Array.from(n, (e) => e.toString(16).padStart(2, "0")).join("");
 }
-async function rO(e, t, n, r = !1) {
+async function cO(e, t, n, r = !1) {
 	if (t.length > Math.max(200, e.length)) return null;
 	let i = [], a;
 	for (let e = 0; e === 0 || e < t.length; e += 200) {
@@ -16332,24 +16382,24 @@ async function rO(e, t, n, r = !1) {
 		moderator: e.role === "moderator",
 		addedBy: e.addedBy ?? ""
 	}))];
-	if (await nO(c) === a) return {
+	if (await sO(c) === a) return {
 		members: c,
 		digest: a
 	};
-	let l = await n.queryResource({ count: Math.min(200, c.filter(({ moderator: e }) => e).length + tO) }), u = new Set(l.authorizations.filter(({ role: e }) => e === "moderator").map((e) => n.accountOf(e)));
+	let l = await n.queryResource({ count: Math.min(200, c.filter(({ moderator: e }) => e).length + oO) }), u = new Set(l.authorizations.filter(({ role: e }) => e === "moderator").map((e) => n.accountOf(e)));
 	return c = c.map((e) => ({
 		...e,
 		moderator: u.has(e.account)
-	})), await nO(c) === a ? {
+	})), await sO(c) === a ? {
 		members: c,
 		digest: a
 	} : null;
 }
 // src/lib/messaging/access.ts
-function iO({ uri: e, authorizations: t }, { authIds: n, after: r = 0, count: i = 0 }) {
+function lO({ uri: e, authorizations: t }, { authIds: n, after: r = 0, count: i = 0 }) {
 	return n ? t.filter(({ authId: t }) => n.includes(t) || n.includes(`${t}@${e.split("/")[2]}`)) : t.toSorted((e, t) => e.role.localeCompare(t.role) || Date.parse(e.createDate) - Date.parse(t.createDate)).slice(r, r + i);
 }
-var aO = class {
+var uO = class {
 	current = null;
 	recovery;
 	isRefused = !1;
@@ -16370,7 +16420,7 @@ var aO = class {
 			let r = await t.resource(this.uri);
 			return {
 				...r,
-				authorizations: iO(r, e)
+				authorizations: lO(r, e)
 			};
 		}));
 	}
@@ -16390,11 +16440,11 @@ var aO = class {
 		}
 		return n;
 	}
-}, oO = 1e4;
-function sO({ authId: e }, t) {
+}, dO = 1e4;
+function fO({ authId: e }, t) {
 	return e.includes("@") ? e : `${e}@${t.domain}`;
 }
-var cO = class {
+var pO = class {
 	access;
 	services;
 	space;
@@ -16402,7 +16452,7 @@ var cO = class {
 	current = null;
 	marked = !1;
 	constructor(e, t, n) {
-		this.repairMembers = n, this.services = e, this.space = t, this.access = new aO(e, ZC(t));
+		this.repairMembers = n, this.services = e, this.space = t, this.access = new uO(e, nw(t));
 	}
 	prepare(e, t, n) {
 		let { keyring: r, account: i } = this.services.backend, a;
@@ -16410,7 +16460,7 @@ var cO = class {
 			let { uri: o, epoch: s } = await this.fetchSendingKey();
 			a?.key !== o && (a = await r.seal({
 				...e,
-				resource: ZC(this.space),
+				resource: nw(this.space),
 				key: o,
 				sender: i
 			}, t));
@@ -16422,28 +16472,28 @@ var cO = class {
 		};
 	}
 	async markDirect() {
-		this.space.peer && !this.marked && (this.marked = await UT(this.services.backend, ZC(this.space), "direct"));
+		this.space.peer && !this.marked && (this.marked = await JT(this.services.backend, nw(this.space), "direct"));
 	}
 	forgetKey() {
 		this.current = null;
 	}
 	async fetchSendingKey() {
 		let e = Date.now();
-		if (this.current && Math.abs(e - this.current.fetchedAt) < oO) return this.current;
+		if (this.current && Math.abs(e - this.current.fetchedAt) < dO) return this.current;
 		let { space: t, services: { transport: n, backend: r } } = this;
-		if (t.peer && ![t.peer, r.account].map(XC).includes(t.domain)) throw new l("foreign_member", "the KMS of a third organization holds the keys of this direct space");
-		let { epoch: i, members: a } = await n.attempt("GET", `/spaces/${t.id}`), o = () => t.peer ? this.access.fetchResource() : this.access.queryResource(), s = await o(), c = t.domain === XC(r.account);
+		if (t.peer && ![t.peer, r.account].map(tw).includes(t.domain)) throw new l("foreign_member", "the KMS of a third organization holds the keys of this direct space");
+		let { epoch: i, members: a } = await n.attempt("GET", `/spaces/${t.id}`), o = () => t.peer ? this.access.fetchResource() : this.access.queryResource(), s = await o(), c = t.domain === tw(r.account);
 		!t.peer && c && (s.memberCount ?? (await this.access.fetchResource()).authorizations.length) > a && (await this.repairMembers(), s = await o());
 		let { authorizations: u, currentKeyUri: d = "" } = s;
-		if (t.peer && u.some((e) => ![t.peer, r.account].includes(sO(e, t)))) throw new l("foreign_member", "a third account has access to this direct space");
-		if (s.services?.includes("xmpp") && !vw(t.peer ?? "")) throw new l("foreign_member", "the appliance conceals that this space has an XMPP contact");
+		if (t.peer && u.some((e) => ![t.peer, r.account].includes(fO(e, t)))) throw new l("foreign_member", "a third account has access to this direct space");
+		if (s.services?.includes("xmpp") && !Cw(t.peer ?? "")) throw new l("foreign_member", "the appliance conceals that this space has an XMPP contact");
 		return await this.markDirect(), this.current = {
 			uri: d,
 			epoch: i,
 			fetchedAt: e
 		}, this.current;
 	}
-}, lO = 200, uO = class {
+}, mO = 200, hO = class {
 	recent = [];
 	summary = null;
 	revision = 0;
@@ -16463,23 +16513,23 @@ var cO = class {
 	async listAccounts(e) {
 		let t = [];
 		if (!e && !this.summary?.foreignCount) return t;
-		for (let n = 0;; n += lO) {
+		for (let n = 0;; n += mO) {
 			let { authorizations: r } = await Q(() => this.access.queryResource({
 				after: n,
-				count: lO
+				count: mO
 			}));
 			for (let n of r) {
-				let r = sO(n, this.space);
-				if (e || XC(r) !== this.domain) t.push(r);
+				let r = fO(n, this.space);
+				if (e || tw(r) !== this.domain) t.push(r);
 				else if (n.role !== "moderator") return t;
 			}
-			if (r.length < lO) return t;
+			if (r.length < mO) return t;
 		}
 	}
 	async select(e) {
 		if (e.authIds?.length === 0) return [];
 		let { authorizations: t } = await Q(() => this.access.queryResource(e)), n = t.map((e) => ({
-			account: sO(e, this.space),
+			account: fO(e, this.space),
 			moderator: e.role === "moderator",
 			read: 0,
 			addedBy: e.addedBy ?? "",
@@ -16487,11 +16537,11 @@ var cO = class {
 		})), r = new Set(n.map(({ account: e }) => e));
 		return this.recent = [...n.filter(({ suspended: e }) => !e), ...this.recent.filter(({ account: e }) => !r.has(e))].slice(0, 200), this.changed(), n;
 	}
-}, dO = 50, fO = 1e3, pO = class {
+}, gO = 50, _O = 1e3, vO = class {
 	changes;
 	pages;
 	restored = null;
-	disputes = ZD;
+	disputes = nO;
 	services;
 	space;
 	writer;
@@ -16507,7 +16557,7 @@ var cO = class {
 	readState;
 	checkedRestore = null;
 	constructor(e, t, n, r) {
-		this.readState = r, this.pages = new uO(t, n.access, e.changed), this.services = e, this.space = t, this.writer = n, this.changes = new XD(e.backend.kms, ZC(t)), this.path = `/spaces/${t.id}/members`;
+		this.readState = r, this.pages = new hO(t, n.access, e.changed), this.services = e, this.space = t, this.writer = n, this.changes = new tO(e.backend.kms, nw(t)), this.path = `/spaces/${t.id}/members`;
 	}
 	get current() {
 		return this.isPaged ? this.pages.recent : this.listed?.map((e) => ({
@@ -16529,14 +16579,14 @@ var cO = class {
 	}
 	get hasExternal() {
 		if (this.isPaged) return !!this.pages.summary?.foreignCount;
-		let e = XC(this.services.backend.account);
-		return this.listed?.some(({ account: t }) => XC(t) !== e) ?? !1;
+		let e = tw(this.services.backend.account);
+		return this.listed?.some(({ account: t }) => tw(t) !== e) ?? !1;
 	}
 	async list() {
 		let e = ++this.requests, t = await this.services.transport.call("GET", this.path), n = await this.confirmDepartures(t.departed ?? []), r = await this.completeDepartures(n), i = (await this.fetchAuthorizations()).toSorted((e, t) => Date.parse(e.createDate) - Date.parse(t.createDate));
 		this.changes.noteRestore(this.writer.access.recovery?.restoreDate), await this.changes.refresh();
 		let a = this.space.peer ? [] : await this.changes.listSuspended(), o = i.map((e) => ({
-			account: sO(e, this.space),
+			account: fO(e, this.space),
 			role: e.role
 		}));
 		this.adoptPositions(t);
@@ -16557,7 +16607,7 @@ var cO = class {
 		let t = /* @__PURE__ */ new Set();
 		for (let n = 0; n < e.length; n += 200) {
 			let { authorizations: r } = await this.writer.access.queryResource({ authIds: e.slice(n, n + 200) });
-			for (let e of r) t.add(sO(e, this.space));
+			for (let e of r) t.add(fO(e, this.space));
 		}
 		return e.filter((e) => !t.has(e));
 	}
@@ -16567,11 +16617,11 @@ var cO = class {
 		if (this.disputes.added.length + this.disputes.removed.length > 0) return void await this.list();
 		if (i !== "moderator" || this.isGuest || this.checkedRestore === o) return;
 		let s = await this.fetchSummary();
-		(((t ?? a) !== a || s.group !== n?.id || s.departed) && !this.listed || r && $D(r)) && await this.list(), this.checkedRestore = o;
+		(((t ?? a) !== a || s.group !== n?.id || s.departed) && !this.listed || r && iO(r)) && await this.list(), this.checkedRestore = o;
 	}
 	async settleDepartures() {
 		if (!this.isLarge) return void await this.list();
-		let { epoch: e, departed: t } = await this.fetchSummary(), n = await this.completeDepartures((t ?? []).filter((e) => XC(e) !== this.space.domain));
+		let { epoch: e, departed: t } = await this.fetchSummary(), n = await this.completeDepartures((t ?? []).filter((e) => tw(e) !== this.space.domain));
 		n.length > 0 && await this.submitRepair({
 			epoch: e,
 			remove: n
@@ -16602,11 +16652,11 @@ var cO = class {
 		let [o, s] = [++this.requests, i.recovery?.restoreDate], c = await this.services.transport.call("GET", `${this.path}?summary=true${a ? "&digest=true" : ""}`);
 		if (!c.digest || c.departed) return !1;
 		await this.changes.refresh();
-		let { count: l, suspended: u } = this.changes, d = await rO(n, this.changes.listChanged(r), {
+		let { count: l, suspended: u } = this.changes, d = await cO(n, this.changes.listChanged(r), {
 			queryResource: (e) => Q(() => i.queryResource(e)),
-			accountOf: (e) => sO(e, this.space)
+			accountOf: (e) => fO(e, this.space)
 		}, a);
-		return o === this.requests ? i.recovery?.restoreDate !== s || (c.group ?? "") !== (i.current?.group?.id ?? "") ? !1 : (d && this.adoptList(d.members, this.space.peer ? [] : u, l), this.services.changed(), !d || d.digest !== c.digest && !this.isGuest && !this.space.peer ? t ? (await new Promise((e) => setTimeout(e, fO)), this.update(e, !1)) : !1 : ((c.readSum ?? 0) !== this.version.readSum && (e || n.length <= dO) && (this.adoptPositions(await this.services.transport.call("GET", this.path)), this.services.changed()), !0)) : !0;
+		return o === this.requests ? i.recovery?.restoreDate !== s || (c.group ?? "") !== (i.current?.group?.id ?? "") ? !1 : (d && this.adoptList(d.members, this.space.peer ? [] : u, l), this.services.changed(), !d || d.digest !== c.digest && !this.isGuest && !this.space.peer ? t ? (await new Promise((e) => setTimeout(e, _O)), this.update(e, !1)) : !1 : ((c.readSum ?? 0) !== this.version.readSum && (e || n.length <= gO) && (this.adoptPositions(await this.services.transport.call("GET", this.path)), this.services.changed()), !0)) : !0;
 	}
 	adoptList(e, t, n) {
 		[this.listed, this.version.changes] = [e, n], this.absent = t.filter((t) => !e.some((e) => e.account === t));
@@ -16616,13 +16666,13 @@ var cO = class {
 		this.version.readSum = e.reduce((e, { read: t = 0 }) => e + t, 0);
 	}
 	get isGuest() {
-		return this.space.domain !== XC(this.services.backend.account);
+		return this.space.domain !== tw(this.services.backend.account);
 	}
 	checkHost() {
 		if (this.isGuest) throw new l("forbidden", `only accounts of ${this.space.domain} can change the members of this space`);
 	}
 	async confirmDepartures(e) {
-		let t = (e) => XC(e) === this.space.domain;
+		let t = (e) => tw(e) === this.space.domain;
 		return e.some(t) && await this.changes.refresh(), e.filter((e) => !t(e) || !this.space.peer && e !== this.services.backend.account && this.changes.isLeaver(e));
 	}
 	async completeDepartures(e) {
@@ -16638,7 +16688,7 @@ var cO = class {
 	}
 	async prepareChange(e) {
 		let t = await this.writer.access.queryResource({ authIds: e });
-		return t.fixed && await UT(this.services.backend, t.uri, "group"), t;
+		return t.fixed && await JT(this.services.backend, t.uri, "group"), t;
 	}
 	async repair({ epoch: e, members: t, departed: n, group: r = "" }, i, a) {
 		let o = this.writer.access.current?.group?.id ?? "";
@@ -16646,7 +16696,7 @@ var cO = class {
 			await this.services.transport.attempt("PUT", `/spaces/${this.space.id}/group`, { group: o }).catch(() => void 0);
 			return;
 		}
-		let s = new Map(t.map((e) => [e.account, e.role])), c = new Set(i.map((e) => e.account)), { recovery: l } = this.writer.access, u = l ? await eO(l, {
+		let s = new Map(t.map((e) => [e.account, e.role])), c = new Set(i.map((e) => e.account)), { recovery: l } = this.writer.access, u = l ? await aO(l, {
 			routed: {
 				epoch: e,
 				members: t,
@@ -16655,16 +16705,16 @@ var cO = class {
 			authorized: [...c],
 			changes: this.changes,
 			fetchTimes: () => this.services.transport.call("GET", `${this.path}/times`)
-		}).catch(() => null) : ZD;
+		}).catch(() => null) : nO;
 		if (!u) return;
 		u !== this.disputes && this.services.changed(), this.disputes = u;
 		let d = [...n ?? [], ...u.removed], f = [...s.keys()].filter((e) => !c.has(e) && !u.added.includes(e)).concat(a), p = i.filter(({ account: e, role: t }) => s.has(e) ? t === "moderator" && s.get(e) !== t : !d.includes(e));
 		f.length > 0 && await this.submitRepair({
 			epoch: e,
-			remove: f.slice(0, JC)
+			remove: f.slice(0, $C)
 		}), p.length > 0 && await this.submitRepair({
 			epoch: e,
-			add: p.slice(0, JC)
+			add: p.slice(0, $C)
 		});
 	}
 	submitRepair(e) {
@@ -16675,16 +16725,16 @@ var cO = class {
 		for (let n = 0; n < t.length; n += 200) await this.authorizeBatch(e, t.slice(n, n + 200));
 	}
 	async authorizeBatch(e, t) {
-		let { authorizations: n, memberCount: r = 0 } = await Q(() => this.prepareChange(t)), i = new Set(n.map((e) => sO(e, this.space))), a = t.length - i.size;
-		if (a > 0 && r + a > 1e4) throw new l("too_large", `a space has at most ${qC} members`);
-		await Q(() => this.services.backend.kms.authorize(ZC(this.space), t, e));
+		let { authorizations: n, memberCount: r = 0 } = await Q(() => this.prepareChange(t)), i = new Set(n.map((e) => fO(e, this.space))), a = t.length - i.size;
+		if (a > 0 && r + a > 1e4) throw new l("too_large", `a space has at most ${QC} members`);
+		await Q(() => this.services.backend.kms.authorize(nw(this.space), t, e));
 		try {
 			await this.change({ add: t.map((t) => ({
 				account: t,
 				role: e
 			})) });
 		} catch (e) {
-			if (!pw(e)) for (let e of t) i.has(e) || await this.deauthorize(e);
+			if (!vw(e)) for (let e of t) i.has(e) || await this.deauthorize(e);
 			throw e;
 		}
 	}
@@ -16699,19 +16749,19 @@ var cO = class {
 		return this.writer.forgetKey(), this.services.transport.call("PATCH", this.path, e);
 	}
 	async appointSuccessor() {
-		let e = await (this.isLarge ? this.pages.select({ count: 200 }) : this.list()), { account: t } = this.services.backend, n = e.filter((e) => e.account !== t && !uS(e.account) && XC(e.account) === this.space.domain);
+		let e = await (this.isLarge ? this.pages.select({ count: 200 }) : this.list()), { account: t } = this.services.backend, n = e.filter((e) => e.account !== t && !hS(e.account) && tw(e.account) === this.space.domain);
 		n[0] && e.some((e) => e.moderator && e.account === t) && !n.some((e) => e.moderator) && await this.promote(n[0].account);
 	}
 };
 // src/lib/messaging/unread.ts
-function mO(e, t) {
+function yO(e, t) {
 	return {
 		read: Math.max(t.read, e?.read ?? 0),
 		mentions: [.../* @__PURE__ */ new Set([...e?.mentions ?? [], ...t.mentions])].slice(-200),
 		latest: e && e.latest.sequence >= t.latest.sequence ? e.latest : t.latest
 	};
 }
-function hO({ unread: e, read: t, sequence: n, mentioned: r }) {
+function bO({ unread: e, read: t, sequence: n, mentioned: r }) {
 	return e ?? {
 		threads: n > t ? [{
 			thread: 0,
@@ -16725,7 +16775,7 @@ function hO({ unread: e, read: t, sequence: n, mentioned: r }) {
 		}] : []
 	};
 }
-function gO(e, t, n) {
+function xO(e, t, n) {
 	let r = ({ sequence: t, version: r, thread: i }, a) => t === e.sequence + a + 1 && r === e.version + a + 1 && t <= (n.get(i)?.read ?? 0), i = t.at(-1);
 	return !i || !e.unread || e.unread.threads.some(({ thread: e }) => n.has(e)) || !t.every(r) ? null : {
 		...e,
@@ -16733,8 +16783,8 @@ function gO(e, t, n) {
 		version: i.version
 	};
 }
-function _O(e, t, n) {
-	let r = hO(e), i = new Map(r.threads.map((e) => [e.thread, e])), a = new Map(r.mentions.map((e) => [e.sequence, e]));
+function SO(e, t, n) {
+	let r = bO(e), i = new Map(r.threads.map((e) => [e.thread, e])), a = new Map(r.mentions.map((e) => [e.sequence, e]));
 	for (let [e, { read: t }] of n) {
 		let n = i.get(e);
 		n && t < n.last ? i.set(e, {
@@ -16766,10 +16816,10 @@ function _O(e, t, n) {
 	};
 }
 // src/lib/messaging/reads.ts
-var vO = 300, yO = 3e4, bO = 2e3, xO = ({ sequence: e, updated: t }) => ({
+var CO = 300, wO = 3e4, TO = 2e3, EO = ({ sequence: e, updated: t }) => ({
 	sequence: e,
 	createdAt: Date.parse(t)
-}), SO = class {
+}), DO = class {
 	held = /* @__PURE__ */ new Set();
 	services;
 	path;
@@ -16787,10 +16837,10 @@ var vO = 300, yO = 3e4, bO = 2e3, xO = ({ sequence: e, updated: t }) => ({
 	needsFetch = !1;
 	hasFetched = !1;
 	constructor(e, t) {
-		this.services = e, this.state = t, this.path = `/spaces/${t.id}`, this.latest = xO(t), this.marks = new Map(e.backend.marks?.get(t.id)), this.unverified = new Map(this.marks);
+		this.services = e, this.state = t, this.path = `/spaces/${t.id}`, this.latest = EO(t), this.marks = new Map(e.backend.marks?.get(t.id)), this.unverified = new Map(this.marks);
 	}
 	get snapshot() {
-		return this.computed ??= _O(this.state, this.arrivals.values(), this.marks), this.computed;
+		return this.computed ??= SO(this.state, this.arrivals.values(), this.marks), this.computed;
 	}
 	get isPerThread() {
 		return this.state.unread !== void 0;
@@ -16824,7 +16874,7 @@ var vO = 300, yO = 3e4, bO = 2e3, xO = ({ sequence: e, updated: t }) => ({
 		return this.snapshot.mentions.some((t) => t.thread === (e ?? t.thread));
 	}
 	markRead(e, t, n = []) {
-		this.marks.set(e, mO(this.marks.get(e), {
+		this.marks.set(e, yO(this.marks.get(e), {
 			read: t,
 			mentions: n,
 			latest: this.latest
@@ -16846,13 +16896,13 @@ var vO = 300, yO = 3e4, bO = 2e3, xO = ({ sequence: e, updated: t }) => ({
 		this.needsFetch = !0, this.enqueueSync();
 	}
 	noteEvent() {
-		return this.awaitedEvents = this.awaitedEvents.filter((e) => Date.now() - e < bO), !this.awaitedEvents.shift() && (this.scheduleSync(), !0);
+		return this.awaitedEvents = this.awaitedEvents.filter((e) => Date.now() - e < TO), !this.awaitedEvents.shift() && (this.scheduleSync(), !0);
 	}
 	enqueueSync() {
 		!this.isSyncQueued && this.services.backend.tracksThreads && (this.isSyncQueued = !0, this.queue = this.queue.then(async () => {
 			this.isSyncQueued = !1, (this.needsFetch || this.marks.size !== 0) && (clearTimeout(this.retryTimer), await this.synchronize().catch((e) => {
-				this.needsFetch = !0, this.unverified = new Map([...this.marks, ...this.unverified]), pw(e) && (this.retryTimer = setTimeout(() => this.scheduleSync(), yO));
-			}), await new Promise((e) => setTimeout(e, vO)));
+				this.needsFetch = !0, this.unverified = new Map([...this.marks, ...this.unverified]), vw(e) && (this.retryTimer = setTimeout(() => this.scheduleSync(), wO));
+			}), await new Promise((e) => setTimeout(e, CO)));
 		}));
 	}
 	noteMessage({ sequence: e, version: t, thread: n = 0, replies: r, kind: i, sender: a, accounts: o, revision: s, created: c, deletedBy: l }) {
@@ -16861,7 +16911,7 @@ var vO = 300, yO = 3e4, bO = 2e3, xO = ({ sequence: e, updated: t }) => ({
 			sequence: e,
 			createdAt: Date.parse(c)
 		}), a === u && (n > 0 || r === 1) && this.joinThread(n || e, t), t <= (this.arrivals.get(e)?.version ?? this.state.version) || a === u)) return;
-		let d = i === "text" && QC(o ?? [], u);
+		let d = i === "text" && rw(o ?? [], u);
 		l && this.findThread(n) && this.scheduleSync(), this.arrivals.set(e, {
 			sequence: e,
 			version: t,
@@ -16871,10 +16921,10 @@ var vO = 300, yO = 3e4, bO = 2e3, xO = ({ sequence: e, updated: t }) => ({
 		}), d && s && e <= this.state.sequence && this.findThread(n) && this.scheduleSync(), this.invalidate();
 	}
 	noteState(e) {
-		e.sequence === this.latest.sequence && (this.latest = xO(e)), !this.hasFetched && e.version >= this.state.version && this.adoptState(e), (this.hasFetched && JSON.stringify(hO(e)) !== JSON.stringify(hO(this.state)) || this.marks.size > 0 || this.hasFetched && this.arrivals.size > 0) && this.scheduleSync();
+		e.sequence === this.latest.sequence && (this.latest = EO(e)), !this.hasFetched && e.version >= this.state.version && this.adoptState(e), (this.hasFetched && JSON.stringify(bO(e)) !== JSON.stringify(bO(this.state)) || this.marks.size > 0 || this.hasFetched && this.arrivals.size > 0) && this.scheduleSync();
 	}
 	rewind(e) {
-		this.arrivals.clear(), this.joinedThreads.clear(), this.unverified = new Map([...this.marks, ...this.unverified]), this.latest = xO(e), this.adoptState(e), this.marks.size > 0 && this.scheduleSync();
+		this.arrivals.clear(), this.joinedThreads.clear(), this.unverified = new Map([...this.marks, ...this.unverified]), this.latest = EO(e), this.adoptState(e), this.marks.size > 0 && this.scheduleSync();
 	}
 	joinThread(e, t) {
 		t <= this.state.version || this.isFollowing(e) || (this.joinedThreads.set(e, t), this.scheduleSync());
@@ -16888,7 +16938,7 @@ var vO = 300, yO = 3e4, bO = 2e3, xO = ({ sequence: e, updated: t }) => ({
 		let t = [...this.marks];
 		for (let [e, n] of t) await this.sendMark(e, n);
 		await e?.();
-		let n = e || this.needsFetch ? null : gO(this.state, [...this.arrivals.values()], new Map(t));
+		let n = e || this.needsFetch ? null : xO(this.state, [...this.arrivals.values()], new Map(t));
 		this.needsFetch = !1;
 		let r = n ?? await this.services.transport.call("GET", this.path);
 		for (let [e, n] of t) this.marks.get(e) === n && this.marks.delete(e);
@@ -16928,7 +16978,7 @@ var vO = 300, yO = 3e4, bO = 2e3, xO = ({ sequence: e, updated: t }) => ({
 			this.isPerThread,
 			this.joinedThreads.size
 		]);
-		this.state = e, e.sequence > this.latest.sequence && (this.latest = xO(e));
+		this.state = e, e.sequence > this.latest.sequence && (this.latest = EO(e));
 		for (let { sequence: t, version: n } of this.arrivals.values()) n <= e.version && this.arrivals.delete(t);
 		for (let [t, n] of this.joinedThreads) n <= e.version && this.joinedThreads.delete(t);
 		this.computed = null, t && t === JSON.stringify([
@@ -16942,7 +16992,7 @@ var vO = 300, yO = 3e4, bO = 2e3, xO = ({ sequence: e, updated: t }) => ({
 	}
 };
 // src/lib/messaging/timeline.ts
-function CO(e, t) {
+function OO(e, t) {
 	let n = 0;
 	for (let r = e.length; n < r;) {
 		let i = n + r >> 1;
@@ -16950,7 +17000,7 @@ function CO(e, t) {
 	}
 	return n;
 }
-var wO = class {
+var kO = class {
 	fetchPage;
 	changed;
 	known = [];
@@ -16977,20 +17027,20 @@ var wO = class {
 		}), this.loading) : Promise.resolve();
 	}
 	find(e) {
-		let t = this.known[CO(this.known, e)];
+		let t = this.known[OO(this.known, e)];
 		return t?.sequence === e ? t : void 0;
 	}
 	listKnown(e = 0, t = Infinity) {
-		return this.known.slice(CO(this.known, e), CO(this.known, t + 1));
+		return this.known.slice(OO(this.known, e), OO(this.known, t + 1));
 	}
 	merge(e) {
 		if (e.sequence <= this.expired && !e.deleted) return;
 		let t = this.find(e.sequence);
-		(t?.version ?? 0) >= e.version || (this.known.splice(CO(this.known, e.sequence), +!!t, e), this.sorted = null);
+		(t?.version ?? 0) >= e.version || (this.known.splice(OO(this.known, e.sequence), +!!t, e), this.sorted = null);
 	}
 	expire(e) {
 		this.expired = Math.max(this.expired, e);
-		let t = this.known.splice(0, CO(this.known, e + 1));
+		let t = this.known.splice(0, OO(this.known, e + 1));
 		return this.sorted = null, t.filter((e) => e.replies > 0);
 	}
 	reload() {
@@ -17002,7 +17052,7 @@ var wO = class {
 		for (let e of t) this.merge(e);
 		this.floor = n ? t[0]?.sequence ?? 0 : 0, this.sorted = null, this.changed();
 	}
-}, TO = class {
+}, AO = class {
 	webhooks = /* @__PURE__ */ new Map();
 	id;
 	resource;
@@ -17027,10 +17077,10 @@ var wO = class {
 		at: 0
 	};
 	constructor(e, t) {
-		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.domain = t.domain, this.resource = ZC(t), this.path = `/spaces/${t.id}`, this.reads = new SO(e, t), this.reactions = new xT(e, this.path, this.resource), this.offline = new SD(t.id, e.backend.cache), this.writer = new cO(e, t, () => this.members.settleDepartures()), this.members = new pO(e, t, this.writer, () => this.state), this.files = new WD(e, t, this.writer);
+		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.domain = t.domain, this.resource = nw(t), this.path = `/spaces/${t.id}`, this.reads = new DO(e, t), this.reactions = new ET(e, this.path, this.resource), this.offline = new DD(t.id, e.backend.cache), this.writer = new pO(e, t, () => this.members.settleDepartures()), this.members = new vO(e, t, this.writer, () => this.state), this.files = new YD(e, t, this.writer);
 	}
 	get info() {
-		let { peer: e, title: { text: t }, state: { moderated: n, role: r, external: i, members: a, sequence: o, expired: s, read: c, mentioned: l, notify: u } } = this, d = this.domain === XC(this.services.backend.account) ? "" : this.domain;
+		let { peer: e, title: { text: t }, state: { moderated: n, role: r, external: i, members: a, sequence: o, expired: s, read: c, mentioned: l, notify: u } } = this, d = this.domain === tw(this.services.backend.account) ? "" : this.domain;
 		return {
 			host: d,
 			unreachable: this.state.unreachable === !0,
@@ -17053,14 +17103,14 @@ var wO = class {
 		};
 	}
 	timeline(e = 0) {
-		let t = this.timelines.get(e) ?? new wO((t) => this.history({
+		let t = this.timelines.get(e) ?? new kO((t) => this.history({
 			thread: e,
 			before: t
 		}), this.services.changed);
 		return this.timelines.set(e, t), t;
 	}
 	async history({ thread: e = 0, before: t = 0, after: n = 0, limit: r = 50 } = {}) {
-		return this.loadPage(() => this.services.transport.call("GET", `${this.path}/messages?thread=${e}&before=${t}&after=${n}&limit=${r}`), (i) => yD(i, {
+		return this.loadPage(() => this.services.transport.call("GET", `${this.path}/messages?thread=${e}&before=${t}&after=${n}&limit=${r}`), (i) => wD(i, {
 			thread: e,
 			before: t,
 			after: n,
@@ -17071,14 +17121,14 @@ var wO = class {
 		return (await this.loadPage(async () => ({
 			messages: [await this.services.transport.call("GET", `${this.path}/messages/${e}`)],
 			more: !1
-		}), (t) => bD(t, e))).messages[0];
+		}), (t) => TD(t, e))).messages[0];
 	}
 	async edit(e, t) {
 		let n = {
 			...t,
 			files: e.content?.files ?? []
 		};
-		gT(n);
+		xT(n);
 		let r = e.revision + 1;
 		return this.absorbOne(await Q(this.writer.prepare({
 			purpose: "message",
@@ -17100,7 +17150,7 @@ var wO = class {
 			epoch: n,
 			content: t
 		});
-		return this.absorbOne(await Q(t.length === 0 ? n : this.writer.prepare(_T(e), { emoji: t }, n)));
+		return this.absorbOne(await Q(t.length === 0 ? n : this.writer.prepare(ST(e), { emoji: t }, n)));
 	}
 	setTitle(e) {
 		return Q(this.writer.prepare({ purpose: "title" }, { text: e }, (e, t) => this.services.transport.attempt("PUT", `${this.path}/title`, {
@@ -17162,7 +17212,7 @@ var wO = class {
 			thread: t,
 			content: r,
 			mentions: n.mentions,
-			files: Nw(n.files)
+			files: Rw(n.files)
 		}))());
 	}
 	async update(e) {
@@ -17237,14 +17287,14 @@ var wO = class {
 		for (let e of this.timelines.values()) e.reload();
 	}
 	async decryptMessages(e) {
-		let { keyring: t, showsQuotes: n, defersReactions: r } = this.services.backend, i = await Promise.all(e.map((e) => Q(() => yT(t, this.resource, e))));
+		let { keyring: t, showsQuotes: n, defersReactions: r } = this.services.backend, i = await Promise.all(e.map((e) => Q(() => wT(t, this.resource, e))));
 		for (let { sender: e, webhook: t, sequence: n } of i) t && n > (this.webhooks.get(e)?.sequence ?? 0) && this.webhooks.set(e, {
 			...t,
 			sequence: n
 		});
 		let a = i.map((e) => n && e.content?.quote ? {
 			...e,
-			content: sT(e.content, this.id)
+			content: fT(e.content, this.id)
 		} : e);
 		for (let { sequence: e, deleted: t } of i) t && this.reactions.discard(e, e);
 		let o = r ? a : await Promise.all(a.map((e) => this.reactions.complete(e)));
@@ -17258,7 +17308,7 @@ var wO = class {
 				...this.state,
 				sequence: n,
 				updated: a.toJSON()
-			}), r === "text" && QC(i, t) && (this.state = {
+			}), r === "text" && rw(i, t) && (this.state = {
 				...this.state,
 				mentioned: Math.max(this.state.mentioned, n)
 			});
@@ -17306,7 +17356,7 @@ var wO = class {
 	async absorbOne(e) {
 		return (await this.absorb([e]))[0];
 	}
-}, EO = 6e4, DO = class {
+}, jO = 6e4, MO = class {
 	services;
 	known = /* @__PURE__ */ new Map();
 	timer;
@@ -17347,12 +17397,12 @@ var wO = class {
 	reportChange() {
 		clearTimeout(this.timer);
 		let e = [...this.known.values()].map(({ silencedUntil: e }) => e - Date.now()).filter((e) => e > 0);
-		e.length > 0 && (this.timer = setTimeout(() => this.reportChange(), Math.min(EO, ...e))), this.services.changed();
+		e.length > 0 && (this.timer = setTimeout(() => this.reportChange(), Math.min(jO, ...e))), this.services.changed();
 	}
-}, OO = (e) => e.map((e) => ({
+}, NO = (e) => e.map((e) => ({
 	account: e,
 	role: "participant"
-})), kO = class e {
+})), PO = class e {
 	account;
 	directory;
 	outbox;
@@ -17381,15 +17431,15 @@ var wO = class {
 		let t = () => this.scheduleChange();
 		this.account = e.account, this.services = {
 			backend: e,
-			transport: new hw(e),
+			transport: new bw(e),
 			changed: t
-		}, this.channel = new fD(this.services), this.statuses = new DO(this.services), this.push = new YT(this.services.transport), this.directory = new Ew(this.services), this.outbox = new JT(e.outbox, (e) => this.services.transport.watchRequest(this.fetchSpace(e.space).then((t) => t.submit(e))), t), this.socket = new _D(e.origin, this.services.transport, {
+		}, this.channel = new _D(this.services), this.statuses = new MO(this.services), this.push = new eE(this.services.transport), this.directory = new jw(this.services), this.outbox = new $T(e.outbox, (e) => this.services.transport.watchRequest(this.fetchSpace(e.space).then((t) => t.submit(e))), t), this.socket = new SD(e.origin, this.services.transport, {
 			connected: () => this.resync(),
 			disconnected: () => {
 				this.activity.reset(), t();
 			},
 			received: (e) => this.handleEvent(e)
-		}), this.activity = new nw(this.socket, t);
+		}), this.activity = new sw(this.socket, t);
 	}
 	static async start(t) {
 		let n = new e(t);
@@ -17423,13 +17473,13 @@ var wO = class {
 		return this.followers.get(e)?.version ?? 0;
 	}
 	async createGroup({ title: e, members: t, moderated: n = !1 }) {
-		if (t.length >= 1e4) throw new l("too_large", `a space has at most ${qC} members`);
-		let r = t.slice(0, JC - 1), { kms: i, keyring: a } = this.services.backend, { uri: o, currentKeyUri: s = "" } = await Q(() => i.createResource({
+		if (t.length >= 1e4) throw new l("too_large", `a space has at most ${QC} members`);
+		let r = t.slice(0, $C - 1), { kms: i, keyring: a } = this.services.backend, { uri: o, currentKeyUri: s = "" } = await Q(() => i.createResource({
 			authIds: r,
 			moderated: n,
 			count: 1
 		}));
-		n && r.length === 1 && await Q(() => UT(this.services.backend, o, "group"));
+		n && r.length === 1 && await Q(() => JT(this.services.backend, o, "group"));
 		let c = await Q(() => a.seal({
 			purpose: "title",
 			resource: o,
@@ -17440,7 +17490,7 @@ var wO = class {
 			kind: "group",
 			moderated: n,
 			title: c,
-			members: OO(r)
+			members: NO(r)
 		});
 		return await u.members.add(...t.slice(r.length)), u;
 	}
@@ -17452,15 +17502,15 @@ var wO = class {
 			moderated: !0,
 			count: 1
 		}));
-		return await Q(() => UT(this.services.backend, n, "direct")), this.register({
+		return await Q(() => JT(this.services.backend, n, "direct")), this.register({
 			id: n.slice(-36),
 			kind: "direct",
-			members: OO([e])
+			members: NO([e])
 		});
 	}
 	async send(e, { thread: t = 0, ...n }) {
-		gT(n);
-		let r = Ml();
+		xT(n);
+		let r = Fl();
 		return await this.outbox.add({
 			id: r,
 			space: e.id,
@@ -17470,10 +17520,10 @@ var wO = class {
 		}), e.files.noteQueued(n.files), r;
 	}
 	search(e) {
-		return oD(this.channel, this.spaces, e);
+		return dD(this.channel, this.spaces, e);
 	}
 	export(e) {
-		return new VT(this.services, this.directory).write(() => this.listSpaces().then(() => this.spaces), e);
+		return new KT(this.services, this.directory).write(() => this.listSpaces().then(() => this.spaces), e);
 	}
 	reconnect() {
 		this.closed || (this.socket.connect(), this.activity.reset(), this.scheduleChange());
@@ -17517,8 +17567,8 @@ var wO = class {
 	follow(e) {
 		let t = this.followers.get(e.id);
 		if (t) return t;
-		if (!YC(e.id)) throw new l("sealed", "malformed space ID");
-		let n = new TO(this.services, e), r = new HT(n, this.isListed ? {
+		if (!ew(e.id)) throw new l("sealed", "malformed space ID");
+		let n = new AO(this.services, e), r = new qT(n, this.isListed ? {
 			version: e.joinedVersion,
 			sequence: e.joinedSequence
 		} : {
@@ -17559,7 +17609,7 @@ var wO = class {
 		}, () => this.resyncLater());
 	}
 	resyncLater() {
-		!this.closed && this.socket.connected && (this.resyncTimer ??= setTimeout(() => this.resync(), mw(this.resyncFailures++)));
+		!this.closed && this.socket.connected && (this.resyncTimer ??= setTimeout(() => this.resync(), yw(this.resyncFailures++)));
 	}
 	guard(e, t) {
 		return t.catch((t) => {
@@ -17585,7 +17635,7 @@ var wO = class {
 			}
 		}
 	}
-}, AO = 4096, jO = class {
+}, FO = 4096, IO = class {
 	connect;
 	caches = /* @__PURE__ */ new WeakMap();
 	constructor(e) {
@@ -17596,7 +17646,7 @@ var wO = class {
 		if (!n) throw new l("forbidden", "the KMS does not release the key for this space");
 		return {
 			key: e.key,
-			data: await tT(n, e, t)
+			data: await oT(n, e, t)
 		};
 	}
 	async open(e, t) {
@@ -17604,7 +17654,7 @@ var wO = class {
 			...e,
 			key: t.key
 		}, r = await this.findKey(n);
-		return r && fT(await rT(r.key, n, t.data), r.origin);
+		return r && _T(await cT(r.key, n, t.data), r.origin);
 	}
 	async findKey(e) {
 		let { key: t, resource: n, scope: r = "" } = e, i = /^(kms:\/\/[a-z0-9.-]+\/)keys\/[0-9a-f-]{36}$/.exec(t)?.[1];
@@ -17612,20 +17662,20 @@ var wO = class {
 		let a = await this.connect(), o = this.caches.get(a) ?? /* @__PURE__ */ new Map();
 		this.caches.set(a, o);
 		let s = o.get(r + t);
-		s || (o.size >= AO && o.clear(), s = a.derivationKey(t).then(async ({ resourceUri: e, key: t, origin: n = {} }) => ({
+		s || (o.size >= FO && o.clear(), s = a.derivationKey(t).then(async ({ resourceUri: e, key: t, origin: n = {} }) => ({
 			resource: e,
 			origin: n,
-			key: await Zw(r ? await Qw(t) : t)
+			key: await nT(r ? await rT(t) : t)
 		})), o.set(r + t, s));
 		try {
 			let t = await s;
-			return t.resource === n && dT(e, t.origin) ? t : null;
+			return t.resource === n && gT(e, t.origin) ? t : null;
 		} catch (e) {
 			if (o.delete(r + t), ["forbidden", "bad_request"].includes(u(e).code)) return null;
 			throw e;
 		}
 	}
-}, MO = class {
+}, LO = class {
 	vault;
 	lock;
 	constructor(e, t) {
@@ -17684,22 +17734,22 @@ var wO = class {
 			}), n;
 		});
 	}
-}, NO = 3e3, PO = /* @__PURE__ */ new Map();
-async function FO(e, t, n) {
-	let r = `sotto ${e}`, i = (e) => (t) => navigator.locks.request(`${r} ${e}`, t), a = (t, n) => fetch(e + String(t), n), o = await he(r);
-	t && await zO(o, a, t);
+}, RO = 3e3, zO = /* @__PURE__ */ new Map();
+async function BO(e, t, n) {
+	let r = `sotto ${e}`, i = (e) => (t) => navigator.locks.request(`${r} ${e}`, t), a = (t, n) => fetch(e + String(t), n), o = await me(r);
+	t && await WO(o, a, t);
 	let s = new BroadcastChannel(r), c = {
-		state: fC,
+		state: _C,
 		device: "",
 		client: null
-	}, l = new RC({
+	}, l = new UC({
 		origin: e,
 		vault: o,
 		deviceName: te(navigator.userAgent),
 		fetch: a,
 		alone: i("account"),
 		tell: () => s.postMessage(""),
-		eraseSiteData: async () => BD(),
+		eraseSiteData: async () => GD(),
 		readEnrollmentToken: async () => n,
 		changed(e) {
 			c.state = e, e.device !== c.device && c.client?.close();
@@ -17712,43 +17762,43 @@ async function FO(e, t, n) {
 		session: c
 	};
 }
-async function IO({ server: e, credentials: t, secondFactorCode: n, showConfirmationCode: r, identityFingerprint: i, enrollmentToken: a }) {
-	let { origin: o } = new URL(e), { agent: s, vault: c, lock: l, session: u } = await FO(o, i, a);
+async function VO({ server: e, credentials: t, secondFactorCode: n, showConfirmationCode: r, identityFingerprint: i, enrollmentToken: a }) {
+	let { origin: o } = new URL(e), { agent: s, vault: c, lock: l, session: u } = await BO(o, i, a);
 	if (await s.check(), !u.state.user) {
 		let { email: r, password: i } = await t();
-		await (n ? new WC(s.pendingSignIn).signInWithCode(r, i, n) : s.signIn(r, i)).catch(FS(e));
+		await (n ? new YC(s.pendingSignIn).signInWithCode(r, i, n) : s.signIn(r, i)).catch(BS(e));
 	}
-	await LO(s, r), u.device = u.state.device;
-	let d = await BO(o, s, c, l("outbox"));
-	return u.client = d, addEventListener("online", () => d.reconnect()), gC(() => void s.active()), d;
+	await HO(s, r), u.device = u.state.device;
+	let d = await GO(o, s, c, l("outbox"));
+	return u.client = d, addEventListener("online", () => d.reconnect()), xC(() => void s.active()), d;
 }
-async function LO(e, t) {
-	let n = new UC(e.confirmationHost);
+async function HO(e, t) {
+	let n = new JC(e.confirmationHost);
 	if (!t) return void await n.readOwn().catch(() => null);
 	let r = await n.readOwn();
 	if (r) {
 		t(r.code);
 		do
-			await new Promise((e) => setTimeout(e, NO));
+			await new Promise((e) => setTimeout(e, RO));
 		while (await n.readOwn().catch(() => r));
 	}
 }
-async function RO({ server: e, code: t }) {
-	let { origin: n } = new URL(e), r = PO.get(n) ?? new UC((await FO(n)).agent.confirmationHost);
-	PO.set(n, r), await r.confirm(t);
+async function UO({ server: e, code: t }) {
+	let { origin: n } = new URL(e), r = zO.get(n) ?? new JC((await BO(n)).agent.confirmationHost);
+	zO.set(n, r), await r.confirm(t);
 }
-async function zO(e, t, n) {
-	let r = await e.get("trust") ?? await CS(t);
+async function WO(e, t, n) {
+	let r = await e.get("trust") ?? await OS(t);
 	if (!r) throw new l("no_accounts");
-	await e.put("trust", await SS(r, n));
+	await e.put("trust", await DS(r, n));
 }
-async function BO(e, t, n, r) {
-	return kO.start({
+async function GO(e, t, n, r) {
+	return PO.start({
 		origin: e,
 		agent: t,
 		account: await t.accountName(),
-		keyring: new jO(() => t.keys()),
-		outbox: new MO(n, r),
+		keyring: new IO(() => t.keys()),
+		outbox: new LO(n, r),
 		kms: {
 			resource: async (e) => (await t.keys()).resource(e),
 			queryMembers: async (e, n) => (await t.keys()).queryMembers(e, n),
@@ -17761,42 +17811,42 @@ async function BO(e, t, n, r) {
 	});
 }
 // sdk/src/bot.ts
-function VO() {
+function KO() {
 	let e = Promise.resolve();
 	return (t) => {
 		let n = e.then(t);
 		return e = n.catch(() => void 0), n;
 	};
 }
-async function HO({ server: e, id: t, key: n, identityFingerprint: r }) {
-	return UO(e, r, async (e) => e.signInWithKey(t, await Nl(n)));
+async function qO({ server: e, id: t, key: n, identityFingerprint: r }) {
+	return JO(e, r, async (e) => e.signInWithKey(t, await Il(n)));
 }
-async function UO(e, t, n) {
-	let { origin: r } = new URL(e), i = (e, t) => fetch(r + String(e), t), a = be();
-	t && await zO(a, i, t);
-	let o = null, s = new RC({
+async function JO(e, t, n) {
+	let { origin: r } = new URL(e), i = (e, t) => fetch(r + String(e), t), a = ye();
+	t && await WO(a, i, t);
+	let o = null, s = new UC({
 		origin: r,
 		vault: a,
 		deviceName: "",
 		fetch: i,
-		alone: VO(),
+		alone: KO(),
 		tell: () => void 0,
 		changed({ user: e }) {
 			e || o?.close();
 		}
 	});
 	try {
-		await s.start(), await n(s).catch(FS(e)), o = await BO(r, s, a, VO());
+		await s.start(), await n(s).catch(BS(e)), o = await GO(r, s, a, KO());
 	} catch (e) {
 		throw s.stop(), e;
 	}
 	return o.on("close", () => s.stop()), o;
 }
 // sdk/src/signed.ts
-function WO({ server: e, assertion: t, identityFingerprint: n }) {
-	return UO(e, n, async (e) => {
+function YO({ server: e, assertion: t, identityFingerprint: n }) {
+	return JO(e, n, async (e) => {
 		await e.pendingSignIn.start(), await e.pendingSignIn.step("/v1/session/signed", { assertion: t });
 		for (let t of ["pointerdown", "keydown"]) globalThis.addEventListener?.(t, () => void e.active(), { passive: !0 });
 	});
 }
-export { l as Failure, cC as Meeting, c as SottoRoom, RO as confirmSignIn, HO as connectBot, IO as connectMessaging, WO as connectSignedUser, uS as isBot, sC as join, yE as locateMatches, dC as resetLinks };
+export { l as Failure, pC as Meeting, c as SottoRoom, UO as confirmSignIn, qO as connectBot, VO as connectMessaging, YO as connectSignedUser, hS as isBot, fC as join, wE as locateMatches, gC as resetLinks };

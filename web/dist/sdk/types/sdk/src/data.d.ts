@@ -42,9 +42,10 @@ export declare class DataExchange {
      */
     send(topic: string, payload: string | Uint8Array, { to, lossy, ...unknown }?: SendOptions): Promise<void>;
     /**
-     * Resolves when the reliable messages sent so far are sure to reach every connected receiver, and
-     * rejects with `interrupted` if some may have been lost. Await it before `Meeting.leave`, which
-     * discards the queue. Later messages can overtake the earlier ones.
+     * Resolves when every connected receiver has the reliable messages sent so far, and rejects with
+     * `interrupted` if some may have been lost. It waits only 3 seconds for a receiver that does not
+     * respond, whose messages then stay queued on the server. Await it before `Meeting.leave`, which
+     * discards the local queue.
      */
     flush(): Promise<void>;
     /** Listens to the messages of a topic. Returns a function that removes the listener. */

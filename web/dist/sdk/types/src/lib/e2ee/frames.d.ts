@@ -27,7 +27,7 @@ export type SendMode = number | 'plaintext' | 'nothing';
 /** What happened to the frames of one slot since the previous report. */
 export interface SlotReport {
     readonly mid: string;
-    /** The authenticated origin of the latest decrypted frame; null if none was decrypted. */
+    /** The authenticated origin of most decrypted frames, if one has a majority; null if none was decrypted. */
     readonly origin: Origin | null;
     readonly decrypted: number;
     /** Frames passed on unchanged while plaintext is accepted. */

@@ -1,0 +1,1 @@
+export{n as playSound}from"./sounds-BOwN0ILv.js";
