@@ -22,9 +22,6 @@ const (
 	urgentOfferInterval = time.Second
 	// answerTimeout is how long an acknowledged channel stays open for a client that does not answer.
 	answerTimeout = 30 * time.Second
-	// channelsPerSecond is the sustained rate at which a member's new reliable channels are forwarded.
-	// It keeps one sender from causing urgent offers.
-	channelsPerSecond = 10
 )
 
 // SetOfferRequester sets the function by which the member asks for an SDP offer before it closes a

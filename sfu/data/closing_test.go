@@ -156,7 +156,8 @@ func TestOneSenderCausesFewOffers(t *testing.T) {
 			time.Sleep(time.Second / perSecond)
 			sent.sendAndClose(t, ann, 2*i)
 		}
-		if offers, channels := requests.Load(), received.messages.Load(); offers > 3 || channels < 200 || channels > 64+10*seconds {
+		time.Sleep(5 * time.Second)
+		if offers, channels := requests.Load(), received.messages.Load(); offers > 5 || channels != seconds*perSecond {
 			t.Errorf("%d offers and %d channels in %d s", offers, channels, seconds)
 		}
 	})

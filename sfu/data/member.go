@@ -32,7 +32,6 @@ type Member struct {
 	cancel   context.CancelFunc
 	messages *rate.Limiter
 	bytes    *rate.Limiter
-	openings *rate.Limiter // of reliable channels
 	muted    atomic.Bool
 	takes    atomic.Int64  // the largest message that the client takes
 	wake     chan struct{} // holds one element when the writer is to look
@@ -58,7 +57,6 @@ func newMember(r *Room, id string, conn net.Conn) *Member {
 		room: r, hub: r.hub, id: id, conn: conn, wake: make(chan struct{}, 1), outgoing: make(map[*incoming]*outgoing),
 		messages: rate.NewLimiter(rate.Limit(cfg.MessagesPerSecond), cfg.MessagesPerSecond),
 		bytes:    rate.NewLimiter(rate.Limit(cfg.BytesPerSecond), max(cfg.BytesPerSecond, cfg.MessageBytes)),
-		openings: rate.NewLimiter(channelsPerSecond, 2*cfg.Channels),
 		next:     1, // the DTLS server's streams are odd (RFC 8832 §6)
 		roomier:  make(chan struct{}),
 		table:    channelTable{streams: make(map[uint16]*incoming)},
@@ -234,7 +232,6 @@ func (c *incoming) forward(s *sctp.Stream) []receipt {
 	if c.isFlushable() {
 		sendReply(s, replyReady)
 	}
-	isCharged := c.lossy()
 	b := make([]byte, 4<<10)
 	for {
 		n, text, err := readMessage(s, b)
@@ -251,9 +248,6 @@ func (c *incoming) forward(s *sctp.Stream) []receipt {
 		case text && c.isFlushable() && string(b[:n]) == flushRequest:
 			m.answerFlush(c, s)
 			continue
-		case !isCharged:
-			isCharged = true
-			_ = m.openings.Wait(m.ctx) // if the member has ended, allowed refuses the message
 		}
 		m.hub.counters.messagesIn.Add(1)
 		m.hub.counters.bytesIn.Add(int64(n))
