@@ -7,6 +7,8 @@ import (
 	"io"
 	"net"
 	"net/netip"
+	"runtime/debug"
+	"slices"
 	"testing"
 	"time"
 
@@ -148,6 +150,9 @@ func TestIndicationsJoinTheRound(t *testing.T) {
 	must.Succeed(t, client.conn.SetReadDeadline(time.Now().Add(patience)))
 	if got := must.Get(readPayload(client.conn))(t); !bytes.Equal(got, audio) {
 		t.Errorf("got %x", got)
+	}
+	if info, _ := debug.ReadBuildInfo(); slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {
+		return // instrumented code allocates where the released code does not
 	}
 	if allocations := testing.AllocsPerRun(100, func() {
 		to.Send(audio, false)
