@@ -36,7 +36,7 @@ function startLateInWorker(mark) {
 
 /** In the page. `late.stallMs` stalls the worker before each of its two tasks, once for all transforms that appear together. */
 function startLateInPage({ mark, prelude, stallMs }) {
-  const late = window.late = { stallMs, waiting: 0, started: 0, bypassed: { sent: 0, received: 0 }, marked: 0, worker: null }
+  const late = window.late = { stallMs, waiting: 0, started: 0, startedSources: [], bypassed: { sent: 0, received: 0 }, marked: 0, worker: null }
   const workers = new WeakSet()
   let transforms = 0
   window.RTCRtpScriptTransform = class {
@@ -46,6 +46,7 @@ function startLateInPage({ mark, prelude, stallMs }) {
     const [id, stallMs] = [transforms++, workers.has(worker) && late.waiting > 0 ? 0 : late.stallMs]
     if (!workers.has(worker)) {
       late.waiting = 0
+      late.startedSources = []
       worker.addEventListener('message', ({ data }) => { if (data.late === 'marked') late.marked++ })
     }
     workers.add(late.worker = worker)
@@ -68,6 +69,7 @@ function startLateInPage({ mark, prelude, stallMs }) {
       worker.postMessage({ late: 'connect', id, readable, writable, stallMs: 0 }, [readable, writable])
       late.waiting--
       late.started++
+      if (options.source) late.startedSources.push(options.source)
     })
     worker.postMessage({ late: 'create', id, options, stallMs })
   }

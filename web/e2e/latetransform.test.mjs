@@ -58,9 +58,10 @@ async function expectSilenceDuringStall(ann, room, sources) {
   const samples = []
   await until('the transforms have started', async () => {
     const packets = await countPackets(room)
-    if ((await readLate(ann)).waiting === 0) return true
-    samples.push(sources.reduce((sum, source) => sum + (packets[source] ?? 0), 0))
-    return false
+    const { startedSources } = await readLate(ann)
+    const late = sources.filter((source) => !startedSources.includes(source)) // each may come in an offer of its own
+    samples.push(...late.map((source) => packets[source] ?? 0))
+    return late.length === 0
   })
   assert.deepEqual(new Set(samples), new Set([0]), `packets of ${sources} at the node before their transforms had started`)
   await until(`the node gets ${sources}`, async () => {
