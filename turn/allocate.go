@@ -66,7 +66,7 @@ func (s *Server) checkAllocate(m *stun.Message, r *request, held *allocation) in
 	switch {
 	case tcp && (!r.stream || hasAny(m, attrDontFragment, attrEvenPort, attrReservationToken)):
 		return codeBadRequest // RFC 6062 §5.1
-	case tcp && (!dontFragments || s.cfg.DisableTCPRelay), !tcp && transport[0] != protocolUDP:
+	case tcp && (!dontFragments || s.cfg.DisableTCPRelay || r.mediaOnly), !tcp && transport[0] != protocolUDP:
 		return codeUnsupportedProtocol
 	}
 	ticket, mobile := m.Attr(attrMobilityTicket)

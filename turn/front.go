@@ -37,6 +37,7 @@ type request struct {
 	method       stun.Method
 	realm        *realm
 	user         string
+	mediaOnly    bool // see auth.Candidate
 	signs        auth.Key
 	integrity    auth.Integrity
 	fingerprint  bool
@@ -236,7 +237,8 @@ func (s *Server) authenticate(m *stun.Message, raw []byte, from source, held *al
 		if i, ok := c.Key.Opens(m, raw); ok {
 			s.counters.authenticated.Add(1)
 			return &request{
-				source: from, tx: m.Tx, method: m.Type.Method(), realm: of, user: c.User, signs: c.Key, integrity: i, fingerprint: m.HasFingerprint(),
+				source: from, tx: m.Tx, method: m.Type.Method(), realm: of, user: c.User, mediaOnly: c.MediaOnly,
+				signs: c.Key, integrity: i, fingerprint: m.HasFingerprint(),
 			}, nil
 		}
 	}
@@ -292,7 +294,7 @@ func (s *Server) check(m *stun.Message, raw []byte, r *request, held *allocation
 		lifetime, valid := grantLifetime(m)
 		r.lifetime, broken = lifetime, broken || !valid
 	}
-	otherUser := held != nil && (held.user.name != r.user || held.user.realm != r.realm)
+	otherUser := held != nil && !r.isFromOwner(held)
 	switch {
 	case len(unknown) > 0:
 		return codeUnknownAttribute, func(a message) message { return a.add(stun.AttrUnknownAttributes, unknown) }
@@ -314,7 +316,7 @@ func (s *Server) check(m *stun.Message, raw []byte, r *request, held *allocation
 		}
 		return code, nil
 	case methodConnectionBind:
-		if !r.stream || held != nil {
+		if !r.stream || held != nil || r.mediaOnly {
 			return codeBadRequest, nil // it needs a connection of its own (RFC 6062 §§4.3, 5.4)
 		}
 		return 0, nil
@@ -339,6 +341,12 @@ func (s *Server) check(m *stun.Message, raw []byte, r *request, held *allocation
 	}
 	r.peers = addresses
 	return s.checkPeers(r, held), nil
+}
+
+// isFromOwner reports whether a request has the credentials of an allocation's user (RFC 8656 §5).
+// The scope counts too, because a participant's name may also be that of another user.
+func (r *request) isFromOwner(a *allocation) bool {
+	return a.user.name == r.user && a.user.realm == r.realm && a.rel.mediaOnly == r.mediaOnly
 }
 
 // acceptsConnect reports whether a is a TCP allocation whose control connection is from
@@ -383,7 +391,7 @@ func (s *Server) checkRefresh(m *stun.Message, r *request, held *allocation) int
 	switch {
 	case a == nil:
 		return codeAllocationMismatch
-	case a.user.name != r.user || a.user.realm != r.realm:
+	case !r.isFromOwner(a):
 		s.counters.wrongCredentials.Add(1)
 		return codeWrongCredentials
 	}
@@ -412,9 +420,9 @@ func (s *Server) checkPeers(r *request, held *allocation) int {
 		var allowed bool
 		if r.method == methodCreatePermission { // the port is ignored (RFC 8656 §10.2)
 			p = netip.AddrPortFrom(p.Addr(), 0)
-			allowed = s.network.permitsAddress(r.realm, p.Addr())
+			allowed = held.rel.permitsAddress(p.Addr())
 		} else { // a channel can be refreshed after the allocation that it leads to has ended
-			allowed = s.network.permitsPeer(r.realm, told{p, held.rel.tcp}) || slices.ContainsFunc(both, func(a *allocation) bool {
+			allowed = s.network.permitsPeer(held.rel, p) || slices.ContainsFunc(both, func(a *allocation) bool {
 				bound, ok := a.peerOf(r.channel)
 				return ok && bound == p
 			})

@@ -9,7 +9,7 @@ import "net/netip"
 
 // translateDestination returns where the datagrams for a peer are sent.
 func (r *relayed) translateDestination(peer netip.AddrPort) netip.AddrPort {
-	if r.told != r.local && peer.Addr() == r.told.Addr() && r.user.realm.Peers.AllowsPort(peer) {
+	if !r.mediaOnly && r.told != r.local && peer.Addr() == r.told.Addr() && r.user.realm.Peers.AllowsPort(peer) {
 		return netip.AddrPortFrom(r.local.Addr(), peer.Port())
 	}
 	return peer

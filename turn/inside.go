@@ -56,7 +56,7 @@ func (r *relayed) admitFromPeer(from netip.AddrPort, size int) (_ *allocation, c
 		return nil, 0
 	}
 	switch number, allowed := a.towards(from); {
-	case !allowed:
+	case !allowed || !r.isInScope(s.network.topology.Load(), from):
 		a.refused.Add(1)
 		s.counters.refused.Add(1)
 	case size > maxPayload:

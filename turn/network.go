@@ -84,9 +84,7 @@ func (t *topology) isOwn(a netip.Addr) bool {
 
 // isCluster reports whether a is the address of this server's relays, or of another node.
 func (t *topology) isCluster(a netip.Addr) bool {
-	return t.isOwn(a) || slices.ContainsFunc(t.nodes, func(n Node) bool {
-		return slices.Contains(n.Addresses, a) || slices.ContainsFunc(n.Media, func(m netip.AddrPort) bool { return m.Addr() == a })
-	})
+	return t.isOwn(a) || t.hasNodeMediaAt(a) || slices.ContainsFunc(t.nodes, func(n Node) bool { return slices.Contains(n.Addresses, a) })
 }
 
 // network decides how peers are reached.
@@ -163,19 +161,18 @@ func (n *network) findRelayed(r *realm, peer told) *relayed {
 }
 
 // permitsPeer reports whether a channel or a connection may lead to a peer.
-func (n *network) permitsPeer(r *realm, peer told) bool {
-	switch {
-	case n.findRelayed(r, peer) != nil:
+func (n *network) permitsPeer(from *relayed, peer netip.AddrPort) bool {
+	switch r := from.user.realm; {
+	case !from.mediaOnly && n.findRelayed(r, told{peer, from.tcp}) != nil:
 		return true
-	case peer.tcp:
-		return r.Peers.Peer(peer.addr)
+	case from.tcp:
+		return r.Peers.Peer(peer)
 	}
-	return n.topology.Load().routeOutside(r.Peers, peer.addr) != routeRefused
+	return from.chooseRoute(n.topology.Load(), peer) != routeRefused
 }
 
 // canOffload reports whether datagrams to a peer leave through the relayed socket. It is asked
 // again after each change, so a channel never outlasts the allocation or the cluster node that permitted its peer.
 func (n *network) canOffload(from *relayed, peer netip.AddrPort) bool {
-	t, peers := n.topology.Load(), from.user.realm.Peers
-	return n.relays.find(told{addr: peer}) == nil && t.routeOutside(peers, peer) == routeSocket
+	return n.relays.find(told{addr: peer}) == nil && from.chooseRoute(n.topology.Load(), peer) == routeSocket
 }

@@ -25,6 +25,7 @@ const (
 	reasonPeerDenied    = "peer is in deny_peers or is not unicast"
 	reasonPeerClosed    = "peer is private or local, and is not in allow_peers"
 	reasonPortClosed    = "peer's port is not in allow_peers, or deny_peers overrides it"
+	reasonNotMedia      = "a meeting's credentials reach only media ports"
 	reasonBandwidth     = "bandwidth limit exceeded"
 )
 
@@ -136,6 +137,8 @@ func (s *Server) logErrorResponse(r *request, code int) {
 func (a *allocation) logForbiddenPeer(peer netip.AddrPort) {
 	reason := reasonPeerClosed
 	switch {
+	case a.rel.mediaOnly && !a.user.realm.Peers.Denied(peer.Addr()):
+		reason = reasonNotMedia
 	case a.home.network.permitsAddress(a.user.realm, peer.Addr()):
 		reason = reasonPortClosed
 	case a.user.realm.Peers.Denied(peer.Addr()):

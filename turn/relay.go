@@ -171,6 +171,7 @@ type relayed struct {
 	local, told netip.AddrPort
 	alloc       atomic.Pointer[allocation] // nil until it is one
 	tx          stun.TxID                  // of the Allocate request
+	mediaOnly   bool                       // see scope.go; set before alloc
 
 	audioTypes atomic.Pointer[tunnel.AudioTypes] // see classifyMedia
 
@@ -315,8 +316,8 @@ func (p *peers) findRoute(to netip.AddrPort) *reached {
 		return last
 	}
 	rules := p.user.realm.Peers
-	peer := &reached{AddrPort: to, addr: net.UDPAddrFromAddrPort(p.translateDestination(to)), topology: t, route: t.routeOutside(rules, to)}
-	if to.Port() >= cfg.FirstPort && to.Port() <= cfg.LastPort && !rules.Denied(to.Addr()) {
+	peer := &reached{AddrPort: to, addr: net.UDPAddrFromAddrPort(p.translateDestination(to)), topology: t, route: p.chooseRoute(t, to)}
+	if !p.mediaOnly && to.Port() >= cfg.FirstPort && to.Port() <= cfg.LastPort && !rules.Denied(to.Addr()) {
 		peer.own = t.isOwn(to.Addr()) || p.server.network.relays.find(told{addr: to}) != nil || to.Addr() == p.told.Addr()
 	}
 	p.known.Store(peer)
@@ -348,7 +349,7 @@ func (p *peers) ReadFrom(b []byte) (int, net.Addr, error) {
 		if a == nil {
 			continue
 		}
-		if !a.allows(addrPort(from).Addr()) {
+		if peer := addrPort(from); !a.allows(peer.Addr()) || !p.isInScope(p.server.network.topology.Load(), peer) {
 			a.refused.Add(1)
 			p.server.counters.refused.Add(1)
 			continue

@@ -151,7 +151,7 @@ func (s *Server) created(src, dst, at net.Addr) {
 		rel.dontFragment = true
 		dontFragment(rel.under, rel.local.Addr(), true)
 	}
-	rel.tx = r.tx
+	rel.tx, rel.mediaOnly = r.tx, r.mediaOnly
 	if r.transport == UDP && k == r.key && !r.reserves { // others are ended through their reader
 		rel.replaceReader()
 	}

@@ -9,6 +9,7 @@
 //   - permissions, lifetimes, quotas and limits hold whichever of the two relays a flow;
 //   - a flow is removed from the Offloader before the server forgets it;
 //   - clients reach each other's relayed addresses without a socket, so no other local port opens;
+//   - a meeting's credentials ([auth.Candidate.MediaOnly]) exchange datagrams only with media ports;
 //   - no request makes a listener wait for a peer;
 //   - Close returns once everything that the server opened is closed.
 package turn

@@ -67,7 +67,11 @@ type Config struct {
 	// the user name is "<expiry>:<user>" or "<user>:<expiry>", and the password is the base64 of its
 	// HMAC-SHA1. The first secret signs issued credentials; all are accepted.
 	Secrets []Secret
-	// Tokens makes the sign-in tokens of the appliance; nil: none are believed. See Halves.
+	// MediaSecret is a further secret for time-limited credentials. Those that it signs are
+	// [Candidate.MediaOnly], whatever their user name. It may be zero.
+	MediaSecret Secret
+	// Tokens verifies the appliance's tokens, which are [Candidate.MediaOnly]; nil: none are accepted.
+	// See Halves.
 	Tokens *token.Signer
 	// Audiences are those whose tokens open the relay.
 	Audiences []token.Audience
@@ -158,7 +162,7 @@ func (a *Authority) Realm() string { return a.current.Load().cfg.Realm }
 // Anonymous says whether every user can be told by the hash of the name alone.
 func (a *Authority) Anonymous() bool {
 	set := a.current.Load()
-	return len(set.users) > 0 && len(set.cfg.Secrets) == 0 && set.cfg.Tokens == nil
+	return len(set.users) > 0 && len(set.cfg.Secrets) == 0 && set.cfg.MediaSecret.IsZero() && set.cfg.Tokens == nil
 }
 
 // Candidate is one credential that a user name may stand for.
@@ -167,6 +171,8 @@ type Candidate struct {
 	User string
 	// Key is what the user signs with.
 	Key Key
+	// MediaOnly reports whether the credential is a meeting's, which reaches only media ports.
+	MediaOnly bool
 }
 
 // Candidates appends to dst what the user name may stand for at the time now. Which of them it is, the integrity of the request
@@ -179,9 +185,9 @@ func (a *Authority) Candidates(dst []Candidate, username string, alg Algorithm, 
 func (a *credentialSet) appendCandidates(dst []Candidate, username string, alg Algorithm, now time.Time, holds bool) ([]Candidate, error) {
 	if password, ok := a.users[username]; ok {
 		if key, hashed := a.keys[username]; hashed && alg == MD5 {
-			dst = append(dst, Candidate{username, key})
+			dst = append(dst, Candidate{User: username, Key: key})
 		}
-		return append(dst, Candidate{username, NewKey(username, a.cfg.Realm, *password.text, alg)}), nil
+		return append(dst, Candidate{User: username, Key: NewKey(username, a.cfg.Realm, *password.text, alg)}), nil
 	}
 	if len(username) == 0 || len(username) > MaxUsername {
 		return dst, ErrUnknown
@@ -191,7 +197,7 @@ func (a *credentialSet) appendCandidates(dst []Candidate, username string, alg A
 	}
 	text, user := splitTimeLimited(username)
 	expires, err := strconv.ParseInt(text, 10, 64)
-	if err != nil || expires <= 0 || len(a.cfg.Secrets) == 0 {
+	if err != nil || expires <= 0 || len(a.cfg.Secrets) == 0 && a.cfg.MediaSecret.IsZero() {
 		return dst, ErrUnknown
 	}
 	if expires <= now.Unix() && !holds {
@@ -200,8 +206,11 @@ func (a *credentialSet) appendCandidates(dst []Candidate, username string, alg A
 	if user == "" {
 		user = username
 	}
+	if s := a.cfg.MediaSecret; !s.IsZero() { // first, in case Secrets has it too
+		dst = append(dst, Candidate{User: user, Key: NewKey(username, a.cfg.Realm, s.password(username), alg), MediaOnly: true})
+	}
 	for _, s := range a.cfg.Secrets {
-		dst = append(dst, Candidate{user, NewKey(username, a.cfg.Realm, s.password(username), alg)})
+		dst = append(dst, Candidate{User: user, Key: NewKey(username, a.cfg.Realm, s.password(username), alg)})
 	}
 	return dst, nil
 }
@@ -237,7 +246,7 @@ func (a *credentialSet) token(dst []Candidate, username string, alg Algorithm, n
 			if user == "" {
 				user = username
 			}
-			return append(dst, Candidate{user, NewKey(username, a.cfg.Realm, password, alg)}), nil
+			return append(dst, Candidate{User: user, Key: NewKey(username, a.cfg.Realm, password, alg), MediaOnly: true}), nil
 		}
 		if errors.Is(refused, token.ErrExpired) {
 			err = ErrExpired
@@ -280,9 +289,22 @@ func (a *Authority) Issue(user string, expires time.Time) (Credentials, error) {
 	if len(secrets) == 0 {
 		return Credentials{}, errors.New("auth: issue credentials: no shared secret is configured")
 	}
+	return secrets[0].issueCredentials(user, expires)
+}
+
+// IssueMediaOnly is Issue for the participant of a meeting. It fails without Config.MediaSecret.
+func (a *Authority) IssueMediaOnly(user string, expires time.Time) (Credentials, error) {
+	secret := a.current.Load().cfg.MediaSecret
+	if secret.IsZero() {
+		return Credentials{}, errors.New("auth: issue credentials: no media secret is configured")
+	}
+	return secret.issueCredentials(user, expires)
+}
+
+func (s Secret) issueCredentials(user string, expires time.Time) (Credentials, error) {
 	name := strconv.FormatInt(expires.Unix(), 10) + ":" + user
 	if user == "" || len(name) > MaxUsername {
 		return Credentials{}, fmt.Errorf("auth: issue credentials: the user name must be 1 to %d bytes", MaxUsername-20)
 	}
-	return Credentials{name, secrets[0].password(name), expires.Truncate(time.Second)}, nil
+	return Credentials{name, s.password(name), expires.Truncate(time.Second)}, nil
 }

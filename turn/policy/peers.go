@@ -65,7 +65,12 @@ func (p *Peers) Addr(a netip.Addr) bool {
 	if p.addr(a) || slices.ContainsFunc(p.ports, func(r portRule) bool { return p.matchRule(r, a) }) {
 		return true
 	}
-	return !p.denied(a) && slices.ContainsFunc(p.machine.Load().media, func(m netip.AddrPort) bool { return m.Addr() == a })
+	return !p.denied(a) && p.HasMediaAt(a)
+}
+
+// HasMediaAt reports whether this appliance has its media port at an address.
+func (p *Peers) HasMediaAt(a netip.Addr) bool {
+	return slices.ContainsFunc(p.machine.Load().media, func(m netip.AddrPort) bool { return m.Addr() == plain(a) })
 }
 
 // Peer says whether this very peer may be reached.

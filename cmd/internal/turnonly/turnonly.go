@@ -80,7 +80,7 @@ func (p *turnProcess) start(public *hostaddr.Public, withAdmin bool) error {
 		return err
 	}
 	metrics := obs.NewMetrics(p.opts.Version)
-	if p.relay, err = turnserver.Open(turnserver.Config{Settings: cfg, Edition: p.opts.Edition, Seed: seed, Public: public, Sockets: new(upgrade.Sockets), Log: p.log, Metrics: metrics}); err != nil {
+	if p.relay, err = turnserver.Open(turnserver.Config{Settings: cfg, Edition: p.opts.Edition, Seed: seed, Public: public, Alone: true, Sockets: new(upgrade.Sockets), Log: p.log, Metrics: metrics}); err != nil {
 		return err
 	}
 	if p.cert, err = tlscert.New(tlscert.Config{Files: daemon.GetCertFiles(cfg.TLS), Dir: datadir.TLS(dir), Names: hostaddr.ListHosts(cfg.Media.PublicAddresses)}, p.log.With("for", "turn")); err != nil {

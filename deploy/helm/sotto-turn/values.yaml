@@ -29,7 +29,6 @@ kernelForwarding: true   # relay with eBPF; adds BPF, NET_ADMIN and PERFMON
 config:
   turn:
     user_allocations: 500
-    disable_tcp_relay: true
   log:
     format: json
 

@@ -27,13 +27,18 @@ func IssueCredentials(cfg config.TURN, dir, user string, expires time.Time) (aut
 	return s.authority.Issue(user, expires)
 }
 
-// loadCredentials builds the authenticator of each realm. The secret derived from the seed comes
-// first, because the first secret signs the participants' credentials.
+// loadCredentials builds the authenticator of each realm. Two secrets derive from the seed: one signs
+// what IssueCredentials returns, and the other the participants' credentials. Nodes of every release
+// sign those with the same secret, so each node accepts them and confines them to the media ports.
 func (s *Server) loadCredentials(seed token.Seed) error {
-	key := seed.Derive("turn").Key()
 	cfg := auth.Config{
-		Realm: s.cfg.Realm, Secrets: []auth.Secret{auth.NewSecret(hex.EncodeToString(key[:]))},
+		Realm: s.cfg.Realm, Secrets: []auth.Secret{deriveSecret(seed.Derive("turn operator"))},
 		Tokens: token.NewSigner(seed.Derive("tokens")), Audiences: []token.Audience{token.Join},
+	}
+	if secret := deriveSecret(seed.Derive("turn")); s.alone {
+		cfg.Secrets = append(cfg.Secrets, secret) // there it has signed only the operator's credentials
+	} else {
+		cfg.MediaSecret = secret
 	}
 	addCredentials(&cfg, s.cfg.Users, s.cfg.Secrets)
 	var err error
@@ -57,6 +62,11 @@ func (s *Server) loadCredentials(seed token.Seed) error {
 	return nil
 }
 
+func deriveSecret(seed token.Seed) auth.Secret {
+	key := seed.Key()
+	return auth.NewSecret(hex.EncodeToString(key[:]))
+}
+
 // addCredentials adds users and secrets from a validated configuration.
 func addCredentials(cfg *auth.Config, users, secrets []string) {
 	for _, s := range secrets {
@@ -71,7 +81,7 @@ func addCredentials(cfg *auth.Config, users, secrets []string) {
 // PrepareCredentials loads the users and secrets of a reloaded configuration, and returns the
 // function that applies them. Realms that were added, removed or renamed need a restart.
 func (s *Server) PrepareCredentials(cfg config.TURN) (apply func(), err error) {
-	next := Server{cfg: cfg}
+	next := Server{cfg: cfg, alone: s.alone}
 	if err := next.loadCredentials(s.seed); err != nil {
 		return nil, err
 	}
@@ -86,7 +96,7 @@ func (s *Server) PrepareCredentials(cfg config.TURN) (apply func(), err error) {
 	}, nil
 }
 
-// Issue returns time-limited credentials of the default realm.
-func (s *Server) Issue(user string, expires time.Time) (auth.Credentials, error) {
-	return s.authority.Issue(user, expires)
+// IssueMediaOnly returns a participant's time-limited credentials, which reach only media ports.
+func (s *Server) IssueMediaOnly(user string, expires time.Time) (auth.Credentials, error) {
+	return s.authority.IssueMediaOnly(user, expires)
 }

@@ -39,12 +39,13 @@ type network struct {
 	policies  []*policy.Peers
 	listeners *listenerSet
 
-	applied turn.Addresses
-	local   []netip.Prefix // as the policies last got them
-	issued  bool           // ClientURLs were built with an ACME certificate
-	info    atomic.Pointer[Info]
-	cancel  context.CancelFunc
-	running sync.WaitGroup
+	applied    turn.Addresses
+	local      []netip.Prefix // as the policies last got them, like mediaAddrs
+	mediaAddrs []netip.AddrPort
+	issued     bool // ClientURLs were built with an ACME certificate
+	info       atomic.Pointer[Info]
+	cancel     context.CancelFunc
+	running    sync.WaitGroup
 }
 
 // chooseAddresses returns the addresses for new allocations.
@@ -61,8 +62,9 @@ func (n *network) chooseAddresses(local []netip.Prefix) (a turn.Addresses) {
 	return a
 }
 
-// updatePolicies tells the peer policies which addresses are the machine's own.
-func (n *network) updatePolicies(local []netip.Prefix) {
+// updatePolicies tells the peer policies which addresses are the machine's own, and reports whether
+// they have changed.
+func (n *network) updatePolicies(local []netip.Prefix) (changed bool) {
 	var media []netip.AddrPort
 	if n.media != nil {
 		media = n.media.ListAddresses()
@@ -70,6 +72,9 @@ func (n *network) updatePolicies(local []netip.Prefix) {
 	for _, p := range n.policies {
 		p.Know(local, media)
 	}
+	changed = !slices.Equal(local, n.local) || !slices.Equal(media, n.mediaAddrs)
+	n.local, n.mediaAddrs = local, media
+	return changed
 }
 
 // start applies the addresses of startup, and then follows changes until stop.
@@ -102,15 +107,14 @@ func (n *network) refresh(server *turn.Server) {
 		n.log.Debug("TURN keeps its addresses", "err", err)
 		return
 	}
-	n.updatePolicies(local)
+	policiesChanged := n.updatePolicies(local)
 	a := n.chooseAddresses(local)
 	if !reflect.DeepEqual(a, n.applied) || n.issued != n.hasIssuedCertificate() {
 		n.apply(server, a, local)
 		n.log.Info("TURN addresses changed", "urls", n.info.Load().ClientURLs, "from4", a.Relay4, "from6", a.Relay6)
-	} else if !slices.Equal(local, n.local) {
+	} else if policiesChanged {
 		server.SetAddresses(a) // applies the policies to the offloaded flows
 	}
-	n.local = local
 	n.listeners.update(server, local, a.Discovery, time.Now())
 }
 

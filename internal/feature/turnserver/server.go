@@ -33,6 +33,8 @@ type Config struct {
 	Edition  edition.Edition
 	Seed     token.Seed
 	Public   *hostaddr.Public
+	// Alone reports whether the process is only a relay, and so has no meetings.
+	Alone bool
 	// Sockets opens the TCP ports, or inherits them in an upgrade.
 	Sockets *upgrade.Sockets
 	Log     *slog.Logger
@@ -78,6 +80,7 @@ type Server struct {
 	edition   edition.Edition
 	cfg       config.TURN
 	seed      token.Seed
+	alone     bool
 	log       *slog.Logger
 	metrics   *obs.Metrics
 	authority *auth.Authority
@@ -93,7 +96,7 @@ type Server struct {
 
 // Open loads the credentials. It opens no port.
 func Open(cfg Config) (*Server, error) {
-	s := &Server{settings: cfg.Settings, edition: cfg.Edition, cfg: cfg.Settings.TURN, seed: cfg.Seed, log: cfg.Log, metrics: cfg.Metrics, public: cfg.Public, sockets: cfg.Sockets}
+	s := &Server{settings: cfg.Settings, edition: cfg.Edition, cfg: cfg.Settings.TURN, seed: cfg.Seed, alone: cfg.Alone, log: cfg.Log, metrics: cfg.Metrics, public: cfg.Public, sockets: cfg.Sockets}
 	return s, s.loadCredentials(cfg.Seed)
 }
 

@@ -5,6 +5,7 @@ package turntest
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"crypto/hmac"
 	"crypto/sha1"
 	"encoding/base64"
@@ -47,6 +48,7 @@ func Username(user string) string {
 // Client is a TURN client that never retransmits.
 type Client struct {
 	Username string
+	Password string         // empty: derived from Secret
 	Relayed  netip.AddrPort // set by Allocate
 
 	t      testing.TB
@@ -107,7 +109,7 @@ func (c *Client) ReadMessage() (*stun.Message, error) {
 func (c *Client) Try(method stun.Method, attributes ...stun.Setter) (*stun.Message, int, error) {
 	setters := slices.Concat([]stun.Setter{stun.TransactionID, stun.NewType(method, stun.ClassRequest)}, attributes)
 	if c.nonce != nil {
-		key := stun.NewLongTermIntegrity(c.Username, c.realm.String(), Password(c.Username))
+		key := stun.NewLongTermIntegrity(c.Username, c.realm.String(), cmp.Or(c.Password, Password(c.Username)))
 		setters = append(setters, stun.NewUsername(c.Username), c.realm, c.nonce, key)
 	}
 	request := stun.MustBuild(setters...)

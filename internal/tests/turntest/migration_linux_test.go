@@ -55,11 +55,10 @@ func TestImportedGuides(t *testing.T) {
 	for _, guide := range []struct {
 		name         string
 		ports, flags []string
-		tcpRelay     int
 	}{
-		{"synapse", []string{"tcp 3478", "tcp 5349", "udp 3478", "udp 5349"}, []string{"-p 3478", "-p 5349 -t -S"}, 442},
-		{"nextcloud", []string{"tcp 443", "tcp 5349", "udp 443", "udp 5349"}, []string{"-p 443", "-p 443 -t", "-p 443 -t -S"}, 0},
-		{"bigbluebutton", []string{"tcp 3478", "tcp 443", "udp 3478", "udp 443"}, []string{"-p 3478", "-p 443 -t", "-p 443 -t -S", "-p 443 -S"}, 0},
+		{"synapse", []string{"tcp 3478", "tcp 5349", "udp 3478", "udp 5349"}, []string{"-p 3478", "-p 5349 -t -S"}},
+		{"nextcloud", []string{"tcp 443", "tcp 5349", "udp 443", "udp 5349"}, []string{"-p 443", "-p 443 -t", "-p 443 -t -S"}},
+		{"bigbluebutton", []string{"tcp 3478", "tcp 443", "udp 3478", "udp 443"}, []string{"-p 3478", "-p 443 -t", "-p 443 -t -S", "-p 443 -S"}},
 	} {
 		t.Run(guide.name, func(t *testing.T) {
 			if guide.name != "synapse" {
@@ -86,7 +85,7 @@ func TestImportedGuides(t *testing.T) {
 			a, b := l.dial("udp", address, "ann").Allocate(UDP), l.dial("tls", address, "bob").Allocate(UDP)
 			Exchange(a, b)
 			a.Expect(403, stun.MethodCreatePermission, Peer(netip.MustParseAddrPort("198.19.7.7:5000")))
-			l.dial("tcp", address, "ann").Expect(guide.tcpRelay, stun.MethodAllocate, TCP)
+			l.dial("tcp", address, "ann").Expect(442, stun.MethodAllocate, TCP)
 			if suite.Selected(suite.TURN) {
 				for _, flags := range guide.flags {
 					l.runCoturnClient(serverIP, "-y -m 1 "+flags)

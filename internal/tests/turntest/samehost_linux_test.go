@@ -60,7 +60,7 @@ func TestMediaServerOnSameHost(t *testing.T) {
 				if host == publicIP {
 					l.addNAT()
 				}
-				l.startRelay(relayConfig + "allow_peers = ['self:10000']\nengine = '" + engine + "'\n[media]\npublic_addresses = ['" + host + "']\n")
+				l.startRelay(relayConfig + "allow_peers = ['self:10000']\ndisable_tcp_relay = false\nengine = '" + engine + "'\n[media]\npublic_addresses = ['" + host + "']\n")
 				media, other := l.listenUDP(l.server, "0.0.0.0:10000"), l.listenUDP(l.server, "0.0.0.0:10001")
 				public, local := netip.MustParseAddrPort(host+":10000"), netip.MustParseAddrPort(serverIP+":10000")
 				expectMediaServer(t, l.dial("tcp", host+":3478", "ann").Allocate(UDP), media, public)

@@ -43,8 +43,8 @@ func readGuide(t testing.TB, name string) string {
 func TestGuides(t *testing.T) {
 	for name, want := range map[string]string{
 		"synapse":       "turn.example.org :3478 :5349 [] 49152 1200 12 true ipv4 [198.18.0.2/32 self:1024-65535] 21",
-		"nextcloud":     "cloud.example.org :443 :5349 [] 49152 10000 10000 false ipv4 [self:1024-65535] 0",
-		"bigbluebutton": "bbb.example.org 198.18.0.2:3478 198.18.0.2:443 [198.18.0.2] 32769 10000 10000 false client [198.18.0.0/23 198.18.2.0/24 self:1024-65535] 17",
+		"nextcloud":     "cloud.example.org :443 :5349 [] 49152 10000 10000 true ipv4 [self:1024-65535] 0",
+		"bigbluebutton": "bbb.example.org 198.18.0.2:3478 198.18.0.2:443 [198.18.0.2] 32769 10000 10000 true client [198.18.0.0/23 198.18.2.0/24 self:1024-65535] 17",
 	} {
 		text := readGuide(t, name)
 		cfg, notes := convert(t, text)

@@ -107,8 +107,8 @@ func (s *settings) writeListeners(d *document) error {
 	}
 	d.set("shared_ports", false)
 	setList(d, "disable_transports", disabled)
-	if s.flags["no-tcp-relay"] {
-		d.set("disable_tcp_relay", true)
+	if !s.flags["no-tcp-relay"] {
+		s.note("no-tcp-relay", Differs, "TCP allocations (RFC 6062) are refused; WebRTC does not use them, and other clients need turn.disable_tcp_relay = false")
 	}
 	setList(d, "alternate_servers", s.alternates)
 	return nil

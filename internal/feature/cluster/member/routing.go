@@ -5,6 +5,7 @@ import (
 	"errors"
 	"log/slog"
 	"net"
+	"net/netip"
 	"slices"
 	"sync"
 	"time"
@@ -131,10 +132,13 @@ func (r *Routing) ListConnected() []node.ID { return r.directory.Peers() }
 
 // AdvertiseMedia tells the other nodes the addresses of the media port, if they have changed.
 func (r *Routing) AdvertiseMedia() {
-	if media := ListMediaAddresses(r.plane.Node); !slices.Equal(media, r.Members.Self().Media) {
+	if media := r.ListOwnMedia(); !slices.Equal(media, r.Members.Self().Media) {
 		r.Members.SetMedia(media)
 	}
 }
+
+// ListOwnMedia returns the addresses at which clients reach this node's media port.
+func (r *Routing) ListOwnMedia() []netip.AddrPort { return ListMediaAddresses(r.plane.Node) }
 
 // start begins to exchange announcements with the other nodes.
 func (r *Routing) start() {

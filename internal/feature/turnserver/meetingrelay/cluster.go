@@ -34,18 +34,34 @@ const (
 type clusterServers struct {
 	local    *Link
 	routing  *member.Routing
-	askInfo  proxy.Procedure[struct{}, turnserver.Info]
+	askInfo  proxy.Procedure[struct{}, nodeInfo]
 	listener net.Listener // for datagrams from the allocations of other nodes
 
 	mu    sync.Mutex
 	known map[node.ID]nodeRelay
 }
 
+// nodeInfo is what a node reports about itself.
+type nodeInfo struct {
+	turnserver.Info // without URLs if TURN is disabled there
+	// Media has all addresses of the media port, of which gossip carries only as many as fit.
+	Media []netip.AddrPort
+}
+
 // nodeRelay is the TURN server of one process of another node.
 type nodeRelay struct {
-	incarnation     uint64
-	turnserver.Info // without URLs if TURN is disabled there
-	fetched         time.Time
+	incarnation uint64
+	nodeInfo
+	fetched time.Time
+}
+
+// completeMedia returns a node's media addresses, with those that did not fit into its gossip. Gossip is
+// more recent, so it wins if the two disagree.
+func (r nodeRelay) completeMedia(n node.Info) []netip.AddrPort {
+	if r.incarnation == n.Incarnation && len(r.Media) > len(n.Media) && slices.Equal(r.Media[:len(n.Media)], n.Media) {
+		return r.Media
+	}
+	return n.Media
 }
 
 // JoinCluster connects the server to those of the other nodes, and returns the ICE servers for the
@@ -54,11 +70,12 @@ func (l *Link) JoinCluster(r *member.Routing) signaling.ICEServers {
 	c := &clusterServers{
 		local: l, routing: r, known: map[node.ID]nodeRelay{},
 		listener: r.Links.Listen(nodelink.Protocol),
-		askInfo: proxy.NewProcedure(r.Proxy, "turn-info", func(context.Context, struct{}) (turnserver.Info, error) {
+		askInfo: proxy.NewProcedure(r.Proxy, "turn-info", func(context.Context, struct{}) (nodeInfo, error) {
+			own := nodeInfo{Media: r.ListOwnMedia()}
 			if info := l.Server.Describe(); info != nil {
-				return *info, nil
+				own.Info = *info
 			}
-			return turnserver.Info{}, nil
+			return own, nil
 		}),
 	}
 	r.NodeLost = c.avoidNode
@@ -146,6 +163,7 @@ func listSecureURLs(r *turnserver.Info) []string {
 func (c *clusterServers) follow(ctx context.Context) error {
 	server, members := c.local.Server.GetRunning(), c.routing.Members
 	senders := map[node.ID]*nodelink.Sender{}
+	fetched := make(chan struct{})
 	var serving sync.WaitGroup
 	defer func() {
 		for _, s := range senders {
@@ -155,22 +173,41 @@ func (c *clusterServers) follow(ctx context.Context) error {
 	}()
 	if server != nil {
 		serving.Go(func() { nodelink.Serve(ctx, c.listener, server.Deliver) })
+		serving.Go(func() { c.pollInfo(ctx, fetched) })
 	}
 	for {
 		c.routing.AdvertiseMedia()
 		changed := members.Changed()
 		if others := c.routing.ListOthers(); server != nil {
-			server.SetNodes(c.describeNodes(others, senders)) // the media ports do not wait for a slow node
-			if c.fetchInfo(ctx, others) {
-				server.SetNodes(c.describeNodes(others, senders))
-			}
+			server.SetNodes(c.describeNodes(others, senders))
 			c.describeRelays(others).Apply()
+		}
+		select {
+		case <-changed:
+		case <-fetched:
+		case <-cadence.After(relayRetryInterval):
+		case <-ctx.Done():
+			return nil
+		}
+	}
+}
+
+// pollInfo keeps the other nodes' information current until the context ends, and signals each update.
+// It has its own goroutine, so that a slow node does not delay the media ports of a new one.
+func (c *clusterServers) pollInfo(ctx context.Context, fetched chan<- struct{}) {
+	for {
+		changed := c.routing.Members.Changed()
+		if c.fetchInfo(ctx, c.routing.ListOthers()) {
+			select {
+			case fetched <- struct{}{}:
+			case <-ctx.Done():
+			}
 		}
 		select {
 		case <-changed:
 		case <-cadence.After(relayRetryInterval):
 		case <-ctx.Done():
-			return nil
+			return
 		}
 	}
 }
@@ -184,7 +221,7 @@ func (c *clusterServers) describeNodes(others []node.Info, senders map[node.ID]*
 		c.mu.Lock()
 		info := c.known[other.ID]
 		c.mu.Unlock()
-		n := turn.Node{Media: other.Media}
+		n := turn.Node{Media: info.completeMedia(other)}
 		if other.Reachable() && len(info.Addresses) > 0 {
 			if senders[other.ID] == nil {
 				senders[other.ID] = nodelink.NewSender(func(ctx context.Context) (net.Conn, error) {

@@ -43,7 +43,7 @@ func (l *Link) For(_ context.Context, p signaling.Principal) ([]wire.ICEServer, 
 	if l.Server.GetRunning() == nil {
 		return nil, nil
 	}
-	c, err := l.Server.Issue(p.Person(), time.Now().Add(credentialTTL))
+	c, err := l.Server.IssueMediaOnly(p.Person(), time.Now().Add(credentialTTL))
 	if err != nil {
 		return nil, err
 	}

@@ -28,8 +28,6 @@ enabled = true
 realm = %q
 # Nextcloud Talk allocates once for each participant, URL and network interface.
 user_allocations = 500
-# WebRTC does not use TCP between the relay and its peers.
-disable_tcp_relay = true
 `
 )
 
