@@ -14,13 +14,23 @@ import (
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
-// OpenMeeting creates a room. The bearer is the owner token or a token issued by the admin API. It
-// may be empty if the server trusts loopback clients and the caller is one.
+// OpenMeeting creates a guarded room. The bearer is the owner token or a token issued by the admin API.
+// It may be empty if the server trusts loopback clients and the caller is one.
 func OpenMeeting(ctx context.Context, server string, cfg *tls.Config, bearer string) (wire.Meeting, error) {
+	return createRoom(ctx, server, cfg, bearer, wire.MeetingRequest{})
+}
+
+// OpenUnguardedMeeting is OpenMeeting for a room that encoders and clients without end-to-end encryption
+// can join without a host's permission. Each of them makes the meeting fall back to plaintext.
+func OpenUnguardedMeeting(ctx context.Context, server string, cfg *tls.Config, bearer string) (wire.Meeting, error) {
+	return createRoom(ctx, server, cfg, bearer, wire.MeetingRequest{Unguarded: true})
+}
+
+func createRoom(ctx context.Context, server string, cfg *tls.Config, bearer string, q wire.MeetingRequest) (wire.Meeting, error) {
 	transport := &http.Transport{TLSClientConfig: cfg, DialContext: dial.New().Dial}
 	defer transport.CloseIdleConnections()
 	var m wire.Meeting
-	err := rest.Post(ctx, &http.Client{Transport: transport}, strings.TrimSuffix(server, "/")+"/api/v1/meetings", bearer, wire.MeetingRequest{}, &m)
+	err := rest.Post(ctx, &http.Client{Transport: transport}, strings.TrimSuffix(server, "/")+"/api/v1/meetings", bearer, q, &m)
 	return m, err
 }
 

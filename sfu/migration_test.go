@@ -23,7 +23,7 @@ func TestMigration(t *testing.T) {
 	t.Cleanup(func() { must.Succeed(t, recorder.Close()) })
 	node, server := sfulab.Start(t, sfu.Config{Shards: shards + 1, Recorder: recorder})
 	insecure := &tls.Config{InsecureSkipVerify: true}
-	room := must.Get(client.OpenMeeting(ctx, server.URL, insecure, ""))(t).Room
+	room := must.Get(client.OpenUnguardedMeeting(ctx, server.URL, insecure, ""))(t).Room
 	var people []*probe.Participant
 	var channel *client.DataChannel
 	for i := range size {
@@ -79,7 +79,7 @@ func TestMigrationInCascade(t *testing.T) {
 	ctx, insecure := must.Context(t), &tls.Config{InsecureSkipVerify: true}
 	for i := range sites {
 		node, server := sfulab.Start(t, sfu.Config{Shards: 2})
-		room := must.Get(client.OpenMeeting(ctx, server.URL, insecure, ""))(t).Room
+		room := must.Get(client.OpenUnguardedMeeting(ctx, server.URL, insecure, ""))(t).Room
 		p := must.Get(probe.Join(ctx, probe.Config{VideoBitrate: 20_000, Client: client.Config{URL: server.URL, Room: room, Name: "P", TLS: insecure}}))(t)
 		t.Cleanup(func() { _ = p.Close() })
 		cascade := sfu.NewCascade(node, fmt.Sprint(i))

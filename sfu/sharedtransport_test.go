@@ -50,7 +50,7 @@ func TestOnlyItsKeyAttachesToATransport(t *testing.T) {
 func TestSharedTransportMigratesWhole(t *testing.T) {
 	ctx, insecure := must.Context(t), &tls.Config{InsecureSkipVerify: true}
 	node, server := sfulab.Start(t, sfu.Config{Shards: 2})
-	room := must.Get(client.OpenMeeting(ctx, server.URL, insecure, ""))(t).Room
+	room := must.Get(client.OpenUnguardedMeeting(ctx, server.URL, insecure, ""))(t).Room
 	join := func(isTelephone bool) *audioport.Port {
 		cfg := client.Config{URL: server.URL, Room: room, Name: "P", TLS: insecure, Publish: []client.Publication{{Source: "microphone"}}}
 		if isTelephone {

@@ -43,6 +43,11 @@ func (r *Rooms) readPersonal(ctx context.Context, account string) (room string, 
 // RecordRooms stores an account as the owner of its personal room, and of the rooms that only the
 // activity log attributes to it. The row in personal_room marks that as done.
 func (s ownerStore) RecordRooms(ctx context.Context, account string) error {
+	return s.storeFirstRooms(ctx, account, s.svc.cfg.chooseGuard(wire.MeetingRequest{}))
+}
+
+// storeFirstRooms is RecordRooms with the choice whether to guard a personal room that is new.
+func (s ownerStore) storeFirstRooms(ctx context.Context, account string, guardsNew bool) error {
 	db := s.svc.access.findDatabase()
 	if db == nil {
 		return nil
@@ -63,7 +68,7 @@ func (s ownerStore) RecordRooms(ctx context.Context, account string) error {
 				return err
 			}
 		}
-		return s.storeFirstPersonal(ctx, tx, account)
+		return s.storeFirstPersonal(ctx, tx, account, guardsNew)
 	})
 }
 
@@ -72,9 +77,9 @@ func (s ownerStore) RefreshMeetings() { s.svc.access.ownerRevision.Add(1) }
 
 // openPersonal returns an account's personal room. One that was closed, or whose ID is of a replaced
 // seed, gets a successor.
-func (s ownerStore) openPersonal(ctx context.Context, account string) (string, error) {
+func (s ownerStore) openPersonal(ctx context.Context, account string, guardsNew bool) (string, error) {
 	cfg := &s.svc.cfg
-	if err := s.RecordRooms(ctx, account); err != nil && !errors.Is(err, ErrDatabaseUnavailable) {
+	if err := s.storeFirstRooms(ctx, account, guardsNew); err != nil && !errors.Is(err, ErrDatabaseUnavailable) {
 		return "", err
 	}
 	room, err := cfg.Addresses.Personal(ctx, account)

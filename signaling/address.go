@@ -119,7 +119,7 @@ type NoAccounts struct{}
 func (NoAccounts) Account(context.Context) string { return "" }
 
 // personal returns the room of the account that asks.
-func (s *Service) personal(ctx context.Context) (string, error) {
+func (s *Service) personal(ctx context.Context, guardsNew bool) (string, error) {
 	account := s.cfg.Accounts.Account(ctx)
 	if account == "" {
 		return "", refuse(wire.Unauthorized, "a personal room requires an account", "sign in")
@@ -128,7 +128,7 @@ func (s *Service) personal(ctx context.Context) (string, error) {
 	if a, ok := s.cfg.Accounts.(interface{ IsApplication(context.Context) bool }); ok && a.IsApplication(ctx) {
 		return "", refuse(wire.Forbidden, "an application cannot open a personal room", "create or schedule a meeting instead")
 	}
-	return ownerStore{s}.openPersonal(ctx, account)
+	return ownerStore{s}.openPersonal(ctx, account, guardsNew)
 }
 
 var (

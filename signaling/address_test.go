@@ -115,7 +115,7 @@ func TestPersonalRoom(t *testing.T) {
 	w := newWorld(t, func(c *Config) { c.Accounts = someone("u_1") })
 	open := func() wire.Meeting {
 		t.Helper()
-		m, err := w.svc.OpenMeeting(t.Context(), Caller{Loopback: true}, wire.MeetingRequest{Personal: true})
+		m, err := w.svc.OpenMeeting(t.Context(), Caller{Loopback: true}, wire.MeetingRequest{Personal: true, Unguarded: true})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -8,8 +8,16 @@ import (
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
-// createMarked returns an unused room ID that is valid only while its origin is stored.
-func (r *Rooms) createMarked(ctx context.Context) (string, error) {
+// createWithOrigin returns an unused room ID that keeps the room safe if the database loses its origin,
+// as in a restore: an owned room is then closed, and any other stays guarded. The caller stores the origin.
+func (r *Rooms) createWithOrigin(ctx context.Context, o roomOrigin) (string, error) {
+	generate := r.ids.NewMarked
+	if !o.hasOwner() {
+		if !o.guarded {
+			return r.Create(ctx)
+		}
+		generate = r.ids.NewGuarded
+	}
 	if room, ok := r.getCopy().Create(r.ids.NewMarked); ok {
 		return room, nil
 	}
@@ -17,8 +25,8 @@ func (r *Rooms) createMarked(ctx context.Context) (string, error) {
 		return "", err
 	}
 	for {
-		room := r.ids.NewMarked()
-		if origin, err := r.loadOrigin(ctx, room); err != nil || origin == (roomOrigin{}) {
+		room := generate()
+		if origin, err := r.loadStoredOrigin(ctx, room); err != nil || origin == (roomOrigin{}) {
 			return room, err
 		}
 	}

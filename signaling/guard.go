@@ -16,6 +16,9 @@ import (
 // take to join, or to return after its session has ended.
 const approvalLifetime = time.Minute
 
+// unguardedHint is the remedy of a refused program that has no host to ask.
+const unguardedHint = "create the room with `sotto ctl conferences open --unguarded`, or with guarded set to false in the API"
+
 // roomGuard keeps the meeting of a guarded room from falling back to plaintext without a host's
 // decision. The room's lock guards the state. Unless a method takes it, the caller holds it.
 type roomGuard struct {
@@ -88,9 +91,9 @@ func (g *roomGuard) checkCause(p Principal, kind wire.FallbackKind) *wire.Error 
 		return nil
 	case kind == wire.FallbackClient:
 		return refuse(wire.InLobby, "this meeting is end-to-end encrypted and the client is not, so a host must admit it",
-			"send knock and wait, or join with end-to-end encryption")
+			"join with end-to-end encryption, send knock and wait, or "+unguardedHint)
 	}
-	return refuse(wire.InLobby, "a host must admit a connector to an end-to-end encrypted meeting", "send knock and wait")
+	return refuse(wire.InLobby, "a host must admit a connector to an end-to-end encrypted meeting", "send knock and wait, or "+unguardedHint)
 }
 
 func (g *roomGuard) checkStream(allowed bool, kind string) *wire.Error {
@@ -99,7 +102,7 @@ func (g *roomGuard) checkStream(allowed bool, kind string) *wire.Error {
 	}
 	g.room.svc.counters.guardRefusals.Add(1)
 	return refuse(wire.Forbidden, "this meeting is end-to-end encrypted, and no host has allowed unencrypted "+kind,
-		"ask a host to allow them in the meeting's encryption settings, or use a room that is not guarded")
+		"ask a host to allow unencrypted streams in the meeting's encryption settings, or "+unguardedHint)
 }
 
 // checkOperator refuses an action of the operator that would cause a fallback. It takes the room's
@@ -111,7 +114,7 @@ func (g *roomGuard) checkOperator(action string) *wire.Error {
 		return nil
 	}
 	g.room.svc.counters.guardRefusals.Add(1)
-	return refuse(wire.Forbidden, "the room is guarded, so only a host can "+action, "ask a host of the meeting")
+	return refuse(wire.Forbidden, "the room is guarded, so only a host can "+action, "ask a host of the meeting, or "+unguardedHint)
 }
 
 // isApproved reports whether a host has admitted a person without encryption. The approval lasts as

@@ -10,7 +10,7 @@ import (
 // inGuardedRoom runs a test whose room is guarded.
 func inGuardedRoom(t *testing.T, test func(*testing.T, *nodePair)) {
 	inBubble(t, nil, func(t *testing.T, p *nodePair) {
-		m, err := p.svc.OpenMeeting(t.Context(), Caller{Loopback: true}, wire.MeetingRequest{Guarded: true})
+		m, err := p.svc.OpenMeeting(t.Context(), Caller{Loopback: true}, wire.MeetingRequest{})
 		if err != nil || !m.Guarded {
 			t.Fatalf("OpenMeeting: %+v, %v", m, err)
 		}

@@ -151,7 +151,7 @@ func TestLock(t *testing.T) {
 // C10: the policy is kept while nobody is in the room; who waits learns that a host has come, or gone.
 func TestLobbyWithoutHost(t *testing.T) {
 	w := newWorld(t, nil)
-	m, err := w.svc.OpenMeeting(t.Context(), Caller{Loopback: true}, wire.MeetingRequest{Lobby: true})
+	m, err := w.svc.OpenMeeting(t.Context(), Caller{Loopback: true}, wire.MeetingRequest{Lobby: true, Unguarded: true})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -37,15 +37,34 @@ func (c *Config) findRooms() *Rooms {
 	return rooms
 }
 
-// IgnoreGuardedDefault makes a request for a guarded room count only if it names an encryption
-// policy too. Call it before the Rooms is used.
+// IgnoreGuardedDefault leaves new rooms unguarded, unless the request asks for the guard and names an
+// encryption policy too. Call it before the Rooms is used.
 func (r *Rooms) IgnoreGuardedDefault() { r.ignoresGuarded = true }
 
 // chooseOrigin returns the origin of a room that a request creates.
 func (c *Config) chooseOrigin(ctx context.Context, q wire.MeetingRequest, application string) roomOrigin {
-	rooms := c.findRooms()
-	return roomOrigin{q.Guarded && rooms != nil && (q.Encryption != "" || !rooms.ignoresGuarded), c.findCallerOrganization(ctx), application}
+	return roomOrigin{c.chooseGuard(q), c.findCallerOrganization(ctx), application}
 }
+
+// chooseGuard reports whether a room that a request creates is guarded.
+func (c *Config) chooseGuard(q wire.MeetingRequest) bool {
+	rooms := c.findRooms()
+	return rooms != nil && !declinesGuard(q) && (!rooms.ignoresGuarded || q.Guarded && q.Encryption != "")
+}
+
+// choosePersonalGuard reports whether a personal room is guarded after a request has opened it. The room
+// got the default when it was first stored, so only an explicit request changes it.
+func choosePersonalGuard(ctx context.Context, s *Service, room string, q wire.MeetingRequest) (bool, error) {
+	guarded, err := IsGuarded(ctx, s, room)
+	if guarded && declinesGuard(q) {
+		return true, errStaysGuarded
+	}
+	return guarded || s.cfg.chooseGuard(q) && (q.Guarded || s.access.findDatabase() == nil), err
+}
+
+func declinesGuard(q wire.MeetingRequest) bool { return q.Unguarded && !q.Guarded }
+
+var errStaysGuarded = refuse(wire.Conflict, "the room exists and is guarded, which cannot be undone", "omit the field guarded, or create another room")
 
 var (
 	selectOrigin = Domain.Query(`SELECT guarded, organization, application FROM room_origin WHERE room = ?`)
@@ -62,8 +81,25 @@ func readOrigin(tx *store.Tx, room string) (o roomOrigin, err error) {
 	return o, err
 }
 
-// loadOrigin returns the origin of a room; the zero value if none is stored.
-func (r *Rooms) loadOrigin(ctx context.Context, room string) (o roomOrigin, err error) {
+func writeOrigin(tx *store.Tx, room string, o roomOrigin) error {
+	var guarded int64
+	if o.guarded {
+		guarded = 1
+	}
+	_, err := tx.Exec(upsertOrigin, room, guarded, o.organization, o.application)
+	return err
+}
+
+// loadOrigin returns the origin of a room. If none is stored, only the ID tells a guarded room that a
+// restore has lost from an unguarded one, which needs no row.
+func (r *Rooms) loadOrigin(ctx context.Context, room string) (roomOrigin, error) {
+	o, err := r.loadStoredOrigin(ctx, room)
+	o.guarded = o.guarded || r != nil && r.ids != nil && r.ids.IsGuarded(room)
+	return o, err
+}
+
+// loadStoredOrigin returns the zero value if no origin is stored.
+func (r *Rooms) loadStoredOrigin(ctx context.Context, room string) (o roomOrigin, err error) {
 	if c, ok := r.findRecord(ctx, room); ok {
 		return getRecordOrigin(c), nil
 	}
@@ -121,12 +157,7 @@ func (r *Rooms) mergeOrigin(ctx context.Context, room string, later roomOrigin) 
 		if o = stored.merge(later); err != nil || o == stored {
 			return err
 		}
-		var guarded int64
-		if o.guarded {
-			guarded = 1
-		}
-		_, err = tx.Exec(upsertOrigin, room, guarded, o.organization, o.application)
-		return err
+		return writeOrigin(tx, room, o)
 	}); err != nil {
 		return roomOrigin{}, fmt.Errorf("signaling: store the room's origin: %w", err)
 	}

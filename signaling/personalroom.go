@@ -14,7 +14,7 @@ var selectRoomUsed = Domain.Query(`SELECT EXISTS (SELECT 1 FROM room_origin WHER
 // storeFirstPersonal gives an account its first personal room. Its ID is marked, so that the room is
 // closed if a restore loses it. The account keeps the ID that derives from its own if that is in use, or
 // if another caller acts for it, which leaves its organization unknown.
-func (s ownerStore) storeFirstPersonal(ctx context.Context, tx *store.Tx, account string) error {
+func (s ownerStore) storeFirstPersonal(ctx context.Context, tx *store.Tx, account string, guardsNew bool) error {
 	cfg, ids := &s.svc.cfg, s.svc.cfg.findRooms().ids
 	derived, organization := ids.Personal(account), cfg.findCallerOrganization(ctx)
 	_, builtIn := cfg.Directory.(*Rooms)
@@ -32,10 +32,13 @@ func (s ownerStore) storeFirstPersonal(ctx context.Context, tx *store.Tx, accoun
 	if added, err := tx.Exec(insertPersonal, account, room); err != nil || added == 0 { // a concurrent request has won
 		return err
 	}
-	if _, err := tx.Exec(upsertOwner, room, account); err != nil || room == derived {
+	if _, err := tx.Exec(upsertOwner, room, account); err != nil || used {
 		return err
 	}
-	if _, err := tx.Exec(upsertOrigin, room, int64(0), organization, ""); err != nil {
+	if room == derived {
+		organization = ""
+	}
+	if err := writeOrigin(tx, room, roomOrigin{guarded: guardsNew, organization: organization}); err != nil || room == derived {
 		return err
 	}
 	// An earlier release may hand out the derived ID without a record, so that room needs its owner too.

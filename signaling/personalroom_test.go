@@ -23,7 +23,7 @@ func TestFirstPersonalRoomIsMarkedUnlessInUse(t *testing.T) {
 		require.Get(rooms.mergeOrigin(t.Context(), rooms.ids.Personal("ada"), roomOrigin{organization: "example.org"}))(t)
 		for account, inUse := range map[string]bool{"ada": true, "bo": false} {
 			ctx, derived := signIn(t, account), rooms.ids.Personal(account)
-			room := require.Get(owners.openPersonal(ctx, account))(t)
+			room := require.Get(owners.openPersonal(ctx, account, true))(t)
 			if (room == derived) != inUse || rooms.ids.IsMarked(room) == inUse {
 				t.Errorf("%s has the room %s, and the derived ID %s", account, room, derived)
 			}

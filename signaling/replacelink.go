@@ -27,11 +27,7 @@ func (r *Rooms) createSuccessor(ctx context.Context, room, account string) (stri
 	if err := errors.Join(originErr, admissionErr, encryptionErr); err != nil {
 		return "", err
 	}
-	create := r.Create
-	if origin.hasOwner() {
-		create = r.createMarked
-	}
-	successor, err := create(ctx)
+	successor, err := r.createWithOrigin(ctx, origin)
 	if err == nil {
 		err = r.chargeRoom(ctx, account, successor)
 	}

@@ -63,13 +63,18 @@ func (n namedRoom) open(ctx context.Context, c Caller) (m wire.Meeting, err erro
 	if settings != n.encodeSettings() {
 		return wire.Meeting{}, refuse(wire.Conflict, "the room with this name was created with the settings "+settings, "send the same settings, or choose another name")
 	}
+	if m.Guarded && declinesGuard(n.request) {
+		return wire.Meeting{}, errStaysGuarded
+	}
 	m.RoomName = n.request.RoomName
 	return m, nil
 }
 
-// encodeSettings returns the fields that a repeated request must not change.
+// encodeSettings returns the fields that a repeated request must not change. The text is stored, and
+// omits Unguarded, so that a request which declines the guard finds any room that is not guarded.
 func (n namedRoom) encodeSettings() string {
-	q := n.request
+	type settings wire.MeetingRequest // without MarshalJSON
+	q := settings(n.request)
 	q.RoomName, q.Until = "", 0
 	text, _ := json.Marshal(q) // strings and booleans cannot fail
 	return string(text)

@@ -51,7 +51,9 @@ func (s *Schedule) Create(ctx context.Context, c Caller, q wire.ScheduleRequest)
 	if err := s.store.checkLimit(ctx, account); err != nil { // before a room and a code are stored
 		return wire.ScheduledMeeting{}, s.svc.public(err, "schedule the meeting")
 	}
-	opened, err := s.svc.OpenMeeting(ctx, c, wire.MeetingRequest{Lobby: true, AdmitColleagues: q.AdmitColleagues, Guarded: q.Guarded})
+	opened, err := s.svc.OpenMeeting(ctx, c, wire.MeetingRequest{
+		Lobby: true, AdmitColleagues: q.AdmitColleagues, Guarded: q.Guarded, Unguarded: q.Unguarded,
+	})
 	if err != nil {
 		return wire.ScheduledMeeting{}, err
 	}

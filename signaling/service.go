@@ -445,13 +445,17 @@ func (s *Service) OpenMeeting(ctx context.Context, c Caller, q wire.MeetingReque
 	if c.Remote == "" && q.Encryption != "" && encryption.rank() < minimum.rank() { // the admin API; others get the minimum
 		return wire.Meeting{}, refuseBelow(minimum)
 	}
-	find := s.cfg.Directory.Create
-	if q.Personal {
-		find = s.personal
-	} else if _, builtIn := s.cfg.Directory.(*Rooms); key.Application != "" || builtIn && origin.hasOwner() {
-		find = s.cfg.findRooms().createMarked
+	var room string
+	switch _, builtIn := s.cfg.Directory.(*Rooms); {
+	case q.Personal:
+		if room, err = s.personal(ctx, origin.guarded); err == nil {
+			origin.guarded, err = choosePersonalGuard(ctx, s, room, q)
+		}
+	case builtIn || key.Application != "":
+		room, err = s.cfg.findRooms().createWithOrigin(ctx, origin)
+	default:
+		room, err = s.cfg.Directory.Create(ctx)
 	}
-	room, err := find(ctx)
 	if err == nil && !q.Personal {
 		err = s.cfg.findRooms().chargeRoom(ctx, s.cfg.Accounts.Account(ctx), room)
 	}

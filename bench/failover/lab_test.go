@@ -163,7 +163,7 @@ func newMeeting(t *testing.T, nodes int) *meeting {
 	roots := x509.NewCertPool()
 	roots.AddCert(server.Certificate())
 	m := &meeting{t: t, lab: lab, url: server.URL, tls: &tls.Config{RootCAs: roots}}
-	opened, err := client.OpenMeeting(t.Context(), m.url, m.tls, "")
+	opened, err := client.OpenUnguardedMeeting(t.Context(), m.url, m.tls, "")
 	if err != nil {
 		t.Fatal(err)
 	}

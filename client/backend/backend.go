@@ -34,8 +34,8 @@ type Application struct {
 	TLS *tls.Config
 }
 
-// CreateRoom creates a room. With q.RoomName it returns the room of that name if there is one, and
-// fails with wire.Conflict if that was created with other settings.
+// CreateRoom creates a room, which is guarded unless q.Unguarded is set. With q.RoomName it returns the
+// room of that name if there is one, and fails with wire.Conflict if that was created with other settings.
 func (a Application) CreateRoom(ctx context.Context, q wire.MeetingRequest) (m wire.Meeting, err error) {
 	err = a.callAPI(ctx, http.MethodPost, "/meetings", q, &m)
 	if err == nil && m.RoomName != q.RoomName {

@@ -62,6 +62,9 @@ type Config struct {
 	Webhooks Webhooks
 	// Encryption administers the encryption policies of rooms; nil is None.
 	Encryption Encryption
+	// OpenUnguardedMeeting creates a room that is not guarded, with a policy or else the default one;
+	// nil refuses.
+	OpenUnguardedMeeting func(ctx context.Context, policy string) (Meeting, error)
 	// Upgrader upgrades nodes in place; nil finds no node.
 	Upgrader Upgrader
 	// Activity is what was done; nil is None.
@@ -96,6 +99,9 @@ func New(cfg Config, log *slog.Logger) http.Handler {
 	}
 	if cfg.Metrics == nil {
 		cfg.Metrics = http.NotFoundHandler()
+	}
+	if cfg.OpenUnguardedMeeting == nil {
+		cfg.OpenUnguardedMeeting = None{}.OpenMeetingWithPolicy
 	}
 	if cfg.Conferences == nil {
 		cfg.Conferences = None{}

@@ -49,6 +49,7 @@ type (
 
 	askMeeting struct {
 		Encryption string `query:"encryption" enum:"off,preferred,required,zero-trust" doc:"End-to-end encryption policy of the room. The default is encryption.default of the configuration."`
+		Guarded    bool   `query:"guarded" default:"true" doc:"False declines the guard, so that an encoder or any other client without end-to-end encryption can make the meeting fall back without a host."`
 	}
 	newMeeting struct {
 		Body Meeting
@@ -146,9 +147,12 @@ func (o operations) listConferences(ctx context.Context, _ *nothing) (*conferenc
 func (o operations) openMeeting(ctx context.Context, in *askMeeting) (*newMeeting, error) {
 	var m Meeting
 	var err error
-	if in.Encryption == "" {
+	switch {
+	case !in.Guarded:
+		m, err = o.cfg.OpenUnguardedMeeting(ctx, in.Encryption)
+	case in.Encryption == "":
 		m, err = o.cfg.Tokens.OpenMeeting(ctx)
-	} else {
+	default:
 		m, err = o.cfg.Encryption.OpenMeetingWithPolicy(ctx, in.Encryption)
 	}
 	if errors.Is(err, ErrRefused) {
@@ -234,7 +238,7 @@ func (o operations) refusal(doing string, err error) error {
 		return problem.New(http.StatusNotFound, doing+": not found", "GET /admin/v1/conferences lists active meetings, and /admin/v1/turn/allocations lists TURN allocations")
 	}
 	if errors.Is(err, ErrRefused) {
-		return problem.New(http.StatusConflict, doing+": "+err.Error(), "in a guarded room, ask a host; otherwise check the [recording] section of the configuration, which enables recording and sets its directory and limits")
+		return problem.New(http.StatusConflict, doing+": "+err.Error(), "in a guarded room, ask a host, or create the room with `sotto ctl conferences open --unguarded`; otherwise check the [recording] section of the configuration, which enables recording and sets its directory and limits")
 	}
 	if unavailable := (*UnavailableError)(nil); errors.As(err, &unavailable) {
 		return unavailable.toResponse(doing)

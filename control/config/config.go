@@ -148,7 +148,7 @@ type Media struct {
 // Encryption configures the end-to-end encryption of meetings.
 type Encryption struct {
 	Default string `toml:"default" doc:"Policy of rooms that have none of their own. \"preferred\": end to end while every participant supports it. \"required\": clients that cannot encrypt, WHIP and WHEP are refused. \"zero-trust\": like \"required\", and connectors such as the recorder are refused too. \"off\": hop by hop only. A room that was used under \"required\" or \"zero-trust\" keeps that policy."`
-	Guard   bool   `toml:"guard" doc:"Guard the rooms that the web client creates: a guest without encryption, a caller, WHIP, WHEP and the operator cannot end their encryption unless a host agrees. If encryption.default is set and this key is not, it is false."`
+	Guard   bool   `toml:"guard" doc:"Guard every new room unless its creator declines: a guest without encryption, a caller, WHIP, WHEP and the operator cannot end its encryption unless a host agrees."`
 }
 
 // Store selects the database.

@@ -100,11 +100,6 @@ func newStagedReport(file string, document []byte, environ []string, staged map[
 	d.staged = staged
 	d.decodeDocument(r.repairSyntax(r.decodeText(document)))
 	d.decodeEnvironment(environ)
-	// An operator who has chosen the policy of new rooms gets exactly that policy.
-	_, chosen := r.origins["encryption.default"]
-	if _, set := r.origins["encryption.guard"]; chosen && !set {
-		r.Config.Encryption.Guard = false
-	}
 	r.validateValues()
 	return r
 }

@@ -221,20 +221,17 @@ func TestEveryKeyHasAVariable(t *testing.T) {
 		if e.key == "recording.enabled" {
 			want = append(want, connectorKey) // its default follows
 		}
-		if e.key == "encryption.default" {
-			want = append(want, "encryption.guard")
-		}
 		if !slices.Equal(changed, want) {
 			t.Errorf("%s changes %v", name, changed)
 		}
 	}
 }
 
-func TestExplicitDefaultPolicyIsNotGuarded(t *testing.T) {
+func TestOnlyItsOwnKeyTurnsTheGuardOff(t *testing.T) {
 	for document, want := range map[string]bool{
 		"":                                 true,
 		Document(Default()):                true,
-		"encryption.default = 'preferred'": false,
+		"encryption.default = 'preferred'": true,
 		"encryption.guard = false":         false,
 		"[encryption]\ndefault = 'preferred'\nguard = true": true,
 	} {

@@ -44,6 +44,10 @@ type Config struct {
 	Services bool
 	// Manual leaves the nodes configured but stopped.
 	Manual bool
+	// Guard keeps the product's default for encryption.guard. Otherwise Start turns that key off,
+	// because most tests join without keys. A lab that names its Binary, which may be a release without
+	// the key, always has the default.
+	Guard bool
 	// TOML is merged, key by key, into the configuration of every node.
 	TOML string
 	// Env holds further environment variables of every node, as "NAME=value".
@@ -58,6 +62,8 @@ type Config struct {
 	// Host puts a single node into a namespace that the caller has built. The node then has the
 	// default ports.
 	Host Namespace
+
+	unguarded bool // set by Start
 }
 
 // NodeConfig holds the settings of one node.

@@ -108,6 +108,9 @@ turn = {listen = %q, tls_listen = "", engine = "batch"}
 	if l.cfg.Cluster {
 		text += fmt.Sprintf("cluster = {name = %q, listen = %q, advertise = %[2]q}\n", n.Name, at(n.Ports.Cluster))
 	}
+	if l.cfg.unguarded {
+		text += "encryption.guard = false\n"
+	}
 	if !l.cfg.Services {
 		text += "kms.domain = \"\"\nidentity.domain = \"\"\n"
 	}

@@ -39,7 +39,7 @@ func Start(t T, cfg Config) *Lab {
 	t.Helper()
 	skipIfShort(t)
 	if cfg.Binary == "" {
-		cfg.Binary = Binary(t)
+		cfg.Binary, cfg.unguarded = Binary(t), !cfg.Guard
 	}
 	l := must.Get(Launch(must.Context(t), cfg))(t)
 	t.Cleanup(func() {

@@ -86,7 +86,7 @@ func newWorld(t *testing.T, change func(*Config, *signaling.Config)) *world {
 		t.Fatal(err)
 	}
 	media.Node = w.node
-	m, err := w.svc.OpenMeeting(t.Context(), signaling.Caller{Loopback: true}, wire.MeetingRequest{})
+	m, err := w.svc.OpenMeeting(t.Context(), signaling.Caller{Loopback: true}, wire.MeetingRequest{Unguarded: true})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -81,7 +81,7 @@ func (h *Handler) offer(w http.ResponseWriter, r *http.Request, e endpoint) {
 	h.guests.leave(from)
 	h.mu.Unlock()
 	h.log.Warn("whip: offer refused", slog.String("path", truncate(r.URL.Path)), slog.Int("status", p.Status), slog.String("reason", p.Detail),
-		slog.String("client", truncate(r.UserAgent())), slog.String("remote", r.RemoteAddr))
+		slog.String("hint", p.Hint), slog.String("client", truncate(r.UserAgent())), slog.String("remote", r.RemoteAddr))
 	refuse(w, p)
 }
 

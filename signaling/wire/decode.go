@@ -66,6 +66,13 @@ func DecodeBody(text []byte, into any) *Error {
 	if err != nil {
 		return err
 	}
+	declines := string(object["guarded"]) == "false"
+	switch q := into.(type) {
+	case *MeetingRequest:
+		q.Unguarded = declines
+	case *ScheduleRequest:
+		q.Unguarded = declines
+	}
 	return decodeStruct(object, reflect.ValueOf(into).Elem(), "")
 }
 

@@ -1,5 +1,7 @@
 package wire
 
+import "encoding/json"
+
 // Guard is what the hosts of a guarded room have allowed in its meeting. Each of these makes the
 // meeting fall back to hop-by-hop encryption while it is connected.
 type Guard struct {
@@ -36,3 +38,29 @@ func (*GuardChanged) Kind() string { return "guard" }
 
 func (*SetGuardOK) reply()   {}
 func (*GuardChanged) event() {}
+
+// MarshalJSON encodes Unguarded as "guarded": false.
+func (q MeetingRequest) MarshalJSON() ([]byte, error) {
+	type plain MeetingRequest
+	return json.Marshal(struct {
+		plain
+		Guarded *bool `json:"guarded,omitempty"`
+	}{plain(q), encodeGuarded(q.Guarded, q.Unguarded)})
+}
+
+// MarshalJSON encodes Unguarded as "guarded": false.
+func (q ScheduleRequest) MarshalJSON() ([]byte, error) {
+	type plain ScheduleRequest
+	return json.Marshal(struct {
+		plain
+		Guarded *bool `json:"guarded,omitempty"`
+	}{plain(q), encodeGuarded(q.Guarded, q.Unguarded)})
+}
+
+// encodeGuarded returns nil for a request that leaves the choice to the server. Guarded prevails.
+func encodeGuarded(guarded, unguarded bool) *bool {
+	if guarded || unguarded {
+		return &guarded
+	}
+	return nil
+}

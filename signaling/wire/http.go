@@ -15,9 +15,12 @@ type MeetingRequest struct {
 	Encryption EncryptionPolicy `json:"encryption,omitempty"`
 	// Refuse connectors. Only with the policy required.
 	ZeroTrust bool `json:"zeroTrust,omitempty"`
-	// Guard the room: only a host can make its meetings fall back to hop-by-hop encryption. Without
-	// the field encryption, it has no effect if the operator has turned encryption.guard off.
+	// In a guarded room, only a host can make a meeting fall back to hop-by-hop encryption. A new room
+	// is guarded unless this is false. If the operator has turned encryption.guard off, it is guarded
+	// only if this is true and the field encryption is set.
 	Guarded bool `json:"guarded,omitempty"`
+	// Unguarded declines the guard, as for an encoder. It is sent as "guarded": false.
+	Unguarded bool `json:"-"`
 	// The application's name for the room. A repeated request returns the same room. Requires an API
 	// key.
 	RoomName string `json:"roomName,omitempty" limit:"256 bytes"`

@@ -31,8 +31,10 @@ type ScheduleRequest struct {
 	Repeat Recurrence `json:"repeat,omitempty"`
 	// With repeat: the last local date on which the meeting may occur, as in "2027-06-30".
 	RepeatUntil string `json:"repeatUntil,omitempty" limit:"10 bytes"`
-	// Guard the room, as in POST /api/v1/meetings.
+	// Whether to guard the room, as in POST /api/v1/meetings.
 	Guarded bool `json:"guarded,omitempty"`
+	// Unguarded declines the guard. It is sent as "guarded": false.
+	Unguarded bool `json:"-"`
 	// Signed-in users of the organizer's organization join without knocking, also before the organizer.
 	AdmitColleagues bool `json:"admitColleagues,omitempty"`
 }

@@ -22,6 +22,9 @@ func fields(t reflect.Type) []field {
 	for i := range t.NumField() {
 		sf := t.Field(i)
 		name, options, _ := strings.Cut(sf.Tag.Get("json"), ",")
+		if name == "-" {
+			continue
+		}
 		f := field{name: name, index: i, optional: options == "omitempty"}
 		if limit, ok := sf.Tag.Lookup("limit"); ok {
 			n, unit, _ := strings.Cut(limit, " ")

@@ -273,7 +273,7 @@ func TestDocumentation(t *testing.T) {
 		}
 		for f := range reflect.TypeOf(message).Elem().Fields() {
 			name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
-			if !strings.Contains(body, "`"+name+"`") {
+			if name != "-" && !strings.Contains(body, "`"+name+"`") {
 				t.Errorf("%s: field %s is not named", heading, name)
 			}
 		}

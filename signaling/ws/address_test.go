@@ -38,7 +38,7 @@ func TestGuessing(t *testing.T) {
 		svc := newService(t, nil)
 		defer func() { _ = svc.Close() }()
 		h := New(svc, Config{}, nil)
-		m, err := svc.OpenMeeting(t.Context(), signaling.Caller{Loopback: true}, wire.MeetingRequest{})
+		m, err := svc.OpenMeeting(t.Context(), signaling.Caller{Loopback: true}, wire.MeetingRequest{Unguarded: true})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -64,9 +64,10 @@ func describeUnknownFields(body []byte) string {
 	_ = json.Unmarshal(body, &fields) // the body is empty or has been decoded before
 	var known []string
 	for _, field := range reflect.VisibleFields(reflect.TypeFor[wire.MeetingRequest]()) {
-		name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
-		known = append(known, name)
-		delete(fields, name)
+		if name, _, _ := strings.Cut(field.Tag.Get("json"), ","); name != "-" {
+			known = append(known, name)
+			delete(fields, name)
+		}
 	}
 	if len(fields) == 0 {
 		return ""

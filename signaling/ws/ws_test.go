@@ -120,7 +120,7 @@ func (s *server) joinToken(m wire.Meeting, body string) string {
 func (s *server) meeting() wire.Meeting {
 	s.t.Helper()
 	var m wire.Meeting
-	s.post("/api/v1/meetings", nil, "{}", http.StatusCreated, &m)
+	s.post("/api/v1/meetings", nil, `{"guarded":false}`, http.StatusCreated, &m)
 	return m
 }
 
@@ -560,7 +560,7 @@ func TestHeartbeat(t *testing.T) {
 			listener.conns <- far
 			return mutable{near, &silent}, nil
 		}}
-		m, err := svc.OpenMeeting(t.Context(), signaling.Caller{Loopback: true}, wire.MeetingRequest{})
+		m, err := svc.OpenMeeting(t.Context(), signaling.Caller{Loopback: true}, wire.MeetingRequest{Unguarded: true})
 		if err != nil {
 			t.Fatal(err)
 		}

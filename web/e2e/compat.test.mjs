@@ -43,7 +43,7 @@ async function meetWithBundle(t, release) {
   // The site's back end would make these two requests.
   const ann = await browser.person('Ann', `${origin}/`, { tone: 523, hue: 200, width: 320, height: 180 })
   const post = async (path, data) => (await ann.page.request.post(server.url + path, { data })).json()
-  const { room } = await post('/api/v1/meetings', {})
+  const { room } = await post('/api/v1/meetings', { guarded: false })
   if (release !== firstRelease) execFileSync(server.binary, ['ctl', '-data', server.data, 'encryption', 'set', '--', room, 'required'])
   const { token } = await post(`/api/v1/meetings/${room}/token`, { name: 'Ann' })
   await ann.do(async (options) => {

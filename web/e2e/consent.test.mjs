@@ -66,7 +66,7 @@ async function enter(name, url, { browser = 'chromium', script, ...options } = {
 /** A room of the API, which admits a client that cannot encrypt without a host's decision. */
 async function createRoom(request = {}) {
   const creator = await browsers.chromium.person('', `${server.url}/api/v1/dial-in`, { tone: 0, hue: 0 })
-  const meeting = await creator.do(async (body) => (await fetch('/api/v1/meetings', { method: 'POST', headers: { 'content-type': 'application/json' }, body })).json(), JSON.stringify(request))
+  const meeting = await creator.do(async (body) => (await fetch('/api/v1/meetings', { method: 'POST', headers: { 'content-type': 'application/json' }, body })).json(), JSON.stringify({ guarded: false, ...request }))
   await creator.close()
   return { ...meeting, link: (name) => link(server, meeting.room, name), preview: (name, lang = 'en') => `${server.url}/m/${meeting.room}?name=${name}&lang=${lang}` }
 }

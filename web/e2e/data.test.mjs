@@ -71,7 +71,7 @@ const join = async (browser, name) => {
 test('two pages exchange messages', { timeout: 120_000 }, async () => {
   const opener = await cr.person('opener', `${server.url}/api/v1/nothing`, { tone: 400, hue: 10 })
   room = await opener.do(async () => (await (await fetch('/api/v1/meetings', {
-    method: 'POST', headers: { 'content-type': 'application/json' }, body: '{}',
+    method: 'POST', headers: { 'content-type': 'application/json' }, body: '{"guarded":false}',
   })).json()).room)
   await opener.close()
   const ann = await join(cr, 'Ann')

@@ -30,7 +30,7 @@ after(async () => {
 
 /** Creates a meeting and starts the publisher that command(url, token) describes. Resolves once its tracks are live. */
 async function publish(command, env = {}) {
-  const { room, hostToken } = await organizer.do(() => fetch('/api/v1/meetings', { method: 'POST' }).then((r) => r.json()))
+  const { room, hostToken } = await organizer.do(() => fetch('/api/v1/meetings', { method: 'POST', headers: { 'content-type': 'application/json' }, body: '{"guarded":false}' }).then((r) => r.json()))
   const [program, ...args] = command(`${server.url}/whip/${room}`, hostToken)
   const child = spawn(program, args, { env: { ...process.env, SSL_CERT_FILE: join(server.data, 'tls/cert.pem'), ...env } })
   children.push(child)

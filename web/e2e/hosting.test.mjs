@@ -129,7 +129,7 @@ test('an upright webcam is captured whole', full, async (t) => {
 
 test('the SDK hands over the host role and ends a meeting', full, async () => {
   const ann = await createMeeting('Ann')
-  const meeting = await ann.do(async () => (await fetch('/api/v1/meetings', { method: 'POST' })).json())
+  const meeting = await ann.do(async () => (await fetch('/api/v1/meetings', { method: 'POST', headers: { 'content-type': 'application/json' }, body: '{"guarded":false}' })).json())
   const tokens = await ann.do(({ room, hostToken }) => Promise.all([{ hostToken }, {}, {}].map(async (body) => {
     const response = await fetch(`/api/v1/meetings/${room}/token`, { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) })
     return (await response.json()).token

@@ -81,7 +81,7 @@ test('the viewer page tells a link that is too slow for the video from a broadca
   const ann = await lab.near.person('Ann', `${lab.server.url}/`, { tone: 523, hue: 200 })
   t.after(() => ann.close())
   const { room, hostToken } = await ann.do(async () => {
-    const meeting = await (await fetch('/api/v1/meetings', { method: 'POST' })).json()
+    const meeting = await (await fetch('/api/v1/meetings', { method: 'POST', headers: { 'content-type': 'application/json' }, body: '{"guarded":false}' })).json()
     const canvas = Object.assign(document.createElement('canvas'), { width: 320, height: 180 })
     const noise = new ImageData(128, 128) // fills the encoder's bitrate
     setInterval(() => canvas.getContext('2d').putImageData((crypto.getRandomValues(noise.data), noise), 0, 0), 66)

@@ -32,7 +32,7 @@ after(async () => {
 async function host(t, { guarded = true } = {}) {
   const ann = await cr.person('Ann', `${server.url}/?lang=en&name=Ann`, { tone: 523, hue: 200, ...small, prepare: tapWith(keepAudio) })
   t.after(() => ann.close())
-  if (!guarded) await ann.page.route('**/api/v1/meetings', (route) => route.continue({ postData: '{}' }))
+  if (!guarded) await ann.page.route('**/api/v1/meetings', (route) => route.continue({ postData: '{"guarded":false}' }))
   await ann.do(async () => {
     await window.sotto.newMeeting()
     await window.sotto.join()

@@ -269,7 +269,7 @@ test('the page says why it cannot play, and Zero-Trust has no link', inSuite, as
 test('a link and the released client exclude each other, as the SDK reports', { timeout, skip: unless('e2ee') || needsCommit(releaseOfVersion1) }, async (t) => {
   const [host, released] = [await open(t, cr, 'Ann', site.origin, { tone: 523, hue: 200 }), await open(t, cr, 'Rel', site.origin)]
   const post = async (path, data) => (await host.page.request.post(server.url + path, { data })).json()
-  const { room, hostToken } = await post('/api/v1/meetings', {})
+  const { room, hostToken } = await post('/api/v1/meetings', { guarded: false })
   const enter = async (person, bundle, request, options) => person.do(async ([path, all]) => {
     try {
       window.meeting = await (await import(path)).join(all)

@@ -132,7 +132,7 @@ before(async () => {
   ann = await cr.person('Ann', `${server.url}/`, { tone: 523, hue: 200 })
   cleo = await ff.person('Cleo', `${server.url}/`, { tone: 1175, hue: 120 })
   const ask = ({ path, body }) => fetch(path, { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) }).then((r) => r.json())
-  meeting = await ann.do(ask, { path: '/api/v1/meetings', body: {} })
+  meeting = await ann.do(ask, { path: '/api/v1/meetings', body: { guarded: false } })
   view = (await ann.do(ask, { path: `/api/v1/meetings/${meeting.room}/watch-token`, body: { hostToken: meeting.hostToken } })).token
   assert.ok(view)
 }, { timeout: 120_000 })
@@ -328,7 +328,7 @@ test('where the browser keeps the sound off, one touch turns it on', { skip: unl
   ff = undefined
   const silent = await chromium({ silent: true })
   try {
-    const { room, hostToken } = await ann.do(() => fetch('/api/v1/meetings', { method: 'POST' }).then((r) => r.json()))
+    const { room, hostToken } = await ann.do(() => fetch('/api/v1/meetings', { method: 'POST', headers: { 'content-type': 'application/json' }, body: '{"guarded":false}' }).then((r) => r.json()))
     await ann.do(whip.end)
     const got = await ann.do(whip.publish, { path: `/whip/${room}`, token: hostToken })
     assert.equal(got.status, 201, got.body)

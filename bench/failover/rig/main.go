@@ -135,7 +135,7 @@ func (r *rig) serve(ctx context.Context) error {
 	}()
 
 	r.url = "https://" + secure.Addr().String()
-	m, err := client.OpenMeeting(ctx, r.url, anybody(), "")
+	m, err := client.OpenUnguardedMeeting(ctx, r.url, anybody(), "")
 	if err != nil {
 		return err
 	}

@@ -107,7 +107,7 @@ func (s *site) runCtl(ctx context.Context, args ...string) ([]byte, error) {
 
 // createMeeting returns a new meeting and its code.
 func (s *site) createMeeting(ctx context.Context) (wire.Meeting, string, error) {
-	meeting, err := client.OpenMeeting(ctx, s.server.URL, s.server.TLS, "")
+	meeting, err := client.OpenUnguardedMeeting(ctx, s.server.URL, s.server.TLS, "")
 	if err != nil {
 		return meeting, "", err
 	}

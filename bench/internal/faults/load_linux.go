@@ -71,7 +71,7 @@ func (l *load) fillMeeting(ctx context.Context, meeting int) error {
 	if err != nil {
 		return err
 	}
-	opened, err := client.OpenMeeting(ctx, l.site.victim.URL, lab.TLS, token)
+	opened, err := client.OpenUnguardedMeeting(ctx, l.site.victim.URL, lab.TLS, token)
 	if err != nil {
 		return err
 	}

@@ -34,7 +34,9 @@ func (in *Installation) newClient() *http.Client {
 func (in *Installation) CreateRoom(ctx context.Context) (room wire.Meeting, err error) {
 	client := in.newClient()
 	defer client.CloseIdleConnections()
-	err = in.retryRequest(ctx, func() error { return in.postJSON(ctx, client, "/api/v1/meetings", wire.MeetingRequest{}, &room) })
+	err = in.retryRequest(ctx, func() error {
+		return in.postJSON(ctx, client, "/api/v1/meetings", wire.MeetingRequest{Unguarded: true}, &room)
+	})
 	if err == nil {
 		return room, nil
 	}

@@ -54,7 +54,7 @@ func (c *cluster) Open(ctx context.Context) (Room, error) {
 	if err != nil {
 		return nil, err
 	}
-	m, err := client.OpenMeeting(ctx, c.owner.URL, c.lab.TLS, token)
+	m, err := client.OpenUnguardedMeeting(ctx, c.owner.URL, c.lab.TLS, token)
 	if err != nil {
 		return nil, fmt.Errorf("bench: open a meeting: %w", err)
 	}

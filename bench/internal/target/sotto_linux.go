@@ -159,7 +159,7 @@ func (s *sotto) Profile() error { return s.Signal(syscall.SIGUSR2) }
 
 // Open implements Server.
 func (s *sotto) Open(ctx context.Context) (Room, error) {
-	m, err := client.OpenMeeting(ctx, s.URL, s.TLS, s.Token)
+	m, err := client.OpenUnguardedMeeting(ctx, s.URL, s.TLS, s.Token)
 	if err != nil {
 		return nil, fmt.Errorf("bench: open a meeting: %w", err)
 	}

@@ -113,7 +113,7 @@ func (r *run) joinMeeting(name, hostToken string, publish ...client.Publication)
 }
 
 func (r *run) startMeeting() (err error) {
-	if r.meeting, err = client.OpenMeeting(r.ctx, r.server.URL, r.server.TLS, ""); err != nil {
+	if r.meeting, err = client.OpenUnguardedMeeting(r.ctx, r.server.URL, r.server.TLS, ""); err != nil {
 		return err
 	}
 	r.host, err = r.joinMeeting("Host", r.meeting.HostToken, client.Publication{Source: wire.Microphone}, client.Publication{Source: wire.Camera})

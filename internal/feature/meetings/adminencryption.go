@@ -50,6 +50,17 @@ func (a *Admin) OpenMeetingWithPolicy(ctx context.Context, policy string) (admin
 	return a.createRoom(ctx, wire.MeetingRequest{Encryption: p.Level, ZeroTrust: p.ZeroTrust})
 }
 
+// OpenUnguardedMeeting implements the function of that name in admin.Config.
+func (a *Admin) OpenUnguardedMeeting(ctx context.Context, policy string) (_ admin.Meeting, err error) {
+	var p signaling.EncryptionPolicy
+	if policy != "" {
+		if p, err = signaling.ParseEncryptionPolicy(policy); err != nil {
+			return admin.Meeting{}, err
+		}
+	}
+	return a.createRoom(ctx, wire.MeetingRequest{Encryption: p.Level, ZeroTrust: p.ZeroTrust, Unguarded: true})
+}
+
 func toAdminEncryption(s wire.EncryptionState) admin.MeetingEncryption {
 	// The state is empty while the room's policy is being loaded.
 	p := signaling.EncryptionPolicy{Level: cmp.Or(s.Policy, wire.EncryptionPreferred), ZeroTrust: s.ZeroTrust}

@@ -76,11 +76,11 @@ func (c Client) JoinRoom(t testing.TB, site, room, hostToken string) (conn *webs
 	return conn, joined.Participant
 }
 
-// CreateAndJoin creates a room with the owner token and joins it.
+// CreateAndJoin creates an unguarded room with the owner token, and joins it without keys.
 func (c Client) CreateAndJoin(t testing.TB, site, ownerToken string) (room string, conn *websocket.Conn) {
 	t.Helper()
 	var created wire.Meeting
-	status, body := c.Send(t, http.MethodPost, site+"/api/v1/meetings", "{}", "Authorization", "Bearer "+ownerToken)
+	status, body := c.Send(t, http.MethodPost, site+"/api/v1/meetings", `{"guarded":false}`, "Authorization", "Bearer "+ownerToken)
 	if err := json.Unmarshal([]byte(body), &created); status != http.StatusCreated || err != nil {
 		t.Fatalf("create a meeting: %d %s %v", status, body, err)
 	}

@@ -165,7 +165,7 @@ func (a *Appliance) AwaitOutput(t testing.TB, text string) {
 // NewMeeting creates a room and a code for it.
 func (a *Appliance) NewMeeting(t testing.TB) Meeting {
 	t.Helper()
-	room, err := client.OpenMeeting(t.Context(), a.URL, appliancelab.InsecureTLS(), a.ownerToken)
+	room, err := client.OpenUnguardedMeeting(t.Context(), a.URL, appliancelab.InsecureTLS(), a.ownerToken)
 	must.Succeed(t, err)
 	return a.addCode(t, room)
 }
@@ -178,7 +178,7 @@ func (a *Appliance) NewGuardedMeeting(t testing.TB) Meeting {
 	if a.ownerToken != "" {
 		header = []string{"Authorization", "Bearer " + a.ownerToken}
 	}
-	_, text := appliancelab.NewClient(nil).Send(t, http.MethodPost, a.URL+"/api/v1/meetings", `{"guarded":true}`, header...)
+	_, text := appliancelab.NewClient(nil).Send(t, http.MethodPost, a.URL+"/api/v1/meetings", `{"guarded":true,"encryption":"preferred"}`, header...)
 	if json.Unmarshal([]byte(text), &room) != nil || !room.Guarded {
 		t.Fatalf("create a guarded room: %s", text)
 	}

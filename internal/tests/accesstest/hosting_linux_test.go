@@ -89,10 +89,10 @@ func (a attendee) enter(kind, room, want string) (conn *websocket.Conn, particip
 
 func TestLobbyIdentifiesAndAdmitsColleagues(t *testing.T) {
 	t.Parallel()
-	l := messaginglab.Start(t, "")
+	l := messaginglab.Start(t, "[encryption]\nguard = true\n")
 	ann, ben, outsider, guest := signUpAttendee(t, l, "Ann"), signUpAttendee(t, l, "Ben"), signUpOutsideAttendee(t, l), newGuestAttendee(t, l)
 	const waits, joins = `"code":"lobby"`, "join.ok"
-	room, _ := ann.schedule("", "hostToken")
+	room, _ := ann.schedule(`,"guarded":false`, "hostToken")
 	host, _ := ann.enter("join", room, `"role":"host"`)
 	requests := 1
 	ask := func(kind, fields string) {
@@ -141,9 +141,9 @@ func TestLobbyIdentifiesAndAdmitsColleagues(t *testing.T) {
 	ben.enter("join", room, waits)
 
 	// No meeting runs in these rooms, so the setting comes from the database.
-	open, _ := ann.schedule(`,"admitColleagues":true`, "hostToken")
+	open, _ := ann.schedule(`,"admitColleagues":true,"guarded":false`, "hostToken")
 	ben.enter("join", open, `"role":"participant"`)
-	guarded, _ := ann.schedule(`,"admitColleagues":true,"guarded":true`, "hostToken")
+	guarded, _ := ann.schedule(`,"admitColleagues":true`, "hostToken")
 	ben.enter("join", guarded, "end-to-end encrypted and the client is not")
 }
 

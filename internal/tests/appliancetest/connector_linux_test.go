@@ -55,7 +55,7 @@ func TestStandaloneConnector(t *testing.T) {
 		kms("consent", kind, "on", officers[1])
 	}
 
-	room := must.Get(meeting.OpenMeeting(t.Context(), s.URL, appliancelab.InsecureTLS(), ""))(t)
+	room := must.Get(meeting.OpenUnguardedMeeting(t.Context(), s.URL, appliancelab.InsecureTLS(), ""))(t)
 	host := must.Get(meeting.Join(t.Context(), meeting.Config{
 		URL: s.URL, Room: room.Room, HostToken: room.HostToken, Name: "Ann", TLS: appliancelab.InsecureTLS(),
 		E2EE: meeting.E2EEPreferred, Publish: []meeting.Publication{{Source: wire.Microphone}},

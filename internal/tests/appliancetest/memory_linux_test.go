@@ -66,7 +66,7 @@ func TestIdleProcessesUnmapTheExecutable(t *testing.T) {
 	for _, pid := range []int{a.PID(), a.AwaitChild(t, "kms"), a.AwaitChild(t, "identity")} {
 		awaitUnmapping(pid)
 	}
-	meeting := must.Get(client.OpenMeeting(must.Context(t), a.URL, appliancelab.InsecureTLS(), a.ReadOwnerToken(t)))(t)
+	meeting := must.Get(client.OpenUnguardedMeeting(must.Context(t), a.URL, appliancelab.InsecureTLS(), a.ReadOwnerToken(t)))(t)
 	_ = must.Get(client.Join(t.Context(), client.Config{URL: a.URL, TLS: appliancelab.InsecureTLS(), Room: meeting.Room, Name: "Ann"}))(t).Close()
 	awaitUnmapping(a.PID())
 }

@@ -70,7 +70,7 @@ func newMeeting(t *testing.T, level client.E2EELevel) *meeting {
 	})
 	trust := &tls.Config{RootCAs: x509.NewCertPool()}
 	trust.RootCAs.AddCert(server.Certificate())
-	opened, err := client.OpenMeeting(t.Context(), server.URL, trust, "")
+	opened, err := client.OpenUnguardedMeeting(t.Context(), server.URL, trust, "")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -32,7 +32,7 @@ func startBranch(t *testing.T, s *site) *branch {
 	must.Succeed(t, b.Configure("cluster = {region = 'branch', autonomy_hours = 72}"), b.Join(must.Context(t), s.Nodes[0]))
 	must.Succeed(t, lab.JoinServices(must.Context(t), b.Node, s.Nodes[0]))
 	s.awaitNodes(t)
-	room := must.Get(client.OpenMeeting(must.Context(t), b.URL, s.TLS, b.ownerToken))(t).Room
+	room := must.Get(client.OpenUnguardedMeeting(must.Context(t), b.URL, s.TLS, b.ownerToken))(t).Room
 	for _, name := range []string{"third", "fourth"} {
 		guest := must.Get(probe.Join(must.Context(t), probe.Config{
 			Client: client.Config{URL: b.URL, TLS: s.TLS, Room: room, Name: name, E2EE: client.E2EEPreferred, Rejoin: true}, NoVideo: true,
@@ -60,7 +60,7 @@ func (b *branch) receiveMedia(ctx context.Context) error {
 }
 
 func (b *branch) joinNewMeeting(ctx context.Context) error {
-	room, err := client.OpenMeeting(ctx, b.URL, b.site.TLS, b.ownerToken)
+	room, err := client.OpenUnguardedMeeting(ctx, b.URL, b.site.TLS, b.ownerToken)
 	if err != nil {
 		return err
 	}

@@ -138,7 +138,7 @@ func (m *meeting) hearEcho(ctx context.Context) error {
 const otherMeetings = 6
 
 func (m *meeting) joinNewMeeting(ctx context.Context) error {
-	room, err := client.OpenMeeting(ctx, m.site.URL, m.site.TLS, m.ownerToken)
+	room, err := client.OpenUnguardedMeeting(ctx, m.site.URL, m.site.TLS, m.ownerToken)
 	if err != nil {
 		return err
 	}

@@ -108,7 +108,7 @@ type meeting struct {
 
 func (s *server) open(t *testing.T) *meeting {
 	t.Helper()
-	m, err := client.OpenMeeting(t.Context(), s.http.URL, s.tls, "")
+	m, err := client.OpenUnguardedMeeting(t.Context(), s.http.URL, s.tls, "")
 	if err != nil {
 		t.Fatal(err)
 	}

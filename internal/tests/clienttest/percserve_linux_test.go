@@ -43,7 +43,7 @@ func TestPERCMeeting(t *testing.T) {
 	resource := must.Get(ann.keys.CreateResource(ctx, kmswire.NewResource{AuthIDs: []string{bob.id, eve.id}, Moderated: true, Count: 1}))(t)
 	firstKey := must.Get(eve.keys.Key(ctx, resource.Current))(t)
 	ownerToken := a.ReadOwnerToken(t)
-	room := must.Get(client.OpenMeeting(ctx, a.URL, appliancelab.InsecureTLS(), ownerToken))(t)
+	room := must.Get(client.OpenUnguardedMeeting(ctx, a.URL, appliancelab.InsecureTLS(), ownerToken))(t)
 	config := func(name string, keys client.KeyDistributor) client.Config {
 		return client.Config{
 			URL: a.URL, Room: room.Room, Name: name, TLS: appliancelab.InsecureTLS(), AutoSubscribe: true, Publish: []client.Publication{microphone, camera},

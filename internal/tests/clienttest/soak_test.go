@@ -189,7 +189,7 @@ func TestSoak(t *testing.T) {
 	s := newServer(t, func(cfg *signaling.Config) { cfg.ResumeWindow = 2 * time.Second })
 	c := &crowd{server: s, t: t}
 	for range max(1, clients/10) {
-		m, err := client.OpenMeeting(t.Context(), s.http.URL, s.tls, "")
+		m, err := client.OpenUnguardedMeeting(t.Context(), s.http.URL, s.tls, "")
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -103,7 +103,7 @@ func TestPowerLossInTransactionReleasesLocks(t *testing.T) {
 	for range cap(sent) {
 		go func() { _, err := space.Send(ctx, messaging.Draft{Text: "after"}); sent <- err }()
 	}
-	must.Get(client.OpenMeeting(ctx, n2.URL, cluster.TLS, must.Get(cluster.OwnerToken())(t)))(t)
+	must.Get(client.OpenUnguardedMeeting(ctx, n2.URL, cluster.TLS, must.Get(cluster.OwnerToken())(t)))(t)
 	devices[2].awaitWrites()
 	for range cap(sent) {
 		must.Succeed(t, <-sent)

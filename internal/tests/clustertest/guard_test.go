@@ -16,7 +16,7 @@ import (
 
 func TestGuardAndMinimumHoldOnEveryNode(t *testing.T) {
 	suite.Require(t, suite.Cluster)
-	cluster := startCluster(t, lab.Config{Services: true})
+	cluster := startCluster(t, lab.Config{Services: true, Guard: true})
 	n1 := cluster.Nodes[0]
 	for _, n := range cluster.Nodes {
 		must.Succeed(t, lab.WaitForServices(must.Context(t), n))
@@ -24,7 +24,7 @@ func TestGuardAndMinimumHoldOnEveryNode(t *testing.T) {
 	laptop := newDevice(t, cluster, fetchIdentityRoots(t, cluster, n1), n1).signUp()
 	var guarded wire.Meeting
 	must.Eventually(t, func() error {
-		return laptop.postAsAccount(n1, "/api/v1/meetings", wire.MeetingRequest{Personal: true, Guarded: true}, &guarded)
+		return laptop.postAsAccount(n1, "/api/v1/meetings", wire.MeetingRequest{Personal: true}, &guarded)
 	})
 	expectRefusal := func(m *meeting, n *lab.Node, code wire.Code) {
 		t.Helper()
@@ -52,7 +52,7 @@ func TestGuardAndMinimumHoldOnEveryNode(t *testing.T) {
 	var idle, running wire.Meeting
 	for _, room := range []*wire.Meeting{&idle, &running} {
 		must.Eventually(t, func() error {
-			return laptop.postAsAccount(survivors[0], "/api/v1/meetings", wire.MeetingRequest{}, room)
+			return laptop.postAsAccount(survivors[0], "/api/v1/meetings", wire.MeetingRequest{Unguarded: true}, room)
 		})
 	}
 	plain := newMeeting(t, cluster, running).join("plain", withoutVideo)

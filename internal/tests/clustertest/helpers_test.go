@@ -103,7 +103,7 @@ type meeting struct {
 // openMeeting creates a room through the load balancer. It has no owner until the first join.
 func openMeeting(t testing.TB, cluster *lab.Lab) *meeting {
 	t.Helper()
-	return newMeeting(t, cluster, must.Get(client.OpenMeeting(must.Context(t), cluster.URL, cluster.TLS, must.Get(cluster.OwnerToken())(t)))(t))
+	return newMeeting(t, cluster, must.Get(client.OpenUnguardedMeeting(must.Context(t), cluster.URL, cluster.TLS, must.Get(cluster.OwnerToken())(t)))(t))
 }
 
 func newMeeting(t testing.TB, cluster *lab.Lab, opened wire.Meeting) *meeting {

@@ -47,7 +47,7 @@ func TestMakeCluster(t *testing.T) {
 	}
 
 	cluster := &lab.Lab{URL: waitForOutput(`Open (https://\S+)`)[1], TLS: &tls.Config{InsecureSkipVerify: true}}
-	m := newMeeting(t, cluster, must.Get(client.OpenMeeting(must.Context(t), cluster.URL, cluster.TLS, ""))(t)) // needs no token
+	m := newMeeting(t, cluster, must.Get(client.OpenUnguardedMeeting(must.Context(t), cluster.URL, cluster.TLS, ""))(t)) // needs no token
 	m.join("ann")
 	m.join("ben")
 	m.waitForMedia()

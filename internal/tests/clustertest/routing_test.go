@@ -365,7 +365,7 @@ func checkOutage(t *testing.T, running, idle *meeting, idleToken string, nodes .
 			t.Errorf("token from %s: status %d, %+v", n, status, refusal)
 		}
 		wantFailure(t, dialNode(t, cluster, n).ask(&wire.Join{Version: wire.Version, Token: idleToken, Name: "raw"}), wire.Unavailable)
-		if _, err := client.OpenMeeting(must.Context(t), n.URL, cluster.TLS, must.Get(cluster.OwnerToken())(t)); !errors.Is(err, &wire.Error{Code: wire.Unavailable}) {
+		if _, err := client.OpenUnguardedMeeting(must.Context(t), n.URL, cluster.TLS, must.Get(cluster.OwnerToken())(t)); !errors.Is(err, &wire.Error{Code: wire.Unavailable}) {
 			t.Errorf("creating a meeting on %s: %v", n, err)
 		}
 		if status, body, _ := n.Request(must.Context(t), http.MethodGet, "/admin/v1/activity", nil); status != http.StatusServiceUnavailable {

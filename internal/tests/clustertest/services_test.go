@@ -186,7 +186,7 @@ func TestServicesGrowFromSQLiteAndSurviveKill(t *testing.T) {
 	roots := fetchIdentityRoots(t, cluster, n1)
 	alice := newDevice(t, cluster, roots, n1, n2).signUp()
 	oldKey := alice.createKey()
-	room := must.Get(client.OpenMeeting(must.Context(t), n1.URL, cluster.TLS, must.Get(cluster.OwnerToken())(t)))(t)
+	room := must.Get(client.OpenUnguardedMeeting(must.Context(t), n1.URL, cluster.TLS, must.Get(cluster.OwnerToken())(t)))(t)
 
 	databases := must.Get(cluster.CreateServiceDatabases(must.Context(t)))(t) + fmt.Sprintf("store.database = %q\n", cluster.Database.URL())
 	for _, n := range cluster.Nodes {

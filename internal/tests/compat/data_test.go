@@ -41,6 +41,9 @@ func startInstallation(t *testing.T, r release, binary, client, dir, config stri
 	for _, f := range r.listFeatures() {
 		config += strings.NewReplacer(freeSIPAddress, sip, freeInboundAddress, inbound).Replace(f.config)
 	}
+	if binary == currentBinary(t) { // testdata/client creates rooms and joins them without keys
+		config = "encryption.guard = false\n" + config
+	}
 	s := startServer(t, lab.Config{Binary: binary, DataDir: dir, Services: true, TOML: "activity.keep_days = 0\n" + config})
 	s.client, s.sip, s.inbound = client, sip, inbound
 	return s

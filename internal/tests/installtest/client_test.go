@@ -77,7 +77,7 @@ type meeting struct {
 func (s server) holdMeeting(ownerToken string) meeting {
 	t := s.t
 	t.Helper()
-	room := must.Get(client.OpenMeeting(must.Context(t), "https://"+s.address, s.tlsConfig(), ownerToken))(t)
+	room := must.Get(client.OpenUnguardedMeeting(must.Context(t), "https://"+s.address, s.tlsConfig(), ownerToken))(t)
 	m := meeting{t: t}
 	for _, name := range []string{"Alice", "Bob"} {
 		p := must.Get(probe.Join(must.Context(t), probe.Config{Client: client.Config{

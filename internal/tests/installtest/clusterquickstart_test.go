@@ -252,7 +252,7 @@ func (m *clusterMachine) logMemory() {
 func (c *edgeCluster) openRoom(ctx context.Context) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
 	defer cancel()
-	meeting, err := client.OpenMeeting(ctx, "https://"+c.address, c.tlsConfig(), c.ownerToken)
+	meeting, err := client.OpenUnguardedMeeting(ctx, "https://"+c.address, c.tlsConfig(), c.ownerToken)
 	return meeting.Room, err
 }
 

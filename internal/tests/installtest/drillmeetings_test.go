@@ -24,7 +24,7 @@ import (
 // hostMeeting creates a meeting, whose host sends a repeated beep.
 func (d *drill) hostMeeting(t *testing.T, policy wire.EncryptionPolicy) (wire.Meeting, *probe.Participant) {
 	s := d.getServer(t)
-	room := must.Get(client.OpenMeeting(must.Context(t), "https://"+s.address, s.tlsConfig(), d.getMachine(t).run("cat "+drillData+"/owner-token")))(t)
+	room := must.Get(client.OpenUnguardedMeeting(must.Context(t), "https://"+s.address, s.tlsConfig(), d.getMachine(t).run("cat "+drillData+"/owner-token")))(t)
 	host := d.joinMeeting(t, room.Room, room.HostToken)
 	must.Succeed(t, client.EncryptionOf(host.Client).SetPolicy(must.Context(t), policy, false))
 	return room, host

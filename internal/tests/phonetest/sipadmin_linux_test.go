@@ -101,7 +101,7 @@ func TestSIPAdministration(t *testing.T) {
 	o.ctl("sip policy set countries=us,jp forbiddenCalls=1", `(?s)US,JP.*dailyCalls +500`)
 	o.ctl("sip calls end none", "ctl: .*not_found")
 
-	room := must.Get(meeting.OpenMeeting(t.Context(), s.URL, appliancelab.InsecureTLS(), ""))(t)
+	room := must.Get(meeting.OpenUnguardedMeeting(t.Context(), s.URL, appliancelab.InsecureTLS(), ""))(t)
 	host := must.Get(meeting.Join(t.Context(), meeting.Config{URL: s.URL, Room: room.Room, HostToken: room.HostToken, Name: "Ann", TLS: appliancelab.InsecureTLS()}))(t)
 	defer host.Close()
 	must.WaitFor(t, "dial-out to be offered", func() bool {

@@ -57,7 +57,7 @@ func TestDecodersRunAsNobody(t *testing.T) {
 func recordAudio(t *testing.T, a *appliancelab.Appliance) string {
 	t.Helper()
 	ctx := must.Context(t)
-	meeting := must.Get(client.OpenMeeting(ctx, a.URL, appliancelab.InsecureTLS(), ""))(t)
+	meeting := must.Get(client.OpenUnguardedMeeting(ctx, a.URL, appliancelab.InsecureTLS(), ""))(t)
 	host := must.Get(client.Join(ctx, client.Config{
 		URL: a.URL, TLS: appliancelab.InsecureTLS(), Room: meeting.Room, HostToken: meeting.HostToken, Name: "Ann",
 		Publish: []client.Publication{{Source: wire.Microphone}},

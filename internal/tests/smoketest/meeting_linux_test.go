@@ -29,7 +29,7 @@ var frameHeaders = map[wire.Source]string{
 func TestEncryptedMeeting(t *testing.T) {
 	t.Parallel()
 	a := startAppliance(t, "")
-	meeting := must.Get(client.OpenMeeting(must.Context(t), a.URL, appliancelab.InsecureTLS(), ""))(t)
+	meeting := must.Get(client.OpenUnguardedMeeting(must.Context(t), a.URL, appliancelab.InsecureTLS(), ""))(t)
 	ann, bob := joinAndPublish(t, a, meeting, "Ann"), joinAndPublish(t, a, meeting, "Bob")
 
 	expectMedia(t, ann, "Bob")

@@ -2163,8 +2163,9 @@ export interface MeetingRequest {
   /** Refuse connectors. Only with the policy required. */
   zeroTrust?: boolean;
   /**
-   * Guard the room: only a host can make its meetings fall back to hop-by-hop encryption. Without the field encryption,
-   * it has no effect if the operator has turned encryption.guard off.
+   * In a guarded room, only a host can make a meeting fall back to hop-by-hop encryption. A new room is guarded unless
+   * this is false. If the operator has turned encryption.guard off, it is guarded only if this is true and the field
+   * encryption is set.
    */
   guarded?: boolean;
   /**
@@ -2359,7 +2360,7 @@ export interface ScheduleRequest {
   repeat?: Recurrence;
   /** With repeat: the last local date on which the meeting may occur, as in "2027-06-30". At most 10 bytes. */
   repeatUntil?: string;
-  /** Guard the room, as in POST /api/v1/meetings. */
+  /** Whether to guard the room, as in POST /api/v1/meetings. */
   guarded?: boolean;
   /** Signed-in users of the organizer's organization join without knocking, also before the organizer. */
   admitColleagues?: boolean;

@@ -55,6 +55,7 @@ type (
 	conferencesList struct{}
 	conferencesOpen struct {
 		Encryption string `help:"Encryption policy: off, preferred, required or zero-trust (default: encryption.default of the configuration)." enum:",off,preferred,required,zero-trust" default:""`
+		Unguarded  bool   `help:"Let an encoder, or any other client without end-to-end encryption, end the meeting's encryption without a host's permission."`
 	}
 	conferencesGet     struct{ roomArg }
 	conferencesClose   struct{ roomArg }
@@ -103,12 +104,16 @@ func (conferencesList) Run(c *ctl.Client) error {
 
 // Run creates a room.
 func (v conferencesOpen) Run(c *ctl.Client) error {
-	path := "/conferences"
+	query := url.Values{}
 	if v.Encryption != "" {
-		path += "?encryption=" + v.Encryption
+		query.Set("encryption", v.Encryption)
 	}
+	if v.Unguarded {
+		query.Set("guarded", "false")
+	}
+	target := url.URL{Path: "/conferences", RawQuery: query.Encode()}
 	var out admin.Meeting
-	return c.Call(http.MethodPost, path, nil, &out, func(w io.Writer) {
+	return c.Call(http.MethodPost, target.String(), nil, &out, func(w io.Writer) {
 		fmt.Fprintf(w, "link\t%s\nroom\t%s\nhost token\t%s\n", out.URL, out.Room, out.HostToken)
 	})
 }

@@ -97,7 +97,7 @@ func newCluster(t *testing.T, n int) *cluster {
 	c.tls = &tls.Config{RootCAs: x509.NewCertPool()}
 	c.tls.RootCAs.AddCert(c.server.Certificate())
 	var err error
-	c.meeting, err = client.OpenMeeting(t.Context(), c.server.URL, c.tls, "")
+	c.meeting, err = client.OpenUnguardedMeeting(t.Context(), c.server.URL, c.tls, "")
 	must.Succeed(t, err)
 	return c
 }

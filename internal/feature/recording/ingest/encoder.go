@@ -83,6 +83,9 @@ func (e *encoder) attend() {
 	})
 	c, err := e.cfg.Link.Join(ctx, e.Ticket, cfg)
 	notice.Stop()
+	if errors.Is(err, context.DeadlineExceeded) {
+		err = fmt.Errorf("%w: have a host admit the encoder, or give it a room of its own with `sotto ctl stream-keys create`", err)
+	}
 	if err != nil {
 		e.end(fmt.Errorf("join the meeting: %w", err))
 		return

@@ -97,7 +97,7 @@ func (r rig) execute(req request) (any, error) {
 		if err != nil {
 			return nil, err
 		}
-		meeting, err := client.OpenMeeting(ctx, r.lab.URL, r.lab.TLS, token)
+		meeting, err := client.OpenUnguardedMeeting(ctx, r.lab.URL, r.lab.TLS, token)
 		if req.Op == "host" {
 			return meeting, err
 		}

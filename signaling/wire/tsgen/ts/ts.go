@@ -209,6 +209,9 @@ func (g *generator) structure(t reflect.Type, name, kind string) {
 		fmt.Fprintf(&g.out, "  type: %q;\n", kind)
 	}
 	for f := range t.Fields() {
+		if f.Tag.Get("json") == "-" {
+			continue
+		}
 		doc := strings.TrimSpace(g.docs[t.Name()+"."+f.Name])
 		if limit := f.Tag.Get("limit"); limit != "" {
 			doc = strings.TrimSpace(doc + " At most " + limit + ".")

@@ -1,0 +1,72 @@
+package signaling
+
+import (
+	"testing"
+
+	require "github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/internal/lab/storetest"
+	"github.com/sotto-edge/sotto/signaling/wire"
+)
+
+func TestNewRoomsAreGuardedAndOldOnesKeepTheirRules(t *testing.T) {
+	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
+		s, local := openSchedule(t, e.Fresh(t)), Caller{Loopback: true}
+		s.svc.cfg.Policy = anyoneCreates{}
+		restored := openSchedule(t, e.Fresh(t)) // the same seed, and none of the rooms
+		open := func(account string, q wire.MeetingRequest) string {
+			t.Helper()
+			return require.Get(s.svc.OpenMeeting(signIn(t, account), local, q))(t).Room
+		}
+		schedule := func(unguarded bool) string {
+			q := requestInDays(2)
+			q.Unguarded = unguarded
+			return require.Get(s.Create(signIn(t, "ada"), local, q))(t).Room
+		}
+		expect := func(in *Schedule, what, room string, want bool) {
+			t.Helper()
+			if got := require.Get(IsGuarded(t.Context(), in.svc, room))(t); got != want {
+				t.Errorf("%s: guarded is %t, want %t", what, got, want)
+			}
+		}
+
+		room := open("", wire.MeetingRequest{})
+		expect(s, "a new room", room, true)
+		expect(restored, "a room that a restore has lost", require.Get(restored.store.rooms.Lookup(t.Context(), room))(t), true)
+		if !require.Get(s.store.rooms.loadStoredOrigin(t.Context(), room))(t).guarded {
+			t.Error("the guard is not stored, so a node of an earlier release would not enforce it")
+		}
+		expect(s, "a declined room", open("", wire.MeetingRequest{Unguarded: true}), false)
+		expect(s, "an earlier release's room without a row", scheduleRoomIDs.New(), false)
+
+		scheduled := schedule(false)
+		expect(s, "a scheduled room", scheduled, true)
+		expect(s, "its new link", require.Get(OwnedRooms{s.svc}.ReplaceLink(signIn(t, "ada"), scheduled))(t).Room, true)
+		expect(s, "a declined scheduled room", schedule(true), false)
+
+		personal := wire.MeetingRequest{Personal: true}
+		expect(s, "a personal room", open("bo", personal), true)
+		expect(s, "a personal room that a list has created", require.Get(OwnedRooms{s.svc}.List(signIn(t, "cy"), 0))(t).Rooms[0].Room, true)
+		if _, err := s.svc.OpenMeeting(signIn(t, "bo"), local, wire.MeetingRequest{Personal: true, Unguarded: true}); code(err) != wire.Conflict {
+			t.Errorf("declining the guard of an existing room: %v", err)
+		}
+		open("di", wire.MeetingRequest{Personal: true, Unguarded: true})
+		expect(s, "an unguarded personal room that is opened again", open("di", personal), false)
+		expect(s, "one that the web client opens", open("di", wire.MeetingRequest{Personal: true, Guarded: true}), true)
+
+		s.store.rooms.IgnoreGuardedDefault()
+		expect(s, "a room under encryption.guard = false", open("", wire.MeetingRequest{}), false)
+		expect(s, "a personal room under that setting", open("ed", personal), false)
+	})
+}
+
+// A change of the stored text would make every repeated request for a named room fail.
+func TestSettingsOfNamedRoomsKeepTheirEncoding(t *testing.T) {
+	for want, q := range map[string]wire.MeetingRequest{
+		`{}`: {RoomName: "a", Unguarded: true},
+		`{"lobby":true,"guarded":true,"hideHistory":true}`: {Lobby: true, Guarded: true, HideHistory: true},
+	} {
+		if got := (namedRoom{request: q}).encodeSettings(); got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}
