@@ -9,6 +9,7 @@ import (
 	"fmt"
 
 	"github.com/sotto-edge/sotto/control/identity/wire"
+	"github.com/sotto-edge/sotto/internal/format/textfile"
 	"github.com/sotto-edge/sotto/internal/token"
 )
 
@@ -26,7 +27,7 @@ func Thumbprint(key crypto.PublicKey) (string, error) {
 
 // ParseKey parses an Ed25519 or P-256 private key in PKCS #8 and PEM, as in the key file of a bot.
 func ParseKey(text []byte) (crypto.Signer, error) {
-	block, _ := pem.Decode(text)
+	block, _ := pem.Decode(textfile.Decode(text))
 	if block == nil || block.Type != "PRIVATE KEY" {
 		return nil, errors.New(`identity: want a key that starts with "-----BEGIN PRIVATE KEY-----"`)
 	}

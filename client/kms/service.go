@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/format/textfile"
 	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/internal/token"
 )
@@ -19,7 +20,7 @@ import (
 // and the contents of the key file that `sotto kms services add` wrote. The KMS accepts the
 // credentials once a second officer has approved the account.
 func ServiceCredentials(domain, name, kind string, keyFile []byte) (crypto.Signer, func(context.Context) (string, error), error) {
-	seed, err := token.ParseSeed(bytes.TrimSpace(keyFile))
+	seed, err := token.ParseSeed(bytes.TrimSpace(textfile.Decode(keyFile)))
 	if err != nil {
 		return nil, nil, fmt.Errorf("kms: invalid service key file: %w", err)
 	}

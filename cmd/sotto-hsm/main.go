@@ -8,11 +8,12 @@
 package main
 
 import (
-	"bytes"
 	"flag"
 	"fmt"
 	"os"
+	"strings"
 
+	"github.com/sotto-edge/sotto/internal/format/textfile"
 	"github.com/sotto-edge/sotto/kms/seal"
 )
 
@@ -33,13 +34,12 @@ func run() error {
 	if err := seal.Harden(); err != nil { // the root key and the PIN pass through this process
 		return err
 	}
-	text, err := os.ReadFile(*pinFile)
+	text, err := textfile.ReadSecret(*pinFile)
 	if err != nil {
 		return err
 	}
-	pin, _, _ := bytes.Cut(text, []byte("\n"))
-	m, err := open(*library, *token, string(pin), *label, *create)
-	clear(text)
+	pin, _, _ := strings.Cut(text, "\n")
+	m, err := open(*library, *token, pin, *label, *create)
 	if err != nil || *create {
 		return err
 	}

@@ -2,10 +2,10 @@ package main
 
 import (
 	"fmt"
-	"os"
 	"text/tabwriter"
 
 	"github.com/sotto-edge/sotto/internal/feature/messaging/content/dlp"
+	"github.com/sotto-edge/sotto/internal/format/textfile"
 )
 
 type contentDLP struct {
@@ -58,7 +58,7 @@ func (c dlpSet) Run(env environment) error {
 	}
 	provider := dlp.Provider{Name: c.Name, URL: c.URL, MayDelete: c.MayDelete, History: c.History, FileBytes: c.FileBytes}
 	if c.Roots != "" {
-		roots, err := os.ReadFile(c.Roots)
+		roots, err := textfile.Read(c.Roots)
 		if err != nil {
 			return err
 		}

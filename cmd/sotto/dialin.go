@@ -4,10 +4,10 @@ import (
 	"crypto/tls"
 	"fmt"
 	"net/http"
-	"os"
 	"strings"
 
 	"github.com/sotto-edge/sotto/internal/auth/certfile"
+	"github.com/sotto-edge/sotto/internal/format/textfile"
 	"github.com/sotto-edge/sotto/internal/net/egress"
 )
 
@@ -21,7 +21,7 @@ func loadDialIn(servers []string, tokenFile, rootsFile string) (bearer string, _
 			return "", nil, fmt.Errorf("-server %q is not an https URL", url)
 		}
 	}
-	text, err := os.ReadFile(tokenFile)
+	text, err := textfile.ReadToken(tokenFile)
 	if err != nil {
 		return "", nil, err
 	}
@@ -31,5 +31,5 @@ func loadDialIn(servers []string, tokenFile, rootsFile string) (bearer string, _
 			return "", nil, err
 		}
 	}
-	return strings.TrimSpace(string(text)), egress.NewTransport(trust), nil
+	return text, egress.NewTransport(trust), nil
 }

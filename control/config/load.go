@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/sotto-edge/sotto/internal/format/textfile"
 )
 
 // maxFileBytes limits a configuration file and a secret file.
@@ -98,7 +100,7 @@ func newStagedReport(file string, document []byte, environ []string, staged map[
 	r := &Report{File: file, Config: Default(), origins: map[string]origin{}}
 	d := newDecoder(r)
 	d.staged = staged
-	d.decodeDocument(r.repairSyntax(r.decodeText(document)))
+	d.decodeDocument(r.repairSyntax(string(textfile.Decode(document))))
 	d.decodeEnvironment(environ)
 	r.validateValues()
 	return r

@@ -14,7 +14,8 @@ import (
 	"github.com/pelletier/go-toml/v2"
 	"golang.org/x/text/encoding"
 	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/encoding/unicode/utf32"
+
+	"github.com/sotto-edge/sotto/internal/format/tomledit"
 )
 
 // decodeStrictly is the reference for documents that need no leniency.
@@ -96,12 +97,10 @@ func TestEncodings(t *testing.T) {
 	const clean = "# 会議\n[server]\ndata_dir = \"/srv/会議\"\n[media]\nport = 1\n"
 	for name, e := range map[string]encoding.Encoding{
 		"UTF-8": unicode.UTF8, "UTF-8 BOM": unicode.UTF8BOM,
-		"UTF-16LE": unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM), "UTF-16LE BOM": unicode.UTF16(unicode.LittleEndian, unicode.UseBOM),
-		"UTF-16BE": unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM), "UTF-16BE BOM": unicode.UTF16(unicode.BigEndian, unicode.UseBOM),
-		"UTF-32LE BOM": utf32.UTF32(utf32.LittleEndian, utf32.UseBOM), "UTF-32BE BOM": utf32.UTF32(utf32.BigEndian, utf32.UseBOM),
+		"UTF-16LE BOM": unicode.UTF16(unicode.LittleEndian, unicode.UseBOM), "UTF-16BE BOM": unicode.UTF16(unicode.BigEndian, unicode.UseBOM),
 	} {
 		t.Run(name, func(t *testing.T) {
-			for _, ending := range []string{"\n", "\r\n", "\r", "\r\r\n"} {
+			for _, ending := range []string{"\n", "\r\n"} {
 				document, err := e.NewEncoder().Bytes([]byte(strings.ReplaceAll(clean, "\n", ending)))
 				if err != nil {
 					t.Fatal(err)
@@ -109,17 +108,34 @@ func TestEncodings(t *testing.T) {
 				r := newReport("f", document, nil)
 				wantConfig(t, r, clean)
 				wantProblems(t, r.Warnings)
+				if d, err := tomledit.Parse(document); err != nil || d.Get("server.data_dir") != "/srv/会議" {
+					t.Errorf("the file cannot be edited: %v", err)
+				}
 			}
 		})
 	}
 }
 
+func TestReplacedCharactersAreNamed(t *testing.T) {
+	for written, want := range map[string]string{
+		"log.level = “debug”":          "“ is a typographic quote",
+		"log.level = \"debug” # “why”": "” is a typographic quote",
+		"log.level\u00a0= 'a “b”'":     "remove the invisible character U+00A0",
+		"media.port ＝ 1":               "＝ is not ASCII",
+		"media.port = ４４３":             "write numbers with ASCII digits",
+		"# caf\xe9":                    "the line is not UTF-8",
+		"a\x00=\x001\x00":              "the line is not UTF-8",
+		"[log]\rlevel = 'info'\r":      "the line has a carriage return",
+	} {
+		wantProblems(t, newReport("f", []byte(written), nil).Problems, "f:1: "+want)
+		if _, err := tomledit.Parse([]byte(written)); err == nil || !strings.HasPrefix(err.Error(), "line 1: "+want) {
+			t.Errorf("editing %q: %v", written, err)
+		}
+	}
+}
+
 func TestEquivalentForms(t *testing.T) {
 	for written, clean := range map[string]string{
-		"# caf\xe9\nmedia.port = 1":                                                    "media.port = 1",
-		"[log]\n\u00a0level\u3000＝\u200b “debug” # “why”":                              "log.level = 'debug'",
-		"log = { level = \"debug”, format = ‘json’ }":                                  "log = { level = 'debug', format = 'json' }",
-		"turn.realm = \"a “b” c\"\nmedia.port = ４４３":                                   "turn.realm = 'a “b” c'\nmedia.port = 443",
 		"[Server]\nData-Dir = '/x'":                                                    "server.data_dir = '/x'",
 		"log.level = ' Warning\u200b'":                                                 "log.level = 'warn'",
 		"encryption = { default = 'Zero–Trust', guard = true }":                        "encryption.default = 'zero-trust'",

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 	"unicode"
+	"unicode/utf8"
 
 	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
 )
@@ -132,4 +133,28 @@ func describeLiteral(value, key string, tag reflect.StructTag, from origin) stri
 		}
 	}
 	return ""
+}
+
+const (
+	curlyDoubleQuotes = "“”„‟″«»＂"
+	curlySingleQuotes = "‘’‚‛′＇"
+)
+
+// toASCII replaces Unicode spaces, dashes and full-width forms, and removes invisible characters.
+func toASCII(text string) string {
+	return strings.Map(func(c rune) rune {
+		switch {
+		case c < utf8.RuneSelf:
+			return c
+		case unicode.Is(unicode.Cf, c):
+			return -1
+		case unicode.IsSpace(c):
+			return ' '
+		case c >= '‐' && c <= '―' || c == '−':
+			return '-'
+		case c >= '！' && c <= '～':
+			return c - '！' + '!'
+		}
+		return c
+	}, text)
 }

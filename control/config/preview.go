@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/sotto-edge/sotto/internal/format/textfile"
 )
 
 // FormatMasked returns a configuration as a TOML file with its secrets masked.
@@ -27,7 +29,7 @@ func Preview(document []byte, running Config) *Report {
 	r := &Report{Config: Default(), origins: map[string]origin{}}
 	d := newDecoder(r)
 	d.sandboxed = true
-	d.decodeDocument(r.repairSyntax(r.decodeText(document)))
+	d.decodeDocument(r.repairSyntax(string(textfile.Decode(document))))
 
 	// Validation normalizes lists in place, so it must not share them with the running configuration.
 	current := &Report{Config: Default(), origins: map[string]origin{}}

@@ -3,12 +3,12 @@ package config
 import (
 	"errors"
 	"strings"
-	"unicode/utf8"
 
 	"github.com/pelletier/go-toml/v2"
 	"github.com/pelletier/go-toml/v2/unstable"
 
 	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
+	"github.com/sotto-edge/sotto/internal/format/tomledit"
 )
 
 // maxSyntaxErrors is the number of syntax errors after which a file is not read further.
@@ -86,6 +86,9 @@ func isBlank(line string) bool {
 // explainSyntax adds the likely remedy to the parser's message. It never repeats a value, which may
 // be a secret.
 func explainSyntax(line, message string) string {
+	if hint := tomledit.ExplainCharacter(line); hint != "" {
+		return hint
+	}
 	line = strings.TrimSpace(line)
 	var key, value string
 	if m := assignmentLine().FindStringSubmatch(line); m != nil {
@@ -93,8 +96,6 @@ func explainSyntax(line, message string) string {
 	}
 	_, isBool := parseBool(value)
 	switch {
-	case !utf8.ValidString(line):
-		return "the line is not UTF-8; save the file as UTF-8"
 	case strings.Contains(message, "already"):
 		return message + "; a section or key may appear only once"
 	case strings.HasPrefix(line, ";") || strings.HasPrefix(line, "//"):

@@ -11,6 +11,8 @@ import (
 	"strings"
 
 	"github.com/pelletier/go-toml/v2/unstable"
+
+	"github.com/sotto-edge/sotto/internal/format/textfile"
 )
 
 // describeType says how a value of the key is written.
@@ -155,8 +157,11 @@ func ReadSecret(path string) (string, error) {
 }
 
 func decodeSecret(path string, content []byte) (string, error) {
-	text := strings.TrimSpace(toUTF8(content))
-	if text == "" {
+	text, err := textfile.DecodeSecret(content)
+	if err != nil {
+		return "", fmt.Errorf("%s: %w", path, err)
+	}
+	if text = strings.TrimSpace(text); text == "" {
 		return "", fmt.Errorf("%s is empty", path)
 	}
 	return text, nil

@@ -6,9 +6,10 @@ import (
 	"crypto/x509"
 	"encoding/pem"
 	"fmt"
-	"os"
 	"slices"
 	"time"
+
+	"github.com/sotto-edge/sotto/internal/format/textfile"
 )
 
 // CheckChain returns why clients cannot build a path from a certificate to a root (RFC 5280 §6), or nil.
@@ -68,8 +69,8 @@ func followIssuers(c *x509.Certificate, others []*x509.Certificate, now time.Tim
 
 // explainMisplacedLeaf returns an error if the key belongs to a certificate that is not the first.
 func explainMisplacedLeaf(files Files) error {
-	chain, _ := os.ReadFile(files.Cert) // the caller has the error
-	key, _ := os.ReadFile(files.Key)
+	chain, _ := textfile.Read(files.Cert) // the caller has the error
+	key, _ := textfile.Read(files.Key)
 	position := 0
 	for block, rest := pem.Decode(chain); block != nil; block, rest = pem.Decode(rest) {
 		if block.Type != "CERTIFICATE" {

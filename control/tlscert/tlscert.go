@@ -27,6 +27,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/sotto-edge/sotto/internal/storage/secretfile"
 )
 
 // Files names a certificate of one's own. The zero value asks for the
@@ -207,7 +209,7 @@ func look(files Files) (seen [2]stamp) {
 
 // Load reads a certificate of one's own, with its leaf parsed.
 func Load(files Files) (*tls.Certificate, error) {
-	cert, err := tls.LoadX509KeyPair(files.Cert, files.Key)
+	cert, err := secretfile.LoadKeyPair(files.Cert, files.Key)
 	if err != nil {
 		return nil, fmt.Errorf("tlscert: %s and %s: %w", files.Cert, files.Key, cmp.Or(explainMisplacedLeaf(files), err))
 	}

@@ -11,8 +11,8 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"strings"
 
+	"github.com/sotto-edge/sotto/internal/format/textfile"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 )
 
@@ -110,12 +110,8 @@ func (b Bearer) Format(f fmt.State, _ rune) { _, _ = f.Write([]byte(redacted)) }
 // LoadLine returns the text of a file of one line. An absent file is made whole or not at all: written aside, then linked to
 // its name, which fails when somebody else was first.
 func LoadLine(path string, fresh func() string) (string, error) {
-	text, err := os.ReadFile(path)
-	if err == nil {
-		return strings.TrimSpace(string(text)), nil
-	}
-	if !errors.Is(err, fs.ErrNotExist) {
-		return "", err
+	if text, err := textfile.ReadToken(path); !errors.Is(err, fs.ErrNotExist) {
+		return text, err
 	}
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return "", err
@@ -126,6 +122,5 @@ func LoadLine(path string, fresh func() string) (string, error) {
 	if err := atomicfile.Sync(filepath.Dir(path)); err != nil { // the process that was first may not have synced it yet
 		return "", err
 	}
-	text, err = os.ReadFile(path)
-	return strings.TrimSpace(string(text)), err
+	return textfile.ReadToken(path)
 }

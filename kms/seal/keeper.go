@@ -14,6 +14,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/sotto-edge/sotto/internal/format/textfile"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 )
 
@@ -144,6 +145,8 @@ var errNotKeyFile = errors.New("seal: not a seal key file")
 
 // ParseKeyFile returns the key in the contents of a seal key file.
 func ParseKeyFile(text []byte) (Keeper, error) {
+	text = textfile.Decode(text)
+	defer clear(text)
 	key := make([]byte, keyLen)
 	defer clear(key)
 	if rest, ok := bytes.CutPrefix(text, []byte(fileMark)); !ok || !decodeKey(key, rest) {

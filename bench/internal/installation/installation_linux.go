@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"net"
 	"net/url"
-	"os"
 	"runtime"
 	"strings"
 	"sync"
@@ -16,6 +15,7 @@ import (
 
 	"github.com/sotto-edge/sotto/bench/internal/child"
 	"github.com/sotto-edge/sotto/bench/internal/proc"
+	"github.com/sotto-edge/sotto/internal/format/textfile"
 	"github.com/sotto-edge/sotto/internal/lab"
 )
 
@@ -68,8 +68,8 @@ func readToken(file string) (string, error) {
 	if file == "" {
 		return "", nil
 	}
-	text, err := os.ReadFile(file)
-	switch words := strings.Fields(string(text)); {
+	text, err := textfile.ReadToken(file)
+	switch words := strings.Fields(text); {
 	case err != nil:
 		return "", fmt.Errorf("--token: %w", err)
 	case len(words) == 1, len(words) > 1 && words[1] == "expires":

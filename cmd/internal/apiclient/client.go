@@ -13,12 +13,12 @@ import (
 	"io"
 	"net"
 	"net/http"
-	"os"
 	"strings"
 	"time"
 
 	"github.com/sotto-edge/sotto/control/problem"
 	"github.com/sotto-edge/sotto/internal/auth/certfile"
+	"github.com/sotto-edge/sotto/internal/format/textfile"
 	"github.com/sotto-edge/sotto/internal/net/egress"
 	"github.com/sotto-edge/sotto/internal/net/unixsock"
 )
@@ -38,7 +38,7 @@ type Client struct {
 // Admin returns a client of the admin API at base. It authenticates with the token in tokenFile and
 // trusts only the certificates in caFile.
 func Admin(base, tokenFile, caFile string) (*Client, error) {
-	token, err := os.ReadFile(tokenFile)
+	token, err := textfile.ReadToken(tokenFile)
 	if err != nil {
 		return nil, fmt.Errorf("ctl: read the admin token: %w (has `sotto serve` run on this machine, as this user?)", err)
 	}
@@ -47,7 +47,7 @@ func Admin(base, tokenFile, caFile string) (*Client, error) {
 		return nil, fmt.Errorf("ctl: read the admin certificate: %w", err)
 	}
 	return &Client{
-		base: strings.TrimSuffix(base, "/"), token: strings.TrimSpace(string(token)),
+		base: strings.TrimSuffix(base, "/"), token: token,
 		http: &http.Client{Transport: egress.NewDirectTransport(&tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS13})},
 	}, nil
 }

@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/sotto-edge/sotto/internal/format/recoverykit"
+	"github.com/sotto-edge/sotto/internal/format/textfile"
 	"github.com/sotto-edge/sotto/internal/net/unixsock"
 )
 
@@ -83,7 +84,7 @@ func (k KMS) readCredential() (string, error) {
 	kit, err := recoverykit.Parse(text)
 	switch {
 	case errors.Is(err, recoverykit.ErrNotKit):
-		if words := strings.Fields(string(text)); len(words) == 1 {
+		if words := strings.Fields(string(textfile.Decode(text))); len(words) == 1 {
 			return words[0], nil
 		}
 		return "", fmt.Errorf("kms: %s contains neither an officer's credential nor a recovery kit", k.OfficerFile)

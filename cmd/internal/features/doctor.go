@@ -2,7 +2,6 @@ package features
 
 import (
 	"context"
-	"os"
 	"strings"
 
 	"github.com/sotto-edge/sotto/cmd/internal/appliance"
@@ -18,6 +17,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/operations/servicechecks"
 	"github.com/sotto-edge/sotto/internal/feature/recording"
 	"github.com/sotto-edge/sotto/internal/feature/recording/compose"
+	"github.com/sotto-edge/sotto/internal/format/textfile"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 )
 
@@ -56,9 +56,9 @@ func (All) ListTests(ctx context.Context, cfg config.Config, dir string) (tests 
 	for _, to := range cfg.Backup.To {
 		if strings.Contains(to, "://") && cfg.Backup.CredentialsFile != "" {
 			tests = append(tests, preflight.Test{Keys: []string{"backup.credentials_file", "backup.to"}, Run: func() error {
-				credentials, err := os.ReadFile(cfg.Backup.CredentialsFile)
+				credentials, err := textfile.ReadToken(cfg.Backup.CredentialsFile)
 				if err == nil {
-					_, err = place.NewBucket(to, strings.TrimSpace(string(credentials)), nil)
+					_, err = place.NewBucket(to, credentials, nil)
 				}
 				return err
 			}})

@@ -10,7 +10,6 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
-	"strings"
 	"time"
 
 	"github.com/sotto-edge/sotto/cmd/internal/service"
@@ -25,6 +24,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/identity/providers"
 	"github.com/sotto-edge/sotto/internal/feature/identity/sso"
 	"github.com/sotto-edge/sotto/internal/feature/identity/tokens"
+	"github.com/sotto-edge/sotto/internal/format/textfile"
 	"github.com/sotto-edge/sotto/internal/net/httptunnel"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/storage/secretfile"
@@ -151,15 +151,15 @@ func (c Config) start(ctx context.Context, p *service.Process, instance enrollme
 	if err := instance.Register(ctx, database); err != nil {
 		return err
 	}
-	var relayToken []byte
+	var relayToken string
 	if c.Endpoint.RelayTokenFile != "" {
-		if relayToken, err = os.ReadFile(c.Endpoint.RelayTokenFile); err != nil {
+		if relayToken, err = textfile.ReadToken(c.Endpoint.RelayTokenFile); err != nil {
 			return fmt.Errorf("--relay-token-file: %w", err)
 		}
 	}
-	public := tokens.RestrictStatus(svc, strings.TrimSpace(string(relayToken)))
+	public := tokens.RestrictStatus(svc, relayToken)
 	if c.verifierToken != "" {
-		public = tokens.RestrictRevocations(public, strings.TrimSpace(string(relayToken)))
+		public = tokens.RestrictRevocations(public, relayToken)
 	}
 	channelServer, err := sealed.New(sealed.Config{
 		Answer: func(ctx context.Context, text []byte) []byte { return httptunnel.Answer(ctx, public, text) }, Log: log,

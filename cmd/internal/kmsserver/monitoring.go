@@ -13,6 +13,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/kms/pilot"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
+	"github.com/sotto-edge/sotto/internal/storage/secretfile"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/telemetry/dependency"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
@@ -44,7 +45,7 @@ func (c Syslog) start(s *store.Store, dependencies *dependency.Set, log *slog.Lo
 		}
 	}
 	if c.SyslogCert != "" {
-		pair, err := tls.LoadX509KeyPair(c.SyslogCert, c.SyslogCert)
+		pair, err := secretfile.LoadKeyPair(c.SyslogCert, c.SyslogCert)
 		if err != nil {
 			return nil, err
 		}

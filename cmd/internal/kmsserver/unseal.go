@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/format/textfile"
 	"github.com/sotto-edge/sotto/internal/kms/sealkey"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/store"
@@ -105,7 +106,7 @@ func readShares(in io.Reader, progress io.Writer) (seal.Keeper, error) {
 	}
 	var g seal.Gathering
 	defer g.Wipe()
-	lines := bufio.NewScanner(in)
+	lines := bufio.NewScanner(textfile.NewReader(in))
 	for lines.Scan() {
 		if strings.TrimSpace(lines.Text()) == "" {
 			continue

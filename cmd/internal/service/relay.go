@@ -9,13 +9,13 @@ import (
 	"net/http"
 	"net/netip"
 	"net/url"
-	"os"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/auth/certfile"
+	"github.com/sotto-edge/sotto/internal/format/textfile"
 	"github.com/sotto-edge/sotto/internal/net/egress"
 	"github.com/sotto-edge/sotto/kms/door"
 )
@@ -41,7 +41,7 @@ func (e Endpoint) Relays(name, domain string, log *slog.Logger) (relays []Relay,
 	if e.Relay == "" {
 		return nil, nil
 	}
-	token, err := os.ReadFile(e.RelayTokenFile)
+	token, err := textfile.ReadToken(e.RelayTokenFile)
 	if err != nil {
 		return nil, err
 	}
@@ -59,7 +59,7 @@ func (e Endpoint) Relays(name, domain string, log *slog.Logger) (relays []Relay,
 			return nil, fmt.Errorf("--relay: %q is not a URL such as wss://meet.example.org", base)
 		}
 		relays = append(relays, Relay{
-			dialer: door.Relay{Service: name, URL: base + "/" + name + "/" + domain + "/serve", Bearer: strings.TrimSpace(string(token)), Client: client, Log: log},
+			dialer: door.Relay{Service: name, URL: base + "/" + name + "/" + domain + "/serve", Bearer: token, Client: client, Log: log},
 			host:   parsed.Hostname(), tls: tlsConfig, lookup: net.DefaultResolver.LookupNetIP, interval: resolveInterval,
 			proxied: egress.IsProxied(*parsed),
 		})

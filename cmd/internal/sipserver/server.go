@@ -18,6 +18,7 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"syscall"
@@ -241,15 +242,16 @@ func (p *process) openStore(ctx context.Context, marker lossmarker.Marker) (data
 		}
 	}
 	secret, source := p.settings.SecretKey, "sip.secret_key"
+	var undecoded []byte
 	if secret == "" {
 		source = filepath.Join(p.Dir, datadir.SIPSecretKey)
 		if secret, err = secretfile.LoadLine(source, func() string { return id.Secret() + id.Secret() }); err != nil {
 			return nil, err
 		}
+		undecoded, _ = secretfile.Read(source) // it has just been read
 	}
 	cfg := store.Config{
 		Database:  marker.Store.Database,
-		Key:       sha256.Sum256([]byte("sotto sip secrets\x00" + secret)),
 		Retention: time.Duration(p.settings.KeepDays) * 24 * time.Hour, Log: p.Log,
 		Dir: p.Dir, Site: p.Site.Region, Autonomy: time.Duration(p.Site.AutonomyHours) * time.Hour,
 		GuardOpen: func(ctx context.Context, open func() error) error {
@@ -259,11 +261,14 @@ func (p *process) openStore(ctx context.Context, marker lossmarker.Marker) (data
 			return marker.Open(ctx, p.Log, open)
 		},
 	}
-	database, err = store.Open(ctx, cfg)
-	if errors.Is(err, store.ErrWrongKey) {
-		return nil, fmt.Errorf("%w: check %s", err, source)
+	// Up to version 1.2.0, a file's byte order mark and inner CRs were part of the key.
+	for _, form := range slices.Compact([]string{secret, strings.ReplaceAll(secret, "\n", "\r\n"), cmp.Or(strings.TrimSpace(string(undecoded)), secret)}) {
+		cfg.Key = sha256.Sum256([]byte("sotto sip secrets\x00" + form))
+		if database, err = store.Open(ctx, cfg); !errors.Is(err, store.ErrWrongKey) {
+			return database, err
+		}
 	}
-	return database, err
+	return nil, fmt.Errorf("%w: check %s", err, source)
 }
 
 func (p *process) describeGateway() gateway.Config {

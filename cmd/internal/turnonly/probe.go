@@ -16,6 +16,7 @@ import (
 
 	"github.com/sotto-edge/sotto/cmd/internal/cli"
 	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/internal/format/textfile"
 	"github.com/sotto-edge/sotto/internal/turn/probe"
 	"github.com/sotto-edge/sotto/turn/auth"
 )
@@ -64,7 +65,7 @@ func (c *TestCommand) Run(env cli.Environment) error {
 		return err
 	}
 	if c.CA != "" {
-		pem, err := os.ReadFile(c.CA)
+		pem, err := textfile.Read(c.CA)
 		if err != nil {
 			return err
 		}
@@ -154,11 +155,11 @@ func readSecret(env cli.Environment, name string) (string, error) {
 		defer f.Close()
 		in = f
 	}
-	line, err := bufio.NewReader(io.LimitReader(in, 4096)).ReadString('\n')
+	line, err := bufio.NewReader(textfile.NewReader(io.LimitReader(in, 4096))).ReadString('\n')
 	if err != nil && !errors.Is(err, io.EOF) {
 		return "", err
 	}
-	if line = strings.TrimSpace(strings.TrimPrefix(line, "\uFEFF")); line == "" {
+	if line = strings.TrimSpace(line); line == "" {
 		return "", fmt.Errorf("%s: the first line is empty", name)
 	}
 	return line, nil

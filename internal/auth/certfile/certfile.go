@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 
+	"github.com/sotto-edge/sotto/internal/format/textfile"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 )
 
@@ -41,7 +42,7 @@ func LoadUntrusted(file string) ([][]byte, error) {
 
 func parse(file string, text []byte) ([][]byte, error) {
 	var out [][]byte
-	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
+	for block, rest := pem.Decode(textfile.Decode(text)); block != nil; block, rest = pem.Decode(rest) {
 		if block.Type == "CERTIFICATE" {
 			out = append(out, block.Bytes)
 		}

@@ -4,7 +4,8 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
-	"os"
+
+	"github.com/sotto-edge/sotto/internal/format/textfile"
 )
 
 var errNoCertificate = errors.New("no PEM certificate found")
@@ -41,7 +42,7 @@ func ExtendSystemPool(files ...string) (*x509.CertPool, error) {
 }
 
 func appendFile(roots *x509.CertPool, file string) error {
-	text, err := os.ReadFile(file)
+	text, err := textfile.Read(file)
 	if err == nil && !roots.AppendCertsFromPEM(text) {
 		err = fmt.Errorf("%s: %w", file, errNoCertificate)
 	}

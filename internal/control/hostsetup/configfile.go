@@ -13,6 +13,7 @@ import (
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/control/edition"
 	"github.com/sotto-edge/sotto/internal/control/settings"
+	"github.com/sotto-edge/sotto/internal/format/textfile"
 	"github.com/sotto-edge/sotto/internal/format/tomledit"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/system/systemd"
@@ -35,7 +36,7 @@ type File struct {
 
 // ReadFile reads the configuration of a program, or starts a new one.
 func ReadFile(name string, e edition.Edition) (*File, error) {
-	text, err := os.ReadFile(name)
+	text, err := textfile.Read(name)
 	f := &File{Exists: err == nil, edition: e}
 	if errors.Is(err, fs.ErrNotExist) {
 		text = []byte(e.RenameCommands(newConfig))

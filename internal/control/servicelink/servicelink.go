@@ -9,11 +9,10 @@ import (
 	"net/http"
 	"net/http/httputil"
 	"net/url"
-	"os"
-	"strings"
 	"time"
 
 	"github.com/sotto-edge/sotto/control/problem"
+	"github.com/sotto-edge/sotto/internal/format/textfile"
 	"github.com/sotto-edge/sotto/internal/net/unixsock"
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/internal/token"
@@ -41,11 +40,10 @@ func LoadToken(option, file string) (string, error) {
 	if file == "" {
 		return "", nil
 	}
-	text, err := os.ReadFile(file)
+	line, err := textfile.ReadToken(file)
 	if err != nil {
 		return "", fmt.Errorf("%s: %w", option, err)
 	}
-	line := strings.TrimSpace(string(text))
 	if len(line) < minTokenLength {
 		return "", fmt.Errorf("%s: %s has %d characters; at least %d are required", option, file, len(line), minTokenLength)
 	}

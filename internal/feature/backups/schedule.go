@@ -22,6 +22,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/destination"
 	"github.com/sotto-edge/sotto/internal/control/lineage"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
+	"github.com/sotto-edge/sotto/internal/format/textfile"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/system/run"
@@ -55,11 +56,11 @@ func (s Schedule) readCredentials() (string, error) {
 	if s.Credentials == "" {
 		return cmp.Or(s.AccessKey, os.Getenv(credentialsVariable)), nil
 	}
-	text, err := os.ReadFile(s.Credentials)
+	text, err := textfile.ReadToken(s.Credentials)
 	if err != nil {
 		return "", fmt.Errorf("backup credentials: %w", err)
 	}
-	return strings.TrimSpace(string(text)), nil
+	return text, nil
 }
 
 func (s Schedule) parseKeys() ([]age.Recipient, error) {

@@ -40,7 +40,7 @@ func (c RestoreConfig) readSealKey() ([]byte, error) {
 // that an editor or a password manager may have added.
 func readSealKey(name string) ([]byte, error) {
 	text, err := readOrExtract(name, func(kit recoverykit.Kit) string { return kit.SealKey })
-	return append(bytes.TrimSpace(bytes.TrimPrefix(text, []byte("\ufeff"))), '\n'), err
+	return append(bytes.TrimSpace(text), '\n'), err
 }
 
 // errNoTemporaryCopy is a failure of checkSealKey that says nothing about the key.

@@ -5,11 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"strings"
 
 	"filippo.io/age"
 
 	"github.com/sotto-edge/sotto/internal/format/recoverykit"
+	"github.com/sotto-edge/sotto/internal/format/textfile"
 	"github.com/sotto-edge/sotto/internal/system/mount"
 )
 
@@ -19,19 +19,6 @@ const maxKeyFileBytes = 16 << 20
 type Secret struct {
 	PassphraseFile string
 	KeyFile        string
-}
-
-func (s Secret) passphrase() (string, error) {
-	text, err := readSecretFile(s.PassphraseFile)
-	if err != nil {
-		return "", err
-	}
-	line, _, _ := strings.Cut(string(text), "\n")
-	line = strings.TrimRight(line, "\r")
-	if len([]rune(line)) < 12 {
-		return "", fmt.Errorf("%s: the passphrase must have at least 12 characters", s.PassphraseFile)
-	}
-	return line, nil
 }
 
 // readKeys returns the text of the key file, or the backup key if that file is a recovery kit.
@@ -54,7 +41,7 @@ func readSecretFile(name string) ([]byte, error) {
 	return io.ReadAll(io.LimitReader(file, maxKeyFileBytes))
 }
 
-// readOrExtract returns the content of a file or, if it is a recovery kit, one of its fields.
+// readOrExtract returns the text of a file or, if it is a recovery kit, one of its fields.
 func readOrExtract(name string, field func(recoverykit.Kit) string) ([]byte, error) {
 	text, err := readSecretFile(name)
 	if err != nil {
@@ -62,7 +49,7 @@ func readOrExtract(name string, field func(recoverykit.Kit) string) ([]byte, err
 	}
 	kit, err := recoverykit.Parse(text)
 	if errors.Is(err, recoverykit.ErrNotKit) {
-		return text, nil
+		return textfile.Decode(text), nil
 	} else if err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}
@@ -81,11 +68,7 @@ func deriveRecipient(identity age.Identity) (age.Recipient, error) {
 
 func (s Secret) recipients() ([]age.Recipient, error) {
 	if s.KeyFile == "" {
-		text, err := s.passphrase()
-		if err != nil {
-			return nil, err
-		}
-		r, err := age.NewScryptRecipient(text)
+		r, err := readPassphraseRecipient(s.PassphraseFile)
 		return []age.Recipient{r}, err
 	}
 	text, err := s.readKeys()
@@ -112,11 +95,7 @@ func (s Secret) recipients() ([]age.Recipient, error) {
 
 func (s Secret) identities() ([]age.Identity, error) {
 	if s.KeyFile == "" {
-		text, err := s.passphrase()
-		if err != nil {
-			return nil, err
-		}
-		i, err := age.NewScryptIdentity(text)
+		i, err := readPassphraseIdentity(s.PassphraseFile)
 		return []age.Identity{i}, err
 	}
 	text, err := s.readKeys()

@@ -13,6 +13,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/servicesecrets"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/format/recoverykit"
+	"github.com/sotto-edge/sotto/internal/format/textfile"
 	"github.com/sotto-edge/sotto/internal/kms/sealkey"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
@@ -49,7 +50,7 @@ func readKitOrKey(name string) (recoverykit.Kit, error) {
 	if err != nil {
 		return recoverykit.Kit{}, err
 	}
-	if key := bytes.TrimSpace(text); sealkey.CheckFormat(key) == nil {
+	if key := bytes.TrimSpace(textfile.Decode(text)); sealkey.CheckFormat(key) == nil {
 		return recoverykit.Kit{SealKey: string(key)}, nil
 	}
 	kit, err := recoverykit.Parse(text)

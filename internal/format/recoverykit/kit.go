@@ -19,10 +19,9 @@ import (
 	"unicode"
 
 	"golang.org/x/term"
-	textunicode "golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
 
 	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
+	"github.com/sotto-edge/sotto/internal/format/textfile"
 )
 
 const (
@@ -115,10 +114,7 @@ func computeChecksum(body string) string {
 
 // Parse reads a kit from UTF-8, or from UTF-16 with a byte order mark. Errors never quote the text.
 func Parse(text []byte) (Kit, error) {
-	text, _, err := transform.Bytes(textunicode.BOMOverride(transform.Nop), text)
-	if err != nil {
-		return Kit{}, ErrNotKit
-	}
+	text = textfile.Decode(text)
 	k, err := parseFields(string(text))
 	if err != nil { // the checksum shows whether the repair is right
 		return parseFields(fieldName().ReplaceAllStringFunc(quotation().ReplaceAllString(string(text), ""), strings.ToLower))
@@ -154,7 +150,8 @@ func parseFields(text string) (_ Kit, err error) {
 	}
 	k := Kit{Signed: values["backups"] == "signed"}
 	for _, f := range k.listFields() {
-		*f.value = values[f.name]
+		// Up to version 1.2.0, a value could be the undecoded content of a file, less its last byte.
+		*f.value = strings.TrimRight(string(textfile.Decode([]byte(values[f.name]))), "\r\n\ufffd")
 	}
 	return k, nil
 }

@@ -56,3 +56,12 @@ func FuzzParse(f *testing.F) {
 		}
 	})
 }
+
+// Version 1.2.0 copied the files with the credentials and the officer's key into a kit without decoding them.
+func TestKitWithUndecodedValues(t *testing.T) {
+	for _, saved := range []string{"\ufeffab\r\n", "\xff\xfea\x00b\x00\r\x00\n\x00", "\xfe\xff\x00a\x00b\x00\r\x00\n", "\xfe\xff\x00a\x00b\x00\n"} {
+		if got, err := Parse(Kit{Credentials: saved, OfficerKey: saved}.Encode()); err != nil || got != (Kit{Credentials: "ab", OfficerKey: "ab"}) {
+			t.Errorf("%q: %+v, %v", saved, got, err)
+		}
+	}
+}

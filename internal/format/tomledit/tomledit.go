@@ -16,6 +16,8 @@ import (
 
 	"github.com/pelletier/go-toml/v2"
 	"github.com/pelletier/go-toml/v2/unstable"
+
+	"github.com/sotto-edge/sotto/internal/format/textfile"
 )
 
 // Document is a TOML document. Its keys have the form TABLE.NAME.
@@ -24,13 +26,17 @@ type Document struct {
 	tables map[string]any
 }
 
-// Parse parses a document.
+// Parse parses a document in UTF-8, or in UTF-16 with a byte order mark. Edits make it UTF-8.
 func Parse(text []byte) (*Document, error) {
-	d := &Document{text: bytes.TrimPrefix(text, []byte("\ufeff")), tables: map[string]any{}}
+	d := &Document{text: textfile.Decode(text), tables: map[string]any{}}
 	if err := toml.Unmarshal(d.text, &d.tables); err != nil {
 		if syntax, ok := errors.AsType[*toml.DecodeError](err); ok {
 			line, _ := syntax.Position()
-			err = fmt.Errorf("line %d: %w; to be edited, the file must be standard TOML in UTF-8", line, err)
+			lines := strings.Split(string(d.text), "\n")
+			if hint := ExplainCharacter(lines[max(0, min(line, len(lines))-1)]); hint != "" {
+				err = errors.New(hint)
+			}
+			err = fmt.Errorf("line %d: %w", line, err)
 		}
 		return nil, err
 	}

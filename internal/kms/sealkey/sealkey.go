@@ -17,6 +17,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/sotto-edge/sotto/internal/format/textfile"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/storage/secretfile"
@@ -93,7 +94,9 @@ func Read(file string) ([]byte, error) {
 		return nil, err
 	}
 	defer f.Close()
-	key, err := io.ReadAll(io.LimitReader(f, maxKeyBytes))
+	content, err := io.ReadAll(io.LimitReader(f, maxKeyBytes))
+	defer clear(content)
+	key := textfile.Decode(content)
 	if err = errors.Join(err, CheckFormat(key)); err != nil {
 		return nil, fmt.Errorf("%s: %w", file, err)
 	}

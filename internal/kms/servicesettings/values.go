@@ -8,12 +8,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"strconv"
 	"strings"
 
 	"github.com/sotto-edge/sotto/internal/auth/certfile"
 	"github.com/sotto-edge/sotto/internal/auth/confirmation"
+	"github.com/sotto-edge/sotto/internal/format/textfile"
 	"github.com/sotto-edge/sotto/kms/wire"
 )
 
@@ -75,11 +75,11 @@ func ParseArguments(arguments []string) (Values, error) {
 			return nil, fmt.Errorf("kms: setting %d must have the form NAME=VALUE or NAME=@FILE", i+1)
 		}
 		if value, ok = strings.CutPrefix(value, "@"); ok && !strings.HasPrefix(value, "@") {
-			text, err := os.ReadFile(value)
+			text, err := textfile.ReadSecret(value)
 			if err != nil {
 				return nil, fmt.Errorf("kms: %s: %w", name, err)
 			}
-			value = string(text)
+			value = text
 		}
 		values[name] = value
 	}

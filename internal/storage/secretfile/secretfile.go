@@ -19,6 +19,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/sotto-edge/sotto/internal/format/textfile"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/token"
 )
@@ -42,7 +43,7 @@ func isSeedName(name string) bool {
 // IsSecret reports whether a storage key covers a file, given its unencrypted content.
 func IsSecret(path string, content []byte) bool {
 	if isSeedName(filepath.Base(path)) {
-		_, err := token.ParseSeed(bytes.TrimSpace(content)) // an operator's TLS key may have such a name
+		_, err := token.ParseSeed(bytes.TrimSpace(textfile.Decode(content))) // an operator's TLS key may have such a name
 		return err == nil
 	}
 	return HasSecretName(path)
@@ -125,7 +126,14 @@ func LoadLine(path string, generate func() string) (string, error) {
 		}
 		secret, err = Read(path) // another process may have created it first
 	}
-	return string(bytes.TrimSpace(secret)), err
+	if err != nil {
+		return "", err
+	}
+	line, err := textfile.DecodeSecret(secret)
+	if err != nil {
+		return "", fmt.Errorf("%s: %w", path, err)
+	}
+	return strings.TrimSpace(line), nil
 }
 
 // LoadSeed is token.LoadSeed for a seed that may be encrypted.
@@ -143,9 +151,10 @@ func LoadSeed(path string) (token.Seed, error) {
 	return token.LoadSeed(path) // for its error, which has the remedy
 }
 
-// LoadKeyPair is tls.LoadX509KeyPair for a private key that may be encrypted.
+// LoadKeyPair is tls.LoadX509KeyPair for a private key that may be encrypted, and for files with a byte
+// order mark.
 func LoadKeyPair(certFile, keyFile string) (tls.Certificate, error) {
-	chain, err := os.ReadFile(certFile)
+	chain, err := textfile.Read(certFile)
 	if err != nil {
 		return tls.Certificate{}, err
 	}
@@ -154,5 +163,7 @@ func LoadKeyPair(certFile, keyFile string) (tls.Certificate, error) {
 		return tls.Certificate{}, err
 	}
 	defer clear(key)
-	return tls.X509KeyPair(chain, key)
+	text := textfile.Decode(key)
+	defer clear(text)
+	return tls.X509KeyPair(chain, text)
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
+	"github.com/sotto-edge/sotto/internal/format/textfile"
 	"github.com/sotto-edge/sotto/internal/storage/secretfile"
 )
 
@@ -50,17 +51,18 @@ func parseParameters(database string) map[string]string {
 	return params
 }
 
-// readProtectedPassword sets the password if a systemd credential replaces the passfile.
-func readProtectedPassword(cfg *pgx.ConnConfig, database string) error {
+// readPassword sets the password from a passfile that pgx cannot read: one that a systemd credential
+// replaces, or one with a byte order mark.
+func readPassword(cfg *pgx.ConnConfig, database string) error {
 	path := findPassfile(database)
-	if cfg.Password != "" || path == "" || !secretfile.IsCredential(path) {
+	if cfg.Password != "" || path == "" {
 		return nil
 	}
 	content, err := secretfile.ReadFileOrCredential(path)
-	if err != nil {
+	if err != nil && secretfile.IsCredential(path) { // libpq also ignores an unreadable plain file
 		return err
 	}
-	entries, err := pgpassfile.ParsePassfile(bytes.NewReader(content))
+	entries, err := pgpassfile.ParsePassfile(bytes.NewReader(textfile.Decode(content)))
 	if err != nil {
 		return err
 	}

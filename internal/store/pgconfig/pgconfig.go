@@ -45,7 +45,7 @@ func Parse(database, application string) (*Config, error) {
 	if err != nil {
 		return nil, err // pgx redacts the password
 	}
-	if err := readProtectedPassword(cfg, database); err != nil {
+	if err := readPassword(cfg, database); err != nil {
 		return nil, err
 	}
 	c := &Config{ConnConfig: cfg, fromURL: map[string]string{}, fromRole: map[string]string{}}

@@ -1,16 +1,15 @@
 package coturn
 
 import (
-	"bytes"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"net/netip"
 	"strconv"
 	"strings"
 	"unicode"
-	"unicode/utf16"
 	"unicode/utf8"
+
+	"github.com/sotto-edge/sotto/internal/format/textfile"
 )
 
 // MaxSize is the size of the largest file that Convert accepts, in bytes.
@@ -29,9 +28,9 @@ func parse(file []byte) ([]option, error) {
 	if len(file) > MaxSize {
 		return nil, errors.New("the file is larger than 1 MiB")
 	}
-	text := decodeText(file)
+	text := string(textfile.Decode(file))
 	if strings.ContainsRune(text, 0) {
-		return nil, errors.New("not a text file")
+		return nil, errors.New("not a text file in UTF-8; save it as UTF-8")
 	}
 	var out []option
 	for i, line := range strings.Split(strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(text), "\n") {
@@ -49,24 +48,6 @@ func parse(file []byte) ([]option, error) {
 		out = append(out, o)
 	}
 	return out, nil
-}
-
-// decodeText removes a byte order mark, and converts from UTF-16 if the mark says so.
-func decodeText(file []byte) string {
-	var order binary.ByteOrder
-	switch {
-	case bytes.HasPrefix(file, []byte{0xFF, 0xFE}):
-		order = binary.LittleEndian
-	case bytes.HasPrefix(file, []byte{0xFE, 0xFF}):
-		order = binary.BigEndian
-	default:
-		return strings.TrimPrefix(string(file), "\uFEFF")
-	}
-	var units []uint16
-	for i := 2; i+1 < len(file); i += 2 {
-		units = append(units, order.Uint16(file[i:]))
-	}
-	return string(utf16.Decode(units))
 }
 
 // word returns a value that cannot contain a comment, such as a number or an address, without one.

@@ -68,11 +68,11 @@ func (c *Apps) buildConfig(streams ctl.Streams) (cfg messaging.Config, err error
 	}
 	if err == nil && !c.SSO && !strings.Contains(c.User, "@") {
 		cfg.SignIn = messaging.SignInWithKey(c.User)
-		cfg.Key, err = identity.ParseKey(secret)
+		cfg.Key, err = identity.ParseKey([]byte(secret))
 		return cfg, err
 	}
 	cfg.SignIn = func(ctx context.Context, account *identity.Client) error {
-		return c.SignIn(ctx, account, c.Server, wire.SignIn{Email: c.User, Password: strings.TrimRight(string(secret), "\r\n"), DeviceName: "sotto apps"})
+		return c.SignIn(ctx, account, c.Server, wire.SignIn{Email: c.User, Password: secret, DeviceName: "sotto apps"})
 	}
 	return cfg, err
 }

@@ -7,9 +7,9 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 
 	"github.com/sotto-edge/sotto/client/identity"
+	"github.com/sotto-edge/sotto/internal/format/textfile"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 )
 
@@ -20,7 +20,7 @@ type BotKeyFlag struct {
 
 // LoadThumbprint returns the thumbprint of the key, which it creates if there is none.
 func (f BotKeyFlag) LoadThumbprint() (string, error) {
-	text, err := os.ReadFile(f.KeyFile)
+	text, err := textfile.Read(f.KeyFile)
 	if errors.Is(err, fs.ErrNotExist) {
 		_, key, _ := ed25519.GenerateKey(nil)      // never fails
 		der, _ := x509.MarshalPKCS8PrivateKey(key) // nor for this type

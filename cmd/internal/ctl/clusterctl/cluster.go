@@ -18,6 +18,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/cluster/dbcluster"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/join"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
+	"github.com/sotto-edge/sotto/internal/format/textfile"
 	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
@@ -92,7 +93,7 @@ type clusterJoin struct {
 func (j clusterJoin) Run(c *ctl.Client) error {
 	token := j.JoinToken
 	if token == "-" && c.Stdin != nil {
-		text, err := io.ReadAll(io.LimitReader(c.Stdin, 1024))
+		text, err := io.ReadAll(io.LimitReader(textfile.NewReader(c.Stdin), 1024))
 		if err != nil {
 			return err
 		}

@@ -15,6 +15,7 @@ import (
 	"github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/internal/feature/identity/presets"
 	"github.com/sotto-edge/sotto/internal/feature/identity/sso"
+	"github.com/sotto-edge/sotto/internal/format/textfile"
 )
 
 type ssoCommands struct {
@@ -147,7 +148,7 @@ func (f providerFlags) apply(s *wire.ProviderSettings) error {
 		*claims[use] = name
 	}
 	if f.CAFile != nil {
-		pem, err := os.ReadFile(*f.CAFile)
+		pem, err := textfile.Read(*f.CAFile)
 		if err != nil && *f.CAFile != "" {
 			return fmt.Errorf("ctl: --ca-file: %w", err)
 		}
@@ -175,11 +176,11 @@ func (f providerFlags) applyOIDC(s *wire.ProviderSettings) error {
 	s.OIDC.ClientAuthentication, s.OIDC.TrustUnverifiedEmail, s.OIDC.SkipUserInfo = f.ClientAuthentication, f.TrustUnverifiedEmail, f.SkipUserinfo
 	assignNonEmpty(&s.OIDC.Scopes, f.Scope)
 	if f.ClientSecretFile != "" {
-		secret, err := os.ReadFile(f.ClientSecretFile)
+		secret, err := textfile.ReadSecret(f.ClientSecretFile)
 		if err != nil {
 			return fmt.Errorf("ctl: --client-secret-file: %w", err)
 		}
-		s.OIDC.ClientSecret = strings.TrimPrefix(string(secret), "\ufeff")
+		s.OIDC.ClientSecret = secret
 	}
 	return nil
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/sotto-edge/sotto/internal/format/textfile"
 	"github.com/sotto-edge/sotto/kms/ops"
 	"github.com/sotto-edge/sotto/kms/seal"
 )
@@ -22,7 +23,7 @@ func (c kmsUnseal) Run(env Environment) error {
 	if env.Stdin == nil {
 		return seal.ErrFewShares
 	}
-	for lines := bufio.NewScanner(env.Stdin); lines.Scan(); {
+	for lines := bufio.NewScanner(textfile.NewReader(env.Stdin)); lines.Scan(); {
 		if strings.TrimSpace(lines.Text()) == "" {
 			continue
 		}

@@ -4,12 +4,12 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"os"
 	"strings"
 	"time"
 
 	"github.com/sotto-edge/sotto/cmd/internal/ctl"
 	"github.com/sotto-edge/sotto/control/admin"
+	"github.com/sotto-edge/sotto/internal/format/textfile"
 )
 
 // Stream is `sotto ctl stream`.
@@ -55,11 +55,11 @@ func (v streamGet) Run(c *ctl.Client) error {
 func (v streamStart) Run(c *ctl.Client) error {
 	body := map[string]string{"destination": v.Destination}
 	if v.KeyFile != "" {
-		key, err := os.ReadFile(v.KeyFile)
+		key, err := textfile.ReadToken(v.KeyFile)
 		if err != nil {
 			return err
 		}
-		body["key"] = strings.TrimSpace(string(key))
+		body["key"] = key
 	}
 	client, err := c.ConnectAdmin()
 	if err != nil {

@@ -60,7 +60,7 @@ func (f officerFlags) newClientConfig() (cfg messaging.Config, err error) {
 	}
 	cfg = messaging.Config{URL: f.Server, Transport: egress.NewTransport(trust)}
 	cfg.SignIn = func(ctx context.Context, c *identity.Client) error {
-		return f.SignIn(ctx, c, f.Server, wire.SignIn{Email: f.Email, Password: strings.TrimRight(string(password), "\r\n"), DeviceName: "sotto compliance"})
+		return f.SignIn(ctx, c, f.Server, wire.SignIn{Email: f.Email, Password: password, DeviceName: "sotto compliance"})
 	}
 	if f.IdentityRoots != "" {
 		cfg.Roots, err = certfile.LoadPool(f.IdentityRoots)

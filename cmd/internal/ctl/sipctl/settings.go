@@ -15,6 +15,7 @@ import (
 
 	sipapi "github.com/sotto-edge/sotto/internal/feature/sip/admin"
 	"github.com/sotto-edge/sotto/internal/feature/sip/store"
+	"github.com/sotto-edge/sotto/internal/format/textfile"
 )
 
 // settingArgs are assignments to the JSON fields of a trunk, route, account or policy.
@@ -250,13 +251,16 @@ func readSettingFile(name string) (string, error) {
 	}
 	defer f.Close()
 	content, err := io.ReadAll(io.LimitReader(f, maxBytes+1))
-	text := strings.TrimSpace(strings.TrimPrefix(string(content), "\ufeff"))
-	switch {
-	case err != nil:
+	if err != nil {
 		return "", err
+	}
+	text, err := textfile.DecodeSecret(content)
+	switch text = strings.TrimSpace(text); {
+	case err != nil:
+		return "", fmt.Errorf("%s: %w", name, err)
 	case text == "" || len(content) > maxBytes:
 		return "", fmt.Errorf("%s is empty or larger than 64 KiB", name)
-	case !utf8.ValidString(text) || strings.Contains(text, "\x00"):
+	case !utf8.ValidString(text):
 		return "", fmt.Errorf("%s is not UTF-8 text", name)
 	}
 	return text, nil

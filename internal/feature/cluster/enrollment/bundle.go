@@ -10,6 +10,7 @@ import (
 	"io"
 	"strings"
 
+	"github.com/sotto-edge/sotto/internal/format/textfile"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 )
 
@@ -42,7 +43,7 @@ func (b bundle) keyName() string { return "invitation/" + b.id }
 
 // ReadBundle reads one line, so that a bundle can also be pasted into a terminal.
 func ReadBundle(r io.Reader) ([]byte, error) {
-	line, err := bufio.NewReader(io.LimitReader(r, maxBundleBytes+1)).ReadBytes('\n')
+	line, err := bufio.NewReader(io.LimitReader(textfile.NewReader(r), maxBundleBytes+1)).ReadBytes('\n')
 	if errors.Is(err, io.EOF) {
 		err = nil
 	}

@@ -9,9 +9,9 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
-	"strings"
 
 	"github.com/sotto-edge/sotto/internal/feature/cluster/pki"
+	"github.com/sotto-edge/sotto/internal/format/textfile"
 	"github.com/sotto-edge/sotto/internal/redact"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 )
@@ -29,8 +29,7 @@ type SharedKey struct {
 
 // LoadSharedKey returns nil if the file does not exist.
 func LoadSharedKey(path string) (*SharedKey, error) {
-	content, err := os.ReadFile(path)
-	text := strings.TrimSpace(string(content))
+	text, err := textfile.ReadToken(path)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return nil, nil

@@ -12,9 +12,6 @@ import (
 	"slices"
 	"time"
 
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
-
 	"github.com/sotto-edge/sotto/control/doctor"
 	"github.com/sotto-edge/sotto/internal/control/dirlock"
 	"github.com/sotto-edge/sotto/internal/control/edition"
@@ -22,6 +19,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/join"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/pki"
+	"github.com/sotto-edge/sotto/internal/format/textfile"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/system/run"
 )
@@ -55,7 +53,7 @@ type Invitation struct {
 // ReadInvitation parses the output of `sotto setup invite`. It accepts a byte order mark, and skips
 // lines around the invitation, such as a remote shell's greeting. The error never quotes the input.
 func ReadInvitation(r io.Reader) (in Invitation, _ error) {
-	text, err := io.ReadAll(transform.NewReader(io.LimitReader(r, maxInvitationBytes), unicode.BOMOverride(transform.Nop)))
+	text, err := io.ReadAll(textfile.NewReader(io.LimitReader(r, maxInvitationBytes)))
 	if err != nil {
 		return in, fmt.Errorf("read the invitation: %w", err)
 	}

@@ -5,11 +5,11 @@ package directoryflags
 import (
 	"cmp"
 	"errors"
-	"os"
 	"strings"
 	"time"
 
 	"github.com/sotto-edge/sotto/control/identity/wire"
+	"github.com/sotto-edge/sotto/internal/format/textfile"
 )
 
 // Flags are the settings of a directory. A nil field is left unchanged.
@@ -53,8 +53,8 @@ func assignFileIfSet(field, name *string) error {
 		assignIfSet(field, name)
 		return nil
 	}
-	content, err := os.ReadFile(*name)
-	*field = strings.TrimRight(strings.TrimPrefix(string(content), "\ufeff"), "\r\n")
+	text, err := textfile.ReadSecret(*name)
+	*field = text
 	return err
 }
 

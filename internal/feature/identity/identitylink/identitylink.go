@@ -13,7 +13,6 @@ import (
 	"io/fs"
 	"log/slog"
 	"net/http"
-	"os"
 	"path/filepath"
 	"strings"
 	"time"
@@ -28,6 +27,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
 	"github.com/sotto-edge/sotto/internal/feature/identity/managedconfig"
 	"github.com/sotto-edge/sotto/internal/feature/identity/samlpost"
+	"github.com/sotto-edge/sotto/internal/format/textfile"
 	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/net/unixsock"
 	"github.com/sotto-edge/sotto/internal/signaling/auth"
@@ -100,11 +100,11 @@ func Open(cfg config.Config, dir string, tokens *signaling.Tokens, log *slog.Log
 			return nil, fmt.Errorf("identity.roots_file: %w", err)
 		}
 		l.sealed = &client.Sealed{Domain: idCfg.Domain, Roots: roots, Dial: func(ctx context.Context) (link.Conn, error) { return l.Relay.Reach(ctx, idCfg.Domain) }}
-		relayToken, err := os.ReadFile(idCfg.RelayTokenFile)
+		relayToken, err := textfile.ReadToken(idCfg.RelayTokenFile)
 		if err != nil {
 			return nil, fmt.Errorf("identity.relay_token_file: %w", err)
 		}
-		follow.Client, l.SCIM = &http.Client{Transport: statusTransport{l.sealed, strings.TrimSpace(string(relayToken))}}, newSCIMProxy(nil)
+		follow.Client, l.SCIM = &http.Client{Transport: statusTransport{l.sealed, relayToken}}, newSCIMProxy(nil)
 	}
 	follow.SignedOut = func(_, device string) {
 		for _, hook := range l.signOutHooks {

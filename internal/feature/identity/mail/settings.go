@@ -6,15 +6,14 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
-	"os"
 	"slices"
-	"strings"
 
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/feature/identity/branding"
 	"github.com/sotto-edge/sotto/internal/feature/identity/core"
 	"github.com/sotto-edge/sotto/internal/feature/identity/mail/message"
 	"github.com/sotto-edge/sotto/internal/feature/identity/secrets"
+	"github.com/sotto-edge/sotto/internal/format/textfile"
 	"github.com/sotto-edge/sotto/internal/store"
 )
 
@@ -115,8 +114,8 @@ func (s *settingsStore) loadFiles(server message.SMTPServer) (_ message.SMTPServ
 		if name == "" || !s.isFromFile() {
 			continue
 		}
-		text, readErr := os.ReadFile(name)
-		if *value = strings.TrimRight(strings.TrimPrefix(string(text), "\ufeff"), "\r\n"); readErr != nil {
+		text, readErr := textfile.ReadSecret(name)
+		if *value = text; readErr != nil {
 			err = fmt.Errorf("the identity service cannot read a file of [mail]: %w", readErr)
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/sotto-edge/sotto/client/identity"
 	"github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/internal/feature/identity/totp"
+	"github.com/sotto-edge/sotto/internal/format/textfile"
 	"github.com/sotto-edge/sotto/internal/system/browser"
 )
 
@@ -33,18 +34,22 @@ type Flags struct {
 
 // ReadSecret returns the content of the file that a flag names, where "-" is stdin if that is not nil.
 // With single sign-on there must be no file.
-func (f Flags) ReadSecret(flag, file string, stdin io.Reader) ([]byte, error) {
+func (f Flags) ReadSecret(flag, file string, stdin io.Reader) (string, error) {
 	switch {
 	case f.SSO == (file != ""):
-		return nil, fmt.Errorf("use either %s or --sso", flag)
+		return "", fmt.Errorf("use either %s or --sso", flag)
 	case f.SSOPort != 0 && f.SSOPort < 1024:
-		return nil, errors.New("--sso-port must be at least 1024")
+		return "", errors.New("--sso-port must be at least 1024")
 	case f.SSO:
-		return nil, nil
+		return "", nil
 	case file == "-" && stdin != nil:
-		return io.ReadAll(io.LimitReader(stdin, 64<<10))
+		content, err := io.ReadAll(io.LimitReader(stdin, 64<<10))
+		if err != nil {
+			return "", err
+		}
+		return textfile.DecodeSecret(content)
 	}
-	return os.ReadFile(file)
+	return textfile.ReadSecret(file)
 }
 
 // ExtendTimeout adds the time that a user may spend in the browser.
@@ -111,11 +116,11 @@ func (f Flags) readCode(ctx context.Context) (string, error) {
 	} else if f.TOTPKeyFile == "" {
 		return "", errNoCode
 	}
-	text, err := os.ReadFile(f.TOTPKeyFile)
+	text, err := textfile.ReadSecret(f.TOTPKeyFile)
 	if err != nil {
 		return "", err
 	}
-	key, err := totp.ParseKey(string(text))
+	key, err := totp.ParseKey(text)
 	if err != nil {
 		return "", fmt.Errorf("%s: %w", f.TOTPKeyFile, err)
 	}

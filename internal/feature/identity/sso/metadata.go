@@ -16,8 +16,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/crewjam/saml"
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
+
+	"github.com/sotto-edge/sotto/internal/format/textfile"
 )
 
 const (
@@ -113,14 +113,11 @@ func decodeMetadataFile(file []byte) ([]byte, error) {
 	if len(file) > maxDocumentBytes {
 		return nil, errors.New("the metadata exceeds 1 MiB: export that of the one identity provider")
 	}
-	fallback := unicode.UTF8
-	if bytes.HasPrefix(file, []byte("<\x00")) {
-		fallback = unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM)
-	} else if bytes.HasPrefix(file, []byte("\x00<")) {
-		fallback = unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM)
+	text := bytes.TrimRight(bytes.ToValidUTF8(textfile.Decode(file), []byte("\ufffd")), "\x00\x1a")
+	if bytes.ContainsRune(text, 0) {
+		return nil, errors.New("the metadata is not text in UTF-8: save it as UTF-8")
 	}
-	text, _, err := transform.Bytes(unicode.BOMOverride(fallback.NewDecoder()), file)
-	return bytes.TrimRight(text, "\x00\x1a"), err
+	return text, nil
 }
 
 func readEntities(text []byte) (providers []entityDescriptor, entities int, err error) {

@@ -38,7 +38,6 @@ func TestParseMetadata(t *testing.T) {
 		"plain":              sample,
 		"BOM and CRLF":       "\ufeff" + strings.ReplaceAll(sample, "\n", "\r\n"),
 		"UTF-16":             utf16,
-		"UTF-16 without BOM": utf16[2:],
 		"Latin-1":            strings.NewReplacer("UTF-8", "ISO-8859-1", "é", "\xe9").Replace(sample),
 		"copied from a page": "This XML file has no style information.\n\n" + sample,
 		"key without use":    strings.Replace(sample, ` use="signing"`, "", 1),
@@ -60,6 +59,7 @@ func TestParseMetadata(t *testing.T) {
 func TestParseMetadataExplains(t *testing.T) {
 	for want, file := range map[string]string{
 		"no EntityDescriptor":  "<html></html>",
+		"save it as UTF-8":     strings.Join(strings.Split(sample, ""), "\x00"),
 		"not well-formed":      sample[:900],
 		"no IDPSSODescriptor":  DescribeServiceProvider("urn:sotto:example.org", nil, []string{"https://meet.example.org/sign-in/saml"}),
 		"2 identity providers": aggregate(),

@@ -12,10 +12,8 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
-
 	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
+	"github.com/sotto-edge/sotto/internal/format/textfile"
 )
 
 func decodeBody(contentType string, body []byte) (payload object, err error) {
@@ -23,9 +21,7 @@ func decodeBody(contentType string, body []byte) (payload object, err error) {
 		return nil, fmt.Errorf("%w: the body exceeds %d bytes", ErrInvalidPayload, MaxBodyBytes)
 	}
 	// Files that Windows tools write start with a byte order mark, and may be in UTF-16.
-	if body, _, err = transform.Bytes(unicode.BOMOverride(transform.Nop), body); err != nil {
-		return nil, fmt.Errorf("%w: send UTF-8", ErrInvalidPayload)
-	}
+	body = textfile.Decode(body)
 	if isPlainText(contentType, bytes.TrimSpace(body)) {
 		return object{"content": linkBreaker.Replace(object{"text": string(body)}.text("text"))}, nil
 	}

@@ -4,7 +4,6 @@
 package preflight
 
 import (
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -21,6 +20,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/servicelink"
 	"github.com/sotto-edge/sotto/internal/format/oneline"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
+	"github.com/sotto-edge/sotto/internal/storage/secretfile"
 	"github.com/sotto-edge/sotto/internal/system/mount"
 )
 
@@ -85,7 +85,7 @@ func (p preflight) warn(key, format string, args ...any) {
 
 func (p preflight) checkCredentials() {
 	if files := p.cfg.TLS; files.CertFile != "" {
-		p.check(func() error { _, err := tls.LoadX509KeyPair(files.CertFile, files.KeyFile); return err }, "tls.cert_file", "tls.key_file")
+		p.check(func() error { _, err := secretfile.LoadKeyPair(files.CertFile, files.KeyFile); return err }, "tls.cert_file", "tls.key_file")
 	}
 	for _, token := range [][2]string{{"kms.relay_token_file", p.cfg.KMS.RelayTokenFile}, {"identity.relay_token_file", p.cfg.Identity.RelayTokenFile}} {
 		p.check(func() error { _, err := servicelink.LoadAuthorizer(token[0], token[1], ""); return err }, token[0])

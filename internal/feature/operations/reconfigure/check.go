@@ -3,7 +3,6 @@ package reconfigure
 import (
 	"context"
 	"errors"
-	"os"
 	"slices"
 	"strings"
 	"time"
@@ -14,6 +13,7 @@ import (
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/control/settings"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
+	"github.com/sotto-edge/sotto/internal/format/textfile"
 )
 
 const bucketTimeout = 8 * time.Second
@@ -114,8 +114,7 @@ func checkBuckets(ctx context.Context, running, next config.Config) (problems []
 	credentials := next.Backup.BucketCredentials
 	hasNewKey := credentials != running.Backup.BucketCredentials
 	if file := next.Backup.CredentialsFile; file != "" {
-		text, _ := os.ReadFile(file) // the check fails without them
-		credentials = string(text)
+		credentials, _ = textfile.ReadToken(file) // the check fails without them
 	}
 	for _, to := range next.Backup.To {
 		if strings.Contains(to, "://") && (hasNewKey || !slices.Contains(running.Backup.To, to)) {

@@ -20,6 +20,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/recording/compose"
 	"github.com/sotto-edge/sotto/internal/feature/recording/streamlink"
 	"github.com/sotto-edge/sotto/internal/net/ratelimit"
+	"github.com/sotto-edge/sotto/internal/storage/secretfile"
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
@@ -179,7 +180,7 @@ func (r *rtmpServer) negotiateTLS(conn bufferedConn) (net.Conn, error) {
 	if cfg.CertFile == "" {
 		return nil, errors.New("RTMPS needs streaming.ingest_cert_file")
 	}
-	certificate, err := tls.LoadX509KeyPair(cfg.CertFile, cfg.KeyFile)
+	certificate, err := secretfile.LoadKeyPair(cfg.CertFile, cfg.KeyFile)
 	if err != nil {
 		return nil, fmt.Errorf("streaming.ingest_cert_file: %w", err)
 	}

@@ -3,12 +3,12 @@ package maillink
 import (
 	"context"
 	"fmt"
-	"os"
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/control/health"
 	"github.com/sotto-edge/sotto/internal/feature/identity/mail/alerts"
 	"github.com/sotto-edge/sotto/internal/feature/identity/mail/message"
+	"github.com/sotto-edge/sotto/internal/format/textfile"
 )
 
 const outageAlertTimeout = 15 * time.Second
@@ -41,7 +41,7 @@ func (l *Link) sendOutageAlert(ctx context.Context, digest alerts.AlertDigest) e
 		server = message.SMTPServer{Address: file.Server, Security: file.Security, Username: file.AlertUsername, Password: file.AlertPassword}
 	}
 	if file.RootsFile != "" {
-		roots, err := os.ReadFile(file.RootsFile)
+		roots, err := textfile.Read(file.RootsFile)
 		if err != nil {
 			return fmt.Errorf("mail.roots_file: %w", err)
 		}
