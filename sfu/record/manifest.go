@@ -6,6 +6,8 @@ import (
 	"os"
 	"path/filepath"
 	"time"
+
+	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 )
 
 const (
@@ -186,22 +188,7 @@ func writeManifest(dir string, m *Manifest) error {
 	if err != nil {
 		return fmt.Errorf("record: manifest: %w", err)
 	}
-	path := filepath.Join(dir, manifestName)
-	f, err := os.OpenFile(path+".new", os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
-	if err != nil {
-		return fmt.Errorf("record: %w", err)
-	}
-	_, err = f.Write(append(b, '\n'))
-	if err == nil {
-		err = f.Sync()
-	}
-	if cerr := f.Close(); err == nil {
-		err = cerr
-	}
-	if err == nil {
-		err = os.Rename(path+".new", path)
-	}
-	if err != nil {
+	if err := atomicfile.Put(filepath.Join(dir, manifestName), append(b, '\n'), 0o600); err != nil {
 		return fmt.Errorf("record: %w", err)
 	}
 	return nil

@@ -1,6 +1,8 @@
 package regular
 
-import "time"
+import (
+	"time"
+)
 
 const (
 	followPollInterval = 500 * time.Millisecond
@@ -13,7 +15,7 @@ const (
 
 // takeTurn reports whether Config.Follow asks for a backup that the rate limit allows.
 func (k *Keeper) takeTurn(now time.Time) bool {
-	return k.cfg.Follow != nil && isTurnDue(k.cfg.Follow(), k.status.Tried, now) && k.turns.take(now)
+	return k.cfg.Follow != nil && isTurnDue(k.cfg.Follow(), k.status.Tried, now) && k.turns.AllowN(now, 1)
 }
 
 // isTurnDue reports whether a backup that begins now would be the first one dated later than after.

@@ -32,6 +32,7 @@ import (
 	"time"
 
 	"filippo.io/age"
+	"golang.org/x/time/rate"
 
 	"github.com/sotto-edge/sotto/control/backup"
 	"github.com/sotto-edge/sotto/internal/control/destination"
@@ -117,7 +118,7 @@ type Keeper struct {
 	retained     int             // number of expired foreign backups last logged
 
 	clock *retention.Clock // nil before the first backup
-	turns tokenBucket
+	turns *rate.Limiter
 
 	line      lineage.Line
 	unchecked int64 // incremental backups since their full one was read
@@ -150,7 +151,7 @@ func Open(cfg Config) (*Keeper, error) {
 	}
 	cfg.Place = destination.WithDeadlines(cfg.Place, cfg.requestTimeout())
 	k := &Keeper{cfg: cfg, log: cfg.Log.With("to", cfg.Where), file: stateFile(cfg.Dir, cfg.Where, "full"), failed: map[string]bool{}, foreign: map[string]bool{}}
-	k.turns.burst = turnBurst
+	k.turns = rate.NewLimiter(rate.Every(minRequestInterval), turnBurst)
 	if err := k.loadInstallationID(); err != nil {
 		return nil, fmt.Errorf("backup: installation ID: %w", err)
 	}

@@ -3,6 +3,8 @@ package regular
 import (
 	"os"
 	"time"
+
+	"golang.org/x/time/rate"
 )
 
 const (
@@ -17,11 +19,11 @@ const (
 type requestWatcher struct {
 	file     string
 	modified time.Time
-	limit    tokenBucket
+	limit    *rate.Limiter
 }
 
 func newRequestWatcher(file string) *requestWatcher {
-	w := &requestWatcher{file: file, limit: tokenBucket{burst: requestBurst}}
+	w := &requestWatcher{file: file, limit: rate.NewLimiter(rate.Every(minRequestInterval), requestBurst)}
 	w.modified = w.readModified()
 	return w
 }
@@ -37,26 +39,9 @@ func (w *requestWatcher) readModified() time.Time {
 // takeRequest reports whether there is a new request. One that comes too early stays pending.
 func (w *requestWatcher) takeRequest(now time.Time) bool {
 	modified := w.readModified()
-	if modified.IsZero() || modified.Equal(w.modified) || !w.limit.take(now) {
+	if modified.IsZero() || modified.Equal(w.modified) || !w.limit.AllowN(now, 1) {
 		return false
 	}
 	w.modified = modified
-	return true
-}
-
-// tokenBucket gains a token every minRequestInterval.
-type tokenBucket struct {
-	burst  int
-	fullAt time.Time
-}
-
-func (b *tokenBucket) take(now time.Time) bool {
-	if b.fullAt.Before(now) {
-		b.fullAt = now
-	}
-	if b.fullAt.Sub(now) > time.Duration(b.burst-1)*minRequestInterval {
-		return false
-	}
-	b.fullAt = b.fullAt.Add(minRequestInterval)
 	return true
 }

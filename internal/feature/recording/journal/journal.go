@@ -89,7 +89,7 @@ func (s *segment) addDirectory(dir string, stored map[string]fileState) (map[str
 	entries, err := os.ReadDir(dir)
 	next := map[string]fileState{}
 	for _, e := range entries {
-		if name := e.Name(); err == nil && e.Type().IsRegular() && !strings.HasPrefix(name, manifestName) {
+		if name := e.Name(); err == nil && e.Type().IsRegular() && !strings.HasPrefix(name, manifestName) && name[0] != '.' { // nor a staged manifest
 			if next[name], err = s.addFile(dir, name, stored[name]); errors.Is(err, fs.ErrNotExist) { // just discarded
 				err = nil
 			}
