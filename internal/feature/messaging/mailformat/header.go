@@ -37,10 +37,17 @@ func (m Mailbox) String() string {
 	return m.Address + " (" + m.Name + ")"
 }
 
-// readField converts a field that has raw text outside ASCII, usually in the charset of the body.
+// readField converts a field's raw text, which is UTF-8 (RFC 6532 §3.2) or else in the charset of the body.
 func (e entity) readField(name string) string {
-	_, parameters := parseParameters(e.header.Get("Content-Type"))
-	return decodeUnlabeled([]byte(e.header.Get(name)), readToken(parameters["charset"]))
+	raw := []byte(e.header.Get(name))
+	text, exact := decodeText(raw, "")
+	if !exact {
+		_, parameters := parseParameters(e.header.Get("Content-Type"))
+		if !strings.HasPrefix(readToken(parameters["charset"]), "utf-16") { // a header is never in it
+			text, _ = decodeText(raw, readToken(parameters["charset"]))
+		}
+	}
+	return strings.ReplaceAll(text, "\ufffd\\", "\ufffd") // the second byte of a character is no quoted-pair
 }
 
 // decodeField returns an unstructured field as one line of text.
@@ -92,7 +99,10 @@ func decodeWords(text string) string {
 	var pending []byte
 	charset, end := "", 0
 	flushWords := func() {
-		decoded, _ := decodeText(pending, charset)
+		decoded, exact := decodeText(pending, charset)
+		if !exact && len(pending) > 0 && !isDamaged(decoded) {
+			out.WriteRune(utf8.RuneError) // the charset is unknown
+		}
 		out.WriteString(decoded)
 		pending = nil
 	}

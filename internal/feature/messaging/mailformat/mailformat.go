@@ -5,6 +5,7 @@
 //   - The result fits a message. Text and files that do not fit become further files.
 //   - Attachments keep their bytes.
 //   - A part that is omitted or converted with loss is attached.
+//   - No charset causes an error. A message with text that cannot be decoded ends with a note.
 //   - No error quotes the input.
 package mailformat
 
@@ -39,8 +40,11 @@ const (
 	maxNameBytes    = 240
 )
 
-// The web client translates this exact text (web/src/pages/messages/incoming/notices.ts).
-const missingOriginalNote = "[The original is not attached, because the space cannot accept files by mail.]"
+// The web client translates these exact texts (web/src/pages/messages/incoming/notices.ts).
+const (
+	inexactNote         = "[This text may be inexact, because some characters of the mail could not be decoded.]"
+	missingOriginalNote = "[The original is not attached, because the space cannot accept files by mail.]"
+)
 
 // ErrMalformed is wrapped by every error of Parse.
 var ErrMalformed = errors.New("the message cannot be read")
@@ -98,11 +102,16 @@ func Parse(raw []byte, reversePath string) (m Message, err error) {
 	if m.Text == "" && len(w.files) == 0 {
 		return m, newError("it has no subject, text or attachment")
 	}
+	note := ""
+	if w.inexact {
+		note = inexactNote
+	}
 	if len(w.files) > 0 && !slices.ContainsFunc(w.files, func(f File) bool { return !f.isOriginal }) {
-		if text := joinParagraphs(m.Text, joinParagraphs(w.omittedTexts...), missingOriginalNote); m.Text != "" && len(text) <= maxTextBytes {
-			m.TextOnly = text
+		if text := joinParagraphs(m.Text, joinParagraphs(w.omittedTexts...)); m.Text+note != "" && len(text) <= maxTextBytes {
+			m.TextOnly = joinParagraphs(text, note, missingOriginalNote)
 		}
 	}
+	m.Text = joinParagraphs(m.Text, note)
 	m.Files, err = fitFiles(w.files)
 	return m, err
 }

@@ -32,6 +32,7 @@ func summarizeMessage(m Message) string {
 const (
 	htmlHeader  = "Content-Type: text/html\n\n"
 	jisHeader   = "Content-Type: text/plain; charset=ISO-2022-JP\n"
+	noted       = "\n\n" + inexactNote
 	attachment  = "Content-Disposition: attachment; "
 	inlineImage = "Content-Type: image/png\nContent-ID: <1>\n\nP"
 )
@@ -39,20 +40,20 @@ const (
 var cases = map[string][2]string{
 	"NEC characters and three kinds of katakana": {jisHeader + "\n\x1b$B-!-j|b\x1b(I1\x1b(B\x0e2\x0f\x1b(J\xb3a", "①㈱髙ｱｲｳa"},
 	"bare escapes in quoted-printable":           {jisHeader + "Content-Transfer-Encoding: Quoted-Printable\n\n\x1b$BF|=\nK\\=1B(B a=b", "日本 a=b"},
-	"Shift_JIS labeled ISO-2022-JP":              {jisHeader + "\n\x93\xfa\x96\x7b", "日本"},
+	"Shift_JIS labeled ISO-2022-JP":              {jisHeader + "\n\x93\xfa\x96\x7b", "\ufffd\ufffd\ufffd{" + noted + "{attachment.txt=\x93\xfa\x96\x7b}"},
 	"CP932 with a raw subject":                   {"Subject: \x95\x5c\nContent-Type: text/plain; charset=x-sjis\n\n\x87\x40\xb1", "**表**\n\n①ｱ"},
-	"unlabeled EUC-JP":                           {"\n\xc6\xfc\xcb\xdc", "日本"},
-	"unlabeled Windows-1252":                     {"\n\xe9l\xe9ment", "élément"},
-	"UTF-8 labeled Latin-1":                      {"Content-Type: text/plain; charset=iso-8859-1\n\nGrüße", "Grüße"},
+	"unlabeled EUC-JP":                           {"\n\xc6\xfc\xcb\xdc", "\ufffd\ufffd\ufffd\ufffd" + noted + "{attachment.txt=\xc6\xfc\xcb\xdc}"},
+	"unlabeled Windows-1252":                     {"\n\xe9l\xe9ment", "\ufffdl\ufffdment" + noted + "{attachment.txt=\xe9l\xe9ment}"},
+	"UTF-8 labeled ASCII":                        {"Content-Type: text/plain; charset=us-ascii\n\nGrüße", "Grüße"},
 	"KOI8-R":                                     {"Content-Type: text/plain; charset=koi8-r\n\n\xc4\xc1", "да"},
-	"unsupported charset":                        {"Content-Type: text/plain; charset=euc-tw\n\na\xa4\xa4", "a\ufffd\ufffd{attachment.txt=a\xa4\xa4}"},
+	"unsupported charset":                        {"Content-Type: text/plain; charset=euc-tw\n\na\xa4\xa4", "a\ufffd\ufffd" + noted + "{attachment.txt=a\xa4\xa4}"},
 	"a character split between words":            {"Subject: Re: =?UTF-8?B?5pc=?=\n =?utf-8?Q?=A5_x?= y\n\n", "**Re: 日 x y**"},
 	"flowed":                                     {"Content-Type: text/plain; format=flowed\n\n>> a \n>> b \nc \n From d\n-- \nAnn", "> > a b \nc From d\n-- \nAnn"},
 	"flowed Japanese":                            {"Content-Type: text/plain; format=flowed; delsp=yes\n\n日 \n本", "日本"},
 
 	"RFC 2231 in ISO-2022-JP":       {attachment + "filename*1*=%4B%5C%1B%28%42;\n filename*0*=ISO-2022-JP'ja'%1B%24%42%46%7C; filename*2=\".pdf\"\n\nx", "{日本.pdf=x}"},
 	"RFC 2047 in a name":            {"Content-Type: application/pdf; name=\"=?iso-2022-jp?B?GyRCRnwbKEI=?=\n =?iso-2022-jp?B?GyRCS1wbKEIucGRm?=\"\n\nx", "{日本.pdf=x}"},
-	"raw Shift_JIS in a name":       {attachment + "filename=\"\x97\x5c\x92\xe8\x95\x5c\"\n\nx", "{予定表=x}"},
+	"raw Shift_JIS in a name":       {attachment + "filename=\"\x97\x5c\x92\xe8\x95\x5c\"\n\nx", inexactNote + "{\ufffd\ufffd\ufffd=x}"},
 	"unquoted path":                 {attachment + "filename=C:\\My Scans\\a b\u202e.pdf; size=1\n\nx", "{a b .pdf=x}"},
 	"a text file keeps its charset": {"Content-Type: text/csv; charset=Shift_JIS; name=a.csv\nContent-Transfer-Encoding: base64\n\nkw==\n+g", "{a.csv=\x93\xfa}"},
 

@@ -22,11 +22,9 @@ var charsets = []struct{ label, raw, want string }{
 	{"Big5", "\xb3\xf8\xbb\xf9\xb3\xe6", "報價單"},
 	{"ISO-8859-11", "\xca\xc7\xd1\xca\xb4\xd5", "สวัสดี"},
 	{"IBM866", "\x8f\xe0\xa8\xa2\xa5\xe2", "Привет"},
-	{"CP850", "Gr\x81\xe1e", "Grüße"},
+	{"latin1", "Gr\xfc\xdfe", "Grüße"},
 	{"cp1251", "\xcf\xf0\xe8\xe2\xe5\xf2", "Привет"},
-	{"UTF-7", "1+-1 +ZeVnLIqe +2D3eAA.", "1+1 日本語 😀."},
-	{"ISO-2022-KR", "\x1b$)C\x0eH8@G\x0f at 3\x0e=C\x0f", "회의 at 3시"},
-	{"HZ-GB-2312", "~{;aRi~}", "会议"},
+	{"ks_c_5601-1987", "\xbf\xb5\xbe\xf7\xba\xce", "영업부"},
 }
 
 func TestCharsets(t *testing.T) {
@@ -34,9 +32,9 @@ func TestCharsets(t *testing.T) {
 		input := fmt.Sprintf("Subject: =?%s?B?%s?=\nContent-Type: text/plain; charset=%[1]s\n\n%[3]s", c.label, base64.StdEncoding.EncodeToString([]byte(c.raw)), c.raw)
 		expectSummary(t, input, "**"+c.want+"**\n\n"+c.want)
 	}
-	expectSummary(t, "To: secret@example.org\nSubject: =?euc-tw?Q?=A4?=\n\n", "**\ufffd**{header.txt=Subject: =?euc-tw?Q?=A4?=\n}")
-	expectSummary(t, "Content-Type: text/plain; charset=iso-2022-cn\n\n\x0e=;\x0f", "\ufffd=;{attachment.txt=\x0e=;\x0f}")
-	expectSummary(t, "\n\xf1\xeb\xee\xe2\xee", "ñëîâî{attachment.txt=\xf1\xeb\xee\xe2\xee}")
+	expectSummary(t, "To: secret@example.org\nSubject: =?euc-tw?Q?=A4?=\n\n", "**\ufffd**"+noted+"{header.txt=Subject: =?euc-tw?Q?=A4?=\n}")
+	expectSummary(t, "Content-Type: text/plain; charset=iso-2022-cn\n\n\x0e=;\x0f", "\ufffd=;"+noted+"{attachment.txt=\x0e=;\x0f}")
+	expectSummary(t, "\n\xf1\xeb\xee\xe2\xee", strings.Repeat("\ufffd", 5)+noted+"{attachment.txt=\xf1\xeb\xee\xe2\xee}")
 }
 
 var documents = []struct {
@@ -126,4 +124,18 @@ func FuzzConvertText(f *testing.F) {
 			checkFits(t, m)
 		}
 	})
+}
+
+// A space that accepts no files gets TextOnly, so mail without it would be refused.
+func TestUndecodableMailNeedsNoFiles(t *testing.T) {
+	for _, input := range []string{
+		"Subject: a\n\n\xbf\xb5\xbe\xf7\xba\xce", "Subject: \xe9\n\na", "Subject: a\n\n\x1b$BF|K\\\x1b(B", "Subject: =?utf-7?Q?+ZeU-?=\n\na",
+		"Content-Type: text/plain; charset=utf-7\n\n+ZeVnLIqe", "Content-Type: text/html; charset=iso-2022-kr\n\n<p>\x0eGQ\x0f",
+		formatMultipart("alternative", "\na \xff", htmlHeader+"b \xff"), "\n" + strings.Repeat("a", maxTextBytes-3) + "\xff",
+	} {
+		m, err := Parse([]byte(from+input), "")
+		if err != nil || !strings.HasSuffix(m.Text, noted) || len(m.Files) == 0 || !strings.HasSuffix(m.TextOnly, noted+"\n\n"+missingOriginalNote) {
+			t.Errorf("%.60q: %.200q, %.200q, %v", input, m.Text, m.TextOnly, err)
+		}
+	}
 }

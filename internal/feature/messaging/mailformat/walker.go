@@ -21,6 +21,7 @@ type walker struct {
 	files                             []File
 	omittedTexts                      []string // of the alternatives that are attached
 	parts, headers, rendered, decoded int
+	inexact                           bool // some text could not be decoded
 }
 
 // renderEntity returns the text of an entity.
@@ -32,6 +33,7 @@ func (w *walker) renderEntity(e entity, defaultType string, depth int) (r render
 		return r, newError("its headers exceed %d MiB in all", maxAllHeaderBytes>>20)
 	}
 	if fields := e.listDamagedFields(); fields != "" {
+		w.inexact = true
 		w.addFile(File{Name: "header.txt", Type: "text/plain", Content: []byte(fields), isOriginal: true})
 	}
 	mediaType, parameters := parseParameters(e.header.Get("Content-Type"))
@@ -50,6 +52,7 @@ func (w *walker) renderEntity(e entity, defaultType string, depth int) (r render
 		w.decoded += len(content)
 	}
 	name, complete := e.readFileName(), false
+	w.inexact = w.inexact || isDamaged(name)
 	switch strings.Replace(mediaType, "/x-", "/", 1) {
 	case "message/rfc822", "message/global":
 		if inner, err := readEntity(trimPreamble(content)); err == nil {
@@ -94,7 +97,10 @@ func (w *walker) renderText(content []byte, mediaType string, parameters map[str
 	if mediaType == "text/html" {
 		charset = cmp.Or(charset, findMetaCharset(head))
 	}
-	source, complete := decodeText(head, charset)
+	source, exact := decodeText(head, charset)
+	// A sample may end inside a character.
+	w.inexact = w.inexact || !exact && (len(head) == len(content) || isDamaged(strings.TrimRight(source, "\ufffd")))
+	complete = true
 	d := document{rendering: rendering{text: source}}
 	if mediaType == "text/html" {
 		d = convertHTML(source)
@@ -115,7 +121,10 @@ func (w *walker) renderText(content []byte, mediaType string, parameters map[str
 		source = "\ufeff" + strings.TrimPrefix(source, "\ufeff")
 	}
 	original := File{Name: "original" + path.Ext(chooseFileName(mediaType)), Type: mediaType, Content: []byte(source), isOriginal: true, text: d.text}
-	if d.originals = []File{original}; d.lossy {
+	if !exact {
+		original.Name, original.Content = chooseFileName(mediaType), content
+	}
+	if d.originals = []File{original}; d.lossy || !exact {
 		w.addFile(original)
 	}
 	return d.rendering, true

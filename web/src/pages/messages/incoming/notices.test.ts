@@ -14,3 +14,8 @@ test.each(inboundNotices)('%s is translated as the service writes it', (key, wri
   expect(translateNotice(`Report\n\n${written}`)).toBe(`Report\n\n${japanese[key]}`);
   expect(translateNotice(`It said: ${written}`)).toBe(`It said: ${written}`);
 });
+
+test('both notices of an undecodable mail are translated', () => {
+  const [, [, inexact], [, noOriginal]] = inboundNotices;
+  expect(translateNotice(`Report\n\n${inexact}\n\n${noOriginal}`)).toBe(`Report\n\n${japanese['notice.inexact']}\n\n${japanese['notice.noOriginal']}`);
+});

@@ -44,6 +44,7 @@ export default {
   'mail.tag': 'Unverified email',
   'mail.tag.help': 'Anyone who knows the address can claim to be this sender. Replies here are not sent by email.',
   'notice.rateLimit': '⚠️ This webhook has exceeded its rate limit. Some of its messages may be late or missing.',
+  'notice.inexact': '[This text may be inexact, because some characters of the mail could not be decoded.]',
   'notice.noOriginal': '[The original is not attached, because the space cannot accept files by mail.]',
   'mail.from': 'From:',
   'mail.sender': '{name} (email)',
