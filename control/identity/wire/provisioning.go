@@ -1,6 +1,8 @@
 package wire
 
-import "time"
+import (
+	"time"
+)
 
 // Types of a directory connection.
 const (
@@ -180,7 +182,7 @@ type UserImportChunk struct {
 type UserImportRequest struct {
 	Chunks        int    `json:"chunks" minimum:"1" maximum:"128" doc:"Number of chunks in the file."`
 	DryRun        bool   `json:"dryRun,omitempty" doc:"Report what would change, and change nothing."`
-	Encoding      string `json:"encoding,omitempty" enum:"utf-8,utf-16le,utf-16be,shift_jis,euc-jp,windows-1252" doc:"Default: detected."`
+	Encoding      string `json:"encoding,omitempty" maxLength:"40" doc:"Label of the WHATWG Encoding Standard, such as shift_jis. The default is utf-8. A byte order mark overrides it."`
 	Directory     string `json:"directory,omitempty" maxLength:"64" doc:"ID of a csv directory in which to record the users, for single sign-on."`
 	PasswordCodes bool   `json:"passwordCodes,omitempty" doc:"Issue a code to set a password for each new, active account."`
 }
@@ -189,6 +191,7 @@ type UserImportRequest struct {
 type UserImportReport struct {
 	Applied        bool     `json:"applied"`
 	Encoding       string   `json:"encoding,omitempty"`
+	NeedsEncoding  bool     `json:"needsEncoding,omitempty" doc:"The file cannot be decoded. Repeat the request with its encoding."`
 	IgnoredColumns []string `json:"ignoredColumns,omitempty"`
 	ProvisioningReport
 }

@@ -247,12 +247,15 @@ func TestImportWithManyGroups(t *testing.T) {
 	}
 	text, err := japanese.ShiftJIS.NewEncoder().String("メールアドレス,氏名,グループ\r\ndana@mail.example,山田　花子," + strings.Join(groups, ";") + "\r\n")
 	must.Succeed(l.t, err)
-	out, err := l.tryCtl("users", "import", l.writeFile(text+"not an address,x,\r\n"))
+	if out, err := l.tryCtl("users", "import", l.writeFile(text)); err == nil || !strings.Contains(out+err.Error(), "--encoding shift_jis") {
+		t.Errorf("without a named encoding: %v\n%s", err, out)
+	}
+	out, err := l.tryCtl("users", "import", "--encoding", "sjis", l.writeFile(text+"not an address,x,\r\n"))
 	if l.expect(out, "line 3 not an address"); err == nil || strings.Contains(l.ctl("users", "list"), "dana") {
 		t.Error("a file with a bad row was imported")
 	}
 	codesFile := filepath.Join(t.TempDir(), "codes.csv")
-	l.expect(l.ctl("users", "import", l.writeFile(text), "--codes", codesFile), "applied true", "shift_jis", "300 members added")
+	l.expect(l.ctl("users", "import", l.writeFile(text), "--encoding", "sjis", "--codes", codesFile), "applied true", "shift_jis", "300 members added")
 	l.expect(l.ctl("users", "list", "dana"), "山田 花子")
 	content, err := os.ReadFile(codesFile)
 	must.Succeed(l.t, err)

@@ -21,7 +21,7 @@ type usersImport struct {
 	organisationFlag
 	File      string `arg:"" type:"existingfile" help:"CSV file with the columns email and, optionally, name, roles, groups, state, externalId and userName."`
 	DryRun    bool   `help:"Show what would change, and change nothing."`
-	Encoding  string `enum:",utf-8,utf-16le,utf-16be,shift_jis,euc-jp,windows-1252" default:"" help:"Encoding of the file: utf-8, utf-16le, utf-16be, shift_jis, euc-jp or windows-1252 (default: detected)."`
+	Encoding  string `placeholder:"NAME" help:"Encoding of a file that is not UTF-8 and has no byte order mark, such as shift_jis, euc-kr, gbk or windows-1252."`
 	Directory string `placeholder:"NAME" help:"CSV directory in which to record the users, for single sign-on."`
 	Codes     string `placeholder:"FILE" help:"Write a code for setting a password for each new account to this new CSV file."`
 }
@@ -64,7 +64,9 @@ func (v usersImport) Run(c *Client) (err error) {
 	if err != nil {
 		return err
 	}
-	if report.ProblemCount > 0 {
+	if report.NeedsEncoding {
+		err = errors.New("ctl: the file cannot be decoded, so nothing was changed; save it as CSV UTF-8, or name its encoding, as in --encoding shift_jis")
+	} else if report.ProblemCount > 0 {
 		err = errors.New("ctl: the file has problems, so nothing was changed")
 	} else if codes != nil {
 		err = writePasswordCodes(c, path, codes)

@@ -184,6 +184,7 @@ func (u *userImports) run(ctx context.Context, upload string, request wire.UserI
 		job.provisioner = u.provisioners.newProvisioner(d)
 		job.auditAs, job.dryRun = c.NewEntry("", organisation, ""), dryRun
 		if defect := (*usercsv.Error)(nil); errors.As(parseErr, &defect) {
+			report.NeedsEncoding = defect.NeedsEncoding
 			err = job.noteProblem(defect.Line, "", core.BadRequest(errors.New(defect.Message)))
 		} else {
 			err = job.applyRows(tx, file.Rows)

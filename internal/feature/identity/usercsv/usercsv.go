@@ -1,7 +1,7 @@
 // Package usercsv parses lists of users in CSV (RFC 4180), as spreadsheets save them. Start with
 // [Parse].
 //
-// It detects the encoding, the delimiter and the header row. Where a file is ambiguous, it returns an
+// It detects the delimiter and the header row. Where a file is ambiguous, it returns an
 // error that names the line instead of guessing.
 package usercsv
 
@@ -47,6 +47,8 @@ type File struct {
 type Error struct {
 	Line    int
 	Message string
+	// NeedsEncoding reports whether the name of another encoding may help.
+	NeedsEncoding bool
 }
 
 // Error implements error.
@@ -83,7 +85,7 @@ func findColumn(header string) string {
 	return ""
 }
 
-// Parse parses a file. An empty encoding is detected. Its error is an *Error.
+// Parse parses a file. An empty encoding is UTF-8. Its error is an *Error.
 func Parse(data []byte, encoding string) (out File, err error) {
 	var text string
 	if text, out.Encoding, err = decode(data, encoding); err != nil {
@@ -97,7 +99,7 @@ func Parse(data []byte, encoding string) (out File, err error) {
 	for i, name := range header {
 		field := findColumn(name)
 		if other, repeated := columns[field]; repeated {
-			return out, &Error{headerLine, fmt.Sprintf("the columns %.40q and %.40q both hold the %s; remove one", header[other], name, field)}
+			return out, &Error{Line: headerLine, Message: fmt.Sprintf("the columns %.40q and %.40q both hold the %s; remove one", header[other], name, field)}
 		} else if field != "" {
 			columns[field] = i
 		} else if name = trimCell(name); name != "" {
@@ -110,14 +112,14 @@ func Parse(data []byte, encoding string) (out File, err error) {
 			break
 		}
 		if syntax := (*csv.ParseError)(nil); errors.As(err, &syntax) {
-			return out, &Error{headerLine + syntax.StartLine, `misplaced or unclosed quotation mark; enclose the cell in "…" and double each " inside it`}
+			return out, &Error{Line: headerLine + syntax.StartLine, Message: `misplaced or unclosed quotation mark; enclose the cell in "…" and double each " inside it`}
 		}
 		if !slices.ContainsFunc(record, isFilled) || isHeader(record) {
 			continue
 		}
 		line, _ := reader.FieldPos(0)
 		if len(out.Rows) == MaxRows {
-			return out, &Error{headerLine + line, fmt.Sprintf("a file can hold %d users; split it", MaxRows)}
+			return out, &Error{Line: headerLine + line, Message: fmt.Sprintf("a file can hold %d users; split it", MaxRows)}
 		}
 		row := parseRow(record, columns)
 		if row.Line = headerLine + line; len(record) > len(header) && slices.ContainsFunc(record[len(header):], isFilled) {
@@ -126,7 +128,7 @@ func Parse(data []byte, encoding string) (out File, err error) {
 		out.Rows = append(out.Rows, row)
 	}
 	if len(out.Rows) == 0 {
-		return out, &Error{headerLine, "the file has no users below its header"}
+		return out, &Error{Line: headerLine, Message: "the file has no users below its header"}
 	}
 	return out, nil
 }

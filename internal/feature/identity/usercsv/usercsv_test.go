@@ -9,28 +9,34 @@ import (
 	"golang.org/x/text/encoding"
 	"golang.org/x/text/encoding/charmap"
 	"golang.org/x/text/encoding/japanese"
+	"golang.org/x/text/encoding/korean"
 	"golang.org/x/text/encoding/unicode"
 )
 
 func TestSpreadsheetForms(t *testing.T) {
 	for _, c := range []struct {
-		encoding   encoding.Encoding
-		text, name string
+		encoding          encoding.Encoding
+		label, text, name string
 	}{
-		{unicode.UTF8BOM, "\"E-Mail\";NAME\r\na@b.example;Ng, Carol\r\n;\r\n", "Ng, Carol"},
-		{unicode.UTF8, "sep=;\rStaff list;\r\rName ; Email Address\rCarol ; a@b.example ", "Carol"},
-		{unicode.UTF16(unicode.LittleEndian, unicode.UseBOM), "email\tFirst name\tLast name\r\na@b.example\t花子\t山田\r\n", "山田 花子"},
-		{unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM), "email,given_name,surname\na@b.example,Jörg,Ng\n", "Jörg Ng"},
-		{japanese.ShiftJIS, "メールアドレス,氏名\r\nａ＠b.example,髙橋　表\r\n", "髙橋 表"},
-		{japanese.ShiftJIS, "email,name\r\na@b.example,山田太郎\r\n", "山田太郎"},
-		{japanese.EUCJP, "メールアドレス,氏名\na@b.example,山田\n", "山田"},
-		{charmap.Windows1252, "email;name\r\na@b.example;Renée Müller\r\n", "Renée Müller"},
+		{unicode.UTF8BOM, "shift_jis", "\"E-Mail\";NAME\r\na@b.example;Ng, Carol\r\n;\r\n", "Ng, Carol"},
+		{unicode.UTF8, "", "sep=;\rStaff list;\r\rName ; Email Address\rCarol ; a@b.example ", "Carol"},
+		{unicode.UTF16(unicode.LittleEndian, unicode.UseBOM), "", "email\tFirst name\tLast name\r\na@b.example\t花子\t山田\r\n", "山田 花子"},
+		{unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM), "utf-16be", "email,given_name,surname\na@b.example,Jörg,Ng\n", "Jörg Ng"},
+		{japanese.ShiftJIS, "Shift_JIS", "メールアドレス,氏名\r\nａ＠b.example,髙橋　表\r\n", "髙橋 表"},
+		{japanese.ShiftJIS, "Shift_JIS", "email,name\r\na@b.example,山田太郎\r\n", "山田太郎"},
+		{japanese.EUCJP, "euc-jp", "メールアドレス,氏名\na@b.example,山田\n", "山田"},
+		{korean.EUCKR, "euc-kr", "email,name\na@b.example,영업부\n", "영업부"},
+		{charmap.Macintosh, "macintosh", "email,name\na@b.example,Renée\n", "Renée"},
+		{charmap.Windows1252, "cp1252", "email;name\r\na@b.example;Renée Müller\r\n", "Renée Müller"},
 	} {
 		data, err := c.encoding.NewEncoder().Bytes([]byte(c.text))
 		if err != nil {
 			t.Fatal(err)
 		}
-		got, err := Parse(data, "")
+		if _, err := Parse(data, ""); c.label != "" && c.encoding != unicode.UTF8BOM && (err == nil || !strings.Contains(err.Error(), encodingHint)) {
+			t.Errorf("%q without its encoding: %v", c.text, err)
+		}
+		got, err := Parse(data, c.label)
 		if err != nil || len(got.Rows) != 1 || got.Rows[0].Email != "a@b.example" || got.Rows[0].Name != c.name || got.Rows[0].Problem != "" {
 			t.Errorf("%q: %+v, %v", c.text, got, err)
 		}
@@ -45,7 +51,7 @@ func TestDefectsNameTheLine(t *testing.T) {
 		"email\n":                                  "line 1: the file has no users",
 		"email,name\n\na,\"b\nc,d\n":               "line 3: misplaced or unclosed",
 		"email,name\na,山田花子\nb,\xff\n":             "line 3: the text is not valid utf-8",
-		"email,name\na,\xc8\xe2\xe0\xed\xee\xff\n": "line 2: the text is not UTF-8", // Windows-1251
+		"email,name\na,\xc8\xe2\xe0\xed\xee\xff\n": "line 2: the text is not valid utf-8", // Windows-1251
 		"email\n" + strings.Repeat("a\n", 20_001):  "line 20002: a file can hold",
 	} {
 		if _, err := Parse([]byte(text), ""); err == nil || !strings.HasPrefix(err.Error(), want) {

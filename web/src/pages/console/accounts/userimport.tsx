@@ -14,12 +14,14 @@ const t = consoleText('accounts/userimport');
 
 type Request = Identity['UserImportRequest'];
 type CodeRow = [email: string, code: string, expires: string];
-type Encoding = NonNullable<Request['encoding']>;
 
 interface Upload { readonly id: string; readonly request: Request; readonly report: Identity['UserImportReport'] }
 
-const encodings: readonly (readonly [Encoding, string])[] = [
-  ['utf-8', 'UTF-8'], ['shift_jis', 'Shift_JIS'], ['euc-jp', 'EUC-JP'], ['utf-16le', 'UTF-16LE'], ['utf-16be', 'UTF-16BE'], ['windows-1252', 'Windows-1252'],
+/** Labels of the WHATWG Encoding Standard, with their usual names. */
+const encodings: readonly (readonly [label: string, name: string])[] = [
+  ['utf-8', 'UTF-8'], ['shift_jis', 'Shift_JIS (CP932)'], ['euc-jp', 'EUC-JP'], ['euc-kr', 'EUC-KR (CP949)'], ['gb18030', 'GB 18030 (GBK)'], ['big5', 'Big5'],
+  ...[874, 1250, 1251, 1252, 1253, 1254, 1255, 1256, 1257, 1258].map((page) => [`windows-${page}`, `Windows-${page}`] as const),
+  ['iso-8859-2', 'ISO 8859-2'], ['iso-8859-15', 'ISO 8859-15'], ['koi8-r', 'KOI8-R'], ['macintosh', 'Mac Roman'], ['utf-16le', 'UTF-16LE'], ['utf-16be', 'UTF-16BE'],
 ];
 
 /** The byte order mark makes Excel read the file as UTF-8. */
@@ -27,7 +29,7 @@ function saveCsv(name: string, rows: readonly (readonly string[])[]): void {
   saveFile(name, new Blob(['\uFEFF', ...rows.map((row) => `${row.map(formatCell).join(',')}\r\n`)], { type: 'text/csv' }));
 }
 
-/** Sends the bytes unconverted, because the service detects the encoding. */
+/** Sends the bytes unconverted, because the service decodes them. */
 async function uploadFile(file: File): Promise<{ id: string; chunks: number }> {
   const { id, chunkBytes, maxChunks } = await api.post('/v1/user-imports');
   const chunks = Math.ceil(file.size / chunkBytes);
@@ -67,7 +69,7 @@ function Result({ upload: { id, request, report }, onApply }: { upload: Upload; 
           </>
         )
         : state === 'valid' && <Button variant="primary" action="apply" onClick={onApply}>{t('apply')}</Button>}>
-      <Notice tone={state === 'invalid' ? 'danger' : state === 'applied' ? 'good' : 'neutral'} title={t(state)}>
+      <Notice tone={state === 'invalid' ? 'danger' : state === 'applied' ? 'good' : 'neutral'} title={t(report.needsEncoding ? 'needsEncoding' : state)}>
         {report.applied && request.passwordCodes && report.created > 0 && <p>{t('codesHelp')}</p>}
         {Boolean(report.ignoredColumns?.length) && <p>{t('ignored', { columns: report.ignoredColumns?.join(', ') ?? '' })}</p>}
       </Notice>
@@ -77,7 +79,7 @@ function Result({ upload: { id, request, report }, onApply }: { upload: Upload; 
 }
 
 export function UserImport(): VNode {
-  const form = useForm({ file: null as File | null, encoding: '' as Encoding | '', directory: '', passwordCodes: true });
+  const form = useForm({ file: null as File | null, encoding: 'utf-8', directory: '', passwordCodes: true });
   const directories = useQuery(() => api.get('/v1/directories')).data?.directories.filter(({ type }) => type === 'csv') ?? [];
   // A result belongs to the values that were checked, and disappears when they change.
   const [checked, setChecked] = useState<{ values: object; upload: Upload }>();
@@ -88,10 +90,10 @@ export function UserImport(): VNode {
     setChecked({ values: form.values, upload: { id, request, report } });
   };
   const check = async (): Promise<void> => {
-    const { file, encoding, ...options } = form.values;
+    const { file, ...options } = form.values;
     setChecked(undefined);
     const { id, chunks } = await uploadFile(file!);
-    await run(id, { ...options, chunks, encoding: encoding || undefined }, true);
+    await run(id, { ...options, chunks }, true);
   };
   const saveTemplate = (): void => saveCsv('users.csv', [['email', 'name', 'roles', 'groups'], ['user@example.org', 'Example User', 'member', 'Sales']]);
   return (
@@ -100,7 +102,7 @@ export function UserImport(): VNode {
         <Form onSubmit={check} submitLabel={t('check')}>
           <FileField label={t('file')} help={t('fileHelp')} accept=".csv,.tsv,.txt" required {...form.bind('file')} />
           <div class="fields">
-            <SelectField label={t('encoding')} options={[['', t('detect')], ...encodings]} {...form.bind('encoding')} />
+            <SelectField label={t('encoding')} options={encodings} {...form.bind('encoding')} />
             {directories.length > 0 && (
               <SelectField label={t('directory')} options={[['', shared('none')], ...directories.map(({ id, name }) => [id, name] as const)]} {...form.bind('directory')} />
             )}

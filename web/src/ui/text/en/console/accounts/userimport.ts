@@ -5,7 +5,7 @@ export default {
   file: 'CSV file',
   fileHelp: 'The first row names the columns: email, and optionally name, roles, groups, state, externalId and userName.',
   encoding: 'Character encoding',
-  detect: 'Detect automatically',
+  needsEncoding: 'The file is not in the selected encoding. Choose its encoding under “Character encoding”, or save it as CSV UTF-8, and check it again.',
   directory: 'Directory for single sign-on',
   passwordCodes: 'Issue a password code for each new account',
   passwordCodesHelp: 'Not needed for users who sign in through an identity provider.',

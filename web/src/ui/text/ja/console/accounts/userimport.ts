@@ -7,7 +7,7 @@ export default {
   file: 'CSV ファイル',
   fileHelp: '1 行目は列名です。「メールアドレス」は必須で、「氏名」「ロール」「グループ」「状態」「外部ID」「ユーザー名」は任意です。',
   encoding: '文字コード',
-  detect: '自動判別',
+  needsEncoding: '選択した文字コードではファイルを読み込めません。「文字コード」でファイルの文字コード（日本語版 Excel の CSV は Shift_JIS）を選ぶか、「CSV UTF-8」形式で保存し直して、もう一度確認してください。',
   directory: 'シングルサインオン用のディレクトリ',
   passwordCodes: '新しいアカウントにパスワード設定用のコードを発行する',
   passwordCodesHelp: 'ID プロバイダーでサインインするユーザーには不要です。',
