@@ -82,9 +82,9 @@ func (t *topology) isOwn(a netip.Addr) bool {
 	return a == public
 }
 
-// isCluster reports whether a is the address of this server's relays, or of another node.
-func (t *topology) isCluster(a netip.Addr) bool {
-	return t.isOwn(a) || t.hasNodeMediaAt(a) || slices.ContainsFunc(t.nodes, func(n Node) bool { return slices.Contains(n.Addresses, a) })
+// isNode reports whether a is an address of another node.
+func (t *topology) isNode(a netip.Addr) bool {
+	return t.hasNodeMediaAt(a) || slices.ContainsFunc(t.nodes, func(n Node) bool { return slices.Contains(n.Addresses, a) })
 }
 
 // network decides how peers are reached.
@@ -148,13 +148,14 @@ func (t *topology) sendToNode(from, to netip.AddrPort, b []byte) (sent bool) {
 
 // permitsAddress reports whether a permission may be installed (RFC 8656 §10.2).
 func (n *network) permitsAddress(r *realm, a netip.Addr) bool {
-	return r.Peers.Addr(a) || n.topology.Load().isCluster(a) && !r.Peers.Denied(a)
+	t := n.topology.Load()
+	return r.Peers.Addr(a) || t.isOwn(a) && r.Peers.AllowsAllocations(a) || t.isNode(a) && !r.Peers.Denied(a)
 }
 
 // findRelayed returns the open relayed address of this server that a peer stands for, if the realm
 // may reach it. The machine's other ports are left to the peer policy.
 func (n *network) findRelayed(r *realm, peer told) *relayed {
-	if target := n.relays.find(peer); target != nil && !r.Peers.Denied(peer.addr.Addr()) {
+	if target := n.relays.find(peer); target != nil && r.Peers.AllowsAllocations(peer.addr.Addr()) {
 		return target
 	}
 	return nil

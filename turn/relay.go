@@ -317,7 +317,7 @@ func (p *peers) findRoute(to netip.AddrPort) *reached {
 	}
 	rules := p.user.realm.Peers
 	peer := &reached{AddrPort: to, addr: net.UDPAddrFromAddrPort(p.translateDestination(to)), topology: t, route: p.chooseRoute(t, to)}
-	if !p.mediaOnly && to.Port() >= cfg.FirstPort && to.Port() <= cfg.LastPort && !rules.Denied(to.Addr()) {
+	if !p.mediaOnly && to.Port() >= cfg.FirstPort && to.Port() <= cfg.LastPort && rules.AllowsAllocations(to.Addr()) {
 		peer.own = t.isOwn(to.Addr()) || p.server.network.relays.find(told{addr: to}) != nil || to.Addr() == p.told.Addr()
 	}
 	p.known.Store(peer)

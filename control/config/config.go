@@ -61,7 +61,7 @@ type TURN struct {
 	RelayAddresses  []string `toml:"relay_addresses" doc:"Local addresses to relay from, one per address family. Empty selects the machine's public address of each family, or else its first."`
 	FirstPort       int      `toml:"first_port" console:"true" doc:"Lowest UDP or TCP port of relayed addresses; at least 1024."`
 	LastPort        int      `toml:"last_port" console:"true" doc:"Highest port of relayed addresses."`
-	AllowPeers      []string `toml:"allow_peers" doc:"Peer networks, such as \"10.1.0.0/16\", to relay to even though they are private or local to this machine. An entry such as \"203.0.113.5:10000\" or \"self:20000-40000\" opens only those UDP ports; self stands for this machine, also behind a 1:1 NAT."`
+	AllowPeers      []string `toml:"allow_peers" doc:"Peer networks, such as \"10.1.0.0/16\", to relay to even though they are private or local to this machine. An entry such as \"203.0.113.5:10000\" or \"self:20000-40000\" opens only those UDP ports; self stands for this machine, also behind a 1:1 NAT. The entry \"allocations\" lets clients reach each other even if deny_peers covers this machine."`
 	DenyPeers       []string `toml:"deny_peers" doc:"Peer networks not to relay to."`
 	Allocations     int      `toml:"allocations" console:"true" doc:"Maximum number of concurrent allocations."`
 	UserAllocations int      `toml:"user_allocations" console:"true" doc:"Maximum number of concurrent allocations per user."`

@@ -16,6 +16,9 @@ type TURNAccess struct {
 	DisableTCPRelay    bool     `toml:"disable_tcp_relay" doc:"Refuse TCP allocations (RFC 6062), with which clients open TCP connections to peers. WebRTC does not use them. Clients can still connect over TCP."`
 }
 
+// PeerAllocations is the entry of turn.allow_peers that lets clients reach each other at a denied address.
+const PeerAllocations = "allocations"
+
 // Serves reports whether clients may use a transport: "udp", "tcp", "tls" or "dtls".
 func (t TURNAccess) Serves(transport string) bool {
 	return !slices.Contains(t.DisableTransports, transport)
@@ -41,7 +44,7 @@ func (t TURN) validateAccess(wrong func(key, format string, args ...any)) {
 
 func (r Realm) validatePeers(wrong func(key, format string, args ...any)) {
 	for _, text := range r.AllowPeers {
-		if _, err := netip.ParsePrefix(text); err == nil {
+		if _, err := netip.ParsePrefix(text); err == nil || text == PeerAllocations {
 			continue
 		}
 		if _, err := portrange.Parse(text); err != nil {

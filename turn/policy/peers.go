@@ -17,6 +17,7 @@ type Peers struct {
 	overrides   bool // a longer prefix in allow overrides deny
 	machine     atomic.Pointer[machine]
 	ports       []portRule
+	allocations bool // see AllowAllocations
 	nat         atomic.Pointer[map[netip.Addr]netip.Addr]
 }
 

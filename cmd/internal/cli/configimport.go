@@ -12,8 +12,9 @@ import (
 )
 
 type configImport struct {
-	File   string `arg:"" help:"coturn's configuration file." placeholder:"FILE"`
-	Output string `short:"o" placeholder:"FILE" help:"Write to this new file, readable only by its owner, instead of standard output."`
+	File       string   `arg:"" help:"coturn's configuration file." placeholder:"FILE"`
+	Output     string   `short:"o" placeholder:"FILE" help:"Write to this new file, readable only by its owner, instead of standard output."`
+	MediaPorts []string `placeholder:"PORTS" help:"UDP ports or ranges of a media server on the relay's machine, which clients may then reach, such as 10000 or 20000-40000."`
 }
 
 // Run writes the converted configuration, and the notes to standard error.
@@ -27,7 +28,7 @@ func (c configImport) Run(env Environment) error {
 	if err != nil {
 		return err
 	}
-	result, err := coturn.Convert(c.File, text)
+	result, err := coturn.Convert(c.File, text, c.MediaPorts...)
 	if err == nil {
 		_, err = config.Load("the converted configuration", []byte(result.TOML))
 	}

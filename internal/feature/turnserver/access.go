@@ -23,6 +23,8 @@ func newPeerPolicy(cfg config.TURNAccess, allow, deny []string) *policy.Peers {
 	for _, text := range allow {
 		if ports, err := portrange.Parse(text); err == nil {
 			peers.AllowPorts(ports.Addr, ports.First, ports.Last)
+		} else if text == config.PeerAllocations {
+			peers.AllowAllocations()
 		}
 	}
 	return peers

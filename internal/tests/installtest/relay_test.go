@@ -198,7 +198,7 @@ func TestRelayMediaPortsAfterImport(t *testing.T) {
 	const testPeer = "sotto-turn test turn:127.0.0.1 --peer "
 	for _, option := range []string{"", "external-ip=" + relayAddress + "/" + relayPrivateAddress, "allowed-peer-ip=" + relayPrivateAddress} {
 		m.run(`printf '%s\n' static-auth-secret=$(cat /mnt/test/secret.txt) no-tcp denied-peer-ip=198.18.2.0-198.18.2.255 ` + option + " > /etc/turnserver.conf")
-		must.Succeed(t, contains(m.run(relaySetup+" --coturn=import"), "again with --media-ports 10000"))
+		must.Succeed(t, contains(m.run(relaySetup+" --coturn=import"), "clients can reach UDP 10000 of "+relayPrivateAddress))
 		out := m.run(relaySetup + " --media-ports 10000 --set media.public_addresses=" + relayAddress)
 		must.Succeed(t, contains(out, "UDP 10000 of "+relayPrivateAddress+", "+relayAddress))
 		command := "cd /mnt/test; " + regexp.MustCompile(`sotto-turn test .*`).FindString(out) + " --peer "

@@ -122,8 +122,9 @@ func (m relayMachine) startJanus() {
 	m.copyFromHost(`/usr/bin/janus /lib/systemd/system/janus.service /etc/janus/janus.jcfg /etc/janus/*websockets.jcfg
 		/usr/lib/*/janus/plugins/libjanus_echotest.so /usr/lib/*/janus/transports/libjanus_websockets.so`)
 	m.copyFromHost("/usr/lib/*-gnu/libsoftokn3.so /usr/lib/*-gnu/libfreebl*3.so") // NSS loads them for libsrtp
+	m.run("sed -i 's/#rtp_port_range/rtp_port_range/' /etc/janus/janus.jcfg")
 	if m.behindNAT {
-		m.run(`sed -i 's/#rtp_port_range/rtp_port_range/; s/#nat_1_1_mapping = .*/nat_1_1_mapping = "` + relayAddress + `"/' /etc/janus/janus.jcfg`)
+		m.run(`sed -i 's/#nat_1_1_mapping = .*/nat_1_1_mapping = "` + relayAddress + `"/' /etc/janus/janus.jcfg`)
 	}
 	m.run("systemctl start janus || { journalctl -u janus; false; }")
 	m.await(": < /dev/tcp/127.0.0.1/8188")

@@ -95,9 +95,29 @@ func TestMediaServerOnSameHost(t *testing.T) {
 func TestClientsReachEachOtherAtDeniedAddress(t *testing.T) {
 	l := newTopology(t)
 	l.addNAT()
-	l.startRelay(relayConfig + "allow_overrides_deny = true\ndeny_peers = ['0.0.0.0/0']\nallow_peers = ['" + publicIP + ":49152-65535']\n" +
+	l.startRelay(relayConfig + "allow_overrides_deny = true\ndeny_peers = ['0.0.0.0/0']\nallow_peers = ['allocations']\n" +
 		"[media]\npublic_addresses = ['" + publicIP + "']\n")
 	l.expectProbe(0, "relayed data between two allocations", "turn:"+publicIP+" --secret-file "+lab.WriteFile(t, "secret", Secret))
+	other, closed := l.listenUDP(l.server, "0.0.0.0:50000"), netip.MustParseAddrPort(publicIP+":50000") // in the relay's port range
+	c := l.dial("udp", publicIP+":3478", "ann").Allocate(UDP)
+	c.Expect(0, stun.MethodCreatePermission, Peer(closed))
+	c.Send(closed, "closed")
+	c.Expect(403, stun.MethodChannelBind, Channel(0x4000), Peer(closed))
+	expectSilence(t, other)
+}
+
+func TestImportOpensOnlyMediaPorts(t *testing.T) {
+	l := newTopology(t)
+	file := lab.WriteFile(t, "turnserver.conf", "static-auth-secret="+Secret+"\n")
+	_, document, notes := lab.RunCommand(t, l.server, exec.Command(lab.Binary(t), "config", "import", file))
+	if strings.Contains(document, "allow_peers") || !strings.Contains(notes, "--media-ports") {
+		t.Fatalf("without --media-ports:\n%s\n%s", document, notes)
+	}
+	_, document, _ = lab.RunCommand(t, l.server, exec.Command(lab.Binary(t), "config", "import", file, "--media-ports", "10000"))
+	l.startCommand(document, "turn")
+	c := l.dial("udp", server, "ann").Allocate(UDP)
+	expectMediaServer(t, c, l.listenUDP(l.server, "0.0.0.0:10000"), netip.MustParseAddrPort(serverIP+":10000"))
+	c.Expect(403, stun.MethodChannelBind, Channel(0x4001), Peer(netip.MustParseAddrPort(serverIP+":11211")))
 }
 
 // The same file reaches a media server on the relay's machine in coturn and after the import.
@@ -126,7 +146,7 @@ func TestImportReachesSameHost(t *testing.T) {
 						"-c", file, "--log-file", "stdout", "--pidfile", dir+"/pid", "--userdb", dir+"/db"))
 					must.WaitFor(t, "coturn", func() bool { return strings.Contains(l.run(l.server, "ss", "-Hlnt"), server) })
 				} else {
-					_, document, _ := lab.RunCommand(t, l.server, exec.Command(lab.Program(t, program), "config", "import", file))
+					_, document, _ := lab.RunCommand(t, l.server, exec.Command(lab.Program(t, program), "config", "import", file, "--media-ports", "10000"))
 					l.startRelay(document)
 				}
 				media := l.listenUDP(l.server, "0.0.0.0:10000")

@@ -26,6 +26,9 @@ const (
 	NotNeeded      Kind = "not needed"
 )
 
+// OwnPeers is the Option of the note that asks for the media ports.
+const OwnPeers = "peers on this machine"
+
 // Note describes an option that has no exact equivalent.
 type Note struct {
 	Line   int // 0: the note is about a default of coturn
@@ -57,7 +60,8 @@ const (
 )
 
 // Convert converts a file. name is used in errors, which have one line for each invalid value.
-func Convert(name string, file []byte) (Result, error) {
+// mediaPorts are the UDP ports or ranges of media servers on the relay's machine, or "none".
+func Convert(name string, file []byte, mediaPorts ...string) (Result, error) {
 	options, err := parse(file)
 	if err == nil && len(options) > maxOptions {
 		err = fmt.Errorf("the file has more than %d options", maxOptions)
@@ -68,7 +72,7 @@ func Convert(name string, file []byte) (Result, error) {
 	if err != nil {
 		return Result{}, fmt.Errorf("%s: %w", name, err)
 	}
-	s := &settings{numbers: map[string]int{}, flags: map[string]bool{}, texts: map[string]string{}, lines: map[string]int{}}
+	s := &settings{numbers: map[string]int{}, flags: map[string]bool{}, texts: map[string]string{}, lines: map[string]int{}, mediaPorts: mediaPorts}
 	var errs []error
 	for _, o := range options {
 		if err := s.read(o); err != nil {
@@ -111,6 +115,7 @@ type settings struct {
 	allow, deny            []netip.Prefix
 	users                  []option
 	secrets                []string
+	mediaPorts             []string
 
 	notes, files []Note
 }

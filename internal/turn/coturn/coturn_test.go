@@ -42,9 +42,9 @@ func readGuide(t testing.TB, name string) string {
 
 func TestGuides(t *testing.T) {
 	for name, want := range map[string]string{
-		"synapse":       "turn.example.org :3478 :5349 [] 49152 1200 12 true ipv4 [198.18.0.2/32 self:1024-65535] 21",
-		"nextcloud":     "cloud.example.org :443 :5349 [] 49152 10000 10000 true ipv4 [self:1024-65535] 0",
-		"bigbluebutton": "bbb.example.org 198.18.0.2:3478 198.18.0.2:443 [198.18.0.2] 32769 10000 10000 true client [198.18.0.0/23 198.18.2.0/24 self:1024-65535] 17",
+		"synapse":       "turn.example.org :3478 :5349 [] 49152 1200 12 true ipv4 [198.18.0.2/32] 21",
+		"nextcloud":     "cloud.example.org :443 :5349 [] 49152 10000 10000 true ipv4 [] 0",
+		"bigbluebutton": "bbb.example.org 198.18.0.2:3478 198.18.0.2:443 [198.18.0.2] 32769 10000 10000 true client [198.18.0.0/23 198.18.2.0/24] 17",
 	} {
 		text := readGuide(t, name)
 		cfg, notes := convert(t, text)
@@ -93,13 +93,14 @@ func TestOptions(t *testing.T) {
 		{"static-auth-secret=short", credentials, "[[] []]", "needs 16 characters"},
 		{"realm=x\nStatic_Auth_Secret=" + secret, credentials, "[[] []]", "coturn ignores this spelling of static-auth-secret"},
 		{"realm=x\n9f86d081884c7d65", credentials, "[[] []]", "in:2: this line: not carried over"},
-		{"denied-peer-ip=10.0.0.1-10.0.0.6", peers, "[[self:1024-65535] [10.0.0.1/32 10.0.0.2/31 10.0.0.4/31 10.0.0.6/32]]", "Sotto refuses 10.0.0.0/8"},
-		{"allowed-peer-ip=10.0.0.0-10.0.0.255\ndenied-peer-ip=10.0.0.7", peers, "[[10.0.0.0/24 self:1024-65535] []]", ""},
-		{"allow-loopback-peers\ndenied-peer-ip=0.0.0.0-255.255.255.255", peers, "[[::1/128 self:1024-65535] [0.0.0.0/0]]", ""},
-		{"denied-peer-ip=0.0.0.0/1\ndenied-peer-ip=128.0.0.0/2\ndenied-peer-ip=192.0.0.0/8\ndenied-peer-ip=fc00::/7", peers, "[[self:1024-65535] [0.0.0.0/1 128.0.0.0/2 192.0.0.0/8 fc00::/7]]", "reserved peers: differs"},
-		{"allowed-peer-ip=127.0.0.1\nallowed-peer-ip=::1", peers, "[[self:1024-65535] []]", "in:2: allowed-peer-ip: differs: loopback"},
-		{"allowed-peer-ip=0.0.0.0-255.255.255.255", peers, "[[0.0.0.0/0 self:1024-65535] [127.0.0.0/8]]", "allow-loopback-peers"},
-		{"external-ip=198.19.0.9/10.0.0.5\ndenied-peer-ip=10.0.0.0/8", peers, "[[self:1024-65535 10.0.0.5:1024-65535] [10.0.0.0/8]]", "peers on this machine: differs"},
+		{"denied-peer-ip=10.0.0.1-10.0.0.6", peers, "[[] [10.0.0.1/32 10.0.0.2/31 10.0.0.4/31 10.0.0.6/32]]", "Sotto refuses 10.0.0.0/8"},
+		{"allowed-peer-ip=10.0.0.0-10.0.0.255\ndenied-peer-ip=10.0.0.7", peers, "[[10.0.0.0/24] []]", ""},
+		{"allow-loopback-peers\ndenied-peer-ip=0.0.0.0-255.255.255.255", peers, "[[::1/128] [0.0.0.0/0]]", ""},
+		{"denied-peer-ip=0.0.0.0/1\ndenied-peer-ip=128.0.0.0/2\ndenied-peer-ip=192.0.0.0/8\ndenied-peer-ip=fc00::/7", peers, "[[] [0.0.0.0/1 128.0.0.0/2 192.0.0.0/8 fc00::/7]]", "reserved peers: differs"},
+		{"allowed-peer-ip=127.0.0.1\nallowed-peer-ip=::1", peers, "[[] []]", "in:2: allowed-peer-ip: differs: loopback"},
+		{"allowed-peer-ip=0.0.0.0-255.255.255.255", peers, "[[0.0.0.0/0] [127.0.0.0/8]]", "allow-loopback-peers"},
+		{"external-ip=198.19.0.9/10.0.0.5\ndenied-peer-ip=10.0.0.0/8", peers, "[[] [10.0.0.0/8]]", "pass its UDP ports as --media-ports"},
+		{"external-ip=198.19.0.9/10.0.0.5\ndenied-peer-ip=0.0.0.0/0", peers, "[[allocations] [0.0.0.0/0]]", ""},
 		{"max-bps=1000\nuser-quota=4\nbps-capacity=50000;", limits, "[8000 100000]", "in:1: max-bps: differs"},
 	} {
 		cfg, notes := convert(t, c.in)

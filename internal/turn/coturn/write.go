@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/sotto-edge/sotto/control/config"
 )
 
 // Bounds of turn.allocations, which cannot be unlimited.
@@ -243,17 +245,35 @@ func (s *settings) writePeers(d *document) {
 }
 
 // listOwnPorts returns the entries of turn.allow_peers for a media server on the relay's machine.
-func (s *settings) listOwnPorts() []string {
-	const ports = "1024-65535"
-	s.note("peers on this machine", Differs, "coturn reaches every port of this machine, and turn.allow_peers opens UDP ports %s "+
-		"at the addresses that are not denied; narrow that to your media server's ports, such as self:10000, or remove it if there is none", ports)
-	entries := []string{"self:" + ports}
+func (s *settings) listOwnPorts() (entries []string) {
+	if len(s.mediaPorts) == 0 {
+		s.note(OwnPeers, Differs, "coturn reaches every port of this machine; if a media server runs here, pass its UDP ports as --media-ports")
+	}
+	ports := slices.DeleteFunc(slices.Clone(s.mediaPorts), func(r string) bool { return r == "none" })
+	for _, r := range ports {
+		entries = appendNew(entries, "self:"+r)
+	}
+	// coturn maps its public address to the private one before it applies its lists.
+	if slices.ContainsFunc(s.public, s.isDenied) {
+		entries = append(entries, config.PeerAllocations)
+	}
 	for _, a := range s.private { // coturn allows the private half of external-ip even in a denied range
-		if host := netip.PrefixFrom(a, a.BitLen()); a.IsGlobalUnicast() && covers(s.deny, host) && !covers(s.allow, host) {
-			entries = appendNew(entries, net.JoinHostPort(a.String(), ports))
+		if a.IsGlobalUnicast() && s.isDenied(a.String()) {
+			for _, r := range ports {
+				entries = appendNew(entries, net.JoinHostPort(a.String(), r))
+			}
 		}
 	}
 	return entries
+}
+
+// isDenied reports whether coturn's lists close an address, or for a host name every IPv4 address.
+func (s *settings) isDenied(host string) bool {
+	p := netip.MustParsePrefix("0.0.0.0/0")
+	if a, err := netip.ParseAddr(host); err == nil {
+		p = netip.PrefixFrom(a, a.BitLen())
+	}
+	return covers(s.deny, p) && !covers(s.allow, p)
 }
 
 // covers reports whether one of the networks contains all of p.

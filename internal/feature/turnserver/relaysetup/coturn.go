@@ -49,7 +49,7 @@ func (p *plan) offerImport(ctx context.Context) ([]byte, error) {
 		if note.Option == "static-auth-secret" && note.Kind == coturn.NotCarriedOver {
 			p.hasShortSecret = true
 		}
-		if note.Kind != coturn.NotNeeded {
+		if note.Kind != coturn.NotNeeded && note.Option != coturn.OwnPeers { // selectPeers reports those
 			p.report("", "%s", edition.TURN.RenameCommands(note.Format(filepath.Base(file))))
 		}
 	}
@@ -60,6 +60,7 @@ func (p *plan) offerImport(ctx context.Context) ([]byte, error) {
 	if p.Coturn == "" && (p.Confirm == nil || !p.Confirm("Import this configuration and stop coturn, which interrupts its calls?")) {
 		return nil, errors.New("nothing was changed; pass --coturn=import to take over from coturn, or " + alternative)
 	}
+	p.isImported = true
 	_, settings, _ := strings.Cut(result.TOML, "\n")
 	return []byte(header + settings), nil
 }

@@ -1,7 +1,9 @@
 package relaysetup
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 	"io/fs"
 	"os"
 	"slices"
@@ -21,15 +23,25 @@ func (p *plan) allowMediaServers(context.Context) error {
 }
 
 // selectPeers applies --media-ports. Without that flag it opens the ports of the servers, or only suggests
-// them if the file has a peer policy.
+// them if the operator has written a peer policy for this relay.
 func (p *plan) selectPeers(m turnserver.Machine, servers []mediaServer) error {
 	var detected []string
 	for _, s := range servers {
-		p.report("Media server", "%s: UDP %s", s.description, s.ports)
-		detected = append(detected, s.ports)
+		p.report("Media server", "%s: UDP %s", s.description, cmp.Or(s.ports, "ports unknown"))
+		if s.ports != "" {
+			detected = append(detected, s.ports)
+		}
 	}
 	ports := p.MediaPorts
-	if len(ports) == 0 && p.file.Get("turn.allow_peers") == nil && len(p.relay.TURN.DenyPeers) == 0 {
+	_, isSet := p.Set["turn.allow_peers"]
+	if hasPolicy := p.file.Get("turn.allow_peers") != nil || len(p.relay.TURN.DenyPeers) > 0; len(ports) == 0 && (!hasPolicy || p.isImported && !isSet) {
+		const ask = "nothing was changed: %s; pass --media-ports with the UDP ports of the media server on this machine, or with none"
+		switch entry := findOwnHostEntry(m, p.relay.TURN); {
+		case len(detected) < len(servers):
+			return fmt.Errorf(ask, "Janus may use any port until you set rtp_port_range in janus.jcfg")
+		case len(detected) == 0 && entry != "":
+			return fmt.Errorf(ask, "coturn's allowed-peer-ip opens every port of "+entry)
+		}
 		ports = detected
 	}
 	if len(ports) > 0 {
@@ -53,7 +65,10 @@ func (p *plan) selectPeers(m turnserver.Machine, servers []mediaServer) error {
 	return nil
 }
 
-type mediaServer struct{ description, ports string }
+type mediaServer struct {
+	description string
+	ports       string // empty: unknown
+}
 
 var (
 	janusRange = lazyregexp.New(`(?m)^[^#/\n]*\brtp_port_range\s*[=:]\s*"(\d+-\d+)"`)
@@ -75,8 +90,8 @@ func findMediaServers(root fs.FS) (found []mediaServer) {
 		}
 		if m := janusRange().FindSubmatch(text); m != nil {
 			found = append(found, mediaServer{"Janus", string(m[1])})
-		} else if ephemeral, err := fs.ReadFile(root, "proc/sys/net/ipv4/ip_local_port_range"); err == nil {
-			found = append(found, mediaServer{"Janus, on any ephemeral port because it has no rtp_port_range", strings.Join(strings.Fields(string(ephemeral)), "-")})
+		} else {
+			found = append(found, mediaServer{description: "Janus"})
 		}
 	}
 	return found

@@ -41,7 +41,7 @@ func replaceOwnPeers(m turnserver.Machine, t config.TURN, ports []string) []stri
 			addrs = append(addrs, a)
 			return true
 		}
-		return strings.HasPrefix(entry, selfPrefix)
+		return strings.HasPrefix(entry, selfPrefix) || entry == config.PeerAllocations
 	})
 	// self omits denied addresses, so these need entries of their own.
 	openPorts := func(a netip.Addr, ports string) {
@@ -61,17 +61,25 @@ func replaceOwnPeers(m turnserver.Machine, t config.TURN, ports []string) []stri
 		}
 	}
 	// At a denied address, two clients of the relay reach each other only through an entry.
-	relayPorts := formatRange(t.FirstPort, t.LastPort)
-	for _, a := range listRelayedAddresses(m) {
-		if m.BuildPolicy(t).Denied(a) && (!before.Denied(a) || allowsRange(before, a, relayPorts)) {
-			openPorts(a, relayPorts)
+	for _, pair := range [][2]netip.Addr{{m.Relay4, m.Public4}, {m.Relay6, m.Public6}} {
+		local, a := pair[0], cmp.Or(pair[1], pair[0])
+		wasOpen := before.AllowsAllocations(a) || before.Peer(netip.AddrPortFrom(local, 1)) || allowsRange(before, a, formatRange(t.FirstPort, t.LastPort))
+		if a.IsValid() && wasOpen && !m.BuildPolicy(t).AllowsAllocations(a) {
+			t.AllowPeers = append(t.AllowPeers, config.PeerAllocations)
 		}
 	}
 	return t.AllowPeers
 }
 
-func listRelayedAddresses(m turnserver.Machine) []netip.Addr {
-	return []netip.Addr{cmp.Or(m.Public4, m.Relay4), cmp.Or(m.Public6, m.Relay6)}
+// findOwnHostEntry returns an entry of turn.allow_peers that opens every port of just one of this machine's
+// addresses other than loopback, or "".
+func findOwnHostEntry(m turnserver.Machine, t config.TURN) string {
+	for _, entry := range t.AllowPeers {
+		if p, err := netip.ParsePrefix(entry); err == nil && p.IsSingleIP() && p.Addr().IsGlobalUnicast() && slices.Contains(listOwnAddresses(m), p.Addr().Unmap()) {
+			return entry
+		}
+	}
+	return ""
 }
 
 // parseSingleAddress returns the zero value unless an entry of turn.allow_peers names one address.
@@ -123,9 +131,6 @@ func describePeers(m turnserver.Machine, t config.TURN) string {
 		ports, isOpen, isLocal := listOpenPorts(peers, a), peers.Peer(netip.AddrPortFrom(a, 1)), hostaddr.Contains(m.Local, a)
 		if isOpen && !isLocal {
 			notes = append(notes, fmt.Sprintf("other packets for %s go to the NAT, which may hairpin them", a))
-		}
-		if r := formatRange(t.FirstPort, t.LastPort); peers.Denied(a) && slices.Contains(listRelayedAddresses(m), a) && slices.Contains(ports, r) {
-			notes = append(notes, fmt.Sprintf("clients need %s to reach each other, because turn.deny_peers covers %s", r, a))
 		}
 		var line string
 		switch {

@@ -40,6 +40,7 @@ type plan struct {
 
 	previous       []byte // nil: this is the first run
 	isNew          bool   // the file is neither an earlier nor an imported one
+	isImported     bool
 	wasRunning     bool
 	replacesCoturn bool
 	hasShortSecret bool // coturn has a secret that the import left out

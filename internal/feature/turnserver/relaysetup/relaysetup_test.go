@@ -71,7 +71,7 @@ func TestMediaServerPorts(t *testing.T) {
 		{bridgeFile, "ice {\n udp {\n  # port = 1\n  port = 10001\n }\n tcp {\n port = 443 } }", "10001"},
 		{bridgeFile, "# videobridge.ice.udp.port=1\nvideobridge.ice.udp.port=10002", "10002"},
 		{janusFile, `media: { rtp_port_range = "20000-20100" }`, "20000-20100"},
-		{janusFile, "\t#rtp_port_range = \"20000-40000\"", "32768-60999"},
+		{janusFile, "\t#rtp_port_range = \"20000-40000\"", ""},
 	} {
 		got := findMediaServers(fstest.MapFS{c.file: {Data: []byte(c.text)}, "proc/sys/net/ipv4/ip_local_port_range": {Data: []byte("32768\t60999\n")}})
 		if len(got) != 1 || got[0].ports != c.want {
