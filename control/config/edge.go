@@ -68,7 +68,8 @@ func (s ServerNetwork) AdminNetworks() []netip.Prefix { return parseNetworks(s.A
 // hasLocalProxy reports whether a reverse proxy is declared on loopback.
 func (s ServerNetwork) hasLocalProxy() bool {
 	loopback := netip.MustParsePrefix("127.0.0.0/8")
-	return slices.ContainsFunc(s.TrustedProxyNetworks(), func(p netip.Prefix) bool { return p.Overlaps(loopback) || p.Contains(netip.IPv6Loopback()) })
+	proxies := slices.Concat(s.TrustedProxyNetworks(), s.TCPProxyNetworks())
+	return slices.ContainsFunc(proxies, func(p netip.Prefix) bool { return p.Overlaps(loopback) || p.Contains(netip.IPv6Loopback()) })
 }
 
 func parseNetworks(texts []string) (networks []netip.Prefix) {

@@ -25,3 +25,19 @@ func TestLoopbackTrusted(t *testing.T) {
 		}
 	}
 }
+
+func TestSettingsThatShowAProxy(t *testing.T) {
+	for _, c := range []struct {
+		server  config.Server
+		trusted bool
+	}{
+		{config.Server{Embedders: []string{"http://localhost:5180", "http://127.0.0.1:5181"}}, true},
+		{config.Server{Embedders: []string{"http://localhost:5180", "https://meet.example.org"}}, false},
+		{config.Server{URL: "https://localhost", Embedders: []string{"https://meet.example.org"}}, false},
+		{config.Server{ServerNetwork: config.ServerNetwork{TCPProxies: []string{"127.0.0.1"}}}, false},
+	} {
+		if got := c.server.LoopbackTrusted(); got != c.trusted {
+			t.Errorf("%+v: trusted = %t", c.server, got)
+		}
+	}
+}

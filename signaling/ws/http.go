@@ -133,11 +133,14 @@ func notFound(w http.ResponseWriter, _ *http.Request) {
 	refuse(w, http.StatusNotFound, &wire.Error{Code: wire.NotFound, Message: "path not found"})
 }
 
+// proxyHint is the remedy for a refused origin.
+const proxyHint = "if the origin is this server's address behind a reverse proxy, set server.url to it"
+
 // body reads the JSON body of a call from a page that may make it. An empty one stands for {}.
 func (h *Handler) body(w http.ResponseWriter, r *http.Request, into any) bool {
 	if !frontend.SameOrigin(r, h.cfg.Origins) {
 		refuse(w, http.StatusForbidden, &wire.Error{
-			Code: wire.Forbidden, Message: "cross-origin request refused", Hint: "add the origin to this server's allowed origins",
+			Code: wire.Forbidden, Message: "cross-origin request refused", Hint: proxyHint,
 		})
 		return false
 	}

@@ -127,7 +127,8 @@ func (h *Handler) socket(w http.ResponseWriter, r *http.Request) {
 func (h *Handler) accept(ctx context.Context, w http.ResponseWriter, r *http.Request, cluster Cluster) {
 	if !frontend.SameOrigin(r, h.cfg.Origins) && !slices.Contains(h.cfg.Embedders, r.Header.Get("Origin")) {
 		refuse(w, http.StatusForbidden, &wire.Error{
-			Code: wire.Forbidden, Message: "cross-origin connection refused", Hint: "add the origin to server.embedders in the server's configuration",
+			Code: wire.Forbidden, Message: "cross-origin connection refused",
+			Hint: proxyHint + "; if it is another application's, add it to server.embedders",
 		})
 		return
 	}

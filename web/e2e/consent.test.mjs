@@ -8,7 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { agree, consentDialog, decline, isAsked } from './consent.mjs'
 import { chromium, firefox, link, pictures, sameSecurityCode, Server, until } from './lab.mjs'
 
-const server = new Server('[server]\nembedders = ["https://shop.example"]\n') // without one, the SDK is not served
+const server = new Server('[server]\nembedders = ["https://shop.example"]\ntrust_loopback = true\n') // without one, the SDK is not served
 const timeout = 240_000
 const small = { width: 160, height: 90, fps: 6 }
 const browsers = {}

@@ -7,7 +7,7 @@ import { password } from './messaging.mjs'
 import { connectSender } from './sender.mjs'
 import { inspectScreen, openDevice, phone } from './spaces.mjs'
 
-const server = new Server('[server]\nembedders = ["https://app.example.org"]\n') // so that it serves the SDK
+const server = new Server('[server]\nembedders = ["http://localhost:5180"]\n') // so that it serves the SDK
 const options = { timeout: 240_000 }
 const addresses = ['https://wiki.example.org/設計/議事録', 'https://de.example.org/wiki/Übersicht_Größen']
 let browser

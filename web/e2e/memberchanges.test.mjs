@@ -51,7 +51,7 @@ test('one new member costs a page a few kilobytes, and Enter adds the exact matc
 })
 
 test('the SDK follows a list of over 1000 members by its changes', { timeout: 240_000 }, async (t) => {
-  const server = new Server('[server]\nembedders = ["https://app.example.org"]\n') // so that it serves the SDK
+  const server = new Server('[server]\nembedders = ["http://localhost:5180"]\n') // so that it serves the SDK
   const [browser] = await Promise.all([chromium({ devices: 1 }), server.start()])
   t.after(() => Promise.all([browser.close(), server.stop()]))
   const alice = await openDevice(browser, server, 'Alice Moreau')

@@ -26,7 +26,7 @@ async function storeReactions(server, device, count) {
 }
 
 test('10 000 members react to a message, and a change costs one small event', { timeout: 240_000, skip: needsTool('sqlite3') }, async (t) => {
-  const server = new Server('[server]\nembedders = ["https://app.example.org"]\n') // so that it serves the SDK
+  const server = new Server('[server]\nembedders = ["http://localhost:5180"]\n') // so that it serves the SDK
   const [browser] = await Promise.all([chromium({ devices: 1 }), server.start()])
   t.after(() => Promise.all([browser.close(), server.stop()]))
   const alice = await openDevice(browser, server, 'Alice Moreau')

@@ -25,6 +25,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
 	"github.com/sotto-edge/sotto/internal/feature/meetings/appwebhook"
 	"github.com/sotto-edge/sotto/internal/net/hostaddr"
+	"github.com/sotto-edge/sotto/internal/net/localrequest"
 	"github.com/sotto-edge/sotto/internal/net/tcpmux"
 	"github.com/sotto-edge/sotto/internal/signaling/auth"
 	"github.com/sotto-edge/sotto/internal/signaling/captionhook"
@@ -231,6 +232,12 @@ func (m *Meetings) addRoutes(cfg Config) (err error) {
 	streams := refusals.Wrap(whip.New(m.Service, streamConfig, cfg.Log), cfg.Activity, cfg.Log)
 	if cfg.Routing != nil {
 		frontend, streams = cfg.Routing.RouteAPI(sockets, frontend), cfg.Routing.RouteStreams(streams)
+	}
+	if !distrustLoopback && !server.TrustLoopback {
+		proxies := &localrequest.Detector{Found: func(*http.Request) {
+			cfg.Log.Warn("a request came through a proxy on this machine, so local requests now need a token; set server.url to the proxy's address")
+		}}
+		frontend, streams = proxies.Wrap(frontend), proxies.Wrap(streams)
 	}
 	m.AddRoute(frontend, ws.Patterns()...)
 	m.AddRoute(streams, whip.Patterns()...)

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/sotto-edge/sotto/internal/net/localrequest"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -19,7 +20,7 @@ type shareAddress struct {
 }
 
 func (s shareAddress) find() wire.ShareAddress {
-	if u, err := url.Parse(s.serverURL); err == nil && u.Host != "" && !isLoopbackHost(u.Hostname()) {
+	if u, err := url.Parse(s.serverURL); err == nil && u.Host != "" && !localrequest.IsLocalHost(u.Host) {
 		return wire.ShareAddress{URL: "https://" + u.Host}
 	}
 	addresses := []netip.Addr{s.listener.Addr().Unmap()}
@@ -37,9 +38,4 @@ func (s shareAddress) find() wire.ShareAddress {
 		return wire.ShareAddress{Problem: wire.ShareCertificate}
 	}
 	return wire.ShareAddress{URL: "https://" + strings.TrimSuffix(netip.AddrPortFrom(addresses[i], s.listener.Port()).String(), ":443")}
-}
-
-func isLoopbackHost(host string) bool {
-	addr, err := netip.ParseAddr(host)
-	return err == nil && addr.IsLoopback() || strings.HasSuffix("."+strings.ToLower(host), ".localhost")
 }

@@ -87,6 +87,7 @@ func TestReverseProxyGrantsNothing(t *testing.T) {
 		trusted    bool
 	}{
 		{"public URL", "url = \"" + site + "\"\n", []string{"$host", "$proxy_host"}, false},
+		{"embedder", "embedders = [\"" + site + "\"]\n", []string{"$proxy_host"}, false},
 		{"trust_loopback", "url = \"" + site + "\"\ntrust_loopback = true\n", []string{"$host"}, true},
 		{"no URL", "", []string{"$proxy_host"}, true},
 	} {
@@ -119,5 +120,23 @@ func TestReverseProxyGrantsNothing(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// A server without server.url notices a proxy from the first visitor, and names the remedy.
+func TestUnconfiguredProxyEndsLocalAccess(t *testing.T) {
+	t.Parallel()
+	const site = "https://meet.example.org"
+	for host, browser := range map[string]int{"$proxy_host": http.StatusForbidden, "$http_host": http.StatusUnauthorized} {
+		s := appliancelab.Start(t, lab.Config{})
+		visitor := startNginx(t, s.HTTPS().String(), s.DataDir, host)
+		status, text := visitor.Send(t, "POST", site+"/api/v1/meetings", "{}", "Origin", site, "Sec-Fetch-Site", "same-origin")
+		if status != browser || status == http.StatusForbidden && !strings.Contains(text, "server.url") {
+			t.Errorf("Host %s, a browser: %d %s", host, status, text)
+		}
+		if status, text := visitor.Send(t, "POST", "https://localhost/api/v1/meetings", "{}"); status != http.StatusUnauthorized {
+			t.Errorf("Host %s, a visitor who names localhost: %d %s", host, status, text)
+		}
+		must.WaitFor(t, "the warning", func() bool { return strings.Contains(s.Log(), "set server.url to the proxy's address") })
 	}
 }

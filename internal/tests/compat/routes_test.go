@@ -25,7 +25,7 @@ var (
 func TestRoutes(t *testing.T) {
 	binary := currentBinary(t)
 	t.Parallel()
-	s := startServer(t, lab.Config{Binary: binary, Services: true, TOML: "server.embedders = [\"https://example.org\"]\nrecording.enabled = true"})
+	s := startServer(t, lab.Config{Binary: binary, Services: true, TOML: "server.embedders = [\"http://localhost:5180\"]\nrecording.enabled = true"})
 	listeners := map[string]endpoint{"public": s.public, "admin": s.admin, "kms": s.kms, "identity": s.identity}
 
 	routes, schemas := readOpenAPI(t, "admin", s.admin.get(t, "/admin/v1/openapi.json"))

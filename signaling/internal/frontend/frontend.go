@@ -4,12 +4,12 @@ package frontend
 
 import (
 	"errors"
-	"net"
 	"net/http"
-	"net/netip"
 	"net/url"
+	"slices"
 	"strings"
 
+	"github.com/sotto-edge/sotto/internal/net/localrequest"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -35,33 +35,11 @@ func SameOrigin(r *http.Request, also []string) bool {
 	return false
 }
 
-// Loopback reports whether the request comes from this host, judged by the peer address. A
-// forwarding header means that the peer is a proxy, and makes the result false. Host must name this
+// Loopback reports whether the request comes from this host and not through a proxy. Host must name this
 // host or a configured origin, which prevents DNS rebinding.
 func Loopback(r *http.Request, also []string) bool {
-	peer, err := netip.ParseAddrPort(r.RemoteAddr)
-	if err != nil || !peer.Addr().Unmap().IsLoopback() {
-		return false
-	}
-	for _, header := range []string{"Forwarded", "X-Forwarded-For", "X-Real-Ip", "Via"} {
-		if len(r.Header.Values(header)) > 0 {
-			return false
-		}
-	}
-	for _, o := range also {
-		if strings.EqualFold(r.Host, o) {
-			return true
-		}
-	}
-	host := r.Host
-	if h, _, err := net.SplitHostPort(host); err == nil {
-		host = h
-	}
-	if host == "localhost" || strings.HasSuffix(host, ".localhost") { // RFC 6761 §6.3
-		return true
-	}
-	addr, err := netip.ParseAddr(strings.Trim(host, "[]"))
-	return err == nil && addr.Unmap().IsLoopback()
+	isConfigured := slices.ContainsFunc(also, func(host string) bool { return strings.EqualFold(r.Host, host) })
+	return localrequest.IsDirect(r) && (isConfigured || localrequest.IsLocalHost(r.Host))
 }
 
 // Bearer returns the token of the Authorization header (RFC 6750 §2.1), empty if there is no header.
