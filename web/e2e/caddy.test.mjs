@@ -14,7 +14,7 @@ function startCaddy(scratch, { url, cert, key, nodes }) {
   const [, recipe] = /```caddyfile\n(.*?)```/s.exec(readFileSync(join(root, 'docs/operate/cluster.md'), 'utf8'))
   const site = recipe.replace('meet.example.org {', `https://:${new URL(url).port} {\ntls ${cert} ${key}`).replace('/etc/caddy/sotto-ca.pem', cert)
     .replaceAll('meet.example.org', 'localhost').replaceAll(/10\.0\.0\.(\d)/g, (_, n) => nodes[`n${n}`].address)
-  writeFileSync(join(scratch, 'Caddyfile'), `{\nadmin off\nauto_https off\n}\n${site}`)
+  writeFileSync(join(scratch, 'Caddyfile'), site.replace('{\n', '{\nadmin off\nauto_https off\n'))
   return spawn('caddy', ['run'], { cwd: scratch, env: { PATH: process.env.PATH, HOME: scratch }, stdio: 'ignore' })
 }
 

@@ -34,6 +34,10 @@ server {
     ssl_certificate_key /etc/letsencrypt/live/%[2]s/privkey.pem;
     ssl_protocols TLSv1.2 TLSv1.3;
 
+    # Both logs would contain meeting links, which admit their readers.
+    access_log off;
+    error_log /dev/null;
+
     location / {
         proxy_pass https://%[4]s;
         proxy_http_version 1.1;
@@ -48,7 +52,20 @@ server {
     }
 }
 
-For Caddy, add this to /etc/caddy/Caddyfile, and reload:
+For Caddy, put this at the top of /etc/caddy/Caddyfile, merge the first block with any global options, and reload:
+
+{
+	# Errors are logged without their requests, which contain meeting links.
+	log errors {
+		include http.log.error http.handlers.reverse_proxy
+		format filter {
+			wrap json
+			fields {
+				request delete
+			}
+		}
+	}
+}
 
 %[1]s {
 	reverse_proxy https://%[4]s {

@@ -93,8 +93,8 @@ func readRecipe(t *testing.T, language string, replacements ...string) string {
 	return strings.NewReplacer(replacements...).Replace(recipe)
 }
 
-// C18: the manual's recipes, with only addresses and certificate paths replaced, carry a meeting and
-// name the client.
+// C18: the manual's recipes, with only addresses and certificate paths replaced, carry a meeting, name
+// the client and log no meeting link.
 func TestReverseProxyRecipes(t *testing.T) {
 	suite.Require(t, suite.Operations)
 	t.Parallel()
@@ -104,12 +104,13 @@ func TestReverseProxyRecipes(t *testing.T) {
 			const live = "/etc/letsencrypt/live/meet.example.org/"
 			recipe := readRecipe(t, "nginx", "listen 443", "listen "+front, upstream, back, live+"fullchain.pem", dir+"/tls/cert.pem", live+"privkey.pem", dir+"/tls/key.pem")
 			preamble, _, _ := strings.Cut(nginxConfig, "\tserver {")
+			preamble = strings.Replace(preamble, "access_log off", "access_log "+dir+"/access.log", 1) // as distributions have it
 			return []string{"-e", "stderr", "-c", lab.WriteFile(t, dir+"/nginx.conf", fmt.Sprintf(preamble, dir)+recipe+"}\n")}
 		},
 		"caddy": func(t *testing.T, dir, front, back string) []string {
 			local := fmt.Sprintf("meet.example.org:%d {\nbind 127.0.0.1\ntls %[2]s/tls/cert.pem %[2]s/tls/key.pem", portOf(front), dir)
 			recipe := readRecipe(t, "caddyfile", "meet.example.org {", local, upstream, back)
-			return []string{"run", "--adapter", "caddyfile", "--config", lab.WriteFile(t, dir+"/Caddyfile", "{\nadmin off\nauto_https off\nocsp_stapling off\n}\n"+recipe)}
+			return []string{"run", "--adapter", "caddyfile", "--config", lab.WriteFile(t, dir+"/Caddyfile", strings.Replace(recipe, "{\n", "{\nadmin off\nauto_https off\nocsp_stapling off\n", 1))}
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -118,7 +119,7 @@ func TestReverseProxyRecipes(t *testing.T) {
 			s.AwaitServices(t)
 			cmd := exec.Command(program, configure(t, dir, front, back)...)
 			cmd.Env = []string{"HOME=" + dir}
-			lab.StartProcess(t, nil, cmd)
+			proxy := lab.StartProcess(t, nil, cmd)
 			dial := func(ctx context.Context, network, _ string) (net.Conn, error) {
 				return (&net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP(visitorAddress)}}).DialContext(ctx, network, front)
 			}
@@ -131,7 +132,7 @@ func TestReverseProxyRecipes(t *testing.T) {
 			if status, text := visitor.Send(t, "GET", site+"/", ""); status != http.StatusOK || !strings.Contains(text, "<html") {
 				t.Errorf("web client: %d %.200s", status, text)
 			}
-			visitor.CreateAndJoin(t, site, s.ReadOwnerToken(t))
+			room, _ := visitor.CreateAndJoin(t, site, s.ReadOwnerToken(t))
 			channel, _, err := websocket.Dial(t.Context(), site+"/kms/localhost", &websocket.DialOptions{
 				HTTPClient: visitor.HTTP, HTTPHeader: http.Header{"Origin": {site}}, Subprotocols: []string{relay.Subprotocol("kms")},
 			})
@@ -145,6 +146,17 @@ func TestReverseProxyRecipes(t *testing.T) {
 			must.WaitFor(t, "the refusal in the log", func() bool { return strings.Contains(s.Log(), "Unauthorized") })
 			if log := s.Log(); !strings.Contains(log, "remote="+visitorAddress) || strings.Contains(log, "198.51.100.66") {
 				t.Errorf("want %s in the log, and not the address that the visitor claims", visitorAddress)
+			}
+
+			s.Kill()
+			if status, _ := visitor.Send(t, "GET", site+"/m/"+room, ""); status != http.StatusBadGateway {
+				t.Errorf("a link while Sotto is down: status %d", status)
+			}
+			visitor.Send(t, "GET", site+"/", "") // by now, the proxy has logged the link's request
+			proxy.Kill()
+			accessLog, _ := os.ReadFile(dir + "/access.log") // only nginx has one
+			if logs := proxy.Output() + string(accessLog); strings.Contains(logs, room) {
+				t.Errorf("the room %s is in the proxy's logs:\n%s", room, logs)
 			}
 		})
 	}
