@@ -10,11 +10,13 @@
 //   - A dropped WebSocket is resumed within the server's resume window, with no event missed and no
 //     request executed twice.
 //   - A slow reader loses the oldest messages, which are counted, and never delays other readers.
+//   - Media, chat, captions and data reach the server in plaintext only with the caller's consent; see
+//     [Config.Plaintext]. A send that lacks it fails.
 //   - Close returns only after every goroutine has exited.
 //
-// The package does not encode or decode media: it takes and delivers RTP packets or encoded frames.
-// With [Config.E2EE] it encrypts frames, chat and captions end to end; see [EncryptionOf]. With
-// [Config.Rejoin] it replaces a lost session; otherwise [Client.Done] and [Client.Err] report the loss.
+// The package does not encode or decode media: it takes and delivers encoded frames, and encrypts
+// them end to end; see [EncryptionOf]. With [Config.Rejoin] it replaces a lost session; otherwise
+// [Client.Done] and [Client.Err] report the loss.
 package client
 
 import (
@@ -106,18 +108,27 @@ type Config struct {
 	AutoSubscribe bool
 	// AutoSubscribeAudio is AutoSubscribe for audio tracks only.
 	AutoSubscribeAudio bool
-	// E2EE turns on end-to-end encryption (docs/reference/e2ee-protocol.md). Media then goes through
-	// LocalTrack.WriteFrame and Stream.ReadFrame; chat and captions need no change, and those that
-	// arrived encrypted have a non-empty Sealed field. A meeting link as URL can raise the level.
-	// Without E2EE the client makes a meeting fall back to hop-by-hop encryption, or is refused.
+	// E2EE is the weakest end-to-end encryption (docs/reference/e2ee-protocol.md) that the client
+	// accepts. The default is E2EEPreferred, and a meeting link as URL can raise it. Media goes through
+	// LocalTrack.WriteFrame and Stream.ReadFrame. Chat and captions that arrived encrypted have a
+	// non-empty Sealed field.
+	//
+	// While the meeting is not encrypted, the client receives but sends nothing: EncryptionStatus has
+	// AwaitsConsent, and sends fail with ErrNoConsent until Encryption.AllowPlaintext is called.
 	E2EE E2EELevel
-	// AskConsent, with E2EEPreferred, sends no media, chat or captions in a fallback until
-	// Encryption.AllowPlaintext is called; see EncryptionStatus.AwaitsConsent.
+	// Plaintext lets the server read what the client sends. By itself it joins without end-to-end
+	// encryption, which makes the meeting fall back; a guarded room then needs Knock and a host's
+	// admission. With E2EEPreferred, the client encrypts when it can and follows each fallback at once.
+	Plaintext bool
+	// AskConsent has no effect.
+	//
+	// Deprecated: The client waits for consent unless Plaintext is set.
 	AskConsent bool
-	// Account, with E2EE, shows the client to the other members as verified. Without it the client
-	// is a guest to them. It does not affect the join token.
+	// Account shows an encrypting client to the other members as verified. Without it the client is a
+	// guest to them. It does not affect the join token.
 	Account *Account
-	// PERC, if set, starts or joins a PERC meeting. It excludes E2EE, and Profiles is ignored.
+	// PERC, if set, starts or joins a PERC meeting. It excludes E2EE, and Profiles is ignored. PERC
+	// protects only media, so chat, captions and data channels need Plaintext.
 	PERC *PERCConfig
 	// Logger receives lifecycle events. If nil, nothing is logged.
 	Logger *slog.Logger
@@ -154,7 +165,7 @@ type Publication struct {
 	// Muted publishes the track in the muted state.
 	Muted bool
 	// Encrypted declares that the caller encrypts the payload end to end. The client itself does
-	// not encrypt it. It excludes Config.E2EE.
+	// not encrypt it. It needs Config.Plaintext, and excludes Config.E2EE.
 	Encrypted bool
 }
 
@@ -182,6 +193,9 @@ func Join(ctx context.Context, cfg Config) (*Client, error) {
 	if cfg.Logger == nil {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
+	if cfg.E2EE == "" && !cfg.Plaintext && cfg.PERC == nil {
+		cfg.E2EE = E2EEPreferred
+	}
 	plan := joinPlan{cfg: cfg}
 	if plan.pin, err = requiredPin(cfg.E2EE, base.Fragment); err != nil {
 		return nil, err
@@ -201,6 +215,9 @@ func Join(ctx context.Context, cfg Config) (*Client, error) {
 		c.encryptionAPI = &Encryption{c}
 	}
 	s, err := openSession(ctx, c.shared, plan)
+	if refusal, ok := errors.AsType[*wire.Error](err); ok && refusal.Hint != "" {
+		err = fmt.Errorf("%w (%s)", err, refusal.Hint)
+	}
 	if err != nil {
 		return nil, errors.Join(err, c.closeSockets())
 	}

@@ -24,6 +24,8 @@ var ErrNoData = errors.New("client: data channels unavailable: not requested (Co
 // ErrDataClosed means that a data channel was closed while it was being opened.
 var ErrDataClosed = errors.New("client: data channel closed while opening; if the server refused it, the wire.DataClosed event has the reason")
 
+var errPlaintextChannel = errors.New("client: the server can read a data channel: use Encryption.Send, or set DataOptions.Encrypted or Config.Plaintext")
+
 // DataMessage is a data channel message from another participant.
 type DataMessage struct {
 	From     string // sender's participant ID
@@ -43,6 +45,8 @@ type DataOptions struct {
 	Retransmits uint16
 	Lifetime    time.Duration
 	Protocol    string
+	// Encrypted declares that the caller encrypts each message, as with a key from Encryption.ExportKey.
+	Encrypted bool
 }
 
 // DataChannel sends messages to all other participants that use data channels. It is safe for
@@ -61,7 +65,8 @@ type dataChannel struct {
 }
 
 // OpenData opens a data channel with the given label and returns once it is open. Other
-// participants see the channel when its first message arrives.
+// participants see the channel when its first message arrives. The client does not encrypt its label or
+// its messages end to end, so it needs DataOptions.Encrypted or Config.Plaintext.
 //
 // The server can refuse a channel only by closing it (RFC 8832 §6), so a refused channel may be
 // open briefly. If it is already closed, OpenData returns ErrDataClosed.
@@ -75,6 +80,9 @@ func (c *Client) OpenData(ctx context.Context, label string, o DataOptions) (*Da
 	}
 	if !s.cfg.Data && !c.wantsData.Load() || c.Limits().DataBytes == 0 {
 		return nil, ErrNoData
+	}
+	if !o.Encrypted && !s.cfg.Plaintext {
+		return nil, errPlaintextChannel
 	}
 	ordered := !o.Unordered
 	init := &webrtc.DataChannelInit{Ordered: &ordered, Protocol: &o.Protocol}

@@ -17,9 +17,9 @@ import (
 // E2EELevel is the weakest end-to-end encryption that a client accepts.
 type E2EELevel string
 
-// The levels. The zero value turns end-to-end encryption off.
+// The levels. The zero value is E2EEPreferred, unless Config.Plaintext or Config.PERC is set.
 const (
-	// E2EEPreferred encrypts end to end and follows an announced fallback to plaintext.
+	// E2EEPreferred encrypts end to end, and stays in a meeting that falls back to plaintext.
 	E2EEPreferred E2EELevel = "preferred"
 	// E2EERequired never sends or accepts plaintext. The meeting's policy must be required.
 	E2EERequired E2EELevel = "required"
@@ -37,7 +37,7 @@ var (
 	ErrWeakEncryption = errors.New("client: the meeting's encryption policy is weaker than required")
 	// ErrNoKey means that the client did not get the meeting's keys within 15 seconds, or is paused.
 	ErrNoKey = e2ee.ErrNoKey
-	// ErrNoConsent means that a message was not sent, because EncryptionStatus.AwaitsConsent is true.
+	// ErrNoConsent means that a frame or a message was not sent, because EncryptionStatus.AwaitsConsent is true.
 	ErrNoConsent = e2ee.ErrNoConsent
 )
 
@@ -72,7 +72,7 @@ type EncryptionStatus struct {
 	// Paused means that nothing is sent, because a key holder is PresenceUnlisted or has an invalid
 	// certificate.
 	Paused bool
-	// AwaitsConsent means that nothing is sent in a fallback, because of Config.AskConsent.
+	// AwaitsConsent means that the meeting has fallen back, and nothing is sent until AllowPlaintext.
 	AwaitsConsent bool
 	// Restarts counts how often the client had to enter the group anew.
 	Restarts int
@@ -135,7 +135,8 @@ const queuedRequests = 1024
 // across a rejoin.
 type Encryption struct{ c *Client }
 
-// EncryptionOf returns a client's end-to-end encryption, or nil if Config.E2EE is not set.
+// EncryptionOf returns a client's end-to-end encryption, or nil if it has joined without: with
+// Config.Plaintext and no Config.E2EE, or with Config.PERC.
 func EncryptionOf(c *Client) *Encryption { return c.encryptionAPI }
 
 // Status returns the current status.
@@ -152,8 +153,8 @@ func (e *Encryption) Wait(ctx context.Context) error {
 	return s.encryption.explain(s.encryption.group.WaitStarted(ctx))
 }
 
-// AllowPlaintext agrees to the current fallback, for Config.AskConsent. The agreement ends when
-// encryption returns or the client rejoins. Outside a fallback it has no effect.
+// AllowPlaintext agrees to the current fallback. The agreement ends when encryption returns or the
+// client rejoins. Outside a fallback it has no effect.
 func (e *Encryption) AllowPlaintext() { e.c.session().encryption.group.Plaintext.Agree() }
 
 // ExportKey returns a 32-byte key for the application's own use, such as data channels. All members
@@ -209,7 +210,7 @@ func newSessionEncryption(s *session, pin e2eeformat.Pin) (*sessionEncryption, e
 	}
 	e.group.SetProver(prove)
 	e.group.Certificates.SetConnector(s.connector)
-	if s.cfg.AskConsent {
+	if !s.cfg.Plaintext {
 		e.group.Plaintext.Require()
 	}
 	return e, nil

@@ -53,10 +53,11 @@ func ExampleJoin() {
 		}
 	}()
 
-	// Everything arrives as a message: first the track that begins to play, then its packets.
+	// Everything arrives as a message: first the track that begins to play, then its frames.
 	stream := <-bob.Streams()
-	packet := <-stream.Packets()
-	fmt.Printf("Bob hears the %s in %s: %d bytes of payload type %d\n", stream.Track.Source, stream.Track.Codec, len(packet.Payload), packet.PayloadType)
+	if frame, err := stream.ReadFrame(ctx); err == nil {
+		fmt.Printf("Bob hears the %s in %s: %d bytes, encrypted: %t\n", stream.Track.Source, stream.Track.Codec, len(frame.Data), frame.Encrypted)
+	}
 	hush()
 	<-spoken
 

@@ -53,7 +53,7 @@ type frameReader struct {
 }
 
 // ReadFrame returns the next whole frame, or io.EOF once the stream has ended. It consumes Packets,
-// so use only one of the two. With Config.E2EE it decrypts the frame, and skips any that is not
+// so use only one of the two. An encrypting client decrypts the frame, and skips any that is not
 // authentic or arrives a second time.
 //
 // Video starts with a key frame. A missing packet is waited for up to 500 ms; after a loss,
@@ -156,9 +156,9 @@ type frameWriter struct {
 }
 
 // WriteFrame packetizes and sends one encoded frame with the given duration, in a format that
-// Frame.Data lists. With Config.E2EE it encrypts the frame. While the client has no key to send
-// with, frames are dropped without an error, and KeyFrames signals afterwards. It also signals when
-// the meeting falls back to plaintext.
+// Frame.Data lists, and encrypts it unless the client has joined in plaintext. While the client has no
+// key to send with, frames are dropped without an error; while it awaits consent, with ErrNoConsent.
+// KeyFrames signals afterwards, and when the client starts to send plaintext.
 func (t *LocalTrack) WriteFrame(frame []byte, lasts time.Duration) error {
 	return t.WriteLayerFrame(0, frame, lasts)
 }
@@ -199,5 +199,9 @@ func (t *LocalTrack) packetizeFrame(layer int, data []byte, duration time.Durati
 	if w.packetizers[layer] == nil {
 		w.packetizers[layer] = rtpframe.NewPacketizer(t.codec.payload(), t.codec.ClockRate, w.overhead)
 	}
-	return w.packetizers[layer].Packetize(data, sent, uint32(duration.Seconds()*float64(t.codec.ClockRate)+0.5)), nil
+	packets := w.packetizers[layer].Packetize(data, sent, uint32(duration.Seconds()*float64(t.codec.ClockRate)+0.5)) // a dropped frame advances the clock too
+	if w.encryptor != nil && len(data) > 0 && sent == nil && w.encryptor.AwaitsConsent() {
+		return nil, ErrNoConsent
+	}
+	return packets, nil
 }

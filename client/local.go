@@ -114,8 +114,8 @@ func (t *LocalTrack) ExtensionID(uri string) uint8 {
 
 // WriteRTP sends one RTP packet. The caller sets the sequence number, timestamp, marker, extensions
 // and payload; WriteRTP sets the SSRC and payload type. Until media is connected, packets are
-// dropped without an error. With Config.E2EE it returns an error unless the publication is Encrypted,
-// because only whole frames can be encrypted: use WriteFrame.
+// dropped without an error. It fails on an encrypting client, because only whole frames can be
+// encrypted: use WriteFrame, or join with Config.Plaintext.
 func (t *LocalTrack) WriteRTP(p *rtp.Packet) error { return t.WriteLayer(0, p) }
 
 // WriteLayer sends one RTP packet on a simulcast layer, where 0 is the lowest. Each layer has its
@@ -124,7 +124,7 @@ func (t *LocalTrack) WriteRTP(p *rtp.Packet) error { return t.WriteLayer(0, p) }
 // and leave no gap in the sequence numbers when the layer resumes.
 func (t *LocalTrack) WriteLayer(layer int, p *rtp.Packet) error {
 	if t.frames.encrypts.Load() {
-		return errors.New("client: an end-to-end encrypted track takes whole frames: use WriteFrame")
+		return errors.New("client: an end-to-end encrypted track takes whole frames: use WriteFrame, or join with Config.Plaintext and no E2EE")
 	}
 	return t.writePacket(layer, p)
 }

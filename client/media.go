@@ -248,7 +248,7 @@ func (m *media) add(t *LocalTrack) error {
 	var encryptor *e2ee.Encryptor
 	if e := m.session.encryption; e != nil {
 		if t.publication.Encrypted { // its payload would leave as it is, whatever the status says
-			return errors.New("client: Publication.Encrypted and Config.E2EE exclude each other")
+			return errors.New("client: Publication.Encrypted needs Config.Plaintext, and excludes Config.E2EE")
 		}
 		if encryptor = e2ee.NewEncryptor(e.group, t.source); encryptor == nil {
 			return fmt.Errorf("client: source %q cannot be encrypted", t.source)

@@ -86,9 +86,9 @@ func (m *messageChannels) initialize() *messageChannels {
 	return m
 }
 
-// Send signs, encrypts and queues a message, also during a fallback. It needs Config.Data and a policy
-// other than off, and waits up to 15 seconds for keys, a reconnection or backpressure. A takeover or a
-// rejoin loses the messages in flight.
+// Send signs, encrypts and queues a message, also during a fallback that the caller has agreed to. It needs
+// Config.Data and a policy other than off, and waits up to 15 seconds for keys, a reconnection or
+// backpressure. A takeover or a rejoin loses the messages in flight.
 //
 // A reliable message waits up to 10 of those seconds for the keys of a new participant: the one in To,
 // or else those that KeyHoldersAdded has named.
@@ -112,7 +112,7 @@ func (e *Encryption) Send(ctx context.Context, m Message) (err error) {
 		channel = nil
 	}
 	if channel == nil {
-		if channel, err = e.c.OpenData(ctx, prefix+rand.Text(), DataOptions{Lossy: m.Lossy}); err != nil {
+		if channel, err = e.c.OpenData(ctx, prefix+rand.Text(), DataOptions{Lossy: m.Lossy, Encrypted: true}); err != nil {
 			return err
 		}
 	}

@@ -210,6 +210,10 @@ func requestOn[R wire.Reply](ctx context.Context, s *session, r wire.Request) (R
 		if err := s.path.requireTransport(); err != nil {
 			return none, err
 		}
+	case *wire.Chat, *wire.ChatEdit, *wire.Caption:
+		if s.encryption == nil && !s.cfg.Plaintext {
+			return none, errors.New("client: PERC does not encrypt chat or captions: set Config.Plaintext to send them")
+		}
 	}
 	send := s.link.request
 	if s.encryption != nil {

@@ -45,7 +45,7 @@ type Packet struct {
 // Packets returns the channel of the track's packets. It is closed when the slot is cleared or
 // switches to another track. If the reader falls behind, the oldest packets are dropped and counted
 // in Dropped. Because signaling and media travel separately, a packet or two may be attributed to
-// the wrong track around a switch. With Config.E2EE the payloads are ciphertext: use ReadFrame.
+// the wrong track around a switch. In an encrypted meeting the payloads are ciphertext: use ReadFrame.
 func (s *Stream) Packets() <-chan Packet { return s.packets.ch }
 
 // Dropped returns the number of packets dropped because the reader fell behind.

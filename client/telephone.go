@@ -59,7 +59,7 @@ func AdmitTelephones(ctx context.Context, c *Client, knocks ...string) error {
 }
 
 // MayDecrypt reports whether the session of a stream has, or can get, the keys of an end-to-end
-// encrypted meeting. It is false without Config.E2EE, and for a telephone that no host has admitted
+// encrypted meeting. It is false without encryption, and for a telephone that no host has admitted
 // as a connector.
 func MayDecrypt(stream *Stream) bool {
 	s := stream.slot.m.session

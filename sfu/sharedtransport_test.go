@@ -58,6 +58,7 @@ func TestSharedTransportMigratesWhole(t *testing.T) {
 		}
 		port := new(audioport.Port)
 		cfg.Internal.Port = port
+		cfg.Plaintext = true
 		c := must.Get(client.Join(ctx, cfg))(t)
 		t.Cleanup(func() { _ = c.Close() })
 		must.Succeed(t, c.Connected(ctx))

@@ -121,6 +121,7 @@ func (m *meeting) joinClient(autoSubscribe bool, publish ...client.Publication) 
 	defer cancel()
 	cfg := target.ClientConfig(m.room)
 	cfg.Name, cfg.E2EE, cfg.AutoSubscribe, cfg.Publish = "Client", m.level, autoSubscribe, publish
+	cfg.Plaintext = true
 	c, err := client.Join(ctx, cfg)
 	if err == nil {
 		m.adopt(c)

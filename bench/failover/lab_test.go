@@ -188,7 +188,7 @@ func (m *meeting) join(name string, profile dtls.SRTPProtectionProfile) *person 
 	ctx, cancel := context.WithTimeout(m.t.Context(), patience)
 	defer cancel()
 	p.Client, err = client.Join(ctx, client.Config{
-		URL: m.url, TLS: m.tls, Room: m.room, Name: name, Conn: p.tap, AutoSubscribe: true,
+		URL: m.url, TLS: m.tls, Room: m.room, Name: name, Conn: p.tap, AutoSubscribe: true, Plaintext: true,
 		Profiles: []dtls.SRTPProtectionProfile{profile},
 		Publish:  []client.Publication{{Source: wire.Microphone}, {Source: wire.Camera}},
 	})

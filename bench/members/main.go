@@ -90,7 +90,7 @@ func (c *company) join(ctx context.Context, url, room, name string) error {
 	ctx, cancel := context.WithTimeout(ctx, joining)
 	defer cancel()
 	m, err := client.Join(ctx, client.Config{
-		URL: url, Room: room, Name: name, Publish: []client.Publication{{Source: wire.Microphone}},
+		URL: url, Room: room, Name: name, Publish: []client.Publication{{Source: wire.Microphone}}, Plaintext: true,
 		TLS: &tls.Config{InsecureSkipVerify: true}, // the server of a test has made its certificate itself
 	})
 	if err != nil {

@@ -59,7 +59,6 @@ func run(ctx context.Context, link, audioFile, codec string) error {
 	c, err := client.Join(ctx, client.Config{
 		URL: link, Room: path.Base(parsed.Path), Name: "Bot", Knock: true, AutoSubscribe: true,
 		Token: fragment.Get("token"), Data: true,
-		E2EE:    client.E2EEPreferred, // a link with #e2ee=required raises it
 		Publish: []client.Publication{{Source: wire.Microphone}, {Source: wire.Camera, Codec: codec}},
 	})
 	if err != nil {
@@ -92,6 +91,9 @@ func (b *bot) handleEvent(ctx context.Context, event client.Event) {
 	switch e := event.(type) {
 	case *client.EncryptionStatus:
 		fmt.Printf("%s, %d members, security code %s\n", e.Mode, len(e.Members), e.SecurityCode)
+		if e.AwaitsConsent {
+			fmt.Println("the meeting is not end-to-end encrypted, so the bot sends nothing")
+		}
 	case *client.Alarm:
 		fmt.Println("alarm:", e.Detail)
 	case *wire.ChatLine:
@@ -121,7 +123,7 @@ func (b *bot) play(packets [][]byte) {
 	ticker := time.NewTicker(audioFrameDuration)
 	defer ticker.Stop()
 	for i := 0; len(packets) > 0 && b.mirrored.Load() == nil && b.Err() == nil; i++ {
-		if err := b.Local(wire.Microphone).WriteFrame(packets[i%len(packets)], audioFrameDuration); err != nil {
+		if err := b.Local(wire.Microphone).WriteFrame(packets[i%len(packets)], audioFrameDuration); isFailure(err) {
 			log.Print(err)
 		}
 		<-ticker.C
@@ -168,11 +170,14 @@ func (b *bot) mirror(ctx context.Context, s *client.Stream) {
 		} else {
 			err = s.RequestKeyFrame()
 		}
-		if err != nil {
+		if isFailure(err) {
 			log.Print(err)
 		}
 	}
 }
+
+// isFailure reports whether an error is news. Every frame fails while the bot awaits consent.
+func isFailure(err error) bool { return err != nil && !errors.Is(err, client.ErrNoConsent) }
 
 // readOpus returns the audio packets of an Ogg Opus file (RFC 3533 §6, RFC 7845 §3).
 func readOpus(name string) (packets [][]byte, _ error) {

@@ -22,7 +22,7 @@ func TestViewersOfALinkMayShareAnAddress(t *testing.T) {
 	front := httptest.NewTLSServer(ws.New(w.svc, ws.Config{}, nil))
 	defer front.Close()
 	host := must.Get(sotto.Join(t.Context(), sotto.Config{
-		URL: front.URL, TLS: front.Client().Transport.(*http.Transport).TLSClientConfig, Room: w.room, HostToken: w.host, Name: "Ann", E2EE: sotto.E2EEPreferred,
+		URL: front.URL, TLS: front.Client().Transport.(*http.Transport).TLSClientConfig, Room: w.room, HostToken: w.host, Name: "Ann", E2EE: sotto.E2EEPreferred, Plaintext: true,
 	}))(t)
 	defer host.Close()
 	_, secret, _ := strings.Cut(must.Get(sotto.EncryptionOf(host).ViewerLink(t.Context()))(t), "#key=")

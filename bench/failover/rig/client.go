@@ -102,6 +102,7 @@ func join(ctx context.Context, cfg client.Config, at netip.Addr) (*talker, error
 	t := &talker{ways: make(map[uint32]*way)}
 	cfg.Conn, cfg.AutoSubscribe = tap{conn, t}, true
 	cfg.Publish = []client.Publication{{Source: wire.Microphone}, {Source: wire.Camera}}
+	cfg.Plaintext = true
 	if t.Client, err = client.Join(ctx, cfg); err != nil {
 		return nil, err
 	}

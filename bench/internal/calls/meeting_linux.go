@@ -37,6 +37,7 @@ func (r *run) openMeeting(ctx context.Context, tasks *sync.WaitGroup) (*meeting,
 	if cfg.AutoSubscribeAudio = r.Speaker != speakerHost; r.Speaker == speakerHost {
 		cfg.Publish = []client.Publication{{Source: wire.Microphone}}
 	}
+	cfg.Plaintext = true
 	if m.host, err = client.Join(ctx, cfg); err != nil {
 		return nil, err
 	}

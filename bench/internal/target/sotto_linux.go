@@ -200,6 +200,7 @@ func (r *sottoRoom) Join(ctx context.Context, cfg SeatConfig) (Seat, error) {
 	if cfg.Publish.Pictures {
 		own.Publish = append(own.Publish, client.Publication{Source: wire.Camera, Codec: "vp8", Simulcast: cfg.Publish.Simulcast})
 	}
+	own.Plaintext = true
 	seat, err := client.Join(ctx, own)
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("bench: %s: %w", cfg.Name, err), k.Close())

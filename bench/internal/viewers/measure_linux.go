@@ -108,7 +108,7 @@ func (r *run) joinMeeting(name, hostToken string, publish ...client.Publication)
 	ctx, cancel := context.WithTimeout(r.ctx, stepTimeout)
 	defer cancel()
 	return client.Join(ctx, client.Config{
-		URL: r.server.URL, TLS: r.server.TLS, Room: r.meeting.Room, Name: name, HostToken: hostToken, E2EE: client.E2EEPreferred, Publish: publish,
+		URL: r.server.URL, TLS: r.server.TLS, Room: r.meeting.Room, Name: name, HostToken: hostToken, E2EE: client.E2EEPreferred, Publish: publish, Plaintext: true,
 	})
 }
 

@@ -58,6 +58,9 @@ func (e *Encryptor) Encrypt(codec frame.Codec, data []byte) ([]byte, error) {
 	return out, err
 }
 
+// AwaitsConsent reports whether Encrypt drops frames until PlaintextConsent.Agree.
+func (e *Encryptor) AwaitsConsent() bool { return e.session.media.Load().awaitsConsent }
+
 // Origin is the sender of a frame.
 type Origin struct {
 	Participant string

@@ -3,7 +3,7 @@ package e2ee
 import "errors"
 
 // ErrNoConsent means that the application has not agreed to the current fallback.
-var ErrNoConsent = errors.New("client: the meeting is not end-to-end encrypted, and plaintext is not allowed yet")
+var ErrNoConsent = errors.New("client: not sent, because the meeting is not end-to-end encrypted; to send plaintext, call AllowPlaintext or set Config.Plaintext")
 
 // PlaintextConsent is the application's agreement to one fallback. Without Require it agrees to all.
 type PlaintextConsent struct {

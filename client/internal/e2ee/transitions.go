@@ -19,6 +19,7 @@ const (
 type mediaMode struct {
 	sendEpoch      int64 // 0: no ciphertext is sent
 	sendsPlaintext bool
+	awaitsConsent  bool
 	// The latest period in which plaintext is accepted. Its end is zero while the fallback lasts.
 	plaintextFrom, plaintextUntil time.Time
 	keys                          []heldKey
@@ -123,7 +124,7 @@ func (t *transitions) mediaMode() *mediaMode {
 		m.sendEpoch = t.sendEpoch
 	}
 	if t.consent.isAwaited() {
-		m.sendsPlaintext, m.sendEpoch = false, 0
+		m.sendsPlaintext, m.sendEpoch, m.awaitsConsent = false, 0, true
 	}
 	return m
 }

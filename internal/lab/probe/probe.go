@@ -72,6 +72,7 @@ func Join(ctx context.Context, cfg Config) (*Participant, error) {
 	if !cfg.NoVideo {
 		cfg.Client.Publish = append(cfg.Client.Publish, client.Publication{Source: wire.Camera})
 	}
+	cfg.Client.Plaintext = true // it encrypts only if E2EE is set, and keeps sending in a fallback
 	var err error
 	if p.Client, err = client.Join(ctx, cfg.Client); err != nil {
 		return nil, err

@@ -49,7 +49,7 @@ func (a *Appliance) JoinAsHost(t testing.TB, m Meeting, level client.E2EELevel) 
 	ctx, cancel := context.WithTimeout(t.Context(), Timeout)
 	defer cancel()
 	c, err := client.Join(ctx, client.Config{
-		URL: a.URL, TLS: appliancelab.InsecureTLS(), Room: m.Room, HostToken: m.HostToken, Name: "Host", E2EE: level,
+		URL: a.URL, TLS: appliancelab.InsecureTLS(), Room: m.Room, HostToken: m.HostToken, Name: "Host", E2EE: level, Plaintext: true,
 		Publish: []client.Publication{{Source: wire.Microphone}}, AutoSubscribeAudio: true, Rejoin: true,
 	})
 	must.Succeed(t, err)

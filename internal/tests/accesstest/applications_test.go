@@ -86,6 +86,7 @@ func (b appBackEnd) sign(more jwt.MapClaims) string {
 
 func (b appBackEnd) configure(cfg client.Config) client.Config {
 	cfg.URL, cfg.TLS, cfg.Name, cfg.E2EE = b.node.URL, appliancelab.InsecureTLS(), "Unnamed", client.E2EEPreferred
+	cfg.Plaintext = true
 	return cfg
 }
 

@@ -57,7 +57,7 @@ func TestStandaloneConnector(t *testing.T) {
 
 	room := must.Get(meeting.OpenUnguardedMeeting(t.Context(), s.URL, appliancelab.InsecureTLS(), ""))(t)
 	host := must.Get(meeting.Join(t.Context(), meeting.Config{
-		URL: s.URL, Room: room.Room, HostToken: room.HostToken, Name: "Ann", TLS: appliancelab.InsecureTLS(),
+		URL: s.URL, Room: room.Room, HostToken: room.HostToken, Name: "Ann", TLS: appliancelab.InsecureTLS(), Plaintext: true,
 		E2EE: meeting.E2EEPreferred, Publish: []meeting.Publication{{Source: wire.Microphone}},
 	}))(t)
 	defer host.Close()

@@ -79,7 +79,7 @@ func TestOpenPorts(t *testing.T) {
 	defer func() { _ = admin.Close() }()
 	meeting := must.Get(client.OpenUnguardedMeeting(must.Context(t), a.URL, appliancelab.InsecureTLS(), a.ReadOwnerToken(t)))(t)
 	for _, name := range []string{"Ann", "Ben"} {
-		c := must.Get(client.Join(t.Context(), client.Config{URL: a.URL, TLS: appliancelab.InsecureTLS(), Room: meeting.Room, Name: name}))(t)
+		c := must.Get(client.Join(t.Context(), client.Config{URL: a.URL, Plaintext: true, TLS: appliancelab.InsecureTLS(), Room: meeting.Room, Name: name}))(t)
 		defer c.Close()
 	}
 

@@ -185,7 +185,7 @@ func (r *encoderRoom) join(hostToken string, level meeting.E2EELevel) *receiver 
 	t := r.t
 	t.Helper()
 	c := &receiver{frames: map[frameKind]int{}, Client: must.Get(meeting.Join(must.Context(t), meeting.Config{
-		URL: r.appliance.URL, TLS: appliancelab.InsecureTLS(), Room: r.Room, HostToken: hostToken, Name: "Ann", E2EE: level, AutoSubscribe: true,
+		URL: r.appliance.URL, TLS: appliancelab.InsecureTLS(), Room: r.Room, HostToken: hostToken, Name: "Ann", E2EE: level, AutoSubscribe: true, Plaintext: true,
 	}))(t)}
 	var readers sync.WaitGroup
 	t.Cleanup(func() {

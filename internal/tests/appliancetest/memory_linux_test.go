@@ -67,6 +67,6 @@ func TestIdleProcessesUnmapTheExecutable(t *testing.T) {
 		awaitUnmapping(pid)
 	}
 	meeting := must.Get(client.OpenUnguardedMeeting(must.Context(t), a.URL, appliancelab.InsecureTLS(), a.ReadOwnerToken(t)))(t)
-	_ = must.Get(client.Join(t.Context(), client.Config{URL: a.URL, TLS: appliancelab.InsecureTLS(), Room: meeting.Room, Name: "Ann"}))(t).Close()
+	_ = must.Get(client.Join(t.Context(), client.Config{URL: a.URL, Plaintext: true, TLS: appliancelab.InsecureTLS(), Room: meeting.Room, Name: "Ann"}))(t).Close()
 	awaitUnmapping(a.PID())
 }

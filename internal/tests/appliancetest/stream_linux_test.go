@@ -55,7 +55,7 @@ func TestLiveStream(t *testing.T) {
 	join := func(level meeting.E2EELevel) (string, *meeting.Client) {
 		room := must.Get(meeting.OpenUnguardedMeeting(t.Context(), s.URL, appliancelab.InsecureTLS(), ""))(t)
 		c := must.Get(meeting.Join(t.Context(), meeting.Config{
-			URL: s.URL, Room: room.Room, HostToken: room.HostToken, Name: "Ann", TLS: appliancelab.InsecureTLS(), E2EE: level,
+			URL: s.URL, Room: room.Room, HostToken: room.HostToken, Name: "Ann", TLS: appliancelab.InsecureTLS(), E2EE: level, Plaintext: true,
 			Publish: []meeting.Publication{{Source: wire.Microphone}, {Source: wire.Camera}},
 		}))(t)
 		t.Cleanup(func() { _ = c.Close() })

@@ -95,6 +95,7 @@ func (m *meeting) join(hz float64, sampleRate int) *caller {
 	ctx, cancel := context.WithTimeout(m.t.Context(), testTimeout)
 	defer cancel()
 	port := bridge.Prepare(&cfg)
+	cfg.Plaintext = true
 	c, err := client.Join(ctx, cfg)
 	if err != nil {
 		m.t.Fatal(err)
@@ -185,6 +186,7 @@ func TestCallerIsActiveSpeakerAndGetsNoVideo(t *testing.T) {
 	m := newMeeting(t, client.E2EEPreferred)
 	cfg := m.cfg
 	cfg.Publish = []client.Publication{{Source: wire.Camera}}
+	cfg.Plaintext = true
 	observer, err := client.Join(t.Context(), cfg)
 	if err != nil {
 		t.Fatal(err)
@@ -212,6 +214,7 @@ func TestHostControlsEachCaller(t *testing.T) {
 	m, ctx := newMeeting(t, client.E2EEPreferred), t.Context()
 	cfg := m.cfg
 	cfg.HostToken = m.hostToken
+	cfg.Plaintext = true
 	host := must.Get(client.Join(ctx, cfg))(t)
 	defer host.Close()
 	remote := m.join(1000, codec.Narrowband)

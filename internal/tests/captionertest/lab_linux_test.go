@@ -80,7 +80,7 @@ type receivedCaption struct {
 func joinMeeting(t *testing.T, url string, m siptest.Meeting, name string) *speaker {
 	t.Helper()
 	c := must.Get(client.Join(must.Context(t), client.Config{
-		URL: url, TLS: appliancelab.InsecureTLS(), Room: m.Room, HostToken: m.HostToken, Name: name, E2EE: client.E2EEPreferred,
+		URL: url, TLS: appliancelab.InsecureTLS(), Room: m.Room, HostToken: m.HostToken, Name: name, E2EE: client.E2EEPreferred, Plaintext: true,
 		Publish: []client.Publication{{Source: wire.Microphone}},
 	}))(t)
 	s, done := &speaker{c, t, make(chan receivedCaption, 100)}, make(chan struct{})

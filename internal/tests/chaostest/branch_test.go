@@ -64,7 +64,7 @@ func (b *branch) joinNewMeeting(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	c, err := client.Join(ctx, client.Config{URL: b.URL, TLS: b.site.TLS, Room: room.Room, HostToken: room.HostToken, Name: "Host"})
+	c, err := client.Join(ctx, client.Config{URL: b.URL, Plaintext: true, TLS: b.site.TLS, Room: room.Room, HostToken: room.HostToken, Name: "Host"})
 	if err != nil {
 		return err
 	}

@@ -143,7 +143,7 @@ func (m *meeting) joinNewMeeting(ctx context.Context) error {
 		return err
 	}
 	c, err := client.Join(ctx, client.Config{
-		URL: m.site.URL, TLS: m.site.TLS, Room: room.Room, HostToken: room.HostToken, Name: "Host", Rejoin: true,
+		URL: m.site.URL, TLS: m.site.TLS, Room: room.Room, HostToken: room.HostToken, Name: "Host", Rejoin: true, Plaintext: true,
 		Publish: []client.Publication{{Source: wire.Microphone}},
 	})
 	if err != nil {

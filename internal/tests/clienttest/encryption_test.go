@@ -75,7 +75,7 @@ func writeFrames(t *testing.T, track *client.LocalTrack, codec string) {
 				key = true
 			case <-ticker.C:
 				for layer := range track.Layers() {
-					if err := track.WriteLayerFrame(layer, testFrame(codec, key), 20*time.Millisecond); err != nil {
+					if err := track.WriteLayerFrame(layer, testFrame(codec, key), 20*time.Millisecond); err != nil && !errors.Is(err, client.ErrNoConsent) {
 						return // the client has ended
 					}
 				}
@@ -276,7 +276,7 @@ func TestEncryptionRequired(t *testing.T) {
 	t.Parallel()
 	m := newMeeting(t)
 	join := func(link string, level client.E2EELevel) error {
-		c, err := client.Join(t.Context(), client.Config{URL: m.http.URL + link, Room: m.Room, Name: "Guest", TLS: m.tls, E2EE: level})
+		c, err := client.Join(t.Context(), client.Config{URL: m.http.URL + link, Plaintext: true, Room: m.Room, Name: "Guest", TLS: m.tls, E2EE: level})
 		if err == nil {
 			err = c.Leave(t.Context())
 		}

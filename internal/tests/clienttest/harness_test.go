@@ -129,10 +129,10 @@ type member struct {
 	kept  []*client.Stream // not asked for yet
 }
 
-// join joins and waits for the media. The client is closed with the test.
+// join joins, in plaintext unless change says otherwise, and waits for the media. The client is closed with the test.
 func (m *meeting) join(name string, change func(*client.Config)) *member {
 	m.t.Helper()
-	cfg := client.Config{URL: m.http.URL, Room: m.Room, Name: name, TLS: m.tls}
+	cfg := client.Config{URL: m.http.URL, Room: m.Room, Name: name, TLS: m.tls, Plaintext: true}
 	if change != nil {
 		change(&cfg)
 	}

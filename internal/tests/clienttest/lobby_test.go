@@ -15,7 +15,7 @@ func TestKnock(t *testing.T) {
 	m := newMeeting(t)
 	host := m.join("Host", m.host)
 	callWithTimeout(t, "open the lobby", func(ctx context.Context) error { return host.SetDoor(ctx, wire.Door{Lobby: true}) })
-	cfg := client.Config{URL: m.http.URL, Room: m.Room, Name: "Ann", TLS: m.tls}
+	cfg := client.Config{URL: m.http.URL, Plaintext: true, Room: m.Room, Name: "Ann", TLS: m.tls}
 	if _, err := client.Join(t.Context(), cfg); !errors.Is(err, &wire.Error{Code: wire.InLobby}) {
 		t.Errorf("without knocking: %v", err)
 	}
@@ -52,7 +52,7 @@ func TestKnock(t *testing.T) {
 	}
 
 	guest := m.join("Guest", m.host) // a pass works without knocking
-	cfg = client.Config{URL: m.http.URL, Room: m.Room, Name: "Guest", TLS: m.tls, Pass: guest.Pass()}
+	cfg = client.Config{URL: m.http.URL, Plaintext: true, Room: m.Room, Name: "Guest", TLS: m.tls, Pass: guest.Pass()}
 	back, err := client.Join(t.Context(), cfg)
 	if err != nil {
 		t.Fatal(err)

@@ -399,7 +399,7 @@ func TestRefusals(t *testing.T) {
 	refused("another room", wire.NotFound, err)
 	_, err = client.Join(ctx, client.Config{URL: m.http.URL, TLS: m.tls, Token: "forged", Name: "Eve"})
 	refused("forged token", wire.Unauthorized, err)
-	_, err = client.Join(ctx, client.Config{URL: m.http.URL, TLS: m.tls, Room: m.Room, Name: "  "})
+	_, err = client.Join(ctx, client.Config{URL: m.http.URL, Plaintext: true, TLS: m.tls, Room: m.Room, Name: "  "})
 	refused("no name", wire.BadRequest, err)
 	if _, err = client.Join(ctx, client.Config{URL: strings.Replace(m.http.URL, "https", "http", 1), Room: m.Room, Name: "Eve"}); err == nil {
 		t.Error("joins without TLS")
@@ -629,7 +629,7 @@ func TestFullRoom(t *testing.T) {
 	t.Parallel()
 	m := newServer(t, func(cfg *signaling.Config) { cfg.Participants = 1 }).open(t)
 	m.join("Ann", nil)
-	_, err := client.Join(t.Context(), client.Config{URL: m.http.URL, TLS: m.tls, Room: m.Room, Name: "Bob"})
+	_, err := client.Join(t.Context(), client.Config{URL: m.http.URL, Plaintext: true, TLS: m.tls, Room: m.Room, Name: "Bob"})
 	if !errors.Is(err, &wire.Error{Code: wire.RoomFull}) {
 		t.Errorf("second seat of one: %v", err)
 	}

@@ -165,6 +165,7 @@ func TestPERCRefusals(t *testing.T) {
 		with(slices.Concat([]func(*client.Config){m.host, withFixedKey}, change)...)(&cfg)
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
+		cfg.Plaintext = true
 		c, err := client.Join(ctx, cfg)
 		if err == nil {
 			_ = c.Close()

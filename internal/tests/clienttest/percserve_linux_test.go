@@ -106,7 +106,7 @@ func TestPERCMeeting(t *testing.T) {
 	if _, err := client.Join(ctx, config("Outsider", outsider.keys)); !errors.Is(err, &kmswire.Error{Status: kmswire.StatusForbidden}) {
 		t.Errorf("a user who is not a member of the resource: %v", err)
 	}
-	if _, err := client.Join(ctx, client.Config{URL: a.URL, Room: room.Room, Name: "Plain", TLS: appliancelab.InsecureTLS()}); !errors.Is(err, &wire.Error{Code: wire.Conflict}) {
+	if _, err := client.Join(ctx, client.Config{URL: a.URL, Plaintext: true, Room: room.Room, Name: "Plain", TLS: appliancelab.InsecureTLS()}); !errors.Is(err, &wire.Error{Code: wire.Conflict}) {
 		t.Errorf("a client without PERC: %v", err)
 	}
 

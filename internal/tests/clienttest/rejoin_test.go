@@ -92,7 +92,7 @@ func TestLobbyIsEnteredAgainAfterALostConnection(t *testing.T) {
 	callWithTimeout(t, "lobby", func(ctx context.Context) error { return host.SetDoor(ctx, wire.Door{Lobby: true}) })
 	joined := make(chan error, 1)
 	go func() {
-		c, err := client.Join(t.Context(), client.Config{URL: p.url(), Room: m.Room, Name: "Guest", TLS: m.tls, Knock: true})
+		c, err := client.Join(t.Context(), client.Config{URL: p.url(), Plaintext: true, Room: m.Room, Name: "Guest", TLS: m.tls, Knock: true})
 		if err == nil {
 			err = c.Close()
 		}

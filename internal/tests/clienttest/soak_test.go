@@ -86,6 +86,7 @@ func (c *crowd) stay(ctx context.Context, r *rand.Rand, p *proxy) error {
 	}
 	joining, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
+	cfg.Plaintext = true
 	m, err := client.Join(joining, cfg)
 	if err != nil {
 		return err

@@ -149,7 +149,7 @@ func TestViewerLinkRefusals(t *testing.T) {
 		t.Errorf("a participant creates a link: %v", err)
 	}
 	ann.viewerLink()
-	if _, err := client.Join(t.Context(), client.Config{URL: m.http.URL, Room: m.Room, Name: "Old", TLS: m.tls}); !errors.Is(err, &wire.Error{Code: wire.Forbidden}) {
+	if _, err := client.Join(t.Context(), client.Config{URL: m.http.URL, Plaintext: true, Room: m.Room, Name: "Old", TLS: m.tls}); !errors.Is(err, &wire.Error{Code: wire.Forbidden}) {
 		t.Errorf("a client without encryption: %v", err)
 	}
 	for policy, zeroTrust := range map[wire.EncryptionPolicy]bool{wire.EncryptionOff: false, wire.EncryptionRequired: true} {

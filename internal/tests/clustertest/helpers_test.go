@@ -136,7 +136,7 @@ func withoutVideo(_ *meeting, cfg *probe.Config) { cfg.NoVideo = true }
 
 // configure returns the configuration of a participant.
 func (m *meeting) configure(name string, options ...joinOption) probe.Config {
-	cfg := probe.Config{Client: client.Config{URL: m.cluster.URL, TLS: m.cluster.TLS, Room: m.Room, Name: name}}
+	cfg := probe.Config{Client: client.Config{URL: m.cluster.URL, TLS: m.cluster.TLS, Room: m.Room, Name: name, Plaintext: true}}
 	for _, option := range options {
 		option(m, &cfg)
 	}

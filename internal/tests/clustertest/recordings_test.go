@@ -32,7 +32,7 @@ func TestRecordingAndStreamSpanNodes(t *testing.T) {
 	cluster := startCluster(t, lab.Config{TOML: fmt.Sprintf("recording.enabled = true\nstreaming.destinations = [\"site=%s\"]", work)})
 	m := openMeeting(t, cluster)
 	host := must.Get(client.Join(must.Context(t), client.Config{
-		URL: cluster.URL, TLS: cluster.TLS, Room: m.Room, HostToken: m.HostToken, Name: "Ann", Publish: []client.Publication{{Source: wire.Microphone}},
+		URL: cluster.URL, TLS: cluster.TLS, Room: m.Room, HostToken: m.HostToken, Name: "Ann", Publish: []client.Publication{{Source: wire.Microphone}}, Plaintext: true,
 	}))(t)
 	defer host.Close()
 	must.Succeed(t, host.Connected(must.Context(t)))
@@ -104,7 +104,7 @@ func TestRecordingOutlivesItsNode(t *testing.T) {
 	cluster := startLoopbackCluster(t, lab.Config{Nodes: 3, TOML: fmt.Sprintf("recording.enabled = true\nrecording.bucket = %q\nrecording.bucket_credentials = %q", s3.URL, s3test.Credentials)})
 	m := openMeeting(t, cluster)
 	host := must.Get(client.Join(must.Context(t), client.Config{
-		URL: cluster.URL, TLS: cluster.TLS, Room: m.Room, HostToken: m.HostToken, Name: "Ann", Publish: []client.Publication{{Source: wire.Microphone}},
+		URL: cluster.URL, TLS: cluster.TLS, Room: m.Room, HostToken: m.HostToken, Name: "Ann", Publish: []client.Publication{{Source: wire.Microphone}}, Plaintext: true,
 	}))(t)
 	defer host.Close()
 	must.Succeed(t, host.Connected(must.Context(t)), host.StartRecording(must.Context(t)))

@@ -169,7 +169,7 @@ func recordBriefly(t *testing.T, cluster *lab.Lab, entry *lab.Node) *lab.Node {
 	m, signal := openMeeting(t, cluster), mediatest.NewSignal(t)
 	ctx := must.Context(t)
 	host := must.Get(client.Join(ctx, client.Config{
-		URL: entry.URL, TLS: cluster.TLS, Room: m.Room, HostToken: m.HostToken, Name: "Ann", Publish: []client.Publication{{Source: wire.Microphone}},
+		URL: entry.URL, TLS: cluster.TLS, Room: m.Room, HostToken: m.HostToken, Name: "Ann", Publish: []client.Publication{{Source: wire.Microphone}}, Plaintext: true,
 	}))(t)
 	defer host.Close()
 	must.Succeed(t, host.Connected(ctx), host.StartRecording(ctx))

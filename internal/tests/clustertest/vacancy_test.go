@@ -21,7 +21,7 @@ func TestReloadDuringATakeover(t *testing.T) {
 	m := openMeeting(t, cluster)
 	join := func(hostToken, pass string) (*client.Client, error) {
 		return client.Join(must.Context(t), client.Config{
-			URL: cluster.URL, TLS: cluster.TLS, Room: m.Room, HostToken: hostToken, Pass: pass, Name: "Ann", Publish: []client.Publication{{Source: wire.Microphone}},
+			URL: cluster.URL, TLS: cluster.TLS, Room: m.Room, HostToken: hostToken, Pass: pass, Name: "Ann", Publish: []client.Publication{{Source: wire.Microphone}}, Plaintext: true,
 		})
 	}
 	first := must.Get(join(m.HostToken, ""))(t)

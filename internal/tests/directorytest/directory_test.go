@@ -133,7 +133,7 @@ func (l lab) expectLeaverLosesAccess(name string, remove func()) {
 	l.decode(l.send(asUser, "POST", l.URL+"/api/v1/meetings/"+meeting.Room+"/token", "", "{}"), &own)
 	l.decode(l.send(l.Admin.Identity().Appliance(l.Transport), "POST", l.URL+"/api/v1/meetings/"+meeting.Room+"/token", "", "{}"), &other)
 	join := func(token string) (*client.Client, error) {
-		c, err := client.Join(l.ctx, client.Config{URL: l.URL, Token: token, Name: name, TLS: &tls.Config{InsecureSkipVerify: true}})
+		c, err := client.Join(l.ctx, client.Config{URL: l.URL, Plaintext: true, Token: token, Name: name, TLS: &tls.Config{InsecureSkipVerify: true}})
 		if err == nil {
 			l.t.Cleanup(func() { _ = c.Close() })
 		}

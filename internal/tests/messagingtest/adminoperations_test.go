@@ -89,7 +89,7 @@ func startAudioMeeting(t *testing.T, lab *messaginglab.Lab, root adminCaller) (r
 	must.Succeed(t, json.Unmarshal([]byte(root.expect(t, 201, "POST", "/conferences", "{}")), &meeting))
 	join := func(name string, publish ...client.Publication) *client.Client {
 		c := must.Get(client.Join(must.Context(t), client.Config{
-			URL: lab.URL, Room: meeting.Room, HostToken: meeting.HostToken, Name: name, Publish: publish, AutoSubscribe: true,
+			URL: lab.URL, Room: meeting.Room, HostToken: meeting.HostToken, Name: name, Publish: publish, AutoSubscribe: true, Plaintext: true,
 			TLS: &tls.Config{InsecureSkipVerify: true},
 		}))(t)
 		t.Cleanup(func() { _ = c.Close() }) // the meeting may have ended

@@ -64,6 +64,7 @@ func TestFeatureSwitches(t *testing.T) {
 	callAppliance(t, lab, bob.Identity(), http.MethodPost, "/api/v1/meetings/"+meeting.Room+"/token", signalingwire.TokenRequest{HostToken: meeting.HostToken}, &joinToken)
 	join := func(cfg client.Config) *client.Client {
 		cfg.URL, cfg.TLS, cfg.Name = lab.URL, lab.Transport.(*http.Transport).TLSClientConfig, "Bob"
+		cfg.Plaintext = true
 		c := must.Get(client.Join(must.Context(t), cfg))(t)
 		t.Cleanup(func() { _ = c.Close() })
 		return c

@@ -30,7 +30,7 @@ func (c *audioCounter) startMeeting(n *limitedNode, room string) (speaker *probe
 	}
 	speaker = must.Get(n.join(room, probe.Config{Audio: frames, Client: client.Config{E2EE: client.E2EEPreferred}}))(t)
 	listener := must.Get(client.Join(must.Context(t), client.Config{
-		URL: n.url, Room: room, Name: "Listener", TLS: appliancelab.InsecureTLS(), E2EE: client.E2EEPreferred, AutoSubscribe: true,
+		URL: n.url, Room: room, Name: "Listener", TLS: appliancelab.InsecureTLS(), E2EE: client.E2EEPreferred, AutoSubscribe: true, Plaintext: true,
 	}))(t)
 	t.Cleanup(func() { _ = listener.Close() })
 	go func() {

@@ -78,7 +78,7 @@ func (p colleague) dialAsHost(target string) string {
 	var reply wire.TokenReply
 	p.callAPI(http.MethodPost, "/api/v1/meetings", struct{}{}, &meeting)
 	p.callAPI(http.MethodPost, "/api/v1/meetings/"+meeting.Room+"/token", wire.TokenRequest{HostToken: meeting.HostToken}, &reply)
-	host := must.Get(client.Join(ctx, client.Config{URL: p.site.URL, TLS: appliancelab.InsecureTLS(), Token: reply.Token, Name: "Host"}))(t)
+	host := must.Get(client.Join(ctx, client.Config{URL: p.site.URL, Plaintext: true, TLS: appliancelab.InsecureTLS(), Token: reply.Token, Name: "Host"}))(t)
 	defer host.Close()
 	must.Get(client.DialOut(ctx, host, target))(t)
 	for {

@@ -102,7 +102,7 @@ func TestSIPAdministration(t *testing.T) {
 	o.ctl("sip calls end none", "ctl: .*not_found")
 
 	room := must.Get(meeting.OpenUnguardedMeeting(t.Context(), s.URL, appliancelab.InsecureTLS(), ""))(t)
-	host := must.Get(meeting.Join(t.Context(), meeting.Config{URL: s.URL, Room: room.Room, HostToken: room.HostToken, Name: "Ann", TLS: appliancelab.InsecureTLS()}))(t)
+	host := must.Get(meeting.Join(t.Context(), meeting.Config{URL: s.URL, Plaintext: true, Room: room.Room, HostToken: room.HostToken, Name: "Ann", TLS: appliancelab.InsecureTLS()}))(t)
 	defer host.Close()
 	must.WaitFor(t, "dial-out to be offered", func() bool {
 		_, err := meeting.DialOut(t.Context(), host, "+1 900 234 5678")

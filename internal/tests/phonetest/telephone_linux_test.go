@@ -56,7 +56,7 @@ type phoneRoom struct {
 
 func (r phoneRoom) joinAs(name, hostToken string) *meeting.Client {
 	c := must.Get(meeting.Join(r.t.Context(), meeting.Config{
-		URL: r.server.URL, Room: r.Room, HostToken: hostToken, Name: name, TLS: appliancelab.InsecureTLS(),
+		URL: r.server.URL, Room: r.Room, HostToken: hostToken, Name: name, TLS: appliancelab.InsecureTLS(), Plaintext: true,
 		E2EE: meeting.E2EEPreferred, AutoSubscribe: true, Publish: []meeting.Publication{{Source: wire.Microphone}},
 	}))(r.t)
 	r.t.Cleanup(func() { _ = c.Close() })

@@ -132,6 +132,7 @@ func exchangeMessage(ctx context.Context, cfg client.Config, aliceKey, bobKey km
 	}
 	var clients [2]*client.Client
 	for i := range clients {
+		cfg.Plaintext = true
 		c, err := client.Join(ctx, cfg)
 		if err != nil {
 			return err

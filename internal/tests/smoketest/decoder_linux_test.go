@@ -59,7 +59,7 @@ func recordAudio(t *testing.T, a *appliancelab.Appliance) string {
 	ctx := must.Context(t)
 	meeting := must.Get(client.OpenUnguardedMeeting(ctx, a.URL, appliancelab.InsecureTLS(), ""))(t)
 	host := must.Get(client.Join(ctx, client.Config{
-		URL: a.URL, TLS: appliancelab.InsecureTLS(), Room: meeting.Room, HostToken: meeting.HostToken, Name: "Ann",
+		URL: a.URL, TLS: appliancelab.InsecureTLS(), Room: meeting.Room, HostToken: meeting.HostToken, Name: "Ann", Plaintext: true,
 		Publish: []client.Publication{{Source: wire.Microphone}},
 	}))(t)
 	defer host.Close()

@@ -56,7 +56,7 @@ func buildFrame(name string, source wire.Source) []byte {
 func joinAndPublish(t *testing.T, a *appliancelab.Appliance, meeting wire.Meeting, name string) *client.Client {
 	t.Helper()
 	c := must.Get(client.Join(must.Context(t), client.Config{
-		URL: a.URL, TLS: appliancelab.InsecureTLS(), Room: meeting.Room, HostToken: meeting.HostToken, Name: name,
+		URL: a.URL, TLS: appliancelab.InsecureTLS(), Room: meeting.Room, HostToken: meeting.HostToken, Name: name, Plaintext: true,
 		E2EE: client.E2EEPreferred, AutoSubscribe: true,
 		Publish: []client.Publication{{Source: wire.Microphone}, {Source: wire.Camera}},
 	}))(t)

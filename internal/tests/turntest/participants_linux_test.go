@@ -40,6 +40,7 @@ func runParticipants(owner string) error {
 	}
 	join := func(cfg client.Config) (*client.Client, error) {
 		cfg.URL, cfg.Room, cfg.TLS = at, m.Room, page
+		cfg.Plaintext = true
 		c, err := client.Join(ctx, cfg)
 		if err != nil {
 			return nil, err

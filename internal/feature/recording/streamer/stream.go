@@ -145,7 +145,7 @@ func (s *stream) join(ctx context.Context, ticket streamlink.Ticket, member *con
 		case refused && refusal.Code == wire.Conflict && s.Encrypted && s.Resume: // its host is rejoining too
 			return nil, fmt.Errorf("%w: %w", errLost, err)
 		case refused && (refusal.RetryAfterMs == 0 || refusal.Code == wire.RoomFull):
-			return nil, fmt.Errorf("%w: %s", errRefused, refusal.Message)
+			return nil, fmt.Errorf("%w: %w", errRefused, err)
 		case len(s.tickets) > 0 || !retry.Wait(ctx, 0):
 			return nil, fmt.Errorf("%w: %w", errLost, err)
 		}

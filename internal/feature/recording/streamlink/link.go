@@ -100,11 +100,13 @@ func (l *Link) Call(ctx context.Context, path string, in, out any) error {
 	}).Call(ctx, http.MethodPost, l.URL+path, in, out)
 }
 
-// Join enters the ticket's meeting. It sets the address and the credentials of cfg.
+// Join enters the ticket's meeting. It sets the address, the credentials and Plaintext of cfg.
 func (l *Link) Join(ctx context.Context, t Ticket, cfg client.Config) (*client.Client, error) {
 	cfg.URL, cfg.TLS, cfg.Dial, cfg.Room, cfg.Token = l.URL, l.cfg.TLS, l.cfg.Dial, t.Room, t.Token
 	if cfg.Dial == nil {
 		cfg.Dial = l.peer.SelectTunnel(ctx)
 	}
+	// A stream sends nothing, a caption is in plaintext only if its speech was, and an encoder has no user to ask.
+	cfg.Plaintext = true
 	return client.Join(ctx, cfg)
 }

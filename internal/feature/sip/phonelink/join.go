@@ -11,7 +11,7 @@ import (
 
 // Join enters the ticket's meeting as a telephone. It blocks while the caller is in the waiting
 // room, which cfg.Lobby reports. The caller sets Name, Publish and the other options of cfg; Join
-// sets the address, the credentials, Knock, Rejoin and E2EE. Media must therefore go through
+// sets the address, the credentials, Knock, Rejoin, E2EE and Plaintext. Media must therefore go through
 // WriteFrame and ReadFrame, whatever the meeting's policy.
 //
 // Pass an error, and later that of Client.Err, to ReasonOf.
@@ -27,6 +27,7 @@ func (l *Link) JoinWithKey(ctx context.Context, t Ticket, callKey []byte, cfg cl
 		cfg.Dial = l.peer.SelectTunnel(ctx)
 	}
 	cfg.Room, cfg.Token, cfg.Knock, cfg.Rejoin, cfg.E2EE = t.Room, t.Token, true, true, client.E2EEPreferred
+	cfg.Plaintext = true // a call is never encrypted end to end, and a caller has no means to consent
 	if t.Required {
 		cfg.E2EE = client.E2EERequired
 	}

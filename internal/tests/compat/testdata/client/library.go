@@ -140,6 +140,7 @@ func (u user) hostMeeting(url string, policy wire.EncryptionPolicy) *client.Clie
 	}))
 	check(host.Connected(u.ctx))
 	check(client.EncryptionOf(host).Wait(u.ctx))
+	client.EncryptionOf(host).AllowPlaintext() // for the policy off
 	go func() {
 		for range time.Tick(frameInterval) {
 			_ = host.Local(wire.Microphone).WriteFrame(frames[wire.Microphone], frameInterval) // a failure leaves the video empty
