@@ -20,7 +20,7 @@ type SIP struct {
 	LastPort      int      `toml:"last_port" console:"true" doc:"Highest UDP port for RTP. A call needs two ports."`
 	Domain        string   `toml:"domain" console:"true" doc:"Host name in the SIP addresses that meeting pages show, and the digest realm. Empty selects the host name of the server."`
 	ContactHost   string   `toml:"contact_host" doc:"Host name of this gateway alone, for Contact and Via over TLS. The certificate must cover it. Empty selects a name of the certificate; set it if that name also leads to other machines."`
-	DirectDial    bool     `toml:"direct_dial" console:"true" doc:"Accept calls to sip:CODE@host with a valid meeting code from any address. If false, only trunks and accounts can call."`
+	DirectDial    bool     `toml:"direct_dial" console:"true" doc:"Accept calls to sip:CODE@host with a valid meeting code from any address, by default only with TLS and SRTP. If false, only trunks and accounts can call."`
 	Codecs        []string `toml:"codecs" doc:"Accepted codecs in order of preference: PCMU, PCMA, G722 and opus. Empty accepts all."`
 	Language      string   `toml:"language" console:"true" doc:"Default language of the spoken prompts: en or ja."`
 	PromptDir     string   `toml:"prompt_dir" doc:"Directory of WAV files that replace the built-in prompts, as LANGUAGE/NAME.wav. The gateway's user must be able to read it."`

@@ -80,7 +80,7 @@ func (CallState) Values() []string {
 type DialIn struct {
 	// Telephone numbers at which a caller enters the meeting code.
 	Numbers []DialInNumber `json:"numbers,omitempty"`
-	// Host, perhaps with a port, for the address sip:CODE@host.
+	// Host, perhaps with a port and ";transport=tls", for the address sip:CODE@host.
 	SIPHost string `json:"sipHost,omitempty"`
 	// Whether hosts can send dial.
 	DialOut bool `json:"dialOut,omitempty"`

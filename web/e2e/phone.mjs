@@ -15,7 +15,7 @@ export function startPhone(t, account, ...args) {
   writeFileSync(join(dir, 'config'), [
     'sip_listen 198.18.0.1:0', 'net_interface 198.18.0.1', 'dns_server 127.0.0.1:9', `audio_source ausine,${phoneTone}`, 'audio_player aubridge,nil',
     'audio_alert aubridge,alert', 'ausrc_srate 48000', 'ausrc_channels 2', 'module_path /usr/lib/baresip/modules',
-    'module g711.so', 'module ausine.so', 'module aubridge.so', 'module_app account.so', 'module_app menu.so',
+    'module g711.so', 'module srtp.so', 'module ausine.so', 'module aubridge.so', 'module_app account.so', 'module_app menu.so',
     ...(account.startsWith('<sip:desk@') ? [`ctrl_tcp_listen 127.0.0.1:${controlPort}`, 'module_app ctrl_tcp.so'] : []), '',
   ].join('\n'))
   const phone = spawn('baresip', ['-f', dir, '-4', ...args], { stdio: 'ignore' })
@@ -32,4 +32,6 @@ export function pressKey(t, key) {
   t.after(() => socket.destroy())
 }
 
-export const dialIn = (t, code) => startPhone(t, '<sip:+14155550123@198.18.0.1>;regint=0', '-e', `/dial sip:${code.replaceAll('-', '')}@198.18.0.1`)
+/** Calls a meeting without an account, which takes TLS and SRTP. */
+export const dialIn = (t, code, address = 'sip:+14155550123@198.18.0.1') =>
+  startPhone(t, `<${address}>;regint=0;mediaenc=srtp-mand`, '-e', `/dial sip:${code.replaceAll('-', '')}@198.18.0.1;transport=tls`)

@@ -22,6 +22,8 @@ before(async () => {
   await server.start()
   browser = await chromium({ devices: '1,fps=5', more: ['--use-fake-ui-for-media-stream'] })
   await until('the gateway is ready', async () => /sip: ready/.test(await server.text('/readyz').catch(() => '')))
+  const ctl = spawnSync(server.binary, ['ctl', '-data', server.data, 'sip', 'access', 'set', 'directRequireTls=false', 'directRequireSrtp=false'])
+  assert.equal(ctl.status, 0, String(ctl.stderr))
   const [, command] = await until('the gateway asks for approval', () => /sotto kms (approve telephone \S+)/.exec(server.log))
   for (const officer of officerFlags(server)) runKms(server, ...command.split(' '), officer)
 }, { timeout: 120_000 })

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { ConsoleLab, administrator } from './console.mjs'
 import { pictures, until } from './lab.mjs'
-import { startPhone } from './phone.mjs'
+import { dialIn, startPhone } from './phone.mjs'
 import { needsTool } from './require.mjs'
 
 const options = { timeout: 240_000, skip: needsTool('baresip') }
@@ -78,7 +78,7 @@ test('a host tells an account from a caller that claims its name', options, asyn
   }
   dial(`<sip:boardroom@198.18.0.1>;auth_pass=${password}`)
   await host.page.waitForSelector('.strip.knocks .affiliation:has-text("Verified phone")')
-  dial('<sip:boardroom@elsewhere.test>')
+  dialIn(t, code, 'sip:boardroom@elsewhere.test')
   await host.page.click('.strip.knocks [data-action=who]')
   await expectBadges('.waiting .person')
   await host.page.screenshot({ path: join(pictures, 'sip-callers-waiting.png') })

@@ -12,7 +12,6 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"net"
 	"net/netip"
 	"net/url"
 	"os"
@@ -275,7 +274,7 @@ func (p *process) describeGateway() gateway.Config {
 	s := p.settings
 	public, _ := netip.ParseAddr(s.PublicAddress) // not valid if empty
 	cfg := gateway.Config{
-		Name: s.Name, Realm: s.Domain, DirectDial: s.DirectDial, Codecs: s.Codecs, Language: s.Language,
+		Name: s.Name, Realm: s.Domain, SIPHost: s.Domain, DirectDial: s.DirectDial, Codecs: s.Codecs, Language: s.Language,
 		PromptDir: s.PromptDir, MaxCalls: s.MaxCalls, MediaTimeout: time.Duration(s.MediaTimeout) * time.Second, Logger: p.Log,
 		Autonomous: p.Site.AutonomyHours > 0, ServersFile: filepath.Join(p.Dir, "known-servers.json"),
 		Network: gateway.Network{
@@ -285,9 +284,6 @@ func (p *process) describeGateway() gateway.Config {
 	}
 	if server, err := url.Parse(p.server.URL); err == nil {
 		cfg.Realm = cmp.Or(cfg.Realm, server.Hostname())
-	}
-	if _, port, err := net.SplitHostPort(s.Listen); err == nil && s.DirectDial && s.Domain != "" && port != "0" {
-		cfg.SIPHost = strings.TrimSuffix(s.Domain+":"+port, ":5060")
 	}
 	return cfg
 }

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/sotto-edge/sotto/client"
+	"github.com/sotto-edge/sotto/internal/feature/sip/store"
 	"github.com/sotto-edge/sotto/internal/lab"
 	"github.com/sotto-edge/sotto/internal/lab/appliancelab"
 	"github.com/sotto-edge/sotto/internal/lab/must"
@@ -48,8 +49,8 @@ key_file = %q
 // gatewayReady is in the log of a gateway that takes calls.
 const gatewayReady = "connected to the appliance"
 
-// StartAppliance starts the binary and waits until its child gateway takes calls. The extra
-// configuration continues the [sip] table.
+// StartAppliance starts the binary and waits until its child gateway takes calls, also those without
+// encryption. The extra configuration continues the [sip] table.
 func StartAppliance(t testing.TB, extra string) *Appliance {
 	t.Helper()
 	return StartApplianceOn(t, "127.0.0.1", extra)
@@ -57,6 +58,27 @@ func StartAppliance(t testing.TB, extra string) *Appliance {
 
 // StartApplianceOn is StartAppliance with a gateway on a loopback address such as "[::1]".
 func StartApplianceOn(t testing.TB, host, extra string) *Appliance {
+	t.Helper()
+	a := StartWithDefaultAccess(t, host, extra)
+	AllowPlaintext(t, a.Node)
+	return a
+}
+
+// AllowPlaintext lets callers without a trunk or an account call a node's gateway without TLS and SRTP.
+func AllowPlaintext(t testing.TB, n *lab.Node) {
+	t.Helper()
+	must.Eventually(t, func() error {
+		var access store.Access
+		if err := n.Admin(t.Context(), http.MethodGet, "/sip/access", nil, &access); err != nil || !access.DirectRequireTLS {
+			return err
+		}
+		access.DirectRequireTLS, access.DirectRequireSRTP = false, false
+		return n.Admin(t.Context(), http.MethodPut, "/sip/access", access, nil)
+	})
+}
+
+// StartWithDefaultAccess is StartApplianceOn without AllowPlaintext.
+func StartWithDefaultAccess(t testing.TB, host, extra string) *Appliance {
 	t.Helper()
 	a := newAppliance(t)
 	a.SIP, a.SIPTLS = strings.Replace(a.SIP, "127.0.0.1", host, 1), strings.Replace(a.SIPTLS, "127.0.0.1", host, 1)
@@ -92,10 +114,12 @@ func StartWithServices(t testing.TB, toml ...string) *Appliance {
 	return a
 }
 
-// AddGateway starts a separate gateway. The extra configuration continues the [sip] table.
+// AddGateway starts a separate gateway, and calls AllowPlaintext. The extra configuration continues the [sip] table.
 func (a *Appliance) AddGateway(t testing.TB, extra string) *Gateway {
 	t.Helper()
-	return startGateway(t, a.describeServer(t), a.Certificate, extra)
+	g := startGateway(t, a.describeServer(t), a.Certificate, extra)
+	AllowPlaintext(t, a.Node)
+	return g
 }
 
 func (a *Appliance) describeServer(t testing.TB) Server {

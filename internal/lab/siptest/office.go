@@ -92,6 +92,7 @@ func (o *Office) StartGateway(t testing.TB, a *Appliance) *Gateway {
 	g := &Gateway{SIP: o.gatewayAddress + ":5060", SIPTLS: o.gatewayAddress + ":5061", office: o}
 	g.configure(t, a.describeServer(t), a.Certificate, fmt.Sprintf("domain = %q\n", GatewayName))
 	g.Start(t)
+	AllowPlaintext(t, a.Node)
 	return g
 }
 

@@ -75,7 +75,7 @@ func planCI(t *tree) plan {
 			testPackage("internal/tests/clustertest", "TestSecondFailure", "TestDeltasOfAMeetingApply", "TestKernelFanOutFallsBackAndReturns", "TestCapabilitiesAreDropped", "TestTrafficBetweenNodesIsEncrypted").withSuites("cluster"),
 			// TURN and its packet filter in eBPF.
 			testPackage("internal/tests/turntest", "TestKernelOfAppliance", "TestGuardOfAppliance", "TestRelayProgram"),
-			testPackage("internal/tests/phonetest", "TestSoftphoneJoinsMeeting", "TestPhoneAtTrunkAddress"),
+			testPackage("internal/tests/phonetest", "TestSoftphoneJoinsMeeting", "TestDirectCallsNeedEncryption", "TestPhoneAtTrunkAddress"),
 			// The access matrix of the admin API; that of the identity API is among the packages.
 			testPackage("internal/tests/messagingtest", "TestAdminAPI", "TestConverterSandbox"),
 			testPackage("internal/tests/accesstest", "TestOfflineClientDoesNotUndoItsEnd", "TestPatientRemovedAfterLeavingIsANewcomer"),

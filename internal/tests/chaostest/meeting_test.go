@@ -36,6 +36,9 @@ type meeting struct {
 }
 
 func startMeeting(t *testing.T, s *site) *meeting {
+	for _, n := range s.Nodes {
+		siptest.AllowPlaintext(t, n)
+	}
 	m := &meeting{site: s, ownerToken: must.Get(s.OwnerToken())(t)}
 	server := siptest.Connect(t, siptest.Server{URL: s.URL, OwnerToken: m.ownerToken})
 	m.Meeting = server.NewMeeting(t)

@@ -191,6 +191,7 @@ func testSIPLink(t *testing.T, n *network) {
 	n.publish(t, "a.example.net", a.URL)
 	token := must.Get(a.Ctl(t.Context(), "sip", "token"))(t)
 	gateway := siptest.StartGateway(t, siptest.Server{URL: "https://a.example.net", GatewayToken: token})
+	siptest.AllowPlaintext(t, a.Node)
 	meeting := a.NewMeeting(t)
 	host := a.JoinAsHost(t, meeting, "")
 	call := gateway.NewScript(t, meeting.Code, "tcp")

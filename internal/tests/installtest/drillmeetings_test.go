@@ -101,6 +101,7 @@ func (d *drill) checkRecordings(t *testing.T, want int) {
 
 func (d *drill) callMeeting(t *testing.T) {
 	d.getMachine(t).await("sotto ctl sip routes list", "+16502530000")
+	d.getMachine(t).run("sotto ctl sip access set directRequireTls=false directRequireSrtp=false")
 	room, host := d.hostMeeting(t, wire.EncryptionRequired)
 	var code wire.CodeReply
 	reply := sendRequest(t, d.getServer(t).httpClient(), http.MethodPost, "https://"+hostName+"/api/v1/meetings/"+room.Room+"/code", room.HostToken, "")

@@ -23,6 +23,7 @@ func TestCallSurvivesFailover(t *testing.T) {
 		URL: cluster.URL, CAFile: cluster.CertFile, OwnerToken: must.Get(cluster.OwnerToken())(t), GatewayToken: must.Get(cluster.Nodes[0].Ctl(ctx, "sip", "token"))(t),
 	}
 	a := siptest.StartGateway(t, server)
+	siptest.AllowPlaintext(t, cluster.Nodes[0])
 
 	m := a.NewMeeting(t)
 	host := a.JoinAsHost(t, m, client.E2EEPreferred)

@@ -303,6 +303,7 @@ func TestCallSurvivesLossOfMachine(t *testing.T) {
 	})
 	for _, n := range cluster.Nodes {
 		must.WaitFor(t, "the gateway of "+n.Name, func() bool { return strings.Contains(n.Log(), "connected to the appliance") })
+		siptest.AllowPlaintext(t, n)
 	}
 	owner, err := cluster.FindOwner(t.Context(), m.Room)
 	must.Succeed(t, err)

@@ -221,6 +221,7 @@ func TestVideoSurvivesLossOfNode(t *testing.T) {
 	var endpoints []*videoEndpoint
 	for i, n := range cluster.Others(owner) {
 		must.WaitFor(t, "the gateway of "+n.Name, func() bool { return strings.Contains(n.Log(), "connected to the appliance") })
+		siptest.AllowPlaintext(t, n)
 		e := newVideoEndpoint(t, (&siptest.Appliance{SIP: addresses[n]}).NewScript(t, m.Code, "tcp"), "ab"[i])
 		e.offerVideo(t, withPLI)
 		endpoints = append(endpoints, e)

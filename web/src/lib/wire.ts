@@ -2458,7 +2458,7 @@ export type ShareProblem =
 export interface DialIn {
   /** Telephone numbers at which a caller enters the meeting code. */
   numbers?: DialInNumber[];
-  /** Host, perhaps with a port, for the address sip:CODE@host. */
+  /** Host, perhaps with a port and ";transport=tls", for the address sip:CODE@host. */
   sipHost?: string;
   /** Whether hosts can send dial. */
   dialOut?: boolean;

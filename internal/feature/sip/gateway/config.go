@@ -31,8 +31,7 @@ type Config struct {
 	// DirectDial lets a caller that is neither a trunk nor an account join with a valid meeting code
 	// as the user part of the Request-URI.
 	DirectDial bool
-	// SIPHost is shown in invitations if DirectDial is set; see phonelink.DialIn. The default is the
-	// appliance's host name with the port of the listener.
+	// SIPHost is the host name in invitations if DirectDial is set. The default is the appliance's.
 	SIPHost string
 	// Codecs lists the accepted codecs in order of preference: "PCMU", "PCMA", "G722", "opus".
 	// The default is all of them.

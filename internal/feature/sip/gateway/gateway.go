@@ -21,8 +21,6 @@ import (
 	"log/slog"
 	"net/netip"
 	"slices"
-	"strconv"
-	"strings"
 	"sync"
 	"sync/atomic"
 
@@ -230,16 +228,7 @@ func (g *Gateway) describeDialIn(settings *store.Snapshot) phonelink.DialIn {
 		d.Numbers = append(d.Numbers, phonelink.Number{Number: route.Number, Label: route.Label})
 	}
 	if g.cfg.DirectDial {
-		d.SIPHost = g.cfg.SIPHost
-		if plain, _ := g.Addrs(); d.SIPHost == "" && plain.IsValid() {
-			d.SIPHost = ":" + strconv.Itoa(int(plain.Port()))
-		}
-		if _, secure := g.Addrs(); settings.Access.DirectRequireTLS {
-			host, _, _ := strings.Cut(d.SIPHost, ":")
-			if d.SIPHost = ""; secure.IsValid() {
-				d.SIPHost = fmt.Sprintf("%s:%d;transport=tls", host, secure.Port())
-			}
-		}
+		d.SIPHost = g.formatDirectHost(settings.Access)
 	}
 	allowed := len(settings.Policy.Countries)+len(settings.Policy.AllowPrefixes) > 0
 	routed := slices.ContainsFunc(settings.Routes, func(r store.Route) bool {

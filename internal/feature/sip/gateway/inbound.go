@@ -298,13 +298,17 @@ func (in *incoming) serveUnauthenticated() {
 		in.refuseUnrecorded(*rejection)
 		return
 	}
+	if rejection = in.checkDirectEncryption(); rejection != nil && in.resemblesDigestPeer() {
+		in.serveDigest() // its own settings then apply
+		return
+	}
 	number := in.From.User
 	if isAnonymous(number) {
 		number = ""
 	}
 	c := in.newCall(in.settings.Normalize("", number))
-	if in.settings.Access.DirectRequireTLS && in.Peer.Transport != ua.TLS {
-		in.refuse(c, ua.Rejection{Status: 403, Cause: causeRejected, Text: "direct calls require TLS"})
+	if rejection != nil {
+		in.refuse(c, *rejection)
 		return
 	}
 	if in.settings.Access.DirectRequireSRTP {
@@ -319,7 +323,11 @@ func (in *incoming) serveUnauthenticated() {
 
 // mayBeDigestPeer reports whether any account or trunk could authenticate from the INVITE's source.
 func (in *incoming) mayBeDigestPeer() bool {
-	return hasAccounts(in.settings) || slices.ContainsFunc(in.settings.Trunks, func(t store.Trunk) bool {
+	return hasAccounts(in.settings) || in.mayBeDigestTrunk()
+}
+
+func (in *incoming) mayBeDigestTrunk() bool {
+	return slices.ContainsFunc(in.settings.Trunks, func(t store.Trunk) bool {
 		return in.g.trunks.findByUsername(t.InboundUsername, in.Peer) != nil
 	})
 }

@@ -57,6 +57,12 @@ func (in *incoming) authorizeReplacement(p party) bool {
 	} else if p.trunk != nil {
 		allowed = false // disabled or deleted
 	}
+	if p.trunk == nil && p.account == "" && !p.gateway && allowed && in.Replaces.Peer().Transport == ua.TLS {
+		if rejection := in.checkDirectEncryption(); rejection != nil { // the new dialog would carry the SRTP keys
+			in.refuseUnrecorded(*rejection)
+			return false
+		}
+	}
 	if allowed && username != "" {
 		proven, ok := in.Authenticate(in.lookUpDigestUser)
 		if !ok {

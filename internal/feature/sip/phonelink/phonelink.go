@@ -131,7 +131,7 @@ type Ticket struct {
 // DialIn says how a gateway can be reached, and what it offers.
 type DialIn struct {
 	Numbers []Number `json:"numbers,omitempty"`
-	// SIPHost is the host, with a port unless it is 5060, in sip:CODE@host. If it begins with a
+	// SIPHost is the host, with any port and transport parameter, in sip:CODE@host. If it begins with a
 	// colon, clients put the appliance's host name before it. Empty: no such address is shown.
 	SIPHost string `json:"sipHost,omitempty"`
 	// DialOut reports whether hosts are offered dial-out.

@@ -22,9 +22,11 @@ type Access struct {
 	MessageBurst          int `json:"messageBurst" minimum:"10" maximum:"100000" doc:"The burst above that rate. A phone that starts needs about four."`
 }
 
-// DefaultAccess returns the rules of a new database. They let 250 phones behind one address start at once.
+// DefaultAccess returns the rules that apply until others are saved. They let 250 phones behind one address
+// start at once.
 func DefaultAccess() Access {
 	return Access{
+		DirectRequireTLS: true, DirectRequireSRTP: true,
 		AccountFailures: 10, AddressFailures: 10, BlockMinutes: 5,
 		ConnectionsPerAddress: 256, Connections: 2000, MessagesPerSecond: 20, MessageBurst: 1000,
 	}

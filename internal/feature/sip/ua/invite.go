@@ -194,6 +194,7 @@ func (inv *Invite) Authenticate(lookup AccountLookup) (username string, ok bool)
 // Rejection is a final response other than 2xx.
 type Rejection struct {
 	Status     int
+	Phrase     string // replaces the reason phrase, which is all that most phones show; optional
 	Text       string // sent in the Reason header; optional
 	Cause      int    // Q.850 cause; optional
 	RetryAfter time.Duration
@@ -217,7 +218,9 @@ func (inv *Invite) Reject(r Rejection) {
 		fields = append(fields, newField("Retry-After", formatSeconds(r.RetryAfter)))
 	}
 	inv.unclaim()
-	inv.tx.respond(r.Status, fields...)
+	res := inv.tx.newResponse(r.Status, fields...)
+	res.Phrase = cmp.Or(r.Phrase, res.Phrase)
+	inv.tx.send(res)
 }
 
 // Ring sends 180 Ringing once. If the caller requires reliable provisional responses (RFC 3262), it

@@ -82,6 +82,7 @@ function DialInDetails({ app, state: { dialIn, code, encryption } }: ViewProps):
         )}
         {sipAddress && <><dt>{t('phone.sip')}</dt><dd><a href={sipAddress}>{sipAddress}</a></dd></>}
       </dl>
+      {sipHost?.endsWith(';transport=tls') && <p class="help">{t('phone.sip.srtp')}</p>}
       <p class="help">{t('phone.keys')}{encryption.pin === 'required' && t('phone.required')}</p>
       <Button icon="link" action="copy-dial-in" onClick={() => void app.copy(describeDialIn(dialIn, code).join('\n'), t('phone.copied'))}>{t('phone.copy')}</Button>
     </section>

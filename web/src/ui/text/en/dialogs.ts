@@ -34,6 +34,7 @@ export default {
   'phone.number': 'Number',
   'phone.code': 'Meeting code',
   'phone.sip': 'SIP address',
+  'phone.sip.srtp': 'To call the SIP address, turn on media encryption (SRTP) in your phone or room system.',
   'phone.keys': 'During the call, press *6 to mute or unmute and *9 to raise your hand.',
   'phone.required': ' A host must admit each caller.',
   'phone.copy': 'Copy dial-in details',

@@ -36,6 +36,7 @@ export default {
   'phone.number': '電話番号',
   'phone.code': '会議コード',
   'phone.sip': 'SIP アドレス',
+  'phone.sip.srtp': 'SIP アドレスに発信するときは、電話機や会議室システムでメディアの暗号化（SRTP）をオンにしてください。',
   'phone.keys': '通話中は *6 でミュートの切り替え、*9 で挙手ができます。',
   'phone.required': '参加には主催者の許可が必要です。',
   'phone.copy': '電話での参加方法をコピー',

@@ -46,7 +46,7 @@ export default {
   'label.recording.bucket_credentials': 'S3 access key (ID:SECRET)',
   'label.sip.enabled': 'Run the SIP gateway',
   'label.sip.direct_dial': 'Accept calls to a meeting code from any address',
-  'hint.sip.direct_dial': 'Otherwise only trunks and SIP accounts can call.',
+  'hint.sip.direct_dial': 'By default, such calls need TLS and SRTP. If this is off, only trunks and SIP accounts can call.',
   'label.sip.listen': 'Listen address (UDP and TCP)',
   'hint.sip.listen': 'For example :5060. Empty turns it off.',
   'label.sip.tls_listen': 'Listen address (TLS)',

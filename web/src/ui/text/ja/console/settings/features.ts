@@ -48,7 +48,7 @@ export default {
   'label.recording.bucket_credentials': 'S3 アクセスキー（ID:SECRET）',
   'label.sip.enabled': 'SIP ゲートウェイを実行する',
   'label.sip.direct_dial': '会議コード宛ての着信をすべてのアドレスから受け付ける',
-  'hint.sip.direct_dial': 'オフにすると、トランクと SIP アカウントからの着信だけを受け付けます。',
+  'hint.sip.direct_dial': '既定では、この着信には TLS と SRTP が必要です。オフにすると、トランクと SIP アカウントからの着信だけを受け付けます。',
   'label.sip.listen': '待ち受けアドレス（UDP・TCP）',
   'hint.sip.listen': ':5060 のように指定します。空欄にすると無効になります。',
   'label.sip.tls_listen': '待ち受けアドレス（TLS）',

@@ -1,0 +1,47 @@
+package phonetest
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/sotto-edge/sotto/internal/feature/sip/store"
+	"github.com/sotto-edge/sotto/internal/lab/appliancelab"
+	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/internal/lab/siptest"
+)
+
+func TestDirectCallsNeedEncryption(t *testing.T) {
+	t.Parallel()
+	a := siptest.StartWithDefaultAccess(t, "127.0.0.1", "domain = \"127.0.0.1\"\n")
+	m := a.NewMeeting(t)
+	host := a.JoinAsHost(t, m, "")
+	putAccount(t, a, store.Account{Username: "desk", Password: password})
+	for transport, want := range map[string][2]string{
+		"udp": {"403 TLS Required", ";transport=tls"}, "tcp": {"403 TLS Required", "directRequireTls"}, "tls": {"488 SRTP Required", "directRequireSrtp"},
+	} {
+		s := a.NewScript(t, m.Code, transport)
+		if r := s.Request(t, "INVITE", s.SDP("sendrecv")); !strings.HasSuffix(r.StartLine, want[0]) || !strings.Contains(r.Header.Get("Reason"), want[1]) {
+			t.Fatalf("over %s: %s, Reason %q", transport, r.StartLine, r.Header.Get("Reason"))
+		}
+	}
+
+	// The address in invitations and the guide's setting are all that a softphone needs.
+	must.WaitFor(t, "the address for TLS", func() bool {
+		_, body := appliancelab.NewClient(nil).Send(t, http.MethodGet, a.URL+"/api/v1/dial-in", "")
+		return strings.Contains(body, `"`+a.SIPTLS+`;transport=tls"`)
+	})
+	phone := siptest.StartPhone(t, siptest.PhoneConfig{Certificate: a.Certificate, Encryption: "srtp-mand"})
+	phone.Call(t, "sip:"+m.Code+"@"+a.SIPTLS+";transport=tls")
+	checkTwoWayAudio(t, host, phone.Heard())
+
+	// A phone whose From names another domain still gets to prove its account.
+	desk := a.NewAccountScript(t, "desk", m.Code, "udp")
+	desk.FromHost = "pbx.example"
+	desk.CallWithPassword(t, 200, password)
+
+	// So does a trunk that only its password identifies.
+	putTrunk(t, a, store.Trunk{Name: "carrier", InboundUsername: "carrier", InboundPassword: password})
+	trunk := a.NewScript(t, m.Code, "udp")
+	trunk.Expect(t, 401, "INVITE", trunk.SDP("sendrecv"))
+}
