@@ -75,16 +75,18 @@ func (r *rig) listGrants(by device, query string) (all []grant.Grant) {
 func TestCredentialsEndWithTheirIssuer(t *testing.T) {
 	eachWithOAuth(t, func(r *rig, alice device) {
 		_, successor := r.join(alice, "successor", "admin")
-		const resumed = "bot-key oauth-client-secret scim-token"
 		for _, test := range []struct{ steps, valid string }{
 			{"disable-enable", ""},
 			{"delete", ""},
 			{"demote-promote", "bot-key oauth-client-secret oauth-grant"},
-			{"signout", "invitation reset-code " + resumed},
+			{"signout", "invitation reset-code bot-key oauth-client-secret scim-token"},
 			{"wipe-transfer", "oauth-grant"},
 			{"revoke-transfer", ""},
-			{"transfer-delete", "invitation " + resumed},
-			{"delete-transfer", resumed},
+			{"transfer-delete", "invitation scim-token"}, // the bots have another owner
+			{"delete-transfer", ""},
+			{"disable-transfer-resume", ""},
+			{"disable-enable-resume", "bot-key oauth-client-secret"},
+			{"demote-transfer", "oauth-grant"},
 		} {
 			admin, session := r.join(alice, test.steps, "admin")
 			expectValid, path := r.issueCredentials(admin, test.steps), "/v1/users/"+session.User.ID
@@ -99,6 +101,15 @@ func TestCredentialsEndWithTheirIssuer(t *testing.T) {
 				"wipe":    func() { r.do(alice, http.MethodPost, path+"/wipes", wire.NewWipe{}, nil) },
 				"transfer": func() {
 					r.do(alice, http.MethodPost, path+"/grants/transfer", map[string]any{"to": successor.User.ID}, nil)
+				},
+				"resume": func() { // transfers each bot to its present owner
+					var list wire.Bots
+					r.do(alice, http.MethodGet, "/v1/bots", nil, &list)
+					for _, bot := range list.Bots {
+						if bot.Owner == session.User.ID || bot.Owner == successor.User.ID {
+							r.do(alice, http.MethodPost, "/v1/bots/"+bot.ID+"/transfer", map[string]any{"to": bot.Owner}, nil)
+						}
+					}
 				},
 				"revoke": func() {
 					for _, g := range r.listGrants(admin, "") {

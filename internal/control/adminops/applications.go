@@ -27,7 +27,7 @@ type ApplicationKey struct {
 	Grant       string      `json:"grant" doc:"ID of the key's grant, by which it can be transferred."`
 	CreatedAt   time.Time   `json:"createdAt"`
 	Issuer      string      `json:"issuer" doc:"Name of the account or token with which the key ends."`
-	Ended       grant.Cause `json:"ended,omitempty" doc:"Why the key is refused until it is transferred."`
+	Ended       grant.Cause `json:"ended,omitempty" doc:"Why the key is refused. A new key of the application opens the same rooms."`
 
 	RequireEncryption bool `json:"requireEncryption,omitempty"`
 }

@@ -114,21 +114,22 @@ func TestNamedTokenOfEarlierRelease(t *testing.T) {
 		f.expect(other, l, nil)
 		f.disableAnn()
 		f.expect(other, l, grant.AccountEnded)
-		must.Succeed(f, f.Transfer(f.Context(), named.Grant, "u_ben"), other.refreshCache(f.Context(), false))
-		f.expect(other, l, nil)
 		f.execute(deleteAllTokens)
 		must.Succeed(f, f.tokens.Reconcile(f.Context()))
 		f.expect(f.Grants, l, grant.Revoked)
 	})
 }
 
-func TestWipedGrantIsNotTransferred(t *testing.T) {
+func TestEndedGrantIsListedButNotTransferred(t *testing.T) {
 	eachEngine(t, func(f fixture) {
 		named, _ := f.createToken()
 		f.disableAnn()
-		f.cfg.Accounts.Apply(issuer.StatusPage{Devices: []issuer.DeviceStatus{{ID: ann.Device, Wiped: true}}})
-		if err := f.Transfer(f.Context(), named.Grant, "u_ben"); !errors.Is(err, grant.DeviceWiped) {
+		if err := f.Transfer(f.Context(), named.Grant, "u_ben"); !errors.Is(err, grant.AccountEnded) {
 			f.Errorf("transfer: %v", err)
+		}
+		f.expect(f.Grants, grant.Lineage{Grant: named.Grant}, grant.AccountEnded)
+		if listed := must.Get(f.List(f.Context(), grant.Filter{Limit: 10}))(f).Grants; len(listed) != 1 || listed[0].Transferable {
+			f.Errorf("listed: %+v", listed)
 		}
 	})
 }

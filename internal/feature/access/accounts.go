@@ -24,12 +24,46 @@ func findAccountEnd(ctx context.Context, accounts *issuer.Statuses, l grant.Line
 	if cause := accounts.FindEnd(ctx, l); cause != "" || l.Binding != grant.BindRoles {
 		return cause
 	}
-	account := accounts.Account(l.Account)
+	return findRoleEnd(accounts.Account(l.Account), l, tokenRoles)
+}
+
+func findRoleEnd(account issuer.AccountStatus, l grant.Lineage, tokenRoles []string) grant.Cause {
 	isLost := func(role string) bool { return account.HasLostRoleSince(role, time.UnixMilli(l.IssuedAt)) }
 	if slices.ContainsFunc(adminaccess.ListIssuingRoles(tokenRoles), isLost) {
 		return grant.RoleLost
 	}
 	return ""
+}
+
+// lookUpIssuerEnd asks the identity service whether the issuer's account has ended a transferable
+// grant. This node's status list may lag, and a transfer would then make the secret valid again.
+func (s *Grants) lookUpIssuerEnd(ctx context.Context, id string) (grant.Cause, error) {
+	var r row
+	if err := s.cfg.Database.View(ctx, func(tx *store.Tx) (err error) {
+		r, err = readRow(tx, id)
+		return err
+	}); err != nil || r.Issuer.Account == "" || s.cfg.Accounts == nil {
+		return "", err
+	}
+	account, err := s.lookUpAccount(ctx, r.Issuer.Account)
+	switch issued := time.UnixMilli(r.issuedAt); {
+	case err != nil:
+		return "", err
+	case account.Revoked.After(issued):
+		return grant.Revoked, nil
+	case account.WasDisabledSince(issued):
+		return grant.AccountEnded, nil
+	}
+	return findRoleEnd(account, r.getIssuerLineage(), r.listTokenRoles()), nil
+}
+
+func (s *Grants) lookUpAccount(ctx context.Context, id string) (issuer.AccountStatus, error) {
+	found, err := s.cfg.Accounts.LookUp(ctx, id)
+	if err != nil {
+		s.cfg.Log.Warn("cannot look up an account for the transfer of a grant", "err", err)
+		return issuer.AccountStatus{}, problem.Coded(http.StatusServiceUnavailable, "unavailable", "the identity service cannot confirm the account", "repeat the request")
+	}
+	return found[id], nil
 }
 
 // LookUpRecipient returns an account to which grants may be transferred: an active person of the
@@ -38,12 +72,10 @@ func (s *Grants) LookUpRecipient(ctx context.Context, id string) (adminaccess.Pr
 	if s.cfg.Accounts == nil {
 		return adminaccess.Principal{}, fmt.Errorf("%w: this appliance has no accounts", grant.ErrNotTransferable)
 	}
-	found, err := s.cfg.Accounts.LookUp(ctx, id)
+	a, err := s.lookUpAccount(ctx, id)
 	if err != nil {
-		s.cfg.Log.Warn("cannot look up the recipient of a grant", "err", err)
-		return adminaccess.Principal{}, problem.Coded(http.StatusServiceUnavailable, "unavailable", "the identity service cannot confirm the account", "repeat the request")
+		return adminaccess.Principal{}, err
 	}
-	a := found[id]
 	if !a.IsActive() || a.IsBot() || a.Organization != s.cfg.Domain && !slices.Contains(a.Roles, adminaccess.Operator) {
 		return adminaccess.Principal{}, fmt.Errorf("%w: %s is not an active user of %s", grant.ErrNotTransferable, id, s.cfg.Domain)
 	}

@@ -36,18 +36,18 @@ func (s *Grants) Get(ctx context.Context, id string) (g grant.Grant, err error) 
 	return g, err
 }
 
-// describeRow adds the state. A transfer may resume a grant whose account has ended, but not one
-// whose secret was on a wiped device.
+// describeRow adds the state. A grant that has ended is not transferable.
 func (s *Grants) describeRow(ctx context.Context, r row) grant.Grant {
 	if r.Ended = grant.Revoked; !r.revoked {
 		r.Ended = s.findEnd(ctx, r.getIssuerLineage(), r.listTokenRoles())
 	}
-	r.Transferable = r.Transferable && (r.Ended == "" || r.Ended == grant.AccountEnded || r.Ended == grant.RoleLost)
+	r.Transferable = r.Transferable && r.Ended == ""
 	return r.Grant
 }
 
-// List returns the valid grants, and those that a transfer would resume. A page may have fewer than
-// f.Limit even if it is not the last.
+// List returns the valid grants, and those of administrators that have ended with the issuer's account
+// or role, which show why a program has stopped. A page may have fewer than f.Limit even if it is not
+// the last.
 func (s *Grants) List(ctx context.Context, f grant.Filter) (grant.GrantPage, error) {
 	before, lastID := parseCursor(f.Cursor)
 	query, args := listAll, []any{}
@@ -64,8 +64,11 @@ func (s *Grants) List(ctx context.Context, f grant.Filter) (grant.GrantPage, err
 		return grant.GrantPage{}, err
 	}
 	page := grant.GrantPage{Grants: []grant.Grant{}}
+	stopped := map[string]bool{}
 	for _, r := range rows {
-		page.Grants = append(page.Grants, s.describeRow(ctx, r))
+		g := s.describeRow(ctx, r)
+		stopped[g.ID] = r.isTransferable() && (g.Ended == grant.AccountEnded || g.Ended == grant.RoleLost)
+		page.Grants = append(page.Grants, g)
 	}
 	last := grant.Grant{ID: lastID, CreatedAt: store.Time(before)}
 	for kind, source := range s.sources {
@@ -82,7 +85,7 @@ func (s *Grants) List(ctx context.Context, f grant.Filter) (grant.GrantPage, err
 	if len(page.Grants) > f.Limit {
 		page.Grants, page.Next = page.Grants[:f.Limit], formatCursor(page.Grants[f.Limit-1])
 	}
-	page.Grants = slices.DeleteFunc(page.Grants, func(g grant.Grant) bool { return g.Ended != "" && !g.Transferable })
+	page.Grants = slices.DeleteFunc(page.Grants, func(g grant.Grant) bool { return g.Ended != "" && !stopped[g.ID] })
 	return page, nil
 }
 
@@ -148,17 +151,21 @@ func (s *Grants) RevokeRoom(ctx context.Context, room, except string) error {
 	})
 }
 
-// Transfer makes an account the issuer of a grant. The caller checks that the account may hold it.
+// Transfer makes an account the issuer of a valid grant. The caller checks that the account may hold it.
 func (s *Grants) Transfer(ctx context.Context, id, account string) error {
-	switch g, err := s.Get(ctx, id); {
+	g, err := s.Get(ctx, id)
+	if err == nil && g.Transferable {
+		g.Ended, err = s.lookUpIssuerEnd(ctx, id)
+	}
+	switch {
 	case err != nil:
 		return err
 	case g.Issuer.Parent != "":
 		return fmt.Errorf("%w: it follows its parent, %s", grant.ErrNotTransferable, g.Issuer.Parent)
-	case !g.Transferable && g.Ended == "":
-		return fmt.Errorf("%w: this %s stays with its issuer", grant.ErrNotTransferable, g.Kind)
+	case g.Ended != "":
+		return fmt.Errorf("%w: %w; issue a new one", grant.ErrNotTransferable, g.Ended)
 	case !g.Transferable:
-		return fmt.Errorf("%w: %w", grant.ErrNotTransferable, g.Ended)
+		return fmt.Errorf("%w: this %s stays with its issuer", grant.ErrNotTransferable, g.Kind)
 	}
 	return s.commitChange(ctx, func(tx *store.Tx, revision int64) error {
 		_, err := tx.Exec(updateIssuer, account, time.Now().UnixMilli(), revision, id)

@@ -84,7 +84,7 @@ func (a ApplicationKeys) RevokeKey(ctx context.Context, keyID string, keepHostTo
 		return a.Grants.Revoke(ctx, g.ID)
 	}
 	if g.Ended != "" { // the move would revive them
-		return problem.New(http.StatusConflict, "the key's host tokens have ended: "+g.Ended.Error(), "transfer the key first, or revoke it with its host tokens")
+		return problem.New(http.StatusConflict, "the key's host tokens have ended: "+g.Ended.Error(), "revoke it with its host tokens")
 	}
 	keys, err := a.ListKeys(ctx)
 	if err != nil {

@@ -91,18 +91,25 @@ func checkNamedTokenEnds(t *testing.T, l *messaginglab.Lab) {
 		grantCaller{t, l.Transport, l.URL, opener.Token}.awaitStatus(status, "POST", "/api/v1/meetings", "{}")
 	}
 	expect(201)
-	runCtl("users", "disable", l.Email("Lee"))
-	expect(401)
-	if list := runCtl("admin-tokens"); !strings.Contains(list, "account-ended") {
-		t.Errorf("the list does not show the end:\n%s", list)
-	}
-	for _, recipient := range []string{l.Email("Mia"), l.Email("Lee"), "u_invented"} {
+	refuseTransfer := func(recipient string) {
+		t.Helper()
 		if _, err := l.Ctl(must.Context(t), "grants", "transfer", named.Grant, recipient); !strings.Contains(fmt.Sprint(err), "cannot transfer") {
 			t.Errorf("transfer to %s: %v", recipient, err)
 		}
 	}
-	runCtl("grants", "transfer", named.Grant, l.Email("Admin"))
-	expect(201)
+	refuseTransfer(l.Email("Mia"))
+	refuseTransfer("u_invented")
+	key := leaver.create("/application-keys", `{"application":"clinic"}`)
+	runCtl("users", "disable", l.Email("Lee"))
+	refuseTransfer(l.Email("Admin"))
+	runCtl("users", "transfer", l.Email("Lee"), l.Email("Admin"), "--only", "grants")
+	expect(401)
+	for _, list := range []string{runCtl("admin-tokens"), runCtl("application-keys")} {
+		if !strings.Contains(list, "account-ended") {
+			t.Errorf("the list does not show the end:\n%s", list)
+		}
+	}
+	runCtl("application-keys", "rotate", key.ID)
 	runCtl("grants", "revoke", named.Grant)
 	runCtl("admin-tokens", "create", "ci", "--role", "integration")
 	expect(401)

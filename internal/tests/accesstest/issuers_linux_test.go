@@ -123,9 +123,8 @@ func TestBotOfLeaverIsTransferred(t *testing.T) {
 	l.expectCtl(`the bot-key of "Alerts"`, "users", "remove", l.Email("Bob"))
 	l.expectStatus("the bot of a leaver", readWith(oldKey), http.StatusForbidden)
 	l.expectCtl("transferred", "bots", "transfer", bot, l.Email("Carol"))
-	must.Eventually(t, func() error { return readWith(oldKey) })
-	l.expectCtl("transferred", "bots", "transfer", bot, l.Email("Admin"), "--revoke-key")
-	l.expectStatus("a revoked key", readWith(oldKey), http.StatusForbidden)
+	l.expectStatus("the leaver's key after a transfer", readWith(oldKey), http.StatusForbidden)
+	l.expectCtl("transferred", "bots", "transfer", bot, l.Email("Admin"))
 	l.expectCtl(bot, "audit", "--event", "bot.transfer")
 
 	// The command creates the key file. The administrator then sets that key as the new owner.

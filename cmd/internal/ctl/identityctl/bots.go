@@ -18,7 +18,7 @@ type botCommands struct {
 	List     botsList     `cmd:"" default:"withargs" help:"List bots."`
 	Create   botsCreate   `cmd:"" help:"Create a bot and print its ID."`
 	Key      botsKey      `cmd:"" help:"Replace the key of a bot, and revoke its approvals."`
-	Transfer botsTransfer `cmd:"" help:"Give a bot another owner. This resumes a bot whose owner has left."`
+	Transfer botsTransfer `cmd:"" help:"Give a bot another owner, and revoke its key or client secret."`
 	Users    botsUsers    `cmd:"" help:"List the accounts that share a space with a bot."`
 	Allow    botsAllow    `cmd:"" help:"Allow a bot."`
 	Deny     botsDeny     `cmd:"" help:"Deny a bot: sign it out and stop its webhooks."`
@@ -59,7 +59,7 @@ type (
 	botsTransfer struct {
 		idArg
 		To        string `arg:"" help:"Account ID or email address of the new owner."`
-		RevokeKey bool   `help:"Revoke its key or client secret, which the former owner may know. The bot stops until it gets a new one."`
+		RevokeKey bool   `help:"Revoke its key or client secret even if the owner stays the same."`
 	}
 	botsUsers struct {
 		idArg
@@ -123,10 +123,7 @@ func (v botsTransfer) Run(c *Client) error {
 	if err != nil {
 		return err
 	}
-	result := "transferred; replace its key or client secret if the former owner knows it"
-	if v.RevokeKey {
-		result = "transferred; the bot needs a new key or client secret"
-	}
+	const result = "transferred; if its owner has changed, the bot needs a new key or client secret"
 	return c.callIdentity(http.MethodPost, v.pathIn("bots")+"/transfer", map[string]any{"to": to, "revokeSecrets": v.RevokeKey}, nil, ctl.PrintLine(result))
 }
 

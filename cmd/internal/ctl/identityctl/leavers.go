@@ -48,7 +48,7 @@ func (c *Client) reduceAccess(u userArg, method string, body any, result string)
 	}
 	for _, g := range issued.Grants {
 		if g.Ended != "" {
-			fmt.Fprintf(c.Stderr, "warning: the %s of %q (%s) has ended; replace or transfer it\n", g.Kind, g.Subject, g.ID)
+			fmt.Fprintf(c.Stderr, "warning: the %s of %q (%s) has ended; issue a new one\n", g.Kind, g.Subject, g.ID)
 		}
 	}
 	return nil

@@ -124,7 +124,7 @@ func (v usersTransfer) printCounts(c *Client, counts map[string]int) error {
 		fmt.Fprintf(c.Stdout, "grants that need a role which the new owner lacks: %d\n", n)
 	}
 	if counts["bots"]+counts["grants"] > 0 {
-		fmt.Fprintln(c.Stdout, "the former owner may still have the keys and tokens; replace them")
+		fmt.Fprintln(c.Stdout, "the bots need new keys, and the grants that had ended need new secrets; `sotto ctl grants` lists them")
 	}
 	if n := counts[keysTransferred]; n > 0 {
 		fmt.Fprintf(c.Stdout, "encrypted recordings that the new owner can play: %d\n", n)

@@ -26,7 +26,7 @@ import (
 type (
 	transferRequest struct {
 		To            string `json:"to" pattern:"^[a-z0-9_]{1,64}$" doc:"ID of an active user of the same organization."`
-		RevokeSecrets bool   `json:"revokeSecrets,omitempty" doc:"Revoke the keys, secrets and tokens, which the former issuer may know. Otherwise they work, even if they had ended with that account."`
+		RevokeSecrets bool   `json:"revokeSecrets,omitempty" doc:"Also revoke the secrets that are still valid. Those that have ended, and those of a bot that changes its owner, are always revoked."`
 	}
 	transferResult struct {
 		Transferred int `json:"transferred"`
@@ -158,10 +158,11 @@ func (t *transfer) moveGrant(id string) error {
 		return err
 	}
 	t.result.Transferred++
-	return t.moveCredential(c)
+	return t.moveCredential(c, c.Ended == "")
 }
 
-func (t *transfer) moveCredential(c issuance.Credential) error {
+// moveCredential revokes the secret unless keepSecret is set.
+func (t *transfer) moveCredential(c issuance.Credential, keepSecret bool) error {
 	if err := t.checkOrganisation(c.Organisation); err != nil {
 		return err
 	}
@@ -177,14 +178,15 @@ func (t *transfer) moveCredential(c issuance.Credential) error {
 			return err
 		}
 	}
-	if err := issuance.Transfer(t.tx, c, t.to.ID); err != nil || !t.revokeSecrets {
+	if err := issuance.Transfer(t.tx, c, t.to.ID); err != nil || keepSecret && !t.revokeSecrets {
 		return err
 	}
 	return t.sessions.EndCredential(t.tx, c, grant.Revoked)
 }
 
-// moveBot transfers a bot with its key and its OAuth client. A transfer to its present owner resumes
-// a bot that stopped while that account was disabled.
+// moveBot transfers a bot with its key and its OAuth client. A change of owner revokes their secrets,
+// which the former owner knows. A transfer to the present owner resumes the secrets that this account
+// has issued, and that ended while it was disabled.
 func (t *transfer) moveBot(id string) error {
 	bot, err := bots.Find(t.tx, t.caller, id)
 	if err == nil {
@@ -207,7 +209,8 @@ func (t *transfer) moveBot(id string) error {
 		} else if err != nil {
 			return err
 		}
-		if err := t.moveCredential(c); err != nil {
+		keepSecret := bot.Owner == t.to.ID && (c.Ended == "" || c.Issuer.Account == t.to.ID)
+		if err := t.moveCredential(c, keepSecret); err != nil {
 			return err
 		}
 	}

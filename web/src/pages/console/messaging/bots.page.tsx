@@ -50,14 +50,13 @@ function BotUsersDialog({ bot }: { bot: Identity['Bot'] }): VNode {
   );
 }
 
-function TransferDialog({ bot: { id, name, keyEnded } }: { bot: Identity['Bot'] }): VNode {
-  const form = useForm({ to: [] as readonly string[], revokeSecrets: keyEnded !== undefined });
-  const { to: [owner = ''], revokeSecrets } = form.values;
-  const submit = (): Promise<unknown> => api.post('/v1/bots/{id}/transfer', { path: { id }, body: { to: owner.replace(/@.*/, ''), revokeSecrets } });
+function TransferDialog({ bot: { id, name } }: { bot: Identity['Bot'] }): VNode {
+  const form = useForm({ to: [] as readonly string[] });
+  const { to: [owner = ''] } = form.values;
+  const submit = (): Promise<unknown> => api.post('/v1/bots/{id}/transfer', { path: { id }, body: { to: owner.replace(/@.*/, '') } });
   return (
     <FormDialog title={t('transferTitle', { name })} submitLabel={t('transfer')} onSubmit={submit}>
       <Picker label={t('newOwner')} help={t('newOwnerHelp')} required source={accountChoices} {...form.bind('to')} onChange={(ids) => form.set({ to: ids.slice(-1) })} />
-      <Checkbox label={t('revokeKey')} help={t('revokeKeyHelp')} {...form.bind('revokeSecrets')} />
     </FormDialog>
   );
 }

@@ -7,7 +7,7 @@ export default {
   recordings: 'Recordings',
   bots: 'Bots',
   grants: 'Tokens and other grants',
-  secretsHelp: 'Their secrets work again. Replace those that the former owner knows.',
+  secretsHelp: 'The former owner’s keys and tokens stay invalid. Issue new ones after the transfer.',
   skipped: 'Skipped for lack of a role',
   keys: 'Keys of recordings',
   pending: 'Keys that await approval',

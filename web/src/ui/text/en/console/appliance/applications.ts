@@ -13,7 +13,7 @@ export default {
   id: 'Key ID',
   created: 'Created',
   issuer: 'Issuer',
-  ended: 'Suspended until transferred',
+  ended: 'Ended with its issuer',
   secretTitle: 'API key of {application}',
   secretHelp: 'The key ID is before the dot, and the signing secret after it. Keep the key on your server.',
   rotate: 'Rotate',

@@ -16,6 +16,6 @@ export default {
   transfer: 'Transfer',
   transferTitle: 'Transfer “{name}”',
   recipient: 'New issuer',
-  recipientHelp: 'The grant then ends with this account, and works again if it had stopped. Its secret does not change: replace it if the former issuer knows it.',
+  recipientHelp: 'The grant then ends with this account. A valid secret stays the same, except that of a bot. A secret that has ended stays invalid.',
   transferred: 'Grant transferred',
 };

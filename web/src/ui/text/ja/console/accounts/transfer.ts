@@ -9,7 +9,7 @@ export default {
   recordings: '録画',
   bots: 'ボット',
   grants: 'トークンなどの認証情報',
-  secretsHelp: 'シークレットが再び有効になります。引き継ぎ元のユーザーが知っているものは更新してください。',
+  secretsHelp: '引き継ぎ元の鍵やトークンは無効のままです。引き継ぎ後に再発行してください。',
   skipped: 'ロール不足のため対象外',
   keys: '録画の鍵',
   pending: '承認待ちの鍵',

@@ -15,7 +15,7 @@ export default {
   id: 'キー ID',
   created: '作成日時',
   issuer: '発行者',
-  ended: '移管されるまで停止中',
+  ended: '発行者の権限喪失により失効',
   secretTitle: '{application} の API キー',
   secretHelp: 'ドットの前がキー ID、後ろが署名用のシークレットです。キーはサーバー側で保管してください。',
   rotate: 'ローテーション',

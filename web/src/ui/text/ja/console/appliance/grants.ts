@@ -17,6 +17,6 @@ export default {
   transfer: '移管',
   transferTitle: '「{name}」の移管',
   recipient: '新しい発行者',
-  recipientHelp: '以後はこのアカウントに紐づき、停止していた場合は再び使えるようになります。シークレットは変わらないため、元の発行者が知っている場合は再発行してください。',
+  recipientHelp: '以後はこのアカウントに紐づきます。有効なシークレットは、ボットのものを除いてそのまま使えます。失効済みのシークレットは元に戻りません。',
   transferred: 'アクセス権を移管しました',
 } satisfies typeof english;
