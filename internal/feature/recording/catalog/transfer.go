@@ -7,7 +7,7 @@ const formerOwners = `rec_former_owner f JOIN rec_directory d ON d.id = f.direct
 var (
 	listOwnedRecordings = Domain.Query(`SELECT DISTINCT recording FROM rec_directory WHERE owner = ? AND deleted = 0 ORDER BY recording`)
 	listFormerOwners    = Domain.Query(`SELECT DISTINCT f.account FROM ` + formerOwners + ` WHERE d.recording = ?`)
-	listRecipients      = Domain.Query(`SELECT d.owner FROM ` + formerOwners + ` WHERE d.id = ? OR d.recording = ? LIMIT 1`)
+	getPresentOwner     = Domain.Query(`SELECT owner FROM rec_directory WHERE (id = ? OR recording = ?) AND owner <> '' LIMIT 1`)
 	listInherited       = Domain.Query(selectEntries + `owner = ? AND author <> '' AND recording IN (SELECT d.recording FROM ` + formerOwners + ` WHERE f.account = ?) ORDER BY id`)
 	insertFormerOwner   = Domain.Query(`INSERT INTO rec_former_owner (directory, account) SELECT id, owner FROM rec_directory WHERE recording = ? AND owner <> '' ON CONFLICT DO NOTHING`)
 	replaceEntryOwner   = Domain.Query(`UPDATE rec_entry SET author = CASE WHEN author = '' THEN owner ELSE author END, owner = ? WHERE recording = ?`)
@@ -24,10 +24,10 @@ func ListFormerOwners(tx *store.Tx, recording string) ([]string, error) {
 	return store.All(tx, listFormerOwners, []any{recording}, scanValue[string])
 }
 
-// IsTransferredToOther reports whether a recording, or the one that has a part with this ID, has been
-// transferred and now belongs to another account than the given one.
-func IsTransferredToOther(tx *store.Tx, id, account string) (bool, error) {
-	owners, err := store.All(tx, listRecipients, []any{id, id}, scanValue[string])
+// IsOwnedByOther reports whether a recording, or the one that has a part with this ID, belongs to
+// another account than the given one.
+func IsOwnedByOther(tx *store.Tx, id, account string) (bool, error) {
+	owners, err := store.All(tx, getPresentOwner, []any{id, id}, scanValue[string])
 	return len(owners) > 0 && owners[0] != account, err
 }
 

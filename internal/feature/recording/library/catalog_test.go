@@ -253,10 +253,8 @@ func TestAccess(t *testing.T) {
 		b.send(http.MethodPost, accountPath+"/"+formatID(1)+"/delete", "ben", "{}", http.StatusNotFound)
 		host := must.Get(c.signer.Sign(token.Claims{Audience: token.Host, Room: "room", Role: "participant", Expires: time.Now().Add(time.Hour)}))(t)
 		b.send(http.MethodPost, hostPath+"/"+formatID(1)+"/video", "", fmt.Sprintf(`{"hostToken":%q}`, host), http.StatusNotFound)
-		for account, body := range map[string]string{"": fmt.Sprintf(`{"hostTokens":[%q]}`, host), "ben": `{"owned":true}`} {
-			if list := post[listResponse](b, hostPath, account, body).Recordings; len(list) != 1 || list[0].ID != formatID(2) || list[0].Owned != (account != "") {
-				t.Errorf("recordings without an entry, for %q: %+v", account, list)
-			}
+		if list := post[listResponse](b, hostPath, "ben", `{"owned":true}`).Recordings; len(list) != 1 || list[0].ID != formatID(2) || !list[0].Owned {
+			t.Errorf("recordings without an entry: %+v", list)
 		}
 
 		a.send(http.MethodPost, entryPath+"/share", "ann", `{"account":"nobody"}`, http.StatusBadRequest)

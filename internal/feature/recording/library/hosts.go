@@ -73,8 +73,8 @@ type Callers interface {
 	IsApplication(ctx context.Context) bool
 }
 
-// hostAPI serves the recordings that have no entry, to their owners and to the holders of their
-// rooms' host tokens. A transfer ends the access of host tokens, because the former owner has one.
+// hostAPI serves the recordings that have no entry to their owners. Those that no account owns open
+// to the holders of their rooms' host tokens.
 type hostAPI struct {
 	*Library
 	signer  *token.Signer
@@ -181,13 +181,8 @@ func (h hostAPI) authorize(r *http.Request, c chain, hosts map[string]token.Clai
 	if view.Owned = c[0].owner != "" && c[0].owner == h.getAccount(r); view.Owned {
 		actor, from = c[0].owner, getSignIn(r.Context())
 	}
-	if c[0].encryptedVideo.State != "" || !isHost && !view.Owned {
+	if mayOpen := view.Owned || isHost && c[0].owner == ""; !mayOpen || c[0].encryptedVideo.State != "" {
 		return hostRecording{}, admin.ErrNotFound
-	}
-	if !view.Owned {
-		if err := h.checkTransfers(r.Context(), c[0].ID, actor); err != nil {
-			return hostRecording{}, err
-		}
 	}
 	view.StoredRecording = c.describe()
 	view.Parts, view.Owner = nil, "" // nodes and accounts are for the operator
@@ -195,11 +190,12 @@ func (h hostAPI) authorize(r *http.Request, c chain, hosts map[string]token.Clai
 	return view, nil
 }
 
-// checkTransfers returns admin.ErrNotFound if a transfer has ended the access of an account or a host token.
-func (h hostAPI) checkTransfers(ctx context.Context, recording, actor string) error {
+// checkOwner returns admin.ErrNotFound if the recording has passed to another account since a link
+// was issued to the actor.
+func (h hostAPI) checkOwner(ctx context.Context, recording, actor string) error {
 	return h.view(ctx, func(tx *store.Tx) error {
-		transferred, err := catalog.IsTransferredToOther(tx, recording, actor)
-		if transferred {
+		foreign, err := catalog.IsOwnedByOther(tx, recording, actor)
+		if foreign {
 			return admin.ErrNotFound
 		}
 		return err
@@ -251,7 +247,7 @@ func (h hostAPI) download(w http.ResponseWriter, r *http.Request, format string)
 		hostapi.WriteError(w, h.cfg.Log, err)
 		return
 	}
-	if err := h.checkTransfers(r.Context(), t.Recording, t.Actor); err != nil {
+	if err := h.checkOwner(r.Context(), t.Recording, t.Actor); err != nil {
 		hostapi.WriteError(w, h.cfg.Log, err)
 		return
 	}

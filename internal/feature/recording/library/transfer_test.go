@@ -12,7 +12,7 @@ import (
 	"github.com/sotto-edge/sotto/sfu/record"
 )
 
-func TestTransferEndsLinksAndHostTokens(t *testing.T) {
+func TestTransferEndsLinks(t *testing.T) {
 	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
 		c, a, b := newTestCluster(t, e, nil)
 		a.recordEntry(time.Minute, record.Manifest{})
@@ -40,15 +40,44 @@ func TestTransferEndsLinksAndHostTokens(t *testing.T) {
 			}
 		}
 		earlier := append(listLinks("ann"), listLinks("")...)
-		expectLinks(earlier, 3, http.StatusOK)
+		expectLinks(earlier, 2, http.StatusOK)
 
 		must.Get(a.TransferAll(t.Context(), "ann", "ben"))(t)
-		expectLinks(earlier, 3, http.StatusNotFound)
+		expectLinks(earlier, 2, http.StatusNotFound)
 		expectLinks(append(listLinks("ann"), listLinks("")...), 0, 0)
 		b.send(http.MethodPost, hostPath+"/"+id+"/video", "ann", fmt.Sprintf(`{"hostToken":%q}`, host), http.StatusNotFound)
 		expectLinks(listLinks("ben"), 2, http.StatusOK)
 
 		must.Get(a.TransferAll(t.Context(), "ben", "ann"))(t)
 		expectLinks(listLinks("ann"), 2, http.StatusOK)
+	})
+}
+
+func TestHostTokenOpensOnlyRecordingsWithoutOwner(t *testing.T) {
+	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
+		c, a, b := newTestCluster(t, e, nil)
+		owned, unowned := a.record(1, time.Minute, record.Manifest{By: "p_ann"}), a.record(2, time.Minute, record.Manifest{})
+		host := must.Get(c.signer.Sign(token.Claims{Audience: token.Host, Room: "room", ID: "h_1", Expires: time.Now().Add(time.Hour)}))(t)
+		list := func(account string) []hostRecording {
+			return post[listResponse](b, hostPath, account, fmt.Sprintf(`{"hostTokens":[%q]}`, host)).Recordings
+		}
+		early := list("") // before the catalog knows the owner
+		a.work()
+		for _, account := range []string{"", "ben", "application of ann"} {
+			listed := list(account)
+			if len(listed) != 1 || listed[0].ID != unowned {
+				t.Fatalf("a host token lists for %q: %+v", account, listed)
+			}
+			b.send(http.MethodGet, listed[0].ArchiveURL, "", "", http.StatusOK)
+			b.send(http.MethodPost, hostPath+"/"+owned+"/video", account, fmt.Sprintf(`{"hostToken":%q}`, host), http.StatusNotFound)
+		}
+		for _, r := range early {
+			if r.ID == owned {
+				b.send(http.MethodGet, r.ArchiveURL, "", "", http.StatusNotFound)
+			}
+		}
+		if listed := list("ann"); len(listed) != 2 {
+			t.Errorf("the owner lists %+v", listed)
+		}
 	})
 }
