@@ -198,6 +198,7 @@ func connectParts(cfg Config, c *core.Core, tasks *run.Group) *Service {
 	users := accounts.NewUsers(c, sessions, wipes, provisioning.Records{})
 	botAccounts := bots.New(c, sessions)
 	factorStore := factors.NewStore(c, wrapper, sessions, factors.Grace{Enforced: cfg.PublicConsole, Core: c, Flows: flows})
+	factorAdmin := factors.NewAdmin(c, sessions, factorStore)
 	challenges := factors.NewChallenges(c, flows, factorStore, providers.SignInPolicy{}.CheckLocalSignIn)
 	finisher := signin.NewFinisher(sessions, challenges)
 	s := &Service{
@@ -224,9 +225,9 @@ func connectParts(cfg Config, c *core.Core, tasks *run.Group) *Service {
 		devices.New(c, sessions, grants.AuthorizeRefresh), wipes,
 		devicepolicy.NewSettings(c), devicepolicy.NewEnrollments(c, wrapper), devicepolicy.NewLocks(c, wrapper, sessions),
 		s.organisations, users, passwords, accounts.NewInvitations(c, codes), accounts.NewSupport(c),
-		factors.NewSelfService(c, flows, passwords, factorStore), factors.NewAdmin(c, sessions, factorStore),
+		factors.NewSelfService(c, flows, passwords, factorStore), factorAdmin,
 		signin.New(c, codes, passwords, challenges, finisher, providers.SignInPolicy{}, cfg.KeyService),
-		botAccounts, s.grants, catalog.New(c), credentials.New(c, sessions), s.mail, branding.New(c), switches.NewLimits(c),
+		botAccounts, s.grants, catalog.New(c), credentials.New(c, sessions, users, factorAdmin), s.mail, branding.New(c), switches.NewLimits(c),
 	} {
 		part.Register(api)
 	}

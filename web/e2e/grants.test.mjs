@@ -105,7 +105,7 @@ test('the console lists incoming webhooks, and revokes all that an account has i
   assert.deepEqual((await listIssued()).filter((kind) => kind !== 'device'), ['incoming-webhook', 'invitation'])
   await ui.open('users', id)
   await ui.action('revoke-all').click()
-  await ui.see('dialog[open]')
+  await ui.see('dialog[open]', 'needs a reset code')
   await ui.review('revoke-all')
   await ui.confirm()
   await until('the end of all grants', async () => (await listIssued()).length === 0)

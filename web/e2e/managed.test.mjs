@@ -175,11 +175,21 @@ test('a new lock applies at a reload, and a blocked device is told why after its
 
 test('the console marks a token that has ended with the access of its creator', { timeout }, async () => {
   await runCtl(server, 'devices', 'policy', '--lock', '0', '--unmanaged', 'allow')
-  await runCtl(server, 'grants', 'revoke-all', administrator.email)
-  const fresh = new ConsolePage(await (await profile.browser().newContext({ locale: 'en-US' })).newPage())
-  await fresh.page.goto(`https://localhost:${new URL(server.admin).port}/console/`)
-  await fresh.enterPassword(administrator)
-  await fresh.see('.workspace')
+  const signIn = async () => {
+    const page = new ConsolePage(await (await profile.browser().newContext({ locale: 'en-US' })).newPage())
+    await page.page.goto(`https://localhost:${new URL(server.admin).port}/console/`)
+    await page.enterPassword(administrator)
+    await page.see('.workspace')
+    return page
+  }
+  const { users } = await runCtl(server, 'users')
+  const own = await signIn()
+  await own.open('users', users.find(({ email }) => email === administrator.email).id)
+  await own.action('revoke-all').click()
+  await own.see('dialog[open]', 'Your own password and second factors stay valid')
+  await own.action('submit').click()
+  await own.page.waitForSelector('input[type=password]')
+  const fresh = await signIn()
   await fresh.open('device-policy')
   await fresh.see('table', 'Enrolls no more devices')
   await fresh.review('enrollment-token-ended')

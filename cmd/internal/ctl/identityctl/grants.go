@@ -24,7 +24,7 @@ import (
 type grantCommands struct {
 	List      grantsList      `cmd:"" default:"withargs" help:"List grants, newest first."`
 	Revoke    grantsRevoke    `cmd:"" help:"Revoke a grant and all that derive from it."`
-	RevokeAll grantsRevokeAll `cmd:"" help:"Sign a user out, and revoke everything that the account and its bots have issued."`
+	RevokeAll grantsRevokeAll `cmd:"" help:"Revoke a user's sign-ins, password and second factors, and all that the account and its bots have issued."`
 	Transfer  grantsTransfer  `cmd:"" help:"Make another user the issuer of a grant."`
 }
 
@@ -154,8 +154,8 @@ const compromiseNote = "note\tthe account's links, tokens, keys and webhooks sti
 
 // Run revokes the grants of an account. The other services learn of it from the identity service.
 func (v grantsRevokeAll) Run(c *Client) error {
-	return c.callUser(v.userArg, http.MethodDelete, "/grants", nil, nil, ctl.PrintLine("signed out on all devices, and all grants revoked\n"+
-		"note\tthe password and the second factors still sign in; after a compromise, reset both and repeat this command\n"+
+	return c.callUser(v.userArg, http.MethodDelete, "/grants", nil, nil, ctl.PrintLine("signed out on all devices, and the password, second factors and all grants revoked\n"+
+		"note\t`sotto ctl users reset` creates the code for a new password; one at a directory or an identity provider must be changed there\n"+
 		"note\tif this is an administrator, replace their enrollment tokens, which have ended, and the SIP passwords that they set, which still work"))
 }
 

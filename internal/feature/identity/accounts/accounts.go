@@ -21,7 +21,7 @@ var (
 	dropAccount       = core.Domain.Query(`DELETE FROM id_account WHERE id = ?`)
 	activeAdmins      = core.Domain.Query(`SELECT count(*) FROM id_account WHERE organisation = ? AND state = 'active' AND roles LIKE '% admin %'`)
 	selectLocalAdmins = core.Domain.Query(`SELECT a.id FROM id_password p JOIN id_account a ON a.id = p.account
-		WHERE a.organisation = ? AND a.state = 'active' AND a.roles LIKE '% admin %' LIMIT 2`)
+		WHERE p.hash <> '' AND a.organisation = ? AND a.state = 'active' AND a.roles LIKE '% admin %' LIMIT 2`)
 )
 
 // Insert stores a new account.

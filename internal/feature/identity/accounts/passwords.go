@@ -25,6 +25,7 @@ var (
 	getPassword   = core.Domain.Query(`SELECT hash FROM id_password WHERE account = ?`)
 	putPassword   = core.Domain.Query(`INSERT INTO id_password (account, hash, changed) VALUES (?, ?, ?) ON CONFLICT (account) DO UPDATE SET hash = excluded.hash, changed = excluded.changed`)
 	renewPassword = core.Domain.Query(`UPDATE id_password SET hash = ? WHERE account = ? AND hash = ?`)
+	voidPassword  = core.Domain.Query(`UPDATE id_password SET hash = '', changed = changed + 1 WHERE account = ?`)
 	dropPassword  = core.Domain.Query(`DELETE FROM id_password WHERE account = ?`)
 )
 
@@ -65,6 +66,16 @@ func StorePassword(tx *store.Tx, account, hash string, now int64) error {
 		return err
 	}
 	_, err := tx.Exec(putPassword, account, hash, now)
+	return err
+}
+
+// VoidPassword makes an account's password match nothing, also in a sign-in that is verifying it, and
+// spends its reset codes. The row stays, because other rules trust an account without a password more.
+func VoidPassword(tx *store.Tx, account string) error {
+	if err := issuance.DeleteCodesFor(tx, account); err != nil {
+		return err
+	}
+	_, err := tx.Exec(voidPassword, account)
 	return err
 }
 

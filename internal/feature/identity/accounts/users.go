@@ -322,8 +322,16 @@ func (s *Users) disableInactiveAccount(tx *store.Tx, a core.Account) error {
 			return err
 		}
 	}
+	return s.Disable(tx, a, "policy")
+}
+
+// Disable disables an account so that no directory enables it again, and audits that.
+func (s *Users) Disable(tx *store.Tx, a core.Account, actor string) error {
 	a.State = core.Disabled
 	if err := Update(tx, a); err != nil {
+		return err
+	}
+	if err := s.provisioning.ClearSuspension(tx, a.ID); err != nil {
 		return err
 	}
 	if err := s.sessions.SignOutAll(tx, a.ID, ""); err != nil {
@@ -332,5 +340,5 @@ func (s *Users) disableInactiveAccount(tx *store.Tx, a core.Account) error {
 	if err := s.sessions.AnnounceAccount(tx, a.ID); err != nil {
 		return err
 	}
-	return s.core.Record(tx, core.Entry{Organisation: a.Organisation, Event: "account.disable", Actor: "policy", Object: a.ID})
+	return s.core.Record(tx, core.Entry{Organisation: a.Organisation, Event: "account.disable", Actor: actor, Object: a.ID})
 }

@@ -11,9 +11,11 @@ import (
 
 	"github.com/sotto-edge/sotto/control/policy"
 	"github.com/sotto-edge/sotto/internal/auth/grant"
+	"github.com/sotto-edge/sotto/internal/feature/identity/accounts"
 	"github.com/sotto-edge/sotto/internal/feature/identity/bots"
 	"github.com/sotto-edge/sotto/internal/feature/identity/core"
 	"github.com/sotto-edge/sotto/internal/feature/identity/devices"
+	"github.com/sotto-edge/sotto/internal/feature/identity/factors"
 	"github.com/sotto-edge/sotto/internal/feature/identity/grants"
 	"github.com/sotto-edge/sotto/internal/feature/identity/issuance"
 	"github.com/sotto-edge/sotto/internal/feature/identity/route"
@@ -37,11 +39,13 @@ type (
 type Service struct {
 	core     *core.Core
 	sessions *devices.Sessions
+	users    *accounts.Users
+	factors  *factors.Admin
 }
 
 // New returns a Service.
-func New(core *core.Core, sessions *devices.Sessions) *Service {
-	return &Service{core: core, sessions: sessions}
+func New(core *core.Core, sessions *devices.Sessions, users *accounts.Users, factors *factors.Admin) *Service {
+	return &Service{core: core, sessions: sessions, users: users, factors: factors}
 }
 
 // Register adds the operations to the API.
@@ -55,7 +59,7 @@ func (s *Service) Register(api huma.API) {
 		func(ctx context.Context, in *route.IDPath) (*route.Empty, error) {
 			return nil, s.core.UpdateAsCaller(ctx, policy.Nothing, func(tx *store.Tx, c *core.Caller) (core.Entry, error) { return s.revokeGrant(tx, c, in.ID) })
 		})
-	huma.Register(api, route.Describe("revoke-user-grants", http.MethodDelete, "/v1/users/{user}/grants", "Sign a user out, and revoke everything that the account and its bots have issued", route.Needs{Level: route.SignedInOrOperator, Right: policy.ShutOut}, 204, 404),
+	huma.Register(api, route.Describe("revoke-user-grants", http.MethodDelete, "/v1/users/{user}/grants", "Revoke a user's sign-ins, password and second factors, and all that the account and its bots have issued", route.Needs{Level: route.SignedInOrOperator, Right: policy.ShutOut}, 204, 404),
 		func(ctx context.Context, in *route.UserPath) (*route.Empty, error) {
 			return nil, s.core.UpdateAsCaller(ctx, policy.ShutOut, func(tx *store.Tx, c *core.Caller) (core.Entry, error) { return s.revokeGrantsOf(tx, c, in.User) })
 		})
@@ -123,6 +127,9 @@ func (s *Service) revokeGrantsOf(tx *store.Tx, c *core.Caller, account string) (
 	if err := c.CheckSuspension(a, e); err != nil {
 		return e, err
 	}
+	if err := s.blockSignIn(tx, c, a, e); err != nil {
+		return e, err
+	}
 	owned, err := bots.ListOwned(tx, a.ID)
 	for _, id := range append(owned, a.ID) {
 		if err == nil {
@@ -130,6 +137,21 @@ func (s *Service) revokeGrantsOf(tx *store.Tx, c *core.Caller, account string) (
 		}
 	}
 	return e, err
+}
+
+// blockSignIn keeps an intruder from signing in again with the password or a factor of their own.
+func (s *Service) blockSignIn(tx *store.Tx, c *core.Caller, a core.Account, e core.Entry) error {
+	switch {
+	case core.IsBot(a.ID), a.ID == c.Account.ID: // nobody might be left to give the caller a reset code
+		return nil
+	case !c.Roles().May(policy.Accounts) || c.CheckAuthority(a, e) != nil:
+		// Removing the factors would open the account to a caller who knows its directory password.
+		return s.users.Disable(tx, a, c.Actor())
+	}
+	if err := accounts.VoidPassword(tx, a.ID); err != nil {
+		return err
+	}
+	return s.factors.RemoveFactors(tx, a.ID)
 }
 
 func (s *Service) signOutDevice(tx *store.Tx, c *core.Caller, id string, e core.Entry) error {

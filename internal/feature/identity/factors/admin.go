@@ -115,6 +115,21 @@ func (f *Admin) resetFactors(tx *store.Tx, c *core.Caller, account string) error
 	if c.Account.ID == account { // would bypass reauthentication
 		return core.Refuse(e, core.CauseRight+" reset own factors", problem.New(http.StatusConflict, "you cannot reset your own second factors", "change them on your account page"))
 	}
+	if err := f.RemoveFactors(tx, account); err != nil {
+		return err
+	}
+	if err := devices.KeepConfirmers(tx, account, f.core.Now(), func() error { return f.sessions.SignOutAll(tx, account, "") }); err != nil {
+		return err
+	}
+	return f.core.Record(tx, e)
+}
+
+// RemoveFactors removes the factors and recovery codes of an account. The caller signs its devices out.
+func (f *Admin) RemoveFactors(tx *store.Tx, account string) error {
+	set, err := f.store.load(tx, account)
+	if err != nil {
+		return err
+	}
 	if len(set.rows) > 0 {
 		if err := provenance.RecordFactorReset(tx, account, f.core.Now()); err != nil {
 			return err
@@ -123,11 +138,5 @@ func (f *Admin) resetFactors(tx *store.Tx, c *core.Caller, account string) error
 	if err := set.clear(); err != nil {
 		return err
 	}
-	if err := f.store.grace.restartPeriod(tx, account); err != nil {
-		return err
-	}
-	if err := devices.KeepConfirmers(tx, account, f.core.Now(), func() error { return f.sessions.SignOutAll(tx, account, "") }); err != nil {
-		return err
-	}
-	return f.core.Record(tx, e)
+	return f.store.grace.restartPeriod(tx, account)
 }

@@ -56,9 +56,17 @@ function deleteUser({ id, name }: User): void {
   });
 }
 
-function revokeAllGrants({ id, name }: User): void {
+/** Says what becomes of the password and the second factors. */
+function describeBlockedSignIn(user: User): string {
+  if (isSelf(user)) return t('revokeAllSelf');
+  return t(isAdministrator() ? 'revokeAllResets' : 'revokeAllDisables');
+}
+
+function revokeAllGrants(user: User): void {
+  const { id, name } = user;
+  const message = <div class="stack tight"><p>{t('revokeAllMessage')}</p>{!isBot(user) && <p>{describeBlockedSignIn(user)}</p>}</div>;
   confirmAction({
-    title: t('revokeAllTitle', { name }), message: t('revokeAllMessage'), label: t('revokeAll'), done: t('revokedAll'),
+    title: t('revokeAllTitle', { name }), message, label: t('revokeAll'), done: t('revokedAll'),
     run: () => api.delete('/v1/users/{user}/grants', { path: { user: id } }),
   });
 }
