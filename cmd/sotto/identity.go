@@ -30,7 +30,7 @@ type identityServe struct {
 	ListenCert  string            `help:"Certificate chain (PEM) of --listen, reloaded when it changes (default: --cert)." placeholder:"FILE"`
 	ListenKey   string            `help:"Private key (PEM) of --listen-cert." placeholder:"FILE"`
 	SelfSigned  bool              `name:"listen-self-signed" help:"Without --cert and --listen-cert, serve --listen with the self-signed <data>/https/cert.pem."`
-	TokenFile   string            `name:"verifier-token-file" help:"File with a token of at least 16 characters that a KMS must present on --listen to read account status and revocations. If unset, they need no credential." placeholder:"FILE"`
+	TokenFile   string            `name:"verifier-token-file" help:"File with a token of at least 16 characters that a KMS must present on --listen to read account status and revocations. If unset, --listen serves them to nobody." placeholder:"FILE"`
 	URL         string            `help:"Public URL of --listen. It is the OAuth issuer, and enables the OAuth endpoints." placeholder:"URL"`
 	Appliance   string            `name:"appliance-url" help:"URL of the appliance, where users authorize applications. Required by --url." placeholder:"URL"`
 	Public      bool              `name:"public-console" help:"Set this if the appliance has console.public: administrators must then add a second factor within 24 hours."`

@@ -232,7 +232,7 @@ type Identity struct {
 	CertFile       string `toml:"cert_file" doc:"Certificate chain (PEM) of that listener. The identity service reads it, and reloads it when it changes. Empty selects the self-signed identity/https/cert.pem in server.data_dir."`
 	KeyFile        string `toml:"key_file" doc:"Private key (PEM) of that certificate. Only the identity service should be able to read it."`
 
-	VerifierTokenFile string `toml:"verifier_token_file" doc:"File with a token of at least 16 characters, which the child identity service reads. A KMS must then present it on that listener to read account status and revocations. If empty, they need no credential."`
+	VerifierTokenFile string `toml:"verifier_token_file" doc:"File with a token of at least 16 characters, which the child identity service reads. A KMS on another machine must present it on that listener to read account status and revocations."`
 
 	AuditKeepDays int `toml:"audit_keep_days" console:"true" doc:"Days after which the child identity service deletes audit records, except those that name an account under a legal hold. 0 keeps them forever."`
 }

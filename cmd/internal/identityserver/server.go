@@ -50,7 +50,7 @@ type Config struct {
 	MaxConnectionsPerSource int    // to Listen; 0: no limit
 	ListenCert, ListenKey   string // PEM files; empty: those of Endpoint
 	SelfSigned              bool   // Listen may do without either
-	VerifierTokenFile       string // empty: revocations, and on Listen the status list, need no credential
+	VerifierTokenFile       string // empty: Listen serves the status list and revocations to nobody
 	URL, ApplianceURL       string // the OAuth issuer and the origin of its pages; empty: no OAuth endpoints
 	PublicConsole           bool   // as in identity.Config
 	AuditKeepDays           int
@@ -158,9 +158,6 @@ func (c Config) start(ctx context.Context, p *service.Process, instance enrollme
 		}
 	}
 	public := tokens.RestrictStatus(svc, relayToken)
-	if c.verifierToken != "" {
-		public = tokens.RestrictRevocations(public, relayToken)
-	}
 	channelServer, err := sealed.New(sealed.Config{
 		Answer: func(ctx context.Context, text []byte) []byte { return httptunnel.Answer(ctx, public, text) }, Log: log,
 	}, identities)
@@ -245,12 +242,7 @@ func (c Config) acceptClients(p *service.Process, svc *identity.Service, channel
 		return err
 	}
 	if c.Listen != "" {
-		handler := tokens.OmitRoles(identity.WithOAuth(svc, svc))
-		if c.verifierToken != "" {
-			handler = tokens.RestrictToVerifiers(handler, c.verifierToken)
-		} else {
-			log.Warn("the HTTPS listener serves the IDs of disabled and deleted accounts without authentication", "hint", "set --verifier-token-file or identity.verifier_token_file")
-		}
+		handler := tokens.RestrictToVerifiers(tokens.OmitRoles(identity.WithOAuth(svc, svc)), c.verifierToken)
 		if err := c.serveHTTPS(group, handler, log); err != nil {
 			return err
 		}

@@ -12,6 +12,7 @@ import (
 	"io"
 	"log/slog"
 	"path/filepath"
+	"strings"
 	"sync/atomic"
 
 	"github.com/sotto-edge/sotto/cmd/internal/daemon"
@@ -309,6 +310,9 @@ func (c Config) loadUsers(signedOut func(user, device string), keysChanged func(
 	verifierToken, err := servicelink.LoadToken("kms: --identity-token-file", c.IdentityTokenFile)
 	if err != nil {
 		return nil, err
+	}
+	if verifierToken == "" && strings.HasPrefix(c.Identity, "https://") {
+		return nil, errors.New("kms: an https URL in --identity requires --identity-token-file, with the token of the identity service's --verifier-token-file")
 	}
 	return access.FollowIdentity(access.IdentityConfig{
 		Address: c.Identity, Token: verifierToken, StateFile: filepath.Join(c.Data, "issuer"), SignedOut: signedOut, KeysChanged: keysChanged, Log: log,

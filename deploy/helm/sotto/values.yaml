@@ -68,7 +68,6 @@ kms:
 identity:
   replicas: 2
   args: []   # further flags of `sotto identity serve`
-  verifierToken: auto   # true, false, or auto: required unless the installed KMS sends none
   env: []
   storage: 2Gi
   resources: {}   # empty: requests of 100m and 256Mi

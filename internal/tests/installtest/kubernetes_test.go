@@ -104,9 +104,9 @@ func TestChartOnAPIServer(t *testing.T) {
 	const own = "--set=storageClass=fast,core.storage=20Gi,core.resources.limits.cpu=200m"
 
 	run(t, helm, "install", "old", k.dir+"/deploy/helm/sotto", required, own)
-	must.Succeed(t, contains(run(t, helm, "upgrade", "old", chart, "--reuse-values", services), "does not require"))
+	run(t, helm, "upgrade", "old", chart, "--reuse-values", services)
 	must.Succeed(t, contains(k.getTemplate("old-kms"), "--identity-token-file", "livenessProbe", `"requests"`))
-	if identity := k.getTemplate("old-identity"); strings.Contains(identity, "--verifier-token-file") || strings.Contains(identity, "DoNotSchedule") {
+	if identity := k.getTemplate("old-identity"); strings.Contains(identity, "DoNotSchedule") {
 		t.Errorf("the first upgrade must suit the old pods and volumes: %s", identity)
 	}
 	run(t, helm, "upgrade", "old", chart, required, own, services, "--set=spread.machines=required")

@@ -25,6 +25,30 @@ import (
 	"github.com/sotto-edge/sotto/kms/known"
 )
 
+// With nothing configured, neither the listener nor the secure channel names leavers.
+func TestIdentityProtectsLeaversByDefault(t *testing.T) {
+	t.Parallel()
+	listen := lab.ReserveAddress(t)
+	l := newIdentityLab(t, lab.Config{Services: true, TOML: fmt.Sprintf("identity.listen = %q", listen)})
+	l.AwaitServices(t)
+	visitor, stranger := l.newDevice(t), appliancelab.NewClient(nil)
+	for _, path := range []string{issuer.StatusPath, issuer.LookupPath + "?ids=u_a", issuer.GroupMembersPath + "?organization=localhost&group=g_a", issuer.NewsPath} {
+		if status, body := stranger.Send(t, http.MethodGet, "https://"+listen+path, ""); status != http.StatusForbidden {
+			t.Errorf("%s on the listener: %d %.80s", path, status, body)
+		}
+	}
+	must.Get(visitor.SignUp(t.Context(), wire.SignUp{Email: "alice@example.org", Name: "Alice", Password: appliancelab.Password, Code: l.AwaitClaimCode(t)}))(t)
+	if err := visitor.Do(t.Context(), http.MethodGet, issuer.NewsPath, nil, nil); !strings.Contains(fmt.Sprint(err), "relay token") {
+		t.Errorf("revocations on the secure channel: %v", err)
+	}
+	kms := lab.Command(t, "kms", "serve", "--data", lab.TempDir(t), "--domain", "localhost", "--identity", "https://"+listen)
+	if !t.Failed() {
+		if out, err := kms.CombinedOutput(); err == nil || !strings.Contains(string(out), "--identity-token-file") {
+			t.Errorf("a KMS without the token: %v\n%s", err, out)
+		}
+	}
+}
+
 // A remote identity service with a verifier token names leavers only to its KMS and its appliance,
 // and asks the appliance for legal holds before it erases a name (I10).
 func TestRemoteIdentityProtectsLeavers(t *testing.T) {

@@ -11,13 +11,6 @@ A value that chart 0.1 lacks may be missing, because `helm upgrade --reuse-value
 {{- lookup "apps/v1" "StatefulSet" $release.Namespace (printf "%s-%s" $release.Name (last .)) | dig "spec" "template" "spec" dict | toJson }}
 {{- end }}
 
-{{- define "sotto.requiresVerifierToken" -}}
-{{- $mode := dig "verifierToken" "auto" .Values.identity | toString }}
-{{- $kms := include "sotto.installedPod" (list . "kms") }}
-{{- if not (has $mode (list "auto" "true" "false")) }}{{ fail "set identity.verifierToken to auto, true or false" }}{{ end }}
-{{- if or (eq $mode "true") (and (eq $mode "auto") (or (eq $kms "{}") (contains "identity-token-file" $kms))) }}true{{ end }}
-{{- end }}
-
 {{- define "sotto.selector" -}}
 app.kubernetes.io/name: sotto
 app.kubernetes.io/instance: {{ (first .).Release.Name | quote }}

@@ -86,7 +86,7 @@ spec:
             {{- end }}
             {{- if and (not $ownToken) (eq $service "kms") }}
             - --identity-token-file=/run/memory/verifier-token
-            {{- else if and (not $ownToken) (include "sotto.requiresVerifierToken" $) }}
+            {{- else if not $ownToken }}
             - --verifier-token-file=/run/memory/verifier-token
             {{- end }}
             {{- range $values.args }}

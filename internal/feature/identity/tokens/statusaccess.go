@@ -10,22 +10,18 @@ import (
 	"github.com/sotto-edge/sotto/internal/token"
 )
 
-// RestrictStatus serves the status routes only to an appliance that presents the relay token, and
-// to nobody if that is empty. It is for the secure channel, which anyone can open.
+// RestrictStatus serves the status routes and the revocation list only to an appliance that presents
+// the relay token, and to nobody if that is empty. It is for the secure channel, which anyone can open.
 func RestrictStatus(next http.Handler, relayToken string) http.Handler {
-	return requireToken(next, AdmitAppliance(next), issuer.StatusPath, relayToken, "the account status requires the relay token")
-}
-
-// RestrictRevocations is RestrictStatus for the revocation list, which names recent leavers.
-func RestrictRevocations(next http.Handler, relayToken string) http.Handler {
+	next = requireToken(next, AdmitAppliance(next), issuer.StatusPath, relayToken, "the account status requires the relay token")
 	return requireToken(next, next, issuer.NewsPath, relayToken, "the revocation list requires the relay token")
 }
 
 // RestrictToVerifiers serves the status routes and the revocation list only to callers that present
-// the verifier token. It is for the HTTPS listener.
+// the verifier token, and to nobody if that is empty. It is for the HTTPS listener.
 func RestrictToVerifiers(next http.Handler, verifierToken string) http.Handler {
 	for _, prefix := range []string{issuer.StatusPath, issuer.NewsPath} {
-		next = requireToken(next, next, prefix, verifierToken, "this route requires the verifier token")
+		next = requireToken(next, next, prefix, verifierToken, "this route requires the verifier token: give the identity service --verifier-token-file, and the KMS --identity-token-file")
 	}
 	return next
 }
