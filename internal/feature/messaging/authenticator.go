@@ -62,7 +62,7 @@ func (g groupRecorder) Authenticate(r *http.Request) (token.Claims, error) {
 	// If omitted groups cannot be resolved, the recorded ones stay, and file rules that name groups refuse.
 	if err == nil && g.resolver.Resolve(r.Context(), strings.TrimSpace(text), &claims) == nil {
 		// A database outage must not look like an expired session. The next request tries again.
-		_ = g.groups.Record(r.Context(), wire.AccountName(claims.Subject, claims.Domain), claims.Groups, claims.Expires)
+		_ = g.groups.Record(r.Context(), claims)
 	}
 	return claims, err
 }

@@ -36,7 +36,7 @@ func nameAccounts(domain string, ids []string) (names []string) {
 func (c Colleagues) FilterContacts(ctx context.Context, caller token.Claims, ids []string) ([]string, error) {
 	account := wire.AccountName(caller.Subject, caller.Domain)
 	if !caller.GroupsOmitted {
-		_ = c.groups.Record(ctx, account, caller.Groups, caller.Expires) // as in groupRecorder
+		_ = c.groups.Record(ctx, caller) // as in groupRecorder
 	}
 	if len(ids) == 0 {
 		return nil, nil

@@ -136,6 +136,22 @@ func TestBotOfLeaverIsTransferred(t *testing.T) {
 	}
 }
 
+func TestBotFollowsContactRulesOfItsOwner(t *testing.T) {
+	suite.Require(t, suite.Access)
+	t.Parallel()
+	l, ctx := startIssuerLab(t), t.Context()
+	carol, keyFile := must.Get(l.SignUp(ctx, "Carol"))(t), filepath.Join(t.TempDir(), "bot.pem")
+	id := l.expectCtl("b_", "bots", "create", "Alerts", "--owner", l.Email("Bob"), "--key-file", keyFile)
+	key := must.Get(identity.ParseKey(must.Get(os.ReadFile(keyFile))(t)))(t)
+	bot := must.Get(messaging.Connect(ctx, messaging.Config{URL: l.URL, Transport: l.Transport, Key: key, SignIn: messaging.SignInWithKey(id)}))(t)
+	defer bot.Close()
+	l.expectCtl("", "messaging", "rules", "add", "deny", "account:"+l.bob.Account(), "account:"+carol.Account())
+	must.Get(bot.CreateGroup(ctx, messaging.Group{Title: "Allowed", Members: []string{l.Admin.Account()}}))(t)
+	if _, err := bot.CreateGroup(ctx, messaging.Group{Title: "Denied", Members: []string{carol.Account()}}); !strings.Contains(fmt.Sprint(err), "separates") {
+		t.Errorf("a space of Bob's bot with Carol: %v", err)
+	}
+}
+
 // I10
 func TestRecreatedSCIMUserKeepsConversations(t *testing.T) {
 	suite.Require(t, suite.Access)

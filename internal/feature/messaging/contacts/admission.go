@@ -99,7 +99,7 @@ func (a *admission) addRepresentative(p party) {
 		traits = append(traits, p.account)
 	}
 	for _, group := range p.groups {
-		if a.selectors["group:"+group] {
+		if a.selectors["group:"+group] || a.selectors[group] { // the latter for the owner of a bot
 			traits = append(traits, group)
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/lab/storetest"
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/token"
 )
 
 func TestMain(m *testing.M) { storetest.Main(m) }
@@ -77,6 +78,12 @@ func (f *fixture) send(want, actor, id string) {
 	f.expect(err, want)
 }
 
+func (f *fixture) record(account string, claims token.Claims) {
+	f.Helper()
+	claims.Subject, claims.Domain, _ = strings.Cut(account, "@")
+	f.expect(f.groups.Record(f.Context(), claims), "")
+}
+
 func rule(action, between, and string) contacts.Rule {
 	return contacts.Rule{Action: action, Between: strings.Fields(between), And: strings.Fields(and)}
 }
@@ -111,7 +118,7 @@ func TestRules(t *testing.T) {
 	each(t, func(f *fixture) {
 		now := time.Now()
 		record := func(account, groups string, minutes time.Duration) {
-			f.expect(f.groups.Record(f.Context(), account, groups, now.Add(minutes*time.Minute)), "")
+			f.record(account, token.Claims{Groups: groups, Expires: now.Add(minutes * time.Minute)})
 		}
 		record(alice, research, 1)
 		f.expect(f.write("a.example", contacts.Policy{Rules: []contacts.Rule{rule("deny", "group:"+research, "group:"+trading)}}), "")
@@ -138,6 +145,31 @@ func TestRules(t *testing.T) {
 		f.expect(f.write("a.example", contacts.Policy{External: []string{"*"}, Rules: []contacts.Rule{rule("allow", "group:"+research, "group:"+research), rule("deny", "*", "*")}}), "")
 		record(foreigner, research, 1)
 		f.create("separates", alice, foreigner)
+	})
+}
+
+func TestRulesOfAnAccountCoverItsBots(t *testing.T) {
+	each(t, func(f *fixture) {
+		const ofAlice, ofCarol, alsoOfCarol = "b_three@a.example", "b_one@a.example", "b_two@a.example"
+		expires := time.Now().Add(time.Minute)
+		f.expect(f.write("a.example", contacts.Policy{Rules: []contacts.Rule{rule("deny", "account:"+alice, "account:"+bob)}}), "")
+		f.create(ofAlice+", who must open messaging", bob, ofAlice)
+		f.record(ofAlice, token.Claims{Owner: "u_alice", Groups: research, Expires: expires})
+		f.record(ofCarol, token.Claims{Owner: "u_carol", Expires: expires})
+		f.record(alsoOfCarol, token.Claims{Owner: "u_carol", Expires: expires})
+		f.create("separates", bob, ofAlice)
+		f.create("", alice, ofAlice)
+		f.create("", bob, ofCarol)
+
+		// Other bots do not stand in for this one among the members of a space.
+		shared := f.create("", ofCarol, alsoOfCarol, ofAlice)
+		f.expect(f.Members.Change(f.Context(), ofCarol, shared, wire.MemberChange{Add: []wire.Member{{Account: bob, Role: wire.Participant}}}), "separates")
+
+		f.record(ofAlice, token.Claims{Owner: "u_carol", Groups: research, Expires: expires.Add(time.Minute)}) // transferred
+		f.create("", bob, ofAlice)
+		if groups, err := f.groups.Read(f.Context(), ofAlice); groups != research || err != nil {
+			f.Errorf("groups %q, %v", groups, err)
+		}
 	})
 }
 

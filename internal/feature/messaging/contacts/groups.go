@@ -8,7 +8,9 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/feature/messaging/spaces"
+	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/token"
 )
 
 var (
@@ -43,10 +45,20 @@ type snapshot struct {
 	expires int64
 }
 
-// Record takes note of the groups of a verified token. It reads the database once for each token,
-// and writes only a change.
-func (g *Groups) Record(ctx context.Context, account, groups string, expires time.Time) error {
-	next := snapshot{groups, store.Micros(expires)}
+// formatMemberships returns the groups of a token, separated by spaces. A bot's owner follows as the
+// selector of that account, because rules treat it like one more group of the bot.
+func formatMemberships(claims token.Claims) string {
+	if claims.Owner == "" {
+		return claims.Groups
+	}
+	return strings.TrimSpace(claims.Groups + " account:" + wire.AccountName(claims.Owner, claims.Domain))
+}
+
+// Record takes note of the groups of a verified token, and of a bot's owner. It reads the database
+// once for each token, and writes only a change.
+func (g *Groups) Record(ctx context.Context, claims token.Claims) error {
+	account, groups := wire.AccountName(claims.Subject, claims.Domain), formatMemberships(claims)
+	next := snapshot{groups, store.Micros(claims.Expires)}
 	horizon := store.Micros(time.Now().Add(24 * time.Hour)) // a later expiry comes from a wrong clock
 	g.mu.Lock()
 	latest := g.latest[account]
@@ -92,5 +104,6 @@ func (g *Groups) Read(ctx context.Context, account string) (groups string, err e
 	if errors.Is(err, store.ErrNone) {
 		return "", nil
 	}
-	return groups, err
+	groups, _, _ = strings.Cut(groups, "account:")
+	return strings.TrimSpace(groups), err
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/messaging/contacts"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/storage/localcopy"
+	"github.com/sotto-edge/sotto/internal/token"
 )
 
 func TestLocalCopy(t *testing.T) {
@@ -16,7 +17,7 @@ func TestLocalCopy(t *testing.T) {
 			return contacts.OpenLocalCopy(must.Get(localcopy.Open(dir, [32]byte{}, lifetime))(f))
 		}
 		for account, groups := range map[string]string{alice: research, bob: trading, carol: ""} {
-			must.Succeed(f, f.groups.Record(f.Context(), account, groups, time.Now().Add(time.Hour)))
+			f.record(account, token.Claims{Groups: groups, Expires: time.Now().Add(time.Hour)})
 		}
 		rule := contacts.Rule{Action: contacts.Deny, Between: []string{"group:" + research}, And: []string{"group:" + trading}}
 		must.Succeed(f, f.write("a.example", contacts.Policy{Rules: []contacts.Rule{rule}}), f.db.View(f.Context(), open(time.Hour).Renew))

@@ -113,8 +113,8 @@ func isSelector(s string) bool {
 // party is an account with its groups.
 type party struct {
 	account string
-	groups  []string
-	known   bool // the account has presented a token, so its groups are known
+	groups  []string // of a bot: also the selector of its owner
+	known   bool     // the account has presented a token, so its groups are known
 }
 
 // match is the result of comparing an account with selectors.
@@ -133,6 +133,12 @@ func (p party) matchSelectors(owner string, selectors []string) (result match) {
 		switch kind, value, _ := strings.Cut(selector, ":"); {
 		case kind == Any, kind == "account" && value == p.account, kind == "organization" && value == domain:
 			return always
+		case kind == "account" && wire.IsBot(p.account) && !wire.IsBot(value) && wire.DomainOf(value) == domain:
+			if slices.Contains(p.groups, selector) {
+				return always
+			} else if !p.known && domain == owner {
+				result = possibly
+			}
 		case kind != "group" || domain != owner:
 		case !p.known:
 			result = possibly
