@@ -39,7 +39,7 @@ test('an open page discards expired messages', { timeout: 240_000, skip }, async
   await alice.send('Recent')
   await alice.row('Recent')
 
-  runCtl('settings', 'set', 'retention', 'days=30')
+  runCtl('settings', 'set', 'retention', 'days=30', '--yes')
   backdateMessages(2)
   assert.match(runCtl('expire'), /expired messages +2\n/)
   const rows = alice.page.locator('.msg-main .msg-row')

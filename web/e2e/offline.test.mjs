@@ -244,7 +244,7 @@ test('expired messages leave the cache', { timeout, skip }, async () => {
   await alice.openSpace('Budget')
   await post('Fifty thousand')
   await awaitCached(bob, ['Forty thousand', 'Fifty thousand'])
-  runCtl('messaging', 'settings', 'set', 'retention', 'days=30')
+  runCtl('messaging', 'settings', 'set', 'retention', 'days=30', '--yes')
   runCtl('messaging', 'expire')
   await awaitCached(bob, ['Fifty thousand'], ['Forty thousand'])
   await bob.page.reload()

@@ -11,19 +11,31 @@ import (
 
 // Confirmation is the flag of a command whose settings can delete data.
 type Confirmation struct {
-	Yes bool `help:"Do not ask before a shorter retention period deletes data. Without a terminal, the command never asks."`
+	Yes bool `help:"Do not ask before a shorter retention period deletes data. Without a terminal, such a change needs this flag."`
 }
 
-// ConfirmDeletion prints what a change deletes. At a terminal, it fails unless the user agrees.
+// ConfirmDeletion prints what a change deletes. It fails unless the user agrees, at a terminal or with --yes.
 func (c Confirmation) ConfirmDeletion(s Streams, what string) error {
 	fmt.Fprintf(s.Stderr, "This permanently deletes %s.\n", what)
-	if c.Yes || !isTerminal(s.Stdin) || !isTerminal(s.Stderr) {
+	if c.Yes {
 		return nil
+	}
+	if !isTerminal(s.Stdin) || !isTerminal(s.Stderr) {
+		return errors.New("ctl: nothing was changed; confirm with --yes")
 	}
 	fmt.Fprint(s.Stderr, "Continue? [y/N]: ")
 	var answer string
 	if _, err := fmt.Fscanln(s.Stdin, &answer); err != nil || !strings.EqualFold(answer, "y") && !strings.EqualFold(answer, "yes") {
 		return errors.New("ctl: canceled; nothing was changed")
+	}
+	return nil
+}
+
+// ConfirmUncountedDeletion is ConfirmDeletion after a failed count. Its error includes the cause,
+// which may be an invalid value.
+func (c Confirmation) ConfirmUncountedDeletion(s Streams, what string, cause error) error {
+	if err := c.ConfirmDeletion(s, what); err != nil {
+		return errors.Join(cause, err)
 	}
 	return nil
 }

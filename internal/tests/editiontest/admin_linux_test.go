@@ -64,7 +64,7 @@ func TestEdgeIsOneProcessWithoutFindingsOfMissingFeatures(t *testing.T) {
 	if list := a.ExpectCtl(t, 0, "turn.enabled", "settings"); strings.Contains(list, "sip.") {
 		t.Errorf("settings of a missing feature are offered:\n%s", list)
 	}
-	a.ExpectCtl(t, 0, "", "settings", "set", "history.keep_days=5")
+	a.ExpectCtl(t, 0, "", "settings", "set", "history.keep_days=5", "--yes")
 }
 
 func TestEdgeUpgradesInPlace(t *testing.T) {

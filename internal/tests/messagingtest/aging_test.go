@@ -231,7 +231,7 @@ func TestOrganizationAgesByTwoYears(t *testing.T) {
 	held := must.Get(l.SignUp(must.Context(t), "Henry"))(t).Account()
 	officer := must.Get(l.SignUp(must.Context(t), "Olivia", "compliance"))(t)
 	must.Succeed(t, officer.Holds().Place(must.Context(t), "case", messaging.HoldScope{Accounts: []string{held}}), l.EnableService(must.Context(t), "search"))
-	runCtl(t, l.Lab, "messaging", "settings", "set", "retention", fmt.Sprint("days=", agedDays))
+	runCtl(t, l.Lab, "messaging", "settings", "set", "retention", fmt.Sprint("days=", agedDays), "--yes")
 	colleague := l.Admin.Account()
 	_, l.org, _ = strings.Cut(colleague, "@")
 	openSpace := func() (*messaging.Client, *messaging.Space) {
@@ -340,7 +340,7 @@ func TestStoresAreMeasuredAndWarnOfTheirLimits(t *testing.T) {
 	db := must.Get(sql.Open("sqlite", "file:"+filepath.Join(l.DataDir, "identity/identity.db")+"?_pragma=busy_timeout(60000)"))(t)
 	defer db.Close()
 	must.Get(db.Exec(`UPDATE id_audit SET at = at - ? WHERE number <= 2`, (100 * day).Microseconds()))(t)
-	if out, err := l.Run(must.Context(t), "ctl", "--config", l.ConfigFile, "settings", "set", "identity.audit_keep_days=90"); !strings.Contains(out, "up to 2 audit records") {
+	if out, err := l.Run(must.Context(t), "ctl", "--config", l.ConfigFile, "settings", "set", "identity.audit_keep_days=90", "--yes"); !strings.Contains(out, "up to 2 audit records") {
 		t.Errorf("a new retention does not say what it deletes: %v, %s", err, out)
 	}
 }

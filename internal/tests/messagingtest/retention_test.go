@@ -93,11 +93,11 @@ func TestRetentionAndLegalHold(t *testing.T) {
 	must.Succeed(t, lab.EnableService(must.Context(t), "search"))
 	expectOutput(t, runCtl(t, lab, "messaging", "settings"), "retention days 3650")
 	for setting, cause := range map[string]string{"days=-1": "want 1 to 36500", "days=1.5": "days: expected integer"} {
-		if out, err := lab.Run(must.Context(t), "ctl", "--config", lab.ConfigFile, "messaging", "settings", "set", "retention", setting); err == nil || !strings.Contains(out, cause) {
+		if out, err := lab.Run(must.Context(t), "ctl", "--config", lab.ConfigFile, "messaging", "settings", "set", "retention", setting, "--yes"); err == nil || !strings.Contains(out, cause) {
 			t.Errorf("%s: %s", setting, out)
 		}
 	}
-	runCtl(t, lab, "messaging", "settings", "set", "retention", "days=30")
+	runCtl(t, lab, "messaging", "settings", "set", "retention", "days=30", "--yes")
 
 	plain, bySpace := must.Get(alice.CreateGroup(must.Context(t), messaging.Group{}))(t), must.Get(alice.CreateGroup(must.Context(t), messaging.Group{}))(t)
 	byAccount := must.Get(alice.OpenDirect(must.Context(t), bob.Account()))(t)

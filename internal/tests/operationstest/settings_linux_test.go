@@ -113,7 +113,7 @@ func TestUnusableStoredSettingDoesNotStopTheServer(t *testing.T) {
 	_, findings, _ := lab.Run(t, "doctor", "-config", a.ConfigFile)
 	requireText(t, findings, "console settings", "address already in use")
 	a.ExpectCtl(t, 1, "address already in use", "settings", "apply", "--restart")
-	a.ExpectCtl(t, 1, "not all are applied", "settings", "set", "recording.keep_days=33") // needs no restart
+	a.ExpectCtl(t, 1, "not all are applied", "settings", "set", "recording.keep_days=33", "--yes") // needs no restart
 	requireText(t, readFromNode(t, a.Node, "/admin/v1/config"), "keep_days = 33")
 	must.Succeed(t, other.Close())
 	a.ExpectCtl(t, 0, ": applied", "settings", "apply", "--restart")

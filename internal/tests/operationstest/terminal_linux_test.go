@@ -47,7 +47,9 @@ func TestCtlAsksBeforeDeletion(t *testing.T) {
 	requireText(t, runAtTerminal(t, 1, []string{""}, shorten...), "call records older than 30 days")
 	requireText(t, readFromNode(t, a.Node, "/admin/v1/settings"), `"revision":0`)
 	requireText(t, runAtTerminal(t, 0, []string{"y"}, shorten...), ": applied")
-	a.ExpectCtl(t, 0, "This permanently deletes", "settings", "set", "sip.cdr_keep_days=20") // a script is not asked
+	a.ExpectCtl(t, 1, "confirm with --yes", "settings", "set", "sip.cdr_keep_days=20")
+	requireText(t, readFromNode(t, a.Node, "/admin/v1/settings"), `"revision":1`)
+	a.ExpectCtl(t, 0, "This permanently deletes", "settings", "set", "--yes", "sip.cdr_keep_days=20")
 	if _, _, warning := a.RunCtl(t, "settings", "set", "sip.cdr_keep_days=0"); warning != "" {
 		t.Errorf("for an unlimited period: %s", warning)
 	}
