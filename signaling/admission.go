@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/signaling/credential"
+	"github.com/sotto-edge/sotto/signaling/internal/removal"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -131,6 +132,24 @@ func (a *roomAdmission) applyPolicy(policy Door) {
 	a.owner.restrictPolicy()
 }
 
+// describePolicy returns the policy as clients see it. The room's lock is held.
+func (a *roomAdmission) describePolicy() wire.Door {
+	policy := a.policy.Door
+	policy.AfterRemoval = a.getRestrictions().screensNewcomers()
+	return policy
+}
+
+// announcePolicy tells the participants of a change. The room's lock is held.
+func (a *roomAdmission) announcePolicy(by string) {
+	a.room.sendToAll(everywhere, &wire.DoorChanged{Door: a.describePolicy(), By: by})
+}
+
+// isOpen reports whether the link alone admits. The room's lock is held.
+func (a *roomAdmission) isOpen() bool {
+	policy := a.describePolicy()
+	return !policy.Lobby && !policy.Locked && !policy.AfterRemoval
+}
+
 // updatePolicy stores a change in the Directory and then applies it. change may be called more than once.
 func (a *roomAdmission) updatePolicy(ctx context.Context, change func(*Door)) *wire.Error {
 	if err := a.writePolicy(ctx, change); err != nil {
@@ -182,16 +201,21 @@ func (a *roomAdmission) setPolicy(ctx context.Context, sess *Session, q *wire.Se
 	if a.owner.hasSpace() {
 		q.Door.Lobby = true
 	}
-	if refusal := a.updatePolicy(ctx, func(d *Door) { d.Door = mergePolicy(d.Door, q.Door) }); refusal != nil {
+	if refusal := a.updatePolicy(ctx, func(d *Door) {
+		if d.Door = mergePolicy(d.Door, q.Door); q.Reopen {
+			d.changeRemovals(func(list *removal.List) { addRestriction(list, removal.Newcomers, removal.Lifted) })
+		}
+	}); refusal != nil {
 		return nil, refusal
 	}
 	r := a.room
 	r.mu.Lock()
-	r.sendToAll(everywhere, &wire.DoorChanged{Door: a.policy.Door, By: string(sess.participant)})
+	a.announcePolicy(string(sess.participant))
+	open := a.isOpen()
 	r.mu.Unlock()
 	sess.moderated("door", nil)
 	r.log.Info("signaling: admission policy changed", slog.String("room", r.id), slog.Bool("lobby", q.Door.Lobby), slog.Bool("locked", q.Door.Locked))
-	if !q.Door.Lobby && !q.Door.Locked {
+	if open {
 		if _, refusal := r.lobby.resolveKnocks(ctx, nil, wire.LobbyAdmitted, decider{host: string(sess.participant)}); refusal != nil {
 			return nil, refusal
 		}

@@ -285,6 +285,9 @@ func (m *admissionModel) removeByHost(u *modelUser) {
 	}
 	m.note(u.side, "the host removes %s", u.name)
 	u.side.host.remove(u.visitor)
+	if !m.isOfApplication() { // restrictions_test.go has the waiting that follows
+		must[*wire.SetDoorOK](u.side.host.client, &wire.SetDoor{Door: u.side.rules, Reopen: true})
+	}
 	if m.branch == nil {
 		u.admission.removed = true
 		return

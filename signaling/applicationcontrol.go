@@ -2,7 +2,6 @@ package signaling
 
 import (
 	"context"
-	"log/slog"
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/signaling/apptoken"
@@ -203,17 +202,6 @@ func (a Application) RemoveParticipant(ctx context.Context, roomID string, q wir
 // The next join starts a new one.
 func (a Application) EndMeeting(ctx context.Context, roomID string) error {
 	return a.withMeeting(ctx, roomID, true, func(ctx context.Context, r *room) *wire.Error {
-		unstored := r.admission.removals.recordEnd(ctx)
-		if r.departed.Load() {
-			return refuseMoved()
-		}
-		r.mu.Lock()
-		if len(r.members)+r.lobby.queue.Len() > 0 {
-			r.noteLife(LifeEvent{Type: Moderated, Room: r.id, By: Person{ID: a.GetKeyID()}, Why: "end"})
-			r.log.Info("signaling: meeting ended by its application", slog.String("room", r.id), slog.String("key", a.GetKeyID()))
-		}
-		r.mu.Unlock()
-		r.endForAll(ctx)
-		return unstored
+		return r.endFromOutside(ctx, Person{ID: a.GetKeyID()})
 	})
 }

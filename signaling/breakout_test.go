@@ -9,6 +9,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	labmust "github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
@@ -215,6 +216,7 @@ func TestBreakoutTimerOfNobody(t *testing.T) {
 		policy := &interrupted{}
 		w := newWorld(t, func(c *Config) { c.Policy = policy })
 		for _, q := range []wire.Request{plan(maxBreakoutSeconds, []*client{}), &wire.BreakoutClose{Seconds: maxBreakoutSeconds}} {
+			w.host = labmust.Get(w.tokens.IssueHost(t.Context(), w.room, time.Time{}))(t) // the removal suspends it
 			host := w.member("Host", true)
 			if _, ends := q.(*wire.BreakoutClose); ends {
 				must[*wire.BreakoutOpenOK](host, plan(0, []*client{}))

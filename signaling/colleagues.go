@@ -41,7 +41,8 @@ func (c colleagueRules) admits(account, domain string) bool {
 }
 
 func (c colleagueRules) admitsUnder(rules wire.Door, account, domain string) bool {
-	skipsLobby := c.owner.members.Includes(account) || rules.Colleagues == wire.ColleaguesAdmit && c.includes(account, domain)
+	admitsColleagues := rules.Colleagues == wire.ColleaguesAdmit || !rules.Lobby // they have more than the link
+	skipsLobby := c.owner.members.Includes(account) || admitsColleagues && c.includes(account, domain)
 	return skipsLobby && !rules.Locked && !c.removals.MustKnock(account)
 }
 
@@ -84,7 +85,7 @@ func mergePolicy(current, requested wire.Door) wire.Door {
 	if requested.Colleagues = cmp.Or(requested.Colleagues, current.Colleagues); requested.Colleagues == wire.ColleaguesWait {
 		requested.Colleagues = ""
 	}
-	requested.Space = current.Space
+	requested.Space, requested.AfterRemoval = current.Space, false
 	if requested.History = cmp.Or(requested.History, current.History); requested.History == wire.HistoryShown {
 		requested.History = ""
 	}

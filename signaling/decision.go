@@ -81,7 +81,7 @@ type decision struct {
 // person, and then, unless the person is continuing an admission, what the room's rules say. The room's
 // lock is held.
 func (a *roomAdmission) decide(q admissionRequest) verdict {
-	d := decision{a.room, a.policy.Door, a.removals.List, a.getColleagueRules(), &a.access, &a.owner, &a.guard, &a.merge}
+	d := decision{a.room, a.describePolicy(), a.removals.List, a.getColleagueRules(), &a.access, &a.owner, &a.guard, &a.merge}
 	switch q.way {
 	case wayToken:
 		return verdict{refusal: d.checkToken(q.principal)}
@@ -151,6 +151,9 @@ var voidAdmission = verdict{refusal: refuse(wire.SessionGone, "the earlier admis
 func (d decision) checkToken(p *Principal) *wire.Error {
 	if _, removed := d.removals.Find(p.ID); removed && p.telephone.is {
 		return refuse(wire.RoomClosed, "a host has removed the telephone or encoder", "")
+	}
+	if refusal := d.room.admission.getRestrictions().checkHostToken(p.credential); refusal != nil && !p.rejoined {
+		return refusal
 	}
 	s := p.application
 	switch {
@@ -274,6 +277,7 @@ func (d decision) passesSide(s removal.Side, q admissionRequest) bool {
 	if q.viewer {
 		return d.checkViewerRules(rules, p) == nil
 	}
+	rules.AfterRemoval = d.rules.AfterRemoval && d.removals.FindRestriction(removal.Newcomers).AtMs <= s.UntilMs
 	// Only a host or the operator grants another role, starts a stream, or issues a publisher's token.
 	p.admitted = p.Role != wire.RoleParticipant || q.starter || p.admitted && p.pass.ID == ""
 	return cmp.Or(checkLock(rules, p), d.checkLobby(rules, p)) == nil
@@ -360,7 +364,7 @@ func checkLock(rules wire.Door, p Principal) *wire.Error {
 }
 
 func (d decision) checkLobby(rules wire.Door, p Principal) *wire.Error {
-	if rules.Lobby && !p.admitted && !d.colleagues.admitsUnder(rules, p.Account, p.Domain) {
+	if (rules.Lobby || rules.AfterRemoval) && !p.admitted && !d.colleagues.admitsUnder(rules, p.Account, p.Domain) {
 		return refuse(wire.InLobby, "a host must admit you", "send knock and wait")
 	}
 	return nil

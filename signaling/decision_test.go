@@ -537,7 +537,7 @@ func TestRecordingAndStreamEndWithTheirStarter(t *testing.T) {
 				streams := slices.ContainsFunc(info.Participants, func(p ParticipantInfo) bool { return p.ID == stream })
 				events := eventsOf[*wire.Recording](m.host.client)
 				told := len(events) > 0 && events[len(events)-1].StarterRemoved
-				late := s.newVisitor("late")
+				late := s.newHost("late")
 				s.gather(s.center, late)
 				stillRecorded := late.join.Recording.Active
 				if _, restarts := s.center.dial().ask(join).(*wire.JoinOK); streams == test.ends || restarts == test.ends || stillRecorded == test.ends || told != test.ends {

@@ -1,6 +1,7 @@
 package signaling
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -94,7 +95,8 @@ func (t *Tokens) IssueSeat(ctx context.Context, p Principal) (string, time.Time,
 		prefix = p.ID
 	}
 	text, err := t.Signer.Sign(p.credential.AddTo(token.Claims{
-		Audience: token.Join, Room: p.Room, Role: string(p.Role), Name: p.Name, Subject: p.Account, Domain: p.Domain, Metadata: p.Metadata, ID: id.New(prefix), Expires: expires,
+		Audience: token.Join, Room: p.Room, Role: string(p.Role), Name: p.Name, Subject: p.Account, Domain: p.Domain, Metadata: p.Metadata,
+		ID: credential.AppendHostToken(id.New(prefix), p.credential.HostToken), Expires: expires,
 	}))
 	return text, expires, err
 }
@@ -105,8 +107,11 @@ func (t *Tokens) IssueHost(ctx context.Context, room string, until time.Time) (s
 	if until.After(expires) {
 		expires = until
 	}
-	claims := token.Claims{Audience: token.Host, Room: room, ID: id.New("h_"), Expires: grant.GetCaller(ctx).LimitExpiry(expires)}
-	return t.Signer.Sign(credential.FromContext(ctx).AddTo(claims))
+	c := credential.FromContext(ctx)
+	claims := token.Claims{
+		Audience: token.Host, Room: room, ID: cmp.Or(c.HostToken, id.New(credential.SharedHostPrefix)), Expires: grant.GetCaller(ctx).LimitExpiry(expires),
+	}
+	return t.Signer.Sign(c.AddTo(claims))
 }
 
 // IssueOpener returns a token that allows its bearer to create meetings. Administrators issue it.

@@ -348,7 +348,7 @@ func (e *roomEncryption) changePolicy(ctx context.Context, p EncryptionPolicy, b
 	}
 	r := e.room
 	r.mu.Lock()
-	open := !r.admission.policy.Lobby && !r.admission.policy.Locked
+	open := r.admission.isOpen()
 	r.mu.Unlock()
 	if !open {
 		return nil

@@ -31,6 +31,39 @@ func (r *room) endMeeting(ctx context.Context, host *Session) {
 	r.endForAll(ctx)
 }
 
+// EndMeeting ends a room's meeting on behalf of the administrator. The room, its link and its schedule stay.
+// The room ID must be canonical.
+func (s *Service) EndMeeting(ctx context.Context, room string) error {
+	r := s.room(room)
+	if r == nil || !r.retain() {
+		return refuse(wire.NotFound, "the room has no active meeting", "")
+	}
+	defer s.exit(r)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), requestTimeout)
+	defer cancel()
+	if refusal := r.endFromOutside(ctx, Person{}); refusal != nil {
+		return refusal
+	}
+	return r.output.awaitCommit(ctx)
+}
+
+// endFromOutside ends the meeting for an application's key or the administrator. It does so even if it fails
+// to store the end.
+func (r *room) endFromOutside(ctx context.Context, by Person) *wire.Error {
+	unstored := r.admission.removals.recordEnd(ctx)
+	if r.departed.Load() {
+		return refuseMoved()
+	}
+	r.mu.Lock()
+	if len(r.members)+r.lobby.queue.Len() > 0 {
+		r.noteLife(LifeEvent{Type: Moderated, Room: r.id, By: by, Why: "end"})
+		r.log.Info("signaling: meeting ended through an API", slog.String("room", r.id), slog.String("key", by.ID))
+	}
+	r.mu.Unlock()
+	r.endForAll(ctx)
+	return unstored
+}
+
 func (r *room) endForAll(ctx context.Context) {
 	r.admission.removals.keepUntilStored()
 	r.admission.access.endMeeting(ctx)

@@ -46,7 +46,7 @@ var checkpointFields = map[string]string{
 	"signaling.roomAccess":           "accessRecord loaded knocks | room timer revision",
 	"signaling.accessRecord":         "links meeting |",
 	"signaling.meetingRecord":        "firstEpoch lastEpoch phase endsAtMs | prevails",
-	"credential.Credential":          "Lineages Links Meeting Subject Admission |",
+	"credential.Credential":          "Lineages Links Meeting Subject Admission | HostToken",
 	"token.Lineage":                  "Account Device Grant IssuedAt Binding |",
 	"credential.Meeting":             "Epoch Durable Locked |",
 	"signaling.roomGuard":            "origin allowed approvals | room loaded restored organization",
@@ -100,7 +100,7 @@ var checkpointFields = map[string]string{
 	"wire.Body":           "text |",
 	"wire.Track":          "ID Source Kind Codec Muted Simulcast Live Encrypted |",
 	"wire.RecordingState": "Active Since By Ended |",
-	"wire.Door":           "Lobby Locked Colleagues History Space |",
+	"wire.Door":           "Lobby Locked Colleagues History Space | AfterRemoval",
 	"wire.Knocker":        "Knock Name Since Telephone Unencrypted Connector Domain Colleague Subject Metadata | Authenticated", // derived from Knock
 	"wire.ChatLine":       "ID From Name Text At Edited Everywhere Sealed Archivable User |",
 	"wire.Breakout":       "ID Name | Members", // never stored

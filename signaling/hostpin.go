@@ -133,6 +133,9 @@ func (p roomPIN) dropIfEnded(ctx context.Context, record hostpin.Record) (hostpi
 	if owner, err := (ownerStore{s}).load(ctx, p.tokens.room); err != nil || owner.excludesIssuer(record.Credential) {
 		return hostpin.Record{}, err
 	}
+	if refusal, err := p.tokens.checkHostToken(ctx, record.Credential); err != nil || refusal != nil {
+		return hostpin.Record{}, err
+	}
 	return record, nil
 }
 
@@ -211,7 +214,7 @@ func (c telephoneCommand) setLock(ctx context.Context, locked bool) *wire.Error 
 		return refusal
 	}
 	r.mu.Lock()
-	r.sendToAll(everywhere, &wire.DoorChanged{Door: r.admission.policy.Door, By: string(c.caller.participant)})
+	r.admission.announcePolicy(string(c.caller.participant))
 	r.mu.Unlock()
 	c.caller.moderated("door", nil)
 	return nil

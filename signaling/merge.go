@@ -121,7 +121,7 @@ func (m *roomMerge) combine(stored Door) (_ Door, merged bool) {
 // adopt puts the stored records and the rules of a merge in force. The caller then stores the policy.
 func (m *roomMerge) adopt(stored Door) {
 	r, a := m.room, &m.room.admission
-	before := a.policy.Door
+	before := a.describePolicy()
 	policy, merged := m.combine(stored)
 	if a.applyPolicy(policy); !merged {
 		return
@@ -129,8 +129,8 @@ func (m *roomMerge) adopt(stored Door) {
 	m.found++
 	r.log.Info("signaling: applying the rules of both sides of a partition", slog.String("room", r.id),
 		slog.Bool("lobby", a.policy.Lobby), slog.Bool("locked", a.policy.Locked))
-	if a.policy.Door != before {
-		r.sendToAll(everywhere, &wire.DoorChanged{Door: a.policy.Door})
+	if a.describePolicy() != before {
+		a.announcePolicy("")
 	}
 }
 

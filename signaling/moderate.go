@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/id"
+	"github.com/sotto-edge/sotto/internal/signaling/credential"
 	"github.com/sotto-edge/sotto/signaling/internal/removal"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
@@ -144,7 +145,7 @@ func (m moderation) changeRole(ctx context.Context, target *Session, role wire.R
 			return refusal
 		}
 	}
-	pass := Pass{Room: r.id, Role: role, Holder: r.admission.rejoins.newHolder(), ID: id.New("v_")}
+	pass := Pass{Room: r.id, Role: role, Holder: r.admission.rejoins.newHolder(), ID: credential.AppendHostToken(id.New("v_"), credential.FindHostToken(old.pass.ID))}
 	if old.pass.isInvited() {
 		pass.ID = invitedPrefix + pass.ID
 	}

@@ -84,7 +84,7 @@ func (o *ownerRules) applyOwnership(current ownership) {
 		return
 	}
 	if o.restrictPolicy(); before.space == "" {
-		r.sendToAll(everywhere, &wire.DoorChanged{Door: r.admission.policy.Door})
+		r.admission.announcePolicy("")
 	}
 	for _, sess := range r.seated {
 		p, member := &sess.principal, sess.principal.Account

@@ -191,8 +191,8 @@ func (s ownerStore) countRefusal(refusal *wire.Error) *wire.Error {
 	return refusal
 }
 
-// CheckIssuers refuses a credential for a space's room that derives from a former member.
-func (s ownerStore) CheckIssuers(ctx context.Context, room string, c credential.Credential) error {
+// checkMembers refuses a credential for a space's room that derives from a former member.
+func (s ownerStore) checkMembers(ctx context.Context, room string, c credential.Credential) error {
 	o, err := s.load(ctx, room)
 	switch {
 	case errors.Is(err, ErrDatabaseUnavailable): // the meeting applies the members that it knows

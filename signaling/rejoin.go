@@ -109,9 +109,15 @@ func (j *roomRejoins) applyRejoinToken(ctx context.Context, p *Principal, text s
 	r := j.room
 	r.mu.Lock()
 	r.admission.owner.limitRole(p)
+	if r.admission.getRestrictions().checkHostToken(p.credential) != nil {
+		p.Role, p.credential.HostToken = wire.RoleParticipant, ""
+	}
 	r.mu.Unlock()
 	p.admitted = p.admitted || p.Role != wire.RoleParticipant // only a host grants other roles
 	p.pass = Pass{Room: r.id, Role: p.Role, ID: id.New("v_")}
+	if p.Role == wire.RoleHost { // so that its removal finds the host token, also after a rejoin or a takeover
+		p.pass.ID = credential.AppendHostToken(p.pass.ID, p.credential.HostToken)
+	}
 	j.admitNewcomer(p)
 	earlier, ok := j.readRejoinToken(ctx, text)
 	user, admission := p.findUser(), &earlier.credential.Admission
@@ -168,6 +174,9 @@ func (j *roomRejoins) continueAdmission(p *Principal, e earlierAdmission) {
 		p.credential.Admission.Person = e.credential.Admission.Person
 	}
 	j.room.admission.successions.noteUse(p, e.serial)
+	if credential.FindHostToken(p.pass.ID) == "" {
+		p.pass.ID = credential.AppendHostToken(p.pass.ID, credential.FindHostToken(old.ID))
+	}
 	if old.isInvited() {
 		p.pass.ID = j.room.admission.owner.markInvited(p.pass.ID, p.Account)
 	}

@@ -169,11 +169,12 @@ func (m *roomRemovals) findTarget(participant string) *Session {
 	return m.room.find(participant)
 }
 
-// removeParticipant ends a person's session and admission, so that it can return only as a newcomer. It
-// disconnects the person even if it fails. It takes the room's lock.
+// removeParticipant ends a person's session and admission, so that it can return only by a host's
+// decision. It disconnects the person even if it fails. It takes the room's lock.
 func (m *roomRemovals) removeParticipant(ctx context.Context, target *Session, cause removal.Cause) *wire.Error {
 	m.room.mu.Lock()
 	m.record(m.listRemovalRecords(target, cause)...)
+	m.room.admission.restrictLinks(target)
 	m.room.mu.Unlock()
 	defer m.room.admission.sweeper.sweep(ctx)
 	return m.storeRecords(ctx)

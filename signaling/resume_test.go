@@ -12,6 +12,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/signaling/internal/fake"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
@@ -394,8 +395,10 @@ func life(w *world, rng *rand.Rand, tok string) {
 	if rng.IntN(2) == 0 {
 		c.ask(&wire.Leave{})
 	}
-	if rng.IntN(2) == 0 {
-		_ = w.svc.Remove(w.room, ok.Participant)
+	if target := w.svc.room(w.room); target != nil && rng.IntN(2) == 0 {
+		if sess := target.member(ok.Participant); sess != nil { // a removal would make the next lives wait
+			sess.endForVerdict(newRevokedVerdict(grant.Revoked))
+		}
 	}
 }
 

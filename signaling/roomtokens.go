@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"strings"
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/auth/grant"
+	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/internal/signaling/apptoken"
 	"github.com/sotto-edge/sotto/internal/signaling/credential"
 	"github.com/sotto-edge/sotto/internal/token"
@@ -56,12 +58,34 @@ func (t roomTokens) newCredential(ctx context.Context, g grant.Grant, links int6
 
 // issueHost returns a host token of the context's caller.
 func (t roomTokens) issueHost(ctx context.Context, until time.Time) (string, error) {
+	return t.issueHostAs(ctx, until, credential.SharedHostPrefix)
+}
+
+// issueHostAs is issueHost with one of the prefixes of a host token's ID.
+func (t roomTokens) issueHostAs(ctx context.Context, until time.Time, prefix string) (string, error) {
 	a, err := t.svc.access.loadCurrent(ctx, t.room)
 	if err != nil {
 		return "", err
 	}
 	c, expires := t.newCredential(ctx, grant.Grant{Kind: grant.HostToken, ExpiresAt: time.Now().Add(max(HostLife, time.Until(until)))}, a.links)
+	c.HostToken = id.New(prefix)
 	return t.signHost(ctx, c, expires)
+}
+
+// deriveHostLink returns a host token to pass on. It ends with the given one, and when a host who has joined
+// with it is removed. A link has no further links, so that its end is theirs too.
+func (t roomTokens) deriveHostLink(ctx context.Context, hostToken string) (string, error) {
+	a, err := t.svc.access.loadCurrent(ctx, t.room)
+	if err != nil {
+		return "", err
+	}
+	host, err := t.verifyHost(ctx, hostToken, a.links)
+	if err != nil || strings.HasPrefix(host.ID, credential.HostLinkPrefix) {
+		return hostToken, err
+	}
+	c := credential.FromClaims(host)
+	c.HostToken = id.New(credential.HostLinkPrefix)
+	return t.signHost(ctx, c, host.Expires)
 }
 
 func (t roomTokens) signHost(ctx context.Context, c credential.Credential, expires time.Time) (string, error) {
@@ -83,7 +107,7 @@ func (t roomTokens) verifyHost(ctx context.Context, text string, links int64) (t
 	if refusal := credential.Refuse(c.FindEnd(ctx, t.svc.cfg.findGrants())); refusal != nil {
 		return claims, refusal
 	}
-	return claims, ownerStore{t.svc}.CheckIssuers(ctx, t.room, c)
+	return claims, CheckIssuers(ctx, t.svc, t.room, c)
 }
 
 var errTooManyLineages = refuse(wire.Forbidden, "the host token derives from too many other credentials", "ask the room's owner for a new host link")
@@ -99,7 +123,8 @@ func (t roomTokens) deriveJoin(ctx context.Context, hostToken string) (c credent
 	}
 	if hostToken != "" {
 		host, err := t.verifyHost(ctx, hostToken, a.links)
-		if err != nil {
+		// A client forgets a token that is refused here. The meeting takes its bearer for a guest instead.
+		if refusal, _ := errors.AsType[*wire.Error](err); err != nil && refusal != errHostTokenSuspended {
 			return c, err
 		}
 		links = min(links, host.Links)
@@ -199,6 +224,9 @@ func (t roomTokens) resetAsHost(ctx context.Context, hostToken string) (string, 
 	}
 	if c.Links, err = t.reset(ctx, host.Lineage.Grant); err != nil {
 		return "", err
+	}
+	if strings.HasPrefix(c.HostToken, credential.SharedHostPrefix) { // the others who had it do not have the new one
+		c.HostToken = id.New(credential.SharedHostPrefix)
 	}
 	return t.signHost(ctx, c, host.Expires)
 }

@@ -478,7 +478,11 @@ func (s *Service) OpenMeeting(ctx context.Context, c Caller, q wire.MeetingReque
 			return wire.Meeting{}, s.public(err, "create a room")
 		}
 	}
-	host, err := roomTokens{s, room}.issueHost(ctx, until)
+	prefix := credential.SharedHostPrefix
+	if q.PrivateHostToken {
+		prefix = credential.PrivateHostPrefix
+	}
+	host, err := roomTokens{s, room}.issueHostAs(ctx, until, prefix)
 	if err != nil {
 		return wire.Meeting{}, s.public(err, "issue a token")
 	}
@@ -521,8 +525,8 @@ func (s *Service) JoinToken(ctx context.Context, room string, r wire.TokenReques
 		if r.Role != "" {
 			p.Role = r.Role
 		}
-	} else if r.Role != "" && r.Role != wire.RoleParticipant || r.Metadata != "" {
-		return wire.TokenReply{}, refuse(wire.Unauthorized, "only a host may set a role or metadata", "send the meeting's host token")
+	} else if r.Role != "" && r.Role != wire.RoleParticipant || r.Metadata != "" || r.HostLink {
+		return wire.TokenReply{}, refuse(wire.Unauthorized, "only a host may set a role or metadata, or get a host link", "send the meeting's host token")
 	}
 	if refusal := properMetadata(r.Metadata); refusal != nil {
 		return wire.TokenReply{}, refusal
@@ -540,7 +544,13 @@ func (s *Service) JoinToken(ctx context.Context, room string, r wire.TokenReques
 	if err != nil {
 		return wire.TokenReply{}, s.public(err, "issue a token")
 	}
-	return wire.TokenReply{Token: text, Role: p.Role, ExpiresAt: expires.UnixMilli(), HostToken: ownerToken}, nil
+	reply := wire.TokenReply{Token: text, Role: p.Role, ExpiresAt: expires.UnixMilli(), HostToken: ownerToken}
+	if r.HostLink {
+		if reply.HostLink, err = tokens.deriveHostLink(ctx, r.HostToken); err != nil {
+			return wire.TokenReply{}, s.public(err, "issue a token")
+		}
+	}
+	return reply, nil
 }
 
 // WatchToken issues a token that lets its bearers watch the room's current meeting, or else its

@@ -321,7 +321,7 @@ func (sess *Session) sit(l *Link, reqID int64, endpoint Endpoint, publish []sfu.
 		Room: r.id, Limits: sess.svc.cfg.limits(), ICEServers: t.ice,
 		ResumeWindowMs: int(sess.svc.cfg.ResumeWindow / time.Millisecond), HeartbeatMs: int(sess.svc.cfg.Heartbeat / time.Millisecond),
 		Recording: r.recording, CanRecord: sess.svc.cfg.Recorder != nil, RecordingSpaceLow: isSpaceLow(sess.svc.cfg.Recorder),
-		Pass: t.pass.text, Door: r.admission.policy.Door, Breakouts: r.breakouts.describe(sess.principal.Role == wire.RoleHost), Metadata: r.metadata,
+		Pass: t.pass.text, Door: r.admission.describePolicy(), Breakouts: r.breakouts.describe(sess.principal.Role == wire.RoleHost), Metadata: r.metadata,
 		Encryption: r.encryption.group.State(), PERC: r.encryption.percMeeting() != "", Guard: r.admission.guard.describe(),
 		AdmittedBy: sess.principal.telephone.sponsor, Admission: sess.principal.telephone.admission,
 	}

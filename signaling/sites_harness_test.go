@@ -200,6 +200,8 @@ type visitor struct {
 	name    string // also its subject, in an application's room
 	account string
 	isHost  bool
+	// hostToken is exchanged for each join token.
+	hostToken string
 	// isReleased makes it a client of release 1.1.0, which does not mark an automatic rejoin.
 	isReleased bool
 
@@ -212,7 +214,12 @@ type visitor struct {
 func (s *sites) newVisitor(name string) *visitor { return &visitor{sites: s, name: name} }
 func (s *sites) newHost(name string) *visitor    { return &visitor{sites: s, name: name, isHost: true} }
 
-func (v *visitor) fetchToken() string { return v.signToken(time.Now()) }
+func (v *visitor) fetchToken() string {
+	if v.hostToken != "" {
+		return labmust.Get(v.sites.requestToken(wire.TokenRequest{HostToken: v.hostToken}))(v.sites.t).Token
+	}
+	return v.signToken(time.Now())
+}
 
 func (v *visitor) signToken(issuedAt time.Time) string {
 	s, role := v.sites, wire.RoleParticipant

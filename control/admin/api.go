@@ -99,7 +99,7 @@ func (o operations) register(api huma.API) {
 	}), o.getConference)
 	huma.Register(api, adminaccess.Require(adminaccess.MeetingsWrite, huma.Operation{
 		OperationID: "close-conference", Method: http.MethodDelete, Path: "/admin/v1/conferences/{room}",
-		Summary: "End a meeting for all participants and invalidate its link", Errors: []int{http.StatusUnauthorized, http.StatusNotFound},
+		Summary: "Close a room for good: end its meeting, link and code, and cancel its schedule", Errors: []int{http.StatusUnauthorized, http.StatusNotFound},
 	}), o.closeConference)
 	huma.Register(api, adminaccess.Require(adminaccess.MeetingsRead, huma.Operation{
 		OperationID: "list-participants", Method: http.MethodGet, Path: "/admin/v1/conferences/{room}/participants",
@@ -111,6 +111,7 @@ func (o operations) register(api huma.API) {
 	}), o.removeParticipant)
 	o.registerEncryption(api)
 	registerResetLinks(api, o)
+	registerEndMeeting(api, o)
 	o.registerRecordings(api)
 	o.registerRelay(api)
 	o.registerActivity(api)

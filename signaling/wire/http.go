@@ -31,6 +31,9 @@ type MeetingRequest struct {
 	Unlisted bool `json:"unlisted,omitempty"`
 	// Start with the history hidden: those who join get no earlier chat or polls.
 	HideHistory bool `json:"hideHistory,omitempty"`
+	// The host token is not passed on, because other hosts get a hostLink. It then stays valid when a
+	// host who has joined with it is removed.
+	PrivateHostToken bool `json:"privateHostToken,omitempty"`
 }
 
 // Meeting is the response to POST /api/v1/meetings.
@@ -68,6 +71,8 @@ type TokenRequest struct {
 	LifetimeSeconds int `json:"lifetimeSeconds,omitempty"`
 	// A join with the token ends the subject's other sessions in the room. Requires a subject.
 	SingleSession bool `json:"singleSession,omitempty"`
+	// Also return a host token for another person. Requires a host token.
+	HostLink bool `json:"hostLink,omitempty"`
 }
 
 // TokenReply is the response to POST /api/v1/meetings/{room}/token.
@@ -79,6 +84,8 @@ type TokenReply struct {
 	ExpiresAt int64 `json:"expiresAt"`
 	// A host token, for the room's signed-in owner who sent none.
 	HostToken string `json:"hostToken,omitempty"`
+	// A host token for another person. It ends when a host who has joined with it is removed.
+	HostLink string `json:"hostLink,omitempty"`
 }
 
 // CodeRequest is the body of POST /api/v1/meetings/{room}/code.

@@ -53,9 +53,11 @@ type AdmitOK struct {
 }
 
 // SetDoor sets the room's admission policy. Turning off both lobby and lock admits all waiting
-// clients, except those that would cause a fallback in a guarded room. Hosts only.
+// clients, except after a removal, and except those that would cause a fallback in a guarded room. Hosts only.
 type SetDoor struct {
 	Door Door `json:"door"`
+	// End the policy's afterRemoval, so that those who were removed can return by the link.
+	Reopen bool `json:"reopen,omitempty"`
 }
 
 // SetDoorOK confirms the request.
@@ -77,6 +79,9 @@ type Door struct {
 	// ID of the space that owns the room. Its lobby is always on, and only members skip it. The server
 	// ignores this field in a request.
 	Space string `json:"space,omitempty" limit:"64 bytes"`
+	// Someone was removed from this meeting, so new participants other than colleagues must knock even
+	// without the lobby. The server ignores this field in a request.
+	AfterRemoval bool `json:"afterRemoval,omitempty"`
 }
 
 // ColleagueAdmission is how the lobby treats colleagues: signed-in users of the room's organization.
@@ -108,7 +113,7 @@ func (ChatHistory) Values() []string { return []string{string(HistoryShown), str
 // DoorChanged reports a new admission policy.
 type DoorChanged struct {
 	Door Door `json:"door"`
-	// Participant id of the host who changed it.
+	// Participant id of the host who changed it; empty if the server did.
 	By string `json:"by"`
 }
 

@@ -90,6 +90,15 @@ func (a *Admin) CloseConference(ctx context.Context, room string) error {
 	return adminError(a.service.CloseRoom(ctx, room))
 }
 
+// EndMeeting ends a room's meeting, and keeps the room.
+func (a *Admin) EndMeeting(ctx context.Context, room string) error {
+	canonical, err := a.rooms.Lookup(ctx, room)
+	if err != nil {
+		return adminError(err)
+	}
+	return adminError(a.service.EndMeeting(ctx, canonical))
+}
+
 // RemoveParticipant implements admin.Conferences.
 func (a *Admin) RemoveParticipant(ctx context.Context, room, participant string) error {
 	canonical, err := a.rooms.Lookup(ctx, room)

@@ -157,9 +157,10 @@ func Open(cfg Config) (_ *Meetings, err error) {
 	m.Admin = &Admin{service: m.Service, node: m.Node, cascade: m.Cascade, rooms: cfg.Rooms, tokens: cfg.Tokens, grants: cfg.Grants, url: cfg.URL}
 	m.Credentials = credential.Checker{Grants: cfg.Grants, ReadLinks: func(ctx context.Context, room string) (int64, error) {
 		return signaling.ReadLinksGeneration(ctx, m.Service, room)
+	}, CheckIssuers: func(ctx context.Context, room string, c credential.Credential) error {
+		return signaling.CheckIssuers(ctx, m.Service, room, c)
 	}}
 	if accounts := cfg.Accounts; accounts != nil {
-		m.Credentials.CheckIssuers = accounts.Owners.CheckIssuers
 		m.AddTask("leavers' rooms", func(ctx context.Context) error {
 			return recordLeaversRooms(ctx, accounts.GetStatuses(), accounts.Owners, cfg.Log)
 		})

@@ -51,7 +51,7 @@ type Checker struct {
 	Grants Grants
 	// ReadLinks returns the generation of a room's links.
 	ReadLinks func(ctx context.Context, room string) (int64, error)
-	// CheckIssuers applies the rules of a room's owner. It may be nil.
+	// CheckIssuers applies the rules of a room's owner, and its removals. It may be nil.
 	CheckIssuers func(ctx context.Context, room string, c Credential) error
 }
 

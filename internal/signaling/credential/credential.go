@@ -31,6 +31,8 @@ type Credential struct {
 	Meeting Meeting `json:"-"`
 	// Subject is the hash of the subject of an application's token. Neither derived tokens nor Code have it.
 	Subject string `json:"-"`
+	// HostToken is the ID of the host token from which it derives. Neither AddTo nor Code has it.
+	HostToken string `json:"host,omitempty"`
 	// Admission is set once a room has decided. Neither AddTo nor Code has it.
 	Admission Admission `json:"-"`
 }
@@ -61,6 +63,12 @@ func (m Meeting) formatClaim() string {
 func FromClaims(claims token.Claims) Credential {
 	c := Credential{Lineages: [4]grant.Lineage{claims.Lineage}, Links: claims.Links}
 	copy(c.Lineages[1:], claims.Inherited[:])
+	switch claims.Audience {
+	case token.Host:
+		c.HostToken = claims.ID
+	case token.Join:
+		c.HostToken = FindHostToken(claims.ID)
+	}
 	rest, locked := strings.CutSuffix(claims.Meeting, "l")
 	rest, durable := strings.CutSuffix(rest, "d")
 	if epoch, err := strconv.ParseInt(rest, 10, 64); err == nil {

@@ -5,7 +5,6 @@ package ownerlink
 import (
 	"context"
 
-	"github.com/sotto-edge/sotto/internal/signaling/credential"
 	"github.com/sotto-edge/sotto/internal/store"
 )
 
@@ -17,8 +16,6 @@ type Owners interface {
 	RefreshMeetings()
 	// TransferRooms gives a leaver's rooms without an upcoming meeting to another account.
 	TransferRooms(ctx context.Context, from, to string) (int, error)
-	// CheckIssuers refuses a credential for a space's room that derives from a former member.
-	CheckIssuers(ctx context.Context, room string, c credential.Credential) error
 }
 
 // Spaces is safe for concurrent use.

@@ -16,9 +16,10 @@ import (
 //	side:REGION:SINCE:UNTIL:EPOCH:FLAGS    a Side
 //	forgotten:MS                           see List.IsForgotten
 //
-// A Succession has the form of a record that release 1.2.0 keeps and ignores:
+// A Succession and a Restriction have the form of a record that release 1.2.0 keeps and ignores:
 //
 //	at:MS:stayed:tokens:PERSON:HOLDER:ROLE:LINKS:ROLESINCE:OLDEST
+//	at:MS:stayed:during:EPOCH:NAME
 const (
 	endedPrefix     = "ended:"
 	detailPrefix    = "at:"
@@ -47,6 +48,8 @@ func Parse(entries []string, now time.Time) (l List) {
 	for _, r := range details {
 		if person, s, ok := parseSuccession(r); ok {
 			l.AddSuccession(person, s)
+		} else if name, restriction, ok := parseRestriction(r); ok {
+			l.Restrict(name, restriction)
 		} else if _, listed := l.records[r.Key]; listed || !isUser(r) { // an earlier release clears a user by its key alone
 			delete(l.records, r.Key)
 			l.Add(r)
@@ -119,7 +122,7 @@ func (s Side) format() string {
 // drop the first ones when they have too many.
 func (l List) Format(now time.Time) (entries []string) {
 	var released []string
-	entries = l.formatSuccessions(now)
+	entries = append(l.formatSuccessions(now), l.formatRestrictions(now)...)
 	for _, s := range l.pruneSides(now) {
 		entries = append(entries, s.format())
 	}

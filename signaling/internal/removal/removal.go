@@ -92,6 +92,8 @@ type List struct {
 	sides   []Side
 	// successions has the state of the rejoin tokens, by person.
 	successions map[string]Succession
+	// restrictions has the consequences of removals for the room's link and host tokens, by name.
+	restrictions map[string]Restriction
 	// forgottenMs is the time of the latest record that was dropped.
 	forgottenMs int64
 }
@@ -146,6 +148,9 @@ func (l *List) Merge(other, base List) {
 	}
 	for person, s := range other.successions {
 		l.AddSuccession(person, s)
+	}
+	for name, r := range other.restrictions {
+		l.Restrict(name, r)
 	}
 	l.forgottenMs = max(l.forgottenMs, other.forgottenMs)
 }

@@ -98,6 +98,7 @@ func TestSuccessionsMergeInAnyOrder(t *testing.T) {
 func FuzzEntries(f *testing.F) {
 	f.Add("h_a at:1800000000000:host:h_a side:r:1:1800000000000:3:swl forgotten:4 subject:x:1800000000000 ended:h_b removed:u")
 	f.Add("at:1800000000000:stayed:tokens:h_a:h_b:host:1:2:3 at:1800000000000:stayed:stayed:h_c:h_d:host:4")
+	f.Add("at:1800000000000:stayed:during:5:newcomers at:1800000000000:stayed:during:x")
 	f.Fuzz(func(t *testing.T, text string) {
 		stored := store(Parse(strings.Fields(text), now), now)
 		stored.Add(Record{SubjectKey("new"), ByAdmin, stored.GetNextTime("new", now)})
@@ -106,4 +107,19 @@ func FuzzEntries(f *testing.F) {
 			t.Errorf("%q loses a removal", entries)
 		}
 	})
+}
+
+func TestOnlyLastingRestrictionsOutlastTheRecords(t *testing.T) {
+	var l List
+	l.Restrict("hl_a", Restriction{Lasting, now.UnixMilli()})
+	l.Restrict(Newcomers, Restriction{1, now.UnixMilli()})
+	for i := range 2 * maxRestrictions {
+		l.Restrict("h_"+strconv.Itoa(i), Restriction{7, now.UnixMilli() + 1})
+	}
+	if l = store(l, now); len(l.restrictions) != maxRestrictions+1 || l.FindRestriction(Newcomers).Epoch != 1 {
+		t.Errorf("%d restrictions, and %+v for newcomers", len(l.restrictions), l.FindRestriction(Newcomers))
+	}
+	if l = store(l, now.Add(400*24*time.Hour)); len(l.restrictions) != 1 || l.FindRestriction("hl_a").Epoch != Lasting {
+		t.Errorf("%+v", l.restrictions)
+	}
 }

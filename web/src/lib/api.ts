@@ -113,7 +113,7 @@ async function readReply<T>(response: Response): Promise<T> {
 
 /** Creates a room. Like every room of the web client, it is guarded. */
 export function openMeeting(ownerToken?: string, request: MeetingRequest = {}): Promise<Meeting> {
-  return post<Meeting>('/api/v1/meetings', { guarded: true, ...request }, ownerToken);
+  return post<Meeting>('/api/v1/meetings', { guarded: true, privateHostToken: true, ...request }, ownerToken);
 }
 
 export function joinToken(room: string, name: string, hostToken?: string): Promise<TokenReply> {

@@ -315,11 +315,13 @@ export interface AdmitRequest {
 
 /**
  * SetDoorRequest sets the room's admission policy. Turning off both lobby and lock admits all waiting clients, except
- * those that would cause a fallback in a guarded room. Hosts only.
+ * after a removal, and except those that would cause a fallback in a guarded room. Hosts only.
  */
 export interface SetDoorRequest {
   type: "door";
   door: Door;
+  /** End the policy's afterRemoval, so that those who were removed can return by the link. */
+  reopen?: boolean;
 }
 
 /** Door is the admission policy of a room. It does not apply to hosts or to participants with a valid rejoin token. */
@@ -343,6 +345,11 @@ export interface Door {
    * in a request. At most 64 bytes.
    */
   space?: string;
+  /**
+   * Someone was removed from this meeting, so new participants other than colleagues must knock even without the lobby.
+   * The server ignores this field in a request.
+   */
+  afterRemoval?: boolean;
 }
 
 /** ColleagueAdmission is how the lobby treats colleagues: signed-in users of the room's organization. */
@@ -1927,7 +1934,7 @@ export interface KnockOverEvent {
 export interface DoorChangedEvent {
   type: "door";
   door: Door;
-  /** Participant id of the host who changed it. */
+  /** Participant id of the host who changed it; empty if the server did. */
   by: string;
 }
 
@@ -2182,6 +2189,11 @@ export interface MeetingRequest {
   unlisted?: boolean;
   /** Start with the history hidden: those who join get no earlier chat or polls. */
   hideHistory?: boolean;
+  /**
+   * The host token is not passed on, because other hosts get a hostLink. It then stays valid when a host who has joined
+   * with it is removed.
+   */
+  privateHostToken?: boolean;
 }
 
 /** Meeting is the response to POST /api/v1/meetings. */
@@ -2221,6 +2233,8 @@ export interface TokenRequest {
   lifetimeSeconds?: number;
   /** A join with the token ends the subject's other sessions in the room. Requires a subject. */
   singleSession?: boolean;
+  /** Also return a host token for another person. Requires a host token. */
+  hostLink?: boolean;
 }
 
 /** TokenReply is the response to POST /api/v1/meetings/{room}/token. */
@@ -2232,6 +2246,8 @@ export interface TokenReply {
   expiresAt: number;
   /** A host token, for the room's signed-in owner who sent none. */
   hostToken?: string;
+  /** A host token for another person. It ends when a host who has joined with it is removed. */
+  hostLink?: string;
 }
 
 /** CodeRequest is the body of POST /api/v1/meetings/{room}/code. */

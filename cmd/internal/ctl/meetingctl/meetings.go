@@ -19,7 +19,8 @@ type Conferences struct {
 	List  conferencesList  `cmd:"" default:"1" help:"List active meetings."`
 	Open  conferencesOpen  `cmd:"" help:"Create a room and print its link."`
 	Get   conferencesGet   `cmd:"" help:"Show a meeting and its participants."`
-	Close conferencesClose `cmd:"" help:"End a meeting for all participants and invalidate its link."`
+	End   conferencesEnd   `cmd:"" help:"End a meeting for all participants. Its room, link and schedule stay."`
+	Close conferencesClose `cmd:"" help:"Close a room for good: end its meeting, link and code, and cancel its schedule."`
 
 	ResetLinks conferencesResetLinks `cmd:"" help:"End all host, join, rejoin, viewer and ingest tokens and the stream keys of a room, and print a new host token. The meeting link and code stay."`
 }
@@ -58,6 +59,7 @@ type (
 		Unguarded  bool   `help:"Let an encoder, or any other client without end-to-end encryption, end the meeting's encryption without a host's permission."`
 	}
 	conferencesGet     struct{ roomArg }
+	conferencesEnd     struct{ roomArg }
 	conferencesClose   struct{ roomArg }
 	participantsList   struct{ roomArg }
 	participantsRemove struct {
@@ -174,6 +176,11 @@ func callEncryption(c *ctl.Client, method string, r roomArg, body any) error {
 }
 
 // Run ends a meeting.
+func (v conferencesEnd) Run(c *ctl.Client) error {
+	return c.Call(http.MethodPost, v.path("end"), nil, nil, func(w io.Writer) { fmt.Fprintln(w, "ended") })
+}
+
+// Run closes a room.
 func (v conferencesClose) Run(c *ctl.Client) error {
 	return c.Call(http.MethodDelete, v.path(), nil, nil, func(w io.Writer) { fmt.Fprintln(w, "closed") })
 }

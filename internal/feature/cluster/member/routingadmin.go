@@ -56,7 +56,7 @@ func (r *Routing) routeAdmin(local http.Handler, authorized func(token string) b
 	for _, pattern := range []string{
 		"/admin/v1/conferences/{room}", "/admin/v1/conferences/{room}/participants", "/admin/v1/conferences/{room}/participants/{participant}",
 		"/admin/v1/conferences/{room}/recording", "/admin/v1/conferences/{room}/quality", "PUT /admin/v1/conferences/{room}/encryption",
-		"POST /admin/v1/conferences/{room}/reset-links",
+		"POST /admin/v1/conferences/{room}/reset-links", "POST /admin/v1/conferences/{room}/end",
 	} {
 		mux.HandleFunc(pattern, func(w http.ResponseWriter, req *http.Request) {
 			room, ok := r.cfg.RoomIDs.Parse(req.PathValue("room"))

@@ -326,9 +326,9 @@ export class Room {
     while ((i += limits.tracksPerRequest) < knocks.length);
   }
 
-  /** Host only. */
+  /** Host only. `afterRemoval: false` lets those who were removed return by the link. */
   async setDoor(door: Door): Promise<void> {
-    await this.need().request('door', { door });
+    await this.need().request('door', door.afterRemoval === false ? { door, reopen: true } : { door });
   }
 
   /** Host only: makes breakout rooms and sends people there; after some seconds everybody is called back, 0: when a host does it. */
@@ -509,7 +509,7 @@ export class Room {
     if (captionsIn) signaling.request('captions', { language: captionsIn }).catch(() => undefined);
   }
 
-  private keepPass(pass: string): void {
+  keepPass(pass: string): void {
     this.lastPass = pass;
     for (const room of this.spellings) this.entry.keep(room, pass);
   }

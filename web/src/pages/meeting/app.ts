@@ -226,6 +226,7 @@ export class App {
   }
 
   leave(): void {
+    if (this.state.role !== 'host') this.room.keepPass(''); // a guest who returns is a newcomer
     this.room.leave();
     this.store.dispatch({ type: 'over', over: 'left' });
   }

@@ -1,7 +1,7 @@
 // Creates instant, scheduled and personal meetings, and composes the invitations to them.
 
 import { isForeignLink, localizeLink } from '../../lib/appliance';
-import { failureOf, joinToken, findRoom, openMeeting, post, roomCode } from '../../lib/api';
+import { Failure, failureOf, findRoom, openMeeting, post, roomCode } from '../../lib/api';
 import type { PageIdentity } from '../../lib/account/pageidentity';
 import type { ControllerContext } from './context';
 import type { Pin } from '../../lib/e2ee/status';
@@ -21,7 +21,7 @@ import type { Dialog, Notice, Plan } from '../../lib/meeting/state';
 import { describeDialIn, refreshDialIn } from './telephone/dialing';
 import { trace } from '../../lib/trace';
 import { encryptsViewerLink, obtainViewerLink } from './viewerlink';
-import type { Meeting, MeetingRequest, ResetLinksReply, ResetLinksRequest } from '../../lib/wire';
+import type { Meeting, MeetingRequest, ResetLinksReply, ResetLinksRequest, TokenReply } from '../../lib/wire';
 
 interface MeetingsContext extends ControllerContext {
   readonly identity: PageIdentity;
@@ -186,11 +186,12 @@ export class Meetings {
   /** A link that makes others hosts. */
   async copyHostLink(room = this.app.state.room): Promise<void> {
     try {
-      if (this.account) await sendWithHostToken(room, (token) => joinToken(room, '', token)); // it may have been revoked
+      const { hostLink } = await sendWithHostToken(room, (token) => post<TokenReply>(`/api/v1/meetings/${encodeURIComponent(room)}/token`, { hostToken: token, hostLink: true }));
+      if (!hostLink) throw new Failure('unavailable');
+      await this.copyShared(() => this.addFingerprint(hostLinkOf(room, hostLink, rememberedPin(room))), t('notice.copied.host'));
     } catch (e) {
-      return this.app.problem(failureOf(e).code);
+      this.app.problem(failureOf(e).code);
     }
-    await this.copyShared(() => this.addFingerprint(hostLinkOf(room, hostToken(room) ?? '', rememberedPin(room))), t('notice.copied.host'));
   }
 
   /** Invalidates the links of a room, and stores its new host token. Rejects with a Failure. */

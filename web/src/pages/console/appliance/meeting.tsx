@@ -89,12 +89,17 @@ export function Meeting({ room }: { room: string }): VNode {
   const meeting = over ? undefined : query.data;
   const end = (): void => confirmAction({
     title: t('endTitle'), message: t('endMessage'), label: t('end'), done: t('ended'),
+    run: () => api.post('/admin/v1/conferences/{room}/end', { path: { room } }).then(() => navigate('meetings')),
+  });
+  const close = (): void => confirmAction({
+    title: t('closeTitle'), message: t('closeMessage'), label: t('close'), done: t('closed'),
     run: () => api.delete('/admin/v1/conferences/{room}', { path: { room } }).then(() => navigate('meetings')),
   });
   return (
     <>
       <PageHeader title={room} back={{ href: pageLink('meetings'), label: t('title') }}
         description={meeting && <>{t('encryption')} <EncryptionBadge meeting={meeting} /> {meeting.node && <>{t('node')} <Badge>{meeting.node}</Badge></>}</>}>
+        {meeting && <Button write action="close-room" onClick={close}>{t('close')}</Button>}
         {meeting && <Button write variant="danger" action="end" onClick={end}>{t('end')}</Button>}
       </PageHeader>
       {over ? <EmptyState title={t('over')} /> : <Loaded query={query}>{({ participants }) => <Participants room={room} participants={participants ?? []} />}</Loaded>}

@@ -111,9 +111,10 @@ function listDisabledFeatures(app: App, { role, canRecord, hasWhiteboard }: Stat
 function listHostActions(app: App, { door, people, me }: State): MenuEntry[] {
   const others = people.filter((p) => p.id !== me && isPerson(p));
   const hidesHistory = door.history === 'hidden';
+  const waits = door.lobby || !!door.afterRemoval;
   const entries: MenuEntry[] = [
     { head: t('door.title') },
-    { action: 'lobby', glyph: 'people', label: t('door.lobby'), checked: door.lobby, toggle: true, run: () => void app.setDoor({ lobby: !door.lobby }) },
+    { action: 'lobby', glyph: 'people', label: t('door.lobby'), checked: waits, toggle: true, run: () => void app.setDoor(waits ? { lobby: false, afterRemoval: false } : { lobby: true }) },
     { action: 'lock', glyph: 'lock', label: t('door.locked'), checked: door.locked, toggle: true, run: () => void app.setDoor({ locked: !door.locked }) },
     { action: 'hide-history', glyph: 'chat', label: t('door.history'), checked: hidesHistory, toggle: true, run: () => void app.setDoor({ history: hidesHistory ? 'shown' : 'hidden' }) },
   ];

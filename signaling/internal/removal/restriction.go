@@ -1,0 +1,69 @@
+package removal
+
+import (
+	"cmp"
+	"maps"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+const (
+	restrictionPrefix = "during:"
+	maxRestrictions   = 500
+	// lastingAge exceeds the lifetime of every host token.
+	lastingAge = 401 * 24 * time.Hour
+)
+
+// The values of Restriction.Epoch that are not those of a meeting.
+const (
+	Lifted  int64 = 0
+	Lasting int64 = math.MaxInt64
+)
+
+// Newcomers is the name of the restriction that makes newcomers wait. Every other name is the ID of a host token.
+const Newcomers = "newcomers"
+
+// Restriction is what a removal means for a link that others have too. It holds during the meeting
+// that includes its epoch.
+type Restriction struct {
+	Epoch int64
+	AtMs  int64
+}
+
+// Restrict adds a restriction. Of two with one name, the later one prevails.
+func (l *List) Restrict(name string, r Restriction) {
+	if old, ok := l.restrictions[name]; ok && cmp.Or(cmp.Compare(r.AtMs, old.AtMs), cmp.Compare(r.Epoch, old.Epoch)) <= 0 {
+		return
+	}
+	if l.restrictions == nil {
+		l.restrictions = map[string]Restriction{}
+	}
+	l.restrictions[name] = r
+}
+
+// FindRestriction returns the zero value if there is none.
+func (l List) FindRestriction(name string) Restriction { return l.restrictions[name] }
+
+func parseRestriction(r Record) (name string, _ Restriction, ok bool) {
+	rest, ok := strings.CutPrefix(r.Key, restrictionPrefix)
+	number, name, _ := strings.Cut(rest, ":")
+	epoch, err := strconv.ParseInt(number, 10, 64)
+	return name, Restriction{epoch, r.AtMs}, ok && err == nil && r.Cause == Stayed
+}
+
+// formatRestrictions returns the entries within the bounds. The lasting ones are dropped last.
+func (l List) formatRestrictions(now time.Time) (entries []string) {
+	for _, name := range slices.SortedFunc(maps.Keys(l.restrictions), func(a, b string) int {
+		return cmp.Or(cmp.Compare(l.restrictions[b].Epoch, l.restrictions[a].Epoch), cmp.Compare(l.restrictions[b].AtMs, l.restrictions[a].AtMs), cmp.Compare(a, b))
+	}) {
+		r := l.restrictions[name]
+		age := now.Sub(time.UnixMilli(r.AtMs))
+		if (age <= MaxAge || r.Epoch == Lasting && age <= lastingAge) && (len(entries) < maxRestrictions || name == Newcomers) {
+			entries = append(entries, detailPrefix+strconv.FormatInt(r.AtMs, 10)+":"+string(Stayed)+":"+restrictionPrefix+strconv.FormatInt(r.Epoch, 10)+":"+name)
+		}
+	}
+	return entries
+}
