@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/sotto-edge/sotto/signaling/wire"
@@ -20,14 +21,23 @@ func (c *Client) SetMetadata(ctx context.Context, text string) error {
 	return err
 }
 
-// Admit admits participants from the lobby by knock ID, or all of them if no ID is given. The IDs
-// come from *wire.Knocked events and from Waiting. It requires the host role.
+// Admit admits participants from the lobby by knock ID. The IDs come from *wire.Knocked events and
+// from Waiting. Without an ID it admits nobody, and fails. It requires the host role.
 func (c *Client) Admit(ctx context.Context, knocks ...string) error {
+	if len(knocks) == 0 {
+		return errors.New("client: Admit needs a knock ID; AdmitAll admits everyone who waits")
+	}
 	_, err := request[*wire.AdmitOK](ctx, c, &wire.Admit{Knocks: knocks})
 	return err
 }
 
-// TurnAway denies entry to participants in the lobby. Its arguments are those of Admit.
+// AdmitAll admits everyone in the lobby. It requires the host role.
+func (c *Client) AdmitAll(ctx context.Context) error {
+	_, err := request[*wire.AdmitOK](ctx, c, &wire.Admit{})
+	return err
+}
+
+// TurnAway denies entry to participants in the lobby by knock ID, or to all of them if no ID is given.
 func (c *Client) TurnAway(ctx context.Context, knocks ...string) error {
 	_, err := request[*wire.AdmitOK](ctx, c, &wire.Admit{Knocks: knocks, Refuse: true})
 	return err

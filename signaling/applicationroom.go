@@ -9,13 +9,14 @@ import (
 )
 
 // createWithOrigin returns an unused room ID that keeps the room safe if the database loses its origin,
-// as in a restore: an owned room is then closed, and any other stays guarded. The caller stores the origin.
-func (r *Rooms) createWithOrigin(ctx context.Context, o roomOrigin) (string, error) {
+// as in a restore: a room with an owner or with rules is then closed, and any other stays guarded. The caller
+// stores the origin.
+func (r *Rooms) createWithOrigin(ctx context.Context, o roomOrigin, hasRules bool) (string, error) {
 	generate := r.ids.NewMarked
-	if !o.hasOwner() {
-		if !o.guarded {
-			return r.Create(ctx)
-		}
+	switch {
+	case o == roomOrigin{}:
+		return r.Create(ctx)
+	case !o.hasOwner() && !hasRules:
 		generate = r.ids.NewGuarded
 	}
 	if room, ok := r.getCopy().Create(r.ids.NewMarked); ok {
@@ -32,7 +33,7 @@ func (r *Rooms) createWithOrigin(ctx context.Context, o roomOrigin) (string, err
 	}
 }
 
-// checkOriginStored refuses an owned room that the database has lost, as in a restore, and one
+// checkOriginStored refuses a marked room that the database has lost, as in a restore, and one
 // that a cut-off site has yet to store. It would otherwise admit everyone who has its link.
 func (r *Rooms) checkOriginStored(ctx context.Context, room string) error {
 	if !r.ids.IsMarked(room) {
@@ -40,7 +41,7 @@ func (r *Rooms) checkOriginStored(ctx context.Context, room string) error {
 	}
 	stored, err := r.hasOrigin(ctx, room)
 	if err == nil && !stored {
-		return refuse(wire.RoomClosed, "the room is closed because the server has no record of its owner", "ask the owner to create a new room")
+		return refuse(wire.RoomClosed, "the room is closed because the server has no record of its owner or its rules", "ask the organizer to create a new room")
 	}
 	return err
 }

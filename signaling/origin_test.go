@@ -35,6 +35,11 @@ func TestNewRoomsAreGuardedAndOldOnesKeepTheirRules(t *testing.T) {
 		if !require.Get(s.store.rooms.loadStoredOrigin(t.Context(), room))(t).guarded {
 			t.Error("the guard is not stored, so a node of an earlier release would not enforce it")
 		}
+		for _, q := range []wire.MeetingRequest{{Lobby: true}, {Encryption: wire.EncryptionRequired}} {
+			if _, err := restored.store.rooms.Lookup(t.Context(), open("", q)); code(err) != wire.RoomClosed {
+				t.Errorf("a restore has lost the rules %+v: %v", q, err)
+			}
+		}
 		expect(s, "a declined room", open("", wire.MeetingRequest{Unguarded: true}), false)
 		expect(s, "an earlier release's room without a row", scheduleRoomIDs.New(), false)
 
@@ -45,6 +50,9 @@ func TestNewRoomsAreGuardedAndOldOnesKeepTheirRules(t *testing.T) {
 
 		personal := wire.MeetingRequest{Personal: true}
 		expect(s, "a personal room", open("bo", personal), true)
+		if !require.Get(s.store.rooms.Door(t.Context(), open("bo", personal)))(t).Lobby {
+			t.Error("everyone who ever had the link of a personal room enters its later meetings")
+		}
 		expect(s, "a personal room that a list has created", require.Get(OwnedRooms{s.svc}.List(signIn(t, "cy"), 0))(t).Rooms[0].Room, true)
 		if _, err := s.svc.OpenMeeting(signIn(t, "bo"), local, wire.MeetingRequest{Personal: true, Unguarded: true}); code(err) != wire.Conflict {
 			t.Errorf("declining the guard of an existing room: %v", err)

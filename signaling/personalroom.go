@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
 var selectRoomUsed = Domain.Query(`SELECT EXISTS (SELECT 1 FROM room_origin WHERE room = r.room) OR EXISTS (SELECT 1 FROM room_access WHERE room = r.room)
@@ -33,6 +34,10 @@ func (s ownerStore) storeFirstPersonal(ctx context.Context, tx *store.Tx, accoun
 		return err
 	}
 	if _, err := tx.Exec(upsertOwner, room, account); err != nil || used {
+		return err
+	}
+	// The link is permanent, so it must not admit everyone who was ever invited.
+	if err := writeDoor(tx, room, newDoor(wire.MeetingRequest{Lobby: true})); err != nil {
 		return err
 	}
 	if room == derived {

@@ -27,7 +27,7 @@ func (r *Rooms) createSuccessor(ctx context.Context, room, account string) (stri
 	if err := errors.Join(originErr, admissionErr, encryptionErr); err != nil {
 		return "", err
 	}
-	successor, err := r.createWithOrigin(ctx, origin)
+	successor, err := r.createWithOrigin(ctx, origin, admission.Lobby || encryption.Level == wire.EncryptionRequired)
 	if err == nil {
 		err = r.chargeRoom(ctx, account, successor)
 	}

@@ -77,7 +77,7 @@ func TestSiteChangesAreMerged(t *testing.T) {
 		if _, err := center.Lookup(ctx, unowned); err == nil {
 			t.Error("the center opens a room whose policies it cannot know")
 		}
-		created := labmust.Get(site.createWithOrigin(ctx, roomOrigin{organization: "example.org"}))(t)
+		created := labmust.Get(site.createWithOrigin(ctx, roomOrigin{organization: "example.org"}, false))(t)
 		labmust.Get(site.mergeOrigin(ctx, created, roomOrigin{guarded: true, organization: "example.org"}))(t)
 		code, _, err := site.Code(ctx, created, time.Now().Add(time.Hour))
 		labmust.Succeed(t, errors.Join(err, site.SetDoor(ctx, created, lobby), site.SetDoor(ctx, one, Door{}), site.Close(ctx, closed),

@@ -452,7 +452,7 @@ func (s *Service) OpenMeeting(ctx context.Context, c Caller, q wire.MeetingReque
 			origin.guarded, err = choosePersonalGuard(ctx, s, room, q)
 		}
 	case builtIn || key.Application != "":
-		room, err = s.cfg.findRooms().createWithOrigin(ctx, origin)
+		room, err = s.cfg.findRooms().createWithOrigin(ctx, origin, q.Lobby || encryption.Level == wire.EncryptionRequired)
 	default:
 		room, err = s.cfg.Directory.Create(ctx)
 	}

@@ -48,8 +48,6 @@ type Meeting struct {
 	Guarded bool `json:"guarded,omitempty"`
 	// The name from the request. If the room already existed, hostToken is empty.
 	RoomName string `json:"roomName,omitempty"`
-	// Names the fields of the request that the server does not know.
-	Warning string `json:"warning,omitempty"`
 }
 
 // TokenRequest is the body of POST /api/v1/meetings/{room}/token.

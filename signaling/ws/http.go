@@ -30,9 +30,8 @@ func (h *Handler) openMeeting(w http.ResponseWriter, r *http.Request) {
 	if !h.body(w, r, &body) {
 		return
 	}
-	warning := describeUnknownFields(text.Bytes())
-	if warning != "" && body.RoomName != "" { // released programs send no roomName, and may send unknown fields
-		refuse(w, http.StatusBadRequest, &wire.Error{Code: wire.BadRequest, Message: warning})
+	if unknown := describeUnknownFields(text.Bytes()); unknown != "" { // a misspelled rule would leave the room open
+		refuse(w, http.StatusBadRequest, &wire.Error{Code: wire.BadRequest, Message: unknown})
 		return
 	}
 	bearer, ok := frontend.Bearer(r)
@@ -54,7 +53,6 @@ func (h *Handler) openMeeting(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	m.URL = formatRoomURL(r, m.Room, policy)
-	m.Warning = warning
 	respond(w, http.StatusCreated, m)
 }
 

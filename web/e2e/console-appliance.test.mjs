@@ -88,7 +88,8 @@ test('a participant can be removed, and the meeting ended', options, async () =>
   await ui.press('end')
   await ui.confirm()
   await ui.see('.empty', 'No meetings in progress')
-  await until('Ann is out', async () => (await ann.state()).over)
+  await until('Ann is out', async () => (await ann.state()).over === 'ended')
+  await lab.admin('POST', `/admin/v1/conferences/${room}/tokens`, {}) // the room is open
   await ui.open('meetings', room)
   await ui.see('.empty', 'This meeting is not in progress')
 })

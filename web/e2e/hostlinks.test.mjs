@@ -85,6 +85,57 @@ test('a host without an account resets the links and keeps hosting', { timeout: 
   await ann.page.close()
 })
 
+test('those who were removed return neither by the link nor by the host link', { timeout: 400_000 }, async () => {
+  const ann = await cr.person('Ann', `${server.url}/?lang=en&name=Ann&camera=off&microphone=off`, camera)
+  await click(ann, 'new')
+  const room = await until('the room', () => ann.do(() => window.sotto.state.room))
+  await joinAsHost(ann, room)
+  await ann.do(() => { navigator.clipboard.writeText = async (text) => { window.copied = text } })
+  for (const action of ['people', 'invite-more', 'host-link']) await click(ann, action)
+  const { hash } = new URL(await until('the host link', () => ann.do(() => window.copied)))
+  const open = async (name, fragment = '') => {
+    const p = await cr.person(name, `${server.url}/m/${room}?lang=en&name=${name}&camera=off&microphone=off${fragment}`, camera)
+    await click(p, 'join')
+    await awaitState(p, 'screen', 'meeting')
+    return p
+  }
+  const remove = async (p) => {
+    await ann.do((id) => window.sotto.moderate('remove', id), await p.do(() => window.sotto.state.me))
+    await awaitState(p, 'over', 'removed')
+  }
+  const reload = async (p) => {
+    await p.page.reload()
+    await click(p, 'join')
+  }
+  const awaitKnocks = (count) => until(`${count} wait`, () => ann.do((n) => window.sotto.state.knocks.length === n, count))
+  const [ben, cem] = [await open('Ben'), await open('Cem', hash)]
+  await awaitState(cem, 'role', 'host')
+
+  await remove(ben)
+  await reload(ben)
+  await awaitKnocks(1)
+  await remove(cem)
+  await ann.do(() => window.sotto.setDoor({ locked: true }))
+  await reload(cem)
+  await cem.page.getByText('locked').waitFor()
+  await ann.do(() => window.sotto.setDoor({ locked: false }))
+  await awaitKnocks(1)
+
+  await click(ann, 'more')
+  assert.equal(await ann.page.getAttribute('[data-action=lobby]', 'aria-checked'), 'true')
+  await capture(ann, 'after-removal')
+  await click(ann, 'lobby')
+  await awaitState(ben, 'screen', 'meeting')
+
+  await ann.do(() => window.sotto.setDoor({ lobby: true }))
+  await ben.do(() => window.sotto.leave())
+  await reload(ben)
+  await awaitKnocks(1)
+  await ann.do(() => sessionStorage.clear()) // without a rejoin token, too
+  await joinAsHost(ann, room)
+  for (const p of [ann, ben, cem]) await p.page.close()
+})
+
 test('an owner hosts on any device until that is signed out', { timeout: 400_000 }, async () => {
   const account = { email: 'alice@localhost', password: 'seven quiet geese at noon' }
   const claim = await readClaimCode(server)

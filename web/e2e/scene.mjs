@@ -183,7 +183,7 @@ function play({ people = [], me = {}, refuse = {}, account, ...joined }) {
     if (path.startsWith('/api/')) scene.asked.push({ path, ...JSON.parse(body || '{}') })
     if (refuse[path]) return json(403, { code: refuse[path], error: { code: refuse[path], message: '', hint: '', retryAfterMs: 0 } })
     if (path.startsWith('/whep/')) return new Response('[]', { status: 201, headers: { Location: '/whep/session' } })
-    if (path.endsWith('/token')) return json(200, { token: 't', role: me.host ? 'host' : 'participant', expiresAt: 0 })
+    if (path.endsWith('/token')) return json(200, { token: 't', hostLink: 'l', role: me.host ? 'host' : 'participant', expiresAt: 0 })
     if (path.endsWith('/schedule')) return json(200, { meetings: [] })
     if (path === '/api/v1/access') return json(200, { create: true, join: true })
     if (path.startsWith('/api/v1/messaging/')) return json(404, { code: 'not_found', error: { code: 'not_found' } })

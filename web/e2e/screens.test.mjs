@@ -348,7 +348,7 @@ test('a meeting for later is scheduled by keyboard, sent to others and found aga
   const file = new URL(await page.getAttribute('[data-action=calendar]', 'href'), page.url())
   assert.deepEqual([file.pathname.endsWith('/invitation.ics'), file.searchParams.get('title'), file.searchParams.get('for')], [true, 'Where to meet <b>in spring</b>', '45'])
   await page.click('[data-action=copy-host-link]')
-  await until('the link for hosts', async () => /#host=h$/.test(await copied()))
+  await until('the link for hosts', async () => /#host=l$/.test(await copied()))
   await page.keyboard.press('Escape')
   assert.equal(await page.evaluate(() => document.activeElement.dataset.action), 'schedule')
 

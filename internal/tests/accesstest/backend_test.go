@@ -6,7 +6,6 @@ import (
 	"bytes"
 	"errors"
 	"net/http"
-	"strings"
 	"sync"
 	"testing"
 
@@ -72,10 +71,7 @@ func TestGoBackEnd(t *testing.T) {
 	b.post(http.StatusConflict, "", b.formatBearer(), `{"roomName": "visit/17", "lobby": true}`, nil)
 	b.post(http.StatusBadRequest, "", b.formatBearer(), `{"roomName": "visit/18", "loby": true}`, nil)
 	b.post(http.StatusBadRequest, "", "", `{"roomName": "visit/17"}`, nil)
-	var warned wire.Meeting
-	if b.post(http.StatusCreated, "", b.formatBearer(), `{"room": "visit/17"}`, &warned); !strings.Contains(warned.Warning, "unknown fields: room;") {
-		t.Errorf("warning = %q", warned.Warning)
-	}
+	b.post(http.StatusBadRequest, "", b.formatBearer(), `{"waitingRoom": true}`, nil)
 
 	data := wire.Permissions{Data: true}
 	ann := b.joinWithData(room, data)

@@ -62,6 +62,24 @@ func TestOwnerStaysInTheMeeting(t *testing.T) {
 	session.expect("removed", "signed-out")
 }
 
+func TestEndingAMeetingKeepsItsSeries(t *testing.T) {
+	t.Parallel()
+	a := appliancelab.Start(t, lab.Config{Services: true})
+	defer a.SignUpAdministrator(t).Close()
+	l := ownerLab{t, a.URL, a.Node, []appliancelab.Client{a.Client}}
+	ann := l.addUser("ann")
+	series := ann.api.create("/schedule", "%s", formatWeeklyMeeting(`,"repeat":"weekly"`))
+	a.ExpectCtl(t, 1, "not_found", "conferences", "end", series.Room)
+	session := ann.join(asHost, series.Room, "", "")
+	l.runCtl("conferences", "end", series.Room)
+	session.expect("removed", `"reason":"ended"`)
+	ann.expect("GET /schedule", "", 200, series.Code)
+	l.newGuest().expect("POST /codes", `{"code":"`+series.Code+`"}`, 200, series.Room)
+
+	l.runCtl("conferences", "close", series.Room)
+	ann.expect("POST /meetings/"+series.Room+"/token", "", 410, "closed")
+}
+
 // Releases up to 764faad8 record a room's creator only in the activity log.
 func TestCreatorOwnsARoomWithoutAStoredOwner(t *testing.T) {
 	suite.Require(t, suite.Access)

@@ -105,7 +105,7 @@ func TestPatientRemovedAfterLeavingIsANewcomer(t *testing.T) {
 			joined <- c
 		}()
 		must.WaitFor(t, "the knock", func() bool { return len(probe.EventsOf[*wire.Knocked](host)) > knocks })
-		must.Succeed(t, host.Admit(ctx))
+		must.Succeed(t, host.AdmitAll(ctx))
 		c := <-joined
 		t.Cleanup(func() { _ = c.Close() })
 		return c

@@ -270,7 +270,7 @@ func TestRoomsFindTheirOwners(t *testing.T) {
 	bob.join(asHost, ofSpace.Room, ofSpace.HostToken, "")
 	eve.join(mustKnock, ofSpace.Room, "", "")
 	guest.join(asHost, instant.Room, instant.HostToken, "")
-	session := guest.join("join.ok", personal.Room, "", "")
+	session := guest.join("join.ok", personal.Room, personal.HostToken, "")
 	l.runCtl("users", "disable", eve.id)
 	session.expect("removed", "account-ended")
 	guest.awaitTokenStatus(instant.Room, 410)

@@ -40,7 +40,11 @@ func TestKnock(t *testing.T) {
 		t.Errorf("turned away: %v", err)
 	}
 	ann, _ = knock()
-	callWithTimeout(t, "admit", func(ctx context.Context) error { return host.Admit(ctx) })
+	var approved []string
+	if err := host.Admit(t.Context(), approved...); err == nil {
+		t.Error("an empty list admits")
+	}
+	callWithTimeout(t, "admit", host.AdmitAll)
 	if err := receive(t, "the end of the wait", ann); err != nil {
 		t.Errorf("let in: %v", err)
 	}

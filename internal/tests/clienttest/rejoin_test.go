@@ -104,7 +104,7 @@ func TestLobbyIsEnteredAgainAfterALostConnection(t *testing.T) {
 	pace := time.Tick(100 * time.Millisecond) // below the request rate limit
 	must.WaitFor(t, "the guest is admitted", func() bool {
 		<-pace
-		callWithTimeout(t, "admit", func(ctx context.Context) error { return host.Admit(ctx) })
+		callWithTimeout(t, "admit", func(ctx context.Context) error { return host.AdmitAll(ctx) })
 		return len(joined) > 0
 	})
 	if err := receive(t, "join", joined); err != nil {

@@ -117,7 +117,7 @@ func TestLobbyAndBreakoutsSurvive(t *testing.T) {
 			must.Succeed(t, err)
 			return nil
 		default:
-			return errors.Join(errors.New("the guest is not admitted"), guestWaits(), host.Admit(must.Context(t)))
+			return errors.Join(errors.New("the guest is not admitted"), guestWaits(), host.AdmitAll(must.Context(t)))
 		}
 	})
 	must.Succeed(t, host.CloseBreakouts(must.Context(t), 0))

@@ -550,7 +550,7 @@ func TestPersonalRoomOnAnotherNode(t *testing.T) {
 		return opened
 	}
 	m := newMeeting(t, cluster, open(n1, `{"personal":true}`))
-	m.join("alice", through(n1), withE2EE, withoutVideo)
+	m.join("alice", through(n1), asHost, withE2EE, withoutVideo)
 	again := open(n2, `{"personal":true,"encryption":"required"}`)
 	shown := listConferences(t, n2).Conferences
 	if again.Room != m.Room || !strings.HasPrefix(again.URL, cluster.URL) || len(shown) != 1 || shown[0].Node != n1.Name || shown[0].Encryption.Policy != "required" {

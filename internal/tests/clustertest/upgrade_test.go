@@ -267,7 +267,7 @@ func TestUpgradeInPlace(t *testing.T) {
 			must.Succeed(t, err)
 			return nil
 		default:
-			return errors.Join(errors.New("the waiting client has not joined"), host.Admit(must.Context(t)))
+			return errors.Join(errors.New("the waiting client has not joined"), host.AdmitAll(must.Context(t)))
 		}
 	})
 	if n := host.PlaintextFrames() + guest.PlaintextFrames(); n > 0 {

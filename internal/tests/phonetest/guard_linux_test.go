@@ -29,7 +29,7 @@ func TestCallerWaitsInGuardedRoom(t *testing.T) {
 	phone.Call(t, m.URI)
 	phone.Heard().AwaitPrompt(t, "en", prompt.WaitingRoom)
 	knock := host.AwaitKnock(t).Knock
-	must.Succeed(t, host.Admit(t.Context()))
+	must.Succeed(t, host.AdmitAll(t.Context()))
 	must.Succeed(t, host.SetDoor(t.Context(), wire.Door{}))
 	if err := host.Admit(t.Context(), knock); err == nil {
 		t.Error("the caller was admitted without a decision about the keys")

@@ -2208,8 +2208,6 @@ export interface Meeting {
   guarded?: boolean;
   /** The name from the request. If the room already existed, hostToken is empty. */
   roomName?: string;
-  /** Names the fields of the request that the server does not know. */
-  warning?: string;
 }
 
 /** TokenRequest is the body of POST /api/v1/meetings/{room}/token. */
