@@ -123,6 +123,15 @@ func (l *Link) Receive(ctx context.Context, frame []byte) {
 	}
 }
 
+// Refuse answers a frame that the frontend has discarded. Call it in place of Receive.
+func (l *Link) Refuse(refusal *wire.Error) {
+	l.replyNow(0, &wire.Failure{Error: *refusal})
+	l.strike()
+}
+
+// HasJoined reports whether a join, knock or resume has succeeded. Call it between calls of Receive.
+func (l *Link) HasJoined() bool { return l.session != nil || l.lobby != nil }
+
 // dispatch handles a request. It returns the refusal of one that was made outside a session.
 func (l *Link) dispatch(ctx context.Context, f wire.Frame) *wire.Error {
 	if l.session != nil {

@@ -13,8 +13,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/pion/dtls/v3"
-
+	"github.com/sotto-edge/sotto/internal/net/budget"
 	"github.com/sotto-edge/sotto/internal/net/sendqueue"
 	"github.com/sotto-edge/sotto/internal/stun"
 	"github.com/sotto-edge/sotto/internal/system/run"
@@ -79,13 +78,7 @@ func (l *streams) greet(st *stream) {
 	ctx, cancel := context.WithTimeout(context.Background(), handshakeLimit)
 	defer cancel()
 	var err error
-	switch c := st.Conn.(type) {
-	case interface { // *tls.Conn, or what wraps one
-		HandshakeContext(context.Context) error
-		ConnectionState() tls.ConnectionState
-	}:
-		err = c.HandshakeContext(ctx)
-	case *dtls.Conn:
+	if c, ok := st.Conn.(interface{ HandshakeContext(context.Context) error }); ok { // TLS or DTLS
 		err = c.HandshakeContext(ctx)
 	}
 	if err != nil {
@@ -99,6 +92,7 @@ func (l *streams) greet(st *stream) {
 	if c, ok := st.Conn.(interface{ ConnectionState() tls.ConnectionState }); ok {
 		st.source.name = c.ConnectionState().ServerName
 	}
+	st.counted.NoteProgress()
 	st.startQueue()
 	select {
 	case l.ready <- st:
@@ -125,6 +119,8 @@ type stream struct {
 	source source
 	packet bool // over DTLS each Read is a frame
 
+	counted *budget.Conn // until a request with credentials has succeeded
+
 	queue *sendqueue.Queue // writes to the client, until the connection carries bytes
 
 	// The reader's.
@@ -139,7 +135,7 @@ type stream struct {
 
 func newStream(l *streams, c net.Conn) *stream {
 	k := key{client: addrPort(c.RemoteAddr()), server: addrPort(c.LocalAddr()), stream: l.Transport != DTLS}
-	st := &stream{Conn: c, server: l.server, packet: l.Transport == DTLS, idle: time.Now()}
+	st := &stream{Conn: c, server: l.server, packet: l.Transport == DTLS, idle: time.Now(), counted: budget.Find(c)}
 	st.source = source{key: k, transport: l.Transport, path: udp.Path{Remote: k.client}, port: st, signer: l.instance.signer}
 	return st
 }
@@ -174,7 +170,7 @@ func (st *stream) Read(b []byte) (int, error) {
 		forward, answer := st.server.receive(f, st.source)
 		st.buf = st.buf[len(f):]
 		if answer != nil {
-			st.deliver(answer, st.source.path)
+			st.respond(answer)
 		}
 		if forward == nil || len(forward) >= mtu-4 {
 			continue
@@ -231,7 +227,7 @@ func (st *stream) more() error {
 			st.buf = st.buf[:len(st.buf)+n]
 			return nil
 		}
-		if !errors.Is(err, os.ErrDeadlineExceeded) {
+		if !errors.Is(err, os.ErrDeadlineExceeded) && !errors.Is(err, context.DeadlineExceeded) { // pion/dtls reports the latter
 			if err == nil {
 				continue
 			}
@@ -256,13 +252,25 @@ func (st *stream) Write(b []byte) (int, error) {
 		return len(b), nil
 	}
 	bound := r != nil && binary.BigEndian.Uint16(out) == uint16(stun.NewType(methodConnectionBind, stun.ClassSuccess))
-	if st.deliver(out, st.source.path); bound {
+	if st.respond(out); bound {
 		_ = st.Conn.SetReadDeadline(time.Time{})
 		st.server.counters.bound.Add(1)
 		st.queue.Release()
 		st.raw.Store(true)
 	}
 	return len(b), nil
+}
+
+// respond sends a response. Only Binding succeeds without credentials. The responses before that are
+// charged, because the client may never read them.
+func (st *stream) respond(b []byte) {
+	if st.counted.IsCounted() {
+		if kind := stun.Type(binary.BigEndian.Uint16(b)); kind.Class() == stun.ClassSuccess && kind != stun.BindingSuccess {
+			st.counted.Release()
+		}
+		st.counted.Charge(budget.InputFactor * len(b))
+	}
+	st.deliver(b, st.source.path)
 }
 
 // deliver implements port. A client that is too slow loses its peers' data before any response.

@@ -25,6 +25,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/adminaccess"
 	"github.com/sotto-edge/sotto/internal/control/adminops"
 	"github.com/sotto-edge/sotto/internal/control/httpapi"
+	"github.com/sotto-edge/sotto/internal/net/budget"
 	"github.com/sotto-edge/sotto/internal/telemetry/tracing"
 )
 
@@ -203,6 +204,7 @@ func guard(next http.Handler, cfg Config, log *slog.Logger) http.Handler {
 			problem.New(http.StatusUnauthorized, "missing or invalid admin token", "send Authorization: Bearer with the contents of the file admin/token in the node's data directory").Write(w)
 			return
 		}
+		budget.Release(r.Context())
 		w.Header().Set("Cache-Control", "no-store")
 		next.ServeHTTP(w, r)
 	})

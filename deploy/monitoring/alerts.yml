@@ -143,7 +143,7 @@ groups:
           summary: "The node certificate expires within two weeks."
           description: "Its renewal is failing; the log has the cause."
       - alert: SottoConnectionFlood
-        expr: rate(sotto_http_connections_refused_total[5m]) + rate(sotto_port_refused_total[5m]) > 10
+        expr: rate(sotto_http_connections_refused_total[5m]) + rate(sotto_port_refused_total[5m]) > 10 or rate(sotto_unauthenticated_evicted_total[5m]) > 10
         for: 2m
         labels: {severity: warning}
         annotations:

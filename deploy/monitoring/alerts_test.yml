@@ -342,6 +342,16 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning}
             exp_annotations: {summary: "Connection limits are refusing clients.", description: "The log names the sources; filter them upstream."}
+  - name: SottoConnectionFlood at a full memory budget
+    interval: 1m
+    input_series:
+      - {series: 'sotto_unauthenticated_evicted_total', values: '0+6000x40'}
+    alert_rule_test:
+      - alertname: SottoConnectionFlood
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations: {summary: "Connection limits are refusing clients.", description: "The log names the sources; filter them upstream."}
   - name: SottoConnectionFlood is quiet
     interval: 1m
     input_series:

@@ -21,6 +21,7 @@ import (
 
 	"github.com/coder/websocket"
 
+	"github.com/sotto-edge/sotto/internal/net/budget"
 	"github.com/sotto-edge/sotto/internal/net/ratelimit"
 	"github.com/sotto-edge/sotto/kms/internal/keepalive"
 	"github.com/sotto-edge/sotto/kms/link"
@@ -158,7 +159,7 @@ func (r *Relay) client(w http.ResponseWriter, req *http.Request) {
 		_ = kms.Close()
 		return // it has been answered
 	}
-	if err := link.Pump(r.ctx, link.Socket(conn), kms); err != nil {
+	if err := link.Pump(r.ctx, meterClient(link.Socket(conn), budget.FromContext(req.Context()).Conn), kms); err != nil {
 		r.cfg.Log.Debug(r.cfg.Service+" client disconnected", slog.Any("err", err))
 	}
 }
@@ -198,6 +199,7 @@ func (r *Relay) serve(w http.ResponseWriter, req *http.Request) {
 		http.Error(w, "invalid token for the "+r.cfg.Service+" service of this domain", http.StatusUnauthorized)
 		return
 	}
+	budget.Release(req.Context())
 	if !r.enter() {
 		http.Error(w, "closing", http.StatusServiceUnavailable)
 		return

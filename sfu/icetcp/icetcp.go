@@ -24,6 +24,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/net/budget"
 	"github.com/sotto-edge/sotto/internal/net/ratelimit"
 	"github.com/sotto-edge/sotto/internal/net/sendqueue"
 	"github.com/sotto-edge/sotto/internal/net/tunnel"
@@ -72,6 +73,10 @@ type Server struct {
 
 	accepted, refused, framesIn, framesOut, bytesIn, bytesOut, dropsIn, dropsOut, idle, framing, late atomic.Uint64
 
+	// strangers are the connections that are still in a memory budget. They do not count against
+	// Config.Connections, or they could fill it.
+	strangers atomic.Int64
+
 	mu        sync.Mutex
 	conns     map[udp.Path]*conn
 	from      ratelimit.Shares // of conns
@@ -87,6 +92,16 @@ type conn struct {
 	began time.Time
 	said  atomic.Int64 // when something was last sent, since began
 	ended atomic.Bool
+
+	stranger atomic.Bool
+}
+
+// release takes a connection out of its memory budget. The server answers only authentic ICE checks.
+func (s *Server) release(c *conn) {
+	if c.stranger.Load() && c.stranger.Swap(false) {
+		s.strangers.Add(-1)
+		budget.Find(c.Conn).Release()
+	}
 }
 
 // New makes a Server.
@@ -137,12 +152,16 @@ func (s *Server) take(c net.Conn) *conn {
 	from := ratelimit.SourceOfAddr(remote.Addr())
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	left := s.cfg.Connections - len(s.conns)
+	left := s.cfg.Connections - len(s.conns) + int(s.strangers.Load())
 	if s.closed || !remote.IsValid() || left <= 0 || s.from.OverShare(from, left) || s.conns[x.path] != nil {
 		return nil
 	}
 	x.out = sendqueue.New(c, sendqueue.Config{})
 	x.out.LimitDelay()
+	if budget.Find(c).IsCounted() {
+		x.stranger.Store(true)
+		s.strangers.Add(1)
+	}
 	s.conns[x.path] = x
 	s.from.Acquire(from)
 	s.running.Add(1)
@@ -194,6 +213,7 @@ func (s *Server) drop(c *conn) {
 	s.from.Release(ratelimit.SourceOfAddr(c.path.Remote.Addr()))
 	s.mu.Unlock()
 	_ = c.out.Close() // and the connection
+	s.release(c)
 }
 
 // Send sends a datagram to who is connected by that path. It copies b and does not block.

@@ -43,6 +43,7 @@ func (t *connTunnel) Send(b []byte, bulk bool) bool {
 func (t *connTunnel) Flush() tunnel.Written {
 	s, c := t.server, t.conn
 	if t.frames > 0 {
+		s.release(c)
 		c.said.Store(int64(time.Since(c.began)))
 		s.framesOut.Add(t.frames)
 		s.bytesOut.Add(t.bytes)

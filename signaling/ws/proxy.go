@@ -1,6 +1,7 @@
 package ws
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"net/http"
@@ -35,6 +36,9 @@ type Route struct {
 
 // upstreamReadLimit is above the size of any frame that a server sends.
 const upstreamReadLimit = 8 << 20
+
+// upstreamCost is the memory of a connection to the room's owner.
+const upstreamCost = 24 << 10
 
 // ServeProxied serves a WebSocket that another node proxies. It is not routed again, and its
 // requests carry the values of the request's context.
@@ -72,6 +76,7 @@ func (s *socket) route(frame []byte) (Route, error) {
 func (s *socket) proxy(route Route, frame []byte) {
 	upstream := route.Upstream
 	upstream.SetReadLimit(upstreamReadLimit)
+	s.counted.Charge(upstreamCost)
 	relayed := make(chan struct{})
 	go func() {
 		defer close(relayed)
@@ -84,13 +89,35 @@ func (s *socket) proxy(route Route, frame []byte) {
 		if err != nil {
 			break // relayToClient fails too, and tells the client why
 		}
-		if kind, frame, err = s.conn.Read(context.Background()); err != nil {
+		if kind, frame, err = s.readFrameToRelay(); err != nil {
 			_ = upstream.CloseNow()
 			break
 		}
-		s.heard.Store(s.h.now())
 	}
 	<-relayed
+}
+
+// readFrameToRelay refuses oversized frames in the owner's place.
+func (s *socket) readFrameToRelay() (websocket.MessageType, []byte, error) {
+	for {
+		kind, frame, refusal, err := s.readFrame()
+		if err != nil || refusal == nil {
+			return kind, frame, err
+		}
+		if frame, err = wire.EncodeReply(0, &wire.Failure{Error: *refusal}); err == nil {
+			err = s.writeFrame(s.ctx, s.conn, websocket.MessageText, frame)
+		}
+		if err != nil {
+			return 0, nil, err
+		}
+	}
+}
+
+// isFailure reports whether a frame of the owner refuses a request. Before a join, knock or resume has
+// succeeded, the owner sends nothing else.
+func isFailure(frame []byte) bool {
+	_, rest, _ := bytes.Cut(frame, []byte(`,"type":"`)) // the second field of every frame
+	return bytes.HasPrefix(rest, []byte(new(wire.Failure).Kind()+`"`))
 }
 
 // relayToClient passes on the owner's frames and its close frame. If the owner is lost, it closes
@@ -105,6 +132,9 @@ func (s *socket) relayToClient(route Route) {
 			errors.As(err, &closing)
 			_ = s.conn.Close(closing.Code, closing.Reason)
 			return
+		}
+		if !s.joined.Load() && !isFailure(frame) {
+			s.markJoined()
 		}
 		if s.writeFrame(s.ctx, s.conn, kind, frame) != nil {
 			return

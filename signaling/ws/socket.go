@@ -14,6 +14,7 @@ import (
 
 	"github.com/coder/websocket"
 
+	"github.com/sotto-edge/sotto/internal/net/budget"
 	"github.com/sotto-edge/sotto/signaling"
 )
 
@@ -25,6 +26,9 @@ type socket struct {
 	out  *bundle
 	link *signaling.Link
 	busy atomic.Bool // a request is being executed
+
+	counted *budget.Conn
+	joined  atomic.Bool // or it has knocked or resumed
 
 	remote  string
 	cluster Cluster // nil once the connection is known to be served on this node
@@ -80,12 +84,16 @@ func (s *socket) end() {
 // another node. A new goroutine waits for the next one: waiting needs 4 kB of stack, but a stack that
 // a request has grown never shrinks below 8 kB.
 func (s *socket) receiveFrame() {
-	kind, frame, err := s.conn.Read(context.Background()) // until the connection is closed
+	kind, frame, refusal, err := s.readFrame()
 	if err != nil {
 		s.finish(Route{}, nil) // a frame above readLimit has been answered with close code 1009
 		return
 	}
-	s.heard.Store(s.h.now())
+	if refusal != nil {
+		s.link.Refuse(refusal)
+		go s.receiveFrame()
+		return
+	}
 	if kind != websocket.MessageText {
 		frame = nil // refused as malformed
 	}
@@ -102,6 +110,9 @@ func (s *socket) receiveFrame() {
 		}
 	}
 	s.link.Receive(s.ctx, frame)
+	if s.link.HasJoined() {
+		s.markJoined()
+	}
 	s.busy.Store(false)
 	go s.receiveFrame()
 }

@@ -23,6 +23,7 @@ import (
 
 	"github.com/coder/websocket"
 
+	"github.com/sotto-edge/sotto/internal/net/budget"
 	"github.com/sotto-edge/sotto/internal/telemetry/tracing"
 	"github.com/sotto-edge/sotto/signaling"
 	"github.com/sotto-edge/sotto/signaling/internal/frontend"
@@ -155,7 +156,7 @@ func (h *Handler) accept(ctx context.Context, w http.ResponseWriter, r *http.Req
 	}
 	conn.SetReadLimit(readLimit)
 	// A goroutine of its own, so that the request, its buffers and the stack that has grown with it are let go.
-	s := &socket{h: h, conn: conn, out: own.bundle, link: link, cluster: cluster, remote: r.RemoteAddr}
+	s := &socket{h: h, conn: conn, out: own.bundle, link: link, cluster: cluster, remote: r.RemoteAddr, counted: budget.FromContext(r.Context()).Conn}
 	s.wantsKeepalives = offers(r, wire.KeepaliveSubprotocol)
 	s.ctx, s.cancel = context.WithCancel(ctx)
 	go s.serve()

@@ -175,7 +175,7 @@ type Appliance struct {
 
 // open opens the features in dependency order. They close in the reverse order, also if it fails.
 func (a *Appliance) open(ctx context.Context) error {
-	a.ingress = daemon.NewIngress(a.Settings.Server, a.Log, a.Metrics)
+	a.ingress = daemon.NewIngress(a.Settings.Server, daemon.NewBudget(daemon.ApplianceBudget, a.Log, a.Metrics), a.Log, a.Metrics)
 	// The admin listener opens last, and also closes last, so that it can report the shutdown.
 	a.Closers.Add(func() error { return daemon.CloseServer(a.admin) })
 	steps := []func(context.Context) error{a.openTracing, a.openCluster}

@@ -38,7 +38,7 @@ func (a *Appliance) openCluster(ctx context.Context) (err error) {
 	a.Closers.AddFunc(a.claim.Release)
 	if a.Cluster, err = member.Open(member.Config{
 		Settings: a.Settings, DataDir: a.DataDir, Version: a.Options.Version, Sockets: &a.Options.Process.Sockets, Database: a.claim,
-		Stop: a.stopWith, Tracer: a.ingress.Tracer, Log: a.Log, Metrics: a.Metrics,
+		Stop: a.stopWith, Tracer: a.ingress.Tracer, Budget: a.ingress.Budget, Log: a.Log, Metrics: a.Metrics,
 	}); err != nil {
 		return err
 	}

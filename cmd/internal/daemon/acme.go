@@ -41,7 +41,7 @@ func (in *Ingress) OpenACME(cfg config.Config, client autocert.Config, cert *tls
 		}
 	}
 	if l != nil { // also after an error, so that the group closes the listener
-		group.Go("http", httpserver.Plain(in.Limiter.Wrap(l), handler, in.Timeouts, in.log))
+		group.Go("http", httpserver.Plain(in.Budget.Wrap(in.Limiter.Wrap(l)), handler, in.Timeouts, in.log))
 	}
 	return err
 }

@@ -11,16 +11,33 @@ import (
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/tlscert"
 	"github.com/sotto-edge/sotto/internal/control/autocert"
+	"github.com/sotto-edge/sotto/internal/net/budget"
 	"github.com/sotto-edge/sotto/internal/net/httpserver"
 	"github.com/sotto-edge/sotto/internal/net/proxyproto"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 	"github.com/sotto-edge/sotto/internal/telemetry/tracing"
 )
 
+// The memory for clients that have shown no credential.
+const (
+	// ApplianceBudget lets an office of 2000 connect at the same moment.
+	ApplianceBudget = 128 << 20
+	RelayBudget     = 48 << 20
+	adminReserve    = 8 << 20
+)
+
+// NewBudget returns the memory budget of a process's listeners, and registers its metrics.
+func NewBudget(limit int, log *slog.Logger, metrics *obs.Metrics) *budget.Budget {
+	b := budget.New(limit, log)
+	obs.Expose(metrics, "sotto_unauthenticated", func() (budget.Stats, error) { return b.Stats(), nil })
+	return b
+}
+
 // Ingress holds what the HTTP listeners of a process share: limits, trusted proxies, the admin
 // allow-list and ACME.
 type Ingress struct {
 	log      *slog.Logger
+	Budget   *budget.Budget
 	Limiter  *httpserver.Limiter
 	Timeouts *httpserver.Timeouts
 	proxies  *httpserver.Proxies
@@ -40,9 +57,9 @@ type ingressStats struct {
 }
 
 // NewIngress returns the ingress of a process, with ACME off.
-func NewIngress(cfg config.Server, log *slog.Logger, metrics *obs.Metrics) *Ingress {
+func NewIngress(cfg config.Server, b *budget.Budget, log *slog.Logger, metrics *obs.Metrics) *Ingress {
 	in := &Ingress{
-		log: log, Limiter: httpserver.NewLimiter(cfg.MaxConnectionsPerSource, log), Timeouts: new(httpserver.Timeouts),
+		log: log, Budget: b, Limiter: httpserver.NewLimiter(cfg.MaxConnectionsPerSource, log), Timeouts: new(httpserver.Timeouts),
 		allow: httpserver.NewAllowList(cfg.AdminNetworks(), log),
 	}
 	in.proxies = &httpserver.Proxies{Trusted: cfg.TrustedProxyNetworks(), Limiter: in.Limiter}
@@ -56,17 +73,19 @@ func NewIngress(cfg config.Server, log *slog.Logger, metrics *obs.Metrics) *Ingr
 
 // NewAdminServer serves the admin interface to the addresses of server.admin_allow.
 func (in *Ingress) NewAdminServer(l net.Listener, cert *tlscert.Source, h http.Handler) *httpserver.Server {
-	return httpserver.OnListener(in.Limiter.Wrap(in.allow.Wrap(l)), cert, in.proxies.Handler(in.allow.Handler(tracing.Handler(in.Tracer, tracing.AcceptParent, h))), in.Timeouts, in.log)
+	l = in.proxies.Wrap(in.Budget.AddReserve(adminReserve).Wrap(in.Limiter.Wrap(in.allow.Wrap(l))))
+	return httpserver.OnListener(l, cert, in.proxies.Handler(in.allow.Handler(tracing.Handler(in.Tracer, tracing.AcceptParent, h))), in.Timeouts, in.log)
 }
 
 // WrapPublicListener reads the PROXY protocol headers of server.tcp_proxies, and limits the
-// connections of each client.
+// connections and the memory of each client.
 func (in *Ingress) WrapPublicListener(cfg config.Server, l net.Listener) net.Listener {
-	return in.Limiter.Wrap(proxyproto.NewListener(l, cfg.TCPProxyNetworks(), func(proxy net.Addr, err error) {
+	l = proxyproto.NewListener(l, cfg.TCPProxyNetworks(), func(proxy net.Addr, err error) {
 		if in.proxyRefused.Add(1) == 1 {
 			in.log.Warn("refused a connection from server.tcp_proxies; further ones are only counted", "proxy", proxy, "err", err)
 		}
-	}))
+	})
+	return in.proxies.Wrap(in.Budget.Wrap(in.Limiter.Wrap(l)))
 }
 
 // NewPublicHandler adds trusted proxies, tracing and HSTS to the handler of the HTTPS port.

@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 
 	"github.com/sotto-edge/sotto/control/tlscert"
+	"github.com/sotto-edge/sotto/internal/net/budget"
 	"github.com/sotto-edge/sotto/internal/net/httpserver"
 	"github.com/sotto-edge/sotto/internal/system/run"
 )
@@ -54,7 +55,8 @@ func (c Config) serveHTTPS(group *run.Group, handler http.Handler, log *slog.Log
 	}
 	tlsConfig := certificate.TLSConfig()
 	tlsConfig.NextProtos = []string{"h2", "http/1.1"}
-	l = tls.NewListener(httpserver.RefusePlainHTTP(httpserver.NewLimiter(c.MaxConnectionsPerSource, log).Wrap(l)), tlsConfig)
+	l = budget.New(budget.ServiceLimit, log).Wrap(httpserver.NewLimiter(c.MaxConnectionsPerSource, log).Wrap(l))
+	l = tls.NewListener(httpserver.RefusePlainHTTP(l), tlsConfig)
 	group.Go("https certificate", certificate.Watch)
 	group.Go("https", httpserver.Service(l, handler, log))
 	return nil

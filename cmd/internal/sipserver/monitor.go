@@ -13,6 +13,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/feature/sip/phonelink"
 	"github.com/sotto-edge/sotto/internal/feature/sip/store"
+	"github.com/sotto-edge/sotto/internal/net/budget"
 	"github.com/sotto-edge/sotto/internal/net/httpserver"
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
@@ -93,7 +94,10 @@ func (m *monitor) watchLink(link *phonelink.Link) {
 	m.link.Store(link)
 }
 
-func (m *monitor) serveTCP(group *run.Group, address string, log *slog.Logger) error {
+// metricsReserve is the memory for the connections to the metrics port.
+const metricsReserve = 4 << 20
+
+func (m *monitor) serveTCP(group *run.Group, address string, b *budget.Budget, log *slog.Logger) error {
 	if address == "" {
 		return nil
 	}
@@ -101,6 +105,6 @@ func (m *monitor) serveTCP(group *run.Group, address string, log *slog.Logger) e
 	if err != nil {
 		return fmt.Errorf("sip.metrics_listen: %w", err)
 	}
-	group.Go("metrics", httpserver.Service(l, service.WithReadiness(m.checkReady, m.handler), log))
+	group.Go("metrics", httpserver.Service(b.AddReserve(metricsReserve).Wrap(l), service.WithReadiness(m.checkReady, m.handler), log))
 	return nil
 }

@@ -35,6 +35,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/sip/phonelink"
 	"github.com/sotto-edge/sotto/internal/feature/sip/store"
 	"github.com/sotto-edge/sotto/internal/id"
+	"github.com/sotto-edge/sotto/internal/net/budget"
 	"github.com/sotto-edge/sotto/internal/net/hostaddr"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/storage/secretfile"
@@ -155,7 +156,9 @@ func (p *process) serve(ctx context.Context) (err error) {
 			return fmt.Errorf("sip.name: %w", err)
 		}
 	}
-	if err := p.monitor.serveTCP(p.group, p.settings.MetricsListen, p.Log); err != nil {
+	b := budget.New(budget.ServiceLimit, p.Log)
+	obs.Expose(p.monitor.metrics, "sotto_sip_unauthenticated", func() (budget.Stats, error) { return b.Stats(), nil })
+	if err := p.monitor.serveTCP(p.group, p.settings.MetricsListen, b, p.Log); err != nil {
 		return err
 	}
 	marker := service.SIPData(p.Dir, p.settings.Database).LossMarker()
@@ -185,7 +188,7 @@ func (p *process) serve(ctx context.Context) (err error) {
 		defer public.Close()
 		cfg.Network.ListHostAddresses = public.List
 	}
-	cfg.Store, cfg.Guard, cfg.Link = database, guard, link
+	cfg.Store, cfg.Guard, cfg.Link, cfg.Budget = database, guard, link, b
 	g, err := gateway.New(cfg)
 	if err != nil {
 		return err

@@ -22,6 +22,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/recording/ingest"
 	"github.com/sotto-edge/sotto/internal/feature/recording/streamer"
 	"github.com/sotto-edge/sotto/internal/feature/recording/streamlink"
+	"github.com/sotto-edge/sotto/internal/net/budget"
 	"github.com/sotto-edge/sotto/internal/net/hostaddr"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/system/run"
@@ -151,8 +152,10 @@ func startStreaming(p *service.Process, cfg Config, account *connectorauth.Accou
 	calls := jobs.Handler()
 	if s := cfg.Settings; s.IngestListen != "" {
 		public := hostaddr.TrackPublic(cfg.PublicAddresses, p.Log)
+		b := budget.New(budget.ServiceLimit, p.Log)
+		obs.Expose(metrics, "sotto_streaming_unauthenticated", func() (budget.Stats, error) { return b.Stats(), nil })
 		encoders, err := ingest.Open(ingest.Config{
-			Listen: s.IngestListen, Public: public.List, CertFile: s.IngestCertFile, KeyFile: s.IngestKeyFile, MaxEncoders: s.MaxEncoders, Account: account, Link: link, Log: p.Log,
+			Listen: s.IngestListen, Public: public.List, CertFile: s.IngestCertFile, KeyFile: s.IngestKeyFile, MaxEncoders: s.MaxEncoders, Account: account, Link: link, Budget: b, Log: p.Log,
 		})
 		if err != nil {
 			public.Close()

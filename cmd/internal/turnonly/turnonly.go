@@ -80,7 +80,8 @@ func (p *turnProcess) start(public *hostaddr.Public, withAdmin bool) error {
 		return err
 	}
 	metrics := obs.NewMetrics(p.opts.Version)
-	if p.relay, err = turnserver.Open(turnserver.Config{Settings: cfg, Edition: p.opts.Edition, Seed: seed, Public: public, Alone: true, Sockets: new(upgrade.Sockets), Log: p.log, Metrics: metrics}); err != nil {
+	p.ingress = daemon.NewIngress(cfg.Server, daemon.NewBudget(daemon.RelayBudget, p.log, metrics), p.log, metrics)
+	if p.relay, err = turnserver.Open(turnserver.Config{Settings: cfg, Edition: p.opts.Edition, Seed: seed, Public: public, Alone: true, Sockets: new(upgrade.Sockets), Budget: p.ingress.Budget, Log: p.log, Metrics: metrics}); err != nil {
 		return err
 	}
 	if p.cert, err = tlscert.New(tlscert.Config{Files: daemon.GetCertFiles(cfg.TLS), Dir: datadir.TLS(dir), Names: hostaddr.ListHosts(cfg.Media.PublicAddresses)}, p.log.With("for", "turn")); err != nil {
@@ -89,7 +90,6 @@ func (p *turnProcess) start(public *hostaddr.Public, withAdmin bool) error {
 	if err := p.relay.Start(turnserver.Attachment{Certificate: p.cert}); err != nil {
 		return err
 	}
-	p.ingress = daemon.NewIngress(cfg.Server, p.log, metrics)
 	if err := p.startACME(); err != nil {
 		return err
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/sotto-edge/sotto/control/problem"
 	"github.com/sotto-edge/sotto/internal/auth/grant"
+	"github.com/sotto-edge/sotto/internal/net/budget"
 	"github.com/sotto-edge/sotto/internal/token"
 )
 
@@ -99,6 +100,7 @@ func (g *Gate) serveRoute(w http.ResponseWriter, r *http.Request, route Route, n
 		g.refuseCaller(w, r, err)
 		return
 	}
+	budget.Release(r.Context())
 	listed := route != Route{}
 	record := Record{
 		Operation: cmp.Or(route.Operation, "unlisted-route"), Actor: principal.Actor, Remote: r.RemoteAddr,

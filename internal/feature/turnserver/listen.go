@@ -13,11 +13,10 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/pion/dtls/v3"
-
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/tlscert"
 	"github.com/sotto-edge/sotto/internal/control/upgrade"
+	"github.com/sotto-edge/sotto/internal/net/budget"
 	"github.com/sotto-edge/sotto/internal/net/proxyproto"
 	"github.com/sotto-edge/sotto/internal/net/sendqueue"
 	"github.com/sotto-edge/sotto/turn"
@@ -78,6 +77,8 @@ const addressGrace = time.Minute
 
 // listenerSet opens the TURN ports, at startup and on addresses that appear later.
 type listenerSet struct {
+	tcpBudget, dtlsBudget *budget.Budget
+
 	cfg     config.TURN
 	log     *slog.Logger
 	cert    *tlscert.Source
@@ -291,10 +292,7 @@ func (s *listenerSet) open(target listenTarget, d *listenerGroup) (uint16, error
 		d.listeners = append(d.listeners, s.serveStream(l, stream)...)
 	}
 	if target.kind == listenSecure && s.cfg.Serves("dtls") {
-		certificate := s.cert.TLSConfig().GetCertificate
-		l, err := dtls.ListenWithOptions("udp", net.UDPAddrFromAddrPort(at), dtls.WithGetCertificate(
-			func(*dtls.ClientHelloInfo) (*tls.Certificate, error) { return certificate(nil) },
-		))
+		l, err := listenDTLS(at, s.cert.TLSConfig(), s.dtlsBudget)
 		if err != nil {
 			return 0, err
 		}
@@ -306,6 +304,7 @@ func (s *listenerSet) open(target listenTarget, d *listenerGroup) (uint16, error
 
 // serveStream returns the listeners of a TCP port that is meant for a transport.
 func (s *listenerSet) serveStream(l net.Listener, transport turn.Transport) []turn.Listener {
+	l = s.tcpBudget.Wrap(l)
 	switch {
 	case s.cfg.DetectTLS:
 		return detectTLS(l, s.cert)

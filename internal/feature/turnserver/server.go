@@ -18,6 +18,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/edition"
 	"github.com/sotto-edge/sotto/internal/control/upgrade"
 	"github.com/sotto-edge/sotto/internal/format/oneline"
+	"github.com/sotto-edge/sotto/internal/net/budget"
 	"github.com/sotto-edge/sotto/internal/net/hostaddr"
 	"github.com/sotto-edge/sotto/internal/net/tcpmux"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
@@ -37,6 +38,8 @@ type Config struct {
 	Alone bool
 	// Sockets opens the TCP ports, or inherits them in an upgrade.
 	Sockets *upgrade.Sockets
+	// Budget has the connections that have no allocation yet.
+	Budget  *budget.Budget
 	Log     *slog.Logger
 	Metrics *obs.Metrics
 }
@@ -91,12 +94,13 @@ type Server struct {
 	network   network
 	ports     clientPorts
 	sockets   *upgrade.Sockets
+	budget    *budget.Budget
 	closing   sync.Once
 }
 
 // Open loads the credentials. It opens no port.
 func Open(cfg Config) (*Server, error) {
-	s := &Server{settings: cfg.Settings, edition: cfg.Edition, cfg: cfg.Settings.TURN, seed: cfg.Seed, alone: cfg.Alone, log: cfg.Log, metrics: cfg.Metrics, public: cfg.Public, sockets: cfg.Sockets}
+	s := &Server{settings: cfg.Settings, edition: cfg.Edition, cfg: cfg.Settings.TURN, seed: cfg.Seed, alone: cfg.Alone, log: cfg.Log, metrics: cfg.Metrics, public: cfg.Public, sockets: cfg.Sockets, budget: cfg.Budget}
 	return s, s.loadCredentials(cfg.Seed)
 }
 
@@ -120,7 +124,7 @@ func (s *Server) Start(at Attachment) error {
 	}
 	tc := s.newServerConfig()
 	tc.Allocated = at.Allocated
-	listeners := &listenerSet{cfg: s.cfg, log: s.log, cert: cert, sockets: s.sockets, engine: &s.engine}
+	listeners := &listenerSet{cfg: s.cfg, log: s.log, cert: cert, sockets: s.sockets, engine: &s.engine, tcpBudget: s.budget, dtlsBudget: s.budget.AddReserve(dtlsReserve)}
 	s.network = network{cfg: cfg, log: s.log, public: s.public, media: media, listeners: listeners, policies: []*policy.Peers{tc.Peers}}
 	for _, realm := range s.realms {
 		s.network.policies = append(s.network.policies, realm.Peers)

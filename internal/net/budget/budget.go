@@ -12,6 +12,7 @@
 package budget
 
 import (
+	"cmp"
 	"container/heap"
 	"container/list"
 	"log/slog"
@@ -26,9 +27,11 @@ import (
 const (
 	// stallTime is how long an account may make no progress before it counts as stalled.
 	stallTime = 3 * time.Second
-	// A source is light while it weighs at most limit/lightShare, and dominant once it holds more than
+	// allowance is what a source may hold without adding to its weight. One browser needs most of it.
+	allowance = 1 << 20
+	// A source is light while it weighs at most lightWeight, and dominant once it holds more than
 	// limit/dominantShare.
-	lightShare    = 128
+	lightWeight   = 4 * ConnCost
 	dominantShare = 8
 	// debtHalfLife and maxSources bound what is remembered of sources that hold nothing.
 	debtHalfLife = 10 * time.Second
@@ -196,12 +199,13 @@ func (a *Account) update(change func(*Budget)) {
 func (b *Budget) chooseVictim() *Account {
 	s := b.heaviest[0]
 	oldest, own := b.accounts.Front().Value.(*Account), s.accounts.Front().Value.(*Account)
+	dominant := s.held > b.limit/dominantShare
 	switch {
-	case s.getWeight() <= b.limit/lightShare:
+	case s.getWeight() <= lightWeight && !dominant:
 		return oldest
 	case own.isStalled():
 		return own
-	case oldest.isStalled() && s.held <= b.limit/dominantShare:
+	case oldest.isStalled() && !dominant:
 		return oldest
 	}
 	return s.accounts.Back().Value.(*Account)
@@ -270,13 +274,16 @@ type source struct {
 	index    int       // in the heap
 }
 
-func (s *source) getWeight() int { return s.held + s.debt }
+func (s *source) getWeight() int { return max(s.held-allowance, 0) + s.debt }
 
 // sourceHeap is a heap.Interface with the heaviest source first.
 type sourceHeap []*source
 
-func (h sourceHeap) Len() int           { return len(h) }
-func (h sourceHeap) Less(i, j int) bool { return h[i].getWeight() > h[j].getWeight() }
+func (h sourceHeap) Len() int { return len(h) }
+
+func (h sourceHeap) Less(i, j int) bool {
+	return cmp.Or(h[i].getWeight()-h[j].getWeight(), h[i].held-h[j].held) > 0
+}
 
 func (h sourceHeap) Swap(i, j int) {
 	h[i], h[j] = h[j], h[i]

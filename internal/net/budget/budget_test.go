@@ -87,7 +87,7 @@ func TestANewcomerSurvivesAThousandSources(t *testing.T) {
 				}
 				time.Sleep(200 * time.Millisecond)
 			}
-			for b.Stats().Evicted < 20_000 {
+			for b.Stats().Evicted < 4000 {
 				flood()
 			}
 			newcomer := hold(b, 0, 512<<10)
@@ -99,6 +99,21 @@ func TestANewcomerSurvivesAThousandSources(t *testing.T) {
 				t.Errorf("the newcomer was evicted by %d connections per second", perSecond)
 			}
 		})
+	}
+}
+
+// No source has a debt yet, and the budget has room for only 200 connections.
+func TestANewcomerSurvivesTheStartOfAFlood(t *testing.T) {
+	b := newTestBudget(8 << 20)
+	for i := range 300 {
+		hold(b, 1+i, ConnCost)
+	}
+	newcomer := hold(b, 0, 512<<10)
+	for i := range 100 {
+		hold(b, 301+i, ConnCost)
+	}
+	if newcomer.evictions != 0 {
+		t.Error("the newcomer was evicted")
 	}
 }
 

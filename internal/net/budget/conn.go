@@ -11,6 +11,8 @@ import (
 )
 
 const (
+	// ServiceLimit is the budget of a service that has a port of its own.
+	ServiceLimit = 32 << 20
 	// ConnCost is what a connection holds whatever it has sent: its socket, goroutines and TLS state.
 	ConnCost = 36 << 10
 	// MaxHandshakeBytes is what a client may send before [Conn.Settle] or [Conn.Release]. A ClientHello
@@ -22,6 +24,9 @@ const (
 	MaxInput = 1 << 20
 	// ProgressBytes is the transfer that counts as progress.
 	ProgressBytes = 32 << 10
+	// replyFactor multiplies the charge for input while a write is blocked. HTTP/2 then queues 100 bytes
+	// for each PING of 17.
+	replyFactor = 4
 	// retainedInput stays charged after Settle, because TLS and HTTP/2 keep their buffers.
 	retainedInput = 32 << 10
 )
@@ -86,7 +91,13 @@ func (c *Conn) open(from netip.Prefix) bool {
 	a := c.budget.Open(from, c.Reset)
 	c.account.Swap(a).Release()
 	c.budget.sockets.add(c)
-	return a.Charge(ConnCost)
+	a.Charge(ConnCost)
+	c.chargeKernel() // data arrives while a connection waits to be accepted
+	if c.closed.Load() {
+		c.leave().Release()
+		return false
+	}
+	return true
 }
 
 // Find returns the Conn below TLS and other wrappers, or nil if there is none.
@@ -202,7 +213,11 @@ func (c *Conn) Read(p []byte) (int, error) {
 	n, err := c.Conn.Read(p)
 	if n > 0 {
 		c.mu.Lock()
-		added := min(n, MaxInput-c.input)
+		added := n
+		if c.settled && c.writers.Load() > 0 {
+			added *= replyFactor
+		}
+		added = min(added, MaxInput-c.input)
 		c.input += added
 		c.mu.Unlock()
 		c.Charge(InputFactor * added)

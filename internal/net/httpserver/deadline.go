@@ -9,17 +9,25 @@ import (
 	"os"
 	"sync"
 	"time"
+
+	"github.com/sotto-edge/sotto/internal/net/budget"
 )
 
-// withDeadlines moves the read and write deadlines of each request forward as data flows.
+// withDeadlines moves the read and write deadlines of each request forward as data flows, and
+// charges the request to its connection's budget.
 func withDeadlines(next http.Handler, timeouts *Timeouts) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		out := &response{ResponseWriter: w, control: http.NewResponseController(w), timeouts: timeouts, http2: r.ProtoMajor == 2}
 		defer out.finish()
 		out.disarmWrite()
+		if !out.openAccount(r) {
+			w.Header().Set("Retry-After", "1")
+			http.Error(w, errEvicted.Error(), http.StatusTooManyRequests)
+			return
+		}
+		r = r.WithContext(budget.NewContext(r.Context(), &out.meter.Request)) // a copy: net/http inspects the type of the original body
 		if r.Body != http.NoBody {
 			out.pauseRead()
-			r = r.WithContext(r.Context()) // a copy: net/http inspects the type of the original body
 			r.Body = &body{ReadCloser: r.Body, response: out, credit: bodyTimeout}
 		}
 		next.ServeHTTP(out, r)
@@ -34,6 +42,7 @@ type response struct {
 	timeouts *Timeouts
 	http2    bool
 	timedOut bool
+	meter    meter
 
 	mu       sync.Mutex // A reverse proxy may still read the body after the handler has returned.
 	released bool       // The handler has returned or hijacked the connection.
@@ -54,9 +63,16 @@ func (w *response) WriteHeader(status int) {
 // Write implements http.ResponseWriter.
 func (w *response) Write(p []byte) (written int, err error) {
 	defer w.disarmWrite()
+	w.meter.chargeWrite(len(p))
+	w.meter.writing.Store(true)
+	defer w.meter.writing.Store(false)
 	for {
 		w.armWrite()
+		if len(p) > maxErrorBytes && w.meter.evicted.Load() {
+			return written, errEvicted
+		}
 		n, err := w.ResponseWriter.Write(p[written:min(written+writeChunk, len(p))])
+		w.meter.advance(&w.meter.written, n)
 		if written += n; err != nil || written == len(p) {
 			return written, w.countTimeout(err)
 		}
@@ -78,12 +94,15 @@ func (w *response) Hijack() (net.Conn, *bufio.ReadWriter, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	conn, buffers, err := w.control.Hijack()
-	w.released = w.released || err == nil
+	if err == nil {
+		w.released = true
+		w.meter.handOver()
+	}
 	return conn, buffers, err
 }
 
 func (w *response) countTimeout(err error) error {
-	if !w.timedOut && errors.Is(err, os.ErrDeadlineExceeded) {
+	if !w.timedOut && errors.Is(err, os.ErrDeadlineExceeded) && !w.meter.evicted.Load() {
 		w.timedOut = true
 		w.timeouts.Write.Add(1)
 	}
@@ -92,6 +111,7 @@ func (w *response) countTimeout(err error) error {
 
 // finish bounds the flush that follows the handler.
 func (w *response) finish() {
+	w.meter.Account.Release()
 	w.armWrite()
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -100,6 +120,9 @@ func (w *response) finish() {
 
 func (w *response) armRead(timeout time.Duration) {
 	w.setDeadline(w.control.SetReadDeadline, time.Now().Add(timeout))
+	if w.meter.evicted.Load() {
+		w.setDeadline(w.control.SetReadDeadline, past)
+	}
 }
 
 // pauseRead sets the read deadline for the time in which the handler is not reading the body. On
@@ -149,9 +172,13 @@ func (b *body) Read(p []byte) (int, error) {
 	}
 	start := time.Now()
 	b.response.armRead(b.credit)
-	n, err := b.ReadCloser.Read(p)
+	n, err := 0, errEvicted
+	if m := &b.response.meter; !m.evicted.Load() {
+		n, err = b.ReadCloser.Read(p)
+		m.chargeRead(n)
+	}
 	b.credit = min(b.credit-time.Since(start)+time.Duration(n)*time.Second/minBodyRate, bodyTimeout)
-	if b.err = err; errors.Is(err, os.ErrDeadlineExceeded) {
+	if b.err = err; errors.Is(err, os.ErrDeadlineExceeded) && !b.response.meter.evicted.Load() {
 		b.response.timeouts.Body.Add(1)
 	} else if err == nil {
 		b.response.pauseRead()

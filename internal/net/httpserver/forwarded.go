@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync/atomic"
 
+	"github.com/sotto-edge/sotto/internal/net/budget"
 	"github.com/sotto-edge/sotto/internal/net/ratelimit"
 )
 
@@ -57,6 +58,12 @@ func (p *Proxies) Handler(next http.Handler) http.Handler {
 				return
 			}
 			defer p.Limiter.release(source)
+		}
+		counted := budget.FromContext(r.Context())
+		counted.Source = ratelimit.SourceOfAddr(client)
+		counted.Account.Move(counted.Source)
+		if r.ProtoMajor == 1 { // it has a connection to itself
+			counted.Account.Charge(budget.ConnCost)
 		}
 		forwarded := *r
 		forwarded.RemoteAddr = netip.AddrPortFrom(client, 0).String()

@@ -6,7 +6,8 @@
 //   - the time a handler takes is not limited, so event streams and long downloads work, and a
 //     hijacked connection (WebSocket) has no deadline.
 //
-// A TCP listener from [Limiter.Wrap] also limits the connections of each source.
+// A TCP listener from [Limiter.Wrap] also limits the connections of each source. If a connection is in
+// a memory budget (internal/net/budget), so is each of its requests.
 package httpserver
 
 import (
@@ -37,6 +38,9 @@ const (
 	idleTimeout        = 30 * time.Second
 	serviceIdleTimeout = time.Minute
 	maxHeaderBytes     = 16 << 10
+	// The least that RFC 9113 §6.5.2 recommends and allows. net/http allocates a frame's announced size.
+	maxStreams    = 100
+	maxFrameBytes = 16 << 10
 )
 
 // Timeouts counts requests that were aborted because the client stalled.
@@ -68,11 +72,8 @@ func TLSConfig(cert Certificate) *tls.Config {
 func OnMux(mux *tcpmux.Mux, cert Certificate, h http.Handler, timeouts *Timeouts, log *slog.Logger) *Server {
 	s := newServer(cert, withTLSState(h), timeouts, log)
 	s.listener, s.listenerTLS, s.http.TLSConfig = mux.Web, true, TLSConfig(cert)
-	s.http.ConnContext = func(ctx context.Context, c net.Conn) context.Context { return context.WithValue(ctx, connKey{}, c) }
 	return s
 }
-
-type connKey struct{}
 
 // withTLSState fills in Request.TLS when the TCP mux, not the HTTP server, terminated TLS.
 func withTLSState(h http.Handler) http.Handler {
@@ -108,7 +109,9 @@ func newHTTPServer(h http.Handler, timeouts *Timeouts, log *slog.Logger) *http.S
 		WriteTimeout:   writeTimeout,
 		IdleTimeout:    idleTimeout,
 		MaxHeaderBytes: maxHeaderBytes,
-		HTTP2:          &http.HTTP2Config{WriteByteTimeout: writeTimeout},
+		HTTP2:          &http.HTTP2Config{WriteByteTimeout: writeTimeout, MaxConcurrentStreams: maxStreams, MaxReadFrameSize: maxFrameBytes},
+		ConnContext:    storeConn,
+		ConnState:      settleConn,
 		ErrorLog:       stdlog.New(errorLog{log}, "", 0),
 	}
 }

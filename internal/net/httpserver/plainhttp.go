@@ -6,6 +6,8 @@ import (
 	"io"
 	"net"
 	"time"
+
+	"github.com/sotto-edge/sotto/internal/net/budget"
 )
 
 const plainHTTPRemedy = `This port serves HTTPS, but the request was plain HTTP.
@@ -58,6 +60,7 @@ func (c *tlsOnlyConn) Read(b []byte) (int, error) {
 	if b[0] < 'A' || b[0] > 'Z' { // neither TLS nor STUN starts with a letter
 		return n, err
 	}
+	budget.Find(c).Settle() // the request may be longer than a handshake
 	_ = c.SetDeadline(time.Now().Add(lingerTime))
 	_, _ = fmt.Fprintf(c.Conn, "HTTP/1.0 400 Bad Request\r\nContent-Type: text/plain; charset=utf-8\r\nContent-Length: %d\r\nConnection: close\r\n\r\n%s",
 		len(plainHTTPRemedy), plainHTTPRemedy)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/coder/websocket"
 
+	"github.com/sotto-edge/sotto/internal/net/budget"
 	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
@@ -70,6 +71,7 @@ type Authenticator struct {
 // the challenge (RFC 6750 §3); the caller then answers 401 in the format of its link.
 func (a *Authenticator) Authenticate(w http.ResponseWriter, r *http.Request) bool {
 	if token, _ := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer "); a.Matches != nil && a.Matches(token) {
+		budget.Release(r.Context())
 		return true
 	}
 	a.Refused.Add(1)

@@ -18,6 +18,9 @@ type Transport struct {
 // NewTransport wraps a connection, for tls.Server or tls.Client.
 func NewTransport(conn net.Conn) *Transport { return &Transport{Conn: conn} }
 
+// NetConn returns the wrapped connection.
+func (t *Transport) NetConn() net.Conn { return t.Conn }
+
 // WrapListener returns a listener whose connections are Transports.
 func WrapListener(l net.Listener) net.Listener { return listener{l} }
 

@@ -4,8 +4,9 @@
 // and inside TLS by ALPN or, because browsers send no ALPN for TURN, by its first bytes again. The
 // listener's connection still yields those bytes. It guarantees that:
 //   - a connection that cannot be classified in time is closed;
-//   - the number of unclassified connections is bounded, in total and per source;
 //   - Close returns once all its goroutines have ended.
+//
+// It does not limit the number of connections: pass it a listener that is in a budget.
 package tcpmux
 
 import (
@@ -14,13 +15,12 @@ import (
 	"encoding/binary"
 	"errors"
 	"net"
-	"net/netip"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/net/ratelimit"
+	"github.com/sotto-edge/sotto/internal/net/budget"
 	"github.com/sotto-edge/sotto/internal/net/sendqueue"
 	"github.com/sotto-edge/sotto/internal/system/run"
 )
@@ -75,10 +75,8 @@ type Config struct {
 	TLS *tls.Config
 	// TURN and ICE say what is spoken beside HTTPS. Other connections of these kinds are closed.
 	TURN, ICE bool
-	// Patience is how long a connection may take to show what it is [10 s], Most how many may be about to at a time [4096]. One address
-	// has no more of them than it leaves to others.
+	// Patience is how long a connection may take to show what it is [10 s].
 	Patience time.Duration
-	Most     int
 }
 
 // Stats counts connections.
@@ -87,7 +85,7 @@ type Stats struct {
 	TURN    uint64 `metric:"turn_total" help:"Connections to the HTTPS port identified as TURN over TCP."`
 	TURNTLS uint64 `metric:"turntls_total" help:"Connections to the HTTPS port identified as TURN over TLS."`
 	ICE     uint64 `metric:"ice_total" help:"Connections to the HTTPS port identified as ICE-TCP."`
-	Refused uint64 `metric:"refused_total" help:"Connections to the HTTPS port refused because of a connection limit or a protocol that is not enabled."`
+	Refused uint64 `metric:"refused_total" help:"Connections to the HTTPS port refused because their protocol is not enabled."`
 	Failed  uint64 `metric:"failed_total" help:"Connections to the HTTPS port that closed or timed out before their protocol was identified."`
 }
 
@@ -102,8 +100,7 @@ type Mux struct {
 	https, turn, turnTLS, ice, refused, failed atomic.Uint64
 
 	mu      sync.Mutex
-	looking map[net.Conn]netip.Prefix // of whose share they are
-	from    ratelimit.Shares
+	looking map[net.Conn]struct{}
 	closed  bool
 	running sync.WaitGroup
 }
@@ -116,14 +113,11 @@ func New(under net.Listener, cfg Config) *Mux {
 	if cfg.Patience == 0 {
 		cfg.Patience = 10 * time.Second
 	}
-	if cfg.Most == 0 {
-		cfg.Most = 4096
-	}
 	cfg.TLS = cfg.TLS.Clone()
 	if cfg.TURN {
 		cfg.TLS.NextProtos = append(slices.Clone(cfg.TLS.NextProtos), turnProtocols...)
 	}
-	p := &Mux{under: under, cfg: cfg, looking: make(map[net.Conn]netip.Prefix)}
+	p := &Mux{under: under, cfg: cfg, looking: make(map[net.Conn]struct{})}
 	p.Web, p.TURN, p.TURNTLS, p.ICE = newHall(under, true), newHall(under, cfg.TURN), newHall(under, cfg.TURN), newHall(under, cfg.ICE)
 	p.running.Add(1)
 	go p.run()
@@ -187,14 +181,12 @@ func (p *Mux) run() {
 }
 
 func (p *Mux) take(c net.Conn) bool {
-	from := ratelimit.SourceOf(c.RemoteAddr().String())
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if left := p.cfg.Most - len(p.looking); p.closed || left <= 0 || p.from.OverShare(from, left) {
+	if p.closed {
 		return false
 	}
-	p.looking[c] = from
-	p.from.Acquire(from)
+	p.looking[c] = struct{}{}
 	return true
 }
 
@@ -203,7 +195,6 @@ func (p *Mux) look(c net.Conn) {
 	defer p.running.Done()
 	to, out := p.sort(c)
 	p.mu.Lock()
-	p.from.Release(p.looking[c])
 	delete(p.looking, c)
 	p.mu.Unlock()
 	if to == nil {
@@ -240,6 +231,7 @@ func (p *Mux) sort(c net.Conn) (net.Listener, net.Conn) {
 	if inner.HandshakeContext(ctx) != nil {
 		return nil, nil
 	}
+	budget.Find(c).NoteProgress()
 	switch said := inner.ConnectionState().NegotiatedProtocol; {
 	case slices.Contains(turnProtocols, said):
 		return p.TURNTLS, inner

@@ -10,6 +10,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"io"
+	"log/slog"
 	"math/big"
 	"net"
 	"net/http"
@@ -19,6 +20,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/net/budget"
 	"github.com/sotto-edge/sotto/internal/net/tcpmux"
 )
 
@@ -152,9 +154,9 @@ func TestWeb(t *testing.T) {
 	}
 }
 
-// TestRefusals: who says nothing, who is one too many, and who wants what is not spoken here is hung up on.
+// TestRefusals: who says nothing and who wants what is not spoken here is hung up on.
 func TestRefusals(t *testing.T) {
-	p := open(t, func(c *tcpmux.Config) { c.TURN, c.Most, c.Patience = false, 1, 200*time.Millisecond })
+	p := open(t, func(c *tcpmux.Config) { c.TURN, c.Patience = false, 200*time.Millisecond })
 	dial := func(b []byte) net.Conn {
 		c, err := net.Dial("tcp", p.Addr().String())
 		if err != nil {
@@ -173,10 +175,9 @@ func TestRefusals(t *testing.T) {
 		}
 	}
 	silent := dial(stun[:5])
-	gone("one too many", dial(stun))
 	gone("who says nothing", silent)
 	gone("a client of TURN", dial(stun))
-	if got, want := p.Stats(), (tcpmux.Stats{Refused: 2, Failed: 1}); got != want {
+	if got, want := p.Stats(), (tcpmux.Stats{Refused: 1, Failed: 1}); got != want {
 		t.Errorf("%+v", got)
 	}
 }
@@ -210,7 +211,8 @@ func (v visitor) RemoteAddr() net.Addr { return net.TCPAddrFromAddrPort(v.from) 
 // TestSilentCrowd: one address that opens connections and says nothing keeps nobody else away.
 func TestSilentCrowd(t *testing.T) {
 	door := make(hall)
-	p := tcpmux.New(door, tcpmux.Config{TLS: config(t), TURN: true, Most: 8})
+	b := budget.New(8*budget.ConnCost+1024, slog.New(slog.DiscardHandler))
+	p := tcpmux.New(b.Wrap(door), tcpmux.Config{TLS: config(t), TURN: true})
 	defer func() { _ = p.Close() }()
 	come := func(from string) net.Conn {
 		ours, theirs := net.Pipe()
@@ -230,7 +232,7 @@ func TestSilentCrowd(t *testing.T) {
 		t.Fatal(err)
 	}
 	_ = c.Close()
-	if got := p.Stats(); got.Refused != 16 {
+	if got := b.Stats(); got.Evicted != 13 {
 		t.Errorf("%+v", got)
 	}
 }

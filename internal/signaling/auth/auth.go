@@ -19,6 +19,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/auth/featureswitch"
 	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/issuer"
+	"github.com/sotto-edge/sotto/internal/net/budget"
 	"github.com/sotto-edge/sotto/internal/signaling/credential"
 	"github.com/sotto-edge/sotto/internal/signaling/ownerlink"
 	"github.com/sotto-edge/sotto/internal/signaling/schedulelink"
@@ -173,6 +174,7 @@ func (a *Accounts) Middleware(next http.Handler) http.Handler {
 				rejectScope(w)
 				return
 			}
+			budget.Release(r.Context())
 			v.account = &claims
 			sender := grant.NewAccountCaller(claims, time.Now())
 			if listedAt := claims.Lineage.IssuedAt; listedAt != 0 {

@@ -14,13 +14,13 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/feature/cluster/pki"
+	"github.com/sotto-edge/sotto/internal/net/budget"
 	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 const (
 	// After a takeover, a peer without shared links may open one for each of its clients at once.
 	maxHandshakesPerSource = 2048
-	maxHandshakeSources    = 256 // members are accepted beyond it
 	acceptRetryDelay       = 100 * time.Millisecond
 )
 
@@ -67,17 +67,21 @@ func (e *Endpoint) startHandshake(tcp *net.TCPConn) {
 	source := remoteIP(tcp)
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if n := e.handshakes[source]; e.closed || n >= maxHandshakesPerSource || n == 0 && len(e.handshakes) >= maxHandshakeSources && !e.members[source] {
+	if e.closed || e.handshakes[source] >= maxHandshakesPerSource {
 		e.stats.RefusedOverload++
 		tcp.Close()
 		return
 	}
 	e.handshakes[source]++
 	e.conns[tcp] = pki.Peer{}
+	counted := net.Conn(tcp)
+	if !e.members[source] {
+		counted, _ = e.cfg.Budget.Admit(tcp) // if it is closed, the handshake fails
+	}
 	e.wg.Go(func() {
 		defer e.endHandshake(source)
-		if err := e.acceptLink(tcp); err != nil {
-			tcp.Close()
+		if err := e.acceptLink(tcp, counted); err != nil {
+			counted.Close()
 			e.untrackConn(tcp)
 			if !errors.Is(err, io.EOF) && !errors.Is(err, syscall.ECONNRESET) { // a port probe, or a peer that gave up
 				e.logRefusal(tcp.RemoteAddr(), err)
@@ -105,10 +109,10 @@ func (e *Endpoint) logRefusal(from net.Addr, err error) {
 }
 
 // acceptLink completes the handshake and passes the link to the listener of its protocol.
-func (e *Endpoint) acceptLink(tcp *net.TCPConn) error {
+func (e *Endpoint) acceptLink(tcp *net.TCPConn, counted net.Conn) error {
 	tcp.SetKeepAliveConfig(keepAlive)
 	tcp.SetDeadline(time.Now().Add(handshakeTimeout))
-	c := &Conn{Conn: tls.Server(tcp, &tls.Config{GetConfigForClient: e.configureTLS})}
+	c := &Conn{Conn: tls.Server(counted, &tls.Config{GetConfigForClient: e.configureTLS})}
 	if err := c.Handshake(); err != nil {
 		// A node of another cluster rejects this node's certificate before it shows its own.
 		if strings.Contains(err.Error(), "remote error: tls: bad certificate") {
@@ -130,6 +134,7 @@ func (e *Endpoint) acceptLink(tcp *net.TCPConn) error {
 		return errors.New(refusal.Message)
 	}
 	tcp.SetDeadline(time.Time{})
+	budget.Find(counted).Release() // the listener of an anonymous protocol has its own limit
 	if !e.trackConn(c) {
 		return nil
 	}

@@ -25,6 +25,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/pki"
+	"github.com/sotto-edge/sotto/internal/net/budget"
 )
 
 // Version is the cluster protocol version of this release. A node also speaks the previous version,
@@ -47,6 +48,8 @@ type Config struct {
 	Removed func(pki.KeyID) bool
 	// WrapHandler, if set, wraps the handler of HTTP requests from other nodes.
 	WrapHandler func(http.Handler) http.Handler
+	// Budget has the handshakes from addresses at which no member has authenticated. Optional.
+	Budget *budget.Budget
 	// Version overrides the protocol version in tests.
 	Version int
 	Log     *slog.Logger
@@ -260,12 +263,20 @@ func (e *Endpoint) untrackConn(tcp *net.TCPConn) {
 	delete(e.conns, tcp)
 }
 
-// Conn is an established link. NetConn returns its *net.TCPConn.
+// Conn is an established link.
 type Conn struct {
 	*tls.Conn
 	peer     pki.Peer
 	version  int
 	endpoint *Endpoint // nil after DialPinned
+}
+
+// NetConn returns the link's *net.TCPConn.
+func (c *Conn) NetConn() net.Conn {
+	if counted := budget.Find(c.Conn); counted != nil {
+		return counted.Unwrap()
+	}
+	return c.Conn.NetConn()
 }
 
 // Peer returns the name of the other node. It is empty for an anonymous peer.

@@ -14,6 +14,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/cluster/directory"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/proxy"
+	"github.com/sotto-edge/sotto/internal/net/budget"
 	"github.com/sotto-edge/sotto/internal/system/cadence"
 )
 
@@ -151,6 +152,10 @@ func (r *Routing) ForwardRequests(local http.Handler) http.Handler {
 	})
 }
 
+// authenticatedAfter is the age at which a forwarded WebSocket leaves the memory budget. This node does
+// not see its credential, but the other one has long closed it if it had none.
+const authenticatedAfter = time.Minute
+
 // forward reports whether it has answered a request.
 func (f *forwarder) forward(w http.ResponseWriter, req *http.Request) bool {
 	near := f.findNear()
@@ -168,6 +173,9 @@ func (f *forwarder) forward(w http.ResponseWriter, req *http.Request) bool {
 	ctx, cancel := context.WithCancel(req.Context())
 	defer cancel()
 	defer context.AfterFunc(f.routing.Context(), cancel)() // for a WebSocket
+	if req.Header.Get("Upgrade") != "" {
+		defer time.AfterFunc(authenticatedAfter, func() { budget.Release(ctx) }).Stop()
+	}
 	var wasSent bool
 	err := f.routing.cfg.Database.Do(ctx, func(ctx context.Context) (err error) {
 		wasSent, err = f.routing.Proxy.Forward(w, req.WithContext(ctx), body, near.id)

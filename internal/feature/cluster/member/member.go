@@ -33,6 +33,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/cluster/redundancy"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/roster"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/tickets"
+	"github.com/sotto-edge/sotto/internal/net/budget"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/system/periodic"
@@ -57,6 +58,7 @@ type Config struct {
 	Stop    func(error)
 	Tracer  trace.Tracer // nil: tracing is off
 	Log     *slog.Logger
+	Budget  *budget.Budget // the links get a reserve beside it
 	Metrics *obs.Metrics
 }
 
@@ -90,9 +92,10 @@ type Member struct {
 	log       *slog.Logger
 	metrics   *obs.Metrics
 	renewal   *periodic.Job // of the node certificate
-	tracer    trace.Tracer  // nil: tracing is off
-	fail      func(error)   // stops the process
-	leaving   atomic.Bool   // this node has asked to be removed
+	budget    *budget.Budget
+	tracer    trace.Tracer // nil: tracing is off
+	fail      func(error)  // stops the process
+	leaving   atomic.Bool  // this node has asked to be removed
 
 	mu      sync.Mutex
 	serving *run.Group // nil while paused
@@ -108,7 +111,7 @@ func Open(cfg Config) (*Member, error) {
 		}
 		return nil, nil
 	}
-	m := &Member{dir: dir, log: cfg.Log, metrics: cfg.Metrics, fail: cfg.Stop, tracer: cfg.Tracer, deferral: cfg.Database.deferral}
+	m := &Member{dir: dir, log: cfg.Log, metrics: cfg.Metrics, fail: cfg.Stop, tracer: cfg.Tracer, budget: cfg.Budget.AddReserve(linkReserve), deferral: cfg.Database.deferral}
 	if err := m.loadMembership(cfg.Settings); err != nil {
 		return nil, err
 	}
@@ -190,9 +193,12 @@ func (m *Member) loadFiles() (err error) {
 	return err
 }
 
+// linkReserve is the memory for the handshakes of cluster links.
+const linkReserve = 16 << 20
+
 func (m *Member) newLinks() *link.Endpoint {
 	return link.New(link.Config{
-		Identity: m.identity, Listener: m.sockets.tcp, Removed: m.roster.Removed, Log: m.log,
+		Identity: m.identity, Listener: m.sockets.tcp, Removed: m.roster.Removed, Budget: m.budget, Log: m.log,
 		WrapHandler: func(h http.Handler) http.Handler { return tracing.Handler(m.tracer, tracing.RequireParent, h) },
 		Resolve:     func(id node.ID) (netip.AddrPort, bool) { return m.Members.Resolve(id) },
 	})

@@ -24,6 +24,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/messaging/hub"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/spaces"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
+	"github.com/sotto-edge/sotto/internal/net/budget"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/system/gcdefer"
 	"github.com/sotto-edge/sotto/internal/telemetry/tracing"
@@ -233,6 +234,7 @@ func (s *Server) authenticate(r *http.Request) (Caller, error) {
 		s.cfg.Log.Debug("messaging authentication failed", "cause", err)
 		return Caller{}, wire.Errorf(wire.CodeUnauthorized, "not signed in, or the session has expired")
 	}
+	budget.Release(r.Context())
 	caller := Caller{account, claims}
 	if isCompliancePath(r.URL.Path) {
 		return caller, nil

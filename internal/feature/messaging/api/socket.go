@@ -13,6 +13,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/auth/dpop"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/hub"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
+	"github.com/sotto-edge/sotto/internal/net/budget"
 	"github.com/sotto-edge/sotto/internal/token"
 )
 
@@ -28,11 +29,12 @@ const (
 
 // socket is one event socket or send socket. Its state belongs to the goroutine that runs serve.
 type socket struct {
-	server *Server
-	conn   *websocket.Conn
-	host   string
-	path   string
-	sender *sender // nil on an event socket
+	server  *Server
+	conn    *websocket.Conn
+	counted *budget.Conn // until the first authentication
+	host    string
+	path    string
+	sender  *sender // nil on an event socket
 
 	caller       Caller            // zero until the first authentication
 	subscription *hub.Subscription // of an authenticated event socket
@@ -53,7 +55,7 @@ func (s *Server) serveSocket(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	conn.SetReadLimit(wire.MaxCommandBytes)
-	k := &socket{server: s, conn: conn, host: r.Host, path: r.URL.Path, expiry: time.NewTimer(authenticationTimeout)}
+	k := &socket{server: s, conn: conn, counted: budget.FromContext(r.Context()).Conn, host: r.Host, path: r.URL.Path, expiry: time.NewTimer(authenticationTimeout)}
 	go func() { // returning releases the request and the large stack of the HTTP server
 		defer s.sockets.Done()
 		k.run()
@@ -240,6 +242,7 @@ func (k *socket) authenticate(command wire.Command) (wire.Event, error) {
 	if err != nil {
 		return wire.Event{}, err
 	}
+	k.counted.Release()
 	remaining := time.Until(caller.Claims.Expires)
 	k.caller, k.failures = caller, 0
 	k.expiry.Reset(remaining)

@@ -12,6 +12,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/messaging/spaces"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
+	"github.com/sotto-edge/sotto/internal/net/budget"
 	"github.com/sotto-edge/sotto/internal/token"
 )
 
@@ -91,6 +92,7 @@ func (h handler) authenticate(r *http.Request) (*peer, error) {
 	if err := p.verify(r.Context(), c); err != nil {
 		return nil, err
 	}
+	budget.Release(r.Context())
 	if p.down.Swap(false) {
 		signal(p.heard)
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/messaging/slackformat"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
+	"github.com/sotto-edge/sotto/internal/net/budget"
 	"github.com/sotto-edge/sotto/internal/net/ratelimit"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 	kmswire "github.com/sotto-edge/sotto/kms/wire"
@@ -93,6 +94,7 @@ func (h *handler) receiveWebhook(r *http.Request) (outcome string) {
 	var m slackformat.Message
 	err := h.poster.postMessage(ctx, c, wire.SourceMessage{ID: rand.Text()}, sync.OnceValues(func() (_ envelope.Message, err error) {
 		h.limits.markAccepted(url)
+		budget.Release(ctx)
 		m, err = parseBody(r)
 		return envelope.Message{Text: m.Text, Username: m.Username}, err
 	}))

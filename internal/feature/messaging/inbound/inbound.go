@@ -17,6 +17,7 @@ import (
 
 	"github.com/sotto-edge/sotto/control/tlscert"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/inboundlink"
+	"github.com/sotto-edge/sotto/internal/net/budget"
 	"github.com/sotto-edge/sotto/internal/net/httpserver"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/system/run"
@@ -58,7 +59,9 @@ func Start(group *run.Group, cfg Config) (ready func() error, _ error) {
 		return nil, fmt.Errorf("inbound: %w", err)
 	}
 	group.Go("kms", account.run)
-	if err := startMail(group, cfg, poster{account, appliance}, tlsConfig); err != nil || cfg.Listen == "" {
+	b := budget.New(budget.ServiceLimit, cfg.Log)
+	obs.Expose(cfg.Metrics, "sotto_inbound_unauthenticated", func() (budget.Stats, error) { return b.Stats(), nil })
+	if err := startMail(group, cfg, b, poster{account, appliance}, tlsConfig); err != nil || cfg.Listen == "" {
 		return account.checkReady, err
 	}
 	listener, err := net.Listen("tcp", cfg.Listen)
@@ -66,7 +69,7 @@ func Start(group *run.Group, cfg Config) (ready func() error, _ error) {
 		return nil, fmt.Errorf("inbound: %w", err)
 	}
 	cfg.Log.Info("listening", "address", listener.Addr().String())
-	listener = tls.NewListener(httpserver.RefusePlainHTTP(httpserver.NewLimiter(connectionsPerSource, cfg.Log).Wrap(listener)), tlsConfig)
+	listener = tls.NewListener(httpserver.RefusePlainHTTP(b.Wrap(httpserver.NewLimiter(connectionsPerSource, cfg.Log).Wrap(listener))), tlsConfig)
 	group.Go("https", httpserver.Service(listener, newHandler(poster{account, appliance}, cfg), cfg.Log))
 	return account.checkReady, nil
 }

@@ -11,18 +11,18 @@ import (
 	"time"
 
 	"github.com/emersion/go-smtp"
-	"golang.org/x/net/netutil"
 	"golang.org/x/sync/semaphore"
 	"golang.org/x/time/rate"
 
 	"github.com/sotto-edge/sotto/internal/feature/messaging/mailformat"
+	"github.com/sotto-edge/sotto/internal/net/budget"
 	"github.com/sotto-edge/sotto/internal/net/httpserver"
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 )
 
 const (
-	maxMailConnections       = 512
+	maxMailConnections       = 512 // that have named a valid recipient
 	mailConnectionsPerSource = 50
 	maxRecipients            = 100       // RFC 5321 §4.5.3.1.8
 	maxLineBytes             = 256 << 10 // programs send HTML without line breaks
@@ -38,6 +38,7 @@ const (
 type mailServer struct {
 	poster   poster
 	limits   *limits
+	senders  *semaphore.Weighted // of maxMailConnections
 	buffered *semaphore.Weighted // bytes of the messages in progress
 	parsing  *semaphore.Weighted // one message at a time, because images are decoded in memory
 	outcomes *obs.Counters
@@ -45,10 +46,10 @@ type mailServer struct {
 	warnings rate.Sometimes
 }
 
-func startMail(group *run.Group, cfg Config, p poster, tlsConfig *tls.Config) error {
+func startMail(group *run.Group, cfg Config, b *budget.Budget, p poster, tlsConfig *tls.Config) error {
 	m := &mailServer{
 		poster: p, limits: newLimits(), buffered: semaphore.NewWeighted(maxBufferedBytes), parsing: semaphore.NewWeighted(1),
-		log: cfg.Log, warnings: rate.Sometimes{Interval: 10 * time.Second},
+		senders: semaphore.NewWeighted(maxMailConnections), log: cfg.Log, warnings: rate.Sometimes{Interval: 10 * time.Second},
 		outcomes: cfg.Metrics.Counters("sotto_inbound_mail_total", "Recipients of incoming mail, by the result of the delivery.",
 			"outcome", append(slices.Sorted(maps.Keys(listReplies())), outcomeOK, outcomeDuplicate)...),
 	}
@@ -61,7 +62,7 @@ func startMail(group *run.Group, cfg Config, p poster, tlsConfig *tls.Config) er
 			return fmt.Errorf("inbound: %s: %w (docs/operate/incoming-mail.md#receiving-the-mail)", protocol, err)
 		}
 		cfg.Log.Info("listening", "protocol", protocol, "address", listener.Addr().String())
-		listener = netutil.LimitListener(httpserver.NewLimiter(mailConnectionsPerSource, cfg.Log).Wrap(listener), maxMailConnections)
+		listener = b.Wrap(httpserver.NewLimiter(mailConnectionsPerSource, cfg.Log).Wrap(listener))
 		server := smtp.NewServer(nil)
 		server.LMTP, server.Domain, server.TLSConfig, server.EnableSMTPUTF8 = protocol == "lmtp", cfg.Domain, tlsConfig, true
 		server.MaxMessageBytes, server.MaxRecipients, server.MaxLineLength = mailformat.MaxBytes, maxRecipients, maxLineBytes
@@ -75,6 +76,7 @@ func startMail(group *run.Group, cfg Config, p poster, tlsConfig *tls.Config) er
 // serveListener returns when the context ends. Deliveries in progress then fail temporarily.
 func (m *mailServer) serveListener(ctx context.Context, server *smtp.Server, listener net.Listener) error {
 	server.Backend = smtp.BackendFunc(func(c *smtp.Conn) (smtp.Session, error) {
+		budget.Find(c.Conn()).NoteProgress()
 		return &mailSession{server: m, lifetime: ctx, conn: c.Conn()}, nil
 	})
 	context.AfterFunc(ctx, func() { _ = listener.Close() })

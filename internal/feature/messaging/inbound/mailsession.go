@@ -13,6 +13,7 @@ import (
 	"github.com/emersion/go-smtp"
 
 	"github.com/sotto-edge/sotto/internal/format/mailaddress"
+	"github.com/sotto-edge/sotto/internal/net/budget"
 	"github.com/sotto-edge/sotto/internal/net/ratelimit"
 )
 
@@ -25,6 +26,7 @@ type mailSession struct {
 	conn     net.Conn
 
 	mu          sync.Mutex // with BDAT, Data runs beside the commands
+	admitted    bool       // it holds one of the server's senders
 	reversePath string
 	recipients  []recipient
 }
@@ -44,6 +46,8 @@ func (s *mailSession) Mail(reversePath string, _ *smtp.MailOptions) error {
 
 // Rcpt refuses an address before any content is sent.
 func (s *mailSession) Rcpt(address string, _ *smtp.RcptOptions) error {
+	counted := budget.Find(s.conn)
+	counted.Settle()
 	space, secret, ok := mailaddress.Parse(address)
 	c, m := credential{space: space, secret: secret, mail: true}, s.server
 	if !ok {
@@ -59,6 +63,10 @@ func (s *mailSession) Rcpt(address string, _ *smtp.RcptOptions) error {
 	m.limits.markAccepted(hashCredential(c))
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if s.admitted = s.admitted || m.senders.TryAcquire(1); !s.admitted {
+		return m.reportResult(c, mailOutcome(outcomeRateLimited))
+	}
+	counted.Release()
 	s.recipients = append(s.recipients, recipient{c, address})
 	return nil
 }
@@ -86,7 +94,15 @@ func (s *mailSession) Reset() {
 }
 
 // Logout implements smtp.Session.
-func (s *mailSession) Logout() error { return nil }
+func (s *mailSession) Logout() error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.admitted {
+		s.admitted = false
+		s.server.senders.Release(1)
+	}
+	return nil
+}
 
 // receiveMessage returns a reply for each recipient.
 func (s *mailSession) receiveMessage(r io.Reader) (recipients []recipient, replies []error) {

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"io"
 	"net"
+
+	"github.com/sotto-edge/sotto/internal/net/budget"
 )
 
 // The limits of an encoder's chunk streams (RTMP 1.0 §5.3).
@@ -33,6 +35,7 @@ const (
 // It must find the same chunks as that library.
 type chunkGuard struct {
 	net.Conn
+	counted    *budget.Conn // is charged for each message, because the library allocates the announced size
 	header     bytes.Buffer // checked, but not passed on yet
 	unchecked  int          // bytes of the handshake or of a chunk's data that follow the header
 	chunkSize  int          // 0 before the handshake
@@ -140,6 +143,8 @@ func (g *chunkGuard) beginMessage(s *chunkStream) error {
 		return fmt.Errorf("a message without media has more than %d bytes", maxCommandBytes)
 	case g.incomplete+s.length > maxIncompleteBytes:
 		return fmt.Errorf("the incomplete messages have more than %d bytes", maxIncompleteBytes)
+	case !g.counted.Charge(s.length):
+		return errors.New("too many connections without a stream key")
 	}
 	s.missing = s.length
 	g.incomplete += s.length

@@ -24,6 +24,7 @@ import (
 	"github.com/sotto-edge/sotto/client"
 	"github.com/sotto-edge/sotto/internal/client/connectorauth"
 	"github.com/sotto-edge/sotto/internal/feature/recording/streamlink"
+	"github.com/sotto-edge/sotto/internal/net/budget"
 	"github.com/sotto-edge/sotto/internal/net/rpc"
 )
 
@@ -47,6 +48,7 @@ type Config struct {
 	MaxEncoders       int                 // that hosts have admitted
 	Account           *connectorauth.Account
 	Link              *streamlink.Link
+	Budget            *budget.Budget // has the RTMP connections that have shown no stream key
 	Log               *slog.Logger
 }
 
@@ -86,7 +88,7 @@ func Open(cfg Config) (*Server, error) {
 	}
 	s := &Server{cfg: cfg}
 	s.ctx, s.stop = context.WithCancel(context.Background())
-	s.rtmp, s.whip = &rtmpServer{owner: s, listener: tcp}, newWHIPServer(s, udp)
+	s.rtmp, s.whip = &rtmpServer{owner: s, listener: cfg.Budget.Wrap(tcp)}, newWHIPServer(s, udp)
 	return s, nil
 }
 

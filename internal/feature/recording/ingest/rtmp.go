@@ -7,11 +7,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math"
 	"net"
 	"net/url"
 	"strings"
-	"sync"
 	"syscall"
 	"time"
 
@@ -19,18 +17,13 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/feature/recording/compose"
 	"github.com/sotto-edge/sotto/internal/feature/recording/streamlink"
-	"github.com/sotto-edge/sotto/internal/net/ratelimit"
+	"github.com/sotto-edge/sotto/internal/net/budget"
 	"github.com/sotto-edge/sotto/internal/storage/secretfile"
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
-// The limits of connections that have shown no token yet.
-const (
-	maxHandshakes     = 32
-	handshakeTimeout  = 10 * time.Second
-	maxHandshakeBytes = 64 << 10
-)
+const handshakeTimeout = 10 * time.Second
 
 const tlsHandshakeRecord = 0x16
 
@@ -38,10 +31,6 @@ const tlsHandshakeRecord = 0x16
 type rtmpServer struct {
 	owner    *Server
 	listener net.Listener
-
-	mu         sync.Mutex
-	shares     ratelimit.Shares
-	handshakes int
 }
 
 func (r *rtmpServer) serve(ctx context.Context) {
@@ -116,18 +105,13 @@ func recoverParser(err *error) {
 
 // authorize performs the handshake, and has the appliance verify the stream key.
 func (r *rtmpServer) authorize(ctx context.Context, conn net.Conn) (_ *gortmplib.ServerConn, _ *encoder, err error) {
-	release, ok := r.reserveHandshake(conn)
-	if !ok {
-		return nil, nil, errors.New("too many connections without a stream key")
-	}
-	defer release()
+	counted := budget.Find(conn)
 	defer recoverParser(&err)
 	_ = conn.SetDeadline(time.Now().Add(handshakeTimeout)) // on a closed connection, Read fails too
-	budget := &io.LimitedReader{R: conn, N: maxHandshakeBytes}
-	if conn, err = r.negotiateTLS(bufferedConn{conn, bufio.NewReader(budget)}); err != nil {
+	if conn, err = r.negotiateTLS(bufferedConn{conn, bufio.NewReader(conn)}); err != nil {
 		return nil, nil, err
 	}
-	stream := &gortmplib.ServerConn{RW: &chunkGuard{Conn: conn}}
+	stream := &gortmplib.ServerConn{RW: &chunkGuard{Conn: conn, counted: counted}}
 	if err := stream.Initialize(); err != nil {
 		return nil, nil, fmt.Errorf("RTMP handshake: %.80s", err)
 	}
@@ -143,25 +127,9 @@ func (r *rtmpServer) authorize(ctx context.Context, conn net.Conn) (_ *gortmplib
 		_ = stream.RejectAction() // the connection is closed in any case
 		return nil, nil, err
 	}
-	e.Screen, budget.N = stream.URL.Query().Get("source") == string(wire.Screen), math.MaxInt64
+	counted.Release()
+	e.Screen = stream.URL.Query().Get("source") == string(wire.Screen)
 	return stream, e, nil
-}
-
-func (r *rtmpServer) reserveHandshake(conn net.Conn) (release func(), ok bool) {
-	source := ratelimit.SourceOf(conn.RemoteAddr().String())
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.handshakes >= maxHandshakes || r.shares.OverShare(source, maxHandshakes-r.handshakes) {
-		return nil, false
-	}
-	r.handshakes++
-	r.shares.Acquire(source)
-	return func() {
-		r.mu.Lock()
-		defer r.mu.Unlock()
-		r.handshakes--
-		r.shares.Release(source)
-	}, true
 }
 
 type bufferedConn struct {

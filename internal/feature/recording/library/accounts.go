@@ -14,6 +14,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/recording/catalog"
 	"github.com/sotto-edge/sotto/internal/feature/recording/hostapi"
 	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
+	"github.com/sotto-edge/sotto/internal/net/budget"
 	"github.com/sotto-edge/sotto/internal/signaling/credential"
 	"github.com/sotto-edge/sotto/internal/store"
 	kmswire "github.com/sotto-edge/sotto/kms/wire"
@@ -445,6 +446,7 @@ func (a accountAPI) locateVideo(r *http.Request) (http.HandlerFunc, error) {
 	if err != nil {
 		return nil, err
 	}
+	budget.Release(r.Context())
 	var d catalog.Directory
 	err = a.view(r.Context(), func(tx *store.Tx) error {
 		e, err := a.getPlayable(tx, call{r, t.Account, t.Entry})

@@ -7,6 +7,7 @@ import (
 	"github.com/sotto-edge/sotto/control/admin"
 	"github.com/sotto-edge/sotto/internal/feature/recording/catalog"
 	"github.com/sotto-edge/sotto/internal/feature/recording/hostapi"
+	"github.com/sotto-edge/sotto/internal/net/budget"
 	"github.com/sotto-edge/sotto/internal/signaling/apptoken"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/signaling/wire"
@@ -46,6 +47,7 @@ func (a applicationAPI) authenticateApplication(r *http.Request) (call, error) {
 	if err != nil {
 		return call{}, &wire.Error{Code: wire.Unauthorized, Message: err.Error(), Hint: "send the API key as the bearer token"}
 	}
+	budget.Release(r.Context())
 	c := call{r, apptoken.FormatOwner(key.Application), r.PathValue("id")}
 	if err = a.cfg.Credentials.Check(r.Context(), "", key.NewCredential()); err == nil && !validEntryID().MatchString(c.id) {
 		err = admin.ErrNotFound

@@ -15,6 +15,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/feature/sip/phonelink"
 	"github.com/sotto-edge/sotto/internal/issuer"
+	"github.com/sotto-edge/sotto/internal/net/budget"
 	"github.com/sotto-edge/sotto/internal/token"
 )
 
@@ -121,6 +122,7 @@ func (e *emergencyRelay) openStream(ctx context.Context, conn *websocket.Conn) (
 	if err != nil {
 		return nil, nil, err
 	}
+	budget.Release(ctx)
 	for _, list := range []func() []http.RoundTripper{e.own, e.all} {
 		for _, gateway := range list() {
 			in, out, failure := phonelink.OpenEmergencyStream(ctx, gateway, request)

@@ -10,6 +10,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/sip/fraud"
 	"github.com/sotto-edge/sotto/internal/feature/sip/phonelink"
 	"github.com/sotto-edge/sotto/internal/feature/sip/store"
+	netbudget "github.com/sotto-edge/sotto/internal/net/budget"
 )
 
 // Config configures a Gateway.
@@ -21,6 +22,9 @@ type Config struct {
 	Store *store.Store
 	Guard *fraud.Guard
 	Link  *phonelink.Link
+
+	// Budget is that of ua.Config.
+	Budget *netbudget.Budget
 
 	// Name identifies this gateway in CDRs.
 	Name string

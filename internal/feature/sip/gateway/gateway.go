@@ -105,7 +105,7 @@ func New(cfg Config) (*Gateway, error) {
 		Handler: g.handleInvite, Trusted: g.trunks.isTrusted, Accounts: g.lookUpAccount, Advertise: g.advertiseHost,
 		DefaultAlgorithm: g.chooseAlgorithm, WantsCertificate: g.trunks.wantsCertificate, ShortBindings: cfg.Store.Shared(),
 		Profile: g.trunks.findProfile, AnswerOptions: g.trunks.mayBeTrunk, TrunkAccounts: g.trunks.lookUpAccount, Trace: g.trace,
-		IsAccount: g.isAccount,
+		IsAccount: g.isAccount, Budget: cfg.Budget,
 	})
 	if err != nil {
 		g.engine.Close()

@@ -11,10 +11,14 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/feature/sip/sipmsg"
 	"github.com/sotto-edge/sotto/internal/feature/sip/trace"
+	"github.com/sotto-edge/sotto/internal/net/budget"
 )
 
 // Config configures an Agent. Its functions are called concurrently.
 type Config struct {
+	// Budget has the connections of untrusted peers until they carry a call or a binding. Optional.
+	Budget *budget.Budget
+
 	// Listen is the host:port for UDP and TCP, and TLSListen the one for TLS. An empty address
 	// disables the listener; port 0 picks a free port.
 	Listen, TLSListen string

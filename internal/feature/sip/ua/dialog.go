@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"github.com/sotto-edge/sotto/internal/feature/sip/sipmsg"
+	"github.com/sotto-edge/sotto/internal/net/budget"
 )
 
 // DialogState is the state of a call's dialog (RFC 3261 §12). It marshals to JSON. It holds no
@@ -252,6 +253,9 @@ func (d *dialog) close() {
 
 // retainPeer keeps a flow open and its source known until release is called.
 func (a *Agent) retainPeer(f flow) (release func()) {
+	if f.stream != nil {
+		budget.Find(f.stream.conn).Release()
+	}
 	releaseStream, releaseSource := f.retain(), a.guard.retainSource(f.Addr.Addr())
 	return func() {
 		releaseStream()

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/feature/sip/sipmsg"
+	"github.com/sotto-edge/sotto/internal/net/budget"
 )
 
 const (
@@ -82,6 +83,7 @@ func (s *stream) readMessages() {
 		if m == nil {
 			return
 		}
+		budget.Find(s.conn).Settle()
 		if admitted != admitNothing {
 			s.agent.receiveMessage(s.flow(), m, err, admitted)
 		}

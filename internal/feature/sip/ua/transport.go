@@ -15,6 +15,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/feature/sip/sipmsg"
 	"github.com/sotto-edge/sotto/internal/feature/sip/trace"
+	"github.com/sotto-edge/sotto/internal/net/budget"
 )
 
 const connectTimeout = 10 * time.Second
@@ -199,6 +200,12 @@ func (t *transports) acceptStreams(l *net.TCPListener, transport Transport) {
 
 func (t *transports) serveAccepted(conn net.Conn, transport Transport) {
 	a := t.agent
+	if !a.cfg.Trusted(addrPort(conn.RemoteAddr()).Addr()) {
+		var ok bool
+		if conn, ok = a.cfg.Budget.Admit(conn); !ok {
+			return
+		}
+	}
 	if transport == TLS {
 		config := newTLSConfig()
 		config.GetCertificate = a.cfg.Certificate
@@ -215,6 +222,7 @@ func (t *transports) serveAccepted(conn net.Conn, transport Transport) {
 			conn.Close()
 			return
 		}
+		budget.Find(conn).NoteProgress()
 		conn = server
 	}
 	s := newStream(a, conn)

@@ -28,6 +28,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
 	"github.com/sotto-edge/sotto/internal/id"
+	"github.com/sotto-edge/sotto/internal/net/budget"
 	"github.com/sotto-edge/sotto/internal/net/httpserver"
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/kms/keyring"
@@ -63,7 +64,8 @@ func NewDefinition(cfg Config) content.Definition {
 			return content.Service{}, fmt.Errorf("gateway: %w", err)
 		}
 		env.Log.Info("listening", "address", listener.Addr().String())
-		listener = tls.NewListener(httpserver.RefusePlainHTTP(httpserver.NewLimiter(connectionsPerSource, env.Log).Wrap(listener)), certificate.TLSConfig())
+		listener = budget.New(budget.ServiceLimit, env.Log).Wrap(httpserver.NewLimiter(connectionsPerSource, env.Log).Wrap(listener))
+		listener = tls.NewListener(httpserver.RefusePlainHTTP(listener), certificate.TLSConfig())
 		pool := newSessionPool(env, cfg.IdentityRootsFile)
 		return content.Service{
 			Operations: map[string]content.Operation{wire.PrepareOperation: content.NewOperation(tokens{env}.prepare)},

@@ -14,6 +14,7 @@ import (
 	"github.com/sotto-edge/sotto/control/problem"
 	"github.com/sotto-edge/sotto/internal/control/httpapi"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
+	"github.com/sotto-edge/sotto/internal/net/budget"
 	"github.com/sotto-edge/sotto/internal/net/ratelimit"
 	kmswire "github.com/sotto-edge/sotto/kms/wire"
 )
@@ -66,6 +67,7 @@ func newHandler(pool *sessionPool) http.Handler {
 			refusal.Write(w)
 			return
 		}
+		budget.Release(r.Context())
 		c := &call{client: s.client, restricted: strings.Contains(token, "."+restrictedPrefix)}
 		defer func() { pool.release(s, c.refused) }()
 		api.Mux.ServeHTTP(w, r.WithContext(context.WithValue(r.Context(), callKey{}, c)))

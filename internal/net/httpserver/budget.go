@@ -1,0 +1,135 @@
+package httpserver
+
+import (
+	"context"
+	"errors"
+	"net"
+	"net/http"
+	"sync/atomic"
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/net/budget"
+	"github.com/sotto-edge/sotto/internal/net/ratelimit"
+)
+
+const (
+	// requestCost is the goroutine and the buffers of a request, and fieldCost what a header field
+	// needs beyond its text.
+	requestCost = 24 << 10
+	fieldCost   = 128
+	// maxErrorBytes is the longest write that an evicted request may still make.
+	maxErrorBytes = 1 << 10
+)
+
+var errEvicted = errors.New("the server's memory for requests without a credential is full")
+
+// past is a deadline that has passed.
+var past = time.Unix(1, 0)
+
+type connKey struct{}
+
+func storeConn(ctx context.Context, c net.Conn) context.Context {
+	return context.WithValue(ctx, connKey{}, c)
+}
+
+// settleConn is the ConnState hook. In HTTP/2, a connection is active while it has any stream.
+func settleConn(c net.Conn, state http.ConnState) {
+	if state == http.StateActive || state == http.StateIdle {
+		budget.Find(c).Settle()
+	}
+}
+
+// meter charges a request to the budget of its connection. Outside a budget it counts nothing.
+type meter struct {
+	budget.Request
+	evicted atomic.Bool
+	writing atomic.Bool
+
+	// The body and the response may be used by different goroutines.
+	read, written int
+	longestWrite  int
+}
+
+// openAccount reports false if there is no room for the request.
+func (w *response) openAccount(r *http.Request) bool {
+	m := &w.meter
+	conn, _ := r.Context().Value(connKey{}).(net.Conn)
+	m.Conn, m.Source = budget.Find(conn), ratelimit.SourceOf(r.RemoteAddr)
+	m.Conn.NoteProgress()
+	m.Account = m.Conn.OpenAccount(m.Source, w.evict)
+	cost := requestCost + budget.InputFactor*len(r.RequestURI)
+	for name, values := range r.Header {
+		for _, value := range values {
+			cost += fieldCost + len(name) + len(value)
+		}
+	}
+	return m.Account.Charge(cost)
+}
+
+// evict ends the request. It spares a connection that has shown a credential or is a proxy's, because
+// that carries other requests, and a proxy takes a reset for a failed server.
+func (w *response) evict() {
+	w.meter.evicted.Store(true)
+	if w.meter.Conn.IsCounted() {
+		w.meter.Conn.Reset()
+		return
+	}
+	go func() { // the charge may come from a read that Hijack waits for
+		w.setDeadline(w.control.SetReadDeadline, past)
+		if w.http2 || w.meter.writing.Load() {
+			w.setDeadline(w.control.SetWriteDeadline, past)
+		}
+	}()
+}
+
+// chargeRead assumes that the handler keeps what it reads.
+func (m *meter) chargeRead(n int) {
+	if added := min(n, budget.MaxInput-m.read); added > 0 {
+		m.Account.Charge(budget.InputFactor * added)
+	}
+	m.advance(&m.read, n)
+}
+
+// chargeWrite counts the handler's buffer, and as much again for what fills it, such as a decompressor.
+func (m *meter) chargeWrite(n int) {
+	if n = min(n, budget.MaxInput); n > m.longestWrite {
+		m.Account.Charge(2 * (n - m.longestWrite))
+		m.longestWrite = n
+	}
+}
+
+func (m *meter) advance(total *int, n int) {
+	if (*total+n)/budget.ProgressBytes > *total/budget.ProgressBytes {
+		m.Account.NoteProgress()
+	}
+	*total += n
+}
+
+// handOver charges a hijacked connection to the request's client.
+func (m *meter) handOver() {
+	m.Account.Release()
+	if !m.IsReleased() {
+		m.Conn.Reopen(m.Source)
+	}
+}
+
+// Wrap returns a listener that takes the connections of trusted proxies out of their budget. Handler
+// charges each of their requests to its client.
+func (p *Proxies) Wrap(l net.Listener) net.Listener { return proxyListener{l, p.Trusted} }
+
+type proxyListener struct {
+	net.Listener
+	trusted Networks
+}
+
+// Accept implements net.Listener.
+func (l proxyListener) Accept() (net.Conn, error) {
+	c, err := l.Listener.Accept()
+	if err != nil {
+		return nil, err
+	}
+	if peer, ok := c.RemoteAddr().(*net.TCPAddr); ok && l.trusted.Contains(peer.AddrPort().Addr()) {
+		budget.Find(c).Release()
+	}
+	return c, nil
+}
