@@ -60,6 +60,9 @@ func (o *publisher) changeGroup(name string) []*endpoint {
 	}
 	o.leaveGroup()
 	o.joinGroup(name)
+	for _, p := range o.publications {
+		o.conf.tap(p) // a recorded track belongs to one group
+	}
 	return slices.Collect(maps.Keys(affected))
 }
 

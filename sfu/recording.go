@@ -154,9 +154,10 @@ func (c *conference) tap(p *publication) {
 	}
 	ring := c.recording.Add(record.TrackOptions{
 		ID: string(p.id), Participant: string(p.owner.id), Name: p.owner.label, Source: string(p.source), Kind: p.source.Kind(),
-		Encrypted: p.encrypted, Epoch: c.node.epoch, Keys: keys,
+		Encrypted: p.encrypted, Epoch: c.node.epoch, Keys: keys, Breakout: p.owner.group.name,
 	})
 	if ring == nil {
+		s.post(media.Untap) // an earlier tap is that of another group
 		return
 	}
 	s.post(func(now int64) { keys.tap = media.Tap(ring, now) })

@@ -3,6 +3,7 @@ package sfu_test
 import (
 	"errors"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"github.com/sotto-edge/sotto/internal/lab/must"
@@ -84,6 +85,23 @@ func TestRecording(t *testing.T) {
 		if got := m.Tracks[i]; got.Participant != want.Participant || got.Name != want.Name || got.Source != want.Source || !got.Ended {
 			t.Errorf("track %d: %+v", i, got)
 		}
+	}
+}
+
+func TestRecordedTracksNameTheirBreakout(t *testing.T) {
+	dir := t.TempDir()
+	f := start(t, recorder(t, dir))
+	room, ann := f.node.Conference("room"), f.join("ann", sfu.Publish{Source: sfu.Microphone})
+	ann.answer(1)
+	state := must.Get(room.StartRecording(f.ctx, sfu.RecordOptions{}))(t)
+	must.Succeed(t, ann.SetCircle(f.ctx, "b1"), ann.SetCircle(f.ctx, ""))
+	must.Get(room.StopRecording(f.ctx))(t)
+	var got []string
+	for _, track := range manifest(t, dir, state.ID).Tracks {
+		got = append(got, track.Breakout)
+	}
+	if !slices.Equal(got, []string{"", "b1", ""}) {
+		t.Errorf("breakouts of the tracks: %q", got)
 	}
 }
 

@@ -71,6 +71,8 @@ type TrackEntry struct {
 	Name        string `json:"name,omitempty"`
 	Source      string `json:"source"`
 	Kind        string `json:"kind"`
+	// Breakout is the ID of the breakout room, or empty. A publication gets a new entry with each move.
+	Breakout string `json:"breakout,omitempty"`
 	// StartedAt is when the first packet came, OffsetSeconds where its media lies on the recording's time line, which Sync says
 	// the source of: SyncReports or SyncArrival.
 	StartedAt     *time.Time `json:"started_at,omitempty"`

@@ -37,6 +37,7 @@ type TrackOptions struct {
 	Encrypted                     bool      // its publisher says that it is, end to end
 	Epoch                         time.Time // zero of the packet clock that the ring's records are stamped by
 	Keys                          Keys
+	Breakout                      string // empty in the main room
 }
 
 // Recording is one recording that goes on or has ended.

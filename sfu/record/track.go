@@ -69,6 +69,7 @@ func newTrack(r *Recording, number int, o TrackOptions, ring *tap.Ring) *track {
 		rec: r, opts: o, ring: ring, log: r.log.With(slog.Int("track", number)),
 		entry: TrackEntry{
 			Number: number, ID: o.ID, Participant: o.Participant, Name: o.Name, Source: o.Source, Kind: kind, Files: []*FileEntry{},
+			Breakout: o.Breakout,
 		},
 		line: timeline{rate: int64(rate)}, d: disk{dir: r.dir}, layer: -1, failure: writeFailure{from: -1},
 		sframe: sframeDetector{video: o.Kind == rtp.KindVideo},

@@ -82,7 +82,9 @@ func (d *decryption) surveyParts(ctx context.Context, dirs []string) (parts []co
 			if err := context.Cause(ctx); err != nil {
 				return nil, err
 			}
-			d.surveyTrack(dir, track, sources)
+			if track.Breakout == "" { // the video omits the others
+				d.surveyTrack(dir, track, sources)
+			}
 		}
 		parts = append(parts, compose.Part{Manifest: m, Open: func(f *record.FileEntry) (*os.File, error) { return d.openPipe(sources[f]) }})
 	}

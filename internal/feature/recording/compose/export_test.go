@@ -223,3 +223,19 @@ func TestTilesFitAndIncludeSpeaker(t *testing.T) {
 		}
 	}
 }
+
+func TestVideoHasOnlyTheMainRoom(t *testing.T) {
+	findFFmpeg(t)
+	f := newFixture(t, 0, 3)
+	f.add("Ann", "camera", 0, 3, "color=red:size=320x180")
+	f.add("Bob", "microphone", 0, 1, "sine=880")
+	f.add("Bob", "microphone", 1, 1, "sine=880").Breakout = "b1"
+	f.add("Bob", "microphone", 2, 1, "sine=880")
+	o, _ := export(t, Grid, f.save())
+	for seconds, isPresent := range map[float64]bool{0.5: true, 1.5: false, 2.5: true} {
+		// Ann fills the frame while she is alone.
+		if hasTile := o.color(seconds, 1000, 300) != "red"; o.hasTone(seconds, 880) != isPresent || hasTile != isPresent {
+			t.Errorf("at %v s, Bob is heard: %t, and has a tile: %t", seconds, o.hasTone(seconds, 880), hasTile)
+		}
+	}
+}

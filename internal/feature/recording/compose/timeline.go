@@ -47,9 +47,10 @@ func (c *clip) position(t time.Duration) time.Duration {
 type attendance struct {
 	span
 	participant, name string
+	left              bool // for a breakout room
 }
 
-// timeline places the parts of a recording in the output.
+// timeline places the parts of a recording in the output. It has the main room only.
 type timeline struct {
 	duration    time.Duration
 	clips       []*clip
@@ -90,7 +91,9 @@ func placeParts(parts []Part) (*timeline, error) {
 		}
 		part := span{t.duration, t.duration + length}
 		for _, track := range m.Tracks {
-			if track != nil {
+			if track != nil && track.Breakout != "" {
+				t.endAttendance(track.Participant)
+			} else if track != nil {
 				t.addTrack(m.Open, track, part)
 			}
 		}
@@ -157,10 +160,17 @@ func (t *timeline) addTrack(open OpenFunc, track *record.TrackEntry, part span) 
 // attend extends a participant's attendance to include s.
 func (t *timeline) attend(track *record.TrackEntry, s span) {
 	for _, a := range t.attendances {
-		if a.participant == track.Participant {
+		if a.participant == track.Participant && !a.left {
 			a.from, a.to = min(a.from, s.from), max(a.to, s.to)
 			return
 		}
 	}
-	t.attendances = append(t.attendances, &attendance{s, track.Participant, track.Name})
+	t.attendances = append(t.attendances, &attendance{span: s, participant: track.Participant, name: track.Name})
+}
+
+// endAttendance makes the participant's next track begin another attendance.
+func (t *timeline) endAttendance(participant string) {
+	for _, a := range t.attendances {
+		a.left = a.left || a.participant == participant
+	}
 }
