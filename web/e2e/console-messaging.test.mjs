@@ -235,7 +235,7 @@ test('the console manages keys and messaging (E1, E2, H2)', { timeout: 600_000 }
     await officer.confirm()
     await officer.row('Released')
     await ui.open('retention')
-    await submitForm(ui, { days: 365 })
+    await submitForm(ui, { expires: true, days: 365 })
     await ui.confirm()
     assert.equal((await readSettings()).retention.days, 365)
     await ui.review('retention')

@@ -13,6 +13,7 @@ test('a moderator shortens the retention period of a space', { timeout: 240_000,
   const lab = await ConsoleLab.start({ claim: false })
   t.after(() => lab.stop())
   const alice = await openDevice(lab.browser, lab.server, 'Alice Moreau')
+  await lab.run('ctl', 'messaging', 'settings', 'set', 'retention', 'days=3650')
   const bob = await openDevice(lab.browser, lab.server, 'Bob Ito', { inviter: alice, ...phone })
   await alice.createGroup('Incidents', [])
   await alice.send('Old report')

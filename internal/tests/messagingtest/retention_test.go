@@ -91,7 +91,7 @@ func TestRetentionAndLegalHold(t *testing.T) {
 	alice, bob := lab.Admin, must.Get(lab.SignUp(must.Context(t), "Bob"))(t)
 	officer := must.Get(lab.SignUp(must.Context(t), "Olivia", "compliance"))(t)
 	must.Succeed(t, lab.EnableService(must.Context(t), "search"))
-	expectOutput(t, runCtl(t, lab, "messaging", "settings"), "retention days 3650")
+	expectOutput(t, runCtl(t, lab, "messaging", "settings"), "retention days 0")
 	for setting, cause := range map[string]string{"days=-1": "want 1 to 36500", "days=1.5": "days: expected integer"} {
 		if out, err := lab.Run(must.Context(t), "ctl", "--config", lab.ConfigFile, "messaging", "settings", "set", "retention", setting, "--yes"); err == nil || !strings.Contains(out, cause) {
 			t.Errorf("%s: %s", setting, out)

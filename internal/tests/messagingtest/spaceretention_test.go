@@ -27,6 +27,7 @@ func TestSpaceRetention(t *testing.T) {
 	awaitHits(t, alice, "budget", "budget standard", "budget held", "budget short")
 	must.Succeed(t, officer.Holds().Place(must.Context(t), "case-7", messaging.HoldScope{Spaces: []string{held.ID()}}))
 
+	runCtl(t, lab, "messaging", "settings", "set", "retention", "days=3650")
 	week := messaging.RetentionChange{Days: 7, ConfirmDeletion: true}
 	expectCode(t, short.SetRetention(must.Context(t), week), "forbidden")
 	runCtl(t, lab, "messaging", "settings", "set", "space-retention", "minDays=7")

@@ -26,8 +26,7 @@ var migrations embed.FS
 var Domain = store.NewDomain("messaging_retention", migrations)
 
 const (
-	defaultDays = 3650
-	maxDays     = 36500
+	maxDays = 36500
 
 	// batchSize bounds the messages that one transaction changes, and so the delay of other writers.
 	batchSize = 200
@@ -41,7 +40,7 @@ type Policy struct {
 // Settings stores the Policy.
 var Settings = settings.Section[Policy]{
 	Name: "retention", Summary: "the retention period",
-	Default: func() Policy { return Policy{Days: defaultDays} },
+	Default: func() Policy { return Policy{} },
 	Validate: func(p *Policy) error {
 		if p.Days < 0 || p.Days > maxDays {
 			return fmt.Errorf("days is %d: want 1 to %d, or 0 to keep messages forever", p.Days, maxDays)
