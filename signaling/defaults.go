@@ -83,7 +83,7 @@ func (t *Tokens) Opener(_ context.Context, text string) error {
 	if t.Owner.Matches(text) {
 		return nil
 	}
-	_, err := t.verify(text, token.Open, "use the owner token that the server printed at startup, or ask the administrator for a token")
+	_, err := t.verify(text, token.Open, "use the server's owner token, or ask the administrator for a token")
 	return err
 }
 
@@ -208,7 +208,7 @@ func (OpenHouse) Open(_ context.Context, c Caller, authorised bool) error {
 		return nil
 	}
 	return refuse(wire.Unauthorized, "a token is required to create a meeting",
-		"use the owner token that the server printed at startup, or ask the administrator for a token")
+		"use the server's owner token, or ask the administrator for a token")
 }
 
 // Join implements Policy.

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"golang.org/x/term"
+
 	"github.com/sotto-edge/sotto/cmd/internal/daemon"
 	"github.com/sotto-edge/sotto/internal/control/dirlock"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
@@ -39,7 +41,7 @@ func (a *Appliance) newBanner() banner {
 	return b
 }
 
-// print prints the addresses that a new user needs, and the owner token if this start
+// print prints the addresses that a new user needs, and at a terminal the owner token, if this start
 // generated it.
 func (b banner) print() {
 	if b.node == nil {
@@ -87,8 +89,9 @@ func (b banner) formatAddresses() string {
 	for _, u := range b.remoteURLs() {
 		fmt.Fprintf(&text, "               %s\n", u)
 	}
-	// The journal keeps the output, and operators paste it into requests for help.
-	if file := datadir.OwnerToken(b.DataDir); b.ownerToken == "" || os.Getenv("JOURNAL_STREAM") != "" {
+	// Any other output is a log, which is kept, and which operators paste into requests for help.
+	out, _ := b.Options.Stdout.(*os.File)
+	if file := datadir.OwnerToken(b.DataDir); b.ownerToken == "" || !term.IsTerminal(int(out.Fd())) {
 		fmt.Fprintf(&text, "  Owner token  in %s\n", file)
 	} else {
 		fmt.Fprintf(&text, "  Owner token  %s\n               printed only once; it is kept in %s\n", b.ownerToken, file)
@@ -126,7 +129,7 @@ func (b banner) formatNotes() string {
 func (b banner) printJSON() {
 	file := datadir.OwnerToken(b.DataDir)
 	if b.ownerToken != "" {
-		daemon.PrintJSON(b.Options.Stdout, "owner token created", "owner_token", b.ownerToken, "file", file)
+		daemon.PrintJSON(b.Options.Stdout, "owner token created", "file", file)
 	}
 	daemon.PrintJSON(b.Options.Stdout, "data directory", "data", b.DataDir, "owner_token_file", file,
 		"admin_token_file", datadir.AdminToken(b.DataDir), "loopback_trusted", b.Settings.Server.LoopbackTrusted())

@@ -108,8 +108,8 @@ func TestEnvironmentJSONLogAndDomainChange(t *testing.T) {
 	}
 	must.Succeed(t, first.Stop())
 	records := parseRecords(t, first.Output())
-	owner, firstClaim := records["owner token created"]["owner_token"].(string), records["claim code created"]["claim_code"].(string)
-	if owner != strings.TrimSpace(string(must.Get(os.ReadFile(datadir.OwnerToken(dir)))(t))) || records["configuration warning"] == nil || strings.Contains(first.Output()+effective, secret) {
+	owner, firstClaim := strings.TrimSpace(string(must.Get(os.ReadFile(datadir.OwnerToken(dir)))(t))), records["claim code created"]["claim_code"].(string)
+	if strings.Contains(first.Output(), owner) || records["configuration warning"] == nil || strings.Contains(first.Output()+effective, secret) {
 		t.Errorf("first start:\n%s", first.Output())
 	}
 

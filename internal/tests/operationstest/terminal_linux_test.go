@@ -54,3 +54,22 @@ func TestCtlAsksBeforeDeletion(t *testing.T) {
 		t.Errorf("for an unlimited period: %s", warning)
 	}
 }
+
+func TestOnlyATerminalShowsTheOwnerToken(t *testing.T) {
+	suite.Require(t, suite.Operations)
+	t.Parallel()
+	for _, atTerminal := range []bool{false, true} {
+		dir := lab.TempDir(t)
+		cmd := exec.Command(lab.Program(t, "sotto-edge"), "serve", "--data", dir)
+		if atTerminal {
+			cmd = exec.Command(suite.RequireTool(t, "script"), "-qec", "exec '"+strings.Join(cmd.Args, "' '")+"'", os.DevNull)
+		}
+		cmd.Env = append(os.Environ(), "SOTTO_SERVER_LISTEN=127.0.0.1:0", "SOTTO_SERVER_ADMIN_LISTEN=127.0.0.1:0", "SOTTO_MEDIA_PORT=0", "SOTTO_MEDIA_KERNEL_FAN_OUT=false")
+		server := lab.StartProcess(t, nil, cmd)
+		must.WaitFor(t, "the banner", func() bool { return strings.Contains(server.Output(), "Press Ctrl-C") })
+		token := strings.TrimSpace(string(must.Get(os.ReadFile(dir + "/owner-token"))(t)))
+		if out := server.Output(); strings.Contains(out, token) != atTerminal || !strings.Contains(out, dir+"/owner-token") {
+			t.Errorf("at a terminal: %t\n%s", atTerminal, out)
+		}
+	}
+}
