@@ -13,6 +13,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/dirlock"
 	"github.com/sotto-edge/sotto/internal/control/edition"
 	"github.com/sotto-edge/sotto/internal/control/hostsetup"
+	"github.com/sotto-edge/sotto/internal/feature/operations/edgesetup"
 	"github.com/sotto-edge/sotto/internal/format/oneline"
 	"github.com/sotto-edge/sotto/internal/system/systemd"
 	"github.com/sotto-edge/sotto/internal/version"
@@ -34,7 +35,7 @@ type commands struct {
 	Doctor  doctorCommand          `cmd:"" help:"Check this machine's ports, buffers, clock, certificate and addresses, and suggest fixes."`
 	Ctl     ctlCommand             `cmd:"" help:"Manage a running server: meetings, TURN, the cluster and logs."`
 	Config  cli.ConfigCommand      `cmd:"" help:"Print the annotated default configuration, validate a file, or convert coturn's."`
-	Backup  backupCommand          `cmd:"" help:"Write an encrypted backup of the server, which may be running."`
+	Backup  backupCommand          `cmd:"" help:"Back the server up to backup.to now, or to a file."`
 	Restore restoreCommand         `cmd:"" help:"Restore or verify a backup."`
 	Kube    kubeCommand            `cmd:"" help:"Steps of the Helm chart's pods."`
 	Migrate migrateCommand         `cmd:"" help:"Move the database of a stopped server from SQLite to the PostgreSQL database in its configuration."`
@@ -67,6 +68,9 @@ func (c doctorCommand) Run(env cli.Environment, plugins appliance.Plugins) error
 	lines := appliance.Examine(plugins, cfg, dir, version.String())
 	if err := appliance.ProbeData(context.Background(), env.Edition, cfg, dir); err != nil {
 		lines = append(lines, doctor.Line{Status: doctor.Fail, Check: "stored data", Found: oneline.Format(err), Do: "correct that; the server does not start with this data"})
+	}
+	if systemd.Edge.Manages(c.Config) {
+		lines = append(lines, edgesetup.ExamineBackupKey()...)
 	}
 	lines = append(lines, hostsetup.ExamineForwarding(context.Background(), systemd.Edge, c.Config)...)
 	if _, running := dirlock.ReadInstance(dir); !running && systemd.Edge.Manages(c.Config) {

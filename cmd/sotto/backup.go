@@ -6,12 +6,11 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/sotto-edge/sotto/cmd/internal/appliance"
 	"github.com/sotto-edge/sotto/cmd/internal/service"
-	"github.com/sotto-edge/sotto/internal/control/dirlock"
 	"github.com/sotto-edge/sotto/internal/control/exposure"
 	"github.com/sotto-edge/sotto/internal/control/kitrecord"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
-	"github.com/sotto-edge/sotto/internal/control/trial"
 	"github.com/sotto-edge/sotto/internal/feature/backups"
 	"github.com/sotto-edge/sotto/internal/kms/sealkey"
 	"github.com/sotto-edge/sotto/internal/system/run"
@@ -72,21 +71,7 @@ func (c backupCommand) Run(env environment) error {
 	if c.Directory != "" {
 		return node.WriteSet(ctx, backups.Secret(secret), c.Directory, env.Out)
 	}
-	if trial.IsCopy(node.Core.Dir) {
-		return errors.New("backup: a trial copy makes no backups")
-	}
-	admin, err := (&ctlCommand{location: c.location}).ProvideClient(env).ConnectAdmin()
-	if _, running := dirlock.ReadInstance(node.Core.Dir); !running || err != nil {
-		return errors.Join(err, errors.New("backup: no running appliance was found; --directory DIR writes a set without one"))
-	}
-	if c.AcceptDestination != "" {
-		withdraw, err := node.AcceptDestination(c.AcceptDestination)
-		if err != nil {
-			return err
-		}
-		defer withdraw()
-	}
-	return backups.RequestSet(ctx, admin, env.Out)
+	return appliance.RequestBackups(ctx, node, (&ctlCommand{location: c.location}).ProvideClient(env), c.AcceptDestination, env.Out)
 }
 
 func loadNode(l location, env environment) (backups.Node, error) {

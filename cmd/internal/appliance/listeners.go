@@ -15,6 +15,8 @@ import (
 	"github.com/sotto-edge/sotto/control/doctor"
 	"github.com/sotto-edge/sotto/control/tlscert"
 	"github.com/sotto-edge/sotto/internal/control/adminops"
+	"github.com/sotto-edge/sotto/internal/control/destination"
+	"github.com/sotto-edge/sotto/internal/control/edition"
 	"github.com/sotto-edge/sotto/internal/control/health"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/dbcluster"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
@@ -108,7 +110,10 @@ func (a *Appliance) openOperations(api API) (*operations.Operations, error) {
 		}
 		c.Redundancy.AddCheck(redundancy.NewVirtualAddressCheck(c.Links.Self()))
 		c.Redundancy.AddCheck(redundancy.NewSettingsCheck(a.Settings))
-		c.Redundancy.AddCheck(redundancy.NewBackupCheck(a.Settings.Backup.To, c.Links.Self()))
+		// A node of sotto-edge has no data of its own, so the other nodes' backups replace the ones on its disk.
+		if a.Options.Edition != edition.Edge || !slices.Contains(a.Settings.Backup.To, destination.DefaultDirectory) {
+			c.Redundancy.AddCheck(redundancy.NewBackupCheck(a.Settings.Backup.To, c.Links.Self()))
+		}
 	}
 	return operations.Open(operations.Config{
 		Settings: a.Settings, ConfigFile: a.Options.ConfigFile, DataDir: a.DataDir, Program: a.Options.Edition.String(), Version: a.Options.Version, URL: a.HTTPS.URL,

@@ -2,14 +2,17 @@ package appliance
 
 import (
 	"context"
+	"strings"
 
 	"github.com/sotto-edge/sotto/control/admin"
+	"github.com/sotto-edge/sotto/control/backup/place"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/doctor"
 	"github.com/sotto-edge/sotto/internal/feature/meetings"
 	"github.com/sotto-edge/sotto/internal/feature/operations"
 	"github.com/sotto-edge/sotto/internal/feature/operations/insight"
 	"github.com/sotto-edge/sotto/internal/feature/operations/preflight"
+	"github.com/sotto-edge/sotto/internal/format/textfile"
 	"github.com/sotto-edge/sotto/internal/store"
 )
 
@@ -50,36 +53,56 @@ type API struct {
 	admin.Config
 	// SumVideos returns the size of the videos that Config.RecordingLibrary does not list.
 	SumVideos func(*store.Tx) (int64, error)
-	Backups   operations.BackupCatalog // nil: the program makes no backups
+	Backups   operations.BackupCatalog
 	// LimitedStores are the stores that refuse writes at a limit.
 	LimitedStores []insight.LimitedStore
 	// ListFeatures returns the features in use, without those of the core.
 	ListFeatures func() []string
 }
 
-// NoPlugins leaves the core as it is.
+// NoPlugins leaves the core as it is, and backs it up.
 type NoPlugins struct{}
 
 // ListDomains implements Plugins.
 func (NoPlugins) ListDomains() []*store.Domain { return nil }
 
 // Attach implements Plugins.
-func (NoPlugins) Attach(*Appliance) Features { return noFeatures{} }
+func (NoPlugins) Attach(a *Appliance) Features { return noFeatures{a} }
 
 // Examine implements Plugins.
 func (NoPlugins) Examine(cfg config.Config, dir string, e operations.Examination) []doctor.Line {
 	return operations.Examine(cfg, dir, e)
 }
 
-// ListTests implements Plugins.
-func (NoPlugins) ListTests(context.Context, config.Config, string) []preflight.Test { return nil }
+// ListTests implements Plugins. It checks the credentials of backups.
+func (NoPlugins) ListTests(_ context.Context, cfg config.Config, _ string) (tests []preflight.Test) {
+	for _, to := range cfg.Backup.To {
+		if strings.Contains(to, "://") && cfg.Backup.CredentialsFile != "" {
+			tests = append(tests, preflight.Test{Keys: []string{"backup.credentials_file", "backup.to"}, Run: func() error {
+				credentials, err := textfile.ReadToken(cfg.Backup.CredentialsFile)
+				if err == nil {
+					_, err = place.NewBucket(to, credentials, nil)
+				}
+				return err
+			}})
+		}
+	}
+	return tests
+}
 
-type noFeatures struct{}
+type noFeatures struct{ *Appliance }
 
 func (noFeatures) RepairRestored(*store.Tx) error           { return nil }
 func (noFeatures) OpenLinks() error                         { return nil }
 func (noFeatures) ConfigureMeetings(*meetings.Config) error { return nil }
 func (noFeatures) Open(context.Context) error               { return nil }
-func (noFeatures) ExtendAPI(*API) error                     { return nil }
-func (noFeatures) Start() error                             { return nil }
 func (noFeatures) AnnounceRestart() error                   { return nil }
+
+func (f noFeatures) ExtendAPI(api *API) error {
+	api.Backups = DescribeCoreNode(f.Settings, f.Options.ConfigFile, f.DataDir, f.Options.Version)
+	return nil
+}
+
+func (f noFeatures) Start() error {
+	return f.PrepareBackups(DescribeCoreNode(f.Settings, f.Options.ConfigFile, f.DataDir, f.Options.Version))()
+}

@@ -2,11 +2,9 @@ package features
 
 import (
 	"context"
-	"strings"
 
 	"github.com/sotto-edge/sotto/cmd/internal/appliance"
 	"github.com/sotto-edge/sotto/cmd/internal/service"
-	"github.com/sotto-edge/sotto/control/backup/place"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/doctor"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
@@ -17,7 +15,6 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/operations/servicechecks"
 	"github.com/sotto-edge/sotto/internal/feature/recording"
 	"github.com/sotto-edge/sotto/internal/feature/recording/compose"
-	"github.com/sotto-edge/sotto/internal/format/textfile"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 )
 
@@ -30,7 +27,7 @@ func Examine(cfg config.Config, dir, version string) []doctor.Line {
 
 // Examine implements appliance.Plugins.
 func (All) Examine(cfg config.Config, dir string, e operations.Examination) []doctor.Line {
-	e.Services, e.HasBackups = service.Describe(cfg, dir), true
+	e.Services = service.Describe(cfg, dir)
 	e.Connectors = servicechecks.ListConnectors(e.Services)
 	if cfg.Recording.Enabled {
 		e.ProbeDecoder = compose.ProbeDecoder
@@ -50,20 +47,9 @@ func (All) Examine(cfg config.Config, dir string, e operations.Examination) []do
 	return lines
 }
 
-// ListTests implements appliance.Plugins. It checks the credentials of backups, and that the domain of a
-// local service has not changed.
+// ListTests implements appliance.Plugins. It checks that the domain of a local service has not changed.
 func (All) ListTests(ctx context.Context, cfg config.Config, dir string) (tests []preflight.Test) {
-	for _, to := range cfg.Backup.To {
-		if strings.Contains(to, "://") && cfg.Backup.CredentialsFile != "" {
-			tests = append(tests, preflight.Test{Keys: []string{"backup.credentials_file", "backup.to"}, Run: func() error {
-				credentials, err := textfile.ReadToken(cfg.Backup.CredentialsFile)
-				if err == nil {
-					_, err = place.NewBucket(to, credentials, nil)
-				}
-				return err
-			}})
-		}
-	}
+	tests = appliance.NoPlugins{}.ListTests(ctx, cfg, dir)
 	services := service.Describe(cfg, dir)
 	for _, in := range []enrollment.Instance{
 		{Service: datadir.KindIdentity, Domain: cfg.Identity.Domain, Database: cfg.Identity.Database},

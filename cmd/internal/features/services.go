@@ -5,7 +5,6 @@ import (
 	"fmt"
 
 	"github.com/sotto-edge/sotto/cmd/internal/service"
-	"github.com/sotto-edge/sotto/internal/control/settings"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/control/trial"
 	"github.com/sotto-edge/sotto/internal/feature/backups"
@@ -81,9 +80,7 @@ func (a *installation) followSite() {
 }
 
 func (a *installation) startServicesAndBackups() error {
-	node := service.DescribeNode(a.Settings, a.Options.ConfigFile, a.DataDir, a.Options.Version)
-	node.Core.Running = a.Store
-	sets := backups.NewCoordinator(node, settings.StartUnits, a.Log)
+	startBackups := a.PrepareBackups(service.DescribeNode(a.Settings, a.Options.ConfigFile, a.DataDir, a.Options.Version))
 	if err := a.announceToUnits(); err != nil {
 		return err
 	}
@@ -96,9 +93,5 @@ func (a *installation) startServicesAndBackups() error {
 	if err := a.Services.Start(a.Exclusive); err != nil {
 		return err
 	}
-	schedule := backups.ScheduleOf(a.Settings.Backup)
-	for _, process := range a.Services.Descriptors().ListBackupStates(a.DataDir) {
-		schedule.Expose(a.Metrics, process)
-	}
-	return sets.Start(a.Deferral.HoldGroup(a.Exclusive, "backups"))
+	return startBackups()
 }

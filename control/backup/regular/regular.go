@@ -51,9 +51,6 @@ const (
 // firstRetry is how long after a failure it is tried again, at first.
 const firstRetry = time.Minute
 
-// spared are the bytes that always stay free where the data is: a full disk would stop what serves.
-const spared = 512 << 20
-
 // Place is where backups are kept.
 type Place interface {
 	// Put keeps what a file holds, whole or not at all.
@@ -366,8 +363,8 @@ func (k *Keeper) backUp(ctx context.Context, now time.Time) (name backup.Name, s
 
 // room says whether so much more can be written beside the data.
 func (k *Keeper) room(more int64) error {
-	if free, ok := atomicfile.Free(k.cfg.Dir); ok && free < more+spared {
-		return fmt.Errorf("%w: %s has %d MiB free but the backup needs %d MiB: free some disk space", destination.ErrFull, k.cfg.Dir, free>>20, (more+spared)>>20)
+	if free, ok := atomicfile.Free(k.cfg.Dir); ok && free < more+destination.DataReserve {
+		return fmt.Errorf("%w: %s has %d MiB free but the backup needs %d MiB: free some disk space", destination.ErrFull, k.cfg.Dir, free>>20, (more+destination.DataReserve)>>20)
 	}
 	return nil
 }

@@ -17,6 +17,8 @@ services:
       SOTTO_MEDIA_PUBLIC_ADDRESSES: ${PUBLIC_NAME}
       SOTTO_SERVER_LISTEN: ":443"
       SOTTO_MEDIA_PORT: "443"
+      SOTTO_BACKUP_KEYS: ${BACKUP_KEY:?set it in .env}
+      SOTTO_BACKUP_TO: /backups
     volumes:
       - data:/var/lib/sotto
       - ./backups:/backups

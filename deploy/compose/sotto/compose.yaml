@@ -21,6 +21,7 @@ services:
       SOTTO_KMS_DOMAIN: ${EMAIL_DOMAIN}
       SOTTO_BACKUP_KEYS: ${BACKUP_KEY:?set it in .env}
       SOTTO_BACKUP_TO: /backups
+      SOTTO_BACKUP_RECORDINGS: "true"
     volumes:
       - data:/var/lib/sotto
       - ./backups:/backups

@@ -6,6 +6,9 @@ import (
 	"syscall"
 )
 
+// DataReserve is the number of bytes that backups leave free on the disk of the data.
+const DataReserve = 512 << 20
+
 // FullRemedy is the remedy for ErrFull.
 const FullRemedy = "free some space, or lower backup.keep_days; the backup is retried automatically"
 

@@ -26,10 +26,10 @@ var switches = []struct {
 	{"streaming.ingest_listen", streaming, func(c *config.Config) bool { return c.Streaming.IngestListen != "" }},
 	{"captions.connector", captions, func(c *config.Config) bool { return c.Captions.Connector }},
 	{"mail.server", mail, func(c *config.Config) bool { return c.Mail.Server != "" }},
-	{"backup.to", backups, func(c *config.Config) bool { return len(c.Backup.To) > 0 }},
 	{"update.feed", updates, func(c *config.Config) bool { return c.Update.Feed != "" }},
 
 	{"store.database", database, func(c *config.Config) bool { return c.Store.Database != "" }},
+	{"backup.to", backups, func(c *config.Config) bool { return len(c.Backup.To) > 0 }},
 	{"cluster.witness_only", cluster, func(c *config.Config) bool { return c.Cluster.WitnessOnly }},
 	{"webhooks.urls", webhooks, func(c *config.Config) bool { return len(c.Webhooks.URLs) > 0 }},
 	{"webhooks.endpoints", webhooks, func(c *config.Config) bool { return len(c.Webhooks.Endpoints) > 0 }},

@@ -43,6 +43,7 @@ type sharedKeeper struct {
 	marker   lossmarker.Marker
 	follower *follower    // as in route
 	running  *store.Store // as in Target
+	node     string       // set if the destination is this node's alone, which gives it a lease of its own
 
 	db       *store.Store
 	self     string
@@ -52,7 +53,7 @@ type sharedKeeper struct {
 }
 
 func (k *sharedKeeper) leaseName() string {
-	sum := sha256.Sum256([]byte(k.cfg.Where))
+	sum := sha256.Sum256([]byte(k.cfg.Where + k.node))
 	return "backup/" + k.cfg.Of + "/" + hex.EncodeToString(sum[:8])
 }
 

@@ -4,6 +4,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/sotto-edge/sotto/control/backup/place"
 	"github.com/sotto-edge/sotto/control/backup/regular"
+	"github.com/sotto-edge/sotto/internal/control/destination"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/storetest"
@@ -123,5 +125,25 @@ func TestReplacedDatabaseGetsAnotherID(t *testing.T) {
 	must.WaitFor(t, "a refused backup", func() bool { return strings.Contains(readStatus().Why, errReplacedDatabase.Error()) })
 	if must.Get(agreeOnInstallation(t.Context(), db, cfg.Dir))(t) == original {
 		t.Error("the replacement has inherited the ID")
+	}
+}
+
+func TestEachNodeBacksUpToItsOwnDisk(t *testing.T) {
+	database, key := storetest.Postgres.Fresh(t), must.Get(age.GenerateX25519Identity())(t)
+	for _, name := range []string{"a", "b"} {
+		target := TargetOf(&supervisor.Data{Name: "core", Dir: t.TempDir(), Database: database, Domains: []*store.Domain{sharedstate.Domain}})
+		storetest.Open(t, database, target.Store.Domains...)
+		disk := place.Folder{In: t.TempDir(), Name: target.Name}
+		node := &sharedKeeper{self: name, node: name, cfg: regular.Config{
+			Of: target.Name, Source: target.source("test"), Place: disk, Where: destination.DefaultDirectory, Keys: []age.Recipient{key.Recipient()},
+			Dir: datadir.BackupState(target.Dir), Every: time.Hour, Full: 24 * time.Hour, Keep: 48 * time.Hour, Log: slog.New(slog.DiscardHandler),
+		}}
+		must.Get(regular.Open(node.cfg))(t)
+		t.Cleanup(func() { node.close(t.Context()) })
+		must.Succeed(t, node.step(t.Context()))
+		must.WaitFor(t, "a backup on the disk of "+name, func() bool {
+			files, _ := disk.List(t.Context())
+			return slices.ContainsFunc(files, func(file string) bool { return strings.HasSuffix(file, ".age") })
+		})
 	}
 }

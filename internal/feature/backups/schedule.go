@@ -135,7 +135,8 @@ type route struct {
 	follower *follower    // nil in the process that writes
 }
 
-// startKeeper runs the backups of a target. Of the nodes that share a PostgreSQL database, one at a time does.
+// startKeeper runs the backups of a target. Of the nodes that share a PostgreSQL database, one at a time does,
+// unless each has its own destination.
 func (s Schedule) startKeeper(group *run.Group, target Target, r route, version string, log *slog.Logger) error {
 	cfg, err := s.configureKeeper(target, r, version, log)
 	if err != nil {
@@ -160,7 +161,11 @@ func (s Schedule) startKeeper(group *run.Group, target Target, r route, version 
 		case !target.awaitDatabase(ctx):
 			return nil
 		case store.Remote(target.Store.Database):
-			return (&sharedKeeper{cfg: cfg, interval: renewInterval, marker: target.getLossMarker(), follower: r.follower, running: target.Running}).run(ctx)
+			shared := &sharedKeeper{cfg: cfg, interval: renewInterval, marker: target.getLossMarker(), follower: r.follower, running: target.Running}
+			if destination.IsPerNode(r.to) {
+				shared.node = r.node
+			}
+			return shared.run(ctx)
 		}
 		return runKeeper(ctx, keeper, r.follower)
 	})

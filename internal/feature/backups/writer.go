@@ -3,6 +3,7 @@ package backups
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -13,6 +14,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
+	"github.com/sotto-edge/sotto/internal/system/mount"
 )
 
 // writer is the access of an appliance, or of a standalone service, to one destination.
@@ -70,7 +72,23 @@ func (p markedPlace) Put(ctx context.Context, name string, from *os.File) error 
 	if err := p.marker.require(ctx); err != nil {
 		return err
 	}
+	if err := p.checkDataDisk(from); err != nil {
+		return err
+	}
 	return p.Place.Put(ctx, name, from)
+}
+
+// checkDataDisk keeps a destination on the disk of the data from filling it.
+func (p markedPlace) checkDataDisk(from *os.File) error {
+	to := p.marker.to
+	info, err := from.Stat()
+	if err != nil || isBucket(to) || !mount.IsSameDevice(to, p.marker.stateDir) {
+		return err
+	}
+	if free, ok := atomicfile.Free(to); ok && free < info.Size()+destination.DataReserve {
+		return fmt.Errorf("%w: %s is on the disk of the data, where backups leave %d MiB free", destination.ErrFull, to, destination.DataReserve>>20)
+	}
+	return nil
 }
 
 // Remove implements destination.Place.

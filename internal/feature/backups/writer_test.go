@@ -2,6 +2,7 @@ package backups
 
 import (
 	"errors"
+	"io"
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
@@ -15,6 +16,7 @@ import (
 	"github.com/sotto-edge/sotto/control/backup/regular"
 	"github.com/sotto-edge/sotto/internal/control/destination"
 	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 )
 
 func TestMarkerIdentifiesDestination(t *testing.T) {
@@ -81,5 +83,18 @@ func TestServiceReachesOnlyItsOwnBackups(t *testing.T) {
 		if handler(response, httptest.NewRequest(method, url, nil)); (response.Code == http.StatusOK) != allowed {
 			t.Errorf("%s: %d %s", request, response.Code, response.Body)
 		}
+	}
+}
+
+func TestBackupsLeaveSpaceForTheData(t *testing.T) {
+	to, dir := t.TempDir(), t.TempDir()
+	files := must.Get(must.Get(Schedule{}.openWriter(to, Target{Name: "core", Dir: dir}, ""))(t).open("core"))(t)
+	free, _ := atomicfile.Free(to)
+	sparse := must.Get(atomicfile.OpenUnnamed(dir))(t)
+	defer sparse.Close()
+	must.Succeed(t, sparse.Truncate(free+1<<30))
+	must.Get(sparse.Seek(0, io.SeekEnd))(t) // so that a missing check copies nothing
+	if err := files.Put(t.Context(), "large", sparse); !destination.IsFull(err) {
+		t.Errorf("a backup that would fill the disk of the data: %v", err)
 	}
 }

@@ -32,8 +32,6 @@ import (
 )
 
 const (
-	// lowDiskBytes is the reserve below which scheduled backups stop.
-	lowDiskBytes         = 512 << 20
 	databaseProbeTimeout = 5 * time.Second
 )
 
@@ -41,8 +39,6 @@ const (
 type Examination struct {
 	Services   supervisor.Descriptors
 	Connectors []health.Connector
-	// HasBackups is false in a program that cannot make backups.
-	HasBackups bool
 	// ProbeDecoder reports whether a PATH has ffmpeg, and whether the user nobody can start it. It is nil
 	// if the appliance decodes no media.
 	ProbeDecoder func(ctx context.Context, searchPath string) (isInstalled, runsAsNobody bool)
@@ -64,13 +60,14 @@ func Examine(cfg config.Config, dir string, e Examination) []doctor.Line {
 	examined.Backups = mergeBackupFailures(examineBackups(cfg.Backup, services.ListBackupStates(dir)))
 	lines := append(withACMECheck(withChainCheck(examineMachine(examined, e.Port), cfg.TLS), cfg, dir), examineConnectors(e.Connectors)...)
 	lines = append(lines, examineDatabaseTLS(cfg)...)
+	lines = append(lines, examineBackupDisk(cfg.Backup.To, dir)...)
 	if examined.RunningPID != 0 {
 		lines = append(lines, examineProtections(examined.RunningPID, dir, e)...)
 	}
 	if trial.IsCopy(dir) {
 		lines = append(lines, doctor.Line{Status: doctor.OK, Check: "trial copy", Found: "reaches no other server and makes no backups"})
 	}
-	for _, finding := range listSetupFindings(cfg, dir, services, e.HasBackups) {
+	for _, finding := range listSetupFindings(cfg, dir, services) {
 		lines = append(lines, formatFault(finding))
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), databaseProbeTimeout)
@@ -106,6 +103,21 @@ func examineBackups(cfg config.Backup, processes []supervisor.BackupState) (out 
 		}
 	}
 	return out
+}
+
+// examineBackupDisk warns if no destination would outlast the disk of the data. That is no health fault,
+// because the operator may copy the directory elsewhere.
+func examineBackupDisk(destinations []string, dir string) []doctor.Line {
+	isElsewhere := func(to string) bool {
+		return !filepath.IsAbs(to) || mount.Probe(to, mount.ShortWait) != nil || !mount.IsSameDevice(to, dir)
+	}
+	if len(destinations) == 0 || slices.ContainsFunc(destinations, isElsewhere) {
+		return nil
+	}
+	return []doctor.Line{{
+		Status: doctor.Warn, Check: "backup disk", Found: destinations[0] + " is on the disk of the data, so both would be lost together",
+		Do: "add a share or a bucket to backup.to, or copy the directory to another machine regularly",
+	}}
 }
 
 // mergeBackupFailures reports an error once if several processes have it at one destination.
@@ -177,7 +189,7 @@ func withFaultChecks(lines []doctor.Line, cfg config.Config, dir string) []docto
 	switch free, fault := checkDataDisks(dir); {
 	case fault != nil:
 		lines = append(lines, formatFault(*fault))
-	case free >= lowDiskBytes:
+	case free >= destination.DataReserve:
 		lines = append(lines, doctor.Line{Status: doctor.OK, Check: "disk", Found: fmt.Sprintf("%d MiB free", free>>20)})
 	case free >= 0:
 		lines = append(lines, doctor.Line{Status: doctor.Warn, Check: "disk", Found: fmt.Sprintf("%d MiB free", free>>20), Do: "free some space: scheduled backups need a reserve of 512 MiB"})

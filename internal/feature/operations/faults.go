@@ -40,7 +40,7 @@ func addHealthChecks(cfg *Config, monitor *health.Monitor) {
 	monitor.AddCheck(health.Interval, func(context.Context) []health.Fault {
 		lastBackups.Store(new((&backupAdmin{cfg: cfg}).ListStatus()))
 		backups := listBackupFindings(*lastBackups.Load(), cfg.Settings.Backup, time.Now())
-		return append(listSetupFindings(cfg.Settings, cfg.DataDir, cfg.Services.Descriptors(), cfg.Backups != nil), backups...)
+		return append(listSetupFindings(cfg.Settings, cfg.DataDir, cfg.Services.Descriptors()), backups...)
 	})
 	if store.Remote(cfg.Settings.Store.Database) {
 		monitor.AddCheck(lossmarker.CheckInterval, func(ctx context.Context) []health.Fault {

@@ -29,7 +29,7 @@ import (
 const backupGrace = time.Hour
 
 // listSetupFindings returns the findings that need no running appliance.
-func listSetupFindings(cfg config.Config, dir string, services supervisor.Descriptors, hasBackups bool) (findings []health.Fault) {
+func listSetupFindings(cfg config.Config, dir string, services supervisor.Descriptors) (findings []health.Fault) {
 	for _, p := range preflight.FindPortCollisions(cfg, dir) {
 		findings = append(findings, health.Fault{
 			Kind: health.PortCollision, Subject: p.Key, Found: p.What, Remedy: "choose a free port for " + p.Key + ", and restart",
@@ -39,7 +39,7 @@ func listSetupFindings(cfg config.Config, dir string, services supervisor.Descri
 		return findings
 	}
 	hasSealKey := services.Runs("kms") && !cfg.KMS.Sealed
-	if hasBackups && len(cfg.Backup.To) == 0 && !trial.IsCopy(dir) {
+	if len(cfg.Backup.To) == 0 && !trial.IsCopy(dir) {
 		remedy := "set backup.keys and backup.to"
 		if hasSealKey {
 			remedy += ", and keep a copy of the seal key elsewhere: no backup contains it, and no message can be read without it"

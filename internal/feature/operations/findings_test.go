@@ -115,7 +115,7 @@ func TestFullDestinationIsReportedOnce(t *testing.T) {
 func TestTrialCopyGetsNoBackupAdvice(t *testing.T) {
 	dir := t.TempDir()
 	must.Succeed(t, trial.WriteConfig(dir, &config.Report{}))
-	for _, f := range listSetupFindings(config.Default(), dir, nil, true) {
+	for _, f := range listSetupFindings(config.Default(), dir, nil) {
 		if f.Kind == health.BackupNotConfigured {
 			t.Error(f)
 		}

@@ -51,7 +51,7 @@ type Config struct {
 	ListFeatures func() []string
 	// Examine runs doctor's checks with the eBPF programs that are in use, instead of loading new ones.
 	Examine func(config.Config) []doctor.Line
-	Backups BackupCatalog // nil: this program makes no backups
+	Backups BackupCatalog // may be nil
 
 	// API has the parts of the admin API that other features implement.
 	API admin.Config

@@ -16,13 +16,14 @@ import (
 	"filippo.io/age"
 
 	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/internal/control/destination"
 	"github.com/sotto-edge/sotto/internal/control/edition"
 	"github.com/sotto-edge/sotto/internal/control/hostsetup"
 	"github.com/sotto-edge/sotto/internal/storage/datadir/datamarker"
 	"github.com/sotto-edge/sotto/internal/system/systemd"
 )
 
-const defaultBackupDir = "/var/backups/sotto"
+const defaultBackupDir = destination.DefaultDirectory
 
 // makePlan completes the answers and checks them. It changes nothing on the machine.
 func makePlan(ctx context.Context, cfg Config) (_ *plan, err error) {

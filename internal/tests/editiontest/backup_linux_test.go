@@ -1,8 +1,11 @@
 package editiontest
 
 import (
+	"fmt"
+	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -46,4 +49,34 @@ func TestBackupsOpenOnlyInTheSameOrALargerProgram(t *testing.T) {
 	} {
 		expectRefusal(t, "sotto-edge", append(args, key), "use the program sotto,")
 	}
+}
+
+func TestEdgeRestoresItsScheduledBackup(t *testing.T) {
+	t.Parallel()
+	key, keyFile := appliancelab.NewBackupKey(t)
+	to, ctx := t.TempDir(), must.Context(t)
+	a := startEdge(t, lab.Config{TOML: fmt.Sprintf("[backup]\nkeys = [%q]\nto = [%q]\nrecordings = true\n", key.Recipient(), to)})
+	runEdge := func(args ...string) string {
+		t.Helper()
+		code, stdout, stderr := lab.RunCommand(t, nil, exec.Command(lab.Program(t, "sotto-edge"), append(args, "--config", a.ConfigFile)...))
+		if code != 0 {
+			t.Fatalf("%q: %s%s", args, stdout, stderr)
+		}
+		return stdout
+	}
+	a.ExpectCtl(t, 0, "", "admin-tokens", "create", "nightly", "--role", "viewer")
+	if out := runEdge("backup"); !strings.Contains(out, "is complete") || strings.Contains(out, "recordings") {
+		t.Errorf("backup:\n%s", out)
+	}
+	a.ExpectCtl(t, 0, to, "backups")
+	report, _, _ := a.Exec(ctx, "doctor", "--config", a.ConfigFile) // the machine may have faults
+	if !regexp.MustCompile(`warn +backup disk .* is on the disk of the data`).MatchString(report) {
+		t.Errorf("doctor:\n%s", report)
+	}
+
+	must.Succeed(t, a.Stop(), os.RemoveAll(a.DataDir))
+	runEdge("restore", "--from", to, "--key-file", keyFile)
+	must.Succeed(t, a.Start(ctx))
+	a.ExpectCtl(t, 0, "nightly", "admin-tokens", "list")
+	runEdge("backup")
 }

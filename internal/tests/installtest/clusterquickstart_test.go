@@ -118,6 +118,9 @@ func (c *edgeCluster) restoreBackup(t *testing.T) {
 	const restore = "cd /mnt/test; sotto-edge restore --from edge.age --passphrase-file passphrase.txt --force"
 	c.nodes[2].run("cd /mnt/test; echo a long passphrase > passphrase.txt; sotto-edge backup --output edge.age --passphrase-file passphrase.txt")
 	for _, m := range c.nodes {
+		m.await("sotto-edge backup && ls /var/backups/sotto/core", ".age")
+	}
+	for _, m := range c.nodes {
 		m.run("systemctl stop sotto-edge")
 	}
 	c.nodes[1].expectFailure(restore, "#restoring-onto-postgresql")

@@ -123,13 +123,16 @@ func TestClusterSetupWithOwnDatabase(t *testing.T) {
 	second.connectDirectly(shared).holdMeeting(ownerToken).leave()
 
 	// A single server takes the backup of a cluster that is lost.
-	second.run("echo " + password + " > /mnt/test/passphrase.txt\n" + adaptCommands(readBlock(t, "operate/sotto-edge.md", "edge backup")))
+	second.run("sotto-edge backup; cp -a /var/backups/sotto /mnt/test/backups")
+	first.run("cp /etc/sotto/backup-key /mnt/test")
 	first.destroy()
 	second.destroy()
 	single := &clusterMachine{address: "198.18.1.12"}
 	single.machine = bootMachine(t, shared, attachNetwork(t, single.address))
-	single.run("dpkg --force-unsafe-io -i /mnt/test/*.deb; " + edgeSetup + " --no-dns-check --set acme.mode=off")
-	must.Succeed(t, contains(single.run(adaptCommands(readBlock(t, "operate/sotto-edge.md", "edge restore"))), "now a single server"))
+	single.run("dpkg --force-unsafe-io -i /mnt/test/*.deb; cp -a /mnt/test/backups /var/backups/sotto")
+	restore := strings.TrimSpace(readBlock(t, "operate/sotto-edge.md", "edge restore")) + " < /mnt/test/backup-key"
+	must.Succeed(t, contains(single.run(restore), "now a single server"))
+	single.run(edgeSetup + " --no-dns-check --set acme.mode=off; sotto-edge backup")
 	single.connectDirectly(shared).holdMeeting(ownerToken).leave()
 }
 

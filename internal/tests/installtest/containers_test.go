@@ -114,7 +114,7 @@ func testComposedAppliance(d deployment) {
 	d.await("cd sotto; "+printCodes, "Claim code", "Setup code")
 	key := s.createKey(s.connectKMS(regexp.MustCompile(`Claim code\s+(\S+)`).FindStringSubmatch(d.follow(printCodes))[1]))
 	kit := d.paste(readBlock(t, "operate/containers.md", "recovery-kit"), d.backupKey.String())
-	d.follow("docker-compose exec -T sotto sotto backup; docker-compose down --volumes")
+	must.Succeed(t, contains(d.follow("docker-compose exec -T sotto sotto backup; docker-compose down --volumes"), "recordings"))
 	d.paste(readBlock(t, "operate/containers.md", "restore --kit"), kit)
 	d.awaitHealth()
 	d.upgrade()
@@ -125,7 +125,7 @@ func testComposedEdge(d deployment) {
 	t := d.t
 	d.startCompose(readBlock(t, "operate/containers.md", "up -d sotto-edge"))
 	token := d.readOwnerToken()
-	d.follow(readBlock(t, "operate/containers.md", "sotto-edge backup") + "docker-compose down --volumes")
+	d.follow("docker-compose exec -T sotto-edge sotto-edge backup; docker-compose down --volumes")
 	d.paste(readBlock(t, "operate/containers.md", "sotto-edge restore"), d.backupKey.String())
 	d.awaitHealth()
 	d.forwardInKernel()

@@ -182,20 +182,21 @@ func TestEdgeAdoptsManualInstallation(t *testing.T) {
 
 func TestEdgeBackupAndRestore(t *testing.T) {
 	shared := shareEdgePackage(t)
-	writeFile(t, shared+"/passphrase.txt", password, 0o600)
-	backup, restore := adaptCommands(readBlock(t, "operate/sotto-edge.md", "edge backup")), adaptCommands(readBlock(t, "operate/sotto-edge.md", "edge restore"))
+	backup := readBlock(t, "operate/sotto-edge.md", "edge backup")
+	restore := strings.Replace(strings.TrimSpace(readBlock(t, "operate/sotto-edge.md", "edge restore")), "/var/backups/sotto", "/mnt/test/saved", 1) + " < /mnt/test/key"
 	m := installEdge(t, shared)
 	ownerToken := m.run(edgeSetup + " 2>/dev/null")
 	s := m.connectSelfSigned(shared, "/var/lib/sotto")
 	held := s.holdMeeting(ownerToken)
 	m.run("sotto-edge ctl admin-tokens create nightly --role viewer")
 	m.run(backup)
-	m.expectFailure(backup, "exists")
+	m.await("sotto-edge doctor", "is on the disk of the data", "/etc/sotto/backup-key")
+	m.run("cp -r /var/backups/sotto /mnt/test/saved; mv /etc/sotto/backup-key /mnt/test/key")
 
-	m.run("cd /mnt/test; head -c -9 edge.age > cut.age")
+	m.run("cd /mnt/test; head -c -9 $(ls saved/core/*full*.age | head -1) > cut.age")
 	m.expectFailure(strings.Replace(restore, "--force", "", 1), "--force stops it")
-	m.expectFailure(strings.Replace(restore, "edge.age", "cut.age", 1), "cut.age")
-	m.expectFailure(strings.Replace(restore, "passphrase.txt", "/etc/passwd", 1), "passphrase")
+	m.expectFailure(strings.Replace(restore, "saved", "cut.age", 1), "cut.age")
+	m.expectFailure(strings.Replace(restore, "/mnt/test/key", "/etc/passwd", 1), "private keys")
 	held.expectMedia()
 	held.leave()
 	m.destroy()
@@ -209,6 +210,7 @@ func TestEdgeBackupAndRestore(t *testing.T) {
 			t.Errorf("the server's user does not own:\n%s", foreign)
 		}
 		server{t, netns.Address.String() + ":443", s.roots}.holdMeeting(ownerToken).leave()
+		m.run("sotto-edge backup --accept-destination /var/backups/sotto")
 	}
 }
 

@@ -43,7 +43,7 @@ exit "$code"
 )
 
 // machineDirs are the directories that a machine replaces with those of its installation.
-var machineDirs = []string{"/etc", "/run", "/var/lib"}
+var machineDirs = []string{"/etc", "/run", "/var/lib", "/var/backups"}
 
 // A machine is a mount and network namespace with its own users, and with a stand-in for systemd that runs
 // the packages' unit files. It applies their users, conditions and readiness, but not their sandbox.
@@ -79,7 +79,7 @@ type service struct {
 // installPackage writes the files of a machine on which the program's package is installed.
 func installPackage(t *testing.T, in *installation) {
 	suite.RequireTool(t, "ip")
-	for _, dir := range []string{"etc/systemd/system", "run/systemd/system", "run/bin", "var/lib"} {
+	for _, dir := range []string{"etc/systemd/system", "run/systemd/system", "run/bin", "var/lib", "var/backups"} {
 		must.Succeed(t, os.MkdirAll(in.locate(dir), 0o755))
 	}
 	users, groups := "root:x:0:0::/:/bin/sh\n", "root:x:0:\n"

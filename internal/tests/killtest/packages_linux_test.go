@@ -56,9 +56,13 @@ func TestSetupOfEdge(t *testing.T) {
 			t.Error("the server runs without kernel forwarding")
 		}
 		m.mustRun(t, `systemctl is-enabled sotto-edge; grep "rmem_max = $(cat /run/rmem_max)" /etc/sysctl.d/*; grep "wmem_max = $(cat /run/wmem_max)" /etc/sysctl.d/*
-			systemctl restart sotto-edge; sotto-edge ctl conferences open; systemctl stop sotto-edge`)
+			systemctl restart sotto-edge; sotto-edge ctl conferences open; sotto-edge backup; systemctl stop sotto-edge
+			sotto-edge restore --verify --from /var/backups/sotto --key-file /etc/sotto/backup-key`)
 	}
 	t.Run("first", packageScenario{program: edge, command: setup + " --kernel-forwarding", recover: recoverEdge}.sweep)
+	restore := "(" + setup + `; sotto-edge backup >&2; systemctl stop sotto-edge >&2; mv /etc/sotto/backup-key /run/key; rm -r /etc/sotto /var/lib/sotto
+		chown -R 0:0 /var/backups; sotto-edge restore --from /var/backups/sotto --key-file - < /run/key >&2; chown -R sotto: /var/lib/sotto)` // as StateDirectory does
+	t.Run("after a restore", packageScenario{program: edge, before: restore, command: setup + " --kernel-forwarding", recover: recoverEdge}.sweep)
 	t.Run("again", packageScenario{program: edge, before: setup, command: setup + " --kernel-forwarding", recover: recoverEdge}.sweep)
 }
 

@@ -37,14 +37,14 @@ type Commands struct {
 	Storage storageUse `cmd:"" help:"Show the size of the database and the recordings, and the free disk space."`
 
 	AcknowledgeRewind acknowledgeRewind `cmd:"" help:"End the fault database_rewound on all nodes, once you have repeated the lost revocations and removals."`
+	Backups           struct {
+		Status backupsStatus `cmd:"" default:"1" help:"Show the last backup of each service and destination."`
+		Create backupsCreate `cmd:"" help:"Start a backup of every service to every destination."`
+	} `cmd:"" help:"Show and start scheduled backups."`
 }
 
 // InstallationCommands are the commands of the features that only sotto has.
 type InstallationCommands struct {
-	Backups struct {
-		Status backupsStatus `cmd:"" default:"1" help:"Show the last backup of each service and destination."`
-		Create backupsCreate `cmd:"" help:"Start a backup of every service to every destination."`
-	} `cmd:"" help:"Show and start scheduled backups."`
 	Update updateCommands `cmd:"" help:"Show and install the version that the update feed offers."`
 }
 

@@ -15,7 +15,9 @@ import (
 
 	"github.com/sotto-edge/sotto/control/admin"
 	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/internal/control/destination"
 	"github.com/sotto-edge/sotto/internal/control/dirlock"
+	"github.com/sotto-edge/sotto/internal/control/hostsetup"
 	"github.com/sotto-edge/sotto/internal/control/settings"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/join"
@@ -90,6 +92,11 @@ func (n Node) Join(ctx context.Context, in Invitation, cfg JoinConfig) error {
 	}
 	if l, err = n.loadWith(in.addSettings); err != nil {
 		return err
+	}
+	if machine != nil && slices.Contains(l.Config.Backup.To, destination.DefaultDirectory) {
+		if err := hostsetup.CreateBackupDir(destination.DefaultDirectory, "sotto"); err != nil {
+			return fmt.Errorf("create the directory for backups: %w", err)
+		}
 	}
 	if !isMember && cfg.CreateStorageKeys != nil {
 		if err := cfg.CreateStorageKeys(l); err != nil {

@@ -12,6 +12,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/doctor"
@@ -66,8 +67,11 @@ func Run(ctx context.Context, cfg Config) error {
 	if err := p.server.AwaitCertificate(ctx); err != nil {
 		return err
 	}
+	if b := p.server.Config.Backup; len(b.To) > 0 {
+		p.report("Backups", "every %d h to %s", b.EveryHours, strings.Join(b.To, ", "))
+	}
 	isOK := func(l doctor.Line) bool { return l.Status == doctor.OK }
-	if findings := slices.DeleteFunc(p.Examine(p.server.Config, p.server.DataDir), isOK); len(findings) > 0 {
+	if findings := slices.DeleteFunc(append(p.Examine(p.server.Config, p.server.DataDir), ExamineBackupKey()...), isOK); len(findings) > 0 {
 		fmt.Fprint(p.Stderr, edition.Edge.RenameCommands("\n`sotto doctor` reports:\n"+doctor.Print(findings)))
 	}
 	p.server.PrintProxyRecipes()

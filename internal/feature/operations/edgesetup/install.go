@@ -18,6 +18,9 @@ func (p *plan) install(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := p.prepareBackups(); err != nil {
+		return err
+	}
 	if err := p.start(ctx, wasGranted); err != nil {
 		return errors.Join(err, p.rollBack(context.WithoutCancel(ctx), wasGranted))
 	}
@@ -33,7 +36,7 @@ func (p *plan) start(ctx context.Context, wasGranted bool) error {
 	mustRestart := p.running == nil || raisesLimits || p.changesForwarding(wasGranted) || !bytes.Equal(p.previous, p.file.Bytes()) ||
 		dirlock.IsEditedSinceStart(p.server.DataDir, systemd.ConfigFile)
 	if mustRestart {
-		// This is the first change, because the file's time tells the run after a kill that a restart is due.
+		// This precedes the other changes, because the file's time tells the run after a kill that a restart is due.
 		if err := systemd.WriteConfig(systemd.ConfigFile, p.file.Bytes()); err != nil {
 			return err
 		}

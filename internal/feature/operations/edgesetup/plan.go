@@ -11,6 +11,8 @@ import (
 	"os"
 	"slices"
 
+	"filippo.io/age"
+
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/control/edition"
 	"github.com/sotto-edge/sotto/internal/control/hostsetup"
@@ -30,8 +32,9 @@ type plan struct {
 	file   *hostsetup.File
 	server hostsetup.Server // as of the last validation
 
-	previous []byte         // the installed file
-	running  *config.Config // nil: the server is stopped
+	previous  []byte              // the installed file
+	running   *config.Config      // nil: the server is stopped
+	backupKey *age.X25519Identity // nil unless this run adds it to the configuration
 }
 
 // makePlan examines the machine, and changes nothing.
@@ -101,6 +104,9 @@ func (p *plan) editFile(ctx context.Context, public *url.URL) error {
 			return fmt.Errorf("server.data_dir: the unit keeps its data in %s; mount another disk there instead", dataDir)
 		}
 		p.file.SetText(key, p.Set[key])
+	}
+	if err := p.planBackups(); err != nil {
+		return err
 	}
 	if err := p.validate(ctx); err != nil || !p.BehindProxy {
 		return err
