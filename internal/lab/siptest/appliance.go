@@ -114,11 +114,14 @@ func StartWithServices(t testing.TB, toml ...string) *Appliance {
 	return a
 }
 
-// AddGateway starts a separate gateway, and calls AllowPlaintext. The extra configuration continues the [sip] table.
+// AddGateway starts a separate gateway, and calls AllowPlaintext unless another one has a different database.
+// The extra configuration continues the [sip] table.
 func (a *Appliance) AddGateway(t testing.TB, extra string) *Gateway {
 	t.Helper()
 	g := startGateway(t, a.describeServer(t), a.Certificate, extra)
-	AllowPlaintext(t, a.Node)
+	if err := a.Admin(t.Context(), http.MethodGet, "/sip/access", nil, nil); err == nil || !strings.Contains(err.Error(), "separate databases") {
+		AllowPlaintext(t, a.Node)
+	}
 	return g
 }
 

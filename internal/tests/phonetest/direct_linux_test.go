@@ -35,6 +35,14 @@ func TestDirectCallsNeedEncryption(t *testing.T) {
 	phone.Call(t, "sip:"+m.Code+"@"+a.SIPTLS+";transport=tls")
 	checkTwoWayAudio(t, host, phone.Heard())
 
+	// A new dialog cannot move a call, and with it the keys, off TLS.
+	const keys = "a=crypto:1 AES_CM_128_HMAC_SHA1_80 inline:testtesttesttesttesttesttesttesttesttest\r\n"
+	secure, plain := a.NewScript(t, m.Code, "tls"), a.NewScript(t, m.Code, "udp")
+	answer := secure.Expect(t, 200, "INVITE", secure.SDP("sendrecv")+keys)
+	secure.Ack(t, "")
+	_, tag, _ := strings.Cut(answer.Header.Get("To"), "tag=")
+	plain.Expect(t, 403, "INVITE", plain.SDP("sendrecv")+keys, "Replaces: "+answer.Header.Get("Call-ID")+";from-tag=script;to-tag="+tag)
+
 	// A phone whose From names another domain still gets to prove its account.
 	desk := a.NewAccountScript(t, "desk", m.Code, "udp")
 	desk.FromHost = "pbx.example"
