@@ -1,4 +1,4 @@
-// A bot on the TypeScript SDK, and its label in the messages page.
+// The bot of the guide's first example, and its label in the messages page.
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { once } from 'node:events'
@@ -6,6 +6,7 @@ import { mkdirSync, readFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { readExample, recordSent } from './guides.mjs'
 import { chromium, root, Server } from './lab.mjs'
 import { Device } from './messaging.mjs'
 
@@ -24,16 +25,13 @@ test('a bot on the SDK answers mentions and is labeled (BT1, BT4)', { timeout: 2
   const id = String(execFileSync(server.binary, ['ctl', '-data', server.data, 'bots', 'create', 'Echo', '-owner', alice.email, '-key-file', keyFile])).trim()
 
   const { page } = await browser.person('SDK', siteOrigin, { tone: 440, hue: 200 })
-  await page.evaluate(async (options) => {
-    const { connectBot, isBot } = await import(`${options.server}/sdk/v1/sotto.js`)
-    const client = await connectBot(options)
-    window.received = []
-    client.on('message', (space, { sender, content }, isNew) => {
-      if (!isNew || !content || isBot(sender)) return
-      window.received.push(content.text)
-      void client.send(space, { text: 'At your service.' })
-    })
-  }, { server: server.url, id, key: readFileSync(keyFile, 'utf8') })
+  const sent = recordSent(page)
+  await page.evaluate((given) => Object.assign(window, given), { server: server.url, id, key: readFileSync(keyFile, 'utf8') })
+  const example = readExample('docs/develop/bots.md', 'js').replace('@sotto-edge/sdk', `${server.url}/sdk/v1/sotto.js`)
+  await page.addScriptTag({ type: 'module', content: `${example}
+    client.on('message', (_, { sender, content }, isNew) => isNew && content && !isBot(sender) && window.received.push(content.text))
+    window.received = []` })
+  await page.waitForFunction(() => window.received)
 
   await alice.page.goto(`${server.url}/messages`)
   await alice.createGroup('Release', ['Echo'])
@@ -46,6 +44,8 @@ test('a bot on the SDK answers mentions and is labeled (BT1, BT4)', { timeout: 2
   await alice.page.keyboard.press('Enter')
   await (await alice.row('At your service.')).locator('.msg-tag.bot').waitFor()
   assert.deepEqual(await page.evaluate(() => window.received.map((text) => text.split('> ')[1])), ['are you there?'])
+  assert.ok(sent.length > 0)
+  assert.deepEqual(sent.filter((text) => text.includes('At your service')), [])
   await alice.audit()
   mkdirSync(join(root, 'web/e2e/out'), { recursive: true })
   await alice.page.screenshot({ path: join(root, 'web/e2e/out/bot.png'), animations: 'disabled' })

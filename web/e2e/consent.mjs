@@ -18,3 +18,16 @@ export const decline = (...people) => Promise.all(people.map((who) => answer(who
 
 /** Reports whether the dialog is open. */
 export const isAsked = (who) => (who.page ?? who).evaluate((selector) => document.querySelector(selector) !== null, consentDialog)
+
+/** Runs in the page: makes the browser one that cannot encrypt. */
+export const withoutTransforms = () => { delete window.RTCRtpScriptTransform; delete RTCRtpSender.prototype.createEncodedStreams }
+
+/** The media packets that have reached the node. The browser's own count of video includes the old packets with which it probes the path. */
+export async function countPackets(server, room, me) {
+  const { participants } = await server.get(`/admin/v1/conferences/${room}/participants`)
+  const sent = { audio: 0, video: 0 }
+  for (const track of participants.find(({ id }) => id === me).tracks) {
+    for (const { packets } of track.layers ?? []) sent[track.source === 'microphone' ? 'audio' : 'video'] += packets
+  }
+  return sent
+}

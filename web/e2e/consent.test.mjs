@@ -5,10 +5,10 @@ import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, afterEach, before, test } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { agree, consentDialog, decline, isAsked } from './consent.mjs'
+import { agree, consentDialog, countPackets, decline, isAsked, withoutTransforms } from './consent.mjs'
 import { chromium, firefox, link, pictures, sameSecurityCode, Server, until } from './lab.mjs'
 
-const server = new Server('[server]\nembedders = ["https://shop.example"]\ntrust_loopback = true\n') // without one, the SDK is not served
+const server = new Server()
 const timeout = 240_000
 const small = { width: 160, height: 90, fps: 6 }
 const browsers = {}
@@ -44,7 +44,6 @@ function tapSignaling() {
   }
 }
 
-const withoutTransforms = () => { delete window.RTCRtpScriptTransform; delete RTCRtpSender.prototype.createEncodedStreams }
 function failSelfTest() {
   const { postMessage } = Worker.prototype
   Worker.prototype.postMessage = function (message, ...rest) {
@@ -63,7 +62,7 @@ async function enter(name, url, { browser = 'chromium', script, ...options } = {
   return person
 }
 
-/** A room of the API, which admits a client that cannot encrypt without a host's decision. */
+/** An unguarded room, which admits a client that cannot encrypt without a host's decision. */
 async function createRoom(request = {}) {
   const creator = await browsers.chromium.person('', `${server.url}/api/v1/dial-in`, { tone: 0, hue: 0 })
   const meeting = await creator.do(async (body) => (await fetch('/api/v1/meetings', { method: 'POST', headers: { 'content-type': 'application/json' }, body })).json(), JSON.stringify({ guarded: false, ...request }))
@@ -76,17 +75,7 @@ const shown = (p, selector, text = '') => until(`${p.name} shows ${selector} ${t
 const asked = (p, text = '') => shown(p, consentDialog, text)
 const connected = (p) => until(`${p.name} is connected`, async () => (await p.state()).media === 'connected')
 
-/** The media packets that have reached the node. The browser's own count of video includes the old packets with which it probes the path. */
-async function countPackets(room, me) {
-  const { participants } = await server.get(`/admin/v1/conferences/${room}/participants`)
-  const sent = { audio: 0, video: 0 }
-  for (const track of participants.find(({ id }) => id === me).tracks) {
-    for (const { packets } of track.layers ?? []) sent[track.source === 'microphone' ? 'audio' : 'video'] += packets
-  }
-  return sent
-}
-
-const countSent = async (p) => countPackets(...await p.do(() => [window.sotto.state.room, window.sotto.state.me]))
+const countSent = async (p) => countPackets(server, ...await p.do(() => [window.sotto.state.room, window.sotto.state.me]))
 
 async function sendsNothing(p) {
   await connected(p)
@@ -172,6 +161,18 @@ for (const browser of ['chromium', 'firefox']) {
     await sameSecurityCode([ann, ben])
     assert.equal(await isAsked(ann), false)
     await ben.seesAndHears([ann])
+  })
+
+  test(`${browser}: an unencrypted room asks once`, { timeout }, async () => {
+    const room = await createRoom({ encryption: 'off' })
+    const reader = await enter('Ann', room.preview('Ann'), { browser })
+    await joinAfterReading(reader, 'unencrypted')
+    await sends(reader)
+    const direct = await enter('Ben', room.link('Ben'), { browser })
+    await agree(direct)
+    await sends(direct)
+    await sleep(7000) // longer than a forced change of epoch
+    for (const p of [reader, direct]) assert.equal(await isAsked(p), false, p.name)
   })
 
   test(`${browser}: a rejoin that comes back without an encryption state sends nothing`, { timeout }, async () => {
@@ -278,28 +279,6 @@ test('another tab knows that a room requires encryption, also by a link that doe
   await tab.evaluate(() => { window.tap.rewrite = (frame) => (frame.type === 'join.ok' ? { ...frame, encryption: undefined } : frame) })
   await tab.click('[data-action=join]')
   await tab.waitForSelector('main:has-text("requires stronger encryption")')
-})
-
-test('the SDK follows a fallback, unless the application asks for consent', { timeout }, async () => {
-  const { room } = await createRoom({ encryption: 'off' })
-  const page = await enter('Page', `${server.url}/`)
-  const ids = await page.do(async (id) => {
-    const { Meeting } = await import('/sdk/v1/sotto.js')
-    const token = async () => (await (await fetch(`/api/v1/meetings/${id}/token`, { method: 'POST', headers: { 'content-type': 'application/json' }, body: '{}' })).json()).token
-    window.meetings = [false, true].map((askConsent) => new Meeting({ server: location.origin, token, name: `Asks ${askConsent}`, microphone: true, askConsent }))
-    window.meetings[1].on('consent', (reasons) => { window.reasons = reasons })
-    for (const meeting of window.meetings) await meeting.join()
-    return window.meetings.map((meeting) => meeting.me)
-  }, room)
-  const [follows, asks] = ids.map((me) => async () => (await countPackets(room, me)).audio)
-  await until('both are connected', () => page.do(() => window.meetings.every((meeting) => meeting.connection.media === 'connected')))
-  const start = await follows()
-  await until('the default sends', async () => await follows() > start + 50)
-  assert.equal(await asks(), 0)
-  assert.equal(await page.do(() => window.meetings[1].say('a secret').catch((e) => e.code)), 'e2ee_consent')
-  await page.do(() => window.meetings[1].agree(window.reasons))
-  await until('the other sends', async () => await asks() > 0)
-  assert.deepEqual(await page.do(() => [window.reasons, window.meetings[1].pendingConsent]), [[], []])
 })
 
 test('a click that began before the question could be read does not agree', { timeout }, async () => {

@@ -87,7 +87,7 @@ export const suites = {
     'reactions.test.mjs',
     'nicknames.test.mjs',
     'origin.test.mjs',
-    'sdk.test.mjs',
+    'sdk.test.mjs', 'sdkguides.test.mjs',
     'spaceretention.test.mjs',
     'searchterms.test.mjs',
     'sdkpackage.test.mjs',

@@ -13,6 +13,7 @@ export function useMeeting(server: string, name: string, token: () => Promise<st
     const saved = `rejoin ${location.hash}`
     const next = new Meeting({ server, token, name, microphone: true, camera: true, encryption: 'required', rejoinToken: sessionStorage.getItem(saved) ?? '' })
     next.on('change', render)
+    next.on('consent', render)
     next.on('rejoinToken', (rejoinToken) => sessionStorage.setItem(saved, rejoinToken))
     next.on('recordingEnded', ({ reason }) => setWarning(reason === 'stopped' ? '' : `The recording has ended (${reason}).`))
     next.on('lobby', (state) => setNotice(state ? 'Please wait to be admitted.' : ''))
@@ -36,6 +37,12 @@ export function Call({ meeting, onError }: { meeting: Meeting; onError: (message
     <section onClick={() => meeting.soundOn()}>
       {meeting.people.map((row) => <Tile key={row.id} meeting={meeting} id={row.id} name={row.name} />)}
       <p>Security code: {meeting.encryption.code} {meeting.isRecorded && <strong>This visit is being recorded.</strong>}</p>
+      {meeting.pendingConsent.length > 0 && (
+        <p role="alert">
+          Nobody can see or hear you, because the server may be able to listen.
+          <button onClick={() => meeting.agree(meeting.pendingConsent)}>Send anyway</button>
+        </p>
+      )}
       {meeting.chat.map((line) => <p key={line.id}>{line.name}: {line.text}</p>)}
       <form action={(form) => meeting.say(String(form.get('text'))).catch((error: Error) => onError(error.message))}>
         <label>Message <input name="text" required /></label>

@@ -6,6 +6,7 @@ import type { SessionHooks } from '../../src/lib/e2ee/session';
 import type { Room } from '../../src/lib/meeting/room';
 import type { Action, State } from '../../src/lib/meeting/state';
 import type { Store } from '../../src/lib/store';
+import { awaitsConsent, explainConsent } from './consent';
 import { DataCipher, dataLabel } from './datacipher';
 import type { Content } from './datacipher';
 
@@ -181,9 +182,9 @@ export class DataChannels {
     if (!cipher) throw new Failure('e2ee_unsupported');
     const channel = this.obtainChannel(prefix);
     if (channel?.readyState !== 'open' || channel.bufferedAmount > maxBufferedBytes) return false;
-    const { epoch, key } = await this.room.exportKey(dataLabel); // refused while nothing may be sent to the epoch's members
+    const { epoch, key } = await this.room.exportKey(dataLabel).catch(explainConsent); // refused while nothing may be sent to the epoch's members
     key.fill(0);
-    if (this.store.get().consent.pending.length > 0) throw new Failure('e2ee_consent');
+    if (this.store.get().consent.pending.length > 0) throw new Failure('e2ee_consent', awaitsConsent);
     if (awaitsNewMembers && this.hasJoiningRecipient(cipher, epoch, content.to)) return false;
     const sealed = await cipher.seal(epoch, { label: channel.label, sender: me }, content);
     if (channel.readyState !== 'open') return false;

@@ -3,6 +3,7 @@
 import { Failure, failureOf } from '../../src/lib/api';
 import type { ConsentReason } from '../../src/lib/e2ee/sendconsent';
 import type { Alarm, EncryptionStatus, KeyHolder } from '../../src/lib/e2ee/status';
+import { findCapability } from '../../src/lib/e2ee/support';
 import { socketOf } from '../../src/lib/meeting/entry';
 import { listDevices } from '../../src/lib/meeting/media';
 import type { Device, Devices, MediaProblem } from '../../src/lib/meeting/media';
@@ -25,6 +26,7 @@ import { TileSizes } from '../../src/lib/meeting/sizes';
 import { keepAwake } from '../../src/lib/meeting/wake';
 import type { ChatLine, Knocker, Participant, Permissions, ReplyTo, Role, ServerEvent } from '../../src/lib/wire';
 import { Captions } from './captions';
+import { awaitsConsent, awaitsHost, cannotEncrypt, explainConsent } from './consent';
 import { DataExchange } from './data';
 import { DataChannels } from './datachannels';
 import { guestIdentity } from './identity';
@@ -69,10 +71,11 @@ export interface JoinOptions {
    */
   encryption?: 'required' | 'zero-trust';
   /**
-   * Sends no media, chat or captions while the meeting is not end-to-end encrypted, or has an
-   * uncertified connector, until you call `agree`. Default: false, and the client follows a fallback.
+   * Allows the client to send what the server can read: it follows every fallback and accepts
+   * uncertified connectors without the event `consent`, and it joins from a browser that cannot
+   * encrypt. It still encrypts whenever the meeting does. Default: false.
    */
-  askConsent?: boolean;
+  plaintext?: boolean;
   /**
    * Fingerprint of the identity service, as the meeting room's encryption dialog shows it. Members
    * are then verified by that service only. Default: the service that the server names.
@@ -125,8 +128,9 @@ export type Events = {
    */
   recordingEnded: { readonly reason: 'stopped' | 'full' | 'failed' | 'interrupted' };
   /**
-   * With `askConsent`: the reasons for which nothing is sent have changed. Ask the user and pass
-   * them to `agree`. The list is empty when sending resumes.
+   * The client sends nothing, because the meeting is not end-to-end encrypted or has an uncertified
+   * connector. Ask the user, and pass these reasons to `agree`. The list is empty when sending
+   * resumes. A new listener gets the reasons that are already pending.
    */
   consent: readonly ConsentReason[];
   /**
@@ -141,6 +145,8 @@ export type Events = {
 } & { [K in Exclude<ServerEvent['type'], 'lobby'>]: Extract<ServerEvent, { type: K }> };
 
 type Listener = (detail: never) => void;
+
+const warningDelayMs = 1000;
 
 /**
  * Joins a meeting. Resolves once joined; with a waiting room, that is when a host admits the
@@ -177,17 +183,19 @@ export class Meeting {
   private readonly pictures = new Map<string, Shown>(); // by the keys of tiles
   private readonly wished: Pick<JoinOptions, 'microphone' | 'camera'>;
   private readonly server: string;
+  private readonly allowsPlaintext: boolean;
   private readonly recorder: Recording;
   private pass: string;
 
   /** Creates a meeting without connecting. Add listeners, then call `join`. */
   constructor({
     server, token, name, microphone = false, camera = false, data = false, autoSubscribe = true,
-    codec = '', encryption, askConsent = false, identityFingerprint = '', rejoinToken = '',
+    codec = '', encryption, plaintext = false, identityFingerprint = '', rejoinToken = '',
   }: JoinOptions) {
     this.pass = rejoinToken;
     this.wished = { microphone, camera };
     this.server = server;
+    this.allowsPlaintext = plaintext;
     const { get, subscribe, dispatch } = createStore<State, Action>(initialState(name, 'en'), reduce);
     this.store = { get, subscribe, dispatch: (action) => this.act(action, dispatch) };
     dispatch({ type: 'encryption', update: { set: { pin: encryption ?? '' } } });
@@ -203,7 +211,7 @@ export class Meeting {
     this.speakers.hidden = true;
     this.sinks = new Playback(this.speakers, this.store);
     this.stay = new Room(this.store, this.publishing, this.sinks, {
-      socket: socketOf(server), client: 'sdk/1', asksConsent: askConsent, identity: guestIdentity(server, identityFingerprint),
+      socket: socketOf(server), client: 'sdk/1', asksConsent: !plaintext, identity: guestIdentity(server, identityFingerprint),
       token: async () => (typeof token === 'function' ? token() : token),
       pass: () => this.pass,
       keep: (_, pass) => { if (pass !== this.pass) this.emit('rejoinToken', this.pass = pass); },
@@ -226,6 +234,7 @@ export class Meeting {
   /**
    * Joins the meeting. Rejects with a {@link Failure} if the server or a host refuses or the
    * network fails; after an overload, its `retryAfterMs` says when to try again. May be called again after the meeting is over.
+   * Without the option `plaintext`, it rejects with `e2ee_unsupported` if this page cannot encrypt.
    */
   join(): Promise<void> {
     return (this.joining ??= this.enter());
@@ -247,6 +256,10 @@ export class Meeting {
     // Joining does not wait for the browser's permission prompt.
     for (const source of ['microphone', 'camera'] as const) if (this.wished[source]) void this.set(source, true);
     try {
+      // Such a client would end the encryption of the others, or wait for a host.
+      const isRefused = !this.allowsPlaintext && !!globalThis.RTCPeerConnection && !await findCapability();
+      if (signal.aborted) throw new Failure('interrupted');
+      if (isRefused) throw new Failure('e2ee_unsupported', cannotEncrypt);
       await this.stay.enter().catch(explainFailure(this.server));
     } catch (e) {
       if (!signal.aborted) this.store.dispatch({ type: 'over', over: 'failed', code: failureOf(e).code });
@@ -298,6 +311,9 @@ export class Meeting {
   on<K extends keyof Events>(event: K, listener: (detail: Events[K]) => void): () => void {
     const all = this.listeners.get(event) ?? new Set();
     this.listeners.set(event, all.add(listener));
+    // `join` can resolve after the event.
+    const pending = this.pendingConsent;
+    if (event === 'consent' && pending.length > 0) queueMicrotask(() => all.has(listener) && listener(pending as Events[K]));
     return () => all.delete(listener);
   }
 
@@ -332,7 +348,7 @@ export class Meeting {
   get connection(): Connection { return connectionOf(this.store.get()); }
   /** State of end-to-end encryption, with the security code and the key holders. */
   get encryption(): EncryptionStatus { return this.store.get().encryption; }
-  /** With `askConsent`: the reasons for which nothing is sent, and an uncertified connector that waits for this host. */
+  /** The reasons for which nothing is sent, and an uncertified connector that waits for this host. */
   get pendingConsent(): readonly ConsentReason[] {
     const { pending, adding } = this.store.get().consent;
     return adding ? [...pending, adding] : pending;
@@ -413,7 +429,7 @@ export class Meeting {
     this.sinks.resume();
   }
 
-  /** Sends a chat message. */
+  /** Sends a chat message. Rejects with `e2ee_consent` while the client waits for consent. */
   async say(text: string): Promise<void> {
     await this.ask('chat', { text });
   }
@@ -423,7 +439,7 @@ export class Meeting {
    * The SDK manages tracks, offers and views itself. Rejects with a {@link Failure}.
    */
   ask<T extends RequestType>(type: T, fields: Fields<T>): Promise<ReplyTo[T]> {
-    return this.stay.ask(type, fields);
+    return this.stay.ask(type, fields).catch(explainConsent);
   }
 
   /**
@@ -432,7 +448,7 @@ export class Meeting {
    * `paused`, and with `e2ee_consent` while an uncertified connector is in `pendingConsent`.
    */
   exportKey(label: string): Promise<{ epoch: number; key: Uint8Array }> {
-    return this.stay.exportKey(label);
+    return this.stay.exportKey(label).catch(explainConsent);
   }
 
   /**
@@ -461,12 +477,26 @@ export class Meeting {
     if (before.soundBlocked !== now.soundBlocked) this.emit('soundBlocked', now.soundBlocked);
     if (before.encryption.mode !== now.encryption.mode && now.screen === 'meeting') this.emit('encryptionMode', now.encryption);
     for (const alarm of now.encryption.alarms) if (!before.encryption.alarms.includes(alarm)) this.emit('encryptionAlarm', alarm);
-    if (action.type === 'consent' && (before.consent.pending !== now.consent.pending || before.consent.adding !== now.consent.adding)) this.emit('consent', this.pendingConsent);
+    if (action.type === 'consent' && (before.consent.pending !== now.consent.pending || before.consent.adding !== now.consent.adding)) {
+      this.emit('consent', this.pendingConsent);
+      if (this.pendingConsent.length > 0) this.warnIfUnheard('consent', () => this.pendingConsent.length > 0, awaitsConsent);
+    }
+    if (this.allowsPlaintext && now.lobby && now.unencryptedWait !== before.unencryptedWait) {
+      if (now.unencryptedWait === 'host') this.stay.joinUnencrypted();
+      if (now.unencryptedWait === 'guest') this.warnIfUnheard('lobby', () => this.store.get().lobby !== '', awaitsHost);
+    }
     if (before.encryption.keyHolders !== now.encryption.keyHolders) {
       const known = new Set(before.encryption.keyHolders.map((holder) => holder.participant));
       for (const holder of now.encryption.keyHolders) if (!known.has(holder.participant) && holder.participant !== now.me) this.emit('keyHolder', holder);
     }
     if (action.type === 'over') this.end(now);
+  }
+
+  // The delay lets a program add its listener after `join` has resolved.
+  private warnIfUnheard(event: keyof Events, isWaiting: () => boolean, message: string): void {
+    setTimeout(() => {
+      if (isWaiting() && !this.listeners.get(event)?.size) console.warn(`Sotto: ${message}`);
+    }, warningDelayMs);
   }
 
   private end({ over, problem }: State): void {

@@ -50,7 +50,7 @@ export class PlainSession {
 
   /** Sends any request; one with text only with consent. */
   async request<T extends RequestType>(type: T, fields: Fields<T>): Promise<ReplyTo[T]> {
-    if (['chat', 'chat.edit', 'caption', 'poll.create', 'poll.vote'].includes(type) && !this.maySend) throw new Failure('e2ee_consent');
+    if (['chat', 'chat.edit', 'caption', 'poll.create', 'poll.vote', 'whiteboard.write'].includes(type) && !this.maySend) throw new Failure('e2ee_consent');
     const reply = await this.send(type, fields);
     return type === 'history' ? { ...reply, lines: (reply as HistoryOK).lines.map(withoutSealed) } : reply;
   }
