@@ -16,6 +16,8 @@ const (
 	CodeSSODenied      = "sso_denied"       // the provider or its settings do not admit the user
 	CodeSSOOrigin      = "sso_origin"       // the page's origin is not one of the provider's
 	CodeSSONotLinked   = "sso_not_linked"   // an account has the address but is not linked to the subject
+	CodeSSORenewal     = "sso_renewal"      // the session must return to its provider before the next refresh
+	CodeSSOOtherUser   = "sso_other_user"   // the provider has authenticated another user than that of the session
 	CodeSSOLinkRefused = "sso_link_refused" // the subject cannot be linked to the signed-in account
 )
 
@@ -155,6 +157,7 @@ type ProviderReport struct {
 type SSOStart struct {
 	Email      string `json:"email,omitempty" maxLength:"254"`
 	Provider   string `json:"provider,omitempty" maxLength:"1024" doc:"Instead of email, when the provider initiates the sign-in: its ID or issuer."`
+	Renew      string `json:"renew,omitempty" maxLength:"64" doc:"Instead of email: the ID of the signed-in device whose key signs this request. The flow renews its session, and opens none."`
 	Origin     string `json:"origin" maxLength:"256" doc:"Origin of the page, which must be one of the provider's."`
 	DeviceName string `json:"deviceName,omitempty" maxLength:"256"`
 

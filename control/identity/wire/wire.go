@@ -51,6 +51,8 @@ type Session struct {
 	DisabledFeatures []string `json:"disabledFeatures,omitempty" doc:"Features that are turned off for the account."`
 	LockSeconds      int64    `json:"lockSeconds,omitempty" doc:"Idle time in seconds after which the client must ask for a PIN or a passkey. Omitted: no lock."`
 	Restricted       bool     `json:"restricted,omitempty" doc:"The device is unmanaged, and the client must not offer copying or downloads."`
+
+	ProviderExpiresIn int64 `json:"providerExpiresIn,omitempty" doc:"For a session of single sign-on: seconds until a refresh needs a renewal at the identity provider."`
 }
 
 // Person is a user as he sees himself.

@@ -14,7 +14,7 @@ import (
 )
 
 // DeviceColumns are the columns that ScanDevice reads.
-const DeviceColumns = `id, account, proof, name, created, seen, ends, generation, rotated, closed`
+const DeviceColumns = `id, account, proof, name, created, seen, ends, generation, rotated, closed, provider_seen`
 
 var (
 	getDevice          = Domain.Query(`SELECT ` + DeviceColumns + ` FROM id_device WHERE id = ?`)
@@ -34,6 +34,9 @@ type Device struct {
 	ID, Account, Thumbprint, Name string
 	Created, Seen, Ends           int64
 	Generation, Rotated, Closed   int64
+	// ProviderSeen is when an identity provider last authenticated the user. It is negative if the
+	// session did not begin with single sign-on, and 0 if that is not recorded.
+	ProviderSeen int64
 
 	Scope string // of the next tokens of an OAuth grant; not stored
 }
@@ -48,7 +51,7 @@ func (d Device) IsApplication() bool { return strings.HasPrefix(d.ID, Applicatio
 
 // ScanDevice reads DeviceColumns.
 func ScanDevice(r store.Row) (d Device, err error) {
-	err = r.Scan(&d.ID, &d.Account, &d.Thumbprint, &d.Name, &d.Created, &d.Seen, &d.Ends, &d.Generation, &d.Rotated, &d.Closed)
+	err = r.Scan(&d.ID, &d.Account, &d.Thumbprint, &d.Name, &d.Created, &d.Seen, &d.Ends, &d.Generation, &d.Rotated, &d.Closed, &d.ProviderSeen)
 	return d, err
 }
 

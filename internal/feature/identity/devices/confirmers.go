@@ -53,7 +53,7 @@ func listConfirmers(tx *store.Tx, query store.Query, key string, now time.Time) 
 		if err != nil {
 			return nil, err
 		}
-		if a.State == core.Active && (d.Closed != 0 || now.Before(store.Time(d.Ends)) && !hasIdledOut(p, d, now, 0)) {
+		if a.State == core.Active && (d.Closed != 0 || now.Before(store.Time(d.Ends)) && !hasIdledOut(p, d, now, 0) && !awaitsProvider(d, now)) {
 			out = append(out, d)
 		}
 	}

@@ -51,6 +51,9 @@ func (s *Sessions) Refresh(ctx context.Context, key token.ProofKey, text string,
 		if err == nil {
 			err = authorize(tx, &d, &p, e)
 		}
+		if err == nil {
+			err = classifySession(tx, &d)
+		}
 		var previous int64
 		if err == nil && generation < d.Generation {
 			err = tx.One(selectPrevious, []any{d.ID}, &previous)
@@ -70,6 +73,9 @@ func (s *Sessions) Refresh(ctx context.Context, key token.ProofKey, text string,
 			}
 			e.Reason, denied = core.CauseIdle, core.Unauthorized()
 			return s.core.Record(tx, e)
+		case awaitsProvider(d, now): // not audited, because clients repeat the request; the refresh token stays valid
+			denied = errAwaitsProvider()
+			return nil
 		case generation >= d.Generation: // a token is ahead of a database that was restored
 			d.Generation, d.Seen = generation+1, findLastActivity(d, now, reportedIdle)
 			if _, err := tx.Exec(rotateDevice, d.Generation, store.Micros(now), d.Seen, d.ID); err != nil {

@@ -10,7 +10,7 @@ import (
 var (
 	openDevices     = core.Domain.Query(`SELECT ` + core.DeviceColumns + ` FROM id_device WHERE account = ? AND closed = 0 ORDER BY seen DESC, id`)
 	countKeyUses    = core.Domain.Query(`SELECT count(*) FROM id_device WHERE account = ? AND proof = ?`)
-	addDevice       = core.Domain.Query(`INSERT INTO id_device (` + core.DeviceColumns + `) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?)`)
+	addDevice       = core.Domain.Query(`INSERT INTO id_device (` + core.DeviceColumns + `) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)`)
 	extendDevice    = core.Domain.Query(`UPDATE id_device SET seen = ?, ends = ? WHERE id = ?`)
 	rotateDevice    = core.Domain.Query(`UPDATE id_device SET generation = ?, rotated = ?, seen = ? WHERE id = ?`)
 	closeDevice     = core.Domain.Query(`UPDATE id_device SET closed = ? WHERE id = ?`)
@@ -37,9 +37,9 @@ func IsKnownKey(tx *store.Tx, account, thumbprint string) (bool, error) {
 	return n > 0, err
 }
 
-// Insert stores a device whose session begins now. It ignores the times in d.
+// Insert stores a device whose session begins now. It ignores the times in d, except ProviderSeen.
 func Insert(tx *store.Tx, d core.Device, now, ends int64) error {
-	_, err := tx.Exec(addDevice, d.ID, d.Account, d.Thumbprint, d.Name, now, now, ends, d.Generation, now, 0)
+	_, err := tx.Exec(addDevice, d.ID, d.Account, d.Thumbprint, d.Name, now, now, ends, d.Generation, now, 0, d.ProviderSeen)
 	return err
 }
 

@@ -53,7 +53,7 @@ func NewSessions(core *core.Core, seed token.Seed, keys *tokens.Keys, grants Gra
 
 // Open signs in the device whose key has a thumbprint, and closes its previous session. It checks
 // nothing: sign-ins go through signin.Finisher.
-func (s *Sessions) Open(tx *store.Tx, a core.Account, thumbprint, name string, basis confirmation.Basis, multiFactor bool, e core.Entry) (*wire.Session, error) {
+func (s *Sessions) Open(tx *store.Tx, a core.Account, thumbprint, name string, basis confirmation.Basis, multiFactor, fromProvider bool, e core.Entry) (*wire.Session, error) {
 	o, err := core.FindOrganisation(tx, a.Organisation)
 	if err != nil {
 		return nil, err
@@ -79,7 +79,10 @@ func (s *Sessions) Open(tx *store.Tx, a core.Account, thumbprint, name string, b
 	now := s.core.Now()
 	d := core.Device{
 		ID: id.New("d_"), Account: a.ID, Thumbprint: thumbprint, Name: name, Created: store.Micros(now), Seen: store.Micros(now),
-		Ends: store.Micros(now.Add(p.Session())), Generation: 1, Rotated: store.Micros(now),
+		Ends: store.Micros(now.Add(p.Session())), Generation: 1, Rotated: store.Micros(now), ProviderSeen: noProvider,
+	}
+	if fromProvider {
+		d.ProviderSeen = d.Created
 	}
 	if err := Insert(tx, d, d.Created, d.Ends); err != nil {
 		return nil, err
@@ -167,10 +170,14 @@ func (s *Sessions) IssueTokens(tx *store.Tx, a core.Account, d core.Device, p po
 	if d.IsIntegration() { // it must not pass for the user in a meeting
 		attested = ""
 	}
+	var providerExpiresIn int64
+	if deadline, hasProvider := findProviderDeadline(d); hasProvider {
+		providerExpiresIn = max(1, int64(deadline.Sub(now)/time.Second))
+	}
 	return &wire.Session{
 		Attestation: attested, KMSToken: forKMS, CloudToken: forCloud, RefreshToken: s.formatRefreshToken(d.ID, d.Generation), ExpiresIn: int(lifetime / time.Second),
 		Domain: a.Organisation, User: a.ToPerson(), Device: wire.Named{ID: d.ID, Name: d.Name}, IdleSeconds: p.IdleSeconds, DisabledFeatures: disabledFeatures,
-		LockSeconds: rules.LockSeconds, Restricted: rules.Unmanaged != core.UnmanagedAllow,
+		LockSeconds: rules.LockSeconds, Restricted: rules.Unmanaged != core.UnmanagedAllow, ProviderExpiresIn: providerExpiresIn,
 	}, nil
 }
 

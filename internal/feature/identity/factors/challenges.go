@@ -27,6 +27,8 @@ type Authentication struct {
 	Account, Thumbprint, DeviceName string
 	// MultiFactor is set if the proof included a second factor, here or at an identity provider.
 	MultiFactor bool
+	// FromProvider is set if the first factor was a single sign-on.
+	FromProvider bool
 	// Basis is that of the first factor, from package provenance.
 	Basis confirmation.Basis
 }
@@ -83,7 +85,7 @@ func (f *Challenges) Begin(tx *store.Tx, proof Authentication) (*wire.SecondFact
 	}
 	begun, err := f.flows.Begin(tx, flow.Flow{
 		Kind: factorFlow, Thumbprint: proof.Thumbprint, Organisation: set.account.Organisation, Account: proof.Account, DeviceName: proof.DeviceName,
-	}, factorState{Enroll: step.Enroll, Basis: proof.Basis})
+	}, factorState{Enroll: step.Enroll, Basis: proof.Basis, FromProvider: proof.FromProvider})
 	if err != nil {
 		return nil, err
 	}
@@ -205,7 +207,7 @@ func (f *Challenges) Complete(tx *store.Tx, thumbprint string, in wire.FactorRes
 	if err := f.flows.Delete(tx, in.Flow); err != nil {
 		return out, nil, err
 	}
-	return Authentication{Account: current.Account, Thumbprint: thumbprint, DeviceName: current.DeviceName, MultiFactor: true, Basis: state.Basis}, recoveryCodes, nil
+	return Authentication{Account: current.Account, Thumbprint: thumbprint, DeviceName: current.DeviceName, MultiFactor: true, Basis: state.Basis, FromProvider: state.FromProvider}, recoveryCodes, nil
 }
 
 func (f *Challenges) verify(set factorSet, state factorState, in wire.FactorResponse, e core.Entry) (err error) {

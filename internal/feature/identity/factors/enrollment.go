@@ -27,7 +27,8 @@ type factorState struct {
 	TOTPKey  totp.Key          `json:"totpKey,omitempty"` // offered, not yet confirmed
 	Ceremony *passkey.Ceremony `json:"ceremony,omitempty"`
 
-	Basis confirmation.Basis `json:"basis,omitzero"` // of the sign-in
+	Basis        confirmation.Basis `json:"basis,omitzero"` // of the sign-in
+	FromProvider bool               `json:"fromProvider,omitempty"`
 }
 
 // enrollment adds a factor to an account, during a sign-in or from a session.

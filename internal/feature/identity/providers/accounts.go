@@ -174,9 +174,25 @@ func (m accountMapper) signIn(f flow.Flow) (step wire.SignInStep, err error) {
 	if err != nil {
 		return step, err
 	}
+	account, err := m.applyMatch(match)
+	if err != nil {
+		return step, err
+	}
+	basis, err := provenance.UseLink(m.tx, m.describeLink(account), m.core.Now())
+	if err != nil {
+		return step, err
+	}
+	return m.finisher.Finish(m.tx, factors.Authentication{
+		Account: account, Thumbprint: f.Thumbprint, DeviceName: f.DeviceName, MultiFactor: m.provider.settings.TrustSecondFactor, FromProvider: true, Basis: basis,
+	})
+}
+
+// applyMatch creates or updates the account with its link, roles and groups, audits the sign-in, and
+// returns the account's ID.
+func (m accountMapper) applyMatch(match accountMatch) (_ string, err error) {
 	a := &match.Account
 	if m.entry.Actor = a.ID; a.State != core.Active {
-		return step, core.Refuse(m.entry, core.CauseDisabled, errSSODenied())
+		return "", core.Refuse(m.entry, core.CauseDisabled, errSSODenied())
 	}
 	if a.ID == "" {
 		err = m.createAccount(a)
@@ -189,27 +205,20 @@ func (m accountMapper) signIn(f flow.Flow) (step wire.SignInStep, err error) {
 		err = m.migrateLink(a.ID, match.link)
 	}
 	if err != nil {
-		return step, err
+		return "", err
 	}
 	if err := m.applyRoles(*a); err != nil {
-		return step, err
+		return "", err
 	}
 	if err := m.applyGroups(*a); err != nil {
-		return step, err
+		return "", err
 	}
 	if x, found := explainMissingDetail(m.provider, m.user); found {
 		if err := m.record(ssoWarning, x.appendDetail(fmt.Sprintf("%s: %s: account %s", m.provider.id, x.cause, a.ID))+remedyPrefix+x.remedy); err != nil {
-			return step, err
+			return "", err
 		}
 	}
-	if err := m.core.Record(m.tx, m.entry); err != nil {
-		return step, err
-	}
-	basis, err := provenance.UseLink(m.tx, m.describeLink(a.ID), m.core.Now())
-	if err != nil {
-		return step, err
-	}
-	return m.finisher.Finish(m.tx, factors.Authentication{Account: a.ID, Thumbprint: f.Thumbprint, DeviceName: f.DeviceName, MultiFactor: m.provider.settings.TrustSecondFactor, Basis: basis})
+	return a.ID, m.core.Record(m.tx, m.entry)
 }
 
 // record audits a change that the provider has caused.

@@ -40,6 +40,7 @@ const (
 // The purposes of a flow, which are also its audit events.
 const (
 	ssoSignIn = "sso.sign-in"
+	ssoRenew  = "sso.renew"
 	ssoLink   = "sso.link"
 	ssoTest   = "sso.test"
 )
@@ -65,7 +66,7 @@ type ssoFlowState struct {
 	Purpose  string      `json:"purpose"`
 	Provider string      `json:"provider"`
 	Revision int64       `json:"revision"`
-	Device   string      `json:"device,omitempty"` // the signed-in device that links or tests
+	Device   string      `json:"device,omitempty"` // the signed-in device that renews, links or tests
 	Request  sso.Request `json:"request"`
 }
 
@@ -148,6 +149,9 @@ func (f *roundTrips) selectProvider(ctx context.Context, in wire.SSOStart) (p pr
 }
 
 func (f *roundTrips) beginSignIn(ctx context.Context, in wire.SSOStart) (out wire.SSOFlow, err error) {
+	if in.Renew != "" {
+		return f.beginRenewal(ctx, in)
+	}
 	name, err := input.ParseDeviceName(in.DeviceName)
 	if err != nil {
 		return out, core.BadRequest(err)
@@ -329,9 +333,12 @@ func (f *roundTrips) finish(ctx context.Context, in wire.SSOResponse) (out wire.
 		if err != nil {
 			return err
 		}
-		if a.Purpose == ssoLink {
+		switch a.Purpose {
+		case ssoRenew:
+			err = mapper.renew(device)
+		case ssoLink:
 			out.Link, err = mapper.linkSignedIn(signedIn, device)
-		} else {
+		default:
 			out.Report, err = mapper.report(invalid)
 		}
 		return err

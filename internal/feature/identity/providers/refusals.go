@@ -28,7 +28,7 @@ const (
 )
 
 var selectProblems = core.Domain.Query(`SELECT at, reason, object FROM id_audit WHERE organisation = ? AND number > ? AND object LIKE ? ESCAPE '\'
-	AND (event = 'sso.warning' OR outcome = 'refused' AND event IN ('sso.sign-in', 'sso.link', 'session.open')) ORDER BY number DESC LIMIT 20`)
+	AND (event = 'sso.warning' OR outcome = 'refused' AND event IN ('sso.sign-in', 'sso.renew', 'sso.link', 'session.open')) ORDER BY number DESC LIMIT 20`)
 
 // diagnosis is the metric label of a cause, and its remedy unless the refusal has a more precise one.
 type diagnosis struct{ label, remedy string }

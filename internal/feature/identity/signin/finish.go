@@ -50,6 +50,6 @@ func (f *Finisher) Finish(tx *store.Tx, proof factors.Authentication) (wire.Sign
 			return wire.SignInStep{SecondFactor: step}, err
 		}
 	}
-	session, err := f.sessions.Open(tx, a, proof.Thumbprint, proof.DeviceName, proof.Basis, proof.MultiFactor, e)
+	session, err := f.sessions.Open(tx, a, proof.Thumbprint, proof.DeviceName, proof.Basis, proof.MultiFactor, proof.FromProvider, e)
 	return wire.SignInStep{Session: session}, err
 }

@@ -65,6 +65,7 @@ const seenMs = 2000; // activity is stored this often at most
 const attestationGraceMs = 10 * 60_000;
 // How long requests for meetings wait for a refresh. A site that is cut off accepts the old token for them.
 const refreshWaitMs = 1500;
+const providerRetryMs = 60_000;
 const cutOffPaths = /^\/api\/v1\/(?!messaging\/(?!phone))/;
 
 export class Agent {
@@ -85,6 +86,7 @@ export class Agent {
   private refreshDueSince = 0; // 0 while the tokens are current
   private isStopped = false;
   private lastActivity = 0; // ahead of Kept.seen until it is stored
+  private readonly renewalWaiters: (() => void)[] = [];
   private readonly wipe: RemoteWipe;
   private readonly enrollment = new Enrollment();
   private learning: Promise<Known> | null = null;
@@ -439,8 +441,27 @@ export class Agent {
     return this.kept;
   }
 
-  /** What is kept, with tokens that are good; stale is one that was refused. */
+  /** Gets new tokens after the session has returned to its identity provider. */
+  async finishRenewal(): Promise<void> {
+    await this.refreshTokens(this.kept?.grant.cloudToken, true);
+  }
+
+  /**
+   * What is kept, with tokens that are good; stale is one that was refused. While the session must
+   * return to its identity provider, it waits, so that the outbox and a rejoin continue afterward.
+   */
   private async fresh(stale = ''): Promise<Kept> {
+    for (;;) {
+      try {
+        return await this.refreshTokens(stale);
+      } catch (e) {
+        if (failureOf(e).code !== 'sso_renewal') throw e;
+        if (this.kept?.providerRetryAt) await new Promise<void>((resolve) => this.renewalWaiters.push(resolve));
+      }
+    }
+  }
+
+  private async refreshTokens(stale = '', isRenewed = false): Promise<Kept> {
     const good = (kept: Kept | null | undefined) => kept && Date.now() < kept.renewAt && kept.grant.cloudToken !== stale;
     if (good(this.kept)) return this.kept!;
     this.refreshDueSince ||= Date.now();
@@ -455,9 +476,14 @@ export class Agent {
         this.take(kept);
         return kept;
       }
+      if (!isRenewed && Date.now() < (kept.providerRetryAt ?? 0)) {
+        this.take(kept);
+        throw new Failure('sso_renewal');
+      }
       try {
         return await this.keep(await this.renewed(kept));
       } catch (e) {
+        if (failureOf(e).code === 'sso_renewal') await this.keep({ ...kept, providerDueAt: 0, providerRetryAt: Date.now() + providerRetryMs });
         if (['unauthorized', 'sign_in_failed'].includes(failureOf(e).code)) { // the latter: a bot was deleted, or has a new key
           await this.end(e instanceof UnmanagedFailure ? 'unmanaged' : Date.now() >= this.findIdleDeadline(kept) ? 'idle' : 'revoked');
           void this.wipe.check();
@@ -473,7 +499,10 @@ export class Agent {
     if (!kept) return;
     const tell = ({ device, grant }: Kept) => this.request('DELETE', '/v1/session', { device, token: grant.cloudToken });
     // After a sleep the token is too old even for that.
-    await tell(kept).catch(async (e: unknown) => { if (failureOf(e).code === 'unauthorized') await tell(await this.renewed(kept)); }).catch(() => {});
+    await tell(kept).catch(async (e: unknown) => { if (failureOf(e).code === 'unauthorized') await tell(await this.renewed(kept)); })
+      .catch(async (e: unknown) => { // the device key alone can sign out
+        if (failureOf(e).code === 'sso_renewal') await this.request('DELETE', `/v1/session/locks/${kept.grant.device.id}`, { device: kept.device });
+      }).catch(() => {});
   }
 
   private async renewed({ grant, device, seen }: Kept): Promise<Kept> {
@@ -516,7 +545,8 @@ export class Agent {
     }
     if (kept?.renewAt !== this.kept?.renewAt) this.refreshDueSince = 0;
     this.kept = kept;
-    this.state = { ...this.state, lockSeconds: kept ? kept.grant.lockSeconds ?? 0 : undefined, restricted: kept?.grant.restricted };
+    this.state = { ...this.state, lockSeconds: kept ? kept.grant.lockSeconds ?? 0 : undefined, restricted: kept?.grant.restricted, providerDueAt: kept?.providerDueAt };
+    if (!kept?.providerRetryAt) for (const wake of this.renewalWaiters.splice(0)) wake();
     this.show({ user: kept?.grant.user ?? null, device: kept?.grant.device.id ?? '', ended, disabledFeatures: (kept?.grant.disabledFeatures ?? []) as readonly Feature[] });
     this.plan();
   }
@@ -534,12 +564,13 @@ export class Agent {
     const idleWarning = Date.now() >= warnAt;
     if (idleWarning !== (this.state.idleWarning ?? false)) this.show({ idleWarning });
     if (!kept || this.isStopped) return;
+    const refreshAt = Math.max(kept.renewAt, kept.providerRetryAt ?? 0);
     this.timer = setTimeout(() => {
       if (Date.now() >= idleAt) return void this.leave('idle');
-      if (Date.now() < kept.renewAt) return this.plan();
+      if (Date.now() < refreshAt) return this.plan();
       this.timer = setTimeout(() => this.plan(), checkMs); // if the refresh fails or hangs
-      this.fresh().catch(() => undefined);
-    }, Math.max(0, Math.min(kept.renewAt, idleWarning ? idleAt : warnAt) - Date.now()));
+      this.refreshTokens().catch(() => undefined);
+    }, Math.max(0, Math.min(refreshAt, idleWarning ? idleAt : warnAt) - Date.now()));
   }
 
   private async loadFingerprint(): Promise<void> {
@@ -560,5 +591,5 @@ export class Agent {
 const prints = (roots: Known['roots']) => Promise.all(roots.map(async (r) => base64url(await sha256(r))));
 
 function keeping(grant: Grant, device: Device, seen: number): Kept {
-  return { grant, device, seen, renewAt: Date.now() + 800 * grant.expiresIn };
+  return { grant, device, seen, renewAt: Date.now() + 800 * grant.expiresIn, providerDueAt: grant.providerExpiresIn && Date.now() + 1000 * grant.providerExpiresIn };
 }

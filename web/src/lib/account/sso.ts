@@ -77,6 +77,17 @@ export class SingleSignOn {
     return this.beginSignedIn('/v1/me/links', 'link');
   }
 
+  /** Begins the renewal of the session. The result sends this window, or a blank tab, to the provider. */
+  async beginRenewal(): Promise<(tab: Window) => void> {
+    const flow = await this.service.beginRenewal(location.origin);
+    return (tab) => {
+      if (tab === window) return visitProvider(flow, 'renew');
+      saveFlow({ flow: flow.flow, state: flow.state, purpose: 'renewInTab', returnTo: location.pathname.startsWith('/console/') ? '/console/' : '/' }, tab.sessionStorage);
+      tab.opener = null;
+      tab.location.replace(flow.url);
+    };
+  }
+
   async listLinks(): Promise<Links> {
     return await this.account.do.callIdentity('GET', '/v1/me/links') as Links;
   }
@@ -101,6 +112,11 @@ export class SingleSignOn {
     if (!saved || (response.get('state') ?? saved.state) !== saved.state) throw new Failure('flow_expired');
     const parts = splitResponse(saved.flow, response.toString());
     const last = parts.pop()!;
+    if (saved.purpose === 'renew' || saved.purpose === 'renewInTab') {
+      await this.service.submitRenewal(parts, last);
+      await this.account.do.finishRenewal();
+      return null;
+    }
     if (saved.purpose === 'link' || saved.purpose === 'test') {
       await Promise.all(parts.map((part) => this.account.do.callIdentity('POST', '/v1/me/sso/parts', part)));
       return await this.account.do.callIdentity('POST', '/v1/me/sso/responses', last) as SsoResult;

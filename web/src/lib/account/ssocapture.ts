@@ -1,7 +1,7 @@
 // The part of single sign-on that runs before a page reads its URL, and so is in the first load.
 
-/** `restart` is a sign-in that the provider initiated. */
-export type Purpose = 'signIn' | 'restart' | 'link' | 'test';
+/** `restart` is a sign-in that the provider initiated. `renewInTab` renews a session in a tab that then closes. */
+export type Purpose = 'signIn' | 'restart' | 'link' | 'test' | 'renew' | 'renewInTab';
 
 /** What the page remembers while the browser is at the provider. The flow is useless without the device key. */
 interface SavedFlow { readonly flow: string; readonly state: string; readonly purpose: Purpose; readonly returnTo: string }
@@ -38,6 +38,11 @@ export function hasProviderResponse(): boolean {
   return captured !== null;
 }
 
+/** Returns the purpose of the flow that `resume` would finish. */
+export function findResponsePurpose(): Purpose | undefined {
+  return captured?.saved?.purpose;
+}
+
 /** Returns the captured response, once. */
 export function takeProviderResponse(): typeof captured {
   const taken = captured;
@@ -45,6 +50,6 @@ export function takeProviderResponse(): typeof captured {
   return taken;
 }
 
-export function saveFlow(flow: SavedFlow): void {
-  for (const storage of [sessionStorage, localStorage]) storage.setItem(storageKey, JSON.stringify(flow));
+export function saveFlow(flow: SavedFlow, tabStorage = sessionStorage): void {
+  for (const storage of [tabStorage, localStorage]) storage.setItem(storageKey, JSON.stringify(flow));
 }

@@ -1,7 +1,9 @@
-// The worker's part of single sign-on: the requests that the new device key signs.
+// The worker's part of single sign-on: the requests that the device key signs.
 
+import { Failure } from '../api';
 import type { Identity } from '../schema';
 import type { PendingSignIn, SignInProgress } from './pending';
+import type { Kept } from './vaultrecords';
 
 export type SsoFlow = Identity['SSOFlow'];
 export type SsoResponse = Identity['SSOResponse'];
@@ -29,5 +31,23 @@ export class SsoService {
   async submit(last: SsoResponse): Promise<SignInProgress> {
     await this.pending.loadKey(last.flow);
     return this.pending.step('/v1/sso/responses', last);
+  }
+
+  async beginRenewal(origin: string): Promise<SsoFlow> {
+    const { grant, device } = await this.readSession();
+    return this.pending.host.request('POST', '/v1/sso/flows', { body: { renew: grant.device.id, origin }, device });
+  }
+
+  async submitRenewal(parts: readonly SsoResponse[], last: SsoResponse): Promise<void> {
+    const { host } = this.pending;
+    const { device } = await this.readSession();
+    await Promise.all(parts.map((body) => host.request('POST', '/v1/sso/parts', { body, device })));
+    await host.request('POST', '/v1/sso/responses', { body: last, device, once: true });
+  }
+
+  private async readSession(): Promise<Kept> {
+    const session = await this.pending.host.vault.get('session');
+    if (!session) throw new Failure('unauthorized');
+    return session;
   }
 }

@@ -1,4 +1,4 @@
-// Applies the application lock and the restriction of unmanaged devices to a page.
+// Applies the application lock, the restriction of unmanaged devices and the renewal of single sign-on to a page.
 
 import type { Account } from '../../lib/account/account';
 import { isCovered } from '../../lib/account/applock';
@@ -30,8 +30,10 @@ export function enforceDevicePolicy(account: Account, isInMeeting = (): boolean 
   for (const type of ['copy', 'cut', 'dragstart', 'contextmenu']) addEventListener(type, blockExport, { capture: true });
   let covered: Promise<unknown> | undefined;
   let reloading = false;
+  let renewal: Promise<void> | undefined;
   const enforce = (): void => {
-    const { lock, user, restricted = false } = account.state;
+    const { lock, user, restricted = false, providerDueAt } = account.state;
+    if (providerDueAt !== undefined) renewal ??= import('./renewal').then((module) => module.followRenewal(account));
     setRestricted(restricted);
     document.documentElement.classList.toggle('restricted', restricted);
     if (!user || !isCovered(lock)) {
