@@ -1,10 +1,11 @@
 // Rows TD5 and I1: single sign-on in a browser, through oidc-provider and SimpleSAMLphp, set up with `sotto ctl sso`.
 import assert from 'node:assert/strict'
-import { execFile } from 'node:child_process'
+import { execFile, execFileSync } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import { chromium, firefox, root, Server, until } from './lab.mjs'
 import { Device, password } from './messaging.mjs'
@@ -130,6 +131,96 @@ for (const order of [[0, 1], [1, 0]]) {
     await page.context().close()
   })
 }
+
+/** Moves a session's last visit to its provider into the past, and makes the page refresh its tokens. */
+async function ageSession(device, hours) {
+  const id = await device.page.evaluate(() => window.sotto.account.state.device)
+  execFileSync('sqlite3', ['-cmd', '.timeout 60000', join(server.data, 'identity/identity.db'), `UPDATE id_device SET provider_seen = provider_seen - ${hours * 3600e6} WHERE id = '${id}'`])
+  await device.page.evaluate(() => void window.sotto.account.do.rename(window.sotto.account.state.user.name))
+  return id
+}
+
+const readHoursLeft = ({ page }) => page.evaluate(() => (window.sotto.account.state.providerDueAt - Date.now()) / 3600_000)
+const waitForRenewal = (device) => until('the session is renewed', async () => await readHoursLeft(device) > 23)
+
+/** Resolves to the result of an action, once that has made the page visit its provider and renew the session. */
+async function expectRedirect(device, act) {
+  const [result] = await Promise.all([act(), device.page.waitForRequest(/\/sign-in\/callback/, { timeout })])
+  await waitForRenewal(device)
+  return result
+}
+
+const reload = ({ page }) => page.evaluate(() => void setTimeout(() => location.reload()))
+const allowRedirect = ({ page }) => page.evaluate(() => localStorage.removeItem('sotto.sso.renewal')) // as after an hour
+
+async function openConversation() {
+  const olivia = await beginSignIn(oidcUsers.olivia.email, '/messages')
+  await oidc.logIn(olivia.page, 'olivia')
+  await olivia.openSpace('Alice Moreau')
+  await olivia.row('Welcome')
+  return olivia
+}
+
+test('the daily renewal costs a redirect, and keeps the device, its drafts and its outbox', { timeout, skip: needsTool('sqlite3') }, async () => {
+  const olivia = await openConversation()
+  const device = await expectRedirect(olivia, () => ageSession(olivia, 25)) // an idle page goes by itself
+  await olivia.row('Welcome')
+
+  await allowRedirect(olivia)
+  await ageSession(olivia, 13)
+  await until('half of the day is over', async () => await readHoursLeft(olivia) < 12)
+  await expectRedirect(olivia, () => reload(olivia))
+
+  await allowRedirect(olivia)
+  await olivia.composer().fill('Sent late')
+  await ageSession(olivia, 25)
+  await olivia.see('.renewal', 'Confirm your sign-in') // typed text keeps the page
+  await screenshot(olivia, 'sso-renewal')
+  await olivia.page.evaluate(() => localStorage.setItem('sotto.sso.renewal', Date.now()))
+  await olivia.page.context().setOffline(true) // the last tokens last five more minutes
+  await olivia.send('Sent late')
+  await olivia.composer().fill('A draft')
+  await olivia.page.context().setOffline(false)
+  await allowRedirect(olivia)
+  await sleep(2000) // until the draft is stored
+  await expectRedirect(olivia, () => reload(olivia))
+  await alice.row('Sent late')
+  assert.match(await olivia.composer().evaluate((field) => field.value ?? field.textContent), /A draft/)
+  assert.equal(await olivia.page.evaluate(() => window.sotto.account.state.device), device)
+  await olivia.page.context().close()
+})
+
+test('a meeting goes on while another tab renews the session', { timeout, skip: needsTool('sqlite3') }, async () => {
+  const olivia = await openConversation()
+  await olivia.page.goto(server.url)
+  await signedInUser(olivia)
+  await olivia.click('new')
+  await olivia.click('join')
+  const readSession = () => olivia.page.evaluate(() => window.sotto.state.media === 'connected' && window.sotto.state.me)
+  const participant = await until('the meeting has begun', readSession)
+  await ageSession(olivia, 25)
+  await olivia.see('.renewal')
+  await screenshot(olivia, 'sso-renewal-meeting')
+  await olivia.click('renew')
+  await waitForRenewal(olivia)
+  await olivia.page.waitForSelector('.renewal', { state: 'detached' })
+  await until('the other tab has closed', () => olivia.page.context().pages().length === 1)
+  assert.equal(await readSession(), participant)
+  await olivia.page.context().close()
+})
+
+test('a user whom the provider refuses gets no tokens, and can sign out', { timeout, skip: needsTool('sqlite3') }, async () => {
+  const olivia = await openConversation()
+  await olivia.page.context().clearCookies() // her session at the provider
+  const device = await ageSession(olivia, 25)
+  await oidc.logIn(olivia.page, 'a-leaver')
+  await olivia.see('.renewal [role=alert]', 'you have not been given access')
+  assert.ok(await readHoursLeft(olivia) < 0)
+  await olivia.click('renewal-sign-out')
+  await olivia.see('#email')
+  await until('the service has closed the device', async () => !(await ctl('devices', 'list', 'olivia@example.org')).includes(device))
+  await olivia.page.context().close()
+})
 
 test('an address alone links nothing; its owner links the account', { timeout }, async () => {
   const device = await beginSignIn(alice.email)

@@ -370,3 +370,36 @@ test('while a refresh hangs, a request for a meeting carries the old token, and 
   expect([await first, await authorize()]).toEqual([old, old]);
   expect(tab.state.user).not.toBeNull();
 });
+
+test('requests wait while a session must return to its provider, and go on when another tab has renewed it', async () => {
+  const people = new People();
+  const shared = browser(people);
+  const [waiting, renewing] = [await shared.tab(), await shared.tab()];
+  await waiting.agent.signUp(alice);
+  await shared.vault.put('callChats', { device: waiting.state.device, chats: [] });
+  people.awaitsProvider = true;
+  vi.setSystemTime(Date.now() + 10 * 60_000);
+  const settled = vi.fn();
+  const headers = waiting.agent.authorization('GET', '/api/v1/messaging/spaces').finally(settled);
+  await eventually(() => expect([waiting.state.providerDueAt, renewing.state.providerDueAt]).toEqual([0, 0]));
+  expect(settled).not.toHaveBeenCalled();
+
+  people.awaitsProvider = false;
+  await renewing.agent.finishRenewal();
+  expect(await headers).toHaveProperty('dpop');
+  expect(await shared.vault.get('callChats')).toBeDefined();
+});
+
+test('a session that waits for its provider learns of a sign-out', async () => {
+  const people = new People();
+  const tab = await browser(people).tab();
+  await tab.agent.signUp(alice);
+  people.awaitsProvider = true;
+  vi.setSystemTime(Date.now() + 10 * 60_000);
+  const outcome = tab.agent.devices().catch((e: unknown) => e);
+  await eventually(() => expect(tab.state.providerDueAt).toBe(0));
+  people.sessions.clear();
+  await minutes(1);
+  expect(await outcome).toMatchObject({ code: 'unauthorized' });
+  expect(tab.state).toMatchObject({ user: null, ended: 'revoked' });
+});

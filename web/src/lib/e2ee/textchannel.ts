@@ -25,7 +25,7 @@ export class TextChannel {
   async request<T extends RequestType>(type: T, fields: Fields<T>): Promise<ReplyTo[T]> {
     if (type === 'history') return await this.openHistory(await this.send('history', {})) as ReplyTo[T];
     if ((type === 'poll.create' || type === 'poll.vote') && 'text' in fields && fields.text) await this.messages.requireFallback();
-    if (type === 'whiteboard.write' && (fields as Fields<'whiteboard.write'>).entries.some((entry) => entry.text)) await this.messages.requireFallback();
+    if (type === 'whiteboard.write' && (fields as unknown as Fields<'whiteboard.write'>).entries.some((entry) => entry.text)) await this.messages.requireFallback();
     if (type !== 'chat' && type !== 'chat.edit' && type !== 'caption' && type !== 'chat.delete') return this.send(type, fields);
     // Wrapped, so that the next request waits for the encryption but not for the reply.
     const sent = this.outbox.then(async () => ({ reply: this.send(type, { ...fields, ...await this.seal({ ...fields, type } as unknown as ClientRequest) }) }));

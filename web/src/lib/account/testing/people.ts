@@ -19,6 +19,8 @@ export class People {
   claim = 'first';
   idleSeconds = 0;
   expiresIn = 300;
+  /** Refreshes are refused until the session has returned to its identity provider. */
+  awaitsProvider = false;
   nonce = '';
   roots = [der('root')];
   private readonly people: Person[] = [];
@@ -58,6 +60,7 @@ export class People {
       case 'POST /v1/session/refresh': {
         const found = [...this.sessions].find(([, s]) => s.thumbprint === proven && (s.refresh === body['refreshToken'] || s.spent.includes(body['refreshToken']!)));
         if (!found) return { status: 401, code: 'unauthorized' };
+        if (this.awaitsProvider) return { status: 401, code: 'sso_renewal' };
         const [id, s] = found;
         this.sessions.delete(id);
         if (s.refresh === body['refreshToken']) return { status: 200, ...this.grant(s.person, proven, s.name, id, [...s.spent, s.refresh]) };
