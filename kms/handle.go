@@ -18,6 +18,9 @@ func (s *Server) handle(ctx context.Context, who wire.Caller, claims token.Claim
 	if err == nil {
 		err = s.admit(ctx, who)
 	}
+	if err == nil && claims.Restricted && setsSourceSecret(r) {
+		err = wire.Refuse(wire.StatusForbidden, "an unmanaged device cannot issue a webhook's URL or a mail address; use a device that your organization manages")
+	}
 	if err == nil {
 		err = s.dispatchConfirmed(ctx, who, claims, r, out)
 	}

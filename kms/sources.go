@@ -32,6 +32,11 @@ func findConsentType(service string) string {
 	return service
 }
 
+// setsSourceSecret reports whether a request creates a source or replaces its secret.
+func setsSourceSecret(r *wire.Request) bool {
+	return r.Op == wire.OpCreateSource || r.Op == wire.OpUpdateSource && r.Source.Secret.Expose() != ""
+}
+
 func handleSources(ctx context.Context, sources Sources, who wire.Caller, r *wire.Request, out *wire.Response) (err error) {
 	mail, supportsMail := sources.(mailSources)
 	isMail := r.Source != nil && r.Source.Mail

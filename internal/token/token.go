@@ -86,6 +86,7 @@ type Claims struct {
 	DisabledFeatures string // names of package feature, separated by spaces; in cloud tokens only
 	Scope            string // OAuth scopes, separated by spaces; in the tokens of applications only
 	Owner            string // account ID of a bot's owner
+	Restricted       bool   // the device policy forbids exports and lasting credentials on this device
 	Unconfirmed      string // an administrator's unconfirmed changes on which the sign-in rests
 
 	Lineage Lineage // what the token ends with; in the appliance's tokens only
@@ -120,6 +121,7 @@ type payload struct {
 
 	Owner       string  `json:"own,omitempty"`
 	Unconfirmed string  `json:"unc,omitempty"`
+	Restricted  bool    `json:"rst,omitempty"`
 	Lineage     Lineage `json:"lin,omitzero"`
 	Meeting     string  `json:"mtg,omitempty"`
 	Links       int64   `json:"lnk,omitempty"`
@@ -149,7 +151,7 @@ func (s *Signer) Sign(c Claims) (string, error) {
 		Audience: c.Audience, Room: c.Room, Role: c.Role, Name: c.Name, ID: c.ID, Expires: c.Expires.Unix(),
 		Subject: c.Subject, Domain: c.Domain, Service: c.Service, Device: c.Device, Metadata: c.Metadata, Groups: c.Groups,
 		Disabled: c.DisabledFeatures, Scope: c.Scope, Split: c.Scope != "", NoGroups: c.GroupsOmitted,
-		Owner: c.Owner, Unconfirmed: c.Unconfirmed, Lineage: c.Lineage, Meeting: c.Meeting, Links: c.Links, Inherited: c.Inherited,
+		Owner: c.Owner, Unconfirmed: c.Unconfirmed, Restricted: c.Restricted, Lineage: c.Lineage, Meeting: c.Meeting, Links: c.Links, Inherited: c.Inherited,
 	}
 	if c.Proof != "" {
 		p.Confirm = &confirm{c.Proof}
@@ -217,7 +219,7 @@ func (v *Verifier) Verify(token string, audience Audience, now time.Time) (Claim
 		Audience: p.Audience, Room: p.Room, Role: p.Role, Name: p.Name, ID: p.ID, Expires: time.Unix(p.Expires, 0),
 		Subject: p.Subject, Domain: p.Domain, Service: p.Service, Device: p.Device, Metadata: p.Metadata, Groups: p.Groups,
 		DisabledFeatures: p.Disabled, Scope: p.Scope, GroupsOmitted: p.NoGroups,
-		Owner: p.Owner, Unconfirmed: p.Unconfirmed, Lineage: p.Lineage, Meeting: p.Meeting, Links: p.Links, Inherited: p.Inherited,
+		Owner: p.Owner, Unconfirmed: p.Unconfirmed, Restricted: p.Restricted, Lineage: p.Lineage, Meeting: p.Meeting, Links: p.Links, Inherited: p.Inherited,
 	}
 	if !p.Split && HasScope(p.Scope, ScopeMessagesWrite) {
 		c.Scope += " " + ScopeMembers

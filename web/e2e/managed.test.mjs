@@ -10,7 +10,7 @@ import { Server, until } from './lab.mjs'
 import { Device } from './messaging.mjs'
 import { phone, review, runCtl } from './policylab.mjs'
 
-const server = new Server()
+const server = new Server('[server]\nurl = "https://localhost:8443"\n[identity]\nlisten = "127.0.0.1:8445"\nurl = "https://localhost:8445"\n')
 const directory = mkdtempSync(join(tmpdir(), 'sotto-managed-'))
 const policies = join(directory, 'etc/policies/managed')
 const timeout = 240_000
@@ -112,6 +112,17 @@ test('an unmanaged device reads, but cannot copy, download or export', { timeout
   await page.emulateMedia({ media: 'print' })
   assert.equal(await page.locator('.msg-body').first().isVisible(), false)
   await page.emulateMedia({ media: 'screen' })
+})
+
+test('an unmanaged device is told why it cannot authorize an application', { timeout }, async () => {
+  const redirect = 'https://localhost:8443/callback'
+  const { id } = await runCtl(server, 'oauth', 'create', 'Reader', '--scope', 'messages:read', '--redirect-uri', redirect)
+  const query = String(new URLSearchParams({ client_id: id, redirect_uri: redirect, response_type: 'code', code_challenge: 'E9Melhoa2OwvFrEMTJguCHaoeK1t8URWbuGJSstw-cM', code_challenge_method: 'S256' }))
+  await bob.page.goto(`${server.url}/authorize#${query}`)
+  await bob.see('[role=alert]', 'You cannot authorize Reader on this device')
+  assert.equal(await bob.page.locator('[data-action=approve]').count(), 0)
+  await assert.rejects(bob.account('callIdentity', 'POST', '/v1/oauth/consent', { query, approve: true }), /unmanaged device/)
+  await bob.page.goto(`${server.url}/messages`)
 })
 
 // Row DV7.

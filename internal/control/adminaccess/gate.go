@@ -6,6 +6,7 @@ import (
 	"errors"
 	"log/slog"
 	"net/http"
+	"slices"
 	"strings"
 	"sync/atomic"
 
@@ -107,16 +108,19 @@ func (g *Gate) serveRoute(w http.ResponseWriter, r *http.Request, route Route, n
 		Room: r.PathValue("room"), Read: route.isRead(),
 	}
 	state := &request{principal: principal, object: joinPathParameters(r, route)}
+	var refusal *problem.Problem
 	switch {
 	case !listed && principal.Kind != KindAdminToken:
 		record.Denial = "no role has access to this route"
 	case route.Permission != Authenticated && !principal.HasPermission(route.Permission):
 		record.Denial = "missing permission " + string(route.Permission)
+	case principal.Restricted && slices.Contains(ListUnrestrictedOnly(), route.Operation):
+		record.Denial, refusal = "device is not managed", grant.RefuseRestricted()
 	}
 	if record.Denial != "" {
 		record.Status, record.Object = http.StatusForbidden, state.object
 		g.Record(record)
-		problem.New(http.StatusForbidden, record.Denial, "GET "+Prefix+"/session lists your permissions, and GET "+Prefix+"/roles those of each role").Write(w)
+		cmp.Or(refusal, problem.New(http.StatusForbidden, record.Denial, "GET "+Prefix+"/session lists your permissions, and GET "+Prefix+"/roles those of each role")).Write(w)
 		return
 	}
 	if !listed {

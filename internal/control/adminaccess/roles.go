@@ -116,6 +116,8 @@ type Principal struct {
 
 	// Lineage is what the presented credential ends with.
 	Lineage grant.Lineage `json:"-"`
+	// Restricted is set if the device policy restricts the account's device.
+	Restricted bool `json:"-"`
 }
 
 // NewAccountPrincipal returns the principal of a signed-in account.

@@ -30,6 +30,16 @@ func (r Route) isRead() bool {
 	return method == http.MethodGet && r.Permission != ClusterWrite
 }
 
+// ListUnrestrictedOnly returns the operations that a restricted device cannot use, because they return
+// a lasting credential or a file.
+func ListUnrestrictedOnly() []string {
+	return []string{
+		"create-admin-token", "create-application-key", "create-stream-key", "get-captions-token", "get-sip-token", "get-streaming-token",
+		"make-cluster-token", "make-opener-token", "make-stream-token",
+		"download-recording-archive", "download-recording-video", "export-activity", "export-sip-cdrs", "export-usage",
+	}
+}
+
 // ListPublicPatterns returns the routes that need no credentials.
 func ListPublicPatterns() []string {
 	return []string{"GET /livez", "GET /readyz", "GET /metrics", "GET /{$}", "GET /console", "GET /console/", "GET /sign-in/callback"}

@@ -56,6 +56,7 @@ func (a adminAccounts) authenticate(r *http.Request) (adminaccess.Principal, err
 	})
 	principal := adminaccess.NewAccountPrincipal(claims.Subject, claims.Name, roles, claims.Expires)
 	principal.Lineage = grant.NewAccountCaller(claims, time.Now()).Lineage
+	principal.Restricted = claims.Restricted
 	if a.public {
 		return principal, checkPublicAccess(principal, claims)
 	}

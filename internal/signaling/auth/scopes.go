@@ -15,6 +15,12 @@ func (a *Accounts) IsApplication(ctx context.Context) bool {
 	return v.account != nil && v.account.IsApplication()
 }
 
+// IsRestricted reports whether the device policy restricts the device of the request's account.
+func (a *Accounts) IsRestricted(ctx context.Context) bool {
+	v, _ := callerFrom(ctx)
+	return v.account != nil && v.account.Restricted
+}
+
 // rejectScope answers an OAuth client whose token lacks the scope of the meeting API.
 func rejectScope(w http.ResponseWriter) {
 	w.Header().Set("WWW-Authenticate", token.FormatScopeChallenge(token.ScopeMeetings))

@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	"github.com/sotto-edge/sotto/control/problem"
+	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/store"
 )
 
@@ -67,6 +68,18 @@ func EnforceDevicePolicy(tx *store.Tx, a Account, d Device, e Entry, response fu
 		return err
 	}
 	return Refuse(e, CauseUnmanaged, response())
+}
+
+// RequireUnrestricted refuses a caller whose device the policy restricts. Call it before issuing a
+// credential for a program, which would be exempt from the policy.
+func (c *Caller) RequireUnrestricted(tx *store.Tx, e Entry) error {
+	if c.Operator {
+		return nil
+	}
+	if p, err := ResolveDevicePolicy(tx, c.Account, c.Device); err != nil || p.Unmanaged == UnmanagedAllow {
+		return err
+	}
+	return Refuse(e, CauseUnmanaged, grant.RefuseRestricted())
 }
 
 // errUnmanagedSession keeps the code on which clients end a session, and has the cause in its type.

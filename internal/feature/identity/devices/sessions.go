@@ -131,6 +131,7 @@ func (s *Sessions) IssueTokens(tx *store.Tx, a core.Account, d core.Device, p po
 	lifetime := limitTokenLifetime(p, d, now)
 	claims := token.Claims{
 		Audience: token.KMS, ID: id.New("t_"), Expires: now.Add(lifetime), Subject: a.ID, Domain: a.Organisation, Device: d.ID, Proof: d.Thumbprint,
+		Restricted: rules.Unmanaged != core.UnmanagedAllow,
 	}
 	if core.IsBot(a.ID) {
 		if claims.Owner, err = core.ResolvePrincipal(tx, a.ID); err != nil {
@@ -177,7 +178,7 @@ func (s *Sessions) IssueTokens(tx *store.Tx, a core.Account, d core.Device, p po
 	return &wire.Session{
 		Attestation: attested, KMSToken: forKMS, CloudToken: forCloud, RefreshToken: s.formatRefreshToken(d.ID, d.Generation), ExpiresIn: int(lifetime / time.Second),
 		Domain: a.Organisation, User: a.ToPerson(), Device: wire.Named{ID: d.ID, Name: d.Name}, IdleSeconds: p.IdleSeconds, DisabledFeatures: disabledFeatures,
-		LockSeconds: rules.LockSeconds, Restricted: rules.Unmanaged != core.UnmanagedAllow, ProviderExpiresIn: providerExpiresIn,
+		LockSeconds: rules.LockSeconds, Restricted: claims.Restricted, ProviderExpiresIn: providerExpiresIn,
 	}, nil
 }
 

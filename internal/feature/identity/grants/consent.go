@@ -167,6 +167,9 @@ func (o *oauthConsent) decide(ctx context.Context, query string, approve bool) (
 		case !approve:
 			response.Set("error", oauth.AccessDenied)
 		default:
+			if err := c.RequireUnrestricted(tx, e); err != nil {
+				return out, e, err
+			}
 			if r.code.Basis, err = provenance.ReadDevice(tx, c.Device); err != nil {
 				return out, e, err
 			}

@@ -177,6 +177,9 @@ func (o *oauthDevices) decide(ctx context.Context, typed string, approve bool) e
 			return route.Empty{}, e, err
 		}
 		client, err := findConsentClient(tx, c, state.Client)
+		if err == nil && approve {
+			err = c.RequireUnrestricted(tx, newConsentEntry(c, client, state.Scope, approve))
+		}
 		if err != nil {
 			return route.Empty{}, e, err
 		}

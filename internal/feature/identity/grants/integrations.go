@@ -243,6 +243,9 @@ func (g *integrations) approve(ctx context.Context, in wire.NewApproval, key str
 		if err := switches.Require(tx, c.Account, featureswitch.Bots, e); err != nil {
 			return out, e, err
 		}
+		if err := c.RequireUnrestricted(tx, e); err != nil {
+			return out, e, err
+		}
 		existing, err := store.All(tx, listApprovals, []any{c.Account.ID}, scanApproval)
 		var used bool
 		if err == nil {

@@ -111,8 +111,11 @@ func (c Credential) IsAllowedFor(a core.Account) bool {
 func (c Credential) IsRevoked() bool { return c.Ended == grant.Revoked || c.Ended == grant.DeviceWiped }
 
 // Record makes the caller the issuer of a new secret. What the operator issues belongs to owner, which
-// may be empty.
+// may be empty. It refuses a restricted device.
 func Record(tx *store.Tx, kind grant.Kind, id string, c *core.Caller, owner string, now time.Time) error {
+	if err := c.RequireUnrestricted(tx, c.NewEntry("grant.issue", c.Account.Organisation, string(kind))); err != nil {
+		return err
+	}
 	_, err := tx.Exec(setIssuer[kind], cmp.Or(c.Account.ID, owner), c.Device.ID, store.Micros(now), id)
 	return err
 }

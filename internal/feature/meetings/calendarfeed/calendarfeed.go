@@ -125,6 +125,8 @@ func (s *server) createFeed(ctx context.Context, _ *struct{}) (*createdFeed, err
 		return nil, problem.New(http.StatusUnauthorized, "not signed in", "send the cloud token of an account with a DPoP proof")
 	case s.cfg.Accounts.IsApplication(ctx):
 		return nil, problem.New(http.StatusForbidden, "an application cannot create a calendar feed", "")
+	case s.cfg.Accounts.IsRestricted(ctx):
+		return nil, grant.RefuseRestricted()
 	case !s.allowRequest(account):
 		return nil, errRateLimited
 	}

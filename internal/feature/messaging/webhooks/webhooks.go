@@ -131,6 +131,9 @@ func (s *Service) Register(server *api.Server) {
 		})
 	api.Register(server, api.Operation("create-webhook", http.MethodPost, "/webhooks", "Register a webhook"),
 		func(ctx context.Context, _ string, in *api.Body[wire.NewWebhook]) (*api.Body[wire.Webhook], error) {
+			if api.CallerOf(ctx).Claims.Restricted {
+				return nil, wire.Errorf(wire.CodeDeviceRestricted, "an unmanaged device cannot create a webhook; use a device that your organization manages")
+			}
 			return api.Reply(s.create(ctx, ownerOf(ctx), in.Body))
 		})
 	api.Register(server, api.Operation("delete-webhook", http.MethodDelete, "/webhooks/{webhook}", "Delete a webhook, if it exists"),

@@ -26,11 +26,12 @@ const (
 	CodeAccountGone    = "account_gone"
 	CodeArchived       = "archived"
 
-	CodeFeatureDisabled = "feature_disabled"
-	CodeFilePolicy      = "file_policy"
-	CodeQuotaExceeded   = "quota_exceeded"
-	CodeNoFileStorage   = "no_file_storage"
-	CodeUploadMissing   = "upload_missing"
+	CodeFeatureDisabled  = "feature_disabled"
+	CodeDeviceRestricted = "device_restricted"
+	CodeFilePolicy       = "file_policy"
+	CodeQuotaExceeded    = "quota_exceeded"
+	CodeNoFileStorage    = "no_file_storage"
+	CodeUploadMissing    = "upload_missing"
 )
 
 var statusOfCode = map[string]int{
@@ -43,7 +44,7 @@ var statusOfCode = map[string]int{
 	CodeUnknownAccount: http.StatusBadRequest, CodeAccountGone: http.StatusConflict, CodeArchived: http.StatusForbidden,
 
 	CodeFilePolicy: http.StatusForbidden, CodeQuotaExceeded: http.StatusForbidden, CodeNoFileStorage: http.StatusForbidden,
-	CodeUploadMissing: http.StatusConflict, CodeFeatureDisabled: http.StatusForbidden,
+	CodeUploadMissing: http.StatusConflict, CodeFeatureDisabled: http.StatusForbidden, CodeDeviceRestricted: http.StatusForbidden,
 }
 
 // Problem is an error response (RFC 9457).

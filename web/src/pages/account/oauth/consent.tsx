@@ -40,6 +40,7 @@ function RequestDetails({ prompt: { ownerEmail, scopes, redirectHost, userCode }
 
 export function Consent({ account, request, prompt }: { account: Account; request: ConsentRequest; prompt: ConsentPrompt }): VNode {
   const { name, error } = prompt;
+  const isRestricted = !error && account.state.restricted;
   const [outcome, setOutcome] = useState<{ approve: boolean; redirect: string | undefined }>();
   const action = useAction();
   const submitDecision = (approve: boolean): void => void action.run(async () => {
@@ -50,12 +51,14 @@ export function Consent({ account, request, prompt }: { account: Account; reques
   if (outcome) return <><Heading text={t(outcome.approve ? 'oauth.approved' : 'oauth.denied', { name })} /><p>{t(outcome.redirect ? 'oauth.close' : 'oauth.device.return')}</p></>;
   return (
     <>
-      <Heading text={error ? t('oauth.title') : t('oauth.ask', { name })} />
-      {error ? <Notice tone="danger" title={t('oauth.invalid', { name })}><span>{error}</span></Notice> : <RequestDetails prompt={prompt} email={account.state.user?.email} />}
+      <Heading text={error || isRestricted ? t('oauth.title') : t('oauth.ask', { name })} />
+      {error ? <Notice tone="danger" title={t('oauth.invalid', { name })}><span>{error}</span></Notice>
+        : isRestricted ? <Notice tone="danger" title={t('oauth.restricted', { name })}><span>{t('hint.device_restricted')}</span></Notice>
+          : <RequestDetails prompt={prompt} email={account.state.user?.email} />}
       <ErrorNotice error={action.error} />
       <div class="row end">
         <Button action="deny" busy={action.busy} onClick={() => submitDecision(false)}>{t(error ? 'oauth.return' : 'oauth.deny')}</Button>
-        {!error && <Button variant="primary" action="approve" busy={action.busy} onClick={() => submitDecision(true)}>{t('oauth.approve')}</Button>}
+        {!error && !isRestricted && <Button variant="primary" action="approve" busy={action.busy} onClick={() => submitDecision(true)}>{t('oauth.approve')}</Button>}
       </div>
     </>
   );

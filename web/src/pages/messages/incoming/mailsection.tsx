@@ -3,6 +3,7 @@
 
 import type { VNode } from 'preact';
 import type { Source } from '../../../lib/account/kms';
+import { requireExport } from '../../../lib/account/restriction';
 import type { Space } from '../../../lib/messaging/space';
 import { Button } from '../../../ui/components/button';
 import { Notice } from '../../../ui/components/feedback';
@@ -52,6 +53,7 @@ export function MailAddresses({ space }: { space: Space }): VNode | null {
 }
 
 async function issueAddress(messaging: Messaging, space: Space, domain: string, fields: { id: string } | { name: string; senders: string }): Promise<void> {
+  requireExport();
   const secret = createSecret();
   await messaging.app.account.keys.changeSource('id' in fields ? 'update' : 'create', space.resource, { ...fields, secret, mail: true });
   showDialog(messaging, <SecretDialog kind="address" value={formatAddress(space.id, secret, domain)} />);

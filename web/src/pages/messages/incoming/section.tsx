@@ -3,6 +3,7 @@
 import type { VNode } from 'preact';
 import { base64url } from '../../../lib/account/bytes';
 import type { Source } from '../../../lib/account/kms';
+import { requireExport } from '../../../lib/account/restriction';
 import type { Space } from '../../../lib/messaging/space';
 import { Button } from '../../../ui/components/button';
 import { Notice } from '../../../ui/components/feedback';
@@ -32,6 +33,7 @@ export function IncomingWebhooks({ space }: { space: Space }): VNode | null {
   if (!baseUrl && webhooks.length === 0) return null;
   const canIssue = canManage && !archived && baseUrl !== '';
   const issueUrl: IssueUrl = async (storeSecret) => {
+    requireExport();
     const secret = base64url(crypto.getRandomValues(new Uint8Array(secretBytes)));
     await storeSecret(secret);
     showDialog(messaging, <SecretDialog kind="url" value={`${baseUrl}/${space.id}/${secret}`} />);

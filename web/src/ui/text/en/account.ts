@@ -186,6 +186,7 @@ export default {
   'oauth.approved': '{name} is authorized',
   'oauth.denied': '{name} was not authorized',
   'oauth.close': 'You can close this page.',
+  'oauth.restricted': 'You cannot authorize {name} on this device, because your organization does not manage it.',
   'oauth.invalid': '{name} sent an invalid request.',
   'oauth.return': 'Return to the application',
   'oauth.device.title': 'Connect a device',

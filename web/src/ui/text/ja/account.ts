@@ -188,6 +188,7 @@ export default {
   'oauth.approved': '{name} と連携しました',
   'oauth.denied': '{name} とは連携しませんでした',
   'oauth.close': 'このページは閉じてかまいません。',
+  'oauth.restricted': 'このデバイスは組織の管理対象ではないため、{name} にアクセスを許可できません。',
   'oauth.invalid': '{name} からのリクエストが正しくありません。',
   'oauth.return': 'アプリに戻る',
   'oauth.device.title': 'デバイスの接続',
