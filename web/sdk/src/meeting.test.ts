@@ -29,7 +29,7 @@ afterEach(() => vi.unstubAllGlobals());
 // As React does with every effect in development.
 test('who joins, leaves and joins again can leave again', async () => {
   const { Meeting } = await import('./meeting');
-  const meeting = new Meeting({ server: 'https://meet.example', token: 't', name: 'Ann' });
+  const meeting = new Meeting({ server: 'https://meet.example', token: 't', name: 'Ann', plaintext: true });
   const overs: string[] = [];
   meeting.on('over', ({ over }) => overs.push(over));
   const first = meeting.join().catch(() => 'given up');
@@ -46,7 +46,7 @@ test('who joins, leaves and joins again can leave again', async () => {
 test('who leaves while the token is on its way is not told what became of it', async () => {
   const { Meeting } = await import('./meeting');
   let refuse = (_: Error) => {};
-  const meeting = new Meeting({ server: 'https://meet.example', token: () => new Promise((_, reject) => { refuse = reject; }), name: 'Ann' });
+  const meeting = new Meeting({ server: 'https://meet.example', token: () => new Promise((_, reject) => { refuse = reject; }), name: 'Ann', plaintext: true });
   const joined = meeting.join();
   meeting.leave();
   refuse(new Error('no network'));
