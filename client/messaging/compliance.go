@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"fmt"
 	"io"
 	"net/http"
 	"net/url"
@@ -86,8 +87,7 @@ type Records struct {
 	Records []Record
 	Spaces  []SpaceRecord // those of the records
 	Cursor  string
-	// Warning is set if the keywords have unsupported syntax and were read as plain words. Show it to
-	// the author of the query.
+	// Deprecated: Warning is always empty, because unsupported keywords are an error.
 	Warning string
 }
 
@@ -111,11 +111,14 @@ func (c Compliance) readRecords(ctx context.Context, service, operation string, 
 	if err := c.call(ctx, service, operation, request, &page); err != nil {
 		return Records{}, err
 	}
+	if page.Warning != "" {
+		return Records{}, fmt.Errorf("messaging: invalid keywords: %s", page.Warning)
+	}
 	return convertRecords(service, page), nil
 }
 
 func convertRecords(service string, page wire.Records) Records {
-	out := Records{Cursor: page.Cursor, Warning: page.Warning}
+	out := Records{Cursor: page.Cursor}
 	for _, s := range page.Spaces {
 		out.Spaces = append(out.Spaces, SpaceRecord(s))
 	}

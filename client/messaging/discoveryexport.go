@@ -71,7 +71,7 @@ type ExportSummary struct {
 	Records, Files int
 	// Incomplete is the number of files that are no longer stored or cannot be decrypted.
 	Incomplete int
-	// Warning is as in Records.
+	// Deprecated: Warning is always empty, because unsupported keywords are an error.
 	Warning string
 }
 
@@ -87,11 +87,10 @@ func (c Compliance) Export(ctx context.Context, query DiscoveryQuery, w io.Write
 		Format: discoveryFormat, Officer: c.client.account, Exported: time.Now().UTC().Truncate(time.Second), Query: wire.DiscoveryQuery(query),
 		Spaces: []SpaceRecord{}, People: []exportPerson{},
 	}
-	var warning string
 	for size, more := 0, true; more; more = query.Cursor != "" {
 		page, err := c.Search(ctx, query)
 		if err == nil {
-			warning, err = page.Warning, e.addPage(ctx, page)
+			err = e.addPage(ctx, page)
 		}
 		for _, r := range page.Records {
 			size += len(r.Text) + 512
@@ -103,7 +102,7 @@ func (c Compliance) Export(ctx context.Context, query DiscoveryQuery, w io.Write
 			return ExportSummary{}, err
 		}
 	}
-	summary := ExportSummary{Records: e.manifest.Records, Files: len(e.files), Warning: warning}
+	summary := ExportSummary{Records: e.manifest.Records, Files: len(e.files)}
 	for _, entry := range e.manifest.Entries {
 		if entry.Error != "" {
 			summary.Incomplete++

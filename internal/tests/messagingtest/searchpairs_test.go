@@ -66,7 +66,12 @@ func TestSearchPairs(t *testing.T) {
 			continue // eDiscovery also finds substrings, and has no exclusions
 		}
 		found := false
-		for _, record := range must.Get(carol.Compliance().Search(must.Context(t), messaging.DiscoveryQuery{Text: query}))(t).Records {
+		page, err := carol.Compliance().Search(must.Context(t), messaging.DiscoveryQuery{Text: query})
+		if (pair[0] == "or" || pair[0] == "and") && strings.Contains(fmt.Sprint(err), "invalid keywords") {
+			continue // only search reads a misplaced operator as a word
+		}
+		must.Succeed(t, err)
+		for _, record := range page.Records {
 			found = found || record.Text == text
 		}
 		if found != want {
@@ -76,10 +81,10 @@ func TestSearchPairs(t *testing.T) {
 	expectMatches(t, carol, messaging.DiscoveryQuery{Text: "(gresql OR d?ploy*nt) (failover OR stuck)"}, "PostgreSQL failover finished", "The deployment is stuck")
 	send(t, space, "The merger is not a draft")
 	query := messaging.DiscoveryQuery{Text: "merger NOT draft"}
-	expectMatches(t, carol, query, "The merger is not a draft")
-	if got := must.Get(carol.Compliance().Export(must.Context(t), query, io.Discard))(t); !strings.Contains(got.Warning, "NOT is not a supported operator") {
-		t.Errorf("got %+v, want a warning", got)
+	if _, err := carol.Compliance().Export(must.Context(t), query, io.Discard); !strings.Contains(fmt.Sprint(err), "NOT is not a supported operator") {
+		t.Errorf("got %v, want a refusal of the operator", err)
 	}
+	expectMatches(t, carol, messaging.DiscoveryQuery{Text: `merger "NOT" draft`}, "The merger is not a draft")
 }
 
 func readKMSMetrics(t *testing.T, lab *messaginglab.Lab) string {

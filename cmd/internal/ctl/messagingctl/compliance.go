@@ -98,22 +98,24 @@ type discoveryFlags struct {
 	Member []string `help:"Select the spaces that this email address or account is or was a member of. Repeatable." placeholder:"USER"`
 	Space  []string `help:"Select this space. Repeatable." placeholder:"ID"`
 	From   string   `help:"Select messages sent at or after this date (UTC) or RFC 3339 time." placeholder:"TIME"`
-	Until  string   `help:"Select messages sent before this date (UTC) or RFC 3339 time." placeholder:"TIME"`
+	Until  string   `help:"Select messages sent on or before this date (UTC), or before this RFC 3339 time." placeholder:"TIME"`
 }
 
 func (f discoveryFlags) buildQuery() (q messaging.DiscoveryQuery, err error) {
 	q = messaging.DiscoveryQuery{Matter: f.Matter, Text: strings.Join(f.Words, " "), Senders: f.Sender, Members: f.Member, Spaces: f.Space}
 	var errs [2]error
-	q.From, errs[0] = parseDateOrTime(f.From)
-	q.Until, errs[1] = parseDateOrTime(f.Until)
+	q.From, errs[0] = parseDateOrTime(f.From, 0)
+	q.Until, errs[1] = parseDateOrTime(f.Until, 24*time.Hour)
 	return q, errors.Join(errs[:]...)
 }
 
-func parseDateOrTime(text string) (time.Time, error) {
-	for _, layout := range []string{time.DateOnly, time.RFC3339} {
-		if t, err := time.Parse(layout, text); err == nil || text == "" {
-			return t, nil
-		}
+// parseDateOrTime adds timeOfDay to a date that has no time.
+func parseDateOrTime(text string, timeOfDay time.Duration) (time.Time, error) {
+	if t, err := time.Parse(time.DateOnly, text); err == nil {
+		return t.Add(timeOfDay), nil
+	}
+	if t, err := time.Parse(time.RFC3339, text); err == nil || text == "" {
+		return t, nil
 	}
 	return time.Time{}, fmt.Errorf("compliance: %q is neither a date (2026-01-31) nor an RFC 3339 time", text)
 }
@@ -127,12 +129,6 @@ func printJSONLines[T any](streams ctl.Streams, values []T) error {
 	return nil
 }
 
-func printKeywordWarning(streams ctl.Streams, warning string) {
-	if warning != "" {
-		fmt.Fprintln(streams.Stderr, "warning:", warning)
-	}
-}
-
 type complianceSearch struct{ discoveryFlags }
 
 // Run prints all matches.
@@ -142,9 +138,6 @@ func (c complianceSearch) Run(streams ctl.Streams) error {
 		for more := true; more && err == nil; more = query.Cursor != "" {
 			var page messaging.Records
 			if page, err = client.Compliance().Search(ctx, query); err == nil {
-				if query.Cursor == "" {
-					printKeywordWarning(streams, page.Warning)
-				}
 				query.Cursor, err = page.Cursor, printJSONLines(streams, page.Records)
 			}
 		}
@@ -172,7 +165,6 @@ func (c complianceExport) Run(streams ctl.Streams) error {
 		if err := errors.Join(err, file.Sync(), file.Close()); err != nil {
 			return errors.Join(err, os.Remove(c.Out))
 		}
-		printKeywordWarning(streams, summary.Warning)
 		_, err = fmt.Fprintf(streams.Stdout, "records: %d, files: %d, incomplete files: %d\n", summary.Records, summary.Files, summary.Incomplete)
 		return err
 	})

@@ -22,8 +22,6 @@ const (
 // Expression is a parsed eDiscovery query (docs/administer/compliance.md#keywords). The zero value matches
 // every text.
 type Expression struct {
-	// Warning tells the author why the query was read as plain words. It is empty for valid syntax.
-	Warning string
 	matches predicate
 }
 
@@ -50,27 +48,9 @@ var (
 	foreignOperator = lazyregexp.New(`^(?:NOT|XOR|O?NEAR|AROUND|(?i:near|pre|w)?/\d+|\|\|?|&&|[-!](?:\pL.*)?|.*~\d*|.+\|.+|(?i:from|to|in|subject|before|after):.*)$`)
 )
 
-// ParseExpression parses words, phrases, wildcards, AND, OR and parentheses. A text with other syntax is
-// read as plain words, because programs may send any text. Errors are meant for the author of the query.
+// ParseExpression parses words, phrases, wildcards, AND, OR and parentheses, and refuses other syntax.
+// Errors are meant for the author of the query.
 func ParseExpression(text string) (Expression, error) {
-	expression, err := parseOperators(text)
-	if err == nil {
-		return expression, nil
-	}
-	plain := strings.Join(splitRuns(normalizeText(text), func(r rune) bool {
-		return isWordRune(r) || isJapanese(r) || isUnsegmented(r) || isApostrophe(r) || spelling.IsTransparent(r)
-	}), " ")
-	words := parseWords(plain)
-	if count := words.countWords(); count == 0 || count > maxOperands {
-		return Expression{}, err
-	}
-	return Expression{
-		Warning: fmt.Sprintf("only messages with all of the words %q match, because %v", plain, err),
-		matches: func(s subject) bool { return words.findMatches(s.analyze()) != nil },
-	}, nil
-}
-
-func parseOperators(text string) (Expression, error) {
 	if mention().MatchString(text) {
 		return Expression{}, errors.New("mentions are not searchable; select a sender or a member instead")
 	}

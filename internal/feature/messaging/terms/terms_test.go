@@ -75,7 +75,7 @@ func TestExpressionMatches(t *testing.T) {
 		"野口": true, `"野口"`: true, "口?め料": true,
 		"memo AND bribe": false, "bribe gift OR memo": true, "bribe (gift OR memo)": false, "（gift　ＯＲ　memo）price": true,
 	} {
-		if e, err := terms.ParseExpression(query); err != nil || e.Warning != "" || e.Match(text) != want {
+		if e, err := terms.ParseExpression(query); err != nil || e.Match(text) != want {
 			t.Errorf("%s: want %t; error %v", query, want, err)
 		}
 	}
@@ -90,18 +90,13 @@ func TestWildcardKeepsPunctuation(t *testing.T) {
 	}
 }
 
-// Version 0.4.0 accepts any text with 1 to 32 words, and requires them all.
-func TestOtherSyntaxIsReadAsWords(t *testing.T) {
+// Read as plain words, such a query would leave out evidence.
+func TestOtherSyntaxIsRefused(t *testing.T) {
 	for _, query := range []string{
 		"do NOT send", "memo or draft", "memo -draft", "from:bob", `5" memo`, "memo :)", "memo & draft", "memo|draft", "memo OR",
 		"memo <@u_a@example.org>", "(資料", "memo *",
+		"...", "*", `""`, "<@u_a@example.org>", strings.Repeat("a ", 33),
 	} {
-		e, err := terms.ParseExpression(query)
-		if err != nil || e.Warning == "" || !e.Match("Bob: do not send the draft or 5 memos from 資料室") || e.Match("Bob sent a draft") {
-			t.Errorf("%s: wrong matches, warning %q or error %v", query, e.Warning, err)
-		}
-	}
-	for _, query := range []string{"...", "*", `""`, "<@u_a@example.org>", strings.Repeat("a ", 33)} {
 		if _, err := terms.ParseExpression(query); err == nil {
 			t.Errorf("%s is accepted", query)
 		}
@@ -122,8 +117,8 @@ func TestExpressionNamesSyntaxProblems(t *testing.T) {
 		"at most":                  {strings.Repeat("a ", 33), strings.Repeat("(", 9) + "a" + strings.Repeat(")", 9)},
 	} {
 		for _, query := range queries {
-			if e, err := terms.ParseExpression(query); !strings.Contains(fmt.Sprint(e.Warning, err), want) {
-				t.Errorf("%s: got %q and %v, want %q", query, e.Warning, err, want)
+			if _, err := terms.ParseExpression(query); !strings.Contains(fmt.Sprint(err), want) {
+				t.Errorf("%s: got %v, want %q", query, err, want)
 			}
 		}
 	}
@@ -136,10 +131,10 @@ func FuzzParseExpression(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, query, text string) {
 		narrow, err := terms.ParseExpression(query)
-		if err != nil || narrow.Warning != "" || !narrow.Match(text) {
+		if err != nil || !narrow.Match(text) {
 			return
 		}
-		if wide, err := terms.ParseExpression("other OR " + query); err == nil && wide.Warning == "" && !wide.Match(text) {
+		if wide, err := terms.ParseExpression("other OR " + query); err == nil && !wide.Match(text) {
 			t.Errorf("%q matches %q only without an alternative", query, text)
 		}
 	})

@@ -82,7 +82,7 @@ func (d discovery) search(ctx context.Context, q wire.DiscoveryQuery) (wire.Reco
 		return wire.Records{}, err
 	}
 	p := newPage(d.env, cmp.Or(q.Limit, wire.MaxRecords))
-	p.formerMembers, p.out.Warning = true, keywords.Warning
+	p.formerMembers = true
 	for start := time.Now(); !p.isFull() && time.Since(start) < scanTime; {
 		stored, err := compliance.Scan.Call(ctx, d.env.Core, request)
 		if err != nil || stored.Done {

@@ -3,6 +3,7 @@
 
 import { fromBase64 } from '../../../lib/account/bytes';
 import type { Bytes } from '../../../lib/account/bytes';
+import { Failure } from '../../../lib/api';
 import { countChunks, openChunk, parseStoredFile } from '../../../lib/messaging/attachment';
 import type { StoredFile } from '../../../lib/messaging/attachment';
 import { ServiceChannel } from '../../../lib/messaging/servicechannel';
@@ -49,7 +50,7 @@ export interface MessageRecord {
 interface WhiteboardEntry { element: string; content: Record<string, unknown> | null }
 
 export interface SpaceRecord { id: string; kind: string; title?: string; members: string[] | null; formerMembers?: string[] }
-export interface RecordPage { records: MessageRecord[]; spaces: SpaceRecord[]; cursor: string; warning?: string | undefined }
+export interface RecordPage { records: MessageRecord[]; spaces: SpaceRecord[]; cursor: string }
 
 export class Discovery {
   private readonly services: Services;
@@ -67,9 +68,10 @@ export class Discovery {
 
   /** Returns a page, which can be empty although it has a cursor. */
   async search(query: DiscoveryQuery, cursor: string, limit: number): Promise<RecordPage> {
-    const page = await this.call<Partial<RecordPage>>('search', { ...query, ...(cursor ? { cursor } : {}), limit });
+    const page = await this.call<Partial<RecordPage> & { warning?: string }>('search', { ...query, ...(cursor ? { cursor } : {}), limit });
+    if (page.warning) throw new Failure('bad_request', page.warning); // a service of 1.2.0 has misread the keywords
     const records = (page.records ?? []).map((record) => (record.files ? { ...record, files: record.files.filter(parseStoredFile) } : record));
-    return { records, spaces: page.spaces ?? [], cursor: page.cursor ?? '', warning: page.warning };
+    return { records, spaces: page.spaces ?? [], cursor: page.cursor ?? '' };
   }
 
   /** Fails with `not_found` if the file is no longer stored, and with `file_damaged` if it cannot be decrypted. */

@@ -32,7 +32,6 @@ interface Found {
   readonly spaces: ReadonlyMap<string, SpaceRecord>;
   readonly names: ReadonlyMap<string, Choice>;
   readonly cursor: string;
-  readonly warning?: string | undefined;
 }
 
 /** Returns a signal that aborts when the component unmounts. */
@@ -56,7 +55,7 @@ function useSearch({ client, query }: Props): { found: Found; busy: boolean; err
       const page = await client.discovery.search(query, all.cursor, wanted - all.records.length);
       const names = await lookUpNames(page.records.flatMap((record) => [record.sender, ...record.accounts ?? [], ...listMentions(record.text)]));
       setFound(all = {
-        records: [...all.records, ...page.records], cursor: page.cursor, warning: page.warning, names: new Map([...all.names, ...names]),
+        records: [...all.records, ...page.records], cursor: page.cursor, names: new Map([...all.names, ...names]),
         spaces: new Map([...all.spaces, ...page.spaces.map((space) => [space.id, space] as const)]),
       });
     } while (all.cursor && all.records.length < wanted && !signal.aborted);
@@ -131,7 +130,7 @@ function Content({ record, nameOf, download }: { record: MessageRecord; nameOf: 
 }
 
 export function Results({ client, query }: Props): VNode {
-  const { found: { records, spaces, names, cursor, warning }, busy, error, loadMore } = useSearch({ client, query });
+  const { found: { records, spaces, names, cursor }, busy, error, loadMore } = useSearch({ client, query });
   const signal = useLifetime();
   const nameOf = (account: string): string => names.get(account)?.label ?? account;
   const download = (record: MessageRecord, file: RecordFile): Promise<void> =>
@@ -151,7 +150,6 @@ export function Results({ client, query }: Props): VNode {
         </>
       )}>
       <ErrorNotice error={error} />
-      {warning && <Notice tone="warning" title={t('plainWords')}><span lang="en">{warning}</span></Notice>}
       {(records.length > 0 || (!busy && !error)) && (
         <DataTable label={t('results')} rows={records} rowKey={(row) => `${row.space}/${row.version}/${row.sequence}`} empty={common('noMatches')}
           columns={[

@@ -6,7 +6,6 @@ export default {
   showConsent: 'Show consent',
   words: 'Keywords',
   wordsHelp: 'All must occur in the text or file names, also inside a word. You can use OR, parentheses, “phrases” and the wildcards * and ?.',
-  plainWords: 'The keywords have unsupported syntax, so operators were read as ordinary words. Messages that you want may be missing.',
   senders: 'Senders',
   members: 'Custodians',
   membersHelp: 'Spaces that one of them is or was in.',
