@@ -8,6 +8,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/adminaccess"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/admin"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/blobs"
+	"github.com/sotto-edge/sotto/internal/feature/messaging/compliance"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/files"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/spaces"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
@@ -27,7 +28,7 @@ func openFiles(m *Messaging, service *spaces.Config) (*files.Service, error) {
 		return nil, fmt.Errorf("messaging.files_bucket: %w", err)
 	}
 	s := files.New(files.Config{
-		Database: service.Database, Store: storage, CheckStorage: newStorageCheck(m), Log: m.cfg.Log,
+		Database: service.Database, Store: storage, CheckStorage: newStorageCheck(m), IsAwaited: compliance.IsAwaited, Log: m.cfg.Log,
 		AccountQuota: int64(cfg.FilesAccountQuotaBytes), TotalQuota: int64(cfg.FilesTotalQuotaBytes),
 		CheckRegion: func(organization string) error { return m.cfg.Pins.CheckUpload(organization, cfg.FilesBucket != "") },
 	})

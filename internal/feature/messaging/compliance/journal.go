@@ -43,6 +43,7 @@ var (
 	getCursor        = Domain.Query(`SELECT s.domain, s.version, COALESCE(c.version, 0) FROM msg_space s LEFT JOIN msg_cursor c ON c.space = s.id AND c.service = ? WHERE s.id = ?`)
 	insertSuperseded = Domain.Query(`INSERT INTO msg_superseded (space, version, sequence, sender, replaced, message) VALUES (?, ?, ?, ?, ?, ?)`)
 	listSuperseded   = Domain.Query(`SELECT message FROM msg_superseded WHERE space = ? AND version > ? ORDER BY version LIMIT ?`)
+	findSuperseded   = Domain.Query(`SELECT EXISTS (SELECT 1 FROM msg_superseded WHERE space = ? AND sequence = ?)`)
 	countSuperseded  = Domain.Query(`SELECT COUNT(*) FROM msg_superseded`)
 	eraseSuperseded  = Domain.Query(`DELETE FROM msg_superseded WHERE sender = ?`)
 	pruneSuperseded  = Domain.Query(`DELETE FROM msg_superseded WHERE replaced < ? OR NOT EXISTS (SELECT 1` + fromLagging +
@@ -154,6 +155,12 @@ func (j *Journal) Observe(tx *store.Tx, change spaces.Change) error {
 	}
 	_, err = tx.Exec(insertSuperseded, change.Space.ID, previous.Version, m.Sequence, m.Sender, store.Micros(now), string(encoded))
 	return err
+}
+
+// IsAwaited reports whether a superseded state of a message is kept for a subscriber.
+func IsAwaited(tx *store.Tx, space string, sequence int64) (kept bool, err error) {
+	err = tx.One(findSuperseded, []any{space, sequence}, &kept)
+	return kept, err
 }
 
 // Erase removes the superseded states of an account's messages.

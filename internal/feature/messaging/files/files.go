@@ -6,7 +6,8 @@
 // Guarantees:
 //   - An acknowledged chunk is durable and is never replaced.
 //   - A file is readable only by the members of its space, and only while its message has content.
-//   - The blobs of a released file are removed, also after a crash or an outage of the store.
+//   - The blobs of a released file are removed once no feed awaits its message, also after a crash or
+//     an outage of the store.
 //   - Chunks are streamed, not held in memory.
 package files
 
@@ -54,6 +55,9 @@ type Config struct {
 	CheckStorage func(bytes int64) error
 	// CheckRegion may refuse the uploads of an organization's accounts and spaces. It may be nil.
 	CheckRegion func(organization string) error
+	// IsAwaited reports whether an archive or a DLP provider has yet to read a deleted message, whose
+	// released files then stay. It may be nil.
+	IsAwaited func(tx *store.Tx, space string, sequence int64) (bool, error)
 	// AccountQuota and TotalQuota are in bytes. Zero means no limit.
 	AccountQuota, TotalQuota int64
 	Log                      *slog.Logger
@@ -91,6 +95,9 @@ func New(cfg Config) *Service {
 	if cfg.CheckStorage == nil {
 		cfg.CheckStorage = func(int64) error { return nil }
 	}
+	if cfg.IsAwaited == nil {
+		cfg.IsAwaited = func(*store.Tx, string, int64) (bool, error) { return false, nil }
+	}
 	return &Service{cfg: cfg, wake: make(chan struct{}, 1)}
 }
 
@@ -112,6 +119,14 @@ func readFile(tx *store.Tx, id string) (f file, err error) {
 
 func (f file) isUploadOf(account, space string) bool {
 	return f.state == unsent && f.owner == account && f.space == space
+}
+
+// isAwaited reports whether a file is released, but stays for an archive or a DLP provider.
+func (s *Service) isAwaited(tx *store.Tx, f file) (bool, error) {
+	if f.state != released || f.sequence == 0 {
+		return false, nil
+	}
+	return s.cfg.IsAwaited(tx, f.space, f.sequence)
 }
 
 func errUploadMissing(id string) error {

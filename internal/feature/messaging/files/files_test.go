@@ -61,6 +61,7 @@ type fixture struct {
 	messages spaces.Messages
 	store    *faultyStore
 	now      time.Time
+	awaited  int64 // sequence number of the message that a feed has yet to read
 }
 
 // each runs a test on both engines. Alice and Bob share two groups.
@@ -70,6 +71,7 @@ func each(t *testing.T, test func(f *fixture)) {
 		f.db = storetest.Open(t, e.Fresh(t), spaces.Domain, settings.Domain, files.Domain)
 		f.Service = files.New(files.Config{
 			Database: f.db, Store: f.store, AccountQuota: 16 << 20, TotalQuota: 24 << 20, Log: slog.New(slog.DiscardHandler), Now: func() time.Time { return f.now },
+			IsAwaited: func(_ *store.Tx, _ string, sequence int64) (bool, error) { return sequence == f.awaited, nil },
 		})
 		service := spaces.New(spaces.Config{Database: f.db, Observers: []func(*store.Tx, spaces.Change) error{f.Observe}})
 		f.messages = service.Messages
@@ -266,6 +268,28 @@ func TestSweep(t *testing.T) {
 		if stats := f.Stats(); listed != 2 || stats.Abandoned != 1 || stats.Removed != 3 {
 			f.Errorf("%d blobs listed, %+v", listed, stats)
 		}
+	})
+}
+
+func TestReleasedFileStaysForAFeed(t *testing.T) {
+	each(t, func(f *fixture) {
+		readAsService := func() error {
+			content, _, err := f.OpenRetainedChunk(f.Context(), files.Chunk{Space: group, File: fileID(1)})
+			if err != nil {
+				return err
+			}
+			return content.Close()
+		}
+		f.awaited = f.share(1)
+		f.expect(f.db.Update(f.Context(), func(tx *store.Tx) error { return f.Release(tx, group, f.awaited) }), "")
+		f.expect(errors.Join(f.Sweep(f.Context()), readAsService()), "")
+		f.expect(failure(f.get(bob, group, 1, 0)), wire.CodeNotFound)
+		f.expect(f.start(alice, 2, 16<<20), wire.CodeQuotaExceeded)
+
+		f.awaited = 0
+		f.expect(readAsService(), wire.CodeNotFound)
+		f.expect(errors.Join(f.Sweep(f.Context()), f.start(alice, 2, 16<<20)), "")
+		f.expectBlobs(0)
 	})
 }
 

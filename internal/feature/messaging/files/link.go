@@ -11,7 +11,7 @@ import (
 
 // Procedures of the content link.
 const (
-	// ReadChunk returns the ciphertext of a chunk, also of a file that only a legal hold keeps.
+	// ReadChunk returns the ciphertext of a chunk, also of a file that only a legal hold or a feed keeps.
 	ReadChunk contentlink.Procedure[wire.ChunkRef, []byte] = "files/chunk"
 	// NeedsPreview reports whether a file exists and has no preview.
 	NeedsPreview contentlink.Procedure[Preview, bool] = "files/needs-preview"

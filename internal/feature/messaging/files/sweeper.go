@@ -113,7 +113,18 @@ func (s *Service) expireUploads(ctx context.Context) error {
 	return err
 }
 
+// removeFile removes a released file unless a feed awaits it.
 func (s *Service) removeFile(ctx context.Context, id string) error {
+	var awaited bool
+	if err := s.cfg.Database.View(ctx, func(tx *store.Tx) error {
+		f, err := readFile(tx, id)
+		if err == nil {
+			awaited, err = s.isAwaited(tx, f)
+		}
+		return err
+	}); err != nil || awaited {
+		return err
+	}
 	ctx, cancel := context.WithTimeout(ctx, removalTimeout)
 	defer cancel()
 	if err := s.cfg.Store.RemoveFile(ctx, id); err != nil {

@@ -25,10 +25,13 @@ const (
 	removalTimeout = 5 * time.Minute
 )
 
+// isCharged includes the files of deleted messages until their removal, which a feed can delay.
+const isCharged = `(state <> 'released' OR sequence <> 0)`
+
 var (
 	insertFile  = Domain.Query(`INSERT INTO msg_file (id, space, sequence, owner, size, charge, received, state, updated) VALUES (?, ?, 0, ?, ?, ?, 0, 'unsent', ?)`)
-	sumAccount  = Domain.Query(`SELECT CAST(COALESCE(SUM(charge), 0) AS BIGINT), COUNT(CASE WHEN state = 'unsent' THEN 1 END) FROM msg_file WHERE owner = ? AND state <> 'released'`)
-	sumTotal    = Domain.Query(`SELECT CAST(COALESCE(SUM(charge), 0) AS BIGINT) FROM msg_file WHERE state <> 'released'`)
+	sumAccount  = Domain.Query(`SELECT CAST(COALESCE(SUM(charge), 0) AS BIGINT), COUNT(CASE WHEN state = 'unsent' THEN 1 END) FROM msg_file WHERE owner = ? AND ` + isCharged)
+	sumTotal    = Domain.Query(`SELECT CAST(COALESCE(SUM(charge), 0) AS BIGINT) FROM msg_file WHERE ` + isCharged)
 	insertChunk = Domain.Query(`INSERT INTO msg_chunk (file, position, name, digest) VALUES (?, ?, ?, ?)`)
 	countChunk  = Domain.Query(`UPDATE msg_file SET received = received + 1, updated = ? WHERE id = ?`)
 	releaseFile = Domain.Query(`UPDATE msg_file SET state = 'released' WHERE id = ?`)
@@ -192,8 +195,11 @@ func errNoFile() error {
 // OpenChunk returns the ciphertext of a chunk and its length to a member of the space.
 func (s *Service) OpenChunk(ctx context.Context, who Requester, c Chunk) (io.ReadCloser, int64, error) {
 	return s.openChunk(ctx, c, func(tx *store.Tx, f file) error {
-		if err := s.checkAccess(tx, who, c.Space, Downloads); err != nil || f.state != sent || f.space != c.Space {
+		if err := s.checkAccess(tx, who, c.Space, Downloads); err != nil {
 			return err
+		}
+		if f.state != sent || f.space != c.Space {
+			return errNoFile()
 		}
 		space, err := spaces.ReadSpace(tx, who.Account, f.space)
 		if err != nil {
@@ -216,15 +222,19 @@ func (s *Service) OpenRetainedChunk(ctx context.Context, c Chunk) (io.ReadCloser
 func (s *Service) openChunk(ctx context.Context, c Chunk, check func(*store.Tx, file) error) (io.ReadCloser, int64, error) {
 	var name string
 	var want int64
+	var awaited bool
 	if err := s.cfg.Database.View(ctx, func(tx *store.Tx) error {
 		f, err := readFile(tx, c.File)
 		if err == nil {
 			err = check(tx, f)
 		}
+		if err == nil {
+			awaited, err = s.isAwaited(tx, f)
+		}
 		if err != nil {
 			return err
 		}
-		if f.state != sent || f.space != c.Space || c.Index >= f.received {
+		if f.state != sent && !awaited || f.space != c.Space || c.Index >= f.received {
 			return errNoFile()
 		}
 		want = measureBlob(f.size, c.Index)
@@ -238,6 +248,9 @@ func (s *Service) openChunk(ctx context.Context, c Chunk, check func(*store.Tx, 
 	}
 	if err == nil {
 		return content, size, nil
+	}
+	if awaited && errors.Is(err, fs.ErrNotExist) { // backups omit released files
+		return nil, 0, errNoFile()
 	}
 	problem := s.reportStoreError(ctx, err)
 	if errors.Is(err, fs.ErrNotExist) {
