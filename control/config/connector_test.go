@@ -24,10 +24,7 @@ func TestConnectorIsOnUnlessTurnedOff(t *testing.T) {
 	}
 	before, after, _ := strings.Cut(Document(Default()), "[recording]\n")
 	edited := before + "[recording]\n" + strings.Replace(after, "enabled = false", "enabled = true", 1)
-	// The annotated file sets the key, as that of every release does.
-	for document, want := range map[string]bool{edited: false, strings.Replace(edited, "\nconnector = false\n", "\n", 1): true} {
-		if c, err := Load("test", []byte(document)); err != nil || c.Recording.Connector != want {
-			t.Errorf("the annotated file with recording enabled: connector = %v, want %v: %v", c.Recording.Connector, want, err)
-		}
+	if c, err := Load("test", []byte(edited)); err != nil || !c.Recording.Connector {
+		t.Errorf("the annotated file with recording enabled has no connector; error %v", err)
 	}
 }

@@ -28,6 +28,10 @@ func Document(c Config) string {
 				e.doc += " If it is omitted, the console can set it."
 			}
 			comment(&b, e.doc)
+			if e.key == connectorKey && e.value.Bool() == deriveConnector(c.Static) {
+				b.WriteString("#" + key + " = true\n") // a value would stay when recording is turned on
+				continue
+			}
 			b.WriteString(key + " = " + literal(e.value, e.tag, false) + "\n")
 		}
 	}

@@ -111,7 +111,7 @@ func (r *Report) validateValues() {
 	r.warnAboutValues()
 	normalize(&r.Config)
 	if _, set := r.origins[connectorKey]; !set {
-		r.Config.Recording.Connector = r.Config.Recording.Enabled && checkConnector(r.Config.Static) == ""
+		r.Config.Recording.Connector = deriveConnector(r.Config.Static)
 	}
 	r.Refuse(maskSecrets(r.Config, r.Config.validate())...)
 	if len(r.Problems) == 0 { // the sections assume validated values

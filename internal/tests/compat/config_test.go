@@ -24,6 +24,9 @@ func TestConfiguration(t *testing.T) {
 	section := ""
 	for line := range strings.SplitSeq(run(t, binary, "config"), "\n") {
 		description := compatlist.EscapeMarkdown(strings.Join(comment, " "))
+		if len(line) > 1 && line[1] != ' ' {
+			line = strings.TrimPrefix(line, "#") // a key that is commented out
+		}
 		switch {
 		case strings.HasPrefix(line, "#"):
 			comment = append(comment, strings.TrimSpace(line[1:]))
