@@ -218,3 +218,16 @@ test('Firefox shows a preview, uploads and saves a large file', { timeout }, asy
   await until('the download', () => digest(readFileSync(join(downloads, 'large.bin'))) === want)
   assert.deepEqual([alice, bob].flatMap(({ errors }) => errors), [])
 })
+
+test('signing out removes the copy of a large download', { timeout }, async () => {
+  await bob.page.evaluate(async () => {
+    const spool = await (await navigator.storage.getDirectory()).getDirectoryHandle('sotto-downloads', { create: true })
+    await spool.getFileHandle('copy', { create: true })
+  })
+  await bob.page.goto(`${server.url}/account`)
+  await bob.click('sign-out')
+  await until('no copy', () => bob.page.evaluate(async () => {
+    const spool = await (await navigator.storage.getDirectory()).getDirectoryHandle('sotto-downloads')
+    return (await Array.fromAsync(spool.keys())).length === 0
+  }))
+})

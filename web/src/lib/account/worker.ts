@@ -14,6 +14,7 @@ import type { Kms } from './kms';
 import { LockService } from './lockservice';
 import { deviceName } from './name';
 import { SignInService } from './signinservice';
+import { removeCopies } from './spool';
 import { SsoService } from './ssoservice';
 import { openVault } from './vault';
 import type { Vault } from './vault';
@@ -76,7 +77,7 @@ const opened = (async () => {
     origin: location.origin, appliance: applianceOrigin(), deviceName: deviceName(navigator.userAgent), vault,
     fetch: (...args) => fetch(...args),
     alone: (work) => navigator.locks.request('sotto-account', work) as ReturnType<typeof work>,
-    eraseCache: () => eraseCache(vault), eraseSiteData, wiped: () => say({ wiped: true }),
+    eraseCache: () => removeCopies().then(() => eraseCache(vault)), eraseSiteData, wiped: () => say({ wiped: true }),
     tell, readEnrollmentToken: () => hasEnrollmentToken.then(() => enrollmentToken),
     forgetToken: (refused) => say({ refused }),
     changed(now) {

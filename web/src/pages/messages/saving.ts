@@ -1,29 +1,19 @@
 // Hands a decrypted file to the browser as a download, never as a document.
 
 import { requireExport } from '../../lib/account/restriction';
+import { openSpool, removeCopies } from '../../lib/account/spool';
 import { Failure } from '../../lib/api';
 
 /** A larger file is collected in the origin private file system instead of in memory. */
 const maxBufferedBytes = 64 << 20;
-const spoolName = 'sotto-downloads';
 /** How long the browser has to copy a file, which includes the time in its dialog. */
 const spoolLifetimeMs = 3600_000;
 const bufferLifetimeMs = 60_000;
 
 type Content = ReadableStream<Uint8Array<ArrayBuffer>>;
 
-const openSpool = async (create: boolean): Promise<FileSystemDirectoryHandle> => (await navigator.storage.getDirectory()).getDirectoryHandle(spoolName, { create });
-
 /** Removes the copies that pages left behind when they were closed. */
-export async function removeStaleCopies(): Promise<void> {
-  try {
-    const spool = await openSpool(false);
-    for await (const entry of (spool as unknown as { values(): AsyncIterable<FileSystemFileHandle> }).values()) {
-      // A file that is being written is locked, and stays.
-      if (Date.now() - (await entry.getFile()).lastModified > spoolLifetimeMs) await spool.removeEntry(entry.name).catch(() => {});
-    }
-  } catch { /* there is no such directory */ }
-}
+export const removeStaleCopies = (): Promise<void> => removeCopies(Date.now() - spoolLifetimeMs);
 
 interface Sink {
   readonly writable: WritableStream<Uint8Array<ArrayBuffer>>;

@@ -20,6 +20,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/feature/messaging/envelope"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
+	"github.com/sotto-edge/sotto/internal/system/mount"
 )
 
 // conversionTimeout bounds all converters of one document.
@@ -35,12 +36,13 @@ var officeExtensions = []string{".doc", ".docx", ".odt", ".rtf", ".xls", ".xlsx"
 // renderer runs poppler and LibreOffice.
 type renderer struct {
 	pdf, office string // programs; office may be empty
-	prefix      string // of the temporary directories
+	parent      string // of the temporary directories
+	prefix      string // of their names
 }
 
 // newRenderer also removes the documents that a crash of the process with this directory has left.
 func newRenderer(dir string) (r *renderer, err error) {
-	r = &renderer{prefix: fmt.Sprintf("sotto-preview-%.4x-", sha256.Sum256([]byte(dir)))}
+	r = &renderer{parent: selectTempDir(), prefix: fmt.Sprintf("sotto-preview-%.4x-", sha256.Sum256([]byte(dir)))}
 	if err := checkConfinement(); err != nil {
 		return nil, err
 	}
@@ -48,11 +50,25 @@ func newRenderer(dir string) (r *renderer, err error) {
 		return nil, fmt.Errorf("preview: install poppler-utils: %w", err)
 	}
 	r.office, _ = findProgram("soffice") // optional
-	leftovers, err := filepath.Glob(filepath.Join(os.TempDir(), r.prefix+"*"))
+	leftovers, err := filepath.Glob(filepath.Join(r.parent, r.prefix+"*"))
 	for _, leftover := range leftovers {
 		_ = os.RemoveAll(leftover) // it may belong to another user
 	}
 	return r, err
+}
+
+// selectTempDir prefers a directory in memory, because a removed document would stay in the free
+// blocks of a disk.
+func selectTempDir() string {
+	const sharedMemory = "/dev/shm"
+	if mount.IsInMemory(os.TempDir()) || !mount.IsInMemory(sharedMemory) {
+		return os.TempDir()
+	}
+	probe, err := os.CreateTemp(sharedMemory, "sotto-probe-")
+	if err != nil || errors.Join(probe.Close(), os.Remove(probe.Name())) != nil {
+		return os.TempDir()
+	}
+	return sharedMemory
 }
 
 // findProgram also looks in /usr/bin, because the appliance's child has no PATH.
@@ -71,7 +87,7 @@ func (r *renderer) supports(name string) bool {
 
 // render returns JPEG images of the first pages of a supported document, which write provides.
 func (r *renderer) render(ctx context.Context, name string, write func(io.Writer) error) (images [][]byte, err error) {
-	dir, err := os.MkdirTemp("", r.prefix)
+	dir, err := os.MkdirTemp(r.parent, r.prefix)
 	if err != nil {
 		return nil, err
 	}
