@@ -16,6 +16,8 @@ services:
       # Use the public IP address if the name resolves to another one on this machine.
       SOTTO_MEDIA_PUBLIC_ADDRESSES: ${PUBLIC_NAME}
       SOTTO_TURN_SECRETS: ${TURN_SECRET:?set it in .env}
+      # Nextcloud Talk allocates once for each participant, URL and network interface.
+      SOTTO_TURN_USER_ALLOCATIONS: ${SOTTO_TURN_USER_ALLOCATIONS:-500}
     volumes:
       - data:/var/lib/sotto
     healthcheck:
