@@ -14,6 +14,7 @@ import (
 	"github.com/pion/webrtc/v4"
 
 	"github.com/sotto-edge/sotto/client/internal/e2ee"
+	"github.com/sotto-edge/sotto/internal/format/e2eeformat"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -39,8 +40,8 @@ var (
 type Message struct {
 	// From is the participant ID whose signature a received message has. Send ignores it.
 	From string
-	// To is the recipient's participant ID, or empty for everyone. The other members discard the
-	// message, but could read it.
+	// To is the recipient's participant ID, or empty for everyone. The server forwards the message
+	// to no other participant.
 	To string
 	// Topic has 1 to 128 bytes.
 	Topic string
@@ -78,7 +79,7 @@ func (m *messageChannels) noteInterruption() {
 func (m *messageChannels) initialize() *messageChannels {
 	m.once.Do(func() {
 		m.inbox, m.senders = make(chan Message, queuedData), map[string]chan *DataChannel{}
-		for _, prefix := range []string{reliablePrefix, lossyPrefix} {
+		for _, prefix := range []string{e2eeformat.RoutedReliable, e2eeformat.RoutedLossy} {
 			m.senders[prefix] = make(chan *DataChannel, 1)
 			m.senders[prefix] <- nil
 		}
@@ -95,9 +96,9 @@ func (m *messageChannels) initialize() *messageChannels {
 func (e *Encryption) Send(ctx context.Context, m Message) (err error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, sendTimeout, errSendTimeout)
 	defer cancel()
-	prefix := reliablePrefix
+	prefix := e2eeformat.RoutedReliable
 	if m.Lossy {
-		prefix = lossyPrefix
+		prefix = e2eeformat.RoutedLossy
 	}
 	var channel *DataChannel
 	idle := e.c.messages.initialize().senders[prefix]

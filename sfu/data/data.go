@@ -5,7 +5,7 @@
 // members that requested data, and their goroutines. A message sent on a channel is forwarded
 // unchanged to every other member of the room. Each receiver gets a separate channel per sender's
 // channel, opened with the first message; it has the same label and reliability, and its protocol
-// field identifies the sender.
+// field identifies the sender. An encrypted data message that has a recipient goes only to that member.
 //
 // Guarantees:
 //   - Neither media packets nor a fast member wait longer than Config.Patience for a slow member.

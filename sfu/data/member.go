@@ -16,6 +16,7 @@ import (
 	"github.com/pion/sctp"
 	"golang.org/x/time/rate"
 
+	"github.com/sotto-edge/sotto/internal/format/e2eeformat"
 	"github.com/sotto-edge/sotto/internal/telemetry/pionlog"
 )
 
@@ -26,7 +27,8 @@ type Member struct {
 	id   string
 	conn net.Conn
 
-	circle string // only members of one circle have data of one another; guarded by the Room's lock
+	route  e2eeformat.Route // of the messages that are addressed to it
+	circle string           // only members of one circle have data of one another; guarded by the Room's lock
 
 	ctx      context.Context // ends with Close, and with the association
 	cancel   context.CancelFunc
@@ -62,6 +64,7 @@ func newMember(r *Room, id string, conn net.Conn) *Member {
 		table:    channelTable{streams: make(map[uint16]*incoming)},
 	}
 	m.takes.Store(defaultTakes)
+	m.route = e2eeformat.DeriveRoute(id)
 	m.ctx, m.cancel = context.WithCancel(context.Background())
 	return m
 }
@@ -316,14 +319,14 @@ func (m *Member) allowed(c *incoming, n int) bool {
 	return m.messages.Wait(m.ctx) == nil && m.bytes.WaitN(m.ctx, n) == nil
 }
 
-// spread gives a message to everybody else, and waits for those who have no room for it, for as long as its patience lasts.
+// spread gives a message to its receivers, and waits for those who have no room for it, for as long as its patience lasts.
 func (m *Member) spread(c *incoming, msg message) {
 	type waiting struct {
 		to   *Member
 		room <-chan struct{}
 	}
 	var slow []waiting
-	for _, to := range m.room.others(m) {
+	for _, to := range c.listReceivers(msg.b) {
 		if room := to.push(c, msg); room != nil {
 			slow = append(slow, waiting{to, room})
 		}

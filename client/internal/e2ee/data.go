@@ -2,6 +2,8 @@ package e2ee
 
 import (
 	"context"
+	"crypto/aes"
+	"crypto/cipher"
 	"crypto/ed25519"
 	"encoding/binary"
 	"errors"
@@ -75,7 +77,11 @@ func (d *DataCipher) Seal(ctx context.Context, label string, m DataMessage) ([]b
 	case m.To != "" && e.findSignatureKey(m.To) == nil:
 		return nil, &wire.Error{Code: wire.NotFound, Message: "the recipient does not have the meeting's keys"}
 	}
-	gcm, err := newGCM(e.key)
+	block, err := aes.NewCipher(e.key)
+	if err != nil {
+		return nil, err
+	}
+	gcm, err := cipher.NewGCM(block)
 	if err != nil {
 		return nil, err
 	}
@@ -84,7 +90,8 @@ func (d *DataCipher) Seal(ctx context.Context, label string, m DataMessage) ([]b
 	signatureKey := ed25519.NewKeyFromSeed(s.membership.signatureKey)
 	defer clear(signatureKey)
 	signature := ed25519.Sign(signatureKey, e.encodeSigned(DataChannel{label, s.membership.self.Participant}, content))
-	return gcm.Seal(binary.BigEndian.AppendUint32(nil, uint32(e.number)), nil, append(signature, content...), nil), nil
+	nonce := e2eeformat.NewDataNonce(e2eeformat.DeriveRoute(m.To), s.membership.current.OwnLeaf(), d.sequence)
+	return gcm.Seal(append(binary.BigEndian.AppendUint32(nil, uint32(e.number)), nonce...), nonce, append(signature, content...), nil), nil
 }
 
 // ListJoining returns the recipients that cannot read the current epoch: to, or if it is empty the
@@ -128,6 +135,9 @@ func (d *DataCipher) Open(ctx context.Context, channel DataChannel, sealed []byt
 		return DataMessage{}, false
 	}
 	m, err := e.open(channel, sealed[epochSize:])
+	if route, ok := e2eeformat.ReadRoute(channel.Label, sealed); err == nil && ok && route != e2eeformat.DeriveRoute(m.To) {
+		err = errMalformed // the sender would give one member what passes for a message to all
+	}
 	if errors.Is(err, errReplayed) {
 		s.raiseAlarm(&Alarm{AlarmReplayed, channel.Sender, "a data message arrived a second time"})
 	} else if err != nil {

@@ -2,11 +2,14 @@ package e2ee
 
 import (
 	"bytes"
+	"crypto/aes"
+	"crypto/cipher"
 	"errors"
 	"slices"
 	"testing"
 	"testing/synctest"
 
+	"github.com/sotto-edge/sotto/internal/format/e2eeformat"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -46,6 +49,30 @@ func TestDataMessagesAreAuthenticated(t *testing.T) {
 				t.Errorf("Seal: %v, want %s", err, code)
 			}
 		}
+	})
+}
+
+func TestDataNoncesAreUniqueAndNameTheRecipient(t *testing.T) {
+	withMeeting(t, func(t *testing.T, _ *node, ann, ben *peer) {
+		channel, nonces := DataChannel{e2eeformat.RoutedReliable, "ann"}, map[string]bool{}
+		for _, sender := range []*peer{ann, ben} {
+			for _, to := range []string{"", "", "ben", "ben"} {
+				sealed, err := sender.Data.Seal(t.Context(), channel.Label, DataMessage{Topic: "topic", To: to, Payload: []byte("payload")})
+				if route, _ := e2eeformat.ReadRoute(channel.Label, sealed); err != nil || route != e2eeformat.DeriveRoute(to) || nonces[string(sealed[4:16])] {
+					t.Fatalf("a message to %q has the route %x, a used nonce or the error %v", to, route, err)
+				}
+				nonces[string(sealed[4:16])] = true
+			}
+		}
+
+		// A modified sender routes a message for all to Ben alone.
+		sealed, _ := ann.Data.Seal(t.Context(), channel.Label, DataMessage{Topic: "topic"})
+		block, _ := aes.NewCipher(ann.Data.findEpoch(ann.membership.current.number).key)
+		gcm, _ := cipher.NewGCM(block)
+		plaintext, _ := gcm.Open(nil, sealed[4:16], sealed[16:], nil)
+		nonce := e2eeformat.NewDataNonce(e2eeformat.DeriveRoute("ben"), 0, 100)
+		ben.expectData(false, channel, gcm.Seal(slices.Concat(sealed[:4], nonce), nonce, plaintext, nil))
+		ben.expectAlarms(AlarmMessage)
 	})
 }
 

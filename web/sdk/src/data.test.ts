@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest';
-import { utf8 } from '../../src/lib/account/bytes';
+import { hex, utf8 } from '../../src/lib/account/bytes';
 import type { MlsEpoch } from '../../src/lib/e2ee/mls';
 import { loadMls } from '../../src/lib/e2ee/tsmls';
 import { DataExchange } from './data';
@@ -37,8 +37,9 @@ test('a member cannot forge, alter or replay another\'s message', async () => {
     return cipher;
   };
   const [ann, ben] = [await enter(next), await enter(await second.join(welcome!))];
-  const [channel, content] = [{ label: 'label', sender: 'ann' }, { topic: '話題', to: 'ben', payload: utf8('payload') }];
+  const [channel, content] = [{ label: 'sotto.reliable.1/routed/x', sender: 'ann' }, { topic: '話題', to: 'ben', payload: utf8('payload') }];
   const sealed = await ann.seal(1, channel, content);
+  expect(hex(sealed.subarray(4, 16))).toBe('e700869c0000000000000001'); // the route, the leaf and the sequence number
   expect(await ben.open(channel, sealed)).toEqual(content);
   expect(await ben.open(channel, sealed)).toBeNull();
   expect(await ben.open({ ...channel, label: 'other' }, sealed)).toBeNull();

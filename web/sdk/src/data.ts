@@ -9,7 +9,7 @@ import { StreamReceiver, chunkBytes, splitStream } from './datastreams';
 
 /** The options of {@link DataExchange.send}. */
 export interface SendOptions {
-  /** The participant whose listeners get the message. It is not private: every member can decrypt it. Default: everyone. */
+  /** The only participant to whom the server forwards the message. Default: everyone. */
   to?: string;
   /** Does not retransmit the message. Default: false. */
   lossy?: boolean;
@@ -21,7 +21,7 @@ export interface RequestOptions {
   timeoutMs?: number;
 }
 
-/** Answers a request of `from`; every member can decrypt the answer. If it throws, the caller gets only the code `internal`. */
+/** Answers a request of `from`. If it throws, the caller gets only the code `internal`. */
 export type RequestHandler = (text: string, from: string) => string | Promise<string>;
 
 /** A stream from another participant. */
@@ -68,8 +68,7 @@ function register<T>(handlers: Map<string, T>, topic: string, handler: T): () =>
 
 /**
  * Exchanges signed, end-to-end encrypted data with the participants who joined with the option `data`.
- * Every member can decrypt all of it, including what is addressed to another. The room's encryption
- * policy must not be `off`.
+ * The room's encryption policy must not be `off`.
  */
 export class DataExchange {
   private readonly channels: Pick<DataChannels, 'send' | 'flush' | 'deliver' | 'endSender' | 'dropped' | 'interruptions'>;
@@ -125,7 +124,7 @@ export class DataExchange {
 
   /**
    * Calls a participant's handler, and resolves to its answer. Each text has up to 59 000 bytes. Rejects
-   * with `not_found` if there is no handler, and with `timeout`. Every member can decrypt both texts.
+   * with `not_found` if there is no handler, and with `timeout`.
    */
   async request(to: string, topic: string, text = '', { timeoutMs = 15_000 }: RequestOptions = {}): Promise<string> {
     if (!to) throw new Failure('bad_request', 'a request needs a recipient');
@@ -153,7 +152,7 @@ export class DataExchange {
     return register(this.requestHandlers, topic, handler);
   }
 
-  /** Sends a file, or a stream of bytes or text, of any length. Resolves when its end is queued. `to` does not make it private. */
+  /** Sends a file, or a stream of bytes or text, of any length. Resolves when its end is queued. */
   async sendStream(topic: string, source: Blob | ReadableStream<Uint8Array | string>, { to = '', ...unknown }: Pick<SendOptions, 'to'> = {}): Promise<void> {
     validateRecipient(to, unknown);
     const id = createId();

@@ -6,6 +6,7 @@ import { DataChannels } from './datachannels';
 
 vi.mock('./datacipher', () => ({
   dataLabel: '',
+  routedInfix: '',
   DataCipher: class {
     listMembers = () => new Set();
     seal = async () => new Uint8Array(1);

@@ -7,14 +7,14 @@ import type { Room } from '../../src/lib/meeting/room';
 import type { Action, State } from '../../src/lib/meeting/state';
 import type { Store } from '../../src/lib/store';
 import { awaitsConsent, explainConsent } from './consent';
-import { DataCipher, dataLabel } from './datacipher';
+import { DataCipher, dataLabel, routedInfix } from './datacipher';
 import type { Content } from './datacipher';
 
 /** A received data message. */
 export interface DataMessage {
   /** The ID of the participant who signed it. */
   readonly from: string;
-  /** The local participant's ID, or '' if the message is for everyone. Every member can decrypt it in both cases. */
+  /** The local participant's ID, or '' if the message is for everyone. */
   readonly to: string;
   readonly topic: string;
   readonly payload: Uint8Array<ArrayBuffer>;
@@ -198,7 +198,7 @@ export class DataChannels {
     if (pc?.connectionState !== 'connected') return undefined;
     let channel = this.channels.get(prefix);
     if (!channel || channel.readyState === 'closed') {
-      channel = pc.createDataChannel(prefix + crypto.randomUUID(), prefix === prefixes.lossy ? { maxRetransmits: 0 } : {});
+      channel = pc.createDataChannel(prefix + routedInfix + crypto.randomUUID(), prefix === prefixes.lossy ? { maxRetransmits: 0 } : {});
       channel.bufferedAmountLowThreshold = maxBufferedBytes / 2;
       const opened = channel;
       channel.onmessage = ({ data }: MessageEvent<unknown>) => this.replies.set(opened, data);

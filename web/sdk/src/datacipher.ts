@@ -1,6 +1,6 @@
 // Signs and encrypts the data messages of one session (docs/reference/e2ee-protocol.md#data-messages).
 
-import { Reader, bytes16, concat, integer, utf8 } from '../../src/lib/account/bytes';
+import { Reader, bytes16, concat, integer, sha256, utf8 } from '../../src/lib/account/bytes';
 import type { Bytes } from '../../src/lib/account/bytes';
 import { Failure } from '../../src/lib/api';
 import type { Epoch } from '../../src/lib/e2ee/membership';
@@ -8,6 +8,8 @@ import type { Alarm } from '../../src/lib/e2ee/status';
 import { verifyEd25519 } from '../../src/lib/ed25519';
 
 export const dataLabel = 'sotto data 1';
+/** Follows the prefix of a channel's label, and tells the server that the nonces name the recipients. */
+export const routedInfix = 'routed/';
 export const maxTopicBytes = 128;
 export const maxPayloadBytes = 60_000;
 const keyLifetimeMs = 30_000; // after the next epoch has begun
@@ -32,14 +34,25 @@ function encodeSigned({ mls }: Epoch, { label, sender }: ChannelId, content: Byt
   return concat(utf8(dataLabel), mls.authenticator, bytes16(utf8(label)), bytes16(utf8(sender)), content);
 }
 
+/** Returns the start of the nonce, by which the server selects the receiver. */
+async function deriveRoute(to: string): Promise<Bytes> {
+  const route = to ? (await sha256(utf8(to))).slice(0, 4) : new Uint8Array(4);
+  if (to) route[0]! |= 0x80;
+  return route;
+}
+
 async function decryptContent(epoch: DataEpoch, channel: ChannelId, sealed: Reader): Promise<Content & { sequence: number }> {
-  const plaintext = new Uint8Array(await crypto.subtle.decrypt({ name: 'AES-GCM', iv: sealed.take(nonceBytes) }, epoch.key, sealed.take(sealed.left)));
+  const iv = sealed.take(nonceBytes);
+  const plaintext = new Uint8Array(await crypto.subtle.decrypt({ name: 'AES-GCM', iv }, epoch.key, sealed.take(sealed.left)));
   const [signature, content] = [plaintext.subarray(0, signatureBytes), plaintext.subarray(signatureBytes)];
   const key = new Uint8Array(findLeaf(epoch, channel.sender)?.signatureKey ?? []);
   if (!await verifyEd25519(key, encodeSigned(epoch, channel, content), signature)) throw new Error('invalid signature');
   const reader = new Reader(content);
   const [sequence, topic, to] = [reader.integer(6), reader.bytes16(), reader.bytes16()];
   if (topic.length > maxTopicBytes || reader.left > maxPayloadBytes) throw new Error('too large');
+  // Otherwise the sender could give one member what passes for a message to all.
+  const isRouted = channel.label.startsWith(routedInfix, channel.label.indexOf('/') + 1);
+  if (isRouted && (await deriveRoute(decoder.decode(to))).some((byte, i) => byte !== iv[i])) throw new Error('wrong route');
   return { sequence, topic: decoder.decode(topic), to: decoder.decode(to), payload: reader.take(reader.left) };
 }
 
@@ -73,9 +86,10 @@ export class DataCipher {
     const epoch = this.epochs.get(number);
     if (!epoch) throw new Failure('e2ee_no_key');
     if (to && !findLeaf(epoch, to)) throw new Failure('not_found', 'the recipient does not have the meeting\'s keys');
-    const content = concat(integer(++this.sequence, 6), bytes16(utf8(topic)), bytes16(utf8(to)), payload);
+    const sequence = integer(++this.sequence, 6);
+    const content = concat(sequence, bytes16(utf8(topic)), bytes16(utf8(to)), payload);
     const signature = await epoch.mls.sign(encodeSigned(epoch, channel, content));
-    const iv = crypto.getRandomValues(new Uint8Array(nonceBytes));
+    const iv = concat(await deriveRoute(to), integer(epoch.mls.ownLeaf, 2), sequence); // unique in the epoch
     return concat(integer(number, 4), iv, new Uint8Array(await crypto.subtle.encrypt({ name: 'AES-GCM', iv }, epoch.key, concat(signature, content))));
   }
 
