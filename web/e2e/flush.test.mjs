@@ -11,7 +11,7 @@ import { needsCommit, needsTool, toolPath } from './require.mjs'
 
 const server = new Server(embedders)
 const options = { timeout: 300_000 }
-const topics = ['busy', 'chromium', 'chromium-single', 'firefox', 'firefox-single', 'firefox128', 'firefox140', 'go', 'go-burst', 'moved']
+const topics = ['busy', 'chromium', 'chromium-single', 'firefox', 'firefox-single', 'firefox128', 'firefox140', 'go', 'go-burst', 'moved', 'addressed']
 const browsers = {}
 const receivers = []
 let room
@@ -90,7 +90,7 @@ describe('confirmed data messages', { skip: needsCommit(release) }, () => {
     for (const receiver of receivers) assert.equal(await receiver.do(() => window.meeting.data.dropped), 0)
   })
 
-  test('flush does not confirm a message that a takeover has followed', options, async (t) => {
+  test('flush does not confirm a message that a takeover has followed, and later ones keep their recipients', options, async (t) => {
     const sender = await joinSender(browsers.chromium)
     t.after(() => sender.close())
     await sender.do(() => {
@@ -101,5 +101,18 @@ describe('confirmed data messages', { skip: needsCommit(release) }, () => {
     await assert.rejects(sender.do(() => window.moved.then(() => window.meeting.data.flush())), /may have lost/)
     await sendNumbers(sender, 'moved', 3)
     await awaitNumbers(receivers, 'moved', 3)
+
+    // An addressed message reaches only its recipient, also one with the released SDK, and keeps its place.
+    const ids = await Promise.all(receivers.map((receiver) => receiver.do(() => window.meeting.me)))
+    const before = await server.metric('sotto_sfu_data_messages_out_total')
+    await sender.do(async (recipients) => {
+      for (const [i, to] of recipients.entries()) await window.meeting.data.send('addressed', String(i), { to })
+      await window.meeting.data.flush()
+    }, ['', ...ids, ''])
+    for (const [i, receiver] of receivers.entries()) {
+      await until('the last message', () => receiver.do(() => window.received.addressed.length === 3))
+      assert.deepEqual(await receiver.do(() => [window.received.addressed, window.meeting.encryption.alarms]), [[0, i + 1, ids.length + 1], []])
+    }
+    await until('three messages for each receiver', async () => await server.metric('sotto_sfu_data_messages_out_total') === before + 3 * ids.length)
   })
 })

@@ -94,6 +94,26 @@ func TestGoBackEnd(t *testing.T) {
 	}
 }
 
+func TestAddressedMessageReachesOnlyItsRecipient(t *testing.T) {
+	l := lab.Start(t, lab.Config{})
+	b := newAppBackEnd(t, l.Nodes[0], "clinic")
+	ctx, data := must.Context(t), wire.Permissions{Data: true}
+	ann, ben, cleo := b.joinWithData(b.Room, data), b.joinWithData(b.Room, data), b.joinWithData(b.Room, data)
+	readMetric := func(name string) float64 { return must.Get(l.SumMetric(ctx, "sotto_sfu_data_"+name))(t) }
+	must.WaitFor(t, "three members", func() bool { return readMetric("members") == 3 })
+	for _, to := range []*client.Client{ben, cleo} {
+		inbox := client.EncryptionOf(to).Messages()
+		must.Eventually(t, func() error {
+			return client.EncryptionOf(ann).Send(ctx, client.Message{Topic: "secret", To: to.Participant()})
+		})
+		must.WaitFor(t, "the message", func() bool { return len(inbox) == 1 })
+	}
+	must.Succeed(t, ann.Close()) // which flushes
+	if sent := readMetric("messages_out_total"); sent != 2 {
+		t.Errorf("the server has sent %v messages for two recipients", sent)
+	}
+}
+
 func TestMessagesReachNewMemberAndSurviveClose(t *testing.T) {
 	suite.Require(t, suite.Integration)
 	b := newAppBackEnd(t, lab.Start(t, lab.Config{}).Nodes[0], "clinic")
