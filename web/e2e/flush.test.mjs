@@ -11,7 +11,7 @@ import { needsCommit, needsTool, toolPath } from './require.mjs'
 
 const server = new Server(embedders)
 const options = { timeout: 300_000 }
-const topics = ['busy', 'chromium', 'chromium-single', 'firefox', 'firefox-single', 'firefox128', 'firefox140', 'go', 'go-burst', 'moved', 'addressed']
+const topics = ['busy', 'chromium', 'chromium-single', 'firefox', 'firefox-single', 'firefox128', 'firefox140', 'go', 'go-burst', 'moved', 'addressed', 'unflushed']
 const browsers = {}
 const receivers = []
 let room
@@ -70,6 +70,22 @@ describe('confirmed data messages', { skip: needsCommit(release) }, () => {
       await awaitNumbers(receivers, name, 60)
     })
   }
+
+  test('leave delivers what send has accepted, and releases the devices at once', options, async (t) => {
+    const sender = await joinSender(browsers.chromium)
+    t.after(() => sender.close())
+    assert.deepEqual(await sender.do(async () => {
+      const { meeting } = window
+      const track = new AudioContext().createMediaStreamDestination().stream.getAudioTracks()[0]
+      await meeting.tracks.publish('microphone', track)
+      for (let i = 0; i < 60; i++) void meeting.data.send('unflushed', String(i))
+      const over = new Promise((resolve) => meeting.on('over', resolve))
+      meeting.leave()
+      await new Promise((resolve) => setTimeout(resolve))
+      return [meeting.own.microphone.on, (await over).over]
+    }), [false, 'left'])
+    await awaitNumbers(receivers, 'unflushed', 60)
+  })
 
   for (const name of ['firefox128', 'firefox140']) {
     test(`bursts from ${name} outlast their sender`, { ...options, skip: needsTool(name) }, async (t) => {

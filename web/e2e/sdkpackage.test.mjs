@@ -317,7 +317,6 @@ test('the example bot answers from Node.js, and a closed client lets it exit', o
     await connectBot({ ...options, server: 'https://127.0.0.1:5182' }).catch(() => {})
     const client = await connectBot(options)
     for (const n of [1, 2, 3]) await client.send(client.spaces[0], { text: 'Reminder ' + n })
-    await client.outbox.drain()
     client.close()`)
   await runNode('--experimental-websocket', 'notify.js') // exits by itself
   await alice.row('Reminder 3')

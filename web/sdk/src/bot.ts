@@ -44,13 +44,13 @@ export async function connectInMemory(server: string, identityFingerprint: strin
   const agent = new Agent({
     origin, vault, deviceName: '', fetch: fetchFromServer, alone: newLock(), tell: () => undefined,
     changed({ user }) {
-      if (!user) client?.close();
+      if (!user) void client?.close();
     },
   });
   try {
     await agent.start();
     await signIn(agent).catch(explainFailure(server));
-    client = await startClient(origin, agent, vault, newLock());
+    client = await startClient(origin, agent, vault, newLock(), { storesOutbox: false });
   } catch (e) {
     agent.stop();
     throw e;

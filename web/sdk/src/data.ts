@@ -96,8 +96,8 @@ export class DataExchange {
 
   /**
    * Sends up to 60 000 bytes, and resolves when they are queued. It waits up to 15 seconds for a
-   * reconnection, backpressure or a new recipient's keys. A failover, a rejoin, and leaving without
-   * `flush` lose the messages in flight.
+   * reconnection, backpressure or a new recipient's keys. A failover and a rejoin lose the messages
+   * in flight.
    */
   async send(topic: string, payload: string | Uint8Array, { to = '', lossy = false, ...unknown }: SendOptions = {}): Promise<void> {
     validateRecipient(to, unknown);
@@ -108,8 +108,7 @@ export class DataExchange {
   /**
    * Resolves when every connected receiver has the reliable messages sent so far, and rejects with
    * `interrupted` if some may have been lost. It waits only 3 seconds for a receiver that does not
-   * respond, whose messages then stay queued on the server. Await it before `Meeting.leave`, which
-   * discards the local queue.
+   * respond, whose messages then stay queued on the server.
    */
   flush(): Promise<void> {
     return this.channels.flush();

@@ -53,6 +53,7 @@ export class DataChannels {
   private isAllowed = false;
   private sentAt = -Infinity; // of the last reliable message that no flush has confirmed
   private mayHaveLost = false; // since the last flush
+  private unsent = 0; // reliable messages that wait for the channel
   private cipher: DataCipher | null = null;
   private readonly channels = new Map<string, RTCDataChannel>(); // by prefix
   private readonly replies = new WeakMap<RTCDataChannel, unknown>(); // the server's last message on each of those
@@ -94,12 +95,20 @@ export class DataChannels {
     const prefix = lossy ? prefixes.lossy : prefixes.reliable;
     const deadline = performance.now() + timeoutMs;
     const newMemberDeadline = lossy ? 0 : performance.now() + rosterDelayMs;
+    if (!lossy) this.unsent++;
     return this.enqueue(prefix, async () => {
       while (!await this.trySend(prefix, content, performance.now() < newMemberDeadline)) {
         if (performance.now() > deadline) throw new Failure('network', 'the data channel was not writable within 15 seconds');
         await pause(this.channels.get(prefix));
       }
+    }).finally(() => {
+      if (!lossy) this.unsent--;
     });
+  }
+
+  /** Reports whether a reliable message may have yet to reach its receivers. */
+  hasUndelivered(): boolean {
+    return this.unsent > 0 || (this.channels.get(prefixes.reliable)?.bufferedAmount ?? 0) > 0 || performance.now() - this.sentAt < inFlightMs;
   }
 
   flush(): Promise<void> {

@@ -19,6 +19,7 @@ import type { Fields, RequestType } from '../../src/lib/meeting/signaling';
 import { initialState, reduce, seats, tiles } from '../../src/lib/meeting/state';
 import type { Action, Link, Lobby, Media, Over, Own, OwnSource, State, Tile } from '../../src/lib/meeting/state';
 import { listenForReturn } from '../../src/lib/pageevents';
+import { withinDeliveryTime } from '../../src/lib/delivery';
 import { createStore } from '../../src/lib/store';
 import type { Store } from '../../src/lib/store';
 import { Picture as Shown } from '../../src/lib/meeting/picture';
@@ -179,6 +180,8 @@ export class Meeting {
   private sizes: TileSizes | null = null; // while there is a meeting
   private life = new AbortController(); // of what listens to the page
   private joining: Promise<void> | null = null;
+  private leaving: Promise<void> | null = null; // while queued data is being delivered
+  private leaveCalls = 0;
   private readonly listeners = new Map<string, Set<Listener>>();
   private readonly pictures = new Map<string, Shown>(); // by the keys of tiles
   private readonly wished: Pick<JoinOptions, 'microphone' | 'camera'>;
@@ -237,6 +240,8 @@ export class Meeting {
    * Without the option `plaintext`, it rejects with `e2ee_unsupported` if this page cannot encrypt.
    */
   join(): Promise<void> {
+    const { leaving, leaveCalls } = this;
+    if (leaving) return leaving.then(() => (leaveCalls === this.leaveCalls ? this.join() : Promise.reject(new Failure('interrupted'))));
     return (this.joining ??= this.enter());
   }
 
@@ -248,7 +253,7 @@ export class Meeting {
     addEventListener('online', () => this.stay.networkChanged(), { signal });
     addEventListener('pagehide', () => {
       this.stay.leave(true);
-      this.leave();
+      this.disconnect();
     }, { signal });
     navigator.mediaDevices?.addEventListener('devicechange', () => void this.sinks.updateSpeaker(), { signal });
     document.body.append(this.speakers);
@@ -267,14 +272,35 @@ export class Meeting {
     }
   }
 
-  /** Leaves the meeting and releases the devices, also those of a preview. Queued data is lost unless `data.flush` has resolved. */
+  /**
+   * Leaves the meeting, and at once releases the devices, also those of a preview. Queued data
+   * messages delay the event `over` by up to 5 seconds. To learn whether they arrive, await `data.flush` first.
+   */
   leave(): void {
-    if (!this.sizes) { // a preview may have opened devices
-      for (const source of ['microphone', 'camera', 'screen'] as const) {
-        if (this.media.track(source) || this.own[source].busy) void this.tracks.unpublish(source);
-      }
-      return this.media.closeAll();
+    this.leaveCalls++;
+    if (!this.sizes) return this.releaseDevices(); // a preview may have opened some
+    if (!this.leaving && !this.channels.hasUndelivered()) return this.disconnect();
+    this.releaseDevices();
+    this.captions.stop();
+    this.speakers.remove();
+    this.leaving ??= this.deliverAndDisconnect();
+  }
+
+  private releaseDevices(): void {
+    for (const source of ['microphone', 'camera', 'screen'] as const) {
+      if (this.media.track(source) || this.own[source].busy) void this.tracks.unpublish(source);
     }
+    this.media.closeAll();
+  }
+
+  private async deliverAndDisconnect(): Promise<void> {
+    const { signal } = this.life;
+    await withinDeliveryTime(this.channels.flush()).catch((e: unknown) => console.warn('Sotto: data messages may be lost, because the meeting was left', e));
+    this.leaving = null;
+    if (!signal.aborted) this.disconnect();
+  }
+
+  private disconnect(): void {
     this.stay.leave();
     this.store.dispatch({ type: 'over', over: 'left' });
   }

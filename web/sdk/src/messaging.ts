@@ -67,7 +67,7 @@ async function openAccount(origin: string, identityFingerprint?: string, enrollm
     readEnrollmentToken: async () => enrollmentToken,
     changed(state) {
       session.state = state;
-      if (state.device !== session.device) session.client?.close();
+      if (state.device !== session.device) void session.client?.close();
     },
   });
   await agent.start();
@@ -125,9 +125,9 @@ export async function pinIdentity(vault: Vault, fetchFromServer: typeof fetch, f
 }
 
 /** @internal */
-export async function startClient(origin: string, agent: Agent, vault: Vault, outboxLock: Lock): Promise<MessagingClient> {
+export async function startClient(origin: string, agent: Agent, vault: Vault, outboxLock: Lock, { storesOutbox = true } = {}): Promise<MessagingClient> {
   return MessagingClient.start({
-    origin, agent, account: await agent.accountName(), keyring: new Keyring(() => agent.keys()), outbox: new OutboxStore(vault, outboxLock),
+    origin, agent, storesOutbox, account: await agent.accountName(), keyring: new Keyring(() => agent.keys()), outbox: new OutboxStore(vault, outboxLock),
     kms: {
       resource: async (uri) => (await agent.keys()).resource(uri),
       queryMembers: async (uri, query) => (await agent.keys()).queryMembers(uri, query),

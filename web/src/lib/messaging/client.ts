@@ -2,6 +2,7 @@
 
 import { random } from '../account/device';
 import { Failure, failureOf } from '../api';
+import { withinDeliveryTime } from '../delivery';
 import { Activity } from './activity';
 import type { Backend } from './backend';
 import { Directory } from './directory';
@@ -98,6 +99,7 @@ export class MessagingClient {
   private resyncFailures = 0;
   private changePending = false;
   private closed = false;
+  private closing: Promise<void> | undefined;
 
   private constructor(backend: Backend) {
     const changed = (): void => this.scheduleChange();
@@ -220,20 +222,34 @@ export class MessagingClient {
     this.scheduleChange();
   }
 
-  /** Disconnects. The device stays signed in, and the outbox stays stored. That of a bot or a signed user is lost, so call `outbox.drain` first. */
-  close(): void {
-    if (this.closed) return;
+  /**
+   * Disconnects. The device stays signed in, and the outbox stays stored. A bot or a signed user stores
+   * nothing, so its client first sends the outbox for up to 5 seconds, and rejects if a message is lost.
+   */
+  close(): Promise<void> {
+    if (this.closing) return this.closing;
     this.closed = true;
+    this.closing = Promise.resolve();
     clearTimeout(this.resyncTimer);
     this.socket.close();
     this.statuses.close();
-    this.outbox.close();
-    this.emit('close');
+    const finish = (): void => {
+      this.outbox.close();
+      this.emit('close');
+    };
+    if (this.services.backend.storesOutbox === false) {
+      // Reading the store includes the messages of calls of `send` that nobody has awaited.
+      this.closing = withinDeliveryTime(this.outbox.flush().then(() => this.outbox.drain())).finally(finish);
+      this.closing.catch((e: unknown) => console.warn('Sotto: the client has closed with unsent messages', e)); // a caller need not await it
+    } else {
+      finish();
+    }
+    return this.closing;
   }
 
   /** Disconnects, signs the device out and erases the outbox. */
   async signOut(): Promise<void> {
-    this.close();
+    await this.close().catch(() => undefined);
     await this.services.backend.agent.signOut();
   }
 

@@ -63,7 +63,7 @@ async function startClient(app: Shell, device: string): Promise<Session> {
   const close = (): void => {
     unsubscribe();
     ended.abort();
-    client.close();
+    void client.close();
     if (current?.device === device) current = null;
   };
   const applyAccount = (): void => {
