@@ -238,8 +238,9 @@ export class MessagingClient {
       this.emit('close');
     };
     if (this.services.backend.storesOutbox === false) {
-      // Reading the store includes the messages of calls of `send` that nobody has awaited.
-      this.closing = withinDeliveryTime(this.outbox.flush().then(() => this.outbox.drain())).finally(finish);
+      // Reading the store includes the messages of calls of `send` that nobody has awaited. It fails
+      // once the session has ended.
+      this.closing = withinDeliveryTime(this.outbox.flush().catch(() => undefined).then(() => this.outbox.drain())).finally(finish);
       this.closing.catch((e: unknown) => console.warn('Sotto: the client has closed with unsent messages', e)); // a caller need not await it
     } else {
       finish();
