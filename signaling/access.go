@@ -71,6 +71,7 @@ func (a *roomAccess) startTimer() {
 		r.broadcast.removeExcludedViewers()
 		_ = a.load(ctx) // repeated at the next tick
 		a.refreshLinks(ctx)
+		r.admission.admitUnscreened(ctx)
 		r.admission.merge.noteCut()
 		r.mu.Lock()
 		defer r.mu.Unlock()

@@ -13,6 +13,7 @@ var accessFields = []checkpointField{
 	declareField("credential/", asCredential, visitCredentials, locateSelf),
 	declareField("subject/", asText[string](), visitCredentials, func(c *credential.Credential) *string { return &c.Subject }),
 	declareField("admission/", asAdmission, visitCredentials, func(c *credential.Credential) *credential.Admission { return &c.Admission }),
+	declareField("host-token/", omitZero(asText[string]()), visitCredentials, func(c *credential.Credential) *string { return &c.HostToken }),
 	deriveOnRestore(deriveMissingAdmissions),
 }
 

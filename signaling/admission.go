@@ -64,6 +64,8 @@ type roomAdmission struct {
 	access      roomAccess
 	owner       ownerRules
 	merge       roomMerge
+
+	wasScreening bool // at the last call of admitUnscreened
 }
 
 // open takes a reference to a room, like enter, and loads its admission and encryption policies. The
@@ -203,7 +205,9 @@ func (a *roomAdmission) setPolicy(ctx context.Context, sess *Session, q *wire.Se
 	}
 	if refusal := a.updatePolicy(ctx, func(d *Door) {
 		if d.Door = mergePolicy(d.Door, q.Door); q.Reopen {
-			d.changeRemovals(func(list *removal.List) { addRestriction(list, removal.Newcomers, removal.Lifted) })
+			d.changeRemovals(func(list *removal.List) {
+				list.Restrict(removal.Newcomers, removal.Restriction{Epoch: removal.Lifted, AtMs: list.GetNextTime("", time.Now())})
+			})
 		}
 	}); refusal != nil {
 		return nil, refusal

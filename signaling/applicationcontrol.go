@@ -6,7 +6,6 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/signaling/apptoken"
 	"github.com/sotto-edge/sotto/internal/system/run"
-	"github.com/sotto-edge/sotto/signaling/internal/removal"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -190,7 +189,7 @@ func (a Application) RemoveParticipant(ctx context.Context, roomID string, q wir
 		case q.Subject != "":
 			return r.admission.removals.removeSubject(ctx, q.Subject, min(max(q.Now, now.UnixMilli()), now.Add(apptoken.MaxSkew).UnixMilli()))
 		case named != nil:
-			return r.admission.removals.removeParticipant(ctx, named, removal.ByAdmin)
+			return r.admission.removals.removeParticipant(ctx, named, nil)
 		}
 		return nil
 	})

@@ -5,6 +5,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/signaling/apptoken"
+	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -14,7 +15,7 @@ import (
 func (r *Rooms) createWithOrigin(ctx context.Context, o roomOrigin, hasRules bool) (string, error) {
 	generate := r.ids.NewMarked
 	switch {
-	case o == roomOrigin{}:
+	case o == roomOrigin{} && (!hasRules || r.db == nil):
 		return r.Create(ctx)
 	case !o.hasOwner() && !hasRules:
 		generate = r.ids.NewGuarded
@@ -28,6 +29,9 @@ func (r *Rooms) createWithOrigin(ctx context.Context, o roomOrigin, hasRules boo
 	for {
 		room := generate()
 		if origin, err := r.loadStoredOrigin(ctx, room); err != nil || origin == (roomOrigin{}) {
+			if err == nil && o == (roomOrigin{}) { // which the caller does not store
+				err = r.db.Update(ctx, func(tx *store.Tx) error { return writeOrigin(tx, room, o) })
+			}
 			return room, err
 		}
 	}

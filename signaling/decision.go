@@ -208,6 +208,9 @@ func (d decision) checkStay(q admissionRequest) verdict {
 	if cause := d.access.findEnd(p.credential); q.followsLinks && cause != "" {
 		return newRevokedVerdict(cause)
 	}
+	if q.followsLinks && !q.starter && d.room.admission.getRestrictions().checkHostToken(p.credential) != nil {
+		return newRecordedVerdict(removal.ByHost) // an encoder or player whose bearer token is a removed host's
+	}
 	for _, s := range d.removals.ListSides() {
 		if q.way != wayWait && s.IsOutsider(p.credential.Admission) && !d.passesSide(s, q) {
 			return voidAdmission
@@ -235,7 +238,7 @@ func (d decision) checkReturn(q admissionRequest) verdict {
 	_, replaced := d.removals.Find(p.pass.Holder) // by a change of role whose result is unknown
 	if replaced || c.Links < d.access.links || !d.owner.acceptsRejoin(p) ||
 		d.removals.VoidsAdmission(admission.Person, admission.User, admission.AtMs) || d.removals.EndsSubject(admission.User, admission.AtMs) ||
-		d.merge.awaitsSide(admission) {
+		d.merge.awaitsSide(admission) || !q.starter && d.room.admission.getRestrictions().voidsAdmission(p) {
 		return voidAdmission
 	}
 	return d.checkStay(q)
@@ -277,7 +280,6 @@ func (d decision) passesSide(s removal.Side, q admissionRequest) bool {
 	if q.viewer {
 		return d.checkViewerRules(rules, p) == nil
 	}
-	rules.AfterRemoval = d.rules.AfterRemoval && d.removals.FindRestriction(removal.Newcomers).AtMs <= s.UntilMs
 	// Only a host or the operator grants another role, starts a stream, or issues a publisher's token.
 	p.admitted = p.Role != wire.RoleParticipant || q.starter || p.admitted && p.pass.ID == ""
 	return cmp.Or(checkLock(rules, p), d.checkLobby(rules, p)) == nil

@@ -46,7 +46,7 @@ var checkpointFields = map[string]string{
 	"signaling.roomAccess":           "accessRecord loaded knocks | room timer revision",
 	"signaling.accessRecord":         "links meeting |",
 	"signaling.meetingRecord":        "firstEpoch lastEpoch phase endsAtMs | prevails",
-	"credential.Credential":          "Lineages Links Meeting Subject Admission | HostToken",
+	"credential.Credential":          "Lineages Links Meeting Subject HostToken Admission |",
 	"token.Lineage":                  "Account Device Grant IssuedAt Binding |",
 	"credential.Meeting":             "Epoch Durable Locked |",
 	"signaling.roomGuard":            "origin allowed approvals | room loaded restored organization",

@@ -75,6 +75,9 @@ func (m *roomMerge) awaitsSide(a credential.Admission) bool {
 
 func setSideRules(s *removal.Side, d wire.Door) {
 	s.Lobby, s.Locked, s.AdmitsColleagues = d.Lobby, d.Locked, d.Colleagues == wire.ColleaguesAdmit
+	if d.AfterRemoval && !d.Lobby {
+		s.Lobby, s.AdmitsColleagues = true, true
+	}
 }
 
 func getSideRules(s removal.Side) wire.Door {
@@ -107,7 +110,7 @@ func (m *roomMerge) combine(stored Door) (_ Door, merged bool) {
 			list.AddSide(s)
 			if s.IsSite && !m.ranAtSite(s.Region, s.SinceMs) && m.room.people() > 0 {
 				own := removal.Side{Region: s.Region, SinceMs: s.SinceMs, UntilMs: s.UntilMs, FirstEpoch: a.access.meeting.firstEpoch, Running: true}
-				setSideRules(&own, a.policy.Door)
+				setSideRules(&own, a.describePolicy())
 				list.AddSide(own)
 			}
 		}

@@ -87,7 +87,7 @@ func (m moderation) applyAction(ctx context.Context, target *Session) *wire.Erro
 	board, participant := &m.room.reactions.board, string(target.participant)
 	switch m.Action {
 	case wire.ActionRemove:
-		return m.room.admission.removals.removeParticipant(ctx, target, removal.ByHost)
+		return m.room.admission.removals.removeParticipant(ctx, target, m.host)
 	case wire.ActionMute:
 		return m.muteTracks(ctx, target)
 	case wire.ActionMuteData, wire.ActionUnmuteData:

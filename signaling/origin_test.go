@@ -35,8 +35,9 @@ func TestNewRoomsAreGuardedAndOldOnesKeepTheirRules(t *testing.T) {
 		if !require.Get(s.store.rooms.loadStoredOrigin(t.Context(), room))(t).guarded {
 			t.Error("the guard is not stored, so a node of an earlier release would not enforce it")
 		}
-		for _, q := range []wire.MeetingRequest{{Lobby: true}, {Encryption: wire.EncryptionRequired}} {
-			if _, err := restored.store.rooms.Lookup(t.Context(), open("", q)); code(err) != wire.RoomClosed {
+		for _, q := range []wire.MeetingRequest{{Lobby: true}, {Lobby: true, Unguarded: true}, {Encryption: wire.EncryptionRequired}} {
+			room := require.Get(s.store.rooms.Lookup(t.Context(), open("", q)))(t)
+			if _, err := restored.store.rooms.Lookup(t.Context(), room); code(err) != wire.RoomClosed {
 				t.Errorf("a restore has lost the rules %+v: %v", q, err)
 			}
 		}

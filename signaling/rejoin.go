@@ -115,7 +115,7 @@ func (j *roomRejoins) applyRejoinToken(ctx context.Context, p *Principal, text s
 	r.mu.Unlock()
 	p.admitted = p.admitted || p.Role != wire.RoleParticipant // only a host grants other roles
 	p.pass = Pass{Room: r.id, Role: p.Role, ID: id.New("v_")}
-	if p.Role == wire.RoleHost { // so that its removal finds the host token, also after a rejoin or a takeover
+	if p.Role == wire.RoleHost || strings.HasPrefix(p.credential.HostToken, credential.HostLinkPrefix) { // so that its removal finds the host token, also after a rejoin or a takeover
 		p.pass.ID = credential.AppendHostToken(p.pass.ID, p.credential.HostToken)
 	}
 	j.admitNewcomer(p)

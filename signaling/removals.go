@@ -170,11 +170,16 @@ func (m *roomRemovals) findTarget(participant string) *Session {
 }
 
 // removeParticipant ends a person's session and admission, so that it can return only by a host's
-// decision. It disconnects the person even if it fails. It takes the room's lock.
-func (m *roomRemovals) removeParticipant(ctx context.Context, target *Session, cause removal.Cause) *wire.Error {
+// decision. by is nil for an administrator or application. It disconnects the person even if it fails.
+// It takes the room's lock.
+func (m *roomRemovals) removeParticipant(ctx context.Context, target, by *Session) *wire.Error {
+	cause := removal.ByHost
+	if by == nil {
+		cause = removal.ByAdmin
+	}
 	m.room.mu.Lock()
 	m.record(m.listRemovalRecords(target, cause)...)
-	m.room.admission.restrictLinks(target)
+	m.room.admission.restrictLinks(target, by)
 	m.room.mu.Unlock()
 	defer m.room.admission.sweeper.sweep(ctx)
 	return m.storeRecords(ctx)

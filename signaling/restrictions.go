@@ -3,6 +3,7 @@ package signaling
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 	"time"
 
@@ -40,42 +41,72 @@ func (r restrictions) screensNewcomers() bool { return r.includes(removal.Newcom
 
 // checkHostToken refuses a credential that derives from the host token of a removed host.
 func (r restrictions) checkHostToken(c credential.Credential) *wire.Error {
-	switch {
-	case c.HostToken == "" || !r.includes(c.HostToken):
-		return nil
-	case strings.HasPrefix(c.HostToken, credential.HostLinkPrefix):
+	switch isLink := strings.HasPrefix(c.HostToken, credential.HostLinkPrefix); {
+	case isLink && r.includes(c.HostToken):
 		return errHostLinkEnded
+	case r.includes(c.HostToken), r.includes(credential.FindLinkParent(c.HostToken)):
+		return errHostTokenSuspended
 	}
-	return errHostTokenSuspended
+	return nil
 }
 
-// restrictLinks keeps a removed participant from returning by the link, the code or its host token. The
-// room's lock is held, and the caller stores the policy.
-func (a *roomAdmission) restrictLinks(target *Session) {
-	p, epoch := &target.principal, max(a.access.meeting.lastEpoch, 1)
+// voidsAdmission reports whether an earlier admission may be a spare one of a person who was removed, as from a
+// second tab. Only those who were in the meeting at the removal are known to be somebody else.
+func (r restrictions) voidsAdmission(p *Principal) bool {
+	admission, hostToken := p.credential.Admission, credential.FindHostToken(p.pass.ID)
+	return slices.ContainsFunc([]string{removal.Newcomers, hostToken, credential.FindLinkParent(hostToken)}, func(name string) bool {
+		return r.includes(name) && r.list.WasAbsentAt(r.list.FindRestriction(name), admission.Person, admission.AtMs)
+	})
+}
+
+// restrictLinks keeps a removed participant from returning by the link, the code or its host token. by is nil
+// for the administrator. The room's lock is held, and the caller stores the policy.
+func (a *roomAdmission) restrictLinks(target, by *Session) {
+	p := &target.principal
 	if p.application != nil || p.isStreaming() || isAudience(target.broadcast, *p) {
 		return
 	}
-	if hostToken := credential.FindHostToken(p.pass.ID); strings.HasPrefix(hostToken, credential.HostLinkPrefix) {
-		a.restrict(hostToken, removal.Lasting)
-	} else if strings.HasPrefix(hostToken, credential.SharedHostPrefix) {
-		a.restrict(hostToken, epoch)
-	}
-	if !a.getRestrictions().screensNewcomers() {
-		a.restrict(removal.Newcomers, epoch)
+	policy, screened := a.policy, a.getRestrictions().screensNewcomers()
+	policy.changeRemovals(func(list *removal.List) {
+		current := removal.Restriction{Epoch: max(a.access.meeting.lastEpoch, 1), AtMs: max(list.GetNextTime("", time.Now()), p.credential.Admission.AtMs)}
+		list.Restrict(removal.Newcomers, current)
+		if hostToken := credential.FindHostToken(p.pass.ID); strings.HasPrefix(hostToken, credential.HostLinkPrefix) {
+			list.Restrict(hostToken, removal.Restriction{Epoch: removal.Lasting, AtMs: current.AtMs})
+		} else if strings.HasPrefix(hostToken, credential.SharedHostPrefix) && a.maySuspendOwner(by) {
+			list.Restrict(hostToken, current)
+		}
+		for _, sess := range a.room.members {
+			if other := sess.principal; other.pass.ID != "" && !other.isStreamOut() && !isAudience(sess.broadcast, other) && sess != target {
+				list.Add(removal.Record{Key: removal.StayedKey(other.credential.Admission.Person), Cause: removal.Stayed, AtMs: current.AtMs})
+			}
+		}
+	})
+	if a.applyPolicy(policy); !screened {
 		a.announcePolicy("")
 	}
 }
 
-// restrict puts a restriction in force at once. The room's lock is held.
-func (a *roomAdmission) restrict(name string, epoch int64) {
-	policy := a.policy
-	policy.changeRemovals(func(list *removal.List) { addRestriction(list, name, epoch) })
-	a.applyPolicy(policy)
+// maySuspendOwner reports whether a removal may suspend a token that the room's creator has too. A host whom the
+// creator has appointed must not lock out a creator who has no other way in.
+func (a *roomAdmission) maySuspendOwner(by *Session) bool {
+	if by == nil || a.owner.account != "" || a.owner.space != "" {
+		return true
+	}
+	hostToken := credential.FindHostToken(by.principal.pass.ID)
+	return hostToken != "" && !strings.HasPrefix(hostToken, credential.HostLinkPrefix)
 }
 
-func addRestriction(list *removal.List, name string, epoch int64) {
-	list.Restrict(name, removal.Restriction{Epoch: epoch, AtMs: max(time.Now().UnixMilli(), list.FindRestriction(name).AtMs+1)})
+// admitUnscreened admits those who had to knock only because of a meeting that has ended since. A host who is
+// present decides instead. It takes the room's lock.
+func (a *roomAdmission) admitUnscreened(ctx context.Context) {
+	r := a.room
+	r.mu.Lock()
+	due := a.wasScreening && a.isOpen() && len(r.hosts()) == 0
+	a.wasScreening = a.getRestrictions().screensNewcomers()
+	r.mu.Unlock()
+	if due {
+		_, _ = r.lobby.resolveKnocks(ctx, nil, wire.LobbyAdmitted, decider{}) // the next host sees the others
+	}
 }
 
 // checkHostToken is restrictions.checkHostToken on any node. Without the database it accepts the
@@ -97,7 +128,7 @@ func (t roomTokens) checkHostToken(ctx context.Context, c credential.Credential)
 		}
 	}
 	policy, err := t.svc.cfg.Directory.Door(ctx, t.room)
-	if list := policy.parseRemovals(); err == nil && list.FindRestriction(c.HostToken).Epoch != removal.Lifted {
+	if list := policy.parseRemovals(); err == nil && list.HasRestrictions() {
 		var a accessRecord
 		a, err = t.svc.access.load(ctx, t.room)
 		refusal = restrictions{list, &a.meeting}.checkHostToken(c)

@@ -109,11 +109,14 @@ func TestARemovedGuestDoesNotReturnThroughASiteThatWasCutOff(t *testing.T) {
 		host, ann := s.newHost("host"), s.newVisitor("ann")
 		s.gather(s.center, host, ann)
 		s.cutLink()
+		early := s.newVisitor("early")
+		s.gather(s.center, early)
 		host.remove(ann)
 		again := s.newVisitor("ann again")
 		s.gather(s.branch, again)
 		s.restoreLink()
 		s.want(again.attemptJoin(s.center, true), wire.InLobby)
+		must[*wire.PingOK](early.client, &wire.Ping{})
 	})
 }
 
@@ -178,8 +181,10 @@ func TestASharedHostTokenIsSuspendedForTheMeeting(t *testing.T) {
 		hostToken := s.issueHostToken(credential.SharedHostPrefix)
 		owner, ann := s.newBearer("owner", hostToken), s.newBearer("ann", hostToken)
 		s.gather(s.center, owner, ann)
+		copied := s.newBearer("ann", s.copyHostLink(hostToken))
 		owner.remove(ann)
 		s.want(ann.enter(s.center), wire.InLobby)
+		s.want(copied.enter(s.center), wire.InLobby)
 		owner.setDoor(false, true)
 		s.center.restart()
 		s.want(ann.enter(s.center), wire.RoomLocked)
@@ -202,13 +207,60 @@ func TestASharedHostTokenIsSuspendedForTheMeeting(t *testing.T) {
 }
 
 func TestACoHostCannotLockOutTheOwner(t *testing.T) {
-	withSites(t, false, func(_ *testing.T, s *sites) {
-		owner := s.newBearer("owner", s.issueHostToken(credential.PrivateHostPrefix))
-		ann := s.newBearer("ann", s.copyHostLink(owner.hostToken))
-		s.gather(s.center, owner, ann)
-		ann.remove(owner)
-		ann.setDoor(false, true)
-		s.gather(s.center, owner)
-		owner.wantRole(wire.RoleHost)
+	for _, prefix := range []string{credential.PrivateHostPrefix, credential.SharedHostPrefix} {
+		withSites(t, false, func(t *testing.T, s *sites) {
+			owner := s.newBearer("owner", s.issueHostToken(prefix))
+			ann := s.newBearer("ann", s.copyHostLink(owner.hostToken))
+			s.gather(s.center, owner, ann)
+			if _, err := ResetLinks(t.Context(), s.center.svc, s.center.room, wire.ResetLinksRequest{HostToken: ann.hostToken}); code(err) != wire.Forbidden {
+				t.Errorf("a reset by a host link: %v", err)
+			}
+			ann.remove(owner)
+			ann.setDoor(false, true)
+			s.gather(s.center, owner)
+			owner.wantRole(wire.RoleHost)
+		})
+	}
+}
+
+func TestASpareRejoinTokenEndsWithARemoval(t *testing.T) {
+	for name, interrupt := range interruptions {
+		t.Run(name, func(t *testing.T) {
+			withSites(t, false, func(_ *testing.T, s *sites) {
+				owner := s.newBearer("owner", s.issueHostToken(credential.PrivateHostPrefix))
+				link := s.copyHostLink(owner.hostToken)
+				ann, spareGuest, spareHost, bob := s.newBearer("ann", link), s.newVisitor("ann"), s.newBearer("ann", link), s.newVisitor("bob")
+				s.gather(s.center, owner, spareGuest, spareHost, ann, bob)
+				spareGuest.leave()
+				spareHost.leave()
+				spareHost.hostToken = ""
+				owner.remove(ann)
+				interrupt(s.center)
+				s.want(spareGuest.enter(s.center), wire.InLobby)
+				s.want(spareHost.enter(s.center), wire.InLobby)
+				s.gather(s.center, bob, owner)
+
+				must[*wire.SetDoorOK](owner.client, &wire.SetDoor{Reopen: true})
+				s.gather(s.center, spareHost)
+				spareHost.wantRole(wire.RoleParticipant)
+			})
+		})
+	}
+}
+
+func TestNobodyKeepsWaitingAfterTheMeetingHasRunOut(t *testing.T) {
+	withSites(t, false, func(t *testing.T, s *sites) {
+		host, ann := s.newHost("host"), s.newVisitor("ann")
+		s.gather(s.center, host, ann)
+		host.remove(ann)
+		host.leave()
+		advanceClock(reloadGrace - 2*time.Second)
+		waiting := s.center.dial()
+		must[*wire.KnockOK](waiting, &wire.Knock{Version: 1, Token: ann.fetchToken(), Name: "bob", E2EE: wire.E2EEVersion})
+		see[*wire.Lobby](waiting)
+		advanceClock(4 * time.Second)
+		if state := see[*wire.Lobby](waiting).State; state != wire.LobbyAdmitted {
+			t.Errorf("the knock is %q", state)
+		}
 	})
 }

@@ -188,7 +188,9 @@ func mergeDoors(e roomcopy.Entry, stored roomcopy.Record, region string) (merged
 	other.FirstEpoch = stored.FirstEpoch
 	siteCounts, centerCounts := own.Running || site.Door != base.Door, center.Door != base.Door
 	if merged = center; siteCounts {
-		setSideRules(&own, site.Door)
+		rules := site.Door
+		rules.AfterRemoval = restrictions{site.parseRemovals(), new(getRecordMeeting(e.Record))}.screensNewcomers()
+		setSideRules(&own, rules)
 	}
 	if centerCounts { // otherwise a meeting of that side adds its rules itself
 		setSideRules(&other, center.Door)

@@ -84,7 +84,7 @@ func (t roomTokens) deriveHostLink(ctx context.Context, hostToken string) (strin
 		return hostToken, err
 	}
 	c := credential.FromClaims(host)
-	c.HostToken = id.New(credential.HostLinkPrefix)
+	c.HostToken = credential.NewHostLink(host.ID)
 	return t.signHost(ctx, c, host.Expires)
 }
 
@@ -213,6 +213,9 @@ func (t roomTokens) resetAsHost(ctx context.Context, hostToken string) (string, 
 	host, err := t.verifyHost(ctx, hostToken, a.links)
 	if err != nil {
 		return "", err
+	}
+	if strings.HasPrefix(host.ID, credential.HostLinkPrefix) {
+		return "", refuse(wire.Forbidden, "a host link cannot reset the links, which would end the owner's host token", "ask the room's owner")
 	}
 	caller := grant.GetCaller(ctx).Lineage
 	if caller.Account != "" {

@@ -15,7 +15,6 @@ import (
 	"github.com/sotto-edge/sotto/internal/signaling/credential"
 	"github.com/sotto-edge/sotto/internal/token"
 	"github.com/sotto-edge/sotto/signaling/internal/group"
-	"github.com/sotto-edge/sotto/signaling/internal/removal"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -356,7 +355,7 @@ func (s *Service) Remove(room, participant string) error {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
 	defer cancel()
-	if refusal := r.admission.removals.removeParticipant(ctx, sess, removal.ByAdmin); refusal != nil {
+	if refusal := r.admission.removals.removeParticipant(ctx, sess, nil); refusal != nil {
 		return refusal
 	}
 	return r.output.awaitCommit(ctx)

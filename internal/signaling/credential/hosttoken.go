@@ -1,6 +1,10 @@
 package credential
 
-import "strings"
+import (
+	"strings"
+
+	"github.com/sotto-edge/sotto/internal/id"
+)
 
 // The prefix of a host token's ID says what the removal of a host who joined with it does to the token.
 const (
@@ -13,19 +17,31 @@ const (
 	HostLinkPrefix = "hl_"
 )
 
+// linkParentMark separates a host link's own ID from that of the host token that issued it.
+const linkParentMark = "+"
+
+// NewHostLink returns the ID of a host link that derives from a host token.
+func NewHostLink(parent string) string { return id.New(HostLinkPrefix) + linkParentMark + parent }
+
+// FindLinkParent is the inverse of NewHostLink. It returns "" for any other ID.
+func FindLinkParent(hostLink string) string {
+	_, parent, _ := strings.Cut(hostLink, linkParentMark)
+	return parent
+}
+
 // hostTokenMark separates the ID of a join or rejoin token from that of the host token from which it derives.
 const hostTokenMark = "~"
 
 // AppendHostToken returns the ID of a token that derives from a host token, if there is one.
-func AppendHostToken(id, hostToken string) string {
+func AppendHostToken(own, hostToken string) string {
 	if hostToken == "" {
-		return id
+		return own
 	}
-	return id + hostTokenMark + hostToken
+	return own + hostTokenMark + hostToken
 }
 
 // FindHostToken is the inverse of AppendHostToken.
-func FindHostToken(id string) string {
-	_, hostToken, _ := strings.Cut(id, hostTokenMark)
+func FindHostToken(derived string) string {
+	_, hostToken, _ := strings.Cut(derived, hostTokenMark)
 	return hostToken
 }

@@ -227,7 +227,7 @@ func (l List) IsApplicationTokenForgotten(issuedAtMs int64, now time.Time) bool 
 // may have the time of another clock.
 func (l List) GetNextTime(user string, now time.Time) int64 {
 	return max(now.UnixMilli(), l.records[SubjectKey(user)].AtMs+1, l.users[user]+1, l.records[allUsersKey].AtMs+1,
-		l.records[EndKey].AtMs+1, l.forgottenMs+1)
+		l.records[EndKey].AtMs+1, l.forgottenMs+1, l.restrictions[Newcomers].AtMs+1)
 }
 
 // prune applies the bounds, and returns the records from the oldest to the newest.

@@ -47,6 +47,15 @@ func (l *List) Restrict(name string, r Restriction) {
 // FindRestriction returns the zero value if there is none.
 func (l List) FindRestriction(name string) Restriction { return l.restrictions[name] }
 
+// HasRestrictions reports whether FindRestriction can find anything.
+func (l List) HasRestrictions() bool { return len(l.restrictions) > 0 }
+
+// WasAbsentAt reports whether a person who was admitted at a time was admitted before a restriction, and not in the
+// meeting when it was added.
+func (l List) WasAbsentAt(r Restriction, person string, sinceMs int64) bool {
+	return sinceMs <= r.AtMs && l.records[StayedKey(person)].AtMs < r.AtMs
+}
+
 func parseRestriction(r Record) (name string, _ Restriction, ok bool) {
 	rest, ok := strings.CutPrefix(r.Key, restrictionPrefix)
 	number, name, _ := strings.Cut(rest, ":")

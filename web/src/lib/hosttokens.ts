@@ -118,7 +118,7 @@ export function hostToken(room: string): string | undefined {
   return organizerTokens.get(room) ?? findStoredToken(room);
 }
 
-/** The tokens with which to try to join as a host, in order. */
+/** The tokens with which to try to join as a host, in order. A host link must not replace its creator's own token. */
 export function hostTokens(room: string): string[] {
-  return [readOffer(room), findStoredToken(room) ?? ''].filter(Boolean);
+  return [findStoredToken(room) ?? '', readOffer(room)].filter(Boolean);
 }

@@ -9,6 +9,7 @@ import type { App } from '../app';
 export function ResetLinksDialog({ app, room }: { app: App; room: string }): VNode {
   const resetLinks = (): Promise<void> => app.meetings.resetLinks(room).catch((e: unknown) => {
     const failure = failureOf(e);
+    if (failure.code === 'forbidden') throw new TranslatedError(resetLinksText('ownerOnly'));
     throw failure.code === 'unauthorized' || failure.code === 'token_expired' ? new TranslatedError(resetLinksText('refused')) : failure;
   });
   return (
