@@ -1,7 +1,7 @@
 // @ts-check
 // A newcomer's first minutes: the binary without configuration, what it prints, and the visible controls.
 import assert from 'node:assert/strict'
-import { spawn } from 'node:child_process'
+import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, readFileSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -10,7 +10,7 @@ import { after, before, test } from 'node:test'
 import { ConsolePage, administrator } from './console.mjs'
 import { binary, chromium, pictures, until } from './lab.mjs'
 import { play } from './library.mjs'
-import { Device, password } from './messaging.mjs'
+import { Device, password, readClaimCode } from './messaging.mjs'
 import { needsTool } from './require.mjs'
 import { openNewestRecording, useMenu } from './video.mjs'
 import { expectSameDrawing, openMeetingBoard, useTool } from './whiteboard.mjs'
@@ -44,8 +44,7 @@ after(async () => {
   rmSync(data, { recursive: true })
 })
 
-/** @param {string} name */
-const readCode = (name) => until(name, () => new RegExp(`${name} +(\\S+)`).exec(output.stdout)?.[1])
+const issueSetupCode = () => execFileSync(binary, ['kms', 'setup-code', '--data', data], { encoding: 'utf8' }).trim()
 /** @param {User} user @param {string} protection */
 const awaitProtection = ({ page }, protection) => page.waitForSelector(`.lock[data-protection=${protection}]`, { state: 'attached' })
 /** @param {{ page: Page }} user @param {string} name */
@@ -66,7 +65,7 @@ async function readCopied({ page }, copy) {
 }
 
 async function createFirstAccount() {
-  const code = await readCode('Claim code')
+  const code = await readClaimCode({ data })
   const alice = await Device.open(browser, server, administrator.name, '/', small)
   await alice.see('h1', 'Encrypted meetings and messaging')
   await capture(alice, 'start')
@@ -111,8 +110,8 @@ async function enableFeatures(alice) {
   await ui.press('enable-features')
   const credential = (await ui.download('save-credential')).content.toString().trim()
   await ui.review('setup-features')
-  await assert.rejects(ui.confirm({ code: await readCode('Claim code'), saved: true }), /setup code is wrong/)
-  const code = await readCode('Setup code')
+  const [replaced, code] = [issueSetupCode(), issueSetupCode()]
+  await assert.rejects(ui.confirm({ code: replaced, saved: true }), /setup code is wrong/)
   // The page is reloaded after the officer is appointed, and before the services are on.
   let isHeld = false
   const change = new Promise((resolve) => void page.route('**/admin/v1/settings', (route) => {
@@ -171,7 +170,7 @@ test('without a shell, a newcomer invites a colleague, records an encrypted meet
 
   const { secrets, sent } = await enableFeatures(alice)
   const files = readdirSync(data, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile() && !entry.name.startsWith('.'))
-  for (const content of [output.stderr, ...sent, ...files.map((file) => readFileSync(join(file.parentPath, file.name)))]) {
+  for (const content of [output.stdout, output.stderr, ...sent, ...files.map((file) => readFileSync(join(file.parentPath, file.name)))]) {
     assert.ok(!secrets.some((secret) => content.includes(secret)), 'the log, a request or a file has a secret')
   }
 

@@ -4,11 +4,8 @@ import (
 	"context"
 	"fmt"
 	"net/netip"
-	"os"
 	"strings"
 	"time"
-
-	"golang.org/x/term"
 
 	"github.com/sotto-edge/sotto/cmd/internal/daemon"
 	"github.com/sotto-edge/sotto/internal/control/dirlock"
@@ -89,9 +86,7 @@ func (b banner) formatAddresses() string {
 	for _, u := range b.remoteURLs() {
 		fmt.Fprintf(&text, "               %s\n", u)
 	}
-	// Any other output is a log, which is kept, and which operators paste into requests for help.
-	out, _ := b.Options.Stdout.(*os.File)
-	if file := datadir.OwnerToken(b.DataDir); b.ownerToken == "" || !term.IsTerminal(int(out.Fd())) {
+	if file := datadir.OwnerToken(b.DataDir); b.ownerToken == "" || !daemon.MayShowSecrets(b.Options.Stdout) {
 		fmt.Fprintf(&text, "  Owner token  in %s\n", file)
 	} else {
 		fmt.Fprintf(&text, "  Owner token  %s\n               printed only once; it is kept in %s\n", b.ownerToken, file)

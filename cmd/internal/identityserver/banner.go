@@ -1,42 +1,28 @@
 package identityserver
 
 import (
-	"crypto/sha256"
 	"fmt"
-	"path/filepath"
 	"strings"
 
 	"github.com/sotto-edge/sotto/cmd/internal/daemon"
-	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/kms/known"
 )
 
-// printedClaimFile holds the digest of the claim code that was printed last.
-const printedClaimFile = "claim-printed"
-
 const claimHint = "`sotto ctl organisations list` shows the code that creates the first administrator"
 
 // printBanner prints the start-up banner. Under an appliance, which has its own banner, it prints
-// only the claim code. A code is printed at one start only.
+// only how to create the first account. Only a terminal gets the claim code.
 func (c Config) printBanner(claim string) {
-	file, digest := filepath.Join(c.Data, printedClaimFile), fmt.Sprintf("%x\n", sha256.Sum256([]byte(claim)))
-	printed, _ := atomicfile.Read(file, 1<<10) // empty at the first start
-	isNew := claim != "" && string(printed) != digest
 	if daemon.WantsJSON() {
-		c.printJSONBanner(claim, isNew)
+		c.printJSONBanner(claim)
 	} else {
-		c.printTextBanner(claim, isNew)
-	}
-	if isNew {
-		_ = atomicfile.Put(file, []byte(digest), 0o600) // at worst, the code is printed again
+		c.printTextBanner(claim)
 	}
 }
 
-func (c Config) printJSONBanner(claim string, isNew bool) {
-	if isNew {
-		daemon.PrintJSON(c.Stdout, "claim code created", "domain", c.Domain, "claim_code", claim, "hint", claimHint)
-	} else if claim != "" {
+func (c Config) printJSONBanner(claim string) {
+	if claim != "" {
 		daemon.PrintJSON(c.Stdout, "no account exists yet", "domain", c.Domain, "hint", claimHint)
 	}
 	if !run.Supervised() {
@@ -44,10 +30,10 @@ func (c Config) printJSONBanner(claim string, isNew bool) {
 	}
 }
 
-func (c Config) printTextBanner(claim string, isNew bool) {
+func (c Config) printTextBanner(claim string) {
 	var account string
-	if isNew {
-		account = fmt.Sprintf("  Claim code   %s  (printed only once)\n               sign up with this code to become the first administrator of %s\n", claim, c.Domain)
+	if claim != "" && daemon.MayShowSecrets(c.Stdout) {
+		account = fmt.Sprintf("  Claim code   %s\n               sign up with this code to become the first administrator of %s\n", claim, c.Domain)
 	} else if claim != "" {
 		account = "  Accounts     none yet; " + claimHint + "\n"
 	}

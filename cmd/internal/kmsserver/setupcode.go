@@ -2,6 +2,7 @@ package kmsserver
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -15,17 +16,24 @@ func (c Config) offersSetupCode() bool {
 	return !c.Unseal.withoutFile() && c.Identity != "" && len(c.ServiceKeys) > 0
 }
 
-// printSetupCode issues the code. It must never be logged, because the appliance reads the log.
+// printSetupCode issues the code, and shows it at a terminal. An unseen code still makes the console
+// offer its setup step.
 func (c Config) printSetupCode(ctx context.Context, codes setupcode.Verifier) error {
 	code, err := codes.Issue(ctx, time.Now())
-	if err != nil {
+	if errors.Is(err, setupcode.ErrTooLate) { // another node of the same database was faster
+		return nil
+	} else if err != nil {
 		return fmt.Errorf("kms: issue the setup code: %w", err)
 	}
 	const hint = "turns on encrypted recording and search in the console's setup guide"
-	if daemon.WantsJSON() {
-		daemon.PrintJSON(c.Stdout, "setup code created", "setup_code", code, "valid_days", setupcode.LifetimeDays, "hint", hint)
-	} else {
-		fmt.Fprintf(c.Stdout, "  Setup code   %s  (printed only once; valid for %d days)\n               %s\n", code, setupcode.LifetimeDays, hint)
+	const remedy = "`sotto kms setup-code` prints the code that " + hint
+	switch {
+	case daemon.WantsJSON():
+		daemon.PrintJSON(c.Stdout, "no officer exists yet", "hint", remedy)
+	case daemon.MayShowSecrets(c.Stdout):
+		fmt.Fprintf(c.Stdout, "  Setup code   %s  (valid for %d days)\n               %s\n", code, setupcode.LifetimeDays, hint)
+	default:
+		fmt.Fprintf(c.Stdout, "  Officers     none yet; %s\n", remedy)
 	}
 	return nil
 }

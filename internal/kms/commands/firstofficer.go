@@ -9,6 +9,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
 	"github.com/sotto-edge/sotto/kms/audit"
 	"github.com/sotto-edge/sotto/kms/keyring"
+	"github.com/sotto-edge/sotto/kms/ops"
 	"github.com/sotto-edge/sotto/kms/wire"
 )
 
@@ -24,6 +25,15 @@ type firstOfficerInput struct {
 	// Services have no keys to approve yet. The caller's device can enable each once without the
 	// credential, which a reloaded page no longer has.
 	Services []keyring.Service `json:"services"`
+}
+
+// issueSetupCode is only for the operator's socket, which can appoint the first officer anyway.
+func (r *Runner) issueSetupCode(ctx context.Context) (string, error) {
+	code, err := r.SetupCode.Issue(ctx, time.Now())
+	if err != nil {
+		return "", err
+	}
+	return code, r.Keyring.Record(ctx, audit.Entry{Org: r.Host, Event: "officer.offer", Outcome: audit.Done, Actor: ops.Operator, Object: firstOfficerName, Reason: "setup code"})
 }
 
 func appointFirstOfficer(ctx context.Context, c call, in firstOfficerInput) (none, error) {

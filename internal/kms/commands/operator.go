@@ -34,6 +34,14 @@ func (r *Runner) WithOperatorCommands(next http.Handler) http.Handler {
 			}
 		})
 	}
+	mux.HandleFunc("POST /v1/setup-code", func(w http.ResponseWriter, request *http.Request) {
+		code, err := r.issueSetupCode(request.Context())
+		if err != nil {
+			http.Error(w, "kms: issue a setup code: "+err.Error(), http.StatusConflict)
+			return
+		}
+		_ = json.NewEncoder(w).Encode(map[string]string{"code": code}) // the client may have disconnected
+	})
 	return mux
 }
 

@@ -26,7 +26,7 @@ import (
 	"github.com/sotto-edge/sotto/kms/keyring"
 )
 
-// LifetimeDays limits the value of a code that remains in a log.
+// LifetimeDays limits the value of a code that remains on a screen.
 const LifetimeDays = 7
 
 const groups, groupLength = 6, 4 // 120 bits
@@ -38,6 +38,9 @@ var (
 
 // ErrInvalid is the refusal of [Verifier.Verify].
 var ErrInvalid = errors.New("the setup code is wrong, used or expired")
+
+// ErrTooLate is the refusal of [Verifier.Issue].
+var ErrTooLate = errors.New("a KMS that has an officer, or was restored, takes no setup code; use `sotto kms officers`")
 
 // Verifier issues and checks the code of one KMS. The zero value accepts none.
 type Verifier struct {
@@ -62,7 +65,7 @@ func (v Verifier) IsNew(ctx context.Context) (bool, error) {
 	return false, err
 }
 
-// Issue returns a new code. Call it only at the start that has created the root key.
+// Issue returns a new code, which replaces the previous one.
 func (v Verifier) Issue(ctx context.Context, now time.Time) (string, error) {
 	parts := make([]string, groups)
 	for i := range parts {
@@ -70,9 +73,13 @@ func (v Verifier) Issue(ctx context.Context, now time.Time) (string, error) {
 	}
 	code := strings.Join(parts, "-")
 	r := record{Digest: hashCode(code), Expires: now.AddDate(0, 0, LifetimeDays)}
-	if err := v.Store.View(ctx, func(tx *store.Tx) error { return tx.One(selectRoot, nil, &r.Root) }); err != nil {
+	root, ended, err := v.readState(ctx)
+	if err != nil {
 		return "", err
+	} else if ended {
+		return "", ErrTooLate
 	}
+	r.Root = root
 	text, err := json.Marshal(r)
 	if err != nil {
 		return "", err
@@ -108,7 +115,14 @@ func (v Verifier) readDigest(ctx context.Context) ([]byte, error) {
 	if json.Unmarshal(text, &r) != nil || time.Now().After(r.Expires) {
 		return nil, nil
 	}
-	var root string
+	if root, ended, err := v.readState(ctx); err != nil || root != r.Root || ended {
+		return nil, err
+	}
+	return r.Digest, nil
+}
+
+// readState returns the ID of the root key, and whether an officer or a restore has ended all codes.
+func (v Verifier) readState(ctx context.Context) (root string, ended bool, err error) {
 	var ends int
 	err = v.Store.View(ctx, func(tx *store.Tx) error {
 		if err := tx.One(selectRoot, nil, &root); err != nil {
@@ -116,10 +130,7 @@ func (v Verifier) readDigest(ctx context.Context) ([]byte, error) {
 		}
 		return tx.One(countEnds, nil, &ends)
 	})
-	if err != nil || root != r.Root || ends > 0 {
-		return nil, err
-	}
-	return r.Digest, nil
+	return root, ends > 0, err
 }
 
 func hashCode(code string) []byte {

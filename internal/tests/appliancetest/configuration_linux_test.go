@@ -98,7 +98,7 @@ func TestEnvironmentJSONLogAndDomainChange(t *testing.T) {
 	first := lab.StartProcess(t, nil, command("serve"))
 	must.WaitFor(t, "the first start", func() bool {
 		_, err := os.Stat(filepath.Join(dir, "kms-certificate.pem"))
-		return err == nil && strings.Contains(first.Output(), "claim_code") && strings.Contains(first.Output(), `"msg":"serving"`)
+		return err == nil && strings.Contains(first.Output(), "no account exists yet") && strings.Contains(first.Output(), `"msg":"serving"`)
 	})
 	for _, args := range [][]string{{"serve"}, {"turn"}, {"kms", "serve"}, {"identity", "serve"}} { // the directory is locked
 		code, out, errs := lab.RunCommand(t, nil, command(args...))
@@ -106,9 +106,10 @@ func TestEnvironmentJSONLogAndDomainChange(t *testing.T) {
 			t.Errorf("%v: exit code %d\n%s%s", args, code, out, errs)
 		}
 	}
+	firstClaim := appliancelab.ClaimCode.FindString(must.Get(lab.RunCombined(t, "ctl", "-data", dir, "organisations", "list"))(t))
 	must.Succeed(t, first.Stop())
 	records := parseRecords(t, first.Output())
-	owner, firstClaim := strings.TrimSpace(string(must.Get(os.ReadFile(datadir.OwnerToken(dir)))(t))), records["claim code created"]["claim_code"].(string)
+	owner := strings.TrimSpace(string(must.Get(os.ReadFile(datadir.OwnerToken(dir)))(t)))
 	if strings.Contains(first.Output(), owner) || records["configuration warning"] == nil || strings.Contains(first.Output()+effective, secret) {
 		t.Errorf("first start:\n%s", first.Output())
 	}
@@ -116,9 +117,7 @@ func TestEnvironmentJSONLogAndDomainChange(t *testing.T) {
 	config := "[identity]\ndomain = 'example.org'\n[kms]\ndomain = 'example.org'\n"
 	second := appliancelab.Start(t, lab.Config{Services: true, DataDir: dir, TOML: config})
 	second.AwaitServices(t)
-	must.WaitFor(t, "the new claim code", func() bool { return strings.Contains(second.Log(), "Claim code") })
-	_, claim, _ := strings.Cut(second.Log(), "Claim code")
-	claim = strings.Fields(claim)[0]
+	claim := second.AwaitClaimCode(t)
 	must.Succeed(t, second.Shutdown())
 
 	third := appliancelab.Start(t, lab.Config{Services: true, DataDir: dir, TOML: config})
@@ -129,11 +128,11 @@ func TestEnvironmentJSONLogAndDomainChange(t *testing.T) {
 	if strings.Contains(organisations, firstClaim) || strings.Contains(second.Log(), "child exited") {
 		t.Errorf("after the change of domain:\n%s\n%s", organisations, second.Log())
 	}
-	if later := second.Log() + third.Log(); strings.Contains(later, owner) || strings.Contains(third.Log(), claim) {
-		t.Errorf("a secret is printed again:\n%s", later)
+	if later := second.Log() + third.Log(); strings.Contains(later, owner) || strings.Contains(later, claim) || strings.Contains(first.Output(), firstClaim) {
+		t.Errorf("a secret is logged:\n%s", first.Output()+later)
 	}
-	if records["setup code created"]["setup_code"] == nil || strings.Contains(second.Log()+third.Log(), "Setup code") {
-		t.Errorf("want a setup code at the first start only:\n%s", first.Output()+second.Log()+third.Log())
+	if records["no officer exists yet"] == nil || strings.Contains(first.Output(), "setup_code") {
+		t.Errorf("want the command for the setup code, and not the code:\n%s", first.Output())
 	}
 	wantText(t, third.Log(), filepath.Join(dir, "owner-token"))
 }

@@ -131,7 +131,7 @@ func TestConnectionLimitPerSource(t *testing.T) {
 		must.Succeed(t, appliancelab.Start(t, lab.Config{DataDir: dir}).Shutdown()) // creates a certificate
 		p := lab.StartProcess(t, network, lab.Command(t, "identity", "serve", "-data", dir+"/identity", "-listen", "127.0.0.1:8445",
 			"-cert", dir+"/tls/cert.pem", "-key", dir+"/tls/key.pem", "-max-connections-per-source", "5"))
-		must.WaitFor(t, "the identity service to start", func() bool { return strings.Contains(p.Output(), "Claim code") })
+		must.WaitFor(t, "the identity service to start", func() bool { return strings.Contains(p.Output(), "Ctrl-C to stop") })
 		if got := flood(t, greedy, "https://127.0.0.1:8445", 20); got != 5 {
 			t.Errorf("one source got %d connections, want 5", got)
 		}

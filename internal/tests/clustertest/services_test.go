@@ -12,7 +12,6 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -25,15 +24,15 @@ import (
 	identitywire "github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/lab"
+	"github.com/sotto-edge/sotto/internal/lab/appliancelab"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/suite"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/kms/link"
 	kmswire "github.com/sotto-edge/sotto/kms/wire"
 )
 
 const accountEmail, accountPassword = "alice@example.org", "lamp violin thursday gravel"
-
-var claimCode = regexp.MustCompile(`Claim code +(\S+)`)
 
 // A device is a client of both services. It connects to the first of its nodes that accepts.
 type device struct {
@@ -89,16 +88,10 @@ func (d *device) dial(ctx context.Context, service string) (_ link.Conn, err err
 	return nil, err
 }
 
-// signUp creates the first account, with the claim code that the device's node has printed.
+// signUp creates the first account, with the claim code of the device's node.
 func (d *device) signUp() *device {
-	var claim []string
-	must.Eventually(d.t, func() error {
-		if claim = claimCode.FindStringSubmatch(d.nodes[0].Log()); claim == nil {
-			return errors.New("no claim code in the log")
-		}
-		return nil
-	})
-	d.session = must.Get(d.account.SignUp(must.Context(d.t), identitywire.SignUp{Email: accountEmail, Name: "Alice", Password: accountPassword, Code: claim[1]}))(d.t)
+	claim := (&appliancelab.Appliance{Node: d.nodes[0]}).AwaitClaimCode(d.t)
+	d.session = must.Get(d.account.SignUp(must.Context(d.t), identitywire.SignUp{Email: accountEmail, Name: "Alice", Password: accountPassword, Code: claim}))(d.t)
 	return d.connectKMS()
 }
 
@@ -355,10 +348,7 @@ func TestRemoteServiceReachesAllNodes(t *testing.T) {
 	service := lab.StartProcess(t, nil, lab.Command(t, "identity", "serve", "-data", dir,
 		"-relay", n1.URL+","+n2.URL, "-relay-roots", cluster.CertFile, "-relay-token-file", tokenFile))
 	service.AwaitOutput(t, "Ctrl-C to stop")
-	claim := claimCode.FindStringSubmatch(service.Output())
-	if claim == nil {
-		t.Fatal("the identity service printed no claim code")
-	}
+	claim := appliancelab.ClaimCode.FindString(must.Get(n1.Ctl(t.Context(), "--identity-socket", filepath.Join(dir, datadir.IdentityAdminSocket), "organisations"))(t))
 	for _, n := range cluster.Nodes {
 		must.Succeed(t, n.Configure(fmt.Sprintf("identity = {domain = 'localhost', relay_token_file = %q, roots_file = %q}", tokenFile, filepath.Join(dir, "certificate.pem"))))
 	}
@@ -372,7 +362,7 @@ func TestRemoteServiceReachesAllNodes(t *testing.T) {
 		})
 	}
 	roots := fetchIdentityRoots(t, cluster, n3)
-	must.Get(newDevice(t, cluster, roots, n1).account.SignUp(must.Context(t), identitywire.SignUp{Email: accountEmail, Name: "Alice", Password: accountPassword, Code: claim[1]}))(t)
+	must.Get(newDevice(t, cluster, roots, n1).account.SignUp(must.Context(t), identitywire.SignUp{Email: accountEmail, Name: "Alice", Password: accountPassword, Code: claim}))(t)
 	must.Succeed(t, n1.Kill())
 	for _, n := range []*lab.Node{n2, n3} {
 		must.Get(newDevice(t, cluster, roots, n).account.SignIn(must.Context(t), identitywire.SignIn{Email: accountEmail, Password: accountPassword}))(t)

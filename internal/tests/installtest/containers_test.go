@@ -12,6 +12,7 @@ import (
 	"filippo.io/age"
 
 	"github.com/sotto-edge/sotto/internal/lab"
+	"github.com/sotto-edge/sotto/internal/lab/appliancelab"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/version"
 )
@@ -110,9 +111,9 @@ func testComposedAppliance(d deployment) {
 	d.startCompose(readBlock(t, "operate/containers.md", "EMAIL_DOMAIN"))
 	s := d.awaitCertificate("443")
 	d.expectConsole()
-	printCodes := readBlock(t, "operate/containers.md", "docker-compose logs")
-	d.await("cd sotto; "+printCodes, "Claim code", "Setup code")
-	key := s.createKey(s.connectKMS(regexp.MustCompile(`Claim code\s+(\S+)`).FindStringSubmatch(d.follow(printCodes))[1]))
+	printCodes := readBlock(t, "operate/containers.md", "setup-code")
+	d.await("cd sotto; "+printCodes, "CLAIM CODE")
+	key := s.createKey(s.connectKMS(appliancelab.ClaimCode.FindString(d.follow(printCodes))))
 	kit := d.paste(readBlock(t, "operate/containers.md", "recovery-kit"), d.backupKey.String())
 	must.Succeed(t, contains(d.follow("docker-compose exec -T sotto sotto backup; docker-compose down --volumes"), "recordings"))
 	d.paste(readBlock(t, "operate/containers.md", "restore --kit"), kit)
@@ -154,7 +155,7 @@ func TestPodman(t *testing.T) {
 		d.startContainer(readBlock(d.t, "operate/containers.md", "SOTTO_KMS_DOMAIN"), "")
 		d.awaitCertificate("443")
 		d.expectConsole()
-		d.await("podman logs sotto 2>&1", "Claim code", "Setup code")
+		d.await("podman logs sotto 2>&1", "sotto ctl organisations list", "sotto kms setup-code")
 	})
 }
 

@@ -53,7 +53,7 @@ func TestMeetingsQuickStart(t *testing.T) {
 
 	run(t, "cp", findArtifact(t, runtime.GOARCH+".deb"), m.locateFile("/mnt/test"))
 	m.run(adaptCommands(readBlock(t, "operate/sotto-edge.md", "identity.domain")))
-	m.await(readBlock(t, "operate/sotto-edge.md", "' code '"), "Claim code", "Setup code", "administrator of example.org")
+	m.await(readBlock(t, "operate/sotto-edge.md", "setup-code"), "CLAIM CODE", "example.org")
 	awaitCertificate(t, ca).holdMeeting(ownerToken).leave()
 	m.expectFailure("systemctl is-active sotto-edge", "inactive")
 }

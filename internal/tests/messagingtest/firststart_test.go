@@ -17,9 +17,9 @@ func TestFirstStartPrintsOneBlock(t *testing.T) {
 	l := messaginglab.Start(t, "")
 	must.WaitFor(t, "the delayed log", func() bool { return strings.Contains(l.Log(), "msg=serving") })
 	block := regexp.MustCompile(`(?s)\n  Sotto .*?Press Ctrl-C to stop`).FindString(l.Log())
-	steps := regexp.MustCompile(`\n  Console +https://\S+/console/\n  Claim code +\S+.*\n.*\n  Setup code +\S+`)
+	steps := regexp.MustCompile(`\n  Console +https://\S+/console/\n  Accounts .*organisations list.*\n  Officers .*kms setup-code`)
 	if !steps.MatchString(block) || strings.Contains(block, "level=") {
-		t.Errorf("want the console, the claim code and the setup code, without log lines between them:\n%s", l.Log())
+		t.Errorf("want the console and the commands for the two codes, without log lines between them:\n%s", l.Log())
 	}
 	t.Log(block)
 }

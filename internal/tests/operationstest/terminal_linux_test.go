@@ -1,9 +1,11 @@
 package operationstest
 
 import (
+	"fmt"
 	"net"
 	"os"
 	"os/exec"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -72,4 +74,34 @@ func TestOnlyATerminalShowsTheOwnerToken(t *testing.T) {
 			t.Errorf("at a terminal: %t\n%s", atTerminal, out)
 		}
 	}
+}
+
+func TestOnlyTerminalShowsFirstCodes(t *testing.T) {
+	suite.Require(t, suite.Operations)
+	t.Parallel()
+	anyCode := regexp.MustCompile(`(?:Claim|Setup) code +\w+-\w+-`)
+	logged := appliancelab.Start(t, lab.Config{Services: true})
+	logged.AwaitServices(t)
+	if log := logged.Log(); anyCode.MatchString(log) || strings.Contains(log, logged.AwaitClaimCode(t)) {
+		t.Errorf("the log has a code:\n%s", log)
+	}
+	runKMS := func(args ...string) (string, error) {
+		return logged.Run(t.Context(), append(append([]string{"kms"}, args...), "--config", logged.ConfigFile)...)
+	}
+	if code := must.Get(runKMS("setup-code"))(t); strings.Count(code, "-") != 5 {
+		t.Errorf("setup code %q", code)
+	}
+	must.Get(runKMS("officers", "add", "olga"))(t)
+	if _, err := runKMS("setup-code"); !strings.Contains(fmt.Sprint(err), "has an officer") {
+		t.Errorf("a setup code after the first officer: %v", err)
+	}
+
+	sotto := lab.Command(t, "serve", "--data", lab.TempDir(t))
+	cmd := exec.Command(suite.RequireTool(t, "script"), "-qec", "exec '"+strings.Join(sotto.Args, "' '")+"'", os.DevNull)
+	cmd.Env = append(sotto.Environ(), "SOTTO_SERVER_LISTEN="+lab.ReserveAddress(t), "SOTTO_SERVER_ADMIN_LISTEN=127.0.0.1:0", "SOTTO_MEDIA_PORT=0")
+	keyboard := must.Get(cmd.StdinPipe())(t)
+	shown := lab.StartProcess(t, nil, cmd)
+	must.WaitFor(t, "both codes at the terminal", func() bool { return len(anyCode.FindAllString(shown.Output(), -1)) == 2 })
+	must.Get(keyboard.Write([]byte{3}))(t) // Ctrl-C
+	must.WaitFor(t, "the server to stop", shown.Exited)
 }

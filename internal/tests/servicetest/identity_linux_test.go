@@ -9,7 +9,6 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -57,14 +56,10 @@ func serveIdentity(t *testing.T, dir string, flags ...string) *lab.Process {
 func startIdentity(t *testing.T) *identityLab {
 	t.Helper()
 	dir := lab.TempDir(t)
-	banner := serveIdentity(t, dir).Output()
-	claim := regexp.MustCompile(`Claim code +(\S+)`).FindStringSubmatch(banner)
-	if claim == nil {
-		t.Fatalf("no claim code in\n%s", banner)
-	}
+	serveIdentity(t, dir)
 	config := fmt.Sprintf("identity = {domain = 'example.org', folder = %q}", datadir.IdentitySockets(datadir.Identity(dir)))
 	l := newIdentityLab(t, lab.Config{DataDir: dir, TOML: config})
-	l.claim = claim[1]
+	l.claim = l.AwaitClaimCode(t)
 	must.WaitFor(t, "the appliance to learn the issuer", func() bool { _, err := os.Stat(filepath.Join(dir, "identity-issuer")); return err == nil })
 	return l
 }
@@ -233,7 +228,7 @@ func TestIdentityRestore(t *testing.T) {
 			t.Fatalf("restore %v: %s%s", args, out, errs)
 		}
 	}
-	if out := serveIdentity(t, elsewhere).Output(); strings.Contains(out, "Claim code") {
+	if out := serveIdentity(t, elsewhere).Output(); strings.Contains(out, "none yet") {
 		t.Errorf("it has no account:\n%s", out)
 	}
 	restored, err := client.New(client.Config{Domain: "example.org", Key: l.keys[0], HTTP: unixsock.Transport(filepath.Join(datadir.Identity(elsewhere), datadir.IdentityAdminSocket))})

@@ -65,7 +65,8 @@ func TestRemoteIdentityProtectsLeavers(t *testing.T) {
 	service.AwaitOutput(t, "connected to relay")
 	socket := filepath.Join(data, datadir.IdentityAdminSocket)
 	operator := rpc.Client{Send: unixsock.Transport(socket).RoundTrip}
-	must.Get(l.newDevice(t).SignUp(ctx, wire.SignUp{Email: "alice@example.org", Name: "Alice", Password: appliancelab.Password, Code: appliancelab.ClaimCode.FindString(service.Output())}))(t)
+	claim := appliancelab.ClaimCode.FindString(l.ExpectCtl(t, 0, "", "--identity-socket", socket, "organisations"))
+	must.Get(l.newDevice(t).SignUp(ctx, wire.SignUp{Email: "alice@example.org", Name: "Alice", Password: appliancelab.Password, Code: claim}))(t)
 	signUp := func(name, role string) (*identity.Client, string) {
 		email := name + "@example.org"
 		status, out, errs := l.RunCtl(t, "--identity-socket", socket, "users", "invite", email, "--role", role)

@@ -64,11 +64,8 @@ captions.connector = true`, identity, inbound, lab.ReserveAddress(t))}}})
 		}
 	})
 	t.Run("setup code", func(t *testing.T) {
-		code := regexp.MustCompile(`Setup code +(\S+)`).FindStringSubmatch(a.Log())
-		if code == nil {
-			t.Fatal("the KMS has printed no setup code")
-		}
-		needles := secretscan.New(map[string][]byte{"code": []byte(code[1]), "known": []byte(a.DataDir)})
+		code := must.Get(a.Run(t.Context(), "kms", "setup-code", "--config", a.ConfigFile))(t)
+		needles := secretscan.New(map[string][]byte{"code": []byte(code), "known": []byte(a.DataDir)})
 		if found := needles.SearchMemory(t, a.PID()); found["code"] || !found["known"] {
 			t.Errorf("found %v in the appliance's memory", found)
 		}

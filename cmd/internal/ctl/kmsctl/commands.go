@@ -23,6 +23,8 @@ type Commands struct {
 	Webhooks kmsWebhooks `cmd:"" help:"List and delete the incoming webhooks and mail addresses of spaces."`
 	Detach   kmsDetach   `cmd:"" help:"Delete the webhooks and mail addresses of a deleted space, and stop following its directory group."`
 	Officers kmsOfficers `cmd:"" help:"Manage the officers, who approve sensitive operations for the organization."`
+
+	SetupCode kmsSetupCode `cmd:"" help:"Print a new setup code, with which an administrator becomes the first officer in the console."`
 }
 
 // Environment is the argument of the commands.

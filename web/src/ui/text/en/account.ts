@@ -21,7 +21,7 @@ export default {
   'account.password.change': 'Change password',
   'account.password.changed': 'Password changed. Your other devices were signed out.',
   'account.claim': 'Claim code',
-  'account.claim.help': 'This is the first account. Enter the code that the server printed when it first started.',
+  'account.claim.help': 'This is the first account. On the server, “sotto ctl organisations list” shows the code.',
   'account.invitation': 'Invitation code',
   'account.invitation.help': 'Enter the code from your invitation.',
   'account.reset': 'Reset code',

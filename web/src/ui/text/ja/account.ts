@@ -23,7 +23,7 @@ export default {
   'account.password.change': 'パスワードを変更',
   'account.password.changed': 'パスワードを変更しました。ほかのデバイスからはサインアウトしました。',
   'account.claim': '所有確認コード',
-  'account.claim.help': '最初のアカウントを作成します。サーバーの初回起動時に表示されたコードを入力してください。',
+  'account.claim.help': '最初のアカウントを作成します。コードはサーバーで「sotto ctl organisations list」を実行すると確認できます。',
   'account.invitation': '招待コード',
   'account.invitation.help': '招待に記載されたコードを入力してください。',
   'account.reset': '再設定コード',

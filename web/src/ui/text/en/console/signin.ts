@@ -15,7 +15,7 @@ export default {
   welcome: 'Welcome to Sotto',
   welcomeText: 'Create the first administrator of {domain}. The setup guide follows.',
   localDomain: 'identity.domain is still “localhost”. For production, set it before you create this account: it cannot be changed later.',
-  claimHelp: 'Printed at the first start. “sotto ctl organisations list” shows it again.',
+  claimHelp: 'On the server, “sotto ctl organisations list” shows it.',
   createAdministrator: 'Create administrator',
 
   profile: 'Your sign-in',

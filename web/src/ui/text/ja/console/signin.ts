@@ -17,7 +17,7 @@ export default {
   welcome: 'Sotto へようこそ',
   welcomeText: '{domain} の最初の管理者を作成します。続いてセットアップガイドが表示されます。',
   localDomain: 'identity.domain が「localhost」のままです。後から変更できないため、本番環境ではアカウントを作成する前に設定してください。',
-  claimHelp: '初回起動時に表示されます。「sotto ctl organisations list」で再確認できます。',
+  claimHelp: 'サーバーで「sotto ctl organisations list」を実行すると確認できます。',
   createAdministrator: '管理者を作成',
 
   profile: '自分のサインイン設定',

@@ -28,7 +28,7 @@ export default {
   'state.off': 'Off',
   'state.unapproved': 'Not approved',
   code: 'Setup code',
-  codeHelp: 'The server printed it at its first start, next to the claim code. If you have lost it, see the Officers page.',
+  codeHelp: 'On the server, “sotto kms setup-code” prints it.',
   wrongCode: 'This setup code is wrong, used or expired.',
   credential: 'Save your officer credential',
   credentialHelp: 'You become the only officer. With this credential, you alone approve services, confirm sign-ins after a password reset and delete keys. It is shown once, and cannot be replaced if you lose it. A copy that you saved before reloading this page is not valid.',
