@@ -1,6 +1,6 @@
-// The worker's part of single sign-on: the requests that the device key signs.
+// The worker's part of single sign-on: the requests that the device key signs. This module imports
+// only types, so that it loads on demand without splitting the worker.
 
-import { Failure } from '../api';
 import type { Identity } from '../schema';
 import type { PendingSignIn, SignInProgress } from './pending';
 import type { Kept } from './vaultrecords';
@@ -47,7 +47,7 @@ export class SsoService {
 
   private async readSession(): Promise<Kept> {
     const session = await this.pending.host.vault.get('session');
-    if (!session) throw new Failure('unauthorized');
+    if (!session) throw new Error('the session has ended');
     return session;
   }
 }

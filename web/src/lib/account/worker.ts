@@ -15,7 +15,6 @@ import { LockService } from './lockservice';
 import { deviceName } from './name';
 import { SignInService } from './signinservice';
 import { removeCopies } from './spool';
-import { SsoService } from './ssoservice';
 import { openVault } from './vault';
 import type { Vault } from './vault';
 
@@ -54,6 +53,8 @@ function openCache(vault: Vault): Promise<CacheStore> {
   return cache;
 }
 
+const loadSso = () => import('./ssoservice');
+
 const eraseSiteData = (): Promise<void> => new Promise((resolve, reject) => {
   const { port1, port2 } = new MessageChannel();
   port1.onmessage = ({ data }: MessageEvent<boolean>) => (data ? resolve() : reject(new Failure('internal', 'site data was not erased')));
@@ -83,6 +84,7 @@ const opened = (async () => {
     changed(now) {
       state = now;
       lock.applyPolicy(now.lockSeconds);
+      if (now.providerDueAt) loadSso().catch(() => undefined); // before an upgrade replaces the file
       report();
     },
   });
@@ -101,7 +103,7 @@ const started = (async () => {
   const outbox = new OutboxStore(vault, lockStores);
   if (await vault.get('cache') && !await vault.get('session')) await eraseCache(vault); // a page of an earlier release signed out
   const confirmation = new ConfirmationService(agent.confirmationHost);
-  return { vault, agent, outbox, confirmation, sso: new SsoService(agent.pendingSignIn), signIn: new SignInService(agent.pendingSignIn), keyring: new Keyring(() => agent.keys()) };
+  return { vault, agent, outbox, confirmation, signIn: new SignInService(agent.pendingSignIn), keyring: new Keyring(() => agent.keys()) };
 })();
 started.catch(() => say({ state: { ...nobody, restored: true } })); // meetings work without the vault
 
@@ -113,6 +115,7 @@ async function findService({ of, method }: Question): Promise<unknown> {
   if (of === 'callChats') return (await import('./callchatstore')).openCallChatStore(services.vault, lock, lockStores);
   if (of !== 'agent') await lock.waitUntilOpen(); // a running meeting needs only the agent and the KMS
   else if (method === 'active' && lock.status === 'unlocked') lock.announce('active');
+  if (of === 'sso') return new (await loadSso()).SsoService(services.agent.pendingSignIn);
   return of === 'cache' ? openCache(services.vault) : services[of];
 }
 
