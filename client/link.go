@@ -212,7 +212,7 @@ func (l *link) happened(e wire.Event) {
 		}
 		l.session.path.report(e.State)
 	case *wire.DataClosed:
-		if e.Reason == wire.DataMoved && (!e.Restarted || l.session.media.sctp.ended.Load()) {
+		if e.Reason == wire.DataEvicted || e.Reason == wire.DataMoved && (!e.Restarted || l.session.media.sctp.ended.Load()) {
 			l.session.path.giveUp(errDataLost)
 		}
 	case *wire.Slots:

@@ -71,7 +71,7 @@ func (m *mediaSession) muteData(ctx context.Context, muted bool) *wire.Error {
 func (m *mediaSession) dataClosed(c *sfu.DataClosed) {
 	e := &wire.DataClosed{Label: c.Label, From: c.From, Reason: wire.DataReason(c.Reason), Restarted: c.Restarted}
 	m.session.sendEvent(e)
-	if e.Reason == wire.DataMoved && !e.Restarted && m.data != "" {
+	if (e.Reason == wire.DataEvicted || e.Reason == wire.DataMoved && !e.Restarted) && m.data != "" {
 		m.data = ""
 		m.session.report(&wire.Updated{Participant: m.session.describe()})
 	}

@@ -1,6 +1,9 @@
 package data
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // A browser discards the messages of a channel that is reset before its page has received the
 // datachannel event. SCTP and DCEP acknowledgements come from the network thread, so they do not
@@ -54,32 +57,50 @@ func (m *Member) advanceChannels(from, to closingStep) {
 type offerRequests struct {
 	request func()
 	timer   *time.Timer
-	dueAt   time.Time // of the last request, which may be in the future
-	priorAt time.Time // of the request before it
+	lastAt  time.Time // of the last request
 }
 
-// schedule makes sure that a request follows, at the given interval after the previous one.
-func (r *offerRequests) schedule(interval time.Duration) {
-	now := time.Now()
-	if !now.Before(r.dueAt) {
-		r.priorAt = r.dueAt
-	} else if !r.priorAt.Add(interval).Before(r.dueAt) || !r.timer.Stop() {
-		return
+// scheduleOffer sets the timer for the next request. The lock is held.
+func (m *Member) scheduleOffer() {
+	r := &m.offers
+	delay := time.Until(r.lastAt.Add(m.chooseOfferInterval()))
+	if r.timer == nil {
+		r.timer = time.AfterFunc(delay, m.requestOffer)
+	} else {
+		r.timer.Reset(delay)
 	}
-	delay := max(0, r.priorAt.Add(interval).Sub(now))
-	r.dueAt = now.Add(delay)
-	r.timer = time.AfterFunc(delay, r.request)
+}
+
+// requestOffer asks for an offer, unless another one has made that needless or less urgent.
+func (m *Member) requestOffer() {
+	m.mu.Lock()
+	r := &m.offers
+	request, isDue := r.request, slices.ContainsFunc(m.turn, func(o *outgoing) bool { return o.step == stepAcknowledged })
+	if isDue && time.Since(r.lastAt) < m.chooseOfferInterval() {
+		m.scheduleOffer()
+		isDue = false
+	}
+	if isDue {
+		r.lastAt = time.Now()
+	}
+	m.mu.Unlock()
+	if isDue {
+		request()
+	}
 }
 
 // chooseOfferInterval compares the channels that wait for an offer with the free streams. The lock is held.
 func (m *Member) chooseOfferInterval() time.Duration {
-	waiting := 0
+	waiting, free := 0, (maxStream+1)/2
 	for _, o := range m.turn {
 		if o.step == stepAcknowledged {
 			waiting++
 		}
+		if o.step < stepOffered { // the others need no further offer
+			free--
+		}
 	}
-	if waiting >= (maxStream+1)/2-len(m.turn) {
+	if waiting >= free {
 		return urgentOfferInterval
 	}
 	return offerInterval
@@ -101,7 +122,7 @@ func (m *Member) prepareClose(o *outgoing) bool {
 		o.step, o.resetAt = stepAcknowledged, time.Now().Add(answerTimeout)
 		o.settle()
 		time.AfterFunc(answerTimeout, m.stir)
-		m.offers.schedule(m.chooseOfferInterval())
+		m.scheduleOffer()
 	}
 	return o.step == stepAnswered || !time.Now().Before(o.resetAt)
 }

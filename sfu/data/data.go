@@ -9,7 +9,9 @@
 //
 // Guarantees:
 //   - Neither media packets nor a fast member wait longer than Config.Patience for a slow member.
-//   - The data queued for a member is bounded.
+//   - The data queued for a member is bounded, and Config.TotalBytes bounds that of all. Beyond it, the
+//     member that causes most in the room that holds most loses its association.
+//   - A room in which channels are closed often opens new ones later, and loses no message by that.
 //   - If a receiver falls behind on a partially reliable channel, the oldest messages are dropped.
 //   - If it falls behind on a reliable channel, the sender is held back until half the queue has
 //     drained. After Config.Patience the receiver's channel is closed, and both members get the
@@ -30,6 +32,10 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"golang.org/x/time/rate"
+
+	"github.com/sotto-edge/sotto/internal/system/memquota"
 )
 
 // Config is what a Hub is made of. The zero value has the defaults in brackets.
@@ -41,6 +47,7 @@ type Config struct {
 	QueueBytes        int           // that wait for one receiver, in one reliable channel [1 MiB]; all together may be four times that
 	LossyBytes        int           // that wait for one receiver, in one channel that may lose messages [256 KiB]
 	Patience          time.Duration // for a receiver of a reliable channel [3 s]
+	TotalBytes        int           // that all members hold together [a quarter of the process's memory]
 }
 
 // MessageBytes is the default of Config.MessageBytes.
@@ -77,6 +84,7 @@ func (c *Config) defaults() {
 		{&c.MessagesPerSecond, 500},
 		{&c.QueueBytes, 1 << 20},
 		{&c.LossyBytes, 256 << 10},
+		{&c.TotalBytes, memquota.Share(4)},
 	} {
 		if *n.field == 0 {
 			*n.field = n.value
@@ -97,6 +105,7 @@ const (
 	Refused Reason = "refused"   // its label or protocol is too long, or no text
 	TooBig  Reason = "too-large" // a message on it was larger than it may be
 	Moved   Reason = "moved"     // another node has the conference now; it affects all channels
+	Evicted Reason = "evicted"   // the node is short of memory for data; it affects all channels
 )
 
 // Closed says that a channel was closed by the server.
@@ -109,7 +118,7 @@ type Closed struct {
 	Restarted bool
 }
 
-// Stats count, but for the first two, from the start.
+// Stats count, but for the first two and the last, from the start.
 type Stats struct {
 	Members      int   `metric:"members" help:"Participants with an SCTP association."`
 	Channels     int   `metric:"channels" help:"Data channels that participants have open."`
@@ -124,12 +133,16 @@ type Stats struct {
 	ClosedSlow   int64 `metric:"closed_slow_total" help:"Data channels closed because the receiver was too slow."`
 	ClosedTooBig int64 `metric:"closed_too_big_total" help:"Data channels closed because a message was too large."`
 	NotOpened    int64 `metric:"not_opened_total" help:"Data channels that were refused or failed to open."`
+	Delayed      int64 `metric:"delayed_total" help:"Data channels that opened late because many were closed in their meeting."`
+	Evicted      int64 `metric:"evicted_total" help:"Participants who lost their data channels because the memory for them was full."`
+	HeldBytes    int   `metric:"held_bytes" help:"Estimated memory of all data channels."`
 }
 
 type counters struct {
 	members, channels, messagesIn, bytesIn, messagesOut, bytesOut atomic.Int64
 	muted, limited, overrun, oversized                            atomic.Int64
 	closedSlow, closedTooBig, notOpened                           atomic.Int64
+	delayed, evicted, heldBytes                                   atomic.Int64
 }
 
 // Hub is the data of one node.
@@ -138,12 +151,15 @@ type Hub struct {
 	tell     func(room string, c Closed)
 	counters counters
 	work     sync.WaitGroup
+
+	budget      budget
+	flightBytes atomic.Int64 // of all members
 }
 
 // NewHub returns a Hub. tell is called when the server has closed a channel; it must not block. The caller closes the Hub.
 func NewHub(cfg Config, tell func(room string, c Closed)) *Hub {
 	cfg.defaults()
-	return &Hub{cfg: cfg, tell: tell}
+	return &Hub{cfg: cfg, tell: tell, budget: budget{members: map[*Member]struct{}{}}}
 }
 
 // MessageBytes is the largest message that is taken.
@@ -159,7 +175,7 @@ func (h *Hub) Stats() Stats {
 		Members: int(c.members.Load()), Channels: int(c.channels.Load()), MessagesIn: c.messagesIn.Load(), BytesIn: c.bytesIn.Load(),
 		MessagesOut: c.messagesOut.Load(), BytesOut: c.bytesOut.Load(), Muted: c.muted.Load(), Limited: c.limited.Load(),
 		Overrun: c.overrun.Load(), Oversized: c.oversized.Load(), ClosedSlow: c.closedSlow.Load(), ClosedTooBig: c.closedTooBig.Load(),
-		NotOpened: c.notOpened.Load(),
+		NotOpened: c.notOpened.Load(), Delayed: c.delayed.Load(), Evicted: c.evicted.Load(), HeldBytes: int(c.heldBytes.Load()),
 	}
 }
 
@@ -169,13 +185,16 @@ type Room struct {
 	id      string
 	changed func() // nil without Watch
 
+	replacements             *rate.Limiter // of closed channels by new ones
+	queuedBytes, flightBytes atomic.Int64  // of all members
+
 	mu      sync.Mutex
 	members map[*Member]bool // false until it has an association
 }
 
 // Room returns an empty room.
 func (h *Hub) Room(id string) *Room {
-	return &Room{hub: h, id: id, members: make(map[*Member]bool)}
+	return &Room{hub: h, id: id, members: make(map[*Member]bool), replacements: rate.NewLimiter(channelsPerSecond, channelBurst)}
 }
 
 // Join begins the association of a member over conn, of which each Read and Write is one packet. The client begins the SCTP handshake,

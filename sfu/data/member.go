@@ -38,6 +38,10 @@ type Member struct {
 	takes    atomic.Int64  // the largest message that the client takes
 	wake     chan struct{} // holds one element when the writer is to look
 
+	inbound      inboundMeter
+	flight       flight
+	readingBytes atomic.Int64 // of the messages that have been read and are not queued yet
+
 	mu       sync.Mutex
 	assoc    *sctp.Association // nil before it is there
 	incoming int               // channels that the client has opened
@@ -51,6 +55,8 @@ type Member struct {
 	roomier  chan struct{} // closed when there is more room
 	table    channelTable
 	offers   offerRequests
+
+	accepting acceptQueue
 }
 
 func newMember(r *Room, id string, conn net.Conn) *Member {
@@ -63,6 +69,7 @@ func newMember(r *Room, id string, conn net.Conn) *Member {
 		roomier:  make(chan struct{}),
 		table:    channelTable{streams: make(map[uint16]*incoming)},
 	}
+	m.inbound.Conn, m.inbound.onPacket, m.accepting.vacated = conn, m.wakeBlockedWriter, make(chan struct{}, 1)
 	m.takes.Store(defaultTakes)
 	m.route = e2eeformat.DeriveRoute(id)
 	m.ctx, m.cancel = context.WithCancel(context.Background())
@@ -121,7 +128,7 @@ func (m *Member) associate() (*sctp.Association, error) {
 	var asServer []sctp.ServerOption
 	var asClient []sctp.ClientOption
 	for _, o := range []sctp.AssociationOption{
-		sctp.WithNetConn(m.conn), sctp.WithMTU(mtu), sctp.WithMaxReceiveBufferSize(receiveBuffer),
+		sctp.WithNetConn(&m.inbound), sctp.WithMTU(mtu), sctp.WithMaxReceiveBufferSize(receiveBuffer),
 		sctp.WithMaxMessageSize(uint32(m.hub.cfg.MessageBytes)), sctp.WithLoggerFactory(pionlog.Logger{}),
 	} {
 		asServer, asClient = append(asServer, o), append(asClient, o)
@@ -139,6 +146,10 @@ func (m *Member) associate() (*sctp.Association, error) {
 
 // run serves the association until it ends.
 func (m *Member) run() {
+	var writing sync.WaitGroup
+	defer m.hub.trackMember(m)()
+	defer m.releaseMemory()
+	defer writing.Wait()
 	defer m.Close()
 	defer m.room.remove(m)
 	a, err := m.associate()
@@ -151,30 +162,28 @@ func (m *Member) run() {
 	m.mu.Unlock()
 	m.room.add(m)
 	inherited := m.table.reattach(m, a)
-	m.hub.work.Go(m.write)
-	for unheard := 0; unheard <= maxUnheard; {
+	writing.Go(m.write)
+	for {
 		s, err := a.AcceptStream()
 		if err != nil {
 			return
 		}
-		if slices.Contains(inherited, s) {
-			continue
+		if !slices.Contains(inherited, s) {
+			m.acceptChannel(s)
 		}
-		// In the order in which channels come, not in that of their goroutines.
-		place := &m.incoming
-		if !m.occupy(place, m.hub.cfg.Channels) {
-			place = &m.refusing
-			if !m.occupy(place, maxRefusing) {
-				m.hub.counters.notOpened.Add(1)
-				_ = s.Close()
-				unheard++
-				continue
-			}
-		}
-		m.hub.work.Go(func() {
-			m.closeIncoming(s, place, m.serve(s, place == &m.refusing))
-		})
 	}
+}
+
+// releaseMemory frees what an ended member holds, because its session may go on.
+func (m *Member) releaseMemory() {
+	m.updateFlight(nil)
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for _, o := range m.turn {
+		o.discardQueue(m)
+	}
+	m.assoc, m.turn = nil, nil
+	clear(m.outgoing)
 }
 
 // incoming is a channel that the client has opened: others receive what comes of it.
@@ -195,11 +204,15 @@ func (c *incoming) lossy() bool {
 type message struct {
 	b    []byte
 	text bool
+
+	queues int32 // that hold it; accessed atomically
 }
 
 // closeIncoming resets the stream of a channel that the client has opened, once its receivers have
 // its messages. Meanwhile the channel no longer counts towards the client's limit.
 func (m *Member) closeIncoming(s *sctp.Stream, place *int, receipts []receipt) {
+	m.inbound.busy.Add(1)
+	defer m.inbound.busy.Add(-1)
 	m.vacate(place)
 	m.awaitReceipts(receipts)
 	_ = s.Close()
@@ -235,44 +248,63 @@ func (c *incoming) forward(s *sctp.Stream) []receipt {
 	if c.isFlushable() {
 		sendReply(s, replyReady)
 	}
-	b := make([]byte, 4<<10)
+	defer func() {
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		m.accepting.endedAt = time.Now()
+	}()
 	for {
-		n, text, err := readMessage(s, b)
-		switch {
-		case errors.Is(err, io.ErrShortBuffer) && len(b) < m.hub.cfg.MessageBytes:
-			b = make([]byte, min(4*len(b), m.hub.cfg.MessageBytes)) // the message is still there
-			continue
-		case errors.Is(err, io.ErrShortBuffer):
+		msg, err := readMessage(s, m.hub.cfg.MessageBytes)
+		if errors.Is(err, io.ErrShortBuffer) {
 			m.hub.counters.closedTooBig.Add(1)
 			m.told(Closed{Member: m.id, From: m.id, Label: c.label, Reason: TooBig})
-			return m.endChannel(c)
-		case err != nil:
-			return m.endChannel(c)
-		case text && c.isFlushable() && string(b[:n]) == flushRequest:
-			m.answerFlush(c, s)
-			continue
 		}
-		m.hub.counters.messagesIn.Add(1)
-		m.hub.counters.bytesIn.Add(int64(n))
-		if m.allowed(c, n) {
-			m.spread(c, message{append([]byte(nil), b[:n]...), text})
+		if err != nil {
+			return m.endChannel(c)
 		}
+		c.handleMessage(s, msg)
+	}
+}
+
+func (c *incoming) handleMessage(s *sctp.Stream, msg message) {
+	m, n := c.from, len(msg.b)
+	m.inbound.forwarding.Add(1)
+	defer m.inbound.forwarding.Add(-1)
+	m.inbound.noteRead(n)
+	m.readingBytes.Add(int64(n))
+	defer m.readingBytes.Add(-int64(n))
+	if msg.text && c.isFlushable() && string(msg.b) == flushRequest {
+		m.answerFlush(c, s)
+		return
+	}
+	m.hub.counters.messagesIn.Add(1)
+	m.hub.counters.bytesIn.Add(int64(n))
+	if m.allowed(c, n) {
+		m.spread(c, msg)
 	}
 }
 
 var errStreamReused = errors.New("data: the stream has been reused for another channel")
 
 // readMessage reads a message of an open channel (RFC 8831 §6.6). Unlike pion/datachannel, it does not
-// reset the stream as soon as the client has.
-func readMessage(s *sctp.Stream, b []byte) (n int, text bool, err error) {
-	n, kind, err := s.ReadSCTP(b)
+// reset the stream as soon as the client has, and needs no buffer while it waits.
+func readMessage(s *sctp.Stream, maxBytes int) (message, error) {
+	var b []byte
+	n, kind, err := s.ReadSCTP(nil)
+	for errors.Is(err, io.ErrShortBuffer) && n <= maxBytes { // the message is still there, and n is its size
+		b = make([]byte, n)
+		n, kind, err = s.ReadSCTP(b)
+	}
+	if err != nil {
+		return message{}, err
+	}
 	switch kind {
 	case sctp.PayloadTypeWebRTCDCEP:
-		return 0, false, errStreamReused
+		return message{}, errStreamReused
 	case sctp.PayloadTypeWebRTCBinaryEmpty, sctp.PayloadTypeWebRTCStringEmpty:
 		n = 0
 	}
-	return n, kind == sctp.PayloadTypeWebRTCString || kind == sctp.PayloadTypeWebRTCStringEmpty, err
+	return message{b: b[:n], text: kind == sctp.PayloadTypeWebRTCString || kind == sctp.PayloadTypeWebRTCStringEmpty}, nil
 }
 
 // admit says why a channel is not taken; "": it is.
@@ -301,6 +333,11 @@ func (m *Member) vacate(place *int) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	*place--
+	m.accepting.unpaid++
+	select {
+	case m.accepting.vacated <- struct{}{}:
+	default:
+	}
 }
 
 // allowed says whether a message may pass, or waits until it may.
@@ -327,7 +364,7 @@ func (m *Member) spread(c *incoming, msg message) {
 	}
 	var slow []waiting
 	for _, to := range c.listReceivers(msg.b) {
-		if room := to.push(c, msg); room != nil {
+		if room := to.push(c, &msg); room != nil {
 			slow = append(slow, waiting{to, room})
 		}
 	}
@@ -348,7 +385,7 @@ func (m *Member) spread(c *incoming, msg message) {
 				over = true
 			}
 		}
-		switch w.room = w.to.push(c, msg); {
+		switch w.room = w.to.push(c, &msg); {
 		case w.room == nil:
 			slow = slow[1:]
 		case over:

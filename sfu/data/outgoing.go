@@ -2,6 +2,7 @@ package data
 
 import (
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/pion/datachannel"
@@ -14,7 +15,7 @@ type outgoing struct {
 	of     *incoming
 	dc     *datachannel.DataChannel // nil before it is opened; the writer's
 	stream uint16
-	queue  []message
+	queue  []*message
 	bytes  int
 	held   bool  // its sender is …
 	since  int64 // … until half a queue more than this has left for the member, of whichever channel
@@ -29,10 +30,13 @@ type outgoing struct {
 }
 
 // push queues a message. When there is no room for one that must not be lost, it returns a channel that is closed when there is more.
-func (m *Member) push(c *incoming, msg message) <-chan struct{} {
+func (m *Member) push(c *incoming, msg *message) <-chan struct{} {
 	cfg := &m.hub.cfg
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	if m.ctx.Err() != nil {
+		return nil
+	}
 	o := m.outgoing[c]
 	if m.assoc == nil && m.room.isConnecting(m) && (c.lossy() || int64(len(msg.b)) > m.takes.Load() || m.queued+len(msg.b) > cfg.QueueBytes) {
 		o.discardQueue(m) // it holds no sender back, and its channel begins later instead of having a gap
@@ -86,10 +90,23 @@ func (m *Member) push(c *incoming, msg message) <-chan struct{} {
 		o.held = false
 	}
 	o.queue = append(o.queue, msg)
+	m.room.countQueued(msg, 1)
 	o.bytes += n
 	m.queued += n
 	m.stir()
 	return nil
+}
+
+// The memory of a queued message besides its payload, and of each reference to it.
+const messageOverhead, referenceBytes = 32, 16
+
+// countQueued records that a message has entered (1) or left (-1) a queue. Its payload counts once.
+func (r *Room) countQueued(msg *message, change int32) {
+	bytes := int64(referenceBytes)
+	if n := atomic.AddInt32(&msg.queues, change); n == max(change, 0) {
+		bytes += int64(len(msg.b)) + messageOverhead
+	}
+	r.queuedBytes.Add(int64(change) * bytes)
 }
 
 // hasClosingChannel reports whether one of the streams, which are all in use, is being reset or will
@@ -99,9 +116,10 @@ func (m *Member) hasClosingChannel() bool {
 }
 
 // take takes the oldest message of a channel out. The lock is held.
-func (m *Member) take(o *outgoing) message {
+func (m *Member) take(o *outgoing) *message {
 	msg := o.queue[0]
-	o.queue[0] = message{}
+	o.queue[0] = nil
+	m.room.countQueued(msg, -1)
 	if o.queue = o.queue[1:]; len(o.queue) == 0 {
 		o.queue = nil
 	}
@@ -114,6 +132,9 @@ func (m *Member) take(o *outgoing) message {
 // discardQueue empties the queue of a member's channel, which may be nil. The lock is held.
 func (o *outgoing) discardQueue(m *Member) {
 	if o != nil {
+		for _, msg := range o.queue {
+			m.room.countQueued(msg, -1)
+		}
 		m.queued -= o.bytes
 		o.queue, o.bytes = nil, 0
 	}
@@ -121,8 +142,8 @@ func (o *outgoing) discardQueue(m *Member) {
 
 // drop ends a channel at once. The lock is held.
 func (m *Member) drop(o *outgoing) {
-	m.queued -= o.bytes
-	o.queue, o.bytes, o.closed = nil, 0, true
+	o.discardQueue(m)
+	o.closed = true
 	m.makeRoom()
 	m.stir()
 }
@@ -195,6 +216,8 @@ func (m *Member) write() {
 
 // writeOne sends the next message, or does what else there is to do. It returns false when there is nothing, for now.
 func (m *Member) writeOne() bool {
+	m.updateFlight(m.assoc)
+	m.flight.blocked.Store(false)
 	m.mu.Lock()
 	for i, o := range m.turn {
 		if o.settled != nil && len(o.queue) == 0 && o.checkAcknowledged() {
@@ -216,7 +239,7 @@ func (m *Member) writeOne() bool {
 				_ = o.dc.Close()
 			}
 			return true
-		case len(o.queue) > 0 && (o.dc == nil || o.dc.BufferedAmount() < inFlight):
+		case len(o.queue) > 0 && (o.dc == nil || o.dc.BufferedAmount() < inFlight) && m.maySend(o.queue[0]):
 			msg := m.take(o)
 			m.turn = append(slices.Delete(m.turn, i, i+1), o)
 			m.makeRoom()
@@ -250,7 +273,7 @@ func (m *Member) stream() (s uint16, ok bool) {
 }
 
 // send sends a message, and opens its channel before if need be.
-func (m *Member) send(o *outgoing, msg message) {
+func (m *Member) send(o *outgoing, msg *message) {
 	if o.dc == nil {
 		dc, err := datachannel.Dial(m.assoc, o.stream, &datachannel.Config{
 			ChannelType: o.of.kind, Priority: datachannel.ChannelPriorityNormal, ReliabilityParameter: o.of.value,
@@ -267,7 +290,7 @@ func (m *Member) send(o *outgoing, msg message) {
 		m.hub.work.Go(func() { m.watch(o) })
 	}
 	o.dc.SetBufferedAmountLowThreshold(inFlight / 2) // checkAcknowledged lowers it
-	if _, err := o.dc.WriteDataChannel(msg.b, msg.text); err != nil {
+	if err := m.writeMessage(o, msg); err != nil {
 		m.fail(o)
 		return
 	}

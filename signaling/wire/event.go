@@ -360,11 +360,12 @@ const (
 	DataRefused  DataReason = "refused"   // the label or protocol is too long or is not valid text
 	DataTooLarge DataReason = "too-large" // a message exceeded the size limit
 	DataMoved    DataReason = "moved"     // the meeting moved to another server
+	DataEvicted  DataReason = "evicted"   // the server is short of memory, and all channels have ended
 )
 
 // Values returns the known reasons.
 func (DataReason) Values() []string {
-	return []string{string(DataSlow), string(DataTooMany), string(DataRefused), string(DataTooLarge), string(DataMoved)}
+	return []string{string(DataSlow), string(DataTooMany), string(DataRefused), string(DataTooLarge), string(DataMoved), string(DataEvicted)}
 }
 
 // LeftReason is the reason why a participant left.
