@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/pktbuf"
+	"github.com/sotto-edge/sotto/internal/system/memquota"
 	"github.com/sotto-edge/sotto/internal/udp"
 	"github.com/sotto-edge/sotto/sfu/forward"
 	"github.com/sotto-edge/sotto/sfu/rtcp"
@@ -77,11 +78,15 @@ type asideState struct {
 	pressing bool  // its datagrams cannot wait now
 }
 
+// minHistoryBuffers is a second of about 40 Mbit/s, for a shard of a machine with many cores and little memory.
+const minHistoryBuffers = 4096
+
 // open makes what the shard needs besides its socket.
 func (s *shard) open(cands []transport.Candidate, cert tls.Certificate) error {
 	cfg := &s.node.cfg
 	s.pool = pktbuf.NewPool(cfg.Buffers)
-	s.router = forward.New(forward.Config{Observer: s, Warner: s, Pool: s.pool, Epoch: rtcp.NTP(s.node.epoch)})
+	historyBuffers := min(cfg.Buffers/2, max(minHistoryBuffers, memquota.Share(8)/pktbuf.Size/len(s.node.shards)))
+	s.router = forward.New(forward.Config{Observer: s, Warner: s, Pool: s.pool, HistoryBuffers: historyBuffers, Epoch: rtcp.NTP(s.node.epoch)})
 	s.coalescer.Interval, s.tuner.buffers = minPollInterval, s.sock.Features()
 	var err error
 	if s.dtls, err = handshake.NewPool(handshake.Config{Post: s.reply, Certificate: cert}); err != nil {

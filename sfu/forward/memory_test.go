@@ -58,3 +58,27 @@ func TestMemoryOfPublishers(t *testing.T) {
 	}
 	runtime.KeepAlive(c)
 }
+
+// Publishers of many tiny packets would fill the pool with their histories, and nobody's media would get a buffer.
+func TestHistoriesLeaveBuffersToOthers(t *testing.T) {
+	const buffers = 1024
+	r := newRigSharing(t, buffers, buffers/2)
+	sink, c := r.join(1, ours), r.join(2, ours)
+	track, honest := r.join(3, theirs).video("1", cameraSSRC, cameraRTX)
+	c.slot(1, rtp.KindVideo, vp8).Bind(track, r.now)
+	honest.push(key("first"))
+	for i := range 3 {
+		track, flood := r.join(4+i, theirs).video("1", cameraSSRC, cameraRTX)
+		sink.slot(uint32(1+i), rtp.KindVideo, vp8).Bind(track, r.now)
+		flood.push(key("first"))
+		for range buffers {
+			flood.push(delta("x"))
+		}
+	}
+	honest.push(delta("next"))
+	r.run(100 * ms)
+	got := c.take()
+	if len(got) != 2 || r.router.Counters.HistoryTrimmed == 0 {
+		t.Fatalf("%d packets have arrived, and %d buffers are in use", len(got), r.pool.InUse())
+	}
+}

@@ -24,6 +24,7 @@ func (r *Router) MovePeers(peers []*Peer, to *Router, newSpeakers func() Speaker
 				if l.ring != nil {
 					l.ring.Release()
 					l.opening.forget()
+					r.histories, to.histories = r.histories-1, to.histories+1
 				}
 			}
 		}

@@ -91,10 +91,12 @@ func (r *rig) State(_ *forward.Peer, state transport.State) { r.states = append(
 
 func newRig(t testing.TB) *rig { return newRigWith(t, 4096) }
 
-func newRigWith(t testing.TB, buffers int) *rig {
+func newRigWith(t testing.TB, buffers int) *rig { return newRigSharing(t, buffers, 0) }
+
+func newRigSharing(t testing.TB, buffers, historyBuffers int) *rig {
 	t.Helper()
 	r := &rig{t: t, now: 1000 * sec, pool: pktbuf.NewPool(buffers), clients: make(map[netip.AddrPort]*client)}
-	r.router = forward.New(forward.Config{Observer: r, Pool: r.pool})
+	r.router = forward.New(forward.Config{Observer: r, Pool: r.pool, HistoryBuffers: historyBuffers})
 	var err error
 	r.mux, err = transport.NewMux(transport.Config{
 		Node: 1, Secret: transporttest.UfragKey(t), Pool: r.pool, Rand: transporttest.NewSeeded(1),

@@ -23,6 +23,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/pktbuf"
 	"github.com/sotto-edge/sotto/internal/rtp"
 	"github.com/sotto-edge/sotto/sfu/bwe"
+	"github.com/sotto-edge/sotto/sfu/history"
 	"github.com/sotto-edge/sotto/sfu/layer"
 	"github.com/sotto-edge/sotto/sfu/rtcp"
 	"github.com/sotto-edge/sotto/sfu/transport"
@@ -72,6 +73,9 @@ type Config struct {
 	Pool *pktbuf.Pool
 	// MaxHistory is the number of packets kept of one stream for repair, a power of two. 0 means 1024.
 	MaxHistory int
+	// HistoryBuffers is the number of the Pool's buffers in use from which each stream's history is
+	// limited to an equal share of them, so that no publisher exhausts the Pool. 0 means no limit.
+	HistoryBuffers int
 	// Epoch is the NTP time at which the packet clock was zero.
 	Epoch uint64
 	// Warner may be nil.
@@ -91,6 +95,7 @@ type Counters struct {
 	ParityDropped     uint64 `metric:"parity_dropped_total" help:"FlexFEC packets not sent for lack of bandwidth."`
 	RetransmitMissed  uint64 `metric:"retransmit_missed_total" help:"Retransmission requests not served: the packet has expired or is obsolete, RTX was not negotiated, or the request rate is too high."`
 	RetransmitHeld    uint64 `metric:"retransmit_held_total" help:"Retransmissions delayed until the subscriber's link had capacity."`
+	HistoryTrimmed    uint64 `metric:"history_trimmed_total" help:"Packets that left the retransmission history early because packet buffers were scarce."`
 	Recovered         uint64 `metric:"recovered_total" help:"Packets recovered by retransmission from the publisher."`
 	Duplicates        uint64 `metric:"duplicates_total" help:"Duplicate packets dropped, mostly bandwidth probes."`
 	Evened            uint64 `metric:"evened_total" help:"Packets padded to share a GSO batch with the other packets of their video frame."`
@@ -128,11 +133,12 @@ type Counters struct {
 
 // Router forwards for all sessions of a shard. It implements transport.Handler.
 type Router struct {
-	obs        Observer
-	warner     Warner
-	pool       *pktbuf.Pool
-	maxHistory int
-	epoch      uint64 // NTP time at which the packet clock was zero
+	obs                       Observer
+	warner                    Warner
+	pool                      *pktbuf.Pool
+	maxHistory                int
+	historyBuffers, histories int
+	epoch                     uint64 // NTP time at which the packet clock was zero
 
 	peers  map[*Peer]struct{}
 	fan    fan
@@ -172,12 +178,12 @@ func New(cfg Config) *Router {
 		obs:        cfg.Observer,
 		warner:     cfg.Warner,
 		pool:       cfg.Pool,
-		maxHistory: cfg.MaxHistory,
-		epoch:      cfg.Epoch,
-		fan:        fan{heldTo: math.MaxInt64},
-		peers:      make(map[*Peer]struct{}),
-		scratch:    make([]byte, 0, 2048),
-		seqs:       make([]uint16, 0, 256),
+		maxHistory: cfg.MaxHistory, historyBuffers: cfg.HistoryBuffers,
+		epoch:   cfg.Epoch,
+		fan:     fan{heldTo: math.MaxInt64},
+		peers:   make(map[*Peer]struct{}),
+		scratch: make([]byte, 0, 2048),
+		seqs:    make([]uint16, 0, 256),
 	}
 	r.trunks.init(r)
 	return r
@@ -269,6 +275,17 @@ func (r *Router) RTP(s *transport.Session, b *pktbuf.Buf, h *rtp.Header, _ uint6
 	l.take(b, h, ext, codec, in.repair, now)
 }
 
+// trimHistory limits a history to its share while buffers are scarce.
+func (r *Router) trimHistory(ring *history.Ring) {
+	if r.historyBuffers == 0 || r.pool.InUse() <= r.historyBuffers {
+		return
+	}
+	if share := max(1, r.historyBuffers/r.histories); ring.Len() > share {
+		r.Counters.HistoryTrimmed += uint64(ring.Len() - share)
+		ring.Trim(share)
+	}
+}
+
 // take keeps a packet that is to be forwarded with the batch at hand, and for repair. late says that it was missing.
 func (l *Layer) take(b *pktbuf.Buf, h *rtp.Header, ext int64, codec rtp.Codec, late bool, now int64) {
 	if l.ring != nil {
@@ -277,6 +294,7 @@ func (l *Layer) take(b *pktbuf.Buf, h *rtp.Header, ext int64, codec rtp.Codec, l
 			l.nack.RequestDeferred(now)
 		}
 		l.ring.Put(ext, b, now)
+		l.peer.router.trimHistory(l.ring)
 	}
 	if r := l.peer.router; !l.hold.listed {
 		l.hold.listed = true

@@ -239,6 +239,9 @@ func (t *Track) Close(now int64) {
 	}
 	for _, l := range t.layers {
 		l.close()
+		if l.ring != nil {
+			t.peer.router.histories--
+		}
 		l.nack, l.ring = nil, nil // the peer remembers the layer by its streams, see again
 	}
 	for i, x := range t.peer.tracks {
@@ -332,6 +335,7 @@ func (l *Layer) bind(ssrc uint32) {
 	if l.track.kind == rtp.KindVideo && l.nack == nil { // made once: a publisher that changes its SSRC all the time costs nothing
 		l.nack = new(nack.Generator)
 		l.ring = history.New(history.Config{MaxSlots: r.maxHistory})
+		r.histories++
 	}
 }
 

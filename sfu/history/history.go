@@ -144,6 +144,14 @@ func (r *Ring) Expire(now int64) {
 	}
 }
 
+// Trim gives back the oldest packets until at most n are held.
+func (r *Ring) Trim(n int) {
+	for r.held > n {
+		r.drop(r.slot(r.oldest))
+		r.oldest++
+	}
+}
+
 // Release gives back everything. The ring is then as new, at the size it has grown to.
 func (r *Ring) Release() {
 	for i := range r.slots {
