@@ -85,6 +85,10 @@ func (s *Server) checkAllocate(m *stun.Message, r *request, held *allocation) in
 		s.counters.quota.Add(1)
 		return codeQuotaReached
 	}
+	if held == nil && !s.table.hasMeetingRoom(r, s.cfg.Limits.Allocations) {
+		s.counters.quota.Add(1)
+		return codeQuotaReached
+	}
 	r.mobile, r.dontFragment = mobile, hasAny(m, attrDontFragment)
 	return 0
 }

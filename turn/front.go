@@ -37,7 +37,8 @@ type request struct {
 	method       stun.Method
 	realm        *realm
 	user         string
-	mediaOnly    bool // see auth.Candidate
+	mediaOnly    bool   // see auth.Candidate
+	meeting      string // the same
 	signs        auth.Key
 	integrity    auth.Integrity
 	fingerprint  bool
@@ -237,7 +238,7 @@ func (s *Server) authenticate(m *stun.Message, raw []byte, from source, held *al
 		if i, ok := c.Key.Opens(m, raw); ok {
 			s.counters.authenticated.Add(1)
 			return &request{
-				source: from, tx: m.Tx, method: m.Type.Method(), realm: of, user: c.User, mediaOnly: c.MediaOnly,
+				source: from, tx: m.Tx, method: m.Type.Method(), realm: of, user: c.User, mediaOnly: c.MediaOnly, meeting: c.Meeting,
 				signs: c.Key, integrity: i, fingerprint: m.HasFingerprint(),
 			}, nil
 		}

@@ -142,7 +142,7 @@ func (s *Server) created(src, dst, at net.Addr) {
 	}
 	a := &allocation{
 		id: id.New("a_"), inner: k, user: rel.user, rel: rel, relayed: rel.told, local: rel.local, created: time.Now(), mobile: r.mobile, home: s,
-		origin:    ratelimit.SourceOfAddr(r.client.Addr()),
+		origin: ratelimit.SourceOfAddr(r.client.Addr()), charge: newMeetingCharge(r),
 		permitted: make(map[netip.Addr]bool), channels: make(map[uint16]*channel),
 	}
 	from := r.source // without the request that it is of

@@ -38,6 +38,7 @@ type allocation struct {
 	created time.Time
 	origin  netip.Prefix // of whose share it is, wherever the client goes
 	mobile  bool
+	charge  meetingCharge
 
 	home     *Server
 	reserved bool // the port beside its own; under the server's lock
@@ -107,6 +108,8 @@ type table struct {
 	tickets map[string]*allocation // of those that move
 	users   map[string]*user       // by id
 	opening int                    // relayed addresses that are open, with or without an allocation
+
+	meetings meetingShares
 }
 
 func newTable() table {
@@ -214,6 +217,7 @@ func (t *table) put(a *allocation) {
 	defer t.mu.Unlock()
 	a.tellGuard(true)
 	a.user.realm.from.Acquire(a.origin)
+	t.meetings.add(a.charge, 1)
 	k := a.at().key
 	if a.inner != k {
 		t.made[a.inner] = a
@@ -231,6 +235,7 @@ func (t *table) remove(a *allocation) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	a.user.realm.from.Release(a.origin)
+	t.meetings.add(a.charge, -1)
 	delete(t.made, a.inner)
 	other := a.other.Swap(nil)
 	if other != nil {

@@ -10,6 +10,7 @@
 package auth
 
 import (
+	"cmp"
 	"crypto/hmac"
 	"crypto/md5"
 	"crypto/sha1"
@@ -173,6 +174,8 @@ type Candidate struct {
 	Key Key
 	// MediaOnly reports whether the credential is a meeting's, which reaches only media ports.
 	MediaOnly bool
+	// Meeting is the same for all such credentials of one room. It is empty for those of version 1.2.0.
+	Meeting string
 }
 
 // Candidates appends to dst what the user name may stand for at the time now. Which of them it is, the integrity of the request
@@ -207,7 +210,8 @@ func (a *credentialSet) appendCandidates(dst []Candidate, username string, alg A
 		user = username
 	}
 	if s := a.cfg.MediaSecret; !s.IsZero() { // first, in case Secrets has it too
-		dst = append(dst, Candidate{User: user, Key: NewKey(username, a.cfg.Realm, s.password(username), alg), MediaOnly: true})
+		person, meeting, _ := strings.Cut(user, meetingSeparator)
+		dst = append(dst, Candidate{User: cmp.Or(person, user), Key: NewKey(username, a.cfg.Realm, s.password(username), alg), MediaOnly: true, Meeting: meeting})
 	}
 	for _, s := range a.cfg.Secrets {
 		dst = append(dst, Candidate{User: user, Key: NewKey(username, a.cfg.Realm, s.password(username), alg)})
@@ -246,7 +250,7 @@ func (a *credentialSet) token(dst []Candidate, username string, alg Algorithm, n
 			if user == "" {
 				user = username
 			}
-			return append(dst, Candidate{User: user, Key: NewKey(username, a.cfg.Realm, password, alg), MediaOnly: true}), nil
+			return append(dst, Candidate{User: user, Key: NewKey(username, a.cfg.Realm, password, alg), MediaOnly: true, Meeting: hashRoom(claims.Room)}), nil
 		}
 		if errors.Is(refused, token.ErrExpired) {
 			err = ErrExpired
@@ -290,6 +294,17 @@ func (a *Authority) Issue(user string, expires time.Time) (Credentials, error) {
 		return Credentials{}, errors.New("auth: issue credentials: no shared secret is configured")
 	}
 	return secrets[0].issueCredentials(user, expires)
+}
+
+const meetingSeparator = "~"
+
+// FormatParticipant returns the user for IssueMediaOnly whose allocations count toward the share of a room.
+func FormatParticipant(person, room string) string { return person + meetingSeparator + hashRoom(room) }
+
+// hashRoom hides a room's ID, which admits its holder, because user names are not encrypted.
+func hashRoom(room string) string {
+	sum := sha256.Sum256([]byte("sotto turn meeting 1 " + room))
+	return hex.EncodeToString(sum[:4])
 }
 
 // IssueMediaOnly is Issue for the participant of a meeting. It fails without Config.MediaSecret.
