@@ -17,8 +17,12 @@ import (
 	"cmp"
 	"math"
 	"net"
+	"net/netip"
 	"sync"
 	"time"
+
+	"github.com/sotto-edge/sotto/internal/net/budget"
+	"github.com/sotto-edge/sotto/internal/net/ratelimit"
 )
 
 // Config configures a Queue.
@@ -27,11 +31,15 @@ type Config struct {
 	Bytes int
 	// Patience is how long one write may take [10 s].
 	Patience time.Duration
+	// Backlog, if set, is charged for what waits behind a full socket. An evicted stream is closed.
+	Backlog *budget.Budget
 }
 
 const (
 	// maxIdleBuffer is the largest buffer that an empty queue keeps.
 	maxIdleBuffer = 32 << 10
+	// backlogAllowance is not charged to Config.Backlog.
+	backlogAllowance = 16 << 10
 	// maxBulkDelay is how long bulk frames may hold up others, at the rate of the link.
 	maxBulkDelay = 200 * time.Millisecond
 	// checkInterval is the least time between two looks at the socket's backlog.
@@ -55,6 +63,9 @@ type Queue struct {
 	writing int  // bytes that the goroutine has taken; 0: there is no goroutine
 	corked  bool // Add is in the TLS layer
 	ended   bool
+	backlog budget.Excess
+	from    netip.Prefix // of the stream
+	abort   func()
 
 	checkedAt time.Time // zero before LimitDelay
 	bulkRoom  int       // bytes that may be added until the next check
@@ -67,6 +78,9 @@ func New(conn net.Conn, cfg Config) *Queue {
 	q := &Queue{cfg: cfg, conn: conn, out: conn, transport: findTransport(conn), bulkRoom: math.MaxInt}
 	if q.idle.L = &q.mu; q.transport != nil {
 		q.out = q.transport.Conn
+	}
+	if cfg.Backlog != nil {
+		q.from, q.abort = ratelimit.SourceOf(conn.RemoteAddr().String()), func() { budget.Abort(q.out) }
 	}
 	if q.socket = findSocket(q.out); q.transport != nil {
 		q.transport.queue.Store(q)
@@ -134,7 +148,19 @@ func (q *Queue) Flush() (deferred bool) {
 	if !q.checkedAt.IsZero() && time.Since(q.checkedAt) >= checkInterval {
 		q.checkBacklog()
 	}
-	return q.flush()
+	deferred = q.flush()
+	q.chargeBacklog()
+	return deferred
+}
+
+func (q *Queue) chargeBacklog() {
+	excess := 0
+	if q.writing > 0 && q.cfg.Backlog != nil {
+		excess = q.writing + cap(q.waiting) - backlogAllowance
+	}
+	if !q.backlog.Equals(excess) {
+		q.backlog.Set(excess, q.cfg.Backlog, q.from, q.abort)
+	}
 }
 
 // checkBacklog sets bulkRoom. TCP's pacing rate limits a burst before the meter can find it late.
@@ -183,6 +209,8 @@ func (q *Queue) writeBacklog(b []byte) {
 			q.idle.Broadcast()
 		}
 		q.writing = len(b)
+		q.backlog.NoteProgress()
+		q.chargeBacklog()
 		q.mu.Unlock()
 	}
 }
