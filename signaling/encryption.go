@@ -61,7 +61,7 @@ func (e *roomEncryption) Send(event wire.Event, participants ...string) {
 				e.connector.enqueueEvent(event)
 				continue
 			}
-			sess.enqueueEvent(body, true)
+			sess.enqueueOwnEvent(body, true, body.Len()/len(participants))
 			if changed, ok := event.(*wire.EncryptionChanged); ok {
 				sess.events.markStep(changed.Encryption.Step)
 			}

@@ -16,13 +16,13 @@ var checkpointFields = map[string]string{
 	"signaling.room": "id members seated owners closed speakers recording metadata admission lobby chat reactions breakouts broadcast encryption starter vacancy" +
 		" | svc log users meeting output gate departed mu lingers calls",
 	"signaling.Session": "id participant client resume direct broadcast since media principal name breakoutID captions seated ended remote events replies resumeID transientReactions tokens" +
-		" | svc room limiter roomEventLimiter turn gone link expiry absence isEnding", // expiry: see TestResumeWindowAfterTakeover
+		" | svc room limiter roomEventLimiter turn gone link expiry absence isEnding backlog", // expiry: see TestResumeWindowAfterTakeover
 	"signaling.sessionCaptions":      "languages reads | sess",
 	"signaling.mediaSession":         "dataAllowed tracks data offer offerSeq answered stream video standing | session room changing endpoint",
 	"signaling.standingSubscription": "terms pending all | running renewals",
 	"signaling.standingTerms":        "Audio Video HasView Width Height |",
 	"signaling.Stream":               "id state | room ice endpoint close done", // ice is used only for the first response
-	"signaling.eventLog":             "last kept bytes events step stepSeq |",
+	"signaling.eventLog":             "last kept bytes events step stepSeq | own ownBytes",
 	"signaling.replyCache":           "frames order bytes forgotten |",
 	"signaling.replied":              "id after |",
 	"signaling.Principal":            "Room Role Name ID Account Domain Metadata admitted pass telephone application credential resumption decodesAV1 wrapsV2 callMember resumesRecording | rejoined presentedSerial",
@@ -54,7 +54,7 @@ var checkpointFields = map[string]string{
 	"apptoken.Session":               "Application TokenID Subject Permissions IssuedAtMs IsSingle |",
 	"wire.Permissions":               "Publish Subscribe Chat ReadChat Data |",
 	"wire.Guard":                     "Publishers Viewers |",
-	"signaling.roomLobby":            "queue decisions | room links timer",
+	"signaling.roomLobby":            "queue decisions | room links admitted timer",
 	"signaling.roomChat":             "log restrictions polls history | room archivers whiteboards",
 	"signaling.roomPolls":            "set | room",
 	"signaling.roomReactions":        "board | room",

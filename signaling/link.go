@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/time/rate"
 
+	"github.com/sotto-edge/sotto/internal/net/budget"
 	"github.com/sotto-edge/sotto/internal/net/ratelimit"
 	"github.com/sotto-edge/sotto/internal/signaling/entrynode"
 	"github.com/sotto-edge/sotto/internal/telemetry/tracing"
@@ -38,7 +39,11 @@ type Link struct {
 	// mu is a leaf: it may be taken with a room's lock held, and nothing is taken or called with it held.
 	mu       sync.Mutex
 	out      []queuedFrame
-	held     heldFrames // follow out
+	held     heldFrames    // follow out
+	sending  sendingFrames // precede out
+	socket   Socket        // nil: the Carrier gets every frame
+	backlog  budget.Excess
+	ownBytes int // of all those frames
 	bytes    int
 	most     int // frames in out before the connection counts as too slow
 	mostSize int // and bytes
@@ -52,9 +57,10 @@ type Link struct {
 // queuedFrame is an encoded frame, or an event whose body stays shared with the other sessions
 // until it is sent. An MLS commit for a large group would otherwise be held once per member.
 type queuedFrame struct {
-	encoded []byte // nil for an event
-	event   wire.Body
-	seq     int64
+	encoded  []byte // nil for an event
+	event    wire.Body
+	seq      int64
+	ownBytes int // of an event: the part that no other session shares
 
 	stateless bool // need not wait for a commit
 }
@@ -188,43 +194,15 @@ func (l *Link) Carry(c Carrier) {
 func (l *Link) Take() (frames [][]byte, closing *Closing, ok bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.take()
-}
-
-func (l *Link) take() (frames [][]byte, closing *Closing, ok bool) {
 	for _, f := range l.out {
-		if f.encoded == nil {
-			f.encoded = f.event.Frame(nil, f.seq)
-		}
-		frames = append(frames, f.encoded)
+		frames = append(frames, f.encode())
 	}
-	l.out, l.bytes, l.held.batchFrames, l.held.batchBytes = nil, 0, 0, 0
-	if len(frames) > 0 || len(l.held.frames) > 0 {
+	l.discardQueue()
+	l.held.batchFrames, l.held.batchBytes = 0, 0
+	if l.chargeBacklog(); len(frames) > 0 || len(l.held.frames) > 0 {
 		return frames, nil, len(frames) > 0
 	}
 	return nil, l.closing, l.closing != nil
-}
-
-// carry sends until there is nothing left.
-func (l *Link) carry(done chan struct{}) {
-	defer close(done)
-	for {
-		l.mu.Lock()
-		send := l.carrier
-		frames, closing, ok := l.take()
-		if send == nil || !ok {
-			l.carrying = nil
-			l.mu.Unlock()
-			return
-		}
-		l.mu.Unlock()
-		if err := send(frames, closing); err != nil || closing != nil {
-			l.mu.Lock()
-			l.carrier, l.carrying = nil, nil
-			l.mu.Unlock()
-			return
-		}
-	}
 }
 
 // Disconnect reports that the connection is closed, and waits for the Carrier to return. The
@@ -238,6 +216,8 @@ func (l *Link) Disconnect() {
 		<-carrying
 	}
 	l.mu.Lock()
+	l.socket = nil
+	l.backlog.Set(0, nil, l.from, nil)
 	l.dropHeld(*cmp.Or(l.closing, &Closing{Code: wire.CloseNormal}))
 	l.mu.Unlock()
 	if l.lobby != nil {
@@ -267,10 +247,10 @@ func (l *Link) unseated() {
 
 // pushEvent queues an event. Unless now is set, it waits for another frame or for the next stir,
 // but never until the client would count as too slow.
-func (l *Link) pushEvent(event wire.Body, seq int64, now bool) {
+func (l *Link) pushEvent(event queuedFrame, now bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.queue(queuedFrame{event: event, seq: seq}); now || len(l.out) >= l.most/2 || l.bytes >= l.mostSize/2 {
+	if l.queue(event); now || len(l.out) >= l.most/2 || l.bytes >= l.mostSize/2 {
 		l.signal()
 	}
 }
@@ -296,7 +276,11 @@ func (l *Link) push(frames ...[]byte) {
 
 // queue is called with the lock held.
 func (l *Link) queue(f queuedFrame) {
-	if l.closing != nil || l.holdBack(f) {
+	if l.closing != nil {
+		return
+	}
+	defer l.chargeBacklog()
+	if l.ownBytes += f.countOwnBytes(); l.holdBack(f) {
 		return
 	}
 	l.out = append(l.out, f)
@@ -307,21 +291,32 @@ func (l *Link) queue(f queuedFrame) {
 // checkLag closes the connection of a client that reads too slowly. The lock is held.
 func (l *Link) checkLag() {
 	if len(l.out) > l.most+l.held.batchFrames || l.bytes > l.mostSize+l.held.batchBytes {
-		l.out, l.bytes = nil, 0
+		l.discardQueue()
 		l.svc.counters.slow.Add(1)
 		l.dropHeld(Closing{wire.CloseSlow, "client reads too slowly"})
 	}
 }
 
 // replay queues what a resumed connection has missed, which does not count as lagging behind.
-func (l *Link) replay(frames [][]byte) {
+func (l *Link) replay(frames []queuedFrame) {
 	l.mu.Lock()
+	defer l.mu.Unlock()
 	for _, f := range frames {
 		l.most++
-		l.mostSize += len(f)
+		l.mostSize += f.size()
+		l.queue(f)
+	}
+	l.signal()
+}
+
+// supersede closes a connection whose session or knock has moved to another, which gets what is queued.
+func (l *Link) supersede(reason string) {
+	l.mu.Lock()
+	if l.closing == nil {
+		l.discardQueue()
 	}
 	l.mu.Unlock()
-	l.push(frames...)
+	l.shut(wire.CloseTakenOver, reason)
 }
 
 // shut has the connection closed once everything queued is sent. The first call counts.
@@ -331,6 +326,7 @@ func (l *Link) shut(code int, reason string) {
 	if l.closing == nil {
 		l.closing = &Closing{code, reason}
 		l.holdBack(queuedFrame{})
+		l.chargeBacklog()
 		l.signal()
 	}
 }

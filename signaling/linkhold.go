@@ -39,10 +39,12 @@ func (l *Link) holdBack(f queuedFrame) bool {
 	}
 	switch {
 	case !ok:
+		l.ownBytes -= f.countOwnBytes()
 		l.dropHeld(Closing{wire.CloseMoved, movedText})
 	case mark.hold == nil && len(h.frames) == 0:
 		return false
 	case len(h.frames) >= heldFactor*l.most || h.bytes > heldFactor*l.mostSize:
+		l.ownBytes -= f.countOwnBytes()
 		l.dropHeld(Closing{wire.CloseMoved, "replication is stalled"})
 	default:
 		h.frames = append(h.frames, heldFrame{f, mark})
@@ -88,7 +90,11 @@ func (l *Link) closeMoved() {
 
 // dropHeld closes the connection after the frames that are not held. The lock is held.
 func (l *Link) dropHeld(c Closing) {
+	for _, f := range l.held.frames {
+		l.ownBytes -= f.countOwnBytes()
+	}
 	l.held.frames, l.held.bytes, l.closing = nil, 0, &c
+	l.chargeBacklog()
 	l.startCarrier()
 }
 

@@ -25,7 +25,8 @@ type roomLobby struct {
 	links map[string]*Link // by knock id; after a takeover, none until the client knocks again
 
 	decisions lobby.Decisions
-	timer     *time.Timer // withdraws the clients that have not knocked again; nil if none is set
+	admitted  map[string]*Link // by knock id: the connections that have yet to join
+	timer     *time.Timer      // withdraws the clients that have not knocked again; nil if none is set
 }
 
 // knock puts a client into the lobby. On success the reply is queued.
@@ -126,7 +127,7 @@ func (lb *roomLobby) reattach(l *Link, reqID int64, token string) (knock string,
 	if d, ok := lb.decisions.Find(resume, time.Now()); ok {
 		l.attach(r)
 		l.reply(reqID, &wire.KnockOK{Knock: d.Knock, ResumeToken: token})
-		lb.sendDecision(l, 1, &wire.Lobby{State: d.State, Hosted: true, Pass: d.Pass})
+		lb.sendDecision(l, d.Knock, 1, &wire.Lobby{State: d.State, Hosted: true, Pass: d.Pass})
 		return d.Knock, true
 	}
 	e, ok := lb.queue.Reattach(resume, len(r.hosts()) > 0)
@@ -134,7 +135,7 @@ func (lb *roomLobby) reattach(l *Link, reqID int64, token string) (knock string,
 		return "", false
 	}
 	if old := lb.links[e.Knock]; old != nil {
-		old.shut(wire.CloseTakenOver, "continued by another connection")
+		old.supersede("continued by another connection")
 	}
 	lb.links[e.Knock] = l
 	l.attach(r)
@@ -177,6 +178,11 @@ func (lb *roomLobby) contains(knock string) bool {
 // withdraw removes a client that has disconnected, or has joined without a host's decision, unless
 // its knock has moved to another connection than l.
 func (lb *roomLobby) withdraw(knock string, l *Link) {
+	lb.room.mu.Lock()
+	if lb.admitted[knock] == l {
+		delete(lb.admitted, knock)
+	}
+	lb.room.mu.Unlock()
 	lb.dequeue(knock, func(current *Link) bool { return current == l }, &wire.Lobby{State: wire.LobbyGone}, decider{})
 }
 
@@ -276,7 +282,7 @@ func (lb *roomLobby) dequeue(knock string, condition func(*Link) bool, outcome *
 			decision.Sponsor = by.host
 		}
 		lb.decisions.Add(decision, lobbyFactor*r.svc.cfg.Participants)
-		lb.sendDecision(l, e.LastSeq+1, outcome)
+		lb.sendDecision(l, knock, e.LastSeq+1, outcome)
 	}
 	r.mu.Unlock()
 	r.svc.exit(r)
@@ -284,11 +290,15 @@ func (lb *roomLobby) dequeue(knock string, condition func(*Link) bool, outcome *
 }
 
 // sendDecision ends the wait of a client, if it has a connection. The room's lock is held.
-func (lb *roomLobby) sendDecision(l *Link, seq int64, outcome *wire.Lobby) {
+func (lb *roomLobby) sendDecision(l *Link, knock string, seq int64, outcome *wire.Lobby) {
 	lb.sendEvent(l, seq, outcome)
 	switch {
 	case l == nil:
 	case outcome.State == wire.LobbyAdmitted:
+		if old := lb.admitted[knock]; old != nil && old != l {
+			old.supersede("continued by another connection")
+		}
+		lb.admitted[knock] = l
 		l.unseated()
 	default:
 		l.shut(wire.CloseRemoved, string(outcome.State))

@@ -12,13 +12,25 @@ type eventLog struct {
 	bytes  int
 	events int // most that are kept
 
+	own      []ownEvent // the kept events that few other sessions share
+	ownBytes int
+
 	// The newest step of end-to-end encryption, and the event that first announced it.
 	step, stepSeq int64
 }
 
+// ownEvent is the part of an event's size that one session accounts for.
+type ownEvent struct {
+	seq   int64
+	bytes int
+}
+
 // add gives the event its number and keeps it, at the cost of the oldest.
-func (l *eventLog) add(b wire.Body) int64 {
+func (l *eventLog) add(b wire.Body, ownBytes int) int64 {
 	l.last++
+	if ownBytes > 0 {
+		l.own, l.ownBytes = append(l.own, ownEvent{l.last, ownBytes}), l.ownBytes+ownBytes
+	}
 	l.kept = append(l.kept, b)
 	l.bytes += b.Len()
 	for len(l.kept) > l.events || l.bytes > queuedBytes && len(l.kept) > 1 {
@@ -28,14 +40,14 @@ func (l *eventLog) add(b wire.Body) int64 {
 }
 
 // after returns the frames of all events after seq. It fails when some of them are not kept any more, or never were.
-func (l *eventLog) after(seq int64) ([][]byte, bool) {
+func (l *eventLog) after(seq int64) ([]queuedFrame, bool) {
 	oldest := l.last - int64(len(l.kept)) // the newest event that is not kept
 	if seq < oldest || seq > l.last {
 		return nil, false
 	}
-	frames := make([][]byte, 0, l.last-seq)
+	frames := make([]queuedFrame, 0, l.last-seq)
 	for i, b := range l.kept[seq-oldest:] {
-		frames = append(frames, b.Frame(nil, seq+1+int64(i)))
+		frames = append(frames, queuedFrame{event: b, seq: seq + 1 + int64(i)})
 	}
 	return frames, true
 }
@@ -62,6 +74,11 @@ func (l *eventLog) drop(n int) {
 	}
 	if l.kept = l.kept[n:]; n > len(l.kept) {
 		l.kept = append([]wire.Body(nil), l.kept...) // or the array behind lives on
+	}
+	for len(l.own) > 0 && l.own[0].seq <= l.last-int64(len(l.kept)) {
+		if l.own, l.ownBytes = l.own[1:], l.ownBytes-l.own[0].bytes; len(l.own) == 0 {
+			l.own = nil
+		}
 	}
 }
 

@@ -74,6 +74,7 @@ func (sess *Session) handle(l *Link, f wire.Frame) {
 	case *wire.History, *wire.PollList, *wire.E2EEReady, *wire.ListenDial: // may be executed again
 	default:
 		sess.replies.add(f.ID, sess.events.last, frame)
+		sess.chargeBacklog()
 	}
 	l.push(frame) // dropped if another connection has taken over: it asks again
 	sess.room.mu.Unlock()
@@ -215,6 +216,7 @@ func (sess *Session) execute(ctx context.Context, r wire.Request) (wire.Reply, *
 func (sess *Session) acknowledge(seq int64) {
 	sess.room.mu.Lock()
 	defer sess.room.mu.Unlock()
+	defer sess.chargeBacklog()
 	sess.events.forget(seq)
 	if seq <= sess.events.last {
 		sess.replies.forget(seq)

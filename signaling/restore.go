@@ -117,7 +117,7 @@ func (x *restoration) restoreSession(s *sessionState) {
 func (x *restoration) restoreLog(sess *Session, l *logState) {
 	for rest := l.events; len(rest) > 0; {
 		i, n := binary.Uvarint(rest)
-		sess.events.add(x.bodies[i])
+		sess.events.add(x.bodies[i], 0)
 		rest = rest[n:]
 	}
 	sess.events.last, sess.events.step, sess.events.stepSeq = l.lastSeq, l.step, l.stepSeq

@@ -92,7 +92,7 @@ func (s *Service) resume(ctx context.Context, l *Link, reqID int64, r *wire.Resu
 		return refusal
 	}
 	if old != nil {
-		old.shut(wire.CloseTakenOver, "resumed by another connection")
+		old.supersede("resumed by another connection")
 	}
 	l.session = sess
 	s.joined(l)

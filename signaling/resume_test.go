@@ -307,7 +307,7 @@ func TestEventLogBytes(t *testing.T) {
 		t.Fatal(err)
 	}
 	for range 4 * queuedBytes / body.Len() {
-		l.add(body)
+		l.add(body, 0)
 	}
 	if l.bytes > queuedBytes || l.bytes < queuedBytes/2 || len(l.kept)*body.Len() != l.bytes {
 		t.Errorf("%d bytes in %d events", l.bytes, len(l.kept))

@@ -64,7 +64,7 @@ func newRoom(s *Service, id string) *room {
 	r.admission.access = roomAccess{room: r, knocks: map[string]credential.Credential{}}
 	r.admission.removals.room, r.admission.rejoins.room, r.admission.sweeper.room = r, r, r
 	r.admission.successions.room = r
-	r.lobby = roomLobby{room: r, links: map[string]*Link{}}
+	r.lobby = roomLobby{room: r, links: map[string]*Link{}, admitted: map[string]*Link{}}
 	r.encryption = roomEncryption{room: r, updating: make(chan struct{}, 1), capable: map[string]*Session{}}
 	r.encryption.fallback = roomFallback{room: r, withheld: map[*Session]bool{}, deferred: map[*Session][]string{}, cleanAt: map[*Session]time.Time{}}
 	r.chat.polls.room, r.chat.whiteboards.room = r, r

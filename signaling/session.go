@@ -10,6 +10,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/sotto-edge/sotto/internal/id"
+	"github.com/sotto-edge/sotto/internal/net/budget"
 	"github.com/sotto-edge/sotto/internal/signaling/credential"
 	"github.com/sotto-edge/sotto/internal/system/gcdefer"
 	"github.com/sotto-edge/sotto/sfu"
@@ -61,6 +62,7 @@ type Session struct {
 	absence int         // incremented on every disconnect and resume
 	events  eventLog
 	replies replyCache
+	backlog budget.Excess // of events and replies
 }
 
 // newSession returns a session that is not yet a member of the room.
@@ -431,6 +433,7 @@ func (sess *Session) end(how ending) {
 		sess.sendEvent(how.final)
 	}
 	sess.ended = true
+	sess.discardBacklog()
 	link, endpoint, seated := sess.link, sess.media.endpoint, sess.seated
 	if r.departed.Load() { // the session goes on elsewhere, and with it any endpoint on a third node
 		endpoint, seated, how.reason = nil, false, ""
@@ -484,19 +487,24 @@ func (sess *Session) emit(e wire.Event) {
 // sendEvent sends an event to the session's client. The room's lock is held.
 func (sess *Session) sendEvent(e wire.Event) {
 	if body, ok := sess.room.encode(e); ok {
-		sess.enqueueEvent(body, true)
+		sess.enqueueOwnEvent(body, true, body.Len())
 	}
 }
 
 // enqueueEvent numbers an event and queues it; with now set, the queue is flushed. The room's lock
 // is held.
-func (sess *Session) enqueueEvent(b wire.Body, now bool) {
+func (sess *Session) enqueueEvent(b wire.Body, now bool) { sess.enqueueOwnEvent(b, now, 0) }
+
+// enqueueOwnEvent is enqueueEvent for an event that does not go to the whole room. The session accounts
+// for ownBytes of it.
+func (sess *Session) enqueueOwnEvent(b wire.Body, now bool, ownBytes int) {
 	if sess.ended || sess.direct || sess.room.departed.Load() {
 		return
 	}
-	seq := sess.events.add(b)
+	seq := sess.events.add(b, ownBytes)
+	sess.chargeBacklog()
 	if sess.link != nil {
-		sess.link.pushEvent(b, seq, now)
+		sess.link.pushEvent(queuedFrame{event: b, seq: seq, ownBytes: ownBytes}, now)
 	}
 }
 

@@ -19,6 +19,7 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/net/budget"
 	"github.com/sotto-edge/sotto/internal/signaling/apptoken"
 	"github.com/sotto-edge/sotto/internal/signaling/credential"
 	"github.com/sotto-edge/sotto/sfu"
@@ -193,6 +194,13 @@ type Config struct {
 	QueuedEvents      int // events that a connection may lag behind; as many again are kept for resume [1024]
 	Links             int // maximum open connections [8192]
 	WaitingLinks      int // maximum connections that have not joined, shared fairly between sources [4096]
+
+	// Internal is for Sotto's own programs, and may change in any release. Leave it zero.
+	Internal struct {
+		// Backlog bounds what the node holds for clients that do not read or acknowledge it
+		// [budget.GetBacklog].
+		Backlog *budget.Budget
+	}
 }
 
 // queuedBytes bounds the events that are kept for one session, beside their number: an offer of fifty sections has 60 KiB.
@@ -201,6 +209,9 @@ const queuedBytes = 4 << 20
 func (c *Config) defaults() error {
 	if c.Media == nil || c.Auth == nil || c.Directory == nil {
 		return errors.New("signaling: Media, Auth and Directory must be set")
+	}
+	if c.Internal.Backlog == nil {
+		c.Internal.Backlog = budget.GetBacklog()
 	}
 	if c.Policy == nil {
 		c.Policy = OpenHouse{}
