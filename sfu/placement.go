@@ -154,6 +154,8 @@ type Load struct {
 	Overload       Overload
 	VideoReduction int
 	Budget         Budget
+	// Full reports whether Sessions has reached Config.MaxSessions.
+	Full bool
 }
 
 // Load returns the node's load without involving the media threads.
@@ -162,7 +164,7 @@ func (n *Node) Load() Load {
 	defer n.mu.Unlock()
 	n.sampled.updateLoads(n.loads, n.shards, n.now())
 	l := Load{Conferences: len(n.conferences) - n.standbys.conferences, Sessions: n.sessions, StandbyConferences: n.standbys.conferences}
-	l.Overload, l.Budget = n.overload, n.budget
+	l.Overload, l.Budget, l.Full = n.overload, n.budget, n.sessions >= n.cfg.MaxSessions
 	for i := range n.loads {
 		l.VideoReduction = max(l.VideoReduction, n.loads[i].videoReduction)
 		l.Utilization += min(max(n.loads[i].busy, 0), 1) / float64(len(n.loads))

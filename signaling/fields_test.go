@@ -18,7 +18,7 @@ var checkpointFields = map[string]string{
 	"signaling.Session": "id participant client resume direct broadcast since media principal name breakoutID captions seated ended remote events replies resumeID transientReactions tokens" +
 		" | svc room limiter roomEventLimiter turn gone link expiry absence isEnding backlog", // expiry: see TestResumeWindowAfterTakeover
 	"signaling.sessionCaptions":      "languages reads | sess",
-	"signaling.mediaSession":         "dataAllowed tracks data offer offerSeq answered stream video standing | session room changing endpoint",
+	"signaling.mediaSession":         "dataAllowed tracks data offer offerSeq answered stream video standing | session room changing endpoint unconnected",
 	"signaling.standingSubscription": "terms pending all | running renewals",
 	"signaling.standingTerms":        "Audio Video HasView Width Height |",
 	"signaling.Stream":               "id state | room ice endpoint close done", // ice is used only for the first response

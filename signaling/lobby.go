@@ -13,7 +13,8 @@ import (
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
-// lobbyFactor is the capacity of a lobby as a multiple of Config.Participants.
+// lobbyFactor is the capacity of a lobby as a multiple of Config.Participants. A lobby never takes
+// more than a quarter of Config.Links.
 const lobbyFactor = 4
 
 // roomLobby connects the lobby queue of one room to the waiting clients and the hosts. Each waiting
@@ -97,7 +98,7 @@ func (lb *roomLobby) enqueue(l *Link, reqID int64, k wire.Knocker, p Principal) 
 		Knocker: k, Source: l.from, Resume: sha256.Sum256([]byte(secret)), Role: p.pass.Role, Holder: p.pass.Holder, PassID: p.pass.ID,
 		Hosted: len(r.hosts()) > 0, LastSeq: 1, Account: p.Account,
 	}
-	if !lb.queue.Add(e, lobbyFactor*r.svc.cfg.Participants) {
+	if !lb.queue.Add(e, min(lobbyFactor*r.svc.cfg.Participants, max(1, r.svc.cfg.Links/4))) {
 		return &wire.Error{Code: wire.RoomFull, Message: "the lobby is full", Hint: "try again later", RetryAfterMs: 10000}
 	}
 	lb.links[k.Knock], r.admission.access.knocks[k.Knock] = l, p.credential

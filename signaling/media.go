@@ -64,6 +64,7 @@ func (r *room) handleEvent(e sfu.Event) {
 	case sfu.EventData:
 		sess.media.dataClosed(e.Data)
 	case sfu.EventState:
+		sess.media.unconnected = sess.media.unconnected && e.State != sfu.StateConnected
 		sess.sendEvent(&wire.Media{State: wire.MediaState(e.State.String())})
 		if e.State == sfu.StateFailed && sess.direct { // it has no way to restart that would need no consent
 			go sess.end(ending{reason: wire.LeftExpired})

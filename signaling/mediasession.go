@@ -32,6 +32,8 @@ type mediaSession struct {
 	stream   *Stream // of a WHIP publisher
 	video    callerVideo
 	standing standingSubscription
+
+	unconnected bool // its transport has never connected; false after a takeover
 }
 
 // codecs are what may be asked for, by the kind of media; the first is the default.

@@ -52,7 +52,7 @@ type counters struct {
 	guardRefusals, credentialsEnded, whiteboardBytes, applicationRefusals         atomic.Int64
 	joins, resumes, expired, slow, violations, ingests, views, whiteboardRefusals atomic.Int64
 
-	ownerRefusals atomic.Int64
+	ownerRefusals, evicted atomic.Int64
 
 	overload overloadRefusals
 	e2ee     [group.Occurrences]atomic.Int64
@@ -67,6 +67,7 @@ type Stats struct {
 	Joins      int64 `metric:"joins_total" help:"Participant sessions started."`
 	Resumes    int64 `metric:"resumes_total" help:"Participant sessions resumed on a new connection."`
 	Expired    int64 `metric:"expired_total" help:"Participant sessions that expired because the client did not reconnect."`
+	Evicted    int64 `metric:"evicted_total" help:"Participant sessions ended to make room on a full node, because their media had never connected."`
 	Slow       int64 `metric:"slow_total" help:"Signaling connections closed because the client read too slowly."`
 	Violations int64 `metric:"violations_total" help:"Signaling connections closed after too many refused requests."`
 	Viewers    int   `metric:"viewers" help:"Connected broadcast (WHEP) viewers."`
@@ -286,6 +287,7 @@ func (s *Service) Stats() Stats {
 	st.WhiteboardBytes = int(s.counters.whiteboardBytes.Load())
 	st.Viewers, st.Ingests, st.Views = int(s.viewers.Load()), s.counters.ingests.Load(), s.counters.views.Load()
 	st.ApplicationRefusals = s.counters.applicationRefusals.Load()
+	st.Evicted = s.counters.evicted.Load()
 	st.Missed = s.lives.missed.Load()
 	st.CredentialsEnded = s.counters.credentialsEnded.Load()
 	st.OwnerRefusals = s.counters.ownerRefusals.Load()

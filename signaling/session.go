@@ -296,6 +296,7 @@ func (sess *Session) reserve(cause wire.FallbackKind, percResource string) *wire
 		return v.refusal
 	}
 	r.members[sess.participant], r.encryption.percResource = sess, percResource
+	sess.media.unconnected = !sess.principal.telephone.is // a gateway's calls may share a transport
 	if cause != "" {
 		return r.encryption.addCause(string(sess.participant), wire.FallbackCause{Kind: cause, Name: sess.name})
 	}

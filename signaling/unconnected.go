@@ -1,0 +1,50 @@
+package signaling
+
+import (
+	"maps"
+	"net/netip"
+	"slices"
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/net/ratelimit"
+	"github.com/sotto-edge/sotto/signaling/wire"
+)
+
+// connectPatience is how long a session keeps its place on a full node without connecting its media.
+const connectPatience = 10 * time.Second
+
+func (m *NodeMedia) isFull() bool { return m.Node.Load().Full }
+
+// evictUnconnected makes room on a node that has reached its limit of media sessions. Of the source
+// with the most sessions whose media has never connected, it ends the oldest, if that has stalled.
+func (s *Service) evictUnconnected() {
+	if node, ok := s.cfg.Media.(interface{ isFull() bool }); !ok || !node.isFull() {
+		return
+	}
+	s.mu.Lock()
+	rooms := slices.Collect(maps.Values(s.rooms))
+	s.mu.Unlock()
+	sources := map[netip.Prefix][]*Session{}
+	for _, r := range rooms {
+		r.mu.Lock()
+		for _, sess := range r.seated {
+			if sess.media.unconnected {
+				from := ratelimit.SourceOf(sess.remote)
+				sources[from] = append(sources[from], sess)
+			}
+		}
+		r.mu.Unlock()
+	}
+	var victim *Session
+	most := 0
+	for _, sessions := range sources {
+		oldest := slices.MinFunc(sessions, func(a, b *Session) int { return a.since.Compare(b.since) })
+		if len(sessions) > most || len(sessions) == most && oldest.since.Before(victim.since) {
+			victim, most = oldest, len(sessions)
+		}
+	}
+	if victim != nil && time.Since(victim.since) >= connectPatience {
+		s.counters.evicted.Add(1)
+		victim.end(ending{reason: wire.LeftExpired, code: wire.CloseExpired, text: "the server is full, and the media has not connected"})
+	}
+}
