@@ -1,6 +1,9 @@
 package signaling
 
-import "github.com/sotto-edge/sotto/internal/net/ratelimit"
+import (
+	"github.com/sotto-edge/sotto/internal/net/budget"
+	"github.com/sotto-edge/sotto/internal/net/ratelimit"
+)
 
 // What a connection and a session hold without being charged, so that ordinary ones are never evicted.
 // A session's allowance has room for the largest offer.
@@ -14,7 +17,9 @@ const (
 func (l *Link) chargeBacklog() {
 	bytes := l.ownBytes
 	if l.closing != nil {
-		bytes = max(bytes, l.bytes+l.sending.bytes)
+		if bytes = max(bytes, l.bytes+l.sending.bytes); l.sending.bytes > 0 { // it may have to wait for its client
+			bytes += budget.ConnCost
+		}
 	}
 	if excess := bytes - linkAllowance; l.socket != nil && !l.backlog.Equals(excess) {
 		l.backlog.Set(excess, l.svc.cfg.Internal.Backlog, l.from, l.socket.Abort)

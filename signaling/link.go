@@ -5,6 +5,7 @@ import (
 	"context"
 	"log/slog"
 	"net/netip"
+	"runtime"
 	"sync"
 	"time"
 
@@ -217,7 +218,7 @@ func (l *Link) Disconnect() {
 	}
 	l.mu.Lock()
 	l.socket = nil
-	l.backlog.Set(0, nil, l.from, nil)
+	l.backlog.Release()
 	l.dropHeld(*cmp.Or(l.closing, &Closing{Code: wire.CloseNormal}))
 	l.mu.Unlock()
 	if l.lobby != nil {
@@ -361,7 +362,16 @@ func (l *Link) strike() {
 	}
 }
 
+// largeEncodings limits the replies of up to a few megabytes that are encoded at the same time, because
+// each takes several times its size before the backlog counts it.
+var largeEncodings = make(chan struct{}, runtime.GOMAXPROCS(0))
+
 func encodeReply(log *slog.Logger, id int64, r wire.Reply) ([]byte, bool) {
+	switch r.(type) {
+	case *wire.HistoryOK, *wire.PollListOK, *wire.WhiteboardReadOK:
+		largeEncodings <- struct{}{}
+		defer func() { <-largeEncodings }()
+	}
 	frame, err := wire.EncodeReply(id, r)
 	if err != nil {
 		log.Error("signaling: encoding a reply failed", slog.Any("error", err))

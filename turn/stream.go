@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/net/budget"
+	"github.com/sotto-edge/sotto/internal/net/ratelimit"
 	"github.com/sotto-edge/sotto/internal/net/sendqueue"
 	"github.com/sotto-edge/sotto/internal/stun"
 	"github.com/sotto-edge/sotto/internal/system/run"
@@ -148,7 +149,7 @@ func (st *stream) startQueue() {
 	}
 	st.server.mu.Lock() // Server.Close may be closing the stream
 	defer st.server.mu.Unlock()
-	st.queue = sendqueue.New(conn, sendqueue.Config{Patience: writeLimit})
+	st.queue = sendqueue.New(conn, sendqueue.Config{Backlog: budget.GetBacklog(), Patience: writeLimit})
 }
 
 // Read implements net.Conn for the library.
@@ -257,6 +258,10 @@ func (st *stream) Write(b []byte) (int, error) {
 		st.server.counters.bound.Add(1)
 		st.queue.Release()
 		st.raw.Store(true)
+	}
+	refreshed := binary.BigEndian.Uint16(out) == uint16(stun.NewType(methodRefresh, stun.ClassSuccess))
+	if refreshed && r != nil && r.mediaOnly && r.lifetime == 0 && !st.gone.Load() { // its meeting no longer accounts for it
+		st.counted.Reopen(ratelimit.SourceOfAddr(st.source.client.Addr()))
 	}
 	return len(b), nil
 }

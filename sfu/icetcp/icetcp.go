@@ -156,7 +156,7 @@ func (s *Server) take(c net.Conn) *conn {
 	if s.closed || !remote.IsValid() || left <= 0 || s.from.OverShare(from, left) || s.conns[x.path] != nil {
 		return nil
 	}
-	x.out = sendqueue.New(c, sendqueue.Config{})
+	x.out = sendqueue.New(c, sendqueue.Config{Backlog: budget.GetBacklog()})
 	x.out.LimitDelay()
 	if budget.Find(c).IsCounted() {
 		x.stranger.Store(true)

@@ -4,11 +4,13 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"io"
 	"net/http"
 	"time"
 
 	"github.com/coder/websocket"
 
+	"github.com/sotto-edge/sotto/internal/net/budget"
 	"github.com/sotto-edge/sotto/internal/net/ratelimit"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
@@ -126,20 +128,46 @@ func (s *socket) relayToClient(route Route) {
 	defer s.end()
 	defer func() { _ = route.Upstream.CloseNow() }()
 	for {
-		kind, frame, err := route.Upstream.Read(route.Lost)
-		if err != nil {
+		if err := s.relayMessage(route); err != nil {
 			closing := websocket.CloseError{Code: wire.CloseMoved, Reason: "the meeting has moved"}
 			errors.As(err, &closing)
-			_ = s.conn.Close(closing.Code, closing.Reason)
-			return
-		}
-		if !s.joined.Load() && !isFailure(frame) {
-			s.markJoined()
-		}
-		if s.writeFrame(s.ctx, s.conn, kind, frame) != nil {
+			_ = s.closeWith(closing.Code, closing.Reason)
 			return
 		}
 	}
+}
+
+// relayMessage passes on one frame of the owner. A large one is streamed, so that it waits at the
+// owner, where other connections share it.
+func (s *socket) relayMessage(route Route) error {
+	kind, r, err := route.Upstream.Reader(route.Lost)
+	if err != nil {
+		return err
+	}
+	head, err := io.ReadAll(io.LimitReader(r, partBytes))
+	if err != nil {
+		return err
+	}
+	if !s.joined.Load() && !isFailure(head) {
+		s.markJoined()
+	}
+	defer s.chargeIfStalled(budget.ConnCost + upstreamCost)()
+	if len(head) < partBytes {
+		return s.writeFrame(s.ctx, s.conn, kind, head)
+	}
+	ctx, cancel := context.WithTimeout(s.ctx, s.h.cfg.WriteTimeout)
+	defer cancel()
+	w, err := s.conn.Writer(ctx, kind)
+	if err == nil {
+		_, err = w.Write(head)
+	}
+	if err == nil {
+		_, err = io.CopyBuffer(w, r, head)
+	}
+	if err != nil {
+		return err
+	}
+	return w.Close()
 }
 
 func (s *socket) writeFrame(ctx context.Context, to *websocket.Conn, kind websocket.MessageType, frame []byte) error {

@@ -23,7 +23,7 @@ func (s *socket) readFrame() (kind websocket.MessageType, frame []byte, refusal 
 	if !s.joined.Load() {
 		limit, hint = maxFrameBytesBeforeJoin, "wait for the reply to join or resume before sending a larger frame"
 	}
-	if frame, err = io.ReadAll(io.LimitReader(r, int64(limit)+1)); err == nil && len(frame) > limit {
+	if frame, err = s.readCharged(io.LimitReader(r, int64(limit)+1)); err == nil && len(frame) > limit {
 		frame = nil
 		var rest int64
 		rest, err = io.Copy(io.Discard, r)
@@ -36,6 +36,8 @@ func (s *socket) readFrame() (kind websocket.MessageType, frame []byte, refusal 
 
 // markJoined records that a join, knock or resume has succeeded.
 func (s *socket) markJoined() {
-	s.joined.Store(true)
+	if !s.joined.Swap(true) {
+		s.counted.LimitUnsent()
+	}
 	s.counted.Release()
 }

@@ -51,6 +51,7 @@ type socket struct {
 func (s *socket) serve() {
 	s.heard.Store(s.h.now())
 	s.h.watch(s)
+	s.link.SetSocket(s)
 	s.link.Carry(s.write)
 	s.receiveFrame()
 }
@@ -120,8 +121,7 @@ func (s *socket) receiveFrame() {
 // write implements signaling.Carrier.
 func (s *socket) write(frames [][]byte, closing *signaling.Closing) error {
 	if closing != nil {
-		// Close waits for the peer's close frame, a few seconds at most.
-		err := s.conn.Close(websocket.StatusCode(closing.Code), closing.Reason)
+		err := s.closeWith(websocket.StatusCode(closing.Code), closing.Reason)
 		s.end()
 		return err
 	}

@@ -30,6 +30,7 @@ const (
 func NewBudget(limit int, log *slog.Logger, metrics *obs.Metrics) *budget.Budget {
 	b := budget.New(limit, log)
 	obs.Expose(metrics, "sotto_unauthenticated", func() (budget.Stats, error) { return b.Stats(), nil })
+	obs.Expose(metrics, "sotto_backlog", func() (budget.BacklogStats, error) { return budget.GetBacklogStats(), nil })
 	return b
 }
 

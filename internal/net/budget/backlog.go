@@ -40,8 +40,7 @@ func (e *Excess) Equals(bytes int) bool { return max(bytes, 0) == e.bytes }
 // Set changes the excess. If that opens an account, the other arguments are as for [Budget.Open].
 func (e *Excess) Set(bytes int, in *Budget, from netip.Prefix, evict func()) {
 	if bytes <= 0 {
-		e.account.Release()
-		*e = Excess{}
+		e.Release()
 		return
 	}
 	if e.account == nil {
@@ -49,6 +48,12 @@ func (e *Excess) Set(bytes int, in *Budget, from netip.Prefix, evict func()) {
 	}
 	e.account.Charge(bytes - e.bytes)
 	e.bytes = bytes
+}
+
+// Release sets the excess to zero.
+func (e *Excess) Release() {
+	e.account.Release()
+	*e = Excess{}
 }
 
 // NoteProgress is [Account.NoteProgress].

@@ -3,7 +3,8 @@
 //
 // A process has one [Budget], and passes each of its listeners to [Budget.Wrap]. The code that checks
 // a credential then calls [Conn.Release], or [Release] in an HTTP handler. Anything other than a
-// connection is counted with [Budget.Open].
+// connection is counted with [Budget.Open]. [GetBacklog] is a second Budget, for what clients with a
+// credential leave unread.
 //
 // While there is room, no source is limited, because thousands of people may share one address. A
 // charge that exceeds the limit evicts accounts until the rest fit; chooseVictim has the rules.

@@ -1713,7 +1713,8 @@ export type DataReason =
   | "too-many"
   | "refused"
   | "too-large"
-  | "moved";
+  | "moved"
+  | "evicted";
 
 /** MediaEvent reports the state of the client's media transport, as seen by the server. */
 export interface MediaEvent {
