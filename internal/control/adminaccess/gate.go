@@ -12,6 +12,7 @@ import (
 
 	"github.com/sotto-edge/sotto/control/problem"
 	"github.com/sotto-edge/sotto/internal/auth/grant"
+	"github.com/sotto-edge/sotto/internal/control/httpapi"
 	"github.com/sotto-edge/sotto/internal/net/budget"
 	"github.com/sotto-edge/sotto/internal/token"
 )
@@ -115,7 +116,7 @@ func (g *Gate) serveRoute(w http.ResponseWriter, r *http.Request, route Route, n
 	case route.Permission != Authenticated && !principal.HasPermission(route.Permission):
 		record.Denial = "missing permission " + string(route.Permission)
 	case principal.Restricted && slices.Contains(ListUnrestrictedOnly(), route.Operation):
-		record.Denial, refusal = "device is not managed", grant.RefuseRestricted()
+		record.Denial, refusal = "device is not managed", httpapi.RefuseRestricted()
 	}
 	if record.Denial != "" {
 		record.Status, record.Object = http.StatusForbidden, state.object

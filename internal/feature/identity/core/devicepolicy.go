@@ -4,7 +4,7 @@ import (
 	"errors"
 
 	"github.com/sotto-edge/sotto/control/problem"
-	"github.com/sotto-edge/sotto/internal/auth/grant"
+	"github.com/sotto-edge/sotto/internal/control/httpapi"
 	"github.com/sotto-edge/sotto/internal/store"
 )
 
@@ -79,7 +79,7 @@ func (c *Caller) RequireUnrestricted(tx *store.Tx, e Entry) error {
 	if p, err := ResolveDevicePolicy(tx, c.Account, c.Device); err != nil || p.Unmanaged == UnmanagedAllow {
 		return err
 	}
-	return Refuse(e, CauseUnmanaged, grant.RefuseRestricted())
+	return Refuse(e, CauseUnmanaged, httpapi.RefuseRestricted())
 }
 
 // errUnmanagedSession keeps the code on which clients end a session, and has the cause in its type.

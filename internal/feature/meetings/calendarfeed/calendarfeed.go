@@ -126,7 +126,7 @@ func (s *server) createFeed(ctx context.Context, _ *struct{}) (*createdFeed, err
 	case s.cfg.Accounts.IsApplication(ctx):
 		return nil, problem.New(http.StatusForbidden, "an application cannot create a calendar feed", "")
 	case s.cfg.Accounts.IsRestricted(ctx):
-		return nil, grant.RefuseRestricted()
+		return nil, httpapi.RefuseRestricted()
 	case !s.allowRequest(account):
 		return nil, errRateLimited
 	}

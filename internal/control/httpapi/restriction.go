@@ -1,4 +1,4 @@
-package grant
+package httpapi
 
 import (
 	"net/http"
@@ -6,12 +6,9 @@ import (
 	"github.com/sotto-edge/sotto/control/problem"
 )
 
-// CodeRestricted is the code of [RefuseRestricted].
-const CodeRestricted = "device_restricted"
-
 // RefuseRestricted returns the response to a device that asks for a lasting credential or an export,
 // although the device policy restricts it.
 func RefuseRestricted() *problem.Problem {
-	return problem.Coded(http.StatusForbidden, CodeRestricted, "an unmanaged device cannot authorize applications, issue credentials or export data",
+	return problem.Coded(http.StatusForbidden, "device_restricted", "an unmanaged device cannot authorize applications, issue credentials or export data",
 		"use a device that your organization manages")
 }
