@@ -32,7 +32,7 @@ var checkpointFields = map[string]string{
 	"signaling.telephone":            "is sponsor admission |",
 	"signaling.Pass":                 "Room Role Holder ID | credential",
 	"signaling.Door":                 "Door Barred |",
-	"signaling.roomAdmission":        "policy loaded guard access owner merge successions | room updating removals rejoins sweeper", // removals is derived from policy
+	"signaling.roomAdmission":        "policy loaded guard access owner merge successions | room updating removals rejoins sweeper wasScreening", // removals is derived from policy
 	"signaling.roomSuccessions":      "lastSerial | room",
 	"signaling.sessionTokens":        "oldest unacknowledged |",
 	"signaling.sentToken":            "Serial Seq |",

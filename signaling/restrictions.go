@@ -139,9 +139,10 @@ func (t roomTokens) checkHostToken(ctx context.Context, c credential.Credential)
 	return refusal, err
 }
 
-// CheckIssuers refuses a credential for a room that derives from a former member of the room's space, or
+// CheckIssuers refuses the context's credential if it derives from a former member of the room's space, or
 // from the host token of a removed host. The room ID must be canonical.
-func CheckIssuers(ctx context.Context, s *Service, room string, c credential.Credential) error {
+func CheckIssuers(ctx context.Context, s *Service, room string) error {
+	c := credential.FromContext(ctx)
 	if err := (ownerStore{s}).checkMembers(ctx, room, c); err != nil {
 		return err
 	}

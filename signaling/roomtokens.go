@@ -107,7 +107,7 @@ func (t roomTokens) verifyHost(ctx context.Context, text string, links int64) (t
 	if refusal := credential.Refuse(c.FindEnd(ctx, t.svc.cfg.findGrants())); refusal != nil {
 		return claims, refusal
 	}
-	return claims, CheckIssuers(ctx, t.svc, t.room, c)
+	return claims, CheckIssuers(credential.NewContext(ctx, c), t.svc, t.room)
 }
 
 var errTooManyLineages = refuse(wire.Forbidden, "the host token derives from too many other credentials", "ask the room's owner for a new host link")

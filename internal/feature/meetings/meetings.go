@@ -158,7 +158,7 @@ func Open(cfg Config) (_ *Meetings, err error) {
 	m.Credentials = credential.Checker{Grants: cfg.Grants, ReadLinks: func(ctx context.Context, room string) (int64, error) {
 		return signaling.ReadLinksGeneration(ctx, m.Service, room)
 	}, CheckIssuers: func(ctx context.Context, room string, c credential.Credential) error {
-		return signaling.CheckIssuers(ctx, m.Service, room, c)
+		return signaling.CheckIssuers(credential.NewContext(ctx, c), m.Service, room)
 	}}
 	if accounts := cfg.Accounts; accounts != nil {
 		m.AddTask("leavers' rooms", func(ctx context.Context) error {
