@@ -1,6 +1,6 @@
 module github.com/sotto-edge/sotto
 
-go 1.26.0
+go 1.27.0
 
 // Samba generates certificates with negative serial numbers, which crypto/tls must parse to check a pin.
 godebug x509negativeserial=1

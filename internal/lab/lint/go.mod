@@ -1,6 +1,6 @@
 module github.com/sotto-edge/sotto/internal/lab/lint
 
-go 1.26.4
+go 1.27.0
 
 require (
 	github.com/polyfloyd/go-errorlint v1.8.0

@@ -1,7 +1,7 @@
 // Pins apidiff apart from the main module, which does not depend on it.
 module apidiff
 
-go 1.26.0
+go 1.27.0
 
 tool golang.org/x/exp/cmd/apidiff
 
