@@ -13,7 +13,7 @@ import (
 	"github.com/pion/ice/v4"
 	pionrtp "github.com/pion/rtp"
 	pionsrtp "github.com/pion/srtp/v3"
-	"github.com/pion/transport/v4/packetio"
+	"github.com/pion/transport/v5/packetio"
 
 	"github.com/sotto-edge/sotto/internal/pktbuf"
 	"github.com/sotto-edge/sotto/internal/rtp"

@@ -14,7 +14,7 @@ import (
 
 	"github.com/pion/dtls/v3"
 	"github.com/pion/dtls/v3/pkg/crypto/selfsign"
-	"github.com/pion/transport/v4/packetio"
+	"github.com/pion/transport/v5/packetio"
 
 	"github.com/sotto-edge/sotto/internal/telemetry/pionlog"
 	"github.com/sotto-edge/sotto/perc/srtp"

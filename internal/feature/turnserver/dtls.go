@@ -10,7 +10,7 @@ import (
 	dtlsnet "github.com/pion/dtls/v3/pkg/net"
 	"github.com/pion/dtls/v3/pkg/protocol"
 	"github.com/pion/dtls/v3/pkg/protocol/recordlayer"
-	"github.com/pion/transport/v4/udp"
+	"github.com/pion/transport/v5/udp"
 
 	"github.com/sotto-edge/sotto/internal/net/budget"
 )
