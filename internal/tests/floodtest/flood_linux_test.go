@@ -7,6 +7,8 @@ import (
 	"net/netip"
 	"os"
 	"os/exec"
+	"regexp"
+	"strconv"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -56,6 +58,8 @@ const (
 	dialers = 16
 	// maxOpen stays below the test's limit on file descriptors.
 	maxOpen = 8000
+	// maxBacklog keeps the flood within the rate that the server's CPU accepts, because the subject is memory.
+	maxBacklog = 128
 	// maxBuildUp is longer than the server keeps a stalled handshake.
 	maxBuildUp = 15 * time.Second
 )
@@ -64,11 +68,20 @@ const (
 func startFlood(t *testing.T, s stage, sources int) (stop func() (stalled int)) {
 	ctx, cancel := context.WithCancel(t.Context())
 	var running sync.WaitGroup
-	var attempts, stalled atomic.Int64
+	var attempts, stalled, backlog atomic.Int64
+	running.Go(func() {
+		for run.Sleep(ctx, 20*time.Millisecond) {
+			backlog.Store(countUnaccepted())
+		}
+	})
 	open := make(chan net.Conn, maxOpen+dialers)
 	for range dialers {
 		running.Go(func() {
 			for ctx.Err() == nil {
+				if backlog.Load() > maxBacklog {
+					run.Sleep(ctx, 10*time.Millisecond)
+					continue
+				}
 				n := int(attempts.Add(1))
 				if n > s.enough {
 					run.Sleep(ctx, 20*time.Millisecond) // the users need CPU time too
@@ -96,6 +109,24 @@ func startFlood(t *testing.T, s stage, sources int) (stop func() (stalled int)) 
 		time.Sleep(20 * time.Millisecond)
 	}
 	return stop
+}
+
+var listenQueue = regexp.MustCompile(` 0A [0-9A-F]{8}:([0-9A-F]{8}) `)
+
+// countUnaccepted returns the length of all listen queues, which the kernel lists first.
+func countUnaccepted() (total int64) {
+	table, err := os.Open("/proc/net/tcp")
+	if err != nil {
+		return 0
+	}
+	defer table.Close()
+	head := make([]byte, 3000)
+	n, _ := table.Read(head)
+	for _, match := range listenQueue.FindAllSubmatch(head[:n], -1) {
+		queued, _ := strconv.ParseInt(string(match[1]), 16, 64)
+		total += queued
+	}
+	return total
 }
 
 // openStalled returns nil if it cannot connect. The server may close the connection at any time.

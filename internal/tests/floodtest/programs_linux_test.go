@@ -48,6 +48,10 @@ func (a addresses) configureRelay() string {
 `, a.turnTLS)
 }
 
+func (a addresses) configureMeetings() string {
+	return a.configureRelay() + fmt.Sprintf("media.public_addresses = ['127.0.0.1']\nserver.http_listen = %q\n", a.http)
+}
+
 var users atomic.Int32
 
 // newUser returns the dialer of an address that nobody has used.
@@ -109,7 +113,8 @@ func startMeeting(t *testing.T, n *lab.Node, a addresses) func(*testing.T) {
 	var created wire.Meeting
 	must.Succeed(t, n.Admin(must.Context(t), "POST", "/conferences", struct{}{}, &created))
 	join := func(t *testing.T, cfg client.Config) *probe.Participant {
-		if cfg.URL, cfg.Room, cfg.TLS = n.URL, created.Room, appliancelab.InsecureTLS(); cfg.Dial == nil {
+		cfg.URL, cfg.Room, cfg.TLS, cfg.E2EE = n.URL, created.Room, appliancelab.InsecureTLS(), client.E2EEPreferred
+		if cfg.Dial == nil {
 			cfg.Dial = newUser("tcp").DialContext
 		}
 		p := must.Get(probe.Join(must.Context(t), probe.Config{Client: cfg, NoVideo: true}))(t)
@@ -177,7 +182,7 @@ func TestTheRelaySurvivesFloods(t *testing.T) {
 func TestTheEdgeSurvivesFloods(t *testing.T) {
 	prepareNamespace(t)
 	a := reserveAddresses(t)
-	n := appliancelab.Start(t, lab.Config{Binary: lab.Program(t, "sotto-edge"), TOML: a.configureRelay() + fmt.Sprintf("server.http_listen = %q", a.http)}).Node
+	n := appliancelab.Start(t, lab.Config{Binary: lab.Program(t, "sotto-edge"), TOML: a.configureMeetings()}).Node
 	memory := enforceCap(t, n.PID(), 512*megabyte, a.addNode(n))
 	stages := slices.Concat(listMeetingStages(a, findScript(t, n)), listRelayStages(a))
 	floodEachStage(t, memory, stages, runChecks(startMeeting(t, n, a), startCalls(t, n, a)))
@@ -186,12 +191,12 @@ func TestTheEdgeSurvivesFloods(t *testing.T) {
 func TestTheApplianceSurvivesFloods(t *testing.T) {
 	prepareNamespace(t)
 	a := reserveAddresses(t)
-	appliance := appliancelab.Start(t, lab.Config{Services: true, TOML: a.configureRelay() + fmt.Sprintf(`server.http_listen = %q
+	appliance := appliancelab.Start(t, lab.Config{Services: true, TOML: a.configureMeetings() + fmt.Sprintf(`
 sip = {enabled = true, listen = %q, tls_listen = %q, first_port = 0, last_port = 0}
 streaming.ingest_listen = %q
 messaging = {inbound_smtp_listen = %q, inbound_listen = %q}
 identity.listen = %q
-`, a.http, a.sip, a.sipTLS, a.rtmp, a.smtp, a.webhooks, a.identity)})
+`, a.sip, a.sipTLS, a.rtmp, a.smtp, a.webhooks, a.identity)})
 	appliance.AwaitServices(t)
 	n := appliance.Node
 	all := a.addNode(n)
