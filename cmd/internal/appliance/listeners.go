@@ -51,7 +51,7 @@ func (a *Appliance) openListeners(context.Context) error {
 	api.Sources.Applications = meetings.ApplicationKeys{Grants: a.Access, Signer: a.Tokens.Signer}
 	api.Sources.CreateStreamKey = meetings.StreamKeys{Admin: a.Meetings.Admin, Grants: a.Access, RoomIDs: a.RoomIDs, Streaming: a.Settings.Streaming}.CreateKey
 	a.Mux.Handle("/", web.Handler(web.Config{Embedders: a.Settings.Server.Embedders}))
-	public := httpserver.OnMux(a.HTTPS.Mux, a.HTTPS.Certificate, a.ingress.NewPublicHandler(a.Settings.Server, a.HTTPS.Certificate, a.watchUpgrades(a.Routing.ForwardRequests(a.Mux))), a.ingress.Timeouts, a.Log)
+	public := httpserver.OnMux(a.HTTPS.Mux, a.ingress.NewPublicHandler(a.Settings.Server, a.HTTPS.Certificate, a.watchUpgrades(a.Routing.ForwardRequests(a.Mux))), a.ingress.Timeouts, a.Log)
 	if a.Cluster != nil {
 		a.Closers.AddFunc(a.Cluster.Pause) // gossip measures the load of the meetings
 	}

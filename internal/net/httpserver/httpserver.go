@@ -56,9 +56,8 @@ type Certificate interface {
 
 // Server is an HTTPS server of the appliance with its listener.
 type Server struct {
-	listener    net.Listener
-	listenerTLS bool // the listener's connections have completed the TLS handshake
-	http        *http.Server
+	listener net.Listener // of TLS connections
+	http     *http.Server
 }
 
 // TLSConfig returns the TLS configuration of the HTTPS port.
@@ -69,34 +68,13 @@ func TLSConfig(cert Certificate) *tls.Config {
 }
 
 // OnMux returns a server for the HTTP connections of a shared TCP port.
-func OnMux(mux *tcpmux.Mux, cert Certificate, h http.Handler, timeouts *Timeouts, log *slog.Logger) *Server {
-	s := newServer(cert, withTLSState(h), timeouts, log)
-	s.listener, s.listenerTLS, s.http.TLSConfig = mux.Web, true, TLSConfig(cert)
-	return s
-}
-
-// withTLSState fills in Request.TLS when the TCP mux, not the HTTP server, terminated TLS.
-func withTLSState(h http.Handler) http.Handler {
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if c, ok := r.Context().Value(connKey{}).(interface{ ConnectionState() tls.ConnectionState }); ok && r.TLS == nil {
-			state := c.ConnectionState()
-			r.TLS = &state
-		}
-		h.ServeHTTP(w, r)
-	})
+func OnMux(mux *tcpmux.Mux, h http.Handler, timeouts *Timeouts, log *slog.Logger) *Server {
+	return &Server{pacingListener{mux.Web}, newHTTPServer(h, timeouts, log)}
 }
 
 // OnListener returns a server for a TCP port of its own.
 func OnListener(l net.Listener, cert Certificate, h http.Handler, timeouts *Timeouts, log *slog.Logger) *Server {
-	s := newServer(cert, h, timeouts, log)
-	s.listener = RefusePlainHTTP(l)
-	return s
-}
-
-func newServer(cert Certificate, h http.Handler, timeouts *Timeouts, log *slog.Logger) *Server {
-	server := newHTTPServer(h, timeouts, log)
-	server.TLSConfig = cert.TLSConfig()
-	return &Server{http: server}
+	return &Server{pacingListener{tls.NewListener(RefusePlainHTTP(l), TLSConfig(cert))}, newHTTPServer(h, timeouts, log)}
 }
 
 func newHTTPServer(h http.Handler, timeouts *Timeouts, log *slog.Logger) *http.Server {
@@ -121,10 +99,7 @@ func (s *Server) Addr() net.Addr { return s.listener.Addr() }
 
 // Serve serves until Close.
 func (s *Server) Serve(context.Context) error {
-	if s.listenerTLS {
-		return ignoreClosed(s.http.Serve(s.listener))
-	}
-	return ignoreClosed(s.http.ServeTLS(s.listener, "", ""))
+	return ignoreClosed(s.http.Serve(s.listener))
 }
 
 // Close waits for active requests until the context ends, then aborts them. It also closes the
@@ -146,7 +121,7 @@ func Service(l net.Listener, h http.Handler, log *slog.Logger) func(context.Cont
 	server := newServiceServer(h, log)
 	return func(ctx context.Context) error {
 		defer context.AfterFunc(ctx, func() { _ = server.Close() })()
-		return ignoreClosed(server.Serve(l))
+		return ignoreClosed(server.Serve(pacingListener{l}))
 	}
 }
 

@@ -84,7 +84,7 @@ func startFlood(t *testing.T, s stage, sources int) (stop func() (stalled int)) 
 				}
 				n := int(attempts.Add(1))
 				if n > s.enough {
-					run.Sleep(ctx, 20*time.Millisecond) // the users need CPU time too
+					run.Sleep(ctx, dialers*maxBuildUp/time.Duration(s.enough)) // the users need CPU time too
 				}
 				if c := openStalled(ctx, s, 1+n%sources); c != nil {
 					stalled.Add(1)

@@ -170,7 +170,7 @@ func listMeetingStages(a addresses, file string) []stage {
 		[]stage{
 			{"https unread responses", "tcp", a.https, 1000, overTLS("http/1.1", sendText("%s", strings.Repeat(get+"\r\n", 20)))},
 			{"https unread last response", "tcp", a.https, 2000, overTLS("http/1.1", sendText("%sRange: bytes=0-50000\r\nConnection: close\r\n\r\n", get))},
-			{"https streams without a window", "tcp", a.https, 300, openStreams("GET", file)},
+			{"https streams without a window", "tcp", a.https, 80, openStreams("GET", file)},
 			{"https unread pongs", "tcp", a.https, 600, sendPings()},
 			{"signaling oversized frame", "tcp", a.https, 2000, sendFrame("/ws", wire.Subprotocol, 262_000)},
 			{"ice partial frame", "tcp", a.https, 4500, send(append([]byte{7, 0}, binding...))},
