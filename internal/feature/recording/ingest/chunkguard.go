@@ -36,6 +36,7 @@ const (
 type chunkGuard struct {
 	net.Conn
 	counted    *budget.Conn // is charged for each message, because the library allocates the announced size
+	awaitsKey  bool
 	header     bytes.Buffer // checked, but not passed on yet
 	unchecked  int          // bytes of the handshake or of a chunk's data that follow the header
 	chunkSize  int          // 0 before the handshake
@@ -141,6 +142,8 @@ func (g *chunkGuard) beginMessage(s *chunkStream) error {
 		return errors.New("a protocol control message is unsupported or malformed")
 	case s.messageType != audioTag && s.messageType != videoTag && s.length > maxCommandBytes:
 		return fmt.Errorf("a message without media has more than %d bytes", maxCommandBytes)
+	case g.awaitsKey && s.length > maxCommandBytes:
+		return errors.New("the client sent a large frame before its stream key")
 	case g.incomplete+s.length > maxIncompleteBytes:
 		return fmt.Errorf("the incomplete messages have more than %d bytes", maxIncompleteBytes)
 	case !g.counted.Charge(s.length):

@@ -111,7 +111,8 @@ func (r *rtmpServer) authorize(ctx context.Context, conn net.Conn) (_ *gortmplib
 	if conn, err = r.negotiateTLS(bufferedConn{conn, bufio.NewReader(conn)}); err != nil {
 		return nil, nil, err
 	}
-	stream := &gortmplib.ServerConn{RW: &chunkGuard{Conn: conn, counted: counted}}
+	guard := &chunkGuard{Conn: conn, counted: counted, awaitsKey: true}
+	stream := &gortmplib.ServerConn{RW: guard}
 	if err := stream.Initialize(); err != nil {
 		return nil, nil, fmt.Errorf("RTMP handshake: %.80s", err)
 	}
@@ -128,6 +129,7 @@ func (r *rtmpServer) authorize(ctx context.Context, conn net.Conn) (_ *gortmplib
 		return nil, nil, err
 	}
 	counted.Release()
+	guard.awaitsKey = false
 	e.Screen = stream.URL.Query().Get("source") == string(wire.Screen)
 	return stream, e, nil
 }
