@@ -28,8 +28,10 @@ import (
 const (
 	// stallTime is how long an account may make no progress before it counts as stalled.
 	stallTime = 3 * time.Second
-	// allowance is what a source may hold without adding to its weight. One browser needs most of it.
-	allowance = 1 << 20
+	// A source may hold limit/allowanceShare, and at least minAllowance, without adding to its weight.
+	// A browser that loads the web client needs most of a megabyte.
+	allowanceShare = 128
+	minAllowance   = 256 << 10
 	// A source is light while it weighs at most lightWeight, and dominant once it holds more than
 	// limit/dominantShare.
 	lightWeight   = 4 * ConnCost
@@ -218,7 +220,7 @@ func (b *Budget) add(a *Account) {
 	b.decayDebts(a.progressed)
 	s := b.sources[a.from]
 	if s == nil {
-		s = new(source)
+		s = &source{allowance: max(b.limit/allowanceShare, minAllowance)}
 		b.sources[a.from] = s
 	}
 	if s.accounts.Len() == 0 {
@@ -267,7 +269,7 @@ func (b *Budget) decayDebts(now time.Time) {
 
 // source is an IPv4 address or an IPv6 /64.
 type source struct {
-	held int
+	held, allowance int
 	// debt is what it has recently lost or abandoned in a crowded budget. Without it, a source that
 	// reconnects quickly would look like a newcomer each time.
 	debt     int
@@ -275,7 +277,7 @@ type source struct {
 	index    int       // in the heap
 }
 
-func (s *source) getWeight() int { return max(s.held-allowance, 0) + s.debt }
+func (s *source) getWeight() int { return max(s.held-s.allowance, 0) + s.debt }
 
 // sourceHeap is a heap.Interface with the heaviest source first.
 type sourceHeap []*source

@@ -108,9 +108,20 @@ func TestANewcomerSurvivesTheStartOfAFlood(t *testing.T) {
 	for i := range 300 {
 		hold(b, 1+i, ConnCost)
 	}
-	newcomer := hold(b, 0, 512<<10)
+	newcomer := hold(b, 0, 256<<10)
 	for i := range 100 {
 		hold(b, 301+i, ConnCost)
+	}
+	if newcomer.evictions != 0 {
+		t.Error("the newcomer was evicted")
+	}
+}
+
+func TestANewcomerOutlastsLargerConnections(t *testing.T) {
+	b := newTestBudget(ServiceLimit)
+	newcomer := hold(b, 0, ConnCost)
+	for i := range 1000 {
+		hold(b, 1+i, 512<<10)
 	}
 	if newcomer.evictions != 0 {
 		t.Error("the newcomer was evicted")
