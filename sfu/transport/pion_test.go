@@ -55,7 +55,7 @@ func newSplit(conn net.Conn) *split {
 				return
 			}
 			if udp.Classify(b[:n]) == udp.KindDTLS {
-				_, _ = s.dtls.Write(b[:n])
+				_, _ = s.dtls.Write(b[:n], nil)
 				continue
 			}
 			select {
@@ -68,7 +68,7 @@ func newSplit(conn net.Conn) *split {
 }
 
 func (s *split) ReadFrom(b []byte) (int, net.Addr, error) {
-	n, err := s.dtls.Read(b)
+	n, _, err := s.dtls.Read(b, nil)
 	return n, s.RemoteAddr(), err
 }
 func (s *split) WriteTo(b []byte, _ net.Addr) (int, error) { return s.Write(b) }

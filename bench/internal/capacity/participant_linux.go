@@ -156,7 +156,7 @@ func (p *participant) readDatagrams() {
 		case kind == udp.KindSTUN:
 			p.transport.answerCheck(b, from)
 		case kind == udp.KindDTLS:
-			_, _ = p.transport.records.Write(b) // closed after the handshake
+			_, _ = p.transport.records.Write(b, nil) // closed after the handshake
 		case sender == nil:
 		case rtp.IsRTCP(b):
 			if b, err := p.inbound.OpenRTCP(b[:0], b); err == nil {

@@ -124,7 +124,7 @@ type recordConn struct {
 
 // ReadFrom implements net.PacketConn.
 func (c *recordConn) ReadFrom(b []byte) (int, net.Addr, error) {
-	n, err := c.transport.records.Read(b)
+	n, _, err := c.transport.records.Read(b, nil)
 	return n, c.LocalAddr(), err
 }
 

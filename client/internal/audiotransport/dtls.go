@@ -97,7 +97,7 @@ func (h *handshake) verifyCertificate(chain [][]byte, _ [][]*x509.Certificate) e
 
 // ReadFrom implements net.PacketConn.
 func (h *handshake) ReadFrom(p []byte) (int, net.Addr, error) {
-	n, err := h.Read(p)
+	n, _, err := h.Read(p, nil)
 	return n, h.LocalAddr(), err
 }
 

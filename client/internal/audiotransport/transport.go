@@ -241,7 +241,7 @@ func (t *transport) handleDatagram(datagram []byte, from netip.AddrPort, now tim
 		t.agent.handleMessage(datagram, from, now)
 	case first >= 20 && first < 64:
 		if t.handshake != nil && (from == t.agent.selected || slices.Contains(t.agent.candidates, from)) {
-			_, _ = t.handshake.Write(datagram) // DTLS retransmits what overflows
+			_, _ = t.handshake.Write(datagram, nil) // DTLS retransmits what overflows
 		}
 	case t.inbound != nil && !rtp.IsRTCP(datagram):
 		t.handleRTP(datagram, now)

@@ -181,7 +181,7 @@ func (a *association) exportSession(conn *dtls.Conn) (*srtpSession, error) {
 
 // ReadFrom implements net.PacketConn. The channel has already checked the source.
 func (a *association) ReadFrom(p []byte) (int, net.Addr, error) {
-	n, err := a.Read(p)
+	n, _, err := a.Read(p, nil)
 	return n, a.LocalAddr(), err
 }
 

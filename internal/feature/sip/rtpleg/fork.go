@@ -237,7 +237,7 @@ func (c *channel) claimAssociation() {
 func (c *channel) maintainKeys(data []byte) {
 	switch kind := udp.Classify(data); {
 	case kind == udp.KindDTLS && c.association != nil:
-		_, _ = c.association.Write(data) // the peer retransmits
+		_, _ = c.association.Write(data, nil) // the peer retransmits
 	case kind == udp.KindRTP && c.srtp != nil && len(data) >= rtp.FixedHeaderLen:
 		_, _ = c.srtp.unprotect(data, rtp.IsRTCP(data)) // the packet is dropped in any case
 	}

@@ -126,7 +126,7 @@ func (l *Leg) handleDatagram(c *channel, d *datagram, now tick) bool {
 		if c.srtp == nil { // afterwards only authenticated packets move the latch
 			c.latchSource(d.source, now)
 		}
-		_, err := c.association.Write(d.data)
+		_, err := c.association.Write(d.data, nil)
 		return err == nil
 	case udp.KindRTP:
 		if !l.handlePacket(c, d, now) {

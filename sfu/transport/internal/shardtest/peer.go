@@ -102,7 +102,7 @@ func (p *Peer) run() {
 			p.Send(r.End(key, true))
 		case udp.KindDTLS:
 			if p.Drop == nil || !p.Drop(b) {
-				_, _ = p.dtls.Write(b)
+				_, _ = p.dtls.Write(b, nil)
 			}
 		case udp.KindRTP:
 			select {
@@ -119,7 +119,7 @@ func (p *Peer) Conn() net.PacketConn { return (*peerConn)(p) }
 type peerConn Peer
 
 func (c *peerConn) ReadFrom(b []byte) (int, net.Addr, error) {
-	n, err := c.dtls.Read(b)
+	n, _, err := c.dtls.Read(b, nil)
 	return n, c.Server(), err
 }
 
