@@ -5,7 +5,6 @@ import (
 	"context"
 	"crypto/rand"
 	"crypto/tls"
-	"crypto/x509"
 	"encoding/binary"
 	"errors"
 	"io"
@@ -67,10 +66,7 @@ func dialRelay(cfg *Config, t Target, server netip.AddrPort) (*client, error) {
 	case DTLS:
 		var secure *dtls.Conn
 		secure, err = dtls.ClientWithOptions(connectedSocket{conn.(*net.UDPConn)}, conn.RemoteAddr(),
-			dtls.WithServerName(t.Host), dtls.WithRootCAs(cfg.Roots),
-			dtls.WithVerifyPeerCertificate(func(_ [][]byte, chains [][]*x509.Certificate) error {
-				return chains[0][0].VerifyHostname(t.Host) // pion/dtls skips this for an IP address
-			}))
+			dtls.WithServerName(t.Host), dtls.WithRootCAs(cfg.Roots))
 		if err == nil {
 			c.conn, err = secure, secure.HandshakeContext(ctx)
 		}
