@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"hash/crc32"
 	"iter"
+	"math/big"
 	"math/bits"
 	"net"
 	"sync"
@@ -12,15 +13,19 @@ import (
 )
 
 const (
-	// Chunk types and sizes of RFC 9260 §3.2, RFC 6525 §3.1 and RFC 8260 §2.1.
+	// Chunk types and sizes of RFC 9260 §3.2, RFC 6525 §3.1, RFC 3758 §3.2 and RFC 8260 §2.
 	chunkData, dataHeaderBytes   = 0, 16
 	chunkIData, iDataHeaderBytes = 64, 20
 	chunkSack, windowOffset      = 3, 8
 	chunkReconfig                = 130
+	chunkForward, chunkIForward  = 192, 194
 	checksumOffset               = 8
 
 	// chunkOverhead is what pion/sctp allocates for a chunk besides its packet.
 	chunkOverhead = 256
+	// namedStreamBytes is what it keeps for a stream that the client has reset or skipped, even if that
+	// was never open.
+	namedStreamBytes = 32
 	// A client is asked to wait while its unread chunks take more than maxInboundBytes.
 	maxInboundBytes = 4 << 20
 )
@@ -44,6 +49,9 @@ type inboundMeter struct {
 	classes  [11]chunkClass // by the binary logarithm of the payload's size
 	// hasReset is set when a stream may have been reset, after which the window omits its chunks.
 	hasReset bool
+	// named has a bit for each stream in the client's RE-CONFIG and FORWARD TSN chunks.
+	named      big.Int
+	namedBytes int
 }
 
 type chunkClass struct{ count, maxBytes int }
@@ -83,6 +91,9 @@ func (c *inboundMeter) countPacket(packet []byte) bool {
 			size -= dataHeaderBytes
 		case chunkIData:
 			size -= iDataHeaderBytes
+		case chunkReconfig, chunkForward, chunkIForward:
+			c.countNamedStreams(chunk)
+			continue
 		default:
 			continue
 		}
@@ -96,6 +107,24 @@ func (c *inboundMeter) countPacket(packet []byte) bool {
 		packetBytes = 0
 	}
 	return true
+}
+
+// countNamedStreams adds the streams of a RE-CONFIG or FORWARD TSN chunk. The header of a second
+// RE-CONFIG parameter counts as a few more. The lock is held.
+func (c *inboundMeter) countNamedStreams(chunk []byte) {
+	at, step := 8, 4
+	switch chunk[0] {
+	case chunkReconfig:
+		at, step = 20, 2
+	case chunkIForward:
+		step = 8
+	}
+	for ; at+2 <= len(chunk); at += step {
+		if stream := int(binary.BigEndian.Uint16(chunk[at:])); c.named.Bit(stream) == 0 {
+			c.named.SetBit(&c.named, stream, 1)
+			c.namedBytes += namedStreamBytes
+		}
+	}
 }
 
 // Write implements net.Conn. It closes the advertised window while reading can reduce an excess.
@@ -143,7 +172,7 @@ func (c *inboundMeter) noteRead(n int) {
 func (c *inboundMeter) estimateBytes() int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.lowerEstimate()
+	return c.lowerEstimate() + c.namedBytes
 }
 
 // lowerEstimate forgets the chunks that the unread bytes cannot include. The lock is held.

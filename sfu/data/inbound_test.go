@@ -51,6 +51,19 @@ func TestWindowClosesWhileReadingReducesAnExcess(t *testing.T) {
 	}
 }
 
+func TestStreamsThatWereNeverOpenAreCounted(t *testing.T) {
+	var c inboundMeter
+	header := string(make([]byte, chunkTypeOffset))
+	for range 2 {
+		c.countPacket([]byte(header + "\x82\x00\x00\x18\x00\x0d\x00\x14reqNresNTSN.s1s2"))
+		c.countPacket([]byte(header + "\xc0\x00\x00\x10TSN.s2..s3.."))
+		c.countPacket([]byte(header + "\xc2\x00\x00\x10TSN.s4..MID."))
+	}
+	if n := c.estimateBytes(); n != 4*namedStreamBytes {
+		t.Errorf("%d bytes for four streams", n)
+	}
+}
+
 func FuzzInboundMeter(f *testing.F) {
 	header := string(make([]byte, chunkTypeOffset))
 	f.Add([]byte(header+"\x00\x03\x00\x11TSN.stssPPIDx"), []byte(header+"\x03\x00\x00\x10TSN.\x00\x0f\xff\xff\x00\x00\x00\x00"))

@@ -123,6 +123,10 @@ func (m *Member) Close() {
 	_ = m.conn.Close()
 }
 
+// maxRTO replaces RTO.Max of 60 s. After an outage, the RTO stays backed off until new data has been
+// acknowledged (RFC 9260 §6.3.1), so each loss in the backlog costs that long.
+const maxRTO = 5 * time.Second
+
 // associate waits for the client's SCTP handshake, or starts one for a resumed member.
 func (m *Member) associate() (*sctp.Association, error) {
 	var asServer []sctp.ServerOption
@@ -130,6 +134,7 @@ func (m *Member) associate() (*sctp.Association, error) {
 	for _, o := range []sctp.AssociationOption{
 		sctp.WithNetConn(&m.inbound), sctp.WithMTU(mtu), sctp.WithMaxReceiveBufferSize(receiveBuffer),
 		sctp.WithMaxMessageSize(uint32(m.hub.cfg.MessageBytes)), sctp.WithLoggerFactory(pionlog.Logger{}),
+		sctp.WithRTOMax(float64(maxRTO.Milliseconds())),
 	} {
 		asServer, asClient = append(asServer, o), append(asClient, o)
 	}

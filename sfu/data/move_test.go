@@ -76,6 +76,31 @@ func TestInheritedChannelClosesAfterAnswer(t *testing.T) {
 	})
 }
 
+// The client's pion/sctp would restart its association, and go on with channels that the node does not know.
+func TestReopeningClientIsInterruptedAgain(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		conn, client := net.Pipe()
+		accepted := make(chan *sctp.Association)
+		go func() {
+			a, _ := sctp.ServerWithOptions(sctp.WithNetConn(conn))
+			accepted <- a
+		}()
+		old := must.Get(sctp.ClientWithOptions(sctp.WithNetConn(client)))(t)
+		defer old.Close()
+		failedNode := <-accepted
+		defer failedNode.Close()
+		must.Succeed(t, conn.SetReadDeadline(time.Now())) // which ends its association and leaves the pipe open
+		synctest.Wait()
+		must.Succeed(t, conn.SetReadDeadline(time.Time{}))
+
+		restart := &restartConn{Conn: conn, interrupt: func() {}} // every interruption is lost
+		if a, err := restart.connect([]sctp.ClientOption{sctp.WithNetConn(restart)}); err == nil {
+			_ = a.Close()
+			t.Error("the old association has been restarted")
+		}
+	})
+}
+
 func FuzzResume(f *testing.F) {
 	f.Add(encodeSampleMember())
 	f.Fuzz(func(t *testing.T, state []byte) {

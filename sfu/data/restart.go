@@ -22,6 +22,7 @@ const (
 	chunkTypeOffset       = 12
 	initiateTagOffset     = 16
 	chunkInit             = 1
+	chunkInitAck          = 2
 	chunkCookieEcho       = 10
 )
 
@@ -33,6 +34,7 @@ type restartConn struct {
 
 	tag       atomic.Uint32          // this side's verification tag
 	handshake atomic.Pointer[[]byte] // the last INIT or COOKIE ECHO
+	reopened  bool                   // the client has sent an INIT; owned by the reader
 }
 
 // Write notes the packets of the handshake.
@@ -50,12 +52,22 @@ func (c *restartConn) Write(b []byte) (int, error) {
 }
 
 // Read drops the packets of the old association (RFC 9260 §8.5), which pion/sctp would accept.
+//
+// If the interruption is lost, a client that reopens may answer the INIT by restarting its old
+// association, whose channels this node does not know. So its INIT ACK counts only after its own INIT.
 func (c *restartConn) Read(b []byte) (int, error) {
 	for {
 		n, err := c.Conn.Read(b)
-		if err != nil || n > chunkTypeOffset &&
-			(b[chunkTypeOffset] == chunkInit || binary.BigEndian.Uint32(b[verificationTagOffset:]) == c.tag.Load()) {
+		switch {
+		case err != nil:
 			return n, err
+		case n <= chunkTypeOffset:
+		case b[chunkTypeOffset] == chunkInit:
+			c.reopened = true
+			return n, nil
+		case b[chunkTypeOffset] == chunkInitAck && c.interrupt != nil && !c.reopened:
+		case binary.BigEndian.Uint32(b[verificationTagOffset:]) == c.tag.Load():
+			return n, nil
 		}
 	}
 }
