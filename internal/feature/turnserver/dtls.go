@@ -13,6 +13,7 @@ import (
 	"github.com/pion/transport/v5/udp"
 
 	"github.com/sotto-edge/sotto/internal/net/budget"
+	"github.com/sotto-edge/sotto/internal/net/dtlsmeter"
 )
 
 const (
@@ -23,7 +24,7 @@ const (
 )
 
 // dtlsListener accepts DTLS associations that are in a budget. The listener of pion/dtls hides their
-// datagrams, of which it would keep 2 MB for each handshake.
+// datagrams, which must be counted.
 type dtlsListener struct {
 	net.Listener
 	certificate dtls.ServerOption
@@ -48,12 +49,34 @@ func (l dtlsListener) Accept() (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	budget.Find(datagrams).Charge(dtlsCost)
-	secure, err := dtls.ServerWithOptions(dtlsnet.PacketConnFromConn(datagrams), datagrams.RemoteAddr(), l.certificate)
+	metered := &meteredDatagrams{Conn: datagrams, counted: budget.Find(datagrams)}
+	metered.counted.Charge(dtlsCost)
+	secure, err := dtls.ServerWithOptions(dtlsnet.PacketConnFromConn(metered), datagrams.RemoteAddr(), l.certificate)
 	if err != nil {
 		return nil, errors.Join(err, datagrams.Close())
 	}
 	return dtlsConn{secure, datagrams}, nil
+}
+
+// meteredDatagrams charges handshake fragments, whose memory does not follow from their size. Their
+// limit outlasts the charge, which ends with an allocation.
+type meteredDatagrams struct {
+	net.Conn
+	counted *budget.Conn
+	meter   dtlsmeter.Meter
+}
+
+// Read implements net.Conn.
+func (c *meteredDatagrams) Read(b []byte) (int, error) {
+	for {
+		n, err := c.Conn.Read(b)
+		if overhead, ok := c.meter.Admit(b[:n]); ok || err != nil {
+			if overhead > 0 {
+				c.counted.Charge(overhead)
+			}
+			return n, err
+		}
+	}
 }
 
 type dtlsConn struct {

@@ -5,6 +5,8 @@ import (
 	"os"
 	"sync"
 	"time"
+
+	"github.com/sotto-edge/sotto/internal/net/dtlsmeter"
 )
 
 // queueLen bounds the datagrams that wait for an association. A flight of a client
@@ -19,6 +21,7 @@ type packetConn struct {
 	closed chan struct{}
 	once   sync.Once
 	read   deadline
+	meter  dtlsmeter.Meter // guarded by the Pool's lock
 
 	mu      sync.Mutex // the last of what went either way
 	lastIn  []byte
@@ -41,6 +44,9 @@ func newPacketConn(send func([]byte)) *packetConn {
 func (c *packetConn) deliver(b []byte) bool {
 	if len(c.in) == cap(c.in) {
 		return false // before the copy is made
+	}
+	if _, ok := c.meter.Admit(b); !ok {
+		return false
 	}
 	select {
 	case c.in <- append([]byte(nil), b...):

@@ -17,6 +17,8 @@ import (
 	"github.com/pion/logging"
 	"github.com/pion/srtp/v3"
 	"github.com/pion/transport/v5/packetio"
+
+	"github.com/sotto-edge/sotto/internal/net/dtlsmeter"
 )
 
 const (
@@ -86,6 +88,7 @@ type association struct {
 	parameters       dtlsParameters
 	cancel           context.CancelFunc
 	startedAt        time.Time
+	meter            dtlsmeter.Meter // owned by the reader
 
 	// The outcome of the handshake. The leg's lock guards it, and channel.
 	session *srtpSession
@@ -181,8 +184,12 @@ func (a *association) exportSession(conn *dtls.Conn) (*srtpSession, error) {
 
 // ReadFrom implements net.PacketConn. The channel has already checked the source.
 func (a *association) ReadFrom(p []byte) (int, net.Addr, error) {
-	n, _, err := a.Read(p, nil)
-	return n, a.LocalAddr(), err
+	for {
+		n, _, err := a.Read(p, nil)
+		if _, ok := a.meter.Admit(p[:n]); ok || err != nil {
+			return n, a.LocalAddr(), err
+		}
+	}
 }
 
 // WriteTo implements net.PacketConn. It sends to the channel's current destination.
