@@ -29,7 +29,7 @@ async function startFlush({ isReady = true, bufferedAmount = 0 } = {}) {
   const channel = new FakeChannel();
   const pc = { connectionState: 'connected', sctp: { state: 'connected' }, addEventListener() {}, createDataChannel: () => channel };
   const state = { screen: 'meeting', people: [], encryption: { keyHolders: [] }, consent: { pending: [] } };
-  const room = { peer: { pc }, exportKey: async () => ({ epoch: 1, key: new Uint8Array() }) };
+  const room = { peer: { pc }, rejoin: vi.fn<(waitMs: number) => void>(), exportKey: async () => ({ epoch: 1, key: new Uint8Array() }) };
   const channels = new DataChannels({ get: () => state } as unknown as Store<State, Action>, room as unknown as Room, true);
   channels.startSession();
   channels.handleAction({ type: 'joined', reply: { limits: { dataBytes: 1 } } } as Action);
@@ -40,7 +40,7 @@ async function startFlush({ isReady = true, bufferedAmount = 0 } = {}) {
   void channels.flush().then(() => 'confirmed', ({ code }: { code: string }) => code).then((outcome) => { result.outcome = outcome; });
   await vi.advanceTimersByTimeAsync(5000);
   expect(result.outcome).toBe('pending');
-  return { channels, channel, pc, result };
+  return { channels, channel, pc, room, result };
 }
 
 test.each([['flushed', 'confirmed', 'open'], ['lost', 'interrupted', 'closed']])('a flush waits for the reply %s', async (data, outcome, readyState) => {
@@ -56,6 +56,14 @@ test.each([true, false])('the end of the association confirms nothing (ready: %s
   pc.sctp.state = channel.readyState = 'closed';
   await vi.advanceTimersByTimeAsync(100);
   expect(result.outcome).toBe('interrupted');
+});
+
+test('an eviction fails the flush and rejoins for new channels', async () => {
+  const { channels, room, result } = await startFlush();
+  channels.handleAction({ type: 'event', event: { type: 'dataClosed', reason: 'evicted', label: '' } } as Action);
+  await vi.advanceTimersByTimeAsync(100);
+  expect(result.outcome).toBe('interrupted');
+  expect(room.rejoin).toHaveBeenCalledOnce();
 });
 
 test('a retry does not confirm the messages of a flush that timed out', async () => {

@@ -83,9 +83,10 @@ export class DataChannels {
       this.cipher = null;
     } else if (action.type === 'event' && action.event.type === 'dataClosed' && this.isRequested) {
       const { reason, label, restarted } = action.event;
-      if (reason === 'moved') this.interruptions++;
-      if (reason === 'moved' || label === this.channels.get(prefixes.reliable)?.label) this.noteLoss();
-      if (reason === 'moved' && !restarted) queueMicrotask(() => void this.room.rejoin(0));
+      const affectsAll = reason === 'moved' || reason === 'evicted';
+      if (affectsAll) this.interruptions++;
+      if (affectsAll || label === this.channels.get(prefixes.reliable)?.label) this.noteLoss();
+      if (affectsAll && !restarted) queueMicrotask(() => void this.room.rejoin(0));
       // Only a new channel reaches a receiver that was too slow.
       for (const channel of this.channels.values()) if (channel.label === label) channel.close();
     }
