@@ -75,6 +75,8 @@ func (s *Server) checkAllocate(m *stun.Message, r *request, held *allocation) in
 		return codeBadRequest // RFC 8016 §3.1.1
 	case mobile && tcp:
 		return codeMobilityForbidden // peer connections are bound to other connections of the client
+	case mobile && r.mediaOnly:
+		return codeMobilityForbidden // its meeting is charged for the first transport only; ICE moves instead
 	}
 	even, _ := m.Attr(attrEvenPort)
 	r.reserves = len(even) > 0 && even[0]&0x80 != 0

@@ -37,5 +37,18 @@ func TestOneMeetingLeavesAllocationsToOthers(t *testing.T) {
 	first.expectCode(0, stun.MethodRefresh, attr(stun.AttrLifetime, 0, 0, 0, 0))
 	must.WaitFor(t, "the end of the allocation", func() bool { return len(s.Allocations()) == 3 })
 	join("crowded").allocate()
+	join("other").expectCode(405, stun.MethodAllocate, udp, attr(attrMobilityTicket))
 	join("other").allocate()
+}
+
+// The credentials that a node of version 1.2.0 issues name no room.
+func TestReleasedCredentialsAreNotOneMeeting(t *testing.T) {
+	authority := newMeetingAuthority(t)
+	s := serve(t, func(c *turn.Config) { c.Auth, c.Limits.Allocations = authority, 8 })
+	for i := range 8 {
+		issued := must.Get(authority.IssueMediaOnly(fmt.Sprint("h_", i), time.Now().Add(time.Hour)))(t)
+		c := dial(t, s.udp, name)
+		c.name, c.key = issued.Username, stun.NewLongTermIntegrity(issued.Username, realm, issued.Password)
+		c.expectCode(0, stun.MethodAllocate, wantUDP)
+	}
 }

@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/net/budget"
-	"github.com/sotto-edge/sotto/internal/net/ratelimit"
 	"github.com/sotto-edge/sotto/internal/net/sendqueue"
 	"github.com/sotto-edge/sotto/internal/stun"
 	"github.com/sotto-edge/sotto/internal/system/run"
@@ -120,7 +119,7 @@ type stream struct {
 	source source
 	packet bool // over DTLS each Read is a frame
 
-	counted *budget.Conn // until a request with credentials has succeeded
+	counted *budget.Conn // see table.assign
 
 	queue *sendqueue.Queue // writes to the client, until the connection carries bytes
 
@@ -256,25 +255,16 @@ func (st *stream) Write(b []byte) (int, error) {
 	if st.respond(out); bound {
 		_ = st.Conn.SetReadDeadline(time.Time{})
 		st.server.counters.bound.Add(1)
+		st.counted.Release()
 		st.queue.Release()
 		st.raw.Store(true)
-	}
-	refreshed := binary.BigEndian.Uint16(out) == uint16(stun.NewType(methodRefresh, stun.ClassSuccess))
-	if refreshed && r != nil && r.mediaOnly && r.lifetime == 0 && !st.gone.Load() { // its meeting no longer accounts for it
-		st.counted.Reopen(ratelimit.SourceOfAddr(st.source.client.Addr()))
 	}
 	return len(b), nil
 }
 
-// respond sends a response. Only Binding succeeds without credentials. The responses before that are
-// charged, because the client may never read them.
+// respond sends a response. It is charged, because a client without an allocation may never read it.
 func (st *stream) respond(b []byte) {
-	if st.counted.IsCounted() {
-		if kind := stun.Type(binary.BigEndian.Uint16(b)); kind.Class() == stun.ClassSuccess && kind != stun.BindingSuccess {
-			st.counted.Release()
-		}
-		st.counted.Charge(budget.InputFactor * len(b))
-	}
+	st.counted.Charge(budget.InputFactor * len(b))
 	st.deliver(b, st.source.path)
 }
 

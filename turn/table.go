@@ -212,6 +212,19 @@ func (t *table) leave(u *user) {
 	}
 }
 
+// assign gives a client's 5-tuple an allocation, or none. A connection is exempt from the budget only
+// while it has one, so that the limits of allocations bound such connections. The lock is held.
+func (t *table) assign(at *source, a *allocation) {
+	t.byKey.set(at.key, a)
+	switch st, ok := at.port.(*stream); {
+	case !ok:
+	case a != nil:
+		st.counted.Release()
+	case !st.gone.Load():
+		st.counted.Reopen(ratelimit.SourceOfAddr(at.client.Addr()))
+	}
+}
+
 func (t *table) put(a *allocation) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -224,7 +237,7 @@ func (t *table) put(a *allocation) {
 	}
 	first := t.byKey.get(k)
 	if first == nil {
-		t.byKey.set(k, a)
+		t.assign(a.at(), a)
 		return
 	}
 	first.other.Store(a)
@@ -248,15 +261,11 @@ func (t *table) remove(a *allocation) {
 			t.tickets[ticket] = other
 		}
 	}
-	keys := []key{a.at().key}
-	if next := a.next.Load(); next != nil {
-		keys = append(keys, next.key)
-	}
-	for _, k := range keys {
-		if t.byKey.get(k) != a {
+	for _, at := range []*source{a.at(), a.next.Load()} {
+		if at == nil || t.byKey.get(at.key) != a {
 			continue
 		}
-		if t.byKey.set(k, other); other != nil {
+		if t.assign(at, other); other != nil {
 			other.next.Store(a.next.Load())
 		}
 	}
@@ -276,13 +285,13 @@ func (t *table) announce(a *allocation, to source) {
 	}
 	t.forgetNext(first)
 	first.next.Store(&to)
-	t.byKey.set(to.key, first)
+	t.assign(&to, first)
 	first.tellGuard(true)
 }
 
 func (t *table) forgetNext(first *allocation) {
 	if next := first.next.Swap(nil); next != nil && t.byKey.get(next.key) == first {
-		t.byKey.set(next.key, nil)
+		t.assign(next, nil)
 	}
 	first.tellGuard(true)
 }
@@ -296,7 +305,7 @@ func (t *table) arrive(first *allocation, at key) (source, bool) {
 		return source{}, false
 	}
 	first.next.Store(nil)
-	t.byKey.set(first.at().key, nil)
+	t.assign(first.at(), nil)
 	first.from.Store(next) // here, so that what ends now is found
 	if other := first.other.Load(); other != nil {
 		other.from.Store(next)

@@ -174,7 +174,8 @@ type Candidate struct {
 	Key Key
 	// MediaOnly reports whether the credential is a meeting's, which reaches only media ports.
 	MediaOnly bool
-	// Meeting is the same for all such credentials of one room. It is empty for those of version 1.2.0.
+	// Meeting is the same for all such credentials of one room. Those of version 1.2.0 name no room,
+	// so each of their users counts as a meeting.
 	Meeting string
 }
 
@@ -211,7 +212,7 @@ func (a *credentialSet) appendCandidates(dst []Candidate, username string, alg A
 	}
 	if s := a.cfg.MediaSecret; !s.IsZero() { // first, in case Secrets has it too
 		person, meeting, _ := strings.Cut(user, meetingSeparator)
-		dst = append(dst, Candidate{User: cmp.Or(person, user), Key: NewKey(username, a.cfg.Realm, s.password(username), alg), MediaOnly: true, Meeting: meeting})
+		dst = append(dst, Candidate{User: cmp.Or(person, user), Key: NewKey(username, a.cfg.Realm, s.password(username), alg), MediaOnly: true, Meeting: cmp.Or(meeting, user)})
 	}
 	for _, s := range a.cfg.Secrets {
 		dst = append(dst, Candidate{User: user, Key: NewKey(username, a.cfg.Realm, s.password(username), alg)})
