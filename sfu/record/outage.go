@@ -48,9 +48,11 @@ func (t *track) expectsMedia() bool {
 	return !t.ended && !t.muted && (continuous || t.isUnreadable())
 }
 
-// reportUnrecorded notifies the owner if the list of tracks with an outage has changed.
+// reportUnrecorded notifies the owner if the list of refused tracks and those with an outage has changed.
 func (r *Recording) reportUnrecorded(now time.Time) {
-	var list []string
+	r.mu.Lock()
+	list := slices.Clone(r.refused)
+	r.mu.Unlock()
 	for _, t := range r.tracks {
 		if t.outage.update(now, t.expectsMedia()) {
 			list, t.entry.Interrupted = append(list, t.opts.ID), true

@@ -75,3 +75,33 @@ func TestReportUnrecorded(t *testing.T) {
 		})
 	}
 }
+
+func TestTrackLimits(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := new(monitor)
+		rec := start(t, newRecorder(t, record.Config{}), record.Options{Owner: m})
+		addTracks := func(participant string, n int) (added int) {
+			for range n {
+				if ring := rec.Add(record.TrackOptions{ID: participant, Participant: participant, Kind: rtp.KindAudio, Epoch: rec.StartedAt()}); ring != nil {
+					ring.Put(&tap.Record{Kind: tap.End})
+					added++
+				}
+			}
+			time.Sleep(100 * time.Millisecond)
+			return added
+		}
+		if added := addTracks("restless", 2000); added != 1024 {
+			t.Errorf("one participant has %d tracks", added)
+		}
+		for i := range 100 { // a camera and a microphone, into and out of 10 breakout rooms
+			if added := addTracks(fmt.Sprint(i), 42); added != 42 {
+				t.Fatalf("participant %d has %d tracks", i, added)
+			}
+		}
+		rec.Finish(record.Stopped)
+		<-rec.Done()
+		if want := []string{"0s [restless]"}; !slices.Equal(m.reports, want) {
+			t.Errorf("got %q, want %q", m.reports, want)
+		}
+	})
+}

@@ -77,6 +77,7 @@ type Owner interface {
 type monitor interface {
 	// ReportUnrecorded is called with the IDs of all tracks that the recording is missing, whenever that
 	// list changes. Such a track is unmuted, but has been unreadable or sent nothing for several seconds.
+	// The list also has the tracks that Add has refused, even after their publications have ended.
 	ReportUnrecorded(r *Recording, tracks []string)
 }
 
@@ -173,7 +174,7 @@ func (r *Recorder) Start(o Options) (*Recording, error) {
 	id := now.UTC().Format("20060102T150405Z") + "-" + random()
 	rec := &Recording{
 		recorder: r, owner: o.Owner, dir: filepath.Join(r.cfg.Directory, id), started: now, encrypted: o.Encrypted,
-		finish: make(chan Reason, 1), done: make(chan struct{}), senders: make(map[string]*sender),
+		finish: make(chan Reason, 1), done: make(chan struct{}), senders: make(map[string]*sender), counts: make(map[string]int),
 		log: r.log.With(slog.String("recording", id), slog.String("conference", o.Conference)),
 		manifest: Manifest{
 			Version: manifestVersion, ID: id, Conference: o.Conference, By: o.By,

@@ -2,6 +2,7 @@ package record
 
 import (
 	"log/slog"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -23,8 +24,11 @@ const (
 	clockStep     = int64(1e9)
 	clockPatience = int64(1e10)
 
-	// maxTracks bounds what a participant makes who publishes and withdraws all day.
-	maxTracks = 4096
+	// Each publication begins a track, and another with each move between breakout rooms. A participant's
+	// own limit keeps one who does that all day from using up the tracks of the others.
+	maxTracks            = 32768
+	maxParticipantTracks = 1024
+	maxRefused           = 256 // refused tracks that are reported at a time
 )
 
 // Keys can ask a publisher for a key frame. It must not block.
@@ -51,10 +55,12 @@ type Recording struct {
 	finish    chan Reason
 	done      chan struct{}
 
-	mu    sync.Mutex
-	added []*track // not seen by the goroutine yet
-	count int
-	info  Info
+	mu      sync.Mutex
+	added   []*track // not seen by the goroutine yet
+	count   int
+	counts  map[string]int // of tracks, by participant
+	refused []string       // IDs of the latest tracks beyond a limit
+	info    Info
 
 	wantsKeyFrames atomic.Bool
 
@@ -108,8 +114,8 @@ func (r *Recording) Info() Info {
 	return info
 }
 
-// Add takes a track in and returns the ring that its packets go into, or nil if there are too many. It does not block. The track
-// ends with the ring's End record.
+// Add returns the ring for a new track's packets. The track ends with the ring's End record. Beyond the
+// limits, Add returns nil and the track is reported as unrecorded. It does not block.
 func (r *Recording) Add(o TrackOptions) *tap.Ring {
 	size := audioRing
 	if o.Kind == rtp.KindVideo {
@@ -117,11 +123,15 @@ func (r *Recording) Add(o TrackOptions) *tap.Ring {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.count >= maxTracks {
+	if r.count >= maxTracks || r.counts[o.Participant] >= maxParticipantTracks {
+		if !slices.Contains(r.refused, o.ID) {
+			r.refused = append(r.refused[max(0, len(r.refused)+1-maxRefused):], o.ID)
+		}
 		return nil
 	}
 	ring := tap.NewRing(size)
 	r.count++
+	r.counts[o.Participant]++
 	o.Encrypted = o.Encrypted || r.encrypted
 	r.added = append(r.added, newTrack(r, r.count, o, ring))
 	return ring

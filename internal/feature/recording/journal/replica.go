@@ -12,7 +12,7 @@ import (
 	"strconv"
 )
 
-const maxFiles = 16384
+const maxFiles = 4 * 32768 // four for each track that a recording can have
 
 var validEntry = regexp.MustCompile(`^(append|patch)/(\d+)/(\w[\w.-]*)$`)
 
