@@ -56,7 +56,7 @@ type StoredRecording struct {
 	Lost       uint64              `json:"lost,omitempty" doc:"Packets that are missing from the tracks: lost on the network, dropped under overload, or not written."`
 
 	TracksDeleted  bool                `json:"tracksDeleted,omitempty" doc:"After recording.tracks_keep_days. The archive has the video in their place."`
-	TracksKept     string              `json:"tracksKept,omitempty" enum:"missing_part,no_video,incomplete_video,no_escrow" doc:"Only in lists: why the tracks outlive recording.tracks_keep_days. A legal hold is not reported."`
+	TracksKept     string              `json:"tracksKept,omitempty" enum:"missing_part,breakout_rooms,no_video,incomplete_video,no_escrow" doc:"Only in lists: why the tracks outlive recording.tracks_keep_days. A legal hold is not reported."`
 	EncryptedVideo EncryptedVideoState `json:"encryptedVideo,omitzero" doc:"The video that the recording connector makes for the owner. The admin API does not serve it."`
 }
 

@@ -55,6 +55,7 @@ type testCluster struct {
 	duringRender func() // may be nil
 	events       []string
 	missing      []string // as last reported
+	lostActivity bool     // the activity log knows no participant
 }
 
 type testNode struct {
@@ -85,6 +86,9 @@ func (c *testCluster) addNode(name string) *testNode {
 }
 
 func (c *testCluster) FindAccount(_ context.Context, _, participant string) (string, error) {
+	if c.lostActivity {
+		return "", nil
+	}
 	return strings.TrimPrefix(participant, "p_"), nil
 }
 

@@ -110,13 +110,16 @@ func (v *inventory) registerPart(ctx context.Context, p Part) error {
 	} else if p.Moved {
 		d.State = catalog.PartMoved
 	}
-	if !known && p.startedBy != "" {
+	if d.Owner = p.SavedOwner; d.Owner == "" && !known && p.startedBy != "" {
 		if d.Owner, err = v.cfg.Accounts.FindAccount(ctx, p.Room, p.startedBy); err != nil {
 			return fmt.Errorf("find the owner of %s: %w", p.ID, err)
 		}
 	}
 	if err := v.register(ctx, d, p.Continues); err != nil {
 		return err
+	}
+	if err := v.saveOwner(ctx, p.ID); err != nil { // a full disk must not stop the retention
+		v.cfg.Log.Warn("owner not saved in the recording's directory", "recording", p.ID, "err", err)
 	}
 	if !p.Running {
 		notify(v.queue.wake)

@@ -12,6 +12,7 @@
 package library
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -222,7 +223,7 @@ func (l *Library) listParts(ctx context.Context, rooms []string) ([]Part, error)
 	}
 	for i := range parts {
 		d := byID[parts[i].ID]
-		parts[i].owner, parts[i].encryptedVideo = d.Owner, videos[d.Recording]
+		parts[i].owner, parts[i].encryptedVideo = cmp.Or(d.Owner, parts[i].SavedOwner), videos[d.Recording]
 	}
 	if _, partial := errors.AsType[*admin.PartialError](err); partial && l.cfg.Bucket != nil && coversCatalog(parts, registered) {
 		err = nil // the bucket stands in for the nodes that did not answer

@@ -29,7 +29,7 @@ type Part struct {
 	Started        time.Time
 	Duration       time.Duration
 	Running, Moved bool
-	Playable       bool // it has a file that ffmpeg can decode
+	Playable       bool // it has a file of the main room that ffmpeg can decode
 	Encrypted      bool
 	Bytes          int64
 	Lost           uint64 `json:",omitempty"` // packets
@@ -38,12 +38,14 @@ type Part struct {
 	Journaled      bool   `json:",omitempty"` // in the catalog: its journal is current; with InBucket: it is read from that
 	TracksDeleted  bool   `json:",omitempty"`
 	EscrowsFileKey bool   `json:",omitempty"`
+	HasBreakouts   bool   `json:",omitempty"` // it has media of breakout rooms, which no video contains
+	SavedOwner     string `json:",omitempty"` // from ownerFile
 	// Videos are those of the recording that ends with this part, by their number of parts, which
 	// grows when an unreachable node returns.
 	Videos map[int]Video
 
 	startedBy string // participant ID, from the manifest
-	owner     string // account ID, from the catalog
+	owner     string // account ID, from the catalog or else SavedOwner
 
 	encryptedVideo encryptedVideo // zero if the recording has no entry in the catalog
 }
@@ -103,7 +105,7 @@ func readPart(dir string) (Part, error) {
 	}
 	p := Part{
 		ID: m.ID, Room: m.Conference, Started: m.StartedAt.UTC(), Duration: m.Duration(), Encrypted: m.Encrypted,
-		Running: m.State == record.StateRecording, Moved: m.Reason == record.Moved, startedBy: m.By,
+		Running: m.State == record.StateRecording, Moved: m.Reason == record.Moved, startedBy: m.By, SavedOwner: readOwner(dir),
 	}
 	if m.Continues != nil {
 		p.Continues = m.Continues.ID
@@ -115,7 +117,8 @@ func readPart(dir string) (Part, error) {
 		p.Lost += t.Lost + t.Overflow + t.NotWritten
 		for _, f := range t.Files {
 			if f != nil {
-				p.Bytes, p.Playable = p.Bytes+f.Bytes, p.Playable || !f.Opaque
+				p.Bytes, p.Playable = p.Bytes+f.Bytes, p.Playable || !f.Opaque && t.Breakout == ""
+				p.HasBreakouts = p.HasBreakouts || t.Breakout != ""
 			}
 		}
 	}

@@ -71,6 +71,7 @@ func FindRemainingVideos(parts []string) (plain string, encrypted []string, ok b
 // Reasons for which tracks outlive their retention. A legal hold is not among them, because it is confidential.
 const (
 	keptMissingPart     = "missing_part"
+	keptBreakouts       = "breakout_rooms"
 	keptNoVideo         = "no_video"
 	keptIncompleteVideo = "incomplete_video"
 	keptNoEscrow        = "no_escrow"
@@ -169,6 +170,8 @@ func (l *Library) findReasonToKeepTracks(tx *store.Tx, c chain) (reason, owner s
 		return "", "", err
 	case c.describe().Incomplete || len(all.ListParts()) != len(c):
 		return keptMissingPart, "", nil
+	case slices.ContainsFunc(c, func(p Part) bool { return p.HasBreakouts }):
+		return keptBreakouts, "", nil
 	case !c.isEncrypted() && c.video().State != videoReady:
 		return keptNoVideo, "", nil
 	case !c.isEncrypted():

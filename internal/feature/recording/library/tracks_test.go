@@ -117,6 +117,22 @@ func TestListSaysWhyTracksAreKept(t *testing.T) {
 	expectReason("")
 }
 
+func TestTracksOfBreakoutRoomsAreKept(t *testing.T) {
+	_, a, b := newTestCluster(t, storetest.SQLite, nil)
+	b.cfg.KeepTracks = time.Hour
+	for number, files := range map[int][]*record.FileEntry{1: {{Name: "1-audio.ogg"}}, 2: nil} {
+		a.record(number, 2*time.Hour, record.Manifest{Tracks: []*record.TrackEntry{{Breakout: "b1", Files: files}}})
+		a.addFiles(number, "1-audio.ogg", formatVideoName(1))
+		a.work()
+		b.expectTracks(number, files != nil)
+	}
+	for _, r := range must.Get(b.ListRecordings(t.Context(), nil))(t) {
+		if (r.TracksKept == "breakout_rooms") != (r.ID == formatID(1)) {
+			t.Errorf("%s keeps its tracks for %q", r.ID, r.TracksKept)
+		}
+	}
+}
+
 func TestOwnerSeesThatTheTracksWereDeleted(t *testing.T) {
 	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
 		_, a, b := newTestCluster(t, e, nil)

@@ -3,6 +3,7 @@ package library
 import (
 	"fmt"
 	"net/http"
+	"os"
 	"testing"
 	"time"
 
@@ -77,6 +78,28 @@ func TestHostTokenOpensOnlyRecordingsWithoutOwner(t *testing.T) {
 			}
 		}
 		if listed := list("ann"); len(listed) != 2 {
+			t.Errorf("the owner lists %+v", listed)
+		}
+	})
+}
+
+func TestOwnerOutlivesARestore(t *testing.T) {
+	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
+		_, before, _ := newTestCluster(t, e, nil)
+		id := before.record(1, time.Minute, record.Manifest{By: "p_ann"})
+		before.work()
+
+		c, a, b := newTestCluster(t, e, nil)
+		c.lostActivity = true
+		must.Succeed(t, os.CopyFS(a.cfg.Directory, os.DirFS(before.cfg.Directory)))
+		host := must.Get(c.signer.Sign(token.Claims{Audience: token.Host, Room: "room", ID: "h_1", Expires: time.Now().Add(time.Hour)}))(t)
+		for range 2 { // before and after the catalog has it again
+			if listed := post[listResponse](b, hostPath, "", fmt.Sprintf(`{"hostTokens":[%q]}`, host)).Recordings; len(listed) != 0 {
+				t.Errorf("a host token lists %+v", listed)
+			}
+			a.work()
+		}
+		if listed := post[listResponse](b, hostPath, "ann", `{"owned":true}`).Recordings; len(listed) != 1 || listed[0].ID != id {
 			t.Errorf("the owner lists %+v", listed)
 		}
 	})

@@ -13,6 +13,7 @@ export default {
   size: 'Size',
   incomplete: 'Incomplete',
   'tracksKept.missing_part': 'Tracks kept: a part is missing',
+  'tracksKept.breakout_rooms': 'Tracks kept: the video omits breakout rooms',
   'tracksKept.no_video': 'Tracks kept: no video',
   'tracksKept.incomplete_video': 'Tracks kept: the video is incomplete',
   'tracksKept.no_escrow': 'Tracks kept: the escrow lacks the video’s key',

@@ -15,6 +15,7 @@ export default {
   size: 'サイズ',
   incomplete: '一部欠落',
   'tracksKept.missing_part': 'トラック保持中（一部が見つかりません）',
+  'tracksKept.breakout_rooms': 'トラック保持中（ブレイクアウトルームは動画に含まれません）',
   'tracksKept.no_video': 'トラック保持中（動画がありません）',
   'tracksKept.incomplete_video': 'トラック保持中（動画が不完全です）',
   'tracksKept.no_escrow': 'トラック保持中（エスクローに動画の鍵がありません）',

@@ -1,0 +1,38 @@
+package library
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/sotto-edge/sotto/internal/feature/recording/catalog"
+	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
+	"github.com/sotto-edge/sotto/internal/store"
+)
+
+// ownerFile has the ID of a part's first owner. It outlives a restore of the database from before the
+// recording, which would otherwise open to host tokens. An owner in the catalog takes precedence.
+const ownerFile = "owner.txt"
+
+func readOwner(dir string) string {
+	text, _ := os.ReadFile(filepath.Join(dir, ownerFile)) // a recording without an owner has none
+	return strings.TrimSpace(string(text))
+}
+
+// saveOwner copies the owner of a registered part to its directory, unless that names one.
+func (l *Library) saveOwner(ctx context.Context, part string) error {
+	dir := l.storage.locate(part)
+	if hasFile(dir, ownerFile) {
+		return nil
+	}
+	var d catalog.Directory
+	err := l.view(ctx, func(tx *store.Tx) (err error) {
+		d, err = catalog.GetDirectory(tx, part)
+		return err
+	})
+	if err != nil || d.Owner == "" {
+		return err
+	}
+	return atomicfile.Put(filepath.Join(dir, ownerFile), []byte(d.Owner+"\n"), 0o600)
+}
