@@ -104,7 +104,7 @@ func (m *machine) checkCoturnIsBack(t *testing.T) {
 
 func TestSetupOfRelay(t *testing.T) {
 	t.Parallel()
-	const first, replace = relaySetup + " --cert /etc/relay.crt --key /etc/relay.key", relaySetup + " --coturn=import"
+	const first, replace = relaySetup + " --cert /etc/relay.crt --key /etc/relay.key", relaySetup + " --coturn=import --media-ports none"
 	recoverRelay := func(t *testing.T, m *machine, command, before string) {
 		settings := m.mustRun(t, command)
 		if !strings.Contains(settings, printedSecret.FindString(before)) {

@@ -36,11 +36,11 @@ func (p *plan) selectPeers(m turnserver.Machine, servers []mediaServer) error {
 	_, isSet := p.Set["turn.allow_peers"]
 	if hasPolicy := p.file.Get("turn.allow_peers") != nil || len(p.relay.TURN.DenyPeers) > 0; len(ports) == 0 && (!hasPolicy || p.isImported && !isSet) {
 		const ask = "nothing was changed: %s; pass --media-ports with the UDP ports of the media server on this machine, or with none"
-		switch entry := findOwnHostEntry(m, p.relay.TURN); {
+		switch {
 		case len(detected) < len(servers):
 			return fmt.Errorf(ask, "Janus may use any port until you set rtp_port_range in janus.jcfg")
-		case len(detected) == 0 && entry != "":
-			return fmt.Errorf(ask, "coturn's allowed-peer-ip opens every port of "+entry)
+		case len(detected) == 0 && p.isImported: // coturn needs no option to reach its own machine, so its file cannot tell
+			return fmt.Errorf(ask, "coturn can relay to every port of this machine, but this relay only to those that you name")
 		}
 		ports = detected
 	}

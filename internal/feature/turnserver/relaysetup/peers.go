@@ -71,17 +71,6 @@ func replaceOwnPeers(m turnserver.Machine, t config.TURN, ports []string) []stri
 	return t.AllowPeers
 }
 
-// findOwnHostEntry returns an entry of turn.allow_peers that opens every port of just one of this machine's
-// addresses other than loopback, or "".
-func findOwnHostEntry(m turnserver.Machine, t config.TURN) string {
-	for _, entry := range t.AllowPeers {
-		if p, err := netip.ParsePrefix(entry); err == nil && p.IsSingleIP() && p.Addr().IsGlobalUnicast() && slices.Contains(listOwnAddresses(m), p.Addr().Unmap()) {
-			return entry
-		}
-	}
-	return ""
-}
-
 // parseSingleAddress returns the zero value unless an entry of turn.allow_peers names one address.
 func parseSingleAddress(entry string) netip.Addr {
 	if p, err := netip.ParsePrefix(entry); err == nil && p.IsSingleIP() {

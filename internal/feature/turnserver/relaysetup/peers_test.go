@@ -64,7 +64,10 @@ func TestUnknownMediaPortsAreNotOpened(t *testing.T) {
 		{"", "", janus, true},
 		{"", "none", janus, false},
 		{"realm=x", "", janus, true},
-		{"realm=x", "", nil, false},
+		{"", "", nil, false},
+		{"realm=x", "", nil, true},
+		{"realm=x", "none", nil, false},
+		{"external-ip=203.0.113.5/10.0.0.2\ndenied-peer-ip=10.0.0.0/8", "", nil, true},
 		{"allowed-peer-ip=10.0.0.2", "", nil, true},
 		{"allowed-peer-ip=10.0.0.2", "none", nil, false},
 	} {
