@@ -66,7 +66,7 @@ before(async () => {
   await ctl('calling', 'set', 'ringSeconds=120')
   await addAlice()
   await ctl('extensions', 'set', '202', `user=${bob.email}`, 'displayName=Bob Ito')
-  await ctl('accounts', 'set', 'bob', `user=${bob.email}`, `passwordFile=${password}`, 'allowMd5=true')
+  await ctl('accounts', 'set', 'bob', `user=${bob.email}`, `passwordFile=${password}`, 'allowMd5=true', 'requireTls=false', 'srtp=preferred')
   await desk.start('<sip:bob@198.18.0.1>;auth_pass=a-long-phone-password')
   await until('the desk phone is registered', async () => /baresip/.test(await ctl('registrations')))
   await Promise.all([alice, bob].map((device) => visit(device, '/calls')))
@@ -301,7 +301,7 @@ test('a call is transferred after a consultation, and survives a restart of the 
 
 test('a desk phone transfers a browser by REFER, and the call ends with an extension (C13)', options, async (t) => {
   await ctl('calling', 'set', 'callByName=true')
-  await ctl('accounts', 'set', 'lobby', `passwordFile=${join(server.data, 'password')}`, 'allowMd5=true', 'displayName=Front desk')
+  await ctl('accounts', 'set', 'lobby', `passwordFile=${join(server.data, 'password')}`, 'allowMd5=true', 'requireTls=false', 'srtp=preferred', 'displayName=Front desk')
   startPhone(t, '<sip:lobby@198.18.0.1>;auth_pass=a-long-phone-password;answermode=auto')
   await until('the other phone is registered', async () => /^lobby /m.test(await ctl('registrations')))
   await answerDesk()
@@ -315,7 +315,7 @@ test('a desk phone transfers a browser by REFER, and the call ends with an exten
 
 test('the dial pad reaches the emergency trunk although the policy allows no country (C13)', options, async (t) => {
   // The mock trunk registers only to reveal its port.
-  await ctl('accounts', 'set', '911', `passwordFile=${join(server.data, 'password')}`, 'allowMd5=true')
+  await ctl('accounts', 'set', '911', `passwordFile=${join(server.data, 'password')}`, 'allowMd5=true', 'requireTls=false', 'srtp=preferred')
   startPhone(t, '<sip:911@198.18.0.1>;auth_pass=a-long-phone-password;answermode=auto')
   const [, address] = await until('the mock trunk listens', async () => /^911 +\S+ +(\S+)/m.exec(await ctl('registrations')))
   await ctl('accounts', 'delete', '911')

@@ -123,7 +123,7 @@ test('the host calls an H.264 endpoint over SRTP, and the browser changes its co
   const password = randomUUID()
   const file = join(server.data, 'password')
   writeFileSync(file, password)
-  const ctl = spawnSync(server.binary, ['ctl', '-data', server.data, 'sip', 'accounts', 'set', 'room', `passwordFile=${file}`, 'allowMd5=true', 'video=true', 'srtp=required'])
+  const ctl = spawnSync(server.binary, ['ctl', '-data', server.data, 'sip', 'accounts', 'set', 'room', `passwordFile=${file}`, 'allowMd5=true', 'video=true', 'requireTls=false'])
   assert.equal(ctl.status, 0, String(ctl.stderr))
   const ann = await startMeeting(t)
   const phone = await startVideoPhone(t, `<sip:room@198.18.0.1>;auth_pass=${password};answermode=auto;mediaenc=dtls_srtp`, 'h264')

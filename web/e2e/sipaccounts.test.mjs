@@ -29,7 +29,7 @@ test('an account is given to a user, and its block is shown and lifted', options
   await ui.open('sip-accounts')
   await ui.see('.empty', 'No phone accounts')
   await ui.press('add')
-  await ui.fill({ username: 'alice', displayName: 'Alice’s desk', allowMd5: true, video: true, srtp: 'required', user: 'alice' })
+  await ui.fill({ username: 'alice', displayName: 'Alice’s desk', allowMd5: true, video: true, requireTls: false, user: 'alice' })
   await (await ui.see('[role=option]', administrator.name)).click()
   await ui.review('sip-account-dialog')
   await ui.confirm()
@@ -64,7 +64,7 @@ test('an account is given to a user, and its block is shown and lifted', options
 
 test('a host tells an account from a caller that claims its name', options, async (t) => {
   const password = 'a-long-phone-password'
-  await lab.admin('PUT', '/admin/v1/sip/accounts/boardroom', { password, allowMd5: true })
+  await lab.admin('PUT', '/admin/v1/sip/accounts/boardroom', { password, allowMd5: true, requireTls: false, srtp: 'preferred' })
   const host = await lab.browser.person('Ann', `${lab.server.url}/?lang=en&name=Ann&camera=off`, { kiosk: false })
   await until('the web client', () => host.do(() => Boolean(window.sotto?.account)))
   await host.do(async () => {

@@ -85,7 +85,7 @@ async function setUpPhones(center) {
   writeFileSync(join(scratch, 'password'), 'a-long-phone-password')
   await configureSip('trunks', 'set', 'carrier', 'address=198.18.0.1:5070', 'transport=udp', 'srtp=none')
   await configureSip('calling', 'set', 'emergencyTrunks=carrier', 'emergencyCallback=+12025550100')
-  await configureSip('accounts', 'set', 'desk', `passwordFile=${join(scratch, 'password')}`, 'allowMd5=true')
+  await configureSip('accounts', 'set', 'desk', `passwordFile=${join(scratch, 'password')}`, 'allowMd5=true', 'requireTls=false', 'srtp=preferred')
   await carrier.start('<sip:911@198.18.0.1>;regint=0', 5070)
   await desk.start(`<sip:desk@${address}>;auth_pass=a-long-phone-password`)
   await until('the desk phone is registered', async () => /baresip/.test(await configureSip('registrations')))

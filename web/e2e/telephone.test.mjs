@@ -120,7 +120,7 @@ test('a host calls a phone from the participant list, and the meeting stays encr
   const password = randomUUID()
   writeFileSync(join(server.data, 'password'), password)
   for (const [name, mode] of [['absent', 'manual'], ['desk', 'auto']]) {
-    const ctl = spawnSync(server.binary, ['ctl', '-data', server.data, 'sip', 'accounts', 'set', name, `passwordFile=${join(server.data, 'password')}`, 'allowMd5=true'])
+    const ctl = spawnSync(server.binary, ['ctl', '-data', server.data, 'sip', 'accounts', 'set', name, `passwordFile=${join(server.data, 'password')}`, 'allowMd5=true', 'requireTls=false', 'srtp=preferred'])
     assert.equal(ctl.status, 0, String(ctl.stderr))
     startPhone(t, `<sip:${name}@198.18.0.1>;auth_pass=${password};answermode=${mode}`)
   }

@@ -35,7 +35,7 @@ func loseGateway(t *testing.T, transport string, lose func(*lab.Node) error) {
 	server := siptest.Connect(t, siptest.Server{URL: n3.URL, OwnerToken: must.Get(cluster.OwnerToken())(t)})
 	room := server.NewMeeting(t)
 	carrier, passwordFile := siptest.StartCarrier(t, siptest.CarrierConfig{Host: outside, OneContact: true}), "passwordFile="+lab.WriteFile(t, "password", password)
-	ctl(t, n3, "sip", "accounts", "set", "boardroom", "allowMd5=true", passwordFile)
+	ctl(t, n3, "sip", "accounts", "set", "boardroom", "allowMd5=true", "requireTls=false", "srtp=preferred", passwordFile)
 	ctl(t, n3, "sip", "trunks", "set", "carrier", "transport=udp", "address="+carrier.Address, "register=true", "username=sotto", passwordFile)
 	ctl(t, n3, "sip", "routes", "set", "main", "direction=inbound", "number="+number, "meeting="+room.Code)
 	awaitLog := func(n *lab.Node, text string) {

@@ -77,7 +77,7 @@ func (s *phoneSite) newStation(host, user string) *siptest.Station {
 }
 
 func (s *phoneSite) addPhone(name, user string) *siptest.Station {
-	must.Succeed(s.t, s.branch.Admin(must.Context(s.t), http.MethodPut, "/sip/accounts/"+name, store.Account{Password: phonePassword, User: user}, nil))
+	must.Succeed(s.t, s.branch.Admin(must.Context(s.t), http.MethodPut, "/sip/accounts/"+name, store.Account{Password: phonePassword, User: user, RequireTLS: new(false), SRTP: store.SRTPPreferred}, nil))
 	phone := s.newStation("127.0.0.1", name)
 	phone.Password = phonePassword
 	phone.Register()

@@ -241,7 +241,7 @@ func TestAccountEndsWithItsUser(t *testing.T) {
 	}
 	create := func(name string) (user string) {
 		user = sendSCIM(http.MethodPost, "", `{"userName":"`+name+`@example.org"}`)
-		matchCtl(t, a, fmt.Sprintf("sip accounts set %s user=%[1]s@example.org passwordFile=%s", name, lab.WriteFile(t, "password", password)), user)
+		matchCtl(t, a, fmt.Sprintf("sip accounts set %s user=%[1]s@example.org requireTls=false srtp=preferred passwordFile=%s", name, lab.WriteFile(t, "password", password)), user)
 		return user
 	}
 	connect := func(account string) *siptest.Script {
@@ -293,7 +293,7 @@ func TestPhoneAtOneOfTwoGateways(t *testing.T) {
 	a := siptest.StartWithoutGateway(t)
 	for _, name := range []string{"first", "second"} {
 		a.SIP = a.AddGateway(t, fmt.Sprintf("name = %q\n", name)).SIP
-		a.CallAdmin(t, http.MethodPut, "sip/accounts/desk?gateway="+name, store.Account{Password: password, AllowMD5: true}, nil)
+		a.CallAdmin(t, http.MethodPut, "sip/accounts/desk?gateway="+name, store.Account{Password: password, AllowMD5: true, RequireTLS: new(false), SRTP: store.SRTPPreferred}, nil)
 	}
 	phone := siptest.StartPhone(t, siptest.PhoneConfig{User: "desk", Domain: a.SIP, Password: password, Register: true})
 	host := a.JoinAsHost(t, a.NewMeeting(t), "")

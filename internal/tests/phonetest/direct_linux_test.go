@@ -6,9 +6,11 @@ import (
 	"testing"
 
 	"github.com/sotto-edge/sotto/internal/feature/sip/store"
+	"github.com/sotto-edge/sotto/internal/lab"
 	"github.com/sotto-edge/sotto/internal/lab/appliancelab"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/siptest"
+	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
 func TestDirectCallsNeedEncryption(t *testing.T) {
@@ -52,4 +54,37 @@ func TestDirectCallsNeedEncryption(t *testing.T) {
 	putTrunk(t, a, store.Trunk{Name: "carrier", InboundUsername: "carrier", InboundPassword: password})
 	trunk := a.NewScript(t, m.Code, "udp")
 	trunk.Expect(t, 401, "INVITE", trunk.SDP("sendrecv"))
+}
+
+func TestNewAccountsNeedEncryption(t *testing.T) {
+	t.Parallel()
+	a := startAppliance(t, "")
+	m := a.NewMeeting(t)
+	matchCtl(t, a, "sip accounts set desk passwordFile="+lab.WriteFile(t, "password", password), `(?s)requireTls +true.*srtp +required`)
+	a.NewAccountScript(t, "desk", m.Code, "udp").CallWithPassword(t, 403, password)
+	a.NewAccountScript(t, "desk", m.Code, "tls").CallWithPassword(t, 488, password)
+	for _, remedy := range []string{"requireTls=false", "srtp=preferred"} {
+		must.WaitFor(t, "the log to name "+remedy, func() bool { return strings.Contains(a.Output(), remedy) })
+	}
+	matchCtl(t, a, "sip accounts set desk requireTls=false srtp=preferred", `requireTls +false`)
+	a.NewAccountScript(t, "desk", m.Code, "udp").CallWithPassword(t, 200, password)
+}
+
+func TestCallsToAddressesNeedEncryption(t *testing.T) {
+	t.Parallel()
+	a := siptest.StartWithDefaultAccess(t, "127.0.0.1", "")
+	host := a.JoinAsHost(t, a.NewMeeting(t), "")
+	setPolicy(t, a, "sipDomains=127.0.0.1", "sipNetworks=127.0.0.1")
+	awaitDialOut(t, a)
+	callee := siptest.NewCallee(t) // it has only UDP
+	expectFailure(t, host, host.Dial(t, "room@"+callee.Address), wire.CallFailed, "encryption")
+	expectFailure(t, host, host.Dial(t, "room@"+callee.Address+";transport=udp"), wire.CallNotAllowed, "encryption")
+
+	matchCtl(t, a, "sip access set directRequireTls=false", `directRequireTls +false`)
+	call := host.Dial(t, "room@"+callee.Address)
+	if invite := callee.AwaitInvite(t); !strings.Contains(invite, "RTP/SAVP") {
+		t.Errorf("the first offer is not SRTP:\n%s", invite)
+	}
+	callee.Respond(t, 488, "")
+	expectFailure(t, host, call, wire.CallFailed, "encryption")
 }

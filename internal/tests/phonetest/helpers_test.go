@@ -3,6 +3,7 @@
 package phonetest
 
 import (
+	"cmp"
 	"net/http"
 	"net/netip"
 	"slices"
@@ -47,8 +48,10 @@ func putRoute(t *testing.T, a *siptest.Appliance, route store.Route) {
 	a.CallAdmin(t, http.MethodPut, "sip/routes/"+route.Name, route, nil)
 }
 
+// putAccount stores an account that requires only the encryption that it names.
 func putAccount(t *testing.T, a *siptest.Appliance, account store.Account) {
 	t.Helper()
+	account.RequireTLS, account.SRTP = new(account.RequiresTLS()), cmp.Or(account.SRTP, store.SRTPPreferred)
 	a.CallAdmin(t, http.MethodPut, "sip/accounts/"+account.Username, account, nil)
 }
 

@@ -149,7 +149,7 @@ func (l natLab) exercisePhone(t *testing.T, p, other officePhone) {
 }
 
 func newSecureAccount(name string) store.Account {
-	return store.Account{Username: name, RequireTLS: true, SRTP: store.SRTPRequired}
+	return store.Account{Username: name, RequireTLS: new(true), SRTP: store.SRTPRequired}
 }
 
 // C13, TR8: the certificate has only host names.

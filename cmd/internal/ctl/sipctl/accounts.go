@@ -20,7 +20,7 @@ func (sipAccountsList) Run(c *client) error {
 	return showSIP(c, func(w io.Writer, list sipapi.AccountList) {
 		fmt.Fprintln(w, "USERNAME\tDISPLAY NAME\tLANGUAGE\tMD5\tDISABLED\tTLS ONLY\tSRTP\tUSER\tUSER STATE")
 		for _, a := range list.Accounts {
-			printRow(w, a.Username, a.DisplayName, a.Language, a.AllowMD5, a.Disabled, a.RequireTLS, a.SRTP, a.User, a.UserState)
+			printRow(w, a.Username, a.DisplayName, a.Language, a.AllowMD5, a.Disabled, a.RequiresTLS(), a.SRTP, a.User, a.UserState)
 		}
 	}, "accounts")
 }

@@ -185,6 +185,9 @@ func findAssignment(assignments []string, key string) (value string, found bool)
 }
 
 func formatSetting(value reflect.Value) string {
+	if flag, ok := reflect.TypeAssert[*bool](value); ok {
+		return strconv.FormatBool(flag != nil && *flag)
+	}
 	if value.Kind() != reflect.Slice {
 		if text := fmt.Sprint(value); !strings.Contains(text, "\n") {
 			return text
@@ -277,6 +280,9 @@ func parseSetting(target any, text string) (err error) {
 		if *p, err = strconv.ParseBool(cmp.Or(text, "false")); err != nil {
 			return fmt.Errorf("%q is not true or false", text)
 		}
+	case **bool:
+		*p = new(bool)
+		return parseSetting(*p, text)
 	case *int:
 		if *p, err = strconv.Atoi(text); err != nil {
 			return fmt.Errorf("%q is not an integer", text)

@@ -12,6 +12,8 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/sip/ua"
 )
 
+const accountSRTPRemedy = "the account requires SRTP: turn on media encryption in the phone, or set srtp=preferred"
+
 var errAccountFull = errors.New("the account is at its call limit")
 
 func (g *Gateway) lookUpAccount(_ context.Context, username string) (ua.Account, bool) {
@@ -21,7 +23,7 @@ func (g *Gateway) lookUpAccount(_ context.Context, username string) (ua.Account,
 		account, ok = g.cfg.Store.Snapshot().FindAccount(username)
 	}
 	found := digestAccount(account.Password, account.AllowMD5)
-	found.RequireTLS, found.Disabled = account.RequireTLS, !account.IsEnabled()
+	found.RequireTLS, found.Disabled = account.RequiresTLS(), !account.IsEnabled()
 	return found, ok
 }
 
@@ -36,7 +38,7 @@ func (g *Gateway) applyAccountChanges(before, after *store.Snapshot) {
 	for _, old := range before.Accounts {
 		if current, ok := after.Account(old.Username); !ok || current.Password != old.Password {
 			g.agent.Registrar().Unregister(old.Username)
-		} else if current.RequireTLS {
+		} else if current.RequiresTLS() {
 			g.agent.Registrar().UnregisterWithoutTLS(old.Username)
 		}
 	}
@@ -114,7 +116,7 @@ func (out *outgoing) dialContacts(account store.Account, from ua.Identity, bindi
 	out.party.followAccount(out.call)
 	failure = failLocally(480, phonelink.NoAnswer, "the account is not registered").setCause(failedUnregistered)
 	for _, binding := range bindings {
-		if account.RequireTLS && binding.Peer.Transport != ua.TLS {
+		if account.RequiresTLS() && binding.Peer.Transport != ua.TLS {
 			continue
 		}
 		for _, policy := range listOfferPolicies(account, binding.Peer) {
@@ -127,6 +129,9 @@ func (out *outgoing) dialContacts(account store.Account, from ua.Identity, bindi
 		if !out.mayRetry(failure) {
 			break
 		}
+	}
+	if isOfferRefused(failure) && account.SRTP == store.SRTPRequired {
+		failure.reason += "; " + accountSRTPRemedy
 	}
 	return dialog, failure
 }

@@ -43,7 +43,18 @@ func (f addressFilter) allowsServer(server netip.AddrPort) bool {
 
 // dialAddress calls a SIP address directly and without credentials. The callee is not trusted, so it can
 // direct neither requests nor media at another host.
-func (out *outgoing) dialAddress(uri sipmsg.URI) (*ua.Call, *dialFailure) {
+func (out *outgoing) dialAddress(uri sipmsg.URI) (dialog *ua.Call, failure *dialFailure) {
+	access := out.settings.Access
+	transport := ua.Transport(uri.Params.Get("transport"))
+	switch {
+	case uri.Scheme == "sips":
+		transport = ua.TLS
+	case access.DirectRequireTLS && transport == "":
+		transport, uri.Params = ua.TLS, uri.Params.With("transport", string(ua.TLS))
+	case access.DirectRequireTLS && transport != ua.TLS:
+		const remedy = "calls to SIP addresses require TLS: omit the transport, or set directRequireTls=false"
+		return nil, failLocally(403, phonelink.NotAllowed, remedy).setCause(failedEncryption)
+	}
 	filter, err := out.newAddressFilter()
 	if err != nil {
 		return nil, failLocally(500, phonelink.Unavailable, err.Error())
@@ -55,15 +66,35 @@ func (out *outgoing) dialAddress(uri sipmsg.URI) (*ua.Call, *dialFailure) {
 		from.Host = out.g.cfg.Realm
 	}
 	options := ua.DialOptions{URI: uri.String(), From: from, Allow: filter.allowsServer}
-	dialog, failure := out.sendInvite(options)
-	if out.mayRetry(failure) && failure.hostCause == failedIncompatible { // the callee may insist on SRTP
-		out.party.srtp = rtpleg.SRTPRequired
-		dialog, failure = out.sendInvite(options)
+	for _, out.party.srtp = range listAddressOffers(access, transport) {
+		if dialog, failure = out.sendInvite(options); !out.mayRetry(failure) || failure.hostCause != failedIncompatible {
+			break
+		}
 	}
-	if failure != nil && failure.hostCause == failedCredentials { // there is no trunk whose password could be wrong
+	switch {
+	case failure == nil:
+	case failure.hostCause == failedCredentials: // there is no trunk whose password could be wrong
 		failure.hostCause = failedRefused
+	case failure.hostCause == failedUnreachable && access.DirectRequireTLS:
+		failure.setCause(failedEncryption).reason += "; if the callee lacks TLS, set directRequireTls=false"
+	case failure.hostCause == failedIncompatible && access.DirectRequireSRTP:
+		failure.setCause(failedEncryption).reason += "; if the callee lacks SRTP, set directRequireSrtp=false"
 	}
 	return dialog, failure
+}
+
+// listAddressOffers returns the offers to try on a SIP address while it refuses them. The transport is
+// empty if DNS selects it.
+func listAddressOffers(access store.Access, transport ua.Transport) []rtpleg.SRTPPolicy {
+	switch {
+	case access.DirectRequireSRTP && transport == ua.TLS:
+		return []rtpleg.SRTPPolicy{rtpleg.SRTPRequired, rtpleg.SRTPDTLS}
+	case access.DirectRequireSRTP:
+		return []rtpleg.SRTPPolicy{rtpleg.SRTPRequired}
+	case transport == ua.TLS:
+		return []rtpleg.SRTPPolicy{rtpleg.SRTPRequired, rtpleg.SRTPDTLS, rtpleg.SRTPOptional}
+	}
+	return []rtpleg.SRTPPolicy{rtpleg.SRTPOptional, rtpleg.SRTPRequired}
 }
 
 func (out *outgoing) newAddressFilter() (addressFilter, error) {

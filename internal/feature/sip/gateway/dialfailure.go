@@ -17,6 +17,7 @@ const (
 	failedRefused           = "refused"
 	failedCredentials       = "credentials"
 	failedIncompatible      = "incompatible"
+	failedEncryption        = "encryption"
 	failedUnreachable       = "unreachable"
 	failedNetwork           = "network"
 	failedUnallocated       = "unallocated"

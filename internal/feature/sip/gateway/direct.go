@@ -33,14 +33,18 @@ func (in *incoming) checkDirectEncryption() *ua.Rejection {
 		}
 		return r
 	}
-	hasKeys := bytes.Contains(in.Offer, []byte("a=crypto:")) || bytes.Contains(in.Offer, []byte("a=fingerprint:"))
-	if access.DirectRequireSRTP && len(in.Offer) > 0 && !hasKeys {
+	if access.DirectRequireSRTP && in.offersNoKeys() {
 		return &ua.Rejection{
 			Status: 488, Phrase: "SRTP Required", Cause: causeIncompatible,
 			Text: "direct calls require SRTP: turn on media encryption in the phone, or set directRequireSrtp=false",
 		}
 	}
 	return nil
+}
+
+// offersNoKeys reports whether the INVITE has an offer with neither SDES keys nor a DTLS fingerprint.
+func (in *incoming) offersNoKeys() bool {
+	return len(in.Offer) > 0 && !bytes.Contains(in.Offer, []byte("a=crypto:")) && !bytes.Contains(in.Offer, []byte("a=fingerprint:"))
 }
 
 // resemblesDigestPeer reports whether a caller probably has credentials. Others are not challenged, because

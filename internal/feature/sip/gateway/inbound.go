@@ -146,6 +146,10 @@ func (in *incoming) serveDigest() {
 	}
 	in.g.board.peers.called.Store(new(in.Peer.Local))
 	c := in.newCall(username)
+	if account.SRTP == store.SRTPRequired && in.offersNoKeys() {
+		in.refuse(c, ua.Rejection{Status: 488, Phrase: "SRTP Required", Cause: causeIncompatible, Text: accountSRTPRemedy})
+		return
+	}
 	in.party.followAccount(c)
 	in.serveAuthenticated(c)
 }

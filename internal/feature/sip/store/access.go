@@ -9,8 +9,8 @@ import (
 // Access holds the rules for peers that are not trunks. An address is an IPv4 address or an IPv6 /64,
 // and each gateway counts by itself.
 type Access struct {
-	DirectRequireTLS  bool `json:"directRequireTls" doc:"Refuse callers without an account over UDP and TCP."`
-	DirectRequireSRTP bool `json:"directRequireSrtp" doc:"Refuse callers without an account that do not use SRTP."`
+	DirectRequireTLS  bool `json:"directRequireTls" doc:"Refuse callers without an account, and calls to SIP addresses, over UDP and TCP."`
+	DirectRequireSRTP bool `json:"directRequireSrtp" doc:"Require SRTP of callers without an account, and in calls to SIP addresses."`
 
 	AccountFailures int `json:"accountFailures" minimum:"1" maximum:"100" doc:"Wrong passwords after which an account is blocked at one address."`
 	AddressFailures int `json:"addressFailures" minimum:"1" maximum:"1000" doc:"Other failures in 10 minutes after which an address is blocked, except for the accounts that have authenticated from it."`

@@ -28,8 +28,8 @@ type Account struct {
 	AllowMD5    bool   `json:"allowMd5,omitempty" doc:"Challenge with MD5 instead of SHA-256."`
 	Disabled    bool   `json:"disabled,omitempty"`
 
-	RequireTLS bool   `json:"requireTls,omitempty" doc:"Refuse registrations and calls over UDP and TCP."`
-	SRTP       string `json:"srtp,omitempty" enum:"optional,preferred,required" doc:"With preferred, a call to a phone on TLS offers RTP/SAVP first. Default: the stored value, or preferred."`
+	RequireTLS *bool  `json:"requireTls,omitempty" doc:"Refuse registrations and calls over UDP and TCP. Default: the stored value, or true."`
+	SRTP       string `json:"srtp,omitempty" enum:"optional,preferred,required" doc:"With preferred, a call to a phone on TLS offers RTP/SAVP first. Default: the stored value, or required."`
 	MaxCalls   int    `json:"maxCalls,omitempty" doc:"Concurrent calls per gateway. 0 is unlimited."`
 	Video      bool   `json:"video,omitempty" doc:"Offer and accept video in meetings."`
 
@@ -39,6 +39,9 @@ type Account struct {
 
 // IsEnabled reports whether the account is neither disabled nor suspended with its user.
 func (a Account) IsEnabled() bool { return !a.Disabled && (a.User == "" || a.UserState == UserActive) }
+
+// RequiresTLS reports whether the account is refused over UDP and TCP. Release 1.2.0 stored only true.
+func (a Account) RequiresTLS() bool { return a.RequireTLS != nil && *a.RequireTLS }
 
 // Account returns the enabled account with the given user name.
 func (s *Snapshot) Account(username string) (Account, bool) {
@@ -59,8 +62,8 @@ func (s *Snapshot) FindAccount(username string) (Account, bool) {
 	return s.Accounts[i], true
 }
 
-// PutAccount creates or replaces a registrar account. An empty Password or SRTP keeps the stored one,
-// and UserState is taken only with a new User.
+// PutAccount creates or replaces a registrar account. An empty Password, RequireTLS or SRTP keeps the
+// stored one, and a new account requires TLS and SRTP. UserState is taken only with a new User.
 func (s *Store) PutAccount(ctx context.Context, account Account) error {
 	return s.changeSettings(ctx, func(tx *db.Tx, current *Snapshot) error {
 		a := account
@@ -68,7 +71,8 @@ func (s *Store) PutAccount(ctx context.Context, account Account) error {
 		if !exists && len(current.Accounts) >= maxEntries {
 			return conflictf("there are already %d accounts", maxEntries)
 		}
-		a.Password, a.SRTP = cmp.Or(a.Password, stored.Password), cmp.Or(a.SRTP, stored.SRTP, SRTPPreferred)
+		a.Password, a.SRTP = cmp.Or(a.Password, stored.Password), cmp.Or(a.SRTP, stored.SRTP, SRTPRequired)
+		a.RequireTLS = cmp.Or(a.RequireTLS, new(!exists || stored.RequiresTLS()))
 		if a.User == stored.User {
 			a.UserState = stored.UserState
 		}

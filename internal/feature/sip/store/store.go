@@ -279,7 +279,7 @@ func decodeSetting(aead cipher.AEAD, into *Snapshot, row settingRow) error {
 	case kindRoute:
 		return appendDecoded(&into.Routes, body, Route{})
 	case kindAccount:
-		return appendDecoded(&into.Accounts, body, Account{Password: secret.Password, SRTP: SRTPOptional})
+		return appendDecoded(&into.Accounts, body, Account{Password: secret.Password, RequireTLS: new(false), SRTP: SRTPOptional})
 	case kindBlock:
 		return appendDecoded(&into.Blocks, body, Block{})
 	case kindExtension:

@@ -115,7 +115,7 @@ func (v *verifier) authenticate(ctx context.Context, tx *serverTx, lookup Accoun
 	case account.Disabled:
 		refuse("the account or its user is disabled", "")
 	case account.RequireTLS && tx.flow.Transport != TLS:
-		refuse("the account requires TLS", "")
+		refuse("the account requires TLS: select it in the phone, or set requireTls=false", "")
 	default:
 		return username, true
 	}

@@ -25,8 +25,8 @@ const generatePassword = (): string => Array.from(crypto.getRandomValues(new Uin
 export function AccountDialog({ account = {} }: { account?: Sip['Account'] }): VNode {
   const isNew = !account.username;
   const form = useForm({
-    username: '', password: '', displayName: '', language: '' as const, srtp: 'preferred' as const, user: '', maxCalls: 0,
-    requireTls: false, allowMd5: false, video: false, disabled: false, ...account,
+    username: '', password: '', displayName: '', language: '' as const, srtp: 'required' as const, user: '', maxCalls: 0,
+    requireTls: isNew, allowMd5: false, video: false, disabled: false, ...account,
   });
   const { username: name, password, user } = form.values;
   const save = async (): Promise<void> => {

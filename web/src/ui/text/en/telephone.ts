@@ -18,6 +18,7 @@ export default {
   'cause.refused': 'The carrier or the other system refused the call',
   'cause.credentials': 'The carrier did not accept this server’s credentials. Tell your administrator.',
   'cause.incompatible': 'The other side’s audio format or encryption is not compatible',
+  'cause.encryption': 'An encrypted call could not be set up. Check the address, or ask your administrator to allow unencrypted calls.',
   'cause.unreachable': 'The carrier or the other system cannot be reached',
   'cause.network': 'The phone network is congested or has a fault. Try again later.',
   'cause.no-gateway': 'The telephone gateway is offline',

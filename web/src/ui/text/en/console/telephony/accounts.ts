@@ -35,7 +35,7 @@ export default {
   allowMd5: 'Allow MD5 digests',
   allowMd5Help: 'For phones that do not support SHA-256.',
   disable: 'Disable this account',
-  direct: 'Direct callers without an account',
+  direct: 'Callers without an account, and calls to SIP addresses',
   blocks: 'Automatic blocks',
   accountFailures: 'Wrong passwords per account',
   'help.accountFailures': 'Blocks that account at that address only.',

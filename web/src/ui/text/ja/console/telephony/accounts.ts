@@ -37,7 +37,7 @@ export default {
   allowMd5: 'MD5 ダイジェスト認証を許可する',
   allowMd5Help: 'SHA-256 に対応していない電話機向けです。',
   disable: 'このアカウントを無効にする',
-  direct: 'アカウントのない端末からの直接着信',
+  direct: 'アカウントのない端末からの着信と SIP アドレスへの発信',
   blocks: '自動ブロック',
   accountFailures: 'アカウントごとのパスワード誤り回数',
   'help.accountFailures': 'そのアドレスからの、そのアカウントだけをブロックします。',
