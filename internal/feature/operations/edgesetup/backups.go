@@ -1,6 +1,7 @@
 package edgesetup
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -15,6 +16,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/destination"
 	"github.com/sotto-edge/sotto/internal/control/hostsetup"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
+	"github.com/sotto-edge/sotto/internal/feature/cluster/pki"
 	"github.com/sotto-edge/sotto/internal/format/textfile"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
@@ -28,7 +30,10 @@ const backupKeyFile = "/etc/sotto/backup-key"
 // writableDirs are those of ReadWritePaths in the unit.
 var writableDirs = []string{"/var/backups/", "/srv/", "/mnt/"}
 
-// planBackups schedules the backups of a new installation, and gives any schedule without a key one.
+var errClusterKey = errors.New("the nodes of a cluster need the same backup key: run `age-keygen -o backup-key` on another machine, " +
+	"and pass the public key that it prints with --set backup.keys=KEY on every node")
+
+// planBackups schedules the backups of a new installation, and creates a single server's missing key.
 func (p *plan) planBackups() error {
 	_, err := os.Lstat(datadir.Seed(dataDir))
 	isNew := errors.Is(err, fs.ErrNotExist)
@@ -47,6 +52,9 @@ func (p *plan) planBackups() error {
 	}
 	if len(schedule.To) == 0 || len(schedule.Keys) > 0 {
 		return nil
+	}
+	if pki.Exists(datadir.Cluster(cmp.Or(report.Config.Server.DataDir, dataDir))) {
+		return errClusterKey
 	}
 	if p.backupKey, err = loadBackupKey(); err != nil {
 		return err
