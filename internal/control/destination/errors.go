@@ -6,7 +6,7 @@ import (
 	"syscall"
 )
 
-// DataReserve is the number of bytes that backups leave free on the disk of the data.
+// DataReserve is the number of bytes that the temporary files of backups leave free on the disk of the data.
 const DataReserve = 512 << 20
 
 // FullRemedy is the remedy for ErrFull.

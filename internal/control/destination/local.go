@@ -32,3 +32,11 @@ func IsPerNode(to string) bool {
 		return nil
 	}) == nil
 }
+
+// ComputeReserve returns the bytes that stored backups leave free on a disk that they share with the data.
+// Recordings stop at DataReserve, so it adds a twentieth of the disk, up to 4 GiB, in which they can grow.
+func ComputeReserve(dir string) int64 {
+	var stat unix.Statfs_t
+	_ = unix.Statfs(dir, &stat) // a disk of unknown size gets DataReserve
+	return DataReserve + min(int64(stat.Blocks)*int64(stat.Bsize)/20, 4<<30)
+}

@@ -105,7 +105,7 @@ func (c *Coordinator) Start(group *run.Group) error {
 		if err != nil {
 			return err
 		}
-		d.prepare = c.prepareServices
+		d.prepare, d.recordings = c.prepareServices, n.describeRecordings().recordings
 		for _, target := range targets {
 			getOrder := func() order { return c.buildOrder(d, c.readParts(to), target.Name) }
 			r := route{to: to, node: c.name, open: d.open, getOrder: getOrder, line: c.line}

@@ -22,6 +22,7 @@ type writer struct {
 	marker
 	credentials string
 	node        string
+	recordings  string   // directory; empty for a standalone service
 	id          string   // names the temporary files; no backup has it, so a restored copy gets another
 	places      sync.Map // destination.Place by subdirectory, so that the operations in each take turns
 }
@@ -57,14 +58,15 @@ func (d *writer) open(dir string) (destination.Place, error) {
 		if err != nil {
 			return nil, err
 		}
-		opened, _ = d.places.LoadOrStore(dir, destination.WithDeadlines(markedPlace{unchecked, &d.marker}, destination.DefaultTimeout))
+		opened, _ = d.places.LoadOrStore(dir, destination.WithDeadlines(markedPlace{unchecked, &d.marker, d.recordings}, destination.DefaultTimeout))
 	}
 	return opened.(destination.Place), nil
 }
 
 type markedPlace struct {
 	destination.Place
-	marker *marker
+	marker     *marker
+	recordings string
 }
 
 // Put implements destination.Place.
@@ -78,15 +80,16 @@ func (p markedPlace) Put(ctx context.Context, name string, from *os.File) error 
 	return p.Place.Put(ctx, name, from)
 }
 
-// checkDataDisk keeps a destination on the disk of the data from filling it.
+// checkDataDisk keeps a destination on the disk of the data or of the recordings from filling it.
 func (p markedPlace) checkDataDisk(from *os.File) error {
 	to := p.marker.to
 	info, err := from.Stat()
-	if err != nil || isBucket(to) || !mount.IsSameDevice(to, p.marker.stateDir) {
+	if err != nil || isBucket(to) || !mount.IsSameDevice(to, p.marker.stateDir) && !mount.IsSameDevice(to, p.recordings) {
 		return err
 	}
-	if free, ok := atomicfile.Free(to); ok && free < info.Size()+destination.DataReserve {
-		return fmt.Errorf("%w: %s is on the disk of the data, where backups leave %d MiB free", destination.ErrFull, to, destination.DataReserve>>20)
+	reserve := destination.ComputeReserve(to)
+	if free, ok := atomicfile.Free(to); ok && free < info.Size()+reserve {
+		return fmt.Errorf("%w: %s is on the disk of the data, where backups leave %d MiB free", destination.ErrFull, to, reserve>>20)
 	}
 	return nil
 }

@@ -92,9 +92,9 @@ func TestBackupsLeaveSpaceForTheData(t *testing.T) {
 	free, _ := atomicfile.Free(to)
 	sparse := must.Get(atomicfile.OpenUnnamed(dir))(t)
 	defer sparse.Close()
-	must.Succeed(t, sparse.Truncate(free+1<<30))
+	must.Succeed(t, sparse.Truncate(free-(destination.DataReserve+destination.ComputeReserve(to))/2))
 	must.Get(sparse.Seek(0, io.SeekEnd))(t) // so that a missing check copies nothing
 	if err := files.Put(t.Context(), "large", sparse); !destination.IsFull(err) {
-		t.Errorf("a backup that would fill the disk of the data: %v", err)
+		t.Errorf("a backup that would leave recordings no room: %v", err)
 	}
 }
