@@ -45,6 +45,8 @@ var cases = map[string][2]string{
 	"unlabeled EUC-JP":                           {"\n\xc6\xfc\xcb\xdc", "\ufffd\ufffd\ufffd\ufffd" + noted + "{attachment.txt=\xc6\xfc\xcb\xdc}"},
 	"unlabeled Windows-1252":                     {"\n\xe9l\xe9ment", "\ufffdl\ufffdment" + noted + "{attachment.txt=\xe9l\xe9ment}"},
 	"UTF-8 labeled ASCII":                        {"Content-Type: text/plain; charset=us-ascii\n\nGrüße", "Grüße"},
+	"UTF-8 labeled by the C locale":              {"Subject: =?ascii?Q?=C3=BC?=\nContent-Type: text/plain; charset=ANSI_X3.4-1968\n\nGrüße", "**ü**\n\nGrüße"},
+	"GB18030 labeled GB2312":                     {"Subject: =?gbk?Q?=95=32=82=36?=\nContent-Type: text/plain; charset=gb2312\n\n\xd6\xd0\x94\x39\xfc\x36", "**𠀀**\n\n中😀"},
 	"KOI8-R":                                     {"Content-Type: text/plain; charset=koi8-r\n\n\xc4\xc1", "да"},
 	"unsupported charset":                        {"Content-Type: text/plain; charset=euc-tw\n\na\xa4\xa4", "a\ufffd\ufffd" + noted + "{attachment.txt=a\xa4\xa4}"},
 	"a character split between words":            {"Subject: Re: =?UTF-8?B?5pc=?=\n =?utf-8?Q?=A5_x?= y\n\n", "**Re: 日 x y**"},
