@@ -52,6 +52,17 @@ server {
     }
 }
 
+# Without this server, the default one would log links that are opened over HTTP.
+server {
+    listen 80;
+    server_name %[2]s;
+    access_log off;
+    error_log /dev/null;
+
+    location /.well-known/acme-challenge/ { root /var/www/html; }   # for certbot --webroot
+    location / { return 301 https://%[1]s$request_uri; }
+}
+
 For Caddy, put this at the top of /etc/caddy/Caddyfile, merge the first block with any global options, and reload:
 
 {

@@ -102,7 +102,8 @@ func TestReverseProxyRecipes(t *testing.T) {
 	for name, configure := range map[string]func(t *testing.T, dir, front, back string) []string{
 		"nginx": func(t *testing.T, dir, front, back string) []string {
 			const live = "/etc/letsencrypt/live/meet.example.org/"
-			recipe := readRecipe(t, "nginx", "listen 443", "listen "+front, upstream, back, live+"fullchain.pem", dir+"/tls/cert.pem", live+"privkey.pem", dir+"/tls/key.pem")
+			recipe := readRecipe(t, "nginx", "listen 443", "listen "+front, "listen 80", "listen unix:"+dir+"/http.sock", upstream, back,
+				live+"fullchain.pem", dir+"/tls/cert.pem", live+"privkey.pem", dir+"/tls/key.pem")
 			preamble, _, _ := strings.Cut(nginxConfig, "\tserver {")
 			preamble = strings.Replace(preamble, "access_log off", "access_log "+dir+"/access.log", 1) // as distributions have it
 			return []string{"-e", "stderr", "-c", lab.WriteFile(t, dir+"/nginx.conf", fmt.Sprintf(preamble, dir)+recipe+"}\n")}
@@ -146,6 +147,14 @@ func TestReverseProxyRecipes(t *testing.T) {
 			must.WaitFor(t, "the refusal in the log", func() bool { return strings.Contains(s.Log(), "Unauthorized") })
 			if log := s.Log(); !strings.Contains(log, "remote="+visitorAddress) || strings.Contains(log, "198.51.100.66") {
 				t.Errorf("want %s in the log, and not the address that the visitor claims", visitorAddress)
+			}
+
+			if name == "nginx" {
+				plain := &http.Transport{DisableKeepAlives: true, DialContext: func(context.Context, string, string) (net.Conn, error) { return net.Dial("unix", dir+"/http.sock") }}
+				r := must.Get(plain.RoundTrip(must.Get(http.NewRequest("GET", "http://meet.example.org/m/"+room, nil))(t)))(t)
+				if r.Body.Close(); r.Header.Get("Location") != site+"/m/"+room {
+					t.Errorf("a link over HTTP: %s to %q", r.Status, r.Header.Get("Location"))
+				}
 			}
 
 			s.Kill()
