@@ -1,7 +1,11 @@
 package phonetest
 
 import (
+	"fmt"
 	"net/http"
+	"net/netip"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -71,11 +75,20 @@ func TestNewAccountsNeedEncryption(t *testing.T) {
 }
 
 func TestCallsToAddressesNeedEncryption(t *testing.T) {
-	t.Parallel()
+	certificate := siptest.NewCertificate(t)
+	roots := lab.WriteFile(t, filepath.Join(lab.TempDir(t), "roots.pem"), readFile(t, certificate.CertFile))
+	must.Succeed(t, os.Chmod(roots, 0o644), os.Chmod(filepath.Dir(roots), 0o755)) // the gateway has a user of its own
+	t.Setenv("SSL_CERT_FILE", roots)
 	a := siptest.StartWithDefaultAccess(t, "127.0.0.1", "")
 	host := a.JoinAsHost(t, a.NewMeeting(t), "")
 	setPolicy(t, a, "sipDomains=127.0.0.1", "sipNetworks=127.0.0.1")
 	awaitDialOut(t, a)
+	phone := siptest.StartPhone(t, siptest.PhoneConfig{User: "room", Transport: "tls", Certificate: certificate, Encryption: "srtp-mand"})
+	answerPhone(t, host, fmt.Sprint("room@127.0.0.1:", netip.MustParseAddrPort(phone.Address).Port()+1), phone)
+	if call := awaitLiveCall(t, a, "meeting"); !strings.HasPrefix(call.Media.SRTP, "sdes") { // which needs TLS
+		t.Errorf("media: %+v", call.Media)
+	}
+
 	callee := siptest.NewCallee(t) // it has only UDP
 	expectFailure(t, host, host.Dial(t, "room@"+callee.Address), wire.CallFailed, "encryption")
 	expectFailure(t, host, host.Dial(t, "room@"+callee.Address+";transport=udp"), wire.CallNotAllowed, "encryption")

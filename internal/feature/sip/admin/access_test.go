@@ -32,7 +32,7 @@ func TestAccountOfUser(t *testing.T) {
 	put(`"user":"ann@example.org"`, 422, "ID of a user")
 	put(`"user":"u_lee"`, 422, "is disabled")
 	put(`"user":"u_unanswered"`, 503, "cannot confirm")
-	put(`"user":"u_ann"`, 200, `"srtp":"preferred","user":"u_ann","userState":"active"`)
+	put(`"user":"u_ann"`, 200, `"requireTls":true,"srtp":"required","user":"u_ann","userState":"active"`)
 	must.Succeed(t, store.UserStates{"u_ann": "deleted"}.Save(t.Context(), api.store))
 	put(`"user":"u_ann","userState":"active","srtp":"required"`, 200, `"userState":"deleted"`)
 	put(`"userState":"deleted"`, 200, `"srtp":"required"}`)
