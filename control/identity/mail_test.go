@@ -164,7 +164,9 @@ func TestSelfServiceReset(t *testing.T) {
 		var reset wire.Reset
 		r.do(r.admin, http.MethodPost, "/v1/users/"+exposed+"/reset", nil, &reset)
 		must.Succeed(r, r.device().SetPassword(r.Context(), wire.PasswordReset{Email: "erin@example.org", Code: reset.Code, NewPassword: secret}))
-		for _, name := range strings.Fields("nobody alice carol dave erin bob bob bob bob") {
+		_, frank := r.join(r.admin, "frank")
+		r.do(r.admin, http.MethodDelete, "/v1/users/"+frank.User.ID+"/grants", nil, nil)
+		for _, name := range strings.Fields("nobody alice carol dave erin frank bob bob bob bob") {
 			must.Succeed(r, r.post(r.Service, "/v1/password/requests", map[string]string{"email": name + "@example.org"}, nil))
 		}
 		must.WaitFor(r, "the limit", func() bool { return r.report("n1").Stats.Limited == 1 })

@@ -57,3 +57,41 @@ func TestRevokeAllWithoutAuthorityToReset(t *testing.T) {
 		r.acceptCode("alice", "not asked for")
 	})
 }
+
+func TestRevokeAllDisablesAnAccountWithExternalSignIn(t *testing.T) {
+	each(t, func(r *rig) {
+		alice := r.first()
+		revokeAll := func(account string) (state string) {
+			var user wire.User
+			r.do(alice, http.MethodDelete, "/v1/users/"+account+"/grants", nil, nil)
+			r.do(alice, http.MethodGet, "/v1/users/"+account, nil, &user)
+			return user.State
+		}
+		p := startOIDC(r, alice)
+		bob := p.openSession()
+		must.Succeed(r.T, bob.refresh())
+		r.addTOTP(bob.browser)
+		revokeAll(bob.session.User.ID)
+		_, err := p.visit().respond(nil)
+		r.refused(err, 403, wire.CodeSSODenied)
+		r.setState(alice, bob.session.User.ID, "active")
+		if result := must.Get(p.visit().respond(nil))(r.T); result.Session == nil {
+			r.Error("the enabled account still has the intruder's factor")
+		}
+
+		unlinked := r.addSCIMDirectory(alice, wire.DirectorySettings{Name: "HR", SSOProvider: p.ID}).send("POST", "/Users", `{"userName":"carol@example.org"}`, 201)
+		if state := revokeAll(unlinked); state != "disabled" {
+			r.Errorf("an account that its first single sign-on would link is %s", state)
+		}
+
+		ldap := r.addSCIMDirectory(alice, wire.DirectorySettings{Name: "Staff"})
+		dave, erin := ldap.send("POST", "/Users", `{"userName":"dave@example.org"}`, 201), ldap.send("POST", "/Users", `{"userName":"erin@example.org"}`, 201)
+		if state := revokeAll(dave); state != "active" {
+			r.Errorf("an account whose directory signs nobody in is %s", state)
+		}
+		r.execute(`UPDATE id_directory SET settings = '{"name":"Staff","type":"ldap","paused":true,"ldap":{"passwordSignIn":true}}' WHERE id = '` + ldap.ID + `'`)
+		if state := revokeAll(erin); state != "disabled" {
+			r.Errorf("an account with a directory password is %s", state)
+		}
+	})
+}

@@ -155,7 +155,8 @@ const compromiseNote = "note\tthe account's links, tokens, keys and webhooks sti
 // Run revokes the grants of an account. The other services learn of it from the identity service.
 func (v grantsRevokeAll) Run(c *Client) error {
 	return c.callUser(v.userArg, http.MethodDelete, "/grants", nil, nil, ctl.PrintLine("signed out on all devices, and the password, second factors and all grants revoked\n"+
-		"note\t`sotto ctl users reset` creates the code for a new password; one at a directory or an identity provider must be changed there\n"+
+		"note\t`sotto ctl users reset` creates the code for a new password\n"+
+		"note\tan account that signs in through a directory or an identity provider is now disabled; change its password there, and run `sotto ctl users enable`\n"+
 		"note\tif this is an administrator, replace their enrollment tokens, which have ended, and the SIP passwords that they set, which still work"))
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"slices"
 
 	"github.com/danielgtaylor/huma/v2"
 
@@ -77,6 +78,12 @@ func VoidPassword(tx *store.Tx, account string) error {
 	}
 	_, err := tx.Exec(voidPassword, account)
 	return err
+}
+
+// IsPasswordVoid reports whether no password has been set since VoidPassword.
+func IsPasswordVoid(tx *store.Tx, account string) (bool, error) {
+	hashes, err := store.All(tx, getPassword, []any{account}, core.ScanText)
+	return slices.Contains(hashes, ""), err
 }
 
 type newResetIn struct {

@@ -139,7 +139,8 @@ func (s *Service) revokeGrantsOf(tx *store.Tx, c *core.Caller, account string) (
 	return e, err
 }
 
-// blockSignIn keeps an intruder from signing in again with the password or a factor of their own.
+// blockSignIn keeps an intruder from signing in again with the password or a factor of their own. It
+// disables an account whose first factor it cannot void.
 func (s *Service) blockSignIn(tx *store.Tx, c *core.Caller, a core.Account, e core.Entry) error {
 	switch {
 	case core.IsBot(a.ID), a.ID == c.Account.ID: // nobody might be left to give the caller a reset code
@@ -151,7 +152,13 @@ func (s *Service) blockSignIn(tx *store.Tx, c *core.Caller, a core.Account, e co
 	if err := accounts.VoidPassword(tx, a.ID); err != nil {
 		return err
 	}
-	return s.factors.RemoveFactors(tx, a.ID)
+	if err := s.factors.RemoveFactors(tx, a.ID); err != nil {
+		return err
+	}
+	if isExternal, err := accounts.HasExternalSignIn(tx, a); err != nil || !isExternal {
+		return err
+	}
+	return s.users.Disable(tx, a, c.Actor())
 }
 
 func (s *Service) signOutDevice(tx *store.Tx, c *core.Caller, id string, e core.Entry) error {

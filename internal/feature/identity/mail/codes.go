@@ -213,8 +213,12 @@ func (s *codeMailer) findEligible(tx *store.Tx, email string, e *core.Entry) (co
 	if err := cmp.Or(err, tx.One(countExposedRecords, []any{a.ID}, &exposed)); err != nil {
 		return a, err
 	}
+	isVoid, err := accounts.IsPasswordVoid(tx, a.ID) // the factors are gone too, and the intruder may read the mailbox
+	if err != nil {
+		return a, err
+	}
 	isPrivileged := slices.ContainsFunc(a.Roles, func(role policy.Role) bool { return role != policy.Member && role != policy.Moderator })
-	if a.State != core.Active || isPrivileged || !passwords.Local || exposed > 0 {
+	if a.State != core.Active || isPrivileged || !passwords.Local || isVoid || exposed > 0 {
 		return a, core.Refuse(*e, causeIneligible, core.Forbidden())
 	}
 	return a, s.cfg.CheckLocalSignIn(tx, a, *e)

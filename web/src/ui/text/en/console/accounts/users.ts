@@ -38,7 +38,7 @@ export default {
   revokeAll: 'Revoke all access',
   revokeAllTitle: 'Revoke everything that {name} has issued?',
   revokeAllMessage: 'All devices are signed out. Every host link, token, key, code and webhook of this account and its bots stops working. This cannot be undone.',
-  revokeAllResets: 'The password and the second factors stop working too, so the user needs a reset code. If they sign in through a directory or an identity provider, change the password there first.',
+  revokeAllResets: 'The password and the second factors stop working too, so the user needs a reset code. If they sign in through a directory or an identity provider, the account is disabled. Enable it after you have changed the password there.',
   revokeAllDisables: 'The account is also disabled. Before it is enabled again, have an administrator repeat this, which voids the password and the second factors.',
   revokeAllSelf: 'Your own password and second factors stay valid. Change the password and check the factors first.',
   revokedAll: 'All access revoked',
