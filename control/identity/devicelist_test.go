@@ -121,6 +121,18 @@ func TestDeviceListAdmitsAtCutOffSite(t *testing.T) {
 	})
 }
 
+func TestDeviceListKeepsSessionsThatAwaitTheirProvider(t *testing.T) {
+	eachInPast(t, func(r *rig) {
+		device, bob := r.join(r.first(), "bob")
+		r.execute(`UPDATE id_device SET provider_seen = 1`)
+		_, err := device.Resume(r.Context(), bob)
+		r.refused(err, 401, wire.CodeSSORenewal)
+		s := r.startSite(r.TempDir(), longAutonomy)
+		s.connectBriefly()
+		s.expectVerdict(bob, nil)
+	})
+}
+
 func TestDeviceListFollowsPolicies(t *testing.T) {
 	eachInPast(t, func(r *rig) {
 		alice := r.first()
