@@ -7,7 +7,6 @@ import (
 	"github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/control/problem"
 	"github.com/sotto-edge/sotto/internal/feature/identity/core"
-	"github.com/sotto-edge/sotto/internal/feature/identity/provenance"
 	"github.com/sotto-edge/sotto/internal/store"
 )
 
@@ -20,9 +19,7 @@ const noProvider = -1
 
 var (
 	updateProviderSeen = core.Domain.Query(`UPDATE id_device SET provider_seen = ? WHERE id = ?`)
-	selectCredentials  = core.Domain.Query(`SELECT
-		EXISTS (SELECT 1 FROM id_link l JOIN id_provider p ON p.issuer = l.issuer AND p.organisation = l.organisation WHERE l.account = ?),
-		EXISTS (SELECT 1 FROM id_password WHERE account = ?)`)
+	selectIsLinked     = core.Domain.Query(`SELECT EXISTS (SELECT 1 FROM id_link l JOIN id_provider p ON p.issuer = l.issuer AND p.organisation = l.organisation WHERE l.account = ?)`)
 )
 
 // RenewProviderSession records that an identity provider has authenticated the user of a session again.
@@ -43,24 +40,20 @@ func awaitsProvider(d core.Device, now time.Time) bool {
 }
 
 // classifySession sets ProviderSeen of a session that an earlier release has opened without recording
-// the method of the sign-in. The period begins with the session's last refresh, so that an upgrade
-// interrupts no active user.
+// the method of the sign-in. Any session of a linked account may be one of single sign-on. The period
+// begins with the session's last refresh, so that an upgrade interrupts no active user.
 func classifySession(tx *store.Tx, d *core.Device) error {
 	if d.ProviderSeen != 0 || d.IsIntegration() || core.IsBot(d.Account) {
 		return nil
 	}
-	var isLinked, hasPassword bool
-	if err := tx.One(selectCredentials, []any{d.Account, d.Account}, &isLinked, &hasPassword); err != nil {
+	var isLinked bool
+	if err := tx.One(selectIsLinked, []any{d.Account}, &isLinked); err != nil {
 		return err
 	}
-	basis, err := provenance.ReadDevice(tx, *d)
-	if err != nil {
-		return err
-	}
-	if d.ProviderSeen = noProvider; isLinked && (!hasPassword || basis.Link != "") {
+	if d.ProviderSeen = noProvider; isLinked {
 		d.ProviderSeen = d.Rotated
 	}
-	_, err = tx.Exec(updateProviderSeen, d.ProviderSeen, d.ID)
+	_, err := tx.Exec(updateProviderSeen, d.ProviderSeen, d.ID)
 	return err
 }
 
