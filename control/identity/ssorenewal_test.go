@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/control/identity/wire"
+	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 )
 
@@ -83,6 +84,18 @@ func TestSSOSessionReturnsToItsProviderDaily(t *testing.T) {
 	}
 }
 
+// A session that awaits its provider cannot renew its emergency pass.
+func TestASignOutOutlastsAnEmergencyPass(t *testing.T) {
+	r, admin := startWithAdmin(t)
+	bob, session := r.join(admin, "bob")
+	r.do(bob, http.MethodDelete, "/v1/session", nil, nil)
+	r.clock.advance(31 * 24 * time.Hour)
+	must.Succeed(t, r.Tidy(t.Context()))
+	if state := r.followStatus("", r.Open()).Device(session.Device.ID); state != issuer.DeviceEnded {
+		t.Errorf("the device has the state %d", state)
+	}
+}
+
 func TestSSORenewalRefusals(t *testing.T) {
 	r, admin := startWithAdmin(t)
 	p := startOIDC(r, admin)
@@ -144,7 +157,9 @@ func TestSSOSessionsOfAnEarlierRelease(t *testing.T) {
 		admin := r.first()
 		p := startOIDC(r, admin)
 		active, dormant := p.openSession(), p.openSession()
-		r.execute(`UPDATE id_device SET provider_seen = -1`)
+		// Nothing shows that these sessions did not begin with the password.
+		r.execute(`INSERT INTO id_password (account, hash, changed) VALUES ('` + active.session.User.ID + `', 'x', 1)`)
+		r.execute(`UPDATE id_device SET provider_seen = -1, basis = ''`)
 		r.clock.advance(10 * 24 * time.Hour)
 		must.Succeed(r.T, active.refresh())
 

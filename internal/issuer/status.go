@@ -25,6 +25,9 @@ const (
 	// EndedDeviceRetention is how long verifiers know that a device was signed out. A credential that
 	// ends with its device must not be valid for longer.
 	EndedDeviceRetention = 48 * time.Hour
+	// EndedPersonalDeviceRetention is the same for the device of a person, and so the lifetime of its
+	// emergency pass. It outlasts the longest cluster.autonomy_hours.
+	EndedPersonalDeviceRetention = 32 * 24 * time.Hour
 	// MaxLookupIDs is the number of accounts in one request to LookupPath.
 	MaxLookupIDs = 25
 )

@@ -13,7 +13,7 @@ import (
 func (a *installation) openPhones() {
 	phones := dialin.Config{
 		Seed: a.Seed, Meetings: a.Meetings.Service, Rooms: a.Rooms, Tokens: a.Tokens, Accounts: a.Accounts,
-		Routing: a.Routing, Cluster: a.Cluster, HasChild: a.Settings.SIP.Enabled, IsDatabaseAvailable: a.Database.Available,
+		Routing: a.Routing, Cluster: a.Cluster, HasChild: a.Settings.SIP.Enabled,
 		Activity: a.Events.Activity, Usage: a.Events.Usage, SendWebhook: a.Events.SendWebhook, Log: a.Log, Metrics: a.Metrics,
 		Dependencies: a.Dependencies,
 	}

@@ -22,6 +22,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/identity/switches"
 	"github.com/sotto-edge/sotto/internal/feature/identity/tokens"
 	"github.com/sotto-edge/sotto/internal/id"
+	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/token"
 )
@@ -200,7 +201,11 @@ func (s *Sessions) endDevice(tx *store.Tx, d core.Device, now time.Time) error {
 			return err
 		}
 	}
-	if err := recordEnd(tx, d.ID, now); err != nil {
+	retention := issuer.EndedPersonalDeviceRetention
+	if d.IsIntegration() || core.IsBot(d.Account) {
+		retention = issuer.EndedDeviceRetention
+	}
+	if err := status.RecordDevice(tx, issuer.DeviceStatus{ID: d.ID, Until: now.Add(retention)}, now); err != nil {
 		return err
 	}
 	return s.core.PublishChange(tx, d.Account, d.ID)

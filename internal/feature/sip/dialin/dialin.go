@@ -47,8 +47,6 @@ type Config struct {
 	Cluster  *member.Member   // likewise
 	HasChild bool             // this node runs a gateway
 
-	IsDatabaseAvailable func() bool
-
 	Activity    *activity.Log
 	Usage       *usage.Recorder
 	SendWebhook func(kind string, at time.Time, data any) error

@@ -22,9 +22,8 @@ import (
 const (
 	emergencyPattern = "/api/v1/emergency-call"
 	passKind         = "emergency-pass"
-	// passLifetime outlasts the longest cluster.autonomy_hours. Unless the database is unavailable, a pass ends
-	// sooner: before the status list forgets that its device has signed out.
-	passLifetime  = 32 * 24 * time.Hour
+	// passLifetime ends a pass before the status list forgets that its device has signed out.
+	passLifetime  = issuer.EndedPersonalDeviceRetention
 	helloTimeout  = 5 * time.Second
 	maxHelloBytes = 2048
 )
@@ -38,20 +37,19 @@ type emergencyPass struct {
 	Issued time.Time `json:"issued"`
 }
 
-// emergencyRelay connects the WebSocket of a web client to a gateway. It needs neither a database, a room nor
-// the identity service.
+// emergencyRelay connects the WebSocket of a web client to a gateway. It needs no database, room, identity
+// service or identity provider.
 type emergencyRelay struct {
 	signer   *token.Signer
 	users    *issuer.Statuses
 	own, all func() []http.RoundTripper // gateways
-	isOnline func() bool
 	log      *slog.Logger
 	refused  atomic.Int64
 }
 
 func (p *Phones) serveEmergencyCalls() {
 	p.emergency = &emergencyRelay{
-		signer: token.NewSigner(p.cfg.Seed.Derive("emergency passes")), users: p.cfg.Users, isOnline: p.cfg.IsDatabaseAvailable,
+		signer: token.NewSigner(p.cfg.Seed.Derive("emergency passes")), users: p.cfg.Users,
 		own: p.hub.Gateways, all: p.gateways.Gateways, log: p.cfg.Log,
 	}
 	p.AddRoute(p.emergency, emergencyPattern)
@@ -76,7 +74,7 @@ func (e *emergencyRelay) verifyPass(document string) (user string, _ error) {
 	if err != nil || json.Unmarshal(text, &pass) != nil {
 		return "", errInvalidPass
 	}
-	if age := time.Since(pass.Issued); age > passLifetime || age > issuer.EndedDeviceRetention && e.isOnline() {
+	if time.Since(pass.Issued) > passLifetime {
 		return "", errInvalidPass
 	}
 	account := e.users.Account(pass.User)

@@ -15,12 +15,7 @@ func TestEmergencyPass(t *testing.T) {
 		Last: 2, Devices: []issuer.DeviceStatus{{ID: "d_ended", Until: now.Add(time.Hour)}},
 		Accounts: []issuer.AccountStatus{{ID: "u_disabled", State: issuer.AccountDisabled}},
 	})
-	old := e.signPass(emergencyPass{"u_ann", "d_1", now.Add(-72 * time.Hour)})
-	e.isOnline = func() bool { return true }
-	if _, err := e.verifyPass(old); err == nil {
-		t.Error("an old pass was accepted without an outage")
-	}
-	e.isOnline = func() bool { return false }
+	old := e.signPass(emergencyPass{"u_ann", "d_1", now.AddDate(0, 0, -31)})
 	if user, err := e.verifyPass(old); user != "u_ann" {
 		t.Errorf("a valid pass names %q: %v", user, err)
 	}
