@@ -19,6 +19,7 @@ func TestRestrictedDeviceIssuesNoCredential(t *testing.T) {
 		directory := r.addSCIMDirectory(alice, wire.DirectorySettings{Name: "Staff"})
 		var integration wire.Integration
 		r.do(alice, http.MethodPost, "/v1/integrations", wire.NewIntegration{Name: "Reports"}, &integration)
+		enrollment := createEnrollmentToken(r, alice)
 		r.do(alice, http.MethodPut, "/v1/device-policy", core.DevicePolicy{Unmanaged: core.UnmanagedRestrict}, nil)
 
 		query := url.Values{"client_id": {app.ID}, "redirect_uri": {oauthRedirect}, "response_type": {"code"}, "code_challenge": {pkceChallenge}, "code_challenge_method": {"S256"}}
@@ -41,6 +42,7 @@ func TestRestrictedDeviceIssuesNoCredential(t *testing.T) {
 			}},
 			{http.MethodPost, "/v1/oauth/clients/" + app.ID + "/secret", nil},
 			{http.MethodPost, "/v1/directories/" + directory.ID + "/token", nil},
+			{http.MethodPost, "/v1/enrollment-tokens", map[string]string{"name": "Private"}},
 		}
 		for _, request := range requests {
 			r.refused(alice.Do(r.Context(), request.method, request.path, request.body, nil), 403, "device_restricted")
@@ -50,7 +52,7 @@ func TestRestrictedDeviceIssuesNoCredential(t *testing.T) {
 		}
 		r.do(alice, http.MethodPost, "/v1/oauth/consent", wire.ConsentDecision{ConsentRequest: byCode}, nil) // it can deny
 
-		must.Succeed(r.T, alice.Enroll(r.Context(), createEnrollmentToken(r, alice).Token))
+		must.Succeed(r.T, alice.Enroll(r.Context(), enrollment.Token))
 		for _, request := range requests {
 			r.do(alice, request.method, request.path, request.body, nil)
 		}

@@ -31,11 +31,11 @@ func (r Route) isRead() bool {
 }
 
 // ListUnrestrictedOnly returns the operations that a restricted device cannot use, because they return
-// a lasting credential or a file.
+// a credential or a file.
 func ListUnrestrictedOnly() []string {
 	return []string{
 		"create-admin-token", "create-application-key", "create-stream-key", "get-captions-token", "get-sip-token", "get-streaming-token",
-		"make-cluster-token", "make-opener-token", "make-stream-token",
+		"make-cluster-token", "make-join-token", "make-opener-token", "make-stream-token",
 		"download-recording-archive", "download-recording-video", "export-activity", "export-sip-cdrs", "export-usage",
 	}
 }

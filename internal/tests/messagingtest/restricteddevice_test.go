@@ -42,7 +42,7 @@ func TestRestrictedDeviceGetsNoCredentialOrExport(t *testing.T) {
 	console := newAccountCaller(site, ada.Identity())
 	console.expect(t, http.StatusOK, http.MethodGet, "/admin-tokens", "")
 	// A new operation with such a name must be refused too, or be listed here.
-	allowed := []string{"make-join-token", "list-admin-tokens", "revoke-admin-token"}
+	allowed := []string{"list-admin-tokens", "revoke-admin-token"}
 	operatorsOnly := []string{"get-captions-token", "get-streaming-token", "make-cluster-token"}
 	refused, root := 0, newRootCaller(t, site)
 	must.WaitFor(t, "the gateway", func() bool {

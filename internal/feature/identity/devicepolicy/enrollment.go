@@ -133,12 +133,16 @@ func (s *Enrollments) createToken(ctx context.Context, in *createTokenIn) (*rout
 	t := EnrollmentToken{ID: id.New("et_"), Name: name, Created: s.core.Now(), Token: managedconfig.NewToken()}
 	query := ChangeQuery{OrganisationQuery: in.OrganisationQuery}
 	return route.Respond(t, applyChange(ctx, s.core, query, "enrollment.token.create", t.ID, func(tx *store.Tx, organisation string) error {
+		c := core.CallerOf(ctx)
+		if err := c.RequireUnrestricted(tx, c.NewEntry("enrollment.token.create", organisation, t.ID)); err != nil { // it could enroll itself
+			return err
+		}
 		if existing, err := readTokens(tx, organisation); err != nil {
 			return err
 		} else if len(existing) >= maxTokens {
 			return problem.New(http.StatusConflict, fmt.Sprintf("an organization can have at most %d enrollment tokens", maxTokens), "revoke one first")
 		}
-		_, err := tx.Exec(insertToken, t.ID, organisation, t.Name, s.secrets.Digest(tokenPurpose, t.Token), store.Micros(t.Created), core.CallerOf(ctx).Actor())
+		_, err := tx.Exec(insertToken, t.ID, organisation, t.Name, s.secrets.Digest(tokenPurpose, t.Token), store.Micros(t.Created), c.Actor())
 		return err
 	}))
 }
