@@ -191,7 +191,11 @@ func TestASharedHostTokenIsSuspendedForTheMeeting(t *testing.T) {
 		_, resetErr := ResetLinks(t.Context(), s.center.svc, s.center.room, wire.ResetLinksRequest{HostToken: hostToken})
 		_, linkErr := s.requestToken(wire.TokenRequest{HostToken: hostToken, HostLink: true})
 		_, _, ingestErr := s.center.svc.Ingest(t.Context(), StreamRequest{Room: s.center.room, Caller: Caller{Bearer: hostToken}})
-		for _, err := range []error{resetErr, linkErr, ingestErr} {
+		_, metadataErr := s.requestToken(wire.TokenRequest{HostToken: hostToken, Metadata: "chair"})
+		if role := labmust.Get(s.requestToken(wire.TokenRequest{HostToken: hostToken}))(t).Role; role != wire.RoleParticipant {
+			t.Errorf("the join token has the role %q", role)
+		}
+		for _, err := range []error{resetErr, linkErr, ingestErr, metadataErr} {
 			if err == nil || err.Error() != errHostTokenSuspended.Error() {
 				t.Errorf("the token gets %v", err)
 			}
@@ -203,6 +207,17 @@ func TestASharedHostTokenIsSuspendedForTheMeeting(t *testing.T) {
 		owner.pass = ""
 		s.gather(s.center, owner)
 		owner.wantRole(wire.RoleHost)
+	})
+}
+
+func TestAResetDoesNotEscapeASuspension(t *testing.T) {
+	withSites(t, false, func(t *testing.T, s *sites) {
+		hostToken := s.issueHostToken(credential.SharedHostPrefix)
+		owner, ann := s.newBearer("owner", hostToken), s.newBearer("ann", hostToken)
+		s.gather(s.center, owner, ann)
+		reset := labmust.Get(ResetLinks(t.Context(), s.center.svc, s.center.room, wire.ResetLinksRequest{HostToken: hostToken}))(t)
+		owner.remove(ann)
+		s.want(s.newBearer("ann", reset.HostToken).enter(s.center), wire.InLobby)
 	})
 }
 

@@ -113,30 +113,30 @@ func (t roomTokens) verifyHost(ctx context.Context, text string, links int64) (t
 var errTooManyLineages = refuse(wire.Forbidden, "the host token derives from too many other credentials", "ask the room's owner for a new host link")
 
 // deriveJoin returns the credential of a join token for the context's caller, who may have a host token.
-func (t roomTokens) deriveJoin(ctx context.Context, hostToken string) (c credential.Credential, err error) {
+func (t roomTokens) deriveJoin(ctx context.Context, hostToken string) (c credential.Credential, isSuspended bool, err error) {
 	a, err := t.svc.access.loadCurrent(ctx, t.room)
 	links := a.links
 	if errors.Is(err, ErrDatabaseUnavailable) { // the meeting's node compares the generations at the join
 		links = time.Now().UnixMilli()
 	} else if err != nil {
-		return c, err
+		return c, false, err
 	}
 	if hostToken != "" {
 		host, err := t.verifyHost(ctx, hostToken, a.links)
-		// A client forgets a token that is refused here. The meeting takes its bearer for a guest instead.
+		// A client forgets a token that is refused here. Its bearer joins as a guest instead.
 		if refusal, _ := errors.AsType[*wire.Error](err); err != nil && refusal != errHostTokenSuspended {
-			return c, err
+			return c, false, err
 		}
 		links = min(links, host.Links)
 		if !t.isOwner(ctx, true) { // the owner's role does not depend on the token
-			c = credential.FromClaims(host)
+			c, isSuspended = credential.FromClaims(host), err != nil
 		}
 	}
 	c, ok := c.Inherit(grant.GetCaller(ctx).Lineage)
 	if c.Links = links; !ok {
-		return c, errTooManyLineages
+		return c, false, errTooManyLineages
 	}
-	return c, nil
+	return c, isSuspended, nil
 }
 
 // describeMeeting returns the claim of a viewer token for the current meeting, or else the next one.
@@ -205,6 +205,7 @@ func (t roomTokens) resetAsOwner(ctx context.Context) (string, error) {
 }
 
 // resetAsHost ends the room's tokens, and replaces a host token with one of the same lineage and expiry.
+// It keeps the ID too, by which the removal of its holder suspends it.
 func (t roomTokens) resetAsHost(ctx context.Context, hostToken string) (string, error) {
 	a, err := t.svc.access.loadCurrent(ctx, t.room)
 	if err != nil {
@@ -227,9 +228,6 @@ func (t roomTokens) resetAsHost(ctx context.Context, hostToken string) (string, 
 	}
 	if c.Links, err = t.reset(ctx, host.Lineage.Grant); err != nil {
 		return "", err
-	}
-	if strings.HasPrefix(c.HostToken, credential.SharedHostPrefix) { // the others who had it do not have the new one
-		c.HostToken = id.New(credential.SharedHostPrefix)
 	}
 	return t.signHost(ctx, c, host.Expires)
 }

@@ -514,14 +514,18 @@ func (s *Service) JoinToken(ctx context.Context, room string, r wire.TokenReques
 		}
 		r.HostToken = ownerToken
 	}
-	derived, err := tokens.deriveJoin(ctx, r.HostToken)
+	derived, isSuspended, err := tokens.deriveJoin(ctx, r.HostToken)
 	if err == nil {
 		err = ownerStore{s}.checkActive(ctx, proper)
 	}
 	if err != nil {
 		return wire.TokenReply{}, s.public(err, "verify the host token")
 	}
-	if r.HostToken != "" {
+	if isSuspended {
+		if r.Metadata != "" || r.HostLink {
+			return wire.TokenReply{}, errHostTokenSuspended
+		}
+	} else if r.HostToken != "" {
 		p.Role = wire.RoleHost
 		if r.Role != "" {
 			p.Role = r.Role
