@@ -1,6 +1,6 @@
 // Telephone calls between a desk phone and browsers, with the browser's own media APIs.
 import assert from 'node:assert/strict'
-import { execFile } from 'node:child_process'
+import { execFile, execFileSync } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, before, beforeEach, test } from 'node:test'
@@ -313,7 +313,7 @@ test('a desk phone transfers a browser by REFER, and the call ends with an exten
   await alice.see('.calls [data-call=answered]', 'lobby')
 })
 
-test('the dial pad reaches the emergency trunk although the policy allows no country (C13)', options, async (t) => {
+async function startEmergencyTrunk(t) {
   // The mock trunk registers only to reveal its port.
   await ctl('accounts', 'set', '911', `passwordFile=${join(server.data, 'password')}`, 'allowMd5=true', 'requireTls=false', 'srtp=preferred')
   startPhone(t, '<sip:911@198.18.0.1>;auth_pass=a-long-phone-password;answermode=auto')
@@ -321,6 +321,10 @@ test('the dial pad reaches the emergency trunk although the policy allows no cou
   await ctl('accounts', 'delete', '911')
   await ctl('trunks', 'set', 'mock', `address=${address}`, 'keepaliveSeconds=-1')
   await ctl('calling', 'set', 'emergencyTrunks=mock', 'emergencyCallback=+12025550100')
+}
+
+test('the dial pad reaches the emergency trunk although the policy allows no country (C13)', options, async (t) => {
+  await startEmergencyTrunk(t)
   await alice.page.reload()
   await dial(alice, '911,1')
   await inPhase(alice, 'connected')
@@ -333,6 +337,34 @@ test('the dial pad reaches the emergency trunk although the policy allows no cou
   await dial(alice, '988')
   const { id } = await until('the trunk has refused the call', async () => JSON.parse(await ctl('cdrs', '--json')).cdrs.find(({ to, trunk }) => to === '988' && trunk))
   assert.match(await ctl('trace', id), /From: "Anonymous".*Privacy: id/s)
+})
+
+test('an emergency call does not depend on the identity provider, also without an offline copy', { ...options, skip: options.skip || needsTool('sqlite3') }, async (t) => {
+  const { page } = alice
+  const device = await page.evaluate(() => window.sotto.account.state.device)
+  const setProviderSeen = (micros) => execFileSync('sqlite3', ['-cmd', '.timeout 60000', join(server.data, 'identity/identity.db'), `UPDATE id_device SET provider_seen = ${micros} WHERE id = '${device}'`])
+  const setUnmanaged = (rule) => promisify(execFile)(server.binary, ['ctl', 'devices', 'policy', '--unmanaged', rule, '-config', server.config, '-data', server.data])
+  const refreshTokens = () => page.evaluate(() => window.sotto.account.do.finishRenewal().catch(() => undefined))
+  t.after(async () => {
+    setProviderSeen(-1)
+    await Promise.all([setUnmanaged('allow'), page.unrouteAll()])
+    await refreshTokens()
+    await page.reload()
+  })
+  await startEmergencyTrunk(t)
+  await setUnmanaged('restrict') // which keeps no offline copy
+  await refreshTokens()
+  await page.reload()
+  await alice.see('.dial-pad')
+  setProviderSeen(1)
+  await refreshTokens()
+  await page.route('**/api/v1/**', (route) => (route.request().headers().authorization ? route.fulfill({ status: 401 }) : route.continue())) // as five minutes later
+  await page.reload()
+  await alice.see('.renewal')
+  await dial(alice, '911')
+  await inPhase(alice, 'connected', 'the server could listen')
+  await hears(alice, phoneTone)
+  await alice.click('hang-up')
 })
 
 /** Interrupts the capture and the playback of Alice's call with the desk phone, once for each way to recover. */

@@ -5,7 +5,6 @@ import { randomUUID } from 'node:crypto'
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import { chromium, firefox, root, Server, until } from './lab.mjs'
 import { Device, password } from './messaging.mjs'
@@ -143,15 +142,11 @@ async function ageSession(device, hours) {
 const readHoursLeft = ({ page }) => page.evaluate(() => (window.sotto.account.state.providerDueAt - Date.now()) / 3600_000)
 const waitForRenewal = (device) => until('the session is renewed', async () => await readHoursLeft(device) > 23)
 
-/** Resolves to the result of an action, once that has made the page visit its provider and renew the session. */
-async function expectRedirect(device, act) {
-  const [result] = await Promise.all([act(), device.page.waitForRequest(/\/sign-in\/callback/, { timeout })])
-  await waitForRenewal(device)
-  return result
+/** Chooses the banner's button, and returns the tab that it opens. */
+async function openRenewal(device) {
+  const [tab] = await Promise.all([device.page.context().waitForEvent('page'), device.click('renew')])
+  return tab
 }
-
-const reload = ({ page }) => page.evaluate(() => void setTimeout(() => location.reload()))
-const allowRedirect = ({ page }) => page.evaluate(() => localStorage.removeItem('sotto.sso.renewal')) // as after an hour
 
 async function openConversation() {
   const olivia = await beginSignIn(oidcUsers.olivia.email, '/messages')
@@ -161,29 +156,17 @@ async function openConversation() {
   return olivia
 }
 
-test('the daily renewal costs a redirect, and keeps the device, its drafts and its outbox', { timeout, skip: needsTool('sqlite3') }, async () => {
+test('the daily renewal costs a click, and keeps the device, its drafts and its outbox', { timeout, skip: needsTool('sqlite3') }, async () => {
   const olivia = await openConversation()
-  const device = await expectRedirect(olivia, () => ageSession(olivia, 25)) // an idle page goes by itself
-  await olivia.row('Welcome')
-
-  await allowRedirect(olivia)
-  await ageSession(olivia, 13)
-  await until('half of the day is over', async () => await readHoursLeft(olivia) < 12)
-  await expectRedirect(olivia, () => reload(olivia))
-
-  await allowRedirect(olivia)
-  await olivia.composer().fill('Sent late')
-  await ageSession(olivia, 25)
-  await olivia.see('.renewal', 'Confirm your sign-in') // typed text keeps the page
+  const device = await ageSession(olivia, 25)
+  await olivia.see('.renewal', 'Confirm your sign-in')
   await screenshot(olivia, 'sso-renewal')
-  await olivia.page.evaluate(() => localStorage.setItem('sotto.sso.renewal', Date.now()))
   await olivia.page.context().setOffline(true) // the last tokens last five more minutes
   await olivia.send('Sent late')
   await olivia.composer().fill('A draft')
   await olivia.page.context().setOffline(false)
-  await allowRedirect(olivia)
-  await sleep(2000) // until the draft is stored
-  await expectRedirect(olivia, () => reload(olivia))
+  await openRenewal(olivia)
+  await waitForRenewal(olivia)
   await alice.row('Sent late')
   assert.match(await olivia.composer().evaluate((field) => field.value ?? field.textContent), /A draft/)
   assert.equal(await olivia.page.evaluate(() => window.sotto.account.state.device), device)
@@ -209,14 +192,29 @@ test('a meeting goes on while another tab renews the session', { timeout, skip: 
   await olivia.page.context().close()
 })
 
+test('an overdue session joins a meeting as a guest, without its provider', { timeout, skip: needsTool('sqlite3') }, async () => {
+  const olivia = await openConversation()
+  const { room } = JSON.parse(await ctl('conferences', 'open', '--json'))
+  await olivia.page.context().clearCookies() // the provider would keep the page
+  await ageSession(olivia, 25)
+  await olivia.see('.renewal')
+  await olivia.page.route('**/api/v1/**', (route) => (route.request().headers().authorization ? route.fulfill({ status: 401 }) : route.continue())) // as five minutes later
+  await olivia.page.goto(`${server.url}/m/${room}`)
+  await olivia.see('.renewal')
+  await olivia.click('join')
+  await until('the meeting has begun', () => olivia.page.evaluate(() => window.sotto.state.media === 'connected'))
+  await olivia.page.context().close()
+})
+
 test('a user whom the provider refuses gets no tokens, and can sign out', { timeout, skip: needsTool('sqlite3') }, async () => {
   const olivia = await openConversation()
   await olivia.page.context().clearCookies() // her session at the provider
   const device = await ageSession(olivia, 25)
-  await oidc.logIn(olivia.page, 'a-leaver')
-  await olivia.see('.renewal [role=alert]', 'you have not been given access')
+  const tab = await openRenewal(olivia)
+  await oidc.logIn(tab, 'a-leaver')
+  await tab.locator('.renewal [role=alert]', { hasText: 'you have not been given access' }).waitFor()
   assert.ok(await readHoursLeft(olivia) < 0)
-  await olivia.click('renewal-sign-out')
+  await tab.click('[data-action=renewal-sign-out]')
   await olivia.see('#email')
   await until('the service has closed the device', async () => !(await ctl('devices', 'list', 'olivia@example.org')).includes(device))
   await olivia.page.context().close()

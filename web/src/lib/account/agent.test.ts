@@ -390,6 +390,16 @@ test('requests wait while a session must return to its provider, and go on when 
   expect(await shared.vault.get('callChats')).toBeDefined();
 });
 
+test.each(['/api/v1/meetings/r/token', '/api/v1/messaging/phone/calls'])('%s does not wait for the provider', async (path) => {
+  const people = new People();
+  const { agent } = await browser(people).tab();
+  await agent.signUp(alice);
+  people.awaitsProvider = true;
+  vi.setSystemTime(Date.now() + 10 * 60_000);
+  const old = (await agent.authorization('POST', path))!; // for a site that is cut off
+  await expect(agent.authorization('POST', path, { authorization: old['authorization']!, nonce: '' })).rejects.toMatchObject({ code: 'sso_renewal' });
+});
+
 test('a session that waits for its provider learns of a sign-out', async () => {
   const people = new People();
   const tab = await browser(people).tab();

@@ -243,11 +243,14 @@ export class Agent {
     }
   }
 
-  /** Headers that show the appliance who asks; null for a guest. */
+  /**
+   * Headers that show the appliance who asks; null for a guest. Requests for meetings and telephone calls never
+   * wait for the identity provider, so that their callers can join as a guest or use the emergency pass.
+   */
   async authorization(method: string, path: string, refused: Refused | null = null): Promise<Record<string, string> | null> {
     if (!this.kept) return null;
     const stale = refused && !refused.nonce ? refused.authorization.replace('DPoP ', '') : '';
-    const { grant, device } = await (stale || !cutOffPaths.test(path) ? this.fresh(stale) : this.refreshIfReachable());
+    const { grant, device } = await (!cutOffPaths.test(path) ? this.fresh(stale) : stale ? this.refreshTokens(stale) : this.refreshIfReachable());
     const url = (this.with.appliance ?? this.with.origin) + path;
     return {
       authorization: `DPoP ${grant.cloudToken}`,
@@ -429,12 +432,12 @@ export class Agent {
     }
   }
 
-  /** Like `fresh`, but returns the old tokens if the identity service is slow or unavailable. */
+  /** Like `refreshTokens`, but returns the old tokens if the identity service is slow or unavailable. */
   private async refreshIfReachable(): Promise<Kept> {
     const waitMs = refreshWaitMs - (this.refreshDueSince && Date.now() - this.refreshDueSince);
     if (waitMs > 0) { // afterwards, `plan` keeps trying
       let timer: ReturnType<typeof setTimeout> | undefined;
-      await Promise.race([this.fresh().catch(() => undefined), new Promise((resolve) => { timer = setTimeout(resolve, waitMs); })]);
+      await Promise.race([this.refreshTokens().catch(() => undefined), new Promise((resolve) => { timer = setTimeout(resolve, waitMs); })]);
       clearTimeout(timer);
     }
     if (!this.kept) throw new Failure('unauthorized');
@@ -448,7 +451,7 @@ export class Agent {
 
   /**
    * What is kept, with tokens that are good; stale is one that was refused. While the session must
-   * return to its identity provider, it waits, so that the outbox and a rejoin continue afterward.
+   * return to its identity provider, it waits, so that the outbox continues afterward.
    */
   private async fresh(stale = ''): Promise<Kept> {
     for (;;) {

@@ -1,5 +1,5 @@
-// Takes a session of single sign-on back to its identity provider once a day. An idle page goes by
-// itself. One that would lose something shows a banner, which renews the session in another tab.
+// Shows the banner that renews a session of single sign-on in another tab. No page leaves for the
+// identity provider by itself: that may be down or ask for a password, and the page may have a call.
 
 import './renewal.css';
 import { render } from 'preact';
@@ -13,30 +13,13 @@ import { ErrorNotice } from '../../ui/components/feedback';
 import { t } from '../../ui/text/account';
 import { confirmSignOut } from './signout';
 
-/** A page that has just loaded has nothing to lose, so it renews early. */
-const leadAtLoadMs = 12 * 3600_000;
 const leadMs = 15 * 60_000;
 const checkIntervalMs = 30_000;
-/** Between the automatic attempts of all tabs, so that a provider's refusal or outage causes no loop. */
-const attemptIntervalMs = 3600_000;
-const attemptKey = 'sotto.sso.renewal';
-
-function claimAttempt(): boolean {
-  try {
-    if (Math.abs(Date.now() - Number(localStorage.getItem(attemptKey))) < attemptIntervalMs) return false;
-    localStorage.setItem(attemptKey, String(Date.now()));
-    return true;
-  } catch {
-    return false;
-  }
-}
 
 class Renewal {
   private readonly account: Account;
   private readonly sso: SingleSignOn;
   private readonly banner = document.createElement('div');
-  private readonly editedFields = new Set<HTMLInputElement>();
-  private isBusy = false;
   private error: unknown;
 
   constructor(account: Account) {
@@ -45,45 +28,26 @@ class Renewal {
   }
 
   async start(): Promise<void> {
-    addEventListener('input', ({ target }) => this.editedFields.add(target as HTMLInputElement), { capture: true });
     const purpose = findResponsePurpose();
     if (purpose === 'renew' || purpose === 'renewInTab') {
       await this.run(() => this.sso.resume());
       if (purpose === 'renewInTab' && !this.error) close();
-    } else if (!purpose && this.isDueWithin(leadAtLoadMs)) {
-      await this.redirectIfIdle();
     }
-    this.account.store.subscribe(() => void this.update());
-    setInterval(() => void this.update(), checkIntervalMs);
-    await this.update();
+    this.account.store.subscribe(() => this.draw());
+    setInterval(() => this.draw(), checkIntervalMs);
+    this.draw();
   }
 
-  private isDueWithin(ms: number): boolean {
+  private isDue(): boolean {
     const { providerDueAt = Infinity, lock } = this.account.state;
-    return providerDueAt - Date.now() < ms && !isCovered(lock);
+    return providerDueAt - Date.now() < leadMs && !isCovered(lock);
   }
 
-  /** Reports whether leaving the page loses nothing. Meetings, calls and uploads cancel `beforeunload`. */
-  private isIdle(): boolean {
-    return window.parent === window && !document.querySelector('dialog[open]') && ![...this.editedFields].some((field) => field.value !== '' && field.isConnected)
-      && dispatchEvent(new Event('beforeunload', { cancelable: true }));
-  }
-
-  private async redirectIfIdle(): Promise<void> {
-    if (!navigator.onLine || !this.isIdle() || !claimAttempt()) return;
-    await this.run(async () => {
-      const visit = await this.sso.beginRenewal();
-      if (this.isIdle()) visit(window); // a meeting may have begun meanwhile
-    });
-  }
-
-  private renewNow(): void {
-    const target = this.isIdle() ? window : open();
-    if (!target) return;
-    void this.run(() => this.sso.beginRenewal().then((visit) => visit(target))).then(() => {
-      if (this.error && target !== window) target.close();
-      this.draw();
-    });
+  private async renew(): Promise<void> {
+    const target = open() ?? window; // if the browser blocks new tabs
+    await this.run(async () => (await this.sso.beginRenewal())(target));
+    if (this.error && target !== window) target.close();
+    this.draw();
   }
 
   private async signOut(): Promise<void> {
@@ -91,23 +55,16 @@ class Renewal {
   }
 
   private async run(work: () => Promise<unknown>): Promise<void> {
-    this.isBusy = true;
     this.error = await work().then(() => undefined, (error: unknown) => error);
-    this.isBusy = false;
-  }
-
-  private async update(): Promise<void> {
-    for (const field of this.editedFields) if (!field.isConnected) this.editedFields.delete(field);
-    if (this.isBusy) return;
-    if (this.isDueWithin(leadMs)) await this.redirectIfIdle();
-    else this.error = undefined;
-    this.draw();
   }
 
   private draw(): void {
-    if (!this.isDueWithin(leadMs)) return this.banner.remove();
+    if (!this.isDue()) {
+      this.error = undefined;
+      return this.banner.remove();
+    }
     if (!this.banner.isConnected) document.body.append(this.banner);
-    render(<Banner error={this.error} onRenew={() => this.renewNow()} onSignOut={() => void this.signOut()} />, this.banner);
+    render(<Banner error={this.error} onRenew={() => void this.renew()} onSignOut={() => void this.signOut()} />, this.banner);
   }
 }
 

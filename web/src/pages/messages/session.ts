@@ -1,5 +1,6 @@
 // The page's one messaging client, which runs from sign-in to sign-out.
 
+import { isOverdue } from '../../lib/account/overdue';
 import type { Backend } from '../../lib/messaging/backend';
 import { MessagingClient } from '../../lib/messaging/client';
 import { hasCode } from '../../lib/messaging/transport';
@@ -48,7 +49,9 @@ async function startClient(app: Shell, device: string): Promise<Session> {
     tracksThreads: true, showsQuotes: true, pagesMembers: true, defersReactions: true, cache, marks,
     outbox: account.remote<Backend['outbox'], keyof Backend['outbox']>('outbox'),
   };
-  const { client, listed } = index ? MessagingClient.restore(backend, index) : { client: await MessagingClient.start(backend), listed: Promise.resolve() };
+  // The dial pad needs a client, and an emergency call must not wait for the identity provider.
+  const snapshot = index ?? (isOverdue(account.state) ? { spaces: [], people: [], retentionDays: 0 } : null);
+  const { client, listed } = snapshot ? MessagingClient.restore(backend, snapshot) : { client: await MessagingClient.start(backend), listed: Promise.resolve() };
   const isRefused = listed.then(() => false, (e: unknown) => hasCode(e, 'no_messaging'));
   const ended = new AbortController();
   const { signal } = ended;

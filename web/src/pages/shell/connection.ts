@@ -2,6 +2,7 @@
 
 import { useLayoutEffect, useMemo, useState } from 'preact/hooks';
 import type { Unconfirmed } from '../../lib/account/confirmationservice';
+import { isOverdue } from '../../lib/account/overdue';
 import { failureOf } from '../../lib/api';
 import type { MessagingClient } from '../../lib/messaging/client';
 import { isTransient } from '../../lib/messaging/transport';
@@ -52,8 +53,8 @@ function useUnconfirmed(app: Shell): Unconfirmed | null | undefined {
       if (current) setTimeout(() => void poll(current), confirmationPollMs);
     };
     void poll(null);
-    // A device with a cache has been confirmed, and need not wait for a response.
-    void hasCachedSpaces(app.account).then((isCached) => isCached && setUnconfirmed((known) => known ?? null));
+    // A device with a cache has been confirmed, and need not wait for a response. An overdue session would get none.
+    void hasCachedSpaces(app.account).then((isCached) => (isCached || isOverdue(app.account.state)) && setUnconfirmed((known) => known ?? null));
     return () => { active = false; };
   }, [app]);
   return unconfirmed;
