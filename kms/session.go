@@ -221,6 +221,7 @@ func (c *connection) authenticate(ctx context.Context, r *wire.Request) bool {
 	c.mu.Lock()
 	c.caller = who
 	c.mu.Unlock()
+	c.conn.NoteCredential(cmp.Or(who.User, who.Peer))
 	return c.answer(ctx, &wire.Response{ID: r.ID, Status: wire.StatusCreated, Session: &wire.Session{User: who.User, Expires: c.until}})
 }
 

@@ -22,6 +22,9 @@ type statements interface {
 	query(ctx context.Context, q Query, args []any) (*sql.Rows, error)
 }
 
+// Context returns the context of the transaction.
+func (tx *Tx) Context() context.Context { return tx.ctx }
+
 // Row is what Scan of a row takes: columns in the order of the query.
 type Row interface{ Scan(dest ...any) error }
 

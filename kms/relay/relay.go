@@ -159,7 +159,7 @@ func (r *Relay) client(w http.ResponseWriter, req *http.Request) {
 		_ = kms.Close()
 		return // it has been answered
 	}
-	if err := link.Pump(r.ctx, meterClient(link.Socket(conn), budget.FromContext(req.Context()).Conn), kms); err != nil {
+	if err := pumpMetered(r.ctx, link.Socket(conn), kms, budget.FromContext(req.Context()).Conn); err != nil {
 		r.cfg.Log.Debug(r.cfg.Service+" client disconnected", slog.Any("err", err))
 	}
 }

@@ -76,6 +76,17 @@ func (s *Server) Serve(ctx context.Context, conn link.Conn) {
 	s.channel.Serve(ctx, conn, func(c *chanserver.Conn) chanserver.Handler { return handler{&s.cfg, c} })
 }
 
+type connKey struct{}
+
+// NoteCredential reports that the message which Config.Answer got with ctx has a valid credential of an
+// account. The relay then no longer counts the connection as a stranger's. With another context it does
+// nothing.
+func NoteCredential(ctx context.Context, account string) {
+	if c, ok := ctx.Value(connKey{}).(*chanserver.Conn); ok {
+		c.NoteCredential(account)
+	}
+}
+
 // handler implements chanserver.Handler for one connection.
 type handler struct {
 	cfg  *Config
@@ -99,7 +110,7 @@ func (h handler) CheckFrame(_ context.Context, frame []byte) *chanserver.Rejecti
 
 func (h handler) HandleMessage(ctx context.Context, plaintext []byte) bool {
 	return h.conn.Go(ctx, func() bool {
-		response := h.cfg.Answer(ctx, plaintext)
+		response := h.cfg.Answer(context.WithValue(ctx, connKey{}, h.conn), plaintext)
 		clear(plaintext)
 		return h.conn.Send(ctx, response) == nil
 	})

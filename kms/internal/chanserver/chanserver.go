@@ -67,6 +67,7 @@ type Server struct {
 	identities      atomic.Pointer[[]*channel.Identity]
 	connectionSlots chan struct{}
 	handshakeSlots  chan struct{}
+	notices         noticeCounts
 
 	handshakes, resets atomic.Int64
 }
@@ -86,6 +87,7 @@ func New(cfg Config) *Server {
 		cfg:             cfg,
 		connectionSlots: make(chan struct{}, max(cfg.MaxConnections, 0)),
 		handshakeSlots:  make(chan struct{}, runtime.GOMAXPROCS(0)),
+		notices:         noticeCounts{byAccount: map[string]int{}},
 	}
 }
 
@@ -122,7 +124,9 @@ func (s *Server) Serve(ctx context.Context, transport link.Conn, newHandler func
 	c.handler = newHandler(c)
 	defer func() {
 		cancel()
-		c.endSession()
+		if c.endSession(); c.noticed != nil {
+			s.notices.release(*c.noticed)
+		}
 	}()
 	c.readLoop(ctx)
 }

@@ -5,9 +5,11 @@ import (
 	"errors"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/sotto-edge/sotto/kms/channel"
+	"github.com/sotto-edge/sotto/kms/internal/notice"
 	"github.com/sotto-edge/sotto/kms/link"
 )
 
@@ -27,6 +29,10 @@ type Conn struct {
 
 	session *channel.Session // replaced only while no request is pending
 	sendMu  sync.Mutex       // keeps frames in counter order; guards session.Seal
+
+	account     atomic.Pointer[string] // see NoteCredential
+	wantsNotice bool                   // guarded by sendMu, like noticed
+	noticed     *string                // the account for which the relay has had a notice
 }
 
 // Session returns the ID of the current session and whether there is one.
@@ -68,6 +74,9 @@ func (c *Conn) Send(ctx context.Context, plaintext []byte) error {
 	defer clear(plaintext)
 	c.sendMu.Lock()
 	defer c.sendMu.Unlock()
+	if err := c.sendNotice(ctx); err != nil {
+		return err
+	}
 	frame, err := c.session.Seal(nil, plaintext)
 	if err != nil {
 		return err
@@ -110,6 +119,9 @@ func (c *Conn) handleFrame(ctx context.Context, frame []byte) bool {
 	}
 	switch channel.KindOf(frame) {
 	case channel.KindIdentify:
+		c.sendMu.Lock()
+		c.wantsNotice = c.wantsNotice || string(frame) == notice.Request
+		c.sendMu.Unlock()
 		return c.sendFrame(ctx, (*c.server.identities.Load())[0].Frame()) == nil
 	case channel.KindOpen:
 		return c.handleOpen(ctx, frame)

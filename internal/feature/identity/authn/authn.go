@@ -19,6 +19,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/identity/tokens"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/token"
+	"github.com/sotto-edge/sotto/kms/sealed"
 )
 
 type (
@@ -146,6 +147,7 @@ func (s *Authenticator) identifyCaller(ctx huma.Context, want route.Needs) (*cor
 		return nil, s.refuseProof(ctx.Context(), e, err)
 	}
 	if sessionErr == nil {
+		sealed.NoteCredential(ctx.Context(), c.Account.ID)
 		sessionErr = checkOperationScope(claims, e)
 	}
 	if sessionErr == nil && !c.Roles().May(want.Right) {

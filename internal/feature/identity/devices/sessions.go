@@ -25,6 +25,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/token"
+	"github.com/sotto-edge/sotto/kms/sealed"
 )
 
 // maxDevices is the number of devices that an account can be signed in on. One more signs out the
@@ -176,6 +177,7 @@ func (s *Sessions) IssueTokens(tx *store.Tx, a core.Account, d core.Device, p po
 	if deadline, hasProvider := findProviderDeadline(d); hasProvider {
 		providerExpiresIn = max(1, int64(deadline.Sub(now)/time.Second))
 	}
+	sealed.NoteCredential(tx.Context(), a.ID)
 	return &wire.Session{
 		Attestation: attested, KMSToken: forKMS, CloudToken: forCloud, RefreshToken: s.formatRefreshToken(d.ID, d.Generation), ExpiresIn: int(lifetime / time.Second),
 		Domain: a.Organisation, User: a.ToPerson(), Device: wire.Named{ID: d.ID, Name: d.Name}, IdleSeconds: p.IdleSeconds, DisabledFeatures: disabledFeatures,
