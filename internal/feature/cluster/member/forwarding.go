@@ -153,8 +153,8 @@ func (r *Routing) ForwardRequests(local http.Handler) http.Handler {
 }
 
 // authenticatedAfter is the age at which a forwarded WebSocket leaves the memory budget. This node does
-// not see its credential, but the other one has long closed it if it had none.
-const authenticatedAfter = time.Minute
+// not see its credential, but the other one closes it after ten seconds without one.
+const authenticatedAfter = 15 * time.Second
 
 // forward reports whether it has answered a request.
 func (f *forwarder) forward(w http.ResponseWriter, req *http.Request) bool {
