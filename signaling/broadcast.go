@@ -129,7 +129,7 @@ func (s *Service) Watch(ctx context.Context, r StreamRequest) (*Stream, *sfu.Off
 		return nil, nil, refusal
 	}
 	defer endOperation()
-	endpoint, answer, err := s.cfg.Media.JoinOffered(ctx, room.id, sfu.OfferedJoin{
+	endpoint, answer, err := s.joinMediaOffered(ctx, room.id, sfu.OfferedJoin{
 		Participant: v.id, Offer: r.Offer, Standbys: room.meeting.currentStandbys(), Requires: b.streamVideo(),
 	})
 	if err != nil {

@@ -36,7 +36,6 @@ type overloadRefusals struct{ meetings, joins atomic.Int64 }
 // checkJoin returns the refusal of a new session, or nil. It must precede the reservation, which can
 // end the meeting's encryption. The holder of a rejoin token continues a session and is never refused.
 func (o *overloadRefusals) checkJoin(ctx context.Context, r *room, p Principal, ownerOnly bool) *wire.Error {
-	r.svc.evictUnconnected()
 	media, ok := r.svc.cfg.Media.(overloadReporter)
 	if !ok || p.rejoined {
 		return nil

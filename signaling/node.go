@@ -130,7 +130,7 @@ var nodeErrors = []struct {
 
 func fromNode(err error) error {
 	if errors.Is(err, transport.ErrTooManySessions) {
-		return refuseOverload("the server has reached its limit of media sessions")
+		return errors.Join(refuseOverload("the server has reached its limit of media sessions"), err) // for joinMedia
 	}
 	for _, n := range nodeErrors {
 		if errors.Is(err, n.is) {

@@ -181,7 +181,7 @@ func (s *Service) join(ctx context.Context, l *Link, reqID int64, r *wire.Join) 
 	if r.Data && sess.media.dataAllowed {
 		sess.media.data = wire.DataOpen
 	}
-	endpoint, err := s.cfg.Media.Join(ctx, room.id, sfu.JoinOptions{
+	endpoint, err := s.joinMedia(ctx, room.id, sfu.JoinOptions{
 		Participant: sess.participant, Label: name, Publish: publish, Data: sess.media.data != "", PassThrough: r.PERC != "",
 		Standbys: room.meeting.currentStandbys(), TransportKey: p.telephone.selectTransportKey(r),
 	})

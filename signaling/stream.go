@@ -219,7 +219,7 @@ func (s *Service) Ingest(ctx context.Context, r StreamRequest) (*Stream, *sfu.Of
 		return nil, nil, refusal
 	}
 	defer endOperation()
-	endpoint, answer, err := s.cfg.Media.JoinOffered(ctx, room.id, sfu.OfferedJoin{
+	endpoint, answer, err := s.joinMediaOffered(ctx, room.id, sfu.OfferedJoin{
 		Participant: sess.participant, Label: name, Offer: r.Offer, Sources: sources(r.Offer.Sections, r.Screen),
 		Standbys: room.meeting.currentStandbys(),
 	})

@@ -1,12 +1,16 @@
 package signaling
 
 import (
+	"context"
+	"errors"
 	"maps"
 	"net/netip"
 	"slices"
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/net/ratelimit"
+	"github.com/sotto-edge/sotto/sfu"
+	"github.com/sotto-edge/sotto/sfu/transport"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -15,11 +19,30 @@ const connectPatience = 10 * time.Second
 
 func (m *NodeMedia) isFull() bool { return m.Node.Load().Full }
 
+// joinMedia is Media.Join, which may replace another session on a full node. Only that refusal does so,
+// so that a client that is refused for another reason ends nobody's session.
+func (s *Service) joinMedia(ctx context.Context, room string, o sfu.JoinOptions) (Endpoint, error) {
+	endpoint, err := s.cfg.Media.Join(ctx, room, o)
+	if errors.Is(err, transport.ErrTooManySessions) && s.evictUnconnected() {
+		return s.cfg.Media.Join(ctx, room, o)
+	}
+	return endpoint, err
+}
+
+// joinMediaOffered is joinMedia for Media.JoinOffered.
+func (s *Service) joinMediaOffered(ctx context.Context, room string, o sfu.OfferedJoin) (Endpoint, *sfu.Offer, error) {
+	endpoint, answer, err := s.cfg.Media.JoinOffered(ctx, room, o)
+	if errors.Is(err, transport.ErrTooManySessions) && s.evictUnconnected() {
+		return s.cfg.Media.JoinOffered(ctx, room, o)
+	}
+	return endpoint, answer, err
+}
+
 // evictUnconnected makes room on a node that has reached its limit of media sessions. Of the source
 // with the most sessions whose media has never connected, it ends the oldest, if that has stalled.
-func (s *Service) evictUnconnected() {
+func (s *Service) evictUnconnected() (evicted bool) {
 	if node, ok := s.cfg.Media.(interface{ isFull() bool }); !ok || !node.isFull() {
-		return
+		return false
 	}
 	s.mu.Lock()
 	rooms := slices.Collect(maps.Values(s.rooms))
@@ -43,8 +66,10 @@ func (s *Service) evictUnconnected() {
 			victim, most = oldest, len(sessions)
 		}
 	}
-	if victim != nil && time.Since(victim.since) >= connectPatience {
-		s.counters.evicted.Add(1)
-		victim.end(ending{reason: wire.LeftExpired, code: wire.CloseExpired, text: "the server is full, and the media has not connected"})
+	if victim == nil || time.Since(victim.since) < connectPatience {
+		return false
 	}
+	s.counters.evicted.Add(1)
+	victim.end(ending{reason: wire.LeftExpired, code: wire.CloseExpired, text: "the server is full, and the media has not connected"})
+	return true
 }

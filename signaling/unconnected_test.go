@@ -1,11 +1,13 @@
 package signaling
 
 import (
+	"context"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/sotto-edge/sotto/sfu"
+	"github.com/sotto-edge/sotto/sfu/transport"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -17,6 +19,26 @@ type fullMedia struct {
 
 func (m fullMedia) isFull() bool { return m.Open() >= m.limit }
 
+func (m fullMedia) Join(ctx context.Context, conference string, o sfu.JoinOptions) (Endpoint, error) {
+	if m.isFull() {
+		return nil, fromNode(transport.ErrTooManySessions)
+	}
+	return m.media.Join(ctx, conference, o)
+}
+
+func TestRefusedJoinEndsNoSession(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t, func(c *Config) { c.Media = fullMedia{c.Media.(media), 1} })
+		host := w.member("Host", true)
+		must[*wire.SetDoorOK](host, &wire.SetDoor{Door: wire.Door{Lobby: true}})
+		time.Sleep(connectPatience)
+		w.connectFrom("198.18.2.1:1").refused(wire.InLobby, &wire.Join{Version: wire.Version, Token: w.joinToken(false), Name: "Guest", E2EE: wire.E2EEVersion})
+		if host.drain(); host.closing != nil {
+			t.Errorf("closed with %v", host.closing)
+		}
+	})
+}
+
 func TestFullNodeEndsASessionThatNeverConnected(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, func(c *Config) { c.Media = fullMedia{c.Media.(media), 4} })
@@ -26,7 +48,8 @@ func TestFullNodeEndsASessionThatNeverConnected(t *testing.T) {
 		oldest := w.joinFrom("198.18.0.9:2")
 		time.Sleep(time.Second)
 		newest := w.joinFrom("198.18.0.9:3")
-		if w.joinFrom("198.18.2.1:1"); w.svc.Stats().Evicted != 0 {
+		w.connectFrom("198.18.2.1:1").refused(wire.Unavailable, &wire.Join{Version: wire.Version, Token: w.joinToken(false), Name: "Guest", E2EE: wire.E2EEVersion})
+		if w.svc.Stats().Evicted != 0 {
 			t.Fatal("a session has ended before it had time to connect")
 		}
 		time.Sleep(connectPatience)
