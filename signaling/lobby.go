@@ -191,6 +191,9 @@ func (lb *roomLobby) admit(ctx context.Context, sess *Session, q *wire.Admit) (w
 	if refusal := sess.authorizeModeration(ctx); refusal != nil {
 		return nil, refusal
 	}
+	if q.Knocks != nil && len(q.Knocks) == 0 { // such as an empty selection
+		return nil, refuse(wire.BadRequest, "knocks is empty", "omit knocks to decide for all waiting clients")
+	}
 	state, action := wire.LobbyAdmitted, "admit"
 	if q.Refuse {
 		state, action = wire.LobbyRefused, "refuse"

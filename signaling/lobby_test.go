@@ -1,6 +1,7 @@
 package signaling
 
 import (
+	"fmt"
 	"strconv"
 	"strings"
 	"testing"
@@ -82,6 +83,13 @@ func TestLobby(t *testing.T) {
 		t.Errorf("who is no host finds %+v", guest.join.Knocks)
 	}
 	guest.refused(wire.Forbidden, &wire.Admit{})
+
+	host.id++ // Go's encoder would omit the empty list
+	host.link.Receive(t.Context(), fmt.Appendf(nil, `{"type":"admit","id":%d,"knocks":[]}`, host.id))
+	host.drain()
+	if f, ok := host.replies[host.id].(*wire.Failure); !ok || f.Error.Message != "knocks is empty" {
+		t.Fatalf("an empty list: %+v", host.replies[host.id])
+	}
 
 	// One is sent away, one let in.
 	must[*wire.AdmitOK](host, &wire.Admit{Knocks: []string{boKnocks}, Refuse: true})

@@ -34,7 +34,7 @@ type KnockOK struct {
 
 // Admit admits or denies clients that wait in the lobby. Hosts only.
 type Admit struct {
-	// Knock ids; if omitted or empty, all waiting clients.
+	// Knock ids; if omitted, all waiting clients. An empty list is refused.
 	Knocks []string `json:"knocks,omitempty" limit:"64 items"`
 	// Deny them instead of admitting them.
 	Refuse bool `json:"refuse,omitempty"`

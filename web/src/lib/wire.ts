@@ -297,7 +297,7 @@ export type Action =
 /** AdmitRequest admits or denies clients that wait in the lobby. Hosts only. */
 export interface AdmitRequest {
   type: "admit";
-  /** Knock ids; if omitted or empty, all waiting clients. At most 64 items. */
+  /** Knock ids; if omitted, all waiting clients. An empty list is refused. At most 64 items. */
   knocks?: string[];
   /** Deny them instead of admitting them. */
   refuse?: boolean;

@@ -320,10 +320,10 @@ export class Room {
   async admit(listed: string[], refuse: boolean): Promise<void> {
     const waiting = this.store.get().knocks;
     const connectors = !refuse && waiting.some((k) => k.telephone || k.connector);
-    const knocks = connectors && listed.length === 0 ? waiting.map((k) => k.knock) : listed;
-    let i = 0;
-    do await this.ask('admit', { knocks: knocks.slice(i, i + limits.tracksPerRequest), refuse, ...(connectors && { connectors }) });
-    while ((i += limits.tracksPerRequest) < knocks.length);
+    const knocks = listed.length === 0 ? waiting.map((k) => k.knock) : listed;
+    for (let i = 0; i < knocks.length; i += limits.tracksPerRequest) {
+      await this.ask('admit', { knocks: knocks.slice(i, i + limits.tracksPerRequest), refuse, ...(connectors && { connectors }) });
+    }
   }
 
   /** Host only. `afterRemoval: false` lets those who were removed return by the link. */
