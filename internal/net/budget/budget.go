@@ -36,6 +36,8 @@ const (
 	// limit/dominantShare.
 	lightWeight   = 4 * ConnCost
 	dominantShare = 8
+	// credit is what a source earns by showing a credential in a crowded budget: room for one more browser.
+	credit = 512 << 10
 	// debtHalfLife and maxSources bound what is remembered of sources that hold nothing.
 	debtHalfLife = 10 * time.Second
 	maxSources   = 16384
@@ -106,7 +108,7 @@ type Account struct {
 	source             *source // nil once it is released or evicted
 	held               int
 	progressed         time.Time
-	evicted            bool
+	evicted, idle      bool
 	inBudget, inSource *list.Element
 }
 
@@ -138,10 +140,10 @@ func (a *Account) Charge(bytes int) bool {
 	}
 	var victims []*Account
 	for b.held > b.limit {
-		victim := b.chooseVictim()
+		victim, owes := b.chooseVictim()
 		victim.evicted = true
 		b.evicted++
-		b.remove(victim, true)
+		b.remove(victim, owes)
 		victims = append(victims, victim)
 	}
 	alive, total := !a.evicted, b.evicted
@@ -155,10 +157,20 @@ func (a *Account) Charge(bytes int) bool {
 	return alive
 }
 
+// IsEvicted reports whether the account has been evicted, even if its evict function has yet to run.
+func (a *Account) IsEvicted() (evicted bool) {
+	if a != nil {
+		a.budget.mu.Lock()
+		defer a.budget.mu.Unlock()
+		evicted = a.evicted
+	}
+	return evicted
+}
+
 // NoteProgress records that the client has completed a step of its protocol.
 func (a *Account) NoteProgress() {
 	a.update(func(b *Budget) {
-		a.progressed = time.Now()
+		a.progressed, a.idle = time.Now(), false
 		b.accounts.MoveToBack(a.inBudget)
 		a.source.accounts.MoveToBack(a.inSource)
 	})
@@ -180,7 +192,19 @@ func (a *Account) Move(to netip.Prefix) {
 func (a *Account) Release() { a.update(func(b *Budget) { b.remove(a, false) }) }
 
 // abandon is Release for a connection that has ended without a credential.
-func (a *Account) abandon() { a.update(func(b *Budget) { b.remove(a, b.held > b.limit/2) }) }
+func (a *Account) abandon() { a.update(func(b *Budget) { b.remove(a, b.isCrowded()) }) }
+
+// accept is Release for a client that has shown a credential.
+func (a *Account) accept() {
+	a.update(func(b *Budget) {
+		if b.isCrowded() {
+			a.source.debt = max(a.source.debt-credit, -b.limit/dominantShare)
+		}
+		b.remove(a, false)
+	})
+}
+
+func (b *Budget) isCrowded() bool { return b.held > b.limit/2 }
 
 // update calls change under the lock, unless the account has left the budget.
 func (a *Account) update(change func(*Budget)) {
@@ -195,23 +219,24 @@ func (a *Account) update(change func(*Budget)) {
 }
 
 // chooseVictim returns the oldest stalled account of the heaviest source. If that source has none, it
-// returns the source's newest, so that the earlier arrivals of a crowd can finish.
+// returns the source's newest, so that the earlier arrivals of a crowd can finish. The source owes
+// nothing for that one, or the retries of a crowd would lock it out.
 //
 // In a flood from many addresses, one browser holds more than each of them. So the oldest account of
 // all goes first if it is stalled or if every source is light, unless one source dominates.
-func (b *Budget) chooseVictim() *Account {
+func (b *Budget) chooseVictim() (victim *Account, owes bool) {
 	s := b.heaviest[0]
 	oldest, own := b.accounts.Front().Value.(*Account), s.accounts.Front().Value.(*Account)
 	dominant := s.held > b.limit/dominantShare
 	switch {
 	case s.getWeight() <= lightWeight && !dominant:
-		return oldest
+		return oldest, true
 	case own.isStalled():
-		return own
+		return own, true
 	case oldest.isStalled() && !dominant:
-		return oldest
+		return oldest, true
 	}
-	return s.accounts.Back().Value.(*Account)
+	return s.accounts.Back().Value.(*Account), false
 }
 
 func (a *Account) isStalled() bool { return time.Since(a.progressed) >= stallTime }
@@ -238,7 +263,7 @@ func (b *Budget) adjust(a *Account, bytes int) {
 
 func (b *Budget) remove(a *Account, asDebt bool) {
 	s := a.source
-	if asDebt {
+	if asDebt && !a.idle {
 		s.debt += a.held
 	}
 	b.adjust(a, -a.held)
@@ -260,7 +285,7 @@ func (b *Budget) decayDebts(now time.Time) {
 	}
 	b.decayed = now
 	for from, s := range b.sources {
-		if s.debt >>= halvings; s.debt < ConnCost/2 && s.accounts.Len() == 0 {
+		if s.debt >>= halvings; max(s.debt, -s.debt) < ConnCost/2 && s.accounts.Len() == 0 {
 			delete(b.sources, from)
 		}
 	}
@@ -270,14 +295,14 @@ func (b *Budget) decayDebts(now time.Time) {
 // source is an IPv4 address or an IPv6 /64.
 type source struct {
 	held, allowance int
-	// debt is what it has recently lost or abandoned in a crowded budget. Without it, a source that
-	// reconnects quickly would look like a newcomer each time.
+	// debt is what it has recently lost or abandoned in a crowded budget, less its credit. Without it, a
+	// source that reconnects quickly would look like a newcomer each time.
 	debt     int
 	accounts list.List // the longest without progress first
 	index    int       // in the heap
 }
 
-func (s *source) getWeight() int { return max(s.held-s.allowance, 0) + s.debt }
+func (s *source) getWeight() int { return max(max(s.held-s.allowance, 0)+s.debt, 0) }
 
 // sourceHeap is a heap.Interface with the heaviest source first.
 type sourceHeap []*source

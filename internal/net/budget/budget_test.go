@@ -64,13 +64,39 @@ func TestOneFastSourceEvictsNobodyElse(t *testing.T) {
 	})
 }
 
-func TestAnOfficeOf2000FitsAtOnce(t *testing.T) {
-	b := newTestBudget(testLimit)
-	for range 2000 {
-		hold(b, 1, ConnCost+InputFactor*(8<<10))
-	}
-	if s := b.Stats(); s.Evicted != 0 {
-		t.Errorf("%+v", s)
+// All participants of an office resume at once, and try again until they have shown their credential.
+func TestAnOfficeResumesDuringAFlood(t *testing.T) {
+	for _, perSecond := range []int{500, 2000, 10_000} {
+		synctest.Test(t, func(t *testing.T) {
+			b := newTestBudget(testLimit)
+			next := 0
+			flood := func() {
+				for range perSecond / 5 {
+					hold(b, 1+next%1000, 2*ConnCost)
+					next++
+				}
+				time.Sleep(200 * time.Millisecond)
+			}
+			for b.Stats().Evicted < 4000 {
+				flood()
+			}
+			waiting := 2000
+			for start := time.Now(); waiting > 0 && time.Since(start) < 10*time.Second; {
+				var attempts []*holder
+				for range waiting {
+					attempts = append(attempts, hold(b, 0, ConnCost+InputFactor*(8<<10)))
+				}
+				flood()
+				for _, attempt := range attempts {
+					if attempt.accept(); attempt.evictions == 0 {
+						waiting--
+					}
+				}
+			}
+			if waiting > 0 {
+				t.Errorf("%d connections per second keep %d participants out", perSecond, waiting)
+			}
+		})
 	}
 }
 

@@ -134,11 +134,21 @@ func (c *Conn) getAccount() *Account {
 // IsCounted reports whether the connection is in a budget.
 func (c *Conn) IsCounted() bool { return c.getAccount() != nil }
 
+// IsClosed reports whether the connection has been closed or evicted.
+func (c *Conn) IsClosed() bool { return c.closed.Load() }
+
 // Charge is [Account.Charge], for memory that does not follow from the input.
 func (c *Conn) Charge(bytes int) bool { return c.getAccount().Charge(bytes) }
 
 // NoteProgress is [Account.NoteProgress].
 func (c *Conn) NoteProgress() { c.getAccount().NoteProgress() }
+
+// NoteIdle records that the connection only waits to be used again. If it ends before its next progress,
+// its source owes nothing for it.
+func (c *Conn) NoteIdle() {
+	a := c.getAccount()
+	a.update(func(*Budget) { a.idle = true })
+}
 
 // Settle records that the server has dealt with all input, and ends the handshake. It refunds nothing
 // while a write is blocked, because the answers to that input are then queued.
@@ -164,7 +174,7 @@ func (c *Conn) Settle() {
 // Release takes the connection out of the budget, because its client has shown a credential.
 func (c *Conn) Release() {
 	if c.IsCounted() && !c.closed.Load() {
-		c.leave().Release()
+		c.leave().accept()
 	}
 }
 

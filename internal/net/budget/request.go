@@ -37,7 +37,7 @@ func FromContext(ctx context.Context) *Request {
 func Release(ctx context.Context) {
 	r := FromContext(ctx)
 	r.released.Store(true)
-	r.Account.Release()
+	r.Account.accept()
 	r.Conn.Release()
 }
 

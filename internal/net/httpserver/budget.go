@@ -17,8 +17,8 @@ const (
 	// needs beyond its text.
 	requestCost = 24 << 10
 	fieldCost   = 128
-	// maxErrorBytes is the longest write that an evicted request may still make.
-	maxErrorBytes = 1 << 10
+	// lastWriteTimeout bounds what an evicted request still sends.
+	lastWriteTimeout = time.Second
 )
 
 var errEvicted = errors.New("the server's memory for requests without a credential is full")
@@ -34,8 +34,13 @@ func storeConn(ctx context.Context, c net.Conn) context.Context {
 
 // settleConn is the ConnState hook. In HTTP/2, a connection is active while it has any stream.
 func settleConn(c net.Conn, state http.ConnState) {
-	if state == http.StateActive || state == http.StateIdle {
-		budget.Find(c).Settle()
+	switch counted := budget.Find(c); state {
+	case http.StateActive:
+		counted.Settle()
+	case http.StateIdle:
+		refundStreams(c, maxStreams)
+		counted.Settle()
+		counted.NoteIdle()
 	}
 }
 
@@ -56,6 +61,7 @@ func (w *response) openAccount(r *http.Request) bool {
 	conn, _ := r.Context().Value(connKey{}).(net.Conn)
 	m.Conn, m.Source = budget.Find(conn), ratelimit.SourceOf(r.RemoteAddr)
 	m.Conn.NoteProgress()
+	refundStreams(conn, 1)
 	m.Account = m.Conn.OpenAccount(m.Source, w.evict)
 	cost := requestCost + budget.InputFactor*len(r.RequestURI)
 	for name, values := range r.Header {
@@ -80,6 +86,47 @@ func (w *response) evict() {
 			w.setDeadline(w.control.SetWriteDeadline, past)
 		}
 	}()
+}
+
+// complete ends the response after its handler has returned.
+func (w *response) complete() {
+	w.mu.Lock()
+	hijacked := w.released
+	w.mu.Unlock()
+	if hijacked {
+		return
+	}
+	m := &w.meter
+	if w.http2 && m.Account != nil && !m.IsReleased() {
+		w.Flush() // the last bytes wait for the client's window, and must do so in the budget
+	}
+	m.Account.Release()
+	if m.Account.IsEvicted() {
+		w.mu.Lock()
+		w.released = true // evict leaves the deadlines alone from now on
+		w.mu.Unlock()
+		w.refuse()
+		return
+	}
+	_ = w.sendHeader() // fails only after an eviction
+}
+
+// refuse ends an evicted request so that no client or cache takes its response for complete. An HTTP/1
+// connection is not used again, because the eviction has canceled its context.
+func (w *response) refuse() {
+	if w.http2 {
+		panic(http.ErrAbortHandler)
+	}
+	_, _ = w.control.SetReadDeadline(past), w.control.SetWriteDeadline(time.Now().Add(lastWriteTimeout))
+	if w.headerSent {
+		_ = w.control.Flush() // a proxy takes a reset before the header for a failed server
+		w.meter.Conn.Reset()
+		return
+	}
+	clear(w.Header())
+	w.Header().Set("Connection", "close")
+	w.Header().Set("Retry-After", "1")
+	http.Error(w.ResponseWriter, errEvicted.Error(), http.StatusTooManyRequests)
 }
 
 // chargeRead assumes that the handler keeps what it reads.
@@ -129,7 +176,9 @@ func (l proxyListener) Accept() (net.Conn, error) {
 		return nil, err
 	}
 	if peer, ok := c.RemoteAddr().(*net.TCPAddr); ok && l.trusted.Contains(peer.AddrPort().Addr()) {
-		budget.Find(c).Release()
+		counted := budget.Find(c)
+		counted.LimitUnsent() // an unread response then blocks its handler, which is counted
+		counted.Release()
 	}
 	return c, nil
 }

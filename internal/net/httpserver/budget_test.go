@@ -50,10 +50,23 @@ func serveInBudget(t *testing.T, http2 bool) *budgetedServer {
 			conn, _, _ := http.NewResponseController(w).Hijack()
 			context.AfterFunc(t.Context(), func() { _ = conn.Close() })
 			return
+		case "/evicted-before-body", "/evicted-in-body", "/evicted-after-body":
+			w.Header().Set("Cache-Control", "immutable")
+			w.WriteHeader(http.StatusOK)
+			for _, step := range []string{"/evicted-before-body", "/evicted-in-body", "/evicted-after-body"} {
+				if step == r.URL.Path {
+					budget.FromContext(r.Context()).Account.Charge(testBudget)
+					time.Sleep(time.Millisecond)
+				}
+				if step != "/evicted-after-body" {
+					_, _ = io.WriteString(w, "half") // like http.ServeContent, it ignores an error
+				}
+			}
+			return
 		}
 		s.reading.Add(1)
 		defer s.reading.Add(-1)
-		if _, err := io.Copy(io.Discard, r.Body); err != nil {
+		if _, err := io.Copy(io.Discard, r.Body); err != nil || r.Context().Err() != nil {
 			w.WriteHeader(http.StatusBadRequest)
 		}
 	})), new(Timeouts), discard)
@@ -133,6 +146,38 @@ func TestAHijackedConnectionOfAProxyIsItsClients(t *testing.T) {
 		}
 		if stats := s.Stats(); stats.Evicted == 0 || stats.Bytes < testBudget/2 {
 			t.Errorf("%+v", stats)
+		}
+	})
+}
+
+// A proxy's connections outlive an eviction, and caches behind it keep what looks like a success.
+func TestAnEvictedResponseIsNeverASuccess(t *testing.T) {
+	for _, path := range []string{"/evicted-before-body", "/evicted-in-body", "/evicted-after-body"} {
+		bothProtocols(t, path[1:], func(t *testing.T, http2 bool) {
+			proxy := serveInBudget(t, http2).connectFrom("192.0.2.1")
+			response, err := proxy.Get("http://server" + path)
+			if err == nil {
+				body, err := io.ReadAll(response.Body)
+				if _ = response.Body.Close(); err == nil && (response.StatusCode != http.StatusTooManyRequests || response.Header.Get("Cache-Control") != "") {
+					t.Errorf("%s with %v and %q", response.Status, response.Header, body)
+				}
+			} else if !http2 {
+				t.Errorf("the proxy got no header, and so marks the server as failed: %v", err)
+			}
+			synctest.Wait()
+			must.Succeed(t, startPost(t, proxy, "/", "198.51.100.2")("the next client"))
+		})
+	}
+}
+
+func TestOptionsForTheServerIsCounted(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := serveInBudget(t, false)
+		conn := s.listener.dial()
+		defer conn.Close()
+		fmt.Fprint(conn, "OPTIONS * HTTP/1.1\r\nHost: server\r\nContent-Length: 10\r\n\r\n")
+		if synctest.Wait(); s.Stats().Bytes < budget.ConnCost+requestCost {
+			t.Errorf("%+v", s.Stats())
 		}
 	})
 }

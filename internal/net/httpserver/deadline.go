@@ -21,8 +21,7 @@ func withDeadlines(next http.Handler, timeouts *Timeouts) http.Handler {
 		defer out.finish()
 		out.disarmWrite()
 		if !out.openAccount(r) {
-			w.Header().Set("Retry-After", "1")
-			http.Error(w, errEvicted.Error(), http.StatusTooManyRequests)
+			out.complete()
 			return
 		}
 		r = r.WithContext(budget.NewContext(r.Context(), &out.meter.Request)) // a copy: net/http inspects the type of the original body
@@ -31,6 +30,7 @@ func withDeadlines(next http.Handler, timeouts *Timeouts) http.Handler {
 			r.Body = &body{ReadCloser: r.Body, response: out, credit: bodyTimeout}
 		}
 		next.ServeHTTP(out, r)
+		out.complete()
 	})
 }
 
@@ -43,6 +43,9 @@ type response struct {
 	http2    bool
 	timedOut bool
 	meter    meter
+	// The status is held back until the body begins, so that an eviction can still replace it.
+	status     int
+	headerSent bool
 
 	mu       sync.Mutex // A reverse proxy may still read the body after the handler has returned.
 	released bool       // The handler has returned or hijacked the connection.
@@ -56,8 +59,22 @@ func (w *response) WriteHeader(status int) {
 	if status < http.StatusOK {
 		w.armWrite()
 		defer w.disarmWrite()
+		w.ResponseWriter.WriteHeader(status)
+	} else if w.status == 0 {
+		w.status = status
 	}
-	w.ResponseWriter.WriteHeader(status)
+}
+
+// sendHeader passes the status on, unless the request has been evicted.
+func (w *response) sendHeader() error {
+	if w.meter.evicted.Load() {
+		return errEvicted
+	}
+	if !w.headerSent && w.status != 0 {
+		w.ResponseWriter.WriteHeader(w.status)
+	}
+	w.headerSent = true
+	return nil
 }
 
 // Write implements http.ResponseWriter.
@@ -68,8 +85,8 @@ func (w *response) Write(p []byte) (written int, err error) {
 	defer w.meter.writing.Store(false)
 	for {
 		w.armWrite()
-		if len(p) > maxErrorBytes && w.meter.evicted.Load() {
-			return written, errEvicted
+		if err := w.sendHeader(); err != nil {
+			return written, err
 		}
 		n, err := w.ResponseWriter.Write(p[written:min(written+writeChunk, len(p))])
 		w.meter.advance(&w.meter.written, n)
@@ -86,6 +103,11 @@ func (w *response) Flush() { _ = w.FlushError() }
 func (w *response) FlushError() error {
 	w.armWrite()
 	defer w.disarmWrite()
+	w.meter.writing.Store(true)
+	defer w.meter.writing.Store(false)
+	if err := w.sendHeader(); err != nil {
+		return err
+	}
 	return w.countTimeout(w.control.Flush())
 }
 

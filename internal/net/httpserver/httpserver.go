@@ -69,19 +69,21 @@ func TLSConfig(cert Certificate) *tls.Config {
 
 // OnMux returns a server for the HTTP connections of a shared TCP port.
 func OnMux(mux *tcpmux.Mux, h http.Handler, timeouts *Timeouts, log *slog.Logger) *Server {
-	return &Server{pacingListener{mux.Web}, newHTTPServer(h, timeouts, log)}
+	return &Server{streamListener{mux.Web}, newHTTPServer(h, timeouts, log)}
 }
 
 // OnListener returns a server for a TCP port of its own.
 func OnListener(l net.Listener, cert Certificate, h http.Handler, timeouts *Timeouts, log *slog.Logger) *Server {
-	return &Server{pacingListener{tls.NewListener(RefusePlainHTTP(l), TLSConfig(cert))}, newHTTPServer(h, timeouts, log)}
+	return &Server{streamListener{tls.NewListener(RefusePlainHTTP(l), TLSConfig(cert))}, newHTTPServer(h, timeouts, log)}
 }
 
 func newHTTPServer(h http.Handler, timeouts *Timeouts, log *slog.Logger) *http.Server {
 	return &http.Server{
 		Handler:           withDeadlines(h, timeouts),
 		ReadHeaderTimeout: headerTimeout,
-		// These two bound the requests that net/http answers itself, such as "OPTIONS *".
+		// "OPTIONS *" would otherwise read a body outside the budget.
+		DisableGeneralOptionsHandler: true,
+		// These two bound the requests that net/http answers itself, such as malformed ones.
 		// withDeadlines replaces them for all others.
 		ReadTimeout:    bodyTimeout,
 		WriteTimeout:   writeTimeout,
@@ -121,7 +123,7 @@ func Service(l net.Listener, h http.Handler, log *slog.Logger) func(context.Cont
 	server := newServiceServer(h, log)
 	return func(ctx context.Context) error {
 		defer context.AfterFunc(ctx, func() { _ = server.Close() })()
-		return ignoreClosed(server.Serve(pacingListener{l}))
+		return ignoreClosed(server.Serve(streamListener{l}))
 	}
 }
 
