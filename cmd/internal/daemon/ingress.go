@@ -20,8 +20,9 @@ import (
 
 // The memory for clients that have shown no credential.
 const (
-	// ApplianceBudget lets an office of 2000 connect at the same moment.
-	ApplianceBudget = 128 << 20
+	// ApplianceBudget lets an office of 2000 arrive within half a minute. The garbage collector's
+	// headroom can double it.
+	ApplianceBudget = 96 << 20
 	RelayBudget     = 48 << 20
 	adminReserve    = 8 << 20
 )

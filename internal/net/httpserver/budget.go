@@ -17,6 +17,8 @@ const (
 	// needs beyond its text.
 	requestCost = 24 << 10
 	fieldCost   = 128
+	// unsentCost is what the kernel queues for a connection that is not read.
+	unsentCost = 96 << 10
 	// lastWriteTimeout bounds what an evicted request still sends.
 	lastWriteTimeout = time.Second
 )
@@ -138,7 +140,11 @@ func (m *meter) chargeRead(n int) {
 }
 
 // chargeWrite counts the handler's buffer, and as much again for what fills it, such as a decompressor.
+// A proxy's connection is in no budget, so a long response pays for its queue.
 func (m *meter) chargeWrite(n int) {
+	if m.written < budget.ProgressBytes && m.written+n >= budget.ProgressBytes && !m.Conn.IsCounted() {
+		m.Account.Charge(unsentCost)
+	}
 	if n = min(n, budget.MaxInput); n > m.longestWrite {
 		m.Account.Charge(2 * (n - m.longestWrite))
 		m.longestWrite = n

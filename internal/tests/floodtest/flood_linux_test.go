@@ -46,8 +46,14 @@ func prepareNamespace(t *testing.T) {
 	must.Succeed(t, exec.Command(ip, "route", "replace", "local", "198.19.0.0/16", "dev", "lo").Run())
 }
 
+const proxyHost = 0x7fff
+
+func makeAddress(host int) netip.Addr {
+	return netip.AddrFrom4([4]byte{198, 19, byte(host >> 8), byte(host)})
+}
+
 func newDialer(network string, host int) *net.Dialer {
-	from := netip.AddrPortFrom(netip.AddrFrom4([4]byte{198, 19, byte(host >> 8), byte(host)}), 0)
+	from := netip.AddrPortFrom(makeAddress(host), 0)
 	if network == "udp" {
 		return &net.Dialer{LocalAddr: net.UDPAddrFromAddrPort(from)}
 	}
@@ -86,8 +92,10 @@ func startFlood(t *testing.T, s stage, sources int) (stop func() (stalled int)) 
 				if n > s.enough {
 					run.Sleep(ctx, dialers*maxBuildUp/time.Duration(s.enough)) // the users need CPU time too
 				}
-				if c := openStalled(ctx, s, 1+n%sources); c != nil {
-					stalled.Add(1)
+				if c, err := openStalled(ctx, s, 1+n%sources); c != nil {
+					if err == nil {
+						stalled.Add(1)
+					}
 					if open <- c; len(open) > maxOpen {
 						abort(<-open)
 					}
@@ -129,20 +137,26 @@ func countUnaccepted() (total int64) {
 	return total
 }
 
-// openStalled returns nil if it cannot connect. The server may close the connection at any time.
-func openStalled(ctx context.Context, s stage, host int) net.Conn {
-	dialer := newDialer(s.network, host)
+// openStalled returns nil if it cannot connect, and an error if the connection has not reached its stage.
+func openStalled(ctx context.Context, s stage, host int) (net.Conn, error) {
+	network, from := s.network, host
+	if network == viaProxy {
+		network, from = "tcp", proxyHost
+	}
+	dialer := newDialer(network, from)
 	dialer.Control = func(_, _ string, raw syscall.RawConn) error {
 		return raw.Control(func(fd uintptr) { _ = syscall.SetsockoptInt(int(fd), syscall.SOL_SOCKET, syscall.SO_RCVBUF, 4096) })
 	}
-	c, err := dialer.DialContext(ctx, s.network, s.address)
+	c, err := dialer.DialContext(ctx, network, s.address)
 	if err != nil {
 		run.Sleep(ctx, 10*time.Millisecond)
-		return nil
+		return nil, err
 	}
 	_ = c.SetDeadline(time.Now().Add(2 * time.Second))
-	_ = s.stall(c)
-	return c
+	if s.network == viaProxy {
+		return c, s.stall(proxyConn{c, makeAddress(host)})
+	}
+	return c, s.stall(c)
 }
 
 // abort leaves no port in TIME-WAIT.
@@ -165,7 +179,7 @@ func floodEachStage(t *testing.T, memory *memoryCap, stages []stage, check func(
 				check(t)
 				stalled, peak := stop(), memory.peak.Load()
 				if highest = max(highest, peak); stalled == 0 {
-					t.Error("the listener accepted no connection")
+					t.Error("no connection has reached the stage")
 				}
 				t.Logf("%d connections, at most %d MB, of which %d MB in sockets", stalled, peak/megabyte, memory.socketsAtPeak.Load()/megabyte)
 			}) {

@@ -49,7 +49,7 @@ func (a addresses) configureRelay() string {
 }
 
 func (a addresses) configureMeetings() string {
-	return a.configureRelay() + fmt.Sprintf("media.public_addresses = ['127.0.0.1']\nserver.http_listen = %q\n", a.http)
+	return a.configureRelay() + fmt.Sprintf("media.public_addresses = ['127.0.0.1']\nserver.http_listen = %q\nserver.trusted_proxies = ['%s']\n", a.http, makeAddress(proxyHost))
 }
 
 var users atomic.Int32
@@ -220,6 +220,29 @@ identity.listen = %q
 		dialTLS(t, a.identity)
 		dialTLS(t, a.webhooks)
 	}))
+}
+
+func TestClusterLinksSurviveFloods(t *testing.T) {
+	prepareNamespace(t)
+	nodes := lab.Start(t, lab.Config{Nodes: 2, Cluster: true}).Nodes
+	port := netip.AddrPortFrom(nodes[0].Addr, nodes[0].Ports.Cluster).String()
+	memory := enforceCap(t, nodes[0].PID(), 1000*megabyte, []string{port})
+	var created wire.Meeting
+	must.Succeed(t, nodes[0].Admin(must.Context(t), "POST", "/conferences", struct{}{}, &created))
+	join := func(t *testing.T, n *lab.Node) *probe.Participant {
+		cfg := client.Config{URL: n.URL, Room: created.Room, Name: n.Name, TLS: appliancelab.InsecureTLS(), E2EE: client.E2EEPreferred}
+		p := must.Get(probe.Join(must.Context(t), probe.Config{Client: cfg, NoVideo: true}))(t)
+		t.Cleanup(func() { _ = p.Close() })
+		return p
+	}
+	first := join(t, nodes[0])
+	floodEachStage(t, memory, listHandshakeStages("cluster", port), func(t *testing.T) {
+		start, newcomer := time.Now(), join(t, nodes[1])
+		for _, p := range []*probe.Participant{first, newcomer} {
+			must.Eventually(t, func() error { return p.CheckMedia(1, start) })
+		}
+		must.Succeed(t, newcomer.Leave(must.Context(t)))
+	})
 }
 
 // expectReply checks that a service answers a newcomer.

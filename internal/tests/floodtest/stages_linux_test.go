@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"net"
+	"net/netip"
 	"slices"
 	"strings"
 
@@ -72,7 +73,7 @@ func listHandshakeStages(name, address string) []stage {
 }
 
 // openStreams sends requests without a body on 250 HTTP/2 streams, in a window of zero.
-func openStreams(method, path string) func(net.Conn) error {
+func openStreams(method, path string, more ...[2]string) func(net.Conn) error {
 	out := bytes.NewBufferString(http2.ClientPreface)
 	framer := http2.NewFramer(out, nil)
 	_ = framer.WriteSettings(http2.Setting{ID: http2.SettingInitialWindowSize}) // a bytes.Buffer takes everything
@@ -80,10 +81,10 @@ func openStreams(method, path string) func(net.Conn) error {
 	encoder := hpack.NewEncoder(&block)
 	for i := range uint32(250) {
 		block.Reset()
-		for _, field := range [][2]string{
+		for _, field := range append([][2]string{
 			{":method", method}, {":scheme", "https"}, {":authority", "localhost"}, {":path", path},
 			{"content-type", "application/json"}, {"x-padding", strings.Repeat("x", 3000)},
-		} {
+		}, more...) {
 			_ = encoder.WriteField(hpack.HeaderField{Name: field[0], Value: field[1]})
 		}
 		_ = framer.WriteHeaders(http2.HeadersFrameParam{StreamID: 2*i + 1, BlockFragment: block.Bytes(), EndHeaders: true, EndStream: method == "GET"})
@@ -108,6 +109,22 @@ func sendFrame(path, subprotocol string, size int) func(net.Conn) error {
 		"Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\nSec-WebSocket-Protocol: %s\r\n\r\n", path, subprotocol)
 	frame := append(binary.BigEndian.AppendUint64([]byte{0x82, 0x80 | 127}, uint64(size)), make([]byte, 4+size-1)...)
 	return overTLS("http/1.1", send(request, frame))
+}
+
+// viaProxy is the network of a stage whose connections come from the trusted proxy.
+const viaProxy = "proxy"
+
+// proxyConn is a connection that the trusted proxy has opened for a client.
+type proxyConn struct {
+	net.Conn
+	client netip.Addr
+}
+
+// forward sends a request as a proxy without buffers does.
+func forward(request, fields string) func(net.Conn) error {
+	return func(c net.Conn) error {
+		return overTLS("http/1.1", sendText("%s HTTP/1.1\r\nHost: localhost\r\nX-Forwarded-For: %s\r\n%s\r\n", request, c.(proxyConn).client, fields))(c)
+	}
 }
 
 func listHTTPStages(name, address, path string) []stage {
@@ -171,6 +188,10 @@ func listMeetingStages(a addresses, file string) []stage {
 			{"https unread responses", "tcp", a.https, 1000, overTLS("http/1.1", sendText("%s", strings.Repeat(get+"\r\n", 20)))},
 			{"https unread last response", "tcp", a.https, 2000, overTLS("http/1.1", sendText("%sRange: bytes=0-50000\r\nConnection: close\r\n\r\n", get))},
 			{"https streams without a window", "tcp", a.https, 80, openStreams("GET", file)},
+			{"https short responses without a window", "tcp", a.https, 400, openStreams("GET", "/healthz")},
+			{"https malformed streams without a window", "tcp", a.https, 400, openStreams("GET", "/", [2]string{"te", "x"})},
+			{"proxy no body", viaProxy, a.https, 2500, forward("POST /api/v1/codes", "Content-Type: application/json\r\nContent-Length: 100\r\n")},
+			{"proxy unread response", viaProxy, a.https, 1000, forward("GET "+file, "")},
 			{"https unread pongs", "tcp", a.https, 600, sendPings()},
 			{"signaling oversized frame", "tcp", a.https, 2000, sendFrame("/ws", wire.Subprotocol, 262_000)},
 			{"ice partial frame", "tcp", a.https, 4500, send(append([]byte{7, 0}, binding...))},
