@@ -53,6 +53,10 @@ func (l *requestLimiter) admit(m *stun.Message, from source, held *allocation) b
 	if held == nil && hasIntegrity(m) {
 		budget = l.guesses
 	}
+	var gone <-chan struct{}
+	if st, ok := from.port.(*stream); ok {
+		gone = st.counted.Done()
+	}
 	deadline := time.Now().Add(idleLimit)
 	for backoff := (run.Backoff{Shortest: 10 * time.Millisecond, Longest: time.Second}); !budget.Take(client, time.Now()); {
 		if time.Now().After(deadline) {
@@ -60,6 +64,8 @@ func (l *requestLimiter) admit(m *stun.Message, from source, held *allocation) b
 		}
 		select {
 		case <-time.After(backoff.Next(0)):
+		case <-gone:
+			return false
 		case <-l.closing:
 			return false
 		}

@@ -1,11 +1,13 @@
 package turn
 
 import (
+	"net"
 	"net/netip"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/net/budget"
 	"github.com/sotto-edge/sotto/internal/stun"
 	"github.com/sotto-edge/sotto/turn/policy"
 )
@@ -42,6 +44,29 @@ func TestStreamRequestsWait(t *testing.T) {
 			if took := time.Since(start); took < c.least || took > c.most {
 				t.Errorf("%s: 300 requests took %s, want %s to %s", c.client, took, c.least, c.most)
 			}
+		}
+	})
+}
+
+func TestARequestStopsWaitingWhenItsConnectionIsEvicted(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var cfg Config
+		cfg.Limits.defaults()
+		limiter := newRequestLimiter(&cfg, nil)
+		pipe, _ := net.Pipe()
+		conn, _ := budget.New(1<<20, nil).Admit(pipe)
+		from := source{key: key{client: netip.MustParseAddrPort("198.18.2.1:1"), stream: true}, port: &stream{counted: budget.Find(conn)}}
+		var request stun.Message
+		for start := time.Now(); time.Since(start) == 0; {
+			limiter.admit(&request, from, nil)
+		}
+		budget.Find(conn).Reset()
+		start := time.Now()
+		for range 100 {
+			limiter.admit(&request, from, nil)
+		}
+		if waited := time.Since(start); waited > 0 {
+			t.Errorf("the requests of a closed connection waited %v", waited)
 		}
 	})
 }

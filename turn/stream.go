@@ -184,6 +184,8 @@ func (st *stream) next() ([]byte, error) {
 	for {
 		n := frame(st.buf)
 		switch {
+		case st.counted.IsClosed(): // its buffered requests would wait for their rate limit outside the budget
+			return nil, net.ErrClosed
 		case st.packet && len(st.buf) > 0:
 			return st.buf, nil
 		case n < 0:

@@ -69,6 +69,7 @@ type Conn struct {
 	account atomic.Pointer[Account] // nil once it is released
 	writers atomic.Int32
 	closed  atomic.Bool
+	done    chan struct{} // closed with the connection
 
 	mu         sync.Mutex
 	settled    bool // the handshake has ended
@@ -82,7 +83,7 @@ func (b *Budget) Admit(inner net.Conn) (net.Conn, bool) {
 	if b == nil {
 		return inner, true
 	}
-	c := &Conn{Conn: inner, budget: b}
+	c := &Conn{Conn: inner, budget: b, done: make(chan struct{})}
 	c.socket, _ = unwrapAs[*net.TCPConn](inner)
 	return c, c.open(ratelimit.SourceOf(inner.RemoteAddr().String()))
 }
@@ -135,7 +136,23 @@ func (c *Conn) getAccount() *Account {
 func (c *Conn) IsCounted() bool { return c.getAccount() != nil }
 
 // IsClosed reports whether the connection has been closed or evicted.
-func (c *Conn) IsClosed() bool { return c.closed.Load() }
+func (c *Conn) IsClosed() bool { return c != nil && c.closed.Load() }
+
+// Done returns a channel that is closed with the connection. Work that waits for anything other than
+// the connection must end then, because it is no longer counted.
+func (c *Conn) Done() <-chan struct{} {
+	if c == nil {
+		return nil
+	}
+	return c.done
+}
+
+func (c *Conn) markClosed() (first bool) {
+	if first = !c.closed.Swap(true); first {
+		close(c.done)
+	}
+	return first
+}
 
 // Charge is [Account.Charge], for memory that does not follow from the input.
 func (c *Conn) Charge(bytes int) bool { return c.getAccount().Charge(bytes) }
@@ -279,7 +296,7 @@ func (c *Conn) chargeKernel() (sending int) {
 
 // Reset closes the connection and discards what the kernel has queued for it.
 func (c *Conn) Reset() {
-	c.closed.Store(true)
+	c.markClosed()
 	c.leave().abandon()
 	if c.socket != nil {
 		_ = c.socket.SetLinger(0) // fails only if it is closed
@@ -290,7 +307,7 @@ func (c *Conn) Reset() {
 // Close implements net.Conn. The kernel would keep an unread response for minutes after a close, so
 // such a connection stays in the budget until its client has read it.
 func (c *Conn) Close() error {
-	if c.closed.Swap(true) {
+	if !c.markClosed() {
 		return net.ErrClosed
 	}
 	if c.IsCounted() && c.chargeKernel() > negligibleQueue {
