@@ -24,9 +24,6 @@ const (
 	MaxInput = 1 << 20
 	// ProgressBytes is the transfer that counts as progress.
 	ProgressBytes = 32 << 10
-	// replyFactor multiplies the charge for input while a write is blocked. HTTP/2 then queues 100 bytes
-	// for each PING of 17.
-	replyFactor = 4
 	// retainedInput stays charged after Settle, because TLS and HTTP/2 keep their buffers.
 	retainedInput = 32 << 10
 )
@@ -240,11 +237,7 @@ func (c *Conn) Read(p []byte) (int, error) {
 	n, err := c.Conn.Read(p)
 	if n > 0 {
 		c.mu.Lock()
-		added := n
-		if c.settled && c.writers.Load() > 0 {
-			added *= replyFactor
-		}
-		added = min(added, MaxInput-c.input)
+		added := min(n, MaxInput-c.input)
 		c.input += added
 		c.mu.Unlock()
 		c.Charge(InputFactor * added)

@@ -16,6 +16,13 @@ const (
 	headersFrame     = 1
 )
 
+// Any frame can make net/http queue a reply, of which that to a PING is the longest.
+const (
+	replyCost  = 128
+	replyBytes = 17
+	maxReplies = 10_000 // net/http then closes the connection
+)
+
 // streamListener charges the connections of a budget for their HTTP/2 streams.
 type streamListener struct{ net.Listener }
 
@@ -30,15 +37,16 @@ func (l streamListener) Accept() (net.Conn, error) {
 
 // streamConn is charged for each stream from its HEADERS frame until its handler opens an account.
 // net/http starts a hundred goroutines from one TLS record before any of them has run, and it answers a
-// malformed request itself, in a goroutine that waits for the client's window.
+// malformed request itself, in a goroutine that waits for the client's window. It is also charged for
+// each frame until it has written enough to answer it.
 type streamConn struct {
 	*tls.Conn
 	counted *budget.Conn
 	http2   bool
 	frames  frameScanner
 
-	mu      sync.Mutex
-	streams int // that are charged
+	mu               sync.Mutex
+	streams, replies int // that are charged
 }
 
 // HandshakeContext is called by net/http before it reads.
@@ -51,28 +59,39 @@ func (c *streamConn) HandshakeContext(ctx context.Context) error {
 // Read implements net.Conn. It fails after an eviction, although TLS may have buffered more frames.
 func (c *streamConn) Read(p []byte) (int, error) {
 	n, err := c.Conn.Read(p)
-	if c.http2 && !c.chargeStreams(c.frames.countHeaders(p[:n])) {
-		return 0, errEvicted
+	if c.http2 {
+		if c.charge(c.frames.countFrames(p[:n])); c.counted.IsClosed() {
+			return 0, errEvicted
+		}
 	}
 	return n, err
 }
 
-// chargeStreams refunds if n is negative. It reports false if the connection has been closed.
-func (c *streamConn) chargeStreams(n int) bool {
-	if n != 0 {
-		c.mu.Lock()
-		n = min(max(n, -c.streams), maxStreams-c.streams)
-		c.streams += n
-		c.counted.Charge(n * requestCost)
-		c.mu.Unlock()
+// Write implements net.Conn.
+func (c *streamConn) Write(p []byte) (int, error) {
+	n, err := c.Conn.Write(p)
+	if c.http2 {
+		c.charge(0, -n/replyBytes)
 	}
-	return !c.counted.IsClosed()
+	return n, err
+}
+
+// charge refunds negative numbers.
+func (c *streamConn) charge(streams, replies int) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	streams = min(max(streams, -c.streams), maxStreams-c.streams)
+	replies = min(max(replies, -c.replies), maxReplies-c.replies)
+	c.streams, c.replies = c.streams+streams, c.replies+replies
+	if bytes := streams*requestCost + replies*replyCost; bytes != 0 {
+		c.counted.Charge(bytes)
+	}
 }
 
 // refundStreams does nothing for a connection of another type.
 func refundStreams(c net.Conn, n int) {
 	if s, ok := c.(*streamConn); ok {
-		s.chargeStreams(-n)
+		s.charge(-n, 0)
 	}
 }
 
@@ -83,18 +102,18 @@ type frameScanner struct {
 	filled int
 }
 
-// countHeaders returns how many HEADERS frames begin in the next input.
-func (s *frameScanner) countHeaders(input []byte) (count int) {
+// countFrames returns how many HEADERS frames, and how many frames in all, begin in the next input.
+func (s *frameScanner) countFrames(input []byte) (headers, all int) {
 	for len(input) > s.skip {
 		n := copy(s.header[s.filled:], input[s.skip:])
 		input, s.skip = input[s.skip+n:], 0
 		if s.filled += n; s.filled == frameHeaderBytes {
 			s.skip, s.filled = int(s.header[0])<<16|int(s.header[1])<<8|int(s.header[2]), 0
-			if s.header[3] == headersFrame {
-				count++
+			if all++; s.header[3] == headersFrame {
+				headers++
 			}
 		}
 	}
 	s.skip -= len(input)
-	return count
+	return headers, all
 }

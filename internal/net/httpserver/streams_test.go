@@ -19,13 +19,18 @@ import (
 	"github.com/sotto-edge/sotto/internal/net/budget"
 )
 
-func serveTLSInBudget(t *testing.T, h http.HandlerFunc) (b *budget.Budget, dial func() net.Conn) {
+func newTLSConfig() *tls.Config {
 	template := httptest.NewUnstartedServer(nil)
 	template.EnableHTTP2 = true
 	template.StartTLS()
 	template.Close()
+	template.TLS.SessionTicketsDisabled = true // a pipe would block on them
+	return template.TLS
+}
+
+func serveTLSInBudget(t *testing.T, h http.HandlerFunc) (b *budget.Budget, dial func() net.Conn) {
 	b, l := budget.New(budget.ServiceLimit, discard), must.Get(net.Listen("tcp", "127.0.0.1:0"))(t)
-	serve := Service(tls.NewListener(b.Wrap(l), template.TLS), h, discard)
+	serve := Service(tls.NewListener(b.Wrap(l), newTLSConfig()), h, discard)
 	go func() { _ = serve(t.Context()) }()
 	return b, func() net.Conn {
 		c := must.Get(tls.Dial("tcp", l.Addr().String(), &tls.Config{InsecureSkipVerify: true, NextProtos: []string{"h2"}}))(t)
@@ -98,6 +103,29 @@ func TestShortResponsesWithoutAWindowAreCounted(t *testing.T) {
 	}
 }
 
+func TestUnreadRepliesAreCounted(t *testing.T) {
+	const pings = 5000
+	b := budget.New(budget.ServiceLimit, discard)
+	client, server := net.Pipe()
+	defer client.Close()
+	l := make(pipeListener, 1)
+	l <- server
+	serve := Service(tls.NewListener(b.Wrap(l), newTLSConfig()), http.NotFoundHandler(), discard)
+	go func() { _ = serve(t.Context()) }()
+	c := tls.Client(client, &tls.Config{InsecureSkipVerify: true, NextProtos: []string{"h2"}})
+	must.Get(io.WriteString(c, http2.ClientPreface))(t)
+	framer := http2.NewFramer(c, c)
+	must.Succeed(t, framer.WriteSettings())
+	for range pings {
+		must.Succeed(t, framer.WritePing(false, [8]byte{}))
+	}
+	if held := b.Stats().Bytes; held < pings*replyCost {
+		t.Errorf("%d queued replies count as %d bytes", pings, held)
+	}
+	go func() { _, _ = io.Copy(io.Discard, c) }()
+	must.WaitFor(t, "the refund", func() bool { return b.Stats().Bytes < pings*replyCost })
+}
+
 // However the input is split, the scanner finds the frames that a real parser finds.
 func FuzzFrameScanner(f *testing.F) {
 	f.Add(encodeBurst(f, 0, nil)[prefaceBytes:prefaceBytes+60], uint8(4))
@@ -105,7 +133,8 @@ func FuzzFrameScanner(f *testing.F) {
 		got, want := 0, 0
 		var scanner frameScanner
 		for part := range slices.Chunk(input, int(size)+1) {
-			got += scanner.countHeaders(part)
+			headers, _ := scanner.countFrames(part)
+			got += headers
 		}
 		for r := bytes.NewReader(input); ; {
 			header, err := http2.ReadFrameHeader(r)
