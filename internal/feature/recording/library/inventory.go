@@ -115,11 +115,15 @@ func (v *inventory) registerPart(ctx context.Context, p Part) error {
 			return fmt.Errorf("find the owner of %s: %w", p.ID, err)
 		}
 	}
+	// A further file in an earlier part would make backups copy that part again.
+	isNew := p.Running || !known && v.isUnregistered(ctx, p.ID)
 	if err := v.register(ctx, d, p.Continues); err != nil {
 		return err
 	}
-	if err := v.saveOwner(ctx, p.ID); err != nil { // a full disk must not stop the retention
-		v.cfg.Log.Warn("owner not saved in the recording's directory", "recording", p.ID, "err", err)
+	if isNew {
+		if err := v.saveOwner(ctx, p.ID); err != nil { // a full disk must not stop the retention
+			v.cfg.Log.Warn("owner not saved in the recording's directory", "recording", p.ID, "err", err)
+		}
 	}
 	if !p.Running {
 		notify(v.queue.wake)

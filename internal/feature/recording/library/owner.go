@@ -2,10 +2,12 @@ package library
 
 import (
 	"context"
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
 
+	"github.com/sotto-edge/sotto/control/admin"
 	"github.com/sotto-edge/sotto/internal/feature/recording/catalog"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/store"
@@ -18,6 +20,13 @@ const ownerFile = "owner.txt"
 func readOwner(dir string) string {
 	text, _ := os.ReadFile(filepath.Join(dir, ownerFile)) // a recording without an owner has none
 	return strings.TrimSpace(string(text))
+}
+
+func (l *Library) isUnregistered(ctx context.Context, part string) bool {
+	return errors.Is(l.view(ctx, func(tx *store.Tx) error {
+		_, err := catalog.GetDirectory(tx, part)
+		return err
+	}), admin.ErrNotFound)
 }
 
 // saveOwner copies the owner of a registered part to its directory, unless that names one.

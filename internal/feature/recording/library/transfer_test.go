@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/http"
 	"os"
+	"path/filepath"
 	"testing"
 	"time"
 
@@ -79,6 +80,21 @@ func TestHostTokenOpensOnlyRecordingsWithoutOwner(t *testing.T) {
 		}
 		if listed := list("ann"); len(listed) != 2 {
 			t.Errorf("the owner lists %+v", listed)
+		}
+	})
+}
+
+// Backups name an archive after its files, and would copy the recording again.
+func TestAnEarlierRecordingGetsNoOwnerFile(t *testing.T) {
+	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
+		_, a, _ := newTestCluster(t, e, nil)
+		file := filepath.Join(a.cfg.Directory, a.record(1, time.Minute, record.Manifest{By: "p_ann"}), ownerFile)
+		a.work()
+		must.Succeed(t, os.Remove(file))
+		clear(a.inventory.registered) // as after a restart
+		a.work()
+		if _, err := os.Stat(file); !os.IsNotExist(err) {
+			t.Errorf("the file was written again: %v", err)
 		}
 	})
 }
