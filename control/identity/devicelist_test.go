@@ -124,12 +124,17 @@ func TestDeviceListAdmitsAtCutOffSite(t *testing.T) {
 func TestDeviceListKeepsSessionsThatAwaitTheirProvider(t *testing.T) {
 	eachInPast(t, func(r *rig) {
 		device, bob := r.join(r.first(), "bob")
-		r.execute(`UPDATE id_device SET provider_seen = 1`)
+		r.execute(fmt.Sprint(`UPDATE id_device SET provider_seen = created - `, (72 * time.Hour).Microseconds()))
 		_, err := device.Resume(r.Context(), bob)
 		r.refused(err, 401, wire.CodeSSORenewal)
 		s := r.startSite(r.TempDir(), longAutonomy)
 		s.connectBriefly()
 		s.expectVerdict(bob, nil)
+
+		r.execute(`UPDATE id_device SET provider_seen = 1`)
+		s = r.startSite(r.TempDir(), longAutonomy)
+		s.connectBriefly()
+		s.expectVerdict(bob, issuer.ErrCutOff)
 	})
 }
 

@@ -172,5 +172,11 @@ func TestSSOSessionsOfAnEarlierRelease(t *testing.T) {
 		r.do(admin, http.MethodGet, "/v1/me", nil, nil)
 		must.Succeed(r.T, active.renew(nil))
 		must.Succeed(r.T, active.refresh())
+
+		// The organization has returned to passwords.
+		r.execute(`UPDATE id_provider SET settings = replace(settings, '"enabled":true', '"enabled":false')`)
+		r.execute(`UPDATE id_device SET provider_seen = 0`)
+		r.clock.advance(48 * time.Hour)
+		must.Succeed(r.T, active.refresh())
 	})
 }

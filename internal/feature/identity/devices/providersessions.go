@@ -1,7 +1,9 @@
 package devices
 
 import (
+	"encoding/json"
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/sotto-edge/sotto/control/identity/wire"
@@ -19,8 +21,21 @@ const noProvider = -1
 
 var (
 	updateProviderSeen = core.Domain.Query(`UPDATE id_device SET provider_seen = ? WHERE id = ?`)
-	selectIsLinked     = core.Domain.Query(`SELECT EXISTS (SELECT 1 FROM id_link l JOIN id_provider p ON p.issuer = l.issuer AND p.organisation = l.organisation WHERE l.account = ?)`)
+	selectLinks        = core.Domain.Query(`SELECT p.settings, EXISTS (SELECT 1 FROM id_password WHERE account = l.account)
+		FROM id_link l JOIN id_provider p ON p.issuer = l.issuer AND p.organisation = l.organisation WHERE l.account = ?`)
 )
+
+// scanLinkInUse reports whether the provider of a link is enabled, or the account has no password to use instead.
+func scanLinkInUse(row store.Row) (bool, error) {
+	var text string
+	var hasPassword bool
+	if err := row.Scan(&text, &hasPassword); err != nil {
+		return false, err
+	}
+	var settings wire.ProviderSettings
+	err := json.Unmarshal([]byte(text), &settings)
+	return settings.Enabled || !hasPassword, err
+}
 
 // RenewProviderSession records that an identity provider has authenticated the user of a session again.
 func (s *Sessions) RenewProviderSession(tx *store.Tx, d core.Device) error {
@@ -46,14 +61,14 @@ func classifySession(tx *store.Tx, d *core.Device) error {
 	if d.ProviderSeen != 0 || d.IsIntegration() || core.IsBot(d.Account) {
 		return nil
 	}
-	var isLinked bool
-	if err := tx.One(selectIsLinked, []any{d.Account}, &isLinked); err != nil {
+	inUse, err := store.All(tx, selectLinks, []any{d.Account}, scanLinkInUse)
+	if err != nil {
 		return err
 	}
-	if d.ProviderSeen = noProvider; isLinked {
+	if d.ProviderSeen = noProvider; slices.Contains(inUse, true) {
 		d.ProviderSeen = d.Rotated
 	}
-	_, err := tx.Exec(updateProviderSeen, d.ProviderSeen, d.ID)
+	_, err = tx.Exec(updateProviderSeen, d.ProviderSeen, d.ID)
 	return err
 }
 

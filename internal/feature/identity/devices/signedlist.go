@@ -26,12 +26,12 @@ const signedPageSize = 200
 
 // listSignedIn reads all that core.VerifySession would, because the service of a remote site pays a
 // round trip for each statement.
-var listSignedIn = core.Domain.Query(`SELECT d.id, d.proof, d.seen, d.rotated, d.ends, a.id, a.organisation, a.name, a.roles,
+var listSignedIn = core.Domain.Query(`SELECT d.id, d.proof, d.seen, d.rotated, d.ends, d.provider_seen, a.id, a.organisation, a.name, a.roles,
 		EXISTS (SELECT 1 FROM id_device_assurance s WHERE s.device = d.id AND s.multi_factor),
 		EXISTS (SELECT 1 FROM id_enrollment e JOIN id_enrollment_token t ON t.id = e.token WHERE e.thumbprint = d.proof AND t.organisation = a.organisation)
 	FROM id_device d JOIN id_account a ON a.id = d.account
 	WHERE d.closed = 0 AND d.ends > ? AND a.state = ? AND d.account >= ? AND (d.account > ? OR d.id > ?)
-		AND (d.created >= ? OR d.account IN (SELECT account FROM id_notice))
+		AND (d.created >= ? OR d.provider_seen >= ? OR d.account IN (SELECT account FROM id_notice))
 	ORDER BY d.account, d.id LIMIT ?`)
 
 type signedListIn struct {
@@ -49,7 +49,7 @@ type signedInRow struct {
 func scanSignedIn(row store.Row) (r signedInRow, err error) {
 	var roles string
 	d, a := &r.device, &r.account
-	err = row.Scan(&d.ID, &d.Thumbprint, &d.Seen, &d.Rotated, &d.Ends, &a.ID, &a.Organisation, &a.Name, &roles, &r.isMultiFactor, &r.isManaged)
+	err = row.Scan(&d.ID, &d.Thumbprint, &d.Seen, &d.Rotated, &d.Ends, &d.ProviderSeen, &a.ID, &a.Organisation, &a.Name, &roles, &r.isMultiFactor, &r.isManaged)
 	a.Roles = core.DecodeRoles(roles)
 	return r, err
 }
@@ -72,11 +72,14 @@ func readSessionRules(tx *store.Tx, domain string) (*sessionRules, error) {
 	return &sessionRules{general, factors, devices}, errors.Join(generalErr, factorsErr, devicesErr)
 }
 
-// allowsRefresh reports whether the device would get new tokens now, or after a return to its identity
-// provider, which a site that is cut off cannot ask for.
+// overdueGrace is how long the list keeps a session that awaits its identity provider, which a site that is
+// cut off cannot reach.
+const overdueGrace = 7 * 24 * time.Hour
+
+// allowsRefresh reports whether the device would get new tokens now, or is within overdueGrace.
 func (s *sessionRules) allowsRefresh(r signedInRow, now time.Time) bool {
 	return (r.isMultiFactor || !core.RequiresFactor(s.factors, r.account)) &&
-		(r.isManaged || s.devices.Unmanaged != core.UnmanagedBlock) && !hasIdledOut(s.general, r.device, now, 0)
+		(r.isManaged || s.devices.Unmanaged != core.UnmanagedBlock) && !hasIdledOut(s.general, r.device, now, 0) && !awaitsProvider(r.device, now.Add(-overdueGrace))
 }
 
 func (s *Service) registerSignedList(api huma.API) {
@@ -102,7 +105,8 @@ func (s *Service) registerSignedList(api huma.API) {
 func readDevicePage(tx *store.Tx, in *signedListIn, now time.Time) (issuer.DevicePage, error) {
 	page := issuer.DevicePage{Nonce: in.Nonce, At: now.UTC()}
 	account, device, _ := strings.Cut(in.After, ".")
-	rows, err := store.All(tx, listSignedIn, []any{store.Micros(now), core.Active, account, account, device, store.Micros(time.Unix(in.Since, 0)), signedPageSize}, scanSignedIn)
+	since := store.Micros(time.Unix(in.Since, 0))
+	rows, err := store.All(tx, listSignedIn, []any{store.Micros(now), core.Active, account, account, device, since, since, signedPageSize}, scanSignedIn)
 	if err != nil {
 		return page, err
 	}
