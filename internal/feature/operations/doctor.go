@@ -192,7 +192,7 @@ func withFaultChecks(lines []doctor.Line, cfg config.Config, dir string) []docto
 	case free >= destination.DataReserve:
 		lines = append(lines, doctor.Line{Status: doctor.OK, Check: "disk", Found: fmt.Sprintf("%d MiB free", free>>20)})
 	case free >= 0:
-		lines = append(lines, doctor.Line{Status: doctor.Warn, Check: "disk", Found: fmt.Sprintf("%d MiB free", free>>20), Do: "free some space: scheduled backups need a reserve of 512 MiB"})
+		lines = append(lines, doctor.Line{Status: doctor.Warn, Check: "disk", Found: fmt.Sprintf("%d MiB free", free>>20), Do: "free some space: below 512 MiB, recordings and backups stop"})
 	}
 	if fault := (DatabaseMarkers{cfg.Store, dir}).checkLoss(); fault != nil {
 		lines = append(lines, formatFault(*fault))
