@@ -75,16 +75,17 @@ func (w *response) openAccount(r *http.Request) bool {
 }
 
 // evict ends the request. It spares a connection that has shown a credential or is a proxy's, because
-// that carries other requests, and a proxy takes a reset for a failed server.
+// that carries other requests, and a proxy takes a reset for a failed server. The exception is an HTTP/1
+// response that is being written, which an orderly close would leave in the kernel.
 func (w *response) evict() {
 	w.meter.evicted.Store(true)
-	if w.meter.Conn.IsCounted() {
+	if w.meter.Conn.IsCounted() || !w.http2 && w.meter.writing.Load() {
 		w.meter.Conn.Reset()
 		return
 	}
 	go func() { // the charge may come from a read that Hijack waits for
 		w.setDeadline(w.control.SetReadDeadline, past)
-		if w.http2 || w.meter.writing.Load() {
+		if w.http2 {
 			w.setDeadline(w.control.SetWriteDeadline, past)
 		}
 	}()
@@ -121,7 +122,9 @@ func (w *response) refuse() {
 	}
 	_, _ = w.control.SetReadDeadline(past), w.control.SetWriteDeadline(time.Now().Add(lastWriteTimeout))
 	if w.headerSent {
-		_ = w.control.Flush() // a proxy takes a reset before the header for a failed server
+		if w.meter.written < budget.ProgressBytes { // a longer response has sent its header
+			_ = w.control.Flush() // a proxy takes a reset before the header for a failed server
+		}
 		w.meter.Conn.Reset()
 		return
 	}

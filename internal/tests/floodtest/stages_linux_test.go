@@ -191,7 +191,7 @@ func listMeetingStages(a addresses, file string) []stage {
 			{"https short responses without a window", "tcp", a.https, 400, openStreams("GET", "/healthz")},
 			{"https malformed streams without a window", "tcp", a.https, 400, openStreams("GET", "/", [2]string{"te", "x"})},
 			{"proxy no body", viaProxy, a.https, 2500, forward("POST /api/v1/codes", "Content-Type: application/json\r\nContent-Length: 100\r\n")},
-			{"proxy unread response", viaProxy, a.https, 1000, forward("GET "+file, "")},
+			{"proxy unread response", viaProxy, a.https, 3000, forward("GET "+file, "")},
 			{"https unread pongs", "tcp", a.https, 600, sendPings()},
 			{"signaling oversized frame", "tcp", a.https, 2000, sendFrame("/ws", wire.Subprotocol, 262_000)},
 			{"ice partial frame", "tcp", a.https, 4500, send(append([]byte{7, 0}, binding...))},
