@@ -178,30 +178,10 @@ async function g(e) {
 	let r = n?.error, i = r?.retryAfterMs || Number(e.headers.get("retry-after")) * 1e3 || 0;
 	throw r?.code ? new l(r.code, r.message, i) : e.status === 401 ? new l("unauthorized") : e.status === 403 ? new l("forbidden") : e.status === 404 ? new l("not_found") : e.status === 429 ? new l("rate_limited", "", i) : new l(e.status >= 502 ? "network" : "internal", `status ${e.status}`, i);
 }
-// src/lib/account/name.ts
-var _ = [
-	[/Edg(A|iOS)?\//, "Edge"],
-	[/OPR\//, "Opera"],
-	[/Firefox\/|FxiOS\//, "Firefox"],
-	[/Chrom(e|ium)\/|CriOS\//, "Chrome"],
-	[/Safari\//, "Safari"]
-], ee = [
-	[/iPhone/, "iPhone"],
-	[/iPad/, "iPad"],
-	[/Android/, "Android"],
-	[/CrOS/, "ChromeOS"],
-	[/Windows/, "Windows"],
-	[/Mac OS X/, "macOS"],
-	[/Linux/, "Linux"]
-];
-function te(e) {
-	let t = (t) => t.find(([t]) => t.test(e))?.[1] ?? "";
-	return [t(_), t(ee)].filter(Boolean).join(" · ");
-}
 // src/lib/account/bytes.ts
-var ne = new TextEncoder();
+var _ = new TextEncoder();
 function v(e) {
-	return ne.encode(e);
+	return _.encode(e);
 }
 function y(...e) {
 	let t = new Uint8Array(e.reduce((e, t) => e + t.length, 0)), n = 0;
@@ -235,10 +215,10 @@ function w(e) {
 		throw T();
 	}
 }
-function re(e) {
+function ee(e) {
 	return [...e].map((e) => e.toString(16).padStart(2, "0")).join("");
 }
-async function ie(e) {
+async function te(e) {
 	return new Uint8Array(await crypto.subtle.digest("SHA-256", e));
 }
 var T = () => new l("sealed", "malformed message"), E = class {
@@ -265,13 +245,5342 @@ var T = () => new l("sealed", "malformed message"), E = class {
 	end() {
 		if (this.left > 0) throw T();
 	}
-}, ae = [
+}, ne = 400, re = [];
+function D(e, t) {
+	re.push(`${(performance.now() / 1e3).toFixed(3)} ${e}${t === void 0 ? "" : " " + String(t)}`), re.length > ne && re.splice(0, re.length - ne);
+}
+// src/lib/e2ee/frames.ts
+var ie = (e, t) => !!e && e.participant === t?.participant && e.source === t.source, ae = (e, t) => (e - t | 0) > 0, oe = 20, se = 1e4, ce = 1e3;
+async function le(e, t) {
+	for (let n = performance.now();;) {
+		let r = e?.getSynchronizationSources?.()[0]?.rtpTimestamp, i = performance.now() - n;
+		if (r === void 0 ? i >= ce : ae(r, t) || i >= se) return;
+		await new Promise((e) => setTimeout(e, oe));
+	}
+}
+// src/lib/e2ee/sframe/worker.ts?worker&inline
+var ue = "(function(){function e(e){let t=new Uint8Array(e.reduce((e,t)=>e+t.length,0)),n=0;for(let r of e)t.set(r,n),n+=r.length;return t}function t(e,t){let n=new Uint8Array(t);for(let r=t-1;e>0&&r>=0;r--,e=Math.floor(e/256))n[r]=e%256;return n}function n(e){return Uint8Array.from(e.match(/../g)??[],e=>parseInt(e,16))}let r=1023;function i(e){let t=0;for(;e[4*t]===239;)t++;if(e[4*t]!==111||t>32)return null;let n=[],i=4*t+1;for(let a=0;a<t;a++){let t=e[4*a+1]<<16|e[4*a+2]<<8|e[4*a+3],o=i+(t&r);if(o>e.length)return null;n.push({offset:t>>10,data:e.subarray(i,o)}),i=o}return{redundant:n,primary:e.subarray(i)}}function a({redundant:t,primary:n}){let i=t.filter(({data:e})=>e.length<=r);return e([i.flatMap(({offset:e,data:t})=>{let n=e<<10|t.length;return[239,n>>16,n>>8&255,n&255]}),[111],...i.map(({data:e})=>e),n])}let o=[`opus`,`red`,`vp8`,`vp9`,`h264`,`av1`],s=e=>o.find(t=>t===e?.toLowerCase())??null;function c(e){return new Map(e.split(/^m=/m).slice(1).map(e=>{let t=e.split(/\\r?\\n/,1)[0].split(` `).slice(3).map(Number).flatMap(t=>{let n=s(RegExp(`^a=rtpmap:${t} (\\\\w+)/`,`m`).exec(e)?.[1]);return n&&(n!==`red`||e.startsWith(`audio`))?[{payloadType:t,codec:n}]:[]});return[/^a=mid:(\\S+)/m.exec(e)?.[1]??``,t]}))}let l=e=>e[3]===157&&e[4]===1&&e[5]===42;var u=class{direction;sendsVP8;constructor(e){this.direction=e}identify({data:e,type:t},{mimeType:n,payloadType:r},a){if(n){let e=n.toLowerCase()===`video/red`?null:s(n.split(`/`)[1]);return e===`opus`&&r===63?`red`:e}return r===void 0?t===`audio`?a.some(({codec:e})=>e===`red`)&&i(e)?`red`:`opus`:this.direction===`receive`?`unlabeled`:(t===`key`&&(this.sendsVP8=l(e)),a.find(({codec:e})=>this.sendsVP8===void 0||this.sendsVP8===(e===`vp8`))?.codec??null):a.find(e=>e.payloadType===r)?.codec??null}};let d=(e,t)=>!!e&&e.participant===t?.participant&&e.source===t.source,ee=(e,t)=>(e-t|0)>0;function f(n,r){let i=p(n),a=p(r);return e([[(i?7+i:n)<<4|(a?7+a:r)],t(n,i),t(r,a)])}function p(e){if(e<8)return 0;let t=1;for(;e>=256**t;)t++;return t}function m(e){let t=e[0];if(t===void 0)return null;let n=1,r=t=>{if(t<8)return t;let r=0;for(let i=7;i<t;i++)r=r*256+(e[n++]??NaN);return r},i=r(t>>4),a=r(t&15);return Number.isSafeInteger(i)&&Number.isSafeInteger(a)?{kid:i,counter:a,length:n}:null}function h(e){let t=crypto.subtle.importKey(`raw`,e,`HKDF`,!1,[`deriveKey`,`deriveBits`]);return e.fill(0),t}var g=class n{kid;key;salt;constructor(e,t,n){this.kid=e,this.key=t,this.salt=n}static async derive(r,i){let a=n=>({name:`HKDF`,hash:`SHA-256`,salt:/* @__PURE__ */ new Uint8Array,info:e([new TextEncoder().encode(n),t(i,8),t(4,2)])}),[o,s]=await Promise.all([crypto.subtle.deriveKey(a(`SFrame 1.0 Secret key `),r,{name:`AES-GCM`,length:128},!1,[`encrypt`,`decrypt`]),crypto.subtle.deriveBits(a(`SFrame 1.0 Secret salt `),r,96)]);return new n(i,o,new Uint8Array(s))}async encrypt(t,n,r){let i=f(this.kid,t),a=await crypto.subtle.encrypt(this.buildParameters(t,i,n),this.key,r);return e([i,new Uint8Array(a)])}async decrypt(e,t,n){let r=this.buildParameters(e.counter,n.subarray(0,e.length),t);try{return new Uint8Array(await crypto.subtle.decrypt(r,this.key,n.subarray(e.length)))}catch{return null}}buildParameters(n,r,i){let a=t(n,12);for(let e=0;e<12;e++)a[e]^=this.salt[e];return{name:`AES-GCM`,iv:a,additionalData:e([r,i])}}};let _=4096;var v=class{highest=-1;seen=new Uint8Array(_);arrivals=[];isFresh(e){return e>this.highest||e>this.highest-4096&&!this.seen[e%4096]}accept(e,t){if(!this.isFresh(e))return!1;for(let t=Math.max(this.highest+1,e-_);t<e;t++)this.seen[t%_]=0;return this.highest=Math.max(this.highest,e),this.seen[e%_]=1,e>this.highest-512&&(this.arrivals[e%512]=t),!0}findArrival(e){return e>this.highest-512?this.arrivals[e%512]:void 0}};let y=[`microphone`,`camera`,`screen`,`screen-audio`],b=4095;function x(e){let t=y[Math.floor(e/2**20)];return t===`camera`||t===`screen`}var S=class{sendMode=`nothing`;acceptsPlaintext=!1;epochs=/* @__PURE__ */ new Map;counters=/* @__PURE__ */ new Map;latest=-1;nextEpoch=null;addEpoch({epoch:e,baseKey:t,ownLeaf:n,senders:r}){e<=this.latest?t.fill(0):(this.latest=e,this.nextEpoch?.notify(),this.nextEpoch=null,this.epochs.set(e%256,{epoch:e,ownLeaf:n,senders:r,baseKey:h(t),contexts:/* @__PURE__ */ new Map}),setTimeout(()=>{for(let[t,n]of this.epochs)n.epoch<e&&this.epochs.delete(t)},1e4))}findContext(e){let t=this.epochs.get(e%256);if(!t)return null;let n=t.contexts.get(e);if(!n){let r=y[Math.floor(e/2**20)],i=t.senders.get(e>>8&b);if(r===void 0||i===void 0)return null;let a=t.baseKey.then(t=>g.derive(t,e));n={origin:{participant:i,source:r},key:a,window:new v},t.contexts.set(e,n)}return n}async awaitContext(e){let t=e-this.latest&255;if(this.epochs.get(this.latest%256)?.ownLeaf!==-1||t===0||t>8)return null;if(!this.nextEpoch){let e;this.nextEpoch={added:new Promise(t=>{e=t}),notify:e},setTimeout(e,2e3)}return await this.nextEpoch.added,this.findContext(e)}async encrypt(e,t,n){let r=typeof this.sendMode==`number`?this.epochs.get(this.sendMode%256):void 0;if(!r||r.epoch!==this.sendMode||r.ownLeaf>b)return null;let i=y.indexOf(e)<<20|r.ownLeaf<<8|r.epoch%256,a=this.findContext(i);if(!a)return null;let o=this.counters.get(i)??0;return this.counters.set(i,o+1),(await a.key).encrypt(o,t,n)}};function C(e){let t=[];for(let n=0;n<e.length;){let r=e[n++],i=e.subarray(n,r&4?++n:n),a=e.length-n;if(r&2){a=0;for(let t=0,r=!0;r;t++){let i=e[n++];if(i===void 0||t===4)return[];a|=(i&127)<<7*t,r=i>127}}if(a<0||n+a>e.length)return[];t.push({type:r>>3&15,extension:i,payload:e.subarray(n,n+a)}),n+=a}return t}function w({type:e,extension:t,payload:n}){let r=[e<<3|(t.length?4:0)|2,...t],i=n.length;for(;i>127;i>>=7)r.push(i&127|128);return r.push(i),[r,n]}let T={id:5,split(t){let n=C(t),r=n.at(-1);if(!r)return null;let i=n.find(e=>e.type===1);return{plaintext:t,wrap:t=>e([...i?w(i):[],...w({type:6,extension:r.extension,payload:t})])}},extract:e=>C(e).filter(e=>e.type===6).map(e=>({ciphertext:e.payload}))},E=[0,0,0,1];function D(e,t){for(let n=e.indexOf(1,t+2);n>=0;n=e.indexOf(1,n+1))if(e[n-1]===0&&e[n-2]===0)return n+1;return-1}function O(e){let t=[];for(let n=D(e,0);n>=0;){let r=D(e,n),i=r<0?e.length:r-3;for(;i>n&&e[i-1]===0;)i--;let a=e.subarray(n,i),o=(a[0]??0)&31;if(o===1||o===5)return{parameterSets:t,slice:a};(o===7||o===8)&&t.push(a),n=r}return null}function k(e){let t=0;for(let n=1;n<=4;n++)t=t<<8|(e[n]??0);let n=0;for(let e=0;e<3;e++){if(n>=32)return 0;n+=2*Math.clz32(t<<n)+1}let r=1+Math.ceil(n/8);return n>32||r>e.length?0:r}function te(e){let t=[],n=0;for(let r=e.indexOf(0);r>=0;r=e.indexOf(0,r+1))e[r+1]!==0||(e[r+2]??4)>3||(t.push(e.subarray(n,r+2),Uint8Array.of(3)),n=++r+1);return t.push(e.subarray(n)),t}function A(t){let n=[],r=0;for(let e=t.indexOf(3,2);e>=0;e=t.indexOf(3,e+1))t[e-1]===0&&t[e-2]===0&&(n.push(t.subarray(r,e)),r=e+1);return r===0?t:e([...n,t.subarray(r)])}let j={id:4,split(t){let n=O(t),r=n?k(n.slice):0;return!n||r===0?null:{plaintext:t,wrap:t=>e([...n.parameterSets.flatMap(e=>[E,e]),E,...te(e([n.slice.subarray(0,r),t,[128]]))])}},extract(e){let t=O(e);if(!t)return[];let n=A(t.slice),r=k(n);return r>0&&n.at(-1)===128?[{ciphertext:n.subarray(r,-1)}]:[]}};function M(e){return{id:e,split:e=>({plaintext:e,wrap:e=>e}),extract:e=>[{ciphertext:e}]}}function N(e){let t=(e[0]??0)&1?1:10;return e.length<t?null:e.subarray(0,t)}let P={opus:M(1),vp8:{id:2,split(t){let n=N(t);return n&&{prefix:n,plaintext:t.subarray(n.length),wrap:t=>e([n,t])}},extract(e){let t=N(e);return t?[{prefix:t,ciphertext:e.subarray(t.length)}]:[]}},vp9:M(3),h264:j,av1:T};function F(t,n){return e([[t.id],n??[]])}var I=class{request;interrupted=!1;requestedAt=-1/0;constructor(e){this.request=e}noteDropped(e){e.type!==`audio`&&(this.interrupted=!0)}checkDecodable(e){if(e.type!==`delta`&&(this.interrupted=!1),!this.interrupted)return!0;let t=performance.now();return t-this.requestedAt>=500&&(this.requestedAt=t,this.request()),!1}};let L={kind:`forged`},R={kind:`undecryptable`},z=()=>({decrypted:0,plaintext:0,forged:0,replayed:0,undecryptable:0}),B=0;var V=class{ring;mid;slot=B++;recovery;gate;counts=z();origin=null;originLead=0;keyFrameRepeatedAt=-1/0;constructor(e,t,n,r){this.ring=e,this.mid=t,this.gate=r,this.recovery=new I(n)}async process(e){if(e.data.length===0)return null;let t={slot:this.slot,rtpTimestamp:e.rtpTimestamp,time:performance.now()},n=await this.decryptFrame(e,t);if(n.kind===`repeat`)return this.classifyRepeat(e,t,n.first),null;let r=e.data;if(n.kind===`decrypted`){this.counts.decrypted++,this.voteForOrigin(n.origin),r=n.data;let t=await this.gate.admit(e,n.origin);if((!t||this.gate.needsKeyFrame(n.origin))&&this.recovery.noteDropped(e),!t)return null}else if(this.ring.acceptsPlaintext)this.counts.plaintext++;else return this.counts[n.kind]++,this.recovery.noteDropped(e),null;return this.recovery.checkDecodable(e)?(this.gate.notePassed(e,n.kind===`decrypted`?n.origin:null),r):null}takeReport(){if(Object.values(this.counts).every(e=>e===0))return null;let e={mid:this.mid,origin:this.origin,...this.counts};return this.counts=z(),this.origin=null,this.originLead=0,e}voteForOrigin(e){this.originLead===0&&(this.origin=e),this.originLead+=d(this.origin,e)?1:-1}classifyRepeat(e,t,n){if(n?.slot===t.slot&&n.rtpTimestamp===t.rtpTimestamp)return;this.recovery.noteDropped(e);let r=n!==void 0&&t.time-n.time<=2e3;r&&e.type===`key`&&(this.keyFrameRepeatedAt=t.time);let i=t.time-this.keyFrameRepeatedAt<=2e3;(!r||n.slot===t.slot&&!i)&&this.counts.replayed++}async decryptFrame({codec:e,data:t},n){return e===null?R:e===`red`?this.decryptRED(t,n):e===`unlabeled`?this.decryptUnlabeled(t,n):this.decryptUnits(P[e],P[e].extract(t),n)}async decryptUnlabeled(e,t){let n=R;for(let r of[P.vp8,P.vp9,P.av1,P.h264]){let i=r.extract(e),a=i[0]&&m(i[0].ciphertext);if(!a||!x(a.kid))continue;let o=await this.decryptUnits(r,i,t);if(o.kind===`decrypted`||o.kind===`repeat`)return o;o.kind===`forged`&&(n=o)}return n}async decryptUnits(t,n,r){let i=R;for(let a of n){let n=await this.decryptUnit(t,a,r);if(n.kind!==`decrypted`)return n;if(i.kind!==`decrypted`)i=n;else if(d(i.origin,n.origin))i={...n,data:e([i.data,n.data])};else return L}return i}async decryptRED(e,t){let n=i(e);if(!n)return R;let r=await this.decryptUnit(P.opus,{ciphertext:n.primary},t);if(r.kind!==`decrypted`)return r;let o=[];for(let{offset:e,data:i}of n.redundant){let n=m(i),a=n&&this.ring.findContext(n.kid);if(!a||!d(a.origin,r.origin)||!a.window.isFresh(n.counter))continue;let s=await this.decryptUnit(P.opus,{ciphertext:i},{...t,rtpTimestamp:t.rtpTimestamp-e>>>0});s.kind===`decrypted`?o.push({offset:e,data:s.data}):s.kind===`forged`&&this.counts.forged++}return{...r,data:a({redundant:o,primary:r.data})}}async decryptUnit(t,{ciphertext:n,prefix:r},i){let a=m(n),o=a&&(this.ring.findContext(a.kid)??await this.ring.awaitContext(a.kid));if(!o)return R;let s=await(await o.key).decrypt(a,F(t,r),n);return s?o.window.accept(a.counter,i)?{kind:`decrypted`,origin:o.origin,data:r?e([r,s]):s}:{kind:`repeat`,first:o.window.findArrival(a.counter)}:L}};async function H(){let e=new TextEncoder().encode(`IETF SFrame WG`),t=new TextEncoder().encode(`draft-ietf-sframe-enc`),r=n(`9901234567b7412c2513a1b66dbb48841bbaf17f598751176ad847681a69c6d0b091c07018ce4adb34eb`),i=await g.derive(await h(n(`000102030405060708090a0b0c0d0e0f`)),291),a=m(r);return a!==null&&(await i.encrypt(17767,e,t)).join()===r.join()&&(await i.decrypt(a,e,r))?.join()===t.join()&&await i.decrypt(a,t,r)===null}var U=class{ring;recovery;sentBlocks=[];sentPlaintext;paused=!1;resumedAt=null;malformed=0;constructor(e,t){this.ring=e,this.recovery=new I(t)}async process(e,t){if(e.data.length===0)return null;let n=this.ring.sendMode===`plaintext`;if(n&&this.awaitsKeyFrame(e))return null;this.paused=this.ring.sendMode===`nothing`,this.resumedAt=null,this.sentPlaintext===!n&&this.recovery.noteDropped(e),this.sentPlaintext=n;let r=n?e.data:await this.encryptFrame(e,t);return r?this.recovery.checkDecodable(e):this.recovery.noteDropped(e),r}takeFailure(){return this.malformed<50?!1:(this.malformed=0,!0)}awaitsKeyFrame(e){return!this.paused||this.recovery.checkDecodable(e)?!1:(this.resumedAt??=performance.now(),performance.now()-this.resumedAt<2e3)}async encryptFrame(e,t){return e.codec===null||e.codec===`unlabeled`?this.dropMalformed():e.codec===`red`?this.encryptRED(e,t):this.encryptWithLayout(P[e.codec],e.data,t)}dropMalformed(){return this.malformed++,null}async encryptWithLayout(e,t,n){let r=e.split(t);if(!r)return this.dropMalformed();this.malformed=0;let i=await this.ring.encrypt(n,F(e,r.prefix),r.plaintext);return i&&r.wrap(i)}async encryptRED({data:e,rtpTimestamp:t},n){let r=i(e);if(!r)return this.dropMalformed();if(r.primary.length===0)return null;let o=await this.encryptWithLayout(P.opus,r.primary,n);if(!o)return null;let s=r.redundant.flatMap(({offset:e})=>{let n=this.sentBlocks.findLast(n=>n.rtpTimestamp===t-e>>>0);return n?[{offset:e,data:n.data}]:[]});return this.sentBlocks.push({rtpTimestamp:t,data:o})>16&&this.sentBlocks.shift(),a({redundant:s,primary:o})}},W=class{announce;binding=0;owner=null;isAnnounced=!1;decoding=null;newestTimestamp;staleTimestamp;plaintextAudioTimestamp;wake;constructor(e){this.announce=e}resetDecoder(){this.decoding=null,this.newestTimestamp=this.staleTimestamp=void 0}bind(e,t){this.binding=e,this.owner=t,this.isAnnounced=!1,t!==`any`&&(this.newestTimestamp===void 0||d(t,this.decoding))&&this.announceOnce(t),this.wake?.()}async admit({type:e},t){let n=()=>this.owner===`any`||d(t,this.owner);return e===`key`&&!n()&&await new Promise(e=>{this.wake=()=>n()&&e(),setTimeout(e,1e3)}),e===`audio`||n()}needsKeyFrame(e){return this.newestTimestamp!==void 0&&!d(e,this.decoding)}notePassed({type:e,rtpTimestamp:t},n){e===`audio`?n||(this.plaintextAudioTimestamp=G(t,this.plaintextAudioTimestamp)):(d(n,this.decoding)||(this.staleTimestamp=this.newestTimestamp,this.owner===`any`&&(this.isAnnounced=!1)),this.decoding=n,this.newestTimestamp=G(t,this.newestTimestamp),this.announceOnce(this.owner===`any`?n:this.owner))}takePlaintextAudio(){let e=this.plaintextAudioTimestamp;return this.plaintextAudioTimestamp=void 0,e}announceOnce(e){!this.isAnnounced&&e&&(this.isAnnounced=!0,this.announce({binding:this.binding,origin:e,staleTimestamp:this.staleTimestamp}))}};let G=(e,t)=>t===void 0||ee(e,t)?e:t,K=self,q=new S,J=/* @__PURE__ */ new Set,Y=/* @__PURE__ */ new Map,X=/* @__PURE__ */ new Map,Z=/* @__PURE__ */ new Map;function Q(e){let t=X.get(e)??new W(t=>K.postMessage({type:`videoStarted`,mid:e,...t}));return X.set(e,t),t}function ne(e,t,n){let r=e.getMetadata(),i=new Uint8Array(e.data),a=`type`in e?e.type===`key`?`key`:`delta`:`audio`;return{data:i,codec:t.identify({data:i,type:a},r,Z.get(n)??[]),type:a,rtpTimestamp:r.rtpTimestamp??e.timestamp}}async function $({options:e,readable:t,writable:n},r){let i=new u(`sender`in e?`send`:`receive`),a=t.getReader(),o=n.getWriter();for(;;){let t=(await a.read().catch(()=>null))?.value;if(!t)return;let n=await r(ne(t,i,e.mid));n&&(n.buffer!==t.data&&(t.data=n.buffer),o.write(t).catch(()=>void 0))}}async function re(e){let{options:t}=e;if(!(`sender`in t)){Q(t.mid).resetDecoder();let n=new V(q,t.mid,()=>void e.sendKeyFrameRequest?.().catch(()=>void 0),Q(t.mid));J.add(n),await $(e,e=>n.process(e)),J.delete(n);return}let n=new U(q,()=>{let n=()=>K.postMessage({type:`keyFrameNeeded`,sender:t.sender});e.generateKeyFrame?e.generateKeyFrame().catch(n):n()});await $(e,async e=>{let r=Y.get(t.sender)??t.source,i=await n.process(e,r);return n.takeFailure()&&K.postMessage({type:`unencryptable`,source:r}),i})}K.onrtctransform=({transformer:e})=>{re(e).catch(e=>K.postMessage({type:`failed`,reason:String(e)})),K.postMessage({type:`attached`})},K.onmessage=({data:e})=>{switch(e.type){case`addEpoch`:q.addEpoch(e.keys);break;case`setSendMode`:q.sendMode=e.mode;break;case`acceptPlaintext`:q.acceptsPlaintext=e.accept;for(let[t,n]of e.accept?[]:X){let e=n.takePlaintextAudio();e!==void 0&&K.postMessage({type:`plaintextEnded`,mid:t,rtpTimestamp:e})}break;case`bindSlot`:Q(e.mid).bind(e.binding,e.owner);break;case`ping`:break;case`setSource`:Y.set(e.sender,e.source);break;case`setAnswer`:Z=c(e.sdp);break;case`attachStreams`:K.onrtctransform({transformer:e});break;case`selfTest`:H().catch(()=>!1).then(e=>K.postMessage({type:`selfTested`,passed:e}))}K.postMessage({type:`done`})},setInterval(()=>{K.postMessage({type:`report`,slots:[...J].flatMap(e=>e.takeReport()??[])})},1e3)})();", de = typeof self < "u" && self.Blob && new Blob(["(self.URL || self.webkitURL).revokeObjectURL(self.location.href);", ue], { type: "text/javascript;charset=utf-8" });
+function fe(e) {
+	let t;
+	try {
+		if (t = de && (self.URL || self.webkitURL).createObjectURL(de), !t) throw "";
+		let n = new Worker(t, { name: e?.name });
+		return n.addEventListener("error", () => {
+			(self.URL || self.webkitURL).revokeObjectURL(t);
+		}), n;
+	} catch {
+		return new Worker("data:text/javascript;charset=utf-8," + encodeURIComponent(ue), { name: e?.name });
+	}
+}
+// src/lib/e2ee/transform.ts
+var pe = 1e4, me = { encodedInsertableStreams: !0 };
+function he(e) {
+	return new _e(e);
+}
+async function ge() {
+	if (typeof RTCRtpScriptTransform != "function" && !("createEncodedStreams" in (globalThis.RTCRtpSender?.prototype ?? {}))) return !1;
+	let e;
+	try {
+		e = new fe();
+	} catch {
+		return !1;
+	}
+	let t, n = await new Promise((n) => {
+		t = setTimeout(() => n(!0), pe), e.onerror = (e) => n(!{
+			BASE_URL: "/",
+			DEV: !1,
+			MODE: "production",
+			PROD: !0,
+			SDK: !0,
+			SSR: !1
+		}.SDK || e instanceof ErrorEvent), e.onmessage = ({ data: e }) => {
+			e.type === "selfTested" && n(e.passed);
+		}, e.postMessage({ type: "selfTest" });
+	});
+	return clearTimeout(t), e.terminate(), n;
+}
+var _e = class {
+	hooks;
+	worker = new fe();
+	senders = [];
+	receivers = /* @__PURE__ */ new Map();
+	videoSlots = /* @__PURE__ */ new Map();
+	pending = [];
+	attaching = [];
+	watchdog = setInterval(() => this.checkWorker(), 1e3);
+	allAttached;
+	plaintextPlayed;
+	oldestOwed;
+	silentSeconds = 0;
+	bindings = 0;
+	acceptsPlaintext = !1;
+	closed = !1;
+	constructor(e) {
+		this.hooks = e, this.worker.onmessage = ({ data: e }) => this.handleEvent(e), this.worker.onerror = (e) => this.fail(e.message || "the frame worker did not start");
+	}
+	attachSender(e, t, n) {
+		let r = this.senders.indexOf(e);
+		r >= 0 ? this.sendCommand({
+			type: "setSource",
+			sender: r,
+			source: n
+		}) : (this.attachTransform(e, {
+			mid: t,
+			sender: this.senders.length,
+			source: n
+		}), this.senders.push(e));
+	}
+	attachReceiver(e, t) {
+		this.receivers.get(t) !== e && (this.attachTransform(e, { mid: t }), this.receivers.set(t, e));
+	}
+	async confirmTransforms() {
+		if (await this.allAttached, await this.sendCommand({ type: "ping" }), await this.sendCommand({ type: "ping" }), this.closed) throw Error("confirm transforms: the frame worker has ended");
+	}
+	setVideoOwners(e) {
+		for (let t of /* @__PURE__ */ new Set([...this.videoSlots.keys(), ...e.keys()])) {
+			let [n, r] = [this.videoSlots.get(t)?.owner ?? null, e.get(t) ?? null];
+			(n === "any" || r === "any" ? n !== r : (n || r) && !ie(n, r)) && this.bindSlot(t, r);
+		}
+	}
+	findVideoOrigin(e) {
+		return this.videoSlots.get(e)?.origin ?? null;
+	}
+	setAnswer(e) {
+		return this.sendCommand({
+			type: "setAnswer",
+			sdp: e
+		});
+	}
+	addEpoch({ epoch: e, baseKey: t, ownLeaf: n, senders: r }) {
+		let i = new Uint8Array(t);
+		return t.fill(0), this.closed && i.fill(0), this.sendCommand({
+			type: "addEpoch",
+			keys: {
+				epoch: e,
+				baseKey: i,
+				ownLeaf: n,
+				senders: r
+			}
+		}, [i.buffer]);
+	}
+	setSendMode(e) {
+		return this.sendCommand({
+			type: "setSendMode",
+			mode: e
+		});
+	}
+	async acceptPlaintext(e) {
+		let t = this.sendCommand({
+			type: "acceptPlaintext",
+			accept: e
+		});
+		if (this.acceptsPlaintext && !e) for (let [e, { owner: t }] of this.videoSlots) this.bindSlot(e, t);
+		this.acceptsPlaintext = e, await t, e || await this.plaintextPlayed;
+	}
+	close() {
+		this.closed = !0, clearInterval(this.watchdog), this.worker.terminate();
+		for (let e of [...this.pending.splice(0), ...this.attaching.splice(0)]) e();
+	}
+	bindSlot(e, t) {
+		let n = ++this.bindings;
+		this.hideVideo(e, n, t), this.sendCommand({
+			type: "bindSlot",
+			mid: e,
+			binding: n,
+			owner: t
+		});
+	}
+	hideVideo(e, t, n) {
+		let [r, i] = [this.findVideoOrigin(e), {
+			binding: t,
+			owner: n,
+			origin: null
+		}];
+		return this.videoSlots.set(e, i), r && this.hooks.videoChanged?.(null), i;
+	}
+	async showVideo(e, { binding: t, origin: n, staleTimestamp: r }) {
+		let i = this.videoSlots.get(e);
+		if (i?.binding !== t) return;
+		let a = this.hideVideo(e, t, i.owner);
+		r !== void 0 && await le(this.receivers.get(e), r), this.closed || this.videoSlots.get(e) !== a || (a.origin = n, this.hooks.videoChanged?.(n));
+	}
+	checkWorker() {
+		this.pending.length === 0 && this.sendCommand({ type: "ping" });
+		let e = this.attaching[0] ?? this.pending[0];
+		this.silentSeconds = e === this.oldestOwed ? this.silentSeconds + 1 : 0, this.oldestOwed = e, this.silentSeconds >= 20 && this.fail("the frame worker does not answer");
+	}
+	attachTransform(e, t) {
+		if (typeof RTCRtpScriptTransform == "function") e.transform = new RTCRtpScriptTransform(this.worker, t);
+		else {
+			let { readable: n, writable: r } = e.createEncodedStreams();
+			this.sendCommand({
+				type: "attachStreams",
+				options: t,
+				readable: n,
+				writable: r
+			}, [n, r]);
+		}
+		this.closed || (this.allAttached = new Promise((e) => this.attaching.push(e)));
+	}
+	sendCommand(e, t = []) {
+		return this.closed ? Promise.resolve() : new Promise((n) => {
+			this.worker.postMessage(e, t), this.pending.push(n);
+		});
+	}
+	handleEvent(e) {
+		this.closed || (e.type === "done" ? this.pending.shift()?.() : e.type === "attached" ? this.attaching.shift()?.() : e.type === "videoStarted" ? this.showVideo(e.mid, e) : e.type === "plaintextEnded" ? this.plaintextPlayed = Promise.all([this.plaintextPlayed, le(this.receivers.get(e.mid), e.rtpTimestamp - 1)]) : e.type === "report" ? this.hooks.report(e.slots) : e.type === "unencryptable" ? this.hooks.unencryptable?.(e.source) : e.type === "failed" ? this.fail(e.reason) : e.type === "keyFrameNeeded" && ve(this.senders[e.sender]).catch(() => void 0));
+	}
+	fail(e) {
+		if (!this.closed) {
+			this.closed = !0;
+			try {
+				this.hooks.failed(e);
+			} finally {
+				this.close();
+			}
+		}
+	}
+};
+async function ve(e) {
+	let t = e.getParameters();
+	await e.setParameters(t, { encodingOptions: t.encodings.map(() => ({ keyFrame: !0 })) });
+}
+// ../../main/web/node_modules/ts-mls/dist/src/codec/tlsDecoder.js
+function O(e, t) {
+	return (n, r) => {
+		let i = e(n, r);
+		if (i !== void 0) {
+			let [e, n] = i;
+			return [t(e), n];
+		}
+	};
+}
+function k(e, t) {
+	return (n, r) => {
+		let i = e.reduce((e, t) => {
+			if (!e) return;
+			let r = t(n, e.offset);
+			if (!r) return;
+			let [i, a] = r;
+			return {
+				values: [...e.values, i],
+				offset: e.offset + a,
+				totalLength: e.totalLength + a
+			};
+		}, {
+			values: [],
+			offset: r,
+			totalLength: 0
+		});
+		if (i) return [t(...i.values), i.totalLength];
+	};
+}
+function ye(e, t) {
+	return (n, r) => {
+		let i = e(n, r);
+		if (i !== void 0) {
+			let [e, n] = i, r = t(e);
+			return r === void 0 ? void 0 : [r, n];
+		}
+	};
+}
+function be(e, t) {
+	return Se(e, t, (e, t) => t);
+}
+function xe(e, t) {
+	return (n, r) => e(n, r) || t(n, r);
+}
+function Se(e, t, n) {
+	return (r, i) => {
+		let a = e(r, i);
+		if (a !== void 0) {
+			let [e, o] = a, s = t(e)(r, i + o);
+			if (s !== void 0) {
+				let [t, r] = s;
+				return [n(e, t), o + r];
+			}
+		}
+	};
+}
+function Ce(e) {
+	return () => [e, 0];
+}
+function we() {
+	return () => void 0;
+}
+// ../../main/web/node_modules/ts-mls/dist/src/codec/tlsEncoder.js
+function A(e) {
+	return (t) => {
+		let [n, r] = e(t), i = new ArrayBuffer(n);
+		return r(0, i), new Uint8Array(i);
+	};
+}
+function j(e, t) {
+	return (n) => e(t(n));
+}
+function M(e, t) {
+	return (n) => {
+		let r = t(n), i = 0, a = (e, t) => {};
+		for (let t = 0; t < e.length; t++) {
+			let [n, o] = e[t](r[t]), s = a, c = i;
+			a = (e, t) => {
+				s(e, t), o(e + c, t);
+			}, i += n;
+		}
+		return [i, a];
+	};
+}
+function Te(e) {
+	return (t) => M(e, (e) => e)(t);
+}
+var Ee = [0, () => {}], De = class extends Error {
+	constructor(e) {
+		super(e), this.name = "MlsError";
+	}
+}, N = class extends De {
+	constructor(e) {
+		super(e), this.name = "ValidationError";
+	}
+}, Oe = class extends De {
+	constructor(e) {
+		super(e), this.name = "CodecError";
+	}
+}, ke = class extends De {
+	constructor(e) {
+		super(e), this.name = "UsageError";
+	}
+}, Ae = class extends De {
+	constructor(e) {
+		super(e), this.name = "CryptoVerificationError";
+	}
+}, je = class extends De {
+	constructor(e) {
+		super(e), this.name = "CryptoError";
+	}
+}, P = class extends De {
+	constructor(e) {
+		super(`This error should never occur, if you see this please submit a bug report. Message: ${e}`), this.name = "InternalError";
+	}
+};
+// ../../main/web/node_modules/ts-mls/dist/src/util/byteArray.js
+function F(e) {
+	if (e.buffer instanceof ArrayBuffer) return e.byteOffset === 0 && e.byteLength === e.buffer.byteLength ? e.buffer : e.buffer.slice(e.byteOffset, e.byteOffset + e.byteLength);
+	{
+		let t = new ArrayBuffer(e.byteLength);
+		return new Uint8Array(t).set(e, 0), t;
+	}
+}
+function Me(e) {
+	if (e.buffer instanceof ArrayBuffer) return e;
+	let t = new ArrayBuffer(e.byteLength);
+	return new Uint8Array(t).set(e, 0), t;
+}
+function Ne(e) {
+	if (typeof Buffer < "u") return Buffer.from(e).toString("base64");
+	{
+		let t = "";
+		return e.forEach((e) => t += String.fromCharCode(e)), globalThis.btoa(t);
+	}
+}
+function Pe(e) {
+	if (typeof Buffer < "u") return Uint8Array.from(Buffer.from(e, "base64"));
+	{
+		let t = globalThis.atob(e), n = new Uint8Array(t.length);
+		for (let e = 0; e < t.length; e++) n[e] = t.charCodeAt(e);
+		return n;
+	}
+}
+function Fe(e, t) {
+	let n = new Uint8Array(e.length + t.length);
+	return n.set(e, 0), n.set(t, e.length), n;
+}
+function Ie(e) {
+	crypto.getRandomValues(e);
+	for (let t = 0; t < e.length; t++) e[t] ^= e[t];
+}
+// ../../main/web/node_modules/ts-mls/dist/src/codec/number.js
+var Le = (e) => [1, (t, n) => {
+	new DataView(n).setUint8(t, e);
+}], Re = (e, t) => {
+	let n = e.at(t);
+	return n === void 0 ? void 0 : [n, 1];
+}, ze = (e) => [2, (t, n) => {
+	new DataView(n).setUint16(t, e);
+}], Be = (e, t) => {
+	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
+	try {
+		return [n.getUint16(t), 2];
+	} catch {
+		return;
+	}
+}, Ve = (e) => [4, (t, n) => {
+	new DataView(n).setUint32(t, e);
+}], He = (e, t) => {
+	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
+	try {
+		return [n.getUint32(t), 4];
+	} catch {
+		return;
+	}
+}, Ue = (e) => [8, (t, n) => {
+	new DataView(n).setBigUint64(t, e);
+}], We = (e, t) => {
+	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
+	try {
+		return [n.getBigUint64(t), 8];
+	} catch {
+		return;
+	}
+}, I = (e) => {
+	let [t, n] = Ge(e.length);
+	return [t + e.length, (r, i) => {
+		n(r, i), new Uint8Array(i).set(e, r + t);
+	}];
+};
+function Ge(e) {
+	if (e < 64) return [1, (t, n) => {
+		new DataView(n).setUint8(t, e & 63);
+	}];
+	if (e < 16384) return [2, (t, n) => {
+		let r = new DataView(n);
+		r.setUint8(t, e >> 8 & 63 | 64), r.setUint8(t + 1, e & 255);
+	}];
+	if (e < 1073741824) return [4, (t, n) => {
+		let r = new DataView(n);
+		r.setUint8(t, e >> 24 & 63 | 128), r.setUint8(t + 1, e >> 16 & 255), r.setUint8(t + 2, e >> 8 & 255), r.setUint8(t + 3, e & 255);
+	}];
+	throw new Oe("Length too large to encode (max is 2^30 - 1)");
+}
+function Ke(e, t = 0) {
+	if (t >= e.length) throw new Oe("Offset beyond buffer");
+	let n = e[t], r = n >> 6;
+	if (r === 0) return {
+		length: n & 63,
+		lengthFieldSize: 1
+	};
+	if (r === 1) {
+		if (t + 2 > e.length) throw new Oe("Incomplete 2-byte length");
+		return {
+			length: (n & 63) << 8 | e[t + 1],
+			lengthFieldSize: 2
+		};
+	}
+	if (r === 2) {
+		if (t + 4 > e.length) throw new Oe("Incomplete 4-byte length");
+		return {
+			length: (n & 63) << 24 | e[t + 1] << 16 | e[t + 2] << 8 | e[t + 3],
+			lengthFieldSize: 4
+		};
+	}
+	throw new Oe("8-byte length not supported in this implementation");
+}
+var L = (e, t) => {
+	if (t >= e.length) throw new Oe("Offset beyond buffer");
+	let { length: n, lengthFieldSize: r } = Ke(e, t), i = r + n;
+	if (t + i > e.length) throw new Oe("Data length exceeds buffer");
+	return [e.subarray(t + r, t + i), i];
+};
+function R(e) {
+	return (t) => {
+		let n = 0, r = (e, t) => {};
+		for (let i = 0; i < t.length; i++) {
+			let [a, o] = e(t[i]), s = r, c = n;
+			r = (e, t) => {
+				s(e, t), o(e + c, t);
+			}, n += a;
+		}
+		let [i, a] = Ge(n);
+		return [i + n, (e, t) => {
+			a(e, t), r(e + i, t);
+		}];
+	};
+}
+function z(e) {
+	return (t, n) => {
+		let r = L(t, n);
+		if (r === void 0) return;
+		let [i, a] = r, o = 0, s = [];
+		for (; o < i.length;) {
+			let t = e(i, o);
+			if (t === void 0) return;
+			let [n, r] = t;
+			s.push(n), o += r;
+		}
+		return [s, a];
+	};
+}
+function qe(e) {
+	return M([R(M([j(I, Pe), e], ([e, t]) => [e, t]))], (e) => [Object.entries(e)]);
+}
+function Je(e) {
+	return O(z(k([O(L, Ne), e], (e, t) => [e, t])), (e) => {
+		let t = {};
+		for (let [n, r] of e) t[n] = r;
+		return t;
+	});
+}
+function Ye(e, t) {
+	return j(R(M([e, t], ([e, t]) => [e, t])), (e) => Object.entries(e).map(([e, t]) => [Number(e), t]));
+}
+function Xe(e, t) {
+	return O(z(k([e, t], (e, t) => [e, t])), (e) => {
+		let t = {};
+		for (let [n, r] of e) t[n] = r;
+		return t;
+	});
+}
+function Ze(e) {
+	return j(R(M([Ue, e], ([e, t]) => [e, t])), (e) => Array.from(e.entries()));
+}
+function Qe(e) {
+	return O(z(k([We, e], (e, t) => [e, t])), (e) => new Map(e));
+}
+// ../../main/web/node_modules/ts-mls/dist/src/crypto/hash.js
+function $e(e, t, n) {
+	return n.digest(et(e, t));
+}
+function et(e, t) {
+	let n = new TextEncoder().encode(e);
+	return A(Te([I, I]))([n, t]);
+}
+// ../../main/web/node_modules/ts-mls/dist/src/codec/optional.js
+function tt(e) {
+	return (t) => {
+		if (t) {
+			let [n, r] = e(t);
+			return [n + 1, (e, t) => {
+				new DataView(t).setUint8(e, 1), r(e + 1, t);
+			}];
+		}
+		return [1, (e, t) => {
+			new DataView(t).setUint8(e, 0);
+		}];
+	};
+}
+function nt(e) {
+	return (t, n) => {
+		if (Re(t, n)?.[0] == 1) {
+			let r = e(t, n + 1);
+			return r === void 0 ? void 0 : [r[0], r[1] + 1];
+		}
+		return [void 0, 1];
+	};
+}
+// ../../main/web/node_modules/ts-mls/dist/src/util/enumHelpers.js
+function rt(e) {
+	return (t) => Object.values(e).includes(t) ? it(e)[t] : void 0;
+}
+function it(e) {
+	return Object.entries(e).reduce((e, [t, n]) => ({
+		...e,
+		[n]: t
+	}), {});
+}
+function at(e) {
+	return (t) => {
+		let n = rt(e)(t);
+		return n === void 0 ? t.toString() : n;
+	};
+}
+function ot(e) {
+	return (t) => {
+		let n = e[t];
+		return n === void 0 ? Number(t) : n;
+	};
+}
+// ../../main/web/node_modules/ts-mls/dist/src/crypto/ciphersuite.js
+var st = {
+	MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519: 1,
+	MLS_128_DHKEMP256_AES128GCM_SHA256_P256: 2,
+	MLS_128_DHKEMX25519_CHACHA20POLY1305_SHA256_Ed25519: 3,
+	MLS_256_DHKEMX448_AES256GCM_SHA512_Ed448: 4,
+	MLS_256_DHKEMP521_AES256GCM_SHA512_P521: 5,
+	MLS_256_DHKEMX448_CHACHA20POLY1305_SHA512_Ed448: 6,
+	MLS_256_DHKEMP384_AES256GCM_SHA384_P384: 7,
+	MLS_128_MLKEM512_AES128GCM_SHA256_Ed25519: 77,
+	MLS_128_MLKEM512_CHACHA20POLY1305_SHA256_Ed25519: 78,
+	MLS_256_MLKEM768_AES256GCM_SHA384_Ed25519: 79,
+	MLS_256_MLKEM768_CHACHA20POLY1305_SHA384_Ed25519: 80,
+	MLS_256_MLKEM1024_AES256GCM_SHA512_Ed25519: 81,
+	MLS_256_MLKEM1024_CHACHA20POLY1305_SHA512_Ed25519: 82,
+	MLS_256_XWING_AES256GCM_SHA512_Ed25519: 83,
+	MLS_256_XWING_CHACHA20POLY1305_SHA512_Ed25519: 84,
+	MLS_256_MLKEM1024_AES256GCM_SHA512_MLDSA87: 85,
+	MLS_256_MLKEM1024_CHACHA20POLY1305_SHA512_MLDSA87: 86,
+	MLS_256_XWING_AES256GCM_SHA512_MLDSA87: 87,
+	MLS_256_XWING_CHACHA20POLY1305_SHA512_MLDSA87: 88
+}, ct = j(ze, ot(st)), lt = ye(Be, at(st)), ut = {
+	application_id: 1,
+	ratchet_tree: 2,
+	required_capabilities: 3,
+	external_pub: 4,
+	external_senders: 5
+}, dt = j(ze, (e) => ut[e]), ft = ye(Be, rt(ut));
+// ../../main/web/node_modules/ts-mls/dist/src/util/constantTimeCompare.js
+function pt(e, t) {
+	if (e.length !== t.length) return !1;
+	let n = 0;
+	for (let r = 0; r < e.length; r++) n |= e[r] ^ t[r];
+	return n === 0;
+}
+// ../../main/web/node_modules/ts-mls/dist/src/extension.js
+var mt = (e) => typeof e == "number" ? ze(e) : dt(e), ht = xe(ft, Be), gt = M([mt, I], (e) => [e.extensionType, e.extensionData]), _t = k([ht, L], (e, t) => ({
+	extensionType: e,
+	extensionData: t
+}));
+function vt(e, t) {
+	return e.filter((e) => !yt(e.extensionType)).every((e) => t.extensions.includes(bt(e.extensionType)));
+}
+function yt(e) {
+	return typeof e != "number";
+}
+function bt(e) {
+	return typeof e == "number" ? e : ut[e];
+}
+// ../../main/web/node_modules/ts-mls/dist/src/crypto/signature.js
+async function xt(e, t, n, r) {
+	return r.sign(e, A(Te([I, I]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
+}
+async function St(e, t, n, r, i) {
+	return i.verify(e, A(Te([I, I]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), r);
+}
+// ../../main/web/node_modules/ts-mls/dist/src/protocolVersion.js
+var Ct = { mls10: 1 }, wt = j(ze, (e) => Ct[e]), Tt = ye(Be, rt(Ct)), Et = {
+	basic: 1,
+	x509: 2
+}, Dt = j(ze, ot(Et)), Ot = ye(Be, at(Et)), kt = M([
+	R(wt),
+	R(ct),
+	R(ze),
+	R(ze),
+	R(Dt)
+], (e) => [
+	e.versions,
+	e.ciphersuites,
+	e.extensions,
+	e.proposals,
+	e.credentials
+]), At = k([
+	z(Tt),
+	z(lt),
+	z(Be),
+	z(Be),
+	z(Ot)
+], (e, t, n, r, i) => ({
+	versions: e,
+	ciphersuites: t,
+	extensions: n,
+	proposals: r,
+	credentials: i
+})), jt = M([Dt, I], (e) => [e.credentialType, e.identity]), Mt = M([Dt, R(I)], (e) => [e.credentialType, e.certificates]), Nt = M([Dt, I], (e) => [e.credentialType, e.data]), Pt = (e) => {
+	switch (e.credentialType) {
+		case "basic": return jt(e);
+		case "x509": return Mt(e);
+		default: return Nt(e);
+	}
+}, Ft = O(L, (e) => ({
+	credentialType: "basic",
+	identity: e
+})), It = O(z(L), (e) => ({
+	credentialType: "x509",
+	certificates: e
+})), Lt = be(Ot, (e) => {
+	switch (e) {
+		case "basic": return Ft;
+		case "x509": return It;
+	}
+}), Rt = {
+	key_package: 1,
+	update: 2,
+	commit: 3
+}, zt = j(Le, (e) => Rt[e]), Bt = ye(Re, rt(Rt)), Vt = M([Ue, Ue], (e) => [e.notBefore, e.notAfter]), Ht = k([We, We], (e, t) => ({
+	notBefore: e,
+	notAfter: t
+})), Ut = {
+	notBefore: 0n,
+	notAfter: 9223372036854775807n
+}, Wt = M([
+	I,
+	I,
+	Pt,
+	kt
+], (e) => [
+	e.hpkePublicKey,
+	e.signaturePublicKey,
+	e.credential,
+	e.capabilities
+]), Gt = k([
+	L,
+	L,
+	Lt,
+	At
+], (e, t, n, r) => ({
+	hpkePublicKey: e,
+	signaturePublicKey: t,
+	credential: n,
+	capabilities: r
+})), Kt = M([
+	zt,
+	Vt,
+	R(gt)
+], (e) => [
+	"key_package",
+	e.lifetime,
+	e.extensions
+]), qt = M([zt, R(gt)], (e) => [e.leafNodeSource, e.extensions]), Jt = M([
+	zt,
+	I,
+	R(gt)
+], (e) => [
+	e.leafNodeSource,
+	e.parentHash,
+	e.extensions
+]), Yt = (e) => {
+	switch (e.leafNodeSource) {
+		case "key_package": return Kt(e);
+		case "update": return qt(e);
+		case "commit": return Jt(e);
+	}
+}, Xt = k([Ht, z(_t)], (e, t) => ({
+	leafNodeSource: "key_package",
+	lifetime: e,
+	extensions: t
+})), Zt = O(z(_t), (e) => ({
+	leafNodeSource: "update",
+	extensions: e
+})), Qt = k([L, z(_t)], (e, t) => ({
+	leafNodeSource: "commit",
+	parentHash: e,
+	extensions: t
+})), $t = be(Bt, (e) => {
+	switch (e) {
+		case "key_package": return Xt;
+		case "update": return Zt;
+		case "commit": return Qt;
+	}
+}), en = M([
+	qt,
+	I,
+	Ve
+], (e) => [
+	e,
+	e.groupId,
+	e.leafIndex
+]), tn = M([
+	Jt,
+	I,
+	Ve
+], (e) => [
+	e,
+	e.groupId,
+	e.leafIndex
+]), nn = (e) => {
+	switch (e.leafNodeSource) {
+		case "key_package": return Kt(e);
+		case "update": return en(e);
+		case "commit": return tn(e);
+	}
+}, rn = k([
+	Zt,
+	L,
+	He
+], (e, t, n) => ({
+	...e,
+	groupId: t,
+	leafIndex: n
+})), an = k([
+	Qt,
+	L,
+	He
+], (e, t, n) => ({
+	...e,
+	groupId: t,
+	leafIndex: n
+}));
+be(Bt, (e) => {
+	switch (e) {
+		case "key_package": return Xt;
+		case "update": return rn;
+		case "commit": return an;
+	}
+});
+var on = M([Wt, nn], (e) => [e, e]), sn = M([
+	Wt,
+	Yt,
+	I
+], (e) => [
+	e,
+	e,
+	e.signature
+]), cn = k([
+	Gt,
+	$t,
+	L
+], (e, t, n) => ({
+	...e,
+	...t,
+	signature: n
+})), ln = ye(cn, (e) => e.leafNodeSource === "key_package" ? e : void 0), un = ye(cn, (e) => e.leafNodeSource === "commit" ? e : void 0), dn = ye(cn, (e) => e.leafNodeSource === "update" ? e : void 0);
+function fn(e, t, n) {
+	switch (e.leafNodeSource) {
+		case "key_package": return {
+			...e,
+			leafNodeSource: e.leafNodeSource
+		};
+		case "update": return {
+			...e,
+			leafNodeSource: e.leafNodeSource,
+			groupId: t,
+			leafIndex: n
+		};
+		case "commit": return {
+			...e,
+			leafNodeSource: e.leafNodeSource,
+			groupId: t,
+			leafIndex: n
+		};
+	}
+}
+async function pn(e, t, n) {
+	return {
+		...e,
+		signature: await xt(t, "LeafNodeTBS", A(on)(e), n)
+	};
+}
+async function mn(e, t, n) {
+	return {
+		...e,
+		signature: await xt(t, "LeafNodeTBS", A(on)(e), n)
+	};
+}
+function hn(e, t, n, r) {
+	return St(e.signaturePublicKey, "LeafNodeTBS", A(on)(fn(e, t, n)), e.signature, r);
+}
+function gn(e, t) {
+	return St(e.signaturePublicKey, "LeafNodeTBS", A(on)(e), e.signature, t);
+}
+// ../../main/web/node_modules/ts-mls/dist/src/keyPackage.js
+var _n = M([
+	wt,
+	ct,
+	I,
+	sn,
+	R(gt)
+], (e) => [
+	e.version,
+	e.cipherSuite,
+	e.initKey,
+	e.leafNode,
+	e.extensions
+]), vn = k([
+	Tt,
+	lt,
+	L,
+	ln,
+	z(_t)
+], (e, t, n, r, i) => ({
+	version: e,
+	cipherSuite: t,
+	initKey: n,
+	leafNode: r,
+	extensions: i
+})), yn = M([_n, I], (e) => [e, e.signature]), bn = k([vn, L], (e, t) => ({
+	...e,
+	signature: t
+}));
+async function xn(e, t, n) {
+	return {
+		...e,
+		signature: await xt(t, "KeyPackageTBS", A(_n)(e), n)
+	};
+}
+async function Sn(e, t) {
+	return St(e.leafNode.signaturePublicKey, "KeyPackageTBS", A(_n)(e), e.signature, t);
+}
+function Cn(e, t) {
+	return $e("MLS 1.0 KeyPackage Reference", A(yn)(e), t);
+}
+async function wn(e, t, n, r, i, a, o) {
+	let s = await a.hpke.generateKeyPair(), c = await a.hpke.generateKeyPair(), l = {
+		initPrivateKey: await a.hpke.exportPrivateKey(s.privateKey),
+		hpkePrivateKey: await a.hpke.exportPrivateKey(c.privateKey),
+		signaturePrivateKey: i.signKey
+	}, u = {
+		leafNodeSource: "key_package",
+		hpkePublicKey: await a.hpke.exportPublicKey(c.publicKey),
+		signaturePublicKey: i.publicKey,
+		extensions: o ?? [],
+		credential: e,
+		capabilities: t,
+		lifetime: n
+	};
+	return {
+		publicPackage: await xn({
+			version: "mls10",
+			cipherSuite: a.name,
+			initKey: await a.hpke.exportPublicKey(s.publicKey),
+			leafNode: await mn(u, i.signKey, a.signature),
+			extensions: r
+		}, i.signKey, a.signature),
+		privatePackage: l
+	};
+}
+// ../../main/web/node_modules/ts-mls/dist/src/crypto/kdf.js
+function Tn(e, t, n, r, i) {
+	return i.expand(e, A(Te([
+		ze,
+		I,
+		I
+	]))([
+		r,
+		new TextEncoder().encode(`MLS 1.0 ${t}`),
+		n
+	]), r);
+}
+async function B(e, t, n) {
+	return Tn(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n);
+}
+// ../../main/web/node_modules/ts-mls/dist/src/presharedkey.js
+var En = {
+	external: 1,
+	resumption: 2
+}, Dn = j(Le, (e) => En[e]), On = ye(Re, rt(En)), kn = {
+	application: 1,
+	reinit: 2,
+	branch: 3
+}, An = j(Le, (e) => kn[e]), jn = ye(Re, rt(kn)), Mn = M([Dn, I], (e) => [e.psktype, e.pskId]), Nn = M([
+	Dn,
+	An,
+	I,
+	Ue
+], (e) => [
+	e.psktype,
+	e.usage,
+	e.pskGroupId,
+	e.pskEpoch
+]), Pn = k([
+	jn,
+	L,
+	We
+], (e, t, n) => ({
+	usage: e,
+	pskGroupId: t,
+	pskEpoch: n
+})), Fn = (e) => {
+	switch (e.psktype) {
+		case "external": return Mn(e);
+		case "resumption": return Nn(e);
+	}
+}, In = be(On, (e) => {
+	switch (e) {
+		case "external": return O(L, (t) => ({
+			psktype: e,
+			pskId: t
+		}));
+		case "resumption": return O(Pn, (t) => ({
+			psktype: e,
+			...t
+		}));
+	}
+}), Ln = M([Fn, I], (e) => [e, e.pskNonce]), Rn = k([In, L], (e, t) => ({
+	...e,
+	pskNonce: t
+})), zn = M([
+	Ln,
+	ze,
+	ze
+], (e) => [
+	e.id,
+	e.index,
+	e.count
+]);
+async function Bn(e, t, n, r, i, a) {
+	let o = new Uint8Array(a.kdf.size);
+	return a.kdf.extract(await Tn(await a.kdf.extract(o, n), "derived psk", A(zn)({
+		id: t,
+		index: r,
+		count: i
+	}), a.kdf.size, a.kdf), e);
+}
+// ../../main/web/node_modules/ts-mls/dist/src/defaultProposalType.js
+var Vn = {
+	add: 1,
+	update: 2,
+	remove: 3,
+	psk: 4,
+	reinit: 5,
+	external_init: 6,
+	group_context_extensions: 7
+}, Hn = j(ze, (e) => Vn[e]), Un = ye(Be, rt(Vn)), Wn = j(yn, (e) => e.keyPackage), Gn = O(bn, (e) => ({ keyPackage: e })), Kn = j(sn, (e) => e.leafNode), qn = O(dn, (e) => ({ leafNode: e })), Jn = j(Ve, (e) => e.removed), Yn = O(He, (e) => ({ removed: e })), Xn = j(Ln, (e) => e.preSharedKeyId), Zn = O(Rn, (e) => ({ preSharedKeyId: e })), Qn = M([
+	I,
+	wt,
+	ct,
+	R(gt)
+], (e) => [
+	e.groupId,
+	e.version,
+	e.cipherSuite,
+	e.extensions
+]), $n = k([
+	L,
+	Tt,
+	lt,
+	z(_t)
+], (e, t, n, r) => ({
+	groupId: e,
+	version: t,
+	cipherSuite: n,
+	extensions: r
+})), er = j(I, (e) => e.kemOutput), tr = O(L, (e) => ({ kemOutput: e })), nr = j(R(gt), (e) => e.extensions), rr = O(z(_t), (e) => ({ extensions: e })), ir = M([Hn, Wn], (e) => [e.proposalType, e.add]), ar = M([Hn, Kn], (e) => [e.proposalType, e.update]), or = M([Hn, Jn], (e) => [e.proposalType, e.remove]), sr = M([Hn, Xn], (e) => [e.proposalType, e.psk]), cr = M([Hn, Qn], (e) => [e.proposalType, e.reinit]), lr = M([Hn, er], (e) => [e.proposalType, e.externalInit]), ur = M([Hn, nr], (e) => [e.proposalType, e.groupContextExtensions]), dr = M([ze, I], (e) => [e.proposalType, e.proposalData]), fr = (e) => {
+	switch (e.proposalType) {
+		case "add": return ir(e);
+		case "update": return ar(e);
+		case "remove": return or(e);
+		case "psk": return sr(e);
+		case "reinit": return cr(e);
+		case "external_init": return lr(e);
+		case "group_context_extensions": return ur(e);
+		default: return dr(e);
+	}
+}, pr = O(Gn, (e) => ({
+	proposalType: "add",
+	add: e
+})), mr = O(qn, (e) => ({
+	proposalType: "update",
+	update: e
+})), hr = O(Yn, (e) => ({
+	proposalType: "remove",
+	remove: e
+})), gr = O(Zn, (e) => ({
+	proposalType: "psk",
+	psk: e
+})), _r = O($n, (e) => ({
+	proposalType: "reinit",
+	reinit: e
+})), vr = O(tr, (e) => ({
+	proposalType: "external_init",
+	externalInit: e
+})), yr = O(rr, (e) => ({
+	proposalType: "group_context_extensions",
+	groupContextExtensions: e
+}));
+function br(e) {
+	return O(L, (t) => ({
+		proposalType: e,
+		proposalData: t
+	}));
+}
+var xr = xe(be(Un, (e) => {
+	switch (e) {
+		case "add": return pr;
+		case "update": return mr;
+		case "remove": return hr;
+		case "psk": return gr;
+		case "reinit": return _r;
+		case "external_init": return vr;
+		case "group_context_extensions": return yr;
+	}
+}), be(Be, (e) => br(e))), Sr = {
+	proposal: 1,
+	reference: 2
+}, Cr = j(Le, (e) => Sr[e]), wr = ye(Re, rt(Sr)), Tr = M([Cr, fr], (e) => [e.proposalOrRefType, e.proposal]), Er = M([Cr, I], (e) => [e.proposalOrRefType, e.reference]), Dr = (e) => {
+	switch (e.proposalOrRefType) {
+		case "proposal": return Tr(e);
+		case "reference": return Er(e);
+	}
+}, Or = be(wr, (e) => {
+	switch (e) {
+		case "proposal": return O(xr, (t) => ({
+			proposalOrRefType: e,
+			proposal: t
+		}));
+		case "reference": return O(L, (t) => ({
+			proposalOrRefType: e,
+			reference: t
+		}));
+	}
+});
+// ../../main/web/node_modules/ts-mls/dist/src/crypto/hpke.js
+function kr(e, t, n, r, i) {
+	return i.seal(e, r, A(Te([I, I]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), /* @__PURE__ */ new Uint8Array());
+}
+function Ar(e, t, n, r, i, a) {
+	return a.open(e, r, i, A(Te([I, I]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
+}
+// ../../main/web/node_modules/ts-mls/dist/src/groupContext.js
+var jr = M([
+	wt,
+	ct,
+	I,
+	Ue,
+	I,
+	I,
+	R(gt)
+], (e) => [
+	e.version,
+	e.cipherSuite,
+	e.groupId,
+	e.epoch,
+	e.treeHash,
+	e.confirmedTranscriptHash,
+	e.extensions
+]), Mr = k([
+	Tt,
+	lt,
+	L,
+	We,
+	L,
+	L,
+	z(_t)
+], (e, t, n, r, i, a, o) => ({
+	version: e,
+	cipherSuite: t,
+	groupId: n,
+	epoch: r,
+	treeHash: i,
+	confirmedTranscriptHash: a,
+	extensions: o
+}));
+async function Nr(e, t, n, r) {
+	let i = r === void 0 ? new Uint8Array(n.size) : r;
+	return Tn(await n.extract(t, i), "epoch", A(jr)(e), n.size, n);
+}
+async function Pr(e, t, n, r) {
+	return Tn(await r.extract(t, n), "joiner", A(jr)(e), r.size, r);
+}
+// ../../main/web/node_modules/ts-mls/dist/src/nodeType.js
+var Fr = {
+	leaf: 1,
+	parent: 2
+}, Ir = j(Le, (e) => Fr[e]), Lr = ye(Re, rt(Fr)), Rr = M([
+	I,
+	I,
+	R(Ve)
+], (e) => [
+	e.hpkePublicKey,
+	e.parentHash,
+	e.unmergedLeaves
+]), zr = k([
+	L,
+	L,
+	z(He)
+], (e, t, n) => ({
+	hpkePublicKey: e,
+	parentHash: t,
+	unmergedLeaves: n
+}));
+// ../../main/web/node_modules/ts-mls/dist/src/treemath.js
+function V(e) {
+	return e;
+}
+function H(e) {
+	return e;
+}
+function Br(e) {
+	if (e === 0) return 0;
+	let t = 0;
+	for (; e >> t > 0;) t++;
+	return t - 1;
+}
+function Vr(e) {
+	if (!(e & 1)) return 0;
+	let t = 0;
+	for (; (e >> t & 1) == 1;) t++;
+	return t;
+}
+function Hr(e) {
+	return e % 2 == 0;
+}
+function U(e) {
+	return V(e * 2);
+}
+function Ur(e) {
+	return H(e / 2);
+}
+function W(e) {
+	return e == 0 ? 0 : (e - 1) / 2 + 1;
+}
+function Wr(e) {
+	return e === 0 ? 0 : 2 * (e - 1) + 1;
+}
+function Gr(e) {
+	return V((1 << Br(e)) - 1);
+}
+function Kr(e) {
+	return Gr(Wr(e));
+}
+function qr(e) {
+	let t = Vr(e);
+	if (t === 0) throw new P("leaf node has no children");
+	return V(e ^ 1 << t - 1);
+}
+function Jr(e) {
+	let t = Vr(e);
+	if (t === 0) throw new P("leaf node has no children");
+	return V(e ^ 3 << t - 1);
+}
+function Yr(e, t) {
+	if (e === Kr(t)) throw new P("root node has no parent");
+	let n = Vr(e), r = e >> n + 1 & 1;
+	return V((e | 1 << n) ^ r << n + 1);
+}
+function Xr(e, t) {
+	let n = Yr(e, t);
+	return e < n ? Jr(n) : qr(n);
+}
+function Zr(e, t) {
+	let n = Kr(t);
+	if (e === n) return [];
+	let r = [];
+	for (; e !== n;) e = Yr(e, t), r.push(e);
+	return r;
+}
+function Qr(e, t) {
+	if (e === Kr(t)) return [];
+	let n = Zr(e, t);
+	return n.unshift(e), n.pop(), n.map((e) => Xr(e, t));
+}
+function $r(e, t, n) {
+	return Zr(e, W(n)).includes(t);
+}
+// ../../main/web/node_modules/ts-mls/dist/src/ratchetTree.js
+var ei = (e) => {
+	switch (e.nodeType) {
+		case "parent": return M([Ir, Rr], (e) => [e.nodeType, e.parent])(e);
+		case "leaf": return M([Ir, sn], (e) => [e.nodeType, e.leaf])(e);
+	}
+}, ti = be(Lr, (e) => {
+	switch (e) {
+		case "parent": return O(zr, (t) => ({
+			nodeType: e,
+			parent: t
+		}));
+		case "leaf": return O(cn, (t) => ({
+			nodeType: e,
+			leaf: t
+		}));
+	}
+});
+function ni(e) {
+	switch (e.nodeType) {
+		case "parent": return e.parent.hpkePublicKey;
+		case "leaf": return e.leaf.hpkePublicKey;
+	}
+}
+function ri(e) {
+	if (e[e.length - 1] === void 0) throw new P("The last node in the ratchet tree must be non-blank.");
+	let t = ii(e.length), n = e.slice();
+	for (; n.length < t;) n.push(void 0);
+	return n;
+}
+function ii(e) {
+	let t = 0;
+	for (; (1 << t + 1) - 1 < e;) t++;
+	return (1 << t + 1) - 1;
+}
+function ai(e) {
+	let t = e.length - 1;
+	for (; t >= 0 && e[t] === void 0;) t--;
+	return e.slice(0, t + 1);
+}
+var oi = j(R(tt(ei)), ai), si = O(z(nt(ti)), ri);
+function ci(e) {
+	let t = e.findIndex((e, t) => e === void 0 && Hr(V(t)));
+	if (!(t < 0)) return V(t);
+}
+function li(e, t) {
+	let n = V(e.length + 1);
+	return [[
+		...e,
+		void 0,
+		{
+			nodeType: "leaf",
+			leaf: t
+		},
+		...Array(e.length - 1)
+	], n];
+}
+function ui(e, t) {
+	let n = ci(e);
+	if (n === void 0) return li(e, t);
+	let r = Ur(n), i = Zr(n, W(e.length)), a = e.slice();
+	for (let t of i) {
+		let n = e[t];
+		if (n !== void 0) {
+			let e = n;
+			a[t] = {
+				nodeType: "parent",
+				parent: {
+					...e.parent,
+					unmergedLeaves: [...e.parent.unmergedLeaves, r]
+				}
+			};
+		}
+	}
+	return a[n] = {
+		nodeType: "leaf",
+		leaf: t
+	}, [a, n];
+}
+function di(e, t, n) {
+	let r = U(n), i = Zr(r, W(e.length)), a = e.slice();
+	for (let t of i) e[t] !== void 0 && (a[t] = void 0);
+	return a[r] = {
+		nodeType: "leaf",
+		leaf: t
+	}, a;
+}
+function fi(e, t) {
+	let n = U(t), r = Zr(n, W(e.length)), i = e.slice();
+	for (let t of r) e[t] !== void 0 && (i[t] = void 0);
+	return i[n] = void 0, pi(i);
+}
+function pi(e) {
+	return ri(ai(e));
+}
+function mi(e, t) {
+	let n = e[t];
+	if (n === void 0) {
+		if (Hr(t)) return [];
+		let n = qr(t), r = Jr(t), i = mi(e, n), a = mi(e, r);
+		return [...i, ...a];
+	}
+	return Hr(t) ? [t] : [t, ...(n.nodeType === "parent" ? n.parent.unmergedLeaves : []).map((e) => U(H(e)))];
+}
+function hi(e, t) {
+	let n = U(e), r = Ur(V(t.length)), i = Qr(n, r);
+	return Zr(n, r).filter((e, n) => mi(t, i[n]).length !== 0);
+}
+function gi(e, t) {
+	let n = U(e), r = W(t.length), i = Qr(n, r);
+	return Zr(n, r).reduce((e, n, r) => {
+		let a = mi(t, i[r]);
+		return a.length === 0 ? e : [...e, {
+			nodeIndex: n,
+			resolution: a
+		}];
+	}, []);
+}
+function _i(e, t) {
+	let n = e.slice();
+	function r(e) {
+		return t.find((t) => e === t) !== void 0;
+	}
+	for (let [t, i] of e.entries()) if (i !== void 0) {
+		let e = V(t);
+		Hr(e) && r(Ur(e)) ? n[t] = void 0 : i.nodeType === "parent" && (n[t] = {
+			...i,
+			parent: {
+				...i.parent,
+				unmergedLeaves: i.parent.unmergedLeaves.filter((e) => !r(e))
+			}
+		});
+	}
+	return pi(n);
+}
+function vi(e, t, n) {
+	let r = Kr(W(e.length)), i = U(t);
+	for (; i != r;) {
+		i = Yr(i, W(e.length));
+		let t = e[i];
+		if (t !== void 0) {
+			if (t.nodeType === "leaf") throw new P("Expected parent node");
+			let e = n(i, t.parent);
+			if (e !== void 0) return [e, i];
+		}
+	}
+}
+function yi(e, t) {
+	return vi(e, Ur(t), (e, t) => e)?.[0] ?? Kr(W(e.length));
+}
+function bi(e, t) {
+	let n = e.findIndex((e, n) => {
+		if (Hr(V(n)) && e !== void 0) {
+			if (e.nodeType === "parent") throw new P("Found parent node in leaf node position");
+			return pt(A(sn)(e.leaf), A(sn)(t));
+		}
+		return !1;
+	});
+	return n === -1 ? void 0 : Ur(V(n));
+}
+function xi(e, t) {
+	let n = e[U(t)];
+	if (n === void 0 || n.nodeType === "parent") throw new N("Unable to find leafnode for leafIndex");
+	return n.leaf.signaturePublicKey;
+}
+// ../../main/web/node_modules/ts-mls/dist/src/treeHash.js
+var Si = M([
+	Ir,
+	Ve,
+	tt(sn)
+], (e) => [
+	e.nodeType,
+	e.leafIndex,
+	e.leafNode
+]), Ci = k([He, nt(cn)], (e, t) => ({
+	nodeType: "leaf",
+	leafIndex: e,
+	leafNode: t
+})), wi = M([
+	Ir,
+	tt(Rr),
+	I,
+	I
+], (e) => [
+	e.nodeType,
+	e.parentNode,
+	e.leftHash,
+	e.rightHash
+]), Ti = k([
+	nt(zr),
+	L,
+	L
+], (e, t, n) => ({
+	nodeType: "parent",
+	parentNode: e,
+	leftHash: t,
+	rightHash: n
+}));
+be(Lr, (e) => {
+	switch (e) {
+		case "leaf": return Ci;
+		case "parent": return Ti;
+	}
+});
+async function Ei(e, t) {
+	return ki(e, Gr(e.length), t);
+}
+var Di = [];
+async function Oi(e, t, n, r) {
+	let i = [r, ...Object.values(n)], a = Di[e];
+	if (a?.inputs.every((e, t) => e === i[t])) return a.hash;
+	let o = await r.digest(A(t)(n));
+	return Di[e] = {
+		inputs: i,
+		hash: o
+	}, o;
+}
+async function ki(e, t, n) {
+	if (Hr(t)) {
+		let r = e[t];
+		if (r?.nodeType === "parent") throw new P("Somehow found parent node in leaf position");
+		return await Oi(t, Si, {
+			nodeType: "leaf",
+			leafIndex: Ur(t),
+			leafNode: r?.leaf
+		}, n);
+	}
+	{
+		let r = e[t];
+		if (r?.nodeType === "leaf") throw new P("Somehow found leaf node in parent position");
+		let i = await ki(e, qr(t), n), a = await ki(e, Jr(t), n);
+		return await Oi(t, wi, {
+			nodeType: "parent",
+			parentNode: r?.parent,
+			leftHash: i,
+			rightHash: a
+		}, n);
+	}
+}
+// ../../main/web/node_modules/ts-mls/dist/src/parentHash.js
+var Ai = M([
+	I,
+	I,
+	I
+], (e) => [
+	e.encryptionKey,
+	e.parentHash,
+	e.originalSiblingTreeHash
+]);
+function ji(e, t) {
+	for (let n of e) if ((t[n] ?? 0) !== 1) return !1;
+	return !0;
+}
+async function Mi(e, t) {
+	let n = e.reduce((e, t, n) => t !== void 0 && t.nodeType === "parent" ? [...e, n] : e, []);
+	return n.length === 0 || ji(n, await Ni(e, t));
+}
+function Ni(e, t) {
+	return e.reduce(async (n, r, i) => {
+		let a = V(i);
+		if (!Hr(a) || r === void 0 || Pi(r) === void 0) return n;
+		let o = { ...await n }, s = Kr(W(e.length));
+		for (; a !== s;) {
+			let n = e[a];
+			if (n === void 0) continue;
+			let [r, i] = await Fi(e, a, t);
+			if (i === void 0) throw new P("Reached root before completing parent hash coeverage");
+			let s = Pi(n);
+			if (s !== void 0 && pt(r, s)) {
+				let e = (o[i] ?? 0) + 1;
+				o = {
+					...o,
+					[i]: e
+				};
+			} else break;
+			a = i;
+		}
+		return o;
+	}, Promise.resolve({}));
+}
+function Pi(e) {
+	if (e.nodeType === "parent") return e.parent.parentHash;
+	if (e.leaf.leafNodeSource === "commit") return e.leaf.parentHash;
+}
+async function Fi(e, t, n) {
+	let r = Kr(W(e.length));
+	if (t === r) return [/* @__PURE__ */ new Uint8Array(), void 0];
+	let i = yi(e, t), a = e[i];
+	if (i === r && a === void 0) return [/* @__PURE__ */ new Uint8Array(), i];
+	let o = t < i ? Jr(i) : qr(i);
+	if (a === void 0 || a.nodeType === "leaf") throw new P("Expected non-blank parent Node");
+	let s = await ki(a.parent.unmergedLeaves.length === 0 ? e : _i(e, a.parent.unmergedLeaves), o, n), c = {
+		encryptionKey: a.parent.hpkePublicKey,
+		parentHash: a.parent.parentHash,
+		originalSiblingTreeHash: s
+	};
+	return [await n.digest(A(Ai)(c)), i];
+}
+// ../../main/web/node_modules/ts-mls/dist/src/hpkeCiphertext.js
+var Ii = M([I, I], (e) => [e.kemOutput, e.ciphertext]), Li = k([L, L], (e, t) => ({
+	kemOutput: e,
+	ciphertext: t
+})), Ri = M([I, R(Ii)], (e) => [e.hpkePublicKey, e.encryptedPathSecret]), zi = k([L, z(Li)], (e, t) => ({
+	hpkePublicKey: e,
+	encryptedPathSecret: t
+})), Bi = M([sn, R(Ri)], (e) => [e.leafNode, e.nodes]), Vi = k([un, z(zi)], (e, t) => ({
+	leafNode: e,
+	nodes: t
+}));
+async function Hi(e, t, n, r, i, a = []) {
+	let o = e[U(t)];
+	if (o === void 0 || o.nodeType === "parent") throw new P("Expected non-blank leaf node");
+	let s = i.rng.randomBytes(i.kdf.size), c = await B(s, "node", i.kdf), l = await i.hpke.deriveKeyPair(c), u = gi(t, e), d = e.slice();
+	Ki(d, t);
+	let [f, p] = await Gi(u, s, t, d, i, new Set(a)), m = await Wi(u, p, i), h = await Fi(m, U(t), i.hash), g = await pn({
+		leafNodeSource: "commit",
+		hpkePublicKey: await i.hpke.exportPublicKey(l.publicKey),
+		extensions: o.leaf.extensions,
+		capabilities: o.leaf.capabilities,
+		credential: o.leaf.credential,
+		signaturePublicKey: o.leaf.signaturePublicKey,
+		parentHash: h[0],
+		groupId: n.groupId,
+		leafIndex: t
+	}, r, i.signature);
+	m[U(t)] = {
+		nodeType: "leaf",
+		leaf: g
+	};
+	let _ = await Ei(m, i.hash), v = {
+		...n,
+		treeHash: _,
+		epoch: n.epoch + 1n
+	}, y = f.slice(0, f.length - 1).reverse();
+	return [
+		m,
+		{
+			leafNode: g,
+			nodes: await Promise.all(y.map(Ui(e, m, v, i)))
+		},
+		y,
+		l.privateKey
+	];
+}
+function Ui(e, t, n, r) {
+	return async (i) => ({
+		hpkePublicKey: ni(t[i.nodeIndex]),
+		encryptedPathSecret: await Promise.all(i.sendTo.map(async (t) => {
+			let { ct: a, enc: o } = await kr(await r.hpke.importPublicKey(ni(e[t])), "UpdatePathNode", A(jr)(n), i.secret, r.hpke);
+			return {
+				ciphertext: a,
+				kemOutput: o
+			};
+		}))
+	});
+}
+async function Wi(e, t, n) {
+	for (let r = e.length - 1; r >= 0; r--) {
+		let { nodeIndex: i } = e[r], a = await Fi(t, i, n.hash), o = t[i];
+		if (o === void 0 || o.nodeType === "leaf") throw new P("Expected non-blank parent node");
+		t[i] = {
+			nodeType: "parent",
+			parent: {
+				...o.parent,
+				parentHash: a[0]
+			}
+		};
+	}
+	return t;
+}
+async function Gi(e, t, n, r, i, a = /* @__PURE__ */ new Set()) {
+	return await e.reduce(async (e, { nodeIndex: t, resolution: n }) => {
+		let [r, o] = await e, s = r[0], c = await B(s.secret, "path", i.kdf), l = await B(c, "node", i.kdf), { publicKey: u } = await i.hpke.deriveKeyPair(l);
+		return o[t] = {
+			nodeType: "parent",
+			parent: {
+				hpkePublicKey: await i.hpke.exportPublicKey(u),
+				parentHash: /* @__PURE__ */ new Uint8Array(),
+				unmergedLeaves: []
+			}
+		}, [[{
+			nodeIndex: t,
+			secret: c,
+			sendTo: a.size === 0 ? n : n.filter((e) => !a.has(e))
+		}, ...r], o];
+	}, Promise.resolve([[{
+		secret: t,
+		nodeIndex: U(n),
+		sendTo: []
+	}], r]));
+}
+function Ki(e, t) {
+	for (let n of Zr(U(t), W(e.length))) e[n] = void 0;
+}
+async function qi(e, t, n, r, i = !1) {
+	if (!i) {
+		let r = e[U(t)];
+		if (r === void 0 || r.nodeType === "parent") throw new P("Leaf node not defined or is parent");
+		if (pt(r.leaf.hpkePublicKey, n.leafNode.hpkePublicKey)) throw new N("Public key in the LeafNode is the same as the committer's current leaf node");
+	}
+	if (n.nodes.some((t) => e.some((e) => e?.nodeType === "parent" && pt(e.parent.hpkePublicKey, t.hpkePublicKey)))) throw new N("Public keys in the UpdatePath may not appear in a node of the new ratchet tree");
+	let a = e.slice();
+	a[U(t)] = {
+		nodeType: "leaf",
+		leaf: n.leafNode
+	};
+	let o = hi(t, e).reverse();
+	Ki(a, t);
+	let s = n.nodes.slice().reverse();
+	if (s.length !== o.length) throw new N("Invalid length of UpdatePath");
+	for (let [e, t] of o.entries()) {
+		let n = await Fi(a, t, r);
+		a[t] = {
+			nodeType: "parent",
+			parent: {
+				hpkePublicKey: s[e].hpkePublicKey,
+				unmergedLeaves: [],
+				parentHash: n[0]
+			}
+		};
+	}
+	if (!pt((await Fi(a, U(t), r))[0], n.leafNode.parentHash)) throw new N("Parent hash did not match the UpdatePath");
+	return a;
+}
+function Ji(e, t, n) {
+	let r = gi(n, e);
+	for (let { nodeIndex: n } of r) if ($r(U(t), n, e.length)) return n;
+	throw new N("Could not find common ancestor");
+}
+function Yi(e, t, n, r) {
+	let i = gi(n, e);
+	for (let [n, { nodeIndex: a, resolution: o }] of i.entries()) if ($r(U(t), a, e.length)) return {
+		nodeIndex: a,
+		resolution: o,
+		updateNode: r.nodes[n]
+	};
+	throw new N("Could not find common ancestor");
+}
+// ../../main/web/node_modules/ts-mls/dist/src/commit.js
+var Xi = M([R(Dr), tt(Bi)], (e) => [e.proposals, e.path]), Zi = k([z(Or), nt(Vi)], (e, t) => ({
+	proposals: e,
+	path: t
+})), Qi = {
+	application: 1,
+	proposal: 2,
+	commit: 3
+}, $i = j(Le, (e) => Qi[e]), ea = ye(Re, rt(Qi)), ta = {
+	mls_public_message: 1,
+	mls_private_message: 2,
+	mls_welcome: 3,
+	mls_group_info: 4,
+	mls_key_package: 5
+}, na = (e) => j(ze, (e) => ta[e])(e), ra = ye(Be, rt(ta)), ia = {
+	member: 1,
+	external: 2,
+	new_member_proposal: 3,
+	new_member_commit: 4
+}, aa = j(Le, (e) => ia[e]), oa = ye(Re, rt(ia)), sa = (e) => {
+	switch (e.senderType) {
+		case "member": return M([aa, Ve], (e) => [e.senderType, e.leafIndex])(e);
+		case "external": return M([aa, Ve], (e) => [e.senderType, e.senderIndex])(e);
+		case "new_member_proposal":
+		case "new_member_commit": return aa(e.senderType);
+	}
+}, ca = be(oa, (e) => {
+	switch (e) {
+		case "member": return O(He, (t) => ({
+			senderType: e,
+			leafIndex: t
+		}));
+		case "external": return O(He, (t) => ({
+			senderType: e,
+			senderIndex: t
+		}));
+		case "new_member_proposal": return O(() => [void 0, 0], () => ({ senderType: e }));
+		case "new_member_commit": return O(() => [void 0, 0], () => ({ senderType: e }));
+	}
+});
+function la(e) {
+	return e.senderType === "member" ? e.leafIndex : void 0;
+}
+var ua = M([$i, I], (e) => [e.contentType, e.applicationData]), da = M([$i, fr], (e) => [e.contentType, e.proposal]), fa = M([$i, Xi], (e) => [e.contentType, e.commit]), pa = (e) => {
+	switch (e.contentType) {
+		case "application": return ua(e);
+		case "proposal": return da(e);
+		case "commit": return fa(e);
+	}
+}, ma = O(L, (e) => ({
+	contentType: "application",
+	applicationData: e
+})), ha = O(xr, (e) => ({
+	contentType: "proposal",
+	proposal: e
+})), ga = O(Zi, (e) => ({
+	contentType: "commit",
+	commit: e
+})), _a = be(ea, (e) => {
+	switch (e) {
+		case "application": return ma;
+		case "proposal": return ha;
+		case "commit": return ga;
+	}
+});
+function va(e, t, n) {
+	return {
+		protocolVersion: n.version,
+		wireformat: t,
+		content: e,
+		senderType: e.sender.senderType,
+		context: n
+	};
+}
+var ya = M([
+	I,
+	Ue,
+	sa,
+	I,
+	pa
+], (e) => [
+	e.groupId,
+	e.epoch,
+	e.sender,
+	e.authenticatedData,
+	e
+]), ba = k([
+	L,
+	We,
+	ca,
+	L,
+	_a
+], (e, t, n, r, i) => ({
+	groupId: e,
+	epoch: t,
+	sender: n,
+	authenticatedData: r,
+	...i
+})), xa = M([
+	wt,
+	na,
+	ya,
+	(e) => {
+		switch (e.senderType) {
+			case "member":
+			case "new_member_commit": return jr(e.context);
+			case "external":
+			case "new_member_proposal": return Ee;
+		}
+	}
+], (e) => [
+	e.protocolVersion,
+	e.wireformat,
+	e.content,
+	e
+]), Sa = (e) => {
+	switch (e.contentType) {
+		case "commit": return Ca(e);
+		case "application":
+		case "proposal": return Ee;
+	}
+}, Ca = j(I, (e) => e.confirmationTag), wa = M([I, Sa], (e) => [e.signature, e]), Ta = O(L, (e) => ({
+	contentType: "commit",
+	confirmationTag: e
+}));
+function Ea(e) {
+	switch (e) {
+		case "commit": return k([L, Ta], (e, t) => ({
+			signature: e,
+			...t
+		}));
+		case "application":
+		case "proposal": return O(L, (t) => ({
+			signature: t,
+			contentType: e
+		}));
+	}
+}
+async function Da(e, t, n, r, i, a) {
+	return St(e, "FramedContentTBS", A(xa)(va(n, t, i)), r.signature, a);
+}
+function Oa(e, t, n) {
+	return xt(e, "FramedContentTBS", A(xa)(t), n);
+}
+function ka(e, t, n) {
+	return n.mac(e, t);
+}
+function Aa(e, t, n, r) {
+	return r.verifyMac(e, t, n);
+}
+async function ja(e, t, n, r, i, a, o) {
+	let s = {
+		protocolVersion: e.version,
+		wireformat: t,
+		content: {
+			contentType: "commit",
+			commit: n,
+			groupId: e.groupId,
+			epoch: e.epoch,
+			sender: r,
+			authenticatedData: i
+		},
+		senderType: "member",
+		context: e
+	}, c = await Oa(a, s, o);
+	return {
+		framedContent: s.content,
+		signature: c
+	};
+}
+// ../../main/web/node_modules/ts-mls/dist/src/authenticatedContent.js
+var Ma = M([
+	na,
+	ya,
+	wa
+], (e) => [
+	e.wireformat,
+	e.content,
+	e.auth
+]);
+be(ba, (e) => O(Ea(e.contentType), (t) => ({
+	content: e,
+	auth: t
+})));
+var Na = M([xa, wa], (e) => [e.contentTbs, e.auth]);
+function Pa(e, t, n) {
+	return n.mac(e, A(Na)(t));
+}
+function Fa(e, t, n, r) {
+	return r.verifyMac(e, n, A(Na)(t));
+}
+function Ia(e, t) {
+	return $e("MLS 1.0 Proposal Reference", A(Ma)(e), t);
+}
+// ../../main/web/node_modules/ts-mls/dist/src/groupInfo.js
+var La = M([
+	jr,
+	R(gt),
+	I,
+	Ve
+], (e) => [
+	e.groupContext,
+	e.extensions,
+	e.confirmationTag,
+	e.signer
+]), Ra = k([
+	Mr,
+	z(_t),
+	L,
+	He
+], (e, t, n, r) => ({
+	groupContext: e,
+	extensions: t,
+	confirmationTag: n,
+	signer: r
+})), za = M([La, I], (e) => [e, e.signature]), Ba = k([Ra, L], (e, t) => ({
+	...e,
+	signature: t
+}));
+function Va(e) {
+	let t = e.extensions.find((e) => e.extensionType === "ratchet_tree");
+	if (t !== void 0) {
+		let e = si(t.extensionData, 0);
+		if (e === void 0) throw new Oe("Could not decode RatchetTree");
+		return e[0];
+	}
+}
+async function Ha(e, t, n) {
+	let r = await xt(t, "GroupInfoTBS", A(La)(e), n);
+	return {
+		...e,
+		signature: r
+	};
+}
+function Ua(e, t, n) {
+	return St(t, "GroupInfoTBS", A(La)(e), e.signature, n);
+}
+async function Wa(e, t, n, r) {
+	let i = await B(await Nr(e.groupContext, t, r.kdf, n), "confirm", r.kdf);
+	return r.hash.verifyMac(i, e.confirmationTag, e.groupContext.confirmedTranscriptHash);
+}
+async function Ga(e, t, n) {
+	return B(await n.extract(e, t), "welcome", n);
+}
+async function Ka(e, t, n, r, i) {
+	return Tn(await B(e, t, i.kdf), "exported", await i.hash.digest(n), r, i.kdf);
+}
+async function qa(e, t, n, r) {
+	let i = await Nr(n, e, r, t), a = await B(i, "encryption", r);
+	return [await Ja(i, r), a];
+}
+async function Ja(e, t) {
+	return {
+		initSecret: await B(e, "init", t),
+		senderDataSecret: await B(e, "sender data", t),
+		exporterSecret: await B(e, "exporter", t),
+		externalSecret: await B(e, "external", t),
+		confirmationKey: await B(e, "confirm", t),
+		membershipKey: await B(e, "membership", t),
+		resumptionPsk: await B(e, "resumption", t),
+		epochAuthenticator: await B(e, "authentication", t)
+	};
+}
+async function Ya(e, t, n, r, i) {
+	let a = await Pr(n, e, t, i), o = await Ga(a, r, i), [s, c] = await qa(a, r, n, i);
+	return {
+		welcomeSecret: o,
+		joinerSecret: a,
+		encryptionSecret: c,
+		keySchedule: s
+	};
+}
+// ../../main/web/node_modules/ts-mls/dist/src/secretTree.js
+var Xa = M([
+	I,
+	Ve,
+	Ye(Ve, I)
+], (e) => [
+	e.secret,
+	e.generation,
+	e.unusedGenerations
+]), Za = k([
+	L,
+	He,
+	Xe(He, L)
+], (e, t, n) => ({
+	secret: e,
+	generation: t,
+	unusedGenerations: n
+})), Qa = M([Xa, Xa], (e) => [e.handshake, e.application]), $a = k([Za, Za], (e, t) => ({
+	handshake: e,
+	application: t
+})), eo = R(Qa), to = z($a);
+function no(e) {
+	let t = Array(e.length * 2);
+	for (let n of e) {
+		t.push(n.application.secret), t.push(n.handshake.secret);
+		for (let e of Object.values(n.application.unusedGenerations)) t.push(e);
+		for (let e of Object.values(n.handshake.unusedGenerations)) t.push(e);
+	}
+	return t;
+}
+async function ro(e, t, n) {
+	return await Promise.all([].map(async (e) => {
+		let t = await io(e, "application", n);
+		return {
+			handshake: await io(e, "handshake", n),
+			application: t
+		};
+	}));
+}
+async function io(e, t, n) {
+	return {
+		secret: await Tn(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n),
+		generation: 0,
+		unusedGenerations: {}
+	};
+}
+// ../../main/web/node_modules/ts-mls/dist/src/transcriptHash.js
+var ao = M([
+	na,
+	ya,
+	I
+], (e) => [
+	e.wireformat,
+	e.content,
+	e.signature
+]);
+function oo(e, t, n) {
+	let [r, i] = ao(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
+	return o.set(e, 0), i(e.byteLength, a), n.digest(o);
+}
+function so(e, t, n) {
+	let [r, i] = I(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
+	return o.set(e, 0), i(e.byteLength, a), n.digest(o);
+}
+// ../../main/web/node_modules/ts-mls/dist/src/groupSecrets.js
+var co = M([
+	I,
+	tt(I),
+	R(Ln)
+], (e) => [
+	e.joinerSecret,
+	e.pathSecret,
+	e.psks
+]), lo = k([
+	L,
+	nt(L),
+	z(Rn)
+], (e, t, n) => ({
+	joinerSecret: e,
+	pathSecret: t,
+	psks: n
+})), uo = M([I, Ii], (e) => [e.newMember, e.encryptedGroupSecrets]), fo = k([L, Li], (e, t) => ({
+	newMember: e,
+	encryptedGroupSecrets: t
+})), po = M([
+	ct,
+	R(uo),
+	I
+], (e) => [
+	e.cipherSuite,
+	e.secrets,
+	e.encryptedGroupInfo
+]), mo = k([
+	lt,
+	z(fo),
+	L
+], (e, t, n) => ({
+	cipherSuite: e,
+	secrets: t,
+	encryptedGroupInfo: n
+}));
+function ho(e, t) {
+	return Tn(e, "nonce", /* @__PURE__ */ new Uint8Array(), t.hpke.nonceLength, t.kdf);
+}
+function go(e, t) {
+	return Tn(e, "key", /* @__PURE__ */ new Uint8Array(), t.hpke.keyLength, t.kdf);
+}
+async function _o(e, t, n) {
+	let r = await go(t, n), i = await ho(t, n);
+	return await n.hpke.encryptAead(r, i, void 0, A(za)(e));
+}
+async function vo(e, t, n, r) {
+	let i = await Ga(t, n, r.kdf), a = await go(i, r), o = await ho(i, r);
+	return Ba(await r.hpke.decryptAead(a, o, void 0, e.encryptedGroupInfo), 0)?.[0];
+}
+function yo(e, t, n, r) {
+	return kr(e, "Welcome", t, A(co)(n), r);
+}
+async function bo(e, t, n, r) {
+	let i = n.secrets.find((e) => pt(e.newMember, t));
+	if (i === void 0) throw new N("No matching secret found");
+	return lo(await Ar(e, "Welcome", n.encryptedGroupInfo, i.encryptedGroupSecrets.kemOutput, i.encryptedGroupSecrets.ciphertext, r), 0)?.[0];
+}
+// ../../main/web/node_modules/ts-mls/dist/src/pathSecrets.js
+function xo(e) {
+	return e.reduce((e, t) => ({
+		...e,
+		[t.nodeIndex]: t.secret
+	}), {});
+}
+async function So(e, t, n, r) {
+	let i = Kr(W(e.length)), a = (await Co(e, t, n, r))[i];
+	if (a === void 0) throw new P("Could not find secret for root");
+	return B(a, "path", r);
+}
+async function Co(e, t, n, r) {
+	let i = Kr(W(e.length)), a = t, o = { [t]: n };
+	for (; a != i;) {
+		let t = yi(e, a);
+		o[t] = e[t] === void 0 ? o[a] : await B(o[a], "path", r), a = t;
+	}
+	return o;
+}
+Ye(Ve, I), Xe(He, L);
+function wo(e, t) {
+	return {
+		...e,
+		privateKeys: {
+			...e.privateKeys,
+			...t.privateKeys
+		}
+	};
+}
+function To(e, t) {
+	return {
+		...e,
+		privateKeys: {
+			...e.privateKeys,
+			[U(H(e.leafIndex))]: t
+		}
+	};
+}
+async function Eo(e, t, n) {
+	let r = await Promise.all(Object.entries(e).map(async ([e, t]) => {
+		let r = await B(t, "node", n.kdf), { privateKey: i } = await n.hpke.deriveKeyPair(r);
+		return [Number(e), await n.hpke.exportPrivateKey(i)];
+	}));
+	return {
+		leafIndex: t,
+		privateKeys: Object.fromEntries(r)
+	};
+}
+// ../../main/web/node_modules/ts-mls/dist/src/unappliedProposals.js
+var Do = M([fr, tt(Ve)], (e) => [e.proposal, e.senderLeafIndex]), Oo = k([xr, nt(He)], (e, t) => ({
+	proposal: e,
+	senderLeafIndex: t
+}));
+qe(Do), Je(Oo);
+function ko(e, t, n, r) {
+	let i = Ne(e);
+	return {
+		...t,
+		[i]: {
+			proposal: n,
+			senderLeafIndex: r
+		}
+	};
+}
+// ../../main/web/node_modules/ts-mls/dist/src/pskIndex.js
+var Ao = { findPsk(e) {} };
+async function jo(e, t, n, r) {
+	return e.reduce(async (r, i, a) => {
+		let [o, s] = await r, c = t.findPsk(i);
+		if (c === void 0) throw new N("Could not find pskId referenced in proposal");
+		return [await Bn(o, i, c, a, e.length, n), [...s, i]];
+	}, Promise.resolve([r, []]));
+}
+// ../../main/web/node_modules/ts-mls/dist/src/util/addToMap.js
+function Mo(e, t, n) {
+	let r = new Map(e);
+	return r.set(t, n), r;
+}
+var No = k([
+	z(Be),
+	z(Be),
+	z(Ot)
+], (e, t, n) => ({
+	extensionTypes: e,
+	proposalTypes: t,
+	credentialTypes: n
+})), Po = {
+	keyRetentionConfig: {
+		retainKeysForGenerations: 10,
+		retainKeysForEpochs: 4,
+		maximumForwardRatchetSteps: 200
+	},
+	lifetimeConfig: {
+		maximumTotalLifetime: 2628000n,
+		validateLifetimeOnReceive: !1
+	},
+	keyPackageEqualityConfig: {
+		compareKeyPackages(e, t) {
+			return pt(e.leafNode.signaturePublicKey, t.leafNode.signaturePublicKey);
+		},
+		compareKeyPackageToLeafNode(e, t) {
+			return pt(e.leafNode.signaturePublicKey, t.signaturePublicKey);
+		}
+	},
+	paddingConfig: {
+		kind: "padUntilLength",
+		padUntilLength: 256
+	},
+	authService: { async validateCredential(e, t) {
+		return !0;
+	} }
+}, Fo = k([L, Lt], (e, t) => ({
+	signaturePublicKey: e,
+	credential: t
+}));
+be(O(L, (e) => new TextDecoder().decode(e)), (e) => {
+	switch (e) {
+		case "active": return Ce({ kind: "active" });
+		case "suspendedPendingReinit": return O($n, (e) => ({
+			kind: "suspendedPendingReinit",
+			reinit: e
+		}));
+		case "removedFromGroup": return Ce({ kind: "removedFromGroup" });
+		default: return we();
+	}
+});
+var Io = M([
+	I,
+	eo,
+	oi,
+	I,
+	jr
+], (e) => [
+	e.resumptionPsk,
+	e.secretTree,
+	e.ratchetTree,
+	e.senderDataSecret,
+	e.groupContext
+]), Lo = k([
+	L,
+	to,
+	si,
+	L,
+	Mr
+], (e, t, n, r, i) => ({
+	resumptionPsk: e,
+	secretTree: t,
+	ratchetTree: n,
+	senderDataSecret: r,
+	groupContext: i
+}));
+Ze(Io), Qe(Lo), Ze(Io);
+function Ro(e) {
+	if (e.groupActiveState.kind === "suspendedPendingReinit") throw new ke("Cannot send messages while Group is suspended pending reinit");
+	if (e.groupActiveState.kind === "removedFromGroup") throw new ke("Cannot send messages after being removed from group");
+}
+var zo = {
+	add: [],
+	update: [],
+	remove: [],
+	psk: [],
+	reinit: [],
+	external_init: [],
+	group_context_extensions: []
+};
+function Bo(e) {
+	return e.reduce((e, { proposal: t }) => [...e, ...t.groupContextExtensions.extensions], []);
+}
+async function Vo(e, t, n, r, i, a) {
+	if (e.update.some((e) => e.senderLeafIndex !== void 0 && e.senderLeafIndex === t)) return new N("Commit cannot contain an update proposal sent by committer");
+	if (e.remove.some((e) => e.proposal.remove.removed === t)) return new N("Commit cannot contain a remove proposal removing committer");
+	if (e.update.some(({ senderLeafIndex: t }, n) => e.update.some(({ senderLeafIndex: e }, r) => t === e && n !== r) || e.remove.some((e) => e.proposal.remove.removed === t)) || e.remove.some((t, n) => e.remove.some((e, r) => e.proposal.remove.removed === t.proposal.remove.removed && n !== r) || e.update.some(({ senderLeafIndex: e }) => t.proposal.remove.removed === e))) return new N("Commit cannot contain multiple update and/or remove proposals that apply to the same leaf");
+	if (e.add.some(({ proposal: t }, n) => e.add.some(({ proposal: e }, i) => r.compareKeyPackages(t.add.keyPackage, e.add.keyPackage) && n !== i))) return new N("Commit cannot contain multiple Add proposals that contain KeyPackages that represent the same client");
+	if (e.add.some(({ proposal: t }) => a.some((n, i) => n !== void 0 && n.nodeType === "leaf" && r.compareKeyPackageToLeafNode(t.add.keyPackage, n.leaf) && e.remove.every((e) => e.proposal.remove.removed !== Ur(V(i)))))) return new N("Commit cannot contain an Add proposal for someone already in the group");
+	if (!e.add.every(({ proposal: e }) => vt(n.extensions, e.add.keyPackage.leafNode.capabilities))) return new N("Added leaf node that doesn't support extension in GroupContext");
+	if (e.psk.some((t, n) => e.psk.some((e, r) => pt(A(Ln)(t.proposal.psk.preSharedKeyId), A(Ln)(e.proposal.psk.preSharedKeyId)) && n !== r))) return new N("Commit cannot contain PreSharedKey proposals that reference the same PreSharedKeyID");
+	if (e.group_context_extensions.length > 1) return new N("Commit cannot contain multiple GroupContextExtensions proposals");
+	let o = Bo(e.group_context_extensions), s = o.find((e) => e.extensionType === "required_capabilities");
+	if (s !== void 0) {
+		let t = No(s.extensionData, 0);
+		if (t === void 0) return new Oe("Could not decode required_capabilities");
+		if (!a.filter((e) => e !== void 0 && e.nodeType === "leaf").every((e) => Uo(t[0], e.leaf.capabilities))) return new N("Not all members support required capabilities");
+		if (!e.add.every((e) => Uo(t[0], e.proposal.add.keyPackage.leafNode.capabilities))) return new N("Commit contains add proposals of member without required capabilities");
+	}
+	return await Ho(o, i);
+}
+async function Ho(e, t) {
+	let n = e.filter((e) => e.extensionType === "external_senders");
+	for (let e of n) {
+		let n = Fo(e.extensionData, 0);
+		if (n === void 0) return new Oe("Could not decode external_senders");
+		if (!await t.validateCredential(n[0].credential, n[0].signaturePublicKey)) return new N("Could not validate external credential");
+	}
+}
+function Uo(e, t) {
+	return e.credentialTypes.every((e) => t.credentials.includes(e)) && e.extensionTypes.every((e) => t.extensions.includes(e)) && e.proposalTypes.every((e) => t.proposals.includes(e));
+}
+async function Wo(e, t, n, r, i, a) {
+	let o = /* @__PURE__ */ new Set(), s = /* @__PURE__ */ new Set(), c = /* @__PURE__ */ new Set();
+	for (let [i, l] of e.entries()) {
+		let u = V(i);
+		if (l?.nodeType === "leaf") {
+			if (!Hr(u)) return new N("Received Ratchet Tree is not structurally sound");
+			let e = Ne(l.leaf.hpkePublicKey);
+			if (o.has(e)) return new N("hpke keys not unique");
+			o.add(e);
+			let i = Ne(l.leaf.signaturePublicKey);
+			if (s.has(i)) return new N("signature keys not unique");
+			s.add(i), c.add(l.leaf.credential.credentialType);
+			let d = l.leaf.leafNodeSource === "key_package" ? await Jo(l.leaf, t, !1, n, r, a.signature) : await Go(l.leaf, Ur(u), t, r, a.signature);
+			if (d !== void 0) return d;
+		} else if (l?.nodeType === "parent") {
+			if (Hr(u)) return new N("Received Ratchet Tree is not structurally sound");
+			let t = Ne(l.parent.hpkePublicKey);
+			if (o.has(t)) return new N("hpke keys not unique");
+			o.add(t);
+			for (let t of l.parent.unmergedLeaves) {
+				let n = H(t), r = Zr(U(n), W(e.length));
+				if (e[U(n)]?.nodeType !== "leaf" || !r.includes(V(i))) return new N("Unmerged leaf did not represent a non-blank descendant leaf node");
+				for (let n of r.slice(0, r.indexOf(V(i)))) {
+					let r = e[n];
+					if (r !== void 0) {
+						if (r.nodeType !== "parent") return new P("Expected parent node");
+						if (!r.parent.unmergedLeaves.includes(t)) return new N("non-blank intermediate node must list leaf node in its unmerged_leaves");
+					}
+				}
+			}
+		}
+	}
+	for (let t of e) if (t?.nodeType === "leaf") {
+		for (let e of c) if (!t.leaf.capabilities.credentials.includes(e)) return new N("LeafNode has credential that is not supported by member of the group");
+	}
+	if (!await Mi(e, a.hash)) return new Ae("Unable to verify parent hash");
+	if (!pt(i, await Ei(e, a.hash))) return new N("Unable to verify tree hash");
+}
+async function Go(e, t, n, r, i) {
+	if (!await hn(e, n.groupId, t, i)) return new Ae("Could not verify leaf node signature");
+	let a = await qo(e, n, r);
+	if (a !== void 0) return a;
+}
+function Ko(e) {
+	if (e !== void 0) throw e;
+}
+async function qo(e, t, n) {
+	if (!await n.validateCredential(e.credential, e.signaturePublicKey)) return new N("Could not validate credential");
+	let r = t.extensions.find((e) => e.extensionType === "required_capabilities");
+	if (r !== void 0) {
+		let t = No(r.extensionData, 0);
+		if (t === void 0) return new Oe("Could not decode required_capabilities");
+		if (!Uo(t[0], e.capabilities)) return new N("LeafNode does not support required capabilities");
+	}
+	if (!vt(e.extensions, e.capabilities)) return new N("LeafNode contains extension not listed in capabilities");
+}
+async function Jo(e, t, n, r, i, a) {
+	if (!await gn(e, a)) return new Ae("Could not verify leaf node signature");
+	if ((n || r.validateLifetimeOnReceive) && e.leafNodeSource === "key_package") {
+		let t = BigInt(Math.floor(Date.now() / 1e3));
+		if (e.lifetime.notBefore > t || e.lifetime.notAfter < t) return new N("Current time not within Lifetime");
+	}
+	let o = await qo(e, t, i);
+	if (o !== void 0) return o;
+}
+async function Yo(e, t, n) {
+	let r = /* @__PURE__ */ new Set(), i = /* @__PURE__ */ new Set();
+	for (let [a, o] of e.entries()) if (o?.nodeType === "leaf") {
+		if (!o.leaf.capabilities.credentials.includes(t.credential.credentialType)) return new N("LeafNode has credential that is not supported by member of the group");
+		let e = Ne(o.leaf.hpkePublicKey);
+		if (r.has(e)) return new N("hpke keys not unique");
+		r.add(e);
+		let s = Ne(o.leaf.signaturePublicKey);
+		if (i.has(s) && n !== Ur(V(a))) return new N("signature keys not unique");
+		i.add(s);
+	} else if (o?.nodeType === "parent") {
+		let e = Ne(o.parent.hpkePublicKey);
+		if (r.has(e)) return new N("hpke keys not unique");
+		r.add(e);
+	}
+}
+async function Xo(e, t, n, r, i, a, o) {
+	if (e.cipherSuite !== t.cipherSuite) return new N("Invalid CipherSuite");
+	if (e.version !== t.version) return new N("Invalid mls version");
+	let s = await Yo(n, e.leafNode);
+	if (s !== void 0) return s;
+	let c = await Jo(e.leafNode, t, r, i, a, o);
+	if (c !== void 0) return c;
+	if (!await Sn(e, o)) return new Ae("Invalid keypackage signature");
+	if (pt(e.initKey, e.leafNode.hpkePublicKey)) return new N("Cannot have identicial init and encryption keys");
+}
+function Zo(e, t) {
+	if (t[U(H(e.removed))] === void 0) return new N("Tried to remove empty leaf node");
+}
+async function Qo(e, t, n, r, i, a) {
+	let o = t.reduce((t, r) => {
+		if (r.proposalOrRefType === "proposal") return [...t, {
+			proposal: r.proposal,
+			senderLeafIndex: n
+		}];
+		let i = e.unappliedProposals[Ne(r.reference)];
+		if (i === void 0) throw new N("Could not find proposal with supplied reference");
+		return [...t, i];
+	}, []), s = o.reduce((e, t) => {
+		if (typeof t.proposal.proposalType == "number") return e;
+		let n = e[t.proposal.proposalType] ?? [];
+		return {
+			...e,
+			[t.proposal.proposalType]: [...n, t]
+		};
+	}, zo), c = new Uint8Array(a.kdf.size);
+	if (s.external_init.length > 0 || s.reinit.length > 0) throw new N("Unsupported proposal");
+	{
+		Ko(await Vo(s, n, e.groupContext, e.clientConfig.keyPackageEqualityConfig, e.clientConfig.authService, e.ratchetTree));
+		let t = Bo(s.group_context_extensions), [l, u] = await is(e.ratchetTree, s, e.groupContext, i, e.clientConfig.authService, e.clientConfig.lifetimeConfig, a.signature), [d, f] = await jo(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, c), p = l[U(H(e.privatePath.leafIndex))] === void 0, m = o.length === 0 || Object.values(s.update).length > 0 || Object.values(s.remove).length > 0;
+		return {
+			tree: l,
+			pskSecret: d,
+			additionalResult: {
+				kind: "memberCommit",
+				addedLeafNodes: u,
+				extensions: t
+			},
+			pskIds: f,
+			needsUpdatePath: m,
+			selfRemoved: p,
+			allProposals: o
+		};
+	}
+}
+function $o(e, t) {
+	return { findPsk(n) {
+		if (n.psktype === "external") return t[Ne(n.pskId)];
+		if (e !== void 0 && pt(n.pskGroupId, e.groupContext.groupId)) return n.pskEpoch === e.groupContext.epoch ? e.keySchedule.resumptionPsk : e.historicalReceiverData.get(n.pskEpoch)?.resumptionPsk;
+	} };
+}
+async function es(e, t, n, r, i, a, o) {
+	let s = await oo(await so(e.confirmedTranscriptHash, a, o), {
+		wireformat: t,
+		content: n,
+		signature: r
+	}, o);
+	return {
+		...e,
+		epoch: e.epoch + 1n,
+		treeHash: i,
+		confirmedTranscriptHash: s
+	};
+}
+async function ts(e, t, n, r, i, a, o, s = Po) {
+	return (await ns(e, t, n, r, i, a, o, s))[0];
+}
+async function ns(e, t, n, r, i, a, o, s = Po) {
+	let c = await Cn(t, i.hash), l = await bo(await i.hpke.importPrivateKey(n.initPrivateKey), c, e, i.hpke);
+	if (l === void 0) throw new Oe("Could not decode group secrets");
+	let u = new Uint8Array(i.kdf.size), [d, f] = await jo(l.psks, r, i, u), p = await vo(e, l.joinerSecret, d, i);
+	if (p === void 0) throw new Oe("Could not decode group info");
+	if (f.find((e) => e.psktype === "resumption") !== void 0) throw new N("No prior state passed for resumption");
+	if (!vt(p.groupContext.extensions, t.leafNode.capabilities)) throw new ke("client does not support every extension in the GroupContext");
+	let m = Va(p) ?? a;
+	if (m === void 0) throw new ke("No RatchetTree passed and no ratchet_tree extension");
+	let h = m[U(H(p.signer))];
+	if (h === void 0) throw new N("Could not find signer leafNode");
+	if (h.nodeType === "parent") throw new N("Expected non blank leaf node");
+	if (!await s.authService.validateCredential(h.leaf.credential, h.leaf.signaturePublicKey)) throw new N("Could not validate credential");
+	if (!await Ua(p, h.leaf.signaturePublicKey, i.signature)) throw new Ae("Could not verify groupInfo signature");
+	if (p.groupContext.cipherSuite !== t.cipherSuite) throw new N("cipher suite in the GroupInfo does not match the cipher_suite in the KeyPackage");
+	Ko(await Wo(m, p.groupContext, s.lifetimeConfig, s.authService, p.groupContext.treeHash, i));
+	let g = bi(m, t.leafNode);
+	if (g === void 0) throw new N("Could not find own leaf when processing welcome");
+	let _ = {
+		leafIndex: g,
+		privateKeys: { [U(g)]: n.hpkePrivateKey }
+	}, v = Ji(m, g, H(p.signer)), y = l.pathSecret === void 0 ? _ : wo(await Eo(await Co(m, v, l.pathSecret, i.kdf), g, i), _), [b, x] = await qa(l.joinerSecret, d, p.groupContext, i.kdf);
+	if (!await Wa(p, l.joinerSecret, d, i)) throw new Ae("Could not verify confirmation tag");
+	let S = await ro(W(m.length), x, i.kdf);
+	return Ie(x), Ie(l.joinerSecret), [{
+		groupContext: p.groupContext,
+		ratchetTree: m,
+		privatePath: y,
+		signaturePrivateKey: n.signaturePrivateKey,
+		confirmationTag: p.confirmationTag,
+		unappliedProposals: {},
+		keySchedule: b,
+		secretTree: S,
+		historicalReceiverData: /* @__PURE__ */ new Map(),
+		groupActiveState: { kind: "active" },
+		clientConfig: s
+	}, p.extensions];
+}
+async function rs(e, t, n, r, i, a = Po) {
+	let o = [{
+		nodeType: "leaf",
+		leaf: t.leafNode
+	}], s = {
+		leafIndex: 0,
+		privateKeys: { 0: n.hpkePrivateKey }
+	}, c = /* @__PURE__ */ new Uint8Array(), l = {
+		version: "mls10",
+		cipherSuite: i.name,
+		epoch: 0n,
+		treeHash: await Ei(o, i.hash),
+		groupId: e,
+		extensions: r,
+		confirmedTranscriptHash: c
+	};
+	Ko(await Ho(r, a.authService));
+	let u = i.rng.randomBytes(i.kdf.size), d = await Ja(u, i.kdf), f = await ka(d.confirmationKey, c, i.hash), p = await ro(1, await B(u, "encryption", i.kdf), i.kdf);
+	return Ie(u), {
+		ratchetTree: o,
+		keySchedule: d,
+		secretTree: p,
+		privatePath: s,
+		signaturePrivateKey: n.signaturePrivateKey,
+		unappliedProposals: {},
+		historicalReceiverData: /* @__PURE__ */ new Map(),
+		groupContext: l,
+		confirmationTag: f,
+		groupActiveState: { kind: "active" },
+		clientConfig: a
+	};
+}
+async function is(e, t, n, r, i, a, o) {
+	let s = await t.update.reduce(async (t, { senderLeafIndex: r, proposal: a }) => {
+		if (r === void 0) throw new P("No sender index found for update proposal");
+		return Ko(await Go(a.update.leafNode, r, n, i, o)), Ko(await Yo(e, a.update.leafNode, r)), di(await t, a.update.leafNode, H(r));
+	}, Promise.resolve(e)), c = t.remove.reduce((t, { proposal: n }) => (Ko(Zo(n.remove, e)), fi(t, H(n.remove.removed))), s), [l, u] = await t.add.reduce(async (t, { proposal: s }) => {
+		Ko(await Xo(s.add.keyPackage, n, e, r, a, i, o));
+		let [c, l] = await t, [u, d] = ui(c, s.add.keyPackage.leafNode);
+		return [u, [...l, [Ur(d), s.add.keyPackage]]];
+	}, Promise.resolve([c, []]));
+	return [l, u];
+}
+async function as(e, t, n, r) {
+	let i = await Ia(t, r);
+	return {
+		...e,
+		unappliedProposals: ko(i, e.unappliedProposals, n, la(t.content.sender))
+	};
+}
+function os(e) {
+	let t = Mo(e.historicalReceiverData, e.groupContext.epoch, {
+		secretTree: e.secretTree,
+		ratchetTree: e.ratchetTree,
+		senderDataSecret: e.keySchedule.senderDataSecret,
+		groupContext: e.groupContext,
+		resumptionPsk: e.keySchedule.resumptionPsk
+	});
+	return [...t.keys()].length >= e.clientConfig.keyRetentionConfig.retainKeysForEpochs ? ss(t, e.clientConfig.keyRetentionConfig.retainKeysForEpochs) : [t, []];
+}
+function ss(e, t) {
+	let n = [...e.keys()].sort((e, t) => e < t ? -1 : 1), r = n.length - t, i = [], a = /* @__PURE__ */ new Map();
+	for (let [t, o] of n.entries()) {
+		let n = e.get(o);
+		t < r ? i.push(...no(n.secretTree)) : a.set(o, n);
+	}
+	return [new Map(n.slice(-t).map((t) => [t, e.get(t)])), []];
+}
+// ../../main/web/node_modules/ts-mls/dist/src/publicMessage.js
+var cs = (e) => {
+	switch (e.senderType) {
+		case "member": return I(e.membershipTag);
+		case "external":
+		case "new_member_proposal":
+		case "new_member_commit": return Ee;
+	}
+};
+function ls(e) {
+	switch (e) {
+		case "member": return O(L, (t) => ({
+			senderType: e,
+			membershipTag: t
+		}));
+		case "external":
+		case "new_member_proposal":
+		case "new_member_commit": return Ce({ senderType: e });
+	}
+}
+var us = M([
+	ya,
+	wa,
+	cs
+], (e) => [
+	e.content,
+	e.auth,
+	e
+]), ds = be(ba, (e) => k([Ea(e.contentType), ls(e.sender.senderType)], (t, n) => ({
+	...n,
+	content: e,
+	auth: t
+})));
+function fs(e, t, n) {
+	switch (n.sender.senderType) {
+		case "member": return xi(e, H(n.sender.leafIndex));
+		case "external": {
+			let e = ps(t.extensions, n.sender.senderIndex);
+			if (e === void 0) throw new N("Received external but no external_sender extension");
+			return e.signaturePublicKey;
+		}
+		case "new_member_proposal":
+			if (n.contentType !== "proposal") throw new N("Received new_member_proposal but contentType is not proposal");
+			if (n.proposal.proposalType !== "add") throw new N("Received new_member_proposal but proposalType was not add");
+			return n.proposal.add.keyPackage.leafNode.signaturePublicKey;
+		case "new_member_commit":
+			if (n.contentType !== "commit") throw new N("Received new_member_commit but contentType is not commit");
+			if (n.commit.path === void 0) throw new N("Commit contains no update path");
+			return n.commit.path.leafNode.signaturePublicKey;
+	}
+}
+function ps(e, t) {
+	let n = e.filter((e) => e.extensionType === "external_senders")[t];
+	if (n !== void 0) {
+		let e = Fo(n.extensionData, 0);
+		if (e === void 0) throw new Oe("Could not decode ExternalSender");
+		return e[0];
+	}
+}
+// ../../main/web/node_modules/ts-mls/dist/src/messageProtectionPublic.js
+async function ms(e, t, n, r) {
+	if (n.content.contentType === "application") throw new ke("Can't make an application message public");
+	if (n.content.sender.senderType == "member") {
+		let i = await Pa(e, {
+			contentTbs: va(n.content, "mls_public_message", t),
+			auth: n.auth
+		}, r.hash);
+		return {
+			content: n.content,
+			auth: n.auth,
+			senderType: "member",
+			membershipTag: i
+		};
+	}
+	return {
+		content: n.content,
+		auth: n.auth,
+		senderType: n.content.sender.senderType
+	};
+}
+async function hs(e, t, n, r, i, a) {
+	if (r.content.contentType === "application") throw new ke("Can't make an application message public");
+	if (r.senderType === "member" && !await Fa(e, {
+		contentTbs: va(r.content, "mls_public_message", t),
+		auth: r.auth
+	}, r.membershipTag, i.hash)) throw new Ae("Could not verify membership");
+	if (!await Da(a === void 0 ? fs(n, t, r.content) : a, "mls_public_message", r.content, r.auth, t, i.signature)) throw new Ae("Signature invalid");
+	return {
+		wireformat: "mls_public_message",
+		content: r.content,
+		auth: r.auth
+	};
+}
+// ../../main/web/node_modules/ts-mls/dist/src/createCommit.js
+var gs = () => {
+	throw Error("mls: PrivateMessage is not supported");
+};
+async function _s(e, t) {
+	let { state: n, pskIndex: r = $o(n, {}), cipherSuite: i } = e, { wireAsPublicMessage: a = !1, extraProposals: o = [], ratchetTreeExtension: s = !1, authenticatedData: c = /* @__PURE__ */ new Uint8Array(), groupInfoExtensions: l = [] } = t ?? {};
+	Ro(n);
+	let u = a ? "mls_public_message" : "mls_private_message", d = vs(n, o), f = await Qo(n, d, H(n.privatePath.leafIndex), r, !0, i);
+	if (f.additionalResult.kind === "externalCommit") throw new ke("Cannot create externalCommit as a member");
+	let p = f.additionalResult.kind === "reinit" ? f.additionalResult.reinit : void 0, m = f.additionalResult.kind === "memberCommit" ? f.additionalResult.addedLeafNodes.map(([e]) => U(e)) : [], [h, g, _, v] = f.needsUpdatePath ? await Hi(f.tree, H(n.privatePath.leafIndex), n.groupContext, n.signaturePrivateKey, i, m) : [
+		f.tree,
+		void 0,
+		[],
+		void 0
+	], y = f.additionalResult.kind === "memberCommit" && f.additionalResult.extensions.length > 0 ? f.additionalResult.extensions : n.groupContext.extensions, b = {
+		...n.groupContext,
+		extensions: y
+	}, x = wo(v === void 0 ? n.privatePath : To(n.privatePath, await i.hpke.exportPrivateKey(v)), await Eo(xo(_), n.privatePath.leafIndex, i)), S = _.at(-1), C = S === void 0 ? g ? i.rng.randomBytes(i.kdf.size) : new Uint8Array(i.kdf.size) : await So(h, V(S.nodeIndex), S.secret, i.kdf), { signature: w, framedContent: ee } = await ja(n.groupContext, u, {
+		proposals: d,
+		path: g
+	}, {
+		senderType: "member",
+		leafIndex: n.privatePath.leafIndex
+	}, c, n.signaturePrivateKey, i.signature), te = await es(b, u, ee, w, await Ei(h, i.hash), n.confirmationTag, i.hash), T = await Ya(n.keySchedule.initSecret, C, te, f.pskSecret, i.kdf), E = await ka(T.keySchedule.confirmationKey, te.confirmedTranscriptHash, i.hash), [ne, re, D] = await Cs(a, n, c, ee, {
+		contentType: ee.contentType,
+		signature: w,
+		confirmationTag: E
+	}, i), ie = await ys(s, te, E, n, h, i, T, f, _, l), ae = f.selfRemoved ? { kind: "removedFromGroup" } : p === void 0 ? { kind: "active" } : {
+		kind: "suspendedPendingReinit",
+		reinit: p
+	}, [oe, se] = os(n), ce = {
+		groupContext: te,
+		ratchetTree: h,
+		secretTree: await ro(W(h.length), T.encryptionSecret, i.kdf),
+		keySchedule: T.keySchedule,
+		privatePath: x,
+		unappliedProposals: {},
+		historicalReceiverData: oe,
+		confirmationTag: E,
+		signaturePrivateKey: n.signaturePrivateKey,
+		groupActiveState: ae,
+		clientConfig: n.clientConfig
+	};
+	return Ie(C), Ie(T.encryptionSecret), Ie(T.joinerSecret), {
+		newState: ce,
+		welcome: ie,
+		commit: ne,
+		consumed: [
+			...D,
+			...se,
+			n.keySchedule.initSecret
+		]
+	};
+}
+function vs(e, t) {
+	let n = Object.keys(e.unappliedProposals).map((e) => ({
+		proposalOrRefType: "reference",
+		reference: Pe(e)
+	})), r = t.map((e) => ({
+		proposalOrRefType: "proposal",
+		proposal: e
+	}));
+	return [...n, ...r];
+}
+async function ys(e, t, n, r, i, a, o, s, c, l) {
+	let u = await _o(e ? await Ss(t, n, r, i, l, a) : await xs(t, n, r, l, a), o.welcomeSecret, a), d = s.additionalResult.kind === "memberCommit" ? await Promise.all(s.additionalResult.addedLeafNodes.map(([e, t]) => bs(i, e, r, c, a, t, u, o, s))) : [];
+	return d.length > 0 ? {
+		cipherSuite: t.cipherSuite,
+		secrets: d,
+		encryptedGroupInfo: u
+	} : void 0;
+}
+async function bs(e, t, n, r, i, a, o, s, c) {
+	let l = Ji(e, t, H(n.privatePath.leafIndex)), u = r.find((e) => e.nodeIndex === l), d = await yo(await i.hpke.importPublicKey(a.initKey), o, {
+		joinerSecret: s.joinerSecret,
+		pathSecret: u?.secret,
+		psks: c.pskIds
+	}, i.hpke);
+	return {
+		newMember: await Cn(a, i.hash),
+		encryptedGroupSecrets: {
+			kemOutput: d.enc,
+			ciphertext: d.ct
+		}
+	};
+}
+async function xs(e, t, n, r, i) {
+	return Ha({
+		groupContext: e,
+		extensions: r,
+		confirmationTag: t,
+		signer: n.privatePath.leafIndex
+	}, n.signaturePrivateKey, i.signature);
+}
+async function Ss(e, t, n, r, i, a) {
+	let o = A(oi)(r);
+	return await xs(e, t, n, [...i, {
+		extensionType: "ratchet_tree",
+		extensionData: o
+	}], a);
+}
+async function Cs(e, t, n, r, i, a) {
+	let o = {
+		wireformat: e ? "mls_public_message" : "mls_private_message",
+		content: r,
+		auth: i
+	};
+	if (e) return [
+		{
+			version: "mls10",
+			wireformat: "mls_public_message",
+			publicMessage: await ms(t.keySchedule.membershipKey, t.groupContext, o, a)
+		},
+		t.secretTree,
+		[]
+	];
+	{
+		let e = await gs(t.keySchedule.senderDataSecret, n, t.groupContext, t.secretTree, {
+			...r,
+			auth: i
+		}, t.privatePath.leafIndex, t.clientConfig.paddingConfig, a);
+		return [
+			{
+				version: "mls10",
+				wireformat: "mls_private_message",
+				privateMessage: e.privateMessage
+			},
+			e.tree,
+			e.consumed
+		];
+	}
+}
+async function ws(e, t, n, r, i, a, o) {
+	let { nodeIndex: s, resolution: c, updateNode: l } = Yi(e, H(t.leafIndex), n, i);
+	for (let [e, n] of Ts(c, a).entries()) if (t.privateKeys[n] !== void 0) {
+		let i = await o.hpke.importPrivateKey(t.privateKeys[n]), a = l.encryptedPathSecret[e];
+		return {
+			nodeIndex: s,
+			pathSecret: await Ar(i, "UpdatePathNode", A(jr)(r), a.kemOutput, a.ciphertext, o.hpke)
+		};
+	}
+	throw new P("No overlap between provided private keys and update path");
+}
+function Ts(e, t) {
+	let n = new Set(t);
+	return e.filter((e) => !n.has(e));
+}
+// ../../main/web/node_modules/ts-mls/dist/src/privateMessage.js
+var Es = M([
+	I,
+	Ue,
+	$i,
+	I,
+	I,
+	I
+], (e) => [
+	e.groupId,
+	e.epoch,
+	e.contentType,
+	e.authenticatedData,
+	e.encryptedSenderData,
+	e.ciphertext
+]), Ds = k([
+	L,
+	We,
+	ea,
+	L,
+	L,
+	L
+], (e, t, n, r, i, a) => ({
+	groupId: e,
+	epoch: t,
+	contentType: n,
+	authenticatedData: r,
+	encryptedSenderData: i,
+	ciphertext: a
+})), Os = M([na, us], (e) => [e.wireformat, e.publicMessage]), ks = M([na, po], (e) => [e.wireformat, e.welcome]), As = M([na, Es], (e) => [e.wireformat, e.privateMessage]), js = M([na, za], (e) => [e.wireformat, e.groupInfo]), Ms = M([na, yn], (e) => [e.wireformat, e.keyPackage]), Ns = (e) => {
+	switch (e.wireformat) {
+		case "mls_public_message": return Os(e);
+		case "mls_welcome": return ks(e);
+		case "mls_private_message": return As(e);
+		case "mls_group_info": return js(e);
+		case "mls_key_package": return Ms(e);
+	}
+}, Ps = be(ra, (e) => {
+	switch (e) {
+		case "mls_public_message": return O(ds, (t) => ({
+			wireformat: e,
+			publicMessage: t
+		}));
+		case "mls_welcome": return O(mo, (t) => ({
+			wireformat: e,
+			welcome: t
+		}));
+		case "mls_private_message": return O(Ds, (t) => ({
+			wireformat: e,
+			privateMessage: t
+		}));
+		case "mls_group_info": return O(Ba, (t) => ({
+			wireformat: e,
+			groupInfo: t
+		}));
+		case "mls_key_package": return O(bn, (t) => ({
+			wireformat: e,
+			keyPackage: t
+		}));
+	}
+}), Fs = A(M([wt, Ns], (e) => [e.version, e])), Is = k([Tt, Ps], (e, t) => ({
+	...t,
+	version: e
+})), Ls = () => "accept";
+// ../../main/web/node_modules/ts-mls/dist/src/processMessages.js
+async function Rs(e, t, n, r, i = Ls) {
+	if (t.content.epoch < e.groupContext.epoch) throw new N("Cannot process message, epoch too old");
+	let a = await hs(e.keySchedule.membershipKey, e.groupContext, e.ratchetTree, t, r);
+	if (a.content.contentType === "proposal") {
+		let t = i({
+			kind: "proposal",
+			proposal: {
+				proposal: a.content.proposal,
+				senderLeafIndex: la(a.content.sender)
+			}
+		});
+		return t === "reject" ? {
+			newState: e,
+			actionTaken: t,
+			consumed: []
+		} : {
+			newState: await as(e, a, a.content.proposal, r.hash),
+			actionTaken: t,
+			consumed: []
+		};
+	}
+	return zs(e, a, "mls_public_message", n, i, r);
+}
+async function zs(e, t, n, r, i, a) {
+	if (t.content.epoch !== e.groupContext.epoch) throw new N("Could not validate epoch");
+	let o = t.content.sender.senderType === "member" ? H(t.content.sender.leafIndex) : void 0, s = await Qo(e, t.content.commit.proposals, o, r, !1, a), c = i({
+		kind: "commit",
+		senderLeafIndex: o,
+		proposals: s.allProposals
+	});
+	if (c === "reject") return {
+		newState: e,
+		actionTaken: c,
+		consumed: []
+	};
+	if (t.content.commit.path !== void 0) {
+		let n = o ?? (s.additionalResult.kind === "externalCommit" ? s.additionalResult.newMemberLeafIndex : void 0);
+		if (n === void 0) throw new N("Cannot verify commit leaf node because no commiter leaf index found");
+		Ko(await Go(t.content.commit.path.leafNode, n, e.groupContext, e.clientConfig.authService, a.signature)), Ko(await Yo(s.tree, t.content.commit.path.leafNode, n));
+	}
+	if (s.needsUpdatePath && t.content.commit.path === void 0) throw new N("Update path is required");
+	if (s.selfRemoved) return {
+		newState: {
+			...e,
+			ratchetTree: s.tree,
+			unappliedProposals: {},
+			groupActiveState: { kind: "removedFromGroup" }
+		},
+		actionTaken: c,
+		consumed: []
+	};
+	let l = s.additionalResult.kind === "memberCommit" && s.additionalResult.extensions.length > 0 ? {
+		...e.groupContext,
+		extensions: s.additionalResult.extensions
+	} : e.groupContext, [u, d, f] = await Bs(t.content.commit.path, t.content.sender, s.tree, a, e, l, s.additionalResult.kind === "memberCommit" ? s.additionalResult.addedLeafNodes.map((e) => U(H(e[0]))) : [ci(s.tree) ?? V(s.tree.length + 1)], a.kdf), p = await Ei(f, a.hash);
+	if (t.auth.contentType !== "commit") throw new N("Received content as commit, but not auth");
+	let m = await es(l, n, t.content, t.auth.signature, p, e.confirmationTag, a.hash), h = s.additionalResult.kind === "externalCommit" ? s.additionalResult.externalInitSecret : e.keySchedule.initSecret, g = await Ya(h, d, m, s.pskSecret, a.kdf);
+	if (!await Aa(g.keySchedule.confirmationKey, t.auth.confirmationTag, m.confirmedTranscriptHash, a.hash)) throw new Ae("Could not verify confirmation tag");
+	let _ = await ro(W(f.length), g.encryptionSecret, a.kdf), v = s.additionalResult.kind === "reinit" ? s.additionalResult.reinit : void 0, y = s.selfRemoved ? { kind: "removedFromGroup" } : v === void 0 ? { kind: "active" } : {
+		kind: "suspendedPendingReinit",
+		reinit: v
+	}, [b, x] = os(e);
+	Ie(d), Ie(g.joinerSecret), Ie(g.encryptionSecret);
+	let S = [...x, h];
+	return {
+		newState: {
+			...e,
+			secretTree: _,
+			ratchetTree: f,
+			privatePath: u,
+			groupContext: m,
+			keySchedule: g.keySchedule,
+			confirmationTag: t.auth.confirmationTag,
+			historicalReceiverData: b,
+			unappliedProposals: {},
+			groupActiveState: y
+		},
+		actionTaken: c,
+		consumed: S
+	};
+}
+async function Bs(e, t, n, r, i, a, o, s) {
+	if (e === void 0) return [
+		i.privatePath,
+		new Uint8Array(s.size),
+		n
+	];
+	if (t.senderType === "member") {
+		let s = await qi(n, H(t.leafIndex), e, r.hash), [c, l] = await Vs(s, i, H(t.leafIndex), {
+			...a,
+			treeHash: await Ei(s, r.hash),
+			epoch: a.epoch + 1n
+		}, e, o, r);
+		return [
+			c,
+			l,
+			s
+		];
+	}
+	{
+		let [t, s] = ui(n, e.leafNode), c = Ur(s), l = await qi(t, c, e, r.hash, !0), [u, d] = await Vs(l, i, c, {
+			...a,
+			treeHash: await Ei(l, r.hash),
+			epoch: a.epoch + 1n
+		}, e, o, r);
+		return [
+			u,
+			d,
+			l
+		];
+	}
+}
+async function Vs(e, t, n, r, i, a, o) {
+	let s = await ws(e, t.privatePath, n, r, i, a, o), c = await Co(e, V(s.nodeIndex), s.pathSecret, o.kdf), l = wo(t.privatePath, await Eo(c, t.privatePath.leafIndex, o)), u = c[Kr(W(e.length))];
+	if (u === void 0) throw new P("Could not find secret for root");
+	return [l, await B(u, "path", o.kdf)];
+}
+// ../../main/web/node_modules/@hpke/common/esm/src/errors.js
+var Hs = class extends Error {
+	constructor(e) {
+		let t;
+		t = e instanceof Error ? e.message : typeof e == "string" ? e : "", super(t), this.name = this.constructor.name;
+	}
+}, Us = class extends Hs {}, Ws = class extends Hs {}, Gs = class extends Hs {}, Ks = class extends Hs {}, qs = class extends Hs {}, Js = class extends Hs {}, Ys = class extends Hs {}, Xs = class extends Hs {}, Zs = class extends Hs {}, Qs = class extends Hs {}, $s = class extends Hs {}, ec = tc(globalThis, {});
+function tc(e, t) {
+	return new Proxy(e, {
+		get(n, r, i) {
+			return r in t ? t[r] : e[r];
+		},
+		set(n, r, i) {
+			return r in t && delete t[r], e[r] = i, !0;
+		},
+		deleteProperty(n, r) {
+			let i = !1;
+			return r in t && (delete t[r], i = !0), r in e && (delete e[r], i = !0), i;
+		},
+		ownKeys(n) {
+			let r = Reflect.ownKeys(e), i = Reflect.ownKeys(t), a = new Set(i);
+			return [...r.filter((e) => !a.has(e)), ...i];
+		},
+		defineProperty(n, r, i) {
+			return r in t && delete t[r], Reflect.defineProperty(e, r, i), !0;
+		},
+		getOwnPropertyDescriptor(n, r) {
+			return r in t ? Reflect.getOwnPropertyDescriptor(t, r) : Reflect.getOwnPropertyDescriptor(e, r);
+		},
+		has(n, r) {
+			return r in t || r in e;
+		}
+	});
+}
+// ../../main/web/node_modules/@hpke/common/esm/src/algorithm.js
+async function nc() {
+	if (ec !== void 0 && globalThis.crypto !== void 0) return globalThis.crypto.subtle;
+	try {
+		let { webcrypto: e } = await Promise.reject(/* @__PURE__ */ Error("no WebCrypto"));
+		return e.subtle;
+	} catch (e) {
+		throw new $s(e);
+	}
+}
+var rc = class {
+	constructor() {
+		Object.defineProperty(this, "_api", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: void 0
+		});
+	}
+	async _setup() {
+		this._api === void 0 && (this._api = await nc());
+	}
+}, ic = {
+	Base: 0,
+	Psk: 1,
+	Auth: 2,
+	AuthPsk: 3
+}, ac = {
+	NotAssigned: 0,
+	DhkemP256HkdfSha256: 16,
+	DhkemP384HkdfSha384: 17,
+	DhkemP521HkdfSha512: 18,
+	DhkemSecp256k1HkdfSha256: 19,
+	DhkemX25519HkdfSha256: 32,
+	DhkemX448HkdfSha512: 33,
+	HybridkemX25519Kyber768: 48,
+	MlKem512: 64,
+	MlKem768: 65,
+	MlKem1024: 66,
+	XWing: 25722
+}, oc = {
+	Aes128Gcm: 1,
+	Aes256Gcm: 2,
+	Chacha20Poly1305: 3,
+	ExportOnly: 65535
+}, G = /* @__PURE__ */ new Uint8Array(), sc = 0n, cc = 1n, lc = 2n, uc = /* @__PURE__ */ new Uint8Array([
+	75,
+	69,
+	77,
+	0,
+	0
+]), dc = /* @__PURE__ */ t(((e, t) => {
+	t.exports = {};
+})), fc = (e) => typeof e == "object" && !!e && typeof e.privateKey == "object" && typeof e.publicKey == "object";
+function pc(e, t) {
+	if (t <= 0) throw Error("i2Osp: too small size");
+	if (e >= 256 ** t) throw Error("i2Osp: too large integer");
+	let n = new Uint8Array(t);
+	for (let r = 0; r < t && e; r++) n[t - (r + 1)] = e % 256, e = Math.floor(e / 256);
+	return n;
+}
+function mc(...e) {
+	let t = 0;
+	for (let n of e) t += n.length;
+	let n = new Uint8Array(t), r = 0;
+	for (let t of e) n.set(t, r), r += t.length;
+	return n;
+}
+function hc(e) {
+	let t = e.replace(/-/g, "+").replace(/_/g, "/"), n = atob(t), r = new Uint8Array(n.length);
+	for (let e = 0; e < n.length; e++) r[e] = n.charCodeAt(e);
+	return r;
+}
+var gc;
+function _c() {
+	if (gc) return gc;
+	if (ec !== void 0 && globalThis.crypto !== void 0) return gc = globalThis.crypto, gc;
+	try {
+		if (typeof r == "function") {
+			let { webcrypto: e } = dc();
+			return gc = e, gc;
+		}
+	} catch {}
+	throw Error("crypto.getRandomValues must be defined");
+}
+async function vc() {
+	try {
+		return _c();
+	} catch {
+		try {
+			let { webcrypto: e } = await Promise.reject(/* @__PURE__ */ Error("no WebCrypto"));
+			return gc = e, gc;
+		} catch {
+			throw Error("failed to load Crypto");
+		}
+	}
+}
+function yc(e, t) {
+	if (e.byteLength !== t.byteLength) throw Error("xor: different length inputs");
+	let n = new Uint8Array(e.byteLength);
+	for (let r = 0; r < e.byteLength; r++) n[r] = e[r] ^ t[r];
+	return n;
+}
+// ../../main/web/node_modules/@hpke/common/esm/src/kdfs/hkdf.js
+var bc = /* @__PURE__ */ new Uint8Array([
+	72,
+	80,
+	75,
+	69,
+	45,
+	118,
+	49
+]);
+function xc(e) {
+	return new Uint8Array(K(e));
+}
+function K(e) {
+	return e instanceof ArrayBuffer ? e : ArrayBuffer.isView(e) ? new Uint8Array(e.buffer, e.byteOffset, e.byteLength).slice().buffer : new Uint8Array(e).slice().buffer;
+}
+var Sc = class extends rc {
+	constructor(e) {
+		super(), Object.defineProperty(this, "id", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: 1
+		}), Object.defineProperty(this, "hashSize", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: 0
+		}), Object.defineProperty(this, "_suiteId", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: G
+		}), Object.defineProperty(this, "algHash", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: {
+				name: "HMAC",
+				hash: "SHA-256",
+				length: 256
+			}
+		}), Object.defineProperty(this, "_fallbackExtract", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: void 0
+		}), this._fallbackExtract = e;
+	}
+	init(e) {
+		this._suiteId = e;
+	}
+	buildLabeledIkm(e, t) {
+		return this._checkInit(), mc(bc, this._suiteId, e, t);
+	}
+	buildLabeledInfo(e, t, n) {
+		return this._checkInit(), mc(new Uint8Array([n >> 8, n]), bc, this._suiteId, e, t);
+	}
+	async extract(e, t) {
+		await this._setup();
+		let n = e.byteLength === 0 ? new ArrayBuffer(this.hashSize) : K(e), r = K(t);
+		if (n.byteLength !== this.hashSize && this._fallbackExtract !== void 0) return this._fallbackExtract(new Uint8Array(n), new Uint8Array(r)).buffer;
+		let i = await this._api.importKey("raw", n, {
+			name: this.algHash.name,
+			hash: this.algHash.hash
+		}, !1, ["sign"]);
+		return await this._api.sign("HMAC", i, r);
+	}
+	async expand(e, t, n) {
+		if (await this._setup(), n > 255 * this.hashSize) throw Error("Entropy limit reached");
+		let r = K(e), i = await this._api.importKey("raw", r, this.algHash, !1, ["sign"]), a = new Uint8Array(n), o = G, s = xc(t);
+		for (let e = 1, t = 0; t < a.length; e++) {
+			let n = new Uint8Array(o.length + s.length + 1);
+			n.set(o), n.set(s, o.length), n[n.length - 1] = e, o = new Uint8Array(await this._api.sign("HMAC", i, n));
+			let r = o.subarray(0, Math.min(o.length, a.length - t));
+			a.set(r, t), t += r.length;
+		}
+		return a.buffer;
+	}
+	async extractAndExpand(e, t, n, r) {
+		await this._setup();
+		let i = K(t), a = await this._api.importKey("raw", i, "HKDF", !1, ["deriveBits"]);
+		return await this._api.deriveBits({
+			name: "HKDF",
+			hash: this.algHash.hash,
+			salt: K(e),
+			info: K(n)
+		}, a, r * 8);
+	}
+	async labeledExtract(e, t, n) {
+		return await this.extract(e, this.buildLabeledIkm(t, n));
+	}
+	async labeledExpand(e, t, n, r) {
+		return await this.expand(e, this.buildLabeledInfo(t, n, r), r);
+	}
+	_checkInit() {
+		if (this._suiteId === G) throw Error("Not initialized. Call init()");
+	}
+}, Cc = class extends Sc {
+	constructor() {
+		super(...arguments), Object.defineProperty(this, "id", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: 1
+		}), Object.defineProperty(this, "hashSize", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: 32
+		}), Object.defineProperty(this, "algHash", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: {
+				name: "HMAC",
+				hash: "SHA-256",
+				length: 256
+			}
+		});
+	}
+}, wc = /* @__PURE__ */ new Uint8Array([
+	101,
+	97,
+	101,
+	95,
+	112,
+	114,
+	107
+]), Tc = /* @__PURE__ */ new Uint8Array([
+	115,
+	104,
+	97,
+	114,
+	101,
+	100,
+	95,
+	115,
+	101,
+	99,
+	114,
+	101,
+	116
+]), Ec = class {
+	constructor(e, t, n) {
+		Object.defineProperty(this, "id", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: void 0
+		}), Object.defineProperty(this, "secretSize", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: 0
+		}), Object.defineProperty(this, "encSize", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: 0
+		}), Object.defineProperty(this, "publicKeySize", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: 0
+		}), Object.defineProperty(this, "privateKeySize", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: 0
+		}), Object.defineProperty(this, "_prim", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: void 0
+		}), Object.defineProperty(this, "_kdf", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: void 0
+		}), this.id = e, this._prim = t, this._kdf = n;
+		let r = new Uint8Array(uc);
+		r.set(pc(this.id, 2), 3), this._kdf.init(r);
+	}
+	async serializePublicKey(e) {
+		return await this._prim.serializePublicKey(e);
+	}
+	async deserializePublicKey(e) {
+		return await this._prim.deserializePublicKey(K(e));
+	}
+	async serializePrivateKey(e) {
+		return await this._prim.serializePrivateKey(e);
+	}
+	async deserializePrivateKey(e) {
+		return await this._prim.deserializePrivateKey(K(e));
+	}
+	async importKey(e, t, n = !0) {
+		return await this._prim.importKey(e, t, n);
+	}
+	async generateKeyPair() {
+		return await this._prim.generateKeyPair();
+	}
+	async deriveKeyPair(e) {
+		let t = K(e);
+		if (t.byteLength > 8192) throw new Us("Too long ikm");
+		return await this._prim.deriveKeyPair(t);
+	}
+	async encap(e) {
+		let t;
+		t = e.ekm === void 0 ? await this.generateKeyPair() : fc(e.ekm) ? e.ekm : await this.deriveKeyPair(e.ekm);
+		let n = await this._prim.serializePublicKey(t.publicKey), r = await this._prim.serializePublicKey(e.recipientPublicKey), i = G, a = G, o = G;
+		try {
+			a = new Uint8Array(await this._prim.dh(t.privateKey, e.recipientPublicKey)), i = a;
+			let s = G;
+			if (e.senderKey !== void 0) {
+				let t = fc(e.senderKey) ? e.senderKey.privateKey : e.senderKey;
+				o = new Uint8Array(await this._prim.dh(t, e.recipientPublicKey)), i = mc(a, o), a.fill(0), o.fill(0);
+				let n = fc(e.senderKey) ? e.senderKey.publicKey : await this._prim.derivePublicKey(e.senderKey);
+				s = new Uint8Array(await this._prim.serializePublicKey(n));
+			}
+			let c = mc(new Uint8Array(n), new Uint8Array(r), s);
+			return {
+				enc: n,
+				sharedSecret: await this._generateSharedSecret(i, c)
+			};
+		} catch (e) {
+			throw new Ks(e);
+		} finally {
+			i.fill(0), a.fill(0), o.fill(0);
+		}
+	}
+	async decap(e) {
+		let t = K(e.enc), n = await this._prim.deserializePublicKey(t), r = fc(e.recipientKey) ? e.recipientKey.privateKey : e.recipientKey, i = fc(e.recipientKey) ? e.recipientKey.publicKey : await this._prim.derivePublicKey(e.recipientKey), a = await this._prim.serializePublicKey(i), o = G, s = G, c = G;
+		try {
+			s = new Uint8Array(await this._prim.dh(r, n)), o = s;
+			let i = G;
+			e.senderPublicKey !== void 0 && (c = new Uint8Array(await this._prim.dh(r, e.senderPublicKey)), o = mc(s, c), s.fill(0), c.fill(0), i = new Uint8Array(await this._prim.serializePublicKey(e.senderPublicKey)));
+			let l = mc(new Uint8Array(t), new Uint8Array(a), i);
+			return await this._generateSharedSecret(o, l);
+		} catch (e) {
+			throw new qs(e);
+		} finally {
+			o.fill(0), s.fill(0), c.fill(0);
+		}
+	}
+	async _generateSharedSecret(e, t) {
+		let n = this._kdf.buildLabeledIkm(wc, e);
+		try {
+			let e = this._kdf.buildLabeledInfo(Tc, t, this.secretSize);
+			return await this._kdf.extractAndExpand(G, n, e, this.secretSize);
+		} finally {
+			n.fill(0);
+		}
+	}
+}, Dc = ["deriveBits"], Oc = /* @__PURE__ */ new Uint8Array([
+	100,
+	107,
+	112,
+	95,
+	112,
+	114,
+	107
+]), kc = /* @__PURE__ */ new Uint8Array([115, 107]), Ac = /* @__PURE__ */ new Uint8Array([
+	99,
+	97,
+	110,
+	100,
+	105,
+	100,
+	97,
+	116,
+	101
+]), jc = {
+	namedCurve: "P-256",
+	size: 32,
+	bitmask: 255,
+	pkcs8AlgId: /* @__PURE__ */ new Uint8Array([
+		48,
+		65,
+		2,
+		1,
+		0,
+		48,
+		19,
+		6,
+		7,
+		42,
+		134,
+		72,
+		206,
+		61,
+		2,
+		1,
+		6,
+		8,
+		42,
+		134,
+		72,
+		206,
+		61,
+		3,
+		1,
+		7,
+		4,
+		39,
+		48,
+		37,
+		2,
+		1,
+		1,
+		4,
+		32
+	]),
+	n: 115792089210356248762697446949407573529996955224135760342422259061068512044369n
+}, Mc = {
+	namedCurve: "P-384",
+	size: 48,
+	bitmask: 255,
+	pkcs8AlgId: /* @__PURE__ */ new Uint8Array([
+		48,
+		78,
+		2,
+		1,
+		0,
+		48,
+		16,
+		6,
+		7,
+		42,
+		134,
+		72,
+		206,
+		61,
+		2,
+		1,
+		6,
+		5,
+		43,
+		129,
+		4,
+		0,
+		34,
+		4,
+		55,
+		48,
+		53,
+		2,
+		1,
+		1,
+		4,
+		48
+	]),
+	n: 39402006196394479212279040100143613805079739270465446667946905279627659399113263569398956308152294913554433653942643n
+}, Nc = {
+	namedCurve: "P-521",
+	size: 66,
+	bitmask: 1,
+	pkcs8AlgId: /* @__PURE__ */ new Uint8Array([
+		48,
+		96,
+		2,
+		1,
+		0,
+		48,
+		16,
+		6,
+		7,
+		42,
+		134,
+		72,
+		206,
+		61,
+		2,
+		1,
+		6,
+		5,
+		43,
+		129,
+		4,
+		0,
+		35,
+		4,
+		73,
+		48,
+		71,
+		2,
+		1,
+		1,
+		4,
+		66
+	]),
+	n: 6864797660130609714981900799081393217269435300143305409394463459185543183397655394245057746333217197532963996371363321113864768612440380340372808892707005449n
+};
+function Pc(e, t) {
+	let n = new Uint8Array(t), r = e;
+	for (let e = t - 1; e >= 0; e--) n[e] = Number(r & 255n), r >>= 8n;
+	if (r !== 0n) throw Error("Invalid coordinate length");
+	return n;
+}
+function Fc(e, t) {
+	for (let n = 0; n < e.length; n++) if (e[n] !== t[n]) return e[n] < t[n];
+	return !1;
+}
+function Ic(e) {
+	let t = 0;
+	for (let n = 0; n < e.length; n++) t |= e[n];
+	return t === 0;
+}
+var Lc = class extends rc {
+	constructor(e, t) {
+		super(), Object.defineProperty(this, "_hkdf", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: void 0
+		}), Object.defineProperty(this, "_curve", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: void 0
+		}), Object.defineProperty(this, "_alg", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: void 0
+		}), Object.defineProperty(this, "_nPk", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: void 0
+		}), Object.defineProperty(this, "_nSk", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: void 0
+		}), this._hkdf = t, this._curve = e, this._alg = {
+			name: "ECDH",
+			namedCurve: e.namedCurve
+		}, this._nPk = 1 + e.size * 2, this._nSk = e.size;
+	}
+	async serializePublicKey(e) {
+		await this._setup();
+		try {
+			return await this._api.exportKey("raw", e);
+		} catch (e) {
+			throw new Ws(e);
+		}
+	}
+	async deserializePublicKey(e) {
+		await this._setup();
+		try {
+			return await this._importRawKey(K(e), !0);
+		} catch (e) {
+			throw new Gs(e);
+		}
+	}
+	async serializePrivateKey(e) {
+		await this._setup();
+		try {
+			let t = await this._api.exportKey("jwk", e);
+			if (!("d" in t)) throw Error("Not private key");
+			return hc(t.d).buffer;
+		} catch (e) {
+			throw new Ws(e);
+		}
+	}
+	async deserializePrivateKey(e) {
+		await this._setup();
+		try {
+			return await this._importRawKey(K(e), !1);
+		} catch (e) {
+			throw new Gs(e);
+		}
+	}
+	async importKey(e, t, n) {
+		await this._setup();
+		try {
+			if (e === "raw") return await this._importRawKey(t, n);
+			if (t instanceof ArrayBuffer) throw Error("Invalid jwk key format");
+			return await this._importJWK(t, n);
+		} catch (e) {
+			throw new Gs(e);
+		}
+	}
+	async generateKeyPair() {
+		await this._setup();
+		try {
+			return await this._api.generateKey(this._alg, !0, Dc);
+		} catch (e) {
+			throw new $s(e);
+		}
+	}
+	async deriveKeyPair(e) {
+		await this._setup();
+		try {
+			let t = K(e), n = await this._hkdf.labeledExtract(G, Oc, new Uint8Array(t)), r = Pc(this._curve.n, this._nSk), i;
+			for (let e = 0; i === void 0; e++) {
+				if (e > 255) throw Error("Faild to derive a key pair");
+				let t = new Uint8Array(await this._hkdf.labeledExpand(n, Ac, pc(e, 1), this._nSk));
+				t[0] &= this._curve.bitmask, !Ic(t) && Fc(t, r) && (i = await this._deserializePkcs8Key(t)), t.fill(0);
+			}
+			return {
+				privateKey: i,
+				publicKey: await this.derivePublicKey(i)
+			};
+		} catch (e) {
+			throw new Qs(e);
+		}
+	}
+	async derivePublicKey(e) {
+		await this._setup();
+		let t = this._api;
+		try {
+			let n;
+			try {
+				n = await t.exportKey("jwk", e);
+			} catch {
+				n = await t.exportKey("jwk", await t.importKey("pkcs8", await t.exportKey("pkcs8", e), this._alg, !0, Dc));
+			}
+			return delete n.d, delete n.key_ops, await t.importKey("jwk", n, this._alg, !0, []);
+		} catch (e) {
+			throw new Gs(e);
+		}
+	}
+	async dh(e, t) {
+		try {
+			return await this._setup(), await this._api.deriveBits({
+				name: "ECDH",
+				public: t
+			}, e, this._nSk * 8);
+		} catch (e) {
+			throw new Ws(e);
+		}
+	}
+	async _importRawKey(e, t) {
+		if (t && e.byteLength !== this._nPk) throw Error("Invalid public key for the ciphersuite");
+		if (!t && e.byteLength !== this._nSk) throw Error("Invalid private key for the ciphersuite");
+		return t ? await this._api.importKey("raw", e, this._alg, !0, []) : await this._deserializePkcs8Key(new Uint8Array(e));
+	}
+	async _importJWK(e, t) {
+		if (e.crv === void 0 || e.crv !== this._alg.namedCurve) throw Error(`Invalid crv: ${e.crv}`);
+		if (t) {
+			if (e.d !== void 0) throw Error("Invalid key: `d` should not be set");
+			return await this._api.importKey("jwk", e, this._alg, !0, []);
+		}
+		if (e.d === void 0) throw Error("Invalid key: `d` not found");
+		return await this._api.importKey("jwk", e, this._alg, !0, Dc);
+	}
+	async _deserializePkcs8Key(e) {
+		let t = this._curve.pkcs8AlgId, n = new Uint8Array(t.length + e.length);
+		n.set(t, 0), n.set(e, t.length);
+		try {
+			return await this._api.importKey("pkcs8", n, this._alg, !0, Dc);
+		} finally {
+			n.fill(0);
+		}
+	}
+};
+// ../../main/web/node_modules/@hpke/common/esm/src/kems/dhkemPrimitives/ec.js
+function Rc(e) {
+	switch (e) {
+		case ac.DhkemP256HkdfSha256: return jc;
+		case ac.DhkemP384HkdfSha384: return Mc;
+		case ac.DhkemP521HkdfSha512: return Nc;
+		default: throw new $s(`Unsupported KEM ID for Ec: ${e}`);
+	}
+}
+var zc = class extends Lc {
+	constructor(e, t) {
+		super(Rc(e), t);
+	}
+}, Bc = class {
+	constructor(e, t, n, r = []) {
+		Object.defineProperty(this, "key", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: void 0
+		}), Object.defineProperty(this, "type", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: void 0
+		}), Object.defineProperty(this, "extractable", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: !0
+		}), Object.defineProperty(this, "algorithm", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: void 0
+		}), Object.defineProperty(this, "usages", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: void 0
+		}), this.key = t, this.type = n, this.algorithm = { name: e }, this.usages = r, n === "public" && (this.usages = []);
+	}
+}, Vc = class {
+	constructor(e, t, n, r) {
+		Object.defineProperty(this, "_algName", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: void 0
+		}), Object.defineProperty(this, "_curve", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: void 0
+		}), Object.defineProperty(this, "_hkdf", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: void 0
+		}), Object.defineProperty(this, "_nPk", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: void 0
+		}), Object.defineProperty(this, "_nSk", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: void 0
+		}), this._algName = e, this._nPk = t, this._nSk = t, this._curve = n, this._hkdf = r;
+	}
+	serializePublicKey(e) {
+		try {
+			return Promise.resolve(e.key.buffer);
+		} catch (e) {
+			return Promise.reject(new Ws(e));
+		}
+	}
+	async deserializePublicKey(e) {
+		try {
+			return await this._importRawKey(K(e), !0);
+		} catch (e) {
+			throw new Gs(e);
+		}
+	}
+	serializePrivateKey(e) {
+		try {
+			return Promise.resolve(e.key.buffer);
+		} catch (e) {
+			return Promise.reject(new Ws(e));
+		}
+	}
+	async deserializePrivateKey(e) {
+		try {
+			return await this._importRawKey(K(e), !1);
+		} catch (e) {
+			throw new Gs(e);
+		}
+	}
+	async importKey(e, t, n) {
+		try {
+			if (e === "raw") return await this._importRawKey(t, n);
+			if (t instanceof ArrayBuffer) throw Error("Invalid jwk key format");
+			return await this._importJWK(t, n);
+		} catch (e) {
+			throw new Gs(e);
+		}
+	}
+	async generateKeyPair() {
+		try {
+			let e;
+			try {
+				e = this._curve.utils.randomSecretKey();
+			} catch {
+				let t = await vc(), n = new Uint8Array(this._nSk);
+				t.getRandomValues(n), e = n;
+			}
+			let t = new Bc(this._algName, e, "private", Dc), n = this._curve.getPublicKey(e);
+			return {
+				publicKey: new Bc(this._algName, n, "public"),
+				privateKey: t
+			};
+		} catch (e) {
+			throw new $s(e);
+		}
+	}
+	async deriveKeyPair(e) {
+		try {
+			let t = K(e), n = await this._hkdf.labeledExtract(G.buffer, Oc, new Uint8Array(t)), r = await this._hkdf.labeledExpand(n, kc, G, this._nSk), i = new Bc(this._algName, new Uint8Array(r), "private", Dc);
+			return {
+				privateKey: i,
+				publicKey: await this.derivePublicKey(i)
+			};
+		} catch (e) {
+			throw new Qs(e);
+		}
+	}
+	derivePublicKey(e) {
+		try {
+			let t = this._curve.getPublicKey(e.key);
+			return Promise.resolve(new Bc(this._algName, t, "public"));
+		} catch (e) {
+			return Promise.reject(new Gs(e));
+		}
+	}
+	dh(e, t) {
+		try {
+			return Promise.resolve(this._curve.getSharedSecret(e.key, t.key).buffer);
+		} catch (e) {
+			return Promise.reject(new Ws(e));
+		}
+	}
+	_importRawKey(e, t) {
+		return new Promise((n, r) => {
+			t && e.byteLength !== this._nPk && r(/* @__PURE__ */ Error("Invalid length of the key")), !t && e.byteLength !== this._nSk && r(/* @__PURE__ */ Error("Invalid length of the key")), n(new Bc(this._algName, new Uint8Array(e), t ? "public" : "private", t ? [] : Dc));
+		});
+	}
+	_importJWK(e, t) {
+		return new Promise((n, r) => {
+			e.kty !== "OKP" && r(/* @__PURE__ */ Error(`Invalid kty: ${e.kty}`)), e.crv !== this._algName && r(/* @__PURE__ */ Error(`Invalid crv: ${e.crv}`)), t ? (e.d !== void 0 && r(/* @__PURE__ */ Error("Invalid key: `d` should not be set")), typeof e.x != "string" && r(/* @__PURE__ */ Error("Invalid key: `x` not found")), n(new Bc(this._algName, hc(e.x), "public"))) : (typeof e.d != "string" && r(/* @__PURE__ */ Error("Invalid key: `d` not found")), n(new Bc(this._algName, hc(e.d), "private", Dc)));
+		});
+	}
+}, Hc = ["encrypt", "decrypt"];
+// ../../main/web/node_modules/@hpke/common/esm/src/utils/noble.js
+function Uc(e) {
+	return e instanceof Uint8Array || ArrayBuffer.isView(e) && e.constructor.name === "Uint8Array";
+}
+function Wc(e, t = "") {
+	if (!Number.isSafeInteger(e) || e < 0) {
+		let n = t && `"${t}" `;
+		throw Error(`${n}expected integer >0, got ${e}`);
+	}
+}
+function Gc(e, t, n = "") {
+	let r = Uc(e), i = e?.length, a = t !== void 0;
+	if (!r || a && i !== t) {
+		let o = n && `"${n}" `, s = a ? ` of length ${t}` : "", c = r ? `length=${i}` : `type=${typeof e}`;
+		throw Error(o + "expected Uint8Array" + s + ", got " + c);
+	}
+	return e;
+}
+function Kc(e) {
+	if (typeof e == "bigint") {
+		if (!Xc(e)) throw Error("positive bigint expected, got " + e);
+	} else Wc(e);
+	return e;
+}
+(/* @__PURE__ */ new Uint8Array((/* @__PURE__ */ new Uint32Array([287454020])).buffer))[0];
+function qc(e) {
+	Gc(e);
+	let t = sc;
+	for (let n = e.length - 1; n >= 0; n--) t = t << 8n | BigInt(e[n]);
+	return t;
+}
+function Jc(e, t) {
+	Wc(t);
+	let n = BigInt(Kc(e)), r = new Uint8Array(t);
+	for (let e = 0; e < t; e++) r[e] = Number(n & 255n), n >>= 8n;
+	if (n !== 0n) throw Error("number too large");
+	return r;
+}
+function Yc(e) {
+	return Uint8Array.from(e);
+}
+function Xc(e) {
+	return typeof e == "bigint" && 0n <= e;
+}
+function Zc(e, t, n) {
+	return Xc(e) && Xc(t) && Xc(n) && t <= e && e < n;
+}
+function Qc(e, t, n, r) {
+	if (!Zc(t, n, r)) throw Error("expected valid " + e + ": " + n + " <= n < " + r + ", got " + t);
+}
+function $c(e = 32) {
+	return _c().getRandomValues(new Uint8Array(e));
+}
+// ../../main/web/node_modules/@hpke/common/esm/src/curve/modular.js
+function el(e, t) {
+	let n = e % t;
+	return n >= 0n ? n : t + n;
+}
+function tl(e, t, n) {
+	let r = e;
+	for (; t-- > sc;) r *= r, r %= n;
+	return r;
+}
+// ../../main/web/node_modules/@hpke/common/esm/src/curve/curve.js
+function nl(e, t) {
+	return function(n) {
+		let r = e(n);
+		return {
+			secretKey: r,
+			publicKey: t(r)
+		};
+	};
+}
+// ../../main/web/node_modules/@hpke/common/esm/src/curve/montgomery.js
+function rl(e, t) {
+	return e + t - (t >> cc << cc);
+}
+function il(e) {
+	let t = 6n * e;
+	return (n, r, i) => {
+		let a = r + i, o = ((t + i - r) * n + r) % e;
+		return {
+			x_2: o,
+			x_3: a - o
+		};
+	};
+}
+function al(e) {
+	if (!e || typeof e != "object") throw Error("expected valid options object");
+	for (let t of ["adjustScalarBytes", "powPminus2"]) {
+		let n = typeof e[t];
+		if (n !== "function") throw Error(`param "${t}" is invalid: expected function, got ${n}`);
+	}
+	return Object.freeze({ ...e });
+}
+function ol(e) {
+	let { P: t, type: n, adjustScalarBytes: r, powPminus2: i, randomBytes: a } = al(e), o = n === "x25519";
+	if (!o && n !== "x448") throw Error("invalid type");
+	let s = a || $c, c = o ? 255 : 448, l = il(t), u = o ? 32 : 56, d = o ? 9n : 5n, f = o ? 121665n : 39081n, p = o ? lc ** 254n : lc ** 447n, m = p + (o ? 8n * lc ** 251n - cc : 4n * lc ** 445n - cc) + cc, h = (e) => el(e, t), g = _(d);
+	function _(e) {
+		return Jc(h(e), u);
+	}
+	let v = o ? (cc << 255n) - cc : sc;
+	function y(e) {
+		Gc(e, u, "uCoordinate");
+		let t = qc(e);
+		return o && (t &= v), h(t);
+	}
+	function b(e) {
+		return qc(r(Yc(Gc(e, u, "scalar"))));
+	}
+	let x = new Set(o ? [
+		sc,
+		cc,
+		t - cc,
+		325606250916557431795983626356110631294008115727848805560023387167927233504n,
+		39382357235489614581723060781553021112529911719440698176882885853963445705823n
+	] : [
+		sc,
+		cc,
+		t - cc
+	]);
+	function S(e, t) {
+		let n = y(t);
+		if (x.has(n)) throw Error("invalid private or public key received");
+		let r = T(n, b(e));
+		if (r === 0n) throw Error("invalid private or public key received");
+		return _(r);
+	}
+	let C = h(d);
+	function w(e) {
+		let t = T(C, b(e));
+		if (t === 0n) throw Error("invalid private or public key received");
+		return _(t);
+	}
+	let ee = w, te = S;
+	function T(e, n) {
+		Qc("u", e, sc, t), Qc("scalar", n, p, m);
+		let r = n, a = e, o = cc, s = sc, u = e, d = cc, g = r ^ r >> cc;
+		for (let e = c - 1; e >= 0; e--) {
+			let n = rl(t, g >> BigInt(e));
+			({x_2: o, x_3: u} = l(n, o, u)), {x_2: s, x_3: d} = l(n, s, d);
+			let r = o + s, i = h(r * r), c = o - s, p = h(c * c), m = i - p, _ = u + d, v = u - d, y = h(v * r), b = h(_ * c), x = y + b, S = y - b;
+			u = h(x * x), d = h(a * h(S * S)), o = h(i * p), s = h(m * (i + f * m));
+		}
+		let _ = rl(t, r);
+		({x_2: o, x_3: u} = l(_, o, u)), {x_2: s, x_3: d} = l(_, s, d);
+		let v = i(s);
+		return h(o * v);
+	}
+	let E = {
+		secretKey: u,
+		publicKey: u,
+		seed: u
+	}, ne = (e) => (e === void 0 && (e = s(u)), Gc(e, E.seed, "seed"), e), re = { randomSecretKey: ne };
+	return Object.freeze({
+		keygen: nl(ne, ee),
+		getSharedSecret: te,
+		getPublicKey: ee,
+		scalarMult: S,
+		scalarMultBase: w,
+		utils: re,
+		GuBytes: g.slice(),
+		lengths: E
+	});
+}
+// ../../main/web/node_modules/@hpke/common/esm/src/curve/x25519.js
+var sl = 1n, cl = 2n, ll = 3n, ul = 5n, dl = 57896044618658097711785492504343953926634992332820282019728792003956564819949n;
+function fl(e) {
+	let t = 10n, n = 80n, r = dl, i = e * e % r * e % r, a = tl(tl(i, cl, r) * i % r, sl, r) * e % r, o = tl(a, ul, r) * a % r, s = tl(o, t, r) * o % r, c = tl(s, 20n, r) * s % r, l = tl(c, 40n, r) * c % r;
+	return {
+		pow_p_5_8: tl(tl(tl(tl(l, n, r) * l % r, n, r) * l % r, t, r) * o % r, cl, r) * e % r,
+		b2: i
+	};
+}
+function pl(e) {
+	return e[0] &= 248, e[31] &= 127, e[31] |= 64, e;
+}
+var ml = /* @__PURE__ */ (() => {
+	let e = dl;
+	return ol({
+		P: e,
+		type: "x25519",
+		powPminus2: (t) => {
+			let { pow_p_5_8: n, b2: r } = fl(t);
+			return el(tl(n, ll, e) * r, e);
+		},
+		adjustScalarBytes: pl
+	});
+})(), hl = /* @__PURE__ */ n({
+	createKem: () => gl,
+	derivePublicKey: () => _l
+});
+function gl() {
+	let e = new Cc(), t = new Ec(ac.DhkemX25519HkdfSha256, new Vc("X25519", 32, ml, e), e);
+	return Object.assign(t, {
+		secretSize: 32,
+		encSize: 32,
+		publicKeySize: 32,
+		privateKeySize: 32
+	});
+}
+var _l = async (e) => ml.getPublicKey(e), vl = Object.freeze, yl = 57896044618658097711785492504343953926634992332820282019728792003956564819949n, bl = 7237005577332262213973186563042994240857116359379907606001950938285454250989n, xl = 37095705934669439343138083508754565189542113879843219016388785533085940283555n, Sl = 15112221349535400772501151409588531511454012693041857206046113283949847762202n, Cl = 46316835694926478169428394003475163141307993866256225615783033603165251855960n, wl = yl - 1n, Tl = vl({
+	p: yl,
+	n: bl,
+	h: 8n,
+	a: wl,
+	d: xl,
+	Gx: Sl,
+	Gy: Cl
+}), El = 32, Dl = (e) => e instanceof Uint8Array || ArrayBuffer.isView(e) && e.constructor.name === "Uint8Array" && e.BYTES_PER_ELEMENT === 1, Ol = (e, t, n = "") => {
+	if (Dl(e) && (t === void 0 || e.length === t)) return e;
+	let r = Dl(e), i = t === void 0 ? "" : ` of length ${t}`, a = r ? `length=${e.length}` : `type=${typeof e}`, o = (n ? `"${n}" ` : "") + "expected Uint8Array" + i + ", got " + a;
+	throw r ? RangeError(o) : TypeError(o);
+}, kl = (e, t = "", n) => Uint8Array.from(Ol(e, n, t)), Al = (e, t) => e.toString(16).padStart(t, "0"), jl = (e) => {
+	let t = "";
+	for (let n of Ol(e)) t += Al(n, 2);
+	return t;
+}, Ml = (e) => {
+	let t = "hex invalid";
+	if (typeof e != "string") throw TypeError(t);
+	if (e.length % 2 || !/^[\da-f]*$/i.test(e)) throw RangeError(t);
+	let n = new Uint8Array(e.length / 2);
+	for (let t = 0, r = 0; t < n.length; t++, r += 2) {
+		let i = e.charCodeAt(r), a = e.charCodeAt(r + 1);
+		n[t] = ((i & 15) + (i >> 6) * 9) * 16 + (a & 15) + (a >> 6) * 9;
+	}
+	return n;
+}, Nl = (...e) => {
+	let t = 0;
+	for (let n of e) t += Ol(n).length;
+	let n = new Uint8Array(t), r = 0;
+	for (let t of e) n.set(t, r), r += t.length;
+	return n;
+}, Pl = (e = El) => {
+	let t = globalThis?.crypto;
+	if (typeof t?.getRandomValues != "function") throw Error("crypto.getRandomValues must be defined, consider polyfill");
+	return t.getRandomValues(new Uint8Array(e));
+}, Fl = (e, t, n, r = "bad number: out of range") => {
+	if (typeof e != "bigint") throw TypeError(r);
+	if (t <= e && e < n) return e;
+	throw RangeError(r);
+}, q = (e, t = yl) => (e %= t) >= 0n ? e : t + e, Il = (1n << 255n) - 1n, J = (e) => {
+	if (e < 0n) throw RangeError("negative coordinate");
+	let t = (e >> 255n) * 19n + (e & Il);
+	return t = (t >> 255n) * 19n + (t & Il), t % yl;
+}, Ll = (e) => q(e, bl), Rl = (e, t) => {
+	if (e === 0n) throw Error("invert: expected non-zero number");
+	if (t <= 1n) throw Error("invert: expected modulus > 1, got " + t);
+	let n = q(e, t), r = t, i = 0n, a = 1n;
+	for (; n !== 0n;) {
+		let e = r / n, t = r - n * e, o = i - a * e;
+		r = n, n = t, i = a, a = o;
+	}
+	if (r !== 1n) throw Error("invert: does not exist");
+	return q(i, t);
+}, zl = (e) => {
+	let t = cu[e];
+	if (typeof t != "function") throw Error("hashes." + e + " not set");
+	return t;
+}, Bl = async (e, ...t) => Ol(await zl(e)(Nl(...t)), 64, "digest"), Vl = (e) => {
+	if (e instanceof Ul) return e;
+	throw TypeError("Point expected");
+}, Hl = 2n ** 256n, Ul = class e {
+	static BASE;
+	static ZERO;
+	X;
+	Y;
+	Z;
+	T;
+	constructor(e, t, n, r) {
+		let i = Hl;
+		this.X = Fl(e, 0n, i), this.Y = Fl(t, 0n, i), this.Z = Fl(n, 1n, i), this.T = Fl(r, 0n, i), vl(this);
+	}
+	static CURVE() {
+		return Tl;
+	}
+	static fromAffine(t) {
+		return new e(t.x, t.y, 1n, J(t.x * t.y));
+	}
+	static fromBytes(t, n = !1) {
+		let r = kl(t, "point", El), i = r[31];
+		r[31] = i & -129;
+		let a = ql(r);
+		n || Fl(a, 0n, yl);
+		let o = J(a * a), { isValid: s, value: c } = Zl(q(o - 1n), J(xl * o + 1n));
+		if (!s) throw Error("bad point: y not sqrt");
+		let l = !!(i & 128);
+		if (!n && c === 0n && l) throw Error("bad point: x==0, isLastByteOdd");
+		return l !== !!(c & 1n) && (c = q(-c)), new e(c, a, 1n, J(c * a));
+	}
+	static fromHex(t, n) {
+		return e.fromBytes(Ml(t), n);
+	}
+	get x() {
+		return this.toAffine().x;
+	}
+	get y() {
+		return this.toAffine().y;
+	}
+	assertValidity() {
+		let e = wl, t = xl, n = this;
+		if (n.is0()) throw Error("bad point: ZERO");
+		let { X: r, Y: i, Z: a, T: o } = n, s = J(r * r), c = J(i * i), l = J(a * a), u = J(l * l);
+		if (J(l * (J(s * e) + c)) !== q(u + J(t * J(s * c)))) throw Error("bad point: equation left != right (1)");
+		if (J(r * i) !== J(a * o)) throw Error("bad point: equation left != right (2)");
+		return this;
+	}
+	equals(e) {
+		let { X: t, Y: n, Z: r } = this, { X: i, Y: a, Z: o } = Vl(e);
+		return J(t * o) === J(i * r) && J(n * o) === J(a * r);
+	}
+	is0() {
+		return this.equals(Gl);
+	}
+	negate() {
+		return new e(q(-this.X), this.Y, this.Z, q(-this.T));
+	}
+	double() {
+		let { X: t, Y: n, Z: r } = this, i = wl, a = J(t * t), o = J(n * n), s = J(2n * r * r), c = J(i * a), l = q(t + n), u = q(J(l * l) - a - o), d = q(c + o), f = q(d - s), p = q(c - o), m = J(u * f), h = J(d * p), g = J(u * p), _ = J(f * d);
+		return new e(m, h, _, g);
+	}
+	add(t) {
+		let { X: n, Y: r, Z: i, T: a } = this, { X: o, Y: s, Z: c, T: l } = Vl(t), u = wl, d = xl, f = J(n * o), p = J(r * s), m = J(J(a * d) * l), h = J(i * c), g = q(J(q(n + r) * q(o + s)) - f - p), _ = q(h - m), v = q(h + m), y = q(p - J(u * f)), b = J(g * _), x = J(v * y), S = J(g * y), C = J(_ * v);
+		return new e(b, x, C, S);
+	}
+	subtract(e) {
+		return this.add(Vl(e).negate());
+	}
+	multiply(e, t = !0) {
+		if (!t && e === 0n || (Fl(e, 1n, bl), !t && this.is0())) return Gl;
+		if (e === 1n) return this;
+		if (this.equals(Wl)) return mu(e).p;
+		let n = Gl, r = Wl, i = this;
+		for (let a = 0; t ? a < 256 : e > 0n; a++) e & 1n ? n = n.add(i) : t && (r = r.add(i)), i = i.double(), e >>= 1n;
+		return n;
+	}
+	multiplyUnsafe(e) {
+		return this.multiply(e, !1);
+	}
+	toAffine() {
+		let { X: e, Y: t, Z: n } = this;
+		if (this.equals(Gl)) return {
+			x: 0n,
+			y: 1n
+		};
+		let r = Rl(n, yl);
+		if (J(n * r) !== 1n) throw Error("invalid inverse");
+		return {
+			x: J(e * r),
+			y: J(t * r)
+		};
+	}
+	toBytes() {
+		let { x: e, y: t } = this.toAffine(), n = Kl(t);
+		return n[31] |= e & 1n ? 128 : 0, n;
+	}
+	toHex() {
+		return jl(this.toBytes());
+	}
+	clearCofactor() {
+		return this.multiply(8n, !1);
+	}
+	isSmallOrder() {
+		return this.clearCofactor().is0();
+	}
+	isTorsionFree() {
+		return this.multiply(bl / 2n, !1).double().add(this).is0();
+	}
+}, Wl = new Ul(Sl, Cl, 1n, q(Sl * Cl)), Gl = new Ul(0n, 1n, 1n, 0n);
+Ul.BASE = Wl, Ul.ZERO = Gl;
+var Kl = (e) => Ml(Al(Fl(e, 0n, Hl), 64)).reverse(), ql = (e) => BigInt("0x" + jl(Uint8Array.from(Ol(e)).reverse())), Jl = (e, t) => {
+	let n = e;
+	for (; t-- > 0;) n = J(n * n);
+	return n;
+}, Yl = (e) => {
+	let t = J(J(e * e) * e), n = J(Jl(J(Jl(t, 2) * t), 1) * e), r = J(Jl(n, 5) * n), i = J(Jl(r, 10) * r), a = J(Jl(i, 20) * i), o = J(Jl(a, 40) * a);
+	return J(Jl(J(Jl(J(Jl(J(Jl(o, 80) * o), 80) * o), 10) * r), 2) * e);
+}, Xl = 19681161376707505956807079304988542015446066515923890162744021073123829784752n, Zl = (e, t) => {
+	let n = J(t * J(t * t)), r = J(e * J(n * Yl(J(e * J(J(n * n) * t))))), i = J(t * J(r * r)), a = r, o = J(r * Xl), s = i === e, c = i === q(-e), l = i === q(-e * Xl);
+	return s && (r = a), (c || l) && (r = o), (q(r) & 1n) == 1n && (r = q(-r)), {
+		isValid: s || c,
+		value: r
+	};
+}, Ql = (e) => Ll(ql(e)), $l = (e) => {
+	let t = kl(e), n = t.slice(0, 32);
+	n[0] &= 248, n[31] &= 127, n[31] |= 64;
+	let r = t.slice(32), i = Ql(n), a = Wl.multiply(i);
+	return {
+		head: n,
+		prefix: r,
+		scalar: i,
+		point: a,
+		pointBytes: a.toBytes()
+	};
+}, eu = (e) => Bl("sha512Async", Ol(e, El, "secretKey")).then($l), tu = (e) => eu(e).then((e) => e.pointBytes), nu = async (e) => e[1](await Bl("sha512Async", e[0])), ru = (e, t, n) => {
+	let { pointBytes: r, scalar: i } = e, a = Ql(t), o = Wl.multiply(a).toBytes();
+	return [Nl(o, r, n), (e) => {
+		let t = Ll(a + Ql(e) * i);
+		return Ol(Nl(o, Kl(t)), 64);
+	}];
+}, iu = async (e, t) => {
+	let n = kl(e, "message"), r = await eu(t);
+	return nu(ru(r, await Bl("sha512Async", r.prefix, n), n));
+}, au = (e) => {
+	if (typeof e != "object" || !e) throw TypeError("expected valid options object");
+	return e.zip215 ?? !0;
+}, ou = (e, t, n, r) => {
+	e = Ol(e, 64, "signature"), t = Ol(t, void 0, "message"), n = Ol(n, El, "publicKey");
+	let i = au(r), a = e.subarray(0, El), o = ql(e.subarray(El, 64)), s, c, l, u = Uint8Array.of(), d = !1;
+	try {
+		s = Ul.fromBytes(n, i), c = Ul.fromBytes(a, i), l = Wl.multiply(o, !1), u = Nl(a, n, t), d = !0;
+	} catch {}
+	return [u, (e) => {
+		if (!d || !i && s.isSmallOrder()) return !1;
+		let t = Ql(e);
+		return c.add(s.multiply(t, !1)).subtract(l).clearCofactor().is0();
+	}];
+}, su = async (e, t, n, r = {}) => nu(ou(e, t, n, r)), cu = {
+	sha512Async: async (e) => {
+		let t = globalThis?.crypto?.subtle;
+		if (!t) throw Error("crypto.subtle must be defined, consider polyfill");
+		return new Uint8Array(await t.digest("SHA-512", Nl(e)));
+	},
+	sha512: void 0
+}, lu = (e) => Ol(e === void 0 ? Pl() : e, El, "seed"), uu = async (e) => {
+	let t = lu(e);
+	return {
+		secretKey: t,
+		publicKey: await tu(t)
+	};
+}, du = () => {
+	let e = [], t = Wl, n;
+	for (let r = 0; r < 33; r++) {
+		n = t, e.push(n);
+		for (let r = 1; r < 128; r++) n = n.add(t), e.push(n);
+		t = n.double();
+	}
+	return e;
+}, fu = void 0, pu = (e, t) => {
+	let n = t.negate();
+	return e ? n : t;
+}, mu = (e) => {
+	let t = fu ||= du(), n = Gl, r = Wl;
+	for (let i = 0; i < 33; i++) {
+		let a = Number(e & 255n);
+		e >>= 8n, a > 128 && (a -= 256, e += 1n);
+		let o = i * 128, s = o + Math.abs(a) - 1, c = i % 2 != 0, l = a < 0;
+		a === 0 ? r = r.add(pu(c, t[o])) : n = n.add(pu(l, t[s]));
+	}
+	if (e !== 0n) throw Error("invalid wnaf");
+	return {
+		p: n,
+		f: r
+	};
+}, hu = /* @__PURE__ */ n({ ed25519: () => gu }), gu = {
+	async keygen() {
+		let { publicKey: e, secretKey: t } = await uu();
+		return {
+			publicKey: e,
+			signKey: t
+		};
+	},
+	sign: (e, t) => iu(t, e),
+	verify: (e, t, n) => su(n, t, e, { zip215: !1 })
+}, _u = (e) => e, vu = {
+	async keygen() {
+		let { publicKey: e, privateKey: t } = await crypto.subtle.generateKey("Ed25519", !0, ["sign", "verify"]);
+		return {
+			publicKey: new Uint8Array(await crypto.subtle.exportKey("raw", e)),
+			signKey: new Uint8Array(await crypto.subtle.exportKey("pkcs8", t))
+		};
+	},
+	async sign(e, t) {
+		let n = await crypto.subtle.importKey("pkcs8", _u(e), "Ed25519", !1, ["sign"]);
+		return new Uint8Array(await crypto.subtle.sign("Ed25519", n, _u(t)));
+	},
+	async verify(e, t, n) {
+		let r = await crypto.subtle.importKey("raw", _u(e), "Ed25519", !1, ["verify"]);
+		return crypto.subtle.verify("Ed25519", r, _u(n), _u(t));
+	}
+}, yu;
+async function bu() {
+	let { publicKey: e, signKey: t } = await vu.keygen();
+	return vu.verify(e, e, await vu.sign(t, e));
+}
+async function xu() {
+	return yu ??= bu().catch(() => !1), await yu ? vu : (await hu).ed25519;
+}
+var Su = async (...e) => (await xu()).verify(...e), Cu = class extends rc {
+	constructor(e) {
+		super(), Object.defineProperty(this, "_rawKey", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: void 0
+		}), Object.defineProperty(this, "_key", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: void 0
+		}), this._rawKey = K(e);
+	}
+	async seal(e, t, n) {
+		await this._setupKey();
+		let r = {
+			name: "AES-GCM",
+			iv: K(e),
+			additionalData: K(n)
+		};
+		return await this._api.encrypt(r, this._key, K(t));
+	}
+	async open(e, t, n) {
+		await this._setupKey();
+		let r = {
+			name: "AES-GCM",
+			iv: K(e),
+			additionalData: K(n)
+		};
+		return await this._api.decrypt(r, this._key, K(t));
+	}
+	async _setupKey() {
+		if (this._key !== void 0) return;
+		await this._setup();
+		let e = await this._importKey(this._rawKey);
+		new Uint8Array(this._rawKey).fill(0), this._key = e;
+	}
+	async _importKey(e) {
+		return await this._api.importKey("raw", e, { name: "AES-GCM" }, !0, Hc);
+	}
+}, wu = class {
+	constructor() {
+		Object.defineProperty(this, "id", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: oc.Aes128Gcm
+		}), Object.defineProperty(this, "keySize", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: 16
+		}), Object.defineProperty(this, "nonceSize", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: 12
+		}), Object.defineProperty(this, "tagSize", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: 16
+		});
+	}
+	createEncryptionContext(e) {
+		return new Cu(e);
+	}
+}, Tu = class extends wu {
+	constructor() {
+		super(...arguments), Object.defineProperty(this, "id", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: oc.Aes256Gcm
+		}), Object.defineProperty(this, "keySize", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: 32
+		}), Object.defineProperty(this, "nonceSize", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: 12
+		}), Object.defineProperty(this, "tagSize", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: 16
+		});
+	}
+}, Eu = class {
+	constructor() {
+		Object.defineProperty(this, "id", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: oc.ExportOnly
+		}), Object.defineProperty(this, "keySize", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: 0
+		}), Object.defineProperty(this, "nonceSize", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: 0
+		}), Object.defineProperty(this, "tagSize", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: 0
+		});
+	}
+	createEncryptionContext(e) {
+		throw new $s("Export only");
+	}
+};
+// ../../main/web/node_modules/@hpke/core/esm/src/utils/emitNotSupported.js
+function Du() {
+	return new Promise((e, t) => {
+		t(new $s("Not supported"));
+	});
+}
+// ../../main/web/node_modules/@hpke/core/esm/src/exporterContext.js
+var Ou = new Uint8Array([
+	115,
+	101,
+	99
+]), ku = class {
+	constructor(e, t, n) {
+		Object.defineProperty(this, "_api", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: void 0
+		}), Object.defineProperty(this, "exporterSecret", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: void 0
+		}), Object.defineProperty(this, "_kdf", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: void 0
+		}), this._api = e, this._kdf = t, this.exporterSecret = n;
+	}
+	async seal(e, t) {
+		return await Du();
+	}
+	async open(e, t) {
+		return await Du();
+	}
+	async export(e, t) {
+		let n = K(e);
+		if (n.byteLength > 8192) throw new Us("Too long exporter context");
+		try {
+			return await this._kdf.labeledExpand(this.exporterSecret, Ou, new Uint8Array(n), t);
+		} catch (e) {
+			throw new Js(e);
+		}
+	}
+}, Au = class extends ku {}, ju = class extends ku {
+	constructor(e, t, n, r) {
+		super(e, t, n), Object.defineProperty(this, "enc", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: void 0
+		}), this.enc = r;
+	}
+}, Mu = class extends ku {
+	constructor(e, t, n) {
+		if (super(e, t, n.exporterSecret), Object.defineProperty(this, "_aead", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: void 0
+		}), Object.defineProperty(this, "_nK", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: void 0
+		}), Object.defineProperty(this, "_nN", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: void 0
+		}), Object.defineProperty(this, "_nT", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: void 0
+		}), Object.defineProperty(this, "_ctx", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: void 0
+		}), n.key === void 0 || n.baseNonce === void 0 || n.seq === void 0) throw Error("Required parameters are missing");
+		this._aead = n.aead, this._nK = this._aead.keySize, this._nN = this._aead.nonceSize, this._nT = this._aead.tagSize;
+		let r = this._aead.createEncryptionContext(n.key);
+		this._ctx = {
+			key: r,
+			baseNonce: n.baseNonce,
+			seq: n.seq
+		};
+	}
+	computeNonce(e) {
+		let t = pc(e.seq, e.baseNonce.byteLength);
+		return yc(e.baseNonce, t).buffer;
+	}
+	incrementSeq(e) {
+		if (e.seq > 2 ** 53 - 1) throw new Zs("Message limit reached");
+		e.seq += 1;
+	}
+}, Nu = function(e, t, n, r) {
+	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
+	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
+	return n === "m" ? r : n === "a" ? r.call(e) : r ? r.value : t.get(e);
+}, Pu = function(e, t, n, r, i) {
+	if (r === "m") throw TypeError("Private method is not writable");
+	if (r === "a" && !i) throw TypeError("Private accessor was defined without a setter");
+	if (typeof t == "function" ? e !== t || !i : !t.has(e)) throw TypeError("Cannot write private member to an object whose class did not declare it");
+	return r === "a" ? i.call(e, n) : i ? i.value = n : t.set(e, n), n;
+}, Fu, Iu = class {
+	constructor() {
+		Fu.set(this, Promise.resolve());
+	}
+	async lock() {
+		let e, t = new Promise((t) => {
+			e = t;
+		}), n = Nu(this, Fu, "f");
+		return Pu(this, Fu, t, "f"), await n, e;
+	}
+};
+Fu = /* @__PURE__ */ new WeakMap();
+// ../../main/web/node_modules/@hpke/core/esm/src/recipientContext.js
+var Lu = function(e, t, n, r) {
+	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
+	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
+	return n === "m" ? r : n === "a" ? r.call(e) : r ? r.value : t.get(e);
+}, Ru = function(e, t, n, r, i) {
+	if (r === "m") throw TypeError("Private method is not writable");
+	if (r === "a" && !i) throw TypeError("Private accessor was defined without a setter");
+	if (typeof t == "function" ? e !== t || !i : !t.has(e)) throw TypeError("Cannot write private member to an object whose class did not declare it");
+	return r === "a" ? i.call(e, n) : i ? i.value = n : t.set(e, n), n;
+}, zu, Bu = class extends Mu {
+	constructor() {
+		super(...arguments), zu.set(this, void 0);
+	}
+	async open(e, t = G.buffer) {
+		Ru(this, zu, Lu(this, zu, "f") ?? new Iu(), "f");
+		let n = await Lu(this, zu, "f").lock(), r;
+		try {
+			r = await this._ctx.key.open(this.computeNonce(this._ctx), K(e), K(t));
+		} catch (e) {
+			throw new Xs(e);
+		} finally {
+			n();
+		}
+		return this.incrementSeq(this._ctx), r;
+	}
+};
+zu = /* @__PURE__ */ new WeakMap();
+// ../../main/web/node_modules/@hpke/core/esm/src/senderContext.js
+var Vu = function(e, t, n, r) {
+	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
+	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
+	return n === "m" ? r : n === "a" ? r.call(e) : r ? r.value : t.get(e);
+}, Hu = function(e, t, n, r, i) {
+	if (r === "m") throw TypeError("Private method is not writable");
+	if (r === "a" && !i) throw TypeError("Private accessor was defined without a setter");
+	if (typeof t == "function" ? e !== t || !i : !t.has(e)) throw TypeError("Cannot write private member to an object whose class did not declare it");
+	return r === "a" ? i.call(e, n) : i ? i.value = n : t.set(e, n), n;
+}, Uu, Wu = class extends Mu {
+	constructor(e, t, n, r) {
+		super(e, t, n), Object.defineProperty(this, "enc", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: void 0
+		}), Uu.set(this, void 0), this.enc = r;
+	}
+	async seal(e, t = G.buffer) {
+		Hu(this, Uu, Vu(this, Uu, "f") ?? new Iu(), "f");
+		let n = await Vu(this, Uu, "f").lock(), r;
+		try {
+			r = await this._ctx.key.seal(this.computeNonce(this._ctx), K(e), K(t));
+		} catch (e) {
+			throw new Ys(e);
+		} finally {
+			n();
+		}
+		return this.incrementSeq(this._ctx), r;
+	}
+};
+Uu = /* @__PURE__ */ new WeakMap();
+// ../../main/web/node_modules/@hpke/core/esm/src/cipherSuiteNative.js
+var Gu = new Uint8Array([
+	98,
+	97,
+	115,
+	101,
+	95,
+	110,
+	111,
+	110,
+	99,
+	101
+]), Ku = new Uint8Array([
+	101,
+	120,
+	112
+]), qu = new Uint8Array([
+	105,
+	110,
+	102,
+	111,
+	95,
+	104,
+	97,
+	115,
+	104
+]), Ju = new Uint8Array([
+	107,
+	101,
+	121
+]), Yu = new Uint8Array([
+	112,
+	115,
+	107,
+	95,
+	105,
+	100,
+	95,
+	104,
+	97,
+	115,
+	104
+]), Xu = new Uint8Array([
+	115,
+	101,
+	99,
+	114,
+	101,
+	116
+]), Zu = new Uint8Array([
+	72,
+	80,
+	75,
+	69,
+	0,
+	0,
+	0,
+	0,
+	0,
+	0
+]), Qu = class extends rc {
+	constructor(e) {
+		if (super(), Object.defineProperty(this, "_kem", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: void 0
+		}), Object.defineProperty(this, "_kdf", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: void 0
+		}), Object.defineProperty(this, "_aead", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: void 0
+		}), Object.defineProperty(this, "_suiteId", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: void 0
+		}), typeof e.kem == "number") throw new Us("KemId cannot be used");
+		if (this._kem = e.kem, typeof e.kdf == "number") throw new Us("KdfId cannot be used");
+		if (this._kdf = e.kdf, typeof e.aead == "number") throw new Us("AeadId cannot be used");
+		this._aead = e.aead, this._suiteId = new Uint8Array(Zu), this._suiteId.set(pc(this._kem.id, 2), 4), this._suiteId.set(pc(this._kdf.id, 2), 6), this._suiteId.set(pc(this._aead.id, 2), 8), this._kdf.init(this._suiteId);
+	}
+	get kem() {
+		return this._kem;
+	}
+	get kdf() {
+		return this._kdf;
+	}
+	get aead() {
+		return this._aead;
+	}
+	async createSenderContext(e) {
+		this._validateInputLength(e), await this._setup();
+		let t = await this._kem.encap(e), n;
+		return n = e.psk === void 0 ? e.senderKey === void 0 ? ic.Base : ic.Auth : e.senderKey === void 0 ? ic.Psk : ic.AuthPsk, await this._keyScheduleS(n, t.sharedSecret, t.enc, e);
+	}
+	async createRecipientContext(e) {
+		this._validateInputLength(e), await this._setup();
+		let t = await this._kem.decap(e), n;
+		return n = e.psk === void 0 ? e.senderPublicKey === void 0 ? ic.Base : ic.Auth : e.senderPublicKey === void 0 ? ic.Psk : ic.AuthPsk, await this._keyScheduleR(n, t, e);
+	}
+	async seal(e, t, n = G.buffer) {
+		let r = await this.createSenderContext(e);
+		return {
+			ct: await r.seal(t, n),
+			enc: r.enc
+		};
+	}
+	async open(e, t, n = G.buffer) {
+		return await (await this.createRecipientContext(e)).open(t, n);
+	}
+	async _keySchedule(e, t, n) {
+		let r = n.psk === void 0 ? G : xc(n.psk.id), i = await this._kdf.labeledExtract(G, Yu, r), a = n.info === void 0 ? G : xc(n.info), o = await this._kdf.labeledExtract(G, qu, a), s = new Uint8Array(1 + i.byteLength + o.byteLength);
+		s.set(new Uint8Array([e]), 0), s.set(new Uint8Array(i), 1), s.set(new Uint8Array(o), 1 + i.byteLength);
+		let c = n.psk === void 0 ? G : xc(n.psk.key), l = this._kdf.buildLabeledIkm(Xu, c), u = this._kdf.buildLabeledInfo(Ku, s, this._kdf.hashSize), d = await this._kdf.extractAndExpand(t, l, u, this._kdf.hashSize);
+		if (this._aead.id === oc.ExportOnly) return {
+			aead: this._aead,
+			exporterSecret: d
+		};
+		let f = this._kdf.buildLabeledInfo(Ju, s, this._aead.keySize), p = await this._kdf.extractAndExpand(t, l, f, this._aead.keySize), m = this._kdf.buildLabeledInfo(Gu, s, this._aead.nonceSize), h = await this._kdf.extractAndExpand(t, l, m, this._aead.nonceSize);
+		return {
+			aead: this._aead,
+			exporterSecret: d,
+			key: p,
+			baseNonce: new Uint8Array(h),
+			seq: 0
+		};
+	}
+	async _keyScheduleS(e, t, n, r) {
+		let i = await this._keySchedule(e, t, r);
+		return i.key === void 0 ? new ju(this._api, this._kdf, i.exporterSecret, n) : new Wu(this._api, this._kdf, i, n);
+	}
+	async _keyScheduleR(e, t, n) {
+		let r = await this._keySchedule(e, t, n);
+		return r.key === void 0 ? new Au(this._api, this._kdf, r.exporterSecret) : new Bu(this._api, this._kdf, r);
+	}
+	_validateInputLength(e) {
+		if (e.info !== void 0 && e.info.byteLength > 268435456) throw new Us("Too long info");
+		if (e.psk !== void 0) {
+			if (e.psk.key.byteLength < 32) throw new Us("PSK must have at least 32 bytes");
+			if (e.psk.key.byteLength > 8192) throw new Us("Too long psk.key");
+			if (e.psk.id.byteLength > 8192) throw new Us("Too long psk.id");
+		}
+	}
+}, $u = class extends Ec {
+	constructor() {
+		let e = new Cc(), t = new zc(ac.DhkemP256HkdfSha256, e);
+		super(ac.DhkemP256HkdfSha256, t, e), Object.defineProperty(this, "id", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: ac.DhkemP256HkdfSha256
+		}), Object.defineProperty(this, "secretSize", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: 32
+		}), Object.defineProperty(this, "encSize", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: 65
+		}), Object.defineProperty(this, "publicKeySize", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: 65
+		}), Object.defineProperty(this, "privateKeySize", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: 32
+		});
+	}
+}, ed = class extends Qu {}, td = class extends $u {}, nd = class extends Cc {}, rd = "X25519", id = new Uint8Array([
+	48,
+	46,
+	2,
+	1,
+	0,
+	48,
+	5,
+	6,
+	3,
+	43,
+	101,
+	110,
+	4,
+	34,
+	4,
+	32
+]), ad = /* @__PURE__ */ (() => {
+	let e = /* @__PURE__ */ new Uint8Array(32);
+	return e[0] = 9, e;
+})(), od = class extends rc {
+	constructor(e) {
+		super(), Object.defineProperty(this, "_hkdf", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: void 0
+		}), Object.defineProperty(this, "_alg", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: void 0
+		}), Object.defineProperty(this, "_nPk", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: void 0
+		}), Object.defineProperty(this, "_nSk", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: void 0
+		}), Object.defineProperty(this, "_nDh", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: void 0
+		}), Object.defineProperty(this, "_pkcs8AlgId", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: void 0
+		}), this._alg = { name: rd }, this._hkdf = e, this._nPk = 32, this._nSk = 32, this._nDh = 32, this._pkcs8AlgId = id;
+	}
+	async serializePublicKey(e) {
+		await this._setup();
+		try {
+			return await this._api.exportKey("raw", e);
+		} catch (e) {
+			throw new Ws(e);
+		}
+	}
+	async deserializePublicKey(e) {
+		await this._setup();
+		try {
+			return await this._importRawKey(K(e), !0);
+		} catch (e) {
+			throw new Gs(e);
+		}
+	}
+	async serializePrivateKey(e) {
+		await this._setup();
+		try {
+			let t = await this._api.exportKey("jwk", e);
+			if (!("d" in t)) throw Error("Not private key");
+			return hc(t.d).buffer;
+		} catch (e) {
+			throw new Ws(e);
+		}
+	}
+	async deserializePrivateKey(e) {
+		await this._setup();
+		try {
+			return await this._importRawKey(K(e), !1);
+		} catch (e) {
+			throw new Gs(e);
+		}
+	}
+	async importKey(e, t, n) {
+		await this._setup();
+		try {
+			if (e === "raw") return await this._importRawKey(t, n);
+			if (t instanceof ArrayBuffer) throw Error("Invalid jwk key format");
+			return await this._importJWK(t, n);
+		} catch (e) {
+			throw new Gs(e);
+		}
+	}
+	async generateKeyPair() {
+		await this._setup();
+		try {
+			return await this._api.generateKey(rd, !0, Dc);
+		} catch (e) {
+			throw new $s(e);
+		}
+	}
+	async deriveKeyPair(e) {
+		await this._setup();
+		try {
+			let t = K(e), n = await this._hkdf.labeledExtract(G, Oc, new Uint8Array(t)), r = await this._hkdf.labeledExpand(n, kc, G, this._nSk), i = new Uint8Array(r), a = await this._deserializePkcs8Key(i);
+			return i.fill(0), {
+				privateKey: a,
+				publicKey: await this.derivePublicKey(a)
+			};
+		} catch (e) {
+			throw new Qs(e);
+		}
+	}
+	async derivePublicKey(e) {
+		await this._setup();
+		try {
+			let t = await this._api.exportKey("jwk", e);
+			return delete t.d, delete t.key_ops, await this._api.importKey("jwk", t, this._alg, !0, []);
+		} catch {
+			try {
+				let t = await this._api.importKey("raw", ad.buffer, this._alg, !0, []), n = await this._api.deriveBits({
+					name: rd,
+					public: t
+				}, e, this._nPk * 8);
+				return await this._api.importKey("raw", n, this._alg, !0, []);
+			} catch (e) {
+				throw new Gs(e);
+			}
+		}
+	}
+	async dh(e, t) {
+		await this._setup();
+		try {
+			return await this._api.deriveBits({
+				name: rd,
+				public: t
+			}, e, this._nDh * 8);
+		} catch (e) {
+			throw new Ws(e);
+		}
+	}
+	async _importRawKey(e, t) {
+		if (t && e.byteLength !== this._nPk) throw Error("Invalid public key for the ciphersuite");
+		if (!t && e.byteLength !== this._nSk) throw Error("Invalid private key for the ciphersuite");
+		return t ? await this._api.importKey("raw", e, this._alg, !0, []) : await this._deserializePkcs8Key(new Uint8Array(e));
+	}
+	async _importJWK(e, t) {
+		if (e.kty === void 0 || e.kty !== "OKP") throw Error(`Invalid kty: ${e.crv}`);
+		if (e.crv === void 0 || e.crv !== rd) throw Error(`Invalid crv: ${e.crv}`);
+		if (t) {
+			if (e.d !== void 0) throw Error("Invalid key: `d` should not be set");
+			return await this._api.importKey("jwk", e, this._alg, !0, []);
+		}
+		if (e.d === void 0) throw Error("Invalid key: `d` not found");
+		return await this._api.importKey("jwk", e, this._alg, !0, Dc);
+	}
+	async _deserializePkcs8Key(e) {
+		let t = new Uint8Array(this._pkcs8AlgId.length + e.length);
+		return t.set(this._pkcs8AlgId, 0), t.set(e, this._pkcs8AlgId.length), await this._api.importKey("pkcs8", t, this._alg, !0, Dc);
+	}
+}, sd = class extends Ec {
+	constructor() {
+		let e = new Cc();
+		super(ac.DhkemX25519HkdfSha256, new od(e), e), Object.defineProperty(this, "id", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: ac.DhkemX25519HkdfSha256
+		}), Object.defineProperty(this, "secretSize", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: 32
+		}), Object.defineProperty(this, "encSize", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: 32
+		}), Object.defineProperty(this, "publicKeySize", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: 32
+		}), Object.defineProperty(this, "privateKeySize", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: 32
+		});
+	}
+};
+// ../../main/web/node_modules/ts-mls/dist/src/crypto/implementation/default/makeHashImpl.js
+function cd(e, t) {
+	return {
+		async digest(n) {
+			let r = await e.digest(t, Me(n));
+			return new Uint8Array(r);
+		},
+		async mac(n, r) {
+			let i = await e.sign("HMAC", await ld(n, t), Me(r));
+			return new Uint8Array(i);
+		},
+		async verifyMac(n, r, i) {
+			return e.verify("HMAC", await ld(n, t), Me(r), Me(i));
+		}
+	};
+}
+function ld(e, t) {
+	return crypto.subtle.importKey("raw", Me(e), {
+		name: "HMAC",
+		hash: { name: t }
+	}, !1, ["sign", "verify"]);
+}
+// ../../main/web/node_modules/ts-mls/dist/src/crypto/implementation/default/makeKdfImpl.js
+function ud(e) {
+	return {
+		async extract(t, n) {
+			let r = await e.extract(F(t), F(n));
+			return new Uint8Array(r);
+		},
+		async expand(t, n, r) {
+			let i = await e.expand(F(t), F(n), r);
+			return new Uint8Array(i);
+		},
+		size: e.hashSize
+	};
+}
+// ../../main/web/node_modules/ts-mls/dist/src/crypto/implementation/default/rng.js
+var dd = { randomBytes(e) {
+	return crypto.getRandomValues(new Uint8Array(e));
+} };
+// ../../main/web/node_modules/ts-mls/dist/src/crypto/implementation/hpke.js
+async function fd(e, t, n) {
+	return {
+		async open(e, t, r, i, a) {
+			try {
+				let o = await n.open({
+					recipientKey: e,
+					enc: F(t),
+					info: F(i)
+				}, F(r), a ? F(a) : /* @__PURE__ */ new ArrayBuffer());
+				return new Uint8Array(o);
+			} catch (e) {
+				throw new je(`${e}`);
+			}
+		},
+		async seal(e, t, r, i) {
+			let a = await n.seal({
+				recipientPublicKey: e,
+				info: F(r)
+			}, F(t), i ? F(i) : /* @__PURE__ */ new ArrayBuffer());
+			return {
+				ct: new Uint8Array(a.ct),
+				enc: new Uint8Array(a.enc)
+			};
+		},
+		async exportSecret(e, t, r, i) {
+			let a = await n.createSenderContext({
+				recipientPublicKey: e,
+				info: F(i)
+			});
+			return {
+				enc: new Uint8Array(a.enc),
+				secret: new Uint8Array(await a.export(F(t), r))
+			};
+		},
+		async importSecret(e, t, r, i, a) {
+			try {
+				let o = await n.createRecipientContext({
+					recipientKey: e,
+					info: F(a),
+					enc: F(r)
+				});
+				return new Uint8Array(await o.export(F(t), i));
+			} catch (e) {
+				throw new je(`${e}`);
+			}
+		},
+		async importPrivateKey(t) {
+			try {
+				let r = e.kem === "DHKEM-P521-HKDF-SHA512" ? pd(t) : t;
+				return await n.kem.deserializePrivateKey(F(r));
+			} catch (e) {
+				throw new je(`${e}`);
+			}
+		},
+		async importPublicKey(e) {
+			try {
+				return await n.kem.deserializePublicKey(F(e));
+			} catch (e) {
+				throw new je(`${e}`);
+			}
+		},
+		async exportPublicKey(e) {
+			return new Uint8Array(await n.kem.serializePublicKey(e));
+		},
+		async exportPrivateKey(e) {
+			return new Uint8Array(await n.kem.serializePrivateKey(e));
+		},
+		async encryptAead(e, n, r, i) {
+			return t.encrypt(e, n, r || /* @__PURE__ */ new Uint8Array(), i);
+		},
+		async decryptAead(e, n, r, i) {
+			try {
+				return await t.decrypt(e, n, r || /* @__PURE__ */ new Uint8Array(), i);
+			} catch (e) {
+				throw new je(`${e}`);
+			}
+		},
+		async deriveKeyPair(e) {
+			let t = await n.kem.deriveKeyPair(F(e));
+			return {
+				privateKey: t.privateKey,
+				publicKey: t.publicKey
+			};
+		},
+		async generateKeyPair() {
+			let e = await n.kem.generateKeyPair();
+			return {
+				privateKey: e.privateKey,
+				publicKey: e.publicKey
+			};
+		},
+		keyLength: n.aead.keySize,
+		nonceLength: n.aead.nonceSize
+	};
+}
+function pd(e) {
+	let t = 66 - e.byteLength;
+	return Fe(new Uint8Array(t), e);
+}
+// src/lib/e2ee/suite.ts
+var md = "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519", hd = (e) => e, gd = (e) => async (t, n, r, i) => {
+	let a = await crypto.subtle.importKey("raw", hd(t), "AES-GCM", !1, [e]), o = {
+		name: "AES-GCM",
+		iv: hd(n),
+		additionalData: hd(r)
+	};
+	return new Uint8Array(await crypto.subtle[e](o, a, hd(i)));
+}, _d = {
+	encrypt: gd("encrypt"),
+	decrypt: gd("decrypt")
+}, vd = y(v("HPKE-v1KEM"), b(32, 2));
+function yd(e) {
+	let t = /* @__PURE__ */ new WeakMap();
+	return {
+		...e,
+		async deriveKeyPair(n) {
+			let r = await e.deriveKeyPair(n), i = y(vd, v("dkp_prk"), n);
+			return t.set(r.privateKey, await crypto.subtle.importKey("raw", i, "HKDF", !1, ["deriveBits"]).finally(() => i.fill(0))), r;
+		},
+		async exportPrivateKey(n) {
+			let r = t.get(n);
+			if (!r) return e.exportPrivateKey(n);
+			let i = y(b(32, 2), vd, v("sk"));
+			return new Uint8Array(await crypto.subtle.deriveBits({
+				name: "HKDF",
+				hash: "SHA-256",
+				salt: /* @__PURE__ */ new Uint8Array(32),
+				info: i
+			}, r, 256));
+		}
+	};
+}
+var bd = {
+	createKem: () => new sd(),
+	async derivePublicKey(e) {
+		let t = new sd(), n = await t.deserializePublicKey(Uint8Array.from({ length: 32 }, (e, t) => t === 0 ? 9 : 0));
+		return new Uint8Array(await crypto.subtle.deriveBits({
+			name: "X25519",
+			public: n
+		}, await t.deserializePrivateKey(e), 256));
+	}
+}, xd;
+async function Sd() {
+	let e = bd.createKem(), { privateKey: t, publicKey: n } = await e.generateKeyPair(), r = await bd.derivePublicKey(new Uint8Array(await e.serializePrivateKey(t)));
+	return await e.deriveKeyPair(r), r.join() === new Uint8Array(await e.serializePublicKey(n)).join();
+}
+async function Cd() {
+	return xd ??= Sd().catch(() => !1), await xd ? bd : hl;
+}
+async function wd() {
+	let [e, t] = await Promise.all([Cd(), xu()]), n = new ed({
+		kem: e.createKem(),
+		kdf: new nd(),
+		aead: new wu()
+	});
+	return {
+		name: md,
+		kdf: ud(new nd()),
+		hash: cd(crypto.subtle, "SHA-256"),
+		hpke: yd(await fd({
+			kem: "DHKEM-X25519-HKDF-SHA256",
+			kdf: "HKDF-SHA256",
+			aead: "AES128GCM"
+		}, _d, n)),
+		signature: t,
+		rng: dd
+	};
+}
+async function Td(e) {
+	return (await Cd()).derivePublicKey(e);
+}
+// src/lib/e2ee/tsmls.ts
+var Ed = (e) => new Uint8Array(Fs(e));
+function Dd(e, t) {
+	let [n, r] = Is(e, 0) ?? [];
+	if (n?.wireformat !== t || r !== e.length) throw Error(`mls: malformed ${t}`);
+	return n;
+}
+function Od({ credential: e, capabilities: t, signaturePublicKey: n }) {
+	if (e.credentialType !== "basic" || !t.credentials.includes("basic")) throw Error("mls: the credential is not basic");
+	return {
+		credential: e.identity,
+		signatureKey: n
+	};
+}
+function kd(e) {
+	e instanceof Uint8Array ? e.fill(0) : typeof e == "object" && e && Object.values(e).forEach(kd);
+}
+var Ad = (e) => (e?.nodeType === "leaf" ? e.leaf : e?.parent)?.hpkePublicKey;
+async function jd(e, t, n, r = null) {
+	let i = Object.entries(e.privatePath.privateKeys), a = Object.fromEntries(i.filter(([t]) => e.ratchetTree[Number(t)]).map(([e, t]) => [e, t.slice()])), o = i.filter(([, e]) => !n.includes(e));
+	try {
+		for (let [t, n] of o) {
+			let r = Ad(e.ratchetTree[Number(t)]);
+			if (r && !S(await Td(n), r)) throw Error("mls: a path secret does not match the public key of its node");
+		}
+		return new Md({
+			...e,
+			privatePath: {
+				...e.privatePath,
+				privateKeys: a
+			},
+			historicalReceiverData: /* @__PURE__ */ new Map()
+		}, t, r);
+	} catch (t) {
+		throw kd([
+			e.keySchedule,
+			e.secretTree,
+			a
+		]), t;
+	} finally {
+		kd(o);
+	}
+}
+var Md = class {
+	groupId;
+	epoch;
+	ownLeaf;
+	committer;
+	leaves;
+	authenticator;
+	state;
+	suite;
+	constructor(e, t, n) {
+		this.state = e, this.suite = t, this.committer = n, this.groupId = e.groupContext.groupId, this.epoch = Number(e.groupContext.epoch), this.ownLeaf = e.privatePath.leafIndex, this.leaves = e.ratchetTree.flatMap((e, t) => e?.nodeType === "leaf" ? [{
+			index: t / 2,
+			...Od(e.leaf)
+		}] : []);
+		let r = e.ratchetTree.flatMap((e) => e ? [ee((e.nodeType === "leaf" ? e.leaf : e.parent).hpkePublicKey)] : []);
+		if (new Set(r).size < r.length) throw Error("mls: two nodes have one encryption key");
+		this.authenticator = e.keySchedule.epochAuthenticator.slice();
+	}
+	async exportSecret(e, t, n) {
+		return await Ka(this.state.keySchedule.exporterSecret, e, t, n, this.suite);
+	}
+	sign(e) {
+		return this.suite.signature.sign(this.state.signaturePrivateKey, e);
+	}
+	async commit(e, t) {
+		let n = [...e.map((e) => ({
+			proposalType: "remove",
+			remove: { removed: e }
+		})), ...t.map((e) => ({
+			proposalType: "add",
+			add: { keyPackage: Dd(e, "mls_key_package").keyPackage }
+		}))], { commit: r, welcome: i, newState: a } = await _s({
+			state: this.state,
+			cipherSuite: this.suite
+		}, {
+			extraProposals: n,
+			wireAsPublicMessage: !0,
+			ratchetTreeExtension: !0
+		});
+		return {
+			commit: Ed(r),
+			welcome: i ? Ed({
+				version: "mls10",
+				wireformat: "mls_welcome",
+				welcome: i
+			}) : null,
+			next: await jd(a, this.suite, this.privateKeys)
+		};
+	}
+	async process(e) {
+		let { publicMessage: t } = Dd(e, "mls_public_message"), { content: n } = t;
+		if (n.contentType !== "commit" || n.sender.senderType !== "member") throw Error("mls: not a commit of a member");
+		if (Number(n.epoch) !== this.epoch || !S(n.groupId, this.groupId)) throw Error("mls: the commit is for another epoch");
+		if (!n.commit.proposals.every((e) => e.proposalOrRefType === "proposal" && ["add", "remove"].includes(String(e.proposal.proposalType)))) throw Error("mls: the commit has a proposal other than Add and Remove");
+		let { newState: r } = await Rs(this.state, t, Ao, this.suite);
+		if (r.groupActiveState.kind !== "active") throw Error("mls: the commit removes this member");
+		let { leafIndex: i } = n.sender, a = await jd(r, this.suite, this.privateKeys, i), [o, s] = [this, a].map((e) => e.leaves.find((e) => e.index === i));
+		if (!o || !s || !S(o.credential, s.credential) || !S(o.signatureKey, s.signatureKey)) throw a.erase(), Error("mls: the committer changes its identity");
+		return a;
+	}
+	erase() {
+		kd([
+			this.state.keySchedule,
+			this.state.secretTree,
+			this.privateKeys
+		]);
+	}
+	get privateKeys() {
+		return Object.values(this.state.privatePath.privateKeys);
+	}
+};
+async function Nd(e, t) {
+	if (e.cipherSuite !== "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519" || !await Sn(e, t.signature)) throw Error("mls: invalid KeyPackage");
+	let n = /* @__PURE__ */ new Uint8Array();
+	return await t.hpke.seal(await t.hpke.importPublicKey(e.leafNode.hpkePublicKey), n, n), Od(e.leafNode);
+}
+async function Pd(e, t, n) {
+	let { publicPackage: r, privatePackage: i } = await wn({
+		credentialType: "basic",
+		identity: await n(t.publicKey)
+	}, {
+		versions: ["mls10"],
+		ciphersuites: [md],
+		extensions: [],
+		proposals: [],
+		credentials: ["basic"]
+	}, Ut, [], t, e), a = [i.initPrivateKey, i.hpkePrivateKey];
+	return {
+		keyPackage: Ed({
+			version: "mls10",
+			wireformat: "mls_key_package",
+			keyPackage: r
+		}),
+		createGroup: async (t) => jd(await rs(t, r, i, [], e), e, a),
+		join: async (t) => jd(await ts(Dd(t, "mls_welcome").welcome, r, i, Ao, e), e, a),
+		erase: () => kd(a),
+		renew: () => Pd(e, t, n)
+	};
+}
+async function Fd() {
+	let e = await wd();
+	return {
+		newApplicant: async (t) => Pd(e, await e.signature.keygen(), t),
+		inspect: async (t) => Nd(Dd(t, "mls_key_package").keyPackage, e)
+	};
+}
+// src/lib/e2ee/support.ts
+var Id;
+function Ld() {
+	return Id ??= Rd().catch((e) => (D("e2ee unsupported", String(e)), Id = void 0, null)), Id;
+}
+async function Rd() {
+	let [e, t] = await Promise.all([(async () => {
+		let e = await Fd();
+		return await e.inspect((await e.newApplicant(async () => v("self-test"))).keyPackage), e;
+	})(), ge()]);
+	if (!t) throw Error("no encoded transforms");
+	return {
+		mls: e,
+		createFrames: he
+	};
+}
+// src/lib/account/name.ts
+var zd = [
+	[/Edg(A|iOS)?\//, "Edge"],
+	[/OPR\//, "Opera"],
+	[/Firefox\/|FxiOS\//, "Firefox"],
+	[/Chrom(e|ium)\/|CriOS\//, "Chrome"],
+	[/Safari\//, "Safari"]
+], Bd = [
+	[/iPhone/, "iPhone"],
+	[/iPad/, "iPad"],
+	[/Android/, "Android"],
+	[/CrOS/, "ChromeOS"],
+	[/Windows/, "Windows"],
+	[/Mac OS X/, "macOS"],
+	[/Linux/, "Linux"]
+];
+function Vd(e) {
+	let t = (t) => t.find(([t]) => t.test(e))?.[1] ?? "";
+	return [t(zd), t(Bd)].filter(Boolean).join(" · ");
+}
+// src/lib/account/vaultrecords.ts
+var Hd = [
 	"session",
 	"outbox",
 	"cache",
 	"callChats"
-], oe = ["flowKeys", "signIn"], se = (e) => e === "trust" || e === "lock" || e === "outbox", ce = (e) => `encrypted ${e}`;
-async function le(e, t, n) {
+], Ud = ["flowKeys", "signIn"], Wd = (e) => e === "trust" || e === "lock" || e === "outbox", Gd = (e) => `encrypted ${e}`;
+async function Kd(e, t, n) {
 	let r = [], i = JSON.stringify(t, (e, t) => t instanceof CryptoKey ? { $key: r.push(t) - 1 } : t instanceof Uint8Array || t instanceof ArrayBuffer ? { $bytes: C(new Uint8Array(t)) } : t), a = n ?? await crypto.subtle.generateKey({
 		name: "AES-GCM",
 		length: 256
@@ -287,7 +5596,7 @@ async function le(e, t, n) {
 		}, a, v(i))
 	};
 }
-async function ue(e, { iv: t, data: n, keys: r }, i) {
+async function qd(e, { iv: t, data: n, keys: r }, i) {
 	if (!i) return;
 	let a = new TextDecoder().decode(await crypto.subtle.decrypt({
 		name: "AES-GCM",
@@ -296,55 +5605,55 @@ async function ue(e, { iv: t, data: n, keys: r }, i) {
 	}, i, n));
 	return JSON.parse(a, (e, t) => typeof t?.$key == "number" ? r[t.$key] : typeof t?.$bytes == "string" ? w(t.$bytes) : t);
 }
-function de(e, t) {
-	let n = async (e) => ae.includes(e) ? t?.() : void 0;
+function Jd(e, t) {
+	let n = async (e) => Hd.includes(e) ? t?.() : void 0;
 	async function r(t) {
 		let r = await n(t), i = await e.get(t);
-		if (se(t) && !r) return i;
-		i !== void 0 && await e.move(t, ce(t), await le(t, i, r)).catch(() => void 0);
-		let a = await e.get(ce(t));
-		return a ? ue(t, a, a.key ?? r ?? await n(t)).catch(() => void 0) : i && e.get(t);
+		if (Wd(t) && !r) return i;
+		i !== void 0 && await e.move(t, Gd(t), await Kd(t, i, r)).catch(() => void 0);
+		let a = await e.get(Gd(t));
+		return a ? qd(t, a, a.key ?? r ?? await n(t)).catch(() => void 0) : i && e.get(t);
 	}
 	return {
 		get: (e) => r(e),
 		put: async (t, r) => {
 			let i = await n(t);
-			return se(t) && !i ? e.write(t, r, [ce(t)]) : e.write(ce(t), await le(t, r, i), [t]);
+			return Wd(t) && !i ? e.write(t, r, [Gd(t)]) : e.write(Gd(t), await Kd(t, r, i), [t]);
 		},
-		delete: (t) => e.write(t, void 0, [t, ce(t)])
+		delete: (t) => e.write(t, void 0, [t, Gd(t)])
 	};
 }
 // src/lib/account/vault.ts
-var fe = "account", pe = 1e4;
-async function me(e = "sotto", t) {
+var Yd = "account", Xd = 1e4;
+async function Zd(e = "sotto", t) {
 	try {
-		return ve(de(_e(await he(e)), t));
+		return tf(Jd(ef(await Qd(e)), t));
 	} catch {
-		return ye();
+		return nf();
 	}
 }
-function he(e) {
+function Qd(e) {
 	let t = indexedDB.open(e, 1);
-	return t.onupgradeneeded = () => t.result.createObjectStore(fe), ge(t);
+	return t.onupgradeneeded = () => t.result.createObjectStore(Yd), $d(t);
 }
-function ge(e) {
+function $d(e) {
 	return new Promise((t, n) => {
-		setTimeout(n, pe, "timeout"), e.onsuccess = () => t(e.result), e.onerror = () => n(e.error);
+		setTimeout(n, Xd, "timeout"), e.onsuccess = () => t(e.result), e.onerror = () => n(e.error);
 	});
 }
-function _e(e) {
+function ef(e) {
 	let t = Promise.resolve(e), n = 0, r = (r) => {
 		if (Date.now() < n) return Promise.reject(new l("browser_storage", "timeout"));
 		let i = t;
-		return i.then(r).catch(() => (t === i && (t = i.then((e) => e.close(), () => void 0).then(() => he(e.name))), t.then(r))).catch((e) => {
-			throw e === "timeout" && (n = Date.now() + 3 * pe), new l("browser_storage", String(e));
+		return i.then(r).catch(() => (t === i && (t = i.then((e) => e.close(), () => void 0).then(() => Qd(e.name))), t.then(r))).catch((e) => {
+			throw e === "timeout" && (n = Date.now() + 3 * Xd), new l("browser_storage", String(e));
 		});
 	}, i = (e) => r((t) => new Promise((n, r) => {
-		let i = t.transaction(fe, "readwrite", { durability: "strict" });
-		e(i.objectStore(fe)), setTimeout(r, pe, "timeout"), i.oncomplete = () => n(), i.onabort = () => r(i.error);
+		let i = t.transaction(Yd, "readwrite", { durability: "strict" });
+		e(i.objectStore(Yd)), setTimeout(r, Xd, "timeout"), i.oncomplete = () => n(), i.onabort = () => r(i.error);
 	}));
 	return {
-		get: (e) => r((t) => ge(t.transaction(fe).objectStore(fe).get(e))),
+		get: (e) => r((t) => $d(t.transaction(Yd).objectStore(Yd).get(e))),
 		write: (e, t, n) => i((r) => {
 			t !== void 0 && r.put(t, e);
 			for (let e of n) r.delete(e);
@@ -357,8 +5666,8 @@ function _e(e) {
 		})
 	};
 }
-function ve(e) {
-	let t = ye();
+function tf(e) {
+	let t = nf();
 	return {
 		get: async (n) => await t.get(n) ?? e.get(n),
 		put: (n, r) => e.put(n, r).then(() => t.delete(n), () => t.put(n, r)),
@@ -367,7 +5676,7 @@ function ve(e) {
 		}
 	};
 }
-function ye() {
+function nf() {
 	let e = {};
 	return {
 		get: async (t) => e[t],
@@ -380,7 +5689,7 @@ function ye() {
 	};
 }
 // src/lib/storage.ts
-function be(e) {
+function rf(e) {
 	try {
 		return e();
 	} catch {
@@ -389,45 +5698,40 @@ function be(e) {
 }
 Promise.resolve();
 // src/lib/meeting/look.ts
-var xe = {
+var af = {
 	layout: "auto",
 	self: "auto",
 	corner: 2
-}, Se = "sotto.";
-function Ce(e) {
-	return be(() => localStorage.getItem(Se + e)) ?? null;
+}, of = "sotto.";
+function sf(e) {
+	return rf(() => localStorage.getItem(of + e)) ?? null;
 }
-function we(e, t) {
-	be(() => t === "" ? localStorage.removeItem(Se + e) : localStorage.setItem(Se + e, t));
+function cf(e, t) {
+	rf(() => t === "" ? localStorage.removeItem(of + e) : localStorage.setItem(of + e, t));
 }
-function Te(e) {
-	return be(() => sessionStorage.getItem(Se + e)) ?? "";
+function lf(e) {
+	return rf(() => sessionStorage.getItem(of + e)) ?? "";
 }
-function Ee(e, t) {
-	be(() => t === "" ? sessionStorage.removeItem(Se + e) : sessionStorage.setItem(Se + e, t));
+function uf(e, t) {
+	rf(() => t === "" ? sessionStorage.removeItem(of + e) : sessionStorage.setItem(of + e, t));
 }
-var De = /* @__PURE__ */ new Map();
-function Oe(e) {
-	return De.get(e) ?? Ce(e) ?? "";
+var df = /* @__PURE__ */ new Map();
+function ff(e) {
+	return df.get(e) ?? sf(e) ?? "";
 }
-function ke(e, t) {
-	we(e, t), (Ce(e) ?? "") === t ? De.delete(e) : De.set(e, t);
+function pf(e, t) {
+	cf(e, t), (sf(e) ?? "") === t ? df.delete(e) : df.set(e, t);
 }
 // src/lib/meeting/entry.ts
-function Ae(e) {
+function mf(e) {
 	let t = new URL("/ws", e);
 	return t.protocol = t.protocol.replace("http", "ws"), t.href;
 }
-// src/lib/trace.ts
-var je = 400, Me = [];
-function D(e, t) {
-	Me.push(`${(performance.now() / 1e3).toFixed(3)} ${e}${t === void 0 ? "" : " " + String(t)}`), Me.length > je && Me.splice(0, Me.length - je);
-}
 // src/lib/meeting/interruption.ts
-var Ne = 3e3, Pe = 1e3;
-function Fe(e, t, n) {
+var hf = 3e3, gf = 1e3;
+function _f(e, t, n) {
 	let [r, i] = [-Infinity, Infinity], a, o = () => {
-		clearTimeout(a), document.hidden ? i = Date.now() : r > i - Ne && matchMedia("(pointer: coarse)").matches && (a = setTimeout(() => e.muted && n(), Pe));
+		clearTimeout(a), document.hidden ? i = Date.now() : r > i - hf && matchMedia("(pointer: coarse)").matches && (a = setTimeout(() => e.muted && n(), gf));
 	};
 	return e.onmute = e.onunmute = () => {
 		r = e.muted ? Date.now() : -Infinity, t();
@@ -436,12 +5740,12 @@ function Fe(e, t, n) {
 	};
 }
 // src/lib/meeting/media.ts
-var Ie = class extends Error {
+var vf = class extends Error {
 	problem;
 	constructor(e, t) {
 		super(String(t)), this.name = "MediaFailure", this.problem = e;
 	}
-}, Le = /* @__PURE__ */ new WeakSet(), Re = class {
+}, yf = /* @__PURE__ */ new WeakSet(), bf = class {
 	unwatch = /* @__PURE__ */ new Map();
 	opened = /* @__PURE__ */ new Map();
 	opening = /* @__PURE__ */ new Map();
@@ -467,18 +5771,18 @@ var Ie = class extends Error {
 		return this.opened.get("camera")?.device.getSettings().facingMode === "environment";
 	}
 	async findOtherCamera() {
-		let e = (await Ke()).filter((e) => e.kind === "videoinput"), t = e.findIndex((e) => e.deviceId === this.device("camera")), n = this.usesRearCamera() ? "user" : "environment", r = e.find((e) => e.getCapabilities?.().facingMode?.includes(n)) ?? e[(t + 1) % e.length];
+		let e = (await Of()).filter((e) => e.kind === "videoinput"), t = e.findIndex((e) => e.deviceId === this.device("camera")), n = this.usesRearCamera() ? "user" : "environment", r = e.find((e) => e.getCapabilities?.().facingMode?.includes(n)) ?? e[(t + 1) % e.length];
 		return r && r !== e[t] ? r.deviceId : "";
 	}
 	async open(e, t = !1) {
 		let n = this.begin(e), { device: r, problem: i } = await this.acquireDevice(e, t, n);
-		e === "camera" && await qe(r);
+		e === "camera" && await kf(r);
 		let a = await this.applyEffects(e, r, n);
-		return e === "camera" && (a.track.contentHint ||= "motion"), this.keep(e, a, n), !n.aborted && Le.has(r) && this.unwatch.set(e, Fe(r, () => this.onInterruption?.(e), () => this.onStall?.(e))), n.aborted ? "" : i;
+		return e === "camera" && (a.track.contentHint ||= "motion"), this.keep(e, a, n), !n.aborted && yf.has(r) && this.unwatch.set(e, _f(r, () => this.onInterruption?.(e), () => this.onStall?.(e))), n.aborted ? "" : i;
 	}
 	async openScreen() {
 		let e = this.begin("screen"), t = this.nextScreen ? new MediaStream([this.nextScreen]) : await this.acquireScreen(), [n] = t.getVideoTracks(), [r] = t.getAudioTracks();
-		if (!n) throw new Ie("missing", "screen");
+		if (!n) throw new vf("missing", "screen");
 		n.contentHint ||= "detail", this.keep("screen", {
 			track: n,
 			device: n
@@ -489,7 +5793,7 @@ var Ie = class extends Error {
 	}
 	close(e) {
 		let t = this.opened.get(e);
-		this.opened.delete(e), this.unwatch.get(e)?.(), this.unwatch.delete(e), t && ze(t);
+		this.opened.delete(e), this.unwatch.get(e)?.(), this.unwatch.delete(e), t && xf(t);
 	}
 	giveUp(e) {
 		this.opening.get(e)?.abort();
@@ -500,7 +5804,7 @@ var Ie = class extends Error {
 		for (let e of [...this.opened.keys()]) this.close(e);
 	}
 	acquireScreen() {
-		return He(() => navigator.mediaDevices.getDisplayMedia({
+		return wf(() => navigator.mediaDevices.getDisplayMedia({
 			video: { frameRate: {
 				ideal: 15,
 				max: 30
@@ -510,7 +5814,7 @@ var Ie = class extends Error {
 	}
 	async applyEffects(e, t, n) {
 		let { effects: r } = this;
-		return e === "camera" && r && Be() ? this.awaitEffect(t, n, () => r.hideBackground(t, n)) : {
+		return e === "camera" && r && Sf() ? this.awaitEffect(t, n, () => r.hideBackground(t, n)) : {
 			track: t,
 			device: t,
 			...e === "microphone" && await r?.processMicrophone(t, n)
@@ -518,11 +5822,11 @@ var Ie = class extends Error {
 	}
 	async acquireDevice(e, t, n) {
 		let r = this.device(e);
-		(t && r === Oe(e) || this.isInterrupted(e)) && this.close(e);
+		(t && r === ff(e) || this.isInterrupted(e)) && this.close(e);
 		let i;
 		for (let t of /* @__PURE__ */ new Set([
-			Oe(e),
-			r || Oe(e),
+			ff(e),
+			r || ff(e),
 			""
 		])) try {
 			return {
@@ -530,17 +5834,17 @@ var Ie = class extends Error {
 				problem: i?.problem ?? ""
 			};
 		} catch (e) {
-			if (!(e instanceof Ie) || n.aborted || e.problem !== "missing" && e.problem !== "busy" && (!r || t === r)) throw e;
+			if (!(e instanceof vf) || n.aborted || e.problem !== "missing" && e.problem !== "busy" && (!r || t === r)) throw e;
 			i?.problem !== "busy" && (i = e);
 		}
 		throw i;
 	}
 	async requestOrSwapDevice(e, t, n) {
 		try {
-			return await Ve(e, t);
+			return await Cf(e, t);
 		} catch (r) {
-			if (!(r instanceof Ie) || r.problem !== "busy" || !this.opened.has(e) || n.aborted) throw r;
-			return this.close(e), Ve(e, t);
+			if (!(r instanceof vf) || r.problem !== "busy" || !this.opened.has(e) || n.aborted) throw r;
+			return this.close(e), Cf(e, t);
 		}
 	}
 	begin(e) {
@@ -548,7 +5852,7 @@ var Ie = class extends Error {
 		return this.opening.set(e, t), t.signal;
 	}
 	keep(e, t, n) {
-		if (this.opening.delete(e), this.close(e), n.aborted) return ze(t);
+		if (this.opening.delete(e), this.close(e), n.aborted) return xf(t);
 		this.opened.set(e, t);
 		let { width: r, height: i } = t.device.getSettings();
 		D("opened", `${e} ${r ?? ""}x${i ?? ""}`), t.track.onended = () => {
@@ -570,17 +5874,17 @@ var Ie = class extends Error {
 		try {
 			return await Promise.race([i, a]);
 		} catch (t) {
-			throw e.stop(), new Ie("blur", t);
+			throw e.stop(), new vf("blur", t);
 		}
 	}
 };
-function ze({ track: e, device: t, stop: n }) {
+function xf({ track: e, device: t, stop: n }) {
 	e.onended = null, n?.(), t.stop();
 }
-function Be() {
-	return Oe("blur") === "on";
+function Sf() {
+	return ff("blur") === "on";
 }
-async function Ve(e, t) {
+async function Cf(e, t) {
 	let n = t ? { deviceId: { exact: t } } : {}, r = e === "microphone" ? { audio: {
 		...n,
 		echoCancellation: !0,
@@ -591,26 +5895,26 @@ async function Ve(e, t) {
 		width: { ideal: 1280 },
 		height: { ideal: 720 },
 		frameRate: { ideal: 30 }
-	} }, [i] = (await He(() => navigator.mediaDevices.getUserMedia(r))).getTracks();
-	if (!i) throw new Ie("missing", e);
-	return Le.add(i), i;
+	} }, [i] = (await wf(() => navigator.mediaDevices.getUserMedia(r))).getTracks();
+	if (!i) throw new vf("missing", e);
+	return yf.add(i), i;
 }
-async function He(e) {
-	if (!window.isSecureContext || !navigator.mediaDevices) throw new Ie("insecure", "no secure context");
+async function wf(e) {
+	if (!window.isSecureContext || !navigator.mediaDevices) throw new vf("insecure", "no secure context");
 	try {
 		return await e();
 	} catch (e) {
 		let t = e?.name ?? "";
-		throw D("capture refused", t), t === "NotAllowedError" && /system/i.test(String(e)) ? new Ie("system", e) : t === "NotAllowedError" || t === "SecurityError" ? new Ie("denied", e) : t === "NotFoundError" || t === "OverconstrainedError" ? new Ie("missing", e) : new Ie("busy", e);
+		throw D("capture refused", t), t === "NotAllowedError" && /system/i.test(String(e)) ? new vf("system", e) : t === "NotAllowedError" || t === "SecurityError" ? new vf("denied", e) : t === "NotFoundError" || t === "OverconstrainedError" ? new vf("missing", e) : new vf("busy", e);
 	}
 }
-function Ue() {
+function Tf() {
 	return "userAgentData" in navigator || /Chrom/.test(navigator.userAgent) ? "chromium" : /Firefox/.test(navigator.userAgent) ? "firefox" : "safari";
 }
-function We() {
+function Ef() {
 	return "setSinkId" in HTMLMediaElement.prototype;
 }
-async function Ge() {
+async function Df() {
 	let e = {
 		microphone: [],
 		camera: [],
@@ -620,16 +5924,16 @@ async function Ge() {
 		videoinput: e.camera,
 		audiooutput: e.speaker
 	};
-	for (let e of await Ke()) t[e.kind].push({
+	for (let e of await Of()) t[e.kind].push({
 		id: e.deviceId,
 		label: e.label
 	});
 	return e;
 }
-async function Ke() {
+async function Of() {
 	return (await navigator.mediaDevices?.enumerateDevices().catch(() => []) ?? []).filter((e) => e.deviceId);
 }
-async function qe(e) {
+async function kf(e) {
 	let { width: t = 0, height: n = 0, resizeMode: r } = e.getSettings();
 	if (r !== "crop-and-scale" || n > t) return;
 	let { width: i, height: a } = e.getCapabilities();
@@ -642,7 +5946,7 @@ async function qe(e) {
 	await e.applyConstraints(o).catch((e) => D("camera stays cropped", String(e)));
 }
 // src/lib/meeting/permissions.ts
-var Je = {
+var Af = {
 	publish: [
 		"microphone",
 		"camera",
@@ -654,11 +5958,11 @@ var Je = {
 	readChat: !0,
 	data: !0
 };
-function Ye(e) {
+function jf(e) {
 	try {
 		let t = atob((e.split(".")[1] ?? "").replace(/-/g, "+").replace(/_/g, "/")), { iss: n, room: r, name: i, permissions: a } = JSON.parse(new TextDecoder().decode(Uint8Array.from(t, (e) => e.charCodeAt(0))));
 		if (typeof n != "string" || !n.startsWith("ak_") || typeof r != "string") return null;
-		let o = a ?? Je;
+		let o = a ?? Af;
 		return {
 			room: r,
 			name: typeof i == "string" ? i : "",
@@ -672,13 +5976,13 @@ function Ye(e) {
 		return null;
 	}
 }
-function Xe({ application: e }, t) {
+function Mf({ application: e }, t) {
 	if (!e) return !0;
 	let { permissions: n } = e;
 	return !!(t === "subscribe" || t === "chat" || t === "readChat" ? n[t] : n.publish?.includes(t));
 }
 // src/lib/meeting/screencodec.ts
-var Ze = 4, Qe = () => Te("av1Test") === "passed", $e = () => Qe() && navigator.hardwareConcurrency >= Ze, et = ({ people: e, recording: t }) => !t.active && e.every((e) => e.decodesAv1), tt = 5e3, nt = class {
+var Nf = 4, Pf = () => lf("av1Test") === "passed", Ff = () => Pf() && navigator.hardwareConcurrency >= Nf, If = ({ people: e, recording: t }) => !t.active && e.every((e) => e.decodesAv1), Lf = 5e3, Rf = class {
 	store;
 	media;
 	failed;
@@ -696,7 +6000,7 @@ var Ze = 4, Qe = () => Te("av1Test") === "passed", $e = () => Qe() && navigator.
 	chains = /* @__PURE__ */ new Map();
 	constructor(e, t, n) {
 		this.store = e, this.media = t, this.codec = n.codec, this.scalability = n.scalability, this.failed = n.failed, this.fellBack = n.fellBack, this.refused = n.refused, t.onInterruption = (e) => void this.after(e, () => this.reportInterruption(e)), t.onStall = (t) => void (e.get().own[t].on && this.set(t, !0)), e.subscribe((e) => {
-			this.sharesAV1 && !et(e) && (this.sharesAV1 = !1, this.after("screen", () => this.republish("screen")));
+			this.sharesAV1 && !If(e) && (this.sharesAV1 = !1, this.after("screen", () => this.republish("screen")));
 		});
 	}
 	async publications() {
@@ -708,10 +6012,10 @@ var Ze = 4, Qe = () => Te("av1Test") === "passed", $e = () => Qe() && navigator.
 			...this.video("camera"),
 			muted: !e.camera.on
 		}];
-		return this.media.track("screen") && t.push(this.video("screen")), this.media.track("screen-audio") && t.push({ source: "screen-audio" }), t.filter(({ source: e }) => Xe(this.store.get(), e));
+		return this.media.track("screen") && t.push(this.video("screen")), this.media.track("screen-audio") && t.push({ source: "screen-audio" }), t.filter(({ source: e }) => Mf(this.store.get(), e));
 	}
 	applyToken(e) {
-		let t = Ye(e);
+		let t = jf(e);
 		(t || this.store.get().application) && this.store.dispatch({
 			type: "application",
 			claims: t
@@ -720,7 +6024,7 @@ var Ze = 4, Qe = () => Te("av1Test") === "passed", $e = () => Qe() && navigator.
 			"microphone",
 			"camera",
 			"screen"
-		]) Xe(this.store.get(), e) || (this.set(e, !1), this.after(e, async () => this.media.close(e)));
+		]) Mf(this.store.get(), e) || (this.set(e, !1), this.after(e, async () => this.media.close(e)));
 	}
 	attach(e, t, n) {
 		this.session = e, this.ids.clear(), this.told.clear();
@@ -756,15 +6060,15 @@ var Ze = 4, Qe = () => Te("av1Test") === "passed", $e = () => Qe() && navigator.
 		}]));
 	}
 	set(e, t) {
-		return t && !Xe(this.store.get(), e) ? Promise.resolve() : (this.own(e, t ? {
+		return t && !Mf(this.store.get(), e) ? Promise.resolve() : (this.own(e, t ? {
 			on: t,
 			problem: ""
 		} : { on: t }), this.obey(e), e === "camera" && !t && this.media.giveUp(e), t && e !== "screen" && this.media.isInterrupted(e) && this.reopen(e), this.settle(e));
 	}
 	async selectDevice(e, t) {
-		let n = Oe(e);
-		ke(e, t), await this.reopen(e, { revert: () => {
-			Oe(e) === t && ke(e, n);
+		let n = ff(e);
+		pf(e, t), await this.reopen(e, { revert: () => {
+			ff(e) === t && pf(e, n);
 		} });
 	}
 	reopen(e, t) {
@@ -778,7 +6082,7 @@ var Ze = 4, Qe = () => Te("av1Test") === "passed", $e = () => Qe() && navigator.
 			this.ids.delete(e), t && this.session?.unpublish([t]).catch(() => void 0);
 			return;
 		}
-		let t = e === "microphone" && this.store.get().own.microphone.on && performance.now() - this.microphoneReplacedAt > tt;
+		let t = e === "microphone" && this.store.get().own.microphone.on && performance.now() - this.microphoneReplacedAt > Lf;
 		t && (this.microphoneReplacedAt = performance.now()), await this.set(e, t);
 	}
 	stopUnencryptable(e) {
@@ -819,9 +6123,9 @@ var Ze = 4, Qe = () => Te("av1Test") === "passed", $e = () => Qe() && navigator.
 	}
 	async startScreen() {
 		if (!this.media.track("screen") && !await this.open("screen") || !this.session || this.ids.has("screen")) return;
-		this.sharesAV1 = !this.codec && $e() && et(this.store.get());
+		this.sharesAV1 = !this.codec && Ff() && If(this.store.get());
 		let e = [this.video("screen")];
-		this.media.track("screen-audio") && Xe(this.store.get(), "screen-audio") && e.push({ source: "screen-audio" }), await this.publish(e), this.ids.has("screen") || (this.own("screen", { on: !1 }), await this.stopScreen());
+		this.media.track("screen-audio") && Mf(this.store.get(), "screen-audio") && e.push({ source: "screen-audio" }), await this.publish(e), this.ids.has("screen") || (this.own("screen", { on: !1 }), await this.stopScreen());
 	}
 	async stopScreen() {
 		this.media.close("screen"), this.media.close("screen-audio");
@@ -868,7 +6172,7 @@ var Ze = 4, Qe = () => Te("av1Test") === "passed", $e = () => Qe() && navigator.
 			}
 			return this.own(e, { busy: !1 }), this.obey(e), this.media.track(e) !== null;
 		} catch (t) {
-			let n = t instanceof Ie ? t.problem : "busy";
+			let n = t instanceof vf ? t.problem : "busy";
 			return this.own(e, {
 				busy: !1,
 				on: !1,
@@ -894,31 +6198,31 @@ var Ze = 4, Qe = () => Te("av1Test") === "passed", $e = () => Qe() && navigator.
 		let { closings: n } = this.media, r = (this.chains.get(e) ?? Promise.resolve()).then(() => n === this.media.closings ? t() : void 0).catch((t) => D(e, String(t)));
 		return this.chains.set(e, r), r;
 	}
-}, rt = /* @__PURE__ */ new WeakMap(), it = {
+}, zf = /* @__PURE__ */ new WeakMap(), Bf = {
 	width: 1280,
 	height: 720
-}, at = [
+}, Vf = [
 	[518400, 3],
 	[129600, 2],
 	[0, 1]
 ];
-function ot(e) {
+function Hf(e) {
 	return e <= 150 ? 8e4 : e <= 200 ? 13e4 : e <= 300 ? 35e4 : e <= 400 ? 5e5 : e <= 600 ? 1e6 : e <= 800 ? 17e5 : 25e5;
 }
-function st(e, t, n, r = t, i = Infinity) {
-	if (e === "screen") return ct(t, r, i);
-	let { width: a, height: o } = n.width > 0 && n.height > 0 ? n : it, s = Math.min(t, at.find(([e]) => a * o >= e)[1]), c = Math.min(a, o);
+function Uf(e, t, n, r = t, i = Infinity) {
+	if (e === "screen") return Wf(t, r, i);
+	let { width: a, height: o } = n.width > 0 && n.height > 0 ? n : Bf, s = Math.min(t, Vf.find(([e]) => a * o >= e)[1]), c = Math.min(a, o);
 	return Array.from({ length: t }, (e, t) => {
 		let n = 2 ** Math.max(0, s - 1 - t);
 		return {
 			active: t < Math.min(s, Math.max(r, 1)),
 			scaleResolutionDownBy: n,
-			maxBitrate: Math.min(ot(c / n), i),
+			maxBitrate: Math.min(Hf(c / n), i),
 			...t > 0 && { scalabilityMode: "L1T1" }
 		};
 	});
 }
-function ct(e, t, n) {
+function Wf(e, t, n) {
 	let r = {
 		active: !0,
 		scaleResolutionDownBy: 1,
@@ -937,7 +6241,7 @@ function ct(e, t, n) {
 		}
 	}));
 }
-function lt(e, { rid: t, scaleResolutionDownBy: n = 1 }) {
+function Gf(e, { rid: t, scaleResolutionDownBy: n = 1 }) {
 	let { frameWidth: r, frameHeight: i, qualityLimitationReason: a } = [...e].find((e) => e.type === "outbound-rtp" && e.rid === t) ?? {};
 	return a === "cpu" && r && i ? {
 		width: r * n,
@@ -945,33 +6249,33 @@ function lt(e, { rid: t, scaleResolutionDownBy: n = 1 }) {
 	} : void 0;
 }
 // src/lib/meeting/roomsystems.ts
-var ut = [{
+var Kf = [{
 	width: 1920,
 	height: 1080
 }, {
 	width: 1280,
 	height: 720
-}], dt = 3e5, ft = .75, pt = 1e4;
-function mt(e, t) {
+}], qf = 3e5, Jf = .75, Yf = 1e4;
+function Xf(e, t) {
 	let n = e.flatMap(({ video: e }) => Array.isArray(e?.codecs) ? [{
 		maxPixels: 0,
 		maxBitrate: 0,
 		...e,
 		codecs: e.codecs
-	}] : []), r = (e) => n.filter((t) => t.codecs.includes(e)).length, i = ["vp8", "h264"].filter((e) => t.includes(e)), a = Math.max(1, ...i.map(r)), o = i.filter((e) => r(e) === a), s = n.filter((e) => e.maxBitrate >= dt && ut.some((t) => t.width * t.height <= e.maxPixels)), c = ut.find(({ width: e, height: t }) => s.every((n) => e * t <= n.maxPixels));
+	}] : []), r = (e) => n.filter((t) => t.codecs.includes(e)).length, i = ["vp8", "h264"].filter((e) => t.includes(e)), a = Math.max(1, ...i.map(r)), o = i.filter((e) => r(e) === a), s = n.filter((e) => e.maxBitrate >= qf && Kf.some((t) => t.width * t.height <= e.maxPixels)), c = Kf.find(({ width: e, height: t }) => s.every((n) => e * t <= n.maxPixels));
 	return !c || s.length === 0 || o.length === 0 ? { codecs: o } : {
 		codecs: o,
 		screen: {
 			...c,
-			bitrate: Math.round(ft * Math.min(...s.map((e) => e.maxBitrate)))
+			bitrate: Math.round(Jf * Math.min(...s.map((e) => e.maxBitrate)))
 		}
 	};
 }
-function ht() {
+function Zf() {
 	return RTCRtpSender.getCapabilities("video")?.codecs.map(({ mimeType: e }) => e.toLowerCase().replace("video/", "")) ?? [];
 }
-async function gt(e, t) {
-	rt.set(e, t?.bitrate ?? Infinity);
+async function Qf(e, t) {
+	zf.set(e, t?.bitrate ?? Infinity);
 	let n = {
 		...e.getConstraints(),
 		width: t ? { max: t.width } : {},
@@ -979,20 +6283,20 @@ async function gt(e, t) {
 	};
 	await e.applyConstraints(n).catch((e) => D("screen limit refused", String(e)));
 }
-function _t(e, t) {
+function $f(e, t) {
 	let n, r = "", i, a = ({ codecs: e, screen: n }) => {
 		let r = t.trackFor("screen");
-		r && gt(r, n), t.restrictCodec(e);
+		r && Qf(r, n), t.restrictCodec(e);
 	}, o = (e) => {
 		if (e.people === n) return;
 		n = e.people;
-		let o = n.some((e) => e.video?.codecs) && mt(n, ht()), s = o ? JSON.stringify([o, t.trackFor("screen")?.id]) : "";
-		s !== r && (r = s, clearTimeout(i), o ? a(o) : i = setTimeout(() => a({ codecs: [] }), pt));
+		let o = n.some((e) => e.video?.codecs) && Xf(n, Zf()), s = o ? JSON.stringify([o, t.trackFor("screen")?.id]) : "";
+		s !== r && (r = s, clearTimeout(i), o ? a(o) : i = setTimeout(() => a({ codecs: [] }), Yf));
 	};
 	e.subscribe(o), o(e.get());
 }
 // src/lib/e2ee/connectors.ts
-var vt = 3e4, yt = 12e4, bt = class {
+var ep = 3e4, tp = 12e4, np = class {
 	self;
 	kind;
 	requestedUntil = -Infinity;
@@ -1003,22 +6307,22 @@ var vt = 3e4, yt = 12e4, bt = class {
 	get isClaimed() {
 		return this.admitted !== null;
 	}
-	grant(e, t = vt) {
+	grant(e, t = ep) {
 		this.requestedUntil = e + t;
 	}
 	cancel() {
 		this.requestedUntil = -Infinity;
 	}
 	noteLeft(e, t = !1) {
-		this.admitted?.participant === e && (this.admitted = null, t && this.grant(performance.now(), yt));
+		this.admitted?.participant === e && (this.admitted = null, t && this.grant(performance.now(), tp));
 	}
 	admit(e, t) {
 		return e.connector?.admittedBy !== this.self || e.connector.kind !== this.kind ? !1 : this.admitted?.participant === e.participant ? this.admitted.connector?.key === e.connector.key : t > this.requestedUntil ? !1 : (this.cancel(), this.admitted = e, !0);
 	}
-}, xt = {
+}, rp = {
 	admit: 6e4,
 	dial: 18e4
-}, St = class {
+}, ip = class {
 	self;
 	consents = /* @__PURE__ */ new Map();
 	resumableUntil = /* @__PURE__ */ new Map();
@@ -1027,7 +6331,7 @@ var vt = 3e4, yt = 12e4, bt = class {
 	}
 	grant(e, t, n, r = "telephone") {
 		if (this.consents.has(e)) return;
-		let i = new bt(this.self, r);
+		let i = new np(this.self, r);
 		i.grant(t, n), this.consents.set(e, i);
 	}
 	cancel(e) {
@@ -1037,7 +6341,7 @@ var vt = 3e4, yt = 12e4, bt = class {
 		for (let t of this.consents.values()) t.noteLeft(e);
 	}
 	noteEpoch(e, t) {
-		for (let [e, n] of this.resumableUntil) this.resumableUntil.set(e, Math.min(n, t + xt.admit));
+		for (let [e, n] of this.resumableUntil) this.resumableUntil.set(e, Math.min(n, t + rp.admit));
 		for (let { connector: t } of e) t?.kind === "telephone" && t.admittedBy === this.self && this.resumableUntil.set(t.key, Infinity);
 	}
 	admit(e, t) {
@@ -1046,21 +6350,21 @@ var vt = 3e4, yt = 12e4, bt = class {
 	}
 };
 // src/lib/meeting/admissions.ts
-function Ct(e, t) {
-	return e.type === "dial" ? [[[e.call, "telephone"]], xt.dial] : e.type === "captioner.start" ? [[[e.admission, "captions"]], xt.admit] : e.type !== "admit" || !e.connectors || e.refuse ? [[], 0] : [t.filter((t) => (t.telephone || t.connector) && e.knocks?.includes(t.knock)).map((e) => [e.knock, e.telephone ? "telephone" : "streaming"]), xt.admit];
+function ap(e, t) {
+	return e.type === "dial" ? [[[e.call, "telephone"]], rp.dial] : e.type === "captioner.start" ? [[[e.admission, "captions"]], rp.admit] : e.type !== "admit" || !e.connectors || e.refuse ? [[], 0] : [t.filter((t) => (t.telephone || t.connector) && e.knocks?.includes(t.knock)).map((e) => [e.knock, e.telephone ? "telephone" : "streaming"]), rp.admit];
 }
 // src/lib/meeting/archive.ts
-var wt = (e) => e.encryption.pin !== "zero-trust" && !e.breakout && e.people.some((e) => e.archivesSince), Tt = v("sotto1"), Et = {
+var op = (e) => e.encryption.pin !== "zero-trust" && !e.breakout && e.people.some((e) => e.archivesSince), sp = v("sotto1"), cp = {
 	"": 0,
 	required: 1,
 	"zero-trust": 3
-}, Dt = 4096, Ot = 64, kt = 320, At = ["viewers"];
-function jt({ room: e, pin: t, epochOffset: n }) {
-	return y(Tt, b(Et[t], 1), b(n, 4), crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(16)), v(e));
+}, lp = 4096, up = 64, dp = 320, fp = ["viewers"];
+function pp({ room: e, pin: t, epochOffset: n }) {
+	return y(sp, b(cp[t], 1), b(n, 4), crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(16)), v(e));
 }
-function Mt(e) {
-	let t = new E(e), n = t.take(Tt.length), r = t.integer(1), i = Object.keys(Et).find((e) => Et[e] === r);
-	if (!S(n, Tt) || i === void 0) throw Error("e2ee: unknown kind of group");
+function mp(e) {
+	let t = new E(e), n = t.take(sp.length), r = t.integer(1), i = Object.keys(cp).find((e) => cp[e] === r);
+	if (!S(n, sp) || i === void 0) throw Error("e2ee: unknown kind of group");
 	let a = t.integer(4);
 	return t.take(16), {
 		pin: i,
@@ -1068,45 +6372,45 @@ function Mt(e) {
 		room: new TextDecoder().decode(t.take(t.left))
 	};
 }
-function Nt(e) {
+function hp(e) {
 	let t = JSON.parse(new TextDecoder("utf-8", { fatal: !0 }).decode(e));
 	if (typeof t != "object" || !t) throw Error("e2ee: not a JSON object");
 	return t;
 }
-function Pt(e) {
+function gp(e) {
 	return e.replace(/[^\P{Cc}\n\t]|[\u202a-\u202e\u2066-\u2069]/gu, "").replace(/(\p{M}{8})\p{M}+/gu, "$1");
 }
-var Ft = (e) => [...Pt(e).replace(/[\n\t]/g, " ")].slice(0, Ot).join("");
-function It({ participant: e, name: t }, n = null) {
+var _p = (e) => [...gp(e).replace(/[\n\t]/g, " ")].slice(0, up).join("");
+function vp({ participant: e, name: t }, n = null) {
 	let r = v(JSON.stringify({
 		participant: e,
 		name: t,
-		features: At,
+		features: fp,
 		...n && { identity: n }
 	}));
-	return n && r.length > Dt ? It({
+	return n && r.length > lp ? vp({
 		participant: e,
 		name: t
 	}) : r;
 }
-function Lt(e) {
-	if (e.length > Dt) throw Error("e2ee: the credential is too large");
-	let { participant: t, name: n } = Nt(e);
+function yp(e) {
+	if (e.length > lp) throw Error("e2ee: the credential is too large");
+	let { participant: t, name: n } = hp(e);
 	if (typeof t != "string" || t === "" || typeof n != "string") throw Error("e2ee: malformed credential");
 	return {
 		participant: t,
-		name: Ft(n)
+		name: _p(n)
 	};
 }
-function Rt({ credential: e }, t) {
-	let { features: n } = Nt(e);
+function bp({ credential: e }, t) {
+	let { features: n } = hp(e);
 	return Array.isArray(n) && n.includes(t);
 }
-function zt({ credential: e, signatureKey: t }) {
-	let n = Lt(e), { connector: r, admittedBy: i, admission: a, destination: o } = Nt(e);
+function xp({ credential: e, signatureKey: t }) {
+	let n = yp(e), { connector: r, admittedBy: i, admission: a, destination: o } = hp(e);
 	if (r === void 0) return n;
 	if (typeof r != "string" || r === "" || typeof i != "string" || i === "") throw Error("e2ee: malformed credential");
-	let s = (r === "telephone" || r === "captions" || r === "streaming" && o === void 0) && { admission: typeof a == "string" ? a : "" }, c = (r === "streaming" || r === "captions") && typeof o == "string" && { destination: Pt(o).slice(0, kt) };
+	let s = (r === "telephone" || r === "captions" || r === "streaming" && o === void 0) && { admission: typeof a == "string" ? a : "" }, c = (r === "streaming" || r === "captions") && typeof o == "string" && { destination: gp(o).slice(0, dp) };
 	return {
 		...n,
 		connector: {
@@ -1118,22 +6422,22 @@ function zt({ credential: e, signatureKey: t }) {
 		}
 	};
 }
-function Bt(e) {
+function Sp(e) {
 	let t = new E(e);
 	return Array.from({ length: 6 }, () => String(t.integer(5) % 1e5).padStart(5, "0")).join(" ");
 }
-// src/lib/e2ee/frames.ts
-var Vt = (e, t) => !!e && e.participant === t?.participant && e.source === t.source, Ht = (e, t) => (e - t | 0) > 0, Ut = [
+// src/lib/e2ee/plainsession.ts
+var Cp = [
 	"microphone",
 	"camera",
 	"screen",
 	"screen-audio"
 ];
-function Wt(e) {
+function wp(e) {
 	let t = { ...e };
 	return delete t.sealed, t;
 }
-var Gt = class {
+var Tp = class {
 	cipher = {
 		sealObject: () => this.maySend ? Promise.resolve("") : Promise.reject(new l("e2ee_consent")),
 		openObject: async () => null,
@@ -1152,7 +6456,7 @@ var Gt = class {
 		this.consent.onChange(() => {
 			if (n !== this.maySend) {
 				n = this.maySend;
-				for (let e of Ut) t(e).catch((t) => D(e, String(t)));
+				for (let e of Cp) t(e).catch((t) => D(e, String(t)));
 			}
 		}), this.consent.requirePlaintext([e]), this.consent.require("uncertified", []);
 	}
@@ -1162,27 +6466,28 @@ var Gt = class {
 			"chat.edit",
 			"caption",
 			"poll.create",
-			"poll.vote"
+			"poll.vote",
+			"whiteboard.write"
 		].includes(e) && !this.maySend) throw new l("e2ee_consent");
 		let n = await this.send(e, t);
 		return e === "history" ? {
 			...n,
-			lines: n.lines.map(Wt)
+			lines: n.lines.map(wp)
 		} : n;
 	}
 	receive(e, t) {
-		t(e.type === "chat" || e.type === "chatEdited" || e.type === "caption" ? Wt(e) : e);
+		t(e.type === "chat" || e.type === "chatEdited" || e.type === "caption" ? wp(e) : e);
 	}
-}, Kt = {
+}, Ep = {
 	pending: [],
 	declined: !1,
 	confirming: "",
 	adding: null
-}, qt = 3e4, Jt = {
+}, Dp = 3e4, Op = {
 	topic: "plaintext",
 	id: "",
 	name: ""
-}, Yt = ({ topic: e, id: t }) => `${e} ${t}`, Xt = class {
+}, kp = ({ topic: e, id: t }) => `${e} ${t}`, Ap = class {
 	store;
 	asksUser;
 	reasons = [];
@@ -1199,7 +6504,7 @@ var Gt = class {
 		return this.listPending().length > 0;
 	}
 	get allowsPlaintext() {
-		return this.agreed.has(Yt(Jt)) && !this.holds;
+		return this.agreed.has(kp(Op)) && !this.holds;
 	}
 	onChange(e) {
 		this.listener = e;
@@ -1208,9 +6513,9 @@ var Gt = class {
 		this.replaceReasons(e, t), this.publish();
 	}
 	requirePlaintext(e) {
-		this.replaceReasons("plaintext", e ? [Jt] : []);
+		this.replaceReasons("plaintext", e ? [Op] : []);
 		let t = e?.filter((e) => performance.now() < (this.expected.get(e) ?? 0)) ?? [];
-		e && (this.agreedAtJoin || t.length > 0) && this.agreed.add(Yt(Jt));
+		e && (this.agreedAtJoin || t.length > 0) && this.agreed.add(kp(Op));
 		for (let e of t) this.expected.delete(e);
 		this.agreedAtJoin = !1, this.publish();
 	}
@@ -1218,12 +6523,12 @@ var Gt = class {
 		this.agreedAtJoin = e;
 	}
 	agree(e) {
-		let { adding: t } = this.store.get().consent, n = new Set([...this.reasons, ...t ? [t] : []].map(Yt));
-		for (let t of e.map(Yt)) n.has(t) && this.agreed.add(t);
+		let { adding: t } = this.store.get().consent, n = new Set([...this.reasons, ...t ? [t] : []].map(kp));
+		for (let t of e.map(kp)) n.has(t) && this.agreed.add(t);
 		t && this.hasAgreed(t) && this.endAsking(), this.publish();
 	}
 	hasAgreed(e) {
-		return !this.asksUser || this.agreed.has(Yt(e));
+		return !this.asksUser || this.agreed.has(kp(e));
 	}
 	askToAdd(e, t) {
 		this.onDecline = t, this.store.get().consent.adding || this.store.dispatch({
@@ -1246,14 +6551,14 @@ var Gt = class {
 			set: { declined: e && this.holds }
 		});
 	}
-	expectFallback(e, t = qt) {
+	expectFallback(e, t = Dp) {
 		this.expected.set(e, performance.now() + t);
 	}
 	cancelFallback(e) {
 		this.expected.delete(e);
 	}
-	async confirmFallback(e, t = qt, n = "") {
-		return this.answerConfirmation(!1), !this.asksUser || this.agreed.has(Yt(Jt)) ? !0 : (this.store.dispatch({
+	async confirmFallback(e, t = Dp, n = "") {
+		return this.answerConfirmation(!1), !this.asksUser || this.agreed.has(kp(Op)) ? !0 : (this.store.dispatch({
 			type: "consent",
 			set: {
 				confirming: e,
@@ -1261,7 +6566,7 @@ var Gt = class {
 			}
 		}), await new Promise((e) => {
 			this.answer = e;
-		}) ? (this.agree([Jt]), this.expectFallback(e, t), !0) : !1);
+		}) ? (this.agree([Op]), this.expectFallback(e, t), !0) : !1);
 	}
 	answerConfirmation(e) {
 		this.answer && (this.answer(e), this.answer = null, this.store.dispatch({
@@ -1278,14 +6583,14 @@ var Gt = class {
 			id: t,
 			name: n
 		}))];
-		let n = new Set(this.reasons.map(Yt));
-		if (n.has(Yt(Jt)) || this.agreed.delete(Yt(Jt)), !this.asksUser) for (let e of n) this.agreed.add(e);
+		let n = new Set(this.reasons.map(kp));
+		if (n.has(kp(Op)) || this.agreed.delete(kp(Op)), !this.asksUser) for (let e of n) this.agreed.add(e);
 	}
 	listPending() {
-		return this.reasons.filter((e) => !this.agreed.has(Yt(e)));
+		return this.reasons.filter((e) => !this.agreed.has(kp(e)));
 	}
 	publish() {
-		let { consent: e } = this.store.get(), t = new Set(e.pending.map(Yt)), n = this.listPending(), r = n.some((e) => !t.has(Yt(e)));
+		let { consent: e } = this.store.get(), t = new Set(e.pending.map(kp)), n = this.listPending(), r = n.some((e) => !t.has(kp(e)));
 		(r || n.length !== t.size) && this.store.dispatch({
 			type: "consent",
 			set: {
@@ -1294,31 +6599,31 @@ var Gt = class {
 			}
 		}), this.listener();
 	}
-}, Zt = ({ state: e }) => e === "dialing" || e === "ringing";
-function Qt(e, t, n) {
-	return [...e.filter((e) => Zt(e) || e.number !== n), {
+}, jp = ({ state: e }) => e === "dialing" || e === "ringing";
+function Mp(e, t, n) {
+	return [...e.filter((e) => jp(e) || e.number !== n), {
 		call: t,
 		number: n,
 		state: "dialing"
 	}];
 }
-function $t(e, { call: t, state: n, cause: r = "" }) {
-	return e.flatMap((e) => e.call !== t || !Zt(e) ? [e] : n === "answered" || n === "canceled" ? [] : [{
+function Np(e, { call: t, state: n, cause: r = "" }) {
+	return e.flatMap((e) => e.call !== t || !jp(e) ? [e] : n === "answered" || n === "canceled" ? [] : [{
 		...e,
 		state: n,
 		cause: r
 	}]);
 }
 // src/lib/e2ee/status.ts
-var en = [
+var Pp = [
 	"",
 	"required",
 	"zero-trust"
-], tn = (e, t) => en.indexOf(e) < en.indexOf(t), nn = (e, t) => tn(e, t) ? t : e;
-function rn({ policy: e, zeroTrust: t }) {
+], Fp = (e, t) => Pp.indexOf(e) < Pp.indexOf(t), Ip = (e, t) => Fp(e, t) ? t : e;
+function Lp({ policy: e, zeroTrust: t }) {
 	return e === "required" ? t ? "zero-trust" : "required" : "";
 }
-var an = {
+var Rp = {
 	mode: "starting",
 	policy: "preferred",
 	pin: "",
@@ -1332,21 +6637,21 @@ var an = {
 	alarms: [],
 	alarmCounts: {},
 	keyHolders: []
-}, on = ({ connector: e }) => e?.admission !== void 0 && e.kind === "telephone", sn = ({ connector: e }) => e?.kind === "recorder", cn = [
+}, zp = ({ connector: e }) => e?.admission !== void 0 && e.kind === "telephone", Bp = ({ connector: e }) => e?.kind === "recorder", Vp = [
 	"recorder",
 	"telephone",
 	"streaming",
 	"captions",
 	"viewers"
-], ln = (e) => cn.find((t) => t === e) ?? "unknown", un = ({ connector: e }) => e ? ln(e.kind) : null, dn = ({ mode: e, policy: t }) => e === "encrypted" || e === "fallback" && t !== "off";
-function fn(e, t) {
+], Hp = (e) => Vp.find((t) => t === e) ?? "unknown", Up = ({ connector: e }) => e ? Hp(e.kind) : null, Wp = ({ mode: e, policy: t }) => e === "encrypted" || e === "fallback" && t !== "off";
+function Gp(e, t) {
 	return e?.identity?.state === "verified" ? e.identity.name : t;
 }
-function pn(e, t) {
+function Kp(e, t) {
 	if ("set" in t) return {
 		...e,
 		...t.set,
-		pin: nn(e.pin, t.set.pin ?? "")
+		pin: Ip(e.pin, t.set.pin ?? "")
 	};
 	if ("log" in t) return {
 		...e,
@@ -1362,7 +6667,7 @@ function pn(e, t) {
 		}
 	};
 }
-function mn(e) {
+function qp(e) {
 	return { set: e ? {
 		mode: "unsupported",
 		policy: e.policy
@@ -1373,69 +6678,69 @@ function mn(e) {
 	} };
 }
 // src/lib/meeting/rows.ts
-function hn(e) {
+function Jp(e) {
 	return typeof e?.id == "string" && typeof e.name == "string" && Array.isArray(e.tracks) && e.tracks.every((e) => typeof e?.id == "string");
 }
-var gn = (e) => Array.isArray(e) ? e.filter(hn) : [], _n = (e) => e.replace(/[\p{Default_Ignorable_Code_Point}\p{Z}\p{C}\p{M}\u2800]/gu, ""), vn = (...e) => e.map(Ft).find((e) => _n(e) !== "")?.trim() ?? "";
-function yn(e, t, n) {
+var Yp = (e) => Array.isArray(e) ? e.filter(Jp) : [], Xp = (e) => e.replace(/[\p{Default_Ignorable_Code_Point}\p{Z}\p{C}\p{M}\u2800]/gu, ""), Zp = (...e) => e.map(_p).find((e) => Xp(e) !== "")?.trim() ?? "";
+function Qp(e, t, n) {
 	let { participant: r, name: i, connector: a, presence: o } = e;
 	return {
 		id: r,
-		name: vn(fn(n ? e : void 0, t?.name ?? ""), i),
-		kind: a ? ln(a.kind) : "person",
+		name: Zp(Gp(n ? e : void 0, t?.name ?? ""), i),
+		kind: a ? Hp(a.kind) : "person",
 		presence: o,
 		keyHolder: e,
 		...t && { entry: t }
 	};
 }
-function bn(e) {
+function $p(e) {
 	let t = e.broadcast ? "viewers" : e.connector || e.telephone && "telephone";
 	return {
 		id: e.id,
-		name: vn(e.name),
-		kind: t ? ln(t) : "person",
+		name: Zp(e.name),
+		kind: t ? Hp(t) : "person",
 		presence: "here",
 		entry: e
 	};
 }
-var xn = /* @__PURE__ */ new WeakMap();
-function Sn({ people: e, encryption: t }) {
-	let { keyHolders: n } = t, r = dn(t), i = xn.get(e);
+var em = /* @__PURE__ */ new WeakMap();
+function tm({ people: e, encryption: t }) {
+	let { keyHolders: n } = t, r = Wp(t), i = em.get(e);
 	if (i?.keyHolders === n && i.hasBadges === r) return i.rows;
-	let a = new Map(e.map((e) => [e.id, bn(e)]));
-	for (let e of n) a.set(e.participant, yn(e, a.get(e.participant)?.entry, r));
+	let a = new Map(e.map((e) => [e.id, $p(e)]));
+	for (let e of n) a.set(e.participant, Qp(e, a.get(e.participant)?.entry, r));
 	let o = [...a.values()];
-	return xn.set(e, {
+	return em.set(e, {
 		keyHolders: n,
 		hasBadges: r,
 		rows: o
 	}), o;
 }
-var Cn = ({ kind: e }) => e === "person" || e === "telephone", wn = 4, Tn = {
+var nm = ({ kind: e }) => e === "person" || e === "telephone", rm = 4, im = {
 	on: !1,
 	busy: !1,
 	problem: "",
 	track: ""
-}, En = {
+}, am = {
 	unrecorded: [],
 	recorderLost: !1,
 	recordingLacksKey: !1
-}, Dn = {
+}, om = {
 	active: !1,
 	since: 0,
 	by: ""
-}, On = {
+}, sm = {
 	lobby: !1,
 	locked: !1
-}, kn = {
+}, cm = {
 	rooms: [],
 	endsAt: 0
-}, An = {
+}, lm = {
 	microphone: [],
 	camera: [],
 	speaker: []
 };
-function jn(e, t, n = xe) {
+function um(e, t, n = af) {
 	return {
 		screen: "start",
 		page: "mine",
@@ -1446,7 +6751,7 @@ function jn(e, t, n = xe) {
 		problem: "",
 		needsOwner: !1,
 		over: "left",
-		devices: An,
+		devices: lm,
 		code: "",
 		when: null,
 		scheduled: null,
@@ -1461,30 +6766,30 @@ function jn(e, t, n = xe) {
 		slots: [],
 		speaker: "",
 		spoke: "",
-		encryption: an,
-		consent: Kt,
+		encryption: Rp,
+		consent: Ep,
 		application: null,
-		recording: Dn,
-		...En,
+		recording: om,
+		...am,
 		canRecord: !1,
 		recordingSpaceLow: !1,
 		recordingBusy: !1,
-		door: On,
+		door: sm,
 		guard: null,
 		knocks: [],
 		dialIn: {},
 		calls: [],
 		own: {
-			microphone: Tn,
-			camera: Tn,
-			screen: Tn
+			microphone: im,
+			camera: im,
+			screen: im
 		},
 		link: "joining",
 		media: "connecting",
 		receivers: 0,
 		soundBlocked: !1,
 		interruptedStream: "",
-		breakouts: kn,
+		breakouts: cm,
 		breakout: "",
 		reactions: [],
 		captionsIn: "",
@@ -1507,15 +6812,15 @@ function jn(e, t, n = xe) {
 		language: t
 	};
 }
-function Mn(e, t) {
+function dm(e, t) {
 	switch (t.type) {
 		case "start": return {
-			...jn(e.name, e.language, e.look),
+			...um(e.name, e.language, e.look),
 			needsOwner: e.needsOwner,
 			devices: e.devices
 		};
 		case "preview": return {
-			...jn(e.name, e.language, e.look),
+			...um(e.name, e.language, e.look),
 			screen: "preview",
 			room: t.room,
 			linkedRoom: t.room,
@@ -1523,10 +6828,10 @@ function Mn(e, t) {
 			devices: e.devices,
 			own: {
 				...e.own,
-				screen: Tn
+				screen: im
 			},
 			encryption: {
-				...an,
+				...Rp,
 				pin: t.pin ?? ""
 			}
 		};
@@ -1545,20 +6850,20 @@ function Mn(e, t) {
 		};
 		case "dialing": return {
 			...e,
-			calls: Qt(e.calls, t.call, t.number)
+			calls: Mp(e.calls, t.call, t.number)
 		};
 		case "callDismissed": return {
 			...e,
 			calls: e.calls.filter((e) => e.call !== t.call)
 		};
 		case "messages": return {
-			...jn(e.name, e.language, e.look),
+			...um(e.name, e.language, e.look),
 			screen: "messages",
 			devices: e.devices,
 			notices: e.notices
 		};
 		case "account": return {
-			...jn(e.name, e.language),
+			...um(e.name, e.language),
 			screen: "account",
 			page: t.page,
 			devices: e.devices
@@ -1597,7 +6902,7 @@ function Mn(e, t) {
 			planned: t.plan
 		};
 		case "over": return {
-			...jn(e.name, e.language, e.look),
+			...um(e.name, e.language, e.look),
 			screen: "over",
 			over: t.over,
 			problem: t.code ?? "",
@@ -1606,11 +6911,11 @@ function Mn(e, t) {
 			devices: e.devices,
 			own: {
 				...e.own,
-				screen: Tn
+				screen: im
 			},
 			needsOwner: e.needsOwner,
 			encryption: {
-				...an,
+				...Rp,
 				pin: e.encryption.pin
 			}
 		};
@@ -1628,12 +6933,12 @@ function Mn(e, t) {
 				}
 			}
 		};
-		case "joined": return In(e, t.reply);
-		case "event": return Ln(e, t.event);
+		case "joined": return hm(e, t.reply);
+		case "event": return gm(e, t.event);
 		case "encryption": {
-			let n = pn(e.encryption, t.update);
+			let n = Kp(e.encryption, t.update);
 			return n.mode === "encrypted" && e.encryption.mode !== "encrypted" ? {
-				...Fn(e),
+				...mm(e),
 				encryption: n
 			} : n === e.encryption ? e : {
 				...e,
@@ -1705,7 +7010,7 @@ function Mn(e, t) {
 				...t.set
 			}
 		};
-		case "panel": return t.panel === "chat" && !Xe(e, "readChat") ? e : t.panel === "chat" ? {
+		case "panel": return t.panel === "chat" && !Mf(e, "readChat") ? e : t.panel === "chat" ? {
 			...e,
 			panel: t.panel,
 			confirming: "",
@@ -1719,7 +7024,7 @@ function Mn(e, t) {
 		};
 		case "history": return {
 			...e,
-			chat: zn(e.chat, t.lines)
+			chat: vm(e.chat, t.lines)
 		};
 		case "edit": return {
 			...e,
@@ -1753,7 +7058,7 @@ function Mn(e, t) {
 		};
 		case "notice": return {
 			...e,
-			notices: Nn(e.notices, t.notice)
+			notices: fm(e.notices, t.notice)
 		};
 		case "noticeGone": return {
 			...e,
@@ -1765,20 +7070,20 @@ function Mn(e, t) {
 		};
 	}
 }
-function Nn(e, t) {
+function fm(e, t) {
 	if (e.some((e) => e.id === t.id)) return e.map((e) => e.id === t.id ? t : e);
-	let n = e.length < wn ? void 0 : e.find((e) => e.tone !== "member") ?? (t.tone === "member" ? e[0] : void 0);
+	let n = e.length < rm ? void 0 : e.find((e) => e.tone !== "member") ?? (t.tone === "member" ? e[0] : void 0);
 	return [...e.filter((e) => e !== n), t];
 }
-var Pn = (e) => Array.isArray(e?.rooms) ? e : kn;
-function Fn(e) {
+var pm = (e) => Array.isArray(e?.rooms) ? e : cm;
+function mm(e) {
 	return {
 		...e,
 		captions: e.captions.filter((e) => e.sealed),
 		notices: e.notices.filter((e) => e.tone !== "chat")
 	};
 }
-function In(e, t) {
+function hm(e, t) {
 	let n = (e) => t.tracks.find((t) => t.source === e)?.track ?? "", r = {
 		microphone: {
 			...e.own.microphone,
@@ -1803,30 +7108,30 @@ function In(e, t) {
 		room: t.room,
 		me: t.participant,
 		role: t.role,
-		people: gn(t.roster),
+		people: Yp(t.roster),
 		slots: [],
 		droppedSlots: [],
 		speaker: "",
 		spoke: "",
 		quality: {},
 		own: r,
-		recording: t.recording ?? Dn,
-		...En,
+		recording: t.recording ?? om,
+		...am,
 		canRecord: t.canRecord ?? !1,
 		recordingSpaceLow: t.recordingSpaceLow ?? !1,
 		hasWhiteboard: !!t.limits?.whiteboardBytes,
 		recordingBusy: !1,
-		door: t.door ?? On,
+		door: t.door ?? sm,
 		guard: t.guard ?? null,
 		knocks: t.knocks ?? [],
-		breakouts: Pn(t.breakouts),
+		breakouts: pm(t.breakouts),
 		breakout: "",
 		calls: [],
 		reactions: [],
 		captions: [],
 		mine: [...e.mine, t.participant],
 		encryption: {
-			...an,
+			...Rp,
 			pin: e.encryption.pin,
 			log: e.encryption.log,
 			alarms: e.encryption.alarms,
@@ -1834,18 +7139,18 @@ function In(e, t) {
 		}
 	};
 }
-function Ln(e, t) {
+function gm(e, t) {
 	switch (t.type) {
-		case "joined": return hn(t.participant) ? Vn({
+		case "joined": return Jp(t.participant) ? bm({
 			...e,
 			people: [...e.people.filter((e) => e.id !== t.participant.id), t.participant]
 		}, t.resumed ? void 0 : t.participant, !0) : e;
-		case "updated": return hn(t.participant) ? {
+		case "updated": return Jp(t.participant) ? {
 			...e,
 			people: e.people.map((e) => e.id === t.participant.id ? t.participant : e)
 		} : e;
 		case "left": return {
-			...Vn(e, t.resuming ? void 0 : e.people.find((e) => e.id === t.participant), !1),
+			...bm(e, t.resuming ? void 0 : e.people.find((e) => e.id === t.participant), !1),
 			people: e.people.filter((e) => e.id !== t.participant),
 			slots: e.slots.map((e) => e.participant === t.participant ? {
 				...e,
@@ -1856,20 +7161,20 @@ function Ln(e, t) {
 			spoke: e.spoke === t.participant ? "" : e.spoke,
 			confirming: e.confirming === t.participant ? "" : e.confirming
 		};
-		case "trackAdded": return typeof t.track?.id == "string" ? Hn(e, t.participant, (e) => [...e.filter((e) => e.id !== t.track.id), t.track]) : e;
+		case "trackAdded": return typeof t.track?.id == "string" ? xm(e, t.participant, (e) => [...e.filter((e) => e.id !== t.track.id), t.track]) : e;
 		case "trackRemoved": return {
-			...Hn(e, t.participant, (e) => e.filter((e) => e.id !== t.track)),
+			...xm(e, t.participant, (e) => e.filter((e) => e.id !== t.track)),
 			slots: e.slots.map((e) => e.track === t.track ? {
 				...e,
 				track: "",
 				participant: ""
 			} : e)
 		};
-		case "trackMuted": return Hn(e, t.participant, (e) => e.map((e) => e.id === t.track ? {
+		case "trackMuted": return xm(e, t.participant, (e) => e.map((e) => e.id === t.track ? {
 			...e,
 			muted: t.muted
 		} : e));
-		case "trackLive": return Hn(e, t.participant, (e) => e.map((e) => e.id === t.track ? {
+		case "trackLive": return xm(e, t.participant, (e) => e.map((e) => e.id === t.track ? {
 			...e,
 			live: !0
 		} : e));
@@ -1911,7 +7216,7 @@ function Ln(e, t) {
 		};
 		case "call": return {
 			...e,
-			calls: $t(e.calls, t)
+			calls: Np(e.calls, t)
 		};
 		case "knocked": return {
 			...e,
@@ -1923,7 +7228,7 @@ function Ln(e, t) {
 		};
 		case "chat": {
 			if (e.chat.some((e) => e.id === t.id)) return e;
-			let { type: n, ...r } = t, i = zn(e.chat, [r]);
+			let { type: n, ...r } = t, i = vm(e.chat, [r]);
 			return e.panel === "chat" || t.from === e.me ? {
 				...e,
 				chat: i
@@ -1946,7 +7251,7 @@ function Ln(e, t) {
 		case "chatDeleted": {
 			let n = e.chat[e.chat.findIndex((e) => e.id === t.id) + 1]?.id ?? "";
 			return {
-				...e.editing === t.id ? Rn(e) : e,
+				...e.editing === t.id ? _m(e) : e,
 				chat: e.chat.filter((e) => e.id !== t.id),
 				unreadFrom: e.unreadFrom === t.id ? n : e.unreadFrom
 			};
@@ -1964,12 +7269,12 @@ function Ln(e, t) {
 		}
 		case "breakouts": return {
 			...e,
-			breakouts: Pn(t.breakouts)
+			breakouts: pm(t.breakouts)
 		};
 		case "moved": return {
-			...Rn(e),
+			..._m(e),
 			breakout: t.room,
-			people: gn(t.roster),
+			people: Yp(t.roster),
 			speaker: "",
 			quality: {},
 			pinned: "",
@@ -1998,7 +7303,7 @@ function Ln(e, t) {
 		default: return e;
 	}
 }
-function Rn(e) {
+function _m(e) {
 	return e.editing ? {
 		...e,
 		editing: "",
@@ -2006,12 +7311,12 @@ function Rn(e) {
 		draftStatus: ""
 	} : e;
 }
-function zn(e, t) {
-	return [...new Map([...e, ...t].map((e) => [e.id, e])).values()].sort((e, t) => Bn(e.id) - Bn(t.id)).slice(-500);
+function vm(e, t) {
+	return [...new Map([...e, ...t].map((e) => [e.id, e])).values()].sort((e, t) => ym(e.id) - ym(t.id)).slice(-500);
 }
-var Bn = (e) => Number(e.slice(1));
-function Vn(e, t, n) {
-	if (!t || !Un(t)) return e;
+var ym = (e) => Number(e.slice(1));
+function bm(e, t, n) {
+	if (!t || !Sm(t)) return e;
 	let r = {
 		id: t.id,
 		name: t.name,
@@ -2023,7 +7328,7 @@ function Vn(e, t, n) {
 		passages: [...e.passages, r].slice(-100)
 	};
 }
-function Hn(e, t, n) {
+function xm(e, t, n) {
 	return {
 		...e,
 		people: e.people.map((e) => e.id === t ? {
@@ -2032,20 +7337,20 @@ function Hn(e, t, n) {
 		} : e)
 	};
 }
-var Un = (e) => !e.broadcast && (!e.connector || e.connector === "telephone");
-function Wn(e) {
-	return e.people.filter(Un);
+var Sm = (e) => !e.broadcast && (!e.connector || e.connector === "telephone");
+function Cm(e) {
+	return e.people.filter(Sm);
 }
-function Gn(e) {
-	return Xe(e, "subscribe") ? e.people.filter((t) => t.id !== e.me).flatMap((e) => e.tracks.map((e) => e.id)) : [];
+function wm(e) {
+	return Mf(e, "subscribe") ? e.people.filter((t) => t.id !== e.me).flatMap((e) => e.tracks.map((e) => e.id)) : [];
 }
-function Kn(e, ...t) {
+function Tm(e, ...t) {
 	let n = t.map((t) => e.quality[t?.id ?? ""]);
 	return n.find((e) => e === "poor") ?? n.find((e) => e === "fair") ?? "good";
 }
-function qn(e) {
+function Em(e) {
 	let t = (t) => e.slots.find((e) => e.track === t)?.mid ?? "", n = [], r = [];
-	for (let i of Sn(e).filter(({ kind: e, presence: t }) => e !== "viewers" && t !== "elsewhere")) {
+	for (let i of tm(e).filter(({ kind: e, presence: t }) => e !== "viewers" && t !== "elsewhere")) {
 		let a = i.entry ?? {
 			id: i.id,
 			name: i.name,
@@ -2059,7 +7364,7 @@ function qn(e) {
 			host: a.role === "host",
 			connected: a.connected || o,
 			hand: !!a.hand,
-			...i.kind !== "person" && !Cn(i) && { connector: i.kind },
+			...i.kind !== "person" && !nm(i) && { connector: i.kind },
 			...i.kind === "telephone" && { telephone: !0 }
 		};
 		l && !l.muted && !o && n.push({
@@ -2073,7 +7378,7 @@ function qn(e) {
 			spoke: !1,
 			pinned: e.pinned === `${a.id}/screen`,
 			spotlight: !1,
-			quality: d ? "good" : Kn(e, l)
+			quality: d ? "good" : Tm(e, l)
 		});
 		let p = o ? e.own.camera.on && !e.own.camera.busy : c !== void 0 && !c.muted, m = o ? !e.own.microphone.on || !!e.own.microphone.interrupted : u?.muted ?? !0, h = {
 			...f,
@@ -2086,2365 +7391,67 @@ function qn(e) {
 			spoke: e.spoke === a.id,
 			pinned: !o && e.pinned === a.id,
 			spotlight: a.spotlight ?? !1,
-			quality: d ? "good" : Kn(e, u, c)
+			quality: d ? "good" : Tm(e, u, c)
 		};
 		o ? r.unshift(h) : r.push(h);
 	}
 	return [...n, ...r];
 }
 // src/lib/e2ee/alarms.ts
-var Jn = 3e4, Yn = class {
+var Dm = 3e4, Om = class {
 	request;
 	reportedAt = /* @__PURE__ */ new Map();
 	constructor(e) {
 		this.request = e;
 	}
 	report(e, t) {
-		t - (this.reportedAt.get(e) ?? -Infinity) < Jn || (this.reportedAt.set(e, t), this.request("e2ee.alarm", { alarm: e }).catch(() => void 0));
+		t - (this.reportedAt.get(e) ?? -Infinity) < Dm || (this.reportedAt.set(e, t), this.request("e2ee.alarm", { alarm: e }).catch(() => void 0));
 	}
-}, Xn = class extends Error {
-	constructor(e) {
-		let t;
-		t = e instanceof Error ? e.message : typeof e == "string" ? e : "", super(t), this.name = this.constructor.name;
-	}
-}, Zn = class extends Xn {}, Qn = class extends Xn {}, $n = class extends Xn {}, er = class extends Xn {}, tr = class extends Xn {}, nr = class extends Xn {}, rr = class extends Xn {}, ir = class extends Xn {}, ar = class extends Xn {}, or = class extends Xn {}, sr = class extends Xn {}, cr = lr(globalThis, {});
-function lr(e, t) {
-	return new Proxy(e, {
-		get(n, r, i) {
-			return r in t ? t[r] : e[r];
-		},
-		set(n, r, i) {
-			return r in t && delete t[r], e[r] = i, !0;
-		},
-		deleteProperty(n, r) {
-			let i = !1;
-			return r in t && (delete t[r], i = !0), r in e && (delete e[r], i = !0), i;
-		},
-		ownKeys(n) {
-			let r = Reflect.ownKeys(e), i = Reflect.ownKeys(t), a = new Set(i);
-			return [...r.filter((e) => !a.has(e)), ...i];
-		},
-		defineProperty(n, r, i) {
-			return r in t && delete t[r], Reflect.defineProperty(e, r, i), !0;
-		},
-		getOwnPropertyDescriptor(n, r) {
-			return r in t ? Reflect.getOwnPropertyDescriptor(t, r) : Reflect.getOwnPropertyDescriptor(e, r);
-		},
-		has(n, r) {
-			return r in t || r in e;
-		}
-	});
+}, km = 16, Am = 12, jm = 1024, Mm = /* @__PURE__ */ new Uint8Array();
+async function Nm(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(Am));
+	return y(r, await _d.encrypt(e, r, t, n));
 }
-// node_modules/@hpke/common/esm/src/algorithm.js
-async function ur() {
-	if (cr !== void 0 && globalThis.crypto !== void 0) return globalThis.crypto.subtle;
-	try {
-		let { webcrypto: e } = await Promise.reject(/* @__PURE__ */ Error("no WebCrypto"));
-		return e.subtle;
-	} catch (e) {
-		throw new sr(e);
-	}
-}
-var dr = class {
-	constructor() {
-		Object.defineProperty(this, "_api", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: void 0
-		});
-	}
-	async _setup() {
-		this._api === void 0 && (this._api = await ur());
-	}
-}, fr = {
-	Base: 0,
-	Psk: 1,
-	Auth: 2,
-	AuthPsk: 3
-}, pr = {
-	NotAssigned: 0,
-	DhkemP256HkdfSha256: 16,
-	DhkemP384HkdfSha384: 17,
-	DhkemP521HkdfSha512: 18,
-	DhkemSecp256k1HkdfSha256: 19,
-	DhkemX25519HkdfSha256: 32,
-	DhkemX448HkdfSha512: 33,
-	HybridkemX25519Kyber768: 48,
-	MlKem512: 64,
-	MlKem768: 65,
-	MlKem1024: 66,
-	XWing: 25722
-}, mr = {
-	Aes128Gcm: 1,
-	Aes256Gcm: 2,
-	Chacha20Poly1305: 3,
-	ExportOnly: 65535
-}, O = /* @__PURE__ */ new Uint8Array(), hr = 0n, gr = 1n, _r = 2n, vr = /* @__PURE__ */ new Uint8Array([
-	75,
-	69,
-	77,
-	0,
-	0
-]), yr = /* @__PURE__ */ t(((e, t) => {
-	t.exports = {};
-})), br = (e) => typeof e == "object" && !!e && typeof e.privateKey == "object" && typeof e.publicKey == "object";
-function xr(e, t) {
-	if (t <= 0) throw Error("i2Osp: too small size");
-	if (e >= 256 ** t) throw Error("i2Osp: too large integer");
-	let n = new Uint8Array(t);
-	for (let r = 0; r < t && e; r++) n[t - (r + 1)] = e % 256, e = Math.floor(e / 256);
-	return n;
-}
-function Sr(...e) {
-	let t = 0;
-	for (let n of e) t += n.length;
-	let n = new Uint8Array(t), r = 0;
-	for (let t of e) n.set(t, r), r += t.length;
-	return n;
-}
-function Cr(e) {
-	let t = e.replace(/-/g, "+").replace(/_/g, "/"), n = atob(t), r = new Uint8Array(n.length);
-	for (let e = 0; e < n.length; e++) r[e] = n.charCodeAt(e);
-	return r;
-}
-var wr;
-function Tr() {
-	if (wr) return wr;
-	if (cr !== void 0 && globalThis.crypto !== void 0) return wr = globalThis.crypto, wr;
-	try {
-		if (typeof r == "function") {
-			let { webcrypto: e } = yr();
-			return wr = e, wr;
-		}
-	} catch {}
-	throw Error("crypto.getRandomValues must be defined");
-}
-async function Er() {
-	try {
-		return Tr();
-	} catch {
-		try {
-			let { webcrypto: e } = await Promise.reject(/* @__PURE__ */ Error("no WebCrypto"));
-			return wr = e, wr;
-		} catch {
-			throw Error("failed to load Crypto");
-		}
-	}
-}
-function Dr(e, t) {
-	if (e.byteLength !== t.byteLength) throw Error("xor: different length inputs");
-	let n = new Uint8Array(e.byteLength);
-	for (let r = 0; r < e.byteLength; r++) n[r] = e[r] ^ t[r];
-	return n;
-}
-// node_modules/@hpke/common/esm/src/kdfs/hkdf.js
-var Or = /* @__PURE__ */ new Uint8Array([
-	72,
-	80,
-	75,
-	69,
-	45,
-	118,
-	49
-]);
-function kr(e) {
-	return new Uint8Array(k(e));
-}
-function k(e) {
-	return e instanceof ArrayBuffer ? e : ArrayBuffer.isView(e) ? new Uint8Array(e.buffer, e.byteOffset, e.byteLength).slice().buffer : new Uint8Array(e).slice().buffer;
-}
-var Ar = class extends dr {
-	constructor(e) {
-		super(), Object.defineProperty(this, "id", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: 1
-		}), Object.defineProperty(this, "hashSize", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: 0
-		}), Object.defineProperty(this, "_suiteId", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: O
-		}), Object.defineProperty(this, "algHash", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: {
-				name: "HMAC",
-				hash: "SHA-256",
-				length: 256
-			}
-		}), Object.defineProperty(this, "_fallbackExtract", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: void 0
-		}), this._fallbackExtract = e;
-	}
-	init(e) {
-		this._suiteId = e;
-	}
-	buildLabeledIkm(e, t) {
-		return this._checkInit(), Sr(Or, this._suiteId, e, t);
-	}
-	buildLabeledInfo(e, t, n) {
-		return this._checkInit(), Sr(new Uint8Array([n >> 8, n]), Or, this._suiteId, e, t);
-	}
-	async extract(e, t) {
-		await this._setup();
-		let n = e.byteLength === 0 ? new ArrayBuffer(this.hashSize) : k(e), r = k(t);
-		if (n.byteLength !== this.hashSize && this._fallbackExtract !== void 0) return this._fallbackExtract(new Uint8Array(n), new Uint8Array(r)).buffer;
-		let i = await this._api.importKey("raw", n, {
-			name: this.algHash.name,
-			hash: this.algHash.hash
-		}, !1, ["sign"]);
-		return await this._api.sign("HMAC", i, r);
-	}
-	async expand(e, t, n) {
-		if (await this._setup(), n > 255 * this.hashSize) throw Error("Entropy limit reached");
-		let r = k(e), i = await this._api.importKey("raw", r, this.algHash, !1, ["sign"]), a = new Uint8Array(n), o = O, s = kr(t);
-		for (let e = 1, t = 0; t < a.length; e++) {
-			let n = new Uint8Array(o.length + s.length + 1);
-			n.set(o), n.set(s, o.length), n[n.length - 1] = e, o = new Uint8Array(await this._api.sign("HMAC", i, n));
-			let r = o.subarray(0, Math.min(o.length, a.length - t));
-			a.set(r, t), t += r.length;
-		}
-		return a.buffer;
-	}
-	async extractAndExpand(e, t, n, r) {
-		await this._setup();
-		let i = k(t), a = await this._api.importKey("raw", i, "HKDF", !1, ["deriveBits"]);
-		return await this._api.deriveBits({
-			name: "HKDF",
-			hash: this.algHash.hash,
-			salt: k(e),
-			info: k(n)
-		}, a, r * 8);
-	}
-	async labeledExtract(e, t, n) {
-		return await this.extract(e, this.buildLabeledIkm(t, n));
-	}
-	async labeledExpand(e, t, n, r) {
-		return await this.expand(e, this.buildLabeledInfo(t, n, r), r);
-	}
-	_checkInit() {
-		if (this._suiteId === O) throw Error("Not initialized. Call init()");
-	}
-}, jr = class extends Ar {
-	constructor() {
-		super(...arguments), Object.defineProperty(this, "id", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: 1
-		}), Object.defineProperty(this, "hashSize", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: 32
-		}), Object.defineProperty(this, "algHash", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: {
-				name: "HMAC",
-				hash: "SHA-256",
-				length: 256
-			}
-		});
-	}
-}, Mr = /* @__PURE__ */ new Uint8Array([
-	101,
-	97,
-	101,
-	95,
-	112,
-	114,
-	107
-]), Nr = /* @__PURE__ */ new Uint8Array([
-	115,
-	104,
-	97,
-	114,
-	101,
-	100,
-	95,
-	115,
-	101,
-	99,
-	114,
-	101,
-	116
-]), Pr = class {
-	constructor(e, t, n) {
-		Object.defineProperty(this, "id", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: void 0
-		}), Object.defineProperty(this, "secretSize", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: 0
-		}), Object.defineProperty(this, "encSize", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: 0
-		}), Object.defineProperty(this, "publicKeySize", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: 0
-		}), Object.defineProperty(this, "privateKeySize", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: 0
-		}), Object.defineProperty(this, "_prim", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: void 0
-		}), Object.defineProperty(this, "_kdf", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: void 0
-		}), this.id = e, this._prim = t, this._kdf = n;
-		let r = new Uint8Array(vr);
-		r.set(xr(this.id, 2), 3), this._kdf.init(r);
-	}
-	async serializePublicKey(e) {
-		return await this._prim.serializePublicKey(e);
-	}
-	async deserializePublicKey(e) {
-		return await this._prim.deserializePublicKey(k(e));
-	}
-	async serializePrivateKey(e) {
-		return await this._prim.serializePrivateKey(e);
-	}
-	async deserializePrivateKey(e) {
-		return await this._prim.deserializePrivateKey(k(e));
-	}
-	async importKey(e, t, n = !0) {
-		return await this._prim.importKey(e, t, n);
-	}
-	async generateKeyPair() {
-		return await this._prim.generateKeyPair();
-	}
-	async deriveKeyPair(e) {
-		let t = k(e);
-		if (t.byteLength > 8192) throw new Zn("Too long ikm");
-		return await this._prim.deriveKeyPair(t);
-	}
-	async encap(e) {
-		let t;
-		t = e.ekm === void 0 ? await this.generateKeyPair() : br(e.ekm) ? e.ekm : await this.deriveKeyPair(e.ekm);
-		let n = await this._prim.serializePublicKey(t.publicKey), r = await this._prim.serializePublicKey(e.recipientPublicKey), i = O, a = O, o = O;
-		try {
-			a = new Uint8Array(await this._prim.dh(t.privateKey, e.recipientPublicKey)), i = a;
-			let s = O;
-			if (e.senderKey !== void 0) {
-				let t = br(e.senderKey) ? e.senderKey.privateKey : e.senderKey;
-				o = new Uint8Array(await this._prim.dh(t, e.recipientPublicKey)), i = Sr(a, o), a.fill(0), o.fill(0);
-				let n = br(e.senderKey) ? e.senderKey.publicKey : await this._prim.derivePublicKey(e.senderKey);
-				s = new Uint8Array(await this._prim.serializePublicKey(n));
-			}
-			let c = Sr(new Uint8Array(n), new Uint8Array(r), s);
-			return {
-				enc: n,
-				sharedSecret: await this._generateSharedSecret(i, c)
-			};
-		} catch (e) {
-			throw new er(e);
-		} finally {
-			i.fill(0), a.fill(0), o.fill(0);
-		}
-	}
-	async decap(e) {
-		let t = k(e.enc), n = await this._prim.deserializePublicKey(t), r = br(e.recipientKey) ? e.recipientKey.privateKey : e.recipientKey, i = br(e.recipientKey) ? e.recipientKey.publicKey : await this._prim.derivePublicKey(e.recipientKey), a = await this._prim.serializePublicKey(i), o = O, s = O, c = O;
-		try {
-			s = new Uint8Array(await this._prim.dh(r, n)), o = s;
-			let i = O;
-			e.senderPublicKey !== void 0 && (c = new Uint8Array(await this._prim.dh(r, e.senderPublicKey)), o = Sr(s, c), s.fill(0), c.fill(0), i = new Uint8Array(await this._prim.serializePublicKey(e.senderPublicKey)));
-			let l = Sr(new Uint8Array(t), new Uint8Array(a), i);
-			return await this._generateSharedSecret(o, l);
-		} catch (e) {
-			throw new tr(e);
-		} finally {
-			o.fill(0), s.fill(0), c.fill(0);
-		}
-	}
-	async _generateSharedSecret(e, t) {
-		let n = this._kdf.buildLabeledIkm(Mr, e);
-		try {
-			let e = this._kdf.buildLabeledInfo(Nr, t, this.secretSize);
-			return await this._kdf.extractAndExpand(O, n, e, this.secretSize);
-		} finally {
-			n.fill(0);
-		}
-	}
-}, Fr = ["deriveBits"], Ir = /* @__PURE__ */ new Uint8Array([
-	100,
-	107,
-	112,
-	95,
-	112,
-	114,
-	107
-]), Lr = /* @__PURE__ */ new Uint8Array([115, 107]), Rr = /* @__PURE__ */ new Uint8Array([
-	99,
-	97,
-	110,
-	100,
-	105,
-	100,
-	97,
-	116,
-	101
-]), zr = {
-	namedCurve: "P-256",
-	size: 32,
-	bitmask: 255,
-	pkcs8AlgId: /* @__PURE__ */ new Uint8Array([
-		48,
-		65,
-		2,
-		1,
-		0,
-		48,
-		19,
-		6,
-		7,
-		42,
-		134,
-		72,
-		206,
-		61,
-		2,
-		1,
-		6,
-		8,
-		42,
-		134,
-		72,
-		206,
-		61,
-		3,
-		1,
-		7,
-		4,
-		39,
-		48,
-		37,
-		2,
-		1,
-		1,
-		4,
-		32
-	]),
-	n: 115792089210356248762697446949407573529996955224135760342422259061068512044369n
-}, Br = {
-	namedCurve: "P-384",
-	size: 48,
-	bitmask: 255,
-	pkcs8AlgId: /* @__PURE__ */ new Uint8Array([
-		48,
-		78,
-		2,
-		1,
-		0,
-		48,
-		16,
-		6,
-		7,
-		42,
-		134,
-		72,
-		206,
-		61,
-		2,
-		1,
-		6,
-		5,
-		43,
-		129,
-		4,
-		0,
-		34,
-		4,
-		55,
-		48,
-		53,
-		2,
-		1,
-		1,
-		4,
-		48
-	]),
-	n: 39402006196394479212279040100143613805079739270465446667946905279627659399113263569398956308152294913554433653942643n
-}, Vr = {
-	namedCurve: "P-521",
-	size: 66,
-	bitmask: 1,
-	pkcs8AlgId: /* @__PURE__ */ new Uint8Array([
-		48,
-		96,
-		2,
-		1,
-		0,
-		48,
-		16,
-		6,
-		7,
-		42,
-		134,
-		72,
-		206,
-		61,
-		2,
-		1,
-		6,
-		5,
-		43,
-		129,
-		4,
-		0,
-		35,
-		4,
-		73,
-		48,
-		71,
-		2,
-		1,
-		1,
-		4,
-		66
-	]),
-	n: 6864797660130609714981900799081393217269435300143305409394463459185543183397655394245057746333217197532963996371363321113864768612440380340372808892707005449n
-};
-function Hr(e, t) {
-	let n = new Uint8Array(t), r = e;
-	for (let e = t - 1; e >= 0; e--) n[e] = Number(r & 255n), r >>= 8n;
-	if (r !== 0n) throw Error("Invalid coordinate length");
-	return n;
-}
-function Ur(e, t) {
-	for (let n = 0; n < e.length; n++) if (e[n] !== t[n]) return e[n] < t[n];
-	return !1;
-}
-function Wr(e) {
-	let t = 0;
-	for (let n = 0; n < e.length; n++) t |= e[n];
-	return t === 0;
-}
-var Gr = class extends dr {
-	constructor(e, t) {
-		super(), Object.defineProperty(this, "_hkdf", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: void 0
-		}), Object.defineProperty(this, "_curve", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: void 0
-		}), Object.defineProperty(this, "_alg", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: void 0
-		}), Object.defineProperty(this, "_nPk", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: void 0
-		}), Object.defineProperty(this, "_nSk", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: void 0
-		}), this._hkdf = t, this._curve = e, this._alg = {
-			name: "ECDH",
-			namedCurve: e.namedCurve
-		}, this._nPk = 1 + e.size * 2, this._nSk = e.size;
-	}
-	async serializePublicKey(e) {
-		await this._setup();
-		try {
-			return await this._api.exportKey("raw", e);
-		} catch (e) {
-			throw new Qn(e);
-		}
-	}
-	async deserializePublicKey(e) {
-		await this._setup();
-		try {
-			return await this._importRawKey(k(e), !0);
-		} catch (e) {
-			throw new $n(e);
-		}
-	}
-	async serializePrivateKey(e) {
-		await this._setup();
-		try {
-			let t = await this._api.exportKey("jwk", e);
-			if (!("d" in t)) throw Error("Not private key");
-			return Cr(t.d).buffer;
-		} catch (e) {
-			throw new Qn(e);
-		}
-	}
-	async deserializePrivateKey(e) {
-		await this._setup();
-		try {
-			return await this._importRawKey(k(e), !1);
-		} catch (e) {
-			throw new $n(e);
-		}
-	}
-	async importKey(e, t, n) {
-		await this._setup();
-		try {
-			if (e === "raw") return await this._importRawKey(t, n);
-			if (t instanceof ArrayBuffer) throw Error("Invalid jwk key format");
-			return await this._importJWK(t, n);
-		} catch (e) {
-			throw new $n(e);
-		}
-	}
-	async generateKeyPair() {
-		await this._setup();
-		try {
-			return await this._api.generateKey(this._alg, !0, Fr);
-		} catch (e) {
-			throw new sr(e);
-		}
-	}
-	async deriveKeyPair(e) {
-		await this._setup();
-		try {
-			let t = k(e), n = await this._hkdf.labeledExtract(O, Ir, new Uint8Array(t)), r = Hr(this._curve.n, this._nSk), i;
-			for (let e = 0; i === void 0; e++) {
-				if (e > 255) throw Error("Faild to derive a key pair");
-				let t = new Uint8Array(await this._hkdf.labeledExpand(n, Rr, xr(e, 1), this._nSk));
-				t[0] &= this._curve.bitmask, !Wr(t) && Ur(t, r) && (i = await this._deserializePkcs8Key(t)), t.fill(0);
-			}
-			return {
-				privateKey: i,
-				publicKey: await this.derivePublicKey(i)
-			};
-		} catch (e) {
-			throw new or(e);
-		}
-	}
-	async derivePublicKey(e) {
-		await this._setup();
-		let t = this._api;
-		try {
-			let n;
-			try {
-				n = await t.exportKey("jwk", e);
-			} catch {
-				n = await t.exportKey("jwk", await t.importKey("pkcs8", await t.exportKey("pkcs8", e), this._alg, !0, Fr));
-			}
-			return delete n.d, delete n.key_ops, await t.importKey("jwk", n, this._alg, !0, []);
-		} catch (e) {
-			throw new $n(e);
-		}
-	}
-	async dh(e, t) {
-		try {
-			return await this._setup(), await this._api.deriveBits({
-				name: "ECDH",
-				public: t
-			}, e, this._nSk * 8);
-		} catch (e) {
-			throw new Qn(e);
-		}
-	}
-	async _importRawKey(e, t) {
-		if (t && e.byteLength !== this._nPk) throw Error("Invalid public key for the ciphersuite");
-		if (!t && e.byteLength !== this._nSk) throw Error("Invalid private key for the ciphersuite");
-		return t ? await this._api.importKey("raw", e, this._alg, !0, []) : await this._deserializePkcs8Key(new Uint8Array(e));
-	}
-	async _importJWK(e, t) {
-		if (e.crv === void 0 || e.crv !== this._alg.namedCurve) throw Error(`Invalid crv: ${e.crv}`);
-		if (t) {
-			if (e.d !== void 0) throw Error("Invalid key: `d` should not be set");
-			return await this._api.importKey("jwk", e, this._alg, !0, []);
-		}
-		if (e.d === void 0) throw Error("Invalid key: `d` not found");
-		return await this._api.importKey("jwk", e, this._alg, !0, Fr);
-	}
-	async _deserializePkcs8Key(e) {
-		let t = this._curve.pkcs8AlgId, n = new Uint8Array(t.length + e.length);
-		n.set(t, 0), n.set(e, t.length);
-		try {
-			return await this._api.importKey("pkcs8", n, this._alg, !0, Fr);
-		} finally {
-			n.fill(0);
-		}
-	}
-};
-// node_modules/@hpke/common/esm/src/kems/dhkemPrimitives/ec.js
-function Kr(e) {
-	switch (e) {
-		case pr.DhkemP256HkdfSha256: return zr;
-		case pr.DhkemP384HkdfSha384: return Br;
-		case pr.DhkemP521HkdfSha512: return Vr;
-		default: throw new sr(`Unsupported KEM ID for Ec: ${e}`);
-	}
-}
-var qr = class extends Gr {
-	constructor(e, t) {
-		super(Kr(e), t);
-	}
-}, Jr = class {
-	constructor(e, t, n, r = []) {
-		Object.defineProperty(this, "key", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: void 0
-		}), Object.defineProperty(this, "type", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: void 0
-		}), Object.defineProperty(this, "extractable", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: !0
-		}), Object.defineProperty(this, "algorithm", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: void 0
-		}), Object.defineProperty(this, "usages", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: void 0
-		}), this.key = t, this.type = n, this.algorithm = { name: e }, this.usages = r, n === "public" && (this.usages = []);
-	}
-}, Yr = class {
-	constructor(e, t, n, r) {
-		Object.defineProperty(this, "_algName", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: void 0
-		}), Object.defineProperty(this, "_curve", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: void 0
-		}), Object.defineProperty(this, "_hkdf", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: void 0
-		}), Object.defineProperty(this, "_nPk", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: void 0
-		}), Object.defineProperty(this, "_nSk", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: void 0
-		}), this._algName = e, this._nPk = t, this._nSk = t, this._curve = n, this._hkdf = r;
-	}
-	serializePublicKey(e) {
-		try {
-			return Promise.resolve(e.key.buffer);
-		} catch (e) {
-			return Promise.reject(new Qn(e));
-		}
-	}
-	async deserializePublicKey(e) {
-		try {
-			return await this._importRawKey(k(e), !0);
-		} catch (e) {
-			throw new $n(e);
-		}
-	}
-	serializePrivateKey(e) {
-		try {
-			return Promise.resolve(e.key.buffer);
-		} catch (e) {
-			return Promise.reject(new Qn(e));
-		}
-	}
-	async deserializePrivateKey(e) {
-		try {
-			return await this._importRawKey(k(e), !1);
-		} catch (e) {
-			throw new $n(e);
-		}
-	}
-	async importKey(e, t, n) {
-		try {
-			if (e === "raw") return await this._importRawKey(t, n);
-			if (t instanceof ArrayBuffer) throw Error("Invalid jwk key format");
-			return await this._importJWK(t, n);
-		} catch (e) {
-			throw new $n(e);
-		}
-	}
-	async generateKeyPair() {
-		try {
-			let e;
-			try {
-				e = this._curve.utils.randomSecretKey();
-			} catch {
-				let t = await Er(), n = new Uint8Array(this._nSk);
-				t.getRandomValues(n), e = n;
-			}
-			let t = new Jr(this._algName, e, "private", Fr), n = this._curve.getPublicKey(e);
-			return {
-				publicKey: new Jr(this._algName, n, "public"),
-				privateKey: t
-			};
-		} catch (e) {
-			throw new sr(e);
-		}
-	}
-	async deriveKeyPair(e) {
-		try {
-			let t = k(e), n = await this._hkdf.labeledExtract(O.buffer, Ir, new Uint8Array(t)), r = await this._hkdf.labeledExpand(n, Lr, O, this._nSk), i = new Jr(this._algName, new Uint8Array(r), "private", Fr);
-			return {
-				privateKey: i,
-				publicKey: await this.derivePublicKey(i)
-			};
-		} catch (e) {
-			throw new or(e);
-		}
-	}
-	derivePublicKey(e) {
-		try {
-			let t = this._curve.getPublicKey(e.key);
-			return Promise.resolve(new Jr(this._algName, t, "public"));
-		} catch (e) {
-			return Promise.reject(new $n(e));
-		}
-	}
-	dh(e, t) {
-		try {
-			return Promise.resolve(this._curve.getSharedSecret(e.key, t.key).buffer);
-		} catch (e) {
-			return Promise.reject(new Qn(e));
-		}
-	}
-	_importRawKey(e, t) {
-		return new Promise((n, r) => {
-			t && e.byteLength !== this._nPk && r(/* @__PURE__ */ Error("Invalid length of the key")), !t && e.byteLength !== this._nSk && r(/* @__PURE__ */ Error("Invalid length of the key")), n(new Jr(this._algName, new Uint8Array(e), t ? "public" : "private", t ? [] : Fr));
-		});
-	}
-	_importJWK(e, t) {
-		return new Promise((n, r) => {
-			e.kty !== "OKP" && r(/* @__PURE__ */ Error(`Invalid kty: ${e.kty}`)), e.crv !== this._algName && r(/* @__PURE__ */ Error(`Invalid crv: ${e.crv}`)), t ? (e.d !== void 0 && r(/* @__PURE__ */ Error("Invalid key: `d` should not be set")), typeof e.x != "string" && r(/* @__PURE__ */ Error("Invalid key: `x` not found")), n(new Jr(this._algName, Cr(e.x), "public"))) : (typeof e.d != "string" && r(/* @__PURE__ */ Error("Invalid key: `d` not found")), n(new Jr(this._algName, Cr(e.d), "private", Fr)));
-		});
-	}
-}, Xr = ["encrypt", "decrypt"];
-// node_modules/@hpke/common/esm/src/utils/noble.js
-function Zr(e) {
-	return e instanceof Uint8Array || ArrayBuffer.isView(e) && e.constructor.name === "Uint8Array";
-}
-function Qr(e, t = "") {
-	if (!Number.isSafeInteger(e) || e < 0) {
-		let n = t && `"${t}" `;
-		throw Error(`${n}expected integer >0, got ${e}`);
-	}
-}
-function $r(e, t, n = "") {
-	let r = Zr(e), i = e?.length, a = t !== void 0;
-	if (!r || a && i !== t) {
-		let o = n && `"${n}" `, s = a ? ` of length ${t}` : "", c = r ? `length=${i}` : `type=${typeof e}`;
-		throw Error(o + "expected Uint8Array" + s + ", got " + c);
-	}
-	return e;
-}
-function ei(e) {
-	if (typeof e == "bigint") {
-		if (!ii(e)) throw Error("positive bigint expected, got " + e);
-	} else Qr(e);
-	return e;
-}
-(/* @__PURE__ */ new Uint8Array((/* @__PURE__ */ new Uint32Array([287454020])).buffer))[0];
-function ti(e) {
-	$r(e);
-	let t = hr;
-	for (let n = e.length - 1; n >= 0; n--) t = t << 8n | BigInt(e[n]);
-	return t;
-}
-function ni(e, t) {
-	Qr(t);
-	let n = BigInt(ei(e)), r = new Uint8Array(t);
-	for (let e = 0; e < t; e++) r[e] = Number(n & 255n), n >>= 8n;
-	if (n !== 0n) throw Error("number too large");
-	return r;
-}
-function ri(e) {
-	return Uint8Array.from(e);
-}
-function ii(e) {
-	return typeof e == "bigint" && 0n <= e;
-}
-function ai(e, t, n) {
-	return ii(e) && ii(t) && ii(n) && t <= e && e < n;
-}
-function oi(e, t, n, r) {
-	if (!ai(t, n, r)) throw Error("expected valid " + e + ": " + n + " <= n < " + r + ", got " + t);
-}
-function si(e = 32) {
-	return Tr().getRandomValues(new Uint8Array(e));
-}
-// node_modules/@hpke/common/esm/src/curve/modular.js
-function ci(e, t) {
-	let n = e % t;
-	return n >= 0n ? n : t + n;
-}
-function li(e, t, n) {
-	let r = e;
-	for (; t-- > hr;) r *= r, r %= n;
-	return r;
-}
-// node_modules/@hpke/common/esm/src/curve/curve.js
-function ui(e, t) {
-	return function(n) {
-		let r = e(n);
-		return {
-			secretKey: r,
-			publicKey: t(r)
-		};
-	};
-}
-// node_modules/@hpke/common/esm/src/curve/montgomery.js
-function di(e, t) {
-	return e + t - (t >> gr << gr);
-}
-function fi(e) {
-	let t = 6n * e;
-	return (n, r, i) => {
-		let a = r + i, o = ((t + i - r) * n + r) % e;
-		return {
-			x_2: o,
-			x_3: a - o
-		};
-	};
-}
-function pi(e) {
-	if (!e || typeof e != "object") throw Error("expected valid options object");
-	for (let t of ["adjustScalarBytes", "powPminus2"]) {
-		let n = typeof e[t];
-		if (n !== "function") throw Error(`param "${t}" is invalid: expected function, got ${n}`);
-	}
-	return Object.freeze({ ...e });
-}
-function mi(e) {
-	let { P: t, type: n, adjustScalarBytes: r, powPminus2: i, randomBytes: a } = pi(e), o = n === "x25519";
-	if (!o && n !== "x448") throw Error("invalid type");
-	let s = a || si, c = o ? 255 : 448, l = fi(t), u = o ? 32 : 56, d = o ? 9n : 5n, f = o ? 121665n : 39081n, p = o ? _r ** 254n : _r ** 447n, m = p + (o ? 8n * _r ** 251n - gr : 4n * _r ** 445n - gr) + gr, h = (e) => ci(e, t), g = _(d);
-	function _(e) {
-		return ni(h(e), u);
-	}
-	let ee = o ? (gr << 255n) - gr : hr;
-	function te(e) {
-		$r(e, u, "uCoordinate");
-		let t = ti(e);
-		return o && (t &= ee), h(t);
-	}
-	function ne(e) {
-		return ti(r(ri($r(e, u, "scalar"))));
-	}
-	let v = new Set(o ? [
-		hr,
-		gr,
-		t - gr,
-		325606250916557431795983626356110631294008115727848805560023387167927233504n,
-		39382357235489614581723060781553021112529911719440698176882885853963445705823n
-	] : [
-		hr,
-		gr,
-		t - gr
-	]);
-	function y(e, t) {
-		let n = te(t);
-		if (v.has(n)) throw Error("invalid private or public key received");
-		let r = w(n, ne(e));
-		if (r === 0n) throw Error("invalid private or public key received");
-		return _(r);
-	}
-	let b = h(d);
-	function x(e) {
-		let t = w(b, ne(e));
-		if (t === 0n) throw Error("invalid private or public key received");
-		return _(t);
-	}
-	let S = x, C = y;
-	function w(e, n) {
-		oi("u", e, hr, t), oi("scalar", n, p, m);
-		let r = n, a = e, o = gr, s = hr, u = e, d = gr, g = r ^ r >> gr;
-		for (let e = c - 1; e >= 0; e--) {
-			let n = di(t, g >> BigInt(e));
-			({x_2: o, x_3: u} = l(n, o, u)), {x_2: s, x_3: d} = l(n, s, d);
-			let r = o + s, i = h(r * r), c = o - s, p = h(c * c), m = i - p, _ = u + d, ee = u - d, te = h(ee * r), ne = h(_ * c), v = te + ne, y = te - ne;
-			u = h(v * v), d = h(a * h(y * y)), o = h(i * p), s = h(m * (i + f * m));
-		}
-		let _ = di(t, r);
-		({x_2: o, x_3: u} = l(_, o, u)), {x_2: s, x_3: d} = l(_, s, d);
-		let ee = i(s);
-		return h(o * ee);
-	}
-	let re = {
-		secretKey: u,
-		publicKey: u,
-		seed: u
-	}, ie = (e) => (e === void 0 && (e = s(u)), $r(e, re.seed, "seed"), e), T = { randomSecretKey: ie };
-	return Object.freeze({
-		keygen: ui(ie, S),
-		getSharedSecret: C,
-		getPublicKey: S,
-		scalarMult: y,
-		scalarMultBase: x,
-		utils: T,
-		GuBytes: g.slice(),
-		lengths: re
-	});
-}
-// node_modules/@hpke/common/esm/src/curve/x25519.js
-var hi = 1n, gi = 2n, _i = 3n, vi = 5n, yi = 57896044618658097711785492504343953926634992332820282019728792003956564819949n;
-function bi(e) {
-	let t = 10n, n = 80n, r = yi, i = e * e % r * e % r, a = li(li(i, gi, r) * i % r, hi, r) * e % r, o = li(a, vi, r) * a % r, s = li(o, t, r) * o % r, c = li(s, 20n, r) * s % r, l = li(c, 40n, r) * c % r;
-	return {
-		pow_p_5_8: li(li(li(li(l, n, r) * l % r, n, r) * l % r, t, r) * o % r, gi, r) * e % r,
-		b2: i
-	};
-}
-function xi(e) {
-	return e[0] &= 248, e[31] &= 127, e[31] |= 64, e;
-}
-var Si = /* @__PURE__ */ (() => {
-	let e = yi;
-	return mi({
-		P: e,
-		type: "x25519",
-		powPminus2: (t) => {
-			let { pow_p_5_8: n, b2: r } = bi(t);
-			return ci(li(n, _i, e) * r, e);
-		},
-		adjustScalarBytes: xi
-	});
-})(), Ci = /* @__PURE__ */ n({
-	createKem: () => wi,
-	derivePublicKey: () => Ti
-});
-function wi() {
-	let e = new jr(), t = new Pr(pr.DhkemX25519HkdfSha256, new Yr("X25519", 32, Si, e), e);
-	return Object.assign(t, {
-		secretSize: 32,
-		encSize: 32,
-		publicKeySize: 32,
-		privateKeySize: 32
-	});
-}
-var Ti = async (e) => Si.getPublicKey(e), Ei = Object.freeze, Di = 57896044618658097711785492504343953926634992332820282019728792003956564819949n, Oi = 7237005577332262213973186563042994240857116359379907606001950938285454250989n, ki = 37095705934669439343138083508754565189542113879843219016388785533085940283555n, Ai = 15112221349535400772501151409588531511454012693041857206046113283949847762202n, ji = 46316835694926478169428394003475163141307993866256225615783033603165251855960n, Mi = Di - 1n, Ni = Ei({
-	p: Di,
-	n: Oi,
-	h: 8n,
-	a: Mi,
-	d: ki,
-	Gx: Ai,
-	Gy: ji
-}), Pi = 32, Fi = (e) => e instanceof Uint8Array || ArrayBuffer.isView(e) && e.constructor.name === "Uint8Array" && e.BYTES_PER_ELEMENT === 1, Ii = (e, t, n = "") => {
-	if (Fi(e) && (t === void 0 || e.length === t)) return e;
-	let r = Fi(e), i = t === void 0 ? "" : ` of length ${t}`, a = r ? `length=${e.length}` : `type=${typeof e}`, o = (n ? `"${n}" ` : "") + "expected Uint8Array" + i + ", got " + a;
-	throw r ? RangeError(o) : TypeError(o);
-}, Li = (e, t = "", n) => Uint8Array.from(Ii(e, n, t)), Ri = (e, t) => e.toString(16).padStart(t, "0"), zi = (e) => {
-	let t = "";
-	for (let n of Ii(e)) t += Ri(n, 2);
-	return t;
-}, Bi = (e) => {
-	let t = "hex invalid";
-	if (typeof e != "string") throw TypeError(t);
-	if (e.length % 2 || !/^[\da-f]*$/i.test(e)) throw RangeError(t);
-	let n = new Uint8Array(e.length / 2);
-	for (let t = 0, r = 0; t < n.length; t++, r += 2) {
-		let i = e.charCodeAt(r), a = e.charCodeAt(r + 1);
-		n[t] = ((i & 15) + (i >> 6) * 9) * 16 + (a & 15) + (a >> 6) * 9;
-	}
-	return n;
-}, Vi = (...e) => {
-	let t = 0;
-	for (let n of e) t += Ii(n).length;
-	let n = new Uint8Array(t), r = 0;
-	for (let t of e) n.set(t, r), r += t.length;
-	return n;
-}, Hi = (e = Pi) => {
-	let t = globalThis?.crypto;
-	if (typeof t?.getRandomValues != "function") throw Error("crypto.getRandomValues must be defined, consider polyfill");
-	return t.getRandomValues(new Uint8Array(e));
-}, Ui = (e, t, n, r = "bad number: out of range") => {
-	if (typeof e != "bigint") throw TypeError(r);
-	if (t <= e && e < n) return e;
-	throw RangeError(r);
-}, A = (e, t = Di) => (e %= t) >= 0n ? e : t + e, Wi = (1n << 255n) - 1n, j = (e) => {
-	if (e < 0n) throw RangeError("negative coordinate");
-	let t = (e >> 255n) * 19n + (e & Wi);
-	return t = (t >> 255n) * 19n + (t & Wi), t % Di;
-}, Gi = (e) => A(e, Oi), Ki = (e, t) => {
-	if (e === 0n) throw Error("invert: expected non-zero number");
-	if (t <= 1n) throw Error("invert: expected modulus > 1, got " + t);
-	let n = A(e, t), r = t, i = 0n, a = 1n;
-	for (; n !== 0n;) {
-		let e = r / n, t = r - n * e, o = i - a * e;
-		r = n, n = t, i = a, a = o;
-	}
-	if (r !== 1n) throw Error("invert: does not exist");
-	return A(i, t);
-}, qi = (e) => {
-	let t = ga[e];
-	if (typeof t != "function") throw Error("hashes." + e + " not set");
-	return t;
-}, Ji = async (e, ...t) => Ii(await qi(e)(Vi(...t)), 64, "digest"), Yi = (e) => {
-	if (e instanceof Zi) return e;
-	throw TypeError("Point expected");
-}, Xi = 2n ** 256n, Zi = class e {
-	static BASE;
-	static ZERO;
-	X;
-	Y;
-	Z;
-	T;
-	constructor(e, t, n, r) {
-		let i = Xi;
-		this.X = Ui(e, 0n, i), this.Y = Ui(t, 0n, i), this.Z = Ui(n, 1n, i), this.T = Ui(r, 0n, i), Ei(this);
-	}
-	static CURVE() {
-		return Ni;
-	}
-	static fromAffine(t) {
-		return new e(t.x, t.y, 1n, j(t.x * t.y));
-	}
-	static fromBytes(t, n = !1) {
-		let r = Li(t, "point", Pi), i = r[31];
-		r[31] = i & -129;
-		let a = ta(r);
-		n || Ui(a, 0n, Di);
-		let o = j(a * a), { isValid: s, value: c } = aa(A(o - 1n), j(ki * o + 1n));
-		if (!s) throw Error("bad point: y not sqrt");
-		let l = !!(i & 128);
-		if (!n && c === 0n && l) throw Error("bad point: x==0, isLastByteOdd");
-		return l !== !!(c & 1n) && (c = A(-c)), new e(c, a, 1n, j(c * a));
-	}
-	static fromHex(t, n) {
-		return e.fromBytes(Bi(t), n);
-	}
-	get x() {
-		return this.toAffine().x;
-	}
-	get y() {
-		return this.toAffine().y;
-	}
-	assertValidity() {
-		let e = Mi, t = ki, n = this;
-		if (n.is0()) throw Error("bad point: ZERO");
-		let { X: r, Y: i, Z: a, T: o } = n, s = j(r * r), c = j(i * i), l = j(a * a), u = j(l * l);
-		if (j(l * (j(s * e) + c)) !== A(u + j(t * j(s * c)))) throw Error("bad point: equation left != right (1)");
-		if (j(r * i) !== j(a * o)) throw Error("bad point: equation left != right (2)");
-		return this;
-	}
-	equals(e) {
-		let { X: t, Y: n, Z: r } = this, { X: i, Y: a, Z: o } = Yi(e);
-		return j(t * o) === j(i * r) && j(n * o) === j(a * r);
-	}
-	is0() {
-		return this.equals($i);
-	}
-	negate() {
-		return new e(A(-this.X), this.Y, this.Z, A(-this.T));
-	}
-	double() {
-		let { X: t, Y: n, Z: r } = this, i = Mi, a = j(t * t), o = j(n * n), s = j(2n * r * r), c = j(i * a), l = A(t + n), u = A(j(l * l) - a - o), d = A(c + o), f = A(d - s), p = A(c - o), m = j(u * f), h = j(d * p), g = j(u * p), _ = j(f * d);
-		return new e(m, h, _, g);
-	}
-	add(t) {
-		let { X: n, Y: r, Z: i, T: a } = this, { X: o, Y: s, Z: c, T: l } = Yi(t), u = Mi, d = ki, f = j(n * o), p = j(r * s), m = j(j(a * d) * l), h = j(i * c), g = A(j(A(n + r) * A(o + s)) - f - p), _ = A(h - m), ee = A(h + m), te = A(p - j(u * f)), ne = j(g * _), v = j(ee * te), y = j(g * te), b = j(_ * ee);
-		return new e(ne, v, b, y);
-	}
-	subtract(e) {
-		return this.add(Yi(e).negate());
-	}
-	multiply(e, t = !0) {
-		if (!t && e === 0n || (Ui(e, 1n, Oi), !t && this.is0())) return $i;
-		if (e === 1n) return this;
-		if (this.equals(Qi)) return Sa(e).p;
-		let n = $i, r = Qi, i = this;
-		for (let a = 0; t ? a < 256 : e > 0n; a++) e & 1n ? n = n.add(i) : t && (r = r.add(i)), i = i.double(), e >>= 1n;
-		return n;
-	}
-	multiplyUnsafe(e) {
-		return this.multiply(e, !1);
-	}
-	toAffine() {
-		let { X: e, Y: t, Z: n } = this;
-		if (this.equals($i)) return {
-			x: 0n,
-			y: 1n
-		};
-		let r = Ki(n, Di);
-		if (j(n * r) !== 1n) throw Error("invalid inverse");
-		return {
-			x: j(e * r),
-			y: j(t * r)
-		};
-	}
-	toBytes() {
-		let { x: e, y: t } = this.toAffine(), n = ea(t);
-		return n[31] |= e & 1n ? 128 : 0, n;
-	}
-	toHex() {
-		return zi(this.toBytes());
-	}
-	clearCofactor() {
-		return this.multiply(8n, !1);
-	}
-	isSmallOrder() {
-		return this.clearCofactor().is0();
-	}
-	isTorsionFree() {
-		return this.multiply(Oi / 2n, !1).double().add(this).is0();
-	}
-}, Qi = new Zi(Ai, ji, 1n, A(Ai * ji)), $i = new Zi(0n, 1n, 1n, 0n);
-Zi.BASE = Qi, Zi.ZERO = $i;
-var ea = (e) => Bi(Ri(Ui(e, 0n, Xi), 64)).reverse(), ta = (e) => BigInt("0x" + zi(Uint8Array.from(Ii(e)).reverse())), na = (e, t) => {
-	let n = e;
-	for (; t-- > 0;) n = j(n * n);
-	return n;
-}, ra = (e) => {
-	let t = j(j(e * e) * e), n = j(na(j(na(t, 2) * t), 1) * e), r = j(na(n, 5) * n), i = j(na(r, 10) * r), a = j(na(i, 20) * i), o = j(na(a, 40) * a);
-	return j(na(j(na(j(na(j(na(o, 80) * o), 80) * o), 10) * r), 2) * e);
-}, ia = 19681161376707505956807079304988542015446066515923890162744021073123829784752n, aa = (e, t) => {
-	let n = j(t * j(t * t)), r = j(e * j(n * ra(j(e * j(j(n * n) * t))))), i = j(t * j(r * r)), a = r, o = j(r * ia), s = i === e, c = i === A(-e), l = i === A(-e * ia);
-	return s && (r = a), (c || l) && (r = o), (A(r) & 1n) == 1n && (r = A(-r)), {
-		isValid: s || c,
-		value: r
-	};
-}, oa = (e) => Gi(ta(e)), sa = (e) => {
-	let t = Li(e), n = t.slice(0, 32);
-	n[0] &= 248, n[31] &= 127, n[31] |= 64;
-	let r = t.slice(32), i = oa(n), a = Qi.multiply(i);
-	return {
-		head: n,
-		prefix: r,
-		scalar: i,
-		point: a,
-		pointBytes: a.toBytes()
-	};
-}, ca = (e) => Ji("sha512Async", Ii(e, Pi, "secretKey")).then(sa), la = (e) => ca(e).then((e) => e.pointBytes), ua = async (e) => e[1](await Ji("sha512Async", e[0])), da = (e, t, n) => {
-	let { pointBytes: r, scalar: i } = e, a = oa(t), o = Qi.multiply(a).toBytes();
-	return [Vi(o, r, n), (e) => {
-		let t = Gi(a + oa(e) * i);
-		return Ii(Vi(o, ea(t)), 64);
-	}];
-}, fa = async (e, t) => {
-	let n = Li(e, "message"), r = await ca(t);
-	return ua(da(r, await Ji("sha512Async", r.prefix, n), n));
-}, pa = (e) => {
-	if (typeof e != "object" || !e) throw TypeError("expected valid options object");
-	return e.zip215 ?? !0;
-}, ma = (e, t, n, r) => {
-	e = Ii(e, 64, "signature"), t = Ii(t, void 0, "message"), n = Ii(n, Pi, "publicKey");
-	let i = pa(r), a = e.subarray(0, Pi), o = ta(e.subarray(Pi, 64)), s, c, l, u = Uint8Array.of(), d = !1;
-	try {
-		s = Zi.fromBytes(n, i), c = Zi.fromBytes(a, i), l = Qi.multiply(o, !1), u = Vi(a, n, t), d = !0;
-	} catch {}
-	return [u, (e) => {
-		if (!d || !i && s.isSmallOrder()) return !1;
-		let t = oa(e);
-		return c.add(s.multiply(t, !1)).subtract(l).clearCofactor().is0();
-	}];
-}, ha = async (e, t, n, r = {}) => ua(ma(e, t, n, r)), ga = {
-	sha512Async: async (e) => {
-		let t = globalThis?.crypto?.subtle;
-		if (!t) throw Error("crypto.subtle must be defined, consider polyfill");
-		return new Uint8Array(await t.digest("SHA-512", Vi(e)));
-	},
-	sha512: void 0
-}, _a = (e) => Ii(e === void 0 ? Hi() : e, Pi, "seed"), va = async (e) => {
-	let t = _a(e);
-	return {
-		secretKey: t,
-		publicKey: await la(t)
-	};
-}, ya = () => {
-	let e = [], t = Qi, n;
-	for (let r = 0; r < 33; r++) {
-		n = t, e.push(n);
-		for (let r = 1; r < 128; r++) n = n.add(t), e.push(n);
-		t = n.double();
-	}
-	return e;
-}, ba = void 0, xa = (e, t) => {
-	let n = t.negate();
-	return e ? n : t;
-}, Sa = (e) => {
-	let t = ba ||= ya(), n = $i, r = Qi;
-	for (let i = 0; i < 33; i++) {
-		let a = Number(e & 255n);
-		e >>= 8n, a > 128 && (a -= 256, e += 1n);
-		let o = i * 128, s = o + Math.abs(a) - 1, c = i % 2 != 0, l = a < 0;
-		a === 0 ? r = r.add(xa(c, t[o])) : n = n.add(xa(l, t[s]));
-	}
-	if (e !== 0n) throw Error("invalid wnaf");
-	return {
-		p: n,
-		f: r
-	};
-}, Ca = /* @__PURE__ */ n({ ed25519: () => wa }), wa = {
-	async keygen() {
-		let { publicKey: e, secretKey: t } = await va();
-		return {
-			publicKey: e,
-			signKey: t
-		};
-	},
-	sign: (e, t) => fa(t, e),
-	verify: (e, t, n) => ha(n, t, e, { zip215: !1 })
-}, Ta = (e) => e, Ea = {
-	async keygen() {
-		let { publicKey: e, privateKey: t } = await crypto.subtle.generateKey("Ed25519", !0, ["sign", "verify"]);
-		return {
-			publicKey: new Uint8Array(await crypto.subtle.exportKey("raw", e)),
-			signKey: new Uint8Array(await crypto.subtle.exportKey("pkcs8", t))
-		};
-	},
-	async sign(e, t) {
-		let n = await crypto.subtle.importKey("pkcs8", Ta(e), "Ed25519", !1, ["sign"]);
-		return new Uint8Array(await crypto.subtle.sign("Ed25519", n, Ta(t)));
-	},
-	async verify(e, t, n) {
-		let r = await crypto.subtle.importKey("raw", Ta(e), "Ed25519", !1, ["verify"]);
-		return crypto.subtle.verify("Ed25519", r, Ta(n), Ta(t));
-	}
-}, Da;
-async function Oa() {
-	let { publicKey: e, signKey: t } = await Ea.keygen();
-	return Ea.verify(e, e, await Ea.sign(t, e));
-}
-async function ka() {
-	return Da ??= Oa().catch(() => !1), await Da ? Ea : (await Ca).ed25519;
-}
-var Aa = async (...e) => (await ka()).verify(...e), ja = class extends dr {
-	constructor(e) {
-		super(), Object.defineProperty(this, "_rawKey", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: void 0
-		}), Object.defineProperty(this, "_key", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: void 0
-		}), this._rawKey = k(e);
-	}
-	async seal(e, t, n) {
-		await this._setupKey();
-		let r = {
-			name: "AES-GCM",
-			iv: k(e),
-			additionalData: k(n)
-		};
-		return await this._api.encrypt(r, this._key, k(t));
-	}
-	async open(e, t, n) {
-		await this._setupKey();
-		let r = {
-			name: "AES-GCM",
-			iv: k(e),
-			additionalData: k(n)
-		};
-		return await this._api.decrypt(r, this._key, k(t));
-	}
-	async _setupKey() {
-		if (this._key !== void 0) return;
-		await this._setup();
-		let e = await this._importKey(this._rawKey);
-		new Uint8Array(this._rawKey).fill(0), this._key = e;
-	}
-	async _importKey(e) {
-		return await this._api.importKey("raw", e, { name: "AES-GCM" }, !0, Xr);
-	}
-}, Ma = class {
-	constructor() {
-		Object.defineProperty(this, "id", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: mr.Aes128Gcm
-		}), Object.defineProperty(this, "keySize", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: 16
-		}), Object.defineProperty(this, "nonceSize", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: 12
-		}), Object.defineProperty(this, "tagSize", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: 16
-		});
-	}
-	createEncryptionContext(e) {
-		return new ja(e);
-	}
-}, Na = class extends Ma {
-	constructor() {
-		super(...arguments), Object.defineProperty(this, "id", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: mr.Aes256Gcm
-		}), Object.defineProperty(this, "keySize", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: 32
-		}), Object.defineProperty(this, "nonceSize", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: 12
-		}), Object.defineProperty(this, "tagSize", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: 16
-		});
-	}
-}, Pa = class {
-	constructor() {
-		Object.defineProperty(this, "id", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: mr.ExportOnly
-		}), Object.defineProperty(this, "keySize", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: 0
-		}), Object.defineProperty(this, "nonceSize", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: 0
-		}), Object.defineProperty(this, "tagSize", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: 0
-		});
-	}
-	createEncryptionContext(e) {
-		throw new sr("Export only");
-	}
-};
-// node_modules/@hpke/core/esm/src/utils/emitNotSupported.js
-function Fa() {
-	return new Promise((e, t) => {
-		t(new sr("Not supported"));
-	});
-}
-// node_modules/@hpke/core/esm/src/exporterContext.js
-var Ia = new Uint8Array([
-	115,
-	101,
-	99
-]), La = class {
-	constructor(e, t, n) {
-		Object.defineProperty(this, "_api", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: void 0
-		}), Object.defineProperty(this, "exporterSecret", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: void 0
-		}), Object.defineProperty(this, "_kdf", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: void 0
-		}), this._api = e, this._kdf = t, this.exporterSecret = n;
-	}
-	async seal(e, t) {
-		return await Fa();
-	}
-	async open(e, t) {
-		return await Fa();
-	}
-	async export(e, t) {
-		let n = k(e);
-		if (n.byteLength > 8192) throw new Zn("Too long exporter context");
-		try {
-			return await this._kdf.labeledExpand(this.exporterSecret, Ia, new Uint8Array(n), t);
-		} catch (e) {
-			throw new nr(e);
-		}
-	}
-}, Ra = class extends La {}, za = class extends La {
-	constructor(e, t, n, r) {
-		super(e, t, n), Object.defineProperty(this, "enc", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: void 0
-		}), this.enc = r;
-	}
-}, Ba = class extends La {
-	constructor(e, t, n) {
-		if (super(e, t, n.exporterSecret), Object.defineProperty(this, "_aead", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: void 0
-		}), Object.defineProperty(this, "_nK", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: void 0
-		}), Object.defineProperty(this, "_nN", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: void 0
-		}), Object.defineProperty(this, "_nT", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: void 0
-		}), Object.defineProperty(this, "_ctx", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: void 0
-		}), n.key === void 0 || n.baseNonce === void 0 || n.seq === void 0) throw Error("Required parameters are missing");
-		this._aead = n.aead, this._nK = this._aead.keySize, this._nN = this._aead.nonceSize, this._nT = this._aead.tagSize;
-		let r = this._aead.createEncryptionContext(n.key);
-		this._ctx = {
-			key: r,
-			baseNonce: n.baseNonce,
-			seq: n.seq
-		};
-	}
-	computeNonce(e) {
-		let t = xr(e.seq, e.baseNonce.byteLength);
-		return Dr(e.baseNonce, t).buffer;
-	}
-	incrementSeq(e) {
-		if (e.seq > 2 ** 53 - 1) throw new ar("Message limit reached");
-		e.seq += 1;
-	}
-}, Va = function(e, t, n, r) {
-	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
-	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
-	return n === "m" ? r : n === "a" ? r.call(e) : r ? r.value : t.get(e);
-}, Ha = function(e, t, n, r, i) {
-	if (r === "m") throw TypeError("Private method is not writable");
-	if (r === "a" && !i) throw TypeError("Private accessor was defined without a setter");
-	if (typeof t == "function" ? e !== t || !i : !t.has(e)) throw TypeError("Cannot write private member to an object whose class did not declare it");
-	return r === "a" ? i.call(e, n) : i ? i.value = n : t.set(e, n), n;
-}, Ua, Wa = class {
-	constructor() {
-		Ua.set(this, Promise.resolve());
-	}
-	async lock() {
-		let e, t = new Promise((t) => {
-			e = t;
-		}), n = Va(this, Ua, "f");
-		return Ha(this, Ua, t, "f"), await n, e;
-	}
-};
-Ua = /* @__PURE__ */ new WeakMap();
-// node_modules/@hpke/core/esm/src/recipientContext.js
-var Ga = function(e, t, n, r) {
-	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
-	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
-	return n === "m" ? r : n === "a" ? r.call(e) : r ? r.value : t.get(e);
-}, Ka = function(e, t, n, r, i) {
-	if (r === "m") throw TypeError("Private method is not writable");
-	if (r === "a" && !i) throw TypeError("Private accessor was defined without a setter");
-	if (typeof t == "function" ? e !== t || !i : !t.has(e)) throw TypeError("Cannot write private member to an object whose class did not declare it");
-	return r === "a" ? i.call(e, n) : i ? i.value = n : t.set(e, n), n;
-}, qa, Ja = class extends Ba {
-	constructor() {
-		super(...arguments), qa.set(this, void 0);
-	}
-	async open(e, t = O.buffer) {
-		Ka(this, qa, Ga(this, qa, "f") ?? new Wa(), "f");
-		let n = await Ga(this, qa, "f").lock(), r;
-		try {
-			r = await this._ctx.key.open(this.computeNonce(this._ctx), k(e), k(t));
-		} catch (e) {
-			throw new ir(e);
-		} finally {
-			n();
-		}
-		return this.incrementSeq(this._ctx), r;
-	}
-};
-qa = /* @__PURE__ */ new WeakMap();
-// node_modules/@hpke/core/esm/src/senderContext.js
-var Ya = function(e, t, n, r) {
-	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
-	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
-	return n === "m" ? r : n === "a" ? r.call(e) : r ? r.value : t.get(e);
-}, Xa = function(e, t, n, r, i) {
-	if (r === "m") throw TypeError("Private method is not writable");
-	if (r === "a" && !i) throw TypeError("Private accessor was defined without a setter");
-	if (typeof t == "function" ? e !== t || !i : !t.has(e)) throw TypeError("Cannot write private member to an object whose class did not declare it");
-	return r === "a" ? i.call(e, n) : i ? i.value = n : t.set(e, n), n;
-}, Za, Qa = class extends Ba {
-	constructor(e, t, n, r) {
-		super(e, t, n), Object.defineProperty(this, "enc", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: void 0
-		}), Za.set(this, void 0), this.enc = r;
-	}
-	async seal(e, t = O.buffer) {
-		Xa(this, Za, Ya(this, Za, "f") ?? new Wa(), "f");
-		let n = await Ya(this, Za, "f").lock(), r;
-		try {
-			r = await this._ctx.key.seal(this.computeNonce(this._ctx), k(e), k(t));
-		} catch (e) {
-			throw new rr(e);
-		} finally {
-			n();
-		}
-		return this.incrementSeq(this._ctx), r;
-	}
-};
-Za = /* @__PURE__ */ new WeakMap();
-// node_modules/@hpke/core/esm/src/cipherSuiteNative.js
-var $a = new Uint8Array([
-	98,
-	97,
-	115,
-	101,
-	95,
-	110,
-	111,
-	110,
-	99,
-	101
-]), eo = new Uint8Array([
-	101,
-	120,
-	112
-]), to = new Uint8Array([
-	105,
-	110,
-	102,
-	111,
-	95,
-	104,
-	97,
-	115,
-	104
-]), no = new Uint8Array([
-	107,
-	101,
-	121
-]), ro = new Uint8Array([
-	112,
-	115,
-	107,
-	95,
-	105,
-	100,
-	95,
-	104,
-	97,
-	115,
-	104
-]), io = new Uint8Array([
-	115,
-	101,
-	99,
-	114,
-	101,
-	116
-]), ao = new Uint8Array([
-	72,
-	80,
-	75,
-	69,
-	0,
-	0,
-	0,
-	0,
-	0,
-	0
-]), oo = class extends dr {
-	constructor(e) {
-		if (super(), Object.defineProperty(this, "_kem", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: void 0
-		}), Object.defineProperty(this, "_kdf", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: void 0
-		}), Object.defineProperty(this, "_aead", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: void 0
-		}), Object.defineProperty(this, "_suiteId", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: void 0
-		}), typeof e.kem == "number") throw new Zn("KemId cannot be used");
-		if (this._kem = e.kem, typeof e.kdf == "number") throw new Zn("KdfId cannot be used");
-		if (this._kdf = e.kdf, typeof e.aead == "number") throw new Zn("AeadId cannot be used");
-		this._aead = e.aead, this._suiteId = new Uint8Array(ao), this._suiteId.set(xr(this._kem.id, 2), 4), this._suiteId.set(xr(this._kdf.id, 2), 6), this._suiteId.set(xr(this._aead.id, 2), 8), this._kdf.init(this._suiteId);
-	}
-	get kem() {
-		return this._kem;
-	}
-	get kdf() {
-		return this._kdf;
-	}
-	get aead() {
-		return this._aead;
-	}
-	async createSenderContext(e) {
-		this._validateInputLength(e), await this._setup();
-		let t = await this._kem.encap(e), n;
-		return n = e.psk === void 0 ? e.senderKey === void 0 ? fr.Base : fr.Auth : e.senderKey === void 0 ? fr.Psk : fr.AuthPsk, await this._keyScheduleS(n, t.sharedSecret, t.enc, e);
-	}
-	async createRecipientContext(e) {
-		this._validateInputLength(e), await this._setup();
-		let t = await this._kem.decap(e), n;
-		return n = e.psk === void 0 ? e.senderPublicKey === void 0 ? fr.Base : fr.Auth : e.senderPublicKey === void 0 ? fr.Psk : fr.AuthPsk, await this._keyScheduleR(n, t, e);
-	}
-	async seal(e, t, n = O.buffer) {
-		let r = await this.createSenderContext(e);
-		return {
-			ct: await r.seal(t, n),
-			enc: r.enc
-		};
-	}
-	async open(e, t, n = O.buffer) {
-		return await (await this.createRecipientContext(e)).open(t, n);
-	}
-	async _keySchedule(e, t, n) {
-		let r = n.psk === void 0 ? O : kr(n.psk.id), i = await this._kdf.labeledExtract(O, ro, r), a = n.info === void 0 ? O : kr(n.info), o = await this._kdf.labeledExtract(O, to, a), s = new Uint8Array(1 + i.byteLength + o.byteLength);
-		s.set(new Uint8Array([e]), 0), s.set(new Uint8Array(i), 1), s.set(new Uint8Array(o), 1 + i.byteLength);
-		let c = n.psk === void 0 ? O : kr(n.psk.key), l = this._kdf.buildLabeledIkm(io, c), u = this._kdf.buildLabeledInfo(eo, s, this._kdf.hashSize), d = await this._kdf.extractAndExpand(t, l, u, this._kdf.hashSize);
-		if (this._aead.id === mr.ExportOnly) return {
-			aead: this._aead,
-			exporterSecret: d
-		};
-		let f = this._kdf.buildLabeledInfo(no, s, this._aead.keySize), p = await this._kdf.extractAndExpand(t, l, f, this._aead.keySize), m = this._kdf.buildLabeledInfo($a, s, this._aead.nonceSize), h = await this._kdf.extractAndExpand(t, l, m, this._aead.nonceSize);
-		return {
-			aead: this._aead,
-			exporterSecret: d,
-			key: p,
-			baseNonce: new Uint8Array(h),
-			seq: 0
-		};
-	}
-	async _keyScheduleS(e, t, n, r) {
-		let i = await this._keySchedule(e, t, r);
-		return i.key === void 0 ? new za(this._api, this._kdf, i.exporterSecret, n) : new Qa(this._api, this._kdf, i, n);
-	}
-	async _keyScheduleR(e, t, n) {
-		let r = await this._keySchedule(e, t, n);
-		return r.key === void 0 ? new Ra(this._api, this._kdf, r.exporterSecret) : new Ja(this._api, this._kdf, r);
-	}
-	_validateInputLength(e) {
-		if (e.info !== void 0 && e.info.byteLength > 268435456) throw new Zn("Too long info");
-		if (e.psk !== void 0) {
-			if (e.psk.key.byteLength < 32) throw new Zn("PSK must have at least 32 bytes");
-			if (e.psk.key.byteLength > 8192) throw new Zn("Too long psk.key");
-			if (e.psk.id.byteLength > 8192) throw new Zn("Too long psk.id");
-		}
-	}
-}, so = class extends Pr {
-	constructor() {
-		let e = new jr(), t = new qr(pr.DhkemP256HkdfSha256, e);
-		super(pr.DhkemP256HkdfSha256, t, e), Object.defineProperty(this, "id", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: pr.DhkemP256HkdfSha256
-		}), Object.defineProperty(this, "secretSize", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: 32
-		}), Object.defineProperty(this, "encSize", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: 65
-		}), Object.defineProperty(this, "publicKeySize", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: 65
-		}), Object.defineProperty(this, "privateKeySize", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: 32
-		});
-	}
-}, co = class extends oo {}, lo = class extends so {}, uo = class extends jr {}, fo = "X25519", po = new Uint8Array([
-	48,
-	46,
-	2,
-	1,
-	0,
-	48,
-	5,
-	6,
-	3,
-	43,
-	101,
-	110,
-	4,
-	34,
-	4,
-	32
-]), mo = /* @__PURE__ */ (() => {
-	let e = /* @__PURE__ */ new Uint8Array(32);
-	return e[0] = 9, e;
-})(), ho = class extends dr {
-	constructor(e) {
-		super(), Object.defineProperty(this, "_hkdf", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: void 0
-		}), Object.defineProperty(this, "_alg", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: void 0
-		}), Object.defineProperty(this, "_nPk", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: void 0
-		}), Object.defineProperty(this, "_nSk", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: void 0
-		}), Object.defineProperty(this, "_nDh", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: void 0
-		}), Object.defineProperty(this, "_pkcs8AlgId", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: void 0
-		}), this._alg = { name: fo }, this._hkdf = e, this._nPk = 32, this._nSk = 32, this._nDh = 32, this._pkcs8AlgId = po;
-	}
-	async serializePublicKey(e) {
-		await this._setup();
-		try {
-			return await this._api.exportKey("raw", e);
-		} catch (e) {
-			throw new Qn(e);
-		}
-	}
-	async deserializePublicKey(e) {
-		await this._setup();
-		try {
-			return await this._importRawKey(k(e), !0);
-		} catch (e) {
-			throw new $n(e);
-		}
-	}
-	async serializePrivateKey(e) {
-		await this._setup();
-		try {
-			let t = await this._api.exportKey("jwk", e);
-			if (!("d" in t)) throw Error("Not private key");
-			return Cr(t.d).buffer;
-		} catch (e) {
-			throw new Qn(e);
-		}
-	}
-	async deserializePrivateKey(e) {
-		await this._setup();
-		try {
-			return await this._importRawKey(k(e), !1);
-		} catch (e) {
-			throw new $n(e);
-		}
-	}
-	async importKey(e, t, n) {
-		await this._setup();
-		try {
-			if (e === "raw") return await this._importRawKey(t, n);
-			if (t instanceof ArrayBuffer) throw Error("Invalid jwk key format");
-			return await this._importJWK(t, n);
-		} catch (e) {
-			throw new $n(e);
-		}
-	}
-	async generateKeyPair() {
-		await this._setup();
-		try {
-			return await this._api.generateKey(fo, !0, Fr);
-		} catch (e) {
-			throw new sr(e);
-		}
-	}
-	async deriveKeyPair(e) {
-		await this._setup();
-		try {
-			let t = k(e), n = await this._hkdf.labeledExtract(O, Ir, new Uint8Array(t)), r = await this._hkdf.labeledExpand(n, Lr, O, this._nSk), i = new Uint8Array(r), a = await this._deserializePkcs8Key(i);
-			return i.fill(0), {
-				privateKey: a,
-				publicKey: await this.derivePublicKey(a)
-			};
-		} catch (e) {
-			throw new or(e);
-		}
-	}
-	async derivePublicKey(e) {
-		await this._setup();
-		try {
-			let t = await this._api.exportKey("jwk", e);
-			return delete t.d, delete t.key_ops, await this._api.importKey("jwk", t, this._alg, !0, []);
-		} catch {
-			try {
-				let t = await this._api.importKey("raw", mo.buffer, this._alg, !0, []), n = await this._api.deriveBits({
-					name: fo,
-					public: t
-				}, e, this._nPk * 8);
-				return await this._api.importKey("raw", n, this._alg, !0, []);
-			} catch (e) {
-				throw new $n(e);
-			}
-		}
-	}
-	async dh(e, t) {
-		await this._setup();
-		try {
-			return await this._api.deriveBits({
-				name: fo,
-				public: t
-			}, e, this._nDh * 8);
-		} catch (e) {
-			throw new Qn(e);
-		}
-	}
-	async _importRawKey(e, t) {
-		if (t && e.byteLength !== this._nPk) throw Error("Invalid public key for the ciphersuite");
-		if (!t && e.byteLength !== this._nSk) throw Error("Invalid private key for the ciphersuite");
-		return t ? await this._api.importKey("raw", e, this._alg, !0, []) : await this._deserializePkcs8Key(new Uint8Array(e));
-	}
-	async _importJWK(e, t) {
-		if (e.kty === void 0 || e.kty !== "OKP") throw Error(`Invalid kty: ${e.crv}`);
-		if (e.crv === void 0 || e.crv !== fo) throw Error(`Invalid crv: ${e.crv}`);
-		if (t) {
-			if (e.d !== void 0) throw Error("Invalid key: `d` should not be set");
-			return await this._api.importKey("jwk", e, this._alg, !0, []);
-		}
-		if (e.d === void 0) throw Error("Invalid key: `d` not found");
-		return await this._api.importKey("jwk", e, this._alg, !0, Fr);
-	}
-	async _deserializePkcs8Key(e) {
-		let t = new Uint8Array(this._pkcs8AlgId.length + e.length);
-		return t.set(this._pkcs8AlgId, 0), t.set(e, this._pkcs8AlgId.length), await this._api.importKey("pkcs8", t, this._alg, !0, Fr);
-	}
-}, go = class extends Pr {
-	constructor() {
-		let e = new jr();
-		super(pr.DhkemX25519HkdfSha256, new ho(e), e), Object.defineProperty(this, "id", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: pr.DhkemX25519HkdfSha256
-		}), Object.defineProperty(this, "secretSize", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: 32
-		}), Object.defineProperty(this, "encSize", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: 32
-		}), Object.defineProperty(this, "publicKeySize", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: 32
-		}), Object.defineProperty(this, "privateKeySize", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: 32
-		});
-	}
-};
-// node_modules/ts-mls/dist/src/util/byteArray.js
-function M(e) {
-	if (e.buffer instanceof ArrayBuffer) return e.byteOffset === 0 && e.byteLength === e.buffer.byteLength ? e.buffer : e.buffer.slice(e.byteOffset, e.byteOffset + e.byteLength);
-	{
-		let t = new ArrayBuffer(e.byteLength);
-		return new Uint8Array(t).set(e, 0), t;
-	}
-}
-function _o(e) {
-	if (e.buffer instanceof ArrayBuffer) return e;
-	let t = new ArrayBuffer(e.byteLength);
-	return new Uint8Array(t).set(e, 0), t;
-}
-function vo(e) {
-	if (typeof Buffer < "u") return Buffer.from(e).toString("base64");
-	{
-		let t = "";
-		return e.forEach((e) => t += String.fromCharCode(e)), globalThis.btoa(t);
-	}
-}
-function yo(e) {
-	if (typeof Buffer < "u") return Uint8Array.from(Buffer.from(e, "base64"));
-	{
-		let t = globalThis.atob(e), n = new Uint8Array(t.length);
-		for (let e = 0; e < t.length; e++) n[e] = t.charCodeAt(e);
-		return n;
-	}
-}
-function bo(e, t) {
-	let n = new Uint8Array(e.length + t.length);
-	return n.set(e, 0), n.set(t, e.length), n;
-}
-function xo(e) {
-	crypto.getRandomValues(e);
-	for (let t = 0; t < e.length; t++) e[t] ^= e[t];
-}
-// node_modules/ts-mls/dist/src/crypto/implementation/default/makeHashImpl.js
-function So(e, t) {
-	return {
-		async digest(n) {
-			let r = await e.digest(t, _o(n));
-			return new Uint8Array(r);
-		},
-		async mac(n, r) {
-			let i = await e.sign("HMAC", await Co(n, t), _o(r));
-			return new Uint8Array(i);
-		},
-		async verifyMac(n, r, i) {
-			return e.verify("HMAC", await Co(n, t), _o(r), _o(i));
-		}
-	};
-}
-function Co(e, t) {
-	return crypto.subtle.importKey("raw", _o(e), {
-		name: "HMAC",
-		hash: { name: t }
-	}, !1, ["sign", "verify"]);
-}
-// node_modules/ts-mls/dist/src/crypto/implementation/default/makeKdfImpl.js
-function wo(e) {
-	return {
-		async extract(t, n) {
-			let r = await e.extract(M(t), M(n));
-			return new Uint8Array(r);
-		},
-		async expand(t, n, r) {
-			let i = await e.expand(M(t), M(n), r);
-			return new Uint8Array(i);
-		},
-		size: e.hashSize
-	};
-}
-// node_modules/ts-mls/dist/src/crypto/implementation/default/rng.js
-var To = { randomBytes(e) {
-	return crypto.getRandomValues(new Uint8Array(e));
-} }, Eo = class extends Error {
-	constructor(e) {
-		super(e), this.name = "MlsError";
-	}
-}, N = class extends Eo {
-	constructor(e) {
-		super(e), this.name = "ValidationError";
-	}
-}, Do = class extends Eo {
-	constructor(e) {
-		super(e), this.name = "CodecError";
-	}
-}, Oo = class extends Eo {
-	constructor(e) {
-		super(e), this.name = "UsageError";
-	}
-}, ko = class extends Eo {
-	constructor(e) {
-		super(e), this.name = "CryptoVerificationError";
-	}
-}, Ao = class extends Eo {
-	constructor(e) {
-		super(e), this.name = "CryptoError";
-	}
-}, P = class extends Eo {
-	constructor(e) {
-		super(`This error should never occur, if you see this please submit a bug report. Message: ${e}`), this.name = "InternalError";
-	}
-};
-// node_modules/ts-mls/dist/src/crypto/implementation/hpke.js
-async function jo(e, t, n) {
-	return {
-		async open(e, t, r, i, a) {
-			try {
-				let o = await n.open({
-					recipientKey: e,
-					enc: M(t),
-					info: M(i)
-				}, M(r), a ? M(a) : /* @__PURE__ */ new ArrayBuffer());
-				return new Uint8Array(o);
-			} catch (e) {
-				throw new Ao(`${e}`);
-			}
-		},
-		async seal(e, t, r, i) {
-			let a = await n.seal({
-				recipientPublicKey: e,
-				info: M(r)
-			}, M(t), i ? M(i) : /* @__PURE__ */ new ArrayBuffer());
-			return {
-				ct: new Uint8Array(a.ct),
-				enc: new Uint8Array(a.enc)
-			};
-		},
-		async exportSecret(e, t, r, i) {
-			let a = await n.createSenderContext({
-				recipientPublicKey: e,
-				info: M(i)
-			});
-			return {
-				enc: new Uint8Array(a.enc),
-				secret: new Uint8Array(await a.export(M(t), r))
-			};
-		},
-		async importSecret(e, t, r, i, a) {
-			try {
-				let o = await n.createRecipientContext({
-					recipientKey: e,
-					info: M(a),
-					enc: M(r)
-				});
-				return new Uint8Array(await o.export(M(t), i));
-			} catch (e) {
-				throw new Ao(`${e}`);
-			}
-		},
-		async importPrivateKey(t) {
-			try {
-				let r = e.kem === "DHKEM-P521-HKDF-SHA512" ? Mo(t) : t;
-				return await n.kem.deserializePrivateKey(M(r));
-			} catch (e) {
-				throw new Ao(`${e}`);
-			}
-		},
-		async importPublicKey(e) {
-			try {
-				return await n.kem.deserializePublicKey(M(e));
-			} catch (e) {
-				throw new Ao(`${e}`);
-			}
-		},
-		async exportPublicKey(e) {
-			return new Uint8Array(await n.kem.serializePublicKey(e));
-		},
-		async exportPrivateKey(e) {
-			return new Uint8Array(await n.kem.serializePrivateKey(e));
-		},
-		async encryptAead(e, n, r, i) {
-			return t.encrypt(e, n, r || /* @__PURE__ */ new Uint8Array(), i);
-		},
-		async decryptAead(e, n, r, i) {
-			try {
-				return await t.decrypt(e, n, r || /* @__PURE__ */ new Uint8Array(), i);
-			} catch (e) {
-				throw new Ao(`${e}`);
-			}
-		},
-		async deriveKeyPair(e) {
-			let t = await n.kem.deriveKeyPair(M(e));
-			return {
-				privateKey: t.privateKey,
-				publicKey: t.publicKey
-			};
-		},
-		async generateKeyPair() {
-			let e = await n.kem.generateKeyPair();
-			return {
-				privateKey: e.privateKey,
-				publicKey: e.publicKey
-			};
-		},
-		keyLength: n.aead.keySize,
-		nonceLength: n.aead.nonceSize
-	};
-}
-function Mo(e) {
-	let t = 66 - e.byteLength;
-	return bo(new Uint8Array(t), e);
-}
-// src/lib/e2ee/suite.ts
-var No = "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519", Po = (e) => e, Fo = (e) => async (t, n, r, i) => {
-	let a = await crypto.subtle.importKey("raw", Po(t), "AES-GCM", !1, [e]), o = {
-		name: "AES-GCM",
-		iv: Po(n),
-		additionalData: Po(r)
-	};
-	return new Uint8Array(await crypto.subtle[e](o, a, Po(i)));
-}, Io = {
-	encrypt: Fo("encrypt"),
-	decrypt: Fo("decrypt")
-}, Lo = y(v("HPKE-v1KEM"), b(32, 2));
-function Ro(e) {
-	let t = /* @__PURE__ */ new WeakMap();
-	return {
-		...e,
-		async deriveKeyPair(n) {
-			let r = await e.deriveKeyPair(n), i = y(Lo, v("dkp_prk"), n);
-			return t.set(r.privateKey, await crypto.subtle.importKey("raw", i, "HKDF", !1, ["deriveBits"]).finally(() => i.fill(0))), r;
-		},
-		async exportPrivateKey(n) {
-			let r = t.get(n);
-			if (!r) return e.exportPrivateKey(n);
-			let i = y(b(32, 2), Lo, v("sk"));
-			return new Uint8Array(await crypto.subtle.deriveBits({
-				name: "HKDF",
-				hash: "SHA-256",
-				salt: /* @__PURE__ */ new Uint8Array(32),
-				info: i
-			}, r, 256));
-		}
-	};
-}
-var zo = {
-	createKem: () => new go(),
-	async derivePublicKey(e) {
-		let t = new go(), n = await t.deserializePublicKey(Uint8Array.from({ length: 32 }, (e, t) => t === 0 ? 9 : 0));
-		return new Uint8Array(await crypto.subtle.deriveBits({
-			name: "X25519",
-			public: n
-		}, await t.deserializePrivateKey(e), 256));
-	}
-}, Bo;
-async function Vo() {
-	let e = zo.createKem(), { privateKey: t, publicKey: n } = await e.generateKeyPair(), r = await zo.derivePublicKey(new Uint8Array(await e.serializePrivateKey(t)));
-	return await e.deriveKeyPair(r), r.join() === new Uint8Array(await e.serializePublicKey(n)).join();
-}
-async function Ho() {
-	return Bo ??= Vo().catch(() => !1), await Bo ? zo : Ci;
-}
-async function Uo() {
-	let [e, t] = await Promise.all([Ho(), ka()]), n = new co({
-		kem: e.createKem(),
-		kdf: new uo(),
-		aead: new Ma()
-	});
-	return {
-		name: No,
-		kdf: wo(new uo()),
-		hash: So(crypto.subtle, "SHA-256"),
-		hpke: Ro(await jo({
-			kem: "DHKEM-X25519-HKDF-SHA256",
-			kdf: "HKDF-SHA256",
-			aead: "AES128GCM"
-		}, Io, n)),
-		signature: t,
-		rng: To
-	};
-}
-async function Wo(e) {
-	return (await Ho()).derivePublicKey(e);
-}
-// src/lib/e2ee/chatkeys.ts
-var Go = 16, Ko = 12, qo = 1024, Jo = /* @__PURE__ */ new Uint8Array();
-async function Yo(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(Ko));
-	return y(r, await Io.encrypt(e, r, t, n));
-}
-function Xo(e) {
+function Pm(e) {
 	let t = [];
-	for (let n = new E(e); n.left > 0;) t.push([n.integer(4), n.take(Go)]);
+	for (let n = new E(e); n.left > 0;) t.push([n.integer(4), n.take(km)]);
 	return t;
 }
-var Zo = class {
+var Fm = class {
 	keys = /* @__PURE__ */ new Map();
 	earlier = /* @__PURE__ */ new Map();
 	restore(e, t) {
-		let n = Xo(e);
+		let n = Pm(e);
 		n.every(([e]) => e <= t) && (this.earlier = new Map(n));
 	}
 	serialize() {
 		return y(...[...new Map([...this.earlier, ...this.keys])].slice(-1024).flatMap(([e, t]) => [b(e, 4), t]));
 	}
 	add(e, t) {
-		if (this.keys.has(e) || this.keys.set(e, t), this.keys.size <= qo) return;
+		if (this.keys.has(e) || this.keys.set(e, t), this.keys.size <= jm) return;
 		let n = Math.min(...this.keys.keys());
 		this.keys.get(n)?.fill(0), this.keys.delete(n);
 	}
 	async wrap(e) {
-		let t = this.serialize(), n = await Yo(e, Jo, t);
+		let t = this.serialize(), n = await Nm(e, Mm, t);
 		return t.fill(0), C(n);
 	}
 	async unwrap(e, t, n) {
-		let r = new E(w(t)), i = await Io.decrypt(e, r.take(Ko), Jo, r.take(r.left));
-		for (let [e, t] of Xo(i)) e < n && this.add(e, t);
+		let r = new E(w(t)), i = await _d.decrypt(e, r.take(Am), Mm, r.take(r.left));
+		for (let [e, t] of Pm(i)) e < n && this.add(e, t);
 		i.fill(0);
 	}
 	async seal(e, t, n) {
 		let r = this.keys.get(e);
 		if (!r) throw Error("e2ee: no chat key");
 		let i = b(e, 4);
-		return C(y(i, await Yo(r, y(i, v(t)), v(JSON.stringify(n)))));
+		return C(y(i, await Nm(r, y(i, v(t)), v(JSON.stringify(n)))));
 	}
 	async open(e, t) {
-		let n = new E(w(t)), r = n.integer(4), i = n.take(Ko), a = this.keys.get(r) ?? this.earlier.get(r);
+		let n = new E(w(t)), r = n.integer(4), i = n.take(Am), a = this.keys.get(r) ?? this.earlier.get(r);
 		return a ? {
-			fields: Nt(await Io.decrypt(a, i, y(b(r, 4), v(e)), n.take(n.left))),
-			nonce: re(i)
+			fields: hp(await _d.decrypt(a, i, y(b(r, 4), v(e)), n.take(n.left))),
+			nonce: ee(i)
 		} : null;
 	}
 	erase() {
@@ -4453,7 +7460,7 @@ var Zo = class {
 			e.clear();
 		}
 	}
-}, F = {
+}, Y = {
 	boolean: 1,
 	integer: 2,
 	bits: 3,
@@ -4471,7 +7478,7 @@ var Zo = class {
 	permitted: 160,
 	excluded: 161
 };
-function Qo(e) {
+function Im(e) {
 	let t = [];
 	for (let n = 0; n < e.length;) {
 		let r = n, i = e[n++], a = e[n++] ?? 128;
@@ -4489,68 +7496,68 @@ function Qo(e) {
 	}
 	return t;
 }
-function I(e, t) {
-	return Qo($o(e, t));
+function X(e, t) {
+	return Im(Lm(e, t));
 }
-function $o(e, t) {
+function Lm(e, t) {
 	if (e?.tag !== t) throw T();
 	return e.content;
 }
-function es(e) {
+function Rm(e) {
 	let t = [], n = 0;
-	for (let r of $o(e, F.oid)) n = n * 128 + (r & 127), r < 128 && (t.length === 0 ? t.push(Math.min(2, Math.floor(n / 40)), n - 40 * Math.min(2, Math.floor(n / 40))) : t.push(n), n = 0);
+	for (let r of Lm(e, Y.oid)) n = n * 128 + (r & 127), r < 128 && (t.length === 0 ? t.push(Math.min(2, Math.floor(n / 40)), n - 40 * Math.min(2, Math.floor(n / 40))) : t.push(n), n = 0);
 	return t.join(".");
 }
-var ts = (e) => String.fromCharCode(...e);
-function ns(e) {
-	let t = ts($o(e, e?.tag === F.time ? F.time : F.utcTime)), n = e?.tag === F.time ? t : (Number(t.slice(0, 2)) < 50 ? "20" : "19") + t, r = /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)Z$/.exec(n)?.slice(1).map(Number);
+var zm = (e) => String.fromCharCode(...e);
+function Bm(e) {
+	let t = zm(Lm(e, e?.tag === Y.time ? Y.time : Y.utcTime)), n = e?.tag === Y.time ? t : (Number(t.slice(0, 2)) < 50 ? "20" : "19") + t, r = /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)Z$/.exec(n)?.slice(1).map(Number);
 	if (!r) throw T();
 	let [i = 0, a = 0, o, s, c, l] = r;
 	return Date.UTC(i, a - 1, o, s, c, l);
 }
-function rs(e) {
+function Vm(e) {
 	if (e.length === 0 || e[0] >= 128) throw T();
 	return e.reduce((e, t) => e * 256 + t, 0);
 }
 // src/lib/account/constraints.ts
-var is = [
-	F.email,
-	F.dns,
-	F.uri,
-	F.address
+var Hm = [
+	Y.email,
+	Y.dns,
+	Y.uri,
+	Y.address
 ];
-function as(e, t) {
+function Um(e, t) {
 	let n = e.filter((e) => e.base.tag === t.tag);
 	if (n.length === 0) return !0;
 	let r = n.filter((e) => e.permitted);
-	return t.tag !== F.address && !os(t) ? !1 : (r.length === 0 || r.some((e) => ss(t, e))) && !n.some((e) => !e.permitted && ss(t, e));
+	return t.tag !== Y.address && !Wm(t) ? !1 : (r.length === 0 || r.some((e) => Gm(t, e))) && !n.some((e) => !e.permitted && Gm(t, e));
 }
-function os(e) {
-	let t = ts(e.content).toLowerCase(), n = e.tag === F.uri ? /^[a-z][a-z0-9+.-]*:\/\/(?:[^/?#]*@)?([\w.-]+)(?::\d*)?(?:[/?#]|$)/.exec(t)?.[1] : e.tag === F.email ? /^.+@([^@]+)$/.exec(t)?.[1] : t, r = e.tag === F.uri && /^[\d.]+$/.test(n ?? "");
+function Wm(e) {
+	let t = zm(e.content).toLowerCase(), n = e.tag === Y.uri ? /^[a-z][a-z0-9+.-]*:\/\/(?:[^/?#]*@)?([\w.-]+)(?::\d*)?(?:[/?#]|$)/.exec(t)?.[1] : e.tag === Y.email ? /^.+@([^@]+)$/.exec(t)?.[1] : t, r = e.tag === Y.uri && /^[\d.]+$/.test(n ?? "");
 	return n?.split(".").every((e) => /^[!-~]+$/.test(e)) && !r ? n : "";
 }
-function ss(e, { permitted: t, base: n }) {
-	if (e.tag === F.address) {
+function Gm(e, { permitted: t, base: n }) {
+	if (e.tag === Y.address) {
 		let { length: t } = e.content;
 		return n.content.length === 2 * t && e.content.every((e, r) => ((e ^ n.content[r]) & n.content[t + r]) === 0);
 	}
-	let r = os(e), i = ts(n.content), a = i.lastIndexOf("@"), o = i.slice(e.tag === F.email ? a + 1 : 0).toLowerCase();
-	if (e.tag === F.email && a >= 0) return r === o && ts(e.content).slice(0, -r.length) === i.slice(0, a + 1);
+	let r = Wm(e), i = zm(n.content), a = i.lastIndexOf("@"), o = i.slice(e.tag === Y.email ? a + 1 : 0).toLowerCase();
+	if (e.tag === Y.email && a >= 0) return r === o && zm(e.content).slice(0, -r.length) === i.slice(0, a + 1);
 	let s = (e) => e.replace(/^[^.]*/, "");
 	return !t && r.startsWith("*") && s(r) !== "" && s(r) === s(o) ? !0 : o === "" || r === o || r.endsWith(o.startsWith(".") ? o : `.${o}`);
 }
-var cs = "2.5.29.32.0";
-function ls(e) {
+var Km = "2.5.29.32.0";
+function qm(e) {
 	let [t, n, r] = [
 		Infinity,
 		Infinity,
 		Infinity
-	], i = [cs];
+	], i = [Km];
 	for (let a = e.length - 1; a >= 0; a--) {
-		let { policies: o, selfIssued: s } = e[a], c = o.asserted.filter((e) => e !== cs && (i.includes(e) || i.includes(cs)));
-		if (o.asserted.includes(cs) && (r > 0 || a > 0 && s) && c.push(...i), a === 0) return c.length > 0 || t > 1 && o.requireExplicit > 0;
-		if (t <= 0 && c.length === 0 || o.mappings.some((e) => e.issuer === cs || e.subject === cs)) return !1;
-		let l = o.mappings.filter((e) => n > 0 && (c.includes(e.issuer) || c.includes(cs)));
+		let { policies: o, selfIssued: s } = e[a], c = o.asserted.filter((e) => e !== Km && (i.includes(e) || i.includes(Km)));
+		if (o.asserted.includes(Km) && (r > 0 || a > 0 && s) && c.push(...i), a === 0) return c.length > 0 || t > 1 && o.requireExplicit > 0;
+		if (t <= 0 && c.length === 0 || o.mappings.some((e) => e.issuer === Km || e.subject === Km)) return !1;
+		let l = o.mappings.filter((e) => n > 0 && (c.includes(e.issuer) || c.includes(Km)));
 		i = [.../* @__PURE__ */ new Set([...c.filter((e) => !o.mappings.some((t) => t.issuer === e)), ...l.map((e) => e.subject)])];
 		let u = +!s;
 		t = Math.min(t - u, o.requireExplicit), n = Math.min(n - u, o.inhibitMapping), r = Math.min(r - u, o.inhibitAny);
@@ -4558,23 +7565,23 @@ function ls(e) {
 	return !0;
 }
 // src/lib/account/signature.ts
-var { subtle: us } = crypto, ds = 1024, fs = {
+var { subtle: Jm } = crypto, Ym = 1024, Xm = {
 	"1.2.840.10045.3.1.7": "P-256",
 	"1.3.132.0.34": "P-384",
 	"1.3.132.0.35": "P-521"
-}, ps = {
+}, Zm = {
 	"P-256": 32,
 	"P-384": 48,
 	"P-521": 66
-}, ms = {
+}, Qm = {
 	"2.16.840.1.101.3.4.2.1": "SHA-256",
 	"2.16.840.1.101.3.4.2.2": "SHA-384",
 	"2.16.840.1.101.3.4.2.3": "SHA-512"
-}, hs = {
+}, $m = {
 	"SHA-256": 32,
 	"SHA-384": 48,
 	"SHA-512": 64
-}, gs = {
+}, eh = {
 	"1.2.840.10045.4.3.2": {
 		name: "ECDSA",
 		hash: "SHA-256"
@@ -4601,19 +7608,19 @@ var { subtle: us } = crypto, ds = 1024, fs = {
 	},
 	"1.3.101.112": { name: "Ed25519" }
 };
-function _s(e) {
+function th(e) {
 	if (!e) throw T();
-	let [t, n] = I(e, F.sequence), [r, i] = I(t, F.sequence), a;
-	switch (es(r)) {
+	let [t, n] = X(e, Y.sequence), [r, i] = X(t, Y.sequence), a;
+	switch (Rm(r)) {
 		case "1.2.840.10045.2.1":
-			a = fs[es(i)];
+			a = Xm[Rm(i)];
 			break;
 		case "1.3.101.112":
 			a = "Ed25519";
 			break;
 		case "1.2.840.113549.1.1.1": {
-			let [e] = I(Qo($o(n, F.bits).slice(1))[0], F.sequence);
-			vs($o(e, F.integer)) >= ds && (a = "RSA");
+			let [e] = X(Im(Lm(n, Y.bits).slice(1))[0], Y.sequence);
+			nh(Lm(e, Y.integer)) >= Ym && (a = "RSA");
 		}
 	}
 	return a ? {
@@ -4621,94 +7628,94 @@ function _s(e) {
 		kind: a
 	} : null;
 }
-function vs(e) {
+function nh(e) {
 	let t = e.findIndex((e) => e !== 0);
 	return t < 0 ? 0 : (e.length - t - 1) * 8 + 32 - Math.clz32(e[t]);
 }
-function ys(e) {
-	let [t, n] = I(e, F.sequence);
-	return es(t) === "1.2.840.113549.1.1.10" ? bs(n) : gs[es(t)] ?? null;
+function rh(e) {
+	let [t, n] = X(e, Y.sequence);
+	return Rm(t) === "1.2.840.113549.1.1.10" ? ih(n) : eh[Rm(t)] ?? null;
 }
-function bs(e) {
+function ih(e) {
 	let [t, n, r, i] = [
 		160,
 		161,
 		162,
 		163
 	].map((t) => {
-		let n = I(e, F.sequence).find((e) => e.tag === t);
-		return n && Qo(n.content)[0];
+		let n = X(e, Y.sequence).find((e) => e.tag === t);
+		return n && Im(n.content)[0];
 	});
 	if (!t || !n || !r || i) return null;
-	let a = (e) => ms[es(I(e, F.sequence)[0])], [o, s] = I(n, F.sequence), c = a(t);
-	return !c || es(o) !== "1.2.840.113549.1.1.8" || a(s) !== c ? null : rs($o(r, F.integer)) === hs[c] ? {
+	let a = (e) => Qm[Rm(X(e, Y.sequence)[0])], [o, s] = X(n, Y.sequence), c = a(t);
+	return !c || Rm(o) !== "1.2.840.113549.1.1.8" || a(s) !== c ? null : Vm(Lm(r, Y.integer)) === $m[c] ? {
 		name: "RSA-PSS",
 		hash: c
 	} : null;
 }
-function xs(e, t) {
+function ah(e, t) {
 	let n = new Uint8Array(2 * t);
-	return I(Qo(e)[0], F.sequence).forEach((e, r) => {
-		let i = $o(e, F.integer), a = i.slice(+(i[0] === 0));
+	return X(Im(e)[0], Y.sequence).forEach((e, r) => {
+		let i = Lm(e, Y.integer), a = i.slice(+(i[0] === 0));
 		if (r > 1 || a.length > t) throw T();
 		n.set(a, (r + 1) * t - a.length);
 	}), n;
 }
-async function Ss({ spki: e, kind: t }, n, r, i) {
-	let a = (t) => us.importKey("spki", e, t, !1, ["verify"]);
+async function oh({ spki: e, kind: t }, n, r, i) {
+	let a = (t) => Jm.importKey("spki", e, t, !1, ["verify"]);
 	switch (n.name) {
-		case "Ed25519": return t === "Ed25519" && e.length === 44 && Aa(e.slice(12), r, i);
-		case "ECDSA": return t !== "Ed25519" && t !== "RSA" && us.verify(n, await a({
+		case "Ed25519": return t === "Ed25519" && e.length === 44 && Su(e.slice(12), r, i);
+		case "ECDSA": return t !== "Ed25519" && t !== "RSA" && Jm.verify(n, await a({
 			name: "ECDSA",
 			namedCurve: t
-		}), xs(i, ps[t]), r);
-		default: return t === "RSA" && us.verify({
+		}), ah(i, Zm[t]), r);
+		default: return t === "RSA" && Jm.verify({
 			name: n.name,
-			saltLength: hs[n.hash]
+			saltLength: $m[n.hash]
 		}, await a(n), i, r);
 	}
 }
 // src/lib/account/certificate.ts
-var Cs = 100;
-function ws(e, t, n) {
+var sh = 100;
+function ch(e, t, n) {
 	switch (e) {
 		case "2.5.29.15": {
-			let e = $o(t, F.bits).slice(1);
+			let e = Lm(t, Y.bits).slice(1);
 			return n.signsCertificates = e.every((e) => e === 0) || !!(e[0] & 4), !0;
 		}
-		case "2.5.29.17": return n.altNames = I(t, F.sequence).filter((e) => is.includes(e.tag)), n.altNames.length > 0;
+		case "2.5.29.17": return n.altNames = X(t, Y.sequence).filter((e) => Hm.includes(e.tag)), n.altNames.length > 0;
 		case "2.5.29.19":
-			for (let e of I(t, F.sequence)) e.tag === F.boolean ? n.isCA = e.content[0] !== 0 : n.maxPathLength = rs($o(e, F.integer));
+			for (let e of X(t, Y.sequence)) e.tag === Y.boolean ? n.isCA = e.content[0] !== 0 : n.maxPathLength = Vm(Lm(e, Y.integer));
 			return !0;
 		case "2.5.29.30": {
-			let e = I(t, F.sequence).flatMap((e) => Qo(e.content).map((t) => {
-				let [n] = I(t, F.sequence);
-				if (!n || e.tag !== F.permitted && e.tag !== F.excluded) throw T();
+			let e = X(t, Y.sequence).flatMap((e) => Im(e.content).map((t) => {
+				let [n] = X(t, Y.sequence);
+				if (!n || e.tag !== Y.permitted && e.tag !== Y.excluded) throw T();
 				return {
-					permitted: e.tag === F.permitted,
+					permitted: e.tag === Y.permitted,
 					base: n
 				};
 			}));
-			return n.subtrees = e, e.every((e) => is.includes(e.base.tag));
+			return n.subtrees = e, e.every((e) => Hm.includes(e.base.tag));
 		}
 		case "2.5.29.31": return !0;
-		case "2.5.29.32": return n.policies.asserted = I(t, F.sequence).map((e) => es(I(e, F.sequence)[0])), !0;
-		case "2.5.29.33": return n.policies.mappings = I(t, F.sequence).map((e) => {
-			let [t, n] = I(e, F.sequence);
+		case "2.5.29.32": return n.policies.asserted = X(t, Y.sequence).map((e) => Rm(X(e, Y.sequence)[0])), !0;
+		case "2.5.29.33": return n.policies.mappings = X(t, Y.sequence).map((e) => {
+			let [t, n] = X(e, Y.sequence);
 			return {
-				issuer: es(t),
-				subject: es(n)
+				issuer: Rm(t),
+				subject: Rm(n)
 			};
 		}), !0;
 		case "2.5.29.36":
-			for (let e of I(t, F.sequence)) n.policies[e.tag === 128 ? "requireExplicit" : "inhibitMapping"] = rs(e.content);
+			for (let e of X(t, Y.sequence)) n.policies[e.tag === 128 ? "requireExplicit" : "inhibitMapping"] = Vm(e.content);
 			return !0;
-		case "2.5.29.37": return n.allowsServerAuth = I(t, F.sequence).some((e) => ["1.3.6.1.5.5.7.3.1", "2.5.29.37.0"].includes(es(e))), !0;
-		case "2.5.29.54": return n.policies.inhibitAny = rs($o(t, F.integer)), !0;
+		case "2.5.29.37": return n.allowsServerAuth = X(t, Y.sequence).some((e) => ["1.3.6.1.5.5.7.3.1", "2.5.29.37.0"].includes(Rm(e))), !0;
+		case "2.5.29.54": return n.policies.inhibitAny = Vm(Lm(t, Y.integer)), !0;
 		default: return !1;
 	}
 }
-function Ts(e) {
+function lh(e) {
 	let t = {
 		altNames: [],
 		subtrees: [],
@@ -4725,37 +7732,37 @@ function Ts(e) {
 			inhibitAny: Infinity
 		}
 	}, n = /* @__PURE__ */ new Set();
-	for (let r of e ? I(I(e, F.extensions)[0], F.sequence) : []) {
-		let [e, ...i] = I(r, F.sequence), a = es(e);
+	for (let r of e ? X(X(e, Y.extensions)[0], Y.sequence) : []) {
+		let [e, ...i] = X(r, Y.sequence), a = Rm(e);
 		if (n.has(a)) throw T();
 		n.add(a);
-		let o = i[0]?.tag === F.boolean && i[0].content[0] !== 0, s = $o(i.at(-1), F.octets), c = a.startsWith("2.5.29.") && ws(a, Qo(s)[0], t);
+		let o = i[0]?.tag === Y.boolean && i[0].content[0] !== 0, s = Lm(i.at(-1), Y.octets), c = a.startsWith("2.5.29.") && ch(a, Im(s)[0], t);
 		o && !c && (t.understood = !1);
 	}
 	return t;
 }
-function Es(e) {
-	let t = Qo(e), [n, r, i] = I(t[0], F.sequence), a = I(n, F.sequence), o = a[0]?.tag === F.version ? rs($o(I(a.shift(), F.version)[0], F.integer)) + 1 : 1, [s, c, l, u, d, f, ...p] = a;
-	if (t.length !== 1 || !n || o > 3 || !l || !d || !S($o(r, F.sequence), $o(c, F.sequence))) throw T();
-	rs($o(s, F.integer));
-	let [m, h] = I(u, F.sequence), g = Ts(o === 3 ? p.find((e) => e.tag === F.extensions) : void 0);
+function uh(e) {
+	let t = Im(e), [n, r, i] = X(t[0], Y.sequence), a = X(n, Y.sequence), o = a[0]?.tag === Y.version ? Vm(Lm(X(a.shift(), Y.version)[0], Y.integer)) + 1 : 1, [s, c, l, u, d, f, ...p] = a;
+	if (t.length !== 1 || !n || o > 3 || !l || !d || !S(Lm(r, Y.sequence), Lm(c, Y.sequence))) throw T();
+	Vm(Lm(s, Y.integer));
+	let [m, h] = X(u, Y.sequence), g = lh(o === 3 ? p.find((e) => e.tag === Y.extensions) : void 0);
 	return {
 		...g,
 		der: e,
 		version: o,
-		names: g.altNames.filter((e) => e.tag === F.dns).map((e) => ts(e.content)),
-		from: ns(m),
-		until: ns(h),
-		publicKey: _s(f),
+		names: g.altNames.filter((e) => e.tag === Y.dns).map((e) => zm(e.content)),
+		from: Bm(m),
+		until: Bm(h),
+		publicKey: th(f),
 		issuer: l.whole,
 		subject: d.whole,
 		selfIssued: S(l.whole, d.whole),
 		signed: n.whole,
-		scheme: ys(r),
-		signature: $o(i, F.bits).slice(1)
+		scheme: rh(r),
+		signature: Lm(i, Y.bits).slice(1)
 	};
 }
-var Ds = {
+var dh = {
 	"P-256": {
 		name: "ECDSA",
 		hash: "SHA-256"
@@ -4770,59 +7777,59 @@ var Ds = {
 		hash: "SHA-256"
 	}
 };
-async function Os({ publicKey: e }, t, n) {
-	let r = e && Ds[e.kind];
-	return e && r ? Ss(e, r, t, n) : !1;
+async function fh({ publicKey: e }, t, n) {
+	let r = e && dh[e.kind];
+	return e && r ? oh(e, r, t, n) : !1;
 }
-function ks(e, t) {
+function ph(e, t) {
 	return e.understood && e.allowsServerAuth && t >= e.from && t <= e.until;
 }
-function As(e, t, n) {
-	return (t.isCA || n && t.version < 3) && t.signsCertificates && t.maxPathLength >= e.length - 1 && !e.some((e) => S(e.der, t.der)) && e.every((e) => e.altNames.every((e) => as(t.subtrees, e))) && (!n || ls(e));
+function mh(e, t, n) {
+	return (t.isCA || n && t.version < 3) && t.signsCertificates && t.maxPathLength >= e.length - 1 && !e.some((e) => S(e.der, t.der)) && e.every((e) => e.altNames.every((e) => Um(t.subtrees, e))) && (!n || qm(e));
 }
-async function js(e, t, n) {
-	let [r, ...i] = e.map(Es);
-	if (!r || !ks(r, n)) return null;
+async function hh(e, t, n) {
+	let [r, ...i] = e.map(uh);
+	if (!r || !ph(r, n)) return null;
 	if (t.some((e) => S(e, r.der))) return r;
 	let a = t.flatMap((e) => {
 		try {
-			return [Es(e)];
+			return [uh(e)];
 		} catch {
 			return [];
 		}
-	}), o = [...a, ...i].filter((e) => ks(e, n)), s = 0, c = async (e) => {
+	}), o = [...a, ...i].filter((e) => ph(e, n)), s = 0, c = async (e) => {
 		let { issuer: t, scheme: n, signed: r, signature: i } = e.at(-1);
 		for (let l of o) {
 			let o = a.includes(l);
-			if (!(!n || !l.publicKey || !S(l.subject, t) || ++s > Cs || !As(e, l, o)) && await Ss(l.publicKey, n, r, i).catch(() => !1) && (o || await c([...e, l]))) return !0;
+			if (!(!n || !l.publicKey || !S(l.subject, t) || ++s > sh || !mh(e, l, o)) && await oh(l.publicKey, n, r, i).catch(() => !1) && (o || await c([...e, l]))) return !0;
 		}
 		return !1;
 	};
 	return await c([r]) ? r : null;
 }
 // src/lib/account/hpke.ts
-var Ms = new Na(), Ns = new Pa();
-async function Ps(e, t, n, r) {
-	let { enc: i, secret: a } = await e.encapsulate(n), o = await Ls(e, t, a, i).createSenderContext({
-		recipientPublicKey: Is,
+var gh = new Tu(), _h = new Eu();
+async function vh(e, t, n, r) {
+	let { enc: i, secret: a } = await e.encapsulate(n), o = await xh(e, t, a, i).createSenderContext({
+		recipientPublicKey: bh,
 		info: r
 	});
 	return a.fill(0), {
 		enc: i,
-		context: Rs(o)
+		context: Sh(o)
 	};
 }
-async function Fs(e, t, n, r, i) {
-	let a = await n.decapsulate(r), o = await Ls(e, t, a, r).createRecipientContext({
-		recipientKey: Is,
+async function yh(e, t, n, r, i) {
+	let a = await n.decapsulate(r), o = await xh(e, t, a, r).createRecipientContext({
+		recipientKey: bh,
 		enc: r,
 		info: i
 	});
-	return a.fill(0), Rs(o);
+	return a.fill(0), Sh(o);
 }
-var Is = {};
-function Ls({ id: e }, t, n, r) {
-	return new co({
+var bh = {};
+function xh({ id: e }, t, n, r) {
+	return new ed({
 		kem: {
 			id: e,
 			encap: async () => ({
@@ -4831,94 +7838,94 @@ function Ls({ id: e }, t, n, r) {
 			}),
 			decap: async () => n.buffer
 		},
-		kdf: new uo(),
+		kdf: new nd(),
 		aead: t
 	});
 }
-function Rs(e) {
+function Sh(e) {
 	return {
 		seal: async (t) => new Uint8Array(await e.seal(t)),
 		open: async (t) => new Uint8Array(await e.open(t)),
 		export: async (t, n) => new Uint8Array(await e.export(v(t), n))
 	};
 }
-// node_modules/@noble/hashes/_u64.js
-var zs = /* @__PURE__ */ BigInt(2 ** 32 - 1), Bs = /* @__PURE__ */ BigInt(32);
-function Vs(e, t = !1) {
+// ../../main/web/node_modules/@noble/hashes/_u64.js
+var Ch = /* @__PURE__ */ BigInt(2 ** 32 - 1), wh = /* @__PURE__ */ BigInt(32);
+function Th(e, t = !1) {
 	return t ? {
-		h: Number(e & zs),
-		l: Number(e >> Bs & zs)
+		h: Number(e & Ch),
+		l: Number(e >> wh & Ch)
 	} : {
-		h: Number(e >> Bs & zs) | 0,
-		l: Number(e & zs) | 0
+		h: Number(e >> wh & Ch) | 0,
+		l: Number(e & Ch) | 0
 	};
 }
-function Hs(e, t = !1) {
+function Eh(e, t = !1) {
 	let n = e.length, r = new Uint32Array(n), i = new Uint32Array(n);
 	for (let a = 0; a < n; a++) {
-		let { h: n, l: o } = Vs(e[a], t);
+		let { h: n, l: o } = Th(e[a], t);
 		[r[a], i[a]] = [n, o];
 	}
 	return [r, i];
 }
-var Us = (e, t, n) => e << n | t >>> 32 - n, Ws = (e, t, n) => t << n | e >>> 32 - n, Gs = (e, t, n) => t << n - 32 | e >>> 64 - n, Ks = (e, t, n) => e << n - 32 | t >>> 64 - n;
-// node_modules/@noble/hashes/utils.js
-function qs(e) {
+var Dh = (e, t, n) => e << n | t >>> 32 - n, Oh = (e, t, n) => t << n | e >>> 32 - n, kh = (e, t, n) => t << n - 32 | e >>> 64 - n, Ah = (e, t, n) => e << n - 32 | t >>> 64 - n;
+// ../../main/web/node_modules/@noble/hashes/utils.js
+function jh(e) {
 	return e instanceof Uint8Array || ArrayBuffer.isView(e) && e.constructor.name === "Uint8Array";
 }
-function Js(e, t = "") {
+function Mh(e, t = "") {
 	if (!Number.isSafeInteger(e) || e < 0) {
 		let n = t && `"${t}" `;
 		throw Error(`${n}expected integer >= 0, got ${e}`);
 	}
 }
-function Ys(e, t, n = "") {
-	let r = qs(e), i = e?.length, a = t !== void 0;
+function Nh(e, t, n = "") {
+	let r = jh(e), i = e?.length, a = t !== void 0;
 	if (!r || a && i !== t) {
 		let o = n && `"${n}" `, s = a ? ` of length ${t}` : "", c = r ? `length=${i}` : `type=${typeof e}`;
 		throw Error(o + "expected Uint8Array" + s + ", got " + c);
 	}
 	return e;
 }
-function Xs(e) {
+function Ph(e) {
 	if (typeof e != "function" || typeof e.create != "function") throw Error("Hash must wrapped by utils.createHasher");
-	Js(e.outputLen), Js(e.blockLen);
+	Mh(e.outputLen), Mh(e.blockLen);
 }
-function Zs(e, t = !0) {
+function Fh(e, t = !0) {
 	if (e.destroyed) throw Error("Hash instance has been destroyed");
 	if (t && e.finished) throw Error("Hash#digest() has already been called");
 }
-function Qs(e, t) {
-	Ys(e, void 0, "digestInto() output");
+function Ih(e, t) {
+	Nh(e, void 0, "digestInto() output");
 	let n = t.outputLen;
 	if (e.length < n) throw Error("\"digestInto() output\" expected to be of length >=" + n);
 }
-function $s(e) {
+function Lh(e) {
 	return new Uint32Array(e.buffer, e.byteOffset, Math.floor(e.byteLength / 4));
 }
-function ec(...e) {
+function Rh(...e) {
 	for (let t = 0; t < e.length; t++) e[t].fill(0);
 }
-function tc(e) {
+function zh(e) {
 	return new DataView(e.buffer, e.byteOffset, e.byteLength);
 }
-function nc(e, t) {
+function Bh(e, t) {
 	return e << 32 - t | e >>> t;
 }
-var rc = new Uint8Array(new Uint32Array([287454020]).buffer)[0] === 68;
-function ic(e) {
+var Vh = new Uint8Array(new Uint32Array([287454020]).buffer)[0] === 68;
+function Hh(e) {
 	return e << 24 & 4278190080 | e << 8 & 16711680 | e >>> 8 & 65280 | e >>> 24 & 255;
 }
-function ac(e) {
-	for (let t = 0; t < e.length; t++) e[t] = ic(e[t]);
+function Uh(e) {
+	for (let t = 0; t < e.length; t++) e[t] = Hh(e[t]);
 	return e;
 }
-var oc = rc ? (e) => e : ac;
-function sc(e, t = {}) {
+var Wh = Vh ? (e) => e : Uh;
+function Gh(e, t = {}) {
 	let n = (t, n) => e(n).update(t).digest(), r = e(void 0);
 	return n.outputLen = r.outputLen, n.blockLen = r.blockLen, n.create = (t) => e(t), Object.assign(n, t), Object.freeze(n);
 }
-var cc = (e) => ({ oid: Uint8Array.from([
+var Kh = (e) => ({ oid: Uint8Array.from([
 	6,
 	9,
 	96,
@@ -4930,36 +7937,36 @@ var cc = (e) => ({ oid: Uint8Array.from([
 	4,
 	2,
 	e
-]) }), lc = BigInt(0), uc = BigInt(1), dc = BigInt(2), fc = BigInt(7), pc = BigInt(256), mc = BigInt(113), hc = [], gc = [], _c = [];
-for (let e = 0, t = uc, n = 1, r = 0; e < 24; e++) {
-	[n, r] = [r, (2 * n + 3 * r) % 5], hc.push(2 * (5 * r + n)), gc.push((e + 1) * (e + 2) / 2 % 64);
-	let i = lc;
-	for (let e = 0; e < 7; e++) t = (t << uc ^ (t >> fc) * mc) % pc, t & dc && (i ^= uc << (uc << BigInt(e)) - uc);
-	_c.push(i);
+]) }), qh = BigInt(0), Jh = BigInt(1), Yh = BigInt(2), Xh = BigInt(7), Zh = BigInt(256), Qh = BigInt(113), $h = [], eg = [], tg = [];
+for (let e = 0, t = Jh, n = 1, r = 0; e < 24; e++) {
+	[n, r] = [r, (2 * n + 3 * r) % 5], $h.push(2 * (5 * r + n)), eg.push((e + 1) * (e + 2) / 2 % 64);
+	let i = qh;
+	for (let e = 0; e < 7; e++) t = (t << Jh ^ (t >> Xh) * Qh) % Zh, t & Yh && (i ^= Jh << (Jh << BigInt(e)) - Jh);
+	tg.push(i);
 }
-var vc = Hs(_c, !0), yc = vc[0], bc = vc[1], xc = (e, t, n) => n > 32 ? Gs(e, t, n) : Us(e, t, n), Sc = (e, t, n) => n > 32 ? Ks(e, t, n) : Ws(e, t, n);
-function Cc(e, t = 24) {
+var ng = Eh(tg, !0), rg = ng[0], ig = ng[1], ag = (e, t, n) => n > 32 ? kh(e, t, n) : Dh(e, t, n), og = (e, t, n) => n > 32 ? Ah(e, t, n) : Oh(e, t, n);
+function sg(e, t = 24) {
 	let n = /* @__PURE__ */ new Uint32Array(10);
 	for (let r = 24 - t; r < 24; r++) {
 		for (let t = 0; t < 10; t++) n[t] = e[t] ^ e[t + 10] ^ e[t + 20] ^ e[t + 30] ^ e[t + 40];
 		for (let t = 0; t < 10; t += 2) {
-			let r = (t + 8) % 10, i = (t + 2) % 10, a = n[i], o = n[i + 1], s = xc(a, o, 1) ^ n[r], c = Sc(a, o, 1) ^ n[r + 1];
+			let r = (t + 8) % 10, i = (t + 2) % 10, a = n[i], o = n[i + 1], s = ag(a, o, 1) ^ n[r], c = og(a, o, 1) ^ n[r + 1];
 			for (let n = 0; n < 50; n += 10) e[t + n] ^= s, e[t + n + 1] ^= c;
 		}
 		let t = e[2], i = e[3];
 		for (let n = 0; n < 24; n++) {
-			let r = gc[n], a = xc(t, i, r), o = Sc(t, i, r), s = hc[n];
+			let r = eg[n], a = ag(t, i, r), o = og(t, i, r), s = $h[n];
 			t = e[s], i = e[s + 1], e[s] = a, e[s + 1] = o;
 		}
 		for (let t = 0; t < 50; t += 10) {
 			for (let r = 0; r < 10; r++) n[r] = e[t + r];
 			for (let r = 0; r < 10; r++) e[t + r] ^= ~n[(r + 2) % 10] & n[(r + 4) % 10];
 		}
-		e[0] ^= yc[r], e[1] ^= bc[r];
+		e[0] ^= rg[r], e[1] ^= ig[r];
 	}
-	ec(n);
+	Rh(n);
 }
-var wc = class e {
+var cg = class e {
 	state;
 	pos = 0;
 	posOut = 0;
@@ -4972,17 +7979,17 @@ var wc = class e {
 	enableXOF = !1;
 	rounds;
 	constructor(e, t, n, r = !1, i = 24) {
-		if (this.blockLen = e, this.suffix = t, this.outputLen = n, this.enableXOF = r, this.rounds = i, Js(n, "outputLen"), !(0 < e && e < 200)) throw Error("only keccak-f1600 function is supported");
-		this.state = /* @__PURE__ */ new Uint8Array(200), this.state32 = $s(this.state);
+		if (this.blockLen = e, this.suffix = t, this.outputLen = n, this.enableXOF = r, this.rounds = i, Mh(n, "outputLen"), !(0 < e && e < 200)) throw Error("only keccak-f1600 function is supported");
+		this.state = /* @__PURE__ */ new Uint8Array(200), this.state32 = Lh(this.state);
 	}
 	clone() {
 		return this._cloneInto();
 	}
 	keccak() {
-		oc(this.state32), Cc(this.state32, this.rounds), oc(this.state32), this.posOut = 0, this.pos = 0;
+		Wh(this.state32), sg(this.state32, this.rounds), Wh(this.state32), this.posOut = 0, this.pos = 0;
 	}
 	update(e) {
-		Zs(this), Ys(e);
+		Fh(this), Nh(e);
 		let { blockLen: t, state: n } = this, r = e.length;
 		for (let i = 0; i < r;) {
 			let a = Math.min(t - this.pos, r - i);
@@ -4998,7 +8005,7 @@ var wc = class e {
 		e[n] ^= t, t & 128 && n === r - 1 && this.keccak(), e[r - 1] ^= 128, this.keccak();
 	}
 	writeInto(e) {
-		Zs(this, !1), Ys(e), this.finish();
+		Fh(this, !1), Nh(e), this.finish();
 		let t = this.state, { blockLen: n } = this;
 		for (let r = 0, i = e.length; r < i;) {
 			this.posOut >= n && this.keccak();
@@ -5012,51 +8019,51 @@ var wc = class e {
 		return this.writeInto(e);
 	}
 	xof(e) {
-		return Js(e), this.xofInto(new Uint8Array(e));
+		return Mh(e), this.xofInto(new Uint8Array(e));
 	}
 	digestInto(e) {
-		if (Qs(e, this), this.finished) throw Error("digest() was already called");
+		if (Ih(e, this), this.finished) throw Error("digest() was already called");
 		return this.writeInto(e), this.destroy(), e;
 	}
 	digest() {
 		return this.digestInto(new Uint8Array(this.outputLen));
 	}
 	destroy() {
-		this.destroyed = !0, ec(this.state);
+		this.destroyed = !0, Rh(this.state);
 	}
 	_cloneInto(t) {
 		let { blockLen: n, suffix: r, outputLen: i, rounds: a, enableXOF: o } = this;
 		return t ||= new e(n, r, i, o, a), t.state32.set(this.state32), t.pos = this.pos, t.posOut = this.posOut, t.finished = this.finished, t.rounds = a, t.suffix = r, t.outputLen = i, t.enableXOF = o, t.destroyed = this.destroyed, t;
 	}
-}, Tc = /* @__PURE__ */ ((e, t, n, r = {}) => sc(() => new wc(t, e, n), r))(6, 136, 32, /* @__PURE__ */ cc(8)), { subtle: Ec } = crypto, Dc = Ec, Oc = { name: "ML-KEM-768" }, kc = "raw-public", Ac = async (e, t) => new Uint8Array(await Ec.deriveBits({
+}, lg = /* @__PURE__ */ ((e, t, n, r = {}) => Gh(() => new cg(t, e, n), r))(6, 136, 32, /* @__PURE__ */ Kh(8)), { subtle: ug } = crypto, dg = ug, fg = { name: "ML-KEM-768" }, pg = "raw-public", mg = async (e, t) => new Uint8Array(await ug.deriveBits({
 	name: "X25519",
 	public: t
-}, e, 256)), jc = async (e, t = "raw") => new Uint8Array(await Ec.exportKey(t, e)), Mc = new lo(), Nc = {
+}, e, 256)), hg = async (e, t = "raw") => new Uint8Array(await ug.exportKey(t, e)), gg = new td(), _g = {
 	id: 16,
 	async generate() {
-		let e = await Ec.generateKey({
+		let e = await ug.generateKey({
 			name: "ECDH",
 			namedCurve: "P-256"
 		}, !1, ["deriveBits"]);
-		return Pc(e.privateKey, await jc(e.publicKey));
+		return vg(e.privateKey, await hg(e.publicKey));
 	},
 	async encapsulate(e) {
-		let { enc: t, sharedSecret: n } = await Mc.encap({ recipientPublicKey: await Fc(e) });
+		let { enc: t, sharedSecret: n } = await gg.encap({ recipientPublicKey: await yg(e) });
 		return {
 			enc: new Uint8Array(t),
 			secret: new Uint8Array(n)
 		};
 	}
 };
-function Pc(e, t) {
+function vg(e, t) {
 	return {
 		publicKey: t,
 		async decapsulate(n) {
 			let r = {
 				privateKey: e,
-				publicKey: await Fc(t)
+				publicKey: await yg(t)
 			};
-			return new Uint8Array(await Mc.decap({
+			return new Uint8Array(await gg.decap({
 				enc: n,
 				recipientKey: r
 			}).catch(() => {
@@ -5065,41 +8072,41 @@ function Pc(e, t) {
 		}
 	};
 }
-var Fc = (e) => Mc.deserializePublicKey(e).catch(() => {
+var yg = (e) => gg.deserializePublicKey(e).catch(() => {
 	throw T();
-}), Ic = 1184, Lc = 1088, Rc = {
+}), bg = 1184, xg = 1088, Sg = {
 	id: 25722,
 	async generate() {
-		let [e, t] = await Promise.all([Ec.generateKey(Oc, !1, ["encapsulateBits", "decapsulateBits"]), Ec.generateKey("X25519", !1, ["deriveBits"])]);
-		return zc(async (t) => new Uint8Array(await Dc.decapsulateBits("ML-KEM-768", e.privateKey, t)), t.privateKey, y(await jc(e.publicKey, kc), await jc(t.publicKey)));
+		let [e, t] = await Promise.all([ug.generateKey(fg, !1, ["encapsulateBits", "decapsulateBits"]), ug.generateKey("X25519", !1, ["deriveBits"])]);
+		return Cg(async (t) => new Uint8Array(await dg.decapsulateBits("ML-KEM-768", e.privateKey, t)), t.privateKey, y(await hg(e.publicKey, pg), await hg(t.publicKey)));
 	},
 	async encapsulate(e) {
 		if (e.length !== 1216) throw T();
-		let t = e.slice(Ic), [n, r, i] = await Promise.all([
-			Ec.importKey(kc, e.slice(0, Ic), Oc, !0, ["encapsulateBits"]).catch(() => {
+		let t = e.slice(bg), [n, r, i] = await Promise.all([
+			ug.importKey(pg, e.slice(0, bg), fg, !0, ["encapsulateBits"]).catch(() => {
 				throw T();
 			}),
-			Ec.importKey("raw", t, "X25519", !0, []),
-			Ec.generateKey("X25519", !1, ["deriveBits"])
-		]), { sharedKey: a, ciphertext: o } = await Dc.encapsulateBits("ML-KEM-768", n), s = await jc(i.publicKey), c = Bc(new Uint8Array(a), await Ac(i.privateKey, r), s, t);
+			ug.importKey("raw", t, "X25519", !0, []),
+			ug.generateKey("X25519", !1, ["deriveBits"])
+		]), { sharedKey: a, ciphertext: o } = await dg.encapsulateBits("ML-KEM-768", n), s = await hg(i.publicKey), c = wg(new Uint8Array(a), await mg(i.privateKey, r), s, t);
 		return {
 			enc: y(new Uint8Array(o), s),
 			secret: c
 		};
 	}
 };
-function zc(e, t, n) {
+function Cg(e, t, n) {
 	return {
 		publicKey: n,
 		async decapsulate(r) {
 			if (r.length !== 1120) throw T();
-			let i = r.slice(Lc), a = await Ec.importKey("raw", i, "X25519", !0, []);
-			return Bc(await e(r.slice(0, Lc)), await Ac(t, a), i, n.slice(Ic));
+			let i = r.slice(xg), a = await ug.importKey("raw", i, "X25519", !0, []);
+			return wg(await e(r.slice(0, xg)), await mg(t, a), i, n.slice(bg));
 		}
 	};
 }
-function Bc(e, t, n, r) {
-	let i = y(e, t, n, r, v("\\.//^\\")), a = Tc(i);
+function wg(e, t, n, r) {
+	let i = y(e, t, n, r, v("\\.//^\\")), a = lg(i);
 	for (let n of [
 		e,
 		t,
@@ -5107,18 +8114,18 @@ function Bc(e, t, n, r) {
 	]) n.fill(0);
 	return a;
 }
-var Vc;
-function Hc() {
-	return Vc ??= Rc.generate().then(() => !0, () => !1), Vc;
+var Tg;
+function Eg() {
+	return Tg ??= Sg.generate().then(() => !0, () => !1), Tg;
 }
 // src/lib/e2ee/connectorcert.ts
-var Uc = 2400, Wc = 5, Gc = 2 ** 40, Kc = 8192, qc = 3e5, Jc = 864e5, Yc = [
+var Dg = 2400, Og = 5, kg = 2 ** 40, Ag = 8192, jg = 3e5, Mg = 864e5, Ng = [
 	"recorder",
 	"telephone",
 	"streaming",
 	"captions"
-], Xc = (e, ...t) => y(v(`${e}\0`), ...t.map(x));
-function Zc(e) {
+], Pg = (e, ...t) => y(v(`${e}\0`), ...t.map(x));
+function Fg(e) {
 	let t = new E(e), [n, r] = [t.bytes16(), t.bytes16()], i = Array.from({ length: t.integer(1) }, () => t.bytes16());
 	t.end();
 	let a = new E(n), o = a.integer(1), s = () => String.fromCharCode(...a.take(a.integer(1) + 1)), [c, l, u] = [
@@ -5131,8 +8138,8 @@ function Zc(e) {
 		a.integer(8)
 	];
 	a.end();
-	let m = f < p && p < Gc && (p - f) * 1e3 <= Jc;
-	if (o !== 1 || !m || i.length > Wc || e.length > Uc) throw Error("e2ee: malformed connector certificate");
+	let m = f < p && p < kg && (p - f) * 1e3 <= Mg;
+	if (o !== 1 || !m || i.length > Og || e.length > Dg) throw Error("e2ee: malformed connector certificate");
 	return {
 		domain: c,
 		type: l,
@@ -5145,20 +8152,20 @@ function Zc(e) {
 		signature: r
 	};
 }
-async function Qc(e, t) {
+async function Ig(e, t) {
 	try {
 		let n = w(e), r = new E(n), [i, a, o] = [
-			Zc(r.bytes16()),
+			Fg(r.bytes16()),
 			r.bytes16(),
 			r.take(64)
 		];
-		if (r.end(), C(n) !== e || i.type !== t.kind || !Yc.includes(t.kind) || a.length !== 65) return null;
+		if (r.end(), C(n) !== e || i.type !== t.kind || !Ng.includes(t.kind) || a.length !== 65) return null;
 		await crypto.subtle.importKey("raw", a, {
 			name: "ECDH",
 			namedCurve: "P-256"
 		}, !1, []);
-		let s = Xc("sotto connector 1 leaf", v(t.room), v(t.participant), t.signatureKey, a);
-		return await Aa(i.key, s, o) ? {
+		let s = Pg("sotto connector 1 leaf", v(t.room), v(t.participant), t.signatureKey, a);
+		return await Su(i.key, s, o) ? {
 			subject: t,
 			encryptionKey: a,
 			certificate: i
@@ -5167,30 +8174,30 @@ async function Qc(e, t) {
 		return null;
 	}
 }
-async function $c({ statement: e, signature: t, from: n }, r, { domain: i, roots: a }) {
+async function Lg({ statement: e, signature: t, from: n }, r, { domain: i, roots: a }) {
 	try {
-		let o = await js(r, a, n);
-		return o !== null && o.names.includes(i) && await Os(o, y(v("sotto kms 1 connector\0"), e), t);
+		let o = await hh(r, a, n);
+		return o !== null && o.names.includes(i) && await fh(o, y(v("sotto kms 1 connector\0"), e), t);
 	} catch {
 		return !1;
 	}
 }
-async function el({ certificate: e }, t, n, r) {
+async function Rg({ certificate: e }, t, n, r) {
 	let i = e.chain.length > 0;
-	return e.domain === t.domain ? await $c(e, i ? e.chain : t.chain, t) ? !(n >= e.from - qc) || !r && n > e.until + qc ? "invalid" : n > e.until + Jc ? "uncertified" : "certified" : i ? "invalid" : "uncertified" : "invalid";
+	return e.domain === t.domain ? await Lg(e, i ? e.chain : t.chain, t) ? !(n >= e.from - jg) || !r && n > e.until + jg ? "invalid" : n > e.until + Mg ? "uncertified" : "certified" : i ? "invalid" : "uncertified" : "invalid";
 }
-async function tl({ subject: e, encryptionKey: t }, n, r, i) {
-	if (r.length > Kc) throw new l("too_large");
-	let a = Xc(`sotto connector 1 ${i ? "" : "unsigned "}secret`, v(e.room), v(e.participant), v(n), t), o = y(a, r), s = i ? y(await i(o), r) : y(r);
+async function zg({ subject: e, encryptionKey: t }, n, r, i) {
+	if (r.length > Ag) throw new l("too_large");
+	let a = Pg(`sotto connector 1 ${i ? "" : "unsigned "}secret`, v(e.room), v(e.participant), v(n), t), o = y(a, r), s = i ? y(await i(o), r) : y(r);
 	try {
-		let { enc: e, context: n } = await Ps(Nc, Ms, t, a);
+		let { enc: e, context: n } = await vh(_g, gh, t, a);
 		return y(e, await n.seal(s));
 	} finally {
 		for (let e of [o, s]) e.fill(0);
 	}
 }
 // src/lib/e2ee/certifications.ts
-var nl = 5e3, rl = 6e4, il = 6e4, al = 1e3, ol = 15e3, sl = 3e4, cl = 3e3, ll = ({ connector: e }) => e !== void 0 && e.kind !== "viewers", ul = ({ participant: e, connector: t }) => JSON.stringify([e, t?.key]), dl = class {
+var Bg = 5e3, Vg = 6e4, Hg = 6e4, Ug = 1e3, Wg = 15e3, Gg = 3e4, Kg = 3e3, qg = ({ connector: e }) => e !== void 0 && e.kind !== "viewers", Jg = ({ participant: e, connector: t }) => JSON.stringify([e, t?.key]), Yg = class {
 	provider;
 	room;
 	changed;
@@ -5203,39 +8210,39 @@ var nl = 5e3, rl = 6e4, il = 6e4, al = 1e3, ol = 15e3, sl = 3e4, cl = 3e3, ll = 
 		this.provider = e, this.room = t, this.changed = n;
 	}
 	prefetch() {
-		this.fetchTrust(performance.now() - sl, !1);
+		this.fetchTrust(performance.now() - Gg, !1);
 	}
 	async verify(e, t) {
 		await Promise.all(e.map((e) => this.startCheck(e, t)));
 	}
 	describe(e) {
-		return !e.connector || !ll(e) ? e : {
+		return !e.connector || !qg(e) ? e : {
 			...e,
 			connector: {
 				...e.connector,
-				certification: this.checks.get(ul(e))?.result ?? { state: "checking" }
+				certification: this.checks.get(Jg(e))?.result ?? { state: "checking" }
 			}
 		};
 	}
 	findProof(e) {
-		let t = this.checks.get(ul(e));
+		let t = this.checks.get(Jg(e));
 		return t?.result.state === "certified" ? t.proof : null;
 	}
 	isUnverified(e) {
-		let t = this.checks.get(ul(e));
+		let t = this.checks.get(Jg(e));
 		return t?.result.state === "uncertified" && t.proof !== null;
 	}
 	retain(e) {
-		let t = new Set(e.filter(ll).map(ul));
+		let t = new Set(e.filter(qg).map(Jg));
 		for (let e of this.checks.keys()) t.has(e) || this.checks.delete(e);
 	}
 	close() {
 		this.closed = !0, clearTimeout(this.retryTimer);
 	}
 	startCheck(e, t) {
-		let n = zt(e);
-		if (!n.connector || !ll(n)) return null;
-		let r = this.checks.get(ul(n));
+		let n = xp(e);
+		if (!n.connector || !qg(n)) return null;
+		let r = this.checks.get(Jg(n));
 		if (r && (r.result.state === "invalid" || S(r.credential, e.credential))) return r.done;
 		let i = {
 			credential: e.credential,
@@ -5245,9 +8252,9 @@ var nl = 5e3, rl = 6e4, il = 6e4, al = 1e3, ol = 15e3, sl = 3e4, cl = 3e3, ll = 
 			result: { state: "uncertified" },
 			done: Promise.resolve()
 		};
-		this.checks.set(ul(n), i);
-		let { kind: a } = n.connector, { certificate: o } = Nt(e.credential);
-		return typeof o != "string" || o === "" || !Yc.includes(a) ? null : (i.result = r?.result ?? { state: "checking" }, i.done = Qc(o, {
+		this.checks.set(Jg(n), i);
+		let { kind: a } = n.connector, { certificate: o } = hp(e.credential);
+		return typeof o != "string" || o === "" || !Ng.includes(a) ? null : (i.result = r?.result ?? { state: "checking" }, i.done = Ig(o, {
 			kind: a,
 			room: this.room,
 			participant: n.participant,
@@ -5262,7 +8269,7 @@ var nl = 5e3, rl = 6e4, il = 6e4, al = 1e3, ol = 15e3, sl = 3e4, cl = 3e3, ll = 
 		}
 		let a = C(t.certificate.key), o = async (e) => {
 			if (!e) return null;
-			let i = await el(t, e, e.clockAtZero + n, r);
+			let i = await Rg(t, e, e.clockAtZero + n, r);
 			i === "certified" && this.trustByServiceKey.set(a, e);
 			let { basis: o, fingerprint: s } = e.service;
 			return i === "certified" ? {
@@ -5273,9 +8280,9 @@ var nl = 5e3, rl = 6e4, il = 6e4, al = 1e3, ol = 15e3, sl = 3e4, cl = 3e3, ll = 
 				fingerprint: s
 			} : { state: i };
 		}, s = async (e) => o(await this.fetchTrust(e, t.certificate.chain.length === 0)), c = await o(this.trustByServiceKey.get(a));
-		if (c?.state !== "certified" && (c = await s(n - il)), c?.state !== "certified" && (c = await s(c ? n : n - ol) ?? c), !c && e.result !== i) return;
+		if (c?.state !== "certified" && (c = await s(n - Hg)), c?.state !== "certified" && (c = await s(c ? n : n - Wg) ?? c), !c && e.result !== i) return;
 		e.result = c ?? { state: "uncertified" };
-		let l = !c && performance.now() - n < sl ? cl : sl;
+		let l = !c && performance.now() - n < Gg ? Kg : Gg;
 		e.result.state === "uncertified" && !this.closed && (this.retryTimer ??= setTimeout(() => void this.retry(), l));
 	}
 	async retry() {
@@ -5289,19 +8296,19 @@ var nl = 5e3, rl = 6e4, il = 6e4, al = 1e3, ol = 15e3, sl = 3e4, cl = 3e3, ll = 
 		let n = performance.now(), r = new Promise((e) => {
 			let i = !1, a = setTimeout(() => {
 				i = !0, e(null);
-			}, nl);
+			}, Bg);
 			Promise.resolve(this.provider.fetchKmsTrust?.(t)).then((r) => {
 				let a = r ? {
 					...r,
 					clockAtZero: Date.now() + r.clockOffsetMs - performance.now()
 				} : null;
-				e(a), !a || !i || this.closed || performance.now() - n > rl || (this.request = {
+				e(a), !a || !i || this.closed || performance.now() - n > Vg || (this.request = {
 					at: n,
 					withChain: t,
 					trust: Promise.resolve(a)
 				}, this.settleUnverified());
 			}).catch((t) => {
-				D("KMS roots unavailable", u(t).code), this.request?.trust === r && performance.now() - n < al && (this.request = null), e(null);
+				D("KMS roots unavailable", u(t).code), this.request?.trust === r && performance.now() - n < Ug && (this.request = null), e(null);
 			}).finally(() => clearTimeout(a));
 		});
 		return this.request = {
@@ -5310,11 +8317,11 @@ var nl = 5e3, rl = 6e4, il = 6e4, al = 1e3, ol = 15e3, sl = 3e4, cl = 3e3, ll = 
 			trust: r
 		}, r;
 	}
-}, fl = 6e4, pl = 2e4, ml = (e) => e.connector?.certification?.state, hl = (e) => ({
+}, Xg = 6e4, Zg = 2e4, Qg = (e) => e.connector?.certification?.state, $g = (e) => ({
 	topic: "uncertified",
-	id: un(e) ?? "",
+	id: Up(e) ?? "",
 	name: e.name
-}), gl = class {
+}), e_ = class {
 	certifications;
 	self;
 	hooks;
@@ -5324,21 +8331,21 @@ var nl = 5e3, rl = 6e4, il = 6e4, al = 1e3, ol = 15e3, sl = 3e4, cl = 3e3, ll = 
 	forged = /* @__PURE__ */ new Set();
 	requiredKinds = null;
 	constructor(e, t, n) {
-		this.self = t, this.hooks = n, this.certifications = new dl(n.identity, e, n.changed);
+		this.self = t, this.hooks = n, this.certifications = new Yg(n.identity, e, n.changed);
 	}
 	async mayAdd(e, t) {
 		await this.certifications.verify([t], !1);
-		let { participant: n, name: r } = e, i = ml(this.certifications.describe(e));
+		let { participant: n, name: r } = e, i = Qg(this.certifications.describe(e));
 		if (i === "invalid" && this.hooks.alarm({
 			kind: "certificate",
 			name: r
 		}), i === "invalid" || this.declined.has(n)) return this.stopWaiting(n), !1;
-		if (i !== "uncertified" || this.hooks.sendConsent.hasAgreed(hl(e))) return this.stopWaiting(n), !0;
+		if (i !== "uncertified" || this.hooks.sendConsent.hasAgreed($g(e))) return this.stopWaiting(n), !0;
 		if (this.certifications.isUnverified(e)) {
 			let e = this.unverifiedSince.get(n) ?? performance.now();
-			if (this.unverifiedSince.set(n, e), performance.now() - e < pl) return !1;
+			if (this.unverifiedSince.set(n, e), performance.now() - e < Zg) return !1;
 		}
-		return this.waiting.has(n) || this.waiting.set(n, setTimeout(() => this.decline(n), fl)), this.hooks.sendConsent.askToAdd(hl(e), () => [...this.waiting.keys()].forEach((e) => this.decline(e))), !1;
+		return this.waiting.has(n) || this.waiting.set(n, setTimeout(() => this.decline(n), Xg)), this.hooks.sendConsent.askToAdd($g(e), () => [...this.waiting.keys()].forEach((e) => this.decline(e))), !1;
 	}
 	isDeferred(e) {
 		return this.waiting.has(e) || this.unverifiedSince.has(e);
@@ -5347,20 +8354,20 @@ var nl = 5e3, rl = 6e4, il = 6e4, al = 1e3, ol = 15e3, sl = 3e4, cl = 3e3, ll = 
 		this.unverifiedSince.delete(e), clearTimeout(this.waiting.get(e)), this.waiting.delete(e) && this.waiting.size === 0 && this.hooks.sendConsent.endAsking();
 	}
 	review(e) {
-		let t = e.filter((e) => ml(e) === "invalid"), n = this.forged;
+		let t = e.filter((e) => Qg(e) === "invalid"), n = this.forged;
 		this.forged = new Set(t.map((e) => e.participant));
 		for (let { participant: e, name: r } of t) n.has(e) || this.hooks.alarm({
 			kind: "certificate",
 			name: r
 		});
-		let r = new Map(e.filter((e) => ml(e) === "uncertified").map(hl).map((e) => [e.id, e])), i = [...r.keys()].join();
+		let r = new Map(e.filter((e) => Qg(e) === "uncertified").map($g).map((e) => [e.id, e])), i = [...r.keys()].join();
 		return i !== this.requiredKinds && (this.requiredKinds = i, this.hooks.sendConsent.require("uncertified", [...r.values()])), t.length > 0;
 	}
 	seal(e, t, n) {
 		return this.hooks.withEpoch(async ({ members: r, mls: i }) => {
 			let a = [...r.values()].find((t) => t.participant === e && t.connector?.admittedBy === this.self), o = a && this.certifications.findProof(a);
 			if (!o) throw new l("connector_uncertified");
-			return tl(o, t, n, (e) => i.sign(e));
+			return zg(o, t, n, (e) => i.sign(e));
 		});
 	}
 	close() {
@@ -5370,8 +8377,8 @@ var nl = 5e3, rl = 6e4, il = 6e4, al = 1e3, ol = 15e3, sl = 3e4, cl = 3e3, ll = 
 	decline(e) {
 		this.stopWaiting(e), this.declined.add(e), this.hooks.remove(e);
 	}
-}, _l = 10, vl = 3, yl = 10, bl = 3, xl = 60, Sl = 3, Cl = 30;
-function wl({ slots: e, people: t }) {
+}, t_ = 10, n_ = 3, r_ = 10, i_ = 3, a_ = 60, o_ = 3, s_ = 30;
+function c_({ slots: e, people: t }) {
 	let n = new Set(e.map((e) => e.track));
 	return t.flatMap(({ id: t, tracks: r, connected: i }) => r.filter(({ id: e }) => n.has(e)).flatMap(({ id: n, source: r }) => e.filter((e) => e.track === n).map(({ mid: e }) => ({
 		mid: e,
@@ -5380,7 +8387,7 @@ function wl({ slots: e, people: t }) {
 		connected: i
 	}))));
 }
-var Tl = class {
+var l_ = class {
 	needsSignalingCheck = !1;
 	history = [];
 	undecryptable = [];
@@ -5397,17 +8404,17 @@ var Tl = class {
 			owner: t
 		})));
 		return this.history = [...this.history, a].slice(-30), this.ageMismatches(t, r, e.length > 0), a.flatMap((e) => {
-			let { participant: t } = e.owner, r = this.history.map((t) => t.find((t) => t.report.mid === e.report.mid && Vt(t.owner, e.owner))), a = (e) => r.slice(-10).reduce((t, n) => t + (n?.report[e] ?? 0), 0), o = JSON.stringify([
+			let { participant: t } = e.owner, r = this.history.map((t) => t.find((t) => t.report.mid === e.report.mid && ie(t.owner, e.owner))), a = (e) => r.slice(-10).reduce((t, n) => t + (n?.report[e] ?? 0), 0), o = JSON.stringify([
 				e.report.mid,
 				t,
 				e.owner.source
-			]), s = i.get(o) ?? n, c = r.length === Cl && r.every((e) => e && El(e));
+			]), s = i.get(o) ?? n, c = r.length === s_ && r.every((e) => e && u_(e));
 			c && this.suspicions.set(o, s);
 			let l = c && this.confirmSuspicion(n - s);
-			return l && !this.undecryptable.some((t) => Vt(t, e.owner)) && this.undecryptable.push(e.owner), [
-				["tampered", e.report.forged > 0 && a("forged") >= vl],
-				["replayed", e.report.replayed > 0 && a("replayed") >= yl],
-				["swapped", Ol(e) && this.confirmMismatch(e, n)],
+			return l && !this.undecryptable.some((t) => ie(t, e.owner)) && this.undecryptable.push(e.owner), [
+				["tampered", e.report.forged > 0 && a("forged") >= n_],
+				["replayed", e.report.replayed > 0 && a("replayed") >= r_],
+				["swapped", f_(e) && this.confirmMismatch(e, n)],
 				["undecryptable", l]
 			].filter(([, e]) => e).map(([e]) => ({
 				kind: e,
@@ -5416,46 +8423,46 @@ var Tl = class {
 		});
 	}
 	listDroppedSlots() {
-		let [e = [], ...t] = this.history.slice(-2).map((e) => e.filter(Dl).map((e) => e.report.mid));
+		let [e = [], ...t] = this.history.slice(-2).map((e) => e.filter(d_).map((e) => e.report.mid));
 		return e.filter((e) => t.length > 0 && t.every((t) => t.includes(e)));
 	}
 	takeRecovered() {
 		let e = this.undecryptable;
-		return this.undecryptable = e.filter((e) => !this.history.at(-1)?.some((t) => Vt(t.owner, e) && t.report.decrypted > 0)), e.map((e) => e.participant).filter((e) => !this.undecryptable.some((t) => t.participant === e));
+		return this.undecryptable = e.filter((e) => !this.history.at(-1)?.some((t) => ie(t.owner, e) && t.report.decrypted > 0)), e.map((e) => e.participant).filter((e) => !this.undecryptable.some((t) => t.participant === e));
 	}
 	confirmSuspicion(e) {
-		return this.needsSignalingCheck ||= e < Sl, e >= Sl;
+		return this.needsSignalingCheck ||= e < o_, e >= o_;
 	}
 	ageMismatches(e, t, n) {
-		this.mismatches = this.mismatches.filter((t) => t.quietReports++ < _l && e(t.mid).some((e) => Vt(e, t.owner))), ++this.reportsSinceSuspect > xl && (this.unansweredWhileSuspect = 0), n && this.reportsSinceSuspect <= _l && t > this.unansweredSeen && this.unansweredWhileSuspect++, this.unansweredSeen = t;
+		this.mismatches = this.mismatches.filter((t) => t.quietReports++ < t_ && e(t.mid).some((e) => ie(e, t.owner))), ++this.reportsSinceSuspect > a_ && (this.unansweredWhileSuspect = 0), n && this.reportsSinceSuspect <= t_ && t > this.unansweredSeen && this.unansweredWhileSuspect++, this.unansweredSeen = t;
 	}
 	confirmMismatch({ report: { mid: e }, owner: t }, n) {
-		let r = this.mismatches.find((n) => n.mid === e && Vt(n.owner, t));
+		let r = this.mismatches.find((n) => n.mid === e && ie(n.owner, t));
 		return r || this.mismatches.push(r = {
 			mid: e,
 			owner: t,
 			reports: 0,
 			quietReports: 0
-		}), r.quietReports = 0, ++r.reports < bl ? !1 : (this.reportsSinceSuspect = 0, r.since ??= n, this.confirmSuspicion(Math.max(n - r.since, this.unansweredWhileSuspect)));
+		}), r.quietReports = 0, ++r.reports < i_ ? !1 : (this.reportsSinceSuspect = 0, r.since ??= n, this.confirmSuspicion(Math.max(n - r.since, this.unansweredWhileSuspect)));
 	}
-}, El = ({ report: e, owner: t }) => t.connected && e.undecryptable > 0 && e.decrypted + e.plaintext === 0, Dl = ({ report: e }) => e.undecryptable + e.forged > 0 && e.decrypted + e.plaintext === 0;
-function Ol({ report: { origin: e }, owner: t }) {
-	return e !== null && !Vt(e, t);
+}, u_ = ({ report: e, owner: t }) => t.connected && e.undecryptable > 0 && e.decrypted + e.plaintext === 0, d_ = ({ report: e }) => e.undecryptable + e.forged > 0 && e.decrypted + e.plaintext === 0;
+function f_({ report: { origin: e }, owner: t }) {
+	return e !== null && !ie(e, t);
 }
 // src/lib/account/device.ts
-var { subtle: kl } = crypto;
-async function Al() {
+var { subtle: p_ } = crypto;
+async function m_() {
 	try {
-		return await jl(await kl.generateKey("Ed25519", !1, ["sign", "verify"]));
+		return await h_(await p_.generateKey("Ed25519", !1, ["sign", "verify"]));
 	} catch {
-		return jl(await kl.generateKey({
+		return h_(await p_.generateKey({
 			name: "ECDSA",
 			namedCurve: "P-256"
 		}, !1, ["sign", "verify"]));
 	}
 }
-async function jl({ privateKey: e, publicKey: t }) {
-	let { x: n = "", y: r = "" } = await kl.exportKey("jwk", t);
+async function h_({ privateKey: e, publicKey: t }) {
+	let { x: n = "", y: r = "" } = await p_.exportKey("jwk", t);
 	return {
 		key: e,
 		jwk: r ? {
@@ -5470,76 +8477,76 @@ async function jl({ privateKey: e, publicKey: t }) {
 		}
 	};
 }
-async function Ml({ key: e }, t) {
-	return new Uint8Array(await kl.sign(e.algorithm.name === "ECDSA" ? {
+async function g_({ key: e }, t) {
+	return new Uint8Array(await p_.sign(e.algorithm.name === "ECDSA" ? {
 		name: "ECDSA",
 		hash: "SHA-256"
 	} : "Ed25519", e, t));
 }
-function Nl(e, t) {
-	return Ml(e, y(v("sotto kms 1 client"), b(0, 1), t));
+function __(e, t) {
+	return g_(e, y(v("sotto kms 1 client"), b(0, 1), t));
 }
-async function Pl(e, { method: t, url: n, token: r, nonce: i }, a = Date.now()) {
+async function v_(e, { method: t, url: n, token: r, nonce: i }, a = Date.now()) {
 	let o = {
-		jti: Fl(),
+		jti: y_(),
 		htm: t,
 		htu: n.replace(/[?#].*$/, ""),
 		iat: Math.floor(a / 1e3)
 	};
-	r && (o.ath = C(await ie(v(r)))), i && (o.nonce = i);
+	r && (o.ath = C(await te(v(r)))), i && (o.nonce = i);
 	let s = [{
 		typ: "dpop+jwt",
 		alg: e.jwk.kty === "EC" ? "ES256" : "EdDSA",
 		jwk: e.jwk
 	}, o].map((e) => C(v(JSON.stringify(e)))).join(".");
-	return `${s}.${C(await Ml(e, v(s)))}`;
+	return `${s}.${C(await g_(e, v(s)))}`;
 }
-function Fl() {
+function y_() {
 	return C(crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(18)));
 }
-async function Il(e) {
+async function b_(e) {
 	let t = /-----BEGIN PRIVATE KEY-----([\s\w+/=]+)-----END/.exec(e)?.[1];
 	if (!t) throw TypeError("the key must be in PKCS #8 and PEM");
-	let n = Uint8Array.from(atob(t), (e) => e.charCodeAt(0)), r = await kl.importKey("pkcs8", n, "Ed25519", !0, ["sign"]).catch(() => kl.importKey("pkcs8", n, {
+	let n = Uint8Array.from(atob(t), (e) => e.charCodeAt(0)), r = await p_.importKey("pkcs8", n, "Ed25519", !0, ["sign"]).catch(() => p_.importKey("pkcs8", n, {
 		name: "ECDSA",
 		namedCurve: "P-256"
 	}, !0, ["sign"]));
-	return jl({
-		privateKey: await kl.importKey("pkcs8", n, r.algorithm, !1, ["sign"]),
+	return h_({
+		privateKey: await p_.importKey("pkcs8", n, r.algorithm, !1, ["sign"]),
 		publicKey: r
 	});
 }
 // src/lib/account/attestation.ts
-var { subtle: Ll } = crypto, Rl = ({ room: e, participant: t, signatureKey: n }) => y(v("sotto e2ee 1 leaf"), b(0, 1), x(v(e)), x(v(t)), x(n));
-async function zl(e, t, n) {
+var { subtle: x_ } = crypto, S_ = ({ room: e, participant: t, signatureKey: n }) => y(v("sotto e2ee 1 leaf"), b(0, 1), x(v(e)), x(v(t)), x(n));
+async function C_(e, t, n) {
 	return {
 		attestation: t,
 		key: e.jwk,
-		signature: C(await Ml(e, Rl(n)))
+		signature: C(await g_(e, S_(n)))
 	};
 }
-async function Bl(e, t, n) {
+async function w_(e, t, n) {
 	try {
-		let { attestation: r, key: i, signature: a } = e, o = await Vl(r, n), s = Hl(i);
-		if (!o || o.jkt !== C(await ie(v(JSON.stringify(s))))) return null;
-		if (s.kty !== "EC") return await Aa(w(s.x), Rl(t), w(a)) ? o : null;
+		let { attestation: r, key: i, signature: a } = e, o = await T_(r, n), s = E_(i);
+		if (!o || o.jkt !== C(await te(v(JSON.stringify(s))))) return null;
+		if (s.kty !== "EC") return await Su(w(s.x), S_(t), w(a)) ? o : null;
 		let c = {
 			name: "ECDSA",
 			namedCurve: "P-256",
 			hash: "SHA-256"
-		}, l = await Ll.importKey("jwk", s, c, !1, ["verify"]);
-		return await Ll.verify(c, l, w(a), Rl(t)) ? o : null;
+		}, l = await x_.importKey("jwk", s, c, !1, ["verify"]);
+		return await x_.verify(c, l, w(a), S_(t)) ? o : null;
 	} catch {
 		return null;
 	}
 }
-async function Vl(e, t) {
+async function T_(e, t) {
 	let [n, r = "", i = "", ...a] = e.split(".");
 	if (n !== "sa1" || a.length > 0) return null;
-	for (let e of t) if (await Aa(e, v(`${n}.${r}`), w(i))) return JSON.parse(new TextDecoder().decode(w(r)));
+	for (let e of t) if (await Su(e, v(`${n}.${r}`), w(i))) return JSON.parse(new TextDecoder().decode(w(r)));
 	return null;
 }
-function Hl(e) {
+function E_(e) {
 	return e.kty === "EC" ? {
 		crv: "P-256",
 		kty: "EC",
@@ -5552,7 +8559,7 @@ function Hl(e) {
 	};
 }
 // src/lib/e2ee/identities.ts
-var Ul = 6e4, Wl = 2e3, Gl = 6e4, Kl = 864e5, ql = class {
+var D_ = 6e4, O_ = 2e3, k_ = 6e4, A_ = 864e5, j_ = class {
 	service = null;
 	provider;
 	room;
@@ -5563,7 +8570,7 @@ var Ul = 6e4, Wl = 2e3, Gl = 6e4, Kl = 864e5, ql = class {
 	pending = /* @__PURE__ */ new Set();
 	issuer = null;
 	running = !1;
-	retryMs = Wl;
+	retryMs = O_;
 	retryTimer;
 	constructor(e, t, n) {
 		this.provider = e, this.room = t, this.changed = n;
@@ -5574,13 +8581,13 @@ var Ul = 6e4, Wl = 2e3, Gl = 6e4, Kl = 864e5, ql = class {
 	noteLeaves(e) {
 		let t = e.map((e) => ({
 			...e,
-			participant: Lt(e.credential).participant
+			participant: yp(e.credential).participant
 		}));
 		this.noteJoins("group", t.map((e) => e.participant));
 		let n = this.checks;
 		this.checks = /* @__PURE__ */ new Map();
 		for (let { participant: e, credential: r, signatureKey: i } of t) {
-			let t = Nt(r).identity;
+			let t = hp(r).identity;
 			if (t === void 0) continue;
 			let a = n.get(e);
 			a && S(a.leaf.signatureKey, i) && S(a.credential, r) || (a = {
@@ -5609,7 +8616,7 @@ var Ul = 6e4, Wl = 2e3, Gl = 6e4, Kl = 864e5, ql = class {
 		clearTimeout(this.retryTimer), this.pending.clear();
 	}
 	noteJoins(e, t) {
-		let n = Date.now() - (this.sources.has(e) ? 0 : Kl);
+		let n = Date.now() - (this.sources.has(e) ? 0 : A_);
 		this.sources.add(e);
 		for (let e of t) this.joinTimes.has(e) || this.joinTimes.set(e, n);
 	}
@@ -5618,7 +8625,7 @@ var Ul = 6e4, Wl = 2e3, Gl = 6e4, Kl = 864e5, ql = class {
 			this.running = !0;
 			try {
 				for (let e of this.pending) e.result = await this.verify(e), this.pending.delete(e);
-				this.retryMs = Wl;
+				this.retryMs = O_;
 			} catch (e) {
 				let { code: t } = u(e);
 				D("identity service unavailable", t), this.service = t === "identity_changed" || t === "untrusted" ? "mismatch" : "unreachable", this.markPendingUnverified(), this.pending.size > 0 && this.scheduleRetry();
@@ -5629,18 +8636,18 @@ var Ul = 6e4, Wl = 2e3, Gl = 6e4, Kl = 864e5, ql = class {
 	scheduleRetry() {
 		this.retryTimer = setTimeout(() => {
 			this.retryTimer = void 0, this.run();
-		}, this.retryMs), this.retryMs = Math.min(2 * this.retryMs, Gl);
+		}, this.retryMs), this.retryMs = Math.min(2 * this.retryMs, k_);
 	}
 	markPendingUnverified() {
 		for (let e of this.pending) e.result = { state: "unverified" };
 	}
 	async verify({ leaf: e, proof: t, seenAt: n }) {
-		let r = await this.issuerSince(n - Ul), i = await Bl(t, e, r.keys);
-		i ||= (r = await this.issuerSince(n), await Bl(t, e, r.keys));
+		let r = await this.issuerSince(n - D_), i = await w_(t, e, r.keys);
+		i ||= (r = await this.issuerSince(n), await w_(t, e, r.keys));
 		let a = (this.joinTimes.get(e.participant) ?? n) + r.clockOffsetMs;
 		return !i || !(a < i.exp * 1e3) ? { state: "unverified" } : {
 			state: "verified",
-			name: Ft(i.name),
+			name: _p(i.name),
 			email: i.email,
 			organization: i.org,
 			...i.sub && { account: `${i.sub}@${i.org}` }
@@ -5656,7 +8663,7 @@ var Ul = 6e4, Wl = 2e3, Gl = 6e4, Kl = 864e5, ql = class {
 		}
 		return this.issuer;
 	}
-}, Jl = class {
+}, M_ = class {
 	epochs = [];
 	beforeOff = /* @__PURE__ */ new Set();
 	enter(e, t) {
@@ -5665,8 +8672,8 @@ var Ul = 6e4, Wl = 2e3, Gl = 6e4, Kl = 864e5, ql = class {
 			number: e,
 			members: r
 		}), {
-			added: Yl(r, n),
-			removed: Yl(n, r)
+			added: N_(r, n),
+			removed: N_(n, r)
 		};
 	}
 	invite(e) {
@@ -5686,9 +8693,9 @@ var Ul = 6e4, Wl = 2e3, Gl = 6e4, Kl = 864e5, ql = class {
 		let t = this.list();
 		return e && t.every(({ participant: e }) => this.beforeOff.has(e)) ? [] : (this.beforeOff = new Set(e ? [] : t.map(({ participant: e }) => e)), t);
 	}
-}, Yl = (e, t) => [...e.values()].filter((e) => !t.has(e.participant));
-function Xl(e, t, n = !1) {
-	let r = t.connector && !on(t) && {
+}, N_ = (e, t) => [...e.values()].filter((e) => !t.has(e.participant));
+function P_(e, t, n = !1) {
+	let r = t.connector && !zp(t) && {
 		connector: !0,
 		connectorKind: t.connector.kind
 	};
@@ -5701,23 +8708,23 @@ function Xl(e, t, n = !1) {
 	};
 }
 // src/lib/e2ee/viewersecret.ts
-var Zl = 32, Ql = v("sottovl2"), $l = 32, eu = 16, tu = 12, nu = 16384, ru = (e) => /^vl_[\w-]{43}$/.test(e), iu = (e) => crypto.subtle.importKey("raw", e, "AES-GCM", !1, ["encrypt", "decrypt"]).finally(() => e.fill(0));
-async function au(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(tu));
+var F_ = 32, I_ = v("sottovl2"), L_ = 32, R_ = 16, z_ = 12, B_ = 16384, V_ = (e) => /^vl_[\w-]{43}$/.test(e), H_ = (e) => crypto.subtle.importKey("raw", e, "AES-GCM", !1, ["encrypt", "decrypt"]).finally(() => e.fill(0));
+async function U_(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(z_));
 	return y(r, new Uint8Array(await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
 		additionalData: t
 	}, e, n)));
 }
-async function ou(e, t, n) {
+async function W_(e, t, n) {
 	return new Uint8Array(await crypto.subtle.decrypt({
 		name: "AES-GCM",
-		iv: n.slice(0, tu),
+		iv: n.slice(0, z_),
 		additionalData: t
-	}, e, n.slice(tu)));
+	}, e, n.slice(z_)));
 }
-var su = class e {
+var G_ = class e {
 	token;
 	id;
 	room;
@@ -5727,14 +8734,14 @@ var su = class e {
 	}
 	static async parse(t, n) {
 		let r = w(n);
-		return r.length === 48 ? e.import("", r) : (await cu.parse(t, n)).access;
+		return r.length === 48 ? e.import("", r) : (await K_.parse(t, n)).access;
 	}
 	static async import(t, n) {
-		let r = `vl1.${C(n.slice(0, $l))}`, i = `vl_${C(new Uint8Array(await crypto.subtle.digest("SHA-256", v(r))))}`;
-		return new e(t, r, i, await iu(n.slice($l)));
+		let r = `vl1.${C(n.slice(0, L_))}`, i = `vl_${C(new Uint8Array(await crypto.subtle.digest("SHA-256", v(r))))}`;
+		return new e(t, r, i, await H_(n.slice(L_)));
 	}
 	async wrap({ epoch: e, baseKey: t, senders: n }) {
-		let r = nu, i = y(t, ...[...n].sort(([e], [t]) => e - t).flatMap(([e, t]) => {
+		let r = B_, i = y(t, ...[...n].sort(([e], [t]) => e - t).flatMap(([e, t]) => {
 			r -= v(t).length;
 			let n = v(r < 0 ? "" : t);
 			return [
@@ -5744,12 +8751,12 @@ var su = class e {
 			];
 		}));
 		t.fill(0);
-		let a = await au(this.wrappingKey, this.bindEpoch(e), i);
+		let a = await U_(this.wrappingKey, this.bindEpoch(e), i);
 		return i.fill(0), C(y(b(e, 4), a));
 	}
 	async unwrap(e) {
-		let t = lu(e), n = await ou(this.wrappingKey, this.bindEpoch(t), w(e).slice(4)), r = new E(n), i = r.take(eu), a = /* @__PURE__ */ new Map();
-		for (; r.left > 0;) a.set(r.integer(2), Ft(new TextDecoder().decode(r.bytes16())));
+		let t = q_(e), n = await W_(this.wrappingKey, this.bindEpoch(t), w(e).slice(4)), r = new E(n), i = r.take(R_), a = /* @__PURE__ */ new Map();
+		for (; r.left > 0;) a.set(r.integer(2), _p(new TextDecoder().decode(r.bytes16())));
 		return n.fill(0), {
 			epoch: t,
 			baseKey: i,
@@ -5759,7 +8766,7 @@ var su = class e {
 	bindEpoch(e) {
 		return y(b(e, 4), v(this.id), v(this.room));
 	}
-}, cu = class e {
+}, K_ = class e {
 	text;
 	access;
 	keyV2;
@@ -5770,38 +8777,38 @@ var su = class e {
 		return this.access.id;
 	}
 	static generate(t, n = 2) {
-		let r = crypto.getRandomValues(new Uint8Array(Zl));
-		return n === 2 && r.set(Ql), e.parse(t, C(r));
+		let r = crypto.getRandomValues(new Uint8Array(F_));
+		return n === 2 && r.set(I_), e.parse(t, C(r));
 	}
 	static async parse(t, n) {
 		let r = w(n);
-		if (r.length !== Zl || C(r) !== n) throw Error("e2ee: the secret of the viewer link is incomplete");
+		if (r.length !== F_ || C(r) !== n) throw Error("e2ee: the secret of the viewer link is incomplete");
 		let i = await crypto.subtle.importKey("raw", r, "HKDF", !1, ["deriveBits"]), a = async (e, n) => new Uint8Array(await crypto.subtle.deriveBits({
 			name: "HKDF",
 			hash: "SHA-256",
 			salt: v(t),
 			info: v(e)
-		}, i, 8 * n)), o = Ql.every((e, t) => r[t] === e), s = y(await a("sotto viewer link 1 token", $l), await a(o ? "sotto viewer link 2 key" : "sotto viewer link 1 key", eu));
-		return new e(n, await su.import(o ? "" : t, s), o ? C(s) : "");
+		}, i, 8 * n)), o = I_.every((e, t) => r[t] === e), s = y(await a("sotto viewer link 1 token", L_), await a(o ? "sotto viewer link 2 key" : "sotto viewer link 1 key", R_));
+		return new e(n, await G_.import(o ? "" : t, s), o ? C(s) : "");
 	}
 	static async open(t, n, r) {
-		return e.parse(t, C(await ou(await iu(n), /* @__PURE__ */ new Uint8Array(), w(r))));
+		return e.parse(t, C(await W_(await H_(n), /* @__PURE__ */ new Uint8Array(), w(r))));
 	}
 	async seal(e) {
-		return C(await au(await iu(e), /* @__PURE__ */ new Uint8Array(), w(this.text)));
+		return C(await U_(await H_(e), /* @__PURE__ */ new Uint8Array(), w(this.text)));
 	}
 	formatPath(e) {
 		let t = `r_${e.replaceAll("-", "").slice(0, 16)}`;
 		return this.keyV2 ? `/watch/${t}#key=${this.keyV2}` : `/watch/${e}#key=${this.text}`;
 	}
-}, lu = (e) => new E(w(e)).integer(4), uu = ({ participant: e, connector: t }) => t?.kind === "viewers" || ru(e), du = (e) => Rt(e, "viewers") || ["recorder", "viewers"].includes(zt(e).connector?.kind ?? "");
-async function fu(e, t, n, r, i) {
+}, q_ = (e) => new E(w(e)).integer(4), J_ = ({ participant: e, connector: t }) => t?.kind === "viewers" || V_(e), Y_ = (e) => bp(e, "viewers") || ["recorder", "viewers"].includes(xp(e).connector?.kind ?? "");
+async function X_(e, t, n, r, i) {
 	if (!i || n.link !== i) return { active: !1 };
 	let a = t.leaves.map((e) => ({
 		...e,
-		member: zt(e)
+		member: xp(e)
 	})), o = a.filter(({ index: e, member: r }) => e === t.ownLeaf || n.keep.includes(r.participant));
-	if (!o.every(du)) return { active: !1 };
+	if (!o.every(Y_)) return { active: !1 };
 	let s = a.find(({ member: e }) => e.participant === i && o.some((t) => t.member.participant === e.connector?.admittedBy));
 	if (s) return {
 		active: !0,
@@ -5817,22 +8824,22 @@ async function fu(e, t, n, r, i) {
 		active: !0,
 		added: {
 			keyPackage: c.keyPackage,
-			member: zt(await e.inspect(c.keyPackage))
+			member: xp(await e.inspect(c.keyPackage))
 		}
 	};
 }
-function pu(e) {
-	let t = e.filter(uu);
-	return t.length <= 1 && t.every(({ participant: t, connector: n }) => ru(t) && n?.kind === "viewers" && e.some((e) => e.participant === n.admittedBy && !e.connector));
+function Z_(e) {
+	let t = e.filter(J_);
+	return t.length <= 1 && t.every(({ participant: t, connector: n }) => V_(t) && n?.kind === "viewers" && e.some((e) => e.participant === n.admittedBy && !e.connector));
 }
 // src/lib/e2ee/membership.ts
-var mu = 4096, hu = class extends Error {
+var Q_ = 4096, $_ = class extends Error {
 	kind;
 	member;
 	constructor(e, t, n = "") {
 		super(t), this.member = n, this.kind = e;
 	}
-}, gu = class {
+}, ev = class {
 	mls;
 	room;
 	self;
@@ -5851,19 +8858,19 @@ var mu = 4096, hu = class extends Error {
 		return this.entered;
 	}
 	async apply() {
-		return this.leave(), this.applicant = this.lastApplicant = await (this.lastApplicant?.renew() ?? this.mls.newApplicant(async (e) => It(this.self, await this.hooks.prove(e)))), C(this.applicant.keyPackage);
+		return this.leave(), this.applicant = this.lastApplicant = await (this.lastApplicant?.renew() ?? this.mls.newApplicant(async (e) => vp(this.self, await this.hooks.prove(e)))), C(this.applicant.keyPackage);
 	}
 	async commit(e, t = "") {
 		this.checkOrder(e.epoch);
-		let n = e.create ? await this.applicant?.createGroup(jt({
+		let n = e.create ? await this.applicant?.createGroup(pp({
 			room: this.room,
 			pin: this.hooks.pin(),
 			epochOffset: e.epoch - 1
 		})) : this.entered?.mls;
-		if (!n || !e.create && e.epoch !== this.lastEpoch + 1) throw new hu("handshake", "the task does not fit the group");
-		let r = vu(n), i = await fu(this.mls, n, e, this.self.participant, t);
+		if (!n || !e.create && e.epoch !== this.lastEpoch + 1) throw new $_("handshake", "the task does not fit the group");
+		let r = nv(n), i = await X_(this.mls, n, e, this.self.participant, t);
 		i.added && this.sponsored.set(t, i.added.member.connector?.key ?? "");
-		let a = new Set(e.keep), o = (e, t) => uu(t) ? e === i.keptLeaf : e === n.ownLeaf || a.has(t.participant), s = [...r].filter(([e, t]) => !o(e, t)).map(([e]) => e), c = new Set([...r].filter(([e]) => !s.includes(e)).map(([, e]) => e.participant)), l = (e) => n.commit(s, [...i.added ? [i.added.keyPackage] : [], ...e.map((e) => w(e.keyPackage))]), u = [];
+		let a = new Set(e.keep), o = (e, t) => J_(t) ? e === i.keptLeaf : e === n.ownLeaf || a.has(t.participant), s = [...r].filter(([e, t]) => !o(e, t)).map(([e]) => e), c = new Set([...r].filter(([e]) => !s.includes(e)).map(([, e]) => e.participant)), l = (e) => n.commit(s, [...i.added ? [i.added.keyPackage] : [], ...e.map((e) => w(e.keyPackage))]), u = [];
 		for (let t of e.add) !c.has(t.participant) && await this.isAcceptable(t, i.active) && (u.push(t), c.add(t.participant));
 		let d = await l(u).catch(async () => {
 			let e = u;
@@ -5875,10 +8882,10 @@ var mu = 4096, hu = class extends Error {
 		}).finally(() => e.create && n.erase());
 		this.pending?.next.erase(), this.pending = d;
 		let f = d.next.leaves.filter(({ index: e }) => !r.has(e) || s.includes(e));
-		for (let e of f) this.signatureKeys.set(Lt(e.credential).participant, e.signatureKey);
+		for (let e of f) this.signatureKeys.set(yp(e.credential).participant, e.signatureKey);
 		return {
 			...d,
-			invited: f.map(zt),
+			invited: f.map(xp),
 			refused: e.add.filter((e) => !u.includes(e)).map((e) => e.participant)
 		};
 	}
@@ -5886,30 +8893,30 @@ var mu = 4096, hu = class extends Error {
 		this.checkOrder(e);
 		let { pending: n } = this;
 		if (n && C(n.commit) === t) return this.pending = null, this.enter(e, n.next);
-		if (!this.entered) throw new hu("handshake", "a commit arrived outside the group");
+		if (!this.entered) throw new $_("handshake", "a commit arrived outside the group");
 		return this.enter(e, await this.entered.mls.process(w(t)));
 	}
 	async applyWelcome(e, t) {
-		if (this.checkOrder(e), !this.applicant) throw new hu("handshake", "a Welcome arrived without a KeyPackage");
+		if (this.checkOrder(e), !this.applicant) throw new $_("handshake", "a Welcome arrived without a KeyPackage");
 		return this.enter(e, await this.applicant.join(w(t)));
 	}
 	leave() {
 		this.entered?.mls.erase(), this.pending?.next.erase(), this.applicant?.erase(), this.applicant = this.entered = this.pending = null;
 	}
 	checkOrder(e) {
-		if (e <= this.lastEpoch) throw new hu("rollback", `epoch ${e} does not follow epoch ${this.lastEpoch}`);
+		if (e <= this.lastEpoch) throw new $_("rollback", `epoch ${e} does not follow epoch ${this.lastEpoch}`);
 	}
 	async isAcceptable({ participant: e, keyPackage: t }, n) {
 		try {
-			let r = await this.mls.inspect(w(t)), i = zt(r);
-			return uu(i) || n && !du(r) || (this.isImpostor(r) && this.hooks.refusedImpostor(i), i.participant !== e || this.isImpostor(r) || !await this.hooks.mayAdd(i, r)) ? !1 : (i.connector && this.sponsored.set(e, i.connector.key), !0);
+			let r = await this.mls.inspect(w(t)), i = xp(r);
+			return J_(i) || n && !Y_(r) || (this.isImpostor(r) && this.hooks.refusedImpostor(i), i.participant !== e || this.isImpostor(r) || !await this.hooks.mayAdd(i, r)) ? !1 : (i.connector && this.sponsored.set(e, i.connector.key), !0);
 		} catch {
 			return !1;
 		}
 	}
 	isImpostor({ credential: e, signatureKey: t }) {
-		let { participant: n } = Lt(e), r = this.signatureKeys.get(n);
-		return r !== void 0 && !ru(n) && !S(r, t);
+		let { participant: n } = yp(e), r = this.signatureKeys.get(n);
+		return r !== void 0 && !V_(n) && !S(r, t);
 	}
 	enter(e, t) {
 		try {
@@ -5919,46 +8926,46 @@ var mu = 4096, hu = class extends Error {
 		}
 	}
 	checkAndEnter(e, t) {
-		let { room: n, pin: r, epochOffset: i } = Mt(t.groupId);
-		if (tn(r, this.hooks.pin())) throw new hu("downgrade", "the group is weaker than the meeting requires");
-		if (this.checkOrder(i + t.epoch), n !== this.room || r !== this.hooks.pin() || e !== i + t.epoch) throw new hu("handshake", "the group is of another room, policy or epoch");
+		let { room: n, pin: r, epochOffset: i } = mp(t.groupId);
+		if (Fp(r, this.hooks.pin())) throw new $_("downgrade", "the group is weaker than the meeting requires");
+		if (this.checkOrder(i + t.epoch), n !== this.room || r !== this.hooks.pin() || e !== i + t.epoch) throw new $_("handshake", "the group is of another room, policy or epoch");
 		let a = t.leaves.find((e) => this.isImpostor(e));
-		if (a) throw new hu("impostor", "a participant has another signature key", Lt(a.credential).name);
+		if (a) throw new $_("impostor", "a participant has another signature key", yp(a.credential).name);
 		let o = {
 			number: e,
 			mls: t,
-			members: vu(t)
+			members: nv(t)
 		};
-		if (_u(this.entered, o, r), !pu([...o.members.values()])) throw new hu("connector", "the leaf of a viewer link is invalid");
-		for (let { participant: e, connector: t } of o.members.values()) if (t?.admittedBy === this.self.participant && this.sponsored.get(e) !== t.key) throw new hu("connector", "a connector names this client, which did not add it");
-		for (let e of t.leaves) this.signatureKeys.set(Lt(e.credential).participant, e.signatureKey);
+		if (tv(this.entered, o, r), !Z_([...o.members.values()])) throw new $_("connector", "the leaf of a viewer link is invalid");
+		for (let { participant: e, connector: t } of o.members.values()) if (t?.admittedBy === this.self.participant && this.sponsored.get(e) !== t.key) throw new $_("connector", "a connector names this client, which did not add it");
+		for (let e of t.leaves) this.signatureKeys.set(yp(e.credential).participant, e.signatureKey);
 		return this.leave(), this.entered = o, this.lastEpoch = e, o;
 	}
 };
-function _u(e, { mls: t, members: n }, r) {
+function tv(e, { mls: t, members: n }, r) {
 	let i = t.committer === null ? void 0 : n.get(t.committer);
 	for (let [t, { participant: a, connector: o }] of n) {
 		if (!o) continue;
-		if (r === "zero-trust") throw new hu("downgrade", "a Zero-Trust group has a connector");
+		if (r === "zero-trust") throw new $_("downgrade", "a Zero-Trust group has a connector");
 		let n = e?.members.get(t), s = n?.participant !== a || n.connector?.key !== o.key;
-		if (i && (i.connector || s && i.participant !== o.admittedBy)) throw new hu("connector", "a connector commits, or was added by another member than its host");
+		if (i && (i.connector || s && i.participant !== o.admittedBy)) throw new $_("connector", "a connector commits, or was added by another member than its host");
 	}
 }
-function vu({ leaves: e }) {
-	let t = new Map(e.map((e) => [e.index, zt(e)]));
-	if (new Set([...t.values()].map((e) => e.participant)).size < t.size) throw new hu("hidden", "two leaves name one participant");
-	if (e.some((e) => e.index >= mu)) throw new hu("handshake", "the group is too large");
+function nv({ leaves: e }) {
+	let t = new Map(e.map((e) => [e.index, xp(e)]));
+	if (new Set([...t.values()].map((e) => e.participant)).size < t.size) throw new $_("hidden", "two leaves name one participant");
+	if (e.some((e) => e.index >= Q_)) throw new $_("handshake", "the group is too large");
 	return t;
 }
 // src/lib/wire.ts
-var yu = "sotto.v1", bu = {
+var rv = "sotto.v1", iv = {
 	frameBytes: 65536,
 	chatBytes: 2048,
 	nameChars: 64,
 	publications: 8,
 	tracksPerRequest: 64,
 	viewPixels: 16384
-}, xu = {
+}, av = {
 	normal: 1e3,
 	goingAway: 1001,
 	violation: 1008,
@@ -5968,7 +8975,7 @@ var yu = "sotto.v1", bu = {
 	removed: 4003,
 	expired: 4004,
 	moved: 4005
-}, Su = 4096, Cu = class {
+}, ov = 4096, sv = class {
 	keys;
 	hooks;
 	nonces = /* @__PURE__ */ new Map();
@@ -5995,7 +9002,7 @@ var yu = "sotto.v1", bu = {
 		return n && {
 			...e,
 			text: n.text,
-			name: Ft(String(n.name ?? ""))
+			name: _p(String(n.name ?? ""))
 		};
 	}
 	async openEdit(e, t) {
@@ -6038,8 +9045,8 @@ var yu = "sotto.v1", bu = {
 	async seal(e, t, n) {
 		let r = await this.hooks.sendEpoch();
 		if (r === null) return { text: t };
-		if (v(t).length > bu.chatBytes) throw new l("too_large");
-		if (Pt(t) !== t || t.trim() === "") throw new l("bad_request", "the text is empty or has control characters");
+		if (v(t).length > iv.chatBytes) throw new l("too_large");
+		if (gp(t) !== t || t.trim() === "") throw new l("bad_request", "the text is empty or has control characters");
 		return {
 			text: "",
 			sealed: await this.keys.seal(r, e, {
@@ -6058,12 +9065,12 @@ var yu = "sotto.v1", bu = {
 		}), null) : this.nonces.has(a.nonce) && this.nonces.get(a.nonce) !== n ? (this.hooks.alarm({
 			kind: "replayed",
 			name: r
-		}), null) : (this.nonces.set(a.nonce, n ?? ""), this.nonces.size > Su && this.nonces.delete(this.nonces.keys().next().value ?? ""), {
+		}), null) : (this.nonces.set(a.nonce, n ?? ""), this.nonces.size > ov && this.nonces.delete(this.nonces.keys().next().value ?? ""), {
 			...a.fields,
-			text: Pt(o.slice(0, bu.chatBytes))
+			text: gp(o.slice(0, iv.chatBytes))
 		});
 	}
-}, wu = 15e3, Tu = 2e3, Eu = .25, Du = 5e3, Ou = ({ connector: e }) => e?.kind !== "viewers", ku = class {
+}, cv = 15e3, lv = 2e3, uv = .25, dv = 5e3, fv = ({ connector: e }) => e?.kind !== "viewers", pv = class {
 	listed = /* @__PURE__ */ new Set();
 	accounts = /* @__PURE__ */ new Map();
 	services = /* @__PURE__ */ new Set();
@@ -6102,23 +9109,23 @@ var yu = "sotto.v1", bu = {
 	}
 	isOverdue(e) {
 		let t = this.accounts.get(e.participant);
-		return !!t && !this.listed.has(e.participant) && this.isCharged(t) && t.graceUsedMs > Du && this.isExcused(e);
+		return !!t && !this.listed.has(e.participant) && this.isCharged(t) && t.graceUsedMs > dv && this.isExcused(e);
 	}
 	locate(e, t) {
 		let { participant: n, connector: r } = e;
-		if (!Ou(e)) return "here";
+		if (!fv(e)) return "here";
 		if (!r && this.services.has(n)) return "unlisted";
 		if (this.listed.has(n)) return "here";
 		this.chargeGrace(t), this.accounts.has(n) || this.accounts.set(n, {
 			departed: !1,
-			graceUsedMs: t - this.breakoutsSeenAt <= wu ? 0 : Infinity
+			graceUsedMs: t - this.breakoutsSeenAt <= cv ? 0 : Infinity
 		});
 		let { departed: i, graceUsedMs: a } = this.accounts.get(n);
-		return a > wu ? "unlisted" : i ? "leaving" : "elsewhere";
+		return a > cv ? "unlisted" : i ? "leaving" : "elsewhere";
 	}
 	isExcused({ participant: e, connector: t }) {
 		let n = this.accounts.get(e);
-		return !n || !t && this.services.has(e) ? !1 : n.graceUsedMs - (n.stalledMs ?? 0) <= wu;
+		return !n || !t && this.services.has(e) ? !1 : n.graceUsedMs - (n.stalledMs ?? 0) <= cv;
 	}
 	isCharged({ departed: e }) {
 		return !this.sendsNoCiphertext && (e || !this.breakoutsOpen);
@@ -6127,10 +9134,10 @@ var yu = "sotto.v1", bu = {
 		let t = e - this.chargedAt;
 		if (this.breakoutsOpen && (this.breakoutsSeenAt = e), t <= 0) return;
 		this.chargedAt = e;
-		let n = this.signaling === "interrupted" ? 0 : this.isBusy || this.signaling === "late" ? Eu : 1;
-		for (let [e, r] of this.accounts) this.listed.has(e) ? r.graceUsedMs = Math.max(0, Math.min(r.graceUsedMs, wu) - t) : this.isCharged(r) ? (r.graceUsedMs += t, r.stalledMs = (r.stalledMs ?? 0) + t - Math.min(t, Tu) * n) : this.breakoutsOpen && !r.departed && r.graceUsedMs > wu && r.graceUsedMs - (r.stalledMs ?? 0) <= wu && (r.stalledMs = (r.stalledMs ?? 0) - (r.graceUsedMs - wu), r.graceUsedMs = wu);
+		let n = this.signaling === "interrupted" ? 0 : this.isBusy || this.signaling === "late" ? uv : 1;
+		for (let [e, r] of this.accounts) this.listed.has(e) ? r.graceUsedMs = Math.max(0, Math.min(r.graceUsedMs, cv) - t) : this.isCharged(r) ? (r.graceUsedMs += t, r.stalledMs = (r.stalledMs ?? 0) + t - Math.min(t, lv) * n) : this.breakoutsOpen && !r.departed && r.graceUsedMs > cv && r.graceUsedMs - (r.stalledMs ?? 0) <= cv && (r.stalledMs = (r.stalledMs ?? 0) - (r.graceUsedMs - cv), r.graceUsedMs = cv);
 	}
-}, Au = 1e4, ju = class {
+}, mv = 1e4, hv = class {
 	completed = 0;
 	unanswered = 0;
 	isRunning = !1;
@@ -6141,12 +9148,12 @@ var yu = "sotto.v1", bu = {
 	}
 	start() {
 		this.isRunning || (this.isRunning = !0, new Promise((e) => {
-			setTimeout(() => e(!1), Au), this.request("ping", {}).then(() => e(!0), () => void 0);
+			setTimeout(() => e(!1), mv), this.request("ping", {}).then(() => e(!0), () => void 0);
 		}).then(async (e) => {
 			await this.settle(), e || this.unanswered++, this.completed++, this.isRunning = !1;
 		}).catch(() => void 0));
 	}
-}, Mu = class {
+}, gv = class {
 	messages;
 	send;
 	state;
@@ -6157,7 +9164,7 @@ var yu = "sotto.v1", bu = {
 	}
 	async request(e, t) {
 		if (e === "history") return await this.openHistory(await this.send("history", {}));
-		if ((e === "poll.create" || e === "poll.vote") && "text" in t && t.text && await this.messages.requireFallback(), e !== "chat" && e !== "chat.edit" && e !== "caption" && e !== "chat.delete") return this.send(e, t);
+		if ((e === "poll.create" || e === "poll.vote") && "text" in t && t.text && await this.messages.requireFallback(), e === "whiteboard.write" && t.entries.some((e) => e.text) && await this.messages.requireFallback(), e !== "chat" && e !== "chat.edit" && e !== "caption" && e !== "chat.delete") return this.send(e, t);
 		let n = this.outbox.then(async () => ({ reply: this.send(e, {
 			...t,
 			...await this.seal({
@@ -6212,7 +9219,7 @@ var yu = "sotto.v1", bu = {
 			lines: r.filter((e) => e !== null)
 		};
 	}
-}, Nu = 5e3, Pu = 1e3, Fu = class {
+}, _v = 5e3, vv = 1e3, yv = class {
 	frames;
 	consent;
 	changed;
@@ -6238,7 +9245,7 @@ var yu = "sotto.v1", bu = {
 	async follow({ phase: e, epoch: t, fallback: n }) {
 		if (this.closed) return;
 		let r = n.length > 0;
-		r && (clearTimeout(this.drainTimer), this.drainTimer = void 0, this.acceptsPlaintext = !0, this.consent.requirePlaintext(n.map((e) => e.kind)), await this.frames.acceptPlaintext(!0)), this.sendsPlaintext && (this.sendEpoch = Math.max(this.sendEpoch, t)), e === "execute" && (this.sendsPlaintext = r, this.sendEpoch = Math.max(this.sendEpoch, t), !r && this.acceptsPlaintext && (this.drainTimer ??= setTimeout(() => void this.endPlaintext().then(this.changed), Pu))), !r && !this.sendsPlaintext && this.consent.requirePlaintext(null), await this.applySendMode();
+		r && (clearTimeout(this.drainTimer), this.drainTimer = void 0, this.acceptsPlaintext = !0, this.consent.requirePlaintext(n.map((e) => e.kind)), await this.frames.acceptPlaintext(!0)), this.sendsPlaintext && (this.sendEpoch = Math.max(this.sendEpoch, t)), e === "execute" && (this.sendsPlaintext = r, this.sendEpoch = Math.max(this.sendEpoch, t), !r && this.acceptsPlaintext && (this.drainTimer ??= setTimeout(() => void this.endPlaintext().then(this.changed), vv))), !r && !this.sendsPlaintext && this.consent.requirePlaintext(null), await this.applySendMode();
 	}
 	async endPlaintext() {
 		clearTimeout(this.drainTimer), this.drainTimer = void 0;
@@ -6249,7 +9256,7 @@ var yu = "sotto.v1", bu = {
 		(e !== this.lastEpoch + 1 || this.firstEpoch === Infinity) && (this.firstEpoch = e), this.lastEpoch = e;
 		let t = setTimeout(() => {
 			this.switchTimers.delete(t), this.sendEpoch >= e || (this.sendEpoch = e, this.mode === "encrypted" && this.consent.requirePlaintext(null), this.applySendMode().then(this.changed));
-		}, Nu);
+		}, _v);
 		return this.switchTimers.add(t), this.applySendMode();
 	}
 	pause(e) {
@@ -6268,7 +9275,7 @@ var yu = "sotto.v1", bu = {
 	get sendMode() {
 		return this.sendsPlaintext ? this.consent.allowsPlaintext ? "plaintext" : "nothing" : this.hasSendKey && !this.paused && !this.consent.holds ? this.sendEpoch : "nothing";
 	}
-}, Iu = 75e3, Lu = /* @__PURE__ */ new Uint8Array(), Ru = (e) => e.exportSecret("sotto viewer link 1", Lu, 16), zu = (e) => [...e?.members.values() ?? []].find(uu)?.participant, Bu = class {
+}, bv = 75e3, xv = /* @__PURE__ */ new Uint8Array(), Sv = (e) => e.exportSecret("sotto viewer link 1", xv, 16), Cv = (e) => [...e?.members.values() ?? []].find(J_)?.participant, wv = class {
 	room;
 	version;
 	hooks;
@@ -6288,39 +9295,39 @@ var yu = "sotto.v1", bu = {
 	obtainPath() {
 		return this.creating ??= this.findOrCreate().finally(() => this.creating = null);
 	}
-	async revoke(e = zu(this.hooks.currentEpoch()) ?? this.heldId) {
+	async revoke(e = Cv(this.hooks.currentEpoch()) ?? this.heldId) {
 		if (!e) return;
 		await this.hooks.request("viewerLink", {
 			link: e,
 			revoke: !0
 		}), this.revoked.add(e), this.secret?.id === e && (this.secret = null);
-		let t = () => this.hooks.currentEpoch() !== null && zu(this.hooks.currentEpoch()) !== e;
+		let t = () => this.hooks.currentEpoch() !== null && Cv(this.hooks.currentEpoch()) !== e;
 		if (await this.hooks.waitFor(t), !t()) throw new l("viewer_link_stays");
 	}
 	hasRevoked(e) {
 		return this.revoked.has(e);
 	}
 	handle(e) {
-		e.type === "left" && ru(e.participant) && (this.endedId = e.participant), e.type === "closing" && (this.isInterrupted = this.keepUntil === Infinity && this.heldId !== this.endedId);
+		e.type === "left" && V_(e.participant) && (this.endedId = e.participant), e.type === "closing" && (this.isInterrupted = this.keepUntil === Infinity && this.heldId !== this.endedId);
 	}
 	async wrapKeys(e, t) {
-		let { secret: n } = this, r = t.leaves.map((e) => [e.index, zt(e)]);
+		let { secret: n } = this, r = t.leaves.map((e) => [e.index, xp(e)]);
 		if (!n || !r.some(([, e]) => e.participant === n.id)) return {};
-		let i = new Map(r.filter(([, e]) => !uu(e)).map(([e, { name: t }]) => [e, t]));
+		let i = new Map(r.filter(([, e]) => !J_(e)).map(([e, { name: t }]) => [e, t]));
 		return {
 			viewerKey: await n.access.wrap({
 				epoch: e,
-				baseKey: await t.exportSecret("SFrame 1.0 Base Key", Lu, 16),
+				baseKey: await t.exportSecret("SFrame 1.0 Base Key", xv, 16),
 				senders: i
 			}),
-			linkSecret: await n.seal(await Ru(t))
+			linkSecret: await n.seal(await Sv(t))
 		};
 	}
 	async enter(e, t, n = "") {
-		let r = zu(e);
+		let r = Cv(e);
 		if (r === void 0 || r !== this.secret?.id) {
-			if (this.keepUntil === Infinity && (this.keepUntil = t ? 0 : Date.now() + Iu), r === void 0 || this.revoked.has(r)) return;
-			let i = await cu.open(this.room, await Ru(e.mls), n).catch(() => null);
+			if (this.keepUntil === Infinity && (this.keepUntil = t ? 0 : Date.now() + bv), r === void 0 || this.revoked.has(r)) return;
+			let i = await K_.open(this.room, await Sv(e.mls), n).catch(() => null);
 			if (i?.id !== r) return this.hooks.alarm({
 				kind: "key",
 				name: ""
@@ -6332,28 +9339,28 @@ var yu = "sotto.v1", bu = {
 	async restore(e) {
 		try {
 			let [t = "", n, r] = sessionStorage.getItem(this.storageKey)?.split(" ") ?? [];
-			if (sessionStorage.removeItem(this.storageKey), !t || (this.secret = await cu.parse(this.room, t), this.keepUntil = Number(n) || 0, this.isResumed = e && r === "true" && this.heldId !== "", !this.isResumed)) return;
-			this.keepUntil = Date.now() + Iu, this.hooks.request("viewerLink", { link: this.heldId }).catch(() => this.isResumed = !1);
+			if (sessionStorage.removeItem(this.storageKey), !t || (this.secret = await K_.parse(this.room, t), this.keepUntil = Number(n) || 0, this.isResumed = e && r === "true" && this.heldId !== "", !this.isResumed)) return;
+			this.keepUntil = Date.now() + bv, this.hooks.request("viewerLink", { link: this.heldId }).catch(() => this.isResumed = !1);
 		} catch {}
 	}
 	close() {
 		let { heldId: e, secret: t, storageKey: n } = this;
 		if (this.secret = null, e && t) try {
-			let e = `${t.text} ${Math.min(this.keepUntil, Date.now() + Iu)} ${this.isInterrupted}`;
-			sessionStorage.setItem(n, e), setTimeout(() => sessionStorage.getItem(n) === e && sessionStorage.removeItem(n), Iu);
+			let e = `${t.text} ${Math.min(this.keepUntil, Date.now() + bv)} ${this.isInterrupted}`;
+			sessionStorage.setItem(n, e), setTimeout(() => sessionStorage.getItem(n) === e && sessionStorage.removeItem(n), bv);
 		} catch {}
 	}
 	get storageKey() {
 		return `sotto.viewerLink.${this.room}`;
 	}
 	async findOrCreate() {
-		let { hooks: e } = this, t = () => this.heldId !== "" && zu(e.currentEpoch()) === this.heldId;
-		if (await e.waitFor(() => e.status().mode === "fallback" || e.currentEpoch() !== null), await e.waitFor(() => !this.isResumed || this.heldId === ""), zu(e.currentEpoch()) === void 0 && (this.checkGroup(), await this.requestLink(), await e.waitFor(() => t() || e.currentEpoch()?.mls.leaves.every(du) === !1)), t() && this.secret) return this.secret.formatPath(this.room);
+		let { hooks: e } = this, t = () => this.heldId !== "" && Cv(e.currentEpoch()) === this.heldId;
+		if (await e.waitFor(() => e.status().mode === "fallback" || e.currentEpoch() !== null), await e.waitFor(() => !this.isResumed || this.heldId === ""), Cv(e.currentEpoch()) === void 0 && (this.checkGroup(), await this.requestLink(), await e.waitFor(() => t() || e.currentEpoch()?.mls.leaves.every(Y_) === !1)), t() && this.secret) return this.secret.formatPath(this.room);
 		throw this.heldId && await this.revoke(this.heldId).catch(() => void 0), this.checkGroup(), new l("viewer_link_pending");
 	}
 	async requestLink() {
-		let e = await cu.generate(this.room, this.version);
-		zu(this.hooks.currentEpoch()) === void 0 && (this.secret = e, this.keepUntil = Date.now() + Iu, await this.hooks.request("viewerLink", { link: e.id }).catch((t) => {
+		let e = await K_.generate(this.room, this.version);
+		Cv(this.hooks.currentEpoch()) === void 0 && (this.secret = e, this.keepUntil = Date.now() + bv, await this.hooks.request("viewerLink", { link: e.id }).catch((t) => {
 			if (u(t).code !== "conflict" || this.hooks.status().mode === "fallback") throw this.secret === e && (this.secret = null), t;
 		}));
 	}
@@ -6362,16 +9369,16 @@ var yu = "sotto.v1", bu = {
 		if (e === "zero-trust") throw new l("viewer_link_zero_trust");
 		if (t === "fallback") throw new l("viewer_link_unencrypted");
 		if (!n) throw new l("viewer_link_pending");
-		if (!n.mls.leaves.every(du)) throw new l("viewer_link_outdated");
+		if (!n.mls.leaves.every(Y_)) throw new l("viewer_link_outdated");
 	}
-}, Vu = 6e4, Hu = 15e3, Uu = 5e3, Wu = 1e3, Gu = [
+}, Tv = 6e4, Ev = 15e3, Dv = 5e3, Ov = 1e3, kv = [
 	"policy",
 	"client",
 	"whip",
 	"whep",
 	"recording",
 	"telephone"
-], Ku = /* @__PURE__ */ new Uint8Array(), qu = (e) => e.exportSecret("sotto chat history 1", Ku, 16), Ju = class {
+], Av = /* @__PURE__ */ new Uint8Array(), jv = (e) => e.exportSecret("sotto chat history 1", Av, 16), Mv = class {
 	frames;
 	text;
 	consent;
@@ -6379,19 +9386,19 @@ var yu = "sotto.v1", bu = {
 	telephones;
 	connectors;
 	viewerLinks;
-	chatKeys = new Zo();
+	chatKeys = new Fm();
 	store;
 	hooks;
 	membership;
 	transitions;
 	identities;
 	alarmReporter;
-	rosterWatch = new ku();
-	keyHolders = new Jl();
+	rosterWatch = new pv();
+	keyHolders = new M_();
 	shownHolders = "[]";
 	withholdsCiphertext = !1;
 	isCatchingUp = !1;
-	frameWatch = new Tl();
+	frameWatch = new l_();
 	signalingCheck;
 	stopFollowingSlots;
 	rosterTimer;
@@ -6403,12 +9410,12 @@ var yu = "sotto.v1", bu = {
 	closed = !1;
 	constructor(e, t, n, r) {
 		let { room: i, participant: a, roster: o } = n;
-		this.store = t, this.hooks = r, this.alarmReporter = new Yn(r.request), this.consent = new bt(a, "recorder"), this.streaming = new bt(a, "streaming"), this.telephones = new St(a), this.frames = e.createFrames({
+		this.store = t, this.hooks = r, this.alarmReporter = new Om(r.request), this.consent = new np(a, "recorder"), this.streaming = new np(a, "streaming"), this.telephones = new ip(a), this.frames = e.createFrames({
 			report: (e) => this.checkFrames(e),
 			videoChanged: () => t.dispatch({ type: "receivers" }),
 			unencryptable: r.unencryptable,
 			failed: r.workerFailed
-		}), this.signalingCheck = new ju(r.request, () => this.queue.then(() => this.frames.confirmTransforms())), this.transitions = new Fu(this.frames, r.sendConsent, () => this.publish()), r.sendConsent.onChange(() => void this.transitions.applySendMode()), this.identities = new ql(r.identity, i, () => this.enqueue(async () => {})), this.connectors = new gl(i, a, {
+		}), this.signalingCheck = new hv(r.request, () => this.queue.then(() => this.frames.confirmTransforms())), this.transitions = new yv(this.frames, r.sendConsent, () => this.publish()), r.sendConsent.onChange(() => void this.transitions.applySendMode()), this.identities = new j_(r.identity, i, () => this.enqueue(async () => {})), this.connectors = new e_(i, a, {
 			identity: r.identity,
 			sendConsent: r.sendConsent,
 			alarm: (e) => this.alarm(e),
@@ -6418,7 +9425,7 @@ var yu = "sotto.v1", bu = {
 				participant: e
 			})),
 			withEpoch: (e) => this.withEpoch(e)
-		}), this.membership = new gu(e.mls, i, {
+		}), this.membership = new ev(e.mls, i, {
 			participant: a,
 			name: o.find((e) => e.id === a)?.name ?? ""
 		}, {
@@ -6433,27 +9440,27 @@ var yu = "sotto.v1", bu = {
 				kind: "impostor",
 				name: e
 			})
-		}), this.viewerLinks = new Bu(n, {
+		}), this.viewerLinks = new wv(n, {
 			request: r.request,
 			currentEpoch: () => this.membership.current,
 			status: () => t.get().encryption,
 			waitFor: (e) => this.waitFor(e),
 			alarm: (e) => this.alarm(e)
 		});
-		let s = new Cu(this.chatKeys, {
+		let s = new sv(this.chatKeys, {
 			sendEpoch: (e) => this.chatEpoch(e === "whiteboard" && t.get().encryption.policy !== "off"),
 			keysSettled: () => this.waitFor(() => this.membership.current !== null),
 			plaintextAllowed: async (e) => (await this.queue, this.pin === "" && (!e || this.transitions.mode === "fallback")),
 			alarm: (e) => this.alarm(e)
 		});
-		this.text = new Mu(s, r.request, () => t.get());
+		this.text = new gv(s, r.request, () => t.get());
 	}
 	start(e) {
 		this.rosterTimer = setInterval(() => {
 			this.checkRoster(), this.checkSignaling();
-		}, Wu), this.followSlots(), this.noteRoster(), this.enqueue(() => this.follow(e));
+		}, Ov), this.followSlots(), this.noteRoster(), this.enqueue(() => this.follow(e));
 		let { role: t, me: n, people: r } = this.store.get();
-		this.enqueue(() => this.viewerLinks.restore(t === "host" && !r.some((e) => e.broadcast || e.role === "host" && e.id !== n && Un(e)))), this.enqueue(() => this.offerKeyPackage());
+		this.enqueue(() => this.viewerLinks.restore(t === "host" && !r.some((e) => e.broadcast || e.role === "host" && e.id !== n && Sm(e)))), this.enqueue(() => this.offerKeyPackage());
 	}
 	get started() {
 		return this.hasStarted;
@@ -6483,7 +9490,7 @@ var yu = "sotto.v1", bu = {
 				this.alarm({
 					kind: "refused",
 					name: ""
-				}), setTimeout(() => this.enqueue(() => this.offerKeyPackage()), Uu);
+				}), setTimeout(() => this.enqueue(() => this.offerKeyPackage()), Dv);
 				return;
 		}
 	}
@@ -6522,7 +9529,7 @@ var yu = "sotto.v1", bu = {
 	}
 	enqueue(e) {
 		this.queue = this.queue.then(() => (this.rosterWatch.noteBusy(!0, performance.now()), this.closed ? void 0 : e())).catch((e) => {
-			D("e2ee failed", String(e)), this.alarm(e instanceof hu ? {
+			D("e2ee failed", String(e)), this.alarm(e instanceof $_ ? {
 				kind: e.kind,
 				name: e.member
 			} : {
@@ -6537,13 +9544,13 @@ var yu = "sotto.v1", bu = {
 		e.catch((e) => D("e2ee request refused", u(e).code));
 	}
 	async follow(e) {
-		if (await this.raisePin(rn(e)), e.epoch < (this.state?.epoch ?? 0)) throw new hu("rollback", `the state names epoch ${e.epoch}`);
-		(tn(rn(e), this.pin) || this.pin !== "" && e.fallback.length > 0) && this.alarm({
+		if (await this.raisePin(Lp(e)), e.epoch < (this.state?.epoch ?? 0)) throw new $_("rollback", `the state names epoch ${e.epoch}`);
+		(Fp(Lp(e), this.pin) || this.pin !== "" && e.fallback.length > 0) && this.alarm({
 			kind: "downgrade",
 			name: ""
 		}), this.state = this.pin === "" ? {
 			...e,
-			fallback: Yu(e)
+			fallback: Nv(e)
 		} : {
 			...e,
 			policy: "required",
@@ -6557,7 +9564,7 @@ var yu = "sotto.v1", bu = {
 		this.checkRoster(), await t;
 	}
 	async raisePin(e) {
-		tn(this.pin, e) && (this.update({ set: { pin: e } }), await this.transitions.endPlaintext());
+		Fp(this.pin, e) && (this.update({ set: { pin: e } }), await this.transitions.endPlaintext());
 	}
 	async mayAdd(e, t) {
 		let n = performance.now(), r = null;
@@ -6579,10 +9586,10 @@ var yu = "sotto.v1", bu = {
 		let o = i.filter((e) => this.connectors.isDeferred(e)), s = {
 			commit: C(t),
 			welcome: n ? C(n) : "",
-			chatKeys: n && !e.omitChatKeys ? await this.chatKeys.wrap(await qu(r)) : ""
+			chatKeys: n && !e.omitChatKeys ? await this.chatKeys.wrap(await jv(r)) : ""
 		}, c = await this.viewerLinks.wrapKeys(e.epoch, r);
 		for (let t = !0; t;) {
-			let n = { ...s }, r = Vu - (c.viewerKey?.length ?? 0);
+			let n = { ...s }, r = Tv - (c.viewerKey?.length ?? 0);
 			for (let e of [
 				"commit",
 				"welcome",
@@ -6600,7 +9607,7 @@ var yu = "sotto.v1", bu = {
 	}
 	async advance(e, t, n, r) {
 		let i = this.membership.current !== null, a = await t().catch((t) => {
-			throw t instanceof hu && t.kind === "rollback" || this.send(this.hooks.request("e2ee.reset", { epoch: e })), t;
+			throw t instanceof $_ && t.kind === "rollback" || this.send(this.hooks.request("e2ee.reset", { epoch: e })), t;
 		}), { mls: o, members: s } = a;
 		this.identities.noteLeaves(o.leaves);
 		let c = this.connectors.certifications.verify(o.leaves, this.lastEpoch === 0);
@@ -6610,19 +9617,19 @@ var yu = "sotto.v1", bu = {
 			name: ""
 		}] });
 		let { added: l, removed: u } = this.keyHolders.enter(e, s.values());
-		this.telephones.noteEpoch(s.values(), performance.now()), this.lastEpoch = e, this.logChanges(l, u), await c, this.connectors.certifications.retain(this.keyHolders.list()), this.checkRoster(), this.chatKeys.add(e, await o.exportSecret("sotto chat 1", Ku, 16)), n && await this.chatKeys.unwrap(await qu(o), n, e).catch(() => this.alarm({
+		this.telephones.noteEpoch(s.values(), performance.now()), this.lastEpoch = e, this.logChanges(l, u), await c, this.connectors.certifications.retain(this.keyHolders.list()), this.checkRoster(), this.chatKeys.add(e, await o.exportSecret("sotto chat 1", Av, 16)), n && await this.chatKeys.unwrap(await jv(o), n, e).catch(() => this.alarm({
 			kind: "message",
 			name: ""
 		})), await this.hooks.entered?.(a, (e) => this.alarm(e)), await this.viewerLinks.enter(a, i, r), await this.frames.addEpoch({
 			epoch: e,
 			ownLeaf: o.ownLeaf,
-			baseKey: await o.exportSecret("SFrame 1.0 Base Key", Ku, 16),
+			baseKey: await o.exportSecret("SFrame 1.0 Base Key", Av, 16),
 			senders: new Map([...s].map(([e, t]) => [e, t.participant]))
 		}), D("e2ee epoch", e), await this.transitions.entered(e);
 	}
 	logChanges(e, t) {
 		let n = (e) => ["elsewhere", "unlisted"].includes(this.rosterWatch.locate(e, performance.now()));
-		this.update({ log: [...t.map((e) => Xl("removed", e)), ...e.map((e) => Xl("added", e, n(e)))] }), this.checkRoster();
+		this.update({ log: [...t.map((e) => P_("removed", e)), ...e.map((e) => P_("added", e, n(e)))] }), this.checkRoster();
 	}
 	async chatEpoch(e) {
 		await this.waitFor(() => this.inFallback || this.membership.current !== null);
@@ -6635,7 +9642,7 @@ var yu = "sotto.v1", bu = {
 		return r.number;
 	}
 	async waitFor(e) {
-		let t = performance.now() + Hu;
+		let t = performance.now() + Ev;
 		for (await this.queue; !e() && !this.closed && performance.now() < t; await this.queue) await new Promise((e) => {
 			this.waiting.push(e), setTimeout(e, t - performance.now());
 		});
@@ -6679,12 +9686,12 @@ var yu = "sotto.v1", bu = {
 		this.stopFollowingSlots = this.store.subscribe((t) => {
 			if (t.slots === e.slots && t.people === e.people) return;
 			e = t;
-			let n = wl(t).filter(({ source: e }) => e === "camera" || e === "screen");
+			let n = c_(t).filter(({ source: e }) => e === "camera" || e === "screen");
 			this.frames.setVideoOwners(new Map(n.map((e) => [e.mid, e])));
 		});
 	}
 	checkFrames(e) {
-		let t = this.store.get(), { people: n, link: r } = t, i = wl(t), { completed: a, unanswered: o } = this.signalingCheck, s = this.frameWatch.observe(r === "open" ? e : [], (e) => i.filter((t) => t.mid === e), a, o);
+		let t = this.store.get(), { people: n, link: r } = t, i = c_(t), { completed: a, unanswered: o } = this.signalingCheck, s = this.frameWatch.observe(r === "open" ? e : [], (e) => i.filter((t) => t.mid === e), a, o);
 		this.frameWatch.needsSignalingCheck && this.signalingCheck.start();
 		let c = this.frameWatch.listDroppedSlots();
 		this.closed || this.store.dispatch({
@@ -6706,7 +9713,7 @@ var yu = "sotto.v1", bu = {
 			policy: this.state?.policy ?? "preferred",
 			epoch: this.lastEpoch,
 			...t !== "fallback" && { causes: [] },
-			code: e ? Bt(e.mls.authenticator) : "",
+			code: e ? Sp(e.mls.authenticator) : "",
 			members: [...e?.members.values() ?? []].map((e) => this.describe(e)),
 			identityService: this.identities.service
 		} });
@@ -6723,3015 +9730,11 @@ var yu = "sotto.v1", bu = {
 		});
 	}
 };
-function Yu({ fallback: e }) {
+function Nv({ fallback: e }) {
 	return Array.from(e.slice(0, 16), (e) => ({
-		kind: Gu.find((t) => t === e?.kind) ?? "policy",
+		kind: kv.find((t) => t === e?.kind) ?? "policy",
 		name: typeof e?.name == "string" ? e.name : ""
 	}));
-}
-// src/lib/e2ee/playout.ts
-var Xu = 20, Zu = 1e4, Qu = 1e3;
-async function $u(e, t) {
-	for (let n = performance.now();;) {
-		let r = e?.getSynchronizationSources?.()[0]?.rtpTimestamp, i = performance.now() - n;
-		if (r === void 0 ? i >= Qu : Ht(r, t) || i >= Zu) return;
-		await new Promise((e) => setTimeout(e, Xu));
-	}
-}
-// src/lib/e2ee/sframe/worker.ts?worker&inline
-var ed = "(function(){function e(e){let t=new Uint8Array(e.reduce((e,t)=>e+t.length,0)),n=0;for(let r of e)t.set(r,n),n+=r.length;return t}function t(e,t){let n=new Uint8Array(t);for(let r=t-1;e>0&&r>=0;r--,e=Math.floor(e/256))n[r]=e%256;return n}function n(e){return Uint8Array.from(e.match(/../g)??[],e=>parseInt(e,16))}let r=1023;function i(e){let t=0;for(;e[4*t]===239;)t++;if(e[4*t]!==111||t>32)return null;let n=[],i=4*t+1;for(let a=0;a<t;a++){let t=e[4*a+1]<<16|e[4*a+2]<<8|e[4*a+3],o=i+(t&r);if(o>e.length)return null;n.push({offset:t>>10,data:e.subarray(i,o)}),i=o}return{redundant:n,primary:e.subarray(i)}}function a({redundant:t,primary:n}){let i=t.filter(({data:e})=>e.length<=r);return e([i.flatMap(({offset:e,data:t})=>{let n=e<<10|t.length;return[239,n>>16,n>>8&255,n&255]}),[111],...i.map(({data:e})=>e),n])}let o=[`opus`,`red`,`vp8`,`vp9`,`h264`,`av1`],s=e=>o.find(t=>t===e?.toLowerCase())??null;function c(e){return new Map(e.split(/^m=/m).slice(1).map(e=>{let t=e.split(/\\r?\\n/,1)[0].split(` `).slice(3).map(Number).flatMap(t=>{let n=s(RegExp(`^a=rtpmap:${t} (\\\\w+)/`,`m`).exec(e)?.[1]);return n&&(n!==`red`||e.startsWith(`audio`))?[{payloadType:t,codec:n}]:[]});return[/^a=mid:(\\S+)/m.exec(e)?.[1]??``,t]}))}let l=e=>e[3]===157&&e[4]===1&&e[5]===42;var u=class{direction;sendsVP8;constructor(e){this.direction=e}identify({data:e,type:t},{mimeType:n,payloadType:r},a){if(n){let e=n.toLowerCase()===`video/red`?null:s(n.split(`/`)[1]);return e===`opus`&&r===63?`red`:e}return r===void 0?t===`audio`?a.some(({codec:e})=>e===`red`)&&i(e)?`red`:`opus`:this.direction===`receive`?`unlabeled`:(t===`key`&&(this.sendsVP8=l(e)),a.find(({codec:e})=>this.sendsVP8===void 0||this.sendsVP8===(e===`vp8`))?.codec??null):a.find(e=>e.payloadType===r)?.codec??null}};let d=(e,t)=>!!e&&e.participant===t?.participant&&e.source===t.source,ee=(e,t)=>(e-t|0)>0;function f(n,r){let i=p(n),a=p(r);return e([[(i?7+i:n)<<4|(a?7+a:r)],t(n,i),t(r,a)])}function p(e){if(e<8)return 0;let t=1;for(;e>=256**t;)t++;return t}function m(e){let t=e[0];if(t===void 0)return null;let n=1,r=t=>{if(t<8)return t;let r=0;for(let i=7;i<t;i++)r=r*256+(e[n++]??NaN);return r},i=r(t>>4),a=r(t&15);return Number.isSafeInteger(i)&&Number.isSafeInteger(a)?{kid:i,counter:a,length:n}:null}function h(e){let t=crypto.subtle.importKey(`raw`,e,`HKDF`,!1,[`deriveKey`,`deriveBits`]);return e.fill(0),t}var g=class n{kid;key;salt;constructor(e,t,n){this.kid=e,this.key=t,this.salt=n}static async derive(r,i){let a=n=>({name:`HKDF`,hash:`SHA-256`,salt:/* @__PURE__ */ new Uint8Array,info:e([new TextEncoder().encode(n),t(i,8),t(4,2)])}),[o,s]=await Promise.all([crypto.subtle.deriveKey(a(`SFrame 1.0 Secret key `),r,{name:`AES-GCM`,length:128},!1,[`encrypt`,`decrypt`]),crypto.subtle.deriveBits(a(`SFrame 1.0 Secret salt `),r,96)]);return new n(i,o,new Uint8Array(s))}async encrypt(t,n,r){let i=f(this.kid,t),a=await crypto.subtle.encrypt(this.buildParameters(t,i,n),this.key,r);return e([i,new Uint8Array(a)])}async decrypt(e,t,n){let r=this.buildParameters(e.counter,n.subarray(0,e.length),t);try{return new Uint8Array(await crypto.subtle.decrypt(r,this.key,n.subarray(e.length)))}catch{return null}}buildParameters(n,r,i){let a=t(n,12);for(let e=0;e<12;e++)a[e]^=this.salt[e];return{name:`AES-GCM`,iv:a,additionalData:e([r,i])}}};let _=4096;var v=class{highest=-1;seen=new Uint8Array(_);arrivals=[];isFresh(e){return e>this.highest||e>this.highest-4096&&!this.seen[e%4096]}accept(e,t){if(!this.isFresh(e))return!1;for(let t=Math.max(this.highest+1,e-_);t<e;t++)this.seen[t%_]=0;return this.highest=Math.max(this.highest,e),this.seen[e%_]=1,e>this.highest-512&&(this.arrivals[e%512]=t),!0}findArrival(e){return e>this.highest-512?this.arrivals[e%512]:void 0}};let y=[`microphone`,`camera`,`screen`,`screen-audio`],b=4095;function x(e){let t=y[Math.floor(e/2**20)];return t===`camera`||t===`screen`}var S=class{sendMode=`nothing`;acceptsPlaintext=!1;epochs=/* @__PURE__ */ new Map;counters=/* @__PURE__ */ new Map;latest=-1;nextEpoch=null;addEpoch({epoch:e,baseKey:t,ownLeaf:n,senders:r}){e<=this.latest?t.fill(0):(this.latest=e,this.nextEpoch?.notify(),this.nextEpoch=null,this.epochs.set(e%256,{epoch:e,ownLeaf:n,senders:r,baseKey:h(t),contexts:/* @__PURE__ */ new Map}),setTimeout(()=>{for(let[t,n]of this.epochs)n.epoch<e&&this.epochs.delete(t)},1e4))}findContext(e){let t=this.epochs.get(e%256);if(!t)return null;let n=t.contexts.get(e);if(!n){let r=y[Math.floor(e/2**20)],i=t.senders.get(e>>8&b);if(r===void 0||i===void 0)return null;let a=t.baseKey.then(t=>g.derive(t,e));n={origin:{participant:i,source:r},key:a,window:new v},t.contexts.set(e,n)}return n}async awaitContext(e){let t=e-this.latest&255;if(this.epochs.get(this.latest%256)?.ownLeaf!==-1||t===0||t>8)return null;if(!this.nextEpoch){let e;this.nextEpoch={added:new Promise(t=>{e=t}),notify:e},setTimeout(e,2e3)}return await this.nextEpoch.added,this.findContext(e)}async encrypt(e,t,n){let r=typeof this.sendMode==`number`?this.epochs.get(this.sendMode%256):void 0;if(!r||r.epoch!==this.sendMode||r.ownLeaf>b)return null;let i=y.indexOf(e)<<20|r.ownLeaf<<8|r.epoch%256,a=this.findContext(i);if(!a)return null;let o=this.counters.get(i)??0;return this.counters.set(i,o+1),(await a.key).encrypt(o,t,n)}};function C(e){let t=[];for(let n=0;n<e.length;){let r=e[n++],i=e.subarray(n,r&4?++n:n),a=e.length-n;if(r&2){a=0;for(let t=0,r=!0;r;t++){let i=e[n++];if(i===void 0||t===4)return[];a|=(i&127)<<7*t,r=i>127}}if(a<0||n+a>e.length)return[];t.push({type:r>>3&15,extension:i,payload:e.subarray(n,n+a)}),n+=a}return t}function w({type:e,extension:t,payload:n}){let r=[e<<3|(t.length?4:0)|2,...t],i=n.length;for(;i>127;i>>=7)r.push(i&127|128);return r.push(i),[r,n]}let T={id:5,split(t){let n=C(t),r=n.at(-1);if(!r)return null;let i=n.find(e=>e.type===1);return{plaintext:t,wrap:t=>e([...i?w(i):[],...w({type:6,extension:r.extension,payload:t})])}},extract:e=>C(e).filter(e=>e.type===6).map(e=>({ciphertext:e.payload}))},E=[0,0,0,1];function D(e,t){for(let n=e.indexOf(1,t+2);n>=0;n=e.indexOf(1,n+1))if(e[n-1]===0&&e[n-2]===0)return n+1;return-1}function O(e){let t=[];for(let n=D(e,0);n>=0;){let r=D(e,n),i=r<0?e.length:r-3;for(;i>n&&e[i-1]===0;)i--;let a=e.subarray(n,i),o=(a[0]??0)&31;if(o===1||o===5)return{parameterSets:t,slice:a};(o===7||o===8)&&t.push(a),n=r}return null}function k(e){let t=0;for(let n=1;n<=4;n++)t=t<<8|(e[n]??0);let n=0;for(let e=0;e<3;e++){if(n>=32)return 0;n+=2*Math.clz32(t<<n)+1}let r=1+Math.ceil(n/8);return n>32||r>e.length?0:r}function te(e){let t=[],n=0;for(let r=e.indexOf(0);r>=0;r=e.indexOf(0,r+1))e[r+1]!==0||(e[r+2]??4)>3||(t.push(e.subarray(n,r+2),Uint8Array.of(3)),n=++r+1);return t.push(e.subarray(n)),t}function A(t){let n=[],r=0;for(let e=t.indexOf(3,2);e>=0;e=t.indexOf(3,e+1))t[e-1]===0&&t[e-2]===0&&(n.push(t.subarray(r,e)),r=e+1);return r===0?t:e([...n,t.subarray(r)])}let j={id:4,split(t){let n=O(t),r=n?k(n.slice):0;return!n||r===0?null:{plaintext:t,wrap:t=>e([...n.parameterSets.flatMap(e=>[E,e]),E,...te(e([n.slice.subarray(0,r),t,[128]]))])}},extract(e){let t=O(e);if(!t)return[];let n=A(t.slice),r=k(n);return r>0&&n.at(-1)===128?[{ciphertext:n.subarray(r,-1)}]:[]}};function M(e){return{id:e,split:e=>({plaintext:e,wrap:e=>e}),extract:e=>[{ciphertext:e}]}}function N(e){let t=(e[0]??0)&1?1:10;return e.length<t?null:e.subarray(0,t)}let P={opus:M(1),vp8:{id:2,split(t){let n=N(t);return n&&{prefix:n,plaintext:t.subarray(n.length),wrap:t=>e([n,t])}},extract(e){let t=N(e);return t?[{prefix:t,ciphertext:e.subarray(t.length)}]:[]}},vp9:M(3),h264:j,av1:T};function F(t,n){return e([[t.id],n??[]])}var I=class{request;interrupted=!1;requestedAt=-1/0;constructor(e){this.request=e}noteDropped(e){e.type!==`audio`&&(this.interrupted=!0)}checkDecodable(e){if(e.type!==`delta`&&(this.interrupted=!1),!this.interrupted)return!0;let t=performance.now();return t-this.requestedAt>=500&&(this.requestedAt=t,this.request()),!1}};let L={kind:`forged`},R={kind:`undecryptable`},z=()=>({decrypted:0,plaintext:0,forged:0,replayed:0,undecryptable:0}),B=0;var V=class{ring;mid;slot=B++;recovery;gate;counts=z();origin=null;originLead=0;keyFrameRepeatedAt=-1/0;constructor(e,t,n,r){this.ring=e,this.mid=t,this.gate=r,this.recovery=new I(n)}async process(e){if(e.data.length===0)return null;let t={slot:this.slot,rtpTimestamp:e.rtpTimestamp,time:performance.now()},n=await this.decryptFrame(e,t);if(n.kind===`repeat`)return this.classifyRepeat(e,t,n.first),null;let r=e.data;if(n.kind===`decrypted`){this.counts.decrypted++,this.voteForOrigin(n.origin),r=n.data;let t=await this.gate.admit(e,n.origin);if((!t||this.gate.needsKeyFrame(n.origin))&&this.recovery.noteDropped(e),!t)return null}else if(this.ring.acceptsPlaintext)this.counts.plaintext++;else return this.counts[n.kind]++,this.recovery.noteDropped(e),null;return this.recovery.checkDecodable(e)?(this.gate.notePassed(e,n.kind===`decrypted`?n.origin:null),r):null}takeReport(){if(Object.values(this.counts).every(e=>e===0))return null;let e={mid:this.mid,origin:this.origin,...this.counts};return this.counts=z(),this.origin=null,this.originLead=0,e}voteForOrigin(e){this.originLead===0&&(this.origin=e),this.originLead+=d(this.origin,e)?1:-1}classifyRepeat(e,t,n){if(n?.slot===t.slot&&n.rtpTimestamp===t.rtpTimestamp)return;this.recovery.noteDropped(e);let r=n!==void 0&&t.time-n.time<=2e3;r&&e.type===`key`&&(this.keyFrameRepeatedAt=t.time);let i=t.time-this.keyFrameRepeatedAt<=2e3;(!r||n.slot===t.slot&&!i)&&this.counts.replayed++}async decryptFrame({codec:e,data:t},n){return e===null?R:e===`red`?this.decryptRED(t,n):e===`unlabeled`?this.decryptUnlabeled(t,n):this.decryptUnits(P[e],P[e].extract(t),n)}async decryptUnlabeled(e,t){let n=R;for(let r of[P.vp8,P.vp9,P.av1,P.h264]){let i=r.extract(e),a=i[0]&&m(i[0].ciphertext);if(!a||!x(a.kid))continue;let o=await this.decryptUnits(r,i,t);if(o.kind===`decrypted`||o.kind===`repeat`)return o;o.kind===`forged`&&(n=o)}return n}async decryptUnits(t,n,r){let i=R;for(let a of n){let n=await this.decryptUnit(t,a,r);if(n.kind!==`decrypted`)return n;if(i.kind!==`decrypted`)i=n;else if(d(i.origin,n.origin))i={...n,data:e([i.data,n.data])};else return L}return i}async decryptRED(e,t){let n=i(e);if(!n)return R;let r=await this.decryptUnit(P.opus,{ciphertext:n.primary},t);if(r.kind!==`decrypted`)return r;let o=[];for(let{offset:e,data:i}of n.redundant){let n=m(i),a=n&&this.ring.findContext(n.kid);if(!a||!d(a.origin,r.origin)||!a.window.isFresh(n.counter))continue;let s=await this.decryptUnit(P.opus,{ciphertext:i},{...t,rtpTimestamp:t.rtpTimestamp-e>>>0});s.kind===`decrypted`?o.push({offset:e,data:s.data}):s.kind===`forged`&&this.counts.forged++}return{...r,data:a({redundant:o,primary:r.data})}}async decryptUnit(t,{ciphertext:n,prefix:r},i){let a=m(n),o=a&&(this.ring.findContext(a.kid)??await this.ring.awaitContext(a.kid));if(!o)return R;let s=await(await o.key).decrypt(a,F(t,r),n);return s?o.window.accept(a.counter,i)?{kind:`decrypted`,origin:o.origin,data:r?e([r,s]):s}:{kind:`repeat`,first:o.window.findArrival(a.counter)}:L}};async function H(){let e=new TextEncoder().encode(`IETF SFrame WG`),t=new TextEncoder().encode(`draft-ietf-sframe-enc`),r=n(`9901234567b7412c2513a1b66dbb48841bbaf17f598751176ad847681a69c6d0b091c07018ce4adb34eb`),i=await g.derive(await h(n(`000102030405060708090a0b0c0d0e0f`)),291),a=m(r);return a!==null&&(await i.encrypt(17767,e,t)).join()===r.join()&&(await i.decrypt(a,e,r))?.join()===t.join()&&await i.decrypt(a,t,r)===null}var U=class{ring;recovery;sentBlocks=[];sentPlaintext;paused=!1;resumedAt=null;malformed=0;constructor(e,t){this.ring=e,this.recovery=new I(t)}async process(e,t){if(e.data.length===0)return null;let n=this.ring.sendMode===`plaintext`;if(n&&this.awaitsKeyFrame(e))return null;this.paused=this.ring.sendMode===`nothing`,this.resumedAt=null,this.sentPlaintext===!n&&this.recovery.noteDropped(e),this.sentPlaintext=n;let r=n?e.data:await this.encryptFrame(e,t);return r?this.recovery.checkDecodable(e):this.recovery.noteDropped(e),r}takeFailure(){return this.malformed<50?!1:(this.malformed=0,!0)}awaitsKeyFrame(e){return!this.paused||this.recovery.checkDecodable(e)?!1:(this.resumedAt??=performance.now(),performance.now()-this.resumedAt<2e3)}async encryptFrame(e,t){return e.codec===null||e.codec===`unlabeled`?this.dropMalformed():e.codec===`red`?this.encryptRED(e,t):this.encryptWithLayout(P[e.codec],e.data,t)}dropMalformed(){return this.malformed++,null}async encryptWithLayout(e,t,n){let r=e.split(t);if(!r)return this.dropMalformed();this.malformed=0;let i=await this.ring.encrypt(n,F(e,r.prefix),r.plaintext);return i&&r.wrap(i)}async encryptRED({data:e,rtpTimestamp:t},n){let r=i(e);if(!r)return this.dropMalformed();if(r.primary.length===0)return null;let o=await this.encryptWithLayout(P.opus,r.primary,n);if(!o)return null;let s=r.redundant.flatMap(({offset:e})=>{let n=this.sentBlocks.findLast(n=>n.rtpTimestamp===t-e>>>0);return n?[{offset:e,data:n.data}]:[]});return this.sentBlocks.push({rtpTimestamp:t,data:o})>16&&this.sentBlocks.shift(),a({redundant:s,primary:o})}},W=class{announce;binding=0;owner=null;isAnnounced=!1;decoding=null;newestTimestamp;staleTimestamp;plaintextAudioTimestamp;wake;constructor(e){this.announce=e}resetDecoder(){this.decoding=null,this.newestTimestamp=this.staleTimestamp=void 0}bind(e,t){this.binding=e,this.owner=t,this.isAnnounced=!1,t!==`any`&&(this.newestTimestamp===void 0||d(t,this.decoding))&&this.announceOnce(t),this.wake?.()}async admit({type:e},t){let n=()=>this.owner===`any`||d(t,this.owner);return e===`key`&&!n()&&await new Promise(e=>{this.wake=()=>n()&&e(),setTimeout(e,1e3)}),e===`audio`||n()}needsKeyFrame(e){return this.newestTimestamp!==void 0&&!d(e,this.decoding)}notePassed({type:e,rtpTimestamp:t},n){e===`audio`?n||(this.plaintextAudioTimestamp=G(t,this.plaintextAudioTimestamp)):(d(n,this.decoding)||(this.staleTimestamp=this.newestTimestamp,this.owner===`any`&&(this.isAnnounced=!1)),this.decoding=n,this.newestTimestamp=G(t,this.newestTimestamp),this.announceOnce(this.owner===`any`?n:this.owner))}takePlaintextAudio(){let e=this.plaintextAudioTimestamp;return this.plaintextAudioTimestamp=void 0,e}announceOnce(e){!this.isAnnounced&&e&&(this.isAnnounced=!0,this.announce({binding:this.binding,origin:e,staleTimestamp:this.staleTimestamp}))}};let G=(e,t)=>t===void 0||ee(e,t)?e:t,K=self,q=new S,J=/* @__PURE__ */ new Set,Y=/* @__PURE__ */ new Map,X=/* @__PURE__ */ new Map,Z=/* @__PURE__ */ new Map;function Q(e){let t=X.get(e)??new W(t=>K.postMessage({type:`videoStarted`,mid:e,...t}));return X.set(e,t),t}function ne(e,t,n){let r=e.getMetadata(),i=new Uint8Array(e.data),a=`type`in e?e.type===`key`?`key`:`delta`:`audio`;return{data:i,codec:t.identify({data:i,type:a},r,Z.get(n)??[]),type:a,rtpTimestamp:r.rtpTimestamp??e.timestamp}}async function $({options:e,readable:t,writable:n},r){let i=new u(`sender`in e?`send`:`receive`),a=t.getReader(),o=n.getWriter();for(;;){let t=(await a.read().catch(()=>null))?.value;if(!t)return;let n=await r(ne(t,i,e.mid));n&&(n.buffer!==t.data&&(t.data=n.buffer),o.write(t).catch(()=>void 0))}}async function re(e){let{options:t}=e;if(!(`sender`in t)){Q(t.mid).resetDecoder();let n=new V(q,t.mid,()=>void e.sendKeyFrameRequest?.().catch(()=>void 0),Q(t.mid));J.add(n),await $(e,e=>n.process(e)),J.delete(n);return}let n=new U(q,()=>{let n=()=>K.postMessage({type:`keyFrameNeeded`,sender:t.sender});e.generateKeyFrame?e.generateKeyFrame().catch(n):n()});await $(e,async e=>{let r=Y.get(t.sender)??t.source,i=await n.process(e,r);return n.takeFailure()&&K.postMessage({type:`unencryptable`,source:r}),i})}K.onrtctransform=({transformer:e})=>{re(e).catch(e=>K.postMessage({type:`failed`,reason:String(e)})),K.postMessage({type:`attached`})},K.onmessage=({data:e})=>{switch(e.type){case`addEpoch`:q.addEpoch(e.keys);break;case`setSendMode`:q.sendMode=e.mode;break;case`acceptPlaintext`:q.acceptsPlaintext=e.accept;for(let[t,n]of e.accept?[]:X){let e=n.takePlaintextAudio();e!==void 0&&K.postMessage({type:`plaintextEnded`,mid:t,rtpTimestamp:e})}break;case`bindSlot`:Q(e.mid).bind(e.binding,e.owner);break;case`ping`:break;case`setSource`:Y.set(e.sender,e.source);break;case`setAnswer`:Z=c(e.sdp);break;case`attachStreams`:K.onrtctransform({transformer:e});break;case`selfTest`:H().catch(()=>!1).then(e=>K.postMessage({type:`selfTested`,passed:e}))}K.postMessage({type:`done`})},setInterval(()=>{K.postMessage({type:`report`,slots:[...J].flatMap(e=>e.takeReport()??[])})},1e3)})();", td = typeof self < "u" && self.Blob && new Blob(["(self.URL || self.webkitURL).revokeObjectURL(self.location.href);", ed], { type: "text/javascript;charset=utf-8" });
-function nd(e) {
-	let t;
-	try {
-		if (t = td && (self.URL || self.webkitURL).createObjectURL(td), !t) throw "";
-		let n = new Worker(t, { name: e?.name });
-		return n.addEventListener("error", () => {
-			(self.URL || self.webkitURL).revokeObjectURL(t);
-		}), n;
-	} catch {
-		return new Worker("data:text/javascript;charset=utf-8," + encodeURIComponent(ed), { name: e?.name });
-	}
-}
-// src/lib/e2ee/transform.ts
-var rd = 1e4, id = { encodedInsertableStreams: !0 };
-function ad(e) {
-	return new sd(e);
-}
-async function od() {
-	if (typeof RTCRtpScriptTransform != "function" && !("createEncodedStreams" in (globalThis.RTCRtpSender?.prototype ?? {}))) return !1;
-	let e;
-	try {
-		e = new nd();
-	} catch {
-		return !1;
-	}
-	let t, n = await new Promise((n) => {
-		t = setTimeout(() => n(!0), rd), e.onerror = (e) => n(!{
-			BASE_URL: "/",
-			DEV: !1,
-			MODE: "production",
-			PROD: !0,
-			SDK: !0,
-			SSR: !1
-		}.SDK || e instanceof ErrorEvent), e.onmessage = ({ data: e }) => {
-			e.type === "selfTested" && n(e.passed);
-		}, e.postMessage({ type: "selfTest" });
-	});
-	return clearTimeout(t), e.terminate(), n;
-}
-var sd = class {
-	hooks;
-	worker = new nd();
-	senders = [];
-	receivers = /* @__PURE__ */ new Map();
-	videoSlots = /* @__PURE__ */ new Map();
-	pending = [];
-	attaching = [];
-	watchdog = setInterval(() => this.checkWorker(), 1e3);
-	allAttached;
-	plaintextPlayed;
-	oldestOwed;
-	silentSeconds = 0;
-	bindings = 0;
-	acceptsPlaintext = !1;
-	closed = !1;
-	constructor(e) {
-		this.hooks = e, this.worker.onmessage = ({ data: e }) => this.handleEvent(e), this.worker.onerror = (e) => this.fail(e.message || "the frame worker did not start");
-	}
-	attachSender(e, t, n) {
-		let r = this.senders.indexOf(e);
-		r >= 0 ? this.sendCommand({
-			type: "setSource",
-			sender: r,
-			source: n
-		}) : (this.attachTransform(e, {
-			mid: t,
-			sender: this.senders.length,
-			source: n
-		}), this.senders.push(e));
-	}
-	attachReceiver(e, t) {
-		this.receivers.get(t) !== e && (this.attachTransform(e, { mid: t }), this.receivers.set(t, e));
-	}
-	async confirmTransforms() {
-		if (await this.allAttached, await this.sendCommand({ type: "ping" }), await this.sendCommand({ type: "ping" }), this.closed) throw Error("confirm transforms: the frame worker has ended");
-	}
-	setVideoOwners(e) {
-		for (let t of /* @__PURE__ */ new Set([...this.videoSlots.keys(), ...e.keys()])) {
-			let [n, r] = [this.videoSlots.get(t)?.owner ?? null, e.get(t) ?? null];
-			(n === "any" || r === "any" ? n !== r : (n || r) && !Vt(n, r)) && this.bindSlot(t, r);
-		}
-	}
-	findVideoOrigin(e) {
-		return this.videoSlots.get(e)?.origin ?? null;
-	}
-	setAnswer(e) {
-		return this.sendCommand({
-			type: "setAnswer",
-			sdp: e
-		});
-	}
-	addEpoch({ epoch: e, baseKey: t, ownLeaf: n, senders: r }) {
-		let i = new Uint8Array(t);
-		return t.fill(0), this.closed && i.fill(0), this.sendCommand({
-			type: "addEpoch",
-			keys: {
-				epoch: e,
-				baseKey: i,
-				ownLeaf: n,
-				senders: r
-			}
-		}, [i.buffer]);
-	}
-	setSendMode(e) {
-		return this.sendCommand({
-			type: "setSendMode",
-			mode: e
-		});
-	}
-	async acceptPlaintext(e) {
-		let t = this.sendCommand({
-			type: "acceptPlaintext",
-			accept: e
-		});
-		if (this.acceptsPlaintext && !e) for (let [e, { owner: t }] of this.videoSlots) this.bindSlot(e, t);
-		this.acceptsPlaintext = e, await t, e || await this.plaintextPlayed;
-	}
-	close() {
-		this.closed = !0, clearInterval(this.watchdog), this.worker.terminate();
-		for (let e of [...this.pending.splice(0), ...this.attaching.splice(0)]) e();
-	}
-	bindSlot(e, t) {
-		let n = ++this.bindings;
-		this.hideVideo(e, n, t), this.sendCommand({
-			type: "bindSlot",
-			mid: e,
-			binding: n,
-			owner: t
-		});
-	}
-	hideVideo(e, t, n) {
-		let [r, i] = [this.findVideoOrigin(e), {
-			binding: t,
-			owner: n,
-			origin: null
-		}];
-		return this.videoSlots.set(e, i), r && this.hooks.videoChanged?.(null), i;
-	}
-	async showVideo(e, { binding: t, origin: n, staleTimestamp: r }) {
-		let i = this.videoSlots.get(e);
-		if (i?.binding !== t) return;
-		let a = this.hideVideo(e, t, i.owner);
-		r !== void 0 && await $u(this.receivers.get(e), r), this.closed || this.videoSlots.get(e) !== a || (a.origin = n, this.hooks.videoChanged?.(n));
-	}
-	checkWorker() {
-		this.pending.length === 0 && this.sendCommand({ type: "ping" });
-		let e = this.attaching[0] ?? this.pending[0];
-		this.silentSeconds = e === this.oldestOwed ? this.silentSeconds + 1 : 0, this.oldestOwed = e, this.silentSeconds >= 20 && this.fail("the frame worker does not answer");
-	}
-	attachTransform(e, t) {
-		if (typeof RTCRtpScriptTransform == "function") e.transform = new RTCRtpScriptTransform(this.worker, t);
-		else {
-			let { readable: n, writable: r } = e.createEncodedStreams();
-			this.sendCommand({
-				type: "attachStreams",
-				options: t,
-				readable: n,
-				writable: r
-			}, [n, r]);
-		}
-		this.closed || (this.allAttached = new Promise((e) => this.attaching.push(e)));
-	}
-	sendCommand(e, t = []) {
-		return this.closed ? Promise.resolve() : new Promise((n) => {
-			this.worker.postMessage(e, t), this.pending.push(n);
-		});
-	}
-	handleEvent(e) {
-		this.closed || (e.type === "done" ? this.pending.shift()?.() : e.type === "attached" ? this.attaching.shift()?.() : e.type === "videoStarted" ? this.showVideo(e.mid, e) : e.type === "plaintextEnded" ? this.plaintextPlayed = Promise.all([this.plaintextPlayed, $u(this.receivers.get(e.mid), e.rtpTimestamp - 1)]) : e.type === "report" ? this.hooks.report(e.slots) : e.type === "unencryptable" ? this.hooks.unencryptable?.(e.source) : e.type === "failed" ? this.fail(e.reason) : e.type === "keyFrameNeeded" && cd(this.senders[e.sender]).catch(() => void 0));
-	}
-	fail(e) {
-		if (!this.closed) {
-			this.closed = !0;
-			try {
-				this.hooks.failed(e);
-			} finally {
-				this.close();
-			}
-		}
-	}
-};
-async function cd(e) {
-	let t = e.getParameters();
-	await e.setParameters(t, { encodingOptions: t.encodings.map(() => ({ keyFrame: !0 })) });
-}
-// node_modules/ts-mls/dist/src/codec/tlsDecoder.js
-function L(e, t) {
-	return (n, r) => {
-		let i = e(n, r);
-		if (i !== void 0) {
-			let [e, n] = i;
-			return [t(e), n];
-		}
-	};
-}
-function R(e, t) {
-	return (n, r) => {
-		let i = e.reduce((e, t) => {
-			if (!e) return;
-			let r = t(n, e.offset);
-			if (!r) return;
-			let [i, a] = r;
-			return {
-				values: [...e.values, i],
-				offset: e.offset + a,
-				totalLength: e.totalLength + a
-			};
-		}, {
-			values: [],
-			offset: r,
-			totalLength: 0
-		});
-		if (i) return [t(...i.values), i.totalLength];
-	};
-}
-function ld(e, t) {
-	return (n, r) => {
-		let i = e(n, r);
-		if (i !== void 0) {
-			let [e, n] = i, r = t(e);
-			return r === void 0 ? void 0 : [r, n];
-		}
-	};
-}
-function ud(e, t) {
-	return fd(e, t, (e, t) => t);
-}
-function dd(e, t) {
-	return (n, r) => e(n, r) || t(n, r);
-}
-function fd(e, t, n) {
-	return (r, i) => {
-		let a = e(r, i);
-		if (a !== void 0) {
-			let [e, o] = a, s = t(e)(r, i + o);
-			if (s !== void 0) {
-				let [t, r] = s;
-				return [n(e, t), o + r];
-			}
-		}
-	};
-}
-function pd(e) {
-	return () => [e, 0];
-}
-function md() {
-	return () => void 0;
-}
-// node_modules/ts-mls/dist/src/codec/tlsEncoder.js
-function z(e) {
-	return (t) => {
-		let [n, r] = e(t), i = new ArrayBuffer(n);
-		return r(0, i), new Uint8Array(i);
-	};
-}
-function B(e, t) {
-	return (n) => e(t(n));
-}
-function V(e, t) {
-	return (n) => {
-		let r = t(n), i = 0, a = (e, t) => {};
-		for (let t = 0; t < e.length; t++) {
-			let [n, o] = e[t](r[t]), s = a, c = i;
-			a = (e, t) => {
-				s(e, t), o(e + c, t);
-			}, i += n;
-		}
-		return [i, a];
-	};
-}
-function hd(e) {
-	return (t) => V(e, (e) => e)(t);
-}
-var gd = [0, () => {}], _d = (e) => [1, (t, n) => {
-	new DataView(n).setUint8(t, e);
-}], vd = (e, t) => {
-	let n = e.at(t);
-	return n === void 0 ? void 0 : [n, 1];
-}, yd = (e) => [2, (t, n) => {
-	new DataView(n).setUint16(t, e);
-}], bd = (e, t) => {
-	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
-	try {
-		return [n.getUint16(t), 2];
-	} catch {
-		return;
-	}
-}, xd = (e) => [4, (t, n) => {
-	new DataView(n).setUint32(t, e);
-}], Sd = (e, t) => {
-	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
-	try {
-		return [n.getUint32(t), 4];
-	} catch {
-		return;
-	}
-}, Cd = (e) => [8, (t, n) => {
-	new DataView(n).setBigUint64(t, e);
-}], wd = (e, t) => {
-	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
-	try {
-		return [n.getBigUint64(t), 8];
-	} catch {
-		return;
-	}
-}, H = (e) => {
-	let [t, n] = Td(e.length);
-	return [t + e.length, (r, i) => {
-		n(r, i), new Uint8Array(i).set(e, r + t);
-	}];
-};
-function Td(e) {
-	if (e < 64) return [1, (t, n) => {
-		new DataView(n).setUint8(t, e & 63);
-	}];
-	if (e < 16384) return [2, (t, n) => {
-		let r = new DataView(n);
-		r.setUint8(t, e >> 8 & 63 | 64), r.setUint8(t + 1, e & 255);
-	}];
-	if (e < 1073741824) return [4, (t, n) => {
-		let r = new DataView(n);
-		r.setUint8(t, e >> 24 & 63 | 128), r.setUint8(t + 1, e >> 16 & 255), r.setUint8(t + 2, e >> 8 & 255), r.setUint8(t + 3, e & 255);
-	}];
-	throw new Do("Length too large to encode (max is 2^30 - 1)");
-}
-function Ed(e, t = 0) {
-	if (t >= e.length) throw new Do("Offset beyond buffer");
-	let n = e[t], r = n >> 6;
-	if (r === 0) return {
-		length: n & 63,
-		lengthFieldSize: 1
-	};
-	if (r === 1) {
-		if (t + 2 > e.length) throw new Do("Incomplete 2-byte length");
-		return {
-			length: (n & 63) << 8 | e[t + 1],
-			lengthFieldSize: 2
-		};
-	}
-	if (r === 2) {
-		if (t + 4 > e.length) throw new Do("Incomplete 4-byte length");
-		return {
-			length: (n & 63) << 24 | e[t + 1] << 16 | e[t + 2] << 8 | e[t + 3],
-			lengthFieldSize: 4
-		};
-	}
-	throw new Do("8-byte length not supported in this implementation");
-}
-var U = (e, t) => {
-	if (t >= e.length) throw new Do("Offset beyond buffer");
-	let { length: n, lengthFieldSize: r } = Ed(e, t), i = r + n;
-	if (t + i > e.length) throw new Do("Data length exceeds buffer");
-	return [e.subarray(t + r, t + i), i];
-};
-function W(e) {
-	return (t) => {
-		let n = 0, r = (e, t) => {};
-		for (let i = 0; i < t.length; i++) {
-			let [a, o] = e(t[i]), s = r, c = n;
-			r = (e, t) => {
-				s(e, t), o(e + c, t);
-			}, n += a;
-		}
-		let [i, a] = Td(n);
-		return [i + n, (e, t) => {
-			a(e, t), r(e + i, t);
-		}];
-	};
-}
-function G(e) {
-	return (t, n) => {
-		let r = U(t, n);
-		if (r === void 0) return;
-		let [i, a] = r, o = 0, s = [];
-		for (; o < i.length;) {
-			let t = e(i, o);
-			if (t === void 0) return;
-			let [n, r] = t;
-			s.push(n), o += r;
-		}
-		return [s, a];
-	};
-}
-function Dd(e) {
-	return V([W(V([B(H, yo), e], ([e, t]) => [e, t]))], (e) => [Object.entries(e)]);
-}
-function Od(e) {
-	return L(G(R([L(U, vo), e], (e, t) => [e, t])), (e) => {
-		let t = {};
-		for (let [n, r] of e) t[n] = r;
-		return t;
-	});
-}
-function kd(e, t) {
-	return B(W(V([e, t], ([e, t]) => [e, t])), (e) => Object.entries(e).map(([e, t]) => [Number(e), t]));
-}
-function Ad(e, t) {
-	return L(G(R([e, t], (e, t) => [e, t])), (e) => {
-		let t = {};
-		for (let [n, r] of e) t[n] = r;
-		return t;
-	});
-}
-function jd(e) {
-	return B(W(V([Cd, e], ([e, t]) => [e, t])), (e) => Array.from(e.entries()));
-}
-function Md(e) {
-	return L(G(R([wd, e], (e, t) => [e, t])), (e) => new Map(e));
-}
-// node_modules/ts-mls/dist/src/crypto/hash.js
-function Nd(e, t, n) {
-	return n.digest(Pd(e, t));
-}
-function Pd(e, t) {
-	let n = new TextEncoder().encode(e);
-	return z(hd([H, H]))([n, t]);
-}
-// node_modules/ts-mls/dist/src/codec/optional.js
-function Fd(e) {
-	return (t) => {
-		if (t) {
-			let [n, r] = e(t);
-			return [n + 1, (e, t) => {
-				new DataView(t).setUint8(e, 1), r(e + 1, t);
-			}];
-		}
-		return [1, (e, t) => {
-			new DataView(t).setUint8(e, 0);
-		}];
-	};
-}
-function Id(e) {
-	return (t, n) => {
-		if (vd(t, n)?.[0] == 1) {
-			let r = e(t, n + 1);
-			return r === void 0 ? void 0 : [r[0], r[1] + 1];
-		}
-		return [void 0, 1];
-	};
-}
-// node_modules/ts-mls/dist/src/util/enumHelpers.js
-function Ld(e) {
-	return (t) => Object.values(e).includes(t) ? Rd(e)[t] : void 0;
-}
-function Rd(e) {
-	return Object.entries(e).reduce((e, [t, n]) => ({
-		...e,
-		[n]: t
-	}), {});
-}
-function zd(e) {
-	return (t) => {
-		let n = Ld(e)(t);
-		return n === void 0 ? t.toString() : n;
-	};
-}
-function Bd(e) {
-	return (t) => {
-		let n = e[t];
-		return n === void 0 ? Number(t) : n;
-	};
-}
-// node_modules/ts-mls/dist/src/crypto/ciphersuite.js
-var Vd = {
-	MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519: 1,
-	MLS_128_DHKEMP256_AES128GCM_SHA256_P256: 2,
-	MLS_128_DHKEMX25519_CHACHA20POLY1305_SHA256_Ed25519: 3,
-	MLS_256_DHKEMX448_AES256GCM_SHA512_Ed448: 4,
-	MLS_256_DHKEMP521_AES256GCM_SHA512_P521: 5,
-	MLS_256_DHKEMX448_CHACHA20POLY1305_SHA512_Ed448: 6,
-	MLS_256_DHKEMP384_AES256GCM_SHA384_P384: 7,
-	MLS_128_MLKEM512_AES128GCM_SHA256_Ed25519: 77,
-	MLS_128_MLKEM512_CHACHA20POLY1305_SHA256_Ed25519: 78,
-	MLS_256_MLKEM768_AES256GCM_SHA384_Ed25519: 79,
-	MLS_256_MLKEM768_CHACHA20POLY1305_SHA384_Ed25519: 80,
-	MLS_256_MLKEM1024_AES256GCM_SHA512_Ed25519: 81,
-	MLS_256_MLKEM1024_CHACHA20POLY1305_SHA512_Ed25519: 82,
-	MLS_256_XWING_AES256GCM_SHA512_Ed25519: 83,
-	MLS_256_XWING_CHACHA20POLY1305_SHA512_Ed25519: 84,
-	MLS_256_MLKEM1024_AES256GCM_SHA512_MLDSA87: 85,
-	MLS_256_MLKEM1024_CHACHA20POLY1305_SHA512_MLDSA87: 86,
-	MLS_256_XWING_AES256GCM_SHA512_MLDSA87: 87,
-	MLS_256_XWING_CHACHA20POLY1305_SHA512_MLDSA87: 88
-}, Hd = B(yd, Bd(Vd)), Ud = ld(bd, zd(Vd)), Wd = {
-	application_id: 1,
-	ratchet_tree: 2,
-	required_capabilities: 3,
-	external_pub: 4,
-	external_senders: 5
-}, Gd = B(yd, (e) => Wd[e]), Kd = ld(bd, Ld(Wd));
-// node_modules/ts-mls/dist/src/util/constantTimeCompare.js
-function qd(e, t) {
-	if (e.length !== t.length) return !1;
-	let n = 0;
-	for (let r = 0; r < e.length; r++) n |= e[r] ^ t[r];
-	return n === 0;
-}
-// node_modules/ts-mls/dist/src/extension.js
-var Jd = (e) => typeof e == "number" ? yd(e) : Gd(e), Yd = dd(Kd, bd), Xd = V([Jd, H], (e) => [e.extensionType, e.extensionData]), Zd = R([Yd, U], (e, t) => ({
-	extensionType: e,
-	extensionData: t
-}));
-function Qd(e, t) {
-	return e.filter((e) => !$d(e.extensionType)).every((e) => t.extensions.includes(ef(e.extensionType)));
-}
-function $d(e) {
-	return typeof e != "number";
-}
-function ef(e) {
-	return typeof e == "number" ? e : Wd[e];
-}
-// node_modules/ts-mls/dist/src/crypto/signature.js
-async function tf(e, t, n, r) {
-	return r.sign(e, z(hd([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
-}
-async function nf(e, t, n, r, i) {
-	return i.verify(e, z(hd([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), r);
-}
-// node_modules/ts-mls/dist/src/protocolVersion.js
-var rf = { mls10: 1 }, af = B(yd, (e) => rf[e]), of = ld(bd, Ld(rf)), sf = {
-	basic: 1,
-	x509: 2
-}, cf = B(yd, Bd(sf)), lf = ld(bd, zd(sf)), uf = V([
-	W(af),
-	W(Hd),
-	W(yd),
-	W(yd),
-	W(cf)
-], (e) => [
-	e.versions,
-	e.ciphersuites,
-	e.extensions,
-	e.proposals,
-	e.credentials
-]), df = R([
-	G(of),
-	G(Ud),
-	G(bd),
-	G(bd),
-	G(lf)
-], (e, t, n, r, i) => ({
-	versions: e,
-	ciphersuites: t,
-	extensions: n,
-	proposals: r,
-	credentials: i
-})), ff = V([cf, H], (e) => [e.credentialType, e.identity]), pf = V([cf, W(H)], (e) => [e.credentialType, e.certificates]), mf = V([cf, H], (e) => [e.credentialType, e.data]), hf = (e) => {
-	switch (e.credentialType) {
-		case "basic": return ff(e);
-		case "x509": return pf(e);
-		default: return mf(e);
-	}
-}, gf = L(U, (e) => ({
-	credentialType: "basic",
-	identity: e
-})), _f = L(G(U), (e) => ({
-	credentialType: "x509",
-	certificates: e
-})), vf = ud(lf, (e) => {
-	switch (e) {
-		case "basic": return gf;
-		case "x509": return _f;
-	}
-}), yf = {
-	key_package: 1,
-	update: 2,
-	commit: 3
-}, bf = B(_d, (e) => yf[e]), xf = ld(vd, Ld(yf)), Sf = V([Cd, Cd], (e) => [e.notBefore, e.notAfter]), Cf = R([wd, wd], (e, t) => ({
-	notBefore: e,
-	notAfter: t
-})), wf = {
-	notBefore: 0n,
-	notAfter: 9223372036854775807n
-}, Tf = V([
-	H,
-	H,
-	hf,
-	uf
-], (e) => [
-	e.hpkePublicKey,
-	e.signaturePublicKey,
-	e.credential,
-	e.capabilities
-]), Ef = R([
-	U,
-	U,
-	vf,
-	df
-], (e, t, n, r) => ({
-	hpkePublicKey: e,
-	signaturePublicKey: t,
-	credential: n,
-	capabilities: r
-})), Df = V([
-	bf,
-	Sf,
-	W(Xd)
-], (e) => [
-	"key_package",
-	e.lifetime,
-	e.extensions
-]), Of = V([bf, W(Xd)], (e) => [e.leafNodeSource, e.extensions]), kf = V([
-	bf,
-	H,
-	W(Xd)
-], (e) => [
-	e.leafNodeSource,
-	e.parentHash,
-	e.extensions
-]), Af = (e) => {
-	switch (e.leafNodeSource) {
-		case "key_package": return Df(e);
-		case "update": return Of(e);
-		case "commit": return kf(e);
-	}
-}, jf = R([Cf, G(Zd)], (e, t) => ({
-	leafNodeSource: "key_package",
-	lifetime: e,
-	extensions: t
-})), Mf = L(G(Zd), (e) => ({
-	leafNodeSource: "update",
-	extensions: e
-})), Nf = R([U, G(Zd)], (e, t) => ({
-	leafNodeSource: "commit",
-	parentHash: e,
-	extensions: t
-})), Pf = ud(xf, (e) => {
-	switch (e) {
-		case "key_package": return jf;
-		case "update": return Mf;
-		case "commit": return Nf;
-	}
-}), Ff = V([
-	Of,
-	H,
-	xd
-], (e) => [
-	e,
-	e.groupId,
-	e.leafIndex
-]), If = V([
-	kf,
-	H,
-	xd
-], (e) => [
-	e,
-	e.groupId,
-	e.leafIndex
-]), Lf = (e) => {
-	switch (e.leafNodeSource) {
-		case "key_package": return Df(e);
-		case "update": return Ff(e);
-		case "commit": return If(e);
-	}
-}, Rf = R([
-	Mf,
-	U,
-	Sd
-], (e, t, n) => ({
-	...e,
-	groupId: t,
-	leafIndex: n
-})), zf = R([
-	Nf,
-	U,
-	Sd
-], (e, t, n) => ({
-	...e,
-	groupId: t,
-	leafIndex: n
-}));
-ud(xf, (e) => {
-	switch (e) {
-		case "key_package": return jf;
-		case "update": return Rf;
-		case "commit": return zf;
-	}
-});
-var Bf = V([Tf, Lf], (e) => [e, e]), Vf = V([
-	Tf,
-	Af,
-	H
-], (e) => [
-	e,
-	e,
-	e.signature
-]), Hf = R([
-	Ef,
-	Pf,
-	U
-], (e, t, n) => ({
-	...e,
-	...t,
-	signature: n
-})), Uf = ld(Hf, (e) => e.leafNodeSource === "key_package" ? e : void 0), Wf = ld(Hf, (e) => e.leafNodeSource === "commit" ? e : void 0), Gf = ld(Hf, (e) => e.leafNodeSource === "update" ? e : void 0);
-function Kf(e, t, n) {
-	switch (e.leafNodeSource) {
-		case "key_package": return {
-			...e,
-			leafNodeSource: e.leafNodeSource
-		};
-		case "update": return {
-			...e,
-			leafNodeSource: e.leafNodeSource,
-			groupId: t,
-			leafIndex: n
-		};
-		case "commit": return {
-			...e,
-			leafNodeSource: e.leafNodeSource,
-			groupId: t,
-			leafIndex: n
-		};
-	}
-}
-async function qf(e, t, n) {
-	return {
-		...e,
-		signature: await tf(t, "LeafNodeTBS", z(Bf)(e), n)
-	};
-}
-async function Jf(e, t, n) {
-	return {
-		...e,
-		signature: await tf(t, "LeafNodeTBS", z(Bf)(e), n)
-	};
-}
-function Yf(e, t, n, r) {
-	return nf(e.signaturePublicKey, "LeafNodeTBS", z(Bf)(Kf(e, t, n)), e.signature, r);
-}
-function Xf(e, t) {
-	return nf(e.signaturePublicKey, "LeafNodeTBS", z(Bf)(e), e.signature, t);
-}
-// node_modules/ts-mls/dist/src/keyPackage.js
-var Zf = V([
-	af,
-	Hd,
-	H,
-	Vf,
-	W(Xd)
-], (e) => [
-	e.version,
-	e.cipherSuite,
-	e.initKey,
-	e.leafNode,
-	e.extensions
-]), Qf = R([
-	of,
-	Ud,
-	U,
-	Uf,
-	G(Zd)
-], (e, t, n, r, i) => ({
-	version: e,
-	cipherSuite: t,
-	initKey: n,
-	leafNode: r,
-	extensions: i
-})), $f = V([Zf, H], (e) => [e, e.signature]), ep = R([Qf, U], (e, t) => ({
-	...e,
-	signature: t
-}));
-async function tp(e, t, n) {
-	return {
-		...e,
-		signature: await tf(t, "KeyPackageTBS", z(Zf)(e), n)
-	};
-}
-async function np(e, t) {
-	return nf(e.leafNode.signaturePublicKey, "KeyPackageTBS", z(Zf)(e), e.signature, t);
-}
-function rp(e, t) {
-	return Nd("MLS 1.0 KeyPackage Reference", z($f)(e), t);
-}
-async function ip(e, t, n, r, i, a, o) {
-	let s = await a.hpke.generateKeyPair(), c = await a.hpke.generateKeyPair(), l = {
-		initPrivateKey: await a.hpke.exportPrivateKey(s.privateKey),
-		hpkePrivateKey: await a.hpke.exportPrivateKey(c.privateKey),
-		signaturePrivateKey: i.signKey
-	}, u = {
-		leafNodeSource: "key_package",
-		hpkePublicKey: await a.hpke.exportPublicKey(c.publicKey),
-		signaturePublicKey: i.publicKey,
-		extensions: o ?? [],
-		credential: e,
-		capabilities: t,
-		lifetime: n
-	};
-	return {
-		publicPackage: await tp({
-			version: "mls10",
-			cipherSuite: a.name,
-			initKey: await a.hpke.exportPublicKey(s.publicKey),
-			leafNode: await Jf(u, i.signKey, a.signature),
-			extensions: r
-		}, i.signKey, a.signature),
-		privatePackage: l
-	};
-}
-// node_modules/ts-mls/dist/src/crypto/kdf.js
-function ap(e, t, n, r, i) {
-	return i.expand(e, z(hd([
-		yd,
-		H,
-		H
-	]))([
-		r,
-		new TextEncoder().encode(`MLS 1.0 ${t}`),
-		n
-	]), r);
-}
-async function K(e, t, n) {
-	return ap(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n);
-}
-// node_modules/ts-mls/dist/src/presharedkey.js
-var op = {
-	external: 1,
-	resumption: 2
-}, sp = B(_d, (e) => op[e]), cp = ld(vd, Ld(op)), lp = {
-	application: 1,
-	reinit: 2,
-	branch: 3
-}, up = B(_d, (e) => lp[e]), dp = ld(vd, Ld(lp)), fp = V([sp, H], (e) => [e.psktype, e.pskId]), pp = V([
-	sp,
-	up,
-	H,
-	Cd
-], (e) => [
-	e.psktype,
-	e.usage,
-	e.pskGroupId,
-	e.pskEpoch
-]), mp = R([
-	dp,
-	U,
-	wd
-], (e, t, n) => ({
-	usage: e,
-	pskGroupId: t,
-	pskEpoch: n
-})), hp = (e) => {
-	switch (e.psktype) {
-		case "external": return fp(e);
-		case "resumption": return pp(e);
-	}
-}, gp = ud(cp, (e) => {
-	switch (e) {
-		case "external": return L(U, (t) => ({
-			psktype: e,
-			pskId: t
-		}));
-		case "resumption": return L(mp, (t) => ({
-			psktype: e,
-			...t
-		}));
-	}
-}), _p = V([hp, H], (e) => [e, e.pskNonce]), vp = R([gp, U], (e, t) => ({
-	...e,
-	pskNonce: t
-})), yp = V([
-	_p,
-	yd,
-	yd
-], (e) => [
-	e.id,
-	e.index,
-	e.count
-]);
-async function bp(e, t, n, r, i, a) {
-	let o = new Uint8Array(a.kdf.size);
-	return a.kdf.extract(await ap(await a.kdf.extract(o, n), "derived psk", z(yp)({
-		id: t,
-		index: r,
-		count: i
-	}), a.kdf.size, a.kdf), e);
-}
-// node_modules/ts-mls/dist/src/defaultProposalType.js
-var xp = {
-	add: 1,
-	update: 2,
-	remove: 3,
-	psk: 4,
-	reinit: 5,
-	external_init: 6,
-	group_context_extensions: 7
-}, Sp = B(yd, (e) => xp[e]), Cp = ld(bd, Ld(xp)), wp = B($f, (e) => e.keyPackage), Tp = L(ep, (e) => ({ keyPackage: e })), Ep = B(Vf, (e) => e.leafNode), Dp = L(Gf, (e) => ({ leafNode: e })), Op = B(xd, (e) => e.removed), kp = L(Sd, (e) => ({ removed: e })), Ap = B(_p, (e) => e.preSharedKeyId), jp = L(vp, (e) => ({ preSharedKeyId: e })), Mp = V([
-	H,
-	af,
-	Hd,
-	W(Xd)
-], (e) => [
-	e.groupId,
-	e.version,
-	e.cipherSuite,
-	e.extensions
-]), Np = R([
-	U,
-	of,
-	Ud,
-	G(Zd)
-], (e, t, n, r) => ({
-	groupId: e,
-	version: t,
-	cipherSuite: n,
-	extensions: r
-})), Pp = B(H, (e) => e.kemOutput), Fp = L(U, (e) => ({ kemOutput: e })), Ip = B(W(Xd), (e) => e.extensions), Lp = L(G(Zd), (e) => ({ extensions: e })), Rp = V([Sp, wp], (e) => [e.proposalType, e.add]), zp = V([Sp, Ep], (e) => [e.proposalType, e.update]), Bp = V([Sp, Op], (e) => [e.proposalType, e.remove]), Vp = V([Sp, Ap], (e) => [e.proposalType, e.psk]), Hp = V([Sp, Mp], (e) => [e.proposalType, e.reinit]), Up = V([Sp, Pp], (e) => [e.proposalType, e.externalInit]), Wp = V([Sp, Ip], (e) => [e.proposalType, e.groupContextExtensions]), Gp = V([yd, H], (e) => [e.proposalType, e.proposalData]), Kp = (e) => {
-	switch (e.proposalType) {
-		case "add": return Rp(e);
-		case "update": return zp(e);
-		case "remove": return Bp(e);
-		case "psk": return Vp(e);
-		case "reinit": return Hp(e);
-		case "external_init": return Up(e);
-		case "group_context_extensions": return Wp(e);
-		default: return Gp(e);
-	}
-}, qp = L(Tp, (e) => ({
-	proposalType: "add",
-	add: e
-})), Jp = L(Dp, (e) => ({
-	proposalType: "update",
-	update: e
-})), Yp = L(kp, (e) => ({
-	proposalType: "remove",
-	remove: e
-})), Xp = L(jp, (e) => ({
-	proposalType: "psk",
-	psk: e
-})), Zp = L(Np, (e) => ({
-	proposalType: "reinit",
-	reinit: e
-})), Qp = L(Fp, (e) => ({
-	proposalType: "external_init",
-	externalInit: e
-})), $p = L(Lp, (e) => ({
-	proposalType: "group_context_extensions",
-	groupContextExtensions: e
-}));
-function em(e) {
-	return L(U, (t) => ({
-		proposalType: e,
-		proposalData: t
-	}));
-}
-var tm = dd(ud(Cp, (e) => {
-	switch (e) {
-		case "add": return qp;
-		case "update": return Jp;
-		case "remove": return Yp;
-		case "psk": return Xp;
-		case "reinit": return Zp;
-		case "external_init": return Qp;
-		case "group_context_extensions": return $p;
-	}
-}), ud(bd, (e) => em(e))), nm = {
-	proposal: 1,
-	reference: 2
-}, rm = B(_d, (e) => nm[e]), im = ld(vd, Ld(nm)), am = V([rm, Kp], (e) => [e.proposalOrRefType, e.proposal]), om = V([rm, H], (e) => [e.proposalOrRefType, e.reference]), sm = (e) => {
-	switch (e.proposalOrRefType) {
-		case "proposal": return am(e);
-		case "reference": return om(e);
-	}
-}, cm = ud(im, (e) => {
-	switch (e) {
-		case "proposal": return L(tm, (t) => ({
-			proposalOrRefType: e,
-			proposal: t
-		}));
-		case "reference": return L(U, (t) => ({
-			proposalOrRefType: e,
-			reference: t
-		}));
-	}
-});
-// node_modules/ts-mls/dist/src/crypto/hpke.js
-function lm(e, t, n, r, i) {
-	return i.seal(e, r, z(hd([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), /* @__PURE__ */ new Uint8Array());
-}
-function um(e, t, n, r, i, a) {
-	return a.open(e, r, i, z(hd([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
-}
-// node_modules/ts-mls/dist/src/groupContext.js
-var dm = V([
-	af,
-	Hd,
-	H,
-	Cd,
-	H,
-	H,
-	W(Xd)
-], (e) => [
-	e.version,
-	e.cipherSuite,
-	e.groupId,
-	e.epoch,
-	e.treeHash,
-	e.confirmedTranscriptHash,
-	e.extensions
-]), fm = R([
-	of,
-	Ud,
-	U,
-	wd,
-	U,
-	U,
-	G(Zd)
-], (e, t, n, r, i, a, o) => ({
-	version: e,
-	cipherSuite: t,
-	groupId: n,
-	epoch: r,
-	treeHash: i,
-	confirmedTranscriptHash: a,
-	extensions: o
-}));
-async function pm(e, t, n, r) {
-	let i = r === void 0 ? new Uint8Array(n.size) : r;
-	return ap(await n.extract(t, i), "epoch", z(dm)(e), n.size, n);
-}
-async function mm(e, t, n, r) {
-	return ap(await r.extract(t, n), "joiner", z(dm)(e), r.size, r);
-}
-// node_modules/ts-mls/dist/src/nodeType.js
-var hm = {
-	leaf: 1,
-	parent: 2
-}, gm = B(_d, (e) => hm[e]), _m = ld(vd, Ld(hm)), vm = V([
-	H,
-	H,
-	W(xd)
-], (e) => [
-	e.hpkePublicKey,
-	e.parentHash,
-	e.unmergedLeaves
-]), ym = R([
-	U,
-	U,
-	G(Sd)
-], (e, t, n) => ({
-	hpkePublicKey: e,
-	parentHash: t,
-	unmergedLeaves: n
-}));
-// node_modules/ts-mls/dist/src/treemath.js
-function q(e) {
-	return e;
-}
-function J(e) {
-	return e;
-}
-function bm(e) {
-	if (e === 0) return 0;
-	let t = 0;
-	for (; e >> t > 0;) t++;
-	return t - 1;
-}
-function xm(e) {
-	if (!(e & 1)) return 0;
-	let t = 0;
-	for (; (e >> t & 1) == 1;) t++;
-	return t;
-}
-function Sm(e) {
-	return e % 2 == 0;
-}
-function Y(e) {
-	return q(e * 2);
-}
-function Cm(e) {
-	return J(e / 2);
-}
-function X(e) {
-	return e == 0 ? 0 : (e - 1) / 2 + 1;
-}
-function wm(e) {
-	return e === 0 ? 0 : 2 * (e - 1) + 1;
-}
-function Tm(e) {
-	return q((1 << bm(e)) - 1);
-}
-function Em(e) {
-	return Tm(wm(e));
-}
-function Dm(e) {
-	let t = xm(e);
-	if (t === 0) throw new P("leaf node has no children");
-	return q(e ^ 1 << t - 1);
-}
-function Om(e) {
-	let t = xm(e);
-	if (t === 0) throw new P("leaf node has no children");
-	return q(e ^ 3 << t - 1);
-}
-function km(e, t) {
-	if (e === Em(t)) throw new P("root node has no parent");
-	let n = xm(e), r = e >> n + 1 & 1;
-	return q((e | 1 << n) ^ r << n + 1);
-}
-function Am(e, t) {
-	let n = km(e, t);
-	return e < n ? Om(n) : Dm(n);
-}
-function jm(e, t) {
-	let n = Em(t);
-	if (e === n) return [];
-	let r = [];
-	for (; e !== n;) e = km(e, t), r.push(e);
-	return r;
-}
-function Mm(e, t) {
-	if (e === Em(t)) return [];
-	let n = jm(e, t);
-	return n.unshift(e), n.pop(), n.map((e) => Am(e, t));
-}
-function Nm(e, t, n) {
-	return jm(e, X(n)).includes(t);
-}
-// node_modules/ts-mls/dist/src/ratchetTree.js
-var Pm = (e) => {
-	switch (e.nodeType) {
-		case "parent": return V([gm, vm], (e) => [e.nodeType, e.parent])(e);
-		case "leaf": return V([gm, Vf], (e) => [e.nodeType, e.leaf])(e);
-	}
-}, Fm = ud(_m, (e) => {
-	switch (e) {
-		case "parent": return L(ym, (t) => ({
-			nodeType: e,
-			parent: t
-		}));
-		case "leaf": return L(Hf, (t) => ({
-			nodeType: e,
-			leaf: t
-		}));
-	}
-});
-function Im(e) {
-	switch (e.nodeType) {
-		case "parent": return e.parent.hpkePublicKey;
-		case "leaf": return e.leaf.hpkePublicKey;
-	}
-}
-function Lm(e) {
-	if (e[e.length - 1] === void 0) throw new P("The last node in the ratchet tree must be non-blank.");
-	let t = Rm(e.length), n = e.slice();
-	for (; n.length < t;) n.push(void 0);
-	return n;
-}
-function Rm(e) {
-	let t = 0;
-	for (; (1 << t + 1) - 1 < e;) t++;
-	return (1 << t + 1) - 1;
-}
-function zm(e) {
-	let t = e.length - 1;
-	for (; t >= 0 && e[t] === void 0;) t--;
-	return e.slice(0, t + 1);
-}
-var Bm = B(W(Fd(Pm)), zm), Vm = L(G(Id(Fm)), Lm);
-function Hm(e) {
-	let t = e.findIndex((e, t) => e === void 0 && Sm(q(t)));
-	if (!(t < 0)) return q(t);
-}
-function Um(e, t) {
-	let n = q(e.length + 1);
-	return [[
-		...e,
-		void 0,
-		{
-			nodeType: "leaf",
-			leaf: t
-		},
-		...Array(e.length - 1)
-	], n];
-}
-function Wm(e, t) {
-	let n = Hm(e);
-	if (n === void 0) return Um(e, t);
-	let r = Cm(n), i = jm(n, X(e.length)), a = e.slice();
-	for (let t of i) {
-		let n = e[t];
-		if (n !== void 0) {
-			let e = n;
-			a[t] = {
-				nodeType: "parent",
-				parent: {
-					...e.parent,
-					unmergedLeaves: [...e.parent.unmergedLeaves, r]
-				}
-			};
-		}
-	}
-	return a[n] = {
-		nodeType: "leaf",
-		leaf: t
-	}, [a, n];
-}
-function Gm(e, t, n) {
-	let r = Y(n), i = jm(r, X(e.length)), a = e.slice();
-	for (let t of i) e[t] !== void 0 && (a[t] = void 0);
-	return a[r] = {
-		nodeType: "leaf",
-		leaf: t
-	}, a;
-}
-function Km(e, t) {
-	let n = Y(t), r = jm(n, X(e.length)), i = e.slice();
-	for (let t of r) e[t] !== void 0 && (i[t] = void 0);
-	return i[n] = void 0, qm(i);
-}
-function qm(e) {
-	return Lm(zm(e));
-}
-function Jm(e, t) {
-	let n = e[t];
-	if (n === void 0) {
-		if (Sm(t)) return [];
-		let n = Dm(t), r = Om(t), i = Jm(e, n), a = Jm(e, r);
-		return [...i, ...a];
-	}
-	return Sm(t) ? [t] : [t, ...(n.nodeType === "parent" ? n.parent.unmergedLeaves : []).map((e) => Y(J(e)))];
-}
-function Ym(e, t) {
-	let n = Y(e), r = Cm(q(t.length)), i = Mm(n, r);
-	return jm(n, r).filter((e, n) => Jm(t, i[n]).length !== 0);
-}
-function Xm(e, t) {
-	let n = Y(e), r = X(t.length), i = Mm(n, r);
-	return jm(n, r).reduce((e, n, r) => {
-		let a = Jm(t, i[r]);
-		return a.length === 0 ? e : [...e, {
-			nodeIndex: n,
-			resolution: a
-		}];
-	}, []);
-}
-function Zm(e, t) {
-	let n = e.slice();
-	function r(e) {
-		return t.find((t) => e === t) !== void 0;
-	}
-	for (let [t, i] of e.entries()) if (i !== void 0) {
-		let e = q(t);
-		Sm(e) && r(Cm(e)) ? n[t] = void 0 : i.nodeType === "parent" && (n[t] = {
-			...i,
-			parent: {
-				...i.parent,
-				unmergedLeaves: i.parent.unmergedLeaves.filter((e) => !r(e))
-			}
-		});
-	}
-	return qm(n);
-}
-function Qm(e, t, n) {
-	let r = Em(X(e.length)), i = Y(t);
-	for (; i != r;) {
-		i = km(i, X(e.length));
-		let t = e[i];
-		if (t !== void 0) {
-			if (t.nodeType === "leaf") throw new P("Expected parent node");
-			let e = n(i, t.parent);
-			if (e !== void 0) return [e, i];
-		}
-	}
-}
-function $m(e, t) {
-	return Qm(e, Cm(t), (e, t) => e)?.[0] ?? Em(X(e.length));
-}
-function eh(e, t) {
-	let n = e.findIndex((e, n) => {
-		if (Sm(q(n)) && e !== void 0) {
-			if (e.nodeType === "parent") throw new P("Found parent node in leaf node position");
-			return qd(z(Vf)(e.leaf), z(Vf)(t));
-		}
-		return !1;
-	});
-	return n === -1 ? void 0 : Cm(q(n));
-}
-function th(e, t) {
-	let n = e[Y(t)];
-	if (n === void 0 || n.nodeType === "parent") throw new N("Unable to find leafnode for leafIndex");
-	return n.leaf.signaturePublicKey;
-}
-// node_modules/ts-mls/dist/src/treeHash.js
-var nh = V([
-	gm,
-	xd,
-	Fd(Vf)
-], (e) => [
-	e.nodeType,
-	e.leafIndex,
-	e.leafNode
-]), rh = R([Sd, Id(Hf)], (e, t) => ({
-	nodeType: "leaf",
-	leafIndex: e,
-	leafNode: t
-})), ih = V([
-	gm,
-	Fd(vm),
-	H,
-	H
-], (e) => [
-	e.nodeType,
-	e.parentNode,
-	e.leftHash,
-	e.rightHash
-]), ah = R([
-	Id(ym),
-	U,
-	U
-], (e, t, n) => ({
-	nodeType: "parent",
-	parentNode: e,
-	leftHash: t,
-	rightHash: n
-}));
-ud(_m, (e) => {
-	switch (e) {
-		case "leaf": return rh;
-		case "parent": return ah;
-	}
-});
-async function oh(e, t) {
-	return lh(e, Tm(e.length), t);
-}
-var sh = [];
-async function ch(e, t, n, r) {
-	let i = [r, ...Object.values(n)], a = sh[e];
-	if (a?.inputs.every((e, t) => e === i[t])) return a.hash;
-	let o = await r.digest(z(t)(n));
-	return sh[e] = {
-		inputs: i,
-		hash: o
-	}, o;
-}
-async function lh(e, t, n) {
-	if (Sm(t)) {
-		let r = e[t];
-		if (r?.nodeType === "parent") throw new P("Somehow found parent node in leaf position");
-		return await ch(t, nh, {
-			nodeType: "leaf",
-			leafIndex: Cm(t),
-			leafNode: r?.leaf
-		}, n);
-	}
-	{
-		let r = e[t];
-		if (r?.nodeType === "leaf") throw new P("Somehow found leaf node in parent position");
-		let i = await lh(e, Dm(t), n), a = await lh(e, Om(t), n);
-		return await ch(t, ih, {
-			nodeType: "parent",
-			parentNode: r?.parent,
-			leftHash: i,
-			rightHash: a
-		}, n);
-	}
-}
-// node_modules/ts-mls/dist/src/parentHash.js
-var uh = V([
-	H,
-	H,
-	H
-], (e) => [
-	e.encryptionKey,
-	e.parentHash,
-	e.originalSiblingTreeHash
-]);
-function dh(e, t) {
-	for (let n of e) if ((t[n] ?? 0) !== 1) return !1;
-	return !0;
-}
-async function fh(e, t) {
-	let n = e.reduce((e, t, n) => t !== void 0 && t.nodeType === "parent" ? [...e, n] : e, []);
-	return n.length === 0 || dh(n, await ph(e, t));
-}
-function ph(e, t) {
-	return e.reduce(async (n, r, i) => {
-		let a = q(i);
-		if (!Sm(a) || r === void 0 || mh(r) === void 0) return n;
-		let o = { ...await n }, s = Em(X(e.length));
-		for (; a !== s;) {
-			let n = e[a];
-			if (n === void 0) continue;
-			let [r, i] = await hh(e, a, t);
-			if (i === void 0) throw new P("Reached root before completing parent hash coeverage");
-			let s = mh(n);
-			if (s !== void 0 && qd(r, s)) {
-				let e = (o[i] ?? 0) + 1;
-				o = {
-					...o,
-					[i]: e
-				};
-			} else break;
-			a = i;
-		}
-		return o;
-	}, Promise.resolve({}));
-}
-function mh(e) {
-	if (e.nodeType === "parent") return e.parent.parentHash;
-	if (e.leaf.leafNodeSource === "commit") return e.leaf.parentHash;
-}
-async function hh(e, t, n) {
-	let r = Em(X(e.length));
-	if (t === r) return [/* @__PURE__ */ new Uint8Array(), void 0];
-	let i = $m(e, t), a = e[i];
-	if (i === r && a === void 0) return [/* @__PURE__ */ new Uint8Array(), i];
-	let o = t < i ? Om(i) : Dm(i);
-	if (a === void 0 || a.nodeType === "leaf") throw new P("Expected non-blank parent Node");
-	let s = await lh(a.parent.unmergedLeaves.length === 0 ? e : Zm(e, a.parent.unmergedLeaves), o, n), c = {
-		encryptionKey: a.parent.hpkePublicKey,
-		parentHash: a.parent.parentHash,
-		originalSiblingTreeHash: s
-	};
-	return [await n.digest(z(uh)(c)), i];
-}
-// node_modules/ts-mls/dist/src/hpkeCiphertext.js
-var gh = V([H, H], (e) => [e.kemOutput, e.ciphertext]), _h = R([U, U], (e, t) => ({
-	kemOutput: e,
-	ciphertext: t
-})), vh = V([H, W(gh)], (e) => [e.hpkePublicKey, e.encryptedPathSecret]), yh = R([U, G(_h)], (e, t) => ({
-	hpkePublicKey: e,
-	encryptedPathSecret: t
-})), bh = V([Vf, W(vh)], (e) => [e.leafNode, e.nodes]), xh = R([Wf, G(yh)], (e, t) => ({
-	leafNode: e,
-	nodes: t
-}));
-async function Sh(e, t, n, r, i, a = []) {
-	let o = e[Y(t)];
-	if (o === void 0 || o.nodeType === "parent") throw new P("Expected non-blank leaf node");
-	let s = i.rng.randomBytes(i.kdf.size), c = await K(s, "node", i.kdf), l = await i.hpke.deriveKeyPair(c), u = Xm(t, e), d = e.slice();
-	Eh(d, t);
-	let [f, p] = await Th(u, s, t, d, i, new Set(a)), m = await wh(u, p, i), h = await hh(m, Y(t), i.hash), g = await qf({
-		leafNodeSource: "commit",
-		hpkePublicKey: await i.hpke.exportPublicKey(l.publicKey),
-		extensions: o.leaf.extensions,
-		capabilities: o.leaf.capabilities,
-		credential: o.leaf.credential,
-		signaturePublicKey: o.leaf.signaturePublicKey,
-		parentHash: h[0],
-		groupId: n.groupId,
-		leafIndex: t
-	}, r, i.signature);
-	m[Y(t)] = {
-		nodeType: "leaf",
-		leaf: g
-	};
-	let _ = await oh(m, i.hash), ee = {
-		...n,
-		treeHash: _,
-		epoch: n.epoch + 1n
-	}, te = f.slice(0, f.length - 1).reverse();
-	return [
-		m,
-		{
-			leafNode: g,
-			nodes: await Promise.all(te.map(Ch(e, m, ee, i)))
-		},
-		te,
-		l.privateKey
-	];
-}
-function Ch(e, t, n, r) {
-	return async (i) => ({
-		hpkePublicKey: Im(t[i.nodeIndex]),
-		encryptedPathSecret: await Promise.all(i.sendTo.map(async (t) => {
-			let { ct: a, enc: o } = await lm(await r.hpke.importPublicKey(Im(e[t])), "UpdatePathNode", z(dm)(n), i.secret, r.hpke);
-			return {
-				ciphertext: a,
-				kemOutput: o
-			};
-		}))
-	});
-}
-async function wh(e, t, n) {
-	for (let r = e.length - 1; r >= 0; r--) {
-		let { nodeIndex: i } = e[r], a = await hh(t, i, n.hash), o = t[i];
-		if (o === void 0 || o.nodeType === "leaf") throw new P("Expected non-blank parent node");
-		t[i] = {
-			nodeType: "parent",
-			parent: {
-				...o.parent,
-				parentHash: a[0]
-			}
-		};
-	}
-	return t;
-}
-async function Th(e, t, n, r, i, a = /* @__PURE__ */ new Set()) {
-	return await e.reduce(async (e, { nodeIndex: t, resolution: n }) => {
-		let [r, o] = await e, s = r[0], c = await K(s.secret, "path", i.kdf), l = await K(c, "node", i.kdf), { publicKey: u } = await i.hpke.deriveKeyPair(l);
-		return o[t] = {
-			nodeType: "parent",
-			parent: {
-				hpkePublicKey: await i.hpke.exportPublicKey(u),
-				parentHash: /* @__PURE__ */ new Uint8Array(),
-				unmergedLeaves: []
-			}
-		}, [[{
-			nodeIndex: t,
-			secret: c,
-			sendTo: a.size === 0 ? n : n.filter((e) => !a.has(e))
-		}, ...r], o];
-	}, Promise.resolve([[{
-		secret: t,
-		nodeIndex: Y(n),
-		sendTo: []
-	}], r]));
-}
-function Eh(e, t) {
-	for (let n of jm(Y(t), X(e.length))) e[n] = void 0;
-}
-async function Dh(e, t, n, r, i = !1) {
-	if (!i) {
-		let r = e[Y(t)];
-		if (r === void 0 || r.nodeType === "parent") throw new P("Leaf node not defined or is parent");
-		if (qd(r.leaf.hpkePublicKey, n.leafNode.hpkePublicKey)) throw new N("Public key in the LeafNode is the same as the committer's current leaf node");
-	}
-	if (n.nodes.some((t) => e.some((e) => e?.nodeType === "parent" && qd(e.parent.hpkePublicKey, t.hpkePublicKey)))) throw new N("Public keys in the UpdatePath may not appear in a node of the new ratchet tree");
-	let a = e.slice();
-	a[Y(t)] = {
-		nodeType: "leaf",
-		leaf: n.leafNode
-	};
-	let o = Ym(t, e).reverse();
-	Eh(a, t);
-	let s = n.nodes.slice().reverse();
-	if (s.length !== o.length) throw new N("Invalid length of UpdatePath");
-	for (let [e, t] of o.entries()) {
-		let n = await hh(a, t, r);
-		a[t] = {
-			nodeType: "parent",
-			parent: {
-				hpkePublicKey: s[e].hpkePublicKey,
-				unmergedLeaves: [],
-				parentHash: n[0]
-			}
-		};
-	}
-	if (!qd((await hh(a, Y(t), r))[0], n.leafNode.parentHash)) throw new N("Parent hash did not match the UpdatePath");
-	return a;
-}
-function Oh(e, t, n) {
-	let r = Xm(n, e);
-	for (let { nodeIndex: n } of r) if (Nm(Y(t), n, e.length)) return n;
-	throw new N("Could not find common ancestor");
-}
-function kh(e, t, n, r) {
-	let i = Xm(n, e);
-	for (let [n, { nodeIndex: a, resolution: o }] of i.entries()) if (Nm(Y(t), a, e.length)) return {
-		nodeIndex: a,
-		resolution: o,
-		updateNode: r.nodes[n]
-	};
-	throw new N("Could not find common ancestor");
-}
-// node_modules/ts-mls/dist/src/commit.js
-var Ah = V([W(sm), Fd(bh)], (e) => [e.proposals, e.path]), jh = R([G(cm), Id(xh)], (e, t) => ({
-	proposals: e,
-	path: t
-})), Mh = {
-	application: 1,
-	proposal: 2,
-	commit: 3
-}, Nh = B(_d, (e) => Mh[e]), Ph = ld(vd, Ld(Mh)), Fh = {
-	mls_public_message: 1,
-	mls_private_message: 2,
-	mls_welcome: 3,
-	mls_group_info: 4,
-	mls_key_package: 5
-}, Ih = (e) => B(yd, (e) => Fh[e])(e), Lh = ld(bd, Ld(Fh)), Rh = {
-	member: 1,
-	external: 2,
-	new_member_proposal: 3,
-	new_member_commit: 4
-}, zh = B(_d, (e) => Rh[e]), Bh = ld(vd, Ld(Rh)), Vh = (e) => {
-	switch (e.senderType) {
-		case "member": return V([zh, xd], (e) => [e.senderType, e.leafIndex])(e);
-		case "external": return V([zh, xd], (e) => [e.senderType, e.senderIndex])(e);
-		case "new_member_proposal":
-		case "new_member_commit": return zh(e.senderType);
-	}
-}, Hh = ud(Bh, (e) => {
-	switch (e) {
-		case "member": return L(Sd, (t) => ({
-			senderType: e,
-			leafIndex: t
-		}));
-		case "external": return L(Sd, (t) => ({
-			senderType: e,
-			senderIndex: t
-		}));
-		case "new_member_proposal": return L(() => [void 0, 0], () => ({ senderType: e }));
-		case "new_member_commit": return L(() => [void 0, 0], () => ({ senderType: e }));
-	}
-});
-function Uh(e) {
-	return e.senderType === "member" ? e.leafIndex : void 0;
-}
-var Wh = V([Nh, H], (e) => [e.contentType, e.applicationData]), Gh = V([Nh, Kp], (e) => [e.contentType, e.proposal]), Kh = V([Nh, Ah], (e) => [e.contentType, e.commit]), qh = (e) => {
-	switch (e.contentType) {
-		case "application": return Wh(e);
-		case "proposal": return Gh(e);
-		case "commit": return Kh(e);
-	}
-}, Jh = L(U, (e) => ({
-	contentType: "application",
-	applicationData: e
-})), Yh = L(tm, (e) => ({
-	contentType: "proposal",
-	proposal: e
-})), Xh = L(jh, (e) => ({
-	contentType: "commit",
-	commit: e
-})), Zh = ud(Ph, (e) => {
-	switch (e) {
-		case "application": return Jh;
-		case "proposal": return Yh;
-		case "commit": return Xh;
-	}
-});
-function Qh(e, t, n) {
-	return {
-		protocolVersion: n.version,
-		wireformat: t,
-		content: e,
-		senderType: e.sender.senderType,
-		context: n
-	};
-}
-var $h = V([
-	H,
-	Cd,
-	Vh,
-	H,
-	qh
-], (e) => [
-	e.groupId,
-	e.epoch,
-	e.sender,
-	e.authenticatedData,
-	e
-]), eg = R([
-	U,
-	wd,
-	Hh,
-	U,
-	Zh
-], (e, t, n, r, i) => ({
-	groupId: e,
-	epoch: t,
-	sender: n,
-	authenticatedData: r,
-	...i
-})), tg = V([
-	af,
-	Ih,
-	$h,
-	(e) => {
-		switch (e.senderType) {
-			case "member":
-			case "new_member_commit": return dm(e.context);
-			case "external":
-			case "new_member_proposal": return gd;
-		}
-	}
-], (e) => [
-	e.protocolVersion,
-	e.wireformat,
-	e.content,
-	e
-]), ng = (e) => {
-	switch (e.contentType) {
-		case "commit": return rg(e);
-		case "application":
-		case "proposal": return gd;
-	}
-}, rg = B(H, (e) => e.confirmationTag), ig = V([H, ng], (e) => [e.signature, e]), ag = L(U, (e) => ({
-	contentType: "commit",
-	confirmationTag: e
-}));
-function og(e) {
-	switch (e) {
-		case "commit": return R([U, ag], (e, t) => ({
-			signature: e,
-			...t
-		}));
-		case "application":
-		case "proposal": return L(U, (t) => ({
-			signature: t,
-			contentType: e
-		}));
-	}
-}
-async function sg(e, t, n, r, i, a) {
-	return nf(e, "FramedContentTBS", z(tg)(Qh(n, t, i)), r.signature, a);
-}
-function cg(e, t, n) {
-	return tf(e, "FramedContentTBS", z(tg)(t), n);
-}
-function lg(e, t, n) {
-	return n.mac(e, t);
-}
-function ug(e, t, n, r) {
-	return r.verifyMac(e, t, n);
-}
-async function dg(e, t, n, r, i, a, o) {
-	let s = {
-		protocolVersion: e.version,
-		wireformat: t,
-		content: {
-			contentType: "commit",
-			commit: n,
-			groupId: e.groupId,
-			epoch: e.epoch,
-			sender: r,
-			authenticatedData: i
-		},
-		senderType: "member",
-		context: e
-	}, c = await cg(a, s, o);
-	return {
-		framedContent: s.content,
-		signature: c
-	};
-}
-// node_modules/ts-mls/dist/src/authenticatedContent.js
-var fg = V([
-	Ih,
-	$h,
-	ig
-], (e) => [
-	e.wireformat,
-	e.content,
-	e.auth
-]);
-ud(eg, (e) => L(og(e.contentType), (t) => ({
-	content: e,
-	auth: t
-})));
-var pg = V([tg, ig], (e) => [e.contentTbs, e.auth]);
-function mg(e, t, n) {
-	return n.mac(e, z(pg)(t));
-}
-function hg(e, t, n, r) {
-	return r.verifyMac(e, n, z(pg)(t));
-}
-function gg(e, t) {
-	return Nd("MLS 1.0 Proposal Reference", z(fg)(e), t);
-}
-// node_modules/ts-mls/dist/src/groupInfo.js
-var _g = V([
-	dm,
-	W(Xd),
-	H,
-	xd
-], (e) => [
-	e.groupContext,
-	e.extensions,
-	e.confirmationTag,
-	e.signer
-]), vg = R([
-	fm,
-	G(Zd),
-	U,
-	Sd
-], (e, t, n, r) => ({
-	groupContext: e,
-	extensions: t,
-	confirmationTag: n,
-	signer: r
-})), yg = V([_g, H], (e) => [e, e.signature]), bg = R([vg, U], (e, t) => ({
-	...e,
-	signature: t
-}));
-function xg(e) {
-	let t = e.extensions.find((e) => e.extensionType === "ratchet_tree");
-	if (t !== void 0) {
-		let e = Vm(t.extensionData, 0);
-		if (e === void 0) throw new Do("Could not decode RatchetTree");
-		return e[0];
-	}
-}
-async function Sg(e, t, n) {
-	let r = await tf(t, "GroupInfoTBS", z(_g)(e), n);
-	return {
-		...e,
-		signature: r
-	};
-}
-function Cg(e, t, n) {
-	return nf(t, "GroupInfoTBS", z(_g)(e), e.signature, n);
-}
-async function wg(e, t, n, r) {
-	let i = await K(await pm(e.groupContext, t, r.kdf, n), "confirm", r.kdf);
-	return r.hash.verifyMac(i, e.confirmationTag, e.groupContext.confirmedTranscriptHash);
-}
-async function Tg(e, t, n) {
-	return K(await n.extract(e, t), "welcome", n);
-}
-async function Eg(e, t, n, r, i) {
-	return ap(await K(e, t, i.kdf), "exported", await i.hash.digest(n), r, i.kdf);
-}
-async function Dg(e, t, n, r) {
-	let i = await pm(n, e, r, t), a = await K(i, "encryption", r);
-	return [await Og(i, r), a];
-}
-async function Og(e, t) {
-	return {
-		initSecret: await K(e, "init", t),
-		senderDataSecret: await K(e, "sender data", t),
-		exporterSecret: await K(e, "exporter", t),
-		externalSecret: await K(e, "external", t),
-		confirmationKey: await K(e, "confirm", t),
-		membershipKey: await K(e, "membership", t),
-		resumptionPsk: await K(e, "resumption", t),
-		epochAuthenticator: await K(e, "authentication", t)
-	};
-}
-async function kg(e, t, n, r, i) {
-	let a = await mm(n, e, t, i), o = await Tg(a, r, i), [s, c] = await Dg(a, r, n, i);
-	return {
-		welcomeSecret: o,
-		joinerSecret: a,
-		encryptionSecret: c,
-		keySchedule: s
-	};
-}
-// node_modules/ts-mls/dist/src/secretTree.js
-var Ag = V([
-	H,
-	xd,
-	kd(xd, H)
-], (e) => [
-	e.secret,
-	e.generation,
-	e.unusedGenerations
-]), jg = R([
-	U,
-	Sd,
-	Ad(Sd, U)
-], (e, t, n) => ({
-	secret: e,
-	generation: t,
-	unusedGenerations: n
-})), Mg = V([Ag, Ag], (e) => [e.handshake, e.application]), Ng = R([jg, jg], (e, t) => ({
-	handshake: e,
-	application: t
-})), Pg = W(Mg), Fg = G(Ng);
-function Ig(e) {
-	let t = Array(e.length * 2);
-	for (let n of e) {
-		t.push(n.application.secret), t.push(n.handshake.secret);
-		for (let e of Object.values(n.application.unusedGenerations)) t.push(e);
-		for (let e of Object.values(n.handshake.unusedGenerations)) t.push(e);
-	}
-	return t;
-}
-async function Lg(e, t, n) {
-	return await Promise.all([].map(async (e) => {
-		let t = await Rg(e, "application", n);
-		return {
-			handshake: await Rg(e, "handshake", n),
-			application: t
-		};
-	}));
-}
-async function Rg(e, t, n) {
-	return {
-		secret: await ap(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n),
-		generation: 0,
-		unusedGenerations: {}
-	};
-}
-// node_modules/ts-mls/dist/src/transcriptHash.js
-var zg = V([
-	Ih,
-	$h,
-	H
-], (e) => [
-	e.wireformat,
-	e.content,
-	e.signature
-]);
-function Bg(e, t, n) {
-	let [r, i] = zg(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
-	return o.set(e, 0), i(e.byteLength, a), n.digest(o);
-}
-function Vg(e, t, n) {
-	let [r, i] = H(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
-	return o.set(e, 0), i(e.byteLength, a), n.digest(o);
-}
-// node_modules/ts-mls/dist/src/groupSecrets.js
-var Hg = V([
-	H,
-	Fd(H),
-	W(_p)
-], (e) => [
-	e.joinerSecret,
-	e.pathSecret,
-	e.psks
-]), Ug = R([
-	U,
-	Id(U),
-	G(vp)
-], (e, t, n) => ({
-	joinerSecret: e,
-	pathSecret: t,
-	psks: n
-})), Wg = V([H, gh], (e) => [e.newMember, e.encryptedGroupSecrets]), Gg = R([U, _h], (e, t) => ({
-	newMember: e,
-	encryptedGroupSecrets: t
-})), Kg = V([
-	Hd,
-	W(Wg),
-	H
-], (e) => [
-	e.cipherSuite,
-	e.secrets,
-	e.encryptedGroupInfo
-]), qg = R([
-	Ud,
-	G(Gg),
-	U
-], (e, t, n) => ({
-	cipherSuite: e,
-	secrets: t,
-	encryptedGroupInfo: n
-}));
-function Jg(e, t) {
-	return ap(e, "nonce", /* @__PURE__ */ new Uint8Array(), t.hpke.nonceLength, t.kdf);
-}
-function Yg(e, t) {
-	return ap(e, "key", /* @__PURE__ */ new Uint8Array(), t.hpke.keyLength, t.kdf);
-}
-async function Xg(e, t, n) {
-	let r = await Yg(t, n), i = await Jg(t, n);
-	return await n.hpke.encryptAead(r, i, void 0, z(yg)(e));
-}
-async function Zg(e, t, n, r) {
-	let i = await Tg(t, n, r.kdf), a = await Yg(i, r), o = await Jg(i, r);
-	return bg(await r.hpke.decryptAead(a, o, void 0, e.encryptedGroupInfo), 0)?.[0];
-}
-function Qg(e, t, n, r) {
-	return lm(e, "Welcome", t, z(Hg)(n), r);
-}
-async function $g(e, t, n, r) {
-	let i = n.secrets.find((e) => qd(e.newMember, t));
-	if (i === void 0) throw new N("No matching secret found");
-	return Ug(await um(e, "Welcome", n.encryptedGroupInfo, i.encryptedGroupSecrets.kemOutput, i.encryptedGroupSecrets.ciphertext, r), 0)?.[0];
-}
-// node_modules/ts-mls/dist/src/pathSecrets.js
-function e_(e) {
-	return e.reduce((e, t) => ({
-		...e,
-		[t.nodeIndex]: t.secret
-	}), {});
-}
-async function t_(e, t, n, r) {
-	let i = Em(X(e.length)), a = (await n_(e, t, n, r))[i];
-	if (a === void 0) throw new P("Could not find secret for root");
-	return K(a, "path", r);
-}
-async function n_(e, t, n, r) {
-	let i = Em(X(e.length)), a = t, o = { [t]: n };
-	for (; a != i;) {
-		let t = $m(e, a);
-		o[t] = e[t] === void 0 ? o[a] : await K(o[a], "path", r), a = t;
-	}
-	return o;
-}
-kd(xd, H), Ad(Sd, U);
-function r_(e, t) {
-	return {
-		...e,
-		privateKeys: {
-			...e.privateKeys,
-			...t.privateKeys
-		}
-	};
-}
-function i_(e, t) {
-	return {
-		...e,
-		privateKeys: {
-			...e.privateKeys,
-			[Y(J(e.leafIndex))]: t
-		}
-	};
-}
-async function a_(e, t, n) {
-	let r = await Promise.all(Object.entries(e).map(async ([e, t]) => {
-		let r = await K(t, "node", n.kdf), { privateKey: i } = await n.hpke.deriveKeyPair(r);
-		return [Number(e), await n.hpke.exportPrivateKey(i)];
-	}));
-	return {
-		leafIndex: t,
-		privateKeys: Object.fromEntries(r)
-	};
-}
-// node_modules/ts-mls/dist/src/unappliedProposals.js
-var o_ = V([Kp, Fd(xd)], (e) => [e.proposal, e.senderLeafIndex]), s_ = R([tm, Id(Sd)], (e, t) => ({
-	proposal: e,
-	senderLeafIndex: t
-}));
-Dd(o_), Od(s_);
-function c_(e, t, n, r) {
-	let i = vo(e);
-	return {
-		...t,
-		[i]: {
-			proposal: n,
-			senderLeafIndex: r
-		}
-	};
-}
-// node_modules/ts-mls/dist/src/pskIndex.js
-var l_ = { findPsk(e) {} };
-async function u_(e, t, n, r) {
-	return e.reduce(async (r, i, a) => {
-		let [o, s] = await r, c = t.findPsk(i);
-		if (c === void 0) throw new N("Could not find pskId referenced in proposal");
-		return [await bp(o, i, c, a, e.length, n), [...s, i]];
-	}, Promise.resolve([r, []]));
-}
-// node_modules/ts-mls/dist/src/util/addToMap.js
-function d_(e, t, n) {
-	let r = new Map(e);
-	return r.set(t, n), r;
-}
-var f_ = R([
-	G(bd),
-	G(bd),
-	G(lf)
-], (e, t, n) => ({
-	extensionTypes: e,
-	proposalTypes: t,
-	credentialTypes: n
-})), p_ = {
-	keyRetentionConfig: {
-		retainKeysForGenerations: 10,
-		retainKeysForEpochs: 4,
-		maximumForwardRatchetSteps: 200
-	},
-	lifetimeConfig: {
-		maximumTotalLifetime: 2628000n,
-		validateLifetimeOnReceive: !1
-	},
-	keyPackageEqualityConfig: {
-		compareKeyPackages(e, t) {
-			return qd(e.leafNode.signaturePublicKey, t.leafNode.signaturePublicKey);
-		},
-		compareKeyPackageToLeafNode(e, t) {
-			return qd(e.leafNode.signaturePublicKey, t.signaturePublicKey);
-		}
-	},
-	paddingConfig: {
-		kind: "padUntilLength",
-		padUntilLength: 256
-	},
-	authService: { async validateCredential(e, t) {
-		return !0;
-	} }
-}, m_ = R([U, vf], (e, t) => ({
-	signaturePublicKey: e,
-	credential: t
-}));
-ud(L(U, (e) => new TextDecoder().decode(e)), (e) => {
-	switch (e) {
-		case "active": return pd({ kind: "active" });
-		case "suspendedPendingReinit": return L(Np, (e) => ({
-			kind: "suspendedPendingReinit",
-			reinit: e
-		}));
-		case "removedFromGroup": return pd({ kind: "removedFromGroup" });
-		default: return md();
-	}
-});
-var h_ = V([
-	H,
-	Pg,
-	Bm,
-	H,
-	dm
-], (e) => [
-	e.resumptionPsk,
-	e.secretTree,
-	e.ratchetTree,
-	e.senderDataSecret,
-	e.groupContext
-]), g_ = R([
-	U,
-	Fg,
-	Vm,
-	U,
-	fm
-], (e, t, n, r, i) => ({
-	resumptionPsk: e,
-	secretTree: t,
-	ratchetTree: n,
-	senderDataSecret: r,
-	groupContext: i
-}));
-jd(h_), Md(g_), jd(h_);
-function __(e) {
-	if (e.groupActiveState.kind === "suspendedPendingReinit") throw new Oo("Cannot send messages while Group is suspended pending reinit");
-	if (e.groupActiveState.kind === "removedFromGroup") throw new Oo("Cannot send messages after being removed from group");
-}
-var v_ = {
-	add: [],
-	update: [],
-	remove: [],
-	psk: [],
-	reinit: [],
-	external_init: [],
-	group_context_extensions: []
-};
-function y_(e) {
-	return e.reduce((e, { proposal: t }) => [...e, ...t.groupContextExtensions.extensions], []);
-}
-async function b_(e, t, n, r, i, a) {
-	if (e.update.some((e) => e.senderLeafIndex !== void 0 && e.senderLeafIndex === t)) return new N("Commit cannot contain an update proposal sent by committer");
-	if (e.remove.some((e) => e.proposal.remove.removed === t)) return new N("Commit cannot contain a remove proposal removing committer");
-	if (e.update.some(({ senderLeafIndex: t }, n) => e.update.some(({ senderLeafIndex: e }, r) => t === e && n !== r) || e.remove.some((e) => e.proposal.remove.removed === t)) || e.remove.some((t, n) => e.remove.some((e, r) => e.proposal.remove.removed === t.proposal.remove.removed && n !== r) || e.update.some(({ senderLeafIndex: e }) => t.proposal.remove.removed === e))) return new N("Commit cannot contain multiple update and/or remove proposals that apply to the same leaf");
-	if (e.add.some(({ proposal: t }, n) => e.add.some(({ proposal: e }, i) => r.compareKeyPackages(t.add.keyPackage, e.add.keyPackage) && n !== i))) return new N("Commit cannot contain multiple Add proposals that contain KeyPackages that represent the same client");
-	if (e.add.some(({ proposal: t }) => a.some((n, i) => n !== void 0 && n.nodeType === "leaf" && r.compareKeyPackageToLeafNode(t.add.keyPackage, n.leaf) && e.remove.every((e) => e.proposal.remove.removed !== Cm(q(i)))))) return new N("Commit cannot contain an Add proposal for someone already in the group");
-	if (!e.add.every(({ proposal: e }) => Qd(n.extensions, e.add.keyPackage.leafNode.capabilities))) return new N("Added leaf node that doesn't support extension in GroupContext");
-	if (e.psk.some((t, n) => e.psk.some((e, r) => qd(z(_p)(t.proposal.psk.preSharedKeyId), z(_p)(e.proposal.psk.preSharedKeyId)) && n !== r))) return new N("Commit cannot contain PreSharedKey proposals that reference the same PreSharedKeyID");
-	if (e.group_context_extensions.length > 1) return new N("Commit cannot contain multiple GroupContextExtensions proposals");
-	let o = y_(e.group_context_extensions), s = o.find((e) => e.extensionType === "required_capabilities");
-	if (s !== void 0) {
-		let t = f_(s.extensionData, 0);
-		if (t === void 0) return new Do("Could not decode required_capabilities");
-		if (!a.filter((e) => e !== void 0 && e.nodeType === "leaf").every((e) => S_(t[0], e.leaf.capabilities))) return new N("Not all members support required capabilities");
-		if (!e.add.every((e) => S_(t[0], e.proposal.add.keyPackage.leafNode.capabilities))) return new N("Commit contains add proposals of member without required capabilities");
-	}
-	return await x_(o, i);
-}
-async function x_(e, t) {
-	let n = e.filter((e) => e.extensionType === "external_senders");
-	for (let e of n) {
-		let n = m_(e.extensionData, 0);
-		if (n === void 0) return new Do("Could not decode external_senders");
-		if (!await t.validateCredential(n[0].credential, n[0].signaturePublicKey)) return new N("Could not validate external credential");
-	}
-}
-function S_(e, t) {
-	return e.credentialTypes.every((e) => t.credentials.includes(e)) && e.extensionTypes.every((e) => t.extensions.includes(e)) && e.proposalTypes.every((e) => t.proposals.includes(e));
-}
-async function C_(e, t, n, r, i, a) {
-	let o = /* @__PURE__ */ new Set(), s = /* @__PURE__ */ new Set(), c = /* @__PURE__ */ new Set();
-	for (let [i, l] of e.entries()) {
-		let u = q(i);
-		if (l?.nodeType === "leaf") {
-			if (!Sm(u)) return new N("Received Ratchet Tree is not structurally sound");
-			let e = vo(l.leaf.hpkePublicKey);
-			if (o.has(e)) return new N("hpke keys not unique");
-			o.add(e);
-			let i = vo(l.leaf.signaturePublicKey);
-			if (s.has(i)) return new N("signature keys not unique");
-			s.add(i), c.add(l.leaf.credential.credentialType);
-			let d = l.leaf.leafNodeSource === "key_package" ? await D_(l.leaf, t, !1, n, r, a.signature) : await w_(l.leaf, Cm(u), t, r, a.signature);
-			if (d !== void 0) return d;
-		} else if (l?.nodeType === "parent") {
-			if (Sm(u)) return new N("Received Ratchet Tree is not structurally sound");
-			let t = vo(l.parent.hpkePublicKey);
-			if (o.has(t)) return new N("hpke keys not unique");
-			o.add(t);
-			for (let t of l.parent.unmergedLeaves) {
-				let n = J(t), r = jm(Y(n), X(e.length));
-				if (e[Y(n)]?.nodeType !== "leaf" || !r.includes(q(i))) return new N("Unmerged leaf did not represent a non-blank descendant leaf node");
-				for (let n of r.slice(0, r.indexOf(q(i)))) {
-					let r = e[n];
-					if (r !== void 0) {
-						if (r.nodeType !== "parent") return new P("Expected parent node");
-						if (!r.parent.unmergedLeaves.includes(t)) return new N("non-blank intermediate node must list leaf node in its unmerged_leaves");
-					}
-				}
-			}
-		}
-	}
-	for (let t of e) if (t?.nodeType === "leaf") {
-		for (let e of c) if (!t.leaf.capabilities.credentials.includes(e)) return new N("LeafNode has credential that is not supported by member of the group");
-	}
-	if (!await fh(e, a.hash)) return new ko("Unable to verify parent hash");
-	if (!qd(i, await oh(e, a.hash))) return new N("Unable to verify tree hash");
-}
-async function w_(e, t, n, r, i) {
-	if (!await Yf(e, n.groupId, t, i)) return new ko("Could not verify leaf node signature");
-	let a = await E_(e, n, r);
-	if (a !== void 0) return a;
-}
-function T_(e) {
-	if (e !== void 0) throw e;
-}
-async function E_(e, t, n) {
-	if (!await n.validateCredential(e.credential, e.signaturePublicKey)) return new N("Could not validate credential");
-	let r = t.extensions.find((e) => e.extensionType === "required_capabilities");
-	if (r !== void 0) {
-		let t = f_(r.extensionData, 0);
-		if (t === void 0) return new Do("Could not decode required_capabilities");
-		if (!S_(t[0], e.capabilities)) return new N("LeafNode does not support required capabilities");
-	}
-	if (!Qd(e.extensions, e.capabilities)) return new N("LeafNode contains extension not listed in capabilities");
-}
-async function D_(e, t, n, r, i, a) {
-	if (!await Xf(e, a)) return new ko("Could not verify leaf node signature");
-	if ((n || r.validateLifetimeOnReceive) && e.leafNodeSource === "key_package") {
-		let t = BigInt(Math.floor(Date.now() / 1e3));
-		if (e.lifetime.notBefore > t || e.lifetime.notAfter < t) return new N("Current time not within Lifetime");
-	}
-	let o = await E_(e, t, i);
-	if (o !== void 0) return o;
-}
-async function O_(e, t, n) {
-	let r = /* @__PURE__ */ new Set(), i = /* @__PURE__ */ new Set();
-	for (let [a, o] of e.entries()) if (o?.nodeType === "leaf") {
-		if (!o.leaf.capabilities.credentials.includes(t.credential.credentialType)) return new N("LeafNode has credential that is not supported by member of the group");
-		let e = vo(o.leaf.hpkePublicKey);
-		if (r.has(e)) return new N("hpke keys not unique");
-		r.add(e);
-		let s = vo(o.leaf.signaturePublicKey);
-		if (i.has(s) && n !== Cm(q(a))) return new N("signature keys not unique");
-		i.add(s);
-	} else if (o?.nodeType === "parent") {
-		let e = vo(o.parent.hpkePublicKey);
-		if (r.has(e)) return new N("hpke keys not unique");
-		r.add(e);
-	}
-}
-async function k_(e, t, n, r, i, a, o) {
-	if (e.cipherSuite !== t.cipherSuite) return new N("Invalid CipherSuite");
-	if (e.version !== t.version) return new N("Invalid mls version");
-	let s = await O_(n, e.leafNode);
-	if (s !== void 0) return s;
-	let c = await D_(e.leafNode, t, r, i, a, o);
-	if (c !== void 0) return c;
-	if (!await np(e, o)) return new ko("Invalid keypackage signature");
-	if (qd(e.initKey, e.leafNode.hpkePublicKey)) return new N("Cannot have identicial init and encryption keys");
-}
-function A_(e, t) {
-	if (t[Y(J(e.removed))] === void 0) return new N("Tried to remove empty leaf node");
-}
-async function j_(e, t, n, r, i, a) {
-	let o = t.reduce((t, r) => {
-		if (r.proposalOrRefType === "proposal") return [...t, {
-			proposal: r.proposal,
-			senderLeafIndex: n
-		}];
-		let i = e.unappliedProposals[vo(r.reference)];
-		if (i === void 0) throw new N("Could not find proposal with supplied reference");
-		return [...t, i];
-	}, []), s = o.reduce((e, t) => {
-		if (typeof t.proposal.proposalType == "number") return e;
-		let n = e[t.proposal.proposalType] ?? [];
-		return {
-			...e,
-			[t.proposal.proposalType]: [...n, t]
-		};
-	}, v_), c = new Uint8Array(a.kdf.size);
-	if (s.external_init.length > 0 || s.reinit.length > 0) throw new N("Unsupported proposal");
-	{
-		T_(await b_(s, n, e.groupContext, e.clientConfig.keyPackageEqualityConfig, e.clientConfig.authService, e.ratchetTree));
-		let t = y_(s.group_context_extensions), [l, u] = await L_(e.ratchetTree, s, e.groupContext, i, e.clientConfig.authService, e.clientConfig.lifetimeConfig, a.signature), [d, f] = await u_(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, c), p = l[Y(J(e.privatePath.leafIndex))] === void 0, m = o.length === 0 || Object.values(s.update).length > 0 || Object.values(s.remove).length > 0;
-		return {
-			tree: l,
-			pskSecret: d,
-			additionalResult: {
-				kind: "memberCommit",
-				addedLeafNodes: u,
-				extensions: t
-			},
-			pskIds: f,
-			needsUpdatePath: m,
-			selfRemoved: p,
-			allProposals: o
-		};
-	}
-}
-function M_(e, t) {
-	return { findPsk(n) {
-		if (n.psktype === "external") return t[vo(n.pskId)];
-		if (e !== void 0 && qd(n.pskGroupId, e.groupContext.groupId)) return n.pskEpoch === e.groupContext.epoch ? e.keySchedule.resumptionPsk : e.historicalReceiverData.get(n.pskEpoch)?.resumptionPsk;
-	} };
-}
-async function N_(e, t, n, r, i, a, o) {
-	let s = await Bg(await Vg(e.confirmedTranscriptHash, a, o), {
-		wireformat: t,
-		content: n,
-		signature: r
-	}, o);
-	return {
-		...e,
-		epoch: e.epoch + 1n,
-		treeHash: i,
-		confirmedTranscriptHash: s
-	};
-}
-async function P_(e, t, n, r, i, a, o, s = p_) {
-	return (await F_(e, t, n, r, i, a, o, s))[0];
-}
-async function F_(e, t, n, r, i, a, o, s = p_) {
-	let c = await rp(t, i.hash), l = await $g(await i.hpke.importPrivateKey(n.initPrivateKey), c, e, i.hpke);
-	if (l === void 0) throw new Do("Could not decode group secrets");
-	let u = new Uint8Array(i.kdf.size), [d, f] = await u_(l.psks, r, i, u), p = await Zg(e, l.joinerSecret, d, i);
-	if (p === void 0) throw new Do("Could not decode group info");
-	if (f.find((e) => e.psktype === "resumption") !== void 0) throw new N("No prior state passed for resumption");
-	if (!Qd(p.groupContext.extensions, t.leafNode.capabilities)) throw new Oo("client does not support every extension in the GroupContext");
-	let m = xg(p) ?? a;
-	if (m === void 0) throw new Oo("No RatchetTree passed and no ratchet_tree extension");
-	let h = m[Y(J(p.signer))];
-	if (h === void 0) throw new N("Could not find signer leafNode");
-	if (h.nodeType === "parent") throw new N("Expected non blank leaf node");
-	if (!await s.authService.validateCredential(h.leaf.credential, h.leaf.signaturePublicKey)) throw new N("Could not validate credential");
-	if (!await Cg(p, h.leaf.signaturePublicKey, i.signature)) throw new ko("Could not verify groupInfo signature");
-	if (p.groupContext.cipherSuite !== t.cipherSuite) throw new N("cipher suite in the GroupInfo does not match the cipher_suite in the KeyPackage");
-	T_(await C_(m, p.groupContext, s.lifetimeConfig, s.authService, p.groupContext.treeHash, i));
-	let g = eh(m, t.leafNode);
-	if (g === void 0) throw new N("Could not find own leaf when processing welcome");
-	let _ = {
-		leafIndex: g,
-		privateKeys: { [Y(g)]: n.hpkePrivateKey }
-	}, ee = Oh(m, g, J(p.signer)), te = l.pathSecret === void 0 ? _ : r_(await a_(await n_(m, ee, l.pathSecret, i.kdf), g, i), _), [ne, v] = await Dg(l.joinerSecret, d, p.groupContext, i.kdf);
-	if (!await wg(p, l.joinerSecret, d, i)) throw new ko("Could not verify confirmation tag");
-	let y = await Lg(X(m.length), v, i.kdf);
-	return xo(v), xo(l.joinerSecret), [{
-		groupContext: p.groupContext,
-		ratchetTree: m,
-		privatePath: te,
-		signaturePrivateKey: n.signaturePrivateKey,
-		confirmationTag: p.confirmationTag,
-		unappliedProposals: {},
-		keySchedule: ne,
-		secretTree: y,
-		historicalReceiverData: /* @__PURE__ */ new Map(),
-		groupActiveState: { kind: "active" },
-		clientConfig: s
-	}, p.extensions];
-}
-async function I_(e, t, n, r, i, a = p_) {
-	let o = [{
-		nodeType: "leaf",
-		leaf: t.leafNode
-	}], s = {
-		leafIndex: 0,
-		privateKeys: { 0: n.hpkePrivateKey }
-	}, c = /* @__PURE__ */ new Uint8Array(), l = {
-		version: "mls10",
-		cipherSuite: i.name,
-		epoch: 0n,
-		treeHash: await oh(o, i.hash),
-		groupId: e,
-		extensions: r,
-		confirmedTranscriptHash: c
-	};
-	T_(await x_(r, a.authService));
-	let u = i.rng.randomBytes(i.kdf.size), d = await Og(u, i.kdf), f = await lg(d.confirmationKey, c, i.hash), p = await Lg(1, await K(u, "encryption", i.kdf), i.kdf);
-	return xo(u), {
-		ratchetTree: o,
-		keySchedule: d,
-		secretTree: p,
-		privatePath: s,
-		signaturePrivateKey: n.signaturePrivateKey,
-		unappliedProposals: {},
-		historicalReceiverData: /* @__PURE__ */ new Map(),
-		groupContext: l,
-		confirmationTag: f,
-		groupActiveState: { kind: "active" },
-		clientConfig: a
-	};
-}
-async function L_(e, t, n, r, i, a, o) {
-	let s = await t.update.reduce(async (t, { senderLeafIndex: r, proposal: a }) => {
-		if (r === void 0) throw new P("No sender index found for update proposal");
-		return T_(await w_(a.update.leafNode, r, n, i, o)), T_(await O_(e, a.update.leafNode, r)), Gm(await t, a.update.leafNode, J(r));
-	}, Promise.resolve(e)), c = t.remove.reduce((t, { proposal: n }) => (T_(A_(n.remove, e)), Km(t, J(n.remove.removed))), s), [l, u] = await t.add.reduce(async (t, { proposal: s }) => {
-		T_(await k_(s.add.keyPackage, n, e, r, a, i, o));
-		let [c, l] = await t, [u, d] = Wm(c, s.add.keyPackage.leafNode);
-		return [u, [...l, [Cm(d), s.add.keyPackage]]];
-	}, Promise.resolve([c, []]));
-	return [l, u];
-}
-async function R_(e, t, n, r) {
-	let i = await gg(t, r);
-	return {
-		...e,
-		unappliedProposals: c_(i, e.unappliedProposals, n, Uh(t.content.sender))
-	};
-}
-function z_(e) {
-	let t = d_(e.historicalReceiverData, e.groupContext.epoch, {
-		secretTree: e.secretTree,
-		ratchetTree: e.ratchetTree,
-		senderDataSecret: e.keySchedule.senderDataSecret,
-		groupContext: e.groupContext,
-		resumptionPsk: e.keySchedule.resumptionPsk
-	});
-	return [...t.keys()].length >= e.clientConfig.keyRetentionConfig.retainKeysForEpochs ? B_(t, e.clientConfig.keyRetentionConfig.retainKeysForEpochs) : [t, []];
-}
-function B_(e, t) {
-	let n = [...e.keys()].sort((e, t) => e < t ? -1 : 1), r = n.length - t, i = [], a = /* @__PURE__ */ new Map();
-	for (let [t, o] of n.entries()) {
-		let n = e.get(o);
-		t < r ? i.push(...Ig(n.secretTree)) : a.set(o, n);
-	}
-	return [new Map(n.slice(-t).map((t) => [t, e.get(t)])), []];
-}
-// node_modules/ts-mls/dist/src/publicMessage.js
-var V_ = (e) => {
-	switch (e.senderType) {
-		case "member": return H(e.membershipTag);
-		case "external":
-		case "new_member_proposal":
-		case "new_member_commit": return gd;
-	}
-};
-function H_(e) {
-	switch (e) {
-		case "member": return L(U, (t) => ({
-			senderType: e,
-			membershipTag: t
-		}));
-		case "external":
-		case "new_member_proposal":
-		case "new_member_commit": return pd({ senderType: e });
-	}
-}
-var U_ = V([
-	$h,
-	ig,
-	V_
-], (e) => [
-	e.content,
-	e.auth,
-	e
-]), W_ = ud(eg, (e) => R([og(e.contentType), H_(e.sender.senderType)], (t, n) => ({
-	...n,
-	content: e,
-	auth: t
-})));
-function G_(e, t, n) {
-	switch (n.sender.senderType) {
-		case "member": return th(e, J(n.sender.leafIndex));
-		case "external": {
-			let e = K_(t.extensions, n.sender.senderIndex);
-			if (e === void 0) throw new N("Received external but no external_sender extension");
-			return e.signaturePublicKey;
-		}
-		case "new_member_proposal":
-			if (n.contentType !== "proposal") throw new N("Received new_member_proposal but contentType is not proposal");
-			if (n.proposal.proposalType !== "add") throw new N("Received new_member_proposal but proposalType was not add");
-			return n.proposal.add.keyPackage.leafNode.signaturePublicKey;
-		case "new_member_commit":
-			if (n.contentType !== "commit") throw new N("Received new_member_commit but contentType is not commit");
-			if (n.commit.path === void 0) throw new N("Commit contains no update path");
-			return n.commit.path.leafNode.signaturePublicKey;
-	}
-}
-function K_(e, t) {
-	let n = e.filter((e) => e.extensionType === "external_senders")[t];
-	if (n !== void 0) {
-		let e = m_(n.extensionData, 0);
-		if (e === void 0) throw new Do("Could not decode ExternalSender");
-		return e[0];
-	}
-}
-// node_modules/ts-mls/dist/src/messageProtectionPublic.js
-async function q_(e, t, n, r) {
-	if (n.content.contentType === "application") throw new Oo("Can't make an application message public");
-	if (n.content.sender.senderType == "member") {
-		let i = await mg(e, {
-			contentTbs: Qh(n.content, "mls_public_message", t),
-			auth: n.auth
-		}, r.hash);
-		return {
-			content: n.content,
-			auth: n.auth,
-			senderType: "member",
-			membershipTag: i
-		};
-	}
-	return {
-		content: n.content,
-		auth: n.auth,
-		senderType: n.content.sender.senderType
-	};
-}
-async function J_(e, t, n, r, i, a) {
-	if (r.content.contentType === "application") throw new Oo("Can't make an application message public");
-	if (r.senderType === "member" && !await hg(e, {
-		contentTbs: Qh(r.content, "mls_public_message", t),
-		auth: r.auth
-	}, r.membershipTag, i.hash)) throw new ko("Could not verify membership");
-	if (!await sg(a === void 0 ? G_(n, t, r.content) : a, "mls_public_message", r.content, r.auth, t, i.signature)) throw new ko("Signature invalid");
-	return {
-		wireformat: "mls_public_message",
-		content: r.content,
-		auth: r.auth
-	};
-}
-// node_modules/ts-mls/dist/src/createCommit.js
-var Y_ = () => {
-	throw Error("mls: PrivateMessage is not supported");
-};
-async function X_(e, t) {
-	let { state: n, pskIndex: r = M_(n, {}), cipherSuite: i } = e, { wireAsPublicMessage: a = !1, extraProposals: o = [], ratchetTreeExtension: s = !1, authenticatedData: c = /* @__PURE__ */ new Uint8Array(), groupInfoExtensions: l = [] } = t ?? {};
-	__(n);
-	let u = a ? "mls_public_message" : "mls_private_message", d = Z_(n, o), f = await j_(n, d, J(n.privatePath.leafIndex), r, !0, i);
-	if (f.additionalResult.kind === "externalCommit") throw new Oo("Cannot create externalCommit as a member");
-	let p = f.additionalResult.kind === "reinit" ? f.additionalResult.reinit : void 0, m = f.additionalResult.kind === "memberCommit" ? f.additionalResult.addedLeafNodes.map(([e]) => Y(e)) : [], [h, g, _, ee] = f.needsUpdatePath ? await Sh(f.tree, J(n.privatePath.leafIndex), n.groupContext, n.signaturePrivateKey, i, m) : [
-		f.tree,
-		void 0,
-		[],
-		void 0
-	], te = f.additionalResult.kind === "memberCommit" && f.additionalResult.extensions.length > 0 ? f.additionalResult.extensions : n.groupContext.extensions, ne = {
-		...n.groupContext,
-		extensions: te
-	}, v = r_(ee === void 0 ? n.privatePath : i_(n.privatePath, await i.hpke.exportPrivateKey(ee)), await a_(e_(_), n.privatePath.leafIndex, i)), y = _.at(-1), b = y === void 0 ? g ? i.rng.randomBytes(i.kdf.size) : new Uint8Array(i.kdf.size) : await t_(h, q(y.nodeIndex), y.secret, i.kdf), { signature: x, framedContent: S } = await dg(n.groupContext, u, {
-		proposals: d,
-		path: g
-	}, {
-		senderType: "member",
-		leafIndex: n.privatePath.leafIndex
-	}, c, n.signaturePrivateKey, i.signature), C = await N_(ne, u, S, x, await oh(h, i.hash), n.confirmationTag, i.hash), w = await kg(n.keySchedule.initSecret, b, C, f.pskSecret, i.kdf), re = await lg(w.keySchedule.confirmationKey, C.confirmedTranscriptHash, i.hash), [ie, T, E] = await nv(a, n, c, S, {
-		contentType: S.contentType,
-		signature: x,
-		confirmationTag: re
-	}, i), ae = await Q_(s, C, re, n, h, i, w, f, _, l), oe = f.selfRemoved ? { kind: "removedFromGroup" } : p === void 0 ? { kind: "active" } : {
-		kind: "suspendedPendingReinit",
-		reinit: p
-	}, [se, ce] = z_(n), le = {
-		groupContext: C,
-		ratchetTree: h,
-		secretTree: await Lg(X(h.length), w.encryptionSecret, i.kdf),
-		keySchedule: w.keySchedule,
-		privatePath: v,
-		unappliedProposals: {},
-		historicalReceiverData: se,
-		confirmationTag: re,
-		signaturePrivateKey: n.signaturePrivateKey,
-		groupActiveState: oe,
-		clientConfig: n.clientConfig
-	};
-	return xo(b), xo(w.encryptionSecret), xo(w.joinerSecret), {
-		newState: le,
-		welcome: ae,
-		commit: ie,
-		consumed: [
-			...E,
-			...ce,
-			n.keySchedule.initSecret
-		]
-	};
-}
-function Z_(e, t) {
-	let n = Object.keys(e.unappliedProposals).map((e) => ({
-		proposalOrRefType: "reference",
-		reference: yo(e)
-	})), r = t.map((e) => ({
-		proposalOrRefType: "proposal",
-		proposal: e
-	}));
-	return [...n, ...r];
-}
-async function Q_(e, t, n, r, i, a, o, s, c, l) {
-	let u = await Xg(e ? await tv(t, n, r, i, l, a) : await ev(t, n, r, l, a), o.welcomeSecret, a), d = s.additionalResult.kind === "memberCommit" ? await Promise.all(s.additionalResult.addedLeafNodes.map(([e, t]) => $_(i, e, r, c, a, t, u, o, s))) : [];
-	return d.length > 0 ? {
-		cipherSuite: t.cipherSuite,
-		secrets: d,
-		encryptedGroupInfo: u
-	} : void 0;
-}
-async function $_(e, t, n, r, i, a, o, s, c) {
-	let l = Oh(e, t, J(n.privatePath.leafIndex)), u = r.find((e) => e.nodeIndex === l), d = await Qg(await i.hpke.importPublicKey(a.initKey), o, {
-		joinerSecret: s.joinerSecret,
-		pathSecret: u?.secret,
-		psks: c.pskIds
-	}, i.hpke);
-	return {
-		newMember: await rp(a, i.hash),
-		encryptedGroupSecrets: {
-			kemOutput: d.enc,
-			ciphertext: d.ct
-		}
-	};
-}
-async function ev(e, t, n, r, i) {
-	return Sg({
-		groupContext: e,
-		extensions: r,
-		confirmationTag: t,
-		signer: n.privatePath.leafIndex
-	}, n.signaturePrivateKey, i.signature);
-}
-async function tv(e, t, n, r, i, a) {
-	let o = z(Bm)(r);
-	return await ev(e, t, n, [...i, {
-		extensionType: "ratchet_tree",
-		extensionData: o
-	}], a);
-}
-async function nv(e, t, n, r, i, a) {
-	let o = {
-		wireformat: e ? "mls_public_message" : "mls_private_message",
-		content: r,
-		auth: i
-	};
-	if (e) return [
-		{
-			version: "mls10",
-			wireformat: "mls_public_message",
-			publicMessage: await q_(t.keySchedule.membershipKey, t.groupContext, o, a)
-		},
-		t.secretTree,
-		[]
-	];
-	{
-		let e = await Y_(t.keySchedule.senderDataSecret, n, t.groupContext, t.secretTree, {
-			...r,
-			auth: i
-		}, t.privatePath.leafIndex, t.clientConfig.paddingConfig, a);
-		return [
-			{
-				version: "mls10",
-				wireformat: "mls_private_message",
-				privateMessage: e.privateMessage
-			},
-			e.tree,
-			e.consumed
-		];
-	}
-}
-async function rv(e, t, n, r, i, a, o) {
-	let { nodeIndex: s, resolution: c, updateNode: l } = kh(e, J(t.leafIndex), n, i);
-	for (let [e, n] of iv(c, a).entries()) if (t.privateKeys[n] !== void 0) {
-		let i = await o.hpke.importPrivateKey(t.privateKeys[n]), a = l.encryptedPathSecret[e];
-		return {
-			nodeIndex: s,
-			pathSecret: await um(i, "UpdatePathNode", z(dm)(r), a.kemOutput, a.ciphertext, o.hpke)
-		};
-	}
-	throw new P("No overlap between provided private keys and update path");
-}
-function iv(e, t) {
-	let n = new Set(t);
-	return e.filter((e) => !n.has(e));
-}
-// node_modules/ts-mls/dist/src/privateMessage.js
-var av = V([
-	H,
-	Cd,
-	Nh,
-	H,
-	H,
-	H
-], (e) => [
-	e.groupId,
-	e.epoch,
-	e.contentType,
-	e.authenticatedData,
-	e.encryptedSenderData,
-	e.ciphertext
-]), ov = R([
-	U,
-	wd,
-	Ph,
-	U,
-	U,
-	U
-], (e, t, n, r, i, a) => ({
-	groupId: e,
-	epoch: t,
-	contentType: n,
-	authenticatedData: r,
-	encryptedSenderData: i,
-	ciphertext: a
-})), sv = V([Ih, U_], (e) => [e.wireformat, e.publicMessage]), cv = V([Ih, Kg], (e) => [e.wireformat, e.welcome]), lv = V([Ih, av], (e) => [e.wireformat, e.privateMessage]), uv = V([Ih, yg], (e) => [e.wireformat, e.groupInfo]), dv = V([Ih, $f], (e) => [e.wireformat, e.keyPackage]), fv = (e) => {
-	switch (e.wireformat) {
-		case "mls_public_message": return sv(e);
-		case "mls_welcome": return cv(e);
-		case "mls_private_message": return lv(e);
-		case "mls_group_info": return uv(e);
-		case "mls_key_package": return dv(e);
-	}
-}, pv = ud(Lh, (e) => {
-	switch (e) {
-		case "mls_public_message": return L(W_, (t) => ({
-			wireformat: e,
-			publicMessage: t
-		}));
-		case "mls_welcome": return L(qg, (t) => ({
-			wireformat: e,
-			welcome: t
-		}));
-		case "mls_private_message": return L(ov, (t) => ({
-			wireformat: e,
-			privateMessage: t
-		}));
-		case "mls_group_info": return L(bg, (t) => ({
-			wireformat: e,
-			groupInfo: t
-		}));
-		case "mls_key_package": return L(ep, (t) => ({
-			wireformat: e,
-			keyPackage: t
-		}));
-	}
-}), mv = z(V([af, fv], (e) => [e.version, e])), hv = R([of, pv], (e, t) => ({
-	...t,
-	version: e
-})), gv = () => "accept";
-// node_modules/ts-mls/dist/src/processMessages.js
-async function _v(e, t, n, r, i = gv) {
-	if (t.content.epoch < e.groupContext.epoch) throw new N("Cannot process message, epoch too old");
-	let a = await J_(e.keySchedule.membershipKey, e.groupContext, e.ratchetTree, t, r);
-	if (a.content.contentType === "proposal") {
-		let t = i({
-			kind: "proposal",
-			proposal: {
-				proposal: a.content.proposal,
-				senderLeafIndex: Uh(a.content.sender)
-			}
-		});
-		return t === "reject" ? {
-			newState: e,
-			actionTaken: t,
-			consumed: []
-		} : {
-			newState: await R_(e, a, a.content.proposal, r.hash),
-			actionTaken: t,
-			consumed: []
-		};
-	}
-	return vv(e, a, "mls_public_message", n, i, r);
-}
-async function vv(e, t, n, r, i, a) {
-	if (t.content.epoch !== e.groupContext.epoch) throw new N("Could not validate epoch");
-	let o = t.content.sender.senderType === "member" ? J(t.content.sender.leafIndex) : void 0, s = await j_(e, t.content.commit.proposals, o, r, !1, a), c = i({
-		kind: "commit",
-		senderLeafIndex: o,
-		proposals: s.allProposals
-	});
-	if (c === "reject") return {
-		newState: e,
-		actionTaken: c,
-		consumed: []
-	};
-	if (t.content.commit.path !== void 0) {
-		let n = o ?? (s.additionalResult.kind === "externalCommit" ? s.additionalResult.newMemberLeafIndex : void 0);
-		if (n === void 0) throw new N("Cannot verify commit leaf node because no commiter leaf index found");
-		T_(await w_(t.content.commit.path.leafNode, n, e.groupContext, e.clientConfig.authService, a.signature)), T_(await O_(s.tree, t.content.commit.path.leafNode, n));
-	}
-	if (s.needsUpdatePath && t.content.commit.path === void 0) throw new N("Update path is required");
-	if (s.selfRemoved) return {
-		newState: {
-			...e,
-			ratchetTree: s.tree,
-			unappliedProposals: {},
-			groupActiveState: { kind: "removedFromGroup" }
-		},
-		actionTaken: c,
-		consumed: []
-	};
-	let l = s.additionalResult.kind === "memberCommit" && s.additionalResult.extensions.length > 0 ? {
-		...e.groupContext,
-		extensions: s.additionalResult.extensions
-	} : e.groupContext, [u, d, f] = await yv(t.content.commit.path, t.content.sender, s.tree, a, e, l, s.additionalResult.kind === "memberCommit" ? s.additionalResult.addedLeafNodes.map((e) => Y(J(e[0]))) : [Hm(s.tree) ?? q(s.tree.length + 1)], a.kdf), p = await oh(f, a.hash);
-	if (t.auth.contentType !== "commit") throw new N("Received content as commit, but not auth");
-	let m = await N_(l, n, t.content, t.auth.signature, p, e.confirmationTag, a.hash), h = s.additionalResult.kind === "externalCommit" ? s.additionalResult.externalInitSecret : e.keySchedule.initSecret, g = await kg(h, d, m, s.pskSecret, a.kdf);
-	if (!await ug(g.keySchedule.confirmationKey, t.auth.confirmationTag, m.confirmedTranscriptHash, a.hash)) throw new ko("Could not verify confirmation tag");
-	let _ = await Lg(X(f.length), g.encryptionSecret, a.kdf), ee = s.additionalResult.kind === "reinit" ? s.additionalResult.reinit : void 0, te = s.selfRemoved ? { kind: "removedFromGroup" } : ee === void 0 ? { kind: "active" } : {
-		kind: "suspendedPendingReinit",
-		reinit: ee
-	}, [ne, v] = z_(e);
-	xo(d), xo(g.joinerSecret), xo(g.encryptionSecret);
-	let y = [...v, h];
-	return {
-		newState: {
-			...e,
-			secretTree: _,
-			ratchetTree: f,
-			privatePath: u,
-			groupContext: m,
-			keySchedule: g.keySchedule,
-			confirmationTag: t.auth.confirmationTag,
-			historicalReceiverData: ne,
-			unappliedProposals: {},
-			groupActiveState: te
-		},
-		actionTaken: c,
-		consumed: y
-	};
-}
-async function yv(e, t, n, r, i, a, o, s) {
-	if (e === void 0) return [
-		i.privatePath,
-		new Uint8Array(s.size),
-		n
-	];
-	if (t.senderType === "member") {
-		let s = await Dh(n, J(t.leafIndex), e, r.hash), [c, l] = await bv(s, i, J(t.leafIndex), {
-			...a,
-			treeHash: await oh(s, r.hash),
-			epoch: a.epoch + 1n
-		}, e, o, r);
-		return [
-			c,
-			l,
-			s
-		];
-	}
-	{
-		let [t, s] = Wm(n, e.leafNode), c = Cm(s), l = await Dh(t, c, e, r.hash, !0), [u, d] = await bv(l, i, c, {
-			...a,
-			treeHash: await oh(l, r.hash),
-			epoch: a.epoch + 1n
-		}, e, o, r);
-		return [
-			u,
-			d,
-			l
-		];
-	}
-}
-async function bv(e, t, n, r, i, a, o) {
-	let s = await rv(e, t.privatePath, n, r, i, a, o), c = await n_(e, q(s.nodeIndex), s.pathSecret, o.kdf), l = r_(t.privatePath, await a_(c, t.privatePath.leafIndex, o)), u = c[Em(X(e.length))];
-	if (u === void 0) throw new P("Could not find secret for root");
-	return [l, await K(u, "path", o.kdf)];
-}
-// src/lib/e2ee/tsmls.ts
-var xv = (e) => new Uint8Array(mv(e));
-function Sv(e, t) {
-	let [n, r] = hv(e, 0) ?? [];
-	if (n?.wireformat !== t || r !== e.length) throw Error(`mls: malformed ${t}`);
-	return n;
-}
-function Cv({ credential: e, capabilities: t, signaturePublicKey: n }) {
-	if (e.credentialType !== "basic" || !t.credentials.includes("basic")) throw Error("mls: the credential is not basic");
-	return {
-		credential: e.identity,
-		signatureKey: n
-	};
-}
-function wv(e) {
-	e instanceof Uint8Array ? e.fill(0) : typeof e == "object" && e && Object.values(e).forEach(wv);
-}
-var Tv = (e) => (e?.nodeType === "leaf" ? e.leaf : e?.parent)?.hpkePublicKey;
-async function Ev(e, t, n, r = null) {
-	let i = Object.entries(e.privatePath.privateKeys), a = Object.fromEntries(i.filter(([t]) => e.ratchetTree[Number(t)]).map(([e, t]) => [e, t.slice()])), o = i.filter(([, e]) => !n.includes(e));
-	try {
-		for (let [t, n] of o) {
-			let r = Tv(e.ratchetTree[Number(t)]);
-			if (r && !S(await Wo(n), r)) throw Error("mls: a path secret does not match the public key of its node");
-		}
-		return new Dv({
-			...e,
-			privatePath: {
-				...e.privatePath,
-				privateKeys: a
-			},
-			historicalReceiverData: /* @__PURE__ */ new Map()
-		}, t, r);
-	} catch (t) {
-		throw wv([
-			e.keySchedule,
-			e.secretTree,
-			a
-		]), t;
-	} finally {
-		wv(o);
-	}
-}
-var Dv = class {
-	groupId;
-	epoch;
-	ownLeaf;
-	committer;
-	leaves;
-	authenticator;
-	state;
-	suite;
-	constructor(e, t, n) {
-		this.state = e, this.suite = t, this.committer = n, this.groupId = e.groupContext.groupId, this.epoch = Number(e.groupContext.epoch), this.ownLeaf = e.privatePath.leafIndex, this.leaves = e.ratchetTree.flatMap((e, t) => e?.nodeType === "leaf" ? [{
-			index: t / 2,
-			...Cv(e.leaf)
-		}] : []);
-		let r = e.ratchetTree.flatMap((e) => e ? [re((e.nodeType === "leaf" ? e.leaf : e.parent).hpkePublicKey)] : []);
-		if (new Set(r).size < r.length) throw Error("mls: two nodes have one encryption key");
-		this.authenticator = e.keySchedule.epochAuthenticator.slice();
-	}
-	async exportSecret(e, t, n) {
-		return await Eg(this.state.keySchedule.exporterSecret, e, t, n, this.suite);
-	}
-	sign(e) {
-		return this.suite.signature.sign(this.state.signaturePrivateKey, e);
-	}
-	async commit(e, t) {
-		let n = [...e.map((e) => ({
-			proposalType: "remove",
-			remove: { removed: e }
-		})), ...t.map((e) => ({
-			proposalType: "add",
-			add: { keyPackage: Sv(e, "mls_key_package").keyPackage }
-		}))], { commit: r, welcome: i, newState: a } = await X_({
-			state: this.state,
-			cipherSuite: this.suite
-		}, {
-			extraProposals: n,
-			wireAsPublicMessage: !0,
-			ratchetTreeExtension: !0
-		});
-		return {
-			commit: xv(r),
-			welcome: i ? xv({
-				version: "mls10",
-				wireformat: "mls_welcome",
-				welcome: i
-			}) : null,
-			next: await Ev(a, this.suite, this.privateKeys)
-		};
-	}
-	async process(e) {
-		let { publicMessage: t } = Sv(e, "mls_public_message"), { content: n } = t;
-		if (n.contentType !== "commit" || n.sender.senderType !== "member") throw Error("mls: not a commit of a member");
-		if (Number(n.epoch) !== this.epoch || !S(n.groupId, this.groupId)) throw Error("mls: the commit is for another epoch");
-		if (!n.commit.proposals.every((e) => e.proposalOrRefType === "proposal" && ["add", "remove"].includes(String(e.proposal.proposalType)))) throw Error("mls: the commit has a proposal other than Add and Remove");
-		let { newState: r } = await _v(this.state, t, l_, this.suite);
-		if (r.groupActiveState.kind !== "active") throw Error("mls: the commit removes this member");
-		let { leafIndex: i } = n.sender, a = await Ev(r, this.suite, this.privateKeys, i), [o, s] = [this, a].map((e) => e.leaves.find((e) => e.index === i));
-		if (!o || !s || !S(o.credential, s.credential) || !S(o.signatureKey, s.signatureKey)) throw a.erase(), Error("mls: the committer changes its identity");
-		return a;
-	}
-	erase() {
-		wv([
-			this.state.keySchedule,
-			this.state.secretTree,
-			this.privateKeys
-		]);
-	}
-	get privateKeys() {
-		return Object.values(this.state.privatePath.privateKeys);
-	}
-};
-async function Ov(e, t) {
-	if (e.cipherSuite !== "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519" || !await np(e, t.signature)) throw Error("mls: invalid KeyPackage");
-	let n = /* @__PURE__ */ new Uint8Array();
-	return await t.hpke.seal(await t.hpke.importPublicKey(e.leafNode.hpkePublicKey), n, n), Cv(e.leafNode);
-}
-async function kv(e, t, n) {
-	let { publicPackage: r, privatePackage: i } = await ip({
-		credentialType: "basic",
-		identity: await n(t.publicKey)
-	}, {
-		versions: ["mls10"],
-		ciphersuites: [No],
-		extensions: [],
-		proposals: [],
-		credentials: ["basic"]
-	}, wf, [], t, e), a = [i.initPrivateKey, i.hpkePrivateKey];
-	return {
-		keyPackage: xv({
-			version: "mls10",
-			wireformat: "mls_key_package",
-			keyPackage: r
-		}),
-		createGroup: async (t) => Ev(await I_(t, r, i, [], e), e, a),
-		join: async (t) => Ev(await P_(Sv(t, "mls_welcome").welcome, r, i, l_, e), e, a),
-		erase: () => wv(a),
-		renew: () => kv(e, t, n)
-	};
-}
-async function Av() {
-	let e = await Uo();
-	return {
-		newApplicant: async (t) => kv(e, await e.signature.keygen(), t),
-		inspect: async (t) => Ov(Sv(t, "mls_key_package").keyPackage, e)
-	};
-}
-// src/lib/e2ee/support.ts
-var jv;
-function Mv() {
-	return jv ??= Nv().catch((e) => (D("e2ee unsupported", String(e)), jv = void 0, null)), jv;
-}
-async function Nv() {
-	let [e, t] = await Promise.all([(async () => {
-		let e = await Av();
-		return await e.inspect((await e.newApplicant(async () => v("self-test"))).keyPackage), e;
-	})(), od()]);
-	if (!t) throw Error("no encoded transforms");
-	return {
-		mls: e,
-		createFrames: ad
-	};
 }
 // src/lib/e2ee/withholding.ts
 function Pv(e, t) {
@@ -9747,7 +9750,7 @@ function Pv(e, t) {
 	};
 }
 // src/lib/filekey.ts
-var Fv = (e) => `recording file key ${e}`, Iv = [yu, "sotto.keepalive"], Lv;
+var Fv = (e) => `recording file key ${e}`, Iv = [rv, "sotto.keepalive"], Lv;
 function Rv(e) {
 	let t = Lv;
 	if (!(t?.socket.url !== e || t.socket.readyState > WebSocket.OPEN)) return Lv = void 0, t;
@@ -9808,11 +9811,11 @@ var zv = 200, Bv = 6, Vv = 2e4, Hv = [
 		}
 	}
 }, Gv = /* @__PURE__ */ new Map([
-	[xu.takenOver, "replaced"],
-	[xu.violation, "refused"],
-	[xu.removed, "removed"],
-	[xu.expired, "expired"],
-	[xu.goingAway, "expired"]
+	[av.takenOver, "replaced"],
+	[av.violation, "refused"],
+	[av.removed, "removed"],
+	[av.expired, "expired"],
+	[av.goingAway, "expired"]
 ]), Kv = 6e3, qv = 15e3, Jv = 10, Yv = 3, Xv = [1500, 3500], Zv = 3e3, Qv = 200, $v = 2e3, ey = 2e3, ty = 1e3, ny = [0, 100], ry = 5e3, iy = 64, ay = [
 	300,
 	1e3,
@@ -9824,7 +9827,7 @@ var zv = 200, Bv = 6, Vv = 2e4, Hv = [
 	"rate_limited",
 	"too_many",
 	"unavailable"
-]), sy = [1012, xu.moved];
+]), sy = [1012, av.moved];
 function cy(e, t) {
 	let n = ay[Math.min(e, ay.length - 1)] ?? 0;
 	return Math.round(n * (.8 + .4 * t()));
@@ -10155,7 +10158,7 @@ var dy = class {
 			return this.again(u(e));
 		}
 		if (this.ended) return;
-		let t = new WebSocket(this.url, yu);
+		let t = new WebSocket(this.url, rv);
 		this.socket = t, t.onopen = () => {
 			clearTimeout(this.openTimer), t.send(JSON.stringify({
 				id: 1,
@@ -10308,7 +10311,7 @@ var Sy = 1e3, Cy = class {
 			iceServers: e,
 			bundlePolicy: "max-bundle",
 			rtcpMuxPolicy: "require",
-			...t.frames && id
+			...t.frames && me
 		}), this.serverAddress = new Cy(this.pc, () => t.serverMoved()), this.audioLimit.watch(this.pc, () => this.sender("microphone"), () => void this.after(() => this.limitAudio())), this.watchCamera(), this.pc.oniceconnectionstatechange = () => {
 			this.pc.iceConnectionState === "connected" && this.serverAddress.start(), D("ice", this.pc.iceConnectionState), t.iceState(this.pc.iceConnectionState);
 		}, this.pc.ontrack = ({ receiver: e, transceiver: n }) => t.frames?.attachReceiver(e, n.mid ?? ""), this.pc.onconnectionstatechange = () => {
@@ -10392,7 +10395,7 @@ var Sy = 1e3, Cy = class {
 	}
 	async watchCamera() {
 		for (; this.pc.signalingState !== "closed";) {
-			let e = this.sender("camera"), [t, n] = e?.track ? e.getParameters().encodings ?? [] : [], r = n && await e?.getStats().catch(() => void 0), i = t && r && lt(r.values(), t);
+			let e = this.sender("camera"), [t, n] = e?.track ? e.getParameters().encodings ?? [] : [], r = n && await e?.getStats().catch(() => void 0), i = t && r && Gf(r.values(), t);
 			i?.height !== this.reducedCamera?.height && (this.reducedCamera = i, this.after(() => this.tune("camera"))), await new Promise((e) => setTimeout(e, My));
 		}
 	}
@@ -10402,10 +10405,10 @@ var Sy = 1e3, Cy = class {
 		if (!t || e === "screen-audio") return;
 		let n = t.getParameters(), r = n.encodings ?? [];
 		if (r.length === 0) return;
-		let { width: i = 0, height: a = 0 } = this.reducedCamera ?? t.track?.getSettings() ?? {}, o = this.wanted.get(this.sections.get(e)?.track ?? ""), s = st(e, r.length, {
+		let { width: i = 0, height: a = 0 } = this.reducedCamera ?? t.track?.getSettings() ?? {}, o = this.wanted.get(this.sections.get(e)?.track ?? ""), s = Uf(e, r.length, {
 			width: i,
 			height: a
-		}, o, rt.get(t.track));
+		}, o, zf.get(t.track));
 		r.forEach((e, t) => Object.assign(e, s[t]));
 		let c = this.hooks.modeFor(e);
 		c && r.length === 1 && Object.assign(r[0], { scalabilityMode: c }), e === "screen" && (n.degradationPreference = "maintain-resolution");
@@ -10546,7 +10549,7 @@ var Sy = 1e3, Cy = class {
 	}
 };
 function Vy(e) {
-	let t = bu.tracksPerRequest;
+	let t = iv.tracksPerRequest;
 	return Array.from({ length: Math.ceil(e.length / t) }, (n, r) => e.slice(r * t, (r + 1) * t));
 }
 // src/lib/meeting/vacancy.ts
@@ -10559,11 +10562,11 @@ function Uy(e, { chatKeys: t, recorded: n, sponsors: r, recordingKey: i }) {
 		r,
 		...i ? [i.id, C(i.fileKey)] : []
 	].join(" ");
-	Ee(a, o), setTimeout(() => Te(a) === o && Ee(a, ""), Hy);
+	uf(a, o), setTimeout(() => lf(a) === o && uf(a, ""), Hy);
 }
 function Wy(e) {
-	let t = `vacancy.${e}`, [n, r = "", i, a, o, s = ""] = Te(t).split(" ");
-	Ee(t, "");
+	let t = `vacancy.${e}`, [n, r = "", i, a, o, s = ""] = lf(t).split(" ");
+	uf(t, "");
 	let c = Date.now() < Number(n);
 	return {
 		chatKeys: w(c ? r : ""),
@@ -10630,8 +10633,8 @@ var Xy = class {
 		this.due = Infinity;
 		let e = this.changes();
 		e.length > 0 && (this.sentAt = performance.now());
-		for (let t = 0; t < e.length; t += bu.tracksPerRequest) {
-			let n = e.slice(t, t + bu.tracksPerRequest);
+		for (let t = 0; t < e.length; t += iv.tracksPerRequest) {
+			let n = e.slice(t, t + iv.tracksPerRequest);
 			for (let e of n) this.told.set(e.track, e);
 			this.send(n).catch((e) => this.failed(n, u(e)));
 		}
@@ -10647,7 +10650,7 @@ var Xy = class {
 	}
 };
 function Zy(e, { width: t, height: n, pinned: r }) {
-	let i = (e) => Math.min(Math.ceil(e / Jy) * Jy, bu.viewPixels), a = {
+	let i = (e) => Math.min(Math.ceil(e / Jy) * Jy, iv.viewPixels), a = {
 		track: e,
 		width: i(t),
 		height: i(n)
@@ -10719,13 +10722,13 @@ var Qy = {
 	accountRejoin = -1;
 	stay = 0;
 	constructor(e, t, n, r, i) {
-		this.store = e, this.publishing = t, this.sinks = n, this.entry = r, this.hooks = i, this.sendConsent = new Xt(e, r.asksConsent);
+		this.store = e, this.publishing = t, this.sinks = n, this.entry = r, this.hooks = i, this.sendConsent = new Ap(e, r.asksConsent);
 	}
 	get peer() {
 		return this.peerNow;
 	}
 	findVideo({ mid: e, participant: t, kind: n }) {
-		let r = !this.encryption || Vt(this.encryption.frames.findVideoOrigin(e), {
+		let r = !this.encryption || ie(this.encryption.frames.findVideoOrigin(e), {
 			participant: t,
 			source: n === "screen" ? "screen" : "camera"
 		});
@@ -10797,7 +10800,7 @@ var Qy = {
 		if (!globalThis.RTCPeerConnection) throw new l("no_webrtc");
 		let n = this.stay, { room: r, name: i } = this.store.get(), a = await this.entry.token(r, i);
 		n === this.accountRejoin && n === this.stay && this.hooks.isRevoked?.() && this.over("removed", "signed-out"), n === this.stay && this.publishing.applyToken(a);
-		let [o, s] = await Promise.all([this.publishing.publications(), Mv()]);
+		let [o, s] = await Promise.all([this.publishing.publications(), Ld()]);
 		if (n !== this.stay) throw new l("interrupted");
 		if (!s && this.store.get().encryption.pin) throw new l("e2ee_unsupported");
 		let c = (e) => this.signaling === d && this.event(e), d = new dy(this.entry.socket, {
@@ -10821,11 +10824,11 @@ var Qy = {
 			...s && {
 				e2ee: $y,
 				features: [
-					...At,
+					...fp,
 					"call-resumption",
 					"recording-resumption",
 					"viewers-2",
-					...Qe() ? ["av1"] : []
+					...Pf() ? ["av1"] : []
 				]
 			}
 		}, t).catch((e) => {
@@ -10842,7 +10845,7 @@ var Qy = {
 		let n = this.encryption?.text ?? this.plain;
 		if (!n) throw new l("session_gone");
 		if (e === "record.start") return await this.requestRecording(t);
-		let r = this.encryption?.telephones, [i, a] = Ct({
+		let r = this.encryption?.telephones, [i, a] = ap({
 			type: e,
 			...t
 		}, this.store.get().knocks);
@@ -10873,17 +10876,18 @@ var Qy = {
 		return this.encryption.exportKey(e);
 	}
 	async admit(e, t) {
-		let n = this.store.get().knocks, r = !t && n.some((e) => e.telephone || e.connector), i = r && e.length === 0 ? n.map((e) => e.knock) : e, a = 0;
-		do
-			await this.ask("admit", {
-				knocks: i.slice(a, a + bu.tracksPerRequest),
-				refuse: t,
-				...r && { connectors: r }
-			});
-		while ((a += bu.tracksPerRequest) < i.length);
+		let n = this.store.get().knocks, r = !t && n.some((e) => e.telephone || e.connector), i = e.length === 0 ? n.map((e) => e.knock) : e;
+		for (let e = 0; e < i.length; e += iv.tracksPerRequest) await this.ask("admit", {
+			knocks: i.slice(e, e + iv.tracksPerRequest),
+			refuse: t,
+			...r && { connectors: r }
+		});
 	}
 	async setDoor(e) {
-		await this.need().request("door", { door: e });
+		await this.need().request("door", e.afterRemoval === !1 ? {
+			door: e,
+			reopen: !0
+		} : { door: e });
 	}
 	async openBreakouts(e, t) {
 		await this.need().request("breakout.open", {
@@ -10904,7 +10908,7 @@ var Qy = {
 		await this.ask("chat", {
 			text: e,
 			everywhere: t,
-			archivable: wt(this.store.get())
+			archivable: op(this.store.get())
 		});
 	}
 	async editLine(e, t) {
@@ -10983,7 +10987,7 @@ var Qy = {
 	joined(e, t, n, r) {
 		if (this.signaling !== e) return;
 		let i = t.encryption;
-		if (tn(i ? rn(i) : "", this.store.get().encryption.pin)) throw new l("e2ee_downgrade");
+		if (Fp(i ? Lp(i) : "", this.store.get().encryption.pin)) throw new l("e2ee_downgrade");
 		D("joined", t.participant), this.views = new Xy((t) => e.request("view", { views: t })), this.subscriptions = new By(e, this.views, () => this.signaling === e ? this.selectTracks() : null), this.inVain++;
 		let a = new Ry({
 			restart: () => (e.checkPath(), e.request("restart", {})),
@@ -10998,7 +11002,7 @@ var Qy = {
 			}
 		});
 		this.encryption = r && i ? this.encrypt(e, r, t) : null;
-		let o = this.encryption ? null : new Gt(this.sendConsent, (t, n) => e.request(t, n)), s = (e) => !o || o.maySend ? e : null, c = new Ny(t.iceServers, {
+		let o = this.encryption ? null : new Tp(this.sendConsent, (t, n) => e.request(t, n)), s = (e) => !o || o.maySend ? e : null, c = new Ny(t.iceServers, {
 			frames: this.encryption?.frames,
 			trackFor: (e) => s(this.publishing.trackFor(e)),
 			modeFor: (e) => this.publishing.modeFor(e),
@@ -11020,7 +11024,7 @@ var Qy = {
 			reply: t
 		}), this.encryption && i ? this.encryption.start(i) : this.store.dispatch({
 			type: "encryption",
-			update: mn(i)
+			update: qp(i)
 		}), o?.start(i ? "client" : "policy", (e) => c.setTrack(e, s(this.publishing.trackFor(e)))), this.publishing.attach({
 			setTrack: (e, t) => c.setTrack(e, s(t)),
 			mute: (t, n) => e.request("mute", {
@@ -11039,15 +11043,15 @@ var Qy = {
 	}
 	keepForReturn() {
 		let { room: e, me: t, people: n, recording: r, encryption: i } = this.store.get();
-		this.peerNow && !n.some((e) => e.id !== t && Un(e)) && Uy(e, {
+		this.peerNow && !n.some((e) => e.id !== t && Sm(e)) && Uy(e, {
 			chatKeys: this.encryption?.chatKeys.serialize() ?? /* @__PURE__ */ new Uint8Array(),
 			recorded: r.active,
 			recordingKey: this.recordingKey,
-			sponsors: r.active && (this.resumedRecording || i.members.some((e) => sn(e) && e.connector?.admittedBy === t))
+			sponsors: r.active && (this.resumedRecording || i.members.some((e) => Bp(e) && e.connector?.admittedBy === t))
 		});
 	}
 	encrypt(e, t, n) {
-		return new Ju(t, this.store, n, {
+		return new Mv(t, this.store, n, {
 			request: (t, n) => e.request(t, n),
 			identity: this.entry.identity,
 			sendConsent: this.sendConsent,
@@ -11090,14 +11094,14 @@ var Qy = {
 				D("demand", `${e.track} ${e.layers}`), this.peerNow?.demand(e.track, e.layers);
 				return;
 			case "joined":
-				Un(e.participant) && !e.resumed && this.hooks.came(e.participant.name);
+				Sm(e.participant) && !e.resumed && this.hooks.came(e.participant.name);
 				break;
 			case "updated":
 				e.participant.hand && e.participant.id !== t.me && !t.people.find((t) => t.id === e.participant.id)?.hand && this.hooks.raised(e.participant.name);
 				break;
 			case "left": {
 				let n = t.people.find((t) => t.id === e.participant);
-				n && Un(n) && e.reason !== "moved" && !e.resuming && this.hooks.went(n.name, e.reason === "removed"), this.playSound();
+				n && Sm(n) && e.reason !== "moved" && !e.resuming && this.hooks.went(n.name, e.reason === "removed"), this.playSound();
 				break;
 			}
 			case "trackMuted":
@@ -11139,7 +11143,7 @@ var Qy = {
 		this.subscribe();
 	}
 	readHistory(e) {
-		Xe(this.store.get(), "readChat") && this.ask("history", {}).then(({ lines: t }) => this.signaling === e && this.store.dispatch({
+		Mf(this.store.get(), "readChat") && this.ask("history", {}).then(({ lines: t }) => this.signaling === e && this.store.dispatch({
 			type: "history",
 			lines: t
 		}), (e) => D("no history", u(e).code));
@@ -11174,11 +11178,11 @@ var Qy = {
 	}
 	selectTracks() {
 		if (this.encryption?.started === !1) return null;
-		let e = this.store.get(), t = Gn(e);
+		let e = this.store.get(), t = wm(e);
 		return {
 			present: t,
 			wanted: this.entry.selectTracks?.(e) ?? t,
-			wantsAll: Xe(e, "subscribe") && (this.entry.wantsAllTracks?.() ?? !0)
+			wantsAll: Mf(e, "subscribe") && (this.entry.wantsAllTracks?.() ?? !0)
 		};
 	}
 	receiversChanged(e) {
@@ -11306,8 +11310,16 @@ function _b(e) {
 function vb(e, t) {
 	globalThis.document?.addEventListener("visibilitychange", () => document.hidden || e(), { signal: t });
 }
+// src/lib/delivery.ts
+var yb = 5e3;
+function bb(e) {
+	return new Promise((t, n) => {
+		let r = setTimeout(() => n(new l("timeout", "the queued messages were not delivered within 5 seconds")), yb);
+		e.finally(() => clearTimeout(r)).then(t, n);
+	});
+}
 // src/lib/store.ts
-function yb(e, t) {
+function xb(e, t) {
 	let n = e, r = e, i = !1, a = /* @__PURE__ */ new Set(), o = () => {
 		if (i = !1, n !== r) {
 			r = n;
@@ -11329,7 +11341,7 @@ function yb(e, t) {
 	};
 }
 // src/lib/meeting/picture.ts
-var bb = class {
+var Sb = class {
 	video;
 	live;
 	shown = "";
@@ -11338,17 +11350,17 @@ var bb = class {
 	}
 	show(e, t) {
 		let n = e && t ? `${e} ${t.id}` : "";
-		if (n === this.shown || (this.shown = n, this.live(!1), xb(this.video, null), !n)) return;
-		xb(this.video, t);
+		if (n === this.shown || (this.shown = n, this.live(!1), Cb(this.video, null), !n)) return;
+		Cb(this.video, t);
 		let r = () => this.shown === n && this.live(!0);
 		"requestVideoFrameCallback" in this.video ? this.video.requestVideoFrameCallback(r) : this.video.addEventListener("playing", r, { once: !0 });
 	}
 };
-function xb(e, t) {
+function Cb(e, t) {
 	(e.srcObject instanceof MediaStream ? e.srcObject.getVideoTracks()[0] ?? null : null) !== t && (e.srcObject = t ? new MediaStream([t]) : null, t && e.play().catch(() => void 0));
 }
 // src/lib/meeting/sizes.ts
-var Sb = class {
+var wb = class {
 	changed;
 	tiles = /* @__PURE__ */ new Map();
 	keys = /* @__PURE__ */ new Map();
@@ -11426,7 +11438,7 @@ var Sb = class {
 	tell() {
 		let e = /* @__PURE__ */ new Map();
 		for (let [t, n] of this.tiles) {
-			let { video: r, inside: i, pinned: a } = n, { width: o, height: s } = Cb(n), c = document.pictureInPictureElement === r || i && !this.covered && document.visibilityState === "visible", l = this.other.key === t ? this.other : {
+			let { video: r, inside: i, pinned: a } = n, { width: o, height: s } = Tb(n), c = document.pictureInPictureElement === r || i && !this.covered && document.visibilityState === "visible", l = this.other.key === t ? this.other : {
 				width: 0,
 				height: 0
 			};
@@ -11439,7 +11451,7 @@ var Sb = class {
 		this.changed(e);
 	}
 };
-function Cb({ video: e, width: t, height: n }) {
+function Tb({ video: e, width: t, height: n }) {
 	let { videoWidth: r, videoHeight: i } = e;
 	return !r || !i || getComputedStyle(e).objectFit !== "cover" ? {
 		width: t,
@@ -11450,25 +11462,25 @@ function Cb({ video: e, width: t, height: n }) {
 	};
 }
 // src/lib/meeting/wake.ts
-var wb = {
+var Eb = {
 	meeting: !1,
 	call: !1
-}, Tb = !1, Eb = null, Db = !1;
-function Ob(e, t = "meeting") {
-	wb[t] !== e && (wb[t] = e, Tb = wb.meeting || wb.call, kb());
+}, Db = !1, Ob = null, kb = !1;
+function Ab(e, t = "meeting") {
+	Eb[t] !== e && (Eb[t] = e, Db = Eb.meeting || Eb.call, jb());
 }
-async function kb() {
-	Db || (Tb ? Eb || document.hidden || !("wakeLock" in navigator) || (Db = !0, Eb = await navigator.wakeLock.request("screen").catch(() => null), Db = !1, Eb?.addEventListener("release", () => {
-		Eb = null;
-	}), Tb || await kb()) : (await Eb?.release().catch(() => void 0), Eb = null));
+async function jb() {
+	kb || (Db ? Ob || document.hidden || !("wakeLock" in navigator) || (kb = !0, Ob = await navigator.wakeLock.request("screen").catch(() => null), kb = !1, Ob?.addEventListener("release", () => {
+		Ob = null;
+	}), Db || await jb()) : (await Ob?.release().catch(() => void 0), Ob = null));
 }
-globalThis.document?.addEventListener("visibilitychange", () => void kb());
+globalThis.document?.addEventListener("visibilitychange", () => void jb());
 // src/lib/captions/passages.ts
-var Ab = 330;
-function jb(e) {
-	return (Pt(e).replace(/\s+/g, " ").trim().match(/.{1,200}$|.{100,199}[ \u3001\u3002]|.{200}/gu) ?? []).map((e) => e.trim());
+var Mb = 330;
+function Nb(e) {
+	return (gp(e).replace(/\s+/g, " ").trim().match(/.{1,200}$|.{100,199}[ \u3001\u3002]|.{200}/gu) ?? []).map((e) => e.trim());
 }
-var Mb = class {
+var Pb = class {
 	send;
 	utterance = crypto.randomUUID();
 	pieces = [];
@@ -11479,7 +11491,7 @@ var Mb = class {
 		this.send = e;
 	}
 	write(e, t) {
-		this.pieces = jb(e), this.startTimes = this.pieces.map((e, t) => this.startTimes[t] ?? performance.now()), t ? this.finish() : this.throttle === void 0 && this.sendInterim();
+		this.pieces = Nb(e), this.startTimes = this.pieces.map((e, t) => this.startTimes[t] ?? performance.now()), t ? this.finish() : this.throttle === void 0 && this.sendInterim();
 	}
 	finish() {
 		clearTimeout(this.throttle), this.pieces.forEach((e, t) => this.sendPiece(t, !0)), this.throttle = void 0, this.utterance = crypto.randomUUID(), [this.pieces, this.startTimes, this.sent] = [
@@ -11491,7 +11503,7 @@ var Mb = class {
 	sendInterim() {
 		let e = [...this.pieces.keys()].slice(-2).filter((e) => this.pieces[e] !== this.sent[e]);
 		for (let t of e) this.sendPiece(t, !1);
-		this.sent = this.pieces, this.throttle = e.length > 0 ? setTimeout(() => this.sendInterim(), Ab) : void 0;
+		this.sent = this.pieces, this.throttle = e.length > 0 ? setTimeout(() => this.sendInterim(), Mb) : void 0;
 	}
 	sendPiece(e, t) {
 		this.send({
@@ -11503,24 +11515,24 @@ var Mb = class {
 	}
 };
 // src/lib/captions/recognizer.ts
-function Nb() {
+function Fb() {
 	let { SpeechRecognition: e } = globalThis;
 	return typeof e?.available == "function" && "processLocally" in e.prototype ? e : void 0;
 }
-async function Pb(e) {
-	return await Nb()?.available({
+async function Ib(e) {
+	return await Fb()?.available({
 		langs: [e],
 		processLocally: !0
 	}).catch(() => void 0) ?? "unavailable";
 }
-async function Fb(e) {
-	return await Nb()?.install({
+async function Lb(e) {
+	return await Fb()?.install({
 		langs: [e],
 		processLocally: !0
 	}).catch(() => !1) ?? !1;
 }
-function Ib(e, t, n, r) {
-	let i = Nb();
+function Rb(e, t, n, r) {
+	let i = Fb();
 	if (!i || n.aborted) return Promise.resolve("aborted");
 	let a = Object.assign(new i(), {
 		lang: t,
@@ -11545,16 +11557,16 @@ function Ib(e, t, n, r) {
 	});
 }
 // src/lib/captions/owncaptions.ts
-var Lb = 500, Rb = 3, zb = 20, Bb = 6e4, Vb = /* @__PURE__ */ new Set([
+var zb = 500, Bb = 3, Vb = 20, Hb = 6e4, Ub = /* @__PURE__ */ new Set([
 	"rate_limited",
 	"unavailable",
 	"session_gone",
 	"e2ee_no_key"
-]), Hb = (e) => new Promise((t) => setTimeout(t, e)), Ub = ({ screen: e, link: t }) => e === "meeting" && (t === "open" || t === "resuming");
-function Wb({ own: e, consent: t, encryption: n, recording: r, people: i }) {
+]), Wb = (e) => new Promise((t) => setTimeout(t, e)), Gb = ({ screen: e, link: t }) => e === "meeting" && (t === "open" || t === "resuming");
+function Kb({ own: e, consent: t, encryption: n, recording: r, people: i }) {
 	return e.microphone.on && t.pending.length === 0 && !n.paused && n.mode !== "starting" && (r.active || i.some((e) => e.readsCaptions));
 }
-var Gb = class {
+var qb = class {
 	context;
 	language;
 	onFailure;
@@ -11566,7 +11578,7 @@ var Gb = class {
 	};
 	current = null;
 	constructor(e, t, n) {
-		this.context = e, this.language = t, this.onFailure = n, Pb(t).then((t) => {
+		this.context = e, this.language = t, this.onFailure = n, Ib(t).then((t) => {
 			t !== "available" && this.fail(new l("speech_unavailable")), this.isStopped || (this.unsubscribe = e.store.subscribe(() => this.update()), this.update());
 		});
 	}
@@ -11579,8 +11591,8 @@ var Gb = class {
 	update() {
 		if (this.isStopped) return;
 		let e = this.context.store.get(), t = `${e.me} ${e.role}`;
-		Ub(e) && t !== this.announcement.sender && this.announce(t);
-		let n = Ub(e) && this.announcement.isAccepted && Wb(e) ? this.context.publishing.trackFor("microphone") : null, r = `${e.me} ${e.breakout} ${e.recording.active}`;
+		Gb(e) && t !== this.announcement.sender && this.announce(t);
+		let n = Gb(e) && this.announcement.isAccepted && Kb(e) ? this.context.publishing.trackFor("microphone") : null, r = `${e.me} ${e.breakout} ${e.recording.active}`;
 		(this.current?.track !== n || this.current.scope !== r) && (this.current?.stop(), this.current = n && {
 			track: n,
 			scope: r,
@@ -11595,21 +11607,21 @@ var Gb = class {
 		try {
 			await this.repeatRequest(() => this.announcement === t, () => this.context.room.ask("captions.own", { language: this.language })), t.isAccepted = !0, this.update();
 		} catch (e) {
-			this.announcement === t && Ub(this.context.store.get()) && this.fail(u(e));
+			this.announcement === t && Gb(this.context.store.get()) && this.fail(u(e));
 		}
 	}
 	startRecognition(e, t) {
-		let n = new AbortController(), r = new Mb((e) => this.sendCaption(e, t));
+		let n = new AbortController(), r = new Pb((e) => this.sendCaption(e, t));
 		return this.keepRecognizing(e, r, n.signal), () => {
 			n.abort(), r.finish();
 		};
 	}
 	async keepRecognizing(e, t, n) {
 		for (let r = 0; !n.aborted;) {
-			let i = Hb(Lb << r), a = await Ib(e, this.language, n, (e, n) => {
+			let i = Wb(zb << r), a = await Rb(e, this.language, n, (e, n) => {
 				r = 0, t.write(e, n);
 			});
-			if (t.finish(), r = a ? r + 1 : 0, r === Rb) return this.fail(new l("speech_failed", a));
+			if (t.finish(), r = a ? r + 1 : 0, r === Bb) return this.fail(new l("speech_failed", a));
 			await i;
 		}
 	}
@@ -11617,7 +11629,7 @@ var Gb = class {
 		let { store: n, room: r } = this.context, i = performance.now(), a = 0;
 		this.repeatRequest(() => {
 			let r = n.get();
-			return r.screen === "meeting" && r.room === t.room && r.breakout === t.breakout && (e.final ? performance.now() - i < Bb : a++ === 0);
+			return r.screen === "meeting" && r.room === t.room && r.breakout === t.breakout && (e.final ? performance.now() - i < Hb : a++ === 0);
 		}, async () => {
 			if (!this.announcement.isAccepted) throw new l("unavailable");
 			let t = e.ageMs + Math.round(performance.now() - i);
@@ -11637,11 +11649,11 @@ var Gb = class {
 			return;
 		} catch (e) {
 			let { code: t, retryAfterMs: r } = u(e);
-			if (n === zb || !Vb.has(t)) throw e;
-			await Hb(Math.max(r, n * 1e3));
+			if (n === Vb || !Ub.has(t)) throw e;
+			await Wb(Math.max(r, n * 1e3));
 		}
 	}
-}, Kb = class {
+}, Jb = class {
 	context;
 	own = null;
 	stops = 0;
@@ -11657,47 +11669,57 @@ var Gb = class {
 	async start(e, t = (e) => reportError(e)) {
 		this.stop();
 		let { stops: n } = this;
-		if (await Pb(e) !== "available" && !await Fb(e)) throw new l("speech_unavailable");
-		n === this.stops && (this.own = new Gb(this.context, e, t));
+		if (await Ib(e) !== "available" && !await Lb(e)) throw new l("speech_unavailable");
+		n === this.stops && (this.own = new qb(this.context, e, t));
 	}
 	stop() {
 		this.stops++, this.own?.stop(), this.own = null;
 	}
-}, qb = "sotto data 1", Jb = 6e4, Yb = 3e4, Xb = 12, Zb = 64, Qb = new TextDecoder("utf-8", {
+}, Yb = "the client waits for consent, because the meeting is not end-to-end encrypted or has an uncertified connector; handle the event consent and call agree, or join with plaintext: true", Xb = "this page cannot encrypt end to end; use a current browser, allow worker-src blob: in the content security policy, or join with plaintext: true", Zb = "this page cannot encrypt end to end, so it waits until a host admits it without encryption; handle the event lobby to tell the user";
+function Qb(e) {
+	throw e instanceof l && e.code === "e2ee_consent" ? new l(e.code, Yb) : e;
+}
+// sdk/src/datacipher.ts
+var $b = "sotto data 1", ex = "routed/", tx = 6e4, nx = 3e4, rx = 12, ix = 64, ax = new TextDecoder("utf-8", {
 	fatal: !0,
 	ignoreBOM: !0
-}), $b = ({ mls: e, members: t }, n) => e.leaves.find(({ index: e }) => t.get(e)?.participant === n);
-function ex({ mls: e }, { label: t, sender: n }, r) {
-	return y(v(qb), e.authenticator, x(v(t)), x(v(n)), r);
+}), ox = ({ mls: e, members: t }, n) => e.leaves.find(({ index: e }) => t.get(e)?.participant === n);
+function sx({ mls: e }, { label: t, sender: n }, r) {
+	return y(v($b), e.authenticator, x(v(t)), x(v(n)), r);
 }
-async function tx(e, t, n) {
-	let r = new Uint8Array(await crypto.subtle.decrypt({
+async function cx(e) {
+	let t = e ? (await te(v(e))).slice(0, 4) : /* @__PURE__ */ new Uint8Array(4);
+	return e && (t[0] |= 128), t;
+}
+async function lx(e, t, n) {
+	let r = n.take(rx), i = new Uint8Array(await crypto.subtle.decrypt({
 		name: "AES-GCM",
-		iv: n.take(Xb)
-	}, e.key, n.take(n.left))), [i, a] = [r.subarray(0, Zb), r.subarray(Zb)];
-	if (!await Aa(new Uint8Array($b(e, t.sender)?.signatureKey ?? []), ex(e, t, a), i)) throw Error("invalid signature");
-	let o = new E(a), [s, c, l] = [
-		o.integer(6),
-		o.bytes16(),
-		o.bytes16()
+		iv: r
+	}, e.key, n.take(n.left))), [a, o] = [i.subarray(0, ix), i.subarray(ix)];
+	if (!await Su(new Uint8Array(ox(e, t.sender)?.signatureKey ?? []), sx(e, t, o), a)) throw Error("invalid signature");
+	let s = new E(o), [c, l, u] = [
+		s.integer(6),
+		s.bytes16(),
+		s.bytes16()
 	];
-	if (c.length > 128 || o.left > 6e4) throw Error("too large");
+	if (l.length > 128 || s.left > 6e4) throw Error("too large");
+	if (t.label.startsWith("routed/", t.label.indexOf("/") + 1) && (await cx(ax.decode(u))).some((e, t) => e !== r[t])) throw Error("wrong route");
 	return {
-		sequence: s,
-		topic: Qb.decode(c),
-		to: Qb.decode(l),
-		payload: o.take(o.left)
+		sequence: c,
+		topic: ax.decode(l),
+		to: ax.decode(u),
+		payload: s.take(s.left)
 	};
 }
-var nx = class {
+var ux = class {
 	epochs = /* @__PURE__ */ new Map();
 	newest = 0;
 	sequence = 0;
 	async enter(e, t) {
-		let n = await e.mls.exportSecret("sotto application 1", v(qb), 32), r = await crypto.subtle.importKey("raw", n, "AES-GCM", !1, ["encrypt", "decrypt"]);
+		let n = await e.mls.exportSecret("sotto application 1", v($b), 32), r = await crypto.subtle.importKey("raw", n, "AES-GCM", !1, ["encrypt", "decrypt"]);
 		n.fill(0);
 		let i = this.newest;
-		setTimeout(() => this.epochs.delete(i), Yb), this.epochs.set(e.number, {
+		setTimeout(() => this.epochs.delete(i), nx), this.epochs.set(e.number, {
 			...e,
 			key: r,
 			alarm: t,
@@ -11713,40 +11735,40 @@ var nx = class {
 	async seal(e, t, { topic: n, to: r, payload: i }) {
 		let a = this.epochs.get(e);
 		if (!a) throw new l("e2ee_no_key");
-		if (r && !$b(a, r)) throw new l("not_found", "the recipient does not have the meeting's keys");
-		let o = y(b(++this.sequence, 6), x(v(n)), x(v(r)), i), s = await a.mls.sign(ex(a, t, o)), c = crypto.getRandomValues(new Uint8Array(Xb));
-		return y(b(e, 4), c, new Uint8Array(await crypto.subtle.encrypt({
+		if (r && !ox(a, r)) throw new l("not_found", "the recipient does not have the meeting's keys");
+		let o = b(++this.sequence, 6), s = y(o, x(v(n)), x(v(r)), i), c = await a.mls.sign(sx(a, t, s)), u = y(await cx(r), b(a.mls.ownLeaf, 2), o);
+		return y(b(e, 4), u, new Uint8Array(await crypto.subtle.encrypt({
 			name: "AES-GCM",
-			iv: c
-		}, a.key, y(s, o))));
+			iv: u
+		}, a.key, y(c, s))));
 	}
 	async open(e, t) {
 		let n = new E(t), r = n.left >= 4 && this.epochs.get(n.integer(4));
 		if (!r) return null;
-		let i = `${e.sender}/${e.label}`, a = await tx(r, e, n).catch(() => null);
+		let i = `${e.sender}/${e.label}`, a = await lx(r, e, n).catch(() => null);
 		if (!a || a.sequence <= (r.received.get(i) ?? 0)) return r.alarm({
 			kind: a ? "replayed" : "message",
-			name: r.members.get($b(r, e.sender)?.index ?? -1)?.name ?? ""
+			name: r.members.get(ox(r, e.sender)?.index ?? -1)?.name ?? ""
 		}), null;
 		let { sequence: o, ...s } = a;
 		return r.received.set(i, o), s;
 	}
-}, rx = 59e3, ix = 16, ax = 16 << 20, ox = 6e4;
-async function* sx(e) {
+}, dx = 59e3, fx = 16, px = 16 << 20, mx = 6e4;
+async function* hx(e) {
 	let t = e.getReader();
 	try {
 		for (let e = await t.read(); !e.done; e = await t.read()) {
 			let t = typeof e.value == "string" ? v(e.value) : new Uint8Array(e.value);
-			for (let e = 0; e < t.length; e += rx) yield t.subarray(e, e + rx);
+			for (let e = 0; e < t.length; e += dx) yield t.subarray(e, e + dx);
 		}
 	} finally {
 		t.cancel().catch(() => void 0);
 	}
 }
-var cx = class {
+var gx = class {
 	streams = /* @__PURE__ */ new Map();
 	open(e, t) {
-		let n = e + t, r = this.streams.has(n) || [...this.streams.values()].filter((t) => t.from === e).length >= ix;
+		let n = e + t, r = this.streams.has(n) || [...this.streams.values()].filter((t) => t.from === e).length >= fx;
 		return new ReadableStream({
 			start: (t) => {
 				r ? t.error(new l("interrupted", "the sender has too many open streams")) : this.streams.set(n, {
@@ -11757,7 +11779,7 @@ var cx = class {
 				});
 			},
 			cancel: () => this.remove(n)
-		}, new ByteLengthQueuingStrategy({ highWaterMark: ax }));
+		}, new ByteLengthQueuingStrategy({ highWaterMark: px }));
 	}
 	append(e, t, n, r) {
 		let i = e + t, a = this.streams.get(i);
@@ -11772,7 +11794,7 @@ var cx = class {
 		for (let [t, { from: n }] of this.streams) n === e && this.fail(t, "the sender has left");
 	}
 	startTimer(e) {
-		return setTimeout(() => this.fail(e, "the stream was idle for a minute"), ox);
+		return setTimeout(() => this.fail(e, "the stream was idle for a minute"), mx);
 	}
 	fail(e, t) {
 		this.streams.get(e)?.controller.error(new l("interrupted", t)), this.remove(e);
@@ -11780,35 +11802,35 @@ var cx = class {
 	remove(e) {
 		clearTimeout(this.streams.get(e)?.timer), this.streams.delete(e);
 	}
-}, lx = 8, ux = new TextDecoder("utf-8", { ignoreBOM: !0 }), dx = () => crypto.getRandomValues(new Uint8Array(lx));
-function fx(e) {
+}, _x = 8, vx = new TextDecoder("utf-8", { ignoreBOM: !0 }), yx = () => crypto.getRandomValues(new Uint8Array(_x));
+function bx(e) {
 	let t = v(e);
 	if (t.length === 0 || t.length > 128 || e.startsWith("sotto.")) throw new l("bad_request", "a topic has 1 to 128 bytes, and does not start with \"sotto.\"");
 	return x(t);
 }
-function px(e, t) {
+function xx(e, t) {
 	if (typeof e != "string" && !(e instanceof Uint8Array)) throw TypeError("the payload must be a string or a Uint8Array");
 	let n = typeof e == "string" ? v(e) : new Uint8Array(e);
 	if (n.length > t) throw new l("too_large", `the payload exceeds ${t} bytes`);
 	return n;
 }
-function mx(e, t) {
+function Sx(e, t) {
 	let [n] = Object.keys(t);
 	if (n) throw TypeError(`unknown option ${n}`);
 	if (typeof e != "string") throw TypeError("option to: want one participant ID");
 }
-function hx(e, t, n) {
+function Cx(e, t, n) {
 	return e.set(t, n), () => {
 		e.get(t) === n && e.delete(t);
 	};
 }
-var gx = class {
+var wx = class {
 	channels;
 	listeners = /* @__PURE__ */ new Set();
 	requestHandlers = /* @__PURE__ */ new Map();
 	streamHandlers = /* @__PURE__ */ new Map();
 	pending = /* @__PURE__ */ new Map();
-	streams = new cx();
+	streams = new gx();
 	constructor(e) {
 		this.channels = e, e.endSender = (e) => this.streams.endSender(e), e.deliver = (t) => {
 			try {
@@ -11822,10 +11844,10 @@ var gx = class {
 		return this.channels.dropped;
 	}
 	async send(e, t, { to: n = "", lossy: r = !1, ...i } = {}) {
-		mx(n, i), fx(e), await this.channels.send({
+		Sx(n, i), bx(e), await this.channels.send({
 			topic: e,
 			to: n,
-			payload: px(t, Jb)
+			payload: xx(t, tx)
 		}, r);
 	}
 	flush() {
@@ -11840,10 +11862,10 @@ var gx = class {
 	}
 	async request(e, t, n = "", { timeoutMs: r = 15e3 } = {}) {
 		if (!e) throw new l("bad_request", "a request needs a recipient");
-		let i = dx(), a = y(i, fx(t), px(n, rx)), o;
+		let i = yx(), a = y(i, bx(t), xx(n, dx)), o;
 		try {
 			return await new Promise((n, s) => {
-				o = setTimeout(() => s(new l("timeout", `no answer to ${t}`)), r), this.pending.set(e + re(i), (e, r) => {
+				o = setTimeout(() => s(new l("timeout", `no answer to ${t}`)), r), this.pending.set(e + ee(i), (e, r) => {
 					e === "not_found" ? s(new l(e, `the recipient has no handler for ${t}`)) : e ? s(new l("internal", `the recipient's handler for ${t} failed`)) : n(r);
 				}), this.channels.send({
 					topic: "sotto.request",
@@ -11852,23 +11874,23 @@ var gx = class {
 				}).catch(s);
 			});
 		} finally {
-			clearTimeout(o), this.pending.delete(e + re(i));
+			clearTimeout(o), this.pending.delete(e + ee(i));
 		}
 	}
 	onRequest(e, t) {
-		return hx(this.requestHandlers, e, t);
+		return Cx(this.requestHandlers, e, t);
 	}
 	async sendStream(e, t, { to: n = "", ...r } = {}) {
-		mx(n, r);
-		let i = dx(), a = (e, ...t) => this.channels.send({
+		Sx(n, r);
+		let i = yx(), a = (e, ...t) => this.channels.send({
 			topic: `sotto.${e}`,
 			to: n,
 			payload: y(i, ...t)
 		});
-		await a("stream", fx(e), px(t instanceof File ? t.name : "", rx));
+		await a("stream", bx(e), xx(t instanceof File ? t.name : "", dx));
 		let { interruptions: o } = this.channels, s = 0;
 		try {
-			for await (let e of sx(t instanceof Blob ? t.stream() : t)) if (await a("chunk", b(s++, 4), e), this.channels.interruptions !== o) break;
+			for await (let e of hx(t instanceof Blob ? t.stream() : t)) if (await a("chunk", b(s++, 4), e), this.channels.interruptions !== o) break;
 			if (this.channels.interruptions !== o) throw new l("interrupted", "a failover or a rejoin interrupted the stream");
 		} catch (e) {
 			throw a("chunk", b(s + 1, 4)).catch(() => void 0), e;
@@ -11876,7 +11898,7 @@ var gx = class {
 		await a("chunk", b(s, 4));
 	}
 	onStream(e, t) {
-		return hx(this.streamHandlers, e, t);
+		return Cx(this.streamHandlers, e, t);
 	}
 	dispatch(e) {
 		let { topic: t, from: n, payload: r } = e;
@@ -11884,13 +11906,13 @@ var gx = class {
 			for (let n of this.listeners) n.topic === t && queueMicrotask(() => n.listener(e));
 			return;
 		}
-		let i = new E(r), a = i.take(lx);
-		if (t === "sotto.chunk") return this.streams.append(n, re(a), i.integer(4), i.take(i.left));
-		let [o, s] = [ux.decode(i.bytes16()), ux.decode(i.take(i.left))];
-		t === "sotto.response" && this.pending.get(n + re(a))?.(o, s), t === "sotto.request" && this.answerRequest(n, a, o, s);
+		let i = new E(r), a = i.take(_x);
+		if (t === "sotto.chunk") return this.streams.append(n, ee(a), i.integer(4), i.take(i.left));
+		let [o, s] = [vx.decode(i.bytes16()), vx.decode(i.take(i.left))];
+		t === "sotto.response" && this.pending.get(n + ee(a))?.(o, s), t === "sotto.request" && this.answerRequest(n, a, o, s);
 		let c = t === "sotto.stream" && this.streamHandlers.get(o);
 		if (!c) return;
-		let l = this.streams.open(n, re(a));
+		let l = this.streams.open(n, ee(a));
 		queueMicrotask(() => c({
 			from: n,
 			name: s,
@@ -11900,7 +11922,7 @@ var gx = class {
 	async answerRequest(e, t, n, r) {
 		let i = this.requestHandlers.get(n), a = i ? "" : "not_found", o = /* @__PURE__ */ new Uint8Array();
 		try {
-			o = px(await i?.(r, e) ?? "", rx);
+			o = xx(await i?.(r, e) ?? "", dx);
 		} catch (e) {
 			a = "internal", reportError(e);
 		}
@@ -11910,16 +11932,16 @@ var gx = class {
 			payload: y(t, x(v(a)), o)
 		}).catch(() => void 0);
 	}
-}, _x = {
+}, Tx = {
 	reliable: "sotto.reliable.1/",
 	lossy: "sotto.lossy.1/"
-}, vx = 262144, yx = 16 << 20, bx = 15e3, xx = 1e4, Sx = 3e4, Cx = 2e3, wx = 20;
-function Tx(e) {
+}, Ex = 262144, Dx = 16 << 20, Ox = 15e3, kx = 1e4, Ax = 3e4, jx = 2e3, Mx = 20;
+function Nx(e) {
 	return new Promise((t) => {
-		setTimeout(t, wx), e && (e.onbufferedamountlow = t);
+		setTimeout(t, Mx), e && (e.onbufferedamountlow = t);
 	});
 }
-var Ex = class {
+var Px = class {
 	deliver = () => {};
 	endSender = () => {};
 	dropped = 0;
@@ -11930,6 +11952,7 @@ var Ex = class {
 	isAllowed = !1;
 	sentAt = -Infinity;
 	mayHaveLost = !1;
+	unsent = 0;
 	cipher = null;
 	channels = /* @__PURE__ */ new Map();
 	replies = /* @__PURE__ */ new WeakMap();
@@ -11939,30 +11962,35 @@ var Ex = class {
 		this.store = e, this.room = t, this.isRequested = n;
 	}
 	startSession() {
-		let e = this.cipher = new nx();
+		let e = this.cipher = new ux();
 		return (t, n) => e.enter(t, n);
 	}
 	handleAction(e) {
 		if (e.type === "joined") this.isAllowed = e.reply.limits.dataBytes > 0, this.channels.clear(), this.received.clear(), this.interruptions++, this.noteLoss(), this.room.peer?.pc.addEventListener("datachannel", ({ channel: e }) => this.receive(e));
 		else if (e.type === "over") this.cipher = null;
 		else if (e.type === "event" && e.event.type === "dataClosed" && this.isRequested) {
-			let { reason: t, label: n, restarted: r } = e.event;
-			t === "moved" && this.interruptions++, (t === "moved" || n === this.channels.get(_x.reliable)?.label) && this.noteLoss(), t === "moved" && !r && queueMicrotask(() => void this.room.rejoin(0));
+			let { reason: t, label: n, restarted: r } = e.event, i = t === "moved" || t === "evicted";
+			i && this.interruptions++, (i || n === this.channels.get(Tx.reliable)?.label) && this.noteLoss(), i && !r && queueMicrotask(() => void this.room.rejoin(0));
 			for (let e of this.channels.values()) e.label === n && e.close();
 		}
 	}
 	send(e, t = !1) {
-		let n = t ? _x.lossy : _x.reliable, r = performance.now() + bx, i = t ? 0 : performance.now() + xx;
-		return this.enqueue(n, async () => {
+		let n = t ? Tx.lossy : Tx.reliable, r = performance.now() + Ox, i = t ? 0 : performance.now() + kx;
+		return t || this.unsent++, this.enqueue(n, async () => {
 			for (; !await this.trySend(n, e, performance.now() < i);) {
 				if (performance.now() > r) throw new l("network", "the data channel was not writable within 15 seconds");
-				await Tx(this.channels.get(n));
+				await Nx(this.channels.get(n));
 			}
+		}).finally(() => {
+			t || this.unsent--;
 		});
 	}
+	hasUndelivered() {
+		return this.unsent > 0 || (this.channels.get(Tx.reliable)?.bufferedAmount ?? 0) > 0 || performance.now() - this.sentAt < Ax;
+	}
 	flush() {
-		return this.enqueue(_x.reliable, async () => {
-			let e = this.channels.get(_x.reliable), { peer: t } = this.room, n = e && this.sentAt > -Infinity ? await this.requestConfirmation(e) : "flushed";
+		return this.enqueue(Tx.reliable, async () => {
+			let e = this.channels.get(Tx.reliable), { peer: t } = this.room, n = e && this.sentAt > -Infinity ? await this.requestConfirmation(e) : "flushed";
 			n !== "flushed" && this.retireChannel(e), n === "interrupted" && this.noteLoss();
 			let { mayHaveLost: r } = this;
 			if (this.mayHaveLost = n === "timeout", this.sentAt = -Infinity, e && (!t || this.room.peer !== t)) throw new l("session_gone");
@@ -11971,10 +11999,10 @@ var Ex = class {
 		});
 	}
 	async requestConfirmation(e) {
-		let { interruptions: t, room: { peer: n } } = this, r = performance.now(), i = () => !n || this.room.peer !== n || this.interruptions !== t || n.pc.sctp?.state === "closed", a = () => e.readyState === "open", o = async (e, t = bx) => {
-			for (; !e() && !i() && performance.now() - r < t;) await Tx();
+		let { interruptions: t, room: { peer: n } } = this, r = performance.now(), i = () => !n || this.room.peer !== n || this.interruptions !== t || n.pc.sctp?.state === "closed", a = () => e.readyState === "open", o = async (e, t = Ox) => {
+			for (; !e() && !i() && performance.now() - r < t;) await Nx();
 		};
-		if (await o(() => this.replies.has(e) || !a(), Cx), !a() || i()) return "interrupted";
+		if (await o(() => this.replies.has(e) || !a(), jx), !a() || i()) return "interrupted";
 		if (this.replies.has(e)) {
 			this.replies.set(e, "pending"), e.send("flush"), await o(() => this.replies.get(e) === "flushed" || this.replies.get(e) === "lost" || !a());
 			let t = this.replies.get(e);
@@ -11983,10 +12011,10 @@ var Ex = class {
 		return await o(() => e.bufferedAmount === 0), e.bufferedAmount === 0 && e.close(), await o(() => e.readyState === "closed"), i() ? "interrupted" : e.readyState === "closed" ? "flushed" : "timeout";
 	}
 	retireChannel(e) {
-		e?.close(), this.channels.delete(_x.reliable);
+		e?.close(), this.channels.delete(Tx.reliable);
 	}
 	noteLoss() {
-		this.mayHaveLost ||= performance.now() - this.sentAt < Sx;
+		this.mayHaveLost ||= performance.now() - this.sentAt < Ax;
 	}
 	enqueue(e, t) {
 		let n = Promise.resolve(this.queues.get(e)).then(t);
@@ -12005,37 +12033,37 @@ var Ex = class {
 		if (o.policy === "off") throw new l("e2ee_no_key", "data messages need keys; create the room with the encryption preferred or required, not off");
 		if (!s) throw new l("e2ee_unsupported");
 		let c = this.obtainChannel(e);
-		if (c?.readyState !== "open" || c.bufferedAmount > vx) return !1;
-		let { epoch: u, key: d } = await this.room.exportKey(qb);
-		if (d.fill(0), this.store.get().consent.pending.length > 0) throw new l("e2ee_consent");
+		if (c?.readyState !== "open" || c.bufferedAmount > Ex) return !1;
+		let { epoch: u, key: d } = await this.room.exportKey($b).catch(Qb);
+		if (d.fill(0), this.store.get().consent.pending.length > 0) throw new l("e2ee_consent", Yb);
 		if (n && this.hasJoiningRecipient(s, u, t.to)) return !1;
 		let f = await s.seal(u, {
 			label: c.label,
 			sender: i
 		}, t);
-		return c.readyState === "open" && (c.send(f), e === _x.reliable && (this.sentAt = performance.now()), !0);
+		return c.readyState === "open" && (c.send(f), e === Tx.reliable && (this.sentAt = performance.now()), !0);
 	}
 	obtainChannel(e) {
 		let t = this.room.peer?.pc;
 		if (t?.connectionState !== "connected") return;
 		let n = this.channels.get(e);
 		if (!n || n.readyState === "closed") {
-			n = t.createDataChannel(e + crypto.randomUUID(), e === _x.lossy ? { maxRetransmits: 0 } : {}), n.bufferedAmountLowThreshold = vx / 2;
+			n = t.createDataChannel(e + ex + crypto.randomUUID(), e === Tx.lossy ? { maxRetransmits: 0 } : {}), n.bufferedAmountLowThreshold = Ex / 2;
 			let r = n;
 			n.onmessage = ({ data: e }) => this.replies.set(r, e), this.channels.set(e, n);
 		}
 		return n;
 	}
 	async detectDeparture(e, t) {
-		let n = performance.now() + xx, r = () => this.store.get().people.some(({ id: t }) => t === e);
-		for (; r() && performance.now() < n;) await Tx();
+		let n = performance.now() + kx, r = () => this.store.get().people.some(({ id: t }) => t === e);
+		for (; r() && performance.now() < n;) await Nx();
 		this.received.get(e) === t && (this.received.delete(e), r() || this.endSender(e));
 	}
 	receive(e) {
 		let { cipher: t } = this, { label: n, protocol: r } = e;
-		if (!t || !Object.values(_x).some((e) => n.startsWith(e))) return;
+		if (!t || !Object.values(Tx).some((e) => n.startsWith(e))) return;
 		let i = Promise.resolve(), a = 0, o = async (e, i) => {
-			for (; t.isEarly(e) && performance.now() < i;) await Tx();
+			for (; t.isEarly(e) && performance.now() < i;) await Nx();
 			let o = await t.open({
 				label: n,
 				sender: r
@@ -12048,17 +12076,17 @@ var Ex = class {
 				}
 			}) : this.dropped++;
 		};
-		n.startsWith(_x.reliable) && (this.received.set(r, e), e.onclose = () => void i.then(() => this.detectDeparture(r, e))), e.binaryType = "arraybuffer", e.onmessage = ({ data: e }) => {
-			if (typeof e == "string" || a > yx) {
+		n.startsWith(Tx.reliable) && (this.received.set(r, e), e.onclose = () => void i.then(() => this.detectDeparture(r, e))), e.binaryType = "arraybuffer", e.onmessage = ({ data: e }) => {
+			if (typeof e == "string" || a > Dx) {
 				this.dropped++;
 				return;
 			}
 			a += e.byteLength;
-			let t = performance.now() + bx;
+			let t = performance.now() + Ox;
 			i = i.then(() => o(new Uint8Array(e), t)).catch(reportError);
 		};
 	}
-}, Dx = class {
+}, Fx = class {
 	oHash;
 	iHash;
 	blockLen;
@@ -12066,20 +12094,20 @@ var Ex = class {
 	finished = !1;
 	destroyed = !1;
 	constructor(e, t) {
-		if (Xs(e), Ys(t, void 0, "key"), this.iHash = e.create(), typeof this.iHash.update != "function") throw Error("Expected instance of class which extends utils.Hash");
+		if (Ph(e), Nh(t, void 0, "key"), this.iHash = e.create(), typeof this.iHash.update != "function") throw Error("Expected instance of class which extends utils.Hash");
 		this.blockLen = this.iHash.blockLen, this.outputLen = this.iHash.outputLen;
 		let n = this.blockLen, r = new Uint8Array(n);
 		r.set(t.length > n ? e.create().update(t).digest() : t);
 		for (let e = 0; e < r.length; e++) r[e] ^= 54;
 		this.iHash.update(r), this.oHash = e.create();
 		for (let e = 0; e < r.length; e++) r[e] ^= 106;
-		this.oHash.update(r), ec(r);
+		this.oHash.update(r), Rh(r);
 	}
 	update(e) {
-		return Zs(this), this.iHash.update(e), this;
+		return Fh(this), this.iHash.update(e), this;
 	}
 	digestInto(e) {
-		Zs(this), Ys(e, this.outputLen, "output"), this.finished = !0, this.iHash.digestInto(e), this.oHash.update(e), this.oHash.digestInto(e), this.destroy();
+		Fh(this), Nh(e, this.outputLen, "output"), this.finished = !0, this.iHash.digestInto(e), this.oHash.update(e), this.oHash.digestInto(e), this.destroy();
 	}
 	digest() {
 		let e = new Uint8Array(this.oHash.outputLen);
@@ -12096,31 +12124,31 @@ var Ex = class {
 	destroy() {
 		this.destroyed = !0, this.oHash.destroy(), this.iHash.destroy();
 	}
-}, Ox = (e, t, n) => new Dx(e, t).update(n).digest();
-Ox.create = (e, t) => new Dx(e, t);
-// node_modules/@noble/hashes/hkdf.js
-function kx(e, t, n) {
-	return Xs(e), n === void 0 && (n = new Uint8Array(e.outputLen)), Ox(e, n, t);
+}, Ix = (e, t, n) => new Fx(e, t).update(n).digest();
+Ix.create = (e, t) => new Fx(e, t);
+// ../../main/web/node_modules/@noble/hashes/hkdf.js
+function Lx(e, t, n) {
+	return Ph(e), n === void 0 && (n = new Uint8Array(e.outputLen)), Ix(e, n, t);
 }
-var Ax = /* @__PURE__ */ Uint8Array.of(0), jx = /* @__PURE__ */ Uint8Array.of();
-function Mx(e, t, n, r = 32) {
-	Xs(e), Js(r, "length");
+var Rx = /* @__PURE__ */ Uint8Array.of(0), zx = /* @__PURE__ */ Uint8Array.of();
+function Bx(e, t, n, r = 32) {
+	Ph(e), Mh(r, "length");
 	let i = e.outputLen;
 	if (r > 255 * i) throw Error("Length must be <= 255*HashLen");
 	let a = Math.ceil(r / i);
-	n === void 0 ? n = jx : Ys(n, void 0, "info");
-	let o = new Uint8Array(a * i), s = Ox.create(e, t), c = s._cloneInto(), l = new Uint8Array(s.outputLen);
-	for (let e = 0; e < a; e++) Ax[0] = e + 1, c.update(e === 0 ? jx : l).update(n).update(Ax).digestInto(l), o.set(l, i * e), s._cloneInto(c);
-	return s.destroy(), c.destroy(), ec(l, Ax), o.slice(0, r);
+	n === void 0 ? n = zx : Nh(n, void 0, "info");
+	let o = new Uint8Array(a * i), s = Ix.create(e, t), c = s._cloneInto(), l = new Uint8Array(s.outputLen);
+	for (let e = 0; e < a; e++) Rx[0] = e + 1, c.update(e === 0 ? zx : l).update(n).update(Rx).digestInto(l), o.set(l, i * e), s._cloneInto(c);
+	return s.destroy(), c.destroy(), Rh(l, Rx), o.slice(0, r);
 }
-// node_modules/@noble/hashes/_md.js
-function Nx(e, t, n) {
+// ../../main/web/node_modules/@noble/hashes/_md.js
+function Vx(e, t, n) {
 	return e & t ^ ~e & n;
 }
-function Px(e, t, n) {
+function Hx(e, t, n) {
 	return e & t ^ e & n ^ t & n;
 }
-var Fx = class {
+var Ux = class {
 	blockLen;
 	outputLen;
 	padOffset;
@@ -12132,27 +12160,27 @@ var Fx = class {
 	pos = 0;
 	destroyed = !1;
 	constructor(e, t, n, r) {
-		this.blockLen = e, this.outputLen = t, this.padOffset = n, this.isLE = r, this.buffer = new Uint8Array(e), this.view = tc(this.buffer);
+		this.blockLen = e, this.outputLen = t, this.padOffset = n, this.isLE = r, this.buffer = new Uint8Array(e), this.view = zh(this.buffer);
 	}
 	update(e) {
-		Zs(this), Ys(e);
+		Fh(this), Nh(e);
 		let { view: t, buffer: n, blockLen: r } = this, i = e.length;
 		for (let a = 0; a < i;) {
 			let o = Math.min(r - this.pos, i - a);
 			if (o === r) {
-				let t = tc(e);
+				let t = zh(e);
 				for (; r <= i - a; a += r) this.process(t, a);
 			} else n.set(e.subarray(a, a + o), this.pos), this.pos += o, a += o, this.pos === r && (this.process(t, 0), this.pos = 0);
 		}
 		return this.length += e.length, this.roundClean(), this;
 	}
 	digestInto(e) {
-		Zs(this), Qs(e, this), this.finished = !0;
+		Fh(this), Ih(e, this), this.finished = !0;
 		let { buffer: t, view: n, blockLen: r, isLE: i } = this, { pos: a } = this;
-		t[a++] = 128, ec(this.buffer.subarray(a)), this.padOffset > r - a && (this.process(n, 0), a = 0);
+		t[a++] = 128, Rh(this.buffer.subarray(a)), this.padOffset > r - a && (this.process(n, 0), a = 0);
 		for (let e = a; e < r; e++) t[e] = 0;
 		n.setBigUint64(r - 8, BigInt(this.length * 8), i), this.process(n, 0);
-		let o = tc(e), s = this.outputLen;
+		let o = zh(e), s = this.outputLen;
 		if (s % 4) throw Error("_sha2: outputLen must be aligned to 32bit");
 		let c = s / 4, l = this.get();
 		if (c > l.length) throw Error("_sha2: outputLen bigger than state");
@@ -12172,7 +12200,7 @@ var Fx = class {
 	clone() {
 		return this._cloneInto();
 	}
-}, Ix = /* @__PURE__ */ Uint32Array.from([
+}, Wx = /* @__PURE__ */ Uint32Array.from([
 	1779033703,
 	3144134277,
 	1013904242,
@@ -12181,7 +12209,7 @@ var Fx = class {
 	2600822924,
 	528734635,
 	1541459225
-]), Lx = /* @__PURE__ */ Uint32Array.from([
+]), Gx = /* @__PURE__ */ Uint32Array.from([
 	1116352408,
 	1899447441,
 	3049323471,
@@ -12246,7 +12274,7 @@ var Fx = class {
 	2756734187,
 	3204031479,
 	3329325298
-]), Rx = /* @__PURE__ */ new Uint32Array(64), zx = class extends Fx {
+]), Kx = /* @__PURE__ */ new Uint32Array(64), qx = class extends Ux {
 	constructor(e) {
 		super(64, e, 8, !1);
 	}
@@ -12267,63 +12295,63 @@ var Fx = class {
 		this.A = e | 0, this.B = t | 0, this.C = n | 0, this.D = r | 0, this.E = i | 0, this.F = a | 0, this.G = o | 0, this.H = s | 0;
 	}
 	process(e, t) {
-		for (let n = 0; n < 16; n++, t += 4) Rx[n] = e.getUint32(t, !1);
+		for (let n = 0; n < 16; n++, t += 4) Kx[n] = e.getUint32(t, !1);
 		for (let e = 16; e < 64; e++) {
-			let t = Rx[e - 15], n = Rx[e - 2], r = nc(t, 7) ^ nc(t, 18) ^ t >>> 3, i = nc(n, 17) ^ nc(n, 19) ^ n >>> 10;
-			Rx[e] = i + Rx[e - 7] + r + Rx[e - 16] | 0;
+			let t = Kx[e - 15], n = Kx[e - 2], r = Bh(t, 7) ^ Bh(t, 18) ^ t >>> 3, i = Bh(n, 17) ^ Bh(n, 19) ^ n >>> 10;
+			Kx[e] = i + Kx[e - 7] + r + Kx[e - 16] | 0;
 		}
 		let { A: n, B: r, C: i, D: a, E: o, F: s, G: c, H: l } = this;
 		for (let e = 0; e < 64; e++) {
-			let t = nc(o, 6) ^ nc(o, 11) ^ nc(o, 25), u = l + t + Nx(o, s, c) + Lx[e] + Rx[e] | 0, d = (nc(n, 2) ^ nc(n, 13) ^ nc(n, 22)) + Px(n, r, i) | 0;
+			let t = Bh(o, 6) ^ Bh(o, 11) ^ Bh(o, 25), u = l + t + Vx(o, s, c) + Gx[e] + Kx[e] | 0, d = (Bh(n, 2) ^ Bh(n, 13) ^ Bh(n, 22)) + Hx(n, r, i) | 0;
 			l = c, c = s, s = o, o = a + u | 0, a = i, i = r, r = n, n = u + d | 0;
 		}
 		n = n + this.A | 0, r = r + this.B | 0, i = i + this.C | 0, a = a + this.D | 0, o = o + this.E | 0, s = s + this.F | 0, c = c + this.G | 0, l = l + this.H | 0, this.set(n, r, i, a, o, s, c, l);
 	}
 	roundClean() {
-		ec(Rx);
+		Rh(Kx);
 	}
 	destroy() {
-		this.set(0, 0, 0, 0, 0, 0, 0, 0), ec(this.buffer);
+		this.set(0, 0, 0, 0, 0, 0, 0, 0), Rh(this.buffer);
 	}
-}, Bx = class extends zx {
-	A = Ix[0] | 0;
-	B = Ix[1] | 0;
-	C = Ix[2] | 0;
-	D = Ix[3] | 0;
-	E = Ix[4] | 0;
-	F = Ix[5] | 0;
-	G = Ix[6] | 0;
-	H = Ix[7] | 0;
+}, Jx = class extends qx {
+	A = Wx[0] | 0;
+	B = Wx[1] | 0;
+	C = Wx[2] | 0;
+	D = Wx[3] | 0;
+	E = Wx[4] | 0;
+	F = Wx[5] | 0;
+	G = Wx[6] | 0;
+	H = Wx[7] | 0;
 	constructor() {
 		super(32);
 	}
-}, Vx = /* @__PURE__ */ sc(() => new Bx(), /* @__PURE__ */ cc(1)), { subtle: Hx } = crypto, Ux = {
+}, Yx = /* @__PURE__ */ Gh(() => new Jx(), /* @__PURE__ */ Kh(1)), { subtle: Xx } = crypto, Zx = {
 	identify: 1,
 	identity: 2,
 	open: 3,
 	accept: 4,
 	data: 5,
 	reset: 6
-}, Wx = {
+}, Qx = {
 	unknown: 1,
 	identity: 2,
 	version: 3,
 	refused: 4,
 	expired: 5,
 	busy: 6
-}, Gx = 1, Kx = 204800, qx = 7948800, Jx = 16, Yx = 25, Xx = 16, Zx = (e, t) => v(`sotto ${e} 1 ${t}`), Qx = b(0, 1);
-async function $x(e, t, n) {
+}, $x = 1, eS = 204800, tS = 7948800, nS = 16, rS = 25, iS = 16, aS = (e, t) => v(`sotto ${e} 1 ${t}`), oS = b(0, 1);
+async function sS(e, t, n) {
 	let r = new E(t);
-	if (r.integer(1) !== Ux.identity) throw T();
+	if (r.integer(1) !== Zx.identity) throw T();
 	let i = r.bytes16(), a = r.integer(1);
 	if (a < 1 || a > 5) throw T();
 	let o = Array.from({ length: a }, () => r.bytes16()), s = r.bytes16();
 	r.end();
-	let c = await js(o, e.roots, n);
+	let c = await hh(o, e.roots, n);
 	if (!c?.names.includes(e.domain)) throw new l("untrusted", "certificate not trusted for the domain");
-	if (!await Os(c, y(Zx(e.service, "identity"), Qx, i), s)) throw new l("untrusted", "invalid identity signature");
+	if (!await fh(c, y(aS(e.service, "identity"), oS, i), s)) throw new l("untrusted", "invalid identity signature");
 	let u = new E(i);
-	if (u.integer(1) !== Gx) throw T();
+	if (u.integer(1) !== $x) throw T();
 	let d = String.fromCharCode(...u.take(u.integer(1) + 1)), [f, p] = [u.integer(8), u.integer(8)], m = /* @__PURE__ */ new Map();
 	for (let e = u.integer(1); e > 0; e--) {
 		let e = u.integer(2);
@@ -12331,48 +12359,48 @@ async function $x(e, t, n) {
 		m.set(e, u.bytes16());
 	}
 	if (u.end(), d !== e.domain) throw new l("untrusted", "identity is for a different domain");
-	if (n < f * 1e3 || n >= p * 1e3 || p - f > qx) throw new l("stale", "identity out of date");
+	if (n < f * 1e3 || n >= p * 1e3 || p - f > tS) throw new l("stale", "identity out of date");
 	return {
 		service: e.service,
 		domain: d,
-		hash: await ie(i),
+		hash: await te(i),
 		until: p * 1e3,
 		keys: m,
 		chain: o
 	};
 }
-async function eS(e) {
-	if (e.keys.has(1) && await Hc()) return {
+async function cS(e) {
+	if (e.keys.has(1) && await Eg()) return {
 		suite: 1,
-		kem: Rc
+		kem: Sg
 	};
 	if (e.keys.has(2)) return {
 		suite: 2,
-		kem: Nc
+		kem: _g
 	};
 	throw new l("untrusted", "no common cipher suite");
 }
-async function tS(e, t, n) {
-	let r = await n.generate(), i = y(b(Ux.open, 1), b(Gx, 1), b(t, 2), e.hash), { enc: a, context: o } = await Ps(n, Ms, e.keys.get(t), y(Zx(e.service, "open"), Qx, i)), s = y(i, x(a), x(await o.seal(r.publicKey))), c = await o.export(`sotto ${e.service} 1 static`, 32);
+async function lS(e, t, n) {
+	let r = await n.generate(), i = y(b(Zx.open, 1), b($x, 1), b(t, 2), e.hash), { enc: a, context: o } = await vh(n, gh, e.keys.get(t), y(aS(e.service, "open"), oS, i)), s = y(i, x(a), x(await o.seal(r.publicKey))), c = await o.export(`sotto ${e.service} 1 static`, 32);
 	return {
 		frame: s,
-		finish: (t) => nS(e.service, n, r, c, s, t)
+		finish: (t) => uS(e.service, n, r, c, s, t)
 	};
 }
-async function nS(e, t, n, r, i, a) {
+async function uS(e, t, n, r, i, a) {
 	let o = new E(a);
-	if (o.integer(1) !== Ux.accept) throw T();
-	let s = o.take(Jx), c = o.bytes16(), u = o.take(32);
+	if (o.integer(1) !== Zx.accept) throw T();
+	let s = o.take(nS), c = o.bytes16(), u = o.take(32);
 	o.end();
-	let d = await rS(e, r, await (await Fs(t, Ns, n, c, y(Zx(e, "accept"), Qx, await ie(i), s))).export(`sotto ${e} 1 ephemeral`, 32), i, a.slice(0, -32));
+	let d = await dS(e, r, await (await yh(t, _h, n, c, y(aS(e, "accept"), oS, await te(i), s))).export(`sotto ${e} 1 ephemeral`, 32), i, a.slice(0, -32));
 	if (!S(u, d.confirm)) throw new l("untrusted", "key confirmation failed");
-	return new iS(e, s, d.binding, d.toService, d.toClient);
+	return new fS(e, s, d.binding, d.toService, d.toClient);
 }
-async function rS(e, t, n, r, i) {
-	let a = [r, i].flatMap((e) => [b(e.length, 4), e]), o = await ie(y(Zx(e, "transcript"), Qx, ...a)), s = kx(Vx, n, t);
+async function dS(e, t, n, r, i) {
+	let a = [r, i].flatMap((e) => [b(e.length, 4), e]), o = await te(y(aS(e, "transcript"), oS, ...a)), s = Lx(Yx, n, t);
 	for (let e of [t, n]) e.fill(0);
-	let c = (t, n) => Mx(Vx, s, y(Zx(e, t), Qx, o), n), l = async (e) => {
-		let t = c(`${e} key`, 32), n = await Hx.importKey("raw", t, "AES-GCM", !1, ["encrypt", "decrypt"]);
+	let c = (t, n) => Bx(Yx, s, y(aS(e, t), oS, o), n), l = async (e) => {
+		let t = c(`${e} key`, 32), n = await Xx.importKey("raw", t, "AES-GCM", !1, ["encrypt", "decrypt"]);
 		return t.fill(0), {
 			key: n,
 			iv: c(`${e} iv`, 12)
@@ -12385,7 +12413,7 @@ async function rS(e, t, n, r, i) {
 	};
 	return s.fill(0), u;
 }
-var iS = class {
+var fS = class {
 	id;
 	binding;
 	service;
@@ -12397,15 +12425,15 @@ var iS = class {
 		this.service = e, this.id = t, this.binding = n, this.out = r, this.in = i;
 	}
 	async seal(e) {
-		let t = y(b(Ux.data, 1), this.id, b(this.sent++, 8));
-		if (t.length + e.length + Xx > Kx) throw new l("too_large");
-		return y(t, new Uint8Array(await Hx.encrypt(this.parameters(1, this.out, t), this.out.key, e)));
+		let t = y(b(Zx.data, 1), this.id, b(this.sent++, 8));
+		if (t.length + e.length + iS > eS) throw new l("too_large");
+		return y(t, new Uint8Array(await Xx.encrypt(this.parameters(1, this.out, t), this.out.key, e)));
 	}
 	async open(e) {
-		let t = e.slice(0, Yx);
-		if (!S(t, y(b(Ux.data, 1), this.id, b(this.came++, 8)))) throw T();
+		let t = e.slice(0, rS);
+		if (!S(t, y(b(Zx.data, 1), this.id, b(this.came++, 8)))) throw T();
 		try {
-			return new Uint8Array(await Hx.decrypt(this.parameters(2, this.in, t), this.in.key, e.slice(Yx)));
+			return new Uint8Array(await Xx.decrypt(this.parameters(2, this.in, t), this.in.key, e.slice(rS)));
 		} catch {
 			throw T();
 		}
@@ -12417,21 +12445,21 @@ var iS = class {
 		}), {
 			name: "AES-GCM",
 			iv: r,
-			additionalData: y(Zx(this.service, "frame"), Qx, b(e, 1), n)
+			additionalData: y(aS(this.service, "frame"), oS, b(e, 1), n)
 		};
 	}
 };
-function aS(e) {
+function pS(e) {
 	let t = v(e), n = new Uint8Array(Math.ceil(t.length / 256) * 256).fill(32);
 	return n.set(t), n;
 }
 // src/lib/account/line.ts
-var oS = 2e4, sS = 6e4, cS = 33e5, lS = class extends l {
+var mS = 2e4, hS = 6e4, gS = 33e5, _S = class extends l {
 	reason;
 	constructor(e) {
-		super(e === Wx.busy ? "busy" : e === Wx.version ? "unsupported_version" : "interrupted", `reset ${e}`), this.reason = e;
+		super(e === Qx.busy ? "busy" : e === Qx.version ? "unsupported_version" : "interrupted", `reset ${e}`), this.reason = e;
 	}
-}, uS = class {
+}, vS = class {
 	socket;
 	queue = [];
 	wake = () => {};
@@ -12459,7 +12487,7 @@ var oS = 2e4, sS = 6e4, cS = 33e5, lS = class extends l {
 	}
 	async expect(e) {
 		let t = await this.receive();
-		if (t[0] === Ux.reset) throw new lS(t[t.length - 1] ?? 0);
+		if (t[0] === Zx.reset) throw new _S(t[t.length - 1] ?? 0);
 		if (t[0] !== e) throw new l("sealed", "unexpected frame type");
 		return t;
 	}
@@ -12470,7 +12498,7 @@ var oS = 2e4, sS = 6e4, cS = 33e5, lS = class extends l {
 	close() {
 		this.socket.close();
 	}
-}, dS = class {
+}, yS = class {
 	session;
 	since = Date.now();
 	received = 0;
@@ -12484,7 +12512,7 @@ var oS = 2e4, sS = 6e4, cS = 33e5, lS = class extends l {
 		this.frames = e, this.session = t, this.id = n, this.read();
 	}
 	get usable() {
-		return !this.over && Date.now() - this.since < cS;
+		return !this.over && Date.now() - this.since < gS;
 	}
 	ask(e) {
 		return new Promise((t, n) => {
@@ -12492,7 +12520,7 @@ var oS = 2e4, sS = 6e4, cS = 33e5, lS = class extends l {
 			this.waiting.set(String(e[this.id]), {
 				resolve: t,
 				reject: n
-			}), clearTimeout(this.idle), this.sending = this.sending.then(async () => this.frames.send(await this.session.seal(aS(JSON.stringify(e))))).catch((e) => this.end(e instanceof l ? e : new l("interrupted", String(e))));
+			}), clearTimeout(this.idle), this.sending = this.sending.then(async () => this.frames.send(await this.session.seal(pS(JSON.stringify(e))))).catch((e) => this.end(e instanceof l ? e : new l("interrupted", String(e))));
 		});
 	}
 	end(e) {
@@ -12503,14 +12531,14 @@ var oS = 2e4, sS = 6e4, cS = 33e5, lS = class extends l {
 	async read() {
 		try {
 			for (;;) {
-				let e = await this.session.open(await this.frames.expect(Ux.data)), t = JSON.parse(new TextDecoder().decode(e)), n = String(t[this.id]);
-				this.received++, this.waiting.get(n)?.resolve(t), this.waiting.delete(n), this.waiting.size > 0 || (clearTimeout(this.idle), this.idle = setTimeout(() => this.end(new l("interrupted", "idle")), sS));
+				let e = await this.session.open(await this.frames.expect(Zx.data)), t = JSON.parse(new TextDecoder().decode(e)), n = String(t[this.id]);
+				this.received++, this.waiting.get(n)?.resolve(t), this.waiting.delete(n), this.waiting.size > 0 || (clearTimeout(this.idle), this.idle = setTimeout(() => this.end(new l("interrupted", "idle")), hS));
 			}
 		} catch (e) {
 			this.end(e instanceof l ? e : new l("sealed", String(e)));
 		}
 	}
-}, fS = class {
+}, bS = class {
 	way;
 	peer = null;
 	line = null;
@@ -12531,11 +12559,11 @@ var oS = 2e4, sS = 6e4, cS = 33e5, lS = class extends l {
 		this.keepsAlive = !1, this.pending === 0 && this.close();
 	}
 	async sendRequest(e, t) {
-		let n = Date.now() + oS;
+		let n = Date.now() + mS;
 		for (let r = 0;; r++) {
-			let i = await mS(n, this.open()), a = i.received;
+			let i = await SS(n, this.open()), a = i.received;
 			try {
-				return await mS(n, i.ask(typeof e == "function" ? await e() : e));
+				return await SS(n, i.ask(typeof e == "function" ? await e() : e));
 			} catch (e) {
 				if (e instanceof l && e.code === "network" && i.received === a && i.end(new l("interrupted", "no response")), !t || r > 0 || !(e instanceof l) || e.code !== "interrupted") throw e;
 			}
@@ -12552,33 +12580,33 @@ var oS = 2e4, sS = 6e4, cS = 33e5, lS = class extends l {
 		for (let e = 0;; e++) try {
 			return await this.handshake();
 		} catch (t) {
-			if (!(t instanceof lS) || t.reason !== Wx.identity || e > 0) throw t;
+			if (!(t instanceof _S) || t.reason !== Qx.identity || e > 0) throw t;
 			this.peer = null;
 		}
 	}
 	async handshake() {
 		let { url: e, protocol: t, trust: n, greet: r, id: i, connect: a = (e, t) => new WebSocket(e, t) } = this.way, o = a(e, t);
 		try {
-			let e = new uS(o);
-			await mS(Date.now() + oS, e.opened()), (!this.peer || Date.now() >= this.peer.until) && (e.send(new Uint8Array([Ux.identify])), this.peer = await $x(n, await e.expect(Ux.identity), Date.now()));
-			let { suite: t, kem: a } = await eS(this.peer), s = await tS(this.peer, t, a);
+			let e = new vS(o);
+			await SS(Date.now() + mS, e.opened()), (!this.peer || Date.now() >= this.peer.until) && (e.send(new Uint8Array([Zx.identify])), this.peer = await sS(n, await e.expect(Zx.identity), Date.now()));
+			let { suite: t, kem: a } = await cS(this.peer), s = await lS(this.peer, t, a);
 			e.send(s.frame);
-			let c = new dS(e, await s.finish(await e.expect(Ux.accept)), i);
+			let c = new yS(e, await s.finish(await e.expect(Zx.accept)), i);
 			return await r?.(c), c;
 		} catch (e) {
 			throw o.close(), e;
 		}
 	}
 };
-async function pS(e, t, n = (e, t) => new WebSocket(e, t)) {
-	let r = new uS(n(e, t));
+async function xS(e, t, n = (e, t) => new WebSocket(e, t)) {
+	let r = new vS(n(e, t));
 	try {
-		return await mS(Date.now() + oS, r.opened().then(() => (r.send(new Uint8Array([Ux.identify])), r.expect(Ux.identity))));
+		return await SS(Date.now() + mS, r.opened().then(() => (r.send(new Uint8Array([Zx.identify])), r.expect(Zx.identity))));
 	} finally {
 		r.close();
 	}
 }
-async function mS(e, t) {
+async function SS(e, t) {
 	let n, r = new Promise((t, r) => {
 		n = setTimeout(() => r(new l("network", "request timed out")), Math.max(0, e - Date.now()));
 	});
@@ -12589,15 +12617,15 @@ async function mS(e, t) {
 	}
 }
 // src/lib/account/identity.ts
-function hS(e) {
+function CS(e) {
 	return e.startsWith("b_");
 }
-var gS = class extends l {}, _S = class extends l {}, vS = 6e4, yS = 1500, bS = class {
+var wS = class extends l {}, TS = class extends l {}, ES = 6e4, DS = 1500, OS = class {
 	domain;
 	asking;
 	nonce = "";
 	constructor(e, t, n) {
-		this.domain = e.domain, this.asking = new fS({
+		this.domain = e.domain, this.asking = new bS({
 			url: `${t.replace(/^http/, "ws")}/identity/${e.domain}`,
 			protocol: "sotto.identity.v1",
 			id: "id",
@@ -12609,11 +12637,11 @@ var gS = class extends l {}, _S = class extends l {}, vS = 6e4, yS = 1500, bS = 
 		});
 	}
 	async request(e, t, n = {}) {
-		for (let r = Date.now() + vS;;) try {
+		for (let r = Date.now() + ES;;) try {
 			return await this.attemptRequest(e, t, n);
 		} catch (e) {
-			if (!(e instanceof _S) || Date.now() >= r) throw e;
-			await new Promise((e) => setTimeout(e, yS * (1 + Math.random())));
+			if (!(e instanceof TS) || Date.now() >= r) throw e;
+			await new Promise((e) => setTimeout(e, DS * (1 + Math.random())));
 		}
 	}
 	async attemptRequest(e, t, n) {
@@ -12623,9 +12651,9 @@ var gS = class extends l {}, _S = class extends l {}, vS = 6e4, yS = 1500, bS = 
 		if (s === "use_dpop_nonce" && o && n.device) {
 			let r = await this.send(e, t, n);
 			if (r.status < 400) return r.body;
-			throw xS(r);
+			throw kS(r);
 		}
-		throw xS({
+		throw kS({
 			status: r,
 			headers: i,
 			body: a
@@ -12639,16 +12667,16 @@ var gS = class extends l {}, _S = class extends l {}, vS = 6e4, yS = 1500, bS = 
 	}
 	async send(e, t, { body: n, device: r, token: i, once: a = !1 }) {
 		let o = {};
-		i && (o.authorization = `DPoP ${i}`), i && e === "POST" && (o["idempotency-key"] = Fl());
+		i && (o.authorization = `DPoP ${i}`), i && e === "POST" && (o["idempotency-key"] = y_());
 		let s = await this.asking.ask(async () => {
-			let a = r && await Pl(r, {
+			let a = r && await v_(r, {
 				method: e,
 				url: `identity://${this.domain}${t}`,
 				...i ? { token: i } : {},
 				...this.nonce ? { nonce: this.nonce } : {}
 			});
 			return {
-				id: Fl(),
+				id: y_(),
 				method: e,
 				path: t,
 				headers: {
@@ -12665,26 +12693,26 @@ var gS = class extends l {}, _S = class extends l {}, vS = 6e4, yS = 1500, bS = 
 		};
 	}
 };
-function xS({ headers: e, body: t }) {
+function kS({ headers: e, body: t }) {
 	let { type: n, code: r = "internal", detail: i = "" } = t ?? {};
-	return n === "/problems/device-unmanaged" ? new gS(r, i) : n === "/problems/password-queue" ? new _S(r, i) : new l(n === "/problems/sso-address-subject" ? "sso_address_subject" : r, i, 1e3 * (Number(e["retry-after"]) || 0));
+	return n === "/problems/device-unmanaged" ? new wS(r, i) : n === "/problems/password-queue" ? new TS(r, i) : new l(n === "/problems/sso-address-subject" ? "sso_address_subject" : r, i, 1e3 * (Number(e["retry-after"]) || 0));
 }
 // src/lib/account/issuer.ts
-var SS = 16, CS = ({ domain: e, roots: t }) => Promise.all(t.map(async (t) => C((await ie(y(v(e), b(0, 1), t))).subarray(0, SS))));
-async function wS(e) {
-	return (await CS(e)).join(".");
+var AS = 16, jS = ({ domain: e, roots: t }) => Promise.all(t.map(async (t) => C((await te(y(v(e), b(0, 1), t))).subarray(0, AS))));
+async function MS(e) {
+	return (await jS(e)).join(".");
 }
-function TS(e) {
-	return ES(e, async (e, t) => t);
+function NS(e) {
+	return PS(e, async (e, t) => t);
 }
-async function ES({ known: e, pinned: t, expected: n, origin: r, connect: i }, a) {
-	let o = t ? "account" : n ? "fingerprint" : "server", s = o === "fingerprint" ? await DS(e, n) : e, c = new bS(s, r, i);
+async function PS({ known: e, pinned: t, expected: n, origin: r, connect: i }, a) {
+	let o = t ? "account" : n ? "fingerprint" : "server", s = o === "fingerprint" ? await FS(e, n) : e, c = new OS(s, r, i);
 	try {
 		let [, e = ""] = (await c.request("GET", "/v1/issuer")).split("."), { at: t, keys: n } = JSON.parse(new TextDecoder().decode(w(e))), r = Date.parse(t) - Date.now();
 		return await a(c, {
 			service: {
 				domain: s.domain,
-				fingerprint: await wS(s),
+				fingerprint: await MS(s),
 				basis: o
 			},
 			keys: n.map(w),
@@ -12694,8 +12722,8 @@ async function ES({ known: e, pinned: t, expected: n, origin: r, connect: i }, a
 		c.close();
 	}
 }
-async function DS(e, t) {
-	let n = await CS(e), r = e.roots.filter((e, r) => t.split(".").includes(n[r]));
+async function FS(e, t) {
+	let n = await jS(e), r = e.roots.filter((e, r) => t.split(".").includes(n[r]));
 	if (r.length === 0) throw new l("identity_changed", "the identity service does not have the expected fingerprint");
 	return {
 		domain: e.domain,
@@ -12703,12 +12731,12 @@ async function DS(e, t) {
 	};
 }
 // src/lib/account/trust.ts
-async function OS(e) {
-	let t = await kS(e);
+async function IS(e) {
+	let t = await LS(e);
 	if (t?.pin === "differs") throw new l("identity_changed");
 	return t?.service ?? null;
 }
-async function kS(e) {
+async function LS(e) {
 	let t;
 	try {
 		t = await e("/api/v1/identity", {
@@ -12721,15 +12749,15 @@ async function kS(e) {
 	}
 	if (t.status === 404) return null;
 	if (!t.ok) throw new l("network", `status ${t.status}`);
-	return AS(jS(await t.json().catch(() => null)), t.headers.get("sotto-identity-pins"));
+	return RS(zS(await t.json().catch(() => null)), t.headers.get("sotto-identity-pins"));
 }
-async function AS(e, t) {
+async function RS(e, t) {
 	if (!t || t === "none") return {
 		service: e,
 		pin: t ? "unset" : "absent",
 		pinned: []
 	};
-	let [, ...n] = await NS(e), r = e.roots.filter((r, i) => t.split(" ").includes(`${e.domain}/${n[i]}`)), i = t.split(/[ /]/);
+	let [, ...n] = await VS(e), r = e.roots.filter((r, i) => t.split(" ").includes(`${e.domain}/${n[i]}`)), i = t.split(/[ /]/);
 	return r.length > 0 ? {
 		service: {
 			...e,
@@ -12743,7 +12771,7 @@ async function AS(e, t) {
 		pinned: i
 	};
 }
-function jS(e) {
+function zS(e) {
 	let { domain: t, roots: n } = e ?? {};
 	if (typeof t != "string" || !Array.isArray(n) || n.length === 0) throw new l("internal", "no identity");
 	return {
@@ -12751,22 +12779,22 @@ function jS(e) {
 		roots: n.map((e) => w(String(e)))
 	};
 }
-function MS(e, t) {
+function BS(e, t) {
 	return e.domain === t.domain && e.roots.some((e) => t.roots.some((t) => S(e, t)));
 }
-async function NS({ domain: e, roots: t }) {
-	return [e, ...await Promise.all(t.map(async (e) => PS(await ie(e))))];
+async function VS({ domain: e, roots: t }) {
+	return [e, ...await Promise.all(t.map(async (e) => HS(await te(e))))];
 }
-function PS(e) {
-	return re(e).toUpperCase().replace(/..(?=.)/g, "$&:");
+function HS(e) {
+	return ee(e).toUpperCase().replace(/..(?=.)/g, "$&:");
 }
 // src/lib/account/kmstrust.ts
-async function FS(e, t) {
-	let n = await ES(e, async (e, { service: t, clockOffsetMs: n }) => {
+async function US(e, t) {
+	let n = await PS(e, async (e, { service: t, clockOffsetMs: n }) => {
 		let r = `connector@${t.domain}.bot.invalid`, { kms: i } = await e.request("GET", `/v1/bootstrap?email=${encodeURIComponent(r)}`);
 		if (!i) throw new l("no_keys");
 		return {
-			...jS(i),
+			...zS(i),
 			service: t,
 			clockOffsetMs: n,
 			chain: []
@@ -12774,10 +12802,10 @@ async function FS(e, t) {
 	});
 	if (!t) return n;
 	try {
-		let t = await pS(`${e.origin.replace(/^http/, "ws")}/kms/${n.domain}`, "sotto.kms.v1", e.connect);
+		let t = await xS(`${e.origin.replace(/^http/, "ws")}/kms/${n.domain}`, "sotto.kms.v1", e.connect);
 		return {
 			...n,
-			chain: (await $x({
+			chain: (await sS({
 				service: "kms",
 				domain: n.domain,
 				roots: n.roots
@@ -12788,9 +12816,9 @@ async function FS(e, t) {
 	}
 }
 // sdk/src/identity.ts
-function IS(e, t) {
+function WS(e, t) {
 	let { origin: n } = new URL(e), r = async () => {
-		let e = await OS((e, t) => fetch(n + String(e), t));
+		let e = await IS((e, t) => fetch(n + String(e), t));
 		if (!e) throw new l("no_accounts");
 		return {
 			known: e,
@@ -12801,15 +12829,15 @@ function IS(e, t) {
 	};
 	return {
 		prove: async () => null,
-		fetchIssuer: async () => TS(await r()),
-		fetchKmsTrust: async (e) => FS(await r(), e)
+		fetchIssuer: async () => NS(await r()),
+		fetchKmsTrust: async (e) => US(await r(), e)
 	};
 }
-function LS(e, t) {
+function GS(e, t) {
 	if (!(e instanceof MediaStreamTrack) || e.kind !== t || e.readyState !== "live") throw TypeError(`want a live ${t} MediaStreamTrack`);
 }
-function RS(e, t = e) {
-	if (e.readyState === "ended") throw new Ie("missing", "the track has ended");
+function KS(e, t = e) {
+	if (e.readyState === "ended") throw new vf("missing", "the track has ended");
 	let n = e.clone();
 	n.enabled = !0;
 	let r = setInterval(() => {
@@ -12821,7 +12849,7 @@ function RS(e, t = e) {
 	}, 100);
 	return n;
 }
-var zS = class extends Re {
+var qS = class extends bf {
 	supplied = /* @__PURE__ */ new Map();
 	processors = /* @__PURE__ */ new Map();
 	async open(e, t = !1) {
@@ -12834,13 +12862,13 @@ var zS = class extends Re {
 	async acquireDevice(e, t, n) {
 		let r = this.supplied.get(e)?.[0];
 		return r ? {
-			device: RS(r),
+			device: KS(r),
 			problem: ""
 		} : super.acquireDevice(e, t, n);
 	}
 	async acquireScreen() {
 		let e = this.supplied.get("screen")?.filter(({ kind: e, readyState: t, enabled: n }) => e === "video" || t === "live" && n);
-		return e ? new MediaStream(e.map((e) => RS(e))) : super.acquireScreen();
+		return e ? new MediaStream(e.map((e) => KS(e))) : super.acquireScreen();
 	}
 	async applyEffects(e, t, n) {
 		let r = this.processors.get(e);
@@ -12852,8 +12880,8 @@ var zS = class extends Re {
 		return n.addEventListener("abort", () => i.abort()), this.awaitEffect(t, n, async () => {
 			try {
 				let e = await r(t, i.signal);
-				LS(e, t.kind);
-				let n = RS(e, t);
+				GS(e, t.kind);
+				let n = KS(e, t);
 				return i.signal.addEventListener("abort", () => n.stop()), {
 					track: n,
 					stop: () => i.abort()
@@ -12862,31 +12890,31 @@ var zS = class extends Re {
 				throw i.abort(), n.aborted || reportError(e), e;
 			}
 		}).catch((e) => {
-			throw new Ie("processor", e);
+			throw new vf("processor", e);
 		});
 	}
 };
 // sdk/src/origin.ts
-function BS(e) {
+function JS(e) {
 	return (t) => {
 		throw globalThis.WebSocket ? !(t instanceof l) || t.code !== "network" || t.retryAfterMs > 0 || !globalThis.location ? t : new l("network", `cannot connect to ${e}: check that its setting server.embedders lists "${location.origin}", that it is reachable, and that this browser trusts its certificate`) : new l("network", "there is no WebSocket: use Node.js 22, or node --experimental-websocket");
 	};
 }
 // src/lib/meeting/speakerpool.ts
-var VS = 8, HS = [], US = /* @__PURE__ */ new Set(), WS = () => HS.shift() ?? document.createElement("audio");
-function GS(e) {
-	if (Ue() === "safari" && We()) {
-		for (; e && HS.length < VS;) HS.push(document.createElement("audio"));
-		for (let t of [...US, ...HS]) t.sinkId !== e && t.setSinkId(e).catch(() => void 0);
+var YS = 8, XS = [], ZS = /* @__PURE__ */ new Set(), QS = () => XS.shift() ?? document.createElement("audio");
+function $S(e) {
+	if (Tf() === "safari" && Ef()) {
+		for (; e && XS.length < YS;) XS.push(document.createElement("audio"));
+		for (let t of [...ZS, ...XS]) t.sinkId !== e && t.setSinkId(e).catch(() => void 0);
 	}
 }
-_b(() => GS(Oe("speaker")));
+_b(() => $S(ff("speaker")));
 // src/lib/meeting/audio.ts
-var KS = [
+var eC = [
 	523.25,
 	659.25,
 	783.99
-], qS = 1400, JS = 1e3, YS = class {
+], tC = 1400, nC = 1e3, rC = class {
 	holder;
 	sinks = /* @__PURE__ */ new Map();
 	tracks = /* @__PURE__ */ new WeakMap();
@@ -12896,7 +12924,7 @@ var KS = [
 		this.holder = e, this.blocked = t;
 	}
 	sync(e) {
-		for (let [t, n] of this.sinks) e.has(t) || (this.tracks.delete(n), US.delete(n), n.srcObject = null, n.remove(), this.sinks.delete(t));
+		for (let [t, n] of this.sinks) e.has(t) || (this.tracks.delete(n), ZS.delete(n), n.srcObject = null, n.remove(), this.sinks.delete(t));
 		for (let [t, n] of e) {
 			let e = this.sinks.get(t) ?? this.add(t);
 			this.tracks.get(e) !== n && this.attachTrack(e, n);
@@ -12911,49 +12939,49 @@ var KS = [
 		for (let t of this.sinks.values()) t.muted = e;
 	}
 	async selectSpeaker(e) {
-		GS(e), We() && await document.createElement("audio").setSinkId(e), ke("speaker", e), await Promise.all([...this.sinks.values()].map((e) => ZS(e)));
+		$S(e), Ef() && await document.createElement("audio").setSinkId(e), pf("speaker", e), await Promise.all([...this.sinks.values()].map((e) => aC(e)));
 	}
 	async updateSpeaker() {
-		let e = (await Ge()).speaker.some((e) => e.id === Oe("speaker"));
-		await Promise.all([...this.sinks.values()].map((t) => ZS(t, e)));
+		let e = (await Df()).speaker.some((e) => e.id === ff("speaker"));
+		await Promise.all([...this.sinks.values()].map((t) => aC(t, e)));
 	}
-	async chime(e = KS) {
-		let t = new AudioContext(), n = t.createMediaStreamDestination(), r = WS();
-		await ZS(r);
+	async chime(e = eC) {
+		let t = new AudioContext(), n = t.createMediaStreamDestination(), r = QS();
+		await aC(r);
 		let i = t.currentTime + .05;
 		e.forEach((e, r) => {
 			let a = t.createOscillator(), o = t.createGain(), s = i + r * .18;
 			a.frequency.value = e, o.gain.setValueAtTime(0, s), o.gain.linearRampToValueAtTime(.22, s + .02), o.gain.exponentialRampToValueAtTime(.001, s + .9), a.connect(o).connect(n), a.start(s), a.stop(s + .9);
-		}), r.srcObject = n.stream, await r.play().catch(() => void 0), await new Promise((e) => setTimeout(e, qS)), r.srcObject = null, await t.close();
+		}), r.srcObject = n.stream, await r.play().catch(() => void 0), await new Promise((e) => setTimeout(e, tC)), r.srcObject = null, await t.close();
 	}
 	add(e) {
-		let t = WS();
-		return US.add(t), t.onpause = () => this.replayLater(t), t.onplaying = () => [...this.sinks.values()].some(({ paused: e }) => e) || this.blocked(!1), t.autoplay = !0, t.muted = this.muted, t.dataset.mid = e, this.holder.append(t), this.sinks.set(e, t), t;
+		let t = QS();
+		return ZS.add(t), t.onpause = () => this.replayLater(t), t.onplaying = () => [...this.sinks.values()].some(({ paused: e }) => e) || this.blocked(!1), t.autoplay = !0, t.muted = this.muted, t.dataset.mid = e, this.holder.append(t), this.sinks.set(e, t), t;
 	}
 	async attachTrack(e, t) {
-		this.tracks.set(e, t), await ZS(e), this.tracks.get(e) === t && (e.srcObject = new MediaStream([t]), this.play(e));
+		this.tracks.set(e, t), await aC(e), this.tracks.get(e) === t && (e.srcObject = new MediaStream([t]), this.play(e));
 	}
 	replayLater(e) {
 		setTimeout(() => {
 			e.paused && this.tracks.get(e)?.readyState === "live" && (document.hidden || this.play(e), e.paused && this.replayLater(e));
-		}, JS);
+		}, nC);
 	}
 	play(e) {
 		e.play().catch((e) => {
 			e instanceof DOMException && e.name === "NotAllowedError" && this.blocked(!0);
 		});
 	}
-}, XS = /* @__PURE__ */ new WeakMap();
-async function ZS(e, t = !0) {
-	if (!We()) return;
-	let n = Promise.resolve(XS.get(e)).then(() => {
-		let n = t ? Oe("speaker") : "";
+}, iC = /* @__PURE__ */ new WeakMap();
+async function aC(e, t = !0) {
+	if (!Ef()) return;
+	let n = Promise.resolve(iC.get(e)).then(() => {
+		let n = t ? ff("speaker") : "";
 		return n === e.sinkId ? void 0 : e.setSinkId(n);
 	}).catch(() => void 0);
-	XS.set(e, n), await n, XS.get(e) !== n && await XS.get(e);
+	iC.set(e, n), await n, iC.get(e) !== n && await iC.get(e);
 }
 // sdk/src/playback.ts
-var QS = (e, t) => `${e}/${t}`, $S = class extends YS {
+var oC = (e, t) => `${e}/${t}`, sC = class extends rC {
 	volumes = /* @__PURE__ */ new Map();
 	container;
 	store;
@@ -12967,23 +12995,23 @@ var QS = (e, t) => `${e}/${t}`, $S = class extends YS {
 		super.sync(e), this.volumes.size > 0 && this.applyVolumes();
 	}
 	applyVolumes() {
-		let { slots: e, people: t } = this.store.get(), n = new Map(t.flatMap(({ id: e, tracks: t }) => t.map((t) => [t.id, QS(e, t.source)])));
+		let { slots: e, people: t } = this.store.get(), n = new Map(t.flatMap(({ id: e, tracks: t }) => t.map((t) => [t.id, oC(e, t.source)])));
 		for (let t of this.container.querySelectorAll("audio")) {
 			let r = e.find(({ mid: e }) => e === t.dataset.mid)?.track ?? "", i = this.volumes.get(n.get(r) ?? "") ?? 1;
 			t.volume = i, t.muted = i === 0;
 		}
 	}
-}, eC = 6e4, tC = 2e3, nC = /* @__PURE__ */ new Set([
+}, cC = 6e4, lC = 2e3, uC = /* @__PURE__ */ new Set([
 	"bad_request",
 	"forbidden",
 	"not_found",
 	"connector_uncertified"
-]), rC = {
+]), dC = {
 	off: "the server has no recording connector; it needs the program sotto with recording.enabled",
 	unapproved: "the recording connector has not been approved; see `sotto kms approve`",
 	unencrypted: "the meeting is not end-to-end encrypted"
 };
-function iC(e) {
+function fC(e) {
 	let [, t, n] = /^rk_([0-9a-f-]{36})\.([\w-]{43})$/.exec(e) ?? [];
 	if (!t || !n) throw TypeError("the key must be one from createRecordingKey of the server entry");
 	return {
@@ -12991,7 +13019,7 @@ function iC(e) {
 		fileKey: Uint8Array.from(atob(n.replaceAll("-", "+").replaceAll("_", "/")), (e) => e.charCodeAt(0))
 	};
 }
-var aC = class {
+var pC = class {
 	store;
 	room;
 	attempt = null;
@@ -12999,7 +13027,7 @@ var aC = class {
 		this.store = e, this.room = t, e.subscribe(() => this.followRecorder());
 	}
 	async start(e) {
-		let t = iC(e);
+		let t = fC(e);
 		if (this.attempt) throw new l("conflict", "this client is already recording");
 		let n;
 		await new Promise((e, r) => {
@@ -13011,8 +13039,8 @@ var aC = class {
 				resolve: e,
 				reject: r
 			};
-			n = setTimeout(() => this.abandon(i, new l("unavailable", "the recording did not start within a minute")), eC), this.room.startRecording(!0).then((e) => {
-				e && this.finish(i, new l("unavailable", rC[e] ?? "the recording connector does not respond"));
+			n = setTimeout(() => this.abandon(i, new l("unavailable", "the recording did not start within a minute")), cC), this.room.startRecording(!0).then((e) => {
+				e && this.finish(i, new l("unavailable", dC[e] ?? "the recording connector does not respond"));
 			}, (e) => this.finish(i, e));
 		}).finally(() => clearTimeout(n));
 	}
@@ -13035,15 +13063,15 @@ var aC = class {
 		if (!a) return;
 		if (t !== "meeting" || a.hasStarted && !r.active) return this.finish(a, new l("interrupted", "the recording has ended"));
 		a.hasStarted = r.active, a.hasStarted && a.hasKey && a.resolve();
-		let o = n.members.find((t) => sn(t) && t.connector?.admittedBy === e)?.participant ?? "";
+		let o = n.members.find((t) => Bp(t) && t.connector?.admittedBy === e)?.participant ?? "";
 		o !== a.connector && (a.connector = o, o && this.deliverKey(a, o));
 	}
 	async deliverKey(e, t) {
 		for (; this.attempt === e && e.connector === t;) try {
 			return await this.room.sendFileKey(t, e.id, e.fileKey), e.hasKey = !0, this.followRecorder();
 		} catch (t) {
-			if (nC.has(u(t).code)) return this.abandon(e, t);
-			await new Promise((e) => setTimeout(e, tC));
+			if (uC.has(u(t).code)) return this.abandon(e, t);
+			await new Promise((e) => setTimeout(e, lC));
 		}
 	}
 	abandon(e, t) {
@@ -13054,7 +13082,7 @@ var aC = class {
 	}
 };
 // sdk/src/trackstats.ts
-function oC(e, t) {
+function mC(e, t) {
 	let n = (...e) => [...t.values()].filter(({ type: t }) => e.includes(t)), r = (e, t) => Math.max(0, ...e.map((e) => Number(e[t] ?? 0))), i = (t, n) => {
 		let r = e.get(t.id);
 		return r && Math.max(0, Number(t[n]) - Number(r[n])) * 1e3 / (t.timestamp - r.timestamp) || 0;
@@ -13073,7 +13101,7 @@ function oC(e, t) {
 		audioLevel: r(n("inbound-rtp", "media-source"), "audioLevel")
 	};
 }
-function sC(e, t) {
+function hC(e, t) {
 	if ([...t.values()].some((e) => e.type === "media-source" && "audioLevel" in e) || !("replaceTrack" in e) || e.track?.kind !== "audio") return null;
 	let n = new AudioContext(), r = new AnalyserNode(n, { fftSize: 8192 }), i = n.createMediaStreamSource(new MediaStream([e.track]));
 	return i.connect(r), () => {
@@ -13082,15 +13110,15 @@ function sC(e, t) {
 	};
 }
 // sdk/src/tracks.ts
-var cC = [
+var gC = [
 	"microphone",
 	"camera",
 	"screen"
-], lC = 1e3;
-function uC(e, t = [...cC, "screen-audio"]) {
+], _C = 1e3;
+function vC(e, t = [...gC, "screen-audio"]) {
 	if (!t.includes(e)) throw TypeError(`source ${e}: want one of ${t.join(", ")}`);
 }
-var dC = class {
+var yC = class {
 	parts;
 	subscriptions = /* @__PURE__ */ new Map();
 	subscribing = Promise.resolve();
@@ -13099,45 +13127,45 @@ var dC = class {
 	}
 	async publish(e, t, n) {
 		let { store: r, media: i, publishing: a } = this.parts;
-		uC(e, n ? ["screen"] : cC), LS(t, e === "microphone" ? "audio" : "video"), n && LS(n, "audio");
-		for (let t of n ? [e, "screen-audio"] : [e]) if (!Xe(r.get(), t)) throw new l("forbidden", `the token does not allow the source ${t}`);
+		vC(e, n ? ["screen"] : gC), GS(t, e === "microphone" ? "audio" : "video"), n && GS(n, "audio");
+		for (let t of n ? [e, "screen-audio"] : [e]) if (!Mf(r.get(), t)) throw new l("forbidden", `the token does not allow the source ${t}`);
 		let o = n ? [t, n] : [t];
 		if (i.supplied.set(e, o), this.closeSource(e), this.followTracks(e, t, o), e !== "screen" && t.enabled || await a.set(e, !1), t.enabled && (i.supplied.get(e) === o && await a.set(e, !0), !r.get().own[e].on)) throw new l("interrupted", `the source ${e} was turned off or refused`);
 	}
 	async unpublish(e) {
-		uC(e, cC), this.parts.media.supplied.delete(e), this.closeSource(e), await this.parts.publishing.set(e, !1);
+		vC(e, gC), this.parts.media.supplied.delete(e), this.closeSource(e), await this.parts.publishing.set(e, !1);
 	}
 	async setProcessor(e, t) {
-		uC(e, ["microphone", "camera"]), t ? this.parts.media.processors.set(e, t) : this.parts.media.processors.delete(e), await this.parts.publishing.reopen(e);
+		vC(e, ["microphone", "camera"]), t ? this.parts.media.processors.set(e, t) : this.parts.media.processors.delete(e), await this.parts.publishing.reopen(e);
 	}
 	async setSubscribed(e, t, n) {
 		let { store: r, room: i } = this.parts;
-		if (uC(t), n && !Xe(r.get(), "subscribe")) throw new l("forbidden", "the token does not allow subscribing");
+		if (vC(t), n && !Mf(r.get(), "subscribe")) throw new l("forbidden", "the token does not allow subscribing");
 		let a = this.subscribing.then(async () => {
-			this.subscriptions.set(QS(e, t), n), i.subscribe();
+			this.subscriptions.set(oC(e, t), n), i.subscribe();
 			let r = this.findTrackId(e, t);
 			!n && r && i.peer && await i.ask("unsubscribe", { tracks: [r] });
 		});
 		this.subscribing = a.catch(() => void 0), await a;
 	}
 	setVolume(e, t, n) {
-		if (uC(t, ["microphone", "screen-audio"]), !(n >= 0 && n <= 1)) throw RangeError("the volume must be from 0 to 1");
-		this.parts.playback.volumes.set(QS(e, t), n), this.parts.playback.applyVolumes();
+		if (vC(t, ["microphone", "screen-audio"]), !(n >= 0 && n <= 1)) throw RangeError("the volume must be from 0 to 1");
+		this.parts.playback.volumes.set(oC(e, t), n), this.parts.playback.applyVolumes();
 	}
 	async measure(e, t) {
-		uC(t);
+		vC(t);
 		let n = this.findCarrier(e, t);
 		if (!n) return null;
-		let r = await n.getStats(), i = sC(n, r);
-		await new Promise((e) => setTimeout(e, lC));
-		let a = i?.(), o = n === this.findCarrier(e, t) ? oC(r, await n.getStats()) : null;
+		let r = await n.getStats(), i = hC(n, r);
+		await new Promise((e) => setTimeout(e, _C));
+		let a = i?.(), o = n === this.findCarrier(e, t) ? mC(r, await n.getStats()) : null;
 		return o && {
 			...o,
 			audioLevel: a ?? o.audioLevel
 		};
 	}
 	listSubscribed(e) {
-		let t = Xe(e, "subscribe") ? e.people.filter(({ id: t }) => t !== e.me) : [], n = (e, t) => this.subscriptions.get(QS(e, t)) ?? this.parts.autoSubscribe;
+		let t = Mf(e, "subscribe") ? e.people.filter(({ id: t }) => t !== e.me) : [], n = (e, t) => this.subscriptions.get(oC(e, t)) ?? this.parts.autoSubscribe;
 		return t.flatMap(({ id: e, tracks: t }) => t.filter(({ source: t }) => n(e, t))).map(({ id: e }) => e);
 	}
 	wantsAll() {
@@ -13171,13 +13199,12 @@ var dC = class {
 		let a = this.findTrackId(e, t), o = n.get().slots.find(({ track: e }) => e === a);
 		return r.peer?.pc.getTransceivers().find(({ mid: e }) => e === o?.mid)?.receiver;
 	}
-};
-// sdk/src/meeting.ts
-async function fC(e) {
-	let t = new pC(e);
+}, bC = 1e3;
+async function xC(e) {
+	let t = new SC(e);
 	return await t.join(), t;
 }
-var pC = class {
+var SC = class {
 	tracks;
 	data;
 	captions;
@@ -13191,18 +13218,21 @@ var pC = class {
 	sizes = null;
 	life = new AbortController();
 	joining = null;
+	leaving = null;
+	leaveCalls = 0;
 	listeners = /* @__PURE__ */ new Map();
 	pictures = /* @__PURE__ */ new Map();
 	wished;
 	server;
+	allowsPlaintext;
 	recorder;
 	pass;
-	constructor({ server: e, token: t, name: n, microphone: r = !1, camera: i = !1, data: a = !1, autoSubscribe: o = !0, codec: s = "", encryption: c, askConsent: l = !1, identityFingerprint: u = "", rejoinToken: d = "" }) {
+	constructor({ server: e, token: t, name: n, microphone: r = !1, camera: i = !1, data: a = !1, autoSubscribe: o = !0, codec: s = "", encryption: c, plaintext: l = !1, identityFingerprint: u = "", rejoinToken: d = "" }) {
 		this.pass = d, this.wished = {
 			microphone: r,
 			camera: i
-		}, this.server = e;
-		let { get: f, subscribe: p, dispatch: m } = yb(jn(n, "en"), Mn);
+		}, this.server = e, this.allowsPlaintext = l;
+		let { get: f, subscribe: p, dispatch: m } = xb(um(n, "en"), dm);
 		this.store = {
 			get: f,
 			subscribe: p,
@@ -13210,9 +13240,9 @@ var pC = class {
 		}, m({
 			type: "encryption",
 			update: { set: { pin: c ?? "" } }
-		}), this.media = new zS((e) => void this.tracks.handleEnded(e));
+		}), this.media = new qS((e) => void this.tracks.handleEnded(e));
 		let h = navigator.mediaCapabilities;
-		this.publishing = new nt(this.store, this.media, {
+		this.publishing = new Rf(this.store, this.media, {
 			codec: s,
 			scalability: gb(s, h?.encodingInfo.bind(h)),
 			failed: (e, t) => this.emit("problem", {
@@ -13224,11 +13254,11 @@ var pC = class {
 				problem: t
 			}),
 			refused: (e) => reportError(e)
-		}), _t(this.store, this.publishing), this.speakers.hidden = !0, this.sinks = new $S(this.speakers, this.store), this.stay = new mb(this.store, this.publishing, this.sinks, {
-			socket: Ae(e),
+		}), $f(this.store, this.publishing), this.speakers.hidden = !0, this.sinks = new sC(this.speakers, this.store), this.stay = new mb(this.store, this.publishing, this.sinks, {
+			socket: mf(e),
 			client: "sdk/1",
-			asksConsent: l,
-			identity: IS(e, u),
+			asksConsent: !l,
+			identity: WS(e, u),
 			token: async () => typeof t == "function" ? t() : t,
 			pass: () => this.pass,
 			keep: (e, t) => {
@@ -13243,33 +13273,37 @@ var pC = class {
 		}, {
 			...Qy,
 			recordingOver: (e) => this.emit("recordingEnded", { reason: e || "stopped" })
-		}), this.tracks = new dC({
+		}), this.tracks = new yC({
 			store: this.store,
 			room: this.stay,
 			media: this.media,
 			publishing: this.publishing,
 			playback: this.sinks,
 			autoSubscribe: o
-		}), this.captions = new Kb({
+		}), this.captions = new Jb({
 			store: this.store,
 			room: this.stay,
 			publishing: this.publishing
-		}), this.recorder = new aC(this.store, this.stay), this.channels = new Ex(this.store, this.stay, a), this.data = new gx(this.channels), p((e) => {
-			this.draw(e), Ob(e.screen === "meeting"), this.emit("change", this);
+		}), this.recorder = new pC(this.store, this.stay), this.channels = new Px(this.store, this.stay, a), this.data = new wx(this.channels), p((e) => {
+			this.draw(e), Ab(e.screen === "meeting"), this.emit("change", this);
 		});
 	}
 	join() {
-		return this.joining ??= this.enter();
+		let { leaving: e, leaveCalls: t } = this;
+		return e ? e.then(() => t === this.leaveCalls ? this.join() : Promise.reject(new l("interrupted"))) : this.joining ??= this.enter();
 	}
 	async enter() {
-		this.sizes = new Sb((e) => this.stay.showing(e)), this.life = new AbortController();
+		this.sizes = new wb((e) => this.stay.showing(e)), this.life = new AbortController();
 		let { signal: e } = this.life;
 		vb(() => this.stay.checkConnection(), e), addEventListener("online", () => this.stay.networkChanged(), { signal: e }), addEventListener("pagehide", () => {
-			this.stay.leave(!0), this.leave();
+			this.stay.leave(!0), this.disconnect();
 		}, { signal: e }), navigator.mediaDevices?.addEventListener("devicechange", () => void this.sinks.updateSpeaker(), { signal: e }), document.body.append(this.speakers), this.publishing.applyToken("");
 		for (let e of ["microphone", "camera"]) this.wished[e] && this.set(e, !0);
 		try {
-			await this.stay.enter().catch(BS(this.server));
+			let t = !this.allowsPlaintext && !!globalThis.RTCPeerConnection && !await Ld();
+			if (e.aborted) throw new l("interrupted");
+			if (t) throw new l("e2ee_unsupported", Xb);
+			await this.stay.enter().catch(JS(this.server));
 		} catch (t) {
 			throw e.aborted || this.store.dispatch({
 				type: "over",
@@ -13279,14 +13313,23 @@ var pC = class {
 		}
 	}
 	leave() {
-		if (!this.sizes) {
-			for (let e of [
-				"microphone",
-				"camera",
-				"screen"
-			]) (this.media.track(e) || this.own[e].busy) && this.tracks.unpublish(e);
-			return this.media.closeAll();
-		}
+		if (this.leaveCalls++, !this.sizes) return this.releaseDevices();
+		if (!this.leaving && !this.channels.hasUndelivered()) return this.disconnect();
+		this.releaseDevices(), this.captions.stop(), this.speakers.remove(), this.leaving ??= this.deliverAndDisconnect();
+	}
+	releaseDevices() {
+		for (let e of [
+			"microphone",
+			"camera",
+			"screen"
+		]) (this.media.track(e) || this.own[e].busy) && this.tracks.unpublish(e);
+		this.media.closeAll();
+	}
+	async deliverAndDisconnect() {
+		let { signal: e } = this.life;
+		await bb(this.channels.flush()).catch((e) => console.warn("Sotto: data messages may be lost, because the meeting was left", e)), this.leaving = null, e.aborted || this.disconnect();
+	}
+	disconnect() {
 		this.stay.leave(), this.store.dispatch({
 			type: "over",
 			over: "left"
@@ -13306,7 +13349,9 @@ var pC = class {
 	}
 	on(e, t) {
 		let n = this.listeners.get(e) ?? /* @__PURE__ */ new Set();
-		return this.listeners.set(e, n.add(t)), () => n.delete(t);
+		this.listeners.set(e, n.add(t));
+		let r = this.pendingConsent;
+		return e === "consent" && r.length > 0 && queueMicrotask(() => n.has(t) && t(r)), () => n.delete(t);
 	}
 	get me() {
 		return this.store.get().me;
@@ -13327,10 +13372,10 @@ var pC = class {
 		return this.store.get().role;
 	}
 	get participants() {
-		return Sn(this.store.get());
+		return tm(this.store.get());
 	}
 	get people() {
-		return Wn(this.store.get());
+		return Cm(this.store.get());
 	}
 	get knocks() {
 		return this.store.get().knocks;
@@ -13345,7 +13390,7 @@ var pC = class {
 		return this.stay.stats;
 	}
 	get connection() {
-		return hC(this.store.get());
+		return wC(this.store.get());
 	}
 	get encryption() {
 		return this.store.get().encryption;
@@ -13358,16 +13403,16 @@ var pC = class {
 		return this.store.get().own;
 	}
 	set(e, t) {
-		return t && !Xe(this.store.get(), e) ? Promise.reject(new l("forbidden", `the token does not allow the source ${e}`)) : this.publishing.set(e, t);
+		return t && !Mf(this.store.get(), e) ? Promise.reject(new l("forbidden", `the token does not allow the source ${e}`)) : this.publishing.set(e, t);
 	}
 	devices() {
-		return Ge();
+		return Df();
 	}
 	async use(e, { id: t }) {
 		e === "speaker" ? await this.sinks.selectSpeaker(t).catch((e) => reportError(e)) : await this.publishing.selectDevice(e, t);
 	}
 	show(e, t, n = "camera") {
-		let r = mC(t, n), i = new bb(e, (t) => {
+		let r = CC(t, n), i = new Sb(e, (t) => {
 			e.style.visibility = t ? "" : "hidden";
 		});
 		return e.style.visibility = "hidden", this.pictures.get(r)?.show("", null), this.pictures.set(r, i), t !== this.me && this.sizes?.watch(r, e, e, !1), this.draw(this.store.get()), () => {
@@ -13375,7 +13420,7 @@ var pC = class {
 		};
 	}
 	track(e, t = "camera") {
-		return this.find(qn(this.store.get()), mC(e, t))?.track ?? null;
+		return this.find(Em(this.store.get()), CC(e, t))?.track ?? null;
 	}
 	agree(e) {
 		this.stay.sendConsent.agree(e);
@@ -13387,10 +13432,10 @@ var pC = class {
 		await this.ask("chat", { text: e });
 	}
 	ask(e, t) {
-		return this.stay.ask(e, t);
+		return this.stay.ask(e, t).catch(Qb);
 	}
 	exportKey(e) {
-		return this.stay.exportKey(e);
+		return this.stay.exportKey(e).catch(Qb);
 	}
 	async viewerLink() {
 		return new URL(this.server, location.href).origin + await this.stay.viewerLinks.obtainPath();
@@ -13402,13 +13447,18 @@ var pC = class {
 		let n = this.store.get();
 		t(e);
 		let r = this.store.get();
-		this.channels.handleAction(e), e.type === "event" && e.event.type !== "lobby" && this.emit(e.event.type, e.event), n.lobby !== r.lobby && this.emit("lobby", r.lobby), (n.link !== r.link || n.media !== r.media) && this.emit("connection", hC(r)), n.soundBlocked !== r.soundBlocked && this.emit("soundBlocked", r.soundBlocked), n.encryption.mode !== r.encryption.mode && r.screen === "meeting" && this.emit("encryptionMode", r.encryption);
+		this.channels.handleAction(e), e.type === "event" && e.event.type !== "lobby" && this.emit(e.event.type, e.event), n.lobby !== r.lobby && this.emit("lobby", r.lobby), (n.link !== r.link || n.media !== r.media) && this.emit("connection", wC(r)), n.soundBlocked !== r.soundBlocked && this.emit("soundBlocked", r.soundBlocked), n.encryption.mode !== r.encryption.mode && r.screen === "meeting" && this.emit("encryptionMode", r.encryption);
 		for (let e of r.encryption.alarms) n.encryption.alarms.includes(e) || this.emit("encryptionAlarm", e);
-		if (e.type === "consent" && (n.consent.pending !== r.consent.pending || n.consent.adding !== r.consent.adding) && this.emit("consent", this.pendingConsent), n.encryption.keyHolders !== r.encryption.keyHolders) {
+		if (e.type === "consent" && (n.consent.pending !== r.consent.pending || n.consent.adding !== r.consent.adding) && (this.emit("consent", this.pendingConsent), this.pendingConsent.length > 0 && this.warnIfUnheard("consent", () => this.pendingConsent.length > 0, Yb)), this.allowsPlaintext && r.lobby && r.unencryptedWait !== n.unencryptedWait && (r.unencryptedWait === "host" && this.stay.joinUnencrypted(), r.unencryptedWait === "guest" && this.warnIfUnheard("lobby", () => this.store.get().lobby !== "", Zb)), n.encryption.keyHolders !== r.encryption.keyHolders) {
 			let e = new Set(n.encryption.keyHolders.map((e) => e.participant));
 			for (let t of r.encryption.keyHolders) !e.has(t.participant) && t.participant !== r.me && this.emit("keyHolder", t);
 		}
 		e.type === "over" && this.end(r);
+	}
+	warnIfUnheard(e, t, n) {
+		setTimeout(() => {
+			t() && !this.listeners.get(e)?.size && console.warn(`Sotto: ${n}`);
+		}, bC);
 	}
 	end({ over: e, problem: t }) {
 		this.tracks.reset(), this.captions.stop(), this.media.closeAll();
@@ -13422,7 +13472,7 @@ var pC = class {
 		for (let n of this.listeners.get(e) ?? []) queueMicrotask(() => n(t));
 	}
 	draw(e) {
-		let t = qn(e);
+		let t = Em(e);
 		for (let [e, n] of this.pictures) {
 			let r = this.find(t, e);
 			n.show(r?.of ?? "", r?.track ?? null);
@@ -13439,35 +13489,35 @@ var pC = class {
 	}
 };
 for (let [e, { prototype: t }] of Object.entries({
-	Meeting: pC,
-	Tracks: dC,
-	DataExchange: gx,
-	Captions: Kb
+	Meeting: SC,
+	Tracks: yC,
+	DataExchange: wx,
+	Captions: Jb
 })) Object.defineProperty(t, Symbol.toStringTag, { value: e });
-var mC = (e, t) => t === "screen" ? `${e}/screen` : e, hC = ({ link: e, media: t }) => ({
+var CC = (e, t) => t === "screen" ? `${e}/screen` : e, wC = ({ link: e, media: t }) => ({
 	signaling: e,
 	media: t
 });
 // sdk/src/links.ts
-async function gC({ server: e, room: t, hostToken: n }) {
-	return (await p(new URL(`/api/v1/meetings/${encodeURIComponent(t)}/reset-links`, e).href, { hostToken: n }).catch(BS(e))).hostToken;
+async function TC({ server: e, room: t, hostToken: n }) {
+	return (await p(new URL(`/api/v1/meetings/${encodeURIComponent(t)}/reset-links`, e).href, { hostToken: n }).catch(JS(e))).hostToken;
 }
 // src/lib/account/accountstate.ts
-var _C = {
+var EC = {
 	service: "unknown",
 	user: null,
 	device: "",
 	fingerprint: "",
 	ended: "",
 	changed: null
-}, vC = 18e5, yC = class {
+}, DC = 18e5, OC = class {
 	last = {
 		subject: "",
 		at: 0
 	};
 	async enrollKey(e, t, n = "", r) {
 		let i = n + t.jwk.x;
-		!n || i === this.last.subject && Date.now() - this.last.at < vC || (await e.request("PUT", "/v1/session/enrollment", {
+		!n || i === this.last.subject && Date.now() - this.last.at < DC || (await e.request("PUT", "/v1/session/enrollment", {
 			body: { token: n },
 			device: t
 		}).catch((e) => {
@@ -13482,8 +13532,8 @@ var _C = {
 			at: Date.now()
 		});
 	}
-}, bC = (e) => Math.min(6e4, 1e3 * e / 3);
-function xC(e, t, n = globalThis) {
+}, kC = (e) => Math.min(6e4, 1e3 * e / 3);
+function AC(e, t, n = globalThis) {
 	for (let r of [
 		"pointerdown",
 		"keydown",
@@ -13495,7 +13545,7 @@ function xC(e, t, n = globalThis) {
 	});
 }
 // src/lib/account/keybatch.ts
-var SC = 100, CC = 20, wC = class {
+var jC = 100, MC = 20, NC = class {
 	prefix;
 	sendMany;
 	collecting = null;
@@ -13513,7 +13563,7 @@ var SC = 100, CC = 20, wC = class {
 		}
 	}
 	joinBatch(e) {
-		if (!this.collecting || this.collecting.uris.length === SC) {
+		if (!this.collecting || this.collecting.uris.length === jC) {
 			let e = [];
 			this.collecting = {
 				uris: e,
@@ -13523,7 +13573,7 @@ var SC = 100, CC = 20, wC = class {
 		return this.collecting.uris.push(e), this.collecting.results;
 	}
 	async sendBatch(e) {
-		await new Promise((e) => setTimeout(e, CC)), this.collecting?.uris === e && (this.collecting = null);
+		await new Promise((e) => setTimeout(e, MC)), this.collecting?.uris === e && (this.collecting = null);
 		try {
 			return await this.sendMany(e);
 		} catch (e) {
@@ -13532,25 +13582,25 @@ var SC = 100, CC = 20, wC = class {
 		}
 	}
 };
-function TC(e, t) {
-	let n = new wC(`kms://${e}/keys/`, async (e) => {
+function PC(e, t) {
+	let n = new NC(`kms://${e}/keys/`, async (e) => {
 		let n = (await t("/keys", { keyUris: e })).keys;
 		return new Map(n?.map((e) => [e.uri, e]));
 	});
 	return (e) => n.request(e, async () => (await t(e)).key);
 }
-function EC(e, t) {
-	let n = `kms://${e}/resources/`, r = (e) => e.slice(n.length).replaceAll("-", ""), i = new wC(n, async (e) => {
+function FC(e, t) {
+	let n = `kms://${e}/resources/`, r = (e) => e.slice(n.length).replaceAll("-", ""), i = new NC(n, async (e) => {
 		let { resourceIds: n = "" } = await t("/resources", {
 			mark: "direct",
 			resourceIds: C(Uint8Array.from(e.map(r).join("").match(/../g) ?? [], (e) => parseInt(e, 16)))
-		}), i = new Set(re(w(String(n))).match(/.{32}/g));
+		}), i = new Set(ee(w(String(n))).match(/.{32}/g));
 		return new Map(e.filter((e) => i.has(r(e))).map((e) => [e, !0]));
 	});
 	return (e) => i.request(e, () => t(e, { mark: "direct" }));
 }
 // src/lib/account/kms.ts
-var DC = {
+var IC = {
 	400: "bad_request",
 	401: "unauthorized",
 	403: "forbidden",
@@ -13560,7 +13610,7 @@ var DC = {
 	429: "busy",
 	499: "interrupted",
 	503: "busy"
-}, OC = class {
+}, LC = class {
 	caller;
 	asking;
 	fetchKey;
@@ -13568,7 +13618,7 @@ var DC = {
 	shown = "";
 	refused = "";
 	constructor(e, t, n, r) {
-		this.caller = n, this.markDirect = EC(e.domain, (e, t) => this.ask("update", e, t)), this.fetchKey = TC(e.domain, (e, t) => this.ask("retrieve", e, t)), this.asking = new fS({
+		this.caller = n, this.markDirect = FC(e.domain, (e, t) => this.ask("update", e, t)), this.fetchKey = PC(e.domain, (e, t) => this.ask("retrieve", e, t)), this.asking = new bS({
 			url: `${t.replace(/^http/, "ws")}/kms/${e.domain}`,
 			protocol: "sotto.kms.v1",
 			id: "requestId",
@@ -13581,13 +13631,13 @@ var DC = {
 		});
 	}
 	async createKeys(e, t) {
-		return NC(await this.ask("create", "/keys", {
+		return HC(await this.ask("create", "/keys", {
 			count: e,
 			...t ? { resourceUri: t } : {}
 		}));
 	}
 	async key(e) {
-		return PC((await this.ask("retrieve", e)).key);
+		return UC((await this.ask("retrieve", e)).key);
 	}
 	async derivationKey(e) {
 		let { jwk: t, resourceUri: n = "", ...r } = await this.fetchKey(e), i = w(t.k ?? ""), a = await crypto.subtle.importKey("raw", i, "HKDF", !1, ["deriveKey"]);
@@ -13598,12 +13648,12 @@ var DC = {
 		};
 	}
 	async bindKey(e, t) {
-		return PC((await this.ask("update", e, { resourceUri: t })).key);
+		return UC((await this.ask("update", e, { resourceUri: t })).key);
 	}
 	async createResource(e) {
 		let t = await this.ask("create", "/resources", { ...e });
 		return this.whole(t).catch(() => ({
-			...AC(t),
+			...zC(t),
 			more: !0
 		}));
 	}
@@ -13616,7 +13666,7 @@ var DC = {
 			after: t
 		} : n);
 		return {
-			...AC(r),
+			...zC(r),
 			changes: r.changes ?? []
 		};
 	}
@@ -13624,7 +13674,7 @@ var DC = {
 		await this.ask("update", `${e}/group`, t ? { groupId: t } : {});
 	}
 	async resourceKeys(e, t = {}) {
-		return NC(await this.ask("retrieve", `${e}/keys`, t));
+		return HC(await this.ask("retrieve", `${e}/keys`, t));
 	}
 	async authorize(e, t, n) {
 		return (await this.ask("create", "/authorizations", {
@@ -13666,13 +13716,13 @@ var DC = {
 	async runCommand(e) {
 		await this.ask("update", "/ping");
 		let t = await this.asking.ask({
-			requestId: Fl(),
+			requestId: y_(),
 			method: "create",
 			uri: "/commands",
 			command: e
 		}, !1), [, n, r] = /^([a-z_]+): (.*)$/s.exec(String(t.reason ?? "")) ?? [];
 		if (n) throw new l(n, r);
-		return String(kC(t).output);
+		return String(RC(t).output);
 	}
 	close() {
 		this.asking.close();
@@ -13681,10 +13731,10 @@ var DC = {
 		this.asking.disableKeepAlive();
 	}
 	async whole(e) {
-		let t = AC(e), n = [...t.authorizations];
+		let t = zC(e), n = [...t.authorizations];
 		for (let { more: r } = e; r && n.length > 0;) {
-			let e = await this.ask("retrieve", t.uri, { afterUri: n.at(-1).uri }), i = AC(e).authorizations;
-			if (n.push(...i), n.length > jC) throw new l("internal", `more than ${jC} users`);
+			let e = await this.ask("retrieve", t.uri, { afterUri: n.at(-1).uri }), i = zC(e).authorizations;
+			if (n.push(...i), n.length > BC) throw new l("internal", `more than ${BC} users`);
 			r = e.more && i.length > 0;
 		}
 		return {
@@ -13709,10 +13759,10 @@ var DC = {
 	}
 	async send(e) {
 		let t = {
-			requestId: Fl(),
+			requestId: y_(),
 			...e
 		}, n = await this.reach(t);
-		return n.status === 499 ? (this.asking.close(), kC(await this.reach(t))) : kC(n);
+		return n.status === 499 ? (this.asking.close(), RC(await this.reach(t))) : RC(n);
 	}
 	async reach(e) {
 		let { refused: t } = this;
@@ -13724,8 +13774,8 @@ var DC = {
 		}
 	}
 	async greet(e) {
-		let { id: t, device: n, token: r } = this.caller, i = await r(this.refused), a = C(await Nl(n, e.session.binding)), o = await e.ask({
-			requestId: Fl(),
+		let { id: t, device: n, token: r } = this.caller, i = await r(this.refused), a = C(await __(n, e.session.binding)), o = await e.ask({
+			requestId: y_(),
 			method: "create",
 			uri: "/session",
 			client: {
@@ -13737,23 +13787,23 @@ var DC = {
 				}
 			}
 		});
-		this.refused = o.status === 401 ? i : "", kC(o), this.shown = i;
+		this.refused = o.status === 401 ? i : "", RC(o), this.shown = i;
 	}
 };
-function kC(e) {
+function RC(e) {
 	let t = Number(e.status);
 	if (t < 400) return e;
 	let n = String(e.reason ?? ""), [r = "", i] = /^(daily_limit|unknown_account|account_gone): /.exec(n) ?? [];
-	throw new l(i ?? DC[t] ?? "internal", n.slice(r.length));
+	throw new l(i ?? IC[t] ?? "internal", n.slice(r.length));
 }
-var AC = (e) => ({
-	...MC,
+var zC = (e) => ({
+	...VC,
 	...e.resource
-}), jC = 5e4, MC = {
+}), BC = 5e4, VC = {
 	keyUris: [],
 	authorizations: []
-}, NC = (e) => Promise.all((e.keys ?? []).map(PC));
-async function PC(e) {
+}, HC = (e) => Promise.all((e.keys ?? []).map(UC));
+async function UC(e) {
 	let { jwk: t, ...n } = e;
 	return {
 		...n,
@@ -13761,7 +13811,7 @@ async function PC(e) {
 	};
 }
 // src/lib/account/pending.ts
-var FC = class {
+var WC = class {
 	host;
 	device = null;
 	reserved = null;
@@ -13773,10 +13823,10 @@ var FC = class {
 		return this.host.deviceName;
 	}
 	async reserveKey() {
-		return this.reserved ??= await Al(), this.reserved;
+		return this.reserved ??= await m_(), this.reserved;
 	}
 	async start() {
-		this.withheld = null, this.device = this.reserved ?? await Al();
+		this.withheld = null, this.device = this.reserved ?? await m_();
 	}
 	storeKey(e) {
 		let { vault: t } = this.host;
@@ -13805,11 +13855,11 @@ var FC = class {
 		let { withheld: e, device: t } = this;
 		if (e && t) {
 			this.withheld = this.device = this.reserved = null;
-			for (let e of oe) await this.host.vault.delete(e);
+			for (let e of Ud) await this.host.vault.delete(e);
 			await this.host.openSession(e, t);
 		}
 	}
-}, IC = "/v1/session/wipe", LC = class {
+}, GC = "/v1/session/wipe", KC = class {
 	host;
 	running = Promise.resolve();
 	constructor(e) {
@@ -13834,21 +13884,21 @@ var FC = class {
 	}
 	async isPending() {
 		let e = new Map((await this.listRetiredKeys()).map(({ user: e, device: t }) => [e, t])), t = [(await this.host.vault.get("session"))?.device, ...[...e.values()].slice(-5)];
-		for (let e of t) if (e && (await this.host.request("GET", IC, { device: e })).pending) return !0;
+		for (let e of t) if (e && (await this.host.request("GET", GC, { device: e })).pending) return !0;
 		return !1;
 	}
 	async wipe() {
 		let { vault: e } = this.host;
 		await this.host.erase();
-		for (let t of [...oe, "hosts"]) await e.delete(t);
-		for (let { device: e } of await this.listRetiredKeys()) await this.host.request("PUT", IC, { device: e });
+		for (let t of [...Ud, "hosts"]) await e.delete(t);
+		for (let { device: e } of await this.listRetiredKeys()) await this.host.request("PUT", GC, { device: e });
 		await e.delete("retiredKeys"), this.host.finish();
 	}
-}, RC = 1e4, zC = 2e3, BC = 6e5, VC = 1500, HC = /^\/api\/v1\/(?!messaging\/(?!phone))/, UC = class {
+}, qC = 1e4, JC = 2e3, YC = 6e5, XC = 1500, ZC = 6e4, QC = /^\/api\/v1\/(?!messaging\/(?!phone))/, $C = class {
 	pendingSignIn;
 	confirmationHost;
 	with;
-	state = _C;
+	state = EC;
 	known = null;
 	doubted = null;
 	chosen = null;
@@ -13860,11 +13910,12 @@ var FC = class {
 	refreshDueSince = 0;
 	isStopped = !1;
 	lastActivity = 0;
+	renewalWaiters = [];
 	wipe;
-	enrollment = new yC();
+	enrollment = new OC();
 	learning = null;
 	constructor(e) {
-		this.with = e, this.wipe = new LC({
+		this.with = e, this.wipe = new KC({
 			vault: e.vault,
 			request: (e, t, n) => this.request(e, t, n),
 			erase: async () => {
@@ -13876,7 +13927,7 @@ var FC = class {
 			request: (e, t, n) => this.request(e, t, n),
 			keys: () => this.keys(),
 			connectKms: (e, t) => this.connectKms(e, t)
-		}, this.pendingSignIn = new FC({
+		}, this.pendingSignIn = new WC({
 			vault: e.vault,
 			deviceName: e.deviceName,
 			alone: (t) => e.alone(t),
@@ -13897,7 +13948,7 @@ var FC = class {
 		return this.request("GET", `/v1/bootstrap?email=${encodeURIComponent(e)}`);
 	}
 	async signIn(e, t) {
-		let n = await Al(), r = {
+		let n = await m_(), r = {
 			email: e,
 			password: t,
 			deviceName: this.with.deviceName
@@ -13914,7 +13965,7 @@ var FC = class {
 		}), t);
 	}
 	async signUp({ code: e, ...t }) {
-		let n = await Al(), r = {
+		let n = await m_(), r = {
 			...t,
 			...e ? { code: e } : {},
 			deviceName: this.with.deviceName
@@ -13984,7 +14035,7 @@ var FC = class {
 		let { code: n } = await this.authorized("POST", "/v1/invitations", {
 			email: e,
 			...t.length > 0 ? { roles: t } : {}
-		}), { domain: r, roots: i } = await this.learn(), a = (await WC(i)).join(".");
+		}), { domain: r, roots: i } = await this.learn(), a = (await ew(i)).join(".");
 		return `/sign-up#${new URLSearchParams({
 			email: e,
 			code: n,
@@ -13995,18 +14046,18 @@ var FC = class {
 	async invited(e, t) {
 		let n = await this.learn();
 		if (this.state.changed || n === this.chosen) return;
-		let r = e.split("."), i = await WC(n.roots), a = n.roots.filter((e, t) => r.includes(i[t]));
-		a.length === 0 || t && t !== n.domain ? await this.doubt([...t ? [t] : [], ...r.map((e) => PS(w(e)))], n) : a.length < n.roots.length && this.trust({
+		let r = e.split("."), i = await ew(n.roots), a = n.roots.filter((e, t) => r.includes(i[t]));
+		a.length === 0 || t && t !== n.domain ? await this.doubt([...t ? [t] : [], ...r.map((e) => HS(w(e)))], n) : a.length < n.roots.length && this.trust({
 			domain: n.domain,
 			roots: a
 		});
 	}
 	async authorization(e, t, n = null) {
 		if (!this.kept) return null;
-		let r = n && !n.nonce ? n.authorization.replace("DPoP ", "") : "", { grant: i, device: a } = await (r || !HC.test(t) ? this.fresh(r) : this.refreshIfReachable()), o = (this.with.appliance ?? this.with.origin) + t;
+		let r = n && !n.nonce ? n.authorization.replace("DPoP ", "") : "", { grant: i, device: a } = await (QC.test(t) ? r ? this.refreshTokens(r) : this.refreshIfReachable() : this.fresh(r)), o = (this.with.appliance ?? this.with.origin) + t;
 		return {
 			authorization: `DPoP ${i.cloudToken}`,
-			dpop: await Pl(a, {
+			dpop: await v_(a, {
 				method: e,
 				url: o,
 				token: i.cloudToken,
@@ -14016,13 +14067,13 @@ var FC = class {
 	}
 	async proveLeaf(e) {
 		let { kept: t } = this;
-		return !t?.grant.attestation || Date.now() > t.renewAt + BC ? null : zl(t.device, t.grant.attestation, e);
+		return !t?.grant.attestation || Date.now() > t.renewAt + YC ? null : C_(t.device, t.grant.attestation, e);
 	}
 	async fetchIssuer(e) {
-		return TS(await this.describeIssuerSource(e));
+		return NS(await this.describeIssuerSource(e));
 	}
 	async fetchKmsTrust(e, t = !0) {
-		return FS(await this.describeIssuerSource(e), t);
+		return US(await this.describeIssuerSource(e), t);
 	}
 	async describeIssuerSource(e) {
 		let t = await this.with.vault.get("trust"), { origin: n, connect: r } = this.with;
@@ -14035,7 +14086,7 @@ var FC = class {
 		};
 	}
 	async check() {
-		if (!(Date.now() - this.checked < RC)) {
+		if (!(Date.now() - this.checked < qC)) {
 			if (!this.kept) return this.wipe.check();
 			this.checked = Date.now(), await this.checkDevicePolicy().catch(() => this.authorized("GET", "/v1/me")).catch(() => {});
 		}
@@ -14053,7 +14104,7 @@ var FC = class {
 	}
 	async active() {
 		let e = Date.now();
-		if (!(!this.kept?.grant.idleSeconds || e - this.lastActivity < zC)) {
+		if (!(!this.kept?.grant.idleSeconds || e - this.lastActivity < JC)) {
 			if (e >= this.findIdleDeadline(this.kept)) return this.leave("idle");
 			this.lastActivity = e, this.plan(), await this.with.alone(async () => {
 				let t = await this.with.vault.get("session");
@@ -14090,7 +14141,7 @@ var FC = class {
 	async connectKms(e, t) {
 		let { kms: n } = await this.organisation(e);
 		if (!n) throw new l("no_keys");
-		let r = new OC(jS(n), this.with.origin, t, this.with.connect);
+		let r = new LC(zS(n), this.with.origin, t, this.with.connect);
 		return this.isStopped && r.disableKeepAlive(), r;
 	}
 	look(e) {
@@ -14104,26 +14155,26 @@ var FC = class {
 		}), this.learning);
 	}
 	async ask() {
-		let e = await kS(this.with.fetch);
+		let e = await LS(this.with.fetch);
 		if (!e) throw this.show({ service: "none" }), new l("no_accounts");
 		let { service: t, pin: n, pinned: r } = e;
 		if (n === "differs") throw this.show({
 			service: "there",
 			changed: {
 				known: r,
-				offered: await NS(t),
+				offered: await VS(t),
 				isPinned: !0
 			}
 		}), new l("identity_changed");
 		let i = await this.with.vault.get("trust");
-		this.known || this.trust(i ?? t), n === "matches" && i && MS(i, t) && (this.trust(t), await this.with.vault.put("trust", t)), n === "unset" && !i && this.show({ unverifiedService: await NS(this.known) });
+		this.known || this.trust(i ?? t), n === "matches" && i && BS(i, t) && (this.trust(t), await this.with.vault.put("trust", t)), n === "unset" && !i && this.show({ unverifiedService: await VS(this.known) });
 		let a = this.known;
-		return MS(a, t) || await this.doubt(await NS(a), t), this.show({ service: "there" }), a;
+		return BS(a, t) || await this.doubt(await VS(a), t), this.show({ service: "there" }), a;
 	}
 	async doubt(e, t) {
 		let n = {
 			known: e,
-			offered: await NS(t)
+			offered: await VS(t)
 		};
 		this.doubted = t, this.show({ changed: n });
 	}
@@ -14134,7 +14185,7 @@ var FC = class {
 		e === "POST" && n.device && !n.token && await this.enrollKey(n.device);
 		let r = await this.learn();
 		if (this.state.changed || this.state.unverifiedService) throw new l("identity_changed");
-		return this.identity ??= new bS(r, this.with.origin, this.with.connect), this.identity.request(e, t, n);
+		return this.identity ??= new OS(r, this.with.origin, this.with.connect), this.identity.request(e, t, n);
 	}
 	async authorized(e, t, n) {
 		let r = ({ grant: r, device: i }) => this.request(e, t, {
@@ -14150,26 +14201,42 @@ var FC = class {
 		}
 	}
 	async refreshIfReachable() {
-		let e = VC - (this.refreshDueSince && Date.now() - this.refreshDueSince);
+		let e = XC - (this.refreshDueSince && Date.now() - this.refreshDueSince);
 		if (e > 0) {
 			let t;
-			await Promise.race([this.fresh().catch(() => void 0), new Promise((n) => {
+			await Promise.race([this.refreshTokens().catch(() => void 0), new Promise((n) => {
 				t = setTimeout(n, e);
 			})]), clearTimeout(t);
 		}
 		if (!this.kept) throw new l("unauthorized");
 		return this.kept;
 	}
+	async finishRenewal() {
+		await this.refreshTokens(this.kept?.grant.cloudToken, !0);
+	}
 	async fresh(e = "") {
-		let t = (t) => t && Date.now() < t.renewAt && t.grant.cloudToken !== e;
-		return t(this.kept) ? this.kept : (this.refreshDueSince ||= Date.now(), this.with.alone(async () => {
+		for (;;) try {
+			return await this.refreshTokens(e);
+		} catch (e) {
+			if (u(e).code !== "sso_renewal") throw e;
+			this.kept?.providerRetryAt && await new Promise((e) => this.renewalWaiters.push(e));
+		}
+	}
+	async refreshTokens(e = "", t = !1) {
+		let n = (t) => t && Date.now() < t.renewAt && t.grant.cloudToken !== e;
+		return n(this.kept) ? this.kept : (this.refreshDueSince ||= Date.now(), this.with.alone(async () => {
 			let e = await this.with.vault.get("session");
 			if (!e) throw this.take(null), new l("unauthorized");
-			if (t(e)) return this.take(e), e;
+			if (n(e)) return this.take(e), e;
+			if (!t && Date.now() < (e.providerRetryAt ?? 0)) throw this.take(e), new l("sso_renewal");
 			try {
 				return await this.keep(await this.renewed(e));
 			} catch (t) {
-				throw ["unauthorized", "sign_in_failed"].includes(u(t).code) && (await this.end(t instanceof gS ? "unmanaged" : Date.now() >= this.findIdleDeadline(e) ? "idle" : "revoked"), this.wipe.check()), t;
+				throw u(t).code === "sso_renewal" && await this.keep({
+					...e,
+					providerDueAt: 0,
+					providerRetryAt: Date.now() + ZC
+				}), ["unauthorized", "sign_in_failed"].includes(u(t).code) && (await this.end(t instanceof wS ? "unmanaged" : Date.now() >= this.findIdleDeadline(e) ? "idle" : "revoked"), this.wipe.check()), t;
 			}
 		}));
 	}
@@ -14182,21 +14249,23 @@ var FC = class {
 		});
 		await n(t).catch(async (e) => {
 			u(e).code === "unauthorized" && await n(await this.renewed(t));
+		}).catch(async (e) => {
+			u(e).code === "sso_renewal" && await this.request("DELETE", `/v1/session/locks/${t.grant.device.id}`, { device: t.device });
 		}).catch(() => {});
 	}
 	async renewed({ grant: e, device: t, seen: n }) {
-		if (hS(e.user.id)) return GC(await this.request("POST", "/v1/session/key", {
+		if (CS(e.user.id)) return tw(await this.request("POST", "/v1/session/key", {
 			body: { id: e.user.id },
 			device: t
 		}), t, n);
 		let r = e.idleSeconds ? Math.max(n, this.lastActivity) : Date.now(), i = Math.floor((Date.now() - r) / 1e3), a = `/v1/session/refresh${i > 0 ? `?idleSeconds=${i}` : ""}`;
-		return GC(await this.request("POST", a, {
+		return tw(await this.request("POST", a, {
 			body: { refreshToken: e.refreshToken },
 			device: t
 		}), t, r);
 	}
 	async begin(e, t) {
-		await this.with.vault.put("trust", this.known), await this.loadFingerprint(), await this.with.vault.delete("lock"), await this.keep(GC(e, t, Date.now()));
+		await this.with.vault.put("trust", this.known), await this.loadFingerprint(), await this.with.vault.delete("lock"), await this.keep(tw(e, t, Date.now()));
 	}
 	async keep(e) {
 		return await this.with.vault.put("session", e), this.take(e), this.with.tell(), e;
@@ -14207,11 +14276,13 @@ var FC = class {
 		await this.with.eraseCache?.(), await this.with.vault.delete("lock"), this.take(null, e), this.with.tell();
 	}
 	take(e, t = e ? "" : this.state.ended) {
-		e?.grant.device.id !== this.kept?.grant.device.id && (this.kms?.then((e) => e.close(), () => {}), this.kms = null), e?.renewAt !== this.kept?.renewAt && (this.refreshDueSince = 0), this.kept = e, this.state = {
+		if (e?.grant.device.id !== this.kept?.grant.device.id && (this.kms?.then((e) => e.close(), () => {}), this.kms = null), e?.renewAt !== this.kept?.renewAt && (this.refreshDueSince = 0), this.kept = e, this.state = {
 			...this.state,
 			lockSeconds: e ? e.grant.lockSeconds ?? 0 : void 0,
-			restricted: e?.grant.restricted
-		}, this.show({
+			restricted: e?.grant.restricted,
+			providerDueAt: e?.providerDueAt
+		}, !e?.providerRetryAt) for (let e of this.renewalWaiters.splice(0)) e();
+		this.show({
 			user: e?.grant.user ?? null,
 			device: e?.grant.device.id ?? "",
 			ended: t,
@@ -14223,18 +14294,20 @@ var FC = class {
 	}
 	plan() {
 		clearTimeout(this.timer);
-		let { kept: e } = this, t = e ? this.findIdleDeadline(e) : Infinity, n = t - bC(e?.grant.idleSeconds ?? 0), r = Date.now() >= n;
-		r !== (this.state.idleWarning ?? !1) && this.show({ idleWarning: r }), e && !this.isStopped && (this.timer = setTimeout(() => {
+		let { kept: e } = this, t = e ? this.findIdleDeadline(e) : Infinity, n = t - kC(e?.grant.idleSeconds ?? 0), r = Date.now() >= n;
+		if (r !== (this.state.idleWarning ?? !1) && this.show({ idleWarning: r }), !e || this.isStopped) return;
+		let i = Math.max(e.renewAt, e.providerRetryAt ?? 0);
+		this.timer = setTimeout(() => {
 			if (Date.now() >= t) return void this.leave("idle");
-			if (Date.now() < e.renewAt) return this.plan();
-			this.timer = setTimeout(() => this.plan(), RC), this.fresh().catch(() => void 0);
-		}, Math.max(0, Math.min(e.renewAt, r ? t : n) - Date.now())));
+			if (Date.now() < i) return this.plan();
+			this.timer = setTimeout(() => this.plan(), qC), this.refreshTokens().catch(() => void 0);
+		}, Math.max(0, Math.min(i, r ? t : n) - Date.now()));
 	}
 	async loadFingerprint() {
 		let e = await this.with.vault.get("trust");
 		e && this.state.unverifiedService && (this.trust(e), this.show({ unverifiedService: null })), this.state = {
 			...this.state,
-			fingerprint: e ? await wS(e) : ""
+			fingerprint: e ? await MS(e) : ""
 		};
 	}
 	show(e) {
@@ -14243,27 +14316,28 @@ var FC = class {
 			...e
 		}, this.with.changed(this.state);
 	}
-}, WC = (e) => Promise.all(e.map(async (e) => C(await ie(e))));
-function GC(e, t, n) {
+}, ew = (e) => Promise.all(e.map(async (e) => C(await te(e))));
+function tw(e, t, n) {
 	return {
 		grant: e,
 		device: t,
 		seen: n,
-		renewAt: Date.now() + 800 * e.expiresIn
+		renewAt: Date.now() + 800 * e.expiresIn,
+		providerDueAt: e.providerExpiresIn && Date.now() + 1e3 * e.providerExpiresIn
 	};
 }
 // src/lib/account/confirmationservice.ts
-async function KC(e, t, n = {}) {
+async function nw(e, t, n = {}) {
 	return JSON.parse(await e.runCommand({
 		name: t,
 		bearer: "-",
 		input: JSON.stringify(n)
 	}));
 }
-function qC(e) {
+function rw(e) {
 	return new TextDecoder().decode(w(e.split(".")[1] ?? "")).includes("\"unc\":");
 }
-var JC = class {
+var iw = class {
 	host;
 	triedCode = "";
 	constructor(e) {
@@ -14271,8 +14345,8 @@ var JC = class {
 	}
 	async readOwn() {
 		let e = await this.host.vault.get("session");
-		if (!e || !qC(e.grant.kmsToken)) return null;
-		let { code: t, cause: n = "", address: r = "" } = await KC(await this.host.keys(), "get-sign-in");
+		if (!e || !rw(e.grant.kmsToken)) return null;
+		let { code: t, cause: n = "", address: r = "" } = await nw(await this.host.keys(), "get-sign-in");
 		if (!t) return null;
 		if (t !== this.triedCode) {
 			let e = await this.confirm(t).then(() => "", (e) => u(e).code);
@@ -14290,7 +14364,7 @@ var JC = class {
 	}
 	async confirm(e) {
 		let t = e.normalize("NFKC").replace(/[^a-z0-9]/gi, "");
-		if (!await this.useConfirmer((e) => KC(e, "confirm-own-sign-in", { code: t }))) throw new l("wrong_code");
+		if (!await this.useConfirmer((e) => nw(e, "confirm-own-sign-in", { code: t }))) throw new l("wrong_code");
 	}
 	async useConfirmer(e) {
 		for (let t of await this.listDevices()) {
@@ -14304,7 +14378,7 @@ var JC = class {
 				token: () => Promise.resolve(n.kmsToken)
 			});
 			try {
-				if ((await KC(r, "get-sign-in")).waiting === 0) continue;
+				if ((await nw(r, "get-sign-in")).waiting === 0) continue;
 				return await e(r), n.email;
 			} finally {
 				r.close();
@@ -14316,7 +14390,7 @@ var JC = class {
 		let e = await this.host.vault.get("session");
 		return [...(await this.host.vault.get("retiredKeys") ?? []).filter(({ user: t }) => !e || t === e.grant.user.id), ...e ? [e] : []].slice(-3).reverse().map(({ device: e }) => e);
 	}
-}, YC = class {
+}, aw = class {
 	pending;
 	constructor(e) {
 		this.pending = e;
@@ -14360,7 +14434,7 @@ var JC = class {
 	finish() {
 		return this.pending.finish();
 	}
-}, XC = "/api/v1/messaging", ZC = 65536, QC = 1e4, $C = 1e3, ew = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(e), tw = (e) => e.slice(e.lastIndexOf("@") + 1), nw = ({ domain: e, id: t }) => `kms://${e}/resources/${t}`, rw = (e, t) => e.includes(t) || e.includes("all@mention.invalid"), iw = 3e3, aw = 5e3, ow = (e, t) => `${e}/${t}`, sw = class {
+}, ow = "/api/v1/messaging", sw = 65536, cw = 1e4, lw = 1e3, uw = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(e), dw = (e) => e.slice(e.lastIndexOf("@") + 1), fw = ({ domain: e, id: t }) => `kms://${e}/resources/${t}`, pw = (e, t) => e.includes(t) || e.includes("all@mention.invalid"), mw = 3e3, hw = 5e3, gw = (e, t) => `${e}/${t}`, _w = class {
 	socket;
 	changed;
 	states = /* @__PURE__ */ new Map();
@@ -14379,17 +14453,17 @@ var JC = class {
 	}
 	announceTyping(e, t = 0) {
 		let n = {
-			key: ow(e, t),
+			key: gw(e, t),
 			at: Date.now()
 		};
-		n.key === this.announced.key && n.at - this.announced.at < iw || (this.announced = n, this.socket.send({
+		n.key === this.announced.key && n.at - this.announced.at < mw || (this.announced = n, this.socket.send({
 			type: "typing",
 			space: e,
 			thread: t
 		}));
 	}
 	listTyping(e, t = 0) {
-		return [...this.typists.get(ow(e, t))?.keys() ?? []];
+		return [...this.typists.get(gw(e, t))?.keys() ?? []];
 	}
 	setAway(e) {
 		this.socket.sendStanding({
@@ -14434,13 +14508,13 @@ var JC = class {
 		}), this.changed();
 	}
 	noteTyping(e, t, n, r) {
-		let i = ow(e, t), a = this.typists.get(i) ?? /* @__PURE__ */ new Map();
-		clearTimeout(a.get(n)), r ? a.set(n, setTimeout(() => this.noteTyping(e, t, n, !1), aw)) : a.delete(n), a.size > 0 ? this.typists.set(i, a) : this.typists.delete(i), this.changed();
+		let i = gw(e, t), a = this.typists.get(i) ?? /* @__PURE__ */ new Map();
+		clearTimeout(a.get(n)), r ? a.set(n, setTimeout(() => this.noteTyping(e, t, n, !1), hw)) : a.delete(n), a.size > 0 ? this.typists.set(i, a) : this.typists.delete(i), this.changed();
 	}
 	reset() {
 		this.states.clear();
 	}
-}, cw = /[\p{Default_Ignorable_Code_Point}\s\u2800\u{1d159}]/gu, lw = new Map(Object.entries({
+}, vw = /[\p{Default_Ignorable_Code_Point}\s\u2800\u{1d159}]/gu, yw = new Map(Object.entries({
 	a: "АаΑαɑ",
 	b: "ВвΒ",
 	c: "Сс",
@@ -14462,23 +14536,23 @@ var JC = class {
 	y: "УуΥ",
 	z: "Ζ"
 }).flatMap(([e, t]) => [...t].map((t) => [t, e])));
-function uw(e) {
-	return [...e.normalize("NFKD").replace(cw, "").replace(/[\u0300-\u036f\p{P}]/gu, "")].map((e) => lw.get(e) ?? e).join("").toLowerCase();
+function bw(e) {
+	return [...e.normalize("NFKD").replace(vw, "").replace(/[\u0300-\u036f\p{P}]/gu, "")].map((e) => yw.get(e) ?? e).join("").toLowerCase();
 }
-function dw(e) {
+function xw(e) {
 	let t = /\p{sc=Latin}/u.test(e) && /[\p{sc=Cyrillic}\p{sc=Greek}\p{sc=Armenian}\p{sc=Cherokee}]/u.test(e), n = /[\u115f\u1160\u2800\u3164\uffa0\u{1d159}]| {2}|(?:^|[\p{sc=Latin} ])\p{Default_Ignorable_Code_Point}/u.test(e);
-	return t || n || /@\S+\.\S/.test(e.normalize("NFKC")) || !uw(e);
+	return t || n || /@\S+\.\S/.test(e.normalize("NFKC")) || !bw(e);
 }
-var fw = class {
+var Sw = class {
 	bearers = /* @__PURE__ */ new Map();
 	add(e, t) {
-		let n = uw(t);
+		let n = bw(t);
 		this.bearers.set(n, (this.bearers.get(n) ?? /* @__PURE__ */ new Set()).add(e));
 	}
 	isAmbiguous(e) {
-		return (this.bearers.get(uw(e))?.size ?? 0) > 1 || dw(e);
+		return (this.bearers.get(bw(e))?.size ?? 0) > 1 || xw(e);
 	}
-}, pw = 3e4, mw = 1e3, hw = 4e3, gw = 6, _w = /* @__PURE__ */ new Set([
+}, Cw = 3e4, ww = 1e3, Tw = 4e3, Ew = 6, Dw = /* @__PURE__ */ new Set([
 	"network",
 	"interrupted",
 	"busy",
@@ -14488,19 +14562,19 @@ var fw = class {
 	"browser_storage",
 	"stale_epoch",
 	"use_dpop_nonce"
-]), Z = (e, t) => u(e).code === t, vw = (e) => _w.has(u(e).code);
-function yw(e) {
-	return Math.min(200 * 2 ** e, hw) * (.5 + Math.random() / 2);
+]), Z = (e, t) => u(e).code === t, Ow = (e) => Dw.has(u(e).code);
+function kw(e) {
+	return Math.min(200 * 2 ** e, Tw) * (.5 + Math.random() / 2);
 }
 async function Q(e) {
 	for (let t = 0;; t++) try {
 		return await e();
 	} catch (e) {
-		if (!vw(e) || t + 1 === gw) throw e;
-		await new Promise((e) => setTimeout(e, yw(t)));
+		if (!Ow(e) || t + 1 === Ew) throw e;
+		await new Promise((e) => setTimeout(e, kw(t)));
 	}
 }
-var bw = class {
+var Aw = class {
 	backend;
 	nonce = "";
 	onOverdue;
@@ -14508,7 +14582,7 @@ var bw = class {
 		this.backend = e;
 	}
 	watchRequest(e) {
-		let t = setTimeout(() => this.onOverdue?.(), mw);
+		let t = setTimeout(() => this.onOverdue?.(), ww);
 		return e.finally(() => clearTimeout(t));
 	}
 	call(e, t, n) {
@@ -14526,8 +14600,8 @@ var bw = class {
 		}
 	}
 	async fetch(e, t, n, r = null) {
-		let i = await this.authorize(e, t, r), a = await fetch(this.backend.origin + XC + t, {
-			signal: AbortSignal.timeout(pw),
+		let i = await this.authorize(e, t, r), a = await fetch(this.backend.origin + ow + t, {
+			signal: AbortSignal.timeout(Cw),
 			...n,
 			method: e,
 			credentials: "omit",
@@ -14549,7 +14623,7 @@ var bw = class {
 	}
 	async authorize(e, t, n) {
 		n && (this.nonce = n.nonce);
-		let r = await this.backend.agent.authorization(e, XC + t, n ?? (this.nonce ? {
+		let r = await this.backend.agent.authorization(e, ow + t, n ?? (this.nonce ? {
 			authorization: "",
 			nonce: this.nonce
 		} : null));
@@ -14559,22 +14633,22 @@ var bw = class {
 			dpop: r.dpop ?? ""
 		};
 	}
-}, xw = "@xmpp.invalid", Sw = 256, Cw = (e) => e.endsWith(xw);
-function ww(e) {
+}, jw = "@xmpp.invalid", Mw = 256, Nw = (e) => e.endsWith(jw);
+function Pw(e) {
 	let t = e.normalize("NFKC").trim().toLowerCase().replace(/^xmpp:|\.?(\/.*)?$/g, "");
 	if (!/^[^\s\p{C}"&':<>@]+@[\p{L}\p{M}\d-]+(\.[\p{L}\p{M}\d-]+)*$/u.test(t)) return "";
-	let n = `x_${encodeURIComponent(t).replace(/[!()*~]/g, (e) => `%${e.charCodeAt(0).toString(16)}`).toLowerCase().replaceAll("%", ":")}${xw}`;
-	return n.length > Sw ? "" : n;
+	let n = `x_${encodeURIComponent(t).replace(/[!()*~]/g, (e) => `%${e.charCodeAt(0).toString(16)}`).toLowerCase().replaceAll("%", ":")}${jw}`;
+	return n.length > Mw ? "" : n;
 }
-function Tw(e) {
+function Fw(e) {
 	try {
 		let t = decodeURIComponent(e.slice(2, -13).replaceAll(":", "%"));
-		return Cw(e) && ww(t) === e ? t : "";
+		return Nw(e) && Pw(t) === e ? t : "";
 	} catch {
 		return "";
 	}
 }
-function Ew(e) {
+function Iw(e) {
 	let { condition: t, detail: n } = e ?? {};
 	return typeof t == "string" && typeof n == "string" ? {
 		condition: t,
@@ -14582,17 +14656,17 @@ function Ew(e) {
 	} : void 0;
 }
 // src/lib/messaging/directory.ts
-var Dw = 200, Ow = 320, kw = 16, Aw = 5e3, jw = class {
+var Lw = 200, Rw = 320, zw = 16, Bw = 5e3, Vw = class {
 	services;
 	suffix;
 	cache = /* @__PURE__ */ new Map();
 	restored = /* @__PURE__ */ new Map();
 	requested = /* @__PURE__ */ new Set();
-	namesakes = new fw();
+	namesakes = new Sw();
 	withSharedName = /* @__PURE__ */ new Set();
 	batch = [];
 	constructor(e) {
-		this.services = e, this.suffix = `@${tw(e.backend.account)}`;
+		this.services = e, this.suffix = `@${dw(e.backend.account)}`;
 	}
 	async find(e) {
 		return this.remember(await Q(() => this.services.backend.agent.findPeople(e)));
@@ -14601,13 +14675,13 @@ var Dw = 200, Ow = 320, kw = 16, Aw = 5e3, jw = class {
 		return this.remember(await this.services.backend.agent.findPeople(e, 100, t));
 	}
 	async lookUp(...e) {
-		let t = e.filter((e) => e.length <= Ow && !Cw(e)).map((e) => e.endsWith(this.suffix) ? e.slice(0, -this.suffix.length) : e), n = e.filter(Tw).map((e) => ({
+		let t = e.filter((e) => e.length <= Rw && !Nw(e)).map((e) => e.endsWith(this.suffix) ? e.slice(0, -this.suffix.length) : e), n = e.filter(Fw).map((e) => ({
 			account: e,
-			name: Tw(e),
+			name: Fw(e),
 			email: ""
 		}));
 		for (let e of n) this.cache.set(e.account, e);
-		for (let e = 0; e < t.length; e += Dw) n.push(...this.remember(await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + Dw)))));
+		for (let e = 0; e < t.length; e += Lw) n.push(...this.remember(await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + Lw)))));
 		for (let t of e) this.cache.has(t) || this.cache.set(t, null);
 		return this.services.changed(), n;
 	}
@@ -14632,8 +14706,8 @@ var Dw = 200, Ow = 320, kw = 16, Aw = 5e3, jw = class {
 	}
 	async findRemoved(e) {
 		let t = e.filter((e) => e.endsWith(this.suffix)).map((e) => e.slice(0, -this.suffix.length)), n = new Set(t);
-		for (let e = 0; e < t.length; e += Dw) {
-			let r = await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + Dw)));
+		for (let e = 0; e < t.length; e += Lw) {
+			let r = await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + Lw)));
 			for (let e of r) e.removed || n.delete(e.id);
 		}
 		return [...n].map((e) => e + this.suffix);
@@ -14641,13 +14715,13 @@ var Dw = 200, Ow = 320, kw = 16, Aw = 5e3, jw = class {
 	lookUpBatch() {
 		let { batch: e } = this;
 		this.batch = [];
-		let t = [.../* @__PURE__ */ new Set([this.suffix.slice(1), ...e.map(tw)])].slice(0, kw), n = (e) => t.indexOf(tw(e));
+		let t = [.../* @__PURE__ */ new Set([this.suffix.slice(1), ...e.map(dw)])].slice(0, zw), n = (e) => t.indexOf(dw(e));
 		for (let t of new Set(e.map(n))) {
 			let r = e.filter((e) => n(e) === t);
 			this.lookUp(...r).catch(() => setTimeout(() => {
 				for (let e of r) this.requested.delete(e);
 				this.services.changed();
-			}, Aw));
+			}, Bw));
 		}
 	}
 	remember(e) {
@@ -14664,77 +14738,77 @@ var Dw = 200, Ow = 320, kw = 16, Aw = 5e3, jw = class {
 		for (let [n, r] of t.entries()) this.cache.set(r.account, r), this.namesakes.add(r.account, r.name), e[n]?.sharedName && this.withSharedName.add(r.account);
 		return t;
 	}
-}, Mw = 2 ** 31, Nw = 4 << 20, Pw = 12, Fw = 255, Iw = (e) => Math.max(1, Math.ceil(e / Nw));
-function Lw(e) {
+}, Hw = 2 ** 31, Uw = 4 << 20, Ww = 12, Gw = 255, Kw = (e) => Math.max(1, Math.ceil(e / Uw));
+function qw(e) {
 	let [t, n] = [16, 32].map((e) => crypto.getRandomValues(new Uint8Array(e)));
 	return {
-		id: re(t),
+		id: ee(t),
 		key: btoa(String.fromCharCode(...n)),
 		size: e
 	};
 }
-function Rw(e = []) {
+function Jw(e = []) {
 	return e.flatMap(({ id: e, preview: t }) => t ? [e, t.id] : [e]);
 }
-function zw(e) {
-	let t = [...e.replace(/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}/\\]/gu, "_").trim()], n = t.length > Fw ? [
+function Yw(e) {
+	let t = [...e.replace(/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}/\\]/gu, "_").trim()], n = t.length > Gw ? [
 		...t.slice(0, 234),
 		"…",
 		...t.slice(-20)
 	] : t;
 	return n.every((e) => e === ".") ? "file" : n.join("");
 }
-var Bw = (e) => typeof e == "object" && e ? e : {}, Vw = (e, t, n) => typeof e == "number" && Number.isInteger(e) && e >= t && e <= n;
-function Hw(e) {
-	let { id: t, key: n, size: r } = Bw(e);
-	return typeof t == "string" && /^[0-9a-f]{32}$/.test(t) && typeof n == "string" && /^[A-Za-z0-9+/]{43}=$/.test(n) && Vw(r, 0, Mw) ? {
+var Xw = (e) => typeof e == "object" && e ? e : {}, Zw = (e, t, n) => typeof e == "number" && Number.isInteger(e) && e >= t && e <= n;
+function Qw(e) {
+	let { id: t, key: n, size: r } = Xw(e);
+	return typeof t == "string" && /^[0-9a-f]{32}$/.test(t) && typeof n == "string" && /^[A-Za-z0-9+/]{43}=$/.test(n) && Zw(r, 0, Hw) ? {
 		id: t,
 		key: n,
 		size: r
 	} : null;
 }
-function Uw(e) {
-	let [t, { width: n, height: r }] = [Hw(e), Bw(e)];
-	return t && t.size <= 524288 && Vw(n, 1, 1024) && Vw(r, 1, 1024) ? {
+function $w(e) {
+	let [t, { width: n, height: r }] = [Qw(e), Xw(e)];
+	return t && t.size <= 524288 && Zw(n, 1, 1024) && Zw(r, 1, 1024) ? {
 		...t,
 		width: n,
 		height: r
 	} : null;
 }
-function Ww(e) {
+function eT(e) {
 	return (Array.isArray(e) ? e : []).slice(0, 10).flatMap((e) => {
-		let { name: t, type: n, preview: r } = Bw(e), [i, a] = [Hw(e), Uw(r)];
+		let { name: t, type: n, preview: r } = Xw(e), [i, a] = [Qw(e), $w(r)];
 		return !i || typeof t != "string" ? [] : [{
 			...i,
-			name: zw(t),
+			name: Yw(t),
 			...typeof n == "string" && n ? { type: n } : {},
 			...a ? { preview: a } : {}
 		}];
 	});
 }
-function Gw({ id: e, size: t }, n) {
+function tT({ id: e, size: t }, n) {
 	return y(...["sotto messaging 1 file", e].map(v).flatMap((e) => [b(e.length, 4), e]), b(t, 8), b(n, 8));
 }
-var Kw = ({ key: e }, t) => crypto.subtle.importKey("raw", w(e), "AES-GCM", !1, [t]);
-async function qw(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(Pw));
+var nT = ({ key: e }, t) => crypto.subtle.importKey("raw", w(e), "AES-GCM", !1, [t]);
+async function rT(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(Ww));
 	return y(r, new Uint8Array(await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
-		additionalData: Gw(e, t)
-	}, await Kw(e, "encrypt"), n)));
+		additionalData: tT(e, t)
+	}, await nT(e, "encrypt"), n)));
 }
-async function Jw(e, t, n) {
+async function iT(e, t, n) {
 	let r = {
 		name: "AES-GCM",
-		iv: n.subarray(0, Pw),
-		additionalData: Gw(e, t)
-	}, i = await crypto.subtle.decrypt(r, await Kw(e, "decrypt"), n.subarray(Pw)).catch(() => null);
+		iv: n.subarray(0, Ww),
+		additionalData: tT(e, t)
+	}, i = await crypto.subtle.decrypt(r, await nT(e, "decrypt"), n.subarray(Ww)).catch(() => null);
 	if (i?.byteLength !== Math.min(4194304, e.size - t * 4194304)) throw new l("file_damaged", `chunk ${t} fails authentication`);
 	return new Uint8Array(i);
 }
 // src/lib/messaging/callcontent.ts
-function Yw(e) {
+function aT(e) {
 	let { kind: t, lines: n, parts: r, id: i, key: a } = e ?? {};
 	return t === "card" ? { kind: t } : t === "chat" && Array.isArray(n) ? {
 		kind: t,
@@ -14742,17 +14816,17 @@ function Yw(e) {
 	} : t === "transcript" && typeof r == "number" ? {
 		kind: t,
 		parts: r
-	} : t !== "recording" || typeof i != "string" || typeof a != "string" ? null : (a === "" ? /^\d{8}T\d{6}Z-[a-z2-7]{16}$/.test(i) : ew(i) && /^[\w-]{43}$/.test(a)) ? {
+	} : t !== "recording" || typeof i != "string" || typeof a != "string" ? null : (a === "" ? /^\d{8}T\d{6}Z-[a-z2-7]{16}$/.test(i) : uw(i) && /^[\w-]{43}$/.test(a)) ? {
 		kind: t,
 		id: i,
 		key: a
 	} : null;
 }
 // src/lib/messaging/envelope.ts
-var Xw = "sotto messaging 1", Zw = 128, Qw = 12, $w = 16, eT = 64;
-function tT({ purpose: e, resource: t, key: n, sender: r, message: i = "", thread: a = 0, revision: o = 0 }) {
+var oT = "sotto messaging 1", sT = 128, cT = 12, lT = 16, uT = 64;
+function dT({ purpose: e, resource: t, key: n, sender: r, message: i = "", thread: a = 0, revision: o = 0 }) {
 	return y(...[
-		Xw,
+		oT,
 		e,
 		t,
 		n,
@@ -14760,19 +14834,19 @@ function tT({ purpose: e, resource: t, key: n, sender: r, message: i = "", threa
 		i
 	].map(v).flatMap((e) => [b(e.length, 4), e]), b(a, 8), b(o, 8));
 }
-function nT(e) {
+function fT(e) {
 	let t = {
 		name: "HKDF",
 		hash: "SHA-256",
 		salt: /* @__PURE__ */ new Uint8Array(),
-		info: v(`${Xw} content`)
+		info: v(`${oT} content`)
 	};
 	return crypto.subtle.deriveKey(t, e, {
 		name: "AES-GCM",
 		length: 256
 	}, !1, ["encrypt", "decrypt"]);
 }
-async function rT(e) {
+async function pT(e) {
 	let t = {
 		name: "HKDF",
 		hash: "SHA-256",
@@ -14784,22 +14858,22 @@ async function rT(e) {
 	}, !0, ["encrypt"]);
 	return crypto.subtle.importKey("raw", await crypto.subtle.exportKey("raw", n), "HKDF", !1, ["deriveKey"]);
 }
-function iT(e) {
-	let t = v(JSON.stringify(e)), n = new Uint8Array(Math.ceil(t.length / Zw) * Zw).fill(32);
+function mT(e) {
+	let t = v(JSON.stringify(e)), n = new Uint8Array(Math.ceil(t.length / sT) * sT).fill(32);
 	return n.set(t), n;
 }
-function aT(e) {
-	return Qw + iT(e).length + $w;
+function hT(e) {
+	return cT + mT(e).length + lT;
 }
-async function oT(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(Qw)), i = await crypto.subtle.encrypt({
+async function gT(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(cT)), i = await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
-		additionalData: tT(t)
-	}, e, iT(n));
+		additionalData: dT(t)
+	}, e, mT(n));
 	return btoa(Array.from(y(r, new Uint8Array(i)), (e) => String.fromCharCode(e)).join(""));
 }
-function sT(e) {
+function _T(e) {
 	let t = new TextDecoder("utf-8", { ignoreBOM: !0 }).decode(e), n;
 	try {
 		n = JSON.parse(t);
@@ -14808,54 +14882,54 @@ function sT(e) {
 	}
 	let r = 0;
 	for (let e of t.replace(/"(?:[^"\\]|\\.)*"/g, "")) {
-		if ("[{".includes(e) && ++r > eT) return null;
+		if ("[{".includes(e) && ++r > uT) return null;
 		"]}".includes(e) && r--;
 	}
 	return typeof n == "object" && !Array.isArray(n) ? n : null;
 }
-async function cT(e, t, n) {
+async function vT(e, t, n) {
 	try {
 		let r = w(n), i = {
 			name: "AES-GCM",
-			iv: r.subarray(0, Qw),
-			additionalData: tT(t)
+			iv: r.subarray(0, cT),
+			additionalData: dT(t)
 		};
-		return sT(await crypto.subtle.decrypt(i, e, r.subarray(Qw)));
+		return _T(await crypto.subtle.decrypt(i, e, r.subarray(cT)));
 	} catch {
 		return null;
 	}
 }
 // src/lib/messaging/quote.ts
-var lT = (e) => Number.isSafeInteger(e) && Number(e) >= 0;
-function uT(e) {
+var yT = (e) => Number.isSafeInteger(e) && Number(e) >= 0;
+function bT(e) {
 	let { sequence: t, thread: n = 0, sender: r, id: i } = e ?? {};
-	return lT(t) && lT(n) && n < t && typeof r == "string" && typeof i == "string" ? {
+	return yT(t) && yT(n) && n < t && typeof r == "string" && typeof i == "string" ? {
 		sequence: t,
 		thread: n,
 		sender: r,
 		id: i
 	} : void 0;
 }
-function dT({ sender: e, thread: t, sequence: n }, r, i) {
+function xT({ sender: e, thread: t, sequence: n }, r, i) {
 	return `> \u21a9 <@${e}> ${i}/messages/${r}?${t ? `thread=${t}&` : ""}message=${n}`;
 }
-function fT(e, t) {
+function ST(e, t) {
 	let { text: n, quote: r } = e;
 	if (!r) return e;
 	let i = n.slice(n.lastIndexOf("\n") + 1), a = /^> \u21a9 <@[\w.:-]+@[a-z0-9.-]+> (https?:\/\/[\w.:[\]-]{1,260})\//.exec(i)?.[1];
-	return !a || i !== dT(r, t, a) ? e : {
+	return !a || i !== xT(r, t, a) ? e : {
 		...e,
 		text: n.slice(0, -i.length).replace(/\n\n$/, "")
 	};
 }
 // src/lib/messaging/source.ts
-var pT = 80, mT = 320, hT = (e = "") => /^src_[a-z2-7]{16}(@|$)/.test(e);
-function gT({ sender: e, purpose: t, thread: n, revision: r }, { userId: i }) {
-	return hT(i) ? e === i && t === "message" && !n && !r : !hT(e);
+var CT = 80, wT = 320, TT = (e = "") => /^src_[a-z2-7]{16}(@|$)/.test(e);
+function ET({ sender: e, purpose: t, thread: n, revision: r }, { userId: i }) {
+	return TT(i) ? e === i && t === "message" && !n && !r : !TT(e);
 }
-function _T(e, { userId: t, clientId: n = "" }) {
-	if (!e || !hT(t)) return e;
-	let { text: r, username: i, files: a } = e, o = n.endsWith(" "), s = typeof i == "string" && i ? { username: Array.from(i).slice(0, o ? mT : pT).join("") } : {};
+function DT(e, { userId: t, clientId: n = "" }) {
+	if (!e || !TT(t)) return e;
+	let { text: r, username: i, files: a } = e, o = n.endsWith(" "), s = typeof i == "string" && i ? { username: Array.from(i).slice(0, o ? wT : CT).join("") } : {};
 	return {
 		text: r,
 		...o && { files: a },
@@ -14867,14 +14941,14 @@ function _T(e, { userId: t, clientId: n = "" }) {
 	};
 }
 // src/lib/messaging/message.ts
-var vT = 32, yT = (e) => Array.isArray(e) ? e.filter((e) => typeof e == "string") : [];
-function bT(e) {
+var OT = 32, kT = (e) => Array.isArray(e) ? e.filter((e) => typeof e == "string") : [];
+function AT(e) {
 	let { text: t = "", mentions: n, meeting: r } = e ?? {};
 	if (!e || typeof t != "string") return null;
-	let i = Yw(e.call), a = Ww(e.files), o = uT(e.quote), s = Ew(e.undelivered);
+	let i = aT(e.call), a = eT(e.files), o = bT(e.quote), s = Iw(e.undelivered);
 	return {
 		text: t,
-		mentions: yT(n),
+		mentions: kT(n),
 		...i && { call: i },
 		...o && { quote: o },
 		...s && { undelivered: s },
@@ -14883,26 +14957,26 @@ function bT(e) {
 		...typeof r == "string" && r ? { meeting: r } : {}
 	};
 }
-function xT(e) {
-	if (aT(e) > 65536) throw new l("too_large", `a message has at most ${ZC} bytes of ciphertext`);
+function jT(e) {
+	if (hT(e) > 65536) throw new l("too_large", `a message has at most ${sw} bytes of ciphertext`);
 	if ((e.files?.length ?? 0) > 10) throw new l("too_large", "a message has at most 10 files");
 	if ((e.mentions?.length ?? 0) > 100) throw new l("too_large", "a message has at most 100 mentions");
 }
-function ST(e) {
+function MT(e) {
 	return {
 		purpose: "reactions",
 		message: `${e.sender}/${e.id}`
 	};
 }
-async function CT(e, t, n, { sender: r, content: i }) {
-	let a = yT((await e.open({
-		...ST(n),
+async function NT(e, t, n, { sender: r, content: i }) {
+	let a = kT((await e.open({
+		...MT(n),
 		resource: t,
 		sender: r
 	}, i))?.emoji);
-	return [...new Set(a)].filter((e) => e && e.length <= vT);
+	return [...new Set(a)].filter((e) => e && e.length <= OT);
 }
-async function wT(e, t, n) {
+async function PT(e, t, n) {
 	let { sequence: r, version: i, id: a, kind: o, sender: s, thread: c = 0, replies: l = 0, revision: u = 0 } = n, [d, f] = await Promise.all([n.content ? e.open({
 		purpose: "message",
 		resource: t,
@@ -14912,10 +14986,10 @@ async function wT(e, t, n) {
 		revision: u
 	}, n.content) : null, Promise.all((n.reactions ?? []).map(async (r) => ({
 		account: r.sender,
-		emoji: await CT(e, t, n, r)
+		emoji: await NT(e, t, n, r)
 	})))]), p = /* @__PURE__ */ new Map();
 	for (let { account: e, emoji: t } of f) for (let n of t) p.set(n, [...p.get(n) ?? [], e]);
-	let m = bT(d), h = !!n.deletedBy;
+	let m = AT(d), h = !!n.deletedBy;
 	return {
 		sequence: r,
 		version: i,
@@ -14933,11 +15007,11 @@ async function wT(e, t, n) {
 		...n.reactionsVersion ? { reactionsVersion: n.reactionsVersion } : {},
 		created: new Date(n.created),
 		unreadable: o === "text" && !h && !m,
-		...d && hT(s) && { webhook: d.webhook }
+		...d && TT(s) && { webhook: d.webhook }
 	};
 }
 // src/lib/messaging/reactions.ts
-var TT = 16, ET = class {
+var FT = 16, IT = class {
 	services;
 	path;
 	resource;
@@ -14950,7 +15024,7 @@ var TT = 16, ET = class {
 	}
 	select(e) {
 		let t = e.reactionsVersion ? this.copies.get(e.sequence) : void 0;
-		return t ? OT(t, e.reactions) : e.reactions;
+		return t ? RT(t, e.reactions) : e.reactions;
 	}
 	async load(e) {
 		e.reactionsVersion && await this.enqueue(this.obtainCopy(e));
@@ -14958,9 +15032,9 @@ var TT = 16, ET = class {
 	async complete(e) {
 		if (!e.reactionsVersion) return e;
 		let t = this.obtainCopy(e);
-		return await this.enqueue(t).catch(DT), {
+		return await this.enqueue(t).catch(LT), {
 			...e,
-			reactions: OT(t, e.reactions)
+			reactions: RT(t, e.reactions)
 		};
 	}
 	async apply(e, t) {
@@ -14971,9 +15045,9 @@ var TT = 16, ET = class {
 			version: r,
 			reactionsVersion: r
 		} : void 0;
-		return a && (n.message = a), await this.enqueue(n, t).catch(DT), a && {
+		return a && (n.message = a), await this.enqueue(n, t).catch(LT), a && {
 			...a,
-			reactions: OT(n, a.reactions)
+			reactions: RT(n, a.reactions)
 		};
 	}
 	discard(e = 0, t = Infinity) {
@@ -14990,7 +15064,7 @@ var TT = 16, ET = class {
 		};
 		n > i.message.version && (i.message = e), r <= i.version && (i.version = Math.max(i.version, n)), i.wanted = Math.max(i.wanted, r), this.copies.delete(t), this.copies.set(t, i);
 		let [a = 0] = this.copies.keys();
-		return this.copies.size > TT && !this.services.backend.defersReactions && this.copies.delete(a), i;
+		return this.copies.size > FT && !this.services.backend.defersReactions && this.copies.delete(a), i;
 	}
 	enqueue(e, t) {
 		let n = e.queue.then(async () => {
@@ -15009,7 +15083,7 @@ var TT = 16, ET = class {
 	async applyPage(e, { changes: t, version: n, more: r }) {
 		let i = await Q(() => Promise.all(t.map(async ({ sender: t, content: n }) => ({
 			sender: t,
-			emoji: n ? await CT(this.services.backend.keyring, this.resource, e.message, {
+			emoji: n ? await NT(this.services.backend.keyring, this.resource, e.message, {
 				sender: t,
 				content: n
 			}) : []
@@ -15018,10 +15092,10 @@ var TT = 16, ET = class {
 		e.version = Math.max(e.version, n), e.isLoaded ||= !r, e.merged = void 0, this.services.changed();
 	}
 };
-function DT(e) {
+function LT(e) {
 	if (!Z(e, "not_found")) throw e;
 }
-function OT(e, t) {
+function RT(e, t) {
 	if (e.merged?.carried === t) return e.merged.all;
 	let n = new Map([...t].map(([e, t]) => [e, [...t]])), r = new Set([...t.values()].flat());
 	for (let [t, i] of e.emoji) if (!r.has(t)) for (let e of i) n.has(e) || n.set(e, []), n.get(e)?.push(t);
@@ -15031,9 +15105,9 @@ function OT(e, t) {
 	}, n;
 }
 // src/lib/messaging/zip.ts
-var kT = 65535, AT = 4294967295, jT = 20, MT = 45, NT = 8, PT = 2056, FT;
-function IT(e, t) {
-	let n = FT ??= Int32Array.from({ length: 256 }, (e, t) => {
+var zT = 65535, BT = 4294967295, VT = 20, HT = 45, UT = 8, WT = 2056, GT;
+function KT(e, t) {
+	let n = GT ??= Int32Array.from({ length: 256 }, (e, t) => {
 		for (let e = 0; e < 8; e++) t = t >>> 1 ^ (t & 1 ? 3988292384 : 0);
 		return t;
 	}), r = ~e;
@@ -15041,7 +15115,7 @@ function IT(e, t) {
 	return ~r >>> 0;
 }
 var $ = (e, ...t) => Uint8Array.from(t.flatMap((t) => Array.from({ length: e }, (e, n) => Math.floor(t / 256 ** n) % 256)));
-function LT(e) {
+function qT(e) {
 	let t = e[Symbol.asyncIterator]();
 	return new ReadableStream({
 		async pull(e) {
@@ -15051,7 +15125,7 @@ function LT(e) {
 		cancel: () => void t.return?.().catch(() => void 0)
 	}, { highWaterMark: 0 });
 }
-async function* RT(e) {
+async function* JT(e) {
 	let t = e.getReader();
 	try {
 		for (let e = await t.read(); !e.done; e = await t.read()) yield e.value;
@@ -15059,41 +15133,41 @@ async function* RT(e) {
 		t.cancel().catch(() => void 0);
 	}
 }
-async function* zT(e, t) {
-	let n = $(2, PT, NT, t.getHours() << 11 | t.getMinutes() << 5 | t.getSeconds() >> 1, Math.max(0, t.getFullYear() - 1980) << 9 | t.getMonth() + 1 << 5 | t.getDate()), r = [], i = 0;
+async function* YT(e, t) {
+	let n = $(2, WT, UT, t.getHours() << 11 | t.getMinutes() << 5 | t.getSeconds() >> 1, Math.max(0, t.getFullYear() - 1980) << 9 | t.getMonth() + 1 << 5 | t.getDate()), r = [], i = 0;
 	for await (let t of e) {
-		let e = v(t.name), a = y($(4, 67324752), $(2, jT), n, $(4, 0, 0, 0), $(2, e.length, 0), e);
+		let e = v(t.name), a = y($(4, 67324752), $(2, VT), n, $(4, 0, 0, 0), $(2, e.length, 0), e);
 		yield a;
 		let [o, s, c] = [
 			0,
 			0,
 			0
 		], u = async function* () {
-			for await (let e of t.content) o = IT(o, e), s += e.length, e.length > 0 && (yield e);
+			for await (let e of t.content) o = KT(o, e), s += e.length, e.length > 0 && (yield e);
 		};
-		for await (let e of RT(LT(u()).pipeThrough(new CompressionStream("deflate-raw")))) c += e.length, yield e;
-		if (Math.max(s, c) >= AT) throw new l("too_large", "an entry of the archive exceeds 4 GiB");
+		for await (let e of JT(qT(u()).pipeThrough(new CompressionStream("deflate-raw")))) c += e.length, yield e;
+		if (Math.max(s, c) >= BT) throw new l("too_large", "an entry of the archive exceeds 4 GiB");
 		let d = $(4, 134695760, o, c, s);
 		yield d;
-		let f = i >= AT ? y($(2, 1, 8), $(8, i)) : /* @__PURE__ */ new Uint8Array(), p = f.length > 0 ? MT : jT;
-		r.push(y($(4, 33639248), $(2, p, p), n, $(4, o, c, s), $(2, e.length, f.length, 0, 0, 0), $(4, 0, Math.min(i, AT)), e, f)), i += a.length + c + d.length;
+		let f = i >= BT ? y($(2, 1, 8), $(8, i)) : /* @__PURE__ */ new Uint8Array(), p = f.length > 0 ? HT : VT;
+		r.push(y($(4, 33639248), $(2, p, p), n, $(4, o, c, s), $(2, e.length, f.length, 0, 0, 0), $(4, 0, Math.min(i, BT)), e, f)), i += a.length + c + d.length;
 	}
-	yield* r, yield BT(r.length, r.reduce((e, t) => e + t.length, 0), i);
+	yield* r, yield XT(r.length, r.reduce((e, t) => e + t.length, 0), i);
 }
-function BT(e, t, n) {
-	let r = Math.min(e, kT), i = y($(4, 101010256), $(2, 0, 0, r, r), $(4, Math.min(t, AT), Math.min(n, AT)), $(2, 0));
-	return e < kT && t < AT && n < AT ? i : y($(4, 101075792), $(8, 44), $(2, MT, MT), $(4, 0, 0), $(8, e, e, t, n), $(4, 117853008, 0), $(8, n + t), $(4, 1), i);
+function XT(e, t, n) {
+	let r = Math.min(e, zT), i = y($(4, 101010256), $(2, 0, 0, r, r), $(4, Math.min(t, BT), Math.min(n, BT)), $(2, 0));
+	return e < zT && t < BT && n < BT ? i : y($(4, 101075792), $(8, 44), $(2, HT, HT), $(4, 0, 0), $(8, e, e, t, n), $(4, 117853008, 0), $(8, n + t), $(4, 1), i);
 }
 // src/lib/messaging/export.ts
-var VT = 1, HT = "the content cannot be decrypted";
-function UT(e) {
+var ZT = 1, QT = "the content cannot be decrypted";
+function $T(e) {
 	return [...e.replaceAll("..", "_")].slice(-50).join("").replace(/[^\p{L}\p{N}\p{M}.-]/gu, "_").replace(/\.+$/, "");
 }
-var WT = (e) => e.length > 0 ? e : void 0;
-async function* GT(e, t = []) {
+var eE = (e) => e.length > 0 ? e : void 0;
+async function* tE(e, t = []) {
 	e.done || (yield e.value), yield* t;
 }
-var KT = class {
+var nE = class {
 	services;
 	directory;
 	started = /* @__PURE__ */ new Date(Math.floor(Date.now() / 1e3) * 1e3);
@@ -15103,7 +15177,7 @@ var KT = class {
 		this.services = e, this.directory = t;
 	}
 	write(e, t) {
-		return LT(zT(this.listEntries(e, t), this.started));
+		return qT(YT(this.listEntries(e, t), this.started));
 	}
 	async *listEntries(e, t) {
 		let { account: n } = this.services.backend, r = (await e()).sort((e, t) => e.id < t.id ? -1 : 1), i = [], a = () => t?.({
@@ -15131,7 +15205,7 @@ var KT = class {
 				}), a = await n.next();
 				t.failedFiles?.[r] || (yield {
 					name: r,
-					content: GT(a, n)
+					content: tE(a, n)
 				});
 			}
 			t.error && this.gaps++, i.push(t);
@@ -15141,7 +15215,7 @@ var KT = class {
 			name: e.name,
 			email: e.email
 		})), s = {
-			format: VT,
+			format: ZT,
 			account: n,
 			exported: this.started.toJSON().replace(".000", ""),
 			spaces: i,
@@ -15149,7 +15223,7 @@ var KT = class {
 		};
 		yield {
 			name: "export.json",
-			content: GT({ value: v(`${JSON.stringify(s, null, 2)}\n`) })
+			content: tE({ value: v(`${JSON.stringify(s, null, 2)}\n`) })
 		}, a();
 	}
 	async *readSpace(e, t, n) {
@@ -15160,13 +15234,13 @@ var KT = class {
 			Object.assign(t, {
 				title: i || void 0,
 				peer: o || void 0,
-				error: a ? HT : void 0
+				error: a ? QT : void 0
 			}), t.members = (await e.members.list().catch((e) => {
 				if (o && u(e).code === "forbidden") return [];
 				throw e;
 			})).map(({ account: e }) => e);
 			for (let e of t.members) this.accounts.add(e);
-			let s = new ET({
+			let s = new IT({
 				...this.services,
 				backend: {
 					...this.services.backend,
@@ -15184,10 +15258,10 @@ var KT = class {
 	}
 	async *readFile(e, t, n) {
 		try {
-			yield* RT(e.files.open(t));
+			yield* JT(e.files.open(t));
 		} catch (e) {
 			let { code: t, message: r } = u(e);
-			if (vw(e) || t === "unauthorized") throw e;
+			if (Ow(e) || t === "unauthorized") throw e;
 			this.gaps++, n(r);
 		}
 	}
@@ -15197,7 +15271,7 @@ var KT = class {
 		for (let e of [a, ...p ?? []].flat()) e && this.accounts.add(e);
 		t.unreadable && this.gaps++;
 		let h = (d?.files ?? []).map((t, i) => {
-			let a = `spaces/${e.id}/files/${r}-${i + 1}-${UT(t.name)}`;
+			let a = `spaces/${e.id}/files/${r}-${i + 1}-${$T(t.name)}`;
 			return n.set(a, t), {
 				name: t.name,
 				type: t.type || void 0,
@@ -15217,14 +15291,14 @@ var KT = class {
 			text: d?.text || void 0,
 			meeting: d?.meeting,
 			quote: d?.quote?.sequence,
-			accounts: WT(f),
+			accounts: eE(f),
 			changedBy: p && Object.fromEntries(p),
 			reactions: m.size > 0 ? Object.fromEntries(m) : void 0,
-			files: WT(h),
-			error: t.unreadable ? HT : void 0
+			files: eE(h),
+			error: t.unreadable ? QT : void 0
 		};
 	}
-}, qT = class {
+}, rE = class {
 	space;
 	transport;
 	report;
@@ -15298,7 +15372,7 @@ var KT = class {
 	}
 };
 // src/lib/messaging/marks.ts
-async function JT({ kms: e }, t, n) {
+async function iE({ kms: e }, t, n) {
 	try {
 		return await e.markResource(t, n), !0;
 	} catch (e) {
@@ -15307,7 +15381,7 @@ async function JT({ kms: e }, t, n) {
 	}
 }
 // src/lib/messaging/refusal.ts
-var YT = [
+var aE = [
 	[
 		"forbidden",
 		/a contact rule of /,
@@ -15329,17 +15403,17 @@ var YT = [
 		"too_many_mentions"
 	]
 ];
-function XT(e) {
+function oE(e) {
 	let { code: t, message: n } = u(e);
-	return YT.find(([e, r]) => t === e && r.test(n))?.[2];
+	return aE.find(([e, r]) => t === e && r.test(n))?.[2];
 }
 // src/lib/messaging/outbox.ts
-var ZT = /* @__PURE__ */ new Set([
+var sE = /* @__PURE__ */ new Set([
 	"unauthorized",
 	"identity_changed",
 	"sealed",
 	"no_messaging"
-]), QT = (e) => vw(e) || ZT.has(u(e).code), $T = class {
+]), cE = (e) => Ow(e) || sE.has(u(e).code), lE = class {
 	store;
 	submit;
 	changed;
@@ -15395,8 +15469,8 @@ var ZT = /* @__PURE__ */ new Set([
 		let r = null;
 		try {
 			r = await this.submit(e).then(() => this.store.remove(t), (e) => {
-				if (QT(e)) throw e;
-				return this.store.setError(t, u(e).code, XT(e));
+				if (cE(e)) throw e;
+				return this.store.setError(t, u(e).code, oE(e));
 			}), this.backoffs.delete(n);
 		} catch {
 			this.backOff(n);
@@ -15411,9 +15485,9 @@ var ZT = /* @__PURE__ */ new Set([
 		};
 		this.backoffs.set(e, t), t.timer = setTimeout(() => {
 			t.timer = null, this.store.list().then((e) => this.adopt(e), () => this.backOff(e));
-		}, yw(t.failures++));
+		}, kw(t.failures++));
 	}
-}, eE = class {
+}, uE = class {
 	transport;
 	constructor(e) {
 		this.transport = e;
@@ -15442,28 +15516,28 @@ var ZT = /* @__PURE__ */ new Set([
 			if (!Z(e, "not_found")) throw e;
 		});
 	}
-}, tE = new Map("髙高 﨑崎 嵜崎 碕崎 𠮷吉 濵浜 濱浜 邊辺 邉辺 齋斉 齊斉 斎斉 嶋島 嶌島 冨富 峯峰 舘館 桒桑 栁柳 槇槙 籔薮 藪薮\n檜桧 曾曽 埜野 淵渕 德徳 瀨瀬 賴頼 黑黒 龍竜 瀧滝 澤沢 廣広 國国 櫻桜 眞真 惠恵 榮栄 條条 萬万 與与 壽寿 豐豊\n藏蔵 龜亀 關関 鹽塩 橫横 淺浅 增増 淸清 靑青 寬寛 來来 彌弥 禮礼 實実 將将 晉晋 亞亜 惡悪 壓圧 圍囲 爲為 醫医\n壹壱 稻稲 飮飲 隱隠 營営 衞衛 驛駅 圓円 緣縁 艷艶 應応 歐欧 毆殴 奧奥 溫温 穩穏 假仮 價価 畫画 會会 繪絵 壞壊\n懷懐 擴拡 殼殻 覺覚 學学 嶽岳 樂楽 渴渇 卷巻 陷陥 勸勧 歡歓 觀観 巖巌 顏顔 氣気 歸帰 僞偽 戲戯 犧犠 舊旧 據拠\n擧挙 虛虚 峽峡 挾挟 狹狭 鄕郷 曉暁 區区 驅駆 勳勲 薰薫 徑径 莖茎 揭掲 溪渓 經経 螢蛍 輕軽 繼継 鷄鶏 藝芸 擊撃\n缺欠 硏研 縣県 儉倹 劍剣 險険 圈圏 檢検 獻献 權権 顯顕 驗験 嚴厳 效効 恆恒 黃黄 鑛鉱 號号 碎砕 濟済 劑剤 雜雑\n參参 棧桟 蠶蚕 慘惨 贊賛 殘残 絲糸 齒歯 兒児 辭辞 濕湿 寫写 舍舎 釋釈 收収 從従 澁渋 獸獣 縱縦 肅粛 處処 緖緒\n敍叙 稱称 涉渉 燒焼 證証 奬奨 狀状 乘乗 淨浄 剩剰 疊畳 繩縄 壤壌 孃嬢 讓譲 釀醸 觸触 囑嘱 寢寝 愼慎 盡尽 圖図\n粹粋 醉酔 穗穂 隨随 髓髄 樞枢 數数 聲声 靜静 竊窃 攝摂 專専 戰戦 踐践 錢銭 潛潜 纖繊 禪禅 雙双 壯壮 爭争 莊荘\n搜捜 插挿 巢巣 裝装 總総 騷騒 臟臓 卽即 屬属 續続 墮堕 對対 體体 帶帯 滯滞 臺台 擇択 擔担 單単 膽胆 團団 斷断\n彈弾 遲遅 癡痴 蟲虫 晝昼 鑄鋳 廳庁 徵徴 聽聴 鎭鎮 遞逓 鐵鉄 點点 轉転 傳伝 燈灯 當当 黨党 盜盗 鬭闘 獨独 讀読\n屆届 貳弐 惱悩 腦脳 霸覇 拜拝 廢廃 賣売 麥麦 發発 髮髪 拔抜 晚晩 蠻蛮 祕秘 甁瓶 拂払 佛仏 倂併 竝並 變変 辨弁\n瓣弁 辯弁 步歩 舖舗 寶宝 沒没 飜翻 每毎 滿満 默黙 譯訳 藥薬 豫予 餘余 譽誉 搖揺 樣様 謠謡 遙遥 亂乱 覽覧 兩両\n獵猟 綠緑 淚涙 壘塁 勵励 戾戻 靈霊 齡齢 曆暦 歷歴 戀恋 鍊錬 爐炉 勞労 郞郎 樓楼 錄録 灣湾 內内 戶戸 吳呉 彥彦\n產産 歲歳 稅税 說説 悅悦 尙尚 聰聡 鷗鴎 凜凛 堯尭 剝剥 頰頬 塡填 𠮟叱\nぁあ ぃい ぅう ぇえ ぉお ゎわ ゕか ゖけ ぢじ づず ゐい ゑえ ςσ ёе øo łl đd ıi ’'\nœoe æae þth ðd ħh əe ɓb ɗd ƙk ƴy ʼ' ʻ' ѐе ѝи ґг\nٱا ىي یي کك ةه ەه ہه\nךכ םמ ןנ ףפ ץצ\nँं ൺണ് ൻന് ർര് ൽല് ൾള്".split(/\s/).map(([e, ...t]) => [e, t.join("")])), nE = "(?![\\u200b\\u200c])[\\p{Cf}\\u055b\\u055c\\u055e]", rE = /(?![\u{e0020}-\u{e007f}])[\p{Cf}\u055b\u055c\u055e\u0640]|\p{Variation_Selector}|\p{Emoji_Modifier}/u;
-function iE(e) {
+}, dE = new Map("髙高 﨑崎 嵜崎 碕崎 𠮷吉 濵浜 濱浜 邊辺 邉辺 齋斉 齊斉 斎斉 嶋島 嶌島 冨富 峯峰 舘館 桒桑 栁柳 槇槙 籔薮 藪薮\n檜桧 曾曽 埜野 淵渕 德徳 瀨瀬 賴頼 黑黒 龍竜 瀧滝 澤沢 廣広 國国 櫻桜 眞真 惠恵 榮栄 條条 萬万 與与 壽寿 豐豊\n藏蔵 龜亀 關関 鹽塩 橫横 淺浅 增増 淸清 靑青 寬寛 來来 彌弥 禮礼 實実 將将 晉晋 亞亜 惡悪 壓圧 圍囲 爲為 醫医\n壹壱 稻稲 飮飲 隱隠 營営 衞衛 驛駅 圓円 緣縁 艷艶 應応 歐欧 毆殴 奧奥 溫温 穩穏 假仮 價価 畫画 會会 繪絵 壞壊\n懷懐 擴拡 殼殻 覺覚 學学 嶽岳 樂楽 渴渇 卷巻 陷陥 勸勧 歡歓 觀観 巖巌 顏顔 氣気 歸帰 僞偽 戲戯 犧犠 舊旧 據拠\n擧挙 虛虚 峽峡 挾挟 狹狭 鄕郷 曉暁 區区 驅駆 勳勲 薰薫 徑径 莖茎 揭掲 溪渓 經経 螢蛍 輕軽 繼継 鷄鶏 藝芸 擊撃\n缺欠 硏研 縣県 儉倹 劍剣 險険 圈圏 檢検 獻献 權権 顯顕 驗験 嚴厳 效効 恆恒 黃黄 鑛鉱 號号 碎砕 濟済 劑剤 雜雑\n參参 棧桟 蠶蚕 慘惨 贊賛 殘残 絲糸 齒歯 兒児 辭辞 濕湿 寫写 舍舎 釋釈 收収 從従 澁渋 獸獣 縱縦 肅粛 處処 緖緒\n敍叙 稱称 涉渉 燒焼 證証 奬奨 狀状 乘乗 淨浄 剩剰 疊畳 繩縄 壤壌 孃嬢 讓譲 釀醸 觸触 囑嘱 寢寝 愼慎 盡尽 圖図\n粹粋 醉酔 穗穂 隨随 髓髄 樞枢 數数 聲声 靜静 竊窃 攝摂 專専 戰戦 踐践 錢銭 潛潜 纖繊 禪禅 雙双 壯壮 爭争 莊荘\n搜捜 插挿 巢巣 裝装 總総 騷騒 臟臓 卽即 屬属 續続 墮堕 對対 體体 帶帯 滯滞 臺台 擇択 擔担 單単 膽胆 團団 斷断\n彈弾 遲遅 癡痴 蟲虫 晝昼 鑄鋳 廳庁 徵徴 聽聴 鎭鎮 遞逓 鐵鉄 點点 轉転 傳伝 燈灯 當当 黨党 盜盗 鬭闘 獨独 讀読\n屆届 貳弐 惱悩 腦脳 霸覇 拜拝 廢廃 賣売 麥麦 發発 髮髪 拔抜 晚晩 蠻蛮 祕秘 甁瓶 拂払 佛仏 倂併 竝並 變変 辨弁\n瓣弁 辯弁 步歩 舖舗 寶宝 沒没 飜翻 每毎 滿満 默黙 譯訳 藥薬 豫予 餘余 譽誉 搖揺 樣様 謠謡 遙遥 亂乱 覽覧 兩両\n獵猟 綠緑 淚涙 壘塁 勵励 戾戻 靈霊 齡齢 曆暦 歷歴 戀恋 鍊錬 爐炉 勞労 郞郎 樓楼 錄録 灣湾 內内 戶戸 吳呉 彥彦\n產産 歲歳 稅税 說説 悅悦 尙尚 聰聡 鷗鴎 凜凛 堯尭 剝剥 頰頬 塡填 𠮟叱\nぁあ ぃい ぅう ぇえ ぉお ゎわ ゕか ゖけ ぢじ づず ゐい ゑえ ςσ ёе øo łl đd ıi ’'\nœoe æae þth ðd ħh əe ɓb ɗd ƙk ƴy ʼ' ʻ' ѐе ѝи ґг\nٱا ىي یي کك ةه ەه ہه\nךכ םמ ןנ ףפ ץצ\nँं ൺണ് ൻന് ർര് ൽല് ൾള്".split(/\s/).map(([e, ...t]) => [e, t.join("")])), fE = "(?![\\u200b\\u200c])[\\p{Cf}\\u055b\\u055c\\u055e]", pE = /(?![\u{e0020}-\u{e007f}])[\p{Cf}\u055b\u055c\u055e\u0640]|\p{Variation_Selector}|\p{Emoji_Modifier}/u;
+function mE(e) {
 	let t = e.charCodeAt(0), n = (e, n) => t >= e && t <= n;
 	return n(2304, 3327) ? t % 128 == 60 || n(2385, 2388) : t < 2304 ? !n(1920, 1983) && /\p{Mn}/u.test(e) : n(4957, 4959) || n(6832, 6911) || n(7616, 7679);
 }
-function aE(e) {
+function hE(e) {
 	let t = 0;
 	for (; /\p{Nd}/u.test(String.fromCodePoint(e - t - 1));) t++;
 	return String(t % 10);
 }
-var oE = 96, sE = 4, cE = "(?:[わもがら]?[いきぎしちびみりえけげせてべめれ]|っ)", lE = RegExp(`(\\p{Script=Han})(${cE}?)`, "gu"), uE = "و ف لل ب ك ل ال ו כש ש ב כ ל מ ה".split(" "), dE = "에서는 에서 에게 에는 으로 까지 부터 은 는 을 를 에".split(" "), fE = RegExp(`(?<=..)(?:${dE.join("|")})$`, "u");
-function pE(e) {
-	if (rE.test(e) || iE(e)) return "";
-	if (/\p{Nd}/u.test(e)) return aE(e.codePointAt(0));
+var gE = 96, _E = 4, vE = "(?:[わもがら]?[いきぎしちびみりえけげせてべめれ]|っ)", yE = RegExp(`(\\p{Script=Han})(${vE}?)`, "gu"), bE = "و ف لل ب ك ل ال ו כש ש ב כ ל מ ה".split(" "), xE = "에서는 에서 에게 에는 으로 까지 부터 은 는 을 를 에".split(" "), SE = RegExp(`(?<=..)(?:${xE.join("|")})$`, "u");
+function CE(e) {
+	if (pE.test(e) || mE(e)) return "";
+	if (/\p{Nd}/u.test(e)) return hE(e.codePointAt(0));
 	let t = /[\p{sc=Latin}\p{sc=Greek}\p{sc=Arabic}\p{sc=Devanagari}]/u.test(e) ? [...e.normalize("NFD")][0] : e;
-	return /[ァ-ヶ]/.test(t) && (t = String.fromCharCode(t.charCodeAt(0) - oE)), tE.get(t) ?? t.replace("ß", "ss");
+	return /[ァ-ヶ]/.test(t) && (t = String.fromCharCode(t.charCodeAt(0) - gE)), dE.get(t) ?? t.replace("ß", "ss");
 }
-var mE = (e) => e.toLowerCase().replace(/\P{ASCII}/gu, pE);
-function hE(e) {
+var wE = (e) => e.toLowerCase().replace(/\P{ASCII}/gu, CE);
+function TE(e) {
 	let t = "", n = "", r = [];
 	for (let { 0: i, 1: a, index: o } of e.matchAll(/([ケヶ](?=[月所国年]))|ヴ[ァィェォアイエオ]|[^]/gu)) {
-		let e = a ? "か" : mE(i).replace(/ゔ(.?)/, (e, t) => "ばびぶべぼ"["あいうえお".indexOf(t || "う")]);
+		let e = a ? "か" : wE(i).replace(/ゔ(.?)/, (e, t) => "ばびぶべぼ"["あいうえお".indexOf(t || "う")]);
 		for (e === "々" && n || (n = e), t += n; r.length < t.length;) r.push(o);
 	}
 	return {
@@ -15471,12 +15545,12 @@ function hE(e) {
 		offsets: [...r, e.length]
 	};
 }
-function gE(e) {
-	let t = e.replace(fE, "");
-	return t.length >= sE && (t = t.replace(/(?<!^|\p{Script=Han}.?)(\p{Script=Hiragana})ー?/gu, "$1ー?")), (e.match(lE)?.length ?? 0) < 2 ? t : t.replace(lE, (e, n, r, i) => r ? `${n}(?:[わもがら]?${r.at(-1)})?` : i + e.length < t.length ? `${n}${cE}?` : n);
+function EE(e) {
+	let t = e.replace(SE, "");
+	return t.length >= _E && (t = t.replace(/(?<!^|\p{Script=Han}.?)(\p{Script=Hiragana})ー?/gu, "$1ー?")), (e.match(yE)?.length ?? 0) < 2 ? t : t.replace(yE, (e, n, r, i) => r ? `${n}(?:[わもがら]?${r.at(-1)})?` : i + e.length < t.length ? `${n}${vE}?` : n);
 }
 // src/lib/messaging/matches.ts
-var _E = `${[
+var DE = `${[
 	"Han",
 	"Hiragana",
 	"Katakana",
@@ -15485,12 +15559,12 @@ var _E = `${[
 	"Lao",
 	"Khmer",
 	"Myanmar"
-].map((e) => `\\p{Script=${e}}`).join("")}\\u30fc`, vE = `(?![${_E}])[\\p{L}\\p{Nd}]\\p{M}*`, yE = RegExp(`^${vE}`, "u"), bE = RegExp(`${vE}$`, "u"), xE = /[^][\p{M}\uff9e\uff9f]*/gu, SE = (e) => e.replace(/™/g, " ").normalize("NFKC").toLowerCase().replaceAll("ς", "σ"), CE = (e) => e.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
-function wE(e, t) {
-	let n = t.map(SE).filter(Boolean).sort((e, t) => t.length - e.length).map((e) => (yE.test(e) ? `(?<!${vE})` : "") + CE(e) + (bE.test(e) ? `(?!\\p{M}|${vE})` : ""));
+].map((e) => `\\p{Script=${e}}`).join("")}\\u30fc`, OE = `(?![${DE}])[\\p{L}\\p{Nd}]\\p{M}*`, kE = RegExp(`^${OE}`, "u"), AE = RegExp(`${OE}$`, "u"), jE = /[^][\p{M}\uff9e\uff9f]*/gu, ME = (e) => e.replace(/™/g, " ").normalize("NFKC").toLowerCase().replaceAll("ς", "σ"), NE = (e) => e.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
+function PE(e, t) {
+	let n = t.map(ME).filter(Boolean).sort((e, t) => t.length - e.length).map((e) => (kE.test(e) ? `(?<!${OE})` : "") + NE(e) + (AE.test(e) ? `(?!\\p{M}|${OE})` : ""));
 	if (n.length === 0) return [];
 	let r = "", i = [];
-	for (let { 0: t, index: n } of e.matchAll(xE)) for (r += SE(t); i.length < r.length;) i.push({
+	for (let { 0: t, index: n } of e.matchAll(jE)) for (r += ME(t); i.length < r.length;) i.push({
 		start: n,
 		end: n + t.length
 	});
@@ -15505,55 +15579,55 @@ function wE(e, t) {
 	return a;
 }
 // src/lib/messaging/variants.ts
-var TE = 3, EE = /^(?:[stdm]|ll|re|ve|)$/, DE = /^(?:(?:[cdjlmnst]|\w*qu|(?:a|da|de|ne|su|que)ll|un|quest)'(?=..)|ال(?=...))/u;
-function OE(e) {
+var FE = 3, IE = /^(?:[stdm]|ll|re|ve|)$/, LE = /^(?:(?:[cdjlmnst]|\w*qu|(?:a|da|de|ne|su|que)ll|un|quest)'(?=..)|ال(?=...))/u;
+function RE(e) {
 	let [t = "", ...n] = e.split("'"), r = n.join("'");
 	if (n.length > 0) return [
 		t.length > 1 && r !== "t" ? t : "",
 		r,
 		...n
-	].filter((e) => !EE.test(e));
+	].filter((e) => !IE.test(e));
 	let i = [e];
-	for (let e of uE) {
+	for (let e of bE) {
 		let t = i.at(-1);
-		t.startsWith(e) && t.length > TE && i.push(t.slice(e.length));
+		t.startsWith(e) && t.length > FE && i.push(t.slice(e.length));
 	}
 	return i.slice(1);
 }
-function kE(e) {
+function zE(e) {
 	let t = e.toLowerCase(), n = t.replace(/[äöüø]/g, "$&e").replace(/å/g, "aa");
-	return n === t ? [] : [mE(n)];
+	return n === t ? [] : [wE(n)];
 }
-function AE(e, t) {
-	let n = mE(e), r = /^v\d+$/.test(n) && /^\.\d/.test(t) ? n.slice(1) : n.replace(DE, "");
-	return kE(e).concat(r === n ? [] : r);
+function BE(e, t) {
+	let n = wE(e), r = /^v\d+$/.test(n) && /^\.\d/.test(t) ? n.slice(1) : n.replace(LE, "");
+	return zE(e).concat(r === n ? [] : r);
 }
 // src/lib/messaging/localquery.ts
-var jE = 3, ME = 7, NE = 4, PE = 7, FE = `(?:(?![${_E}])[\\p{L}\\p{Nd}]\\p{M}*)`, IE = "\\p{So}[\\p{Variation_Selector}\\p{Emoji_Modifier}\\u{e0020}-\\u{e007f}]*", LE = new RegExp([
-	`([${_E}][${_E}\\p{Variation_Selector}\\u200b]*)`,
+var VE = 3, HE = 7, UE = 4, WE = 7, GE = `(?:(?![${DE}])[\\p{L}\\p{Nd}]\\p{M}*)`, KE = "\\p{So}[\\p{Variation_Selector}\\p{Emoji_Modifier}\\u{e0020}-\\u{e007f}]*", qE = new RegExp([
+	`([${DE}][${DE}\\p{Variation_Selector}\\u200b]*)`,
 	"[1-9]\\d{0,2}(?:,\\d{3})+\\b",
 	"[A-Za-z](?:\\+\\+|#)",
-	`${FE}+(?:(?:['\\u2019]|${nE})+\\p{M}*${FE}+)*`,
+	`${GE}+(?:(?:['\\u2019]|${fE})+\\p{M}*${GE}+)*`,
 	"\\p{Regional_Indicator}{2}",
-	`${IE}(?:\\u200d${IE})*`
-].join("|"), "gu"), RE = /,|(?<=\p{Nd})(?=[^\p{Nd},])|(?<=[^\p{Nd},])(?=\p{Nd})|(?<!\p{Lu})(?=\p{Lu})|(?=\p{Lu}\p{Ll})(?!.s$)/u, zE = /\[((?:[^[\]]|\[[^[\]]*\])+)\]\(((?:https?:\/\/|mailto:)(?:[^\s()]|\([^\s()]*\))+)\)/g, BE = (e) => [e.replace(zE, "$1"), ...Array.from(e.matchAll(zE), (e) => e[2])].join("\n"), VE = RegExp(`(?<=[${_E}])(?:[*\`]|~~)+(?=[${_E}])`, "gu"), HE = (e) => BE(e.replace(/<@[^\s<>]+>|™/g, " ").normalize("NFKC")).replace(VE, ""), UE = (e) => mE(e.replaceAll(",", "")), WE = (e) => e.length >= ME && /^\d*[a-f][\da-f]*$/.test(e);
-function GE(e) {
-	return [...e.matchAll(LE)].map(({ 0: e, 1: t, index: n }) => ({
+	`${KE}(?:\\u200d${KE})*`
+].join("|"), "gu"), JE = /,|(?<=\p{Nd})(?=[^\p{Nd},])|(?<=[^\p{Nd},])(?=\p{Nd})|(?<!\p{Lu})(?=\p{Lu})|(?=\p{Lu}\p{Ll})(?!.s$)/u, YE = /\[((?:[^[\]]|\[[^[\]]*\])+)\]\(((?:https?:\/\/|mailto:)(?:[^\s()]|\([^\s()]*\))+)\)/g, XE = (e) => [e.replace(YE, "$1"), ...Array.from(e.matchAll(YE), (e) => e[2])].join("\n"), ZE = RegExp(`(?<=[${DE}])(?:[*\`]|~~)+(?=[${DE}])`, "gu"), QE = (e) => XE(e.replace(/<@[^\s<>]+>|™/g, " ").normalize("NFKC")).replace(ZE, ""), $E = (e) => wE(e.replaceAll(",", "")), eD = (e) => e.length >= HE && /^\d*[a-f][\da-f]*$/.test(e);
+function tD(e) {
+	return [...e.matchAll(qE)].map(({ 0: e, 1: t, index: n }) => ({
 		written: e,
 		start: n,
 		end: n + e.length,
 		isRun: !!t
 	}));
 }
-function KE(e, t) {
+function nD(e, t) {
 	let n = 0;
 	return t.flatMap(({ end: r, isRun: i }, a) => {
 		let o = t[a + 1];
 		if (o && !i && !o.isRun && /^[-\u2010\u2212\u05be\u200c\u00b7\u2027\u05f3\u05f4\u2018"]$/.test(e.slice(r, o.start))) return [];
 		let s = t.slice(n, a + 1);
-		if (n = a + 1, i || s.length > NE) return [];
-		let c = s.map((e) => UE(e.written)).join("-"), l = c.replace(/['-]/g, ""), u = /'(?:d|ll)$/.test(c) || /\d-\d/.test(c) && l.length < PE;
-		return l === c || u ? [] : [l, ...s.length > 1 ? OE(c.replaceAll("-", "")) : []].map((e) => ({
+		if (n = a + 1, i || s.length > UE) return [];
+		let c = s.map((e) => $E(e.written)).join("-"), l = c.replace(/['-]/g, ""), u = /'(?:d|ll)$/.test(c) || /\d-\d/.test(c) && l.length < WE;
+		return l === c || u ? [] : [l, ...s.length > 1 ? RE(c.replaceAll("-", "")) : []].map((e) => ({
 			written: e,
 			start: s[0].start,
 			end: r,
@@ -15561,56 +15635,56 @@ function KE(e, t) {
 		}));
 	});
 }
-function qE({ written: e, start: t }, n) {
-	return !n || n.isRun || n.end !== t ? !1 : dE.includes(e) || /^[이가의와과도로만]$/.test(e) && /[^\d,]/.test(n.written);
+function rD({ written: e, start: t }, n) {
+	return !n || n.isRun || n.end !== t ? !1 : xE.includes(e) || /^[이가의와과도로만]$/.test(e) && /[^\d,]/.test(n.written);
 }
-function JE(e) {
+function iD(e) {
 	return e.split("\"").flatMap((e, t) => {
-		let n = [], r = GE(e);
+		let n = [], r = tD(e);
 		for (let [i, a] of r.entries()) {
 			let o = {
 				...a,
 				exact: t % 2 == 1,
 				prefix: e[a.end] === "*",
-				substitutes: AE(a.written, e.slice(a.end))
+				substitutes: BE(a.written, e.slice(a.end))
 			}, s = r[i - 1];
-			s && (o.exact || !s.isRun && !o.isRun && /^[^\s,;、。]+$/.test(e.slice(s.end, o.start))) ? n.at(-1).push(o) : qE(a, s) || n.push([o]);
+			s && (o.exact || !s.isRun && !o.isRun && /^[^\s,;、。]+$/.test(e.slice(s.end, o.start))) ? n.at(-1).push(o) : rD(a, s) || n.push([o]);
 		}
-		let i = KE(e, r);
+		let i = nD(e, r);
 		return n.map((e) => ({
 			terms: e,
 			joined: i.find(({ start: t, end: n }) => t === e[0].start && n === e.at(-1).end)?.written
 		}));
 	});
 }
-function YE(e, { exact: t, prefix: n }) {
-	let r = !t && /^[\p{L}\p{Nd}]/u.test(e) && e.length >= (/^\d+$/.test(e) ? ME : jE), i = (t) => t.startsWith(e) && (n || r && (WE(t) || !/^\d\d/.test(t.slice(e.length - 1))));
+function aD(e, { exact: t, prefix: n }) {
+	let r = !t && /^[\p{L}\p{Nd}]/u.test(e) && e.length >= (/^\d+$/.test(e) ? HE : VE), i = (t) => t.startsWith(e) && (n || r && (eD(t) || !/^\d\d/.test(t.slice(e.length - 1))));
 	return (n) => {
-		let r = UE(n);
+		let r = $E(n);
 		if ([
 			r,
-			...OE(r),
-			...kE(n)
+			...RE(r),
+			...zE(n)
 		].some((t) => t === e || i(t))) return !0;
-		if (!r.includes(e) || WE(r) && !/^[a-f]+\d+$/.test(r)) return !1;
-		let a = n.split(RE).map(UE), o = (t) => t === e || t.replace(/^0+(?=[1-9]\d\d)/, "") === e;
+		if (!r.includes(e) || eD(r) && !/^[a-f]+\d+$/.test(r)) return !1;
+		let a = n.split(JE).map($E), o = (t) => t === e || t.replace(/^0+(?=[1-9]\d\d)/, "") === e;
 		return a.some((e, n) => !t && o(e) || i(a.slice(n).join("")));
 	};
 }
-function XE(e) {
-	let t = [UE(e.written), ...e.exact ? [] : e.substitutes].map((t) => YE(t, e));
+function oD(e) {
+	let t = [$E(e.written), ...e.exact ? [] : e.substitutes].map((t) => aD(t, e));
 	return ({ written: e, start: n, end: r, isRun: i }) => !i && t.some((t) => t(e)) ? [[n, r]] : [];
 }
-function ZE({ written: e, exact: t, prefix: n }, r, i) {
-	let a = hE(e).folded, o = RegExp((r ? "^" : "") + (t ? a : gE(a)) + (i && !n ? "$" : ""), "gu");
+function sD({ written: e, exact: t, prefix: n }, r, i) {
+	let a = TE(e).folded, o = RegExp((r ? "^" : "") + (t ? a : EE(a)) + (i && !n ? "$" : ""), "gu");
 	return (e) => {
 		if (!e.isRun) return [];
-		let { folded: t, offsets: n } = hE(e.written);
+		let { folded: t, offsets: n } = TE(e.written);
 		return [...t.matchAll(o)].map(({ 0: t, index: r }) => [e.start + n[r], e.start + n[r + t.length]]);
 	};
 }
-function QE(e) {
-	let t = e.map((t, n) => t.isRun ? ZE(t, n > 0, n < e.length - 1) : XE(t));
+function cD(e) {
+	let t = e.map((t, n) => t.isRun ? sD(t, n > 0, n < e.length - 1) : oD(t));
 	return (n, r) => r.slice(e.length - 1).flatMap((e, i) => {
 		let a = [];
 		for (let [e, o] of t.entries()) {
@@ -15621,41 +15695,41 @@ function QE(e) {
 		return a.map((e) => n.slice(...e));
 	});
 }
-function $E({ terms: e, joined: t }, n, r) {
+function lD({ terms: e, joined: t }, n, r) {
 	let i = e[0];
 	if (i.exact || !t && e.length > 1) return [];
-	let a = t ?? UE(i.written);
-	return (t ? [...r, ...n] : r).filter(({ written: e }) => [a, `${a}s`].includes(UE(e)));
+	let a = t ?? $E(i.written);
+	return (t ? [...r, ...n] : r).filter(({ written: e }) => [a, `${a}s`].includes($E(e)));
 }
-var eD = /(?<=\p{sc=Hebrew})"(?=\p{sc=Hebrew}(?:ים|ות|ית)?(?!\p{sc=Hebrew}))/gu, tD = (e) => /^-[\p{L}\p{So}"@:]/u.test(e);
-function nD(e) {
-	return HE(e).replace(/[“”„]/g, "\"").replace(eD, "״").match(/(?:"[^"]*"?|[^\s"])+/g) ?? [];
+var uD = /(?<=\p{sc=Hebrew})"(?=\p{sc=Hebrew}(?:ים|ות|ית)?(?!\p{sc=Hebrew}))/gu, dD = (e) => /^-[\p{L}\p{So}"@:]/u.test(e);
+function fD(e) {
+	return QE(e).replace(/[“”„]/g, "\"").replace(uD, "״").match(/(?:"[^"]*"?|[^\s"])+/g) ?? [];
 }
-var rD = (e, t, n) => e === "AND" && t > 0 && t < n.length - 1;
-function iD(e) {
+var pD = (e, t, n) => e === "AND" && t > 0 && t < n.length - 1;
+function mD(e) {
 	let t = [[]];
 	for (let [n, r] of e.entries()) r === "OR" && t.at(-1).length > 0 && n < e.length - 1 ? t.push([]) : t.at(-1).push(r);
 	return t.map((e) => e.join(" "));
 }
-function aD(e) {
-	return e.map((e) => JE(e).map((e) => ({
+function hD(e) {
+	return e.map((e) => iD(e).map((e) => ({
 		...e,
-		findMatches: QE(e.terms)
+		findMatches: cD(e.terms)
 	}))).filter(({ length: e }) => e > 0);
 }
-function oD(e) {
-	let t = nD(e).filter((e, t, n) => !rD(e, t, n)), n = aD(t.filter(tD)), r = aD(iD(t.filter((e) => !tD(e)))), i = r.length === 0 && (n.length > 0 || t.join() === "*");
+function gD(e) {
+	let t = fD(e).filter((e, t, n) => !pD(e, t, n)), n = hD(t.filter(dD)), r = hD(mD(t.filter((e) => !dD(e)))), i = r.length === 0 && (n.length > 0 || t.join() === "*");
 	return (e) => {
-		let t = HE(e), a = GE(t), o = KE(t, a), s = (e) => {
-			let n = e.map((e) => e.findMatches(t, a).concat($E(e, a, o).map(({ start: e, end: n }) => t.slice(e, n))));
+		let t = QE(e), a = tD(t), o = nD(t, a), s = (e) => {
+			let n = e.map((e) => e.findMatches(t, a).concat(lD(e, a, o).map(({ start: e, end: n }) => t.slice(e, n))));
 			return n.every((e) => e.length > 0) ? n.flat() : [];
 		}, c = [...new Set(r.flatMap(s))];
 		return (i || c.length > 0) && n.flatMap(s).length === 0 ? c : null;
 	};
 }
 // src/lib/messaging/threadloading.ts
-var sD = 20;
-async function cD(e) {
+var _D = 20;
+async function vD(e) {
 	let t = e.flatMap((e) => e.listLoaded().filter(({ replies: e }) => e > 0).map((t) => ({
 		space: e,
 		message: t
@@ -15663,31 +15737,31 @@ async function cD(e) {
 	t.sort((e, t) => t.message.created.getTime() - e.message.created.getTime());
 	let n = [];
 	for (let { space: e, message: r } of t) {
-		if (n.length === sD) break;
+		if (n.length === _D) break;
 		let t = e.timeline(r.sequence);
 		t.loaded || n.push(t.loadOlder());
 	}
 	await Promise.allSettled(n);
 }
 // src/lib/messaging/search.ts
-var lD = 1024, uD = 50;
-async function dD(e, t, n) {
+var yD = 1024, bD = 50;
+async function xD(e, t, n) {
 	let { text: r, limit: i = 20 } = n;
-	if (new TextEncoder().encode(r).length > lD) throw new l("too_large", `a query has at most ${lD} bytes`);
-	if (!Number.isInteger(i) || i < 1 || i > uD) throw new l("bad_request", `limit must be 1 to ${uD}`);
+	if (new TextEncoder().encode(r).length > yD) throw new l("too_large", `a query has at most ${yD} bytes`);
+	if (!Number.isInteger(i) || i < 1 || i > bD) throw new l("bad_request", `limit must be 1 to ${bD}`);
 	if (n.before && Number.isNaN(new Date(n.before).getTime())) throw new l("bad_request", "before is not a valid time");
-	if (t.some(({ id: e, info: t }) => e === n.space && t.host)) return mD(t, n, i);
+	if (t.some(({ id: e, info: t }) => e === n.space && t.host)) return wD(t, n, i);
 	try {
-		if ((await e.list()).includes("search")) return await fD(e, t, {
+		if ((await e.list()).includes("search")) return await SD(e, t, {
 			...n,
 			limit: i
 		});
 	} catch (e) {
 		if (!Z(e, "no_consent")) throw e;
 	}
-	return mD(t, n, i);
+	return wD(t, n, i);
 }
-async function fD(e, t, { text: n, space: r, sender: i, mailFrom: a, before: o, limit: s, aliases: c }) {
+async function SD(e, t, { text: n, space: r, sender: i, mailFrom: a, before: o, limit: s, aliases: c }) {
 	let l = await e.call("search", "query", {
 		text: n,
 		space: r,
@@ -15712,14 +15786,14 @@ async function fD(e, t, { text: n, space: r, sender: i, mailFrom: a, before: o, 
 		...l.indexing && { indexing: !0 }
 	};
 }
-function pD({ sender: e, mailFrom: t }) {
+function CD({ sender: e, mailFrom: t }) {
 	if (!t) return (t) => !e || t.sender === e;
-	let n = oD(t);
+	let n = gD(t);
 	return ({ sender: t, webhook: r }) => t === e || r?.mail === !0 && n(r.username ?? "") !== null;
 }
-async function mD(e, t, n) {
-	let r = t.before ? new Date(t.before).getTime() : Infinity, i = oD(t.text), a = pD(t), o = [], s = e.filter(({ id: e }) => !t.space || e === t.space);
-	await cD(s);
+async function wD(e, t, n) {
+	let r = t.before ? new Date(t.before).getTime() : Infinity, i = gD(t.text), a = CD(t), o = [], s = e.filter(({ id: e }) => !t.space || e === t.space);
+	await vD(s);
 	for (let e of s) for (let n of e.listLoaded()) {
 		let { content: s, created: c, webhook: l } = n;
 		if (!s || c.getTime() >= r || !a(n)) continue;
@@ -15746,10 +15820,10 @@ async function mD(e, t, n) {
 	};
 }
 // src/lib/messaging/servicechannel.ts
-var hD = 429e5, gD = {
+var TD = 429e5, ED = {
 	assistant: "summarizer",
 	caldav: "caldav"
-}, _D = class {
+}, DD = class {
 	services;
 	scope;
 	channels = /* @__PURE__ */ new Map();
@@ -15764,7 +15838,7 @@ var hD = 429e5, gD = {
 		return Q(() => r().catch((e) => Z(e, "stale_channel") ? r() : Promise.reject(e)));
 	}
 	async attempt(e, t, n) {
-		let { transport: r, backend: { keyring: i, account: a } } = this.services, o = gD[e], s = this.channels.get(o) ?? this.createChannel(o);
+		let { transport: r, backend: { keyring: i, account: a } } = this.services, o = ED[e], s = this.channels.get(o) ?? this.createChannel(o);
 		this.channels.set(o, s);
 		let c = () => {
 			this.channels.get(o) === s && this.channels.delete(o);
@@ -15773,8 +15847,8 @@ var hD = 429e5, gD = {
 		});
 		try {
 			let o = Date.now() - f;
-			if (o < 0 || o > hD) throw new l("stale_channel");
-			let s = Fl(), c = {
+			if (o < 0 || o > TD) throw new l("stale_channel");
+			let s = y_(), c = {
 				scope: this.scope,
 				resource: u,
 				key: d,
@@ -15816,7 +15890,7 @@ var hD = 429e5, gD = {
 			createdAt: Date.now()
 		};
 	}
-}, vD = "/events", yD = 2e4, bD = 2500, xD = 3e4, SD = class {
+}, OD = "/events", kD = 2e4, AD = 2500, jD = 3e4, MD = class {
 	url;
 	transport;
 	listener;
@@ -15831,7 +15905,7 @@ var hD = 429e5, gD = {
 	failedProbes = 0;
 	lifetime;
 	constructor(e, t, n) {
-		this.url = e.replace(/^http/, "ws") + XC + vD, this.transport = t, this.listener = n, t.onOverdue = () => this.checkConnection();
+		this.url = e.replace(/^http/, "ws") + ow + OD, this.transport = t, this.listener = n, t.onOverdue = () => this.checkConnection();
 	}
 	get connected() {
 		return this.ready;
@@ -15839,7 +15913,7 @@ var hD = 429e5, gD = {
 	connect() {
 		this.close();
 		let e = new WebSocket(this.url, "sotto.messaging.v1");
-		this.socket = e, this.lifetime = new AbortController(), vb(() => this.checkConnection(), this.lifetime.signal), e.onopen = () => void this.authenticate(null), e.onclose = () => this.reconnectLater(), e.onmessage = ({ data: e }) => this.handleEvent(JSON.parse(e)), this.schedule(yD, () => this.reconnectLater());
+		this.socket = e, this.lifetime = new AbortController(), vb(() => this.checkConnection(), this.lifetime.signal), e.onopen = () => void this.authenticate(null), e.onclose = () => this.reconnectLater(), e.onmessage = ({ data: e }) => this.handleEvent(JSON.parse(e)), this.schedule(kD, () => this.reconnectLater());
 	}
 	send(e) {
 		this.ready && this.socket?.send(JSON.stringify(e));
@@ -15855,7 +15929,7 @@ var hD = 429e5, gD = {
 	checkConnection() {
 		this.ready && !this.probeTimer && (this.probeTimer = setTimeout(() => {
 			this.failedProbes++, this.reconnectLater();
-		}, Math.min(bD * 2 ** this.failedProbes, yD)), this.authenticate(null));
+		}, Math.min(AD * 2 ** this.failedProbes, kD)), this.authenticate(null));
 	}
 	cancelProbe() {
 		clearTimeout(this.probeTimer), this.probeTimer = void 0;
@@ -15864,12 +15938,12 @@ var hD = 429e5, gD = {
 		clearTimeout(this.timer), this.timer = setTimeout(t, e);
 	}
 	reconnectLater() {
-		this.close(), this.schedule(yw(this.failures++), () => this.connect()), this.listener.disconnected();
+		this.close(), this.schedule(kw(this.failures++), () => this.connect()), this.listener.disconnected();
 	}
 	async authenticate(e) {
 		let { socket: t } = this;
-		this.schedule(yD, () => this.reconnectLater()), this.askedAt = Date.now();
-		let n = await this.transport.authorize("GET", vD, e).catch(() => null);
+		this.schedule(kD, () => this.reconnectLater()), this.askedAt = Date.now();
+		let n = await this.transport.authorize("GET", OD, e).catch(() => null);
 		if (t === this.socket) {
 			if (!n) return this.reconnectLater();
 			this.authorization = n.authorization, t?.send(JSON.stringify({
@@ -15880,19 +15954,19 @@ var hD = 429e5, gD = {
 		}
 	}
 	handleEvent(e) {
-		if (this.cancelProbe(), e.type === "refused") return e.error.code !== "unauthorized" && e.error.code !== "use_dpop_nonce" ? this.reconnectLater() : this.schedule(yw(this.failures++), () => void this.authenticate({
+		if (this.cancelProbe(), e.type === "refused") return e.error.code !== "unauthorized" && e.error.code !== "use_dpop_nonce" ? this.reconnectLater() : this.schedule(kw(this.failures++), () => void this.authenticate({
 			authorization: this.authorization,
 			nonce: e.nonce ?? ""
 		}));
 		if (e.type !== "ready") return this.listener.received(e);
-		if (this.failures = 0, Date.now() - this.askedAt < bD / 2 && (this.failedProbes = 0), this.schedule(xD, () => void this.authenticate(null)), !this.ready) {
+		if (this.failures = 0, Date.now() - this.askedAt < AD / 2 && (this.failedProbes = 0), this.schedule(jD, () => void this.authenticate(null)), !this.ready) {
 			this.ready = !0;
 			for (let e of this.standing.values()) this.send(e);
 			this.listener.connected();
 		}
 	}
-}, CD = 2e3;
-function wD({ floor: e, expired: t, messages: n }, { thread: r, before: i, after: a, limit: o }) {
+}, ND = 2e3;
+function PD({ floor: e, expired: t, messages: n }, { thread: r, before: i, after: a, limit: o }) {
 	let s = n.filter((e) => e.thread === r && e.sequence > a && (!i || e.sequence < i)), c = e <= Math.max(r && t, r, a);
 	return a ? c ? {
 		messages: s.slice(0, o),
@@ -15902,14 +15976,14 @@ function wD({ floor: e, expired: t, messages: n }, { thread: r, before: i, after
 		more: !c || s.length > o
 	} : void 0;
 }
-function TD(e, t) {
+function FD(e, t) {
 	let n = e.messages.filter((e) => e.sequence === t);
 	return n.length > 0 ? {
 		messages: n,
 		more: !1
 	} : void 0;
 }
-function ED(e, t) {
+function ID(e, t) {
 	let n = (e) => JSON.stringify([
 		e.content,
 		e.deleted,
@@ -15918,7 +15992,7 @@ function ED(e, t) {
 	]);
 	return t?.id === e.id ? t.version > e.version || t.version === e.version && n(t) === n(e) : !1;
 }
-var DD = class {
+var LD = class {
 	isRestored = !1;
 	hasFetched = !1;
 	generation = 0;
@@ -15931,13 +16005,13 @@ var DD = class {
 	}
 	async load(e, t) {
 		return this.source ? (this.isRestored || !this.source.isConnected ? await this.readPage(t) : void 0) || (this.hasFetched = !0, new Promise((n, r) => {
-			let i = setTimeout(() => void this.readPage(t).then((e) => e && n(e)), CD);
+			let i = setTimeout(() => void this.readPage(t).then((e) => e && n(e)), ND);
 			e().then(n, r).finally(() => clearTimeout(i));
 		})) : e();
 	}
 	async verify(e) {
 		if (this.floor === Infinity) return [];
-		let { messages: t, more: n } = await e(this.floor), r = new Map(t.map((e) => [e.sequence, e])), i = !n && [...this.unverified.values()].every((e) => ED(e, r.get(e.sequence)));
+		let { messages: t, more: n } = await e(this.floor), r = new Map(t.map((e) => [e.sequence, e])), i = !n && [...this.unverified.values()].every((e) => ID(e, r.get(e.sequence)));
 		return this.unverified.clear(), this.floor = Infinity, i ? t : null;
 	}
 	async readPage(e) {
@@ -15948,39 +16022,39 @@ var DD = class {
 	}
 };
 // src/lib/signals.ts
-function OD(e) {
+function RD(e) {
 	if (typeof AbortSignal.any == "function") return AbortSignal.any(e);
 	let t = new AbortController();
 	for (let n of e) n.aborted && t.abort(n.reason), n.addEventListener("abort", () => t.abort(n.reason), { signal: t.signal });
 	return t.signal;
 }
 // src/lib/messaging/chunks.ts
-var kD = 6e5;
-async function AD({ signal: e, waiting: t }, n) {
+var zD = 6e5;
+async function BD({ signal: e, waiting: t }, n) {
 	for (let r = 0; !e.aborted; r++) try {
-		let r = await n(OD([e, AbortSignal.timeout(kD)]));
+		let r = await n(RD([e, AbortSignal.timeout(zD)]));
 		return t?.(!1), r;
 	} catch (n) {
 		if (e.aborted) break;
-		if (!vw(n)) throw n;
-		t?.(!0), await new Promise((e) => setTimeout(e, yw(r)));
+		if (!Ow(n)) throw n;
+		t?.(!0), await new Promise((e) => setTimeout(e, kw(r)));
 	}
 	throw new l("cancelled");
 }
-var jD = class {
+var VD = class {
 	transport;
 	path;
 	constructor(e, t) {
 		this.transport = e, this.path = `/spaces/${t}/files`;
 	}
 	async store(e, t, n, r) {
-		let i = `${this.path}/${e.id}`, { received: a } = await AD(n, () => this.transport.attempt("PUT", i, { size: e.size }));
+		let i = `${this.path}/${e.id}`, { received: a } = await BD(n, () => this.transport.attempt("PUT", i, { size: e.size }));
 		for (let o = a;; o++) {
-			if (r?.(Math.min(e.size, o * Nw)), o >= Iw(e.size)) return;
-			let a = await t.slice(o * Nw, (o + 1) * Nw).arrayBuffer().catch((e) => {
+			if (r?.(Math.min(e.size, o * Uw)), o >= Kw(e.size)) return;
+			let a = await t.slice(o * Uw, (o + 1) * Uw).arrayBuffer().catch((e) => {
 				throw new l("file_unreadable", String(e));
-			}), s = await qw(e, o, a);
-			await AD(n, (e) => this.transport.fetch("PUT", `${i}/chunks/${o}`, {
+			}), s = await rT(e, o, a);
+			await BD(n, (e) => this.transport.fetch("PUT", `${i}/chunks/${o}`, {
 				body: s,
 				signal: e,
 				headers: { "content-type": "application/octet-stream" }
@@ -15988,27 +16062,27 @@ var jD = class {
 		}
 	}
 	async fetch(e, t, n) {
-		let r = await AD(n, async (n) => (await this.transport.fetch("GET", `${this.path}/${e.id}/chunks/${t}`, { signal: n })).arrayBuffer().catch((e) => {
+		let r = await BD(n, async (n) => (await this.transport.fetch("GET", `${this.path}/${e.id}/chunks/${t}`, { signal: n })).arrayBuffer().catch((e) => {
 			throw new l("network", String(e));
 		}));
-		return Jw(e, t, new Uint8Array(r));
+		return iT(e, t, new Uint8Array(r));
 	}
 	async discard(e) {
 		await this.transport.call("DELETE", `${this.path}/${e.id}`).catch(() => {});
 	}
-}, MD = "image/jpeg", ND = 640, PD = .8, FD = 50 << 20;
-async function ID(e) {
-	if (!/^image\/(jpeg|png|gif|webp|avif|bmp|heic)$/.test(e.type) || e.size > FD) return null;
+}, HD = "image/jpeg", UD = 640, WD = .8, GD = 50 << 20;
+async function KD(e) {
+	if (!/^image\/(jpeg|png|gif|webp|avif|bmp|heic)$/.test(e.type) || e.size > GD) return null;
 	let t;
 	try {
 		t = await createImageBitmap(e);
-		let n = Math.min(1, ND / Math.max(t.width, t.height)), [r, i] = [Math.max(1, Math.round(t.width * n)), Math.max(1, Math.round(t.height * n))], a = new OffscreenCanvas(r, i), o = a.getContext("2d");
+		let n = Math.min(1, UD / Math.max(t.width, t.height)), [r, i] = [Math.max(1, Math.round(t.width * n)), Math.max(1, Math.round(t.height * n))], a = new OffscreenCanvas(r, i), o = a.getContext("2d");
 		return o.fillStyle = "#fff", o.fillRect(0, 0, r, i), o.imageSmoothingQuality = "high", o.drawImage(t, 0, 0, r, i), {
 			width: r,
 			height: i,
 			image: await a.convertToBlob({
-				type: MD,
-				quality: PD
+				type: HD,
+				quality: WD
 			})
 		};
 	} catch {
@@ -16017,7 +16091,7 @@ async function ID(e) {
 		t?.close();
 	}
 }
-function LD(e) {
+function qD(e) {
 	let t = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	if (e.length < 2 || t.getUint16(0) !== 65496) return null;
 	for (let n = 2; n + 9 <= e.length; n += 2 + t.getUint16(n + 2)) {
@@ -16036,7 +16110,7 @@ function LD(e) {
 	return null;
 }
 // src/lib/messaging/documentpreview.ts
-var RD = 3, zD = 20, BD = class extends EventTarget {
+var JD = 3, YD = 20, XD = class extends EventTarget {
 	transport;
 	space;
 	cache = /* @__PURE__ */ new Map();
@@ -16049,25 +16123,25 @@ var RD = 3, zD = 20, BD = class extends EventTarget {
 	async fetchPages(e) {
 		let t = this.cache.get(e.id);
 		if (t) return t;
-		let n = await nT(await crypto.subtle.importKey("raw", w(e.key), "HKDF", !1, ["deriveKey"])), r = [];
-		for (let t = 1; r.length < Math.min(t, RD);) {
+		let n = await fT(await crypto.subtle.importKey("raw", w(e.key), "HKDF", !1, ["deriveKey"])), r = [];
+		for (let t = 1; r.length < Math.min(t, JD);) {
 			let { data: i } = await this.transport.call("GET", `/spaces/${this.space}/files/${e.id}/previews/${r.length}`);
 			if (!i) return [];
-			let a = await cT(n, {
+			let a = await vT(n, {
 				purpose: "preview",
 				resource: "",
 				key: "",
 				sender: "",
 				message: e.id,
 				thread: r.length
-			}, i), o = w(typeof a?.image == "string" ? a.image : ""), s = LD(o);
+			}, i), o = w(typeof a?.image == "string" ? a.image : ""), s = qD(o);
 			if (!s || Math.max(s.width, s.height) > 1024) throw new l("file_damaged", "the preview is not a small JPEG image");
-			r.push(new Blob([o], { type: MD })), t = Number(a?.pages);
+			r.push(new Blob([o], { type: HD })), t = Number(a?.pages);
 		}
 		let [i] = this.cache.set(e.id, r).keys();
-		return i && this.cache.size > zD && this.cache.delete(i), r;
+		return i && this.cache.size > YD && this.cache.delete(i), r;
 	}
-}, VD = class {
+}, ZD = class {
 	name;
 	size;
 	host;
@@ -16082,7 +16156,7 @@ var RD = 3, zD = 20, BD = class extends EventTarget {
 	preview = null;
 	result;
 	constructor(e, t) {
-		this.host = e, this.source = t, this.name = zw(t.name), this.size = t.size, this.result = this.start();
+		this.host = e, this.source = t, this.name = Yw(t.name), this.size = t.size, this.result = this.start();
 	}
 	get state() {
 		return this.status.state;
@@ -16122,10 +16196,10 @@ var RD = 3, zD = 20, BD = class extends EventTarget {
 	}
 	async run(e) {
 		let { name: t, source: { type: n } } = this;
-		if (this.size > Mw) throw new l("file_too_large", `a file has at most ${Mw} bytes`);
-		let r = await this.storeFile(e), i = await ID(this.source);
+		if (this.size > Hw) throw new l("file_too_large", `a file has at most ${Hw} bytes`);
+		let r = await this.storeFile(e), i = await KD(this.source);
 		return i && i.image.size <= 524288 && (this.preview && await this.host.chunks.discard(this.preview), this.preview = {
-			...Lw(i.image.size),
+			...qw(i.image.size),
 			width: i.width,
 			height: i.height
 		}, await this.host.chunks.store(this.preview, i.image, e), this.host.cachePreview(this.preview.id, i.image)), {
@@ -16143,19 +16217,19 @@ var RD = 3, zD = 20, BD = class extends EventTarget {
 			if (!Z(e, "upload_missing")) throw e;
 			r.remove(this.file);
 		}
-		return this.file = Lw(this.size), await r.add(this.file, t), i(this.file);
+		return this.file = qw(this.size), await r.add(this.file, t), i(this.file);
 	}
-}, HD = "sotto.upload ", UD = 1728e5, WD = ({ name: e, size: t, lastModified: n }) => JSON.stringify([
+}, QD = "sotto.upload ", $D = 1728e5, eO = ({ name: e, size: t, lastModified: n }) => JSON.stringify([
 	e,
 	t,
 	n
 ]);
-function GD() {
+function tO() {
 	try {
-		for (let e of Object.keys(localStorage)) e.startsWith(HD) && localStorage.removeItem(e);
+		for (let e of Object.keys(localStorage)) e.startsWith(QD) && localStorage.removeItem(e);
 	} catch {}
 }
-var KD = class {
+var nO = class {
 	backend;
 	writer;
 	resource;
@@ -16166,15 +16240,15 @@ var KD = class {
 	async take(e) {
 		let { resource: t, backend: { keyring: n, account: r } } = this;
 		try {
-			for (let i of Object.keys(localStorage).filter((e) => e.startsWith(HD))) {
+			for (let i of Object.keys(localStorage).filter((e) => e.startsWith(QD))) {
 				let a = JSON.parse(localStorage.getItem(i) ?? "{}");
-				if (!(Date.now() - a.created < UD)) localStorage.removeItem(i);
+				if (!(Date.now() - a.created < $D)) localStorage.removeItem(i);
 				else if (a.resource === t) {
 					let i = await n.open({
 						purpose: "upload",
 						resource: t,
 						sender: r
-					}, a.sealed), o = i?.source === WD(e) ? Hw(i) : null;
+					}, a.sealed), o = i?.source === eO(e) ? Qw(i) : null;
 					if (!o || this.active.has(o.id)) continue;
 					return this.active.add(o.id), o;
 				}
@@ -16188,9 +16262,9 @@ var KD = class {
 			try {
 				let n = await this.writer.prepare({ purpose: "upload" }, {
 					...e,
-					source: WD(t)
+					source: eO(t)
 				}, async (e) => e)();
-				this.active.has(e.id) && localStorage.setItem(HD + e.id, JSON.stringify({
+				this.active.has(e.id) && localStorage.setItem(QD + e.id, JSON.stringify({
 					created: Date.now(),
 					resource: this.resource,
 					sealed: n
@@ -16201,29 +16275,29 @@ var KD = class {
 	remove({ id: e }) {
 		this.active.delete(e);
 		try {
-			localStorage.removeItem(HD + e);
+			localStorage.removeItem(QD + e);
 		} catch {}
 	}
-}, qD = 50, JD = 3e5, YD = class {
+}, rO = 50, iO = 3e5, aO = class {
 	documents;
 	host;
 	previews = /* @__PURE__ */ new Map();
 	constructor({ backend: e, transport: t, changed: n }, r, i) {
-		this.documents = new BD(t, r.id), this.host = {
+		this.documents = new XD(t, r.id), this.host = {
 			changed: n,
-			chunks: new jD(t, r.id),
-			log: new KD(e, i, nw(r)),
+			chunks: new VD(t, r.id),
+			log: new nO(e, i, fw(r)),
 			cachePreview: (e, t) => this.cachePreview(e, t)
 		};
 	}
 	upload(e) {
-		return new VD(this.host, e);
+		return new ZD(this.host, e);
 	}
 	open(e) {
 		let t = new AbortController(), n = 0;
 		return new ReadableStream({
 			pull: async (r) => {
-				r.enqueue(await this.host.chunks.fetch(e, n, t)), ++n === Iw(e.size) && r.close();
+				r.enqueue(await this.host.chunks.fetch(e, n, t)), ++n === Kw(e.size) && r.close();
 			},
 			cancel: () => t.abort()
 		}, { highWaterMark: 0 });
@@ -16231,9 +16305,9 @@ var KD = class {
 	async fetchPreview(e) {
 		let t = this.previews.get(e.id);
 		if (t) return t;
-		let n = await this.host.chunks.fetch(e, 0, { signal: AbortSignal.timeout(JD) }), r = LD(n);
+		let n = await this.host.chunks.fetch(e, 0, { signal: AbortSignal.timeout(iO) }), r = qD(n);
 		if (!r || Math.max(r.width, r.height) > 1024) throw new l("file_damaged", "the preview is not a small JPEG image");
-		let i = new Blob([n], { type: MD });
+		let i = new Blob([n], { type: HD });
 		return this.cachePreview(e.id, i), i;
 	}
 	fetchDocumentPreview(e) {
@@ -16247,9 +16321,9 @@ var KD = class {
 	}
 	cachePreview(e, t) {
 		let [n] = this.previews.set(e, t).keys();
-		n && this.previews.size > qD && this.previews.delete(n);
+		n && this.previews.size > rO && this.previews.delete(n);
 	}
-}, XD = 64, ZD = 1e6, QD = 6e4, $D = 16, eO = ({ kind: e }) => e === "joined" || e === "left", tO = class e {
+}, oO = 64, sO = 1e6, cO = 6e4, lO = 16, uO = ({ kind: e }) => e === "joined" || e === "left", dO = class e {
 	kms;
 	resource;
 	byAccount = /* @__PURE__ */ new Map();
@@ -16285,7 +16359,7 @@ var KD = class {
 					let t = this.byAccount.get(e.authId) ?? [];
 					this.byAccount.set(e.authId, t), t.push(e), this.suspensions.delete(e.authId), e.suspendedUri && this.suspensions.set(e.authId, this.count), this.subjects.push(e.authId);
 				}
-				e = n.length === XD && t < ZD;
+				e = n.length === oO && t < sO;
 			}
 		}
 	}
@@ -16310,11 +16384,11 @@ var KD = class {
 		return this.byAccount.get(e)?.findLast(({ removed: t, actorId: n }) => !t && n && n !== e)?.actorId ?? "";
 	}
 	async attributeNotices(e, t = !1) {
-		let n = e.filter(eO);
+		let n = e.filter(uO);
 		if (n.length === 0) return e;
 		let r = t ? await this.fetchLatest([...new Set(n.flatMap(({ accounts: e }) => e))]) : null;
 		return r || await this.refresh(), e.map((e) => {
-			if (!eO(e)) return e;
+			if (!uO(e)) return e;
 			let t = new Map(e.accounts.map((t) => [t, this.findActor(t, e, r ?? this.byAccount)])), [n = e.sender, i] = new Set(t.values());
 			return {
 				...e,
@@ -16325,8 +16399,8 @@ var KD = class {
 	}
 	async fetchLatest(e) {
 		let t = /* @__PURE__ */ new Map();
-		for (let n = 0; n < e.length; n += $D) {
-			let r = e.slice(n, n + $D), i = await Q(async () => this.kms.queryMembers?.(this.resource, { authIds: r })).catch((e) => {
+		for (let n = 0; n < e.length; n += lO) {
+			let r = e.slice(n, n + lO), i = await Q(async () => this.kms.queryMembers?.(this.resource, { authIds: r })).catch((e) => {
 				if (!Z(e, "bad_request") && !Z(e, "forbidden")) throw e;
 			});
 			if (!i) return null;
@@ -16342,16 +16416,16 @@ var KD = class {
 	}
 	findActor(e, { kind: t, created: n, sender: r }, i) {
 		if (e === r && t === "left") return r;
-		let a = i.get(e) ?? [], o = ({ date: e }) => Date.parse(e) - n.getTime(), s = a.findLastIndex((e) => o(e) <= 0), c = a.slice(Math.max(s, 0), s + 2).findLast((e) => !!e.removed == (t === "left") && o(e) <= QD);
+		let a = i.get(e) ?? [], o = ({ date: e }) => Date.parse(e) - n.getTime(), s = a.findLastIndex((e) => o(e) <= 0), c = a.slice(Math.max(s, 0), s + 2).findLast((e) => !!e.removed == (t === "left") && o(e) <= cO);
 		return c ? c.actorId ?? e : r.startsWith("unknown@") ? e : r;
 	}
-}, nO = {
+}, fO = {
 	added: [],
 	removed: []
-}, rO = 2592e6, iO = ({ restoreDate: e, confirmedBy: t }) => !t && Date.now() - Date.parse(e) < rO;
-async function aO(e, { routed: t, authorized: n, changes: r, fetchTimes: i }) {
-	let a = new Set(t.members.map(({ account: e }) => e)), o = new Set(n), s = iO(e) ? [...a].filter((e) => !o.has(e)) : [], c = n.filter((e) => !a.has(e) && !t.departed?.includes(e));
-	if (s.length + c.length === 0) return nO;
+}, pO = 2592e6, mO = ({ restoreDate: e, confirmedBy: t }) => !t && Date.now() - Date.parse(e) < pO;
+async function hO(e, { routed: t, authorized: n, changes: r, fetchTimes: i }) {
+	let a = new Set(t.members.map(({ account: e }) => e)), o = new Set(n), s = mO(e) ? [...a].filter((e) => !o.has(e)) : [], c = n.filter((e) => !a.has(e) && !t.departed?.includes(e));
+	if (s.length + c.length === 0) return fO;
 	let { changed: l } = await i(), u = (t) => {
 		let n = Date.parse(l[t] ?? "");
 		return n > r.findLastChange(t) && n < Date.parse(e.restoreDate);
@@ -16361,12 +16435,12 @@ async function aO(e, { routed: t, authorized: n, changes: r, fetchTimes: i }) {
 		removed: c.filter((e) => u(e) || !d(e))
 	};
 }
-var oO = 4;
-async function sO(e) {
+var gO = 4;
+async function _O(e) {
 	let t = e.map(({ account: e, moderator: t }) => `${e} ${t ? "moderator" : "participant"}\n`).sort(), n = new Uint8Array(await crypto.subtle.digest("SHA-256", new TextEncoder().encode(t.join(""))), 0, 16);
 	return Array.from(n, (e) => e.toString(16).padStart(2, "0")).join("");
 }
-async function cO(e, t, n, r = !1) {
+async function vO(e, t, n, r = !1) {
 	if (t.length > Math.max(200, e.length)) return null;
 	let i = [], a;
 	for (let e = 0; e === 0 || e < t.length; e += 200) {
@@ -16382,24 +16456,24 @@ async function cO(e, t, n, r = !1) {
 		moderator: e.role === "moderator",
 		addedBy: e.addedBy ?? ""
 	}))];
-	if (await sO(c) === a) return {
+	if (await _O(c) === a) return {
 		members: c,
 		digest: a
 	};
-	let l = await n.queryResource({ count: Math.min(200, c.filter(({ moderator: e }) => e).length + oO) }), u = new Set(l.authorizations.filter(({ role: e }) => e === "moderator").map((e) => n.accountOf(e)));
+	let l = await n.queryResource({ count: Math.min(200, c.filter(({ moderator: e }) => e).length + gO) }), u = new Set(l.authorizations.filter(({ role: e }) => e === "moderator").map((e) => n.accountOf(e)));
 	return c = c.map((e) => ({
 		...e,
 		moderator: u.has(e.account)
-	})), await sO(c) === a ? {
+	})), await _O(c) === a ? {
 		members: c,
 		digest: a
 	} : null;
 }
 // src/lib/messaging/access.ts
-function lO({ uri: e, authorizations: t }, { authIds: n, after: r = 0, count: i = 0 }) {
+function yO({ uri: e, authorizations: t }, { authIds: n, after: r = 0, count: i = 0 }) {
 	return n ? t.filter(({ authId: t }) => n.includes(t) || n.includes(`${t}@${e.split("/")[2]}`)) : t.toSorted((e, t) => e.role.localeCompare(t.role) || Date.parse(e.createDate) - Date.parse(t.createDate)).slice(r, r + i);
 }
-var uO = class {
+var bO = class {
 	current = null;
 	recovery;
 	isRefused = !1;
@@ -16420,7 +16494,7 @@ var uO = class {
 			let r = await t.resource(this.uri);
 			return {
 				...r,
-				authorizations: lO(r, e)
+				authorizations: yO(r, e)
 			};
 		}));
 	}
@@ -16440,11 +16514,11 @@ var uO = class {
 		}
 		return n;
 	}
-}, dO = 1e4;
-function fO({ authId: e }, t) {
+}, xO = 1e4;
+function SO({ authId: e }, t) {
 	return e.includes("@") ? e : `${e}@${t.domain}`;
 }
-var pO = class {
+var CO = class {
 	access;
 	services;
 	space;
@@ -16452,7 +16526,7 @@ var pO = class {
 	current = null;
 	marked = !1;
 	constructor(e, t, n) {
-		this.repairMembers = n, this.services = e, this.space = t, this.access = new uO(e, nw(t));
+		this.repairMembers = n, this.services = e, this.space = t, this.access = new bO(e, fw(t));
 	}
 	prepare(e, t, n) {
 		let { keyring: r, account: i } = this.services.backend, a;
@@ -16460,7 +16534,7 @@ var pO = class {
 			let { uri: o, epoch: s } = await this.fetchSendingKey();
 			a?.key !== o && (a = await r.seal({
 				...e,
-				resource: nw(this.space),
+				resource: fw(this.space),
 				key: o,
 				sender: i
 			}, t));
@@ -16472,28 +16546,28 @@ var pO = class {
 		};
 	}
 	async markDirect() {
-		this.space.peer && !this.marked && (this.marked = await JT(this.services.backend, nw(this.space), "direct"));
+		this.space.peer && !this.marked && (this.marked = await iE(this.services.backend, fw(this.space), "direct"));
 	}
 	forgetKey() {
 		this.current = null;
 	}
 	async fetchSendingKey() {
 		let e = Date.now();
-		if (this.current && Math.abs(e - this.current.fetchedAt) < dO) return this.current;
+		if (this.current && Math.abs(e - this.current.fetchedAt) < xO) return this.current;
 		let { space: t, services: { transport: n, backend: r } } = this;
-		if (t.peer && ![t.peer, r.account].map(tw).includes(t.domain)) throw new l("foreign_member", "the KMS of a third organization holds the keys of this direct space");
-		let { epoch: i, members: a } = await n.attempt("GET", `/spaces/${t.id}`), o = () => t.peer ? this.access.fetchResource() : this.access.queryResource(), s = await o(), c = t.domain === tw(r.account);
+		if (t.peer && ![t.peer, r.account].map(dw).includes(t.domain)) throw new l("foreign_member", "the KMS of a third organization holds the keys of this direct space");
+		let { epoch: i, members: a } = await n.attempt("GET", `/spaces/${t.id}`), o = () => t.peer ? this.access.fetchResource() : this.access.queryResource(), s = await o(), c = t.domain === dw(r.account);
 		!t.peer && c && (s.memberCount ?? (await this.access.fetchResource()).authorizations.length) > a && (await this.repairMembers(), s = await o());
 		let { authorizations: u, currentKeyUri: d = "" } = s;
-		if (t.peer && u.some((e) => ![t.peer, r.account].includes(fO(e, t)))) throw new l("foreign_member", "a third account has access to this direct space");
-		if (s.services?.includes("xmpp") && !Cw(t.peer ?? "")) throw new l("foreign_member", "the appliance conceals that this space has an XMPP contact");
+		if (t.peer && u.some((e) => ![t.peer, r.account].includes(SO(e, t)))) throw new l("foreign_member", "a third account has access to this direct space");
+		if (s.services?.includes("xmpp") && !Nw(t.peer ?? "")) throw new l("foreign_member", "the appliance conceals that this space has an XMPP contact");
 		return await this.markDirect(), this.current = {
 			uri: d,
 			epoch: i,
 			fetchedAt: e
 		}, this.current;
 	}
-}, mO = 200, hO = class {
+}, wO = 200, TO = class {
 	recent = [];
 	summary = null;
 	revision = 0;
@@ -16513,23 +16587,23 @@ var pO = class {
 	async listAccounts(e) {
 		let t = [];
 		if (!e && !this.summary?.foreignCount) return t;
-		for (let n = 0;; n += mO) {
+		for (let n = 0;; n += wO) {
 			let { authorizations: r } = await Q(() => this.access.queryResource({
 				after: n,
-				count: mO
+				count: wO
 			}));
 			for (let n of r) {
-				let r = fO(n, this.space);
-				if (e || tw(r) !== this.domain) t.push(r);
+				let r = SO(n, this.space);
+				if (e || dw(r) !== this.domain) t.push(r);
 				else if (n.role !== "moderator") return t;
 			}
-			if (r.length < mO) return t;
+			if (r.length < wO) return t;
 		}
 	}
 	async select(e) {
 		if (e.authIds?.length === 0) return [];
 		let { authorizations: t } = await Q(() => this.access.queryResource(e)), n = t.map((e) => ({
-			account: fO(e, this.space),
+			account: SO(e, this.space),
 			moderator: e.role === "moderator",
 			read: 0,
 			addedBy: e.addedBy ?? "",
@@ -16537,11 +16611,11 @@ var pO = class {
 		})), r = new Set(n.map(({ account: e }) => e));
 		return this.recent = [...n.filter(({ suspended: e }) => !e), ...this.recent.filter(({ account: e }) => !r.has(e))].slice(0, 200), this.changed(), n;
 	}
-}, gO = 50, _O = 1e3, vO = class {
+}, EO = 50, DO = 1e3, OO = class {
 	changes;
 	pages;
 	restored = null;
-	disputes = nO;
+	disputes = fO;
 	services;
 	space;
 	writer;
@@ -16557,7 +16631,7 @@ var pO = class {
 	readState;
 	checkedRestore = null;
 	constructor(e, t, n, r) {
-		this.readState = r, this.pages = new hO(t, n.access, e.changed), this.services = e, this.space = t, this.writer = n, this.changes = new tO(e.backend.kms, nw(t)), this.path = `/spaces/${t.id}/members`;
+		this.readState = r, this.pages = new TO(t, n.access, e.changed), this.services = e, this.space = t, this.writer = n, this.changes = new dO(e.backend.kms, fw(t)), this.path = `/spaces/${t.id}/members`;
 	}
 	get current() {
 		return this.isPaged ? this.pages.recent : this.listed?.map((e) => ({
@@ -16579,14 +16653,14 @@ var pO = class {
 	}
 	get hasExternal() {
 		if (this.isPaged) return !!this.pages.summary?.foreignCount;
-		let e = tw(this.services.backend.account);
-		return this.listed?.some(({ account: t }) => tw(t) !== e) ?? !1;
+		let e = dw(this.services.backend.account);
+		return this.listed?.some(({ account: t }) => dw(t) !== e) ?? !1;
 	}
 	async list() {
 		let e = ++this.requests, t = await this.services.transport.call("GET", this.path), n = await this.confirmDepartures(t.departed ?? []), r = await this.completeDepartures(n), i = (await this.fetchAuthorizations()).toSorted((e, t) => Date.parse(e.createDate) - Date.parse(t.createDate));
 		this.changes.noteRestore(this.writer.access.recovery?.restoreDate), await this.changes.refresh();
 		let a = this.space.peer ? [] : await this.changes.listSuspended(), o = i.map((e) => ({
-			account: fO(e, this.space),
+			account: SO(e, this.space),
 			role: e.role
 		}));
 		this.adoptPositions(t);
@@ -16607,7 +16681,7 @@ var pO = class {
 		let t = /* @__PURE__ */ new Set();
 		for (let n = 0; n < e.length; n += 200) {
 			let { authorizations: r } = await this.writer.access.queryResource({ authIds: e.slice(n, n + 200) });
-			for (let e of r) t.add(fO(e, this.space));
+			for (let e of r) t.add(SO(e, this.space));
 		}
 		return e.filter((e) => !t.has(e));
 	}
@@ -16617,11 +16691,11 @@ var pO = class {
 		if (this.disputes.added.length + this.disputes.removed.length > 0) return void await this.list();
 		if (i !== "moderator" || this.isGuest || this.checkedRestore === o) return;
 		let s = await this.fetchSummary();
-		(((t ?? a) !== a || s.group !== n?.id || s.departed) && !this.listed || r && iO(r)) && await this.list(), this.checkedRestore = o;
+		(((t ?? a) !== a || s.group !== n?.id || s.departed) && !this.listed || r && mO(r)) && await this.list(), this.checkedRestore = o;
 	}
 	async settleDepartures() {
 		if (!this.isLarge) return void await this.list();
-		let { epoch: e, departed: t } = await this.fetchSummary(), n = await this.completeDepartures((t ?? []).filter((e) => tw(e) !== this.space.domain));
+		let { epoch: e, departed: t } = await this.fetchSummary(), n = await this.completeDepartures((t ?? []).filter((e) => dw(e) !== this.space.domain));
 		n.length > 0 && await this.submitRepair({
 			epoch: e,
 			remove: n
@@ -16652,11 +16726,11 @@ var pO = class {
 		let [o, s] = [++this.requests, i.recovery?.restoreDate], c = await this.services.transport.call("GET", `${this.path}?summary=true${a ? "&digest=true" : ""}`);
 		if (!c.digest || c.departed) return !1;
 		await this.changes.refresh();
-		let { count: l, suspended: u } = this.changes, d = await cO(n, this.changes.listChanged(r), {
+		let { count: l, suspended: u } = this.changes, d = await vO(n, this.changes.listChanged(r), {
 			queryResource: (e) => Q(() => i.queryResource(e)),
-			accountOf: (e) => fO(e, this.space)
+			accountOf: (e) => SO(e, this.space)
 		}, a);
-		return o === this.requests ? i.recovery?.restoreDate !== s || (c.group ?? "") !== (i.current?.group?.id ?? "") ? !1 : (d && this.adoptList(d.members, this.space.peer ? [] : u, l), this.services.changed(), !d || d.digest !== c.digest && !this.isGuest && !this.space.peer ? t ? (await new Promise((e) => setTimeout(e, _O)), this.update(e, !1)) : !1 : ((c.readSum ?? 0) !== this.version.readSum && (e || n.length <= gO) && (this.adoptPositions(await this.services.transport.call("GET", this.path)), this.services.changed()), !0)) : !0;
+		return o === this.requests ? i.recovery?.restoreDate !== s || (c.group ?? "") !== (i.current?.group?.id ?? "") ? !1 : (d && this.adoptList(d.members, this.space.peer ? [] : u, l), this.services.changed(), !d || d.digest !== c.digest && !this.isGuest && !this.space.peer ? t ? (await new Promise((e) => setTimeout(e, DO)), this.update(e, !1)) : !1 : ((c.readSum ?? 0) !== this.version.readSum && (e || n.length <= EO) && (this.adoptPositions(await this.services.transport.call("GET", this.path)), this.services.changed()), !0)) : !0;
 	}
 	adoptList(e, t, n) {
 		[this.listed, this.version.changes] = [e, n], this.absent = t.filter((t) => !e.some((e) => e.account === t));
@@ -16666,13 +16740,13 @@ var pO = class {
 		this.version.readSum = e.reduce((e, { read: t = 0 }) => e + t, 0);
 	}
 	get isGuest() {
-		return this.space.domain !== tw(this.services.backend.account);
+		return this.space.domain !== dw(this.services.backend.account);
 	}
 	checkHost() {
 		if (this.isGuest) throw new l("forbidden", `only accounts of ${this.space.domain} can change the members of this space`);
 	}
 	async confirmDepartures(e) {
-		let t = (e) => tw(e) === this.space.domain;
+		let t = (e) => dw(e) === this.space.domain;
 		return e.some(t) && await this.changes.refresh(), e.filter((e) => !t(e) || !this.space.peer && e !== this.services.backend.account && this.changes.isLeaver(e));
 	}
 	async completeDepartures(e) {
@@ -16688,7 +16762,7 @@ var pO = class {
 	}
 	async prepareChange(e) {
 		let t = await this.writer.access.queryResource({ authIds: e });
-		return t.fixed && await JT(this.services.backend, t.uri, "group"), t;
+		return t.fixed && await iE(this.services.backend, t.uri, "group"), t;
 	}
 	async repair({ epoch: e, members: t, departed: n, group: r = "" }, i, a) {
 		let o = this.writer.access.current?.group?.id ?? "";
@@ -16696,7 +16770,7 @@ var pO = class {
 			await this.services.transport.attempt("PUT", `/spaces/${this.space.id}/group`, { group: o }).catch(() => void 0);
 			return;
 		}
-		let s = new Map(t.map((e) => [e.account, e.role])), c = new Set(i.map((e) => e.account)), { recovery: l } = this.writer.access, u = l ? await aO(l, {
+		let s = new Map(t.map((e) => [e.account, e.role])), c = new Set(i.map((e) => e.account)), { recovery: l } = this.writer.access, u = l ? await hO(l, {
 			routed: {
 				epoch: e,
 				members: t,
@@ -16705,16 +16779,16 @@ var pO = class {
 			authorized: [...c],
 			changes: this.changes,
 			fetchTimes: () => this.services.transport.call("GET", `${this.path}/times`)
-		}).catch(() => null) : nO;
+		}).catch(() => null) : fO;
 		if (!u) return;
 		u !== this.disputes && this.services.changed(), this.disputes = u;
 		let d = [...n ?? [], ...u.removed], f = [...s.keys()].filter((e) => !c.has(e) && !u.added.includes(e)).concat(a), p = i.filter(({ account: e, role: t }) => s.has(e) ? t === "moderator" && s.get(e) !== t : !d.includes(e));
 		f.length > 0 && await this.submitRepair({
 			epoch: e,
-			remove: f.slice(0, $C)
+			remove: f.slice(0, lw)
 		}), p.length > 0 && await this.submitRepair({
 			epoch: e,
-			add: p.slice(0, $C)
+			add: p.slice(0, lw)
 		});
 	}
 	submitRepair(e) {
@@ -16725,16 +16799,16 @@ var pO = class {
 		for (let n = 0; n < t.length; n += 200) await this.authorizeBatch(e, t.slice(n, n + 200));
 	}
 	async authorizeBatch(e, t) {
-		let { authorizations: n, memberCount: r = 0 } = await Q(() => this.prepareChange(t)), i = new Set(n.map((e) => fO(e, this.space))), a = t.length - i.size;
-		if (a > 0 && r + a > 1e4) throw new l("too_large", `a space has at most ${QC} members`);
-		await Q(() => this.services.backend.kms.authorize(nw(this.space), t, e));
+		let { authorizations: n, memberCount: r = 0 } = await Q(() => this.prepareChange(t)), i = new Set(n.map((e) => SO(e, this.space))), a = t.length - i.size;
+		if (a > 0 && r + a > 1e4) throw new l("too_large", `a space has at most ${cw} members`);
+		await Q(() => this.services.backend.kms.authorize(fw(this.space), t, e));
 		try {
 			await this.change({ add: t.map((t) => ({
 				account: t,
 				role: e
 			})) });
 		} catch (e) {
-			if (!vw(e)) for (let e of t) i.has(e) || await this.deauthorize(e);
+			if (!Ow(e)) for (let e of t) i.has(e) || await this.deauthorize(e);
 			throw e;
 		}
 	}
@@ -16749,19 +16823,19 @@ var pO = class {
 		return this.writer.forgetKey(), this.services.transport.call("PATCH", this.path, e);
 	}
 	async appointSuccessor() {
-		let e = await (this.isLarge ? this.pages.select({ count: 200 }) : this.list()), { account: t } = this.services.backend, n = e.filter((e) => e.account !== t && !hS(e.account) && tw(e.account) === this.space.domain);
+		let e = await (this.isLarge ? this.pages.select({ count: 200 }) : this.list()), { account: t } = this.services.backend, n = e.filter((e) => e.account !== t && !CS(e.account) && dw(e.account) === this.space.domain);
 		n[0] && e.some((e) => e.moderator && e.account === t) && !n.some((e) => e.moderator) && await this.promote(n[0].account);
 	}
 };
 // src/lib/messaging/unread.ts
-function yO(e, t) {
+function kO(e, t) {
 	return {
 		read: Math.max(t.read, e?.read ?? 0),
 		mentions: [.../* @__PURE__ */ new Set([...e?.mentions ?? [], ...t.mentions])].slice(-200),
 		latest: e && e.latest.sequence >= t.latest.sequence ? e.latest : t.latest
 	};
 }
-function bO({ unread: e, read: t, sequence: n, mentioned: r }) {
+function AO({ unread: e, read: t, sequence: n, mentioned: r }) {
 	return e ?? {
 		threads: n > t ? [{
 			thread: 0,
@@ -16775,7 +16849,7 @@ function bO({ unread: e, read: t, sequence: n, mentioned: r }) {
 		}] : []
 	};
 }
-function xO(e, t, n) {
+function jO(e, t, n) {
 	let r = ({ sequence: t, version: r, thread: i }, a) => t === e.sequence + a + 1 && r === e.version + a + 1 && t <= (n.get(i)?.read ?? 0), i = t.at(-1);
 	return !i || !e.unread || e.unread.threads.some(({ thread: e }) => n.has(e)) || !t.every(r) ? null : {
 		...e,
@@ -16783,8 +16857,8 @@ function xO(e, t, n) {
 		version: i.version
 	};
 }
-function SO(e, t, n) {
-	let r = bO(e), i = new Map(r.threads.map((e) => [e.thread, e])), a = new Map(r.mentions.map((e) => [e.sequence, e]));
+function MO(e, t, n) {
+	let r = AO(e), i = new Map(r.threads.map((e) => [e.thread, e])), a = new Map(r.mentions.map((e) => [e.sequence, e]));
 	for (let [e, { read: t }] of n) {
 		let n = i.get(e);
 		n && t < n.last ? i.set(e, {
@@ -16816,10 +16890,10 @@ function SO(e, t, n) {
 	};
 }
 // src/lib/messaging/reads.ts
-var CO = 300, wO = 3e4, TO = 2e3, EO = ({ sequence: e, updated: t }) => ({
+var NO = 300, PO = 3e4, FO = 2e3, IO = ({ sequence: e, updated: t }) => ({
 	sequence: e,
 	createdAt: Date.parse(t)
-}), DO = class {
+}), LO = class {
 	held = /* @__PURE__ */ new Set();
 	services;
 	path;
@@ -16837,10 +16911,10 @@ var CO = 300, wO = 3e4, TO = 2e3, EO = ({ sequence: e, updated: t }) => ({
 	needsFetch = !1;
 	hasFetched = !1;
 	constructor(e, t) {
-		this.services = e, this.state = t, this.path = `/spaces/${t.id}`, this.latest = EO(t), this.marks = new Map(e.backend.marks?.get(t.id)), this.unverified = new Map(this.marks);
+		this.services = e, this.state = t, this.path = `/spaces/${t.id}`, this.latest = IO(t), this.marks = new Map(e.backend.marks?.get(t.id)), this.unverified = new Map(this.marks);
 	}
 	get snapshot() {
-		return this.computed ??= SO(this.state, this.arrivals.values(), this.marks), this.computed;
+		return this.computed ??= MO(this.state, this.arrivals.values(), this.marks), this.computed;
 	}
 	get isPerThread() {
 		return this.state.unread !== void 0;
@@ -16874,7 +16948,7 @@ var CO = 300, wO = 3e4, TO = 2e3, EO = ({ sequence: e, updated: t }) => ({
 		return this.snapshot.mentions.some((t) => t.thread === (e ?? t.thread));
 	}
 	markRead(e, t, n = []) {
-		this.marks.set(e, yO(this.marks.get(e), {
+		this.marks.set(e, kO(this.marks.get(e), {
 			read: t,
 			mentions: n,
 			latest: this.latest
@@ -16896,13 +16970,13 @@ var CO = 300, wO = 3e4, TO = 2e3, EO = ({ sequence: e, updated: t }) => ({
 		this.needsFetch = !0, this.enqueueSync();
 	}
 	noteEvent() {
-		return this.awaitedEvents = this.awaitedEvents.filter((e) => Date.now() - e < TO), !this.awaitedEvents.shift() && (this.scheduleSync(), !0);
+		return this.awaitedEvents = this.awaitedEvents.filter((e) => Date.now() - e < FO), !this.awaitedEvents.shift() && (this.scheduleSync(), !0);
 	}
 	enqueueSync() {
 		!this.isSyncQueued && this.services.backend.tracksThreads && (this.isSyncQueued = !0, this.queue = this.queue.then(async () => {
 			this.isSyncQueued = !1, (this.needsFetch || this.marks.size !== 0) && (clearTimeout(this.retryTimer), await this.synchronize().catch((e) => {
-				this.needsFetch = !0, this.unverified = new Map([...this.marks, ...this.unverified]), vw(e) && (this.retryTimer = setTimeout(() => this.scheduleSync(), wO));
-			}), await new Promise((e) => setTimeout(e, CO)));
+				this.needsFetch = !0, this.unverified = new Map([...this.marks, ...this.unverified]), Ow(e) && (this.retryTimer = setTimeout(() => this.scheduleSync(), PO));
+			}), await new Promise((e) => setTimeout(e, NO)));
 		}));
 	}
 	noteMessage({ sequence: e, version: t, thread: n = 0, replies: r, kind: i, sender: a, accounts: o, revision: s, created: c, deletedBy: l }) {
@@ -16911,7 +16985,7 @@ var CO = 300, wO = 3e4, TO = 2e3, EO = ({ sequence: e, updated: t }) => ({
 			sequence: e,
 			createdAt: Date.parse(c)
 		}), a === u && (n > 0 || r === 1) && this.joinThread(n || e, t), t <= (this.arrivals.get(e)?.version ?? this.state.version) || a === u)) return;
-		let d = i === "text" && rw(o ?? [], u);
+		let d = i === "text" && pw(o ?? [], u);
 		l && this.findThread(n) && this.scheduleSync(), this.arrivals.set(e, {
 			sequence: e,
 			version: t,
@@ -16921,10 +16995,10 @@ var CO = 300, wO = 3e4, TO = 2e3, EO = ({ sequence: e, updated: t }) => ({
 		}), d && s && e <= this.state.sequence && this.findThread(n) && this.scheduleSync(), this.invalidate();
 	}
 	noteState(e) {
-		e.sequence === this.latest.sequence && (this.latest = EO(e)), !this.hasFetched && e.version >= this.state.version && this.adoptState(e), (this.hasFetched && JSON.stringify(bO(e)) !== JSON.stringify(bO(this.state)) || this.marks.size > 0 || this.hasFetched && this.arrivals.size > 0) && this.scheduleSync();
+		e.sequence === this.latest.sequence && (this.latest = IO(e)), !this.hasFetched && e.version >= this.state.version && this.adoptState(e), (this.hasFetched && JSON.stringify(AO(e)) !== JSON.stringify(AO(this.state)) || this.marks.size > 0 || this.hasFetched && this.arrivals.size > 0) && this.scheduleSync();
 	}
 	rewind(e) {
-		this.arrivals.clear(), this.joinedThreads.clear(), this.unverified = new Map([...this.marks, ...this.unverified]), this.latest = EO(e), this.adoptState(e), this.marks.size > 0 && this.scheduleSync();
+		this.arrivals.clear(), this.joinedThreads.clear(), this.unverified = new Map([...this.marks, ...this.unverified]), this.latest = IO(e), this.adoptState(e), this.marks.size > 0 && this.scheduleSync();
 	}
 	joinThread(e, t) {
 		t <= this.state.version || this.isFollowing(e) || (this.joinedThreads.set(e, t), this.scheduleSync());
@@ -16938,7 +17012,7 @@ var CO = 300, wO = 3e4, TO = 2e3, EO = ({ sequence: e, updated: t }) => ({
 		let t = [...this.marks];
 		for (let [e, n] of t) await this.sendMark(e, n);
 		await e?.();
-		let n = e || this.needsFetch ? null : xO(this.state, [...this.arrivals.values()], new Map(t));
+		let n = e || this.needsFetch ? null : jO(this.state, [...this.arrivals.values()], new Map(t));
 		this.needsFetch = !1;
 		let r = n ?? await this.services.transport.call("GET", this.path);
 		for (let [e, n] of t) this.marks.get(e) === n && this.marks.delete(e);
@@ -16978,7 +17052,7 @@ var CO = 300, wO = 3e4, TO = 2e3, EO = ({ sequence: e, updated: t }) => ({
 			this.isPerThread,
 			this.joinedThreads.size
 		]);
-		this.state = e, e.sequence > this.latest.sequence && (this.latest = EO(e));
+		this.state = e, e.sequence > this.latest.sequence && (this.latest = IO(e));
 		for (let { sequence: t, version: n } of this.arrivals.values()) n <= e.version && this.arrivals.delete(t);
 		for (let [t, n] of this.joinedThreads) n <= e.version && this.joinedThreads.delete(t);
 		this.computed = null, t && t === JSON.stringify([
@@ -16992,7 +17066,7 @@ var CO = 300, wO = 3e4, TO = 2e3, EO = ({ sequence: e, updated: t }) => ({
 	}
 };
 // src/lib/messaging/timeline.ts
-function OO(e, t) {
+function RO(e, t) {
 	let n = 0;
 	for (let r = e.length; n < r;) {
 		let i = n + r >> 1;
@@ -17000,7 +17074,7 @@ function OO(e, t) {
 	}
 	return n;
 }
-var kO = class {
+var zO = class {
 	fetchPage;
 	changed;
 	known = [];
@@ -17027,20 +17101,20 @@ var kO = class {
 		}), this.loading) : Promise.resolve();
 	}
 	find(e) {
-		let t = this.known[OO(this.known, e)];
+		let t = this.known[RO(this.known, e)];
 		return t?.sequence === e ? t : void 0;
 	}
 	listKnown(e = 0, t = Infinity) {
-		return this.known.slice(OO(this.known, e), OO(this.known, t + 1));
+		return this.known.slice(RO(this.known, e), RO(this.known, t + 1));
 	}
 	merge(e) {
 		if (e.sequence <= this.expired && !e.deleted) return;
 		let t = this.find(e.sequence);
-		(t?.version ?? 0) >= e.version || (this.known.splice(OO(this.known, e.sequence), +!!t, e), this.sorted = null);
+		(t?.version ?? 0) >= e.version || (this.known.splice(RO(this.known, e.sequence), +!!t, e), this.sorted = null);
 	}
 	expire(e) {
 		this.expired = Math.max(this.expired, e);
-		let t = this.known.splice(0, OO(this.known, e + 1));
+		let t = this.known.splice(0, RO(this.known, e + 1));
 		return this.sorted = null, t.filter((e) => e.replies > 0);
 	}
 	reload() {
@@ -17052,7 +17126,7 @@ var kO = class {
 		for (let e of t) this.merge(e);
 		this.floor = n ? t[0]?.sequence ?? 0 : 0, this.sorted = null, this.changed();
 	}
-}, AO = class {
+}, BO = class {
 	webhooks = /* @__PURE__ */ new Map();
 	id;
 	resource;
@@ -17077,10 +17151,10 @@ var kO = class {
 		at: 0
 	};
 	constructor(e, t) {
-		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.domain = t.domain, this.resource = nw(t), this.path = `/spaces/${t.id}`, this.reads = new DO(e, t), this.reactions = new ET(e, this.path, this.resource), this.offline = new DD(t.id, e.backend.cache), this.writer = new pO(e, t, () => this.members.settleDepartures()), this.members = new vO(e, t, this.writer, () => this.state), this.files = new YD(e, t, this.writer);
+		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.domain = t.domain, this.resource = fw(t), this.path = `/spaces/${t.id}`, this.reads = new LO(e, t), this.reactions = new IT(e, this.path, this.resource), this.offline = new LD(t.id, e.backend.cache), this.writer = new CO(e, t, () => this.members.settleDepartures()), this.members = new OO(e, t, this.writer, () => this.state), this.files = new aO(e, t, this.writer);
 	}
 	get info() {
-		let { peer: e, title: { text: t }, state: { moderated: n, role: r, external: i, members: a, sequence: o, expired: s, read: c, mentioned: l, notify: u } } = this, d = this.domain === tw(this.services.backend.account) ? "" : this.domain;
+		let { peer: e, title: { text: t }, state: { moderated: n, role: r, external: i, members: a, sequence: o, expired: s, read: c, mentioned: l, notify: u } } = this, d = this.domain === dw(this.services.backend.account) ? "" : this.domain;
 		return {
 			host: d,
 			unreachable: this.state.unreachable === !0,
@@ -17103,14 +17177,14 @@ var kO = class {
 		};
 	}
 	timeline(e = 0) {
-		let t = this.timelines.get(e) ?? new kO((t) => this.history({
+		let t = this.timelines.get(e) ?? new zO((t) => this.history({
 			thread: e,
 			before: t
 		}), this.services.changed);
 		return this.timelines.set(e, t), t;
 	}
 	async history({ thread: e = 0, before: t = 0, after: n = 0, limit: r = 50 } = {}) {
-		return this.loadPage(() => this.services.transport.call("GET", `${this.path}/messages?thread=${e}&before=${t}&after=${n}&limit=${r}`), (i) => wD(i, {
+		return this.loadPage(() => this.services.transport.call("GET", `${this.path}/messages?thread=${e}&before=${t}&after=${n}&limit=${r}`), (i) => PD(i, {
 			thread: e,
 			before: t,
 			after: n,
@@ -17121,14 +17195,14 @@ var kO = class {
 		return (await this.loadPage(async () => ({
 			messages: [await this.services.transport.call("GET", `${this.path}/messages/${e}`)],
 			more: !1
-		}), (t) => TD(t, e))).messages[0];
+		}), (t) => FD(t, e))).messages[0];
 	}
 	async edit(e, t) {
 		let n = {
 			...t,
 			files: e.content?.files ?? []
 		};
-		xT(n);
+		jT(n);
 		let r = e.revision + 1;
 		return this.absorbOne(await Q(this.writer.prepare({
 			purpose: "message",
@@ -17150,7 +17224,7 @@ var kO = class {
 			epoch: n,
 			content: t
 		});
-		return this.absorbOne(await Q(t.length === 0 ? n : this.writer.prepare(ST(e), { emoji: t }, n)));
+		return this.absorbOne(await Q(t.length === 0 ? n : this.writer.prepare(MT(e), { emoji: t }, n)));
 	}
 	setTitle(e) {
 		return Q(this.writer.prepare({ purpose: "title" }, { text: e }, (e, t) => this.services.transport.attempt("PUT", `${this.path}/title`, {
@@ -17212,7 +17286,7 @@ var kO = class {
 			thread: t,
 			content: r,
 			mentions: n.mentions,
-			files: Rw(n.files)
+			files: Jw(n.files)
 		}))());
 	}
 	async update(e) {
@@ -17287,14 +17361,14 @@ var kO = class {
 		for (let e of this.timelines.values()) e.reload();
 	}
 	async decryptMessages(e) {
-		let { keyring: t, showsQuotes: n, defersReactions: r } = this.services.backend, i = await Promise.all(e.map((e) => Q(() => wT(t, this.resource, e))));
+		let { keyring: t, showsQuotes: n, defersReactions: r } = this.services.backend, i = await Promise.all(e.map((e) => Q(() => PT(t, this.resource, e))));
 		for (let { sender: e, webhook: t, sequence: n } of i) t && n > (this.webhooks.get(e)?.sequence ?? 0) && this.webhooks.set(e, {
 			...t,
 			sequence: n
 		});
 		let a = i.map((e) => n && e.content?.quote ? {
 			...e,
-			content: fT(e.content, this.id)
+			content: ST(e.content, this.id)
 		} : e);
 		for (let { sequence: e, deleted: t } of i) t && this.reactions.discard(e, e);
 		let o = r ? a : await Promise.all(a.map((e) => this.reactions.complete(e)));
@@ -17308,7 +17382,7 @@ var kO = class {
 				...this.state,
 				sequence: n,
 				updated: a.toJSON()
-			}), r === "text" && rw(i, t) && (this.state = {
+			}), r === "text" && pw(i, t) && (this.state = {
 				...this.state,
 				mentioned: Math.max(this.state.mentioned, n)
 			});
@@ -17356,7 +17430,7 @@ var kO = class {
 	async absorbOne(e) {
 		return (await this.absorb([e]))[0];
 	}
-}, jO = 6e4, MO = class {
+}, VO = 6e4, HO = class {
 	services;
 	known = /* @__PURE__ */ new Map();
 	timer;
@@ -17397,12 +17471,12 @@ var kO = class {
 	reportChange() {
 		clearTimeout(this.timer);
 		let e = [...this.known.values()].map(({ silencedUntil: e }) => e - Date.now()).filter((e) => e > 0);
-		e.length > 0 && (this.timer = setTimeout(() => this.reportChange(), Math.min(jO, ...e))), this.services.changed();
+		e.length > 0 && (this.timer = setTimeout(() => this.reportChange(), Math.min(VO, ...e))), this.services.changed();
 	}
-}, NO = (e) => e.map((e) => ({
+}, UO = (e) => e.map((e) => ({
 	account: e,
 	role: "participant"
-})), PO = class e {
+})), WO = class e {
 	account;
 	directory;
 	outbox;
@@ -17427,19 +17501,20 @@ var kO = class {
 	resyncFailures = 0;
 	changePending = !1;
 	closed = !1;
+	closing;
 	constructor(e) {
 		let t = () => this.scheduleChange();
 		this.account = e.account, this.services = {
 			backend: e,
-			transport: new bw(e),
+			transport: new Aw(e),
 			changed: t
-		}, this.channel = new _D(this.services), this.statuses = new MO(this.services), this.push = new eE(this.services.transport), this.directory = new jw(this.services), this.outbox = new $T(e.outbox, (e) => this.services.transport.watchRequest(this.fetchSpace(e.space).then((t) => t.submit(e))), t), this.socket = new SD(e.origin, this.services.transport, {
+		}, this.channel = new DD(this.services), this.statuses = new HO(this.services), this.push = new uE(this.services.transport), this.directory = new Vw(this.services), this.outbox = new lE(e.outbox, (e) => this.services.transport.watchRequest(this.fetchSpace(e.space).then((t) => t.submit(e))), t), this.socket = new MD(e.origin, this.services.transport, {
 			connected: () => this.resync(),
 			disconnected: () => {
 				this.activity.reset(), t();
 			},
 			received: (e) => this.handleEvent(e)
-		}), this.activity = new sw(this.socket, t);
+		}), this.activity = new _w(this.socket, t);
 	}
 	static async start(t) {
 		let n = new e(t);
@@ -17473,13 +17548,13 @@ var kO = class {
 		return this.followers.get(e)?.version ?? 0;
 	}
 	async createGroup({ title: e, members: t, moderated: n = !1 }) {
-		if (t.length >= 1e4) throw new l("too_large", `a space has at most ${QC} members`);
-		let r = t.slice(0, $C - 1), { kms: i, keyring: a } = this.services.backend, { uri: o, currentKeyUri: s = "" } = await Q(() => i.createResource({
+		if (t.length >= 1e4) throw new l("too_large", `a space has at most ${cw} members`);
+		let r = t.slice(0, lw - 1), { kms: i, keyring: a } = this.services.backend, { uri: o, currentKeyUri: s = "" } = await Q(() => i.createResource({
 			authIds: r,
 			moderated: n,
 			count: 1
 		}));
-		n && r.length === 1 && await Q(() => JT(this.services.backend, o, "group"));
+		n && r.length === 1 && await Q(() => iE(this.services.backend, o, "group"));
 		let c = await Q(() => a.seal({
 			purpose: "title",
 			resource: o,
@@ -17490,7 +17565,7 @@ var kO = class {
 			kind: "group",
 			moderated: n,
 			title: c,
-			members: NO(r)
+			members: UO(r)
 		});
 		return await u.members.add(...t.slice(r.length)), u;
 	}
@@ -17502,15 +17577,15 @@ var kO = class {
 			moderated: !0,
 			count: 1
 		}));
-		return await Q(() => JT(this.services.backend, n, "direct")), this.register({
+		return await Q(() => iE(this.services.backend, n, "direct")), this.register({
 			id: n.slice(-36),
 			kind: "direct",
-			members: NO([e])
+			members: UO([e])
 		});
 	}
 	async send(e, { thread: t = 0, ...n }) {
-		xT(n);
-		let r = Fl();
+		jT(n);
+		let r = y_();
 		return await this.outbox.add({
 			id: r,
 			space: e.id,
@@ -17520,19 +17595,24 @@ var kO = class {
 		}), e.files.noteQueued(n.files), r;
 	}
 	search(e) {
-		return dD(this.channel, this.spaces, e);
+		return xD(this.channel, this.spaces, e);
 	}
 	export(e) {
-		return new KT(this.services, this.directory).write(() => this.listSpaces().then(() => this.spaces), e);
+		return new nE(this.services, this.directory).write(() => this.listSpaces().then(() => this.spaces), e);
 	}
 	reconnect() {
 		this.closed || (this.socket.connect(), this.activity.reset(), this.scheduleChange());
 	}
 	close() {
-		this.closed || (this.closed = !0, clearTimeout(this.resyncTimer), this.socket.close(), this.statuses.close(), this.outbox.close(), this.emit("close"));
+		if (this.closing) return this.closing;
+		this.closed = !0, this.closing = Promise.resolve(), clearTimeout(this.resyncTimer), this.socket.close(), this.statuses.close();
+		let e = () => {
+			this.outbox.close(), this.emit("close");
+		};
+		return this.services.backend.storesOutbox === !1 ? (this.closing = bb(this.outbox.flush().catch(() => void 0).then(() => this.outbox.drain())).finally(e), this.closing.catch((e) => console.warn("Sotto: the client has closed with unsent messages", e))) : e(), this.closing;
 	}
 	async signOut() {
-		this.close(), await this.services.backend.agent.signOut();
+		await this.close().catch(() => void 0), await this.services.backend.agent.signOut();
 	}
 	emit(e, ...t) {
 		if (!(this.closed && e !== "close")) for (let n of [...this.listeners[e]]) try {
@@ -17567,8 +17647,8 @@ var kO = class {
 	follow(e) {
 		let t = this.followers.get(e.id);
 		if (t) return t;
-		if (!ew(e.id)) throw new l("sealed", "malformed space ID");
-		let n = new AO(this.services, e), r = new qT(n, this.isListed ? {
+		if (!uw(e.id)) throw new l("sealed", "malformed space ID");
+		let n = new BO(this.services, e), r = new rE(n, this.isListed ? {
 			version: e.joinedVersion,
 			sequence: e.joinedSequence
 		} : {
@@ -17609,7 +17689,7 @@ var kO = class {
 		}, () => this.resyncLater());
 	}
 	resyncLater() {
-		!this.closed && this.socket.connected && (this.resyncTimer ??= setTimeout(() => this.resync(), yw(this.resyncFailures++)));
+		!this.closed && this.socket.connected && (this.resyncTimer ??= setTimeout(() => this.resync(), kw(this.resyncFailures++)));
 	}
 	guard(e, t) {
 		return t.catch((t) => {
@@ -17635,7 +17715,7 @@ var kO = class {
 			}
 		}
 	}
-}, FO = 4096, IO = class {
+}, GO = 4096, KO = class {
 	connect;
 	caches = /* @__PURE__ */ new WeakMap();
 	constructor(e) {
@@ -17646,7 +17726,7 @@ var kO = class {
 		if (!n) throw new l("forbidden", "the KMS does not release the key for this space");
 		return {
 			key: e.key,
-			data: await oT(n, e, t)
+			data: await gT(n, e, t)
 		};
 	}
 	async open(e, t) {
@@ -17654,7 +17734,7 @@ var kO = class {
 			...e,
 			key: t.key
 		}, r = await this.findKey(n);
-		return r && _T(await cT(r.key, n, t.data), r.origin);
+		return r && DT(await vT(r.key, n, t.data), r.origin);
 	}
 	async findKey(e) {
 		let { key: t, resource: n, scope: r = "" } = e, i = /^(kms:\/\/[a-z0-9.-]+\/)keys\/[0-9a-f-]{36}$/.exec(t)?.[1];
@@ -17662,20 +17742,20 @@ var kO = class {
 		let a = await this.connect(), o = this.caches.get(a) ?? /* @__PURE__ */ new Map();
 		this.caches.set(a, o);
 		let s = o.get(r + t);
-		s || (o.size >= FO && o.clear(), s = a.derivationKey(t).then(async ({ resourceUri: e, key: t, origin: n = {} }) => ({
+		s || (o.size >= GO && o.clear(), s = a.derivationKey(t).then(async ({ resourceUri: e, key: t, origin: n = {} }) => ({
 			resource: e,
 			origin: n,
-			key: await nT(r ? await rT(t) : t)
+			key: await fT(r ? await pT(t) : t)
 		})), o.set(r + t, s));
 		try {
 			let t = await s;
-			return t.resource === n && gT(e, t.origin) ? t : null;
+			return t.resource === n && ET(e, t.origin) ? t : null;
 		} catch (e) {
 			if (o.delete(r + t), ["forbidden", "bad_request"].includes(u(e).code)) return null;
 			throw e;
 		}
 	}
-}, LO = class {
+}, qO = class {
 	vault;
 	lock;
 	constructor(e, t) {
@@ -17734,22 +17814,22 @@ var kO = class {
 			}), n;
 		});
 	}
-}, RO = 3e3, zO = /* @__PURE__ */ new Map();
-async function BO(e, t, n) {
-	let r = `sotto ${e}`, i = (e) => (t) => navigator.locks.request(`${r} ${e}`, t), a = (t, n) => fetch(e + String(t), n), o = await me(r);
-	t && await WO(o, a, t);
+}, JO = 3e3, YO = /* @__PURE__ */ new Map();
+async function XO(e, t, n) {
+	let r = `sotto ${e}`, i = (e) => (t) => navigator.locks.request(`${r} ${e}`, t), a = (t, n) => fetch(e + String(t), n), o = await Zd(r);
+	t && await ek(o, a, t);
 	let s = new BroadcastChannel(r), c = {
-		state: _C,
+		state: EC,
 		device: "",
 		client: null
-	}, l = new UC({
+	}, l = new $C({
 		origin: e,
 		vault: o,
-		deviceName: te(navigator.userAgent),
+		deviceName: Vd(navigator.userAgent),
 		fetch: a,
 		alone: i("account"),
 		tell: () => s.postMessage(""),
-		eraseSiteData: async () => GD(),
+		eraseSiteData: async () => tO(),
 		readEnrollmentToken: async () => n,
 		changed(e) {
 			c.state = e, e.device !== c.device && c.client?.close();
@@ -17762,43 +17842,44 @@ async function BO(e, t, n) {
 		session: c
 	};
 }
-async function VO({ server: e, credentials: t, secondFactorCode: n, showConfirmationCode: r, identityFingerprint: i, enrollmentToken: a }) {
-	let { origin: o } = new URL(e), { agent: s, vault: c, lock: l, session: u } = await BO(o, i, a);
+async function ZO({ server: e, credentials: t, secondFactorCode: n, showConfirmationCode: r, identityFingerprint: i, enrollmentToken: a }) {
+	let { origin: o } = new URL(e), { agent: s, vault: c, lock: l, session: u } = await XO(o, i, a);
 	if (await s.check(), !u.state.user) {
 		let { email: r, password: i } = await t();
-		await (n ? new YC(s.pendingSignIn).signInWithCode(r, i, n) : s.signIn(r, i)).catch(BS(e));
+		await (n ? new aw(s.pendingSignIn).signInWithCode(r, i, n) : s.signIn(r, i)).catch(JS(e));
 	}
-	await HO(s, r), u.device = u.state.device;
-	let d = await GO(o, s, c, l("outbox"));
-	return u.client = d, addEventListener("online", () => d.reconnect()), xC(() => void s.active()), d;
+	await QO(s, r), u.device = u.state.device;
+	let d = await tk(o, s, c, l("outbox"));
+	return u.client = d, addEventListener("online", () => d.reconnect()), AC(() => void s.active()), d;
 }
-async function HO(e, t) {
-	let n = new JC(e.confirmationHost);
+async function QO(e, t) {
+	let n = new iw(e.confirmationHost);
 	if (!t) return void await n.readOwn().catch(() => null);
 	let r = await n.readOwn();
 	if (r) {
 		t(r.code);
 		do
-			await new Promise((e) => setTimeout(e, RO));
+			await new Promise((e) => setTimeout(e, JO));
 		while (await n.readOwn().catch(() => r));
 	}
 }
-async function UO({ server: e, code: t }) {
-	let { origin: n } = new URL(e), r = zO.get(n) ?? new JC((await BO(n)).agent.confirmationHost);
-	zO.set(n, r), await r.confirm(t);
+async function $O({ server: e, code: t }) {
+	let { origin: n } = new URL(e), r = YO.get(n) ?? new iw((await XO(n)).agent.confirmationHost);
+	YO.set(n, r), await r.confirm(t);
 }
-async function WO(e, t, n) {
-	let r = await e.get("trust") ?? await OS(t);
+async function ek(e, t, n) {
+	let r = await e.get("trust") ?? await IS(t);
 	if (!r) throw new l("no_accounts");
-	await e.put("trust", await DS(r, n));
+	await e.put("trust", await FS(r, n));
 }
-async function GO(e, t, n, r) {
-	return PO.start({
+async function tk(e, t, n, r, { storesOutbox: i = !0 } = {}) {
+	return WO.start({
 		origin: e,
 		agent: t,
+		storesOutbox: i,
 		account: await t.accountName(),
-		keyring: new IO(() => t.keys()),
-		outbox: new LO(n, r),
+		keyring: new KO(() => t.keys()),
+		outbox: new qO(n, r),
 		kms: {
 			resource: async (e) => (await t.keys()).resource(e),
 			queryMembers: async (e, n) => (await t.keys()).queryMembers(e, n),
@@ -17811,42 +17892,42 @@ async function GO(e, t, n, r) {
 	});
 }
 // sdk/src/bot.ts
-function KO() {
+function nk() {
 	let e = Promise.resolve();
 	return (t) => {
 		let n = e.then(t);
 		return e = n.catch(() => void 0), n;
 	};
 }
-async function qO({ server: e, id: t, key: n, identityFingerprint: r }) {
-	return JO(e, r, async (e) => e.signInWithKey(t, await Il(n)));
+async function rk({ server: e, id: t, key: n, identityFingerprint: r }) {
+	return ik(e, r, async (e) => e.signInWithKey(t, await b_(n)));
 }
-async function JO(e, t, n) {
-	let { origin: r } = new URL(e), i = (e, t) => fetch(r + String(e), t), a = ye();
-	t && await WO(a, i, t);
-	let o = null, s = new UC({
+async function ik(e, t, n) {
+	let { origin: r } = new URL(e), i = (e, t) => fetch(r + String(e), t), a = nf();
+	t && await ek(a, i, t);
+	let o = null, s = new $C({
 		origin: r,
 		vault: a,
 		deviceName: "",
 		fetch: i,
-		alone: KO(),
+		alone: nk(),
 		tell: () => void 0,
 		changed({ user: e }) {
 			e || o?.close();
 		}
 	});
 	try {
-		await s.start(), await n(s).catch(BS(e)), o = await GO(r, s, a, KO());
+		await s.start(), await n(s).catch(JS(e)), o = await tk(r, s, a, nk(), { storesOutbox: !1 });
 	} catch (e) {
 		throw s.stop(), e;
 	}
 	return o.on("close", () => s.stop()), o;
 }
 // sdk/src/signed.ts
-function YO({ server: e, assertion: t, identityFingerprint: n }) {
-	return JO(e, n, async (e) => {
+function ak({ server: e, assertion: t, identityFingerprint: n }) {
+	return ik(e, n, async (e) => {
 		await e.pendingSignIn.start(), await e.pendingSignIn.step("/v1/session/signed", { assertion: t });
 		for (let t of ["pointerdown", "keydown"]) globalThis.addEventListener?.(t, () => void e.active(), { passive: !0 });
 	});
 }
-export { l as Failure, pC as Meeting, c as SottoRoom, UO as confirmSignIn, qO as connectBot, VO as connectMessaging, YO as connectSignedUser, hS as isBot, fC as join, wE as locateMatches, gC as resetLinks };
+export { l as Failure, SC as Meeting, c as SottoRoom, $O as confirmSignIn, rk as connectBot, ZO as connectMessaging, ak as connectSignedUser, CS as isBot, xC as join, PE as locateMatches, TC as resetLinks };

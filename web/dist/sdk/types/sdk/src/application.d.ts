@@ -14,7 +14,7 @@ export interface RoomOptions {
     encryption?: 'off' | 'preferred' | 'required';
     /** Refuses connectors. Needs the encryption `required`. */
     zeroTrust?: boolean;
-    /** Lets only a host end the encryption. */
+    /** With `false`, any client that cannot encrypt ends the encryption without a host's permission. Default: true. */
     guarded?: boolean;
     /** Starts with the waiting room on. */
     lobby?: boolean;

@@ -1,7 +1,7 @@
 import type { DataMessage } from './datachannels.js';
 /** The options of {@link DataExchange.send}. */
 export interface SendOptions {
-    /** The participant whose listeners get the message. It is not private: every member can decrypt it. Default: everyone. */
+    /** The only participant to whom the server forwards the message. Default: everyone. */
     to?: string;
     /** Does not retransmit the message. Default: false. */
     lossy?: boolean;
@@ -11,7 +11,7 @@ export interface RequestOptions {
     /** Default: 15 000. */
     timeoutMs?: number;
 }
-/** Answers a request of `from`; every member can decrypt the answer. If it throws, the caller gets only the code `internal`. */
+/** Answers a request of `from`. If it throws, the caller gets only the code `internal`. */
 export type RequestHandler = (text: string, from: string) => string | Promise<string>;
 /** A stream from another participant. */
 export interface IncomingStream {
@@ -23,8 +23,7 @@ export interface IncomingStream {
 }
 /**
  * Exchanges signed, end-to-end encrypted data with the participants who joined with the option `data`.
- * Every member can decrypt all of it, including what is addressed to another. The room's encryption
- * policy must not be `off`.
+ * The room's encryption policy must not be `off`.
  */
 export declare class DataExchange {
     private readonly channels;
@@ -37,27 +36,26 @@ export declare class DataExchange {
     get dropped(): number;
     /**
      * Sends up to 60 000 bytes, and resolves when they are queued. It waits up to 15 seconds for a
-     * reconnection, backpressure or a new recipient's keys. A failover, a rejoin, and leaving without
-     * `flush` lose the messages in flight.
+     * reconnection, backpressure or a new recipient's keys. A failover and a rejoin lose the messages
+     * in flight.
      */
     send(topic: string, payload: string | Uint8Array, { to, lossy, ...unknown }?: SendOptions): Promise<void>;
     /**
      * Resolves when every connected receiver has the reliable messages sent so far, and rejects with
      * `interrupted` if some may have been lost. It waits only 3 seconds for a receiver that does not
-     * respond, whose messages then stay queued on the server. Await it before `Meeting.leave`, which
-     * discards the local queue.
+     * respond, whose messages then stay queued on the server.
      */
     flush(): Promise<void>;
     /** Listens to the messages of a topic. Returns a function that removes the listener. */
     on(topic: string, listener: (message: DataMessage) => void): () => void;
     /**
      * Calls a participant's handler, and resolves to its answer. Each text has up to 59 000 bytes. Rejects
-     * with `not_found` if there is no handler, and with `timeout`. Every member can decrypt both texts.
+     * with `not_found` if there is no handler, and with `timeout`.
      */
     request(to: string, topic: string, text?: string, { timeoutMs }?: RequestOptions): Promise<string>;
     /** Sets the handler of a topic's requests. Returns a function that removes it. */
     onRequest(topic: string, handler: RequestHandler): () => void;
-    /** Sends a file, or a stream of bytes or text, of any length. Resolves when its end is queued. `to` does not make it private. */
+    /** Sends a file, or a stream of bytes or text, of any length. Resolves when its end is queued. */
     sendStream(topic: string, source: Blob | ReadableStream<Uint8Array | string>, { to, ...unknown }?: Pick<SendOptions, 'to'>): Promise<void>;
     /** Sets the handler of a topic's streams. Returns a function that removes it. */
     onStream(topic: string, handler: (stream: IncomingStream) => void): () => void;

@@ -2,7 +2,7 @@
 export interface DataMessage {
     /** The ID of the participant who signed it. */
     readonly from: string;
-    /** The local participant's ID, or '' if the message is for everyone. Every member can decrypt it in both cases. */
+    /** The local participant's ID, or '' if the message is for everyone. */
     readonly to: string;
     readonly topic: string;
     readonly payload: Uint8Array<ArrayBuffer>;

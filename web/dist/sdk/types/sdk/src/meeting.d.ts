@@ -44,10 +44,11 @@ export interface JoinOptions {
      */
     encryption?: 'required' | 'zero-trust';
     /**
-     * Sends no media, chat or captions while the meeting is not end-to-end encrypted, or has an
-     * uncertified connector, until you call `agree`. Default: false, and the client follows a fallback.
+     * Allows the client to send what the server can read: it follows every fallback and accepts
+     * uncertified connectors without the event `consent`, and it joins from a browser that cannot
+     * encrypt. It still encrypts whenever the meeting does. Default: false.
      */
-    askConsent?: boolean;
+    plaintext?: boolean;
     /**
      * Fingerprint of the identity service, as the meeting room's encryption dialog shows it. Members
      * are then verified by that service only. Default: the service that the server names.
@@ -105,8 +106,9 @@ export type Events = {
         readonly reason: 'stopped' | 'full' | 'failed' | 'interrupted';
     };
     /**
-     * With `askConsent`: the reasons for which nothing is sent have changed. Ask the user and pass
-     * them to `agree`. The list is empty when sending resumes.
+     * The client sends nothing, because the meeting is not end-to-end encrypted or has an uncertified
+     * connector. Ask the user, and pass these reasons to `agree`. The list is empty when sending
+     * resumes. A new listener gets the reasons that are already pending.
      */
     consent: readonly ConsentReason[];
     /**
@@ -152,22 +154,32 @@ export declare class Meeting {
     private sizes;
     private life;
     private joining;
+    private leaving;
+    private leaveCalls;
     private readonly listeners;
     private readonly pictures;
     private readonly wished;
     private readonly server;
+    private readonly allowsPlaintext;
     private readonly recorder;
     private pass;
     /** Creates a meeting without connecting. Add listeners, then call `join`. */
-    constructor({ server, token, name, microphone, camera, data, autoSubscribe, codec, encryption, askConsent, identityFingerprint, rejoinToken, }: JoinOptions);
+    constructor({ server, token, name, microphone, camera, data, autoSubscribe, codec, encryption, plaintext, identityFingerprint, rejoinToken, }: JoinOptions);
     /**
      * Joins the meeting. Rejects with a {@link Failure} if the server or a host refuses or the
      * network fails; after an overload, its `retryAfterMs` says when to try again. May be called again after the meeting is over.
+     * Without the option `plaintext`, it rejects with `e2ee_unsupported` if this page cannot encrypt.
      */
     join(): Promise<void>;
     private enter;
-    /** Leaves the meeting and releases the devices, also those of a preview. Queued data is lost unless `data.flush` has resolved. */
+    /**
+     * Leaves the meeting, and at once releases the devices, also those of a preview. Queued data
+     * messages delay the event `over` by up to 5 seconds. To learn whether they arrive, await `data.flush` first.
+     */
     leave(): void;
+    private releaseDevices;
+    private deliverAndDisconnect;
+    private disconnect;
     /** Hosts only: makes another participant a host, then leaves. If that is refused, it stays and rejects. */
     handOverAndLeave(participant: string): Promise<void>;
     /**
@@ -216,7 +228,7 @@ export declare class Meeting {
     get connection(): Connection;
     /** State of end-to-end encryption, with the security code and the key holders. */
     get encryption(): EncryptionStatus;
-    /** With `askConsent`: the reasons for which nothing is sent, and an uncertified connector that waits for this host. */
+    /** The reasons for which nothing is sent, and an uncertified connector that waits for this host. */
     get pendingConsent(): readonly ConsentReason[];
     /** State of the local microphone, camera and screen share. */
     get own(): Readonly<Record<OwnSource, Own>>;
@@ -258,7 +270,7 @@ export declare class Meeting {
     agree(reasons: readonly ConsentReason[]): void;
     /** Starts audio that the autoplay policy blocked. Call it from a click handler. */
     soundOn(): void;
-    /** Sends a chat message. */
+    /** Sends a chat message. Rejects with `e2ee_consent` while the client waits for consent. */
     say(text: string): Promise<void>;
     /**
      * Sends any request of the signaling protocol, such as `meeting.ask('hand', { raised: true })`.
@@ -283,6 +295,7 @@ export declare class Meeting {
     /** Hosts only: revokes the viewer link. Resolves when the meeting has keys that the link does not open. */
     revokeViewerLink(): Promise<void>;
     private act;
+    private warnIfUnheard;
     private end;
     private emit;
     private draw;

@@ -837,6 +837,7 @@ export interface Identity {
         readonly "loopbackPort"?: number;
         readonly "origin": string;
         readonly "provider"?: string;
+        readonly "renew"?: string;
     };
     "SecondFactorPolicy": {
         readonly "required": "none" | "administrators" | "everyone";
@@ -856,6 +857,7 @@ export interface Identity {
         readonly "idleSeconds": number;
         readonly "kmsToken": string;
         readonly "lockSeconds"?: number;
+        readonly "providerExpiresIn"?: number;
         readonly "refreshToken": string;
         readonly "restricted"?: boolean;
         readonly "user": Identity["Person"];
@@ -1031,6 +1033,7 @@ export interface Identity {
         readonly "ignoredColumns"?: readonly (string)[] | null;
         readonly "membershipsAdded": number;
         readonly "membershipsRemoved": number;
+        readonly "needsEncoding"?: boolean;
         readonly "problemCount": number;
         readonly "problems"?: readonly (Identity["ProvisioningProblem"])[] | null;
         readonly "updated": number;
@@ -1040,7 +1043,7 @@ export interface Identity {
         readonly "chunks": number;
         readonly "directory"?: string;
         readonly "dryRun"?: boolean;
-        readonly "encoding"?: "utf-8" | "utf-16le" | "utf-16be" | "shift_jis" | "euc-jp" | "windows-1252";
+        readonly "encoding"?: string;
         readonly "passwordCodes"?: boolean;
     };
     "Users": {

@@ -255,7 +255,7 @@ export type Action = "mute" | "remove" | "mute-data" | "unmute-data" | "stop-sha
 /** AdmitRequest admits or denies clients that wait in the lobby. Hosts only. */
 export interface AdmitRequest {
     type: "admit";
-    /** Knock ids; if omitted or empty, all waiting clients. At most 64 items. */
+    /** Knock ids; if omitted, all waiting clients. An empty list is refused. At most 64 items. */
     knocks?: string[];
     /** Deny them instead of admitting them. */
     refuse?: boolean;
@@ -272,11 +272,13 @@ export interface AdmitRequest {
 }
 /**
  * SetDoorRequest sets the room's admission policy. Turning off both lobby and lock admits all waiting clients, except
- * those that would cause a fallback in a guarded room. Hosts only.
+ * after a removal, and except those that would cause a fallback in a guarded room. Hosts only.
  */
 export interface SetDoorRequest {
     type: "door";
     door: Door;
+    /** End the policy's afterRemoval, so that those who were removed can return by the link. */
+    reopen?: boolean;
 }
 /** Door is the admission policy of a room. It does not apply to hosts or to participants with a valid rejoin token. */
 export interface Door {
@@ -299,6 +301,11 @@ export interface Door {
      * in a request. At most 64 bytes.
      */
     space?: string;
+    /**
+     * Someone was removed from this meeting, so new participants other than colleagues must knock even without the lobby.
+     * The server ignores this field in a request.
+     */
+    afterRemoval?: boolean;
 }
 /** ColleagueAdmission is how the lobby treats colleagues: signed-in users of the room's organization. */
 export type ColleagueAdmission = "wait" | "admit";
@@ -1452,7 +1459,7 @@ export interface DataClosedEvent {
     restarted?: boolean;
 }
 /** DataReason is the reason why the server closed a data channel. */
-export type DataReason = "slow" | "too-many" | "refused" | "too-large" | "moved";
+export type DataReason = "slow" | "too-many" | "refused" | "too-large" | "moved" | "evicted";
 /** MediaEvent reports the state of the client's media transport, as seen by the server. */
 export interface MediaEvent {
     type: "media";
@@ -1630,7 +1637,7 @@ export interface KnockOverEvent {
 export interface DoorChangedEvent {
     type: "door";
     door: Door;
-    /** Participant id of the host who changed it. */
+    /** Participant id of the host who changed it; empty if the server did. */
     by: string;
 }
 /** GuardChangedEvent reports what the hosts have allowed, or that the room has become guarded. */
@@ -1825,8 +1832,9 @@ export interface MeetingRequest {
     /** Refuse connectors. Only with the policy required. */
     zeroTrust?: boolean;
     /**
-     * Guard the room: only a host can make its meetings fall back to hop-by-hop encryption. Without the field encryption,
-     * it has no effect if the operator has turned encryption.guard off.
+     * In a guarded room, only a host can make a meeting fall back to hop-by-hop encryption. A new room is guarded unless
+     * this is false. If the operator has turned encryption.guard off, it is guarded only if this is true and the field
+     * encryption is set.
      */
     guarded?: boolean;
     /**
@@ -1843,6 +1851,11 @@ export interface MeetingRequest {
     unlisted?: boolean;
     /** Start with the history hidden: those who join get no earlier chat or polls. */
     hideHistory?: boolean;
+    /**
+     * The host token is not passed on, because other hosts get a hostLink. It then stays valid when a host who has joined
+     * with it is removed.
+     */
+    privateHostToken?: boolean;
 }
 /** Meeting is the response to POST /api/v1/meetings. */
 export interface Meeting {
@@ -1856,8 +1869,6 @@ export interface Meeting {
     guarded?: boolean;
     /** The name from the request. If the room already existed, hostToken is empty. */
     roomName?: string;
-    /** Names the fields of the request that the server does not know. */
-    warning?: string;
 }
 /** TokenRequest is the body of POST /api/v1/meetings/{room}/token. */
 export interface TokenRequest {
@@ -1880,6 +1891,8 @@ export interface TokenRequest {
     lifetimeSeconds?: number;
     /** A join with the token ends the subject's other sessions in the room. Requires a subject. */
     singleSession?: boolean;
+    /** Also return a host token for another person. Requires a host token. */
+    hostLink?: boolean;
 }
 /** TokenReply is the response to POST /api/v1/meetings/{room}/token. */
 export interface TokenReply {
@@ -1890,6 +1903,8 @@ export interface TokenReply {
     expiresAt: number;
     /** A host token, for the room's signed-in owner who sent none. */
     hostToken?: string;
+    /** A host token for another person. It ends when a host who has joined with it is removed. */
+    hostLink?: string;
 }
 /** CodeRequest is the body of POST /api/v1/meetings/{room}/code. */
 export interface CodeRequest {
@@ -2003,7 +2018,7 @@ export interface ScheduleRequest {
     repeat?: Recurrence;
     /** With repeat: the last local date on which the meeting may occur, as in "2027-06-30". At most 10 bytes. */
     repeatUntil?: string;
-    /** Guard the room, as in POST /api/v1/meetings. */
+    /** Whether to guard the room, as in POST /api/v1/meetings. */
     guarded?: boolean;
     /** Signed-in users of the organizer's organization join without knocking, also before the organizer. */
     admitColleagues?: boolean;
@@ -2081,7 +2096,7 @@ export type ShareProblem = "loopback" | "offline" | "certificate" | "forwarded";
 export interface DialIn {
     /** Telephone numbers at which a caller enters the meeting code. */
     numbers?: DialInNumber[];
-    /** Host, perhaps with a port, for the address sip:CODE@host. */
+    /** Host, perhaps with a port and ";transport=tls", for the address sip:CODE@host. */
     sipHost?: string;
     /** Whether hosts can send dial. */
     dialOut?: boolean;

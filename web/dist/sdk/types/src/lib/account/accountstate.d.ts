@@ -18,6 +18,8 @@ export interface AccountState {
     readonly lock?: LockStatus;
     /** Copying and downloads are turned off on this device. */
     readonly restricted?: boolean;
+    /** For single sign-on: when the session must have returned to its identity provider. From then on, messaging waits. */
+    readonly providerDueAt?: number | undefined;
     /** The idle timeout is about to end the session. */
     readonly idleWarning?: boolean;
     /** Domains and fingerprints, when the service that answers is not the one that this browser knows. */

@@ -60,6 +60,7 @@ export declare class Agent {
     private refreshDueSince;
     private isStopped;
     private lastActivity;
+    private readonly renewalWaiters;
     private readonly wipe;
     private readonly enrollment;
     private learning;
@@ -98,7 +99,10 @@ export declare class Agent {
     invite(email: string, roles?: readonly string[]): Promise<string>;
     /** An invitation names the service that it is for: then it is not the appliance's word that counts. To be awaited before anything is asked. */
     invited(root: string, domain: string): Promise<void>;
-    /** Headers that show the appliance who asks; null for a guest. */
+    /**
+     * Headers that show the appliance who asks; null for a guest. Requests for meetings and telephone calls never
+     * wait for the identity provider, so that their callers can join as a guest or use the emergency pass.
+     */
     authorization(method: string, path: string, refused?: Refused | null): Promise<Record<string, string> | null>;
     /** Signs an MLS leaf with the device key, without a request. Null for a guest, or if the attestation is too old. */
     proveLeaf(leaf: LeafBinding): Promise<LeafProof | null>;
@@ -131,10 +135,16 @@ export declare class Agent {
     private trust;
     private request;
     private authorized;
-    /** Like `fresh`, but returns the old tokens if the identity service is slow or unavailable. */
+    /** Like `refreshTokens`, but returns the old tokens if the identity service is slow or unavailable. */
     private refreshIfReachable;
-    /** What is kept, with tokens that are good; stale is one that was refused. */
+    /** Gets new tokens after the session has returned to its identity provider. */
+    finishRenewal(): Promise<void>;
+    /**
+     * What is kept, with tokens that are good; stale is one that was refused. While the session must
+     * return to its identity provider, it waits, so that the outbox continues afterward.
+     */
     private fresh;
+    private refreshTokens;
     private leave;
     private renewed;
     private begin;

@@ -9,6 +9,10 @@ export interface Kept {
     readonly device: Device;
     readonly renewAt: number;
     readonly seen: number;
+    /** For single sign-on: when the session must have returned to its identity provider. */
+    readonly providerDueAt?: number | undefined;
+    /** Set once a refresh was refused for that reason: when to try again, which reveals a sign-out or a wipe. */
+    readonly providerRetryAt?: number;
 }
 /** The key of an ended session. It opens nothing; `user` is an opaque ID. */
 export interface RetiredKey {

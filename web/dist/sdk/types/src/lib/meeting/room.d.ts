@@ -110,7 +110,7 @@ export declare class Room {
     }>;
     /** Host only: admits or denies the listed clients of the lobby; with an empty list, all of them. */
     admit(listed: string[], refuse: boolean): Promise<void>;
-    /** Host only. */
+    /** Host only. `afterRemoval: false` lets those who were removed return by the link. */
     setDoor(door: Door): Promise<void>;
     /** Host only: makes breakout rooms and sends people there; after some seconds everybody is called back, 0: when a host does it. */
     openBreakouts(rooms: BreakoutPlan[], seconds: number): Promise<void>;
@@ -146,7 +146,7 @@ export declare class Room {
     dropSocket(): void;
     private need;
     private joined;
-    private keepPass;
+    keepPass(pass: string): void;
     private keepForReturn;
     private encrypt;
     private event;

@@ -16,6 +16,8 @@ export interface Backend {
     /** The offline cache. The SDK has none. */
     readonly cache?: HistorySource;
     readonly marks?: PendingMarks;
+    /** False if the outbox ends with the client. */
+    readonly storesOutbox?: boolean;
     /** The origin of the appliance. */
     readonly origin: string;
     /** The signed-in account, as USER@DOMAIN. */

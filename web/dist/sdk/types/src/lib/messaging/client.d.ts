@@ -50,6 +50,7 @@ export declare class MessagingClient {
     private resyncFailures;
     private changePending;
     private closed;
+    private closing;
     private constructor();
     /** The account's spaces, the most recently active first. */
     get spaces(): Space[];
@@ -77,8 +78,11 @@ export declare class MessagingClient {
     export(progress?: (state: ExportProgress) => void): ReadableStream<Uint8Array<ArrayBuffer>>;
     /** Replaces the connection at once. Call it when the network has changed. */
     reconnect(): void;
-    /** Disconnects. The device stays signed in, and the outbox stays stored. That of a bot or a signed user is lost, so call `outbox.drain` first. */
-    close(): void;
+    /**
+     * Disconnects. The device stays signed in, and the outbox stays stored. A bot or a signed user stores
+     * nothing, so its client first sends the outbox for up to 5 seconds, and rejects if a message is lost.
+     */
+    close(): Promise<void>;
     /** Disconnects, signs the device out and erases the outbox. */
     signOut(): Promise<void>;
     private emit;

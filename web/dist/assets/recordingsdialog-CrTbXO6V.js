@@ -1,1 +1,0 @@
-import"./playerdialog-RieU5yN7.js";import{Ar as e,Jr as t,cr as n}from"./index-Cv_LAIVJ.js";import{n as r,t as i}from"./recordinglist-qMIJZVhO.js";function a({app:a,state:o}){let s=r(a,o.room);return o.dialog===`recordings`?e(n,{name:`recordings`,title:t(`recordings.title`),onClose:()=>a.dialog(``),children:e(i,{model:s})}):null}export{a as RecordingsDialog};

@@ -1,0 +1,1 @@
+export{r as StartScreen}from"./startscreen-C8-3yvp9.js";
