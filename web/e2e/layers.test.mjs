@@ -135,3 +135,20 @@ test('a page in the background gets no pictures, and all of them when it is back
     await until(`${name} moves again`, async () => ((await ben.received())[`${name} camera`]?.frames ?? 0) > start + 10)
   }
 })
+
+test('a stopped camera sends nothing, and starts again', { timeout: 240_000 }, async () => {
+  const countSent = (p) => p.do(async () => {
+    const count = async () => [...(await window.sotto.pc.getStats()).values()]
+      .reduce((sum, s) => sum + (s.type === 'outbound-rtp' && s.kind === 'video' ? s.packetsSent : 0), 0)
+    const first = await count()
+    await new Promise((resolve) => setTimeout(resolve, 3000))
+    return await count() - first
+  })
+  for (const p of [ann, cleo]) {
+    await p.do(() => window.sotto.camera(false))
+    await until(`${p.name} sends no video`, async () => (await countSent(p)) <= 0)
+    await p.do(() => window.sotto.camera(true))
+    const start = (await ben.received())[`${p.name} camera`]?.frames ?? 0
+    await until(`${p.name} moves again`, async () => ((await ben.received())[`${p.name} camera`]?.frames ?? 0) > start + 10)
+  }
+})

@@ -115,7 +115,7 @@ export class Peer {
       const sender = this.sender(source);
       if (!sender) return;
       await sender.replaceTrack(track);
-      if (track) await this.tune(source);
+      await this.tune(source);
     });
   }
 
@@ -195,7 +195,8 @@ export class Peer {
     const { width = 0, height = 0 } = this.reducedCamera ?? sender.track?.getSettings() ?? {};
     const wanted = this.wanted.get(this.sections.get(source)?.track ?? '');
     const layers = layersFor(source, encodings.length, { width, height }, wanted, bitrateLimits.get(sender.track!));
-    encodings.forEach((encoding, i) => Object.assign(encoding, layers[i]));
+    // Without a track, Firefox goes on sending a frame a second, with padding up to its estimate.
+    encodings.forEach((encoding, i) => Object.assign(encoding, layers[i], sender.track ? {} : { active: false }));
     const scalabilityMode = this.hooks.modeFor(source);
     if (scalabilityMode && encodings.length === 1) Object.assign(encodings[0]!, { scalabilityMode });
     if (source === 'screen') parameters.degradationPreference = 'maintain-resolution';
