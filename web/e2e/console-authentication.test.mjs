@@ -79,6 +79,8 @@ test('the console manages authentication', { timeout: 600_000 }, async (t) => {
     const upload = async (text) => {
       const buffer = execFileSync('iconv', ['-t', 'CP932'], { input: `メールアドレス;氏名;グループ;部署\r\nyamada@example.org;山田 太郎;Sales;営業\r\n${text}` })
       await ui.page.setInputFiles('[name=file]', { name: 'users.csv', mimeType: 'text/csv', buffer })
+      assert.equal(await ui.page.inputValue('[name=encoding]'), 'utf-8')
+      await ui.page.selectOption('[name=encoding]', 'shift_jis')
       await ui.press('submit')
     }
     await ui.open('users', 'import')

@@ -95,12 +95,14 @@ export function UserImport(): VNode {
     const { id, chunks } = await uploadFile(file!);
     await run(id, { ...options, chunks }, true);
   };
+  // The encoding of an earlier file would garble one in UTF-8 without an error.
+  const chooseFile = (file: File | null): void => form.set({ file, ...(form.values.file && { encoding: 'utf-8' }) });
   const saveTemplate = (): void => saveCsv('users.csv', [['email', 'name', 'roles', 'groups'], ['user@example.org', 'Example User', 'member', 'Sales']]);
   return (
     <>
       <Card title={t('title')} description={t('description')} actions={<Button action="template" onClick={saveTemplate}>{t('template')}</Button>}>
         <Form onSubmit={check} submitLabel={t('check')}>
-          <FileField label={t('file')} help={t('fileHelp')} accept=".csv,.tsv,.txt" required {...form.bind('file')} />
+          <FileField label={t('file')} help={t('fileHelp')} accept=".csv,.tsv,.txt" required {...form.bind('file')} onChange={chooseFile} />
           <div class="fields">
             <SelectField label={t('encoding')} options={encodings} {...form.bind('encoding')} />
             {directories.length > 0 && (
