@@ -32,6 +32,9 @@ func readPassphraseRecipient(name string) (age.Recipient, error) {
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}
 	passphrase := cutFirstLine(text)
+	if !utf8.ValidString(passphrase) { // nobody could retype it
+		return nil, fmt.Errorf("%s: the passphrase is not valid UTF-8; save the file as UTF-8", name)
+	}
 	if utf8.RuneCountInString(passphrase) < minPassphraseLength {
 		return nil, fmt.Errorf("%s: the passphrase must have at least %d characters", name, minPassphraseLength)
 	}

@@ -45,6 +45,13 @@ func TestBackupsOfUndecodedPassphrasesOpen(t *testing.T) {
 	}
 }
 
+func TestANewBackupRefusesAPassphraseInAnotherEncoding(t *testing.T) {
+	const shiftJIS = "\x8d\x87\x8c\xbe\x97\x74 correct horse\r\n"
+	if _, err := (Secret{PassphraseFile: writeTemporary(t, shiftJIS)}).recipients(); err == nil || !strings.Contains(err.Error(), "save the file as UTF-8") {
+		t.Errorf("got %v", err)
+	}
+}
+
 func TestSecretFilesInEveryForm(t *testing.T) {
 	const passphrase = "correct horse battery"
 	for _, saved := range saveInEveryForm(passphrase) {
