@@ -10356,7 +10356,7 @@ var Sy = 1e3, Cy = class {
 	setTrack(e, t) {
 		return this.after(async () => {
 			let n = this.sender(e);
-			n && (await n.replaceTrack(t), t && await this.tune(e));
+			n && (await n.replaceTrack(t), await this.tune(e));
 		});
 	}
 	demand(e, t) {
@@ -10409,7 +10409,7 @@ var Sy = 1e3, Cy = class {
 			width: i,
 			height: a
 		}, o, zf.get(t.track));
-		r.forEach((e, t) => Object.assign(e, s[t]));
+		r.forEach((e, n) => Object.assign(e, s[n], t.track ? {} : { active: !1 }));
 		let c = this.hooks.modeFor(e);
 		c && r.length === 1 && Object.assign(r[0], { scalabilityMode: c }), e === "screen" && (n.degradationPreference = "maintain-resolution");
 		try {

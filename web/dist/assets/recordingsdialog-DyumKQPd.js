@@ -1,1 +1,0 @@
-import"./playerdialog-DzrCnz7a.js";import{Ar as e,Jr as t,cr as n}from"./index-CG5vOxIg.js";import{n as r,t as i}from"./recordinglist-Cjg_0wdI.js";function a({app:a,state:o}){let s=r(a,o.room);return o.dialog===`recordings`?e(n,{name:`recordings`,title:t(`recordings.title`),onClose:()=>a.dialog(``),children:e(i,{model:s})}):null}export{a as RecordingsDialog};

@@ -1,1 +1,0 @@
-export{r as StartScreen}from"./startscreen-C8-3yvp9.js";
