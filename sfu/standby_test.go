@@ -224,7 +224,7 @@ func TestStandbyIsNotLive(t *testing.T) {
 	g.node.Conference("room").Abandon()
 	load := g.node.Load()
 	load.Utilization = 0
-	if want := (sfu.Load{Conferences: 1, Sessions: 1, StandbyConferences: 1, StandbySessions: 4}); load != want {
+	if want := (sfu.Load{Conferences: 1, Sessions: 1, StandbyConferences: 1, StandbySessions: 4, Full: true}); load != want {
 		t.Errorf("%+v", load)
 	}
 	if all, err := g.node.Conferences(g.ctx); err != nil || len(all) != 1 || all[0].ID != "other" {

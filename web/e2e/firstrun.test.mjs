@@ -74,7 +74,7 @@ async function createFirstAccount() {
   await submit(alice, administrator)
   await alice.see('#code:focus')
   await alice.page.keyboard.press('Enter')
-  await alice.see('.field:has(#code)', /required.*the server printed/)
+  await alice.see('.field:has(#code)', /required.*sotto ctl organisations list/)
   await submit(alice, { code })
   await alice.see('[data-action=open-setup]')
   await capture(alice, 'home')

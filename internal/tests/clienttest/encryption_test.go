@@ -360,7 +360,7 @@ func TestMembersDecryptOnlyTheirEpochs(t *testing.T) {
 	p.cut(true) // Ben does not learn of the removal, and so keeps all keys
 	callWithTimeout(t, "remove", func(ctx context.Context) error { return ann.Remove(ctx, removed.Participant()) })
 	between := capture(ann, observer)
-	joiner := m.join("Cat", encrypted)
+	joiner := m.join("Cat", with(encrypted, m.host)) // a guest would have to knock after the removal
 	after := capture(ann, observer, joiner)
 	for member, want := range map[*member][3]bool{removed: {true, false, false}, joiner: {false, false, true}} {
 		for i, payload := range [][]byte{before, between, after} {

@@ -53,7 +53,7 @@ func TestChunkLimits(t *testing.T) {
 	}{
 		"a deeply nested command": {append(formatSetChunkSize(10<<20), formatChunk(3, amf0Command, len(nested), nested)...), "without media"},
 		"empty chunks":            {formatSetChunkSize(0), "chunk size"},
-		"messages without end":    {slices.Concat(formatChunk(4, videoTag, 6<<20, make([]byte, 128)), formatChunk(5, videoTag, 6<<20, nil)), "incomplete"},
+		"a frame before the key":  {formatChunk(4, videoTag, 6<<20, make([]byte, 128)), "before its stream key"},
 		"an abort":                {formatChunk(2, typeAbort, 4, make([]byte, 4)), "control message"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -65,6 +65,13 @@ func TestChunkLimits(t *testing.T) {
 				t.Errorf("error %v, want %q", err, test.want)
 			}
 		})
+	}
+}
+
+func TestIncompleteMessagesAreLimited(t *testing.T) {
+	g := guardChunks(t, slices.Concat(formatChunk(4, videoTag, 6<<20, make([]byte, 128)), formatChunk(5, videoTag, 6<<20, nil)))
+	if _, err := io.Copy(io.Discard, g); err == nil || !strings.Contains(err.Error(), "incomplete") {
+		t.Errorf("got %v", err)
 	}
 }
 
