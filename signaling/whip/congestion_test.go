@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/pion/interceptor"
-	"github.com/pion/interceptor/pkg/rfc8888"
+	"github.com/pion/interceptor/pkg/ccfb"
 	"github.com/pion/webrtc/v4"
 
 	"github.com/sotto-edge/sotto/internal/lab/must"
@@ -18,7 +18,7 @@ func TestFeedbackByStream(t *testing.T) {
 	view := w.watch(w.peer(func(engine *webrtc.MediaEngine, registry *interceptor.Registry) {
 		engine.RegisterFeedback(webrtc.RTCPFeedback{Type: "ack", Parameter: "ccfb"}, webrtc.RTPCodecTypeAudio)
 		engine.RegisterFeedback(webrtc.RTCPFeedback{Type: "ack", Parameter: "ccfb"}, webrtc.RTPCodecTypeVideo)
-		f, err := rfc8888.NewSenderInterceptor()
+		f, err := ccfb.NewSenderInterceptor()
 		if err != nil {
 			t.Fatal(err)
 		}

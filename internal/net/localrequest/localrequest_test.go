@@ -37,7 +37,7 @@ func TestSignsOfProxy(t *testing.T) {
 			handler.ServeHTTP(httptest.NewRecorder(), r)
 			return direct
 		}
-		if send(c.edit) != c.direct || send(c.edit) != c.direct {
+		if first, second := send(c.edit), send(c.edit); first != c.direct || second != c.direct {
 			t.Errorf("%s: direct = %t", title, direct)
 		}
 		if send(func(*http.Request) {}) == c.reveals || (found == 1) != c.reveals {

@@ -82,8 +82,12 @@ func openStreams(method, path string, more ...[2]string) func(net.Conn) error {
 	for i := range uint32(250) {
 		block.Reset()
 		for _, field := range append([][2]string{
-			{":method", method}, {":scheme", "https"}, {":authority", "localhost"}, {":path", path},
-			{"content-type", "application/json"}, {"x-padding", strings.Repeat("x", 3000)},
+			{":method", method},
+			{":scheme", "https"},
+			{":authority", "localhost"},
+			{":path", path},
+			{"content-type", "application/json"},
+			{"x-padding", strings.Repeat("x", 3000)},
 		}, more...) {
 			_ = encoder.WriteField(hpack.HeaderField{Name: field[0], Value: field[1]})
 		}
