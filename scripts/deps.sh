@@ -78,13 +78,13 @@ if [ "$suite" = compare ]; then
   exit 0
 fi
 
-# bootstrap_debian DIR [,PACKAGES] installs a minimal system of this machine's Debian release.
+# bootstrap_debian DIR RELEASE[,PACKAGES] installs a minimal system from this machine's mirror. The
+# packages stay in its var/cache/apt/archives, from which a test upgrades an earlier release.
 bootstrap_debian() {
-  local release mirror
-  release=$(. /etc/os-release && echo "$VERSION_CODENAME")
-  mirror=$(apt-get indextargets --format '$(REPO_URI)' "Release: $release" | sed -n 1p)
+  local release=${2%%,*} mirror
+  mirror=$(apt-get indextargets --format '$(REPO_URI)' "Release: $(. /etc/os-release && echo "$VERSION_CODENAME")" 'Origin: Debian' | sed -n 1p)
   rm -rf "$1.new"
-  debootstrap --variant=minbase --include=systemd,systemd-sysv,dbus,ca-certificates"${2:-}" "$release" "$1.new" $mirror >/dev/null &&
+  debootstrap --variant=minbase --include=systemd,systemd-sysv,dbus,ca-certificates"${2#"$release"}" "$release" "$1.new" $mirror >/dev/null &&
     mv "$1.new" "$1"
 }
 
@@ -96,8 +96,7 @@ while read -r -u 3 name source path; do
     conda:*) micromamba create -q -y -p "$PWD/${path%/bin/*}" -c conda-forge "${source#conda:}" ;;
     npm:*) npm install --prefix "${path%/node_modules/*}" --no-audit --no-fund "${source#npm:}" ;;
     script:*) "scripts/${source#script:}" "$path" ;;
-    debootstrap) bootstrap_debian "$path" ;;
-    debootstrap:*) bootstrap_debian "$path" ",${source#debootstrap:}" ;;
+    debootstrap:*) bootstrap_debian "$path" "${source#debootstrap:}" ;;
   esac || echo "deps: cannot install $name ($source); its tests are skipped, or fail with CI=true" >&2
 done 3<<<"$rows"
 

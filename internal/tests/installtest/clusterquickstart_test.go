@@ -45,8 +45,8 @@ func TestClusterQuickStart(t *testing.T) {
 		c.nodes = append(c.nodes, bootClusterMachine(t, c.shared, "sotto-edge", fmt.Sprint("node", i+1), address))
 		c.nodes[i].run(adaptCommands(install))
 	}
-	const debianInstances = "systemctl show --property=MainPID,ActiveState etcd postgresql@15-main; find /etc/{postgresql,patroni,keepalived,default} -type f -exec cat {} + | sha256sum"
-	c.nodes[0].await("systemctl is-active etcd postgresql@15-main")
+	const debianInstances = "systemctl show --property=MainPID,ActiveState etcd 'postgresql@*'; find /etc/{postgresql,patroni,keepalived,default} -type f -exec cat {} + | sha256sum"
+	c.nodes[0].await("systemctl is-active etcd && pg_lsclusters | grep online")
 	untouched := c.nodes[0].run(debianInstances)
 
 	kept := c.createFirstNode(t, create)

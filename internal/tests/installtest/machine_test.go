@@ -59,6 +59,9 @@ func bootSystem(t *testing.T, base, layers, shared string, network lab.Namespace
 	}
 	cmd := exec.Command("sh", "-ec", script+"exec systemd-nspawn --machine="+name+" "+options+" systemd.show_status=no")
 	cmd.Dir, cmd.SysProcAttr = layers, &syscall.SysProcAttr{Unshareflags: syscall.CLONE_NEWNS}
+	if strings.HasSuffix(base, "-cluster") { // Debian 13 and systemd's address filter need cgroup v2, even on a host with both versions
+		cmd.Env = append(os.Environ(), "SYSTEMD_NSPAWN_UNIFIED_HIERARCHY=1")
+	}
 	nspawn := lab.StartProcess(t, network, cmd)
 	m := &machine{t: t, nspawn: nspawn}
 	must.Eventually(t, func() error {

@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 	"time"
@@ -24,11 +25,28 @@ const (
 	psql = "psql -At -h /run/sotto-postgres -p 8451 -U postgres -c "
 )
 
+// debianSystem names a Debian release with the packages of the built-in database, as tools.txt does.
+type debianSystem string
+
+const (
+	debian12 debianSystem = "debian-cluster"
+	debian13 debianSystem = "debian13-cluster"
+)
+
+// selectSystem returns the system for tests that run on either: Debian 12, or 13 with TEST_DEBIAN=13.
+func selectSystem() debianSystem {
+	if os.Getenv("TEST_DEBIAN") == "13" {
+		return debian13
+	}
+	return debian12
+}
+
 // clusterMachine is a Debian system with the packages of the built-in database, whose default instances
 // are running. Its disk outlasts a loss of power.
 type clusterMachine struct {
 	*machine
 	name, address, program string
+	system                 debianSystem
 	layers, shared         string
 	network                *netns.Machine
 }
@@ -43,7 +61,11 @@ func createClusterBridge(t *testing.T, artifact string) (shared string) {
 }
 
 func bootClusterMachine(t *testing.T, shared, program, name, address string) *clusterMachine {
-	m := &clusterMachine{name: name, address: address, program: program, layers: t.TempDir(), shared: shared}
+	return selectSystem().bootMachine(t, shared, program, name, address)
+}
+
+func (s debianSystem) bootMachine(t *testing.T, shared, program, name, address string) *clusterMachine {
+	m := &clusterMachine{name: name, address: address, program: program, system: s, layers: t.TempDir(), shared: shared}
 	writeFile(t, filepath.Join(m.layers, "upper/etc/hostname"), name+"\n", 0o644)
 	must.Succeed(t, os.Chmod(filepath.Join(m.layers, "upper"), 0o755), os.Chmod(filepath.Join(m.layers, "upper/etc"), 0o755))
 	m.powerOn(t)
@@ -51,11 +73,46 @@ func bootClusterMachine(t *testing.T, shared, program, name, address string) *cl
 	return m
 }
 
+// bootWithPackage boots node N at 198.18.1.(N+1), installs the program, and turns Debian's own instances off.
+func (s debianSystem) bootWithPackage(t *testing.T, shared, program string, n int) *clusterMachine {
+	m := s.bootMachine(t, shared, program, fmt.Sprint("node", n), fmt.Sprint("198.18.1.", n+1))
+	m.run("systemctl disable --now etcd postgresql; dpkg --force-unsafe-io -i /mnt/test/" + program + "_*.deb")
+	return m
+}
+
+// formCluster returns three nodes of sotto or sotto-edge on a new bridge, once N+1 holds. They have
+// self-signed certificates and no virtual address.
+func (s debianSystem) formCluster(t *testing.T, program string) (nodes []*clusterMachine) {
+	artifact, setup := "sotto-edge_*_"+runtime.GOARCH+".deb", edgeSetup+" --set acme.mode=off"
+	if program == "sotto" {
+		artifact, setup = runtime.GOARCH+".deb", "echo "+password+" > /run/password; "+setupQuiet+" --password-file /run/password --kit-file /run/kit"
+	}
+	shared := createClusterBridge(t, artifact)
+	for n := range 3 {
+		nodes = append(nodes, s.bootWithPackage(t, shared, program, n+1))
+	}
+	nodes[0].run(setup)
+	nodes[0].run(program + " setup cluster")
+	for _, m := range nodes[1:] {
+		m.run(nodes[0].formatJoin(m))
+	}
+	for _, m := range nodes {
+		m.await(program+" ctl cluster status", "N+1 holds")
+	}
+	return nodes
+}
+
+// formatJoin returns a script that joins another machine with a new invitation of this one.
+func (m *clusterMachine) formatJoin(joiner *clusterMachine) string {
+	block := strings.ReplaceAll(readBlock(m.t, "start/cluster.md", "setup join"), "sotto-edge", m.program)
+	return m.saveInvitation(block) + " --set media.public_addresses=" + joiner.address
+}
+
 // powerOn gives the machine a new network namespace, so that it has only its own address.
 func (m *clusterMachine) powerOn(t *testing.T) {
 	m.network = attachNetwork(t, m.address)
 	must.Succeed(t, m.network.IP(fmt.Sprintf("link set eth0 address 02:00:00:00:01:%02x", netip.MustParseAddr(m.address).As4()[3])))
-	m.machine = bootSystem(t, suite.RequireTool(t, "debian-cluster"), m.layers, m.shared, m.network)
+	m.machine = bootSystem(t, suite.RequireTool(t, string(m.system)), m.layers, m.shared, m.network)
 	m.logUnitsAfterFailure()
 }
 

@@ -21,8 +21,11 @@ restapi:
   verify_client: required
   # No client has this address, so the API is read-only.
   allowlist: [0.0.0.0/32]
+# The members also call each other with these.
 ctl:
   cacert: /etc/sotto-database/ca.crt
+  certfile: @KEY@
+  keyfile: @KEY@
 
 postgresql:
   listen: @POSTGRES@
