@@ -92,18 +92,21 @@ func (a *attempt) formatBegin(cfg *pgconfig.Config) string {
 // watch returns the attempt's context, which ends with errNoResponse if the server falls silent. TCP
 // cannot detect a frozen server or one that is lost behind a pooler, and a fixed deadline would end
 // long statements. An attempt shorter than checkInterval costs only a timer.
-func (a *attempt) watch(ctx context.Context, reserved *sql.DB) (_ context.Context, stop func()) {
+func (a *attempt) watch(ctx context.Context, e *postgresEngine) (_ context.Context, stop func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
-	limit := maxSilentChecks
-	if a.kind == loadTx || a.kind == dumpTx {
+	limit, delay := maxSilentChecks, checkInterval
+	switch a.kind {
+	case loadTx, dumpTx:
 		limit = maxSilentBulkChecks
+	case probeTx:
+		delay = writeProbeCheckDelay
 	}
 	done := make(chan struct{})
-	timer := time.AfterFunc(checkInterval, func() {
+	timer := time.AfterFunc(delay, func() {
 		defer close(done)
 		for silent := 0; ctx.Err() == nil; {
 			interval, release := context.WithTimeout(ctx, checkInterval)
-			if a.progress.Swap(false) || a.confirmBackend(interval, reserved) {
+			if a.kind != probeTx && a.progress.Swap(false) || a.confirmBackend(interval, e) {
 				silent = 0
 			} else if silent++; silent == limit {
 				cancel(errNoResponse)
@@ -121,11 +124,20 @@ func (a *attempt) watch(ctx context.Context, reserved *sql.DB) (_ context.Contex
 
 // confirmBackend asks the primary, on another connection, whether the transaction is still open.
 // Its age rules out most other backends with the same process ID after a failover.
-func (a *attempt) confirmBackend(ctx context.Context, reserved *sql.DB) (open bool) {
-	const query = `SELECT EXISTS (SELECT FROM pg_stat_activity WHERE pid = $1 AND datname = current_database()
-		AND (state IS NULL OR state = 'disabled' OR xact_start < now() - interval '1s'))`
+// If it waits for a standby, that primary may have been deposed.
+func (a *attempt) confirmBackend(ctx context.Context, e *postgresEngine) bool {
+	const query = `SELECT wait_event IS NOT DISTINCT FROM 'SyncRep' FROM pg_stat_activity WHERE pid = $1 AND datname = current_database()
+		AND (state IS NULL OR state = 'disabled' OR xact_start < now() - interval '1s')`
+	var awaitsStandby bool
 	backend := a.backend.Load()
-	return backend != 0 && reserved.QueryRowContext(ctx, query, backend).Scan(&open) == nil && open
+	if backend == 0 || e.reserved.QueryRowContext(ctx, query, backend).Scan(&awaitsStandby) != nil {
+		return false
+	}
+	if awaitsStandby {
+		e.awaitedStandbyAt.setNow()
+		e.connector.followSuccessor(ctx)
+	}
+	return true
 }
 
 // postgresStatements runs the statements of an attempt.

@@ -25,24 +25,29 @@ type connector struct {
 	hosts     []driver.Connector
 	preferred atomic.Int64 // index into hosts
 	found     run.Bell     // a host has answered after an outage
-	timelines timelines    // empty behind a pooler, whose connections outlast a primary
+	timelines timelines
+	searching sync.Mutex // held by followSuccessor
 }
 
 func newConnector(cfg *pgconfig.Config) *connector {
-	return &connector{cfg: cfg, timelines: timelines{sockets: map[net.Conn]string{}}}
+	return &connector{cfg: cfg, timelines: timelines{sockets: map[net.Conn]origin{}}}
 }
 
 // prepareHosts must precede the first connection.
 func (c *connector) prepareHosts(pooled bool) {
 	c.pooled = pooled
-	for _, host := range c.cfg.SplitHosts() {
-		if !pooled {
-			host.AfterConnect = func(ctx context.Context, conn *pgconn.PgConn) error {
-				if err := conn.Exec(ctx, c.cfg.FormatSession()).Close(); err != nil {
-					return err
+	for i, host := range c.cfg.SplitHosts() {
+		host.AfterConnect = func(ctx context.Context, conn *pgconn.PgConn) (err error) {
+			o := origin{host: i}
+			if !pooled {
+				if err = conn.Exec(ctx, c.cfg.FormatSession()).Close(); err == nil {
+					o.timeline, err = readTimeline(ctx, conn)
 				}
-				return c.timelines.addConn(ctx, conn)
 			}
+			if err == nil {
+				c.timelines.addConn(conn, o)
+			}
+			return err
 		}
 		c.hosts = append(c.hosts, stdlib.GetConnector(*host))
 	}
@@ -113,7 +118,10 @@ type postgresConn struct {
 // Close implements driver.Conn.
 func (c postgresConn) Close() error {
 	c.connector.timelines.removeConn(c.Conn.Conn().PgConn())
-	return c.Conn.Close()
+	if err := c.Conn.Close(); !errors.Is(err, net.ErrClosed) { // as after a promotion
+		return err
+	}
+	return nil
 }
 
 // BeginTx implements driver.ConnBeginTx. It takes its options from the context's attempt. Only

@@ -2,6 +2,7 @@ package store_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"sync"
 	"syscall"
@@ -12,6 +13,8 @@ import (
 	"github.com/sotto-edge/sotto/internal/lab/storetest"
 	"github.com/sotto-edge/sotto/internal/lab/suite"
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/store/pgconfig"
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 var countAccounts = postgresOnly.Query(`SELECT count(*) FROM account`)
@@ -75,6 +78,65 @@ func TestPromotionClosesConnectionsToOldPrimary(t *testing.T) {
 	for range readers {
 		must.Succeed(t, <-results)
 	}
+}
+
+// The old primary keeps running and accepts connections, as under a hung Patroni.
+func TestStoreLeavesDeposedPrimary(t *testing.T) {
+	suite.Require(t, suite.Storage)
+	t.Parallel()
+	primary, standby := storetest.Pair(t)
+	ctx, database := must.Context(t), primary.DSN("postgres", standby)
+	probed, unprobed := storetest.Open(t, database, ledger), storetest.Open(t, database, ledger)
+	must.Succeed(t, probed.Update(ctx, increment("row")), standby.Promote())
+	must.Get(standby.Query(ctx, "postgres", `UPDATE account SET balance = 7`))(t)
+	startMonitor(t, probed)
+	must.WaitFor(t, "a read from the new primary", func() bool {
+		var count int
+		return probed.View(ctx, func(tx *store.Tx) error { return tx.One(countPromoted, nil, &count) }) == nil && count == 1
+	})
+	if err := unprobed.Update(ctx, increment("row")); !errors.Is(err, store.ErrUnknown) {
+		t.Errorf("a write to the deposed primary: %v", err)
+	}
+	must.Succeed(t, unprobed.Update(ctx, increment("row")))
+	if got := balance(t, probed, "row"); got != 8 {
+		t.Errorf("balance: %d", got)
+	}
+
+	cfg := must.Get(pgconfig.Parse(database, "test"))(t)
+	want := cfg.SplitHosts()
+	if cfg.PreferSuccessor(); cfg.Port != want[1].Port || len(cfg.SplitHosts()) != 2 {
+		t.Errorf("other connections begin with port %d of %d hosts", cfg.Port, len(cfg.SplitHosts()))
+	}
+}
+
+var countPromoted = postgresOnly.Query(`SELECT count(*) FROM account WHERE balance = 7`)
+
+func startMonitor(t *testing.T, s *store.Store) *store.Monitor {
+	m, tasks := store.NewMonitor(s), run.NewGroup(t.Context())
+	tasks.Go("monitor", m.Run)
+	tasks.Go("write probe", m.Writes.Run)
+	t.Cleanup(func() { must.Succeed(t, tasks.Stop()) })
+	return m
+}
+
+// The waiting commits outnumber the connections.
+func TestMonitorRefusesUpdatesWhileCommitsWait(t *testing.T) {
+	suite.Require(t, suite.Storage)
+	t.Parallel()
+	primary, standby := storetest.Pair(t)
+	ctx, m := must.Context(t), startMonitor(t, storetest.Open(t, primary.DSN("postgres"), ledger))
+	standby.Stop()
+	var writers sync.WaitGroup
+	for i := range 12 {
+		writers.Go(func() {
+			if err := m.Update(ctx, increment(fmt.Sprint(i))); !errors.Is(err, store.ErrUnavailable) || ctx.Err() != nil {
+				t.Errorf("an update without a standby: %v", err)
+			}
+		})
+	}
+	writers.Wait()
+	must.Succeed(t, m.View(ctx, func(tx *store.Tx) error { return tx.One(countAccounts, nil, new(int)) }), standby.Start())
+	must.Eventually(t, func() error { return m.Update(ctx, increment("row")) })
 }
 
 var setReadOnly = postgresOnly.Query(`SELECT set_config('default_transaction_read_only', 'on', false)`)

@@ -30,7 +30,8 @@ var probe = plain(`SELECT 1`)
 // Monitor gives access to a Store to callers that cannot wait for a database failover. While its
 // probes fail, transactions return ErrUnavailable at once, including those under way.
 type Monitor struct {
-	// Writes is for readiness only, because reads may still work. It needs a task of its own.
+	// Writes begins no outage, because reads may still work. While it finds that commits wait for a
+	// standby, only updates return ErrUnavailable. It needs a task of its own.
 	Writes *WriteProbe
 
 	store *Store
@@ -149,7 +150,11 @@ func (m *Monitor) Do(ctx context.Context, f func(context.Context) error) error {
 	if m.store.deferral.isStep(ctx) {
 		return f(ctx)
 	}
-	available := m.period()
+	return callDuring(context.WithValue(ctx, writeProbeKey{}, m.Writes), m.period(), f)
+}
+
+// callDuring returns ErrUnavailable if the context available ends before f has succeeded.
+func callDuring(ctx, available context.Context, f func(context.Context) error) error {
 	if available.Err() != nil {
 		return ErrUnavailable
 	}

@@ -44,6 +44,8 @@ type postgresEngine struct {
 	monitored  *sql.DB
 	sharing    *connSharing
 	answeredAt instant // when the last successful attempt ended
+	// awaitedStandbyAt is when a slow commit was last found waiting for a standby.
+	awaitedStandbyAt instant
 	// lockWaiters is a semaphore for the attempts that follow a lock timeout. It keeps the writers
 	// of one blocked row from occupying the pool.
 	lockWaiters chan struct{}
@@ -187,7 +189,7 @@ func (e *postgresEngine) transact(ctx context.Context, a *attempt, f func(*Tx) e
 		return err
 	}
 	defer func() { _ = conn.Close() }() // returns it to the pool
-	ctx, stop := a.watch(ctx, e.reserved)
+	ctx, stop := a.watch(ctx, e)
 	defer stop()
 	if err = e.runCheckedTransaction(ctx, conn, a, f); errors.Is(err, errServerChanged) {
 		a.count = ""

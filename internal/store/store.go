@@ -151,7 +151,7 @@ func Remote(database string) bool {
 func (s *Store) Update(ctx context.Context, f func(*Tx) error) error {
 	_, span := tracing.Start(ctx, "database update")
 	defer span.End()
-	err := s.retryTransaction(ctx, writeTx, f)
+	err := s.guardUpdate(ctx, func(ctx context.Context) error { return s.retryTransaction(ctx, writeTx, f) })
 	switch {
 	case err == nil:
 		s.counts.updates.Add(1)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -16,8 +17,10 @@ var ErrNotWritable = errors.New("the database is unavailable for writes")
 const (
 	writeProbeInterval = 2 * time.Second
 	writeProbeTimeout  = 5 * time.Second
-	maxWriteFailures   = 2 // in a row
-	writeProbeScope    = "write probe"
+	// writeProbeCheckDelay leaves a slow probe the time to find a later primary.
+	writeProbeCheckDelay = 2 * time.Second
+	maxWriteFailures     = 2 // in a row
+	writeProbeScope      = "write probe"
 )
 
 var deleteKey = own.Query(`DELETE FROM idempotency WHERE scope = ? AND key = ?`)
@@ -27,15 +30,31 @@ var deleteKey = own.Query(`DELETE FROM idempotency WHERE scope = ? AND key = ?`)
 type WriteProbe struct {
 	store    *Store
 	failures atomic.Int64
+
+	mu        sync.Mutex
+	stalls    int             // failures in a row that waited for a standby
+	flowing   context.Context // ends at maxWriteFailures stalls
+	interrupt context.CancelFunc
 }
 
+// writeProbeKey holds the WriteProbe of a [Monitor] in the contexts of its calls.
+type writeProbeKey struct{}
+
 // NewWriteProbe returns a probe that reports success until Run finds otherwise.
-func NewWriteProbe(s *Store) *WriteProbe { return &WriteProbe{store: s} }
+func NewWriteProbe(s *Store) *WriteProbe {
+	p := &WriteProbe{store: s}
+	p.flowing, p.interrupt = context.WithCancel(context.Background())
+	return p
+}
 
 // Run probes until the context ends. A local file is not probed.
 func (p *WriteProbe) Run(ctx context.Context) error {
 	for Remote(p.store.cfg.Database) && p.store.deferral.Wait(ctx) && cadence.Await(ctx, writeProbeInterval) {
-		switch err := p.commitWrite(ctx); {
+		began := time.Now()
+		err := p.commitWrite(ctx)
+		waitedAt := p.store.engine.(*postgresEngine).awaitedStandbyAt.Load()
+		p.countStall(err != nil && waitedAt != nil && waitedAt.After(began))
+		switch {
 		case ctx.Err() != nil:
 		case err == nil:
 			if p.failures.Swap(0) >= maxWriteFailures {
@@ -47,6 +66,31 @@ func (p *WriteProbe) Run(ctx context.Context) error {
 	}
 	<-ctx.Done()
 	return nil
+}
+
+func (p *WriteProbe) countStall(hasStalled bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if !hasStalled {
+		if p.stalls = 0; p.flowing.Err() != nil {
+			p.flowing, p.interrupt = context.WithCancel(context.Background())
+		}
+	} else if p.stalls++; p.stalls >= maxWriteFailures {
+		p.interrupt()
+	}
+}
+
+// guardUpdate refuses or interrupts an update of a Monitor's caller while commits wait for a standby. Such
+// commits would hold their callers, and every connection that reads need.
+func (s *Store) guardUpdate(ctx context.Context, update func(context.Context) error) error {
+	p, _ := ctx.Value(writeProbeKey{}).(*WriteProbe)
+	if p == nil || p.store != s {
+		return update(ctx)
+	}
+	p.mu.Lock()
+	flowing := p.flowing
+	p.mu.Unlock()
+	return callDuring(ctx, flowing, update)
 }
 
 // commitWrite commits something that must be logged and replicated: the counter of [DetectRewinds], or else a

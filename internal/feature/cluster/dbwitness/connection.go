@@ -37,6 +37,7 @@ func connect(ctx context.Context, database string) (*connection, error) {
 	if err != nil {
 		return nil, err
 	}
+	cfg.PreferSuccessor()
 	c := new(connection)
 	c.localAddrs, _ = net.InterfaceAddrs()                     // without them, only loopback counts as this machine
 	cfg.DefaultQueryExecMode = pgx.QueryExecModeSimpleProtocol // one round trip, also through a pooler
