@@ -32,6 +32,7 @@ func forwardRequests(m *Messaging) {
 			w.Header().Set("Access-Control-Allow-Origin", "*")
 			m.server.WriteError(w, store.ErrUnavailable)
 		},
+		MovesSockets: true,
 	})
 }
 

@@ -95,3 +95,22 @@ func TestDistantNodeForwardsWholeRequests(t *testing.T) {
 		t.Error("the message has not come from the branch")
 	}
 }
+
+// The link is short enough for a send that the branch serves itself to stay within the client's timeout.
+func TestSendSocketMovesToNearNode(t *testing.T) {
+	suite.Require(t, suite.Cluster)
+	needNamespaces(t)
+	cluster := startCluster(t, lab.Config{Nodes: 2, Services: true, Node: map[int]lab.NodeConfig{
+		0: {TOML: "[cluster]\nregion = 'center'"}, 1: {TOML: "[cluster]\nregion = 'branch'"},
+	}})
+	center, branch := cluster.Nodes[0], cluster.Nodes[1]
+	must.Succeed(t, lab.WaitForServices(must.Context(t), center), lab.WaitForServices(must.Context(t), branch))
+	newDevice(t, cluster, fetchIdentityRoots(t, cluster, center), center).signUp()
+	space := must.Get(connectFirstAccount(t, cluster, branch).CreateGroup(must.Context(t), messaging.Group{}))(t)
+	send := func() { must.Get(space.Send(must.Context(t), messaging.Draft{Text: "hello"}))(t) }
+	for range 60 { // a busy client opens the socket
+		send()
+	}
+	link := cluster.DelaySite(t, 30*time.Millisecond, branch)
+	must.WaitFor(t, "a send without statements from the branch", func() bool { return link.CountPackets(space.ID(), send) == 0 })
+}

@@ -31,6 +31,8 @@ type ForwardedRequests struct {
 	Matches func(*http.Request) bool
 	// Refuse tells the client to repeat a request that the other node has not answered.
 	Refuse func(http.ResponseWriter)
+	// MovesSockets closes the matching WebSockets that this node serves once it can forward them.
+	MovesSockets bool
 }
 
 // forwardingOffer is a node's answer to one that may be farther from the database.
@@ -54,6 +56,7 @@ type forwarder struct {
 	offers  proxy.Procedure[struct{}, forwardingOffer]
 	assigns proxy.Procedure[directory.Assignment, directory.AssignmentResult]
 	near    atomic.Pointer[nearNode]
+	local   localSockets
 }
 
 func (f *forwarder) open(r *Routing, latency func() time.Duration) {
@@ -116,6 +119,9 @@ func (f *forwarder) followOffers(ctx context.Context) error {
 		} else if near == nil && previous != nil {
 			r.log.Info("no longer forwarding requests", "node", previous.id)
 		}
+		if near := f.findNear(); near != nil {
+			f.local.closeKinds(near.Requests)
+		}
 	}
 	return nil
 }
@@ -147,9 +153,29 @@ func (r *Routing) ForwardRequests(local http.Handler) http.Handler {
 	r.Proxy.AcceptForwarded(local)
 	return http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		if !r.forwarder.forward(w, req) {
-			local.ServeHTTP(w, req)
+			local.ServeHTTP(r.forwarder.trackSocket(w, req), req)
 		}
 	})
+}
+
+// isLoopback reports whether a request comes from this node's own host, which only this node may trust.
+func isLoopback(req *http.Request) bool {
+	client, _ := netip.ParseAddrPort(req.RemoteAddr)
+	return client.Addr().IsLoopback()
+}
+
+// trackSocket returns the writer for a request that this node serves. A WebSocket that a near node could serve
+// is closed once there is one.
+func (f *forwarder) trackSocket(w http.ResponseWriter, req *http.Request) http.ResponseWriter {
+	if req.Header.Get("Upgrade") == "" || f.routing.cfg.Settings.Cluster.Region == "" || isLoopback(req) {
+		return w
+	}
+	for kind, requests := range f.kinds {
+		if requests.MovesSockets && requests.Matches(req) {
+			return f.local.track(w, kind)
+		}
+	}
+	return w
 }
 
 // authenticatedAfter is the age at which a forwarded WebSocket leaves the memory budget. This node does
@@ -163,7 +189,7 @@ func (f *forwarder) forward(w http.ResponseWriter, req *http.Request) bool {
 		return false
 	}
 	i := slices.IndexFunc(near.Requests, func(kind string) bool { return f.kinds[kind].Matches != nil && f.kinds[kind].Matches(req) })
-	if client, _ := netip.ParseAddrPort(req.RemoteAddr); i < 0 || client.Addr().IsLoopback() { // only this node may trust its own host
+	if i < 0 || isLoopback(req) {
 		return false
 	}
 	body, ok := proxy.BufferBody(req)
