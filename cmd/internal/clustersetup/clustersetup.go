@@ -40,7 +40,14 @@ type Commands struct {
 	Cluster cluster `cmd:"" help:"Make this server the first node of a cluster, with its data. On a member, repair its database server and keepalived."`
 	Invite  invite  `cmd:"" help:"Print what a new node needs: the configuration, its files and all secrets. Pipe it into 'setup join'."`
 	Join    join    `cmd:"" help:"Join a cluster with the invitation on standard input. On a member, update the configuration and its files."`
+
+	RefreshDatabase refreshDatabase `cmd:"" hidden:"" help:"Update the settings of this node's database server, without a restart. The package runs it after an upgrade."`
 }
+
+type refreshDatabase struct{}
+
+// Run updates the settings.
+func (refreshDatabase) Run(p Program) error { return p.Node.RefreshDatabase(context.Background()) }
 
 type cluster struct {
 	URL            string            `arg:"" optional:"" help:"URL of an administrator of your own PostgreSQL, such as postgres://admin@db1,db2/postgres?sslmode=verify-full. The password comes from PGPASSWORD, ~/.pgpass or a prompt. Without it, three nodes run PostgreSQL, Patroni and etcd."`

@@ -51,6 +51,7 @@ func TestObserverSkipsLostHost(t *testing.T) {
 	pages := map[string]string{
 		"/cluster": `{"members": [{"name": "b", "role": "leader", "host": "198.18.0.2"}, {"name": "c", "role": "sync_standby", "host": "198.18.0.3"},
 			{"name": "d", "role": "replica", "state": "creating replica", "host": "198.18.0.4"}]}`,
+		"/config": `{"synchronous_mode": true, "sotto_strict_suspended": true, "ttl": 20}`,
 		"/primary": `{"replication": [{"application_name": "c", "state": "streaming", "sync_state": "sync"},
 			{"application_name": "d", "state": "backup", "sync_state": "async"}]}`,
 	}
@@ -70,7 +71,8 @@ func TestObserverSkipsLostHost(t *testing.T) {
 	etcd.Start()
 	defer etcd.Close()
 
-	want := Health{Votes: true, Peers: 1, Servers: []Server{{Addr: hosts[1], Primary: true}, {Addr: hosts[2], Streaming: true, Synchronous: true}, {Addr: hosts[3], Cloning: true}}}
+	want := Health{Votes: true, Peers: 1, Known: hosts[:3], HasLeader: true, Replication: Replication{SynchronousMode: true, Suspended: true},
+		Servers: []Server{{Addr: hosts[1], Primary: true}, {Addr: hosts[2], Streaming: true, Synchronous: true}, {Addr: hosts[3], Cloning: true}}}
 	if got := must.Get(o.ReadHealth(t.Context()))(t); fmt.Sprint(got) != fmt.Sprint(want) {
 		t.Errorf("got %+v, want %+v", got, want)
 	}

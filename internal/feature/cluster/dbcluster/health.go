@@ -3,10 +3,12 @@ package dbcluster
 import (
 	"bytes"
 	"context"
+	"errors"
 	"net"
 	"net/netip"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
 	"github.com/sotto-edge/sotto/internal/net/egress"
@@ -19,14 +21,30 @@ const (
 	MinFreeMiB = 256
 )
 
+// hungAfter is how long a busy Patroni may take to answer.
+const hungAfter = 8 * time.Second
+
 // Health is the state of the built-in database, as one node sees it.
 type Health struct {
 	// Servers are the instances of PostgreSQL whose Patroni has recently reached etcd.
 	Servers []Server
-	Paused  bool // an operator has turned automatic failover off
+	// Known has the addresses of the hosts file, which include servers that are down.
+	Known     []netip.Addr
+	HasLeader bool // a server holds the leader key, although it may not answer
+	Paused    bool // an operator has turned automatic failover off
+	Replication
 	// Votes reports whether this machine has a member of etcd that votes and belongs to a quorum.
 	Votes bool
 	Peers int // other members to which that member is connected
+}
+
+// Replication is a part of Patroni's dynamic configuration. It is known only while there is a primary.
+type Replication struct {
+	SynchronousMode bool `json:"synchronous_mode"`
+	// Strict means that commits wait while there is no standby.
+	Strict bool `json:"synchronous_mode_strict"`
+	// Suspended means that a recovery has turned strict mode off until a standby has joined.
+	Suspended bool `json:"sotto_strict_suspended"`
 }
 
 // Server is one instance of PostgreSQL.
@@ -72,13 +90,15 @@ type primaryStatus struct {
 // ReadHealth fails if no instance of Patroni answers, which is also the case while etcd has no quorum.
 func (o *Observer) ReadHealth(ctx context.Context) (Health, error) {
 	h := o.readEtcd(ctx)
+	h.Known, _ = pgconfig.ReadBuiltinHosts(o.hostsFile) // fetchTopology reports a failure
 	t, err := o.fetchTopology(ctx)
 	if err != nil {
 		return h, err
 	}
 	var status primaryStatus
 	for _, m := range t.Members {
-		isPrimary := m.Role == roleLeader && o.fetch(ctx, m.Host, "/primary", &status) == nil
+		h.HasLeader = h.HasLeader || m.Role == roleLeader
+		isPrimary := m.Role == roleLeader && o.fetchPrimary(ctx, m.Host, &status, &h.Replication) == nil
 		h.Servers = append(h.Servers, Server{Addr: m.Host, Primary: isPrimary, Cloning: m.State == "creating replica"})
 	}
 	for _, standby := range status.Replication {
@@ -89,6 +109,22 @@ func (o *Observer) ReadHealth(ctx context.Context) (Health, error) {
 	}
 	h.Paused = t.Pause
 	return h, nil
+}
+
+// fetchPrimary makes both requests at once, because a distant node has little time for them.
+func (o *Observer) fetchPrimary(ctx context.Context, host netip.Addr, status *primaryStatus, settings *Replication) error {
+	fetched := make(chan error)
+	go func() { fetched <- o.fetch(ctx, host, "/config", settings) }()
+	return errors.Join(o.fetch(ctx, host, "/primary", status), <-fetched)
+}
+
+// IsHung reports whether a request that needs neither etcd nor PostgreSQL gets no answer from a host's Patroni
+// in time. One that is starting refuses the connection instead.
+func (o *Observer) IsHung(ctx context.Context, host netip.Addr) bool {
+	bounded, cancel := context.WithTimeout(ctx, hungAfter)
+	defer cancel()
+	_ = o.fetch(bounded, host, "/liveness", new(any)) // any status is an answer
+	return bounded.Err() != nil && ctx.Err() == nil
 }
 
 // ListUnreachable returns the known servers whose port accepts no connection from this machine. A standby

@@ -81,7 +81,8 @@ func formatPatroniConfig(addr netip.Addr, version int) systemd.File {
 }
 
 func formatStandbyWatch(addr netip.Addr, version int) systemd.File {
-	return fillTemplate(dbcluster.ConfigDir+"/watch-standby", "watch-standby", "@NAME@", formatName(addr), "@BIN_DIR@", locatePostgres(version))
+	return fillTemplate(dbcluster.ConfigDir+"/watch-standby", "watch-standby", "@NAME@", formatName(addr), "@BIN_DIR@", locatePostgres(version),
+		"@MIN_FREE@", strconv.Itoa(dbcluster.MinFreeMiB))
 }
 
 func formatDiskWatch() systemd.File {

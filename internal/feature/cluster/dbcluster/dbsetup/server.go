@@ -75,7 +75,10 @@ func (m Machine) Join(ctx context.Context, c Cluster, removed []netip.Addr) erro
 	if err := m.awaitServer(ctx, cloneTimeout); err != nil {
 		return err
 	}
-	return completeQuorum(ctx, etcd)
+	if err := completeQuorum(ctx, etcd); err != nil {
+		return err
+	}
+	return m.requireStandby(ctx)
 }
 
 // Repair rewrites the files of a machine that is a server, and starts its units. It needs no quorum.
@@ -86,7 +89,7 @@ func (m Machine) Repair(ctx context.Context, c Cluster) error {
 	if err := m.checkServer(ctx, c.Version); err != nil {
 		return err
 	}
-	return errors.Join(m.startEtcd(ctx, c), m.startPatroni(ctx, c))
+	return errors.Join(m.startEtcd(ctx, c), m.restartHungPatroni(ctx), m.startPatroni(ctx, c))
 }
 
 func (m Machine) startServers(ctx context.Context, c Cluster) error {
@@ -118,7 +121,7 @@ func (m Machine) startPatroni(ctx context.Context, c Cluster) error {
 	}
 	clients := systemd.File{Path: patroniClientsFile, Content: string(ca) + encodeCertificate(observer.Leaf.Raw)}
 	return m.startUnit(ctx, c, postgresKey, func() []systemd.File {
-		return []systemd.File{clients, formatPatroniConfig(m.Addr, c.Version), formatStandbyWatch(m.Addr, c.Version), formatDiskWatch(), formatPatroniUnit()}
+		return []systemd.File{clients, formatPatroniConfig(m.Addr, c.Version), formatStrictModeScript(c.Version), formatStandbyWatch(m.Addr, c.Version), formatDiskWatch(), formatPatroniUnit()}
 	})
 }
 

@@ -4,7 +4,7 @@ bootstrap:
     ttl: 20
     loop_wait: 2
     retry_timeout: 9
-    # Only a standby that has every acknowledged write is promoted.
+    # Only a standby that has every acknowledged write is promoted. The script require-standby adds strict mode.
     synchronous_mode: true
     # A primary that has crashed hands its role over, because its restart may fail too.
     primary_start_timeout: 0

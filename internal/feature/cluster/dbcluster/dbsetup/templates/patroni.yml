@@ -36,11 +36,12 @@ postgresql:
   use_unix_socket: true
   use_unix_socket_repl: true
   # Patroni's own method, but with a longer timeout: a copy fills the link and the disk, and no commit waits for it.
+  # With a slot, an unfinished copy would count as the standby for which strict mode waits.
   create_replica_methods: [copy]
   copy:
     command: >-
       sh -c 'for arg; do case $arg in --connstring=*) primary=${arg#*=};; esac; done;
-      exec @BIN_DIR@/pg_basebackup --pgdata=/var/lib/sotto-postgres/data --checkpoint=fast
+      exec @BIN_DIR@/pg_basebackup --pgdata=/var/lib/sotto-postgres/data --checkpoint=fast --no-slot
       --dbname="$primary options=--wal_sender_timeout=120s"' copy
   authentication:
     superuser:
