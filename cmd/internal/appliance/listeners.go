@@ -18,7 +18,6 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/destination"
 	"github.com/sotto-edge/sotto/internal/control/edition"
 	"github.com/sotto-edge/sotto/internal/control/health"
-	"github.com/sotto-edge/sotto/internal/feature/cluster/dbcluster"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/redundancy"
 	"github.com/sotto-edge/sotto/internal/feature/meetings"
@@ -105,9 +104,6 @@ func (a *Appliance) openOperations(api API) (*operations.Operations, error) {
 			Database: a.Database, Settings: a.Settings, Self: c.Links.Self(), ListNodes: c.Members.List, HasPrimary: c.HasPrimary, DescribeCut: a.Routing.DescribeCut,
 		}))
 		c.Redundancy.AddCheck(redundancy.NewDiskCheck(c.Links.Self(), a.DataDir))
-		if dbcluster.IsConfigured(a.Settings.Store.Database) {
-			c.Redundancy.AddCheck(redundancy.NewBuiltinCheck(c.Links.Self(), c.Members.List))
-		}
 		c.Redundancy.AddCheck(redundancy.NewVirtualAddressCheck(c.Links.Self()))
 		c.Redundancy.AddCheck(redundancy.NewSettingsCheck(a.Settings))
 		// A node of sotto-edge has no data of its own, so the other nodes' backups replace the ones on its disk.
@@ -135,6 +131,7 @@ func (a *Appliance) openOperations(api API) (*operations.Operations, error) {
 func (a *Appliance) newClusterAdmin(plane *member.MediaPlane) *member.Admin {
 	return &member.Admin{
 		Member: a.Cluster, Plane: plane, Settings: a.Settings, DataDir: a.DataDir, Version: a.Options.Version, Reload: a.reloadForMembership, Stop: a.stopWith, Log: a.Log,
+		Edition: a.Options.Edition,
 	}
 }
 

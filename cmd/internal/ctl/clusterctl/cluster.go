@@ -47,9 +47,6 @@ func (clusterStatus) Run(c *ctl.Client) error {
 		}
 		fmt.Fprintf(w, "Cluster %s, as seen by node %s\n\n", s.ID, s.Node)
 		printNodes(w, s.Nodes)
-		for i, f := range s.SinglePoints {
-			s.SinglePoints[i].Remedy = c.Edition.RenameCommands(f.Remedy)
-		}
 		s.Redundancy = c.Edition.RenameCommands(s.Redundancy)
 		printRedundancy(w, s)
 	})

@@ -15,6 +15,7 @@ import (
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/problem"
 	"github.com/sotto-edge/sotto/internal/auth/grant"
+	"github.com/sotto-edge/sotto/internal/control/edition"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/gossip"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/join"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
@@ -36,6 +37,7 @@ type Admin struct {
 	Settings config.Config
 	DataDir  string
 	Version  string
+	Edition  edition.Edition
 	// Reload reads the configuration again.
 	Reload func() (config.Config, error)
 	// Stop stops the process with [ErrRestart] or [ErrLeft].

@@ -25,7 +25,7 @@ func (a *Admin) AssessRedundancy(ctx context.Context, status *admin.ClusterStatu
 		return
 	}
 	all := a.Member.Redundancy.Assess(ctx)
-	status.SinglePoints, status.Unobserved = all.SinglePoints, all.Unobserved
+	status.SinglePoints, status.Unobserved = a.renameCommands(all.SinglePoints), a.renameCommands(all.Unobserved)
 	switch {
 	case !status.Redundant:
 	case all.Obstacle != "":
@@ -33,6 +33,15 @@ func (a *Admin) AssessRedundancy(ctx context.Context, status *admin.ClusterStatu
 	case all.StartObstacle != "":
 		status.Redundant, status.Redundancy = false, "running meetings would survive the loss of a node; "+all.StartObstacle
 	}
+}
+
+// renameCommands returns a copy of findings whose remedies name this program.
+func (a *Admin) renameCommands(findings []admin.RedundancyFinding) []admin.RedundancyFinding {
+	findings = slices.Clone(findings)
+	for i, f := range findings {
+		findings[i].Remedy = a.Edition.RenameCommands(f.Remedy)
+	}
+	return findings
 }
 
 // HasPrimary reports whether a node has found the database's primary at an address of its own machine.

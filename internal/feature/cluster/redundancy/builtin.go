@@ -1,6 +1,7 @@
 package redundancy
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/netip"
@@ -8,114 +9,200 @@ import (
 	"sync"
 
 	"github.com/sotto-edge/sotto/internal/feature/cluster/dbcluster"
-	"github.com/sotto-edge/sotto/internal/feature/cluster/keepalived"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
-	"github.com/sotto-edge/sotto/internal/net/hostaddr"
 )
 
 const (
 	firewallRemedy = "check that all machines are running, and allow the TCP ports 8451 to 8454 between them"
-	repairRemedy   = "start that machine, or run `sotto setup cluster` on it to repair its database server"
+	failoverRemedy = "wait half a minute for a failover; if this lasts, allow the TCP ports 8451 to 8454 between the nodes"
 )
 
-// NewBuiltinCheck returns the check of Patroni and etcd under the built-in database.
-func NewBuiltinCheck(self node.ID, listNodes func() []node.Info) Check {
-	observer := dbcluster.NewObserver()
-	return func(ctx context.Context, r *Report) {
-		ctx, cancel := context.WithTimeout(ctx, checkTimeout-surveyMargin)
-		defer cancel()
-		var unreachable, lostPeers []netip.Addr
-		var probes sync.WaitGroup
-		probes.Go(func() { unreachable = observer.ListUnreachable(ctx, dbcluster.PostgresPort) })
-		if r.Interactive { // etcd logs each probe, but version 3.5 takes minutes to notice a silent peer itself
-			probes.Go(func() { lostPeers = observer.ListUnreachable(ctx, dbcluster.EtcdPeerPort) })
-		}
-		health, err := observer.ReadHealth(ctx)
-		if err == nil && !health.HasPrimary() {
-			err = ctx.Err() // only the primary knows which standbys work
-		}
-		probes.Wait()
-		nodes := listNodes()
-		if slices.ContainsFunc(nodes, func(n node.Info) bool { return slices.Contains(lostPeers, n.Link.Addr().Unmap()) }) {
-			health.Peers = 0
-		}
-		found, remedy := findBuiltinWeakness(health, unreachable, self, nodes)
-		if err != nil {
-			found, remedy = fmt.Sprintf("Patroni does not answer node %s, or etcd has no quorum", self), "start at least two of the database's three machines, and check the firewall between them"
-		}
-		if found != "" {
-			r.addStartObstacle(found)
-			r.AddSinglePoint(Database, found, remedy)
-		}
-	}
+// builtinState is what one node knows about the built-in database.
+type builtinState struct {
+	dbcluster.Health
+	answers     bool         // an instance of Patroni has answered, so etcd has a quorum
+	commits     bool         // this node's recent writes have succeeded
+	unreachable []netip.Addr // servers whose PostgreSQL accepts no connection from this node
+	self        node.ID
+	nodes       []node.Info // sorted, so that all nodes name the same one in a remedy
 }
 
-// findBuiltinWeakness returns a reason why the database might not survive the loss of a machine. Each
-// node vouches for its own member of etcd, so three servers on running nodes also mean three votes.
-func findBuiltinWeakness(h dbcluster.Health, unreachable []netip.Addr, self node.ID, nodes []node.Info) (found, remedy string) {
-	for _, n := range nodes { // first, because this also keeps a standby from following the primary
-		if addr := n.Link.Addr().Unmap(); n.ID != self && h.FindServer(addr).IsWorking() && slices.Contains(unreachable, addr) {
-			return fmt.Sprintf("node %s cannot reach the database server on node %s", self, n.ID), firewallRemedy
+// builtinFinding is a state of the built-in database with its remedy. A remedy has at most one command to run on a node.
+type builtinFinding struct {
+	found, remedy string
+	stopsWrites   bool
+}
+
+func observeBuiltin(ctx context.Context, self node.ID, nodes []node.Info, isInteractive bool) builtinState {
+	ctx, cancel := context.WithTimeout(ctx, checkTimeout-surveyMargin)
+	defer cancel()
+	observer := dbcluster.NewObserver()
+	s := builtinState{self: self, nodes: slices.SortedFunc(slices.Values(nodes), func(a, b node.Info) int { return cmp.Compare(a.ID, b.ID) })}
+	var lostPeers []netip.Addr
+	var probes sync.WaitGroup
+	probes.Go(func() { s.unreachable = observer.ListUnreachable(ctx, dbcluster.PostgresPort) })
+	if isInteractive { // etcd logs each probe, but version 3.5 takes minutes to notice a silent peer itself
+		probes.Go(func() { lostPeers = observer.ListUnreachable(ctx, dbcluster.EtcdPeerPort) })
+	}
+	health, err := observer.ReadHealth(ctx)
+	probes.Wait()
+	s.Health, s.answers = health, err == nil
+	if slices.ContainsFunc(nodes, func(n node.Info) bool { return slices.Contains(lostPeers, getAddress(n)) }) {
+		s.Peers = 0
+	}
+	return s
+}
+
+func getAddress(n node.Info) netip.Addr { return n.Link.Addr().Unmap() }
+
+// findNode returns the first node that has a server, and that matches. Its ID is empty if there is none.
+func (s builtinState) findNode(matches func(node.Info, dbcluster.Server) bool) node.Info {
+	for _, n := range s.nodes {
+		if s.hasServer(n) && matches(n, s.FindServer(getAddress(n))) {
+			return n
 		}
 	}
-	var working int
-	var isServer bool
-	for _, s := range h.Servers {
-		i := slices.IndexFunc(nodes, func(n node.Info) bool { return n.Link.Addr().Unmap() == s.Addr })
-		switch {
-		case i < 0: // a retired machine that is still on
-		case s.Cloning:
-			return fmt.Sprintf("the database server on node %s is copying the primary", nodes[i].ID), "if this lasts, see `journalctl -u sotto-patroni` there"
-		case !s.IsWorking():
-			return fmt.Sprintf("the database server on node %s is neither the primary nor a standby", nodes[i].ID), repairRemedy
-		default:
-			working, isServer = working+1, isServer || nodes[i].ID == self
+	return node.Info{}
+}
+
+func (s builtinState) hasServer(n node.Info) bool {
+	return slices.Contains(s.Known, getAddress(n)) || s.FindServer(getAddress(n)).Addr.IsValid()
+}
+
+func (s builtinState) countServers(matches func(node.Info) bool) (count int) {
+	for _, n := range s.nodes {
+		if s.hasServer(n) && matches(n) {
+			count++
 		}
 	}
+	return count
+}
+
+func (s builtinState) isServer() bool {
+	return s.countServers(func(n node.Info) bool { return n.ID == s.self }) > 0
+}
+
+func isRunning(n node.Info, _ dbcluster.Server) bool { return n.Reachable() }
+
+func isDown(n node.Info, server dbcluster.Server) bool { return !n.Reachable() && !server.IsWorking() }
+
+func formatRepair(id node.ID) string {
+	return fmt.Sprintf("if this lasts, run `sotto setup cluster` on node %s", id)
+}
+
+func formatPatroniEdit(setting string, id node.ID) string {
+	return fmt.Sprintf("run `patronictl -c /etc/sotto-database/patroni edit-config --force -s %s` on node %s", setting, id)
+}
+
+// diagnose returns the first reason why the database commits no writes, or might not survive the loss of a
+// machine. It returns the zero value if there is none.
+func (s builtinState) diagnose() builtinFinding {
 	switch {
-	case working < dbcluster.Size:
-		return "the database runs on fewer than three nodes", "start a node that is down, or remove it with `sotto ctl node remove`; then join a further node, or run `sotto setup cluster` on one without a working database server"
-	case isServer && !h.Votes:
-		return fmt.Sprintf("etcd on node %s has no vote", self), repairRemedy
-	case isServer && h.Peers < dbcluster.Size-1:
-		return fmt.Sprintf("etcd on node %s is not connected to both other members", self), firewallRemedy
-	case h.Paused:
-		return "Patroni is paused, so it would promote no standby", "run `patronictl -c /etc/sotto-database/patroni resume`"
-	case !h.HasSynchronousStandby():
+	case !s.HasPrimary() && s.commits && s.isServer() && !s.Votes:
+		return builtinFinding{found: fmt.Sprintf("etcd on node %s has no vote", s.self), remedy: formatRepair(s.self)}
+	case !s.HasPrimary() && s.commits:
+		return builtinFinding{found: fmt.Sprintf("the primary of the database does not answer node %s", s.self), remedy: failoverRemedy}
+	case !s.HasPrimary():
+		found, remedy := s.diagnoseOutage()
+		return builtinFinding{found, remedy, true}
+	}
+	found, remedy := s.diagnoseServers()
+	switch {
+	case slices.ContainsFunc(s.Servers, func(server dbcluster.Server) bool { return server.Streaming }):
+	case s.Strict && s.SynchronousMode:
+		if s.countServers(node.Info.Reachable) < 2 {
+			remedy = s.formatRecovery()
+		}
+		return builtinFinding{fmt.Sprintf("writes wait for a standby, so no new meeting starts; %s", found), remedy, true}
+	case s.Suspended:
+		found = fmt.Sprintf("since the recovery, writes are on one disk until a standby has joined; %s", found)
+	}
+	if found == "" {
+		found, remedy = s.diagnoseSettings()
+	}
+	return builtinFinding{found: found, remedy: remedy}
+}
+
+// formatRecovery prefers the return of a machine, which loses nothing.
+func (s builtinState) formatRecovery() string {
+	survivor := s.findNode(isRunning).ID
+	switch down := s.findNode(isDown).ID; {
+	case survivor == "":
+		return "start the machines of the database; if all are lost for good, restore a backup on a new server"
+	case down != "":
+		return fmt.Sprintf("start the machine of node %s; if no lost machine can return, run `sotto setup recover` on node %s", down, survivor)
+	}
+	return fmt.Sprintf("if this lasts for a minute, run `sotto setup recover` on node %s", survivor)
+}
+
+// diagnoseOutage explains why there is no primary.
+func (s builtinState) diagnoseOutage() (found, remedy string) {
+	stopped := s.findNode(func(n node.Info, server dbcluster.Server) bool { return n.Reachable() && !server.Addr.IsValid() }).ID
+	running := s.findNode(isRunning).ID
+	switch {
+	case !s.answers && s.countServers(node.Info.Reachable) < 2 && len(s.Known) > 1:
+		return "the database has no primary, because fewer than two of its machines are running", s.formatRecovery()
+	case !s.answers && s.Votes:
+		return fmt.Sprintf("Patroni does not answer on node %s", s.self), formatRepair(s.self)
+	case !s.answers && len(s.Known) == 1 && running != "":
+		return fmt.Sprintf("Patroni does not answer on node %s", running), formatRepair(running)
+	case !s.answers:
+		return fmt.Sprintf("Patroni does not answer node %s, or etcd has no quorum", s.self), s.formatRecovery()
+	case s.HasLeader:
+		return fmt.Sprintf("the primary of the database does not answer node %s", s.self), failoverRemedy
+	case s.Paused && running != "":
+		return "the database has no primary, and Patroni is paused", formatPatroniEdit("pause=false", running)
+	case stopped != "": // Patroni may be waiting for this very server
+		return fmt.Sprintf("the database has no primary, and its server on node %s does not run", stopped), formatRepair(stopped)
+	}
+	return "the database has no primary, because no running server is known to have every write", s.formatRecovery()
+}
+
+// diagnoseServers explains why fewer than three servers work for this node.
+func (s builtinState) diagnoseServers() (found, remedy string) {
+	// This comes first, because a firewall also keeps a standby from following the primary.
+	if n := s.findNode(func(n node.Info, server dbcluster.Server) bool {
+		return n.ID != s.self && server.IsWorking() && slices.Contains(s.unreachable, server.Addr)
+	}); n.ID != "" {
+		return fmt.Sprintf("node %s cannot reach the database server on node %s", s.self, n.ID), firewallRemedy
+	}
+	if n := s.findNode(func(_ node.Info, server dbcluster.Server) bool { return server.Cloning }); n.ID != "" {
+		return fmt.Sprintf("the database server on node %s is copying the primary", n.ID), "if this lasts, see `journalctl -u sotto-patroni` there"
+	}
+	if n := s.findNode(func(n node.Info, server dbcluster.Server) bool { return n.Reachable() && !server.IsWorking() }); n.ID != "" {
+		return fmt.Sprintf("the database server on node %s is neither the primary nor a standby", n.ID), formatRepair(n.ID)
+	}
+	running := cmp.Or(s.findNode(isRunning).ID, s.self)
+	if n := s.findNode(isDown); n.ID != "" {
+		return fmt.Sprintf("the database server on node %s is down", n.ID),
+			fmt.Sprintf("start that machine; if it is lost for good, run `sotto ctl node remove %s` on node %s", n.ID, running)
+	}
+	if s.countServers(func(node.Info) bool { return true }) >= dbcluster.Size {
+		return "", ""
+	}
+	remedy = fmt.Sprintf("add a machine: pipe `sotto setup invite` on node %s into `sotto setup join` there", running)
+	if i := slices.IndexFunc(s.nodes, func(n node.Info) bool { return n.Reachable() && !n.WitnessOnly && !s.hasServer(n) }); i >= 0 {
+		remedy = formatRepair(s.nodes[i].ID)
+	}
+	return "the database runs on fewer than three nodes", remedy
+}
+
+// diagnoseSettings checks what three working servers still need. Each node vouches for its own member of etcd.
+func (s builtinState) diagnoseSettings() (found, remedy string) {
+	running := cmp.Or(s.findNode(isRunning).ID, s.self)
+	switch {
+	case s.isServer() && !s.Votes:
+		return fmt.Sprintf("etcd on node %s has no vote", s.self), formatRepair(s.self)
+	case s.isServer() && s.Peers < dbcluster.Size-1:
+		return fmt.Sprintf("etcd on node %s is not connected to both other members", s.self), firewallRemedy
+	case s.Paused:
+		return "Patroni is paused, so it would promote no standby", formatPatroniEdit("pause=false", running)
+	case !s.SynchronousMode:
+		return "Patroni's synchronous mode is off, so a failover can lose acknowledged writes", formatPatroniEdit("synchronous_mode=true", running)
+	case !s.HasSynchronousStandby():
 		return "Patroni has no synchronous standby to promote", "if this lasts, see `journalctl -u sotto-patroni` on the primary"
+	case !s.Strict:
+		return "Patroni's strict mode is off, so a primary without standbys would acknowledge writes alone", formatRepair(running)
 	}
 	return "", ""
-}
-
-// NewVirtualAddressCheck returns the check of this node's keepalived, if it has a virtual address.
-func NewVirtualAddressCheck(self node.ID) Check {
-	return func(_ context.Context, r *Report) {
-		addr := hostaddr.ReadVirtual()
-		if !addr.IsValid() {
-			return
-		}
-		r.AddUnobserved(Balancer, "the DNS records of the cluster's name", fmt.Sprintf("point them at the virtual address %s", addr))
-		if local, _ := hostaddr.ListAssigned(); hostaddr.Contains(local, addr) { // doctor reports a failure
-			r.VirtualAddress = addr
-		}
-		if !keepalived.IsRunning() {
-			found := fmt.Sprintf("node %s cannot take the virtual address, because keepalived is not running", self)
-			r.addStartObstacle(found)
-			r.AddSinglePoint(Nodes, found, "run `systemctl start sotto-keepalived` there")
-		}
-	}
-}
-
-// checkVirtualAddresses finds nodes whose keepalived does not hear the other's. reports is parallel to nodes.
-func (r *Report) checkVirtualAddresses(nodes []node.Info, reports []Report) {
-	holders := map[netip.Addr]node.ID{}
-	for i, n := range nodes {
-		addr := reports[i].VirtualAddress
-		if other, isHeld := holders[addr]; isHeld && addr.IsValid() {
-			found := fmt.Sprintf("nodes %s and %s both have the virtual address", other, n.ID)
-			r.addStartObstacle(found)
-			r.AddSinglePoint(Nodes, found, "allow VRRP (IP protocol 112) and multicast between the nodes")
-		}
-		holders[addr] = n.ID
-	}
 }

@@ -3,6 +3,7 @@ package redundancy
 import (
 	"fmt"
 	"net/netip"
+	"slices"
 	"strings"
 	"testing"
 
@@ -10,35 +11,70 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
 )
 
-func TestBuiltinWeakness(t *testing.T) {
+func TestBuiltinDiagnosis(t *testing.T) {
 	address := func(i byte) netip.Addr { return netip.AddrFrom4([4]byte{198, 18, 0, i}) }
-	var nodes []node.Info
-	for i := range byte(4) {
-		nodes = append(nodes, node.Info{ID: node.ID(fmt.Sprint("n", i)), Link: netip.AddrPortFrom(address(i), 8445)})
+	keepServers := func(s *builtinState, count int) { s.Servers = s.Servers[:count] }
+	loseMachines := func(s *builtinState, first int) {
+		for keepServers(s, first); first < dbcluster.Size; first++ {
+			s.nodes[first].State = node.Failed
+		}
 	}
+	losePrimary := func(s *builtinState) {
+		for i := range s.Servers {
+			s.Servers[i], s.HasLeader = dbcluster.Server{Addr: s.Servers[i].Addr}, false
+		}
+	}
+	loseQuorum := func(s *builtinState) { s.Health, s.answers = dbcluster.Health{Known: s.Known}, false }
+	const repair, recovery = "`sotto setup cluster` on node ", "`sotto setup recover` on node n0"
 	for name, tt := range map[string]struct {
-		self   node.ID
-		change func(*dbcluster.Health)
-		want   string
+		change        func(*builtinState)
+		found, remedy string
+		stopsWrites   bool
 	}{
-		"healthy":            {"n0", func(*dbcluster.Health) {}, ""},
-		"a node without one": {"n3", func(h *dbcluster.Health) { h.Votes = false }, ""},
-		"a learner":          {"n2", func(h *dbcluster.Health) { h.Votes = false }, "etcd on node n2"},
-		"two servers":        {"n0", func(h *dbcluster.Health) { h.Servers = h.Servers[:2] }, "fewer than three"},
-		"a retired machine":  {"n0", func(h *dbcluster.Health) { h.Servers[2].Addr = address(9) }, "fewer than three"},
-		"a stuck standby":    {"n0", func(h *dbcluster.Health) { h.Servers[2].Streaming = false }, "on node n2"},
-		"asynchronous":       {"n0", func(h *dbcluster.Health) { h.Servers[1].Synchronous = false }, "no synchronous standby"},
-		"a firewall":         {"n0", func(h *dbcluster.Health) { h.Servers[2].Addr = address(3) }, "cannot reach the database server on node n3"},
-		"a cut within etcd":  {"n1", func(h *dbcluster.Health) { h.Peers = 1 }, "not connected"},
-		"a clone":            {"n0", func(h *dbcluster.Health) { h.Servers[2].Streaming, h.Servers[2].Cloning = false, true }, "is copying"},
-		"paused":             {"n0", func(h *dbcluster.Health) { h.Paused = true }, "paused"},
+		"healthy":                           {func(*builtinState) {}, "", "", false},
+		"a node without one":                {func(s *builtinState) { s.self, s.Votes = "n3", false }, "", "", false},
+		"a stopped node whose server works": {func(s *builtinState) { s.nodes[2].State = node.Failed }, "", "", false},
+		"a learner":                         {func(s *builtinState) { s.self, s.Votes = "n2", false }, "etcd on node n2", repair + "n2", false},
+		"two nodes":                         {func(s *builtinState) { keepServers(s, 2); s.nodes = s.nodes[:2] }, "fewer than three", "`sotto setup join`", false},
+		"a retired machine":                 {func(s *builtinState) { s.nodes = slices.Delete(s.nodes, 2, 3) }, "fewer than three", repair + "n3", false},
+		"a lost machine":                    {func(s *builtinState) { loseMachines(s, 2) }, "node n2 is down", "`sotto ctl node remove n2` on node n0", false},
+		"a stopped Patroni":                 {func(s *builtinState) { keepServers(s, 2) }, "node n2 is neither", repair + "n2", false},
+		"a stuck standby":                   {func(s *builtinState) { s.Servers[2].Streaming = false }, "node n2 is neither", repair + "n2", false},
+		"a clone":                           {func(s *builtinState) { s.Servers[2].Streaming, s.Servers[2].Cloning = false, true }, "is copying", "journalctl", false},
+		"no standby chosen":                 {func(s *builtinState) { s.Servers[1].Synchronous = false }, "no synchronous standby", "journalctl", false},
+		"a firewall":                        {func(s *builtinState) { s.unreachable = s.Known[2:] }, "cannot reach the database server on node n2", "8451", false},
+		"a cut within etcd":                 {func(s *builtinState) { s.Peers = 1 }, "not connected", "8454", false},
+		"paused":                            {func(s *builtinState) { s.Paused = true }, "paused", "-s pause=false` on node n0", false},
+		"asynchronous":                      {func(s *builtinState) { s.SynchronousMode = false }, "synchronous mode is off", "-s synchronous_mode=true`", false},
+		"not strict":                        {func(s *builtinState) { s.Strict = false }, "strict mode is off", repair + "n0", false},
+		"after a recovery": {func(s *builtinState) {
+			keepServers(s, 1)
+			s.nodes, s.Strict, s.Suspended = s.nodes[:1], false, true
+		}, "writes are on one disk", "`sotto setup join`", false},
+		"both standbys stopped":   {func(s *builtinState) { keepServers(s, 1) }, "writes wait", repair + "n1", true},
+		"both standbys lost":      {func(s *builtinState) { loseMachines(s, 1) }, "writes wait", recovery, true},
+		"no candidate":            {func(s *builtinState) { loseMachines(s, 2); losePrimary(s) }, "every write", "start the machine of node n2; if no lost machine can return, run " + recovery, true},
+		"the candidate stopped":   {func(s *builtinState) { keepServers(s, 2); losePrimary(s) }, "node n2 does not run", repair + "n2", true},
+		"paused without primary":  {func(s *builtinState) { losePrimary(s); s.Paused = true }, "paused", "pause=false", true},
+		"during a failover":       {func(s *builtinState) { losePrimary(s); s.HasLeader = true }, "does not answer", "wait", true},
+		"only Patroni is cut off": {func(s *builtinState) { loseQuorum(s); s.commits, s.Votes = true, true }, "does not answer", "8451", false},
+		"one machine":             {func(s *builtinState) { loseMachines(s, 1); loseQuorum(s) }, "fewer than two", recovery, true},
+		"no machine":              {func(s *builtinState) { loseMachines(s, 0); loseQuorum(s); s.self = "n3" }, "fewer than two", "restore a backup", true},
+		"etcd lost everywhere":    {loseQuorum, "no quorum", recovery, true},
+		"no Patroni runs":         {func(s *builtinState) { loseQuorum(s); s.Votes = true }, "on node n0", repair + "n0", true},
+		"the only server stopped": {func(s *builtinState) { loseQuorum(s); s.Known = s.Known[:1] }, "on node n0", repair + "n0", true},
 	} {
-		h := dbcluster.Health{Votes: true, Peers: 2, Servers: []dbcluster.Server{
-			{Addr: address(0), Primary: true}, {Addr: address(1), Streaming: true, Synchronous: true}, {Addr: address(2), Streaming: true},
+		s := builtinState{answers: true, self: "n0", Health: dbcluster.Health{
+			Votes: true, Peers: 2, HasLeader: true, Replication: dbcluster.Replication{SynchronousMode: true, Strict: true},
+			Known:   []netip.Addr{address(0), address(1), address(2)},
+			Servers: []dbcluster.Server{{Addr: address(0), Primary: true}, {Addr: address(1), Streaming: true, Synchronous: true}, {Addr: address(2), Streaming: true}},
 		}}
-		tt.change(&h)
-		if found, _ := findBuiltinWeakness(h, []netip.Addr{address(3)}, tt.self, nodes); !strings.Contains(found, tt.want) || (found == "") != (tt.want == "") {
-			t.Errorf("%s: got %q, want %q", name, found, tt.want)
+		for i := range byte(4) {
+			s.nodes = append(s.nodes, node.Info{ID: node.ID(fmt.Sprint("n", i)), State: node.Alive, Link: netip.AddrPortFrom(address(i), 8445)})
+		}
+		tt.change(&s)
+		if f := s.diagnose(); !strings.Contains(f.found, tt.found) || !strings.Contains(f.remedy, tt.remedy) || (f.found == "") != (tt.found == "") || f.stopsWrites != tt.stopsWrites {
+			t.Errorf("%s: got %+v", name, f)
 		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/sotto-edge/sotto/control/config"
@@ -38,7 +39,13 @@ type DatabaseConfig struct {
 // NewDatabaseCheck returns the check of the appliance's PostgreSQL servers, and of this node's clock.
 func NewDatabaseCheck(cfg DatabaseConfig) Check {
 	db, self, survey := cfg.Database, cfg.Self, &hostSurvey{database: cfg.Settings.Store.Database}
+	isBuiltin := dbcluster.IsConfigured(cfg.Settings.Store.Database)
 	return func(ctx context.Context, r *Report) {
+		var observed builtinState
+		var observing sync.WaitGroup
+		if isBuiltin {
+			observing.Go(func() { observed = observeBuiltin(ctx, self, cfg.ListNodes(), r.Interactive) })
+		}
 		var state replicationState
 		var limit, millis int64
 		sent, err := time.Now(), db.Writes.Ready()
@@ -52,7 +59,7 @@ func NewDatabaseCheck(cfg DatabaseConfig) Check {
 			if found, remedy := CheckConnections(int(limit), countServingNodes(cfg.ListNodes()), CountDatabases(cfg.Settings)); found != "" && !store.IsPooled(db) {
 				r.AddSinglePoint(Database, found, remedy)
 			}
-			state.hasPatroni = state.hasPatroni || dbcluster.IsConfigured(cfg.Settings.Store.Database) // it may be reconnecting
+			state.hasPatroni = state.hasPatroni || isBuiltin // it may be reconnecting
 			layout := databaseLayout{state, self, survey.listHosts(ctx, state, r.Interactive), cfg.HasPrimary}
 			for _, n := range cfg.ListNodes() {
 				layout.checkMachineLoss(r, n)
@@ -63,16 +70,27 @@ func NewDatabaseCheck(cfg DatabaseConfig) Check {
 			r.addStartObstacle(found)
 			r.AddSinglePoint(Database, found, remedy)
 		}
+		var builtin builtinFinding
+		if observing.Wait(); isBuiltin {
+			observed.commits = err == nil
+			builtin = observed.diagnose()
+		}
+		if builtin.found != "" && !builtin.stopsWrites {
+			r.addStartObstacle(builtin.found)
+			r.AddSinglePoint(Database, builtin.found, builtin.remedy)
+		}
 		switch cut, remedy := cfg.DescribeCut(); {
 		case cut != "":
 			reportOutage(fmt.Sprintf("the database does not answer node %s; %s", self, cut), remedy)
+		case builtin.stopsWrites:
+			reportOutage(builtin.found, builtin.remedy)
 		case err != nil:
 			remedy = "restore the primary and its synchronous standby, or promote the standby"
-			if dbcluster.IsConfigured(cfg.Settings.Store.Database) {
-				remedy = "Patroni recovers by itself while two servers run; if two are lost for good, see docs/reference/cluster.md#losing-two-servers"
+			if isBuiltin {
+				remedy = fmt.Sprintf("if this lasts, run `sotto doctor` on node %s", self)
 			}
 			reportOutage(fmt.Sprintf("the database does not answer node %s, or commits no writes", self), remedy)
-		case dbcluster.IsConfigured(cfg.Settings.Store.Database): // NewBuiltinCheck knows more
+		case isBuiltin:
 		case state.connected == 0:
 			r.AddSinglePoint(Database, "the database has no standby", "add a synchronous standby, unless your provider replicates the storage (docs/operate/storage.md#database-failover)")
 		case state.synchronous == 0:

@@ -16,6 +16,8 @@ test('findings are translated with their names, and unknown ones are kept', () =
     .toBe('上り回線（eth0, 30 Mbit/s）の帯域が不足しています。新しい会議の受け付けを停止しています');
   expect(['media', 'the CPU quota is nearly used up (0.5 CPUs): new meetings are refused'].map(translateFinding))
     .toEqual(['メディア', 'CPU クォータ（0.5 コア分）が不足しています。新しい会議の受け付けを停止しています']);
+  expect(translateFinding('if this lasts, run `sotto-edge setup cluster` on node n1'))
+    .toBe('この状態が続く場合は、ノード n1 で `sotto-edge setup cluster` を実行してください');
   setLanguage('en');
   expect(findings.map(translateFinding)).toEqual(findings);
 });
@@ -24,7 +26,7 @@ test('every phrase in the server’s redundancy checks has a translation', () =>
   const root = new URL('../../../../../internal/feature/', import.meta.url);
   const functions = readdirSync(root, { recursive: true, encoding: 'utf8' }).filter((file) => /(?<!_test)\.go$/.test(file)).flatMap((file) =>
     readFileSync(new URL(file, root), 'utf8').split('\nfunc ').slice(1)
-      .filter((body) => /member\/(verdict|locations)\.go/.test(file) || /\.Add(SinglePoint|Unobserved)\(|redundancy\.Service\{/.test(body)));
+      .filter((body) => /member\/(verdict|locations)\.go|redundancy\/builtin\.go/.test(file) || /\.Add(SinglePoint|Unobserved)\(|redundancy\.Service\{/.test(body)));
   // The console does not show the explanation of a positive verdict.
   const phrases = functions.flatMap((body) => body.replace(/^\s*(\/\/|return true,|explanation \+=).*/gm, '').match(/"(\\.|[^"\\\n])*"/g) ?? [])
     .flatMap((literal) => (JSON.parse(literal) as string).split(/%[.\d]*[sdq]/)).filter((phrase) => /\w \w/.test(phrase));
