@@ -71,6 +71,7 @@ func (s server) httpClient() *http.Client {
 // meeting is two participants who send each other audio and video, encrypted end to end.
 type meeting struct {
 	t            *testing.T
+	room         string
 	participants []*probe.Participant
 }
 
@@ -78,7 +79,7 @@ func (s server) holdMeeting(ownerToken string) meeting {
 	t := s.t
 	t.Helper()
 	room := must.Get(client.OpenUnguardedMeeting(must.Context(t), "https://"+s.address, s.tlsConfig(), ownerToken))(t)
-	m := meeting{t: t}
+	m := meeting{t: t, room: room.Room}
 	for _, name := range []string{"Alice", "Bob"} {
 		p := must.Get(probe.Join(must.Context(t), probe.Config{Client: client.Config{
 			URL: "https://" + hostName, TLS: s.tlsConfig(), Dial: s.dial, Room: room.Room, Name: name, E2EE: client.E2EEPreferred,

@@ -445,7 +445,7 @@ func (m *clusterMachine) dropLog() {
 // promoteFourthNode makes a node the database's server in place of one that has left. The database then
 // outlasts the loss of its primary, which needs that node's vote.
 func (c *edgeCluster) promoteFourthNode(t *testing.T, fourth, primary *clusterMachine) {
-	fourth.await("sotto-edge ctl cluster status", "N+1 does not hold", "fewer than three")
+	fourth.await("sotto-edge ctl cluster status", "N+1 does not hold", "fewer than three", "`sotto-edge setup cluster` on node node4")
 	fourth.expectRefusal("sotto-edge setup cluster", "apt install patroni etcd-server")
 	must.Succeed(t, contains(fourth.run("mv /root/{etcd,patroni} /usr/bin; sotto-edge setup cluster"), "Removed the former server"))
 	awaitRedundancy(fourth, primary)

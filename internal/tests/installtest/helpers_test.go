@@ -30,11 +30,15 @@ const (
 
 	// releaseWithPlainState is 1.1.0, whose setup writes the secrets of the kit to the disk.
 	releaseWithPlainState = "d2f72762"
+	// releaseWithoutStrictMode is 1.2.0, whose primary acknowledges writes without a standby.
+	releaseWithoutStrictMode = "04c89282"
 )
 
 func locateRelease(commit string) string { return checkout + "/.tools/releases/" + commit + "/sotto" }
 
 func locateEarlierEdge() string { return locateRelease(releaseWithPlainState) + "-edge" }
+
+func locateEdgeWithoutStrictMode() string { return locateRelease(releaseWithoutStrictMode) + "-edge" }
 
 func TestMain(m *testing.M) {
 	flag.Parse()
@@ -66,7 +70,7 @@ func buildAndRunInNamespace() error {
 			return err
 		}
 	}
-	for _, binary := range []string{previousBinary, locateRelease(releaseWithPlainState), locateEarlierEdge()} {
+	for _, binary := range []string{previousBinary, locateRelease(releaseWithPlainState), locateEarlierEdge(), locateEdgeWithoutStrictMode()} {
 		if _, err := os.Stat(binary); err != nil && suite.Selected(suite.Operations) {
 			if err := buildEarlierRelease(binary); err != nil {
 				fmt.Fprintln(os.Stderr, err) // only the test that needs it fails

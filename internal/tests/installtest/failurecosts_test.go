@@ -1,0 +1,173 @@
+//go:build linux
+
+package installtest
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/internal/lab/suite"
+)
+
+// TestFailureCostsWithBuiltinDatabase observes the rows of "What each failure costs" that concern the database.
+func TestFailureCostsWithBuiltinDatabase(t *testing.T) {
+	c := formEdgeCluster(t, func(*clusterMachine) {})
+	c.closeRoom(c.nodes[0])
+	for _, row := range []func(*testing.T){c.loseOwnerWithoutDatabase, c.isolateOwner, c.loseNodeDuringWrite, c.loseTwoNodesInTurn, c.loseTwoNodesAtOnce} {
+		awaitRedundancy(c.nodes...)
+		row(t)
+		c.awaitNewMeeting()
+		c.expectClosedRooms()
+	}
+	awaitRedundancy(c.nodes...)
+	c.changeAddresses(t)
+}
+
+// holdProtectedMeeting returns a meeting that has a hot standby, and its owner.
+func (c *edgeCluster) holdProtectedMeeting() (meeting, *clusterMachine) {
+	m := c.holdMeeting(c.ownerToken)
+	awaitRedundancy(c.nodes[0])
+	return m, c.findOwner(c.nodes[0], m)
+}
+
+func (c *edgeCluster) findOwner(asked *clusterMachine, m meeting) *clusterMachine {
+	var owner int
+	must.Eventually(c.t, func() error {
+		out, err := asked.try("sotto-edge ctl conferences list | grep -F -- " + m.room + " | grep -ow 'node[0-9]' | head -1")
+		if owner = slices.IndexFunc(c.nodes, func(n *clusterMachine) bool { return n.name == out }); owner < 0 {
+			return fmt.Errorf("no owner: %q, %v", out, err)
+		}
+		return nil
+	})
+	return c.nodes[owner]
+}
+
+func (c *edgeCluster) listOthers(m *clusterMachine) []*clusterMachine {
+	return slices.DeleteFunc(slices.Clone(c.nodes), func(n *clusterMachine) bool { return n == m })
+}
+
+// hasMedia reports whether both participants receive media that was sent after a delay.
+func (m meeting) hasMedia(delay time.Duration) bool {
+	<-time.After(delay)
+	since := time.Now()
+	<-time.After(5 * time.Second)
+	return m.participants[0].CheckMedia(2, since) == nil && m.participants[1].CheckMedia(2, since) == nil
+}
+
+func (m meeting) abandon() {
+	for _, p := range m.participants {
+		_ = p.Close() // its node may be gone
+	}
+}
+
+func (c *edgeCluster) loseOwnerWithoutDatabase(t *testing.T) {
+	m, owner := c.holdProtectedMeeting()
+	for _, n := range c.nodes {
+		n.run("systemctl stop sotto-patroni")
+	}
+	owner.awaitFinding("Patroni does not answer on node")
+	must.Eventually(t, func() error { return c.joinRoom(t.Context(), m.room) })
+	cutPower(owner)
+	m.expectMedia()
+	m.abandon()
+	owner.powerOn(t)
+	for _, n := range c.listOthers(owner) {
+		n.run("systemctl start sotto-patroni")
+	}
+}
+
+// isolateOwner cuts the owner off from the other nodes, and so from the database, but not from the clients.
+func (c *edgeCluster) isolateOwner(t *testing.T) {
+	m, owner := c.holdProtectedMeeting()
+	others := c.listOthers(owner)
+	filter := func(args string) {
+		run(t, "nsenter", append([]string{"--net", "--target", owner.pid, suite.RequireTool(t, "iptables")}, strings.Fields(args)...)...)
+	}
+	peers := others[0].address + "," + others[1].address
+	filter("-A INPUT -j DROP -s " + peers)
+	filter("-A OUTPUT -j DROP -d " + peers)
+	must.WaitFor(t, "another owner", func() bool { return c.findOwner(others[0], m) != owner })
+	m.expectMedia()
+	c.awaitNewMeeting()
+	owner.awaitFinding("fewer than two of its machines")
+	filter("-F")
+	m.abandon()
+}
+
+// loseNodeDuringWrite holds a lock as a node's transaction does. The node is no primary, whose loss is a failover.
+func (c *edgeCluster) loseNodeDuringWrite(t *testing.T) {
+	primary, _, other := c.listRoles()
+	const lock = "LOCK TABLE store_lane IN SHARE ROW EXCLUSIVE MODE"
+	// The trigger keeps the node's next commit open, with a lock that all writers need.
+	primary.run(fmt.Sprintf(`psql -h /run/sotto-postgres -p 8451 -U postgres sotto_core -v ON_ERROR_STOP=1 <<'EOF'
+		CREATE FUNCTION pause() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN %s; PERFORM pg_sleep(3); RETURN NULL; END $$;
+		CREATE TRIGGER pause BEFORE INSERT ON store_lane WHEN (inet_client_addr() = '%s') EXECUTE FUNCTION pause();`+"\nEOF", lock, other.address))
+	primary.await(psql+`"SELECT client_addr FROM pg_stat_activity WHERE wait_event = 'PgSleep'"`, other.address)
+	lostAt := time.Now()
+	cutPower(other)
+	c.awaitNewMeeting()
+	t.Logf("after the loss of a node during a write, a new meeting took %.1f s", time.Since(lostAt).Seconds())
+	primary.run(psql + "'DROP FUNCTION pause CASCADE' sotto_core")
+	other.powerOn(t)
+}
+
+func (c *edgeCluster) loseTwoNodesInTurn(t *testing.T) {
+	m, first := c.holdProtectedMeeting()
+	cutPower(first)
+	m.expectMedia()
+	c.awaitNewMeeting()
+	second := c.findOwner(c.listOthers(first)[0], m)
+	cutPower(second)
+	c.expectOutageUntilReturn(t, m, second, first)
+}
+
+func (c *edgeCluster) loseTwoNodesAtOnce(t *testing.T) {
+	m, owner := c.holdProtectedMeeting()
+	lost := c.listOthers(owner)
+	if primary, _, _ := c.listRoles(); lost[1] == primary { // it returns first
+		slices.Reverse(lost)
+	}
+	cutPower(lost...)
+	c.expectOutageUntilReturn(t, m, lost[0], lost[1])
+}
+
+// expectOutageUntilReturn checks that one machine serves nobody, and that two do.
+func (c *edgeCluster) expectOutageUntilReturn(t *testing.T, m meeting, returning, last *clusterMachine) {
+	survivor := c.nodes[slices.IndexFunc(c.nodes, func(n *clusterMachine) bool { return n != returning && n != last })]
+	must.Succeed(t, contains(survivor.awaitFinding("fewer than two of its machines"), "start the machine", "`sotto-edge setup recover` on node "+survivor.name))
+	direct := edgeCluster{server: server{t, survivor.address + ":443", c.roots}, ownerToken: c.ownerToken}
+	_, err := direct.openRoom(t.Context())
+	hasMedia, joinErr := m.hasMedia(15*time.Second), direct.joinRoom(t.Context(), m.room)
+	if t.Logf("on one machine: media %t, virtual address %t, new meeting: %v, join: %v", hasMedia, survivor.hasVirtualAddress(), err, joinErr); hasMedia || err == nil || joinErr == nil {
+		t.Error("the manual says that one machine serves nobody")
+	}
+	m.abandon()
+	returning.powerOn(t)
+	c.awaitNewMeeting()
+	last.powerOn(t)
+}
+
+// changeAddresses shows that the servers do not start at other addresses, and lose nothing by that.
+func (c *edgeCluster) changeAddresses(t *testing.T) {
+	restart := func(old, new string) {
+		cutPower(c.nodes...)
+		for _, m := range c.nodes {
+			m.address = strings.Replace(m.address, old, new, 1)
+			m.powerOn(t)
+		}
+	}
+	restart("198.18.1.", "198.18.1.2")
+	for _, m := range c.nodes {
+		m.await("journalctl --boot -u sotto-etcd | grep -m1 'cannot assign requested address' || true", "cannot assign")
+	}
+	if _, err := c.openRoom(t.Context()); err == nil {
+		t.Error("a meeting has started")
+	}
+	restart("198.18.1.2", "198.18.1.")
+	c.awaitNewMeeting()
+	c.expectClosedRooms()
+}
