@@ -3,6 +3,7 @@ package store
 import (
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/store/outage"
@@ -19,6 +20,9 @@ type history struct {
 	first, epoch int64 // 0: it has none
 	rewinds      []outage.Rewind
 	commits      map[int64]int64 // by lane
+	// hasLossReport means that the last epoch is from FormatLossReport, whose argument is reportedUntil.
+	hasLossReport bool
+	reportedUntil int64
 }
 
 func readHistory(tx *Tx, writer int64) (history, error) {
@@ -39,7 +43,7 @@ func (h *history) addEpoch(epoch, keptUntil, noticed int64) {
 	if h.epoch = epoch; h.first == 0 {
 		h.first = epoch
 	}
-	if noticed == 0 {
+	if h.hasLossReport, h.reportedUntil = noticed < 0, keptUntil; noticed <= 0 {
 		return
 	}
 	rewind := outage.Rewind{Epoch: epoch, Noticed: Time(noticed)}
@@ -88,4 +92,12 @@ func RecordRestore(ctx context.Context, database string) error {
 		}
 		return h.beginEpoch(tx, 0, 0, 0)
 	}), s.Close())
+}
+
+// FormatLossReport returns a statement for PostgreSQL, after which the first process repairs and reports
+// a rewind, even if it has seen none of the lost writes. keptUntil is zero if it is unknown.
+func FormatLossReport(keptUntil time.Time) string {
+	return fmt.Sprintf(`DO $$ BEGIN IF to_regclass('store_epoch') IS NOT NULL THEN
+		INSERT INTO store_epoch (epoch, kept_until, noticed) SELECT greatest(max(epoch) + 1, %d), %d, -1 FROM store_epoch HAVING count(*) > 0;
+		END IF; END $$`, Micros(time.Now()), max(keptUntil.UnixMicro(), 0))
 }

@@ -140,7 +140,7 @@ func (d *rewindDetector) reconcile(tx *Tx, all positions, starting bool) (histor
 		known := all.Databases[h.first]
 		promoted := starting && d.getPromotion() > known.Promotion // which has reported what it lost
 		switch {
-		case err != nil, h.epoch != 0 && (promoted || !h.isBehind(known)):
+		case err != nil, h.epoch != 0 && !h.hasLossReport && (promoted || !h.isBehind(known)):
 			return h, err
 		case h.epoch == 0 && !starting:
 			return h, errNoEpoch
@@ -162,6 +162,9 @@ func (d *rewindDetector) repair(tx *Tx, h *history, known position) error {
 	var keptUntil int64 // other nodes may have written since the rewind
 	if err := tx.One(selectLastWrite, []any{known.WrittenAt, d.writer}, &keptUntil); err != nil {
 		return err
+	}
+	if h.hasLossReport {
+		keptUntil = h.reportedUntil
 	}
 	if err := d.cfg.Repair(tx); err != nil {
 		return err

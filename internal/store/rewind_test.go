@@ -175,3 +175,25 @@ func TestRewindBehindPooler(t *testing.T) {
 	must.Succeed(t, server.RestoreBaseBackup(), server.Start())
 	n.expectRewinds(1)
 }
+
+// No node has seen a write that is missing.
+func TestReportedLossIsRepairedOnce(t *testing.T) {
+	storetest.Need(t)
+	server := must.Get(storetest.StartServer())(t)
+	t.Cleanup(func() { _ = server.Close() })
+	keptUntil := time.Now().Add(-time.Hour).Truncate(time.Second)
+	report := store.FormatLossReport(keptUntil)
+	must.Get(server.Query(t.Context(), "postgres", report))(t) // a database without tables ignores it
+	running, stopped := startRewindNode(t, server.DSN("postgres")), startRewindNode(t, server.DSN("postgres"))
+	running.expectRewinds(0)
+	must.Succeed(t, stopped.Close())
+	must.Get(server.Query(t.Context(), "postgres", report))(t)
+	server.Stop()
+	must.Succeed(t, server.Start())
+	running.expectRewinds(1)
+	stopped.start()
+	stopped.expectRewinds(1)
+	if got := store.ListRewinds(stopped.Store)[0].KeptUntil; !got.Equal(keptUntil) {
+		t.Errorf("kept until %v, want %v", got, keptUntil)
+	}
+}
