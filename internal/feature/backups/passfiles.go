@@ -10,6 +10,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/control/exposure"
 	"github.com/sotto-edge/sotto/internal/control/servicesecrets"
+	"github.com/sotto-edge/sotto/internal/feature/cluster/dbcluster/dbsetup"
 	"github.com/sotto-edge/sotto/internal/storage/secretfile"
 	"github.com/sotto-edge/sotto/internal/system/systemd"
 )
@@ -81,4 +82,19 @@ func (f savedFile) installCredential(name string, force bool, out io.Writer) (do
 		return false, nil // credentials do not work here, which protectServiceKeys reports
 	}
 	return true, err
+}
+
+// omitBuiltinPassfiles keeps the passfiles of a machine with the built-in database. A restore does not
+// change the roles, whose passwords may have been replaced since the backup.
+func (c *configuration) omitBuiltinPassfiles() {
+	if !dbsetup.IsInstalled() {
+		return
+	}
+	for name := range c.Files {
+		if f, ok := servicesecrets.FindDatabaseFile(filepath.Join(filepath.Dir(c.Path), name)); ok {
+			if _, err := secretfile.ReadFileOrCredential(f.Path); err == nil {
+				delete(c.Files, name)
+			}
+		}
+	}
 }

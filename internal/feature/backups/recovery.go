@@ -192,6 +192,7 @@ func (c RecoverConfig) installConfiguration(ctx context.Context, out io.Writer) 
 	}
 	file := filepath.Clean(c.ConfigFile)
 	if saved.ofCluster {
+		saved.omitBuiltinPassfiles()
 		if err := saved.adaptToMachine(readMachineSettings(file), out); err != nil {
 			return nil, err
 		}
