@@ -1,4 +1,4 @@
-// Package clustersetup has the commands of `setup` that form a cluster, for sotto and sotto-edge. Their
+// Package clustersetup has the commands of `setup` that form and recover a cluster, for sotto and sotto-edge. Their
 // Run methods take a [Program].
 package clustersetup
 
@@ -40,6 +40,9 @@ type Commands struct {
 	Cluster cluster `cmd:"" help:"Make this server the first node of a cluster, with its data. On a member, repair its database server and keepalived."`
 	Invite  invite  `cmd:"" help:"Print what a new node needs: the configuration, its files and all secrets. Pipe it into 'setup join'."`
 	Join    join    `cmd:"" help:"Join a cluster with the invitation on standard input. On a member, update the configuration and its files."`
+
+	Recover             recoverDatabase `cmd:"" help:"Recover the built-in database when it gets no primary by itself. Run it on a surviving server."`
+	ReplaceDatabaseKeys replaceKeys     `cmd:"" help:"Replace the CA and the passwords of the built-in database. Run it on the primary, and then join the other nodes again."`
 
 	RefreshDatabase refreshDatabase `cmd:"" hidden:"" help:"Update the settings of this node's database server, without a restart. The package runs it after an upgrade."`
 }

@@ -31,6 +31,7 @@ func (e Edition) RenameCommands(message string) string {
 			"run `sotto setup databases`, or ", "", "`sotto setup`", "`sotto-edge setup`", "`sotto setup cluster", "`sotto-edge setup cluster",
 			"`sotto setup invite", "`sotto-edge setup invite", "`sotto setup join", "`sotto-edge setup join",
 			"`sotto setup recover", "`sotto-edge setup recover", "`sotto backup", "`sotto-edge backup",
+			" sotto setup invite | sotto setup join`", " sotto-edge setup invite | sotto-edge setup join`",
 			"`sotto restore`", "`sotto-edge restore`", "`sotto setup kernel-forwarding", "`sotto-edge setup kernel-forwarding",
 		}
 	case TURN: // messages quote `sotto serve` where they need the admin listener

@@ -33,7 +33,8 @@ func ListDatabaseFiles(name string) []DatabaseFile {
 	return []DatabaseFile{{passfile, "sotto-" + name, formatUnit(name)}}
 }
 
-func listAllDatabaseFiles() (files []DatabaseFile) {
+// ListAllDatabaseFiles returns the files of the appliance and of all services.
+func ListAllDatabaseFiles() (files []DatabaseFile) {
 	for _, name := range []string{supervisor.Core, "kms", "identity", "sip"} {
 		files = append(files, ListDatabaseFiles(name)...)
 	}
@@ -42,7 +43,7 @@ func listAllDatabaseFiles() (files []DatabaseFile) {
 
 // FindDatabaseFile reports whether a path is that of a DatabaseFile.
 func FindDatabaseFile(path string) (DatabaseFile, bool) {
-	for _, f := range listAllDatabaseFiles() {
+	for _, f := range ListAllDatabaseFiles() {
 		if f.Path == path {
 			return f, true
 		}
@@ -95,7 +96,7 @@ func (m Machine) visitDatabaseFiles(visit func(f DatabaseFile, content []byte) e
 	if !datadir.IsSeparated(m.DataDir) {
 		return nil
 	}
-	for _, f := range listAllDatabaseFiles() {
+	for _, f := range ListAllDatabaseFiles() {
 		if content, failure := f.readOrRecover(m.SealKey); failure == nil {
 			err = errors.Join(err, visit(f, content))
 		} else if !errors.Is(failure, fs.ErrNotExist) {

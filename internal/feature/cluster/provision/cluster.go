@@ -235,6 +235,9 @@ func (p *clusterPlan) startDatabase(ctx context.Context) error {
 	return p.joinDatabase(ctx, p.before)
 }
 
+// builtinPrefix begins the names of the roles and databases in the built-in database.
+const builtinPrefix = "sotto"
+
 // connectBuiltin connects to the primary as its superuser.
 func connectBuiltin(ctx context.Context, c dbsetup.Cluster) (*Server, error) {
 	trust, err := c.NewClientConfig()
@@ -242,7 +245,7 @@ func connectBuiltin(ctx context.Context, c dbsetup.Cluster) (*Server, error) {
 		return nil, err
 	}
 	return Connect(ctx, ServerConfig{
-		URL: "postgres://postgres@" + dbcluster.FormatHosts() + "/postgres?sslmode=verify-full&sslrootcert=" + dbcluster.CAFile, Prefix: "sotto",
+		URL: "postgres://postgres@" + dbcluster.FormatHosts() + "/postgres?sslmode=verify-full&sslrootcert=" + dbcluster.CAFile, Prefix: builtinPrefix,
 		Certificates: trust.Certificates,
 	})
 }
@@ -251,7 +254,7 @@ func connectBuiltin(ctx context.Context, c dbsetup.Cluster) (*Server, error) {
 // configuration already names all databases.
 func (p *clusterPlan) convertServer(ctx context.Context, server *Server) error {
 	n := p.node
-	if err := systemd.Control(ctx, "stop", n.formatUnit(), "sotto@*.service"); err != nil {
+	if err := n.stopUnits(ctx); err != nil {
 		return err
 	}
 	if server != nil {

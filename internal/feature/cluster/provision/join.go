@@ -20,6 +20,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/hostsetup"
 	"github.com/sotto-edge/sotto/internal/control/settings"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
+	"github.com/sotto-edge/sotto/internal/feature/cluster/dbcluster"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/join"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/pki"
@@ -44,7 +45,8 @@ type JoinConfig struct {
 // Join installs an invitation, once the configuration is valid and the inviting node has accepted the
 // token and this node's name. The node becomes a member last, because the cluster then counts on it.
 // On a member it updates the configuration and the files. In a cluster that [Node.CreateCluster] has
-// made, it then starts the node, its server of the database and keepalived.
+// made, it then starts the node, its server of the database and keepalived. A node that was removed
+// when the database got new keys first leaves, and sets its copy aside.
 func (n Node) Join(ctx context.Context, in Invitation, cfg JoinConfig) error {
 	clearPostgresEnvironment()
 	if in.Edition != n.Edition {
@@ -71,7 +73,8 @@ func (n Node) Join(ctx context.Context, in Invitation, cfg JoinConfig) error {
 		return err
 	}
 	isMember, err := l.checkCandidate(in.Token, cfg.Force)
-	if err == nil && !isMember {
+	isReturning := in.Machine != nil && in.Machine.Database != nil && in.Machine.Database.IsSuccessor()
+	if err == nil && (!isMember || isReturning) {
 		err = member.Setup{Config: l.Config, DataDir: l.DataDir}.CheckJoin(ctx, in.Token)
 	}
 	if err != nil {
@@ -87,8 +90,14 @@ func (n Node) Join(ctx context.Context, in Invitation, cfg JoinConfig) error {
 			return err
 		}
 	}
-	if err := n.installConfiguration(l, in, doc, cfg.Force); err != nil {
+	if err := n.installConfiguration(l, in, doc, cfg.Force, isReturning); err != nil {
 		return err
+	}
+	if isReturning {
+		if err := machine.leaveFormerCluster(ctx, l); err != nil {
+			return err
+		}
+		isMember = false
 	}
 	if l, err = n.loadWith(in.addSettings); err != nil {
 		return err
@@ -220,10 +229,13 @@ func (n Node) loadStaged(doc *tomledit.Document, files []file) (Layout, error) {
 }
 
 // installConfiguration writes the configuration and its files, except for those of installDatabaseAccess.
-// It checks all of them first.
-func (n Node) installConfiguration(l Layout, in Invitation, doc *tomledit.Document, force bool) error {
+// It checks all of them first. hasNewKeys means that the cluster has replaced its CA and passwords.
+func (n Node) installConfiguration(l Layout, in Invitation, doc *tomledit.Document, force, hasNewKeys bool) error {
 	in.Config.Path, in.Config.Content = n.ConfigFile, doc.Bytes()
 	files := append(in.selectFiles(doc), in.Config)
+	if hasNewKeys { // the former CA marks the machine until its data has been set aside
+		files = slices.DeleteFunc(files, func(f file) bool { return f.isDatabaseFile() || f.Path == dbcluster.CAFile })
+	}
 	var conflicts []string
 	for _, f := range files {
 		if _, _, err := f.resolveOwner(); err != nil {

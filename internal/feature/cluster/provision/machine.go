@@ -99,6 +99,9 @@ func describeMachine(ctx context.Context, l Layout) (*machineSetup, error) {
 	if err != nil || !isBuiltin {
 		return setup, err
 	}
+	if err := dbsetup.CheckRecoveryFinished(); err != nil {
+		return nil, err
+	}
 	c, err := dbsetup.Load(ctx, own)
 	if setup.Database = &c; err == nil && !c.IsCurrent() {
 		err = errors.New("the key of the database's CA is unreadable: `sotto setup cluster` replaces it")

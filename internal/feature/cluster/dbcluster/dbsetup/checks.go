@@ -59,7 +59,7 @@ const removalAdvice = "if you no longer need its data, remove it as docs/referen
 // CheckJoin returns an error if this machine cannot use a cluster's database, or cannot be one of
 // its servers although they are too few. removed has the addresses of the nodes that are gone for good.
 func (m Machine) CheckJoin(ctx context.Context, c Cluster, removed []netip.Addr) error {
-	if IsInstalled() && !c.IsCurrent() {
+	if IsInstalled() && !c.IsCurrent() && !c.IsSuccessor() {
 		return errors.New("this machine has the database of another cluster: " + removalAdvice)
 	}
 	return m.checkVacancy(ctx, c, removed)
@@ -68,7 +68,7 @@ func (m Machine) CheckJoin(ctx context.Context, c Cluster, removed []netip.Addr)
 // CheckMember is CheckJoin for a node of the cluster, which may take the place of a removed server.
 func (m Machine) CheckMember(ctx context.Context, c Cluster, removed []netip.Addr) error {
 	local, err := hostaddr.ListUsable()
-	if err != nil {
+	if err := errors.Join(err, CheckRecoveryFinished()); err != nil {
 		return err
 	}
 	if i := slices.IndexFunc(c.Hosts, func(host netip.Addr) bool { return hostaddr.Contains(local, host) }); i >= 0 && c.Hosts[i] != m.Addr {
@@ -88,7 +88,7 @@ func (m Machine) checkVacancy(ctx context.Context, c Cluster, removed []netip.Ad
 	}
 	members, err := etcd.listMembers(ctx)
 	if err != nil {
-		return fmt.Errorf("%w; %s", err, firewallAdvice)
+		return fmt.Errorf("%w; %s", err, quorumAdvice)
 	}
 	others := slices.DeleteFunc(slices.Clone(members), func(e etcdMember) bool { return e.addr == m.Addr || slices.Contains(removed, e.addr) })
 	if len(others) >= dbcluster.Size {

@@ -5,9 +5,14 @@
 // On the first node, call [Machine.CheckCreate] and [Machine.Create]. On each further one, pass the
 // result of [Load] to [Machine.CheckJoin], [Machine.InstallClient] and [Machine.Join].
 //
+// A recovery begins with [Machine.PlanRecovery], and a replacement of the keys with
+// [Machine.PlanKeyReplacement]. Then call [Machine.Detach] and [Machine.StartAlone], or else
+// [Machine.PromoteCopy], and end with [Machine.ReportLoss] and [FinishRecovery].
+//
 // Guarantees:
 //   - The checks change nothing, and every other step can be repeated.
 //   - The quorum of etcd never depends on a node whose join has not finished.
+//   - A recovery deletes no copy of the database, and a server that it gives up is never rewound.
 //   - The instances have their own users, units, directories and ports.
 //   - Private keys reach the disk only encrypted, if systemd credentials work on the machine.
 package dbsetup
@@ -49,6 +54,8 @@ type Cluster struct {
 	Observer  []byte       `json:"observer"`  // the content of dbcluster.ObserverFile
 	Version   int          `json:"version"`   // major version of PostgreSQL
 	Hosts     []netip.Addr `json:"hosts"`
+	// FormerCAs are the certificates that Authority has replaced, in PEM.
+	FormerCAs []byte `json:"formerCAs,omitempty"`
 }
 
 // Machine is this machine.
@@ -75,6 +82,7 @@ func Load(ctx context.Context, self netip.Addr) (c Cluster, err error) {
 	if versionErr == nil {
 		c.Version, versionErr = strconv.Atoi(strings.TrimSpace(string(version)))
 	}
+	c.FormerCAs, _ = os.ReadFile(formerCAsFile) // absent until the first replacement
 	var hostsErr error
 	c.Hosts, hostsErr = pgconfig.ReadBuiltinHosts(pgconfig.BuiltinHostsFile)
 	c.Observer, err = secretfile.ReadFileOrCredential(dbcluster.ObserverFile)
@@ -104,6 +112,11 @@ func (m Machine) InstallClient(ctx context.Context, c Cluster) error {
 	}
 	if err := systemd.CreatePublicDir(dbcluster.ConfigDir); err != nil {
 		return err
+	}
+	if len(c.FormerCAs) > 0 { // first, so that an interruption forgets no CA
+		if _, err := systemd.PutFiles(systemd.File{Path: formerCAsFile, Content: string(c.FormerCAs)}); err != nil {
+			return err
+		}
 	}
 	if err := authorityKey.write(ctx, c.Authority, m); err != nil {
 		return err

@@ -6,8 +6,12 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"strconv"
+	"time"
 
 	"github.com/sotto-edge/sotto/internal/feature/cluster/dbcluster"
+	"github.com/sotto-edge/sotto/internal/system/run"
+	"github.com/sotto-edge/sotto/internal/system/systemd"
 )
 
 // The steps toward a membership of etcd. The first three are the names of its calls.
@@ -51,12 +55,22 @@ func planMembership(members []etcdMember, self netip.Addr, hasData bool, removed
 // joinEtcd follows planMembership until this machine is a member, or is not needed. It returns the
 // last step and the members.
 func (m Machine) joinEtcd(ctx context.Context, etcd *etcdClient, removed []netip.Addr) (action string, members []etcdMember, _ error) {
+	isUsable := hasEtcdData() && !m.isEtcdFailing(ctx, etcd)
+	if hasEtcdData() && !isUsable {
+		fmt.Fprintln(m.Out, "This machine's member of etcd cannot start, so it is replaced.")
+	}
+	if err := await(ctx, startTimeout, etcd.checkQuorum); err != nil {
+		return "", nil, err
+	}
 	err := await(ctx, stepTimeout, func(ctx context.Context) (err error) {
 		if members, err = etcd.listMembers(ctx); err != nil {
 			return err
 		}
+		if err := m.setAsideIfGivenUp(ctx, etcd); err != nil {
+			return err
+		}
 		var target etcdMember
-		switch action, target = planMembership(members, m.Addr, hasEtcdData(), removed); action {
+		switch action, target = planMembership(members, m.Addr, isUsable, removed); action {
 		case actionKeep, actionSkip:
 			return nil
 		case actionAdd:
@@ -78,6 +92,22 @@ func (m Machine) joinEtcd(ctx context.Context, etcd *etcdClient, removed []netip
 		return err
 	})
 	return action, members, err
+}
+
+// isEtcdFailing reports whether this machine's etcd exits again and again. One that only lacks its
+// peers keeps running.
+func (m Machine) isEtcdFailing(ctx context.Context, etcd *etcdClient) bool {
+	countRestarts := func() int {
+		count, _ := strconv.Atoi(systemd.ReadProperty(ctx, etcdUnit, "NRestarts")) // 0 for a unit that has not run
+		return count
+	}
+	first := countRestarts()
+	for began := time.Now(); time.Since(began) < startTimeout && etcd.checkMember(ctx, m.Addr) != nil && run.Sleep(ctx, time.Second); {
+		if countRestarts() >= first+2 {
+			return true
+		}
+	}
+	return false
 }
 
 // promoteLearner gives a vote only to a member whose servers work. etcd would also promote one that

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/feature/cluster/dbcluster"
+	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/system/systemd"
 )
 
@@ -23,27 +24,42 @@ const (
 // Create starts the first server of the result of CheckCreate, and returns once it is the primary.
 func (m Machine) Create(ctx context.Context, c Cluster) error {
 	fmt.Fprintf(m.Out, "Starting etcd, Patroni and PostgreSQL %d at %s.\n", c.Version, m.Addr)
-	if err := m.InstallClient(ctx, c); err != nil {
+	if _, err := m.startFirstEtcd(ctx, c); err != nil {
 		return err
 	}
-	self := []etcdMember{{addr: m.Addr}}
-	if _, err := systemd.PutFiles(formatEtcdPeers(self, "new"), formatBootstrap()); err != nil {
-		return err
-	}
-	if err := m.startServers(ctx, c); err != nil {
+	if err := m.startPatroni(ctx, c); err != nil {
 		return err
 	}
 	if err := m.awaitServer(ctx, stepTimeout); err != nil {
 		return err
 	}
-	// If the machine loses its data, it must not begin a second cluster.
-	_, err := systemd.PutFiles(formatEtcdPeers(self, "existing"))
+	return m.endBootstrap()
+}
+
+// startFirstEtcd installs a cluster's keys, and starts its only member of etcd.
+func (m Machine) startFirstEtcd(ctx context.Context, c Cluster) (*etcdClient, error) {
+	if err := m.InstallClient(ctx, c); err != nil {
+		return nil, err
+	}
+	if _, err := systemd.PutFiles(formatEtcdPeers([]etcdMember{{addr: m.Addr}}, "new"), formatBootstrap()); err != nil {
+		return nil, err
+	}
+	etcd, err := newEtcdClient(c)
+	if err != nil {
+		return nil, err
+	}
+	return etcd, m.startMember(ctx, c, etcd)
+}
+
+// endBootstrap keeps a machine that loses its data from beginning a second cluster.
+func (m Machine) endBootstrap() error {
+	_, err := systemd.PutFiles(formatEtcdPeers([]etcdMember{{addr: m.Addr}}, "existing"))
 	return errors.Join(err, os.Remove(bootstrapFile))
 }
 
 // Join makes this machine a server if there are fewer than three, in place of any removed node, and
-// returns once it follows the primary. On a server, it repairs the files, and clones a standby again
-// that cannot catch up. It must follow InstallClient.
+// returns once it follows the primary. On a server, it repairs the files, replaces a member of etcd
+// that cannot start, and clones a standby again that cannot catch up. It must follow InstallClient.
 func (m Machine) Join(ctx context.Context, c Cluster, removed []netip.Addr) error {
 	etcd, err := newEtcdClient(c)
 	if err != nil {
@@ -62,7 +78,10 @@ func (m Machine) Join(ctx context.Context, c Cluster, removed []netip.Addr) erro
 		return err
 	}
 	hadData := exists(postgresDataDir)
-	if err := m.startServers(ctx, c); err != nil {
+	if err := m.startMember(ctx, c, etcd); err != nil {
+		return err
+	}
+	if err := m.startPatroni(ctx, c); err != nil {
 		return err
 	}
 	if !hadData {
@@ -92,18 +111,15 @@ func (m Machine) Repair(ctx context.Context, c Cluster) error {
 	return errors.Join(m.startEtcd(ctx, c), m.restartHungPatroni(ctx), m.startPatroni(ctx, c))
 }
 
-func (m Machine) startServers(ctx context.Context, c Cluster) error {
-	etcd, err := newEtcdClient(c)
-	if err != nil {
-		return err
-	}
+// startMember starts etcd, and waits for its quorum.
+func (m Machine) startMember(ctx context.Context, c Cluster, etcd *etcdClient) error {
 	if err := m.startEtcd(ctx, c); err != nil {
 		return err
 	}
 	if err := await(ctx, stepTimeout, func(ctx context.Context) error { return etcd.checkMember(ctx, m.Addr) }); err != nil {
-		return systemd.AddUnitLog(ctx, fmt.Errorf("etcd has not reached its quorum: %w; %s", err, firewallAdvice), etcdUnit)
+		return systemd.AddUnitLog(ctx, fmt.Errorf("etcd has not reached its quorum: %w; %s", err, quorumAdvice), etcdUnit)
 	}
-	return m.startPatroni(ctx, c)
+	return nil
 }
 
 func (m Machine) startEtcd(ctx context.Context, c Cluster) error {
@@ -177,7 +193,7 @@ func (m Machine) discardStandby(ctx context.Context) error {
 		return err
 	}
 	if !health.HasPrimary() { // this machine may have the only copy of acknowledged writes
-		return systemd.AddUnitLog(ctx, errors.New("the database has no primary: start the other nodes"), patroniUnit)
+		return systemd.AddUnitLog(ctx, errors.New("the database has no primary: start the other nodes, or run `sotto setup recover`"), patroniUnit)
 	}
 	const aside = postgresDataDir + ".discarded"
 	fmt.Fprintf(m.Out, "This standby cannot catch up, so it copies the primary again. Its old data is in %s.\n", aside)
@@ -197,5 +213,13 @@ func eraseEtcdData(ctx context.Context) error {
 	if err := systemd.Control(ctx, "stop", etcdUnit); err != nil {
 		return err
 	}
-	return os.RemoveAll(etcdDataDir + "/member")
+	// A member with a part of its data could vote without remembering its promises.
+	const erased = etcdDataDir + "/erased"
+	if err := os.RemoveAll(erased); err != nil || !exists(etcdDataDir+"/member") {
+		return err
+	}
+	if err := os.Rename(etcdDataDir+"/member", erased); err != nil {
+		return err
+	}
+	return errors.Join(atomicfile.Sync(etcdDataDir), os.RemoveAll(erased))
 }

@@ -1,0 +1,57 @@
+package clustersetup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+
+	"golang.org/x/term"
+
+	"github.com/sotto-edge/sotto/cmd/internal/cli"
+	"github.com/sotto-edge/sotto/internal/feature/cluster/provision"
+)
+
+type confirmation struct {
+	Yes bool `help:"Do not ask. Without a terminal, the command only prints its plan unless it has this flag."`
+}
+
+// confirmPlan fails unless the operator agrees, at a terminal or with --yes.
+func (c confirmation) confirmPlan(env cli.Environment) error {
+	if c.Yes {
+		return nil
+	}
+	if in, ok := env.In.(*os.File); !ok || !term.IsTerminal(int(in.Fd())) {
+		return errors.New("nothing was changed; confirm with --yes")
+	}
+	fmt.Fprint(env.Err, "Continue? [y/N]: ")
+	var answer string
+	if _, err := fmt.Fscanln(env.In, &answer); err != nil || !strings.EqualFold(answer, "y") && !strings.EqualFold(answer, "yes") {
+		return errors.New("canceled; nothing was changed")
+	}
+	return nil
+}
+
+// runRecovery leaves the signals alone, so that one also ends the question. Each step can be interrupted.
+func (c confirmation) runRecovery(env cli.Environment, p Program, cfg provision.RecoveryConfig) error {
+	cfg.Confirm = func() error { return c.confirmPlan(env) }
+	return p.Node.RecoverDatabase(context.Background(), cfg)
+}
+
+type recoverDatabase struct {
+	Off []string `help:"Node whose server does not answer, and whose machine you have confirmed to be off. Repeat it for several." placeholder:"NAME"`
+	confirmation
+}
+
+// Run recovers the database.
+func (c recoverDatabase) Run(env cli.Environment, p Program) error {
+	return c.runRecovery(env, p, provision.RecoveryConfig{Off: c.Off})
+}
+
+type replaceKeys struct{ confirmation }
+
+// Run replaces the database's CA and passwords.
+func (c replaceKeys) Run(env cli.Environment, p Program) error {
+	return c.runRecovery(env, p, provision.RecoveryConfig{ReplaceKeys: true})
+}

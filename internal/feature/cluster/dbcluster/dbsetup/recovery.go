@@ -1,0 +1,174 @@
+package dbsetup
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net/netip"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/sotto-edge/sotto/internal/feature/cluster/dbcluster"
+	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
+	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/system/systemd"
+)
+
+const (
+	// recoveryFile holds a Recovery from its first irreversible step until its end.
+	recoveryFile = dbcluster.ConfigDir + "/recovery.json"
+	// patroniKeys is the prefix of Patroni's keys in etcd.
+	patroniKeys = "service/sotto/"
+	// givenUpKeys is the prefix of a key for each server that must set its data aside before it joins.
+	givenUpKeys = "given-up/"
+)
+
+// ReadUnfinishedRecovery returns the recovery that was interrupted on this machine, if there is one.
+func ReadUnfinishedRecovery() (r Recovery, ok bool, _ error) {
+	text, err := os.ReadFile(recoveryFile)
+	if errors.Is(err, fs.ErrNotExist) {
+		return r, false, nil
+	} else if err == nil {
+		err = json.Unmarshal(text, &r)
+	}
+	if err != nil {
+		return r, false, fmt.Errorf("read %s: %w", recoveryFile, err)
+	}
+	return r, true, nil
+}
+
+// CheckRecoveryFinished returns an error while this machine's keys are half replaced.
+func CheckRecoveryFinished() error {
+	r, _, err := ReadUnfinishedRecovery()
+	if r.Alone {
+		return errors.New("a recovery of the database, or a replacement of its keys, was interrupted: run `sotto setup recover` to finish it")
+	}
+	return err
+}
+
+func (r Recovery) save() error {
+	text, err := json.Marshal(r)
+	if err != nil {
+		return err
+	}
+	return atomicfile.Put(recoveryFile, text, 0o600)
+}
+
+// FinishRecovery follows the last step of a recovery.
+func FinishRecovery() error {
+	return errors.Join(os.RemoveAll(recoveryFile), atomicfile.Sync(dbcluster.ConfigDir))
+}
+
+// PromoteCopy carries out a recovery that is not Alone: it makes the source the only candidate for
+// Patroni's election. A server that is given up loses its membership of etcd, without which its
+// Patroni does not start. Follow it with [Machine.ReportLoss].
+func (m Machine) PromoteCopy(ctx context.Context, c Cluster, r Recovery) error {
+	etcd, err := newEtcdClient(c)
+	if err != nil {
+		return err
+	}
+	if err := r.save(); err != nil {
+		return err
+	}
+	return await(ctx, stepTimeout, func(ctx context.Context) error {
+		if err := etcd.checkQuorum(ctx); err != nil {
+			return err
+		}
+		for _, addr := range r.GivenUp {
+			if err := etcd.writeKey(ctx, givenUpKeys+formatName(addr), "true"); err != nil {
+				return err
+			}
+			if err := etcd.removeMember(ctx, addr); err != nil {
+				return err
+			}
+		}
+		if leader, err := etcd.readKey(ctx, patroniKeys+"leader"); err != nil || leader != "" {
+			return err
+		}
+		// Without these keys, Patroni does not know how far the former primary was ahead.
+		for _, key := range []string{"status", "optime", "failover"} {
+			if err := etcd.deleteKey(ctx, patroniKeys+key); err != nil {
+				return err
+			}
+		}
+		if err := etcd.writeKey(ctx, patroniKeys+"sync", fmt.Sprintf(`{"leader":%q,"sync_standby":null}`, formatName(r.Source))); err != nil {
+			return err
+		}
+		return etcd.updateSettings(ctx, func(settings map[string]any) { delete(settings, "pause") })
+	})
+}
+
+// updateSettings changes Patroni's dynamic configuration.
+func (e *etcdClient) updateSettings(ctx context.Context, change func(map[string]any)) error {
+	text, err := e.readKey(ctx, patroniKeys+"config")
+	if err != nil {
+		return err
+	}
+	changed, err := changeSettings([]byte(text), change)
+	if err != nil {
+		return err
+	}
+	return e.writeKey(ctx, patroniKeys+"config", changed)
+}
+
+func changeSettings(text []byte, change func(map[string]any)) (string, error) {
+	var settings map[string]any
+	if json.Unmarshal(text, &settings) != nil || len(settings) == 0 {
+		return "", errors.New("etcd lacks the configuration of Patroni")
+	}
+	change(settings)
+	text, err := json.Marshal(settings)
+	return string(text), err
+}
+
+// ReportLoss waits for the primary. If the recovery may have lost writes, it then makes the processes
+// treat each database as one that went back in time.
+func (m Machine) ReportLoss(ctx context.Context, c Cluster, r Recovery) error {
+	etcd, err := newEtcdClient(c)
+	if err != nil {
+		return err
+	}
+	return systemd.AddUnitLog(ctx, await(ctx, stepTimeout, func(ctx context.Context) error {
+		primary, err := etcd.findWritable(ctx, r)
+		if err != nil || !r.MayLose {
+			return err
+		}
+		row, err := etcd.queryServer(ctx, primary, "postgres", "SELECT string_agg(datname, ' ') FROM pg_database WHERE datname ~ '^sotto_[a-z]+$'")
+		if err != nil {
+			return err
+		}
+		for database := range strings.FieldsSeq(row[0]) {
+			// A standby may still be missing. It receives this commit before any later one.
+			if _, err := etcd.queryServer(ctx, primary, database, "SET synchronous_commit = local; "+store.FormatLossReport(r.LastWrite)); err != nil {
+				return fmt.Errorf("report the loss in %s: %w", database, err)
+			}
+		}
+		return nil
+	}), patroniUnit)
+}
+
+// findWritable returns the primary. Patroni may have elected another server than the source.
+func (e *etcdClient) findWritable(ctx context.Context, r Recovery) (netip.Addr, error) {
+	hosts := slices.DeleteFunc(append([]netip.Addr{r.Source}, e.hosts...), func(host netip.Addr) bool { return slices.Contains(r.GivenUp, host) })
+	for _, server := range e.surveyServers(ctx, hosts) {
+		if server.isLeader && server.isWritable {
+			return server.addr, nil
+		}
+	}
+	return netip.Addr{}, errors.New("no server has become the primary")
+}
+
+// setAsideIfGivenUp precedes the join of etcd, which would let Patroni rewind this machine's data.
+func (m Machine) setAsideIfGivenUp(ctx context.Context, etcd *etcdClient) error {
+	key := givenUpKeys + formatName(m.Addr)
+	if value, err := etcd.readKey(ctx, key); err != nil || value == "" {
+		return err
+	}
+	if err := m.setDataAside(ctx); err != nil {
+		return err
+	}
+	return etcd.deleteKey(ctx, key)
+}
