@@ -138,7 +138,7 @@ func (c *edgeCluster) loseTwoNodesAtOnce(t *testing.T) {
 // expectOutageUntilReturn checks that one machine serves nobody, and that two do.
 func (c *edgeCluster) expectOutageUntilReturn(t *testing.T, m meeting, returning, last *clusterMachine) {
 	survivor := c.nodes[slices.IndexFunc(c.nodes, func(n *clusterMachine) bool { return n != returning && n != last })]
-	must.Succeed(t, contains(survivor.awaitFinding("fewer than two of its machines"), "start the machine", "`sotto-edge setup recover` on node "+survivor.name))
+	must.Succeed(t, contains(survivor.awaitFinding("fewer than two of its machines"), "start the machine", "`sotto-edge setup recover --off ", "` on node "+survivor.name))
 	direct := edgeCluster{server: server{t, survivor.address + ":443", c.roots}, ownerToken: c.ownerToken}
 	_, err := direct.openRoom(t.Context())
 	hasMedia, joinErr := m.hasMedia(15*time.Second), direct.joinRoom(t.Context(), m.room)

@@ -103,6 +103,7 @@ func TestClusterStatusIsTheRunbook(t *testing.T) {
 
 	c.hangPatroni(t)
 	c.stopStandbys(t)
+	c.stopAllServers()
 	c.cloneOntoSmallDisk(t)
 
 	primary, synchronous, other := c.listRoles()
@@ -174,6 +175,28 @@ func (c *edgeCluster) stopStandbys(t *testing.T) {
 	awaitRedundancy(primary)
 	running.expectMedia()
 	running.leave()
+}
+
+// stopAllServers stops the primary last, so that no other server may be promoted.
+func (c *edgeCluster) stopAllServers() {
+	primary, synchronous, other := c.listRoles()
+	other.run("systemctl stop sotto-patroni")
+	synchronous.run("systemctl stop sotto-patroni")
+	primary.await(psql+"'SHOW synchronous_standby_names'", "*")
+	primary.run("systemctl stop sotto-patroni")
+	other.run("systemctl start sotto-patroni")
+	synchronous.run("systemctl start sotto-patroni")
+	other.followRemedy("no primary, and its server on node "+primary.name+" does not run", c.nodes)
+	awaitRedundancy(primary)
+
+	primary, synchronous, other = c.listRoles()
+	for _, m := range []*clusterMachine{other, synchronous, primary} {
+		m.run("systemctl stop sotto-patroni")
+	}
+	for _, finding := range []string{"Patroni does not answer on node " + primary.name, "writes wait for a standby", "is neither the primary nor a standby"} {
+		primary.followRemedy(finding, c.nodes)
+	}
+	awaitRedundancy(primary)
 }
 
 // cloneOntoSmallDisk strands a standby whose disk holds only one copy.

@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"slices"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
@@ -129,19 +130,29 @@ func (o *Observer) IsHung(ctx context.Context, host netip.Addr) bool {
 
 // ListUnreachable returns the known servers whose port accepts no connection from this machine. A standby
 // connects to the primary, so it streams even behind a firewall that would make it useless after a promotion.
-func (o *Observer) ListUnreachable(ctx context.Context, port uint16) []netip.Addr {
+// Those of them that send no refusal either are also silent, which tells a firewall from a stopped server.
+func (o *Observer) ListUnreachable(ctx context.Context, port uint16) (unreachable, silent []netip.Addr) {
 	hosts, _ := pgconfig.ReadBuiltinHosts(o.hostsFile) // ReadHealth reports a failure
+	errs := make([]error, len(hosts))
 	var dialing sync.WaitGroup
 	for i, host := range hosts {
 		dialing.Go(func() {
-			if conn, err := new(net.Dialer).DialContext(ctx, "tcp", netip.AddrPortFrom(host, port).String()); err == nil {
+			var conn net.Conn
+			if conn, errs[i] = new(net.Dialer).DialContext(ctx, "tcp", netip.AddrPortFrom(host, port).String()); errs[i] == nil {
 				_ = conn.Close() // nothing was sent
-				hosts[i] = netip.Addr{}
 			}
 		})
 	}
 	dialing.Wait()
-	return slices.DeleteFunc(hosts, func(host netip.Addr) bool { return !host.IsValid() })
+	for i, err := range errs {
+		if err != nil {
+			unreachable = append(unreachable, hosts[i])
+		}
+		if err != nil && !errors.Is(err, syscall.ECONNREFUSED) {
+			silent = append(silent, hosts[i])
+		}
+	}
+	return unreachable, silent
 }
 
 var activePeer = lazyregexp.New(`(?m)^etcd_network_active_peers\{.*\} [1-9]`)

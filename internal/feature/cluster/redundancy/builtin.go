@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/sotto-edge/sotto/internal/feature/cluster/dbcluster"
@@ -23,6 +24,7 @@ type builtinState struct {
 	answers     bool         // an instance of Patroni has answered, so etcd has a quorum
 	commits     bool         // this node's recent writes have succeeded
 	unreachable []netip.Addr // servers whose PostgreSQL accepts no connection from this node
+	silentPeers []netip.Addr // servers whose port for the peers of etcd does not even refuse one
 	self        node.ID
 	nodes       []node.Info // sorted, so that all nodes name the same one in a remedy
 }
@@ -40,9 +42,9 @@ func observeBuiltin(ctx context.Context, self node.ID, nodes []node.Info, isInte
 	s := builtinState{self: self, nodes: slices.SortedFunc(slices.Values(nodes), func(a, b node.Info) int { return cmp.Compare(a.ID, b.ID) })}
 	var lostPeers []netip.Addr
 	var probes sync.WaitGroup
-	probes.Go(func() { s.unreachable = observer.ListUnreachable(ctx, dbcluster.PostgresPort) })
+	probes.Go(func() { s.unreachable, _ = observer.ListUnreachable(ctx, dbcluster.PostgresPort) })
 	if isInteractive { // etcd logs each probe, but version 3.5 takes minutes to notice a silent peer itself
-		probes.Go(func() { lostPeers = observer.ListUnreachable(ctx, dbcluster.EtcdPeerPort) })
+		probes.Go(func() { lostPeers, s.silentPeers = observer.ListUnreachable(ctx, dbcluster.EtcdPeerPort) })
 	}
 	health, err := observer.ReadHealth(ctx)
 	probes.Wait()
@@ -125,12 +127,18 @@ func (s builtinState) diagnose() builtinFinding {
 
 // formatRecovery prefers the return of a machine, which loses nothing.
 func (s builtinState) formatRecovery() string {
+	var off []string
+	for _, n := range s.nodes {
+		if s.hasServer(n) && isDown(n, s.FindServer(getAddress(n))) {
+			off = append(off, "--off "+string(n.ID))
+		}
+	}
 	survivor := s.findNode(isRunning).ID
 	switch down := s.findNode(isDown).ID; {
 	case survivor == "":
 		return "start the machines of the database; if all are lost for good, restore a backup on a new server"
 	case down != "":
-		return fmt.Sprintf("start the machine of node %s; if no lost machine can return, run `sotto setup recover` on node %s", down, survivor)
+		return fmt.Sprintf("start the machine of node %s; if no lost machine can return, run `sotto setup recover %s` on node %s", down, strings.Join(off, " "), survivor)
 	}
 	return fmt.Sprintf("if this lasts for a minute, run `sotto setup recover` on node %s", survivor)
 }
@@ -138,10 +146,15 @@ func (s builtinState) formatRecovery() string {
 // diagnoseOutage explains why there is no primary.
 func (s builtinState) diagnoseOutage() (found, remedy string) {
 	stopped := s.findNode(func(n node.Info, server dbcluster.Server) bool { return n.Reachable() && !server.Addr.IsValid() }).ID
+	filtered := s.findNode(func(n node.Info, _ dbcluster.Server) bool {
+		return n.Reachable() && slices.Contains(s.silentPeers, getAddress(n))
+	}).ID
 	running := s.findNode(isRunning).ID
 	switch {
 	case !s.answers && s.countServers(node.Info.Reachable) < 2 && len(s.Known) > 1:
 		return "the database has no primary, because fewer than two of its machines are running", s.formatRecovery()
+	case !s.answers && filtered != "":
+		return fmt.Sprintf("node %s cannot reach the database server on node %s", s.self, filtered), firewallRemedy
 	case !s.answers && s.Votes:
 		return fmt.Sprintf("Patroni does not answer on node %s", s.self), formatRepair(s.self)
 	case !s.answers && len(s.Known) == 1 && running != "":

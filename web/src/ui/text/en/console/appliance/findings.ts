@@ -309,7 +309,7 @@ const findings = [
   'since the recovery, writes are on one disk until a standby has joined; {phrase}',
   'the database server on node {node} is down',
   'start that machine; if it is lost for good, run `sotto ctl node remove {node}` on node {other}',
-  'start the machine of node {node}; if no lost machine can return, run `sotto setup recover` on node {other}',
+  'start the machine of node {node}; if no lost machine can return, run `sotto setup recover {name}` on node {other}',
   'start the machines of the database; if all are lost for good, restore a backup on a new server',
   'add a machine: pipe `sotto setup invite` on node {node} into `sotto setup join` there',
   'if this lasts for a minute, run `sotto setup recover` on node {node}',

@@ -308,7 +308,7 @@ export default {
   'since the recovery, writes are on one disk until a standby has joined; {phrase}': '復旧後、スタンバイが参加するまでは、書き込みは 1 台のディスクにのみ保存されます。{phrase}',
   'the database server on node {node} is down': 'ノード {node} のデータベースサーバーが停止しています',
   'start that machine; if it is lost for good, run `sotto ctl node remove {node}` on node {other}': 'そのマシンを起動してください。マシンを完全に失った場合は、ノード {other} で `sotto ctl node remove {node}` を実行してください',
-  'start the machine of node {node}; if no lost machine can return, run `sotto setup recover` on node {other}': 'ノード {node} のマシンを起動してください。停止したマシンをどれも戻せない場合は、ノード {other} で `sotto setup recover` を実行してください',
+  'start the machine of node {node}; if no lost machine can return, run `sotto setup recover {name}` on node {other}': 'ノード {node} のマシンを起動してください。停止したマシンをどれも戻せない場合は、ノード {other} で `sotto setup recover {name}` を実行してください',
   'start the machines of the database; if all are lost for good, restore a backup on a new server': 'データベースのマシンを起動してください。すべて失った場合は、新しいサーバーにバックアップを復元してください',
   'add a machine: pipe `sotto setup invite` on node {node} into `sotto setup join` there': 'マシンを追加してください。ノード {node} の `sotto setup invite` の出力を、新しいマシンの `sotto setup join` にパイプで渡します',
   'if this lasts for a minute, run `sotto setup recover` on node {node}': 'この状態が 1 分以上続く場合は、ノード {node} で `sotto setup recover` を実行してください',
