@@ -36,7 +36,9 @@ type Health struct {
 	Replication
 	// Votes reports whether this machine has a member of etcd that votes and belongs to a quorum.
 	Votes bool
-	Peers int // other members to which that member is connected
+	// Leaderless reports whether that member runs without a quorum.
+	Leaderless bool
+	Peers      int // other members to which that member is connected
 }
 
 // Replication is a part of Patroni's dynamic configuration. It is known only while there is a primary.
@@ -88,7 +90,8 @@ type primaryStatus struct {
 	}
 }
 
-// ReadHealth fails if no instance of Patroni answers, which is also the case while etcd has no quorum.
+// ReadHealth fails if no instance of Patroni answers. While etcd has no quorum, one may answer with the
+// last state, whose keys then never expire.
 func (o *Observer) ReadHealth(ctx context.Context) (Health, error) {
 	h := o.readEtcd(ctx)
 	h.Known, _ = pgconfig.ReadBuiltinHosts(o.hostsFile) // fetchTopology reports a failure
@@ -165,7 +168,8 @@ func (o *Observer) readEtcd(ctx context.Context) Health {
 	}
 	metrics, _ := fetchPage(ctx, transport, "http://etcd/metrics") // a member that is down has no vote
 	return Health{
-		Peers: len(activePeer().FindAll(metrics, -1)),
-		Votes: bytes.Contains(metrics, []byte("\netcd_server_has_leader 1\n")) && bytes.Contains(metrics, []byte("\netcd_server_is_learner 0\n")),
+		Leaderless: bytes.Contains(metrics, []byte("\netcd_server_has_leader 0\n")),
+		Peers:      len(activePeer().FindAll(metrics, -1)),
+		Votes:      bytes.Contains(metrics, []byte("\netcd_server_has_leader 1\n")) && bytes.Contains(metrics, []byte("\netcd_server_is_learner 0\n")),
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/placement"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/proxy"
+	"github.com/sotto-edge/sotto/internal/feature/cluster/redundancy"
 	"github.com/sotto-edge/sotto/internal/signaling/roomcopy"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/system/cadence"
@@ -60,7 +61,7 @@ func (r *Routing) DescribeCut() (found, remedy string) {
 	case r.lossy.isSuspended.Load():
 		return found, "repair the link between the sites, which loses too many packets"
 	case !r.directory.HasLostRegion():
-		return found, "restore the primary and its synchronous standby, or promote the standby"
+		return found, redundancy.PrimaryRemedy
 	}
 	return found, "restore the link between the sites; if the database is at this site, check that PostgreSQL runs"
 }

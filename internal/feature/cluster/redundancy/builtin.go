@@ -21,10 +21,11 @@ const (
 // builtinState is what one node knows about the built-in database.
 type builtinState struct {
 	dbcluster.Health
-	answers     bool         // an instance of Patroni has answered, so etcd has a quorum
+	answers     bool         // an instance of Patroni has answered
 	commits     bool         // this node's recent writes have succeeded
 	unreachable []netip.Addr // servers whose PostgreSQL accepts no connection from this node
-	silentPeers []netip.Addr // servers whose port for the peers of etcd does not even refuse one
+	lostPeers   []netip.Addr // servers whose etcd accepts none; known only while an operator waits
+	silentPeers []netip.Addr // those of them that send no refusal either
 	self        node.ID
 	nodes       []node.Info // sorted, so that all nodes name the same one in a remedy
 }
@@ -40,16 +41,15 @@ func observeBuiltin(ctx context.Context, self node.ID, nodes []node.Info, isInte
 	defer cancel()
 	observer := dbcluster.NewObserver()
 	s := builtinState{self: self, nodes: slices.SortedFunc(slices.Values(nodes), func(a, b node.Info) int { return cmp.Compare(a.ID, b.ID) })}
-	var lostPeers []netip.Addr
 	var probes sync.WaitGroup
 	probes.Go(func() { s.unreachable, _ = observer.ListUnreachable(ctx, dbcluster.PostgresPort) })
 	if isInteractive { // etcd logs each probe, but version 3.5 takes minutes to notice a silent peer itself
-		probes.Go(func() { lostPeers, s.silentPeers = observer.ListUnreachable(ctx, dbcluster.EtcdPeerPort) })
+		probes.Go(func() { s.lostPeers, s.silentPeers = observer.ListUnreachable(ctx, dbcluster.EtcdPeerPort) })
 	}
 	health, err := observer.ReadHealth(ctx)
 	probes.Wait()
 	s.Health, s.answers = health, err == nil
-	if slices.ContainsFunc(nodes, func(n node.Info) bool { return slices.Contains(lostPeers, getAddress(n)) }) {
+	if slices.ContainsFunc(nodes, func(n node.Info) bool { return slices.Contains(s.lostPeers, getAddress(n)) }) {
 		s.Peers = 0
 	}
 	return s
@@ -150,16 +150,17 @@ func (s builtinState) diagnoseOutage() (found, remedy string) {
 		return n.Reachable() && slices.Contains(s.silentPeers, getAddress(n))
 	}).ID
 	running := s.findNode(isRunning).ID
+	isCurrent := s.answers && (s.Votes || !s.Leaderless && len(s.lostPeers) < 2) // it takes a quorum to replace old keys
 	switch {
-	case !s.answers && s.countServers(node.Info.Reachable) < 2 && len(s.Known) > 1:
+	case s.countServers(node.Info.Reachable) < 2 && len(s.Known) > 1 && !s.Votes:
 		return "the database has no primary, because fewer than two of its machines are running", s.formatRecovery()
-	case !s.answers && filtered != "":
+	case !isCurrent && filtered != "":
 		return fmt.Sprintf("node %s cannot reach the database server on node %s", s.self, filtered), firewallRemedy
-	case !s.answers && s.Votes:
+	case !isCurrent && s.Votes:
 		return fmt.Sprintf("Patroni does not answer on node %s", s.self), formatRepair(s.self)
-	case !s.answers && len(s.Known) == 1 && running != "":
+	case !isCurrent && len(s.Known) == 1 && running != "":
 		return fmt.Sprintf("Patroni does not answer on node %s", running), formatRepair(running)
-	case !s.answers:
+	case !isCurrent:
 		return fmt.Sprintf("Patroni does not answer node %s, or etcd has no quorum", s.self), s.formatRecovery()
 	case s.HasLeader:
 		return fmt.Sprintf("the primary of the database does not answer node %s", s.self), failoverRemedy

@@ -51,15 +51,24 @@ func TestBuiltinDiagnosis(t *testing.T) {
 			keepServers(s, 1)
 			s.nodes, s.Strict, s.Suspended = s.nodes[:1], false, true
 		}, "writes are on one disk", "`sotto setup join`", false},
-		"both standbys stopped":        {func(s *builtinState) { keepServers(s, 1) }, "writes wait", repair + "n1", true},
-		"both standbys lost":           {func(s *builtinState) { loseMachines(s, 1) }, "writes wait", recovery, true},
-		"no candidate":                 {func(s *builtinState) { loseMachines(s, 2); losePrimary(s) }, "every write", "start the machine of node n2; if no lost machine can return, run `sotto setup recover --off n2`", true},
-		"the candidate stopped":        {func(s *builtinState) { keepServers(s, 2); losePrimary(s) }, "node n2 does not run", repair + "n2", true},
-		"paused without primary":       {func(s *builtinState) { losePrimary(s); s.Paused = true }, "paused", "pause=false", true},
-		"during a failover":            {func(s *builtinState) { losePrimary(s); s.HasLeader = true }, "does not answer", "wait", true},
-		"only Patroni is cut off":      {func(s *builtinState) { loseQuorum(s); s.commits, s.Votes = true, true }, "does not answer", "8451", false},
-		"one machine":                  {func(s *builtinState) { loseMachines(s, 1); loseQuorum(s) }, "fewer than two", recovery, true},
-		"no machine":                   {func(s *builtinState) { loseMachines(s, 0); loseQuorum(s); s.self = "n3" }, "fewer than two", "restore a backup", true},
+		"both standbys stopped":   {func(s *builtinState) { keepServers(s, 1) }, "writes wait", repair + "n1", true},
+		"both standbys lost":      {func(s *builtinState) { loseMachines(s, 1) }, "writes wait", recovery, true},
+		"no candidate":            {func(s *builtinState) { loseMachines(s, 2); losePrimary(s) }, "every write", "start the machine of node n2; if no lost machine can return, run `sotto setup recover --off n2`", true},
+		"the candidate stopped":   {func(s *builtinState) { keepServers(s, 2); losePrimary(s) }, "node n2 does not run", repair + "n2", true},
+		"paused without primary":  {func(s *builtinState) { losePrimary(s); s.Paused = true }, "paused", "pause=false", true},
+		"during a failover":       {func(s *builtinState) { losePrimary(s); s.HasLeader = true }, "does not answer", "wait", true},
+		"only Patroni is cut off": {func(s *builtinState) { loseQuorum(s); s.commits, s.Votes = true, true }, "does not answer", "8451", false},
+		"one machine":             {func(s *builtinState) { loseMachines(s, 1); loseQuorum(s) }, "fewer than two", recovery, true},
+		"no machine":              {func(s *builtinState) { loseMachines(s, 0); loseQuorum(s); s.self = "n3" }, "fewer than two", "restore a backup", true},
+		"old keys on one machine": {func(s *builtinState) {
+			loseMachines(s, 1)
+			losePrimary(s)
+			s.HasLeader, s.Votes, s.Leaderless = true, false, true
+		}, "fewer than two", recovery, true},
+		"old keys in another node's etcd": {func(s *builtinState) {
+			losePrimary(s)
+			s.HasLeader, s.Votes, s.lostPeers = true, false, s.Known[:2]
+		}, "no quorum", "`sotto setup recover` on node n0", true},
 		"etcd lost everywhere":         {loseQuorum, "no quorum", "`sotto setup recover` on node n0", true},
 		"a firewall breaks the quorum": {func(s *builtinState) { loseQuorum(s); s.silentPeers = s.Known[1:] }, "cannot reach", "8454", true},
 		"no Patroni runs":              {func(s *builtinState) { loseQuorum(s); s.Votes = true }, "on node n0", repair + "n0", true},

@@ -24,6 +24,9 @@ var selectServerState = new(store.Domain).Query(`SELECT count(*), count(*) FILTE
 	current_setting('max_connections')::bigint, (extract(epoch FROM clock_timestamp()) * 1000)::bigint
 	FROM pg_stat_replication`)
 
+// PrimaryRemedy is the remedy for an outage of the operator's own database.
+const PrimaryRemedy = "restore the primary and its synchronous standby, or promote the standby"
+
 // DatabaseConfig configures [NewDatabaseCheck].
 type DatabaseConfig struct {
 	Database  *store.Monitor
@@ -81,11 +84,14 @@ func NewDatabaseCheck(cfg DatabaseConfig) Check {
 		}
 		switch cut, remedy := cfg.DescribeCut(); {
 		case cut != "":
+			if remedy == PrimaryRemedy && builtin.stopsWrites {
+				remedy = builtin.remedy
+			}
 			reportOutage(fmt.Sprintf("the database does not answer node %s; %s", self, cut), remedy)
 		case builtin.stopsWrites:
 			reportOutage(builtin.found, builtin.remedy)
 		case err != nil:
-			remedy = "restore the primary and its synchronous standby, or promote the standby"
+			remedy = PrimaryRemedy
 			if isBuiltin {
 				remedy = fmt.Sprintf("if this lasts, run `sotto doctor` on node %s", self)
 			}
