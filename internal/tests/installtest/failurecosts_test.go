@@ -3,21 +3,24 @@
 package installtest
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/suite"
+	kmswire "github.com/sotto-edge/sotto/kms/wire"
 )
 
 // TestFailureCostsWithBuiltinDatabase observes the rows of "What each failure costs" that concern the database.
 func TestFailureCostsWithBuiltinDatabase(t *testing.T) {
 	c := formEdgeCluster(t, func(*clusterMachine) {})
 	c.closeRoom(c.nodes[0])
-	for _, row := range []func(*testing.T){c.loseOwnerWithoutDatabase, c.isolateOwner, c.loseNodeDuringWrite, c.loseTwoNodesInTurn, c.loseTwoNodesAtOnce} {
+	for _, row := range []func(*testing.T){c.loseOwnerWithoutDatabase, c.isolateOwner, c.loseTwoNodesInTurn, c.loseTwoNodesAtOnce} {
 		awaitRedundancy(c.nodes...)
 		row(t)
 		c.awaitNewMeeting()
@@ -98,23 +101,6 @@ func (c *edgeCluster) isolateOwner(t *testing.T) {
 	m.abandon()
 }
 
-// loseNodeDuringWrite holds a lock as a node's transaction does. The node is no primary, whose loss is a failover.
-func (c *edgeCluster) loseNodeDuringWrite(t *testing.T) {
-	primary, _, other := c.listRoles()
-	const lock = "LOCK TABLE store_lane IN SHARE ROW EXCLUSIVE MODE"
-	// The trigger keeps the node's next commit open, with a lock that all writers need.
-	primary.run(fmt.Sprintf(`psql -h /run/sotto-postgres -p 8451 -U postgres sotto_core -v ON_ERROR_STOP=1 <<'EOF'
-		CREATE FUNCTION pause() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN %s; PERFORM pg_sleep(3); RETURN NULL; END $$;
-		CREATE TRIGGER pause BEFORE INSERT ON store_lane WHEN (inet_client_addr() = '%s') EXECUTE FUNCTION pause();`+"\nEOF", lock, other.address))
-	primary.await(psql+`"SELECT client_addr FROM pg_stat_activity WHERE wait_event = 'PgSleep'"`, other.address)
-	lostAt := time.Now()
-	cutPower(other)
-	c.awaitNewMeeting()
-	t.Logf("after the loss of a node during a write, a new meeting took %.1f s", time.Since(lostAt).Seconds())
-	primary.run(psql + "'DROP FUNCTION pause CASCADE' sotto_core")
-	other.powerOn(t)
-}
-
 func (c *edgeCluster) loseTwoNodesInTurn(t *testing.T) {
 	m, first := c.holdProtectedMeeting()
 	cutPower(first)
@@ -170,4 +156,60 @@ func (c *edgeCluster) changeAddresses(t *testing.T) {
 	restart("198.18.1.2", "198.18.1.")
 	c.awaitNewMeeting()
 	c.expectClosedRooms()
+}
+
+// TestServicesWithBuiltinDatabase observes the rows about a service that cannot write, a hung Patroni, and
+// a loss of power during a write.
+func TestServicesWithBuiltinDatabase(t *testing.T) {
+	nodes := selectSystem().formCluster(t, "sotto")
+	primary, synchronous, other := (&edgeCluster{nodes: nodes}).listRoles()
+	client := other.connectDirectly(other.shared)
+	key := client.createKey(client.connectKMS(""))
+
+	const databases = "for database in sotto_kms sotto_identity; do " + psql
+	primary.run(databases + `"CREATE FUNCTION refuse() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RAISE disk_full; END';
+		CREATE TRIGGER refuse BEFORE INSERT ON store_lane WHEN (inet_client_addr() = '` + other.address + `') EXECUTE FUNCTION refuse()" $database; done`)
+	other.await("journalctl -u 'sotto*' | grep -c 'database does not commit writes' | grep -vx '[01]'")
+	<-time.After(5 * time.Second) // until the appliance has asked both services
+	client.expectKey(client.createKey(client.connectKMS("")))
+	primary.run(databases + "'DROP FUNCTION refuse CASCADE' $database; done")
+
+	must.Succeed(t, contains(other.run("dpkg --force-unsafe-io -i /mnt/test/sotto_*.deb 2>&1 | grep -c 'previous settings' || true"), "0"))
+	primary.await("sotto ctl cluster status", "N+1 holds")
+	primary.run("kill -STOP $(systemctl show --value --property=MainPID sotto-patroni)")
+	must.WaitFor(t, "the standby's promotion", synchronous.isPrimary)
+	for _, role := range []string{"sotto_core", "sotto_kms", "sotto_identity"} {
+		synchronous.await(psql+`"SELECT count(DISTINCT client_addr) FROM pg_stat_activity WHERE usename = '`+role+`'"`, "3")
+	}
+	other.await(awaitKMS, email)
+	client.expectKey(key)
+	synchronous.followRemedy("node "+primary.name+" is neither", nodes)
+	primary.await("sotto ctl cluster status", "N+1 holds")
+	loseNodeDuringWrite(t, nodes)
+}
+
+// loseNodeDuringWrite cuts the power of a node whose transaction holds the head of the KMS's audit chain.
+func loseNodeDuringWrite(t *testing.T, nodes []*clusterMachine) {
+	primary, _, doomed := (&edgeCluster{nodes: nodes}).listRoles()
+	doomedKeys := doomed.connectDirectly(doomed.shared).connectKMS("")
+	client := primary.connectDirectly(primary.shared)
+	keys := client.connectKMS("")
+	client.createKey(keys)
+	primary.run(psql + `"CREATE FUNCTION pause() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM pg_sleep(2); RETURN NULL; END';
+		CREATE TRIGGER pause AFTER UPDATE ON audit_head FOR EACH ROW WHEN (inet_client_addr() = '` + doomed.address + `') EXECUTE FUNCTION pause()" sotto_kms`)
+	ctx, cancel := context.WithCancel(t.Context())
+	var writing sync.WaitGroup
+	defer writing.Wait()
+	defer cancel()
+	writing.Go(func() {
+		for ctx.Err() == nil {
+			_, _ = doomedKeys.CreateResource(ctx, kmswire.NewResource{}) // the node is lost during one
+		}
+	})
+	primary.await(psql+`"SELECT client_addr FROM pg_stat_activity WHERE wait_event = 'PgSleep' AND query_start > now() - interval '1s'"`, doomed.address)
+	lostAt := time.Now()
+	cutPower(doomed)
+	cancel()
+	client.createKey(keys)
+	t.Logf("after the loss of a node during a write, a new key took %.1f s", time.Since(lostAt).Seconds())
 }
