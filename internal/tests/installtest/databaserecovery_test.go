@@ -88,8 +88,55 @@ func TestDatabaseRecoveryWithNewKeys(t *testing.T) {
 	d := startRecoveryDrill(t)
 	d.recoverFromOneMachine(t)
 	d.recoverWithoutEtcd(t)
-	replaceDatabaseKeys(t, d.nodes)
-	d.expectService(d.nodes[2])
+	d.followStepsAfterCompromise(t)
+}
+
+// TestDatabaseKeysOfSotto replaces the keys on protected machines with all services, and then restores
+// a backup that has the former passwords.
+func TestDatabaseKeysOfSotto(t *testing.T) {
+	nodes := selectSystem().formCluster(t, "sotto")
+	first := nodes[0]
+	single := first.connectDirectly(first.shared)
+	key := single.createKey(single.connectKMS(""))
+	first.await("sotto backup; sotto restore --verify --kit /run/kit; rm -rf /root/backups; cp -a /var/backups/sotto /root/backups")
+
+	primary := replaceDatabaseKeys(t, nodes)
+	for _, m := range listOthers(nodes, primary) {
+		t.Log(m.run(primary.formatJoin(m)))
+	}
+	for _, m := range nodes {
+		m.await(awaitKMS+"; sotto ctl cluster status", email, "N+1 holds")
+		m.run("test ! -e /etc/sotto/kms.pgpass; test ! -e /etc/sotto-database/observer.pem")
+		m.connectDirectly(m.shared).expectKey(key)
+	}
+
+	for _, m := range nodes {
+		m.run("systemctl stop sotto 'sotto@*'")
+	}
+	primary.run(readBlock(t, "reference/cluster.md", "DROP DATABASE"))
+	t.Log(first.run("sotto restore --force --kit /run/kit --from /root/backups"))
+	first.await("systemctl start sotto; "+awaitKMS, email)
+	first.connectDirectly(first.shared).expectKey(key)
+}
+
+// followStepsAfterCompromise replaces the secrets of the database and of the appliance, as docs/security.md says.
+func (d *recoveryDrill) followStepsAfterCompromise(t *testing.T) {
+	primary := replaceDatabaseKeys(t, d.nodes)
+	d.expectService(primary)
+	if health, _ := primary.try("sotto-edge doctor"); strings.Contains(health, "went back to") {
+		t.Errorf("a loss is reported:\n%s", health)
+	}
+	for _, m := range d.nodes {
+		m.run("systemctl stop sotto-edge; sotto-edge ctl cluster leave")
+	}
+	primary.run("cd /var/lib/sotto; rm -rf seed owner-token webhook-secret admin tls; sotto-edge ctl cluster init; systemctl start sotto-edge")
+	others := listOthers(d.nodes, primary)
+	for _, m := range others {
+		t.Log(m.run(primary.formatJoin(m)))
+	}
+	d.awaitThreeServers()
+	d.ownerToken, d.closed = primary.run("cat /var/lib/sotto/owner-token"), nil // all links have ended
+	d.expectService(others[0])
 }
 
 func (d *recoveryDrill) recoverFromOneMachine(t *testing.T) {
@@ -138,7 +185,8 @@ func (d *recoveryDrill) recoverFromOneMachine(t *testing.T) {
 // recoverWithoutEtcd restarts the machines too, so that no PostgreSQL runs.
 func (d *recoveryDrill) recoverWithoutEtcd(t *testing.T) {
 	primary, standbys := d.splitRoles()
-	standbys[0].run("systemctl stop sotto-patroni")
+	// Without its setting, this standby does not catch up during the comparison.
+	standbys[0].run("systemctl stop sotto-patroni; sed -i /^primary_conninfo/d /var/lib/sotto-postgres/data/postgresql.conf")
 	d.expectService(primary)
 	primary.run(psql + "'SET synchronous_commit = local' -c 'CREATE TABLE last_write AS SELECT 42'")
 	for _, m := range d.nodes {
@@ -150,6 +198,7 @@ func (d *recoveryDrill) recoverWithoutEtcd(t *testing.T) {
 	}
 	for _, m := range []*clusterMachine{primary, standbys[1]} {
 		m.expectFailure(recoverCommand+" --yes", "run this command there too")
+		m.await(psql+"'SELECT pg_is_in_recovery()'", "t")
 	}
 	newest := primary
 	out, err := standbys[0].try(recoverCommand + " --yes")
@@ -169,8 +218,8 @@ func (d *recoveryDrill) recoverWithoutEtcd(t *testing.T) {
 }
 
 // replaceDatabaseKeys follows the manual, and checks that the former key and password no longer work.
-func replaceDatabaseKeys(t *testing.T, nodes []*clusterMachine) {
-	primary := nodes[slices.IndexFunc(nodes, (*clusterMachine).isPrimary)]
+func replaceDatabaseKeys(t *testing.T, nodes []*clusterMachine) (primary *clusterMachine) {
+	primary = nodes[slices.IndexFunc(nodes, (*clusterMachine).isPrimary)]
 	primary.run(`install -m 600 /run/credentials/sotto-patroni.service/postgres /run/stolen.pem; umask 077
 		cat /etc/sotto/core.pgpass > /run/stolen.pgpass || systemd-creds decrypt --name=sotto-core.pgpass /etc/sotto/core.pgpass.cred /run/stolen.pgpass`)
 	connect := "psql -w -c SELECT 'host=" + primary.address + " port=8451 sslmode=require "
@@ -184,15 +233,11 @@ func replaceDatabaseKeys(t *testing.T, nodes []*clusterMachine) {
 	primary.expectFailure(withPassword, "password authentication failed")
 	primary.await(primary.program + " ctl conferences open")
 	for _, m := range listOthers(nodes, primary) {
-		m.expectFailure(psql+"'SET statement_timeout = 3000' -c 'SET synchronous_commit = local' -c 'CREATE TABLE fork ()' -v ON_ERROR_STOP=1", "")
-		t.Log(m.run(primary.formatJoin(m)))
-	}
-	for _, m := range nodes {
-		m.await(m.program+" ctl cluster status", "N+1 holds")
-		if health, _ := m.try(m.program + " doctor"); strings.Contains(health, "went back to") {
-			t.Errorf("a loss is reported:\n%s", health)
+		if m.isPrimary() {
+			t.Errorf("%s has become a second primary", m.name)
 		}
 	}
+	return primary
 }
 
 func listOthers(nodes []*clusterMachine, m *clusterMachine) []*clusterMachine {

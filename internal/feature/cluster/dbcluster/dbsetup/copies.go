@@ -27,7 +27,7 @@ import (
 const (
 	// probeTimeout limits each request of a survey.
 	probeTimeout = 3 * time.Second
-	// openCopyFile makes the unit of Patroni start PostgreSQL itself.
+	// openCopyFile exists during the restart in openCopy.
 	openCopyFile = "/run/systemd/system/" + patroniUnit + ".d/50-open-copy.conf"
 )
 
@@ -173,12 +173,11 @@ func (e *etcdClient) readLastWrite(ctx context.Context, host netip.Addr) time.Ti
 
 func hasPostgresData() bool { return exists(postgresDataDir + "/global/pg_control") }
 
-// openCopy starts this machine's PostgreSQL as a standby, which Patroni does not do without etcd. The
-// server runs in Patroni's unit, and Patroni adopts it if etcd returns.
-func openCopy(ctx context.Context, version int) error {
-	dropIn := fmt.Sprintf("%s[Service]\nExecStartPost=-/bin/sh -c 'touch data/standby.signal && %s/pg_ctl start --silent --no-wait --pgdata=%s'\n",
-		header, locatePostgres(version), postgresDataDir)
-	_, err := systemd.PutFiles(systemd.File{Path: openCopyFile, Content: dropIn})
+// openCopy has the script watch-standby start this machine's PostgreSQL as a standby, which Patroni does
+// not do without etcd. Patroni adopts that server if etcd returns. ExecStartPost would not do, because
+// systemd 252 denies it the unit's credentials.
+func (m Machine) openCopy(ctx context.Context, version int) error {
+	_, err := systemd.PutFiles(formatStandbyWatch(m.Addr, version), systemd.File{Path: openCopyFile, Content: header + "[Service]\nEnvironment=OPEN_COPY=1\n"})
 	if err == nil {
 		err = systemd.EnableUnit(ctx, patroniUnit, true)
 	}

@@ -8,7 +8,6 @@ import (
 	"io/fs"
 	"net/netip"
 	"os"
-	"slices"
 	"strings"
 
 	"github.com/sotto-edge/sotto/internal/feature/cluster/dbcluster"
@@ -152,8 +151,7 @@ func (m Machine) ReportLoss(ctx context.Context, c Cluster, r Recovery) error {
 
 // findWritable returns the primary. Patroni may have elected another server than the source.
 func (e *etcdClient) findWritable(ctx context.Context, r Recovery) (netip.Addr, error) {
-	hosts := slices.DeleteFunc(append([]netip.Addr{r.Source}, e.hosts...), func(host netip.Addr) bool { return slices.Contains(r.GivenUp, host) })
-	for _, server := range e.surveyServers(ctx, hosts) {
+	for _, server := range e.surveyServers(ctx, append([]netip.Addr{r.Source}, e.hosts...)) {
 		if server.isLeader && server.isWritable {
 			return server.addr, nil
 		}
@@ -167,8 +165,15 @@ func (m Machine) setAsideIfGivenUp(ctx context.Context, etcd *etcdClient) error 
 	if value, err := etcd.readKey(ctx, key); err != nil || value == "" {
 		return err
 	}
-	if err := m.setDataAside(ctx); err != nil {
+	switch health, err := dbcluster.NewObserver().ReadHealth(ctx); {
+	case err != nil:
 		return err
+	case !health.HasPrimary():
+		return errors.New("a recovery has given this server up, but the database has no primary: run `sotto setup recover` on another server")
+	case !health.FindServer(m.Addr).IsWorking(): // it works if it has returned before that recovery could remove it
+		if err := m.setDataAside(ctx); err != nil {
+			return err
+		}
 	}
 	return etcd.deleteKey(ctx, key)
 }

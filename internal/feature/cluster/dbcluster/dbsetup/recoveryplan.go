@@ -115,6 +115,9 @@ func (m Machine) PlanRecovery(ctx context.Context, c Cluster, request Request) (
 	if _, ok := s.findPrimary(); ok {
 		return r, ErrHasPrimary
 	}
+	if !exists(systemd.UnitDir + "/" + patroniUnit) {
+		return r, errors.New("this node runs no server of the database: run this command on one that does")
+	}
 	if err := m.startOwnServers(ctx, c, s); err != nil {
 		return r, err
 	}
@@ -154,7 +157,7 @@ func (m Machine) startOwnServers(ctx context.Context, c Cluster, s survey) error
 	case s.hasQuorum && !own.hasPatroni:
 		return systemd.EnableUnit(ctx, patroniUnit, true)
 	case !s.hasQuorum && !own.hasCopy() && !own.isEmpty:
-		return openCopy(ctx, c.Version)
+		return m.openCopy(ctx, c.Version)
 	}
 	return nil
 }
