@@ -46,7 +46,8 @@ func (m *clusterMachine) awaitFinding(text string) (remedy string) {
 	return remedy
 }
 
-// followRemedy waits for a finding, and runs the command of its remedy as printed, on the node that it names.
+// followRemedy waits for a finding, and runs the command of its remedy as printed, at a terminal of the node
+// that it names. It answers a question with yes.
 func (m *clusterMachine) followRemedy(text string, nodes []*clusterMachine) (output string) {
 	m.t.Helper()
 	remedy := m.awaitFinding(text)
@@ -54,7 +55,19 @@ func (m *clusterMachine) followRemedy(text string, nodes []*clusterMachine) (out
 	if match == nil {
 		m.t.Fatalf("the remedy has no command: %s", remedy)
 	}
-	return nodes[slices.IndexFunc(nodes, func(n *clusterMachine) bool { return n.name == match[2] })].run(match[1])
+	return nodes[slices.IndexFunc(nodes, func(n *clusterMachine) bool { return n.name == match[2] })].run("echo y | script -qec '" + match[1] + "' /dev/null")
+}
+
+// followJoinRemedy waits for a finding, and joins a machine by the pipe in its remedy.
+func (m *clusterMachine) followJoinRemedy(text string, nodes []*clusterMachine, joiner *clusterMachine) {
+	m.t.Helper()
+	remedy := m.awaitFinding(text)
+	pipe := regexp.MustCompile("pipe `(.+)` on node (\\S+) into `(.+)` there").FindStringSubmatch(remedy)
+	if pipe == nil {
+		m.t.Fatalf("the remedy has no pipe: %s", remedy)
+	}
+	inviter := nodes[slices.IndexFunc(nodes, func(n *clusterMachine) bool { return n.name == pipe[2] })]
+	joiner.run(inviter.saveInvitation(fmt.Sprintf("ssh %s %s | %s", pipe[2], pipe[1], pipe[3])))
 }
 
 // formEdgeCluster returns three nodes with a virtual address. prepare runs on each machine before its setup.
@@ -112,10 +125,8 @@ func TestClusterStatusIsTheRunbook(t *testing.T) {
 	c.awaitNewMeeting()
 	t.Logf("after the loss of the primary's machine, a new meeting took %.1f s", time.Since(lostAt).Seconds())
 	other.followRemedy("node "+primary.name+" is down", c.nodes)
-	pipe := regexp.MustCompile("pipe `(.+)` on node (\\S+) into `(.+)` there").FindStringSubmatch(other.awaitFinding("fewer than three"))
-	inviter := c.nodes[slices.IndexFunc(c.nodes, func(m *clusterMachine) bool { return m.name == pipe[2] })]
 	fourth := selectSystem().bootWithPackage(t, c.shared, "sotto-edge", 4)
-	fourth.run(inviter.saveInvitation(fmt.Sprintf("ssh %s %s | %s", pipe[2], pipe[1], pipe[3])))
+	other.followJoinRemedy("fewer than three", c.nodes, fourth)
 	awaitRedundancy(fourth, synchronous)
 	c.expectClosedRooms()
 }
@@ -213,6 +224,36 @@ func (c *edgeCluster) cloneOntoSmallDisk(t *testing.T) {
 	standby.await("journalctl -u sotto-patroni | grep copies", "no room for two copies")
 	awaitRedundancy(primary)
 	primary.run(psql + "'DROP TABLE ballast'")
+}
+
+// TestClusterStatusNamesTheRecovery runs the remedy of each state that needs one.
+func TestClusterStatusNamesTheRecovery(t *testing.T) {
+	c := formEdgeCluster(t, func(*clusterMachine) {})
+	awaitRedundancy(c.nodes[0])
+	c.closeRoom(c.nodes[0])
+	primary, survivor, other := c.listRoles()
+	survivor.run("systemctl stop sotto-patroni")
+	other.run("systemctl stop sotto-patroni")
+	primary.awaitFinding("writes wait for a standby")
+	cutPower(primary)
+	survivor.run("systemctl start sotto-patroni")
+	other.run("systemctl start sotto-patroni")
+	survivor.followRemedy("no running server is known to have every write", c.nodes)
+	c.closeRoom(survivor)
+
+	cutPower(other)
+	survivor.followRemedy("fewer than two of its machines", c.nodes)
+	c.closeRoom(survivor)
+	fourth := selectSystem().bootWithPackage(t, c.shared, "sotto-edge", 4)
+	survivor.followJoinRemedy("writes are on one disk", c.nodes, fourth)
+	survivor.await(patronictl + "show-config | grep strict | paste -s | grep -x 'synchronous_mode_strict: true'")
+
+	// The first standby has no vote in etcd, so the primary outlasts it.
+	cutPower(fourth)
+	must.Eventually(t, func() error { return contains(survivor.awaitFinding("writes wait for a standby"), "--off node4") })
+	survivor.followRemedy("writes wait for a standby", c.nodes)
+	c.awaitNewMeeting()
+	c.expectClosedRooms()
 }
 
 // TestUpgradeTurnsStrictModeOn forms a cluster with the program of 1.2.0, and then installs the package over it.

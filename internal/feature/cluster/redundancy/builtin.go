@@ -92,8 +92,9 @@ func formatRepair(id node.ID) string {
 	return fmt.Sprintf("if this lasts, run `sotto setup cluster` on node %s", id)
 }
 
+// formatPatroniEdit suppresses the difference, which patronictl would show in a pager.
 func formatPatroniEdit(setting string, id node.ID) string {
-	return fmt.Sprintf("run `patronictl -c /etc/sotto-database/patroni edit-config --force -s %s` on node %s", setting, id)
+	return fmt.Sprintf("run `patronictl -c /etc/sotto-database/patroni edit-config --force -q -s %s` on node %s", setting, id)
 }
 
 // diagnose returns the first reason why the database commits no writes, or might not survive the loss of a

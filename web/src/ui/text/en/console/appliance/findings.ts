@@ -315,7 +315,7 @@ const findings = [
   'if this lasts for a minute, run `sotto setup recover` on node {node}',
   'if this lasts, run `sotto setup cluster` on node {node}',
   'if this lasts, run `sotto doctor` on node {node}',
-  'run `patronictl -c /etc/sotto-database/patroni edit-config --force -s {setting}` on node {node}',
+  'run `patronictl -c /etc/sotto-database/patroni edit-config --force -q -s {setting}` on node {node}',
   "Patroni's synchronous mode is off, so a failover can lose acknowledged writes",
   "Patroni's strict mode is off, so a primary without standbys would acknowledge writes alone",
   'run `systemctl start sotto-keepalived` on node {node}',

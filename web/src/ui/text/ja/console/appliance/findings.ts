@@ -314,7 +314,7 @@ export default {
   'if this lasts for a minute, run `sotto setup recover` on node {node}': 'この状態が 1 分以上続く場合は、ノード {node} で `sotto setup recover` を実行してください',
   'if this lasts, run `sotto setup cluster` on node {node}': 'この状態が続く場合は、ノード {node} で `sotto setup cluster` を実行してください',
   'if this lasts, run `sotto doctor` on node {node}': 'この状態が続く場合は、ノード {node} で `sotto doctor` を実行してください',
-  'run `patronictl -c /etc/sotto-database/patroni edit-config --force -s {setting}` on node {node}': 'ノード {node} で `patronictl -c /etc/sotto-database/patroni edit-config --force -s {setting}` を実行してください',
+  'run `patronictl -c /etc/sotto-database/patroni edit-config --force -q -s {setting}` on node {node}': 'ノード {node} で `patronictl -c /etc/sotto-database/patroni edit-config --force -q -s {setting}` を実行してください',
   "Patroni's synchronous mode is off, so a failover can lose acknowledged writes": 'Patroni の同期モードが無効なため、フェイルオーバー時に確定済みの書き込みが失われるおそれがあります',
   "Patroni's strict mode is off, so a primary without standbys would acknowledge writes alone": 'Patroni の厳密同期モードが無効なため、スタンバイがなくなるとプライマリだけで書き込みが確定されます',
   'run `systemctl start sotto-keepalived` on node {node}': 'ノード {node} で `systemctl start sotto-keepalived` を実行してください',
