@@ -2,6 +2,7 @@
 // nodes of a cluster. Package dbsetup installs it.
 //
 // If [IsConfigured], call [NewObserver], run [Observer.TrackHosts], and call [Observer.ReadHealth].
+// A member also runs an [Allowlist].
 //
 // The appliance can only read. Write access to etcd or Patroni would let it run commands as
 // PostgreSQL's user, and so reach the databases of the other trust domains.

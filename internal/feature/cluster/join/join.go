@@ -83,7 +83,7 @@ func Redeem(ctx context.Context, t Token, c Candidate) (Admission, error) {
 	return *admission, admission.Roster.Validate()
 }
 
-// Check returns the error that [Redeem] would return for the token or the candidate's name, and changes
+// Check returns the error that [Redeem] would return for the token or the candidate's name, and spends
 // nothing. It returns nil if the issuer's release has no such check.
 func Check(ctx context.Context, t Token, c Candidate) error {
 	if _, err := askIssuer(ctx, t, envelope{Check: &request{c, t.secret[:]}}); !errors.Is(err, errMalformed) {
@@ -130,6 +130,8 @@ type Config struct {
 	Secrets func(Candidate) (map[string]string, error)
 	// Grants returns the store of the tokens that have a lineage, or nil on a witness-only node.
 	Grants func() grant.Authority
+	// Expect, if not nil, is told of a candidate that has passed [Check], before the candidate learns that.
+	Expect func(ctx context.Context, c Candidate, source netip.Addr)
 	// Observe is told the outcome of each well-formed request, except for a check that passes.
 	Observe func(c Candidate, remote string, err error)
 	Log     *slog.Logger
@@ -208,6 +210,10 @@ func (s *Server) serveRequest(ctx context.Context, c net.Conn) {
 		command = "sotto ctl cluster token"
 		out.Admission, err = s.admit(ctx, r)
 	} else if err = s.checkRequest(ctx, r); err == nil {
+		if source, _ := netip.ParseAddrPort(c.RemoteAddr().String()); s.cfg.Expect != nil {
+			s.cfg.Expect(ctx, r.Candidate, source.Addr())
+		}
+		c.SetWriteDeadline(time.Now().Add(requestTimeout))
 		_ = json.NewEncoder(c).Encode(out)
 		return
 	}

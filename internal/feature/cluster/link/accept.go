@@ -138,6 +138,11 @@ func (e *Endpoint) acceptLink(tcp *net.TCPConn, counted net.Conn) error {
 	if !e.trackConn(c) {
 		return nil
 	}
+	if c.peer.Key != "" {
+		e.mu.Lock()
+		e.sources[c.peer.Key] = remoteIP(tcp).WithZone("")
+		e.mu.Unlock()
+	}
 	select {
 	case l.conns <- c:
 	case <-l.done:

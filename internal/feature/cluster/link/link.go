@@ -82,7 +82,8 @@ type Endpoint struct {
 	conns      map[*net.TCPConn]pki.Peer // empty during the handshake and for anonymous peers
 	blocked    []node.ID
 	handshakes map[netip.Addr]int
-	members    map[netip.Addr]bool // addresses at which a member has authenticated
+	members    map[netip.Addr]bool      // addresses at which a member has authenticated
+	sources    map[pki.KeyID]netip.Addr // of each member's last accepted link
 	stats      Stats
 }
 
@@ -100,7 +101,7 @@ func New(cfg Config) *Endpoint {
 	e := &Endpoint{
 		cfg: cfg, logRate: rate.NewLimiter(rate.Every(10*time.Second), 10), done: make(chan struct{}),
 		listeners: map[string]*listener{}, conns: map[*net.TCPConn]pki.Peer{}, handshakes: map[netip.Addr]int{},
-		members: map[netip.Addr]bool{},
+		members: map[netip.Addr]bool{}, sources: map[pki.KeyID]netip.Addr{},
 	}
 	e.http = newHTTPLinks(e)
 	return e
@@ -108,6 +109,13 @@ func New(cfg Config) *Endpoint {
 
 // Self returns the name of this node.
 func (e *Endpoint) Self() node.ID { return e.cfg.Identity.Name() }
+
+// FindSource returns the address from which a member has last connected to this process, or the zero value.
+func (e *Endpoint) FindSource(key pki.KeyID) netip.Addr {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return e.sources[key]
+}
 
 // Dial opens a new connection to a node. The context bounds only the establishment. If the node
 // refuses, the error is a [*Refusal].

@@ -12,6 +12,7 @@ import (
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/doctor"
 	"github.com/sotto-edge/sotto/internal/control/dirlock"
+	"github.com/sotto-edge/sotto/internal/feature/cluster/dbcluster"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/pki"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/redundancy"
 	"github.com/sotto-edge/sotto/internal/format/oneline"
@@ -47,6 +48,9 @@ func AddChecks(lines []doctor.Line, cfg config.Config, dir, version string, get 
 		if i := slices.IndexFunc(lines, func(l doctor.Line) bool { return l.Check == fault.Subject }); i >= 0 {
 			lines[i] = doctor.Line{Status: doctor.Fail, Check: fault.Subject, Found: fault.Found, Do: fault.Remedy}
 		}
+	}
+	if dbcluster.IsConfigured(cfg.Store.Database) {
+		lines = append(lines, dbcluster.ExamineServer()...)
 	}
 	if _, ok := dirlock.ReadInstance(dir); ok {
 		return append(lines, examineRunningMember(get)...)

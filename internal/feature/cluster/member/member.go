@@ -24,6 +24,7 @@ import (
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/control/upgrade"
+	"github.com/sotto-edge/sotto/internal/feature/cluster/dbcluster"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/dbwitness"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/gossip"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/join"
@@ -81,8 +82,9 @@ type Member struct {
 	roster    *roster.File
 	sockets   clusterSockets
 	joins     *join.Server
-	activity  *activity.Log // nil on a witness-only node
-	routing   *Routing      // nil on a witness-only node
+	allowlist *dbcluster.Allowlist // nil without the built-in database
+	activity  *activity.Log        // nil on a witness-only node
+	routing   *Routing             // nil on a witness-only node
 	replicas  *replication
 	forwarder forwarder
 	lossy     lossyLink
@@ -137,9 +139,12 @@ func Open(cfg Config) (*Member, error) {
 		IsLinked: m.isLinked, IsStalling: m.witness.IsStalling, Load: m.measureLoad, Database: cfg.Database.id, MaxRTT: time.Duration(settings.MaxRTTMs) * time.Millisecond, Log: cfg.Log,
 	})
 	m.Redundancy = redundancy.NewMonitor(m.Links, m.Members.List, m.metrics)
+	if dbcluster.IsConfigured(cfg.Settings.Store.Database) {
+		m.openAllowlist()
+	}
 	m.joins = join.NewServer(join.Config{
 		Dir: dir, Authority: m.identity.Authority(), Members: m.Members, Database: cfg.Database.id, Observe: m.recordJoinRequest, Log: cfg.Log,
-		Roster: m.roster.State,
+		Roster: m.roster.State, Expect: m.admitToDatabase,
 		Grants: func() grant.Authority { return m.Grants },
 		Secrets: func(candidate join.Candidate) (map[string]string, error) {
 			return readSharedSecrets(cfg.DataDir, candidate.WitnessOnly)
@@ -262,6 +267,12 @@ func (m *Member) Start() {
 	m.serving.Go("cluster events", m.recordEvents)
 	m.serving.Go("redundancy", m.Redundancy.Run)
 	m.serving.Go("node certificate", m.renewal.Run)
+	if m.allowlist != nil {
+		m.serving.Go("database allowlist", func(ctx context.Context) error {
+			m.allowlist.Run(ctx, m.log)
+			return nil
+		})
+	}
 	runGossip := m.Members.Start()
 	m.serving.Go("gossip", func(ctx context.Context) error {
 		if err := runGossip(ctx); err != nil && !m.leaving.Load() {
