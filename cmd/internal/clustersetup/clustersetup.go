@@ -44,6 +44,7 @@ type Commands struct {
 	Recover             recoverDatabase `cmd:"" help:"Recover the built-in database when it gets no primary by itself. Run it on a surviving server."`
 	ReplaceDatabaseKeys replaceKeys     `cmd:"" help:"Replace the CA and the passwords of the built-in database. Run it on the primary, and then join the other nodes again."`
 
+	UpgradeDatabase upgradeDatabase `cmd:"" help:"On the primary of the built-in database, move it to the newest installed PostgreSQL. After a failure, the old version runs again."`
 	RefreshDatabase refreshDatabase `cmd:"" hidden:"" help:"Update the settings of this node's database server, without a restart. The package runs it after an upgrade."`
 }
 

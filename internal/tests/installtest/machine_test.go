@@ -15,6 +15,7 @@ import (
 	"sync/atomic"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/sotto-edge/sotto/internal/lab"
 	"github.com/sotto-edge/sotto/internal/lab/must"
@@ -123,8 +124,10 @@ func createCgroups(t *testing.T, name string) (groups []string) {
 }
 
 // try runs a shell script as root, with a login's environment.
-func (m *machine) try(script string) (string, error) {
-	cmd := exec.Command("timeout", fmt.Sprint(must.Timeout.Seconds()), "nsenter", "--target", m.pid, "--mount", "--net", "--uts", "--ipc", "--pid", "--root", "--wd", "bash", "-eo", "pipefail", "-c", script)
+func (m *machine) try(script string) (string, error) { return m.tryWithin(must.Timeout, script) }
+
+func (m *machine) tryWithin(limit time.Duration, script string) (string, error) {
+	cmd := exec.Command("timeout", fmt.Sprint(limit.Seconds()), "nsenter", "--target", m.pid, "--mount", "--net", "--uts", "--ipc", "--pid", "--root", "--wd", "bash", "-eo", "pipefail", "-c", script)
 	cmd.Env = []string{"PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME=/root", "DEBIAN_FRONTEND=noninteractive"}
 	return tryRun(cmd)
 }

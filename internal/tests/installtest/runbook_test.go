@@ -288,5 +288,6 @@ func TestUpgradeTurnsStrictModeOn(t *testing.T) {
 	if after := primary.run(process); after != before || !primary.isPrimary() {
 		t.Error("the upgrade has restarted the primary")
 	}
+	expectPrivatePorts(t, c.nodes)
 	c.expectClosedRooms()
 }

@@ -1,17 +1,13 @@
 package dbsetup
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"net"
 	"net/netip"
-	"os/exec"
 	"path/filepath"
 	"slices"
-	"strconv"
-	"strings"
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/control/health"
@@ -20,13 +16,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/system/systemd"
 )
 
-const (
-	postgresRoot   = "/usr/lib/postgresql"
-	oldestPostgres = 15
-	etcdProgram    = "/usr/bin/etcd"
-	patroniProgram = "/usr/bin/patroni"
-	dialTimeout    = 5 * time.Second
-)
+const dialTimeout = 5 * time.Second
 
 // unitPorts has the ports on which each unit listens.
 var unitPorts = map[string][]uint16{
@@ -97,6 +87,9 @@ func (m Machine) checkVacancy(ctx context.Context, c Cluster, removed []netip.Ad
 	if err := m.checkServer(ctx, c.Version); err != nil || hasEtcdData() { // a repair needs no working peers
 		return err
 	}
+	if err := checkEtcdVersion(ctx, etcd); err != nil {
+		return err
+	}
 	for _, other := range others {
 		if err := checkReachable(ctx, other.addr); err != nil {
 			return fmt.Errorf("%w; %s, or finish the join of that node, or, if it is gone for good, run `sotto ctl node remove` on a member", err, firewallAdvice)
@@ -118,14 +111,10 @@ func checkReachable(ctx context.Context, host netip.Addr) error {
 	return nil
 }
 
-// checkServer checks the packages, the address and the ports.
+// checkServer checks the engines, the address and the ports.
 func (m Machine) checkServer(ctx context.Context, version int) error {
-	if missing := listMissingPackages(ctx, version); len(missing) > 0 {
-		return fmt.Errorf("the cluster's database needs packages that are missing: run `apt install %s`", strings.Join(missing, " "))
-	}
-	// With version 3 of the API, Patroni 3.0.2 can lose acknowledged writes (docs/operate/storage.md#database-failover).
-	if help, _ := exec.CommandContext(ctx, etcdProgram, "--help").CombinedOutput(); !bytes.Contains(help, []byte("--enable-v2")) {
-		return errors.New("this etcd lacks version 2 of its API: install etcd 3.4 or 3.5, or give setup the URL of a database of your own")
+	if err := findEngines(ctx).check(version); err != nil {
+		return err
 	}
 	if local, err := hostaddr.ListUsable(); err != nil || !hostaddr.Contains(local, m.Addr) || m.Addr.IsLoopback() {
 		return errors.Join(err, fmt.Errorf("%s is not an address of this machine at which other nodes can reach it: pass one with --set cluster.advertise=ADDRESS", m.Addr))
@@ -158,34 +147,4 @@ func checkFreeSpace() error {
 		return fmt.Errorf("the cluster's database needs %d MiB of free space in %s, which has %d", dbcluster.MinFreeMiB, dir, free>>20)
 	}
 	return err
-}
-
-func listMissingPackages(ctx context.Context, version int) (missing []string) {
-	if version < oldestPostgres {
-		missing = append(missing, "postgresql")
-	} else if !exists(locatePostgres(version) + "/postgres") {
-		missing = append(missing, fmt.Sprint("postgresql-", version))
-	}
-	if !exists(patroniProgram) {
-		missing = append(missing, "patroni")
-	}
-	if !exists(etcdProgram) {
-		missing = append(missing, "etcd-server")
-	}
-	if exec.CommandContext(ctx, "/usr/bin/python3", "-c", "import etcd").Run() != nil { // Patroni's package accepts other clients
-		missing = append(missing, "python3-etcd")
-	}
-	return missing
-}
-
-func locatePostgres(version int) string { return fmt.Sprintf("%s/%d/bin", postgresRoot, version) }
-
-// findNewestPostgres returns 0 if no server is installed.
-func findNewestPostgres() (newest int) {
-	programs, _ := filepath.Glob(postgresRoot + "/*/bin/postgres") // the pattern is valid
-	for _, program := range programs {
-		version, _ := strconv.Atoi(filepath.Base(filepath.Dir(filepath.Dir(program)))) // 9.6 is too old anyway
-		newest = max(newest, version)
-	}
-	return newest
 }

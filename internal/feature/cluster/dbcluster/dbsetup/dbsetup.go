@@ -14,6 +14,7 @@
 //   - The quorum of etcd never depends on a node whose join has not finished.
 //   - A recovery deletes no copy of the database, and a server that it gives up is never rewound.
 //   - The instances have their own users, units, directories and ports.
+//   - The ports accept only the addresses of [dbcluster.Allowlist], if the system has cgroup BPF.
 //   - Private keys reach the disk only encrypted, if systemd credentials work on the machine.
 package dbsetup
 
@@ -41,7 +42,7 @@ import (
 )
 
 const (
-	versionFile = dbcluster.ConfigDir + "/postgresql-version"
+	versionFile = dbcluster.VersionFile
 	// applianceUser is the user and the group of the packaged server.
 	applianceUser = "sotto"
 	// stepTimeout limits each wait for etcd or Patroni.
@@ -95,6 +96,7 @@ func Load(ctx context.Context, self netip.Addr) (c Cluster, err error) {
 	if err != nil {
 		return c, fmt.Errorf("read the key of the database's CA: %w; repeating the join of this node replaces it", err)
 	}
+	c.Version = c.findCurrentVersion(ctx)
 	return c, nil
 }
 

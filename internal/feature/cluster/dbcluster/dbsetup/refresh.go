@@ -15,8 +15,8 @@ func formatStrictModeScript(version int) systemd.File {
 	return fillTemplate(strictModeScript, "require-standby", "@BIN_DIR@", locatePostgres(version))
 }
 
-// Refresh gives a server this version's scripts and settings of Patroni, without restarting anything. The
-// scripts take effect at Patroni's next start. On a machine that is no server, it does nothing.
+// Refresh gives a server this version's scripts, filter and settings of Patroni, without restarting anything.
+// The scripts take effect at Patroni's next start. On a machine that is no server, it does nothing.
 func (m Machine) Refresh(ctx context.Context, c Cluster) error {
 	if !exists(systemd.UnitDir + "/" + patroniUnit) {
 		return nil
@@ -24,6 +24,9 @@ func (m Machine) Refresh(ctx context.Context, c Cluster) error {
 	changed, err := systemd.PutFiles(formatPatroniConfig(m.Addr, c.Version), formatStrictModeScript(c.Version), formatStandbyWatch(m.Addr, c.Version), formatDiskWatch())
 	if err == nil && changed && systemd.Control(ctx, "is-active", patroniUnit) == nil {
 		err = systemd.Control(ctx, "reload", patroniUnit)
+	}
+	if err == nil && exists(dbcluster.AllowlistFile) { // otherwise the running appliance keeps no list of the nodes
+		err = m.installFilter(ctx, c)
 	}
 	if err != nil {
 		return err

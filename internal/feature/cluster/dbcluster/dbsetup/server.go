@@ -123,10 +123,16 @@ func (m Machine) startMember(ctx context.Context, c Cluster, etcd *etcdClient) e
 }
 
 func (m Machine) startEtcd(ctx context.Context, c Cluster) error {
+	if err := m.installFilter(ctx, c); err != nil {
+		return err
+	}
 	return m.startUnit(ctx, c, etcdKey, func() []systemd.File { return []systemd.File{formatEtcdUnit(m.Addr)} })
 }
 
 func (m Machine) startPatroni(ctx context.Context, c Cluster) error {
+	if err := errors.Join(keepPackages(ctx, c.Version), m.retireOtherVersion(ctx, c)); err != nil {
+		return err
+	}
 	observer, err := tls.X509KeyPair(c.Observer, c.Observer)
 	if err != nil {
 		return fmt.Errorf("the observer's certificate: %w", err)

@@ -1,0 +1,7 @@
+//go:build !linux
+
+package dbsetup
+
+import "errors"
+
+func exchangePaths(_, _ string) error { return errors.ErrUnsupported }
