@@ -66,9 +66,15 @@ func (d *recoveryDrill) recoverWithoutFormerPrimary(t *testing.T) {
 	behind.expectRefusal(recoverCommand+" --yes", "`"+recoverCommand+" --off "+primary.name+"`")
 	behind.expectRefusal(recoverCommand+" --yes --off "+primary.name+" --off "+ahead.name, ahead.name+" is not off")
 	behind.expectRefusal(recoverCommand+" --off "+primary.name, "confirm with --yes")
-	out := behind.run(recoverCommand + " --yes --off " + primary.name)
-	t.Log(out)
+
+	// The first attempt is killed once it has made its choice known to Patroni.
+	command := recoverCommand + " --yes --off " + primary.name
+	out := behind.run(command + ` >/run/out 2>&1 &
+		until curl -s --cacert /etc/sotto-database/ca.crt --cert /run/credentials/sotto-etcd.service/etcd https://` + behind.address + `:8453/v2/keys/service/sotto/sync |
+			grep -F db-` + strings.ReplaceAll(ahead.address, ".", "-") + ` >/dev/null; do kill -0 $! || { cat /run/out; exit 1; }; sleep 0.2; done
+		kill -KILL $!; cat /run/out`)
 	must.Succeed(t, contains(out, "Node "+ahead.name+" has the newest copy", "WRITES MAY BE LOST", "This one ends at"))
+	must.Succeed(t, contains(behind.run(command), "Finishing the work that was interrupted"))
 	d.expectService(behind)
 	d.acknowledgeLoss(behind)
 	behind.await(psql+"'SELECT count(*) FROM on_two'", "100000")
@@ -174,9 +180,19 @@ func (d *recoveryDrill) recoverFromOneMachine(t *testing.T) {
 		m.expectFailure("sotto-edge ctl conferences open", "")
 	}
 	d.expectService(survivor)
-	for _, m := range lost {
-		t.Log(m.run(survivor.formatJoin(m)))
-		m.run("test -s $(" + listCopiesAside + ")/global/pg_control")
+
+	// With two servers, the loss of the standby leaves a primary whose commits wait.
+	t.Log(lost[0].run(survivor.formatJoin(lost[0])))
+	survivor.await("patronictl -c /etc/sotto-database/patroni show-config", "synchronous_mode_strict: true")
+	cutPower(lost[0])
+	survivor.await(psql+"'SHOW synchronous_standby_names'", "*")
+	must.Succeed(t, contains(survivor.run(recoverCommand+" --yes --off "+lost[0].name), "No acknowledged write is lost"))
+	d.expectService(survivor)
+	lost[0].powerOn(t)
+
+	for m, copies := range map[*clusterMachine]string{lost[0]: "2", lost[1]: "1"} {
+		m.run(survivor.formatJoin(m))
+		m.run("test $(" + listCopiesAside + "/global/pg_control | wc -l) = " + copies)
 	}
 	d.awaitThreeServers()
 	d.expectService(lost[0])

@@ -77,6 +77,9 @@ func (n Node) Join(ctx context.Context, in Invitation, cfg JoinConfig) error {
 	if err == nil && (!isMember || isReturning) {
 		err = member.Setup{Config: l.Config, DataDir: l.DataDir}.CheckJoin(ctx, in.Token)
 	}
+	if err == nil && isReturning { // a removed node restarts again and again, and takes its ports each time
+		err = n.stopUnits(ctx)
+	}
 	if err != nil {
 		return err
 	}

@@ -336,11 +336,8 @@ func (r *recovery) printNextSteps() {
 	}
 }
 
-// leaveFormerCluster ends the membership that a node has lost when the database got new keys.
+// leaveFormerCluster ends the membership that a stopped node has lost when the database got new keys.
 func (p *machinePlan) leaveFormerCluster(ctx context.Context, l Layout) error {
-	if err := p.node.stopUnits(ctx); err != nil {
-		return err
-	}
 	if err := p.machine.LeaveFormerCluster(ctx); err != nil || !l.isMember() {
 		return err
 	}
