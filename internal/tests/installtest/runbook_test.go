@@ -152,7 +152,7 @@ func (c *edgeCluster) stopStandbys(t *testing.T) {
 	primary, synchronous, other := c.listRoles()
 	room, running := c.awaitNewMeeting(), c.holdMeeting(c.ownerToken)
 	synchronous.run("systemctl stop sotto-patroni")
-	primary.await(psql+"'SELECT client_addr, sync_state FROM pg_stat_replication'", other.address+"|sync")
+	primary.await(patronictl+"list | grep -F "+other.address, "Sync Standby")
 	other.run("systemctl stop sotto-patroni")
 	primary.await(psql+"'SHOW synchronous_standby_names'", "*")
 
