@@ -162,6 +162,10 @@ func (d *recoveryDrill) recoverFromOneMachine(t *testing.T) {
 	cutPower(survivor)
 	survivor.powerOn(t)
 	survivor.expectRefusal("sotto-edge setup cluster", "run `"+recoverCommand+"` to finish it")
+	lost[1].powerOn(t)
+	lost[1].await("ss -Htln", ":8454")
+	survivor.expectRefusal(recoverCommand+" --yes", "has given node "+lost[1].name+" up, but it is on again")
+	cutPower(lost[1])
 	began = time.Now()
 	t.Log(survivor.run(command))
 	d.expectService(survivor)
@@ -179,6 +183,7 @@ func (d *recoveryDrill) recoverFromOneMachine(t *testing.T) {
 		m.await("journalctl --boot -u sotto-edge", "removed from the cluster")
 		m.expectFailure("sotto-edge ctl conferences open", "")
 	}
+	lost[0].expectFailure(recoverCommand+" --yes --off "+survivor.name, "has removed this one from the cluster")
 	d.expectService(survivor)
 
 	// With two servers, the loss of the standby leaves a primary whose commits wait.

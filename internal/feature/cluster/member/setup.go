@@ -186,6 +186,24 @@ func (s Setup) Leave(ctx context.Context, force bool) (admin.MembershipChange, e
 	return m.leave(ctx, force)
 }
 
+// IsRemoved reports whether a peer says that this node has been removed. It asks only while the node is
+// stopped, because a removed node does not keep running.
+func (s Setup) IsRemoved(ctx context.Context) (isRemoved bool) {
+	ask := func() error {
+		m := &Member{dir: datadir.Cluster(s.DataDir), log: slog.New(slog.DiscardHandler)}
+		if m.loadFiles() == nil {
+			m.openOffline()
+			defer m.Links.Close()
+			isRemoved = errors.Is(m.Members.CheckPeers(ctx), gossip.ErrRemoved)
+		}
+		return nil
+	}
+	for try := 0; s.WhileStopped(ask) != nil && try < 5; try++ { // each attempt to start holds the lock for a moment
+		time.Sleep(400 * time.Millisecond)
+	}
+	return isRemoved
+}
+
 // leave has this node removed from the roster, and deletes its certificate and the cluster CA.
 func (m *Member) leave(ctx context.Context, force bool) (admin.MembershipChange, error) {
 	change := admin.MembershipChange{Cluster: m.id(), Node: string(m.identity.Name())}

@@ -6,8 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"net"
 	"net/netip"
 	"os"
+	"os/signal"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -62,6 +64,9 @@ func (n Node) RecoverDatabase(ctx context.Context, cfg RecoveryConfig) error {
 	if syscall.Flock(int(lock.Fd()), syscall.LOCK_EX|syscall.LOCK_NB) != nil {
 		return errors.New("another recovery is running on this machine")
 	}
+	if err := r.checkNodes(ctx); err != nil {
+		return err
+	}
 	isResumed, err := r.selectPlan(ctx, cfg)
 	if errors.Is(err, dbsetup.ErrRecovered) {
 		fmt.Fprintln(n.Out, "Patroni has elected a primary by itself, so no server was given up.")
@@ -69,6 +74,7 @@ func (n Node) RecoverDatabase(ctx context.Context, cfg RecoveryConfig) error {
 	} else if err != nil {
 		return err
 	}
+	signal.Ignore(syscall.SIGHUP, syscall.SIGPIPE) // the loss of a terminal must not end the work
 	if r.plan.Alone {
 		err = r.continueAlone(ctx, isResumed)
 	} else {
@@ -140,6 +146,24 @@ func (r *recovery) readNodes(off []string) error {
 	return nil
 }
 
+// checkNodes asks the other nodes themselves. After a recovery, their port filter hides their database
+// from a node that has been removed.
+func (r *recovery) checkNodes(ctx context.Context) error {
+	if (member.Setup{Config: r.layout.Config, DataDir: r.layout.DataDir}).IsRemoved(ctx) {
+		return errors.New("another node has removed this one from the cluster: " + dbsetup.FormatRejoinAdvice("THAT-NODE"))
+	}
+	for _, m := range r.others {
+		if !slices.Contains(r.request.Off, m.Addr.Addr()) {
+			continue
+		}
+		if conn, err := (&net.Dialer{Timeout: time.Second}).DialContext(ctx, "tcp", m.Addr.String()); err == nil {
+			_ = conn.Close() // nothing was sent
+			return fmt.Errorf("node %s is not off: switch it off, or leave it out of --off", m.Name)
+		}
+	}
+	return nil
+}
+
 // selectPlan finds the plan of an interrupted call, or has the operator confirm a new one.
 func (r *recovery) selectPlan(ctx context.Context, cfg RecoveryConfig) (isResumed bool, _ error) {
 	saved, isInterrupted, err := dbsetup.ReadUnfinishedRecovery()
@@ -159,8 +183,14 @@ func (r *recovery) selectPlan(ctx context.Context, cfg RecoveryConfig) (isResume
 	}
 	if saved.Alone || isInterrupted && errors.Is(err, dbsetup.ErrHasPrimary) {
 		fmt.Fprintln(r.node.Out, "Finishing the work that was interrupted.")
-		r.plan = saved
-		return true, nil
+		if r.plan = saved; !saved.Alone {
+			return true, nil
+		}
+		fmt.Fprint(r.node.Out, r.describePlan(false))
+		if err := cfg.Confirm(); err != nil {
+			return true, err
+		}
+		return true, saved.CheckOff(ctx, r.request)
 	} else if err != nil {
 		return false, err
 	}
@@ -231,11 +261,11 @@ func (r *recovery) continueAlone(ctx context.Context, isResumed bool) error {
 	if err := r.node.stopUnits(ctx); err != nil {
 		return err
 	}
-	passwords, err := r.replacePassfiles()
-	if err := errors.Join(err, r.removeOtherNodes()); err != nil {
+	var passwords map[string]string
+	c, err := r.machine.StartAlone(ctx, *r.Database, r.plan, func() (err error) {
+		passwords, err = r.replacePassfiles()
 		return err
-	}
-	c, err := r.machine.StartAlone(ctx, *r.Database, r.plan)
+	})
 	if err != nil {
 		return err
 	}
@@ -247,6 +277,9 @@ func (r *recovery) continueAlone(ctx context.Context, isResumed bool) error {
 		return err
 	}
 	defer server.Close(ctx)
+	if err := r.removeOtherNodes(); err != nil { // late, because it takes effect even if the recovery is abandoned
+		return err
+	}
 	if err := server.replacePasswords(ctx, passwords); err != nil {
 		return err
 	}
@@ -278,10 +311,11 @@ func (r *recovery) replacePassfiles() (map[string]string, error) {
 	return passwords, nil
 }
 
-// replacePasswords sets the passwords of some roles, and removes those of Sotto's other roles.
+// replacePasswords sets the passwords of some roles, and removes those of all others, which a thief
+// of the former keys may have created.
 func (s *Server) replacePasswords(ctx context.Context, passwords map[string]string) error {
 	var roles []string
-	if err := s.conn.QueryRow(ctx, `SELECT array_agg(quote_ident(rolname)) FROM pg_roles WHERE starts_with(rolname, $1)`, s.FormatName("")).Scan(&roles); err != nil {
+	if err := s.conn.QueryRow(ctx, `SELECT array_agg(quote_ident(rolname)) FROM pg_authid WHERE rolcanlogin`).Scan(&roles); err != nil {
 		return err
 	}
 	for _, role := range roles {

@@ -33,15 +33,22 @@ const (
 
 // position is the end of a copy's write-ahead log.
 type position struct {
-	System   string // PostgreSQL's system identifier
-	Version  int    // an upgrade of PostgreSQL restarts the timelines
+	System  string // PostgreSQL's system identifier
+	Version int    // an upgrade of PostgreSQL restarts the timelines
+	// Recovery is the epoch of the last report of a loss. Each recovery that gives a server up writes one.
+	Recovery int64
 	Timeline uint32
 	LSN      uint64
 }
 
-// compare prefers a later timeline, which began with all writes that had been acknowledged.
+// compare prefers a later timeline, which began with all writes that had been acknowledged. That does
+// not hold across a recovery, nor for an upgrade that was never promoted and so is on timeline 1.
 func (p position) compare(other position) int {
-	return cmp.Or(cmp.Compare(p.Version, other.Version), cmp.Compare(p.Timeline, other.Timeline), cmp.Compare(p.LSN, other.LSN))
+	byVersion := cmp.Compare(p.Version, other.Version)
+	if byVersion > 0 && p.Timeline == 1 && other.Timeline > 0 || byVersion < 0 && other.Timeline == 1 && p.Timeline > 0 {
+		byVersion = -byVersion
+	}
+	return cmp.Or(cmp.Compare(p.Recovery, other.Recovery), byVersion, cmp.Compare(p.Timeline, other.Timeline), cmp.Compare(p.LSN, other.LSN))
 }
 
 // serverState is what a survey has found out about one server.
@@ -157,6 +164,13 @@ func (e *etcdClient) readPosition(ctx context.Context, host netip.Addr) (p posit
 		return position{}, false
 	}
 	p.Version, _ = strconv.Atoi(row[2]) // an integer
+	row, err = e.queryServer(ctx, host, "sotto_core", "SELECT coalesce(max(epoch), 0) FROM store_epoch WHERE noticed < 0")
+	if refusal, ok := errors.AsType[*pgconn.PgError](err); ok && (refusal.Code == "42P01" || refusal.Code == "3D000") {
+		return p, isWritable // the table or the database does not exist, as before a restore
+	} else if err != nil {
+		return position{}, false
+	}
+	p.Recovery, _ = strconv.ParseInt(row[0], 10, 64) // an integer
 	return p, isWritable
 }
 

@@ -142,7 +142,7 @@ func (e *etcdClient) checkQuorum(ctx context.Context) error {
 	i := slices.Index(errs, nil)
 	if i < 0 {
 		if _, ok := errors.AsType[*tls.CertificateVerificationError](errors.Join(errs...)); ok {
-			return errors.New("another server has the database with new keys: " + formatRejoinAdvice("THAT-NODE"))
+			return errors.New("another server has the database with new keys: " + FormatRejoinAdvice("THAT-NODE"))
 		}
 		return fmt.Errorf("etcd has no quorum: %s\n%w", quorumAdvice, errors.Join(errs...))
 	}

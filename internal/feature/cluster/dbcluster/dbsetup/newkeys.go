@@ -16,9 +16,17 @@ import (
 // formerCAsFile has Cluster.FormerCAs. Nothing trusts them.
 const formerCAsFile = dbcluster.ConfigDir + "/former-cas.pem"
 
-// IsSuccessor reports whether the cluster has replaced the CA that this machine trusts.
+// IsSuccessor reports whether the cluster has replaced the CA that this machine trusts, or has
+// outlived a recovery that was interrupted here.
 func (c Cluster) IsSuccessor() bool {
 	own, err := os.ReadFile(dbcluster.CAFile)
+	if r, _, _ := ReadUnfinishedRecovery(); r.Alone { // a damaged file is reported by setup cluster
+		former, _ := os.ReadFile(formerCAsFile) // absent until the CA has changed
+		ca, _, _ := bytes.Cut(c.Authority, []byte("-----BEGIN PRIVATE"))
+		if c.IsCurrent() || len(ca) > 0 && bytes.Contains(former, ca) {
+			return true
+		}
+	}
 	return err == nil && len(own) > 0 && bytes.Contains(c.FormerCAs, own) && !c.IsCurrent()
 }
 
@@ -34,18 +42,15 @@ func (m Machine) LeaveFormerCluster(ctx context.Context) error {
 }
 
 // Detach is the first step of a recovery that is Alone. It takes this machine out of etcd, so that
-// Patroni can no longer change its copy. An interruption before its end leaves a cluster that works, or
-// that needs a recovery.
+// Patroni can no longer change its copy. An interruption leaves a cluster that works, or that needs a
+// new recovery.
 func (m Machine) Detach(ctx context.Context, c Cluster, r Recovery) error {
 	if r.isLive {
 		if err := m.dissolveEtcd(ctx, c); err != nil {
 			return err
 		}
 	}
-	if err := eraseEtcdData(ctx); err != nil {
-		return err
-	}
-	return r.save()
+	return eraseEtcdData(ctx)
 }
 
 // dissolveEtcd removes the other members, which would otherwise elect a primary of their own.
@@ -81,7 +86,7 @@ func (m Machine) dissolveEtcd(ctx context.Context, c Cluster) error {
 
 // StartAlone follows [Machine.Detach]. It gives this machine a new CA and a new etcd, in which Patroni
 // promotes its copy. It returns the new cluster. Follow it with [Machine.ReportLoss].
-func (m Machine) StartAlone(ctx context.Context, old Cluster, r Recovery) (c Cluster, err error) {
+func (m Machine) StartAlone(ctx context.Context, old Cluster, r Recovery, replacePassfiles func() error) (c Cluster, err error) {
 	if err := errors.Join(removeOpenCopyFile(ctx), systemd.Control(ctx, "stop", patroniUnit), eraseEtcdData(ctx)); err != nil {
 		return c, err
 	}
@@ -93,6 +98,12 @@ func (m Machine) StartAlone(ctx context.Context, old Cluster, r Recovery) (c Clu
 	c.Observer, observerErr = newObserver()
 	c.Authority, err = newAuthority()
 	if err := errors.Join(caErr, observerErr, err); err != nil {
+		return c, err
+	}
+	if err := r.save(); err != nil {
+		return c, err
+	}
+	if err := replacePassfiles(); err != nil {
 		return c, err
 	}
 	etcd, err := m.startFirstEtcd(ctx, c)

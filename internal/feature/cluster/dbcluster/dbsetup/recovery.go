@@ -23,6 +23,8 @@ const (
 	patroniKeys = "service/sotto/"
 	// givenUpKeys is the prefix of a key for each server that must set its data aside before it joins.
 	givenUpKeys = "given-up/"
+	// unreportedKey holds a Recovery until its loss has been reported, so that any server can do that.
+	unreportedKey = "unreported-recovery"
 )
 
 // ReadUnfinishedRecovery returns the recovery that was interrupted on this machine, if there is one.
@@ -39,10 +41,10 @@ func ReadUnfinishedRecovery() (r Recovery, ok bool, _ error) {
 	return r, true, nil
 }
 
-// CheckRecoveryFinished returns an error while this machine's keys are half replaced.
+// CheckRecoveryFinished returns an error after an interrupted recovery on this machine.
 func CheckRecoveryFinished() error {
-	r, _, err := ReadUnfinishedRecovery()
-	if r.Alone {
+	_, isUnfinished, err := ReadUnfinishedRecovery()
+	if isUnfinished {
 		return errors.New("a recovery of the database, or a replacement of its keys, was interrupted: run `sotto setup recover` to finish it")
 	}
 	return err
@@ -69,11 +71,15 @@ func (m Machine) PromoteCopy(ctx context.Context, c Cluster, r Recovery) error {
 	if err != nil {
 		return err
 	}
-	if err := r.save(); err != nil {
+	plan, err := json.Marshal(r)
+	if err := errors.Join(err, r.save()); err != nil {
 		return err
 	}
 	return await(ctx, stepTimeout, func(ctx context.Context) error {
 		if err := etcd.checkQuorum(ctx); err != nil {
+			return err
+		}
+		if err := etcd.writeKey(ctx, unreportedKey, string(plan)); err != nil {
 			return err
 		}
 		for _, addr := range r.GivenUp {
@@ -132,8 +138,10 @@ func (m Machine) ReportLoss(ctx context.Context, c Cluster, r Recovery) error {
 	}
 	return systemd.AddUnitLog(ctx, await(ctx, stepTimeout, func(ctx context.Context) error {
 		primary, err := etcd.findWritable(ctx, r)
-		if err != nil || !r.MayLose {
+		if err != nil {
 			return err
+		} else if !r.MayLose {
+			return etcd.forgetUnreported(ctx)
 		}
 		row, err := etcd.queryServer(ctx, primary, "postgres", "SELECT string_agg(datname, ' ') FROM pg_database WHERE datname ~ '^sotto_[a-z]+$'")
 		if err != nil {
@@ -145,15 +153,48 @@ func (m Machine) ReportLoss(ctx context.Context, c Cluster, r Recovery) error {
 				return fmt.Errorf("report the loss in %s: %w", database, err)
 			}
 		}
-		return nil
+		return etcd.forgetUnreported(ctx)
 	}), patroniUnit)
+}
+
+func (e *etcdClient) forgetUnreported(ctx context.Context) error {
+	if err := e.checkQuorum(ctx); err != nil {
+		return err
+	}
+	return e.deleteKey(ctx, unreportedKey)
+}
+
+// reportEarlierLoss finishes a recovery that another machine has begun, and may not outlive.
+func (m Machine) reportEarlierLoss(ctx context.Context, c Cluster, etcd *etcdClient) error {
+	var r Recovery
+	text, err := etcd.readKey(ctx, unreportedKey)
+	if err != nil || text == "" {
+		return err
+	}
+	if err := json.Unmarshal([]byte(text), &r); err != nil {
+		return err
+	}
+	fmt.Fprintln(m.Out, "Finishing a recovery of the database that was interrupted.")
+	return m.ReportLoss(ctx, c, r)
+}
+
+// CheckOff returns an error if a server that an interrupted recovery has given up is on again. It may
+// have taken writes since.
+func (r Recovery) CheckOff(ctx context.Context, request Request) error {
+	for _, addr := range r.GivenUp {
+		if name := request.GetName(addr); isListening(ctx, addr) {
+			return fmt.Errorf("an interrupted recovery has given node %s up, but it is on again. To keep what it has stored since, remove this node there "+
+				"with `sotto ctl node remove`, and %s. To discard that, switch it off, and run this command again", name, FormatRejoinAdvice(name))
+		}
+	}
+	return nil
 }
 
 // findWritable returns the primary. Patroni may have elected another server than the source.
 func (e *etcdClient) findWritable(ctx context.Context, r Recovery) (netip.Addr, error) {
-	for _, server := range e.surveyServers(ctx, append([]netip.Addr{r.Source}, e.hosts...)) {
-		if server.isLeader && server.isWritable {
-			return server.addr, nil
+	for _, host := range append([]netip.Addr{r.Source}, e.hosts...) {
+		if server := e.surveyServer(ctx, host); server.isLeader && server.isWritable {
+			return host, nil
 		}
 	}
 	return netip.Addr{}, errors.New("no server has become the primary")

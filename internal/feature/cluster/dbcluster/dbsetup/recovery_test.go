@@ -17,6 +17,8 @@ func TestCopySelection(t *testing.T) {
 	old, recent, silent := at(15, 2, 10), at(15, 2, 20), serverState{}
 	leader, deposed, withoutPatroni := recent, recent, recent
 	leader.isLeader, leader.isWritable, deposed.isWritable, withoutPatroni.hasPatroni = true, true, true, false
+	upgraded, recovered := at(17, 1, 99), old
+	upgraded.System, recovered.Recovery = "other", 1
 	empty, unreadable := serverState{listens: true, hasPatroni: true, isEmpty: true}, serverState{listens: true, hasPatroni: true}
 	for _, tt := range []struct {
 		name               string
@@ -29,7 +31,9 @@ func TestCopySelection(t *testing.T) {
 		{name: "stranded primary", quorum: true, stranded: true, servers: [3]serverState{leader, silent, silent}, off: "bc", want: "a alone=true loss=false"},
 		{name: "further log", quorum: true, servers: [3]serverState{old, recent, silent}, off: "c", want: "b alone=false loss=true"},
 		{name: "later timeline", quorum: true, servers: [3]serverState{recent, old, at(15, 3, 5)}, want: "c alone=false loss=false"},
-		{name: "later version", quorum: true, servers: [3]serverState{recent, at(17, 1, 5), old}, want: "b alone=false loss=false"},
+		{name: "later version", quorum: true, servers: [3]serverState{recent, at(17, 2, 5), old}, want: "b alone=false loss=false"},
+		{name: "unfinished upgrade", quorum: true, servers: [3]serverState{upgraded, recent, old}, want: "b alone=false loss=true"},
+		{name: "given up before", servers: [3]serverState{recovered, at(15, 3, 99), old}, want: "a alone=true"},
 		{name: "equal copies", servers: [3]serverState{withoutPatroni, withoutPatroni, old}, want: "a alone=true loss=false"},
 		{name: "newer elsewhere", servers: [3]serverState{old, old, withoutPatroni}, want: "newest copy is on node c"},
 		{name: "empty disk", quorum: true, servers: [3]serverState{empty, old, old}, want: "b alone=false loss=true"},

@@ -99,7 +99,7 @@ func (m Machine) surveyCluster(ctx context.Context, etcd *etcdClient) (s survey)
 	_, s.hasPeer = s.find(func(server serverState) bool { return server.listens && server.addr != m.Addr })
 	if s.hasQuorum && !s.hasPeer && own.isLeader && len(s.servers) > 1 {
 		row, err := etcd.queryServer(ctx, m.Addr, "postgres", "SHOW synchronous_standby_names")
-		s.isStranded = err == nil && row[0] == "*"
+		s.isStranded = err == nil && row[0] != ""
 	}
 	return s
 }
@@ -183,7 +183,7 @@ func selectCopy(s survey, self netip.Addr, request Request) (r Recovery, _ error
 		name, isOff := request.GetName(server.addr), slices.Contains(request.Off, server.addr)
 		switch {
 		case server.hasNewKeys:
-			return r, fmt.Errorf("node %s already has the database with new keys: %s", name, formatRejoinAdvice(name))
+			return r, fmt.Errorf("node %s already has the database with new keys: %s", name, FormatRejoinAdvice(name))
 		case server.listens && isOff:
 			return r, fmt.Errorf("node %s is not off: switch it off, or leave it out of --off", name)
 		case !server.listens:
@@ -216,11 +216,14 @@ func selectCopy(s survey, self netip.Addr, request Request) (r Recovery, _ error
 	case !s.hasQuorum && best.addr != self:
 		return r, fmt.Errorf("the newest copy is on node %s: run this command there", request.GetName(best.addr))
 	}
+	_, isForked := s.find(func(server serverState) bool { return server.hasCopy() && server.System != best.System })
+	r.MayLose = r.MayLose || isForked
 	r.Alone, r.Source, r.System = !s.hasQuorum || !s.hasPeer, best.addr, best.System
 	return r, nil
 }
 
-func formatRejoinAdvice(member string) string {
+// FormatRejoinAdvice returns the remedy for a machine with former keys.
+func FormatRejoinAdvice(member string) string {
 	return fmt.Sprintf("join this machine again with `ssh %s sotto setup invite | sotto setup join`", member)
 }
 
