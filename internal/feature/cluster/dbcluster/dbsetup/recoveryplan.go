@@ -2,13 +2,16 @@ package dbsetup
 
 import (
 	"context"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"net/netip"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/internal/system/systemd"
 )
@@ -19,6 +22,8 @@ const (
 	// electionTimeout exceeds the lifetime of Patroni's leader key, and raceTime several of its cycles.
 	electionTimeout = 50 * time.Second
 	raceTime        = 8 * time.Second
+
+	controlFileBytes = 8192
 )
 
 // ErrHasPrimary means that the database needs no recovery.
@@ -118,6 +123,9 @@ func (m Machine) PlanRecovery(ctx context.Context, c Cluster, request Request) (
 	if !exists(systemd.UnitDir + "/" + patroniUnit) {
 		return r, errors.New("this node runs no server of the database: run this command on one that does")
 	}
+	if err := m.abandonLostUpgrade(ctx, etcd, s, request); err != nil {
+		return r, err
+	}
 	if err := m.startOwnServers(ctx, c, s); err != nil {
 		return r, err
 	}
@@ -143,6 +151,27 @@ func (m Machine) PlanRecovery(ctx context.Context, c Cluster, request Request) (
 		r.LastWrite = etcd.readLastWrite(ctx, r.Source)
 	}
 	return r, errors.Join(err, ctx.Err())
+}
+
+// abandonLostUpgrade lets the servers start again if etcd names an upgraded database that only a lost
+// machine has. Their Patroni exits until etcd has the identifier of their own data.
+func (m Machine) abandonLostUpgrade(ctx context.Context, etcd *etcdClient, s survey, request Request) error {
+	_, runs := s.find(serverState.hasCopy)
+	lost, isLost := s.find(func(server serverState) bool { return !server.listens })
+	control, err := atomicfile.Read(postgresDataDir+"/global/pg_control", 1<<16)
+	if !s.hasQuorum || runs || !isLost || err != nil || len(control) != controlFileBytes {
+		return nil // the comparison reports data that cannot be read
+	}
+	own := strconv.FormatUint(binary.NativeEndian.Uint64(control), 10) // the first field of that file
+	recorded, err := etcd.readKey(ctx, systemIDKey)
+	if err != nil || recorded == "" || recorded == own {
+		return err
+	}
+	if name := request.GetName(lost.addr); !slices.Contains(request.Off, lost.addr) && !slices.Contains(request.Removed, lost.addr) {
+		return fmt.Errorf("node %s does not answer, and may have the only upgraded copy: start it, or make sure that it is off, and run `sotto setup recover --off %[1]s`", name)
+	}
+	fmt.Fprintln(m.Out, "No running server has the upgraded database, so the servers start with their former data.")
+	return etcd.swapSystemID(ctx, recorded, own, 0)
 }
 
 // startOwnServers makes this machine's copy readable.
