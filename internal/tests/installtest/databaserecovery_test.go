@@ -133,7 +133,7 @@ func (d *recoveryDrill) followStepsAfterCompromise(t *testing.T) {
 		t.Errorf("a loss is reported:\n%s", health)
 	}
 	for _, m := range d.nodes {
-		m.run("systemctl stop sotto-edge; sotto-edge ctl cluster leave")
+		m.run("systemctl stop sotto-edge; sotto-edge ctl cluster leave --force")
 	}
 	primary.run("cd /var/lib/sotto; rm -rf seed owner-token webhook-secret admin tls; sotto-edge ctl cluster init; systemctl start sotto-edge")
 	others := listOthers(d.nodes, primary)
