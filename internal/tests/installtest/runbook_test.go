@@ -269,8 +269,8 @@ func TestUpgradeTurnsStrictModeOn(t *testing.T) {
 	before := primary.run(process)
 
 	// Without a standby, strict mode would stop all writes.
-	synchronous.run("systemctl stop sotto-patroni")
 	other.run("systemctl stop sotto-patroni")
+	synchronous.run("systemctl stop sotto-patroni")
 	primary.await(psql + "'SHOW synchronous_standby_names' | grep -x ''")
 	for _, m := range c.nodes {
 		t.Log(m.run(install))
