@@ -160,8 +160,12 @@ func (s *postgresStatements) requireReplication(ctx context.Context) error {
 	if s.changed || s.attempt.kind != writeTx {
 		return nil
 	}
-	_, err := s.tx.ExecContext(ctx, `SELECT FROM `+own.versions()+` WHERE current_setting('synchronous_standby_names') <> '' LIMIT 1 FOR KEY SHARE`)
+	_, err := s.tx.ExecContext(ctx, formatLoggedLock())
 	return err
+}
+
+func formatLoggedLock() string {
+	return `SELECT FROM ` + own.versions() + ` WHERE current_setting('synchronous_standby_names') <> '' LIMIT 1 FOR KEY SHARE`
 }
 
 func (s *postgresStatements) exec(ctx context.Context, q Query, args []any) (sql.Result, error) {

@@ -114,6 +114,10 @@ func (d *rewindDetector) check(transact func(func(*Tx) error) error) error {
 	var found history
 	if err := transact(func(tx *Tx) (err error) {
 		found, err = d.reconcile(tx, known, epoch == 0)
+		// A deposed primary shows an epoch whose commit was canceled, and which its successor lacks.
+		if last := known.Databases[found.first].Epoch; err == nil && d.postgres && last != 0 && last != found.epoch {
+			_, err = tx.Exec(plain(formatLoggedLock()))
+		}
 		return err
 	}); err != nil {
 		return err

@@ -63,6 +63,18 @@ func (t *timelines) closeConns(matches func(origin) bool) {
 	}
 }
 
+// hasLater reports whether an open connection is on a later timeline.
+func (t *timelines) hasLater(timeline string) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, o := range t.sockets {
+		if o.timeline > timeline {
+			return true
+		}
+	}
+	return false
+}
+
 func (t *timelines) removeConn(conn *pgconn.PgConn) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -99,6 +111,9 @@ func (c *connector) followSuccessor(ctx context.Context) {
 	}
 	asking.Wait()
 	latest := slices.Max(found)
+	if c.timelines.hasLater(latest) { // the successor has only been slow to answer
+		return
+	}
 	if found[c.preferred.Load()] != latest {
 		index := slices.Index(found, latest)
 		c.preferred.Store(int64(index))
