@@ -110,10 +110,6 @@ func TestClusterStatusIsTheRunbook(t *testing.T) {
 	first.run(patronictl + "edit-config --force -s synchronous_mode_strict=false -s sotto_strict_suspended=true")
 	first.await(patronictl + "show-config | grep strict | paste -s | grep -x 'synchronous_mode_strict: true'")
 
-	c.nodes[2].run("systemctl stop sotto-etcd")
-	first.followRemedy("etcd on node node3 has no vote", c.nodes)
-	awaitRedundancy(first)
-
 	c.hangPatroni(t)
 	c.stopStandbys(t)
 	c.stopAllServers()
@@ -129,6 +125,16 @@ func TestClusterStatusIsTheRunbook(t *testing.T) {
 	other.followJoinRemedy("fewer than three", c.nodes, fourth)
 	awaitRedundancy(fourth, synchronous)
 	c.expectClosedRooms()
+}
+
+// TestClusterStatusRepairsEtcd follows the remedy for a member that hangs, and for one that is stopped.
+func TestClusterStatusRepairsEtcd(t *testing.T) {
+	nodes := selectSystem().formCluster(t, "sotto-edge")
+	for _, fault := range []string{"kill -STOP $(systemctl show --value --property=MainPID sotto-etcd)", "systemctl stop sotto-etcd"} {
+		nodes[2].run(fault)
+		nodes[0].followRemedy("etcd on node node3 has no vote", nodes)
+		nodes[0].await("sotto-edge ctl cluster status", "N+1 holds")
+	}
 }
 
 // hangPatroni leaves a deposed primary running.

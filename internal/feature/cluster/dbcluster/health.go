@@ -22,7 +22,10 @@ const (
 	MinFreeMiB = 256
 )
 
-// hungAfter is how long a busy Patroni may take to answer.
+// metricsTimeout leaves time to ask Patroni if this machine's etcd hangs.
+const metricsTimeout = 800 * time.Millisecond
+
+// hungAfter is how long a busy Patroni or etcd may take to answer.
 const hungAfter = 8 * time.Second
 
 // Health is the state of the built-in database, as one node sees it.
@@ -93,7 +96,9 @@ type primaryStatus struct {
 // ReadHealth fails if no instance of Patroni answers. While etcd has no quorum, one may answer with the
 // last state, whose keys then never expire.
 func (o *Observer) ReadHealth(ctx context.Context) (Health, error) {
-	h := o.readEtcd(ctx)
+	bounded, cancel := context.WithTimeout(ctx, metricsTimeout)
+	defer cancel()
+	h := o.readEtcd(bounded)
 	h.Known, _ = pgconfig.ReadBuiltinHosts(o.hostsFile) // fetchTopology reports a failure
 	t, err := o.fetchTopology(ctx)
 	if err != nil {
@@ -128,6 +133,15 @@ func (o *Observer) IsHung(ctx context.Context, host netip.Addr) bool {
 	bounded, cancel := context.WithTimeout(ctx, hungAfter)
 	defer cancel()
 	_ = o.fetch(bounded, host, "/liveness", new(any)) // any status is an answer
+	return bounded.Err() != nil && ctx.Err() == nil
+}
+
+// IsEtcdHung reports whether this machine's member of etcd takes too long to serve its metrics. One that does
+// not run has no socket.
+func (o *Observer) IsEtcdHung(ctx context.Context) bool {
+	bounded, cancel := context.WithTimeout(ctx, hungAfter)
+	defer cancel()
+	o.readEtcd(bounded)
 	return bounded.Err() != nil && ctx.Err() == nil
 }
 

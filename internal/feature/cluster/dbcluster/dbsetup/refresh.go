@@ -55,3 +55,12 @@ func (m Machine) restartHungPatroni(ctx context.Context) error {
 	fmt.Fprintln(m.Out, "Restarting Patroni, which does not answer.")
 	return systemd.Control(ctx, "restart", patroniUnit)
 }
+
+// restartHungEtcd restarts this machine's member of etcd if it runs, but does not answer.
+func (m Machine) restartHungEtcd(ctx context.Context) error {
+	if !dbcluster.NewObserver().IsEtcdHung(ctx) {
+		return nil
+	}
+	fmt.Fprintln(m.Out, "Restarting etcd, which does not answer.")
+	return systemd.Control(ctx, "restart", etcdUnit)
+}

@@ -111,7 +111,7 @@ func (m Machine) Repair(ctx context.Context, c Cluster) error {
 	if err := m.checkServer(ctx, c.Version); err != nil {
 		return err
 	}
-	return errors.Join(m.startEtcd(ctx, c), m.restartHungPatroni(ctx), m.startPatroni(ctx, c))
+	return errors.Join(m.restartHungEtcd(ctx), m.startEtcd(ctx, c), m.restartHungPatroni(ctx), m.startPatroni(ctx, c))
 }
 
 // startMember starts etcd, and waits for its quorum.
