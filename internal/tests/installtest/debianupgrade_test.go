@@ -3,6 +3,7 @@
 package installtest
 
 import (
+	"runtime"
 	"slices"
 	"strconv"
 	"strings"
@@ -134,4 +135,15 @@ func TestUpgradeToDebian13(t *testing.T) {
 	survivor := findPrimary(nodes)
 	survivor.await("sotto-edge ctl node remove " + primary.name)
 	late.expectRefusal(survivor.formatJoin(late), "the cluster runs PostgreSQL 17, and Debian 12 has only 15")
+}
+
+// TestInterruptedUpgradeIsUndone imitates a power cut after the switch of the directories, before etcd has
+// the new data. No other server can become the primary.
+func TestInterruptedUpgradeIsUndone(t *testing.T) {
+	m := debian13.bootWithPackage(t, createClusterBridge(t, "sotto-edge_*_"+runtime.GOARCH+".deb"), "sotto-edge", 1)
+	m.run(edgeSetup + " --set acme.mode=off; sotto-edge setup cluster; " + psql + "'CREATE TABLE kept ()'")
+	m.run("systemctl stop sotto-patroni; cd /var/lib/sotto-postgres; mv data{,.postgresql-17}; mkdir data; echo 18 | tee data/PG_VERSION /etc/sotto-database/postgresql-version")
+	must.Succeed(t, contains(m.run("sotto-edge setup cluster"), "returns to PostgreSQL 17"))
+	m.run(psql + "'INSERT INTO kept DEFAULT VALUES'")
+	cutPower(m)
 }

@@ -64,6 +64,9 @@ func (s *suspension) commit(ctx context.Context, systemID string) error {
 func (s *suspension) resume(ctx context.Context, committed string) error {
 	s.stopRenewing()
 	return await(ctx, suspensionLifetime, func(ctx context.Context) error {
+		if err := s.etcd.checkQuorum(ctx); err != nil { // which selects a member that works
+			return err
+		}
 		id, err := s.etcd.readKey(ctx, systemIDKey)
 		if err == nil && id != "" && (id == s.standIn || id == committed) {
 			return s.etcd.swapSystemID(ctx, id, s.original, 0)

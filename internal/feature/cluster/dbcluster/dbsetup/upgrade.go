@@ -91,7 +91,13 @@ func (u *upgrade) check(ctx context.Context) (systemID string, err error) {
 			err = errors.Join(err, u.checkStandby(ctx, s.Addr))
 		}
 	}
-	if err := errors.Join(err, u.etcd.checkQuorum(ctx)); err != nil {
+	// The suspension uses this machine's member of etcd, so that it outlasts the loss of a standby.
+	i := slices.Index(u.etcd.hosts, u.Addr)
+	if i < 0 {
+		return "", errors.New("this server is not in the list of hosts yet: run `sotto setup cluster` first")
+	}
+	u.etcd.hosts[0], u.etcd.hosts[i] = u.Addr, u.etcd.hosts[0]
+	if err := errors.Join(err, u.etcd.checkMember(ctx, u.Addr)); err != nil {
 		return "", err
 	}
 	return readSystemID(ctx, u.from.Version, postgresDataDir)
@@ -224,7 +230,7 @@ func (u *upgrade) rollBack(ctx context.Context, cause error) error {
 	_ = systemd.Control(ctx, "stop", conversionUnit) // it has usually ended
 	err := systemd.Control(ctx, "stop", patroniUnit)
 	isSwitched := readDataVersion() == u.to.Version
-	if isSwitched && exists(postgresDataDir+"/pg_wal/00000002.history") { // Patroni's promotion writes it
+	if isSwitched && wasPromoted() {
 		err = errors.Join(err, fmt.Errorf("PostgreSQL %d has already been the primary", u.to.Version))
 	}
 	if err == nil {
@@ -235,10 +241,7 @@ func (u *upgrade) rollBack(ctx context.Context, cause error) error {
 		return fmt.Errorf("%w\nRun `sotto setup cluster` here, and then on each other node", err)
 	}
 	if isSwitched {
-		retired := locateRetiredData(u.from.Version)
-		if err = exchangePaths(postgresDataDir, retired); err == nil {
-			err = os.Rename(retired, newDataDir)
-		}
+		err = restoreRetiredData(u.from.Version)
 	}
 	if err == nil {
 		err = u.startVersion(ctx, u.from)
@@ -252,12 +255,56 @@ func (u *upgrade) rollBack(ctx context.Context, cause error) error {
 	return fmt.Errorf("%w\nThe database runs on PostgreSQL %d again. Fix the cause, and repeat the command", cause, u.from.Version)
 }
 
+// wasPromoted reports whether this machine's data has left the first timeline, on which pg_upgrade puts it.
+func wasPromoted() bool {
+	histories, _ := filepath.Glob(postgresDataDir + "/pg_wal/*.history") // the pattern is valid
+	return len(histories) > 0
+}
+
+// restoreRetiredData undoes the switch of the directories. Patroni must be stopped.
+func restoreRetiredData(version int) error {
+	retired := locateRetiredData(version)
+	if err := errors.Join(os.RemoveAll(newDataDir), exchangePaths(postgresDataDir, retired)); err != nil {
+		return err
+	}
+	return os.Rename(retired, newDataDir)
+}
+
+// findInterruptedUpgrade returns the old version if an upgrade has switched this machine's directories, but etcd
+// still names the old data. Otherwise it returns 0.
+func (c Cluster) findInterruptedUpgrade(ctx context.Context) int {
+	for _, version := range listPostgresVersions() {
+		if version >= readDataVersion() || wasPromoted() || !exists(locateRetiredData(version)) {
+			continue
+		}
+		old, idErr := readSystemID(ctx, version, locateRetiredData(version))
+		etcd, err := newEtcdClient(c)
+		if idErr != nil || err != nil || etcd.checkQuorum(ctx) != nil {
+			continue
+		}
+		if current, _ := etcd.readKey(ctx, systemIDKey); current == old { // "" after a failure
+			return version
+		}
+	}
+	return 0
+}
+
 // retireOtherVersion sets this machine's copy aside if the primary has another major version, so that Patroni
-// clones the primary.
+// clones the primary. After an interrupted upgrade it returns to the old copy, which may be the only complete one.
 func (m Machine) retireOtherVersion(ctx context.Context, c Cluster) error {
 	own := readDataVersion()
 	if own == 0 || own == c.Version {
 		return nil
+	}
+	if c.findInterruptedUpgrade(ctx) == c.Version {
+		fmt.Fprintf(m.Out, "An upgrade was interrupted, so this server returns to PostgreSQL %d.\n", c.Version)
+		if err := systemd.Control(ctx, "stop", patroniUnit); err != nil {
+			return err
+		}
+		if err := restoreRetiredData(c.Version); err != nil {
+			return err
+		}
+		return os.RemoveAll(newDataDir)
 	}
 	if c.askPrimaryVersion(ctx) != c.Version {
 		return fmt.Errorf("this machine's copy is of PostgreSQL %d, and no primary with version %d answers: start the other nodes", own, c.Version)

@@ -173,7 +173,7 @@ func readDataVersion() int {
 // findCurrentVersion returns the cluster's major version of PostgreSQL, which an upgrade on another machine
 // may have changed since c.Version was stored.
 func (c Cluster) findCurrentVersion(ctx context.Context) int {
-	return cmp.Or(c.askPrimaryVersion(ctx), readDataVersion(), c.Version)
+	return cmp.Or(c.askPrimaryVersion(ctx), c.findInterruptedUpgrade(ctx), readDataVersion(), c.Version)
 }
 
 // askPrimaryVersion returns the major version of the primary, or 0 if none answers.
