@@ -445,7 +445,7 @@ async function ve(e) {
 	let t = e.getParameters();
 	await e.setParameters(t, { encodingOptions: t.encodings.map(() => ({ keyFrame: !0 })) });
 }
-// ../../main/web/node_modules/ts-mls/dist/src/codec/tlsDecoder.js
+// node_modules/ts-mls/dist/src/codec/tlsDecoder.js
 function O(e, t) {
 	return (n, r) => {
 		let i = e(n, r);
@@ -508,7 +508,7 @@ function Ce(e) {
 function we() {
 	return () => void 0;
 }
-// ../../main/web/node_modules/ts-mls/dist/src/codec/tlsEncoder.js
+// node_modules/ts-mls/dist/src/codec/tlsEncoder.js
 function A(e) {
 	return (t) => {
 		let [n, r] = e(t), i = new ArrayBuffer(n);
@@ -562,7 +562,7 @@ var Ee = [0, () => {}], De = class extends Error {
 		super(`This error should never occur, if you see this please submit a bug report. Message: ${e}`), this.name = "InternalError";
 	}
 };
-// ../../main/web/node_modules/ts-mls/dist/src/util/byteArray.js
+// node_modules/ts-mls/dist/src/util/byteArray.js
 function F(e) {
 	if (e.buffer instanceof ArrayBuffer) return e.byteOffset === 0 && e.byteLength === e.buffer.byteLength ? e.buffer : e.buffer.slice(e.byteOffset, e.byteOffset + e.byteLength);
 	{
@@ -598,7 +598,7 @@ function Ie(e) {
 	crypto.getRandomValues(e);
 	for (let t = 0; t < e.length; t++) e[t] ^= e[t];
 }
-// ../../main/web/node_modules/ts-mls/dist/src/codec/number.js
+// node_modules/ts-mls/dist/src/codec/number.js
 var Le = (e) => [1, (t, n) => {
 	new DataView(n).setUint8(t, e);
 }], Re = (e, t) => {
@@ -735,7 +735,7 @@ function Ze(e) {
 function Qe(e) {
 	return O(z(k([We, e], (e, t) => [e, t])), (e) => new Map(e));
 }
-// ../../main/web/node_modules/ts-mls/dist/src/crypto/hash.js
+// node_modules/ts-mls/dist/src/crypto/hash.js
 function $e(e, t, n) {
 	return n.digest(et(e, t));
 }
@@ -743,7 +743,7 @@ function et(e, t) {
 	let n = new TextEncoder().encode(e);
 	return A(Te([I, I]))([n, t]);
 }
-// ../../main/web/node_modules/ts-mls/dist/src/codec/optional.js
+// node_modules/ts-mls/dist/src/codec/optional.js
 function tt(e) {
 	return (t) => {
 		if (t) {
@@ -766,7 +766,7 @@ function nt(e) {
 		return [void 0, 1];
 	};
 }
-// ../../main/web/node_modules/ts-mls/dist/src/util/enumHelpers.js
+// node_modules/ts-mls/dist/src/util/enumHelpers.js
 function rt(e) {
 	return (t) => Object.values(e).includes(t) ? it(e)[t] : void 0;
 }
@@ -788,7 +788,7 @@ function ot(e) {
 		return n === void 0 ? Number(t) : n;
 	};
 }
-// ../../main/web/node_modules/ts-mls/dist/src/crypto/ciphersuite.js
+// node_modules/ts-mls/dist/src/crypto/ciphersuite.js
 var st = {
 	MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519: 1,
 	MLS_128_DHKEMP256_AES128GCM_SHA256_P256: 2,
@@ -816,14 +816,14 @@ var st = {
 	external_pub: 4,
 	external_senders: 5
 }, dt = j(ze, (e) => ut[e]), ft = ye(Be, rt(ut));
-// ../../main/web/node_modules/ts-mls/dist/src/util/constantTimeCompare.js
+// node_modules/ts-mls/dist/src/util/constantTimeCompare.js
 function pt(e, t) {
 	if (e.length !== t.length) return !1;
 	let n = 0;
 	for (let r = 0; r < e.length; r++) n |= e[r] ^ t[r];
 	return n === 0;
 }
-// ../../main/web/node_modules/ts-mls/dist/src/extension.js
+// node_modules/ts-mls/dist/src/extension.js
 var mt = (e) => typeof e == "number" ? ze(e) : dt(e), ht = xe(ft, Be), gt = M([mt, I], (e) => [e.extensionType, e.extensionData]), _t = k([ht, L], (e, t) => ({
 	extensionType: e,
 	extensionData: t
@@ -837,14 +837,14 @@ function yt(e) {
 function bt(e) {
 	return typeof e == "number" ? e : ut[e];
 }
-// ../../main/web/node_modules/ts-mls/dist/src/crypto/signature.js
+// node_modules/ts-mls/dist/src/crypto/signature.js
 async function xt(e, t, n, r) {
 	return r.sign(e, A(Te([I, I]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
 }
 async function St(e, t, n, r, i) {
 	return i.verify(e, A(Te([I, I]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), r);
 }
-// ../../main/web/node_modules/ts-mls/dist/src/protocolVersion.js
+// node_modules/ts-mls/dist/src/protocolVersion.js
 var Ct = { mls10: 1 }, wt = j(ze, (e) => Ct[e]), Tt = ye(Be, rt(Ct)), Et = {
 	basic: 1,
 	x509: 2
@@ -1059,7 +1059,7 @@ function hn(e, t, n, r) {
 function gn(e, t) {
 	return St(e.signaturePublicKey, "LeafNodeTBS", A(on)(e), e.signature, t);
 }
-// ../../main/web/node_modules/ts-mls/dist/src/keyPackage.js
+// node_modules/ts-mls/dist/src/keyPackage.js
 var _n = M([
 	wt,
 	ct,
@@ -1125,7 +1125,7 @@ async function wn(e, t, n, r, i, a, o) {
 		privatePackage: l
 	};
 }
-// ../../main/web/node_modules/ts-mls/dist/src/crypto/kdf.js
+// node_modules/ts-mls/dist/src/crypto/kdf.js
 function Tn(e, t, n, r, i) {
 	return i.expand(e, A(Te([
 		ze,
@@ -1140,7 +1140,7 @@ function Tn(e, t, n, r, i) {
 async function B(e, t, n) {
 	return Tn(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n);
 }
-// ../../main/web/node_modules/ts-mls/dist/src/presharedkey.js
+// node_modules/ts-mls/dist/src/presharedkey.js
 var En = {
 	external: 1,
 	resumption: 2
@@ -1202,7 +1202,7 @@ async function Bn(e, t, n, r, i, a) {
 		count: i
 	}), a.kdf.size, a.kdf), e);
 }
-// ../../main/web/node_modules/ts-mls/dist/src/defaultProposalType.js
+// node_modules/ts-mls/dist/src/defaultProposalType.js
 var Vn = {
 	add: 1,
 	update: 2,
@@ -1300,14 +1300,14 @@ var xr = xe(be(Un, (e) => {
 		}));
 	}
 });
-// ../../main/web/node_modules/ts-mls/dist/src/crypto/hpke.js
+// node_modules/ts-mls/dist/src/crypto/hpke.js
 function kr(e, t, n, r, i) {
 	return i.seal(e, r, A(Te([I, I]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), /* @__PURE__ */ new Uint8Array());
 }
 function Ar(e, t, n, r, i, a) {
 	return a.open(e, r, i, A(Te([I, I]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
 }
-// ../../main/web/node_modules/ts-mls/dist/src/groupContext.js
+// node_modules/ts-mls/dist/src/groupContext.js
 var jr = M([
 	wt,
 	ct,
@@ -1348,7 +1348,7 @@ async function Nr(e, t, n, r) {
 async function Pr(e, t, n, r) {
 	return Tn(await r.extract(t, n), "joiner", A(jr)(e), r.size, r);
 }
-// ../../main/web/node_modules/ts-mls/dist/src/nodeType.js
+// node_modules/ts-mls/dist/src/nodeType.js
 var Fr = {
 	leaf: 1,
 	parent: 2
@@ -1369,7 +1369,7 @@ var Fr = {
 	parentHash: t,
 	unmergedLeaves: n
 }));
-// ../../main/web/node_modules/ts-mls/dist/src/treemath.js
+// node_modules/ts-mls/dist/src/treemath.js
 function V(e) {
 	return e;
 }
@@ -1443,7 +1443,7 @@ function Qr(e, t) {
 function $r(e, t, n) {
 	return Zr(e, W(n)).includes(t);
 }
-// ../../main/web/node_modules/ts-mls/dist/src/ratchetTree.js
+// node_modules/ts-mls/dist/src/ratchetTree.js
 var ei = (e) => {
 	switch (e.nodeType) {
 		case "parent": return M([Ir, Rr], (e) => [e.nodeType, e.parent])(e);
@@ -1608,7 +1608,7 @@ function xi(e, t) {
 	if (n === void 0 || n.nodeType === "parent") throw new N("Unable to find leafnode for leafIndex");
 	return n.leaf.signaturePublicKey;
 }
-// ../../main/web/node_modules/ts-mls/dist/src/treeHash.js
+// node_modules/ts-mls/dist/src/treeHash.js
 var Si = M([
 	Ir,
 	Ve,
@@ -1682,7 +1682,7 @@ async function ki(e, t, n) {
 		}, n);
 	}
 }
-// ../../main/web/node_modules/ts-mls/dist/src/parentHash.js
+// node_modules/ts-mls/dist/src/parentHash.js
 var Ai = M([
 	I,
 	I,
@@ -1741,7 +1741,7 @@ async function Fi(e, t, n) {
 	};
 	return [await n.digest(A(Ai)(c)), i];
 }
-// ../../main/web/node_modules/ts-mls/dist/src/hpkeCiphertext.js
+// node_modules/ts-mls/dist/src/hpkeCiphertext.js
 var Ii = M([I, I], (e) => [e.kemOutput, e.ciphertext]), Li = k([L, L], (e, t) => ({
 	kemOutput: e,
 	ciphertext: t
@@ -1881,7 +1881,7 @@ function Yi(e, t, n, r) {
 	};
 	throw new N("Could not find common ancestor");
 }
-// ../../main/web/node_modules/ts-mls/dist/src/commit.js
+// node_modules/ts-mls/dist/src/commit.js
 var Xi = M([R(Dr), tt(Bi)], (e) => [e.proposals, e.path]), Zi = k([z(Or), nt(Vi)], (e, t) => ({
 	proposals: e,
 	path: t
@@ -2051,7 +2051,7 @@ async function ja(e, t, n, r, i, a, o) {
 		signature: c
 	};
 }
-// ../../main/web/node_modules/ts-mls/dist/src/authenticatedContent.js
+// node_modules/ts-mls/dist/src/authenticatedContent.js
 var Ma = M([
 	na,
 	ya,
@@ -2075,7 +2075,7 @@ function Fa(e, t, n, r) {
 function Ia(e, t) {
 	return $e("MLS 1.0 Proposal Reference", A(Ma)(e), t);
 }
-// ../../main/web/node_modules/ts-mls/dist/src/groupInfo.js
+// node_modules/ts-mls/dist/src/groupInfo.js
 var La = M([
 	jr,
 	R(gt),
@@ -2153,7 +2153,7 @@ async function Ya(e, t, n, r, i) {
 		keySchedule: s
 	};
 }
-// ../../main/web/node_modules/ts-mls/dist/src/secretTree.js
+// node_modules/ts-mls/dist/src/secretTree.js
 var Xa = M([
 	I,
 	Ve,
@@ -2199,7 +2199,7 @@ async function io(e, t, n) {
 		unusedGenerations: {}
 	};
 }
-// ../../main/web/node_modules/ts-mls/dist/src/transcriptHash.js
+// node_modules/ts-mls/dist/src/transcriptHash.js
 var ao = M([
 	na,
 	ya,
@@ -2217,7 +2217,7 @@ function so(e, t, n) {
 	let [r, i] = I(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
 	return o.set(e, 0), i(e.byteLength, a), n.digest(o);
 }
-// ../../main/web/node_modules/ts-mls/dist/src/groupSecrets.js
+// node_modules/ts-mls/dist/src/groupSecrets.js
 var co = M([
 	I,
 	tt(I),
@@ -2276,7 +2276,7 @@ async function bo(e, t, n, r) {
 	if (i === void 0) throw new N("No matching secret found");
 	return lo(await Ar(e, "Welcome", n.encryptedGroupInfo, i.encryptedGroupSecrets.kemOutput, i.encryptedGroupSecrets.ciphertext, r), 0)?.[0];
 }
-// ../../main/web/node_modules/ts-mls/dist/src/pathSecrets.js
+// node_modules/ts-mls/dist/src/pathSecrets.js
 function xo(e) {
 	return e.reduce((e, t) => ({
 		...e,
@@ -2325,7 +2325,7 @@ async function Eo(e, t, n) {
 		privateKeys: Object.fromEntries(r)
 	};
 }
-// ../../main/web/node_modules/ts-mls/dist/src/unappliedProposals.js
+// node_modules/ts-mls/dist/src/unappliedProposals.js
 var Do = M([fr, tt(Ve)], (e) => [e.proposal, e.senderLeafIndex]), Oo = k([xr, nt(He)], (e, t) => ({
 	proposal: e,
 	senderLeafIndex: t
@@ -2341,7 +2341,7 @@ function ko(e, t, n, r) {
 		}
 	};
 }
-// ../../main/web/node_modules/ts-mls/dist/src/pskIndex.js
+// node_modules/ts-mls/dist/src/pskIndex.js
 var Ao = { findPsk(e) {} };
 async function jo(e, t, n, r) {
 	return e.reduce(async (r, i, a) => {
@@ -2350,7 +2350,7 @@ async function jo(e, t, n, r) {
 		return [await Bn(o, i, c, a, e.length, n), [...s, i]];
 	}, Promise.resolve([r, []]));
 }
-// ../../main/web/node_modules/ts-mls/dist/src/util/addToMap.js
+// node_modules/ts-mls/dist/src/util/addToMap.js
 function Mo(e, t, n) {
 	let r = new Map(e);
 	return r.set(t, n), r;
@@ -2732,7 +2732,7 @@ function ss(e, t) {
 	}
 	return [new Map(n.slice(-t).map((t) => [t, e.get(t)])), []];
 }
-// ../../main/web/node_modules/ts-mls/dist/src/publicMessage.js
+// node_modules/ts-mls/dist/src/publicMessage.js
 var cs = (e) => {
 	switch (e.senderType) {
 		case "member": return I(e.membershipTag);
@@ -2791,7 +2791,7 @@ function ps(e, t) {
 		return e[0];
 	}
 }
-// ../../main/web/node_modules/ts-mls/dist/src/messageProtectionPublic.js
+// node_modules/ts-mls/dist/src/messageProtectionPublic.js
 async function ms(e, t, n, r) {
 	if (n.content.contentType === "application") throw new ke("Can't make an application message public");
 	if (n.content.sender.senderType == "member") {
@@ -2825,7 +2825,7 @@ async function hs(e, t, n, r, i, a) {
 		auth: r.auth
 	};
 }
-// ../../main/web/node_modules/ts-mls/dist/src/createCommit.js
+// node_modules/ts-mls/dist/src/createCommit.js
 var gs = () => {
 	throw Error("mls: PrivateMessage is not supported");
 };
@@ -2972,7 +2972,7 @@ function Ts(e, t) {
 	let n = new Set(t);
 	return e.filter((e) => !n.has(e));
 }
-// ../../main/web/node_modules/ts-mls/dist/src/privateMessage.js
+// node_modules/ts-mls/dist/src/privateMessage.js
 var Es = M([
 	I,
 	Ue,
@@ -3036,7 +3036,7 @@ var Es = M([
 	...t,
 	version: e
 })), Ls = () => "accept";
-// ../../main/web/node_modules/ts-mls/dist/src/processMessages.js
+// node_modules/ts-mls/dist/src/processMessages.js
 async function Rs(e, t, n, r, i = Ls) {
 	if (t.content.epoch < e.groupContext.epoch) throw new N("Cannot process message, epoch too old");
 	let a = await hs(e.keySchedule.membershipKey, e.groupContext, e.ratchetTree, t, r);
@@ -3154,7 +3154,7 @@ async function Vs(e, t, n, r, i, a, o) {
 	if (u === void 0) throw new P("Could not find secret for root");
 	return [l, await B(u, "path", o.kdf)];
 }
-// ../../main/web/node_modules/@hpke/common/esm/src/errors.js
+// node_modules/@hpke/common/esm/src/errors.js
 var Hs = class extends Error {
 	constructor(e) {
 		let t;
@@ -3188,7 +3188,7 @@ function tc(e, t) {
 		}
 	});
 }
-// ../../main/web/node_modules/@hpke/common/esm/src/algorithm.js
+// node_modules/@hpke/common/esm/src/algorithm.js
 async function nc() {
 	if (ec !== void 0 && globalThis.crypto !== void 0) return globalThis.crypto.subtle;
 	try {
@@ -3291,7 +3291,7 @@ function yc(e, t) {
 	for (let r = 0; r < e.byteLength; r++) n[r] = e[r] ^ t[r];
 	return n;
 }
-// ../../main/web/node_modules/@hpke/common/esm/src/kdfs/hkdf.js
+// node_modules/@hpke/common/esm/src/kdfs/hkdf.js
 var bc = /* @__PURE__ */ new Uint8Array([
 	72,
 	80,
@@ -3849,7 +3849,7 @@ var Lc = class extends rc {
 		}
 	}
 };
-// ../../main/web/node_modules/@hpke/common/esm/src/kems/dhkemPrimitives/ec.js
+// node_modules/@hpke/common/esm/src/kems/dhkemPrimitives/ec.js
 function Rc(e) {
 	switch (e) {
 		case ac.DhkemP256HkdfSha256: return jc;
@@ -4012,7 +4012,7 @@ var zc = class extends Lc {
 		});
 	}
 }, Hc = ["encrypt", "decrypt"];
-// ../../main/web/node_modules/@hpke/common/esm/src/utils/noble.js
+// node_modules/@hpke/common/esm/src/utils/noble.js
 function Uc(e) {
 	return e instanceof Uint8Array || ArrayBuffer.isView(e) && e.constructor.name === "Uint8Array";
 }
@@ -4065,7 +4065,7 @@ function Qc(e, t, n, r) {
 function $c(e = 32) {
 	return _c().getRandomValues(new Uint8Array(e));
 }
-// ../../main/web/node_modules/@hpke/common/esm/src/curve/modular.js
+// node_modules/@hpke/common/esm/src/curve/modular.js
 function el(e, t) {
 	let n = e % t;
 	return n >= 0n ? n : t + n;
@@ -4075,7 +4075,7 @@ function tl(e, t, n) {
 	for (; t-- > sc;) r *= r, r %= n;
 	return r;
 }
-// ../../main/web/node_modules/@hpke/common/esm/src/curve/curve.js
+// node_modules/@hpke/common/esm/src/curve/curve.js
 function nl(e, t) {
 	return function(n) {
 		let r = e(n);
@@ -4085,7 +4085,7 @@ function nl(e, t) {
 		};
 	};
 }
-// ../../main/web/node_modules/@hpke/common/esm/src/curve/montgomery.js
+// node_modules/@hpke/common/esm/src/curve/montgomery.js
 function rl(e, t) {
 	return e + t - (t >> cc << cc);
 }
@@ -4178,7 +4178,7 @@ function ol(e) {
 		lengths: E
 	});
 }
-// ../../main/web/node_modules/@hpke/common/esm/src/curve/x25519.js
+// node_modules/@hpke/common/esm/src/curve/x25519.js
 var sl = 1n, cl = 2n, ll = 3n, ul = 5n, dl = 57896044618658097711785492504343953926634992332820282019728792003956564819949n;
 function fl(e) {
 	let t = 10n, n = 80n, r = dl, i = e * e % r * e % r, a = tl(tl(i, cl, r) * i % r, sl, r) * e % r, o = tl(a, ul, r) * a % r, s = tl(o, t, r) * o % r, c = tl(s, 20n, r) * s % r, l = tl(c, 40n, r) * c % r;
@@ -4621,13 +4621,13 @@ var Su = async (...e) => (await xu()).verify(...e), Cu = class extends rc {
 		throw new $s("Export only");
 	}
 };
-// ../../main/web/node_modules/@hpke/core/esm/src/utils/emitNotSupported.js
+// node_modules/@hpke/core/esm/src/utils/emitNotSupported.js
 function Du() {
 	return new Promise((e, t) => {
 		t(new $s("Not supported"));
 	});
 }
-// ../../main/web/node_modules/@hpke/core/esm/src/exporterContext.js
+// node_modules/@hpke/core/esm/src/exporterContext.js
 var Ou = new Uint8Array([
 	115,
 	101,
@@ -4740,7 +4740,7 @@ var Ou = new Uint8Array([
 	}
 };
 Fu = /* @__PURE__ */ new WeakMap();
-// ../../main/web/node_modules/@hpke/core/esm/src/recipientContext.js
+// node_modules/@hpke/core/esm/src/recipientContext.js
 var Lu = function(e, t, n, r) {
 	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
 	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
@@ -4768,7 +4768,7 @@ var Lu = function(e, t, n, r) {
 	}
 };
 zu = /* @__PURE__ */ new WeakMap();
-// ../../main/web/node_modules/@hpke/core/esm/src/senderContext.js
+// node_modules/@hpke/core/esm/src/senderContext.js
 var Vu = function(e, t, n, r) {
 	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
 	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
@@ -4801,7 +4801,7 @@ var Vu = function(e, t, n, r) {
 	}
 };
 Uu = /* @__PURE__ */ new WeakMap();
-// ../../main/web/node_modules/@hpke/core/esm/src/cipherSuiteNative.js
+// node_modules/@hpke/core/esm/src/cipherSuiteNative.js
 var Gu = new Uint8Array([
 	98,
 	97,
@@ -5176,7 +5176,7 @@ var Gu = new Uint8Array([
 		});
 	}
 };
-// ../../main/web/node_modules/ts-mls/dist/src/crypto/implementation/default/makeHashImpl.js
+// node_modules/ts-mls/dist/src/crypto/implementation/default/makeHashImpl.js
 function cd(e, t) {
 	return {
 		async digest(n) {
@@ -5198,7 +5198,7 @@ function ld(e, t) {
 		hash: { name: t }
 	}, !1, ["sign", "verify"]);
 }
-// ../../main/web/node_modules/ts-mls/dist/src/crypto/implementation/default/makeKdfImpl.js
+// node_modules/ts-mls/dist/src/crypto/implementation/default/makeKdfImpl.js
 function ud(e) {
 	return {
 		async extract(t, n) {
@@ -5212,11 +5212,11 @@ function ud(e) {
 		size: e.hashSize
 	};
 }
-// ../../main/web/node_modules/ts-mls/dist/src/crypto/implementation/default/rng.js
+// node_modules/ts-mls/dist/src/crypto/implementation/default/rng.js
 var dd = { randomBytes(e) {
 	return crypto.getRandomValues(new Uint8Array(e));
 } };
-// ../../main/web/node_modules/ts-mls/dist/src/crypto/implementation/hpke.js
+// node_modules/ts-mls/dist/src/crypto/implementation/hpke.js
 async function fd(e, t, n) {
 	return {
 		async open(e, t, r, i, a) {
@@ -7849,7 +7849,7 @@ function Sh(e) {
 		export: async (t, n) => new Uint8Array(await e.export(v(t), n))
 	};
 }
-// ../../main/web/node_modules/@noble/hashes/_u64.js
+// node_modules/@noble/hashes/_u64.js
 var Ch = /* @__PURE__ */ BigInt(2 ** 32 - 1), wh = /* @__PURE__ */ BigInt(32);
 function Th(e, t = !1) {
 	return t ? {
@@ -7869,7 +7869,7 @@ function Eh(e, t = !1) {
 	return [r, i];
 }
 var Dh = (e, t, n) => e << n | t >>> 32 - n, Oh = (e, t, n) => t << n | e >>> 32 - n, kh = (e, t, n) => t << n - 32 | e >>> 64 - n, Ah = (e, t, n) => e << n - 32 | t >>> 64 - n;
-// ../../main/web/node_modules/@noble/hashes/utils.js
+// node_modules/@noble/hashes/utils.js
 function jh(e) {
 	return e instanceof Uint8Array || ArrayBuffer.isView(e) && e.constructor.name === "Uint8Array";
 }
@@ -12126,7 +12126,7 @@ var Px = class {
 	}
 }, Ix = (e, t, n) => new Fx(e, t).update(n).digest();
 Ix.create = (e, t) => new Fx(e, t);
-// ../../main/web/node_modules/@noble/hashes/hkdf.js
+// node_modules/@noble/hashes/hkdf.js
 function Lx(e, t, n) {
 	return Ph(e), n === void 0 && (n = new Uint8Array(e.outputLen)), Ix(e, n, t);
 }
@@ -12141,7 +12141,7 @@ function Bx(e, t, n, r = 32) {
 	for (let e = 0; e < a; e++) Rx[0] = e + 1, c.update(e === 0 ? zx : l).update(n).update(Rx).digestInto(l), o.set(l, i * e), s._cloneInto(c);
 	return s.destroy(), c.destroy(), Rh(l, Rx), o.slice(0, r);
 }
-// ../../main/web/node_modules/@noble/hashes/_md.js
+// node_modules/@noble/hashes/_md.js
 function Vx(e, t, n) {
 	return e & t ^ ~e & n;
 }
