@@ -54,6 +54,7 @@ func (d *recoveryDrill) recoverWithoutFormerPrimary(t *testing.T) {
 	behind.run("systemctl stop sotto-patroni")
 	d.expectService(primary)
 	primary.run(psql + "'CREATE TABLE on_two AS SELECT generate_series(1, 100000)'")
+	primary.await("patronictl -c /etc/sotto-database/patroni list | grep -F "+ahead.address, "Sync Standby")
 	ahead.run("systemctl stop sotto-patroni")
 	primary.await("patronictl -c /etc/sotto-database/patroni list | grep -c db-; "+psql+"'SHOW synchronous_standby_names' | grep -v db-", "1")
 	primary.run(psql + "'SET synchronous_commit = local' -c 'CREATE TABLE on_one AS SELECT generate_series(1, 100000)'")
