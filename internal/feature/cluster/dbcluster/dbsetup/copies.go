@@ -24,6 +24,9 @@ import (
 	"github.com/sotto-edge/sotto/internal/system/systemd"
 )
 
+// coreDatabase is the appliance's own database.
+const coreDatabase = "sotto_core"
+
 const (
 	// probeTimeout limits each request of a survey.
 	probeTimeout = 3 * time.Second
@@ -164,7 +167,7 @@ func (e *etcdClient) readPosition(ctx context.Context, host netip.Addr) (p posit
 		return position{}, false
 	}
 	p.Version, _ = strconv.Atoi(row[2]) // an integer
-	row, err = e.queryServer(ctx, host, "sotto_core", "SELECT coalesce(max(epoch), 0) FROM store_epoch WHERE noticed < 0")
+	row, err = e.queryServer(ctx, host, coreDatabase, "SELECT coalesce(max(epoch), 0) FROM store_epoch WHERE noticed < 0")
 	if refusal, ok := errors.AsType[*pgconn.PgError](err); ok && (refusal.Code == "42P01" || refusal.Code == "3D000") {
 		return p, isWritable // the table or the database does not exist, as before a restore
 	} else if err != nil {
@@ -177,7 +180,7 @@ func (e *etcdClient) readPosition(ctx context.Context, host netip.Addr) (p posit
 // readLastWrite returns the time of the appliance's last write in a copy, or zero if that is unknown.
 func (e *etcdClient) readLastWrite(ctx context.Context, host netip.Addr) time.Time {
 	var micros int64
-	if row, err := e.queryServer(ctx, host, "sotto_core", "SELECT max(at) FROM store_lane"); err != nil {
+	if row, err := e.queryServer(ctx, host, coreDatabase, "SELECT max(at) FROM store_lane"); err != nil {
 		return time.Time{}
 	} else if _, err := fmt.Sscan(row[0], &micros); err != nil {
 		return time.Time{}
