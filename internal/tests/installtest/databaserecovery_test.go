@@ -31,7 +31,8 @@ func startRecoveryDrill(t *testing.T) *recoveryDrill {
 func TestDatabaseRecoveryWithQuorum(t *testing.T) {
 	d := startRecoveryDrill(t)
 	primary, standbys := d.splitRoles()
-	standbys[0].expectRefusal(recoverCommand+" --yes --off "+primary.name, "still has a primary")
+	standbys[0].expectRefusal(recoverCommand+" --yes", "still has a primary")
+	standbys[0].expectRefusal(recoverCommand+" --yes --off "+primary.name, "is not off")
 	primary.expectRefusal(recoverCommand+" --yes --off node9", "no node of that name")
 	standbys[0].expectRefusal("sotto-edge setup replace-database-keys --yes", "the primary is on node "+primary.name)
 

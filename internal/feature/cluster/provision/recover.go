@@ -186,6 +186,7 @@ func (r *recovery) selectPlan(ctx context.Context, cfg RecoveryConfig) (isResume
 		if r.plan = saved; !saved.Alone {
 			return true, nil
 		}
+		r.plan.MayLose = saved.MayLose || len(saved.Left) > 1 // they may have formed a quorum since
 		fmt.Fprint(r.node.Out, r.describePlan(false))
 		if err := cfg.Confirm(); err != nil {
 			return true, err

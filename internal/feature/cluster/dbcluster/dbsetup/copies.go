@@ -98,9 +98,11 @@ func (e *etcdClient) surveyServer(ctx context.Context, host netip.Addr) serverSt
 	return s
 }
 
-// isListening reports whether any port of the database accepts a connection.
-func isListening(ctx context.Context, host netip.Addr) bool {
-	ports := slices.Concat(unitPorts[etcdUnit], unitPorts[patroniUnit])
+// isListening reports whether one of the ports, by default all of the database, accepts a connection.
+func isListening(ctx context.Context, host netip.Addr, ports ...uint16) bool {
+	if len(ports) == 0 {
+		ports = slices.Concat(unitPorts[etcdUnit], unitPorts[patroniUnit])
+	}
 	accepted := make([]bool, len(ports))
 	var dialing sync.WaitGroup
 	for i, port := range ports {
@@ -167,9 +169,9 @@ func (e *etcdClient) readPosition(ctx context.Context, host netip.Addr) (p posit
 		return position{}, false
 	}
 	p.Version, _ = strconv.Atoi(row[2]) // an integer
-	row, err = e.queryServer(ctx, host, coreDatabase, "SELECT coalesce(max(epoch), 0) FROM store_epoch WHERE noticed < 0")
-	if refusal, ok := errors.AsType[*pgconn.PgError](err); ok && (refusal.Code == "42P01" || refusal.Code == "3D000") {
-		return p, isWritable // the table or the database does not exist, as before a restore
+	row, err = e.queryServer(ctx, host, "postgres", "SELECT coalesce(max(epoch), 0) FROM sotto_recovery")
+	if refusal, ok := errors.AsType[*pgconn.PgError](err); ok && refusal.Code == "42P01" {
+		return p, isWritable // the first recovery creates the table
 	} else if err != nil {
 		return position{}, false
 	}

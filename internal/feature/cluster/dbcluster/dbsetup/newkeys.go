@@ -38,7 +38,7 @@ func (m Machine) LeaveFormerCluster(ctx context.Context) error {
 	if err := systemd.Control(ctx, "disable", "--now", patroniUnit, etcdUnit); err != nil {
 		return err
 	}
-	return errors.Join(m.setDataAside(ctx), FinishRecovery())
+	return errors.Join(m.setDataAside(ctx), os.RemoveAll(bootstrapFile), FinishRecovery())
 }
 
 // Detach is the first step of a recovery that is Alone. It takes this machine out of etcd, so that

@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"net/netip"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/sotto-edge/sotto/internal/feature/cluster/dbcluster"
@@ -25,6 +26,9 @@ const (
 	givenUpKeys = "given-up/"
 	// unreportedKey holds a Recovery until its loss has been reported, so that any server can do that.
 	unreportedKey = "unreported-recovery"
+	// countRecovery raises position.Recovery. Its table is in the database postgres, which a restore keeps.
+	countRecovery = `SET synchronous_commit = local; CREATE TABLE IF NOT EXISTS sotto_recovery (epoch bigint NOT NULL);
+		INSERT INTO sotto_recovery SELECT greatest(max(epoch) + 1, extract(epoch FROM now())::bigint) FROM sotto_recovery`
 )
 
 // ReadUnfinishedRecovery returns the recovery that was interrupted on this machine, if there is one.
@@ -143,6 +147,9 @@ func (m Machine) ReportLoss(ctx context.Context, c Cluster, r Recovery) error {
 		} else if !r.MayLose {
 			return etcd.forgetUnreported(ctx)
 		}
+		if _, err := etcd.queryServer(ctx, primary, "postgres", countRecovery); err != nil {
+			return err
+		}
 		row, err := etcd.queryServer(ctx, primary, "postgres", "SELECT string_agg(datname, ' ') FROM pg_database WHERE datname ~ '^sotto_[a-z]+$'")
 		if err != nil {
 			return err
@@ -178,9 +185,15 @@ func (m Machine) reportEarlierLoss(ctx context.Context, c Cluster, etcd *etcdCli
 	return m.ReportLoss(ctx, c, r)
 }
 
-// CheckOff returns an error if a server that an interrupted recovery has given up is on again. It may
-// have taken writes since.
+// CheckOff returns an error if a server that an interrupted recovery has given up is on again, or if
+// those that it has left can form a quorum. They may have taken writes since.
 func (r Recovery) CheckOff(ctx context.Context, request Request) error {
+	voters := slices.DeleteFunc(slices.Clone(r.Left), func(addr netip.Addr) bool { return !isListening(ctx, addr, dbcluster.EtcdClientPort) })
+	if len(voters) > 1 {
+		name := request.GetName(voters[0])
+		return fmt.Errorf("the other servers may have a primary again. To keep what they have stored since, remove this node on node %s with `sotto ctl node remove`, "+
+			"and %s. To discard that, run `systemctl stop sotto-patroni sotto-etcd` on each of them, and this command again", name, FormatRejoinAdvice(name))
+	}
 	for _, addr := range r.GivenUp {
 		if name := request.GetName(addr); isListening(ctx, addr) {
 			return fmt.Errorf("an interrupted recovery has given node %s up, but it is on again. To keep what it has stored since, remove this node there "+

@@ -2,9 +2,12 @@ package dbsetup
 
 import (
 	"fmt"
+	"net"
 	"net/netip"
 	"strings"
 	"testing"
+
+	"github.com/sotto-edge/sotto/internal/feature/cluster/dbcluster"
 
 	"github.com/sotto-edge/sotto/internal/lab/must"
 )
@@ -82,6 +85,20 @@ func TestSettingsOfSingleServer(t *testing.T) {
 	for _, damaged := range []string{"", "null", "{}", `{"ttl"`} {
 		if _, err := changeSettings([]byte(damaged), allowSingleServer); err == nil {
 			t.Errorf("%q would become the whole configuration", damaged)
+		}
+	}
+}
+
+func TestAResumedRecoveryRefusesServersWithAQuorum(t *testing.T) {
+	r := Recovery{Alone: true, Left: []netip.Addr{netip.MustParseAddr("127.84.53.2"), netip.MustParseAddr("127.84.53.3")}}
+	for i, addr := range r.Left {
+		l, err := net.Listen("tcp", netip.AddrPortFrom(addr, dbcluster.EtcdClientPort).String())
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer l.Close()
+		if err := r.CheckOff(t.Context(), Request{}); (err != nil) != (i == 1) {
+			t.Errorf("with %d members of etcd: %v", i+1, err)
 		}
 	}
 }

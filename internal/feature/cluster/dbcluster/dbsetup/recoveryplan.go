@@ -55,6 +55,8 @@ type Recovery struct {
 	Source  netip.Addr   // has the most advanced copy
 	System  string       // its system identifier
 	GivenUp []netip.Addr // the servers that are off
+	// Left are the other servers that were on when a recovery without a quorum began.
+	Left []netip.Addr
 	// MayLose means that a copy could not be compared, which may have writes after LastWrite.
 	MayLose   bool
 	LastWrite time.Time // zero: unknown
@@ -248,6 +250,11 @@ func selectCopy(s survey, self netip.Addr, request Request) (r Recovery, _ error
 	_, isForked := s.find(func(server serverState) bool { return server.hasCopy() && server.System != best.System })
 	r.MayLose = r.MayLose || isForked
 	r.Alone, r.Source, r.System = !s.hasQuorum || !s.hasPeer, best.addr, best.System
+	for _, server := range s.servers {
+		if r.Alone && server.listens && server.addr != self {
+			r.Left = append(r.Left, server.addr)
+		}
+	}
 	return r, nil
 }
 
