@@ -71,8 +71,10 @@ func TestObserverSkipsLostHost(t *testing.T) {
 	etcd.Start()
 	defer etcd.Close()
 
-	want := Health{Votes: true, Peers: 1, Known: hosts[:3], HasLeader: true, Replication: Replication{SynchronousMode: true, Suspended: true},
-		Servers: []Server{{Addr: hosts[1], Primary: true}, {Addr: hosts[2], Streaming: true, Synchronous: true}, {Addr: hosts[3], Cloning: true}}}
+	want := Health{
+		Votes: true, Peers: 1, Known: hosts[:3], HasLeader: true, Replication: Replication{SynchronousMode: true, Suspended: true},
+		Servers: []Server{{Addr: hosts[1], Primary: true}, {Addr: hosts[2], Streaming: true, Synchronous: true}, {Addr: hosts[3], Cloning: true}},
+	}
 	if got := must.Get(o.ReadHealth(t.Context()))(t); fmt.Sprint(got) != fmt.Sprint(want) {
 		t.Errorf("got %+v, want %+v", got, want)
 	}

@@ -86,8 +86,8 @@ func TestOnlyNamedFilesAreInstalled(t *testing.T) {
 	in := Invitation{Config: create("/elsewhere", ""), Files: []file{create("/roots", "new"), create("/unnamed", "x")}}
 	doc := parseDocument(t, "kms.roots_file = '"+dir+"/roots'")
 	must.Succeed(t, create("/roots", "old").write())
-	wantError(t, n.installConfiguration(l, in, doc, false), "--force")
-	must.Succeed(t, n.installConfiguration(l, in, doc, true))
+	wantError(t, n.installConfiguration(l, in, doc, false, false), "--force")
+	must.Succeed(t, n.installConfiguration(l, in, doc, true, false))
 	var contents []string
 	for _, path := range must.Get(filepath.Glob(dir + "/[^d]*"))(t) {
 		contents = append(contents, string(must.Get(os.ReadFile(path))(t)))
