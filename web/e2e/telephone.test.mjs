@@ -76,7 +76,10 @@ test('sotto doctor prints the command with which two officers approve the gatewa
 
 test('an admitted caller is visible to all, and the node holds no plaintext or key (ME7, N5)', options, async (t) => {
   const { ann, code } = await host(t)
-  dialIn(t, code)
+  // The gateway could not call back over TLS, for which this phone has no certificate.
+  const ctl = spawnSync(server.binary, ['ctl', '-data', server.data, 'sip', 'access', 'set', 'directRequireTls=false', 'directRequireSrtp=false'])
+  assert.equal(ctl.status, 0, String(ctl.stderr))
+  startPhone(t, '<sip:+14155550123@198.18.0.1>;regint=0', '-e', `/dial sip:${code.replaceAll('-', '')}@198.18.0.1`)
   await ann.page.waitForSelector('.strip.knocks:has-text("by phone")', { timeout: 60_000 })
   await ann.page.click('.strip.knocks [data-action=admit]')
   await lock(ann, 'connector')
