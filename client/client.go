@@ -120,10 +120,6 @@ type Config struct {
 	// encryption, which makes the meeting fall back; a guarded room then needs Knock and a host's
 	// admission. With E2EEPreferred, the client encrypts when it can and follows each fallback at once.
 	Plaintext bool
-	// AskConsent has no effect.
-	//
-	// Deprecated: The client waits for consent unless Plaintext is set.
-	AskConsent bool
 	// Account shows an encrypting client to the other members as verified. Without it the client is a
 	// guest to them. It does not affect the join token.
 	Account *Account

@@ -87,8 +87,6 @@ type Records struct {
 	Records []Record
 	Spaces  []SpaceRecord // those of the records
 	Cursor  string
-	// Deprecated: Warning is always empty, because unsupported keywords are an error.
-	Warning string
 }
 
 // call repeats a refused request if the token has been refreshed: it can expire during an outage.

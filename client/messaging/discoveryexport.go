@@ -71,8 +71,6 @@ type ExportSummary struct {
 	Records, Files int
 	// Incomplete is the number of files that are no longer stored or cannot be decrypted.
 	Incomplete int
-	// Deprecated: Warning is always empty, because unsupported keywords are an error.
-	Warning string
 }
 
 // Export writes all matches of a query with their files as a ZIP archive, in the format of

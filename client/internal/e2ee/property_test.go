@@ -272,7 +272,7 @@ func (n *hostileNode) checkInvariants(step int) {
 }
 
 // Whoever can decrypt what a client sends is among its key holders. It sends plaintext only if the
-// application has chosen E2EEPreferred and has been told of the fallback, and with AskConsent has agreed.
+// application has chosen E2EEPreferred and has been told of the fallback, and has agreed if it must consent.
 // Row ME8.
 func TestInvariantsUnderArbitraryNodeMessages(t *testing.T) {
 	covered := map[string]int{}

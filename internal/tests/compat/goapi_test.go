@@ -25,6 +25,9 @@ import (
 // extensionChange matches the line of apidiff about an extension field; see isReleasedField.
 var extensionChange = regexp.MustCompile(`(?m)^- \S+\.Internal: (changed from struct\{|removed).*$`)
 
+// announcedRemoval matches the lines about fields whose removal is an upgrade step in the changelog.
+var announcedRemoval = regexp.MustCompile(`(?m)^- \S*\b(Config\.AskConsent|Records\.Warning|ExportSummary\.Warning): removed$`)
+
 // TestAPIDiff compares the importable packages with those of each release.
 func TestAPIDiff(t *testing.T) {
 	suite.Require(t, suite.Compat)
@@ -45,7 +48,7 @@ func TestAPIDiff(t *testing.T) {
 		tools := sha256.Sum256([]byte(readFile(t, "testdata/apidiff/go.mod") + runtime.Version()))
 		released := exportAPI(source, r.cachePath(fmt.Sprintf("api-%x.export", tools[:4])))
 		report := run(t, apidiff, "-m", "-incompatible", released, exportAPI(*tree, current))
-		if report = strings.TrimSpace(extensionChange.ReplaceAllString(report, "")); report != "" {
+		if report = strings.TrimSpace(announcedRemoval.ReplaceAllString(extensionChange.ReplaceAllString(report, ""), "")); report != "" {
 			t.Errorf("incompatible with %s:\n%s", r, report)
 		}
 	})
