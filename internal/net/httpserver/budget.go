@@ -34,7 +34,7 @@ func storeConn(ctx context.Context, c net.Conn) context.Context {
 	return context.WithValue(ctx, connKey{}, c)
 }
 
-// settleConn is the ConnState hook. In HTTP/2, a connection is active while it has any stream.
+// settleConn is part of the ConnState hook. In HTTP/2, a connection is active while it has any stream.
 func settleConn(c net.Conn, state http.ConnState) {
 	switch counted := budget.Find(c); state {
 	case http.StateActive:

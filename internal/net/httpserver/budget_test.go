@@ -69,7 +69,7 @@ func serveInBudget(t *testing.T, http2 bool) *budgetedServer {
 		if _, err := io.Copy(io.Discard, r.Body); err != nil || r.Context().Err() != nil {
 			w.WriteHeader(http.StatusBadRequest)
 		}
-	})), new(Timeouts), discard)
+	})), idleTimeout, new(Timeouts), discard)
 	server.Protocols = &s.protocols
 	go func() { _ = server.Serve(proxies.Wrap(s.Wrap(s.listener))) }()
 	t.Cleanup(func() {

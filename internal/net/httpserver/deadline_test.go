@@ -46,7 +46,7 @@ func serve(t *testing.T, http2 bool, h http.HandlerFunc) *fixture {
 	var protocols http.Protocols
 	protocols.SetHTTP1(!http2)
 	protocols.SetUnencryptedHTTP2(http2)
-	server := newHTTPServer(h, &f.timeouts, discard)
+	server := newHTTPServer(h, idleTimeout, &f.timeouts, discard)
 	server.Protocols = &protocols
 	go func() { _ = server.Serve(f.listener) }()
 	transport := &http.Transport{

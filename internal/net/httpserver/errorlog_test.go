@@ -12,7 +12,7 @@ func TestPanicIsLoggedAsAnError(t *testing.T) {
 	for value, want := range map[any]int{"index out of range": 1, http.ErrAbortHandler: 0} {
 		var log strings.Builder
 		server := httptest.NewUnstartedServer(nil)
-		server.Config = newServiceServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(value) }), slog.New(slog.NewTextHandler(&log, nil)))
+		server.Config = newHTTPServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(value) }), idleTimeout, new(Timeouts), slog.New(slog.NewTextHandler(&log, nil)))
 		server.Start()
 		if response, err := server.Client().Get(server.URL); err == nil {
 			t.Errorf("got %s after a panic", response.Status)

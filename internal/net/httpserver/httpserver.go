@@ -69,16 +69,16 @@ func TLSConfig(cert Certificate) *tls.Config {
 
 // OnMux returns a server for the HTTP connections of a shared TCP port.
 func OnMux(mux *tcpmux.Mux, h http.Handler, timeouts *Timeouts, log *slog.Logger) *Server {
-	return &Server{streamListener{mux.Web}, newHTTPServer(h, timeouts, log)}
+	return &Server{streamListener{mux.Web}, newHTTPServer(h, idleTimeout, timeouts, log)}
 }
 
 // OnListener returns a server for a TCP port of its own.
 func OnListener(l net.Listener, cert Certificate, h http.Handler, timeouts *Timeouts, log *slog.Logger) *Server {
-	return &Server{streamListener{tls.NewListener(RefusePlainHTTP(l), TLSConfig(cert))}, newHTTPServer(h, timeouts, log)}
+	return &Server{streamListener{tls.NewListener(RefusePlainHTTP(l), TLSConfig(cert))}, newHTTPServer(h, idleTimeout, timeouts, log)}
 }
 
-func newHTTPServer(h http.Handler, timeouts *Timeouts, log *slog.Logger) *http.Server {
-	return &http.Server{
+func newHTTPServer(h http.Handler, idle time.Duration, timeouts *Timeouts, log *slog.Logger) *http.Server {
+	server := &http.Server{
 		Handler:           withDeadlines(h, timeouts),
 		ReadHeaderTimeout: headerTimeout,
 		// "OPTIONS *" would otherwise read a body outside the budget.
@@ -87,13 +87,18 @@ func newHTTPServer(h http.Handler, timeouts *Timeouts, log *slog.Logger) *http.S
 		// withDeadlines replaces them for all others.
 		ReadTimeout:    bodyTimeout,
 		WriteTimeout:   writeTimeout,
-		IdleTimeout:    idleTimeout,
+		IdleTimeout:    idle,
 		MaxHeaderBytes: maxHeaderBytes,
 		HTTP2:          &http.HTTP2Config{WriteByteTimeout: writeTimeout, MaxConcurrentStreams: maxStreams, MaxReadFrameSize: maxFrameBytes},
 		ConnContext:    storeConn,
-		ConnState:      settleConn,
-		ErrorLog:       stdlog.New(errorLog{log}, "", 0),
+		ConnState: func(c net.Conn, state http.ConnState) {
+			settleConn(c, state)
+			limitIdleTime(c, state, idle)
+		},
+		ErrorLog: stdlog.New(errorLog{log}, "", 0),
 	}
+	disableHTTP2IdleTimer(server)
+	return server
 }
 
 // Addr returns the listener's address.
@@ -120,17 +125,11 @@ func (s *Server) Close(ctx context.Context) error {
 // Service returns a task that serves plain HTTP for the KMS or the identity service until its
 // context ends.
 func Service(l net.Listener, h http.Handler, log *slog.Logger) func(context.Context) error {
-	server := newServiceServer(h, log)
+	server := newHTTPServer(h, serviceIdleTimeout, new(Timeouts), log)
 	return func(ctx context.Context) error {
 		defer context.AfterFunc(ctx, func() { _ = server.Close() })()
 		return ignoreClosed(server.Serve(streamListener{l}))
 	}
-}
-
-func newServiceServer(h http.Handler, log *slog.Logger) *http.Server {
-	server := newHTTPServer(h, new(Timeouts), log)
-	server.IdleTimeout = serviceIdleTimeout
-	return server
 }
 
 func ignoreClosed(err error) error {

@@ -36,7 +36,7 @@ func redirectTo(base string, w http.ResponseWriter, r *http.Request) {
 
 // Plain returns a task that serves plain HTTP to the public until its context ends.
 func Plain(l net.Listener, h http.Handler, timeouts *Timeouts, log *slog.Logger) func(context.Context) error {
-	server := newHTTPServer(h, timeouts, log)
+	server := newHTTPServer(h, idleTimeout, timeouts, log)
 	return func(ctx context.Context) error {
 		defer context.AfterFunc(ctx, func() { _ = server.Close() })()
 		return ignoreClosed(server.Serve(l))

@@ -23,13 +23,13 @@ const (
 	maxReplies = 10_000 // net/http then closes the connection
 )
 
-// streamListener charges the connections of a budget for their HTTP/2 streams.
+// streamListener charges the connections of a budget for their HTTP/2 streams, and ends idle ones.
 type streamListener struct{ net.Listener }
 
 // Accept implements net.Listener.
 func (l streamListener) Accept() (net.Conn, error) {
 	c, err := l.Listener.Accept()
-	if secure, ok := c.(*tls.Conn); ok && budget.Find(c).IsCounted() {
+	if secure, ok := c.(*tls.Conn); ok {
 		return &streamConn{Conn: secure, counted: budget.Find(c), frames: frameScanner{skip: prefaceBytes}}, nil
 	}
 	return c, err
@@ -44,6 +44,7 @@ type streamConn struct {
 	counted *budget.Conn
 	http2   bool
 	frames  frameScanner
+	goAway  []byte // what remains of the frame that ends an idle connection
 
 	mu               sync.Mutex
 	streams, replies int // that are charged
@@ -58,11 +59,12 @@ func (c *streamConn) HandshakeContext(ctx context.Context) error {
 
 // Read implements net.Conn. It fails after an eviction, although TLS may have buffered more frames.
 func (c *streamConn) Read(p []byte) (int, error) {
-	n, err := c.Conn.Read(p)
-	if c.http2 {
-		if c.charge(c.frames.countFrames(p[:n])); c.counted.IsClosed() {
-			return 0, errEvicted
-		}
+	if !c.http2 {
+		return c.Conn.Read(p)
+	}
+	n, err := c.readFrames(p)
+	if c.charge(c.frames.countFrames(p[:n])); c.counted.IsClosed() {
+		return 0, errEvicted
 	}
 	return n, err
 }
