@@ -72,7 +72,7 @@ func (d *recoveryDrill) recoverWithoutFormerPrimary(t *testing.T) {
 	// The first attempt is killed once it has made its choice known to Patroni.
 	command := recoverCommand + " --yes --off " + primary.name
 	out := behind.run(command + ` >/run/out 2>&1 &
-		until curl -s --cacert /etc/sotto-database/ca.crt --cert /run/credentials/sotto-etcd.service/etcd https://` + behind.address + `:8453/v2/keys/service/sotto/sync |
+		until ` + behind.formatKeyRequest("sync") + ` |
 			grep -F db-` + strings.ReplaceAll(ahead.address, ".", "-") + ` >/dev/null; do kill -0 $! || { cat /run/out; exit 1; }; sleep 0.2; done
 		kill -KILL $!; cat /run/out`)
 	must.Succeed(t, contains(out, "Node "+ahead.name+" has the newest copy", "WRITES MAY BE LOST", "This one ends at"))
@@ -261,6 +261,11 @@ func replaceDatabaseKeys(t *testing.T, nodes []*clusterMachine) (primary *cluste
 		}
 	}
 	return primary
+}
+
+// formatKeyRequest returns a command that reads one of Patroni's keys from this machine's etcd.
+func (m *clusterMachine) formatKeyRequest(key string) string {
+	return "curl -s --cacert /etc/sotto-database/ca.crt --cert /run/credentials/sotto-etcd.service/etcd https://" + m.address + ":8453/v2/keys/service/sotto/" + key
 }
 
 func listOthers(nodes []*clusterMachine, m *clusterMachine) []*clusterMachine {

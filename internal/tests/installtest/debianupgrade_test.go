@@ -111,23 +111,34 @@ func TestUpgradeToDebian13(t *testing.T) {
 
 	meeting, began := owner.holdMeeting(owner.ownerToken), time.Now()
 	t.Log(primary.runSlowly(convert))
-	for _, m := range nodes {
-		if m != primary {
-			t.Log(m.runSlowly("sotto-edge setup cluster"))
-			w.awaitWrite()
-			t.Logf("%s follows after %.0f s", m.name, time.Since(began).Seconds())
-		}
-	}
+	standbys := listOthers(nodes, primary)
+	upgraded, former := standbys[0], standbys[1]
+	t.Log(upgraded.runSlowly("sotto-edge setup cluster"))
+	w.awaitWrite()
+	t.Logf("%s follows after %.0f s", upgraded.name, time.Since(began).Seconds())
 	meeting.expectMedia()
 	meeting.leave()
+	if status := primary.run("sotto-edge doctor || true"); strings.Contains(status, "went back") {
+		t.Errorf("the upgrade counts as a loss of writes:\n%s", status)
+	}
+
+	// The primary is lost while the only other upgraded copy is closed. The old version must not return.
+	upgraded.run("systemctl stop sotto-patroni")
+	cutPower(primary)
+	recovery := recoverCommand + " --yes --off " + primary.name
+	former.expectFailure(recovery, "the copy on node "+upgraded.name+" cannot be read")
+	t.Log(upgraded.runSlowly(recovery))
+	t.Log(former.runSlowly("sotto-edge setup cluster"))
+	w.expectNoLoss()
+	upgraded.run("sotto-edge ctl acknowledge-rewind || true") // Patroni may have elected it without a recovery
+	primary.powerOn(t)
+	w.addMachine(primary)
+	t.Log(primary.runSlowly("sotto-edge setup cluster"))
 	for _, m := range nodes {
 		m.run("test -d /var/lib/sotto-postgres/data.postgresql-15\n" + adapt(readBlock(t, "operate/cluster.md", "apt remove postgresql-15")))
 	}
 	primary = awaitVersion("17")
 	expectPrivatePorts(t, nodes)
-	if status := primary.run("sotto-edge doctor || true"); strings.Contains(status, "went back") {
-		t.Errorf("the upgrade counts as a loss of writes:\n%s", status)
-	}
 
 	cutPower(primary)
 	w.expectNoLoss()
@@ -135,6 +146,36 @@ func TestUpgradeToDebian13(t *testing.T) {
 	survivor := findPrimary(nodes)
 	survivor.await("sotto-edge ctl node remove " + primary.name)
 	late.expectRefusal(survivor.formatJoin(late), "the cluster runs PostgreSQL 17, and Debian 12 has only 15")
+}
+
+// TestRecoveryFromLostUpgrade imitates the loss of an upgraded primary that no standby has followed: etcd
+// has a quorum, but names a database that no server has.
+func TestRecoveryFromLostUpgrade(t *testing.T) {
+	d := startRecoveryDrill(t)
+	primary, standbys := d.splitRoles()
+	survivor, other := standbys[0], standbys[1]
+	const upgradedID = "7000000000000000001"
+	identifier := survivor.formatKeyRequest("initialize")
+	survivor.run(identifier + " -X PUT -d value=" + upgradedID)
+	for _, m := range d.nodes {
+		m.await("journalctl -u sotto-patroni | grep 'system ID mismatch'")
+	}
+	cutPower(primary)
+
+	command := recoverCommand + " --off " + primary.name
+	other.expectFailure(command+" --yes", "the copy on node "+survivor.name+" cannot be read")
+	out, _ := survivor.try(command)
+	if strings.Contains(out, "the newest copy is on node "+other.name) {
+		survivor, other = other, survivor
+		out, _ = survivor.try(command)
+	}
+	must.Succeed(t, contains(out, "WRITES MAY BE LOST", "confirm with --yes"), contains(standbys[0].run(identifier), upgradedID))
+	t.Log(survivor.run(command + " --yes"))
+	d.expectService(survivor)
+	d.acknowledgeLoss(survivor)
+	t.Log(other.run(survivor.formatJoin(other)))
+	d.expectService(other)
+	cutPower(standbys...)
 }
 
 // TestInterruptedUpgradeIsUndone imitates a power cut after the switch of the directories, before etcd has

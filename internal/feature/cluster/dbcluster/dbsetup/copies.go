@@ -192,11 +192,20 @@ func (e *etcdClient) readLastWrite(ctx context.Context, host netip.Addr) time.Ti
 
 func hasPostgresData() bool { return exists(postgresDataDir + "/global/pg_control") }
 
-// openCopy has the script watch-standby start this machine's PostgreSQL as a standby, which Patroni does
-// not do without etcd. Patroni adopts that server if etcd returns. ExecStartPost would not do, because
-// systemd 252 denies it the unit's credentials.
-func (m Machine) openCopy(ctx context.Context, version int) error {
-	_, err := systemd.PutFiles(formatStandbyWatch(m.Addr, version), systemd.File{Path: openCopyFile, Content: header + "[Service]\nEnvironment=OPEN_COPY=1\n"})
+// startBesidePatroni has the script watch-standby start PostgreSQL, which Patroni does not do without etcd.
+// Patroni adopts that server if etcd returns. ExecStartPost would not do, because systemd 252 denies it the
+// unit's credentials.
+const startBesidePatroni = "Environment=OPEN_COPY=1\n"
+
+// formatStartWithoutPatroni is for a server on which Patroni would exit, and stop PostgreSQL. The unit
+// returns to Patroni after 15 minutes.
+func formatStartWithoutPatroni(version int) string {
+	return "ExecStart=\nExecStart=/bin/sh -c 'touch data/standby.signal && " + locatePostgres(version) + "/pg_ctl start --silent --no-wait --pgdata=data && exec sleep 900'\n"
+}
+
+// openCopy starts this machine's PostgreSQL as a standby, with settings that apply to one start of the unit.
+func (m Machine) openCopy(ctx context.Context, version int, settings string) error {
+	_, err := systemd.PutFiles(formatStandbyWatch(m.Addr, version), systemd.File{Path: openCopyFile, Content: header + "[Service]\n" + settings})
 	if err == nil {
 		err = systemd.EnableUnit(ctx, patroniUnit, true)
 	}

@@ -22,6 +22,8 @@ func TestCopySelection(t *testing.T) {
 	leader.isLeader, leader.isWritable, deposed.isWritable, withoutPatroni.hasPatroni = true, true, true, false
 	upgraded, recovered := at(17, 1, 99), old
 	upgraded.System, recovered.Recovery = "other", 1
+	lockedOut, followed, exiting := withoutPatroni, at(17, 2, 5), serverState{listens: true}
+	lockedOut.System, followed.System = "former", "other"
 	empty, unreadable := serverState{listens: true, hasPatroni: true, isEmpty: true}, serverState{listens: true, hasPatroni: true}
 	for _, tt := range []struct {
 		name               string
@@ -36,6 +38,11 @@ func TestCopySelection(t *testing.T) {
 		{name: "later timeline", quorum: true, servers: [3]serverState{recent, old, at(15, 3, 5)}, want: "c alone=false loss=false"},
 		{name: "later version", quorum: true, servers: [3]serverState{recent, at(17, 2, 5), old}, want: "b alone=false loss=false"},
 		{name: "unfinished upgrade", quorum: true, servers: [3]serverState{upgraded, recent, old}, want: "b alone=false loss=true"},
+		{name: "lost upgrade", quorum: true, servers: [3]serverState{lockedOut, lockedOut, silent}, off: "c", want: "a alone=true loss=true"},
+		{name: "closed copy after an upgrade", quorum: true, servers: [3]serverState{lockedOut, exiting, silent}, off: "c", want: "on node b cannot be read"},
+		{name: "upgraded elsewhere", quorum: true, servers: [3]serverState{lockedOut, followed, silent}, off: "c", want: "newest copy is on node b"},
+		{name: "upgraded here", quorum: true, servers: [3]serverState{followed, lockedOut, silent}, off: "c", want: "a alone=false loss=true"},
+		{name: "upgrade never promoted", quorum: true, servers: [3]serverState{upgraded, lockedOut, silent}, off: "c", want: "newest copy is on node b"},
 		{name: "given up before", servers: [3]serverState{recovered, at(15, 3, 99), old}, want: "a alone=true"},
 		{name: "equal copies", servers: [3]serverState{withoutPatroni, withoutPatroni, old}, want: "a alone=true loss=false"},
 		{name: "newer elsewhere", servers: [3]serverState{old, old, withoutPatroni}, want: "newest copy is on node c"},
@@ -62,7 +69,7 @@ func TestCopySelection(t *testing.T) {
 				request.Removed = append(request.Removed, addr)
 			}
 		}
-		s := survey{hasQuorum: tt.quorum, isStranded: tt.stranded, hasPeer: tt.servers[1].listens || tt.servers[2].listens, servers: tt.servers[:]}
+		s := survey{hasQuorum: tt.quorum, isStranded: tt.stranded, hasPeer: tt.servers[1].listens || tt.servers[2].listens, system: "other", servers: tt.servers[:]}
 		for i, name := range "abc" {
 			s.servers[i].addr = findAddress(name)
 		}

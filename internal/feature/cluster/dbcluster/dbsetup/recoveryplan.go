@@ -2,16 +2,13 @@ package dbsetup
 
 import (
 	"context"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"net/netip"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/internal/system/systemd"
 )
@@ -22,8 +19,6 @@ const (
 	// electionTimeout exceeds the lifetime of Patroni's leader key, and raceTime several of its cycles.
 	electionTimeout = 50 * time.Second
 	raceTime        = 8 * time.Second
-
-	controlFileBytes = 8192
 )
 
 // ErrHasPrimary means that the database needs no recovery.
@@ -55,7 +50,7 @@ type Recovery struct {
 	Source  netip.Addr   // has the most advanced copy
 	System  string       // its system identifier
 	GivenUp []netip.Addr // the servers that are off
-	// Left are the other servers that were on when a recovery without a quorum began.
+	// Left are the other servers that were on when a recovery that is Alone began.
 	Left []netip.Addr
 	// MayLose means that a copy could not be compared, which may have writes after LastWrite.
 	MayLose   bool
@@ -76,7 +71,14 @@ type survey struct {
 	// isStranded means that this machine is the primary, and its commits wait for servers that are all off.
 	// No other can join then.
 	isStranded bool
+	system     string // the identifier of the database that etcd names, if that is known
 	servers    []serverState
+}
+
+// isLockedOut reports whether etcd names another database than a copy's, as it does between the upgrade
+// of the primary and that of a standby. Patroni exits on such a server.
+func (s survey) isLockedOut(system string) bool {
+	return s.system != "" && system != "" && system != s.system
 }
 
 func (s survey) find(matches func(serverState) bool) (serverState, bool) {
@@ -94,6 +96,7 @@ func (s survey) findPrimary() (serverState, bool) {
 func (m Machine) surveyCluster(ctx context.Context, etcd *etcdClient) (s survey) {
 	hosts := append(slices.Clone(etcd.hosts), m.Addr)
 	if s.hasQuorum = etcd.checkQuorum(ctx) == nil; s.hasQuorum {
+		s.system = etcd.readLastingSystemID(ctx)
 		members, _ := etcd.listMembers(ctx) // the known hosts remain
 		for _, member := range members {
 			hosts = append(hosts, member.addr)
@@ -125,9 +128,6 @@ func (m Machine) PlanRecovery(ctx context.Context, c Cluster, request Request) (
 	if !exists(systemd.UnitDir + "/" + patroniUnit) {
 		return r, errors.New("this node runs no server of the database: run this command on one that does")
 	}
-	if err := m.abandonLostUpgrade(ctx, etcd, s, request); err != nil {
-		return r, err
-	}
 	if err := m.startOwnServers(ctx, c, s); err != nil {
 		return r, err
 	}
@@ -155,27 +155,6 @@ func (m Machine) PlanRecovery(ctx context.Context, c Cluster, request Request) (
 	return r, errors.Join(err, ctx.Err())
 }
 
-// abandonLostUpgrade lets the servers start again if etcd names an upgraded database that only a lost
-// machine has. Their Patroni exits until etcd has the identifier of their own data.
-func (m Machine) abandonLostUpgrade(ctx context.Context, etcd *etcdClient, s survey, request Request) error {
-	_, runs := s.find(serverState.hasCopy)
-	lost, isLost := s.find(func(server serverState) bool { return !server.listens })
-	control, err := atomicfile.Read(postgresDataDir+"/global/pg_control", 1<<16)
-	if !s.hasQuorum || runs || !isLost || err != nil || len(control) != controlFileBytes {
-		return nil // the comparison reports data that cannot be read
-	}
-	own := strconv.FormatUint(binary.NativeEndian.Uint64(control), 10) // the first field of that file
-	recorded, err := etcd.readKey(ctx, systemIDKey)
-	if err != nil || recorded == "" || recorded == own {
-		return err
-	}
-	if name := request.GetName(lost.addr); !slices.Contains(request.Off, lost.addr) && !slices.Contains(request.Removed, lost.addr) {
-		return fmt.Errorf("node %s does not answer, and may have the only upgraded copy: start it, or make sure that it is off, and run `sotto setup recover --off %[1]s`", name)
-	}
-	fmt.Fprintln(m.Out, "No running server has the upgraded database, so the servers start with their former data.")
-	return etcd.swapSystemID(ctx, recorded, own, 0)
-}
-
 // startOwnServers makes this machine's copy readable.
 func (m Machine) startOwnServers(ctx context.Context, c Cluster, s survey) error {
 	own, _ := s.find(func(server serverState) bool { return server.addr == m.Addr })
@@ -184,11 +163,17 @@ func (m Machine) startOwnServers(ctx context.Context, c Cluster, s survey) error
 			return err
 		}
 	}
+	if own.System == "" && readDataVersion() == c.Version { // they differ while setup cluster can still undo an upgrade
+		own.System, _ = readSystemID(ctx, c.Version, postgresDataDir) // the comparison reports data that cannot be read
+	}
 	switch {
+	case s.isLockedOut(own.System) && own.hasCopy():
+	case s.isLockedOut(own.System):
+		return m.openCopy(ctx, c.Version, formatStartWithoutPatroni(c.Version))
 	case s.hasQuorum && !own.hasPatroni:
 		return systemd.EnableUnit(ctx, patroniUnit, true)
 	case !s.hasQuorum && !own.hasCopy() && !own.isEmpty:
-		return m.openCopy(ctx, c.Version)
+		return m.openCopy(ctx, c.Version, startBesidePatroni)
 	}
 	return nil
 }
@@ -206,6 +191,8 @@ func selectCopy(s survey, self netip.Addr, request Request) (r Recovery, _ error
 			return r, fmt.Errorf("node %s runs no server of the database: leave it out of --off", request.GetName(addr))
 		}
 	}
+	own, _ := s.find(func(server serverState) bool { return server.addr == self })
+	canElect := s.hasQuorum && !s.isLockedOut(own.System)
 	var best serverState
 	var silent []string
 	var pending error
@@ -225,7 +212,7 @@ func selectCopy(s survey, self netip.Addr, request Request) (r Recovery, _ error
 			if command += " --off " + name; !isOff {
 				silent = append(silent, name)
 			}
-		case s.hasQuorum && !server.hasPatroni, server.isWritable && server.addr != self:
+		case canElect && !server.hasPatroni && !s.isLockedOut(server.System), server.isWritable && server.addr != self:
 			pending = fmt.Errorf("the server on node %s is not under the control of Patroni: run `systemctl restart sotto-patroni` there, or else `sotto setup cluster`", name)
 		case server.isEmpty:
 			r.MayLose = true
@@ -244,12 +231,12 @@ func selectCopy(s survey, self netip.Addr, request Request) (r Recovery, _ error
 			"Make sure that the others are off, and then run `%s`", strings.Join(silent, ", "), command)
 	case !best.hasCopy():
 		return r, errors.New("no server has a copy of the database: restore a backup as docs/reference/cluster.md#losing-every-copy describes")
-	case !s.hasQuorum && best.addr != self:
+	case (!canElect || s.isLockedOut(best.System)) && best.addr != self:
 		return r, fmt.Errorf("the newest copy is on node %s: run this command there", request.GetName(best.addr))
 	}
 	_, isForked := s.find(func(server serverState) bool { return server.hasCopy() && server.System != best.System })
 	r.MayLose = r.MayLose || isForked
-	r.Alone, r.Source, r.System = !s.hasQuorum || !s.hasPeer, best.addr, best.System
+	r.Alone, r.Source, r.System = !canElect || !s.hasPeer, best.addr, best.System
 	for _, server := range s.servers {
 		if r.Alone && server.listens && server.addr != self {
 			r.Left = append(r.Left, server.addr)

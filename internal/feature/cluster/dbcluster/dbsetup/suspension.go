@@ -35,6 +35,17 @@ func (e *etcdClient) swapSystemID(ctx context.Context, old, next string, lifetim
 	return e.call(ctx, e.hosts[0], http.MethodPut, "/v2/keys/"+systemIDKey+"?"+query.Encode(), struct{}{}, new(struct{}))
 }
 
+// readLastingSystemID returns "" during a suspension, and after a failure.
+func (e *etcdClient) readLastingSystemID(ctx context.Context) string {
+	var response struct {
+		Node struct{ Value, Expiration string }
+	}
+	if e.call(ctx, e.hosts[0], http.MethodGet, "/v2/keys/"+systemIDKey+"?quorum=true", struct{}{}, &response) != nil || response.Node.Expiration != "" {
+		return ""
+	}
+	return response.Node.Value
+}
+
 // suspendServers must be followed by commit or resume, unless it fails.
 func suspendServers(ctx context.Context, etcd *etcdClient, systemID string) (*suspension, error) {
 	s := &suspension{etcd: etcd, original: systemID, standIn: strconv.FormatInt(time.Now().UnixNano(), 10)}
