@@ -76,7 +76,9 @@ func (d *recoveryDrill) recoverWithoutFormerPrimary(t *testing.T) {
 			grep -F db-` + strings.ReplaceAll(ahead.address, ".", "-") + ` >/dev/null; do kill -0 $! || { cat /run/out; exit 1; }; sleep 0.2; done
 		kill -KILL $!; cat /run/out`)
 	must.Succeed(t, contains(out, "Node "+ahead.name+" has the newest copy", "WRITES MAY BE LOST", "This one ends at"))
-	must.Succeed(t, contains(behind.run(command), "Finishing the work that was interrupted"))
+	must.Succeed(t, contains(behind.followRemedy("a recovery of the database has not finished", d.nodes), "Finishing a recovery"))
+	behind.awaitFinding("node " + primary.name + " is down")
+	behind.expectRefusal(command, "still has a primary")
 	d.expectService(behind)
 	d.acknowledgeLoss(behind)
 	behind.await(psql+"'SELECT count(*) FROM on_two'", "100000")

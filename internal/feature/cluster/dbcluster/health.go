@@ -51,6 +51,8 @@ type Replication struct {
 	Strict bool `json:"synchronous_mode_strict"`
 	// Suspended means that a recovery has turned strict mode off until a standby has joined.
 	Suspended bool `json:"sotto_strict_suspended"`
+	// UnreportedLoss is the time after which a recovery may have lost writes, until the databases record that.
+	UnreportedLoss string `json:"sotto_unreported_loss"`
 }
 
 // Server is one instance of PostgreSQL.

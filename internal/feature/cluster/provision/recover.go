@@ -68,6 +68,11 @@ func (n Node) RecoverDatabase(ctx context.Context, cfg RecoveryConfig) error {
 		return err
 	}
 	isResumed, err := r.selectPlan(ctx, cfg)
+	if errors.Is(err, dbsetup.ErrHasPrimary) {
+		if isReported, err := r.machine.ReportEarlierLoss(ctx, *r.Database); isReported || err != nil {
+			return err
+		}
+	}
 	if errors.Is(err, dbsetup.ErrRecovered) {
 		fmt.Fprintln(n.Out, "Patroni has elected a primary by itself, so no server was given up.")
 		return nil
@@ -78,7 +83,7 @@ func (n Node) RecoverDatabase(ctx context.Context, cfg RecoveryConfig) error {
 	if r.plan.Alone {
 		err = r.continueAlone(ctx, isResumed)
 	} else {
-		err = r.promoteCopy(ctx, isResumed)
+		err = r.promoteCopy(ctx)
 	}
 	if err != nil {
 		return fmt.Errorf("%w\nThe command has not finished. Fix the cause and run it again to continue", err)
@@ -170,39 +175,31 @@ func (r *recovery) selectPlan(ctx context.Context, cfg RecoveryConfig) (isResume
 	if err != nil {
 		return false, err
 	}
-	makePlan := r.machine.PlanRecovery
-	if cfg.ReplaceKeys {
-		makePlan = r.machine.PlanKeyReplacement
-	}
-	if !saved.Alone {
-		if cfg.ReplaceKeys && isInterrupted {
-			return false, errors.New("a recovery of the database was interrupted: run `sotto setup recover` first")
-		}
-		fmt.Fprintln(r.node.Out, "Examining the servers of the database, which can take a minute.")
-		r.plan, err = makePlan(ctx, *r.Database, r.request)
-	}
-	if saved.Alone || isInterrupted && errors.Is(err, dbsetup.ErrHasPrimary) {
+	if isInterrupted {
 		fmt.Fprintln(r.node.Out, "Finishing the work that was interrupted.")
-		if r.plan = saved; !saved.Alone {
-			return true, nil
-		}
+		r.plan = saved
 		r.plan.MayLose = saved.MayLose || len(saved.Left) > 1 // they may have formed a quorum since
 		fmt.Fprint(r.node.Out, r.describePlan(false))
 		if err := cfg.Confirm(); err != nil {
 			return true, err
 		}
 		return true, saved.CheckOff(ctx, r.request)
-	} else if err != nil {
+	}
+	makePlan := r.machine.PlanRecovery
+	if cfg.ReplaceKeys {
+		makePlan = r.machine.PlanKeyReplacement
+	}
+	fmt.Fprintln(r.node.Out, "Examining the servers of the database, which can take a minute.")
+	if r.plan, err = makePlan(ctx, *r.Database, r.request); err != nil {
 		return false, err
 	}
-	r.plan.MayLose = r.plan.MayLose || saved.MayLose // the server that it has given up may be unknown by now
 	fmt.Fprint(r.node.Out, r.describePlan(cfg.ReplaceKeys))
 	askedAt := time.Now()
 	if err := cfg.Confirm(); err != nil || time.Since(askedAt) < planLifetime {
 		return false, err
 	}
 	current, err := makePlan(ctx, *r.Database, r.request)
-	if current.MayLose = current.MayLose || saved.MayLose; err == nil && !current.IsEquivalent(r.plan) {
+	if err == nil && !current.IsEquivalent(r.plan) {
 		err = errors.New("the state of the servers has changed, so nothing was done: run the command again")
 	}
 	return false, err
@@ -239,16 +236,11 @@ func (r *recovery) describePlan(isWorking bool) string {
 	return text.String()
 }
 
-func (r *recovery) promoteCopy(ctx context.Context, isResumed bool) error {
-	if !isResumed {
-		if err := r.machine.PromoteCopy(ctx, *r.Database, r.plan); err != nil {
-			return err
-		}
-	}
-	if err := r.machine.ReportLoss(ctx, *r.Database, r.plan); err != nil {
+func (r *recovery) promoteCopy(ctx context.Context) error {
+	if err := r.machine.PromoteCopy(ctx, *r.Database, r.plan); err != nil {
 		return err
 	}
-	return dbsetup.FinishRecovery()
+	return r.machine.ReportLoss(ctx, *r.Database, r.plan)
 }
 
 // continueAlone replaces the passfiles first and the roles' passwords last, so that no process uses the

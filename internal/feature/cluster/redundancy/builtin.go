@@ -120,7 +120,11 @@ func (s builtinState) diagnose() builtinFinding {
 	case s.Suspended:
 		found = fmt.Sprintf("since the recovery, writes are on one disk until a standby has joined; %s", found)
 	}
-	if found == "" {
+	working := s.findNode(func(n node.Info, server dbcluster.Server) bool { return n.Reachable() && server.IsWorking() }).ID
+	switch {
+	case s.UnreportedLoss != "" && working != "":
+		found, remedy = "a recovery of the database has not finished, so closed rooms and revoked credentials may have returned", formatRepair(working)
+	case found == "":
 		found, remedy = s.diagnoseSettings()
 	}
 	return builtinFinding{found: found, remedy: remedy}

@@ -47,6 +47,7 @@ func TestBuiltinDiagnosis(t *testing.T) {
 		"paused":                            {func(s *builtinState) { s.Paused = true }, "paused", "-s pause=false` on node n0", false},
 		"asynchronous":                      {func(s *builtinState) { s.SynchronousMode = false }, "synchronous mode is off", "-s synchronous_mode=true`", false},
 		"not strict":                        {func(s *builtinState) { s.Strict = false }, "strict mode is off", repair + "n0", false},
+		"an interrupted recovery":           {func(s *builtinState) { loseMachines(s, 2); s.UnreportedLoss = "2027-01-01T00:00:00Z" }, "has not finished", repair + "n0", false},
 		"after a recovery": {func(s *builtinState) {
 			keepServers(s, 1)
 			s.nodes, s.Strict, s.Suspended = s.nodes[:1], false, true

@@ -6,8 +6,8 @@
 // result of [Load] to [Machine.CheckJoin], [Machine.InstallClient] and [Machine.Join].
 //
 // A recovery begins with [Machine.PlanRecovery], and a replacement of the keys with
-// [Machine.PlanKeyReplacement]. Then call [Machine.Detach] and [Machine.StartAlone], or else
-// [Machine.PromoteCopy], and end with [Machine.ReportLoss] and [FinishRecovery].
+// [Machine.PlanKeyReplacement]. Then call [Machine.Detach], [Machine.StartAlone], [Machine.ReportLoss]
+// and [FinishRecovery], or else [Machine.PromoteCopy] and [Machine.ReportLoss].
 //
 // Guarantees:
 //   - The checks change nothing, and every other step can be repeated.

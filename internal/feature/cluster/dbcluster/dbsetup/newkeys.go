@@ -20,7 +20,7 @@ const formerCAsFile = dbcluster.ConfigDir + "/former-cas.pem"
 // outlived a recovery that was interrupted here.
 func (c Cluster) IsSuccessor() bool {
 	own, err := os.ReadFile(dbcluster.CAFile)
-	if r, _, _ := ReadUnfinishedRecovery(); r.Alone { // a damaged file is reported by setup cluster
+	if _, isUnfinished, _ := ReadUnfinishedRecovery(); isUnfinished { // a damaged file is reported by setup cluster
 		former, _ := os.ReadFile(formerCAsFile) // absent until the CA has changed
 		ca, _, _ := bytes.Cut(c.Authority, []byte("-----BEGIN PRIVATE"))
 		if c.IsCurrent() || len(ca) > 0 && bytes.Contains(former, ca) {

@@ -10,6 +10,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/sotto-edge/sotto/internal/feature/cluster/dbcluster"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
@@ -18,14 +19,14 @@ import (
 )
 
 const (
-	// recoveryFile holds a Recovery from its first irreversible step until its end.
+	// recoveryFile holds a Recovery that is Alone from its first irreversible step until its end.
 	recoveryFile = dbcluster.ConfigDir + "/recovery.json"
 	// patroniKeys is the prefix of Patroni's keys in etcd.
 	patroniKeys = "service/sotto/"
 	// givenUpKeys is the prefix of a key for each server that must set its data aside before it joins.
 	givenUpKeys = "given-up/"
-	// unreportedKey holds a Recovery until its loss has been reported, so that any server can do that.
-	unreportedKey = "unreported-recovery"
+	// unreportedSetting is [dbcluster.Replication.UnreportedLoss]. Any server can report that loss.
+	unreportedSetting = "sotto_unreported_loss"
 	// countRecovery raises position.Recovery. Its table is in the database postgres, which a restore keeps.
 	countRecovery = `SET synchronous_commit = local; CREATE TABLE IF NOT EXISTS sotto_recovery (epoch bigint NOT NULL);
 		INSERT INTO sotto_recovery SELECT greatest(max(epoch) + 1, extract(epoch FROM now())::bigint) FROM sotto_recovery`
@@ -62,7 +63,7 @@ func (r Recovery) save() error {
 	return atomicfile.Put(recoveryFile, text, 0o600)
 }
 
-// FinishRecovery follows the last step of a recovery.
+// FinishRecovery follows the last step of a recovery that is Alone.
 func FinishRecovery() error {
 	return errors.Join(os.RemoveAll(recoveryFile), atomicfile.Sync(dbcluster.ConfigDir))
 }
@@ -75,15 +76,11 @@ func (m Machine) PromoteCopy(ctx context.Context, c Cluster, r Recovery) error {
 	if err != nil {
 		return err
 	}
-	plan, err := json.Marshal(r)
-	if err := errors.Join(err, r.save()); err != nil {
-		return err
-	}
 	return await(ctx, stepTimeout, func(ctx context.Context) error {
 		if err := etcd.checkQuorum(ctx); err != nil {
 			return err
 		}
-		if err := etcd.writeKey(ctx, unreportedKey, string(plan)); err != nil {
+		if err := etcd.updateSettings(ctx, r.markLoss); err != nil {
 			return err
 		}
 		for _, addr := range r.GivenUp {
@@ -110,6 +107,33 @@ func (m Machine) PromoteCopy(ctx context.Context, c Cluster, r Recovery) error {
 	})
 }
 
+// markLoss records a possible loss in Patroni's settings, unless an earlier one is still there.
+func (r Recovery) markLoss(settings map[string]any) {
+	if r.MayLose && settings[unreportedSetting] == nil {
+		settings[unreportedSetting] = r.LastWrite.Format(time.RFC3339Nano)
+	}
+}
+
+// addUnreportedLoss makes a recovery include a loss that Patroni's settings record.
+func (e *etcdClient) addUnreportedLoss(ctx context.Context, r *Recovery) error {
+	if err := e.checkQuorum(ctx); err != nil {
+		return err
+	}
+	text, err := e.readKey(ctx, patroniKeys+"config")
+	if err != nil {
+		return err
+	}
+	var settings dbcluster.Replication
+	if err := json.Unmarshal([]byte(text), &settings); err != nil {
+		return fmt.Errorf("read the configuration of Patroni: %w", err)
+	}
+	if settings.UnreportedLoss != "" {
+		r.MayLose = true
+		r.LastWrite, _ = time.Parse(time.RFC3339Nano, settings.UnreportedLoss) // zero means unknown
+	}
+	return nil
+}
+
 // updateSettings changes Patroni's dynamic configuration.
 func (e *etcdClient) updateSettings(ctx context.Context, change func(map[string]any)) error {
 	text, err := e.readKey(ctx, patroniKeys+"config")
@@ -133,8 +157,8 @@ func changeSettings(text []byte, change func(map[string]any)) (string, error) {
 	return string(text), err
 }
 
-// ReportLoss waits for the primary. If the recovery may have lost writes, it then makes the processes
-// treat each database as one that went back in time.
+// ReportLoss waits for the primary. If this recovery or an interrupted one may have lost writes, it then makes
+// the processes treat each database as one that went back in time.
 func (m Machine) ReportLoss(ctx context.Context, c Cluster, r Recovery) error {
 	etcd, err := newEtcdClient(c)
 	if err != nil {
@@ -144,8 +168,9 @@ func (m Machine) ReportLoss(ctx context.Context, c Cluster, r Recovery) error {
 		primary, err := etcd.findWritable(ctx, r)
 		if err != nil {
 			return err
-		} else if !r.MayLose {
-			return etcd.forgetUnreported(ctx)
+		}
+		if err := etcd.addUnreportedLoss(ctx, &r); err != nil || !r.MayLose {
+			return err
 		}
 		if _, err := etcd.queryServer(ctx, primary, "postgres", countRecovery); err != nil {
 			return err
@@ -160,29 +185,27 @@ func (m Machine) ReportLoss(ctx context.Context, c Cluster, r Recovery) error {
 				return fmt.Errorf("report the loss in %s: %w", database, err)
 			}
 		}
-		return etcd.forgetUnreported(ctx)
+		return etcd.updateSettings(ctx, func(settings map[string]any) { delete(settings, unreportedSetting) })
 	}), patroniUnit)
 }
 
-func (e *etcdClient) forgetUnreported(ctx context.Context) error {
-	if err := e.checkQuorum(ctx); err != nil {
-		return err
+// ReportEarlierLoss finishes a recovery with a quorum that was interrupted on any machine, and reports
+// whether there was one. The database must have a primary.
+func (m Machine) ReportEarlierLoss(ctx context.Context, c Cluster) (bool, error) {
+	etcd, err := newEtcdClient(c)
+	if err != nil {
+		return false, err
 	}
-	return e.deleteKey(ctx, unreportedKey)
-}
-
-// reportEarlierLoss finishes a recovery that another machine has begun, and may not outlive.
-func (m Machine) reportEarlierLoss(ctx context.Context, c Cluster, etcd *etcdClient) error {
-	var r Recovery
-	text, err := etcd.readKey(ctx, unreportedKey)
-	if err != nil || text == "" {
-		return err
-	}
-	if err := json.Unmarshal([]byte(text), &r); err != nil {
-		return err
+	r := Recovery{Source: m.Addr}
+	if err := await(ctx, startTimeout, func(ctx context.Context) error { return etcd.addUnreportedLoss(ctx, &r) }); err != nil || !r.MayLose {
+		return false, err
 	}
 	fmt.Fprintln(m.Out, "Finishing a recovery of the database that was interrupted.")
-	return m.ReportLoss(ctx, c, r)
+	if err := m.ReportLoss(ctx, c, r); err != nil {
+		return false, err
+	}
+	fmt.Fprintln(m.Out, "It may have lost writes. Follow the remedy of the fault database_rewound.")
+	return true, nil
 }
 
 // CheckOff returns an error if a server that an interrupted recovery has given up is on again, or if

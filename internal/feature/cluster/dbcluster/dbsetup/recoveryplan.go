@@ -152,6 +152,9 @@ func (m Machine) PlanRecovery(ctx context.Context, c Cluster, request Request) (
 	} else if err == nil {
 		r.LastWrite = etcd.readLastWrite(ctx, r.Source)
 	}
+	if err == nil && s.hasQuorum { // the server that an interrupted recovery has given up may be unknown by now
+		err = etcd.addUnreportedLoss(ctx, &r)
+	}
 	return r, errors.Join(err, ctx.Err())
 }
 

@@ -97,7 +97,7 @@ func (m Machine) Join(ctx context.Context, c Cluster, removed []netip.Addr) erro
 	if err := completeQuorum(ctx, etcd); err != nil {
 		return err
 	}
-	if err := await(ctx, stepTimeout, func(ctx context.Context) error { return m.reportEarlierLoss(ctx, c, etcd) }); err != nil {
+	if _, err := m.ReportEarlierLoss(ctx, c); err != nil {
 		return err
 	}
 	return m.requireStandby(ctx)
