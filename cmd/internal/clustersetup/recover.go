@@ -2,12 +2,6 @@ package clustersetup
 
 import (
 	"context"
-	"errors"
-	"fmt"
-	"os"
-	"strings"
-
-	"golang.org/x/term"
 
 	"github.com/sotto-edge/sotto/cmd/internal/cli"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/provision"
@@ -22,15 +16,7 @@ func (c confirmation) confirmPlan(env cli.Environment) error {
 	if c.Yes {
 		return nil
 	}
-	if in, ok := env.In.(*os.File); !ok || !term.IsTerminal(int(in.Fd())) {
-		return errors.New("nothing was changed; confirm with --yes")
-	}
-	fmt.Fprint(env.Err, "Continue? [y/N]: ")
-	var answer string
-	if _, err := fmt.Fscanln(env.In, &answer); err != nil || !strings.EqualFold(answer, "y") && !strings.EqualFold(answer, "yes") {
-		return errors.New("canceled; nothing was changed")
-	}
-	return nil
+	return env.Streams().AskToContinue()
 }
 
 // runRecovery leaves the signals alone, so that one also ends the question. Each step can be interrupted.

@@ -20,13 +20,21 @@ func (c Confirmation) ConfirmDeletion(s Streams, what string) error {
 	if c.Yes {
 		return nil
 	}
+	if err := s.AskToContinue(); err != nil {
+		return fmt.Errorf("ctl: %w", err)
+	}
+	return nil
+}
+
+// AskToContinue fails unless the user agrees at a terminal. It is for commands that have the flag --yes.
+func (s Streams) AskToContinue() error {
 	if !isTerminal(s.Stdin) || !isTerminal(s.Stderr) {
-		return errors.New("ctl: nothing was changed; confirm with --yes")
+		return errors.New("nothing was changed; confirm with --yes")
 	}
 	fmt.Fprint(s.Stderr, "Continue? [y/N]: ")
 	var answer string
 	if _, err := fmt.Fscanln(s.Stdin, &answer); err != nil || !strings.EqualFold(answer, "y") && !strings.EqualFold(answer, "yes") {
-		return errors.New("ctl: canceled; nothing was changed")
+		return errors.New("canceled; nothing was changed")
 	}
 	return nil
 }
