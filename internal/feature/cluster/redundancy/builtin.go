@@ -132,14 +132,17 @@ func (s builtinState) diagnose() builtinFinding {
 
 // formatRecovery prefers the return of a machine, which loses nothing.
 func (s builtinState) formatRecovery() string {
+	isOff := func(n node.Info, server dbcluster.Server) bool { // without a primary, no server counts as working
+		return isDown(n, server) && (slices.Contains(s.unreachable, getAddress(n)) || !slices.Contains(s.Known, getAddress(n)))
+	}
 	var off []string
 	for _, n := range s.nodes {
-		if s.hasServer(n) && isDown(n, s.FindServer(getAddress(n))) {
+		if s.hasServer(n) && isOff(n, s.FindServer(getAddress(n))) {
 			off = append(off, "--off "+string(n.ID))
 		}
 	}
 	survivor := s.findNode(isRunning).ID
-	switch down := s.findNode(isDown).ID; {
+	switch down := s.findNode(isOff).ID; {
 	case survivor == "":
 		return "start the machines of the database; if all are lost for good, restore a backup on a new server"
 	case down != "":

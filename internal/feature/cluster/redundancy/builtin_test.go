@@ -16,7 +16,7 @@ func TestBuiltinDiagnosis(t *testing.T) {
 	keepServers := func(s *builtinState, count int) { s.Servers = s.Servers[:count] }
 	loseMachines := func(s *builtinState, first int) {
 		for keepServers(s, first); first < dbcluster.Size; first++ {
-			s.nodes[first].State = node.Failed
+			s.nodes[first].State, s.unreachable = node.Failed, append(s.unreachable, s.Known[first])
 		}
 	}
 	losePrimary := func(s *builtinState) {
@@ -55,6 +55,7 @@ func TestBuiltinDiagnosis(t *testing.T) {
 		"both standbys stopped":   {func(s *builtinState) { keepServers(s, 1) }, "writes wait", repair + "n1", true},
 		"both standbys lost":      {func(s *builtinState) { loseMachines(s, 1) }, "writes wait", recovery, true},
 		"no candidate":            {func(s *builtinState) { loseMachines(s, 2); losePrimary(s) }, "every write", "start the machine of node n2; if no lost machine can return, run `sotto setup recover --off n2`", true},
+		"only Sotto stopped":      {func(s *builtinState) { loseMachines(s, 2); losePrimary(s); s.nodes[1].State = node.Failed }, "every write", "`sotto setup recover --off n2` on node n0", true},
 		"the candidate stopped":   {func(s *builtinState) { keepServers(s, 2); losePrimary(s) }, "node n2 does not run", repair + "n2", true},
 		"paused without primary":  {func(s *builtinState) { losePrimary(s); s.Paused = true }, "paused", "pause=false", true},
 		"during a failover":       {func(s *builtinState) { losePrimary(s); s.HasLeader = true }, "does not answer", "wait", true},
