@@ -10,6 +10,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/control/exposure"
 	"github.com/sotto-edge/sotto/internal/control/servicesecrets"
+	"github.com/sotto-edge/sotto/internal/feature/cluster/dbcluster"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/dbcluster/dbsetup"
 	"github.com/sotto-edge/sotto/internal/storage/secretfile"
 	"github.com/sotto-edge/sotto/internal/system/systemd"
@@ -84,10 +85,10 @@ func (f savedFile) installCredential(name string, force bool, out io.Writer) (do
 	return true, err
 }
 
-// omitBuiltinPassfiles keeps the passfiles of a machine with the built-in database. A restore does not
-// change the roles, whose passwords may have been replaced since the backup.
+// omitBuiltinPassfiles keeps the passfiles of the built-in database if the backup uses it too. A restore does
+// not change the roles, whose passwords may have been replaced since the backup.
 func (c *configuration) omitBuiltinPassfiles() {
-	if !dbsetup.IsInstalled() {
+	if !dbsetup.IsInstalled() || !dbcluster.IsConfigured(string(c.Document.Content)) {
 		return
 	}
 	for name := range c.Files {
