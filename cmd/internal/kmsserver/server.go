@@ -14,6 +14,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync/atomic"
+	"time"
 
 	"github.com/sotto-edge/sotto/cmd/internal/daemon"
 	"github.com/sotto-edge/sotto/cmd/internal/service"
@@ -118,6 +119,9 @@ func Run(ctx context.Context, c Config) error {
 	}, func(ctx context.Context, p *service.Process) error { return c.start(ctx, p, instance) })
 }
 
+// commitGrace is how long a stopping KMS waits for its transactions, including the last audit entries.
+const commitGrace = 8 * time.Second
+
 // start opens the components and starts their tasks.
 func (c Config) start(ctx context.Context, p *service.Process, instance enrollment.Instance) error {
 	group, log := p.Group, p.Log
@@ -164,6 +168,8 @@ func (c Config) start(ctx context.Context, p *service.Process, instance enrollme
 		return err
 	}
 	p.OnClose(keys.Close)
+	// The tasks must end before the closers run, but only Close ends their wait for a commit that no standby confirms.
+	context.AfterFunc(ctx, func() { time.AfterFunc(commitGrace, func() { _ = keys.Close() }) })
 	if err := keys.Resume(ctx); err != nil && !errors.Is(err, seal.ErrSealed) {
 		return err
 	}

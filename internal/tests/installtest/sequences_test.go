@@ -233,6 +233,9 @@ func (s *sequence) runRemedy(m *clusterMachine, command string) {
 		began := time.Now()
 		out, err := m.tryWithin(3*must.Timeout, command)
 		s.t.Logf("%s on %s took %.0f s:\n%s", command, m.name, time.Since(began).Seconds(), out)
+		if time.Since(began) > 2*time.Minute {
+			s.t.Error("the remedy has taken more than two minutes")
+		}
 		return out, err
 	}
 	for range 8 {
