@@ -160,6 +160,8 @@ func TestMembership(t *testing.T) {
 	wantCtlError(t, n1, "no such node", "node", "remove", "n9")
 	ctl(t, n1, "node", "remove", "n3")
 	waitForStates(t, "n1=alive n2=alive", n1, n2)
+	report, failure := n3.Run(must.Context(t), "doctor", "--config", n3.ConfigFile)
+	wantText(t, fmt.Sprint(report, failure), "node n3 was removed", "join again")
 	wantStartError(t, n3, "was removed from the cluster")
 	must.Eventually(t, func() error {
 		log := ctl(t, n2, "activity")

@@ -2,6 +2,7 @@ package member
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"math"
@@ -13,6 +14,7 @@ import (
 	"github.com/sotto-edge/sotto/control/doctor"
 	"github.com/sotto-edge/sotto/internal/control/dirlock"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/dbcluster"
+	"github.com/sotto-edge/sotto/internal/feature/cluster/link"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/pki"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/redundancy"
 	"github.com/sotto-edge/sotto/internal/format/oneline"
@@ -101,7 +103,13 @@ func (m *Member) examineStoppedMember(cfg config.Cluster, version string) []doct
 	lines := []doctor.Line{port}
 	m.openOffline()
 	defer m.Links.Close()
-	for _, l := range describeLinks(m.Members.Probe(context.Background())) {
+	reports := m.Members.Probe(context.Background())
+	for _, r := range reports {
+		if refusal, ok := errors.AsType[*link.Refusal](r.Outbound); ok && refusal.Reason == link.Removed {
+			return append(lines, doctor.Line{Status: doctor.Fail, Check: "cluster", Found: refusal.Message, Do: "run `sotto ctl cluster leave`, and then join again"})
+		}
+	}
+	for _, l := range describeLinks(reports) {
 		l.InboundError, l.UDPError = "", ""
 		lines = append(lines, checkNodeLink(l, admin.Node{Version: version}, "outbound links work; start this node to test the rest")...)
 	}
