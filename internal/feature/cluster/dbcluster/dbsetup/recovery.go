@@ -120,7 +120,7 @@ func (e *etcdClient) addUnreportedLoss(ctx context.Context, r *Recovery) error {
 		return err
 	}
 	text, err := e.readKey(ctx, patroniKeys+"config")
-	if err != nil {
+	if err != nil || text == "" {
 		return err
 	}
 	var settings dbcluster.Replication
