@@ -188,6 +188,8 @@ func (d *recoveryDrill) recoverFromOneMachine(t *testing.T) {
 		m.expectFailure("sotto-edge ctl conferences open", "")
 	}
 	lost[0].expectFailure(recoverCommand+" --yes --off "+survivor.name, "has removed this one from the cluster")
+	lost[0].await("sotto-edge ctl cluster leave", "left cluster") // as its log says
+	lost[0].await("journalctl --boot -u sotto-edge", "has left a cluster that has other members")
 	d.expectService(survivor)
 
 	// With two servers, the loss of the standby leaves a primary whose commits wait.

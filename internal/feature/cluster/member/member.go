@@ -111,7 +111,7 @@ func Open(cfg Config) (*Member, error) {
 		if settings.WitnessOnly {
 			return nil, errors.New("cluster.witness_only is set, but this node is not a member of a cluster: run `sotto ctl cluster join TOKEN` first")
 		}
-		return nil, nil
+		return nil, checkDeparture(dir, cfg.Settings)
 	}
 	m := &Member{dir: dir, log: cfg.Log, metrics: cfg.Metrics, fail: cfg.Stop, tracer: cfg.Tracer, budget: cfg.Budget.AddReserve(linkReserve), deferral: cfg.Database.deferral}
 	if err := m.loadMembership(cfg.Settings); err != nil {
@@ -321,7 +321,7 @@ func (m *Member) renewCertificate() error {
 func explainMembershipError(err error) error {
 	switch {
 	case errors.Is(err, gossip.ErrRemoved):
-		return fmt.Errorf("%w: run `sotto ctl cluster leave` on it, and then join again with a new token", err)
+		return fmt.Errorf("%w: run `sotto ctl cluster leave` on it, and then join it again", err)
 	case errors.Is(err, gossip.ErrDuplicate):
 		return fmt.Errorf("%w: stop that node first; to add a node, join with a token instead of copying a data directory", err)
 	}

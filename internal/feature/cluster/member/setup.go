@@ -207,7 +207,7 @@ func (s Setup) IsRemoved(ctx context.Context) (isRemoved bool) {
 // leave has this node removed from the roster, and deletes its certificate and the cluster CA.
 func (m *Member) leave(ctx context.Context, force bool) (admin.MembershipChange, error) {
 	change := admin.MembershipChange{Cluster: m.id(), Node: string(m.identity.Name())}
-	alone := len(m.Members.List()) == 1
+	alone := len(m.Members.List()) == 1 && !m.roster.Removed(m.identity.KeyID())
 	m.leaving.Store(true)
 	if !m.roster.Removed(m.identity.KeyID()) {
 		if err := m.Members.Resign(ctx); err != nil && !force {
@@ -221,6 +221,9 @@ func (m *Member) leave(ctx context.Context, force bool) (admin.MembershipChange,
 		change.Notes = append(change.Notes, "It was the last node, and continues as a single node.")
 	} else {
 		change.Notes = append(change.Notes, "Its data directory still holds the cluster's seed and tokens: delete it, unless the node will join again.")
+	}
+	if err := recordDeparture(m.dir, alone); err != nil {
+		return change, err
 	}
 	if err := os.Remove(filepath.Join(m.dir, pki.NodeFile)); err != nil {
 		return change, err
@@ -267,6 +270,9 @@ func (s Setup) saveMembership(ca *pki.Authority, name node.ID, key pki.Key, stat
 	}
 	if err == nil {
 		err = identity.Save(dir)
+	}
+	if err == nil {
+		err = forgetDeparture(dir)
 	}
 	return admin.MembershipChange{Cluster: ca.Pin().ClusterID(), Node: string(name)}, err
 }
