@@ -27,8 +27,11 @@ const (
 	givenUpKeys = "given-up/"
 	// unreportedSetting is [dbcluster.Replication.UnreportedLoss]. Any server can report that loss.
 	unreportedSetting = "sotto_unreported_loss"
+	// selectDurability makes a commit wait only for a standby that Patroni could promote. A standby that is
+	// still missing receives the commit before any later one.
+	selectDurability = `SELECT set_config('synchronous_commit', CASE WHEN current_setting('synchronous_standby_names') ~ 'db-' THEN 'on' ELSE 'local' END, false); `
 	// countRecovery raises position.Recovery. Its table is in the database postgres, which a restore keeps.
-	countRecovery = `SET synchronous_commit = local; CREATE TABLE IF NOT EXISTS sotto_recovery (epoch bigint NOT NULL);
+	countRecovery = selectDurability + `CREATE TABLE IF NOT EXISTS sotto_recovery (epoch bigint NOT NULL);
 		INSERT INTO sotto_recovery SELECT greatest(max(epoch) + 1, extract(epoch FROM now())::bigint) FROM sotto_recovery`
 )
 
@@ -107,9 +110,9 @@ func (m Machine) PromoteCopy(ctx context.Context, c Cluster, r Recovery) error {
 	})
 }
 
-// markLoss records a possible loss in Patroni's settings, unless an earlier one is still there.
+// markLoss records a possible loss in Patroni's settings. The plan includes any earlier one.
 func (r Recovery) markLoss(settings map[string]any) {
-	if r.MayLose && settings[unreportedSetting] == nil {
+	if r.MayLose {
 		settings[unreportedSetting] = r.LastWrite.Format(time.RFC3339Nano)
 	}
 }
@@ -128,10 +131,17 @@ func (e *etcdClient) addUnreportedLoss(ctx context.Context, r *Recovery) error {
 		return fmt.Errorf("read the configuration of Patroni: %w", err)
 	}
 	if settings.UnreportedLoss != "" {
-		r.MayLose = true
-		r.LastWrite, _ = time.Parse(time.RFC3339Nano, settings.UnreportedLoss) // zero means unknown
+		lastWrite, _ := time.Parse(time.RFC3339Nano, settings.UnreportedLoss) // zero means unknown
+		r.addLoss(lastWrite)
 	}
 	return nil
+}
+
+// addLoss keeps the earlier beginning of two losses, or an unknown one.
+func (r *Recovery) addLoss(lastWrite time.Time) {
+	if !r.MayLose || lastWrite.Before(r.LastWrite) {
+		r.MayLose, r.LastWrite = true, lastWrite
+	}
 }
 
 // updateSettings changes Patroni's dynamic configuration.
@@ -180,8 +190,7 @@ func (m Machine) ReportLoss(ctx context.Context, c Cluster, r Recovery) error {
 			return err
 		}
 		for database := range strings.FieldsSeq(row[0]) {
-			// A standby may still be missing. It receives this commit before any later one.
-			if _, err := etcd.queryServer(ctx, primary, database, "SET synchronous_commit = local; "+store.FormatLossReport(r.LastWrite)); err != nil {
+			if _, err := etcd.queryServer(ctx, primary, database, selectDurability+store.FormatLossReport(r.LastWrite)); err != nil {
 				return fmt.Errorf("report the loss in %s: %w", database, err)
 			}
 		}

@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/sotto-edge/sotto/internal/feature/cluster/dbcluster"
 
@@ -80,6 +81,17 @@ func TestCopySelection(t *testing.T) {
 		}
 		if !strings.Contains(got, tt.want) {
 			t.Errorf("%s: got %q, want %q", tt.name, got, tt.want)
+		}
+	}
+}
+
+func TestEarlierLossWins(t *testing.T) {
+	early, late, unknown := time.Unix(10, 0), time.Unix(20, 0), time.Time{}
+	for _, tt := range [][3]time.Time{{early, late, early}, {late, early, early}, {unknown, late, unknown}, {late, unknown, unknown}} {
+		var r Recovery
+		r.addLoss(tt[0])
+		if r.addLoss(tt[1]); !r.MayLose || !r.LastWrite.Equal(tt[2]) {
+			t.Errorf("%v and %v: got %+v", tt[0], tt[1], r)
 		}
 	}
 }
