@@ -173,6 +173,12 @@ func TestRecoveryFromLostUpgrade(t *testing.T) {
 	t.Log(survivor.run(command + " --yes"))
 	d.expectService(survivor)
 	d.acknowledgeLoss(survivor)
+
+	// A removed node that follows its own error must not serve the former database.
+	other.await("journalctl -u sotto-edge", "removed from the cluster")
+	other.await("sotto-edge ctl cluster leave")
+	other.await("systemctl start sotto-edge || true; journalctl -u sotto-edge", "has left a cluster that has other members")
+	other.run("systemctl stop sotto-edge")
 	t.Log(other.run(survivor.formatJoin(other)))
 	d.expectService(other)
 	cutPower(standbys...)
