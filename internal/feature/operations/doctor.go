@@ -231,6 +231,8 @@ func mergeFindings(lines []doctor.Line, findings []health.Fault) []doctor.Line {
 			lines = append(lines, line)
 		case finding.Kind == health.DatabaseUnavailable && own[i].Do == databaseRemedy && line.Do != databaseRemedy:
 			lines[i] = line // the node knows the cause, such as a cut of its site
+		case finding.Kind == health.DatabaseRewound && own[i].Status == doctor.Fail: // doctor has no check of its own for it
+			lines = append(lines, line)
 		case own[i].Status == doctor.Fail || finding.Kind.IsAdvice() || finding.Kind == health.ConnectorNotApproved:
 		case lines[i] != own[i]: // another fault has replaced it
 			lines = append(lines, line)
@@ -260,7 +262,7 @@ func formatFault(fault health.Fault) doctor.Line {
 }
 
 func probeDatabase(url string) error {
-	ctx, cancel := context.WithTimeout(context.Background(), databaseProbeTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), 3*databaseProbeTimeout) // each connection waits for the hosts that are down
 	defer cancel()
 	db, err := store.Inspect(ctx, store.Config{Database: url, Connections: 1, Patience: time.Second})
 	if err != nil {
