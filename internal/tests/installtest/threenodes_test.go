@@ -124,6 +124,10 @@ func (m *clusterMachine) logUnitsAfterFailure() {
 				journal, _ := booted.try("journalctl --no-hostname -n 25 -u " + unit)
 				t.Logf("%s on %s:\n%s", unit, m.name, journal)
 			}
+			state, _ := booted.try("set +e; timeout 20 patronictl -c /etc/sotto-database/patroni list; timeout 10 " + psql +
+				"'SHOW synchronous_standby_names' -c 'TABLE pg_stat_replication' -c 'TABLE pg_stat_wal_receiver'; " +
+				"journalctl -o cat -u sotto-patroni | grep -v -e '^ ' -e 'Loop time' | tail -60")
+			t.Logf("replication on %s:\n%s", m.name, state)
 		}
 	})
 }
