@@ -1,13 +1,12 @@
 package httpserver
 
 import (
+	"context"
 	"errors"
 	"net"
 	"net/http"
 	"os"
 	"time"
-
-	"golang.org/x/net/http2"
 )
 
 // goAwayFrame is a GOAWAY without an error (RFC 9113 §6.8).
@@ -15,9 +14,14 @@ const goAwayFrame = "\x00\x00\x08\x07\x00\x00\x00\x00\x00" + "\x00\x00\x00\x00\x
 
 // disableHTTP2IdleTimer leaves idle HTTP/2 connections to limitIdleTime. net/http restarts its own timer
 // when a connection ends with open streams. The timer then keeps all of that connection's memory, outside
-// any budget, until it expires.
+// any budget, until it expires. Serve copies IdleTimeout for HTTP/2 before it calls BaseContext.
 func disableHTTP2IdleTimer(server *http.Server) {
-	_ = http2.ConfigureServer(server, &http2.Server{IdleTimeout: -1}) // fails only for cipher suites in server.TLSConfig
+	idle := server.IdleTimeout
+	server.IdleTimeout = -1
+	server.BaseContext = func(net.Listener) context.Context {
+		server.IdleTimeout = idle
+		return context.Background()
+	}
 }
 
 // limitIdleTime is part of the ConnState hook. It gives an HTTP/2 connection without streams a read deadline.
