@@ -1,17 +1,20 @@
 // Package compat tests that programs and data of earlier releases keep working. It has no API.
 //
 // The lists in testdata record every released command and flag, configuration key, HTTP route,
-// signaling message, metric, Go name and TypeScript SDK name. A test fails if an entry has
+// signaling message, JSON name, metric and TypeScript SDK name. A test fails if an entry has
 // disappeared, or if there is a new one that is not recorded yet. To record new entries and
 // regenerate the references in docs/reference, run
 //
 //	go test ./internal/tests/compat -update
 //
-// That command only adds to the lists, because every commit on main is a release. To withdraw an
-// entry that has not reached main, restore the list from main and run the command again.
+// That command only adds to the lists. Remove an entry by hand: a released one needs an upgrade step
+// in the changelog.
 // Hidden flags, and routes whose path is assembled at run time, cannot be discovered: add them to
 // the list by hand, and the tests probe for them. The test of the commands and flags is
 // TestReleasedCommandLine in cmd/sotto, which has their grammar; -update runs it too.
+//
+// Go names are not listed. The last release's examples and the Go blocks of its manual must compile;
+// testdata/documented declares what the blocks of each page take for granted.
 //
 // Each directory in testdata/releases holds what one release wrote: a data directory, backups, a
 // recovery kit, a record of their contents, and configuration files with all of its keys. The current
@@ -21,7 +24,7 @@
 // The suite compat builds the releases from the git history, and keeps the results in
 // .tools/releases:
 //
-//   - apidiff compares every importable package with each release.
+//   - apidiff compares client and client/messaging with the last release.
 //   - Each release's Go client uses the current server, and shares an encrypted meeting with current
 //     clients. web/e2e/compat.test.mjs does the same with its SDK bundle and its browser profile.
 //   - A cluster is upgraded from each release while an encrypted meeting goes on.

@@ -8,7 +8,7 @@ import (
 )
 
 // TestSignalingMessages checks the message types, which are the results of the Kind methods in
-// signaling/wire. TestGoNames covers their JSON fields and the error codes.
+// signaling/wire. TestJSONNames covers their JSON fields and the error codes.
 func TestSignalingMessages(t *testing.T) {
 	var current []string
 	for _, f := range sources(t) {

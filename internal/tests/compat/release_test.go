@@ -18,7 +18,10 @@ type release string
 
 // releases lists the releases under test, oldest first. 996f668 is version 0.1.0, 812db1cf is 0.2.0,
 // bf7ea736 is 1.0.0, d2f72762 is 1.1.0, and 04c89282 is 1.2.0.
-var releases = []release{"996f668", "812db1cf", "5493bb0e", "bf7ea736", "d2f72762", "04c89282"}
+var releases = []release{"996f668", "812db1cf", "5493bb0e", "bf7ea736", "d2f72762", lastRelease}
+
+// lastRelease is the only one whose programs are supported as peers.
+const lastRelease release = "04c89282"
 
 // The first releases that have a capability.
 const (
