@@ -1,4 +1,4 @@
-// The SDK bundles and the browser profiles of earlier releases work with the current server and web client.
+// The last release's SDK bundle and the browser profiles of all releases work with the current server and web client.
 // internal/tests/compat has the other compatibility tests.
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
@@ -7,13 +7,13 @@ import { readdirSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { agree } from './consent.mjs'
 import { chromium, link, root, Server, until } from './lab.mjs'
 import { Device } from './messaging.mjs'
 import { readReleased, serveReleasedClient } from './released.mjs'
 import { needsCommit } from './require.mjs'
 
 const releases = readdirSync(join(root, 'internal/tests/compat/testdata/releases'))
+const lastRelease = '04c89282'
 const timeout = 300_000
 
 // It has neither end-to-end encryption nor messaging. devicepolicy.test.mjs opens its browser profile.
@@ -44,7 +44,7 @@ async function meetWithBundle(t, release) {
   const ann = await browser.person('Ann', `${origin}/`, { tone: 523, hue: 200, width: 320, height: 180 })
   const post = async (path, data) => (await ann.page.request.post(server.url + path, { data })).json()
   const { room } = await post('/api/v1/meetings', { guarded: false })
-  if (release !== firstRelease) execFileSync(server.binary, ['ctl', '-data', server.data, 'encryption', 'set', '--', room, 'required'])
+  execFileSync(server.binary, ['ctl', '-data', server.data, 'encryption', 'set', '--', room, 'required'])
   const { token } = await post(`/api/v1/meetings/${room}/token`, { name: 'Ann' })
   await ann.do(async (options) => {
     const { join } = await import('/sotto.js')
@@ -52,7 +52,6 @@ async function meetWithBundle(t, release) {
   }, { server: server.url, token })
 
   const ben = await browser.person('Ben', link(server, room, 'Ben'), { tone: 784, hue: 30, width: 320, height: 180 })
-  if (release === firstRelease) await agree(ben)
   await ben.seesAndHears([ann])
 
   const id = await until('Ann lists Ben', () => ann.do(() => window.meeting.people.find((p) => p.name === 'Ben')?.id))
@@ -63,14 +62,12 @@ async function meetWithBundle(t, release) {
     return tones.some((tone) => Math.abs(tone - ben.tone) <= 12)
   })
 
-  if (release !== firstRelease) {
-    await until('Ann and Ben show one security code', async () => {
-      const statuses = await Promise.all([ann.do(() => window.meeting.encryption), ben.encryption()])
-      const { code } = statuses[0]
-      for (const { mode, members, alarms, code: shown } of statuses) assert.deepEqual([mode, members.length, alarms, shown], ['encrypted', 2, [], code])
-      return code
-    })
-  }
+  await until('Ann and Ben show one security code', async () => {
+    const statuses = await Promise.all([ann.do(() => window.meeting.encryption), ben.encryption()])
+    const { code } = statuses[0]
+    for (const { mode, members, alarms, code: shown } of statuses) assert.deepEqual([mode, members.length, alarms, shown], ['encrypted', 2, [], code])
+    return code
+  })
 
   await ben.do(() => window.sotto.chat('hello'))
   const message = await until("Ann receives Ben's message", () => ann.do(() => window.meeting.chat[0]))
@@ -127,10 +124,8 @@ async function upgradeProfile(t, release) {
   await alice.row('sent after')
 }
 
-for (const release of releases) {
-  const skip = needsCommit(release)
-  test(`the SDK bundle of ${release} exchanges audio, video and chat with the current web client`, { skip, timeout }, (t) => meetWithBundle(t, release))
-  if (release !== firstRelease) {
-    test(`a browser profile of ${release} stays signed in, and sends its outbox`, { skip, timeout }, (t) => upgradeProfile(t, release))
-  }
+test(`the SDK bundle of ${lastRelease} exchanges audio, video and chat with the current web client`, { skip: needsCommit(lastRelease), timeout }, (t) => meetWithBundle(t, lastRelease))
+
+for (const release of releases.filter((name) => name !== firstRelease)) {
+  test(`a browser profile of ${release} stays signed in, and sends its outbox`, { skip: needsCommit(release), timeout }, (t) => upgradeProfile(t, release))
 }

@@ -8,7 +8,7 @@ import { test } from 'node:test'
 import { chromium, link, pictures, root, Server, until } from './lab.mjs'
 import { needsCommit } from './require.mjs'
 
-const release = '812db1cf'
+const release = '04c89282'
 const size = Number(process.env.LARGE_GROUP ?? 40)
 const small = { width: 320, height: 180 }
 

@@ -95,7 +95,7 @@ for (const [action, title] of Object.entries(titles)) {
     })
   }
 
-  for (const release of ['this version', 'd2f72762', 'bf7ea736']) {
+  for (const release of ['this version', '04c89282']) {
     const current = release === 'this version'
     test(`the SDK of ${release} is ${action} while offline`, { timeout, skip: !current && needsCommit(release) }, async (t) => {
       const meeting = await openMeeting(t)

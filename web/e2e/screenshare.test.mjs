@@ -10,7 +10,7 @@ import { startPulseAudio } from './pulseaudio.mjs'
 import { serveReleasedClient } from './released.mjs'
 import { needsCommit, needsTool, toolPath } from './require.mjs'
 
-const release = 'd2f72762'
+const release = '04c89282'
 const addCores = (page) => page.addInitScript(() => Object.defineProperty(navigator, 'hardwareConcurrency', { value: 4 }))
 const awaitMedia = (person) => until(`${person.name} is connected`, async () => (await person.state()).media === 'connected')
 

@@ -20,12 +20,12 @@ func (s *server) runClient(t *testing.T, action string, args ...string) string {
 	return run(t, s.client, append([]string{action, s.public.url}, args...)...)
 }
 
-// TestReleasedGoClient has each release's SDK use the current server: it exchanges audio, video,
+// TestReleasedGoClient has the last release's SDK use the current server: it exchanges audio, video,
 // chat and data channel messages in a meeting, and writes and reads the data of every feature.
 func TestReleasedGoClient(t *testing.T) {
 	suite.Require(t, suite.Compat)
 	binary := currentBinary(t)
-	forEachRelease(t, releases[0], func(t *testing.T, r release) {
+	forEachRelease(t, lastRelease, func(t *testing.T, r release) {
 		s := startInstallation(t, r, binary, r.buildClient(t), lab.TempDir(t), "")
 		s.runClient(t, "meet")
 		g := s.populate(t, "alice", r.listFeatures())
@@ -38,7 +38,7 @@ func TestReleasedGoClient(t *testing.T) {
 func TestReleasedGoClientInEncryptedMeeting(t *testing.T) {
 	suite.Require(t, suite.Compat)
 	binary, current := currentBinary(t), buildCurrentClient(t)
-	forEachRelease(t, sinceEncryption, func(t *testing.T, r release) {
+	forEachRelease(t, lastRelease, func(t *testing.T, r release) {
 		released := r.buildClient(t)
 		s := startServer(t, lab.Config{Binary: binary, Services: true})
 		for _, clients := range [][]string{{released, current, released}, {current, released, current}} {

@@ -25,11 +25,12 @@
 // .tools/releases:
 //
 //   - apidiff compares client and client/messaging with the last release.
-//   - Each release's Go client uses the current server, and shares an encrypted meeting with current
-//     clients. web/e2e/compat.test.mjs does the same with its SDK bundle and its browser profile.
-//   - A cluster is upgraded from each release while an encrypted meeting goes on.
+//   - The last release's Go client uses the current server, and shares an encrypted meeting with current
+//     clients. web/e2e/compat.test.mjs does the same with its SDK bundle and with
+//     the browser profile of each release.
+//   - A cluster is upgraded from the last release while an encrypted meeting goes on.
 //
-// To add a release, append its commit to releases, write its configuration files, and run
+// To add a release, make its commit lastRelease, append that to releases, write its configuration files, and run
 //
 //	go test ./internal/tests/compat -run TestWriteReleasedData -write-data COMMIT
 //

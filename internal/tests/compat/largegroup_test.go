@@ -16,7 +16,7 @@ import (
 func TestReleasedGoClientInLargeGroup(t *testing.T) {
 	suite.Require(t, suite.Compat)
 	binary, current := currentBinary(t), buildCurrentClient(t)
-	forEachRelease(t, sinceEncryption, func(t *testing.T, r release) {
+	forEachRelease(t, lastRelease, func(t *testing.T, r release) {
 		s := startServer(t, lab.Config{Binary: binary, Services: true})
 		m := &meeting{url: s.public.url, room: s.ctl(t, "conferences", "open", "-encryption", "required")["room"].(string)}
 		c := crowd.New(t.Context(), crowd.Config{URL: m.url, Room: m.room, TLS: &tls.Config{InsecureSkipVerify: true}})

@@ -23,12 +23,8 @@ var releases = []release{"996f668", "812db1cf", "5493bb0e", "bf7ea736", "d2f7276
 // lastRelease is the only one whose programs are supported as peers.
 const lastRelease release = "04c89282"
 
-// The first releases that have a capability.
-const (
-	sinceEncryption release = "812db1cf"
-	sinceCluster    release = "812db1cf"
-	sinceBackupSets release = "5493bb0e"
-)
+// sinceBackupSets is the first release with scheduled backups.
+const sinceBackupSets release = "5493bb0e"
 
 // includes reports whether r is the other release or a later one.
 func (r release) includes(other release) bool {

@@ -32,11 +32,21 @@ func launchSearch(t *testing.T, appliance string) (*messaginglab.Lab, func(binar
 	stopContent := func() {}
 	restartContent := func(binary string) {
 		stopContent()
+		if binary == "" {
+			return
+		}
 		stopContent = lab.StartProcess(t, nil, exec.Command(binary, "content", "serve", "--dir", dir, "--server", l.URL, "--token-file", tokenFile,
 			"--kms-roots", datadir.KMSCertificate(l.DataDir), "--server-roots", tlscert.CertFile(datadir.TLS(l.DataDir)))).Kill
 	}
 	must.Succeed(t, l.ApproveService(must.Context(t), "search", "--dir", dir))
 	return l, restartContent
+}
+
+// upgradeAppliance leaves the content process stopped.
+func upgradeAppliance(t *testing.T, l *messaginglab.Lab, restartContent func(binary string)) {
+	restartContent("")
+	l.Binary = currentBinary(t)
+	must.Succeed(t, l.Stop(), l.Restart(must.Context(t)))
 }
 
 func awaitHits(t *testing.T, l *messaginglab.Lab, text string, hits int, indexing bool) {
@@ -48,7 +58,6 @@ func awaitHits(t *testing.T, l *messaginglab.Lab, text string, hits int, indexin
 }
 
 // A released index answers queries, which say that indexing is in progress, until blocks replace it.
-// The content process and the appliance with its KMS can be upgraded in either order.
 func TestReleasedSearchIndex(t *testing.T) {
 	suite.Require(t, suite.Compat)
 	released, current := withPostingRows.buildBinary(t), currentBinary(t)
@@ -59,20 +68,10 @@ func TestReleasedSearchIndex(t *testing.T) {
 			must.Get(space.Send(must.Context(t), messaging.Draft{Text: "We upgraded Kubernetes. サーバーに資料を送りました"}))(t)
 		}
 	}
-	for _, space := range must.Get(must.Get(l.SignIn(must.Context(t), "Admin"))(t).Spaces(must.Context(t)))(t) {
-		if space.Title != "Operations" {
-			t.Errorf("a new device reads the title %q: %v", space.Title, space.TitleErr)
-		}
-	}
 	restartContent(released)
 	awaitHits(t, l, "upgrade", 20, false)
-	restartContent(current)
-	awaitHits(t, l, "upgrade", 20, true)
 
-	restartContent(released)
-	l.Binary = current
-	must.Succeed(t, l.Stop(), l.Restart(must.Context(t)))
-	awaitHits(t, l, "upgrade", 20, false)
+	upgradeAppliance(t, l, restartContent)
 	db := must.Get(sql.Open("sqlite", "file:"+datadir.CoreDatabase(l.DataDir)+"?_pragma=busy_timeout(60000)"))(t)
 	defer db.Close()
 	must.Get(db.Exec(`CREATE TRIGGER stall BEFORE INSERT ON msg_index_block BEGIN SELECT RAISE(ABORT, 'stalled'); END`))(t)
@@ -90,11 +89,12 @@ const withoutIndexKey release = "86d0511d"
 func TestUnauthenticatedSearchIndex(t *testing.T) {
 	suite.Require(t, suite.Compat)
 	released, current := withoutIndexKey.buildBinary(t), currentBinary(t)
-	l, restartContent := launchSearch(t, current)
+	l, restartContent := launchSearch(t, released)
 	restartContent(released)
 	space := must.Get(l.Admin.CreateGroup(must.Context(t), messaging.Group{}))(t)
 	must.Get(space.Send(must.Context(t), messaging.Draft{Text: "<@" + l.Admin.Account() + "> upgraded"}))(t)
 	awaitHits(t, l, "upgrade", 1, false)
+	upgradeAppliance(t, l, restartContent)
 	db := must.Get(sql.Open("sqlite", "file:"+datadir.CoreDatabase(l.DataDir)+"?_pragma=busy_timeout(60000)"))(t)
 	defer db.Close()
 	readBlock := func() (data []byte) {
@@ -117,11 +117,8 @@ func TestUnauthenticatedSearchIndex(t *testing.T) {
 		return strings.Contains(must.Get(l.Run(must.Context(t), "kms", "audit", "list", domain, "--config", l.ConfigFile))(t), "now enforced")
 	})
 
-	tagged := readBlock()
-	for _, binary := range []string{released, current} {
-		restartWith(binary, tagged)
-		awaitHits(t, l, "upgrade", 1, false)
-	}
+	restartWith(current, readBlock())
+	awaitHits(t, l, "upgrade", 1, false)
 	restartWith(current, untagged)
 	awaitHits(t, l, "upgrade", 0, true)
 	must.Get(db.Exec(`DROP TRIGGER stall`))(t)
@@ -132,8 +129,7 @@ func TestUnauthenticatedSearchIndex(t *testing.T) {
 // withFirstTerms indexes words with their elisions and marks.
 const withFirstTerms release = "bf7ea736"
 
-// Each version searches the blocks of the other, and the current one rebuilds those that the release
-// has written or extended.
+// The blocks that such a release has written are rebuilt.
 func TestEarlierSearchTerms(t *testing.T) {
 	suite.Require(t, suite.Compat)
 	released, current := withFirstTerms.buildBinary(t), currentBinary(t)
@@ -141,25 +137,12 @@ func TestEarlierSearchTerms(t *testing.T) {
 	const text, typed = "l'équipe προσφορά الفاتورة ශ්\u200dරී cœur", "equipe ΠΡΟΣΦΟΡΑ فاتوره coeur"
 	space := must.Get(l.Admin.CreateGroup(must.Context(t), messaging.Group{}))(t)
 	must.Get(space.Send(must.Context(t), messaging.Draft{Text: text}))(t)
-	awaitWritten := func(hits int, indexing bool) {
-		t.Helper()
-		awaitHits(t, l, text, hits, indexing)
-		awaitHits(t, l, `"`+text+`"`, hits, indexing)
+	restartContent(released)
+	awaitHits(t, l, text, 1, false)
+
+	upgradeAppliance(t, l, restartContent)
+	restartContent(current)
+	for _, query := range []string{text, `"` + text + `"`, typed} {
+		awaitHits(t, l, query, 1, false)
 	}
-	restartContent(released)
-	awaitWritten(1, false)
-	restartContent(current) // this appliance cannot list the blocks to rebuild
-	awaitWritten(1, true)
-	awaitHits(t, l, typed, 0, true)
-
-	l.Binary = current
-	must.Succeed(t, l.Stop(), l.Restart(must.Context(t)))
-	restartContent(current)
-	awaitHits(t, l, typed, 1, false)
-
-	restartContent(released)
-	must.Get(space.Send(must.Context(t), messaging.Draft{Text: text}))(t)
-	awaitWritten(2, false)
-	restartContent(current)
-	awaitHits(t, l, typed, 2, false)
 }

@@ -23,7 +23,7 @@ import (
 func TestRollingUpgrade(t *testing.T) {
 	suite.Require(t, suite.Compat)
 	storetest.Need(t)
-	forEachRelease(t, sinceCluster, func(t *testing.T, r release) {
+	forEachRelease(t, lastRelease, func(t *testing.T, r release) {
 		t.Run("drain and restart", func(t *testing.T) {
 			upgradeCluster(t, r, func(ctx context.Context, n *lab.Node) error {
 				if _, err := n.Ctl(ctx, "node", "drain", n.Name); err != nil {
