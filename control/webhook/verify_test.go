@@ -1,8 +1,10 @@
 package webhook
 
 import (
+	"fmt"
 	"net/http"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 )
@@ -25,6 +27,26 @@ func TestVerify(t *testing.T) {
 		}
 		if err := c.secret.Verify(header, []byte(c.body)); (err == nil) != (name == "valid") {
 			t.Errorf("%s: Verify = %v", name, err)
+		}
+	}
+}
+
+// The example of the specification (Standard Webhooks 1.0.0, Signature scheme), and a secret that is in no print.
+func TestSignature(t *testing.T) {
+	s, err := ParseSecret("whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw\n")
+	if err != nil {
+		t.Fatal(err)
+	}
+	got := s.sign("msg_p5jXN8AQM9LWM0D4loKWxJek", "1614265330", []byte(`{"test": 2432232314}`))
+	if want := "v1,g0hM9SsE+OTPJTGt/tmIKtSyZlE3uFJELVlNIOLJ1OE="; got != want {
+		t.Errorf("signature %s, want %s", got, want)
+	}
+	if text := fmt.Sprintf("%v %+v %#v", s, s, struct{ Secret Secret }{s}); strings.Contains(text, "49 242 144") {
+		t.Errorf("the secret is printed: %s", text)
+	}
+	for _, bad := range []string{"", "whsec_", "MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw", "whsec_c2hvcnQ=", "whsec_%"} {
+		if _, err := ParseSecret(bad); err == nil {
+			t.Errorf("%q is taken", bad)
 		}
 	}
 }
