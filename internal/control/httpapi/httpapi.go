@@ -102,30 +102,13 @@ func (a *API) encodeDescription(ownErrors bool) []byte {
 	if !ownErrors {
 		problem.Describe(a.OpenAPI())
 	}
-	document, err := marshalWithAllSchemas(a.OpenAPI())
+	document, err := json.MarshalIndent(a.OpenAPI(), "", "  ")
 	if err != nil {
 		panic("httpapi: encode the description: " + err.Error()) // does not depend on input, so any test finds it
 	}
 	// huma uses this keyword in its error messages, but OpenAPI allows it only as an extension.
 	document = bytes.ReplaceAll(document, []byte(`"patternDescription":`), []byte(`"x-pattern-description":`))
 	return append(document, '\n')
-}
-
-// marshalWithAllSchemas keeps the schemas that no operation refers to, which huma would leave out.
-// They are released, and a generated client has a type for each.
-func marshalWithAllSchemas(description *huma.OpenAPI) ([]byte, error) {
-	var members map[string]json.RawMessage
-	pruned, err := json.Marshal(description)
-	if err == nil {
-		err = json.Unmarshal(pruned, &members)
-	}
-	if err == nil {
-		members["components"], err = json.Marshal(description.Components)
-	}
-	if err != nil {
-		return nil, err
-	}
-	return json.MarshalIndent(members, "", "  ")
 }
 
 // DeclareMediaType describes an operation whose response is not JSON.
