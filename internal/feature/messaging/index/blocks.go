@@ -67,7 +67,7 @@ type BlockUpdate struct {
 	Version   int // of its terms
 }
 
-// Procedures of the appliance. Version 0.4.0 lacks them.
+// Procedures of the appliance.
 const (
 	ListBlocks contentlink.Procedure[Scope, []Segment] = "index/blocks"
 	// ListStaleBlocks returns some stale segments of the spaces that follow the given one.

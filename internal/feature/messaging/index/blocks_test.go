@@ -67,8 +67,7 @@ func TestBlocksFollowMessages(t *testing.T) {
 			}
 		}
 
-		legacy := Update{Segment: Segment{Ref: update.Ref}, Counters: sealed, Entries: []Entry{{Sequence: sequences[0], Postings: []Posting{{}}}}}
-		must.Get(adaptUpdate(db, writeSegment)(ctx, legacy))(t)
+		storeSegment(t, db, sequences[0])
 		must.Get(execute(ctx, []any{insertCursor, wire.SearchService, space, 5}))(t)
 		for version, replaced := range []bool{false, true} {
 			must.Get(execute(ctx, []any{deleteCursor, space, Cursor}))(t)

@@ -48,8 +48,7 @@ func sweepIndex(ctx context.Context, db spaces.Database) (found bool, err error)
 	return len(replaced)+len(expired) > 0, nil
 }
 
-// deleteLegacySegment also deletes the legacy cursor, so that version 0.4.0 indexes the space again
-// after a downgrade.
+// deleteLegacySegment also deletes the legacy cursor of the space.
 func deleteLegacySegment(tx *store.Tx, r Ref) error {
 	if _, err := tx.Exec(deleteCursor, r.Space, wire.SearchService); err != nil {
 		return err
