@@ -12,11 +12,14 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
 	"net/http"
 	"time"
+
+	"github.com/sotto-edge/sotto/internal/version"
 )
 
 const maxErrorBytes = 64 << 10
@@ -42,6 +45,15 @@ type StatusError struct {
 // Error implements error.
 func (e *StatusError) Error() string {
 	return fmt.Sprintf("call %s: status %d: %.200s", e.Path, e.Status, e.Body)
+}
+
+// RequireRoute takes the result of a call that every supported release serves. It turns status 404
+// into the refusal of an outdated peer, and returns any other result unchanged.
+func RequireRoute(peer string, err error) error {
+	if response, ok := errors.AsType[*StatusError](err); ok && response.Status == http.StatusNotFound {
+		return version.RefusePeer(peer)
+	}
+	return err
 }
 
 // Call sends in and decodes the response into out. If in is nil, the request has no body; if out is
