@@ -9,7 +9,7 @@ import (
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
-// subscribeAll implements AutoSubscribe with a standing subscription. Without one, as on an older server, it
+// subscribeAll implements AutoSubscribe with a standing subscription. If that fails or is lost, it
 // requests each new track; those that appear while a request is under way go into the next one.
 func (s *session) subscribeAll(ctx context.Context) {
 	if p := s.room.self.Permissions; p != nil && !p.Subscribe {

@@ -160,7 +160,7 @@ func (s *session) join(ctx context.Context, plan joinPlan) (*wire.JoinOK, error)
 		return nil, err
 	case s.encryption != nil && e2ee.PinOf(joined.Encryption) < s.encryption.pin:
 		err = ErrWeakEncryption
-	case s.cfg.PERC != nil && !joined.PERC: // an older server would forward the ciphertext to any client
+	case s.cfg.PERC != nil && !joined.PERC: // the server would forward the ciphertext to any client
 		err = errors.New("client: the server does not support PERC")
 	default:
 		return joined, nil

@@ -9,7 +9,7 @@ import (
 
 // FetchKeys fetches keys of the client's own domain, wire.MaxBatchKeys in each request. It omits
 // those that the KMS does not release; Client.Key reports the cause. With an error, it returns the
-// keys that it has fetched. A KMS before version 0.5.0 answers with status 400.
+// keys that it has fetched.
 func (c *Client) FetchKeys(ctx context.Context, uris []wire.URI) (keys []wire.Key, err error) {
 	uris = slices.DeleteFunc(slices.Clone(uris), func(uri wire.URI) bool { return uri.Host != c.cfg.Domain })
 	for batch := range slices.Chunk(uris, wire.MaxBatchKeys) {
@@ -23,8 +23,7 @@ func (c *Client) FetchKeys(ctx context.Context, uris []wire.URI) (keys []wire.Ke
 }
 
 // FilterResources returns those of the domain's resources on which a user is authorized, with one
-// request for each wire.MaxResourceIDs. Only a plaintext service with consent may call it. A KMS
-// before version 0.5.0 answers with status 400.
+// request for each wire.MaxResourceIDs. Only a plaintext service with consent may call it.
 func (c *Client) FilterResources(ctx context.Context, authID string, resources []wire.ID) (authorized []wire.ID, err error) {
 	for batch := range slices.Chunk(resources, wire.MaxResourceIDs) {
 		r, err := c.do(ctx, &wire.Request{Op: wire.OpFilterResources, AuthIDs: []string{authID}, ResourceIDs: batch})
@@ -38,7 +37,7 @@ func (c *Client) FilterResources(ctx context.Context, authID string, resources [
 
 // MarkDirectResources marks resources of the client's own domain as direct spaces, wire.MaxBatchKeys
 // in each request. It returns those that are marked, also with an error; Client.MarkResource reports
-// why another is not. A KMS before version 0.5.0 answers with status 400.
+// why another is not.
 func (c *Client) MarkDirectResources(ctx context.Context, resources []wire.URI) (marked []wire.URI, err error) {
 	var ids []wire.ID
 	for _, uri := range resources {

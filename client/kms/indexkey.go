@@ -8,7 +8,7 @@ import (
 )
 
 // FetchIndexKey returns the key that authenticates the search index, and whether any call has set
-// enforce. Only an index service with consent may call it. A KMS before version 0.6.0 answers with status 400.
+// enforce. Only an index service with consent may call it.
 func (c *Client) FetchIndexKey(ctx context.Context, enforce bool) (key wire.Key, enforced bool, _ error) {
 	request := wire.Request{Op: wire.OpIndexKey}
 	if enforce {

@@ -292,7 +292,7 @@ func (c *Client) do(ctx context.Context, r *wire.Request) (*wire.Response, error
 			s.End(ErrReset)
 			err = response.Err()
 		case err == nil && response.Err() != nil:
-			return nil, fmt.Errorf("kms: %s: %w", r.Op, response.Err())
+			return nil, fmt.Errorf("kms: %s: %w", r.Op, explainRefusal(response.Err()))
 		case err == nil:
 			return response, nil
 		case ctx.Err() != nil:

@@ -41,7 +41,7 @@ func (l *changeLog) refresh(ctx context.Context, client *kms.Client, resource st
 		if err := retry(ctx, func() (err error) {
 			page, err = client.ListChanges(ctx, "", uri, after)
 			return err
-		}); err != nil && !isUnsupported(err) && !isForbidden(err) {
+		}); err != nil && !isForbidden(err) {
 			return err
 		}
 		l.mergePage(after, page)
@@ -72,7 +72,7 @@ func (l *changeLog) fetchForNotices(ctx context.Context, client *kms.Client, res
 		if err := retry(ctx, func() (err error) {
 			_, changes, err = client.QueryMembers(ctx, "", uri, kmswire.MemberQuery{AuthIDs: batch})
 			return err
-		}); isUnsupported(err) || isForbidden(err) {
+		}); isForbidden(err) {
 			return l, l.refresh(ctx, client, resource)
 		} else if err != nil {
 			return nil, err
@@ -197,19 +197,4 @@ func findActor(changes []kmswire.MemberChange, removed bool, noticed time.Time) 
 		}
 	}
 	return ""
-}
-
-// findSuspended returns the authorization that a disabled or deleted account would get back. It reads
-// the whole record, because a space's copy may name a suspension that has ended.
-func findSuspended(ctx context.Context, client *kms.Client, resource, account string) (kmswire.URI, bool, error) {
-	var changes changeLog
-	if err := changes.refresh(ctx, client, resource); err != nil {
-		return kmswire.URI{}, false, err
-	}
-	for _, change := range changes.byAccount[account] {
-		if change.Suspended != (kmswire.URI{}) {
-			return change.Suspended, true, nil
-		}
-	}
-	return kmswire.URI{}, false, nil
 }

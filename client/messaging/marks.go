@@ -22,17 +22,8 @@ type marker struct {
 	tried  sync.Map // kmswire.URI of a direct space for which markListed has a final answer
 }
 
-// isUnsupported reports whether the KMS is of a release that lacks an operation.
-func isUnsupported(err error) bool {
-	return errors.Is(err, kmswire.Refuse(kmswire.StatusBadRequest, ""))
-}
-
 func (m *marker) markGroup(ctx context.Context, resource kmswire.URI) error {
-	err := retry(ctx, func() error { return m.kms.MarkResource(ctx, "", resource, kmswire.MarkGroup) })
-	if isUnsupported(err) {
-		return nil
-	}
-	return err
+	return retry(ctx, func() error { return m.kms.MarkResource(ctx, "", resource, kmswire.MarkGroup) })
 }
 
 // markDirect fails with ErrForeignMember if the KMS would not protect the history.
@@ -45,7 +36,7 @@ func (m *marker) markDirect(ctx context.Context, resource kmswire.URI) error {
 		m.marked.Store(resource, true)
 	case errors.Is(err, kmswire.Refuse(kmswire.StatusConflict, "")):
 		return fmt.Errorf("%w, or could be given it: %w", ErrForeignMember, err)
-	case !isUnsupported(err):
+	default:
 		return err
 	}
 	return nil

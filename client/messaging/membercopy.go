@@ -77,7 +77,7 @@ func (m Members) updateCopy(ctx context.Context, routed []wire.Member) (resource
 		if err := retry(ctx, func() (err error) {
 			resource, _, err = m.kms.QueryMembers(ctx, "", uri, query)
 			return err
-		}); isUnsupported(err) || isForbidden(err) {
+		}); isForbidden(err) {
 			return resource, false, nil
 		} else if err != nil {
 			return resource, false, err

@@ -1,6 +1,7 @@
 package messaging
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -98,14 +99,12 @@ func collectAccounts(readPage func(offset int) ([]Person, error)) (accounts []st
 		if err != nil {
 			return nil, err
 		}
-		before := len(accounts)
 		for _, p := range people {
 			if !slices.Contains(accounts, p.Account) {
 				accounts = append(accounts, p.Account)
 			}
 		}
-		// An identity service of version 0.4.0 ignores the offset, and repeats the first page.
-		if len(people) < directoryPageSize || len(accounts) == before {
+		if len(people) < directoryPageSize {
 			break
 		}
 	}
@@ -122,8 +121,7 @@ func (m Members) selectMembers(ctx context.Context, query kmswire.MemberQuery) (
 	return members, err
 }
 
-// queryResource returns the resource with selected authorizations. A KMS of an earlier release sends all,
-// and no suspended one.
+// queryResource returns the resource with selected authorizations.
 func (m Members) queryResource(ctx context.Context, query kmswire.MemberQuery) (resource kmswire.Resource, err error) {
 	s := m.space
 	uri, _ := kmswire.ParseURI(s.resource) // the KMS client refuses the zero URI
@@ -131,19 +129,10 @@ func (m Members) queryResource(ctx context.Context, query kmswire.MemberQuery) (
 		resource, _, err = m.kms.QueryMembers(ctx, "", uri, query)
 		return err
 	})
-	if !isUnsupported(err) && !isForbidden(err) { // fetchResource explains a refusal
-		return resource, err
+	if isForbidden(err) {
+		_, explained := s.fetchResource(ctx) // it tells lost keys from a removal
+		err = cmp.Or(explained, err)
 	}
-	resource, err = s.fetchResource(ctx)
-	all := resource.Authorizations
-	if len(query.AuthIDs) > 0 {
-		resource.Authorizations = slices.DeleteFunc(all, func(a kmswire.Authorization) bool { return !slices.Contains(query.AuthIDs, accountOf(a)) })
-		return resource, err
-	}
-	slices.SortStableFunc(all, func(a, b kmswire.Authorization) int { return a.Created.Compare(b.Created) })
-	slices.SortStableFunc(all, func(a, b kmswire.Authorization) int { return strings.Compare(string(a.Role), string(b.Role)) })
-	all = all[min(max(query.Offset, 0), len(all)):]
-	resource.Authorizations = all[:min(query.Count, len(all))]
 	return resource, err
 }
 
@@ -162,8 +151,8 @@ func (m Members) fetchSendingResource(ctx context.Context, state wire.Space) (km
 		settle = m.settleDepartures
 	}
 	resource, err := fetch(ctx)
-	count := max(resource.MemberCount, len(resource.Authorizations)) // 0: a large space at a KMS of an earlier release
-	if err != nil || s.peer != "" || s.client.isForeign(s.domain) || count > 0 && count <= state.Members {
+	count := max(resource.MemberCount, len(resource.Authorizations))
+	if err != nil || s.peer != "" || s.client.isForeign(s.domain) || count <= state.Members {
 		return resource, err
 	}
 	if err := settle(ctx); err != nil {

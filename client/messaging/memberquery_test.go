@@ -6,15 +6,10 @@ import (
 )
 
 func TestCollectAccounts(t *testing.T) {
-	for _, c := range []struct {
-		matches, accounts, requests int
-		ignoresOffset               bool
-	}{{151, 151, 2, false}, {5000, 1000, 10, false}, {151, 100, 2, true}} {
+	for _, c := range []struct{ matches, accounts, requests int }{{151, 151, 2}, {5000, 1000, 10}} {
 		requests := 0
 		accounts, err := collectAccounts(func(offset int) (people []Person, _ error) {
-			if requests++; c.ignoresOffset {
-				offset = 0
-			}
+			requests++
 			for i := offset; i < min(offset+directoryPageSize, c.matches); i++ {
 				people = append(people, Person{Account: strconv.Itoa(i)})
 			}

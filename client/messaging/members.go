@@ -198,16 +198,6 @@ func (m Members) deauthorize(ctx context.Context, account string) error {
 			return nil // an earlier attempt succeeded
 		}
 		a, found := findAuthorization(resource, account)
-		if !found && resource.MemberCount > 0 { // unlike an earlier KMS, this one would have reported a suspension
-			return nil
-		}
-		if !found && err == nil {
-			a.URI, found, err = findSuspended(ctx, m.kms, m.space.resource, account)
-		}
-		if !found && err == nil { // the account may have returned meanwhile
-			resource, err = m.space.fetchResource(ctx)
-			a, found = findAuthorization(resource, account)
-		}
 		if found {
 			if err = m.space.client.marks.unfixGroup(ctx, resource); err == nil {
 				_, err = m.kms.Deauthorize(ctx, a.URI)

@@ -92,7 +92,7 @@ func (d decrypter) fetchFurtherReactions(ctx context.Context, m wire.Message) (*
 		var page wire.ReactionChanges
 		path := fmt.Sprintf("/spaces/%s/messages/%d/reactions?after=%d", d.id, m.Sequence, c.version)
 		err := d.client.api.call(ctx, http.MethodGet, path, nil, &page)
-		if hasCode(err, wire.CodeNotFound) { // the message has expired, or the node runs an earlier release
+		if hasCode(err, wire.CodeNotFound) { // the message has expired
 			return c, nil
 		} else if err != nil {
 			return c, err

@@ -87,7 +87,7 @@ func (c *sendChannel) registerRequest(replies chan wire.Event) (*socket, int64) 
 	if time.Since(c.periodStart) > busyPeriod {
 		c.periodStart, c.periodSends = time.Now(), 0
 	}
-	// Once a period, because an older appliance has no send socket.
+	// Once a period, so that not every message repeats a failed attempt.
 	if c.periodSends++; c.periodSends == busySends && c.disconnect == nil && !c.closed {
 		var ctx context.Context
 		ctx, c.disconnect = context.WithCancel(context.Background())

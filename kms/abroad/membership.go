@@ -52,7 +52,7 @@ func (a *Abroad) forwardMembership(ctx context.Context, who wire.Caller, uri wir
 	if err != nil {
 		return err
 	}
-	unsupported := wire.Refuse(wire.StatusBadRequest, "the KMS of "+p.domain+" does not support this operation")
+	unsupported := wire.Refuse(wire.StatusBadRequest, "the KMS of "+p.domain+" does not support this operation; its operator must upgrade it")
 	conflict := wire.Refuse(wire.StatusConflict, "the KMS of "+p.domain+" refuses this mark")
 	holder, ok := p.Holder.(membershipHolder)
 	if !ok {

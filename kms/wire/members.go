@@ -11,7 +11,7 @@ type MemberQuery struct {
 	// Otherwise Count selects a page, after Offset others. The order is moderators, users of other domains,
 	// other members and suspended ones, and then the oldest first.
 	Offset, Count int
-	// Digest asks for Resource.MemberDigest also above 1000 members. Earlier releases refuse it.
+	// Digest asks for Resource.MemberDigest also above 1000 members.
 	Digest bool
 }
 
