@@ -23,8 +23,8 @@ var (
 	retainKeys  = Domain.Query(`UPDATE kr_mark SET retained = ? WHERE resource = ? AND subject = ? AND mark = 'direct'`)
 	getRetained = Domain.Query(`SELECT count(*) FROM kr_key k JOIN kr_mark m ON m.resource = k.resource WHERE k.id = ? AND m.subject = ? AND k.place <= m.retained`)
 
-	// inferPeer does what the migration does, for a resource that a node of an earlier release has
-	// created since, during a rolling upgrade. Such a resource has no record of its creation.
+	// inferPeer does what the migration does, for a resource that an earlier release stored
+	// after the migration had run. Such a resource has no record of its creation.
 	inferPeer = Domain.Query(`SELECT CASE WHEN count(*) = 1 THEN min(m.subject) ELSE '' END
 		FROM kr_resource r JOIN kr_member m ON m.resource = r.id JOIN (SELECT resource, bound FROM kr_key WHERE place = 1 AND ` + isMemberKey + `) k ON k.resource = r.id
 		WHERE r.id = ? AND r.moderated AND m.subject <> r.creator AND m.created <= k.bound

@@ -78,7 +78,7 @@ func (o OpenResources) readJoinable(tx *store.Tx, caller wire.Caller, uri wire.U
 	switch {
 	case err != nil:
 		return r, err
-	case !r.open || r.fixed: // an instance of an earlier release can fix an open resource
+	case !r.open || r.fixed: // an earlier release may have stored both marks
 		return r, refuse(e, forbidden, "the resource is not open")
 	case r.caller != "":
 		return r, nil

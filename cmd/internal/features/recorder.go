@@ -25,7 +25,7 @@ func openRecordingConnector(a *installation, node recording.Node) (signaling.Con
 	if err != nil {
 		return nil, err
 	}
-	cfg := recording.HubConfig{Socket: locateConnector(settings, a.DataDir), Connected: func() { a.library.Intake.Wake() }}
+	cfg := recording.HubConfig{Socket: locateConnector(settings, a.DataDir), Connected: func() { a.library.Intake.Wake() }, Log: a.Log}
 	if authorized != nil {
 		cfg.Authorized = func(bearer string) bool { return authorized("", bearer) }
 	}

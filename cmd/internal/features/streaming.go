@@ -1,9 +1,6 @@
 package features
 
 import (
-	"context"
-	"path/filepath"
-
 	"github.com/sotto-edge/sotto/control/activity"
 	"github.com/sotto-edge/sotto/internal/feature/recording/live"
 	"github.com/sotto-edge/sotto/internal/feature/recording/streamlink"
@@ -31,9 +28,6 @@ func (a *installation) openLiveStreams() *live.Manager {
 	a.Meetings.Encoders = live.ServeEncoders(m, a.Rooms, a.RoomIDs)
 	a.serveHub(m.Hub, datadir.Streaming(a.DataDir))
 	obs.Expose(a.Metrics, "sotto_stream_link", func() (streamlink.Stats, error) { return m.Hub.Stats(), nil })
-	a.Exclusive.Go("live streams", func(ctx context.Context) error {
-		m.ResumeLegacy(ctx, filepath.Join(a.DataDir, "streams.json"), a.IsSuccessor())
-		return m.RunFailover(ctx)
-	})
+	a.Exclusive.Go("live streams", m.RunFailover)
 	return m
 }

@@ -33,7 +33,7 @@ func (c Config) startJobs(p *service.Process, metrics *obs.Metrics, schedule rot
 	}
 	archives := auditarchive.LocateDirectory(c.Data)
 	if c.AuditKeepDays > 0 {
-		archiver := auditarchive.Archiver{Ledger: schedule.Ledger, Dir: archives, Days: c.AuditKeepDays, Shared: store.Remote(c.Database)}
+		archiver := auditarchive.Archiver{Ledger: schedule.Ledger, Dir: archives, Days: c.AuditKeepDays}
 		jobs = append(jobs, &periodic.Job{
 			Name: "audit_archive", FirstDelay: time.Second, Interval: time.Hour,
 			Do: func(ctx context.Context) error {

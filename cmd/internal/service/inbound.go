@@ -32,7 +32,7 @@ func describeInbound(cfg config.Config, data string) supervisor.Descriptor {
 		Configured:    ServesMessaging(cfg) && m.InboundListen+m.InboundSMTPListen+m.InboundLMTPListen != "",
 		MetricsPrefix: "sotto_inbound_",
 	}
-	if m.InboundSMTPListen+m.InboundLMTPListen != "" { // after a rollback, an earlier version may run these arguments
+	if m.InboundSMTPListen+m.InboundLMTPListen != "" {
 		d.Args = append(d.Args, "--smtp-listen="+m.InboundSMTPListen, "--lmtp-listen="+m.InboundLMTPListen)
 	}
 	if strings.HasSuffix(m.InboundSMTPListen, ":25") { // no other, so that the service cannot take the appliance's

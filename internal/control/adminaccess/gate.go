@@ -17,7 +17,8 @@ import (
 	"github.com/sotto-edge/sotto/internal/token"
 )
 
-// auditedHeader marks a request that a Gate has authorized and will audit.
+// auditedHeader marks a request that a Gate has authorized and will audit. A node of version 1.2.0
+// audits a forwarded request again unless it has this header.
 const auditedHeader = "Sotto-Audited"
 
 // Record describes a request for the audit log.
@@ -79,19 +80,6 @@ func (g *Gate) Wrap(next http.Handler, routes Routes) http.Handler {
 	}
 	mux.HandleFunc("/admin/", func(w http.ResponseWriter, r *http.Request) { g.serveRoute(w, r, Route{}, next) })
 	return mux
-}
-
-// WrapForwarded is Wrap for the requests of other nodes. It audits only those that the sender does
-// not, as during a rolling upgrade. next must check the admin token.
-func (g *Gate) WrapForwarded(next http.Handler, routes Routes) http.Handler {
-	gated := g.Wrap(next, routes)
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.Header.Get(auditedHeader) != "" {
-			next.ServeHTTP(w, r)
-		} else {
-			gated.ServeHTTP(w, r)
-		}
-	})
 }
 
 // serveRoute handles a request for a listed route or, if route is zero, for an unlisted one.

@@ -136,16 +136,3 @@ func TestDatabaseOutageLeavesTheUnnamedToken(t *testing.T) {
 	f.expect(t, 503, "GET", "/admin/v1/health", viewer)
 	f.expect(t, 200, "GET", "/admin/v1/health", rootToken)
 }
-
-func TestForwardedRequestIsAuditedOnce(t *testing.T) {
-	f := newFixture(t, storetest.SQLite)
-	owner := f.WrapForwarded(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}), listTestRoutes())
-	for i, entry := range []http.Handler{f.Wrap(owner, listTestRoutes()), owner} { // the second is a node without a adminaccess.Gate
-		r := httptest.NewRequest("DELETE", "/admin/v1/conferences/r/participants/p", nil)
-		r.Header.Set("Authorization", "Bearer "+rootToken)
-		entry.ServeHTTP(httptest.NewRecorder(), r)
-		if len(f.records) != i+1 || f.records[i].Room != "r" || f.records[i].Object != "p" {
-			t.Fatalf("records: %+v", f.records)
-		}
-	}
-}

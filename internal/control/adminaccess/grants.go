@@ -65,8 +65,8 @@ func (s *Tokens) loadGrant(ctx context.Context, t Token) (grant.Grant, error) {
 	return s.Grants.Get(ctx, t.Grant)
 }
 
-// Reconcile records and revokes the grants of tokens that a node of an earlier release has created
-// or revoked.
+// Reconcile records and revokes the grants of tokens that were stored or deleted without them, by an
+// earlier release or before a crash.
 func (s *Tokens) Reconcile(ctx context.Context) error {
 	// A token is stored before its grant, so the grants are read first.
 	page, err := s.Grants.List(ctx, grant.Filter{Kind: grant.AdminToken, Limit: 2 * MaxTokens})

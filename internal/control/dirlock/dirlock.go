@@ -10,7 +10,6 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
-	"strings"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -40,9 +39,6 @@ func ReadInstance(dir string) (Instance, bool) {
 	// EPERM means that the process exists and belongs to another user.
 	if err := unix.Kill(in.PID, 0); err != nil && !errors.Is(err, unix.EPERM) {
 		return Instance{}, false
-	}
-	if listen, ok := strings.CutPrefix(in.Admin, "https://"); ok {
-		in.Admin = FormatAdminURL(listen) // a node of an earlier release may announce a wildcard
 	}
 	return in, true
 }

@@ -1,7 +1,6 @@
 package dirlock
 
 import (
-	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -49,17 +48,12 @@ func TestLockIsExclusive(t *testing.T) {
 	}
 }
 
-// The first two releases announce a wildcard address, and the new ctl is what upgrades them.
-func TestReadInstanceReplacesWildcard(t *testing.T) {
-	dir := t.TempDir()
-	for announced, want := range map[string]string{
-		"https://[::]:8444": "https://127.0.0.1:8444", "https://0.0.0.0:8444": "https://127.0.0.1:8444", "https://[::1]:8444": "https://[::1]:8444",
+func TestFormatAdminURLReplacesWildcard(t *testing.T) {
+	for listen, want := range map[string]string{
+		"[::]:8444": "https://127.0.0.1:8444", "0.0.0.0:8444": "https://127.0.0.1:8444", "[::1]:8444": "https://[::1]:8444",
 	} {
-		if err := os.WriteFile(instanceFile(dir), fmt.Appendf(nil, `{"pid":%d,"admin":%q}`, os.Getpid(), announced), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		if in, _ := ReadInstance(dir); in.Admin != want {
-			t.Errorf("%s: got %s, want %s", announced, in.Admin, want)
+		if got := FormatAdminURL(listen); got != want {
+			t.Errorf("%s: got %s, want %s", listen, got, want)
 		}
 	}
 }

@@ -6,7 +6,7 @@ import (
 )
 
 // The KMS audits each request for a certificate, so a connector is asked again only after a change of
-// the approvals. These intervals apply while the approvals cannot be read, as with an older remote KMS.
+// the approvals. These intervals apply while the approvals cannot be read.
 const (
 	approvedInterval   = time.Hour
 	unapprovedInterval = 5 * time.Minute

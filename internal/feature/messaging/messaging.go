@@ -113,9 +113,6 @@ func Open(cfg Config) (_ *Messaging, err error) {
 	service := spaces.Config{Database: cfg.Database, Publishers: []spaces.Publisher{m.hub, usageCounter{cfg.Usage}}}
 	service.Quotas = spaces.NewQuotas(cfg.Settings.Messaging.SpacesPerDay, cfg.Settings.Messaging.InvitationsPerDay)
 	service.IsPresent = m.hub.IsPresent
-	if cfg.Cluster != nil {
-		service.HasEarlierNode = func() bool { return cfg.Cluster.HasPeerBefore(spaces.FurtherReactionsSince) }
-	}
 	m.policy = newPolicy(m, &service)
 	m.Admin, m.Colleagues = m.policy.admin, Colleagues{m.policy.groups, m.hub}
 	if m.content, err = openContentLink(m, &service); err != nil {

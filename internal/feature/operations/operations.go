@@ -111,7 +111,7 @@ func Open(cfg Config, faults *health.Monitor) (*Operations, error) {
 	var operations http.Handler
 	if cfg.Routing != nil {
 		cfg.Events.watchCluster(cfg.Routing)
-		operations = cfg.Routing.NewAdminHandler(api, gate)
+		operations = cfg.Routing.NewAdminHandler(api)
 	} else {
 		operations = admin.New(api, cfg.Log)
 	}

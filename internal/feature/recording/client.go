@@ -14,6 +14,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/recording/library"
 	"github.com/sotto-edge/sotto/internal/format/transcript"
 	"github.com/sotto-edge/sotto/internal/id"
+	"github.com/sotto-edge/sotto/internal/version"
 	"github.com/sotto-edge/sotto/kms/link"
 	"github.com/sotto-edge/sotto/signaling"
 	"github.com/sotto-edge/sotto/signaling/wire"
@@ -53,20 +54,12 @@ const (
 )
 
 func (e *endpoint) newParticipant() string {
-	if e.key == "" {
-		return id.New("p_")
-	}
 	return id.New("p_") + keyTagSeparator + e.key[:keyTagChars]
 }
 
-// mayUse reports whether a participant ID may be this connector's. One from an older node has no tag.
+// mayUse reports whether a participant ID may be this connector's.
 func (e *endpoint) mayUse(participant string) bool {
-	return strings.HasPrefix(e.key, parseKeyTag(participant))
-}
-
-func parseKeyTag(participant string) string {
-	_, tag, _ := strings.Cut(strings.TrimPrefix(participant, "p_"), keyTagSeparator)
-	return tag
+	return strings.HasSuffix(participant, keyTagSeparator+e.key[:keyTagChars])
 }
 
 var errNoConnector = errors.New("no connector responds")
@@ -138,10 +131,8 @@ func (c *caller) begin(ctx context.Context, q request) (r response, err error) {
 func (c *caller) call(ctx context.Context, q request) (r response, err error) {
 	stopRelay := func() {}
 	defer func() { stopRelay() }()
-	if q.Relays = true; q.Open != nil && c.endpoint.key == "" { // an older connector does not ask
-		stopRelay, err = c.relayKMS(ctx)
-	}
-	for err == nil {
+	q.Relays = true
+	for {
 		if err = c.conn.send(ctx, q); err == nil {
 			err = c.conn.receive(ctx, &r)
 		}
@@ -222,14 +213,13 @@ func (s *session) EnterEpoch(ctx context.Context, epoch int64, message string) e
 
 // SetFileKey passes on the host's key, and stores it as the connector has sealed it for itself.
 func (s *session) SetFileKey(ctx context.Context, recording, account string, sealed []byte) error {
-	if s.endpoint.key == "" {
-		return &wire.Error{Code: wire.Forbidden, Message: "the recording connector is too old to make a video"}
-	}
 	r, err := s.call(ctx, request{FileKey: &sealedFileKey{Recording: recording, Sealed: sealed}})
 	if s.client.Hub.countRejection(err) {
 		return &wire.Error{Code: wire.BadRequest, Message: "the recording connector could not decrypt the file key"}
 	} else if err != nil {
 		return err
+	} else if r.FileKeyEscrow == nil {
+		return &wire.Error{Code: wire.Forbidden, Message: version.RefusePeer("the recording connector").Error()}
 	}
 	s.mediaKeys = append(s.mediaKeys, r.MediaKeys...)
 	if err := s.flushRecords(); err != nil {
@@ -243,11 +233,9 @@ func (s *session) SetFileKey(ctx context.Context, recording, account string, sea
 	} else if err != nil {
 		return err
 	}
-	if r.FileKeyEscrow != nil { // an earlier connector returns none
-		s.fileKeys = append(s.fileKeys, *r.FileKeyEscrow)
-		if err := s.flushRecords(); err != nil {
-			return err
-		}
+	s.fileKeys = append(s.fileKeys, *r.FileKeyEscrow)
+	if err := s.flushRecords(); err != nil {
+		return err
 	}
 	s.recording, s.account = recording, account
 	if err = s.attach(ctx); errors.Is(err, admin.ErrNotFound) {

@@ -27,7 +27,7 @@ import (
 
 const (
 	sessionPath     = "/v1/session"
-	keyPath         = "/v1/key" // the connector's public key; older connectors lack it
+	keyPath         = "/v1/key" // the connector's public key
 	maxMessageBytes = 2 << 20   // a Welcome has at most 1.75 MiB
 	chunkBytes      = 64 << 10  // of a file in one message
 )
@@ -47,8 +47,7 @@ type request struct {
 	Render *sealedFileKey `json:"render,omitempty"` // sealed by the connector
 	File   *spooledFile   `json:"file,omitempty"`   // after Render; a request without it ends the files
 
-	// Relays says that the node answers response.DialKMS. An older node instead relays one connection
-	// during Open.
+	// Relays says that the node answers response.DialKMS. Every supported node sets it.
 	Relays bool `json:"relays,omitempty"`
 	// KMSError answers response.DialKMS, and is empty if the connection is open.
 	KMSError string `json:"kmsError,omitempty"`

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"iter"
+	"log/slog"
 	"net"
 	"net/http"
 	"net/http/httputil"
@@ -23,6 +24,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/net/reversehttp"
 	"github.com/sotto-edge/sotto/internal/net/rpc"
 	"github.com/sotto-edge/sotto/internal/net/unixsock"
+	"github.com/sotto-edge/sotto/internal/version"
 )
 
 const (
@@ -45,6 +47,7 @@ type HubConfig struct {
 	Peers func() []http.RoundTripper
 	// Connected, if not nil, is called when a connector has dialed in.
 	Connected func()
+	Log       *slog.Logger // required with Authorized
 }
 
 // Stats holds the metrics of a Hub.
@@ -69,7 +72,7 @@ type Hub struct {
 
 // endpoint is a way to one connector.
 type endpoint struct {
-	key       string // its public key in hex; empty for an older connector, which makes no videos
+	key       string // its public key in hex
 	transport http.RoundTripper
 	path      string // of its sessions
 	remote    string // address of one that has dialed in to this node
@@ -99,6 +102,9 @@ func (h *Hub) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	defer link.Close()
 	e, err := openDialedIn(h.lifetime, link)
+	if errors.Is(err, version.ErrOutdated) {
+		reversehttp.Refuse(h.lifetime, link, r.RemoteAddr, err, h.cfg.Log)
+	}
 	if err != nil {
 		return // the connector reconnects
 	}
@@ -149,10 +155,8 @@ func lookUp(ctx context.Context, transport http.RoundTripper, path string, out a
 
 func identifyConnector(ctx context.Context, transport http.RoundTripper) (*endpoint, error) {
 	var key ed25519.PublicKey
-	err := lookUp(ctx, transport, keyPath, &key)
-	if status, ok := errors.AsType[*rpc.StatusError](err); ok && status.Status == http.StatusNotFound {
-		err = nil
-	} else if err == nil && len(key) != ed25519.PublicKeySize {
+	err := rpc.RequireRoute("the recording connector", lookUp(ctx, transport, keyPath, &key))
+	if err == nil && len(key) != ed25519.PublicKeySize {
 		err = errors.New("the connector has a malformed key")
 	}
 	return &endpoint{key: hex.EncodeToString(key), transport: transport, path: sessionPath}, err

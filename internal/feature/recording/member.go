@@ -45,7 +45,6 @@ func (m *member) createKeyPackage(ctx context.Context, dial connectorauth.Dialer
 	m.applicant, err = mls.NewApplicant(mls.Config{Suite: mls.X25519, SignatureKey: seed[:], Credential: func(leafKey []byte) ([]byte, error) {
 		previous, err := connectorcert.CheckProof(previousProof, connectorcert.Leaf{Type: connectorKind, Room: a.Room, Participant: a.Participant, Key: leafKey})
 		switch {
-		case parseKeyTag(a.Participant) == "": // an older node began the recording, with a credential that must not change
 		case err == nil && time.Now().Before(previous.Certificate.Until):
 			r.Proof = previousProof
 		case certificate != nil:

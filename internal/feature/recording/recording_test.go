@@ -20,6 +20,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/recording/library"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/suite"
+	"github.com/sotto-edge/sotto/internal/version"
 	"github.com/sotto-edge/sotto/signaling"
 )
 
@@ -156,12 +157,20 @@ func TestFileKeyMustBeTheHosts(t *testing.T) {
 }
 
 func TestParticipantIDsFollowKeys(t *testing.T) {
-	a, b, older := &endpoint{key: strings.Repeat("a", 64)}, &endpoint{key: strings.Repeat("b", 64)}, &endpoint{}
-	if id := a.newParticipant(); !a.mayUse(id) || b.mayUse(id) || older.mayUse(id) {
+	a, b := &endpoint{key: strings.Repeat("a", 64)}, &endpoint{key: strings.Repeat("b", 64)}
+	if id := a.newParticipant(); !a.mayUse(id) || b.mayUse(id) {
 		t.Errorf("%s is not bound to its key", id)
 	}
-	if id := "p_kkkkkkkkkkkkkkkk"; !a.mayUse(id) || !older.mayUse(id) {
-		t.Error("the ID of an older node was not kept")
+}
+
+func TestOutdatedPeersAreRefused(t *testing.T) {
+	connector := httptest.NewServer(http.NotFoundHandler())
+	defer connector.Close()
+	if _, err := identifyConnector(t.Context(), redirect{must.Get(url.Parse(connector.URL))(t)}); !errors.Is(err, version.ErrOutdated) {
+		t.Errorf("a connector without a key: %v", err)
+	}
+	if _, err := newKMSDialer(nil, request{})(t.Context()); !errors.Is(err, version.ErrOutdated) {
+		t.Errorf("a node that does not relay: %v", err)
 	}
 }
 

@@ -20,6 +20,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/client/connectorauth"
 	"github.com/sotto-edge/sotto/internal/net/reversehttp"
 	"github.com/sotto-edge/sotto/internal/token"
+	"github.com/sotto-edge/sotto/internal/version"
 	"github.com/sotto-edge/sotto/kms/link"
 )
 
@@ -181,16 +182,11 @@ func (s *Server) serveRecording(ctx context.Context, c *conn, open request) (err
 // newKMSDialer returns the way to the KMS during a call.
 func newKMSDialer(c *conn, q request) connectorauth.Dialer {
 	var mu sync.Mutex
-	relayed := q.Open != nil // by an older node
 	return func(ctx context.Context) (link.Conn, error) {
 		mu.Lock()
 		defer mu.Unlock()
 		if !q.Relays {
-			if !relayed {
-				return nil, errors.New("the appliance is too old to relay this connection to the KMS")
-			}
-			relayed = false
-			return c.openTunnel(), nil
+			return nil, version.RefusePeer("the appliance")
 		}
 		// An answer that came after a timeout would be taken for the next call.
 		ctx = context.WithoutCancel(ctx)

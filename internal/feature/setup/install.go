@@ -174,10 +174,9 @@ func (in installer) appointOfficer(ctx context.Context) error {
 	if err := callSocket(ctx, datadir.KMSOpsSocket(datadir.KMS(p.dataDir)), http.MethodPost, "/v1/officers/single", officer, &officer); err != nil {
 		return fmt.Errorf("%w; if this persists, %s", err, describeReset(p.dataDir))
 	}
-	p.state.OfficerKey = officer.Credential // a KMS of an earlier version chooses its own
 	p.report("Approvals", "single-administrator mode: the kit alone lets a service read all messages, or deletes keys;\n"+
 		"`sotto kms officers require-two` requires a second person")
-	return p.state.save(ctx)
+	return nil
 }
 
 // approveRecorder takes the connector's key from its own directory, and not from the appliance.

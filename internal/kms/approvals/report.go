@@ -42,7 +42,7 @@ func SendReports(ctx context.Context, keys *keyring.Keyring, database *store.Sto
 		if summary, err := summarize(ctx, keys); err == nil {
 			summary.Rewinds = store.ListRewinds(database)
 			addHealth(&summary)
-			// The relay connection logs an outage, and an older appliance lacks the route.
+			// The relay connection logs an outage.
 			_ = client.Call(ctx, http.MethodPost, url, summary, nil)
 		}
 	}

@@ -13,7 +13,6 @@ import (
 	"fmt"
 	"math"
 	"path/filepath"
-	"strings"
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/kms/decision"
@@ -34,12 +33,7 @@ const (
 	maxForwardingDelay = time.Hour
 )
 
-var (
-	selectSent = audit.Domain.Query(`SELECT coalesce(max(seq), 0) FROM audit_sink WHERE org = ?`)
-	// Only PostgreSQL has it, so no domain of the KMS can declare it.
-	listClients = new(store.Domain).Query(`SELECT DISTINCT application_name FROM pg_stat_activity
-		WHERE datname = current_database() AND usename = current_user AND backend_type = 'client backend'`)
-)
+var selectSent = audit.Domain.Query(`SELECT coalesce(max(seq), 0) FROM audit_sink WHERE org = ?`)
 
 // LocateDirectory returns the directory of the archives in a KMS's data directory.
 func LocateDirectory(data string) string { return filepath.Join(data, "audit-archives") }
@@ -47,9 +41,8 @@ func LocateDirectory(data string) string { return filepath.Join(data, "audit-arc
 // Archiver archives the chain of one organization.
 type Archiver struct {
 	decision.Ledger
-	Dir    string
-	Days   int
-	Shared bool // the database is PostgreSQL
+	Dir  string
+	Days int
 }
 
 // ArchiveDue archives the records that are older than Days, once there are those of a day.
@@ -67,9 +60,6 @@ func (a Archiver) ArchiveDue(ctx context.Context, systemTime time.Time) error {
 		}
 		return err
 	}); err != nil || len(oldest) == 0 || oldest[0].At.After(cutoff.Add(-day)) {
-		return err
-	}
-	if err := a.checkInstances(ctx); err != nil {
 		return err
 	}
 	report, err := a.Keyring.Audit().Verify(ctx, a.Store, a.Host)
@@ -101,24 +91,6 @@ func (a Archiver) checkForwarding(ctx context.Context, archived, sent int64, cut
 			return err
 		}
 		return stopError{fmt.Errorf("the syslog server has not been sent the records from row %d on", unsent[0].Seq), Stop{NotForwarded, fmt.Sprint(unsent[0].Seq)}}
-	})
-}
-
-// checkInstances looks for instances of a release that would report archived rows as deleted. Their
-// connections have the name "sotto", and those of later ones add the service.
-func (a Archiver) checkInstances(ctx context.Context) error {
-	if !a.Shared {
-		return nil
-	}
-	return a.Store.View(ctx, func(tx *store.Tx) error {
-		return store.Each(tx, listClients, nil, func(row store.Row) (bool, error) {
-			var name string
-			if err := row.Scan(&name); err != nil || name == "" || strings.HasPrefix(name, "sotto ") {
-				return true, err
-			}
-			err := fmt.Errorf("the database client %q may be a KMS of an earlier release: upgrade all nodes, and remove application_name from their kms.database", name)
-			return false, stopError{err, Stop{EarlierRelease, name}}
-		})
 	})
 }
 

@@ -47,7 +47,7 @@ func open(t *testing.T, e storetest.Engine) rig {
 	must.Succeed(t, barrier.Init(t.Context(), s, keeper), barrier.Unseal(t.Context(), s, keeper))
 	ring := must.Get(keyring.Open(keyring.Config{Host: host, Store: s, Barrier: barrier, Hurry: time.Minute}))(t)
 	t.Cleanup(func() { must.Succeed(t, errors.Join(ring.Close(), barrier.Seal(), s.Close())) })
-	r := rig{Archiver{decision.Ledger{Host: host, Keyring: ring, Store: s}, filepath.Join(t.TempDir(), "archives"), 40, store.Remote(database)}, t, barrier, database}
+	r := rig{Archiver{decision.Ledger{Host: host, Keyring: ring, Store: s}, filepath.Join(t.TempDir(), "archives"), 40}, t, barrier, database}
 	for _, age := range []time.Duration{50 * day, 30 * day, 0} {
 		log := audit.New(barrier, func() time.Time { return time.Now().Add(-age) })
 		must.Succeed(t, s.Update(t.Context(), func(tx *store.Tx) (err error) {
@@ -183,19 +183,6 @@ func TestInterruptionLosesNothing(t *testing.T) {
 		if report := must.Get(r.Keyring.Audit().Verify(t.Context(), r.Store, host))(t); report.Rows != 300 || len(report.Problems) > 0 {
 			t.Errorf("after the interruption: %+v", report)
 		}
-	})
-}
-
-func TestEarlierInstanceDelaysArchiving(t *testing.T) {
-	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
-		r := open(t, e)
-		earlier := must.Get(store.Open(t.Context(), store.Config{Database: r.database, Domains: keyring.Domains()}))(t)
-		if err := r.archive(40); r.Shared != (err != nil) || r.Shared && DescribeStop(err) != (Stop{EarlierRelease, "sotto"}) {
-			t.Errorf("beside an earlier instance: %v", err)
-		}
-		must.Succeed(t, earlier.Close())
-		must.Eventually(t, func() error { return r.archive(40) })
-		r.expectArchived(100)
 	})
 }
 

@@ -7,7 +7,7 @@ type Cause string
 
 // The causes. The appliance receives these values from the KMS.
 const (
-	EarlierRelease Cause = "earlier_release"
+	EarlierRelease Cause = "earlier_release" // only a KMS of version 1.2.0 reports it
 	NotForwarded   Cause = "not_forwarded"
 	NotIntact      Cause = "not_intact"
 	Failed         Cause = "failed"

@@ -95,7 +95,7 @@ func (c *Client) preferAppliance(a *appliance) {
 	}
 }
 
-// ListRefused returns the joiners that may not join. An appliance before version 0.6.0 refuses none.
+// ListRefused returns the joiners that may not join.
 func (c *Client) ListRefused(ctx context.Context, in Request) ([]string, error) {
 	if attached := c.attached.Wait(); len(c.listAppliances()) == 0 {
 		select { // the appliance may not have found this process yet
@@ -104,7 +104,7 @@ func (c *Client) ListRefused(ctx context.Context, in Request) ([]string, error) 
 		case <-ctx.Done():
 		}
 	}
-	err, unsupported := errors.New("no appliance is connected"), false
+	err := errors.New("no appliance is connected")
 	for _, a := range c.listAppliances() {
 		var out response
 		client := rpc.Client{Send: a.send, MaxResponseBytes: maxBodyBytes, Timeout: timeout}
@@ -112,12 +112,6 @@ func (c *Client) ListRefused(ctx context.Context, in Request) ([]string, error) 
 			c.preferAppliance(a)
 			return out.Refused, nil
 		}
-		if refusal, ok := errors.AsType[*rpc.StatusError](err); ok && refusal.Status == http.StatusNotFound {
-			unsupported = true
-		}
 	}
-	if unsupported {
-		return nil, nil
-	}
-	return nil, fmt.Errorf("joincheck: ask the appliance: %w", err)
+	return nil, fmt.Errorf("joincheck: ask the appliance: %w", rpc.RequireRoute("the appliance", err))
 }

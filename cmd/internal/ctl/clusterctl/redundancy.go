@@ -15,7 +15,7 @@ func printRedundancy(w io.Writer, s admin.ClusterStatus) {
 		verdict += ", except as listed below"
 	}
 	fmt.Fprintf(w, "\n%s; %s.\n", verdict, s.Redundancy)
-	if s.Redundant && len(s.SinglePoints) == 0 && len(s.Unobserved) > 0 { // a node of an earlier release sends neither
+	if s.Redundant && len(s.SinglePoints) == 0 {
 		fmt.Fprint(w, "\nNo single point of failure was found.\n")
 	}
 	printFindings(w, "Single points of failure", s.SinglePoints)

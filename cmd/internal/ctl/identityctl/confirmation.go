@@ -51,7 +51,7 @@ func printConfirmationCheck(w io.Writer, c *ctl.Client, code, basis string) {
 		err = kms.Call("sign-ins/check", map[string]string{"basis": basis}, &status)
 	}
 	switch {
-	case err != nil || basis == "": // a remote KMS, or a service of an earlier release
+	case err != nil: // a remote KMS
 		fmt.Fprintf(w, "note\tconfirmation\tcode %s could not be checked on this machine; %s\n", code, confirmationStep)
 	case status.Waiting:
 		fmt.Fprintln(w, "warn\tconfirmation\tthe KMS has not confirmed these settings, so new sign-ins cannot read messages")

@@ -18,7 +18,7 @@ type usersForget struct {
 // Run erases the name of a deleted account.
 func (v usersForget) Run(c *Client) error {
 	id := url.PathEscape(v.ID)
-	if !v.Force { // the service checks too, unless it or the appliance is of an earlier release
+	if !v.Force { // the service checks too, but only once an appliance has connected to it
 		var status struct{ Held bool }
 		admin, err := c.ConnectAdmin()
 		if err == nil {

@@ -271,7 +271,7 @@ func (c *Client) callProvider(method, path string, body any) error {
 }
 
 func printTolerances(w io.Writer, s wire.ProviderSettings) {
-	if s.ClockToleranceSeconds == nil { // a service of an earlier release
+	if s.ClockToleranceSeconds == nil { // the API makes it optional
 		return
 	}
 	fmt.Fprintf(w, "preset\t%s\nclock tolerance\t%ds\n", cmp.Or(s.Preset, "none"), *s.ClockToleranceSeconds)

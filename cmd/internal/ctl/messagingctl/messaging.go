@@ -147,7 +147,7 @@ func (v messagingSettingsSet) confirmRetention(c *client, section settingsSectio
 		query.Set(key, string(text))
 	}
 	switch loss, err := fetchMessaging[retention.Loss](c, "/retention-preview?"+query.Encode()); {
-	case err != nil: // an earlier version cannot count
+	case err != nil:
 		return v.ConfirmUncountedDeletion(c.Streams, "any messages that are older than the new period", err)
 	case loss.Messages > 0:
 		return v.ConfirmDeletion(c.Streams, fmt.Sprintf("up to %d messages and their files", loss.Messages))

@@ -113,7 +113,7 @@ func (c settingsApply) confirmDeletions(client *ctl.Client, admin *apiclient.Cli
 	}
 	var preview adminops.SettingsPreview
 	response, err := admin.Do(http.MethodPost, "/admin/v1/settings/preview", adminops.SettingsChange{Values: values})
-	if err != nil || json.Unmarshal(response, &preview) != nil { // an earlier version cannot count
+	if err != nil || json.Unmarshal(response, &preview) != nil {
 		return c.ConfirmUncountedDeletion(client.Streams, "any data that is older than the new period", err)
 	}
 	var losses []string

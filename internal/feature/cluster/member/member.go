@@ -41,7 +41,6 @@ import (
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 	"github.com/sotto-edge/sotto/internal/telemetry/tracing"
-	"github.com/sotto-edge/sotto/internal/version"
 )
 
 const renewalInterval = time.Hour
@@ -238,14 +237,6 @@ func (m *Member) Describe() string {
 func (m *Member) ListPeers() []node.Info {
 	return slices.DeleteFunc(slices.Clone(m.Members.List()), func(n node.Info) bool {
 		return n.ID == m.Links.Self() || !n.Reachable() || n.WitnessOnly
-	})
-}
-
-// HasPeerBefore reports whether another node may run a version before the given one. A node that is down
-// counts with its last version, and as an earlier one if this process has never seen it.
-func (m *Member) HasPeerBefore(release string) bool {
-	return slices.ContainsFunc(m.Members.List(), func(n node.Info) bool {
-		return n.ID != m.Links.Self() && version.Compare(n.Version, release) < 0
 	})
 }
 

@@ -35,7 +35,7 @@ type clusterMeetings struct {
 type localConferences = admin.Conferences
 
 // NewAdminHandler returns the admin API of a cluster node. cfg describes the node alone.
-func (r *Routing) NewAdminHandler(cfg admin.Config, gate *adminaccess.Gate) adminaccess.API {
+func (r *Routing) NewAdminHandler(cfg admin.Config) adminaccess.API {
 	c := &clusterMeetings{localConferences: cfg.Conferences, relay: cfg.Relay, routing: r}
 	c.conferences = proxy.NewProcedure(r.Proxy, "conferences", c.listOwnConferences)
 	c.allocations = proxy.NewProcedure(r.Proxy, "allocations", c.listOwnAllocations)
@@ -44,9 +44,8 @@ func (r *Routing) NewAdminHandler(cfg admin.Config, gate *adminaccess.Gate) admi
 	})
 	cfg.Conferences, cfg.Relay, cfg.Drains = c, c, r.replicas.drains
 	local := admin.New(cfg, r.log)
-	routes := adminaccess.ListRoutes(local)
-	r.Proxy.Register(serviceAdmin, gate.WrapForwarded(local, routes))
-	return adminaccess.API{Handler: r.routeAdmin(local, cfg.Authorized), Routes: routes}
+	r.Proxy.Register(serviceAdmin, local) // the sender has authorized and audits the request
+	return adminaccess.API{Handler: r.routeAdmin(local, cfg.Authorized), Routes: adminaccess.ListRoutes(local)}
 }
 
 // routeAdmin forwards the authorized calls that need a running meeting to its owner.

@@ -83,8 +83,7 @@ func (s *Sessions) Refresh(ctx context.Context, key token.ProofKey, text string,
 			}
 		case generation == previous && now.Sub(store.Time(d.Rotated)) <= retryWindow: // a retry gets the same refresh token
 		case generation == previous && !d.IsApplication():
-			// Skipping a generation makes the replaced token invalid at the instances of earlier releases too.
-			d.Generation, d.Seen = d.Generation+2, findLastActivity(d, now, reportedIdle)
+			d.Generation, d.Seen = d.Generation+1, findLastActivity(d, now, reportedIdle)
 			if _, err := tx.Exec(rotateDevice, d.Generation, store.Micros(now), d.Seen, d.ID); err != nil {
 				return err
 			}

@@ -74,9 +74,7 @@ func (f Flags) ApplyTo(s *wire.DirectorySettings) error {
 	}
 	if f.URLs != nil {
 		first, others, _ := strings.Cut(strings.ReplaceAll(strings.Join(f.URLs, " "), ",", " "), " ")
-		if l.URL = first; others != "" || l.FallbackURLs != nil { // a service of an earlier release refuses the field
-			l.FallbackURLs = &others
-		}
+		l.URL, l.FallbackURLs = first, &others
 	}
 	if f.Pins != nil {
 		l.PinnedCertificates = new(strings.Join(f.Pins, " "))

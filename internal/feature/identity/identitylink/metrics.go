@@ -14,7 +14,7 @@ import (
 const scrapeTimeout = time.Second
 
 // ExposeCounters reads the counters of this node's identity service at each scrape. While the service
-// does not respond, or if it is of an earlier release, the metrics keep their last values.
+// does not respond, the metrics keep their last values.
 func (l *Link) ExposeCounters(metrics *obs.Metrics) {
 	last := counters.NewSet()
 	obs.Expose(metrics, "sotto_identity", func() (counters.IdentityCounters, error) {

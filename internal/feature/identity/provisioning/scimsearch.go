@@ -170,7 +170,7 @@ func (c scimUsers) lookUpUsers(tx *store.Tx, lookup scim.Lookup) ([]provisionedU
 }
 
 // updateEmailIndex indexes the addresses of the users that have changed. It runs before a lookup
-// instead of with each change, so that it also covers the changes of nodes of an earlier release.
+// instead of with each change, so that it also covers the users that an earlier release has stored.
 func (c scimUsers) updateEmailIndex(ctx context.Context) error {
 	var stale []provisionedUser
 	findStale := func(tx *store.Tx, _ *provisioner) (err error) {

@@ -26,7 +26,7 @@ var (
 )
 
 // ReadGroupPage returns the members of a group from an offset. The digest is computed from the rows,
-// so it also reveals a restore, and a change by an instance of an earlier release.
+// so it also reveals a restore.
 func ReadGroupPage(tx *store.Tx, organization, group string, offset int) (issuer.GroupMembers, error) {
 	page := issuer.GroupMembers{ID: group, Organization: organization, Offset: offset}
 	if err := tx.One(getGroupName, []any{group, organization}, &page.Name); errors.Is(err, store.ErrNone) {

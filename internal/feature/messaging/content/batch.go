@@ -65,8 +65,8 @@ func (k *Keys) FilterSpaces(ctx context.Context, account string, spaces []string
 		}
 	}
 	ids, err = k.kms.FilterResources(ctx, account, ids)
-	// An older KMS lacks the operation, and a secondary KMS refuses it without its own consent.
-	if err = k.classifyRefusal(ctx, err); errors.Is(err, kmswire.Refuse(kmswire.StatusBadRequest, "")) || errors.Is(err, ErrUnreadable) {
+	// A secondary KMS refuses the operation without its own consent.
+	if err = k.classifyRefusal(ctx, err); errors.Is(err, ErrUnreadable) {
 		return k.checkEachSpace(ctx, account, slices.Clone(spaces))
 	}
 	for _, id := range ids {

@@ -3,8 +3,6 @@ package content
 import (
 	"context"
 	"crypto/rand"
-	"errors"
-	"net/http"
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/feature/messaging/contentlink"
@@ -65,8 +63,5 @@ func (f *feedReader) claimLease(ctx context.Context, claim contentlink.Claim) (b
 	ctx, cancel := context.WithTimeout(ctx, claimTimeout)
 	defer cancel()
 	granted, err := contentlink.ClaimFeed.Call(ctx, f.env.Core, claim)
-	if response, ok := errors.AsType[*rpc.StatusError](err); ok && response.Status == http.StatusNotFound {
-		return true, nil // an appliance without leases
-	}
-	return granted, err
+	return granted, rpc.RequireRoute("the appliance", err)
 }

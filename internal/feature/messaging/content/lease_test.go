@@ -19,7 +19,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
-// busyAppliance always has a change to deliver. It has no leases unless a test adds them.
+// busyAppliance always has a change to deliver.
 type busyAppliance struct{ contentlink.Router }
 
 func newBusyAppliance() *busyAppliance {
@@ -94,8 +94,4 @@ func TestOneProcessFollowsAFeed(t *testing.T) {
 		must.Succeed(t, second.Stop())
 		first.expectActive(t, true)
 	})
-}
-
-func TestFeedOfAnApplianceWithoutLeases(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) { startFollower(t, newBusyAppliance()).expectActive(t, true) })
 }

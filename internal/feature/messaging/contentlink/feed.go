@@ -81,7 +81,7 @@ type MessageRef struct {
 const (
 	// ListPending takes a service and the last space of the previous page.
 	ListPending Procedure[Cursor, Pending] = "feed/pending"
-	// ListBacklog returns the IDs of spaces. An appliance of an earlier release lacks it.
+	// ListBacklog returns the IDs of spaces.
 	ListBacklog Procedure[Backlog, []string] = "feed/backlog"
 	// ReadChanges takes a service and a space.
 	ReadChanges Procedure[Cursor, Batch] = "feed/changes"

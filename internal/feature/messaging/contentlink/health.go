@@ -45,7 +45,7 @@ func (h *Hub) FetchDependencies(ctx context.Context) (statuses []dependency.Stat
 		return nil, nil, errors.New("the content process is not connected")
 	}
 	for _, p := range r.processes {
-		own, _ := ListDependencies.Call(ctx, p, struct{}{}) // an earlier release lacks the procedure
+		own, _ := ListDependencies.Call(ctx, p, struct{}{}) // version 1.2.0 lacks the procedure
 		statuses = append(statuses, own...)
 	}
 	limited, cancel := context.WithTimeout(ctx, listTimeout)
@@ -119,7 +119,7 @@ func (h *Hub) NewHealthCheck(readApprovals func(context.Context) (approvals.Summ
 				})
 			}
 		}
-		// An older remote KMS reports no consents, but a process that dials in is there for some service.
+		// The consents may be unknown, but a process that dials in is there for some service.
 		if err != nil && len(consented) == 0 && len(running) == 0 && h.cfg.Authorized != nil {
 			faults = append(faults, health.Fault{
 				Kind: health.ServiceMissing, Subject: "content", Grace: health.StartupGrace,
@@ -143,13 +143,13 @@ func (r route) listFailures(ctx context.Context) map[string]string {
 	defer cancel()
 	all := map[string]string{}
 	for _, p := range r.processes {
-		failures, _ := ListFailures.Call(ctx, p, struct{}{}) // an earlier release lacks the procedure
+		failures, _ := ListFailures.Call(ctx, p, struct{}{}) // its services are then reported as missing
 		maps.Copy(all, failures)
 	}
 	return all
 }
 
-// lacksDLPProvider is false if a process or a node does not answer, as one of an earlier release does.
+// lacksDLPProvider is false if a process or a node does not answer.
 func (r route) lacksDLPProvider(ctx context.Context) bool {
 	tasks, err := r.listTasks(ctx)
 	return err == nil && !slices.ContainsFunc(tasks, func(task string) bool { return strings.HasPrefix(task, DLPTaskPrefix) })

@@ -2,6 +2,7 @@ package contentlink
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"net/http"
 	"slices"
@@ -12,7 +13,9 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/messaging/spaces"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/net/reversehttp"
+	"github.com/sotto-edge/sotto/internal/net/rpc"
 	"github.com/sotto-edge/sotto/internal/telemetry/dependency"
+	"github.com/sotto-edge/sotto/internal/version"
 )
 
 // Paths of the two WebSockets of a process that dials in.
@@ -143,6 +146,11 @@ func (h *Hub) Attach(ctx context.Context, path, remote string, conn *reversehttp
 	client, err := reversehttp.Open(ctx, conn)
 	if err != nil {
 		return // the process reconnects
+	}
+	_, err = ListFailures.Call(ctx, client, struct{}{}) // a process reports no version
+	if err = rpc.RequireRoute("the content process", err); errors.Is(err, version.ErrOutdated) {
+		reversehttp.Refuse(ctx, conn, remote, err, h.cfg.Log)
+		return
 	}
 	h.mu.Lock()
 	h.processes = append(h.processes, process{client, remote})

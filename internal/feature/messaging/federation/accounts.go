@@ -2,6 +2,7 @@ package federation
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"net/http"
 	"slices"
@@ -11,6 +12,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/system/run"
+	"github.com/sotto-edge/sotto/internal/version"
 )
 
 const (
@@ -55,7 +57,7 @@ func (h handler) serveAccounts(w http.ResponseWriter, r *http.Request, p *peer) 
 }
 
 // LookUpGuests returns the states of the peers' accounts. It omits those of a peer that a policy
-// blocks, or whose release cannot be asked.
+// blocks.
 func (s *Service) LookUpGuests(ctx context.Context, accounts []string) (map[string]issuer.AccountState, error) {
 	states := map[string]issuer.AccountState{}
 	for _, p := range s.peers {
@@ -65,7 +67,9 @@ func (s *Service) LookUpGuests(ctx context.Context, accounts []string) (map[stri
 			if err == nil {
 				err = p.call(ctx, http.MethodPost, "/accounts", "", accountsQuery{chunk}, &answer)
 			}
-			if err != nil && !hasCode(err, wire.CodeForbidden) && !hasCode(err, wire.CodeNotFound) {
+			if hasCode(err, wire.CodeNotFound) {
+				return nil, version.RefusePeer("the installation of " + p.domain)
+			} else if err != nil && !hasCode(err, wire.CodeForbidden) {
 				return nil, err
 			}
 			maps.DeleteFunc(answer.States, func(account string, _ issuer.AccountState) bool { return !slices.Contains(chunk, account) })
@@ -102,7 +106,9 @@ func (s *Service) FollowAccounts(ctx context.Context, leavers spaces.Leavers, ch
 func (s *Service) followGuests(ctx context.Context, p *peer, leavers spaces.Leavers) error {
 	for run.Sleep(ctx, guestSweepPause) {
 		delay := guestSweepInterval
-		if err := s.sweepGuests(ctx, p, leavers); err != nil {
+		if err := s.sweepGuests(ctx, p, leavers); errors.Is(err, version.ErrOutdated) {
+			s.cfg.Log.Error("cannot check the accounts of a federated installation", "err", err)
+		} else if err != nil {
 			s.cfg.Log.Debug("checking the accounts of a federated installation failed", "peer", p.domain, "err", err)
 			delay = maxRetryDelay
 		}

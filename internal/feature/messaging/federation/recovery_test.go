@@ -3,6 +3,7 @@ package federation
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"net/http"
 	"net/http/httptest"
 	"slices"
@@ -15,6 +16,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/version"
 )
 
 // switchedPolicy blocks all peers while it is set.
@@ -132,6 +134,17 @@ func TestEarlierVersionIsMadeToResync(t *testing.T) {
 		}
 		if !slices.Equal(got, []int{503, 503, 204}) {
 			f.Errorf("statuses %v", got)
+		}
+	})
+}
+
+func TestGuestsOfAnOutdatedPeerAreRefused(t *testing.T) {
+	each(t, func(f *fixture) {
+		f.answer = func(w http.ResponseWriter, _ *http.Request) {
+			f.server.WriteError(w, wire.Errorf(wire.CodeNotFound, "no such federation operation"))
+		}
+		if _, err := f.service.LookUpGuests(f.Context(), []string{bob}); !errors.Is(err, version.ErrOutdated) {
+			f.Errorf("got %v", err)
 		}
 	})
 }

@@ -21,8 +21,8 @@ const (
 	spacesPerPage   = 1000
 )
 
-// fromLeftovers selects the deleted messages of a space that still have further reactions. A node of
-// an earlier release does not remove them.
+// fromLeftovers selects the deleted messages of a space that still have further reactions. An earlier
+// release may have left them.
 const fromLeftovers = ` FROM msg_reaction r JOIN msg_message m ON m.space = r.space AND m.sequence = r.sequence AND m.deleted_by <> '' WHERE r.space = `
 
 var (

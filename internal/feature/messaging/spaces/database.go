@@ -63,9 +63,6 @@ type Config struct {
 	CheckWrite func(tx *store.Tx, space wire.Space, actor string) error
 	// IsPresent selects the members that wire.MentionHere reaches. If it is nil, all are.
 	IsPresent func(account string) bool
-	// HasEarlierNode reports whether a node may use the database that ignores further reactions, and so
-	// would not delete them. It may be nil.
-	HasEarlierNode func() bool
 	// Observers run in the transaction of each change. An error aborts it.
 	Observers []func(*store.Tx, Change) error
 	Quotas    *Quotas          // default: no limits

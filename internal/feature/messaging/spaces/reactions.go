@@ -8,9 +8,6 @@ import (
 	"github.com/sotto-edge/sotto/internal/store"
 )
 
-// FurtherReactionsSince is the first release that knows further reactions.
-const FurtherReactionsSince = "1.2.0"
-
 const selectReactions = `SELECT sender, version, key_uri, content FROM msg_reaction WHERE space = ? AND sequence = ? AND `
 
 var (
@@ -62,7 +59,7 @@ func (t *transaction) replaceReactions(m wire.Message, account string, content *
 	if !isCarried {
 		return t.replaceFurtherReactions(m, account, content)
 	}
-	// A node of an earlier release fills a free place without looking at the further reactions.
+	// An earlier release may have stored the account's reactions in both places.
 	if m, err = t.replaceFurtherReactions(m, account, nil); err != nil {
 		return m, err
 	}
@@ -81,11 +78,6 @@ func (t *transaction) replaceFurtherReactions(previous wire.Message, account str
 	}
 	if err != nil || content == nil && len(stored) == 0 {
 		return m, err
-	}
-	if len(stored) == 0 && t.cfg.HasEarlierNode != nil && t.cfg.HasEarlierNode() {
-		// The web client recognizes "members can react".
-		return m, wire.Errorf(wire.CodeTooLarge, "at most %d members can react to a message until every node is known to run version %s or later",
-			wire.MaxCarriedReactions, FurtherReactionsSince)
 	}
 	t.space.Version++
 	m.Version, m.ReactionsVersion = t.space.Version, t.space.Version

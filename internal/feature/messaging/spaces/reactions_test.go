@@ -25,7 +25,6 @@ type crowd struct {
 	accounts   []string
 	event      wire.Event
 	recipients []string
-	isMixed    bool // a node runs an earlier release
 }
 
 const crowdBot = "b_helper@example.org"
@@ -37,7 +36,7 @@ func (c *crowd) Publish(recipients []string, event wire.Event) {
 func eachCrowd(t *testing.T, size int, test func(c *crowd)) {
 	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
 		c := &crowd{db: storetest.Open(t, e.Fresh(t), spaces.Domain)}
-		c.fixture = fixture{t, spaces.New(spaces.Config{Database: c.db, Publishers: []spaces.Publisher{c}, HasEarlierNode: func() bool { return c.isMixed }})}
+		c.fixture = fixture{t, spaces.New(spaces.Config{Database: c.db, Publishers: []spaces.Publisher{c}})}
 		for i := range size {
 			c.accounts = append(c.accounts, fmt.Sprintf("u_%04d@example.org", i))
 		}
@@ -98,25 +97,6 @@ func TestFurtherReactionsAreListedAsChanges(t *testing.T) {
 		if m = must.Get(c.Messages.Get(c.Context(), alice, group, 1))(c.T); m.ReactionsVersion != 0 || len(c.listReactions(0).Changes) != 0 {
 			c.Errorf("the deleted message has reactions: %+v", m)
 		}
-	})
-}
-
-func TestNoFurtherReactionIsAddedBesideAnEarlierNode(t *testing.T) {
-	eachCrowd(t, 101, func(c *crowd) {
-		c.isMixed = true
-		_, err := c.Messages.React(c.Context(), alice, group, 1, wire.Replacement{Epoch: 1, Content: &content})
-		c.expect(err, wire.CodeTooLarge)
-		for _, account := range []string{c.accounts[0], c.accounts[100], alice} {
-			if account != alice {
-				c.react(account, &content)
-			}
-			c.react(account, nil)
-		}
-		if changes := c.listReactions(0).Changes; len(changes) != 1 || changes[0].Content != nil {
-			c.Errorf("further reactions: %+v", changes)
-		}
-		c.isMixed = false
-		c.react(alice, &content)
 	})
 }
 

@@ -4,7 +4,7 @@ package wire
 const MaxUnread = 200
 
 // Group mentions, which the server replaces by members unless the space is large. They have the form
-// of accounts, so that a node of an earlier release accepts the message.
+// of accounts.
 const (
 	MentionAll  = "all@mention.invalid"
 	MentionHere = "here@mention.invalid"

@@ -15,13 +15,13 @@ import (
 	"github.com/sotto-edge/sotto/signaling"
 )
 
-// Query asks a node about a room. Nodes of earlier releases send it too.
+// Query asks a node about a room.
 type Query struct {
 	Room string
 	Stop bool // its stream
 }
 
-// Answer is what nodes know of a room. One of an earlier release has a Stream but no Connectors.
+// Answer is what nodes know of a room.
 type Answer struct {
 	Stream          *admin.LiveStream // one that runs, or else one that has failed
 	HasParticipants bool

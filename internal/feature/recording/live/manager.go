@@ -10,11 +10,8 @@ package live
 import (
 	"cmp"
 	"context"
-	"encoding/json"
-	"errors"
 	"fmt"
 	"log/slog"
-	"os"
 	"slices"
 	"strings"
 	"time"
@@ -71,25 +68,6 @@ func Open(cfg Config) *Manager {
 		return m.Connectors.Ask(ctx, Query{Room: room}).HasParticipants, nil
 	}))
 	return m
-}
-
-// ResumeLegacy hands the streams in a file to the connector, and removes it. A release that ran streams
-// itself leaves that file to its successor in an upgrade in place.
-func (m *Manager) ResumeLegacy(ctx context.Context, file string, isSuccessor bool) {
-	text, err := os.ReadFile(file)
-	if err != nil {
-		return // there is none
-	}
-	var saved []request
-	if err := errors.Join(os.Remove(file), json.Unmarshal(text, &saved)); err != nil {
-		m.cfg.Log.Warn("live streams not resumed", "err", err)
-	}
-	for i := 0; isSuccessor && i < len(saved); i++ {
-		saved[i].Resume = true
-		if _, err := m.start(ctx, saved[i], ""); err != nil {
-			m.cfg.Log.Warn("live stream not resumed", "room", saved[i].Room, "err", err)
-		}
-	}
 }
 
 // request starts a stream, or continues the one with that ID.

@@ -3,6 +3,7 @@ package streamlink
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"log/slog"
 	"net"
@@ -13,7 +14,9 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/internal/net/reversehttp"
+	"github.com/sotto-edge/sotto/internal/net/rpc"
 	"github.com/sotto-edge/sotto/internal/token"
+	"github.com/sotto-edge/sotto/internal/version"
 )
 
 const (
@@ -151,7 +154,7 @@ func (h *Hub) ListJobs(ctx context.Context) []Job {
 	var asking sync.WaitGroup
 	for i, l := range links {
 		asking.Go(func() {
-			_ = l.call(ctx, JobsPath, struct{}{}, &jobs[i]) // an older connector has none
+			_ = l.call(ctx, JobsPath, struct{}{}, &jobs[i]) // it may have disconnected
 			for j := range jobs[i] {
 				jobs[i][j].Separate = l.separate
 			}
@@ -202,7 +205,16 @@ func (h *Hub) serveLink(w http.ResponseWriter, r *http.Request) {
 	}
 	defer conn.Close()
 	l := &hubLink{id: id.New("l_"), remote: r.RemoteAddr, separate: isFromOtherMachine(r), conn: conn}
-	if l.client, err = reversehttp.Open(context.WithoutCancel(r.Context()), conn); err != nil || !h.add(l) {
+	if l.client, err = reversehttp.Open(context.WithoutCancel(r.Context()), conn); err != nil {
+		return
+	}
+	if h.Service == Streaming { // a connector reports no version, and one of captions has no jobs
+		if err := rpc.RequireRoute("the streaming connector", l.call(r.Context(), JobsPath, struct{}{}, nil)); errors.Is(err, version.ErrOutdated) {
+			reversehttp.Refuse(r.Context(), conn, r.RemoteAddr, err, h.log)
+			return
+		}
+	}
+	if !h.add(l) {
 		return
 	}
 	defer h.remove(l)

@@ -59,7 +59,7 @@ func (h handlers) checkActive(ctx context.Context, user string) error {
 	states, err := h.Users.CheckUsers(ctx, phonelink.UserStates{user: ""})
 	switch state := states[user]; {
 	case errors.Is(err, errors.ErrUnsupported):
-		return problem.New(http.StatusUnprocessableEntity, "the appliance has no identity service, or is of an earlier release", "omit user")
+		return problem.New(http.StatusUnprocessableEntity, "the appliance has no identity service", "omit user")
 	case state == "":
 		return problem.Coded(http.StatusServiceUnavailable, "unavailable", "the identity service cannot confirm the user", "try again")
 	case state != store.UserActive:

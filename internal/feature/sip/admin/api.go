@@ -5,12 +5,10 @@
 package admin
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"log/slog"
 	"net/http"
-	"net/url"
 	"strings"
 	"time"
 
@@ -26,12 +24,6 @@ import (
 
 // Prefix starts the path of every operation.
 const Prefix = "/admin/v1/sip"
-
-// Response headers from which an appliance of an earlier version writes the activity log. The object is path-escaped.
-const (
-	OperationHeader = "Sotto-Operation"
-	ObjectHeader    = "Sotto-Object"
-)
 
 // Gateway is the live state of a gateway. Its errors wrap gateway.ErrNoCall or
 // gateway.ErrInvalidTarget where those apply.
@@ -84,12 +76,6 @@ func New(cfg Config) http.Handler {
 		Title: "Sotto SIP admin API", DescriptionPath: Prefix + "/openapi.json", Transformers: []huma.Transformer{omitValues},
 		Description: "Manages the SIP gateways that are connected to a node, through that node's admin API. " +
 			"If the gateways have separate databases, the query parameter `gateway` names one.",
-	})
-	api.UseMiddleware(func(ctx huma.Context, next func(huma.Context)) {
-		ctx.SetHeader(OperationHeader, ctx.Operation().OperationID)
-		block := strings.TrimSpace(ctx.Param("kind") + " " + ctx.Param("value"))
-		ctx.SetHeader(ObjectHeader, url.PathEscape(cmp.Or(ctx.Param("name"), ctx.Param("id"), block)))
-		next(ctx)
 	})
 	handlers{Config: cfg, api: api}.registerAll()
 	return api.Mux

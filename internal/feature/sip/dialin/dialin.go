@@ -78,7 +78,7 @@ type Phones struct {
 // Open serves the gateways' link.
 func Open(cfg Config) *Phones {
 	p := &Phones{cfg: cfg, Token: phonelink.DeriveToken(cfg.Seed), trunks: cfg.Dependencies.NewGroup()}
-	p.hub = phonelink.NewHub(phonelink.HubConfig{Token: p.Token, Resolve: p.resolve, Receive: p.receiveEvent, Log: cfg.Log})
+	p.hub = phonelink.NewHub(phonelink.HubConfig{Token: p.Token, Resolve: p.resolve, Receive: p.receiveEvent, CheckGateway: checkGatewayVersion, Log: cfg.Log})
 	if p.gateways = p.hub; cfg.Routing != nil {
 		p.gateways = newClusterGateways(p.hub, cfg.Cluster, cfg.Routing)
 		cfg.Cluster.Redundancy.AddCheck(p.checkRedundancy)

@@ -3,10 +3,12 @@ package dialin
 import (
 	"context"
 	"errors"
+	"net/http"
 
 	"github.com/sotto-edge/sotto/internal/control/health"
 	sipapi "github.com/sotto-edge/sotto/internal/feature/sip/admin"
 	"github.com/sotto-edge/sotto/internal/telemetry/dependency"
+	"github.com/sotto-edge/sotto/internal/version"
 )
 
 // reportGatewayProblems also tracks the trunks. Their failure is advice: a carrier's outage is no reason
@@ -38,4 +40,12 @@ func (p *Phones) reportGatewayProblems(ctx context.Context) (findings []health.F
 		p.trunks.Find(name).Record(failures[name])
 	}
 	return findings
+}
+
+// checkGatewayVersion accepts a gateway that does not answer, because that says nothing about its version.
+func checkGatewayVersion(ctx context.Context, gateway http.RoundTripper) error {
+	if own, _ := fetchSIPList[sipapi.GatewayInfo](ctx, gateway, "gateways"); len(own) > 0 {
+		return version.CheckPeer("the SIP gateway "+own[0].Name, own[0].Version)
+	}
+	return nil
 }

@@ -40,7 +40,7 @@ func (p *Phones) sendDial(ctx context.Context, r phonelink.DialRequest, ringing 
 		} else if err != nil {
 			return err
 		}
-		// The number selects the gateway that has the call. One of an earlier release refuses it as invalid.
+		// The number selects the gateway that has the call.
 		r.Number, r.Leg = phoneline.TargetPrefix+cmp.Or(leg.Beside, leg.ID), &leg
 	}
 	return p.gateways.Dial(ctx, r, ringing)

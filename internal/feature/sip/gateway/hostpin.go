@@ -89,7 +89,7 @@ func checkPIN(ctx context.Context, c *call, room, pin string, exhausted bool) pi
 		ticket, err = c.g.cfg.Link.Resolve(ctx, phonelink.ResolveRequest{Room: room, PIN: pin})
 		reason = phonelink.ReasonOf(err)
 	}
-	answer := prompt.NotPermitted // also if the appliance is of an earlier release, and has ignored the PIN
+	answer := prompt.NotPermitted
 	switch {
 	case ticket.HostProof != "":
 		c.log.Info("sip: host PIN accepted", "room", room)

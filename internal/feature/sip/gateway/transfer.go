@@ -122,12 +122,8 @@ func (c *call) followReferral(referral *ua.Referral) {
 			caller, _ := settings.FindAccount(c.party.account)
 			target, user = number, cmp.Or(caller.User, user)
 		}
-		err = errors.ErrUnsupported
 		if toAccount && g.cfg.Store.Shared() { // the phone may be registered with another gateway
-			err = g.cfg.Link.Transfer(ctx, phonelink.TransferRequest{Account: account.Username, User: user, Ticket: ticket})
-		}
-		if !errors.Is(err, errors.ErrUnsupported) {
-			status = mapTransferError(err)
+			status = mapTransferError(g.cfg.Link.Transfer(ctx, phonelink.TransferRequest{Account: account.Username, User: user, Ticket: ticket}))
 		} else if failure := g.placeCall(ctx, dialRequest{target: target, user: user, ticket: ticket, withheld: transferor.withheld}); failure != nil {
 			status = failure.status
 		} else {

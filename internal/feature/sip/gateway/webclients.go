@@ -157,8 +157,7 @@ func (r *webRing) offerLeg(c *call) bool {
 	}
 }
 
-// rankLeg answers FindRegistration for a leg. The gateway with the leg's call ranks first, and one of
-// an earlier release last.
+// rankLeg answers FindRegistration for a leg. The gateway with the leg's call ranks first.
 func (w *webClients) rankLeg(callID string) time.Time {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -25,14 +25,16 @@ const (
 // ErrNoGateway means that no suitable gateway is connected.
 var ErrNoGateway error = &Refusal{Reason: Unavailable, Detail: "no SIP gateway is connected", Cause: "no-gateway"}
 
-// HubConfig configures a Hub. All fields are required.
+// HubConfig configures a Hub. All fields but CheckGateway are required.
 type HubConfig struct {
 	Token string
 	// Resolve returns a ticket or a *Refusal.
 	Resolve func(context.Context, ResolveRequest) (Ticket, error)
 	// Receive takes a gateway's event.
 	Receive func(Event)
-	Log     *slog.Logger
+	// CheckGateway returns why a gateway may not connect. It gets a transport as in Hub.Gateways.
+	CheckGateway func(context.Context, http.RoundTripper) error
+	Log          *slog.Logger
 }
 
 // Stats holds the metrics of a Hub.
@@ -175,7 +177,16 @@ func (h *Hub) serveLink(w http.ResponseWriter, r *http.Request) {
 	}
 	ctx, g := context.WithoutCancel(r.Context()), &gateway{id: id.New("l_"), remote: r.RemoteAddr, conn: conn}
 	defer g.conn.Close()
-	if g.client, err = reversehttp.Open(ctx, g.conn); err != nil || !h.add(g) {
+	if g.client, err = reversehttp.Open(ctx, g.conn); err != nil {
+		return
+	}
+	if h.cfg.CheckGateway != nil {
+		if err := h.cfg.CheckGateway(ctx, adminTransport{g.client}); err != nil {
+			reversehttp.Refuse(r.Context(), conn, r.RemoteAddr, err, h.cfg.Log)
+			return
+		}
+	}
+	if !h.add(g) {
 		return
 	}
 	defer h.remove(g)

@@ -24,8 +24,7 @@ const (
 // ErrCallOver refuses a web client that places or answers a call too late.
 var ErrCallOver error = &Refusal{Reason: NoAnswer, Detail: phoneline.ErrNoCall.Error(), Cause: "over"}
 
-// ReportRing calls phoneline.Clients.ReportRing. An appliance without web clients, or of an earlier
-// release, misses the call.
+// ReportRing calls phoneline.Clients.ReportRing. An appliance without web clients misses the call.
 func (l *Link) ReportRing(ctx context.Context, r phoneline.Ring) (state string, err error) {
 	if err = l.post(ctx, ringPath, r, &state); isNotFound(err) {
 		return phoneline.Missed, nil

@@ -114,8 +114,7 @@ type ResolveRequest struct {
 type Ticket struct {
 	Room  string `json:"room"`
 	Token string `json:"token"` // a secret
-	// AccountToken replaces Token for a telephone that has proved the password of an account. An
-	// appliance of an earlier release issues none.
+	// AccountToken replaces Token for a telephone that has proved the password of an account.
 	AccountToken string `json:"accountToken,omitempty"`
 	// Required reports whether the meeting requires end-to-end encryption, in which case a caller
 	// that dials in waits for a host.

@@ -37,7 +37,7 @@ func findRegistrar(ctx context.Context, gateways []*gateway, target string) (fou
 	var asking sync.WaitGroup
 	for i, g := range gateways {
 		client := rpc.Client{Send: g.client.RoundTrip, MaxResponseBytes: maxMessageBytes, Timeout: registrationTimeout}
-		asking.Go(func() { _ = client.Call(ctx, http.MethodPost, "http://gateway"+registrationPath, target, &expiries[i]) }) // it may be lost, or older
+		asking.Go(func() { _ = client.Call(ctx, http.MethodPost, "http://gateway"+registrationPath, target, &expiries[i]) }) // it may be lost
 	}
 	asking.Wait()
 	for i, expiry := range expiries {

@@ -2,7 +2,6 @@ package phonelink
 
 import (
 	"context"
-	"errors"
 	"net/http"
 	"time"
 
@@ -23,15 +22,10 @@ type TransferRequest struct {
 	Ticket  Ticket `json:"ticket"`
 }
 
-// Transfer returns nil once the account has answered. Its error is errors.ErrUnsupported if the
-// appliance is of an earlier release.
+// Transfer returns nil once the account has answered.
 func (l *Link) Transfer(ctx context.Context, r TransferRequest) error {
 	client := rpc.Client{Send: l.sendRequest, MaxResponseBytes: maxMessageBytes, Timeout: transferTimeout, DecodeError: decodeRefusal}
-	err := client.Call(ctx, http.MethodPost, l.cfg.URL+transferPath, r, new(struct{}))
-	if response, ok := errors.AsType[*rpc.StatusError](err); ok && response.Status == http.StatusNotFound {
-		return errors.ErrUnsupported
-	}
-	return err
+	return client.Call(ctx, http.MethodPost, l.cfg.URL+transferPath, r, new(struct{}))
 }
 
 // ServeTransfers places the calls of Link.Transfer through a Dialer. Call it before the first request.

@@ -21,7 +21,7 @@ type UserStates map[string]string
 
 // CheckUsers returns the states that differ from the known ones, as far as the appliance can tell.
 // For an empty known state, the appliance asks the identity service instead of its status list. The
-// error is errors.ErrUnsupported if the appliance has no identity service or is of an earlier release.
+// error is errors.ErrUnsupported if the appliance has no identity service.
 func (l *Link) CheckUsers(ctx context.Context, known UserStates) (UserStates, error) {
 	changed := UserStates{}
 	for users := range slices.Chunk(slices.Collect(maps.Keys(known)), usersPerRequest) {

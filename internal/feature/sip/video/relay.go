@@ -251,7 +251,7 @@ func (r *Relay) reportVideo(ctx context.Context, terms rtpleg.VideoTerms, proble
 		return nil
 	}
 	err := audioport.ReportVideo(ctx, r.cfg.Port, report)
-	if err == nil || errors.Is(err, &wire.Error{Code: wire.BadRequest}) { // an older node lacks the request
+	if err == nil || errors.Is(err, &wire.Error{Code: wire.BadRequest}) { // the same report would be refused again
 		r.reported = report
 	}
 	return err

@@ -84,7 +84,7 @@ func (l *Link) callIdentity(ctx context.Context, timeout time.Duration, path str
 	return client.Call(ctx, http.MethodPost, "http://identity"+path, in, out)
 }
 
-// isTemporary reports whether a call may succeed later. An earlier release answers with status 404.
+// isTemporary reports whether a call may succeed later.
 func isTemporary(err error) bool {
 	refusal, ok := errors.AsType[*rpc.StatusError](err)
 	return err != nil && (!ok || refusal.Status >= http.StatusInternalServerError)

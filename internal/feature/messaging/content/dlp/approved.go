@@ -13,6 +13,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/messaging/content"
 	"github.com/sotto-edge/sotto/internal/kms/dlpregistry"
 	"github.com/sotto-edge/sotto/internal/token"
+	"github.com/sotto-edge/sotto/internal/version"
 	kmswire "github.com/sotto-edge/sotto/kms/wire"
 )
 
@@ -35,7 +36,7 @@ type approvedProviders struct{ list atomic.Pointer[[]Provider] }
 func (a *approvedProviders) fetchProviders(ctx context.Context, keys *content.Keys) error {
 	output, err := keys.RunCommand(ctx, dlpregistry.FetchCommand)
 	if errors.Is(err, kmswire.Refuse(kmswire.StatusForbidden, "")) {
-		return nil // a KMS of an earlier release
+		return version.RefusePeer("the KMS") // a supported one lets this service run the command
 	} else if err != nil {
 		return err
 	}

@@ -22,7 +22,6 @@ const (
 	maxAttempts   = 3
 	staleInterval = 2 * time.Second
 	retryInterval = time.Minute // of a space whose blocks could not be rebuilt
-	// sweepInterval also keeps the legacy index for the other nodes of a rolling upgrade.
 	sweepInterval = time.Hour
 )
 

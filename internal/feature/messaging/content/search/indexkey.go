@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/hmac"
 	"crypto/sha256"
-	"errors"
 	"fmt"
 	"sync"
 	"time"
@@ -22,7 +21,7 @@ const (
 	enforcedKeyLifetime = 5 * time.Minute
 )
 
-// indexKey authenticates blocks. Its zero value stands for a KMS that has none, and accepts all blocks.
+// indexKey authenticates blocks.
 type indexKey struct {
 	secret   [32]byte
 	id       int64 // its creation time
@@ -36,11 +35,10 @@ func (k indexKey) computeTag(ref index.Ref, body []byte) []byte {
 	return mac.Sum(nil)
 }
 
-// writeTag fills the end of a block's padding, which version 0.5.0 ignores.
+// writeTag fills the end of a block's padding.
 func (k indexKey) writeTag(ref index.Ref, plaintext []byte) {
-	if end := len(plaintext) - tagBytes; k.id != 0 {
-		copy(plaintext[end:], k.computeTag(ref, plaintext[:end]))
-	}
+	end := len(plaintext) - tagBytes
+	copy(plaintext[end:], k.computeTag(ref, plaintext[:end]))
 }
 
 func (k indexKey) verifyTag(ref index.Ref, plaintext []byte) bool {
@@ -79,12 +77,11 @@ func (c *indexKeyCache) enforceKey(ctx context.Context) error {
 func (c *indexKeyCache) refreshKey(ctx context.Context, enforce bool) error {
 	key, enforced, err := c.fetch(ctx, enforce)
 	defer key.Wipe()
-	if err == nil {
-		c.key = indexKey{id: key.Created.UnixMicro(), enforced: enforced || time.Since(key.Created) > maxUpgradeTime}
-		copy(c.key.secret[:], key.Material.Expose())
-	} else if !errors.Is(err, kmswire.Refuse(kmswire.StatusBadRequest, "")) { // an older KMS says so inside the secure channel
+	if err != nil {
 		return fmt.Errorf("search: fetch the index key: %w", err)
 	}
+	c.key = indexKey{id: key.Created.UnixMicro(), enforced: enforced || time.Since(key.Created) > maxUpgradeTime}
+	copy(c.key.secret[:], key.Material.Expose())
 	if c.expires = time.Now().Add(pendingKeyLifetime); c.key.enforced {
 		c.expires = time.Now().Add(enforcedKeyLifetime)
 	}

@@ -12,9 +12,7 @@ package search
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"net/http"
 	"slices"
 
 	"golang.org/x/sync/errgroup"
@@ -91,10 +89,7 @@ func (s *searcher) listSegments(ctx context.Context, scope index.Scope) (segment
 		if err == nil {
 			segments, err = index.ListBlocks.Call(ctx, s.env.Core, scope)
 		}
-		if response, ok := errors.AsType[*rpc.StatusError](err); ok && response.Status == http.StatusNotFound {
-			backlog, err = contentlink.ListMemberships.Call(ctx, s.env.Core, scope.Account) // an older appliance has only the legacy index
-		}
-		return err
+		return rpc.RequireRoute("the appliance", err)
 	})
 	if err := calls.Wait(); err != nil {
 		return nil, nil, err

@@ -14,7 +14,7 @@ import (
 )
 
 // upgradeTerms rebuilds the blocks of an earlier terms.Version, which answer queries until then. It
-// keeps watching, because an earlier appliance stores blocks without their version.
+// keeps watching, because another process or a restore may bring back such blocks.
 func (x *indexer) upgradeTerms(ctx context.Context) {
 	for failing := false; ctx.Err() == nil; run.Sleep(ctx, retryInterval) {
 		rebuilt, err := x.rebuildEarlierBlocks(ctx)
@@ -68,8 +68,6 @@ func (x *indexer) upgradeIndex(ctx context.Context) {
 func (x *indexer) tryUpgrade(ctx context.Context) error {
 	if key, err := x.cache.keys.loadKey(ctx); err != nil || key.enforced {
 		return err
-	} else if key.id == 0 {
-		return errors.New("search: the KMS needs version 0.6.0")
 	}
 	var failure error // one space does not hold up the others
 	for after, more := "", true; more; {

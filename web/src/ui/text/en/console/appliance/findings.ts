@@ -69,6 +69,8 @@ const findings = [
   '`sotto ctl sip status` shows the error; if the carrier ignores OPTIONS, set keepaliveSeconds=-1',
   'the new KMS is not connected',
   'start it with --primary-roots if kms.pilot_stage is group, or with --secondary-roots if it is everyone',
+  'the identity service is older than version {version}',
+  'upgrade it on its machine',
   'the service runs separately, and is not connected',
   'start it on its machine, and read its log; check its --relay and --relay-token-file',
   'start `sotto inbound serve` on its machine, and read its log; check its --server and --token-file',

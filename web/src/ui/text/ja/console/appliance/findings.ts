@@ -68,6 +68,8 @@ export default {
   '`sotto ctl sip status` shows the error; if the carrier ignores OPTIONS, set keepaliveSeconds=-1': '`sotto ctl sip status` でエラーを確認してください。通信事業者が OPTIONS に応答しない場合は keepaliveSeconds=-1 を設定します',
   'the new KMS is not connected': '新しい KMS が接続されていません',
   'start it with --primary-roots if kms.pilot_stage is group, or with --secondary-roots if it is everyone': 'kms.pilot_stage が group の場合は --primary-roots、everyone の場合は --secondary-roots を付けて起動してください',
+  'the identity service is older than version {version}': 'ID サービスのバージョンが {version} より古いため、利用できません',
+  'upgrade it on its machine': '該当のマシンでサービスをアップグレードしてください',
   'the service runs separately, and is not connected': '別に実行されるサービスが接続されていません',
   'start it on its machine, and read its log; check its --relay and --relay-token-file': '該当のマシンでサービスを起動し、ログと --relay、--relay-token-file を確認してください',
   'start `sotto inbound serve` on its machine, and read its log; check its --server and --token-file': '該当のマシンで `sotto inbound serve` を起動し、ログと --server、--token-file を確認してください',
