@@ -8,7 +8,7 @@ import { derive, finish, kind, open, pad, verifyIdentity } from './channel';
 import type { Trust } from './channel';
 import { aes256gcm, exportOnly, setupRecipient, setupSender } from './hpke';
 import { hybrid, p256 } from './kem';
-import { decapsulate, recipient, unhex } from './testing/golden';
+import { recipient, unhex } from './testing/golden';
 
 const testdata = new URL('../../../../kms/channel/testdata/', import.meta.url);
 const read = (name: string) => JSON.parse(readFileSync(new URL(name, testdata), 'utf8'));
@@ -121,13 +121,6 @@ test('a session that is begun here is accepted by who has the static key, and by
   const keys = await derive('identity', await context.export('sotto identity 1 static', 32), await fresh.export('sotto identity 1 ephemeral', 32), frame, unconfirmed);
   const session = await done(concat(unconfirmed, keys.confirm));
   expect(session.binding).toEqual(keys.binding);
-});
-
-// One vector has a ciphertext that is none, which the tests never have.
-test('ML-KEM as the tests have it gives the known answers of FIPS 203', () => {
-  const vectors = (read('vectors.json') as { mlkem768: { source: string; seed: string; ek: string; c: string; K: string }[] }).mlkem768;
-  expect(vectors.length).toBeGreaterThan(0);
-  for (const v of vectors) if (!v.source.includes('strcmp')) expect(hex(decapsulate(unhex(v.seed), unhex(v.ek), unhex(v.c)))).toBe(v.K);
 });
 
 test('texts are padded to steps of 256 bytes', () => {

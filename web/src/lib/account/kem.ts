@@ -78,9 +78,7 @@ export const hybrid: Kem = {
       subtle.generateKey(lattices as unknown as EcKeyGenParams, false, ['encapsulateBits', 'decapsulateBits'] as unknown as ['deriveBits']),
       subtle.generateKey('X25519', false, ['deriveBits']) as Promise<CryptoKeyPair>,
     ]);
-    return hybridRecipient(
-      async (enc) => new Uint8Array(await lattice.decapsulateBits('ML-KEM-768', first.privateKey, enc)),
-      second.privateKey, concat(await raw(first.publicKey, rawPublic), await raw(second.publicKey)));
+    return hybridRecipient(first.privateKey, second.privateKey, concat(await raw(first.publicKey, rawPublic), await raw(second.publicKey)));
   },
   async encapsulate(publicKey) {
     if (publicKey.length !== latticeKey + 32) throw malformed();
@@ -97,14 +95,15 @@ export const hybrid: Kem = {
   },
 };
 
-export function hybridRecipient(open: (enc: Bytes) => Promise<Bytes>, curveKey: CryptoKey, publicKey: Bytes): Recipient {
+export function hybridRecipient(latticePrivate: CryptoKey, curveKey: CryptoKey, publicKey: Bytes): Recipient {
   return {
     publicKey,
     async decapsulate(enc) {
       if (enc.length !== latticeEnc + 32) throw malformed();
       const curveEnc = enc.slice(latticeEnc);
       const other = await subtle.importKey('raw', curveEnc, 'X25519', true, []);
-      return mix(await open(enc.slice(0, latticeEnc)), await agree(curveKey, other), curveEnc, publicKey.slice(latticeKey));
+      const sharedKey = await lattice.decapsulateBits('ML-KEM-768', latticePrivate, enc.slice(0, latticeEnc));
+      return mix(new Uint8Array(sharedKey), await agree(curveKey, other), curveEnc, publicKey.slice(latticeKey));
     },
   };
 }
