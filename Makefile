@@ -211,7 +211,7 @@ generated:
 web:
 	npm --prefix web test
 	web/node_modules/.bin/oxlint -c web/.oxlintrc.json --deny-warnings bench/mediasoup/*.ts
-	npm --prefix bench/mediasoup run build
+	npm --prefix bench/mediasoup run check
 
 define tool
 $(TOOLS)/$(1)-$(2):

@@ -4,9 +4,16 @@
 # Installs the tools that internal/lab/suite/tools.txt lists, and returns quickly
 # if they are present: those of `make ci`, or those of all tests outside suites
 # and of the named suites, or only the servers for `make compare`. `make run`,
-# `make build` and `make test` need none of them.
+# `make build` and `make test` need none of them. Install Node.js yourself first.
 set -euo pipefail
 cd "$(dirname "$0")/.."
+
+node_version=$(node --version 2>/dev/null) || node_version=none
+if ! [[ $node_version =~ ^v([0-9]+) && ${BASH_REMATCH[1]} -ge 26 ]] || ! command -v npm >/dev/null; then
+  echo "deps: Node.js 26 or later and npm must be in PATH (found Node.js: $node_version)" >&2
+  echo "deps: install them from https://nodejs.org/en/download; Debian's nodejs is too old" >&2
+  exit 1
+fi
 
 suite=${*:-base}
 case $suite in
@@ -22,9 +29,6 @@ missing=()
 for p in "${apt_packages[@]}"; do
   installed "$p" || missing+=("$p")
 done
-# Any installation of Node.js is accepted, not only the apt package.
-command -v node >/dev/null || missing+=(nodejs)
-command -v npm >/dev/null || missing+=(npm)
 
 if [ ${#missing[@]} -gt 0 ] && [ "$(id -u)" != 0 ]; then
   echo "deps: missing: ${missing[*]}" >&2
@@ -65,15 +69,10 @@ install_npm_packages() {
   fi
 }
 
-build_mediasoup_server() {
-  install_npm_packages bench/mediasoup
-  npm --prefix bench/mediasoup run --silent build
-}
-
 if [ "$suite" = compare ]; then
-  build_mediasoup_server
+  install_npm_packages bench/mediasoup
   # mediasoup's install script downloads or builds a worker, unless MEDIASOUP_WORKER_BIN is set.
-  node bench/mediasoup/dist/server.js --check &>/dev/null ||
+  node bench/mediasoup/server.ts --check &>/dev/null ||
     npm --prefix bench/mediasoup rebuild --ignore-scripts=false mediasoup
   exit 0
 fi
@@ -100,13 +99,7 @@ while read -r -u 3 name source path; do
   esac || echo "deps: cannot install $name ($source); its tests are skipped, or fail with CI=true" >&2
 done 3<<<"$rows"
 
-major=$(node -p 'process.versions.node.split(".")[0]')
-if [ "$major" -lt 20 ]; then
-  echo "deps: node $major is too old to build the web client: 20 or later is needed" >&2
-  exit 1
-fi
-
 install_npm_packages web
 install_npm_packages web/e2e
-build_mediasoup_server
+install_npm_packages bench/mediasoup
 echo "deps: done"

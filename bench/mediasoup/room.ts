@@ -1,7 +1,7 @@
 // A meeting on one mediasoup router, in which everyone receives all tracks of the others.
 
 import type { Producer, Router, RouterRtpCodecCapability, RtpCapabilities, WebRtcServer, WebRtcTransport, Worker } from 'mediasoup/types'
-import { readDtlsParameters, readTracks, writeDescription } from './sdp.js'
+import { readDtlsParameters, readTracks, writeDescription } from './sdp.ts'
 
 // The payload types, feedback and header extensions are those that Sotto uses under the same load.
 const mediaCodecs: RouterRtpCodecCapability[] = [
@@ -20,6 +20,8 @@ export interface Host {
 }
 
 export class Room {
+  private readonly router: Router
+  private readonly webRtcServer: WebRtcServer
   private readonly producers: Producer<{ participant: string }>[] = []
   private readonly subscribers = new Map<string, WebRtcTransport>()
   private readonly capabilities: RtpCapabilities
@@ -28,10 +30,9 @@ export class Room {
     return new Room(await worker.createRouter({ mediaCodecs }), webRtcServer)
   }
 
-  private constructor(
-    private readonly router: Router,
-    private readonly webRtcServer: WebRtcServer,
-  ) {
+  private constructor(router: Router, webRtcServer: WebRtcServer) {
+    this.router = router
+    this.webRtcServer = webRtcServer
     const all = router.rtpCapabilities
     this.capabilities = { ...all, headerExtensions: all.headerExtensions?.filter((e) => headerExtensions.test(e.uri)) }
   }

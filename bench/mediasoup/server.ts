@@ -9,7 +9,7 @@ import type { AddressInfo } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { parseArgs } from 'node:util'
 import { createWorker, version, workerBin } from 'mediasoup'
-import { type Host, Room } from './room.js'
+import { type Host, Room } from './room.ts'
 
 const socketBufferSize = 4 << 20 // as in Sotto
 

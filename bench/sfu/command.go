@@ -49,7 +49,7 @@ type Command struct {
 	JSON         bool          `help:"Print one JSON object instead of the table."`
 	Report       string        `placeholder:"F.html" help:"Write an HTML report with charts to this file."`
 	Profile      string        `placeholder:"F.pprof" help:"Write a CPU profile of the server to this file, covering the measurement or the joins of the storm scenario."`
-	Peer         string        `type:"path" placeholder:"FILE" help:"Binary of the pion SFU to compare with, built with go build ./bench/peer (default: sotto-peer next to this program), or the script of mediasoup's signaling server (default: bench/mediasoup/dist/server.js)."`
+	Peer         string        `type:"path" placeholder:"FILE" help:"Binary of the pion SFU to compare with, built with go build ./bench/peer (default: sotto-peer next to this program), or the script of mediasoup's signaling server (default: bench/mediasoup/server.ts)."`
 	Workers      int           `placeholder:"N" help:"Worker processes of mediasoup (default: one for every 20 000 forwarded packets a second, and at most one per core and per room)."`
 
 	Server string `hidden:"" help:"Server binary to measure (default: this one)." type:"path"`

@@ -42,7 +42,7 @@ func TestGallery(t *testing.T) {
 // Rows N8 and N9.
 func TestMediasoup(t *testing.T) {
 	suite.Require(t, suite.Tools)
-	script := suite.RequireTool(t, "mediasoup")
+	script := filepath.Join(suite.RequireTool(t, "mediasoup"), "..", "..", "server.ts")
 	t.Run("without a worker", func(t *testing.T) {
 		t.Setenv("MEDIASOUP_WORKER_BIN", filepath.Join(t.TempDir(), "absent"))
 		if code, _, errs := lab.Run(t, "bench", "sfu", "--target", "mediasoup", "--peer", script); code == 0 || !strings.Contains(errs, "set MEDIASOUP_WORKER_BIN") {

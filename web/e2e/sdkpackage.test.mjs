@@ -300,7 +300,7 @@ test('the example bot answers from Node.js, and a closed client lets it exit', o
   const alice = await Device.open(browser, server, 'Alice Moreau')
   await alice.claim(server)
   const { stdout: id } = await runCtl('bots', 'create', 'Echo', '--owner', alice.email, '--key-file', 'bot.pem')
-  await project.start('connected', process.execPath, '--experimental-websocket', 'clinic/bot.mjs', id.trim(), 'bot.pem')
+  await project.start('connected', process.execPath, 'clinic/bot.mjs', id.trim(), 'bot.pem')
   await alice.page.goto(`${server.url}/messages`)
   await alice.createGroup('Release', ['Echo'])
   await alice.composer().pressSequentially('@Ec')
@@ -318,7 +318,7 @@ test('the example bot answers from Node.js, and a closed client lets it exit', o
     const client = await connectBot(options)
     for (const n of [1, 2, 3]) await client.send(client.spaces[0], { text: 'Reminder ' + n })
     client.close()`)
-  await runNode('--experimental-websocket', 'notify.js') // exits by itself
+  await runNode('notify.js') // exits by itself
   await alice.row('Reminder 3')
 
   await runCtl('bots', 'key', id.trim(), '--key-file', 'new.pem')

@@ -1,12 +1,12 @@
 // Finds the uses of features that a browser at the floor lacks.
 
-import type { Node } from 'typescript/unstable/ast';
+import type { Node } from 'typescript/ast';
 import {
   isBindingElement, isCallExpression, isIdentifier, isJsxAttribute, isJsxOpeningElement, isJsxSelfClosingElement, isNewExpression,
   isObjectBindingPattern, isPropertyAccessExpression, isStringLiteral, isTypeNode,
-} from 'typescript/unstable/ast/is';
-import { API } from 'typescript/unstable/sync';
-import type { Checker, Type } from 'typescript/unstable/sync';
+} from 'typescript/ast/is';
+import { API } from 'typescript/sync';
+import type { Checker, Type } from 'typescript/sync';
 import { missingApis, missingMarkup, missingStyles } from './features.ts';
 
 /** `owner` is '' for a global. `detail` is an option, an algorithm or a property of the result. */
@@ -82,9 +82,9 @@ function findMarkup(node: Node): string[] {
 export function scanProject(configFile: string): [feature: string, file: string][] {
   const api = new API();
   try {
-    const { program, checker, rootFiles } = api.updateSnapshot({ openProjects: [configFile] }).getProjects()[0]!;
+    const { program, checker, parsedCommandLine } = api.createSnapshot({ openProjects: [configFile] }).getProjects()[0]!;
     const uses: [string, string][] = [];
-    for (const file of rootFiles.filter((name) => !name.endsWith('.d.ts'))) {
+    for (const file of parsedCommandLine.fileNames.filter((name) => !name.endsWith('.d.ts'))) {
       const visit = (node: Node): void => {
         for (const { path } of findFeatures(checker, node)) uses.push([path, file]);
         for (const path of findMarkup(node)) uses.push([path, file]);

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strconv"
 	"strings"
 
@@ -15,7 +16,7 @@ import (
 )
 
 // MediasoupScript is the signaling server of bench/mediasoup, relative to the repository's root.
-const MediasoupScript = "bench/mediasoup/dist/server.js"
+const MediasoupScript = "bench/mediasoup/server.ts"
 
 // mediasoupProbeType is the payload type of mediasoup's bandwidth probes, which its SDP does not list.
 const mediasoupProbeType = 127
@@ -40,11 +41,11 @@ func CheckMediasoup(ctx context.Context, script string) (string, error) {
 }
 
 func findMediasoup(script string) error {
-	if _, err := os.Stat(script); err != nil {
+	if _, err := os.Stat(filepath.Join(filepath.Dir(script), "node_modules", "mediasoup")); err != nil {
 		return fmt.Errorf("bench: mediasoup is not installed (run scripts/deps.sh compare in Sotto's repository): %w", err)
 	}
 	if _, err := exec.LookPath("node"); err != nil {
-		return fmt.Errorf("bench: mediasoup needs Node.js: %w", err)
+		return fmt.Errorf("bench: mediasoup needs Node.js 26: %w", err)
 	}
 	return nil
 }

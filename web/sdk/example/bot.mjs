@@ -2,8 +2,6 @@
 //
 //     sotto ctl bots create Echo --owner alice@example.org --key-file bot.pem
 //     SOTTO_URL=https://meet.example.org node bot.mjs BOT-ID bot.pem
-//
-// Node.js 20 needs the flag --experimental-websocket.
 import { readFileSync } from 'node:fs'
 import { connectBot, isBot } from '@sotto-edge/sdk'
 

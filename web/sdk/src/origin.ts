@@ -6,7 +6,6 @@ import { Failure } from '../../src/lib/api';
  */
 export function explainFailure(server: string): (error: unknown) => never {
   return (error) => {
-    if (!globalThis.WebSocket) throw new Failure('network', 'there is no WebSocket: use Node.js 22, or node --experimental-websocket');
     if (!(error instanceof Failure) || error.code !== 'network' || error.retryAfterMs > 0 || !globalThis.location) throw error;
     throw new Failure('network', `cannot connect to ${server}: check that its setting server.embedders lists "${location.origin}", `
       + 'that it is reachable, and that this browser trusts its certificate');
