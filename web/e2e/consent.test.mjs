@@ -276,7 +276,7 @@ test('another tab knows that a room requires encryption, also by a link that doe
   const tab = await ann.page.context().newPage()
   await tab.addInitScript(tapSignaling)
   await tab.goto(room.preview('Ann'))
-  await tab.evaluate(() => { window.tap.rewrite = (frame) => (frame.type === 'join.ok' ? { ...frame, encryption: undefined } : frame) })
+  await tab.evaluate(() => { window.tap.rewrite = (frame) => (frame.type === 'join.ok' ? { ...frame, encryption: { ...frame.encryption, policy: 'off' } } : frame) })
   await tab.click('[data-action=join]')
   await tab.waitForSelector('main:has-text("requires stronger encryption")')
 })

@@ -165,9 +165,8 @@ export class Application {
   /** Creates a room, or returns the one with that name. Rejects with `conflict` if it was created with other options. */
   async createRoom(options: RoomOptions = {}): Promise<CreatedRoom> {
     validateOptions(options, roomRules);
-    const { room, roomName, url, hostToken } = await this.#callApi<Meeting>('POST', '/meetings', options);
+    const { room, url, hostToken } = await this.#callApi<Meeting>('POST', '/meetings', options);
     if (!room) throw new ServerError('unavailable', 'the server answered without a room');
-    if (options.roomName && !roomName) throw new ServerError('unsupported_version', 'the server is too old for room names');
     return { room, url, hostToken };
   }
 

@@ -286,7 +286,7 @@ export class Agent {
     if (Date.now() - this.checked < checkMs) return;
     if (!this.kept) return this.wipe.check();
     this.checked = Date.now();
-    await this.checkDevicePolicy().catch(() => this.authorized('GET', '/v1/me')).catch(() => {}); // an earlier service has no device policy
+    await this.checkDevicePolicy().catch(() => {});
   }
 
   /**

@@ -1,6 +1,5 @@
 // Combines concurrent requests for keys and marks into batches (docs/reference/kms-protocol.md §2).
 
-import { failureOf } from '../api';
 import { base64url, fromBase64, hex } from './bytes';
 import type { Answer } from './line';
 
@@ -15,7 +14,6 @@ class Batcher {
   private readonly sendMany: (uris: readonly string[]) => Promise<Results>;
   private collecting: { readonly uris: string[]; readonly results: Promise<Results> } | null = null;
   private active = 0;
-  private supported = true;
 
   constructor(prefix: string, sendMany: Batcher['sendMany']) {
     this.prefix = prefix;
@@ -27,7 +25,7 @@ class Batcher {
     // A malformed URI, which any member can write, would fail the whole batch.
     const isLocal = uri.startsWith(this.prefix) && /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(uri.slice(this.prefix.length));
     try {
-      const batched = this.active++ > 0 && isLocal && this.supported ? await this.joinBatch(uri) : null;
+      const batched = this.active++ > 0 && isLocal ? await this.joinBatch(uri) : null;
       // A batch omits what it refuses, and a request of its own reports the cause.
       return batched?.get(uri) ?? await sendOne();
     } finally {
@@ -47,13 +45,7 @@ class Batcher {
   private async sendBatch(uris: readonly string[]): Promise<Results> {
     await new Promise((resolve) => setTimeout(resolve, collectMs));
     if (this.collecting?.uris === uris) this.collecting = null;
-    try {
-      return await this.sendMany(uris);
-    } catch (e) {
-      if (failureOf(e).code !== 'bad_request') throw e;
-      this.supported = false; // a KMS before version 0.5.0
-      return new Map();
-    }
+    return this.sendMany(uris);
   }
 }
 

@@ -3,7 +3,6 @@
 import type { Signaling } from '../meeting/signaling';
 import type { AlarmKind } from './status';
 
-// A node that does not know the request refuses it, and tolerates refused requests at this rate.
 const reportIntervalMs = 30_000;
 
 export class AlarmReporter {

@@ -1,10 +1,10 @@
-// A signaling session without end-to-end encryption, for want of the browser's support or of the
-// node's. No frame worker can drop its media, so its senders get no track until the user agrees.
+// A signaling session without end-to-end encryption, because the browser does not support it.
+// No frame worker can drop its media, so its senders get no track until the user agrees.
 
 import { Failure } from '../api';
 import type { Fields, RequestType, Signaling } from '../meeting/signaling';
 import { trace } from '../trace';
-import type { FallbackKind, HistoryOK, ReplyTo, ServerEvent, Source } from '../wire';
+import type { HistoryOK, ReplyTo, ServerEvent, Source } from '../wire';
 import type { ObjectCipher } from './chatkeys';
 import type { SendConsent } from './sendconsent';
 
@@ -37,14 +37,14 @@ export class PlainSession {
   }
 
   /** Asks for consent. `updateTrack` is called for every source when `maySend` changes. */
-  start(cause: FallbackKind, updateTrack: (source: Source) => Promise<void>): void {
+  start(updateTrack: (source: Source) => Promise<void>): void {
     let sending = this.maySend;
     this.consent.onChange(() => {
       if (sending === this.maySend) return;
       sending = this.maySend;
       for (const source of sources) updateTrack(source).catch((e: unknown) => trace(source, String(e)));
     });
-    this.consent.requirePlaintext([cause]);
+    this.consent.requirePlaintext(['client']);
     this.consent.require('uncertified', []); // the connectors of an earlier session
   }
 

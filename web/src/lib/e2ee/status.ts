@@ -1,7 +1,7 @@
 // What the user is shown of end-to-end encryption. Plain data, part of the page's state.
 
 import type { IdentityService } from '../account/issuer';
-import type { EncryptionPolicy, EncryptionState, FallbackCause } from '../wire';
+import type { EncryptionPolicy, FallbackCause } from '../wire';
 
 /** The weakest protection that a client accepts in a meeting. It only rises. */
 export type Pin = '' | 'required' | 'zero-trust';
@@ -200,9 +200,4 @@ export function updateEncryption(s: EncryptionStatus, update: EncryptionUpdate):
     ...s, alarms: isShown ? s.alarms : [...s.alarms, alarm].slice(-maxAlarms),
     alarmCounts: { ...s.alarmCounts, [alarm.kind]: (s.alarmCounts[alarm.kind] ?? 0) + 1 },
   };
-}
-
-/** The status of a session that takes no part: for want of the browser's support, or of the server's. */
-export function withoutEncryption(offered: EncryptionState | undefined): EncryptionUpdate {
-  return { set: offered ? { mode: 'unsupported', policy: offered.policy } : { mode: 'fallback', policy: 'off', causes: [{ kind: 'policy' }] } };
 }

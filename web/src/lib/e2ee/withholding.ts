@@ -16,7 +16,7 @@ export function reportWithholding(store: Store<State, Action>, request: Signalin
     reported = withheld;
     request('withhold', { withheld }).catch((e: unknown) => {
       const { code, retryAfterMs } = failureOf(e);
-      trace('withhold refused', code); // a released node does not know the request
+      trace('withhold refused', code);
       if (code !== 'rate_limited') return;
       reported = null;
       clearTimeout(retry);

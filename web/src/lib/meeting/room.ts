@@ -14,7 +14,7 @@ import { PlainSession } from '../e2ee/plainsession';
 import { SendConsent } from '../e2ee/sendconsent';
 import { EncryptionSession } from '../e2ee/session';
 import type { Capability } from '../e2ee/session';
-import { isRecorder, isWeaker, pinOfPolicy, withoutEncryption } from '../e2ee/status';
+import { isRecorder, isWeaker, pinOfPolicy } from '../e2ee/status';
 import { findCapability } from '../e2ee/support';
 import { reportWithholding } from '../e2ee/withholding';
 import { fileKeyPurpose } from '../filekey';
@@ -442,8 +442,7 @@ export class Room {
 
   private joined(signaling: Signaling, reply: JoinOK, publish: Publication[], capability: Capability | null): void {
     if (this.signaling !== signaling) return;
-    const offered = reply.encryption as JoinOK['encryption'] | undefined; // an older server has none
-    if (isWeaker(offered ? pinOfPolicy(offered) : '', this.store.get().encryption.pin)) throw new Failure('e2ee_downgrade');
+    if (isWeaker(pinOfPolicy(reply.encryption), this.store.get().encryption.pin)) throw new Failure('e2ee_downgrade');
     trace('joined', reply.participant);
     this.views = new Views((views) => signaling.request('view', { views }));
     this.subscriptions = new Subscriptions(signaling, this.views, () => (this.signaling === signaling ? this.selectTracks() : null));
@@ -465,7 +464,7 @@ export class Room {
         this.store.dispatch({ type: 'media', media });
       },
     });
-    this.encryption = capability && offered ? this.encrypt(signaling, capability, reply) : null;
+    this.encryption = capability ? this.encrypt(signaling, capability, reply) : null;
     const plain = this.encryption ? null : new PlainSession(this.sendConsent, (type, fields) => signaling.request(type, fields));
     const gate = (track: MediaStreamTrack | null) => (!plain || plain.maySend ? track : null);
     const peer = new Peer(reply.iceServers, {
@@ -490,12 +489,12 @@ export class Room {
     const resumes = this.resumedRecording = remainder.sponsors && reply.recording.active;
     this.recordingKey = resumes ? remainder.recordingKey : null;
     // Another host may have started the next meeting.
-    if (!reply.roster.some((p) => p.role === 'host' && p.id !== reply.participant)) this.encryption?.chatKeys.restore(remainder.chatKeys, offered?.epoch ?? 0);
+    if (!reply.roster.some((p) => p.role === 'host' && p.id !== reply.participant)) this.encryption?.chatKeys.restore(remainder.chatKeys, reply.encryption.epoch);
     if ((remainder.recorded || (before.screen === 'meeting' && before.recording.active)) && !reply.recording?.active) this.hooks.recordingOver('interrupted', false);
     this.store.dispatch({ type: 'joined', reply });
-    if (this.encryption && offered) this.encryption.start(offered);
-    else this.store.dispatch({ type: 'encryption', update: withoutEncryption(offered) });
-    plain?.start(offered ? 'client' : 'policy', (source) => peer.setTrack(source, gate(this.publishing.trackFor(source))));
+    if (this.encryption) this.encryption.start(reply.encryption);
+    else this.store.dispatch({ type: 'encryption', update: { set: { mode: 'unsupported', policy: reply.encryption.policy } } });
+    plain?.start((source) => peer.setTrack(source, gate(this.publishing.trackFor(source))));
     this.publishing.attach({
       setTrack: (source, track) => peer.setTrack(source, gate(track)),
       mute: (track, muted) => signaling.request('mute', { track, muted }),

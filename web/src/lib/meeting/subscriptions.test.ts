@@ -2,12 +2,12 @@ import { expect, test, vi } from 'vitest';
 import type { Signaling } from './signaling';
 import { Subscriptions } from './subscriptions';
 
-function start(supportsStanding: boolean) {
+function start() {
   const requests: string[] = [];
   const selection = { present: ['a'], wanted: ['a'], wantsAll: true };
   const request = (type: string, body: { tracks: string[]; standing?: { audio?: boolean } }) => {
     requests.push(body.standing ? `standing ${!!body.standing.audio}` : `${type} ${body.tracks.join()}`);
-    return Promise.resolve({ missing: [], standing: supportsStanding && body.standing?.audio });
+    return Promise.resolve({ missing: [], standing: body.standing?.audio });
   };
   const views = { setHiddenByDefault: vi.fn() };
   const subscriptions = new Subscriptions({ request } as unknown as Signaling, views, () => selection);
@@ -17,26 +17,19 @@ function start(supportsStanding: boolean) {
     await new Promise((resolve) => setTimeout(resolve));
     return requests.splice(0);
   };
-  return { subscriptions, views, update };
+  return { subscriptions, update };
 }
 
 const both = { present: ['a', 'b'], wanted: ['a', 'b'] };
 
 test('a join needs no request', async () => {
-  const { update } = start(true);
+  const { update } = start();
   expect(await update()).toEqual(['standing true']);
   expect(await update(both)).toEqual([]);
 });
 
-test('each track is requested from a server without standing subscriptions', async () => {
-  const { update, views } = start(false);
-  expect(await update()).toEqual(['standing true', 'subscribe a']);
-  expect(await update(both)).toEqual(['subscribe b']);
-  expect(views.setHiddenByDefault).toHaveBeenLastCalledWith(false);
-});
-
 test('a subscription that a takeover has lost is requested again', async () => {
-  const { subscriptions, update } = start(true);
+  const { subscriptions, update } = start();
   await update();
   subscriptions.confirmStanding(true);
   expect(await update()).toEqual([]);
@@ -45,7 +38,7 @@ test('a subscription that a takeover has lost is requested again', async () => {
 });
 
 test('a track that is no longer wanted ends the standing subscription', async () => {
-  const { update } = start(true);
+  const { update } = start();
   await update(both);
   expect(await update({ wanted: ['a'], wantsAll: false })).toEqual(['standing false', 'subscribe a', 'unsubscribe b']);
 });

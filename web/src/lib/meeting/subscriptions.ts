@@ -1,5 +1,5 @@
 // A session's subscriptions. A client that wants every track asks once for a standing subscription, so that a
-// join needs no request from it. Otherwise, and on a server that has none, it requests each track.
+// join needs no request from it. Otherwise it requests each track.
 
 import { failureOf } from '../api';
 import { trace } from '../trace';
@@ -25,7 +25,6 @@ export class Subscriptions {
   private requested = new Set<string>();
   /** Identifies the request for the standing subscription that is in effect or under way. */
   private standing: symbol | null = null;
-  private isSupported = true;
 
   constructor(signaling: Pick<Signaling, 'request'>, views: Pick<Views, 'setHiddenByDefault'>, select: () => Selection | null) {
     this.signaling = signaling;
@@ -37,7 +36,7 @@ export class Subscriptions {
   update(): void {
     const selection = this.select();
     if (!selection) return;
-    const stands = selection.wantsAll && this.isSupported;
+    const stands = selection.wantsAll;
     if (stands && !this.standing) this.startStanding();
     if (!stands && this.standing) this.endStanding();
     if (!stands) this.requestTracks(new Set(selection.wanted));
@@ -48,7 +47,7 @@ export class Subscriptions {
     this.requested.clear();
   }
 
-  /** Follows a resume. A node of an earlier release that has taken the meeting over has no standing subscription. */
+  /** Follows a resume. A node may have taken the meeting over from a checkpoint without the standing subscription. */
   confirmStanding(isKept: boolean): void {
     if (isKept || !this.standing) return;
     this.dropStanding();
@@ -57,11 +56,7 @@ export class Subscriptions {
 
   private startStanding(): void {
     const standing = this.standing = Symbol();
-    this.signaling.request('subscribe', { tracks: [], standing: { audio: true, video: true, view: { width: 0, height: 0 } } }).then((reply) => {
-      if (this.standing !== standing || reply.standing) return;
-      this.isSupported = false;
-      this.confirmStanding(false);
-    }, (e: unknown) => {
+    this.signaling.request('subscribe', { tracks: [], standing: { audio: true, video: true, view: { width: 0, height: 0 } } }).catch((e: unknown) => {
       if (this.standing === standing) this.dropStanding();
       this.retryAfter(e);
     });

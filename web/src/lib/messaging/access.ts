@@ -1,6 +1,6 @@
 // The readers of a space besides its members. Only the KMS reports them, so the appliance cannot conceal them.
 
-import type { Authorization, FollowedGroup, MemberQuery, Recovery, Resource } from '../account/kms';
+import type { FollowedGroup, MemberQuery, Recovery, Resource } from '../account/kms';
 import type { Services } from './services';
 import { hasCode } from './transport';
 
@@ -13,12 +13,6 @@ export interface AccessState {
   readonly singleAdministrator?: true;
   /** Present if the members follow a directory group. */
   readonly group?: FollowedGroup;
-}
-
-/** Applies a query to the whole list, which a KMS of an earlier release sends instead. */
-function selectAuthorizations({ uri, authorizations }: Resource, { authIds, after = 0, count = 0 }: MemberQuery): Authorization[] {
-  if (authIds) return authorizations.filter(({ authId }) => authIds.includes(authId) || authIds.includes(`${authId}@${uri.split('/')[2]}`));
-  return authorizations.toSorted((a, b) => a.role.localeCompare(b.role) || Date.parse(a.createDate) - Date.parse(b.createDate)).slice(after, after + count);
 }
 
 export class Access {
@@ -43,14 +37,9 @@ export class Access {
     return this.adoptResource(this.services.backend.kms.resource(this.uri));
   }
 
-  /** Like `fetchResource`, with only the selected authorizations. An earlier KMS reports no `memberCount`. */
+  /** Like `fetchResource`, with only the selected authorizations. */
   queryResource(query: MemberQuery = {}): Promise<Resource> {
-    const { kms } = this.services.backend;
-    return this.adoptResource(kms.queryMembers(this.uri, query).catch(async (e: unknown) => {
-      if (!hasCode(e, 'bad_request')) throw e;
-      const whole = await kms.resource(this.uri);
-      return { ...whole, authorizations: selectAuthorizations(whole, query) };
-    }));
+    return this.adoptResource(this.services.backend.kms.queryMembers(this.uri, query));
   }
 
   private async adoptResource(pending: Promise<Resource>): Promise<Resource> {

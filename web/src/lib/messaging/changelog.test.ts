@@ -25,8 +25,8 @@ test('a notice names the author of the change that it reports', async () => {
   expect(log.findAdder('x')).toBe('carol');
 });
 
-test('a KMS without the record leaves the sender', async () => {
-  const log = new ChangeLog({ listChanges: () => Promise.reject(new Failure('bad_request')) }, '');
+test('a KMS that refuses the record leaves the sender', async () => {
+  const log = new ChangeLog({ listChanges: () => Promise.reject(new Failure('forbidden')) }, '');
   expect(await log.attributeNotices([notice(1, 'joined', 'x')])).toMatchObject([{ sender: 'repairer' }]);
 });
 
@@ -42,11 +42,10 @@ test('an account is suspended until it returns or is removed', async () => {
   const changes: MemberChange[] = ['away', 'removed', 'back'].map((account) => ({ ...change(1, account, '', true), suspendedUri: account }));
   const log = new ChangeLog({ listChanges: (_, after) => Promise.resolve(changes.slice(after)) }, '');
   await log.refresh();
-  expect(await log.listSuspended()).toEqual(['away', 'removed', 'back']);
-  changes[1] = change(1, 'removed', '', true);
-  changes.push(change(2, 'back', ''), change(3, 'added', 'alice'));
+  expect(log.suspended).toEqual(['away', 'removed', 'back']);
+  changes.push(change(2, 'removed', 'alice', true), change(2, 'back', ''), change(3, 'added', 'alice'));
   await log.refresh();
-  expect(await log.listSuspended()).toEqual(['away']);
+  expect(log.suspended).toEqual(['away']);
   expect(['away', 'back', 'added', 'unrecorded'].map((account) => log.isLeaver(account))).toEqual([true, true, false, false]);
 });
 

@@ -19,7 +19,7 @@ export class ChangeLog {
   private readonly kms: ChangeSource;
   private readonly resource: string;
   private readonly byAccount = new Map<string, MemberChange[]>();
-  private readonly suspensions = new Map<string, number>(); // position in the record, by account
+  private readonly suspensions = new Set<string>();
   private readonly subjects: string[] = []; // of all changes, in order
   private restoreDate: string | undefined;
 
@@ -35,7 +35,7 @@ export class ChangeLog {
 
   /** The suspended accounts of this copy. */
   get suspended(): string[] {
-    return [...this.suspensions.keys()];
+    return [...this.suspensions];
   }
 
   /** Returns the accounts of the changes after a `count`. */
@@ -72,7 +72,7 @@ export class ChangeLog {
         this.byAccount.set(change.authId, changes);
         changes.push(change);
         this.suspensions.delete(change.authId);
-        if (change.suspendedUri) this.suspensions.set(change.authId, this.count);
+        if (change.suspendedUri) this.suspensions.add(change.authId);
         this.subjects.push(change.authId);
       }
       more = page.length === fullPage && after < maxChanges;
@@ -84,18 +84,6 @@ export class ChangeLog {
     const current = new ChangeLog(this.kms, this.resource); // this copy may name a suspension that has ended
     await current.refresh();
     return current.byAccount.get(account)?.find((change) => change.suspendedUri)?.suspendedUri;
-  }
-
-  /** Returns the suspended accounts of this copy. It reads their changes again, because an earlier KMS records no final removal. */
-  async listSuspended(): Promise<string[]> {
-    let start = 0;
-    let page: readonly MemberChange[] = [];
-    for (const [account, position] of this.suspensions) {
-      if (position >= start + page.length) [start, page] = [position, await this.fetchPage(position)];
-      const change = page[position - start];
-      if (change && !change.suspendedUri && this.suspensions.get(account) === position) this.suspensions.delete(account);
-    }
-    return this.suspended;
   }
 
   /** Whether the last change of an account is a removal, or a return from a suspension. */
@@ -126,7 +114,7 @@ export class ChangeLog {
     });
   }
 
-  // Returns the latest changes of some accounts, or null if the KMS cannot select them.
+  // Returns the latest changes of some accounts, or null if the KMS refuses the query.
   private async fetchLatest(accounts: readonly string[]): Promise<Changes | null> {
     const latest: Changes = new Map();
     for (let i = 0; i < accounts.length; i += maxSubjects) {
@@ -142,7 +130,7 @@ export class ChangeLog {
 
   private fetchPage(after: number): Promise<readonly MemberChange[]> {
     return retry(() => this.kms.listChanges(this.resource, after)).catch((e: unknown) => {
-      if (hasCode(e, 'bad_request') || hasCode(e, 'forbidden')) return []; // a KMS without the record, or no longer a member
+      if (hasCode(e, 'forbidden')) return []; // no longer a member
       throw e;
     });
   }

@@ -109,7 +109,7 @@ export class Members {
     const authorizations = (await this.fetchAuthorizations()).toSorted((a, b) => Date.parse(a.createDate) - Date.parse(b.createDate));
     this.changes.noteRestore(this.writer.access.recovery?.restoreDate);
     await this.changes.refresh();
-    const suspended = this.space.peer ? [] : await this.changes.listSuspended();
+    const suspended = this.space.peer ? [] : this.changes.suspended;
     const members = authorizations.map((a) => ({ account: accountOf(a, this.space), role: a.role }));
     this.adoptPositions(routed);
     const listed = members.map(({ account, role }) => ({ account, moderator: role === 'moderator', addedBy: this.changes.findAdder(account) }));
@@ -143,7 +143,7 @@ export class Members {
     if (this.disputes.added.length + this.disputes.removed.length > 0) return void await this.list();
     if (role !== 'moderator' || this.isGuest || this.checkedRestore === restore) return;
     const routed = await this.fetchSummary();
-    const differs = (memberCount ?? members) !== members || routed.group !== group?.id || routed.departed;
+    const differs = memberCount !== members || routed.group !== group?.id || routed.departed;
     // A space that has grown since it was listed differs only while its members are being added.
     if ((differs && !this.listed) || (recovery && isUnconfirmed(recovery))) await this.list();
     this.checkedRestore = restore;
@@ -325,10 +325,7 @@ export class Members {
   private async deauthorize(account: string): Promise<void> {
     const { kms } = this.services.backend;
     await retry(async () => {
-      const { authorizations, memberCount } = await this.prepareChange([account]);
-      let uri = authorizations[0]?.uri;
-      // An earlier KMS reports suspensions only among the changes, and the account may return meanwhile.
-      if (!memberCount) uri ??= await this.changes.findSuspended(account) ?? (await this.prepareChange([account])).authorizations[0]?.uri;
+      const uri = (await this.prepareChange([account])).authorizations[0]?.uri;
       if (uri) await kms.deauthorize(uri);
     });
   }

@@ -116,7 +116,7 @@ export class FurtherReactions {
   }
 }
 
-/** The message has expired, or the node runs an earlier release. */
+/** The message has expired. */
 function ignoreMissing(error: unknown): void {
   if (!hasCode(error, 'not_found')) throw error;
 }

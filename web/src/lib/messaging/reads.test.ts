@@ -96,10 +96,7 @@ test('the state is fetched if a message is missing before the one that was read'
   expect(call).toHaveBeenLastCalledWith('GET', '/spaces/s');
 });
 
-test('an appliance of an earlier release gets the position of the space', async () => {
-  const { reads, call } = createReads({ id: 's', sequence: 4, version: 4, read: 1, mentioned: 3 } as wire.Space);
+test('a state without threads counts from the position of the space', () => {
+  const { reads } = createReads({ id: 's', sequence: 4, version: 4, read: 1, mentioned: 3 } as wire.Space);
   expect([reads.countUnread(0), reads.hasMention()]).toEqual([3, true]);
-  reads.markRead(0, 4);
-  await vi.runAllTimersAsync();
-  expect(call).toHaveBeenCalledWith('PATCH', '/spaces/s/settings', { read: 4 });
 });

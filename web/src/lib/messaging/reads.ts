@@ -52,11 +52,6 @@ export class Reads {
     return this.computed;
   }
 
-  /** False if the space is on an appliance of an earlier release. */
-  get isPerThread(): boolean {
-    return this.state.unread !== undefined;
-  }
-
   /** False if the account follows all threads, as in a direct space. */
   get canFollow(): boolean {
     return this.state.unread?.followed !== undefined;
@@ -111,7 +106,7 @@ export class Reads {
   async markAllRead(): Promise<void> {
     const { threads } = this.snapshot;
     if (this.services.backend.cache?.isConnected === false) for (const { thread, last } of threads) this.markRead(thread, last);
-    else await this.enqueueWrite(() => this.markSpace(threads[0]?.last ?? 0));
+    else await this.enqueueWrite(() => this.services.transport.call('PATCH', `${this.path}/settings`, { read: threads[0]?.last ?? 0 }));
     this.held.clear();
   }
 
@@ -220,17 +215,12 @@ export class Reads {
   }
 
   private async sendMark(thread: number, { read, mentions }: Mark): Promise<void> {
-    if (!this.isPerThread) return this.markSpace(read);
     this.awaitedEvents.push(Date.now());
     await this.services.transport.call('PATCH', `${this.path}/settings/read`, { thread, read, mentions }).catch((e: unknown) => {
       this.awaitedEvents = [];
       this.needsFetch = true;
-      if (!hasCode(e, 'not_found')) throw e; // the thread has expired, or the node is of an earlier release: the next state tells
+      if (!hasCode(e, 'not_found')) throw e; // the thread has expired
     });
-  }
-
-  private markSpace(read: number): Promise<void> {
-    return this.services.transport.call('PATCH', `${this.path}/settings`, { read });
   }
 
   private holdRewoundThreads({ unread }: wire.Space): void {
@@ -242,13 +232,13 @@ export class Reads {
   }
 
   private adoptState(state: wire.Space): void {
-    const before = this.computed && JSON.stringify([this.computed, this.isPerThread, this.joinedThreads.size]);
+    const before = this.computed && JSON.stringify([this.computed, this.joinedThreads.size]);
     this.state = state;
     if (state.sequence > this.latest.sequence) this.latest = readLatest(state);
     for (const { sequence, version } of this.arrivals.values()) if (version <= state.version) this.arrivals.delete(sequence);
     for (const [thread, version] of this.joinedThreads) if (version <= state.version) this.joinedThreads.delete(thread);
     this.computed = null;
-    if (!before || before !== JSON.stringify([this.snapshot, this.isPerThread, this.joinedThreads.size])) this.services.changed();
+    if (!before || before !== JSON.stringify([this.snapshot, this.joinedThreads.size])) this.services.changed();
   }
 
   private invalidate(): void {

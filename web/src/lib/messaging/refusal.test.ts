@@ -11,6 +11,6 @@ test.each([
   expect(findRefusalReason(new Failure('too_large', format.replaceAll('%d', '100')))).toBe(reason);
 });
 
-test('the limit on reactions of an earlier release is explained', () => {
+test('the limit on reactions of version 1.2.0 is explained', () => {
   expect(findRefusalReason(new Failure('too_large', 'at most 100 members can react to a message'))).toBe('too_many_reactions');
 });

@@ -220,7 +220,7 @@ export class Space {
     return this.state.sequence < (this.state.hiddenUntil ?? 0);
   }
 
-  /** @internal Earlier releases report none. */
+  /** @internal A state that an earlier release stored has none. */
   get retention(): wire.Retention | undefined {
     return this.state.retention;
   }

@@ -38,7 +38,7 @@ export function mergeMarks(earlier: Mark | undefined, mark: Mark): Mark {
   };
 }
 
-/** An appliance of an earlier release has one position, so all its unread messages count as thread 0. */
+/** A bot's state, and one that an earlier release stored, have one position. All their unread messages count as thread 0. */
 export function readSummary({ unread, read, sequence, mentioned }: wire.Space): wire.Unread {
   return unread ?? {
     threads: sequence > read ? [{ thread: 0, first: read + 1, last: sequence, count: sequence - read }] : [],

@@ -60,7 +60,9 @@ export class Writer {
 
   /** Has the KMS fix the members of a direct space. Fails with `foreign_member` if it refuses. */
   async markDirect(): Promise<void> {
-    if (this.space.peer && !this.marked) this.marked = await markResource(this.services.backend, resourceOf(this.space), 'direct');
+    if (!this.space.peer || this.marked) return;
+    await markResource(this.services.backend, resourceOf(this.space), 'direct');
+    this.marked = true;
   }
 
   forgetKey(): void {
@@ -79,7 +81,7 @@ export class Writer {
     const fetchResource = () => (space.peer ? this.access.fetchResource() : this.access.queryResource());
     let resource = await fetchResource();
     const hostedHere = space.domain === domainOf(backend.account);
-    if (!space.peer && hostedHere && (resource.memberCount ?? (await this.access.fetchResource()).authorizations.length) > members) {
+    if (!space.peer && hostedHere && (resource.memberCount ?? 0) > members) {
       await this.repairMembers(); // a foreign member may have left; this removes it at the KMS, which rotates the key
       resource = await fetchResource();
     }

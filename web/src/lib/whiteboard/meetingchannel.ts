@@ -30,8 +30,6 @@ export class MeetingChannel implements Channel {
   private readonly breakout: string;
   /** A write has the whole state of an element, so plaintext would disclose what was drawn under encryption. */
   hasSecrets = false;
-  /** A node before 0.6.0 disconnects a client that keeps sending unknown requests, so writes wait until a read succeeds. */
-  private isUnsupported = false;
   /** While the chat history is hidden, new members get no earlier keys, so the entries before this epoch are encrypted again. */
   private minEpoch = 0;
 
@@ -46,13 +44,11 @@ export class MeetingChannel implements Channel {
     const keys = `${describeKeys(this.states.get())}${this.minEpoch}/`;
     const page = await this.room.ask('whiteboard.read', { breakout: this.breakout, log: log.startsWith(keys) ? log.slice(keys.length) : '', after: position })
       .catch((e: unknown) => this.explainRefusal(e));
-    this.isUnsupported = false;
     return { ...page, log: keys + page.log, noUploads: !page.images, entries: this.wrapEntries(page.entries, '') };
   }
 
   async write(outgoing: readonly Outgoing[], transient: boolean): Promise<void> {
     this.hasSecrets ||= !transient && !this.isUnencrypted;
-    if (this.isUnsupported) throw new Failure('unavailable');
     const cipher = this.requireConnection();
     const entries = await Promise.all(outgoing.map(async ({ content, ...entry }) => {
       const sealed = await cipher.sealObject('whiteboard', content);
@@ -105,11 +101,7 @@ export class MeetingChannel implements Channel {
   }
 
   private explainRefusal(error: unknown): never {
-    const { code } = failureOf(error);
-    if (code === 'not_found') throw new Failure('feature_disabled');
-    if (code !== 'bad_request') throw error;
-    this.isUnsupported = true;
-    throw new Failure('unavailable');
+    throw failureOf(error).code === 'not_found' ? new Failure('feature_disabled') : error;
   }
 
   private requireConnection(): NonNullable<Room['cipher']> {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { maxMentions, mentionAll, mentionHere } from '../../lib/messaging/wire';
+import { mentionAll, mentionHere } from '../../lib/messaging/wire';
 import { Mentions } from './mentions';
 
 const members = Object.entries({ 'b@x': 'Bob', 'i@x': 'Bob Ito', 't@x': '田中 美緒', 'h@x': '林', 'o@x': "O'Neil", 'k1@x': 'Kim', 'k2@x': 'Kim' }).map(([account, name]) => ({ account, name }));
@@ -13,18 +13,13 @@ test.each([
   ['@O’Neil', '<@o@x>', ['o@x']],
   ['@Kim', '@Kim', ['k1@x', 'k2@x']],
   ['＠ｈｅｒｅお願いします', '＠ｈｅｒｅお願いします', [mentionHere]],
-  ['@channel!', '@channel!', [mentionAll, ...members.map(({ account }) => account)]],
+  ['@channel!', '@channel!', [mentionAll]],
 ])('%s is a mention', (typed, text, mentions) => expect(encode(typed)).toEqual({ text, mentions }));
 
 test.each([
   'team@all', 'josé@here', '営業@all.example', 'a_@bob-ito.org', '@Bobby', '@林田', '@allow', '@all-hands', '@here/maps', '@all_users',
   '`@all`', '``a ` @Bob``', '```\n@all\n```', '```\n@all', '~~~\n@here\n~~~', 'https://example.org/@all', '<@all@x>',
 ])('%s is none', (text) => expect(encode(text)).toEqual({ text, mentions: [] }));
-
-test('@all stays within the limit of mentions', () => {
-  const many = Array.from({ length: maxMentions }, (_, i) => ({ account: `u${i}@x`, name: '' }));
-  expect(new Mentions().encode('@all', many).mentions).toEqual([mentionAll]);
-});
 
 test('random text changes only where it names a member', () => {
   const pieces = ['@', '@', 'Bob', 'Kim', 'all', '林', ' ', '\n', '`', '```', '.', '_', '\\', '$&', '\ud83d', 'https://', '<', '>'];

@@ -1,7 +1,6 @@
 // Converts between the "@Name" that the composer shows and the "<@ACCOUNT>" that is sent.
 
 import type { Content, Message } from '../../lib/messaging/message';
-import { maxMentions, mentionAll } from '../../lib/messaging/wire';
 import { codeSpanSyntax } from './format/inline';
 import { mentionSyntax } from './markdown';
 import { NameMatcher, isGroupMention } from './typedmentions';
@@ -69,8 +68,6 @@ export class Mentions {
       encoded += `${text.slice(copied, index)}<@${match.accounts[0]}>`;
       copied = index + 1 + match.length;
     }
-    // An appliance of an earlier release resolves no group.
-    if (mentioned.has(mentionAll) && mentioned.size + members.length <= maxMentions) for (const { account } of members) mentioned.add(account);
     return { text: encoded + text.slice(copied), mentions: [...mentioned] };
   }
 

@@ -75,6 +75,7 @@ export class People {
       case 'DELETE /v1/session': this.sessions.delete(id); return { status: 204 };
       case 'DELETE /v1/devices': this.sessions.clear(); return { status: 204 };
       case 'GET /v1/me': return { status: 200, ...this.user(session.person) };
+      case 'GET /v1/me/device-policy': return { status: 200, lockSeconds: 0, unmanaged: 'allow' };
       case 'PUT /v1/me': session.person.name = body['name']!; return { status: 200, ...this.user(session.person) };
       case 'POST /v1/invitations': return { status: 201, id: 'i', code: this.claim = `i${++this.made}` };
       case 'GET /v1/devices': return { status: 200, devices: [...this.sessions].map(([d, s]) => ({ id: d, name: s.name, created: s.seen, seen: s.seen, current: d === id })) };

@@ -30,8 +30,7 @@ export async function listGrants(account: Account): Promise<{ grants: OwnGrant[]
   ]);
   return {
     grants: results.flatMap((result) => (result.status === 'fulfilled' ? result.value : [])).sort((a, b) => (b.createdAt ?? '').localeCompare(a.createdAt ?? '')),
-    // A service of an earlier release has no such route.
-    failure: results.flatMap((result) => (result.status === 'rejected' ? [failureOf(result.reason).code] : [])).find((code) => code !== 'not_found'),
+    failure: results.flatMap((result) => (result.status === 'rejected' ? [failureOf(result.reason).code] : []))[0],
   };
 }
 

@@ -44,11 +44,7 @@ async function toSettings(stored: Settings, values: Values): Promise<Settings> {
   const { clientAuthentication, trustUnverifiedEmail, skipUserInfo, ...unconverted } = rest;
   // Group names of a provider can contain spaces and commas.
   const groups = allowedGroups.split('\n').map((line) => line.trim()).filter(Boolean);
-  const settings = {
-    ...stored, ...unconverted, mailDomains: splitList(mailDomains), origins: splitList(origins), allowedGroups: groups,
-    // Left out unless it has changed, because an identity service of an earlier release refuses it.
-    clockToleranceSeconds: values.clockToleranceSeconds === (stored.clockToleranceSeconds ?? defaultClockTolerance) ? undefined : values.clockToleranceSeconds,
-  };
+  const settings = { ...stored, ...unconverted, mailDomains: splitList(mailDomains), origins: splitList(origins), allowedGroups: groups };
   const tolerances = { clientAuthentication, trustUnverifiedEmail, skipUserInfo };
   if (stored.oidc) return { ...settings, oidc: { issuer: issuer.trim(), clientId: clientId.trim(), clientSecret, scopes: splitList(scopes), ...tolerances } };
   const source = metadataFile ? { metadata: await encodeMetadata(metadataFile) } : { ...stored.saml, metadataUrl: metadataUrl.trim() };

@@ -11,7 +11,7 @@ const t = consoleText('authentication/providers');
 
 export type Preset = Identity['ProviderPreset'];
 
-/** Returns the presets of a provider's protocol. An identity service of an earlier release has none. */
+/** Returns the presets of a provider's protocol. */
 export function usePresets({ origins, saml }: Identity['ProviderSettings']): readonly Preset[] {
   const query = { origins: saml?.consumerBase ? [saml.consumerBase] : origins, language: useLanguage() === 'ja' ? 'ja' : 'en' } as const;
   const { data } = useQuery(() => api.get('/v1/provider-presets', { query }), [JSON.stringify(query)]);

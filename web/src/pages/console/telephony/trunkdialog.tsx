@@ -28,14 +28,12 @@ type Values = ReturnType<typeof toValues>;
 
 /** Properties without a field, such as certificates, are sent back unchanged. */
 function toTrunk(values: Values, stored: Trunk): Trunk {
-  const trunk: Trunk = {
+  return {
     ...omitEmpty(values),
     networks: splitList(values.networks), mediaNetworks: splitList(values.mediaNetworks), codecs: splitList(values.codecs),
     backupAddresses: splitList(values.backupAddresses), headers: values.headers.split('\n').map((line) => line.trim()).filter(Boolean),
     keying: values.transport === stored.transport ? stored.keying : undefined, // its default follows the transport
   };
-  // A gateway of an earlier version refuses the keys that it does not know, even with their defaults.
-  return Object.fromEntries(Object.entries(trunk).filter(([, value]) => (Array.isArray(value) ? value.length > 0 : value)));
 }
 
 function PresetField({ preset, onChange }: { preset?: Preset; onChange: (preset?: Preset) => void }): VNode {

@@ -20,7 +20,7 @@ export function canVote(state: State, { content, hasEnded, votes }: Poll): boole
 function explainRefusal(request: string, error: unknown): never {
   const { code } = failureOf(error);
   if (code === 'too_many') throw new Failure('poll_limit');
-  if (code === 'bad_request') throw new Failure(request === 'poll.create' ? 'poll_invalid' : 'poll_unsupported');
+  if (request === 'poll.create' && code === 'bad_request') throw new Failure('poll_invalid');
   if (request === 'poll.vote' && (code === 'conflict' || code === 'not_found')) throw new Failure('poll_closed');
   throw error;
 }

@@ -200,9 +200,9 @@ export class Library {
     return { uri, readers, own };
   }
 
-  // Keeps the KMS from making a viewer the moderator when the owner leaves. An older KMS refuses the mark.
+  // Keeps the KMS from making a viewer the moderator when the owner leaves.
   private async markRecording(uri: string): Promise<void> {
-    await this.account.keys.markResource(uri, 'recording').catch((e: unknown) => { if (!hasCode(e, 'bad_request')) throw e; });
+    await this.account.keys.markResource(uri, 'recording');
   }
 }
 

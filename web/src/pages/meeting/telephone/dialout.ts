@@ -49,7 +49,7 @@ async function followCall(room: Room, store: Store<State, Action>, call: string,
       }
     }
   } catch (e) {
-    trace('no early media', failureOf(e).code); // the call goes on without it, as with a node of an earlier release
+    trace('no early media', failureOf(e).code); // the call goes on without it
   } finally {
     media.closeOutput(failed);
   }

@@ -38,7 +38,7 @@ function Section({ name, empty, listEntries }: { name: 'mentions' | 'threads'; e
   const entries = useSelector((client) => listEntries(client.spaces).slice(0, limit + 1));
   const heading = useRef<HTMLHeadingElement>(null);
   const markRead = ({ space: { reads }, thread, sequence, replies }: Entry): void => {
-    if (replies > 0 || !reads.isPerThread) reads.markRead(thread, sequence);
+    if (replies > 0) reads.markRead(thread, sequence);
     else reads.markRead(thread, 0, [sequence]);
     heading.current?.focus({ preventScroll: true }); // the button disappears
   };

@@ -9,7 +9,7 @@ import type { MessagingClient } from '../../../lib/messaging/client';
 import type { Message } from '../../../lib/messaging/message';
 import { shouldResend } from '../../../lib/messaging/outbox';
 import type { Space } from '../../../lib/messaging/space';
-import { hasCode, retry, retryDelayMs } from '../../../lib/messaging/transport';
+import { retry, retryDelayMs } from '../../../lib/messaging/transport';
 import type { ChatLine } from '../../../lib/wire';
 import { c } from '../../../ui/text/calls';
 import type { Shell } from '../shell';
@@ -78,8 +78,7 @@ export class ChatQueue {
   /** Posts one message of a copy. */
   private async submitPart(space: Space, thread: number, { content, ...part }: Part): Promise<Message> {
     const { sequence } = await space.writer.prepare<{ sequence: number }>({ purpose: 'message', message: part.id, thread }, content, (sealed, epoch) =>
-      this.client.services.transport.attempt('POST', `/spaces/${space.id}/calls/${thread}/chat`, { ...part, epoch, content: sealed }))()
-      .catch((e: unknown) => { throw hasCode(e, 'not_found') ? new Failure('unavailable') : e; }); // a node of an earlier release
+      this.client.services.transport.attempt('POST', `/spaces/${space.id}/calls/${thread}/chat`, { ...part, epoch, content: sealed }))();
     return space.fetchMessage(sequence);
   }
 }

@@ -70,10 +70,6 @@ export class Phone {
     return this.dial(space.id, false, async () => {
       const [{ room, link }] = await Promise.all([this.app.meetings.createShared(space.id), retry(() => space.writer.fetchSendingKey())]);
       const state = await this.postCard(space, link);
-      if (!state) {
-        await this.client.send(space, { text: '', meeting: link });
-        return void this.app.navigation.joinCall(link, { camera, microphone: true });
-      }
       const call = this.log.getCall(space.id, Number(state.sequence));
       call.offerState(state);
       await this.enter(call, parseLink(await call.loadCard())?.room === room, camera);
@@ -118,12 +114,10 @@ export class Phone {
     this.client.services.changed();
   }
 
-  /** Resolves to null if the node, or the installation that hosts the space, is of a release without calls. */
-  private postCard(space: Space, meeting: string): Promise<CallState | null> {
+  private postCard(space: Space, meeting: string): Promise<CallState> {
     const id = random();
     return retry(space.writer.prepare({ purpose: 'message', message: id }, { text: '', meeting, call: { kind: 'card' } }, (content, epoch) =>
       this.client.services.transport.attempt<CallState>('POST', `/spaces/${space.id}/calls`, { id, epoch, content }).catch((e: unknown) => {
-        if (hasCode(e, 'not_found')) return null;
         throw hasCode(e, 'rate_limited') ? new Failure('too_many_calls') : e;
       })));
   }

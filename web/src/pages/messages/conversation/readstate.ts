@@ -38,15 +38,13 @@ function markArrival(viewport: Viewport, { sequence }: Message): void {
 }
 
 function markShown(viewport: Viewport, lastShown = viewport.lastShown): void {
-  const { space, space: { reads }, thread } = viewport.loader;
+  const { space: { reads }, thread } = viewport.loader;
   const unread = reads.findThread(thread);
   if (!unread || reads.held.has(thread) || document.hidden || !document.hasFocus()) return;
   const { firstShown } = viewport;
   if (firstShown <= unread.first) {
-    // With one position for the space, the end of the history also covers the replies after it.
-    const read = !reads.isPerThread && lastShown === space.timeline(thread).messages.at(-1)?.sequence ? unread.last : lastShown;
-    if (read >= unread.first) reads.markRead(thread, read);
-  } else if (reads.isPerThread) {
+    if (lastShown >= unread.first) reads.markRead(thread, lastShown);
+  } else {
     const shown = reads.snapshot.mentions.filter((entry) => entry.thread === thread && entry.sequence >= firstShown && entry.sequence <= lastShown);
     if (shown.length > 0) reads.markRead(thread, 0, shown.map(({ sequence }) => sequence));
   }
@@ -54,6 +52,6 @@ function markShown(viewport: Viewport, lastShown = viewport.lastShown): void {
 
 /** The entries of a message's menu. Own messages are never unread. */
 export function listReadActions(messaging: Messaging, { reads }: Space, { sender, thread, sequence }: Message): MenuEntry[] {
-  if (sender === messaging.client.account || !reads.isPerThread) return [];
+  if (sender === messaging.client.account) return [];
   return [{ label: activityText('markUnread'), action: 'mark-unread', glyph: 'eyeOff', run: () => void runAction(messaging, reads.markUnread(thread, sequence)) }];
 }

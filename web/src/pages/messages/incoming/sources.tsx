@@ -23,15 +23,14 @@ interface SourceList {
   readonly sources: readonly Source[];
 }
 
-/** An appliance or a KMS of an earlier release has no sources of the kind. */
 async function loadSources({ app, client }: Messaging, space: Space, mail: boolean): Promise<SourceList> {
-  const ignoreCodes = (...codes: string[]) => (e: unknown): null => {
-    if (codes.some((code) => hasCode(e, code))) return null;
+  const ignoreCode = (code: string) => (e: unknown): null => {
+    if (hasCode(e, code)) return null;
     throw e;
   };
   const [inbound, listed] = await Promise.all([
-    client.services.transport.call<{ url: string }>('GET', '/inbound').catch(ignoreCodes('feature_disabled', 'not_found')),
-    app.account.keys.listSources(space.resource, mail).catch(ignoreCodes('bad_request', 'forbidden')),
+    client.services.transport.call<{ url: string }>('GET', '/inbound').catch(ignoreCode('feature_disabled')),
+    app.account.keys.listSources(space.resource, mail).catch(ignoreCode('forbidden')),
   ]);
   return { endpoint: (inbound && listed && (mail ? listed.mailDomain : inbound.url)) ?? '', sources: listed?.sources ?? [] };
 }

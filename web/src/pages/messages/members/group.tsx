@@ -36,7 +36,7 @@ async function saveGroup({ app, client }: Messaging, space: Space, group: string
 
 function describeRefusal(error: unknown): { summary: string; detail: string } {
   const { code } = failureOf(error);
-  const isExplained = code === 'conflict' || code === 'forbidden' || code === 'bad_request';
+  const isExplained = code === 'conflict' || code === 'forbidden';
   return { summary: isExplained ? memberText(`refused.${code}`) : describeError(code), detail: '' };
 }
 
@@ -71,7 +71,7 @@ function FollowDialog({ space }: { space: Space }): VNode {
   );
 }
 
-/** Counts the members whom the KMS lists and the appliance does not. A KMS of version 0.5.0 adds joiners despite contact rules. */
+/** Counts the members whom the KMS lists and the appliance does not. They are being added, or were added by version 0.5.0 despite a contact rule. */
 function countUnreached({ members, info }: Space): number {
   return ((members.isPaged ? members.pages.summary?.memberCount : members.current?.length) ?? 0) - info.members;
 }

@@ -30,12 +30,9 @@ export async function searchMembers(client: MessagingClient, space: Space, text:
   const known = [...candidates].filter((account) => matchesMember(client, account, text))
     .sort((a, b) => nameOf(client, a).localeCompare(nameOf(client, b)));
   const members = new Map<string, SelectedMember>();
-  let previousFirst: string | undefined;
   let partial = true;
   for (let page = 0; partial && page < maxDirectoryPages && members.size < enoughMembers; page++) {
     const people = await client.directory.findMany(text, page * maxFound);
-    if (page > 0 && people[0]?.account === previousFirst) break; // an identity service of version 0.4.0 ignores the offset
-    previousFirst = people[0]?.account;
     partial = people.length === maxFound;
     const authIds = [...new Set([...people.map(({ account }) => account), ...(page === 0 ? known.slice(0, maxFound) : [])])];
     for (const member of await pages.select({ authIds })) members.set(member.account, member);

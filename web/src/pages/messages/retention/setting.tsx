@@ -66,10 +66,9 @@ function RetentionDialog({ space, current }: { space: Space; current: wire.Reten
   // The appliance decides whether the period becomes shorter, because it may have changed meanwhile.
   const submit = (): Promise<void> => savePeriod(false).catch(async (e: unknown) => {
     if (!hasCode(e, 'conflict')) throw e;
-    // A node that has not been upgraded cannot count.
-    const loss = await messaging.client.services.transport.call<{ messages: number }>('GET', `/spaces/${space.id}/settings/retention/preview?days=${days}`).catch(() => null);
+    const loss = await messaging.client.services.transport.call<{ messages: number }>('GET', `/spaces/${space.id}/settings/retention/preview?days=${days}`);
     const text = r('shorten.text', { period: formatDays(days || defaultDays) });
-    const message = loss ? r('shorten.count', { text, count: loss.messages.toLocaleString(language()) }) : text;
+    const message = r('shorten.count', { text, count: loss.messages.toLocaleString(language()) });
     confirmRemoval(messaging, { title: r('shorten.title'), message, label: r('shorten'), run: () => savePeriod(true) });
   });
   const range = r('range', { min: formatDays(minDays), max: formatDays(maxDays) });

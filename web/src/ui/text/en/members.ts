@@ -28,5 +28,4 @@ export default {
   'unfollow.text': 'The present members stay, even if they leave the group later.',
   'refused.conflict': 'This group has more than 10,000 members, or no longer exists.',
   'refused.forbidden': 'Only a permanent moderator can choose the group. Ask an administrator.',
-  'refused.bad_request': 'Your organization’s server does not support groups. Ask an administrator.',
 };

@@ -26,6 +26,4 @@ export default {
   'hint.poll_limit': 'Delete an earlier poll, or ask a host to.',
   'error.poll_closed': 'Your vote was not accepted.',
   'hint.poll_closed': 'The poll has ended, or you have already voted.',
-  'error.poll_unsupported': 'This server does not support polls.',
-  'hint.poll_unsupported': 'Try again after it has been upgraded.',
 };

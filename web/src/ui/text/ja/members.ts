@@ -30,5 +30,4 @@ export default {
   'unfollow.text': '現在のメンバーは、今後グループから外れてもスペースに残ります。',
   'refused.conflict': 'このグループはメンバーが 10,000 人を超えているか、すでに削除されています。',
   'refused.forbidden': 'グループを選べるのは正式なモデレーターだけです。管理者に問い合わせてください。',
-  'refused.bad_request': '組織のサーバーがグループ連携に対応していません。管理者に問い合わせてください。',
 } satisfies typeof english;

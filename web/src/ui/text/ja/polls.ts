@@ -28,6 +28,4 @@ export default {
   'hint.poll_limit': '以前の投票を削除するか、ホストに削除を依頼してください。',
   'error.poll_closed': '投票を受け付けられませんでした。',
   'hint.poll_closed': 'すでに締め切られているか、投票済みです。',
-  'error.poll_unsupported': 'このサーバーは投票に対応していません。',
-  'hint.poll_unsupported': 'サーバーの更新後に、もう一度お試しください。',
 } satisfies typeof english;
