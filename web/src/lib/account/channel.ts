@@ -1,8 +1,6 @@
 // The secure channel to a service of the customer's (docs/reference/kms-protocol.md §3):
 // who it is, the handshake, and the sealing of texts. Carries nothing itself.
 
-import { expand, extract } from '@noble/hashes/hkdf.js';
-import { sha256 as sha256Hash } from '@noble/hashes/sha2.js';
 import { Failure } from '../api';
 import { bytes16, concat, equal, integer, malformed, Reader, sha256, utf8 } from './bytes';
 import type { Bytes } from './bytes';
@@ -105,20 +103,20 @@ interface Half { key: CryptoKey; iv: Bytes }
 export async function derive(service: Service, staticSecret: Bytes, ephemeralSecret: Bytes, opening: Bytes, unconfirmed: Bytes) {
   const parts = [opening, unconfirmed].flatMap((p) => [integer(p.length, 4), p]);
   const transcript = await sha256(concat(label(service, 'transcript'), zero, ...parts));
-  const prk = extract(sha256Hash, ephemeralSecret, staticSecret);
-  for (const b of [staticSecret, ephemeralSecret]) b.fill(0);
-  const k = (name: string, length: number) => expand(sha256Hash, prk, concat(label(service, name), zero, transcript), length) as Bytes;
+  const ikm = await subtle.importKey('raw', ephemeralSecret, 'HKDF', false, ['deriveBits']);
+  const k = async (name: string, length: number) => new Uint8Array(
+    await subtle.deriveBits({ name: 'HKDF', hash: 'SHA-256', salt: staticSecret, info: concat(label(service, name), zero, transcript) }, ikm, 8 * length));
   const half = async (name: string): Promise<Half> => {
-    const raw = k(`${name} key`, 32);
+    const raw = await k(`${name} key`, 32);
     const key = await subtle.importKey('raw', raw, 'AES-GCM', false, ['encrypt', 'decrypt']);
     raw.fill(0);
-    return { key, iv: k(`${name} iv`, 12) };
+    return { key, iv: await k(`${name} iv`, 12) };
   };
   const keys = {
-    confirm: k('confirm', 32), binding: k('binding', 32),
+    confirm: await k('confirm', 32), binding: await k('binding', 32),
     toService: await half('to kms'), toClient: await half('to client'), // named so for every service
   };
-  prk.fill(0);
+  for (const b of [staticSecret, ephemeralSecret]) b.fill(0);
   return keys;
 }
 
