@@ -181,3 +181,15 @@ func Reencode(b []byte, version int) ([]byte, error) {
 	encoded, err := st.encode(0)
 	return encoded.b, err
 }
+
+// LacksAudioFeedback reports for each endpoint of a Handover whether it has declined transport-cc for audio.
+func LacksAudioFeedback(t testing.TB, h Handover) (declined []bool) {
+	st, err := decodeHandover(h.b)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, e := range st.Endpoints {
+		declined = append(declined, e.Peer.Extensions.AudioLacksTransportCC)
+	}
+	return declined
+}

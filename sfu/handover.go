@@ -44,7 +44,7 @@ func NewHandover(b []byte) Handover { return Handover{b: b} }
 func (h Handover) Expose() []byte { return h.b }
 
 // ICE returns the ICE-only copy of the same export. It is empty, and refused by Import, if h is
-// malformed or has the oldest layout.
+// malformed.
 func (h Handover) ICE() Handover {
 	if state := findICEState(h.b); state != nil {
 		return Handover{b: encodeICEOnly(state)}
@@ -120,7 +120,7 @@ func (c *Conference) Export(ctx context.Context, mode HandoverMode) (Handover, e
 	if err != nil {
 		return Handover{}, err
 	}
-	st.Version = st.chooseVersion(conf.succession.readsTrailer(c.node))
+	st.Version = versionTrailer
 	h, err := st.encode(conf.succession.lastSize)
 	if h.copy = number; err != nil {
 		return Handover{}, err

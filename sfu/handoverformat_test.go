@@ -1,7 +1,6 @@
 package sfu_test
 
 import (
-	"encoding/binary"
 	"slices"
 	"testing"
 
@@ -9,18 +8,10 @@ import (
 	"github.com/sotto-edge/sotto/sfu"
 )
 
-// Only a conference that needs version 14 is written in it, and it still needs it after a takeover.
 func TestHandoverKeepsDeclinedAudioFeedback(t *testing.T) {
 	f, g := pair(t)
-	expectVersion := func(f *fixture, want uint64) {
-		t.Helper()
-		if got := binary.BigEndian.Uint64(f.export(sfu.Copy).Expose()); got != want {
-			t.Fatalf("version %d, want %d", got, want)
-		}
-	}
 	a := f.join("a", mic, camera)
 	a.answer(1)
-	expectVersion(f, 12)
 
 	b := f.join("b", mic, camera)
 	offer := b.offer(1)
@@ -31,9 +22,10 @@ func TestHandoverKeepsDeclinedAudioFeedback(t *testing.T) {
 			}
 		}
 	})
-	expectVersion(f, 14)
 	if endpoints := f.handOver(g); len(endpoints) != 2 {
 		t.Fatalf("%d endpoints after the takeover", len(endpoints))
 	}
-	expectVersion(g, 14)
+	if got := sfu.LacksAudioFeedback(t, g.export(sfu.Copy)); !slices.Equal(got, []bool{false, true}) {
+		t.Errorf("declined after the takeover: %v", got)
+	}
 }

@@ -9,7 +9,6 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/plain"
 	"github.com/sotto-edge/sotto/internal/system/bufpool"
-	"github.com/sotto-edge/sotto/sfu/forward"
 )
 
 // The released layouts of a Handover. They are positional, so neither they nor the Code methods of
@@ -19,32 +18,14 @@ import (
 // ICE state of the sessions, and a flag that says whether the media state follows. Everything before the
 // flag is free of SRTP keys and of values that change with time or packets. For each version, testdata
 // has files to restore (go test ./bench/failover -run WriteGolden -golden).
+//
+// A node writes only versionTrailer. Release 1.2.0 also writes the other versions.
 const (
-	versionFixedSize     = 11 // is only read
 	versionVarints       = 12
 	versionData          = 13 // adds DTLS and data channels
 	versionAudioFeedback = 14 // adds forward.Extensions.AudioLacksTransportCC
 	versionTrailer       = 15 // is versionData with the trailer
 )
-
-// chooseVersion returns versionTrailer for a node that reads it, and otherwise the oldest version that
-// has all that the conference requires. A node that is too old for that refuses it.
-func (s *conferenceState) chooseVersion(readsTrailer bool) int {
-	if s.Media && (readsTrailer || s.requiresTrailer()) {
-		return versionTrailer
-	}
-	version := versionVarints
-	for i := range s.Endpoints {
-		e := &s.Endpoints[i]
-		if e.Peer.Extensions.AudioLacksTransportCC {
-			return versionAudioFeedback
-		}
-		if _, shared := e.decodeReference(); shared || len(e.DTLS) > 0 {
-			version = versionData
-		}
-	}
-	return version
-}
 
 // encode serializes the state. A good guess of its size avoids leaving keys in outgrown buffers.
 func (s *conferenceState) encode(size int) (Handover, error) {
@@ -67,8 +48,8 @@ func decodeHandover(b []byte) (*conferenceState, error) {
 		err = s.readTrailer(r)
 	}
 	switch err = cmp.Or(err, r.End()); {
-	case len(b) >= 8 && (s.Version < versionFixedSize || s.Version > versionTrailer):
-		return nil, fmt.Errorf("%w: version %d, this node reads %d to %d", ErrState, s.Version, versionFixedSize, versionTrailer)
+	case len(b) >= 8 && (s.Version < versionVarints || s.Version > versionTrailer):
+		return nil, fmt.Errorf("%w: version %d, this node reads %d to %d", ErrState, s.Version, versionVarints, versionTrailer)
 	case err != nil:
 		return nil, fmt.Errorf("%w: %w", ErrState, err)
 	case !s.valid():
@@ -94,19 +75,15 @@ func findICEState(b []byte) []byte {
 	return b[8 : len(b)-len(r.Bytes())]
 }
 
-// encodeICEOnly makes a Handover of a result of findICEState, in a version that every standby reads.
+// encodeICEOnly makes a Handover of a result of findICEState. It has no media state and an empty trailer.
 func encodeICEOnly(state []byte) []byte {
-	return slices.Concat(binary.BigEndian.AppendUint64(nil, versionVarints), state, []byte{0})
+	return slices.Concat(binary.BigEndian.AppendUint64(nil, versionTrailer), state, []byte{0, 0})
 }
 
 // code describes everything before the trailer.
 func (s *conferenceState) code(c *plain.Coder) {
-	switch plain.Int(c, &s.Version); {
-	case s.Version < versionFixedSize || s.Version > versionTrailer:
+	if plain.Int(c, &s.Version); s.Version < versionVarints || s.Version > versionTrailer {
 		c.Fail()
-		return
-	case s.Version == versionFixedSize:
-		s.codeVersion11(c)
 		return
 	}
 	c.UseVarints()
@@ -143,47 +120,6 @@ func (s *conferenceState) code(c *plain.Coder) {
 	c.Blob(&s.Bridge)
 }
 
-// codeVersion11 reads the format that has fixed-size integers and neither an ICE blob nor tables.
-func (s *conferenceState) codeVersion11(c *plain.Coder) {
-	s.Media, s.Rankings = true, []ranking{{}}
-	plain.Text(c, &s.ID)
-	plain.Int(c, &s.Lease)
-	plain.Int(c, &s.SpeakerN)
-	plain.List(c, &s.Endpoints, s.codeEndpoint)
-	for i := range s.Endpoints {
-		e := &s.Endpoints[i]
-		s.Sessions = append(s.Sessions, sessionState{Participant: e.ID, ID: e.Session, Transport: e.Transport})
-	}
-}
-
-func codeTrackOfVersion11(c *plain.Coder, t *forward.TrackState) {
-	plain.Text(c, &t.MID)
-	plain.Int(c, &t.Kind)
-	plain.Int(c, &t.Codec)
-	plain.List(c, &t.Codecs, func(c *plain.Coder, m *forward.CodecMap) {
-		plain.Int(c, &m.Codec)
-		plain.Int(c, &m.PayloadType)
-		plain.Int(c, &m.RTX)
-		plain.Int(c, &m.FEC)
-	})
-	plain.List(c, &t.RIDs, plain.Text[string])
-	plain.List(c, &t.SSRCs, plain.Int[uint32])
-	plain.Int(c, &t.RTX)
-	c.Bool(&t.Muted)
-	c.Bool(&t.Live)
-	plain.List(c, &t.Layers, func(c *plain.Coder, l *forward.LayerState) {
-		c.Bool(&l.Bound)
-		plain.Int(c, &l.SSRC)
-		plain.Int(c, &l.RTX)
-		c.Blob(&l.Reception)
-		c.Blob(&l.Structure)
-		plain.Int(c, &l.Age)
-	})
-	if len(t.Layers) == 0 || len(t.Layers) > forward.MaxLayers {
-		c.Fail()
-	}
-}
-
 // codeNested codes a blob that a reader can skip, of about size bytes.
 func codeNested(c *plain.Coder, size int, code func(*plain.Coder)) {
 	var inner *plain.Coder
@@ -203,17 +139,6 @@ func codeNested(c *plain.Coder, size int, code func(*plain.Coder)) {
 		c.NestedBlob(&blob, inner.Parts())
 		bufpool.Put(blob)
 	}
-}
-
-// codeTrack codes a reference to a track, which version 11 spells out.
-func (s *conferenceState) codeTrack(c *plain.Coder, index *int) {
-	if s.Version >= versionVarints {
-		plain.Int(c, index)
-		return
-	}
-	var id TrackID
-	plain.Text(c, &id)
-	*index, s.Tracks = len(s.Tracks), append(s.Tracks, id)
 }
 
 func (s *conferenceState) codeEndpoint(c *plain.Coder, e *endpointState) {
@@ -241,10 +166,9 @@ func (s *conferenceState) codeEndpoint(c *plain.Coder, e *endpointState) {
 	plain.Text(c, &e.Pwd)
 	plain.Text(c, &e.Client.Algorithm)
 	plain.Text(c, &e.Client.Value)
-	if e.Peer.Code(c); s.Version >= versionVarints {
-		plain.Int(c, &e.Peer.Estimate)
-		plain.Int(c, &e.Peer.Skips)
-	}
+	e.Peer.Code(c)
+	plain.Int(c, &e.Peer.Estimate)
+	plain.Int(c, &e.Peer.Skips)
 	if s.Version == versionAudioFeedback {
 		c.Bool(&e.Peer.Extensions.AudioLacksTransportCC)
 	}
@@ -255,9 +179,7 @@ func (s *conferenceState) codeEndpoint(c *plain.Coder, e *endpointState) {
 		c.Bool(&p.Simulcast)
 		c.Bool(&p.Encrypted)
 		c.Bool(&p.Muted)
-		if c.Bool(&p.Open); p.Open && s.Version == versionFixedSize {
-			codeTrackOfVersion11(c, &p.Track)
-		} else if p.Open {
+		if c.Bool(&p.Open); p.Open {
 			p.Track.Code(c)
 		}
 	})
@@ -268,27 +190,23 @@ func (s *conferenceState) codeEndpoint(c *plain.Coder, e *endpointState) {
 		plain.Int(c, &x.Own)
 		c.Bool(&x.Negotiated)
 		c.Bool(&x.Deferred)
-		s.codeTrack(c, &x.Track)
+		plain.Int(c, &x.Track)
 		if c.Bool(&x.Slot); x.Slot {
 			x.Leg.Code(c)
 		}
-		if s.Version >= versionVarints {
-			c.Bool(&x.Paused)
-			c.Bool(&x.Lost)
-		}
+		c.Bool(&x.Paused)
+		c.Bool(&x.Lost)
 	})
-	plain.List(c, &e.Subscribed, s.codeTrack)
+	plain.List(c, &e.Subscribed, plain.Int[int])
 	plain.List(c, &e.Views, func(c *plain.Coder, v *viewState) {
-		s.codeTrack(c, &v.Track)
+		plain.Int(c, &v.Track)
 		plain.Int(c, &v.Width)
 		plain.Int(c, &v.Height)
 		c.Bool(&v.Pinned)
 	})
 	plain.Int(c, &e.Videos)
-	if s.Version >= versionVarints {
-		plain.Int(c, &e.SpeakerRank)
-		plain.Int(c, &e.Ranking)
-	}
+	plain.Int(c, &e.SpeakerRank)
+	plain.Int(c, &e.Ranking)
 	if s.Version >= versionData {
 		c.Blob(&e.DTLS)
 		c.Blob(&e.Data)

@@ -42,10 +42,6 @@ func declareEndpointField[T comparable](tag int, required bool, code func(*plain
 	}}
 }
 
-func (s *conferenceState) requiresTrailer() bool {
-	return slices.ContainsFunc(trailerFields, func(f trailerField) bool { return f.required && f.isSet(s) })
-}
-
 func (s *conferenceState) writeTrailer(w *plain.Coder) {
 	for _, f := range trailerFields {
 		if f.isSet(s) {
@@ -74,13 +70,4 @@ func (s *conferenceState) readTrailer(r *plain.Coder) error {
 			r.Blob(new([]byte))
 		}
 	}
-}
-
-// readsTrailer reports whether the conference's next owner has announced the trailer.
-func (s *succession) readsTrailer(n *Node) bool {
-	var standby string
-	if len(s.ranking.Successors) > 0 {
-		standby = s.ranking.Successors[0].ID
-	}
-	return n.cfg.Internal.ReadsTrailer != nil && n.cfg.Internal.ReadsTrailer(standby)
 }

@@ -123,9 +123,6 @@ type Config struct {
 		PollInterval time.Duration
 		// FindFirstJoin tells the age of a conference, which may have begun in another process.
 		FindFirstJoin func(conference string) (time.Time, bool)
-		// ReadsTrailer reports whether the next owner has announced that it reads the trailer of a
-		// Handover. It gets the ID of the first standby, or an empty one.
-		ReadsTrailer func(standby string) bool
 		// ConcurrentEvents lets the Observer get the events of different conferences at the same time.
 		ConcurrentEvents bool
 	}

@@ -91,8 +91,7 @@ func dropPartialTransports(endpoints []*endpoint) []*endpoint {
 }
 
 // In a Handover, every endpoint but the first has a placeholder for its session, and all have a
-// sharedReference in place of their data channels. A release without shared transports ignores the
-// reference: it continues the first endpoint, and reports the others as failed, so that they rejoin.
+// sharedReference in place of their data channels.
 const sharedReferencePrefix = "shared transport "
 
 type sharedReference struct {

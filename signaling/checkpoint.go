@@ -11,13 +11,13 @@ import (
 	"github.com/sotto-edge/sotto/sfu/transport"
 )
 
-// The versions of a Checkpoint. A node writes the oldest that suffices, so that one that has not been
-// upgraded yet can be its standby. Their layouts do not change: new state goes into roomFields.
+// The versions of a Checkpoint. Their layouts do not change: new state goes into roomFields.
 const (
-	oldestCheckpointVersion = 1
-	checkpointVersion       = 2 // adds telephones
-	// requiredFieldsVersion has the layout of version 2. The releases that would skip a required field refuse it.
-	requiredFieldsVersion = 3
+	oldestCheckpointVersion = 1 // release 1.2.0 writes it for a meeting without telephones
+	checkpointVersion       = 3 // is written, and has the layout of version 2
+	// separateFieldsVersion gives the fields a map of their own. It is only read, as long as release
+	// 1.2.0 can be a standby.
+	separateFieldsVersion = 4
 )
 
 // MaxCheckpointBytes limits a Checkpoint. To stay below it, Export leaves out the oldest events of
@@ -137,9 +137,9 @@ func readEnvelope(b []byte) (envelope, error) {
 	r := plain.NewReader(b)
 	e.code(r)
 	switch err := r.End(); {
-	case e.version < oldestCheckpointVersion || e.version > requiredFieldsVersion:
+	case e.version < oldestCheckpointVersion || e.version > separateFieldsVersion:
 		return envelope{}, fmt.Errorf("%w: it has version %d, and this release reads %d to %d",
-			ErrCheckpoint, e.version, oldestCheckpointVersion, requiredFieldsVersion)
+			ErrCheckpoint, e.version, oldestCheckpointVersion, separateFieldsVersion)
 	case err != nil:
 		return envelope{}, fmt.Errorf("%w: %w", ErrCheckpoint, err)
 	case e.room == "":

@@ -55,7 +55,7 @@ func TestCheckpointGolden(t *testing.T) {
 	if *updateCheckpoint {
 		writeGolden(t)
 	}
-	for version := oldestCheckpointVersion; version <= checkpointVersion; version++ {
+	for _, version := range []int{oldestCheckpointVersion, checkpointVersion} {
 		inBubble(t, nil, func(t *testing.T, p *nodePair) {
 			golden := readGolden(t, version, "bin")
 			r := restoreOffline(t, p, golden)
@@ -133,7 +133,7 @@ func TestMalformedCheckpointChangesNothing(t *testing.T) {
 		}
 		e, _ := readEnvelope(good.Expose())
 		newer, cut, foreign := e, e, e
-		newer.version, cut.state, foreign.room = requiredFieldsVersion+1, e.state[:len(e.state)-1], "another"
+		newer.version, cut.state, foreign.room = separateFieldsVersion+1, e.state[:len(e.state)-1], "another"
 		for want, b := range map[string][]byte{
 			"malformed":         nil,
 			"this release read": encodeEnvelope(newer),

@@ -2,7 +2,6 @@ package signaling
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 )
@@ -19,22 +18,16 @@ var roomFields = slices.Concat(
 	standingFields, reactionFields, vacancyFields, connectorReturnFields,
 )
 
-const (
-	// requiredMark makes a node that does not know a field refuse the checkpoint, so that it is not the
-	// meeting's standby. Every new field for keys, counters or admission must have it.
-	requiredMark = "!"
-	// fieldPrefix starts the key of a field in a fieldMap. It starts no breakout ID.
-	fieldPrefix = "#"
-)
+// requiredMark makes a node that does not know a field refuse the checkpoint, so that it is not the
+// meeting's standby. Every new field for keys, counters or admission must have it.
+const requiredMark = "!"
 
-// fieldMap is the checkpoint's map of active speakers by breakout ID, in which the named fields travel
-// too. A release without fields takes each for the speaker of a breakout that does not exist, and so can
-// still be the standby.
+// fieldMap has the values of the fields. A key is a field's name, followed by an ID if it has several values.
 type fieldMap map[string]string
 
-// captureFields returns a room's active speakers and fields. The room's lock is held.
+// captureFields returns a room's fields. The room's lock is held.
 func captureFields(r *room) fieldMap {
-	m := fieldMap(maps.Clone(r.speakers))
+	m := fieldMap{}
 	for _, f := range roomFields {
 		if f.capture != nil {
 			f.capture(r, fieldSlot{values: m, name: f.name})
@@ -45,11 +38,6 @@ func captureFields(r *room) fieldMap {
 
 // restore completes a room that has the rest of its roomState.
 func (m fieldMap) restore(r *room) {
-	for key, speaker := range m {
-		if !strings.HasPrefix(key, fieldPrefix) {
-			r.speakers[key] = speaker
-		}
-	}
 	for _, f := range roomFields {
 		f.restore(r, fieldSlot{values: m, name: f.name})
 	}
@@ -58,10 +46,10 @@ func (m fieldMap) restore(r *room) {
 // checkRequired fails if a required field is not among the known ones.
 func (m fieldMap) checkRequired(known []checkpointField) error {
 	for key := range m {
-		if !strings.HasPrefix(key, fieldPrefix+requiredMark) {
+		if !strings.HasPrefix(key, requiredMark) {
 			continue
 		}
-		name := strings.SplitAfterN(key[len(fieldPrefix):], "/", 2)[0]
+		name := strings.SplitAfterN(key, "/", 2)[0]
 		if !slices.ContainsFunc(known, func(f checkpointField) bool { return f.name == name }) {
 			return fmt.Errorf("this release does not know the required field %.64q; upgrade this node", name)
 		}
@@ -77,10 +65,10 @@ type fieldSlot struct {
 
 func (s fieldSlot) selectID(id string) fieldSlot { return fieldSlot{s.values, s.name, s.id + id} }
 
-func (s fieldSlot) set(text string) { s.values[fieldPrefix+s.name+s.id] = text }
+func (s fieldSlot) set(text string) { s.values[s.name+s.id] = text }
 
 func (s fieldSlot) get() (text string, ok bool) {
-	text, ok = s.values[fieldPrefix+s.name+s.id]
+	text, ok = s.values[s.name+s.id]
 	return text, ok
 }
 
@@ -119,9 +107,9 @@ func declareMap[M ~map[string]T, T any](name string, l layout[T], locate func(*r
 			l.write(s.selectID(id), &v)
 		}
 	}, func(r *room, s fieldSlot) {
-		m, prefix := M{}, fieldPrefix+name
+		m := M{}
 		for key := range s.values {
-			if id, ok := strings.CutPrefix(key, prefix); ok {
+			if id, ok := strings.CutPrefix(key, name); ok {
 				if v := new(T); l.read(s.selectID(id), v) {
 					m[id] = *v
 				}

@@ -49,7 +49,7 @@ func TestReleasedFieldsKeepTheirBytes(t *testing.T) {
 	now := time.Now()
 	st, w := labmust.Get(readRoomState(e.state, e.version, now))(t), plain.NewWriter(nil)
 	maps.DeleteFunc(st.fields, func(key, _ string) bool {
-		return strings.HasPrefix(key, "#rejoined/") || strings.HasPrefix(key, "#has-token/")
+		return strings.HasPrefix(key, "rejoined/") || strings.HasPrefix(key, "has-token/")
 	})
 	st.code(w, e.version, now)
 	e.state = w.Bytes()
@@ -82,9 +82,9 @@ func setKey(t *testing.T, b []byte, key, value string) Checkpoint {
 func TestUnknownOptionalFieldIsSkipped(t *testing.T) {
 	inBubble(t, nil, func(t *testing.T, p *nodePair) {
 		ann := p.member("Ann", true)
-		p.failOver(setKey(t, p.replicate().Expose(), "#future/p_1", "value"))
+		p.failOver(setKey(t, p.replicate().Expose(), "future/p_1", "value"))
 		ann.follow()
-		if bytes.Contains(p.export(sfu.Copy).Expose(), []byte("#future")) {
+		if bytes.Contains(p.export(sfu.Copy).Expose(), []byte("future")) {
 			t.Error("the node passes on state that it does not keep up to date")
 		}
 	})
@@ -94,7 +94,7 @@ func TestUnknownRequiredFieldIsRefused(t *testing.T) {
 	inBubble(t, nil, func(t *testing.T, p *nodePair) {
 		p.member("Ann", true)
 		known := p.export(sfu.Copy)
-		later := setKey(t, known.Expose(), "#!future/p_1", "value")
+		later := setKey(t, known.Expose(), "!future/p_1", "value")
 		_, importErr := NewHandovers(p.other).Import(t.Context(), later)
 		standby := labmust.Get(NewHandovers(p.other).Import(t.Context(), known))(t) // the refusal has left no copy
 		defer standby.Close()
@@ -106,21 +106,17 @@ func TestUnknownRequiredFieldIsRefused(t *testing.T) {
 	})
 }
 
-// Releases up to 1.1.0 do not know the mark of a required field, and refuse the version instead.
-func TestRequiredFieldRaisesTheVersion(t *testing.T) {
-	inBubble(t, nil, func(t *testing.T, p *nodePair) {
-		ann := p.member("Ann", true)
-		e := labmust.Get(readEnvelope(p.replicate().Expose()))(t)
-		st := labmust.Get(readRoomState(e.state, e.version, time.Now()))(t)
-		w := plain.NewWriter(nil)
-		st.code(w, requiredFieldsVersion, time.Now())
-		st.fields = fieldMap{"#!future": "value"}
-		if e.state, e.version = w.Bytes(), st.chooseVersion(); e.version != 3 {
-			t.Fatalf("version %d", e.version)
-		}
-		p.failOver(NewCheckpoint(encodeEnvelope(e)))
-		ann.follow()
-	})
+// The next release can write the fields apart from the speakers.
+func TestSeparateFieldsAreRead(t *testing.T) {
+	now, shared := time.Now(), labmust.Get(readEnvelope(readTestdata(t, "checkpoint-fields.bin")))(t)
+	st, w := labmust.Get(readRoomState(shared.state, shared.version, now))(t), plain.NewWriter(nil)
+	st.speakers["breakout"] = "p_1"
+	st.code(w, separateFieldsVersion, now)
+	e := labmust.Get(readEnvelope(encodeEnvelope(envelope{version: separateFieldsVersion, room: shared.room, state: w.Bytes()})))(t)
+	got := labmust.Get(readRoomState(e.state, e.version, now))(t)
+	if !maps.Equal(got.speakers, st.speakers) || !maps.Equal(got.fields, st.fields) {
+		t.Errorf("read the speakers %v and %d of %d fields", got.speakers, len(got.fields), len(st.fields))
+	}
 }
 
 func TestRequiredFieldNeedsItsOwnDeclaration(t *testing.T) {
@@ -156,7 +152,7 @@ func TestFieldNamesDoNotOverlap(t *testing.T) {
 
 func TestLayoutsOfRelease110AreRead(t *testing.T) {
 	r := newRoom(&Service{}, "room")
-	fieldMap{"#cut-off": "1", "#owner": " space former", "#colleagues": string(wire.ColleaguesAdmit)}.restore(r)
+	fieldMap{"cut-off": "1", "owner": " space former", "colleagues": string(wire.ColleaguesAdmit)}.restore(r)
 	a := &r.admission
 	if record, ok := a.removals.Find("former"); !ok || record.Cause != removal.Cause(grant.MembershipEnded) {
 		t.Errorf("the former member has the record %+v", record)
@@ -180,6 +176,6 @@ func FuzzCheckpointField(f *testing.F) {
 	f.Fuzz(func(t *testing.T, i uint8, value string) {
 		c := setKey(t, golden, keys[int(i)%len(keys)], value[:min(len(value), limit)])
 		_, state := rewriteCheckpoint(t, labmust.Get(readEnvelope(c.Expose()))(t))
-		labmust.Get(readRoomState(state, e.version, time.Now()))(t)
+		labmust.Get(readRoomState(state, checkpointVersion, time.Now()))(t)
 	})
 }

@@ -28,7 +28,6 @@ type export struct {
 	sessions int
 	state    []byte
 	parts    []plain.Part // of state
-	version  int          // of the format
 	err      error
 }
 
@@ -50,7 +49,7 @@ func (m *Meeting) Export(ctx context.Context, mode sfu.HandoverMode) (Checkpoint
 	if !m.Movable() {
 		return Checkpoint{}, ErrNotMovable
 	}
-	x := &export{mode: mode, version: oldestCheckpointVersion, taken: make(chan struct{})}
+	x := &export{mode: mode, taken: make(chan struct{})}
 	media, err := m.exportMedia(ctx, x)
 	if r.departed.Load() {
 		m.leaveTable()
@@ -135,14 +134,14 @@ func (m *Meeting) takeState() {
 	if x.mode != sfu.ICEOnly {
 		w := plain.NewWriter(bufpool.Get(m.lastSize + m.lastSize/8))
 		w.TrackParts()
-		x.version = writeRoomState(w, r, time.Now())
+		writeRoomState(w, r, time.Now())
 		x.state, x.parts, x.err = w.Bytes(), w.Parts(), w.Err()
 		m.lastSize = len(x.state)
 	}
 }
 
 func (m *Meeting) assembleCheckpoint(x *export, media sfu.Handover) (Checkpoint, error) {
-	e := envelope{version: x.version, room: m.room.id, sessions: uint32(x.sessions), media: media.Expose(), state: x.state, mediaParts: media.Internal.Parts, stateParts: x.parts}
+	e := envelope{version: checkpointVersion, room: m.room.id, sessions: uint32(x.sessions), media: media.Expose(), state: x.state, mediaParts: media.Internal.Parts, stateParts: x.parts}
 	w := plain.NewWriter(bufpool.Get(len(e.room) + len(e.media) + len(e.state) + 32))
 	w.TrackParts()
 	if e.code(w); len(w.Bytes()) > MaxCheckpointBytes {
@@ -154,23 +153,21 @@ func (m *Meeting) assembleCheckpoint(x *export, media sfu.Handover) (Checkpoint,
 }
 
 // writeRoomState encodes a room. The room's lock is held.
-func writeRoomState(w *plain.Coder, r *room, now time.Time) (version int) {
+func writeRoomState(w *plain.Coder, r *room, now time.Time) {
 	r.lobby.decisions.Expire(now)
 	st, size := captureRoom(r, queuedBytes+wire.MaxFrameBytes)
 	if size > maxStateBytes/2 {
 		st, _ = captureRoom(r, maxStateBytes/2/len(r.seated))
 	}
-	version = st.chooseVersion()
-	st.code(w, version, now)
+	st.code(w, checkpointVersion, now)
 	recycleSessionList(st.sessions)
-	return version
 }
 
 // captureRoom returns the state of a room with at most logBytes of events and as much of replies
 // for each session, and the size of all those.
 func captureRoom(r *room, logBytes int) (*roomState, int) {
 	st := &roomState{
-		closed: r.closed, fields: captureFields(r), recording: r.recording, metadata: r.metadata, group: r.encryption.group,
+		closed: r.closed, speakers: r.speakers, fields: captureFields(r), recording: r.recording, metadata: r.metadata, group: r.encryption.group,
 		lobby: r.lobby.queue, chat: r.chat.log, restrictions: r.chat.restrictions, decisions: r.lobby.decisions,
 		reactions: r.reactions.board, breakouts: r.breakouts.set, broadcast: r.broadcast.state,
 		sessions: slices.Grow(getSessionList(), len(r.seated)),

@@ -55,6 +55,7 @@ func newRestoration(s *Service, id string, st *roomState, endpoints map[sfu.Part
 	}
 	x.restoreViewers()
 	x.restoreGroup()
+	maps.Copy(r.speakers, st.speakers)
 	st.fields.restore(r)
 	if r.starter.principal == nil && r.recording.Active { // from an earlier release
 		r.starter.noteState(r.recording)

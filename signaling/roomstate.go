@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -26,6 +27,7 @@ import (
 // an export it shares memory with the room, and is written under the room's lock.
 type roomState struct {
 	closed       bool
+	speakers     map[string]string // by breakout ID
 	fields       fieldMap
 	recording    wire.RecordingState
 	metadata     string
@@ -104,24 +106,16 @@ type replyState struct {
 	frame []byte
 }
 
-// chooseVersion returns the oldest format that holds the state.
-func (st *roomState) chooseVersion() int {
-	if st.fields.checkRequired(nil) != nil {
-		return requiredFieldsVersion
-	}
-	if st.decisions.HasSponsor() ||
-		slices.ContainsFunc(st.sessions, func(s sessionState) bool { return s.principal.telephone.is }) ||
-		slices.ContainsFunc(st.lobby.Knockers(), func(k wire.Knocker) bool { return k.Telephone }) {
-		return checkpointVersion
-	}
-	return oldestCheckpointVersion
-}
-
 func (st *roomState) code(c *plain.Coder, version int, now time.Time) {
 	c.SetVersion(version)
 	c.UseVarints()
 	c.Bool(&st.closed)
-	coding.Map(c, (*map[string]string)(&st.fields), plain.Text[string])
+	if c.Before(separateFieldsVersion) {
+		st.codeSharedMap(c)
+	} else {
+		coding.Map(c, &st.speakers, plain.Text[string])
+		coding.Map(c, (*map[string]string)(&st.fields), plain.Text[string])
+	}
 	c.Bool(&st.recording.Active)
 	plain.Int(c, &st.recording.Since)
 	plain.Text(c, &st.recording.By)
@@ -162,6 +156,35 @@ func (st *roomState) code(c *plain.Coder, version int, now time.Time) {
 		}
 	})
 	plain.List(c, &st.sessions, func(c *plain.Coder, s *sessionState) { s.code(c, now) })
+}
+
+// codeSharedMap codes the speakers and the fields as one map.
+func (st *roomState) codeSharedMap(c *plain.Coder) {
+	const fieldPrefix = "#" // starts no breakout ID
+	type entry struct{ key, value string }
+	entries := make([]entry, 0, len(st.speakers)+len(st.fields))
+	for breakoutID, speaker := range st.speakers {
+		entries = append(entries, entry{breakoutID, speaker})
+	}
+	for key, value := range st.fields {
+		entries = append(entries, entry{fieldPrefix + key, value})
+	}
+	slices.SortFunc(entries, func(a, b entry) int { return strings.Compare(a.key, b.key) })
+	plain.List(c, &entries, func(c *plain.Coder, e *entry) {
+		plain.Text(c, &e.key)
+		plain.Text(c, &e.value)
+	})
+	if !c.Reading() {
+		return
+	}
+	st.speakers, st.fields = map[string]string{}, make(fieldMap, len(entries))
+	for _, e := range entries {
+		if key, isField := strings.CutPrefix(e.key, fieldPrefix); isField {
+			st.fields[key] = e.value
+		} else {
+			st.speakers[key] = e.value
+		}
+	}
 }
 
 func (s *sessionState) code(c *plain.Coder, now time.Time) {

@@ -85,9 +85,6 @@ func TestTelephonesMoveWithTheMeeting(t *testing.T) {
 			host := p.encrypting("Ann", true)
 			host.createGroup()
 			must[*wire.SetDoorOK](host, &wire.SetDoor{Door: wire.Door{Lobby: true}})
-			if e, _ := readEnvelope(p.export(sfu.Copy).Expose()); e.version != 1 {
-				t.Errorf("without telephones, an older standby cannot read version %d", e.version)
-			}
 			addTelephone(p, host)
 			before := dumpRoom(p.meeting().room, groupExtension)
 			after := dumpRoom(p.move().room, 0)

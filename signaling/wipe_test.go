@@ -10,7 +10,7 @@ import (
 func TestWipeAffectsOnlyItsCheckpoint(t *testing.T) {
 	m := &Meeting{room: &room{id: "room"}}
 	assemble := func(keys []byte) Checkpoint {
-		c, err := m.assembleCheckpoint(&export{version: checkpointVersion, sessions: 3}, sfu.NewHandover(keys))
+		c, err := m.assembleCheckpoint(&export{sessions: 3}, sfu.NewHandover(keys))
 		if err != nil {
 			t.Fatal(err)
 		}

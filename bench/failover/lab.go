@@ -157,7 +157,6 @@ func (l *Lab) startNodes(cfg Config) error {
 		if cfg.Nodes == 2 && i == 0 {
 			c.Standby = []netip.AddrPort{l.ring[0].LocalAddr()}
 		}
-		c.Internal.ReadsTrailer = func(string) bool { return true }
 		n, err := sfu.NewNode(c, cfg.Log)
 		if err != nil {
 			return fmt.Errorf("failover: start node %d: %w", i+1, err)

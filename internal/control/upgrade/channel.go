@@ -37,7 +37,8 @@ type message struct {
 	Settings map[string]string `json:"settings,omitempty"`
 	Warnings []string          `json:"warnings,omitempty"`
 
-	ReadsTrailer bool `json:"reads_trailer,omitempty"` // in a successor's first message
+	// ReadsTrailer, in a successor's first message, makes release 1.2.0 write the trailer of an sfu.Handover.
+	ReadsTrailer bool `json:"reads_trailer,omitempty"`
 
 	payload []byte
 }

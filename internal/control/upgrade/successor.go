@@ -57,8 +57,6 @@ type Inheritance struct {
 type Successor struct {
 	// Version is the version that the successor reports.
 	Version string
-	// ReadsTrailer says that it reads the tagged fields at the end of a media checkpoint.
-	ReadsTrailer bool
 
 	cmd     *exec.Cmd
 	channel *channel
@@ -94,7 +92,7 @@ func (p *Process) StartSuccessor(ctx context.Context, in Inheritance) (*Successo
 	if err != nil {
 		return nil, err
 	}
-	s.Version, s.ReadsTrailer = ready.Text, ready.ReadsTrailer
+	s.Version = ready.Text
 	return s, nil
 }
 

@@ -34,7 +34,6 @@ const inheritedPrefix = "media "
 type Media struct {
 	Node *sfu.Node
 
-	readers  member.CheckpointReaders
 	sockets  []*udp.Socket
 	steering steering
 	fanOut   fanOut
@@ -51,7 +50,7 @@ func openMedia(cfg Config, service *signaling.Service, observer sfu.Observer, re
 		return nil, err
 	}
 	node.Observer, node.Recorder, node.Steering = observer, recorder, m.steering.open
-	node.Internal.ReadsTrailer, node.Internal.ConcurrentEvents = m.readers.ReadsTrailer, true
+	node.Internal.ConcurrentEvents = true
 	node.Internal.FindFirstJoin = func(room string) (time.Time, bool) {
 		if info, _ := service.Room(room); len(info.Participants) > 0 {
 			return info.Participants[0].Joined, true

@@ -147,7 +147,6 @@ func Open(cfg Config) (_ *Meetings, err error) {
 	if m.Media, err = openMedia(cfg, m.Service, m.releaser, m.Recorder); err != nil {
 		return nil, err
 	}
-	m.Readers = &m.Media.readers
 	closers.Add(m.Media.close)
 	if m.Node, media.Node = m.Media.Node, m.Media.Node; m.Cascade != nil {
 		startCascade(m.Cascade, cfg.Metrics)

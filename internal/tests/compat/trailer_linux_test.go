@@ -55,8 +55,8 @@ func TestCheckpointOfALaterRelease(t *testing.T) {
 		must.Succeed(t, owner.WaitUntilProtected(must.Context(t), 1))
 		must.WaitFor(t, wantInLog, func() bool { return strings.Contains(owner.Log(), wantInLog) })
 	}
-	upgrade("later field, reading: false") // the standby has announced the trailer
-	upgrade("later field, reading: true")  // and so has the next process
+	upgrade("later field, reading: false")
+	upgrade("later field, reading: true")
 
 	writeFile(t, later+".required", "")
 	for _, n := range cluster.Others(owner) {

@@ -50,11 +50,6 @@ func (d *Decisions) FindSponsor(holder string, now time.Time) (sponsor, knock st
 	return "", ""
 }
 
-// HasSponsor reports whether any decision names a sponsor.
-func (d *Decisions) HasSponsor() bool {
-	return slices.ContainsFunc(d.list, func(e Decision) bool { return e.Sponsor != "" })
-}
-
 // RemoveHolder drops the admission of a client that has joined with it.
 func (d *Decisions) RemoveHolder(holder string) {
 	d.list = slices.DeleteFunc(d.list, func(e Decision) bool { return e.Holder == holder })

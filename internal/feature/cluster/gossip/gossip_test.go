@@ -263,7 +263,7 @@ func TestMalformedMessagesChangeNothing(t *testing.T) {
 func fullProcess() process {
 	v6 := netip.MustParseAddrPort("[2001:db8:1111:2222:3333:4444:5555:6666]:65535")
 	return process{key: pki.NewKey().ID(), started: time.Now().UnixMilli(), digest: "0123456789ab", Info: node.Info{
-		ID: "n1", Incarnation: 1<<64 - 1, State: node.Draining, Version: "v1", Region: "eu", Zone: "a", WitnessOnly: true, ReadsTrailer: true,
+		ID: "n1", Incarnation: 1<<64 - 1, State: node.Draining, Version: "v1", Region: "eu", Zone: "a", WitnessOnly: true,
 		Link: v6, Media: []netip.AddrPort{v6},
 		Load: node.Load{Meetings: 1e5, Sessions: 1e6, StandbySessions: 2e6, MaxSessions: 3e6, CPU: 0.25, StrandedClients: 4096, Overload: 2, Resource: "cpu_quota", Used: 0.85, UplinkMbps: 1e5},
 	}}

@@ -36,7 +36,7 @@ type meta struct {
 	Region      string           `json:"r,omitempty"`
 	Zone        string           `json:"z,omitempty"`
 	WitnessOnly bool             `json:"w,omitempty"`
-	Trailer     bool             `json:"f,omitempty"`
+	Trailer     bool             `json:"f,omitempty"` // makes release 1.2.0 write the trailer of an sfu.Handover
 	Link        netip.AddrPort   `json:"a"`
 	Media       []netip.AddrPort `json:"m,omitempty"`
 	Load        [5]uint32        `json:"l"`           // meetings, sessions, standby sessions, capacity, CPU in thousandths
@@ -58,7 +58,7 @@ func encodeMeta(p process) []byte {
 	label := func(s string) string { return s[:min(len(s), maxLabel)] }
 	m := meta{
 		ID: p.ID, Incarnation: p.Incarnation, State: p.State, Version: label(p.Version), Region: label(p.Region), Zone: label(p.Zone),
-		WitnessOnly: p.WitnessOnly, Trailer: p.ReadsTrailer, Link: p.Link, Media: p.Media, Key: p.key, Started: p.started, Digest: p.digest,
+		WitnessOnly: p.WitnessOnly, Trailer: true, Link: p.Link, Media: p.Media, Key: p.key, Started: p.started, Digest: p.digest,
 		Stranded: count(p.Load.StrandedClients), Overload: p.Load.Overload, Uplink: count(p.Load.UplinkMbps),
 		Resource: p.Load.Resource, Used: uint8(math.Round(100 * min(max(p.Load.Used, 0), 1))),
 		Load: [5]uint32{
@@ -97,7 +97,7 @@ func parseMeta(text []byte) (process, error) {
 	}
 	return process{key: m.Key, started: m.Started, digest: m.Digest, Info: node.Info{
 		ID: m.ID, Incarnation: m.Incarnation, State: m.State, Version: m.Version, Region: m.Region, Zone: m.Zone,
-		WitnessOnly: m.WitnessOnly, ReadsTrailer: m.Trailer, Link: m.Link, Media: m.Media,
+		WitnessOnly: m.WitnessOnly, Link: m.Link, Media: m.Media,
 		Load: node.Load{
 			Meetings: int(m.Load[0]), Sessions: int(m.Load[1]), StandbySessions: int(m.Load[2]), MaxSessions: int(m.Load[3]),
 			CPU: float64(m.Load[4]) / 1000, StrandedClients: int(m.Stranded), Overload: m.Overload,

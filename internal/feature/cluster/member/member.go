@@ -133,7 +133,7 @@ func Open(cfg Config) (*Member, error) {
 		ListMembers: func() []node.Info { return m.Members.List() },
 	})
 	m.Members = gossip.New(gossip.Config{
-		Self:     node.Info{Version: cfg.Version, Region: settings.Region, Zone: settings.Zone, WitnessOnly: settings.WitnessOnly, ReadsTrailer: true, Link: addr},
+		Self:     node.Info{Version: cfg.Version, Region: settings.Region, Zone: settings.Zone, WitnessOnly: settings.WitnessOnly, Link: addr},
 		Identity: m.identity, Roster: m.roster, Links: m.Links, Socket: m.sockets.udp, FindAddress: m.witness.FindAddress,
 		IsLinked: m.isLinked, IsStalling: m.witness.IsStalling, Load: m.measureLoad, Database: cfg.Database.id, MaxRTT: time.Duration(settings.MaxRTTMs) * time.Millisecond, Log: cfg.Log,
 	})

@@ -18,7 +18,6 @@ type MediaPlane struct {
 	Service     *signaling.Service
 	Node        *sfu.Node
 	Cascade     *cascade.Media // nil on a single node
-	Readers     *CheckpointReaders
 	MaxSessions int
 	UplinkMbps  int // 0: that of the device
 }

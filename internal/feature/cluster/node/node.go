@@ -30,8 +30,6 @@ type Info struct {
 	Region      string
 	Zone        string // failure domain; empty: the node is a failure domain of its own
 	WitnessOnly bool   // serves no meetings
-	// ReadsTrailer says that the node reads the tagged fields at the end of an sfu.Handover.
-	ReadsTrailer bool
 
 	Link  netip.AddrPort   // of the mutual-TLS links (TCP) and of gossip (UDP)
 	Media []netip.AddrPort // at which clients reach the media port over UDP

@@ -129,9 +129,7 @@ func (h *handover) moveMeetings(ctx context.Context) error {
 	h.edges.media = h.cfg.Plane.Cascade
 	pausedAt := time.Now()
 	h.cfg.Media.SetPaused(true)
-	h.cfg.Plane.Readers.SetSuccessor(&h.successor.ReadsTrailer)
 	err := h.do(ctx, frozenStepTimeout, process.Import, h.freeze)
-	h.cfg.Plane.Readers.SetSuccessor(nil)
 	recoverable := err != nil
 	if err == nil {
 		err = h.do(ctx, frozenStepTimeout, process.Activate, nil)
