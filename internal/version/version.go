@@ -83,6 +83,12 @@ func IsValid(text string) bool {
 	return len(text) <= 64 && semver.Canonical(v)+semver.Build(v) == v
 }
 
+// OldestSupported is the oldest version that may run beside this one in a cluster, or hand over to it in an upgrade in place.
+const OldestSupported = "1.2.0"
+
+// IsSupported reports whether a version is OldestSupported or later.
+func IsSupported(text string) bool { return Compare(text, OldestSupported) >= 0 }
+
 // Compare orders versions by their numbers, and then by the times of their commits. An invalid
 // version is older than every valid one.
 func Compare(a, b string) int {

@@ -91,6 +91,9 @@ func runOnce(ctx context.Context, opts Options) (err error) {
 	if err := opts.Edition.CheckDirectory(opts.DataDir); err != nil {
 		return err
 	}
+	if err := inplace.CheckPredecessor(opts.Process, func() string { return operations.ReadRunningVersion(opts.DataDir) }); err != nil {
+		return err
+	}
 	deferral := deferDatabase(ctx, opts, log)
 	if err := deferral.Do(ctx, func(ctx context.Context) error { return checkSchemas(ctx, opts.Edition, opts.Config, opts.DataDir) }); err != nil {
 		return err

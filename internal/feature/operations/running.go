@@ -21,6 +21,23 @@ func MatchRunningProcess(lines []doctor.Line, dir string) []doctor.Line {
 	return matchMetrics(lines, metrics)
 }
 
+// ReadRunningVersion returns the version of the process that runs on a data directory, or "" if it does not answer.
+func ReadRunningVersion(dir string) string {
+	running, ok := dirlock.ReadInstance(dir)
+	if !ok {
+		return ""
+	}
+	metrics, _ := fetchAdminPage(running, dir, "/metrics")
+	return readLabel(metrics, "sotto_build_info{version")
+}
+
+// readLabel returns the value of a metric's first label. series is the text before its equals sign.
+func readLabel(metrics, series string) string {
+	_, rest, _ := strings.Cut(metrics, "\n"+series+`="`)
+	value, _, _ := strings.Cut(rest, `"`)
+	return value
+}
+
 // AdoptFindings replaces doctor's lines about the media port by those of the running appliance, whose
 // sockets and addresses date from its own start.
 func AdoptFindings(lines []doctor.Line, findings []adminops.Finding) []doctor.Line {
@@ -42,12 +59,7 @@ func AdoptFindings(lines []doctor.Line, findings []adminops.Finding) []doctor.Li
 func matchMetrics(lines []doctor.Line, metrics string) (out []doctor.Line) {
 	const running = " in the running process"
 	const reason = running + "; for eBPF, " + capability.KernelForwardingRemedy + ", and restart"
-	readLabel := func(series string) string {
-		_, rest, _ := strings.Cut(metrics, "\n"+series+`="`)
-		value, _, _ := strings.Cut(rest, `"`)
-		return value
-	}
-	engine, steering := readLabel("sotto_turn_engine{engine"), readLabel("sotto_sfu_steering{by")
+	engine, steering := readLabel(metrics, "sotto_turn_engine{engine"), readLabel(metrics, "sotto_sfu_steering{by")
 	inUserSpace := engine == "batch" || engine == "off"
 	relayOnly := engine != "" && !strings.Contains(metrics, "\nsotto_sfu_")
 	relayChecks := []string{"clock", "data folder", "admin port", "addresses", "certificate", "open files", "turn engine", "turn firewall", "disk", "readiness", "capabilities"}

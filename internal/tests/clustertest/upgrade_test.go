@@ -24,7 +24,9 @@ import (
 	"github.com/sotto-edge/sotto/internal/lab"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/probe"
+	"github.com/sotto-edge/sotto/internal/lab/releasetest"
 	"github.com/sotto-edge/sotto/internal/lab/suite"
+	"github.com/sotto-edge/sotto/internal/version"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -34,7 +36,7 @@ const faultyStepVariable = "SOTTO_TEST_FAULTY_STEP"
 func init() {
 	if step := os.Getenv(faultyStepVariable); step != "" {
 		_ = upgrade.Main(context.Background(), func(ctx context.Context, p *upgrade.Process) error {
-			return p.Predecessor().Follow(ctx, "faulty", faultySuccessor(step))
+			return p.Predecessor().Follow(ctx, version.String(), faultySuccessor(step))
 		})
 		os.Exit(1)
 	}
@@ -397,4 +399,17 @@ func TestUpgradeDoesNotSealTheKMSUnasked(t *testing.T) {
 	if result := upgradeNode(t, in.Node, "--force"); len(result.Warnings) != 1 || !strings.Contains(result.Warnings[0], "sealed") {
 		t.Errorf("warnings: %q", result.Warnings)
 	}
+}
+
+func TestOutdatedVersionIsRefusedInPlace(t *testing.T) {
+	suite.Require(t, suite.Operations)
+	outdated, number := releasetest.Renumber(t, 0)
+	in := startInstallation(t, lab.Config{})
+	in.install(must.Get(os.ReadFile(outdated))(t))
+	in.failUpgrade("version "+number+" is too old to take over in place", "restore a backup")
+
+	in.Binary = in.path
+	must.Succeed(t, in.Stop(), in.Start(must.Context(t)))
+	in.install(must.Get(os.ReadFile(in.binary))(t))
+	in.failUpgrade("version "+number+" is too old for an upgrade in place", "upgrade it to 1.2.0 first")
 }

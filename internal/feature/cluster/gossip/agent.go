@@ -282,7 +282,7 @@ func (d delegate) NodeMeta(int) []byte         { return encodeMeta(d.m.view.self
 func (delegate) LocalState(bool) []byte        { return nil }
 func (delegate) MergeRemoteState([]byte, bool) {}
 
-// NotifyAlive refuses malformed metadata and removed nodes before memberlist records them.
+// NotifyAlive refuses malformed metadata, and removed and outdated nodes, before memberlist records them.
 func (d delegate) NotifyAlive(n *memberlist.Node) error {
 	p, err := parseMeta(n.Meta)
 	if err == nil && p.memberlistName() != n.Name {
@@ -292,10 +292,13 @@ func (d delegate) NotifyAlive(n *memberlist.Node) error {
 		d.m.dropMalformed(err)
 		return err
 	}
-	if p.key != d.m.cfg.Identity.KeyID() && d.m.cfg.Roster.Removed(p.key) {
+	switch {
+	case p.key == d.m.cfg.Identity.KeyID():
+		return nil
+	case d.m.cfg.Roster.Removed(p.key):
 		return errors.New("the node was removed")
 	}
-	return nil
+	return d.m.admitVersion(p)
 }
 
 func (d delegate) NotifyJoin(n *memberlist.Node) { d.NotifyUpdate(n) }

@@ -39,7 +39,7 @@ type Config struct {
 	Self     node.Info
 	Identity *pki.Identity
 	Roster   *roster.File
-	// Links must resolve names with [Members.Resolve] and refuse the roster's removed keys.
+	// Links must resolve names with [Members.Resolve], ask [Members.CheckLink] and refuse the roster's removed keys.
 	Links *link.Endpoint
 	// Socket is the UDP port at Self.Link. The caller closes it after gossip has ended.
 	Socket *net.UDPConn
@@ -85,6 +85,7 @@ type Members struct {
 	lostLinks activity
 	watchers  atomic.Int32 // callers of KeepProbing
 	echoes    measurements
+	outdated  sync.Map // the error of checkVersion by node.ID
 
 	rotation  sync.Mutex
 	malformed atomic.Uint64

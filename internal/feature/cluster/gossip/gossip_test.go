@@ -24,6 +24,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/cluster/roster"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/suite"
+	"github.com/sotto-edge/sotto/internal/version"
 )
 
 // testNode is a process of a node whose state is in dir.
@@ -49,10 +50,11 @@ func openNode(t *testing.T, dir string, adjust ...func(*Config)) *testNode {
 	identity, file := must.GetOrPanic(pki.Load(dir)), must.GetOrPanic(roster.Open(dir))
 	links := link.New(link.Config{
 		Identity: identity, Listener: tcp, Removed: file.Removed,
-		Resolve: func(id node.ID) (netip.AddrPort, bool) { return n.Resolve(id) },
+		Resolve:      func(id node.ID) (netip.AddrPort, bool) { return n.Resolve(id) },
+		CheckVersion: func(id node.ID, protocol string) error { return n.CheckLink(id, protocol) },
 	})
 	cfg := Config{
-		Self: node.Info{Link: netip.MustParseAddrPort(tcp.Addr().String())}, Identity: identity, Roster: file, Links: links, Socket: udp,
+		Self: node.Info{Version: version.OldestSupported, Link: netip.MustParseAddrPort(tcp.Addr().String())}, Identity: identity, Roster: file, Links: links, Socket: udp,
 		Load: func() node.Load { return node.Load{Sessions: 7, MaxSessions: 100} },
 	}
 	for _, f := range adjust {

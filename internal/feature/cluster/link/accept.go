@@ -188,6 +188,9 @@ func (e *Endpoint) authorizeLink(c *Conn) (*listener, Refusal, *uint64) {
 		return nil, Refusal{BadVersion, fmt.Sprintf("cluster protocol version %d is too far from version %d of node %s; upgrade the older node one version at a time",
 			version, e.cfg.Version, e.Self())}, &e.stats.RefusedVersion
 	}
+	if err := e.cfg.CheckVersion(c.peer.Name, protocol); err != nil {
+		return nil, Refusal{BadVersion, err.Error()}, &e.stats.RefusedVersion
+	}
 	if l == nil {
 		return nil, Refusal{UnknownProtocol, fmt.Sprintf("node %s does not serve the protocol %.40q", e.Self(), protocol)}, &e.stats.RefusedProtocol
 	}

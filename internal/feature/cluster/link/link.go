@@ -46,6 +46,8 @@ type Config struct {
 	Resolve func(node.ID) (netip.AddrPort, bool)
 	// Removed reports whether a key belongs to a node that was removed from the cluster. Nil: none does.
 	Removed func(pki.KeyID) bool
+	// CheckVersion returns an error if a member's release is too old for a link of a protocol. Optional.
+	CheckVersion func(peer node.ID, protocol string) error
 	// WrapHandler, if set, wraps the handler of HTTP requests from other nodes.
 	WrapHandler func(http.Handler) http.Handler
 	// Budget has the handshakes from addresses at which no member has authenticated. Optional.
@@ -94,6 +96,9 @@ func New(cfg Config) *Endpoint {
 	}
 	if cfg.Removed == nil {
 		cfg.Removed = func(pki.KeyID) bool { return false }
+	}
+	if cfg.CheckVersion == nil {
+		cfg.CheckVersion = func(node.ID, string) error { return nil }
 	}
 	if cfg.Log == nil {
 		cfg.Log = slog.New(slog.DiscardHandler)
@@ -178,6 +183,16 @@ func DialPinned(ctx context.Context, addr string, pin pki.Pin, protocol string) 
 func (e *Endpoint) DisconnectRemoved() {
 	for tcp, peer := range e.copyConns() {
 		if e.isExcluded(peer) {
+			tcp.Close()
+			e.untrackConn(tcp)
+		}
+	}
+}
+
+// Disconnect closes the links to and from a node.
+func (e *Endpoint) Disconnect(id node.ID) {
+	for tcp, peer := range e.copyConns() {
+		if peer.Name == id {
 			tcp.Close()
 			e.untrackConn(tcp)
 		}

@@ -203,8 +203,9 @@ const linkReserve = 16 << 20
 func (m *Member) newLinks() *link.Endpoint {
 	return link.New(link.Config{
 		Identity: m.identity, Listener: m.sockets.tcp, Removed: m.roster.Removed, Budget: m.budget, Log: m.log,
-		WrapHandler: func(h http.Handler) http.Handler { return tracing.Handler(m.tracer, tracing.RequireParent, h) },
-		Resolve:     func(id node.ID) (netip.AddrPort, bool) { return m.Members.Resolve(id) },
+		WrapHandler:  func(h http.Handler) http.Handler { return tracing.Handler(m.tracer, tracing.RequireParent, h) },
+		Resolve:      func(id node.ID) (netip.AddrPort, bool) { return m.Members.Resolve(id) },
+		CheckVersion: func(id node.ID, protocol string) error { return m.Members.CheckLink(id, protocol) },
 	})
 }
 

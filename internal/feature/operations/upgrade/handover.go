@@ -16,6 +16,7 @@ import (
 	process "github.com/sotto-edge/sotto/internal/control/upgrade"
 	"github.com/sotto-edge/sotto/internal/format/oneline"
 	"github.com/sotto-edge/sotto/internal/system/gcdefer"
+	"github.com/sotto-edge/sotto/internal/version"
 	"github.com/sotto-edge/sotto/kms/seal"
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/signaling"
@@ -104,6 +105,10 @@ func (h *handover) prepare(ctx context.Context) (err error) {
 	inheritance.Executable = h.executable
 	if h.successor, err = h.cfg.Process.StartSuccessor(starting, inheritance); err != nil {
 		return err
+	}
+	if !version.IsSupported(h.successor.Version) {
+		h.successor.Kill()
+		return fmt.Errorf("version %s is too old to take over in place: to downgrade, restore a backup", h.successor.Version)
 	}
 	h.result.Version, h.result.PID = h.successor.Version, h.successor.PID()
 	err = h.do(ctx, upgradeStepTimeout, process.Check, func(ctx context.Context, m *signaling.Meeting) (signaling.Checkpoint, error) {

@@ -19,12 +19,14 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/cluster/cascade"
 	"github.com/sotto-edge/sotto/internal/format/oneline"
 	"github.com/sotto-edge/sotto/internal/system/gcdefer"
+	"github.com/sotto-edge/sotto/internal/version"
 	"github.com/sotto-edge/sotto/signaling"
 )
 
 // Names in the inheritance of a successor. They must stay the same across releases.
 const (
 	inheritedLock        = "lock"
+	inheritedVersion     = "version"
 	inheritedTURNPort    = "port turn.listen"
 	inheritedTURNTLSPort = "port turn.tls_listen"
 )
@@ -50,12 +52,31 @@ func listFixedSettings(cfg config.Config) map[string]string {
 func describeInheritance(cfg *Config) process.Inheritance {
 	in := process.Inheritance{Descriptors: cfg.Media.ListSockets(), Settings: listFixedSettings(cfg.Settings)}
 	in.Descriptors[inheritedLock] = []int{cfg.Lock.Descriptor()}
+	in.Settings[inheritedVersion] = cfg.Version
 	if cfg.Cluster != nil {
 		in.Conns = cfg.Cluster.ListSockets()
 	}
 	plain, secure := cfg.Relay.Ports()
 	in.Settings[inheritedTURNPort], in.Settings[inheritedTURNTLSPort] = fmt.Sprint(plain), fmt.Sprint(secure)
 	return in
+}
+
+// CheckPredecessor refuses to succeed a process whose version is too old. Call it before the database
+// is migrated. Releases up to 1.2.0 do not pass their version on, so readVersion must ask them. If it
+// returns "", the upgrade goes ahead.
+func CheckPredecessor(p *process.Process, readVersion func() string) error {
+	predecessor := p.Predecessor()
+	if predecessor == nil {
+		return nil
+	}
+	running, ok := predecessor.Settings[inheritedVersion]
+	if !ok {
+		running = readVersion()
+	}
+	if running != "" && !version.IsSupported(running) {
+		return fmt.Errorf("version %s is too old for an upgrade in place: upgrade it to %s first, or restart the server if it is not in a cluster", running, version.OldestSupported)
+	}
+	return nil
 }
 
 // LockDataDir locks the data directory. A successor shares its predecessor's lock, provided that
@@ -68,7 +89,6 @@ func LockDataDir(p *process.Process, cfg config.Config, dir string) (*dirlock.Di
 	settings := listFixedSettings(cfg)
 	changed := slices.DeleteFunc(slices.Sorted(maps.Keys(settings)), func(key string) bool {
 		before, known := predecessor.Settings[key]
-		known = known || key == "media.bind_address" // releases without the key bind to all addresses
 		return !known || before == settings[key]
 	})
 	if len(changed) > 0 {

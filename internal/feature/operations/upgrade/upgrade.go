@@ -1,7 +1,7 @@
 // Package upgrade moves a node's meetings, sockets and services to a new process of the same node
 // without ending the meetings. Package control/upgrade is the channel between the two processes.
 //
-// Call [LockDataDir] first and [Open] once the features are open. A successor then calls
+// Call [CheckPredecessor] and [LockDataDir] first, and [Open] once the features are open. A successor then calls
 // [Upgrader.Succeed].
 package upgrade
 
