@@ -40,13 +40,10 @@ func (a *roomAccess) load(ctx context.Context) error {
 	stored, err := r.svc.access.load(ctx, r.id)
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	switch {
-	case err == nil && !a.loaded:
+	if err == nil && !a.loaded {
 		a.links, a.meeting, a.loaded = max(a.links, stored.links), stored.meeting, true
 		a.renewMeeting()
 		a.startTimer()
-	case r.people() > 0: // from a checkpoint of an earlier release; a running meeting needs no database
-		return nil
 	}
 	return err
 }

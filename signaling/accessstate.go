@@ -14,7 +14,6 @@ var accessFields = []checkpointField{
 	declareField("subject/", asText[string](), visitCredentials, func(c *credential.Credential) *string { return &c.Subject }),
 	declareField("admission/", asAdmission, visitCredentials, func(c *credential.Credential) *credential.Admission { return &c.Admission }),
 	declareField("host-token/", omitZero(asText[string]()), visitCredentials, func(c *credential.Credential) *string { return &c.HostToken }),
-	deriveOnRestore(deriveMissingAdmissions),
 }
 
 // visitCredentials calls visit for every session, viewer and knock, and for the recording. It may change the credential.
@@ -38,23 +37,7 @@ func visitCredentials(r *room, visit func(id string, c *credential.Credential)) 
 	}
 }
 
-// deriveMissingAdmissions completes the credentials from the checkpoint of an earlier release.
-func deriveMissingAdmissions(r *room) {
-	for _, sess := range r.seated {
-		p := &sess.principal
-		if p.deriveLineage(sess.since); p.credential.Admission.AtMs == 0 && sess.broadcast == nil {
-			p.credential.Admission = deriveAdmission(p.pass.Holder, sess.since.UnixMilli())
-			p.credential.Admission.User = p.findUser()
-		}
-	}
-	visitCredentials(r, func(_ string, c *credential.Credential) {
-		if c.Subject != "" && c.Admission.AtMs == 0 { // a viewer or knock of release 1.1.0
-			c.Admission = credential.Admission{User: c.Subject, AtMs: r.admission.removals.GetNextTime(c.Subject, time.Now())}
-		}
-	})
-}
-
-// deriveLineage makes a token or session of an earlier release, which has no lineage, end with its account.
+// deriveLineage makes a token of an earlier release, which has no lineage, end with its account.
 func (p *Principal) deriveLineage(issued time.Time) {
 	if p.Account != "" && p.credential.Lineages[0] == (grant.Lineage{}) {
 		p.credential.Lineages[0] = grant.Lineage{Account: p.Account, IssuedAt: issued.UnixMilli(), Binding: grant.BindSignIns}

@@ -12,13 +12,10 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/sotto-edge/sotto/internal/auth/grant"
 	labmust "github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/plain"
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/signaling/internal/group"
-	"github.com/sotto-edge/sotto/signaling/internal/removal"
-	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
 // rewriteCheckpoint restores a room, and returns its fields and its encoded state before anything has run in it.
@@ -147,18 +144,6 @@ func TestFieldNamesDoNotOverlap(t *testing.T) {
 		if f.name != "" && slices.ContainsFunc(roomFields[:i], func(g checkpointField) bool { return g.name == f.name }) {
 			t.Errorf("%q is declared twice", f.name)
 		}
-	}
-}
-
-func TestLayoutsOfRelease110AreRead(t *testing.T) {
-	r := newRoom(&Service{}, "room")
-	fieldMap{"cut-off": "1", "owner": " space former", "colleagues": string(wire.ColleaguesAdmit)}.restore(r)
-	a := &r.admission
-	if record, ok := a.removals.Find("former"); !ok || record.Cause != removal.Cause(grant.MembershipEnded) {
-		t.Errorf("the former member has the record %+v", record)
-	}
-	if a.merge.cutOffAtMs == 0 || a.policy.Door != (wire.Door{Lobby: true, Space: "space"}) {
-		t.Errorf("cut off at %d, with the policy %+v", a.merge.cutOffAtMs, a.policy)
 	}
 }
 

@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/plain"
 	"github.com/sotto-edge/sotto/internal/signaling/apptoken"
 	"github.com/sotto-edge/sotto/internal/signaling/credential"
@@ -16,7 +15,6 @@ import (
 	"github.com/sotto-edge/sotto/signaling/internal/group"
 	"github.com/sotto-edge/sotto/signaling/internal/lobby"
 	"github.com/sotto-edge/sotto/signaling/internal/poll"
-	"github.com/sotto-edge/sotto/signaling/internal/removal"
 )
 
 // layout is the encoding of a checkpointField. All those in this file are released, and cannot change.
@@ -166,15 +164,11 @@ var asStarter = omitZero(newValueLayout(func(p *Principal) string { return p.pas
 var asOwner = newLayout(func(o *ownerRules) (string, bool) {
 	return o.account + " " + o.space, o.account != "" || o.space != ""
 }, func(text string, o *ownerRules) bool {
-	words := strings.Split(text, " ")
-	if len(words) < 2 {
-		return false
+	account, space, ok := strings.Cut(text, " ")
+	if ok {
+		o.account, o.space = account, space
 	}
-	o.account, o.space = words[0], words[1]
-	for _, holder := range words[2:] { // release 1.1.0 keeps the former members here
-		o.room.admission.removals.record(removal.Record{Key: holder, Cause: removal.Cause(grant.MembershipEnded), AtMs: time.Now().UnixMilli()})
-	}
-	return true
+	return ok
 })
 
 var asCutOff = newLayout(func(m *roomMerge) (string, bool) {
@@ -183,8 +177,6 @@ var asCutOff = newLayout(func(m *roomMerge) (string, bool) {
 	if region, at, ok := strings.Cut(text, " "); ok {
 		m.cutOffRegion = region
 		m.cutOffAtMs, _ = parseDecimal(at) // without a time, the site's admissions are void
-	} else if text != "" { // release 1.1.0 writes "1"
-		m.cutOffAtMs = time.Now().UnixMilli()
 	}
 	return text != ""
 })

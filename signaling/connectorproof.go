@@ -9,8 +9,8 @@ type provingSession interface {
 	KeyPackageWithProof(ctx context.Context, previous string) (keyPackage, proof string, err error)
 }
 
-// connectorProof keeps a connector's credential unchanged, because the Go client of release 812db1cf
-// adds a connector again only with the same one. A host that may send a file key cannot have that:
+// connectorProof keeps a connector's credential unchanged, because a client that omits connectorOnly may
+// add a connector again only with the same one. A host that may send a file key cannot have that:
 // the proof names an encryption key that ends with the session. The room's lock guards it.
 type connectorProof struct {
 	kept bool

@@ -361,7 +361,6 @@ func TestRemovalDuringAnOutageIsStoredLater(t *testing.T) {
 // otherPasses hides the claims of its tokens, as another implementation of Passes does.
 type otherPasses struct{ Passes }
 
-// Sessions that release 1.1.0 has started have no claims either.
 func TestSessionWithoutClaimsLearnsOfItsEnd(t *testing.T) {
 	w := newWorld(t, func(c *Config) { c.Passes = otherPasses{c.Auth.(Passes)} })
 	host, ann, bob := w.member("Host", true), w.member("Ann", false), w.member("Bob", false)

@@ -219,7 +219,7 @@ var guardFields = []checkpointField{
 	deriveOnRestore(func(r *room) {
 		g := &r.admission.guard
 		g.organization.Store(new(g.origin.organization))
-		// Without an origin, load asks the database, because the checkpoint may be from a release that knows none.
+		// Without an origin, load asks the database, because the checkpoint may precede the first load.
 		g.loaded, g.restored = g.origin != roomOrigin{}, true
 	}),
 }

@@ -60,8 +60,8 @@ func (m *roomMerge) noteCut() bool {
 	return true
 }
 
-// ranAtSite reports whether this meeting ran in a region that was cut off at or after a time. Release 1.1.0
-// names no region.
+// ranAtSite reports whether this meeting ran in a region that was cut off at or after a time. An empty
+// region, as in a rejoin token of release 1.1.0, matches any.
 func (m *roomMerge) ranAtSite(region string, sinceMs int64) bool {
 	return m.cutOffAtMs != 0 && m.cutOffAtMs >= sinceMs && (region == m.cutOffRegion || region == "" || m.cutOffRegion == "")
 }

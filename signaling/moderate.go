@@ -145,7 +145,7 @@ func (m moderation) changeRole(ctx context.Context, target *Session, role wire.R
 			return refusal
 		}
 	}
-	pass := Pass{Room: r.id, Role: role, Holder: r.admission.rejoins.newHolder(), ID: credential.AppendHostToken(id.New("v_"), credential.FindHostToken(old.pass.ID))}
+	pass := Pass{Room: r.id, Role: role, Holder: id.New("h_"), ID: credential.AppendHostToken(id.New("v_"), credential.FindHostToken(old.pass.ID))}
 	if old.pass.isInvited() {
 		pass.ID = invitedPrefix + pass.ID
 	}

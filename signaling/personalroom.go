@@ -46,7 +46,7 @@ func (s ownerStore) storeFirstPersonal(ctx context.Context, tx *store.Tx, accoun
 	if err := writeOrigin(tx, room, roomOrigin{guarded: guardsNew, organization: organization}); err != nil || room == derived {
 		return err
 	}
-	// An earlier release may hand out the derived ID without a record, so that room needs its owner too.
+	// An earlier release may have handed out the derived ID without a record, so that room needs its owner too.
 	_, err := tx.Exec(insertOwnership, derived, account, "", true)
 	return err
 }

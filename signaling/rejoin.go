@@ -12,20 +12,8 @@ import (
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
-// cutOffPrefix starts the holders that a meeting admits while its site is cut off. Release 1.1.0 has no
-// other mark of that.
-const cutOffPrefix = "c_"
-
 // roomRejoins gives newcomers their admissions, and continues earlier ones from rejoin tokens.
 type roomRejoins struct{ room *room }
-
-// newHolder returns the holder of a new rejoin token. It needs no lock.
-func (j *roomRejoins) newHolder() string {
-	if j.room.svc.cfg.getRoomCopy().IsCutOff() {
-		return id.New(cutOffPrefix)
-	}
-	return id.New("h_")
-}
 
 // renewAdmission returns the admission with the present time and side. The room's lock is held.
 func (j *roomRejoins) renewAdmission(admission credential.Admission, cutOff bool) credential.Admission {
@@ -49,7 +37,7 @@ func (p Principal) findUser() string {
 // the host that started it. It takes the room's lock.
 func (j *roomRejoins) admitNewcomer(p *Principal) {
 	cutOff := j.room.admission.merge.noteCut()
-	p.pass.Holder = cmp.Or(p.pass.Holder, j.newHolder())
+	p.pass.Holder = cmp.Or(p.pass.Holder, id.New("h_"))
 	j.room.mu.Lock()
 	defer j.room.mu.Unlock()
 	if !p.isStreamOut() || p.credential.Admission == (credential.Admission{}) {
@@ -97,9 +85,10 @@ func (j *roomRejoins) readRejoinToken(ctx context.Context, text string) (e earli
 	return e, !e.expired || claims.Room == room
 }
 
-// deriveAdmission returns the admission of a token or session that has none, as in release 1.1.0.
+// deriveAdmission returns the admission of a token of release 1.1.0, which has none. Its holder shows
+// whether its site was cut off.
 func deriveAdmission(holder string, atMs int64) credential.Admission {
-	return credential.Admission{Person: holder, AtMs: atMs, CutOff: strings.HasPrefix(holder, cutOffPrefix)}
+	return credential.Admission{Person: holder, AtMs: atMs, CutOff: strings.HasPrefix(holder, "c_")}
 }
 
 // applyRejoinToken gives the principal the claims of a new rejoin token. If an earlier token still admits,
@@ -141,7 +130,7 @@ func (j *roomRejoins) applyRejoinToken(ctx context.Context, p *Principal, text s
 	}); {
 	case v.final != nil && automatic:
 		return v.refusal
-	case v.final != nil && p.telephone.is: // a gateway of an earlier release rejoins without saying so
+	case v.final != nil && p.telephone.is: // a gateway that resumes a call does not mark its join as automatic
 		return refuse(wire.RoomClosed, "a host has removed the telephone or ended its meeting", "")
 	case v.refusal != nil || earlier.expired:
 		return nil

@@ -57,9 +57,6 @@ func newRestoration(s *Service, id string, st *roomState, endpoints map[sfu.Part
 	x.restoreGroup()
 	maps.Copy(r.speakers, st.speakers)
 	st.fields.restore(r)
-	if r.starter.principal == nil && r.recording.Active { // from an earlier release
-		r.starter.noteState(r.recording)
-	}
 	x.lost = append(x.lost, r.broadcast.link.finishRestore()...)
 	r.users = 1 + len(r.seated) + r.lobby.queue.Len()
 	if x.audience != nil {

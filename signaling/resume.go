@@ -146,7 +146,7 @@ func (s *Service) readAdmission(ctx context.Context, roomID string) (*roomAdmiss
 	return a, err
 }
 
-// dismiss gives a resuming client the final event that it has missed. Clients of all releases take only that
+// dismiss gives a resuming client the final event that it has missed. Clients take only that
 // event and its close code as final, whereas they join again after any error.
 func (l *Link) dismiss(reqID int64, q *wire.Resume, final *wire.Removed) {
 	seq := min(max(q.LastSeq, 0), wire.MaxSafeInteger-1) + 1

@@ -7,8 +7,8 @@ var viewerLinkFields = []checkpointField{
 	declareRoomField("viewerLink", asViewerLink, func(r *room) *group.ViewerLink { return &r.encryption.group.Link }).limitTo(hasGroup),
 }
 
-// finishRestore ends a link without a roster entry, and returns a roster entry without a link. An owner
-// of an earlier release leaves either.
+// finishRestore ends a link without a roster entry, and returns a roster entry without a link. A checkpoint
+// may have caught the start or the end of a link halfway.
 func (l *roomViewerLink) finishRestore() (lost []*Session) {
 	g, a := l.room.encryption.group, l.room.broadcast.audience
 	for participant, sess := range l.room.encryption.capable {

@@ -8,7 +8,7 @@ import (
 )
 
 // The audiences of the tokens of OAuth clients. They differ from Cloud and KMS so that a service
-// which does not check scopes, such as one of an earlier release, refuses them.
+// which does not check scopes refuses them.
 const (
 	Application    Audience = "app"
 	ApplicationKMS Audience = "app-kms"

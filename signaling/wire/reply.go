@@ -62,7 +62,7 @@ type ResumeOK struct {
 	Session string `json:"session"`
 	// The seq of the latest event. The client has caught up once it has received this event.
 	Seq int64 `json:"seq"`
-	// As in subscribe.ok. A takeover by an older server ends a standing subscription.
+	// As in subscribe.ok.
 	Standing bool `json:"standing,omitempty"`
 }
 

@@ -15,7 +15,7 @@ import (
 const (
 	StreamOutPrefix = "so_"
 	IngestPrefix    = "si_"
-	// CaptionsPrefix makes a node of an earlier release show the job as a stream out. No stream's ID has a dot.
+	// CaptionsPrefix marks a stream out that is the job of a captions connector. No stream's ID has a dot.
 	CaptionsPrefix = StreamOutPrefix + "captions."
 )
 

@@ -139,8 +139,8 @@ func (t *Tree) Encode() string {
 	return string(b)
 }
 
-// Restore reads the result of Encode, after the group. A node of an earlier release leaves none, or an
-// outdated one; the leaves are then assumed to be in the order of joining, under blank parents.
+// Restore reads the result of Encode, after the group. If that is empty or does not fit the group, the
+// leaves are assumed to be in the order of joining, under blank parents.
 func (t *Tree) Restore(encoded string) {
 	owners := t.listOwners()
 	var ok bool

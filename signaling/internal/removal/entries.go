@@ -9,7 +9,7 @@ import (
 
 // The entries are stored in the database and in checkpoints, and contain no spaces:
 //
-//	KEY                                    a record, as releases up to 1.1.0 read and write it
+//	KEY                                    a record
 //	ended:KEY                              the same for the cause Ended
 //	subject:HASH:MS                        the record of a SubjectKey
 //	at:MS:CAUSE:KEY                        the time and cause of any other record
@@ -50,7 +50,7 @@ func Parse(entries []string, now time.Time) (l List) {
 			l.AddSuccession(person, s)
 		} else if name, restriction, ok := parseRestriction(r); ok {
 			l.Restrict(name, restriction)
-		} else if _, listed := l.records[r.Key]; listed || !isUser(r) { // an earlier release clears a user by its key alone
+		} else if _, listed := l.records[r.Key]; listed || !isUser(r) { // releases up to 1.1.0 have cleared a user by its key alone
 			delete(l.records, r.Key)
 			l.Add(r)
 		}
@@ -118,10 +118,8 @@ func (s Side) format() string {
 	return string(entry)
 }
 
-// Format returns the entries within the bounds. Those of earlier releases come last, because these
-// drop the first ones when they have too many.
+// Format returns the entries within the bounds.
 func (l List) Format(now time.Time) (entries []string) {
-	var released []string
 	entries = append(l.formatSuccessions(now), l.formatRestrictions(now)...)
 	for _, s := range l.pruneSides(now) {
 		entries = append(entries, s.format())
@@ -130,18 +128,18 @@ func (l List) Format(now time.Time) (entries []string) {
 		at := strconv.FormatInt(r.AtMs, 10)
 		switch {
 		case strings.HasPrefix(r.Key, subjectPrefix):
-			released = append(released, r.Key+":"+at)
+			entries = append(entries, r.Key+":"+at)
 			continue
 		case r.Key == EndKey:
 		case r.Cause == Ended:
-			released = append(released, endedPrefix+r.Key)
+			entries = append(entries, endedPrefix+r.Key)
 		case r.Cause != Stayed:
-			released = append(released, r.Key)
+			entries = append(entries, r.Key)
 		}
 		entries = append(entries, detailPrefix+at+":"+string(r.Cause)+":"+r.Key)
 	}
 	if l.forgottenMs != 0 {
 		entries = append(entries, forgottenPrefix+strconv.FormatInt(l.forgottenMs, 10))
 	}
-	return append(entries, released...)
+	return entries
 }

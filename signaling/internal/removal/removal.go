@@ -6,7 +6,6 @@
 // Guarantees:
 //   - The entries are bounded in number and age.
 //   - Dropping a record admits nobody: [List.IsForgotten] then covers every token that it could have ended.
-//   - Releases up to 1.1.0 understand the removals, and keep the other entries.
 package removal
 
 import (

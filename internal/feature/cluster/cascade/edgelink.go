@@ -56,7 +56,7 @@ type edgeLink struct {
 func newEdgeLink(mt *meeting, id node.ID, h hello) *edgeLink {
 	return &edgeLink{
 		meeting: mt, node: id, hello: h, stream: newStream[command, report](),
-		movable: h.Existing && isUniqueID(h.Conference), redial: func() {},
+		movable: h.Existing, redial: func() {},
 		endpoints: make(map[sfu.ParticipantID]*remoteEndpoint), calls: make(map[uint64]*call),
 	}
 }

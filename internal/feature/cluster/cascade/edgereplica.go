@@ -30,7 +30,7 @@ func (c *edgeConference) Room() string { return c.id }
 func (c *edgeConference) Done() <-chan struct{} { return c.done }
 
 // Movable reports whether the owner would follow the conference to another node.
-func (c *edgeConference) Movable() bool { return c.media.replicate != nil && isUniqueID(c.id) }
+func (c *edgeConference) Movable() bool { return c.media.replicate != nil }
 
 // Pending is signalled when a checkpoint is due.
 func (c *edgeConference) Pending() <-chan struct{} { return c.pending }

@@ -68,12 +68,11 @@ func (mt *meeting) join(ctx context.Context, to node.ID, o sfu.JoinOptions) (sig
 	return e, nil
 }
 
-// findEdge returns the session with a conference on a node, or with any if conference is empty. A
-// unique ID matches on every node, because a checkpoint can be from the middle of a move. The
-// meeting's lock is held.
+// findEdge returns the session with a conference, or with any on a node if conference is empty. An ID
+// matches on every node, because a checkpoint can be from the middle of a move. The meeting's lock is held.
 func (mt *meeting) findEdge(id node.ID, conference string) *edgeLink {
 	for _, l := range mt.edges {
-		if (conference == "" || conference == l.hello.Conference) && (l.node == id || isUniqueID(conference)) {
+		if conference == l.hello.Conference || conference == "" && l.node == id {
 			return l
 		}
 	}
@@ -122,9 +121,8 @@ func (mt *meeting) reattach() (endpoints []*remoteEndpoint) {
 	defer mt.mu.Unlock()
 	members, _ := mt.bridge.Members()
 	remotes, _ := mt.bridge.Remotes()
-	instance, _ := mt.bridge.ID()
 	for _, member := range remotes {
-		id, conference := node.ID(member.Node), cmp.Or(member.Conference, formatSharedID(instance, mt.room))
+		id, conference := node.ID(member.Node), member.Conference
 		edge := mt.findEdge(id, conference)
 		if edge == nil {
 			edge = mt.addEdge(id, conference)

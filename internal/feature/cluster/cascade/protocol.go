@@ -45,7 +45,7 @@ const (
 	opSet     operation = "set"    // Members: a participant on another node
 	opRemove  operation = "remove" // Participant: the same
 	opInspect operation = "inspect"
-	// opQuality is opInspect without tracks and slots. An edge of an earlier release refuses it.
+	// opQuality is opInspect without tracks and slots.
 	opQuality operation = "quality"
 	opEnd     operation = "end"
 )

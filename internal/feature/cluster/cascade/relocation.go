@@ -36,16 +36,6 @@ func formatUniqueID(instance uint64, s sessionID, room string) string {
 	return fmt.Sprintf("%s%016x.%d.%d/%s", edgePrefix, instance, s.Epoch, s.Number, room)
 }
 
-// formatSharedID returns the ID that owners of older releases use on all edges of a meeting.
-func formatSharedID(instance uint64, room string) string {
-	return fmt.Sprintf("%s%016x/%s", edgePrefix, instance, room)
-}
-
-func isUniqueID(conference string) bool {
-	instance, _, _ := strings.Cut(strings.TrimPrefix(conference, edgePrefix), "/")
-	return strings.Contains(instance, ".")
-}
-
 // RoomOf returns the room of a conference, whether or not it is an edge conference.
 func RoomOf(conference string) string {
 	if rest, ok := strings.CutPrefix(conference, edgePrefix); ok {

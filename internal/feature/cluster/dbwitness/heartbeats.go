@@ -10,8 +10,8 @@ import (
 // heartbeatSlack delays the report after one with heartbeats, so that the next exchange comes first.
 const heartbeatSlack = 200 * time.Millisecond
 
-// writeReportAndHeartbeat is writeReport with the table of package directory. Every release reads both
-// tables. This node's row has the heartbeats, as they were before the statement.
+// writeReportAndHeartbeat is writeReport with the table of package directory. This node's row has the
+// heartbeats, as they were before the statement.
 const writeReportAndHeartbeat = `WITH heartbeat AS (
 		INSERT INTO node_heartbeat (node, beat) VALUES ($1, $5) ON CONFLICT (node) DO UPDATE SET beat = excluded.beat), ` +
 	ownReport + `(SELECT json_object_agg(node, beat) FROM node_heartbeat)` + otherReports

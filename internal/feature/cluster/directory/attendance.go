@@ -9,7 +9,7 @@ import (
 const attendanceInterval = time.Second
 
 // attendance says whether a meeting has a connected participant. It is empty in a cluster of one region,
-// for a meeting that has just started or arrived, and from a release without it.
+// and for a meeting that has just started or arrived.
 type attendance string
 
 const (
@@ -18,8 +18,7 @@ const (
 )
 
 // yieldsTo reports whether a meeting gives way to another instance in its room. The newer one prevails,
-// unless it is known to be deserted and the other to be attended. Both owners thus reach the same result,
-// also if one of them ignores attendance.
+// unless it is known to be deserted and the other to be attended. Both owners thus reach the same result.
 func (a announcement) yieldsTo(other announcement) bool {
 	if a.Attendance == deserted && other.Attendance == attended || a.Attendance == attended && other.Attendance == deserted {
 		return a.Attendance == deserted

@@ -21,7 +21,7 @@ const (
 	echoTimeout  = time.Second
 )
 
-// echo is a probe or its answer, in an encrypted gossip datagram. A release without it ignores both.
+// echo is a probe or its answer, in an encrypted gossip datagram.
 type echo struct {
 	Series     uint64         `json:"s"`
 	Index      int            `json:"i"`

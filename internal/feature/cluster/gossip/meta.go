@@ -39,8 +39,8 @@ type meta struct {
 	Trailer     bool             `json:"f,omitempty"` // makes release 1.2.0 write the trailer of an sfu.Handover
 	Link        netip.AddrPort   `json:"a"`
 	Media       []netip.AddrPort `json:"m,omitempty"`
-	Load        [5]uint32        `json:"l"`           // meetings, sessions, standby sessions, capacity, CPU in thousandths
-	Stranded    uint32           `json:"u,omitempty"` // not a state, because older releases refuse unknown states
+	Load        [5]uint32        `json:"l"` // meetings, sessions, standby sessions, capacity, CPU in thousandths
+	Stranded    uint32           `json:"u,omitempty"`
 	Overload    uint8            `json:"o,omitempty"`
 	Resource    string           `json:"e,omitempty"`
 	Used        uint8            `json:"b,omitempty"` // percent

@@ -36,9 +36,6 @@ const (
 // ErrKeyUsed reports that a candidate needs a new key. Its text is part of the protocol.
 var ErrKeyUsed = errors.New("the key was used before")
 
-// errMalformed's text is part of the protocol.
-var errMalformed = errors.New("malformed join request")
-
 // Candidate describes a node that wants to join.
 type Candidate struct {
 	Name        node.ID        `json:"name"`
@@ -60,8 +57,7 @@ type request struct {
 	Secret []byte `json:"secret"`
 }
 
-// envelope holds a request to join, or one to check. The latter is nested so that a release without
-// checks finds it malformed, instead of admitting the node.
+// envelope holds a request to join, or one to check.
 type envelope struct {
 	request
 	Check *request `json:"check,omitempty"`
@@ -84,12 +80,10 @@ func Redeem(ctx context.Context, t Token, c Candidate) (Admission, error) {
 }
 
 // Check returns the error that [Redeem] would return for the token or the candidate's name, and spends
-// nothing. It returns nil if the issuer's release has no such check.
+// nothing.
 func Check(ctx context.Context, t Token, c Candidate) error {
-	if _, err := askIssuer(ctx, t, envelope{Check: &request{c, t.secret[:]}}); !errors.Is(err, errMalformed) {
-		return err
-	}
-	return nil
+	_, err := askIssuer(ctx, t, envelope{Check: &request{c, t.secret[:]}})
+	return err
 }
 
 func askIssuer(ctx context.Context, t Token, e envelope) (*Admission, error) {
@@ -110,8 +104,6 @@ func askIssuer(ctx context.Context, t Token, e envelope) (*Admission, error) {
 		return nil, fmt.Errorf("no answer from node %s: %w", conn.Peer(), err)
 	case r.Error == ErrKeyUsed.Error():
 		return nil, ErrKeyUsed
-	case r.Error == errMalformed.Error():
-		return nil, fmt.Errorf("node %s refused: %w", conn.Peer(), errMalformed)
 	case r.Error != "":
 		return nil, fmt.Errorf("node %s refused: %s", conn.Peer(), r.Error)
 	}
@@ -201,7 +193,7 @@ func (s *Server) serveRequest(ctx context.Context, c net.Conn) {
 	r := *cmp.Or(e.Check, &e.request)
 	if err != nil || pki.CheckName(r.Name) != nil || !r.Key.Valid() {
 		s.count(&s.stats.Malformed)
-		_ = json.NewEncoder(c).Encode(response{Error: errMalformed.Error()})
+		_ = json.NewEncoder(c).Encode(response{Error: "malformed join request"})
 		return
 	}
 	var out response

@@ -19,7 +19,7 @@ import (
 )
 
 const (
-	// After a takeover, a peer without shared links may open one for each of its clients at once.
+	// After a takeover, a peer may open a link for a request of each of its clients at once.
 	maxHandshakesPerSource = 2048
 	acceptRetryDelay       = 100 * time.Millisecond
 )

@@ -2,7 +2,6 @@ package link
 
 import (
 	"context"
-	"errors"
 	"io"
 	"net"
 	"net/http"
@@ -41,8 +40,8 @@ type streamDialer struct {
 
 // sharedLink is closed when the dialer and all its streams have released it.
 type sharedLink struct {
-	session *yamux.Session // nil if the node does not serve sharedProtocol
-	users   int            // guarded by streamDialer.mu
+	session *yamux.Session
+	users   int // guarded by streamDialer.mu
 }
 
 func (d *streamDialer) openStream(ctx context.Context, _, _ string) (net.Conn, error) {
@@ -52,10 +51,6 @@ func (d *streamDialer) openStream(ctx context.Context, _, _ string) (net.Conn, e
 		l, err := d.acquireLink(ctx)
 		if err != nil {
 			return nil, err
-		}
-		if l.session == nil {
-			d.releaseLink(l)
-			return d.dial(ctx, httpProtocol)
 		}
 		s, err := l.session.OpenStream()
 		if err == nil {
@@ -85,13 +80,12 @@ func (d *streamDialer) acquireLink(ctx context.Context) (*sharedLink, error) {
 	if l != nil {
 		return l, nil
 	}
-	l = &sharedLink{users: 2}
 	c, err := d.dial(ctx, sharedProtocol)
-	if err == nil {
-		l.session, _ = yamux.Client(c, configureStreams()) // the configuration is valid
-	} else if refusal, ok := errors.AsType[*Refusal](err); !ok || refusal.Reason != UnknownProtocol {
+	if err != nil {
 		return nil, err
 	}
+	l = &sharedLink{users: 2}
+	l.session, _ = yamux.Client(c, configureStreams()) // the configuration is valid
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.current = l
@@ -114,7 +108,7 @@ func (d *streamDialer) retireLink(l *sharedLink) {
 func (d *streamDialer) releaseLink(l *sharedLink) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if l.users--; l.users == 0 && l.session != nil {
+	if l.users--; l.users == 0 {
 		go l.session.Close() // it blocks if the peer has vanished
 	}
 }

@@ -80,15 +80,3 @@ func TestSharedLinkIsReplaced(t *testing.T) {
 		}
 	}
 }
-
-func TestNodeWithoutSharedLinks(t *testing.T) {
-	e := linktest.New(t, 2)
-	serveSockets(e[1])
-	link.DisableSharedLinks(e[1])
-	for range 3 {
-		checkSocket(t, must.Get(dialShared(t, e[0], "/ws"))(t))
-	}
-	if s := e[1].Stats(); s.Accepted != 3 || s.RefusedProtocol != 1 {
-		t.Errorf("counted %+v", s)
-	}
-}

@@ -43,8 +43,7 @@ func (a *arrivals) admit() bool {
 func (a *arrivals) reserve(ctx context.Context, to node.ID) bool {
 	ctx, cancel := context.WithTimeout(ctx, reservationTimeout)
 	defer cancel()
-	result := a.request.Call(ctx, []node.ID{to}, struct{}{})[0]
-	return result.Value || result.Err != nil && ctx.Err() == nil // an older release lacks the procedure
+	return a.request.Call(ctx, []node.ID{to}, struct{}{})[0].Value
 }
 
 // close refuses further moves, and waits for those that it has admitted.

@@ -21,8 +21,7 @@ const (
 	maxRedemptionBytes = 2 * dpop.MaxLen
 )
 
-// redemptionResults maps status codes to results. Any other status means dpop.ErrNonce, including
-// the 404 of a release without the route.
+// redemptionResults maps status codes to results. Any other status means dpop.ErrNonce.
 var redemptionResults = map[int]error{
 	http.StatusNoContent:       nil,
 	http.StatusConflict:        dpop.ErrReplayed,

@@ -76,7 +76,7 @@ func findWitnessObstacle(nodes []node.Info, database databaseWitness) string {
 		switch {
 		case !n.Reachable():
 		case database == nil || !database.IsReachedBy(n.ID):
-			return fmt.Sprintf("the database cannot be their witness, because it does not commit the writes of both or node %s runs an older release: participants must rejoin after a failure", n.ID)
+			return fmt.Sprintf("the database cannot be their witness, because it does not commit the writes of node %s: participants must rejoin after a failure", n.ID)
 		case database.SharesMachine(n.ID):
 			return fmt.Sprintf("their witness, the database, shares a machine with node %s: move it to a third machine, or add a node", n.ID)
 		}

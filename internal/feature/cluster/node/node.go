@@ -51,7 +51,7 @@ type Load struct {
 	StrandedClients int
 	// Overload is its sfu.Overload: above 0, it takes no new meeting.
 	Overload uint8
-	// Resource is its scarcest sfu.Resource, and Used the used share of that. Older releases send neither.
+	// Resource is its scarcest sfu.Resource, and Used the used share of that.
 	Resource string
 	Used     float64
 	// UplinkMbps is the rate of its uplink, or 0 if that is unknown.

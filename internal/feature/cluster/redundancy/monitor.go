@@ -108,11 +108,9 @@ func (m *Monitor) fetchReport(ctx context.Context, n node.Info, q query) Report 
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	switch refusal, _ := errors.AsType[*rpc.StatusError](err); {
+	switch {
 	case !n.Reachable():
 		missing.AddUnobserved(Nodes, fmt.Sprintf("what ran only on node %s, which is down or cut off", n.ID), fmt.Sprintf("bring it back; if it is gone for good, run `sotto ctl node remove %s`", n.ID))
-	case refusal != nil && refusal.Status == http.StatusNotFound:
-		missing.AddSinglePoint(Nodes, fmt.Sprintf("node %s runs an earlier release, so its services are not counted", n.ID), "finish the upgrade")
 	case err != nil:
 		missing.Obstacle = fmt.Sprintf("node %s does not answer, so its services are not counted", n.ID)
 		missing.AddSinglePoint(Nodes, missing.Obstacle, "run `sotto doctor`, which tests the links")

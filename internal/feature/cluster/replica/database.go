@@ -9,8 +9,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
 )
 
-// databaseWitness stands for the database where a witness is named. It is no valid node name, so a
-// standby of a release without a database witness refuses the term.
+// databaseWitness stands for the database where a witness is named. It is no valid node name.
 const databaseWitness node.ID = "(database)"
 
 // Database is the database as a witness and as a path to unreachable nodes. *dbwitness.Witness

@@ -3,7 +3,7 @@ package replica
 import "slices"
 
 // allRelayed ends a list of unreached participants who all have a pair through the owner's TURN server. They
-// follow a takeover with an ICE restart. No participant has this ID, so version 1.1.0 ignores it.
+// follow a takeover with an ICE restart. No participant has this ID.
 const allRelayed = "(all relayed)"
 
 // listUnreached returns the list for a standby's reply.

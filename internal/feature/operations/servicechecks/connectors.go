@@ -40,7 +40,7 @@ func WatchConnectors(monitor *health.Monitor, services supervisor.Descriptors, l
 
 func (l ConnectorLink) checkApproval(ctx context.Context) (health.Approval, error) {
 	approval, err := requestApproval(ctx, l.Transport)
-	if _, lacksRoute := errors.AsType[*rpc.StatusError](err); lacksRoute { // a child, or an older release
+	if _, lacksRoute := errors.AsType[*rpc.StatusError](err); lacksRoute { // a child process
 		return health.Approval{}, nil
 	}
 	return approval, err

@@ -233,7 +233,7 @@ const findings = [
   // Nodes and meetings
   'fewer than two nodes can take meetings: there is no standby, and a failure interrupts all meetings until a node is back',
   'only two nodes are running, and {phrase}',
-  'the database cannot be their witness, because it does not commit the writes of both or node {node} runs an older release: participants must rejoin after a failure',
+  'the database cannot be their witness, because it does not commit the writes of node {node}: participants must rejoin after a failure',
   'their witness, the database, shares a machine with node {node}: move it to a third machine, or add a node',
   '{count} sessions do not fit the capacity of {capacity} that remains without the largest node',
   'nodes {node} and {other} appear to be running, but are not connected in both directions',
@@ -248,8 +248,6 @@ const findings = [
   'use the default end-to-end encryption for meetings that must survive a failure',
   'what ran only on node {node}, which is down or cut off',
   'bring it back; if it is gone for good, run `sotto ctl node remove {node}`',
-  'node {node} runs an earlier release, so its services are not counted',
-  'finish the upgrade',
   'node {node} does not answer, so its services are not counted',
   'run `sotto doctor`, which tests the links',
   'clock',

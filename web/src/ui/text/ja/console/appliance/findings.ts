@@ -232,7 +232,7 @@ export default {
   // Nodes and meetings
   'fewer than two nodes can take meetings: there is no standby, and a failure interrupts all meetings until a node is back': '会議を受け付けられるノードが 2 台未満です。スタンバイがないため、障害が起きるとノードが復旧するまですべての会議が中断します',
   'only two nodes are running, and {phrase}': '稼働中のノードは 2 台のみです。{phrase}',
-  'the database cannot be their witness, because it does not commit the writes of both or node {node} runs an older release: participants must rejoin after a failure': '両ノードの書き込みをコミットできないか、ノード {node} が旧リリースのため、データベースをウィットネスとして使えません。障害時には会議への再参加が必要です',
+  'the database cannot be their witness, because it does not commit the writes of node {node}: participants must rejoin after a failure': 'ノード {node} の書き込みをコミットできないため、データベースをウィットネスとして使えません。障害時には会議への再参加が必要です',
   'their witness, the database, shares a machine with node {node}: move it to a third machine, or add a node': 'ウィットネスであるデータベースがノード {node} と同じマシンにあります。別のマシンに移すか、ノードを追加してください',
   '{count} sessions do not fit the capacity of {capacity} that remains without the largest node': '最大のノードが停止すると上限は {capacity} セッションとなり、現在の {count} セッションを収容できません',
   'nodes {node} and {other} appear to be running, but are not connected in both directions': 'ノード {node} と {other} は稼働しているようですが、双方向に接続できていません',
@@ -247,8 +247,6 @@ export default {
   'use the default end-to-end encryption for meetings that must survive a failure': '障害時にも継続する必要がある会議では、標準のエンドツーエンド暗号化を使用してください',
   'what ran only on node {node}, which is down or cut off': '停止中または通信できないノード {node} だけで動作していた機能',
   'bring it back; if it is gone for good, run `sotto ctl node remove {node}`': 'ノードを復旧してください。今後使わない場合は `sotto ctl node remove {node}` を実行します',
-  'node {node} runs an earlier release, so its services are not counted': 'ノード {node} は旧リリースのため、そのサービスは集計されていません',
-  'finish the upgrade': 'アップグレードを完了してください',
   'node {node} does not answer, so its services are not counted': 'ノード {node} が応答しないため、そのサービスは集計されていません',
   'run `sotto doctor`, which tests the links': '`sotto doctor` でノード間の接続を診断してください',
   'clock': '時刻',
