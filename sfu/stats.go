@@ -45,17 +45,18 @@ type BudgetStats struct {
 
 // ShardStats are the figures of one shard.
 type ShardStats struct {
-	Sessions            int    `metric:"sessions" help:"Media sessions owned by the shard."`
-	DatagramsIn         uint64 `metric:"datagrams_in_total" help:"Datagrams received on the shard's socket."`
-	DatagramsOut        uint64 `metric:"datagrams_out_total" help:"Datagrams sent on the shard's socket."`
-	DatagramsForOthers  uint64 `metric:"datagrams_for_others_total" help:"Received datagrams that belonged to a session of another shard."`
-	PacketsOut          uint64 `metric:"packets_out_total" help:"Media packets sent by the shard."`
-	PacketsMirrored     uint64 `metric:"packets_mirrored_total" help:"Packets received from publishers on other shards."`
-	LinkDrops           uint64 `metric:"link_drops_total" help:"Packets and messages for other shards dropped because a ring was full."`
-	BesideDrops         uint64 `metric:"beside_drops_total" help:"Datagrams from ICE-TCP, TURN or another shard's socket dropped because a queue was full."`
-	DeferredWrites      uint64 `metric:"deferred_writes_total" help:"Rounds in which a TCP or TLS connection did not take its data at once."`
-	BusyNanoseconds     uint64 `metric:"busy_nanoseconds_total" help:"Time that the shard's thread spent working, in nanoseconds."`
-	LifetimeNanoseconds uint64 `metric:"lifetime_nanoseconds_total" help:"Time that the shard's thread has run, in nanoseconds. Busy time divided by this is its utilization."`
+	Sessions           int    `metric:"sessions" help:"Media sessions owned by the shard."`
+	DatagramsIn        uint64 `metric:"datagrams_in_total" help:"Datagrams received on the shard's socket."`
+	DatagramsOut       uint64 `metric:"datagrams_out_total" help:"Datagrams sent on the shard's socket."`
+	DatagramsForOthers uint64 `metric:"datagrams_for_others_total" help:"Received datagrams that belonged to a session of another shard."`
+	PacketsOut         uint64 `metric:"packets_out_total" help:"Media packets sent by the shard."`
+	PacketsMirrored    uint64 `metric:"packets_mirrored_total" help:"Packets received from publishers on other shards."`
+	LinkDrops          uint64 `metric:"link_drops_total" help:"Packets and messages for other shards dropped because a ring was full."`
+	BesideDrops        uint64 `metric:"beside_drops_total" help:"Datagrams from ICE-TCP, TURN or another shard's socket dropped because a queue was full."`
+	DeferredWrites     uint64 `metric:"deferred_writes_total" help:"Rounds in which a TCP or TLS connection did not take its data at once."`
+
+	Busy     time.Duration `metric:"busy_seconds_total" help:"Time that the shard's thread spent working."`
+	Lifetime time.Duration `metric:"lifetime_seconds_total" help:"Time that the shard's thread has run. Busy time divided by this is its utilization."`
 
 	VideoReduction int `metric:"video_reduction_level" help:"How far the shard reduces video because of overload, from 0 (not at all) to 40 (audio only)."`
 }
@@ -77,7 +78,7 @@ func (n *Node) Stats(ctx context.Context) (Stats, error) {
 			for _, l := range s.linked {
 				x.LinkDrops += l.out.Counters.Dropped
 			}
-			x.BusyNanoseconds, x.LifetimeNanoseconds = uint64(s.busy(now)), uint64(now-s.born)
+			x.Busy, x.Lifetime = time.Duration(s.busy(now)), time.Duration(now-s.born)
 			return nil
 		})
 		if err != nil {

@@ -49,8 +49,8 @@ type AllocationStats struct {
 	TCP     int    `metric:"tcp" help:"Active allocations of TCP clients."`
 	TLS     int    `metric:"tls" help:"Active allocations of TLS clients."`
 	DTLS    int    `metric:"dtls" help:"Active allocations of DTLS clients."`
-	IPv4    int    `metric:"ipv4" alias:"i_pv4" help:"Active allocations with an IPv4 relayed address."`
-	IPv6    int    `metric:"ipv6" alias:"i_pv6" help:"Active allocations with an IPv6 relayed address."`
+	IPv4    int    `metric:"ipv4" help:"Active allocations with an IPv4 relayed address."`
+	IPv6    int    `metric:"ipv6" help:"Active allocations with an IPv6 relayed address."`
 }
 
 // RequestStats counts what was asked for.

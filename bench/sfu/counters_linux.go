@@ -26,8 +26,8 @@ func (r *run) readCounters(ctx context.Context) (counters, error) {
 		return counters{}, err
 	}
 	for name, value := range metrics { // a shard moves between threads, so it counts as one itself
-		if strings.HasPrefix(name, "sotto_sfu_shards_busy_nanoseconds_total{") {
-			threads[name] = time.Duration(value)
+		if strings.HasPrefix(name, "sotto_sfu_shards_busy_seconds_total{") {
+			threads[name] = time.Duration(value * float64(time.Second))
 		}
 	}
 	return counters{

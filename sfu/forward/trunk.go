@@ -137,7 +137,7 @@ func (x *Trunks) Unanswered(node string, now int64) int64 {
 // Stats returns the shard's trunk metrics.
 func (x *Trunks) Stats() trunk.Stats {
 	st := x.port.Stats
-	st.TracksSent = uint64(len(x.feeds))
+	st.TracksSent = len(x.feeds)
 	for _, p := range x.pulls {
 		if p.mode != pullNothing {
 			st.TracksReceived++

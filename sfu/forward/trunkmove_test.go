@@ -50,7 +50,7 @@ func TestPulledTrackMovesToAnotherShard(t *testing.T) {
 	}
 	for want, shown := range []*forward.Track{nil, pulled} {
 		leg.Bind(shown, n.edge.now)
-		if sendFrames(5, key("")); second.router.Trunks().Stats().TracksSent != uint64(want) {
+		if sendFrames(5, key("")); second.router.Trunks().Stats().TracksSent != want {
 			t.Errorf("want %d feeds: %+v", want, second.router.Trunks().Stats())
 		}
 	}

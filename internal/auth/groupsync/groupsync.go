@@ -69,7 +69,7 @@ type Stats struct {
 	Added      int64 `metric:"added_total" help:"Accounts that this process has added to a space because they joined its directory group."`
 	Removed    int64 `metric:"removed_total" help:"Accounts that this process has removed from a space because they left its directory group."`
 	Failures   int64 `metric:"failures_total" help:"Failed attempts to apply directory groups to spaces."`
-	Incomplete int64 `metric:"incomplete_spaces" help:"Spaces whose directory group is deleted, or has members that cannot be added."`
+	Incomplete int   `metric:"unsynchronized_spaces" help:"Spaces whose directory group is deleted, or has members that cannot be added."`
 }
 
 // Syncer applies groups to the spaces that follow them. It is safe for concurrent use.
@@ -97,7 +97,7 @@ func New(cfg Config) *Syncer { return &Syncer{cfg: cfg} }
 
 // Stats returns the metrics.
 func (s *Syncer) Stats() (Stats, error) {
-	return Stats{s.added.Load(), s.removed.Load(), s.failures.Load(), s.incomplete.Load()}, nil
+	return Stats{s.added.Load(), s.removed.Load(), s.failures.Load(), int(s.incomplete.Load())}, nil
 }
 
 // Run compares all followed groups regularly, until the context ends.

@@ -85,8 +85,8 @@ type Stats struct {
 	Replayed       uint64 `metric:"replayed_total" help:"Datagrams dropped as duplicates or as too old."`
 	Malformed      uint64 `metric:"malformed_total" help:"Authenticated messages that could not be parsed."`
 	Retransmitted  uint64 `metric:"retransmitted_total" help:"Retransmitted or late packets sent to other nodes."`
-	TracksSent     uint64 `metric:"tracks_sent" help:"Tracks that other nodes pull from this one, counted once per node."`
-	TracksReceived uint64 `metric:"tracks_received" help:"Tracks that this node pulls from other nodes."`
+	TracksSent     int    `metric:"outgoing_tracks" help:"Tracks that other nodes pull from this one, counted once per node."`
+	TracksReceived int    `metric:"incoming_tracks" help:"Tracks that this node pulls from other nodes."`
 }
 
 // Output is the shard's socket.

@@ -35,7 +35,7 @@ func NewMetrics(version string) *Metrics {
 
 // Handler serves the metrics in the format of Prometheus.
 func (m *Metrics) Handler() http.Handler {
-	return promhttp.HandlerFor(withTwins(m.registry), promhttp.HandlerOpts{})
+	return promhttp.HandlerFor(m.registry, promhttp.HandlerOpts{})
 }
 
 // Counters returns a counter for each of the given values of one label. All

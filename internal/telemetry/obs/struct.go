@@ -6,6 +6,7 @@ import (
 	"reflect"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 )
@@ -19,11 +20,10 @@ import (
 //	Shards    []Shard `metric:"shards" label:"shard"`
 //
 // The metric tag is appended to prefix. An int or float64 field is a gauge; an int64 or uint64 field
-// is a counter. A nested struct extends the prefix, and its help, if any, follows that of each of its
-// fields. A slice of structs, which must be short, also adds a label with the element's index. A
-// map[string]int64 with a fixed set of keys is a counter whose label has the key.
+// is a counter, and so is a time.Duration, in seconds. A nested struct extends the prefix, and its help,
+// if any, follows that of each of its fields. A slice of structs, which must be short, also adds a label
+// with the element's index. A map[string]int64 with a fixed set of keys is a counter whose label has the key.
 //
-// The tag alias keeps a released name of a counter or a gauge beside its present one.
 // A field without a metric tag is exposed under its Go name, which the compatibility tests reject.
 func Expose[T any](m *Metrics, prefix string, read func() (T, error)) {
 	c := &exposed{read: func() (reflect.Value, error) {
@@ -77,9 +77,6 @@ func (c *exposed) addFields(t reflect.Type, prefix, outerHelp string, in list, i
 			panic(fmt.Sprintf("obs: field %s of %v is neither a counter nor a gauge", f.Name, t))
 		}
 		c.fields = append(c.fields, field{list: in, index: at, desc: prometheus.NewDesc(name, help, in.label, nil), kind: kind})
-		if alias := f.Tag.Get("alias"); alias != "" {
-			c.fields = append(c.fields, field{list: in, index: at, desc: prometheus.NewDesc(prefix+"_"+alias, "The same as "+name+".", in.label, nil), kind: kind})
-		}
 	}
 }
 
@@ -119,6 +116,9 @@ func (f field) collectValue(out chan<- prometheus.Metric, v reflect.Value) {
 }
 
 func number(x reflect.Value) float64 {
+	if x.Type() == reflect.TypeFor[time.Duration]() {
+		return time.Duration(x.Int()).Seconds()
+	}
 	if x.CanFloat() {
 		return x.Float()
 	}

@@ -65,7 +65,7 @@ func TestCascadeSurvivesTrunkOutage(t *testing.T) {
 	if nodes := m.findMediaNodes(edge); nodes["near"] != owner.Name || nodes["far1"] != edge.Name || nodes["far2"] != edge.Name {
 		t.Fatalf("media nodes: %v", nodes)
 	}
-	if n := readMetric(t, edge, "sotto_cascade_trunk_tracks_received"); n != 2 {
+	if n := readMetric(t, edge, "sotto_cascade_trunk_incoming_tracks"); n != 2 {
 		t.Errorf("the edge pulls %v tracks for its two subscribers, want 2", n)
 	}
 	needNamespaces(t)

@@ -100,7 +100,7 @@ func TestMeetingOutlivesTheLinksBetweenNodes(t *testing.T) {
 			m.join("p3", withE2EE, withoutVideo)
 			m.waitForMedia()
 			owner := m.waitUntilProtected()
-			if must.Get(cluster.SumMetric(must.Context(t), "sotto_cluster_proxy_sockets"))(t) == 0 {
+			if must.Get(cluster.SumMetric(must.Context(t), "sotto_cluster_proxy_open_sockets"))(t) == 0 {
 				t.Fatal("no WebSocket is proxied")
 			}
 			chatDuring(t, m, func() { // it returns only when every client can signal again

@@ -26,7 +26,6 @@ import (
 	"github.com/sotto-edge/sotto/internal/lab/netlab"
 	"github.com/sotto-edge/sotto/internal/lab/storetest"
 	"github.com/sotto-edge/sotto/internal/lab/suite"
-	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 )
 
 // metric is one metric family of one process.
@@ -164,7 +163,7 @@ func TestMetrics(t *testing.T) {
 		if !metricName.MatchString(m.name) || !sentence.MatchString(m.help) {
 			t.Errorf("%s needs a lower-case name and a sentence of help (see obs.Expose), has %q", m.name, m.help)
 		}
-		if m.kind == "counter" && !strings.HasSuffix(m.name, "_total") && !obs.Twins[m.name].Gauge {
+		if m.kind == "counter" && !strings.HasSuffix(m.name, "_total") {
 			t.Errorf("%s is a counter without the suffix _total; the field of a gauge has the type int (see obs.Expose)", m.name)
 		}
 	}

@@ -130,7 +130,7 @@ func listDashboardQueries(t *testing.T) (queries []string) {
 }
 
 // Rows AU3, C18 and A13: each query of the dashboard and each metric of the alerts has data in a real
-// Prometheus, and promtool objects only to the released names that have twins.
+// Prometheus, and promtool objects to no metric.
 func TestPrometheus(t *testing.T) {
 	program, promtool := findTool(t, "prometheus"), findTool(t, "promtool")
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
@@ -156,19 +156,7 @@ func TestPrometheus(t *testing.T) {
 	}
 	check := exec.Command(promtool, "check", "metrics")
 	check.Stdin = strings.NewReader(string(metrics))
-	out, _ := check.CombinedOutput() // it fails for the released names
-	objected := map[string]bool{}
-	for line := range strings.Lines(string(out)) {
-		objected[strings.Fields(line)[0]] = true
-	}
-	twins := maps.Clone(obs.Twins)
-	maps.DeleteFunc(twins, func(name string, _ obs.Twin) bool { return !strings.Contains(string(metrics), "# TYPE "+name+" ") })
-	if diff := cmp.Diff(slices.Sorted(maps.Keys(twins)), slices.Sorted(maps.Keys(objected))); diff != "" {
-		t.Errorf("names that promtool objects to (-with twins +found):\n%s\n%s", diff, out)
-	}
-	for _, twin := range twins {
-		if series, err := count(twin.Name); series == 0 {
-			t.Errorf("%s is missing: %v", twin.Name, err)
-		}
+	if out, err := check.CombinedOutput(); err != nil {
+		t.Errorf("promtool: %v\n%s", err, out)
 	}
 }

@@ -36,7 +36,7 @@ func ListMediaAddresses(media *sfu.Node) (addrs []netip.AddrPort) {
 type loadMeter struct {
 	plane          *MediaPlane
 	last           node.Load
-	busy, lifetime uint64 // of all shards at the last measurement, in nanoseconds
+	busy, lifetime time.Duration // of all shards at the last measurement
 	uplinkReadAt   time.Time
 }
 
@@ -54,12 +54,12 @@ func (m *loadMeter) measure(load *node.Load) {
 	media := m.plane.Node.Load()
 	m.last.Overload, m.last.Resource, m.last.Used = uint8(media.Overload), string(media.Budget.Resource), media.Budget.Used
 	if stats, err := m.plane.Node.Stats(ctx); err == nil { // otherwise the last figures stand
-		var busy, lifetime uint64
+		var busy, lifetime time.Duration
 		for _, shard := range stats.Shards {
-			busy, lifetime = busy+shard.BusyNanoseconds, lifetime+shard.LifetimeNanoseconds
+			busy, lifetime = busy+shard.Busy, lifetime+shard.Lifetime
 		}
 		// A shard's first moments are start-up work, which would turn new meetings away.
-		started := lifetime >= uint64(len(stats.Shards))*uint64(time.Second)
+		started := lifetime >= time.Duration(len(stats.Shards))*time.Second
 		if started && lifetime > m.lifetime && busy >= m.busy {
 			m.last.CPU = min(float64(busy-m.busy)/float64(lifetime-m.lifetime), 1)
 		}

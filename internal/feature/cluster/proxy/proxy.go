@@ -71,7 +71,7 @@ type Target struct {
 
 // Stats holds the metrics of a Proxy.
 type Stats struct {
-	Sockets  int64 `metric:"sockets" help:"WebSockets that this node proxies to the owners of their rooms."`
+	Sockets  int   `metric:"open_sockets" help:"WebSockets that this node proxies to the owners of their rooms."`
 	Requests int64 `metric:"requests_total" help:"Requests and WebSockets forwarded to another node."`
 	Retries  int64 `metric:"retries_total" help:"Forwarding attempts that failed or reached a node that does not own the room."`
 }
@@ -101,7 +101,7 @@ func New(links *link.Endpoint, d Directory) *Proxy {
 
 // Stats returns the current metrics.
 func (p *Proxy) Stats() Stats {
-	return Stats{Sockets: p.sockets.Load(), Requests: p.requests.Load(), Retries: p.retries.Load()}
+	return Stats{Sockets: int(p.sockets.Load()), Requests: p.requests.Load(), Retries: p.retries.Load()}
 }
 
 // Register makes h serve the requests that other nodes forward to the named service.

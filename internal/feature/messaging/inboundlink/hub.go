@@ -46,7 +46,7 @@ type Config struct {
 
 // Stats holds the metrics of a Hub.
 type Stats struct {
-	Processes    int64 `metric:"processes" help:"Inbound services connected to this node."`
+	Processes    int   `metric:"connected_processes" help:"Inbound services connected to this node."`
 	Unauthorized int64 `metric:"unauthorized_total" help:"Connections to the inbound link without its token."`
 }
 
@@ -198,4 +198,4 @@ func (h *Hub) CheckHealth(ctx context.Context) []health.Fault {
 }
 
 // Stats returns the current metrics.
-func (h *Hub) Stats() (Stats, error) { return Stats{h.links.Load(), h.auth.Refused.Load()}, nil }
+func (h *Hub) Stats() (Stats, error) { return Stats{int(h.links.Load()), h.auth.Refused.Load()}, nil }
