@@ -114,13 +114,6 @@ func (t *Tokens) IssueHost(ctx context.Context, room string, until time.Time) (s
 	return t.Signer.Sign(c.AddTo(claims))
 }
 
-// IssueOpener returns a token that allows its bearer to create meetings. Administrators issue it.
-func (t *Tokens) IssueOpener(life time.Duration) (string, time.Time, error) {
-	expires := t.now().Add(life).Truncate(time.Second)
-	text, err := t.Signer.Sign(token.Claims{Audience: token.Open, ID: id.New("o_"), Expires: expires})
-	return text, expires, err
-}
-
 // Pass implements Passes.
 func (t *Tokens) Pass(_ context.Context, text, room string) (Pass, error) {
 	c, err := t.verify(text, token.Pass, "")
@@ -175,12 +168,6 @@ func (t *Tokens) stream(text, room string, audiences ...token.Audience) (Princip
 		}
 	}
 	return Principal{}, err
-}
-
-// IssueStream returns a token for publishing into a room or for watching it. It is valid only in a
-// room whose links were never reset; see IssueStreamToken.
-func (t *Tokens) IssueStream(room string, view bool, name string, life time.Duration) (string, time.Time, error) {
-	return t.signStream(credential.Credential{}, room, view, name, t.now().Add(life))
 }
 
 func (t *Tokens) signStream(c credential.Credential, room string, view bool, name string, expires time.Time) (string, time.Time, error) {

@@ -266,7 +266,7 @@ func ReadLinksGeneration(ctx context.Context, s *Service, room string) (int64, e
 	return a.links, err
 }
 
-// IssueStreamToken is Tokens.IssueStream for a room whose links may have been reset. A viewer token
+// IssueStreamToken returns a token for publishing into a room or for watching it. A viewer token
 // passes the lobby of the current or next meeting. The room ID must be canonical.
 func IssueStreamToken(ctx context.Context, s *Service, room string, view bool, name string, life time.Duration) (string, time.Time, error) {
 	if refusal := s.cfg.checkApplication(ctx, room, ""); refusal != nil {

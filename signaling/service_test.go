@@ -13,6 +13,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/sotto-edge/sotto/internal/token"
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/signaling/internal/fake"
 	"github.com/sotto-edge/sotto/signaling/wire"
@@ -128,9 +129,9 @@ func TestMeetingsAndTokens(t *testing.T) {
 	now := time.Now()
 	w.tokens.Now = func() time.Time { return now }
 	ctx := t.Context()
-	opener, expires, err := w.tokens.IssueOpener(time.Hour)
-	if err != nil || expires.Sub(now) > time.Hour {
-		t.Fatal(err, expires)
+	opener, err := w.tokens.Signer.Sign(token.Claims{Audience: token.Open, ID: "o_1", Expires: now.Add(time.Hour)})
+	if err != nil {
+		t.Fatal(err)
 	}
 	for _, c := range []struct {
 		caller Caller

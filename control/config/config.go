@@ -300,18 +300,6 @@ func Default() Config {
 	}
 }
 
-// LoadFile reads and checks a file, without the environment. An empty name is an empty file.
-func LoadFile(name string) (Config, error) {
-	if name == "" {
-		return Default(), nil
-	}
-	document, err := os.ReadFile(name)
-	if err != nil {
-		return Config{}, fmt.Errorf("config: %w", err)
-	}
-	return Load(name, document)
-}
-
 // ResolveDataDir returns the absolute path for a configured data_dir, or the default if it is
 // empty. A relative path starts at the working directory.
 func ResolveDataDir(configured string, getenv func(string) string, uid int) (string, error) {

@@ -235,23 +235,6 @@ func TestRefusedFiles(t *testing.T) {
 	}
 }
 
-func TestLoadFile(t *testing.T) {
-	name := filepath.Join(t.TempDir(), "sotto.toml")
-	if _, err := LoadFile(name); !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("missing file: %v", err)
-	}
-	if err := os.WriteFile(name, []byte("[log]\nlevel = \"debug\"\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	c, err := LoadFile(name)
-	if err != nil || c.Log.Level != "debug" {
-		t.Errorf("level %q, %v", c.Log.Level, err)
-	}
-	if c, err = LoadFile(""); err != nil || c.Log.Level != "info" {
-		t.Errorf("no file: level %q, %v", c.Log.Level, err)
-	}
-}
-
 func TestResolveDataDir(t *testing.T) {
 	tests := []struct {
 		name, configured string

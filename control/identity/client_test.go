@@ -10,6 +10,7 @@ import (
 	"github.com/sotto-edge/sotto/control/identity"
 	"github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/internal/auth/dpop"
+	"github.com/sotto-edge/sotto/internal/feature/identity/core"
 	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/lab/storetest"
 )
@@ -26,12 +27,12 @@ func TestClientWithAWrongClock(t *testing.T) {
 	if _, err := c.SignIn(t.Context(), wire.SignIn{Email: "alice@" + domain, Password: secret}); err != nil {
 		t.Fatal(err)
 	}
-	r.clock.advance(identity.TokenLife + time.Minute)
+	r.clock.advance(core.TokenLifetime + time.Minute)
 	if err := c.Do(t.Context(), http.MethodGet, "/v1/me", nil, nil); err != nil {
 		t.Errorf("at the identity service: %v", err)
 	}
 
-	r.clock.advance(identity.TokenLife + time.Minute)
+	r.clock.advance(core.TokenLifetime + time.Minute)
 	visitors := issuer.Visitors{Tokens: follow(t, r, nil), Proofs: dpop.NewVerifier(dpop.Config{Now: r.clock.Now})}
 	asked := 0
 	appliance := c.Appliance(way{http.HandlerFunc(func(w http.ResponseWriter, q *http.Request) {
@@ -60,7 +61,7 @@ func TestClientWithAWrongClock(t *testing.T) {
 	if err := c.Do(t.Context(), http.MethodDelete, "/v1/devices", nil, nil); err != nil {
 		t.Fatal(err)
 	}
-	r.clock.advance(identity.TokenLife + time.Minute)
+	r.clock.advance(core.TokenLifetime + time.Minute)
 	if got := ask(); got != http.StatusUnauthorized || asked > 3 {
 		t.Errorf("signed out: %d after %d requests", got, asked)
 	}

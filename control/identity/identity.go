@@ -75,9 +75,6 @@ import (
 // Domain holds the tables of the service.
 var Domain = core.Domain
 
-// TokenLife is how long a token is valid.
-const TokenLife = core.TokenLifetime
-
 // Config configures a Service.
 type Config struct {
 	// Name is the domain of the service, and of its first organisation.

@@ -20,6 +20,7 @@ import (
 	"github.com/sotto-edge/sotto/control/identity/password"
 	"github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/internal/auth/dpop"
+	"github.com/sotto-edge/sotto/internal/feature/identity/core"
 	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/storetest"
@@ -586,7 +587,7 @@ func TestNewsOfRoles(t *testing.T) {
 				r.Errorf("with %v: %q", step.roles, got)
 			}
 		}
-		r.clock.advance(identity.TokenLife)
+		r.clock.advance(core.TokenLifetime)
 		r.do(alice, http.MethodPut, "/v1/users/"+s.User.ID, wire.UserChange{Roles: &[]string{"moderator"}}, nil)
 		fresh, err := bob.Session(r.Context())
 		if err != nil {

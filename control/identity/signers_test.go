@@ -13,6 +13,7 @@ import (
 	client "github.com/sotto-edge/sotto/client/identity"
 	"github.com/sotto-edge/sotto/control/identity"
 	"github.com/sotto-edge/sotto/control/identity/wire"
+	"github.com/sotto-edge/sotto/internal/feature/identity/core"
 	"github.com/sotto-edge/sotto/internal/lab/storetest"
 	"github.com/sotto-edge/sotto/internal/token"
 )
@@ -57,7 +58,7 @@ func TestSigningKeyChanges(t *testing.T) {
 		if err != nil {
 			r.Fatal(err)
 		}
-		r.clock.advance(identity.TokenLife + time.Minute)
+		r.clock.advance(core.TokenLifetime + time.Minute)
 		if _, err := follow(r.T, r, nil).Verify(forged, token.KMS, r.clock.Now()); err == nil {
 			r.Error("the old key counts for ever")
 		}

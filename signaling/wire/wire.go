@@ -27,7 +27,6 @@ const (
 	MaxFrameBytes   = 64 << 10 // one frame from a client; an SDP answer is the largest
 	MaxChatBytes    = 2 << 10
 	MaxNameChars    = 64
-	MaxTokenBytes   = 2 << 10
 	MaxPublications = 8       // tracks of one participant
 	MaxTracks       = 64      // track ids in one request
 	MaxPixels       = 1 << 14 // width or height of a view
