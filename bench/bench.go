@@ -35,51 +35,15 @@ type Commands struct {
 	TURN turn.Command `cmd:"" name:"turn" help:"Benchmark the TURN relay: CPU per packet, loss, latency, memory per allocation and allocation rate."`
 	E2EE e2ee.Command `cmd:"" name:"e2ee" help:"Benchmark end-to-end encryption: bytes per frame, server CPU and memory, join time and rekey time."`
 
-	Broadcast BroadcastCommand `cmd:"" name:"broadcast" help:"Benchmark an encrypted viewer link with many viewers: server CPU and memory, loss, rekeys and key delivery."`
-	Messaging spaces.Command   `cmd:"" name:"messaging" help:"Benchmark messaging: durable messages per second, delivery time, memory per client and search time."`
-	Failover  faults.Command   `cmd:"" name:"failover" help:"Benchmark the loss of a cluster node: the media gap of each client, compared with plain reconnection."`
-	SIP       calls.Command    `cmd:"" name:"sip" help:"Benchmark the SIP gateway with G.711 calls: CPU and memory per call, answer time, added delay and loss."`
+	Broadcast viewers.Command `cmd:"" name:"broadcast" help:"Benchmark an encrypted viewer link with many viewers: server CPU and memory, loss, rekeys and key delivery."`
+	Messaging spaces.Command  `cmd:"" name:"messaging" help:"Benchmark messaging: durable messages per second, delivery time, memory per client and search time."`
+	Failover  faults.Command  `cmd:"" name:"failover" help:"Benchmark the loss of a cluster node: the media gap of each client, compared with plain reconnection."`
+	SIP       calls.Command   `cmd:"" name:"sip" help:"Benchmark the SIP gateway with G.711 calls: CPU and memory per call, answer time, added delay and loss."`
 
-	Capacity  CapacityCommand  `cmd:"" name:"capacity" help:"Add participants to encrypted video meetings until quality falls or the server sheds load: participants per core, and what ran out."`
-	Signaling SignalingCommand `cmd:"" name:"signaling" help:"Benchmark signaling: joins per second, request and event latency, and connections held."`
-	Search    SearchCommand    `cmd:"" name:"search" help:"Benchmark search over a large history: indexing rate, index size and the time of each kind of query."`
+	Capacity  capacity.Command `cmd:"" name:"capacity" help:"Add participants to encrypted video meetings until quality falls or the server sheds load: participants per core, and what ran out."`
+	Signaling joins.Command    `cmd:"" name:"signaling" help:"Benchmark signaling: joins per second, request and event latency, and connections held."`
+	Search    searches.Command `cmd:"" name:"search" help:"Benchmark search over a large history: indexing rate, index size and the time of each kind of query."`
 }
-
-// SearchCommand holds the flags of `sotto bench search`.
-type SearchCommand searches.Command
-
-// Validate checks the flags.
-func (c *SearchCommand) Validate() error { return (*searches.Command)(c).Validate() }
-
-// Run measures and prints the result.
-func (c *SearchCommand) Run(t Terminal) error { return (*searches.Command)(c).Run(t) }
-
-// CapacityCommand holds the flags of `sotto bench capacity`.
-type CapacityCommand capacity.Command
-
-// Validate checks the flags.
-func (c *CapacityCommand) Validate() error { return (*capacity.Command)(c).Validate() }
-
-// Run measures and prints the result.
-func (c *CapacityCommand) Run(t Terminal) error { return (*capacity.Command)(c).Run(t) }
-
-// SignalingCommand holds the flags of `sotto bench signaling`.
-type SignalingCommand joins.Command
-
-// Validate checks the flags.
-func (c *SignalingCommand) Validate() error { return (*joins.Command)(c).Validate() }
-
-// Run measures and prints the result.
-func (c *SignalingCommand) Run(t Terminal) error { return (*joins.Command)(c).Run(t) }
-
-// BroadcastCommand holds the flags of `sotto bench broadcast`.
-type BroadcastCommand viewers.Command
-
-// Validate checks the flags.
-func (c *BroadcastCommand) Validate() error { return (*viewers.Command)(c).Validate() }
-
-// Run measures and prints the result.
-func (c *BroadcastCommand) Run(t Terminal) error { return (*viewers.Command)(c).Run(t) }
 
 // Names prints the names of the benches, one a line.
 type Names struct {

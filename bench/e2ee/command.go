@@ -21,10 +21,7 @@ type Command struct {
 	Participants int           `default:"10" help:"Size of the meeting in which CPU and joins are measured."`
 	Members      int           `default:"100" help:"Size of the group in which rekeys and memory are measured."`
 	Rounds       int           `default:"20" help:"Number of joins, and of rekeys."`
-	JSON         bool          `help:"Print one JSON object instead of the table."`
-	Report       string        `placeholder:"F.html" help:"Write an HTML report with charts to this file."`
-
-	Server string `hidden:"" help:"Server binary to measure (default: this one)." type:"path"`
+	runner.Flags
 
 	LargeGroup int `placeholder:"N" help:"Measure only joins and leaves, in a group of N members without media."`
 }
@@ -55,14 +52,13 @@ func (c *Command) Validate() error {
 
 // Run measures and prints the result.
 func (c *Command) Run(t terminal.Terminal) error {
-	flags := runner.Flags{JSON: c.JSON, Report: c.Report, Server: c.Server}
 	if c.LargeGroup > 0 {
-		return runner.Run(t, flags, func(ctx context.Context, env runner.Env) (*largeGroupResult, error) {
+		return runner.Run(t, c.Flags, func(ctx context.Context, env runner.Env) (*largeGroupResult, error) {
 			c.Server = env.Server
 			return measureLargeGroup(ctx, c, env.Progress)
 		})
 	}
-	return runner.Run(t, flags, func(ctx context.Context, env runner.Env) (*result, error) {
+	return runner.Run(t, c.Flags, func(ctx context.Context, env runner.Env) (*result, error) {
 		c.Server = env.Server
 		return measure(ctx, c, env.Progress)
 	})

@@ -27,10 +27,7 @@ type Command struct {
 	Duration time.Duration `default:"5s" help:"Measurement time for each request type."`
 	Suite    string        `enum:"hybrid,p256" default:"hybrid" help:"Key exchange of the secure channel: hybrid (ML-KEM-768 with X25519) or p256."`
 	Postgres string        `placeholder:"URL" help:"Empty PostgreSQL database to measure after SQLite."`
-	JSON     bool          `help:"Print one JSON object instead of the table."`
-	Report   string        `placeholder:"F.html" help:"Write an HTML report with charts to this file."`
-
-	Server string `hidden:"" help:"Server binary to measure (default: this one)." type:"path"`
+	runner.Flags
 }
 
 const maxClients = 2000
@@ -48,7 +45,7 @@ func (c *Command) Validate() error {
 
 // Run measures and prints the result.
 func (c *Command) Run(t terminal.Terminal) error {
-	return runner.Run(t, runner.Flags{JSON: c.JSON, Report: c.Report, Server: c.Server}, func(ctx context.Context, env runner.Env) (*Result, error) {
+	return runner.Run(t, c.Flags, func(ctx context.Context, env runner.Env) (*Result, error) {
 		c.Server = env.Server
 		return measure(ctx, c)
 	})

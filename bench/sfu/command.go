@@ -46,13 +46,11 @@ type Command struct {
 	Over         time.Duration `default:"-1s" placeholder:"D" help:"Spread the receivers' joins evenly over this time, regardless of how long each takes; 0 joins them sequentially."`
 	SRTP         string        `name:"srtp" enum:"gcm,cm" default:"gcm" help:"SRTP cipher: gcm (AES-128-GCM) or cm (AES-CM-SHA1)."`
 	MaxLoss      float64       `default:"-1" help:"Fail if the packet loss ratio exceeds this value; a negative value disables the check."`
-	JSON         bool          `help:"Print one JSON object instead of the table."`
-	Report       string        `placeholder:"F.html" help:"Write an HTML report with charts to this file."`
-	Profile      string        `placeholder:"F.pprof" help:"Write a CPU profile of the server to this file, covering the measurement or the joins of the storm scenario."`
-	Peer         string        `type:"path" placeholder:"FILE" help:"Binary of the pion SFU to compare with, built with go build ./bench/peer (default: sotto-peer next to this program), or the script of mediasoup's signaling server (default: bench/mediasoup/server.ts)."`
-	Workers      int           `placeholder:"N" help:"Worker processes of mediasoup (default: one for every 20 000 forwarded packets a second, and at most one per core and per room)."`
+	runner.Flags
+	Profile string `placeholder:"F.pprof" help:"Write a CPU profile of the server to this file, covering the measurement or the joins of the storm scenario."`
+	Peer    string `type:"path" placeholder:"FILE" help:"Binary of the pion SFU to compare with, built with go build ./bench/peer (default: sotto-peer next to this program), or the script of mediasoup's signaling server (default: bench/mediasoup/server.ts)."`
+	Workers int    `placeholder:"N" help:"Worker processes of mediasoup (default: one for every 20 000 forwarded packets a second, and at most one per core and per room)."`
 
-	Server string `hidden:"" help:"Server binary to measure (default: this one)." type:"path"`
 	Ticket string `hidden:"" help:"Only publish, in a room that another process created, and take commands from standard input."`
 }
 
@@ -141,7 +139,7 @@ func (c *Command) Run(t terminal.Terminal) error {
 		return publishApart(ctx, l, c.Ticket, os.Stdin, t.Out)
 	}
 	var r *Result
-	err = runner.Run(t, runner.Flags{JSON: c.JSON, Report: c.Report, Server: c.Server}, func(ctx context.Context, env runner.Env) (*Result, error) {
+	err = runner.Run(t, c.Flags, func(ctx context.Context, env runner.Env) (*Result, error) {
 		c.Server = env.Server
 		binary, err := c.findBinary()
 		if err != nil {

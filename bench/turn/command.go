@@ -65,10 +65,7 @@ type Command struct {
 	Loopback    bool          `help:"Measure on loopback even when running as root."`
 	Offloads    bool          `help:"Enable checksum and segmentation offloads on the devices between namespaces. The kernel engine does not relay such packets."`
 	GRO         bool          `default:"true" negatable:"" help:"Enable GRO on the server's devices, as NIC drivers do."`
-	JSON        bool          `help:"Print one JSON object instead of the table."`
-	Report      string        `placeholder:"F.html" help:"Write an HTML report with charts to this file."`
-
-	Server string `hidden:"" help:"Server binary to measure (default: this one)." type:"path"`
+	runner.Flags
 }
 
 // Bounds of a load.
@@ -151,7 +148,7 @@ func Missing(target string) error {
 
 // Run measures and prints the result.
 func (c *Command) Run(t terminal.Terminal) error {
-	return runner.Run(t, runner.Flags{JSON: c.JSON, Report: c.Report, Server: c.Server}, func(ctx context.Context, env runner.Env) (*Result, error) {
+	return runner.Run(t, c.Flags, func(ctx context.Context, env runner.Env) (*Result, error) {
 		c.Server = env.Server
 		subjects, err := c.subjects()
 		if err != nil {

@@ -7,7 +7,6 @@
 package capacity
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -16,7 +15,6 @@ import (
 	"github.com/sotto-edge/sotto/bench/internal/installation"
 	"github.com/sotto-edge/sotto/bench/internal/runner"
 	"github.com/sotto-edge/sotto/bench/internal/terminal"
-	"github.com/sotto-edge/sotto/bench/loadtest"
 )
 
 const (
@@ -53,19 +51,11 @@ type Command struct {
 	ShedLoad  bool          `default:"true" negatable:"" help:"Keep the private appliance's overload protection on."`
 	Failover  bool          `help:"Load a node of a private cluster over UDP (requires PostgreSQL), and kill it at the last step at full quality."`
 
-	loadtest.Flags
-}
-
-// applyDefaults serves programs that leave the shape of the load out. The command line always has a transport.
-func (c *Command) applyDefaults() {
-	if c.Transport == "" {
-		c.Size, c.Cameras, c.Transport, c.Rate = cmp.Or(c.Size, 10), cmp.Or(c.Cameras, 10), transportUDP, cmp.Or(c.Rate, 10)
-	}
+	installation.Options
 }
 
 // Validate checks the flags.
 func (c *Command) Validate() error {
-	c.applyDefaults()
 	switch {
 	case min(c.Start, c.Max) < 2 || c.Step < 1 || max(c.Start, c.Step, c.Max) > 20_000:
 		return errors.New("--start and --max must be between 2 and 20000, and --step between 1 and 20000")
@@ -82,17 +72,17 @@ func (c *Command) Validate() error {
 	case c.URL != "" && (c.Veth || !c.ShedLoad):
 		return errors.New("--veth and --no-shed-load apply to the private appliance, and cannot be combined with --url")
 	}
-	return installation.CheckFlags(c.Flags)
+	return installation.CheckFlags(c.Options)
 }
 
 // Run measures and prints the result.
 func (c *Command) Run(t terminal.Terminal) error {
-	if c.applyDefaults(); c.Veth {
+	if c.Veth {
 		if done, err := enterNamespace(); done || err != nil {
 			return err
 		}
 	}
-	return runner.Run(t, runner.Flags{JSON: c.JSON, Report: c.Report, Server: c.Server}, func(ctx context.Context, env runner.Env) (*result, error) {
+	return runner.Run(t, c.Flags, func(ctx context.Context, env runner.Env) (*result, error) {
 		c.Server = env.Server
 		return measure(ctx, c, env.Progress)
 	})

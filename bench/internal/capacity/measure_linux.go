@@ -46,7 +46,7 @@ func measure(ctx context.Context, c *Command, progress func(string, ...any)) (_ 
 	if r.route, r.cameras = c.Transport, c.Cameras; c.Failover {
 		open = installation.OpenCluster
 	}
-	r.target, err = open(ctx, c.Flags, r.describePrivateAppliance())
+	r.target, err = open(ctx, c.Options, r.describePrivateAppliance())
 	if err != nil {
 		return nil, err
 	}

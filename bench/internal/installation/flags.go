@@ -10,11 +10,20 @@ import (
 	"fmt"
 	"net/url"
 
-	"github.com/sotto-edge/sotto/bench/loadtest"
+	"github.com/sotto-edge/sotto/bench/internal/runner"
 )
 
-// Options are the flags that select the installation.
-type Options = loadtest.Flags
+// Options are the flags that select the installation and the form of the result.
+type Options struct {
+	URL       string `placeholder:"URL" help:"Public URL of the appliance or cluster to load (default: start a private appliance)."`
+	Token     string `type:"path" placeholder:"FILE" help:"With --url: file with an opener token, an API key or the owner token."`
+	CA        string `name:"ca" type:"path" placeholder:"FILE" help:"With --url: certificates (PEM) to trust instead of the system's."`
+	Metrics   string `placeholder:"URL,..." help:"With --url: the admin listener of each node, for CPU, memory and overload."`
+	MetricsCA string `name:"metrics-ca" type:"path" placeholder:"FILE" help:"Certificates (PEM) to trust for --metrics, such as each node's admin/cert.pem."`
+	Cores     int    `default:"-1" placeholder:"N" help:"Pin the private appliance to N cores and the load generator to the others; 0 pins nothing (default: 1 on a machine with several)."`
+
+	runner.Flags
+}
 
 // CheckFlags reports flags that are malformed or do not go together.
 func CheckFlags(o Options) error {

@@ -10,7 +10,6 @@ import (
 	"github.com/sotto-edge/sotto/bench/internal/installation"
 	"github.com/sotto-edge/sotto/bench/internal/runner"
 	"github.com/sotto-edge/sotto/bench/internal/terminal"
-	"github.com/sotto-edge/sotto/bench/loadtest"
 )
 
 // maxSessionRate is in requests per second, and well below the server's limit on renames.
@@ -24,7 +23,7 @@ type Command struct {
 	Rate         int           `default:"200" help:"Requests per second after the joins; at most two per connection are sent."`
 	Duration     time.Duration `default:"10s" placeholder:"D" help:"Time for which the connections are held and requests are sent (default: 10s)."`
 
-	loadtest.Flags
+	installation.Options
 }
 
 // Validate checks the flags.
@@ -39,12 +38,12 @@ func (c *Command) Validate() error {
 	case c.Duration < time.Second || c.Duration > time.Hour:
 		return errors.New("--duration must be between 1s and 1h")
 	}
-	return installation.CheckFlags(c.Flags)
+	return installation.CheckFlags(c.Options)
 }
 
 // Run measures and prints the result.
 func (c *Command) Run(t terminal.Terminal) error {
-	return runner.Run(t, runner.Flags{JSON: c.JSON, Report: c.Report, Server: c.Server}, func(ctx context.Context, env runner.Env) (*result, error) {
+	return runner.Run(t, c.Flags, func(ctx context.Context, env runner.Env) (*result, error) {
 		c.Server = env.Server
 		return measure(ctx, c, env.Progress)
 	})

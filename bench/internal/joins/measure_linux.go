@@ -45,7 +45,7 @@ type run struct {
 func measure(ctx context.Context, c *Command, progress func(string, ...any)) (_ *result, err error) {
 	r := &run{Command: c, start: time.Now()}
 	private := child.Options{Binary: c.Server, People: c.Participants, DefaultLoudest: true, Env: []string{fmt.Sprint("SOTTO_MEDIA_MAX_SESSIONS=", max(2000, c.Connections))}}
-	if r.target, err = installation.Open(ctx, c.Flags, private); err != nil {
+	if r.target, err = installation.Open(ctx, c.Options, private); err != nil {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, r.target.Close()) }()

@@ -27,8 +27,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
-// Flags are the flags of every benchmark. The commands of importable packages declare the same fields
-// instead of embedding them, because other modules set them in composite literals.
+// Flags are the flags of every benchmark.
 type Flags struct {
 	JSON   bool   `help:"Print one JSON object instead of the table."`
 	Report string `placeholder:"F.html" help:"Write an HTML report with charts to this file."`

@@ -20,9 +20,7 @@ type Command struct {
 	Queries  int    `default:"200" help:"Number of queries of each kind."`
 	Data     string `placeholder:"DIR" type:"path" help:"Keep the messages and the index in this directory, and reuse them in later runs."`
 
-	JSON   bool   `help:"Print one JSON object instead of the table."`
-	Report string `placeholder:"F.html" help:"Write an HTML report with charts to this file."`
-	Server string `hidden:"" help:"Server binary to measure (default: this one)." type:"path"`
+	runner.Flags
 }
 
 // Validate checks the flags.
@@ -35,7 +33,7 @@ func (c *Command) Validate() error {
 
 // Run measures and prints the result.
 func (c *Command) Run(t terminal.Terminal) error {
-	return runner.Run(t, runner.Flags{JSON: c.JSON, Report: c.Report, Server: c.Server}, func(ctx context.Context, env runner.Env) (*result, error) {
+	return runner.Run(t, c.Flags, func(ctx context.Context, env runner.Env) (*result, error) {
 		c.Server = env.Server
 		return measure(ctx, c, env.Progress)
 	})

@@ -25,10 +25,7 @@ type Command struct {
 	Duration time.Duration `default:"20s" placeholder:"D" help:"Length of the measurement once all viewers play (default: 20s)."`
 	Rekeys   int           `default:"10" help:"Number of times that a participant joins or leaves afterwards."`
 
-	// As in runner.Flags, which the importable type bench.BroadcastCommand cannot embed.
-	JSON   bool   `help:"Print one JSON object instead of the table."`
-	Report string `placeholder:"F.html" help:"Write an HTML report with charts to this file."`
-	Server string `hidden:"" help:"Server binary to measure (default: this one)." type:"path"`
+	runner.Flags
 }
 
 // Validate checks the flags.
@@ -48,8 +45,7 @@ func (c *Command) Validate() error {
 
 // Run measures and prints the result.
 func (c *Command) Run(t terminal.Terminal) error {
-	flags := runner.Flags{JSON: c.JSON, Report: c.Report, Server: c.Server}
-	return runner.Run(t, flags, func(ctx context.Context, env runner.Env) (*result, error) { return measure(ctx, c, env) })
+	return runner.Run(t, c.Flags, func(ctx context.Context, env runner.Env) (*result, error) { return measure(ctx, c, env) })
 }
 
 // result is the object that -json prints. Units are in the names.
