@@ -100,10 +100,14 @@ func (n *Node) Stats(ctx context.Context) (Stats, error) {
 	return st, nil
 }
 
-// add adds counters, field by field: every one is a uint64.
+// add adds a struct of integers, field by field.
 func add[T any](to *T, more T) {
 	dst, src := reflect.ValueOf(to).Elem(), reflect.ValueOf(more)
 	for i := range dst.NumField() {
-		dst.Field(i).SetUint(dst.Field(i).Uint() + src.Field(i).Uint())
+		if sum := dst.Field(i); sum.CanInt() {
+			sum.SetInt(sum.Int() + src.Field(i).Int())
+		} else {
+			sum.SetUint(sum.Uint() + src.Field(i).Uint())
+		}
 	}
 }

@@ -55,7 +55,7 @@ func TestCheckpointGolden(t *testing.T) {
 	if *updateCheckpoint {
 		writeGolden(t)
 	}
-	for _, version := range []int{oldestCheckpointVersion, checkpointVersion} {
+	for version := oldestCheckpointVersion; version <= checkpointVersion; version++ {
 		inBubble(t, nil, func(t *testing.T, p *nodePair) {
 			golden := readGolden(t, version, "bin")
 			r := restoreOffline(t, p, golden)

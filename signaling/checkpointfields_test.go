@@ -48,7 +48,7 @@ func TestReleasedFieldsKeepTheirBytes(t *testing.T) {
 	maps.DeleteFunc(st.fields, func(key, _ string) bool {
 		return strings.HasPrefix(key, "rejoined/") || strings.HasPrefix(key, "has-token/")
 	})
-	st.code(w, e.version, now)
+	st.code(w, checkpointVersion, now)
 	e.state = w.Bytes()
 	for line := range strings.Lines(string(readTestdata(t, "checkpoint-fields.txt"))) {
 		if !slices.Contains(fields, strings.TrimSuffix(line, "\n")) && !strings.Contains(line, ".rejoinedWith ") && !strings.Contains(line, ".hasToken ") {

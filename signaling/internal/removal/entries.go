@@ -118,8 +118,9 @@ func (s Side) format() string {
 	return string(entry)
 }
 
-// Format returns the entries within the bounds.
+// Format returns the entries within the bounds. The keys come last, as in the lists that are stored.
 func (l List) Format(now time.Time) (entries []string) {
+	var released []string
 	entries = append(l.formatSuccessions(now), l.formatRestrictions(now)...)
 	for _, s := range l.pruneSides(now) {
 		entries = append(entries, s.format())
@@ -128,18 +129,18 @@ func (l List) Format(now time.Time) (entries []string) {
 		at := strconv.FormatInt(r.AtMs, 10)
 		switch {
 		case strings.HasPrefix(r.Key, subjectPrefix):
-			entries = append(entries, r.Key+":"+at)
+			released = append(released, r.Key+":"+at)
 			continue
 		case r.Key == EndKey:
 		case r.Cause == Ended:
-			entries = append(entries, endedPrefix+r.Key)
+			released = append(released, endedPrefix+r.Key)
 		case r.Cause != Stayed:
-			entries = append(entries, r.Key)
+			released = append(released, r.Key)
 		}
 		entries = append(entries, detailPrefix+at+":"+string(r.Cause)+":"+r.Key)
 	}
 	if l.forgottenMs != 0 {
 		entries = append(entries, forgottenPrefix+strconv.FormatInt(l.forgottenMs, 10))
 	}
-	return entries
+	return append(entries, released...)
 }

@@ -2,7 +2,6 @@ package redundancy
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net/http"
 	"sync"
