@@ -7,7 +7,6 @@ import (
 	"time"
 
 	client "github.com/sotto-edge/sotto/client/identity"
-	"github.com/sotto-edge/sotto/control/identity"
 	"github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/internal/auth/dpop"
 	"github.com/sotto-edge/sotto/internal/feature/identity/core"
