@@ -312,6 +312,7 @@ const findings = [
   'start the machine of node {node}; if no lost machine can return, run `sotto setup recover {name}` on node {other}',
   'start the machines of the database; if all are lost for good, restore a backup on a new server',
   'add a machine: pipe `sotto setup invite` on node {node} into `sotto setup join` there',
+  'a recovery of the database has not finished, so closed rooms and revoked credentials may have returned',
   'if this lasts for a minute, run `sotto setup recover` on node {node}',
   'if this lasts, run `sotto setup cluster` on node {node}',
   'if this lasts, run `sotto doctor` on node {node}',

@@ -311,6 +311,7 @@ export default {
   'start the machine of node {node}; if no lost machine can return, run `sotto setup recover {name}` on node {other}': 'ノード {node} のマシンを起動してください。停止したマシンをどれも戻せない場合は、ノード {other} で `sotto setup recover {name}` を実行してください',
   'start the machines of the database; if all are lost for good, restore a backup on a new server': 'データベースのマシンを起動してください。すべて失った場合は、新しいサーバーにバックアップを復元してください',
   'add a machine: pipe `sotto setup invite` on node {node} into `sotto setup join` there': 'マシンを追加してください。ノード {node} の `sotto setup invite` の出力を、新しいマシンの `sotto setup join` にパイプで渡します',
+  'a recovery of the database has not finished, so closed rooms and revoked credentials may have returned': 'データベースの復旧が完了していないため、閉鎖したルームや失効させた認証情報が再び有効になっている可能性があります',
   'if this lasts for a minute, run `sotto setup recover` on node {node}': 'この状態が 1 分以上続く場合は、ノード {node} で `sotto setup recover` を実行してください',
   'if this lasts, run `sotto setup cluster` on node {node}': 'この状態が続く場合は、ノード {node} で `sotto setup cluster` を実行してください',
   'if this lasts, run `sotto doctor` on node {node}': 'この状態が続く場合は、ノード {node} で `sotto doctor` を実行してください',
