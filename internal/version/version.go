@@ -83,7 +83,8 @@ func IsValid(text string) bool {
 	return len(text) <= 64 && semver.Canonical(v)+semver.Build(v) == v
 }
 
-// OldestSupported is the oldest version that may run beside this one in a cluster, or hand over to it in an upgrade in place.
+// OldestSupported is the oldest version that may work with this one as a node, a service or a federated
+// installation, or hand over to it in an upgrade in place.
 const OldestSupported = "1.2.0"
 
 // IsSupported reports whether a version is OldestSupported or later.

@@ -23,7 +23,7 @@ func (l *Link) CheckVersion(ctx context.Context) []health.Fault {
 		return nil
 	}
 	return []health.Fault{{
-		Kind: health.ServiceNotReady, Subject: "identity", Found: "the identity service is older than version " + version.OldestPeer,
+		Kind: health.ServiceNotReady, Subject: "identity", Found: "the identity service is older than version " + version.OldestSupported,
 		Remedy: "upgrade it on its machine",
 	}}
 }
