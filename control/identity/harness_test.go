@@ -17,7 +17,6 @@ import (
 	"github.com/sotto-edge/sotto/control/identity"
 	"github.com/sotto-edge/sotto/control/identity/password"
 	"github.com/sotto-edge/sotto/control/identity/wire"
-	"github.com/sotto-edge/sotto/internal/feature/identity/sso"
 	"github.com/sotto-edge/sotto/internal/lab/storetest"
 	"github.com/sotto-edge/sotto/internal/storage/sharedstate"
 	"github.com/sotto-edge/sotto/internal/store"
@@ -25,7 +24,6 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	sso.WidenLibraryLimits()
 	if database := os.Getenv("SOTTO_IDENTITY_CHILD"); database != "" {
 		os.Exit(child(database))
 	}

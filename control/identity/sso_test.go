@@ -140,7 +140,7 @@ func TestSAMLAssertions(t *testing.T) {
 	r, admin := startWithAdmin(t)
 	p := startSAML(r, admin)
 	first := p.visit()
-	accepted := first.signAssertion()
+	accepted := first.signAssertion("</Conditions>", "<OneTimeUse/></Conditions>")
 	bob, err := first.submit(first.wrapInResponse(accepted))
 	if err != nil || bob.Session.User.Email != "bob@"+domain {
 		t.Fatalf("%v: %+v", err, r.last())
@@ -171,6 +171,7 @@ func TestSAMLAssertions(t *testing.T) {
 		"other recipient":  {signed(ssoOrigin, "https://other.example"), "audience"},
 		"other issuer":     {signed("urn:idp", "urn:other"), "issuer"},
 		"transient NameID": {signed("persistent", "transient"), "claims"},
+		"other condition":  {signed("</Conditions>", `<Other xmlns="urn:other"/></Conditions>`), "unknown condition"},
 		"truncated":        {func(v ssoVisit) string { return v.signAssertion()[:500] }, "malformed"},
 
 		"wrapping: forged first":    {func(v ssoVisit) string { return forge(v, "") + own(v) }, ""},

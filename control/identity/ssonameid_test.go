@@ -28,6 +28,7 @@ func TestSAMLWithoutNameID(t *testing.T) {
 		form := v.wrapInResponse(assertion)
 		if signed != "assertion" {
 			response := string(must.Get(samlpost.Decode(strings.TrimPrefix(form, "SAMLResponse=")))(t))
+			response = strings.Replace(response, "<p:Status>", `<Issuer xmlns="urn:oasis:names:tc:SAML:2.0:assertion">urn:idp</Issuer><p:Status>`, 1)
 			form = "SAMLResponse=" + samlpost.Encode([]byte(sign(strings.Replace(response, " ID=", ` Destination="`+ssoOrigin+`/sign-in/saml" ID=`, 1))))
 		}
 		if out, err := v.submit(form); err != nil || out.Session.User.Email != "bob@"+domain {

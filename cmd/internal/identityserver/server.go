@@ -22,7 +22,6 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/cluster/enrollment"
 	"github.com/sotto-edge/sotto/internal/feature/identity/core"
 	"github.com/sotto-edge/sotto/internal/feature/identity/providers"
-	"github.com/sotto-edge/sotto/internal/feature/identity/sso"
 	"github.com/sotto-edge/sotto/internal/feature/identity/tokens"
 	"github.com/sotto-edge/sotto/internal/format/textfile"
 	"github.com/sotto-edge/sotto/internal/net/httptunnel"
@@ -127,7 +126,6 @@ func (c Config) start(ctx context.Context, p *service.Process, instance enrollme
 		return err
 	}
 	restoreGC := idlememory.CollectEagerly() // the API's schemas are most of the live heap
-	sso.WidenLibraryLimits()
 	cfg := identity.Config{
 		OAuthIssuer: c.URL, ApplianceURL: c.ApplianceURL, PublicConsole: c.PublicConsole, Mail: config.Mail(c.Mail), MailLinkURL: c.MailLinkURL, TrustRoot: trustRoot,
 		Name: c.Domain, Store: database, Shared: store.Remote(marker.Store.Database), Seed: seed, KeyService: c.kmsRoots, Peers: peers, Log: log,

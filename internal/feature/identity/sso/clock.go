@@ -2,7 +2,6 @@ package sso
 
 import (
 	"cmp"
-	"sync"
 	"time"
 
 	"github.com/crewjam/saml"
@@ -13,13 +12,11 @@ const (
 	DefaultClockTolerance = 5 * time.Minute
 	// minAssertionAge lets a browser deliver an assertion however small the tolerance is.
 	minAssertionAge = 90 * time.Second
+	// libraryTolerance is so wide that the SAML library leaves the decision to checkAssertion.
+	libraryTolerance = 24 * time.Hour
 
 	clockHint = "synchronize both clocks with NTP, or raise --clock-tolerance (clockToleranceSeconds)"
 )
-
-// WidenLibraryLimits leaves the decision to checkAssertion. The library's limits are global, so only a
-// program that has no other use for the library may call it.
-var WidenLibraryLimits = sync.OnceFunc(func() { saml.MaxIssueDelay, saml.MaxClockSkew = 24*time.Hour, 24*time.Hour })
 
 // validityCheck compares the times of a response with the local clock.
 type validityCheck struct {

@@ -93,7 +93,8 @@ func (p *serviceProvider) configureLibrary(m *Metadata, r Request) *saml.Service
 		EntityID: p.cfg.Audience, Key: p.cfg.Key, Certificate: p.cfg.Certificate, SignatureMethod: dsig.RSASHA256SignatureMethod,
 		IDPMetadata:       &saml.EntityDescriptor{EntityID: m.EntityID, IDPSSODescriptors: []saml.IDPSSODescriptor{role}},
 		AuthnNameIDFormat: saml.UnspecifiedNameIDFormat, Clock: dsig.NewFakeClockAt(p.cfg.Now()),
-		RejectSHA1Signatures: true, RejectUnknownConditions: true, RequireSignedResponseForCBC: true,
+		RejectSHA1Signatures: true, RequireSignedResponseForCBC: true, ValidateUnknownConditions: refuseUnknownConditions,
+		MaxClockSkew: libraryTolerance, MaxIssueDelay: libraryTolerance,
 	}
 	if p.cfg.NameIDFormat == FormatPersistent {
 		sp.AuthnNameIDFormat = saml.PersistentNameIDFormat
@@ -102,6 +103,12 @@ func (p *serviceProvider) configureLibrary(m *Metadata, r Request) *saml.Service
 		sp.AcsURL = *consumer
 	}
 	return sp
+}
+
+// refuseUnknownConditions takes the place of RejectUnknownConditions, which also refuses OneTimeUse unless
+// the library has a replay cache. None is needed, because an assertion answers one request, which ends with it.
+func refuseUnknownConditions(a *saml.Assertion) error {
+	return fmt.Errorf("the assertion has the unknown condition %q", a.Conditions.UnknownConditions[0].Local)
 }
 
 // AuthorizationURL implements Connector.
@@ -138,7 +145,8 @@ func (p *serviceProvider) Verify(ctx context.Context, r Request, response url.Va
 	if err := (validityCheck{p.cfg.Now(), p.cfg.ClockTolerance}).checkAssertion(assertion); err != nil {
 		return User{}, err
 	}
-	claims, nameID := readAttributes(assertion), assertion.Subject.NameID
+	// The NameID is optional (SAML Core §2.4.1), and AD FS omits it.
+	claims, nameID := readAttributes(assertion), cmp.Or(assertion.Subject.NameID, &saml.NameID{})
 	claims[NameIDClaim] = []string{strings.TrimSpace(nameID.Value)}
 	subjectClaim := cmp.Or(p.cfg.Claims.Subject, claims.ChooseSAMLSubject())
 	if nameID.Format == string(saml.TransientNameIDFormat) && subjectClaim == NameIDClaim {
@@ -160,15 +168,6 @@ func (p *serviceProvider) parseResponse(m *Metadata, r Request, document []byte)
 	p.parsing.Lock()
 	defer p.parsing.Unlock()
 	sp := p.configureLibrary(m, r)
-	assertion, err := validateResponse(sp, r, document)
-	if lacksNameID(err) {
-		sp.SignatureVerifier = nameIDSupplier{}
-		return validateResponse(sp, r, document)
-	}
-	return assertion, err
-}
-
-func validateResponse(sp *saml.ServiceProvider, r Request, document []byte) (*saml.Assertion, error) {
 	assertion, err := sp.ParseXMLResponse(document, []string{r.Nonce}, sp.AcsURL)
 	if invalid := new(saml.InvalidResponseError); errors.As(err, &invalid) {
 		err = invalid.PrivateErr
@@ -197,8 +196,6 @@ func (p *serviceProvider) explainResponseError(err error, r Request) error {
 		return newError(Denied, "check that the user is assigned to the application, and read the provider's log; if it cannot issue a persistent NameID, set saml.nameIdFormat to unspecified", "status %v", err)
 	}
 	switch text := err.Error(); { // the library's sentinels for these have other causes too
-	case lacksNameID(err):
-		return newError(Claims, "configure the provider to sign the assertion too, or to send a NameID", "the encrypted assertion has neither a signature nor a NameID")
 	case strings.Contains(text, "tripledes"):
 		return newError(Malformed, "configure the provider to encrypt with AES, or not to encrypt", "%v", err)
 	case strings.Contains(text, "CBC"):
