@@ -1,51 +1,28 @@
 package wire
 
 import (
-	"crypto/rand"
-	"encoding/hex"
 	"errors"
 	"strings"
+	"uuid"
 )
 
 // ID is a UUID (RFC 9562). It is written in lower case with hyphens, and in no other way.
 type ID [16]byte
 
 // NewID returns a random ID, version 4.
-func NewID() ID {
-	var id ID
-	_, _ = rand.Read(id[:]) // never fails; crypto/rand ends the program instead
-	id[6] = id[6]&0x0f | 0x40
-	id[8] = id[8]&0x3f | 0x80
-	return id
-}
+func NewID() ID { return ID(uuid.NewV4()) }
 
-const idLen = 36
-
-// hyphens are where a UUID has them.
-var hyphens = [...]int{8, 13, 18, 23}
-
-// ParseID reads what String writes.
+// ParseID reads what String writes, and refuses the other spellings of a UUID.
 func ParseID(s string) (ID, bool) {
-	var id ID
-	if len(s) != idLen {
+	id, err := uuid.Parse(s)
+	if err != nil || id.String() != s {
 		return ID{}, false
 	}
-	for _, i := range hyphens {
-		if s[i] != '-' {
-			return ID{}, false
-		}
-	}
-	if _, err := hex.Decode(id[:], []byte(strings.ReplaceAll(s, "-", ""))); err != nil || id.String() != s {
-		return ID{}, false
-	}
-	return id, true
+	return ID(id), true
 }
 
 // String returns the one spelling of the ID.
-func (id ID) String() string {
-	s := hex.EncodeToString(id[:])
-	return s[:8] + "-" + s[8:12] + "-" + s[12:16] + "-" + s[16:20] + "-" + s[20:]
-}
+func (id ID) String() string { return uuid.UUID(id).String() }
 
 // Kind says what an object is; it is the first element of the path of its URI.
 type Kind string

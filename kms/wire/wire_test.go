@@ -210,7 +210,7 @@ func TestEveryOperationIsGolden(t *testing.T) {
 	}
 }
 
-const uuid = "52000000-0000-4000-8000-000000000001"
+const sampleID = "52000000-0000-4000-8000-000000000001"
 
 func TestRefusedRequests(t *testing.T) {
 	long := strings.Repeat("x", MaxName+1)
@@ -232,16 +232,16 @@ func TestRefusedRequests(t *testing.T) {
 		"an unknown uri":           `{"requestId":"r","method":"update","uri":"/pong"}`,
 		"a longer uri":             `{"requestId":"r","method":"update","uri":"/ping/"}`,
 		"another KMS":              `{"requestId":"r","method":"update","uri":"kms://example.net/ping"}`,
-		"a host in capitals":       `{"requestId":"r","method":"retrieve","uri":"kms://Example.org/keys/` + uuid + `"}`,
-		"no host":                  `{"requestId":"r","method":"retrieve","uri":"kms:///keys/` + uuid + `"}`,
+		"a host in capitals":       `{"requestId":"r","method":"retrieve","uri":"kms://Example.org/keys/` + sampleID + `"}`,
+		"no host":                  `{"requestId":"r","method":"retrieve","uri":"kms:///keys/` + sampleID + `"}`,
 		"a UUID in capitals":       `{"requestId":"r","method":"retrieve","uri":"/keys/5200000A-0000-4000-8000-000000000001"}`,
-		"a UUID in braces":         `{"requestId":"r","method":"retrieve","uri":"/keys/{` + uuid + `}"}`,
+		"a UUID in braces":         `{"requestId":"r","method":"retrieve","uri":"/keys/{` + sampleID + `}"}`,
 		"a control character":      "{\"requestId\":\"r\n\",\"method\":\"update\",\"uri\":\"/ping\"}",
 		"an id that is no ASCII":   `{"requestId":"ü","method":"update","uri":"/ping"}`,
 		"an id with a line end":    `{"requestId":"r\n","method":"update","uri":"/ping"}`,
-		"half a surrogate":         `{"requestId":"r","method":"create","uri":"/authorizations","resourceUri":"kms://example.org/resources/` + uuid + `","authIds":["\ud800"]}`,
-		"no UTF-8":                 "{\"requestId\":\"r\",\"method\":\"create\",\"uri\":\"/authorizations\",\"resourceUri\":\"kms://example.org/resources/" + uuid + "\",\"authIds\":[\"\xff\"]}",
-		"nobody":                   `{"requestId":"r","method":"create","uri":"/authorizations","resourceUri":"kms://example.org/resources/` + uuid + `","authIds":[]}`,
+		"half a surrogate":         `{"requestId":"r","method":"create","uri":"/authorizations","resourceUri":"kms://example.org/resources/` + sampleID + `","authIds":["\ud800"]}`,
+		"no UTF-8":                 "{\"requestId\":\"r\",\"method\":\"create\",\"uri\":\"/authorizations\",\"resourceUri\":\"kms://example.org/resources/" + sampleID + "\",\"authIds\":[\"\xff\"]}",
+		"nobody":                   `{"requestId":"r","method":"create","uri":"/authorizations","resourceUri":"kms://example.org/resources/` + sampleID + `","authIds":[]}`,
 		"too many":                 `{"requestId":"r","method":"create","uri":"/resources","authIds":` + many + `}`,
 		"too long":                 `{"requestId":"r","method":"create","uri":"/resources","authIds":["` + long + `"]}`,
 		"no keys":                  `{"requestId":"r","method":"create","uri":"/keys","count":0}`,
@@ -250,11 +250,11 @@ func TestRefusedRequests(t *testing.T) {
 		"a fraction of a key":      `{"requestId":"r","method":"create","uri":"/keys","count":1.0}`,
 		"a number with a zero":     `{"requestId":"r","method":"create","uri":"/keys","count":01}`,
 		"a number as text":         `{"requestId":"r","method":"create","uri":"/keys","count":"1"}`,
-		"a key for a resource":     `{"requestId":"r","method":"create","uri":"/keys","count":1,"resourceUri":"kms://example.org/keys/` + uuid + `"}`,
+		"a key for a resource":     `{"requestId":"r","method":"create","uri":"/keys","count":1,"resourceUri":"kms://example.org/keys/` + sampleID + `"}`,
 		"a member of another":      `{"requestId":"r","method":"update","uri":"/ping","count":1}`,
-		"a day that is not":        `{"requestId":"r","method":"retrieve","uri":"/resources/` + uuid + `/keys","boundAfter":"2026-02-30T00:00:00Z"}`,
-		"a time elsewhere":         `{"requestId":"r","method":"retrieve","uri":"/resources/` + uuid + `/keys","boundAfter":"2026-02-03T00:00:00+01:00"}`,
-		"a time spelt otherwise":   `{"requestId":"r","method":"retrieve","uri":"/resources/` + uuid + `/keys","boundAfter":"2026-02-03T00:00:00.0Z"}`,
+		"a day that is not":        `{"requestId":"r","method":"retrieve","uri":"/resources/` + sampleID + `/keys","boundAfter":"2026-02-30T00:00:00Z"}`,
+		"a time elsewhere":         `{"requestId":"r","method":"retrieve","uri":"/resources/` + sampleID + `/keys","boundAfter":"2026-02-03T00:00:00+01:00"}`,
+		"a time spelt otherwise":   `{"requestId":"r","method":"retrieve","uri":"/resources/` + sampleID + `/keys","boundAfter":"2026-02-03T00:00:00.0Z"}`,
 		"a session of nobody":      `{"requestId":"r","method":"create","uri":"/session","client":{"clientId":"c"}}`,
 		"a token without proof":    `{"requestId":"r","method":"create","uri":"/session","client":{"clientId":"c","credential":{"bearer":"t","signature":"AA"}}}`,
 		"a key without point":      `{"requestId":"r","method":"create","uri":"/session","client":{"clientId":"c","credential":{"bearer":"t","jwk":{"kty":"EC","crv":"P-256","x":"` + strings.Repeat("A", 43) + `"},"signature":"AA"}}}`,
@@ -289,11 +289,11 @@ func TestRefusedResponses(t *testing.T) {
 		"no status":          `{"requestId":"r"}`,
 		"a status of none":   `{"status":100}`,
 		"a key without uri":  `{"status":200,"key":{"jwk":` + jwk + `}}`,
-		"a short key":        `{"status":200,"key":{"uri":"kms://example.org/keys/` + uuid + `","jwk":{"kty":"oct","k":"AAAA"}}}`,
-		"a key by escape":    `{"status":200,"key":{"uri":"kms://example.org/keys/` + uuid + `","jwk":{"kty":"oct","k":"\u0041` + strings.Repeat("A", 42) + `"}}}`,
-		"a key of no type":   `{"status":200,"key":{"uri":"kms://example.org/keys/` + uuid + `","jwk":{"k":"` + strings.Repeat("A", 43) + `"}}}`,
-		"half bound":         `{"status":200,"key":{"uri":"kms://example.org/keys/` + uuid + `","bindDate":"2026-02-03T00:00:00Z"}}`,
-		"a resource as key":  `{"status":200,"key":{"uri":"kms://example.org/resources/` + uuid + `"}}`,
+		"a short key":        `{"status":200,"key":{"uri":"kms://example.org/keys/` + sampleID + `","jwk":{"kty":"oct","k":"AAAA"}}}`,
+		"a key by escape":    `{"status":200,"key":{"uri":"kms://example.org/keys/` + sampleID + `","jwk":{"kty":"oct","k":"\u0041` + strings.Repeat("A", 42) + `"}}}`,
+		"a key of no type":   `{"status":200,"key":{"uri":"kms://example.org/keys/` + sampleID + `","jwk":{"k":"` + strings.Repeat("A", 43) + `"}}}`,
+		"half bound":         `{"status":200,"key":{"uri":"kms://example.org/keys/` + sampleID + `","bindDate":"2026-02-03T00:00:00Z"}}`,
+		"a resource as key":  `{"status":200,"key":{"uri":"kms://example.org/resources/` + sampleID + `"}}`,
 		"deep":               `{"status":200,"x":` + strings.Repeat("[", 100) + strings.Repeat("]", 100) + `}`,
 		"unknown and broken": `{"status":200,"x":nul}`,
 		"no number":          `{"status":200,"x":-}`,
@@ -327,10 +327,10 @@ func TestURI(t *testing.T) {
 		t.Error("two fresh URIs are one")
 	}
 	for _, s := range []string{
-		"", "kms://", "kms://example.org", "kms://example.org/keys", "kms://example.org/keys/", "kms://example.org/spaces/" + uuid,
-		"kms://example.org:1/keys/" + uuid, "kms://example.org./keys/" + uuid, "kms://-example.org/keys/" + uuid, "kms://exam_ple.org/keys/" + uuid,
-		"https://example.org/keys/" + uuid, "kms://example.org/keys/" + uuid + "/", "kms://example.org//keys/" + uuid,
-		"kms://example.org/keys/52000000000040008000000000000001", "kms://u@example.org/keys/" + uuid, "kms://" + strings.Repeat("a", 64) + ".org/keys/" + uuid,
+		"", "kms://", "kms://example.org", "kms://example.org/keys", "kms://example.org/keys/", "kms://example.org/spaces/" + sampleID,
+		"kms://example.org:1/keys/" + sampleID, "kms://example.org./keys/" + sampleID, "kms://-example.org/keys/" + sampleID, "kms://exam_ple.org/keys/" + sampleID,
+		"https://example.org/keys/" + sampleID, "kms://example.org/keys/" + sampleID + "/", "kms://example.org//keys/" + sampleID,
+		"kms://example.org/keys/52000000000040008000000000000001", "kms://u@example.org/keys/" + sampleID, "kms://" + strings.Repeat("a", 64) + ".org/keys/" + sampleID,
 	} {
 		if u, ok := ParseURI(s); ok {
 			t.Errorf("%q read as %v", s, u)
