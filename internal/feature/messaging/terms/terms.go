@@ -23,7 +23,9 @@ import (
 //
 // Version 0 ends a word at a format character, and folds it with spelling.FoldText. Texts and conditions also
 // have its terms, so that during an upgrade each version can search the index of the other.
-const Version = 1
+//
+// Version 1 uses Unicode 15.0, and takes the characters of later versions for punctuation.
+const Version = 2
 
 // Text is an analyzed text.
 type Text struct {
