@@ -62,7 +62,6 @@ require (
 	github.com/pion/webrtc/v4 v4.2.32
 	github.com/pressly/goose/v3 v3.30.2
 	github.com/prometheus/client_golang v1.25.0
-	github.com/prometheus/client_model v0.6.3
 	github.com/russellhaering/goxmldsig v1.6.2
 	github.com/standard-webhooks/standard-webhooks/libraries v1.4.2
 	github.com/thesyncim/gopus v0.1.1 // later releases, if any, are not evaluated
@@ -145,6 +144,7 @@ require (
 	github.com/pion/stun/v2 v2.0.0 // indirect
 	github.com/pion/transport/v2 v2.2.10 // indirect
 	github.com/pion/transport/v3 v3.1.1 // indirect
+	github.com/prometheus/client_model v0.6.3 // indirect
 	github.com/prometheus/common v0.75.0 // indirect
 	github.com/prometheus/procfs v0.23.0 // indirect
 	github.com/q-uint/parser v0.3.1 // indirect
