@@ -105,6 +105,7 @@ func TestRestartLosesNothingAndHonorsRetryAfter(t *testing.T) {
 	})
 }
 
+// C10: an ordered endpoint gets its events in order.
 func TestOrderedEndpoint(t *testing.T) {
 	simulate(t, func(t *testing.T, db *store.Store, r *receiver) {
 		r.respond(http.StatusGone, "")
