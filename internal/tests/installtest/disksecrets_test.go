@@ -285,7 +285,7 @@ func TestUpgradeRetiresSecretsOnTheDisk(t *testing.T) {
 	m, known := bootOnDisk(t, shared, nil), secrets{}
 	suite.RequireCommit(t, releaseWithPlainState)
 	run(t, "cp", locateRelease(releaseWithPlainState), shared+"/previous")
-	const downgrade, upgrade = "install /mnt/test/previous /usr/bin/sotto\n", "dpkg --force-unsafe-io -i /mnt/test/*.deb\n"
+	const downgrade, upgrade = "install /mnt/test/previous /usr/bin/sotto\n", "dpkg --force-unsafe-io -i /mnt/test/*.deb; systemctl try-restart sotto\n"
 	const doctor, warning = "sotto doctor || true", "may reveal the private backup key and the credential of the officer"
 
 	m.expectFailure("cp "+configFile+" /root/placeholder\n"+downgrade+setupQuiet+" > /dev/full", "deliver the recovery kit")

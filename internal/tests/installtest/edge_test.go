@@ -140,7 +140,7 @@ func TestEdgeInACloud(t *testing.T) {
 	m.await("sotto-edge doctor | grep fan-out", "sotto-edge setup kernel-forwarding on")
 }
 
-// TestEdgeAdoptsManualInstallation starts from the quick start of 1.1.0.
+// TestEdgeAdoptsManualInstallation starts from the quick start of 1.1.0, which needs a restart.
 func TestEdgeAdoptsManualInstallation(t *testing.T) {
 	shared := shareEdgePackage(t)
 	suite.RequireCommit(t, releaseWithPlainState)
@@ -161,10 +161,13 @@ func TestEdgeAdoptsManualInstallation(t *testing.T) {
 			ownerToken, text, pid := m.run("cat /var/lib/sotto/owner-token"), m.run("cat "+configFile), m.run(readServerPID)
 			held := m.connectSelfSigned(shared, "/var/lib/sotto").holdMeeting(ownerToken)
 
-			must.Succeed(t, contains(m.run("dpkg -i /mnt/test/*.deb"), "Upgraded", "Meetings: 1"))
-			if held.expectMedia(); m.run(readServerPID) == pid {
-				t.Error("the earlier version is still serving")
+			must.Succeed(t, contains(m.run("dpkg -i /mnt/test/*.deb 2>&1"), "too old for an upgrade in place", "systemctl restart sotto-edge"))
+			if held.expectMedia(); m.run(readServerPID) != pid {
+				t.Error("the earlier version has stopped serving")
 			}
+			held.leave()
+			m.run("systemctl restart sotto-edge")
+			held = m.connectSelfSigned(shared, "/var/lib/sotto").holdMeeting(ownerToken)
 			must.Succeed(t, contains(m.run("sotto-edge version"), readRevision(t)), contains(m.run("systemctl show -p FragmentPath sotto-edge"), c.unit))
 			m.run("test -e /etc/systemd/system/multi-user.target.wants/sotto-edge.service")
 			must.Succeed(t, contains(m.run("dpkg -i /mnt/test/*.deb"), "Upgraded", "Meetings: 1"))
