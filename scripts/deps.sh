@@ -63,7 +63,7 @@ fi
 install_npm_packages() {
   local stamp=$1/node_modules/.sotto-lock
   if [ -f "$1/package-lock.json" ] && ! cmp -s "$1/package-lock.json" "$stamp"; then
-    npm --prefix "$1" ci --prefer-offline --no-audit --no-fund
+    npm --prefix "$1" ci --no-audit --no-fund
     mkdir -p "$1/node_modules"
     cp "$1/package-lock.json" "$stamp"
   fi
