@@ -90,13 +90,12 @@ var S = class {
 	}
 	async createRoom(e = {}) {
 		v(e, m);
-		let { room: n, roomName: r, url: i, hostToken: a } = await this.#i("POST", "/meetings", e);
+		let { room: n, url: r, hostToken: i } = await this.#i("POST", "/meetings", e);
 		if (!n) throw new t("unavailable", "the server answered without a room");
-		if (e.roomName && !r) throw new t("unsupported_version", "the server is too old for room names");
 		return {
 			room: n,
-			url: i,
-			hostToken: a
+			url: r,
+			hostToken: i
 		};
 	}
 	async signToken(e) {

@@ -1,15 +1,19 @@
 // \0rolldown/runtime.js
-var e = Object.defineProperty, t = (e, t) => () => (t || (e((t = { exports: {} }).exports, t, t.exports), e = null), t.exports), n = (t, n) => {
-	let r = {};
-	for (var i in t) e(r, i, {
-		get: t[i],
+var he = Object.defineProperty, e = (e, t) => {
+	let n = Object.setPrototypeOf({}, null);
+	for (var r in e) he(n, r, {
+		get: e[r],
 		enumerable: !0
 	});
-	return n || e(r, Symbol.toStringTag, { value: "Module" }), r;
-}, r = /* @__PURE__ */ ((e) => typeof require < "u" ? require : typeof Proxy < "u" ? new Proxy(e, { get: (e, t) => (typeof require < "u" ? require : e)[t] }) : e)(function(e) {
+	return t & 1 || he(n, Symbol.toStringTag, { value: "Module" }), t & 2 ? n : Object.preventExtensions(n);
+}, ge = /* @__PURE__ */ ((e) => typeof require < "u" ? require : typeof Proxy < "u" ? new Proxy(e, { get: (e, t) => (typeof require < "u" ? require : e)[t] }) : e)(function(e) {
 	if (typeof require < "u") return require.apply(this, arguments);
 	throw Error("Calling `require` for \"" + e + "\" in an environment that doesn't expose the `require` function. See https://rolldown.rs/in-depth/bundling-cjs#require-external-modules for more details.");
-}), i = "sotto room 1", a = /^(https?:\/\/[^/]+)\/sdk\/v\d+\//.exec(import.meta.url ?? "")?.[1] ?? "", o = globalThis.HTMLElement ?? Object, s = "camera; microphone; display-capture; speaker-selection; autoplay; fullscreen; picture-in-picture; clipboard-write; screen-wake-lock", c = class extends o {
+}), 
+// src/lib/meeting/frame.ts
+_e = "sotto room 1", 
+// sdk/src/element.ts
+i = /^(https?:\/\/[^/]+)\/sdk\/v\d+\//.exec(import.meta.url ?? "")?.[1] ?? "", a = globalThis.HTMLElement ?? Object, o = "camera; microphone; display-capture; speaker-selection; autoplay; fullscreen; picture-in-picture; clipboard-write; screen-wake-lock", s = class extends a {
 	static observedAttributes = ["server", "room"];
 	token = this.token ?? null;
 	glimpse = null;
@@ -40,7 +44,7 @@ var e = Object.defineProperty, t = (e, t) => () => (t || (e((t = { exports: {} }
 		this.open(), queueMicrotask(() => this.open());
 	}
 	open() {
-		let e = this.getAttribute("server") ?? a, t = this.getAttribute("room");
+		let e = this.getAttribute("server") ?? i, t = this.getAttribute("room");
 		if (!e || !t || !this.isConnected) return this.close();
 		let n = new URL(`/embed/${encodeURIComponent(t)}`, e), r = n.searchParams;
 		for (let [e, t] of [
@@ -57,13 +61,13 @@ var e = Object.defineProperty, t = (e, t) => () => (t || (e((t = { exports: {} }
 		for (let [e, t] of this.overrides) r.set(e, t);
 		if (this.hasAttribute("encryption") && (n.hash = `e2ee=${this.getAttribute("encryption") === "zero-trust" ? "zero-trust" : "required"}`), this.shadowRoot?.querySelector("iframe")?.src === n.href) return;
 		this.close();
-		let o = document.createElement("iframe");
-		o.src = n.href, o.allow = s, o.title = "Sotto", o.style.cssText = "display: block; width: 100%; height: 100%; border: 0", o.addEventListener("load", () => {
+		let a = document.createElement("iframe");
+		a.src = n.href, a.allow = o, a.title = "Sotto", a.style.cssText = "display: block; width: 100%; height: 100%; border: 0", a.addEventListener("load", () => {
 			let { port1: e, port2: t } = new MessageChannel();
-			this.port = e, e.onmessage = ({ data: t }) => void this.handleMessage(t, e), o.contentWindow?.postMessage(i, n.origin, [t]);
+			this.port = e, e.onmessage = ({ data: t }) => void this.handleMessage(t, e), a.contentWindow?.postMessage(_e, n.origin, [t]);
 		});
-		let c = this.shadowRoot ?? this.attachShadow({ mode: "open" }), l = new CSSStyleSheet();
-		l.replaceSync(":host { display: block; min-height: 20rem }"), c.adoptedStyleSheets = [l], c.replaceChildren(o);
+		let s = this.shadowRoot ?? this.attachShadow({ mode: "open" }), c = new CSSStyleSheet();
+		c.replaceSync(":host { display: block; min-height: 20rem }"), s.adoptedStyleSheets = [c], s.replaceChildren(a);
 	}
 	close() {
 		this.port?.close(), this.port = null, this.glimpse = null, this.shadowRoot?.replaceChildren();
@@ -95,8 +99,8 @@ var e = Object.defineProperty, t = (e, t) => () => (t || (e((t = { exports: {} }
 	}
 };
 for (let e of ["microphone", "camera"]) {
-	let t = c.prototype[e];
-	Object.defineProperty(c.prototype, e, {
+	let t = s.prototype[e];
+	Object.defineProperty(s.prototype, e, {
 		get: () => t,
 		set(t) {
 			typeof t == "function" ? Object.defineProperty(this, e, {
@@ -107,9 +111,9 @@ for (let e of ["microphone", "camera"]) {
 		}
 	});
 }
-globalThis.customElements && !customElements.get("sotto-room") && customElements.define("sotto-room", c);
+globalThis.customElements && !customElements.get("sotto-room") && customElements.define("sotto-room", s);
 // src/lib/api.ts
-var l = class extends Error {
+var c = class extends Error {
 	code;
 	retryAfterMs;
 	detail;
@@ -127,32 +131,29 @@ var l = class extends Error {
 		return e ? `${this.code} ${e}` : this.code;
 	}
 };
-function u(e) {
-	return e instanceof l ? e : new l("internal", String(e));
+function l(e) {
+	return e instanceof c ? e : new c("internal", String(e));
 }
-var d = 1e4, f = () => Promise.resolve(null);
-function p(e, t, n) {
-	return m("POST", e, t, n);
-}
-async function m(e, t, n, r) {
-	if (r) return g(await h(e, t, n, { authorization: `Bearer ${r}` }));
+var u = 1e4, d = () => Promise.resolve(null);
+async function f(e, t, n, r) {
+	if (r) return m(await p(e, t, n, { authorization: `Bearer ${r}` }));
 	let i = [];
 	for (;;) {
-		let r = await f(e, t.split("?")[0], i.at(-1) ?? null), a = await h(e, t, n, r);
+		let r = await d(e, t.split("?")[0], i.at(-1) ?? null), a = await p(e, t, n, r);
 		if (a.headers.has("sotto-cut-off")) {
-			let r = await h(e, t, n, null);
-			if (r.status === 401) throw new l("site_cut_off");
-			return g(r);
+			let r = await p(e, t, n, null);
+			if (r.status === 401) throw new c("site_cut_off");
+			return m(r);
 		}
 		let o = a.headers.get("dpop-nonce") ?? "";
-		if (a.status !== 401 || !r || i.some((e) => !e.nonce == !o)) return g(a);
+		if (a.status !== 401 || !r || i.some((e) => !e.nonce == !o)) return m(a);
 		i.push({
 			authorization: r.authorization ?? "",
 			nonce: o
 		});
 	}
 }
-async function h(e, t, n, r) {
+async function p(e, t, n, r) {
 	let i = {
 		"content-type": "application/json",
 		...r
@@ -163,50 +164,50 @@ async function h(e, t, n, r) {
 			headers: i,
 			body: n ? JSON.stringify(n) : null,
 			credentials: "omit",
-			signal: AbortSignal.timeout(d)
+			signal: AbortSignal.timeout(u)
 		});
 	} catch (e) {
-		throw new l("network", String(e));
+		throw new c("network", String(e));
 	}
 }
-async function g(e) {
+async function m(e) {
 	let t = await e.text().catch(() => ""), n = null;
 	try {
 		n = JSON.parse(t);
 	} catch {}
 	if (t.startsWith("BEGIN:VCALENDAR") && (n = t), e.ok && n !== null) return n;
 	let r = n?.error, i = r?.retryAfterMs || Number(e.headers.get("retry-after")) * 1e3 || 0;
-	throw r?.code ? new l(r.code, r.message, i) : e.status === 401 ? new l("unauthorized") : e.status === 403 ? new l("forbidden") : e.status === 404 ? new l("not_found") : e.status === 429 ? new l("rate_limited", "", i) : new l(e.status >= 502 ? "network" : "internal", `status ${e.status}`, i);
+	throw r?.code ? new c(r.code, r.message, i) : e.status === 401 ? new c("unauthorized") : e.status === 403 ? new c("forbidden") : e.status === 404 ? new c("not_found") : e.status === 429 ? new c("rate_limited", "", i) : new c(e.status >= 502 ? "network" : "internal", `status ${e.status}`, i);
 }
 // src/lib/account/bytes.ts
-var _ = new TextEncoder();
-function v(e) {
-	return _.encode(e);
+var h = new TextEncoder();
+function g(e) {
+	return h.encode(e);
 }
-function y(...e) {
+function _(...e) {
 	let t = new Uint8Array(e.reduce((e, t) => e + t.length, 0)), n = 0;
 	for (let r of e) t.set(r, n), n += r.length;
 	return t;
 }
-function b(e, t) {
+function v(e, t) {
 	let n = new Uint8Array(t);
 	for (let r = t - 1; r >= 0; r--) n[r] = e % 256, e = Math.floor(e / 256);
 	return n;
 }
-function x(e) {
-	return y(b(e.length, 2), e);
+function y(e) {
+	return _(v(e.length, 2), e);
 }
-function S(e, t) {
+function b(e, t) {
 	let n = e.length ^ t.length;
 	for (let r = 0; r < e.length; r++) n |= e[r] ^ (t[r] ?? 0);
 	return n === 0;
 }
-function C(e) {
+function x(e) {
 	let t = "";
 	for (let n of e) t += String.fromCharCode(n);
 	return btoa(t).replaceAll("+", "-").replaceAll("/", "_").replace(/=+$/, "");
 }
-function w(e) {
+function S(e) {
 	try {
 		let t = atob(e.replaceAll("-", "+").replaceAll("_", "/")), n = new Uint8Array(t.length);
 		for (let e = 0; e < t.length; e++) n[e] = t.charCodeAt(e);
@@ -215,13 +216,13 @@ function w(e) {
 		throw T();
 	}
 }
-function ee(e) {
+function C(e) {
 	return [...e].map((e) => e.toString(16).padStart(2, "0")).join("");
 }
-async function te(e) {
+async function w(e) {
 	return new Uint8Array(await crypto.subtle.digest("SHA-256", e));
 }
-var T = () => new l("sealed", "malformed message"), E = class {
+var T = () => new c("sealed", "malformed message"), E = class {
 	bytes;
 	at = 0;
 	constructor(e) {
@@ -245,63 +246,60 @@ var T = () => new l("sealed", "malformed message"), E = class {
 	end() {
 		if (this.left > 0) throw T();
 	}
-}, ne = 400, re = [];
-function D(e, t) {
-	re.push(`${(performance.now() / 1e3).toFixed(3)} ${e}${t === void 0 ? "" : " " + String(t)}`), re.length > ne && re.splice(0, re.length - ne);
+}, 
+// src/lib/trace.ts
+D = 400, O = [];
+function k(e, t) {
+	O.push(`${(performance.now() / 1e3).toFixed(3)} ${e}${t === void 0 ? "" : " " + String(t)}`), O.length > D && O.splice(0, O.length - D);
 }
 // src/lib/e2ee/frames.ts
-var ie = (e, t) => !!e && e.participant === t?.participant && e.source === t.source, ae = (e, t) => (e - t | 0) > 0, oe = 20, se = 1e4, ce = 1e3;
-async function le(e, t) {
+var ee = (e, t) => !!e && e.participant === t?.participant && e.source === t.source, te = (e, t) => (e - t | 0) > 0, 
+// src/lib/e2ee/playout.ts
+ne = 20, re = 1e4, ie = 1e3;
+async function ae(e, t) {
 	for (let n = performance.now();;) {
 		let r = e?.getSynchronizationSources?.()[0]?.rtpTimestamp, i = performance.now() - n;
-		if (r === void 0 ? i >= ce : ae(r, t) || i >= se) return;
-		await new Promise((e) => setTimeout(e, oe));
+		if (r === void 0 ? i >= ie : te(r, t) || i >= re) return;
+		await new Promise((e) => setTimeout(e, ne));
 	}
 }
 // src/lib/e2ee/sframe/worker.ts?worker&inline
-var ue = "(function(){function e(e){let t=new Uint8Array(e.reduce((e,t)=>e+t.length,0)),n=0;for(let r of e)t.set(r,n),n+=r.length;return t}function t(e,t){let n=new Uint8Array(t);for(let r=t-1;e>0&&r>=0;r--,e=Math.floor(e/256))n[r]=e%256;return n}function n(e){return Uint8Array.from(e.match(/../g)??[],e=>parseInt(e,16))}let r=1023;function i(e){let t=0;for(;e[4*t]===239;)t++;if(e[4*t]!==111||t>32)return null;let n=[],i=4*t+1;for(let a=0;a<t;a++){let t=e[4*a+1]<<16|e[4*a+2]<<8|e[4*a+3],o=i+(t&r);if(o>e.length)return null;n.push({offset:t>>10,data:e.subarray(i,o)}),i=o}return{redundant:n,primary:e.subarray(i)}}function a({redundant:t,primary:n}){let i=t.filter(({data:e})=>e.length<=r);return e([i.flatMap(({offset:e,data:t})=>{let n=e<<10|t.length;return[239,n>>16,n>>8&255,n&255]}),[111],...i.map(({data:e})=>e),n])}let o=[`opus`,`red`,`vp8`,`vp9`,`h264`,`av1`],s=e=>o.find(t=>t===e?.toLowerCase())??null;function c(e){return new Map(e.split(/^m=/m).slice(1).map(e=>{let t=e.split(/\\r?\\n/,1)[0].split(` `).slice(3).map(Number).flatMap(t=>{let n=s(RegExp(`^a=rtpmap:${t} (\\\\w+)/`,`m`).exec(e)?.[1]);return n&&(n!==`red`||e.startsWith(`audio`))?[{payloadType:t,codec:n}]:[]});return[/^a=mid:(\\S+)/m.exec(e)?.[1]??``,t]}))}let l=e=>e[3]===157&&e[4]===1&&e[5]===42;var u=class{direction;sendsVP8;constructor(e){this.direction=e}identify({data:e,type:t},{mimeType:n,payloadType:r},a){if(n){let e=n.toLowerCase()===`video/red`?null:s(n.split(`/`)[1]);return e===`opus`&&r===63?`red`:e}return r===void 0?t===`audio`?a.some(({codec:e})=>e===`red`)&&i(e)?`red`:`opus`:this.direction===`receive`?`unlabeled`:(t===`key`&&(this.sendsVP8=l(e)),a.find(({codec:e})=>this.sendsVP8===void 0||this.sendsVP8===(e===`vp8`))?.codec??null):a.find(e=>e.payloadType===r)?.codec??null}};let d=(e,t)=>!!e&&e.participant===t?.participant&&e.source===t.source,ee=(e,t)=>(e-t|0)>0;function f(n,r){let i=p(n),a=p(r);return e([[(i?7+i:n)<<4|(a?7+a:r)],t(n,i),t(r,a)])}function p(e){if(e<8)return 0;let t=1;for(;e>=256**t;)t++;return t}function m(e){let t=e[0];if(t===void 0)return null;let n=1,r=t=>{if(t<8)return t;let r=0;for(let i=7;i<t;i++)r=r*256+(e[n++]??NaN);return r},i=r(t>>4),a=r(t&15);return Number.isSafeInteger(i)&&Number.isSafeInteger(a)?{kid:i,counter:a,length:n}:null}function h(e){let t=crypto.subtle.importKey(`raw`,e,`HKDF`,!1,[`deriveKey`,`deriveBits`]);return e.fill(0),t}var g=class n{kid;key;salt;constructor(e,t,n){this.kid=e,this.key=t,this.salt=n}static async derive(r,i){let a=n=>({name:`HKDF`,hash:`SHA-256`,salt:/* @__PURE__ */ new Uint8Array,info:e([new TextEncoder().encode(n),t(i,8),t(4,2)])}),[o,s]=await Promise.all([crypto.subtle.deriveKey(a(`SFrame 1.0 Secret key `),r,{name:`AES-GCM`,length:128},!1,[`encrypt`,`decrypt`]),crypto.subtle.deriveBits(a(`SFrame 1.0 Secret salt `),r,96)]);return new n(i,o,new Uint8Array(s))}async encrypt(t,n,r){let i=f(this.kid,t),a=await crypto.subtle.encrypt(this.buildParameters(t,i,n),this.key,r);return e([i,new Uint8Array(a)])}async decrypt(e,t,n){let r=this.buildParameters(e.counter,n.subarray(0,e.length),t);try{return new Uint8Array(await crypto.subtle.decrypt(r,this.key,n.subarray(e.length)))}catch{return null}}buildParameters(n,r,i){let a=t(n,12);for(let e=0;e<12;e++)a[e]^=this.salt[e];return{name:`AES-GCM`,iv:a,additionalData:e([r,i])}}};let _=4096;var v=class{highest=-1;seen=new Uint8Array(_);arrivals=[];isFresh(e){return e>this.highest||e>this.highest-4096&&!this.seen[e%4096]}accept(e,t){if(!this.isFresh(e))return!1;for(let t=Math.max(this.highest+1,e-_);t<e;t++)this.seen[t%_]=0;return this.highest=Math.max(this.highest,e),this.seen[e%_]=1,e>this.highest-512&&(this.arrivals[e%512]=t),!0}findArrival(e){return e>this.highest-512?this.arrivals[e%512]:void 0}};let y=[`microphone`,`camera`,`screen`,`screen-audio`],b=4095;function x(e){let t=y[Math.floor(e/2**20)];return t===`camera`||t===`screen`}var S=class{sendMode=`nothing`;acceptsPlaintext=!1;epochs=/* @__PURE__ */ new Map;counters=/* @__PURE__ */ new Map;latest=-1;nextEpoch=null;addEpoch({epoch:e,baseKey:t,ownLeaf:n,senders:r}){e<=this.latest?t.fill(0):(this.latest=e,this.nextEpoch?.notify(),this.nextEpoch=null,this.epochs.set(e%256,{epoch:e,ownLeaf:n,senders:r,baseKey:h(t),contexts:/* @__PURE__ */ new Map}),setTimeout(()=>{for(let[t,n]of this.epochs)n.epoch<e&&this.epochs.delete(t)},1e4))}findContext(e){let t=this.epochs.get(e%256);if(!t)return null;let n=t.contexts.get(e);if(!n){let r=y[Math.floor(e/2**20)],i=t.senders.get(e>>8&b);if(r===void 0||i===void 0)return null;let a=t.baseKey.then(t=>g.derive(t,e));n={origin:{participant:i,source:r},key:a,window:new v},t.contexts.set(e,n)}return n}async awaitContext(e){let t=e-this.latest&255;if(this.epochs.get(this.latest%256)?.ownLeaf!==-1||t===0||t>8)return null;if(!this.nextEpoch){let e;this.nextEpoch={added:new Promise(t=>{e=t}),notify:e},setTimeout(e,2e3)}return await this.nextEpoch.added,this.findContext(e)}async encrypt(e,t,n){let r=typeof this.sendMode==`number`?this.epochs.get(this.sendMode%256):void 0;if(!r||r.epoch!==this.sendMode||r.ownLeaf>b)return null;let i=y.indexOf(e)<<20|r.ownLeaf<<8|r.epoch%256,a=this.findContext(i);if(!a)return null;let o=this.counters.get(i)??0;return this.counters.set(i,o+1),(await a.key).encrypt(o,t,n)}};function C(e){let t=[];for(let n=0;n<e.length;){let r=e[n++],i=e.subarray(n,r&4?++n:n),a=e.length-n;if(r&2){a=0;for(let t=0,r=!0;r;t++){let i=e[n++];if(i===void 0||t===4)return[];a|=(i&127)<<7*t,r=i>127}}if(a<0||n+a>e.length)return[];t.push({type:r>>3&15,extension:i,payload:e.subarray(n,n+a)}),n+=a}return t}function w({type:e,extension:t,payload:n}){let r=[e<<3|(t.length?4:0)|2,...t],i=n.length;for(;i>127;i>>=7)r.push(i&127|128);return r.push(i),[r,n]}let T={id:5,split(t){let n=C(t),r=n.at(-1);if(!r)return null;let i=n.find(e=>e.type===1);return{plaintext:t,wrap:t=>e([...i?w(i):[],...w({type:6,extension:r.extension,payload:t})])}},extract:e=>C(e).filter(e=>e.type===6).map(e=>({ciphertext:e.payload}))},E=[0,0,0,1];function D(e,t){for(let n=e.indexOf(1,t+2);n>=0;n=e.indexOf(1,n+1))if(e[n-1]===0&&e[n-2]===0)return n+1;return-1}function O(e){let t=[];for(let n=D(e,0);n>=0;){let r=D(e,n),i=r<0?e.length:r-3;for(;i>n&&e[i-1]===0;)i--;let a=e.subarray(n,i),o=(a[0]??0)&31;if(o===1||o===5)return{parameterSets:t,slice:a};(o===7||o===8)&&t.push(a),n=r}return null}function k(e){let t=0;for(let n=1;n<=4;n++)t=t<<8|(e[n]??0);let n=0;for(let e=0;e<3;e++){if(n>=32)return 0;n+=2*Math.clz32(t<<n)+1}let r=1+Math.ceil(n/8);return n>32||r>e.length?0:r}function te(e){let t=[],n=0;for(let r=e.indexOf(0);r>=0;r=e.indexOf(0,r+1))e[r+1]!==0||(e[r+2]??4)>3||(t.push(e.subarray(n,r+2),Uint8Array.of(3)),n=++r+1);return t.push(e.subarray(n)),t}function A(t){let n=[],r=0;for(let e=t.indexOf(3,2);e>=0;e=t.indexOf(3,e+1))t[e-1]===0&&t[e-2]===0&&(n.push(t.subarray(r,e)),r=e+1);return r===0?t:e([...n,t.subarray(r)])}let j={id:4,split(t){let n=O(t),r=n?k(n.slice):0;return!n||r===0?null:{plaintext:t,wrap:t=>e([...n.parameterSets.flatMap(e=>[E,e]),E,...te(e([n.slice.subarray(0,r),t,[128]]))])}},extract(e){let t=O(e);if(!t)return[];let n=A(t.slice),r=k(n);return r>0&&n.at(-1)===128?[{ciphertext:n.subarray(r,-1)}]:[]}};function M(e){return{id:e,split:e=>({plaintext:e,wrap:e=>e}),extract:e=>[{ciphertext:e}]}}function N(e){let t=(e[0]??0)&1?1:10;return e.length<t?null:e.subarray(0,t)}let P={opus:M(1),vp8:{id:2,split(t){let n=N(t);return n&&{prefix:n,plaintext:t.subarray(n.length),wrap:t=>e([n,t])}},extract(e){let t=N(e);return t?[{prefix:t,ciphertext:e.subarray(t.length)}]:[]}},vp9:M(3),h264:j,av1:T};function F(t,n){return e([[t.id],n??[]])}var I=class{request;interrupted=!1;requestedAt=-1/0;constructor(e){this.request=e}noteDropped(e){e.type!==`audio`&&(this.interrupted=!0)}checkDecodable(e){if(e.type!==`delta`&&(this.interrupted=!1),!this.interrupted)return!0;let t=performance.now();return t-this.requestedAt>=500&&(this.requestedAt=t,this.request()),!1}};let L={kind:`forged`},R={kind:`undecryptable`},z=()=>({decrypted:0,plaintext:0,forged:0,replayed:0,undecryptable:0}),B=0;var V=class{ring;mid;slot=B++;recovery;gate;counts=z();origin=null;originLead=0;keyFrameRepeatedAt=-1/0;constructor(e,t,n,r){this.ring=e,this.mid=t,this.gate=r,this.recovery=new I(n)}async process(e){if(e.data.length===0)return null;let t={slot:this.slot,rtpTimestamp:e.rtpTimestamp,time:performance.now()},n=await this.decryptFrame(e,t);if(n.kind===`repeat`)return this.classifyRepeat(e,t,n.first),null;let r=e.data;if(n.kind===`decrypted`){this.counts.decrypted++,this.voteForOrigin(n.origin),r=n.data;let t=await this.gate.admit(e,n.origin);if((!t||this.gate.needsKeyFrame(n.origin))&&this.recovery.noteDropped(e),!t)return null}else if(this.ring.acceptsPlaintext)this.counts.plaintext++;else return this.counts[n.kind]++,this.recovery.noteDropped(e),null;return this.recovery.checkDecodable(e)?(this.gate.notePassed(e,n.kind===`decrypted`?n.origin:null),r):null}takeReport(){if(Object.values(this.counts).every(e=>e===0))return null;let e={mid:this.mid,origin:this.origin,...this.counts};return this.counts=z(),this.origin=null,this.originLead=0,e}voteForOrigin(e){this.originLead===0&&(this.origin=e),this.originLead+=d(this.origin,e)?1:-1}classifyRepeat(e,t,n){if(n?.slot===t.slot&&n.rtpTimestamp===t.rtpTimestamp)return;this.recovery.noteDropped(e);let r=n!==void 0&&t.time-n.time<=2e3;r&&e.type===`key`&&(this.keyFrameRepeatedAt=t.time);let i=t.time-this.keyFrameRepeatedAt<=2e3;(!r||n.slot===t.slot&&!i)&&this.counts.replayed++}async decryptFrame({codec:e,data:t},n){return e===null?R:e===`red`?this.decryptRED(t,n):e===`unlabeled`?this.decryptUnlabeled(t,n):this.decryptUnits(P[e],P[e].extract(t),n)}async decryptUnlabeled(e,t){let n=R;for(let r of[P.vp8,P.vp9,P.av1,P.h264]){let i=r.extract(e),a=i[0]&&m(i[0].ciphertext);if(!a||!x(a.kid))continue;let o=await this.decryptUnits(r,i,t);if(o.kind===`decrypted`||o.kind===`repeat`)return o;o.kind===`forged`&&(n=o)}return n}async decryptUnits(t,n,r){let i=R;for(let a of n){let n=await this.decryptUnit(t,a,r);if(n.kind!==`decrypted`)return n;if(i.kind!==`decrypted`)i=n;else if(d(i.origin,n.origin))i={...n,data:e([i.data,n.data])};else return L}return i}async decryptRED(e,t){let n=i(e);if(!n)return R;let r=await this.decryptUnit(P.opus,{ciphertext:n.primary},t);if(r.kind!==`decrypted`)return r;let o=[];for(let{offset:e,data:i}of n.redundant){let n=m(i),a=n&&this.ring.findContext(n.kid);if(!a||!d(a.origin,r.origin)||!a.window.isFresh(n.counter))continue;let s=await this.decryptUnit(P.opus,{ciphertext:i},{...t,rtpTimestamp:t.rtpTimestamp-e>>>0});s.kind===`decrypted`?o.push({offset:e,data:s.data}):s.kind===`forged`&&this.counts.forged++}return{...r,data:a({redundant:o,primary:r.data})}}async decryptUnit(t,{ciphertext:n,prefix:r},i){let a=m(n),o=a&&(this.ring.findContext(a.kid)??await this.ring.awaitContext(a.kid));if(!o)return R;let s=await(await o.key).decrypt(a,F(t,r),n);return s?o.window.accept(a.counter,i)?{kind:`decrypted`,origin:o.origin,data:r?e([r,s]):s}:{kind:`repeat`,first:o.window.findArrival(a.counter)}:L}};async function H(){let e=new TextEncoder().encode(`IETF SFrame WG`),t=new TextEncoder().encode(`draft-ietf-sframe-enc`),r=n(`9901234567b7412c2513a1b66dbb48841bbaf17f598751176ad847681a69c6d0b091c07018ce4adb34eb`),i=await g.derive(await h(n(`000102030405060708090a0b0c0d0e0f`)),291),a=m(r);return a!==null&&(await i.encrypt(17767,e,t)).join()===r.join()&&(await i.decrypt(a,e,r))?.join()===t.join()&&await i.decrypt(a,t,r)===null}var U=class{ring;recovery;sentBlocks=[];sentPlaintext;paused=!1;resumedAt=null;malformed=0;constructor(e,t){this.ring=e,this.recovery=new I(t)}async process(e,t){if(e.data.length===0)return null;let n=this.ring.sendMode===`plaintext`;if(n&&this.awaitsKeyFrame(e))return null;this.paused=this.ring.sendMode===`nothing`,this.resumedAt=null,this.sentPlaintext===!n&&this.recovery.noteDropped(e),this.sentPlaintext=n;let r=n?e.data:await this.encryptFrame(e,t);return r?this.recovery.checkDecodable(e):this.recovery.noteDropped(e),r}takeFailure(){return this.malformed<50?!1:(this.malformed=0,!0)}awaitsKeyFrame(e){return!this.paused||this.recovery.checkDecodable(e)?!1:(this.resumedAt??=performance.now(),performance.now()-this.resumedAt<2e3)}async encryptFrame(e,t){return e.codec===null||e.codec===`unlabeled`?this.dropMalformed():e.codec===`red`?this.encryptRED(e,t):this.encryptWithLayout(P[e.codec],e.data,t)}dropMalformed(){return this.malformed++,null}async encryptWithLayout(e,t,n){let r=e.split(t);if(!r)return this.dropMalformed();this.malformed=0;let i=await this.ring.encrypt(n,F(e,r.prefix),r.plaintext);return i&&r.wrap(i)}async encryptRED({data:e,rtpTimestamp:t},n){let r=i(e);if(!r)return this.dropMalformed();if(r.primary.length===0)return null;let o=await this.encryptWithLayout(P.opus,r.primary,n);if(!o)return null;let s=r.redundant.flatMap(({offset:e})=>{let n=this.sentBlocks.findLast(n=>n.rtpTimestamp===t-e>>>0);return n?[{offset:e,data:n.data}]:[]});return this.sentBlocks.push({rtpTimestamp:t,data:o})>16&&this.sentBlocks.shift(),a({redundant:s,primary:o})}},W=class{announce;binding=0;owner=null;isAnnounced=!1;decoding=null;newestTimestamp;staleTimestamp;plaintextAudioTimestamp;wake;constructor(e){this.announce=e}resetDecoder(){this.decoding=null,this.newestTimestamp=this.staleTimestamp=void 0}bind(e,t){this.binding=e,this.owner=t,this.isAnnounced=!1,t!==`any`&&(this.newestTimestamp===void 0||d(t,this.decoding))&&this.announceOnce(t),this.wake?.()}async admit({type:e},t){let n=()=>this.owner===`any`||d(t,this.owner);return e===`key`&&!n()&&await new Promise(e=>{this.wake=()=>n()&&e(),setTimeout(e,1e3)}),e===`audio`||n()}needsKeyFrame(e){return this.newestTimestamp!==void 0&&!d(e,this.decoding)}notePassed({type:e,rtpTimestamp:t},n){e===`audio`?n||(this.plaintextAudioTimestamp=G(t,this.plaintextAudioTimestamp)):(d(n,this.decoding)||(this.staleTimestamp=this.newestTimestamp,this.owner===`any`&&(this.isAnnounced=!1)),this.decoding=n,this.newestTimestamp=G(t,this.newestTimestamp),this.announceOnce(this.owner===`any`?n:this.owner))}takePlaintextAudio(){let e=this.plaintextAudioTimestamp;return this.plaintextAudioTimestamp=void 0,e}announceOnce(e){!this.isAnnounced&&e&&(this.isAnnounced=!0,this.announce({binding:this.binding,origin:e,staleTimestamp:this.staleTimestamp}))}};let G=(e,t)=>t===void 0||ee(e,t)?e:t,K=self,q=new S,J=/* @__PURE__ */ new Set,Y=/* @__PURE__ */ new Map,X=/* @__PURE__ */ new Map,Z=/* @__PURE__ */ new Map;function Q(e){let t=X.get(e)??new W(t=>K.postMessage({type:`videoStarted`,mid:e,...t}));return X.set(e,t),t}function ne(e,t,n){let r=e.getMetadata(),i=new Uint8Array(e.data),a=`type`in e?e.type===`key`?`key`:`delta`:`audio`;return{data:i,codec:t.identify({data:i,type:a},r,Z.get(n)??[]),type:a,rtpTimestamp:r.rtpTimestamp??e.timestamp}}async function $({options:e,readable:t,writable:n},r){let i=new u(`sender`in e?`send`:`receive`),a=t.getReader(),o=n.getWriter();for(;;){let t=(await a.read().catch(()=>null))?.value;if(!t)return;let n=await r(ne(t,i,e.mid));n&&(n.buffer!==t.data&&(t.data=n.buffer),o.write(t).catch(()=>void 0))}}async function re(e){let{options:t}=e;if(!(`sender`in t)){Q(t.mid).resetDecoder();let n=new V(q,t.mid,()=>void e.sendKeyFrameRequest?.().catch(()=>void 0),Q(t.mid));J.add(n),await $(e,e=>n.process(e)),J.delete(n);return}let n=new U(q,()=>{let n=()=>K.postMessage({type:`keyFrameNeeded`,sender:t.sender});e.generateKeyFrame?e.generateKeyFrame().catch(n):n()});await $(e,async e=>{let r=Y.get(t.sender)??t.source,i=await n.process(e,r);return n.takeFailure()&&K.postMessage({type:`unencryptable`,source:r}),i})}K.onrtctransform=({transformer:e})=>{re(e).catch(e=>K.postMessage({type:`failed`,reason:String(e)})),K.postMessage({type:`attached`})},K.onmessage=({data:e})=>{switch(e.type){case`addEpoch`:q.addEpoch(e.keys);break;case`setSendMode`:q.sendMode=e.mode;break;case`acceptPlaintext`:q.acceptsPlaintext=e.accept;for(let[t,n]of e.accept?[]:X){let e=n.takePlaintextAudio();e!==void 0&&K.postMessage({type:`plaintextEnded`,mid:t,rtpTimestamp:e})}break;case`bindSlot`:Q(e.mid).bind(e.binding,e.owner);break;case`ping`:break;case`setSource`:Y.set(e.sender,e.source);break;case`setAnswer`:Z=c(e.sdp);break;case`attachStreams`:K.onrtctransform({transformer:e});break;case`selfTest`:H().catch(()=>!1).then(e=>K.postMessage({type:`selfTested`,passed:e}))}K.postMessage({type:`done`})},setInterval(()=>{K.postMessage({type:`report`,slots:[...J].flatMap(e=>e.takeReport()??[])})},1e3)})();", de = typeof self < "u" && self.Blob && new Blob(["(self.URL || self.webkitURL).revokeObjectURL(self.location.href);", ue], { type: "text/javascript;charset=utf-8" });
-function fe(e) {
+var oe = "(function(){function x(e){let t=new Uint8Array(e.reduce((e,t)=>e+t.length,0)),n=0;for(let r of e)t.set(r,n),n+=r.length;return t}function w(e,t){let n=new Uint8Array(t);for(let r=t-1;e>0&&r>=0;r--,e=Math.floor(e/256))n[r]=e%256;return n}function j(e){return Uint8Array.from(e.match(/../g)??[],e=>parseInt(e,16))}function r(e){let t=0;for(;e[4*t]===239;)t++;if(e[4*t]!==111||t>32)return null;let n=[],r=4*t+1;for(let i=0;i<t;i++){let t=e[4*i+1]<<16|e[4*i+2]<<8|e[4*i+3],a=r+(t&1023);if(a>e.length)return null;n.push({offset:t>>10,data:e.subarray(r,a)}),r=a}return{redundant:n,primary:e.subarray(r)}}function i({redundant:e,primary:t}){let n=e.filter(({data:e})=>e.length<=1023);return x([n.flatMap(({offset:e,data:t})=>{let n=e<<10|t.length;return[239,n>>16,n>>8&255,n&255]}),[111],...n.map(({data:e})=>e),t])}let a=[`opus`,`red`,`vp8`,`vp9`,`h264`,`av1`],o=e=>a.find(t=>t===e?.toLowerCase())??null;function s(e){return new Map(e.split(/^m=/m).slice(1).map(e=>{let t=e.split(/\\r?\\n/,1)[0].split(` `).slice(3).map(Number).flatMap(t=>{let n=o(RegExp(`^a=rtpmap:${t} (\\\\w+)/`,`m`).exec(e)?.[1]);return n&&(n!==`red`||e.startsWith(`audio`))?[{payloadType:t,codec:n}]:[]});return[/^a=mid:(\\S+)/m.exec(e)?.[1]??``,t]}))}let c=e=>e[3]===157&&e[4]===1&&e[5]===42;var l=class{direction;sendsVP8;constructor(e){this.direction=e}identify({data:e,type:t},{mimeType:n,payloadType:i},a){if(n){let e=n.toLowerCase()===`video/red`?null:o(n.split(`/`)[1]);return e===`opus`&&i===63?`red`:e}return i===void 0?t===`audio`?a.some(({codec:e})=>e===`red`)&&r(e)?`red`:`opus`:this.direction===`receive`?`unlabeled`:(t===`key`&&(this.sendsVP8=c(e)),a.find(({codec:e})=>this.sendsVP8===void 0||this.sendsVP8===(e===`vp8`))?.codec??null):a.find(e=>e.payloadType===i)?.codec??null}};let u=(e,t)=>!!e&&e.participant===t?.participant&&e.source===t.source,d=(e,t)=>(e-t|0)>0;function f(e,t){let n=p(e),r=p(t);return x([[(n?7+n:e)<<4|(r?7+r:t)],w(e,n),w(t,r)])}function p(e){if(e<8)return 0;let t=1;for(;e>=256**t;)t++;return t}function m(e){let t=e[0];if(t===void 0)return null;let n=1,r=t=>{if(t<8)return t;let r=0;for(let i=7;i<t;i++)r=r*256+(e[n++]??NaN);return r},i=r(t>>4),a=r(t&15);return Number.isSafeInteger(i)&&Number.isSafeInteger(a)?{kid:i,counter:a,length:n}:null}function h(e){let t=crypto.subtle.importKey(`raw`,e,`HKDF`,!1,[`deriveKey`,`deriveBits`]);return e.fill(0),t}var g=class e{kid;key;salt;constructor(e,t,n){this.kid=e,this.key=t,this.salt=n}static async derive(t,n){let r=e=>({name:`HKDF`,hash:`SHA-256`,salt:/* @__PURE__ */ new Uint8Array,info:x([new TextEncoder().encode(e),w(n,8),w(4,2)])}),[i,a]=await Promise.all([crypto.subtle.deriveKey(r(`SFrame 1.0 Secret key `),t,{name:`AES-GCM`,length:128},!1,[`encrypt`,`decrypt`]),crypto.subtle.deriveBits(r(`SFrame 1.0 Secret salt `),t,96)]);return new e(n,i,new Uint8Array(a))}async encrypt(e,t,n){let r=f(this.kid,e),i=await crypto.subtle.encrypt(this.buildParameters(e,r,t),this.key,n);return x([r,new Uint8Array(i)])}async decrypt(e,t,n){let r=this.buildParameters(e.counter,n.subarray(0,e.length),t);try{return new Uint8Array(await crypto.subtle.decrypt(r,this.key,n.subarray(e.length)))}catch{return null}}buildParameters(e,t,n){let r=w(e,12);for(let e=0;e<12;e++)r[e]^=this.salt[e];return{name:`AES-GCM`,iv:r,additionalData:x([t,n])}}};let _=4096;var v=class{highest=-1;seen=new Uint8Array(_);arrivals=[];isFresh(e){return e>this.highest||e>this.highest-4096&&!this.seen[e%4096]}accept(e,t){if(!this.isFresh(e))return!1;for(let t=Math.max(this.highest+1,e-_);t<e;t++)this.seen[t%_]=0;return this.highest=Math.max(this.highest,e),this.seen[e%_]=1,e>this.highest-512&&(this.arrivals[e%512]=t),!0}findArrival(e){return e>this.highest-512?this.arrivals[e%512]:void 0}};let y=[`microphone`,`camera`,`screen`,`screen-audio`];function b(e){let t=y[Math.floor(e/2**20)];return t===`camera`||t===`screen`}var e=class{sendMode=`nothing`;acceptsPlaintext=!1;epochs=/* @__PURE__ */ new Map;counters=/* @__PURE__ */ new Map;latest=-1;nextEpoch=null;addEpoch({epoch:e,baseKey:t,ownLeaf:n,senders:r}){e<=this.latest?t.fill(0):(this.latest=e,this.nextEpoch?.notify(),this.nextEpoch=null,this.epochs.set(e%256,{epoch:e,ownLeaf:n,senders:r,baseKey:h(t),contexts:/* @__PURE__ */ new Map}),setTimeout(()=>{for(let[t,n]of this.epochs)n.epoch<e&&this.epochs.delete(t)},1e4))}findContext(e){let t=this.epochs.get(e%256);if(!t)return null;let n=t.contexts.get(e);if(!n){let r=y[Math.floor(e/2**20)],i=t.senders.get(e>>8&4095);if(r===void 0||i===void 0)return null;let a=t.baseKey.then(t=>g.derive(t,e));n={origin:{participant:i,source:r},key:a,window:new v},t.contexts.set(e,n)}return n}async awaitContext(e){let t=e-this.latest&255;if(this.epochs.get(this.latest%256)?.ownLeaf!==-1||t===0||t>8)return null;if(!this.nextEpoch){let e;this.nextEpoch={added:new Promise(t=>{e=t}),notify:e},setTimeout(e,2e3)}return await this.nextEpoch.added,this.findContext(e)}async encrypt(e,t,n){let r=typeof this.sendMode==`number`?this.epochs.get(this.sendMode%256):void 0;if(!r||r.epoch!==this.sendMode||r.ownLeaf>4095)return null;let i=y.indexOf(e)<<20|r.ownLeaf<<8|r.epoch%256,a=this.findContext(i);if(!a)return null;let o=this.counters.get(i)??0;return this.counters.set(i,o+1),(await a.key).encrypt(o,t,n)}};function S(e){let t=[];for(let n=0;n<e.length;){let r=e[n++],i=e.subarray(n,r&4?++n:n),a=e.length-n;if(r&2){a=0;for(let t=0,r=!0;r;t++){let i=e[n++];if(i===void 0||t===4)return[];a|=(i&127)<<7*t,r=i>127}}if(a<0||n+a>e.length)return[];t.push({type:r>>3&15,extension:i,payload:e.subarray(n,n+a)}),n+=a}return t}function C({type:e,extension:t,payload:n}){let r=[e<<3|(t.length?4:0)|2,...t],i=n.length;for(;i>127;i>>=7)r.push(i&127|128);return r.push(i),[r,n]}let t={id:5,split(e){let t=S(e),n=t.at(-1);if(!n)return null;let r=t.find(e=>e.type===1);return{plaintext:e,wrap:e=>x([...r?C(r):[],...C({type:6,extension:n.extension,payload:e})])}},extract:e=>S(e).filter(e=>e.type===6).map(e=>({ciphertext:e.payload}))},T=[0,0,0,1];function E(e,t){for(let n=e.indexOf(1,t+2);n>=0;n=e.indexOf(1,n+1))if(e[n-1]===0&&e[n-2]===0)return n+1;return-1}function D(e){let t=[];for(let n=E(e,0);n>=0;){let r=E(e,n),i=r<0?e.length:r-3;for(;i>n&&e[i-1]===0;)i--;let a=e.subarray(n,i),o=(a[0]??0)&31;if(o===1||o===5)return{parameterSets:t,slice:a};(o===7||o===8)&&t.push(a),n=r}return null}function O(e){let t=0;for(let n=1;n<=4;n++)t=t<<8|(e[n]??0);let n=0;for(let e=0;e<3;e++){if(n>=32)return 0;n+=2*Math.clz32(t<<n)+1}let r=1+Math.ceil(n/8);return n>32||r>e.length?0:r}function k(e){let t=[],n=0;for(let r=e.indexOf(0);r>=0;r=e.indexOf(0,r+1))e[r+1]!==0||(e[r+2]??4)>3||(t.push(e.subarray(n,r+2),Uint8Array.of(3)),n=++r+1);return t.push(e.subarray(n)),t}function A(e){let t=[],n=0;for(let r=e.indexOf(3,2);r>=0;r=e.indexOf(3,r+1))e[r-1]===0&&e[r-2]===0&&(t.push(e.subarray(n,r)),n=r+1);return n===0?e:x([...t,e.subarray(n)])}function n(e){return{id:e,split:e=>({plaintext:e,wrap:e=>e}),extract:e=>[{ciphertext:e}]}}function M(e){let t=(e[0]??0)&1?1:10;return e.length<t?null:e.subarray(0,t)}let N={opus:n(1),vp8:{id:2,split(e){let t=M(e);return t&&{prefix:t,plaintext:e.subarray(t.length),wrap:e=>x([t,e])}},extract(e){let t=M(e);return t?[{prefix:t,ciphertext:e.subarray(t.length)}]:[]}},vp9:n(3),h264:{id:4,split(e){let t=D(e),n=t?O(t.slice):0;return!t||n===0?null:{plaintext:e,wrap:e=>x([...t.parameterSets.flatMap(e=>[T,e]),T,...k(x([t.slice.subarray(0,n),e,[128]]))])}},extract(e){let t=D(e);if(!t)return[];let n=A(t.slice),r=O(n);return r>0&&n.at(-1)===128?[{ciphertext:n.subarray(r,-1)}]:[]}},av1:t};function P(e,t){return x([[e.id],t??[]])}var F=class{request;interrupted=!1;requestedAt=-1/0;constructor(e){this.request=e}noteDropped(e){e.type!==`audio`&&(this.interrupted=!0)}checkDecodable(e){if(e.type!==`delta`&&(this.interrupted=!1),!this.interrupted)return!0;let t=performance.now();return t-this.requestedAt>=500&&(this.requestedAt=t,this.request()),!1}};let I={kind:`forged`},L={kind:`undecryptable`},R=()=>({decrypted:0,plaintext:0,forged:0,replayed:0,undecryptable:0}),z=0;var B=class{ring;mid;slot=z++;recovery;gate;counts=R();origin=null;originLead=0;keyFrameRepeatedAt=-1/0;constructor(e,t,n,r){this.ring=e,this.mid=t,this.gate=r,this.recovery=new F(n)}async process(e){if(e.data.length===0)return null;let t={slot:this.slot,rtpTimestamp:e.rtpTimestamp,time:performance.now()},n=await this.decryptFrame(e,t);if(n.kind===`repeat`)return this.classifyRepeat(e,t,n.first),null;let r=e.data;if(n.kind===`decrypted`){this.counts.decrypted++,this.voteForOrigin(n.origin),r=n.data;let t=await this.gate.admit(e,n.origin);if((!t||this.gate.needsKeyFrame(n.origin))&&this.recovery.noteDropped(e),!t)return null}else if(this.ring.acceptsPlaintext)this.counts.plaintext++;else return this.counts[n.kind]++,this.recovery.noteDropped(e),null;return this.recovery.checkDecodable(e)?(this.gate.notePassed(e,n.kind===`decrypted`?n.origin:null),r):null}takeReport(){if(Object.values(this.counts).every(e=>e===0))return null;let e={mid:this.mid,origin:this.origin,...this.counts};return this.counts=R(),this.origin=null,this.originLead=0,e}voteForOrigin(e){this.originLead===0&&(this.origin=e),this.originLead+=u(this.origin,e)?1:-1}classifyRepeat(e,t,n){if(n?.slot===t.slot&&n.rtpTimestamp===t.rtpTimestamp)return;this.recovery.noteDropped(e);let r=n!==void 0&&t.time-n.time<=2e3;r&&e.type===`key`&&(this.keyFrameRepeatedAt=t.time);let i=t.time-this.keyFrameRepeatedAt<=2e3;(!r||n.slot===t.slot&&!i)&&this.counts.replayed++}async decryptFrame({codec:e,data:t},n){return e===null?L:e===`red`?this.decryptRED(t,n):e===`unlabeled`?this.decryptUnlabeled(t,n):this.decryptUnits(N[e],N[e].extract(t),n)}async decryptUnlabeled(e,t){let n=L;for(let r of[N.vp8,N.vp9,N.av1,N.h264]){let i=r.extract(e),a=i[0]&&m(i[0].ciphertext);if(!a||!b(a.kid))continue;let o=await this.decryptUnits(r,i,t);if(o.kind===`decrypted`||o.kind===`repeat`)return o;o.kind===`forged`&&(n=o)}return n}async decryptUnits(e,t,n){let r=L;for(let i of t){let t=await this.decryptUnit(e,i,n);if(t.kind!==`decrypted`)return t;if(r.kind!==`decrypted`)r=t;else if(u(r.origin,t.origin))r={...t,data:x([r.data,t.data])};else return I}return r}async decryptRED(e,t){let n=r(e);if(!n)return L;let a=await this.decryptUnit(N.opus,{ciphertext:n.primary},t);if(a.kind!==`decrypted`)return a;let o=[];for(let{offset:e,data:r}of n.redundant){let n=m(r),i=n&&this.ring.findContext(n.kid);if(!i||!u(i.origin,a.origin)||!i.window.isFresh(n.counter))continue;let s=await this.decryptUnit(N.opus,{ciphertext:r},{...t,rtpTimestamp:t.rtpTimestamp-e>>>0});s.kind===`decrypted`?o.push({offset:e,data:s.data}):s.kind===`forged`&&this.counts.forged++}return{...a,data:i({redundant:o,primary:a.data})}}async decryptUnit(e,{ciphertext:t,prefix:n},r){let i=m(t),a=i&&(this.ring.findContext(i.kid)??await this.ring.awaitContext(i.kid));if(!a)return L;let o=await(await a.key).decrypt(i,P(e,n),t);return o?a.window.accept(i.counter,r)?{kind:`decrypted`,origin:a.origin,data:n?x([n,o]):o}:{kind:`repeat`,first:a.window.findArrival(i.counter)}:I}};async function V(){let e=new TextEncoder().encode(`IETF SFrame WG`),t=new TextEncoder().encode(`draft-ietf-sframe-enc`),n=j(`9901234567b7412c2513a1b66dbb48841bbaf17f598751176ad847681a69c6d0b091c07018ce4adb34eb`),r=await g.derive(await h(j(`000102030405060708090a0b0c0d0e0f`)),291),i=m(n);return i!==null&&(await r.encrypt(17767,e,t)).join()===n.join()&&(await r.decrypt(i,e,n))?.join()===t.join()&&await r.decrypt(i,t,n)===null}var H=class{ring;recovery;sentBlocks=[];sentPlaintext;paused=!1;resumedAt=null;malformed=0;constructor(e,t){this.ring=e,this.recovery=new F(t)}async process(e,t){if(e.data.length===0)return null;let n=this.ring.sendMode===`plaintext`;if(n&&this.awaitsKeyFrame(e))return null;this.paused=this.ring.sendMode===`nothing`,this.resumedAt=null,this.sentPlaintext===!n&&this.recovery.noteDropped(e),this.sentPlaintext=n;let r=n?e.data:await this.encryptFrame(e,t);return r?this.recovery.checkDecodable(e):this.recovery.noteDropped(e),r}takeFailure(){return this.malformed<50?!1:(this.malformed=0,!0)}awaitsKeyFrame(e){return!this.paused||this.recovery.checkDecodable(e)?!1:(this.resumedAt??=performance.now(),performance.now()-this.resumedAt<2e3)}async encryptFrame(e,t){return e.codec===null||e.codec===`unlabeled`?this.dropMalformed():e.codec===`red`?this.encryptRED(e,t):this.encryptWithLayout(N[e.codec],e.data,t)}dropMalformed(){return this.malformed++,null}async encryptWithLayout(e,t,n){let r=e.split(t);if(!r)return this.dropMalformed();this.malformed=0;let i=await this.ring.encrypt(n,P(e,r.prefix),r.plaintext);return i&&r.wrap(i)}async encryptRED({data:e,rtpTimestamp:t},n){let a=r(e);if(!a)return this.dropMalformed();if(a.primary.length===0)return null;let o=await this.encryptWithLayout(N.opus,a.primary,n);if(!o)return null;let s=a.redundant.flatMap(({offset:e})=>{let n=this.sentBlocks.findLast(n=>n.rtpTimestamp===t-e>>>0);return n?[{offset:e,data:n.data}]:[]});return this.sentBlocks.push({rtpTimestamp:t,data:o})>16&&this.sentBlocks.shift(),i({redundant:s,primary:o})}},U=class{announce;binding=0;owner=null;isAnnounced=!1;decoding=null;newestTimestamp;staleTimestamp;plaintextAudioTimestamp;wake;constructor(e){this.announce=e}resetDecoder(){this.decoding=null,this.newestTimestamp=this.staleTimestamp=void 0}bind(e,t){this.binding=e,this.owner=t,this.isAnnounced=!1,t!==`any`&&(this.newestTimestamp===void 0||u(t,this.decoding))&&this.announceOnce(t),this.wake?.()}async admit({type:e},t){let n=()=>this.owner===`any`||u(t,this.owner);return e===`key`&&!n()&&await new Promise(e=>{this.wake=()=>n()&&e(),setTimeout(e,1e3)}),e===`audio`||n()}needsKeyFrame(e){return this.newestTimestamp!==void 0&&!u(e,this.decoding)}notePassed({type:e,rtpTimestamp:t},n){e===`audio`?n||(this.plaintextAudioTimestamp=W(t,this.plaintextAudioTimestamp)):(u(n,this.decoding)||(this.staleTimestamp=this.newestTimestamp,this.owner===`any`&&(this.isAnnounced=!1)),this.decoding=n,this.newestTimestamp=W(t,this.newestTimestamp),this.announceOnce(this.owner===`any`?n:this.owner))}takePlaintextAudio(){let e=this.plaintextAudioTimestamp;return this.plaintextAudioTimestamp=void 0,e}announceOnce(e){!this.isAnnounced&&e&&(this.isAnnounced=!0,this.announce({binding:this.binding,origin:e,staleTimestamp:this.staleTimestamp}))}};let W=(e,t)=>t===void 0||d(e,t)?e:t,G=self,K=new e,q=/* @__PURE__ */ new Set,J=/* @__PURE__ */ new Map,Y=/* @__PURE__ */ new Map,X=/* @__PURE__ */ new Map;function Z(e){let t=Y.get(e)??new U(t=>G.postMessage({type:`videoStarted`,mid:e,...t}));return Y.set(e,t),t}function Q(e,t,n){let r=e.getMetadata(),i=new Uint8Array(e.data),a=`type`in e?e.type===`key`?`key`:`delta`:`audio`;return{data:i,codec:t.identify({data:i,type:a},r,X.get(n)??[]),type:a,rtpTimestamp:r.rtpTimestamp??e.timestamp}}async function $({options:e,readable:t,writable:n},r){let i=new l(`sender`in e?`send`:`receive`),a=t.getReader(),o=n.getWriter();for(;;){let t=(await a.read().catch(()=>null))?.value;if(!t)return;let n=await r(Q(t,i,e.mid));n&&(n.buffer!==t.data&&(t.data=n.buffer),o.write(t).catch(()=>void 0))}}async function ee(e){let{options:t}=e;if(!(`sender`in t)){Z(t.mid).resetDecoder();let n=new B(K,t.mid,()=>void e.sendKeyFrameRequest?.().catch(()=>void 0),Z(t.mid));q.add(n),await $(e,e=>n.process(e)),q.delete(n);return}let n=new H(K,()=>{let n=()=>G.postMessage({type:`keyFrameNeeded`,sender:t.sender});e.generateKeyFrame?e.generateKeyFrame().catch(n):n()});await $(e,async e=>{let r=J.get(t.sender)??t.source,i=await n.process(e,r);return n.takeFailure()&&G.postMessage({type:`unencryptable`,source:r}),i})}G.onrtctransform=({transformer:e})=>{ee(e).catch(e=>G.postMessage({type:`failed`,reason:String(e)})),G.postMessage({type:`attached`})},G.onmessage=({data:e})=>{switch(e.type){case`addEpoch`:K.addEpoch(e.keys);break;case`setSendMode`:K.sendMode=e.mode;break;case`acceptPlaintext`:K.acceptsPlaintext=e.accept;for(let[t,n]of e.accept?[]:Y){let e=n.takePlaintextAudio();e!==void 0&&G.postMessage({type:`plaintextEnded`,mid:t,rtpTimestamp:e})}break;case`bindSlot`:Z(e.mid).bind(e.binding,e.owner);break;case`setSource`:J.set(e.sender,e.source);break;case`setAnswer`:X=s(e.sdp);break;case`attachStreams`:G.onrtctransform({transformer:e});break;case`selfTest`:V().catch(()=>!1).then(e=>G.postMessage({type:`selfTested`,passed:e}))}G.postMessage({type:`done`})},setInterval(()=>{G.postMessage({type:`report`,slots:[...q].flatMap(e=>e.takeReport()??[])})},1e3)})();", se = typeof self < "u" && self.Blob && new Blob(["(self.URL || self.webkitURL).revokeObjectURL(self.location.href);", oe], { type: "text/javascript;charset=utf-8" });
+function ce(e) {
 	let t;
 	try {
-		if (t = de && (self.URL || self.webkitURL).createObjectURL(de), !t) throw "";
+		if (!(t = se && (self.URL || self.webkitURL).createObjectURL(se))) throw "";
 		let n = new Worker(t, { name: e?.name });
 		return n.addEventListener("error", () => {
 			(self.URL || self.webkitURL).revokeObjectURL(t);
 		}), n;
 	} catch {
-		return new Worker("data:text/javascript;charset=utf-8," + encodeURIComponent(ue), { name: e?.name });
+		return new Worker("data:text/javascript;charset=utf-8," + encodeURIComponent(oe), { name: e?.name });
 	}
 }
 // src/lib/e2ee/transform.ts
-var pe = 1e4, me = { encodedInsertableStreams: !0 };
-function he(e) {
-	return new _e(e);
+var le = 1e4, ue = { encodedInsertableStreams: !0 };
+function de(e) {
+	return new pe(e);
 }
-async function ge() {
+async function fe() {
 	if (typeof RTCRtpScriptTransform != "function" && !("createEncodedStreams" in (globalThis.RTCRtpSender?.prototype ?? {}))) return !1;
 	let e;
 	try {
-		e = new fe();
+		e = new ce();
 	} catch {
 		return !1;
 	}
 	let t, n = await new Promise((n) => {
-		t = setTimeout(() => n(!0), pe), e.onerror = (e) => n(!{
-			BASE_URL: "/",
-			DEV: !1,
-			MODE: "production",
-			PROD: !0,
-			SDK: !0,
-			SSR: !1
-		}.SDK || e instanceof ErrorEvent), e.onmessage = ({ data: e }) => {
+		t = setTimeout(() => n(!0), le), e.onerror = (e) => n(e instanceof ErrorEvent), e.onmessage = ({ data: e }) => {
 			e.type === "selfTested" && n(e.passed);
 		}, e.postMessage({ type: "selfTest" });
 	});
 	return clearTimeout(t), e.terminate(), n;
 }
-var _e = class {
+var pe = class {
 	hooks;
-	worker = new fe();
+	worker = new ce();
 	senders = [];
 	receivers = /* @__PURE__ */ new Map();
 	videoSlots = /* @__PURE__ */ new Map();
@@ -339,7 +337,7 @@ var _e = class {
 	setVideoOwners(e) {
 		for (let t of /* @__PURE__ */ new Set([...this.videoSlots.keys(), ...e.keys()])) {
 			let [n, r] = [this.videoSlots.get(t)?.owner ?? null, e.get(t) ?? null];
-			(n === "any" || r === "any" ? n !== r : (n || r) && !ie(n, r)) && this.bindSlot(t, r);
+			(n === "any" || r === "any" ? n !== r : (n || r) && !ee(n, r)) && this.bindSlot(t, r);
 		}
 	}
 	findVideoOrigin(e) {
@@ -402,7 +400,7 @@ var _e = class {
 		let i = this.videoSlots.get(e);
 		if (i?.binding !== t) return;
 		let a = this.hideVideo(e, t, i.owner);
-		r !== void 0 && await le(this.receivers.get(e), r), this.closed || this.videoSlots.get(e) !== a || (a.origin = n, this.hooks.videoChanged?.(n));
+		r !== void 0 && await ae(this.receivers.get(e), r), this.closed || this.videoSlots.get(e) !== a || (a.origin = n, this.hooks.videoChanged?.(n));
 	}
 	checkWorker() {
 		this.pending.length === 0 && this.sendCommand({ type: "ping" });
@@ -428,7 +426,7 @@ var _e = class {
 		});
 	}
 	handleEvent(e) {
-		this.closed || (e.type === "done" ? this.pending.shift()?.() : e.type === "attached" ? this.attaching.shift()?.() : e.type === "videoStarted" ? this.showVideo(e.mid, e) : e.type === "plaintextEnded" ? this.plaintextPlayed = Promise.all([this.plaintextPlayed, le(this.receivers.get(e.mid), e.rtpTimestamp - 1)]) : e.type === "report" ? this.hooks.report(e.slots) : e.type === "unencryptable" ? this.hooks.unencryptable?.(e.source) : e.type === "failed" ? this.fail(e.reason) : e.type === "keyFrameNeeded" && ve(this.senders[e.sender]).catch(() => void 0));
+		this.closed || (e.type === "done" ? this.pending.shift()?.() : e.type === "attached" ? this.attaching.shift()?.() : e.type === "videoStarted" ? this.showVideo(e.mid, e) : e.type === "plaintextEnded" ? this.plaintextPlayed = Promise.all([this.plaintextPlayed, ae(this.receivers.get(e.mid), e.rtpTimestamp - 1)]) : e.type === "report" ? this.hooks.report(e.slots) : e.type === "unencryptable" ? this.hooks.unencryptable?.(e.source) : e.type === "failed" ? this.fail(e.reason) : e.type === "keyFrameNeeded" && me(this.senders[e.sender]).catch(() => void 0));
 	}
 	fail(e) {
 		if (!this.closed) {
@@ -441,12 +439,12 @@ var _e = class {
 		}
 	}
 };
-async function ve(e) {
+async function me(e) {
 	let t = e.getParameters();
 	await e.setParameters(t, { encodingOptions: t.encodings.map(() => ({ keyFrame: !0 })) });
 }
 // node_modules/ts-mls/dist/src/codec/tlsDecoder.js
-function O(e, t) {
+function A(e, t) {
 	return (n, r) => {
 		let i = e(n, r);
 		if (i !== void 0) {
@@ -455,7 +453,7 @@ function O(e, t) {
 		}
 	};
 }
-function k(e, t) {
+function j(e, t) {
 	return (n, r) => {
 		let i = e.reduce((e, t) => {
 			if (!e) return;
@@ -475,7 +473,7 @@ function k(e, t) {
 		if (i) return [t(...i.values), i.totalLength];
 	};
 }
-function ye(e, t) {
+function t(e, t) {
 	return (n, r) => {
 		let i = e(n, r);
 		if (i !== void 0) {
@@ -484,41 +482,37 @@ function ye(e, t) {
 		}
 	};
 }
-function be(e, t) {
-	return Se(e, t, (e, t) => t);
+function n(e, t) {
+	return function(e, t, n) {
+		return (r, i) => {
+			let a = e(r, i);
+			if (a !== void 0) {
+				let [e, o] = a, s = t(e)(r, i + o);
+				if (s !== void 0) {
+					let [t, r] = s;
+					return [n(e, t), o + r];
+				}
+			}
+		};
+	}(e, t, (e, t) => t);
 }
-function xe(e, t) {
+function r(e, t) {
 	return (n, r) => e(n, r) || t(n, r);
 }
-function Se(e, t, n) {
-	return (r, i) => {
-		let a = e(r, i);
-		if (a !== void 0) {
-			let [e, o] = a, s = t(e)(r, i + o);
-			if (s !== void 0) {
-				let [t, r] = s;
-				return [n(e, t), o + r];
-			}
-		}
-	};
-}
-function Ce(e) {
+function ve(e) {
 	return () => [e, 0];
 }
-function we() {
-	return () => void 0;
-}
 // node_modules/ts-mls/dist/src/codec/tlsEncoder.js
-function A(e) {
+function M(e) {
 	return (t) => {
 		let [n, r] = e(t), i = new ArrayBuffer(n);
 		return r(0, i), new Uint8Array(i);
 	};
 }
-function j(e, t) {
+function N(e, t) {
 	return (n) => e(t(n));
 }
-function M(e, t) {
+function P(e, t) {
 	return (n) => {
 		let r = t(n), i = 0, a = (e, t) => {};
 		for (let t = 0; t < e.length; t++) {
@@ -530,59 +524,61 @@ function M(e, t) {
 		return [i, a];
 	};
 }
-function Te(e) {
-	return (t) => M(e, (e) => e)(t);
+function ye(e) {
+	return (t) => P(e, (e) => e)(t);
 }
-var Ee = [0, () => {}], De = class extends Error {
+var be = [0, () => {}], 
+// node_modules/ts-mls/dist/src/mlsError.js
+xe = class extends Error {
 	constructor(e) {
 		super(e), this.name = "MlsError";
 	}
-}, N = class extends De {
+}, F = class extends xe {
 	constructor(e) {
 		super(e), this.name = "ValidationError";
 	}
-}, Oe = class extends De {
+}, Se = class extends xe {
 	constructor(e) {
 		super(e), this.name = "CodecError";
 	}
-}, ke = class extends De {
+}, Ce = class extends xe {
 	constructor(e) {
 		super(e), this.name = "UsageError";
 	}
-}, Ae = class extends De {
+}, we = class extends xe {
 	constructor(e) {
 		super(e), this.name = "CryptoVerificationError";
 	}
-}, je = class extends De {
+}, Te = class extends xe {
 	constructor(e) {
 		super(e), this.name = "CryptoError";
 	}
-}, P = class extends De {
+}, Ee = class extends xe {
 	constructor(e) {
 		super(`This error should never occur, if you see this please submit a bug report. Message: ${e}`), this.name = "InternalError";
 	}
 };
 // node_modules/ts-mls/dist/src/util/byteArray.js
-function F(e) {
+function I(e) {
 	if (e.buffer instanceof ArrayBuffer) return e.byteOffset === 0 && e.byteLength === e.buffer.byteLength ? e.buffer : e.buffer.slice(e.byteOffset, e.byteOffset + e.byteLength);
 	{
 		let t = new ArrayBuffer(e.byteLength);
 		return new Uint8Array(t).set(e, 0), t;
 	}
 }
-function Me(e) {
+function et(e) {
 	if (e.buffer instanceof ArrayBuffer) return e;
 	let t = new ArrayBuffer(e.byteLength);
 	return new Uint8Array(t).set(e, 0), t;
 }
-function Ne(e) {
+function tt(e) {
 	if (typeof Buffer < "u") return Buffer.from(e).toString("base64");
 	{
 		let t = "";
 		return e.forEach((e) => t += String.fromCharCode(e)), globalThis.btoa(t);
 	}
 }
-function Pe(e) {
+function nt(e) {
 	if (typeof Buffer < "u") return Uint8Array.from(Buffer.from(e, "base64"));
 	{
 		let t = globalThis.atob(e), n = new Uint8Array(t.length);
@@ -590,54 +586,46 @@ function Pe(e) {
 		return n;
 	}
 }
-function Fe(e, t) {
-	let n = new Uint8Array(e.length + t.length);
-	return n.set(e, 0), n.set(t, e.length), n;
-}
-function Ie(e) {
+function rt(e) {
 	crypto.getRandomValues(e);
 	for (let t = 0; t < e.length; t++) e[t] ^= e[t];
 }
 // node_modules/ts-mls/dist/src/codec/number.js
-var Le = (e) => [1, (t, n) => {
+var it = (e) => [1, (t, n) => {
 	new DataView(n).setUint8(t, e);
-}], Re = (e, t) => {
+}], at = (e, t) => {
 	let n = e.at(t);
 	return n === void 0 ? void 0 : [n, 1];
-}, ze = (e) => [2, (t, n) => {
+}, ot = (e) => [2, (t, n) => {
 	new DataView(n).setUint16(t, e);
-}], Be = (e, t) => {
+}], st = (e, t) => {
 	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	try {
 		return [n.getUint16(t), 2];
-	} catch {
-		return;
-	}
-}, Ve = (e) => [4, (t, n) => {
+	} catch {}
+}, ct = (e) => [4, (t, n) => {
 	new DataView(n).setUint32(t, e);
-}], He = (e, t) => {
+}], lt = (e, t) => {
 	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	try {
 		return [n.getUint32(t), 4];
-	} catch {
-		return;
-	}
-}, Ue = (e) => [8, (t, n) => {
+	} catch {}
+}, ut = (e) => [8, (t, n) => {
 	new DataView(n).setBigUint64(t, e);
-}], We = (e, t) => {
+}], dt = (e, t) => {
 	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	try {
 		return [n.getBigUint64(t), 8];
-	} catch {
-		return;
-	}
-}, I = (e) => {
-	let [t, n] = Ge(e.length);
+	} catch {}
+}, 
+// node_modules/ts-mls/dist/src/codec/variableLength.js
+L = (e) => {
+	let [t, n] = ft(e.length);
 	return [t + e.length, (r, i) => {
 		n(r, i), new Uint8Array(i).set(e, r + t);
 	}];
 };
-function Ge(e) {
+function ft(e) {
 	if (e < 64) return [1, (t, n) => {
 		new DataView(n).setUint8(t, e & 63);
 	}];
@@ -645,42 +633,42 @@ function Ge(e) {
 		let r = new DataView(n);
 		r.setUint8(t, e >> 8 & 63 | 64), r.setUint8(t + 1, e & 255);
 	}];
-	if (e < 1073741824) return [4, (t, n) => {
+	if (e < 0x40000000) return [4, (t, n) => {
 		let r = new DataView(n);
 		r.setUint8(t, e >> 24 & 63 | 128), r.setUint8(t + 1, e >> 16 & 255), r.setUint8(t + 2, e >> 8 & 255), r.setUint8(t + 3, e & 255);
 	}];
-	throw new Oe("Length too large to encode (max is 2^30 - 1)");
+	throw new Se("Length too large to encode (max is 2^30 - 1)");
 }
-function Ke(e, t = 0) {
-	if (t >= e.length) throw new Oe("Offset beyond buffer");
+function pt(e, t = 0) {
+	if (t >= e.length) throw new Se("Offset beyond buffer");
 	let n = e[t], r = n >> 6;
 	if (r === 0) return {
 		length: n & 63,
 		lengthFieldSize: 1
 	};
 	if (r === 1) {
-		if (t + 2 > e.length) throw new Oe("Incomplete 2-byte length");
+		if (t + 2 > e.length) throw new Se("Incomplete 2-byte length");
 		return {
 			length: (n & 63) << 8 | e[t + 1],
 			lengthFieldSize: 2
 		};
 	}
 	if (r === 2) {
-		if (t + 4 > e.length) throw new Oe("Incomplete 4-byte length");
+		if (t + 4 > e.length) throw new Se("Incomplete 4-byte length");
 		return {
 			length: (n & 63) << 24 | e[t + 1] << 16 | e[t + 2] << 8 | e[t + 3],
 			lengthFieldSize: 4
 		};
 	}
-	throw new Oe("8-byte length not supported in this implementation");
+	throw new Se("8-byte length not supported in this implementation");
 }
-var L = (e, t) => {
-	if (t >= e.length) throw new Oe("Offset beyond buffer");
-	let { length: n, lengthFieldSize: r } = Ke(e, t), i = r + n;
-	if (t + i > e.length) throw new Oe("Data length exceeds buffer");
+var R = (e, t) => {
+	if (t >= e.length) throw new Se("Offset beyond buffer");
+	let { length: n, lengthFieldSize: r } = pt(e, t), i = r + n;
+	if (t + i > e.length) throw new Se("Data length exceeds buffer");
 	return [e.subarray(t + r, t + i), i];
 };
-function R(e) {
+function z(e) {
 	return (t) => {
 		let n = 0, r = (e, t) => {};
 		for (let i = 0; i < t.length; i++) {
@@ -689,15 +677,15 @@ function R(e) {
 				s(e, t), o(e + c, t);
 			}, n += a;
 		}
-		let [i, a] = Ge(n);
+		let [i, a] = ft(n);
 		return [i + n, (e, t) => {
 			a(e, t), r(e + i, t);
 		}];
 	};
 }
-function z(e) {
+function B(e) {
 	return (t, n) => {
-		let r = L(t, n);
+		let r = R(t, n);
 		if (r === void 0) return;
 		let [i, a] = r, o = 0, s = [];
 		for (; o < i.length;) {
@@ -709,42 +697,28 @@ function z(e) {
 		return [s, a];
 	};
 }
-function qe(e) {
-	return M([R(M([j(I, Pe), e], ([e, t]) => [e, t]))], (e) => [Object.entries(e)]);
+function mt(e, t) {
+	return N(z(P([e, t], ([e, t]) => [e, t])), (e) => Object.entries(e).map(([e, t]) => [Number(e), t]));
 }
-function Je(e) {
-	return O(z(k([O(L, Ne), e], (e, t) => [e, t])), (e) => {
+function ht(e, t) {
+	return A(B(j([e, t], (e, t) => [e, t])), (e) => {
 		let t = {};
 		for (let [n, r] of e) t[n] = r;
 		return t;
 	});
 }
-function Ye(e, t) {
-	return j(R(M([e, t], ([e, t]) => [e, t])), (e) => Object.entries(e).map(([e, t]) => [Number(e), t]));
-}
-function Xe(e, t) {
-	return O(z(k([e, t], (e, t) => [e, t])), (e) => {
-		let t = {};
-		for (let [n, r] of e) t[n] = r;
-		return t;
-	});
-}
-function Ze(e) {
-	return j(R(M([Ue, e], ([e, t]) => [e, t])), (e) => Array.from(e.entries()));
-}
-function Qe(e) {
-	return O(z(k([We, e], (e, t) => [e, t])), (e) => new Map(e));
+function gt(e) {
+	return N(z(P([ut, e], ([e, t]) => [e, t])), (e) => Array.from(e.entries()));
 }
 // node_modules/ts-mls/dist/src/crypto/hash.js
-function $e(e, t, n) {
-	return n.digest(et(e, t));
-}
-function et(e, t) {
-	let n = new TextEncoder().encode(e);
-	return A(Te([I, I]))([n, t]);
+function _t(e, t, n) {
+	return n.digest(function(e, t) {
+		let n = new TextEncoder().encode(e);
+		return M(ye([L, L]))([n, t]);
+	}(e, t));
 }
 // node_modules/ts-mls/dist/src/codec/optional.js
-function tt(e) {
+function vt(e) {
 	return (t) => {
 		if (t) {
 			let [n, r] = e(t);
@@ -757,9 +731,9 @@ function tt(e) {
 		}];
 	};
 }
-function nt(e) {
+function yt(e) {
 	return (t, n) => {
-		if (Re(t, n)?.[0] == 1) {
+		if (at(t, n)?.[0] == 1) {
 			let r = e(t, n + 1);
 			return r === void 0 ? void 0 : [r[0], r[1] + 1];
 		}
@@ -767,29 +741,28 @@ function nt(e) {
 	};
 }
 // node_modules/ts-mls/dist/src/util/enumHelpers.js
-function rt(e) {
-	return (t) => Object.values(e).includes(t) ? it(e)[t] : void 0;
+function bt(e) {
+	return (t) => Object.values(e).includes(t) ? function(e) {
+		return Object.entries(e).reduce((e, [t, n]) => ({
+			...e,
+			[n]: t
+		}), {});
+	}(e)[t] : void 0;
 }
-function it(e) {
-	return Object.entries(e).reduce((e, [t, n]) => ({
-		...e,
-		[n]: t
-	}), {});
-}
-function at(e) {
+function xt(e) {
 	return (t) => {
-		let n = rt(e)(t);
+		let n = bt(e)(t);
 		return n === void 0 ? t.toString() : n;
 	};
 }
-function ot(e) {
+function St(e) {
 	return (t) => {
 		let n = e[t];
 		return n === void 0 ? Number(t) : n;
 	};
 }
 // node_modules/ts-mls/dist/src/crypto/ciphersuite.js
-var st = {
+var Ct = {
 	MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519: 1,
 	MLS_128_DHKEMP256_AES128GCM_SHA256_P256: 2,
 	MLS_128_DHKEMX25519_CHACHA20POLY1305_SHA256_Ed25519: 3,
@@ -809,298 +782,261 @@ var st = {
 	MLS_256_MLKEM1024_CHACHA20POLY1305_SHA512_MLDSA87: 86,
 	MLS_256_XWING_AES256GCM_SHA512_MLDSA87: 87,
 	MLS_256_XWING_CHACHA20POLY1305_SHA512_MLDSA87: 88
-}, ct = j(ze, ot(st)), lt = ye(Be, at(st)), ut = {
+}, wt = N(ot, St(Ct)), Tt = t(st, xt(Ct)), 
+// node_modules/ts-mls/dist/src/defaultExtensionType.js
+Et = {
 	application_id: 1,
 	ratchet_tree: 2,
 	required_capabilities: 3,
 	external_pub: 4,
 	external_senders: 5
-}, dt = j(ze, (e) => ut[e]), ft = ye(Be, rt(ut));
+}, en = N(ot, (e) => Et[e]), tn = t(st, bt(Et));
 // node_modules/ts-mls/dist/src/util/constantTimeCompare.js
-function pt(e, t) {
+function nn(e, t) {
 	if (e.length !== t.length) return !1;
 	let n = 0;
 	for (let r = 0; r < e.length; r++) n |= e[r] ^ t[r];
 	return n === 0;
 }
 // node_modules/ts-mls/dist/src/extension.js
-var mt = (e) => typeof e == "number" ? ze(e) : dt(e), ht = xe(ft, Be), gt = M([mt, I], (e) => [e.extensionType, e.extensionData]), _t = k([ht, L], (e, t) => ({
+var rn = (e) => typeof e == "number" ? ot(e) : en(e), an = r(tn, st), on = P([rn, L], (e) => [e.extensionType, e.extensionData]), sn = j([an, R], (e, t) => ({
 	extensionType: e,
 	extensionData: t
 }));
-function vt(e, t) {
-	return e.filter((e) => !yt(e.extensionType)).every((e) => t.extensions.includes(bt(e.extensionType)));
-}
-function yt(e) {
-	return typeof e != "number";
-}
-function bt(e) {
-	return typeof e == "number" ? e : ut[e];
+function cn(e, t) {
+	return e.filter((e) => !function(e) {
+		return typeof e != "number";
+	}(e.extensionType)).every((e) => {
+		var n;
+		return t.extensions.includes(typeof (n = e.extensionType) == "number" ? n : Et[n]);
+	});
 }
 // node_modules/ts-mls/dist/src/crypto/signature.js
-async function xt(e, t, n, r) {
-	return r.sign(e, A(Te([I, I]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
+async function ln(e, t, n, r) {
+	return r.sign(e, M(ye([L, L]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
 }
-async function St(e, t, n, r, i) {
-	return i.verify(e, A(Te([I, I]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), r);
+async function un(e, t, n, r, i) {
+	return i.verify(e, M(ye([L, L]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), r);
 }
 // node_modules/ts-mls/dist/src/protocolVersion.js
-var Ct = { mls10: 1 }, wt = j(ze, (e) => Ct[e]), Tt = ye(Be, rt(Ct)), Et = {
+var dn = { mls10: 1 }, fn = N(ot, (e) => dn[e]), pn = t(st, bt(dn)), 
+// node_modules/ts-mls/dist/src/credentialType.js
+mn = {
 	basic: 1,
 	x509: 2
-}, Dt = j(ze, ot(Et)), Ot = ye(Be, at(Et)), kt = M([
-	R(wt),
-	R(ct),
-	R(ze),
-	R(ze),
-	R(Dt)
+}, hn = N(ot, St(mn)), gn = t(st, xt(mn)), 
+// node_modules/ts-mls/dist/src/capabilities.js
+_n = P([
+	z(fn),
+	z(wt),
+	z(ot),
+	z(ot),
+	z(hn)
 ], (e) => [
 	e.versions,
 	e.ciphersuites,
 	e.extensions,
 	e.proposals,
 	e.credentials
-]), At = k([
-	z(Tt),
-	z(lt),
-	z(Be),
-	z(Be),
-	z(Ot)
+]), vn = j([
+	B(pn),
+	B(Tt),
+	B(st),
+	B(st),
+	B(gn)
 ], (e, t, n, r, i) => ({
 	versions: e,
 	ciphersuites: t,
 	extensions: n,
 	proposals: r,
 	credentials: i
-})), jt = M([Dt, I], (e) => [e.credentialType, e.identity]), Mt = M([Dt, R(I)], (e) => [e.credentialType, e.certificates]), Nt = M([Dt, I], (e) => [e.credentialType, e.data]), Pt = (e) => {
+})), 
+// node_modules/ts-mls/dist/src/credential.js
+yn = P([hn, L], (e) => [e.credentialType, e.identity]), bn = P([hn, z(L)], (e) => [e.credentialType, e.certificates]), xn = P([hn, L], (e) => [e.credentialType, e.data]), Sn = (e) => {
 	switch (e.credentialType) {
-		case "basic": return jt(e);
-		case "x509": return Mt(e);
-		default: return Nt(e);
+		case "basic": return yn(e);
+		case "x509": return bn(e);
+		default: return xn(e);
 	}
-}, Ft = O(L, (e) => ({
+}, Cn = A(R, (e) => ({
 	credentialType: "basic",
 	identity: e
-})), It = O(z(L), (e) => ({
+})), wn = A(B(R), (e) => ({
 	credentialType: "x509",
 	certificates: e
-})), Lt = be(Ot, (e) => {
+})), Tn = n(gn, (e) => {
 	switch (e) {
-		case "basic": return Ft;
-		case "x509": return It;
+		case "basic": return Cn;
+		case "x509": return wn;
 	}
-}), Rt = {
+}), 
+// node_modules/ts-mls/dist/src/leafNodeSource.js
+En = {
 	key_package: 1,
 	update: 2,
 	commit: 3
-}, zt = j(Le, (e) => Rt[e]), Bt = ye(Re, rt(Rt)), Vt = M([Ue, Ue], (e) => [e.notBefore, e.notAfter]), Ht = k([We, We], (e, t) => ({
+}, er = N(it, (e) => En[e]), tr = t(at, bt(En)), 
+// node_modules/ts-mls/dist/src/lifetime.js
+nr = P([ut, ut], (e) => [e.notBefore, e.notAfter]), rr = j([dt, dt], (e, t) => ({
 	notBefore: e,
 	notAfter: t
-})), Ut = {
+})), ir = {
 	notBefore: 0n,
 	notAfter: 9223372036854775807n
-}, Wt = M([
-	I,
-	I,
-	Pt,
-	kt
+}, 
+// node_modules/ts-mls/dist/src/leafNode.js
+ar = P([
+	L,
+	L,
+	Sn,
+	_n
 ], (e) => [
 	e.hpkePublicKey,
 	e.signaturePublicKey,
 	e.credential,
 	e.capabilities
-]), Gt = k([
-	L,
-	L,
-	Lt,
-	At
+]), or = j([
+	R,
+	R,
+	Tn,
+	vn
 ], (e, t, n, r) => ({
 	hpkePublicKey: e,
 	signaturePublicKey: t,
 	credential: n,
 	capabilities: r
-})), Kt = M([
-	zt,
-	Vt,
-	R(gt)
+})), sr = P([
+	er,
+	nr,
+	z(on)
 ], (e) => [
 	"key_package",
 	e.lifetime,
 	e.extensions
-]), qt = M([zt, R(gt)], (e) => [e.leafNodeSource, e.extensions]), Jt = M([
-	zt,
-	I,
-	R(gt)
+]), cr = P([er, z(on)], (e) => [e.leafNodeSource, e.extensions]), lr = P([
+	er,
+	L,
+	z(on)
 ], (e) => [
 	e.leafNodeSource,
 	e.parentHash,
 	e.extensions
-]), Yt = (e) => {
+]), ur = (e) => {
 	switch (e.leafNodeSource) {
-		case "key_package": return Kt(e);
-		case "update": return qt(e);
-		case "commit": return Jt(e);
+		case "key_package": return sr(e);
+		case "update": return cr(e);
+		case "commit": return lr(e);
 	}
-}, Xt = k([Ht, z(_t)], (e, t) => ({
+}, dr = j([rr, B(sn)], (e, t) => ({
 	leafNodeSource: "key_package",
 	lifetime: e,
 	extensions: t
-})), Zt = O(z(_t), (e) => ({
+})), fr = A(B(sn), (e) => ({
 	leafNodeSource: "update",
 	extensions: e
-})), Qt = k([L, z(_t)], (e, t) => ({
+})), pr = j([R, B(sn)], (e, t) => ({
 	leafNodeSource: "commit",
 	parentHash: e,
 	extensions: t
-})), $t = be(Bt, (e) => {
+})), mr = n(tr, (e) => {
 	switch (e) {
-		case "key_package": return Xt;
-		case "update": return Zt;
-		case "commit": return Qt;
+		case "key_package": return dr;
+		case "update": return fr;
+		case "commit": return pr;
 	}
-}), en = M([
-	qt,
-	I,
-	Ve
+}), hr = P([
+	cr,
+	L,
+	ct
 ], (e) => [
 	e,
 	e.groupId,
 	e.leafIndex
-]), tn = M([
-	Jt,
-	I,
-	Ve
+]), gr = P([
+	lr,
+	L,
+	ct
 ], (e) => [
 	e,
 	e.groupId,
 	e.leafIndex
-]), nn = (e) => {
+]), _r = P([ar, (e) => {
 	switch (e.leafNodeSource) {
-		case "key_package": return Kt(e);
-		case "update": return en(e);
-		case "commit": return tn(e);
+		case "key_package": return sr(e);
+		case "update": return hr(e);
+		case "commit": return gr(e);
 	}
-}, rn = k([
-	Zt,
-	L,
-	He
-], (e, t, n) => ({
-	...e,
-	groupId: t,
-	leafIndex: n
-})), an = k([
-	Qt,
-	L,
-	He
-], (e, t, n) => ({
-	...e,
-	groupId: t,
-	leafIndex: n
-}));
-be(Bt, (e) => {
-	switch (e) {
-		case "key_package": return Xt;
-		case "update": return rn;
-		case "commit": return an;
-	}
-});
-var on = M([Wt, nn], (e) => [e, e]), sn = M([
-	Wt,
-	Yt,
-	I
+}], (e) => [e, e]), vr = P([
+	ar,
+	ur,
+	L
 ], (e) => [
 	e,
 	e,
 	e.signature
-]), cn = k([
-	Gt,
-	$t,
-	L
+]), yr = j([
+	or,
+	mr,
+	R
 ], (e, t, n) => ({
 	...e,
 	...t,
 	signature: n
-})), ln = ye(cn, (e) => e.leafNodeSource === "key_package" ? e : void 0), un = ye(cn, (e) => e.leafNodeSource === "commit" ? e : void 0), dn = ye(cn, (e) => e.leafNodeSource === "update" ? e : void 0);
-function fn(e, t, n) {
-	switch (e.leafNodeSource) {
-		case "key_package": return {
-			...e,
-			leafNodeSource: e.leafNodeSource
-		};
-		case "update": return {
-			...e,
-			leafNodeSource: e.leafNodeSource,
-			groupId: t,
-			leafIndex: n
-		};
-		case "commit": return {
-			...e,
-			leafNodeSource: e.leafNodeSource,
-			groupId: t,
-			leafIndex: n
-		};
-	}
-}
-async function pn(e, t, n) {
+})), br = t(yr, (e) => e.leafNodeSource === "key_package" ? e : void 0), xr = t(yr, (e) => e.leafNodeSource === "commit" ? e : void 0), Sr = t(yr, (e) => e.leafNodeSource === "update" ? e : void 0);
+async function Cr(e, t, n) {
 	return {
 		...e,
-		signature: await xt(t, "LeafNodeTBS", A(on)(e), n)
+		signature: await ln(t, "LeafNodeTBS", M(_r)(e), n)
 	};
 }
-async function mn(e, t, n) {
+async function wr(e, t, n) {
 	return {
 		...e,
-		signature: await xt(t, "LeafNodeTBS", A(on)(e), n)
+		signature: await ln(t, "LeafNodeTBS", M(_r)(e), n)
 	};
-}
-function hn(e, t, n, r) {
-	return St(e.signaturePublicKey, "LeafNodeTBS", A(on)(fn(e, t, n)), e.signature, r);
-}
-function gn(e, t) {
-	return St(e.signaturePublicKey, "LeafNodeTBS", A(on)(e), e.signature, t);
 }
 // node_modules/ts-mls/dist/src/keyPackage.js
-var _n = M([
+var Tr = P([
+	fn,
 	wt,
-	ct,
-	I,
-	sn,
-	R(gt)
+	L,
+	vr,
+	z(on)
 ], (e) => [
 	e.version,
 	e.cipherSuite,
 	e.initKey,
 	e.leafNode,
 	e.extensions
-]), vn = k([
+]), Er = j([
+	pn,
 	Tt,
-	lt,
-	L,
-	ln,
-	z(_t)
+	R,
+	br,
+	B(sn)
 ], (e, t, n, r, i) => ({
 	version: e,
 	cipherSuite: t,
 	initKey: n,
 	leafNode: r,
 	extensions: i
-})), yn = M([_n, I], (e) => [e, e.signature]), bn = k([vn, L], (e, t) => ({
+})), ei = P([Tr, L], (e) => [e, e.signature]), ti = j([Er, R], (e, t) => ({
 	...e,
 	signature: t
 }));
-async function xn(e, t, n) {
+async function ni(e, t, n) {
 	return {
 		...e,
-		signature: await xt(t, "KeyPackageTBS", A(_n)(e), n)
+		signature: await ln(t, "KeyPackageTBS", M(Tr)(e), n)
 	};
 }
-async function Sn(e, t) {
-	return St(e.leafNode.signaturePublicKey, "KeyPackageTBS", A(_n)(e), e.signature, t);
+async function ri(e, t) {
+	return un(e.leafNode.signaturePublicKey, "KeyPackageTBS", M(Tr)(e), e.signature, t);
 }
-function Cn(e, t) {
-	return $e("MLS 1.0 KeyPackage Reference", A(yn)(e), t);
+function ii(e, t) {
+	return _t("MLS 1.0 KeyPackage Reference", M(ei)(e), t);
 }
-async function wn(e, t, n, r, i, a, o) {
+async function ai(e, t, n, r, i, a, o) {
 	let s = await a.hpke.generateKeyPair(), c = await a.hpke.generateKeyPair(), l = {
 		initPrivateKey: await a.hpke.exportPrivateKey(s.privateKey),
 		hpkePrivateKey: await a.hpke.exportPrivateKey(c.privateKey),
@@ -1115,95 +1051,95 @@ async function wn(e, t, n, r, i, a, o) {
 		lifetime: n
 	};
 	return {
-		publicPackage: await xn({
+		publicPackage: await ni({
 			version: "mls10",
 			cipherSuite: a.name,
 			initKey: await a.hpke.exportPublicKey(s.publicKey),
-			leafNode: await mn(u, i.signKey, a.signature),
+			leafNode: await wr(u, i.signKey, a.signature),
 			extensions: r
 		}, i.signKey, a.signature),
 		privatePackage: l
 	};
 }
 // node_modules/ts-mls/dist/src/crypto/kdf.js
-function Tn(e, t, n, r, i) {
-	return i.expand(e, A(Te([
-		ze,
-		I,
-		I
+function oi(e, t, n, r, i) {
+	return i.expand(e, M(ye([
+		ot,
+		L,
+		L
 	]))([
 		r,
 		new TextEncoder().encode(`MLS 1.0 ${t}`),
 		n
 	]), r);
 }
-async function B(e, t, n) {
-	return Tn(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n);
+async function V(e, t, n) {
+	return oi(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n);
 }
 // node_modules/ts-mls/dist/src/presharedkey.js
-var En = {
+var si = {
 	external: 1,
 	resumption: 2
-}, Dn = j(Le, (e) => En[e]), On = ye(Re, rt(En)), kn = {
+}, ci = N(it, (e) => si[e]), li = t(at, bt(si)), ui = {
 	application: 1,
 	reinit: 2,
 	branch: 3
-}, An = j(Le, (e) => kn[e]), jn = ye(Re, rt(kn)), Mn = M([Dn, I], (e) => [e.psktype, e.pskId]), Nn = M([
-	Dn,
-	An,
-	I,
-	Ue
+}, di = N(it, (e) => ui[e]), fi = t(at, bt(ui)), pi = P([ci, L], (e) => [e.psktype, e.pskId]), mi = P([
+	ci,
+	di,
+	L,
+	ut
 ], (e) => [
 	e.psktype,
 	e.usage,
 	e.pskGroupId,
 	e.pskEpoch
-]), Pn = k([
-	jn,
-	L,
-	We
+]), hi = j([
+	fi,
+	R,
+	dt
 ], (e, t, n) => ({
 	usage: e,
 	pskGroupId: t,
 	pskEpoch: n
-})), Fn = (e) => {
+})), gi = (e) => {
 	switch (e.psktype) {
-		case "external": return Mn(e);
-		case "resumption": return Nn(e);
+		case "external": return pi(e);
+		case "resumption": return mi(e);
 	}
-}, In = be(On, (e) => {
+}, _i = n(li, (e) => {
 	switch (e) {
-		case "external": return O(L, (t) => ({
+		case "external": return A(R, (t) => ({
 			psktype: e,
 			pskId: t
 		}));
-		case "resumption": return O(Pn, (t) => ({
+		case "resumption": return A(hi, (t) => ({
 			psktype: e,
 			...t
 		}));
 	}
-}), Ln = M([Fn, I], (e) => [e, e.pskNonce]), Rn = k([In, L], (e, t) => ({
+}), vi = P([gi, L], (e) => [e, e.pskNonce]), yi = j([_i, R], (e, t) => ({
 	...e,
 	pskNonce: t
-})), zn = M([
-	Ln,
-	ze,
-	ze
+})), bi = P([
+	vi,
+	ot,
+	ot
 ], (e) => [
 	e.id,
 	e.index,
 	e.count
 ]);
-async function Bn(e, t, n, r, i, a) {
+async function xi(e, t, n, r, i, a) {
 	let o = new Uint8Array(a.kdf.size);
-	return a.kdf.extract(await Tn(await a.kdf.extract(o, n), "derived psk", A(zn)({
+	return a.kdf.extract(await oi(await a.kdf.extract(o, n), "derived psk", M(bi)({
 		id: t,
 		index: r,
 		count: i
 	}), a.kdf.size, a.kdf), e);
 }
 // node_modules/ts-mls/dist/src/defaultProposalType.js
-var Vn = {
+var Si = {
 	add: 1,
 	update: 2,
 	remove: 3,
@@ -1211,111 +1147,113 @@ var Vn = {
 	reinit: 5,
 	external_init: 6,
 	group_context_extensions: 7
-}, Hn = j(ze, (e) => Vn[e]), Un = ye(Be, rt(Vn)), Wn = j(yn, (e) => e.keyPackage), Gn = O(bn, (e) => ({ keyPackage: e })), Kn = j(sn, (e) => e.leafNode), qn = O(dn, (e) => ({ leafNode: e })), Jn = j(Ve, (e) => e.removed), Yn = O(He, (e) => ({ removed: e })), Xn = j(Ln, (e) => e.preSharedKeyId), Zn = O(Rn, (e) => ({ preSharedKeyId: e })), Qn = M([
-	I,
+}, Ci = N(ot, (e) => Si[e]), wi = t(st, bt(Si)), 
+// node_modules/ts-mls/dist/src/proposal.js
+Ti = N(ei, (e) => e.keyPackage), Ei = A(ti, (e) => ({ keyPackage: e })), ea = N(vr, (e) => e.leafNode), ta = A(Sr, (e) => ({ leafNode: e })), na = N(ct, (e) => e.removed), ra = A(lt, (e) => ({ removed: e })), ia = N(vi, (e) => e.preSharedKeyId), aa = A(yi, (e) => ({ preSharedKeyId: e })), oa = P([
+	L,
+	fn,
 	wt,
-	ct,
-	R(gt)
+	z(on)
 ], (e) => [
 	e.groupId,
 	e.version,
 	e.cipherSuite,
 	e.extensions
-]), $n = k([
-	L,
+]), sa = j([
+	R,
+	pn,
 	Tt,
-	lt,
-	z(_t)
+	B(sn)
 ], (e, t, n, r) => ({
 	groupId: e,
 	version: t,
 	cipherSuite: n,
 	extensions: r
-})), er = j(I, (e) => e.kemOutput), tr = O(L, (e) => ({ kemOutput: e })), nr = j(R(gt), (e) => e.extensions), rr = O(z(_t), (e) => ({ extensions: e })), ir = M([Hn, Wn], (e) => [e.proposalType, e.add]), ar = M([Hn, Kn], (e) => [e.proposalType, e.update]), or = M([Hn, Jn], (e) => [e.proposalType, e.remove]), sr = M([Hn, Xn], (e) => [e.proposalType, e.psk]), cr = M([Hn, Qn], (e) => [e.proposalType, e.reinit]), lr = M([Hn, er], (e) => [e.proposalType, e.externalInit]), ur = M([Hn, nr], (e) => [e.proposalType, e.groupContextExtensions]), dr = M([ze, I], (e) => [e.proposalType, e.proposalData]), fr = (e) => {
+})), ca = N(L, (e) => e.kemOutput), la = A(R, (e) => ({ kemOutput: e })), ua = N(z(on), (e) => e.extensions), da = A(B(sn), (e) => ({ extensions: e })), fa = P([Ci, Ti], (e) => [e.proposalType, e.add]), pa = P([Ci, ea], (e) => [e.proposalType, e.update]), ma = P([Ci, na], (e) => [e.proposalType, e.remove]), ha = P([Ci, ia], (e) => [e.proposalType, e.psk]), ga = P([Ci, oa], (e) => [e.proposalType, e.reinit]), _a = P([Ci, ca], (e) => [e.proposalType, e.externalInit]), va = P([Ci, ua], (e) => [e.proposalType, e.groupContextExtensions]), ya = P([ot, L], (e) => [e.proposalType, e.proposalData]), ba = (e) => {
 	switch (e.proposalType) {
-		case "add": return ir(e);
-		case "update": return ar(e);
-		case "remove": return or(e);
-		case "psk": return sr(e);
-		case "reinit": return cr(e);
-		case "external_init": return lr(e);
-		case "group_context_extensions": return ur(e);
-		default: return dr(e);
+		case "add": return fa(e);
+		case "update": return pa(e);
+		case "remove": return ma(e);
+		case "psk": return ha(e);
+		case "reinit": return ga(e);
+		case "external_init": return _a(e);
+		case "group_context_extensions": return va(e);
+		default: return ya(e);
 	}
-}, pr = O(Gn, (e) => ({
+}, xa = A(Ei, (e) => ({
 	proposalType: "add",
 	add: e
-})), mr = O(qn, (e) => ({
+})), Sa = A(ta, (e) => ({
 	proposalType: "update",
 	update: e
-})), hr = O(Yn, (e) => ({
+})), Ca = A(ra, (e) => ({
 	proposalType: "remove",
 	remove: e
-})), gr = O(Zn, (e) => ({
+})), wa = A(aa, (e) => ({
 	proposalType: "psk",
 	psk: e
-})), _r = O($n, (e) => ({
+})), Ta = A(sa, (e) => ({
 	proposalType: "reinit",
 	reinit: e
-})), vr = O(tr, (e) => ({
+})), Ea = A(la, (e) => ({
 	proposalType: "external_init",
 	externalInit: e
-})), yr = O(rr, (e) => ({
+})), eo = A(da, (e) => ({
 	proposalType: "group_context_extensions",
 	groupContextExtensions: e
-}));
-function br(e) {
-	return O(L, (t) => ({
+})), to = r(n(wi, (e) => {
+	switch (e) {
+		case "add": return xa;
+		case "update": return Sa;
+		case "remove": return Ca;
+		case "psk": return wa;
+		case "reinit": return Ta;
+		case "external_init": return Ea;
+		case "group_context_extensions": return eo;
+	}
+}), n(st, (e) => function(e) {
+	return A(R, (t) => ({
 		proposalType: e,
 		proposalData: t
 	}));
-}
-var xr = xe(be(Un, (e) => {
-	switch (e) {
-		case "add": return pr;
-		case "update": return mr;
-		case "remove": return hr;
-		case "psk": return gr;
-		case "reinit": return _r;
-		case "external_init": return vr;
-		case "group_context_extensions": return yr;
-	}
-}), be(Be, (e) => br(e))), Sr = {
+}(e))), 
+// node_modules/ts-mls/dist/src/proposalOrRefType.js
+no = {
 	proposal: 1,
 	reference: 2
-}, Cr = j(Le, (e) => Sr[e]), wr = ye(Re, rt(Sr)), Tr = M([Cr, fr], (e) => [e.proposalOrRefType, e.proposal]), Er = M([Cr, I], (e) => [e.proposalOrRefType, e.reference]), Dr = (e) => {
+}, ro = N(it, (e) => no[e]), io = t(at, bt(no)), ao = P([ro, ba], (e) => [e.proposalOrRefType, e.proposal]), oo = P([ro, L], (e) => [e.proposalOrRefType, e.reference]), so = (e) => {
 	switch (e.proposalOrRefType) {
-		case "proposal": return Tr(e);
-		case "reference": return Er(e);
+		case "proposal": return ao(e);
+		case "reference": return oo(e);
 	}
-}, Or = be(wr, (e) => {
+}, co = n(io, (e) => {
 	switch (e) {
-		case "proposal": return O(xr, (t) => ({
+		case "proposal": return A(to, (t) => ({
 			proposalOrRefType: e,
 			proposal: t
 		}));
-		case "reference": return O(L, (t) => ({
+		case "reference": return A(R, (t) => ({
 			proposalOrRefType: e,
 			reference: t
 		}));
 	}
 });
 // node_modules/ts-mls/dist/src/crypto/hpke.js
-function kr(e, t, n, r, i) {
-	return i.seal(e, r, A(Te([I, I]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), /* @__PURE__ */ new Uint8Array());
+function lo(e, t, n, r, i) {
+	return i.seal(e, r, M(ye([L, L]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), /* @__PURE__ */ new Uint8Array());
 }
-function Ar(e, t, n, r, i, a) {
-	return a.open(e, r, i, A(Te([I, I]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
+function uo(e, t, n, r, i, a) {
+	return a.open(e, r, i, M(ye([L, L]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
 }
 // node_modules/ts-mls/dist/src/groupContext.js
-var jr = M([
+var fo = P([
+	fn,
 	wt,
-	ct,
-	I,
-	Ue,
-	I,
-	I,
-	R(gt)
+	L,
+	ut,
+	L,
+	L,
+	z(on)
 ], (e) => [
 	e.version,
 	e.cipherSuite,
@@ -1324,14 +1262,14 @@ var jr = M([
 	e.treeHash,
 	e.confirmedTranscriptHash,
 	e.extensions
-]), Mr = k([
+]), po = j([
+	pn,
 	Tt,
-	lt,
-	L,
-	We,
-	L,
-	L,
-	z(_t)
+	R,
+	dt,
+	R,
+	R,
+	B(sn)
 ], (e, t, n, r, i, a, o) => ({
 	version: e,
 	cipherSuite: t,
@@ -1341,340 +1279,268 @@ var jr = M([
 	confirmedTranscriptHash: a,
 	extensions: o
 }));
-async function Nr(e, t, n, r) {
+async function mo(e, t, n, r) {
 	let i = r === void 0 ? new Uint8Array(n.size) : r;
-	return Tn(await n.extract(t, i), "epoch", A(jr)(e), n.size, n);
+	return oi(await n.extract(t, i), "epoch", M(fo)(e), n.size, n);
 }
-async function Pr(e, t, n, r) {
-	return Tn(await r.extract(t, n), "joiner", A(jr)(e), r.size, r);
+async function ho(e, t, n, r) {
+	return oi(await r.extract(t, n), "joiner", M(fo)(e), r.size, r);
 }
 // node_modules/ts-mls/dist/src/nodeType.js
-var Fr = {
+var go = {
 	leaf: 1,
 	parent: 2
-}, Ir = j(Le, (e) => Fr[e]), Lr = ye(Re, rt(Fr)), Rr = M([
-	I,
-	I,
-	R(Ve)
+}, _o = N(it, (e) => go[e]), vo = t(at, bt(go)), 
+// node_modules/ts-mls/dist/src/parentNode.js
+yo = P([
+	L,
+	L,
+	z(ct)
 ], (e) => [
 	e.hpkePublicKey,
 	e.parentHash,
 	e.unmergedLeaves
-]), zr = k([
-	L,
-	L,
-	z(He)
+]), bo = j([
+	R,
+	R,
+	B(lt)
 ], (e, t, n) => ({
 	hpkePublicKey: e,
 	parentHash: t,
 	unmergedLeaves: n
 }));
 // node_modules/ts-mls/dist/src/treemath.js
-function V(e) {
-	return e;
-}
 function H(e) {
 	return e;
 }
-function Br(e) {
-	if (e === 0) return 0;
-	let t = 0;
-	for (; e >> t > 0;) t++;
-	return t - 1;
+function U(e) {
+	return e;
 }
-function Vr(e) {
+function xo(e) {
 	if (!(e & 1)) return 0;
 	let t = 0;
 	for (; (e >> t & 1) == 1;) t++;
 	return t;
 }
-function Hr(e) {
+function So(e) {
 	return e % 2 == 0;
 }
-function U(e) {
-	return V(e * 2);
-}
-function Ur(e) {
-	return H(e / 2);
-}
 function W(e) {
+	return H(e * 2);
+}
+function Co(e) {
+	return U(e / 2);
+}
+function wo(e) {
 	return e == 0 ? 0 : (e - 1) / 2 + 1;
 }
-function Wr(e) {
-	return e === 0 ? 0 : 2 * (e - 1) + 1;
+function To(e) {
+	return H((1 << function(e) {
+		if (e === 0) return 0;
+		let t = 0;
+		for (; e >> t > 0;) t++;
+		return t - 1;
+	}(e)) - 1);
 }
-function Gr(e) {
-	return V((1 << Br(e)) - 1);
+function Eo(e) {
+	return To(e === 0 ? 0 : 2 * (e - 1) + 1);
 }
-function Kr(e) {
-	return Gr(Wr(e));
+function es(e) {
+	let t = xo(e);
+	if (t === 0) throw new Ee("leaf node has no children");
+	return H(e ^ 1 << t - 1);
 }
-function qr(e) {
-	let t = Vr(e);
-	if (t === 0) throw new P("leaf node has no children");
-	return V(e ^ 1 << t - 1);
+function ts(e) {
+	let t = xo(e);
+	if (t === 0) throw new Ee("leaf node has no children");
+	return H(e ^ 3 << t - 1);
 }
-function Jr(e) {
-	let t = Vr(e);
-	if (t === 0) throw new P("leaf node has no children");
-	return V(e ^ 3 << t - 1);
+function ns(e, t) {
+	if (e === Eo(t)) throw new Ee("root node has no parent");
+	let n = xo(e), r = e >> n + 1 & 1;
+	return H((e | 1 << n) ^ r << n + 1);
 }
-function Yr(e, t) {
-	if (e === Kr(t)) throw new P("root node has no parent");
-	let n = Vr(e), r = e >> n + 1 & 1;
-	return V((e | 1 << n) ^ r << n + 1);
-}
-function Xr(e, t) {
-	let n = Yr(e, t);
-	return e < n ? Jr(n) : qr(n);
-}
-function Zr(e, t) {
-	let n = Kr(t);
+function rs(e, t) {
+	let n = Eo(t);
 	if (e === n) return [];
 	let r = [];
-	for (; e !== n;) e = Yr(e, t), r.push(e);
+	for (; e !== n;) e = ns(e, t), r.push(e);
 	return r;
 }
-function Qr(e, t) {
-	if (e === Kr(t)) return [];
-	let n = Zr(e, t);
-	return n.unshift(e), n.pop(), n.map((e) => Xr(e, t));
+function is(e, t) {
+	if (e === Eo(t)) return [];
+	let n = rs(e, t);
+	return n.unshift(e), n.pop(), n.map((e) => function(e, t) {
+		let n = ns(e, t);
+		return e < n ? ts(n) : es(n);
+	}(e, t));
 }
-function $r(e, t, n) {
-	return Zr(e, W(n)).includes(t);
+function as(e, t, n) {
+	return rs(e, wo(n)).includes(t);
 }
 // node_modules/ts-mls/dist/src/ratchetTree.js
-var ei = (e) => {
+var os = (e) => {
 	switch (e.nodeType) {
-		case "parent": return M([Ir, Rr], (e) => [e.nodeType, e.parent])(e);
-		case "leaf": return M([Ir, sn], (e) => [e.nodeType, e.leaf])(e);
+		case "parent": return P([_o, yo], (e) => [e.nodeType, e.parent])(e);
+		case "leaf": return P([_o, vr], (e) => [e.nodeType, e.leaf])(e);
 	}
-}, ti = be(Lr, (e) => {
+}, ss = n(vo, (e) => {
 	switch (e) {
-		case "parent": return O(zr, (t) => ({
+		case "parent": return A(bo, (t) => ({
 			nodeType: e,
 			parent: t
 		}));
-		case "leaf": return O(cn, (t) => ({
+		case "leaf": return A(yr, (t) => ({
 			nodeType: e,
 			leaf: t
 		}));
 	}
 });
-function ni(e) {
+function cs(e) {
 	switch (e.nodeType) {
 		case "parent": return e.parent.hpkePublicKey;
 		case "leaf": return e.leaf.hpkePublicKey;
 	}
 }
-function ri(e) {
-	if (e[e.length - 1] === void 0) throw new P("The last node in the ratchet tree must be non-blank.");
-	let t = ii(e.length), n = e.slice();
+function ls(e) {
+	if (e[e.length - 1] === void 0) throw new Ee("The last node in the ratchet tree must be non-blank.");
+	let t = function(e) {
+		let t = 0;
+		for (; (1 << t + 1) - 1 < e;) t++;
+		return (1 << t + 1) - 1;
+	}(e.length), n = e.slice();
 	for (; n.length < t;) n.push(void 0);
 	return n;
 }
-function ii(e) {
-	let t = 0;
-	for (; (1 << t + 1) - 1 < e;) t++;
-	return (1 << t + 1) - 1;
-}
-function ai(e) {
+function us(e) {
 	let t = e.length - 1;
 	for (; t >= 0 && e[t] === void 0;) t--;
 	return e.slice(0, t + 1);
 }
-var oi = j(R(tt(ei)), ai), si = O(z(nt(ti)), ri);
-function ci(e) {
-	let t = e.findIndex((e, t) => e === void 0 && Hr(V(t)));
-	if (!(t < 0)) return V(t);
+var ds = N(z(vt(os)), us), fs = A(B(yt(ss)), ls);
+function ps(e) {
+	let t = e.findIndex((e, t) => e === void 0 && So(H(t)));
+	if (!(t < 0)) return H(t);
 }
-function li(e, t) {
-	let n = V(e.length + 1);
-	return [[
-		...e,
-		void 0,
-		{
-			nodeType: "leaf",
-			leaf: t
-		},
-		...Array(e.length - 1)
-	], n];
-}
-function ui(e, t) {
-	let n = ci(e);
-	if (n === void 0) return li(e, t);
-	let r = Ur(n), i = Zr(n, W(e.length)), a = e.slice();
+function ms(e, t) {
+	let n = ps(e);
+	if (n === void 0) return function(e, t) {
+		let n = H(e.length + 1);
+		return [[
+			...e,
+			void 0,
+			{
+				nodeType: "leaf",
+				leaf: t
+			},
+			...Array(e.length - 1)
+		], n];
+	}(e, t);
+	let r = Co(n), i = rs(n, wo(e.length)), a = e.slice();
 	for (let t of i) {
 		let n = e[t];
-		if (n !== void 0) {
-			let e = n;
-			a[t] = {
-				nodeType: "parent",
-				parent: {
-					...e.parent,
-					unmergedLeaves: [...e.parent.unmergedLeaves, r]
-				}
-			};
-		}
+		n !== void 0 && (a[t] = {
+			nodeType: "parent",
+			parent: {
+				...n.parent,
+				unmergedLeaves: [...n.parent.unmergedLeaves, r]
+			}
+		});
 	}
 	return a[n] = {
 		nodeType: "leaf",
 		leaf: t
 	}, [a, n];
 }
-function di(e, t, n) {
-	let r = U(n), i = Zr(r, W(e.length)), a = e.slice();
-	for (let t of i) e[t] !== void 0 && (a[t] = void 0);
-	return a[r] = {
-		nodeType: "leaf",
-		leaf: t
-	}, a;
+function hs(e) {
+	return ls(us(e));
 }
-function fi(e, t) {
-	let n = U(t), r = Zr(n, W(e.length)), i = e.slice();
-	for (let t of r) e[t] !== void 0 && (i[t] = void 0);
-	return i[n] = void 0, pi(i);
-}
-function pi(e) {
-	return ri(ai(e));
-}
-function mi(e, t) {
+function gs(e, t) {
 	let n = e[t];
 	if (n === void 0) {
-		if (Hr(t)) return [];
-		let n = qr(t), r = Jr(t), i = mi(e, n), a = mi(e, r);
+		if (So(t)) return [];
+		let n = es(t), r = ts(t), i = gs(e, n), a = gs(e, r);
 		return [...i, ...a];
 	}
-	return Hr(t) ? [t] : [t, ...(n.nodeType === "parent" ? n.parent.unmergedLeaves : []).map((e) => U(H(e)))];
+	return So(t) ? [t] : [t, ...(n.nodeType === "parent" ? n.parent.unmergedLeaves : []).map((e) => W(U(e)))];
 }
-function hi(e, t) {
-	let n = U(e), r = Ur(V(t.length)), i = Qr(n, r);
-	return Zr(n, r).filter((e, n) => mi(t, i[n]).length !== 0);
-}
-function gi(e, t) {
-	let n = U(e), r = W(t.length), i = Qr(n, r);
-	return Zr(n, r).reduce((e, n, r) => {
-		let a = mi(t, i[r]);
+function _s(e, t) {
+	let n = W(e), r = wo(t.length), i = is(n, r);
+	return rs(n, r).reduce((e, n, r) => {
+		let a = gs(t, i[r]);
 		return a.length === 0 ? e : [...e, {
 			nodeIndex: n,
 			resolution: a
 		}];
 	}, []);
 }
-function _i(e, t) {
-	let n = e.slice();
-	function r(e) {
-		return t.find((t) => e === t) !== void 0;
-	}
-	for (let [t, i] of e.entries()) if (i !== void 0) {
-		let e = V(t);
-		Hr(e) && r(Ur(e)) ? n[t] = void 0 : i.nodeType === "parent" && (n[t] = {
-			...i,
-			parent: {
-				...i.parent,
-				unmergedLeaves: i.parent.unmergedLeaves.filter((e) => !r(e))
+function vs(e, t) {
+	return function(e, t, n) {
+		let r = Eo(wo(e.length)), i = W(t);
+		for (; i != r;) {
+			i = ns(i, wo(e.length));
+			let t = e[i];
+			if (t !== void 0) {
+				if (t.nodeType === "leaf") throw new Ee("Expected parent node");
+				let e = n(i, t.parent);
+				if (e !== void 0) return [e, i];
 			}
-		});
-	}
-	return pi(n);
-}
-function vi(e, t, n) {
-	let r = Kr(W(e.length)), i = U(t);
-	for (; i != r;) {
-		i = Yr(i, W(e.length));
-		let t = e[i];
-		if (t !== void 0) {
-			if (t.nodeType === "leaf") throw new P("Expected parent node");
-			let e = n(i, t.parent);
-			if (e !== void 0) return [e, i];
 		}
-	}
+	}(e, Co(t), (e, t) => e)?.[0] ?? Eo(wo(e.length));
 }
-function yi(e, t) {
-	return vi(e, Ur(t), (e, t) => e)?.[0] ?? Kr(W(e.length));
-}
-function bi(e, t) {
-	let n = e.findIndex((e, n) => {
-		if (Hr(V(n)) && e !== void 0) {
-			if (e.nodeType === "parent") throw new P("Found parent node in leaf node position");
-			return pt(A(sn)(e.leaf), A(sn)(t));
-		}
-		return !1;
-	});
-	return n === -1 ? void 0 : Ur(V(n));
-}
-function xi(e, t) {
-	let n = e[U(t)];
-	if (n === void 0 || n.nodeType === "parent") throw new N("Unable to find leafnode for leafIndex");
+function ys(e, t) {
+	let n = e[W(t)];
+	if (n === void 0 || n.nodeType === "parent") throw new F("Unable to find leafnode for leafIndex");
 	return n.leaf.signaturePublicKey;
 }
 // node_modules/ts-mls/dist/src/treeHash.js
-var Si = M([
-	Ir,
-	Ve,
-	tt(sn)
+var bs = P([
+	_o,
+	ct,
+	vt(vr)
 ], (e) => [
 	e.nodeType,
 	e.leafIndex,
 	e.leafNode
-]), Ci = k([He, nt(cn)], (e, t) => ({
-	nodeType: "leaf",
-	leafIndex: e,
-	leafNode: t
-})), wi = M([
-	Ir,
-	tt(Rr),
-	I,
-	I
+]), xs = P([
+	_o,
+	vt(yo),
+	L,
+	L
 ], (e) => [
 	e.nodeType,
 	e.parentNode,
 	e.leftHash,
 	e.rightHash
-]), Ti = k([
-	nt(zr),
-	L,
-	L
-], (e, t, n) => ({
-	nodeType: "parent",
-	parentNode: e,
-	leftHash: t,
-	rightHash: n
-}));
-be(Lr, (e) => {
-	switch (e) {
-		case "leaf": return Ci;
-		case "parent": return Ti;
-	}
-});
-async function Ei(e, t) {
-	return ki(e, Gr(e.length), t);
+]);
+async function Ss(e, t) {
+	return Ts(e, To(e.length), t);
 }
-var Di = [];
-async function Oi(e, t, n, r) {
-	let i = [r, ...Object.values(n)], a = Di[e];
+var Cs = [];
+async function ws(e, t, n, r) {
+	let i = [r, ...Object.values(n)], a = Cs[e];
 	if (a?.inputs.every((e, t) => e === i[t])) return a.hash;
-	let o = await r.digest(A(t)(n));
-	return Di[e] = {
+	let o = await r.digest(M(t)(n));
+	return Cs[e] = {
 		inputs: i,
 		hash: o
 	}, o;
 }
-async function ki(e, t, n) {
-	if (Hr(t)) {
+async function Ts(e, t, n) {
+	if (So(t)) {
 		let r = e[t];
-		if (r?.nodeType === "parent") throw new P("Somehow found parent node in leaf position");
-		return await Oi(t, Si, {
+		if (r?.nodeType === "parent") throw new Ee("Somehow found parent node in leaf position");
+		return await ws(t, bs, {
 			nodeType: "leaf",
-			leafIndex: Ur(t),
+			leafIndex: Co(t),
 			leafNode: r?.leaf
 		}, n);
 	}
 	{
 		let r = e[t];
-		if (r?.nodeType === "leaf") throw new P("Somehow found leaf node in parent position");
-		let i = await ki(e, qr(t), n), a = await ki(e, Jr(t), n);
-		return await Oi(t, wi, {
+		if (r?.nodeType === "leaf") throw new Ee("Somehow found leaf node in parent position");
+		let i = await Ts(e, es(t), n), a = await Ts(e, ts(t), n);
+		return await ws(t, xs, {
 			nodeType: "parent",
 			parentNode: r?.parent,
 			leftHash: i,
@@ -1683,81 +1549,97 @@ async function ki(e, t, n) {
 	}
 }
 // node_modules/ts-mls/dist/src/parentHash.js
-var Ai = M([
-	I,
-	I,
-	I
+var Es = P([
+	L,
+	L,
+	L
 ], (e) => [
 	e.encryptionKey,
 	e.parentHash,
 	e.originalSiblingTreeHash
 ]);
-function ji(e, t) {
-	for (let n of e) if ((t[n] ?? 0) !== 1) return !1;
-	return !0;
-}
-async function Mi(e, t) {
+async function ec(e, t) {
 	let n = e.reduce((e, t, n) => t !== void 0 && t.nodeType === "parent" ? [...e, n] : e, []);
-	return n.length === 0 || ji(n, await Ni(e, t));
+	return n.length === 0 || function(e, t) {
+		for (let n of e) if ((t[n] ?? 0) !== 1) return !1;
+		return !0;
+	}(n, await function(e, t) {
+		return e.reduce(async (n, r, i) => {
+			let a = H(i);
+			if (!So(a) || r === void 0 || tc(r) === void 0) return n;
+			let o = { ...await n }, s = Eo(wo(e.length));
+			for (; a !== s;) {
+				let n = e[a];
+				if (n === void 0) continue;
+				let [r, i] = await nc(e, a, t);
+				if (i === void 0) throw new Ee("Reached root before completing parent hash coeverage");
+				let s = tc(n);
+				if (s !== void 0 && nn(r, s)) {
+					let e = (o[i] ?? 0) + 1;
+					o = {
+						...o,
+						[i]: e
+					};
+				} else break;
+				a = i;
+			}
+			return o;
+		}, Promise.resolve({}));
+	}(e, t));
 }
-function Ni(e, t) {
-	return e.reduce(async (n, r, i) => {
-		let a = V(i);
-		if (!Hr(a) || r === void 0 || Pi(r) === void 0) return n;
-		let o = { ...await n }, s = Kr(W(e.length));
-		for (; a !== s;) {
-			let n = e[a];
-			if (n === void 0) continue;
-			let [r, i] = await Fi(e, a, t);
-			if (i === void 0) throw new P("Reached root before completing parent hash coeverage");
-			let s = Pi(n);
-			if (s !== void 0 && pt(r, s)) {
-				let e = (o[i] ?? 0) + 1;
-				o = {
-					...o,
-					[i]: e
-				};
-			} else break;
-			a = i;
-		}
-		return o;
-	}, Promise.resolve({}));
-}
-function Pi(e) {
+function tc(e) {
 	if (e.nodeType === "parent") return e.parent.parentHash;
 	if (e.leaf.leafNodeSource === "commit") return e.leaf.parentHash;
 }
-async function Fi(e, t, n) {
-	let r = Kr(W(e.length));
+async function nc(e, t, n) {
+	let r = Eo(wo(e.length));
 	if (t === r) return [/* @__PURE__ */ new Uint8Array(), void 0];
-	let i = yi(e, t), a = e[i];
+	let i = vs(e, t), a = e[i];
 	if (i === r && a === void 0) return [/* @__PURE__ */ new Uint8Array(), i];
-	let o = t < i ? Jr(i) : qr(i);
-	if (a === void 0 || a.nodeType === "leaf") throw new P("Expected non-blank parent Node");
-	let s = await ki(a.parent.unmergedLeaves.length === 0 ? e : _i(e, a.parent.unmergedLeaves), o, n), c = {
+	let o = t < i ? ts(i) : es(i);
+	if (a === void 0 || a.nodeType === "leaf") throw new Ee("Expected non-blank parent Node");
+	let s = await Ts(a.parent.unmergedLeaves.length === 0 ? e : function(e, t) {
+		let n = e.slice();
+		function r(e) {
+			return t.find((t) => e === t) !== void 0;
+		}
+		for (let [t, i] of e.entries()) if (i !== void 0) {
+			let e = H(t);
+			So(e) && r(Co(e)) ? n[t] = void 0 : i.nodeType === "parent" && (n[t] = {
+				...i,
+				parent: {
+					...i.parent,
+					unmergedLeaves: i.parent.unmergedLeaves.filter((e) => !r(e))
+				}
+			});
+		}
+		return hs(n);
+	}(e, a.parent.unmergedLeaves), o, n), c = {
 		encryptionKey: a.parent.hpkePublicKey,
 		parentHash: a.parent.parentHash,
 		originalSiblingTreeHash: s
 	};
-	return [await n.digest(A(Ai)(c)), i];
+	return [await n.digest(M(Es)(c)), i];
 }
 // node_modules/ts-mls/dist/src/hpkeCiphertext.js
-var Ii = M([I, I], (e) => [e.kemOutput, e.ciphertext]), Li = k([L, L], (e, t) => ({
+var rc = P([L, L], (e) => [e.kemOutput, e.ciphertext]), ic = j([R, R], (e, t) => ({
 	kemOutput: e,
 	ciphertext: t
-})), Ri = M([I, R(Ii)], (e) => [e.hpkePublicKey, e.encryptedPathSecret]), zi = k([L, z(Li)], (e, t) => ({
+})), 
+// node_modules/ts-mls/dist/src/updatePath.js
+ac = P([L, z(rc)], (e) => [e.hpkePublicKey, e.encryptedPathSecret]), oc = j([R, B(ic)], (e, t) => ({
 	hpkePublicKey: e,
 	encryptedPathSecret: t
-})), Bi = M([sn, R(Ri)], (e) => [e.leafNode, e.nodes]), Vi = k([un, z(zi)], (e, t) => ({
+})), sc = P([vr, z(ac)], (e) => [e.leafNode, e.nodes]), cc = j([xr, B(oc)], (e, t) => ({
 	leafNode: e,
 	nodes: t
 }));
-async function Hi(e, t, n, r, i, a = []) {
-	let o = e[U(t)];
-	if (o === void 0 || o.nodeType === "parent") throw new P("Expected non-blank leaf node");
-	let s = i.rng.randomBytes(i.kdf.size), c = await B(s, "node", i.kdf), l = await i.hpke.deriveKeyPair(c), u = gi(t, e), d = e.slice();
-	Ki(d, t);
-	let [f, p] = await Gi(u, s, t, d, i, new Set(a)), m = await Wi(u, p, i), h = await Fi(m, U(t), i.hash), g = await pn({
+async function lc(e, t, n, r, i, a = []) {
+	let o = e[W(t)];
+	if (o === void 0 || o.nodeType === "parent") throw new Ee("Expected non-blank leaf node");
+	let s = i.rng.randomBytes(i.kdf.size), c = await V(s, "node", i.kdf), l = await i.hpke.deriveKeyPair(c), u = _s(t, e), d = e.slice();
+	fc(d, t);
+	let [f, p] = await dc(u, s, t, d, i, new Set(a)), m = await uc(u, p, i), h = await nc(m, W(t), i.hash), g = await Cr({
 		leafNodeSource: "commit",
 		hpkePublicKey: await i.hpke.exportPublicKey(l.publicKey),
 		extensions: o.leaf.extensions,
@@ -1768,11 +1650,11 @@ async function Hi(e, t, n, r, i, a = []) {
 		groupId: n.groupId,
 		leafIndex: t
 	}, r, i.signature);
-	m[U(t)] = {
+	m[W(t)] = {
 		nodeType: "leaf",
 		leaf: g
 	};
-	let _ = await Ei(m, i.hash), v = {
+	let _ = await Ss(m, i.hash), v = {
 		...n,
 		treeHash: _,
 		epoch: n.epoch + 1n
@@ -1781,28 +1663,27 @@ async function Hi(e, t, n, r, i, a = []) {
 		m,
 		{
 			leafNode: g,
-			nodes: await Promise.all(y.map(Ui(e, m, v, i)))
+			nodes: await Promise.all(y.map(function(e, t, n, r) {
+				return async (i) => ({
+					hpkePublicKey: cs(t[i.nodeIndex]),
+					encryptedPathSecret: await Promise.all(i.sendTo.map(async (t) => {
+						let { ct: a, enc: o } = await lo(await r.hpke.importPublicKey(cs(e[t])), "UpdatePathNode", M(fo)(n), i.secret, r.hpke);
+						return {
+							ciphertext: a,
+							kemOutput: o
+						};
+					}))
+				});
+			}(e, m, v, i)))
 		},
 		y,
 		l.privateKey
 	];
 }
-function Ui(e, t, n, r) {
-	return async (i) => ({
-		hpkePublicKey: ni(t[i.nodeIndex]),
-		encryptedPathSecret: await Promise.all(i.sendTo.map(async (t) => {
-			let { ct: a, enc: o } = await kr(await r.hpke.importPublicKey(ni(e[t])), "UpdatePathNode", A(jr)(n), i.secret, r.hpke);
-			return {
-				ciphertext: a,
-				kemOutput: o
-			};
-		}))
-	});
-}
-async function Wi(e, t, n) {
+async function uc(e, t, n) {
 	for (let r = e.length - 1; r >= 0; r--) {
-		let { nodeIndex: i } = e[r], a = await Fi(t, i, n.hash), o = t[i];
-		if (o === void 0 || o.nodeType === "leaf") throw new P("Expected non-blank parent node");
+		let { nodeIndex: i } = e[r], a = await nc(t, i, n.hash), o = t[i];
+		if (o === void 0 || o.nodeType === "leaf") throw new Ee("Expected non-blank parent node");
 		t[i] = {
 			nodeType: "parent",
 			parent: {
@@ -1813,48 +1694,51 @@ async function Wi(e, t, n) {
 	}
 	return t;
 }
-async function Gi(e, t, n, r, i, a = /* @__PURE__ */ new Set()) {
+async function dc(e, t, n, r, i, a = /* @__PURE__ */ new Set()) {
 	return await e.reduce(async (e, { nodeIndex: t, resolution: n }) => {
-		let [r, o] = await e, s = r[0], c = await B(s.secret, "path", i.kdf), l = await B(c, "node", i.kdf), { publicKey: u } = await i.hpke.deriveKeyPair(l);
+		let [r, o] = await e, s = await V(r[0].secret, "path", i.kdf), c = await V(s, "node", i.kdf), { publicKey: l } = await i.hpke.deriveKeyPair(c);
 		return o[t] = {
 			nodeType: "parent",
 			parent: {
-				hpkePublicKey: await i.hpke.exportPublicKey(u),
+				hpkePublicKey: await i.hpke.exportPublicKey(l),
 				parentHash: /* @__PURE__ */ new Uint8Array(),
 				unmergedLeaves: []
 			}
 		}, [[{
 			nodeIndex: t,
-			secret: c,
+			secret: s,
 			sendTo: a.size === 0 ? n : n.filter((e) => !a.has(e))
 		}, ...r], o];
 	}, Promise.resolve([[{
 		secret: t,
-		nodeIndex: U(n),
+		nodeIndex: W(n),
 		sendTo: []
 	}], r]));
 }
-function Ki(e, t) {
-	for (let n of Zr(U(t), W(e.length))) e[n] = void 0;
+function fc(e, t) {
+	for (let n of rs(W(t), wo(e.length))) e[n] = void 0;
 }
-async function qi(e, t, n, r, i = !1) {
+async function pc(e, t, n, r, i = !1) {
 	if (!i) {
-		let r = e[U(t)];
-		if (r === void 0 || r.nodeType === "parent") throw new P("Leaf node not defined or is parent");
-		if (pt(r.leaf.hpkePublicKey, n.leafNode.hpkePublicKey)) throw new N("Public key in the LeafNode is the same as the committer's current leaf node");
+		let r = e[W(t)];
+		if (r === void 0 || r.nodeType === "parent") throw new Ee("Leaf node not defined or is parent");
+		if (nn(r.leaf.hpkePublicKey, n.leafNode.hpkePublicKey)) throw new F("Public key in the LeafNode is the same as the committer's current leaf node");
 	}
-	if (n.nodes.some((t) => e.some((e) => e?.nodeType === "parent" && pt(e.parent.hpkePublicKey, t.hpkePublicKey)))) throw new N("Public keys in the UpdatePath may not appear in a node of the new ratchet tree");
+	if (n.nodes.some((t) => e.some((e) => e?.nodeType === "parent" && nn(e.parent.hpkePublicKey, t.hpkePublicKey)))) throw new F("Public keys in the UpdatePath may not appear in a node of the new ratchet tree");
 	let a = e.slice();
-	a[U(t)] = {
+	a[W(t)] = {
 		nodeType: "leaf",
 		leaf: n.leafNode
 	};
-	let o = hi(t, e).reverse();
-	Ki(a, t);
+	let o = function(e, t) {
+		let n = W(e), r = Co(H(t.length)), i = is(n, r);
+		return rs(n, r).filter((e, n) => gs(t, i[n]).length !== 0);
+	}(t, e).reverse();
+	fc(a, t);
 	let s = n.nodes.slice().reverse();
-	if (s.length !== o.length) throw new N("Invalid length of UpdatePath");
+	if (s.length !== o.length) throw new F("Invalid length of UpdatePath");
 	for (let [e, t] of o.entries()) {
-		let n = await Fi(a, t, r);
+		let n = await nc(a, t, r);
 		a[t] = {
 			nodeType: "parent",
 			parent: {
@@ -1864,89 +1748,88 @@ async function qi(e, t, n, r, i = !1) {
 			}
 		};
 	}
-	if (!pt((await Fi(a, U(t), r))[0], n.leafNode.parentHash)) throw new N("Parent hash did not match the UpdatePath");
+	if (!nn((await nc(a, W(t), r))[0], n.leafNode.parentHash)) throw new F("Parent hash did not match the UpdatePath");
 	return a;
 }
-function Ji(e, t, n) {
-	let r = gi(n, e);
-	for (let { nodeIndex: n } of r) if ($r(U(t), n, e.length)) return n;
-	throw new N("Could not find common ancestor");
-}
-function Yi(e, t, n, r) {
-	let i = gi(n, e);
-	for (let [n, { nodeIndex: a, resolution: o }] of i.entries()) if ($r(U(t), a, e.length)) return {
-		nodeIndex: a,
-		resolution: o,
-		updateNode: r.nodes[n]
-	};
-	throw new N("Could not find common ancestor");
+function mc(e, t, n) {
+	let r = _s(n, e);
+	for (let { nodeIndex: n } of r) if (as(W(t), n, e.length)) return n;
+	throw new F("Could not find common ancestor");
 }
 // node_modules/ts-mls/dist/src/commit.js
-var Xi = M([R(Dr), tt(Bi)], (e) => [e.proposals, e.path]), Zi = k([z(Or), nt(Vi)], (e, t) => ({
+var hc = P([z(so), vt(sc)], (e) => [e.proposals, e.path]), gc = j([B(co), yt(cc)], (e, t) => ({
 	proposals: e,
 	path: t
-})), Qi = {
+})), 
+// node_modules/ts-mls/dist/src/contentType.js
+_c = {
 	application: 1,
 	proposal: 2,
 	commit: 3
-}, $i = j(Le, (e) => Qi[e]), ea = ye(Re, rt(Qi)), ta = {
+}, vc = N(it, (e) => _c[e]), yc = t(at, bt(_c)), 
+// node_modules/ts-mls/dist/src/wireformat.js
+bc = {
 	mls_public_message: 1,
 	mls_private_message: 2,
 	mls_welcome: 3,
 	mls_group_info: 4,
 	mls_key_package: 5
-}, na = (e) => j(ze, (e) => ta[e])(e), ra = ye(Be, rt(ta)), ia = {
+}, xc = (e) => N(ot, (e) => bc[e])(e), Sc = t(st, bt(bc)), 
+// node_modules/ts-mls/dist/src/sender.js
+Cc = {
 	member: 1,
 	external: 2,
 	new_member_proposal: 3,
 	new_member_commit: 4
-}, aa = j(Le, (e) => ia[e]), oa = ye(Re, rt(ia)), sa = (e) => {
+}, wc = N(it, (e) => Cc[e]), Tc = t(at, bt(Cc)), Ec = (e) => {
 	switch (e.senderType) {
-		case "member": return M([aa, Ve], (e) => [e.senderType, e.leafIndex])(e);
-		case "external": return M([aa, Ve], (e) => [e.senderType, e.senderIndex])(e);
+		case "member": return P([wc, ct], (e) => [e.senderType, e.leafIndex])(e);
+		case "external": return P([wc, ct], (e) => [e.senderType, e.senderIndex])(e);
 		case "new_member_proposal":
-		case "new_member_commit": return aa(e.senderType);
+		case "new_member_commit": return wc(e.senderType);
 	}
-}, ca = be(oa, (e) => {
+}, el = n(Tc, (e) => {
 	switch (e) {
-		case "member": return O(He, (t) => ({
+		case "member": return A(lt, (t) => ({
 			senderType: e,
 			leafIndex: t
 		}));
-		case "external": return O(He, (t) => ({
+		case "external": return A(lt, (t) => ({
 			senderType: e,
 			senderIndex: t
 		}));
-		case "new_member_proposal": return O(() => [void 0, 0], () => ({ senderType: e }));
-		case "new_member_commit": return O(() => [void 0, 0], () => ({ senderType: e }));
+		case "new_member_proposal":
+		case "new_member_commit": return A(() => [void 0, 0], () => ({ senderType: e }));
 	}
 });
-function la(e) {
+function tl(e) {
 	return e.senderType === "member" ? e.leafIndex : void 0;
 }
-var ua = M([$i, I], (e) => [e.contentType, e.applicationData]), da = M([$i, fr], (e) => [e.contentType, e.proposal]), fa = M([$i, Xi], (e) => [e.contentType, e.commit]), pa = (e) => {
+var 
+// node_modules/ts-mls/dist/src/framedContent.js
+nl = P([vc, L], (e) => [e.contentType, e.applicationData]), rl = P([vc, ba], (e) => [e.contentType, e.proposal]), il = P([vc, hc], (e) => [e.contentType, e.commit]), al = (e) => {
 	switch (e.contentType) {
-		case "application": return ua(e);
-		case "proposal": return da(e);
-		case "commit": return fa(e);
+		case "application": return nl(e);
+		case "proposal": return rl(e);
+		case "commit": return il(e);
 	}
-}, ma = O(L, (e) => ({
+}, ol = A(R, (e) => ({
 	contentType: "application",
 	applicationData: e
-})), ha = O(xr, (e) => ({
+})), sl = A(to, (e) => ({
 	contentType: "proposal",
 	proposal: e
-})), ga = O(Zi, (e) => ({
+})), cl = A(gc, (e) => ({
 	contentType: "commit",
 	commit: e
-})), _a = be(ea, (e) => {
+})), ll = n(yc, (e) => {
 	switch (e) {
-		case "application": return ma;
-		case "proposal": return ha;
-		case "commit": return ga;
+		case "application": return ol;
+		case "proposal": return sl;
+		case "commit": return cl;
 	}
 });
-function va(e, t, n) {
+function ul(e, t, n) {
 	return {
 		protocolVersion: n.version,
 		wireformat: t,
@@ -1955,40 +1838,40 @@ function va(e, t, n) {
 		context: n
 	};
 }
-var ya = M([
-	I,
-	Ue,
-	sa,
-	I,
-	pa
+var dl = P([
+	L,
+	ut,
+	Ec,
+	L,
+	al
 ], (e) => [
 	e.groupId,
 	e.epoch,
 	e.sender,
 	e.authenticatedData,
 	e
-]), ba = k([
-	L,
-	We,
-	ca,
-	L,
-	_a
+]), fl = j([
+	R,
+	dt,
+	el,
+	R,
+	ll
 ], (e, t, n, r, i) => ({
 	groupId: e,
 	epoch: t,
 	sender: n,
 	authenticatedData: r,
 	...i
-})), xa = M([
-	wt,
-	na,
-	ya,
+})), pl = P([
+	fn,
+	xc,
+	dl,
 	(e) => {
 		switch (e.senderType) {
 			case "member":
-			case "new_member_commit": return jr(e.context);
+			case "new_member_commit": return fo(e.context);
 			case "external":
-			case "new_member_proposal": return Ee;
+			case "new_member_proposal": return be;
 		}
 	}
 ], (e) => [
@@ -1996,42 +1879,23 @@ var ya = M([
 	e.wireformat,
 	e.content,
 	e
-]), Sa = (e) => {
+]), ml = (e) => {
 	switch (e.contentType) {
-		case "commit": return Ca(e);
+		case "commit": return hl(e);
 		case "application":
-		case "proposal": return Ee;
+		case "proposal": return be;
 	}
-}, Ca = j(I, (e) => e.confirmationTag), wa = M([I, Sa], (e) => [e.signature, e]), Ta = O(L, (e) => ({
+}, hl = N(L, (e) => e.confirmationTag), gl = P([L, ml], (e) => [e.signature, e]), _l = A(R, (e) => ({
 	contentType: "commit",
 	confirmationTag: e
 }));
-function Ea(e) {
-	switch (e) {
-		case "commit": return k([L, Ta], (e, t) => ({
-			signature: e,
-			...t
-		}));
-		case "application":
-		case "proposal": return O(L, (t) => ({
-			signature: t,
-			contentType: e
-		}));
-	}
+async function vl(e, t, n, r, i, a) {
+	return un(e, "FramedContentTBS", M(pl)(ul(n, t, i)), r.signature, a);
 }
-async function Da(e, t, n, r, i, a) {
-	return St(e, "FramedContentTBS", A(xa)(va(n, t, i)), r.signature, a);
-}
-function Oa(e, t, n) {
-	return xt(e, "FramedContentTBS", A(xa)(t), n);
-}
-function ka(e, t, n) {
+function yl(e, t, n) {
 	return n.mac(e, t);
 }
-function Aa(e, t, n, r) {
-	return r.verifyMac(e, t, n);
-}
-async function ja(e, t, n, r, i, a, o) {
+async function bl(e, t, n, r, i, a, o) {
 	let s = {
 		protocolVersion: e.version,
 		wireformat: t,
@@ -2045,107 +1909,82 @@ async function ja(e, t, n, r, i, a, o) {
 		},
 		senderType: "member",
 		context: e
-	}, c = await Oa(a, s, o);
+	}, c = await ln(a, "FramedContentTBS", M(pl)(s), o);
 	return {
 		framedContent: s.content,
 		signature: c
 	};
 }
 // node_modules/ts-mls/dist/src/authenticatedContent.js
-var Ma = M([
-	na,
-	ya,
-	wa
+var xl = P([
+	xc,
+	dl,
+	gl
 ], (e) => [
 	e.wireformat,
 	e.content,
 	e.auth
-]);
-be(ba, (e) => O(Ea(e.contentType), (t) => ({
-	content: e,
-	auth: t
-})));
-var Na = M([xa, wa], (e) => [e.contentTbs, e.auth]);
-function Pa(e, t, n) {
-	return n.mac(e, A(Na)(t));
-}
-function Fa(e, t, n, r) {
-	return r.verifyMac(e, n, A(Na)(t));
-}
-function Ia(e, t) {
-	return $e("MLS 1.0 Proposal Reference", A(Ma)(e), t);
-}
+]), Sl = P([pl, gl], (e) => [e.contentTbs, e.auth]), 
 // node_modules/ts-mls/dist/src/groupInfo.js
-var La = M([
-	jr,
-	R(gt),
-	I,
-	Ve
+Cl = P([
+	fo,
+	z(on),
+	L,
+	ct
 ], (e) => [
 	e.groupContext,
 	e.extensions,
 	e.confirmationTag,
 	e.signer
-]), Ra = k([
-	Mr,
-	z(_t),
-	L,
-	He
+]), wl = j([
+	po,
+	B(sn),
+	R,
+	lt
 ], (e, t, n, r) => ({
 	groupContext: e,
 	extensions: t,
 	confirmationTag: n,
 	signer: r
-})), za = M([La, I], (e) => [e, e.signature]), Ba = k([Ra, L], (e, t) => ({
+})), Tl = P([Cl, L], (e) => [e, e.signature]), El = j([wl, R], (e, t) => ({
 	...e,
 	signature: t
 }));
-function Va(e) {
-	let t = e.extensions.find((e) => e.extensionType === "ratchet_tree");
-	if (t !== void 0) {
-		let e = si(t.extensionData, 0);
-		if (e === void 0) throw new Oe("Could not decode RatchetTree");
-		return e[0];
-	}
-}
-async function Ha(e, t, n) {
-	let r = await xt(t, "GroupInfoTBS", A(La)(e), n);
+async function eu(e, t, n) {
+	let r = await ln(t, "GroupInfoTBS", M(Cl)(e), n);
 	return {
 		...e,
 		signature: r
 	};
 }
-function Ua(e, t, n) {
-	return St(t, "GroupInfoTBS", A(La)(e), e.signature, n);
-}
-async function Wa(e, t, n, r) {
-	let i = await B(await Nr(e.groupContext, t, r.kdf, n), "confirm", r.kdf);
+async function tu(e, t, n, r) {
+	let i = await V(await mo(e.groupContext, t, r.kdf, n), "confirm", r.kdf);
 	return r.hash.verifyMac(i, e.confirmationTag, e.groupContext.confirmedTranscriptHash);
 }
-async function Ga(e, t, n) {
-	return B(await n.extract(e, t), "welcome", n);
+async function nu(e, t, n) {
+	return V(await n.extract(e, t), "welcome", n);
 }
-async function Ka(e, t, n, r, i) {
-	return Tn(await B(e, t, i.kdf), "exported", await i.hash.digest(n), r, i.kdf);
+async function ru(e, t, n, r, i) {
+	return oi(await V(e, t, i.kdf), "exported", await i.hash.digest(n), r, i.kdf);
 }
-async function qa(e, t, n, r) {
-	let i = await Nr(n, e, r, t), a = await B(i, "encryption", r);
-	return [await Ja(i, r), a];
+async function iu(e, t, n, r) {
+	let i = await mo(n, e, r, t), a = await V(i, "encryption", r);
+	return [await au(i, r), a];
 }
-async function Ja(e, t) {
+async function au(e, t) {
 	return {
-		initSecret: await B(e, "init", t),
-		senderDataSecret: await B(e, "sender data", t),
-		exporterSecret: await B(e, "exporter", t),
-		externalSecret: await B(e, "external", t),
-		confirmationKey: await B(e, "confirm", t),
-		membershipKey: await B(e, "membership", t),
-		resumptionPsk: await B(e, "resumption", t),
-		epochAuthenticator: await B(e, "authentication", t)
+		initSecret: await V(e, "init", t),
+		senderDataSecret: await V(e, "sender data", t),
+		exporterSecret: await V(e, "exporter", t),
+		externalSecret: await V(e, "external", t),
+		confirmationKey: await V(e, "confirm", t),
+		membershipKey: await V(e, "membership", t),
+		resumptionPsk: await V(e, "resumption", t),
+		epochAuthenticator: await V(e, "authentication", t)
 	};
 }
-async function Ya(e, t, n, r, i) {
-	let a = await Pr(n, e, t, i), o = await Ga(a, r, i), [s, c] = await qa(a, r, n, i);
+async function ou(e, t, n, r, i) {
+	let a = await ho(n, e, t, i), o = await nu(a, r, i), [s, c] = await iu(a, r, n, i);
 	return {
 		welcomeSecret: o,
 		joinerSecret: a,
@@ -2154,27 +1993,27 @@ async function Ya(e, t, n, r, i) {
 	};
 }
 // node_modules/ts-mls/dist/src/secretTree.js
-var Xa = M([
-	I,
-	Ve,
-	Ye(Ve, I)
+var su = P([
+	L,
+	ct,
+	mt(ct, L)
 ], (e) => [
 	e.secret,
 	e.generation,
 	e.unusedGenerations
-]), Za = k([
-	L,
-	He,
-	Xe(He, L)
+]), cu = j([
+	R,
+	lt,
+	ht(lt, R)
 ], (e, t, n) => ({
 	secret: e,
 	generation: t,
 	unusedGenerations: n
-})), Qa = M([Xa, Xa], (e) => [e.handshake, e.application]), $a = k([Za, Za], (e, t) => ({
+})), lu = P([su, su], (e) => [e.handshake, e.application]), uu = j([cu, cu], (e, t) => ({
 	handshake: e,
 	application: t
-})), eo = R(Qa), to = z($a);
-function no(e) {
+})), du = z(lu), fu = B(uu);
+function pu(e) {
 	let t = Array(e.length * 2);
 	for (let n of e) {
 		t.push(n.application.secret), t.push(n.handshake.secret);
@@ -2183,121 +2022,105 @@ function no(e) {
 	}
 	return t;
 }
-async function ro(e, t, n) {
+async function mu(e, t, n) {
 	return await Promise.all([].map(async (e) => {
-		let t = await io(e, "application", n);
+		let t = await hu(e, "application", n);
 		return {
-			handshake: await io(e, "handshake", n),
+			handshake: await hu(e, "handshake", n),
 			application: t
 		};
 	}));
 }
-async function io(e, t, n) {
+async function hu(e, t, n) {
 	return {
-		secret: await Tn(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n),
+		secret: await oi(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n),
 		generation: 0,
 		unusedGenerations: {}
 	};
 }
 // node_modules/ts-mls/dist/src/transcriptHash.js
-var ao = M([
-	na,
-	ya,
-	I
+var gu = P([
+	xc,
+	dl,
+	L
 ], (e) => [
 	e.wireformat,
 	e.content,
 	e.signature
-]);
-function oo(e, t, n) {
-	let [r, i] = ao(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
-	return o.set(e, 0), i(e.byteLength, a), n.digest(o);
-}
-function so(e, t, n) {
-	let [r, i] = I(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
-	return o.set(e, 0), i(e.byteLength, a), n.digest(o);
-}
+]), 
 // node_modules/ts-mls/dist/src/groupSecrets.js
-var co = M([
-	I,
-	tt(I),
-	R(Ln)
+_u = P([
+	L,
+	vt(L),
+	z(vi)
 ], (e) => [
 	e.joinerSecret,
 	e.pathSecret,
 	e.psks
-]), lo = k([
-	L,
-	nt(L),
-	z(Rn)
+]), vu = j([
+	R,
+	yt(R),
+	B(yi)
 ], (e, t, n) => ({
 	joinerSecret: e,
 	pathSecret: t,
 	psks: n
-})), uo = M([I, Ii], (e) => [e.newMember, e.encryptedGroupSecrets]), fo = k([L, Li], (e, t) => ({
+})), 
+// node_modules/ts-mls/dist/src/welcome.js
+yu = P([L, rc], (e) => [e.newMember, e.encryptedGroupSecrets]), bu = j([R, ic], (e, t) => ({
 	newMember: e,
 	encryptedGroupSecrets: t
-})), po = M([
-	ct,
-	R(uo),
-	I
+})), xu = P([
+	wt,
+	z(yu),
+	L
 ], (e) => [
 	e.cipherSuite,
 	e.secrets,
 	e.encryptedGroupInfo
-]), mo = k([
-	lt,
-	z(fo),
-	L
+]), Su = j([
+	Tt,
+	B(bu),
+	R
 ], (e, t, n) => ({
 	cipherSuite: e,
 	secrets: t,
 	encryptedGroupInfo: n
 }));
-function ho(e, t) {
-	return Tn(e, "nonce", /* @__PURE__ */ new Uint8Array(), t.hpke.nonceLength, t.kdf);
+function Cu(e, t) {
+	return oi(e, "nonce", /* @__PURE__ */ new Uint8Array(), t.hpke.nonceLength, t.kdf);
 }
-function go(e, t) {
-	return Tn(e, "key", /* @__PURE__ */ new Uint8Array(), t.hpke.keyLength, t.kdf);
+function wu(e, t) {
+	return oi(e, "key", /* @__PURE__ */ new Uint8Array(), t.hpke.keyLength, t.kdf);
 }
-async function _o(e, t, n) {
-	let r = await go(t, n), i = await ho(t, n);
-	return await n.hpke.encryptAead(r, i, void 0, A(za)(e));
+async function Tu(e, t, n) {
+	let r = await wu(t, n), i = await Cu(t, n);
+	return await n.hpke.encryptAead(r, i, void 0, M(Tl)(e));
 }
-async function vo(e, t, n, r) {
-	let i = await Ga(t, n, r.kdf), a = await go(i, r), o = await ho(i, r);
-	return Ba(await r.hpke.decryptAead(a, o, void 0, e.encryptedGroupInfo), 0)?.[0];
+async function Eu(e, t, n, r) {
+	let i = await nu(t, n, r.kdf), a = await wu(i, r), o = await Cu(i, r);
+	return El(await r.hpke.decryptAead(a, o, void 0, e.encryptedGroupInfo), 0)?.[0];
 }
-function yo(e, t, n, r) {
-	return kr(e, "Welcome", t, A(co)(n), r);
+async function ed(e, t, n, r) {
+	let i = n.secrets.find((e) => nn(e.newMember, t));
+	if (i === void 0) throw new F("No matching secret found");
+	return vu(await uo(e, "Welcome", n.encryptedGroupInfo, i.encryptedGroupSecrets.kemOutput, i.encryptedGroupSecrets.ciphertext, r), 0)?.[0];
 }
-async function bo(e, t, n, r) {
-	let i = n.secrets.find((e) => pt(e.newMember, t));
-	if (i === void 0) throw new N("No matching secret found");
-	return lo(await Ar(e, "Welcome", n.encryptedGroupInfo, i.encryptedGroupSecrets.kemOutput, i.encryptedGroupSecrets.ciphertext, r), 0)?.[0];
+async function td(e, t, n, r) {
+	let i = Eo(wo(e.length)), a = (await nd(e, t, n, r))[i];
+	if (a === void 0) throw new Ee("Could not find secret for root");
+	return V(a, "path", r);
 }
-// node_modules/ts-mls/dist/src/pathSecrets.js
-function xo(e) {
-	return e.reduce((e, t) => ({
-		...e,
-		[t.nodeIndex]: t.secret
-	}), {});
-}
-async function So(e, t, n, r) {
-	let i = Kr(W(e.length)), a = (await Co(e, t, n, r))[i];
-	if (a === void 0) throw new P("Could not find secret for root");
-	return B(a, "path", r);
-}
-async function Co(e, t, n, r) {
-	let i = Kr(W(e.length)), a = t, o = { [t]: n };
+async function nd(e, t, n, r) {
+	let i = Eo(wo(e.length)), a = t, o = { [t]: n };
 	for (; a != i;) {
-		let t = yi(e, a);
-		o[t] = e[t] === void 0 ? o[a] : await B(o[a], "path", r), a = t;
+		let t = vs(e, a);
+		o[t] = e[t] === void 0 ? o[a] : await V(o[a], "path", r), a = t;
 	}
 	return o;
 }
-Ye(Ve, I), Xe(He, L);
-function wo(e, t) {
+mt(ct, L), ht(lt, R);
+function rd(e, t) {
 	return {
 		...e,
 		privateKeys: {
@@ -2306,18 +2129,9 @@ function wo(e, t) {
 		}
 	};
 }
-function To(e, t) {
-	return {
-		...e,
-		privateKeys: {
-			...e.privateKeys,
-			[U(H(e.leafIndex))]: t
-		}
-	};
-}
-async function Eo(e, t, n) {
+async function id(e, t, n) {
 	let r = await Promise.all(Object.entries(e).map(async ([e, t]) => {
-		let r = await B(t, "node", n.kdf), { privateKey: i } = await n.hpke.deriveKeyPair(r);
+		let r = await V(t, "node", n.kdf), { privateKey: i } = await n.hpke.deriveKeyPair(r);
 		return [Number(e), await n.hpke.exportPrivateKey(i)];
 	}));
 	return {
@@ -2326,44 +2140,40 @@ async function Eo(e, t, n) {
 	};
 }
 // node_modules/ts-mls/dist/src/unappliedProposals.js
-var Do = M([fr, tt(Ve)], (e) => [e.proposal, e.senderLeafIndex]), Oo = k([xr, nt(He)], (e, t) => ({
+var ad = P([ba, vt(ct)], (e) => [e.proposal, e.senderLeafIndex]), od = j([to, yt(lt)], (e, t) => ({
 	proposal: e,
 	senderLeafIndex: t
 }));
-qe(Do), Je(Oo);
-function ko(e, t, n, r) {
-	let i = Ne(e);
-	return {
-		...t,
-		[i]: {
-			proposal: n,
-			senderLeafIndex: r
-		}
-	};
-}
+(function(e) {
+	return P([z(P([N(L, nt), e], ([e, t]) => [e, t]))], (e) => [Object.entries(e)]);
+})(ad), function(e) {
+	return A(B(j([A(R, tt), e], (e, t) => [e, t])), (e) => {
+		let t = {};
+		for (let [n, r] of e) t[n] = r;
+		return t;
+	});
+}(od);
+var 
 // node_modules/ts-mls/dist/src/pskIndex.js
-var Ao = { findPsk(e) {} };
-async function jo(e, t, n, r) {
+sd = { findPsk(e) {} };
+async function cd(e, t, n, r) {
 	return e.reduce(async (r, i, a) => {
 		let [o, s] = await r, c = t.findPsk(i);
-		if (c === void 0) throw new N("Could not find pskId referenced in proposal");
-		return [await Bn(o, i, c, a, e.length, n), [...s, i]];
+		if (c === void 0) throw new F("Could not find pskId referenced in proposal");
+		return [await xi(o, i, c, a, e.length, n), [...s, i]];
 	}, Promise.resolve([r, []]));
 }
-// node_modules/ts-mls/dist/src/util/addToMap.js
-function Mo(e, t, n) {
-	let r = new Map(e);
-	return r.set(t, n), r;
-}
-var No = k([
-	z(Be),
-	z(Be),
-	z(Ot)
+var ld = j([
+	B(st),
+	B(st),
+	B(gn)
 ], (e, t, n) => ({
 	extensionTypes: e,
 	proposalTypes: t,
 	credentialTypes: n
-})), Po = {
+})), 
+// node_modules/ts-mls/dist/src/clientConfig.js
+ud = {
 	keyRetentionConfig: {
 		retainKeysForGenerations: 10,
 		retainKeysForEpochs: 4,
@@ -2375,10 +2185,10 @@ var No = k([
 	},
 	keyPackageEqualityConfig: {
 		compareKeyPackages(e, t) {
-			return pt(e.leafNode.signaturePublicKey, t.leafNode.signaturePublicKey);
+			return nn(e.leafNode.signaturePublicKey, t.leafNode.signaturePublicKey);
 		},
 		compareKeyPackageToLeafNode(e, t) {
-			return pt(e.leafNode.signaturePublicKey, t.signaturePublicKey);
+			return nn(e.leafNode.signaturePublicKey, t.signaturePublicKey);
 		}
 	},
 	paddingConfig: {
@@ -2388,39 +2198,29 @@ var No = k([
 	authService: { async validateCredential(e, t) {
 		return !0;
 	} }
-}, Fo = k([L, Lt], (e, t) => ({
+}, dd = j([R, Tn], (e, t) => ({
 	signaturePublicKey: e,
 	credential: t
-}));
-be(O(L, (e) => new TextDecoder().decode(e)), (e) => {
-	switch (e) {
-		case "active": return Ce({ kind: "active" });
-		case "suspendedPendingReinit": return O($n, (e) => ({
-			kind: "suspendedPendingReinit",
-			reinit: e
-		}));
-		case "removedFromGroup": return Ce({ kind: "removedFromGroup" });
-		default: return we();
-	}
-});
-var Io = M([
-	I,
-	eo,
-	oi,
-	I,
-	jr
+})), 
+// node_modules/ts-mls/dist/src/epochReceiverData.js
+fd = P([
+	L,
+	du,
+	ds,
+	L,
+	fo
 ], (e) => [
 	e.resumptionPsk,
 	e.secretTree,
 	e.ratchetTree,
 	e.senderDataSecret,
 	e.groupContext
-]), Lo = k([
-	L,
-	to,
-	si,
-	L,
-	Mr
+]), pd = j([
+	R,
+	fu,
+	fs,
+	R,
+	po
 ], (e, t, n, r, i) => ({
 	resumptionPsk: e,
 	secretTree: t,
@@ -2428,12 +2228,10 @@ var Io = M([
 	senderDataSecret: r,
 	groupContext: i
 }));
-Ze(Io), Qe(Lo), Ze(Io);
-function Ro(e) {
-	if (e.groupActiveState.kind === "suspendedPendingReinit") throw new ke("Cannot send messages while Group is suspended pending reinit");
-	if (e.groupActiveState.kind === "removedFromGroup") throw new ke("Cannot send messages after being removed from group");
-}
-var zo = {
+gt(fd), function(e) {
+	return A(B(j([dt, e], (e, t) => [e, t])), (e) => new Map(e));
+}(pd), gt(fd);
+var md = {
 	add: [],
 	update: [],
 	remove: [],
@@ -2442,140 +2240,153 @@ var zo = {
 	external_init: [],
 	group_context_extensions: []
 };
-function Bo(e) {
+function hd(e) {
 	return e.reduce((e, { proposal: t }) => [...e, ...t.groupContextExtensions.extensions], []);
 }
-async function Vo(e, t, n, r, i, a) {
-	if (e.update.some((e) => e.senderLeafIndex !== void 0 && e.senderLeafIndex === t)) return new N("Commit cannot contain an update proposal sent by committer");
-	if (e.remove.some((e) => e.proposal.remove.removed === t)) return new N("Commit cannot contain a remove proposal removing committer");
-	if (e.update.some(({ senderLeafIndex: t }, n) => e.update.some(({ senderLeafIndex: e }, r) => t === e && n !== r) || e.remove.some((e) => e.proposal.remove.removed === t)) || e.remove.some((t, n) => e.remove.some((e, r) => e.proposal.remove.removed === t.proposal.remove.removed && n !== r) || e.update.some(({ senderLeafIndex: e }) => t.proposal.remove.removed === e))) return new N("Commit cannot contain multiple update and/or remove proposals that apply to the same leaf");
-	if (e.add.some(({ proposal: t }, n) => e.add.some(({ proposal: e }, i) => r.compareKeyPackages(t.add.keyPackage, e.add.keyPackage) && n !== i))) return new N("Commit cannot contain multiple Add proposals that contain KeyPackages that represent the same client");
-	if (e.add.some(({ proposal: t }) => a.some((n, i) => n !== void 0 && n.nodeType === "leaf" && r.compareKeyPackageToLeafNode(t.add.keyPackage, n.leaf) && e.remove.every((e) => e.proposal.remove.removed !== Ur(V(i)))))) return new N("Commit cannot contain an Add proposal for someone already in the group");
-	if (!e.add.every(({ proposal: e }) => vt(n.extensions, e.add.keyPackage.leafNode.capabilities))) return new N("Added leaf node that doesn't support extension in GroupContext");
-	if (e.psk.some((t, n) => e.psk.some((e, r) => pt(A(Ln)(t.proposal.psk.preSharedKeyId), A(Ln)(e.proposal.psk.preSharedKeyId)) && n !== r))) return new N("Commit cannot contain PreSharedKey proposals that reference the same PreSharedKeyID");
-	if (e.group_context_extensions.length > 1) return new N("Commit cannot contain multiple GroupContextExtensions proposals");
-	let o = Bo(e.group_context_extensions), s = o.find((e) => e.extensionType === "required_capabilities");
+async function gd(e, t, n, r, i, a) {
+	if (e.update.some((e) => e.senderLeafIndex !== void 0 && e.senderLeafIndex === t)) return new F("Commit cannot contain an update proposal sent by committer");
+	if (e.remove.some((e) => e.proposal.remove.removed === t)) return new F("Commit cannot contain a remove proposal removing committer");
+	if (e.update.some(({ senderLeafIndex: t }, n) => e.update.some(({ senderLeafIndex: e }, r) => t === e && n !== r) || e.remove.some((e) => e.proposal.remove.removed === t)) || e.remove.some((t, n) => e.remove.some((e, r) => e.proposal.remove.removed === t.proposal.remove.removed && n !== r) || e.update.some(({ senderLeafIndex: e }) => t.proposal.remove.removed === e))) return new F("Commit cannot contain multiple update and/or remove proposals that apply to the same leaf");
+	if (e.add.some(({ proposal: t }, n) => e.add.some(({ proposal: e }, i) => r.compareKeyPackages(t.add.keyPackage, e.add.keyPackage) && n !== i))) return new F("Commit cannot contain multiple Add proposals that contain KeyPackages that represent the same client");
+	if (e.add.some(({ proposal: t }) => a.some((n, i) => n !== void 0 && n.nodeType === "leaf" && r.compareKeyPackageToLeafNode(t.add.keyPackage, n.leaf) && e.remove.every((e) => e.proposal.remove.removed !== Co(H(i)))))) return new F("Commit cannot contain an Add proposal for someone already in the group");
+	if (!e.add.every(({ proposal: e }) => cn(n.extensions, e.add.keyPackage.leafNode.capabilities))) return new F("Added leaf node that doesn't support extension in GroupContext");
+	if (e.psk.some((t, n) => e.psk.some((e, r) => nn(M(vi)(t.proposal.psk.preSharedKeyId), M(vi)(e.proposal.psk.preSharedKeyId)) && n !== r))) return new F("Commit cannot contain PreSharedKey proposals that reference the same PreSharedKeyID");
+	if (e.group_context_extensions.length > 1) return new F("Commit cannot contain multiple GroupContextExtensions proposals");
+	let o = hd(e.group_context_extensions), s = o.find((e) => e.extensionType === "required_capabilities");
 	if (s !== void 0) {
-		let t = No(s.extensionData, 0);
-		if (t === void 0) return new Oe("Could not decode required_capabilities");
-		if (!a.filter((e) => e !== void 0 && e.nodeType === "leaf").every((e) => Uo(t[0], e.leaf.capabilities))) return new N("Not all members support required capabilities");
-		if (!e.add.every((e) => Uo(t[0], e.proposal.add.keyPackage.leafNode.capabilities))) return new N("Commit contains add proposals of member without required capabilities");
+		let t = ld(s.extensionData, 0);
+		if (t === void 0) return new Se("Could not decode required_capabilities");
+		if (!a.filter((e) => e !== void 0 && e.nodeType === "leaf").every((e) => vd(t[0], e.leaf.capabilities))) return new F("Not all members support required capabilities");
+		if (!e.add.every((e) => vd(t[0], e.proposal.add.keyPackage.leafNode.capabilities))) return new F("Commit contains add proposals of member without required capabilities");
 	}
-	return await Ho(o, i);
+	return await _d(o, i);
 }
-async function Ho(e, t) {
+async function _d(e, t) {
 	let n = e.filter((e) => e.extensionType === "external_senders");
 	for (let e of n) {
-		let n = Fo(e.extensionData, 0);
-		if (n === void 0) return new Oe("Could not decode external_senders");
-		if (!await t.validateCredential(n[0].credential, n[0].signaturePublicKey)) return new N("Could not validate external credential");
+		let n = dd(e.extensionData, 0);
+		if (n === void 0) return new Se("Could not decode external_senders");
+		if (!await t.validateCredential(n[0].credential, n[0].signaturePublicKey)) return new F("Could not validate external credential");
 	}
 }
-function Uo(e, t) {
+function vd(e, t) {
 	return e.credentialTypes.every((e) => t.credentials.includes(e)) && e.extensionTypes.every((e) => t.extensions.includes(e)) && e.proposalTypes.every((e) => t.proposals.includes(e));
 }
-async function Wo(e, t, n, r, i, a) {
+async function yd(e, t, n, r, i, a) {
 	let o = /* @__PURE__ */ new Set(), s = /* @__PURE__ */ new Set(), c = /* @__PURE__ */ new Set();
 	for (let [i, l] of e.entries()) {
-		let u = V(i);
+		let u = H(i);
 		if (l?.nodeType === "leaf") {
-			if (!Hr(u)) return new N("Received Ratchet Tree is not structurally sound");
-			let e = Ne(l.leaf.hpkePublicKey);
-			if (o.has(e)) return new N("hpke keys not unique");
+			if (!So(u)) return new F("Received Ratchet Tree is not structurally sound");
+			let e = tt(l.leaf.hpkePublicKey);
+			if (o.has(e)) return new F("hpke keys not unique");
 			o.add(e);
-			let i = Ne(l.leaf.signaturePublicKey);
-			if (s.has(i)) return new N("signature keys not unique");
+			let i = tt(l.leaf.signaturePublicKey);
+			if (s.has(i)) return new F("signature keys not unique");
 			s.add(i), c.add(l.leaf.credential.credentialType);
-			let d = l.leaf.leafNodeSource === "key_package" ? await Jo(l.leaf, t, !1, n, r, a.signature) : await Go(l.leaf, Ur(u), t, r, a.signature);
+			let d = l.leaf.leafNodeSource === "key_package" ? await Cd(l.leaf, t, !1, n, r, a.signature) : await bd(l.leaf, Co(u), t, r, a.signature);
 			if (d !== void 0) return d;
 		} else if (l?.nodeType === "parent") {
-			if (Hr(u)) return new N("Received Ratchet Tree is not structurally sound");
-			let t = Ne(l.parent.hpkePublicKey);
-			if (o.has(t)) return new N("hpke keys not unique");
+			if (So(u)) return new F("Received Ratchet Tree is not structurally sound");
+			let t = tt(l.parent.hpkePublicKey);
+			if (o.has(t)) return new F("hpke keys not unique");
 			o.add(t);
 			for (let t of l.parent.unmergedLeaves) {
-				let n = H(t), r = Zr(U(n), W(e.length));
-				if (e[U(n)]?.nodeType !== "leaf" || !r.includes(V(i))) return new N("Unmerged leaf did not represent a non-blank descendant leaf node");
-				for (let n of r.slice(0, r.indexOf(V(i)))) {
+				let n = U(t), r = rs(W(n), wo(e.length));
+				if (e[W(n)]?.nodeType !== "leaf" || !r.includes(H(i))) return new F("Unmerged leaf did not represent a non-blank descendant leaf node");
+				for (let n of r.slice(0, r.indexOf(H(i)))) {
 					let r = e[n];
 					if (r !== void 0) {
-						if (r.nodeType !== "parent") return new P("Expected parent node");
-						if (!r.parent.unmergedLeaves.includes(t)) return new N("non-blank intermediate node must list leaf node in its unmerged_leaves");
+						if (r.nodeType !== "parent") return new Ee("Expected parent node");
+						if (!r.parent.unmergedLeaves.includes(t)) return new F("non-blank intermediate node must list leaf node in its unmerged_leaves");
 					}
 				}
 			}
 		}
 	}
 	for (let t of e) if (t?.nodeType === "leaf") {
-		for (let e of c) if (!t.leaf.capabilities.credentials.includes(e)) return new N("LeafNode has credential that is not supported by member of the group");
+		for (let e of c) if (!t.leaf.capabilities.credentials.includes(e)) return new F("LeafNode has credential that is not supported by member of the group");
 	}
-	if (!await Mi(e, a.hash)) return new Ae("Unable to verify parent hash");
-	if (!pt(i, await Ei(e, a.hash))) return new N("Unable to verify tree hash");
+	if (!await ec(e, a.hash)) return new we("Unable to verify parent hash");
+	if (!nn(i, await Ss(e, a.hash))) return new F("Unable to verify tree hash");
 }
-async function Go(e, t, n, r, i) {
-	if (!await hn(e, n.groupId, t, i)) return new Ae("Could not verify leaf node signature");
-	let a = await qo(e, n, r);
+async function bd(e, t, n, r, i) {
+	if (!await function(e, t, n, r) {
+		return un(e.signaturePublicKey, "LeafNodeTBS", M(_r)(function(e, t, n) {
+			switch (e.leafNodeSource) {
+				case "key_package": return {
+					...e,
+					leafNodeSource: e.leafNodeSource
+				};
+				case "update":
+				case "commit": return {
+					...e,
+					leafNodeSource: e.leafNodeSource,
+					groupId: t,
+					leafIndex: n
+				};
+			}
+		}(e, t, n)), e.signature, r);
+	}(e, n.groupId, t, i)) return new we("Could not verify leaf node signature");
+	let a = await Sd(e, n, r);
 	if (a !== void 0) return a;
 }
-function Ko(e) {
+function xd(e) {
 	if (e !== void 0) throw e;
 }
-async function qo(e, t, n) {
-	if (!await n.validateCredential(e.credential, e.signaturePublicKey)) return new N("Could not validate credential");
+async function Sd(e, t, n) {
+	if (!await n.validateCredential(e.credential, e.signaturePublicKey)) return new F("Could not validate credential");
 	let r = t.extensions.find((e) => e.extensionType === "required_capabilities");
 	if (r !== void 0) {
-		let t = No(r.extensionData, 0);
-		if (t === void 0) return new Oe("Could not decode required_capabilities");
-		if (!Uo(t[0], e.capabilities)) return new N("LeafNode does not support required capabilities");
+		let t = ld(r.extensionData, 0);
+		if (t === void 0) return new Se("Could not decode required_capabilities");
+		if (!vd(t[0], e.capabilities)) return new F("LeafNode does not support required capabilities");
 	}
-	if (!vt(e.extensions, e.capabilities)) return new N("LeafNode contains extension not listed in capabilities");
+	if (!cn(e.extensions, e.capabilities)) return new F("LeafNode contains extension not listed in capabilities");
 }
-async function Jo(e, t, n, r, i, a) {
-	if (!await gn(e, a)) return new Ae("Could not verify leaf node signature");
+async function Cd(e, t, n, r, i, a) {
+	if (!await un(e.signaturePublicKey, "LeafNodeTBS", M(_r)(e), e.signature, a)) return new we("Could not verify leaf node signature");
 	if ((n || r.validateLifetimeOnReceive) && e.leafNodeSource === "key_package") {
 		let t = BigInt(Math.floor(Date.now() / 1e3));
-		if (e.lifetime.notBefore > t || e.lifetime.notAfter < t) return new N("Current time not within Lifetime");
+		if (e.lifetime.notBefore > t || e.lifetime.notAfter < t) return new F("Current time not within Lifetime");
 	}
-	let o = await qo(e, t, i);
+	let o = await Sd(e, t, i);
 	if (o !== void 0) return o;
 }
-async function Yo(e, t, n) {
+async function wd(e, t, n) {
 	let r = /* @__PURE__ */ new Set(), i = /* @__PURE__ */ new Set();
 	for (let [a, o] of e.entries()) if (o?.nodeType === "leaf") {
-		if (!o.leaf.capabilities.credentials.includes(t.credential.credentialType)) return new N("LeafNode has credential that is not supported by member of the group");
-		let e = Ne(o.leaf.hpkePublicKey);
-		if (r.has(e)) return new N("hpke keys not unique");
+		if (!o.leaf.capabilities.credentials.includes(t.credential.credentialType)) return new F("LeafNode has credential that is not supported by member of the group");
+		let e = tt(o.leaf.hpkePublicKey);
+		if (r.has(e)) return new F("hpke keys not unique");
 		r.add(e);
-		let s = Ne(o.leaf.signaturePublicKey);
-		if (i.has(s) && n !== Ur(V(a))) return new N("signature keys not unique");
+		let s = tt(o.leaf.signaturePublicKey);
+		if (i.has(s) && n !== Co(H(a))) return new F("signature keys not unique");
 		i.add(s);
 	} else if (o?.nodeType === "parent") {
-		let e = Ne(o.parent.hpkePublicKey);
-		if (r.has(e)) return new N("hpke keys not unique");
+		let e = tt(o.parent.hpkePublicKey);
+		if (r.has(e)) return new F("hpke keys not unique");
 		r.add(e);
 	}
 }
-async function Xo(e, t, n, r, i, a, o) {
-	if (e.cipherSuite !== t.cipherSuite) return new N("Invalid CipherSuite");
-	if (e.version !== t.version) return new N("Invalid mls version");
-	let s = await Yo(n, e.leafNode);
+async function Td(e, t, n, r, i, a, o) {
+	if (e.cipherSuite !== t.cipherSuite) return new F("Invalid CipherSuite");
+	if (e.version !== t.version) return new F("Invalid mls version");
+	let s = await wd(n, e.leafNode);
 	if (s !== void 0) return s;
-	let c = await Jo(e.leafNode, t, r, i, a, o);
+	let c = await Cd(e.leafNode, t, r, i, a, o);
 	if (c !== void 0) return c;
-	if (!await Sn(e, o)) return new Ae("Invalid keypackage signature");
-	if (pt(e.initKey, e.leafNode.hpkePublicKey)) return new N("Cannot have identicial init and encryption keys");
+	if (!await ri(e, o)) return new we("Invalid keypackage signature");
+	if (nn(e.initKey, e.leafNode.hpkePublicKey)) return new F("Cannot have identicial init and encryption keys");
 }
-function Zo(e, t) {
-	if (t[U(H(e.removed))] === void 0) return new N("Tried to remove empty leaf node");
-}
-async function Qo(e, t, n, r, i, a) {
+async function Ed(e, t, n, r, i, a) {
 	let o = t.reduce((t, r) => {
 		if (r.proposalOrRefType === "proposal") return [...t, {
 			proposal: r.proposal,
 			senderLeafIndex: n
 		}];
-		let i = e.unappliedProposals[Ne(r.reference)];
-		if (i === void 0) throw new N("Could not find proposal with supplied reference");
+		let i = e.unappliedProposals[tt(r.reference)];
+		if (i === void 0) throw new F("Could not find proposal with supplied reference");
 		return [...t, i];
 	}, []), s = o.reduce((e, t) => {
 		if (typeof t.proposal.proposalType == "number") return e;
@@ -2584,11 +2395,11 @@ async function Qo(e, t, n, r, i, a) {
 			...e,
 			[t.proposal.proposalType]: [...n, t]
 		};
-	}, zo), c = new Uint8Array(a.kdf.size);
-	if (s.external_init.length > 0 || s.reinit.length > 0) throw new N("Unsupported proposal");
+	}, md), c = new Uint8Array(a.kdf.size);
+	if (s.external_init.length > 0 || s.reinit.length > 0) throw new F("Unsupported proposal");
 	{
-		Ko(await Vo(s, n, e.groupContext, e.clientConfig.keyPackageEqualityConfig, e.clientConfig.authService, e.ratchetTree));
-		let t = Bo(s.group_context_extensions), [l, u] = await is(e.ratchetTree, s, e.groupContext, i, e.clientConfig.authService, e.clientConfig.lifetimeConfig, a.signature), [d, f] = await jo(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, c), p = l[U(H(e.privatePath.leafIndex))] === void 0, m = o.length === 0 || Object.values(s.update).length > 0 || Object.values(s.remove).length > 0;
+		xd(await gd(s, n, e.groupContext, e.clientConfig.keyPackageEqualityConfig, e.clientConfig.authService, e.ratchetTree));
+		let t = hd(s.group_context_extensions), [l, u] = await af(e.ratchetTree, s, e.groupContext, i, e.clientConfig.authService, e.clientConfig.lifetimeConfig, a.signature), [d, f] = await cd(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, c), p = l[W(U(e.privatePath.leafIndex))] === void 0, m = o.length === 0 || Object.values(s.update).length > 0 || Object.values(s.remove).length > 0;
 		return {
 			tree: l,
 			pskSecret: d,
@@ -2604,14 +2415,14 @@ async function Qo(e, t, n, r, i, a) {
 		};
 	}
 }
-function $o(e, t) {
-	return { findPsk(n) {
-		if (n.psktype === "external") return t[Ne(n.pskId)];
-		if (e !== void 0 && pt(n.pskGroupId, e.groupContext.groupId)) return n.pskEpoch === e.groupContext.epoch ? e.keySchedule.resumptionPsk : e.historicalReceiverData.get(n.pskEpoch)?.resumptionPsk;
-	} };
-}
-async function es(e, t, n, r, i, a, o) {
-	let s = await oo(await so(e.confirmedTranscriptHash, a, o), {
+async function ef(e, t, n, r, i, a, o) {
+	let s = await function(e, t, n) {
+		let [r, i] = gu(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
+		return o.set(e, 0), i(e.byteLength, a), n.digest(o);
+	}(await function(e, t, n) {
+		let [r, i] = L(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
+		return o.set(e, 0), i(e.byteLength, a), n.digest(o);
+	}(e.confirmedTranscriptHash, a, o), {
 		wireformat: t,
 		content: n,
 		signature: r
@@ -2623,34 +2434,52 @@ async function es(e, t, n, r, i, a, o) {
 		confirmedTranscriptHash: s
 	};
 }
-async function ts(e, t, n, r, i, a, o, s = Po) {
-	return (await ns(e, t, n, r, i, a, o, s))[0];
+async function tf(e, t, n, r, i, a, o, s = ud) {
+	return (await nf(e, t, n, r, i, a, o, s))[0];
 }
-async function ns(e, t, n, r, i, a, o, s = Po) {
-	let c = await Cn(t, i.hash), l = await bo(await i.hpke.importPrivateKey(n.initPrivateKey), c, e, i.hpke);
-	if (l === void 0) throw new Oe("Could not decode group secrets");
-	let u = new Uint8Array(i.kdf.size), [d, f] = await jo(l.psks, r, i, u), p = await vo(e, l.joinerSecret, d, i);
-	if (p === void 0) throw new Oe("Could not decode group info");
-	if (f.find((e) => e.psktype === "resumption") !== void 0) throw new N("No prior state passed for resumption");
-	if (!vt(p.groupContext.extensions, t.leafNode.capabilities)) throw new ke("client does not support every extension in the GroupContext");
-	let m = Va(p) ?? a;
-	if (m === void 0) throw new ke("No RatchetTree passed and no ratchet_tree extension");
-	let h = m[U(H(p.signer))];
-	if (h === void 0) throw new N("Could not find signer leafNode");
-	if (h.nodeType === "parent") throw new N("Expected non blank leaf node");
-	if (!await s.authService.validateCredential(h.leaf.credential, h.leaf.signaturePublicKey)) throw new N("Could not validate credential");
-	if (!await Ua(p, h.leaf.signaturePublicKey, i.signature)) throw new Ae("Could not verify groupInfo signature");
-	if (p.groupContext.cipherSuite !== t.cipherSuite) throw new N("cipher suite in the GroupInfo does not match the cipher_suite in the KeyPackage");
-	Ko(await Wo(m, p.groupContext, s.lifetimeConfig, s.authService, p.groupContext.treeHash, i));
-	let g = bi(m, t.leafNode);
-	if (g === void 0) throw new N("Could not find own leaf when processing welcome");
+async function nf(e, t, n, r, i, a, o, s = ud) {
+	let c = await ii(t, i.hash), l = await ed(await i.hpke.importPrivateKey(n.initPrivateKey), c, e, i.hpke);
+	if (l === void 0) throw new Se("Could not decode group secrets");
+	let u = new Uint8Array(i.kdf.size), [d, f] = await cd(l.psks, r, i, u), p = await Eu(e, l.joinerSecret, d, i);
+	if (p === void 0) throw new Se("Could not decode group info");
+	if (f.find((e) => e.psktype === "resumption") !== void 0) throw new F("No prior state passed for resumption");
+	if (!cn(p.groupContext.extensions, t.leafNode.capabilities)) throw new Ce("client does not support every extension in the GroupContext");
+	let m = function(e) {
+		let t = e.extensions.find((e) => e.extensionType === "ratchet_tree");
+		if (t !== void 0) {
+			let e = fs(t.extensionData, 0);
+			if (e === void 0) throw new Se("Could not decode RatchetTree");
+			return e[0];
+		}
+	}(p) ?? a;
+	if (m === void 0) throw new Ce("No RatchetTree passed and no ratchet_tree extension");
+	let h = m[W(U(p.signer))];
+	if (h === void 0) throw new F("Could not find signer leafNode");
+	if (h.nodeType === "parent") throw new F("Expected non blank leaf node");
+	if (!await s.authService.validateCredential(h.leaf.credential, h.leaf.signaturePublicKey)) throw new F("Could not validate credential");
+	if (!await function(e, t, n) {
+		return un(t, "GroupInfoTBS", M(Cl)(e), e.signature, n);
+	}(p, h.leaf.signaturePublicKey, i.signature)) throw new we("Could not verify groupInfo signature");
+	if (p.groupContext.cipherSuite !== t.cipherSuite) throw new F("cipher suite in the GroupInfo does not match the cipher_suite in the KeyPackage");
+	xd(await yd(m, p.groupContext, s.lifetimeConfig, s.authService, p.groupContext.treeHash, i));
+	let g = function(e, t) {
+		let n = e.findIndex((e, n) => {
+			if (So(H(n)) && e !== void 0) {
+				if (e.nodeType === "parent") throw new Ee("Found parent node in leaf node position");
+				return nn(M(vr)(e.leaf), M(vr)(t));
+			}
+			return !1;
+		});
+		return n === -1 ? void 0 : Co(H(n));
+	}(m, t.leafNode);
+	if (g === void 0) throw new F("Could not find own leaf when processing welcome");
 	let _ = {
 		leafIndex: g,
-		privateKeys: { [U(g)]: n.hpkePrivateKey }
-	}, v = Ji(m, g, H(p.signer)), y = l.pathSecret === void 0 ? _ : wo(await Eo(await Co(m, v, l.pathSecret, i.kdf), g, i), _), [b, x] = await qa(l.joinerSecret, d, p.groupContext, i.kdf);
-	if (!await Wa(p, l.joinerSecret, d, i)) throw new Ae("Could not verify confirmation tag");
-	let S = await ro(W(m.length), x, i.kdf);
-	return Ie(x), Ie(l.joinerSecret), [{
+		privateKeys: { [W(g)]: n.hpkePrivateKey }
+	}, v = mc(m, g, U(p.signer)), y = l.pathSecret === void 0 ? _ : rd(await id(await nd(m, v, l.pathSecret, i.kdf), g, i), _), [b, x] = await iu(l.joinerSecret, d, p.groupContext, i.kdf);
+	if (!await tu(p, l.joinerSecret, d, i)) throw new we("Could not verify confirmation tag");
+	let S = await mu(wo(m.length), x, i.kdf);
+	return rt(x), rt(l.joinerSecret), [{
 		groupContext: p.groupContext,
 		ratchetTree: m,
 		privatePath: y,
@@ -2664,7 +2493,7 @@ async function ns(e, t, n, r, i, a, o, s = Po) {
 		clientConfig: s
 	}, p.extensions];
 }
-async function rs(e, t, n, r, i, a = Po) {
+async function rf(e, t, n, r, i, a = ud) {
 	let o = [{
 		nodeType: "leaf",
 		leaf: t.leafNode
@@ -2675,14 +2504,14 @@ async function rs(e, t, n, r, i, a = Po) {
 		version: "mls10",
 		cipherSuite: i.name,
 		epoch: 0n,
-		treeHash: await Ei(o, i.hash),
+		treeHash: await Ss(o, i.hash),
 		groupId: e,
 		extensions: r,
 		confirmedTranscriptHash: c
 	};
-	Ko(await Ho(r, a.authService));
-	let u = i.rng.randomBytes(i.kdf.size), d = await Ja(u, i.kdf), f = await ka(d.confirmationKey, c, i.hash), p = await ro(1, await B(u, "encryption", i.kdf), i.kdf);
-	return Ie(u), {
+	xd(await _d(r, a.authService));
+	let u = i.rng.randomBytes(i.kdf.size), d = await au(u, i.kdf), f = await yl(d.confirmationKey, c, i.hash), p = await mu(1, await V(u, "encryption", i.kdf), i.kdf);
+	return rt(u), {
 		ratchetTree: o,
 		keySchedule: d,
 		secretTree: p,
@@ -2696,107 +2525,126 @@ async function rs(e, t, n, r, i, a = Po) {
 		clientConfig: a
 	};
 }
-async function is(e, t, n, r, i, a, o) {
+async function af(e, t, n, r, i, a, o) {
 	let s = await t.update.reduce(async (t, { senderLeafIndex: r, proposal: a }) => {
-		if (r === void 0) throw new P("No sender index found for update proposal");
-		return Ko(await Go(a.update.leafNode, r, n, i, o)), Ko(await Yo(e, a.update.leafNode, r)), di(await t, a.update.leafNode, H(r));
-	}, Promise.resolve(e)), c = t.remove.reduce((t, { proposal: n }) => (Ko(Zo(n.remove, e)), fi(t, H(n.remove.removed))), s), [l, u] = await t.add.reduce(async (t, { proposal: s }) => {
-		Ko(await Xo(s.add.keyPackage, n, e, r, a, i, o));
-		let [c, l] = await t, [u, d] = ui(c, s.add.keyPackage.leafNode);
-		return [u, [...l, [Ur(d), s.add.keyPackage]]];
+		if (r === void 0) throw new Ee("No sender index found for update proposal");
+		return xd(await bd(a.update.leafNode, r, n, i, o)), xd(await wd(e, a.update.leafNode, r)), function(e, t, n) {
+			let r = W(n), i = rs(r, wo(e.length)), a = e.slice();
+			for (let t of i) e[t] !== void 0 && (a[t] = void 0);
+			return a[r] = {
+				nodeType: "leaf",
+				leaf: t
+			}, a;
+		}(await t, a.update.leafNode, U(r));
+	}, Promise.resolve(e)), c = t.remove.reduce((t, { proposal: n }) => (xd(function(e, t) {
+		if (t[W(U(e.removed))] === void 0) return new F("Tried to remove empty leaf node");
+	}(n.remove, e)), function(e, t) {
+		let n = W(t), r = rs(n, wo(e.length)), i = e.slice();
+		for (let t of r) e[t] !== void 0 && (i[t] = void 0);
+		return i[n] = void 0, hs(i);
+	}(t, U(n.remove.removed))), s), [l, u] = await t.add.reduce(async (t, { proposal: s }) => {
+		xd(await Td(s.add.keyPackage, n, e, r, a, i, o));
+		let [c, l] = await t, [u, d] = ms(c, s.add.keyPackage.leafNode);
+		return [u, [...l, [Co(d), s.add.keyPackage]]];
 	}, Promise.resolve([c, []]));
 	return [l, u];
 }
-async function as(e, t, n, r) {
-	let i = await Ia(t, r);
+async function of(e, t, n, r) {
+	let i = await _t("MLS 1.0 Proposal Reference", M(xl)(t), r);
 	return {
 		...e,
-		unappliedProposals: ko(i, e.unappliedProposals, n, la(t.content.sender))
+		unappliedProposals: function(e, t, n, r) {
+			let i = tt(e);
+			return {
+				...t,
+				[i]: {
+					proposal: n,
+					senderLeafIndex: r
+				}
+			};
+		}(i, e.unappliedProposals, n, tl(t.content.sender))
 	};
 }
-function os(e) {
-	let t = Mo(e.historicalReceiverData, e.groupContext.epoch, {
+function sf(e) {
+	let t = (
+	// node_modules/ts-mls/dist/src/util/addToMap.js
+	function(e, t, n) {
+		let r = new Map(e);
+		return r.set(t, n), r;
+	})(e.historicalReceiverData, e.groupContext.epoch, {
 		secretTree: e.secretTree,
 		ratchetTree: e.ratchetTree,
 		senderDataSecret: e.keySchedule.senderDataSecret,
 		groupContext: e.groupContext,
 		resumptionPsk: e.keySchedule.resumptionPsk
 	});
-	return [...t.keys()].length >= e.clientConfig.keyRetentionConfig.retainKeysForEpochs ? ss(t, e.clientConfig.keyRetentionConfig.retainKeysForEpochs) : [t, []];
+	return [...t.keys()].length >= e.clientConfig.keyRetentionConfig.retainKeysForEpochs ? function(e, t) {
+		let n = [...e.keys()].sort((e, t) => e < t ? -1 : 1), r = n.length - t, i = [], a = /* @__PURE__ */ new Map();
+		for (let [t, o] of n.entries()) {
+			let n = e.get(o);
+			t < r ? i.push(...pu(n.secretTree)) : a.set(o, n);
+		}
+		return [new Map(n.slice(-t).map((t) => [t, e.get(t)])), []];
+	}(t, e.clientConfig.keyRetentionConfig.retainKeysForEpochs) : [t, []];
 }
-function ss(e, t) {
-	let n = [...e.keys()].sort((e, t) => e < t ? -1 : 1), r = n.length - t, i = [], a = /* @__PURE__ */ new Map();
-	for (let [t, o] of n.entries()) {
-		let n = e.get(o);
-		t < r ? i.push(...no(n.secretTree)) : a.set(o, n);
+var cf = P([
+	dl,
+	gl,
+	(e) => {
+		switch (e.senderType) {
+			case "member": return L(e.membershipTag);
+			case "external":
+			case "new_member_proposal":
+			case "new_member_commit": return be;
+		}
 	}
-	return [new Map(n.slice(-t).map((t) => [t, e.get(t)])), []];
-}
-// node_modules/ts-mls/dist/src/publicMessage.js
-var cs = (e) => {
-	switch (e.senderType) {
-		case "member": return I(e.membershipTag);
-		case "external":
-		case "new_member_proposal":
-		case "new_member_commit": return Ee;
-	}
-};
-function ls(e) {
+], (e) => [
+	e.content,
+	e.auth,
+	e
+]), lf = n(fl, (e) => j([function(e) {
 	switch (e) {
-		case "member": return O(L, (t) => ({
+		case "commit": return j([R, _l], (e, t) => ({
+			signature: e,
+			...t
+		}));
+		case "application":
+		case "proposal": return A(R, (t) => ({
+			signature: t,
+			contentType: e
+		}));
+	}
+}(e.contentType), function(e) {
+	switch (e) {
+		case "member": return A(R, (t) => ({
 			senderType: e,
 			membershipTag: t
 		}));
 		case "external":
 		case "new_member_proposal":
-		case "new_member_commit": return Ce({ senderType: e });
+		case "new_member_commit": return ve({ senderType: e });
 	}
-}
-var us = M([
-	ya,
-	wa,
-	cs
-], (e) => [
-	e.content,
-	e.auth,
-	e
-]), ds = be(ba, (e) => k([Ea(e.contentType), ls(e.sender.senderType)], (t, n) => ({
+}(e.sender.senderType)], (t, n) => ({
 	...n,
 	content: e,
 	auth: t
 })));
-function fs(e, t, n) {
-	switch (n.sender.senderType) {
-		case "member": return xi(e, H(n.sender.leafIndex));
-		case "external": {
-			let e = ps(t.extensions, n.sender.senderIndex);
-			if (e === void 0) throw new N("Received external but no external_sender extension");
-			return e.signaturePublicKey;
-		}
-		case "new_member_proposal":
-			if (n.contentType !== "proposal") throw new N("Received new_member_proposal but contentType is not proposal");
-			if (n.proposal.proposalType !== "add") throw new N("Received new_member_proposal but proposalType was not add");
-			return n.proposal.add.keyPackage.leafNode.signaturePublicKey;
-		case "new_member_commit":
-			if (n.contentType !== "commit") throw new N("Received new_member_commit but contentType is not commit");
-			if (n.commit.path === void 0) throw new N("Commit contains no update path");
-			return n.commit.path.leafNode.signaturePublicKey;
-	}
-}
-function ps(e, t) {
+function uf(e, t) {
 	let n = e.filter((e) => e.extensionType === "external_senders")[t];
 	if (n !== void 0) {
-		let e = Fo(n.extensionData, 0);
-		if (e === void 0) throw new Oe("Could not decode ExternalSender");
+		let e = dd(n.extensionData, 0);
+		if (e === void 0) throw new Se("Could not decode ExternalSender");
 		return e[0];
 	}
 }
 // node_modules/ts-mls/dist/src/messageProtectionPublic.js
-async function ms(e, t, n, r) {
-	if (n.content.contentType === "application") throw new ke("Can't make an application message public");
+async function df(e, t, n, r) {
+	if (n.content.contentType === "application") throw new Ce("Can't make an application message public");
 	if (n.content.sender.senderType == "member") {
-		let i = await Pa(e, {
-			contentTbs: va(n.content, "mls_public_message", t),
+		let i = await function(e, t, n) {
+			return n.mac(e, M(Sl)(t));
+		}(e, {
+			contentTbs: ul(n.content, "mls_public_message", t),
 			auth: n.auth
 		}, r.hash);
 		return {
@@ -2812,13 +2660,32 @@ async function ms(e, t, n, r) {
 		senderType: n.content.sender.senderType
 	};
 }
-async function hs(e, t, n, r, i, a) {
-	if (r.content.contentType === "application") throw new ke("Can't make an application message public");
-	if (r.senderType === "member" && !await Fa(e, {
-		contentTbs: va(r.content, "mls_public_message", t),
+async function ff(e, t, n, r, i, a) {
+	if (r.content.contentType === "application") throw new Ce("Can't make an application message public");
+	if (r.senderType === "member" && !await function(e, t, n, r) {
+		return r.verifyMac(e, n, M(Sl)(t));
+	}(e, {
+		contentTbs: ul(r.content, "mls_public_message", t),
 		auth: r.auth
-	}, r.membershipTag, i.hash)) throw new Ae("Could not verify membership");
-	if (!await Da(a === void 0 ? fs(n, t, r.content) : a, "mls_public_message", r.content, r.auth, t, i.signature)) throw new Ae("Signature invalid");
+	}, r.membershipTag, i.hash)) throw new we("Could not verify membership");
+	if (!await vl(a === void 0 ? function(e, t, n) {
+		switch (n.sender.senderType) {
+			case "member": return ys(e, U(n.sender.leafIndex));
+			case "external": {
+				let e = uf(t.extensions, n.sender.senderIndex);
+				if (e === void 0) throw new F("Received external but no external_sender extension");
+				return e.signaturePublicKey;
+			}
+			case "new_member_proposal":
+				if (n.contentType !== "proposal") throw new F("Received new_member_proposal but contentType is not proposal");
+				if (n.proposal.proposalType !== "add") throw new F("Received new_member_proposal but proposalType was not add");
+				return n.proposal.add.keyPackage.leafNode.signaturePublicKey;
+			case "new_member_commit":
+				if (n.contentType !== "commit") throw new F("Received new_member_commit but contentType is not commit");
+				if (n.commit.path === void 0) throw new F("Commit contains no update path");
+				return n.commit.path.leafNode.signaturePublicKey;
+		}
+	}(n, t, r.content) : a, "mls_public_message", r.content, r.auth, t, i.signature)) throw new we("Signature invalid");
 	return {
 		wireformat: "mls_public_message",
 		content: r.content,
@@ -2826,15 +2693,33 @@ async function hs(e, t, n, r, i, a) {
 	};
 }
 // node_modules/ts-mls/dist/src/createCommit.js
-var gs = () => {
+var pf = () => {
 	throw Error("mls: PrivateMessage is not supported");
 };
-async function _s(e, t) {
-	let { state: n, pskIndex: r = $o(n, {}), cipherSuite: i } = e, { wireAsPublicMessage: a = !1, extraProposals: o = [], ratchetTreeExtension: s = !1, authenticatedData: c = /* @__PURE__ */ new Uint8Array(), groupInfoExtensions: l = [] } = t ?? {};
-	Ro(n);
-	let u = a ? "mls_public_message" : "mls_private_message", d = vs(n, o), f = await Qo(n, d, H(n.privatePath.leafIndex), r, !0, i);
-	if (f.additionalResult.kind === "externalCommit") throw new ke("Cannot create externalCommit as a member");
-	let p = f.additionalResult.kind === "reinit" ? f.additionalResult.reinit : void 0, m = f.additionalResult.kind === "memberCommit" ? f.additionalResult.addedLeafNodes.map(([e]) => U(e)) : [], [h, g, _, v] = f.needsUpdatePath ? await Hi(f.tree, H(n.privatePath.leafIndex), n.groupContext, n.signaturePrivateKey, i, m) : [
+async function mf(e, t) {
+	let { state: n, pskIndex: r = function(e, t) {
+		return { findPsk(n) {
+			if (n.psktype === "external") return t[tt(n.pskId)];
+			if (e !== void 0 && nn(n.pskGroupId, e.groupContext.groupId)) return n.pskEpoch === e.groupContext.epoch ? e.keySchedule.resumptionPsk : e.historicalReceiverData.get(n.pskEpoch)?.resumptionPsk;
+		} };
+	}(n, {}), cipherSuite: i } = e, { wireAsPublicMessage: a = !1, extraProposals: o = [], ratchetTreeExtension: s = !1, authenticatedData: c = /* @__PURE__ */ new Uint8Array(), groupInfoExtensions: l = [] } = t ?? {};
+	{
+		let e = n;
+		if (e.groupActiveState.kind === "suspendedPendingReinit") throw new Ce("Cannot send messages while Group is suspended pending reinit");
+		if (e.groupActiveState.kind === "removedFromGroup") throw new Ce("Cannot send messages after being removed from group");
+	}
+	let u = a ? "mls_public_message" : "mls_private_message", d = function(e, t) {
+		let n = Object.keys(e.unappliedProposals).map((e) => ({
+			proposalOrRefType: "reference",
+			reference: nt(e)
+		})), r = t.map((e) => ({
+			proposalOrRefType: "proposal",
+			proposal: e
+		}));
+		return [...n, ...r];
+	}(n, o), f = await Ed(n, d, U(n.privatePath.leafIndex), r, !0, i);
+	if (f.additionalResult.kind === "externalCommit") throw new Ce("Cannot create externalCommit as a member");
+	let p = f.additionalResult.kind === "reinit" ? f.additionalResult.reinit : void 0, m = f.additionalResult.kind === "memberCommit" ? f.additionalResult.addedLeafNodes.map(([e]) => W(e)) : [], [h, g, _, v] = f.needsUpdatePath ? await lc(f.tree, U(n.privatePath.leafIndex), n.groupContext, n.signaturePrivateKey, i, m) : [
 		f.tree,
 		void 0,
 		[],
@@ -2842,91 +2727,94 @@ async function _s(e, t) {
 	], y = f.additionalResult.kind === "memberCommit" && f.additionalResult.extensions.length > 0 ? f.additionalResult.extensions : n.groupContext.extensions, b = {
 		...n.groupContext,
 		extensions: y
-	}, x = wo(v === void 0 ? n.privatePath : To(n.privatePath, await i.hpke.exportPrivateKey(v)), await Eo(xo(_), n.privatePath.leafIndex, i)), S = _.at(-1), C = S === void 0 ? g ? i.rng.randomBytes(i.kdf.size) : new Uint8Array(i.kdf.size) : await So(h, V(S.nodeIndex), S.secret, i.kdf), { signature: w, framedContent: ee } = await ja(n.groupContext, u, {
+	}, x = rd(v === void 0 ? n.privatePath : function(e, t) {
+		return {
+			...e,
+			privateKeys: {
+				...e.privateKeys,
+				[W(U(e.leafIndex))]: t
+			}
+		};
+	}(n.privatePath, await i.hpke.exportPrivateKey(v)), await id(_.reduce((e, t) => ({
+		...e,
+		[t.nodeIndex]: t.secret
+	}), {}), n.privatePath.leafIndex, i)), S = _.at(-1), C = S === void 0 ? g ? i.rng.randomBytes(i.kdf.size) : new Uint8Array(i.kdf.size) : await td(h, H(S.nodeIndex), S.secret, i.kdf), { signature: w, framedContent: T } = await bl(n.groupContext, u, {
 		proposals: d,
 		path: g
 	}, {
 		senderType: "member",
 		leafIndex: n.privatePath.leafIndex
-	}, c, n.signaturePrivateKey, i.signature), te = await es(b, u, ee, w, await Ei(h, i.hash), n.confirmationTag, i.hash), T = await Ya(n.keySchedule.initSecret, C, te, f.pskSecret, i.kdf), E = await ka(T.keySchedule.confirmationKey, te.confirmedTranscriptHash, i.hash), [ne, re, D] = await Cs(a, n, c, ee, {
-		contentType: ee.contentType,
+	}, c, n.signaturePrivateKey, i.signature), E = await ef(b, u, T, w, await Ss(h, i.hash), n.confirmationTag, i.hash), D = await ou(n.keySchedule.initSecret, C, E, f.pskSecret, i.kdf), O = await yl(D.keySchedule.confirmationKey, E.confirmedTranscriptHash, i.hash), [k, ee, te] = await yf(a, n, c, T, {
+		contentType: T.contentType,
 		signature: w,
-		confirmationTag: E
-	}, i), ie = await ys(s, te, E, n, h, i, T, f, _, l), ae = f.selfRemoved ? { kind: "removedFromGroup" } : p === void 0 ? { kind: "active" } : {
+		confirmationTag: O
+	}, i), ne = await hf(s, E, O, n, h, i, D, f, _, l), re = f.selfRemoved ? { kind: "removedFromGroup" } : p === void 0 ? { kind: "active" } : {
 		kind: "suspendedPendingReinit",
 		reinit: p
-	}, [oe, se] = os(n), ce = {
-		groupContext: te,
+	}, [ie, ae] = sf(n), oe = {
+		groupContext: E,
 		ratchetTree: h,
-		secretTree: await ro(W(h.length), T.encryptionSecret, i.kdf),
-		keySchedule: T.keySchedule,
+		secretTree: await mu(wo(h.length), D.encryptionSecret, i.kdf),
+		keySchedule: D.keySchedule,
 		privatePath: x,
 		unappliedProposals: {},
-		historicalReceiverData: oe,
-		confirmationTag: E,
+		historicalReceiverData: ie,
+		confirmationTag: O,
 		signaturePrivateKey: n.signaturePrivateKey,
-		groupActiveState: ae,
+		groupActiveState: re,
 		clientConfig: n.clientConfig
 	};
-	return Ie(C), Ie(T.encryptionSecret), Ie(T.joinerSecret), {
-		newState: ce,
-		welcome: ie,
-		commit: ne,
+	return rt(C), rt(D.encryptionSecret), rt(D.joinerSecret), {
+		newState: oe,
+		welcome: ne,
+		commit: k,
 		consumed: [
-			...D,
-			...se,
+			...te,
+			...ae,
 			n.keySchedule.initSecret
 		]
 	};
 }
-function vs(e, t) {
-	let n = Object.keys(e.unappliedProposals).map((e) => ({
-		proposalOrRefType: "reference",
-		reference: Pe(e)
-	})), r = t.map((e) => ({
-		proposalOrRefType: "proposal",
-		proposal: e
-	}));
-	return [...n, ...r];
-}
-async function ys(e, t, n, r, i, a, o, s, c, l) {
-	let u = await _o(e ? await Ss(t, n, r, i, l, a) : await xs(t, n, r, l, a), o.welcomeSecret, a), d = s.additionalResult.kind === "memberCommit" ? await Promise.all(s.additionalResult.addedLeafNodes.map(([e, t]) => bs(i, e, r, c, a, t, u, o, s))) : [];
+async function hf(e, t, n, r, i, a, o, s, c, l) {
+	let u = await Tu(e ? await vf(t, n, r, i, l, a) : await _f(t, n, r, l, a), o.welcomeSecret, a), d = s.additionalResult.kind === "memberCommit" ? await Promise.all(s.additionalResult.addedLeafNodes.map(([e, t]) => gf(i, e, r, c, a, t, u, o, s))) : [];
 	return d.length > 0 ? {
 		cipherSuite: t.cipherSuite,
 		secrets: d,
 		encryptedGroupInfo: u
 	} : void 0;
 }
-async function bs(e, t, n, r, i, a, o, s, c) {
-	let l = Ji(e, t, H(n.privatePath.leafIndex)), u = r.find((e) => e.nodeIndex === l), d = await yo(await i.hpke.importPublicKey(a.initKey), o, {
+async function gf(e, t, n, r, i, a, o, s, c) {
+	let l = mc(e, t, U(n.privatePath.leafIndex)), u = r.find((e) => e.nodeIndex === l), d = await function(e, t, n, r) {
+		return lo(e, "Welcome", t, M(_u)(n), r);
+	}(await i.hpke.importPublicKey(a.initKey), o, {
 		joinerSecret: s.joinerSecret,
 		pathSecret: u?.secret,
 		psks: c.pskIds
 	}, i.hpke);
 	return {
-		newMember: await Cn(a, i.hash),
+		newMember: await ii(a, i.hash),
 		encryptedGroupSecrets: {
 			kemOutput: d.enc,
 			ciphertext: d.ct
 		}
 	};
 }
-async function xs(e, t, n, r, i) {
-	return Ha({
+async function _f(e, t, n, r, i) {
+	return eu({
 		groupContext: e,
 		extensions: r,
 		confirmationTag: t,
 		signer: n.privatePath.leafIndex
 	}, n.signaturePrivateKey, i.signature);
 }
-async function Ss(e, t, n, r, i, a) {
-	let o = A(oi)(r);
-	return await xs(e, t, n, [...i, {
+async function vf(e, t, n, r, i, a) {
+	let o = M(ds)(r);
+	return await _f(e, t, n, [...i, {
 		extensionType: "ratchet_tree",
 		extensionData: o
 	}], a);
 }
-async function Cs(e, t, n, r, i, a) {
+async function yf(e, t, n, r, i, a) {
 	let o = {
 		wireformat: e ? "mls_public_message" : "mls_private_message",
 		content: r,
@@ -2936,13 +2824,13 @@ async function Cs(e, t, n, r, i, a) {
 		{
 			version: "mls10",
 			wireformat: "mls_public_message",
-			publicMessage: await ms(t.keySchedule.membershipKey, t.groupContext, o, a)
+			publicMessage: await df(t.keySchedule.membershipKey, t.groupContext, o, a)
 		},
 		t.secretTree,
 		[]
 	];
 	{
-		let e = await gs(t.keySchedule.senderDataSecret, n, t.groupContext, t.secretTree, {
+		let e = await pf(t.keySchedule.senderDataSecret, n, t.groupContext, t.secretTree, {
 			...r,
 			auth: i
 		}, t.privatePath.leafIndex, t.clientConfig.paddingConfig, a);
@@ -2957,29 +2845,37 @@ async function Cs(e, t, n, r, i, a) {
 		];
 	}
 }
-async function ws(e, t, n, r, i, a, o) {
-	let { nodeIndex: s, resolution: c, updateNode: l } = Yi(e, H(t.leafIndex), n, i);
-	for (let [e, n] of Ts(c, a).entries()) if (t.privateKeys[n] !== void 0) {
+async function bf(e, t, n, r, i, a, o) {
+	let { nodeIndex: s, resolution: c, updateNode: l } = function(e, t, n, r) {
+		let i = _s(n, e);
+		for (let [n, { nodeIndex: a, resolution: o }] of i.entries()) if (as(W(t), a, e.length)) return {
+			nodeIndex: a,
+			resolution: o,
+			updateNode: r.nodes[n]
+		};
+		throw new F("Could not find common ancestor");
+	}(e, U(t.leafIndex), n, i);
+	for (let [e, n] of xf(c, a).entries()) if (t.privateKeys[n] !== void 0) {
 		let i = await o.hpke.importPrivateKey(t.privateKeys[n]), a = l.encryptedPathSecret[e];
 		return {
 			nodeIndex: s,
-			pathSecret: await Ar(i, "UpdatePathNode", A(jr)(r), a.kemOutput, a.ciphertext, o.hpke)
+			pathSecret: await uo(i, "UpdatePathNode", M(fo)(r), a.kemOutput, a.ciphertext, o.hpke)
 		};
 	}
-	throw new P("No overlap between provided private keys and update path");
+	throw new Ee("No overlap between provided private keys and update path");
 }
-function Ts(e, t) {
+function xf(e, t) {
 	let n = new Set(t);
 	return e.filter((e) => !n.has(e));
 }
 // node_modules/ts-mls/dist/src/privateMessage.js
-var Es = M([
-	I,
-	Ue,
-	$i,
-	I,
-	I,
-	I
+var Sf = P([
+	L,
+	ut,
+	vc,
+	L,
+	L,
+	L
 ], (e) => [
 	e.groupId,
 	e.epoch,
@@ -2987,13 +2883,13 @@ var Es = M([
 	e.authenticatedData,
 	e.encryptedSenderData,
 	e.ciphertext
-]), Ds = k([
-	L,
-	We,
-	ea,
-	L,
-	L,
-	L
+]), Cf = j([
+	R,
+	dt,
+	yc,
+	R,
+	R,
+	R
 ], (e, t, n, r, i, a) => ({
 	groupId: e,
 	epoch: t,
@@ -3001,51 +2897,55 @@ var Es = M([
 	authenticatedData: r,
 	encryptedSenderData: i,
 	ciphertext: a
-})), Os = M([na, us], (e) => [e.wireformat, e.publicMessage]), ks = M([na, po], (e) => [e.wireformat, e.welcome]), As = M([na, Es], (e) => [e.wireformat, e.privateMessage]), js = M([na, za], (e) => [e.wireformat, e.groupInfo]), Ms = M([na, yn], (e) => [e.wireformat, e.keyPackage]), Ns = (e) => {
+})), 
+// node_modules/ts-mls/dist/src/message.js
+wf = P([xc, cf], (e) => [e.wireformat, e.publicMessage]), Tf = P([xc, xu], (e) => [e.wireformat, e.welcome]), Ef = P([xc, Sf], (e) => [e.wireformat, e.privateMessage]), ep = P([xc, Tl], (e) => [e.wireformat, e.groupInfo]), tp = P([xc, ei], (e) => [e.wireformat, e.keyPackage]), np = (e) => {
 	switch (e.wireformat) {
-		case "mls_public_message": return Os(e);
-		case "mls_welcome": return ks(e);
-		case "mls_private_message": return As(e);
-		case "mls_group_info": return js(e);
-		case "mls_key_package": return Ms(e);
+		case "mls_public_message": return wf(e);
+		case "mls_welcome": return Tf(e);
+		case "mls_private_message": return Ef(e);
+		case "mls_group_info": return ep(e);
+		case "mls_key_package": return tp(e);
 	}
-}, Ps = be(ra, (e) => {
+}, rp = n(Sc, (e) => {
 	switch (e) {
-		case "mls_public_message": return O(ds, (t) => ({
+		case "mls_public_message": return A(lf, (t) => ({
 			wireformat: e,
 			publicMessage: t
 		}));
-		case "mls_welcome": return O(mo, (t) => ({
+		case "mls_welcome": return A(Su, (t) => ({
 			wireformat: e,
 			welcome: t
 		}));
-		case "mls_private_message": return O(Ds, (t) => ({
+		case "mls_private_message": return A(Cf, (t) => ({
 			wireformat: e,
 			privateMessage: t
 		}));
-		case "mls_group_info": return O(Ba, (t) => ({
+		case "mls_group_info": return A(El, (t) => ({
 			wireformat: e,
 			groupInfo: t
 		}));
-		case "mls_key_package": return O(bn, (t) => ({
+		case "mls_key_package": return A(ti, (t) => ({
 			wireformat: e,
 			keyPackage: t
 		}));
 	}
-}), Fs = A(M([wt, Ns], (e) => [e.version, e])), Is = k([Tt, Ps], (e, t) => ({
+}), ip = M(P([fn, np], (e) => [e.version, e])), ap = j([pn, rp], (e, t) => ({
 	...t,
 	version: e
-})), Ls = () => "accept";
+})), 
+// node_modules/ts-mls/dist/src/incomingMessageAction.js
+op = () => "accept";
 // node_modules/ts-mls/dist/src/processMessages.js
-async function Rs(e, t, n, r, i = Ls) {
-	if (t.content.epoch < e.groupContext.epoch) throw new N("Cannot process message, epoch too old");
-	let a = await hs(e.keySchedule.membershipKey, e.groupContext, e.ratchetTree, t, r);
+async function sp(e, t, n, r, i = op) {
+	if (t.content.epoch < e.groupContext.epoch) throw new F("Cannot process message, epoch too old");
+	let a = await ff(e.keySchedule.membershipKey, e.groupContext, e.ratchetTree, t, r);
 	if (a.content.contentType === "proposal") {
 		let t = i({
 			kind: "proposal",
 			proposal: {
 				proposal: a.content.proposal,
-				senderLeafIndex: la(a.content.sender)
+				senderLeafIndex: tl(a.content.sender)
 			}
 		});
 		return t === "reject" ? {
@@ -3053,16 +2953,16 @@ async function Rs(e, t, n, r, i = Ls) {
 			actionTaken: t,
 			consumed: []
 		} : {
-			newState: await as(e, a, a.content.proposal, r.hash),
+			newState: await of(e, a, a.content.proposal, r.hash),
 			actionTaken: t,
 			consumed: []
 		};
 	}
-	return zs(e, a, "mls_public_message", n, i, r);
+	return cp(e, a, "mls_public_message", n, i, r);
 }
-async function zs(e, t, n, r, i, a) {
-	if (t.content.epoch !== e.groupContext.epoch) throw new N("Could not validate epoch");
-	let o = t.content.sender.senderType === "member" ? H(t.content.sender.leafIndex) : void 0, s = await Qo(e, t.content.commit.proposals, o, r, !1, a), c = i({
+async function cp(e, t, n, r, i, a) {
+	if (t.content.epoch !== e.groupContext.epoch) throw new F("Could not validate epoch");
+	let o = t.content.sender.senderType === "member" ? U(t.content.sender.leafIndex) : void 0, s = await Ed(e, t.content.commit.proposals, o, r, !1, a), c = i({
 		kind: "commit",
 		senderLeafIndex: o,
 		proposals: s.allProposals
@@ -3074,10 +2974,10 @@ async function zs(e, t, n, r, i, a) {
 	};
 	if (t.content.commit.path !== void 0) {
 		let n = o ?? (s.additionalResult.kind === "externalCommit" ? s.additionalResult.newMemberLeafIndex : void 0);
-		if (n === void 0) throw new N("Cannot verify commit leaf node because no commiter leaf index found");
-		Ko(await Go(t.content.commit.path.leafNode, n, e.groupContext, e.clientConfig.authService, a.signature)), Ko(await Yo(s.tree, t.content.commit.path.leafNode, n));
+		if (n === void 0) throw new F("Cannot verify commit leaf node because no commiter leaf index found");
+		xd(await bd(t.content.commit.path.leafNode, n, e.groupContext, e.clientConfig.authService, a.signature)), xd(await wd(s.tree, t.content.commit.path.leafNode, n));
 	}
-	if (s.needsUpdatePath && t.content.commit.path === void 0) throw new N("Update path is required");
+	if (s.needsUpdatePath && t.content.commit.path === void 0) throw new F("Update path is required");
 	if (s.selfRemoved) return {
 		newState: {
 			...e,
@@ -3091,15 +2991,17 @@ async function zs(e, t, n, r, i, a) {
 	let l = s.additionalResult.kind === "memberCommit" && s.additionalResult.extensions.length > 0 ? {
 		...e.groupContext,
 		extensions: s.additionalResult.extensions
-	} : e.groupContext, [u, d, f] = await Bs(t.content.commit.path, t.content.sender, s.tree, a, e, l, s.additionalResult.kind === "memberCommit" ? s.additionalResult.addedLeafNodes.map((e) => U(H(e[0]))) : [ci(s.tree) ?? V(s.tree.length + 1)], a.kdf), p = await Ei(f, a.hash);
-	if (t.auth.contentType !== "commit") throw new N("Received content as commit, but not auth");
-	let m = await es(l, n, t.content, t.auth.signature, p, e.confirmationTag, a.hash), h = s.additionalResult.kind === "externalCommit" ? s.additionalResult.externalInitSecret : e.keySchedule.initSecret, g = await Ya(h, d, m, s.pskSecret, a.kdf);
-	if (!await Aa(g.keySchedule.confirmationKey, t.auth.confirmationTag, m.confirmedTranscriptHash, a.hash)) throw new Ae("Could not verify confirmation tag");
-	let _ = await ro(W(f.length), g.encryptionSecret, a.kdf), v = s.additionalResult.kind === "reinit" ? s.additionalResult.reinit : void 0, y = s.selfRemoved ? { kind: "removedFromGroup" } : v === void 0 ? { kind: "active" } : {
+	} : e.groupContext, [u, d, f] = await lp(t.content.commit.path, t.content.sender, s.tree, a, e, l, s.additionalResult.kind === "memberCommit" ? s.additionalResult.addedLeafNodes.map((e) => W(U(e[0]))) : [ps(s.tree) ?? H(s.tree.length + 1)], a.kdf), p = await Ss(f, a.hash);
+	if (t.auth.contentType !== "commit") throw new F("Received content as commit, but not auth");
+	let m = await ef(l, n, t.content, t.auth.signature, p, e.confirmationTag, a.hash), h = s.additionalResult.kind === "externalCommit" ? s.additionalResult.externalInitSecret : e.keySchedule.initSecret, g = await ou(h, d, m, s.pskSecret, a.kdf);
+	if (!await function(e, t, n, r) {
+		return r.verifyMac(e, t, n);
+	}(g.keySchedule.confirmationKey, t.auth.confirmationTag, m.confirmedTranscriptHash, a.hash)) throw new we("Could not verify confirmation tag");
+	let _ = await mu(wo(f.length), g.encryptionSecret, a.kdf), v = s.additionalResult.kind === "reinit" ? s.additionalResult.reinit : void 0, y = s.selfRemoved ? { kind: "removedFromGroup" } : v === void 0 ? { kind: "active" } : {
 		kind: "suspendedPendingReinit",
 		reinit: v
-	}, [b, x] = os(e);
-	Ie(d), Ie(g.joinerSecret), Ie(g.encryptionSecret);
+	}, [b, x] = sf(e);
+	rt(d), rt(g.joinerSecret), rt(g.encryptionSecret);
 	let S = [...x, h];
 	return {
 		newState: {
@@ -3118,16 +3020,16 @@ async function zs(e, t, n, r, i, a) {
 		consumed: S
 	};
 }
-async function Bs(e, t, n, r, i, a, o, s) {
+async function lp(e, t, n, r, i, a, o, s) {
 	if (e === void 0) return [
 		i.privatePath,
 		new Uint8Array(s.size),
 		n
 	];
 	if (t.senderType === "member") {
-		let s = await qi(n, H(t.leafIndex), e, r.hash), [c, l] = await Vs(s, i, H(t.leafIndex), {
+		let s = await pc(n, U(t.leafIndex), e, r.hash), [c, l] = await up(s, i, U(t.leafIndex), {
 			...a,
-			treeHash: await Ei(s, r.hash),
+			treeHash: await Ss(s, r.hash),
 			epoch: a.epoch + 1n
 		}, e, o, r);
 		return [
@@ -3137,9 +3039,9 @@ async function Bs(e, t, n, r, i, a, o, s) {
 		];
 	}
 	{
-		let [t, s] = ui(n, e.leafNode), c = Ur(s), l = await qi(t, c, e, r.hash, !0), [u, d] = await Vs(l, i, c, {
+		let [t, s] = ms(n, e.leafNode), c = Co(s), l = await pc(t, c, e, r.hash, !0), [u, d] = await up(l, i, c, {
 			...a,
-			treeHash: await Ei(l, r.hash),
+			treeHash: await Ss(l, r.hash),
 			epoch: a.epoch + 1n
 		}, e, o, r);
 		return [
@@ -3149,19 +3051,18 @@ async function Bs(e, t, n, r, i, a, o, s) {
 		];
 	}
 }
-async function Vs(e, t, n, r, i, a, o) {
-	let s = await ws(e, t.privatePath, n, r, i, a, o), c = await Co(e, V(s.nodeIndex), s.pathSecret, o.kdf), l = wo(t.privatePath, await Eo(c, t.privatePath.leafIndex, o)), u = c[Kr(W(e.length))];
-	if (u === void 0) throw new P("Could not find secret for root");
-	return [l, await B(u, "path", o.kdf)];
+async function up(e, t, n, r, i, a, o) {
+	let s = await bf(e, t.privatePath, n, r, i, a, o), c = await nd(e, H(s.nodeIndex), s.pathSecret, o.kdf), l = rd(t.privatePath, await id(c, t.privatePath.leafIndex, o)), u = c[Eo(wo(e.length))];
+	if (u === void 0) throw new Ee("Could not find secret for root");
+	return [l, await V(u, "path", o.kdf)];
 }
 // node_modules/@hpke/common/esm/src/errors.js
-var Hs = class extends Error {
+var dp = class extends Error {
 	constructor(e) {
 		let t;
 		t = e instanceof Error ? e.message : typeof e == "string" ? e : "", super(t), this.name = this.constructor.name;
 	}
-}, Us = class extends Hs {}, Ws = class extends Hs {}, Gs = class extends Hs {}, Ks = class extends Hs {}, qs = class extends Hs {}, Js = class extends Hs {}, Ys = class extends Hs {}, Xs = class extends Hs {}, Zs = class extends Hs {}, Qs = class extends Hs {}, $s = class extends Hs {}, ec = tc(globalThis, {});
-function tc(e, t) {
+}, fp = class extends dp {}, pp = class extends dp {}, mp = class extends dp {}, hp = class extends dp {}, gp = class extends dp {}, _p = class extends dp {}, vp = class extends dp {}, yp = class extends dp {}, bp = class extends dp {}, xp = class extends dp {}, Sp = class extends dp {}, Cp = function(e, t) {
 	return new Proxy(e, {
 		get(n, r, i) {
 			return r in t ? t[r] : e[r];
@@ -3187,18 +3088,18 @@ function tc(e, t) {
 			return r in t || r in e;
 		}
 	});
-}
+}(globalThis, {});
 // node_modules/@hpke/common/esm/src/algorithm.js
-async function nc() {
-	if (ec !== void 0 && globalThis.crypto !== void 0) return globalThis.crypto.subtle;
+async function wp() {
+	if (Cp !== void 0 && globalThis.crypto !== void 0) return globalThis.crypto.subtle;
 	try {
 		let { webcrypto: e } = await Promise.reject(/* @__PURE__ */ Error("no WebCrypto"));
 		return e.subtle;
 	} catch (e) {
-		throw new $s(e);
+		throw new Sp(e);
 	}
 }
-var rc = class {
+var Tp = class {
 	constructor() {
 		Object.defineProperty(this, "_api", {
 			enumerable: !0,
@@ -3208,14 +3109,16 @@ var rc = class {
 		});
 	}
 	async _setup() {
-		this._api === void 0 && (this._api = await nc());
+		this._api === void 0 && (this._api = await wp());
 	}
-}, ic = {
+}, 
+// node_modules/@hpke/common/esm/src/identifiers.js
+Ep = {
 	Base: 0,
 	Psk: 1,
 	Auth: 2,
 	AuthPsk: 3
-}, ac = {
+}, em = {
 	NotAssigned: 0,
 	DhkemP256HkdfSha256: 16,
 	DhkemP384HkdfSha384: 17,
@@ -3228,71 +3131,71 @@ var rc = class {
 	MlKem768: 65,
 	MlKem1024: 66,
 	XWing: 25722
-}, oc = {
+}, tm = {
 	Aes128Gcm: 1,
 	Aes256Gcm: 2,
 	Chacha20Poly1305: 3,
 	ExportOnly: 65535
-}, G = /* @__PURE__ */ new Uint8Array(), sc = 0n, cc = 1n, lc = 2n, uc = /* @__PURE__ */ new Uint8Array([
+}, G = /* @__PURE__ */ new Uint8Array(), nm = 0n, rm = 1n, im = 2n, 
+// node_modules/@hpke/common/esm/src/interfaces/kemInterface.js
+am = /* @__PURE__ */ new Uint8Array([
 	75,
 	69,
 	77,
 	0,
 	0
-]), dc = /* @__PURE__ */ t(((e, t) => {
+]), 
+// __vite-browser-external
+om = /* @__PURE__ */ ((e, t) => () => (t || (e((t = { exports: {} }).exports, t, t.exports), e = null), t.exports))(((e, t) => {
 	t.exports = {};
-})), fc = (e) => typeof e == "object" && !!e && typeof e.privateKey == "object" && typeof e.publicKey == "object";
-function pc(e, t) {
+})), 
+// node_modules/@hpke/common/esm/src/utils/misc.js
+sm = (e) => typeof e == "object" && !!e && typeof e.privateKey == "object" && typeof e.publicKey == "object";
+function cm(e, t) {
 	if (t <= 0) throw Error("i2Osp: too small size");
 	if (e >= 256 ** t) throw Error("i2Osp: too large integer");
 	let n = new Uint8Array(t);
 	for (let r = 0; r < t && e; r++) n[t - (r + 1)] = e % 256, e = Math.floor(e / 256);
 	return n;
 }
-function mc(...e) {
+function lm(...e) {
 	let t = 0;
 	for (let n of e) t += n.length;
 	let n = new Uint8Array(t), r = 0;
 	for (let t of e) n.set(t, r), r += t.length;
 	return n;
 }
-function hc(e) {
+function um(e) {
 	let t = e.replace(/-/g, "+").replace(/_/g, "/"), n = atob(t), r = new Uint8Array(n.length);
 	for (let e = 0; e < n.length; e++) r[e] = n.charCodeAt(e);
 	return r;
 }
-var gc;
-function _c() {
-	if (gc) return gc;
-	if (ec !== void 0 && globalThis.crypto !== void 0) return gc = globalThis.crypto, gc;
+var dm;
+function fm() {
+	if (dm) return dm;
+	if (Cp !== void 0 && globalThis.crypto !== void 0) return dm = globalThis.crypto;
 	try {
-		if (typeof r == "function") {
-			let { webcrypto: e } = dc();
-			return gc = e, gc;
+		if (typeof ge == "function") {
+			let { webcrypto: e } = om();
+			return dm = e;
 		}
 	} catch {}
 	throw Error("crypto.getRandomValues must be defined");
 }
-async function vc() {
+async function pm() {
 	try {
-		return _c();
+		return fm();
 	} catch {
 		try {
 			let { webcrypto: e } = await Promise.reject(/* @__PURE__ */ Error("no WebCrypto"));
-			return gc = e, gc;
+			return dm = e;
 		} catch {
 			throw Error("failed to load Crypto");
 		}
 	}
 }
-function yc(e, t) {
-	if (e.byteLength !== t.byteLength) throw Error("xor: different length inputs");
-	let n = new Uint8Array(e.byteLength);
-	for (let r = 0; r < e.byteLength; r++) n[r] = e[r] ^ t[r];
-	return n;
-}
 // node_modules/@hpke/common/esm/src/kdfs/hkdf.js
-var bc = /* @__PURE__ */ new Uint8Array([
+var mm = /* @__PURE__ */ new Uint8Array([
 	72,
 	80,
 	75,
@@ -3301,13 +3204,13 @@ var bc = /* @__PURE__ */ new Uint8Array([
 	118,
 	49
 ]);
-function xc(e) {
+function hm(e) {
 	return new Uint8Array(K(e));
 }
 function K(e) {
 	return e instanceof ArrayBuffer ? e : ArrayBuffer.isView(e) ? new Uint8Array(e.buffer, e.byteOffset, e.byteLength).slice().buffer : new Uint8Array(e).slice().buffer;
 }
-var Sc = class extends rc {
+var gm = class extends Tp {
 	constructor(e) {
 		super(), Object.defineProperty(this, "id", {
 			enumerable: !0,
@@ -3344,10 +3247,10 @@ var Sc = class extends rc {
 		this._suiteId = e;
 	}
 	buildLabeledIkm(e, t) {
-		return this._checkInit(), mc(bc, this._suiteId, e, t);
+		return this._checkInit(), lm(mm, this._suiteId, e, t);
 	}
 	buildLabeledInfo(e, t, n) {
-		return this._checkInit(), mc(new Uint8Array([n >> 8, n]), bc, this._suiteId, e, t);
+		return this._checkInit(), lm(new Uint8Array([n >> 8, n]), mm, this._suiteId, e, t);
 	}
 	async extract(e, t) {
 		await this._setup();
@@ -3361,7 +3264,7 @@ var Sc = class extends rc {
 	}
 	async expand(e, t, n) {
 		if (await this._setup(), n > 255 * this.hashSize) throw Error("Entropy limit reached");
-		let r = K(e), i = await this._api.importKey("raw", r, this.algHash, !1, ["sign"]), a = new Uint8Array(n), o = G, s = xc(t);
+		let r = K(e), i = await this._api.importKey("raw", r, this.algHash, !1, ["sign"]), a = new Uint8Array(n), o = G, s = hm(t);
 		for (let e = 1, t = 0; t < a.length; e++) {
 			let n = new Uint8Array(o.length + s.length + 1);
 			n.set(o), n.set(s, o.length), n[n.length - 1] = e, o = new Uint8Array(await this._api.sign("HMAC", i, n));
@@ -3389,7 +3292,7 @@ var Sc = class extends rc {
 	_checkInit() {
 		if (this._suiteId === G) throw Error("Not initialized. Call init()");
 	}
-}, Cc = class extends Sc {
+}, _m = class extends gm {
 	constructor() {
 		super(...arguments), Object.defineProperty(this, "id", {
 			enumerable: !0,
@@ -3412,7 +3315,9 @@ var Sc = class extends rc {
 			}
 		});
 	}
-}, wc = /* @__PURE__ */ new Uint8Array([
+}, 
+// node_modules/@hpke/common/esm/src/kems/dhkem.js
+vm = /* @__PURE__ */ new Uint8Array([
 	101,
 	97,
 	101,
@@ -3420,7 +3325,7 @@ var Sc = class extends rc {
 	112,
 	114,
 	107
-]), Tc = /* @__PURE__ */ new Uint8Array([
+]), ym = /* @__PURE__ */ new Uint8Array([
 	115,
 	104,
 	97,
@@ -3434,7 +3339,7 @@ var Sc = class extends rc {
 	114,
 	101,
 	116
-]), Ec = class {
+]), bm = class {
 	constructor(e, t, n) {
 		Object.defineProperty(this, "id", {
 			enumerable: !0,
@@ -3472,8 +3377,8 @@ var Sc = class extends rc {
 			writable: !0,
 			value: void 0
 		}), this.id = e, this._prim = t, this._kdf = n;
-		let r = new Uint8Array(uc);
-		r.set(pc(this.id, 2), 3), this._kdf.init(r);
+		let r = new Uint8Array(am);
+		r.set(cm(this.id, 2), 3), this._kdf.init(r);
 	}
 	async serializePublicKey(e) {
 		return await this._prim.serializePublicKey(e);
@@ -3495,57 +3400,59 @@ var Sc = class extends rc {
 	}
 	async deriveKeyPair(e) {
 		let t = K(e);
-		if (t.byteLength > 8192) throw new Us("Too long ikm");
+		if (t.byteLength > 8192) throw new fp("Too long ikm");
 		return await this._prim.deriveKeyPair(t);
 	}
 	async encap(e) {
 		let t;
-		t = e.ekm === void 0 ? await this.generateKeyPair() : fc(e.ekm) ? e.ekm : await this.deriveKeyPair(e.ekm);
+		t = e.ekm === void 0 ? await this.generateKeyPair() : sm(e.ekm) ? e.ekm : await this.deriveKeyPair(e.ekm);
 		let n = await this._prim.serializePublicKey(t.publicKey), r = await this._prim.serializePublicKey(e.recipientPublicKey), i = G, a = G, o = G;
 		try {
-			a = new Uint8Array(await this._prim.dh(t.privateKey, e.recipientPublicKey)), i = a;
+			i = a = new Uint8Array(await this._prim.dh(t.privateKey, e.recipientPublicKey));
 			let s = G;
 			if (e.senderKey !== void 0) {
-				let t = fc(e.senderKey) ? e.senderKey.privateKey : e.senderKey;
-				o = new Uint8Array(await this._prim.dh(t, e.recipientPublicKey)), i = mc(a, o), a.fill(0), o.fill(0);
-				let n = fc(e.senderKey) ? e.senderKey.publicKey : await this._prim.derivePublicKey(e.senderKey);
+				let t = sm(e.senderKey) ? e.senderKey.privateKey : e.senderKey;
+				o = new Uint8Array(await this._prim.dh(t, e.recipientPublicKey)), i = lm(a, o), a.fill(0), o.fill(0);
+				let n = sm(e.senderKey) ? e.senderKey.publicKey : await this._prim.derivePublicKey(e.senderKey);
 				s = new Uint8Array(await this._prim.serializePublicKey(n));
 			}
-			let c = mc(new Uint8Array(n), new Uint8Array(r), s);
+			let c = lm(new Uint8Array(n), new Uint8Array(r), s);
 			return {
 				enc: n,
 				sharedSecret: await this._generateSharedSecret(i, c)
 			};
 		} catch (e) {
-			throw new Ks(e);
+			throw new hp(e);
 		} finally {
 			i.fill(0), a.fill(0), o.fill(0);
 		}
 	}
 	async decap(e) {
-		let t = K(e.enc), n = await this._prim.deserializePublicKey(t), r = fc(e.recipientKey) ? e.recipientKey.privateKey : e.recipientKey, i = fc(e.recipientKey) ? e.recipientKey.publicKey : await this._prim.derivePublicKey(e.recipientKey), a = await this._prim.serializePublicKey(i), o = G, s = G, c = G;
+		let t = K(e.enc), n = await this._prim.deserializePublicKey(t), r = sm(e.recipientKey) ? e.recipientKey.privateKey : e.recipientKey, i = sm(e.recipientKey) ? e.recipientKey.publicKey : await this._prim.derivePublicKey(e.recipientKey), a = await this._prim.serializePublicKey(i), o = G, s = G, c = G;
 		try {
-			s = new Uint8Array(await this._prim.dh(r, n)), o = s;
+			o = s = new Uint8Array(await this._prim.dh(r, n));
 			let i = G;
-			e.senderPublicKey !== void 0 && (c = new Uint8Array(await this._prim.dh(r, e.senderPublicKey)), o = mc(s, c), s.fill(0), c.fill(0), i = new Uint8Array(await this._prim.serializePublicKey(e.senderPublicKey)));
-			let l = mc(new Uint8Array(t), new Uint8Array(a), i);
+			e.senderPublicKey !== void 0 && (c = new Uint8Array(await this._prim.dh(r, e.senderPublicKey)), o = lm(s, c), s.fill(0), c.fill(0), i = new Uint8Array(await this._prim.serializePublicKey(e.senderPublicKey)));
+			let l = lm(new Uint8Array(t), new Uint8Array(a), i);
 			return await this._generateSharedSecret(o, l);
 		} catch (e) {
-			throw new qs(e);
+			throw new gp(e);
 		} finally {
 			o.fill(0), s.fill(0), c.fill(0);
 		}
 	}
 	async _generateSharedSecret(e, t) {
-		let n = this._kdf.buildLabeledIkm(wc, e);
+		let n = this._kdf.buildLabeledIkm(vm, e);
 		try {
-			let e = this._kdf.buildLabeledInfo(Tc, t, this.secretSize);
+			let e = this._kdf.buildLabeledInfo(ym, t, this.secretSize);
 			return await this._kdf.extractAndExpand(G, n, e, this.secretSize);
 		} finally {
 			n.fill(0);
 		}
 	}
-}, Dc = ["deriveBits"], Oc = /* @__PURE__ */ new Uint8Array([
+}, 
+// node_modules/@hpke/common/esm/src/interfaces/dhkemPrimitives.js
+xm = ["deriveBits"], Sm = /* @__PURE__ */ new Uint8Array([
 	100,
 	107,
 	112,
@@ -3553,7 +3460,9 @@ var Sc = class extends rc {
 	112,
 	114,
 	107
-]), kc = /* @__PURE__ */ new Uint8Array([115, 107]), Ac = /* @__PURE__ */ new Uint8Array([
+]), Cm = /* @__PURE__ */ new Uint8Array([115, 107]), 
+// node_modules/@hpke/common/esm/src/kems/dhkemPrimitives/ecDhkemPrimitives.js
+wm = /* @__PURE__ */ new Uint8Array([
 	99,
 	97,
 	110,
@@ -3563,7 +3472,7 @@ var Sc = class extends rc {
 	97,
 	116,
 	101
-]), jc = {
+]), Tm = {
 	namedCurve: "P-256",
 	size: 32,
 	bitmask: 255,
@@ -3605,7 +3514,7 @@ var Sc = class extends rc {
 		32
 	]),
 	n: 115792089210356248762697446949407573529996955224135760342422259061068512044369n
-}, Mc = {
+}, Em = {
 	namedCurve: "P-384",
 	size: 48,
 	bitmask: 255,
@@ -3644,7 +3553,7 @@ var Sc = class extends rc {
 		48
 	]),
 	n: 39402006196394479212279040100143613805079739270465446667946905279627659399113263569398956308152294913554433653942643n
-}, Nc = {
+}, eh = {
 	namedCurve: "P-521",
 	size: 66,
 	bitmask: 1,
@@ -3684,22 +3593,22 @@ var Sc = class extends rc {
 	]),
 	n: 6864797660130609714981900799081393217269435300143305409394463459185543183397655394245057746333217197532963996371363321113864768612440380340372808892707005449n
 };
-function Pc(e, t) {
+function th(e, t) {
 	let n = new Uint8Array(t), r = e;
 	for (let e = t - 1; e >= 0; e--) n[e] = Number(r & 255n), r >>= 8n;
 	if (r !== 0n) throw Error("Invalid coordinate length");
 	return n;
 }
-function Fc(e, t) {
+function nh(e, t) {
 	for (let n = 0; n < e.length; n++) if (e[n] !== t[n]) return e[n] < t[n];
 	return !1;
 }
-function Ic(e) {
+function rh(e) {
 	let t = 0;
 	for (let n = 0; n < e.length; n++) t |= e[n];
 	return t === 0;
 }
-var Lc = class extends rc {
+var ih = class extends Tp {
 	constructor(e, t) {
 		super(), Object.defineProperty(this, "_hkdf", {
 			enumerable: !0,
@@ -3736,7 +3645,7 @@ var Lc = class extends rc {
 		try {
 			return await this._api.exportKey("raw", e);
 		} catch (e) {
-			throw new Ws(e);
+			throw new pp(e);
 		}
 	}
 	async deserializePublicKey(e) {
@@ -3744,7 +3653,7 @@ var Lc = class extends rc {
 		try {
 			return await this._importRawKey(K(e), !0);
 		} catch (e) {
-			throw new Gs(e);
+			throw new mp(e);
 		}
 	}
 	async serializePrivateKey(e) {
@@ -3752,9 +3661,9 @@ var Lc = class extends rc {
 		try {
 			let t = await this._api.exportKey("jwk", e);
 			if (!("d" in t)) throw Error("Not private key");
-			return hc(t.d).buffer;
+			return um(t.d).buffer;
 		} catch (e) {
-			throw new Ws(e);
+			throw new pp(e);
 		}
 	}
 	async deserializePrivateKey(e) {
@@ -3762,7 +3671,7 @@ var Lc = class extends rc {
 		try {
 			return await this._importRawKey(K(e), !1);
 		} catch (e) {
-			throw new Gs(e);
+			throw new mp(e);
 		}
 	}
 	async importKey(e, t, n) {
@@ -3772,32 +3681,32 @@ var Lc = class extends rc {
 			if (t instanceof ArrayBuffer) throw Error("Invalid jwk key format");
 			return await this._importJWK(t, n);
 		} catch (e) {
-			throw new Gs(e);
+			throw new mp(e);
 		}
 	}
 	async generateKeyPair() {
 		await this._setup();
 		try {
-			return await this._api.generateKey(this._alg, !0, Dc);
+			return await this._api.generateKey(this._alg, !0, xm);
 		} catch (e) {
-			throw new $s(e);
+			throw new Sp(e);
 		}
 	}
 	async deriveKeyPair(e) {
 		await this._setup();
 		try {
-			let t = K(e), n = await this._hkdf.labeledExtract(G, Oc, new Uint8Array(t)), r = Pc(this._curve.n, this._nSk), i;
+			let t = K(e), n = await this._hkdf.labeledExtract(G, Sm, new Uint8Array(t)), r = th(this._curve.n, this._nSk), i;
 			for (let e = 0; i === void 0; e++) {
 				if (e > 255) throw Error("Faild to derive a key pair");
-				let t = new Uint8Array(await this._hkdf.labeledExpand(n, Ac, pc(e, 1), this._nSk));
-				t[0] &= this._curve.bitmask, !Ic(t) && Fc(t, r) && (i = await this._deserializePkcs8Key(t)), t.fill(0);
+				let t = new Uint8Array(await this._hkdf.labeledExpand(n, wm, cm(e, 1), this._nSk));
+				t[0] &= this._curve.bitmask, !rh(t) && nh(t, r) && (i = await this._deserializePkcs8Key(t)), t.fill(0);
 			}
 			return {
 				privateKey: i,
 				publicKey: await this.derivePublicKey(i)
 			};
 		} catch (e) {
-			throw new Qs(e);
+			throw new xp(e);
 		}
 	}
 	async derivePublicKey(e) {
@@ -3808,11 +3717,11 @@ var Lc = class extends rc {
 			try {
 				n = await t.exportKey("jwk", e);
 			} catch {
-				n = await t.exportKey("jwk", await t.importKey("pkcs8", await t.exportKey("pkcs8", e), this._alg, !0, Dc));
+				n = await t.exportKey("jwk", await t.importKey("pkcs8", await t.exportKey("pkcs8", e), this._alg, !0, xm));
 			}
 			return delete n.d, delete n.key_ops, await t.importKey("jwk", n, this._alg, !0, []);
 		} catch (e) {
-			throw new Gs(e);
+			throw new mp(e);
 		}
 	}
 	async dh(e, t) {
@@ -3822,7 +3731,7 @@ var Lc = class extends rc {
 				public: t
 			}, e, this._nSk * 8);
 		} catch (e) {
-			throw new Ws(e);
+			throw new pp(e);
 		}
 	}
 	async _importRawKey(e, t) {
@@ -3837,32 +3746,33 @@ var Lc = class extends rc {
 			return await this._api.importKey("jwk", e, this._alg, !0, []);
 		}
 		if (e.d === void 0) throw Error("Invalid key: `d` not found");
-		return await this._api.importKey("jwk", e, this._alg, !0, Dc);
+		return await this._api.importKey("jwk", e, this._alg, !0, xm);
 	}
 	async _deserializePkcs8Key(e) {
 		let t = this._curve.pkcs8AlgId, n = new Uint8Array(t.length + e.length);
 		n.set(t, 0), n.set(e, t.length);
 		try {
-			return await this._api.importKey("pkcs8", n, this._alg, !0, Dc);
+			return await this._api.importKey("pkcs8", n, this._alg, !0, xm);
 		} finally {
 			n.fill(0);
 		}
 	}
-};
-// node_modules/@hpke/common/esm/src/kems/dhkemPrimitives/ec.js
-function Rc(e) {
-	switch (e) {
-		case ac.DhkemP256HkdfSha256: return jc;
-		case ac.DhkemP384HkdfSha384: return Mc;
-		case ac.DhkemP521HkdfSha512: return Nc;
-		default: throw new $s(`Unsupported KEM ID for Ec: ${e}`);
-	}
-}
-var zc = class extends Lc {
+}, ah = class extends ih {
 	constructor(e, t) {
-		super(Rc(e), t);
+		super((
+		// node_modules/@hpke/common/esm/src/kems/dhkemPrimitives/ec.js
+		function(e) {
+			switch (e) {
+				case em.DhkemP256HkdfSha256: return Tm;
+				case em.DhkemP384HkdfSha384: return Em;
+				case em.DhkemP521HkdfSha512: return eh;
+				default: throw new Sp(`Unsupported KEM ID for Ec: ${e}`);
+			}
+		})(e), t);
 	}
-}, Bc = class {
+}, 
+// node_modules/@hpke/common/esm/src/xCryptoKey.js
+oh = class {
 	constructor(e, t, n, r = []) {
 		Object.defineProperty(this, "key", {
 			enumerable: !0,
@@ -3891,7 +3801,9 @@ var zc = class extends Lc {
 			value: void 0
 		}), this.key = t, this.type = n, this.algorithm = { name: e }, this.usages = r, n === "public" && (this.usages = []);
 	}
-}, Vc = class {
+}, 
+// node_modules/@hpke/common/esm/src/kems/dhkemPrimitives/xCurve.js
+sh = class {
 	constructor(e, t, n, r) {
 		Object.defineProperty(this, "_algName", {
 			enumerable: !0,
@@ -3924,28 +3836,28 @@ var zc = class extends Lc {
 		try {
 			return Promise.resolve(e.key.buffer);
 		} catch (e) {
-			return Promise.reject(new Ws(e));
+			return Promise.reject(new pp(e));
 		}
 	}
 	async deserializePublicKey(e) {
 		try {
 			return await this._importRawKey(K(e), !0);
 		} catch (e) {
-			throw new Gs(e);
+			throw new mp(e);
 		}
 	}
 	serializePrivateKey(e) {
 		try {
 			return Promise.resolve(e.key.buffer);
 		} catch (e) {
-			return Promise.reject(new Ws(e));
+			return Promise.reject(new pp(e));
 		}
 	}
 	async deserializePrivateKey(e) {
 		try {
 			return await this._importRawKey(K(e), !1);
 		} catch (e) {
-			throw new Gs(e);
+			throw new mp(e);
 		}
 	}
 	async importKey(e, t, n) {
@@ -3954,7 +3866,7 @@ var zc = class extends Lc {
 			if (t instanceof ArrayBuffer) throw Error("Invalid jwk key format");
 			return await this._importJWK(t, n);
 		} catch (e) {
-			throw new Gs(e);
+			throw new mp(e);
 		}
 	}
 	async generateKeyPair() {
@@ -3963,250 +3875,238 @@ var zc = class extends Lc {
 			try {
 				e = this._curve.utils.randomSecretKey();
 			} catch {
-				let t = await vc(), n = new Uint8Array(this._nSk);
+				let t = await pm(), n = new Uint8Array(this._nSk);
 				t.getRandomValues(n), e = n;
 			}
-			let t = new Bc(this._algName, e, "private", Dc), n = this._curve.getPublicKey(e);
+			let t = new oh(this._algName, e, "private", xm), n = this._curve.getPublicKey(e);
 			return {
-				publicKey: new Bc(this._algName, n, "public"),
+				publicKey: new oh(this._algName, n, "public"),
 				privateKey: t
 			};
 		} catch (e) {
-			throw new $s(e);
+			throw new Sp(e);
 		}
 	}
 	async deriveKeyPair(e) {
 		try {
-			let t = K(e), n = await this._hkdf.labeledExtract(G.buffer, Oc, new Uint8Array(t)), r = await this._hkdf.labeledExpand(n, kc, G, this._nSk), i = new Bc(this._algName, new Uint8Array(r), "private", Dc);
+			let t = K(e), n = await this._hkdf.labeledExtract(G.buffer, Sm, new Uint8Array(t)), r = await this._hkdf.labeledExpand(n, Cm, G, this._nSk), i = new oh(this._algName, new Uint8Array(r), "private", xm);
 			return {
 				privateKey: i,
 				publicKey: await this.derivePublicKey(i)
 			};
 		} catch (e) {
-			throw new Qs(e);
+			throw new xp(e);
 		}
 	}
 	derivePublicKey(e) {
 		try {
 			let t = this._curve.getPublicKey(e.key);
-			return Promise.resolve(new Bc(this._algName, t, "public"));
+			return Promise.resolve(new oh(this._algName, t, "public"));
 		} catch (e) {
-			return Promise.reject(new Gs(e));
+			return Promise.reject(new mp(e));
 		}
 	}
 	dh(e, t) {
 		try {
 			return Promise.resolve(this._curve.getSharedSecret(e.key, t.key).buffer);
 		} catch (e) {
-			return Promise.reject(new Ws(e));
+			return Promise.reject(new pp(e));
 		}
 	}
 	_importRawKey(e, t) {
 		return new Promise((n, r) => {
-			t && e.byteLength !== this._nPk && r(/* @__PURE__ */ Error("Invalid length of the key")), !t && e.byteLength !== this._nSk && r(/* @__PURE__ */ Error("Invalid length of the key")), n(new Bc(this._algName, new Uint8Array(e), t ? "public" : "private", t ? [] : Dc));
+			t && e.byteLength !== this._nPk && r(/* @__PURE__ */ Error("Invalid length of the key")), !t && e.byteLength !== this._nSk && r(/* @__PURE__ */ Error("Invalid length of the key")), n(new oh(this._algName, new Uint8Array(e), t ? "public" : "private", t ? [] : xm));
 		});
 	}
 	_importJWK(e, t) {
 		return new Promise((n, r) => {
-			e.kty !== "OKP" && r(/* @__PURE__ */ Error(`Invalid kty: ${e.kty}`)), e.crv !== this._algName && r(/* @__PURE__ */ Error(`Invalid crv: ${e.crv}`)), t ? (e.d !== void 0 && r(/* @__PURE__ */ Error("Invalid key: `d` should not be set")), typeof e.x != "string" && r(/* @__PURE__ */ Error("Invalid key: `x` not found")), n(new Bc(this._algName, hc(e.x), "public"))) : (typeof e.d != "string" && r(/* @__PURE__ */ Error("Invalid key: `d` not found")), n(new Bc(this._algName, hc(e.d), "private", Dc)));
+			e.kty !== "OKP" && r(/* @__PURE__ */ Error(`Invalid kty: ${e.kty}`)), e.crv !== this._algName && r(/* @__PURE__ */ Error(`Invalid crv: ${e.crv}`)), t ? (e.d !== void 0 && r(/* @__PURE__ */ Error("Invalid key: `d` should not be set")), typeof e.x != "string" && r(/* @__PURE__ */ Error("Invalid key: `x` not found")), n(new oh(this._algName, um(e.x), "public"))) : (typeof e.d != "string" && r(/* @__PURE__ */ Error("Invalid key: `d` not found")), n(new oh(this._algName, um(e.d), "private", xm)));
 		});
 	}
-}, Hc = ["encrypt", "decrypt"];
-// node_modules/@hpke/common/esm/src/utils/noble.js
-function Uc(e) {
-	return e instanceof Uint8Array || ArrayBuffer.isView(e) && e.constructor.name === "Uint8Array";
-}
-function Wc(e, t = "") {
+}, 
+// node_modules/@hpke/common/esm/src/interfaces/aeadEncryptionContext.js
+ch = ["encrypt", "decrypt"];
+function lh(e, t = "") {
 	if (!Number.isSafeInteger(e) || e < 0) {
 		let n = t && `"${t}" `;
 		throw Error(`${n}expected integer >0, got ${e}`);
 	}
 }
-function Gc(e, t, n = "") {
-	let r = Uc(e), i = e?.length, a = t !== void 0;
+function uh(e, t, n = "") {
+	let r = e instanceof Uint8Array || ArrayBuffer.isView(e) && e.constructor.name === "Uint8Array", i = e?.length, a = t !== void 0;
 	if (!r || a && i !== t) {
 		let o = n && `"${n}" `, s = a ? ` of length ${t}` : "", c = r ? `length=${i}` : `type=${typeof e}`;
 		throw Error(o + "expected Uint8Array" + s + ", got " + c);
 	}
 	return e;
 }
-function Kc(e) {
-	if (typeof e == "bigint") {
-		if (!Xc(e)) throw Error("positive bigint expected, got " + e);
-	} else Wc(e);
-	return e;
-}
 (/* @__PURE__ */ new Uint8Array((/* @__PURE__ */ new Uint32Array([287454020])).buffer))[0];
-function qc(e) {
-	Gc(e);
-	let t = sc;
+function dh(e) {
+	uh(e);
+	let t = nm;
 	for (let n = e.length - 1; n >= 0; n--) t = t << 8n | BigInt(e[n]);
 	return t;
 }
-function Jc(e, t) {
-	Wc(t);
-	let n = BigInt(Kc(e)), r = new Uint8Array(t);
-	for (let e = 0; e < t; e++) r[e] = Number(n & 255n), n >>= 8n;
-	if (n !== 0n) throw Error("number too large");
-	return r;
-}
-function Yc(e) {
-	return Uint8Array.from(e);
-}
-function Xc(e) {
+function fh(e) {
 	return typeof e == "bigint" && 0n <= e;
 }
-function Zc(e, t, n) {
-	return Xc(e) && Xc(t) && Xc(n) && t <= e && e < n;
+function ph(e, t, n, r) {
+	if (!(fh(t) && fh(n) && fh(r) && n <= t && t < r)) throw Error("expected valid " + e + ": " + n + " <= n < " + r + ", got " + t);
 }
-function Qc(e, t, n, r) {
-	if (!Zc(t, n, r)) throw Error("expected valid " + e + ": " + n + " <= n < " + r + ", got " + t);
-}
-function $c(e = 32) {
-	return _c().getRandomValues(new Uint8Array(e));
+function mh(e = 32) {
+	return fm().getRandomValues(new Uint8Array(e));
 }
 // node_modules/@hpke/common/esm/src/curve/modular.js
-function el(e, t) {
+function hh(e, t) {
 	let n = e % t;
 	return n >= 0n ? n : t + n;
 }
-function tl(e, t, n) {
+function gh(e, t, n) {
 	let r = e;
-	for (; t-- > sc;) r *= r, r %= n;
+	for (; t-- > nm;) r *= r, r %= n;
 	return r;
 }
-// node_modules/@hpke/common/esm/src/curve/curve.js
-function nl(e, t) {
-	return function(n) {
-		let r = e(n);
-		return {
-			secretKey: r,
-			publicKey: t(r)
-		};
-	};
-}
 // node_modules/@hpke/common/esm/src/curve/montgomery.js
-function rl(e, t) {
-	return e + t - (t >> cc << cc);
-}
-function il(e) {
-	let t = 6n * e;
-	return (n, r, i) => {
-		let a = r + i, o = ((t + i - r) * n + r) % e;
-		return {
-			x_2: o,
-			x_3: a - o
-		};
-	};
-}
-function al(e) {
-	if (!e || typeof e != "object") throw Error("expected valid options object");
-	for (let t of ["adjustScalarBytes", "powPminus2"]) {
-		let n = typeof e[t];
-		if (n !== "function") throw Error(`param "${t}" is invalid: expected function, got ${n}`);
-	}
-	return Object.freeze({ ...e });
-}
-function ol(e) {
-	let { P: t, type: n, adjustScalarBytes: r, powPminus2: i, randomBytes: a } = al(e), o = n === "x25519";
-	if (!o && n !== "x448") throw Error("invalid type");
-	let s = a || $c, c = o ? 255 : 448, l = il(t), u = o ? 32 : 56, d = o ? 9n : 5n, f = o ? 121665n : 39081n, p = o ? lc ** 254n : lc ** 447n, m = p + (o ? 8n * lc ** 251n - cc : 4n * lc ** 445n - cc) + cc, h = (e) => el(e, t), g = _(d);
-	function _(e) {
-		return Jc(h(e), u);
-	}
-	let v = o ? (cc << 255n) - cc : sc;
-	function y(e) {
-		Gc(e, u, "uCoordinate");
-		let t = qc(e);
-		return o && (t &= v), h(t);
-	}
-	function b(e) {
-		return qc(r(Yc(Gc(e, u, "scalar"))));
-	}
-	let x = new Set(o ? [
-		sc,
-		cc,
-		t - cc,
-		325606250916557431795983626356110631294008115727848805560023387167927233504n,
-		39382357235489614581723060781553021112529911719440698176882885853963445705823n
-	] : [
-		sc,
-		cc,
-		t - cc
-	]);
-	function S(e, t) {
-		let n = y(t);
-		if (x.has(n)) throw Error("invalid private or public key received");
-		let r = T(n, b(e));
-		if (r === 0n) throw Error("invalid private or public key received");
-		return _(r);
-	}
-	let C = h(d);
-	function w(e) {
-		let t = T(C, b(e));
-		if (t === 0n) throw Error("invalid private or public key received");
-		return _(t);
-	}
-	let ee = w, te = S;
-	function T(e, n) {
-		Qc("u", e, sc, t), Qc("scalar", n, p, m);
-		let r = n, a = e, o = cc, s = sc, u = e, d = cc, g = r ^ r >> cc;
-		for (let e = c - 1; e >= 0; e--) {
-			let n = rl(t, g >> BigInt(e));
-			({x_2: o, x_3: u} = l(n, o, u)), {x_2: s, x_3: d} = l(n, s, d);
-			let r = o + s, i = h(r * r), c = o - s, p = h(c * c), m = i - p, _ = u + d, v = u - d, y = h(v * r), b = h(_ * c), x = y + b, S = y - b;
-			u = h(x * x), d = h(a * h(S * S)), o = h(i * p), s = h(m * (i + f * m));
-		}
-		let _ = rl(t, r);
-		({x_2: o, x_3: u} = l(_, o, u)), {x_2: s, x_3: d} = l(_, s, d);
-		let v = i(s);
-		return h(o * v);
-	}
-	let E = {
-		secretKey: u,
-		publicKey: u,
-		seed: u
-	}, ne = (e) => (e === void 0 && (e = s(u)), Gc(e, E.seed, "seed"), e), re = { randomSecretKey: ne };
-	return Object.freeze({
-		keygen: nl(ne, ee),
-		getSharedSecret: te,
-		getPublicKey: ee,
-		scalarMult: S,
-		scalarMultBase: w,
-		utils: re,
-		GuBytes: g.slice(),
-		lengths: E
-	});
+function _h(e, t) {
+	return e + t - (t >> rm << rm);
 }
 // node_modules/@hpke/common/esm/src/curve/x25519.js
-var sl = 1n, cl = 2n, ll = 3n, ul = 5n, dl = 57896044618658097711785492504343953926634992332820282019728792003956564819949n;
-function fl(e) {
-	let t = 10n, n = 80n, r = dl, i = e * e % r * e % r, a = tl(tl(i, cl, r) * i % r, sl, r) * e % r, o = tl(a, ul, r) * a % r, s = tl(o, t, r) * o % r, c = tl(s, 20n, r) * s % r, l = tl(c, 40n, r) * c % r;
-	return {
-		pow_p_5_8: tl(tl(tl(tl(l, n, r) * l % r, n, r) * l % r, t, r) * o % r, cl, r) * e % r,
-		b2: i
-	};
-}
-function pl(e) {
+var vh = 1n, yh = 2n, bh = 3n, xh = 5n, Sh = 57896044618658097711785492504343953926634992332820282019728792003956564819949n;
+function Ch(e) {
 	return e[0] &= 248, e[31] &= 127, e[31] |= 64, e;
 }
-var ml = /* @__PURE__ */ (() => {
-	let e = dl;
-	return ol({
+var wh = /* @__PURE__ */ (() => {
+	let e = Sh;
+	return function(e) {
+		let { P: t, type: n, adjustScalarBytes: r, powPminus2: i, randomBytes: a } = function(e) {
+			if (!e || typeof e != "object") throw Error("expected valid options object");
+			for (let t of ["adjustScalarBytes", "powPminus2"]) {
+				let n = typeof e[t];
+				if (n !== "function") throw Error(`param "${t}" is invalid: expected function, got ${n}`);
+			}
+			return Object.freeze({ ...e });
+		}(e), o = n === "x25519";
+		if (!o && n !== "x448") throw Error("invalid type");
+		let s = a || mh, c = o ? 255 : 448, l = function(e) {
+			let t = 6n * e;
+			return (n, r, i) => {
+				let a = r + i, o = ((t + i - r) * n + r) % e;
+				return {
+					x_2: o,
+					x_3: a - o
+				};
+			};
+		}(t), u = o ? 32 : 56, d = o ? 9n : 5n, f = o ? 121665n : 39081n, p = o ? im ** 254n : im ** 447n, m = p + (o ? 8n * im ** 251n - rm : 4n * im ** 445n - rm) + rm, h = (e) => hh(e, t), g = _(d);
+		function _(e) {
+			return function(e, t) {
+				lh(t);
+				let n = BigInt(function(e) {
+					if (typeof e == "bigint") {
+						if (!fh(e)) throw Error("positive bigint expected, got " + e);
+					} else lh(e);
+					return e;
+				}(e)), r = new Uint8Array(t);
+				for (let e = 0; e < t; e++) r[e] = Number(n & 255n), n >>= 8n;
+				if (n !== 0n) throw Error("number too large");
+				return r;
+			}(h(e), u);
+		}
+		let v = o ? (rm << 255n) - rm : nm;
+		function y(e) {
+			return dh(r(function(e) {
+				return Uint8Array.from(e);
+			}(uh(e, u, "scalar"))));
+		}
+		let b = new Set(o ? [
+			nm,
+			rm,
+			t - rm,
+			325606250916557431795983626356110631294008115727848805560023387167927233504n,
+			39382357235489614581723060781553021112529911719440698176882885853963445705823n
+		] : [
+			nm,
+			rm,
+			t - rm
+		]);
+		function x(e, t) {
+			let n = function(e) {
+				uh(e, u, "uCoordinate");
+				let t = dh(e);
+				return o && (t &= v), h(t);
+			}(t);
+			if (b.has(n)) throw Error("invalid private or public key received");
+			let r = w(n, y(e));
+			if (r === 0n) throw Error("invalid private or public key received");
+			return _(r);
+		}
+		let S = h(d);
+		function C(e) {
+			let t = w(S, y(e));
+			if (t === 0n) throw Error("invalid private or public key received");
+			return _(t);
+		}
+		function w(e, n) {
+			ph("u", e, nm, t), ph("scalar", n, p, m);
+			let r = rm, a = nm, o = e, s = rm, u = n ^ n >> rm;
+			for (let n = c - 1; n >= 0; n--) {
+				let i = _h(t, u >> BigInt(n));
+				({x_2: r, x_3: o} = l(i, r, o)), {x_2: a, x_3: s} = l(i, a, s);
+				let c = r + a, d = h(c * c), p = r - a, m = h(p * p), g = d - m, _ = o + s, v = o - s, y = h(v * c), b = h(_ * p), x = y + b, S = y - b;
+				o = h(x * x), s = h(e * h(S * S)), r = h(d * m), a = h(g * (d + f * g));
+			}
+			let d = _h(t, n);
+			({x_2: r, x_3: o} = l(d, r, o)), {x_2: a, x_3: s} = l(d, a, s);
+			let g = i(a);
+			return h(r * g);
+		}
+		let T = {
+			secretKey: u,
+			publicKey: u,
+			seed: u
+		}, E = (e) => (e === void 0 && (e = s(u)), uh(e, T.seed, "seed"), e);
+		return Object.freeze({
+			keygen: (
+			// node_modules/@hpke/common/esm/src/curve/curve.js
+			function(e, t) {
+				return function(n) {
+					let r = e(n);
+					return {
+						secretKey: r,
+						publicKey: t(r)
+					};
+				};
+			})(E, C),
+			getSharedSecret: x,
+			getPublicKey: C,
+			scalarMult: x,
+			scalarMultBase: C,
+			utils: { randomSecretKey: E },
+			GuBytes: g.slice(),
+			lengths: T
+		});
+	}({
 		P: e,
 		type: "x25519",
 		powPminus2: (t) => {
-			let { pow_p_5_8: n, b2: r } = fl(t);
-			return el(tl(n, ll, e) * r, e);
+			let { pow_p_5_8: n, b2: r } = function(e) {
+				let t = 10n, n = 80n, r = Sh, i = e * e % r * e % r, a = gh(gh(i, yh, r) * i % r, vh, r) * e % r, o = gh(a, xh, r) * a % r, s = gh(o, t, r) * o % r, c = gh(s, 20n, r) * s % r, l = gh(c, 40n, r) * c % r;
+				return {
+					pow_p_5_8: gh(gh(gh(gh(l, n, r) * l % r, n, r) * l % r, t, r) * o % r, yh, r) * e % r,
+					b2: i
+				};
+			}(t);
+			return hh(gh(n, bh, e) * r, e);
 		},
-		adjustScalarBytes: pl
+		adjustScalarBytes: Ch
 	});
-})(), hl = /* @__PURE__ */ n({
-	createKem: () => gl,
-	derivePublicKey: () => _l
+})(), 
+// src/lib/e2ee/x25519fallback.ts
+Th = /* @__PURE__ */ e({
+	createKem: () => Eh,
+	derivePublicKey: () => eg
 });
-function gl() {
-	let e = new Cc(), t = new Ec(ac.DhkemX25519HkdfSha256, new Vc("X25519", 32, ml, e), e);
+function Eh() {
+	let e = new _m(), t = new bm(em.DhkemX25519HkdfSha256, new sh("X25519", 32, wh, e), e);
 	return Object.assign(t, {
 		secretSize: 32,
 		encSize: 32,
@@ -4214,23 +4114,25 @@ function gl() {
 		privateKeySize: 32
 	});
 }
-var _l = async (e) => ml.getPublicKey(e), vl = Object.freeze, yl = 57896044618658097711785492504343953926634992332820282019728792003956564819949n, bl = 7237005577332262213973186563042994240857116359379907606001950938285454250989n, xl = 37095705934669439343138083508754565189542113879843219016388785533085940283555n, Sl = 15112221349535400772501151409588531511454012693041857206046113283949847762202n, Cl = 46316835694926478169428394003475163141307993866256225615783033603165251855960n, wl = yl - 1n, Tl = vl({
-	p: yl,
-	n: bl,
+var eg = async (e) => wh.getPublicKey(e), 
+// node_modules/@noble/ed25519/index.js
+tg = Object.freeze, ng = 57896044618658097711785492504343953926634992332820282019728792003956564819949n, rg = 7237005577332262213973186563042994240857116359379907606001950938285454250989n, ig = 37095705934669439343138083508754565189542113879843219016388785533085940283555n, ag = 15112221349535400772501151409588531511454012693041857206046113283949847762202n, og = 46316835694926478169428394003475163141307993866256225615783033603165251855960n, sg = ng - 1n, cg = tg({
+	p: ng,
+	n: rg,
 	h: 8n,
-	a: wl,
-	d: xl,
-	Gx: Sl,
-	Gy: Cl
-}), El = 32, Dl = (e) => e instanceof Uint8Array || ArrayBuffer.isView(e) && e.constructor.name === "Uint8Array" && e.BYTES_PER_ELEMENT === 1, Ol = (e, t, n = "") => {
-	if (Dl(e) && (t === void 0 || e.length === t)) return e;
-	let r = Dl(e), i = t === void 0 ? "" : ` of length ${t}`, a = r ? `length=${e.length}` : `type=${typeof e}`, o = (n ? `"${n}" ` : "") + "expected Uint8Array" + i + ", got " + a;
+	a: sg,
+	d: ig,
+	Gx: ag,
+	Gy: og
+}), lg = 32, ug = (e) => e instanceof Uint8Array || ArrayBuffer.isView(e) && e.constructor.name === "Uint8Array" && e.BYTES_PER_ELEMENT === 1, dg = (e, t, n = "") => {
+	if (ug(e) && (t === void 0 || e.length === t)) return e;
+	let r = ug(e), i = t === void 0 ? "" : ` of length ${t}`, a = r ? `length=${e.length}` : `type=${typeof e}`, o = (n ? `"${n}" ` : "") + "expected Uint8Array" + i + ", got " + a;
 	throw r ? RangeError(o) : TypeError(o);
-}, kl = (e, t = "", n) => Uint8Array.from(Ol(e, n, t)), Al = (e, t) => e.toString(16).padStart(t, "0"), jl = (e) => {
-	let t = "";
-	for (let n of Ol(e)) t += Al(n, 2);
-	return t;
-}, Ml = (e) => {
+}, fg = (e, t = "", n) => Uint8Array.from(dg(e, n, t)), pg = (e, t) => e.toString(16).padStart(t, "0"), mg = /* @__PURE__ */ Array.from({ length: 256 }, (e, t) => pg(t, 2)), hg = (e) => {
+	let t = [], n = "";
+	for (let r of dg(e)) t.push(mg[r]), t.length === 4096 && (n += t.join(""), t.length = 0);
+	return n + t.join("");
+}, gg = (e) => {
 	let t = "hex invalid";
 	if (typeof e != "string") throw TypeError(t);
 	if (e.length % 2 || !/^[\da-f]*$/i.test(e)) throw RangeError(t);
@@ -4240,25 +4142,33 @@ var _l = async (e) => ml.getPublicKey(e), vl = Object.freeze, yl = 5789604461865
 		n[t] = ((i & 15) + (i >> 6) * 9) * 16 + (a & 15) + (a >> 6) * 9;
 	}
 	return n;
-}, Nl = (...e) => {
+}, _g = (...e) => {
 	let t = 0;
-	for (let n of e) t += Ol(n).length;
+	for (let n of e) t += dg(n).length;
 	let n = new Uint8Array(t), r = 0;
 	for (let t of e) n.set(t, r), r += t.length;
 	return n;
-}, Pl = (e = El) => {
+}, vg = (e = lg) => {
+	if (typeof e != "number") throw TypeError("\"len\" expected number, got " + typeof e);
+	if (!Number.isSafeInteger(e) || e < 0) throw RangeError("\"len\" expected non-negative safe integer, got " + e);
 	let t = globalThis?.crypto;
 	if (typeof t?.getRandomValues != "function") throw Error("crypto.getRandomValues must be defined, consider polyfill");
 	return t.getRandomValues(new Uint8Array(e));
-}, Fl = (e, t, n, r = "bad number: out of range") => {
+}, yg = (e, t, n, r = "bad number: out of range") => {
 	if (typeof e != "bigint") throw TypeError(r);
 	if (t <= e && e < n) return e;
 	throw RangeError(r);
-}, q = (e, t = yl) => (e %= t) >= 0n ? e : t + e, Il = (1n << 255n) - 1n, J = (e) => {
+}, bg = (e, t) => {
+	if (typeof e != "boolean") throw TypeError(`"${t}" expected boolean, got type=${typeof e}`);
+	return e;
+}, q = (e, t = ng) => {
+	if (typeof e != "bigint" || typeof t != "bigint") throw TypeError("mod: expected bigint");
+	return (e %= t) >= 0n ? e : t + e;
+}, xg = (1n << 255n) - 1n, J = (e) => {
 	if (e < 0n) throw RangeError("negative coordinate");
-	let t = (e >> 255n) * 19n + (e & Il);
-	return t = (t >> 255n) * 19n + (t & Il), t % yl;
-}, Ll = (e) => q(e, bl), Rl = (e, t) => {
+	let t = (e >> 255n) * 19n + (e & xg);
+	return (t = (t >> 255n) * 19n + (t & xg)) % ng;
+}, Sg = (e) => q(e, rg), Cg = (e, t) => {
 	if (e === 0n) throw Error("invert: expected non-zero number");
 	if (t <= 1n) throw Error("invert: expected modulus > 1, got " + t);
 	let n = q(e, t), r = t, i = 0n, a = 1n;
@@ -4268,14 +4178,14 @@ var _l = async (e) => ml.getPublicKey(e), vl = Object.freeze, yl = 5789604461865
 	}
 	if (r !== 1n) throw Error("invert: does not exist");
 	return q(i, t);
-}, zl = (e) => {
-	let t = cu[e];
+}, wg = (e) => {
+	let t = S_[e];
 	if (typeof t != "function") throw Error("hashes." + e + " not set");
 	return t;
-}, Bl = async (e, ...t) => Ol(await zl(e)(Nl(...t)), 64, "digest"), Vl = (e) => {
-	if (e instanceof Ul) return e;
+}, Tg = async (...e) => dg(await wg("sha512Async")(_g(...e)), 64, "digest"), Eg = (e) => {
+	if (e instanceof n_) return e;
 	throw TypeError("Point expected");
-}, Hl = 2n ** 256n, Ul = class e {
+}, e_ = 2n ** 256n, t_ = 2n * ng, n_ = class e {
 	static BASE;
 	static ZERO;
 	X;
@@ -4283,28 +4193,31 @@ var _l = async (e) => ml.getPublicKey(e), vl = Object.freeze, yl = 5789604461865
 	Z;
 	T;
 	constructor(e, t, n, r) {
-		let i = Hl;
-		this.X = Fl(e, 0n, i), this.Y = Fl(t, 0n, i), this.Z = Fl(n, 1n, i), this.T = Fl(r, 0n, i), vl(this);
+		let i = e_;
+		if (this.X = yg(e, 0n, i), this.Y = yg(t, 0n, i), this.Z = yg(n, 1n, i), n === ng || n === t_) throw RangeError("bad point: projective Z is zero modulo p");
+		this.T = yg(r, 0n, i), tg(this);
 	}
 	static CURVE() {
-		return Tl;
+		return cg;
 	}
 	static fromAffine(t) {
 		return new e(t.x, t.y, 1n, J(t.x * t.y));
 	}
 	static fromBytes(t, n = !1) {
-		let r = kl(t, "point", El), i = r[31];
+		let r = fg(t, "point", lg);
+		bg(n, "zip215");
+		let i = r[31];
 		r[31] = i & -129;
-		let a = ql(r);
-		n || Fl(a, 0n, yl);
-		let o = J(a * a), { isValid: s, value: c } = Zl(q(o - 1n), J(xl * o + 1n));
+		let a = o_(r);
+		n || yg(a, 0n, ng);
+		let o = J(a * a), { isValid: s, value: c } = u_(q(o - 1n), J(ig * o + 1n));
 		if (!s) throw Error("bad point: y not sqrt");
 		let l = !!(i & 128);
 		if (!n && c === 0n && l) throw Error("bad point: x==0, isLastByteOdd");
 		return l !== !!(c & 1n) && (c = q(-c)), new e(c, a, 1n, J(c * a));
 	}
 	static fromHex(t, n) {
-		return e.fromBytes(Ml(t), n);
+		return e.fromBytes(gg(t), n);
 	}
 	get x() {
 		return this.toAffine().x;
@@ -4313,7 +4226,7 @@ var _l = async (e) => ml.getPublicKey(e), vl = Object.freeze, yl = 5789604461865
 		return this.toAffine().y;
 	}
 	assertValidity() {
-		let e = wl, t = xl, n = this;
+		let e = sg, t = ig, n = this;
 		if (n.is0()) throw Error("bad point: ZERO");
 		let { X: r, Y: i, Z: a, T: o } = n, s = J(r * r), c = J(i * i), l = J(a * a), u = J(l * l);
 		if (J(l * (J(s * e) + c)) !== q(u + J(t * J(s * c)))) throw Error("bad point: equation left != right (1)");
@@ -4321,31 +4234,31 @@ var _l = async (e) => ml.getPublicKey(e), vl = Object.freeze, yl = 5789604461865
 		return this;
 	}
 	equals(e) {
-		let { X: t, Y: n, Z: r } = this, { X: i, Y: a, Z: o } = Vl(e);
+		let { X: t, Y: n, Z: r } = this, { X: i, Y: a, Z: o } = Eg(e);
 		return J(t * o) === J(i * r) && J(n * o) === J(a * r);
 	}
 	is0() {
-		return this.equals(Gl);
+		return this.equals(i_);
 	}
 	negate() {
 		return new e(q(-this.X), this.Y, this.Z, q(-this.T));
 	}
 	double() {
-		let { X: t, Y: n, Z: r } = this, i = wl, a = J(t * t), o = J(n * n), s = J(2n * r * r), c = J(i * a), l = q(t + n), u = q(J(l * l) - a - o), d = q(c + o), f = q(d - s), p = q(c - o), m = J(u * f), h = J(d * p), g = J(u * p), _ = J(f * d);
+		let { X: t, Y: n, Z: r } = this, i = sg, a = J(t * t), o = J(n * n), s = J(2n * r * r), c = J(i * a), l = q(t + n), u = q(J(l * l) - a - o), d = q(c + o), f = q(d - s), p = q(c - o), m = J(u * f), h = J(d * p), g = J(u * p), _ = J(f * d);
 		return new e(m, h, _, g);
 	}
 	add(t) {
-		let { X: n, Y: r, Z: i, T: a } = this, { X: o, Y: s, Z: c, T: l } = Vl(t), u = wl, d = xl, f = J(n * o), p = J(r * s), m = J(J(a * d) * l), h = J(i * c), g = q(J(q(n + r) * q(o + s)) - f - p), _ = q(h - m), v = q(h + m), y = q(p - J(u * f)), b = J(g * _), x = J(v * y), S = J(g * y), C = J(_ * v);
+		let { X: n, Y: r, Z: i, T: a } = this, { X: o, Y: s, Z: c, T: l } = Eg(t), u = sg, d = ig, f = J(n * o), p = J(r * s), m = J(J(a * d) * l), h = J(i * c), g = q(J(q(n + r) * q(o + s)) - f - p), _ = q(h - m), v = q(h + m), y = q(p - J(u * f)), b = J(g * _), x = J(v * y), S = J(g * y), C = J(_ * v);
 		return new e(b, x, C, S);
 	}
 	subtract(e) {
-		return this.add(Vl(e).negate());
+		return this.add(Eg(e).negate());
 	}
 	multiply(e, t = !0) {
-		if (!t && e === 0n || (Fl(e, 1n, bl), !t && this.is0())) return Gl;
+		if (bg(t, "safe"), !t && e === 0n || (yg(e, 1n, rg), !t && this.is0())) return i_;
 		if (e === 1n) return this;
-		if (this.equals(Wl)) return mu(e).p;
-		let n = Gl, r = Wl, i = this;
+		if (this.equals(r_)) return e1(e).p;
+		let n = i_, r = r_, i = this;
 		for (let a = 0; t ? a < 256 : e > 0n; a++) e & 1n ? n = n.add(i) : t && (r = r.add(i)), i = i.double(), e >>= 1n;
 		return n;
 	}
@@ -4354,11 +4267,11 @@ var _l = async (e) => ml.getPublicKey(e), vl = Object.freeze, yl = 5789604461865
 	}
 	toAffine() {
 		let { X: e, Y: t, Z: n } = this;
-		if (this.equals(Gl)) return {
+		if (this.equals(i_)) return {
 			x: 0n,
 			y: 1n
 		};
-		let r = Rl(n, yl);
+		let r = Cg(n, ng);
 		if (J(n * r) !== 1n) throw Error("invalid inverse");
 		return {
 			x: J(e * r),
@@ -4366,11 +4279,11 @@ var _l = async (e) => ml.getPublicKey(e), vl = Object.freeze, yl = 5789604461865
 		};
 	}
 	toBytes() {
-		let { x: e, y: t } = this.toAffine(), n = Kl(t);
+		let { x: e, y: t } = this.toAffine(), n = a_(t);
 		return n[31] |= e & 1n ? 128 : 0, n;
 	}
 	toHex() {
-		return jl(this.toBytes());
+		return hg(this.toBytes());
 	}
 	clearCofactor() {
 		return this.multiply(8n, !1);
@@ -4379,27 +4292,27 @@ var _l = async (e) => ml.getPublicKey(e), vl = Object.freeze, yl = 5789604461865
 		return this.clearCofactor().is0();
 	}
 	isTorsionFree() {
-		return this.multiply(bl / 2n, !1).double().add(this).is0();
+		return this.multiply(rg / 2n, !1).double().add(this).is0();
 	}
-}, Wl = new Ul(Sl, Cl, 1n, q(Sl * Cl)), Gl = new Ul(0n, 1n, 1n, 0n);
-Ul.BASE = Wl, Ul.ZERO = Gl;
-var Kl = (e) => Ml(Al(Fl(e, 0n, Hl), 64)).reverse(), ql = (e) => BigInt("0x" + jl(Uint8Array.from(Ol(e)).reverse())), Jl = (e, t) => {
+}, r_ = new n_(ag, og, 1n, q(ag * og)), i_ = new n_(0n, 1n, 1n, 0n);
+n_.BASE = r_, n_.ZERO = i_;
+var a_ = (e) => gg(pg(yg(e, 0n, e_), 64)).reverse(), o_ = (e) => BigInt("0x" + hg(Uint8Array.from(dg(e)).reverse())), s_ = (e, t) => {
 	let n = e;
 	for (; t-- > 0;) n = J(n * n);
 	return n;
-}, Yl = (e) => {
-	let t = J(J(e * e) * e), n = J(Jl(J(Jl(t, 2) * t), 1) * e), r = J(Jl(n, 5) * n), i = J(Jl(r, 10) * r), a = J(Jl(i, 20) * i), o = J(Jl(a, 40) * a);
-	return J(Jl(J(Jl(J(Jl(J(Jl(o, 80) * o), 80) * o), 10) * r), 2) * e);
-}, Xl = 19681161376707505956807079304988542015446066515923890162744021073123829784752n, Zl = (e, t) => {
-	let n = J(t * J(t * t)), r = J(e * J(n * Yl(J(e * J(J(n * n) * t))))), i = J(t * J(r * r)), a = r, o = J(r * Xl), s = i === e, c = i === q(-e), l = i === q(-e * Xl);
+}, c_ = (e) => {
+	let t = J(J(e * e) * e), n = J(s_(J(s_(t, 2) * t), 1) * e), r = J(s_(n, 5) * n), i = J(s_(r, 10) * r), a = J(s_(i, 20) * i), o = J(s_(a, 40) * a);
+	return J(s_(J(s_(J(s_(J(s_(o, 80) * o), 80) * o), 10) * r), 2) * e);
+}, l_ = 19681161376707505956807079304988542015446066515923890162744021073123829784752n, u_ = (e, t) => {
+	let n = J(t * J(t * t)), r = J(e * J(n * c_(J(e * J(J(n * n) * t))))), i = J(t * J(r * r)), a = r, o = J(r * l_), s = i === e, c = i === q(-e), l = i === q(-e * l_);
 	return s && (r = a), (c || l) && (r = o), (q(r) & 1n) == 1n && (r = q(-r)), {
 		isValid: s || c,
 		value: r
 	};
-}, Ql = (e) => Ll(ql(e)), $l = (e) => {
-	let t = kl(e), n = t.slice(0, 32);
+}, d_ = (e) => Sg(o_(e)), f_ = (e) => {
+	let t = fg(e), n = t.slice(0, 32);
 	n[0] &= 248, n[31] &= 127, n[31] |= 64;
-	let r = t.slice(32), i = Ql(n), a = Wl.multiply(i);
+	let r = t.slice(32), i = d_(n), a = r_.multiply(i);
 	return {
 		head: n,
 		prefix: r,
@@ -4407,77 +4320,101 @@ var Kl = (e) => Ml(Al(Fl(e, 0n, Hl), 64)).reverse(), ql = (e) => BigInt("0x" + j
 		point: a,
 		pointBytes: a.toBytes()
 	};
-}, eu = (e) => Bl("sha512Async", Ol(e, El, "secretKey")).then($l), tu = (e) => eu(e).then((e) => e.pointBytes), nu = async (e) => e[1](await Bl("sha512Async", e[0])), ru = (e, t, n) => {
-	let { pointBytes: r, scalar: i } = e, a = Ql(t), o = Wl.multiply(a).toBytes();
-	return [Nl(o, r, n), (e) => {
-		let t = Ll(a + Ql(e) * i);
-		return Ol(Nl(o, Kl(t)), 64);
-	}];
-}, iu = async (e, t) => {
-	let n = kl(e, "message"), r = await eu(t);
-	return nu(ru(r, await Bl("sha512Async", r.prefix, n), n));
-}, au = (e) => {
-	if (typeof e != "object" || !e) throw TypeError("expected valid options object");
-	return e.zip215 ?? !0;
-}, ou = (e, t, n, r) => {
-	e = Ol(e, 64, "signature"), t = Ol(t, void 0, "message"), n = Ol(n, El, "publicKey");
-	let i = au(r), a = e.subarray(0, El), o = ql(e.subarray(El, 64)), s, c, l, u = Uint8Array.of(), d = !1;
+}, p_ = (e) => Tg(dg(e, lg, "secretKey")).then(f_), m_ = async ({ input: e, finish: t }) => t(await Tg(e)), h_ = (e, t, n) => {
+	let { pointBytes: r, scalar: i } = e, a = d_(t), o = r_.multiply(a).toBytes();
+	return {
+		input: _g(o, r, n),
+		finish: (e) => {
+			let t = Sg(a + d_(e) * i);
+			return dg(_g(o, a_(t)), 64);
+		}
+	};
+}, g_ = async (e, t) => {
+	let n = fg(e, "message"), r = await p_(t);
+	return m_(h_(r, await Tg(r.prefix, n), n));
+}, __ = (e, t) => Object.prototype.hasOwnProperty.call(e, t), v_ = (e, t) => {
+	if (__(e, t)) return e[t];
+	if (t in e) {
+		for (let n = Object.getPrototypeOf(e); n !== null; n = Object.getPrototypeOf(n)) if (__(n, t)) {
+			if (n === Object.prototype) return;
+			throw TypeError(`"${t}" option must be an own property`);
+		}
+	}
+}, y_ = (e) => {
+	if (typeof e != "object" || !e || Array.isArray(e) || ArrayBuffer.isView(e) || Object.prototype.toString.call(e) !== "[object Object]") throw TypeError("expected valid options object");
+	let t = v_(e, "zip215");
+	return t === void 0 || bg(t, "zip215");
+}, b_ = (e, t, n, r) => {
+	e = fg(e, "signature", 64), t = dg(t, void 0, "message"), n = fg(n, "publicKey", lg);
+	let i = y_(r), a = e.subarray(0, lg), o = o_(e.subarray(lg, 64)), s, c, l;
 	try {
-		s = Ul.fromBytes(n, i), c = Ul.fromBytes(a, i), l = Wl.multiply(o, !1), u = Nl(a, n, t), d = !0;
-	} catch {}
-	return [u, (e) => {
-		if (!d || !i && s.isSmallOrder()) return !1;
-		let t = Ql(e);
-		return c.add(s.multiply(t, !1)).subtract(l).clearCofactor().is0();
-	}];
-}, su = async (e, t, n, r = {}) => nu(ou(e, t, n, r)), cu = {
+		s = n_.fromBytes(n, i), c = n_.fromBytes(a, i), l = r_.multiply(o, !1);
+	} catch {
+		return {
+			input: Uint8Array.of(),
+			finish: () => !1
+		};
+	}
+	return {
+		input: _g(a, n, t),
+		finish: (e) => {
+			if (!i && s.isSmallOrder()) return !1;
+			let t = d_(e);
+			return c.add(s.multiply(t, !1)).subtract(l).clearCofactor().is0();
+		}
+	};
+}, x_ = async (e, t, n, r = {}) => m_(b_(e, t, n, r)), S_ = {
 	sha512Async: async (e) => {
 		let t = globalThis?.crypto?.subtle;
 		if (!t) throw Error("crypto.subtle must be defined, consider polyfill");
-		return new Uint8Array(await t.digest("SHA-512", Nl(e)));
+		return new Uint8Array(await t.digest("SHA-512", _g(e)));
 	},
 	sha512: void 0
-}, lu = (e) => Ol(e === void 0 ? Pl() : e, El, "seed"), uu = async (e) => {
-	let t = lu(e);
+}, C_ = async (e) => {
+	let t = dg(e === void 0 ? vg() : e, lg, "seed");
 	return {
 		secretKey: t,
-		publicKey: await tu(t)
+		publicKey: await ((e) => p_(e).then((e) => e.pointBytes))(t)
 	};
-}, du = () => {
-	let e = [], t = Wl, n;
+}, w_ = () => {
+	let e = [], t = r_, n;
 	for (let r = 0; r < 33; r++) {
 		n = t, e.push(n);
 		for (let r = 1; r < 128; r++) n = n.add(t), e.push(n);
 		t = n.double();
 	}
 	return e;
-}, fu = void 0, pu = (e, t) => {
+}, T_, E_ = (e, t) => {
 	let n = t.negate();
 	return e ? n : t;
-}, mu = (e) => {
-	let t = fu ||= du(), n = Gl, r = Wl;
+}, e1 = (e) => {
+	let t = T_ ??= w_(), n = i_, r = r_;
 	for (let i = 0; i < 33; i++) {
 		let a = Number(e & 255n);
 		e >>= 8n, a > 128 && (a -= 256, e += 1n);
 		let o = i * 128, s = o + Math.abs(a) - 1, c = i % 2 != 0, l = a < 0;
-		a === 0 ? r = r.add(pu(c, t[o])) : n = n.add(pu(l, t[s]));
+		a === 0 ? r = r.add(E_(c, t[o])) : n = n.add(E_(l, t[s]));
 	}
 	if (e !== 0n) throw Error("invalid wnaf");
 	return {
 		p: n,
 		f: r
 	};
-}, hu = /* @__PURE__ */ n({ ed25519: () => gu }), gu = {
+}, 
+// src/lib/ed25519fallback.ts
+t1 = /* @__PURE__ */ e({ ed25519: () => n1 }), n1 = {
 	async keygen() {
-		let { publicKey: e, secretKey: t } = await uu();
+		let { publicKey: e, secretKey: t } = await C_();
 		return {
 			publicKey: e,
 			signKey: t
 		};
 	},
-	sign: (e, t) => iu(t, e),
-	verify: (e, t, n) => su(n, t, e, { zip215: !1 })
-}, _u = (e) => e, vu = {
+	sign: (e, t) => g_(t, e),
+	verify: (e, t, n) => x_(n, t, e, { zip215: !1 })
+}, 
+// src/lib/ed25519.ts
+r1 = (e) => e, i1 = {
 	async keygen() {
 		let { publicKey: e, privateKey: t } = await crypto.subtle.generateKey("Ed25519", !0, ["sign", "verify"]);
 		return {
@@ -4486,22 +4423,24 @@ var Kl = (e) => Ml(Al(Fl(e, 0n, Hl), 64)).reverse(), ql = (e) => BigInt("0x" + j
 		};
 	},
 	async sign(e, t) {
-		let n = await crypto.subtle.importKey("pkcs8", _u(e), "Ed25519", !1, ["sign"]);
-		return new Uint8Array(await crypto.subtle.sign("Ed25519", n, _u(t)));
+		let n = await crypto.subtle.importKey("pkcs8", r1(e), "Ed25519", !1, ["sign"]);
+		return new Uint8Array(await crypto.subtle.sign("Ed25519", n, r1(t)));
 	},
 	async verify(e, t, n) {
-		let r = await crypto.subtle.importKey("raw", _u(e), "Ed25519", !1, ["verify"]);
-		return crypto.subtle.verify("Ed25519", r, _u(n), _u(t));
+		let r = await crypto.subtle.importKey("raw", r1(e), "Ed25519", !1, ["verify"]);
+		return crypto.subtle.verify("Ed25519", r, r1(n), r1(t));
 	}
-}, yu;
-async function bu() {
-	let { publicKey: e, signKey: t } = await vu.keygen();
-	return vu.verify(e, e, await vu.sign(t, e));
+}, a1;
+async function o1() {
+	let { publicKey: e, signKey: t } = await i1.keygen();
+	return i1.verify(e, e, await i1.sign(t, e));
 }
-async function xu() {
-	return yu ??= bu().catch(() => !1), await yu ? vu : (await hu).ed25519;
+async function s1() {
+	return await (a1 ??= o1().catch(() => !1)) ? i1 : (await t1).ed25519;
 }
-var Su = async (...e) => (await xu()).verify(...e), Cu = class extends rc {
+var c1 = async (...e) => (await s1()).verify(...e), 
+// node_modules/@hpke/core/esm/src/aeads/aesGcm.js
+l1 = class extends Tp {
 	constructor(e) {
 		super(), Object.defineProperty(this, "_rawKey", {
 			enumerable: !0,
@@ -4540,15 +4479,15 @@ var Su = async (...e) => (await xu()).verify(...e), Cu = class extends rc {
 		new Uint8Array(this._rawKey).fill(0), this._key = e;
 	}
 	async _importKey(e) {
-		return await this._api.importKey("raw", e, { name: "AES-GCM" }, !0, Hc);
+		return await this._api.importKey("raw", e, { name: "AES-GCM" }, !0, ch);
 	}
-}, wu = class {
+}, u1 = class {
 	constructor() {
 		Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: oc.Aes128Gcm
+			value: tm.Aes128Gcm
 		}), Object.defineProperty(this, "keySize", {
 			enumerable: !0,
 			configurable: !0,
@@ -4567,15 +4506,15 @@ var Su = async (...e) => (await xu()).verify(...e), Cu = class extends rc {
 		});
 	}
 	createEncryptionContext(e) {
-		return new Cu(e);
+		return new l1(e);
 	}
-}, Tu = class extends wu {
+}, d1 = class extends u1 {
 	constructor() {
 		super(...arguments), Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: oc.Aes256Gcm
+			value: tm.Aes256Gcm
 		}), Object.defineProperty(this, "keySize", {
 			enumerable: !0,
 			configurable: !0,
@@ -4593,13 +4532,15 @@ var Su = async (...e) => (await xu()).verify(...e), Cu = class extends rc {
 			value: 16
 		});
 	}
-}, Eu = class {
+}, 
+// node_modules/@hpke/core/esm/src/aeads/exportOnly.js
+f1 = class {
 	constructor() {
 		Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: oc.ExportOnly
+			value: tm.ExportOnly
 		}), Object.defineProperty(this, "keySize", {
 			enumerable: !0,
 			configurable: !0,
@@ -4618,21 +4559,21 @@ var Su = async (...e) => (await xu()).verify(...e), Cu = class extends rc {
 		});
 	}
 	createEncryptionContext(e) {
-		throw new $s("Export only");
+		throw new Sp("Export only");
 	}
 };
 // node_modules/@hpke/core/esm/src/utils/emitNotSupported.js
-function Du() {
+function p1() {
 	return new Promise((e, t) => {
-		t(new $s("Not supported"));
+		t(new Sp("Not supported"));
 	});
 }
 // node_modules/@hpke/core/esm/src/exporterContext.js
-var Ou = new Uint8Array([
+var m1 = new Uint8Array([
 	115,
 	101,
 	99
-]), ku = class {
+]), h1 = class {
 	constructor(e, t, n) {
 		Object.defineProperty(this, "_api", {
 			enumerable: !0,
@@ -4652,21 +4593,21 @@ var Ou = new Uint8Array([
 		}), this._api = e, this._kdf = t, this.exporterSecret = n;
 	}
 	async seal(e, t) {
-		return await Du();
+		return await p1();
 	}
 	async open(e, t) {
-		return await Du();
+		return await p1();
 	}
 	async export(e, t) {
 		let n = K(e);
-		if (n.byteLength > 8192) throw new Us("Too long exporter context");
+		if (n.byteLength > 8192) throw new fp("Too long exporter context");
 		try {
-			return await this._kdf.labeledExpand(this.exporterSecret, Ou, new Uint8Array(n), t);
+			return await this._kdf.labeledExpand(this.exporterSecret, m1, new Uint8Array(n), t);
 		} catch (e) {
-			throw new Js(e);
+			throw new _p(e);
 		}
 	}
-}, Au = class extends ku {}, ju = class extends ku {
+}, g1 = class extends h1 {}, _1 = class extends h1 {
 	constructor(e, t, n, r) {
 		super(e, t, n), Object.defineProperty(this, "enc", {
 			enumerable: !0,
@@ -4675,7 +4616,9 @@ var Ou = new Uint8Array([
 			value: void 0
 		}), this.enc = r;
 	}
-}, Mu = class extends ku {
+}, 
+// node_modules/@hpke/core/esm/src/encryptionContext.js
+v1 = class extends h1 {
 	constructor(e, t, n) {
 		if (super(e, t, n.exporterSecret), Object.defineProperty(this, "_aead", {
 			enumerable: !0,
@@ -4712,97 +4655,104 @@ var Ou = new Uint8Array([
 		};
 	}
 	computeNonce(e) {
-		let t = pc(e.seq, e.baseNonce.byteLength);
-		return yc(e.baseNonce, t).buffer;
+		let t = cm(e.seq, e.baseNonce.byteLength);
+		return function(e, t) {
+			if (e.byteLength !== t.byteLength) throw Error("xor: different length inputs");
+			let n = new Uint8Array(e.byteLength);
+			for (let r = 0; r < e.byteLength; r++) n[r] = e[r] ^ t[r];
+			return n;
+		}(e.baseNonce, t).buffer;
 	}
 	incrementSeq(e) {
-		if (e.seq > 2 ** 53 - 1) throw new Zs("Message limit reached");
+		if (e.seq > 2 ** 53 - 1) throw new bp("Message limit reached");
 		e.seq += 1;
 	}
-}, Nu = function(e, t, n, r) {
+}, 
+// node_modules/@hpke/core/esm/src/mutex.js
+y1 = function(e, t, n, r) {
 	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
 	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
 	return n === "m" ? r : n === "a" ? r.call(e) : r ? r.value : t.get(e);
-}, Pu = function(e, t, n, r, i) {
+}, b1 = function(e, t, n, r, i) {
 	if (r === "m") throw TypeError("Private method is not writable");
 	if (r === "a" && !i) throw TypeError("Private accessor was defined without a setter");
 	if (typeof t == "function" ? e !== t || !i : !t.has(e)) throw TypeError("Cannot write private member to an object whose class did not declare it");
 	return r === "a" ? i.call(e, n) : i ? i.value = n : t.set(e, n), n;
-}, Fu, Iu = class {
+}, x1, S1 = class {
 	constructor() {
-		Fu.set(this, Promise.resolve());
+		x1.set(this, Promise.resolve());
 	}
 	async lock() {
 		let e, t = new Promise((t) => {
 			e = t;
-		}), n = Nu(this, Fu, "f");
-		return Pu(this, Fu, t, "f"), await n, e;
+		}), n = y1(this, x1, "f");
+		return b1(this, x1, t, "f"), await n, e;
 	}
 };
-Fu = /* @__PURE__ */ new WeakMap();
+x1 = /* @__PURE__ */ new WeakMap();
 // node_modules/@hpke/core/esm/src/recipientContext.js
-var Lu = function(e, t, n, r) {
+var C1 = function(e, t, n, r) {
 	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
 	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
 	return n === "m" ? r : n === "a" ? r.call(e) : r ? r.value : t.get(e);
-}, Ru = function(e, t, n, r, i) {
+}, w1 = function(e, t, n, r, i) {
 	if (r === "m") throw TypeError("Private method is not writable");
 	if (r === "a" && !i) throw TypeError("Private accessor was defined without a setter");
 	if (typeof t == "function" ? e !== t || !i : !t.has(e)) throw TypeError("Cannot write private member to an object whose class did not declare it");
 	return r === "a" ? i.call(e, n) : i ? i.value = n : t.set(e, n), n;
-}, zu, Bu = class extends Mu {
+}, T1, E1 = class extends v1 {
 	constructor() {
-		super(...arguments), zu.set(this, void 0);
+		super(...arguments), T1.set(this, void 0);
 	}
 	async open(e, t = G.buffer) {
-		Ru(this, zu, Lu(this, zu, "f") ?? new Iu(), "f");
-		let n = await Lu(this, zu, "f").lock(), r;
+		w1(this, T1, C1(this, T1, "f") ?? new S1(), "f");
+		let n = await C1(this, T1, "f").lock(), r;
 		try {
 			r = await this._ctx.key.open(this.computeNonce(this._ctx), K(e), K(t));
 		} catch (e) {
-			throw new Xs(e);
+			throw new yp(e);
 		} finally {
 			n();
 		}
 		return this.incrementSeq(this._ctx), r;
 	}
 };
-zu = /* @__PURE__ */ new WeakMap();
+T1 = /* @__PURE__ */ new WeakMap();
 // node_modules/@hpke/core/esm/src/senderContext.js
-var Vu = function(e, t, n, r) {
+var e0 = function(e, t, n, r) {
 	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
 	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
 	return n === "m" ? r : n === "a" ? r.call(e) : r ? r.value : t.get(e);
-}, Hu = function(e, t, n, r, i) {
+}, t0 = function(e, t, n, r, i) {
 	if (r === "m") throw TypeError("Private method is not writable");
 	if (r === "a" && !i) throw TypeError("Private accessor was defined without a setter");
 	if (typeof t == "function" ? e !== t || !i : !t.has(e)) throw TypeError("Cannot write private member to an object whose class did not declare it");
 	return r === "a" ? i.call(e, n) : i ? i.value = n : t.set(e, n), n;
-}, Uu, Wu = class extends Mu {
+}, n0, r0 = class extends v1 {
 	constructor(e, t, n, r) {
 		super(e, t, n), Object.defineProperty(this, "enc", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
 			value: void 0
-		}), Uu.set(this, void 0), this.enc = r;
+		}), n0.set(this, void 0), this.enc = r;
 	}
 	async seal(e, t = G.buffer) {
-		Hu(this, Uu, Vu(this, Uu, "f") ?? new Iu(), "f");
-		let n = await Vu(this, Uu, "f").lock(), r;
+		t0(this, n0, e0(this, n0, "f") ?? new S1(), "f");
+		let n = await e0(this, n0, "f").lock(), r;
 		try {
 			r = await this._ctx.key.seal(this.computeNonce(this._ctx), K(e), K(t));
 		} catch (e) {
-			throw new Ys(e);
+			throw new vp(e);
 		} finally {
 			n();
 		}
 		return this.incrementSeq(this._ctx), r;
 	}
 };
-Uu = /* @__PURE__ */ new WeakMap();
+n0 = /* @__PURE__ */ new WeakMap();
 // node_modules/@hpke/core/esm/src/cipherSuiteNative.js
-var Gu = new Uint8Array([
+var i0 = new Uint8Array([
 	98,
 	97,
 	115,
@@ -4813,11 +4763,11 @@ var Gu = new Uint8Array([
 	110,
 	99,
 	101
-]), Ku = new Uint8Array([
+]), a0 = new Uint8Array([
 	101,
 	120,
 	112
-]), qu = new Uint8Array([
+]), o0 = new Uint8Array([
 	105,
 	110,
 	102,
@@ -4827,11 +4777,11 @@ var Gu = new Uint8Array([
 	97,
 	115,
 	104
-]), Ju = new Uint8Array([
+]), s0 = new Uint8Array([
 	107,
 	101,
 	121
-]), Yu = new Uint8Array([
+]), c0 = new Uint8Array([
 	112,
 	115,
 	107,
@@ -4843,14 +4793,14 @@ var Gu = new Uint8Array([
 	97,
 	115,
 	104
-]), Xu = new Uint8Array([
+]), l0 = new Uint8Array([
 	115,
 	101,
 	99,
 	114,
 	101,
 	116
-]), Zu = new Uint8Array([
+]), u0 = new Uint8Array([
 	72,
 	80,
 	75,
@@ -4861,7 +4811,7 @@ var Gu = new Uint8Array([
 	0,
 	0,
 	0
-]), Qu = class extends rc {
+]), d0 = class extends Tp {
 	constructor(e) {
 		if (super(), Object.defineProperty(this, "_kem", {
 			enumerable: !0,
@@ -4883,10 +4833,10 @@ var Gu = new Uint8Array([
 			configurable: !0,
 			writable: !0,
 			value: void 0
-		}), typeof e.kem == "number") throw new Us("KemId cannot be used");
-		if (this._kem = e.kem, typeof e.kdf == "number") throw new Us("KdfId cannot be used");
-		if (this._kdf = e.kdf, typeof e.aead == "number") throw new Us("AeadId cannot be used");
-		this._aead = e.aead, this._suiteId = new Uint8Array(Zu), this._suiteId.set(pc(this._kem.id, 2), 4), this._suiteId.set(pc(this._kdf.id, 2), 6), this._suiteId.set(pc(this._aead.id, 2), 8), this._kdf.init(this._suiteId);
+		}), typeof e.kem == "number") throw new fp("KemId cannot be used");
+		if (this._kem = e.kem, typeof e.kdf == "number") throw new fp("KdfId cannot be used");
+		if (this._kdf = e.kdf, typeof e.aead == "number") throw new fp("AeadId cannot be used");
+		this._aead = e.aead, this._suiteId = new Uint8Array(u0), this._suiteId.set(cm(this._kem.id, 2), 4), this._suiteId.set(cm(this._kdf.id, 2), 6), this._suiteId.set(cm(this._aead.id, 2), 8), this._kdf.init(this._suiteId);
 	}
 	get kem() {
 		return this._kem;
@@ -4900,12 +4850,12 @@ var Gu = new Uint8Array([
 	async createSenderContext(e) {
 		this._validateInputLength(e), await this._setup();
 		let t = await this._kem.encap(e), n;
-		return n = e.psk === void 0 ? e.senderKey === void 0 ? ic.Base : ic.Auth : e.senderKey === void 0 ? ic.Psk : ic.AuthPsk, await this._keyScheduleS(n, t.sharedSecret, t.enc, e);
+		return n = e.psk === void 0 ? e.senderKey === void 0 ? Ep.Base : Ep.Auth : e.senderKey === void 0 ? Ep.Psk : Ep.AuthPsk, await this._keyScheduleS(n, t.sharedSecret, t.enc, e);
 	}
 	async createRecipientContext(e) {
 		this._validateInputLength(e), await this._setup();
 		let t = await this._kem.decap(e), n;
-		return n = e.psk === void 0 ? e.senderPublicKey === void 0 ? ic.Base : ic.Auth : e.senderPublicKey === void 0 ? ic.Psk : ic.AuthPsk, await this._keyScheduleR(n, t, e);
+		return n = e.psk === void 0 ? e.senderPublicKey === void 0 ? Ep.Base : Ep.Auth : e.senderPublicKey === void 0 ? Ep.Psk : Ep.AuthPsk, await this._keyScheduleR(n, t, e);
 	}
 	async seal(e, t, n = G.buffer) {
 		let r = await this.createSenderContext(e);
@@ -4918,14 +4868,14 @@ var Gu = new Uint8Array([
 		return await (await this.createRecipientContext(e)).open(t, n);
 	}
 	async _keySchedule(e, t, n) {
-		let r = n.psk === void 0 ? G : xc(n.psk.id), i = await this._kdf.labeledExtract(G, Yu, r), a = n.info === void 0 ? G : xc(n.info), o = await this._kdf.labeledExtract(G, qu, a), s = new Uint8Array(1 + i.byteLength + o.byteLength);
+		let r = n.psk === void 0 ? G : hm(n.psk.id), i = await this._kdf.labeledExtract(G, c0, r), a = n.info === void 0 ? G : hm(n.info), o = await this._kdf.labeledExtract(G, o0, a), s = new Uint8Array(1 + i.byteLength + o.byteLength);
 		s.set(new Uint8Array([e]), 0), s.set(new Uint8Array(i), 1), s.set(new Uint8Array(o), 1 + i.byteLength);
-		let c = n.psk === void 0 ? G : xc(n.psk.key), l = this._kdf.buildLabeledIkm(Xu, c), u = this._kdf.buildLabeledInfo(Ku, s, this._kdf.hashSize), d = await this._kdf.extractAndExpand(t, l, u, this._kdf.hashSize);
-		if (this._aead.id === oc.ExportOnly) return {
+		let c = n.psk === void 0 ? G : hm(n.psk.key), l = this._kdf.buildLabeledIkm(l0, c), u = this._kdf.buildLabeledInfo(a0, s, this._kdf.hashSize), d = await this._kdf.extractAndExpand(t, l, u, this._kdf.hashSize);
+		if (this._aead.id === tm.ExportOnly) return {
 			aead: this._aead,
 			exporterSecret: d
 		};
-		let f = this._kdf.buildLabeledInfo(Ju, s, this._aead.keySize), p = await this._kdf.extractAndExpand(t, l, f, this._aead.keySize), m = this._kdf.buildLabeledInfo(Gu, s, this._aead.nonceSize), h = await this._kdf.extractAndExpand(t, l, m, this._aead.nonceSize);
+		let f = this._kdf.buildLabeledInfo(s0, s, this._aead.keySize), p = await this._kdf.extractAndExpand(t, l, f, this._aead.keySize), m = this._kdf.buildLabeledInfo(i0, s, this._aead.nonceSize), h = await this._kdf.extractAndExpand(t, l, m, this._aead.nonceSize);
 		return {
 			aead: this._aead,
 			exporterSecret: d,
@@ -4936,28 +4886,30 @@ var Gu = new Uint8Array([
 	}
 	async _keyScheduleS(e, t, n, r) {
 		let i = await this._keySchedule(e, t, r);
-		return i.key === void 0 ? new ju(this._api, this._kdf, i.exporterSecret, n) : new Wu(this._api, this._kdf, i, n);
+		return i.key === void 0 ? new _1(this._api, this._kdf, i.exporterSecret, n) : new r0(this._api, this._kdf, i, n);
 	}
 	async _keyScheduleR(e, t, n) {
 		let r = await this._keySchedule(e, t, n);
-		return r.key === void 0 ? new Au(this._api, this._kdf, r.exporterSecret) : new Bu(this._api, this._kdf, r);
+		return r.key === void 0 ? new g1(this._api, this._kdf, r.exporterSecret) : new E1(this._api, this._kdf, r);
 	}
 	_validateInputLength(e) {
-		if (e.info !== void 0 && e.info.byteLength > 268435456) throw new Us("Too long info");
+		if (e.info !== void 0 && e.info.byteLength > 268435456) throw new fp("Too long info");
 		if (e.psk !== void 0) {
-			if (e.psk.key.byteLength < 32) throw new Us("PSK must have at least 32 bytes");
-			if (e.psk.key.byteLength > 8192) throw new Us("Too long psk.key");
-			if (e.psk.id.byteLength > 8192) throw new Us("Too long psk.id");
+			if (e.psk.key.byteLength < 32) throw new fp("PSK must have at least 32 bytes");
+			if (e.psk.key.byteLength > 8192) throw new fp("Too long psk.key");
+			if (e.psk.id.byteLength > 8192) throw new fp("Too long psk.id");
 		}
 	}
-}, $u = class extends Ec {
+}, 
+// node_modules/@hpke/core/esm/src/kems/dhkemNative.js
+f0 = class extends bm {
 	constructor() {
-		let e = new Cc(), t = new zc(ac.DhkemP256HkdfSha256, e);
-		super(ac.DhkemP256HkdfSha256, t, e), Object.defineProperty(this, "id", {
+		let e = new _m(), t = new ah(em.DhkemP256HkdfSha256, e);
+		super(em.DhkemP256HkdfSha256, t, e), Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: ac.DhkemP256HkdfSha256
+			value: em.DhkemP256HkdfSha256
 		}), Object.defineProperty(this, "secretSize", {
 			enumerable: !0,
 			configurable: !0,
@@ -4980,7 +4932,11 @@ var Gu = new Uint8Array([
 			value: 32
 		});
 	}
-}, ed = class extends Qu {}, td = class extends $u {}, nd = class extends Cc {}, rd = "X25519", id = new Uint8Array([
+}, 
+// node_modules/@hpke/core/esm/src/native.js
+p0 = class extends d0 {}, m0 = class extends f0 {}, h0 = class extends _m {}, 
+// node_modules/@hpke/core/esm/src/kems/dhkemPrimitives/x25519.js
+g0 = "X25519", _0 = new Uint8Array([
 	48,
 	46,
 	2,
@@ -4997,10 +4953,10 @@ var Gu = new Uint8Array([
 	34,
 	4,
 	32
-]), ad = /* @__PURE__ */ (() => {
+]), v0 = /* @__PURE__ */ (() => {
 	let e = /* @__PURE__ */ new Uint8Array(32);
 	return e[0] = 9, e;
-})(), od = class extends rc {
+})(), y0 = class extends Tp {
 	constructor(e) {
 		super(), Object.defineProperty(this, "_hkdf", {
 			enumerable: !0,
@@ -5032,14 +4988,14 @@ var Gu = new Uint8Array([
 			configurable: !0,
 			writable: !0,
 			value: void 0
-		}), this._alg = { name: rd }, this._hkdf = e, this._nPk = 32, this._nSk = 32, this._nDh = 32, this._pkcs8AlgId = id;
+		}), this._alg = { name: g0 }, this._hkdf = e, this._nPk = 32, this._nSk = 32, this._nDh = 32, this._pkcs8AlgId = _0;
 	}
 	async serializePublicKey(e) {
 		await this._setup();
 		try {
 			return await this._api.exportKey("raw", e);
 		} catch (e) {
-			throw new Ws(e);
+			throw new pp(e);
 		}
 	}
 	async deserializePublicKey(e) {
@@ -5047,7 +5003,7 @@ var Gu = new Uint8Array([
 		try {
 			return await this._importRawKey(K(e), !0);
 		} catch (e) {
-			throw new Gs(e);
+			throw new mp(e);
 		}
 	}
 	async serializePrivateKey(e) {
@@ -5055,9 +5011,9 @@ var Gu = new Uint8Array([
 		try {
 			let t = await this._api.exportKey("jwk", e);
 			if (!("d" in t)) throw Error("Not private key");
-			return hc(t.d).buffer;
+			return um(t.d).buffer;
 		} catch (e) {
-			throw new Ws(e);
+			throw new pp(e);
 		}
 	}
 	async deserializePrivateKey(e) {
@@ -5065,7 +5021,7 @@ var Gu = new Uint8Array([
 		try {
 			return await this._importRawKey(K(e), !1);
 		} catch (e) {
-			throw new Gs(e);
+			throw new mp(e);
 		}
 	}
 	async importKey(e, t, n) {
@@ -5075,27 +5031,27 @@ var Gu = new Uint8Array([
 			if (t instanceof ArrayBuffer) throw Error("Invalid jwk key format");
 			return await this._importJWK(t, n);
 		} catch (e) {
-			throw new Gs(e);
+			throw new mp(e);
 		}
 	}
 	async generateKeyPair() {
 		await this._setup();
 		try {
-			return await this._api.generateKey(rd, !0, Dc);
+			return await this._api.generateKey(g0, !0, xm);
 		} catch (e) {
-			throw new $s(e);
+			throw new Sp(e);
 		}
 	}
 	async deriveKeyPair(e) {
 		await this._setup();
 		try {
-			let t = K(e), n = await this._hkdf.labeledExtract(G, Oc, new Uint8Array(t)), r = await this._hkdf.labeledExpand(n, kc, G, this._nSk), i = new Uint8Array(r), a = await this._deserializePkcs8Key(i);
+			let t = K(e), n = await this._hkdf.labeledExtract(G, Sm, new Uint8Array(t)), r = await this._hkdf.labeledExpand(n, Cm, G, this._nSk), i = new Uint8Array(r), a = await this._deserializePkcs8Key(i);
 			return i.fill(0), {
 				privateKey: a,
 				publicKey: await this.derivePublicKey(a)
 			};
 		} catch (e) {
-			throw new Qs(e);
+			throw new xp(e);
 		}
 	}
 	async derivePublicKey(e) {
@@ -5105,13 +5061,13 @@ var Gu = new Uint8Array([
 			return delete t.d, delete t.key_ops, await this._api.importKey("jwk", t, this._alg, !0, []);
 		} catch {
 			try {
-				let t = await this._api.importKey("raw", ad.buffer, this._alg, !0, []), n = await this._api.deriveBits({
-					name: rd,
+				let t = await this._api.importKey("raw", v0.buffer, this._alg, !0, []), n = await this._api.deriveBits({
+					name: g0,
 					public: t
 				}, e, this._nPk * 8);
 				return await this._api.importKey("raw", n, this._alg, !0, []);
 			} catch (e) {
-				throw new Gs(e);
+				throw new mp(e);
 			}
 		}
 	}
@@ -5119,11 +5075,11 @@ var Gu = new Uint8Array([
 		await this._setup();
 		try {
 			return await this._api.deriveBits({
-				name: rd,
+				name: g0,
 				public: t
 			}, e, this._nDh * 8);
 		} catch (e) {
-			throw new Ws(e);
+			throw new pp(e);
 		}
 	}
 	async _importRawKey(e, t) {
@@ -5133,26 +5089,28 @@ var Gu = new Uint8Array([
 	}
 	async _importJWK(e, t) {
 		if (e.kty === void 0 || e.kty !== "OKP") throw Error(`Invalid kty: ${e.crv}`);
-		if (e.crv === void 0 || e.crv !== rd) throw Error(`Invalid crv: ${e.crv}`);
+		if (e.crv === void 0 || e.crv !== g0) throw Error(`Invalid crv: ${e.crv}`);
 		if (t) {
 			if (e.d !== void 0) throw Error("Invalid key: `d` should not be set");
 			return await this._api.importKey("jwk", e, this._alg, !0, []);
 		}
 		if (e.d === void 0) throw Error("Invalid key: `d` not found");
-		return await this._api.importKey("jwk", e, this._alg, !0, Dc);
+		return await this._api.importKey("jwk", e, this._alg, !0, xm);
 	}
 	async _deserializePkcs8Key(e) {
 		let t = new Uint8Array(this._pkcs8AlgId.length + e.length);
-		return t.set(this._pkcs8AlgId, 0), t.set(e, this._pkcs8AlgId.length), await this._api.importKey("pkcs8", t, this._alg, !0, Dc);
+		return t.set(this._pkcs8AlgId, 0), t.set(e, this._pkcs8AlgId.length), await this._api.importKey("pkcs8", t, this._alg, !0, xm);
 	}
-}, sd = class extends Ec {
+}, 
+// node_modules/@hpke/core/esm/src/kems/dhkemX25519.js
+b0 = class extends bm {
 	constructor() {
-		let e = new Cc();
-		super(ac.DhkemX25519HkdfSha256, new od(e), e), Object.defineProperty(this, "id", {
+		let e = new _m();
+		super(em.DhkemX25519HkdfSha256, new y0(e), e), Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: ac.DhkemX25519HkdfSha256
+			value: em.DhkemX25519HkdfSha256
 		}), Object.defineProperty(this, "secretSize", {
 			enumerable: !0,
 			configurable: !0,
@@ -5176,66 +5134,36 @@ var Gu = new Uint8Array([
 		});
 	}
 };
-// node_modules/ts-mls/dist/src/crypto/implementation/default/makeHashImpl.js
-function cd(e, t) {
-	return {
-		async digest(n) {
-			let r = await e.digest(t, Me(n));
-			return new Uint8Array(r);
-		},
-		async mac(n, r) {
-			let i = await e.sign("HMAC", await ld(n, t), Me(r));
-			return new Uint8Array(i);
-		},
-		async verifyMac(n, r, i) {
-			return e.verify("HMAC", await ld(n, t), Me(r), Me(i));
-		}
-	};
-}
-function ld(e, t) {
-	return crypto.subtle.importKey("raw", Me(e), {
+function x0(e, t) {
+	return crypto.subtle.importKey("raw", et(e), {
 		name: "HMAC",
 		hash: { name: t }
 	}, !1, ["sign", "verify"]);
 }
-// node_modules/ts-mls/dist/src/crypto/implementation/default/makeKdfImpl.js
-function ud(e) {
-	return {
-		async extract(t, n) {
-			let r = await e.extract(F(t), F(n));
-			return new Uint8Array(r);
-		},
-		async expand(t, n, r) {
-			let i = await e.expand(F(t), F(n), r);
-			return new Uint8Array(i);
-		},
-		size: e.hashSize
-	};
-}
 // node_modules/ts-mls/dist/src/crypto/implementation/default/rng.js
-var dd = { randomBytes(e) {
+var S0 = { randomBytes(e) {
 	return crypto.getRandomValues(new Uint8Array(e));
 } };
 // node_modules/ts-mls/dist/src/crypto/implementation/hpke.js
-async function fd(e, t, n) {
+async function C0(e, t, n) {
 	return {
 		async open(e, t, r, i, a) {
 			try {
 				let o = await n.open({
 					recipientKey: e,
-					enc: F(t),
-					info: F(i)
-				}, F(r), a ? F(a) : /* @__PURE__ */ new ArrayBuffer());
+					enc: I(t),
+					info: I(i)
+				}, I(r), a ? I(a) : /* @__PURE__ */ new ArrayBuffer());
 				return new Uint8Array(o);
 			} catch (e) {
-				throw new je(`${e}`);
+				throw new Te(`${e}`);
 			}
 		},
 		async seal(e, t, r, i) {
 			let a = await n.seal({
 				recipientPublicKey: e,
-				info: F(r)
-			}, F(t), i ? F(i) : /* @__PURE__ */ new ArrayBuffer());
+				info: I(r)
+			}, I(t), i ? I(i) : /* @__PURE__ */ new ArrayBuffer());
 			return {
 				ct: new Uint8Array(a.ct),
 				enc: new Uint8Array(a.enc)
@@ -5244,38 +5172,38 @@ async function fd(e, t, n) {
 		async exportSecret(e, t, r, i) {
 			let a = await n.createSenderContext({
 				recipientPublicKey: e,
-				info: F(i)
+				info: I(i)
 			});
 			return {
 				enc: new Uint8Array(a.enc),
-				secret: new Uint8Array(await a.export(F(t), r))
+				secret: new Uint8Array(await a.export(I(t), r))
 			};
 		},
 		async importSecret(e, t, r, i, a) {
 			try {
 				let o = await n.createRecipientContext({
 					recipientKey: e,
-					info: F(a),
-					enc: F(r)
+					info: I(a),
+					enc: I(r)
 				});
-				return new Uint8Array(await o.export(F(t), i));
+				return new Uint8Array(await o.export(I(t), i));
 			} catch (e) {
-				throw new je(`${e}`);
+				throw new Te(`${e}`);
 			}
 		},
 		async importPrivateKey(t) {
 			try {
-				let r = e.kem === "DHKEM-P521-HKDF-SHA512" ? pd(t) : t;
-				return await n.kem.deserializePrivateKey(F(r));
+				let r = e.kem === "DHKEM-P521-HKDF-SHA512" ? w0(t) : t;
+				return await n.kem.deserializePrivateKey(I(r));
 			} catch (e) {
-				throw new je(`${e}`);
+				throw new Te(`${e}`);
 			}
 		},
 		async importPublicKey(e) {
 			try {
-				return await n.kem.deserializePublicKey(F(e));
+				return await n.kem.deserializePublicKey(I(e));
 			} catch (e) {
-				throw new je(`${e}`);
+				throw new Te(`${e}`);
 			}
 		},
 		async exportPublicKey(e) {
@@ -5291,11 +5219,11 @@ async function fd(e, t, n) {
 			try {
 				return await t.decrypt(e, n, r || /* @__PURE__ */ new Uint8Array(), i);
 			} catch (e) {
-				throw new je(`${e}`);
+				throw new Te(`${e}`);
 			}
 		},
 		async deriveKeyPair(e) {
-			let t = await n.kem.deriveKeyPair(F(e));
+			let t = await n.kem.deriveKeyPair(I(e));
 			return {
 				privateKey: t.privateKey,
 				publicKey: t.publicKey
@@ -5312,108 +5240,139 @@ async function fd(e, t, n) {
 		nonceLength: n.aead.nonceSize
 	};
 }
-function pd(e) {
+function w0(e) {
 	let t = 66 - e.byteLength;
-	return Fe(new Uint8Array(t), e);
+	return function(e, t) {
+		let n = new Uint8Array(e.length + t.length);
+		return n.set(e, 0), n.set(t, e.length), n;
+	}(new Uint8Array(t), e);
 }
 // src/lib/e2ee/suite.ts
-var md = "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519", hd = (e) => e, gd = (e) => async (t, n, r, i) => {
-	let a = await crypto.subtle.importKey("raw", hd(t), "AES-GCM", !1, [e]), o = {
+var T0 = "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519", E0 = (e) => e, ev = (e) => async (t, n, r, i) => {
+	let a = await crypto.subtle.importKey("raw", E0(t), "AES-GCM", !1, [e]), o = {
 		name: "AES-GCM",
-		iv: hd(n),
-		additionalData: hd(r)
+		iv: E0(n),
+		additionalData: E0(r)
 	};
-	return new Uint8Array(await crypto.subtle[e](o, a, hd(i)));
-}, _d = {
-	encrypt: gd("encrypt"),
-	decrypt: gd("decrypt")
-}, vd = y(v("HPKE-v1KEM"), b(32, 2));
-function yd(e) {
-	let t = /* @__PURE__ */ new WeakMap();
-	return {
-		...e,
-		async deriveKeyPair(n) {
-			let r = await e.deriveKeyPair(n), i = y(vd, v("dkp_prk"), n);
-			return t.set(r.privateKey, await crypto.subtle.importKey("raw", i, "HKDF", !1, ["deriveBits"]).finally(() => i.fill(0))), r;
-		},
-		async exportPrivateKey(n) {
-			let r = t.get(n);
-			if (!r) return e.exportPrivateKey(n);
-			let i = y(b(32, 2), vd, v("sk"));
-			return new Uint8Array(await crypto.subtle.deriveBits({
-				name: "HKDF",
-				hash: "SHA-256",
-				salt: /* @__PURE__ */ new Uint8Array(32),
-				info: i
-			}, r, 256));
-		}
-	};
-}
-var bd = {
-	createKem: () => new sd(),
+	return new Uint8Array(await crypto.subtle[e](o, a, E0(i)));
+}, tv = {
+	encrypt: ev("encrypt"),
+	decrypt: ev("decrypt")
+}, nv = _(g("HPKE-v1KEM"), v(32, 2)), rv = {
+	createKem: () => new b0(),
 	async derivePublicKey(e) {
-		let t = new sd(), n = await t.deserializePublicKey(Uint8Array.from({ length: 32 }, (e, t) => t === 0 ? 9 : 0));
+		let t = new b0(), n = await t.deserializePublicKey(Uint8Array.from({ length: 32 }, (e, t) => t === 0 ? 9 : 0));
 		return new Uint8Array(await crypto.subtle.deriveBits({
 			name: "X25519",
 			public: n
 		}, await t.deserializePrivateKey(e), 256));
 	}
-}, xd;
-async function Sd() {
-	let e = bd.createKem(), { privateKey: t, publicKey: n } = await e.generateKeyPair(), r = await bd.derivePublicKey(new Uint8Array(await e.serializePrivateKey(t)));
+}, iv;
+async function av() {
+	let e = rv.createKem(), { privateKey: t, publicKey: n } = await e.generateKeyPair(), r = await rv.derivePublicKey(new Uint8Array(await e.serializePrivateKey(t)));
 	return await e.deriveKeyPair(r), r.join() === new Uint8Array(await e.serializePublicKey(n)).join();
 }
-async function Cd() {
-	return xd ??= Sd().catch(() => !1), await xd ? bd : hl;
+async function ov() {
+	return await (iv ??= av().catch(() => !1)) ? rv : Th;
 }
-async function wd() {
-	let [e, t] = await Promise.all([Cd(), xu()]), n = new ed({
+async function sv() {
+	let [e, t] = await Promise.all([ov(), s1()]), n = new p0({
 		kem: e.createKem(),
-		kdf: new nd(),
-		aead: new wu()
+		kdf: new h0(),
+		aead: new u1()
 	});
 	return {
-		name: md,
-		kdf: ud(new nd()),
-		hash: cd(crypto.subtle, "SHA-256"),
-		hpke: yd(await fd({
+		name: T0,
+		kdf: (
+		// node_modules/ts-mls/dist/src/crypto/implementation/default/makeKdfImpl.js
+		function(e) {
+			return {
+				async extract(t, n) {
+					let r = await e.extract(I(t), I(n));
+					return new Uint8Array(r);
+				},
+				async expand(t, n, r) {
+					let i = await e.expand(I(t), I(n), r);
+					return new Uint8Array(i);
+				},
+				size: e.hashSize
+			};
+		})(new h0()),
+		hash: (
+		// node_modules/ts-mls/dist/src/crypto/implementation/default/makeHashImpl.js
+		function(e, t) {
+			return {
+				async digest(n) {
+					let r = await e.digest(t, et(n));
+					return new Uint8Array(r);
+				},
+				async mac(n, r) {
+					let i = await e.sign("HMAC", await x0(n, t), et(r));
+					return new Uint8Array(i);
+				},
+				async verifyMac(n, r, i) {
+					return e.verify("HMAC", await x0(n, t), et(r), et(i));
+				}
+			};
+		})(crypto.subtle, "SHA-256"),
+		hpke: function(e) {
+			let t = /* @__PURE__ */ new WeakMap();
+			return {
+				...e,
+				async deriveKeyPair(n) {
+					let r = await e.deriveKeyPair(n), i = _(nv, g("dkp_prk"), n);
+					return t.set(r.privateKey, await crypto.subtle.importKey("raw", i, "HKDF", !1, ["deriveBits"]).finally(() => i.fill(0))), r;
+				},
+				async exportPrivateKey(n) {
+					let r = t.get(n);
+					if (!r) return e.exportPrivateKey(n);
+					let i = _(v(32, 2), nv, g("sk"));
+					return new Uint8Array(await crypto.subtle.deriveBits({
+						name: "HKDF",
+						hash: "SHA-256",
+						salt: /* @__PURE__ */ new Uint8Array(32),
+						info: i
+					}, r, 256));
+				}
+			};
+		}(await C0({
 			kem: "DHKEM-X25519-HKDF-SHA256",
 			kdf: "HKDF-SHA256",
 			aead: "AES128GCM"
-		}, _d, n)),
+		}, tv, n)),
 		signature: t,
-		rng: dd
+		rng: S0
 	};
 }
-async function Td(e) {
-	return (await Cd()).derivePublicKey(e);
+async function cv(e) {
+	return (await ov()).derivePublicKey(e);
 }
 // src/lib/e2ee/tsmls.ts
-var Ed = (e) => new Uint8Array(Fs(e));
-function Dd(e, t) {
-	let [n, r] = Is(e, 0) ?? [];
+var lv = (e) => new Uint8Array(ip(e));
+function uv(e, t) {
+	let [n, r] = ap(e, 0) ?? [];
 	if (n?.wireformat !== t || r !== e.length) throw Error(`mls: malformed ${t}`);
 	return n;
 }
-function Od({ credential: e, capabilities: t, signaturePublicKey: n }) {
+function dv({ credential: e, capabilities: t, signaturePublicKey: n }) {
 	if (e.credentialType !== "basic" || !t.credentials.includes("basic")) throw Error("mls: the credential is not basic");
 	return {
 		credential: e.identity,
 		signatureKey: n
 	};
 }
-function kd(e) {
-	e instanceof Uint8Array ? e.fill(0) : typeof e == "object" && e && Object.values(e).forEach(kd);
+function fv(e) {
+	e instanceof Uint8Array ? e.fill(0) : typeof e == "object" && e && Object.values(e).forEach(fv);
 }
-var Ad = (e) => (e?.nodeType === "leaf" ? e.leaf : e?.parent)?.hpkePublicKey;
-async function jd(e, t, n, r = null) {
+var pv = (e) => (e?.nodeType === "leaf" ? e.leaf : e?.parent)?.hpkePublicKey;
+async function mv(e, t, n, r = null) {
 	let i = Object.entries(e.privatePath.privateKeys), a = Object.fromEntries(i.filter(([t]) => e.ratchetTree[Number(t)]).map(([e, t]) => [e, t.slice()])), o = i.filter(([, e]) => !n.includes(e));
 	try {
 		for (let [t, n] of o) {
-			let r = Ad(e.ratchetTree[Number(t)]);
-			if (r && !S(await Td(n), r)) throw Error("mls: a path secret does not match the public key of its node");
+			let r = pv(e.ratchetTree[Number(t)]);
+			if (r && !b(await cv(n), r)) throw Error("mls: a path secret does not match the public key of its node");
 		}
-		return new Md({
+		return new hv({
 			...e,
 			privatePath: {
 				...e.privatePath,
@@ -5422,16 +5381,16 @@ async function jd(e, t, n, r = null) {
 			historicalReceiverData: /* @__PURE__ */ new Map()
 		}, t, r);
 	} catch (t) {
-		throw kd([
+		throw fv([
 			e.keySchedule,
 			e.secretTree,
 			a
 		]), t;
 	} finally {
-		kd(o);
+		fv(o);
 	}
 }
-var Md = class {
+var hv = class {
 	groupId;
 	epoch;
 	ownLeaf;
@@ -5443,14 +5402,14 @@ var Md = class {
 	constructor(e, t, n) {
 		this.state = e, this.suite = t, this.committer = n, this.groupId = e.groupContext.groupId, this.epoch = Number(e.groupContext.epoch), this.ownLeaf = e.privatePath.leafIndex, this.leaves = e.ratchetTree.flatMap((e, t) => e?.nodeType === "leaf" ? [{
 			index: t / 2,
-			...Od(e.leaf)
+			...dv(e.leaf)
 		}] : []);
-		let r = e.ratchetTree.flatMap((e) => e ? [ee((e.nodeType === "leaf" ? e.leaf : e.parent).hpkePublicKey)] : []);
+		let r = e.ratchetTree.flatMap((e) => e ? [C((e.nodeType === "leaf" ? e.leaf : e.parent).hpkePublicKey)] : []);
 		if (new Set(r).size < r.length) throw Error("mls: two nodes have one encryption key");
 		this.authenticator = e.keySchedule.epochAuthenticator.slice();
 	}
 	async exportSecret(e, t, n) {
-		return await Ka(this.state.keySchedule.exporterSecret, e, t, n, this.suite);
+		return await ru(this.state.keySchedule.exporterSecret, e, t, n, this.suite);
 	}
 	sign(e) {
 		return this.suite.signature.sign(this.state.signaturePrivateKey, e);
@@ -5461,8 +5420,8 @@ var Md = class {
 			remove: { removed: e }
 		})), ...t.map((e) => ({
 			proposalType: "add",
-			add: { keyPackage: Dd(e, "mls_key_package").keyPackage }
-		}))], { commit: r, welcome: i, newState: a } = await _s({
+			add: { keyPackage: uv(e, "mls_key_package").keyPackage }
+		}))], { commit: r, welcome: i, newState: a } = await mf({
 			state: this.state,
 			cipherSuite: this.suite
 		}, {
@@ -5471,28 +5430,28 @@ var Md = class {
 			ratchetTreeExtension: !0
 		});
 		return {
-			commit: Ed(r),
-			welcome: i ? Ed({
+			commit: lv(r),
+			welcome: i ? lv({
 				version: "mls10",
 				wireformat: "mls_welcome",
 				welcome: i
 			}) : null,
-			next: await jd(a, this.suite, this.privateKeys)
+			next: await mv(a, this.suite, this.privateKeys)
 		};
 	}
 	async process(e) {
-		let { publicMessage: t } = Dd(e, "mls_public_message"), { content: n } = t;
+		let { publicMessage: t } = uv(e, "mls_public_message"), { content: n } = t;
 		if (n.contentType !== "commit" || n.sender.senderType !== "member") throw Error("mls: not a commit of a member");
-		if (Number(n.epoch) !== this.epoch || !S(n.groupId, this.groupId)) throw Error("mls: the commit is for another epoch");
+		if (Number(n.epoch) !== this.epoch || !b(n.groupId, this.groupId)) throw Error("mls: the commit is for another epoch");
 		if (!n.commit.proposals.every((e) => e.proposalOrRefType === "proposal" && ["add", "remove"].includes(String(e.proposal.proposalType)))) throw Error("mls: the commit has a proposal other than Add and Remove");
-		let { newState: r } = await Rs(this.state, t, Ao, this.suite);
+		let { newState: r } = await sp(this.state, t, sd, this.suite);
 		if (r.groupActiveState.kind !== "active") throw Error("mls: the commit removes this member");
-		let { leafIndex: i } = n.sender, a = await jd(r, this.suite, this.privateKeys, i), [o, s] = [this, a].map((e) => e.leaves.find((e) => e.index === i));
-		if (!o || !s || !S(o.credential, s.credential) || !S(o.signatureKey, s.signatureKey)) throw a.erase(), Error("mls: the committer changes its identity");
+		let { leafIndex: i } = n.sender, a = await mv(r, this.suite, this.privateKeys, i), [o, s] = [this, a].map((e) => e.leaves.find((e) => e.index === i));
+		if (!o || !s || !b(o.credential, s.credential) || !b(o.signatureKey, s.signatureKey)) throw a.erase(), Error("mls: the committer changes its identity");
 		return a;
 	}
 	erase() {
-		kd([
+		fv([
 			this.state.keySchedule,
 			this.state.secretTree,
 			this.privateKeys
@@ -5502,65 +5461,65 @@ var Md = class {
 		return Object.values(this.state.privatePath.privateKeys);
 	}
 };
-async function Nd(e, t) {
-	if (e.cipherSuite !== "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519" || !await Sn(e, t.signature)) throw Error("mls: invalid KeyPackage");
+async function gv(e, t) {
+	if (e.cipherSuite !== "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519" || !await ri(e, t.signature)) throw Error("mls: invalid KeyPackage");
 	let n = /* @__PURE__ */ new Uint8Array();
-	return await t.hpke.seal(await t.hpke.importPublicKey(e.leafNode.hpkePublicKey), n, n), Od(e.leafNode);
+	return await t.hpke.seal(await t.hpke.importPublicKey(e.leafNode.hpkePublicKey), n, n), dv(e.leafNode);
 }
-async function Pd(e, t, n) {
-	let { publicPackage: r, privatePackage: i } = await wn({
+async function _v(e, t, n) {
+	let { publicPackage: r, privatePackage: i } = await ai({
 		credentialType: "basic",
 		identity: await n(t.publicKey)
 	}, {
 		versions: ["mls10"],
-		ciphersuites: [md],
+		ciphersuites: [T0],
 		extensions: [],
 		proposals: [],
 		credentials: ["basic"]
-	}, Ut, [], t, e), a = [i.initPrivateKey, i.hpkePrivateKey];
+	}, ir, [], t, e), a = [i.initPrivateKey, i.hpkePrivateKey];
 	return {
-		keyPackage: Ed({
+		keyPackage: lv({
 			version: "mls10",
 			wireformat: "mls_key_package",
 			keyPackage: r
 		}),
-		createGroup: async (t) => jd(await rs(t, r, i, [], e), e, a),
-		join: async (t) => jd(await ts(Dd(t, "mls_welcome").welcome, r, i, Ao, e), e, a),
-		erase: () => kd(a),
-		renew: () => Pd(e, t, n)
+		createGroup: async (t) => mv(await rf(t, r, i, [], e), e, a),
+		join: async (t) => mv(await tf(uv(t, "mls_welcome").welcome, r, i, sd, e), e, a),
+		erase: () => fv(a),
+		renew: () => _v(e, t, n)
 	};
 }
-async function Fd() {
-	let e = await wd();
+async function vv() {
+	let e = await sv();
 	return {
-		newApplicant: async (t) => Pd(e, await e.signature.keygen(), t),
-		inspect: async (t) => Nd(Dd(t, "mls_key_package").keyPackage, e)
+		newApplicant: async (t) => _v(e, await e.signature.keygen(), t),
+		inspect: async (t) => gv(uv(t, "mls_key_package").keyPackage, e)
 	};
 }
 // src/lib/e2ee/support.ts
-var Id;
-function Ld() {
-	return Id ??= Rd().catch((e) => (D("e2ee unsupported", String(e)), Id = void 0, null)), Id;
+var yv;
+function bv() {
+	return yv ??= xv().catch((e) => (k("e2ee unsupported", String(e)), yv = void 0, null));
 }
-async function Rd() {
+async function xv() {
 	let [e, t] = await Promise.all([(async () => {
-		let e = await Fd();
-		return await e.inspect((await e.newApplicant(async () => v("self-test"))).keyPackage), e;
-	})(), ge()]);
+		let e = await vv();
+		return await e.inspect((await e.newApplicant(async () => g("self-test"))).keyPackage), e;
+	})(), fe()]);
 	if (!t) throw Error("no encoded transforms");
 	return {
 		mls: e,
-		createFrames: he
+		createFrames: de
 	};
 }
 // src/lib/account/name.ts
-var zd = [
+var Sv = [
 	[/Edg(A|iOS)?\//, "Edge"],
 	[/OPR\//, "Opera"],
 	[/Firefox\/|FxiOS\//, "Firefox"],
 	[/Chrom(e|ium)\/|CriOS\//, "Chrome"],
 	[/Safari\//, "Safari"]
-], Bd = [
+], Cv = [
 	[/iPhone/, "iPhone"],
 	[/iPad/, "iPad"],
 	[/Android/, "Android"],
@@ -5568,20 +5527,18 @@ var zd = [
 	[/Windows/, "Windows"],
 	[/Mac OS X/, "macOS"],
 	[/Linux/, "Linux"]
-];
-function Vd(e) {
-	let t = (t) => t.find(([t]) => t.test(e))?.[1] ?? "";
-	return [t(zd), t(Bd)].filter(Boolean).join(" · ");
-}
+], 
 // src/lib/account/vaultrecords.ts
-var Hd = [
+wv = [
 	"session",
 	"outbox",
 	"cache",
 	"callChats"
-], Ud = ["flowKeys", "signIn"], Wd = (e) => e === "trust" || e === "lock" || e === "outbox", Gd = (e) => `encrypted ${e}`;
-async function Kd(e, t, n) {
-	let r = [], i = JSON.stringify(t, (e, t) => t instanceof CryptoKey ? { $key: r.push(t) - 1 } : t instanceof Uint8Array || t instanceof ArrayBuffer ? { $bytes: C(new Uint8Array(t)) } : t), a = n ?? await crypto.subtle.generateKey({
+], Tv = ["flowKeys", "signIn"], 
+// src/lib/account/encryptedvault.ts
+Ev = (e) => e === "trust" || e === "lock" || e === "outbox", ey = (e) => `encrypted ${e}`;
+async function ty(e, t, n) {
+	let r = [], i = JSON.stringify(t, (e, t) => t instanceof CryptoKey ? { $key: r.push(t) - 1 } : t instanceof Uint8Array || t instanceof ArrayBuffer ? { $bytes: x(new Uint8Array(t)) } : t), a = n ?? await crypto.subtle.generateKey({
 		name: "AES-GCM",
 		length: 256
 	}, !1, ["encrypt", "decrypt"]), o = crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(12));
@@ -5592,68 +5549,68 @@ async function Kd(e, t, n) {
 		data: await crypto.subtle.encrypt({
 			name: "AES-GCM",
 			iv: o,
-			additionalData: v(e)
-		}, a, v(i))
+			additionalData: g(e)
+		}, a, g(i))
 	};
 }
-async function qd(e, { iv: t, data: n, keys: r }, i) {
+async function ny(e, { iv: t, data: n, keys: r }, i) {
 	if (!i) return;
 	let a = new TextDecoder().decode(await crypto.subtle.decrypt({
 		name: "AES-GCM",
 		iv: t,
-		additionalData: v(e)
+		additionalData: g(e)
 	}, i, n));
-	return JSON.parse(a, (e, t) => typeof t?.$key == "number" ? r[t.$key] : typeof t?.$bytes == "string" ? w(t.$bytes) : t);
+	return JSON.parse(a, (e, t) => typeof t?.$key == "number" ? r[t.$key] : typeof t?.$bytes == "string" ? S(t.$bytes) : t);
 }
-function Jd(e, t) {
-	let n = async (e) => Hd.includes(e) ? t?.() : void 0;
+function ry(e, t) {
+	let n = async (e) => wv.includes(e) ? t?.() : void 0;
 	async function r(t) {
 		let r = await n(t), i = await e.get(t);
-		if (Wd(t) && !r) return i;
-		i !== void 0 && await e.move(t, Gd(t), await Kd(t, i, r)).catch(() => void 0);
-		let a = await e.get(Gd(t));
-		return a ? qd(t, a, a.key ?? r ?? await n(t)).catch(() => void 0) : i && e.get(t);
+		if (Ev(t) && !r) return i;
+		i !== void 0 && await e.move(t, ey(t), await ty(t, i, r)).catch(() => void 0);
+		let a = await e.get(ey(t));
+		return a ? ny(t, a, a.key ?? r ?? await n(t)).catch(() => void 0) : i && e.get(t);
 	}
 	return {
 		get: (e) => r(e),
 		put: async (t, r) => {
 			let i = await n(t);
-			return Wd(t) && !i ? e.write(t, r, [Gd(t)]) : e.write(Gd(t), await Kd(t, r, i), [t]);
+			return Ev(t) && !i ? e.write(t, r, [ey(t)]) : e.write(ey(t), await ty(t, r, i), [t]);
 		},
-		delete: (t) => e.write(t, void 0, [t, Gd(t)])
+		delete: (t) => e.write(t, void 0, [t, ey(t)])
 	};
 }
 // src/lib/account/vault.ts
-var Yd = "account", Xd = 1e4;
-async function Zd(e = "sotto", t) {
+var iy = "account", ay = 1e4;
+async function oy(e = "sotto", t) {
 	try {
-		return tf(Jd(ef(await Qd(e)), t));
+		return uy(ry(ly(await sy(e)), t));
 	} catch {
-		return nf();
+		return dy();
 	}
 }
-function Qd(e) {
+function sy(e) {
 	let t = indexedDB.open(e, 1);
-	return t.onupgradeneeded = () => t.result.createObjectStore(Yd), $d(t);
+	return t.onupgradeneeded = () => t.result.createObjectStore(iy), cy(t);
 }
-function $d(e) {
+function cy(e) {
 	return new Promise((t, n) => {
-		setTimeout(n, Xd, "timeout"), e.onsuccess = () => t(e.result), e.onerror = () => n(e.error);
+		setTimeout(n, ay, "timeout"), e.onsuccess = () => t(e.result), e.onerror = () => n(e.error);
 	});
 }
-function ef(e) {
+function ly(e) {
 	let t = Promise.resolve(e), n = 0, r = (r) => {
-		if (Date.now() < n) return Promise.reject(new l("browser_storage", "timeout"));
+		if (Date.now() < n) return Promise.reject(new c("browser_storage", "timeout"));
 		let i = t;
-		return i.then(r).catch(() => (t === i && (t = i.then((e) => e.close(), () => void 0).then(() => Qd(e.name))), t.then(r))).catch((e) => {
-			throw e === "timeout" && (n = Date.now() + 3 * Xd), new l("browser_storage", String(e));
+		return i.then(r).catch(() => (t === i && (t = i.then((e) => e.close(), () => void 0).then(() => sy(e.name))), t.then(r))).catch((e) => {
+			throw e === "timeout" && (n = Date.now() + 3 * ay), new c("browser_storage", String(e));
 		});
 	}, i = (e) => r((t) => new Promise((n, r) => {
-		let i = t.transaction(Yd, "readwrite", { durability: "strict" });
-		e(i.objectStore(Yd)), setTimeout(r, Xd, "timeout"), i.oncomplete = () => n(), i.onabort = () => r(i.error);
+		let i = t.transaction(iy, "readwrite", { durability: "strict" });
+		e(i.objectStore(iy)), setTimeout(r, ay, "timeout"), i.oncomplete = () => n(), i.onabort = () => r(i.error);
 	}));
 	return {
-		get: (e) => r((t) => $d(t.transaction(Yd).objectStore(Yd).get(e))),
+		get: (e) => r((t) => cy(t.transaction(iy).objectStore(iy).get(e))),
 		write: (e, t, n) => i((r) => {
 			t !== void 0 && r.put(t, e);
 			for (let e of n) r.delete(e);
@@ -5666,8 +5623,8 @@ function ef(e) {
 		})
 	};
 }
-function tf(e) {
-	let t = nf();
+function uy(e) {
+	let t = dy();
 	return {
 		get: async (n) => await t.get(n) ?? e.get(n),
 		put: (n, r) => e.put(n, r).then(() => t.delete(n), () => t.put(n, r)),
@@ -5676,7 +5633,7 @@ function tf(e) {
 		}
 	};
 }
-function nf() {
+function dy() {
 	let e = {};
 	return {
 		get: async (t) => e[t],
@@ -5689,63 +5646,47 @@ function nf() {
 	};
 }
 // src/lib/storage.ts
-function rf(e) {
+function fy(e) {
 	try {
 		return e();
-	} catch {
-		return;
-	}
+	} catch {}
 }
 Promise.resolve();
 // src/lib/meeting/look.ts
-var af = {
+var py = {
 	layout: "auto",
 	self: "auto",
 	corner: 2
-}, of = "sotto.";
-function sf(e) {
-	return rf(() => localStorage.getItem(of + e)) ?? null;
+}, 
+// src/lib/settings.ts
+my = "sotto.";
+function hy(e) {
+	return fy(() => localStorage.getItem(my + e)) ?? null;
 }
-function cf(e, t) {
-	rf(() => t === "" ? localStorage.removeItem(of + e) : localStorage.setItem(of + e, t));
+function gy(e) {
+	return fy(() => sessionStorage.getItem(my + e)) ?? "";
 }
-function lf(e) {
-	return rf(() => sessionStorage.getItem(of + e)) ?? "";
+function _y(e, t) {
+	fy(() => t === "" ? sessionStorage.removeItem(my + e) : sessionStorage.setItem(my + e, t));
 }
-function uf(e, t) {
-	rf(() => t === "" ? sessionStorage.removeItem(of + e) : sessionStorage.setItem(of + e, t));
+var vy = /* @__PURE__ */ new Map();
+function yy(e) {
+	return vy.get(e) ?? hy(e) ?? "";
 }
-var df = /* @__PURE__ */ new Map();
-function ff(e) {
-	return df.get(e) ?? sf(e) ?? "";
-}
-function pf(e, t) {
-	cf(e, t), (sf(e) ?? "") === t ? df.delete(e) : df.set(e, t);
-}
-// src/lib/meeting/entry.ts
-function mf(e) {
-	let t = new URL("/ws", e);
-	return t.protocol = t.protocol.replace("http", "ws"), t.href;
+function by(e, t) {
+	(function(e, t) {
+		fy(() => t === "" ? localStorage.removeItem(my + e) : localStorage.setItem(my + e, t));
+	})(e, t), (hy(e) ?? "") === t ? vy.delete(e) : vy.set(e, t);
 }
 // src/lib/meeting/interruption.ts
-var hf = 3e3, gf = 1e3;
-function _f(e, t, n) {
-	let [r, i] = [-Infinity, Infinity], a, o = () => {
-		clearTimeout(a), document.hidden ? i = Date.now() : r > i - hf && matchMedia("(pointer: coarse)").matches && (a = setTimeout(() => e.muted && n(), gf));
-	};
-	return e.onmute = e.onunmute = () => {
-		r = e.muted ? Date.now() : -Infinity, t();
-	}, globalThis.document?.addEventListener("visibilitychange", o), () => {
-		clearTimeout(a), e.onmute = e.onunmute = null, globalThis.document?.removeEventListener("visibilitychange", o);
-	};
-}
+var xy = 3e3, Sy = 1e3, 
 // src/lib/meeting/media.ts
-var vf = class extends Error {
+Cy = class extends Error {
 	problem;
 	constructor(e, t) {
 		super(String(t)), this.name = "MediaFailure", this.problem = e;
 	}
-}, yf = /* @__PURE__ */ new WeakSet(), bf = class {
+}, wy = /* @__PURE__ */ new WeakSet(), Ty = class {
 	unwatch = /* @__PURE__ */ new Map();
 	opened = /* @__PURE__ */ new Map();
 	opening = /* @__PURE__ */ new Map();
@@ -5771,18 +5712,27 @@ var vf = class extends Error {
 		return this.opened.get("camera")?.device.getSettings().facingMode === "environment";
 	}
 	async findOtherCamera() {
-		let e = (await Of()).filter((e) => e.kind === "videoinput"), t = e.findIndex((e) => e.deviceId === this.device("camera")), n = this.usesRearCamera() ? "user" : "environment", r = e.find((e) => e.getCapabilities?.().facingMode?.includes(n)) ?? e[(t + 1) % e.length];
+		let e = (await i2()).filter((e) => e.kind === "videoinput"), t = e.findIndex((e) => e.deviceId === this.device("camera")), n = this.usesRearCamera() ? "user" : "environment", r = e.find((e) => e.getCapabilities?.().facingMode?.includes(n)) ?? e[(t + 1) % e.length];
 		return r && r !== e[t] ? r.deviceId : "";
 	}
 	async open(e, t = !1) {
 		let n = this.begin(e), { device: r, problem: i } = await this.acquireDevice(e, t, n);
-		e === "camera" && await kf(r);
+		e === "camera" && await a2(r);
 		let a = await this.applyEffects(e, r, n);
-		return e === "camera" && (a.track.contentHint ||= "motion"), this.keep(e, a, n), !n.aborted && yf.has(r) && this.unwatch.set(e, _f(r, () => this.onInterruption?.(e), () => this.onStall?.(e))), n.aborted ? "" : i;
+		return e === "camera" && (a.track.contentHint ||= "motion"), this.keep(e, a, n), !n.aborted && wy.has(r) && this.unwatch.set(e, function(e, t, n) {
+			let [r, i] = [-1e400, 1e400], a, o = () => {
+				clearTimeout(a), document.hidden ? i = Date.now() : r > i - xy && matchMedia("(pointer: coarse)").matches && (a = setTimeout(() => e.muted && n(), Sy));
+			};
+			return e.onmute = e.onunmute = () => {
+				r = e.muted ? Date.now() : -1e400, t();
+			}, globalThis.document?.addEventListener("visibilitychange", o), () => {
+				clearTimeout(a), e.onmute = e.onunmute = null, globalThis.document?.removeEventListener("visibilitychange", o);
+			};
+		}(r, () => this.onInterruption?.(e), () => this.onStall?.(e))), n.aborted ? "" : i;
 	}
 	async openScreen() {
 		let e = this.begin("screen"), t = this.nextScreen ? new MediaStream([this.nextScreen]) : await this.acquireScreen(), [n] = t.getVideoTracks(), [r] = t.getAudioTracks();
-		if (!n) throw new vf("missing", "screen");
+		if (!n) throw new Cy("missing", "screen");
 		n.contentHint ||= "detail", this.keep("screen", {
 			track: n,
 			device: n
@@ -5793,7 +5743,7 @@ var vf = class extends Error {
 	}
 	close(e) {
 		let t = this.opened.get(e);
-		this.opened.delete(e), this.unwatch.get(e)?.(), this.unwatch.delete(e), t && xf(t);
+		this.opened.delete(e), this.unwatch.get(e)?.(), this.unwatch.delete(e), t && Ey(t);
 	}
 	giveUp(e) {
 		this.opening.get(e)?.abort();
@@ -5804,7 +5754,7 @@ var vf = class extends Error {
 		for (let e of [...this.opened.keys()]) this.close(e);
 	}
 	acquireScreen() {
-		return wf(() => navigator.mediaDevices.getDisplayMedia({
+		return t2(() => navigator.mediaDevices.getDisplayMedia({
 			video: { frameRate: {
 				ideal: 15,
 				max: 30
@@ -5814,19 +5764,18 @@ var vf = class extends Error {
 	}
 	async applyEffects(e, t, n) {
 		let { effects: r } = this;
-		return e === "camera" && r && Sf() ? this.awaitEffect(t, n, () => r.hideBackground(t, n)) : {
+		return e === "camera" && r && yy("blur") === "on" ? this.awaitEffect(t, n, () => r.hideBackground(t, n)) : {
 			track: t,
 			device: t,
 			...e === "microphone" && await r?.processMicrophone(t, n)
 		};
 	}
 	async acquireDevice(e, t, n) {
-		let r = this.device(e);
-		(t && r === ff(e) || this.isInterrupted(e)) && this.close(e);
-		let i;
+		let r = this.device(e), i;
+		(t && r === yy(e) || this.isInterrupted(e)) && this.close(e);
 		for (let t of /* @__PURE__ */ new Set([
-			ff(e),
-			r || ff(e),
+			yy(e),
+			r || yy(e),
 			""
 		])) try {
 			return {
@@ -5834,17 +5783,17 @@ var vf = class extends Error {
 				problem: i?.problem ?? ""
 			};
 		} catch (e) {
-			if (!(e instanceof vf) || n.aborted || e.problem !== "missing" && e.problem !== "busy" && (!r || t === r)) throw e;
+			if (!(e instanceof Cy) || n.aborted || e.problem !== "missing" && e.problem !== "busy" && (!r || t === r)) throw e;
 			i?.problem !== "busy" && (i = e);
 		}
 		throw i;
 	}
 	async requestOrSwapDevice(e, t, n) {
 		try {
-			return await Cf(e, t);
+			return await e2(e, t);
 		} catch (r) {
-			if (!(r instanceof vf) || r.problem !== "busy" || !this.opened.has(e) || n.aborted) throw r;
-			return this.close(e), Cf(e, t);
+			if (!(r instanceof Cy) || r.problem !== "busy" || !this.opened.has(e) || n.aborted) throw r;
+			return this.close(e), e2(e, t);
 		}
 	}
 	begin(e) {
@@ -5852,10 +5801,10 @@ var vf = class extends Error {
 		return this.opening.set(e, t), t.signal;
 	}
 	keep(e, t, n) {
-		if (this.opening.delete(e), this.close(e), n.aborted) return xf(t);
+		if (this.opening.delete(e), this.close(e), n.aborted) return Ey(t);
 		this.opened.set(e, t);
 		let { width: r, height: i } = t.device.getSettings();
-		D("opened", `${e} ${r ?? ""}x${i ?? ""}`), t.track.onended = () => {
+		k("opened", `${e} ${r ?? ""}x${i ?? ""}`), t.track.onended = () => {
 			this.opened.get(e) === t && (this.close(e), this.opening.has(e) || this.ended(e));
 		};
 	}
@@ -5874,17 +5823,14 @@ var vf = class extends Error {
 		try {
 			return await Promise.race([i, a]);
 		} catch (t) {
-			throw e.stop(), new vf("blur", t);
+			throw e.stop(), new Cy("blur", t);
 		}
 	}
 };
-function xf({ track: e, device: t, stop: n }) {
+function Ey({ track: e, device: t, stop: n }) {
 	e.onended = null, n?.(), t.stop();
 }
-function Sf() {
-	return ff("blur") === "on";
-}
-async function Cf(e, t) {
+async function e2(e, t) {
 	let n = t ? { deviceId: { exact: t } } : {}, r = e === "microphone" ? { audio: {
 		...n,
 		echoCancellation: !0,
@@ -5895,26 +5841,23 @@ async function Cf(e, t) {
 		width: { ideal: 1280 },
 		height: { ideal: 720 },
 		frameRate: { ideal: 30 }
-	} }, [i] = (await wf(() => navigator.mediaDevices.getUserMedia(r))).getTracks();
-	if (!i) throw new vf("missing", e);
-	return yf.add(i), i;
+	} }, [i] = (await t2(() => navigator.mediaDevices.getUserMedia(r))).getTracks();
+	if (!i) throw new Cy("missing", e);
+	return wy.add(i), i;
 }
-async function wf(e) {
-	if (!window.isSecureContext || !navigator.mediaDevices) throw new vf("insecure", "no secure context");
+async function t2(e) {
+	if (!window.isSecureContext || !navigator.mediaDevices) throw new Cy("insecure", "no secure context");
 	try {
 		return await e();
 	} catch (e) {
 		let t = e?.name ?? "";
-		throw D("capture refused", t), t === "NotAllowedError" && /system/i.test(String(e)) ? new vf("system", e) : t === "NotAllowedError" || t === "SecurityError" ? new vf("denied", e) : t === "NotFoundError" || t === "OverconstrainedError" ? new vf("missing", e) : new vf("busy", e);
+		throw k("capture refused", t), t === "NotAllowedError" && /system/i.test(String(e)) ? new Cy("system", e) : new Cy(t === "NotAllowedError" || t === "SecurityError" ? "denied" : t === "NotFoundError" || t === "OverconstrainedError" ? "missing" : "busy", e);
 	}
 }
-function Tf() {
-	return "userAgentData" in navigator || /Chrom/.test(navigator.userAgent) ? "chromium" : /Firefox/.test(navigator.userAgent) ? "firefox" : "safari";
-}
-function Ef() {
+function n2() {
 	return "setSinkId" in HTMLMediaElement.prototype;
 }
-async function Df() {
+async function r2() {
 	let e = {
 		microphone: [],
 		camera: [],
@@ -5924,16 +5867,16 @@ async function Df() {
 		videoinput: e.camera,
 		audiooutput: e.speaker
 	};
-	for (let e of await Of()) t[e.kind].push({
+	for (let e of await i2()) t[e.kind].push({
 		id: e.deviceId,
 		label: e.label
 	});
 	return e;
 }
-async function Of() {
+async function i2() {
 	return (await navigator.mediaDevices?.enumerateDevices().catch(() => []) ?? []).filter((e) => e.deviceId);
 }
-async function kf(e) {
+async function a2(e) {
 	let { width: t = 0, height: n = 0, resizeMode: r } = e.getSettings();
 	if (r !== "crop-and-scale" || n > t) return;
 	let { width: i, height: a } = e.getCapabilities();
@@ -5943,10 +5886,10 @@ async function kf(e) {
 		width: { ideal: 720 },
 		height: { ideal: 1280 }
 	};
-	await e.applyConstraints(o).catch((e) => D("camera stays cropped", String(e)));
+	await e.applyConstraints(o).catch((e) => k("camera stays cropped", String(e)));
 }
 // src/lib/meeting/permissions.ts
-var Af = {
+var o2 = {
 	publish: [
 		"microphone",
 		"camera",
@@ -5958,31 +5901,15 @@ var Af = {
 	readChat: !0,
 	data: !0
 };
-function jf(e) {
-	try {
-		let t = atob((e.split(".")[1] ?? "").replace(/-/g, "+").replace(/_/g, "/")), { iss: n, room: r, name: i, permissions: a } = JSON.parse(new TextDecoder().decode(Uint8Array.from(t, (e) => e.charCodeAt(0))));
-		if (typeof n != "string" || !n.startsWith("ak_") || typeof r != "string") return null;
-		let o = a ?? Af;
-		return {
-			room: r,
-			name: typeof i == "string" ? i : "",
-			permissions: {
-				...o,
-				publish: [...o.publish ?? []],
-				readChat: !!(o.chat || o.readChat)
-			}
-		};
-	} catch {
-		return null;
-	}
-}
-function Mf({ application: e }, t) {
+function s2({ application: e }, t) {
 	if (!e) return !0;
 	let { permissions: n } = e;
 	return !!(t === "subscribe" || t === "chat" || t === "readChat" ? n[t] : n.publish?.includes(t));
 }
 // src/lib/meeting/screencodec.ts
-var Nf = 4, Pf = () => lf("av1Test") === "passed", Ff = () => Pf() && navigator.hardwareConcurrency >= Nf, If = ({ people: e, recording: t }) => !t.active && e.every((e) => e.decodesAv1), Lf = 5e3, Rf = class {
+var c2 = 4, l2 = () => gy("av1Test") === "passed", u2 = ({ people: e, recording: t }) => !t.active && e.every((e) => e.decodesAv1), 
+// src/lib/meeting/publishing.ts
+d2 = 5e3, f2 = class {
 	store;
 	media;
 	failed;
@@ -5993,14 +5920,14 @@ var Nf = 4, Pf = () => lf("av1Test") === "passed", Ff = () => Pf() && navigator.
 	mode = "";
 	forcedCodec = "";
 	sharesAV1 = !1;
-	microphoneReplacedAt = -Infinity;
+	microphoneReplacedAt = -1e400;
 	session = null;
 	ids = /* @__PURE__ */ new Map();
 	told = /* @__PURE__ */ new Map();
 	chains = /* @__PURE__ */ new Map();
 	constructor(e, t, n) {
 		this.store = e, this.media = t, this.codec = n.codec, this.scalability = n.scalability, this.failed = n.failed, this.fellBack = n.fellBack, this.refused = n.refused, t.onInterruption = (e) => void this.after(e, () => this.reportInterruption(e)), t.onStall = (t) => void (e.get().own[t].on && this.set(t, !0)), e.subscribe((e) => {
-			this.sharesAV1 && !If(e) && (this.sharesAV1 = !1, this.after("screen", () => this.republish("screen")));
+			this.sharesAV1 && !u2(e) && (this.sharesAV1 = !1, this.after("screen", () => this.republish("screen")));
 		});
 	}
 	async publications() {
@@ -6012,10 +5939,27 @@ var Nf = 4, Pf = () => lf("av1Test") === "passed", Ff = () => Pf() && navigator.
 			...this.video("camera"),
 			muted: !e.camera.on
 		}];
-		return this.media.track("screen") && t.push(this.video("screen")), this.media.track("screen-audio") && t.push({ source: "screen-audio" }), t.filter(({ source: e }) => Mf(this.store.get(), e));
+		return this.media.track("screen") && t.push(this.video("screen")), this.media.track("screen-audio") && t.push({ source: "screen-audio" }), t.filter(({ source: e }) => s2(this.store.get(), e));
 	}
 	applyToken(e) {
-		let t = jf(e);
+		let t = function(e) {
+			try {
+				let t = atob((e.split(".")[1] ?? "").replace(/-/g, "+").replace(/_/g, "/")), { iss: n, room: r, name: i, permissions: a } = JSON.parse(new TextDecoder().decode(Uint8Array.from(t, (e) => e.charCodeAt(0))));
+				if (typeof n != "string" || !n.startsWith("ak_") || typeof r != "string") return null;
+				let o = a ?? o2;
+				return {
+					room: r,
+					name: typeof i == "string" ? i : "",
+					permissions: {
+						...o,
+						publish: [...o.publish ?? []],
+						readChat: !!(o.chat || o.readChat)
+					}
+				};
+			} catch {
+				return null;
+			}
+		}(e);
 		(t || this.store.get().application) && this.store.dispatch({
 			type: "application",
 			claims: t
@@ -6024,7 +5968,7 @@ var Nf = 4, Pf = () => lf("av1Test") === "passed", Ff = () => Pf() && navigator.
 			"microphone",
 			"camera",
 			"screen"
-		]) Mf(this.store.get(), e) || (this.set(e, !1), this.after(e, async () => this.media.close(e)));
+		]) s2(this.store.get(), e) || (this.set(e, !1), this.after(e, async () => this.media.close(e)));
 	}
 	attach(e, t, n) {
 		this.session = e, this.ids.clear(), this.told.clear();
@@ -6060,15 +6004,15 @@ var Nf = 4, Pf = () => lf("av1Test") === "passed", Ff = () => Pf() && navigator.
 		}]));
 	}
 	set(e, t) {
-		return t && !Mf(this.store.get(), e) ? Promise.resolve() : (this.own(e, t ? {
+		return t && !s2(this.store.get(), e) ? Promise.resolve() : (this.own(e, t ? {
 			on: t,
 			problem: ""
 		} : { on: t }), this.obey(e), e === "camera" && !t && this.media.giveUp(e), t && e !== "screen" && this.media.isInterrupted(e) && this.reopen(e), this.settle(e));
 	}
 	async selectDevice(e, t) {
-		let n = ff(e);
-		pf(e, t), await this.reopen(e, { revert: () => {
-			ff(e) === t && pf(e, n);
+		let n = yy(e);
+		by(e, t), await this.reopen(e, { revert: () => {
+			yy(e) === t && by(e, n);
 		} });
 	}
 	reopen(e, t) {
@@ -6082,7 +6026,7 @@ var Nf = 4, Pf = () => lf("av1Test") === "passed", Ff = () => Pf() && navigator.
 			this.ids.delete(e), t && this.session?.unpublish([t]).catch(() => void 0);
 			return;
 		}
-		let t = e === "microphone" && this.store.get().own.microphone.on && performance.now() - this.microphoneReplacedAt > Lf;
+		let t = e === "microphone" && this.store.get().own.microphone.on && performance.now() - this.microphoneReplacedAt > d2;
 		t && (this.microphoneReplacedAt = performance.now()), await this.set(e, t);
 	}
 	stopUnencryptable(e) {
@@ -6123,15 +6067,15 @@ var Nf = 4, Pf = () => lf("av1Test") === "passed", Ff = () => Pf() && navigator.
 	}
 	async startScreen() {
 		if (!this.media.track("screen") && !await this.open("screen") || !this.session || this.ids.has("screen")) return;
-		this.sharesAV1 = !this.codec && Ff() && If(this.store.get());
+		this.sharesAV1 = !this.codec && l2() && navigator.hardwareConcurrency >= c2 && u2(this.store.get());
 		let e = [this.video("screen")];
-		this.media.track("screen-audio") && Mf(this.store.get(), "screen-audio") && e.push({ source: "screen-audio" }), await this.publish(e), this.ids.has("screen") || (this.own("screen", { on: !1 }), await this.stopScreen());
+		this.media.track("screen-audio") && s2(this.store.get(), "screen-audio") && e.push({ source: "screen-audio" }), await this.publish(e), this.ids.has("screen") || (this.own("screen", { on: !1 }), await this.stopScreen());
 	}
 	async stopScreen() {
 		this.media.close("screen"), this.media.close("screen-audio");
 		let e = ["screen", "screen-audio"], t = e.flatMap((e) => this.ids.get(e) ?? []);
 		for (let t of e) this.ids.delete(t);
-		this.own("screen", { track: "" }), t.length > 0 && await this.session?.unpublish(t).catch((e) => D("unpublish", u(e).code));
+		this.own("screen", { track: "" }), t.length > 0 && await this.session?.unpublish(t).catch((e) => k("unpublish", l(e).code));
 	}
 	async tell(e, t) {
 		let n = this.session;
@@ -6144,7 +6088,7 @@ var Nf = 4, Pf = () => lf("av1Test") === "passed", Ff = () => Pf() && navigator.
 				await n.mute(r, t);
 			} catch (t) {
 				if (this.session !== n) return;
-				this.told.delete(e), this.refused(u(t));
+				this.told.delete(e), this.refused(l(t));
 			}
 		}
 	}
@@ -6155,7 +6099,7 @@ var Nf = 4, Pf = () => lf("av1Test") === "passed", Ff = () => Pf() && navigator.
 		try {
 			({tracks: n} = await t.publish(e));
 		} catch (e) {
-			this.session === t && this.refused(u(e));
+			this.session === t && this.refused(l(e));
 		}
 		if (this.session === t) for (let { source: t, track: r } of n) this.ids.set(t, r), this.told.set(t, e.find((e) => e.source === t)?.muted ?? !1), t !== "screen-audio" && this.own(t, { track: r });
 	}
@@ -6172,7 +6116,7 @@ var Nf = 4, Pf = () => lf("av1Test") === "passed", Ff = () => Pf() && navigator.
 			}
 			return this.own(e, { busy: !1 }), this.obey(e), this.media.track(e) !== null;
 		} catch (t) {
-			let n = t instanceof vf ? t.problem : "busy";
+			let n = t instanceof Cy ? t.problem : "busy";
 			return this.own(e, {
 				busy: !1,
 				on: !1,
@@ -6195,53 +6139,52 @@ var Nf = 4, Pf = () => lf("av1Test") === "passed", Ff = () => Pf() && navigator.
 		});
 	}
 	after(e, t) {
-		let { closings: n } = this.media, r = (this.chains.get(e) ?? Promise.resolve()).then(() => n === this.media.closings ? t() : void 0).catch((t) => D(e, String(t)));
+		let { closings: n } = this.media, r = (this.chains.get(e) ?? Promise.resolve()).then(() => n === this.media.closings ? t() : void 0).catch((t) => k(e, String(t)));
 		return this.chains.set(e, r), r;
 	}
-}, zf = /* @__PURE__ */ new WeakMap(), Bf = {
+}, 
+// src/lib/meeting/encodings.ts
+p2 = /* @__PURE__ */ new WeakMap(), m2 = {
 	width: 1280,
 	height: 720
-}, Vf = [
+}, h2 = [
 	[518400, 3],
 	[129600, 2],
 	[0, 1]
 ];
-function Hf(e) {
-	return e <= 150 ? 8e4 : e <= 200 ? 13e4 : e <= 300 ? 35e4 : e <= 400 ? 5e5 : e <= 600 ? 1e6 : e <= 800 ? 17e5 : 25e5;
-}
-function Uf(e, t, n, r = t, i = Infinity) {
-	if (e === "screen") return Wf(t, r, i);
-	let { width: a, height: o } = n.width > 0 && n.height > 0 ? n : Bf, s = Math.min(t, Vf.find(([e]) => a * o >= e)[1]), c = Math.min(a, o);
+function g2(e, t, n, r = t, i = 1e400) {
+	if (e === "screen") return function(e, t, n) {
+		let r = {
+			active: !0,
+			scaleResolutionDownBy: 1,
+			maxBitrate: Math.min(25e5, n)
+		};
+		if (e === 1) return [r];
+		let i = n === 1e400;
+		return Array.from({ length: e }, (e, n) => ({
+			...r,
+			active: n === 0 || n === 1 && i && t > 1,
+			maxFramerate: 30,
+			scalabilityMode: "L1T1",
+			...n === 0 && i && {
+				maxBitrate: 4e5,
+				maxFramerate: 3
+			}
+		}));
+	}(t, r, i);
+	let { width: a, height: o } = n.width > 0 && n.height > 0 ? n : m2, s = Math.min(t, h2.find(([e]) => a * o >= e)[1]), c = Math.min(a, o);
 	return Array.from({ length: t }, (e, t) => {
-		let n = 2 ** Math.max(0, s - 1 - t);
+		var n;
+		let a = 2 ** Math.max(0, s - 1 - t);
 		return {
 			active: t < Math.min(s, Math.max(r, 1)),
-			scaleResolutionDownBy: n,
-			maxBitrate: Math.min(Hf(c / n), i),
+			scaleResolutionDownBy: a,
+			maxBitrate: Math.min((n = c / a) <= 150 ? 8e4 : n <= 200 ? 13e4 : n <= 300 ? 35e4 : n <= 400 ? 5e5 : n <= 600 ? 1e6 : n <= 800 ? 17e5 : 25e5, i),
 			...t > 0 && { scalabilityMode: "L1T1" }
 		};
 	});
 }
-function Wf(e, t, n) {
-	let r = {
-		active: !0,
-		scaleResolutionDownBy: 1,
-		maxBitrate: Math.min(25e5, n)
-	};
-	if (e === 1) return [r];
-	let i = n === Infinity;
-	return Array.from({ length: e }, (e, n) => ({
-		...r,
-		active: n === 0 || n === 1 && i && t > 1,
-		maxFramerate: 30,
-		scalabilityMode: "L1T1",
-		...n === 0 && i && {
-			maxBitrate: 4e5,
-			maxFramerate: 3
-		}
-	}));
-}
-function Gf(e, { rid: t, scaleResolutionDownBy: n = 1 }) {
+function _2(e, { rid: t, scaleResolutionDownBy: n = 1 }) {
 	let { frameWidth: r, frameHeight: i, qualityLimitationReason: a } = [...e].find((e) => e.type === "outbound-rtp" && e.rid === t) ?? {};
 	return a === "cpu" && r && i ? {
 		width: r * n,
@@ -6249,57 +6192,27 @@ function Gf(e, { rid: t, scaleResolutionDownBy: n = 1 }) {
 	} : void 0;
 }
 // src/lib/meeting/roomsystems.ts
-var Kf = [{
+var v2 = [{
 	width: 1920,
 	height: 1080
 }, {
 	width: 1280,
 	height: 720
-}], qf = 3e5, Jf = .75, Yf = 1e4;
-function Xf(e, t) {
-	let n = e.flatMap(({ video: e }) => Array.isArray(e?.codecs) ? [{
-		maxPixels: 0,
-		maxBitrate: 0,
-		...e,
-		codecs: e.codecs
-	}] : []), r = (e) => n.filter((t) => t.codecs.includes(e)).length, i = ["vp8", "h264"].filter((e) => t.includes(e)), a = Math.max(1, ...i.map(r)), o = i.filter((e) => r(e) === a), s = n.filter((e) => e.maxBitrate >= qf && Kf.some((t) => t.width * t.height <= e.maxPixels)), c = Kf.find(({ width: e, height: t }) => s.every((n) => e * t <= n.maxPixels));
-	return !c || s.length === 0 || o.length === 0 ? { codecs: o } : {
-		codecs: o,
-		screen: {
-			...c,
-			bitrate: Math.round(Jf * Math.min(...s.map((e) => e.maxBitrate)))
-		}
-	};
-}
-function Zf() {
-	return RTCRtpSender.getCapabilities("video")?.codecs.map(({ mimeType: e }) => e.toLowerCase().replace("video/", "")) ?? [];
-}
-async function Qf(e, t) {
-	zf.set(e, t?.bitrate ?? Infinity);
+}], y2 = 3e5, b2 = .75, x2 = 1e4;
+async function S2(e, t) {
+	p2.set(e, t?.bitrate ?? 1e400);
 	let n = {
 		...e.getConstraints(),
 		width: t ? { max: t.width } : {},
 		height: t ? { max: t.height } : {}
 	};
-	await e.applyConstraints(n).catch((e) => D("screen limit refused", String(e)));
-}
-function $f(e, t) {
-	let n, r = "", i, a = ({ codecs: e, screen: n }) => {
-		let r = t.trackFor("screen");
-		r && Qf(r, n), t.restrictCodec(e);
-	}, o = (e) => {
-		if (e.people === n) return;
-		n = e.people;
-		let o = n.some((e) => e.video?.codecs) && Xf(n, Zf()), s = o ? JSON.stringify([o, t.trackFor("screen")?.id]) : "";
-		s !== r && (r = s, clearTimeout(i), o ? a(o) : i = setTimeout(() => a({ codecs: [] }), Yf));
-	};
-	e.subscribe(o), o(e.get());
+	await e.applyConstraints(n).catch((e) => k("screen limit refused", String(e)));
 }
 // src/lib/e2ee/connectors.ts
-var ep = 3e4, tp = 12e4, np = class {
+var C2 = 3e4, w2 = 12e4, T2 = class {
 	self;
 	kind;
-	requestedUntil = -Infinity;
+	requestedUntil = -1e400;
 	admitted = null;
 	constructor(e, t) {
 		this.self = e, this.kind = t;
@@ -6307,22 +6220,24 @@ var ep = 3e4, tp = 12e4, np = class {
 	get isClaimed() {
 		return this.admitted !== null;
 	}
-	grant(e, t = ep) {
+	grant(e, t = C2) {
 		this.requestedUntil = e + t;
 	}
 	cancel() {
-		this.requestedUntil = -Infinity;
+		this.requestedUntil = -1e400;
 	}
 	noteLeft(e, t = !1) {
-		this.admitted?.participant === e && (this.admitted = null, t && this.grant(performance.now(), tp));
+		this.admitted?.participant === e && (this.admitted = null, t && this.grant(performance.now(), w2));
 	}
 	admit(e, t) {
 		return e.connector?.admittedBy !== this.self || e.connector.kind !== this.kind ? !1 : this.admitted?.participant === e.participant ? this.admitted.connector?.key === e.connector.key : t > this.requestedUntil ? !1 : (this.cancel(), this.admitted = e, !0);
 	}
-}, rp = {
+}, 
+// src/lib/e2ee/telephones.ts
+E2 = {
 	admit: 6e4,
 	dial: 18e4
-}, ip = class {
+}, e4 = class {
 	self;
 	consents = /* @__PURE__ */ new Map();
 	resumableUntil = /* @__PURE__ */ new Map();
@@ -6331,7 +6246,7 @@ var ep = 3e4, tp = 12e4, np = class {
 	}
 	grant(e, t, n, r = "telephone") {
 		if (this.consents.has(e)) return;
-		let i = new np(this.self, r);
+		let i = new T2(this.self, r);
 		i.grant(t, n), this.consents.set(e, i);
 	}
 	cancel(e) {
@@ -6341,76 +6256,62 @@ var ep = 3e4, tp = 12e4, np = class {
 		for (let t of this.consents.values()) t.noteLeft(e);
 	}
 	noteEpoch(e, t) {
-		for (let [e, n] of this.resumableUntil) this.resumableUntil.set(e, Math.min(n, t + rp.admit));
-		for (let { connector: t } of e) t?.kind === "telephone" && t.admittedBy === this.self && this.resumableUntil.set(t.key, Infinity);
+		for (let [e, n] of this.resumableUntil) this.resumableUntil.set(e, Math.min(n, t + E2.admit));
+		for (let { connector: t } of e) t?.kind === "telephone" && t.admittedBy === this.self && this.resumableUntil.set(t.key, 1e400);
 	}
 	admit(e, t) {
 		let { connector: n } = e;
-		return this.consents.get(n?.admission ?? "")?.admit(e, t) ? !0 : n?.kind === "telephone" && n.admittedBy === this.self && t <= (this.resumableUntil.get(n.key) ?? -Infinity);
+		return this.consents.get(n?.admission ?? "")?.admit(e, t) ? !0 : n?.kind === "telephone" && n.admittedBy === this.self && t <= (this.resumableUntil.get(n.key) ?? -1e400);
 	}
-};
-// src/lib/meeting/admissions.ts
-function ap(e, t) {
-	return e.type === "dial" ? [[[e.call, "telephone"]], rp.dial] : e.type === "captioner.start" ? [[[e.admission, "captions"]], rp.admit] : e.type !== "admit" || !e.connectors || e.refuse ? [[], 0] : [t.filter((t) => (t.telephone || t.connector) && e.knocks?.includes(t.knock)).map((e) => [e.knock, e.telephone ? "telephone" : "streaming"]), rp.admit];
-}
-// src/lib/meeting/archive.ts
-var op = (e) => e.encryption.pin !== "zero-trust" && !e.breakout && e.people.some((e) => e.archivesSince), sp = v("sotto1"), cp = {
+}, 
+// src/lib/e2ee/format.ts
+t4 = g("sotto1"), n4 = {
 	"": 0,
 	required: 1,
 	"zero-trust": 3
-}, lp = 4096, up = 64, dp = 320, fp = ["viewers"];
-function pp({ room: e, pin: t, epochOffset: n }) {
-	return y(sp, b(cp[t], 1), b(n, 4), crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(16)), v(e));
+}, r4 = 4096, i4 = 64, a4 = 320, o4 = ["viewers"];
+function s4({ room: e, pin: t, epochOffset: n }) {
+	return _(t4, v(n4[t], 1), v(n, 4), crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(16)), g(e));
 }
-function mp(e) {
-	let t = new E(e), n = t.take(sp.length), r = t.integer(1), i = Object.keys(cp).find((e) => cp[e] === r);
-	if (!S(n, sp) || i === void 0) throw Error("e2ee: unknown kind of group");
-	let a = t.integer(4);
-	return t.take(16), {
-		pin: i,
-		epochOffset: a,
-		room: new TextDecoder().decode(t.take(t.left))
-	};
-}
-function hp(e) {
+function c4(e) {
 	let t = JSON.parse(new TextDecoder("utf-8", { fatal: !0 }).decode(e));
 	if (typeof t != "object" || !t) throw Error("e2ee: not a JSON object");
 	return t;
 }
-function gp(e) {
+function l4(e) {
 	return e.replace(/[^\P{Cc}\n\t]|[\u202a-\u202e\u2066-\u2069]/gu, "").replace(/(\p{M}{8})\p{M}+/gu, "$1");
 }
-var _p = (e) => [...gp(e).replace(/[\n\t]/g, " ")].slice(0, up).join("");
-function vp({ participant: e, name: t }, n = null) {
-	let r = v(JSON.stringify({
+var u4 = (e) => [...l4(e).replace(/[\n\t]/g, " ")].slice(0, i4).join("");
+function d4({ participant: e, name: t }, n = null) {
+	let r = g(JSON.stringify({
 		participant: e,
 		name: t,
-		features: fp,
+		features: o4,
 		...n && { identity: n }
 	}));
-	return n && r.length > lp ? vp({
+	return n && r.length > r4 ? d4({
 		participant: e,
 		name: t
 	}) : r;
 }
-function yp(e) {
-	if (e.length > lp) throw Error("e2ee: the credential is too large");
-	let { participant: t, name: n } = hp(e);
+function f4(e) {
+	if (e.length > r4) throw Error("e2ee: the credential is too large");
+	let { participant: t, name: n } = c4(e);
 	if (typeof t != "string" || t === "" || typeof n != "string") throw Error("e2ee: malformed credential");
 	return {
 		participant: t,
-		name: _p(n)
+		name: u4(n)
 	};
 }
-function bp({ credential: e }, t) {
-	let { features: n } = hp(e);
+function p4({ credential: e }, t) {
+	let { features: n } = c4(e);
 	return Array.isArray(n) && n.includes(t);
 }
-function xp({ credential: e, signatureKey: t }) {
-	let n = yp(e), { connector: r, admittedBy: i, admission: a, destination: o } = hp(e);
+function m4({ credential: e, signatureKey: t }) {
+	let n = f4(e), { connector: r, admittedBy: i, admission: a, destination: o } = c4(e);
 	if (r === void 0) return n;
 	if (typeof r != "string" || r === "" || typeof i != "string" || i === "") throw Error("e2ee: malformed credential");
-	let s = (r === "telephone" || r === "captions" || r === "streaming" && o === void 0) && { admission: typeof a == "string" ? a : "" }, c = (r === "streaming" || r === "captions") && typeof o == "string" && { destination: gp(o).slice(0, dp) };
+	let s = (r === "telephone" || r === "captions" || r === "streaming" && o === void 0) && { admission: typeof a == "string" ? a : "" }, c = (r === "streaming" || r === "captions") && typeof o == "string" && { destination: l4(o).slice(0, a4) };
 	return {
 		...n,
 		connector: {
@@ -6422,24 +6323,20 @@ function xp({ credential: e, signatureKey: t }) {
 		}
 	};
 }
-function Sp(e) {
-	let t = new E(e);
-	return Array.from({ length: 6 }, () => String(t.integer(5) % 1e5).padStart(5, "0")).join(" ");
-}
 // src/lib/e2ee/plainsession.ts
-var Cp = [
+var h4 = [
 	"microphone",
 	"camera",
 	"screen",
 	"screen-audio"
 ];
-function wp(e) {
+function g4(e) {
 	let t = { ...e };
 	return delete t.sealed, t;
 }
-var Tp = class {
+var _4 = class {
 	cipher = {
-		sealObject: () => this.maySend ? Promise.resolve("") : Promise.reject(new l("e2ee_consent")),
+		sealObject: () => this.maySend ? Promise.resolve("") : Promise.reject(new c("e2ee_consent")),
 		openObject: async () => null,
 		acceptsPlaintext: async () => !0
 	};
@@ -6451,14 +6348,14 @@ var Tp = class {
 	get maySend() {
 		return this.consent.allowsPlaintext;
 	}
-	start(e, t) {
-		let n = this.maySend;
+	start(e) {
+		let t = this.maySend;
 		this.consent.onChange(() => {
-			if (n !== this.maySend) {
-				n = this.maySend;
-				for (let e of Cp) t(e).catch((t) => D(e, String(t)));
+			if (t !== this.maySend) {
+				t = this.maySend;
+				for (let t of h4) e(t).catch((e) => k(t, String(e)));
 			}
-		}), this.consent.requirePlaintext([e]), this.consent.require("uncertified", []);
+		}), this.consent.requirePlaintext(["client"]), this.consent.require("uncertified", []);
 	}
 	async request(e, t) {
 		if ([
@@ -6468,26 +6365,28 @@ var Tp = class {
 			"poll.create",
 			"poll.vote",
 			"whiteboard.write"
-		].includes(e) && !this.maySend) throw new l("e2ee_consent");
+		].includes(e) && !this.maySend) throw new c("e2ee_consent");
 		let n = await this.send(e, t);
 		return e === "history" ? {
 			...n,
-			lines: n.lines.map(wp)
+			lines: n.lines.map(g4)
 		} : n;
 	}
 	receive(e, t) {
-		t(e.type === "chat" || e.type === "chatEdited" || e.type === "caption" ? wp(e) : e);
+		t(e.type === "chat" || e.type === "chatEdited" || e.type === "caption" ? g4(e) : e);
 	}
-}, Ep = {
+}, 
+// src/lib/e2ee/sendconsent.ts
+v4 = {
 	pending: [],
 	declined: !1,
 	confirming: "",
 	adding: null
-}, Dp = 3e4, Op = {
+}, y4 = 3e4, b4 = {
 	topic: "plaintext",
 	id: "",
 	name: ""
-}, kp = ({ topic: e, id: t }) => `${e} ${t}`, Ap = class {
+}, x4 = ({ topic: e, id: t }) => `${e} ${t}`, S4 = class {
 	store;
 	asksUser;
 	reasons = [];
@@ -6504,7 +6403,7 @@ var Tp = class {
 		return this.listPending().length > 0;
 	}
 	get allowsPlaintext() {
-		return this.agreed.has(kp(Op)) && !this.holds;
+		return this.agreed.has(x4(b4)) && !this.holds;
 	}
 	onChange(e) {
 		this.listener = e;
@@ -6513,9 +6412,9 @@ var Tp = class {
 		this.replaceReasons(e, t), this.publish();
 	}
 	requirePlaintext(e) {
-		this.replaceReasons("plaintext", e ? [Op] : []);
+		this.replaceReasons("plaintext", e ? [b4] : []);
 		let t = e?.filter((e) => performance.now() < (this.expected.get(e) ?? 0)) ?? [];
-		e && (this.agreedAtJoin || t.length > 0) && this.agreed.add(kp(Op));
+		e && (this.agreedAtJoin || t.length > 0) && this.agreed.add(x4(b4));
 		for (let e of t) this.expected.delete(e);
 		this.agreedAtJoin = !1, this.publish();
 	}
@@ -6523,12 +6422,12 @@ var Tp = class {
 		this.agreedAtJoin = e;
 	}
 	agree(e) {
-		let { adding: t } = this.store.get().consent, n = new Set([...this.reasons, ...t ? [t] : []].map(kp));
-		for (let t of e.map(kp)) n.has(t) && this.agreed.add(t);
+		let { adding: t } = this.store.get().consent, n = new Set([...this.reasons, ...t ? [t] : []].map(x4));
+		for (let t of e.map(x4)) n.has(t) && this.agreed.add(t);
 		t && this.hasAgreed(t) && this.endAsking(), this.publish();
 	}
 	hasAgreed(e) {
-		return !this.asksUser || this.agreed.has(kp(e));
+		return !this.asksUser || this.agreed.has(x4(e));
 	}
 	askToAdd(e, t) {
 		this.onDecline = t, this.store.get().consent.adding || this.store.dispatch({
@@ -6551,14 +6450,14 @@ var Tp = class {
 			set: { declined: e && this.holds }
 		});
 	}
-	expectFallback(e, t = Dp) {
+	expectFallback(e, t = y4) {
 		this.expected.set(e, performance.now() + t);
 	}
 	cancelFallback(e) {
 		this.expected.delete(e);
 	}
-	async confirmFallback(e, t = Dp, n = "") {
-		return this.answerConfirmation(!1), !this.asksUser || this.agreed.has(kp(Op)) ? !0 : (this.store.dispatch({
+	async confirmFallback(e, t = y4, n = "") {
+		return this.answerConfirmation(!1), !this.asksUser || this.agreed.has(x4(b4)) ? !0 : (this.store.dispatch({
 			type: "consent",
 			set: {
 				confirming: e,
@@ -6566,7 +6465,7 @@ var Tp = class {
 			}
 		}), await new Promise((e) => {
 			this.answer = e;
-		}) ? (this.agree([Op]), this.expectFallback(e, t), !0) : !1);
+		}) ? (this.agree([b4]), this.expectFallback(e, t), !0) : !1);
 	}
 	answerConfirmation(e) {
 		this.answer && (this.answer(e), this.answer = null, this.store.dispatch({
@@ -6583,14 +6482,14 @@ var Tp = class {
 			id: t,
 			name: n
 		}))];
-		let n = new Set(this.reasons.map(kp));
-		if (n.has(kp(Op)) || this.agreed.delete(kp(Op)), !this.asksUser) for (let e of n) this.agreed.add(e);
+		let n = new Set(this.reasons.map(x4));
+		if (n.has(x4(b4)) || this.agreed.delete(x4(b4)), !this.asksUser) for (let e of n) this.agreed.add(e);
 	}
 	listPending() {
-		return this.reasons.filter((e) => !this.agreed.has(kp(e)));
+		return this.reasons.filter((e) => !this.agreed.has(x4(e)));
 	}
 	publish() {
-		let { consent: e } = this.store.get(), t = new Set(e.pending.map(kp)), n = this.listPending(), r = n.some((e) => !t.has(kp(e)));
+		let { consent: e } = this.store.get(), t = new Set(e.pending.map(x4)), n = this.listPending(), r = n.some((e) => !t.has(x4(e)));
 		(r || n.length !== t.size) && this.store.dispatch({
 			type: "consent",
 			set: {
@@ -6599,31 +6498,33 @@ var Tp = class {
 			}
 		}), this.listener();
 	}
-}, jp = ({ state: e }) => e === "dialing" || e === "ringing";
-function Mp(e, t, n) {
-	return [...e.filter((e) => jp(e) || e.number !== n), {
+}, 
+// src/lib/calls.ts
+C4 = ({ state: e }) => e === "dialing" || e === "ringing";
+function w4(e, t, n) {
+	return [...e.filter((e) => C4(e) || e.number !== n), {
 		call: t,
 		number: n,
 		state: "dialing"
 	}];
 }
-function Np(e, { call: t, state: n, cause: r = "" }) {
-	return e.flatMap((e) => e.call !== t || !jp(e) ? [e] : n === "answered" || n === "canceled" ? [] : [{
+function T4(e, { call: t, state: n, cause: r = "" }) {
+	return e.flatMap((e) => e.call !== t || !C4(e) ? [e] : n === "answered" || n === "canceled" ? [] : [{
 		...e,
 		state: n,
 		cause: r
 	}]);
 }
 // src/lib/e2ee/status.ts
-var Pp = [
+var E4 = [
 	"",
 	"required",
 	"zero-trust"
-], Fp = (e, t) => Pp.indexOf(e) < Pp.indexOf(t), Ip = (e, t) => Fp(e, t) ? t : e;
-function Lp({ policy: e, zeroTrust: t }) {
+], e3 = (e, t) => E4.indexOf(e) < E4.indexOf(t), t3 = (e, t) => e3(e, t) ? t : e;
+function n3({ policy: e, zeroTrust: t }) {
 	return e === "required" ? t ? "zero-trust" : "required" : "";
 }
-var Rp = {
+var r3 = {
 	mode: "starting",
 	policy: "preferred",
 	pin: "",
@@ -6637,21 +6538,18 @@ var Rp = {
 	alarms: [],
 	alarmCounts: {},
 	keyHolders: []
-}, zp = ({ connector: e }) => e?.admission !== void 0 && e.kind === "telephone", Bp = ({ connector: e }) => e?.kind === "recorder", Vp = [
+}, i3 = ({ connector: e }) => e?.admission !== void 0 && e.kind === "telephone", a3 = ({ connector: e }) => e?.kind === "recorder", o3 = [
 	"recorder",
 	"telephone",
 	"streaming",
 	"captions",
 	"viewers"
-], Hp = (e) => Vp.find((t) => t === e) ?? "unknown", Up = ({ connector: e }) => e ? Hp(e.kind) : null, Wp = ({ mode: e, policy: t }) => e === "encrypted" || e === "fallback" && t !== "off";
-function Gp(e, t) {
-	return e?.identity?.state === "verified" ? e.identity.name : t;
-}
-function Kp(e, t) {
+], s3 = (e) => o3.find((t) => t === e) ?? "unknown", c3 = ({ connector: e }) => e ? s3(e.kind) : null, l3 = ({ mode: e, policy: t }) => e === "encrypted" || e === "fallback" && t !== "off";
+function u3(e, t) {
 	if ("set" in t) return {
 		...e,
 		...t.set,
-		pin: Ip(e.pin, t.set.pin ?? "")
+		pin: t3(e.pin, t.set.pin ?? "")
 	};
 	if ("log" in t) return {
 		...e,
@@ -6667,80 +6565,73 @@ function Kp(e, t) {
 		}
 	};
 }
-function qp(e) {
-	return { set: e ? {
-		mode: "unsupported",
-		policy: e.policy
-	} : {
-		mode: "fallback",
-		policy: "off",
-		causes: [{ kind: "policy" }]
-	} };
-}
 // src/lib/meeting/rows.ts
-function Jp(e) {
+function d3(e) {
 	return typeof e?.id == "string" && typeof e.name == "string" && Array.isArray(e.tracks) && e.tracks.every((e) => typeof e?.id == "string");
 }
-var Yp = (e) => Array.isArray(e) ? e.filter(Jp) : [], Xp = (e) => e.replace(/[\p{Default_Ignorable_Code_Point}\p{Z}\p{C}\p{M}\u2800]/gu, ""), Zp = (...e) => e.map(_p).find((e) => Xp(e) !== "")?.trim() ?? "";
-function Qp(e, t, n) {
+var f3 = (e) => Array.isArray(e) ? e.filter(d3) : [], p3 = (...e) => e.map(u4).find((e) => e.replace(/[\p{Default_Ignorable_Code_Point}\p{Z}\p{C}\p{M}\u2800]/gu, "") !== "")?.trim() ?? "";
+function m3(e, t, n) {
 	let { participant: r, name: i, connector: a, presence: o } = e;
 	return {
 		id: r,
-		name: Zp(Gp(n ? e : void 0, t?.name ?? ""), i),
-		kind: a ? Hp(a.kind) : "person",
+		name: p3(function(e, t) {
+			return e?.identity?.state === "verified" ? e.identity.name : t;
+		}(n ? e : void 0, t?.name ?? ""), i),
+		kind: a ? s3(a.kind) : "person",
 		presence: o,
 		keyHolder: e,
 		...t && { entry: t }
 	};
 }
-function $p(e) {
-	let t = e.broadcast ? "viewers" : e.connector || e.telephone && "telephone";
-	return {
-		id: e.id,
-		name: Zp(e.name),
-		kind: t ? Hp(t) : "person",
-		presence: "here",
-		entry: e
-	};
-}
-var em = /* @__PURE__ */ new WeakMap();
-function tm({ people: e, encryption: t }) {
-	let { keyHolders: n } = t, r = Wp(t), i = em.get(e);
+var h3 = /* @__PURE__ */ new WeakMap();
+function g3({ people: e, encryption: t }) {
+	let { keyHolders: n } = t, r = l3(t), i = h3.get(e);
 	if (i?.keyHolders === n && i.hasBadges === r) return i.rows;
-	let a = new Map(e.map((e) => [e.id, $p(e)]));
-	for (let e of n) a.set(e.participant, Qp(e, a.get(e.participant)?.entry, r));
+	let a = new Map(e.map((e) => {
+		var t;
+		return [e.id, (t = e.broadcast ? "viewers" : e.connector || e.telephone && "telephone", {
+			id: e.id,
+			name: p3(e.name),
+			kind: t ? s3(t) : "person",
+			presence: "here",
+			entry: e
+		})];
+	}));
+	for (let e of n) a.set(e.participant, m3(e, a.get(e.participant)?.entry, r));
 	let o = [...a.values()];
-	return em.set(e, {
+	return h3.set(e, {
 		keyHolders: n,
 		hasBadges: r,
 		rows: o
 	}), o;
 }
-var nm = ({ kind: e }) => e === "person" || e === "telephone", rm = 4, im = {
+var _3 = ({ kind: e }) => e === "person" || e === "telephone", 
+// src/lib/meeting/state.ts
+v3 = 4, y3 = {
 	on: !1,
 	busy: !1,
 	problem: "",
 	track: ""
-}, am = {
+}, b3 = {
 	unrecorded: [],
 	recorderLost: !1,
 	recordingLacksKey: !1
-}, om = {
+}, x3 = {
 	active: !1,
 	since: 0,
 	by: ""
-}, sm = {
+}, S3 = {
 	lobby: !1,
 	locked: !1
-}, cm = {
+}, C3 = {
 	rooms: [],
 	endsAt: 0
-}, lm = {
+}, w3 = {
 	microphone: [],
 	camera: [],
 	speaker: []
 };
-function um(e, t, n = af) {
+function T3(e, t, n = py) {
 	return {
 		screen: "start",
 		page: "mine",
@@ -6751,7 +6642,7 @@ function um(e, t, n = af) {
 		problem: "",
 		needsOwner: !1,
 		over: "left",
-		devices: lm,
+		devices: w3,
 		code: "",
 		when: null,
 		scheduled: null,
@@ -6766,30 +6657,30 @@ function um(e, t, n = af) {
 		slots: [],
 		speaker: "",
 		spoke: "",
-		encryption: Rp,
-		consent: Ep,
+		encryption: r3,
+		consent: v4,
 		application: null,
-		recording: om,
-		...am,
+		recording: x3,
+		...b3,
 		canRecord: !1,
 		recordingSpaceLow: !1,
 		recordingBusy: !1,
-		door: sm,
+		door: S3,
 		guard: null,
 		knocks: [],
 		dialIn: {},
 		calls: [],
 		own: {
-			microphone: im,
-			camera: im,
-			screen: im
+			microphone: y3,
+			camera: y3,
+			screen: y3
 		},
 		link: "joining",
 		media: "connecting",
 		receivers: 0,
 		soundBlocked: !1,
 		interruptedStream: "",
-		breakouts: cm,
+		breakouts: C3,
 		breakout: "",
 		reactions: [],
 		captionsIn: "",
@@ -6812,15 +6703,15 @@ function um(e, t, n = af) {
 		language: t
 	};
 }
-function dm(e, t) {
+function E3(e, t) {
 	switch (t.type) {
 		case "start": return {
-			...um(e.name, e.language, e.look),
+			...T3(e.name, e.language, e.look),
 			needsOwner: e.needsOwner,
 			devices: e.devices
 		};
 		case "preview": return {
-			...um(e.name, e.language, e.look),
+			...T3(e.name, e.language, e.look),
 			screen: "preview",
 			room: t.room,
 			linkedRoom: t.room,
@@ -6828,10 +6719,10 @@ function dm(e, t) {
 			devices: e.devices,
 			own: {
 				...e.own,
-				screen: im
+				screen: y3
 			},
 			encryption: {
-				...Rp,
+				...r3,
 				pin: t.pin ?? ""
 			}
 		};
@@ -6850,20 +6741,20 @@ function dm(e, t) {
 		};
 		case "dialing": return {
 			...e,
-			calls: Mp(e.calls, t.call, t.number)
+			calls: w4(e.calls, t.call, t.number)
 		};
 		case "callDismissed": return {
 			...e,
 			calls: e.calls.filter((e) => e.call !== t.call)
 		};
 		case "messages": return {
-			...um(e.name, e.language, e.look),
+			...T3(e.name, e.language, e.look),
 			screen: "messages",
 			devices: e.devices,
 			notices: e.notices
 		};
 		case "account": return {
-			...um(e.name, e.language),
+			...T3(e.name, e.language),
 			screen: "account",
 			page: t.page,
 			devices: e.devices
@@ -6902,7 +6793,7 @@ function dm(e, t) {
 			planned: t.plan
 		};
 		case "over": return {
-			...um(e.name, e.language, e.look),
+			...T3(e.name, e.language, e.look),
 			screen: "over",
 			over: t.over,
 			problem: t.code ?? "",
@@ -6911,11 +6802,11 @@ function dm(e, t) {
 			devices: e.devices,
 			own: {
 				...e.own,
-				screen: im
+				screen: y3
 			},
 			needsOwner: e.needsOwner,
 			encryption: {
-				...Rp,
+				...r3,
 				pin: e.encryption.pin
 			}
 		};
@@ -6933,12 +6824,12 @@ function dm(e, t) {
 				}
 			}
 		};
-		case "joined": return hm(e, t.reply);
-		case "event": return gm(e, t.event);
+		case "joined": return r6(e, t.reply);
+		case "event": return i6(e, t.event);
 		case "encryption": {
-			let n = Kp(e.encryption, t.update);
+			let n = u3(e.encryption, t.update);
 			return n.mode === "encrypted" && e.encryption.mode !== "encrypted" ? {
-				...mm(e),
+				...n6(e),
 				encryption: n
 			} : n === e.encryption ? e : {
 				...e,
@@ -7010,7 +6901,7 @@ function dm(e, t) {
 				...t.set
 			}
 		};
-		case "panel": return t.panel === "chat" && !Mf(e, "readChat") ? e : t.panel === "chat" ? {
+		case "panel": return t.panel === "chat" && !s2(e, "readChat") ? e : t.panel === "chat" ? {
 			...e,
 			panel: t.panel,
 			confirming: "",
@@ -7024,7 +6915,7 @@ function dm(e, t) {
 		};
 		case "history": return {
 			...e,
-			chat: vm(e.chat, t.lines)
+			chat: o6(e.chat, t.lines)
 		};
 		case "edit": return {
 			...e,
@@ -7058,7 +6949,7 @@ function dm(e, t) {
 		};
 		case "notice": return {
 			...e,
-			notices: fm(e.notices, t.notice)
+			notices: e6(e.notices, t.notice)
 		};
 		case "noticeGone": return {
 			...e,
@@ -7070,20 +6961,20 @@ function dm(e, t) {
 		};
 	}
 }
-function fm(e, t) {
+function e6(e, t) {
 	if (e.some((e) => e.id === t.id)) return e.map((e) => e.id === t.id ? t : e);
-	let n = e.length < rm ? void 0 : e.find((e) => e.tone !== "member") ?? (t.tone === "member" ? e[0] : void 0);
+	let n = e.length < v3 ? void 0 : e.find((e) => e.tone !== "member") ?? (t.tone === "member" ? e[0] : void 0);
 	return [...e.filter((e) => e !== n), t];
 }
-var pm = (e) => Array.isArray(e?.rooms) ? e : cm;
-function mm(e) {
+var t6 = (e) => Array.isArray(e?.rooms) ? e : C3;
+function n6(e) {
 	return {
 		...e,
 		captions: e.captions.filter((e) => e.sealed),
 		notices: e.notices.filter((e) => e.tone !== "chat")
 	};
 }
-function hm(e, t) {
+function r6(e, t) {
 	let n = (e) => t.tracks.find((t) => t.source === e)?.track ?? "", r = {
 		microphone: {
 			...e.own.microphone,
@@ -7108,30 +6999,30 @@ function hm(e, t) {
 		room: t.room,
 		me: t.participant,
 		role: t.role,
-		people: Yp(t.roster),
+		people: f3(t.roster),
 		slots: [],
 		droppedSlots: [],
 		speaker: "",
 		spoke: "",
 		quality: {},
 		own: r,
-		recording: t.recording ?? om,
-		...am,
+		recording: t.recording ?? x3,
+		...b3,
 		canRecord: t.canRecord ?? !1,
 		recordingSpaceLow: t.recordingSpaceLow ?? !1,
 		hasWhiteboard: !!t.limits?.whiteboardBytes,
 		recordingBusy: !1,
-		door: t.door ?? sm,
+		door: t.door ?? S3,
 		guard: t.guard ?? null,
 		knocks: t.knocks ?? [],
-		breakouts: pm(t.breakouts),
+		breakouts: t6(t.breakouts),
 		breakout: "",
 		calls: [],
 		reactions: [],
 		captions: [],
 		mine: [...e.mine, t.participant],
 		encryption: {
-			...Rp,
+			...r3,
 			pin: e.encryption.pin,
 			log: e.encryption.log,
 			alarms: e.encryption.alarms,
@@ -7139,18 +7030,18 @@ function hm(e, t) {
 		}
 	};
 }
-function gm(e, t) {
+function i6(e, t) {
 	switch (t.type) {
-		case "joined": return Jp(t.participant) ? bm({
+		case "joined": return d3(t.participant) ? c6({
 			...e,
 			people: [...e.people.filter((e) => e.id !== t.participant.id), t.participant]
 		}, t.resumed ? void 0 : t.participant, !0) : e;
-		case "updated": return Jp(t.participant) ? {
+		case "updated": return d3(t.participant) ? {
 			...e,
 			people: e.people.map((e) => e.id === t.participant.id ? t.participant : e)
 		} : e;
 		case "left": return {
-			...bm(e, t.resuming ? void 0 : e.people.find((e) => e.id === t.participant), !1),
+			...c6(e, t.resuming ? void 0 : e.people.find((e) => e.id === t.participant), !1),
 			people: e.people.filter((e) => e.id !== t.participant),
 			slots: e.slots.map((e) => e.participant === t.participant ? {
 				...e,
@@ -7161,20 +7052,20 @@ function gm(e, t) {
 			spoke: e.spoke === t.participant ? "" : e.spoke,
 			confirming: e.confirming === t.participant ? "" : e.confirming
 		};
-		case "trackAdded": return typeof t.track?.id == "string" ? xm(e, t.participant, (e) => [...e.filter((e) => e.id !== t.track.id), t.track]) : e;
+		case "trackAdded": return typeof t.track?.id == "string" ? l6(e, t.participant, (e) => [...e.filter((e) => e.id !== t.track.id), t.track]) : e;
 		case "trackRemoved": return {
-			...xm(e, t.participant, (e) => e.filter((e) => e.id !== t.track)),
+			...l6(e, t.participant, (e) => e.filter((e) => e.id !== t.track)),
 			slots: e.slots.map((e) => e.track === t.track ? {
 				...e,
 				track: "",
 				participant: ""
 			} : e)
 		};
-		case "trackMuted": return xm(e, t.participant, (e) => e.map((e) => e.id === t.track ? {
+		case "trackMuted": return l6(e, t.participant, (e) => e.map((e) => e.id === t.track ? {
 			...e,
 			muted: t.muted
 		} : e));
-		case "trackLive": return xm(e, t.participant, (e) => e.map((e) => e.id === t.track ? {
+		case "trackLive": return l6(e, t.participant, (e) => e.map((e) => e.id === t.track ? {
 			...e,
 			live: !0
 		} : e));
@@ -7216,7 +7107,7 @@ function gm(e, t) {
 		};
 		case "call": return {
 			...e,
-			calls: Np(e.calls, t)
+			calls: T4(e.calls, t)
 		};
 		case "knocked": return {
 			...e,
@@ -7228,7 +7119,7 @@ function gm(e, t) {
 		};
 		case "chat": {
 			if (e.chat.some((e) => e.id === t.id)) return e;
-			let { type: n, ...r } = t, i = vm(e.chat, [r]);
+			let { type: n, ...r } = t, i = o6(e.chat, [r]);
 			return e.panel === "chat" || t.from === e.me ? {
 				...e,
 				chat: i
@@ -7251,7 +7142,7 @@ function gm(e, t) {
 		case "chatDeleted": {
 			let n = e.chat[e.chat.findIndex((e) => e.id === t.id) + 1]?.id ?? "";
 			return {
-				...e.editing === t.id ? _m(e) : e,
+				...e.editing === t.id ? a6(e) : e,
 				chat: e.chat.filter((e) => e.id !== t.id),
 				unreadFrom: e.unreadFrom === t.id ? n : e.unreadFrom
 			};
@@ -7269,12 +7160,12 @@ function gm(e, t) {
 		}
 		case "breakouts": return {
 			...e,
-			breakouts: pm(t.breakouts)
+			breakouts: t6(t.breakouts)
 		};
 		case "moved": return {
-			..._m(e),
+			...a6(e),
 			breakout: t.room,
-			people: Yp(t.roster),
+			people: f3(t.roster),
 			speaker: "",
 			quality: {},
 			pinned: "",
@@ -7303,7 +7194,7 @@ function gm(e, t) {
 		default: return e;
 	}
 }
-function _m(e) {
+function a6(e) {
 	return e.editing ? {
 		...e,
 		editing: "",
@@ -7311,12 +7202,12 @@ function _m(e) {
 		draftStatus: ""
 	} : e;
 }
-function vm(e, t) {
-	return [...new Map([...e, ...t].map((e) => [e.id, e])).values()].sort((e, t) => ym(e.id) - ym(t.id)).slice(-500);
+function o6(e, t) {
+	return [...new Map([...e, ...t].map((e) => [e.id, e])).values()].sort((e, t) => s6(e.id) - s6(t.id)).slice(-500);
 }
-var ym = (e) => Number(e.slice(1));
-function bm(e, t, n) {
-	if (!t || !Sm(t)) return e;
+var s6 = (e) => Number(e.slice(1));
+function c6(e, t, n) {
+	if (!t || !u6(t)) return e;
 	let r = {
 		id: t.id,
 		name: t.name,
@@ -7328,7 +7219,7 @@ function bm(e, t, n) {
 		passages: [...e.passages, r].slice(-100)
 	};
 }
-function xm(e, t, n) {
+function l6(e, t, n) {
 	return {
 		...e,
 		people: e.people.map((e) => e.id === t ? {
@@ -7337,20 +7228,14 @@ function xm(e, t, n) {
 		} : e)
 	};
 }
-var Sm = (e) => !e.broadcast && (!e.connector || e.connector === "telephone");
-function Cm(e) {
-	return e.people.filter(Sm);
-}
-function wm(e) {
-	return Mf(e, "subscribe") ? e.people.filter((t) => t.id !== e.me).flatMap((e) => e.tracks.map((e) => e.id)) : [];
-}
-function Tm(e, ...t) {
+var u6 = (e) => !e.broadcast && (!e.connector || e.connector === "telephone");
+function d6(e, ...t) {
 	let n = t.map((t) => e.quality[t?.id ?? ""]);
 	return n.find((e) => e === "poor") ?? n.find((e) => e === "fair") ?? "good";
 }
-function Em(e) {
+function f6(e) {
 	let t = (t) => e.slots.find((e) => e.track === t)?.mid ?? "", n = [], r = [];
-	for (let i of tm(e).filter(({ kind: e, presence: t }) => e !== "viewers" && t !== "elsewhere")) {
+	for (let i of g3(e).filter(({ kind: e, presence: t }) => e !== "viewers" && t !== "elsewhere")) {
 		let a = i.entry ?? {
 			id: i.id,
 			name: i.name,
@@ -7364,7 +7249,7 @@ function Em(e) {
 			host: a.role === "host",
 			connected: a.connected || o,
 			hand: !!a.hand,
-			...i.kind !== "person" && !nm(i) && { connector: i.kind },
+			...i.kind !== "person" && !_3(i) && { connector: i.kind },
 			...i.kind === "telephone" && { telephone: !0 }
 		};
 		l && !l.muted && !o && n.push({
@@ -7378,7 +7263,7 @@ function Em(e) {
 			spoke: !1,
 			pinned: e.pinned === `${a.id}/screen`,
 			spotlight: !1,
-			quality: d ? "good" : Tm(e, l)
+			quality: d ? "good" : d6(e, l)
 		});
 		let p = o ? e.own.camera.on && !e.own.camera.busy : c !== void 0 && !c.muted, m = o ? !e.own.microphone.on || !!e.own.microphone.interrupted : u?.muted ?? !0, h = {
 			...f,
@@ -7391,67 +7276,69 @@ function Em(e) {
 			spoke: e.spoke === a.id,
 			pinned: !o && e.pinned === a.id,
 			spotlight: a.spotlight ?? !1,
-			quality: d ? "good" : Tm(e, u, c)
+			quality: d ? "good" : d6(e, u, c)
 		};
 		o ? r.unshift(h) : r.push(h);
 	}
 	return [...n, ...r];
 }
 // src/lib/e2ee/alarms.ts
-var Dm = 3e4, Om = class {
+var p6 = 3e4, m6 = class {
 	request;
 	reportedAt = /* @__PURE__ */ new Map();
 	constructor(e) {
 		this.request = e;
 	}
 	report(e, t) {
-		t - (this.reportedAt.get(e) ?? -Infinity) < Dm || (this.reportedAt.set(e, t), this.request("e2ee.alarm", { alarm: e }).catch(() => void 0));
+		t - (this.reportedAt.get(e) ?? -1e400) < p6 || (this.reportedAt.set(e, t), this.request("e2ee.alarm", { alarm: e }).catch(() => void 0));
 	}
-}, km = 16, Am = 12, jm = 1024, Mm = /* @__PURE__ */ new Uint8Array();
-async function Nm(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(Am));
-	return y(r, await _d.encrypt(e, r, t, n));
+}, 
+// src/lib/e2ee/chatkeys.ts
+h6 = 16, g6 = 12, _6 = 1024, v6 = /* @__PURE__ */ new Uint8Array();
+async function y6(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(g6));
+	return _(r, await tv.encrypt(e, r, t, n));
 }
-function Pm(e) {
+function b6(e) {
 	let t = [];
-	for (let n = new E(e); n.left > 0;) t.push([n.integer(4), n.take(km)]);
+	for (let n = new E(e); n.left > 0;) t.push([n.integer(4), n.take(h6)]);
 	return t;
 }
-var Fm = class {
+var x6 = class {
 	keys = /* @__PURE__ */ new Map();
 	earlier = /* @__PURE__ */ new Map();
 	restore(e, t) {
-		let n = Pm(e);
+		let n = b6(e);
 		n.every(([e]) => e <= t) && (this.earlier = new Map(n));
 	}
 	serialize() {
-		return y(...[...new Map([...this.earlier, ...this.keys])].slice(-1024).flatMap(([e, t]) => [b(e, 4), t]));
+		return _(...[...new Map([...this.earlier, ...this.keys])].slice(-1024).flatMap(([e, t]) => [v(e, 4), t]));
 	}
 	add(e, t) {
-		if (this.keys.has(e) || this.keys.set(e, t), this.keys.size <= jm) return;
+		if (this.keys.has(e) || this.keys.set(e, t), this.keys.size <= _6) return;
 		let n = Math.min(...this.keys.keys());
 		this.keys.get(n)?.fill(0), this.keys.delete(n);
 	}
 	async wrap(e) {
-		let t = this.serialize(), n = await Nm(e, Mm, t);
-		return t.fill(0), C(n);
+		let t = this.serialize(), n = await y6(e, v6, t);
+		return t.fill(0), x(n);
 	}
 	async unwrap(e, t, n) {
-		let r = new E(w(t)), i = await _d.decrypt(e, r.take(Am), Mm, r.take(r.left));
-		for (let [e, t] of Pm(i)) e < n && this.add(e, t);
+		let r = new E(S(t)), i = await tv.decrypt(e, r.take(g6), v6, r.take(r.left));
+		for (let [e, t] of b6(i)) e < n && this.add(e, t);
 		i.fill(0);
 	}
 	async seal(e, t, n) {
 		let r = this.keys.get(e);
 		if (!r) throw Error("e2ee: no chat key");
-		let i = b(e, 4);
-		return C(y(i, await Nm(r, y(i, v(t)), v(JSON.stringify(n)))));
+		let i = v(e, 4);
+		return x(_(i, await y6(r, _(i, g(t)), g(JSON.stringify(n)))));
 	}
 	async open(e, t) {
-		let n = new E(w(t)), r = n.integer(4), i = n.take(Am), a = this.keys.get(r) ?? this.earlier.get(r);
+		let n = new E(S(t)), r = n.integer(4), i = n.take(g6), a = this.keys.get(r) ?? this.earlier.get(r);
 		return a ? {
-			fields: hp(await _d.decrypt(a, i, y(b(r, 4), v(e)), n.take(n.left))),
-			nonce: ee(i)
+			fields: c4(await tv.decrypt(a, i, _(v(r, 4), g(e)), n.take(n.left))),
+			nonce: C(i)
 		} : null;
 	}
 	erase() {
@@ -7460,7 +7347,9 @@ var Fm = class {
 			e.clear();
 		}
 	}
-}, Y = {
+}, 
+// src/lib/account/der.ts
+Y = {
 	boolean: 1,
 	integer: 2,
 	bits: 3,
@@ -7478,7 +7367,7 @@ var Fm = class {
 	permitted: 160,
 	excluded: 161
 };
-function Im(e) {
+function S6(e) {
 	let t = [];
 	for (let n = 0; n < e.length;) {
 		let r = n, i = e[n++], a = e[n++] ?? 128;
@@ -7497,91 +7386,68 @@ function Im(e) {
 	return t;
 }
 function X(e, t) {
-	return Im(Lm(e, t));
+	return S6(C6(e, t));
 }
-function Lm(e, t) {
+function C6(e, t) {
 	if (e?.tag !== t) throw T();
 	return e.content;
 }
-function Rm(e) {
+function w6(e) {
 	let t = [], n = 0;
-	for (let r of Lm(e, Y.oid)) n = n * 128 + (r & 127), r < 128 && (t.length === 0 ? t.push(Math.min(2, Math.floor(n / 40)), n - 40 * Math.min(2, Math.floor(n / 40))) : t.push(n), n = 0);
+	for (let r of C6(e, Y.oid)) n = n * 128 + (r & 127), r < 128 && (t.length === 0 ? t.push(Math.min(2, Math.floor(n / 40)), n - 40 * Math.min(2, Math.floor(n / 40))) : t.push(n), n = 0);
 	return t.join(".");
 }
-var zm = (e) => String.fromCharCode(...e);
-function Bm(e) {
-	let t = zm(Lm(e, e?.tag === Y.time ? Y.time : Y.utcTime)), n = e?.tag === Y.time ? t : (Number(t.slice(0, 2)) < 50 ? "20" : "19") + t, r = /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)Z$/.exec(n)?.slice(1).map(Number);
+var T6 = (e) => String.fromCharCode(...e);
+function E6(e) {
+	let t = T6(C6(e, e?.tag === Y.time ? Y.time : Y.utcTime)), n = e?.tag === Y.time ? t : (Number(t.slice(0, 2)) < 50 ? "20" : "19") + t, r = /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)Z$/.exec(n)?.slice(1).map(Number);
 	if (!r) throw T();
 	let [i = 0, a = 0, o, s, c, l] = r;
 	return Date.UTC(i, a - 1, o, s, c, l);
 }
-function Vm(e) {
+function eb(e) {
 	if (e.length === 0 || e[0] >= 128) throw T();
 	return e.reduce((e, t) => e * 256 + t, 0);
 }
 // src/lib/account/constraints.ts
-var Hm = [
+var tb = [
 	Y.email,
 	Y.dns,
 	Y.uri,
 	Y.address
 ];
-function Um(e, t) {
-	let n = e.filter((e) => e.base.tag === t.tag);
-	if (n.length === 0) return !0;
-	let r = n.filter((e) => e.permitted);
-	return t.tag !== Y.address && !Wm(t) ? !1 : (r.length === 0 || r.some((e) => Gm(t, e))) && !n.some((e) => !e.permitted && Gm(t, e));
-}
-function Wm(e) {
-	let t = zm(e.content).toLowerCase(), n = e.tag === Y.uri ? /^[a-z][a-z0-9+.-]*:\/\/(?:[^/?#]*@)?([\w.-]+)(?::\d*)?(?:[/?#]|$)/.exec(t)?.[1] : e.tag === Y.email ? /^.+@([^@]+)$/.exec(t)?.[1] : t, r = e.tag === Y.uri && /^[\d.]+$/.test(n ?? "");
+function nb(e) {
+	let t = T6(e.content).toLowerCase(), n = e.tag === Y.uri ? /^[a-z][a-z0-9+.-]*:\/\/(?:[^/?#]*@)?([\w.-]+)(?::\d*)?(?:[/?#]|$)/.exec(t)?.[1] : e.tag === Y.email ? /^.+@([^@]+)$/.exec(t)?.[1] : t, r = e.tag === Y.uri && /^[\d.]+$/.test(n ?? "");
 	return n?.split(".").every((e) => /^[!-~]+$/.test(e)) && !r ? n : "";
 }
-function Gm(e, { permitted: t, base: n }) {
+function rb(e, { permitted: t, base: n }) {
 	if (e.tag === Y.address) {
 		let { length: t } = e.content;
 		return n.content.length === 2 * t && e.content.every((e, r) => ((e ^ n.content[r]) & n.content[t + r]) === 0);
 	}
-	let r = Wm(e), i = zm(n.content), a = i.lastIndexOf("@"), o = i.slice(e.tag === Y.email ? a + 1 : 0).toLowerCase();
-	if (e.tag === Y.email && a >= 0) return r === o && zm(e.content).slice(0, -r.length) === i.slice(0, a + 1);
+	let r = nb(e), i = T6(n.content), a = i.lastIndexOf("@"), o = i.slice(e.tag === Y.email ? a + 1 : 0).toLowerCase();
+	if (e.tag === Y.email && a >= 0) return r === o && T6(e.content).slice(0, -r.length) === i.slice(0, a + 1);
 	let s = (e) => e.replace(/^[^.]*/, "");
 	return !t && r.startsWith("*") && s(r) !== "" && s(r) === s(o) ? !0 : o === "" || r === o || r.endsWith(o.startsWith(".") ? o : `.${o}`);
 }
-var Km = "2.5.29.32.0";
-function qm(e) {
-	let [t, n, r] = [
-		Infinity,
-		Infinity,
-		Infinity
-	], i = [Km];
-	for (let a = e.length - 1; a >= 0; a--) {
-		let { policies: o, selfIssued: s } = e[a], c = o.asserted.filter((e) => e !== Km && (i.includes(e) || i.includes(Km)));
-		if (o.asserted.includes(Km) && (r > 0 || a > 0 && s) && c.push(...i), a === 0) return c.length > 0 || t > 1 && o.requireExplicit > 0;
-		if (t <= 0 && c.length === 0 || o.mappings.some((e) => e.issuer === Km || e.subject === Km)) return !1;
-		let l = o.mappings.filter((e) => n > 0 && (c.includes(e.issuer) || c.includes(Km)));
-		i = [.../* @__PURE__ */ new Set([...c.filter((e) => !o.mappings.some((t) => t.issuer === e)), ...l.map((e) => e.subject)])];
-		let u = +!s;
-		t = Math.min(t - u, o.requireExplicit), n = Math.min(n - u, o.inhibitMapping), r = Math.min(r - u, o.inhibitAny);
-	}
-	return !0;
-}
+var ib = "2.5.29.32.0", 
 // src/lib/account/signature.ts
-var { subtle: Jm } = crypto, Ym = 1024, Xm = {
+{ subtle: ab } = crypto, ob = 1024, sb = {
 	"1.2.840.10045.3.1.7": "P-256",
 	"1.3.132.0.34": "P-384",
 	"1.3.132.0.35": "P-521"
-}, Zm = {
+}, cb = {
 	"P-256": 32,
 	"P-384": 48,
 	"P-521": 66
-}, Qm = {
+}, lb = {
 	"2.16.840.1.101.3.4.2.1": "SHA-256",
 	"2.16.840.1.101.3.4.2.2": "SHA-384",
 	"2.16.840.1.101.3.4.2.3": "SHA-512"
-}, $m = {
+}, ub = {
 	"SHA-256": 32,
 	"SHA-384": 48,
 	"SHA-512": 64
-}, eh = {
+}, db = {
 	"1.2.840.10045.4.3.2": {
 		name: "ECDSA",
 		hash: "SHA-256"
@@ -7608,87 +7474,46 @@ var { subtle: Jm } = crypto, Ym = 1024, Xm = {
 	},
 	"1.3.101.112": { name: "Ed25519" }
 };
-function th(e) {
-	if (!e) throw T();
-	let [t, n] = X(e, Y.sequence), [r, i] = X(t, Y.sequence), a;
-	switch (Rm(r)) {
-		case "1.2.840.10045.2.1":
-			a = Xm[Rm(i)];
-			break;
-		case "1.3.101.112":
-			a = "Ed25519";
-			break;
-		case "1.2.840.113549.1.1.1": {
-			let [e] = X(Im(Lm(n, Y.bits).slice(1))[0], Y.sequence);
-			nh(Lm(e, Y.integer)) >= Ym && (a = "RSA");
-		}
-	}
-	return a ? {
-		spki: e.whole,
-		kind: a
-	} : null;
-}
-function nh(e) {
+function fb(e) {
 	let t = e.findIndex((e) => e !== 0);
 	return t < 0 ? 0 : (e.length - t - 1) * 8 + 32 - Math.clz32(e[t]);
 }
-function rh(e) {
-	let [t, n] = X(e, Y.sequence);
-	return Rm(t) === "1.2.840.113549.1.1.10" ? ih(n) : eh[Rm(t)] ?? null;
-}
-function ih(e) {
-	let [t, n, r, i] = [
-		160,
-		161,
-		162,
-		163
-	].map((t) => {
-		let n = X(e, Y.sequence).find((e) => e.tag === t);
-		return n && Im(n.content)[0];
-	});
-	if (!t || !n || !r || i) return null;
-	let a = (e) => Qm[Rm(X(e, Y.sequence)[0])], [o, s] = X(n, Y.sequence), c = a(t);
-	return !c || Rm(o) !== "1.2.840.113549.1.1.8" || a(s) !== c ? null : Vm(Lm(r, Y.integer)) === $m[c] ? {
-		name: "RSA-PSS",
-		hash: c
-	} : null;
-}
-function ah(e, t) {
+function pb(e, t) {
 	let n = new Uint8Array(2 * t);
-	return X(Im(e)[0], Y.sequence).forEach((e, r) => {
-		let i = Lm(e, Y.integer), a = i.slice(+(i[0] === 0));
+	return X(S6(e)[0], Y.sequence).forEach((e, r) => {
+		let i = C6(e, Y.integer), a = i.slice(+(i[0] === 0));
 		if (r > 1 || a.length > t) throw T();
 		n.set(a, (r + 1) * t - a.length);
 	}), n;
 }
-async function oh({ spki: e, kind: t }, n, r, i) {
-	let a = (t) => Jm.importKey("spki", e, t, !1, ["verify"]);
+async function mb({ spki: e, kind: t }, n, r, i) {
+	let a = (t) => ab.importKey("spki", e, t, !1, ["verify"]);
 	switch (n.name) {
-		case "Ed25519": return t === "Ed25519" && e.length === 44 && Su(e.slice(12), r, i);
-		case "ECDSA": return t !== "Ed25519" && t !== "RSA" && Jm.verify(n, await a({
+		case "Ed25519": return t === "Ed25519" && e.length === 44 && c1(e.slice(12), r, i);
+		case "ECDSA": return t !== "Ed25519" && t !== "RSA" && ab.verify(n, await a({
 			name: "ECDSA",
 			namedCurve: t
-		}), ah(i, Zm[t]), r);
-		default: return t === "RSA" && Jm.verify({
+		}), pb(i, cb[t]), r);
+		default: return t === "RSA" && ab.verify({
 			name: n.name,
-			saltLength: $m[n.hash]
+			saltLength: ub[n.hash]
 		}, await a(n), i, r);
 	}
 }
 // src/lib/account/certificate.ts
-var sh = 100;
-function ch(e, t, n) {
+var hb = 100;
+function gb(e, t, n) {
 	switch (e) {
 		case "2.5.29.15": {
-			let e = Lm(t, Y.bits).slice(1);
+			let e = C6(t, Y.bits).slice(1);
 			return n.signsCertificates = e.every((e) => e === 0) || !!(e[0] & 4), !0;
 		}
-		case "2.5.29.17": return n.altNames = X(t, Y.sequence).filter((e) => Hm.includes(e.tag)), n.altNames.length > 0;
+		case "2.5.29.17": return n.altNames = X(t, Y.sequence).filter((e) => tb.includes(e.tag)), n.altNames.length > 0;
 		case "2.5.29.19":
-			for (let e of X(t, Y.sequence)) e.tag === Y.boolean ? n.isCA = e.content[0] !== 0 : n.maxPathLength = Vm(Lm(e, Y.integer));
+			for (let e of X(t, Y.sequence)) e.tag === Y.boolean ? n.isCA = e.content[0] !== 0 : n.maxPathLength = eb(C6(e, Y.integer));
 			return !0;
 		case "2.5.29.30": {
-			let e = X(t, Y.sequence).flatMap((e) => Im(e.content).map((t) => {
+			let e = X(t, Y.sequence).flatMap((e) => S6(e.content).map((t) => {
 				let [n] = X(t, Y.sequence);
 				if (!n || e.tag !== Y.permitted && e.tag !== Y.excluded) throw T();
 				return {
@@ -7696,73 +7521,110 @@ function ch(e, t, n) {
 					base: n
 				};
 			}));
-			return n.subtrees = e, e.every((e) => Hm.includes(e.base.tag));
+			return n.subtrees = e, e.every((e) => tb.includes(e.base.tag));
 		}
 		case "2.5.29.31": return !0;
-		case "2.5.29.32": return n.policies.asserted = X(t, Y.sequence).map((e) => Rm(X(e, Y.sequence)[0])), !0;
+		case "2.5.29.32": return n.policies.asserted = X(t, Y.sequence).map((e) => w6(X(e, Y.sequence)[0])), !0;
 		case "2.5.29.33": return n.policies.mappings = X(t, Y.sequence).map((e) => {
 			let [t, n] = X(e, Y.sequence);
 			return {
-				issuer: Rm(t),
-				subject: Rm(n)
+				issuer: w6(t),
+				subject: w6(n)
 			};
 		}), !0;
 		case "2.5.29.36":
-			for (let e of X(t, Y.sequence)) n.policies[e.tag === 128 ? "requireExplicit" : "inhibitMapping"] = Vm(e.content);
+			for (let e of X(t, Y.sequence)) n.policies[e.tag === 128 ? "requireExplicit" : "inhibitMapping"] = eb(e.content);
 			return !0;
-		case "2.5.29.37": return n.allowsServerAuth = X(t, Y.sequence).some((e) => ["1.3.6.1.5.5.7.3.1", "2.5.29.37.0"].includes(Rm(e))), !0;
-		case "2.5.29.54": return n.policies.inhibitAny = Vm(Lm(t, Y.integer)), !0;
+		case "2.5.29.37": return n.allowsServerAuth = X(t, Y.sequence).some((e) => ["1.3.6.1.5.5.7.3.1", "2.5.29.37.0"].includes(w6(e))), !0;
+		case "2.5.29.54": return n.policies.inhibitAny = eb(C6(t, Y.integer)), !0;
 		default: return !1;
 	}
 }
-function lh(e) {
-	let t = {
-		altNames: [],
-		subtrees: [],
-		isCA: !1,
-		maxPathLength: Infinity,
-		signsCertificates: !0,
-		allowsServerAuth: !0,
-		understood: !0,
-		policies: {
-			asserted: [],
-			mappings: [],
-			requireExplicit: Infinity,
-			inhibitMapping: Infinity,
-			inhibitAny: Infinity
+function _b(e) {
+	let t = S6(e), [n, r, i] = X(t[0], Y.sequence), a = X(n, Y.sequence), o = a[0]?.tag === Y.version ? eb(C6(X(a.shift(), Y.version)[0], Y.integer)) + 1 : 1, [s, c, l, u, d, f, ...p] = a;
+	if (t.length !== 1 || !n || o > 3 || !l || !d || !b(C6(r, Y.sequence), C6(c, Y.sequence))) throw T();
+	eb(C6(s, Y.integer));
+	let [m, h] = X(u, Y.sequence), g = function(e) {
+		let t = {
+			altNames: [],
+			subtrees: [],
+			isCA: !1,
+			maxPathLength: 1e400,
+			signsCertificates: !0,
+			allowsServerAuth: !0,
+			understood: !0,
+			policies: {
+				asserted: [],
+				mappings: [],
+				requireExplicit: 1e400,
+				inhibitMapping: 1e400,
+				inhibitAny: 1e400
+			}
+		}, n = /* @__PURE__ */ new Set();
+		for (let r of e ? X(X(e, Y.extensions)[0], Y.sequence) : []) {
+			let [e, ...i] = X(r, Y.sequence), a = w6(e);
+			if (n.has(a)) throw T();
+			n.add(a);
+			let o = i[0]?.tag === Y.boolean && i[0].content[0] !== 0, s = C6(i.at(-1), Y.octets), c = a.startsWith("2.5.29.") && gb(a, S6(s)[0], t);
+			o && !c && (t.understood = !1);
 		}
-	}, n = /* @__PURE__ */ new Set();
-	for (let r of e ? X(X(e, Y.extensions)[0], Y.sequence) : []) {
-		let [e, ...i] = X(r, Y.sequence), a = Rm(e);
-		if (n.has(a)) throw T();
-		n.add(a);
-		let o = i[0]?.tag === Y.boolean && i[0].content[0] !== 0, s = Lm(i.at(-1), Y.octets), c = a.startsWith("2.5.29.") && ch(a, Im(s)[0], t);
-		o && !c && (t.understood = !1);
-	}
-	return t;
-}
-function uh(e) {
-	let t = Im(e), [n, r, i] = X(t[0], Y.sequence), a = X(n, Y.sequence), o = a[0]?.tag === Y.version ? Vm(Lm(X(a.shift(), Y.version)[0], Y.integer)) + 1 : 1, [s, c, l, u, d, f, ...p] = a;
-	if (t.length !== 1 || !n || o > 3 || !l || !d || !S(Lm(r, Y.sequence), Lm(c, Y.sequence))) throw T();
-	Vm(Lm(s, Y.integer));
-	let [m, h] = X(u, Y.sequence), g = lh(o === 3 ? p.find((e) => e.tag === Y.extensions) : void 0);
+		return t;
+	}(o === 3 ? p.find((e) => e.tag === Y.extensions) : void 0);
 	return {
 		...g,
 		der: e,
 		version: o,
-		names: g.altNames.filter((e) => e.tag === Y.dns).map((e) => zm(e.content)),
-		from: Bm(m),
-		until: Bm(h),
-		publicKey: th(f),
+		names: g.altNames.filter((e) => e.tag === Y.dns).map((e) => T6(e.content)),
+		from: E6(m),
+		until: E6(h),
+		publicKey: function(e) {
+			if (!e) throw T();
+			let [t, n] = X(e, Y.sequence), [r, i] = X(t, Y.sequence), a;
+			switch (w6(r)) {
+				case "1.2.840.10045.2.1":
+					a = sb[w6(i)];
+					break;
+				case "1.3.101.112":
+					a = "Ed25519";
+					break;
+				case "1.2.840.113549.1.1.1": {
+					let [e] = X(S6(C6(n, Y.bits).slice(1))[0], Y.sequence);
+					fb(C6(e, Y.integer)) >= ob && (a = "RSA");
+				}
+			}
+			return a ? {
+				spki: e.whole,
+				kind: a
+			} : null;
+		}(f),
 		issuer: l.whole,
 		subject: d.whole,
-		selfIssued: S(l.whole, d.whole),
+		selfIssued: b(l.whole, d.whole),
 		signed: n.whole,
-		scheme: rh(r),
-		signature: Lm(i, Y.bits).slice(1)
+		scheme: function(e) {
+			let [t, n] = X(e, Y.sequence);
+			return w6(t) === "1.2.840.113549.1.1.10" ? function(e) {
+				let [t, n, r, i] = [
+					160,
+					161,
+					162,
+					163
+				].map((t) => {
+					let n = X(e, Y.sequence).find((e) => e.tag === t);
+					return n && S6(n.content)[0];
+				});
+				if (!t || !n || !r || i) return null;
+				let a = (e) => lb[w6(X(e, Y.sequence)[0])], [o, s] = X(n, Y.sequence), c = a(t);
+				return !c || w6(o) !== "1.2.840.113549.1.1.8" || a(s) !== c ? null : eb(C6(r, Y.integer)) === ub[c] ? {
+					name: "RSA-PSS",
+					hash: c
+				} : null;
+			}(n) : db[w6(t)] ?? null;
+		}(r),
+		signature: C6(i, Y.bits).slice(1)
 	};
 }
-var dh = {
+var vb = {
 	"P-256": {
 		name: "ECDSA",
 		hash: "SHA-256"
@@ -7777,59 +7639,80 @@ var dh = {
 		hash: "SHA-256"
 	}
 };
-async function fh({ publicKey: e }, t, n) {
-	let r = e && dh[e.kind];
-	return e && r ? oh(e, r, t, n) : !1;
+async function yb({ publicKey: e }, t, n) {
+	let r = e && vb[e.kind];
+	return e && r ? mb(e, r, t, n) : !1;
 }
-function ph(e, t) {
+function bb(e, t) {
 	return e.understood && e.allowsServerAuth && t >= e.from && t <= e.until;
 }
-function mh(e, t, n) {
-	return (t.isCA || n && t.version < 3) && t.signsCertificates && t.maxPathLength >= e.length - 1 && !e.some((e) => S(e.der, t.der)) && e.every((e) => e.altNames.every((e) => Um(t.subtrees, e))) && (!n || qm(e));
+function xb(e, t, n) {
+	return (t.isCA || n && t.version < 3) && t.signsCertificates && t.maxPathLength >= e.length - 1 && !e.some((e) => b(e.der, t.der)) && e.every((e) => e.altNames.every((e) => function(e, t) {
+		let n = e.filter((e) => e.base.tag === t.tag);
+		if (n.length === 0) return !0;
+		let r = n.filter((e) => e.permitted);
+		return t.tag !== Y.address && !nb(t) ? !1 : (r.length === 0 || r.some((e) => rb(t, e))) && !n.some((e) => !e.permitted && rb(t, e));
+	}(t.subtrees, e))) && (!n || function(e) {
+		let [t, n, r] = [
+			1e400,
+			1e400,
+			1e400
+		], i = [ib];
+		for (let a = e.length - 1; a >= 0; a--) {
+			let { policies: o, selfIssued: s } = e[a], c = o.asserted.filter((e) => e !== ib && (i.includes(e) || i.includes(ib)));
+			if (o.asserted.includes(ib) && (r > 0 || a > 0 && s) && c.push(...i), a === 0) return c.length > 0 || t > 1 && o.requireExplicit > 0;
+			if (t <= 0 && c.length === 0 || o.mappings.some((e) => e.issuer === ib || e.subject === ib)) return !1;
+			let l = o.mappings.filter((e) => n > 0 && (c.includes(e.issuer) || c.includes(ib)));
+			i = [.../* @__PURE__ */ new Set([...c.filter((e) => !o.mappings.some((t) => t.issuer === e)), ...l.map((e) => e.subject)])];
+			let u = +!s;
+			t = Math.min(t - u, o.requireExplicit), n = Math.min(n - u, o.inhibitMapping), r = Math.min(r - u, o.inhibitAny);
+		}
+		return !0;
+	}(e));
 }
-async function hh(e, t, n) {
-	let [r, ...i] = e.map(uh);
-	if (!r || !ph(r, n)) return null;
-	if (t.some((e) => S(e, r.der))) return r;
+async function Sb(e, t, n) {
+	let [r, ...i] = e.map(_b);
+	if (!r || !bb(r, n)) return null;
+	if (t.some((e) => b(e, r.der))) return r;
 	let a = t.flatMap((e) => {
 		try {
-			return [uh(e)];
+			return [_b(e)];
 		} catch {
 			return [];
 		}
-	}), o = [...a, ...i].filter((e) => ph(e, n)), s = 0, c = async (e) => {
+	}), o = [...a, ...i].filter((e) => bb(e, n)), s = 0, c = async (e) => {
 		let { issuer: t, scheme: n, signed: r, signature: i } = e.at(-1);
 		for (let l of o) {
 			let o = a.includes(l);
-			if (!(!n || !l.publicKey || !S(l.subject, t) || ++s > sh || !mh(e, l, o)) && await oh(l.publicKey, n, r, i).catch(() => !1) && (o || await c([...e, l]))) return !0;
+			if (!(!n || !l.publicKey || !b(l.subject, t) || ++s > hb || !xb(e, l, o)) && await mb(l.publicKey, n, r, i).catch(() => !1) && (o || await c([...e, l]))) return !0;
 		}
 		return !1;
 	};
 	return await c([r]) ? r : null;
 }
 // src/lib/account/hpke.ts
-var gh = new Tu(), _h = new Eu();
-async function vh(e, t, n, r) {
-	let { enc: i, secret: a } = await e.encapsulate(n), o = await xh(e, t, a, i).createSenderContext({
-		recipientPublicKey: bh,
+var Cb = new d1(), wb = new f1();
+async function Tb(e, t, n, r) {
+	let { enc: i, secret: a } = await e.encapsulate(n), o = await t8(e, t, a, i).createSenderContext({
+		recipientPublicKey: e8,
 		info: r
 	});
 	return a.fill(0), {
 		enc: i,
-		context: Sh(o)
+		context: n8(o)
 	};
 }
-async function yh(e, t, n, r, i) {
-	let a = await n.decapsulate(r), o = await xh(e, t, a, r).createRecipientContext({
-		recipientKey: bh,
+async function Eb(e, t, n, r, i) {
+	let a = await n.decapsulate(r), o = await t8(e, t, a, r).createRecipientContext({
+		recipientKey: e8,
 		enc: r,
 		info: i
 	});
-	return a.fill(0), Sh(o);
+	return a.fill(0), n8(o);
 }
-var bh = {};
-function xh({ id: e }, t, n, r) {
-	return new ed({
+var e8 = {};
+function t8({ id: e }, t, n, r) {
+	return new p0({
 		kem: {
 			id: e,
 			encap: async () => ({
@@ -7838,94 +7721,214 @@ function xh({ id: e }, t, n, r) {
 			}),
 			decap: async () => n.buffer
 		},
-		kdf: new nd(),
+		kdf: new h0(),
 		aead: t
 	});
 }
-function Sh(e) {
+function n8(e) {
 	return {
 		seal: async (t) => new Uint8Array(await e.seal(t)),
 		open: async (t) => new Uint8Array(await e.open(t)),
-		export: async (t, n) => new Uint8Array(await e.export(v(t), n))
+		export: async (t, n) => new Uint8Array(await e.export(g(t), n))
 	};
 }
-// node_modules/@noble/hashes/_u64.js
-var Ch = /* @__PURE__ */ BigInt(2 ** 32 - 1), wh = /* @__PURE__ */ BigInt(32);
-function Th(e, t = !1) {
-	return t ? {
-		h: Number(e & Ch),
-		l: Number(e >> wh & Ch)
-	} : {
-		h: Number(e >> wh & Ch) | 0,
-		l: Number(e & Ch) | 0
-	};
-}
-function Eh(e, t = !1) {
-	let n = e.length, r = new Uint32Array(n), i = new Uint32Array(n);
-	for (let a = 0; a < n; a++) {
-		let { h: n, l: o } = Th(e[a], t);
-		[r[a], i[a]] = [n, o];
-	}
-	return [r, i];
-}
-var Dh = (e, t, n) => e << n | t >>> 32 - n, Oh = (e, t, n) => t << n | e >>> 32 - n, kh = (e, t, n) => t << n - 32 | e >>> 64 - n, Ah = (e, t, n) => e << n - 32 | t >>> 64 - n;
 // node_modules/@noble/hashes/utils.js
-function jh(e) {
-	return e instanceof Uint8Array || ArrayBuffer.isView(e) && e.constructor.name === "Uint8Array";
+function r8(e) {
+	return e instanceof Uint8Array || ArrayBuffer.isView(e) && e.constructor.name === "Uint8Array" && "BYTES_PER_ELEMENT" in e && e.BYTES_PER_ELEMENT === 1;
 }
-function Mh(e, t = "") {
-	if (!Number.isSafeInteger(e) || e < 0) {
-		let n = t && `"${t}" `;
-		throw Error(`${n}expected integer >= 0, got ${e}`);
-	}
-}
-function Nh(e, t, n = "") {
-	let r = jh(e), i = e?.length, a = t !== void 0;
-	if (!r || a && i !== t) {
-		let o = n && `"${n}" `, s = a ? ` of length ${t}` : "", c = r ? `length=${i}` : `type=${typeof e}`;
-		throw Error(o + "expected Uint8Array" + s + ", got " + c);
-	}
+var i8 = (e) => e ? `"${e}" ` : "";
+function a8(e, t = "") {
+	if (typeof e != "number") throw TypeError(i8(t) + "expected number, got " + typeof e);
+	if (!Number.isSafeInteger(e) || e < 0) throw RangeError(i8(t) + "expected integer >= 0, got " + e);
 	return e;
 }
-function Ph(e) {
-	if (typeof e != "function" || typeof e.create != "function") throw Error("Hash must wrapped by utils.createHasher");
-	Mh(e.outputLen), Mh(e.blockLen);
+function o8(e, t, n = "") {
+	if (r8(e) && (t === void 0 || e.length === t)) return e;
+	t !== void 0 && a8(t, "length");
+	let r = r8(e), i = t === void 0 ? "" : ` of length ${t}`, a = r ? `length=${e.length}` : `type=${typeof e}`, o = i8(n) + "expected Uint8Array" + i + ", got " + a;
+	throw r ? RangeError(o) : TypeError(o);
 }
-function Fh(e, t = !0) {
-	if (e.destroyed) throw Error("Hash instance has been destroyed");
-	if (t && e.finished) throw Error("Hash#digest() has already been called");
+function s8(e, t = !0) {
+	if (t !== !0 && t !== !1) throw TypeError("\"checkFinished\" expected boolean, got type=" + typeof t);
+	if (e.destroyed) throw Error("hash was destroyed");
+	if (t && e.finished) throw Error("digest() was already called");
 }
-function Ih(e, t) {
-	Nh(e, void 0, "digestInto() output");
-	let n = t.outputLen;
-	if (e.length < n) throw Error("\"digestInto() output\" expected to be of length >=" + n);
+var c8 = new Uint8Array(new Uint32Array([287454020]).buffer)[0] === 68;
+function l8(e) {
+	return e << 24 & 0xff000000 | e << 8 & 0xff0000 | e >>> 8 & 65280 | e >>> 24 & 255;
 }
-function Lh(e) {
-	return new Uint32Array(e.buffer, e.byteOffset, Math.floor(e.byteLength / 4));
-}
-function Rh(...e) {
-	for (let t = 0; t < e.length; t++) e[t].fill(0);
-}
-function zh(e) {
-	return new DataView(e.buffer, e.byteOffset, e.byteLength);
-}
-function Bh(e, t) {
-	return e << 32 - t | e >>> t;
-}
-var Vh = new Uint8Array(new Uint32Array([287454020]).buffer)[0] === 68;
-function Hh(e) {
-	return e << 24 & 4278190080 | e << 8 & 16711680 | e >>> 8 & 65280 | e >>> 24 & 255;
-}
-function Uh(e) {
-	for (let t = 0; t < e.length; t++) e[t] = Hh(e[t]);
+var u8 = c8 ? (e) => e : function(e) {
+	for (let t = 0; t < e.length; t++) e[t] = l8(e[t]);
 	return e;
+};
+function d8(e, t, n, r = !1) {
+	let i = Uint8Array.prototype, a = Object.getPrototypeOf, o = ArrayBuffer.isView, s = Object.prototype.hasOwnProperty, c = Object.getOwnPropertyDescriptor(a(i), Symbol.toStringTag).get;
+	return Object.freeze(Object.assign((l, u) => r && u !== void 0 || !o(l) || a(l) !== i || c.call(l) !== "Uint8Array" || s.call(l, "length") || s.call(l, "buffer") || s.call(l, "byteOffset") || s.call(l, "byteLength") || l.length > t ? e(l, u) : n(l, l.length), e));
 }
-var Wh = Vh ? (e) => e : Uh;
-function Gh(e, t = {}) {
-	let n = (t, n) => e(n).update(t).digest(), r = e(void 0);
-	return n.outputLen = r.outputLen, n.blockLen = r.blockLen, n.create = (t) => e(t), Object.assign(n, t), Object.freeze(n);
+// node_modules/@noble/hashes/sha3.js
+var f8 = /* @__PURE__ */ (() => {
+	let e = /* @__PURE__ */ new Int32Array(48);
+	for (let t = 0, n = 1; t < 24; t++) for (let r = 0; r < 7; r++) (n = (n << 1 ^ (n >> 7) * 113) & 255) & 2 && (r === 0 ? e[t] ^= 1 : e[t + 24] ^= 1 << (1 << r - 1) - 1);
+	return e;
+})(), Z = (e, t) => e << t | e >>> 32 - t;
+function p8(e, t, n = 24) {
+	let r, i, a, o, s, c, l, u, d, f, p, m, h, g, _, v, y, b, x, S, C, w, T, E, D, O;
+	i = e[0] ^ e[10] ^ e[20] ^ e[30] ^ e[40], a = e[1] ^ e[11] ^ e[21] ^ e[31] ^ e[41], o = e[2] ^ e[12] ^ e[22] ^ e[32] ^ e[42], s = e[3] ^ e[13] ^ e[23] ^ e[33] ^ e[43], c = e[4] ^ e[14] ^ e[24] ^ e[34] ^ e[44], l = e[5] ^ e[15] ^ e[25] ^ e[35] ^ e[45], u = e[6] ^ e[16] ^ e[26] ^ e[36] ^ e[46], d = e[7] ^ e[17] ^ e[27] ^ e[37] ^ e[47], f = e[8] ^ e[18] ^ e[28] ^ e[38] ^ e[48], p = e[9] ^ e[19] ^ e[29] ^ e[39] ^ e[49];
+	let k = 24 - n;
+	for (let n = k & -2; n < 24; n++) {
+		if (n < k) t.set(e);
+		else {
+			let k = t;
+			m = Z(s, 1) ^ f, h = o ^ p, g = Z(l, 1) ^ i, _ = c ^ a, v = Z(d, 1) ^ o, y = u ^ s, b = Z(p, 1) ^ c, x = f ^ l, S = Z(a, 1) ^ u, C = i ^ d, w = e[0] ^ m, T = Z(e[12] ^ g, 22), E = Z(e[25] ^ y, 22), D = Z(e[37] ^ x, 11), O = Z(e[48] ^ S, 7), r = w ^ T & E ^ f8[n], k[0] = r, i = r, r = T ^ ~E & D, k[2] = r, o = r, r = ~E ^ (D | O), k[4] = r, c = r, r = D ^ O & w, k[6] = r, u = r, r = O ^ (w | T), k[8] = r, f = r, w = Z(e[6] ^ b, 14), T = Z(e[18] ^ S, 10), E = Z(e[21] ^ h, 2), D = Z(e[33] ^ _, 23), O = Z(e[45] ^ y, 31), r = w ^ T & E, k[10] = r, i ^= r, r = T ^ (E | D), k[12] = r, o ^= r, r = E ^ (~D | O), k[14] = r, c ^= r, r = D ^ O & w, k[16] = r, u ^= r, r = O ^ (w | T), k[18] = r, f ^= r, w = Z(e[3] ^ _, 1), T = Z(e[14] ^ v, 3), E = Z(e[27] ^ x, 13), D = Z(e[38] ^ S, 4), O = Z(e[40] ^ m, 9), r = w ^ T & E, k[20] = r, i ^= r, r = T ^ (E | D), k[22] = r, o ^= r, r = E ^ D & O, k[24] = r, c ^= r, r = D ^ (O | ~w), k[26] = r, u ^= r, r = O ^ (w | T), k[28] = r, f ^= r, w = Z(e[9] ^ C, 14), T = Z(e[10] ^ m, 18), E = Z(e[22] ^ g, 5), D = Z(e[35] ^ y, 8), O = Z(e[46] ^ b, 28), r = w ^ (T | E), k[30] = r, i ^= r, r = T ^ E & ~D, k[32] = r, o ^= r, r = E ^ D & O, k[34] = r, c ^= r, r = D ^ (O | w), k[36] = r, u ^= r, r = O ^ w & T, k[38] = r, f ^= r, w = Z(e[4] ^ v, 31), T = Z(e[17] ^ x, 28), E = Z(e[29] ^ C, 20), D = Z(e[31] ^ h, 21), O = Z(e[42] ^ g, 1), r = w ^ T & E, k[40] = r, i ^= r, r = T ^ (E | ~D), k[42] = r, o ^= r, r = E ^ (D | O), k[44] = r, c ^= r, r = D ^ O & w, k[46] = r, u ^= r, r = O ^ (w | T), k[48] = r, f ^= r, w = e[1] ^ h, T = Z(e[13] ^ _, 22), E = Z(e[24] ^ v, 21), D = Z(e[36] ^ b, 10), O = Z(e[49] ^ C, 7), r = w ^ T & E ^ f8[n + 24], k[1] = r, a = r, r = T ^ ~E & D, k[3] = r, s = r, r = ~E ^ (D | O), k[5] = r, l = r, r = D ^ O & w, k[7] = r, d = r, r = O ^ (w | T), k[9] = r, p = r, w = Z(e[7] ^ x, 14), T = Z(e[19] ^ C, 10), E = Z(e[20] ^ m, 1), D = Z(e[32] ^ g, 22), O = Z(e[44] ^ v, 30), r = w ^ T & E, k[11] = r, a ^= r, r = T ^ (E | D), k[13] = r, s ^= r, r = E ^ (~D | O), k[15] = r, l ^= r, r = D ^ O & w, k[17] = r, d ^= r, r = O ^ (w | T), k[19] = r, p ^= r, w = e[2] ^ g, T = Z(e[15] ^ y, 3), E = Z(e[26] ^ b, 12), D = Z(e[39] ^ C, 4), O = Z(e[41] ^ h, 9), r = w ^ T & E, k[21] = r, a ^= r, r = T ^ (E | D), k[23] = r, s ^= r, r = E ^ D & O, k[25] = r, l ^= r, r = D ^ (O | ~w), k[27] = r, d ^= r, r = O ^ (w | T), k[29] = r, p ^= r, w = Z(e[8] ^ S, 13), T = Z(e[11] ^ h, 18), E = Z(e[23] ^ _, 5), D = Z(e[34] ^ v, 7), O = Z(e[47] ^ x, 28), r = w ^ (T | E), k[31] = r, a ^= r, r = T ^ E & ~D, k[33] = r, s ^= r, r = E ^ D & O, k[35] = r, l ^= r, r = D ^ (O | w), k[37] = r, d ^= r, r = O ^ w & T, k[39] = r, p ^= r, w = Z(e[5] ^ y, 31), T = Z(e[16] ^ b, 27), E = Z(e[28] ^ S, 19), D = Z(e[30] ^ m, 20), O = Z(e[43] ^ _, 1), r = w ^ T & E, k[41] = r, a ^= r, r = T ^ (E | ~D), k[43] = r, s ^= r, r = E ^ (D | O), k[45] = r, l ^= r, r = D ^ O & w, k[47] = r, d ^= r, r = O ^ (w | T), k[49] = r, p ^= r;
+		}
+		n++;
+		{
+			let k = e;
+			m = Z(s, 1) ^ f, h = o ^ p, g = Z(l, 1) ^ i, _ = c ^ a, v = Z(d, 1) ^ o, y = u ^ s, b = Z(p, 1) ^ c, x = f ^ l, S = Z(a, 1) ^ u, C = i ^ d, w = t[0] ^ m, T = Z(t[12] ^ g, 22), E = Z(t[25] ^ y, 22), D = Z(t[37] ^ x, 11), O = Z(t[48] ^ S, 7), r = w ^ T & E ^ f8[n], k[0] = r, i = r, r = T ^ ~E & D, k[2] = r, o = r, r = ~E ^ (D | O), k[4] = r, c = r, r = D ^ O & w, k[6] = r, u = r, r = O ^ (w | T), k[8] = r, f = r, w = Z(t[6] ^ b, 14), T = Z(t[18] ^ S, 10), E = Z(t[21] ^ h, 2), D = Z(t[33] ^ _, 23), O = Z(t[45] ^ y, 31), r = w ^ T & E, k[10] = r, i ^= r, r = T ^ (E | D), k[12] = r, o ^= r, r = E ^ (~D | O), k[14] = r, c ^= r, r = D ^ O & w, k[16] = r, u ^= r, r = O ^ (w | T), k[18] = r, f ^= r, w = Z(t[3] ^ _, 1), T = Z(t[14] ^ v, 3), E = Z(t[27] ^ x, 13), D = Z(t[38] ^ S, 4), O = Z(t[40] ^ m, 9), r = w ^ T & E, k[20] = r, i ^= r, r = T ^ (E | D), k[22] = r, o ^= r, r = E ^ D & O, k[24] = r, c ^= r, r = D ^ (O | ~w), k[26] = r, u ^= r, r = O ^ (w | T), k[28] = r, f ^= r, w = Z(t[9] ^ C, 14), T = Z(t[10] ^ m, 18), E = Z(t[22] ^ g, 5), D = Z(t[35] ^ y, 8), O = Z(t[46] ^ b, 28), r = w ^ (T | E), k[30] = r, i ^= r, r = T ^ E & ~D, k[32] = r, o ^= r, r = E ^ D & O, k[34] = r, c ^= r, r = D ^ (O | w), k[36] = r, u ^= r, r = O ^ w & T, k[38] = r, f ^= r, w = Z(t[4] ^ v, 31), T = Z(t[17] ^ x, 28), E = Z(t[29] ^ C, 20), D = Z(t[31] ^ h, 21), O = Z(t[42] ^ g, 1), r = w ^ T & E, k[40] = r, i ^= r, r = T ^ (E | ~D), k[42] = r, o ^= r, r = E ^ (D | O), k[44] = r, c ^= r, r = D ^ O & w, k[46] = r, u ^= r, r = O ^ (w | T), k[48] = r, f ^= r, w = t[1] ^ h, T = Z(t[13] ^ _, 22), E = Z(t[24] ^ v, 21), D = Z(t[36] ^ b, 10), O = Z(t[49] ^ C, 7), r = w ^ T & E ^ f8[n + 24], k[1] = r, a = r, r = T ^ ~E & D, k[3] = r, s = r, r = ~E ^ (D | O), k[5] = r, l = r, r = D ^ O & w, k[7] = r, d = r, r = O ^ (w | T), k[9] = r, p = r, w = Z(t[7] ^ x, 14), T = Z(t[19] ^ C, 10), E = Z(t[20] ^ m, 1), D = Z(t[32] ^ g, 22), O = Z(t[44] ^ v, 30), r = w ^ T & E, k[11] = r, a ^= r, r = T ^ (E | D), k[13] = r, s ^= r, r = E ^ (~D | O), k[15] = r, l ^= r, r = D ^ O & w, k[17] = r, d ^= r, r = O ^ (w | T), k[19] = r, p ^= r, w = t[2] ^ g, T = Z(t[15] ^ y, 3), E = Z(t[26] ^ b, 12), D = Z(t[39] ^ C, 4), O = Z(t[41] ^ h, 9), r = w ^ T & E, k[21] = r, a ^= r, r = T ^ (E | D), k[23] = r, s ^= r, r = E ^ D & O, k[25] = r, l ^= r, r = D ^ (O | ~w), k[27] = r, d ^= r, r = O ^ (w | T), k[29] = r, p ^= r, w = Z(t[8] ^ S, 13), T = Z(t[11] ^ h, 18), E = Z(t[23] ^ _, 5), D = Z(t[34] ^ v, 7), O = Z(t[47] ^ x, 28), r = w ^ (T | E), k[31] = r, a ^= r, r = T ^ E & ~D, k[33] = r, s ^= r, r = E ^ D & O, k[35] = r, l ^= r, r = D ^ (O | w), k[37] = r, d ^= r, r = O ^ w & T, k[39] = r, p ^= r, w = Z(t[5] ^ y, 31), T = Z(t[16] ^ b, 27), E = Z(t[28] ^ S, 19), D = Z(t[30] ^ m, 20), O = Z(t[43] ^ _, 1), r = w ^ T & E, k[41] = r, a ^= r, r = T ^ (E | ~D), k[43] = r, s ^= r, r = E ^ (D | O), k[45] = r, l ^= r, r = D ^ O & w, k[47] = r, d ^= r, r = O ^ (w | T), k[49] = r, p ^= r;
+		}
+	}
 }
-var Kh = (e) => ({ oid: Uint8Array.from([
+function m8(e) {
+	let t = (e ^ e >>> 1) & 572662306;
+	return e ^= t ^ t << 1, t = (e ^ e >>> 2) & 0xc0c0c0c, e ^= t ^ t << 2, t = (e ^ e >>> 4) & 0xf000f0, e ^= t ^ t << 4, t = (e ^ e >>> 8) & 65280, e ^ t ^ t << 8;
+}
+function h8(e) {
+	let t = (e ^ e >>> 8) & 65280;
+	return e ^= t ^ t << 8, t = (e ^ e >>> 4) & 0xf000f0, e ^= t ^ t << 4, t = (e ^ e >>> 2) & 0xc0c0c0c, e ^= t ^ t << 2, t = (e ^ e >>> 1) & 572662306, e ^ t ^ t << 1;
+}
+function g8(e, t) {
+	for (let n = 0; n < t; n += 2) {
+		let t = m8(e[n]), r = m8(e[n + 1]);
+		e[n] = t & 65535 | r << 16, e[n + 1] = t >>> 16 | r & 0xffff0000;
+	}
+}
+function _8(e, t) {
+	for (let n = 0; n < t; n += 2) {
+		let t = e[n], r = e[n + 1];
+		e[n] = h8(t & 65535 | r << 16), e[n + 1] = h8(t >>> 16 | r & 0xffff0000);
+	}
+}
+function v8(e) {
+	e[2] = ~e[2], e[3] = ~e[3], e[14] = ~e[14], e[15] = ~e[15], e[16] = ~e[16], e[17] = ~e[17], e[28] = ~e[28], e[29] = ~e[29], e[34] = ~e[34], e[35] = ~e[35], e[44] = ~e[44], e[45] = ~e[45];
+}
+var y8 = /* @__PURE__ */ new Int32Array(50);
+function b8() {
+	for (let e = 0; e < 50; e++) y8[e] = 0;
+}
+function x8(e, t, n, r, i, a) {
+	g8(e, 50), v8(e);
+	for (let o = 0; o < r; o++, n += i) {
+		for (let r = 0; r < i; r += 2) {
+			let i = m8(t[n + r]), a = m8(t[n + r + 1]);
+			e[r] ^= i & 65535 | a << 16, e[r + 1] ^= i >>> 16 | a & 0xffff0000;
+		}
+		p8(e, y8, a);
+	}
+	v8(e), _8(e, 50), b8();
+}
+function S8(e, t, n, r, i, a, o, s) {
+	for (let n = 0; n < t; n++) a[n] = e[n];
+	a[t] ^= n;
+	let c = (t >>> 3) + 1 << 1, l = t >= r - 8;
+	l && (a[r - 1] ^= 128), u8(o), g8(s, c), l || (s[(r >>> 2) - 1] = -0x80000000), v8(s), p8(s, y8, 24), v8(s), _8(s, i + 7 >>> 3 << 1), u8(o), b8();
+	let u = new Uint8Array(i);
+	for (let e = 0; e < i; e++) u[e] = a[e];
+	return u;
+}
+var C8 = class e {
+	state;
+	pos = 0;
+	posOut = 0;
+	finished = !1;
+	state32;
+	stateI32;
+	destroyed = !1;
+	blockLen;
+	suffix;
+	outputLen;
+	canXOF = !1;
+	constructor(e, t, n) {
+		this.blockLen = e, this.suffix = t, this.outputLen = n;
+		let r = /* @__PURE__ */ new ArrayBuffer(200);
+		this.state = new Uint8Array(r), this.state32 = new Uint32Array(r), this.stateI32 = new Int32Array(r);
+	}
+	clone() {
+		return this._cloneInto();
+	}
+	keccak() {
+		let { state32: e } = this;
+		u8(e), function(e, t) {
+			g8(e, 50), v8(e), p8(e, y8, t), v8(e), _8(e, 50), b8();
+		}(this.stateI32, 24), u8(e), this.posOut = 0, this.pos = 0;
+	}
+	update(e) {
+		s8(this), o8(e);
+		let { blockLen: t, state: n, stateI32: r } = this, i = e.length, a = t >>> 2, o = e.byteOffset % 4 == 0 && i >= t ? new Int32Array(e.buffer, e.byteOffset, Math.floor(e.byteLength / 4)) : void 0;
+		for (let s = 0; s < i;) {
+			if (o !== void 0 && this.pos === 0 && s % 4 == 0 && i - s >= t) {
+				let e = Math.floor((i - s) / t);
+				if (c8 && e >= 2) {
+					x8(r, o, s / 4, e, a, 24), s += e * t, this.posOut = 0;
+					continue;
+				}
+				for (let e = 0, t = s / 4; e < a; e++) r[e] ^= o[t + e];
+				s += t, this.keccak();
+				continue;
+			}
+			let c = Math.min(t - this.pos, i - s);
+			for (let t = 0; t < c; t++) n[this.pos++] ^= e[s++];
+			this.pos === t && this.keccak();
+		}
+		return this;
+	}
+	digestInto(e) {
+		s8(this), function(e, t) {
+			o8(e, void 0, "output");
+			let n = t.outputLen;
+			if (!(e.length >= n)) throw RangeError("\"output\" expected length >= " + n);
+		}(e, this), this.finished = !0;
+		let { state: t, suffix: n, pos: r, blockLen: i, outputLen: a } = this;
+		t[r] ^= n, t[i - 1] ^= 128, this.keccak();
+		for (let n = 0; n < a; n++) e[n] = t[n];
+		this.destroy();
+	}
+	digest() {
+		s8(this);
+		let e = new Uint8Array(this.outputLen);
+		return this.digestInto(e), e;
+	}
+	destroy() {
+		this.destroyed = !0, this.state.fill(0);
+	}
+	_cloneInto(t) {
+		let { blockLen: n, suffix: r, outputLen: i } = this;
+		return t ||= new e(n, r, i), t.blockLen = n, t.state32.set(this.state32), t.pos = this.pos, t.posOut = this.posOut, t.finished = this.finished, t.suffix = r, t.outputLen = i, t.destroyed = this.destroyed, t;
+	}
+}, w8 = /* @__PURE__ */ ((e, t, n, r) => {
+	let i = function(e, t) {
+		return function(e, t, n) {
+			let r = t(void 0);
+			return e.outputLen = r.outputLen, e.blockLen = r.blockLen, e.canXOF = r.canXOF, e.create = (e) => t(e), n && Object.assign(e, n), Object.freeze(e);
+		}((t, n) => {
+			let r = e(n);
+			try {
+				return r.update(t).digest();
+			} catch (e) {
+				throw r.destroy(), e;
+			}
+		}, e, t);
+	}(() => new C8(t, e, n), r), a = /* @__PURE__ */ new ArrayBuffer(200), o = new Uint8Array(a), s = new Uint32Array(a), c = new Int32Array(a), l = !1;
+	return d8(i, 135, (r, i) => {
+		let u = !l, d = u ? a : /* @__PURE__ */ new ArrayBuffer(200), f = u ? o : new Uint8Array(d), p = u ? s : new Uint32Array(d), m = u ? c : new Int32Array(d);
+		u && (l = !0);
+		try {
+			return S8(r, i, e, t, n, f, p, m);
+		} finally {
+			for (let e = 0; e < 50; e++) m[e] = 0;
+			u && (l = !1);
+		}
+	});
+})(6, 136, 32, { oid: Uint8Array.from([
 	6,
 	9,
 	96,
@@ -7936,177 +7939,78 @@ var Kh = (e) => ({ oid: Uint8Array.from([
 	3,
 	4,
 	2,
-	e
-]) }), qh = BigInt(0), Jh = BigInt(1), Yh = BigInt(2), Xh = BigInt(7), Zh = BigInt(256), Qh = BigInt(113), $h = [], eg = [], tg = [];
-for (let e = 0, t = Jh, n = 1, r = 0; e < 24; e++) {
-	[n, r] = [r, (2 * n + 3 * r) % 5], $h.push(2 * (5 * r + n)), eg.push((e + 1) * (e + 2) / 2 % 64);
-	let i = qh;
-	for (let e = 0; e < 7; e++) t = (t << Jh ^ (t >> Xh) * Qh) % Zh, t & Yh && (i ^= Jh << (Jh << BigInt(e)) - Jh);
-	tg.push(i);
-}
-var ng = Eh(tg, !0), rg = ng[0], ig = ng[1], ag = (e, t, n) => n > 32 ? kh(e, t, n) : Dh(e, t, n), og = (e, t, n) => n > 32 ? Ah(e, t, n) : Oh(e, t, n);
-function sg(e, t = 24) {
-	let n = /* @__PURE__ */ new Uint32Array(10);
-	for (let r = 24 - t; r < 24; r++) {
-		for (let t = 0; t < 10; t++) n[t] = e[t] ^ e[t + 10] ^ e[t + 20] ^ e[t + 30] ^ e[t + 40];
-		for (let t = 0; t < 10; t += 2) {
-			let r = (t + 8) % 10, i = (t + 2) % 10, a = n[i], o = n[i + 1], s = ag(a, o, 1) ^ n[r], c = og(a, o, 1) ^ n[r + 1];
-			for (let n = 0; n < 50; n += 10) e[t + n] ^= s, e[t + n + 1] ^= c;
-		}
-		let t = e[2], i = e[3];
-		for (let n = 0; n < 24; n++) {
-			let r = eg[n], a = ag(t, i, r), o = og(t, i, r), s = $h[n];
-			t = e[s], i = e[s + 1], e[s] = a, e[s + 1] = o;
-		}
-		for (let t = 0; t < 50; t += 10) {
-			for (let r = 0; r < 10; r++) n[r] = e[t + r];
-			for (let r = 0; r < 10; r++) e[t + r] ^= ~n[(r + 2) % 10] & n[(r + 4) % 10];
-		}
-		e[0] ^= rg[r], e[1] ^= ig[r];
-	}
-	Rh(n);
-}
-var cg = class e {
-	state;
-	pos = 0;
-	posOut = 0;
-	finished = !1;
-	state32;
-	destroyed = !1;
-	blockLen;
-	suffix;
-	outputLen;
-	enableXOF = !1;
-	rounds;
-	constructor(e, t, n, r = !1, i = 24) {
-		if (this.blockLen = e, this.suffix = t, this.outputLen = n, this.enableXOF = r, this.rounds = i, Mh(n, "outputLen"), !(0 < e && e < 200)) throw Error("only keccak-f1600 function is supported");
-		this.state = /* @__PURE__ */ new Uint8Array(200), this.state32 = Lh(this.state);
-	}
-	clone() {
-		return this._cloneInto();
-	}
-	keccak() {
-		Wh(this.state32), sg(this.state32, this.rounds), Wh(this.state32), this.posOut = 0, this.pos = 0;
-	}
-	update(e) {
-		Fh(this), Nh(e);
-		let { blockLen: t, state: n } = this, r = e.length;
-		for (let i = 0; i < r;) {
-			let a = Math.min(t - this.pos, r - i);
-			for (let t = 0; t < a; t++) n[this.pos++] ^= e[i++];
-			this.pos === t && this.keccak();
-		}
-		return this;
-	}
-	finish() {
-		if (this.finished) return;
-		this.finished = !0;
-		let { state: e, suffix: t, pos: n, blockLen: r } = this;
-		e[n] ^= t, t & 128 && n === r - 1 && this.keccak(), e[r - 1] ^= 128, this.keccak();
-	}
-	writeInto(e) {
-		Fh(this, !1), Nh(e), this.finish();
-		let t = this.state, { blockLen: n } = this;
-		for (let r = 0, i = e.length; r < i;) {
-			this.posOut >= n && this.keccak();
-			let a = Math.min(n - this.posOut, i - r);
-			e.set(t.subarray(this.posOut, this.posOut + a), r), this.posOut += a, r += a;
-		}
-		return e;
-	}
-	xofInto(e) {
-		if (!this.enableXOF) throw Error("XOF is not possible for this instance");
-		return this.writeInto(e);
-	}
-	xof(e) {
-		return Mh(e), this.xofInto(new Uint8Array(e));
-	}
-	digestInto(e) {
-		if (Ih(e, this), this.finished) throw Error("digest() was already called");
-		return this.writeInto(e), this.destroy(), e;
-	}
-	digest() {
-		return this.digestInto(new Uint8Array(this.outputLen));
-	}
-	destroy() {
-		this.destroyed = !0, Rh(this.state);
-	}
-	_cloneInto(t) {
-		let { blockLen: n, suffix: r, outputLen: i, rounds: a, enableXOF: o } = this;
-		return t ||= new e(n, r, i, o, a), t.state32.set(this.state32), t.pos = this.pos, t.posOut = this.posOut, t.finished = this.finished, t.rounds = a, t.suffix = r, t.outputLen = i, t.enableXOF = o, t.destroyed = this.destroyed, t;
-	}
-}, lg = /* @__PURE__ */ ((e, t, n, r = {}) => Gh(() => new cg(t, e, n), r))(6, 136, 32, /* @__PURE__ */ Kh(8)), { subtle: ug } = crypto, dg = ug, fg = { name: "ML-KEM-768" }, pg = "raw-public", mg = async (e, t) => new Uint8Array(await ug.deriveBits({
+	8
+]) }), 
+// src/lib/account/kem.ts
+{ subtle: T8 } = crypto, E8 = T8, ex = { name: "ML-KEM-768" }, tx = "raw-public", nx = async (e, t) => new Uint8Array(await T8.deriveBits({
 	name: "X25519",
 	public: t
-}, e, 256)), hg = async (e, t = "raw") => new Uint8Array(await ug.exportKey(t, e)), gg = new td(), _g = {
+}, e, 256)), rx = async (e, t = "raw") => new Uint8Array(await T8.exportKey(t, e)), ix = new m0(), ax = {
 	id: 16,
 	async generate() {
-		let e = await ug.generateKey({
+		let e = await T8.generateKey({
 			name: "ECDH",
 			namedCurve: "P-256"
 		}, !1, ["deriveBits"]);
-		return vg(e.privateKey, await hg(e.publicKey));
+		return function(e, t) {
+			return {
+				publicKey: t,
+				async decapsulate(n) {
+					let r = {
+						privateKey: e,
+						publicKey: await ox(t)
+					};
+					return new Uint8Array(await ix.decap({
+						enc: n,
+						recipientKey: r
+					}).catch(() => {
+						throw T();
+					}));
+				}
+			};
+		}(e.privateKey, await rx(e.publicKey));
 	},
 	async encapsulate(e) {
-		let { enc: t, sharedSecret: n } = await gg.encap({ recipientPublicKey: await yg(e) });
+		let { enc: t, sharedSecret: n } = await ix.encap({ recipientPublicKey: await ox(e) });
 		return {
 			enc: new Uint8Array(t),
 			secret: new Uint8Array(n)
 		};
 	}
-};
-function vg(e, t) {
-	return {
-		publicKey: t,
-		async decapsulate(n) {
-			let r = {
-				privateKey: e,
-				publicKey: await yg(t)
-			};
-			return new Uint8Array(await gg.decap({
-				enc: n,
-				recipientKey: r
-			}).catch(() => {
-				throw T();
-			}));
-		}
-	};
-}
-var yg = (e) => gg.deserializePublicKey(e).catch(() => {
+}, ox = (e) => ix.deserializePublicKey(e).catch(() => {
 	throw T();
-}), bg = 1184, xg = 1088, Sg = {
+}), sx = 1184, cx = 1088, lx = {
 	id: 25722,
 	async generate() {
-		let [e, t] = await Promise.all([ug.generateKey(fg, !1, ["encapsulateBits", "decapsulateBits"]), ug.generateKey("X25519", !1, ["deriveBits"])]);
-		return Cg(async (t) => new Uint8Array(await dg.decapsulateBits("ML-KEM-768", e.privateKey, t)), t.privateKey, y(await hg(e.publicKey, pg), await hg(t.publicKey)));
+		let [e, t] = await Promise.all([T8.generateKey(ex, !1, ["encapsulateBits", "decapsulateBits"]), T8.generateKey("X25519", !1, ["deriveBits"])]);
+		return function(e, t, n) {
+			return {
+				publicKey: n,
+				async decapsulate(r) {
+					if (r.length !== 1120) throw T();
+					let i = r.slice(cx), a = await T8.importKey("raw", i, "X25519", !0, []), o = await E8.decapsulateBits("ML-KEM-768", e, r.slice(0, cx));
+					return ux(new Uint8Array(o), await nx(t, a), i, n.slice(sx));
+				}
+			};
+		}(e.privateKey, t.privateKey, _(await rx(e.publicKey, tx), await rx(t.publicKey)));
 	},
 	async encapsulate(e) {
 		if (e.length !== 1216) throw T();
-		let t = e.slice(bg), [n, r, i] = await Promise.all([
-			ug.importKey(pg, e.slice(0, bg), fg, !0, ["encapsulateBits"]).catch(() => {
+		let t = e.slice(sx), [n, r, i] = await Promise.all([
+			T8.importKey(tx, e.slice(0, sx), ex, !0, ["encapsulateBits"]).catch(() => {
 				throw T();
 			}),
-			ug.importKey("raw", t, "X25519", !0, []),
-			ug.generateKey("X25519", !1, ["deriveBits"])
-		]), { sharedKey: a, ciphertext: o } = await dg.encapsulateBits("ML-KEM-768", n), s = await hg(i.publicKey), c = wg(new Uint8Array(a), await mg(i.privateKey, r), s, t);
+			T8.importKey("raw", t, "X25519", !0, []),
+			T8.generateKey("X25519", !1, ["deriveBits"])
+		]), { sharedKey: a, ciphertext: o } = await E8.encapsulateBits("ML-KEM-768", n), s = await rx(i.publicKey), c = ux(new Uint8Array(a), await nx(i.privateKey, r), s, t);
 		return {
-			enc: y(new Uint8Array(o), s),
+			enc: _(new Uint8Array(o), s),
 			secret: c
 		};
 	}
 };
-function Cg(e, t, n) {
-	return {
-		publicKey: n,
-		async decapsulate(r) {
-			if (r.length !== 1120) throw T();
-			let i = r.slice(xg), a = await ug.importKey("raw", i, "X25519", !0, []);
-			return wg(await e(r.slice(0, xg)), await mg(t, a), i, n.slice(bg));
-		}
-	};
-}
-function wg(e, t, n, r) {
-	let i = y(e, t, n, r, v("\\.//^\\")), a = lg(i);
+function ux(e, t, n, r) {
+	let i = _(e, t, n, r, g("\\.//^\\")), a = w8(i);
 	for (let n of [
 		e,
 		t,
@@ -8114,18 +8018,15 @@ function wg(e, t, n, r) {
 	]) n.fill(0);
 	return a;
 }
-var Tg;
-function Eg() {
-	return Tg ??= Sg.generate().then(() => !0, () => !1), Tg;
-}
+var dx, 
 // src/lib/e2ee/connectorcert.ts
-var Dg = 2400, Og = 5, kg = 2 ** 40, Ag = 8192, jg = 3e5, Mg = 864e5, Ng = [
+fx = 2400, px = 5, mx = 2 ** 40, hx = 8192, gx = 3e5, _x = 864e5, vx = [
 	"recorder",
 	"telephone",
 	"streaming",
 	"captions"
-], Pg = (e, ...t) => y(v(`${e}\0`), ...t.map(x));
-function Fg(e) {
+], yx = (e, ...t) => _(g(`${e}\0`), ...t.map(y));
+function bx(e) {
 	let t = new E(e), [n, r] = [t.bytes16(), t.bytes16()], i = Array.from({ length: t.integer(1) }, () => t.bytes16());
 	t.end();
 	let a = new E(n), o = a.integer(1), s = () => String.fromCharCode(...a.take(a.integer(1) + 1)), [c, l, u] = [
@@ -8138,8 +8039,8 @@ function Fg(e) {
 		a.integer(8)
 	];
 	a.end();
-	let m = f < p && p < kg && (p - f) * 1e3 <= Mg;
-	if (o !== 1 || !m || i.length > Og || e.length > Dg) throw Error("e2ee: malformed connector certificate");
+	let m = f < p && p < mx && (p - f) * 1e3 <= _x;
+	if (o !== 1 || !m || i.length > px || e.length > fx) throw Error("e2ee: malformed connector certificate");
 	return {
 		domain: c,
 		type: l,
@@ -8152,20 +8053,20 @@ function Fg(e) {
 		signature: r
 	};
 }
-async function Ig(e, t) {
+async function xx(e, t) {
 	try {
-		let n = w(e), r = new E(n), [i, a, o] = [
-			Fg(r.bytes16()),
+		let n = S(e), r = new E(n), [i, a, o] = [
+			bx(r.bytes16()),
 			r.bytes16(),
 			r.take(64)
 		];
-		if (r.end(), C(n) !== e || i.type !== t.kind || !Ng.includes(t.kind) || a.length !== 65) return null;
+		if (r.end(), x(n) !== e || i.type !== t.kind || !vx.includes(t.kind) || a.length !== 65) return null;
 		await crypto.subtle.importKey("raw", a, {
 			name: "ECDH",
 			namedCurve: "P-256"
 		}, !1, []);
-		let s = Pg("sotto connector 1 leaf", v(t.room), v(t.participant), t.signatureKey, a);
-		return await Su(i.key, s, o) ? {
+		let s = yx("sotto connector 1 leaf", g(t.room), g(t.participant), t.signatureKey, a);
+		return await c1(i.key, s, o) ? {
 			subject: t,
 			encryptionKey: a,
 			certificate: i
@@ -8174,30 +8075,30 @@ async function Ig(e, t) {
 		return null;
 	}
 }
-async function Lg({ statement: e, signature: t, from: n }, r, { domain: i, roots: a }) {
+async function Sx({ statement: e, signature: t, from: n }, r, { domain: i, roots: a }) {
 	try {
-		let o = await hh(r, a, n);
-		return o !== null && o.names.includes(i) && await fh(o, y(v("sotto kms 1 connector\0"), e), t);
+		let o = await Sb(r, a, n);
+		return o !== null && o.names.includes(i) && await yb(o, _(g("sotto kms 1 connector\0"), e), t);
 	} catch {
 		return !1;
 	}
 }
-async function Rg({ certificate: e }, t, n, r) {
+async function Cx({ certificate: e }, t, n, r) {
 	let i = e.chain.length > 0;
-	return e.domain === t.domain ? await Lg(e, i ? e.chain : t.chain, t) ? !(n >= e.from - jg) || !r && n > e.until + jg ? "invalid" : n > e.until + Mg ? "uncertified" : "certified" : i ? "invalid" : "uncertified" : "invalid";
+	return e.domain === t.domain ? await Sx(e, i ? e.chain : t.chain, t) ? !(n >= e.from - gx) || !r && n > e.until + gx ? "invalid" : n > e.until + _x ? "uncertified" : "certified" : i ? "invalid" : "uncertified" : "invalid";
 }
-async function zg({ subject: e, encryptionKey: t }, n, r, i) {
-	if (r.length > Ag) throw new l("too_large");
-	let a = Pg(`sotto connector 1 ${i ? "" : "unsigned "}secret`, v(e.room), v(e.participant), v(n), t), o = y(a, r), s = i ? y(await i(o), r) : y(r);
+async function wx({ subject: e, encryptionKey: t }, n, r, i) {
+	if (r.length > hx) throw new c("too_large");
+	let a = yx(`sotto connector 1 ${i ? "" : "unsigned "}secret`, g(e.room), g(e.participant), g(n), t), o = _(a, r), s = i ? _(await i(o), r) : _(r);
 	try {
-		let { enc: e, context: n } = await vh(_g, gh, t, a);
-		return y(e, await n.seal(s));
+		let { enc: e, context: n } = await Tb(ax, Cb, t, a);
+		return _(e, await n.seal(s));
 	} finally {
 		for (let e of [o, s]) e.fill(0);
 	}
 }
 // src/lib/e2ee/certifications.ts
-var Bg = 5e3, Vg = 6e4, Hg = 6e4, Ug = 1e3, Wg = 15e3, Gg = 3e4, Kg = 3e3, qg = ({ connector: e }) => e !== void 0 && e.kind !== "viewers", Jg = ({ participant: e, connector: t }) => JSON.stringify([e, t?.key]), Yg = class {
+var Tx = 5e3, Ex = 6e4, e5 = 6e4, t5 = 1e3, n5 = 15e3, r5 = 3e4, i5 = 3e3, a5 = ({ connector: e }) => e !== void 0 && e.kind !== "viewers", o5 = ({ participant: e, connector: t }) => JSON.stringify([e, t?.key]), s5 = class {
 	provider;
 	room;
 	changed;
@@ -8210,40 +8111,40 @@ var Bg = 5e3, Vg = 6e4, Hg = 6e4, Ug = 1e3, Wg = 15e3, Gg = 3e4, Kg = 3e3, qg = 
 		this.provider = e, this.room = t, this.changed = n;
 	}
 	prefetch() {
-		this.fetchTrust(performance.now() - Gg, !1);
+		this.fetchTrust(performance.now() - r5, !1);
 	}
 	async verify(e, t) {
 		await Promise.all(e.map((e) => this.startCheck(e, t)));
 	}
 	describe(e) {
-		return !e.connector || !qg(e) ? e : {
+		return !e.connector || !a5(e) ? e : {
 			...e,
 			connector: {
 				...e.connector,
-				certification: this.checks.get(Jg(e))?.result ?? { state: "checking" }
+				certification: this.checks.get(o5(e))?.result ?? { state: "checking" }
 			}
 		};
 	}
 	findProof(e) {
-		let t = this.checks.get(Jg(e));
+		let t = this.checks.get(o5(e));
 		return t?.result.state === "certified" ? t.proof : null;
 	}
 	isUnverified(e) {
-		let t = this.checks.get(Jg(e));
+		let t = this.checks.get(o5(e));
 		return t?.result.state === "uncertified" && t.proof !== null;
 	}
 	retain(e) {
-		let t = new Set(e.filter(qg).map(Jg));
+		let t = new Set(e.filter(a5).map(o5));
 		for (let e of this.checks.keys()) t.has(e) || this.checks.delete(e);
 	}
 	close() {
 		this.closed = !0, clearTimeout(this.retryTimer);
 	}
 	startCheck(e, t) {
-		let n = xp(e);
-		if (!n.connector || !qg(n)) return null;
-		let r = this.checks.get(Jg(n));
-		if (r && (r.result.state === "invalid" || S(r.credential, e.credential))) return r.done;
+		let n = m4(e);
+		if (!n.connector || !a5(n)) return null;
+		let r = this.checks.get(o5(n));
+		if (r && (r.result.state === "invalid" || b(r.credential, e.credential))) return r.done;
 		let i = {
 			credential: e.credential,
 			seenAt: performance.now(),
@@ -8252,9 +8153,9 @@ var Bg = 5e3, Vg = 6e4, Hg = 6e4, Ug = 1e3, Wg = 15e3, Gg = 3e4, Kg = 3e3, qg = 
 			result: { state: "uncertified" },
 			done: Promise.resolve()
 		};
-		this.checks.set(Jg(n), i);
-		let { kind: a } = n.connector, { certificate: o } = hp(e.credential);
-		return typeof o != "string" || o === "" || !Ng.includes(a) ? null : (i.result = r?.result ?? { state: "checking" }, i.done = Ig(o, {
+		this.checks.set(o5(n), i);
+		let { kind: a } = n.connector, { certificate: o } = c4(e.credential);
+		return typeof o != "string" || o === "" || !vx.includes(a) ? null : (i.result = r?.result ?? { state: "checking" }, i.done = xx(o, {
 			kind: a,
 			room: this.room,
 			participant: n.participant,
@@ -8267,9 +8168,9 @@ var Bg = 5e3, Vg = 6e4, Hg = 6e4, Ug = 1e3, Wg = 15e3, Gg = 3e4, Kg = 3e3, qg = 
 			e.result = { state: "invalid" };
 			return;
 		}
-		let a = C(t.certificate.key), o = async (e) => {
+		let a = x(t.certificate.key), o = async (e) => {
 			if (!e) return null;
-			let i = await Rg(t, e, e.clockAtZero + n, r);
+			let i = await Cx(t, e, e.clockAtZero + n, r);
 			i === "certified" && this.trustByServiceKey.set(a, e);
 			let { basis: o, fingerprint: s } = e.service;
 			return i === "certified" ? {
@@ -8280,9 +8181,9 @@ var Bg = 5e3, Vg = 6e4, Hg = 6e4, Ug = 1e3, Wg = 15e3, Gg = 3e4, Kg = 3e3, qg = 
 				fingerprint: s
 			} : { state: i };
 		}, s = async (e) => o(await this.fetchTrust(e, t.certificate.chain.length === 0)), c = await o(this.trustByServiceKey.get(a));
-		if (c?.state !== "certified" && (c = await s(n - Hg)), c?.state !== "certified" && (c = await s(c ? n : n - Wg) ?? c), !c && e.result !== i) return;
+		if (c?.state !== "certified" && (c = await s(n - e5)), c?.state !== "certified" && (c = await s(c ? n : n - n5) ?? c), !c && e.result !== i) return;
 		e.result = c ?? { state: "uncertified" };
-		let l = !c && performance.now() - n < Gg ? Kg : Gg;
+		let l = !c && performance.now() - n < r5 ? i5 : r5;
 		e.result.state === "uncertified" && !this.closed && (this.retryTimer ??= setTimeout(() => void this.retry(), l));
 	}
 	async retry() {
@@ -8296,19 +8197,19 @@ var Bg = 5e3, Vg = 6e4, Hg = 6e4, Ug = 1e3, Wg = 15e3, Gg = 3e4, Kg = 3e3, qg = 
 		let n = performance.now(), r = new Promise((e) => {
 			let i = !1, a = setTimeout(() => {
 				i = !0, e(null);
-			}, Bg);
+			}, Tx);
 			Promise.resolve(this.provider.fetchKmsTrust?.(t)).then((r) => {
 				let a = r ? {
 					...r,
 					clockAtZero: Date.now() + r.clockOffsetMs - performance.now()
 				} : null;
-				e(a), !a || !i || this.closed || performance.now() - n > Vg || (this.request = {
+				e(a), !a || !i || this.closed || performance.now() - n > Ex || (this.request = {
 					at: n,
 					withChain: t,
 					trust: Promise.resolve(a)
 				}, this.settleUnverified());
 			}).catch((t) => {
-				D("KMS roots unavailable", u(t).code), this.request?.trust === r && performance.now() - n < Ug && (this.request = null), e(null);
+				k("KMS roots unavailable", l(t).code), this.request?.trust === r && performance.now() - n < t5 && (this.request = null), e(null);
 			}).finally(() => clearTimeout(a));
 		});
 		return this.request = {
@@ -8317,11 +8218,13 @@ var Bg = 5e3, Vg = 6e4, Hg = 6e4, Ug = 1e3, Wg = 15e3, Gg = 3e4, Kg = 3e3, qg = 
 			trust: r
 		}, r;
 	}
-}, Xg = 6e4, Zg = 2e4, Qg = (e) => e.connector?.certification?.state, $g = (e) => ({
+}, 
+// src/lib/e2ee/connectorguard.ts
+c5 = 6e4, l5 = 2e4, u5 = (e) => e.connector?.certification?.state, d5 = (e) => ({
 	topic: "uncertified",
-	id: Up(e) ?? "",
+	id: c3(e) ?? "",
 	name: e.name
-}), e_ = class {
+}), f5 = class {
 	certifications;
 	self;
 	hooks;
@@ -8331,21 +8234,21 @@ var Bg = 5e3, Vg = 6e4, Hg = 6e4, Ug = 1e3, Wg = 15e3, Gg = 3e4, Kg = 3e3, qg = 
 	forged = /* @__PURE__ */ new Set();
 	requiredKinds = null;
 	constructor(e, t, n) {
-		this.self = t, this.hooks = n, this.certifications = new Yg(n.identity, e, n.changed);
+		this.self = t, this.hooks = n, this.certifications = new s5(n.identity, e, n.changed);
 	}
 	async mayAdd(e, t) {
 		await this.certifications.verify([t], !1);
-		let { participant: n, name: r } = e, i = Qg(this.certifications.describe(e));
+		let { participant: n, name: r } = e, i = u5(this.certifications.describe(e));
 		if (i === "invalid" && this.hooks.alarm({
 			kind: "certificate",
 			name: r
 		}), i === "invalid" || this.declined.has(n)) return this.stopWaiting(n), !1;
-		if (i !== "uncertified" || this.hooks.sendConsent.hasAgreed($g(e))) return this.stopWaiting(n), !0;
+		if (i !== "uncertified" || this.hooks.sendConsent.hasAgreed(d5(e))) return this.stopWaiting(n), !0;
 		if (this.certifications.isUnverified(e)) {
 			let e = this.unverifiedSince.get(n) ?? performance.now();
-			if (this.unverifiedSince.set(n, e), performance.now() - e < Zg) return !1;
+			if (this.unverifiedSince.set(n, e), performance.now() - e < l5) return !1;
 		}
-		return this.waiting.has(n) || this.waiting.set(n, setTimeout(() => this.decline(n), Xg)), this.hooks.sendConsent.askToAdd($g(e), () => [...this.waiting.keys()].forEach((e) => this.decline(e))), !1;
+		return this.waiting.has(n) || this.waiting.set(n, setTimeout(() => this.decline(n), c5)), this.hooks.sendConsent.askToAdd(d5(e), () => [...this.waiting.keys()].forEach((e) => this.decline(e))), !1;
 	}
 	isDeferred(e) {
 		return this.waiting.has(e) || this.unverifiedSince.has(e);
@@ -8354,20 +8257,20 @@ var Bg = 5e3, Vg = 6e4, Hg = 6e4, Ug = 1e3, Wg = 15e3, Gg = 3e4, Kg = 3e3, qg = 
 		this.unverifiedSince.delete(e), clearTimeout(this.waiting.get(e)), this.waiting.delete(e) && this.waiting.size === 0 && this.hooks.sendConsent.endAsking();
 	}
 	review(e) {
-		let t = e.filter((e) => Qg(e) === "invalid"), n = this.forged;
+		let t = e.filter((e) => u5(e) === "invalid"), n = this.forged;
 		this.forged = new Set(t.map((e) => e.participant));
 		for (let { participant: e, name: r } of t) n.has(e) || this.hooks.alarm({
 			kind: "certificate",
 			name: r
 		});
-		let r = new Map(e.filter((e) => Qg(e) === "uncertified").map($g).map((e) => [e.id, e])), i = [...r.keys()].join();
+		let r = new Map(e.filter((e) => u5(e) === "uncertified").map(d5).map((e) => [e.id, e])), i = [...r.keys()].join();
 		return i !== this.requiredKinds && (this.requiredKinds = i, this.hooks.sendConsent.require("uncertified", [...r.values()])), t.length > 0;
 	}
 	seal(e, t, n) {
 		return this.hooks.withEpoch(async ({ members: r, mls: i }) => {
 			let a = [...r.values()].find((t) => t.participant === e && t.connector?.admittedBy === this.self), o = a && this.certifications.findProof(a);
-			if (!o) throw new l("connector_uncertified");
-			return zg(o, t, n, (e) => i.sign(e));
+			if (!o) throw new c("connector_uncertified");
+			return wx(o, t, n, (e) => i.sign(e));
 		});
 	}
 	close() {
@@ -8377,8 +8280,10 @@ var Bg = 5e3, Vg = 6e4, Hg = 6e4, Ug = 1e3, Wg = 15e3, Gg = 3e4, Kg = 3e3, qg = 
 	decline(e) {
 		this.stopWaiting(e), this.declined.add(e), this.hooks.remove(e);
 	}
-}, t_ = 10, n_ = 3, r_ = 10, i_ = 3, a_ = 60, o_ = 3, s_ = 30;
-function c_({ slots: e, people: t }) {
+}, 
+// src/lib/e2ee/framewatch.ts
+p5 = 10, m5 = 3, h5 = 10, g5 = 3, _5 = 60, v5 = 3, y5 = 30;
+function b5({ slots: e, people: t }) {
 	let n = new Set(e.map((e) => e.track));
 	return t.flatMap(({ id: t, tracks: r, connected: i }) => r.filter(({ id: e }) => n.has(e)).flatMap(({ id: n, source: r }) => e.filter((e) => e.track === n).map(({ mid: e }) => ({
 		mid: e,
@@ -8387,13 +8292,13 @@ function c_({ slots: e, people: t }) {
 		connected: i
 	}))));
 }
-var l_ = class {
+var x5 = class {
 	needsSignalingCheck = !1;
 	history = [];
 	undecryptable = [];
 	suspicions = /* @__PURE__ */ new Map();
 	mismatches = [];
-	reportsSinceSuspect = Infinity;
+	reportsSinceSuspect = 1e400;
 	unansweredSeen = 0;
 	unansweredWhileSuspect = 0;
 	observe(e, t, n, r = 0) {
@@ -8404,17 +8309,17 @@ var l_ = class {
 			owner: t
 		})));
 		return this.history = [...this.history, a].slice(-30), this.ageMismatches(t, r, e.length > 0), a.flatMap((e) => {
-			let { participant: t } = e.owner, r = this.history.map((t) => t.find((t) => t.report.mid === e.report.mid && ie(t.owner, e.owner))), a = (e) => r.slice(-10).reduce((t, n) => t + (n?.report[e] ?? 0), 0), o = JSON.stringify([
+			let { participant: t } = e.owner, r = this.history.map((t) => t.find((t) => t.report.mid === e.report.mid && ee(t.owner, e.owner))), a = (e) => r.slice(-10).reduce((t, n) => t + (n?.report[e] ?? 0), 0), o = JSON.stringify([
 				e.report.mid,
 				t,
 				e.owner.source
-			]), s = i.get(o) ?? n, c = r.length === s_ && r.every((e) => e && u_(e));
+			]), s = i.get(o) ?? n, c = r.length === y5 && r.every((e) => e && S5(e));
 			c && this.suspicions.set(o, s);
 			let l = c && this.confirmSuspicion(n - s);
-			return l && !this.undecryptable.some((t) => ie(t, e.owner)) && this.undecryptable.push(e.owner), [
-				["tampered", e.report.forged > 0 && a("forged") >= n_],
-				["replayed", e.report.replayed > 0 && a("replayed") >= r_],
-				["swapped", f_(e) && this.confirmMismatch(e, n)],
+			return l && !this.undecryptable.some((t) => ee(t, e.owner)) && this.undecryptable.push(e.owner), [
+				["tampered", e.report.forged > 0 && a("forged") >= m5],
+				["replayed", e.report.replayed > 0 && a("replayed") >= h5],
+				["swapped", w5(e) && this.confirmMismatch(e, n)],
 				["undecryptable", l]
 			].filter(([, e]) => e).map(([e]) => ({
 				kind: e,
@@ -8423,46 +8328,46 @@ var l_ = class {
 		});
 	}
 	listDroppedSlots() {
-		let [e = [], ...t] = this.history.slice(-2).map((e) => e.filter(d_).map((e) => e.report.mid));
+		let [e = [], ...t] = this.history.slice(-2).map((e) => e.filter(C5).map((e) => e.report.mid));
 		return e.filter((e) => t.length > 0 && t.every((t) => t.includes(e)));
 	}
 	takeRecovered() {
 		let e = this.undecryptable;
-		return this.undecryptable = e.filter((e) => !this.history.at(-1)?.some((t) => ie(t.owner, e) && t.report.decrypted > 0)), e.map((e) => e.participant).filter((e) => !this.undecryptable.some((t) => t.participant === e));
+		return this.undecryptable = e.filter((e) => !this.history.at(-1)?.some((t) => ee(t.owner, e) && t.report.decrypted > 0)), e.map((e) => e.participant).filter((e) => !this.undecryptable.some((t) => t.participant === e));
 	}
 	confirmSuspicion(e) {
-		return this.needsSignalingCheck ||= e < o_, e >= o_;
+		return this.needsSignalingCheck ||= e < v5, e >= v5;
 	}
 	ageMismatches(e, t, n) {
-		this.mismatches = this.mismatches.filter((t) => t.quietReports++ < t_ && e(t.mid).some((e) => ie(e, t.owner))), ++this.reportsSinceSuspect > a_ && (this.unansweredWhileSuspect = 0), n && this.reportsSinceSuspect <= t_ && t > this.unansweredSeen && this.unansweredWhileSuspect++, this.unansweredSeen = t;
+		this.mismatches = this.mismatches.filter((t) => t.quietReports++ < p5 && e(t.mid).some((e) => ee(e, t.owner))), ++this.reportsSinceSuspect > _5 && (this.unansweredWhileSuspect = 0), n && this.reportsSinceSuspect <= p5 && t > this.unansweredSeen && this.unansweredWhileSuspect++, this.unansweredSeen = t;
 	}
 	confirmMismatch({ report: { mid: e }, owner: t }, n) {
-		let r = this.mismatches.find((n) => n.mid === e && ie(n.owner, t));
+		let r = this.mismatches.find((n) => n.mid === e && ee(n.owner, t));
 		return r || this.mismatches.push(r = {
 			mid: e,
 			owner: t,
 			reports: 0,
 			quietReports: 0
-		}), r.quietReports = 0, ++r.reports < i_ ? !1 : (this.reportsSinceSuspect = 0, r.since ??= n, this.confirmSuspicion(Math.max(n - r.since, this.unansweredWhileSuspect)));
+		}), r.quietReports = 0, ++r.reports < g5 ? !1 : (this.reportsSinceSuspect = 0, r.since ??= n, this.confirmSuspicion(Math.max(n - r.since, this.unansweredWhileSuspect)));
 	}
-}, u_ = ({ report: e, owner: t }) => t.connected && e.undecryptable > 0 && e.decrypted + e.plaintext === 0, d_ = ({ report: e }) => e.undecryptable + e.forged > 0 && e.decrypted + e.plaintext === 0;
-function f_({ report: { origin: e }, owner: t }) {
-	return e !== null && !ie(e, t);
+}, S5 = ({ report: e, owner: t }) => t.connected && e.undecryptable > 0 && e.decrypted + e.plaintext === 0, C5 = ({ report: e }) => e.undecryptable + e.forged > 0 && e.decrypted + e.plaintext === 0;
+function w5({ report: { origin: e }, owner: t }) {
+	return e !== null && !ee(e, t);
 }
 // src/lib/account/device.ts
-var { subtle: p_ } = crypto;
-async function m_() {
+var { subtle: T5 } = crypto;
+async function E5() {
 	try {
-		return await h_(await p_.generateKey("Ed25519", !1, ["sign", "verify"]));
+		return await e7(await T5.generateKey("Ed25519", !1, ["sign", "verify"]));
 	} catch {
-		return h_(await p_.generateKey({
+		return e7(await T5.generateKey({
 			name: "ECDSA",
 			namedCurve: "P-256"
 		}, !1, ["sign", "verify"]));
 	}
 }
-async function h_({ privateKey: e, publicKey: t }) {
-	let { x: n = "", y: r = "" } = await p_.exportKey("jwk", t);
+async function e7({ privateKey: e, publicKey: t }) {
+	let { x: n = "", y: r = "" } = await T5.exportKey("jwk", t);
 	return {
 		key: e,
 		jwk: r ? {
@@ -8477,76 +8382,73 @@ async function h_({ privateKey: e, publicKey: t }) {
 		}
 	};
 }
-async function g_({ key: e }, t) {
-	return new Uint8Array(await p_.sign(e.algorithm.name === "ECDSA" ? {
+async function t7({ key: e }, t) {
+	return new Uint8Array(await T5.sign(e.algorithm.name === "ECDSA" ? {
 		name: "ECDSA",
 		hash: "SHA-256"
 	} : "Ed25519", e, t));
 }
-function __(e, t) {
-	return g_(e, y(v("sotto kms 1 client"), b(0, 1), t));
-}
-async function v_(e, { method: t, url: n, token: r, nonce: i }, a = Date.now()) {
+async function n7(e, { method: t, url: n, token: r, nonce: i }, a = Date.now()) {
 	let o = {
-		jti: y_(),
+		jti: r7(),
 		htm: t,
 		htu: n.replace(/[?#].*$/, ""),
 		iat: Math.floor(a / 1e3)
 	};
-	r && (o.ath = C(await te(v(r)))), i && (o.nonce = i);
+	r && (o.ath = x(await w(g(r)))), i && (o.nonce = i);
 	let s = [{
 		typ: "dpop+jwt",
 		alg: e.jwk.kty === "EC" ? "ES256" : "EdDSA",
 		jwk: e.jwk
-	}, o].map((e) => C(v(JSON.stringify(e)))).join(".");
-	return `${s}.${C(await g_(e, v(s)))}`;
+	}, o].map((e) => x(g(JSON.stringify(e)))).join(".");
+	return `${s}.${x(await t7(e, g(s)))}`;
 }
-function y_() {
-	return C(crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(18)));
+function r7() {
+	return x(crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(18)));
 }
-async function b_(e) {
+async function i7(e) {
 	let t = /-----BEGIN PRIVATE KEY-----([\s\w+/=]+)-----END/.exec(e)?.[1];
 	if (!t) throw TypeError("the key must be in PKCS #8 and PEM");
-	let n = Uint8Array.from(atob(t), (e) => e.charCodeAt(0)), r = await p_.importKey("pkcs8", n, "Ed25519", !0, ["sign"]).catch(() => p_.importKey("pkcs8", n, {
+	let n = Uint8Array.from(atob(t), (e) => e.charCodeAt(0)), r = await T5.importKey("pkcs8", n, "Ed25519", !0, ["sign"]).catch(() => T5.importKey("pkcs8", n, {
 		name: "ECDSA",
 		namedCurve: "P-256"
 	}, !0, ["sign"]));
-	return h_({
-		privateKey: await p_.importKey("pkcs8", n, r.algorithm, !1, ["sign"]),
+	return e7({
+		privateKey: await T5.importKey("pkcs8", n, r.algorithm, !1, ["sign"]),
 		publicKey: r
 	});
 }
 // src/lib/account/attestation.ts
-var { subtle: x_ } = crypto, S_ = ({ room: e, participant: t, signatureKey: n }) => y(v("sotto e2ee 1 leaf"), b(0, 1), x(v(e)), x(v(t)), x(n));
-async function C_(e, t, n) {
+var { subtle: a7 } = crypto, o7 = ({ room: e, participant: t, signatureKey: n }) => _(g("sotto e2ee 1 leaf"), v(0, 1), y(g(e)), y(g(t)), y(n));
+async function s7(e, t, n) {
 	return {
 		attestation: t,
 		key: e.jwk,
-		signature: C(await g_(e, S_(n)))
+		signature: x(await t7(e, o7(n)))
 	};
 }
-async function w_(e, t, n) {
+async function c7(e, t, n) {
 	try {
-		let { attestation: r, key: i, signature: a } = e, o = await T_(r, n), s = E_(i);
-		if (!o || o.jkt !== C(await te(v(JSON.stringify(s))))) return null;
-		if (s.kty !== "EC") return await Su(w(s.x), S_(t), w(a)) ? o : null;
+		let { attestation: r, key: i, signature: a } = e, o = await l7(r, n), s = u7(i);
+		if (!o || o.jkt !== x(await w(g(JSON.stringify(s))))) return null;
+		if (s.kty !== "EC") return await c1(S(s.x), o7(t), S(a)) ? o : null;
 		let c = {
 			name: "ECDSA",
 			namedCurve: "P-256",
 			hash: "SHA-256"
-		}, l = await x_.importKey("jwk", s, c, !1, ["verify"]);
-		return await x_.verify(c, l, w(a), S_(t)) ? o : null;
+		}, l = await a7.importKey("jwk", s, c, !1, ["verify"]);
+		return await a7.verify(c, l, S(a), o7(t)) ? o : null;
 	} catch {
 		return null;
 	}
 }
-async function T_(e, t) {
+async function l7(e, t) {
 	let [n, r = "", i = "", ...a] = e.split(".");
 	if (n !== "sa1" || a.length > 0) return null;
-	for (let e of t) if (await Su(e, v(`${n}.${r}`), w(i))) return JSON.parse(new TextDecoder().decode(w(r)));
+	for (let e of t) if (await c1(e, g(`${n}.${r}`), S(i))) return JSON.parse(new TextDecoder().decode(S(r)));
 	return null;
 }
-function E_(e) {
+function u7(e) {
 	return e.kty === "EC" ? {
 		crv: "P-256",
 		kty: "EC",
@@ -8559,7 +8461,7 @@ function E_(e) {
 	};
 }
 // src/lib/e2ee/identities.ts
-var D_ = 6e4, O_ = 2e3, k_ = 6e4, A_ = 864e5, j_ = class {
+var d7 = 6e4, f7 = 2e3, p7 = 6e4, m7 = 864e5, h7 = class {
 	service = null;
 	provider;
 	room;
@@ -8570,7 +8472,7 @@ var D_ = 6e4, O_ = 2e3, k_ = 6e4, A_ = 864e5, j_ = class {
 	pending = /* @__PURE__ */ new Set();
 	issuer = null;
 	running = !1;
-	retryMs = O_;
+	retryMs = f7;
 	retryTimer;
 	constructor(e, t, n) {
 		this.provider = e, this.room = t, this.changed = n;
@@ -8581,16 +8483,16 @@ var D_ = 6e4, O_ = 2e3, k_ = 6e4, A_ = 864e5, j_ = class {
 	noteLeaves(e) {
 		let t = e.map((e) => ({
 			...e,
-			participant: yp(e.credential).participant
+			participant: f4(e.credential).participant
 		}));
 		this.noteJoins("group", t.map((e) => e.participant));
 		let n = this.checks;
 		this.checks = /* @__PURE__ */ new Map();
 		for (let { participant: e, credential: r, signatureKey: i } of t) {
-			let t = hp(r).identity;
+			let t = c4(r).identity;
 			if (t === void 0) continue;
 			let a = n.get(e);
-			a && S(a.leaf.signatureKey, i) && S(a.credential, r) || (a = {
+			a && b(a.leaf.signatureKey, i) && b(a.credential, r) || (a = {
 				leaf: {
 					room: this.room,
 					participant: e,
@@ -8616,7 +8518,7 @@ var D_ = 6e4, O_ = 2e3, k_ = 6e4, A_ = 864e5, j_ = class {
 		clearTimeout(this.retryTimer), this.pending.clear();
 	}
 	noteJoins(e, t) {
-		let n = Date.now() - (this.sources.has(e) ? 0 : A_);
+		let n = Date.now() - (this.sources.has(e) ? 0 : m7);
 		this.sources.add(e);
 		for (let e of t) this.joinTimes.has(e) || this.joinTimes.set(e, n);
 	}
@@ -8625,10 +8527,10 @@ var D_ = 6e4, O_ = 2e3, k_ = 6e4, A_ = 864e5, j_ = class {
 			this.running = !0;
 			try {
 				for (let e of this.pending) e.result = await this.verify(e), this.pending.delete(e);
-				this.retryMs = O_;
+				this.retryMs = f7;
 			} catch (e) {
-				let { code: t } = u(e);
-				D("identity service unavailable", t), this.service = t === "identity_changed" || t === "untrusted" ? "mismatch" : "unreachable", this.markPendingUnverified(), this.pending.size > 0 && this.scheduleRetry();
+				let { code: t } = l(e);
+				k("identity service unavailable", t), this.service = t === "identity_changed" || t === "untrusted" ? "mismatch" : "unreachable", this.markPendingUnverified(), this.pending.size > 0 && this.scheduleRetry();
 			}
 			this.running = !1, this.changed();
 		}
@@ -8636,18 +8538,18 @@ var D_ = 6e4, O_ = 2e3, k_ = 6e4, A_ = 864e5, j_ = class {
 	scheduleRetry() {
 		this.retryTimer = setTimeout(() => {
 			this.retryTimer = void 0, this.run();
-		}, this.retryMs), this.retryMs = Math.min(2 * this.retryMs, k_);
+		}, this.retryMs), this.retryMs = Math.min(2 * this.retryMs, p7);
 	}
 	markPendingUnverified() {
 		for (let e of this.pending) e.result = { state: "unverified" };
 	}
 	async verify({ leaf: e, proof: t, seenAt: n }) {
-		let r = await this.issuerSince(n - D_), i = await w_(t, e, r.keys);
-		i ||= (r = await this.issuerSince(n), await w_(t, e, r.keys));
+		let r = await this.issuerSince(n - d7), i = await c7(t, e, r.keys);
+		i ||= (r = await this.issuerSince(n), await c7(t, e, r.keys));
 		let a = (this.joinTimes.get(e.participant) ?? n) + r.clockOffsetMs;
 		return !i || !(a < i.exp * 1e3) ? { state: "unverified" } : {
 			state: "verified",
-			name: _p(i.name),
+			name: u4(i.name),
 			email: i.email,
 			organization: i.org,
 			...i.sub && { account: `${i.sub}@${i.org}` }
@@ -8663,7 +8565,9 @@ var D_ = 6e4, O_ = 2e3, k_ = 6e4, A_ = 864e5, j_ = class {
 		}
 		return this.issuer;
 	}
-}, M_ = class {
+}, 
+// src/lib/e2ee/keyholders.ts
+g7 = class {
 	epochs = [];
 	beforeOff = /* @__PURE__ */ new Set();
 	enter(e, t) {
@@ -8672,8 +8576,8 @@ var D_ = 6e4, O_ = 2e3, k_ = 6e4, A_ = 864e5, j_ = class {
 			number: e,
 			members: r
 		}), {
-			added: N_(r, n),
-			removed: N_(n, r)
+			added: _7(r, n),
+			removed: _7(n, r)
 		};
 	}
 	invite(e) {
@@ -8693,9 +8597,9 @@ var D_ = 6e4, O_ = 2e3, k_ = 6e4, A_ = 864e5, j_ = class {
 		let t = this.list();
 		return e && t.every(({ participant: e }) => this.beforeOff.has(e)) ? [] : (this.beforeOff = new Set(e ? [] : t.map(({ participant: e }) => e)), t);
 	}
-}, N_ = (e, t) => [...e.values()].filter((e) => !t.has(e.participant));
-function P_(e, t, n = !1) {
-	let r = t.connector && !zp(t) && {
+}, _7 = (e, t) => [...e.values()].filter((e) => !t.has(e.participant));
+function v7(e, t, n = !1) {
+	let r = t.connector && !i3(t) && {
 		connector: !0,
 		connectorKind: t.connector.kind
 	};
@@ -8708,23 +8612,23 @@ function P_(e, t, n = !1) {
 	};
 }
 // src/lib/e2ee/viewersecret.ts
-var F_ = 32, I_ = v("sottovl2"), L_ = 32, R_ = 16, z_ = 12, B_ = 16384, V_ = (e) => /^vl_[\w-]{43}$/.test(e), H_ = (e) => crypto.subtle.importKey("raw", e, "AES-GCM", !1, ["encrypt", "decrypt"]).finally(() => e.fill(0));
-async function U_(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(z_));
-	return y(r, new Uint8Array(await crypto.subtle.encrypt({
+var y7 = 32, b7 = g("sottovl2"), x7 = 32, S7 = 16, C7 = 12, w7 = 16384, T7 = (e) => /^vl_[\w-]{43}$/.test(e), E7 = (e) => crypto.subtle.importKey("raw", e, "AES-GCM", !1, ["encrypt", "decrypt"]).finally(() => e.fill(0));
+async function e9(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(C7));
+	return _(r, new Uint8Array(await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
 		additionalData: t
 	}, e, n)));
 }
-async function W_(e, t, n) {
+async function t9(e, t, n) {
 	return new Uint8Array(await crypto.subtle.decrypt({
 		name: "AES-GCM",
-		iv: n.slice(0, z_),
+		iv: n.slice(0, C7),
 		additionalData: t
-	}, e, n.slice(z_)));
+	}, e, n.slice(C7)));
 }
-var G_ = class e {
+var n9 = class e {
 	token;
 	id;
 	room;
@@ -8733,30 +8637,30 @@ var G_ = class e {
 		this.room = e, this.token = t, this.id = n, this.wrappingKey = r;
 	}
 	static async parse(t, n) {
-		let r = w(n);
-		return r.length === 48 ? e.import("", r) : (await K_.parse(t, n)).access;
+		let r = S(n);
+		return r.length === 48 ? e.import("", r) : (await r9.parse(t, n)).access;
 	}
 	static async import(t, n) {
-		let r = `vl1.${C(n.slice(0, L_))}`, i = `vl_${C(new Uint8Array(await crypto.subtle.digest("SHA-256", v(r))))}`;
-		return new e(t, r, i, await H_(n.slice(L_)));
+		let r = `vl1.${x(n.slice(0, x7))}`, i = `vl_${x(new Uint8Array(await crypto.subtle.digest("SHA-256", g(r))))}`;
+		return new e(t, r, i, await E7(n.slice(x7)));
 	}
 	async wrap({ epoch: e, baseKey: t, senders: n }) {
-		let r = B_, i = y(t, ...[...n].sort(([e], [t]) => e - t).flatMap(([e, t]) => {
-			r -= v(t).length;
-			let n = v(r < 0 ? "" : t);
+		let r = w7, i = _(t, ...[...n].sort(([e], [t]) => e - t).flatMap(([e, t]) => {
+			r -= g(t).length;
+			let n = g(r < 0 ? "" : t);
 			return [
-				b(e, 2),
-				b(n.length, 2),
+				v(e, 2),
+				v(n.length, 2),
 				n
 			];
 		}));
 		t.fill(0);
-		let a = await U_(this.wrappingKey, this.bindEpoch(e), i);
-		return i.fill(0), C(y(b(e, 4), a));
+		let a = await e9(this.wrappingKey, this.bindEpoch(e), i);
+		return i.fill(0), x(_(v(e, 4), a));
 	}
 	async unwrap(e) {
-		let t = q_(e), n = await W_(this.wrappingKey, this.bindEpoch(t), w(e).slice(4)), r = new E(n), i = r.take(R_), a = /* @__PURE__ */ new Map();
-		for (; r.left > 0;) a.set(r.integer(2), _p(new TextDecoder().decode(r.bytes16())));
+		let t = i9(e), n = await t9(this.wrappingKey, this.bindEpoch(t), S(e).slice(4)), r = new E(n), i = r.take(S7), a = /* @__PURE__ */ new Map();
+		for (; r.left > 0;) a.set(r.integer(2), u4(new TextDecoder().decode(r.bytes16())));
 		return n.fill(0), {
 			epoch: t,
 			baseKey: i,
@@ -8764,9 +8668,9 @@ var G_ = class e {
 		};
 	}
 	bindEpoch(e) {
-		return y(b(e, 4), v(this.id), v(this.room));
+		return _(v(e, 4), g(this.id), g(this.room));
 	}
-}, K_ = class e {
+}, r9 = class e {
 	text;
 	access;
 	keyV2;
@@ -8777,44 +8681,46 @@ var G_ = class e {
 		return this.access.id;
 	}
 	static generate(t, n = 2) {
-		let r = crypto.getRandomValues(new Uint8Array(F_));
-		return n === 2 && r.set(I_), e.parse(t, C(r));
+		let r = crypto.getRandomValues(new Uint8Array(y7));
+		return n === 2 && r.set(b7), e.parse(t, x(r));
 	}
 	static async parse(t, n) {
-		let r = w(n);
-		if (r.length !== F_ || C(r) !== n) throw Error("e2ee: the secret of the viewer link is incomplete");
+		let r = S(n);
+		if (r.length !== y7 || x(r) !== n) throw Error("e2ee: the secret of the viewer link is incomplete");
 		let i = await crypto.subtle.importKey("raw", r, "HKDF", !1, ["deriveBits"]), a = async (e, n) => new Uint8Array(await crypto.subtle.deriveBits({
 			name: "HKDF",
 			hash: "SHA-256",
-			salt: v(t),
-			info: v(e)
-		}, i, 8 * n)), o = I_.every((e, t) => r[t] === e), s = y(await a("sotto viewer link 1 token", L_), await a(o ? "sotto viewer link 2 key" : "sotto viewer link 1 key", R_));
-		return new e(n, await G_.import(o ? "" : t, s), o ? C(s) : "");
+			salt: g(t),
+			info: g(e)
+		}, i, 8 * n)), o = b7.every((e, t) => r[t] === e), s = _(await a("sotto viewer link 1 token", x7), await a(o ? "sotto viewer link 2 key" : "sotto viewer link 1 key", S7));
+		return new e(n, await n9.import(o ? "" : t, s), o ? x(s) : "");
 	}
 	static async open(t, n, r) {
-		return e.parse(t, C(await W_(await H_(n), /* @__PURE__ */ new Uint8Array(), w(r))));
+		return e.parse(t, x(await t9(await E7(n), /* @__PURE__ */ new Uint8Array(), S(r))));
 	}
 	async seal(e) {
-		return C(await U_(await H_(e), /* @__PURE__ */ new Uint8Array(), w(this.text)));
+		return x(await e9(await E7(e), /* @__PURE__ */ new Uint8Array(), S(this.text)));
 	}
 	formatPath(e) {
 		let t = `r_${e.replaceAll("-", "").slice(0, 16)}`;
 		return this.keyV2 ? `/watch/${t}#key=${this.keyV2}` : `/watch/${e}#key=${this.text}`;
 	}
-}, q_ = (e) => new E(w(e)).integer(4), J_ = ({ participant: e, connector: t }) => t?.kind === "viewers" || V_(e), Y_ = (e) => bp(e, "viewers") || ["recorder", "viewers"].includes(xp(e).connector?.kind ?? "");
-async function X_(e, t, n, r, i) {
+}, i9 = (e) => new E(S(e)).integer(4), 
+// src/lib/e2ee/viewerleaf.ts
+a9 = ({ participant: e, connector: t }) => t?.kind === "viewers" || T7(e), o9 = (e) => p4(e, "viewers") || ["recorder", "viewers"].includes(m4(e).connector?.kind ?? "");
+async function s9(e, t, n, r, i) {
 	if (!i || n.link !== i) return { active: !1 };
 	let a = t.leaves.map((e) => ({
 		...e,
-		member: xp(e)
+		member: m4(e)
 	})), o = a.filter(({ index: e, member: r }) => e === t.ownLeaf || n.keep.includes(r.participant));
-	if (!o.every(Y_)) return { active: !1 };
+	if (!o.every(o9)) return { active: !1 };
 	let s = a.find(({ member: e }) => e.participant === i && o.some((t) => t.member.participant === e.connector?.admittedBy));
 	if (s) return {
 		active: !0,
 		keptLeaf: s.index
 	};
-	let c = await e.newApplicant(async () => v(JSON.stringify({
+	let c = await e.newApplicant(async () => g(JSON.stringify({
 		participant: i,
 		name: "Viewers",
 		connector: "viewers",
@@ -8824,22 +8730,18 @@ async function X_(e, t, n, r, i) {
 		active: !0,
 		added: {
 			keyPackage: c.keyPackage,
-			member: xp(await e.inspect(c.keyPackage))
+			member: m4(await e.inspect(c.keyPackage))
 		}
 	};
 }
-function Z_(e) {
-	let t = e.filter(J_);
-	return t.length <= 1 && t.every(({ participant: t, connector: n }) => V_(t) && n?.kind === "viewers" && e.some((e) => e.participant === n.admittedBy && !e.connector));
-}
 // src/lib/e2ee/membership.ts
-var Q_ = 4096, $_ = class extends Error {
+var c9 = 4096, l9 = class extends Error {
 	kind;
 	member;
 	constructor(e, t, n = "") {
 		super(t), this.member = n, this.kind = e;
 	}
-}, ev = class {
+}, u9 = class {
 	mls;
 	room;
 	self;
@@ -8858,65 +8760,65 @@ var Q_ = 4096, $_ = class extends Error {
 		return this.entered;
 	}
 	async apply() {
-		return this.leave(), this.applicant = this.lastApplicant = await (this.lastApplicant?.renew() ?? this.mls.newApplicant(async (e) => vp(this.self, await this.hooks.prove(e)))), C(this.applicant.keyPackage);
+		return this.leave(), this.applicant = this.lastApplicant = await (this.lastApplicant?.renew() ?? this.mls.newApplicant(async (e) => d4(this.self, await this.hooks.prove(e)))), x(this.applicant.keyPackage);
 	}
 	async commit(e, t = "") {
 		this.checkOrder(e.epoch);
-		let n = e.create ? await this.applicant?.createGroup(pp({
+		let n = e.create ? await this.applicant?.createGroup(s4({
 			room: this.room,
 			pin: this.hooks.pin(),
 			epochOffset: e.epoch - 1
 		})) : this.entered?.mls;
-		if (!n || !e.create && e.epoch !== this.lastEpoch + 1) throw new $_("handshake", "the task does not fit the group");
-		let r = nv(n), i = await X_(this.mls, n, e, this.self.participant, t);
+		if (!n || !e.create && e.epoch !== this.lastEpoch + 1) throw new l9("handshake", "the task does not fit the group");
+		let r = f9(n), i = await s9(this.mls, n, e, this.self.participant, t);
 		i.added && this.sponsored.set(t, i.added.member.connector?.key ?? "");
-		let a = new Set(e.keep), o = (e, t) => J_(t) ? e === i.keptLeaf : e === n.ownLeaf || a.has(t.participant), s = [...r].filter(([e, t]) => !o(e, t)).map(([e]) => e), c = new Set([...r].filter(([e]) => !s.includes(e)).map(([, e]) => e.participant)), l = (e) => n.commit(s, [...i.added ? [i.added.keyPackage] : [], ...e.map((e) => w(e.keyPackage))]), u = [];
-		for (let t of e.add) !c.has(t.participant) && await this.isAcceptable(t, i.active) && (u.push(t), c.add(t.participant));
-		let d = await l(u).catch(async () => {
-			let e = u;
-			u = [];
-			for (let t of e) await l([...u, t]).then(({ next: e }) => {
-				e.erase(), u.push(t);
+		let a = new Set(e.keep), o = [...r].filter(([e, t]) => !(a9(t) ? e === i.keptLeaf : e === n.ownLeaf || a.has(t.participant))).map(([e]) => e), s = new Set([...r].filter(([e]) => !o.includes(e)).map(([, e]) => e.participant)), c = (e) => n.commit(o, [...i.added ? [i.added.keyPackage] : [], ...e.map((e) => S(e.keyPackage))]), l = [];
+		for (let t of e.add) !s.has(t.participant) && await this.isAcceptable(t, i.active) && (l.push(t), s.add(t.participant));
+		let u = await c(l).catch(async () => {
+			let e = l;
+			l = [];
+			for (let t of e) await c([...l, t]).then(({ next: e }) => {
+				e.erase(), l.push(t);
 			}, () => void 0);
-			return l(u);
+			return c(l);
 		}).finally(() => e.create && n.erase());
-		this.pending?.next.erase(), this.pending = d;
-		let f = d.next.leaves.filter(({ index: e }) => !r.has(e) || s.includes(e));
-		for (let e of f) this.signatureKeys.set(yp(e.credential).participant, e.signatureKey);
+		this.pending?.next.erase(), this.pending = u;
+		let d = u.next.leaves.filter(({ index: e }) => !r.has(e) || o.includes(e));
+		for (let e of d) this.signatureKeys.set(f4(e.credential).participant, e.signatureKey);
 		return {
-			...d,
-			invited: f.map(xp),
-			refused: e.add.filter((e) => !u.includes(e)).map((e) => e.participant)
+			...u,
+			invited: d.map(m4),
+			refused: e.add.filter((e) => !l.includes(e)).map((e) => e.participant)
 		};
 	}
 	async applyCommit(e, t) {
 		this.checkOrder(e);
 		let { pending: n } = this;
-		if (n && C(n.commit) === t) return this.pending = null, this.enter(e, n.next);
-		if (!this.entered) throw new $_("handshake", "a commit arrived outside the group");
-		return this.enter(e, await this.entered.mls.process(w(t)));
+		if (n && x(n.commit) === t) return this.pending = null, this.enter(e, n.next);
+		if (!this.entered) throw new l9("handshake", "a commit arrived outside the group");
+		return this.enter(e, await this.entered.mls.process(S(t)));
 	}
 	async applyWelcome(e, t) {
-		if (this.checkOrder(e), !this.applicant) throw new $_("handshake", "a Welcome arrived without a KeyPackage");
-		return this.enter(e, await this.applicant.join(w(t)));
+		if (this.checkOrder(e), !this.applicant) throw new l9("handshake", "a Welcome arrived without a KeyPackage");
+		return this.enter(e, await this.applicant.join(S(t)));
 	}
 	leave() {
 		this.entered?.mls.erase(), this.pending?.next.erase(), this.applicant?.erase(), this.applicant = this.entered = this.pending = null;
 	}
 	checkOrder(e) {
-		if (e <= this.lastEpoch) throw new $_("rollback", `epoch ${e} does not follow epoch ${this.lastEpoch}`);
+		if (e <= this.lastEpoch) throw new l9("rollback", `epoch ${e} does not follow epoch ${this.lastEpoch}`);
 	}
 	async isAcceptable({ participant: e, keyPackage: t }, n) {
 		try {
-			let r = await this.mls.inspect(w(t)), i = xp(r);
-			return J_(i) || n && !Y_(r) || (this.isImpostor(r) && this.hooks.refusedImpostor(i), i.participant !== e || this.isImpostor(r) || !await this.hooks.mayAdd(i, r)) ? !1 : (i.connector && this.sponsored.set(e, i.connector.key), !0);
+			let r = await this.mls.inspect(S(t)), i = m4(r);
+			return a9(i) || n && !o9(r) || (this.isImpostor(r) && this.hooks.refusedImpostor(i), i.participant !== e || this.isImpostor(r) || !await this.hooks.mayAdd(i, r)) ? !1 : (i.connector && this.sponsored.set(e, i.connector.key), !0);
 		} catch {
 			return !1;
 		}
 	}
 	isImpostor({ credential: e, signatureKey: t }) {
-		let { participant: n } = yp(e), r = this.signatureKeys.get(n);
-		return r !== void 0 && !V_(n) && !S(r, t);
+		let { participant: n } = f4(e), r = this.signatureKeys.get(n);
+		return r !== void 0 && !T7(n) && !b(r, t);
 	}
 	enter(e, t) {
 		try {
@@ -8926,56 +8828,60 @@ var Q_ = 4096, $_ = class extends Error {
 		}
 	}
 	checkAndEnter(e, t) {
-		let { room: n, pin: r, epochOffset: i } = mp(t.groupId);
-		if (Fp(r, this.hooks.pin())) throw new $_("downgrade", "the group is weaker than the meeting requires");
-		if (this.checkOrder(i + t.epoch), n !== this.room || r !== this.hooks.pin() || e !== i + t.epoch) throw new $_("handshake", "the group is of another room, policy or epoch");
+		let { room: n, pin: r, epochOffset: i } = function(e) {
+			let t = new E(e), n = t.take(t4.length), r = t.integer(1), i = Object.keys(n4).find((e) => n4[e] === r);
+			if (!b(n, t4) || i === void 0) throw Error("e2ee: unknown kind of group");
+			let a = t.integer(4);
+			return t.take(16), {
+				pin: i,
+				epochOffset: a,
+				room: new TextDecoder().decode(t.take(t.left))
+			};
+		}(t.groupId);
+		if (e3(r, this.hooks.pin())) throw new l9("downgrade", "the group is weaker than the meeting requires");
+		if (this.checkOrder(i + t.epoch), n !== this.room || r !== this.hooks.pin() || e !== i + t.epoch) throw new l9("handshake", "the group is of another room, policy or epoch");
 		let a = t.leaves.find((e) => this.isImpostor(e));
-		if (a) throw new $_("impostor", "a participant has another signature key", yp(a.credential).name);
+		if (a) throw new l9("impostor", "a participant has another signature key", f4(a.credential).name);
 		let o = {
 			number: e,
 			mls: t,
-			members: nv(t)
+			members: f9(t)
 		};
-		if (tv(this.entered, o, r), !Z_([...o.members.values()])) throw new $_("connector", "the leaf of a viewer link is invalid");
-		for (let { participant: e, connector: t } of o.members.values()) if (t?.admittedBy === this.self.participant && this.sponsored.get(e) !== t.key) throw new $_("connector", "a connector names this client, which did not add it");
-		for (let e of t.leaves) this.signatureKeys.set(yp(e.credential).participant, e.signatureKey);
+		if (d9(this.entered, o, r), !function(e) {
+			let t = e.filter(a9);
+			return t.length <= 1 && t.every(({ participant: t, connector: n }) => T7(t) && n?.kind === "viewers" && e.some((e) => e.participant === n.admittedBy && !e.connector));
+		}([...o.members.values()])) throw new l9("connector", "the leaf of a viewer link is invalid");
+		for (let { participant: e, connector: t } of o.members.values()) if (t?.admittedBy === this.self.participant && this.sponsored.get(e) !== t.key) throw new l9("connector", "a connector names this client, which did not add it");
+		for (let e of t.leaves) this.signatureKeys.set(f4(e.credential).participant, e.signatureKey);
 		return this.leave(), this.entered = o, this.lastEpoch = e, o;
 	}
 };
-function tv(e, { mls: t, members: n }, r) {
+function d9(e, { mls: t, members: n }, r) {
 	let i = t.committer === null ? void 0 : n.get(t.committer);
 	for (let [t, { participant: a, connector: o }] of n) {
 		if (!o) continue;
-		if (r === "zero-trust") throw new $_("downgrade", "a Zero-Trust group has a connector");
+		if (r === "zero-trust") throw new l9("downgrade", "a Zero-Trust group has a connector");
 		let n = e?.members.get(t), s = n?.participant !== a || n.connector?.key !== o.key;
-		if (i && (i.connector || s && i.participant !== o.admittedBy)) throw new $_("connector", "a connector commits, or was added by another member than its host");
+		if (i && (i.connector || s && i.participant !== o.admittedBy)) throw new l9("connector", "a connector commits, or was added by another member than its host");
 	}
 }
-function nv({ leaves: e }) {
-	let t = new Map(e.map((e) => [e.index, xp(e)]));
-	if (new Set([...t.values()].map((e) => e.participant)).size < t.size) throw new $_("hidden", "two leaves name one participant");
-	if (e.some((e) => e.index >= Q_)) throw new $_("handshake", "the group is too large");
+function f9({ leaves: e }) {
+	let t = new Map(e.map((e) => [e.index, m4(e)]));
+	if (new Set([...t.values()].map((e) => e.participant)).size < t.size) throw new l9("hidden", "two leaves name one participant");
+	if (e.some((e) => e.index >= c9)) throw new l9("handshake", "the group is too large");
 	return t;
 }
 // src/lib/wire.ts
-var rv = "sotto.v1", iv = {
+var p9 = "sotto.v1", m9 = {
 	frameBytes: 65536,
 	chatBytes: 2048,
 	nameChars: 64,
 	publications: 8,
 	tracksPerRequest: 64,
 	viewPixels: 16384
-}, av = {
-	normal: 1e3,
-	goingAway: 1001,
-	violation: 1008,
-	tooBig: 1009,
-	takenOver: 4001,
-	slow: 4002,
-	removed: 4003,
-	expired: 4004,
-	moved: 4005
-}, ov = 4096, sv = class {
+}, 
+// src/lib/e2ee/messages.ts
+h9 = 4096, g9 = class {
 	keys;
 	hooks;
 	nonces = /* @__PURE__ */ new Map();
@@ -9002,7 +8908,7 @@ var rv = "sotto.v1", iv = {
 		return n && {
 			...e,
 			text: n.text,
-			name: _p(String(n.name ?? ""))
+			name: u4(String(n.name ?? ""))
 		};
 	}
 	async openEdit(e, t) {
@@ -9037,7 +8943,7 @@ var rv = "sotto.v1", iv = {
 		return await this.hooks.keysSettled(), this.keys.open(e, t);
 	}
 	async requireFallback() {
-		if (await this.hooks.sendEpoch() !== null) throw new l("forbidden", "the meeting is encrypted, and the request has plaintext");
+		if (await this.hooks.sendEpoch() !== null) throw new c("forbidden", "the meeting is encrypted, and the request has plaintext");
 	}
 	acceptsPlaintext(e) {
 		return this.hooks.plaintextAllowed(e);
@@ -9045,8 +8951,8 @@ var rv = "sotto.v1", iv = {
 	async seal(e, t, n) {
 		let r = await this.hooks.sendEpoch();
 		if (r === null) return { text: t };
-		if (v(t).length > iv.chatBytes) throw new l("too_large");
-		if (gp(t) !== t || t.trim() === "") throw new l("bad_request", "the text is empty or has control characters");
+		if (g(t).length > m9.chatBytes) throw new c("too_large");
+		if (l4(t) !== t || t.trim() === "") throw new c("bad_request", "the text is empty or has control characters");
 		return {
 			text: "",
 			sealed: await this.keys.seal(r, e, {
@@ -9065,17 +8971,19 @@ var rv = "sotto.v1", iv = {
 		}), null) : this.nonces.has(a.nonce) && this.nonces.get(a.nonce) !== n ? (this.hooks.alarm({
 			kind: "replayed",
 			name: r
-		}), null) : (this.nonces.set(a.nonce, n ?? ""), this.nonces.size > ov && this.nonces.delete(this.nonces.keys().next().value ?? ""), {
+		}), null) : (this.nonces.set(a.nonce, n ?? ""), this.nonces.size > h9 && this.nonces.delete(this.nonces.keys().next().value ?? ""), {
 			...a.fields,
-			text: gp(o.slice(0, iv.chatBytes))
+			text: l4(o.slice(0, m9.chatBytes))
 		});
 	}
-}, cv = 15e3, lv = 2e3, uv = .25, dv = 5e3, fv = ({ connector: e }) => e?.kind !== "viewers", pv = class {
+}, 
+// src/lib/e2ee/rosterwatch.ts
+_9 = 15e3, v9 = 2e3, y9 = .25, b9 = 5e3, x9 = ({ connector: e }) => e?.kind !== "viewers", S9 = class {
 	listed = /* @__PURE__ */ new Set();
 	accounts = /* @__PURE__ */ new Map();
 	services = /* @__PURE__ */ new Set();
 	breakoutsOpen = !1;
-	breakoutsSeenAt = -Infinity;
+	breakoutsSeenAt = -1e400;
 	sendsNoCiphertext = !1;
 	isBusy = !1;
 	signaling = "current";
@@ -9109,23 +9017,23 @@ var rv = "sotto.v1", iv = {
 	}
 	isOverdue(e) {
 		let t = this.accounts.get(e.participant);
-		return !!t && !this.listed.has(e.participant) && this.isCharged(t) && t.graceUsedMs > dv && this.isExcused(e);
+		return !!t && !this.listed.has(e.participant) && this.isCharged(t) && t.graceUsedMs > b9 && this.isExcused(e);
 	}
 	locate(e, t) {
 		let { participant: n, connector: r } = e;
-		if (!fv(e)) return "here";
+		if (!x9(e)) return "here";
 		if (!r && this.services.has(n)) return "unlisted";
 		if (this.listed.has(n)) return "here";
 		this.chargeGrace(t), this.accounts.has(n) || this.accounts.set(n, {
 			departed: !1,
-			graceUsedMs: t - this.breakoutsSeenAt <= cv ? 0 : Infinity
+			graceUsedMs: t - this.breakoutsSeenAt <= _9 ? 0 : 1e400
 		});
 		let { departed: i, graceUsedMs: a } = this.accounts.get(n);
-		return a > cv ? "unlisted" : i ? "leaving" : "elsewhere";
+		return a > _9 ? "unlisted" : i ? "leaving" : "elsewhere";
 	}
 	isExcused({ participant: e, connector: t }) {
 		let n = this.accounts.get(e);
-		return !n || !t && this.services.has(e) ? !1 : n.graceUsedMs - (n.stalledMs ?? 0) <= cv;
+		return !n || !t && this.services.has(e) ? !1 : n.graceUsedMs - (n.stalledMs ?? 0) <= _9;
 	}
 	isCharged({ departed: e }) {
 		return !this.sendsNoCiphertext && (e || !this.breakoutsOpen);
@@ -9134,10 +9042,12 @@ var rv = "sotto.v1", iv = {
 		let t = e - this.chargedAt;
 		if (this.breakoutsOpen && (this.breakoutsSeenAt = e), t <= 0) return;
 		this.chargedAt = e;
-		let n = this.signaling === "interrupted" ? 0 : this.isBusy || this.signaling === "late" ? uv : 1;
-		for (let [e, r] of this.accounts) this.listed.has(e) ? r.graceUsedMs = Math.max(0, Math.min(r.graceUsedMs, cv) - t) : this.isCharged(r) ? (r.graceUsedMs += t, r.stalledMs = (r.stalledMs ?? 0) + t - Math.min(t, lv) * n) : this.breakoutsOpen && !r.departed && r.graceUsedMs > cv && r.graceUsedMs - (r.stalledMs ?? 0) <= cv && (r.stalledMs = (r.stalledMs ?? 0) - (r.graceUsedMs - cv), r.graceUsedMs = cv);
+		let n = this.signaling === "interrupted" ? 0 : this.isBusy || this.signaling === "late" ? y9 : 1;
+		for (let [e, r] of this.accounts) this.listed.has(e) ? r.graceUsedMs = Math.max(0, Math.min(r.graceUsedMs, _9) - t) : this.isCharged(r) ? (r.graceUsedMs += t, r.stalledMs = (r.stalledMs ?? 0) + t - Math.min(t, v9) * n) : this.breakoutsOpen && !r.departed && r.graceUsedMs > _9 && r.graceUsedMs - (r.stalledMs ?? 0) <= _9 && (r.stalledMs = (r.stalledMs ?? 0) - (r.graceUsedMs - _9), r.graceUsedMs = _9);
 	}
-}, mv = 1e4, hv = class {
+}, 
+// src/lib/e2ee/signalingcheck.ts
+C9 = 1e4, w9 = class {
 	completed = 0;
 	unanswered = 0;
 	isRunning = !1;
@@ -9148,12 +9058,14 @@ var rv = "sotto.v1", iv = {
 	}
 	start() {
 		this.isRunning || (this.isRunning = !0, new Promise((e) => {
-			setTimeout(() => e(!1), mv), this.request("ping", {}).then(() => e(!0), () => void 0);
+			setTimeout(() => e(!1), C9), this.request("ping", {}).then(() => e(!0), () => void 0);
 		}).then(async (e) => {
 			await this.settle(), e || this.unanswered++, this.completed++, this.isRunning = !1;
 		}).catch(() => void 0));
 	}
-}, gv = class {
+}, 
+// src/lib/e2ee/textchannel.ts
+T9 = class {
 	messages;
 	send;
 	state;
@@ -9182,7 +9094,7 @@ var rv = "sotto.v1", iv = {
 		this.inbox = this.inbox.then(async () => {
 			let r = await this.open(e);
 			r && this.state().breakout === n && t(r);
-		}).catch((e) => D("message dropped", String(e)));
+		}).catch((e) => k("message dropped", String(e)));
 	}
 	async seal(e) {
 		let { me: t, people: n, chat: r } = this.state();
@@ -9193,7 +9105,7 @@ var rv = "sotto.v1", iv = {
 			});
 			case "chat.edit": {
 				let t = r.find((t) => t.id === e.line);
-				if (!t) throw new l("not_found");
+				if (!t) throw new c("not_found");
 				return this.messages.sealChat(e.text, {
 					from: t.from,
 					name: t.name,
@@ -9219,11 +9131,13 @@ var rv = "sotto.v1", iv = {
 			lines: r.filter((e) => e !== null)
 		};
 	}
-}, _v = 5e3, vv = 1e3, yv = class {
+}, 
+// src/lib/e2ee/transitions.ts
+E9 = 5e3, eS = 1e3, tS = class {
 	frames;
 	consent;
 	changed;
-	firstEpoch = Infinity;
+	firstEpoch = 1e400;
 	lastEpoch = 0;
 	sendEpoch = 0;
 	sendsPlaintext = !1;
@@ -9245,7 +9159,7 @@ var rv = "sotto.v1", iv = {
 	async follow({ phase: e, epoch: t, fallback: n }) {
 		if (this.closed) return;
 		let r = n.length > 0;
-		r && (clearTimeout(this.drainTimer), this.drainTimer = void 0, this.acceptsPlaintext = !0, this.consent.requirePlaintext(n.map((e) => e.kind)), await this.frames.acceptPlaintext(!0)), this.sendsPlaintext && (this.sendEpoch = Math.max(this.sendEpoch, t)), e === "execute" && (this.sendsPlaintext = r, this.sendEpoch = Math.max(this.sendEpoch, t), !r && this.acceptsPlaintext && (this.drainTimer ??= setTimeout(() => void this.endPlaintext().then(this.changed), vv))), !r && !this.sendsPlaintext && this.consent.requirePlaintext(null), await this.applySendMode();
+		r && (clearTimeout(this.drainTimer), this.drainTimer = void 0, this.acceptsPlaintext = !0, this.consent.requirePlaintext(n.map((e) => e.kind)), await this.frames.acceptPlaintext(!0)), this.sendsPlaintext && (this.sendEpoch = Math.max(this.sendEpoch, t)), e === "execute" && (this.sendsPlaintext = r, this.sendEpoch = Math.max(this.sendEpoch, t), !r && this.acceptsPlaintext && (this.drainTimer ??= setTimeout(() => void this.endPlaintext().then(this.changed), eS))), !r && !this.sendsPlaintext && this.consent.requirePlaintext(null), await this.applySendMode();
 	}
 	async endPlaintext() {
 		clearTimeout(this.drainTimer), this.drainTimer = void 0;
@@ -9253,10 +9167,10 @@ var rv = "sotto.v1", iv = {
 		this.pendingRefusals += e, this.acceptsPlaintext = this.sendsPlaintext = !1, this.consent.requirePlaintext(null), await Promise.all([this.frames.acceptPlaintext(!1), this.applySendMode()]), this.pendingRefusals -= e;
 	}
 	entered(e) {
-		(e !== this.lastEpoch + 1 || this.firstEpoch === Infinity) && (this.firstEpoch = e), this.lastEpoch = e;
+		(e !== this.lastEpoch + 1 || this.firstEpoch === 1e400) && (this.firstEpoch = e), this.lastEpoch = e;
 		let t = setTimeout(() => {
 			this.switchTimers.delete(t), this.sendEpoch >= e || (this.sendEpoch = e, this.mode === "encrypted" && this.consent.requirePlaintext(null), this.applySendMode().then(this.changed));
-		}, _v);
+		}, E9);
 		return this.switchTimers.add(t), this.applySendMode();
 	}
 	pause(e) {
@@ -9275,7 +9189,9 @@ var rv = "sotto.v1", iv = {
 	get sendMode() {
 		return this.sendsPlaintext ? this.consent.allowsPlaintext ? "plaintext" : "nothing" : this.hasSendKey && !this.paused && !this.consent.holds ? this.sendEpoch : "nothing";
 	}
-}, bv = 75e3, xv = /* @__PURE__ */ new Uint8Array(), Sv = (e) => e.exportSecret("sotto viewer link 1", xv, 16), Cv = (e) => [...e?.members.values() ?? []].find(J_)?.participant, wv = class {
+}, 
+// src/lib/e2ee/viewerlinks.ts
+nS = 75e3, rS = /* @__PURE__ */ new Uint8Array(), iS = (e) => e.exportSecret("sotto viewer link 1", rS, 16), aS = (e) => [...e?.members.values() ?? []].find(a9)?.participant, oS = class {
 	room;
 	version;
 	hooks;
@@ -9295,90 +9211,92 @@ var rv = "sotto.v1", iv = {
 	obtainPath() {
 		return this.creating ??= this.findOrCreate().finally(() => this.creating = null);
 	}
-	async revoke(e = Cv(this.hooks.currentEpoch()) ?? this.heldId) {
+	async revoke(e = aS(this.hooks.currentEpoch()) ?? this.heldId) {
 		if (!e) return;
 		await this.hooks.request("viewerLink", {
 			link: e,
 			revoke: !0
 		}), this.revoked.add(e), this.secret?.id === e && (this.secret = null);
-		let t = () => this.hooks.currentEpoch() !== null && Cv(this.hooks.currentEpoch()) !== e;
-		if (await this.hooks.waitFor(t), !t()) throw new l("viewer_link_stays");
+		let t = () => this.hooks.currentEpoch() !== null && aS(this.hooks.currentEpoch()) !== e;
+		if (await this.hooks.waitFor(t), !t()) throw new c("viewer_link_stays");
 	}
 	hasRevoked(e) {
 		return this.revoked.has(e);
 	}
 	handle(e) {
-		e.type === "left" && V_(e.participant) && (this.endedId = e.participant), e.type === "closing" && (this.isInterrupted = this.keepUntil === Infinity && this.heldId !== this.endedId);
+		e.type === "left" && T7(e.participant) && (this.endedId = e.participant), e.type === "closing" && (this.isInterrupted = this.keepUntil === 1e400 && this.heldId !== this.endedId);
 	}
 	async wrapKeys(e, t) {
-		let { secret: n } = this, r = t.leaves.map((e) => [e.index, xp(e)]);
+		let { secret: n } = this, r = t.leaves.map((e) => [e.index, m4(e)]);
 		if (!n || !r.some(([, e]) => e.participant === n.id)) return {};
-		let i = new Map(r.filter(([, e]) => !J_(e)).map(([e, { name: t }]) => [e, t]));
+		let i = new Map(r.filter(([, e]) => !a9(e)).map(([e, { name: t }]) => [e, t]));
 		return {
 			viewerKey: await n.access.wrap({
 				epoch: e,
-				baseKey: await t.exportSecret("SFrame 1.0 Base Key", xv, 16),
+				baseKey: await t.exportSecret("SFrame 1.0 Base Key", rS, 16),
 				senders: i
 			}),
-			linkSecret: await n.seal(await Sv(t))
+			linkSecret: await n.seal(await iS(t))
 		};
 	}
 	async enter(e, t, n = "") {
-		let r = Cv(e);
+		let r = aS(e);
 		if (r === void 0 || r !== this.secret?.id) {
-			if (this.keepUntil === Infinity && (this.keepUntil = t ? 0 : Date.now() + bv), r === void 0 || this.revoked.has(r)) return;
-			let i = await K_.open(this.room, await Sv(e.mls), n).catch(() => null);
+			if (this.keepUntil === 1e400 && (this.keepUntil = t ? 0 : Date.now() + nS), r === void 0 || this.revoked.has(r)) return;
+			let i = await r9.open(this.room, await iS(e.mls), n).catch(() => null);
 			if (i?.id !== r) return this.hooks.alarm({
 				kind: "key",
 				name: ""
 			});
 			this.secret = i;
 		}
-		this.keepUntil = Infinity, this.isResumed = !1;
+		this.keepUntil = 1e400, this.isResumed = !1;
 	}
 	async restore(e) {
 		try {
 			let [t = "", n, r] = sessionStorage.getItem(this.storageKey)?.split(" ") ?? [];
-			if (sessionStorage.removeItem(this.storageKey), !t || (this.secret = await K_.parse(this.room, t), this.keepUntil = Number(n) || 0, this.isResumed = e && r === "true" && this.heldId !== "", !this.isResumed)) return;
-			this.keepUntil = Date.now() + bv, this.hooks.request("viewerLink", { link: this.heldId }).catch(() => this.isResumed = !1);
+			if (sessionStorage.removeItem(this.storageKey), !t || (this.secret = await r9.parse(this.room, t), this.keepUntil = Number(n) || 0, this.isResumed = e && r === "true" && this.heldId !== "", !this.isResumed)) return;
+			this.keepUntil = Date.now() + nS, this.hooks.request("viewerLink", { link: this.heldId }).catch(() => this.isResumed = !1);
 		} catch {}
 	}
 	close() {
 		let { heldId: e, secret: t, storageKey: n } = this;
 		if (this.secret = null, e && t) try {
-			let e = `${t.text} ${Math.min(this.keepUntil, Date.now() + bv)} ${this.isInterrupted}`;
-			sessionStorage.setItem(n, e), setTimeout(() => sessionStorage.getItem(n) === e && sessionStorage.removeItem(n), bv);
+			let e = `${t.text} ${Math.min(this.keepUntil, Date.now() + nS)} ${this.isInterrupted}`;
+			sessionStorage.setItem(n, e), setTimeout(() => sessionStorage.getItem(n) === e && sessionStorage.removeItem(n), nS);
 		} catch {}
 	}
 	get storageKey() {
 		return `sotto.viewerLink.${this.room}`;
 	}
 	async findOrCreate() {
-		let { hooks: e } = this, t = () => this.heldId !== "" && Cv(e.currentEpoch()) === this.heldId;
-		if (await e.waitFor(() => e.status().mode === "fallback" || e.currentEpoch() !== null), await e.waitFor(() => !this.isResumed || this.heldId === ""), Cv(e.currentEpoch()) === void 0 && (this.checkGroup(), await this.requestLink(), await e.waitFor(() => t() || e.currentEpoch()?.mls.leaves.every(Y_) === !1)), t() && this.secret) return this.secret.formatPath(this.room);
-		throw this.heldId && await this.revoke(this.heldId).catch(() => void 0), this.checkGroup(), new l("viewer_link_pending");
+		let { hooks: e } = this, t = () => this.heldId !== "" && aS(e.currentEpoch()) === this.heldId;
+		if (await e.waitFor(() => e.status().mode === "fallback" || e.currentEpoch() !== null), await e.waitFor(() => !this.isResumed || this.heldId === ""), aS(e.currentEpoch()) === void 0 && (this.checkGroup(), await this.requestLink(), await e.waitFor(() => t() || e.currentEpoch()?.mls.leaves.every(o9) === !1)), t() && this.secret) return this.secret.formatPath(this.room);
+		throw this.heldId && await this.revoke(this.heldId).catch(() => void 0), this.checkGroup(), new c("viewer_link_pending");
 	}
 	async requestLink() {
-		let e = await K_.generate(this.room, this.version);
-		Cv(this.hooks.currentEpoch()) === void 0 && (this.secret = e, this.keepUntil = Date.now() + bv, await this.hooks.request("viewerLink", { link: e.id }).catch((t) => {
-			if (u(t).code !== "conflict" || this.hooks.status().mode === "fallback") throw this.secret === e && (this.secret = null), t;
+		let e = await r9.generate(this.room, this.version);
+		aS(this.hooks.currentEpoch()) === void 0 && (this.secret = e, this.keepUntil = Date.now() + nS, await this.hooks.request("viewerLink", { link: e.id }).catch((t) => {
+			if (l(t).code !== "conflict" || this.hooks.status().mode === "fallback") throw this.secret === e && (this.secret = null), t;
 		}));
 	}
 	checkGroup() {
 		let { pin: e, mode: t } = this.hooks.status(), n = this.hooks.currentEpoch();
-		if (e === "zero-trust") throw new l("viewer_link_zero_trust");
-		if (t === "fallback") throw new l("viewer_link_unencrypted");
-		if (!n) throw new l("viewer_link_pending");
-		if (!n.mls.leaves.every(Y_)) throw new l("viewer_link_outdated");
+		if (e === "zero-trust") throw new c("viewer_link_zero_trust");
+		if (t === "fallback") throw new c("viewer_link_unencrypted");
+		if (!n) throw new c("viewer_link_pending");
+		if (!n.mls.leaves.every(o9)) throw new c("viewer_link_outdated");
 	}
-}, Tv = 6e4, Ev = 15e3, Dv = 5e3, Ov = 1e3, kv = [
+}, 
+// src/lib/e2ee/session.ts
+sS = 6e4, cS = 15e3, lS = 5e3, uS = 1e3, dS = [
 	"policy",
 	"client",
 	"whip",
 	"whep",
 	"recording",
 	"telephone"
-], Av = /* @__PURE__ */ new Uint8Array(), jv = (e) => e.exportSecret("sotto chat history 1", Av, 16), Mv = class {
+], fS = /* @__PURE__ */ new Uint8Array(), pS = (e) => e.exportSecret("sotto chat history 1", fS, 16), mS = class {
 	frames;
 	text;
 	consent;
@@ -9386,19 +9304,19 @@ var rv = "sotto.v1", iv = {
 	telephones;
 	connectors;
 	viewerLinks;
-	chatKeys = new Fm();
+	chatKeys = new x6();
 	store;
 	hooks;
 	membership;
 	transitions;
 	identities;
 	alarmReporter;
-	rosterWatch = new pv();
-	keyHolders = new M_();
+	rosterWatch = new S9();
+	keyHolders = new g7();
 	shownHolders = "[]";
 	withholdsCiphertext = !1;
 	isCatchingUp = !1;
-	frameWatch = new l_();
+	frameWatch = new x5();
 	signalingCheck;
 	stopFollowingSlots;
 	rosterTimer;
@@ -9410,12 +9328,12 @@ var rv = "sotto.v1", iv = {
 	closed = !1;
 	constructor(e, t, n, r) {
 		let { room: i, participant: a, roster: o } = n;
-		this.store = t, this.hooks = r, this.alarmReporter = new Om(r.request), this.consent = new np(a, "recorder"), this.streaming = new np(a, "streaming"), this.telephones = new ip(a), this.frames = e.createFrames({
+		this.store = t, this.hooks = r, this.alarmReporter = new m6(r.request), this.consent = new T2(a, "recorder"), this.streaming = new T2(a, "streaming"), this.telephones = new e4(a), this.frames = e.createFrames({
 			report: (e) => this.checkFrames(e),
 			videoChanged: () => t.dispatch({ type: "receivers" }),
 			unencryptable: r.unencryptable,
 			failed: r.workerFailed
-		}), this.signalingCheck = new hv(r.request, () => this.queue.then(() => this.frames.confirmTransforms())), this.transitions = new yv(this.frames, r.sendConsent, () => this.publish()), r.sendConsent.onChange(() => void this.transitions.applySendMode()), this.identities = new j_(r.identity, i, () => this.enqueue(async () => {})), this.connectors = new e_(i, a, {
+		}), this.signalingCheck = new w9(r.request, () => this.queue.then(() => this.frames.confirmTransforms())), this.transitions = new tS(this.frames, r.sendConsent, () => this.publish()), r.sendConsent.onChange(() => void this.transitions.applySendMode()), this.identities = new h7(r.identity, i, () => this.enqueue(async () => {})), this.connectors = new f5(i, a, {
 			identity: r.identity,
 			sendConsent: r.sendConsent,
 			alarm: (e) => this.alarm(e),
@@ -9425,7 +9343,7 @@ var rv = "sotto.v1", iv = {
 				participant: e
 			})),
 			withEpoch: (e) => this.withEpoch(e)
-		}), this.membership = new ev(e.mls, i, {
+		}), this.membership = new u9(e.mls, i, {
 			participant: a,
 			name: o.find((e) => e.id === a)?.name ?? ""
 		}, {
@@ -9440,27 +9358,27 @@ var rv = "sotto.v1", iv = {
 				kind: "impostor",
 				name: e
 			})
-		}), this.viewerLinks = new wv(n, {
+		}), this.viewerLinks = new oS(n, {
 			request: r.request,
 			currentEpoch: () => this.membership.current,
 			status: () => t.get().encryption,
 			waitFor: (e) => this.waitFor(e),
 			alarm: (e) => this.alarm(e)
 		});
-		let s = new sv(this.chatKeys, {
+		let s = new g9(this.chatKeys, {
 			sendEpoch: (e) => this.chatEpoch(e === "whiteboard" && t.get().encryption.policy !== "off"),
 			keysSettled: () => this.waitFor(() => this.membership.current !== null),
 			plaintextAllowed: async (e) => (await this.queue, this.pin === "" && (!e || this.transitions.mode === "fallback")),
 			alarm: (e) => this.alarm(e)
 		});
-		this.text = new gv(s, r.request, () => t.get());
+		this.text = new T9(s, r.request, () => t.get());
 	}
 	start(e) {
 		this.rosterTimer = setInterval(() => {
 			this.checkRoster(), this.checkSignaling();
-		}, Ov), this.followSlots(), this.noteRoster(), this.enqueue(() => this.follow(e));
+		}, uS), this.followSlots(), this.noteRoster(), this.enqueue(() => this.follow(e));
 		let { role: t, me: n, people: r } = this.store.get();
-		this.enqueue(() => this.viewerLinks.restore(t === "host" && !r.some((e) => e.broadcast || e.role === "host" && e.id !== n && Sm(e)))), this.enqueue(() => this.offerKeyPackage());
+		this.enqueue(() => this.viewerLinks.restore(t === "host" && !r.some((e) => e.broadcast || e.role === "host" && e.id !== n && u6(e)))), this.enqueue(() => this.offerKeyPackage());
 	}
 	get started() {
 		return this.hasStarted;
@@ -9490,18 +9408,17 @@ var rv = "sotto.v1", iv = {
 				this.alarm({
 					kind: "refused",
 					name: ""
-				}), setTimeout(() => this.enqueue(() => this.offerKeyPackage()), Dv);
-				return;
+				}), setTimeout(() => this.enqueue(() => this.offerKeyPackage()), lS);
 		}
 	}
 	exportKey(e) {
 		return this.withEpoch(async (t) => {
 			let { encryption: n, consent: r } = this.store.get();
-			if (n.paused || this.isCatchingUp) throw new l("e2ee_no_key");
-			if (r.pending.some(({ topic: e }) => e === "uncertified")) throw new l("e2ee_consent");
+			if (n.paused || this.isCatchingUp) throw new c("e2ee_no_key");
+			if (r.pending.some(({ topic: e }) => e === "uncertified")) throw new c("e2ee_consent");
 			return {
 				epoch: t.number,
-				key: await t.mls.exportSecret("sotto application 1", v(e), 32)
+				key: await t.mls.exportSecret("sotto application 1", g(e), 32)
 			};
 		});
 	}
@@ -9509,7 +9426,7 @@ var rv = "sotto.v1", iv = {
 		await this.waitFor(() => this.membership.current !== null);
 		let t = this.queue.then(() => {
 			let t = this.membership.current;
-			if (!t) throw new l("e2ee_no_key");
+			if (!t) throw new c("e2ee_no_key");
 			return e(t);
 		});
 		return this.queue = t.catch(() => void 0), t;
@@ -9529,7 +9446,7 @@ var rv = "sotto.v1", iv = {
 	}
 	enqueue(e) {
 		this.queue = this.queue.then(() => (this.rosterWatch.noteBusy(!0, performance.now()), this.closed ? void 0 : e())).catch((e) => {
-			D("e2ee failed", String(e)), this.alarm(e instanceof $_ ? {
+			k("e2ee failed", String(e)), this.alarm(e instanceof l9 ? {
 				kind: e.kind,
 				name: e.member
 			} : {
@@ -9541,16 +9458,16 @@ var rv = "sotto.v1", iv = {
 		});
 	}
 	send(e) {
-		e.catch((e) => D("e2ee request refused", u(e).code));
+		e.catch((e) => k("e2ee request refused", l(e).code));
 	}
 	async follow(e) {
-		if (await this.raisePin(Lp(e)), e.epoch < (this.state?.epoch ?? 0)) throw new $_("rollback", `the state names epoch ${e.epoch}`);
-		(Fp(Lp(e), this.pin) || this.pin !== "" && e.fallback.length > 0) && this.alarm({
+		if (await this.raisePin(n3(e)), e.epoch < (this.state?.epoch ?? 0)) throw new l9("rollback", `the state names epoch ${e.epoch}`);
+		(e3(n3(e), this.pin) || this.pin !== "" && e.fallback.length > 0) && this.alarm({
 			kind: "downgrade",
 			name: ""
 		}), this.state = this.pin === "" ? {
 			...e,
-			fallback: Nv(e)
+			fallback: hS(e)
 		} : {
 			...e,
 			policy: "required",
@@ -9564,7 +9481,7 @@ var rv = "sotto.v1", iv = {
 		this.checkRoster(), await t;
 	}
 	async raisePin(e) {
-		Fp(this.pin, e) && (this.update({ set: { pin: e } }), await this.transitions.endPlaintext());
+		e3(this.pin, e) && (this.update({ set: { pin: e } }), await this.transitions.endPlaintext());
 	}
 	async mayAdd(e, t) {
 		let n = performance.now(), r = null;
@@ -9578,18 +9495,18 @@ var rv = "sotto.v1", iv = {
 		this.hooks.request("e2ee.key", {
 			keyPackage: e,
 			...t && { link: t }
-		}).catch((e) => this.closed || this.hooks.failed(`e2ee.key: ${u(e).code}`));
+		}).catch((e) => this.closed || this.hooks.failed(`e2ee.key: ${l(e).code}`));
 	}
 	async commit(e) {
 		let { commit: t, welcome: n, next: r, refused: i, invited: a } = await this.membership.commit(e, this.viewerLinks.heldId);
 		this.logChanges(this.keyHolders.invite(a), []);
 		let o = i.filter((e) => this.connectors.isDeferred(e)), s = {
-			commit: C(t),
-			welcome: n ? C(n) : "",
-			chatKeys: n && !e.omitChatKeys ? await this.chatKeys.wrap(await jv(r)) : ""
+			commit: x(t),
+			welcome: n ? x(n) : "",
+			chatKeys: n && !e.omitChatKeys ? await this.chatKeys.wrap(await pS(r)) : ""
 		}, c = await this.viewerLinks.wrapKeys(e.epoch, r);
 		for (let t = !0; t;) {
-			let n = { ...s }, r = Tv - (c.viewerKey?.length ?? 0);
+			let n = { ...s }, r = sS - (c.viewerKey?.length ?? 0);
 			for (let e of [
 				"commit",
 				"welcome",
@@ -9607,7 +9524,7 @@ var rv = "sotto.v1", iv = {
 	}
 	async advance(e, t, n, r) {
 		let i = this.membership.current !== null, a = await t().catch((t) => {
-			throw t instanceof $_ && t.kind === "rollback" || this.send(this.hooks.request("e2ee.reset", { epoch: e })), t;
+			throw t instanceof l9 && t.kind === "rollback" || this.send(this.hooks.request("e2ee.reset", { epoch: e })), t;
 		}), { mls: o, members: s } = a;
 		this.identities.noteLeaves(o.leaves);
 		let c = this.connectors.certifications.verify(o.leaves, this.lastEpoch === 0);
@@ -9617,32 +9534,32 @@ var rv = "sotto.v1", iv = {
 			name: ""
 		}] });
 		let { added: l, removed: u } = this.keyHolders.enter(e, s.values());
-		this.telephones.noteEpoch(s.values(), performance.now()), this.lastEpoch = e, this.logChanges(l, u), await c, this.connectors.certifications.retain(this.keyHolders.list()), this.checkRoster(), this.chatKeys.add(e, await o.exportSecret("sotto chat 1", Av, 16)), n && await this.chatKeys.unwrap(await jv(o), n, e).catch(() => this.alarm({
+		this.telephones.noteEpoch(s.values(), performance.now()), this.lastEpoch = e, this.logChanges(l, u), await c, this.connectors.certifications.retain(this.keyHolders.list()), this.checkRoster(), this.chatKeys.add(e, await o.exportSecret("sotto chat 1", fS, 16)), n && await this.chatKeys.unwrap(await pS(o), n, e).catch(() => this.alarm({
 			kind: "message",
 			name: ""
 		})), await this.hooks.entered?.(a, (e) => this.alarm(e)), await this.viewerLinks.enter(a, i, r), await this.frames.addEpoch({
 			epoch: e,
 			ownLeaf: o.ownLeaf,
-			baseKey: await o.exportSecret("SFrame 1.0 Base Key", Av, 16),
+			baseKey: await o.exportSecret("SFrame 1.0 Base Key", fS, 16),
 			senders: new Map([...s].map(([e, t]) => [e, t.participant]))
-		}), D("e2ee epoch", e), await this.transitions.entered(e);
+		}), k("e2ee epoch", e), await this.transitions.entered(e);
 	}
 	logChanges(e, t) {
 		let n = (e) => ["elsewhere", "unlisted"].includes(this.rosterWatch.locate(e, performance.now()));
-		this.update({ log: [...t.map((e) => P_("removed", e)), ...e.map((e) => P_("added", e, n(e)))] }), this.checkRoster();
+		this.update({ log: [...t.map((e) => v7("removed", e)), ...e.map((e) => v7("added", e, n(e)))] }), this.checkRoster();
 	}
 	async chatEpoch(e) {
 		await this.waitFor(() => this.inFallback || this.membership.current !== null);
 		let { holds: t, allowsPlaintext: n } = this.hooks.sendConsent;
-		if (t || this.inFallback && !n) throw new l("e2ee_consent");
+		if (t || this.inFallback && !n) throw new c("e2ee_consent");
 		if (this.inFallback && !e) return null;
 		this.checkRoster();
 		let r = this.membership.current;
-		if (!r || this.isCatchingUp || this.store.get().encryption.paused) throw new l("e2ee_no_key");
+		if (!r || this.isCatchingUp || this.store.get().encryption.paused) throw new c("e2ee_no_key");
 		return r.number;
 	}
 	async waitFor(e) {
-		let t = performance.now() + Ev;
+		let t = performance.now() + cS;
 		for (await this.queue; !e() && !this.closed && performance.now() < t; await this.queue) await new Promise((e) => {
 			this.waiting.push(e), setTimeout(e, t - performance.now());
 		});
@@ -9686,12 +9603,12 @@ var rv = "sotto.v1", iv = {
 		this.stopFollowingSlots = this.store.subscribe((t) => {
 			if (t.slots === e.slots && t.people === e.people) return;
 			e = t;
-			let n = c_(t).filter(({ source: e }) => e === "camera" || e === "screen");
+			let n = b5(t).filter(({ source: e }) => e === "camera" || e === "screen");
 			this.frames.setVideoOwners(new Map(n.map((e) => [e.mid, e])));
 		});
 	}
 	checkFrames(e) {
-		let t = this.store.get(), { people: n, link: r } = t, i = c_(t), { completed: a, unanswered: o } = this.signalingCheck, s = this.frameWatch.observe(r === "open" ? e : [], (e) => i.filter((t) => t.mid === e), a, o);
+		let t = this.store.get(), { people: n, link: r } = t, i = b5(t), { completed: a, unanswered: o } = this.signalingCheck, s = this.frameWatch.observe(r === "open" ? e : [], (e) => i.filter((t) => t.mid === e), a, o);
 		this.frameWatch.needsSignalingCheck && this.signalingCheck.start();
 		let c = this.frameWatch.listDroppedSlots();
 		this.closed || this.store.dispatch({
@@ -9713,7 +9630,10 @@ var rv = "sotto.v1", iv = {
 			policy: this.state?.policy ?? "preferred",
 			epoch: this.lastEpoch,
 			...t !== "fallback" && { causes: [] },
-			code: e ? Sp(e.mls.authenticator) : "",
+			code: e ? function(e) {
+				let t = new E(e);
+				return Array.from({ length: 6 }, () => String(t.integer(5) % 1e5).padStart(5, "0")).join(" ");
+			}(e.mls.authenticator) : "",
 			members: [...e?.members.values() ?? []].map((e) => this.describe(e)),
 			identityService: this.identities.service
 		} });
@@ -9721,7 +9641,7 @@ var rv = "sotto.v1", iv = {
 		this.hasStarted || t === "starting" || this.closed || (this.hasStarted = !0, this.hooks.started());
 	}
 	alarm(e) {
-		D("e2ee alarm", e.kind), this.update({ alarm: e }), this.closed || this.alarmReporter.report(e.kind, performance.now());
+		k("e2ee alarm", e.kind), this.update({ alarm: e }), this.closed || this.alarmReporter.report(e.kind, performance.now());
 	}
 	update(e) {
 		this.closed || this.store.dispatch({
@@ -9730,41 +9650,24 @@ var rv = "sotto.v1", iv = {
 		});
 	}
 };
-function Nv({ fallback: e }) {
+function hS({ fallback: e }) {
 	return Array.from(e.slice(0, 16), (e) => ({
-		kind: kv.find((t) => t === e?.kind) ?? "policy",
+		kind: dS.find((t) => t === e?.kind) ?? "policy",
 		name: typeof e?.name == "string" ? e.name : ""
 	}));
 }
-// src/lib/e2ee/withholding.ts
-function Pv(e, t) {
-	let n = !1, r, i = () => {
-		let a = e.get().consent.pending.length > 0;
-		a !== n && (n = a, t("withhold", { withheld: a }).catch((e) => {
-			let { code: t, retryAfterMs: a } = u(e);
-			D("withhold refused", t), t === "rate_limited" && (n = null, clearTimeout(r), r = setTimeout(i, a || 1e3));
-		}));
-	}, a = e.subscribe(i);
-	return () => {
-		a(), clearTimeout(r);
-	};
-}
-// src/lib/filekey.ts
-var Fv = (e) => `recording file key ${e}`, Iv = [rv, "sotto.keepalive"], Lv;
-function Rv(e) {
-	let t = Lv;
-	if (!(t?.socket.url !== e || t.socket.readyState > WebSocket.OPEN)) return Lv = void 0, t;
-}
+// src/lib/meeting/earlysocket.ts
+var gS = [p9, "sotto.keepalive"], _S, 
 // src/lib/meeting/keepalive.ts
-var zv = 200, Bv = 6, Vv = 2e4, Hv = [
+vS = 200, yS = 6, bS = 2e4, xS = [
 	150,
 	300,
 	1500,
 	3500
-], Uv = 6e3, Wv = class {
+], SS = 6e3, CS = class {
 	seen = !1;
 	intervalMs = 0;
-	openMs = Infinity;
+	openMs = 1e400;
 	hooks;
 	doublings = 0;
 	changedAt = 0;
@@ -9778,14 +9681,14 @@ var zv = 200, Bv = 6, Vv = 2e4, Hv = [
 		this.openMs = Math.min(Math.max(0, e), this.openMs);
 	}
 	getOpenTimeout(e) {
-		return Math.min((Hv[e] ?? Infinity) + 2 * this.openMs, Uv);
+		return Math.min((xS[e] ?? 1e400) + 2 * this.openMs, SS);
 	}
 	restart(e) {
-		this.stop(), this.keepsSocket = void 0, this.intervalMs <= 0 || (this.seen = !0, this.doublings > 0 && Date.now() - this.changedAt > Vv && this.adjustTolerance(-1), this.timer = setTimeout(() => {
+		this.stop(), this.keepsSocket = void 0, this.intervalMs <= 0 || (this.seen = !0, this.doublings > 0 && Date.now() - this.changedAt > bS && this.adjustTolerance(-1), this.timer = setTimeout(() => {
 			this.timer = setTimeout(() => {
-				D("keepalive overdue"), this.adjustTolerance(1), this.openSpare(0);
-			}, zv * 2 ** this.doublings - zv / 2 + e);
-		}, this.intervalMs + zv / 2));
+				k("keepalive overdue"), this.adjustTolerance(1), this.openSpare(0);
+			}, vS * 2 ** this.doublings - vS / 2 + e);
+		}, this.intervalMs + vS / 2));
 	}
 	expectFrame(e, t) {
 		this.intervalMs > 0 || (this.keepsSocket = t, this.spare || (this.stop(), this.timer = setTimeout(() => this.openSpare(0), e)));
@@ -9794,7 +9697,7 @@ var zv = 200, Bv = 6, Vv = 2e4, Hv = [
 		clearTimeout(this.timer), this.spare?.close(1e3), this.spare = null;
 	}
 	adjustTolerance(e) {
-		this.doublings = Math.min(this.doublings + e, Bv), this.changedAt = Date.now();
+		this.doublings = Math.min(this.doublings + e, yS), this.changedAt = Date.now();
 	}
 	openSpare(e) {
 		this.stop();
@@ -9810,36 +9713,38 @@ var zv = 200, Bv = 6, Vv = 2e4, Hv = [
 			this.spare = null, this.hooks.replace(e);
 		}
 	}
-}, Gv = /* @__PURE__ */ new Map([
-	[av.takenOver, "replaced"],
-	[av.violation, "refused"],
-	[av.removed, "removed"],
-	[av.expired, "expired"],
-	[av.goingAway, "expired"]
-]), Kv = 6e3, qv = 15e3, Jv = 10, Yv = 3, Xv = [1500, 3500], Zv = 3e3, Qv = 200, $v = 2e3, ey = 2e3, ty = 1e3, ny = [0, 100], ry = 5e3, iy = 64, ay = [
+}, 
+// src/lib/meeting/signaling.ts
+wS = /* @__PURE__ */ new Map([
+	[4001, "replaced"],
+	[1008, "refused"],
+	[4003, "removed"],
+	[4004, "expired"],
+	[1001, "expired"]
+]), TS = 6e3, ES = 15e3, eC = 10, tC = 3, nC = [1500, 3500], rC = 3e3, iC = 200, aC = 2e3, oC = 2e3, sC = 1e3, cC = [0, 100], lC = 5e3, uC = 64, dC = [
 	300,
 	1e3,
 	2e3,
 	4e3
-], oy = /* @__PURE__ */ new Set([
+], fC = /* @__PURE__ */ new Set([
 	"network",
 	"internal",
 	"rate_limited",
 	"too_many",
 	"unavailable"
-]), sy = [1012, av.moved];
-function cy(e, t) {
-	let n = ay[Math.min(e, ay.length - 1)] ?? 0;
+]), pC = [1012, 4005];
+function mC(e, t) {
+	let n = dC[Math.min(e, dC.length - 1)] ?? 0;
 	return Math.round(n * (.8 + .4 * t()));
 }
-function ly(e, t) {
-	let n = ny[e];
-	return n === void 0 ? cy(e - ny.length, t) : Math.round(n * (.5 + t()));
+function hC(e, t) {
+	let n = cC[e];
+	return n === void 0 ? mC(e - cC.length, t) : Math.round(n * (.5 + t()));
 }
-function uy(e) {
-	return e.retryAfterMs > 0 || oy.has(e.code);
+function gC(e) {
+	return e.retryAfterMs > 0 || fC.has(e.code);
 }
-var dy = class {
+var _C = class {
 	url;
 	handler;
 	random;
@@ -9853,7 +9758,7 @@ var dy = class {
 	spreadMs = 0;
 	awaitingTurn = !1;
 	droppedAt = 0;
-	resumedAt = -Infinity;
+	resumedAt = -1e400;
 	attempt = 0;
 	timeouts = 0;
 	roundTripMs = 0;
@@ -9864,14 +9769,14 @@ var dy = class {
 	retryTimer;
 	attemptTimer;
 	heartbeatTimer;
-	keepalive = new Wv({
-		open: () => new WebSocket(this.url, Iv),
+	keepalive = new CS({
+		open: () => new WebSocket(this.url, gS),
 		replace: (e) => this.dropped(0, e)
 	});
 	constructor(e, t, n = Math.random) {
 		this.url = e, this.handler = t, this.random = n;
 	}
-	join(e, t = Kv) {
+	join(e, t = TS) {
 		return new Promise((n, r) => {
 			this.state = "joining";
 			let i = (e) => {
@@ -9883,31 +9788,30 @@ var dy = class {
 					version: 1
 				},
 				resolve: (e) => {
-					let t = e;
-					this.seat = t, this.enter();
+					this.seat = e, this.enter();
 					try {
-						this.handler.joined(t);
+						this.handler.joined(e);
 					} catch (e) {
-						return r(e instanceof l ? e : new l("media", String(e))), this.leave();
+						return r(e instanceof c ? e : new c("media", String(e))), this.leave();
 					}
-					n(t);
+					n(e);
 				},
 				reject: i
 			};
 			this.pending.set(a, o), this.connect(t, {
 				opened: () => this.send(a, o),
-				failed: (e) => i(new l("network", "", sy.includes(e) ? 100 : 0))
+				failed: (e) => i(new c("network", "", pC.includes(e) ? 100 : 0))
 			});
 		});
 	}
 	request(e, t) {
 		return new Promise((n, r) => {
 			if (this.state !== "open" && this.state !== "resuming") {
-				r(new l("session_gone"));
+				r(new c("session_gone"));
 				return;
 			}
-			if (this.pending.size >= iy) {
-				r(new l("rate_limited"));
+			if (this.pending.size >= uC) {
+				r(new c("rate_limited"));
 				return;
 			}
 			let i = {
@@ -9925,17 +9829,17 @@ var dy = class {
 		if (this.awaitingTurn) return this.hurry();
 		this.state === "resuming" ? (clearTimeout(this.retryTimer), this.resume()) : this.probe();
 	}
-	probe(e = Zv) {
+	probe(e = rC) {
 		this.ping(Math.min(this.extendTimeout(e) * 2 ** this.failedProbes, this.heartbeatMs));
 	}
 	checkPath(e) {
 		if (this.state !== "open") return;
 		this.probe();
-		let t = Math.min(this.roundTripMs, this.keepalive.openMs / Yv);
-		this.keepalive.expectFrame(Qv + 2 * t, e && (async () => await e() ? (this.probeDeadline = 0, this.probe(), !0) : !1));
+		let t = Math.min(this.roundTripMs, this.keepalive.openMs / tC);
+		this.keepalive.expectFrame(iC + 2 * t, e && (async () => await e() ? (this.probeDeadline = 0, this.probe(), !0) : !1));
 	}
 	extendTimeout(e) {
-		return Math.max(e, Math.min(Jv * this.roundTripMs, qv));
+		return Math.max(e, Math.min(eC * this.roundTripMs, ES));
 	}
 	get heartbeatMs() {
 		return this.seat?.heartbeatMs || 1e4;
@@ -9952,44 +9856,47 @@ var dy = class {
 	}
 	close() {
 		this.state = "closed", this.detach(1e3), clearTimeout(this.retryTimer), clearTimeout(this.overdueTimer);
-		let e = new l("session_gone"), t = [...this.pending.values()];
+		let e = new c("session_gone"), t = [...this.pending.values()];
 		this.pending.clear();
 		for (let n of t) n.reject(e);
 	}
 	connect(e, t, n) {
 		n || this.detach(1e3);
-		let r = this.state === "joining" ? Rv(this.url) : void 0, i;
+		let r = this.state === "joining" ? function(e) {
+			let t = _S;
+			if (!(t?.socket.url !== e || t.socket.readyState > WebSocket.OPEN)) return _S = void 0, t;
+		}(this.url) : void 0, i;
 		try {
-			i = n ?? r?.socket ?? new WebSocket(this.url, Iv);
+			i = n ?? r?.socket ?? new WebSocket(this.url, gS);
 		} catch {
 			t.failed(0);
 			return;
 		}
 		this.socket = i;
 		let a = (e, n) => {
-			D("ws ended", `${e} ${n}`), this.detach(1e3), this.state === "open" ? this.dropped(n) : t.failed(n);
+			k("ws ended", `${e} ${n}`), this.detach(1e3), this.state === "open" ? this.dropped(n) : t.failed(n);
 		}, o = (e) => {
 			clearTimeout(this.attemptTimer), this.attemptTimer = setTimeout(() => {
 				this.timeouts++, a("timeout", 0);
 			}, e);
 		}, s = () => {
-			o(this.state === "joining" ? qv : this.extendTimeout(Kv)), t.opened(i);
+			o(this.state === "joining" ? ES : this.extendTimeout(TS)), t.opened(i);
 		};
 		if (i.onmessage = (e) => {
 			let t = this.receive(String(e.data));
-			t === "" ? this.socket === i && this.state === "open" && this.keepalive.restart(Math.min(this.spreadMs, ry) * this.random()) : a(t, 0);
+			t === "" ? this.socket === i && this.state === "open" && this.keepalive.restart(Math.min(this.spreadMs, lC) * this.random()) : a(t, 0);
 		}, i.onclose = (e) => a("closed", e.code), n) return s();
 		let c = (e) => {
-			this.keepalive.addOpenTime(e), this.roundTripMs = e / Yv, s();
+			this.keepalive.addOpenTime(e), this.roundTripMs = e / tC, s();
 		};
 		if (r && i.readyState === WebSocket.OPEN) return c(r.openMs);
 		let l = r?.startedAt ?? Date.now();
 		i.onopen = () => c(Date.now() - l), o(e);
 	}
 	getResumeOpenTimeout() {
-		if (!this.keepalive.seen) return this.extendTimeout(Xv[this.timeouts] ?? Kv);
+		if (!this.keepalive.seen) return this.extendTimeout(nC[this.timeouts] ?? TS);
 		let e = this.keepalive.getOpenTimeout(this.timeouts);
-		return this.timeouts < ny.length ? e : this.extendTimeout(e);
+		return this.timeouts < cC.length ? e : this.extendTimeout(e);
 	}
 	closeReplaced() {
 		this.replaced?.close(1e3), this.replaced = null;
@@ -10007,11 +9914,11 @@ var dy = class {
 	}
 	dropped(e, t) {
 		this.detach(1e3, !!t);
-		let n = Gv.get(e);
+		let n = wS.get(e);
 		if (n) return this.end(n);
-		if (this.state = "resuming", this.droppedAt = Date.now(), this.timeouts = 0, this.droppedAt - this.resumedAt > ty && (this.attempt = 0), t) return this.handler.status("resuming"), this.resume(t);
+		if (this.state = "resuming", this.droppedAt = Date.now(), this.timeouts = 0, this.droppedAt - this.resumedAt > sC && (this.attempt = 0), t) return this.handler.status("resuming"), this.resume(t);
 		if (this.awaitingTurn = !0, this.spreadMs <= 0 || this.pending.size > 0) return this.hurry();
-		this.retryTimer = setTimeout(() => this.hurry(), Math.min(this.spreadMs, ry) * (1 + 7 * this.random()) / 8);
+		this.retryTimer = setTimeout(() => this.hurry(), Math.min(this.spreadMs, lC) * (1 + 7 * this.random()) / 8);
 	}
 	hurry() {
 		this.awaitingTurn && this.state === "resuming" && (this.awaitingTurn = !1, this.handler.status("resuming"), this.retryLater());
@@ -10019,7 +9926,7 @@ var dy = class {
 	retryLater(e = 0) {
 		let t = this.seat;
 		if (!t || this.state !== "resuming") return;
-		let n = Math.max(e, ly(this.attempt++, this.random));
+		let n = Math.max(e, hC(this.attempt++, this.random));
 		if (Date.now() + n - this.droppedAt > t.resumeWindowMs) return this.end("expired");
 		clearTimeout(this.retryTimer), n === 0 ? this.resume() : this.retryTimer = setTimeout(() => this.resume(), n);
 	}
@@ -10031,12 +9938,12 @@ var dy = class {
 				this.pending.set(n, {
 					body: null,
 					resolve: (e) => {
-						this.enter(), this.resumedAt = Date.now(), D("signaling resumed", `${this.lastSeq} to ${e.seq}`);
+						this.enter(), this.resumedAt = Date.now(), k("signaling resumed", `${this.lastSeq} to ${e.seq}`);
 						for (let [e, t] of this.pending) this.send(e, t);
 						this.handler.status("open"), this.handler.resumed?.(e);
 					},
 					reject: (e) => {
-						D("resume refused", e.code), this.detach(1e3), e.code === "unavailable" && e.retryAfterMs > 0 && e.retryAfterMs < 1e3 && (this.attempt = Math.min(this.attempt, ny.length)), uy(e) ? this.retryLater(e.retryAfterMs) : this.end("expired");
+						k("resume refused", e.code), this.detach(1e3), e.code === "unavailable" && e.retryAfterMs > 0 && e.retryAfterMs < 1e3 && (this.attempt = Math.min(this.attempt, cC.length)), gC(e) ? this.retryLater(e.retryAfterMs) : this.end("expired");
 					}
 				}), e.send(JSON.stringify({
 					id: n,
@@ -10048,7 +9955,7 @@ var dy = class {
 				}));
 			},
 			failed: (e) => {
-				let t = Gv.get(e);
+				let t = wS.get(e);
 				t ? this.end(t) : this.retryLater();
 			}
 		}, e);
@@ -10070,7 +9977,7 @@ var dy = class {
 		if (n) {
 			if (this.pending.delete(e), t.type === "error") {
 				let e = t.error;
-				n.reject(new l(e?.code ?? "internal", e?.message, e?.retryAfterMs ?? 0, e?.cause));
+				n.reject(new c(e?.code ?? "internal", e?.message, e?.retryAfterMs ?? 0, e?.cause));
 			} else n.resolve(t);
 		}
 	}
@@ -10087,8 +9994,8 @@ var dy = class {
 		if (this.overdueTimer !== void 0) return;
 		let e = [...this.pending].filter(([, e]) => e.body !== null).map(([e]) => e);
 		e.length !== 0 && (this.overdueTimer = setTimeout(() => {
-			this.overdueTimer = void 0, e.some((e) => this.pending.has(e)) && this.probe(ey), this.watchRequests();
-		}, $v));
+			this.overdueTimer = void 0, e.some((e) => this.pending.has(e)) && this.probe(oC), this.watchRequests();
+		}, aC));
 	}
 	ping(e) {
 		let t = this.socket;
@@ -10116,7 +10023,9 @@ var dy = class {
 		};
 		a();
 	}
-}, fy = 1e4, py = 4e3, my = 100, hy = class {
+}, 
+// src/lib/meeting/lobby.ts
+vC = 1e4, yC = 4e3, bC = 100, xC = class {
 	url;
 	name;
 	hooks;
@@ -10148,17 +10057,17 @@ var dy = class {
 		this.end("");
 	}
 	leave() {
-		this.end(new l("interrupted"));
+		this.end(new c("interrupted"));
 	}
 	async knock() {
 		let e;
 		try {
 			e = await this.hooks.token();
 		} catch (e) {
-			return this.again(u(e));
+			return this.again(l(e));
 		}
 		if (this.ended) return;
-		let t = new WebSocket(this.url, rv);
+		let t = new WebSocket(this.url, p9);
 		this.socket = t, t.onopen = () => {
 			clearTimeout(this.openTimer), t.send(JSON.stringify({
 				id: 1,
@@ -10169,77 +10078,70 @@ var dy = class {
 				resumeToken: this.resumeToken,
 				e2ee: this.hooks.e2ee
 			}));
-		}, t.onmessage = (e) => this.receive(JSON.parse(String(e.data))), t.onclose = () => this.again(new l("network")), this.openTimer = setTimeout(() => this.again(new l("network")), Math.min(py * 2 ** this.tries, qv)), this.heard = !0, this.beat(t, 2);
+		}, t.onmessage = (e) => this.receive(JSON.parse(String(e.data))), t.onclose = () => this.again(new c("network")), this.openTimer = setTimeout(() => this.again(new c("network")), Math.min(yC * 2 ** this.tries, ES)), this.heard = !0, this.beat(t, 2);
 	}
 	beat(e, t) {
 		clearTimeout(this.timer), this.timer = setTimeout(() => {
-			if (!this.heard) return this.again(new l("network"));
+			if (!this.heard) return this.again(new c("network"));
 			this.heard = !1, e.readyState === WebSocket.OPEN && e.send(JSON.stringify({
 				id: t,
 				type: "ping"
 			})), this.beat(e, t + 1);
-		}, fy);
+		}, vC);
 	}
 	receive(e) {
-		if (this.heard = !0, e.type === "error") return this.again(new l(e.error.code, e.error.message, e.error.retryAfterMs));
-		this.tries = 0, e.type === "knock.ok" && (this.resumeToken = e.resumeToken, this.unencrypted = e.mayJoin ? "host" : e.unencrypted ? "guest" : ""), e.type === "lobby" && (D("lobby", e.state), e.state === "waiting" ? this.hooks.waiting(e.hosted, this.unencrypted) : e.state === "admitted" ? this.end(e.pass ?? "") : this.end(new l(e.state === "closed" ? "room_closed" : e.state === "ended" ? "meeting_ended" : "turned_away")));
+		if (this.heard = !0, e.type === "error") return this.again(new c(e.error.code, e.error.message, e.error.retryAfterMs));
+		this.tries = 0, e.type === "knock.ok" && (this.resumeToken = e.resumeToken, this.unencrypted = e.mayJoin ? "host" : e.unencrypted ? "guest" : ""), e.type === "lobby" && (k("lobby", e.state), e.state === "waiting" ? this.hooks.waiting(e.hosted, this.unencrypted) : e.state === "admitted" ? this.end(e.pass ?? "") : this.end(new c(e.state === "closed" ? "room_closed" : e.state === "ended" ? "meeting_ended" : "turned_away")));
 	}
 	again(e) {
 		if (!this.ended) {
 			if (this.drop(), e.code === "conflict") return this.end("");
-			if (!uy(e) || this.tries >= my) return this.end(e);
-			this.hooks.disconnected(), this.timer = setTimeout(() => void this.knock(), Math.max(e.retryAfterMs, ly(this.tries++, Math.random)));
+			if (!gC(e) || this.tries >= bC) return this.end(e);
+			this.hooks.disconnected(), this.timer = setTimeout(() => void this.knock(), Math.max(e.retryAfterMs, hC(this.tries++, Math.random)));
 		}
 	}
 	end(e) {
-		this.ended || (this.ended = !0, this.drop(), e instanceof l ? this.settle.reject(e) : this.settle.resolve(e));
+		this.ended || (this.ended = !0, this.drop(), e instanceof c ? this.settle.reject(e) : this.settle.resolve(e));
 	}
 	drop() {
 		clearTimeout(this.openTimer), clearTimeout(this.timer);
 		let e = this.socket;
 		this.socket = null, e && (e.onopen = e.onmessage = e.onclose = null, e.close(1e3));
 	}
-}, gy = 250, _y = 750, vy = 3, yy = class {
+}, 
+// src/lib/meeting/packetwatch.ts
+SC = 250, CC = 750, wC = 3, TC = class {
 	flow = 0;
-	arrivedAt = -Infinity;
+	arrivedAt = -1e400;
 	stopped = !1;
 	counted = 0;
 	get hasStopped() {
 		return this.stopped;
 	}
 	update(e, t) {
-		let n = t - this.arrivedAt >= _y;
-		return e ? (this.flow = n ? 1 : this.flow + 1, this.arrivedAt = t, this.stopped = !1, !1) : !n || this.flow < vy ? !1 : (this.flow = 0, this.stopped = !0);
+		let n = t - this.arrivedAt >= CC;
+		return e ? (this.flow = n ? 1 : this.flow + 1, this.arrivedAt = t, this.stopped = !1, !1) : !n || this.flow < wC ? !1 : (this.flow = 0, this.stopped = !0);
 	}
 	async hasReturned(e) {
 		let t = this.counted;
-		return await by(e) > t || !this.stopped;
+		return await EC(e) > t || !this.stopped;
 	}
 	async watch(e, t) {
 		let n = "";
 		for (; e.signalingState !== "closed";) {
 			let r = [n, this.counted];
-			n = e.getReceivers().flatMap((e) => e.getSynchronizationSources?.()[0]?.rtpTimestamp ?? []).join(), this.counted = n === r[0] ? await by(e) : NaN, this.update(n !== r[0] || this.counted > r[1], performance.now()) && t(), await new Promise((e) => setTimeout(e, gy));
+			n = e.getReceivers().flatMap((e) => e.getSynchronizationSources?.()[0]?.rtpTimestamp ?? []).join(), this.counted = n === r[0] ? await EC(e) : NaN, this.update(n !== r[0] || this.counted > r[1], performance.now()) && t(), await new Promise((e) => setTimeout(e, SC));
 		}
 	}
 };
-async function by(e) {
+async function EC(e) {
 	let t = 0;
 	return (await e.getStats().catch(() => void 0))?.forEach((e) => {
 		e.type === "candidate-pair" && (t += (e.bytesReceived ?? 0) + (e.responsesReceived ?? 0));
 	}), t;
 }
-// src/lib/e2ee/unsignaled.ts
-function xy(e, t) {
-	if (navigator.userAgent.includes("Firefox/")) return e;
-	let n = t.filter(({ currentDirection: e }) => e === "recvonly").map(({ mid: e }) => `a=mid:${e}`);
-	return e.split(/(?<=\n)(?=m=)/).map((e) => {
-		let [t = "", ...r] = e.split(/\r?\n/).filter((e) => /^a=mid/i.test(e));
-		return n.includes(t) && r.length === 0 ? e : e.replace(/(?<=\n)a=ssrc[^\n]*\n?/gi, "");
-	}).join("");
-}
 // src/lib/serveraddress.ts
-var Sy = 1e3, Cy = class {
+var ew = 1e3, tw = class {
 	pc;
 	moved;
 	stopped = new AbortController();
@@ -10268,38 +10170,42 @@ var Sy = 1e3, Cy = class {
 			let e = await this.pc.getStats().catch(() => null), t = /* @__PURE__ */ new Map();
 			e?.forEach((e, n) => t.set(n, e));
 			let n = [...t.values()].find((e) => e.type === "candidate-pair" && e.selected);
-			this.update(t.get(n?.remoteCandidateId ?? "")), await new Promise((e) => setTimeout(e, Sy));
+			this.update(t.get(n?.remoteCandidateId ?? "")), await new Promise((e) => setTimeout(e, ew));
 		}
 	}
 	update(e) {
 		if (!e || this.stopped.signal.aborted) return;
 		let t = this.current;
-		this.current = `${e.address ?? ""}:${e.port ?? 0}`, t !== "" && t !== this.current && (D("server address changed", this.current), this.moved());
+		this.current = `${e.address ?? ""}:${e.port ?? 0}`, t !== "" && t !== this.current && (k("server address changed", this.current), this.moved());
 	}
-}, wy = 2e3, Ty = 1e5, Ey = .3, Dy = 3, Oy = 30, ky = 150, Ay = 1e4, jy = class {
+}, 
+// src/lib/meeting/uplink.ts
+nw = 2e3, rw = 1e5, iw = .3, aw = 3, ow = 150, sw = 1e4, cw = class {
 	congested = 0;
-	hold = Oy;
+	hold = 30;
 	remaining = 0;
 	get maxBitrate() {
-		return this.remaining > 0 ? Ay : void 0;
+		return this.remaining > 0 ? sw : void 0;
 	}
-	update({ availableOutgoingBitrate: e = Infinity, currentRoundTripTime: t = 0 }) {
-		this.remaining > 0 ? this.remaining = e > 2 * Ty ? 0 : this.remaining - 1 : (this.congested = e < Ty && t > Ey ? this.congested + 1 : 0, this.congested < Dy || (this.congested = 0, this.remaining = this.hold, this.hold = Math.min(2 * this.hold, ky)));
+	update({ availableOutgoingBitrate: e = 1e400, currentRoundTripTime: t = 0 }) {
+		this.remaining > 0 ? this.remaining = e > 2 * rw ? 0 : this.remaining - 1 : (this.congested = e < rw && t > iw ? this.congested + 1 : 0, this.congested < aw || (this.congested = 0, this.remaining = this.hold, this.hold = Math.min(2 * this.hold, ow)));
 	}
 	async watch(e, t, n) {
 		for (; e.signalingState !== "closed";) {
 			let e = this.maxBitrate, r = [...(await t()?.getStats().catch(() => void 0))?.values() ?? []].find((e) => e.availableOutgoingBitrate !== void 0);
-			this.update(r ?? {}), this.maxBitrate !== e && n(), await new Promise((e) => setTimeout(e, wy));
+			this.update(r ?? {}), this.maxBitrate !== e && n(), await new Promise((e) => setTimeout(e, nw));
 		}
 	}
-}, My = 2e3, Ny = class {
+}, 
+// src/lib/meeting/peer.ts
+lw = 2e3, uw = class {
 	pc;
 	hooks;
 	stream = new MediaStream();
 	sections = /* @__PURE__ */ new Map();
 	wanted = /* @__PURE__ */ new Map();
 	serverAddress;
-	audioLimit = new jy();
+	audioLimit = new cw();
 	reducedCamera;
 	chain = Promise.resolve();
 	end = () => {};
@@ -10311,18 +10217,27 @@ var Sy = 1e3, Cy = class {
 			iceServers: e,
 			bundlePolicy: "max-bundle",
 			rtcpMuxPolicy: "require",
-			...t.frames && me
-		}), this.serverAddress = new Cy(this.pc, () => t.serverMoved()), this.audioLimit.watch(this.pc, () => this.sender("microphone"), () => void this.after(() => this.limitAudio())), this.watchCamera(), this.pc.oniceconnectionstatechange = () => {
-			this.pc.iceConnectionState === "connected" && this.serverAddress.start(), D("ice", this.pc.iceConnectionState), t.iceState(this.pc.iceConnectionState);
+			...t.frames && ue
+		}), this.serverAddress = new tw(this.pc, () => t.serverMoved()), this.audioLimit.watch(this.pc, () => this.sender("microphone"), () => void this.after(() => this.limitAudio())), this.watchCamera(), this.pc.oniceconnectionstatechange = () => {
+			this.pc.iceConnectionState === "connected" && this.serverAddress.start(), k("ice", this.pc.iceConnectionState), t.iceState(this.pc.iceConnectionState);
 		}, this.pc.ontrack = ({ receiver: e, transceiver: n }) => t.frames?.attachReceiver(e, n.mid ?? ""), this.pc.onconnectionstatechange = () => {
-			D("connection", this.pc.connectionState), this.pc.connectionState === "connected" && t.iceState("connected"), this.pc.getReceivers()[0]?.transport?.state === "failed" && t.failed();
+			k("connection", this.pc.connectionState), this.pc.connectionState === "connected" && t.iceState("connected"), this.pc.getReceivers()[0]?.transport?.state === "failed" && t.failed();
 		};
 	}
 	async answer(e) {
 		let t = "";
 		return await this.after(async () => {
 			e.iceServers && this.setIceServers(e.iceServers);
-			let n = this.hooks.frames ? xy(e.sdp, this.pc.getTransceivers()) : e.sdp;
+			let n = this.hooks.frames ? (
+			// src/lib/e2ee/unsignaled.ts
+			function(e, t) {
+				if (navigator.userAgent.includes("Firefox/")) return e;
+				let n = t.filter(({ currentDirection: e }) => e === "recvonly").map(({ mid: e }) => `a=mid:${e}`);
+				return e.split(/(?<=\n)(?=m=)/).map((e) => {
+					let [t = "", ...r] = e.split(/\r?\n/).filter((e) => /^a=mid/i.test(e));
+					return n.includes(t) && r.length === 0 ? e : e.replace(/(?<=\n)a=ssrc[^\n]*\n?/gi, "");
+				}).join("");
+			})(e.sdp, this.pc.getTransceivers()) : e.sdp;
 			await this.pc.setRemoteDescription({
 				type: "offer",
 				sdp: n
@@ -10379,7 +10294,7 @@ var Sy = 1e3, Cy = class {
 				iceServers: e
 			});
 		} catch (e) {
-			D("setConfiguration refused", String(e));
+			k("setConfiguration refused", String(e));
 		}
 	}
 	transceiver(e) {
@@ -10391,12 +10306,12 @@ var Sy = 1e3, Cy = class {
 	}
 	async limitAudio() {
 		let e = this.sender("microphone"), t = e?.getParameters(), n = t?.encodings?.[0], { maxBitrate: r } = this.audioLimit;
-		e && t && n && n.maxBitrate !== r && (D("audio limit", r ?? "none"), Object.assign(n, { maxBitrate: r }), await e.setParameters(t).catch((e) => D("setParameters refused", String(e))));
+		e && t && n && n.maxBitrate !== r && (k("audio limit", r ?? "none"), Object.assign(n, { maxBitrate: r }), await e.setParameters(t).catch((e) => k("setParameters refused", String(e))));
 	}
 	async watchCamera() {
 		for (; this.pc.signalingState !== "closed";) {
-			let e = this.sender("camera"), [t, n] = e?.track ? e.getParameters().encodings ?? [] : [], r = n && await e?.getStats().catch(() => void 0), i = t && r && Gf(r.values(), t);
-			i?.height !== this.reducedCamera?.height && (this.reducedCamera = i, this.after(() => this.tune("camera"))), await new Promise((e) => setTimeout(e, My));
+			let e = this.sender("camera"), [t, n] = e?.track ? e.getParameters().encodings ?? [] : [], r = n && await e?.getStats().catch(() => void 0), i = t && r && _2(r.values(), t);
+			i?.height !== this.reducedCamera?.height && (this.reducedCamera = i, this.after(() => this.tune("camera"))), await new Promise((e) => setTimeout(e, lw));
 		}
 	}
 	async tune(e) {
@@ -10405,30 +10320,32 @@ var Sy = 1e3, Cy = class {
 		if (!t || e === "screen-audio") return;
 		let n = t.getParameters(), r = n.encodings ?? [];
 		if (r.length === 0) return;
-		let { width: i = 0, height: a = 0 } = this.reducedCamera ?? t.track?.getSettings() ?? {}, o = this.wanted.get(this.sections.get(e)?.track ?? ""), s = Uf(e, r.length, {
+		let { width: i = 0, height: a = 0 } = this.reducedCamera ?? t.track?.getSettings() ?? {}, o = this.wanted.get(this.sections.get(e)?.track ?? ""), s = g2(e, r.length, {
 			width: i,
 			height: a
-		}, o, zf.get(t.track));
+		}, o, p2.get(t.track));
 		r.forEach((e, n) => Object.assign(e, s[n], t.track ? {} : { active: !1 }));
 		let c = this.hooks.modeFor(e);
 		c && r.length === 1 && Object.assign(r[0], { scalabilityMode: c }), e === "screen" && (n.degradationPreference = "maintain-resolution");
 		try {
 			await t.setParameters(n);
 		} catch (e) {
-			D("setParameters refused", String(e));
+			k("setParameters refused", String(e));
 		}
 	}
 	after(e) {
 		let t = this.chain.then(e);
 		return this.chain = t.catch(() => void 0), Promise.race([t, this.ended]);
 	}
-}, Py = 12e3, Fy = 5e3, Iy = 2e3, Ly = 6, Ry = class {
+}, 
+// src/lib/meeting/recovery.ts
+dw = 12e3, fw = 5e3, pw = 2e3, mw = 6, hw = class {
 	hooks;
 	connected = !1;
 	wasConnected = !1;
 	asking = !1;
 	asks = 0;
-	grantedAt = -Infinity;
+	grantedAt = -1e400;
 	serverState;
 	timer;
 	stopped = !1;
@@ -10438,7 +10355,7 @@ var Sy = 1e3, Cy = class {
 	ice(e) {
 		if (!this.stopped) switch (e) {
 			case "checking":
-				this.wasConnected || this.later(Py);
+				this.wasConnected || this.later(dw);
 				break;
 			case "connected":
 			case "completed":
@@ -10464,35 +10381,36 @@ var Sy = 1e3, Cy = class {
 		this.connected = !1, this.hooks.media(this.wasConnected ? "interrupted" : "blocked"), this.askIf(() => !this.connected);
 	}
 	askIf(e) {
-		let t = this.grantedAt + Iy - performance.now();
+		let t = this.grantedAt + pw - performance.now();
 		t > 0 ? setTimeout(() => this.askIf(e), t) : e() && this.ask();
 	}
 	ask() {
-		this.asking || this.stopped || (this.asking = !0, D("ask for ICE restart"), this.hooks.restart().then(() => {
+		this.asking || this.stopped || (this.asking = !0, k("ask for ICE restart"), this.hooks.restart().then(() => {
 			this.grantedAt = performance.now();
 		}, () => void 0).finally(() => {
-			this.asking = !1, this.connected || this.later(Fy);
+			this.asking = !1, this.connected || this.later(fw);
 		}));
 	}
 	later(e) {
 		clearTimeout(this.timer), this.stopped || (this.timer = setTimeout(() => {
-			this.connected || this.stopped || (++this.asks > Ly ? (this.stop(), this.hooks.rejoin()) : this.lost());
+			this.connected || this.stopped || (++this.asks > mw ? (this.stop(), this.hooks.rejoin()) : this.lost());
 		}, e));
 	}
-}, zy = 1e3, By = class {
+}, 
+// src/lib/meeting/subscriptions.ts
+gw = 1e3, _w = class {
 	signaling;
 	views;
 	select;
 	requested = /* @__PURE__ */ new Set();
 	standing = null;
-	isSupported = !0;
 	constructor(e, t, n) {
 		this.signaling = e, this.views = t, this.select = n;
 	}
 	update() {
 		let e = this.select();
 		if (!e) return;
-		let t = e.wantsAll && this.isSupported;
+		let t = e.wantsAll;
 		t && !this.standing && this.startStanding(), !t && this.standing && this.endStanding(), t || this.requestTracks(new Set(e.wanted));
 	}
 	forgetTracks() {
@@ -10513,9 +10431,7 @@ var Sy = 1e3, Cy = class {
 					height: 0
 				}
 			}
-		}).then((t) => {
-			this.standing !== e || t.standing || (this.isSupported = !1, this.confirmStanding(!1));
-		}, (t) => {
+		}).catch((t) => {
 			this.standing === e && this.dropStanding(), this.retryAfter(t);
 		}), this.views.setHiddenByDefault(!0);
 	}
@@ -10528,14 +10444,14 @@ var Sy = 1e3, Cy = class {
 			standing: {}
 		}).then(async () => {
 			let e = this.select(), t = e?.present.filter((t) => !e.wanted.includes(t)) ?? [];
-			for (let e of Vy(t)) await this.signaling.request("unsubscribe", { tracks: e });
+			for (let e of vw(t)) await this.signaling.request("unsubscribe", { tracks: e });
 		}).catch((e) => {
 			this.standing ??= Symbol(), this.retryAfter(e);
 		});
 	}
 	requestTracks(e) {
 		for (let t of this.requested) e.has(t) || this.requested.delete(t);
-		for (let t of Vy([...e].filter((e) => !this.requested.has(e)))) {
+		for (let t of vw([...e].filter((e) => !this.requested.has(e)))) {
 			for (let e of t) this.requested.add(e);
 			this.signaling.request("subscribe", { tracks: t }).catch((e) => {
 				for (let e of t) this.requested.delete(e);
@@ -10544,58 +10460,38 @@ var Sy = 1e3, Cy = class {
 		}
 	}
 	retryAfter(e) {
-		let { code: t, retryAfterMs: n } = u(e);
-		D("subscribe failed", t), (t === "rate_limited" || t === "internal") && setTimeout(() => this.update(), n || zy);
+		let { code: t, retryAfterMs: n } = l(e);
+		k("subscribe failed", t), (t === "rate_limited" || t === "internal") && setTimeout(() => this.update(), n || gw);
 	}
 };
-function Vy(e) {
-	let t = iv.tracksPerRequest;
+function vw(e) {
+	let t = m9.tracksPerRequest;
 	return Array.from({ length: Math.ceil(e.length / t) }, (n, r) => e.slice(r * t, (r + 1) * t));
 }
 // src/lib/meeting/vacancy.ts
-var Hy = 12e4;
-function Uy(e, { chatKeys: t, recorded: n, sponsors: r, recordingKey: i }) {
+var yw = 12e4;
+function bw(e, { chatKeys: t, recorded: n, sponsors: r, recordingKey: i }) {
 	let a = `vacancy.${e}`, o = [
-		Date.now() + Hy,
-		C(t),
+		Date.now() + yw,
+		x(t),
 		n,
 		r,
-		...i ? [i.id, C(i.fileKey)] : []
+		...i ? [i.id, x(i.fileKey)] : []
 	].join(" ");
-	uf(a, o), setTimeout(() => lf(a) === o && uf(a, ""), Hy);
-}
-function Wy(e) {
-	let t = `vacancy.${e}`, [n, r = "", i, a, o, s = ""] = lf(t).split(" ");
-	uf(t, "");
-	let c = Date.now() < Number(n);
-	return {
-		chatKeys: w(c ? r : ""),
-		recorded: i === "true",
-		sponsors: c && a === "true",
-		recordingKey: c && o ? {
-			id: o,
-			fileKey: w(s)
-		} : null
-	};
+	_y(a, o), setTimeout(() => gy(a) === o && _y(a, ""), yw);
 }
 // src/lib/meeting/views.ts
-var Gy = {
+var xw = {
 	width: 0,
 	height: 0,
 	pinned: !1
-}, Ky = 200, qy = 1e3, Jy = 16;
-function Yy(e, t) {
-	let n = /* @__PURE__ */ new Map();
-	for (let r of e.people) if (r.id !== e.me) for (let e of r.tracks) e.kind === "video" && n.set(e.id, t.get(e.source === "screen" ? `${r.id}/screen` : r.id) ?? Gy);
-	return n;
-}
-var Xy = class {
+}, Sw = 200, Cw = 1e3, ww = 16, Tw = class {
 	send;
 	wanted = /* @__PURE__ */ new Map();
 	told = /* @__PURE__ */ new Map();
 	timer;
-	due = Infinity;
-	sentAt = -Infinity;
+	due = 1e400;
+	sentAt = -1e400;
 	isHiddenByDefault = !1;
 	constructor(e) {
 		this.send = e;
@@ -10606,7 +10502,7 @@ var Xy = class {
 		let t = this.changes();
 		if (t.length === 0) return;
 		let n = t.some((e) => e.width > 0 && this.findTold(e.track)?.width === 0);
-		this.schedule(n ? this.sentAt + Ky - performance.now() : Ky);
+		this.schedule(n ? this.sentAt + Sw - performance.now() : Sw);
 	}
 	setHiddenByDefault(e) {
 		this.isHiddenByDefault = e, this.told.clear(), this.schedule(0);
@@ -10615,12 +10511,12 @@ var Xy = class {
 		clearTimeout(this.timer), this.wanted = /* @__PURE__ */ new Map();
 	}
 	findTold(e) {
-		return this.told.get(e) ?? (this.isHiddenByDefault ? Zy(e, Gy) : void 0);
+		return this.told.get(e) ?? (this.isHiddenByDefault ? Ew(e, xw) : void 0);
 	}
 	changes() {
 		let e = [];
 		for (let [t, n] of this.wanted) {
-			let r = Zy(t, n), i = this.findTold(t);
+			let r = Ew(t, n), i = this.findTold(t);
 			(i?.width !== r.width || i.height !== r.height || i.pinned !== r.pinned) && e.push(r);
 		}
 		return e;
@@ -10630,27 +10526,27 @@ var Xy = class {
 		t >= this.due || (clearTimeout(this.timer), this.due = t, this.timer = setTimeout(() => this.flush(), Math.max(0, e)));
 	}
 	flush() {
-		this.due = Infinity;
+		this.due = 1e400;
 		let e = this.changes();
 		e.length > 0 && (this.sentAt = performance.now());
-		for (let t = 0; t < e.length; t += iv.tracksPerRequest) {
-			let n = e.slice(t, t + iv.tracksPerRequest);
+		for (let t = 0; t < e.length; t += m9.tracksPerRequest) {
+			let n = e.slice(t, t + m9.tracksPerRequest);
 			for (let e of n) this.told.set(e.track, e);
-			this.send(n).catch((e) => this.failed(n, u(e)));
+			this.send(n).catch((e) => this.failed(n, l(e)));
 		}
 	}
 	failed(e, t) {
-		if (D("view failed", t.code), t.code !== "session_gone") {
+		if (k("view failed", t.code), t.code !== "session_gone") {
 			for (let t of e) this.told.get(t.track) === t && this.told.set(t.track, {
 				...t,
 				width: -1
 			});
-			this.schedule(t.retryAfterMs || qy);
+			this.schedule(t.retryAfterMs || Cw);
 		}
 	}
 };
-function Zy(e, { width: t, height: n, pinned: r }) {
-	let i = (e) => Math.min(Math.ceil(e / Jy) * Jy, iv.viewPixels), a = {
+function Ew(e, { width: t, height: n, pinned: r }) {
+	let i = (e) => Math.min(Math.ceil(e / ww) * ww, m9.viewPixels), a = {
 		track: e,
 		width: i(t),
 		height: i(n)
@@ -10658,7 +10554,7 @@ function Zy(e, { width: t, height: n, pinned: r }) {
 	return r && (a.pinned = !0), a;
 }
 // src/lib/meeting/room.ts
-var Qy = {
+var eT = {
 	came() {},
 	went() {},
 	mutedByHost() {},
@@ -10667,7 +10563,7 @@ var Qy = {
 	recordingOver() {},
 	raised() {},
 	role() {}
-}, $y = 1, eb = 4e3, tb = 3e5, nb = 3, rb = /* @__PURE__ */ new Set([
+}, tT = 1, nT = 4e3, rT = 3e5, iT = 3, aT = /* @__PURE__ */ new Set([
 	"bad_request",
 	"unsupported_version",
 	"unauthorized",
@@ -10682,11 +10578,11 @@ var Qy = {
 	"e2ee_unsupported",
 	"e2ee_downgrade",
 	"no_webrtc"
-]), ib = 6, ab = 2, ob = 5e3, sb = 1500, cb = 500, lb = 600, ub = (e) => new Promise((t) => setTimeout(t, e)), db = ({ code: e, retryAfterMs: t }) => t > 0 && t < 1e3 && e !== "rate_limited", fb = ({ code: e, retryAfterMs: t }) => t >= 1e3 && [
+]), oT = 6, sT = 2, cT = 5e3, lT = 1500, uT = 500, dT = 600, fT = (e) => new Promise((t) => setTimeout(t, e)), pT = ({ code: e, retryAfterMs: t }) => t > 0 && t < 1e3 && e !== "rate_limited", mT = ({ code: e, retryAfterMs: t }) => t >= 1e3 && [
 	"unavailable",
 	"too_many",
 	"network"
-].includes(e), pb = ({ message: e }) => e.includes("database is unavailable"), mb = class {
+].includes(e), hT = ({ message: e }) => e.includes("database is unavailable"), gT = class {
 	sendConsent;
 	eventListeners = /* @__PURE__ */ new Set();
 	recordingKey = null;
@@ -10722,13 +10618,13 @@ var Qy = {
 	accountRejoin = -1;
 	stay = 0;
 	constructor(e, t, n, r, i) {
-		this.store = e, this.publishing = t, this.sinks = n, this.entry = r, this.hooks = i, this.sendConsent = new Ap(e, r.asksConsent);
+		this.store = e, this.publishing = t, this.sinks = n, this.entry = r, this.hooks = i, this.sendConsent = new S4(e, r.asksConsent);
 	}
 	get peer() {
 		return this.peerNow;
 	}
 	findVideo({ mid: e, participant: t, kind: n }) {
-		let r = !this.encryption || ie(this.encryption.frames.findVideoOrigin(e), {
+		let r = !this.encryption || ee(this.encryption.frames.findVideoOrigin(e), {
 			participant: t,
 			source: n === "screen" ? "screen" : "camera"
 		});
@@ -10742,19 +10638,19 @@ var Qy = {
 		for (let i = this.entry.pass(n) || (t === this.automaticStay ? this.lastPass : ""), a = 0, o = 0;;) {
 			let n = Date.now();
 			try {
-				await this.openSession(i, o > 0 ? qv : void 0), r && this.endCountDown(t);
+				await this.openSession(i, o > 0 ? ES : void 0), r && this.endCountDown(t);
 				return;
 			} catch (s) {
-				if (t !== this.stay) throw new l("interrupted");
-				let c = u(s);
-				if (e && fb(c) && pb(c) ? r = c : r && c.code !== "network" && (r = void 0, this.endCountDown(t)), r) await this.countDown(r, !0);
-				else if (c.code === "lobby") i = await this.knock();
-				else if (db(c) && a++ < ib) await ub(Math.max(c.retryAfterMs, ly(a, Math.random)));
-				else if (e && fb(c)) await this.countDown(c);
-				else if (c.code === "network" && Date.now() - n > ob && o++ < ab) D("join timed out");
+				if (t !== this.stay) throw new c("interrupted");
+				let u = l(s);
+				if (e && mT(u) && hT(u) ? r = u : r && u.code !== "network" && (r = void 0, this.endCountDown(t)), r) await this.countDown(r, !0);
+				else if (u.code === "lobby") i = await this.knock();
+				else if (pT(u) && a++ < oT) await fT(Math.max(u.retryAfterMs, hC(a, Math.random)));
+				else if (e && mT(u)) await this.countDown(u);
+				else if (u.code === "network" && Date.now() - n > cT && o++ < sT) k("join timed out");
 				else throw s;
 			}
-			if (t !== this.stay) throw new l("interrupted");
+			if (t !== this.stay) throw new c("interrupted");
 		}
 	}
 	async countDown(e, t = !1) {
@@ -10762,8 +10658,8 @@ var Qy = {
 		for (let t = r - Date.now(); t > 0 && n === this.stay; t = r - Date.now()) this.store.dispatch({
 			type: "retryIn",
 			seconds: Math.ceil(t / 1e3),
-			awaitsDatabase: pb(e)
-		}), await ub(t % 1e3 || 1e3);
+			awaitsDatabase: hT(e)
+		}), await fT(t % 1e3 || 1e3);
 		t || this.endCountDown(n);
 	}
 	endCountDown(e) {
@@ -10773,9 +10669,9 @@ var Qy = {
 		});
 	}
 	async knock() {
-		let { room: e, name: t } = this.store.get(), n = new hy(this.entry.socket, t, {
+		let { room: e, name: t } = this.store.get(), n = new xC(this.entry.socket, t, {
 			token: () => this.entry.token(e, t),
-			e2ee: this.encrypts ? $y : void 0,
+			e2ee: this.encrypts ? tT : void 0,
 			waiting: (e, t) => this.lobby === n && this.store.dispatch({
 				type: "lobby",
 				lobby: e ? "hosted" : "waiting",
@@ -10797,15 +10693,15 @@ var Qy = {
 		this.acceptsFallback = !0, this.sendConsent.setAgreedAtJoin(!0), this.lobby?.skip();
 	}
 	async openSession(e, t) {
-		if (!globalThis.RTCPeerConnection) throw new l("no_webrtc");
+		if (!globalThis.RTCPeerConnection) throw new c("no_webrtc");
 		let n = this.stay, { room: r, name: i } = this.store.get(), a = await this.entry.token(r, i);
 		n === this.accountRejoin && n === this.stay && this.hooks.isRevoked?.() && this.over("removed", "signed-out"), n === this.stay && this.publishing.applyToken(a);
-		let [o, s] = await Promise.all([this.publishing.publications(), Ld()]);
-		if (n !== this.stay) throw new l("interrupted");
-		if (!s && this.store.get().encryption.pin) throw new l("e2ee_unsupported");
-		let c = (e) => this.signaling === d && this.event(e), d = new dy(this.entry.socket, {
+		let [o, s] = await Promise.all([this.publishing.publications(), bv()]);
+		if (n !== this.stay) throw new c("interrupted");
+		if (!s && this.store.get().encryption.pin) throw new c("e2ee_unsupported");
+		let u = (e) => this.signaling === d && this.event(e), d = new _C(this.entry.socket, {
 			joined: (e) => this.joined(d, e, o, s),
-			event: (e) => this.signaling === d && (this.encryption?.text ?? this.plain)?.receive(e, c),
+			event: (e) => this.signaling === d && (this.encryption?.text ?? this.plain)?.receive(e, u),
 			status: (e) => this.signaling === d && this.status(e),
 			resumed: (e) => this.signaling === d && this.subscriptions?.confirmStanding(!!e.standing),
 			lost: (e) => this.signaling === d && this.lost(e)
@@ -10822,17 +10718,17 @@ var Qy = {
 			...e && { pass: e },
 			...n === this.automaticStay && { rejoin: !0 },
 			...s && {
-				e2ee: $y,
+				e2ee: tT,
 				features: [
-					...fp,
+					...o4,
 					"call-resumption",
 					"recording-resumption",
 					"viewers-2",
-					...Pf() ? ["av1"] : []
+					...l2() ? ["av1"] : []
 				]
 			}
 		}, t).catch((e) => {
-			throw u(e).problem === "e2ee_required" ? new l("e2ee_unsupported", u(e).message) : e;
+			throw l(e).problem === "e2ee_required" ? new c("e2ee_unsupported", l(e).message) : e;
 		});
 	}
 	leave(e = !1) {
@@ -10843,9 +10739,13 @@ var Qy = {
 	}
 	async ask(e, t) {
 		let n = this.encryption?.text ?? this.plain;
-		if (!n) throw new l("session_gone");
+		if (!n) throw new c("session_gone");
 		if (e === "record.start") return await this.requestRecording(t);
-		let r = this.encryption?.telephones, [i, a] = ap({
+		let r = this.encryption?.telephones, [i, a] = (
+		// src/lib/meeting/admissions.ts
+		function(e, t) {
+			return e.type === "dial" ? [[[e.call, "telephone"]], E2.dial] : e.type === "captioner.start" ? [[[e.admission, "captions"]], E2.admit] : e.type !== "admit" || !e.connectors || e.refuse ? [[], 0] : [t.filter((t) => (t.telephone || t.connector) && e.knocks?.includes(t.knock)).map((e) => [e.knock, e.telephone ? "telephone" : "streaming"]), E2.admit];
+		})({
 			type: e,
 			...t
 		}, this.store.get().knocks);
@@ -10864,21 +10764,21 @@ var Qy = {
 		e ? this.encryption?.streaming.grant(performance.now()) : this.encryption?.streaming.cancel();
 	}
 	async sealForConnector(e, t, n) {
-		if (!this.encryption) throw new l("e2ee_no_key");
+		if (!this.encryption) throw new c("e2ee_no_key");
 		return this.encryption.connectors.seal(e, t, n);
 	}
 	get viewerLinks() {
-		if (!this.encryption) throw new l("viewer_link_unencrypted");
+		if (!this.encryption) throw new c("viewer_link_unencrypted");
 		return this.encryption.viewerLinks;
 	}
 	async exportKey(e) {
-		if (!this.encryption) throw new l("e2ee_no_key");
+		if (!this.encryption) throw new c("e2ee_no_key");
 		return this.encryption.exportKey(e);
 	}
 	async admit(e, t) {
 		let n = this.store.get().knocks, r = !t && n.some((e) => e.telephone || e.connector), i = e.length === 0 ? n.map((e) => e.knock) : e;
-		for (let e = 0; e < i.length; e += iv.tracksPerRequest) await this.ask("admit", {
-			knocks: i.slice(e, e + iv.tracksPerRequest),
+		for (let e = 0; e < i.length; e += m9.tracksPerRequest) await this.ask("admit", {
+			knocks: i.slice(e, e + m9.tracksPerRequest),
 			refuse: t,
 			...r && { connectors: r }
 		});
@@ -10908,7 +10808,7 @@ var Qy = {
 		await this.ask("chat", {
 			text: e,
 			everywhere: t,
-			archivable: op(this.store.get())
+			archivable: ((e) => e.encryption.pin !== "zero-trust" && !e.breakout && e.people.some((e) => e.archivesSince))(this.store.get())
 		});
 	}
 	async editLine(e, t) {
@@ -10951,12 +10851,12 @@ var Qy = {
 		return n.declined && t?.cancel(), n;
 	}
 	async sendFileKey(e, t, n) {
-		if (!this.encryption) throw new l("e2ee_no_key");
-		let r = await this.encryption.connectors.seal(e, Fv(t), n);
+		if (!this.encryption) throw new c("e2ee_no_key");
+		let r = await this.encryption.connectors.seal(e, ((e) => `recording file key ${e}`)(t), n);
 		await this.need().request("record.key", {
 			connector: e,
 			recording: t,
-			sealed: C(r)
+			sealed: x(r)
 		}), this.recordingKey = {
 			id: t,
 			fileKey: new Uint8Array(n)
@@ -10981,52 +10881,80 @@ var Qy = {
 		this.signaling?.drop();
 	}
 	need() {
-		if (!this.signaling) throw new l("session_gone");
+		if (!this.signaling) throw new c("session_gone");
 		return this.signaling;
 	}
 	joined(e, t, n, r) {
 		if (this.signaling !== e) return;
-		let i = t.encryption;
-		if (Fp(i ? Lp(i) : "", this.store.get().encryption.pin)) throw new l("e2ee_downgrade");
-		D("joined", t.participant), this.views = new Xy((t) => e.request("view", { views: t })), this.subscriptions = new By(e, this.views, () => this.signaling === e ? this.selectTracks() : null), this.inVain++;
-		let a = new Ry({
+		if (e3(n3(t.encryption), this.store.get().encryption.pin)) throw new c("e2ee_downgrade");
+		k("joined", t.participant), this.views = new Tw((t) => e.request("view", { views: t })), this.subscriptions = new _w(e, this.views, () => this.signaling === e ? this.selectTracks() : null), this.inVain++;
+		let i = new hw({
 			restart: () => (e.checkPath(), e.request("restart", {})),
 			rejoin: () => {
-				this.signaling === e && (this.inVain < nb ? this.rejoin(0) : this.over("failed", "media"));
+				this.signaling === e && (this.inVain < iT ? this.rejoin(0) : this.over("failed", "media"));
 			},
 			media: (e) => {
-				e === "connected" && ["new", "connecting"].includes(c.pc.connectionState) || (e === "connected" && (this.inVain = 0), this.store.dispatch({
+				e === "connected" && ["new", "connecting"].includes(s.pc.connectionState) || (e === "connected" && (this.inVain = 0), this.store.dispatch({
 					type: "media",
 					media: e
 				}));
 			}
 		});
-		this.encryption = r && i ? this.encrypt(e, r, t) : null;
-		let o = this.encryption ? null : new Tp(this.sendConsent, (t, n) => e.request(t, n)), s = (e) => !o || o.maySend ? e : null, c = new Ny(t.iceServers, {
+		this.encryption = r ? this.encrypt(e, r, t) : null;
+		let a = this.encryption ? null : new _4(this.sendConsent, (t, n) => e.request(t, n)), o = (e) => !a || a.maySend ? e : null, s = new uw(t.iceServers, {
 			frames: this.encryption?.frames,
-			trackFor: (e) => s(this.publishing.trackFor(e)),
+			trackFor: (e) => o(this.publishing.trackFor(e)),
 			modeFor: (e) => this.publishing.modeFor(e),
-			changed: () => this.receiversChanged(c),
-			iceState: (e) => this.peerNow === c && a.ice(e),
-			serverMoved: () => e.probe(cb),
-			failed: () => a.server("failed")
+			changed: () => this.receiversChanged(s),
+			iceState: (e) => this.peerNow === s && i.ice(e),
+			serverMoved: () => e.probe(uT),
+			failed: () => i.server("failed")
 		});
-		this.recovery = a;
-		let u = this.packets = new yy();
-		u.watch(c.pc, () => e.checkPath(() => u.hasReturned(c.pc))), this.peerNow = c, this.plain = o, this.stopReporting = Pv(this.store, (t, n) => e.request(t, n)), this.spellings = [.../* @__PURE__ */ new Set([
+		this.recovery = i;
+		let u = this.packets = new TC();
+		u.watch(s.pc, () => e.checkPath(() => u.hasReturned(s.pc))), this.peerNow = s, this.plain = a, this.stopReporting = (
+		// src/lib/e2ee/withholding.ts
+		function(e, t) {
+			let n = !1, r, i = () => {
+				let a = e.get().consent.pending.length > 0;
+				a !== n && (n = a, t("withhold", { withheld: a }).catch((e) => {
+					let { code: t, retryAfterMs: a } = l(e);
+					k("withhold refused", t), t === "rate_limited" && (n = null, clearTimeout(r), r = setTimeout(i, a || 1e3));
+				}));
+			}, a = e.subscribe(i);
+			return () => {
+				a(), clearTimeout(r);
+			};
+		})(this.store, (t, n) => e.request(t, n)), this.spellings = [.../* @__PURE__ */ new Set([
 			...this.spellings.includes(t.room) ? this.spellings : [],
 			this.store.get().room,
 			t.room
 		])], this.keepPass(t.pass);
-		let d = this.store.get(), f = Wy(t.room), p = this.resumedRecording = f.sponsors && t.recording.active;
-		this.recordingKey = p ? f.recordingKey : null, t.roster.some((e) => e.role === "host" && e.id !== t.participant) || this.encryption?.chatKeys.restore(f.chatKeys, i?.epoch ?? 0), (f.recorded || d.screen === "meeting" && d.recording.active) && !t.recording?.active && this.hooks.recordingOver("interrupted", !1), this.store.dispatch({
+		let d = this.store.get(), f = function(e) {
+			let t = `vacancy.${e}`, [n, r = "", i, a, o, s = ""] = gy(t).split(" ");
+			_y(t, "");
+			let c = Date.now() < Number(n);
+			return {
+				chatKeys: S(c ? r : ""),
+				recorded: i === "true",
+				sponsors: c && a === "true",
+				recordingKey: c && o ? {
+					id: o,
+					fileKey: S(s)
+				} : null
+			};
+		}(t.room), p = this.resumedRecording = f.sponsors && t.recording.active;
+		this.recordingKey = p ? f.recordingKey : null, t.roster.some((e) => e.role === "host" && e.id !== t.participant) || this.encryption?.chatKeys.restore(f.chatKeys, t.encryption.epoch), (f.recorded || d.screen === "meeting" && d.recording.active) && !t.recording?.active && this.hooks.recordingOver("interrupted", !1), this.store.dispatch({
 			type: "joined",
 			reply: t
-		}), this.encryption && i ? this.encryption.start(i) : this.store.dispatch({
+		}), this.encryption ? this.encryption.start(t.encryption) : this.store.dispatch({
 			type: "encryption",
-			update: qp(i)
-		}), o?.start(i ? "client" : "policy", (e) => c.setTrack(e, s(this.publishing.trackFor(e)))), this.publishing.attach({
-			setTrack: (e, t) => c.setTrack(e, s(t)),
+			update: { set: {
+				mode: "unsupported",
+				policy: t.encryption.policy
+			} }
+		}), a?.start((e) => s.setTrack(e, o(this.publishing.trackFor(e)))), this.publishing.attach({
+			setTrack: (e, t) => s.setTrack(e, o(t)),
 			mute: (t, n) => e.request("mute", {
 				track: t,
 				muted: n
@@ -11043,15 +10971,15 @@ var Qy = {
 	}
 	keepForReturn() {
 		let { room: e, me: t, people: n, recording: r, encryption: i } = this.store.get();
-		this.peerNow && !n.some((e) => e.id !== t && Sm(e)) && Uy(e, {
+		this.peerNow && !n.some((e) => e.id !== t && u6(e)) && bw(e, {
 			chatKeys: this.encryption?.chatKeys.serialize() ?? /* @__PURE__ */ new Uint8Array(),
 			recorded: r.active,
 			recordingKey: this.recordingKey,
-			sponsors: r.active && (this.resumedRecording || i.members.some((e) => Bp(e) && e.connector?.admittedBy === t))
+			sponsors: r.active && (this.resumedRecording || i.members.some((e) => a3(e) && e.connector?.admittedBy === t))
 		});
 	}
 	encrypt(e, t, n) {
-		return new Mv(t, this.store, n, {
+		return new mS(t, this.store, n, {
 			request: (t, n) => e.request(t, n),
 			identity: this.entry.identity,
 			sendConsent: this.sendConsent,
@@ -11059,11 +10987,11 @@ var Qy = {
 			entered: this.entry.observeEpochs?.(),
 			unencryptable: (e) => this.publishing.stopUnencryptable(e),
 			failed: (t) => {
-				D("e2ee session failed", t), this.signaling === e && this.rejoin(1e3);
+				k("e2ee session failed", t), this.signaling === e && this.rejoin(1e3);
 			},
 			workerFailed: (t) => {
-				if (D("frame worker failed", t), this.signaling === e) {
-					this.inVain < nb ? this.rejoin(1e3) : this.over("failed", "e2ee_worker");
+				if (k("frame worker failed", t), this.signaling === e) {
+					this.inVain < iT ? this.rejoin(1e3) : this.over("failed", "e2ee_worker");
 					for (let e of [
 						"microphone",
 						"camera",
@@ -11085,23 +11013,23 @@ var Qy = {
 				this.counts.offers++, this.answer(e);
 				return;
 			case "media":
-				D("media", e.state), this.recovery?.server(e.state);
+				k("media", e.state), this.recovery?.server(e.state);
 				return;
 			case "slots":
 				this.playSound();
 				return;
 			case "demand":
-				D("demand", `${e.track} ${e.layers}`), this.peerNow?.demand(e.track, e.layers);
+				k("demand", `${e.track} ${e.layers}`), this.peerNow?.demand(e.track, e.layers);
 				return;
 			case "joined":
-				Sm(e.participant) && !e.resumed && this.hooks.came(e.participant.name);
+				u6(e.participant) && !e.resumed && this.hooks.came(e.participant.name);
 				break;
 			case "updated":
 				e.participant.hand && e.participant.id !== t.me && !t.people.find((t) => t.id === e.participant.id)?.hand && this.hooks.raised(e.participant.name);
 				break;
 			case "left": {
 				let n = t.people.find((t) => t.id === e.participant);
-				n && Sm(n) && e.reason !== "moved" && !e.resuming && this.hooks.went(n.name, e.reason === "removed"), this.playSound();
+				n && u6(n) && e.reason !== "moved" && !e.resuming && this.hooks.went(n.name, e.reason === "removed"), this.playSound();
 				break;
 			}
 			case "trackMuted":
@@ -11115,11 +11043,11 @@ var Qy = {
 				setTimeout(() => this.store.dispatch({
 					type: "reactionGone",
 					id: e
-				}), eb);
+				}), nT);
 				return;
 			}
 			case "moved":
-				D("moved", e.room), this.subscriptions?.forgetTracks(), this.signaling && this.readHistory(this.signaling), this.playSound();
+				k("moved", e.room), this.subscriptions?.forgetTracks(), this.signaling && this.readHistory(this.signaling), this.playSound();
 				break;
 			case "role":
 				this.keepPass(e.pass), this.signaling?.probe(), e.role === t.role ? this.hooks.linksReset?.() : this.hooks.role(e.role);
@@ -11143,10 +11071,10 @@ var Qy = {
 		this.subscribe();
 	}
 	readHistory(e) {
-		Mf(this.store.get(), "readChat") && this.ask("history", {}).then(({ lines: t }) => this.signaling === e && this.store.dispatch({
+		s2(this.store.get(), "readChat") && this.ask("history", {}).then(({ lines: t }) => this.signaling === e && this.store.dispatch({
 			type: "history",
 			lines: t
-		}), (e) => D("no history", u(e).code));
+		}), (e) => k("no history", l(e).code));
 	}
 	stopped(e) {
 		let t = this.publishing.mutedByOther(e);
@@ -11155,34 +11083,40 @@ var Qy = {
 	async answer(e) {
 		let { peerNow: t, signaling: n } = this;
 		if (t && n) {
-			D("offer", e.number);
+			k("offer", e.number);
 			try {
 				let r = await t.answer(e);
 				if (this.peerNow !== t) return;
 				await n.request("answer", {
 					number: e.number,
 					sdp: r
-				}), D("answered", e.number);
+				}), k("answered", e.number);
 			} catch (e) {
 				if (this.peerNow !== t) return;
-				let n = u(e);
-				D("answer failed", `${n.code} ${n.message}`), n.code !== "stale_offer" && this.rejoin(1e3);
+				let n = l(e);
+				k("answer failed", `${n.code} ${n.message}`), n.code !== "stale_offer" && this.rejoin(1e3);
 			}
 		}
 	}
 	show() {
-		this.views?.show(Yy(this.store.get(), this.sizes));
+		this.views?.show(function(e, t) {
+			let n = /* @__PURE__ */ new Map();
+			for (let r of e.people) if (r.id !== e.me) for (let e of r.tracks) e.kind === "video" && n.set(e.id, t.get(e.source === "screen" ? `${r.id}/screen` : r.id) ?? xw);
+			return n;
+		}(this.store.get(), this.sizes));
 	}
 	subscribe() {
 		this.show(), queueMicrotask(() => this.subscriptions?.update());
 	}
 	selectTracks() {
 		if (this.encryption?.started === !1) return null;
-		let e = this.store.get(), t = wm(e);
+		let e = this.store.get(), t = function(e) {
+			return s2(e, "subscribe") ? e.people.filter((t) => t.id !== e.me).flatMap((e) => e.tracks.map((e) => e.id)) : [];
+		}(e);
 		return {
 			present: t,
 			wanted: this.entry.selectTracks?.(e) ?? t,
-			wantsAll: Mf(e, "subscribe") && (this.entry.wantsAllTracks?.() ?? !0)
+			wantsAll: s2(e, "subscribe") && (this.entry.wantsAllTracks?.() ?? !0)
 		};
 	}
 	receiversChanged(e) {
@@ -11201,18 +11135,18 @@ var Qy = {
 			this.resumeGrace = setTimeout(() => this.store.dispatch({
 				type: "link",
 				link: "resuming"
-			}), sb);
+			}), lT);
 			return;
 		}
 		this.counts.resumes++;
 		let { packets: t, recovery: n } = this;
-		setTimeout(() => n?.suspectPath(() => !!t?.hasStopped), lb), this.store.get().link === "resuming" && (this.store.dispatch({
+		setTimeout(() => n?.suspectPath(() => !!t?.hasStopped), dT), this.store.get().link === "resuming" && (this.store.dispatch({
 			type: "link",
 			link: "open"
 		}), this.hooks.back());
 	}
 	lost(e) {
-		switch (D("session lost", e), e) {
+		switch (k("session lost", e), e) {
 			case "expired":
 				this.rejoin(0);
 				break;
@@ -11234,8 +11168,8 @@ var Qy = {
 			type: "media",
 			media: "connecting"
 		});
-		let o = Date.now() + tb;
-		await ub(e);
+		let o = Date.now() + rT;
+		await fT(e);
 		for (let e = 0;; e++) {
 			if (t !== this.stay) return;
 			try {
@@ -11243,15 +11177,15 @@ var Qy = {
 				return;
 			} catch (n) {
 				if (t !== this.stay) return;
-				let r = u(n);
-				if (D("rejoin failed", r.code), r.code === "room_closed" || r.code === "meeting_ended") return this.over("ended");
+				let r = l(n);
+				if (k("rejoin failed", r.code), r.code === "room_closed" || r.code === "meeting_ended") return this.over("ended");
 				if (r.code === "removed") return this.removed("removed", r.detail);
 				if (r.detail === "replaced") return this.over("replaced");
-				if (rb.has(r.code) || r.problem === "application_token" || Date.now() > o) return this.over("failed", r.problem);
-				pb(r) && this.store.dispatch({
+				if (aT.has(r.code) || r.problem === "application_token" || Date.now() > o) return this.over("failed", r.problem);
+				hT(r) && this.store.dispatch({
 					type: "link",
 					link: "rejoining"
-				}), fb(r) && this.store.get().link !== "closing" ? await this.countDown(r) : await ub(Math.max(r.retryAfterMs, cy(e, Math.random)));
+				}), mT(r) && this.store.get().link !== "closing" ? await this.countDown(r) : await fT(Math.max(r.retryAfterMs, mC(e, Math.random)));
 			}
 		}
 	}
@@ -11274,12 +11208,14 @@ var Qy = {
 			seconds: 0
 		}), this.lobby?.leave(), this.lobby = null, this.recovery?.stop(), this.recovery = null, this.views?.close(), this.views = null, this.stopReporting(), this.publishing.detach(), this.peerNow?.close(), this.peerNow = null, this.encryption?.close(), this.encryption = this.plain = null, this.signaling = null, this.sinks.sync(/* @__PURE__ */ new Map());
 	}
-}, hb = {
+}, 
+// src/lib/meeting/scalability.ts
+_T = {
 	vp9: ["L3T3_KEY", "L1T3"],
 	av1: ["L3T3_KEY", "L1T3"]
 };
-async function gb(e, t) {
-	for (let n of (t && hb[e]) ?? []) {
+async function vT(e, t) {
+	for (let n of (t && _T[e]) ?? []) {
 		let r = {
 			contentType: `video/${e.toUpperCase()}`,
 			width: 1280,
@@ -11299,49 +11235,19 @@ async function gb(e, t) {
 	}
 	return "";
 }
-// src/lib/pageevents.ts
-function _b(e) {
-	for (let t of [
-		"click",
-		"touchend",
-		"keydown"
-	]) globalThis.addEventListener?.(t, e, { capture: !0 });
-}
-function vb(e, t) {
+function yT(e, t) {
 	globalThis.document?.addEventListener("visibilitychange", () => document.hidden || e(), { signal: t });
 }
 // src/lib/delivery.ts
-var yb = 5e3;
-function bb(e) {
+var bT = 5e3;
+function xT(e) {
 	return new Promise((t, n) => {
-		let r = setTimeout(() => n(new l("timeout", "the queued messages were not delivered within 5 seconds")), yb);
+		let r = setTimeout(() => n(new c("timeout", "the queued messages were not delivered within 5 seconds")), bT);
 		e.finally(() => clearTimeout(r)).then(t, n);
 	});
 }
-// src/lib/store.ts
-function xb(e, t) {
-	let n = e, r = e, i = !1, a = /* @__PURE__ */ new Set(), o = () => {
-		if (i = !1, n !== r) {
-			r = n;
-			for (let e of [...a]) try {
-				e(n);
-			} catch (e) {
-				reportError(e);
-			}
-		}
-	};
-	return {
-		get: () => n,
-		dispatch(e) {
-			n = t(n, e), i || n === r || (i = !0, queueMicrotask(o));
-		},
-		subscribe(e) {
-			return a.add(e), () => a.delete(e);
-		}
-	};
-}
 // src/lib/meeting/picture.ts
-var Sb = class {
+var ST = class {
 	video;
 	live;
 	shown = "";
@@ -11350,17 +11256,17 @@ var Sb = class {
 	}
 	show(e, t) {
 		let n = e && t ? `${e} ${t.id}` : "";
-		if (n === this.shown || (this.shown = n, this.live(!1), Cb(this.video, null), !n)) return;
-		Cb(this.video, t);
+		if (n === this.shown || (this.shown = n, this.live(!1), CT(this.video, null), !n)) return;
+		CT(this.video, t);
 		let r = () => this.shown === n && this.live(!0);
 		"requestVideoFrameCallback" in this.video ? this.video.requestVideoFrameCallback(r) : this.video.addEventListener("playing", r, { once: !0 });
 	}
 };
-function Cb(e, t) {
+function CT(e, t) {
 	(e.srcObject instanceof MediaStream ? e.srcObject.getVideoTracks()[0] ?? null : null) !== t && (e.srcObject = t ? new MediaStream([t]) : null, t && e.play().catch(() => void 0));
 }
 // src/lib/meeting/sizes.ts
-var wb = class {
+var wT = class {
 	changed;
 	tiles = /* @__PURE__ */ new Map();
 	keys = /* @__PURE__ */ new Map();
@@ -11438,7 +11344,7 @@ var wb = class {
 	tell() {
 		let e = /* @__PURE__ */ new Map();
 		for (let [t, n] of this.tiles) {
-			let { video: r, inside: i, pinned: a } = n, { width: o, height: s } = Tb(n), c = document.pictureInPictureElement === r || i && !this.covered && document.visibilityState === "visible", l = this.other.key === t ? this.other : {
+			let { video: r, inside: i, pinned: a } = n, { width: o, height: s } = TT(n), c = document.pictureInPictureElement === r || i && !this.covered && document.visibilityState === "visible", l = this.other.key === t ? this.other : {
 				width: 0,
 				height: 0
 			};
@@ -11451,7 +11357,7 @@ var wb = class {
 		this.changed(e);
 	}
 };
-function Tb({ video: e, width: t, height: n }) {
+function TT({ video: e, width: t, height: n }) {
 	let { videoWidth: r, videoHeight: i } = e;
 	return !r || !i || getComputedStyle(e).objectFit !== "cover" ? {
 		width: t,
@@ -11462,25 +11368,21 @@ function Tb({ video: e, width: t, height: n }) {
 	};
 }
 // src/lib/meeting/wake.ts
-var Eb = {
+var ET = {
 	meeting: !1,
 	call: !1
-}, Db = !1, Ob = null, kb = !1;
-function Ab(e, t = "meeting") {
-	Eb[t] !== e && (Eb[t] = e, Db = Eb.meeting || Eb.call, jb());
+}, eE = !1, tE = null, nE = !1;
+function rE(e, t = "meeting") {
+	ET[t] !== e && (ET[t] = e, eE = ET.meeting || ET.call, iE());
 }
-async function jb() {
-	kb || (Db ? Ob || document.hidden || !("wakeLock" in navigator) || (kb = !0, Ob = await navigator.wakeLock.request("screen").catch(() => null), kb = !1, Ob?.addEventListener("release", () => {
-		Ob = null;
-	}), Db || await jb()) : (await Ob?.release().catch(() => void 0), Ob = null));
+async function iE() {
+	nE || (eE ? tE || document.hidden || !("wakeLock" in navigator) || (nE = !0, tE = await navigator.wakeLock.request("screen").catch(() => null), nE = !1, tE?.addEventListener("release", () => {
+		tE = null;
+	}), eE || await iE()) : (await tE?.release().catch(() => void 0), tE = null));
 }
-globalThis.document?.addEventListener("visibilitychange", () => void jb());
+globalThis.document?.addEventListener("visibilitychange", () => void iE());
 // src/lib/captions/passages.ts
-var Mb = 330;
-function Nb(e) {
-	return (gp(e).replace(/\s+/g, " ").trim().match(/.{1,200}$|.{100,199}[ \u3001\u3002]|.{200}/gu) ?? []).map((e) => e.trim());
-}
-var Pb = class {
+var aE = 330, oE = class {
 	send;
 	utterance = crypto.randomUUID();
 	pieces = [];
@@ -11491,7 +11393,9 @@ var Pb = class {
 		this.send = e;
 	}
 	write(e, t) {
-		this.pieces = Nb(e), this.startTimes = this.pieces.map((e, t) => this.startTimes[t] ?? performance.now()), t ? this.finish() : this.throttle === void 0 && this.sendInterim();
+		this.pieces = function(e) {
+			return (l4(e).replace(/\s+/g, " ").trim().match(/.{1,200}$|.{100,199}[ \u3001\u3002]|.{200}/gu) ?? []).map((e) => e.trim());
+		}(e), this.startTimes = this.pieces.map((e, t) => this.startTimes[t] ?? performance.now()), t ? this.finish() : this.throttle === void 0 && this.sendInterim();
 	}
 	finish() {
 		clearTimeout(this.throttle), this.pieces.forEach((e, t) => this.sendPiece(t, !0)), this.throttle = void 0, this.utterance = crypto.randomUUID(), [this.pieces, this.startTimes, this.sent] = [
@@ -11503,7 +11407,7 @@ var Pb = class {
 	sendInterim() {
 		let e = [...this.pieces.keys()].slice(-2).filter((e) => this.pieces[e] !== this.sent[e]);
 		for (let t of e) this.sendPiece(t, !1);
-		this.sent = this.pieces, this.throttle = e.length > 0 ? setTimeout(() => this.sendInterim(), Mb) : void 0;
+		this.sent = this.pieces, this.throttle = e.length > 0 ? setTimeout(() => this.sendInterim(), aE) : void 0;
 	}
 	sendPiece(e, t) {
 		this.send({
@@ -11515,24 +11419,24 @@ var Pb = class {
 	}
 };
 // src/lib/captions/recognizer.ts
-function Fb() {
+function sE() {
 	let { SpeechRecognition: e } = globalThis;
 	return typeof e?.available == "function" && "processLocally" in e.prototype ? e : void 0;
 }
-async function Ib(e) {
-	return await Fb()?.available({
+async function cE(e) {
+	return await sE()?.available({
 		langs: [e],
 		processLocally: !0
 	}).catch(() => void 0) ?? "unavailable";
 }
-async function Lb(e) {
-	return await Fb()?.install({
+async function lE(e) {
+	return await sE()?.install({
 		langs: [e],
 		processLocally: !0
 	}).catch(() => !1) ?? !1;
 }
-function Rb(e, t, n, r) {
-	let i = Fb();
+function uE(e, t, n, r) {
+	let i = sE();
 	if (!i || n.aborted) return Promise.resolve("aborted");
 	let a = Object.assign(new i(), {
 		lang: t,
@@ -11557,16 +11461,16 @@ function Rb(e, t, n, r) {
 	});
 }
 // src/lib/captions/owncaptions.ts
-var zb = 500, Bb = 3, Vb = 20, Hb = 6e4, Ub = /* @__PURE__ */ new Set([
+var dE = 500, fE = 3, pE = 20, mE = 6e4, hE = /* @__PURE__ */ new Set([
 	"rate_limited",
 	"unavailable",
 	"session_gone",
 	"e2ee_no_key"
-]), Wb = (e) => new Promise((t) => setTimeout(t, e)), Gb = ({ screen: e, link: t }) => e === "meeting" && (t === "open" || t === "resuming");
-function Kb({ own: e, consent: t, encryption: n, recording: r, people: i }) {
+]), gE = (e) => new Promise((t) => setTimeout(t, e)), _E = ({ screen: e, link: t }) => e === "meeting" && (t === "open" || t === "resuming");
+function vE({ own: e, consent: t, encryption: n, recording: r, people: i }) {
 	return e.microphone.on && t.pending.length === 0 && !n.paused && n.mode !== "starting" && (r.active || i.some((e) => e.readsCaptions));
 }
-var qb = class {
+var yE = class {
 	context;
 	language;
 	onFailure;
@@ -11578,8 +11482,8 @@ var qb = class {
 	};
 	current = null;
 	constructor(e, t, n) {
-		this.context = e, this.language = t, this.onFailure = n, Ib(t).then((t) => {
-			t !== "available" && this.fail(new l("speech_unavailable")), this.isStopped || (this.unsubscribe = e.store.subscribe(() => this.update()), this.update());
+		this.context = e, this.language = t, this.onFailure = n, cE(t).then((t) => {
+			t !== "available" && this.fail(new c("speech_unavailable")), this.isStopped || (this.unsubscribe = e.store.subscribe(() => this.update()), this.update());
 		});
 	}
 	stop() {
@@ -11591,8 +11495,8 @@ var qb = class {
 	update() {
 		if (this.isStopped) return;
 		let e = this.context.store.get(), t = `${e.me} ${e.role}`;
-		Gb(e) && t !== this.announcement.sender && this.announce(t);
-		let n = Gb(e) && this.announcement.isAccepted && Kb(e) ? this.context.publishing.trackFor("microphone") : null, r = `${e.me} ${e.breakout} ${e.recording.active}`;
+		_E(e) && t !== this.announcement.sender && this.announce(t);
+		let n = _E(e) && this.announcement.isAccepted && vE(e) ? this.context.publishing.trackFor("microphone") : null, r = `${e.me} ${e.breakout} ${e.recording.active}`;
 		(this.current?.track !== n || this.current.scope !== r) && (this.current?.stop(), this.current = n && {
 			track: n,
 			scope: r,
@@ -11607,21 +11511,21 @@ var qb = class {
 		try {
 			await this.repeatRequest(() => this.announcement === t, () => this.context.room.ask("captions.own", { language: this.language })), t.isAccepted = !0, this.update();
 		} catch (e) {
-			this.announcement === t && Gb(this.context.store.get()) && this.fail(u(e));
+			this.announcement === t && _E(this.context.store.get()) && this.fail(l(e));
 		}
 	}
 	startRecognition(e, t) {
-		let n = new AbortController(), r = new Pb((e) => this.sendCaption(e, t));
+		let n = new AbortController(), r = new oE((e) => this.sendCaption(e, t));
 		return this.keepRecognizing(e, r, n.signal), () => {
 			n.abort(), r.finish();
 		};
 	}
 	async keepRecognizing(e, t, n) {
 		for (let r = 0; !n.aborted;) {
-			let i = Wb(zb << r), a = await Rb(e, this.language, n, (e, n) => {
+			let i = gE(dE << r), a = await uE(e, this.language, n, (e, n) => {
 				r = 0, t.write(e, n);
 			});
-			if (t.finish(), r = a ? r + 1 : 0, r === Bb) return this.fail(new l("speech_failed", a));
+			if (t.finish(), (r = a ? r + 1 : 0) === fE) return this.fail(new c("speech_failed", a));
 			await i;
 		}
 	}
@@ -11629,9 +11533,9 @@ var qb = class {
 		let { store: n, room: r } = this.context, i = performance.now(), a = 0;
 		this.repeatRequest(() => {
 			let r = n.get();
-			return r.screen === "meeting" && r.room === t.room && r.breakout === t.breakout && (e.final ? performance.now() - i < Hb : a++ === 0);
+			return r.screen === "meeting" && r.room === t.room && r.breakout === t.breakout && (e.final ? performance.now() - i < mE : a++ === 0);
 		}, async () => {
-			if (!this.announcement.isAccepted) throw new l("unavailable");
+			if (!this.announcement.isAccepted) throw new c("unavailable");
 			let t = e.ageMs + Math.round(performance.now() - i);
 			await r.ask("caption", {
 				...e,
@@ -11640,7 +11544,7 @@ var qb = class {
 				language: this.language
 			});
 		}).catch((e) => {
-			D("caption dropped", u(e).code), u(e).code === "forbidden" && this.fail(u(e));
+			k("caption dropped", l(e).code), l(e).code === "forbidden" && this.fail(l(e));
 		});
 	}
 	async repeatRequest(e, t) {
@@ -11648,12 +11552,14 @@ var qb = class {
 			await t();
 			return;
 		} catch (e) {
-			let { code: t, retryAfterMs: r } = u(e);
-			if (n === Vb || !Ub.has(t)) throw e;
-			await Wb(Math.max(r, n * 1e3));
+			let { code: t, retryAfterMs: r } = l(e);
+			if (n === pE || !hE.has(t)) throw e;
+			await gE(Math.max(r, n * 1e3));
 		}
 	}
-}, Jb = class {
+}, 
+// sdk/src/captions.ts
+bE = class {
 	context;
 	own = null;
 	stops = 0;
@@ -11669,57 +11575,59 @@ var qb = class {
 	async start(e, t = (e) => reportError(e)) {
 		this.stop();
 		let { stops: n } = this;
-		if (await Ib(e) !== "available" && !await Lb(e)) throw new l("speech_unavailable");
-		n === this.stops && (this.own = new qb(this.context, e, t));
+		if (await cE(e) !== "available" && !await lE(e)) throw new c("speech_unavailable");
+		n === this.stops && (this.own = new yE(this.context, e, t));
 	}
 	stop() {
 		this.stops++, this.own?.stop(), this.own = null;
 	}
-}, Yb = "the client waits for consent, because the meeting is not end-to-end encrypted or has an uncertified connector; handle the event consent and call agree, or join with plaintext: true", Xb = "this page cannot encrypt end to end; use a current browser, allow worker-src blob: in the content security policy, or join with plaintext: true", Zb = "this page cannot encrypt end to end, so it waits until a host admits it without encryption; handle the event lobby to tell the user";
-function Qb(e) {
-	throw e instanceof l && e.code === "e2ee_consent" ? new l(e.code, Yb) : e;
+}, 
+// sdk/src/consent.ts
+xE = "the client waits for consent, because the meeting is not end-to-end encrypted or has an uncertified connector; handle the event consent and call agree, or join with plaintext: true", SE = "this page cannot encrypt end to end; use a current browser, allow worker-src blob: in the content security policy, or join with plaintext: true", CE = "this page cannot encrypt end to end, so it waits until a host admits it without encryption; handle the event lobby to tell the user";
+function wE(e) {
+	throw e instanceof c && e.code === "e2ee_consent" ? new c(e.code, xE) : e;
 }
 // sdk/src/datacipher.ts
-var $b = "sotto data 1", ex = "routed/", tx = 6e4, nx = 3e4, rx = 12, ix = 64, ax = new TextDecoder("utf-8", {
+var TE = "sotto data 1", EE = "routed/", eD = 6e4, tD = 3e4, nD = 12, rD = 64, iD = new TextDecoder("utf-8", {
 	fatal: !0,
 	ignoreBOM: !0
-}), ox = ({ mls: e, members: t }, n) => e.leaves.find(({ index: e }) => t.get(e)?.participant === n);
-function sx({ mls: e }, { label: t, sender: n }, r) {
-	return y(v($b), e.authenticator, x(v(t)), x(v(n)), r);
+}), aD = ({ mls: e, members: t }, n) => e.leaves.find(({ index: e }) => t.get(e)?.participant === n);
+function oD({ mls: e }, { label: t, sender: n }, r) {
+	return _(g(TE), e.authenticator, y(g(t)), y(g(n)), r);
 }
-async function cx(e) {
-	let t = e ? (await te(v(e))).slice(0, 4) : /* @__PURE__ */ new Uint8Array(4);
+async function sD(e) {
+	let t = e ? (await w(g(e))).slice(0, 4) : /* @__PURE__ */ new Uint8Array(4);
 	return e && (t[0] |= 128), t;
 }
-async function lx(e, t, n) {
-	let r = n.take(rx), i = new Uint8Array(await crypto.subtle.decrypt({
+async function cD(e, t, n) {
+	let r = n.take(nD), i = new Uint8Array(await crypto.subtle.decrypt({
 		name: "AES-GCM",
 		iv: r
-	}, e.key, n.take(n.left))), [a, o] = [i.subarray(0, ix), i.subarray(ix)];
-	if (!await Su(new Uint8Array(ox(e, t.sender)?.signatureKey ?? []), sx(e, t, o), a)) throw Error("invalid signature");
+	}, e.key, n.take(n.left))), [a, o] = [i.subarray(0, rD), i.subarray(rD)];
+	if (!await c1(new Uint8Array(aD(e, t.sender)?.signatureKey ?? []), oD(e, t, o), a)) throw Error("invalid signature");
 	let s = new E(o), [c, l, u] = [
 		s.integer(6),
 		s.bytes16(),
 		s.bytes16()
 	];
 	if (l.length > 128 || s.left > 6e4) throw Error("too large");
-	if (t.label.startsWith("routed/", t.label.indexOf("/") + 1) && (await cx(ax.decode(u))).some((e, t) => e !== r[t])) throw Error("wrong route");
+	if (t.label.startsWith("routed/", t.label.indexOf("/") + 1) && (await sD(iD.decode(u))).some((e, t) => e !== r[t])) throw Error("wrong route");
 	return {
 		sequence: c,
-		topic: ax.decode(l),
-		to: ax.decode(u),
+		topic: iD.decode(l),
+		to: iD.decode(u),
 		payload: s.take(s.left)
 	};
 }
-var ux = class {
+var lD = class {
 	epochs = /* @__PURE__ */ new Map();
 	newest = 0;
 	sequence = 0;
 	async enter(e, t) {
-		let n = await e.mls.exportSecret("sotto application 1", v($b), 32), r = await crypto.subtle.importKey("raw", n, "AES-GCM", !1, ["encrypt", "decrypt"]);
+		let n = await e.mls.exportSecret("sotto application 1", g(TE), 32), r = await crypto.subtle.importKey("raw", n, "AES-GCM", !1, ["encrypt", "decrypt"]);
 		n.fill(0);
 		let i = this.newest;
-		setTimeout(() => this.epochs.delete(i), nx), this.epochs.set(e.number, {
+		setTimeout(() => this.epochs.delete(i), tD), this.epochs.set(e.number, {
 			...e,
 			key: r,
 			alarm: t,
@@ -11734,44 +11642,46 @@ var ux = class {
 	}
 	async seal(e, t, { topic: n, to: r, payload: i }) {
 		let a = this.epochs.get(e);
-		if (!a) throw new l("e2ee_no_key");
-		if (r && !ox(a, r)) throw new l("not_found", "the recipient does not have the meeting's keys");
-		let o = b(++this.sequence, 6), s = y(o, x(v(n)), x(v(r)), i), c = await a.mls.sign(sx(a, t, s)), u = y(await cx(r), b(a.mls.ownLeaf, 2), o);
-		return y(b(e, 4), u, new Uint8Array(await crypto.subtle.encrypt({
+		if (!a) throw new c("e2ee_no_key");
+		if (r && !aD(a, r)) throw new c("not_found", "the recipient does not have the meeting's keys");
+		let o = v(++this.sequence, 6), s = _(o, y(g(n)), y(g(r)), i), l = await a.mls.sign(oD(a, t, s)), u = _(await sD(r), v(a.mls.ownLeaf, 2), o);
+		return _(v(e, 4), u, new Uint8Array(await crypto.subtle.encrypt({
 			name: "AES-GCM",
 			iv: u
-		}, a.key, y(c, s))));
+		}, a.key, _(l, s))));
 	}
 	async open(e, t) {
 		let n = new E(t), r = n.left >= 4 && this.epochs.get(n.integer(4));
 		if (!r) return null;
-		let i = `${e.sender}/${e.label}`, a = await lx(r, e, n).catch(() => null);
+		let i = `${e.sender}/${e.label}`, a = await cD(r, e, n).catch(() => null);
 		if (!a || a.sequence <= (r.received.get(i) ?? 0)) return r.alarm({
 			kind: a ? "replayed" : "message",
-			name: r.members.get(ox(r, e.sender)?.index ?? -1)?.name ?? ""
+			name: r.members.get(aD(r, e.sender)?.index ?? -1)?.name ?? ""
 		}), null;
 		let { sequence: o, ...s } = a;
 		return r.received.set(i, o), s;
 	}
-}, dx = 59e3, fx = 16, px = 16 << 20, mx = 6e4;
-async function* hx(e) {
+}, 
+// sdk/src/datastreams.ts
+uD = 59e3, dD = 16, fD = 16 << 20, pD = 6e4;
+async function* mD(e) {
 	let t = e.getReader();
 	try {
 		for (let e = await t.read(); !e.done; e = await t.read()) {
-			let t = typeof e.value == "string" ? v(e.value) : new Uint8Array(e.value);
-			for (let e = 0; e < t.length; e += dx) yield t.subarray(e, e + dx);
+			let t = typeof e.value == "string" ? g(e.value) : new Uint8Array(e.value);
+			for (let e = 0; e < t.length; e += uD) yield t.subarray(e, e + uD);
 		}
 	} finally {
 		t.cancel().catch(() => void 0);
 	}
 }
-var gx = class {
+var hD = class {
 	streams = /* @__PURE__ */ new Map();
 	open(e, t) {
-		let n = e + t, r = this.streams.has(n) || [...this.streams.values()].filter((t) => t.from === e).length >= fx;
+		let n = e + t, r = this.streams.has(n) || [...this.streams.values()].filter((t) => t.from === e).length >= dD;
 		return new ReadableStream({
 			start: (t) => {
-				r ? t.error(new l("interrupted", "the sender has too many open streams")) : this.streams.set(n, {
+				r ? t.error(new c("interrupted", "the sender has too many open streams")) : this.streams.set(n, {
 					from: e,
 					controller: t,
 					nextIndex: 0,
@@ -11779,7 +11689,7 @@ var gx = class {
 				});
 			},
 			cancel: () => this.remove(n)
-		}, new ByteLengthQueuingStrategy({ highWaterMark: px }));
+		}, new ByteLengthQueuingStrategy({ highWaterMark: fD }));
 	}
 	append(e, t, n, r) {
 		let i = e + t, a = this.streams.get(i);
@@ -11794,43 +11704,45 @@ var gx = class {
 		for (let [t, { from: n }] of this.streams) n === e && this.fail(t, "the sender has left");
 	}
 	startTimer(e) {
-		return setTimeout(() => this.fail(e, "the stream was idle for a minute"), mx);
+		return setTimeout(() => this.fail(e, "the stream was idle for a minute"), pD);
 	}
 	fail(e, t) {
-		this.streams.get(e)?.controller.error(new l("interrupted", t)), this.remove(e);
+		this.streams.get(e)?.controller.error(new c("interrupted", t)), this.remove(e);
 	}
 	remove(e) {
 		clearTimeout(this.streams.get(e)?.timer), this.streams.delete(e);
 	}
-}, _x = 8, vx = new TextDecoder("utf-8", { ignoreBOM: !0 }), yx = () => crypto.getRandomValues(new Uint8Array(_x));
-function bx(e) {
-	let t = v(e);
-	if (t.length === 0 || t.length > 128 || e.startsWith("sotto.")) throw new l("bad_request", "a topic has 1 to 128 bytes, and does not start with \"sotto.\"");
-	return x(t);
+}, 
+// sdk/src/data.ts
+gD = 8, _D = new TextDecoder("utf-8", { ignoreBOM: !0 }), vD = () => crypto.getRandomValues(new Uint8Array(gD));
+function yD(e) {
+	let t = g(e);
+	if (t.length === 0 || t.length > 128 || e.startsWith("sotto.")) throw new c("bad_request", "a topic has 1 to 128 bytes, and does not start with \"sotto.\"");
+	return y(t);
 }
-function xx(e, t) {
+function bD(e, t) {
 	if (typeof e != "string" && !(e instanceof Uint8Array)) throw TypeError("the payload must be a string or a Uint8Array");
-	let n = typeof e == "string" ? v(e) : new Uint8Array(e);
-	if (n.length > t) throw new l("too_large", `the payload exceeds ${t} bytes`);
+	let n = typeof e == "string" ? g(e) : new Uint8Array(e);
+	if (n.length > t) throw new c("too_large", `the payload exceeds ${t} bytes`);
 	return n;
 }
-function Sx(e, t) {
+function xD(e, t) {
 	let [n] = Object.keys(t);
 	if (n) throw TypeError(`unknown option ${n}`);
 	if (typeof e != "string") throw TypeError("option to: want one participant ID");
 }
-function Cx(e, t, n) {
+function SD(e, t, n) {
 	return e.set(t, n), () => {
 		e.get(t) === n && e.delete(t);
 	};
 }
-var wx = class {
+var CD = class {
 	channels;
 	listeners = /* @__PURE__ */ new Set();
 	requestHandlers = /* @__PURE__ */ new Map();
 	streamHandlers = /* @__PURE__ */ new Map();
 	pending = /* @__PURE__ */ new Map();
-	streams = new gx();
+	streams = new hD();
 	constructor(e) {
 		this.channels = e, e.endSender = (e) => this.streams.endSender(e), e.deliver = (t) => {
 			try {
@@ -11844,10 +11756,10 @@ var wx = class {
 		return this.channels.dropped;
 	}
 	async send(e, t, { to: n = "", lossy: r = !1, ...i } = {}) {
-		Sx(n, i), bx(e), await this.channels.send({
+		xD(n, i), yD(e), await this.channels.send({
 			topic: e,
 			to: n,
-			payload: xx(t, tx)
+			payload: bD(t, eD)
 		}, r);
 	}
 	flush() {
@@ -11861,12 +11773,12 @@ var wx = class {
 		return this.listeners.add(n), () => void this.listeners.delete(n);
 	}
 	async request(e, t, n = "", { timeoutMs: r = 15e3 } = {}) {
-		if (!e) throw new l("bad_request", "a request needs a recipient");
-		let i = yx(), a = y(i, bx(t), xx(n, dx)), o;
+		if (!e) throw new c("bad_request", "a request needs a recipient");
+		let i = vD(), a = _(i, yD(t), bD(n, uD)), o;
 		try {
 			return await new Promise((n, s) => {
-				o = setTimeout(() => s(new l("timeout", `no answer to ${t}`)), r), this.pending.set(e + ee(i), (e, r) => {
-					e === "not_found" ? s(new l(e, `the recipient has no handler for ${t}`)) : e ? s(new l("internal", `the recipient's handler for ${t} failed`)) : n(r);
+				o = setTimeout(() => s(new c("timeout", `no answer to ${t}`)), r), this.pending.set(e + C(i), (e, r) => {
+					e === "not_found" ? s(new c(e, `the recipient has no handler for ${t}`)) : e ? s(new c("internal", `the recipient's handler for ${t} failed`)) : n(r);
 				}), this.channels.send({
 					topic: "sotto.request",
 					to: e,
@@ -11874,31 +11786,31 @@ var wx = class {
 				}).catch(s);
 			});
 		} finally {
-			clearTimeout(o), this.pending.delete(e + ee(i));
+			clearTimeout(o), this.pending.delete(e + C(i));
 		}
 	}
 	onRequest(e, t) {
-		return Cx(this.requestHandlers, e, t);
+		return SD(this.requestHandlers, e, t);
 	}
 	async sendStream(e, t, { to: n = "", ...r } = {}) {
-		Sx(n, r);
-		let i = yx(), a = (e, ...t) => this.channels.send({
+		xD(n, r);
+		let i = vD(), a = (e, ...t) => this.channels.send({
 			topic: `sotto.${e}`,
 			to: n,
-			payload: y(i, ...t)
+			payload: _(i, ...t)
 		});
-		await a("stream", bx(e), xx(t instanceof File ? t.name : "", dx));
+		await a("stream", yD(e), bD(t instanceof File ? t.name : "", uD));
 		let { interruptions: o } = this.channels, s = 0;
 		try {
-			for await (let e of hx(t instanceof Blob ? t.stream() : t)) if (await a("chunk", b(s++, 4), e), this.channels.interruptions !== o) break;
-			if (this.channels.interruptions !== o) throw new l("interrupted", "a failover or a rejoin interrupted the stream");
+			for await (let e of mD(t instanceof Blob ? t.stream() : t)) if (await a("chunk", v(s++, 4), e), this.channels.interruptions !== o) break;
+			if (this.channels.interruptions !== o) throw new c("interrupted", "a failover or a rejoin interrupted the stream");
 		} catch (e) {
-			throw a("chunk", b(s + 1, 4)).catch(() => void 0), e;
+			throw a("chunk", v(s + 1, 4)).catch(() => void 0), e;
 		}
-		await a("chunk", b(s, 4));
+		await a("chunk", v(s, 4));
 	}
 	onStream(e, t) {
-		return Cx(this.streamHandlers, e, t);
+		return SD(this.streamHandlers, e, t);
 	}
 	dispatch(e) {
 		let { topic: t, from: n, payload: r } = e;
@@ -11906,13 +11818,13 @@ var wx = class {
 			for (let n of this.listeners) n.topic === t && queueMicrotask(() => n.listener(e));
 			return;
 		}
-		let i = new E(r), a = i.take(_x);
-		if (t === "sotto.chunk") return this.streams.append(n, ee(a), i.integer(4), i.take(i.left));
-		let [o, s] = [vx.decode(i.bytes16()), vx.decode(i.take(i.left))];
-		t === "sotto.response" && this.pending.get(n + ee(a))?.(o, s), t === "sotto.request" && this.answerRequest(n, a, o, s);
+		let i = new E(r), a = i.take(gD);
+		if (t === "sotto.chunk") return this.streams.append(n, C(a), i.integer(4), i.take(i.left));
+		let [o, s] = [_D.decode(i.bytes16()), _D.decode(i.take(i.left))];
+		t === "sotto.response" && this.pending.get(n + C(a))?.(o, s), t === "sotto.request" && this.answerRequest(n, a, o, s);
 		let c = t === "sotto.stream" && this.streamHandlers.get(o);
 		if (!c) return;
-		let l = this.streams.open(n, ee(a));
+		let l = this.streams.open(n, C(a));
 		queueMicrotask(() => c({
 			from: n,
 			name: s,
@@ -11922,26 +11834,28 @@ var wx = class {
 	async answerRequest(e, t, n, r) {
 		let i = this.requestHandlers.get(n), a = i ? "" : "not_found", o = /* @__PURE__ */ new Uint8Array();
 		try {
-			o = xx(await i?.(r, e) ?? "", dx);
+			o = bD(await i?.(r, e) ?? "", uD);
 		} catch (e) {
 			a = "internal", reportError(e);
 		}
 		await this.channels.send({
 			topic: "sotto.response",
 			to: e,
-			payload: y(t, x(v(a)), o)
+			payload: _(t, y(g(a)), o)
 		}).catch(() => void 0);
 	}
-}, Tx = {
+}, 
+// sdk/src/datachannels.ts
+wD = {
 	reliable: "sotto.reliable.1/",
 	lossy: "sotto.lossy.1/"
-}, Ex = 262144, Dx = 16 << 20, Ox = 15e3, kx = 1e4, Ax = 3e4, jx = 2e3, Mx = 20;
-function Nx(e) {
+}, TD = 262144, ED = 16 << 20, eO = 15e3, tO = 1e4, nO = 3e4, rO = 2e3, iO = 20;
+function aO(e) {
 	return new Promise((t) => {
-		setTimeout(t, Mx), e && (e.onbufferedamountlow = t);
+		setTimeout(t, iO), e && (e.onbufferedamountlow = t);
 	});
 }
-var Px = class {
+var oO = class {
 	deliver = () => {};
 	endSender = () => {};
 	dropped = 0;
@@ -11950,7 +11864,7 @@ var Px = class {
 	room;
 	isRequested;
 	isAllowed = !1;
-	sentAt = -Infinity;
+	sentAt = -1e400;
 	mayHaveLost = !1;
 	unsent = 0;
 	cipher = null;
@@ -11962,7 +11876,7 @@ var Px = class {
 		this.store = e, this.room = t, this.isRequested = n;
 	}
 	startSession() {
-		let e = this.cipher = new ux();
+		let e = this.cipher = new lD();
 		return (t, n) => e.enter(t, n);
 	}
 	handleAction(e) {
@@ -11970,39 +11884,39 @@ var Px = class {
 		else if (e.type === "over") this.cipher = null;
 		else if (e.type === "event" && e.event.type === "dataClosed" && this.isRequested) {
 			let { reason: t, label: n, restarted: r } = e.event, i = t === "moved" || t === "evicted";
-			i && this.interruptions++, (i || n === this.channels.get(Tx.reliable)?.label) && this.noteLoss(), i && !r && queueMicrotask(() => void this.room.rejoin(0));
+			i && this.interruptions++, (i || n === this.channels.get(wD.reliable)?.label) && this.noteLoss(), i && !r && queueMicrotask(() => void this.room.rejoin(0));
 			for (let e of this.channels.values()) e.label === n && e.close();
 		}
 	}
 	send(e, t = !1) {
-		let n = t ? Tx.lossy : Tx.reliable, r = performance.now() + Ox, i = t ? 0 : performance.now() + kx;
+		let n = t ? wD.lossy : wD.reliable, r = performance.now() + eO, i = t ? 0 : performance.now() + tO;
 		return t || this.unsent++, this.enqueue(n, async () => {
 			for (; !await this.trySend(n, e, performance.now() < i);) {
-				if (performance.now() > r) throw new l("network", "the data channel was not writable within 15 seconds");
-				await Nx(this.channels.get(n));
+				if (performance.now() > r) throw new c("network", "the data channel was not writable within 15 seconds");
+				await aO(this.channels.get(n));
 			}
 		}).finally(() => {
 			t || this.unsent--;
 		});
 	}
 	hasUndelivered() {
-		return this.unsent > 0 || (this.channels.get(Tx.reliable)?.bufferedAmount ?? 0) > 0 || performance.now() - this.sentAt < Ax;
+		return this.unsent > 0 || (this.channels.get(wD.reliable)?.bufferedAmount ?? 0) > 0 || performance.now() - this.sentAt < nO;
 	}
 	flush() {
-		return this.enqueue(Tx.reliable, async () => {
-			let e = this.channels.get(Tx.reliable), { peer: t } = this.room, n = e && this.sentAt > -Infinity ? await this.requestConfirmation(e) : "flushed";
+		return this.enqueue(wD.reliable, async () => {
+			let e = this.channels.get(wD.reliable), { peer: t } = this.room, n = e && this.sentAt > -1e400 ? await this.requestConfirmation(e) : "flushed";
 			n !== "flushed" && this.retireChannel(e), n === "interrupted" && this.noteLoss();
 			let { mayHaveLost: r } = this;
-			if (this.mayHaveLost = n === "timeout", this.sentAt = -Infinity, e && (!t || this.room.peer !== t)) throw new l("session_gone");
-			if (r || n === "lost") throw new l("interrupted", "a failover, a lost connection or a slow receiver may have lost queued data");
-			if (n === "timeout") throw new l("network", "the server did not take the queued data within 15 seconds");
+			if (this.mayHaveLost = n === "timeout", this.sentAt = -1e400, e && (!t || this.room.peer !== t)) throw new c("session_gone");
+			if (r || n === "lost") throw new c("interrupted", "a failover, a lost connection or a slow receiver may have lost queued data");
+			if (n === "timeout") throw new c("network", "the server did not take the queued data within 15 seconds");
 		});
 	}
 	async requestConfirmation(e) {
-		let { interruptions: t, room: { peer: n } } = this, r = performance.now(), i = () => !n || this.room.peer !== n || this.interruptions !== t || n.pc.sctp?.state === "closed", a = () => e.readyState === "open", o = async (e, t = Ox) => {
-			for (; !e() && !i() && performance.now() - r < t;) await Nx();
+		let { interruptions: t, room: { peer: n } } = this, r = performance.now(), i = () => !n || this.room.peer !== n || this.interruptions !== t || n.pc.sctp?.state === "closed", a = () => e.readyState === "open", o = async (e, t = eO) => {
+			for (; !e() && !i() && performance.now() - r < t;) await aO();
 		};
-		if (await o(() => this.replies.has(e) || !a(), jx), !a() || i()) return "interrupted";
+		if (await o(() => this.replies.has(e) || !a(), rO), !a() || i()) return "interrupted";
 		if (this.replies.has(e)) {
 			this.replies.set(e, "pending"), e.send("flush"), await o(() => this.replies.get(e) === "flushed" || this.replies.get(e) === "lost" || !a());
 			let t = this.replies.get(e);
@@ -12011,10 +11925,10 @@ var Px = class {
 		return await o(() => e.bufferedAmount === 0), e.bufferedAmount === 0 && e.close(), await o(() => e.readyState === "closed"), i() ? "interrupted" : e.readyState === "closed" ? "flushed" : "timeout";
 	}
 	retireChannel(e) {
-		e?.close(), this.channels.delete(Tx.reliable);
+		e?.close(), this.channels.delete(wD.reliable);
 	}
 	noteLoss() {
-		this.mayHaveLost ||= performance.now() - this.sentAt < Ax;
+		this.mayHaveLost ||= performance.now() - this.sentAt < nO;
 	}
 	enqueue(e, t) {
 		let n = Promise.resolve(this.queues.get(e)).then(t);
@@ -12026,44 +11940,44 @@ var Px = class {
 	}
 	async trySend(e, t, n) {
 		let { screen: r, me: i, people: a, encryption: o } = this.store.get(), { cipher: s } = this;
-		if (!this.isRequested) throw new l("bad_request", "data messages need the join option data: true");
-		if (r !== "meeting") throw new l("session_gone");
-		if (!this.isAllowed) throw new l("forbidden", "the token or the server's setting media.data does not allow data messages");
-		if (a.find(({ id: e }) => e === i)?.data === "muted") throw new l("forbidden", "a host has muted your data messages");
-		if (o.policy === "off") throw new l("e2ee_no_key", "data messages need keys; create the room with the encryption preferred or required, not off");
-		if (!s) throw new l("e2ee_unsupported");
-		let c = this.obtainChannel(e);
-		if (c?.readyState !== "open" || c.bufferedAmount > Ex) return !1;
-		let { epoch: u, key: d } = await this.room.exportKey($b).catch(Qb);
-		if (d.fill(0), this.store.get().consent.pending.length > 0) throw new l("e2ee_consent", Yb);
+		if (!this.isRequested) throw new c("bad_request", "data messages need the join option data: true");
+		if (r !== "meeting") throw new c("session_gone");
+		if (!this.isAllowed) throw new c("forbidden", "the token or the server's setting media.data does not allow data messages");
+		if (a.find(({ id: e }) => e === i)?.data === "muted") throw new c("forbidden", "a host has muted your data messages");
+		if (o.policy === "off") throw new c("e2ee_no_key", "data messages need keys; create the room with the encryption preferred or required, not off");
+		if (!s) throw new c("e2ee_unsupported");
+		let l = this.obtainChannel(e);
+		if (l?.readyState !== "open" || l.bufferedAmount > TD) return !1;
+		let { epoch: u, key: d } = await this.room.exportKey(TE).catch(wE);
+		if (d.fill(0), this.store.get().consent.pending.length > 0) throw new c("e2ee_consent", xE);
 		if (n && this.hasJoiningRecipient(s, u, t.to)) return !1;
 		let f = await s.seal(u, {
-			label: c.label,
+			label: l.label,
 			sender: i
 		}, t);
-		return c.readyState === "open" && (c.send(f), e === Tx.reliable && (this.sentAt = performance.now()), !0);
+		return l.readyState === "open" && (l.send(f), e === wD.reliable && (this.sentAt = performance.now()), !0);
 	}
 	obtainChannel(e) {
 		let t = this.room.peer?.pc;
 		if (t?.connectionState !== "connected") return;
 		let n = this.channels.get(e);
 		if (!n || n.readyState === "closed") {
-			n = t.createDataChannel(e + ex + crypto.randomUUID(), e === Tx.lossy ? { maxRetransmits: 0 } : {}), n.bufferedAmountLowThreshold = Ex / 2;
+			n = t.createDataChannel(e + EE + crypto.randomUUID(), e === wD.lossy ? { maxRetransmits: 0 } : {}), n.bufferedAmountLowThreshold = TD / 2;
 			let r = n;
 			n.onmessage = ({ data: e }) => this.replies.set(r, e), this.channels.set(e, n);
 		}
 		return n;
 	}
 	async detectDeparture(e, t) {
-		let n = performance.now() + kx, r = () => this.store.get().people.some(({ id: t }) => t === e);
-		for (; r() && performance.now() < n;) await Nx();
+		let n = performance.now() + tO, r = () => this.store.get().people.some(({ id: t }) => t === e);
+		for (; r() && performance.now() < n;) await aO();
 		this.received.get(e) === t && (this.received.delete(e), r() || this.endSender(e));
 	}
 	receive(e) {
 		let { cipher: t } = this, { label: n, protocol: r } = e;
-		if (!t || !Object.values(Tx).some((e) => n.startsWith(e))) return;
+		if (!t || !Object.values(wD).some((e) => n.startsWith(e))) return;
 		let i = Promise.resolve(), a = 0, o = async (e, i) => {
-			for (; t.isEarly(e) && performance.now() < i;) await Nx();
+			for (; t.isEarly(e) && performance.now() < i;) await aO();
 			let o = await t.open({
 				label: n,
 				sender: r
@@ -12076,344 +11990,111 @@ var Px = class {
 				}
 			}) : this.dropped++;
 		};
-		n.startsWith(Tx.reliable) && (this.received.set(r, e), e.onclose = () => void i.then(() => this.detectDeparture(r, e))), e.binaryType = "arraybuffer", e.onmessage = ({ data: e }) => {
-			if (typeof e == "string" || a > Dx) {
+		n.startsWith(wD.reliable) && (this.received.set(r, e), e.onclose = () => void i.then(() => this.detectDeparture(r, e))), e.binaryType = "arraybuffer", e.onmessage = ({ data: e }) => {
+			if (typeof e == "string" || a > ED) {
 				this.dropped++;
 				return;
 			}
 			a += e.byteLength;
-			let t = performance.now() + Ox;
+			let t = performance.now() + eO;
 			i = i.then(() => o(new Uint8Array(e), t)).catch(reportError);
 		};
 	}
-}, Fx = class {
-	oHash;
-	iHash;
-	blockLen;
-	outputLen;
-	finished = !1;
-	destroyed = !1;
-	constructor(e, t) {
-		if (Ph(e), Nh(t, void 0, "key"), this.iHash = e.create(), typeof this.iHash.update != "function") throw Error("Expected instance of class which extends utils.Hash");
-		this.blockLen = this.iHash.blockLen, this.outputLen = this.iHash.outputLen;
-		let n = this.blockLen, r = new Uint8Array(n);
-		r.set(t.length > n ? e.create().update(t).digest() : t);
-		for (let e = 0; e < r.length; e++) r[e] ^= 54;
-		this.iHash.update(r), this.oHash = e.create();
-		for (let e = 0; e < r.length; e++) r[e] ^= 106;
-		this.oHash.update(r), Rh(r);
-	}
-	update(e) {
-		return Fh(this), this.iHash.update(e), this;
-	}
-	digestInto(e) {
-		Fh(this), Nh(e, this.outputLen, "output"), this.finished = !0, this.iHash.digestInto(e), this.oHash.update(e), this.oHash.digestInto(e), this.destroy();
-	}
-	digest() {
-		let e = new Uint8Array(this.oHash.outputLen);
-		return this.digestInto(e), e;
-	}
-	_cloneInto(e) {
-		e ||= Object.create(Object.getPrototypeOf(this), {});
-		let { oHash: t, iHash: n, finished: r, destroyed: i, blockLen: a, outputLen: o } = this;
-		return e = e, e.finished = r, e.destroyed = i, e.blockLen = a, e.outputLen = o, e.oHash = t._cloneInto(e.oHash), e.iHash = n._cloneInto(e.iHash), e;
-	}
-	clone() {
-		return this._cloneInto();
-	}
-	destroy() {
-		this.destroyed = !0, this.oHash.destroy(), this.iHash.destroy();
-	}
-}, Ix = (e, t, n) => new Fx(e, t).update(n).digest();
-Ix.create = (e, t) => new Fx(e, t);
-// node_modules/@noble/hashes/hkdf.js
-function Lx(e, t, n) {
-	return Ph(e), n === void 0 && (n = new Uint8Array(e.outputLen)), Ix(e, n, t);
-}
-var Rx = /* @__PURE__ */ Uint8Array.of(0), zx = /* @__PURE__ */ Uint8Array.of();
-function Bx(e, t, n, r = 32) {
-	Ph(e), Mh(r, "length");
-	let i = e.outputLen;
-	if (r > 255 * i) throw Error("Length must be <= 255*HashLen");
-	let a = Math.ceil(r / i);
-	n === void 0 ? n = zx : Nh(n, void 0, "info");
-	let o = new Uint8Array(a * i), s = Ix.create(e, t), c = s._cloneInto(), l = new Uint8Array(s.outputLen);
-	for (let e = 0; e < a; e++) Rx[0] = e + 1, c.update(e === 0 ? zx : l).update(n).update(Rx).digestInto(l), o.set(l, i * e), s._cloneInto(c);
-	return s.destroy(), c.destroy(), Rh(l, Rx), o.slice(0, r);
-}
-// node_modules/@noble/hashes/_md.js
-function Vx(e, t, n) {
-	return e & t ^ ~e & n;
-}
-function Hx(e, t, n) {
-	return e & t ^ e & n ^ t & n;
-}
-var Ux = class {
-	blockLen;
-	outputLen;
-	padOffset;
-	isLE;
-	buffer;
-	view;
-	finished = !1;
-	length = 0;
-	pos = 0;
-	destroyed = !1;
-	constructor(e, t, n, r) {
-		this.blockLen = e, this.outputLen = t, this.padOffset = n, this.isLE = r, this.buffer = new Uint8Array(e), this.view = zh(this.buffer);
-	}
-	update(e) {
-		Fh(this), Nh(e);
-		let { view: t, buffer: n, blockLen: r } = this, i = e.length;
-		for (let a = 0; a < i;) {
-			let o = Math.min(r - this.pos, i - a);
-			if (o === r) {
-				let t = zh(e);
-				for (; r <= i - a; a += r) this.process(t, a);
-			} else n.set(e.subarray(a, a + o), this.pos), this.pos += o, a += o, this.pos === r && (this.process(t, 0), this.pos = 0);
-		}
-		return this.length += e.length, this.roundClean(), this;
-	}
-	digestInto(e) {
-		Fh(this), Ih(e, this), this.finished = !0;
-		let { buffer: t, view: n, blockLen: r, isLE: i } = this, { pos: a } = this;
-		t[a++] = 128, Rh(this.buffer.subarray(a)), this.padOffset > r - a && (this.process(n, 0), a = 0);
-		for (let e = a; e < r; e++) t[e] = 0;
-		n.setBigUint64(r - 8, BigInt(this.length * 8), i), this.process(n, 0);
-		let o = zh(e), s = this.outputLen;
-		if (s % 4) throw Error("_sha2: outputLen must be aligned to 32bit");
-		let c = s / 4, l = this.get();
-		if (c > l.length) throw Error("_sha2: outputLen bigger than state");
-		for (let e = 0; e < c; e++) o.setUint32(4 * e, l[e], i);
-	}
-	digest() {
-		let { buffer: e, outputLen: t } = this;
-		this.digestInto(e);
-		let n = e.slice(0, t);
-		return this.destroy(), n;
-	}
-	_cloneInto(e) {
-		e ||= new this.constructor(), e.set(...this.get());
-		let { blockLen: t, buffer: n, length: r, finished: i, destroyed: a, pos: o } = this;
-		return e.destroyed = a, e.finished = i, e.length = r, e.pos = o, r % t && e.buffer.set(n), e;
-	}
-	clone() {
-		return this._cloneInto();
-	}
-}, Wx = /* @__PURE__ */ Uint32Array.from([
-	1779033703,
-	3144134277,
-	1013904242,
-	2773480762,
-	1359893119,
-	2600822924,
-	528734635,
-	1541459225
-]), Gx = /* @__PURE__ */ Uint32Array.from([
-	1116352408,
-	1899447441,
-	3049323471,
-	3921009573,
-	961987163,
-	1508970993,
-	2453635748,
-	2870763221,
-	3624381080,
-	310598401,
-	607225278,
-	1426881987,
-	1925078388,
-	2162078206,
-	2614888103,
-	3248222580,
-	3835390401,
-	4022224774,
-	264347078,
-	604807628,
-	770255983,
-	1249150122,
-	1555081692,
-	1996064986,
-	2554220882,
-	2821834349,
-	2952996808,
-	3210313671,
-	3336571891,
-	3584528711,
-	113926993,
-	338241895,
-	666307205,
-	773529912,
-	1294757372,
-	1396182291,
-	1695183700,
-	1986661051,
-	2177026350,
-	2456956037,
-	2730485921,
-	2820302411,
-	3259730800,
-	3345764771,
-	3516065817,
-	3600352804,
-	4094571909,
-	275423344,
-	430227734,
-	506948616,
-	659060556,
-	883997877,
-	958139571,
-	1322822218,
-	1537002063,
-	1747873779,
-	1955562222,
-	2024104815,
-	2227730452,
-	2361852424,
-	2428436474,
-	2756734187,
-	3204031479,
-	3329325298
-]), Kx = /* @__PURE__ */ new Uint32Array(64), qx = class extends Ux {
-	constructor(e) {
-		super(64, e, 8, !1);
-	}
-	get() {
-		let { A: e, B: t, C: n, D: r, E: i, F: a, G: o, H: s } = this;
-		return [
-			e,
-			t,
-			n,
-			r,
-			i,
-			a,
-			o,
-			s
-		];
-	}
-	set(e, t, n, r, i, a, o, s) {
-		this.A = e | 0, this.B = t | 0, this.C = n | 0, this.D = r | 0, this.E = i | 0, this.F = a | 0, this.G = o | 0, this.H = s | 0;
-	}
-	process(e, t) {
-		for (let n = 0; n < 16; n++, t += 4) Kx[n] = e.getUint32(t, !1);
-		for (let e = 16; e < 64; e++) {
-			let t = Kx[e - 15], n = Kx[e - 2], r = Bh(t, 7) ^ Bh(t, 18) ^ t >>> 3, i = Bh(n, 17) ^ Bh(n, 19) ^ n >>> 10;
-			Kx[e] = i + Kx[e - 7] + r + Kx[e - 16] | 0;
-		}
-		let { A: n, B: r, C: i, D: a, E: o, F: s, G: c, H: l } = this;
-		for (let e = 0; e < 64; e++) {
-			let t = Bh(o, 6) ^ Bh(o, 11) ^ Bh(o, 25), u = l + t + Vx(o, s, c) + Gx[e] + Kx[e] | 0, d = (Bh(n, 2) ^ Bh(n, 13) ^ Bh(n, 22)) + Hx(n, r, i) | 0;
-			l = c, c = s, s = o, o = a + u | 0, a = i, i = r, r = n, n = u + d | 0;
-		}
-		n = n + this.A | 0, r = r + this.B | 0, i = i + this.C | 0, a = a + this.D | 0, o = o + this.E | 0, s = s + this.F | 0, c = c + this.G | 0, l = l + this.H | 0, this.set(n, r, i, a, o, s, c, l);
-	}
-	roundClean() {
-		Rh(Kx);
-	}
-	destroy() {
-		this.set(0, 0, 0, 0, 0, 0, 0, 0), Rh(this.buffer);
-	}
-}, Jx = class extends qx {
-	A = Wx[0] | 0;
-	B = Wx[1] | 0;
-	C = Wx[2] | 0;
-	D = Wx[3] | 0;
-	E = Wx[4] | 0;
-	F = Wx[5] | 0;
-	G = Wx[6] | 0;
-	H = Wx[7] | 0;
-	constructor() {
-		super(32);
-	}
-}, Yx = /* @__PURE__ */ Gh(() => new Jx(), /* @__PURE__ */ Kh(1)), { subtle: Xx } = crypto, Zx = {
+}, 
+// src/lib/account/channel.ts
+{ subtle: sO } = crypto, cO = {
 	identify: 1,
 	identity: 2,
 	open: 3,
 	accept: 4,
 	data: 5,
 	reset: 6
-}, Qx = {
+}, lO = {
 	unknown: 1,
 	identity: 2,
 	version: 3,
 	refused: 4,
 	expired: 5,
 	busy: 6
-}, $x = 1, eS = 204800, tS = 7948800, nS = 16, rS = 25, iS = 16, aS = (e, t) => v(`sotto ${e} 1 ${t}`), oS = b(0, 1);
-async function sS(e, t, n) {
+}, uO = 1, dO = 204800, fO = 7948800, pO = 16, mO = 25, hO = 16, gO = (e, t) => g(`sotto ${e} 1 ${t}`), _O = v(0, 1);
+async function vO(e, t, n) {
 	let r = new E(t);
-	if (r.integer(1) !== Zx.identity) throw T();
+	if (r.integer(1) !== cO.identity) throw T();
 	let i = r.bytes16(), a = r.integer(1);
 	if (a < 1 || a > 5) throw T();
 	let o = Array.from({ length: a }, () => r.bytes16()), s = r.bytes16();
 	r.end();
-	let c = await hh(o, e.roots, n);
-	if (!c?.names.includes(e.domain)) throw new l("untrusted", "certificate not trusted for the domain");
-	if (!await fh(c, y(aS(e.service, "identity"), oS, i), s)) throw new l("untrusted", "invalid identity signature");
+	let l = await Sb(o, e.roots, n);
+	if (!l?.names.includes(e.domain)) throw new c("untrusted", "certificate not trusted for the domain");
+	if (!await yb(l, _(gO(e.service, "identity"), _O, i), s)) throw new c("untrusted", "invalid identity signature");
 	let u = new E(i);
-	if (u.integer(1) !== $x) throw T();
+	if (u.integer(1) !== uO) throw T();
 	let d = String.fromCharCode(...u.take(u.integer(1) + 1)), [f, p] = [u.integer(8), u.integer(8)], m = /* @__PURE__ */ new Map();
 	for (let e = u.integer(1); e > 0; e--) {
 		let e = u.integer(2);
 		if (m.has(e)) throw T();
 		m.set(e, u.bytes16());
 	}
-	if (u.end(), d !== e.domain) throw new l("untrusted", "identity is for a different domain");
-	if (n < f * 1e3 || n >= p * 1e3 || p - f > tS) throw new l("stale", "identity out of date");
+	if (u.end(), d !== e.domain) throw new c("untrusted", "identity is for a different domain");
+	if (n < f * 1e3 || n >= p * 1e3 || p - f > fO) throw new c("stale", "identity out of date");
 	return {
 		service: e.service,
 		domain: d,
-		hash: await te(i),
+		hash: await w(i),
 		until: p * 1e3,
 		keys: m,
 		chain: o
 	};
 }
-async function cS(e) {
-	if (e.keys.has(1) && await Eg()) return {
+async function yO(e) {
+	if (e.keys.has(1) && await (dx ??= lx.generate().then(() => !0, () => !1))) return {
 		suite: 1,
-		kem: Sg
+		kem: lx
 	};
 	if (e.keys.has(2)) return {
 		suite: 2,
-		kem: _g
+		kem: ax
 	};
-	throw new l("untrusted", "no common cipher suite");
+	throw new c("untrusted", "no common cipher suite");
 }
-async function lS(e, t, n) {
-	let r = await n.generate(), i = y(b(Zx.open, 1), b($x, 1), b(t, 2), e.hash), { enc: a, context: o } = await vh(n, gh, e.keys.get(t), y(aS(e.service, "open"), oS, i)), s = y(i, x(a), x(await o.seal(r.publicKey))), c = await o.export(`sotto ${e.service} 1 static`, 32);
+async function bO(e, t, n) {
+	let r = await n.generate(), i = _(v(cO.open, 1), v(uO, 1), v(t, 2), e.hash), { enc: a, context: o } = await Tb(n, Cb, e.keys.get(t), _(gO(e.service, "open"), _O, i)), s = _(i, y(a), y(await o.seal(r.publicKey))), c = await o.export(`sotto ${e.service} 1 static`, 32);
 	return {
 		frame: s,
-		finish: (t) => uS(e.service, n, r, c, s, t)
+		finish: (t) => xO(e.service, n, r, c, s, t)
 	};
 }
-async function uS(e, t, n, r, i, a) {
+async function xO(e, t, n, r, i, a) {
 	let o = new E(a);
-	if (o.integer(1) !== Zx.accept) throw T();
-	let s = o.take(nS), c = o.bytes16(), u = o.take(32);
+	if (o.integer(1) !== cO.accept) throw T();
+	let s = o.take(pO), l = o.bytes16(), u = o.take(32);
 	o.end();
-	let d = await dS(e, r, await (await yh(t, _h, n, c, y(aS(e, "accept"), oS, await te(i), s))).export(`sotto ${e} 1 ephemeral`, 32), i, a.slice(0, -32));
-	if (!S(u, d.confirm)) throw new l("untrusted", "key confirmation failed");
-	return new fS(e, s, d.binding, d.toService, d.toClient);
+	let d = await SO(e, r, await (await Eb(t, wb, n, l, _(gO(e, "accept"), _O, await w(i), s))).export(`sotto ${e} 1 ephemeral`, 32), i, a.slice(0, -32));
+	if (!b(u, d.confirm)) throw new c("untrusted", "key confirmation failed");
+	return new CO(e, s, d.binding, d.toService, d.toClient);
 }
-async function dS(e, t, n, r, i) {
-	let a = [r, i].flatMap((e) => [b(e.length, 4), e]), o = await te(y(aS(e, "transcript"), oS, ...a)), s = Lx(Yx, n, t);
-	for (let e of [t, n]) e.fill(0);
-	let c = (t, n) => Bx(Yx, s, y(aS(e, t), oS, o), n), l = async (e) => {
-		let t = c(`${e} key`, 32), n = await Xx.importKey("raw", t, "AES-GCM", !1, ["encrypt", "decrypt"]);
+async function SO(e, t, n, r, i) {
+	let a = [r, i].flatMap((e) => [v(e.length, 4), e]), o = await w(_(gO(e, "transcript"), _O, ...a)), s = await sO.importKey("raw", n, "HKDF", !1, ["deriveBits"]), c = async (n, r) => new Uint8Array(await sO.deriveBits({
+		name: "HKDF",
+		hash: "SHA-256",
+		salt: t,
+		info: _(gO(e, n), _O, o)
+	}, s, 8 * r)), l = async (e) => {
+		let t = await c(`${e} key`, 32), n = await sO.importKey("raw", t, "AES-GCM", !1, ["encrypt", "decrypt"]);
 		return t.fill(0), {
 			key: n,
-			iv: c(`${e} iv`, 12)
+			iv: await c(`${e} iv`, 12)
 		};
 	}, u = {
-		confirm: c("confirm", 32),
-		binding: c("binding", 32),
+		confirm: await c("confirm", 32),
+		binding: await c("binding", 32),
 		toService: await l("to kms"),
 		toClient: await l("to client")
 	};
-	return s.fill(0), u;
+	for (let e of [t, n]) e.fill(0);
+	return u;
 }
-var fS = class {
+var CO = class {
 	id;
 	binding;
 	service;
@@ -12425,15 +12106,15 @@ var fS = class {
 		this.service = e, this.id = t, this.binding = n, this.out = r, this.in = i;
 	}
 	async seal(e) {
-		let t = y(b(Zx.data, 1), this.id, b(this.sent++, 8));
-		if (t.length + e.length + iS > eS) throw new l("too_large");
-		return y(t, new Uint8Array(await Xx.encrypt(this.parameters(1, this.out, t), this.out.key, e)));
+		let t = _(v(cO.data, 1), this.id, v(this.sent++, 8));
+		if (t.length + e.length + hO > dO) throw new c("too_large");
+		return _(t, new Uint8Array(await sO.encrypt(this.parameters(1, this.out, t), this.out.key, e)));
 	}
 	async open(e) {
-		let t = e.slice(0, rS);
-		if (!S(t, y(b(Zx.data, 1), this.id, b(this.came++, 8)))) throw T();
+		let t = e.slice(0, mO);
+		if (!b(t, _(v(cO.data, 1), this.id, v(this.came++, 8)))) throw T();
 		try {
-			return new Uint8Array(await Xx.decrypt(this.parameters(2, this.in, t), this.in.key, e.slice(rS)));
+			return new Uint8Array(await sO.decrypt(this.parameters(2, this.in, t), this.in.key, e.slice(mO)));
 		} catch {
 			throw T();
 		}
@@ -12445,21 +12126,17 @@ var fS = class {
 		}), {
 			name: "AES-GCM",
 			iv: r,
-			additionalData: y(aS(this.service, "frame"), oS, b(e, 1), n)
+			additionalData: _(gO(this.service, "frame"), _O, v(e, 1), n)
 		};
 	}
-};
-function pS(e) {
-	let t = v(e), n = new Uint8Array(Math.ceil(t.length / 256) * 256).fill(32);
-	return n.set(t), n;
-}
+}, 
 // src/lib/account/line.ts
-var mS = 2e4, hS = 6e4, gS = 33e5, _S = class extends l {
+wO = 2e4, TO = 6e4, EO = 33e5, ek = class extends c {
 	reason;
 	constructor(e) {
-		super(e === Qx.busy ? "busy" : e === Qx.version ? "unsupported_version" : "interrupted", `reset ${e}`), this.reason = e;
+		super(e === lO.busy ? "busy" : e === lO.version ? "unsupported_version" : "interrupted", `reset ${e}`), this.reason = e;
 	}
-}, vS = class {
+}, tk = class {
 	socket;
 	queue = [];
 	wake = () => {};
@@ -12473,12 +12150,12 @@ var mS = 2e4, hS = 6e4, gS = 33e5, _S = class extends l {
 	}
 	opened() {
 		return new Promise((e, t) => {
-			this.socket.onopen = () => e(), this.wake = () => t(new l("network"));
+			this.socket.onopen = () => e(), this.wake = () => t(new c("network"));
 		});
 	}
 	async receive() {
 		for (; this.queue.length === 0;) {
-			if (this.ended) throw new l("interrupted");
+			if (this.ended) throw new c("interrupted");
 			await new Promise((e) => {
 				this.wake = e;
 			});
@@ -12487,18 +12164,18 @@ var mS = 2e4, hS = 6e4, gS = 33e5, _S = class extends l {
 	}
 	async expect(e) {
 		let t = await this.receive();
-		if (t[0] === Zx.reset) throw new _S(t[t.length - 1] ?? 0);
-		if (t[0] !== e) throw new l("sealed", "unexpected frame type");
+		if (t[0] === cO.reset) throw new ek(t[t.length - 1] ?? 0);
+		if (t[0] !== e) throw new c("sealed", "unexpected frame type");
 		return t;
 	}
 	send(e) {
-		if (this.ended) throw new l("interrupted");
+		if (this.ended) throw new c("interrupted");
 		this.socket.send(e);
 	}
 	close() {
 		this.socket.close();
 	}
-}, yS = class {
+}, nk = class {
 	session;
 	since = Date.now();
 	received = 0;
@@ -12512,7 +12189,7 @@ var mS = 2e4, hS = 6e4, gS = 33e5, _S = class extends l {
 		this.frames = e, this.session = t, this.id = n, this.read();
 	}
 	get usable() {
-		return !this.over && Date.now() - this.since < gS;
+		return !this.over && Date.now() - this.since < EO;
 	}
 	ask(e) {
 		return new Promise((t, n) => {
@@ -12520,7 +12197,10 @@ var mS = 2e4, hS = 6e4, gS = 33e5, _S = class extends l {
 			this.waiting.set(String(e[this.id]), {
 				resolve: t,
 				reject: n
-			}), clearTimeout(this.idle), this.sending = this.sending.then(async () => this.frames.send(await this.session.seal(pS(JSON.stringify(e))))).catch((e) => this.end(e instanceof l ? e : new l("interrupted", String(e))));
+			}), clearTimeout(this.idle), this.sending = this.sending.then(async () => this.frames.send(await this.session.seal(function(e) {
+				let t = g(e), n = new Uint8Array(Math.ceil(t.length / 256) * 256).fill(32);
+				return n.set(t), n;
+			}(JSON.stringify(e))))).catch((e) => this.end(e instanceof c ? e : new c("interrupted", String(e))));
 		});
 	}
 	end(e) {
@@ -12531,14 +12211,14 @@ var mS = 2e4, hS = 6e4, gS = 33e5, _S = class extends l {
 	async read() {
 		try {
 			for (;;) {
-				let e = await this.session.open(await this.frames.expect(Zx.data)), t = JSON.parse(new TextDecoder().decode(e)), n = String(t[this.id]);
-				this.received++, this.waiting.get(n)?.resolve(t), this.waiting.delete(n), this.waiting.size > 0 || (clearTimeout(this.idle), this.idle = setTimeout(() => this.end(new l("interrupted", "idle")), hS));
+				let e = await this.session.open(await this.frames.expect(cO.data)), t = JSON.parse(new TextDecoder().decode(e)), n = String(t[this.id]);
+				this.received++, this.waiting.get(n)?.resolve(t), this.waiting.delete(n), this.waiting.size > 0 || (clearTimeout(this.idle), this.idle = setTimeout(() => this.end(new c("interrupted", "idle")), TO));
 			}
 		} catch (e) {
-			this.end(e instanceof l ? e : new l("sealed", String(e)));
+			this.end(e instanceof c ? e : new c("sealed", String(e)));
 		}
 	}
-}, bS = class {
+}, rk = class {
 	way;
 	peer = null;
 	line = null;
@@ -12559,18 +12239,18 @@ var mS = 2e4, hS = 6e4, gS = 33e5, _S = class extends l {
 		this.keepsAlive = !1, this.pending === 0 && this.close();
 	}
 	async sendRequest(e, t) {
-		let n = Date.now() + mS;
+		let n = Date.now() + wO;
 		for (let r = 0;; r++) {
-			let i = await SS(n, this.open()), a = i.received;
+			let i = await ak(n, this.open()), a = i.received;
 			try {
-				return await SS(n, i.ask(typeof e == "function" ? await e() : e));
+				return await ak(n, i.ask(typeof e == "function" ? await e() : e));
 			} catch (e) {
-				if (e instanceof l && e.code === "network" && i.received === a && i.end(new l("interrupted", "no response")), !t || r > 0 || !(e instanceof l) || e.code !== "interrupted") throw e;
+				if (e instanceof c && e.code === "network" && i.received === a && i.end(new c("interrupted", "no response")), !t || r > 0 || !(e instanceof c) || e.code !== "interrupted") throw e;
 			}
 		}
 	}
 	close() {
-		this.line?.then((e) => e.end(new l("interrupted", "closed")), () => {}), this.line = null;
+		this.line?.then((e) => e.end(new c("interrupted", "closed")), () => {}), this.line = null;
 	}
 	async open() {
 		let e = this.line;
@@ -12580,35 +12260,35 @@ var mS = 2e4, hS = 6e4, gS = 33e5, _S = class extends l {
 		for (let e = 0;; e++) try {
 			return await this.handshake();
 		} catch (t) {
-			if (!(t instanceof _S) || t.reason !== Qx.identity || e > 0) throw t;
+			if (!(t instanceof ek) || t.reason !== lO.identity || e > 0) throw t;
 			this.peer = null;
 		}
 	}
 	async handshake() {
 		let { url: e, protocol: t, trust: n, greet: r, id: i, connect: a = (e, t) => new WebSocket(e, t) } = this.way, o = a(e, t);
 		try {
-			let e = new vS(o);
-			await SS(Date.now() + mS, e.opened()), (!this.peer || Date.now() >= this.peer.until) && (e.send(new Uint8Array([Zx.identify])), this.peer = await sS(n, await e.expect(Zx.identity), Date.now()));
-			let { suite: t, kem: a } = await cS(this.peer), s = await lS(this.peer, t, a);
+			let e = new tk(o);
+			await ak(Date.now() + wO, e.opened()), (!this.peer || Date.now() >= this.peer.until) && (e.send(new Uint8Array([cO.identify])), this.peer = await vO(n, await e.expect(cO.identity), Date.now()));
+			let { suite: t, kem: a } = await yO(this.peer), s = await bO(this.peer, t, a);
 			e.send(s.frame);
-			let c = new yS(e, await s.finish(await e.expect(Zx.accept)), i);
+			let c = new nk(e, await s.finish(await e.expect(cO.accept)), i);
 			return await r?.(c), c;
 		} catch (e) {
 			throw o.close(), e;
 		}
 	}
 };
-async function xS(e, t, n = (e, t) => new WebSocket(e, t)) {
-	let r = new vS(n(e, t));
+async function ik(e, t, n = (e, t) => new WebSocket(e, t)) {
+	let r = new tk(n(e, t));
 	try {
-		return await SS(Date.now() + mS, r.opened().then(() => (r.send(new Uint8Array([Zx.identify])), r.expect(Zx.identity))));
+		return await ak(Date.now() + wO, r.opened().then(() => (r.send(new Uint8Array([cO.identify])), r.expect(cO.identity))));
 	} finally {
 		r.close();
 	}
 }
-async function SS(e, t) {
+async function ak(e, t) {
 	let n, r = new Promise((t, r) => {
-		n = setTimeout(() => r(new l("network", "request timed out")), Math.max(0, e - Date.now()));
+		n = setTimeout(() => r(new c("network", "request timed out")), Math.max(0, e - Date.now()));
 	});
 	try {
 		return await Promise.race([t, r]);
@@ -12617,15 +12297,15 @@ async function SS(e, t) {
 	}
 }
 // src/lib/account/identity.ts
-function CS(e) {
+function ok(e) {
 	return e.startsWith("b_");
 }
-var wS = class extends l {}, TS = class extends l {}, ES = 6e4, DS = 1500, OS = class {
+var sk = class extends c {}, ck = class extends c {}, lk = 6e4, uk = 1500, dk = class {
 	domain;
 	asking;
 	nonce = "";
 	constructor(e, t, n) {
-		this.domain = e.domain, this.asking = new bS({
+		this.domain = e.domain, this.asking = new rk({
 			url: `${t.replace(/^http/, "ws")}/identity/${e.domain}`,
 			protocol: "sotto.identity.v1",
 			id: "id",
@@ -12637,11 +12317,11 @@ var wS = class extends l {}, TS = class extends l {}, ES = 6e4, DS = 1500, OS = 
 		});
 	}
 	async request(e, t, n = {}) {
-		for (let r = Date.now() + ES;;) try {
+		for (let r = Date.now() + lk;;) try {
 			return await this.attemptRequest(e, t, n);
 		} catch (e) {
-			if (!(e instanceof TS) || Date.now() >= r) throw e;
-			await new Promise((e) => setTimeout(e, DS * (1 + Math.random())));
+			if (!(e instanceof ck) || Date.now() >= r) throw e;
+			await new Promise((e) => setTimeout(e, uk * (1 + Math.random())));
 		}
 	}
 	async attemptRequest(e, t, n) {
@@ -12651,9 +12331,9 @@ var wS = class extends l {}, TS = class extends l {}, ES = 6e4, DS = 1500, OS = 
 		if (s === "use_dpop_nonce" && o && n.device) {
 			let r = await this.send(e, t, n);
 			if (r.status < 400) return r.body;
-			throw kS(r);
+			throw fk(r);
 		}
-		throw kS({
+		throw fk({
 			status: r,
 			headers: i,
 			body: a
@@ -12667,16 +12347,16 @@ var wS = class extends l {}, TS = class extends l {}, ES = 6e4, DS = 1500, OS = 
 	}
 	async send(e, t, { body: n, device: r, token: i, once: a = !1 }) {
 		let o = {};
-		i && (o.authorization = `DPoP ${i}`), i && e === "POST" && (o["idempotency-key"] = y_());
+		i && (o.authorization = `DPoP ${i}`), i && e === "POST" && (o["idempotency-key"] = r7());
 		let s = await this.asking.ask(async () => {
-			let a = r && await v_(r, {
+			let a = r && await n7(r, {
 				method: e,
 				url: `identity://${this.domain}${t}`,
 				...i ? { token: i } : {},
 				...this.nonce ? { nonce: this.nonce } : {}
 			});
 			return {
-				id: y_(),
+				id: r7(),
 				method: e,
 				path: t,
 				headers: {
@@ -12693,50 +12373,50 @@ var wS = class extends l {}, TS = class extends l {}, ES = 6e4, DS = 1500, OS = 
 		};
 	}
 };
-function kS({ headers: e, body: t }) {
+function fk({ headers: e, body: t }) {
 	let { type: n, code: r = "internal", detail: i = "" } = t ?? {};
-	return n === "/problems/device-unmanaged" ? new wS(r, i) : n === "/problems/password-queue" ? new TS(r, i) : new l(n === "/problems/sso-address-subject" ? "sso_address_subject" : r, i, 1e3 * (Number(e["retry-after"]) || 0));
+	return n === "/problems/device-unmanaged" ? new sk(r, i) : n === "/problems/password-queue" ? new ck(r, i) : new c(n === "/problems/sso-address-subject" ? "sso_address_subject" : r, i, 1e3 * (Number(e["retry-after"]) || 0));
 }
 // src/lib/account/issuer.ts
-var AS = 16, jS = ({ domain: e, roots: t }) => Promise.all(t.map(async (t) => C((await te(y(v(e), b(0, 1), t))).subarray(0, AS))));
-async function MS(e) {
-	return (await jS(e)).join(".");
+var pk = 16, mk = ({ domain: e, roots: t }) => Promise.all(t.map(async (t) => x((await w(_(g(e), v(0, 1), t))).subarray(0, pk))));
+async function hk(e) {
+	return (await mk(e)).join(".");
 }
-function NS(e) {
-	return PS(e, async (e, t) => t);
+function gk(e) {
+	return _k(e, async (e, t) => t);
 }
-async function PS({ known: e, pinned: t, expected: n, origin: r, connect: i }, a) {
-	let o = t ? "account" : n ? "fingerprint" : "server", s = o === "fingerprint" ? await FS(e, n) : e, c = new OS(s, r, i);
+async function _k({ known: e, pinned: t, expected: n, origin: r, connect: i }, a) {
+	let o = t ? "account" : n ? "fingerprint" : "server", s = o === "fingerprint" ? await vk(e, n) : e, c = new dk(s, r, i);
 	try {
-		let [, e = ""] = (await c.request("GET", "/v1/issuer")).split("."), { at: t, keys: n } = JSON.parse(new TextDecoder().decode(w(e))), r = Date.parse(t) - Date.now();
+		let [, e = ""] = (await c.request("GET", "/v1/issuer")).split("."), { at: t, keys: n } = JSON.parse(new TextDecoder().decode(S(e))), r = Date.parse(t) - Date.now();
 		return await a(c, {
 			service: {
 				domain: s.domain,
-				fingerprint: await MS(s),
+				fingerprint: await hk(s),
 				basis: o
 			},
-			keys: n.map(w),
+			keys: n.map(S),
 			clockOffsetMs: r
 		});
 	} finally {
 		c.close();
 	}
 }
-async function FS(e, t) {
-	let n = await jS(e), r = e.roots.filter((e, r) => t.split(".").includes(n[r]));
-	if (r.length === 0) throw new l("identity_changed", "the identity service does not have the expected fingerprint");
+async function vk(e, t) {
+	let n = await mk(e), r = e.roots.filter((e, r) => t.split(".").includes(n[r]));
+	if (r.length === 0) throw new c("identity_changed", "the identity service does not have the expected fingerprint");
 	return {
 		domain: e.domain,
 		roots: r
 	};
 }
 // src/lib/account/trust.ts
-async function IS(e) {
-	let t = await LS(e);
-	if (t?.pin === "differs") throw new l("identity_changed");
+async function yk(e) {
+	let t = await bk(e);
+	if (t?.pin === "differs") throw new c("identity_changed");
 	return t?.service ?? null;
 }
-async function LS(e) {
+async function bk(e) {
 	let t;
 	try {
 		t = await e("/api/v1/identity", {
@@ -12745,19 +12425,19 @@ async function LS(e) {
 			signal: AbortSignal.timeout(1e4)
 		});
 	} catch (e) {
-		throw new l("network", String(e));
+		throw new c("network", String(e));
 	}
 	if (t.status === 404) return null;
-	if (!t.ok) throw new l("network", `status ${t.status}`);
-	return RS(zS(await t.json().catch(() => null)), t.headers.get("sotto-identity-pins"));
+	if (!t.ok) throw new c("network", `status ${t.status}`);
+	return xk(Sk(await t.json().catch(() => null)), t.headers.get("sotto-identity-pins"));
 }
-async function RS(e, t) {
+async function xk(e, t) {
 	if (!t || t === "none") return {
 		service: e,
 		pin: t ? "unset" : "absent",
 		pinned: []
 	};
-	let [, ...n] = await VS(e), r = e.roots.filter((r, i) => t.split(" ").includes(`${e.domain}/${n[i]}`)), i = t.split(/[ /]/);
+	let [, ...n] = await wk(e), r = e.roots.filter((r, i) => t.split(" ").includes(`${e.domain}/${n[i]}`)), i = t.split(/[ /]/);
 	return r.length > 0 ? {
 		service: {
 			...e,
@@ -12771,30 +12451,30 @@ async function RS(e, t) {
 		pinned: i
 	};
 }
-function zS(e) {
+function Sk(e) {
 	let { domain: t, roots: n } = e ?? {};
-	if (typeof t != "string" || !Array.isArray(n) || n.length === 0) throw new l("internal", "no identity");
+	if (typeof t != "string" || !Array.isArray(n) || n.length === 0) throw new c("internal", "no identity");
 	return {
 		domain: t,
-		roots: n.map((e) => w(String(e)))
+		roots: n.map((e) => S(String(e)))
 	};
 }
-function BS(e, t) {
-	return e.domain === t.domain && e.roots.some((e) => t.roots.some((t) => S(e, t)));
+function Ck(e, t) {
+	return e.domain === t.domain && e.roots.some((e) => t.roots.some((t) => b(e, t)));
 }
-async function VS({ domain: e, roots: t }) {
-	return [e, ...await Promise.all(t.map(async (e) => HS(await te(e))))];
+async function wk({ domain: e, roots: t }) {
+	return [e, ...await Promise.all(t.map(async (e) => Tk(await w(e))))];
 }
-function HS(e) {
-	return ee(e).toUpperCase().replace(/..(?=.)/g, "$&:");
+function Tk(e) {
+	return C(e).toUpperCase().replace(/..(?=.)/g, "$&:");
 }
 // src/lib/account/kmstrust.ts
-async function US(e, t) {
-	let n = await PS(e, async (e, { service: t, clockOffsetMs: n }) => {
+async function Ek(e, t) {
+	let n = await _k(e, async (e, { service: t, clockOffsetMs: n }) => {
 		let r = `connector@${t.domain}.bot.invalid`, { kms: i } = await e.request("GET", `/v1/bootstrap?email=${encodeURIComponent(r)}`);
-		if (!i) throw new l("no_keys");
+		if (!i) throw new c("no_keys");
 		return {
-			...zS(i),
+			...Sk(i),
 			service: t,
 			clockOffsetMs: n,
 			chain: []
@@ -12802,10 +12482,10 @@ async function US(e, t) {
 	});
 	if (!t) return n;
 	try {
-		let t = await xS(`${e.origin.replace(/^http/, "ws")}/kms/${n.domain}`, "sotto.kms.v1", e.connect);
+		let t = await ik(`${e.origin.replace(/^http/, "ws")}/kms/${n.domain}`, "sotto.kms.v1", e.connect);
 		return {
 			...n,
-			chain: (await sS({
+			chain: (await vO({
 				service: "kms",
 				domain: n.domain,
 				roots: n.roots
@@ -12815,29 +12495,11 @@ async function US(e, t) {
 		return n;
 	}
 }
-// sdk/src/identity.ts
-function WS(e, t) {
-	let { origin: n } = new URL(e), r = async () => {
-		let e = await IS((e, t) => fetch(n + String(e), t));
-		if (!e) throw new l("no_accounts");
-		return {
-			known: e,
-			pinned: !1,
-			expected: t,
-			origin: n
-		};
-	};
-	return {
-		prove: async () => null,
-		fetchIssuer: async () => NS(await r()),
-		fetchKmsTrust: async (e) => US(await r(), e)
-	};
-}
-function GS(e, t) {
+function eA(e, t) {
 	if (!(e instanceof MediaStreamTrack) || e.kind !== t || e.readyState !== "live") throw TypeError(`want a live ${t} MediaStreamTrack`);
 }
-function KS(e, t = e) {
-	if (e.readyState === "ended") throw new vf("missing", "the track has ended");
+function tA(e, t = e) {
+	if (e.readyState === "ended") throw new Cy("missing", "the track has ended");
 	let n = e.clone();
 	n.enabled = !0;
 	let r = setInterval(() => {
@@ -12849,7 +12511,7 @@ function KS(e, t = e) {
 	}, 100);
 	return n;
 }
-var qS = class extends bf {
+var nA = class extends Ty {
 	supplied = /* @__PURE__ */ new Map();
 	processors = /* @__PURE__ */ new Map();
 	async open(e, t = !1) {
@@ -12862,13 +12524,13 @@ var qS = class extends bf {
 	async acquireDevice(e, t, n) {
 		let r = this.supplied.get(e)?.[0];
 		return r ? {
-			device: KS(r),
+			device: tA(r),
 			problem: ""
 		} : super.acquireDevice(e, t, n);
 	}
 	async acquireScreen() {
 		let e = this.supplied.get("screen")?.filter(({ kind: e, readyState: t, enabled: n }) => e === "video" || t === "live" && n);
-		return e ? new MediaStream(e.map((e) => KS(e))) : super.acquireScreen();
+		return e ? new MediaStream(e.map((e) => tA(e))) : super.acquireScreen();
 	}
 	async applyEffects(e, t, n) {
 		let r = this.processors.get(e);
@@ -12880,8 +12542,8 @@ var qS = class extends bf {
 		return n.addEventListener("abort", () => i.abort()), this.awaitEffect(t, n, async () => {
 			try {
 				let e = await r(t, i.signal);
-				GS(e, t.kind);
-				let n = KS(e, t);
+				eA(e, t.kind);
+				let n = tA(e, t);
 				return i.signal.addEventListener("abort", () => n.stop()), {
 					track: n,
 					stop: () => i.abort()
@@ -12890,31 +12552,39 @@ var qS = class extends bf {
 				throw i.abort(), n.aborted || reportError(e), e;
 			}
 		}).catch((e) => {
-			throw new vf("processor", e);
+			throw new Cy("processor", e);
 		});
 	}
 };
 // sdk/src/origin.ts
-function JS(e) {
+function rA(e) {
 	return (t) => {
-		throw globalThis.WebSocket ? !(t instanceof l) || t.code !== "network" || t.retryAfterMs > 0 || !globalThis.location ? t : new l("network", `cannot connect to ${e}: check that its setting server.embedders lists "${location.origin}", that it is reachable, and that this browser trusts its certificate`) : new l("network", "there is no WebSocket: use Node.js 22, or node --experimental-websocket");
+		throw !(t instanceof c) || t.code !== "network" || t.retryAfterMs > 0 || !globalThis.location ? t : new c("network", `cannot connect to ${e}: check that its setting server.embedders lists "${location.origin}", that it is reachable, and that this browser trusts its certificate`);
 	};
 }
 // src/lib/meeting/speakerpool.ts
-var YS = 8, XS = [], ZS = /* @__PURE__ */ new Set(), QS = () => XS.shift() ?? document.createElement("audio");
-function $S(e) {
-	if (Tf() === "safari" && Ef()) {
-		for (; e && XS.length < YS;) XS.push(document.createElement("audio"));
-		for (let t of [...ZS, ...XS]) t.sinkId !== e && t.setSinkId(e).catch(() => void 0);
+var iA = 8, aA = [], oA = /* @__PURE__ */ new Set(), sA = () => aA.shift() ?? document.createElement("audio");
+function cA(e) {
+	if (("userAgentData" in navigator || /Chrom/.test(navigator.userAgent) ? "chromium" : /Firefox/.test(navigator.userAgent) ? "firefox" : "safari") == "safari" && n2()) {
+		for (; e && aA.length < iA;) aA.push(document.createElement("audio"));
+		for (let t of [...oA, ...aA]) t.sinkId !== e && t.setSinkId(e).catch(() => void 0);
 	}
 }
-_b(() => $S(ff("speaker")));
+(
+// src/lib/pageevents.ts
+function(e) {
+	for (let t of [
+		"click",
+		"touchend",
+		"keydown"
+	]) globalThis.addEventListener?.(t, e, { capture: !0 });
+})(() => cA(yy("speaker")));
 // src/lib/meeting/audio.ts
-var eC = [
+var lA = [
 	523.25,
 	659.25,
 	783.99
-], tC = 1400, nC = 1e3, rC = class {
+], uA = 1400, dA = 1e3, fA = class {
 	holder;
 	sinks = /* @__PURE__ */ new Map();
 	tracks = /* @__PURE__ */ new WeakMap();
@@ -12924,7 +12594,7 @@ var eC = [
 		this.holder = e, this.blocked = t;
 	}
 	sync(e) {
-		for (let [t, n] of this.sinks) e.has(t) || (this.tracks.delete(n), ZS.delete(n), n.srcObject = null, n.remove(), this.sinks.delete(t));
+		for (let [t, n] of this.sinks) e.has(t) || (this.tracks.delete(n), oA.delete(n), n.srcObject = null, n.remove(), this.sinks.delete(t));
 		for (let [t, n] of e) {
 			let e = this.sinks.get(t) ?? this.add(t);
 			this.tracks.get(e) !== n && this.attachTrack(e, n);
@@ -12939,49 +12609,49 @@ var eC = [
 		for (let t of this.sinks.values()) t.muted = e;
 	}
 	async selectSpeaker(e) {
-		$S(e), Ef() && await document.createElement("audio").setSinkId(e), pf("speaker", e), await Promise.all([...this.sinks.values()].map((e) => aC(e)));
+		cA(e), n2() && await document.createElement("audio").setSinkId(e), by("speaker", e), await Promise.all([...this.sinks.values()].map((e) => mA(e)));
 	}
 	async updateSpeaker() {
-		let e = (await Df()).speaker.some((e) => e.id === ff("speaker"));
-		await Promise.all([...this.sinks.values()].map((t) => aC(t, e)));
+		let e = (await r2()).speaker.some((e) => e.id === yy("speaker"));
+		await Promise.all([...this.sinks.values()].map((t) => mA(t, e)));
 	}
-	async chime(e = eC) {
-		let t = new AudioContext(), n = t.createMediaStreamDestination(), r = QS();
-		await aC(r);
+	async chime(e = lA) {
+		let t = new AudioContext(), n = t.createMediaStreamDestination(), r = sA();
+		await mA(r);
 		let i = t.currentTime + .05;
 		e.forEach((e, r) => {
 			let a = t.createOscillator(), o = t.createGain(), s = i + r * .18;
 			a.frequency.value = e, o.gain.setValueAtTime(0, s), o.gain.linearRampToValueAtTime(.22, s + .02), o.gain.exponentialRampToValueAtTime(.001, s + .9), a.connect(o).connect(n), a.start(s), a.stop(s + .9);
-		}), r.srcObject = n.stream, await r.play().catch(() => void 0), await new Promise((e) => setTimeout(e, tC)), r.srcObject = null, await t.close();
+		}), r.srcObject = n.stream, await r.play().catch(() => void 0), await new Promise((e) => setTimeout(e, uA)), r.srcObject = null, await t.close();
 	}
 	add(e) {
-		let t = QS();
-		return ZS.add(t), t.onpause = () => this.replayLater(t), t.onplaying = () => [...this.sinks.values()].some(({ paused: e }) => e) || this.blocked(!1), t.autoplay = !0, t.muted = this.muted, t.dataset.mid = e, this.holder.append(t), this.sinks.set(e, t), t;
+		let t = sA();
+		return oA.add(t), t.onpause = () => this.replayLater(t), t.onplaying = () => [...this.sinks.values()].some(({ paused: e }) => e) || this.blocked(!1), t.autoplay = !0, t.muted = this.muted, t.dataset.mid = e, this.holder.append(t), this.sinks.set(e, t), t;
 	}
 	async attachTrack(e, t) {
-		this.tracks.set(e, t), await aC(e), this.tracks.get(e) === t && (e.srcObject = new MediaStream([t]), this.play(e));
+		this.tracks.set(e, t), await mA(e), this.tracks.get(e) === t && (e.srcObject = new MediaStream([t]), this.play(e));
 	}
 	replayLater(e) {
 		setTimeout(() => {
 			e.paused && this.tracks.get(e)?.readyState === "live" && (document.hidden || this.play(e), e.paused && this.replayLater(e));
-		}, nC);
+		}, dA);
 	}
 	play(e) {
 		e.play().catch((e) => {
 			e instanceof DOMException && e.name === "NotAllowedError" && this.blocked(!0);
 		});
 	}
-}, iC = /* @__PURE__ */ new WeakMap();
-async function aC(e, t = !0) {
-	if (!Ef()) return;
-	let n = Promise.resolve(iC.get(e)).then(() => {
-		let n = t ? ff("speaker") : "";
+}, pA = /* @__PURE__ */ new WeakMap();
+async function mA(e, t = !0) {
+	if (!n2()) return;
+	let n = Promise.resolve(pA.get(e)).then(() => {
+		let n = t ? yy("speaker") : "";
 		return n === e.sinkId ? void 0 : e.setSinkId(n);
 	}).catch(() => void 0);
-	iC.set(e, n), await n, iC.get(e) !== n && await iC.get(e);
+	pA.set(e, n), await n, pA.get(e) !== n && await pA.get(e);
 }
 // sdk/src/playback.ts
-var oC = (e, t) => `${e}/${t}`, sC = class extends rC {
+var hA = (e, t) => `${e}/${t}`, gA = class extends fA {
 	volumes = /* @__PURE__ */ new Map();
 	container;
 	store;
@@ -12995,31 +12665,24 @@ var oC = (e, t) => `${e}/${t}`, sC = class extends rC {
 		super.sync(e), this.volumes.size > 0 && this.applyVolumes();
 	}
 	applyVolumes() {
-		let { slots: e, people: t } = this.store.get(), n = new Map(t.flatMap(({ id: e, tracks: t }) => t.map((t) => [t.id, oC(e, t.source)])));
+		let { slots: e, people: t } = this.store.get(), n = new Map(t.flatMap(({ id: e, tracks: t }) => t.map((t) => [t.id, hA(e, t.source)])));
 		for (let t of this.container.querySelectorAll("audio")) {
 			let r = e.find(({ mid: e }) => e === t.dataset.mid)?.track ?? "", i = this.volumes.get(n.get(r) ?? "") ?? 1;
 			t.volume = i, t.muted = i === 0;
 		}
 	}
-}, cC = 6e4, lC = 2e3, uC = /* @__PURE__ */ new Set([
+}, 
+// sdk/src/recording.ts
+_A = 6e4, vA = 2e3, yA = /* @__PURE__ */ new Set([
 	"bad_request",
 	"forbidden",
 	"not_found",
 	"connector_uncertified"
-]), dC = {
+]), bA = {
 	off: "the server has no recording connector; it needs the program sotto with recording.enabled",
 	unapproved: "the recording connector has not been approved; see `sotto kms approve`",
 	unencrypted: "the meeting is not end-to-end encrypted"
-};
-function fC(e) {
-	let [, t, n] = /^rk_([0-9a-f-]{36})\.([\w-]{43})$/.exec(e) ?? [];
-	if (!t || !n) throw TypeError("the key must be one from createRecordingKey of the server entry");
-	return {
-		id: t,
-		fileKey: Uint8Array.from(atob(n.replaceAll("-", "+").replaceAll("_", "/")), (e) => e.charCodeAt(0))
-	};
-}
-var pC = class {
+}, xA = class {
 	store;
 	room;
 	attempt = null;
@@ -13027,8 +12690,15 @@ var pC = class {
 		this.store = e, this.room = t, e.subscribe(() => this.followRecorder());
 	}
 	async start(e) {
-		let t = fC(e);
-		if (this.attempt) throw new l("conflict", "this client is already recording");
+		let t = function(e) {
+			let [, t, n] = /^rk_([0-9a-f-]{36})\.([\w-]{43})$/.exec(e) ?? [];
+			if (!t || !n) throw TypeError("the key must be one from createRecordingKey of the server entry");
+			return {
+				id: t,
+				fileKey: Uint8Array.from(atob(n.replaceAll("-", "+").replaceAll("_", "/")), (e) => e.charCodeAt(0))
+			};
+		}(e);
+		if (this.attempt) throw new c("conflict", "this client is already recording");
 		let n;
 		await new Promise((e, r) => {
 			let i = this.attempt = {
@@ -13039,14 +12709,14 @@ var pC = class {
 				resolve: e,
 				reject: r
 			};
-			n = setTimeout(() => this.abandon(i, new l("unavailable", "the recording did not start within a minute")), cC), this.room.startRecording(!0).then((e) => {
-				e && this.finish(i, new l("unavailable", dC[e] ?? "the recording connector does not respond"));
+			n = setTimeout(() => this.abandon(i, new c("unavailable", "the recording did not start within a minute")), _A), this.room.startRecording(!0).then((e) => {
+				e && this.finish(i, new c("unavailable", bA[e] ?? "the recording connector does not respond"));
 			}, (e) => this.finish(i, e));
 		}).finally(() => clearTimeout(n));
 	}
 	async stop() {
 		let e = this.attempt;
-		await this.room.stopRecording(), e && this.finish(e, new l("interrupted", "the recording was stopped"));
+		await this.room.stopRecording(), e && this.finish(e, new c("interrupted", "the recording was stopped"));
 	}
 	followRecorder() {
 		let { me: e, screen: t, encryption: n, recording: r } = this.store.get(), i = t === "meeting" && r.active ? this.room.recordingKey : null;
@@ -13061,17 +12731,17 @@ var pC = class {
 		});
 		let { attempt: a } = this;
 		if (!a) return;
-		if (t !== "meeting" || a.hasStarted && !r.active) return this.finish(a, new l("interrupted", "the recording has ended"));
+		if (t !== "meeting" || a.hasStarted && !r.active) return this.finish(a, new c("interrupted", "the recording has ended"));
 		a.hasStarted = r.active, a.hasStarted && a.hasKey && a.resolve();
-		let o = n.members.find((t) => Bp(t) && t.connector?.admittedBy === e)?.participant ?? "";
+		let o = n.members.find((t) => a3(t) && t.connector?.admittedBy === e)?.participant ?? "";
 		o !== a.connector && (a.connector = o, o && this.deliverKey(a, o));
 	}
 	async deliverKey(e, t) {
 		for (; this.attempt === e && e.connector === t;) try {
 			return await this.room.sendFileKey(t, e.id, e.fileKey), e.hasKey = !0, this.followRecorder();
 		} catch (t) {
-			if (uC.has(u(t).code)) return this.abandon(e, t);
-			await new Promise((e) => setTimeout(e, lC));
+			if (yA.has(l(t).code)) return this.abandon(e, t);
+			await new Promise((e) => setTimeout(e, vA));
 		}
 	}
 	abandon(e, t) {
@@ -13080,45 +12750,17 @@ var pC = class {
 	finish(e, t) {
 		this.attempt === e && (this.attempt = this.room.recordingKey = null), e.fileKey.fill(0), e.reject(t);
 	}
-};
-// sdk/src/trackstats.ts
-function mC(e, t) {
-	let n = (...e) => [...t.values()].filter(({ type: t }) => e.includes(t)), r = (e, t) => Math.max(0, ...e.map((e) => Number(e[t] ?? 0))), i = (t, n) => {
-		let r = e.get(t.id);
-		return r && Math.max(0, Number(t[n]) - Number(r[n])) * 1e3 / (t.timestamp - r.timestamp) || 0;
-	}, a = n("inbound-rtp", "outbound-rtp").filter((e) => e.active !== !1);
-	if (!a[0]) return null;
-	let o = (e) => a.reduce((t, n) => t + i(n, e), 0), s = n("remote-inbound-rtp");
-	return {
-		codec: t.get(String(a[0].codecId))?.mimeType.split("/")[1]?.toLowerCase() ?? "",
-		bitrate: Math.round(8 * (o("bytesReceived") + o("bytesSent"))),
-		packetLoss: o("packetsLost") / (o("packetsLost") + o("packetsReceived")) || r(s, "fractionLost"),
-		jitterMs: 1e3 * r([...a, ...s], "jitter"),
-		roundTripMs: 1e3 * r(n("candidate-pair").filter((e) => e.nominated), "currentRoundTripTime"),
-		width: r(a, "frameWidth"),
-		height: r(a, "frameHeight"),
-		framesPerSecond: Math.max(...a.map((e) => i(e, "framesDecoded") + i(e, "framesEncoded"))),
-		audioLevel: r(n("inbound-rtp", "media-source"), "audioLevel")
-	};
-}
-function hC(e, t) {
-	if ([...t.values()].some((e) => e.type === "media-source" && "audioLevel" in e) || !("replaceTrack" in e) || e.track?.kind !== "audio") return null;
-	let n = new AudioContext(), r = new AnalyserNode(n, { fftSize: 8192 }), i = n.createMediaStreamSource(new MediaStream([e.track]));
-	return i.connect(r), () => {
-		let e = new Float32Array(r.fftSize);
-		return r.getFloatTimeDomainData(e), i.disconnect(), n.close(), Math.min(1, e.reduce((e, t) => Math.max(e, Math.abs(t)), 0));
-	};
-}
+}, 
 // sdk/src/tracks.ts
-var gC = [
+SA = [
 	"microphone",
 	"camera",
 	"screen"
-], _C = 1e3;
-function vC(e, t = [...gC, "screen-audio"]) {
+], CA = 1e3;
+function wA(e, t = [...SA, "screen-audio"]) {
 	if (!t.includes(e)) throw TypeError(`source ${e}: want one of ${t.join(", ")}`);
 }
-var yC = class {
+var TA = class {
 	parts;
 	subscriptions = /* @__PURE__ */ new Map();
 	subscribing = Promise.resolve();
@@ -13127,45 +12769,72 @@ var yC = class {
 	}
 	async publish(e, t, n) {
 		let { store: r, media: i, publishing: a } = this.parts;
-		vC(e, n ? ["screen"] : gC), GS(t, e === "microphone" ? "audio" : "video"), n && GS(n, "audio");
-		for (let t of n ? [e, "screen-audio"] : [e]) if (!Mf(r.get(), t)) throw new l("forbidden", `the token does not allow the source ${t}`);
+		wA(e, n ? ["screen"] : SA), eA(t, e === "microphone" ? "audio" : "video"), n && eA(n, "audio");
+		for (let t of n ? [e, "screen-audio"] : [e]) if (!s2(r.get(), t)) throw new c("forbidden", `the token does not allow the source ${t}`);
 		let o = n ? [t, n] : [t];
-		if (i.supplied.set(e, o), this.closeSource(e), this.followTracks(e, t, o), e !== "screen" && t.enabled || await a.set(e, !1), t.enabled && (i.supplied.get(e) === o && await a.set(e, !0), !r.get().own[e].on)) throw new l("interrupted", `the source ${e} was turned off or refused`);
+		if (i.supplied.set(e, o), this.closeSource(e), this.followTracks(e, t, o), e !== "screen" && t.enabled || await a.set(e, !1), t.enabled && (i.supplied.get(e) === o && await a.set(e, !0), !r.get().own[e].on)) throw new c("interrupted", `the source ${e} was turned off or refused`);
 	}
 	async unpublish(e) {
-		vC(e, gC), this.parts.media.supplied.delete(e), this.closeSource(e), await this.parts.publishing.set(e, !1);
+		wA(e, SA), this.parts.media.supplied.delete(e), this.closeSource(e), await this.parts.publishing.set(e, !1);
 	}
 	async setProcessor(e, t) {
-		vC(e, ["microphone", "camera"]), t ? this.parts.media.processors.set(e, t) : this.parts.media.processors.delete(e), await this.parts.publishing.reopen(e);
+		wA(e, ["microphone", "camera"]), t ? this.parts.media.processors.set(e, t) : this.parts.media.processors.delete(e), await this.parts.publishing.reopen(e);
 	}
 	async setSubscribed(e, t, n) {
 		let { store: r, room: i } = this.parts;
-		if (vC(t), n && !Mf(r.get(), "subscribe")) throw new l("forbidden", "the token does not allow subscribing");
+		if (wA(t), n && !s2(r.get(), "subscribe")) throw new c("forbidden", "the token does not allow subscribing");
 		let a = this.subscribing.then(async () => {
-			this.subscriptions.set(oC(e, t), n), i.subscribe();
+			this.subscriptions.set(hA(e, t), n), i.subscribe();
 			let r = this.findTrackId(e, t);
 			!n && r && i.peer && await i.ask("unsubscribe", { tracks: [r] });
 		});
 		this.subscribing = a.catch(() => void 0), await a;
 	}
 	setVolume(e, t, n) {
-		if (vC(t, ["microphone", "screen-audio"]), !(n >= 0 && n <= 1)) throw RangeError("the volume must be from 0 to 1");
-		this.parts.playback.volumes.set(oC(e, t), n), this.parts.playback.applyVolumes();
+		if (wA(t, ["microphone", "screen-audio"]), !(n >= 0 && n <= 1)) throw RangeError("the volume must be from 0 to 1");
+		this.parts.playback.volumes.set(hA(e, t), n), this.parts.playback.applyVolumes();
 	}
 	async measure(e, t) {
-		vC(t);
+		wA(t);
 		let n = this.findCarrier(e, t);
 		if (!n) return null;
-		let r = await n.getStats(), i = hC(n, r);
-		await new Promise((e) => setTimeout(e, _C));
-		let a = i?.(), o = n === this.findCarrier(e, t) ? mC(r, await n.getStats()) : null;
+		let r = await n.getStats(), i = function(e, t) {
+			if ([...t.values()].some((e) => e.type === "media-source" && "audioLevel" in e) || !("replaceTrack" in e) || e.track?.kind !== "audio") return null;
+			let n = new AudioContext(), r = new AnalyserNode(n, { fftSize: 8192 }), i = n.createMediaStreamSource(new MediaStream([e.track]));
+			return i.connect(r), () => {
+				let e = new Float32Array(r.fftSize);
+				return r.getFloatTimeDomainData(e), i.disconnect(), n.close(), Math.min(1, e.reduce((e, t) => Math.max(e, Math.abs(t)), 0));
+			};
+		}(n, r);
+		await new Promise((e) => setTimeout(e, CA));
+		let a = i?.(), o = n === this.findCarrier(e, t) ? (
+		// sdk/src/trackstats.ts
+		function(e, t) {
+			let n = (...e) => [...t.values()].filter(({ type: t }) => e.includes(t)), r = (e, t) => Math.max(0, ...e.map((e) => Number(e[t] ?? 0))), i = (t, n) => {
+				let r = e.get(t.id);
+				return r && Math.max(0, Number(t[n]) - Number(r[n])) * 1e3 / (t.timestamp - r.timestamp) || 0;
+			}, a = n("inbound-rtp", "outbound-rtp").filter((e) => e.active !== !1);
+			if (!a[0]) return null;
+			let o = (e) => a.reduce((t, n) => t + i(n, e), 0), s = n("remote-inbound-rtp");
+			return {
+				codec: t.get(String(a[0].codecId))?.mimeType.split("/")[1]?.toLowerCase() ?? "",
+				bitrate: Math.round(8 * (o("bytesReceived") + o("bytesSent"))),
+				packetLoss: o("packetsLost") / (o("packetsLost") + o("packetsReceived")) || r(s, "fractionLost"),
+				jitterMs: 1e3 * r([...a, ...s], "jitter"),
+				roundTripMs: 1e3 * r(n("candidate-pair").filter((e) => e.nominated), "currentRoundTripTime"),
+				width: r(a, "frameWidth"),
+				height: r(a, "frameHeight"),
+				framesPerSecond: Math.max(...a.map((e) => i(e, "framesDecoded") + i(e, "framesEncoded"))),
+				audioLevel: r(n("inbound-rtp", "media-source"), "audioLevel")
+			};
+		})(r, await n.getStats()) : null;
 		return o && {
 			...o,
 			audioLevel: a ?? o.audioLevel
 		};
 	}
 	listSubscribed(e) {
-		let t = Mf(e, "subscribe") ? e.people.filter(({ id: t }) => t !== e.me) : [], n = (e, t) => this.subscriptions.get(oC(e, t)) ?? this.parts.autoSubscribe;
+		let t = s2(e, "subscribe") ? e.people.filter(({ id: t }) => t !== e.me) : [], n = (e, t) => this.subscriptions.get(hA(e, t)) ?? this.parts.autoSubscribe;
 		return t.flatMap(({ id: e, tracks: t }) => t.filter(({ source: t }) => n(e, t))).map(({ id: e }) => e);
 	}
 	wantsAll() {
@@ -13199,12 +12868,14 @@ var yC = class {
 		let a = this.findTrackId(e, t), o = n.get().slots.find(({ track: e }) => e === a);
 		return r.peer?.pc.getTransceivers().find(({ mid: e }) => e === o?.mid)?.receiver;
 	}
-}, bC = 1e3;
-async function xC(e) {
-	let t = new SC(e);
+}, 
+// sdk/src/meeting.ts
+EA = 1e3;
+async function ej(e) {
+	let t = new tj(e);
 	return await t.join(), t;
 }
-var SC = class {
+var tj = class {
 	tracks;
 	data;
 	captions;
@@ -13227,24 +12898,46 @@ var SC = class {
 	allowsPlaintext;
 	recorder;
 	pass;
-	constructor({ server: e, token: t, name: n, microphone: r = !1, camera: i = !1, data: a = !1, autoSubscribe: o = !0, codec: s = "", encryption: c, plaintext: l = !1, identityFingerprint: u = "", rejoinToken: d = "" }) {
-		this.pass = d, this.wished = {
+	constructor({ server: e, token: t, name: n, microphone: r = !1, camera: i = !1, data: a = !1, autoSubscribe: o = !0, codec: s = "", encryption: l, plaintext: u = !1, identityFingerprint: d = "", rejoinToken: f = "" }) {
+		this.pass = f, this.wished = {
 			microphone: r,
 			camera: i
-		}, this.server = e, this.allowsPlaintext = l;
-		let { get: f, subscribe: p, dispatch: m } = xb(um(n, "en"), dm);
+		}, this.server = e, this.allowsPlaintext = u;
+		let { get: p, subscribe: m, dispatch: h } = (
+		// src/lib/store.ts
+		function(e, t) {
+			let n = e, r = e, i = !1, a = /* @__PURE__ */ new Set(), o = () => {
+				if (i = !1, n !== r) {
+					r = n;
+					for (let e of [...a]) try {
+						e(n);
+					} catch (e) {
+						reportError(e);
+					}
+				}
+			};
+			return {
+				get: () => n,
+				dispatch(e) {
+					n = t(n, e), i || n === r || (i = !0, queueMicrotask(o));
+				},
+				subscribe(e) {
+					return a.add(e), () => a.delete(e);
+				}
+			};
+		})(T3(n, "en"), E3);
 		this.store = {
-			get: f,
-			subscribe: p,
-			dispatch: (e) => this.act(e, m)
-		}, m({
+			get: p,
+			subscribe: m,
+			dispatch: (e) => this.act(e, h)
+		}, h({
 			type: "encryption",
-			update: { set: { pin: c ?? "" } }
-		}), this.media = new qS((e) => void this.tracks.handleEnded(e));
-		let h = navigator.mediaCapabilities;
-		this.publishing = new Rf(this.store, this.media, {
+			update: { set: { pin: l ?? "" } }
+		}), this.media = new nA((e) => void this.tracks.handleEnded(e));
+		let g = navigator.mediaCapabilities;
+		this.publishing = new f2(this.store, this.media, {
 			codec: s,
-			scalability: gb(s, h?.encodingInfo.bind(h)),
+			scalability: vT(s, g?.encodingInfo.bind(g)),
 			failed: (e, t) => this.emit("problem", {
 				source: e,
 				problem: t
@@ -13254,11 +12947,59 @@ var SC = class {
 				problem: t
 			}),
 			refused: (e) => reportError(e)
-		}), $f(this.store, this.publishing), this.speakers.hidden = !0, this.sinks = new sC(this.speakers, this.store), this.stay = new mb(this.store, this.publishing, this.sinks, {
-			socket: mf(e),
+		}), function(e, t) {
+			let n, r = "", i, a = ({ codecs: e, screen: n }) => {
+				let r = t.trackFor("screen");
+				r && S2(r, n), t.restrictCodec(e);
+			}, o = (e) => {
+				if (e.people === n) return;
+				n = e.people;
+				let o = n.some((e) => e.video?.codecs) && function(e, t) {
+					let n = e.flatMap(({ video: e }) => Array.isArray(e?.codecs) ? [{
+						maxPixels: 0,
+						maxBitrate: 0,
+						...e,
+						codecs: e.codecs
+					}] : []), r = (e) => n.filter((t) => t.codecs.includes(e)).length, i = ["vp8", "h264"].filter((e) => t.includes(e)), a = Math.max(1, ...i.map(r)), o = i.filter((e) => r(e) === a), s = n.filter((e) => e.maxBitrate >= y2 && v2.some((t) => t.width * t.height <= e.maxPixels)), c = v2.find(({ width: e, height: t }) => s.every((n) => e * t <= n.maxPixels));
+					return !c || s.length === 0 || o.length === 0 ? { codecs: o } : {
+						codecs: o,
+						screen: {
+							...c,
+							bitrate: Math.round(b2 * Math.min(...s.map((e) => e.maxBitrate)))
+						}
+					};
+				}(n, RTCRtpSender.getCapabilities("video")?.codecs.map(({ mimeType: e }) => e.toLowerCase().replace("video/", "")) ?? []), s = o ? JSON.stringify([o, t.trackFor("screen")?.id]) : "";
+				s !== r && (r = s, clearTimeout(i), o ? a(o) : i = setTimeout(() => a({ codecs: [] }), x2));
+			};
+			e.subscribe(o), o(e.get());
+		}(this.store, this.publishing), this.speakers.hidden = !0, this.sinks = new gA(this.speakers, this.store), this.stay = new gT(this.store, this.publishing, this.sinks, {
+			socket: (
+			// src/lib/meeting/entry.ts
+			function(e) {
+				let t = new URL("/ws", e);
+				return t.protocol = t.protocol.replace("http", "ws"), t.href;
+			})(e),
 			client: "sdk/1",
-			asksConsent: !l,
-			identity: WS(e, u),
+			asksConsent: !u,
+			identity: (
+			// sdk/src/identity.ts
+			function(e, t) {
+				let { origin: n } = new URL(e), r = async () => {
+					let e = await yk((e, t) => fetch(n + String(e), t));
+					if (!e) throw new c("no_accounts");
+					return {
+						known: e,
+						pinned: !1,
+						expected: t,
+						origin: n
+					};
+				};
+				return {
+					prove: async () => null,
+					fetchIssuer: async () => gk(await r()),
+					fetchKmsTrust: async (e) => Ek(await r(), e)
+				};
+			})(e, d),
 			token: async () => typeof t == "function" ? t() : t,
 			pass: () => this.pass,
 			keep: (e, t) => {
@@ -13271,44 +13012,44 @@ var SC = class {
 				observeEpochs: () => this.channels.startSession()
 			}
 		}, {
-			...Qy,
+			...eT,
 			recordingOver: (e) => this.emit("recordingEnded", { reason: e || "stopped" })
-		}), this.tracks = new yC({
+		}), this.tracks = new TA({
 			store: this.store,
 			room: this.stay,
 			media: this.media,
 			publishing: this.publishing,
 			playback: this.sinks,
 			autoSubscribe: o
-		}), this.captions = new Jb({
+		}), this.captions = new bE({
 			store: this.store,
 			room: this.stay,
 			publishing: this.publishing
-		}), this.recorder = new pC(this.store, this.stay), this.channels = new Px(this.store, this.stay, a), this.data = new wx(this.channels), p((e) => {
-			this.draw(e), Ab(e.screen === "meeting"), this.emit("change", this);
+		}), this.recorder = new xA(this.store, this.stay), this.channels = new oO(this.store, this.stay, a), this.data = new CD(this.channels), m((e) => {
+			this.draw(e), rE(e.screen === "meeting"), this.emit("change", this);
 		});
 	}
 	join() {
 		let { leaving: e, leaveCalls: t } = this;
-		return e ? e.then(() => t === this.leaveCalls ? this.join() : Promise.reject(new l("interrupted"))) : this.joining ??= this.enter();
+		return e ? e.then(() => t === this.leaveCalls ? this.join() : Promise.reject(new c("interrupted"))) : this.joining ??= this.enter();
 	}
 	async enter() {
-		this.sizes = new wb((e) => this.stay.showing(e)), this.life = new AbortController();
+		this.sizes = new wT((e) => this.stay.showing(e)), this.life = new AbortController();
 		let { signal: e } = this.life;
-		vb(() => this.stay.checkConnection(), e), addEventListener("online", () => this.stay.networkChanged(), { signal: e }), addEventListener("pagehide", () => {
+		yT(() => this.stay.checkConnection(), e), addEventListener("online", () => this.stay.networkChanged(), { signal: e }), addEventListener("pagehide", () => {
 			this.stay.leave(!0), this.disconnect();
 		}, { signal: e }), navigator.mediaDevices?.addEventListener("devicechange", () => void this.sinks.updateSpeaker(), { signal: e }), document.body.append(this.speakers), this.publishing.applyToken("");
 		for (let e of ["microphone", "camera"]) this.wished[e] && this.set(e, !0);
 		try {
-			let t = !this.allowsPlaintext && !!globalThis.RTCPeerConnection && !await Ld();
-			if (e.aborted) throw new l("interrupted");
-			if (t) throw new l("e2ee_unsupported", Xb);
-			await this.stay.enter().catch(JS(this.server));
+			let t = !this.allowsPlaintext && !!globalThis.RTCPeerConnection && !await bv();
+			if (e.aborted) throw new c("interrupted");
+			if (t) throw new c("e2ee_unsupported", SE);
+			await this.stay.enter().catch(rA(this.server));
 		} catch (t) {
 			throw e.aborted || this.store.dispatch({
 				type: "over",
 				over: "failed",
-				code: u(t).code
+				code: l(t).code
 			}), t;
 		}
 	}
@@ -13327,7 +13068,7 @@ var SC = class {
 	}
 	async deliverAndDisconnect() {
 		let { signal: e } = this.life;
-		await bb(this.channels.flush()).catch((e) => console.warn("Sotto: data messages may be lost, because the meeting was left", e)), this.leaving = null, e.aborted || this.disconnect();
+		await xT(this.channels.flush()).catch((e) => console.warn("Sotto: data messages may be lost, because the meeting was left", e)), this.leaving = null, e.aborted || this.disconnect();
 	}
 	disconnect() {
 		this.stay.leave(), this.store.dispatch({
@@ -13372,10 +13113,10 @@ var SC = class {
 		return this.store.get().role;
 	}
 	get participants() {
-		return tm(this.store.get());
+		return g3(this.store.get());
 	}
 	get people() {
-		return Cm(this.store.get());
+		return this.store.get().people.filter(u6);
 	}
 	get knocks() {
 		return this.store.get().knocks;
@@ -13390,7 +13131,7 @@ var SC = class {
 		return this.stay.stats;
 	}
 	get connection() {
-		return wC(this.store.get());
+		return rj(this.store.get());
 	}
 	get encryption() {
 		return this.store.get().encryption;
@@ -13403,16 +13144,16 @@ var SC = class {
 		return this.store.get().own;
 	}
 	set(e, t) {
-		return t && !Mf(this.store.get(), e) ? Promise.reject(new l("forbidden", `the token does not allow the source ${e}`)) : this.publishing.set(e, t);
+		return t && !s2(this.store.get(), e) ? Promise.reject(new c("forbidden", `the token does not allow the source ${e}`)) : this.publishing.set(e, t);
 	}
 	devices() {
-		return Df();
+		return r2();
 	}
 	async use(e, { id: t }) {
 		e === "speaker" ? await this.sinks.selectSpeaker(t).catch((e) => reportError(e)) : await this.publishing.selectDevice(e, t);
 	}
 	show(e, t, n = "camera") {
-		let r = CC(t, n), i = new Sb(e, (t) => {
+		let r = nj(t, n), i = new ST(e, (t) => {
 			e.style.visibility = t ? "" : "hidden";
 		});
 		return e.style.visibility = "hidden", this.pictures.get(r)?.show("", null), this.pictures.set(r, i), t !== this.me && this.sizes?.watch(r, e, e, !1), this.draw(this.store.get()), () => {
@@ -13420,7 +13161,7 @@ var SC = class {
 		};
 	}
 	track(e, t = "camera") {
-		return this.find(Em(this.store.get()), CC(e, t))?.track ?? null;
+		return this.find(f6(this.store.get()), nj(e, t))?.track ?? null;
 	}
 	agree(e) {
 		this.stay.sendConsent.agree(e);
@@ -13432,10 +13173,10 @@ var SC = class {
 		await this.ask("chat", { text: e });
 	}
 	ask(e, t) {
-		return this.stay.ask(e, t).catch(Qb);
+		return this.stay.ask(e, t).catch(wE);
 	}
 	exportKey(e) {
-		return this.stay.exportKey(e).catch(Qb);
+		return this.stay.exportKey(e).catch(wE);
 	}
 	async viewerLink() {
 		return new URL(this.server, location.href).origin + await this.stay.viewerLinks.obtainPath();
@@ -13447,9 +13188,9 @@ var SC = class {
 		let n = this.store.get();
 		t(e);
 		let r = this.store.get();
-		this.channels.handleAction(e), e.type === "event" && e.event.type !== "lobby" && this.emit(e.event.type, e.event), n.lobby !== r.lobby && this.emit("lobby", r.lobby), (n.link !== r.link || n.media !== r.media) && this.emit("connection", wC(r)), n.soundBlocked !== r.soundBlocked && this.emit("soundBlocked", r.soundBlocked), n.encryption.mode !== r.encryption.mode && r.screen === "meeting" && this.emit("encryptionMode", r.encryption);
+		this.channels.handleAction(e), e.type === "event" && e.event.type !== "lobby" && this.emit(e.event.type, e.event), n.lobby !== r.lobby && this.emit("lobby", r.lobby), (n.link !== r.link || n.media !== r.media) && this.emit("connection", rj(r)), n.soundBlocked !== r.soundBlocked && this.emit("soundBlocked", r.soundBlocked), n.encryption.mode !== r.encryption.mode && r.screen === "meeting" && this.emit("encryptionMode", r.encryption);
 		for (let e of r.encryption.alarms) n.encryption.alarms.includes(e) || this.emit("encryptionAlarm", e);
-		if (e.type === "consent" && (n.consent.pending !== r.consent.pending || n.consent.adding !== r.consent.adding) && (this.emit("consent", this.pendingConsent), this.pendingConsent.length > 0 && this.warnIfUnheard("consent", () => this.pendingConsent.length > 0, Yb)), this.allowsPlaintext && r.lobby && r.unencryptedWait !== n.unencryptedWait && (r.unencryptedWait === "host" && this.stay.joinUnencrypted(), r.unencryptedWait === "guest" && this.warnIfUnheard("lobby", () => this.store.get().lobby !== "", Zb)), n.encryption.keyHolders !== r.encryption.keyHolders) {
+		if (e.type === "consent" && (n.consent.pending !== r.consent.pending || n.consent.adding !== r.consent.adding) && (this.emit("consent", this.pendingConsent), this.pendingConsent.length > 0 && this.warnIfUnheard("consent", () => this.pendingConsent.length > 0, xE)), this.allowsPlaintext && r.lobby && r.unencryptedWait !== n.unencryptedWait && (r.unencryptedWait === "host" && this.stay.joinUnencrypted(), r.unencryptedWait === "guest" && this.warnIfUnheard("lobby", () => this.store.get().lobby !== "", CE)), n.encryption.keyHolders !== r.encryption.keyHolders) {
 			let e = new Set(n.encryption.keyHolders.map((e) => e.participant));
 			for (let t of r.encryption.keyHolders) !e.has(t.participant) && t.participant !== r.me && this.emit("keyHolder", t);
 		}
@@ -13458,7 +13199,7 @@ var SC = class {
 	warnIfUnheard(e, t, n) {
 		setTimeout(() => {
 			t() && !this.listeners.get(e)?.size && console.warn(`Sotto: ${n}`);
-		}, bC);
+		}, EA);
 	}
 	end({ over: e, problem: t }) {
 		this.tracks.reset(), this.captions.stop(), this.media.closeAll();
@@ -13472,7 +13213,7 @@ var SC = class {
 		for (let n of this.listeners.get(e) ?? []) queueMicrotask(() => n(t));
 	}
 	draw(e) {
-		let t = Em(e);
+		let t = f6(e);
 		for (let [e, n] of this.pictures) {
 			let r = this.find(t, e);
 			n.show(r?.of ?? "", r?.track ?? null);
@@ -13489,35 +13230,39 @@ var SC = class {
 	}
 };
 for (let [e, { prototype: t }] of Object.entries({
-	Meeting: SC,
-	Tracks: yC,
-	DataExchange: wx,
-	Captions: Jb
+	Meeting: tj,
+	Tracks: TA,
+	DataExchange: CD,
+	Captions: bE
 })) Object.defineProperty(t, Symbol.toStringTag, { value: e });
-var CC = (e, t) => t === "screen" ? `${e}/screen` : e, wC = ({ link: e, media: t }) => ({
+var nj = (e, t) => t === "screen" ? `${e}/screen` : e, rj = ({ link: e, media: t }) => ({
 	signaling: e,
 	media: t
 });
 // sdk/src/links.ts
-async function TC({ server: e, room: t, hostToken: n }) {
-	return (await p(new URL(`/api/v1/meetings/${encodeURIComponent(t)}/reset-links`, e).href, { hostToken: n }).catch(JS(e))).hostToken;
+async function ij({ server: e, room: t, hostToken: n }) {
+	return (await function(e, t, n) {
+		return f("POST", e, t, n);
+	}(new URL(`/api/v1/meetings/${encodeURIComponent(t)}/reset-links`, e).href, { hostToken: n }).catch(rA(e))).hostToken;
 }
 // src/lib/account/accountstate.ts
-var EC = {
+var aj = {
 	service: "unknown",
 	user: null,
 	device: "",
 	fingerprint: "",
 	ended: "",
 	changed: null
-}, DC = 18e5, OC = class {
+}, 
+// src/lib/account/enrollment.ts
+oj = 18e5, sj = class {
 	last = {
 		subject: "",
 		at: 0
 	};
 	async enrollKey(e, t, n = "", r) {
 		let i = n + t.jwk.x;
-		!n || i === this.last.subject && Date.now() - this.last.at < DC || (await e.request("PUT", "/v1/session/enrollment", {
+		!n || i === this.last.subject && Date.now() - this.last.at < oj || (await e.request("PUT", "/v1/session/enrollment", {
 			body: { token: n },
 			device: t
 		}).catch((e) => {
@@ -13525,15 +13270,15 @@ var EC = {
 				"network",
 				"interrupted",
 				"busy"
-			].includes(u(e).code)) throw e;
-			u(e).code === "forbidden" && r?.(n);
+			].includes(l(e).code)) throw e;
+			l(e).code === "forbidden" && r?.(n);
 		}), this.last = {
 			subject: i,
 			at: Date.now()
 		});
 	}
-}, kC = (e) => Math.min(6e4, 1e3 * e / 3);
-function AC(e, t, n = globalThis) {
+};
+function cj(e, t, n = globalThis) {
 	for (let r of [
 		"pointerdown",
 		"keydown",
@@ -13545,25 +13290,24 @@ function AC(e, t, n = globalThis) {
 	});
 }
 // src/lib/account/keybatch.ts
-var jC = 100, MC = 20, NC = class {
+var lj = 100, uj = 20, dj = class {
 	prefix;
 	sendMany;
 	collecting = null;
 	active = 0;
-	supported = !0;
 	constructor(e, t) {
 		this.prefix = e, this.sendMany = t;
 	}
 	async request(e, t) {
 		let n = e.startsWith(this.prefix) && /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(e.slice(this.prefix.length));
 		try {
-			return (this.active++ > 0 && n && this.supported ? await this.joinBatch(e) : null)?.get(e) ?? await t();
+			return (this.active++ > 0 && n ? await this.joinBatch(e) : null)?.get(e) ?? await t();
 		} finally {
 			this.active--;
 		}
 	}
 	joinBatch(e) {
-		if (!this.collecting || this.collecting.uris.length === jC) {
+		if (!this.collecting || this.collecting.uris.length === lj) {
 			let e = [];
 			this.collecting = {
 				uris: e,
@@ -13573,34 +13317,11 @@ var jC = 100, MC = 20, NC = class {
 		return this.collecting.uris.push(e), this.collecting.results;
 	}
 	async sendBatch(e) {
-		await new Promise((e) => setTimeout(e, MC)), this.collecting?.uris === e && (this.collecting = null);
-		try {
-			return await this.sendMany(e);
-		} catch (e) {
-			if (u(e).code !== "bad_request") throw e;
-			return this.supported = !1, /* @__PURE__ */ new Map();
-		}
+		return await new Promise((e) => setTimeout(e, uj)), this.collecting?.uris === e && (this.collecting = null), this.sendMany(e);
 	}
-};
-function PC(e, t) {
-	let n = new NC(`kms://${e}/keys/`, async (e) => {
-		let n = (await t("/keys", { keyUris: e })).keys;
-		return new Map(n?.map((e) => [e.uri, e]));
-	});
-	return (e) => n.request(e, async () => (await t(e)).key);
-}
-function FC(e, t) {
-	let n = `kms://${e}/resources/`, r = (e) => e.slice(n.length).replaceAll("-", ""), i = new NC(n, async (e) => {
-		let { resourceIds: n = "" } = await t("/resources", {
-			mark: "direct",
-			resourceIds: C(Uint8Array.from(e.map(r).join("").match(/../g) ?? [], (e) => parseInt(e, 16)))
-		}), i = new Set(ee(w(String(n))).match(/.{32}/g));
-		return new Map(e.filter((e) => i.has(r(e))).map((e) => [e, !0]));
-	});
-	return (e) => i.request(e, () => t(e, { mark: "direct" }));
-}
+}, 
 // src/lib/account/kms.ts
-var IC = {
+fj = {
 	400: "bad_request",
 	401: "unauthorized",
 	403: "forbidden",
@@ -13610,7 +13331,7 @@ var IC = {
 	429: "busy",
 	499: "interrupted",
 	503: "busy"
-}, LC = class {
+}, pj = class {
 	caller;
 	asking;
 	fetchKey;
@@ -13618,7 +13339,22 @@ var IC = {
 	shown = "";
 	refused = "";
 	constructor(e, t, n, r) {
-		this.caller = n, this.markDirect = FC(e.domain, (e, t) => this.ask("update", e, t)), this.fetchKey = PC(e.domain, (e, t) => this.ask("retrieve", e, t)), this.asking = new bS({
+		this.caller = n, this.markDirect = function(e, t) {
+			let n = `kms://${e}/resources/`, r = (e) => e.slice(n.length).replaceAll("-", ""), i = new dj(n, async (e) => {
+				let { resourceIds: n = "" } = await t("/resources", {
+					mark: "direct",
+					resourceIds: x(Uint8Array.from(e.map(r).join("").match(/../g) ?? [], (e) => parseInt(e, 16)))
+				}), i = new Set(C(S(String(n))).match(/.{32}/g));
+				return new Map(e.filter((e) => i.has(r(e))).map((e) => [e, !0]));
+			});
+			return (e) => i.request(e, () => t(e, { mark: "direct" }));
+		}(e.domain, (e, t) => this.ask("update", e, t)), this.fetchKey = function(e, t) {
+			let n = new dj(`kms://${e}/keys/`, async (e) => {
+				let n = (await t("/keys", { keyUris: e })).keys;
+				return new Map(n?.map((e) => [e.uri, e]));
+			});
+			return (e) => n.request(e, async () => (await t(e)).key);
+		}(e.domain, (e, t) => this.ask("retrieve", e, t)), this.asking = new rk({
 			url: `${t.replace(/^http/, "ws")}/kms/${e.domain}`,
 			protocol: "sotto.kms.v1",
 			id: "requestId",
@@ -13631,16 +13367,16 @@ var IC = {
 		});
 	}
 	async createKeys(e, t) {
-		return HC(await this.ask("create", "/keys", {
+		return vj(await this.ask("create", "/keys", {
 			count: e,
 			...t ? { resourceUri: t } : {}
 		}));
 	}
 	async key(e) {
-		return UC((await this.ask("retrieve", e)).key);
+		return yj((await this.ask("retrieve", e)).key);
 	}
 	async derivationKey(e) {
-		let { jwk: t, resourceUri: n = "", ...r } = await this.fetchKey(e), i = w(t.k ?? ""), a = await crypto.subtle.importKey("raw", i, "HKDF", !1, ["deriveKey"]);
+		let { jwk: t, resourceUri: n = "", ...r } = await this.fetchKey(e), i = S(t.k ?? ""), a = await crypto.subtle.importKey("raw", i, "HKDF", !1, ["deriveKey"]);
 		return i.fill(0), {
 			resourceUri: n,
 			key: a,
@@ -13648,12 +13384,12 @@ var IC = {
 		};
 	}
 	async bindKey(e, t) {
-		return UC((await this.ask("update", e, { resourceUri: t })).key);
+		return yj((await this.ask("update", e, { resourceUri: t })).key);
 	}
 	async createResource(e) {
 		let t = await this.ask("create", "/resources", { ...e });
 		return this.whole(t).catch(() => ({
-			...zC(t),
+			...hj(t),
 			more: !0
 		}));
 	}
@@ -13666,7 +13402,7 @@ var IC = {
 			after: t
 		} : n);
 		return {
-			...zC(r),
+			...hj(r),
 			changes: r.changes ?? []
 		};
 	}
@@ -13674,7 +13410,7 @@ var IC = {
 		await this.ask("update", `${e}/group`, t ? { groupId: t } : {});
 	}
 	async resourceKeys(e, t = {}) {
-		return HC(await this.ask("retrieve", `${e}/keys`, t));
+		return vj(await this.ask("retrieve", `${e}/keys`, t));
 	}
 	async authorize(e, t, n) {
 		return (await this.ask("create", "/authorizations", {
@@ -13716,13 +13452,13 @@ var IC = {
 	async runCommand(e) {
 		await this.ask("update", "/ping");
 		let t = await this.asking.ask({
-			requestId: y_(),
+			requestId: r7(),
 			method: "create",
 			uri: "/commands",
 			command: e
 		}, !1), [, n, r] = /^([a-z_]+): (.*)$/s.exec(String(t.reason ?? "")) ?? [];
-		if (n) throw new l(n, r);
-		return String(RC(t).output);
+		if (n) throw new c(n, r);
+		return String(mj(t).output);
 	}
 	close() {
 		this.asking.close();
@@ -13731,10 +13467,10 @@ var IC = {
 		this.asking.disableKeepAlive();
 	}
 	async whole(e) {
-		let t = zC(e), n = [...t.authorizations];
+		let t = hj(e), n = [...t.authorizations];
 		for (let { more: r } = e; r && n.length > 0;) {
-			let e = await this.ask("retrieve", t.uri, { afterUri: n.at(-1).uri }), i = zC(e).authorizations;
-			if (n.push(...i), n.length > BC) throw new l("internal", `more than ${BC} users`);
+			let e = await this.ask("retrieve", t.uri, { afterUri: n.at(-1).uri }), i = hj(e).authorizations;
+			if (n.push(...i), n.length > gj) throw new c("internal", `more than ${gj} users`);
 			r = e.more && i.length > 0;
 		}
 		return {
@@ -13759,10 +13495,10 @@ var IC = {
 	}
 	async send(e) {
 		let t = {
-			requestId: y_(),
+			requestId: r7(),
 			...e
 		}, n = await this.reach(t);
-		return n.status === 499 ? (this.asking.close(), RC(await this.reach(t))) : RC(n);
+		return n.status === 499 ? (this.asking.close(), mj(await this.reach(t))) : mj(n);
 	}
 	async reach(e) {
 		let { refused: t } = this;
@@ -13774,8 +13510,10 @@ var IC = {
 		}
 	}
 	async greet(e) {
-		let { id: t, device: n, token: r } = this.caller, i = await r(this.refused), a = C(await __(n, e.session.binding)), o = await e.ask({
-			requestId: y_(),
+		let { id: t, device: n, token: r } = this.caller, i = await r(this.refused), a = x(await function(e, t) {
+			return t7(e, _(g("sotto kms 1 client"), v(0, 1), t));
+		}(n, e.session.binding)), o = await e.ask({
+			requestId: r7(),
 			method: "create",
 			uri: "/session",
 			client: {
@@ -13787,23 +13525,23 @@ var IC = {
 				}
 			}
 		});
-		this.refused = o.status === 401 ? i : "", RC(o), this.shown = i;
+		this.refused = o.status === 401 ? i : "", mj(o), this.shown = i;
 	}
 };
-function RC(e) {
+function mj(e) {
 	let t = Number(e.status);
 	if (t < 400) return e;
 	let n = String(e.reason ?? ""), [r = "", i] = /^(daily_limit|unknown_account|account_gone): /.exec(n) ?? [];
-	throw new l(i ?? IC[t] ?? "internal", n.slice(r.length));
+	throw new c(i ?? fj[t] ?? "internal", n.slice(r.length));
 }
-var zC = (e) => ({
-	...VC,
+var hj = (e) => ({
+	..._j,
 	...e.resource
-}), BC = 5e4, VC = {
+}), gj = 5e4, _j = {
 	keyUris: [],
 	authorizations: []
-}, HC = (e) => Promise.all((e.keys ?? []).map(UC));
-async function UC(e) {
+}, vj = (e) => Promise.all((e.keys ?? []).map(yj));
+async function yj(e) {
 	let { jwk: t, ...n } = e;
 	return {
 		...n,
@@ -13811,7 +13549,7 @@ async function UC(e) {
 	};
 }
 // src/lib/account/pending.ts
-var WC = class {
+var bj = class {
 	host;
 	device = null;
 	reserved = null;
@@ -13823,10 +13561,10 @@ var WC = class {
 		return this.host.deviceName;
 	}
 	async reserveKey() {
-		return this.reserved ??= await m_(), this.reserved;
+		return this.reserved ??= await E5(), this.reserved;
 	}
 	async start() {
-		this.withheld = null, this.device = this.reserved ?? await m_();
+		this.withheld = null, this.device = this.reserved ?? await E5();
 	}
 	storeKey(e) {
 		let { vault: t } = this.host;
@@ -13840,7 +13578,7 @@ var WC = class {
 		this.device = (await t.get("flowKeys"))?.find((t) => t.flow === e)?.device ?? await t.get("signIn") ?? null;
 	}
 	async post(e, t, n = !1) {
-		if (!this.device) throw new l("flow_expired");
+		if (!this.device) throw new c("flow_expired");
 		return this.host.request("POST", e, {
 			body: t,
 			device: this.device,
@@ -13855,11 +13593,13 @@ var WC = class {
 		let { withheld: e, device: t } = this;
 		if (e && t) {
 			this.withheld = this.device = this.reserved = null;
-			for (let e of Ud) await this.host.vault.delete(e);
+			for (let e of Tv) await this.host.vault.delete(e);
 			await this.host.openSession(e, t);
 		}
 	}
-}, GC = "/v1/session/wipe", KC = class {
+}, 
+// src/lib/account/wipe.ts
+xj = "/v1/session/wipe", Sj = class {
 	host;
 	running = Promise.resolve();
 	constructor(e) {
@@ -13884,21 +13624,23 @@ var WC = class {
 	}
 	async isPending() {
 		let e = new Map((await this.listRetiredKeys()).map(({ user: e, device: t }) => [e, t])), t = [(await this.host.vault.get("session"))?.device, ...[...e.values()].slice(-5)];
-		for (let e of t) if (e && (await this.host.request("GET", GC, { device: e })).pending) return !0;
+		for (let e of t) if (e && (await this.host.request("GET", xj, { device: e })).pending) return !0;
 		return !1;
 	}
 	async wipe() {
 		let { vault: e } = this.host;
 		await this.host.erase();
-		for (let t of [...Ud, "hosts"]) await e.delete(t);
-		for (let { device: e } of await this.listRetiredKeys()) await this.host.request("PUT", GC, { device: e });
+		for (let t of [...Tv, "hosts"]) await e.delete(t);
+		for (let { device: e } of await this.listRetiredKeys()) await this.host.request("PUT", xj, { device: e });
 		await e.delete("retiredKeys"), this.host.finish();
 	}
-}, qC = 1e4, JC = 2e3, YC = 6e5, XC = 1500, ZC = 6e4, QC = /^\/api\/v1\/(?!messaging\/(?!phone))/, $C = class {
+}, 
+// src/lib/account/agent.ts
+Cj = 1e4, wj = 2e3, Tj = 6e5, Ej = 1500, eM = 6e4, tM = /^\/api\/v1\/(?!messaging\/(?!phone))/, nM = class {
 	pendingSignIn;
 	confirmationHost;
 	with;
-	state = EC;
+	state = aj;
 	known = null;
 	doubted = null;
 	chosen = null;
@@ -13912,10 +13654,10 @@ var WC = class {
 	lastActivity = 0;
 	renewalWaiters = [];
 	wipe;
-	enrollment = new OC();
+	enrollment = new sj();
 	learning = null;
 	constructor(e) {
-		this.with = e, this.wipe = new KC({
+		this.with = e, this.wipe = new Sj({
 			vault: e.vault,
 			request: (e, t, n) => this.request(e, t, n),
 			erase: async () => {
@@ -13927,7 +13669,7 @@ var WC = class {
 			request: (e, t, n) => this.request(e, t, n),
 			keys: () => this.keys(),
 			connectKms: (e, t) => this.connectKms(e, t)
-		}, this.pendingSignIn = new WC({
+		}, this.pendingSignIn = new bj({
 			vault: e.vault,
 			deviceName: e.deviceName,
 			alone: (t) => e.alone(t),
@@ -13948,7 +13690,7 @@ var WC = class {
 		return this.request("GET", `/v1/bootstrap?email=${encodeURIComponent(e)}`);
 	}
 	async signIn(e, t) {
-		let n = await m_(), r = {
+		let n = await E5(), r = {
 			email: e,
 			password: t,
 			deviceName: this.with.deviceName
@@ -13965,7 +13707,7 @@ var WC = class {
 		}), t);
 	}
 	async signUp({ code: e, ...t }) {
-		let n = await m_(), r = {
+		let n = await E5(), r = {
 			...t,
 			...e ? { code: e } : {},
 			deviceName: this.with.deviceName
@@ -13977,7 +13719,7 @@ var WC = class {
 				once: !0
 			}), n);
 		} catch (e) {
-			if (u(e).code !== "interrupted") throw e;
+			if (l(e).code !== "interrupted") throw e;
 			await this.signIn(t.email, t.password);
 		}
 	}
@@ -13989,7 +13731,7 @@ var WC = class {
 	}
 	async signOutEverywhere() {
 		await this.authorized("DELETE", "/v1/devices").catch((e) => {
-			if (u(e).code !== "unauthorized") throw e;
+			if (l(e).code !== "unauthorized") throw e;
 		}), await this.end("");
 	}
 	async devices() {
@@ -13999,7 +13741,7 @@ var WC = class {
 		await this.authorized("DELETE", `/v1/devices/${encodeURIComponent(e)}`);
 	}
 	async accountName() {
-		if (!this.kept) throw new l("unauthorized");
+		if (!this.kept) throw new c("unauthorized");
 		return `${this.kept.grant.user.id}@${this.kept.grant.domain}`;
 	}
 	async findPeople(e, t = 20, n = 0) {
@@ -14035,7 +13777,7 @@ var WC = class {
 		let { code: n } = await this.authorized("POST", "/v1/invitations", {
 			email: e,
 			...t.length > 0 ? { roles: t } : {}
-		}), { domain: r, roots: i } = await this.learn(), a = (await ew(i)).join(".");
+		}), { domain: r, roots: i } = await this.learn(), a = (await rM(i)).join(".");
 		return `/sign-up#${new URLSearchParams({
 			email: e,
 			code: n,
@@ -14046,18 +13788,18 @@ var WC = class {
 	async invited(e, t) {
 		let n = await this.learn();
 		if (this.state.changed || n === this.chosen) return;
-		let r = e.split("."), i = await ew(n.roots), a = n.roots.filter((e, t) => r.includes(i[t]));
-		a.length === 0 || t && t !== n.domain ? await this.doubt([...t ? [t] : [], ...r.map((e) => HS(w(e)))], n) : a.length < n.roots.length && this.trust({
+		let r = e.split("."), i = await rM(n.roots), a = n.roots.filter((e, t) => r.includes(i[t]));
+		a.length === 0 || t && t !== n.domain ? await this.doubt([...t ? [t] : [], ...r.map((e) => Tk(S(e)))], n) : a.length < n.roots.length && this.trust({
 			domain: n.domain,
 			roots: a
 		});
 	}
 	async authorization(e, t, n = null) {
 		if (!this.kept) return null;
-		let r = n && !n.nonce ? n.authorization.replace("DPoP ", "") : "", { grant: i, device: a } = await (QC.test(t) ? r ? this.refreshTokens(r) : this.refreshIfReachable() : this.fresh(r)), o = (this.with.appliance ?? this.with.origin) + t;
+		let r = n && !n.nonce ? n.authorization.replace("DPoP ", "") : "", { grant: i, device: a } = await (tM.test(t) ? r ? this.refreshTokens(r) : this.refreshIfReachable() : this.fresh(r)), o = (this.with.appliance ?? this.with.origin) + t;
 		return {
 			authorization: `DPoP ${i.cloudToken}`,
-			dpop: await v_(a, {
+			dpop: await n7(a, {
 				method: e,
 				url: o,
 				token: i.cloudToken,
@@ -14067,13 +13809,13 @@ var WC = class {
 	}
 	async proveLeaf(e) {
 		let { kept: t } = this;
-		return !t?.grant.attestation || Date.now() > t.renewAt + YC ? null : C_(t.device, t.grant.attestation, e);
+		return !t?.grant.attestation || Date.now() > t.renewAt + Tj ? null : s7(t.device, t.grant.attestation, e);
 	}
 	async fetchIssuer(e) {
-		return NS(await this.describeIssuerSource(e));
+		return gk(await this.describeIssuerSource(e));
 	}
 	async fetchKmsTrust(e, t = !0) {
-		return US(await this.describeIssuerSource(e), t);
+		return Ek(await this.describeIssuerSource(e), t);
 	}
 	async describeIssuerSource(e) {
 		let t = await this.with.vault.get("trust"), { origin: n, connect: r } = this.with;
@@ -14086,9 +13828,9 @@ var WC = class {
 		};
 	}
 	async check() {
-		if (!(Date.now() - this.checked < qC)) {
+		if (!(Date.now() - this.checked < Cj)) {
 			if (!this.kept) return this.wipe.check();
-			this.checked = Date.now(), await this.checkDevicePolicy().catch(() => this.authorized("GET", "/v1/me")).catch(() => {});
+			this.checked = Date.now(), await this.checkDevicePolicy().catch(() => {});
 		}
 	}
 	async checkDevicePolicy() {
@@ -14104,7 +13846,7 @@ var WC = class {
 	}
 	async active() {
 		let e = Date.now();
-		if (!(!this.kept?.grant.idleSeconds || e - this.lastActivity < JC)) {
+		if (!(!this.kept?.grant.idleSeconds || e - this.lastActivity < wj)) {
 			if (e >= this.findIdleDeadline(this.kept)) return this.leave("idle");
 			this.lastActivity = e, this.plan(), await this.with.alone(async () => {
 				let t = await this.with.vault.get("session");
@@ -14140,13 +13882,13 @@ var WC = class {
 	}
 	async connectKms(e, t) {
 		let { kms: n } = await this.organisation(e);
-		if (!n) throw new l("no_keys");
-		let r = new LC(zS(n), this.with.origin, t, this.with.connect);
+		if (!n) throw new c("no_keys");
+		let r = new pj(Sk(n), this.with.origin, t, this.with.connect);
 		return this.isStopped && r.disableKeepAlive(), r;
 	}
 	look(e) {
 		this.learn().catch((t) => {
-			u(t).code !== "no_accounts" && !this.isStopped && setTimeout(() => this.look(Math.min(2 * e, 6e4)), e);
+			l(t).code !== "no_accounts" && !this.isStopped && setTimeout(() => this.look(Math.min(2 * e, 6e4)), e);
 		});
 	}
 	learn() {
@@ -14155,26 +13897,26 @@ var WC = class {
 		}), this.learning);
 	}
 	async ask() {
-		let e = await LS(this.with.fetch);
-		if (!e) throw this.show({ service: "none" }), new l("no_accounts");
+		let e = await bk(this.with.fetch);
+		if (!e) throw this.show({ service: "none" }), new c("no_accounts");
 		let { service: t, pin: n, pinned: r } = e;
 		if (n === "differs") throw this.show({
 			service: "there",
 			changed: {
 				known: r,
-				offered: await VS(t),
+				offered: await wk(t),
 				isPinned: !0
 			}
-		}), new l("identity_changed");
+		}), new c("identity_changed");
 		let i = await this.with.vault.get("trust");
-		this.known || this.trust(i ?? t), n === "matches" && i && BS(i, t) && (this.trust(t), await this.with.vault.put("trust", t)), n === "unset" && !i && this.show({ unverifiedService: await VS(this.known) });
+		this.known || this.trust(i ?? t), n === "matches" && i && Ck(i, t) && (this.trust(t), await this.with.vault.put("trust", t)), n === "unset" && !i && this.show({ unverifiedService: await wk(this.known) });
 		let a = this.known;
-		return BS(a, t) || await this.doubt(await VS(a), t), this.show({ service: "there" }), a;
+		return Ck(a, t) || await this.doubt(await wk(a), t), this.show({ service: "there" }), a;
 	}
 	async doubt(e, t) {
 		let n = {
 			known: e,
-			offered: await VS(t)
+			offered: await wk(t)
 		};
 		this.doubted = t, this.show({ changed: n });
 	}
@@ -14184,8 +13926,8 @@ var WC = class {
 	async request(e, t, n = {}) {
 		e === "POST" && n.device && !n.token && await this.enrollKey(n.device);
 		let r = await this.learn();
-		if (this.state.changed || this.state.unverifiedService) throw new l("identity_changed");
-		return this.identity ??= new OS(r, this.with.origin, this.with.connect), this.identity.request(e, t, n);
+		if (this.state.changed || this.state.unverifiedService) throw new c("identity_changed");
+		return this.identity ??= new dk(r, this.with.origin, this.with.connect), this.identity.request(e, t, n);
 	}
 	async authorized(e, t, n) {
 		let r = ({ grant: r, device: i }) => this.request(e, t, {
@@ -14196,19 +13938,19 @@ var WC = class {
 		try {
 			return await r(i);
 		} catch (e) {
-			if (u(e).code !== "unauthorized") throw e;
+			if (l(e).code !== "unauthorized") throw e;
 			return r(await this.fresh(i.grant.cloudToken));
 		}
 	}
 	async refreshIfReachable() {
-		let e = XC - (this.refreshDueSince && Date.now() - this.refreshDueSince);
+		let e = Ej - (this.refreshDueSince && Date.now() - this.refreshDueSince);
 		if (e > 0) {
 			let t;
 			await Promise.race([this.refreshTokens().catch(() => void 0), new Promise((n) => {
 				t = setTimeout(n, e);
 			})]), clearTimeout(t);
 		}
-		if (!this.kept) throw new l("unauthorized");
+		if (!this.kept) throw new c("unauthorized");
 		return this.kept;
 	}
 	async finishRenewal() {
@@ -14218,7 +13960,7 @@ var WC = class {
 		for (;;) try {
 			return await this.refreshTokens(e);
 		} catch (e) {
-			if (u(e).code !== "sso_renewal") throw e;
+			if (l(e).code !== "sso_renewal") throw e;
 			this.kept?.providerRetryAt && await new Promise((e) => this.renewalWaiters.push(e));
 		}
 	}
@@ -14226,17 +13968,17 @@ var WC = class {
 		let n = (t) => t && Date.now() < t.renewAt && t.grant.cloudToken !== e;
 		return n(this.kept) ? this.kept : (this.refreshDueSince ||= Date.now(), this.with.alone(async () => {
 			let e = await this.with.vault.get("session");
-			if (!e) throw this.take(null), new l("unauthorized");
+			if (!e) throw this.take(null), new c("unauthorized");
 			if (n(e)) return this.take(e), e;
-			if (!t && Date.now() < (e.providerRetryAt ?? 0)) throw this.take(e), new l("sso_renewal");
+			if (!t && Date.now() < (e.providerRetryAt ?? 0)) throw this.take(e), new c("sso_renewal");
 			try {
 				return await this.keep(await this.renewed(e));
 			} catch (t) {
-				throw u(t).code === "sso_renewal" && await this.keep({
+				throw l(t).code === "sso_renewal" && await this.keep({
 					...e,
 					providerDueAt: 0,
-					providerRetryAt: Date.now() + ZC
-				}), ["unauthorized", "sign_in_failed"].includes(u(t).code) && (await this.end(t instanceof wS ? "unmanaged" : Date.now() >= this.findIdleDeadline(e) ? "idle" : "revoked"), this.wipe.check()), t;
+					providerRetryAt: Date.now() + eM
+				}), ["unauthorized", "sign_in_failed"].includes(l(t).code) && (await this.end(t instanceof sk ? "unmanaged" : Date.now() >= this.findIdleDeadline(e) ? "idle" : "revoked"), this.wipe.check()), t;
 			}
 		}));
 	}
@@ -14248,24 +13990,24 @@ var WC = class {
 			token: t.cloudToken
 		});
 		await n(t).catch(async (e) => {
-			u(e).code === "unauthorized" && await n(await this.renewed(t));
+			l(e).code === "unauthorized" && await n(await this.renewed(t));
 		}).catch(async (e) => {
-			u(e).code === "sso_renewal" && await this.request("DELETE", `/v1/session/locks/${t.grant.device.id}`, { device: t.device });
+			l(e).code === "sso_renewal" && await this.request("DELETE", `/v1/session/locks/${t.grant.device.id}`, { device: t.device });
 		}).catch(() => {});
 	}
 	async renewed({ grant: e, device: t, seen: n }) {
-		if (CS(e.user.id)) return tw(await this.request("POST", "/v1/session/key", {
+		if (ok(e.user.id)) return iM(await this.request("POST", "/v1/session/key", {
 			body: { id: e.user.id },
 			device: t
 		}), t, n);
 		let r = e.idleSeconds ? Math.max(n, this.lastActivity) : Date.now(), i = Math.floor((Date.now() - r) / 1e3), a = `/v1/session/refresh${i > 0 ? `?idleSeconds=${i}` : ""}`;
-		return tw(await this.request("POST", a, {
+		return iM(await this.request("POST", a, {
 			body: { refreshToken: e.refreshToken },
 			device: t
 		}), t, r);
 	}
 	async begin(e, t) {
-		await this.with.vault.put("trust", this.known), await this.loadFingerprint(), await this.with.vault.delete("lock"), await this.keep(tw(e, t, Date.now()));
+		await this.with.vault.put("trust", this.known), await this.loadFingerprint(), await this.with.vault.delete("lock"), await this.keep(iM(e, t, Date.now()));
 	}
 	async keep(e) {
 		return await this.with.vault.put("session", e), this.take(e), this.with.tell(), e;
@@ -14290,24 +14032,24 @@ var WC = class {
 		}), this.plan();
 	}
 	findIdleDeadline({ grant: e, seen: t }) {
-		return e.idleSeconds ? Math.max(t, this.lastActivity) + 1e3 * e.idleSeconds : Infinity;
+		return e.idleSeconds ? Math.max(t, this.lastActivity) + 1e3 * e.idleSeconds : 1e400;
 	}
 	plan() {
 		clearTimeout(this.timer);
-		let { kept: e } = this, t = e ? this.findIdleDeadline(e) : Infinity, n = t - kC(e?.grant.idleSeconds ?? 0), r = Date.now() >= n;
+		let { kept: e } = this, t = e ? this.findIdleDeadline(e) : 1e400, n = t - ((e) => Math.min(6e4, 1e3 * e / 3))(e?.grant.idleSeconds ?? 0), r = Date.now() >= n;
 		if (r !== (this.state.idleWarning ?? !1) && this.show({ idleWarning: r }), !e || this.isStopped) return;
 		let i = Math.max(e.renewAt, e.providerRetryAt ?? 0);
 		this.timer = setTimeout(() => {
 			if (Date.now() >= t) return void this.leave("idle");
 			if (Date.now() < i) return this.plan();
-			this.timer = setTimeout(() => this.plan(), qC), this.refreshTokens().catch(() => void 0);
+			this.timer = setTimeout(() => this.plan(), Cj), this.refreshTokens().catch(() => void 0);
 		}, Math.max(0, Math.min(i, r ? t : n) - Date.now()));
 	}
 	async loadFingerprint() {
 		let e = await this.with.vault.get("trust");
 		e && this.state.unverifiedService && (this.trust(e), this.show({ unverifiedService: null })), this.state = {
 			...this.state,
-			fingerprint: e ? await MS(e) : ""
+			fingerprint: e ? await hk(e) : ""
 		};
 	}
 	show(e) {
@@ -14316,8 +14058,8 @@ var WC = class {
 			...e
 		}, this.with.changed(this.state);
 	}
-}, ew = (e) => Promise.all(e.map(async (e) => C(await te(e))));
-function tw(e, t, n) {
+}, rM = (e) => Promise.all(e.map(async (e) => x(await w(e))));
+function iM(e, t, n) {
 	return {
 		grant: e,
 		device: t,
@@ -14327,17 +14069,14 @@ function tw(e, t, n) {
 	};
 }
 // src/lib/account/confirmationservice.ts
-async function nw(e, t, n = {}) {
+async function aM(e, t, n = {}) {
 	return JSON.parse(await e.runCommand({
 		name: t,
 		bearer: "-",
 		input: JSON.stringify(n)
 	}));
 }
-function rw(e) {
-	return new TextDecoder().decode(w(e.split(".")[1] ?? "")).includes("\"unc\":");
-}
-var iw = class {
+var oM = class {
 	host;
 	triedCode = "";
 	constructor(e) {
@@ -14345,11 +14084,13 @@ var iw = class {
 	}
 	async readOwn() {
 		let e = await this.host.vault.get("session");
-		if (!e || !rw(e.grant.kmsToken)) return null;
-		let { code: t, cause: n = "", address: r = "" } = await nw(await this.host.keys(), "get-sign-in");
+		if (!e || !function(e) {
+			return new TextDecoder().decode(S(e.split(".")[1] ?? "")).includes("\"unc\":");
+		}(e.grant.kmsToken)) return null;
+		let { code: t, cause: n = "", address: r = "" } = await aM(await this.host.keys(), "get-sign-in");
 		if (!t) return null;
 		if (t !== this.triedCode) {
-			let e = await this.confirm(t).then(() => "", (e) => u(e).code);
+			let e = await this.confirm(t).then(() => "", (e) => l(e).code);
 			if (!e) return null;
 			e === "wrong_code" && (this.triedCode = t);
 		}
@@ -14364,12 +14105,12 @@ var iw = class {
 	}
 	async confirm(e) {
 		let t = e.normalize("NFKC").replace(/[^a-z0-9]/gi, "");
-		if (!await this.useConfirmer((e) => nw(e, "confirm-own-sign-in", { code: t }))) throw new l("wrong_code");
+		if (!await this.useConfirmer((e) => aM(e, "confirm-own-sign-in", { code: t }))) throw new c("wrong_code");
 	}
 	async useConfirmer(e) {
 		for (let t of await this.listDevices()) {
 			let n = await this.host.request("POST", "/v1/session/confirmation", { device: t }).catch((e) => {
-				if (u(e).code !== "not_found") throw e;
+				if (l(e).code !== "not_found") throw e;
 			});
 			if (!n) continue;
 			let r = await this.host.connectKms(n.email, {
@@ -14378,7 +14119,7 @@ var iw = class {
 				token: () => Promise.resolve(n.kmsToken)
 			});
 			try {
-				if ((await nw(r, "get-sign-in")).waiting === 0) continue;
+				if ((await aM(r, "get-sign-in")).waiting === 0) continue;
 				return await e(r), n.email;
 			} finally {
 				r.close();
@@ -14390,7 +14131,9 @@ var iw = class {
 		let e = await this.host.vault.get("session");
 		return [...(await this.host.vault.get("retiredKeys") ?? []).filter(({ user: t }) => !e || t === e.grant.user.id), ...e ? [e] : []].slice(-3).reverse().map(({ device: e }) => e);
 	}
-}, aw = class {
+}, 
+// src/lib/account/signinservice.ts
+sM = class {
 	pending;
 	constructor(e) {
 		this.pending = e;
@@ -14407,7 +14150,7 @@ var iw = class {
 	}
 	async signInWithCode(e, t, n) {
 		let { secondFactor: r } = await this.submitPassword(e, t);
-		if (r?.enroll) throw new l("second_factor_required");
+		if (r?.enroll) throw new c("second_factor_required");
 		r && await this.submitFactor({
 			flow: r.flow,
 			code: await n()
@@ -14434,7 +14177,11 @@ var iw = class {
 	finish() {
 		return this.pending.finish();
 	}
-}, ow = "/api/v1/messaging", sw = 65536, cw = 1e4, lw = 1e3, uw = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(e), dw = (e) => e.slice(e.lastIndexOf("@") + 1), fw = ({ domain: e, id: t }) => `kms://${e}/resources/${t}`, pw = (e, t) => e.includes(t) || e.includes("all@mention.invalid"), mw = 3e3, hw = 5e3, gw = (e, t) => `${e}/${t}`, _w = class {
+}, 
+// src/lib/messaging/wire.ts
+cM = "/api/v1/messaging", lM = 65536, uM = 1e4, dM = 1e3, fM = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(e), pM = (e) => e.slice(e.lastIndexOf("@") + 1), mM = ({ domain: e, id: t }) => `kms://${e}/resources/${t}`, hM = (e, t) => e.includes(t) || e.includes("all@mention.invalid"), 
+// src/lib/messaging/activity.ts
+gM = 3e3, _M = 5e3, vM = (e, t) => `${e}/${t}`, yM = class {
 	socket;
 	changed;
 	states = /* @__PURE__ */ new Map();
@@ -14453,17 +14200,17 @@ var iw = class {
 	}
 	announceTyping(e, t = 0) {
 		let n = {
-			key: gw(e, t),
+			key: vM(e, t),
 			at: Date.now()
 		};
-		n.key === this.announced.key && n.at - this.announced.at < mw || (this.announced = n, this.socket.send({
+		n.key === this.announced.key && n.at - this.announced.at < gM || (this.announced = n, this.socket.send({
 			type: "typing",
 			space: e,
 			thread: t
 		}));
 	}
 	listTyping(e, t = 0) {
-		return [...this.typists.get(gw(e, t))?.keys() ?? []];
+		return [...this.typists.get(vM(e, t))?.keys() ?? []];
 	}
 	setAway(e) {
 		this.socket.sendStanding({
@@ -14508,13 +14255,15 @@ var iw = class {
 		}), this.changed();
 	}
 	noteTyping(e, t, n, r) {
-		let i = gw(e, t), a = this.typists.get(i) ?? /* @__PURE__ */ new Map();
-		clearTimeout(a.get(n)), r ? a.set(n, setTimeout(() => this.noteTyping(e, t, n, !1), hw)) : a.delete(n), a.size > 0 ? this.typists.set(i, a) : this.typists.delete(i), this.changed();
+		let i = vM(e, t), a = this.typists.get(i) ?? /* @__PURE__ */ new Map();
+		clearTimeout(a.get(n)), r ? a.set(n, setTimeout(() => this.noteTyping(e, t, n, !1), _M)) : a.delete(n), a.size > 0 ? this.typists.set(i, a) : this.typists.delete(i), this.changed();
 	}
 	reset() {
 		this.states.clear();
 	}
-}, vw = /[\p{Default_Ignorable_Code_Point}\s\u2800\u{1d159}]/gu, yw = new Map(Object.entries({
+}, 
+// src/lib/namesakes.ts
+bM = /[\p{Default_Ignorable_Code_Point}\s\u2800\u{1d159}]/gu, xM = new Map(Object.entries({
 	a: "АаΑαɑ",
 	b: "ВвΒ",
 	c: "Сс",
@@ -14536,23 +14285,24 @@ var iw = class {
 	y: "УуΥ",
 	z: "Ζ"
 }).flatMap(([e, t]) => [...t].map((t) => [t, e])));
-function bw(e) {
-	return [...e.normalize("NFKD").replace(vw, "").replace(/[\u0300-\u036f\p{P}]/gu, "")].map((e) => yw.get(e) ?? e).join("").toLowerCase();
+function SM(e) {
+	return [...e.normalize("NFKD").replace(bM, "").replace(/[\u0300-\u036f\p{P}]/gu, "")].map((e) => xM.get(e) ?? e).join("").toLowerCase();
 }
-function xw(e) {
-	let t = /\p{sc=Latin}/u.test(e) && /[\p{sc=Cyrillic}\p{sc=Greek}\p{sc=Armenian}\p{sc=Cherokee}]/u.test(e), n = /[\u115f\u1160\u2800\u3164\uffa0\u{1d159}]| {2}|(?:^|[\p{sc=Latin} ])\p{Default_Ignorable_Code_Point}/u.test(e);
-	return t || n || /@\S+\.\S/.test(e.normalize("NFKC")) || !bw(e);
-}
-var Sw = class {
+var CM = class {
 	bearers = /* @__PURE__ */ new Map();
 	add(e, t) {
-		let n = bw(t);
+		let n = SM(t);
 		this.bearers.set(n, (this.bearers.get(n) ?? /* @__PURE__ */ new Set()).add(e));
 	}
 	isAmbiguous(e) {
-		return (this.bearers.get(bw(e))?.size ?? 0) > 1 || xw(e);
+		return (this.bearers.get(SM(e))?.size ?? 0) > 1 || function(e) {
+			let t = /\p{sc=Latin}/u.test(e) && /[\p{sc=Cyrillic}\p{sc=Greek}\p{sc=Armenian}\p{sc=Cherokee}]/u.test(e), n = /[\u115f\u1160\u2800\u3164\uffa0\u{1d159}]| {2}|(?:^|[\p{sc=Latin} ])\p{Default_Ignorable_Code_Point}/u.test(e);
+			return t || n || /@\S+\.\S/.test(e.normalize("NFKC")) || !SM(e);
+		}(e);
 	}
-}, Cw = 3e4, ww = 1e3, Tw = 4e3, Ew = 6, Dw = /* @__PURE__ */ new Set([
+}, 
+// src/lib/messaging/transport.ts
+wM = 3e4, TM = 1e3, EM = 4e3, eN = 6, tN = /* @__PURE__ */ new Set([
 	"network",
 	"interrupted",
 	"busy",
@@ -14562,19 +14312,19 @@ var Sw = class {
 	"browser_storage",
 	"stale_epoch",
 	"use_dpop_nonce"
-]), Z = (e, t) => u(e).code === t, Ow = (e) => Dw.has(u(e).code);
-function kw(e) {
-	return Math.min(200 * 2 ** e, Tw) * (.5 + Math.random() / 2);
+]), nN = (e, t) => l(e).code === t, rN = (e) => tN.has(l(e).code);
+function iN(e) {
+	return Math.min(200 * 2 ** e, EM) * (.5 + Math.random() / 2);
 }
 async function Q(e) {
 	for (let t = 0;; t++) try {
 		return await e();
 	} catch (e) {
-		if (!Ow(e) || t + 1 === Ew) throw e;
-		await new Promise((e) => setTimeout(e, kw(t)));
+		if (!rN(e) || t + 1 === eN) throw e;
+		await new Promise((e) => setTimeout(e, iN(t)));
 	}
 }
-var Aw = class {
+var aN = class {
 	backend;
 	nonce = "";
 	onOverdue;
@@ -14582,7 +14332,7 @@ var Aw = class {
 		this.backend = e;
 	}
 	watchRequest(e) {
-		let t = setTimeout(() => this.onOverdue?.(), ww);
+		let t = setTimeout(() => this.onOverdue?.(), TM);
 		return e.finally(() => clearTimeout(t));
 	}
 	call(e, t, n) {
@@ -14596,12 +14346,12 @@ var Aw = class {
 		try {
 			return r.status === 204 ? void 0 : await r.json();
 		} catch (e) {
-			throw new l("network", String(e));
+			throw new c("network", String(e));
 		}
 	}
 	async fetch(e, t, n, r = null) {
-		let i = await this.authorize(e, t, r), a = await fetch(this.backend.origin + ow + t, {
-			signal: AbortSignal.timeout(Cw),
+		let i = await this.authorize(e, t, r), a = await fetch(this.backend.origin + cM + t, {
+			signal: AbortSignal.timeout(wM),
 			...n,
 			method: e,
 			credentials: "omit",
@@ -14610,7 +14360,7 @@ var Aw = class {
 				...i
 			}
 		}).catch((e) => {
-			throw new l("network", String(e));
+			throw new c("network", String(e));
 		});
 		if (a.ok) return a;
 		if (a.status === 401 && !r) return this.fetch(e, t, n, {
@@ -14619,54 +14369,49 @@ var Aw = class {
 		});
 		a.status === 401 && (this.nonce = "");
 		let o = await a.json().catch(() => null), s = a.status === 404 ? "no_messaging" : a.status === 413 ? "too_large" : "network";
-		throw new l(o?.code ?? s, o?.detail ?? `status ${a.status}`);
+		throw new c(o?.code ?? s, o?.detail ?? `status ${a.status}`);
 	}
 	async authorize(e, t, n) {
 		n && (this.nonce = n.nonce);
-		let r = await this.backend.agent.authorization(e, ow + t, n ?? (this.nonce ? {
+		let r = await this.backend.agent.authorization(e, cM + t, n ?? (this.nonce ? {
 			authorization: "",
 			nonce: this.nonce
 		} : null));
-		if (!r) throw new l("unauthorized");
+		if (!r) throw new c("unauthorized");
 		return {
 			authorization: r.authorization ?? "",
 			dpop: r.dpop ?? ""
 		};
 	}
-}, jw = "@xmpp.invalid", Mw = 256, Nw = (e) => e.endsWith(jw);
-function Pw(e) {
+}, 
+// src/lib/messaging/xmpp.ts
+oN = "@xmpp.invalid", sN = 256, cN = (e) => e.endsWith(oN);
+function lN(e) {
 	let t = e.normalize("NFKC").trim().toLowerCase().replace(/^xmpp:|\.?(\/.*)?$/g, "");
 	if (!/^[^\s\p{C}"&':<>@]+@[\p{L}\p{M}\d-]+(\.[\p{L}\p{M}\d-]+)*$/u.test(t)) return "";
-	let n = `x_${encodeURIComponent(t).replace(/[!()*~]/g, (e) => `%${e.charCodeAt(0).toString(16)}`).toLowerCase().replaceAll("%", ":")}${jw}`;
-	return n.length > Mw ? "" : n;
+	let n = `x_${encodeURIComponent(t).replace(/[!()*~]/g, (e) => `%${e.charCodeAt(0).toString(16)}`).toLowerCase().replaceAll("%", ":")}${oN}`;
+	return n.length > sN ? "" : n;
 }
-function Fw(e) {
+function uN(e) {
 	try {
 		let t = decodeURIComponent(e.slice(2, -13).replaceAll(":", "%"));
-		return Nw(e) && Pw(t) === e ? t : "";
+		return cN(e) && lN(t) === e ? t : "";
 	} catch {
 		return "";
 	}
 }
-function Iw(e) {
-	let { condition: t, detail: n } = e ?? {};
-	return typeof t == "string" && typeof n == "string" ? {
-		condition: t,
-		detail: n
-	} : void 0;
-}
 // src/lib/messaging/directory.ts
-var Lw = 200, Rw = 320, zw = 16, Bw = 5e3, Vw = class {
+var dN = 200, fN = 320, pN = 16, mN = 5e3, hN = class {
 	services;
 	suffix;
 	cache = /* @__PURE__ */ new Map();
 	restored = /* @__PURE__ */ new Map();
 	requested = /* @__PURE__ */ new Set();
-	namesakes = new Sw();
+	namesakes = new CM();
 	withSharedName = /* @__PURE__ */ new Set();
 	batch = [];
 	constructor(e) {
-		this.services = e, this.suffix = `@${dw(e.backend.account)}`;
+		this.services = e, this.suffix = `@${pM(e.backend.account)}`;
 	}
 	async find(e) {
 		return this.remember(await Q(() => this.services.backend.agent.findPeople(e)));
@@ -14675,13 +14420,13 @@ var Lw = 200, Rw = 320, zw = 16, Bw = 5e3, Vw = class {
 		return this.remember(await this.services.backend.agent.findPeople(e, 100, t));
 	}
 	async lookUp(...e) {
-		let t = e.filter((e) => e.length <= Rw && !Nw(e)).map((e) => e.endsWith(this.suffix) ? e.slice(0, -this.suffix.length) : e), n = e.filter(Fw).map((e) => ({
+		let t = e.filter((e) => e.length <= fN && !cN(e)).map((e) => e.endsWith(this.suffix) ? e.slice(0, -this.suffix.length) : e), n = e.filter(uN).map((e) => ({
 			account: e,
-			name: Fw(e),
+			name: uN(e),
 			email: ""
 		}));
 		for (let e of n) this.cache.set(e.account, e);
-		for (let e = 0; e < t.length; e += Lw) n.push(...this.remember(await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + Lw)))));
+		for (let e = 0; e < t.length; e += dN) n.push(...this.remember(await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + dN)))));
 		for (let t of e) this.cache.has(t) || this.cache.set(t, null);
 		return this.services.changed(), n;
 	}
@@ -14706,8 +14451,8 @@ var Lw = 200, Rw = 320, zw = 16, Bw = 5e3, Vw = class {
 	}
 	async findRemoved(e) {
 		let t = e.filter((e) => e.endsWith(this.suffix)).map((e) => e.slice(0, -this.suffix.length)), n = new Set(t);
-		for (let e = 0; e < t.length; e += Lw) {
-			let r = await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + Lw)));
+		for (let e = 0; e < t.length; e += dN) {
+			let r = await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + dN)));
 			for (let e of r) e.removed || n.delete(e.id);
 		}
 		return [...n].map((e) => e + this.suffix);
@@ -14715,13 +14460,13 @@ var Lw = 200, Rw = 320, zw = 16, Bw = 5e3, Vw = class {
 	lookUpBatch() {
 		let { batch: e } = this;
 		this.batch = [];
-		let t = [.../* @__PURE__ */ new Set([this.suffix.slice(1), ...e.map(dw)])].slice(0, zw), n = (e) => t.indexOf(dw(e));
+		let t = [.../* @__PURE__ */ new Set([this.suffix.slice(1), ...e.map(pM)])].slice(0, pN), n = (e) => t.indexOf(pM(e));
 		for (let t of new Set(e.map(n))) {
 			let r = e.filter((e) => n(e) === t);
 			this.lookUp(...r).catch(() => setTimeout(() => {
 				for (let e of r) this.requested.delete(e);
 				this.services.changed();
-			}, Bw));
+			}, mN));
 		}
 	}
 	remember(e) {
@@ -14738,142 +14483,107 @@ var Lw = 200, Rw = 320, zw = 16, Bw = 5e3, Vw = class {
 		for (let [n, r] of t.entries()) this.cache.set(r.account, r), this.namesakes.add(r.account, r.name), e[n]?.sharedName && this.withSharedName.add(r.account);
 		return t;
 	}
-}, Hw = 2 ** 31, Uw = 4 << 20, Ww = 12, Gw = 255, Kw = (e) => Math.max(1, Math.ceil(e / Uw));
-function qw(e) {
+}, 
+// src/lib/messaging/attachment.ts
+gN = 2 ** 31, _N = 4 << 20, vN = 12, yN = 255, bN = (e) => Math.max(1, Math.ceil(e / _N));
+function xN(e) {
 	let [t, n] = [16, 32].map((e) => crypto.getRandomValues(new Uint8Array(e)));
 	return {
-		id: ee(t),
+		id: C(t),
 		key: btoa(String.fromCharCode(...n)),
 		size: e
 	};
 }
-function Jw(e = []) {
+function SN(e = []) {
 	return e.flatMap(({ id: e, preview: t }) => t ? [e, t.id] : [e]);
 }
-function Yw(e) {
-	let t = [...e.replace(/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}/\\]/gu, "_").trim()], n = t.length > Gw ? [
+function CN(e) {
+	let t = [...e.replace(/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}/\\]/gu, "_").trim()], n = t.length > yN ? [
 		...t.slice(0, 234),
 		"…",
 		...t.slice(-20)
 	] : t;
 	return n.every((e) => e === ".") ? "file" : n.join("");
 }
-var Xw = (e) => typeof e == "object" && e ? e : {}, Zw = (e, t, n) => typeof e == "number" && Number.isInteger(e) && e >= t && e <= n;
-function Qw(e) {
-	let { id: t, key: n, size: r } = Xw(e);
-	return typeof t == "string" && /^[0-9a-f]{32}$/.test(t) && typeof n == "string" && /^[A-Za-z0-9+/]{43}=$/.test(n) && Zw(r, 0, Hw) ? {
+var wN = (e) => typeof e == "object" && e ? e : {}, TN = (e, t, n) => typeof e == "number" && Number.isInteger(e) && e >= t && e <= n;
+function EN(e) {
+	let { id: t, key: n, size: r } = wN(e);
+	return typeof t == "string" && /^[0-9a-f]{32}$/.test(t) && typeof n == "string" && /^[A-Za-z0-9+/]{43}=$/.test(n) && TN(r, 0, gN) ? {
 		id: t,
 		key: n,
 		size: r
 	} : null;
 }
-function $w(e) {
-	let [t, { width: n, height: r }] = [Qw(e), Xw(e)];
-	return t && t.size <= 524288 && Zw(n, 1, 1024) && Zw(r, 1, 1024) ? {
-		...t,
-		width: n,
-		height: r
-	} : null;
+function eP({ id: e, size: t }, n) {
+	return _(...["sotto messaging 1 file", e].map(g).flatMap((e) => [v(e.length, 4), e]), v(t, 8), v(n, 8));
 }
-function eT(e) {
-	return (Array.isArray(e) ? e : []).slice(0, 10).flatMap((e) => {
-		let { name: t, type: n, preview: r } = Xw(e), [i, a] = [Qw(e), $w(r)];
-		return !i || typeof t != "string" ? [] : [{
-			...i,
-			name: Yw(t),
-			...typeof n == "string" && n ? { type: n } : {},
-			...a ? { preview: a } : {}
-		}];
-	});
-}
-function tT({ id: e, size: t }, n) {
-	return y(...["sotto messaging 1 file", e].map(v).flatMap((e) => [b(e.length, 4), e]), b(t, 8), b(n, 8));
-}
-var nT = ({ key: e }, t) => crypto.subtle.importKey("raw", w(e), "AES-GCM", !1, [t]);
-async function rT(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(Ww));
-	return y(r, new Uint8Array(await crypto.subtle.encrypt({
+var tP = ({ key: e }, t) => crypto.subtle.importKey("raw", S(e), "AES-GCM", !1, [t]);
+async function nP(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(vN));
+	return _(r, new Uint8Array(await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
-		additionalData: tT(e, t)
-	}, await nT(e, "encrypt"), n)));
+		additionalData: eP(e, t)
+	}, await tP(e, "encrypt"), n)));
 }
-async function iT(e, t, n) {
+async function rP(e, t, n) {
 	let r = {
 		name: "AES-GCM",
-		iv: n.subarray(0, Ww),
-		additionalData: tT(e, t)
-	}, i = await crypto.subtle.decrypt(r, await nT(e, "decrypt"), n.subarray(Ww)).catch(() => null);
-	if (i?.byteLength !== Math.min(4194304, e.size - t * 4194304)) throw new l("file_damaged", `chunk ${t} fails authentication`);
+		iv: n.subarray(0, vN),
+		additionalData: eP(e, t)
+	}, i = await crypto.subtle.decrypt(r, await tP(e, "decrypt"), n.subarray(vN)).catch(() => null);
+	if (i?.byteLength !== Math.min(4194304, e.size - t * 4194304)) throw new c("file_damaged", `chunk ${t} fails authentication`);
 	return new Uint8Array(i);
 }
-// src/lib/messaging/callcontent.ts
-function aT(e) {
-	let { kind: t, lines: n, parts: r, id: i, key: a } = e ?? {};
-	return t === "card" ? { kind: t } : t === "chat" && Array.isArray(n) ? {
-		kind: t,
-		lines: n.filter((e) => typeof e == "string")
-	} : t === "transcript" && typeof r == "number" ? {
-		kind: t,
-		parts: r
-	} : t !== "recording" || typeof i != "string" || typeof a != "string" ? null : (a === "" ? /^\d{8}T\d{6}Z-[a-z2-7]{16}$/.test(i) : uw(i) && /^[\w-]{43}$/.test(a)) ? {
-		kind: t,
-		id: i,
-		key: a
-	} : null;
-}
 // src/lib/messaging/envelope.ts
-var oT = "sotto messaging 1", sT = 128, cT = 12, lT = 16, uT = 64;
-function dT({ purpose: e, resource: t, key: n, sender: r, message: i = "", thread: a = 0, revision: o = 0 }) {
-	return y(...[
-		oT,
+var iP = "sotto messaging 1", aP = 128, oP = 12, sP = 16, cP = 64;
+function lP({ purpose: e, resource: t, key: n, sender: r, message: i = "", thread: a = 0, revision: o = 0 }) {
+	return _(...[
+		iP,
 		e,
 		t,
 		n,
 		r,
 		i
-	].map(v).flatMap((e) => [b(e.length, 4), e]), b(a, 8), b(o, 8));
+	].map(g).flatMap((e) => [v(e.length, 4), e]), v(a, 8), v(o, 8));
 }
-function fT(e) {
+function uP(e) {
 	let t = {
 		name: "HKDF",
 		hash: "SHA-256",
 		salt: /* @__PURE__ */ new Uint8Array(),
-		info: v(`${oT} content`)
+		info: g(`${iP} content`)
 	};
 	return crypto.subtle.deriveKey(t, e, {
 		name: "AES-GCM",
 		length: 256
 	}, !1, ["encrypt", "decrypt"]);
 }
-async function pT(e) {
+async function dP(e) {
 	let t = {
 		name: "HKDF",
 		hash: "SHA-256",
 		salt: /* @__PURE__ */ new Uint8Array(),
-		info: v("sotto agenda 1")
+		info: g("sotto agenda 1")
 	}, n = await crypto.subtle.deriveKey(t, e, {
 		name: "AES-GCM",
 		length: 256
 	}, !0, ["encrypt"]);
 	return crypto.subtle.importKey("raw", await crypto.subtle.exportKey("raw", n), "HKDF", !1, ["deriveKey"]);
 }
-function mT(e) {
-	let t = v(JSON.stringify(e)), n = new Uint8Array(Math.ceil(t.length / sT) * sT).fill(32);
+function fP(e) {
+	let t = g(JSON.stringify(e)), n = new Uint8Array(Math.ceil(t.length / aP) * aP).fill(32);
 	return n.set(t), n;
 }
-function hT(e) {
-	return cT + mT(e).length + lT;
-}
-async function gT(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(cT)), i = await crypto.subtle.encrypt({
+async function pP(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(oP)), i = await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
-		additionalData: dT(t)
-	}, e, mT(n));
-	return btoa(Array.from(y(r, new Uint8Array(i)), (e) => String.fromCharCode(e)).join(""));
+		additionalData: lP(t)
+	}, e, fP(n));
+	return btoa(Array.from(_(r, new Uint8Array(i)), (e) => String.fromCharCode(e)).join(""));
 }
-function _T(e) {
+function mP(e) {
 	let t = new TextDecoder("utf-8", { ignoreBOM: !0 }).decode(e), n;
 	try {
 		n = JSON.parse(t);
@@ -14882,54 +14592,36 @@ function _T(e) {
 	}
 	let r = 0;
 	for (let e of t.replace(/"(?:[^"\\]|\\.)*"/g, "")) {
-		if ("[{".includes(e) && ++r > uT) return null;
+		if ("[{".includes(e) && ++r > cP) return null;
 		"]}".includes(e) && r--;
 	}
 	return typeof n == "object" && !Array.isArray(n) ? n : null;
 }
-async function vT(e, t, n) {
+async function hP(e, t, n) {
 	try {
-		let r = w(n), i = {
+		let r = S(n), i = {
 			name: "AES-GCM",
-			iv: r.subarray(0, cT),
-			additionalData: dT(t)
+			iv: r.subarray(0, oP),
+			additionalData: lP(t)
 		};
-		return _T(await crypto.subtle.decrypt(i, e, r.subarray(cT)));
+		return mP(await crypto.subtle.decrypt(i, e, r.subarray(oP)));
 	} catch {
 		return null;
 	}
 }
 // src/lib/messaging/quote.ts
-var yT = (e) => Number.isSafeInteger(e) && Number(e) >= 0;
-function bT(e) {
-	let { sequence: t, thread: n = 0, sender: r, id: i } = e ?? {};
-	return yT(t) && yT(n) && n < t && typeof r == "string" && typeof i == "string" ? {
-		sequence: t,
-		thread: n,
-		sender: r,
-		id: i
-	} : void 0;
-}
-function xT({ sender: e, thread: t, sequence: n }, r, i) {
-	return `> \u21a9 <@${e}> ${i}/messages/${r}?${t ? `thread=${t}&` : ""}message=${n}`;
-}
-function ST(e, t) {
-	let { text: n, quote: r } = e;
-	if (!r) return e;
-	let i = n.slice(n.lastIndexOf("\n") + 1), a = /^> \u21a9 <@[\w.:-]+@[a-z0-9.-]+> (https?:\/\/[\w.:[\]-]{1,260})\//.exec(i)?.[1];
-	return !a || i !== xT(r, t, a) ? e : {
-		...e,
-		text: n.slice(0, -i.length).replace(/\n\n$/, "")
-	};
+var gP = (e) => Number.isSafeInteger(e) && Number(e) >= 0;
+function _P({ sender: e, thread: t, sequence: n }, r, i) {
+	return `> ↩ <@${e}> ${i}/messages/${r}?${t ? `thread=${t}&` : ""}message=${n}`;
 }
 // src/lib/messaging/source.ts
-var CT = 80, wT = 320, TT = (e = "") => /^src_[a-z2-7]{16}(@|$)/.test(e);
-function ET({ sender: e, purpose: t, thread: n, revision: r }, { userId: i }) {
-	return TT(i) ? e === i && t === "message" && !n && !r : !TT(e);
+var vP = 80, yP = 320, bP = (e = "") => /^src_[a-z2-7]{16}(@|$)/.test(e);
+function xP({ sender: e, purpose: t, thread: n, revision: r }, { userId: i }) {
+	return bP(i) ? e === i && t === "message" && !n && !r : !bP(e);
 }
-function DT(e, { userId: t, clientId: n = "" }) {
-	if (!e || !TT(t)) return e;
-	let { text: r, username: i, files: a } = e, o = n.endsWith(" "), s = typeof i == "string" && i ? { username: Array.from(i).slice(0, o ? wT : CT).join("") } : {};
+function SP(e, { userId: t, clientId: n = "" }) {
+	if (!e || !bP(t)) return e;
+	let { text: r, username: i, files: a } = e, o = n.endsWith(" "), s = typeof i == "string" && i ? { username: Array.from(i).slice(0, o ? yP : vP).join("") } : {};
 	return {
 		text: r,
 		...o && { files: a },
@@ -14941,42 +14633,29 @@ function DT(e, { userId: t, clientId: n = "" }) {
 	};
 }
 // src/lib/messaging/message.ts
-var OT = 32, kT = (e) => Array.isArray(e) ? e.filter((e) => typeof e == "string") : [];
-function AT(e) {
-	let { text: t = "", mentions: n, meeting: r } = e ?? {};
-	if (!e || typeof t != "string") return null;
-	let i = aT(e.call), a = eT(e.files), o = bT(e.quote), s = Iw(e.undelivered);
-	return {
-		text: t,
-		mentions: kT(n),
-		...i && { call: i },
-		...o && { quote: o },
-		...s && { undelivered: s },
-		...e.whiteboard === !0 && { whiteboard: !0 },
-		...a.length > 0 ? { files: a } : {},
-		...typeof r == "string" && r ? { meeting: r } : {}
-	};
+var CP = 32, wP = (e) => Array.isArray(e) ? e.filter((e) => typeof e == "string") : [];
+function TP(e) {
+	if (function(e) {
+		return oP + fP(e).length + sP;
+	}(e) > 65536) throw new c("too_large", `a message has at most ${lM} bytes of ciphertext`);
+	if ((e.files?.length ?? 0) > 10) throw new c("too_large", "a message has at most 10 files");
+	if ((e.mentions?.length ?? 0) > 100) throw new c("too_large", "a message has at most 100 mentions");
 }
-function jT(e) {
-	if (hT(e) > 65536) throw new l("too_large", `a message has at most ${sw} bytes of ciphertext`);
-	if ((e.files?.length ?? 0) > 10) throw new l("too_large", "a message has at most 10 files");
-	if ((e.mentions?.length ?? 0) > 100) throw new l("too_large", "a message has at most 100 mentions");
-}
-function MT(e) {
+function EP(e) {
 	return {
 		purpose: "reactions",
 		message: `${e.sender}/${e.id}`
 	};
 }
-async function NT(e, t, n, { sender: r, content: i }) {
-	let a = kT((await e.open({
-		...MT(n),
+async function eF(e, t, n, { sender: r, content: i }) {
+	let a = wP((await e.open({
+		...EP(n),
 		resource: t,
 		sender: r
 	}, i))?.emoji);
-	return [...new Set(a)].filter((e) => e && e.length <= OT);
+	return [...new Set(a)].filter((e) => e && e.length <= CP);
 }
-async function PT(e, t, n) {
+async function tF(e, t, n) {
 	let { sequence: r, version: i, id: a, kind: o, sender: s, thread: c = 0, replies: l = 0, revision: u = 0 } = n, [d, f] = await Promise.all([n.content ? e.open({
 		purpose: "message",
 		resource: t,
@@ -14986,10 +14665,69 @@ async function PT(e, t, n) {
 		revision: u
 	}, n.content) : null, Promise.all((n.reactions ?? []).map(async (r) => ({
 		account: r.sender,
-		emoji: await NT(e, t, n, r)
+		emoji: await eF(e, t, n, r)
 	})))]), p = /* @__PURE__ */ new Map();
 	for (let { account: e, emoji: t } of f) for (let n of t) p.set(n, [...p.get(n) ?? [], e]);
-	let m = AT(d), h = !!n.deletedBy;
+	let m = function(e) {
+		var t;
+		let { text: n = "", mentions: r, meeting: i } = e ?? {};
+		if (!e || typeof n != "string") return null;
+		let a = (
+		// src/lib/messaging/callcontent.ts
+		function(e) {
+			let { kind: t, lines: n, parts: r, id: i, key: a } = e ?? {};
+			return t === "card" ? { kind: t } : t === "chat" && Array.isArray(n) ? {
+				kind: t,
+				lines: n.filter((e) => typeof e == "string")
+			} : t === "transcript" && typeof r == "number" ? {
+				kind: t,
+				parts: r
+			} : t !== "recording" || typeof i != "string" || typeof a != "string" ? null : (a === "" ? /^\d{8}T\d{6}Z-[a-z2-7]{16}$/.test(i) : fM(i) && /^[\w-]{43}$/.test(a)) ? {
+				kind: t,
+				id: i,
+				key: a
+			} : null;
+		})(e.call), o = (t = e.files, (Array.isArray(t) ? t : []).slice(0, 10).flatMap((e) => {
+			let { name: t, type: n, preview: r } = wN(e), [i, a] = [EN(e), function(e) {
+				let [t, { width: n, height: r }] = [EN(e), wN(e)];
+				return t && t.size <= 524288 && TN(n, 1, 1024) && TN(r, 1, 1024) ? {
+					...t,
+					width: n,
+					height: r
+				} : null;
+			}(r)];
+			return !i || typeof t != "string" ? [] : [{
+				...i,
+				name: CN(t),
+				...typeof n == "string" && n ? { type: n } : {},
+				...a ? { preview: a } : {}
+			}];
+		})), s = function(e) {
+			let { sequence: t, thread: n = 0, sender: r, id: i } = e ?? {};
+			return gP(t) && gP(n) && n < t && typeof r == "string" && typeof i == "string" ? {
+				sequence: t,
+				thread: n,
+				sender: r,
+				id: i
+			} : void 0;
+		}(e.quote), c = function(e) {
+			let { condition: t, detail: n } = e ?? {};
+			return typeof t == "string" && typeof n == "string" ? {
+				condition: t,
+				detail: n
+			} : void 0;
+		}(e.undelivered);
+		return {
+			text: n,
+			mentions: wP(r),
+			...a && { call: a },
+			...s && { quote: s },
+			...c && { undelivered: c },
+			...e.whiteboard === !0 && { whiteboard: !0 },
+			...o.length > 0 ? { files: o } : {},
+			...typeof i == "string" && i ? { meeting: i } : {}
+		};
+	}(d), h = !!n.deletedBy;
 	return {
 		sequence: r,
 		version: i,
@@ -15007,11 +14745,11 @@ async function PT(e, t, n) {
 		...n.reactionsVersion ? { reactionsVersion: n.reactionsVersion } : {},
 		created: new Date(n.created),
 		unreadable: o === "text" && !h && !m,
-		...d && TT(s) && { webhook: d.webhook }
+		...d && bP(s) && { webhook: d.webhook }
 	};
 }
 // src/lib/messaging/reactions.ts
-var FT = 16, IT = class {
+var nF = 16, rF = class {
 	services;
 	path;
 	resource;
@@ -15024,7 +14762,7 @@ var FT = 16, IT = class {
 	}
 	select(e) {
 		let t = e.reactionsVersion ? this.copies.get(e.sequence) : void 0;
-		return t ? RT(t, e.reactions) : e.reactions;
+		return t ? aF(t, e.reactions) : e.reactions;
 	}
 	async load(e) {
 		e.reactionsVersion && await this.enqueue(this.obtainCopy(e));
@@ -15032,9 +14770,9 @@ var FT = 16, IT = class {
 	async complete(e) {
 		if (!e.reactionsVersion) return e;
 		let t = this.obtainCopy(e);
-		return await this.enqueue(t).catch(LT), {
+		return await this.enqueue(t).catch(iF), {
 			...e,
-			reactions: RT(t, e.reactions)
+			reactions: aF(t, e.reactions)
 		};
 	}
 	async apply(e, t) {
@@ -15045,12 +14783,12 @@ var FT = 16, IT = class {
 			version: r,
 			reactionsVersion: r
 		} : void 0;
-		return a && (n.message = a), await this.enqueue(n, t).catch(LT), a && {
+		return a && (n.message = a), await this.enqueue(n, t).catch(iF), a && {
 			...a,
-			reactions: RT(n, a.reactions)
+			reactions: aF(n, a.reactions)
 		};
 	}
-	discard(e = 0, t = Infinity) {
+	discard(e = 0, t = 1e400) {
 		for (let n of this.copies.keys()) n >= e && n <= t && this.copies.delete(n);
 	}
 	obtainCopy(e) {
@@ -15064,7 +14802,7 @@ var FT = 16, IT = class {
 		};
 		n > i.message.version && (i.message = e), r <= i.version && (i.version = Math.max(i.version, n)), i.wanted = Math.max(i.wanted, r), this.copies.delete(t), this.copies.set(t, i);
 		let [a = 0] = this.copies.keys();
-		return this.copies.size > FT && !this.services.backend.defersReactions && this.copies.delete(a), i;
+		return this.copies.size > nF && !this.services.backend.defersReactions && this.copies.delete(a), i;
 	}
 	enqueue(e, t) {
 		let n = e.queue.then(async () => {
@@ -15083,7 +14821,7 @@ var FT = 16, IT = class {
 	async applyPage(e, { changes: t, version: n, more: r }) {
 		let i = await Q(() => Promise.all(t.map(async ({ sender: t, content: n }) => ({
 			sender: t,
-			emoji: n ? await NT(this.services.backend.keyring, this.resource, e.message, {
+			emoji: n ? await eF(this.services.backend.keyring, this.resource, e.message, {
 				sender: t,
 				content: n
 			}) : []
@@ -15092,10 +14830,10 @@ var FT = 16, IT = class {
 		e.version = Math.max(e.version, n), e.isLoaded ||= !r, e.merged = void 0, this.services.changed();
 	}
 };
-function LT(e) {
-	if (!Z(e, "not_found")) throw e;
+function iF(e) {
+	if (!nN(e, "not_found")) throw e;
 }
-function RT(e, t) {
+function aF(e, t) {
 	if (e.merged?.carried === t) return e.merged.all;
 	let n = new Map([...t].map(([e, t]) => [e, [...t]])), r = new Set([...t.values()].flat());
 	for (let [t, i] of e.emoji) if (!r.has(t)) for (let e of i) n.has(e) || n.set(e, []), n.get(e)?.push(t);
@@ -15105,17 +14843,17 @@ function RT(e, t) {
 	}, n;
 }
 // src/lib/messaging/zip.ts
-var zT = 65535, BT = 4294967295, VT = 20, HT = 45, UT = 8, WT = 2056, GT;
-function KT(e, t) {
-	let n = GT ??= Int32Array.from({ length: 256 }, (e, t) => {
-		for (let e = 0; e < 8; e++) t = t >>> 1 ^ (t & 1 ? 3988292384 : 0);
+var oF = 65535, sF = 0xffffffff, cF = 20, lF = 45, uF = 8, dF = 2056, fF;
+function pF(e, t) {
+	let n = fF ??= Int32Array.from({ length: 256 }, (e, t) => {
+		for (let e = 0; e < 8; e++) t = t >>> 1 ^ (t & 1 ? 0xedb88320 : 0);
 		return t;
 	}), r = ~e;
 	for (let e = 0; e < t.length; e++) r = r >>> 8 ^ n[(r ^ t[e]) & 255];
 	return ~r >>> 0;
 }
 var $ = (e, ...t) => Uint8Array.from(t.flatMap((t) => Array.from({ length: e }, (e, n) => Math.floor(t / 256 ** n) % 256)));
-function qT(e) {
+function mF(e) {
 	let t = e[Symbol.asyncIterator]();
 	return new ReadableStream({
 		async pull(e) {
@@ -15125,7 +14863,7 @@ function qT(e) {
 		cancel: () => void t.return?.().catch(() => void 0)
 	}, { highWaterMark: 0 });
 }
-async function* JT(e) {
+async function* hF(e) {
 	let t = e.getReader();
 	try {
 		for (let e = await t.read(); !e.done; e = await t.read()) yield e.value;
@@ -15133,41 +14871,36 @@ async function* JT(e) {
 		t.cancel().catch(() => void 0);
 	}
 }
-async function* YT(e, t) {
-	let n = $(2, WT, UT, t.getHours() << 11 | t.getMinutes() << 5 | t.getSeconds() >> 1, Math.max(0, t.getFullYear() - 1980) << 9 | t.getMonth() + 1 << 5 | t.getDate()), r = [], i = 0;
+async function* gF(e, t) {
+	let n = $(2, dF, uF, t.getHours() << 11 | t.getMinutes() << 5 | t.getSeconds() >> 1, Math.max(0, t.getFullYear() - 1980) << 9 | t.getMonth() + 1 << 5 | t.getDate()), r = [], i = 0;
 	for await (let t of e) {
-		let e = v(t.name), a = y($(4, 67324752), $(2, VT), n, $(4, 0, 0, 0), $(2, e.length, 0), e);
+		let e = g(t.name), a = _($(4, 67324752), $(2, cF), n, $(4, 0, 0, 0), $(2, e.length, 0), e);
 		yield a;
-		let [o, s, c] = [
+		let [o, s, l] = [
 			0,
 			0,
 			0
 		], u = async function* () {
-			for await (let e of t.content) o = KT(o, e), s += e.length, e.length > 0 && (yield e);
+			for await (let e of t.content) o = pF(o, e), s += e.length, e.length > 0 && (yield e);
 		};
-		for await (let e of JT(qT(u()).pipeThrough(new CompressionStream("deflate-raw")))) c += e.length, yield e;
-		if (Math.max(s, c) >= BT) throw new l("too_large", "an entry of the archive exceeds 4 GiB");
-		let d = $(4, 134695760, o, c, s);
+		for await (let e of hF(mF(u()).pipeThrough(new CompressionStream("deflate-raw")))) l += e.length, yield e;
+		if (Math.max(s, l) >= sF) throw new c("too_large", "an entry of the archive exceeds 4 GiB");
+		let d = $(4, 0x8074b50, o, l, s);
 		yield d;
-		let f = i >= BT ? y($(2, 1, 8), $(8, i)) : /* @__PURE__ */ new Uint8Array(), p = f.length > 0 ? HT : VT;
-		r.push(y($(4, 33639248), $(2, p, p), n, $(4, o, c, s), $(2, e.length, f.length, 0, 0, 0), $(4, 0, Math.min(i, BT)), e, f)), i += a.length + c + d.length;
+		let f = i >= sF ? _($(2, 1, 8), $(8, i)) : /* @__PURE__ */ new Uint8Array(), p = f.length > 0 ? lF : cF;
+		r.push(_($(4, 33639248), $(2, p, p), n, $(4, o, l, s), $(2, e.length, f.length, 0, 0, 0), $(4, 0, Math.min(i, sF)), e, f)), i += a.length + l + d.length;
 	}
-	yield* r, yield XT(r.length, r.reduce((e, t) => e + t.length, 0), i);
-}
-function XT(e, t, n) {
-	let r = Math.min(e, zT), i = y($(4, 101010256), $(2, 0, 0, r, r), $(4, Math.min(t, BT), Math.min(n, BT)), $(2, 0));
-	return e < zT && t < BT && n < BT ? i : y($(4, 101075792), $(8, 44), $(2, HT, HT), $(4, 0, 0), $(8, e, e, t, n), $(4, 117853008, 0), $(8, n + t), $(4, 1), i);
+	yield* r, yield function(e, t, n) {
+		let r = Math.min(e, oF), i = _($(4, 0x6054b50), $(2, 0, 0, r, r), $(4, Math.min(t, sF), Math.min(n, sF)), $(2, 0));
+		return e < oF && t < sF && n < sF ? i : _($(4, 0x6064b50), $(8, 44), $(2, lF, lF), $(4, 0, 0), $(8, e, e, t, n), $(4, 0x7064b50, 0), $(8, n + t), $(4, 1), i);
+	}(r.length, r.reduce((e, t) => e + t.length, 0), i);
 }
 // src/lib/messaging/export.ts
-var ZT = 1, QT = "the content cannot be decrypted";
-function $T(e) {
-	return [...e.replaceAll("..", "_")].slice(-50).join("").replace(/[^\p{L}\p{N}\p{M}.-]/gu, "_").replace(/\.+$/, "");
-}
-var eE = (e) => e.length > 0 ? e : void 0;
-async function* tE(e, t = []) {
+var _F = 1, vF = "the content cannot be decrypted", yF = (e) => e.length > 0 ? e : void 0;
+async function* bF(e, t = []) {
 	e.done || (yield e.value), yield* t;
 }
-var nE = class {
+var xF = class {
 	services;
 	directory;
 	started = /* @__PURE__ */ new Date(Math.floor(Date.now() / 1e3) * 1e3);
@@ -15177,7 +14910,7 @@ var nE = class {
 		this.services = e, this.directory = t;
 	}
 	write(e, t) {
-		return qT(YT(this.listEntries(e, t), this.started));
+		return mF(gF(this.listEntries(e, t), this.started));
 	}
 	async *listEntries(e, t) {
 		let { account: n } = this.services.backend, r = (await e()).sort((e, t) => e.id < t.id ? -1 : 1), i = [], a = () => t?.({
@@ -15205,7 +14938,7 @@ var nE = class {
 				}), a = await n.next();
 				t.failedFiles?.[r] || (yield {
 					name: r,
-					content: tE(a, n)
+					content: bF(a, n)
 				});
 			}
 			t.error && this.gaps++, i.push(t);
@@ -15215,7 +14948,7 @@ var nE = class {
 			name: e.name,
 			email: e.email
 		})), s = {
-			format: ZT,
+			format: _F,
 			account: n,
 			exported: this.started.toJSON().replace(".000", ""),
 			spaces: i,
@@ -15223,7 +14956,8 @@ var nE = class {
 		};
 		yield {
 			name: "export.json",
-			content: tE({ value: v(`${JSON.stringify(s, null, 2)}\n`) })
+			content: bF({ value: g(`${JSON.stringify(s, null, 2)}
+`) })
 		}, a();
 	}
 	async *readSpace(e, t, n) {
@@ -15234,13 +14968,13 @@ var nE = class {
 			Object.assign(t, {
 				title: i || void 0,
 				peer: o || void 0,
-				error: a ? QT : void 0
+				error: a ? vF : void 0
 			}), t.members = (await e.members.list().catch((e) => {
-				if (o && u(e).code === "forbidden") return [];
+				if (o && l(e).code === "forbidden") return [];
 				throw e;
 			})).map(({ account: e }) => e);
 			for (let e of t.members) this.accounts.add(e);
-			let s = new IT({
+			let s = new rF({
 				...this.services,
 				backend: {
 					...this.services.backend,
@@ -15249,29 +14983,32 @@ var nE = class {
 			}, `/spaces/${e.id}`, e.resource);
 			for (let i = 0, a = !0; a;) {
 				let o = await r.call("GET", `/spaces/${e.id}/history?limit=200&after=${i}`), c = await e.decryptMessages(o.messages), l = this.services.backend.defersReactions ? await Promise.all(c.map((e) => s.complete(e))) : c;
-				yield v(l.map((t) => `${JSON.stringify(this.convertMessage(e, t, n))}\n`).join("")), t.messages += l.length, i = l.at(-1)?.sequence ?? 0, a = o.more && l.length > 0;
+				yield g(l.map((t) => `${JSON.stringify(this.convertMessage(e, t, n))}
+`).join("")), t.messages += l.length, i = l.at(-1)?.sequence ?? 0, a = o.more && l.length > 0;
 			}
 		} catch (e) {
-			if (!["forbidden", "not_found"].includes(u(e).code)) throw e;
+			if (!["forbidden", "not_found"].includes(l(e).code)) throw e;
 			t.error = "the account is no longer a member";
 		}
 	}
 	async *readFile(e, t, n) {
 		try {
-			yield* JT(e.files.open(t));
+			yield* hF(e.files.open(t));
 		} catch (e) {
-			let { code: t, message: r } = u(e);
-			if (Ow(e) || t === "unauthorized") throw e;
+			let { code: t, message: r } = l(e);
+			if (rN(e) || t === "unauthorized") throw e;
 			this.gaps++, n(r);
 		}
 	}
 	convertMessage(e, t, n) {
-		let { sequence: r, kind: i, sender: a, created: o, thread: s, revision: c, deleted: u, content: d, accounts: f, changedBy: p, reactions: m } = t;
-		if (!Number.isSafeInteger(r)) throw new l("sealed", "malformed sequence number");
+		let { sequence: r, kind: i, sender: a, created: o, thread: s, revision: l, deleted: u, content: d, accounts: f, changedBy: p, reactions: m } = t;
+		if (!Number.isSafeInteger(r)) throw new c("sealed", "malformed sequence number");
 		for (let e of [a, ...p ?? []].flat()) e && this.accounts.add(e);
 		t.unreadable && this.gaps++;
 		let h = (d?.files ?? []).map((t, i) => {
-			let a = `spaces/${e.id}/files/${r}-${i + 1}-${$T(t.name)}`;
+			let a = `spaces/${e.id}/files/${r}-${i + 1}-${function(e) {
+				return [...e.replaceAll("..", "_")].slice(-50).join("").replace(/[^\p{L}\p{N}\p{M}.-]/gu, "_").replace(/\.+$/, "");
+			}(t.name)}`;
 			return n.set(a, t), {
 				name: t.name,
 				type: t.type || void 0,
@@ -15286,19 +15023,21 @@ var nE = class {
 			webhook: t.webhook,
 			created: o,
 			thread: s || void 0,
-			revision: c || void 0,
+			revision: l || void 0,
 			deleted: u || void 0,
 			text: d?.text || void 0,
 			meeting: d?.meeting,
 			quote: d?.quote?.sequence,
-			accounts: eE(f),
+			accounts: yF(f),
 			changedBy: p && Object.fromEntries(p),
 			reactions: m.size > 0 ? Object.fromEntries(m) : void 0,
-			files: eE(h),
-			error: t.unreadable ? QT : void 0
+			files: yF(h),
+			error: t.unreadable ? vF : void 0
 		};
 	}
-}, rE = class {
+}, 
+// src/lib/messaging/follower.ts
+SF = class {
 	space;
 	transport;
 	report;
@@ -15351,13 +15090,13 @@ var nE = class {
 			messages: [],
 			version: this.position.version,
 			more: !0
-		}, n = Infinity;
+		}, n = 1e400;
 		for (; t.more;) {
 			t = await this.transport.call("GET", `/spaces/${this.space.id}/changes?limit=200&after=${t.version}`);
 			for (let n of t.messages) e.set(n.sequence, n);
 			t.reusedFrom && (n = Math.min(n, t.reusedFrom - 1));
 		}
-		n < Infinity && (this.space.rewind(await this.transport.call("GET", `/spaces/${this.space.id}`)), this.position = {
+		n < 1e400 && (this.space.rewind(await this.transport.call("GET", `/spaces/${this.space.id}`)), this.position = {
 			...this.position,
 			sequence: Math.min(this.position.sequence, n)
 		}), await this.apply([...e.values()].sort((e, t) => e.sequence - t.sequence), t.version);
@@ -15372,16 +15111,15 @@ var nE = class {
 	}
 };
 // src/lib/messaging/marks.ts
-async function iE({ kms: e }, t, n) {
+async function CF({ kms: e }, t, n) {
 	try {
-		return await e.markResource(t, n), !0;
+		await e.markResource(t, n);
 	} catch (e) {
-		if (Z(e, "bad_request")) return !1;
-		throw n === "direct" && Z(e, "conflict") ? new l("foreign_member", "a third account could be given access to this direct space") : e;
+		throw n === "direct" && nN(e, "conflict") ? new c("foreign_member", "a third account could be given access to this direct space") : e;
 	}
 }
 // src/lib/messaging/refusal.ts
-var aE = [
+var wF = [
 	[
 		"forbidden",
 		/a contact rule of /,
@@ -15403,17 +15141,17 @@ var aE = [
 		"too_many_mentions"
 	]
 ];
-function oE(e) {
-	let { code: t, message: n } = u(e);
-	return aE.find(([e, r]) => t === e && r.test(n))?.[2];
+function TF(e) {
+	let { code: t, message: n } = l(e);
+	return wF.find(([e, r]) => t === e && r.test(n))?.[2];
 }
 // src/lib/messaging/outbox.ts
-var sE = /* @__PURE__ */ new Set([
+var EF = /* @__PURE__ */ new Set([
 	"unauthorized",
 	"identity_changed",
 	"sealed",
 	"no_messaging"
-]), cE = (e) => Ow(e) || sE.has(u(e).code), lE = class {
+]), eI = (e) => rN(e) || EF.has(l(e).code), tI = class {
 	store;
 	submit;
 	changed;
@@ -15430,10 +15168,10 @@ var sE = /* @__PURE__ */ new Set([
 	}
 	async drain() {
 		for (; this.stored.some(({ error: e }) => !e);) {
-			if (this.closed) throw new l("interrupted", "the client has closed with unsent messages");
+			if (this.closed) throw new c("interrupted", "the client has closed with unsent messages");
 			await new Promise((e) => this.waiters.push(e));
 		}
-		if (this.stored[0]) throw new l(this.stored[0].error);
+		if (this.stored[0]) throw new c(this.stored[0].error);
 	}
 	async retry(e) {
 		this.adopt(await this.store.setError(e, ""));
@@ -15469,8 +15207,8 @@ var sE = /* @__PURE__ */ new Set([
 		let r = null;
 		try {
 			r = await this.submit(e).then(() => this.store.remove(t), (e) => {
-				if (cE(e)) throw e;
-				return this.store.setError(t, u(e).code, oE(e));
+				if (eI(e)) throw e;
+				return this.store.setError(t, l(e).code, TF(e));
 			}), this.backoffs.delete(n);
 		} catch {
 			this.backOff(n);
@@ -15485,17 +15223,19 @@ var sE = /* @__PURE__ */ new Set([
 		};
 		this.backoffs.set(e, t), t.timer = setTimeout(() => {
 			t.timer = null, this.store.list().then((e) => this.adopt(e), () => this.backOff(e));
-		}, kw(t.failures++));
+		}, iN(t.failures++));
 	}
-}, uE = class {
+}, 
+// src/lib/messaging/push.ts
+nI = class {
 	transport;
 	constructor(e) {
 		this.transport = e;
 	}
 	async subscribe({ pushManager: e }) {
 		let { key: t } = await this.transport.call("GET", "/push").catch((e) => {
-			throw Z(e, "not_found") ? new l("no_push") : e;
-		}), n = w(t), r;
+			throw nN(e, "not_found") ? new c("no_push") : e;
+		}), n = S(t), r;
 		try {
 			let t = await e.getSubscription(), i = new Uint8Array(t?.options.applicationServerKey ?? /* @__PURE__ */ new ArrayBuffer(0));
 			t && i.join() !== n.join() && await t.unsubscribe(), r = await e.subscribe({
@@ -15503,7 +15243,7 @@ var sE = /* @__PURE__ */ new Set([
 				applicationServerKey: n
 			});
 		} catch (e) {
-			throw new l("push_failed", String(e));
+			throw new c("push_failed", String(e));
 		}
 		let { endpoint: i, keys: a } = r.toJSON();
 		await this.transport.call("PUT", "/push/subscription", {
@@ -15513,31 +15253,28 @@ var sE = /* @__PURE__ */ new Set([
 	}
 	async unsubscribe() {
 		await this.transport.call("DELETE", "/push/subscription").catch((e) => {
-			if (!Z(e, "not_found")) throw e;
+			if (!nN(e, "not_found")) throw e;
 		});
 	}
-}, dE = new Map("髙高 﨑崎 嵜崎 碕崎 𠮷吉 濵浜 濱浜 邊辺 邉辺 齋斉 齊斉 斎斉 嶋島 嶌島 冨富 峯峰 舘館 桒桑 栁柳 槇槙 籔薮 藪薮\n檜桧 曾曽 埜野 淵渕 德徳 瀨瀬 賴頼 黑黒 龍竜 瀧滝 澤沢 廣広 國国 櫻桜 眞真 惠恵 榮栄 條条 萬万 與与 壽寿 豐豊\n藏蔵 龜亀 關関 鹽塩 橫横 淺浅 增増 淸清 靑青 寬寛 來来 彌弥 禮礼 實実 將将 晉晋 亞亜 惡悪 壓圧 圍囲 爲為 醫医\n壹壱 稻稲 飮飲 隱隠 營営 衞衛 驛駅 圓円 緣縁 艷艶 應応 歐欧 毆殴 奧奥 溫温 穩穏 假仮 價価 畫画 會会 繪絵 壞壊\n懷懐 擴拡 殼殻 覺覚 學学 嶽岳 樂楽 渴渇 卷巻 陷陥 勸勧 歡歓 觀観 巖巌 顏顔 氣気 歸帰 僞偽 戲戯 犧犠 舊旧 據拠\n擧挙 虛虚 峽峡 挾挟 狹狭 鄕郷 曉暁 區区 驅駆 勳勲 薰薫 徑径 莖茎 揭掲 溪渓 經経 螢蛍 輕軽 繼継 鷄鶏 藝芸 擊撃\n缺欠 硏研 縣県 儉倹 劍剣 險険 圈圏 檢検 獻献 權権 顯顕 驗験 嚴厳 效効 恆恒 黃黄 鑛鉱 號号 碎砕 濟済 劑剤 雜雑\n參参 棧桟 蠶蚕 慘惨 贊賛 殘残 絲糸 齒歯 兒児 辭辞 濕湿 寫写 舍舎 釋釈 收収 從従 澁渋 獸獣 縱縦 肅粛 處処 緖緒\n敍叙 稱称 涉渉 燒焼 證証 奬奨 狀状 乘乗 淨浄 剩剰 疊畳 繩縄 壤壌 孃嬢 讓譲 釀醸 觸触 囑嘱 寢寝 愼慎 盡尽 圖図\n粹粋 醉酔 穗穂 隨随 髓髄 樞枢 數数 聲声 靜静 竊窃 攝摂 專専 戰戦 踐践 錢銭 潛潜 纖繊 禪禅 雙双 壯壮 爭争 莊荘\n搜捜 插挿 巢巣 裝装 總総 騷騒 臟臓 卽即 屬属 續続 墮堕 對対 體体 帶帯 滯滞 臺台 擇択 擔担 單単 膽胆 團団 斷断\n彈弾 遲遅 癡痴 蟲虫 晝昼 鑄鋳 廳庁 徵徴 聽聴 鎭鎮 遞逓 鐵鉄 點点 轉転 傳伝 燈灯 當当 黨党 盜盗 鬭闘 獨独 讀読\n屆届 貳弐 惱悩 腦脳 霸覇 拜拝 廢廃 賣売 麥麦 發発 髮髪 拔抜 晚晩 蠻蛮 祕秘 甁瓶 拂払 佛仏 倂併 竝並 變変 辨弁\n瓣弁 辯弁 步歩 舖舗 寶宝 沒没 飜翻 每毎 滿満 默黙 譯訳 藥薬 豫予 餘余 譽誉 搖揺 樣様 謠謡 遙遥 亂乱 覽覧 兩両\n獵猟 綠緑 淚涙 壘塁 勵励 戾戻 靈霊 齡齢 曆暦 歷歴 戀恋 鍊錬 爐炉 勞労 郞郎 樓楼 錄録 灣湾 內内 戶戸 吳呉 彥彦\n產産 歲歳 稅税 說説 悅悦 尙尚 聰聡 鷗鴎 凜凛 堯尭 剝剥 頰頬 塡填 𠮟叱\nぁあ ぃい ぅう ぇえ ぉお ゎわ ゕか ゖけ ぢじ づず ゐい ゑえ ςσ ёе øo łl đd ıi ’'\nœoe æae þth ðd ħh əe ɓb ɗd ƙk ƴy ʼ' ʻ' ѐе ѝи ґг\nٱا ىي یي کك ةه ەه ہه\nךכ םמ ןנ ףפ ץצ\nँं ൺണ് ൻന് ർര് ൽല് ൾള്".split(/\s/).map(([e, ...t]) => [e, t.join("")])), fE = "(?![\\u200b\\u200c])[\\p{Cf}\\u055b\\u055c\\u055e]", pE = /(?![\u{e0020}-\u{e007f}])[\p{Cf}\u055b\u055c\u055e\u0640]|\p{Variation_Selector}|\p{Emoji_Modifier}/u;
-function mE(e) {
-	let t = e.charCodeAt(0), n = (e, n) => t >= e && t <= n;
-	return n(2304, 3327) ? t % 128 == 60 || n(2385, 2388) : t < 2304 ? !n(1920, 1983) && /\p{Mn}/u.test(e) : n(4957, 4959) || n(6832, 6911) || n(7616, 7679);
-}
-function hE(e) {
-	let t = 0;
-	for (; /\p{Nd}/u.test(String.fromCodePoint(e - t - 1));) t++;
-	return String(t % 10);
-}
-var gE = 96, _E = 4, vE = "(?:[わもがら]?[いきぎしちびみりえけげせてべめれ]|っ)", yE = RegExp(`(\\p{Script=Han})(${vE}?)`, "gu"), bE = "و ف لل ب ك ل ال ו כש ש ב כ ל מ ה".split(" "), xE = "에서는 에서 에게 에는 으로 까지 부터 은 는 을 를 에".split(" "), SE = RegExp(`(?<=..)(?:${xE.join("|")})$`, "u");
-function CE(e) {
-	if (pE.test(e) || mE(e)) return "";
-	if (/\p{Nd}/u.test(e)) return hE(e.codePointAt(0));
+}, rI = new Map("髙高 﨑崎 嵜崎 碕崎 𠮷吉 濵浜 濱浜 邊辺 邉辺 齋斉 齊斉 斎斉 嶋島 嶌島 冨富 峯峰 舘館 桒桑 栁柳 槇槙 籔薮 藪薮\n檜桧 曾曽 埜野 淵渕 德徳 瀨瀬 賴頼 黑黒 龍竜 瀧滝 澤沢 廣広 國国 櫻桜 眞真 惠恵 榮栄 條条 萬万 與与 壽寿 豐豊\n藏蔵 龜亀 關関 鹽塩 橫横 淺浅 增増 淸清 靑青 寬寛 來来 彌弥 禮礼 實実 將将 晉晋 亞亜 惡悪 壓圧 圍囲 爲為 醫医\n壹壱 稻稲 飮飲 隱隠 營営 衞衛 驛駅 圓円 緣縁 艷艶 應応 歐欧 毆殴 奧奥 溫温 穩穏 假仮 價価 畫画 會会 繪絵 壞壊\n懷懐 擴拡 殼殻 覺覚 學学 嶽岳 樂楽 渴渇 卷巻 陷陥 勸勧 歡歓 觀観 巖巌 顏顔 氣気 歸帰 僞偽 戲戯 犧犠 舊旧 據拠\n擧挙 虛虚 峽峡 挾挟 狹狭 鄕郷 曉暁 區区 驅駆 勳勲 薰薫 徑径 莖茎 揭掲 溪渓 經経 螢蛍 輕軽 繼継 鷄鶏 藝芸 擊撃\n缺欠 硏研 縣県 儉倹 劍剣 險険 圈圏 檢検 獻献 權権 顯顕 驗験 嚴厳 效効 恆恒 黃黄 鑛鉱 號号 碎砕 濟済 劑剤 雜雑\n參参 棧桟 蠶蚕 慘惨 贊賛 殘残 絲糸 齒歯 兒児 辭辞 濕湿 寫写 舍舎 釋釈 收収 從従 澁渋 獸獣 縱縦 肅粛 處処 緖緒\n敍叙 稱称 涉渉 燒焼 證証 奬奨 狀状 乘乗 淨浄 剩剰 疊畳 繩縄 壤壌 孃嬢 讓譲 釀醸 觸触 囑嘱 寢寝 愼慎 盡尽 圖図\n粹粋 醉酔 穗穂 隨随 髓髄 樞枢 數数 聲声 靜静 竊窃 攝摂 專専 戰戦 踐践 錢銭 潛潜 纖繊 禪禅 雙双 壯壮 爭争 莊荘\n搜捜 插挿 巢巣 裝装 總総 騷騒 臟臓 卽即 屬属 續続 墮堕 對対 體体 帶帯 滯滞 臺台 擇択 擔担 單単 膽胆 團団 斷断\n彈弾 遲遅 癡痴 蟲虫 晝昼 鑄鋳 廳庁 徵徴 聽聴 鎭鎮 遞逓 鐵鉄 點点 轉転 傳伝 燈灯 當当 黨党 盜盗 鬭闘 獨独 讀読\n屆届 貳弐 惱悩 腦脳 霸覇 拜拝 廢廃 賣売 麥麦 發発 髮髪 拔抜 晚晩 蠻蛮 祕秘 甁瓶 拂払 佛仏 倂併 竝並 變変 辨弁\n瓣弁 辯弁 步歩 舖舗 寶宝 沒没 飜翻 每毎 滿満 默黙 譯訳 藥薬 豫予 餘余 譽誉 搖揺 樣様 謠謡 遙遥 亂乱 覽覧 兩両\n獵猟 綠緑 淚涙 壘塁 勵励 戾戻 靈霊 齡齢 曆暦 歷歴 戀恋 鍊錬 爐炉 勞労 郞郎 樓楼 錄録 灣湾 內内 戶戸 吳呉 彥彦\n產産 歲歳 稅税 說説 悅悦 尙尚 聰聡 鷗鴎 凜凛 堯尭 剝剥 頰頬 塡填 𠮟叱\nぁあ ぃい ぅう ぇえ ぉお ゎわ ゕか ゖけ ぢじ づず ゐい ゑえ ςσ ёе øo łl đd ıi ’'\nœoe æae þth ðd ħh əe ɓb ɗd ƙk ƴy ʼ' ʻ' ѐе ѝи ґг\nٱا ىي یي کك ةه ەه ہه\nךכ םמ ןנ ףפ ץצ\nँं ൺണ് ൻന് ർര് ൽല് ൾള്".split(/\s/).map(([e, ...t]) => [e, t.join("")])), iI = /(?![\u{e0020}-\u{e007f}])[\p{Cf}\u055b\u055c\u055e\u0640]|\p{Variation_Selector}|\p{Emoji_Modifier}/u, aI = 96, oI = 4, sI = "(?:[わもがら]?[いきぎしちびみりえけげせてべめれ]|っ)", cI = RegExp(`(\\p{Script=Han})(${sI}?)`, "gu"), lI = "و ف لل ب ك ل ال ו כש ש ב כ ל מ ה".split(" "), uI = "에서는 에서 에게 에는 으로 까지 부터 은 는 을 를 에".split(" "), dI = RegExp(`(?<=..)(?:${uI.join("|")})$`, "u");
+function fI(e) {
+	if (iI.test(e) || function(e) {
+		let t = e.charCodeAt(0), n = (e, n) => t >= e && t <= n;
+		return n(2304, 3327) ? t % 128 == 60 || n(2385, 2388) : t < 2304 ? !n(1920, 1983) && /\p{Mn}/u.test(e) : n(4957, 4959) || n(6832, 6911) || n(7616, 7679);
+	}(e)) return "";
+	if (/\p{Nd}/u.test(e)) return function(e) {
+		let t = 0;
+		for (; /\p{Nd}/u.test(String.fromCodePoint(e - t - 1));) t++;
+		return String(t % 10);
+	}(e.codePointAt(0));
 	let t = /[\p{sc=Latin}\p{sc=Greek}\p{sc=Arabic}\p{sc=Devanagari}]/u.test(e) ? [...e.normalize("NFD")][0] : e;
-	return /[ァ-ヶ]/.test(t) && (t = String.fromCharCode(t.charCodeAt(0) - gE)), dE.get(t) ?? t.replace("ß", "ss");
+	return /[ァ-ヶ]/.test(t) && (t = String.fromCharCode(t.charCodeAt(0) - aI)), rI.get(t) ?? t.replace("ß", "ss");
 }
-var wE = (e) => e.toLowerCase().replace(/\P{ASCII}/gu, CE);
-function TE(e) {
+var pI = (e) => e.toLowerCase().replace(/\P{ASCII}/gu, fI);
+function mI(e) {
 	let t = "", n = "", r = [];
 	for (let { 0: i, 1: a, index: o } of e.matchAll(/([ケヶ](?=[月所国年]))|ヴ[ァィェォアイエオ]|[^]/gu)) {
-		let e = a ? "か" : wE(i).replace(/ゔ(.?)/, (e, t) => "ばびぶべぼ"["あいうえお".indexOf(t || "う")]);
+		let e = a ? "か" : pI(i).replace(/ゔ(.?)/, (e, t) => "ばびぶべぼ"["あいうえお".indexOf(t || "う")]);
 		for (e === "々" && n || (n = e), t += n; r.length < t.length;) r.push(o);
 	}
 	return {
@@ -15545,12 +15282,8 @@ function TE(e) {
 		offsets: [...r, e.length]
 	};
 }
-function EE(e) {
-	let t = e.replace(SE, "");
-	return t.length >= _E && (t = t.replace(/(?<!^|\p{Script=Han}.?)(\p{Script=Hiragana})ー?/gu, "$1ー?")), (e.match(yE)?.length ?? 0) < 2 ? t : t.replace(yE, (e, n, r, i) => r ? `${n}(?:[わもがら]?${r.at(-1)})?` : i + e.length < t.length ? `${n}${vE}?` : n);
-}
 // src/lib/messaging/matches.ts
-var DE = `${[
+var hI = `${[
 	"Han",
 	"Hiragana",
 	"Katakana",
@@ -15559,12 +15292,12 @@ var DE = `${[
 	"Lao",
 	"Khmer",
 	"Myanmar"
-].map((e) => `\\p{Script=${e}}`).join("")}\\u30fc`, OE = `(?![${DE}])[\\p{L}\\p{Nd}]\\p{M}*`, kE = RegExp(`^${OE}`, "u"), AE = RegExp(`${OE}$`, "u"), jE = /[^][\p{M}\uff9e\uff9f]*/gu, ME = (e) => e.replace(/™/g, " ").normalize("NFKC").toLowerCase().replaceAll("ς", "σ"), NE = (e) => e.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
-function PE(e, t) {
-	let n = t.map(ME).filter(Boolean).sort((e, t) => t.length - e.length).map((e) => (kE.test(e) ? `(?<!${OE})` : "") + NE(e) + (AE.test(e) ? `(?!\\p{M}|${OE})` : ""));
+].map((e) => `\\p{Script=${e}}`).join("")}\\u30fc`, gI = `(?![${hI}])[\\p{L}\\p{Nd}]\\p{M}*`, _I = RegExp(`^${gI}`, "u"), vI = RegExp(`${gI}$`, "u"), yI = /[^][\p{M}\uff9e\uff9f]*/gu, bI = (e) => e.replace(/™/g, " ").normalize("NFKC").toLowerCase().replaceAll("ς", "σ"), xI = (e) => e.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
+function SI(e, t) {
+	let n = t.map(bI).filter(Boolean).sort((e, t) => t.length - e.length).map((e) => (_I.test(e) ? `(?<!${gI})` : "") + xI(e) + (vI.test(e) ? `(?!\\p{M}|${gI})` : ""));
 	if (n.length === 0) return [];
 	let r = "", i = [];
-	for (let { 0: t, index: n } of e.matchAll(jE)) for (r += ME(t); i.length < r.length;) i.push({
+	for (let { 0: t, index: n } of e.matchAll(yI)) for (r += bI(t); i.length < r.length;) i.push({
 		start: n,
 		end: n + t.length
 	});
@@ -15579,55 +15312,55 @@ function PE(e, t) {
 	return a;
 }
 // src/lib/messaging/variants.ts
-var FE = 3, IE = /^(?:[stdm]|ll|re|ve|)$/, LE = /^(?:(?:[cdjlmnst]|\w*qu|(?:a|da|de|ne|su|que)ll|un|quest)'(?=..)|ال(?=...))/u;
-function RE(e) {
+var CI = 3, wI = /^(?:[stdm]|ll|re|ve|)$/, TI = /^(?:(?:[cdjlmnst]|\w*qu|(?:a|da|de|ne|su|que)ll|un|quest)'(?=..)|ال(?=...))/u;
+function EI(e) {
 	let [t = "", ...n] = e.split("'"), r = n.join("'");
 	if (n.length > 0) return [
 		t.length > 1 && r !== "t" ? t : "",
 		r,
 		...n
-	].filter((e) => !IE.test(e));
+	].filter((e) => !wI.test(e));
 	let i = [e];
-	for (let e of bE) {
+	for (let e of lI) {
 		let t = i.at(-1);
-		t.startsWith(e) && t.length > FE && i.push(t.slice(e.length));
+		t.startsWith(e) && t.length > CI && i.push(t.slice(e.length));
 	}
 	return i.slice(1);
 }
-function zE(e) {
+function eL(e) {
 	let t = e.toLowerCase(), n = t.replace(/[äöüø]/g, "$&e").replace(/å/g, "aa");
-	return n === t ? [] : [wE(n)];
+	return n === t ? [] : [pI(n)];
 }
-function BE(e, t) {
-	let n = wE(e), r = /^v\d+$/.test(n) && /^\.\d/.test(t) ? n.slice(1) : n.replace(LE, "");
-	return zE(e).concat(r === n ? [] : r);
+function tL(e, t) {
+	let n = pI(e), r = /^v\d+$/.test(n) && /^\.\d/.test(t) ? n.slice(1) : n.replace(TI, "");
+	return eL(e).concat(r === n ? [] : r);
 }
 // src/lib/messaging/localquery.ts
-var VE = 3, HE = 7, UE = 4, WE = 7, GE = `(?:(?![${DE}])[\\p{L}\\p{Nd}]\\p{M}*)`, KE = "\\p{So}[\\p{Variation_Selector}\\p{Emoji_Modifier}\\u{e0020}-\\u{e007f}]*", qE = new RegExp([
-	`([${DE}][${DE}\\p{Variation_Selector}\\u200b]*)`,
+var nL = 3, rL = 7, iL = 4, aL = 7, oL = `(?:(?![${hI}])[\\p{L}\\p{Nd}]\\p{M}*)`, sL = "\\p{So}[\\p{Variation_Selector}\\p{Emoji_Modifier}\\u{e0020}-\\u{e007f}]*", cL = new RegExp([
+	`([${hI}][${hI}\\p{Variation_Selector}\\u200b]*)`,
 	"[1-9]\\d{0,2}(?:,\\d{3})+\\b",
 	"[A-Za-z](?:\\+\\+|#)",
-	`${GE}+(?:(?:['\\u2019]|${fE})+\\p{M}*${GE}+)*`,
+	`${oL}+(?:(?:['\\u2019]|(?![\\u200b\\u200c])[\\p{Cf}\\u055b\\u055c\\u055e])+\\p{M}*${oL}+)*`,
 	"\\p{Regional_Indicator}{2}",
-	`${KE}(?:\\u200d${KE})*`
-].join("|"), "gu"), JE = /,|(?<=\p{Nd})(?=[^\p{Nd},])|(?<=[^\p{Nd},])(?=\p{Nd})|(?<!\p{Lu})(?=\p{Lu})|(?=\p{Lu}\p{Ll})(?!.s$)/u, YE = /\[((?:[^[\]]|\[[^[\]]*\])+)\]\(((?:https?:\/\/|mailto:)(?:[^\s()]|\([^\s()]*\))+)\)/g, XE = (e) => [e.replace(YE, "$1"), ...Array.from(e.matchAll(YE), (e) => e[2])].join("\n"), ZE = RegExp(`(?<=[${DE}])(?:[*\`]|~~)+(?=[${DE}])`, "gu"), QE = (e) => XE(e.replace(/<@[^\s<>]+>|™/g, " ").normalize("NFKC")).replace(ZE, ""), $E = (e) => wE(e.replaceAll(",", "")), eD = (e) => e.length >= HE && /^\d*[a-f][\da-f]*$/.test(e);
-function tD(e) {
-	return [...e.matchAll(qE)].map(({ 0: e, 1: t, index: n }) => ({
+	`${sL}(?:\\u200d${sL})*`
+].join("|"), "gu"), lL = /,|(?<=\p{Nd})(?=[^\p{Nd},])|(?<=[^\p{Nd},])(?=\p{Nd})|(?<!\p{Lu})(?=\p{Lu})|(?=\p{Lu}\p{Ll})(?!.s$)/u, uL = /\[((?:[^[\]]|\[[^[\]]*\])+)\]\(((?:https?:\/\/|mailto:)(?:[^\s()]|\([^\s()]*\))+)\)/g, dL = RegExp(`(?<=[${hI}])(?:[*\`]|~~)+(?=[${hI}])`, "gu"), fL = (e) => ((e) => [e.replace(uL, "$1"), ...Array.from(e.matchAll(uL), (e) => e[2])].join("\n"))(e.replace(/<@[^\s<>]+>|™/g, " ").normalize("NFKC")).replace(dL, ""), pL = (e) => pI(e.replaceAll(",", "")), mL = (e) => e.length >= rL && /^\d*[a-f][\da-f]*$/.test(e);
+function hL(e) {
+	return [...e.matchAll(cL)].map(({ 0: e, 1: t, index: n }) => ({
 		written: e,
 		start: n,
 		end: n + e.length,
 		isRun: !!t
 	}));
 }
-function nD(e, t) {
+function gL(e, t) {
 	let n = 0;
 	return t.flatMap(({ end: r, isRun: i }, a) => {
 		let o = t[a + 1];
 		if (o && !i && !o.isRun && /^[-\u2010\u2212\u05be\u200c\u00b7\u2027\u05f3\u05f4\u2018"]$/.test(e.slice(r, o.start))) return [];
 		let s = t.slice(n, a + 1);
-		if (n = a + 1, i || s.length > UE) return [];
-		let c = s.map((e) => $E(e.written)).join("-"), l = c.replace(/['-]/g, ""), u = /'(?:d|ll)$/.test(c) || /\d-\d/.test(c) && l.length < WE;
-		return l === c || u ? [] : [l, ...s.length > 1 ? RE(c.replaceAll("-", "")) : []].map((e) => ({
+		if (n = a + 1, i || s.length > iL) return [];
+		let c = s.map((e) => pL(e.written)).join("-"), l = c.replace(/['-]/g, ""), u = /'(?:d|ll)$/.test(c) || /\d-\d/.test(c) && l.length < aL;
+		return l === c || u ? [] : [l, ...s.length > 1 ? EI(c.replaceAll("-", "")) : []].map((e) => ({
 			written: e,
 			start: s[0].start,
 			end: r,
@@ -15635,101 +15368,96 @@ function nD(e, t) {
 		}));
 	});
 }
-function rD({ written: e, start: t }, n) {
-	return !n || n.isRun || n.end !== t ? !1 : xE.includes(e) || /^[이가의와과도로만]$/.test(e) && /[^\d,]/.test(n.written);
+function _L({ written: e, start: t }, n) {
+	return !n || n.isRun || n.end !== t ? !1 : uI.includes(e) || /^[이가의와과도로만]$/.test(e) && /[^\d,]/.test(n.written);
 }
-function iD(e) {
-	return e.split("\"").flatMap((e, t) => {
-		let n = [], r = tD(e);
+function vL(e, { exact: t, prefix: n }) {
+	let r = !t && /^[\p{L}\p{Nd}]/u.test(e) && e.length >= (/^\d+$/.test(e) ? rL : nL), i = (t) => t.startsWith(e) && (n || r && (mL(t) || !/^\d\d/.test(t.slice(e.length - 1))));
+	return (n) => {
+		let r = pL(n);
+		if ([
+			r,
+			...EI(r),
+			...eL(n)
+		].some((t) => t === e || i(t))) return !0;
+		if (!r.includes(e) || mL(r) && !/^[a-f]+\d+$/.test(r)) return !1;
+		let a = n.split(lL).map(pL);
+		return a.some((n, r) => !t && (n === e || n.replace(/^0+(?=[1-9]\d\d)/, "") === e) || i(a.slice(r).join("")));
+	};
+}
+function yL({ written: e, exact: t, prefix: n }, r, i) {
+	let a = mI(e).folded, o = RegExp((r ? "^" : "") + (t ? a : function(e) {
+		let t = e.replace(dI, "");
+		return t.length >= oI && (t = t.replace(/(?<!^|\p{Script=Han}.?)(\p{Script=Hiragana})ー?/gu, "$1ー?")), (e.match(cI)?.length ?? 0) < 2 ? t : t.replace(cI, (e, n, r, i) => r ? `${n}(?:[わもがら]?${r.at(-1)})?` : i + e.length < t.length ? `${n}${sI}?` : n);
+	}(a)) + (i && !n ? "$" : ""), "gu");
+	return (e) => {
+		if (!e.isRun) return [];
+		let { folded: t, offsets: n } = mI(e.written);
+		return [...t.matchAll(o)].map(({ 0: t, index: r }) => [e.start + n[r], e.start + n[r + t.length]]);
+	};
+}
+function bL({ terms: e, joined: t }, n, r) {
+	let i = e[0];
+	if (i.exact || !t && e.length > 1) return [];
+	let a = t ?? pL(i.written);
+	return (t ? [...r, ...n] : r).filter(({ written: e }) => [a, `${a}s`].includes(pL(e)));
+}
+var xL = /(?<=\p{sc=Hebrew})"(?=\p{sc=Hebrew}(?:ים|ות|ית)?(?!\p{sc=Hebrew}))/gu, SL = (e) => /^-[\p{L}\p{So}"@:]/u.test(e), CL = (e, t, n) => e === "AND" && t > 0 && t < n.length - 1;
+function wL(e) {
+	return e.map((e) => e.split("\"").flatMap((e, t) => {
+		let n = [], r = hL(e);
 		for (let [i, a] of r.entries()) {
 			let o = {
 				...a,
 				exact: t % 2 == 1,
 				prefix: e[a.end] === "*",
-				substitutes: BE(a.written, e.slice(a.end))
+				substitutes: tL(a.written, e.slice(a.end))
 			}, s = r[i - 1];
-			s && (o.exact || !s.isRun && !o.isRun && /^[^\s,;、。]+$/.test(e.slice(s.end, o.start))) ? n.at(-1).push(o) : rD(a, s) || n.push([o]);
+			s && (o.exact || !s.isRun && !o.isRun && /^[^\s,;、。]+$/.test(e.slice(s.end, o.start))) ? n.at(-1).push(o) : _L(a, s) || n.push([o]);
 		}
-		let i = nD(e, r);
+		let i = gL(e, r);
 		return n.map((e) => ({
 			terms: e,
 			joined: i.find(({ start: t, end: n }) => t === e[0].start && n === e.at(-1).end)?.written
 		}));
-	});
-}
-function aD(e, { exact: t, prefix: n }) {
-	let r = !t && /^[\p{L}\p{Nd}]/u.test(e) && e.length >= (/^\d+$/.test(e) ? HE : VE), i = (t) => t.startsWith(e) && (n || r && (eD(t) || !/^\d\d/.test(t.slice(e.length - 1))));
-	return (n) => {
-		let r = $E(n);
-		if ([
-			r,
-			...RE(r),
-			...zE(n)
-		].some((t) => t === e || i(t))) return !0;
-		if (!r.includes(e) || eD(r) && !/^[a-f]+\d+$/.test(r)) return !1;
-		let a = n.split(JE).map($E), o = (t) => t === e || t.replace(/^0+(?=[1-9]\d\d)/, "") === e;
-		return a.some((e, n) => !t && o(e) || i(a.slice(n).join("")));
-	};
-}
-function oD(e) {
-	let t = [$E(e.written), ...e.exact ? [] : e.substitutes].map((t) => aD(t, e));
-	return ({ written: e, start: n, end: r, isRun: i }) => !i && t.some((t) => t(e)) ? [[n, r]] : [];
-}
-function sD({ written: e, exact: t, prefix: n }, r, i) {
-	let a = TE(e).folded, o = RegExp((r ? "^" : "") + (t ? a : EE(a)) + (i && !n ? "$" : ""), "gu");
-	return (e) => {
-		if (!e.isRun) return [];
-		let { folded: t, offsets: n } = TE(e.written);
-		return [...t.matchAll(o)].map(({ 0: t, index: r }) => [e.start + n[r], e.start + n[r + t.length]]);
-	};
-}
-function cD(e) {
-	let t = e.map((t, n) => t.isRun ? sD(t, n > 0, n < e.length - 1) : oD(t));
-	return (n, r) => r.slice(e.length - 1).flatMap((e, i) => {
-		let a = [];
-		for (let [e, o] of t.entries()) {
-			let t = o(r[i + e]);
-			if (!t[0]) return [];
-			e > 0 && /^[ ._/:@-]?$/.test(n.slice(a.at(-1)[1], t[0][0])) ? a.push([a.pop()[0], t[0][1]]) : a.push(...t);
-		}
-		return a.map((e) => n.slice(...e));
-	});
-}
-function lD({ terms: e, joined: t }, n, r) {
-	let i = e[0];
-	if (i.exact || !t && e.length > 1) return [];
-	let a = t ?? $E(i.written);
-	return (t ? [...r, ...n] : r).filter(({ written: e }) => [a, `${a}s`].includes($E(e)));
-}
-var uD = /(?<=\p{sc=Hebrew})"(?=\p{sc=Hebrew}(?:ים|ות|ית)?(?!\p{sc=Hebrew}))/gu, dD = (e) => /^-[\p{L}\p{So}"@:]/u.test(e);
-function fD(e) {
-	return QE(e).replace(/[“”„]/g, "\"").replace(uD, "״").match(/(?:"[^"]*"?|[^\s"])+/g) ?? [];
-}
-var pD = (e, t, n) => e === "AND" && t > 0 && t < n.length - 1;
-function mD(e) {
-	let t = [[]];
-	for (let [n, r] of e.entries()) r === "OR" && t.at(-1).length > 0 && n < e.length - 1 ? t.push([]) : t.at(-1).push(r);
-	return t.map((e) => e.join(" "));
-}
-function hD(e) {
-	return e.map((e) => iD(e).map((e) => ({
+	}).map((e) => ({
 		...e,
-		findMatches: cD(e.terms)
+		findMatches: function(e) {
+			let t = e.map((t, n) => t.isRun ? yL(t, n > 0, n < e.length - 1) : function(e) {
+				let t = [pL(e.written), ...e.exact ? [] : e.substitutes].map((t) => vL(t, e));
+				return ({ written: e, start: n, end: r, isRun: i }) => !i && t.some((t) => t(e)) ? [[n, r]] : [];
+			}(t));
+			return (n, r) => r.slice(e.length - 1).flatMap((e, i) => {
+				let a = [];
+				for (let [e, o] of t.entries()) {
+					let t = o(r[i + e]);
+					if (!t[0]) return [];
+					e > 0 && /^[ ._/:@-]?$/.test(n.slice(a.at(-1)[1], t[0][0])) ? a.push([a.pop()[0], t[0][1]]) : a.push(...t);
+				}
+				return a.map((e) => n.slice(...e));
+			});
+		}(e.terms)
 	}))).filter(({ length: e }) => e > 0);
 }
-function gD(e) {
-	let t = fD(e).filter((e, t, n) => !pD(e, t, n)), n = hD(t.filter(dD)), r = hD(mD(t.filter((e) => !dD(e)))), i = r.length === 0 && (n.length > 0 || t.join() === "*");
+function TL(e) {
+	let t = function(e) {
+		return fL(e).replace(/[“”„]/g, "\"").replace(xL, "״").match(/(?:"[^"]*"?|[^\s"])+/g) ?? [];
+	}(e).filter((e, t, n) => !CL(e, t, n)), n = wL(t.filter(SL)), r = wL(function(e) {
+		let t = [[]];
+		for (let [n, r] of e.entries()) r === "OR" && t.at(-1).length > 0 && n < e.length - 1 ? t.push([]) : t.at(-1).push(r);
+		return t.map((e) => e.join(" "));
+	}(t.filter((e) => !SL(e)))), i = r.length === 0 && (n.length > 0 || t.join() === "*");
 	return (e) => {
-		let t = QE(e), a = tD(t), o = nD(t, a), s = (e) => {
-			let n = e.map((e) => e.findMatches(t, a).concat(lD(e, a, o).map(({ start: e, end: n }) => t.slice(e, n))));
+		let t = fL(e), a = hL(t), o = gL(t, a), s = (e) => {
+			let n = e.map((e) => e.findMatches(t, a).concat(bL(e, a, o).map(({ start: e, end: n }) => t.slice(e, n))));
 			return n.every((e) => e.length > 0) ? n.flat() : [];
 		}, c = [...new Set(r.flatMap(s))];
 		return (i || c.length > 0) && n.flatMap(s).length === 0 ? c : null;
 	};
 }
 // src/lib/messaging/threadloading.ts
-var _D = 20;
-async function vD(e) {
+var EL = 20;
+async function eR(e) {
 	let t = e.flatMap((e) => e.listLoaded().filter(({ replies: e }) => e > 0).map((t) => ({
 		space: e,
 		message: t
@@ -15737,31 +15465,31 @@ async function vD(e) {
 	t.sort((e, t) => t.message.created.getTime() - e.message.created.getTime());
 	let n = [];
 	for (let { space: e, message: r } of t) {
-		if (n.length === _D) break;
+		if (n.length === EL) break;
 		let t = e.timeline(r.sequence);
 		t.loaded || n.push(t.loadOlder());
 	}
 	await Promise.allSettled(n);
 }
 // src/lib/messaging/search.ts
-var yD = 1024, bD = 50;
-async function xD(e, t, n) {
+var tR = 1024, nR = 50;
+async function rR(e, t, n) {
 	let { text: r, limit: i = 20 } = n;
-	if (new TextEncoder().encode(r).length > yD) throw new l("too_large", `a query has at most ${yD} bytes`);
-	if (!Number.isInteger(i) || i < 1 || i > bD) throw new l("bad_request", `limit must be 1 to ${bD}`);
-	if (n.before && Number.isNaN(new Date(n.before).getTime())) throw new l("bad_request", "before is not a valid time");
-	if (t.some(({ id: e, info: t }) => e === n.space && t.host)) return wD(t, n, i);
+	if (new TextEncoder().encode(r).length > tR) throw new c("too_large", `a query has at most ${tR} bytes`);
+	if (!Number.isInteger(i) || i < 1 || i > nR) throw new c("bad_request", `limit must be 1 to ${nR}`);
+	if (n.before && Number.isNaN(new Date(n.before).getTime())) throw new c("bad_request", "before is not a valid time");
+	if (t.some(({ id: e, info: t }) => e === n.space && t.host)) return oR(t, n, i);
 	try {
-		if ((await e.list()).includes("search")) return await SD(e, t, {
+		if ((await e.list()).includes("search")) return await iR(e, t, {
 			...n,
 			limit: i
 		});
 	} catch (e) {
-		if (!Z(e, "no_consent")) throw e;
+		if (!nN(e, "no_consent")) throw e;
 	}
-	return wD(t, n, i);
+	return oR(t, n, i);
 }
-async function SD(e, t, { text: n, space: r, sender: i, mailFrom: a, before: o, limit: s, aliases: c }) {
+async function iR(e, t, { text: n, space: r, sender: i, mailFrom: a, before: o, limit: s, aliases: c }) {
 	let l = await e.call("search", "query", {
 		text: n,
 		space: r,
@@ -15786,14 +15514,14 @@ async function SD(e, t, { text: n, space: r, sender: i, mailFrom: a, before: o, 
 		...l.indexing && { indexing: !0 }
 	};
 }
-function CD({ sender: e, mailFrom: t }) {
+function aR({ sender: e, mailFrom: t }) {
 	if (!t) return (t) => !e || t.sender === e;
-	let n = gD(t);
+	let n = TL(t);
 	return ({ sender: t, webhook: r }) => t === e || r?.mail === !0 && n(r.username ?? "") !== null;
 }
-async function wD(e, t, n) {
-	let r = t.before ? new Date(t.before).getTime() : Infinity, i = gD(t.text), a = CD(t), o = [], s = e.filter(({ id: e }) => !t.space || e === t.space);
-	await vD(s);
+async function oR(e, t, n) {
+	let r = t.before ? new Date(t.before).getTime() : 1e400, i = TL(t.text), a = aR(t), o = [], s = e.filter(({ id: e }) => !t.space || e === t.space);
+	await eR(s);
 	for (let e of s) for (let n of e.listLoaded()) {
 		let { content: s, created: c, webhook: l } = n;
 		if (!s || c.getTime() >= r || !a(n)) continue;
@@ -15820,10 +15548,10 @@ async function wD(e, t, n) {
 	};
 }
 // src/lib/messaging/servicechannel.ts
-var TD = 429e5, ED = {
+var sR = 429e5, cR = {
 	assistant: "summarizer",
 	caldav: "caldav"
-}, DD = class {
+}, lR = class {
 	services;
 	scope;
 	channels = /* @__PURE__ */ new Map();
@@ -15835,27 +15563,27 @@ var TD = 429e5, ED = {
 	}
 	call(e, t, n) {
 		let r = () => this.attempt(e, t, n);
-		return Q(() => r().catch((e) => Z(e, "stale_channel") ? r() : Promise.reject(e)));
+		return Q(() => r().catch((e) => nN(e, "stale_channel") ? r() : Promise.reject(e)));
 	}
 	async attempt(e, t, n) {
-		let { transport: r, backend: { keyring: i, account: a } } = this.services, o = ED[e], s = this.channels.get(o) ?? this.createChannel(o);
+		let { transport: r, backend: { keyring: i, account: a } } = this.services, o = cR[e], s = this.channels.get(o) ?? this.createChannel(o);
 		this.channels.set(o, s);
-		let c = () => {
+		let l = () => {
 			this.channels.get(o) === s && this.channels.delete(o);
 		}, { resource: u, key: d, createdAt: f } = await s.catch((e) => {
-			throw c(), e;
+			throw l(), e;
 		});
 		try {
 			let o = Date.now() - f;
-			if (o < 0 || o > TD) throw new l("stale_channel");
-			let s = y_(), c = {
+			if (o < 0 || o > sR) throw new c("stale_channel");
+			let s = r7(), l = {
 				scope: this.scope,
 				resource: u,
 				key: d,
 				sender: a,
 				message: `${e}/${s}`
 			}, p = await i.seal({
-				...c,
+				...l,
 				purpose: "request"
 			}, {
 				operation: t,
@@ -15865,17 +15593,17 @@ var TD = 429e5, ED = {
 				id: s,
 				content: p
 			}), h = await i.open({
-				...c,
+				...l,
 				purpose: "response"
 			}, {
 				key: d,
 				data: m
 			});
-			if (!h) throw new l("sealed", `the response of ${e} fails authentication`);
-			if (h.error) throw new l(h.error.code ?? "internal", h.error.detail);
+			if (!h) throw new c("sealed", `the response of ${e} fails authentication`);
+			if (h.error) throw new c(h.error.code ?? "internal", h.error.detail);
 			return h.output;
 		} catch (e) {
-			throw Z(e, "stale_channel") && c(), e;
+			throw nN(e, "stale_channel") && l(), e;
 		}
 	}
 	async createChannel(e) {
@@ -15890,7 +15618,9 @@ var TD = 429e5, ED = {
 			createdAt: Date.now()
 		};
 	}
-}, OD = "/events", kD = 2e4, AD = 2500, jD = 3e4, MD = class {
+}, 
+// src/lib/messaging/socket.ts
+uR = "/events", dR = 2e4, fR = 2500, pR = 3e4, mR = class {
 	url;
 	transport;
 	listener;
@@ -15905,7 +15635,7 @@ var TD = 429e5, ED = {
 	failedProbes = 0;
 	lifetime;
 	constructor(e, t, n) {
-		this.url = e.replace(/^http/, "ws") + ow + OD, this.transport = t, this.listener = n, t.onOverdue = () => this.checkConnection();
+		this.url = e.replace(/^http/, "ws") + cM + uR, this.transport = t, this.listener = n, t.onOverdue = () => this.checkConnection();
 	}
 	get connected() {
 		return this.ready;
@@ -15913,7 +15643,7 @@ var TD = 429e5, ED = {
 	connect() {
 		this.close();
 		let e = new WebSocket(this.url, "sotto.messaging.v1");
-		this.socket = e, this.lifetime = new AbortController(), vb(() => this.checkConnection(), this.lifetime.signal), e.onopen = () => void this.authenticate(null), e.onclose = () => this.reconnectLater(), e.onmessage = ({ data: e }) => this.handleEvent(JSON.parse(e)), this.schedule(kD, () => this.reconnectLater());
+		this.socket = e, this.lifetime = new AbortController(), yT(() => this.checkConnection(), this.lifetime.signal), e.onopen = () => void this.authenticate(null), e.onclose = () => this.reconnectLater(), e.onmessage = ({ data: e }) => this.handleEvent(JSON.parse(e)), this.schedule(dR, () => this.reconnectLater());
 	}
 	send(e) {
 		this.ready && this.socket?.send(JSON.stringify(e));
@@ -15929,7 +15659,7 @@ var TD = 429e5, ED = {
 	checkConnection() {
 		this.ready && !this.probeTimer && (this.probeTimer = setTimeout(() => {
 			this.failedProbes++, this.reconnectLater();
-		}, Math.min(AD * 2 ** this.failedProbes, kD)), this.authenticate(null));
+		}, Math.min(fR * 2 ** this.failedProbes, dR)), this.authenticate(null));
 	}
 	cancelProbe() {
 		clearTimeout(this.probeTimer), this.probeTimer = void 0;
@@ -15938,12 +15668,12 @@ var TD = 429e5, ED = {
 		clearTimeout(this.timer), this.timer = setTimeout(t, e);
 	}
 	reconnectLater() {
-		this.close(), this.schedule(kw(this.failures++), () => this.connect()), this.listener.disconnected();
+		this.close(), this.schedule(iN(this.failures++), () => this.connect()), this.listener.disconnected();
 	}
 	async authenticate(e) {
 		let { socket: t } = this;
-		this.schedule(kD, () => this.reconnectLater()), this.askedAt = Date.now();
-		let n = await this.transport.authorize("GET", OD, e).catch(() => null);
+		this.schedule(dR, () => this.reconnectLater()), this.askedAt = Date.now();
+		let n = await this.transport.authorize("GET", uR, e).catch(() => null);
 		if (t === this.socket) {
 			if (!n) return this.reconnectLater();
 			this.authorization = n.authorization, t?.send(JSON.stringify({
@@ -15954,19 +15684,21 @@ var TD = 429e5, ED = {
 		}
 	}
 	handleEvent(e) {
-		if (this.cancelProbe(), e.type === "refused") return e.error.code !== "unauthorized" && e.error.code !== "use_dpop_nonce" ? this.reconnectLater() : this.schedule(kw(this.failures++), () => void this.authenticate({
+		if (this.cancelProbe(), e.type === "refused") return e.error.code !== "unauthorized" && e.error.code !== "use_dpop_nonce" ? this.reconnectLater() : this.schedule(iN(this.failures++), () => void this.authenticate({
 			authorization: this.authorization,
 			nonce: e.nonce ?? ""
 		}));
 		if (e.type !== "ready") return this.listener.received(e);
-		if (this.failures = 0, Date.now() - this.askedAt < AD / 2 && (this.failedProbes = 0), this.schedule(jD, () => void this.authenticate(null)), !this.ready) {
+		if (this.failures = 0, Date.now() - this.askedAt < fR / 2 && (this.failedProbes = 0), this.schedule(pR, () => void this.authenticate(null)), !this.ready) {
 			this.ready = !0;
 			for (let e of this.standing.values()) this.send(e);
 			this.listener.connected();
 		}
 	}
-}, ND = 2e3;
-function PD({ floor: e, expired: t, messages: n }, { thread: r, before: i, after: a, limit: o }) {
+}, 
+// src/lib/messaging/fallback.ts
+hR = 2e3;
+function gR({ floor: e, expired: t, messages: n }, { thread: r, before: i, after: a, limit: o }) {
 	let s = n.filter((e) => e.thread === r && e.sequence > a && (!i || e.sequence < i)), c = e <= Math.max(r && t, r, a);
 	return a ? c ? {
 		messages: s.slice(0, o),
@@ -15976,43 +15708,35 @@ function PD({ floor: e, expired: t, messages: n }, { thread: r, before: i, after
 		more: !c || s.length > o
 	} : void 0;
 }
-function FD(e, t) {
-	let n = e.messages.filter((e) => e.sequence === t);
-	return n.length > 0 ? {
-		messages: n,
-		more: !1
-	} : void 0;
-}
-function ID(e, t) {
-	let n = (e) => JSON.stringify([
-		e.content,
-		e.deleted,
-		e.replies,
-		[...e.reactions]
-	]);
-	return t?.id === e.id ? t.version > e.version || t.version === e.version && n(t) === n(e) : !1;
-}
-var LD = class {
+var _R = class {
 	isRestored = !1;
 	hasFetched = !1;
 	generation = 0;
 	space;
 	source;
 	unverified = /* @__PURE__ */ new Map();
-	floor = Infinity;
+	floor = 1e400;
 	constructor(e, t) {
 		this.space = e, this.source = t;
 	}
 	async load(e, t) {
 		return this.source ? (this.isRestored || !this.source.isConnected ? await this.readPage(t) : void 0) || (this.hasFetched = !0, new Promise((n, r) => {
-			let i = setTimeout(() => void this.readPage(t).then((e) => e && n(e)), ND);
+			let i = setTimeout(() => void this.readPage(t).then((e) => e && n(e)), hR);
 			e().then(n, r).finally(() => clearTimeout(i));
 		})) : e();
 	}
 	async verify(e) {
-		if (this.floor === Infinity) return [];
-		let { messages: t, more: n } = await e(this.floor), r = new Map(t.map((e) => [e.sequence, e])), i = !n && [...this.unverified.values()].every((e) => ID(e, r.get(e.sequence)));
-		return this.unverified.clear(), this.floor = Infinity, i ? t : null;
+		if (this.floor === 1e400) return [];
+		let { messages: t, more: n } = await e(this.floor), r = new Map(t.map((e) => [e.sequence, e])), i = !n && [...this.unverified.values()].every((e) => function(e, t) {
+			let n = (e) => JSON.stringify([
+				e.content,
+				e.deleted,
+				e.replies,
+				[...e.reactions]
+			]);
+			return t?.id === e.id ? t.version > e.version || t.version === e.version && n(t) === n(e) : !1;
+		}(e, r.get(e.sequence)));
+		return this.unverified.clear(), this.floor = 1e400, i ? t : null;
 	}
 	async readPage(e) {
 		let t = await this.source?.readHistory(this.space), n = t ? e(t) : void 0;
@@ -16022,39 +15746,39 @@ var LD = class {
 	}
 };
 // src/lib/signals.ts
-function RD(e) {
+function vR(e) {
 	if (typeof AbortSignal.any == "function") return AbortSignal.any(e);
 	let t = new AbortController();
 	for (let n of e) n.aborted && t.abort(n.reason), n.addEventListener("abort", () => t.abort(n.reason), { signal: t.signal });
 	return t.signal;
 }
 // src/lib/messaging/chunks.ts
-var zD = 6e5;
-async function BD({ signal: e, waiting: t }, n) {
+var yR = 6e5;
+async function bR({ signal: e, waiting: t }, n) {
 	for (let r = 0; !e.aborted; r++) try {
-		let r = await n(RD([e, AbortSignal.timeout(zD)]));
+		let r = await n(vR([e, AbortSignal.timeout(yR)]));
 		return t?.(!1), r;
 	} catch (n) {
 		if (e.aborted) break;
-		if (!Ow(n)) throw n;
-		t?.(!0), await new Promise((e) => setTimeout(e, kw(r)));
+		if (!rN(n)) throw n;
+		t?.(!0), await new Promise((e) => setTimeout(e, iN(r)));
 	}
-	throw new l("cancelled");
+	throw new c("cancelled");
 }
-var VD = class {
+var xR = class {
 	transport;
 	path;
 	constructor(e, t) {
 		this.transport = e, this.path = `/spaces/${t}/files`;
 	}
 	async store(e, t, n, r) {
-		let i = `${this.path}/${e.id}`, { received: a } = await BD(n, () => this.transport.attempt("PUT", i, { size: e.size }));
+		let i = `${this.path}/${e.id}`, { received: a } = await bR(n, () => this.transport.attempt("PUT", i, { size: e.size }));
 		for (let o = a;; o++) {
-			if (r?.(Math.min(e.size, o * Uw)), o >= Kw(e.size)) return;
-			let a = await t.slice(o * Uw, (o + 1) * Uw).arrayBuffer().catch((e) => {
-				throw new l("file_unreadable", String(e));
-			}), s = await rT(e, o, a);
-			await BD(n, (e) => this.transport.fetch("PUT", `${i}/chunks/${o}`, {
+			if (r?.(Math.min(e.size, o * _N)), o >= bN(e.size)) return;
+			let a = await t.slice(o * _N, (o + 1) * _N).arrayBuffer().catch((e) => {
+				throw new c("file_unreadable", String(e));
+			}), s = await nP(e, o, a);
+			await bR(n, (e) => this.transport.fetch("PUT", `${i}/chunks/${o}`, {
 				body: s,
 				signal: e,
 				headers: { "content-type": "application/octet-stream" }
@@ -16062,27 +15786,29 @@ var VD = class {
 		}
 	}
 	async fetch(e, t, n) {
-		let r = await BD(n, async (n) => (await this.transport.fetch("GET", `${this.path}/${e.id}/chunks/${t}`, { signal: n })).arrayBuffer().catch((e) => {
-			throw new l("network", String(e));
+		let r = await bR(n, async (n) => (await this.transport.fetch("GET", `${this.path}/${e.id}/chunks/${t}`, { signal: n })).arrayBuffer().catch((e) => {
+			throw new c("network", String(e));
 		}));
-		return iT(e, t, new Uint8Array(r));
+		return rP(e, t, new Uint8Array(r));
 	}
 	async discard(e) {
 		await this.transport.call("DELETE", `${this.path}/${e.id}`).catch(() => {});
 	}
-}, HD = "image/jpeg", UD = 640, WD = .8, GD = 50 << 20;
-async function KD(e) {
-	if (!/^image\/(jpeg|png|gif|webp|avif|bmp|heic)$/.test(e.type) || e.size > GD) return null;
+}, 
+// src/lib/messaging/preview.ts
+SR = "image/jpeg", CR = 640, wR = .8, TR = 50 << 20;
+async function ER(e) {
+	if (!/^image\/(jpeg|png|gif|webp|avif|bmp|heic)$/.test(e.type) || e.size > TR) return null;
 	let t;
 	try {
 		t = await createImageBitmap(e);
-		let n = Math.min(1, UD / Math.max(t.width, t.height)), [r, i] = [Math.max(1, Math.round(t.width * n)), Math.max(1, Math.round(t.height * n))], a = new OffscreenCanvas(r, i), o = a.getContext("2d");
+		let n = Math.min(1, CR / Math.max(t.width, t.height)), [r, i] = [Math.max(1, Math.round(t.width * n)), Math.max(1, Math.round(t.height * n))], a = new OffscreenCanvas(r, i), o = a.getContext("2d");
 		return o.fillStyle = "#fff", o.fillRect(0, 0, r, i), o.imageSmoothingQuality = "high", o.drawImage(t, 0, 0, r, i), {
 			width: r,
 			height: i,
 			image: await a.convertToBlob({
-				type: HD,
-				quality: WD
+				type: SR,
+				quality: wR
 			})
 		};
 	} catch {
@@ -16091,7 +15817,7 @@ async function KD(e) {
 		t?.close();
 	}
 }
-function qD(e) {
+function ez(e) {
 	let t = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	if (e.length < 2 || t.getUint16(0) !== 65496) return null;
 	for (let n = 2; n + 9 <= e.length; n += 2 + t.getUint16(n + 2)) {
@@ -16110,7 +15836,7 @@ function qD(e) {
 	return null;
 }
 // src/lib/messaging/documentpreview.ts
-var JD = 3, YD = 20, XD = class extends EventTarget {
+var tz = 3, nz = 20, rz = class extends EventTarget {
 	transport;
 	space;
 	cache = /* @__PURE__ */ new Map();
@@ -16123,25 +15849,27 @@ var JD = 3, YD = 20, XD = class extends EventTarget {
 	async fetchPages(e) {
 		let t = this.cache.get(e.id);
 		if (t) return t;
-		let n = await fT(await crypto.subtle.importKey("raw", w(e.key), "HKDF", !1, ["deriveKey"])), r = [];
-		for (let t = 1; r.length < Math.min(t, JD);) {
+		let n = await uP(await crypto.subtle.importKey("raw", S(e.key), "HKDF", !1, ["deriveKey"])), r = [];
+		for (let t = 1; r.length < Math.min(t, tz);) {
 			let { data: i } = await this.transport.call("GET", `/spaces/${this.space}/files/${e.id}/previews/${r.length}`);
 			if (!i) return [];
-			let a = await vT(n, {
+			let a = await hP(n, {
 				purpose: "preview",
 				resource: "",
 				key: "",
 				sender: "",
 				message: e.id,
 				thread: r.length
-			}, i), o = w(typeof a?.image == "string" ? a.image : ""), s = qD(o);
-			if (!s || Math.max(s.width, s.height) > 1024) throw new l("file_damaged", "the preview is not a small JPEG image");
-			r.push(new Blob([o], { type: HD })), t = Number(a?.pages);
+			}, i), o = S(typeof a?.image == "string" ? a.image : ""), s = ez(o);
+			if (!s || Math.max(s.width, s.height) > 1024) throw new c("file_damaged", "the preview is not a small JPEG image");
+			r.push(new Blob([o], { type: SR })), t = Number(a?.pages);
 		}
 		let [i] = this.cache.set(e.id, r).keys();
-		return i && this.cache.size > YD && this.cache.delete(i), r;
+		return i && this.cache.size > nz && this.cache.delete(i), r;
 	}
-}, ZD = class {
+}, 
+// src/lib/messaging/upload.ts
+iz = class {
 	name;
 	size;
 	host;
@@ -16156,7 +15884,7 @@ var JD = 3, YD = 20, XD = class extends EventTarget {
 	preview = null;
 	result;
 	constructor(e, t) {
-		this.host = e, this.source = t, this.name = Yw(t.name), this.size = t.size, this.result = this.start();
+		this.host = e, this.source = t, this.name = CN(t.name), this.size = t.size, this.result = this.start();
 	}
 	get state() {
 		return this.status.state;
@@ -16191,15 +15919,15 @@ var JD = 3, YD = 20, XD = class extends EventTarget {
 		});
 		return e.then(() => this.report({ state: "complete" }), (e) => this.report({
 			state: "failed",
-			error: u(e).code
+			error: l(e).code
 		})), e;
 	}
 	async run(e) {
 		let { name: t, source: { type: n } } = this;
-		if (this.size > Hw) throw new l("file_too_large", `a file has at most ${Hw} bytes`);
-		let r = await this.storeFile(e), i = await KD(this.source);
+		if (this.size > gN) throw new c("file_too_large", `a file has at most ${gN} bytes`);
+		let r = await this.storeFile(e), i = await ER(this.source);
 		return i && i.image.size <= 524288 && (this.preview && await this.host.chunks.discard(this.preview), this.preview = {
-			...qw(i.image.size),
+			...xN(i.image.size),
 			width: i.width,
 			height: i.height
 		}, await this.host.chunks.store(this.preview, i.image, e), this.host.cachePreview(this.preview.id, i.image)), {
@@ -16214,22 +15942,18 @@ var JD = 3, YD = 20, XD = class extends EventTarget {
 		if (this.file ??= await r.take(t), this.file) try {
 			return await i(this.file);
 		} catch (e) {
-			if (!Z(e, "upload_missing")) throw e;
+			if (!nN(e, "upload_missing")) throw e;
 			r.remove(this.file);
 		}
-		return this.file = qw(this.size), await r.add(this.file, t), i(this.file);
+		return this.file = xN(this.size), await r.add(this.file, t), i(this.file);
 	}
-}, QD = "sotto.upload ", $D = 1728e5, eO = ({ name: e, size: t, lastModified: n }) => JSON.stringify([
+}, 
+// src/lib/messaging/uploadlog.ts
+az = "sotto.upload ", oz = 1728e5, sz = ({ name: e, size: t, lastModified: n }) => JSON.stringify([
 	e,
 	t,
 	n
-]);
-function tO() {
-	try {
-		for (let e of Object.keys(localStorage)) e.startsWith(QD) && localStorage.removeItem(e);
-	} catch {}
-}
-var nO = class {
+]), cz = class {
 	backend;
 	writer;
 	resource;
@@ -16240,15 +15964,15 @@ var nO = class {
 	async take(e) {
 		let { resource: t, backend: { keyring: n, account: r } } = this;
 		try {
-			for (let i of Object.keys(localStorage).filter((e) => e.startsWith(QD))) {
+			for (let i of Object.keys(localStorage).filter((e) => e.startsWith(az))) {
 				let a = JSON.parse(localStorage.getItem(i) ?? "{}");
-				if (!(Date.now() - a.created < $D)) localStorage.removeItem(i);
+				if (!(Date.now() - a.created < oz)) localStorage.removeItem(i);
 				else if (a.resource === t) {
 					let i = await n.open({
 						purpose: "upload",
 						resource: t,
 						sender: r
-					}, a.sealed), o = i?.source === eO(e) ? Qw(i) : null;
+					}, a.sealed), o = i?.source === sz(e) ? EN(i) : null;
 					if (!o || this.active.has(o.id)) continue;
 					return this.active.add(o.id), o;
 				}
@@ -16262,9 +15986,9 @@ var nO = class {
 			try {
 				let n = await this.writer.prepare({ purpose: "upload" }, {
 					...e,
-					source: eO(t)
+					source: sz(t)
 				}, async (e) => e)();
-				this.active.has(e.id) && localStorage.setItem(QD + e.id, JSON.stringify({
+				this.active.has(e.id) && localStorage.setItem(az + e.id, JSON.stringify({
 					created: Date.now(),
 					resource: this.resource,
 					sealed: n
@@ -16275,29 +15999,31 @@ var nO = class {
 	remove({ id: e }) {
 		this.active.delete(e);
 		try {
-			localStorage.removeItem(QD + e);
+			localStorage.removeItem(az + e);
 		} catch {}
 	}
-}, rO = 50, iO = 3e5, aO = class {
+}, 
+// src/lib/messaging/files.ts
+lz = 50, uz = 3e5, dz = class {
 	documents;
 	host;
 	previews = /* @__PURE__ */ new Map();
 	constructor({ backend: e, transport: t, changed: n }, r, i) {
-		this.documents = new XD(t, r.id), this.host = {
+		this.documents = new rz(t, r.id), this.host = {
 			changed: n,
-			chunks: new VD(t, r.id),
-			log: new nO(e, i, fw(r)),
+			chunks: new xR(t, r.id),
+			log: new cz(e, i, mM(r)),
 			cachePreview: (e, t) => this.cachePreview(e, t)
 		};
 	}
 	upload(e) {
-		return new ZD(this.host, e);
+		return new iz(this.host, e);
 	}
 	open(e) {
 		let t = new AbortController(), n = 0;
 		return new ReadableStream({
 			pull: async (r) => {
-				r.enqueue(await this.host.chunks.fetch(e, n, t)), ++n === Kw(e.size) && r.close();
+				r.enqueue(await this.host.chunks.fetch(e, n, t)), ++n === bN(e.size) && r.close();
 			},
 			cancel: () => t.abort()
 		}, { highWaterMark: 0 });
@@ -16305,9 +16031,9 @@ var nO = class {
 	async fetchPreview(e) {
 		let t = this.previews.get(e.id);
 		if (t) return t;
-		let n = await this.host.chunks.fetch(e, 0, { signal: AbortSignal.timeout(iO) }), r = qD(n);
-		if (!r || Math.max(r.width, r.height) > 1024) throw new l("file_damaged", "the preview is not a small JPEG image");
-		let i = new Blob([n], { type: HD });
+		let n = await this.host.chunks.fetch(e, 0, { signal: AbortSignal.timeout(uz) }), r = ez(n);
+		if (!r || Math.max(r.width, r.height) > 1024) throw new c("file_damaged", "the preview is not a small JPEG image");
+		let i = new Blob([n], { type: SR });
 		return this.cachePreview(e.id, i), i;
 	}
 	fetchDocumentPreview(e) {
@@ -16321,13 +16047,15 @@ var nO = class {
 	}
 	cachePreview(e, t) {
 		let [n] = this.previews.set(e, t).keys();
-		n && this.previews.size > rO && this.previews.delete(n);
+		n && this.previews.size > lz && this.previews.delete(n);
 	}
-}, oO = 64, sO = 1e6, cO = 6e4, lO = 16, uO = ({ kind: e }) => e === "joined" || e === "left", dO = class e {
+}, 
+// src/lib/messaging/changelog.ts
+fz = 64, pz = 1e6, mz = 6e4, hz = 16, gz = ({ kind: e }) => e === "joined" || e === "left", _z = class e {
 	kms;
 	resource;
 	byAccount = /* @__PURE__ */ new Map();
-	suspensions = /* @__PURE__ */ new Map();
+	suspensions = /* @__PURE__ */ new Set();
 	subjects = [];
 	restoreDate;
 	constructor(e, t) {
@@ -16337,7 +16065,7 @@ var nO = class {
 		return this.subjects.length;
 	}
 	get suspended() {
-		return [...this.suspensions.keys()];
+		return [...this.suspensions];
 	}
 	listChanged(e) {
 		return [...new Set(this.subjects.slice(e))];
@@ -16357,24 +16085,15 @@ var nO = class {
 			if (!(t > this.count)) {
 				for (let e of n.slice(this.count - t)) {
 					let t = this.byAccount.get(e.authId) ?? [];
-					this.byAccount.set(e.authId, t), t.push(e), this.suspensions.delete(e.authId), e.suspendedUri && this.suspensions.set(e.authId, this.count), this.subjects.push(e.authId);
+					this.byAccount.set(e.authId, t), t.push(e), this.suspensions.delete(e.authId), e.suspendedUri && this.suspensions.add(e.authId), this.subjects.push(e.authId);
 				}
-				e = n.length === oO && t < sO;
+				e = n.length === fz && t < pz;
 			}
 		}
 	}
 	async findSuspended(t) {
 		let n = new e(this.kms, this.resource);
 		return await n.refresh(), n.byAccount.get(t)?.find((e) => e.suspendedUri)?.suspendedUri;
-	}
-	async listSuspended() {
-		let e = 0, t = [];
-		for (let [n, r] of this.suspensions) {
-			r >= e + t.length && ([e, t] = [r, await this.fetchPage(r)]);
-			let i = t[r - e];
-			i && !i.suspendedUri && this.suspensions.get(n) === r && this.suspensions.delete(n);
-		}
-		return this.suspended;
 	}
 	isLeaver(e) {
 		let t = this.byAccount.get(e)?.at(-1);
@@ -16384,11 +16103,11 @@ var nO = class {
 		return this.byAccount.get(e)?.findLast(({ removed: t, actorId: n }) => !t && n && n !== e)?.actorId ?? "";
 	}
 	async attributeNotices(e, t = !1) {
-		let n = e.filter(uO);
+		let n = e.filter(gz);
 		if (n.length === 0) return e;
 		let r = t ? await this.fetchLatest([...new Set(n.flatMap(({ accounts: e }) => e))]) : null;
 		return r || await this.refresh(), e.map((e) => {
-			if (!uO(e)) return e;
+			if (!gz(e)) return e;
 			let t = new Map(e.accounts.map((t) => [t, this.findActor(t, e, r ?? this.byAccount)])), [n = e.sender, i] = new Set(t.values());
 			return {
 				...e,
@@ -16399,9 +16118,9 @@ var nO = class {
 	}
 	async fetchLatest(e) {
 		let t = /* @__PURE__ */ new Map();
-		for (let n = 0; n < e.length; n += lO) {
-			let r = e.slice(n, n + lO), i = await Q(async () => this.kms.queryMembers?.(this.resource, { authIds: r })).catch((e) => {
-				if (!Z(e, "bad_request") && !Z(e, "forbidden")) throw e;
+		for (let n = 0; n < e.length; n += hz) {
+			let r = e.slice(n, n + hz), i = await Q(async () => this.kms.queryMembers?.(this.resource, { authIds: r })).catch((e) => {
+				if (!nN(e, "bad_request") && !nN(e, "forbidden")) throw e;
 			});
 			if (!i) return null;
 			for (let e of r) t.set(e, i.changes.filter(({ authId: t }) => t === e));
@@ -16410,37 +16129,40 @@ var nO = class {
 	}
 	fetchPage(e) {
 		return Q(() => this.kms.listChanges(this.resource, e)).catch((e) => {
-			if (Z(e, "bad_request") || Z(e, "forbidden")) return [];
+			if (nN(e, "forbidden")) return [];
 			throw e;
 		});
 	}
 	findActor(e, { kind: t, created: n, sender: r }, i) {
 		if (e === r && t === "left") return r;
-		let a = i.get(e) ?? [], o = ({ date: e }) => Date.parse(e) - n.getTime(), s = a.findLastIndex((e) => o(e) <= 0), c = a.slice(Math.max(s, 0), s + 2).findLast((e) => !!e.removed == (t === "left") && o(e) <= cO);
+		let a = i.get(e) ?? [], o = ({ date: e }) => Date.parse(e) - n.getTime(), s = a.findLastIndex((e) => o(e) <= 0), c = a.slice(Math.max(s, 0), s + 2).findLast((e) => !!e.removed == (t === "left") && o(e) <= mz);
 		return c ? c.actorId ?? e : r.startsWith("unknown@") ? e : r;
 	}
-}, fO = {
+}, 
+// src/lib/messaging/disputes.ts
+vz = {
 	added: [],
 	removed: []
-}, pO = 2592e6, mO = ({ restoreDate: e, confirmedBy: t }) => !t && Date.now() - Date.parse(e) < pO;
-async function hO(e, { routed: t, authorized: n, changes: r, fetchTimes: i }) {
-	let a = new Set(t.members.map(({ account: e }) => e)), o = new Set(n), s = mO(e) ? [...a].filter((e) => !o.has(e)) : [], c = n.filter((e) => !a.has(e) && !t.departed?.includes(e));
-	if (s.length + c.length === 0) return fO;
+}, yz = 2592e6, bz = ({ restoreDate: e, confirmedBy: t }) => !t && Date.now() - Date.parse(e) < yz;
+async function xz(e, { routed: t, authorized: n, changes: r, fetchTimes: i }) {
+	let a = new Set(t.members.map(({ account: e }) => e)), o = new Set(n), s = bz(e) ? [...a].filter((e) => !o.has(e)) : [], c = n.filter((e) => !a.has(e) && !t.departed?.includes(e));
+	if (s.length + c.length === 0) return vz;
 	let { changed: l } = await i(), u = (t) => {
 		let n = Date.parse(l[t] ?? "");
 		return n > r.findLastChange(t) && n < Date.parse(e.restoreDate);
-	}, d = (e) => a.has(r.findAdder(e)) || r.isLeaver(e);
+	};
 	return {
 		added: s.filter(u),
-		removed: c.filter((e) => u(e) || !d(e))
+		removed: c.filter((e) => u(e) || !(a.has(r.findAdder(e)) || r.isLeaver(e)))
 	};
 }
-var gO = 4;
-async function _O(e) {
-	let t = e.map(({ account: e, moderator: t }) => `${e} ${t ? "moderator" : "participant"}\n`).sort(), n = new Uint8Array(await crypto.subtle.digest("SHA-256", new TextEncoder().encode(t.join(""))), 0, 16);
+var Sz = 4;
+async function Cz(e) {
+	let t = e.map(({ account: e, moderator: t }) => `${e} ${t ? "moderator" : "participant"}
+`).sort(), n = new Uint8Array(await crypto.subtle.digest("SHA-256", new TextEncoder().encode(t.join(""))), 0, 16);
 	return Array.from(n, (e) => e.toString(16).padStart(2, "0")).join("");
 }
-async function vO(e, t, n, r = !1) {
+async function wz(e, t, n, r = !1) {
 	if (t.length > Math.max(200, e.length)) return null;
 	let i = [], a;
 	for (let e = 0; e === 0 || e < t.length; e += 200) {
@@ -16456,24 +16178,21 @@ async function vO(e, t, n, r = !1) {
 		moderator: e.role === "moderator",
 		addedBy: e.addedBy ?? ""
 	}))];
-	if (await _O(c) === a) return {
+	if (await Cz(c) === a) return {
 		members: c,
 		digest: a
 	};
-	let l = await n.queryResource({ count: Math.min(200, c.filter(({ moderator: e }) => e).length + gO) }), u = new Set(l.authorizations.filter(({ role: e }) => e === "moderator").map((e) => n.accountOf(e)));
+	let l = await n.queryResource({ count: Math.min(200, c.filter(({ moderator: e }) => e).length + Sz) }), u = new Set(l.authorizations.filter(({ role: e }) => e === "moderator").map((e) => n.accountOf(e)));
 	return c = c.map((e) => ({
 		...e,
 		moderator: u.has(e.account)
-	})), await _O(c) === a ? {
+	})), await Cz(c) === a ? {
 		members: c,
 		digest: a
 	} : null;
 }
 // src/lib/messaging/access.ts
-function yO({ uri: e, authorizations: t }, { authIds: n, after: r = 0, count: i = 0 }) {
-	return n ? t.filter(({ authId: t }) => n.includes(t) || n.includes(`${t}@${e.split("/")[2]}`)) : t.toSorted((e, t) => e.role.localeCompare(t.role) || Date.parse(e.createDate) - Date.parse(t.createDate)).slice(r, r + i);
-}
-var bO = class {
+var Tz = class {
 	current = null;
 	recovery;
 	isRefused = !1;
@@ -16488,19 +16207,11 @@ var bO = class {
 		return this.adoptResource(this.services.backend.kms.resource(this.uri));
 	}
 	queryResource(e = {}) {
-		let { kms: t } = this.services.backend;
-		return this.adoptResource(t.queryMembers(this.uri, e).catch(async (n) => {
-			if (!Z(n, "bad_request")) throw n;
-			let r = await t.resource(this.uri);
-			return {
-				...r,
-				authorizations: yO(r, e)
-			};
-		}));
+		return this.adoptResource(this.services.backend.kms.queryMembers(this.uri, e));
 	}
 	async adoptResource(e) {
 		let t = ++this.requested, n = await e.catch((e) => {
-			throw Z(e, "forbidden") && t > this.applied && (this.isRefused = !0, this.services.changed()), e;
+			throw nN(e, "forbidden") && t > this.applied && (this.isRefused = !0, this.services.changed()), e;
 		});
 		if (t > this.applied) {
 			this.applied = t, this.recovery = n.recovery, this.isRefused = !1;
@@ -16514,11 +16225,13 @@ var bO = class {
 		}
 		return n;
 	}
-}, xO = 1e4;
-function SO({ authId: e }, t) {
+}, 
+// src/lib/messaging/writer.ts
+Ez = 1e4;
+function eB({ authId: e }, t) {
 	return e.includes("@") ? e : `${e}@${t.domain}`;
 }
-var CO = class {
+var tB = class {
 	access;
 	services;
 	space;
@@ -16526,7 +16239,7 @@ var CO = class {
 	current = null;
 	marked = !1;
 	constructor(e, t, n) {
-		this.repairMembers = n, this.services = e, this.space = t, this.access = new bO(e, fw(t));
+		this.repairMembers = n, this.services = e, this.space = t, this.access = new Tz(e, mM(t));
 	}
 	prepare(e, t, n) {
 		let { keyring: r, account: i } = this.services.backend, a;
@@ -16534,40 +16247,42 @@ var CO = class {
 			let { uri: o, epoch: s } = await this.fetchSendingKey();
 			a?.key !== o && (a = await r.seal({
 				...e,
-				resource: fw(this.space),
+				resource: mM(this.space),
 				key: o,
 				sender: i
 			}, t));
 			try {
 				return await n(a, s);
 			} catch (e) {
-				throw Z(e, "stale_epoch") && this.forgetKey(), e;
+				throw nN(e, "stale_epoch") && this.forgetKey(), e;
 			}
 		};
 	}
 	async markDirect() {
-		this.space.peer && !this.marked && (this.marked = await iE(this.services.backend, fw(this.space), "direct"));
+		this.space.peer && !this.marked && (await CF(this.services.backend, mM(this.space), "direct"), this.marked = !0);
 	}
 	forgetKey() {
 		this.current = null;
 	}
 	async fetchSendingKey() {
 		let e = Date.now();
-		if (this.current && Math.abs(e - this.current.fetchedAt) < xO) return this.current;
+		if (this.current && Math.abs(e - this.current.fetchedAt) < Ez) return this.current;
 		let { space: t, services: { transport: n, backend: r } } = this;
-		if (t.peer && ![t.peer, r.account].map(dw).includes(t.domain)) throw new l("foreign_member", "the KMS of a third organization holds the keys of this direct space");
-		let { epoch: i, members: a } = await n.attempt("GET", `/spaces/${t.id}`), o = () => t.peer ? this.access.fetchResource() : this.access.queryResource(), s = await o(), c = t.domain === dw(r.account);
-		!t.peer && c && (s.memberCount ?? (await this.access.fetchResource()).authorizations.length) > a && (await this.repairMembers(), s = await o());
+		if (t.peer && ![t.peer, r.account].map(pM).includes(t.domain)) throw new c("foreign_member", "the KMS of a third organization holds the keys of this direct space");
+		let { epoch: i, members: a } = await n.attempt("GET", `/spaces/${t.id}`), o = () => t.peer ? this.access.fetchResource() : this.access.queryResource(), s = await o(), l = t.domain === pM(r.account);
+		!t.peer && l && (s.memberCount ?? 0) > a && (await this.repairMembers(), s = await o());
 		let { authorizations: u, currentKeyUri: d = "" } = s;
-		if (t.peer && u.some((e) => ![t.peer, r.account].includes(SO(e, t)))) throw new l("foreign_member", "a third account has access to this direct space");
-		if (s.services?.includes("xmpp") && !Nw(t.peer ?? "")) throw new l("foreign_member", "the appliance conceals that this space has an XMPP contact");
+		if (t.peer && u.some((e) => ![t.peer, r.account].includes(eB(e, t)))) throw new c("foreign_member", "a third account has access to this direct space");
+		if (s.services?.includes("xmpp") && !cN(t.peer ?? "")) throw new c("foreign_member", "the appliance conceals that this space has an XMPP contact");
 		return await this.markDirect(), this.current = {
 			uri: d,
 			epoch: i,
 			fetchedAt: e
 		}, this.current;
 	}
-}, wO = 200, TO = class {
+}, 
+// src/lib/messaging/memberpages.ts
+nB = 200, rB = class {
 	recent = [];
 	summary = null;
 	revision = 0;
@@ -16587,23 +16302,23 @@ var CO = class {
 	async listAccounts(e) {
 		let t = [];
 		if (!e && !this.summary?.foreignCount) return t;
-		for (let n = 0;; n += wO) {
+		for (let n = 0;; n += nB) {
 			let { authorizations: r } = await Q(() => this.access.queryResource({
 				after: n,
-				count: wO
+				count: nB
 			}));
 			for (let n of r) {
-				let r = SO(n, this.space);
-				if (e || dw(r) !== this.domain) t.push(r);
+				let r = eB(n, this.space);
+				if (e || pM(r) !== this.domain) t.push(r);
 				else if (n.role !== "moderator") return t;
 			}
-			if (r.length < wO) return t;
+			if (r.length < nB) return t;
 		}
 	}
 	async select(e) {
 		if (e.authIds?.length === 0) return [];
 		let { authorizations: t } = await Q(() => this.access.queryResource(e)), n = t.map((e) => ({
-			account: SO(e, this.space),
+			account: eB(e, this.space),
 			moderator: e.role === "moderator",
 			read: 0,
 			addedBy: e.addedBy ?? "",
@@ -16611,11 +16326,13 @@ var CO = class {
 		})), r = new Set(n.map(({ account: e }) => e));
 		return this.recent = [...n.filter(({ suspended: e }) => !e), ...this.recent.filter(({ account: e }) => !r.has(e))].slice(0, 200), this.changed(), n;
 	}
-}, EO = 50, DO = 1e3, OO = class {
+}, 
+// src/lib/messaging/members.ts
+iB = 50, aB = 1e3, oB = class {
 	changes;
 	pages;
 	restored = null;
-	disputes = fO;
+	disputes = vz;
 	services;
 	space;
 	writer;
@@ -16631,7 +16348,7 @@ var CO = class {
 	readState;
 	checkedRestore = null;
 	constructor(e, t, n, r) {
-		this.readState = r, this.pages = new TO(t, n.access, e.changed), this.services = e, this.space = t, this.writer = n, this.changes = new dO(e.backend.kms, fw(t)), this.path = `/spaces/${t.id}/members`;
+		this.readState = r, this.pages = new rB(t, n.access, e.changed), this.services = e, this.space = t, this.writer = n, this.changes = new _z(e.backend.kms, mM(t)), this.path = `/spaces/${t.id}/members`;
 	}
 	get current() {
 		return this.isPaged ? this.pages.recent : this.listed?.map((e) => ({
@@ -16653,14 +16370,14 @@ var CO = class {
 	}
 	get hasExternal() {
 		if (this.isPaged) return !!this.pages.summary?.foreignCount;
-		let e = dw(this.services.backend.account);
-		return this.listed?.some(({ account: t }) => dw(t) !== e) ?? !1;
+		let e = pM(this.services.backend.account);
+		return this.listed?.some(({ account: t }) => pM(t) !== e) ?? !1;
 	}
 	async list() {
 		let e = ++this.requests, t = await this.services.transport.call("GET", this.path), n = await this.confirmDepartures(t.departed ?? []), r = await this.completeDepartures(n), i = (await this.fetchAuthorizations()).toSorted((e, t) => Date.parse(e.createDate) - Date.parse(t.createDate));
 		this.changes.noteRestore(this.writer.access.recovery?.restoreDate), await this.changes.refresh();
-		let a = this.space.peer ? [] : await this.changes.listSuspended(), o = i.map((e) => ({
-			account: SO(e, this.space),
+		let a = this.space.peer ? [] : this.changes.suspended, o = i.map((e) => ({
+			account: eB(e, this.space),
 			role: e.role
 		}));
 		this.adoptPositions(t);
@@ -16681,7 +16398,7 @@ var CO = class {
 		let t = /* @__PURE__ */ new Set();
 		for (let n = 0; n < e.length; n += 200) {
 			let { authorizations: r } = await this.writer.access.queryResource({ authIds: e.slice(n, n + 200) });
-			for (let e of r) t.add(SO(e, this.space));
+			for (let e of r) t.add(eB(e, this.space));
 		}
 		return e.filter((e) => !t.has(e));
 	}
@@ -16691,11 +16408,11 @@ var CO = class {
 		if (this.disputes.added.length + this.disputes.removed.length > 0) return void await this.list();
 		if (i !== "moderator" || this.isGuest || this.checkedRestore === o) return;
 		let s = await this.fetchSummary();
-		(((t ?? a) !== a || s.group !== n?.id || s.departed) && !this.listed || r && mO(r)) && await this.list(), this.checkedRestore = o;
+		((t !== a || s.group !== n?.id || s.departed) && !this.listed || r && bz(r)) && await this.list(), this.checkedRestore = o;
 	}
 	async settleDepartures() {
 		if (!this.isLarge) return void await this.list();
-		let { epoch: e, departed: t } = await this.fetchSummary(), n = await this.completeDepartures((t ?? []).filter((e) => dw(e) !== this.space.domain));
+		let { epoch: e, departed: t } = await this.fetchSummary(), n = await this.completeDepartures((t ?? []).filter((e) => pM(e) !== this.space.domain));
 		n.length > 0 && await this.submitRepair({
 			epoch: e,
 			remove: n
@@ -16713,7 +16430,7 @@ var CO = class {
 	async remove(e) {
 		this.checkGroup();
 		let t = e === this.services.backend.account, n = (e) => (n) => {
-			if (!t || !Z(n, e)) throw n;
+			if (!t || !nN(n, e)) throw n;
 		};
 		t || this.checkHost(), this.isGuest || (t && await this.appointSuccessor().catch(n("forbidden")), await this.deauthorize(e).catch(n("forbidden"))), await this.change({ remove: [e] }).catch(n("not_found"));
 	}
@@ -16726,11 +16443,11 @@ var CO = class {
 		let [o, s] = [++this.requests, i.recovery?.restoreDate], c = await this.services.transport.call("GET", `${this.path}?summary=true${a ? "&digest=true" : ""}`);
 		if (!c.digest || c.departed) return !1;
 		await this.changes.refresh();
-		let { count: l, suspended: u } = this.changes, d = await vO(n, this.changes.listChanged(r), {
+		let { count: l, suspended: u } = this.changes, d = await wz(n, this.changes.listChanged(r), {
 			queryResource: (e) => Q(() => i.queryResource(e)),
-			accountOf: (e) => SO(e, this.space)
+			accountOf: (e) => eB(e, this.space)
 		}, a);
-		return o === this.requests ? i.recovery?.restoreDate !== s || (c.group ?? "") !== (i.current?.group?.id ?? "") ? !1 : (d && this.adoptList(d.members, this.space.peer ? [] : u, l), this.services.changed(), !d || d.digest !== c.digest && !this.isGuest && !this.space.peer ? t ? (await new Promise((e) => setTimeout(e, DO)), this.update(e, !1)) : !1 : ((c.readSum ?? 0) !== this.version.readSum && (e || n.length <= EO) && (this.adoptPositions(await this.services.transport.call("GET", this.path)), this.services.changed()), !0)) : !0;
+		return o === this.requests ? i.recovery?.restoreDate !== s || (c.group ?? "") !== (i.current?.group?.id ?? "") ? !1 : (d && this.adoptList(d.members, this.space.peer ? [] : u, l), this.services.changed(), !d || d.digest !== c.digest && !this.isGuest && !this.space.peer ? t ? (await new Promise((e) => setTimeout(e, aB)), this.update(e, !1)) : !1 : ((c.readSum ?? 0) !== this.version.readSum && (e || n.length <= iB) && (this.adoptPositions(await this.services.transport.call("GET", this.path)), this.services.changed()), !0)) : !0;
 	}
 	adoptList(e, t, n) {
 		[this.listed, this.version.changes] = [e, n], this.absent = t.filter((t) => !e.some((e) => e.account === t));
@@ -16740,13 +16457,13 @@ var CO = class {
 		this.version.readSum = e.reduce((e, { read: t = 0 }) => e + t, 0);
 	}
 	get isGuest() {
-		return this.space.domain !== dw(this.services.backend.account);
+		return this.space.domain !== pM(this.services.backend.account);
 	}
 	checkHost() {
-		if (this.isGuest) throw new l("forbidden", `only accounts of ${this.space.domain} can change the members of this space`);
+		if (this.isGuest) throw new c("forbidden", `only accounts of ${this.space.domain} can change the members of this space`);
 	}
 	async confirmDepartures(e) {
-		let t = (e) => dw(e) === this.space.domain;
+		let t = (e) => pM(e) === this.space.domain;
 		return e.some(t) && await this.changes.refresh(), e.filter((e) => !t(e) || !this.space.peer && e !== this.services.backend.account && this.changes.isLeaver(e));
 	}
 	async completeDepartures(e) {
@@ -16755,14 +16472,14 @@ var CO = class {
 		return t;
 	}
 	checkGroup() {
-		if (this.space.peer) throw new l("bad_request", "the members of a direct space cannot change");
+		if (this.space.peer) throw new c("bad_request", "the members of a direct space cannot change");
 	}
 	async fetchAuthorizations() {
 		return (await Q(() => this.writer.access.fetchResource())).authorizations;
 	}
 	async prepareChange(e) {
 		let t = await this.writer.access.queryResource({ authIds: e });
-		return t.fixed && await iE(this.services.backend, t.uri, "group"), t;
+		return t.fixed && await CF(this.services.backend, t.uri, "group"), t;
 	}
 	async repair({ epoch: e, members: t, departed: n, group: r = "" }, i, a) {
 		let o = this.writer.access.current?.group?.id ?? "";
@@ -16770,7 +16487,7 @@ var CO = class {
 			await this.services.transport.attempt("PUT", `/spaces/${this.space.id}/group`, { group: o }).catch(() => void 0);
 			return;
 		}
-		let s = new Map(t.map((e) => [e.account, e.role])), c = new Set(i.map((e) => e.account)), { recovery: l } = this.writer.access, u = l ? await hO(l, {
+		let s = new Map(t.map((e) => [e.account, e.role])), c = new Set(i.map((e) => e.account)), { recovery: l } = this.writer.access, u = l ? await xz(l, {
 			routed: {
 				epoch: e,
 				members: t,
@@ -16779,16 +16496,16 @@ var CO = class {
 			authorized: [...c],
 			changes: this.changes,
 			fetchTimes: () => this.services.transport.call("GET", `${this.path}/times`)
-		}).catch(() => null) : fO;
+		}).catch(() => null) : vz;
 		if (!u) return;
 		u !== this.disputes && this.services.changed(), this.disputes = u;
 		let d = [...n ?? [], ...u.removed], f = [...s.keys()].filter((e) => !c.has(e) && !u.added.includes(e)).concat(a), p = i.filter(({ account: e, role: t }) => s.has(e) ? t === "moderator" && s.get(e) !== t : !d.includes(e));
 		f.length > 0 && await this.submitRepair({
 			epoch: e,
-			remove: f.slice(0, lw)
+			remove: f.slice(0, dM)
 		}), p.length > 0 && await this.submitRepair({
 			epoch: e,
-			add: p.slice(0, lw)
+			add: p.slice(0, dM)
 		});
 	}
 	submitRepair(e) {
@@ -16799,43 +16516,35 @@ var CO = class {
 		for (let n = 0; n < t.length; n += 200) await this.authorizeBatch(e, t.slice(n, n + 200));
 	}
 	async authorizeBatch(e, t) {
-		let { authorizations: n, memberCount: r = 0 } = await Q(() => this.prepareChange(t)), i = new Set(n.map((e) => SO(e, this.space))), a = t.length - i.size;
-		if (a > 0 && r + a > 1e4) throw new l("too_large", `a space has at most ${cw} members`);
-		await Q(() => this.services.backend.kms.authorize(fw(this.space), t, e));
+		let { authorizations: n, memberCount: r = 0 } = await Q(() => this.prepareChange(t)), i = new Set(n.map((e) => eB(e, this.space))), a = t.length - i.size;
+		if (a > 0 && r + a > 1e4) throw new c("too_large", `a space has at most ${uM} members`);
+		await Q(() => this.services.backend.kms.authorize(mM(this.space), t, e));
 		try {
 			await this.change({ add: t.map((t) => ({
 				account: t,
 				role: e
 			})) });
 		} catch (e) {
-			if (!Ow(e)) for (let e of t) i.has(e) || await this.deauthorize(e);
+			if (!rN(e)) for (let e of t) i.has(e) || await this.deauthorize(e);
 			throw e;
 		}
 	}
 	async deauthorize(e) {
 		let { kms: t } = this.services.backend;
 		await Q(async () => {
-			let { authorizations: n, memberCount: r } = await this.prepareChange([e]), i = n[0]?.uri;
-			r || (i ??= await this.changes.findSuspended(e) ?? (await this.prepareChange([e])).authorizations[0]?.uri), i && await t.deauthorize(i);
+			let n = (await this.prepareChange([e])).authorizations[0]?.uri;
+			n && await t.deauthorize(n);
 		});
 	}
 	change(e) {
 		return this.writer.forgetKey(), this.services.transport.call("PATCH", this.path, e);
 	}
 	async appointSuccessor() {
-		let e = await (this.isLarge ? this.pages.select({ count: 200 }) : this.list()), { account: t } = this.services.backend, n = e.filter((e) => e.account !== t && !CS(e.account) && dw(e.account) === this.space.domain);
+		let e = await (this.isLarge ? this.pages.select({ count: 200 }) : this.list()), { account: t } = this.services.backend, n = e.filter((e) => e.account !== t && !ok(e.account) && pM(e.account) === this.space.domain);
 		n[0] && e.some((e) => e.moderator && e.account === t) && !n.some((e) => e.moderator) && await this.promote(n[0].account);
 	}
 };
-// src/lib/messaging/unread.ts
-function kO(e, t) {
-	return {
-		read: Math.max(t.read, e?.read ?? 0),
-		mentions: [.../* @__PURE__ */ new Set([...e?.mentions ?? [], ...t.mentions])].slice(-200),
-		latest: e && e.latest.sequence >= t.latest.sequence ? e.latest : t.latest
-	};
-}
-function AO({ unread: e, read: t, sequence: n, mentioned: r }) {
+function sB({ unread: e, read: t, sequence: n, mentioned: r }) {
 	return e ?? {
 		threads: n > t ? [{
 			thread: 0,
@@ -16849,51 +16558,11 @@ function AO({ unread: e, read: t, sequence: n, mentioned: r }) {
 		}] : []
 	};
 }
-function jO(e, t, n) {
-	let r = ({ sequence: t, version: r, thread: i }, a) => t === e.sequence + a + 1 && r === e.version + a + 1 && t <= (n.get(i)?.read ?? 0), i = t.at(-1);
-	return !i || !e.unread || e.unread.threads.some(({ thread: e }) => n.has(e)) || !t.every(r) ? null : {
-		...e,
-		sequence: i.sequence,
-		version: i.version
-	};
-}
-function MO(e, t, n) {
-	let r = AO(e), i = new Map(r.threads.map((e) => [e.thread, e])), a = new Map(r.mentions.map((e) => [e.sequence, e]));
-	for (let [e, { read: t }] of n) {
-		let n = i.get(e);
-		n && t < n.last ? i.set(e, {
-			...n,
-			first: Math.max(n.first, t + 1)
-		}) : i.delete(e);
-	}
-	for (let { sequence: r, thread: o, mention: s, deleted: c } of t) {
-		if (s || a.delete(r), c || r <= Math.max(e.sequence, n.get(o)?.read ?? 0)) continue;
-		let { first: t = r, last: l = r, count: u = 0 } = i.get(o) ?? {};
-		i.set(o, {
-			thread: o,
-			first: Math.min(t, r),
-			last: Math.max(l, r),
-			count: u + 1
-		}), s && a.set(r, {
-			thread: o,
-			sequence: r
-		});
-	}
-	let o = ({ thread: e, sequence: t }) => {
-		let r = n.get(e);
-		return !r || t > r.read && !r.mentions.includes(t);
-	};
-	return {
-		...r,
-		threads: [...i.values()].sort((e, t) => t.last - e.last),
-		mentions: [...a.values()].filter(o).sort((e, t) => t.sequence - e.sequence)
-	};
-}
 // src/lib/messaging/reads.ts
-var NO = 300, PO = 3e4, FO = 2e3, IO = ({ sequence: e, updated: t }) => ({
+var cB = 300, lB = 3e4, uB = 2e3, dB = ({ sequence: e, updated: t }) => ({
 	sequence: e,
 	createdAt: Date.parse(t)
-}), LO = class {
+}), fB = class {
 	held = /* @__PURE__ */ new Set();
 	services;
 	path;
@@ -16911,13 +16580,41 @@ var NO = 300, PO = 3e4, FO = 2e3, IO = ({ sequence: e, updated: t }) => ({
 	needsFetch = !1;
 	hasFetched = !1;
 	constructor(e, t) {
-		this.services = e, this.state = t, this.path = `/spaces/${t.id}`, this.latest = IO(t), this.marks = new Map(e.backend.marks?.get(t.id)), this.unverified = new Map(this.marks);
+		this.services = e, this.state = t, this.path = `/spaces/${t.id}`, this.latest = dB(t), this.marks = new Map(e.backend.marks?.get(t.id)), this.unverified = new Map(this.marks);
 	}
 	get snapshot() {
-		return this.computed ??= MO(this.state, this.arrivals.values(), this.marks), this.computed;
-	}
-	get isPerThread() {
-		return this.state.unread !== void 0;
+		return this.computed ??= function(e, t, n) {
+			let r = sB(e), i = new Map(r.threads.map((e) => [e.thread, e])), a = new Map(r.mentions.map((e) => [e.sequence, e]));
+			for (let [e, { read: t }] of n) {
+				let n = i.get(e);
+				n && t < n.last ? i.set(e, {
+					...n,
+					first: Math.max(n.first, t + 1)
+				}) : i.delete(e);
+			}
+			for (let { sequence: r, thread: o, mention: s, deleted: c } of t) {
+				if (s || a.delete(r), c || r <= Math.max(e.sequence, n.get(o)?.read ?? 0)) continue;
+				let { first: t = r, last: l = r, count: u = 0 } = i.get(o) ?? {};
+				i.set(o, {
+					thread: o,
+					first: Math.min(t, r),
+					last: Math.max(l, r),
+					count: u + 1
+				}), s && a.set(r, {
+					thread: o,
+					sequence: r
+				});
+			}
+			let o = ({ thread: e, sequence: t }) => {
+				let r = n.get(e);
+				return !r || t > r.read && !r.mentions.includes(t);
+			};
+			return {
+				...r,
+				threads: [...i.values()].sort((e, t) => t.last - e.last),
+				mentions: [...a.values()].filter(o).sort((e, t) => t.sequence - e.sequence)
+			};
+		}(this.state, this.arrivals.values(), this.marks), this.computed;
 	}
 	get canFollow() {
 		return this.state.unread?.followed !== void 0;
@@ -16948,7 +16645,15 @@ var NO = 300, PO = 3e4, FO = 2e3, IO = ({ sequence: e, updated: t }) => ({
 		return this.snapshot.mentions.some((t) => t.thread === (e ?? t.thread));
 	}
 	markRead(e, t, n = []) {
-		this.marks.set(e, kO(this.marks.get(e), {
+		this.marks.set(e, (
+		// src/lib/messaging/unread.ts
+		function(e, t) {
+			return {
+				read: Math.max(t.read, e?.read ?? 0),
+				mentions: [.../* @__PURE__ */ new Set([...e?.mentions ?? [], ...t.mentions])].slice(-200),
+				latest: e && e.latest.sequence >= t.latest.sequence ? e.latest : t.latest
+			};
+		})(this.marks.get(e), {
 			read: t,
 			mentions: n,
 			latest: this.latest
@@ -16963,20 +16668,20 @@ var NO = 300, PO = 3e4, FO = 2e3, IO = ({ sequence: e, updated: t }) => ({
 	async markAllRead() {
 		let { threads: e } = this.snapshot;
 		if (this.services.backend.cache?.isConnected === !1) for (let { thread: t, last: n } of e) this.markRead(t, n);
-		else await this.enqueueWrite(() => this.markSpace(e[0]?.last ?? 0));
+		else await this.enqueueWrite(() => this.services.transport.call("PATCH", `${this.path}/settings`, { read: e[0]?.last ?? 0 }));
 		this.held.clear();
 	}
 	scheduleSync() {
 		this.needsFetch = !0, this.enqueueSync();
 	}
 	noteEvent() {
-		return this.awaitedEvents = this.awaitedEvents.filter((e) => Date.now() - e < FO), !this.awaitedEvents.shift() && (this.scheduleSync(), !0);
+		return this.awaitedEvents = this.awaitedEvents.filter((e) => Date.now() - e < uB), !this.awaitedEvents.shift() && (this.scheduleSync(), !0);
 	}
 	enqueueSync() {
 		!this.isSyncQueued && this.services.backend.tracksThreads && (this.isSyncQueued = !0, this.queue = this.queue.then(async () => {
 			this.isSyncQueued = !1, (this.needsFetch || this.marks.size !== 0) && (clearTimeout(this.retryTimer), await this.synchronize().catch((e) => {
-				this.needsFetch = !0, this.unverified = new Map([...this.marks, ...this.unverified]), Ow(e) && (this.retryTimer = setTimeout(() => this.scheduleSync(), PO));
-			}), await new Promise((e) => setTimeout(e, NO)));
+				this.needsFetch = !0, this.unverified = new Map([...this.marks, ...this.unverified]), rN(e) && (this.retryTimer = setTimeout(() => this.scheduleSync(), lB));
+			}), await new Promise((e) => setTimeout(e, cB)));
 		}));
 	}
 	noteMessage({ sequence: e, version: t, thread: n = 0, replies: r, kind: i, sender: a, accounts: o, revision: s, created: c, deletedBy: l }) {
@@ -16985,7 +16690,7 @@ var NO = 300, PO = 3e4, FO = 2e3, IO = ({ sequence: e, updated: t }) => ({
 			sequence: e,
 			createdAt: Date.parse(c)
 		}), a === u && (n > 0 || r === 1) && this.joinThread(n || e, t), t <= (this.arrivals.get(e)?.version ?? this.state.version) || a === u)) return;
-		let d = i === "text" && pw(o ?? [], u);
+		let d = i === "text" && hM(o ?? [], u);
 		l && this.findThread(n) && this.scheduleSync(), this.arrivals.set(e, {
 			sequence: e,
 			version: t,
@@ -16995,10 +16700,10 @@ var NO = 300, PO = 3e4, FO = 2e3, IO = ({ sequence: e, updated: t }) => ({
 		}), d && s && e <= this.state.sequence && this.findThread(n) && this.scheduleSync(), this.invalidate();
 	}
 	noteState(e) {
-		e.sequence === this.latest.sequence && (this.latest = IO(e)), !this.hasFetched && e.version >= this.state.version && this.adoptState(e), (this.hasFetched && JSON.stringify(AO(e)) !== JSON.stringify(AO(this.state)) || this.marks.size > 0 || this.hasFetched && this.arrivals.size > 0) && this.scheduleSync();
+		e.sequence === this.latest.sequence && (this.latest = dB(e)), !this.hasFetched && e.version >= this.state.version && this.adoptState(e), (this.hasFetched && JSON.stringify(sB(e)) !== JSON.stringify(sB(this.state)) || this.marks.size > 0 || this.hasFetched && this.arrivals.size > 0) && this.scheduleSync();
 	}
 	rewind(e) {
-		this.arrivals.clear(), this.joinedThreads.clear(), this.unverified = new Map([...this.marks, ...this.unverified]), this.latest = IO(e), this.adoptState(e), this.marks.size > 0 && this.scheduleSync();
+		this.arrivals.clear(), this.joinedThreads.clear(), this.unverified = new Map([...this.marks, ...this.unverified]), this.latest = dB(e), this.adoptState(e), this.marks.size > 0 && this.scheduleSync();
 	}
 	joinThread(e, t) {
 		t <= this.state.version || this.isFollowing(e) || (this.joinedThreads.set(e, t), this.scheduleSync());
@@ -17012,7 +16717,14 @@ var NO = 300, PO = 3e4, FO = 2e3, IO = ({ sequence: e, updated: t }) => ({
 		let t = [...this.marks];
 		for (let [e, n] of t) await this.sendMark(e, n);
 		await e?.();
-		let n = e || this.needsFetch ? null : jO(this.state, [...this.arrivals.values()], new Map(t));
+		let n = e || this.needsFetch ? null : function(e, t, n) {
+			let r = ({ sequence: t, version: r, thread: i }, a) => t === e.sequence + a + 1 && r === e.version + a + 1 && t <= (n.get(i)?.read ?? 0), i = t.at(-1);
+			return !i || !e.unread || e.unread.threads.some(({ thread: e }) => n.has(e)) || !t.every(r) ? null : {
+				...e,
+				sequence: i.sequence,
+				version: i.version
+			};
+		}(this.state, [...this.arrivals.values()], new Map(t));
 		this.needsFetch = !1;
 		let r = n ?? await this.services.transport.call("GET", this.path);
 		for (let [e, n] of t) this.marks.get(e) === n && this.marks.delete(e);
@@ -17021,7 +16733,7 @@ var NO = 300, PO = 3e4, FO = 2e3, IO = ({ sequence: e, updated: t }) => ({
 	async dropLostMarks() {
 		for (let [e, { latest: t }] of this.unverified) {
 			let n = await this.services.transport.call("GET", `${this.path}/messages/${t.sequence}`).catch((e) => {
-				if (!Z(e, "not_found")) throw e;
+				if (!nN(e, "not_found")) throw e;
 			});
 			(!n || Date.parse(n.created) > t.createdAt) && this.marks.delete(e), this.unverified.delete(e);
 		}
@@ -17030,43 +16742,31 @@ var NO = 300, PO = 3e4, FO = 2e3, IO = ({ sequence: e, updated: t }) => ({
 		this.services.backend.marks?.set(this.state.id, this.marks);
 	}
 	async sendMark(e, { read: t, mentions: n }) {
-		if (!this.isPerThread) return this.markSpace(t);
 		this.awaitedEvents.push(Date.now()), await this.services.transport.call("PATCH", `${this.path}/settings/read`, {
 			thread: e,
 			read: t,
 			mentions: n
 		}).catch((e) => {
-			if (this.awaitedEvents = [], this.needsFetch = !0, !Z(e, "not_found")) throw e;
+			if (this.awaitedEvents = [], this.needsFetch = !0, !nN(e, "not_found")) throw e;
 		});
-	}
-	markSpace(e) {
-		return this.services.transport.call("PATCH", `${this.path}/settings`, { read: e });
 	}
 	holdRewoundThreads({ unread: e }) {
 		let t = this.state.unread?.threads;
 		if (t && e) for (let { thread: n, first: r } of e.threads) r < (t.find((e) => e.thread === n)?.first ?? this.state.sequence + 1) && this.held.add(n);
 	}
 	adoptState(e) {
-		let t = this.computed && JSON.stringify([
-			this.computed,
-			this.isPerThread,
-			this.joinedThreads.size
-		]);
-		this.state = e, e.sequence > this.latest.sequence && (this.latest = IO(e));
+		let t = this.computed && JSON.stringify([this.computed, this.joinedThreads.size]);
+		this.state = e, e.sequence > this.latest.sequence && (this.latest = dB(e));
 		for (let { sequence: t, version: n } of this.arrivals.values()) n <= e.version && this.arrivals.delete(t);
 		for (let [t, n] of this.joinedThreads) n <= e.version && this.joinedThreads.delete(t);
-		this.computed = null, t && t === JSON.stringify([
-			this.snapshot,
-			this.isPerThread,
-			this.joinedThreads.size
-		]) || this.services.changed();
+		this.computed = null, t && t === JSON.stringify([this.snapshot, this.joinedThreads.size]) || this.services.changed();
 	}
 	invalidate() {
 		this.computed = null, this.services.changed();
 	}
 };
 // src/lib/messaging/timeline.ts
-function RO(e, t) {
+function pB(e, t) {
 	let n = 0;
 	for (let r = e.length; n < r;) {
 		let i = n + r >> 1;
@@ -17074,11 +16774,11 @@ function RO(e, t) {
 	}
 	return n;
 }
-var zO = class {
+var mB = class {
 	fetchPage;
 	changed;
 	known = [];
-	floor = Infinity;
+	floor = 1e400;
 	expired = 0;
 	reloads = 0;
 	sorted = null;
@@ -17090,7 +16790,7 @@ var zO = class {
 		return this.sorted ??= this.listKnown(this.floor), this.sorted;
 	}
 	get loaded() {
-		return this.floor !== Infinity;
+		return this.floor !== 1e400;
 	}
 	get more() {
 		return this.floor > 0;
@@ -17101,24 +16801,24 @@ var zO = class {
 		}), this.loading) : Promise.resolve();
 	}
 	find(e) {
-		let t = this.known[RO(this.known, e)];
+		let t = this.known[pB(this.known, e)];
 		return t?.sequence === e ? t : void 0;
 	}
-	listKnown(e = 0, t = Infinity) {
-		return this.known.slice(RO(this.known, e), RO(this.known, t + 1));
+	listKnown(e = 0, t = 1e400) {
+		return this.known.slice(pB(this.known, e), pB(this.known, t + 1));
 	}
 	merge(e) {
 		if (e.sequence <= this.expired && !e.deleted) return;
 		let t = this.find(e.sequence);
-		(t?.version ?? 0) >= e.version || (this.known.splice(RO(this.known, e.sequence), +!!t, e), this.sorted = null);
+		(t?.version ?? 0) >= e.version || (this.known.splice(pB(this.known, e.sequence), +!!t, e), this.sorted = null);
 	}
 	expire(e) {
 		this.expired = Math.max(this.expired, e);
-		let t = this.known.splice(0, RO(this.known, e + 1));
+		let t = this.known.splice(0, pB(this.known, e + 1));
 		return this.sorted = null, t.filter((e) => e.replies > 0);
 	}
 	reload() {
-		this.reloads++, this.known = [], this.floor = Infinity, this.expired = 0, this.sorted = null, this.loadOlder().catch(() => void 0);
+		this.reloads++, this.known = [], this.floor = 1e400, this.expired = 0, this.sorted = null, this.loadOlder().catch(() => void 0);
 	}
 	async loadPage() {
 		let { reloads: e } = this, { messages: t, more: n } = await this.fetchPage(this.loaded ? this.floor : 0);
@@ -17126,7 +16826,9 @@ var zO = class {
 		for (let e of t) this.merge(e);
 		this.floor = n ? t[0]?.sequence ?? 0 : 0, this.sorted = null, this.changed();
 	}
-}, BO = class {
+}, 
+// src/lib/messaging/space.ts
+hB = class {
 	webhooks = /* @__PURE__ */ new Map();
 	id;
 	resource;
@@ -17151,10 +16853,10 @@ var zO = class {
 		at: 0
 	};
 	constructor(e, t) {
-		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.domain = t.domain, this.resource = fw(t), this.path = `/spaces/${t.id}`, this.reads = new LO(e, t), this.reactions = new IT(e, this.path, this.resource), this.offline = new LD(t.id, e.backend.cache), this.writer = new CO(e, t, () => this.members.settleDepartures()), this.members = new OO(e, t, this.writer, () => this.state), this.files = new aO(e, t, this.writer);
+		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.domain = t.domain, this.resource = mM(t), this.path = `/spaces/${t.id}`, this.reads = new fB(e, t), this.reactions = new rF(e, this.path, this.resource), this.offline = new _R(t.id, e.backend.cache), this.writer = new tB(e, t, () => this.members.settleDepartures()), this.members = new oB(e, t, this.writer, () => this.state), this.files = new dz(e, t, this.writer);
 	}
 	get info() {
-		let { peer: e, title: { text: t }, state: { moderated: n, role: r, external: i, members: a, sequence: o, expired: s, read: c, mentioned: l, notify: u } } = this, d = this.domain === dw(this.services.backend.account) ? "" : this.domain;
+		let { peer: e, title: { text: t }, state: { moderated: n, role: r, external: i, members: a, sequence: o, expired: s, read: c, mentioned: l, notify: u } } = this, d = this.domain === pM(this.services.backend.account) ? "" : this.domain;
 		return {
 			host: d,
 			unreachable: this.state.unreachable === !0,
@@ -17177,14 +16879,14 @@ var zO = class {
 		};
 	}
 	timeline(e = 0) {
-		let t = this.timelines.get(e) ?? new zO((t) => this.history({
+		let t = this.timelines.get(e) ?? new mB((t) => this.history({
 			thread: e,
 			before: t
 		}), this.services.changed);
 		return this.timelines.set(e, t), t;
 	}
 	async history({ thread: e = 0, before: t = 0, after: n = 0, limit: r = 50 } = {}) {
-		return this.loadPage(() => this.services.transport.call("GET", `${this.path}/messages?thread=${e}&before=${t}&after=${n}&limit=${r}`), (i) => PD(i, {
+		return this.loadPage(() => this.services.transport.call("GET", `${this.path}/messages?thread=${e}&before=${t}&after=${n}&limit=${r}`), (i) => gR(i, {
 			thread: e,
 			before: t,
 			after: n,
@@ -17195,14 +16897,20 @@ var zO = class {
 		return (await this.loadPage(async () => ({
 			messages: [await this.services.transport.call("GET", `${this.path}/messages/${e}`)],
 			more: !1
-		}), (t) => FD(t, e))).messages[0];
+		}), (t) => function(e, t) {
+			let n = e.messages.filter((e) => e.sequence === t);
+			return n.length > 0 ? {
+				messages: n,
+				more: !1
+			} : void 0;
+		}(t, e))).messages[0];
 	}
 	async edit(e, t) {
 		let n = {
 			...t,
 			files: e.content?.files ?? []
 		};
-		jT(n);
+		TP(n);
 		let r = e.revision + 1;
 		return this.absorbOne(await Q(this.writer.prepare({
 			purpose: "message",
@@ -17224,7 +16932,7 @@ var zO = class {
 			epoch: n,
 			content: t
 		});
-		return this.absorbOne(await Q(t.length === 0 ? n : this.writer.prepare(MT(e), { emoji: t }, n)));
+		return this.absorbOne(await Q(t.length === 0 ? n : this.writer.prepare(EP(e), { emoji: t }, n)));
 	}
 	setTitle(e) {
 		return Q(this.writer.prepare({ purpose: "title" }, { text: e }, (e, t) => this.services.transport.attempt("PUT", `${this.path}/title`, {
@@ -17286,7 +16994,7 @@ var zO = class {
 			thread: t,
 			content: r,
 			mentions: n.mentions,
-			files: Jw(n.files)
+			files: SN(n.files)
 		}))());
 	}
 	async update(e) {
@@ -17361,14 +17069,22 @@ var zO = class {
 		for (let e of this.timelines.values()) e.reload();
 	}
 	async decryptMessages(e) {
-		let { keyring: t, showsQuotes: n, defersReactions: r } = this.services.backend, i = await Promise.all(e.map((e) => Q(() => PT(t, this.resource, e))));
+		let { keyring: t, showsQuotes: n, defersReactions: r } = this.services.backend, i = await Promise.all(e.map((e) => Q(() => tF(t, this.resource, e))));
 		for (let { sender: e, webhook: t, sequence: n } of i) t && n > (this.webhooks.get(e)?.sequence ?? 0) && this.webhooks.set(e, {
 			...t,
 			sequence: n
 		});
 		let a = i.map((e) => n && e.content?.quote ? {
 			...e,
-			content: ST(e.content, this.id)
+			content: function(e, t) {
+				let { text: n, quote: r } = e;
+				if (!r) return e;
+				let i = n.slice(n.lastIndexOf("\n") + 1), a = /^> \u21a9 <@[\w.:-]+@[a-z0-9.-]+> (https?:\/\/[\w.:[\]-]{1,260})\//.exec(i)?.[1];
+				return !a || i !== _P(r, t, a) ? e : {
+					...e,
+					text: n.slice(0, -i.length).replace(/\n\n$/, "")
+				};
+			}(e.content, this.id)
 		} : e);
 		for (let { sequence: e, deleted: t } of i) t && this.reactions.discard(e, e);
 		let o = r ? a : await Promise.all(a.map((e) => this.reactions.complete(e)));
@@ -17382,7 +17098,7 @@ var zO = class {
 				...this.state,
 				sequence: n,
 				updated: a.toJSON()
-			}), r === "text" && pw(i, t) && (this.state = {
+			}), r === "text" && hM(i, t) && (this.state = {
 				...this.state,
 				mentioned: Math.max(this.state.mentioned, n)
 			});
@@ -17430,7 +17146,9 @@ var zO = class {
 	async absorbOne(e) {
 		return (await this.absorb([e]))[0];
 	}
-}, VO = 6e4, HO = class {
+}, 
+// src/lib/messaging/statuses.ts
+gB = 6e4, _B = class {
 	services;
 	known = /* @__PURE__ */ new Map();
 	timer;
@@ -17471,12 +17189,14 @@ var zO = class {
 	reportChange() {
 		clearTimeout(this.timer);
 		let e = [...this.known.values()].map(({ silencedUntil: e }) => e - Date.now()).filter((e) => e > 0);
-		e.length > 0 && (this.timer = setTimeout(() => this.reportChange(), Math.min(VO, ...e))), this.services.changed();
+		e.length > 0 && (this.timer = setTimeout(() => this.reportChange(), Math.min(gB, ...e))), this.services.changed();
 	}
-}, UO = (e) => e.map((e) => ({
+}, 
+// src/lib/messaging/client.ts
+vB = (e) => e.map((e) => ({
 	account: e,
 	role: "participant"
-})), WO = class e {
+})), yB = class e {
 	account;
 	directory;
 	outbox;
@@ -17506,15 +17226,15 @@ var zO = class {
 		let t = () => this.scheduleChange();
 		this.account = e.account, this.services = {
 			backend: e,
-			transport: new Aw(e),
+			transport: new aN(e),
 			changed: t
-		}, this.channel = new DD(this.services), this.statuses = new HO(this.services), this.push = new uE(this.services.transport), this.directory = new Vw(this.services), this.outbox = new lE(e.outbox, (e) => this.services.transport.watchRequest(this.fetchSpace(e.space).then((t) => t.submit(e))), t), this.socket = new MD(e.origin, this.services.transport, {
+		}, this.channel = new lR(this.services), this.statuses = new _B(this.services), this.push = new nI(this.services.transport), this.directory = new hN(this.services), this.outbox = new tI(e.outbox, (e) => this.services.transport.watchRequest(this.fetchSpace(e.space).then((t) => t.submit(e))), t), this.socket = new mR(e.origin, this.services.transport, {
 			connected: () => this.resync(),
 			disconnected: () => {
 				this.activity.reset(), t();
 			},
 			received: (e) => this.handleEvent(e)
-		}), this.activity = new _w(this.socket, t);
+		}), this.activity = new yM(this.socket, t);
 	}
 	static async start(t) {
 		let n = new e(t);
@@ -17548,14 +17268,14 @@ var zO = class {
 		return this.followers.get(e)?.version ?? 0;
 	}
 	async createGroup({ title: e, members: t, moderated: n = !1 }) {
-		if (t.length >= 1e4) throw new l("too_large", `a space has at most ${cw} members`);
-		let r = t.slice(0, lw - 1), { kms: i, keyring: a } = this.services.backend, { uri: o, currentKeyUri: s = "" } = await Q(() => i.createResource({
+		if (t.length >= 1e4) throw new c("too_large", `a space has at most ${uM} members`);
+		let r = t.slice(0, dM - 1), { kms: i, keyring: a } = this.services.backend, { uri: o, currentKeyUri: s = "" } = await Q(() => i.createResource({
 			authIds: r,
 			moderated: n,
 			count: 1
 		}));
-		n && r.length === 1 && await Q(() => iE(this.services.backend, o, "group"));
-		let c = await Q(() => a.seal({
+		n && r.length === 1 && await Q(() => CF(this.services.backend, o, "group"));
+		let l = await Q(() => a.seal({
 			purpose: "title",
 			resource: o,
 			key: s,
@@ -17564,8 +17284,8 @@ var zO = class {
 			id: o.slice(-36),
 			kind: "group",
 			moderated: n,
-			title: c,
-			members: UO(r)
+			title: l,
+			members: vB(r)
 		});
 		return await u.members.add(...t.slice(r.length)), u;
 	}
@@ -17577,15 +17297,15 @@ var zO = class {
 			moderated: !0,
 			count: 1
 		}));
-		return await Q(() => iE(this.services.backend, n, "direct")), this.register({
+		return await Q(() => CF(this.services.backend, n, "direct")), this.register({
 			id: n.slice(-36),
 			kind: "direct",
-			members: UO([e])
+			members: vB([e])
 		});
 	}
 	async send(e, { thread: t = 0, ...n }) {
-		jT(n);
-		let r = y_();
+		TP(n);
+		let r = r7();
 		return await this.outbox.add({
 			id: r,
 			space: e.id,
@@ -17595,10 +17315,10 @@ var zO = class {
 		}), e.files.noteQueued(n.files), r;
 	}
 	search(e) {
-		return xD(this.channel, this.spaces, e);
+		return rR(this.channel, this.spaces, e);
 	}
 	export(e) {
-		return new nE(this.services, this.directory).write(() => this.listSpaces().then(() => this.spaces), e);
+		return new xF(this.services, this.directory).write(() => this.listSpaces().then(() => this.spaces), e);
 	}
 	reconnect() {
 		this.closed || (this.socket.connect(), this.activity.reset(), this.scheduleChange());
@@ -17609,7 +17329,7 @@ var zO = class {
 		let e = () => {
 			this.outbox.close(), this.emit("close");
 		};
-		return this.services.backend.storesOutbox === !1 ? (this.closing = bb(this.outbox.flush().catch(() => void 0).then(() => this.outbox.drain())).finally(e), this.closing.catch((e) => console.warn("Sotto: the client has closed with unsent messages", e))) : e(), this.closing;
+		return this.services.backend.storesOutbox === !1 ? (this.closing = xT(this.outbox.flush().catch(() => void 0).then(() => this.outbox.drain())).finally(e), this.closing.catch((e) => console.warn("Sotto: the client has closed with unsent messages", e))) : e(), this.closing;
 	}
 	async signOut() {
 		await this.close().catch(() => void 0), await this.services.backend.agent.signOut();
@@ -17628,7 +17348,7 @@ var zO = class {
 	}
 	async register(e) {
 		let t = await this.services.transport.call("POST", "/spaces", e);
-		if (!(e.kind === "group" ? t.id === e.id : t.peer === e.members?.[0]?.account)) throw new l("sealed", "the appliance returned another space");
+		if (!(e.kind === "group" ? t.id === e.id : t.peer === e.members?.[0]?.account)) throw new c("sealed", "the appliance returned another space");
 		let n = this.follow(t);
 		return await n.refresh(t), n.space;
 	}
@@ -17647,8 +17367,8 @@ var zO = class {
 	follow(e) {
 		let t = this.followers.get(e.id);
 		if (t) return t;
-		if (!uw(e.id)) throw new l("sealed", "malformed space ID");
-		let n = new BO(this.services, e), r = new rE(n, this.isListed ? {
+		if (!fM(e.id)) throw new c("sealed", "malformed space ID");
+		let n = new hB(this.services, e), r = new SF(n, this.isListed ? {
 			version: e.joinedVersion,
 			sequence: e.joinedSequence
 		} : {
@@ -17667,7 +17387,7 @@ var zO = class {
 		let e = new Set(this.followers.keys()), t = [];
 		for (let e = !0; e;) {
 			let n = await this.services.transport.call("GET", `/spaces?limit=200&after=${t.at(-1)?.id ?? ""}`).catch((e) => {
-				throw Z(e, "not_found") ? new l("no_messaging") : e;
+				throw nN(e, "not_found") ? new c("no_messaging") : e;
 			});
 			this.retentionDays = n.retentionDays ?? 0, this.hasWhiteboards = n.whiteboards ?? !1, t.push(...n.spaces), e = n.more && n.spaces.length > 0;
 		}
@@ -17689,11 +17409,11 @@ var zO = class {
 		}, () => this.resyncLater());
 	}
 	resyncLater() {
-		!this.closed && this.socket.connected && (this.resyncTimer ??= setTimeout(() => this.resync(), kw(this.resyncFailures++)));
+		!this.closed && this.socket.connected && (this.resyncTimer ??= setTimeout(() => this.resync(), iN(this.resyncFailures++)));
 	}
 	guard(e, t) {
 		return t.catch((t) => {
-			Z(t, "not_found") ? this.drop(e) : u(t).code !== "forbidden" && this.resyncLater();
+			nN(t, "not_found") ? this.drop(e) : l(t).code !== "forbidden" && this.resyncLater();
 		});
 	}
 	handleEvent(e) {
@@ -17715,7 +17435,9 @@ var zO = class {
 			}
 		}
 	}
-}, GO = 4096, KO = class {
+}, 
+// src/lib/messaging/keyring.ts
+bB = 4096, xB = class {
 	connect;
 	caches = /* @__PURE__ */ new WeakMap();
 	constructor(e) {
@@ -17723,10 +17445,10 @@ var zO = class {
 	}
 	async seal(e, t) {
 		let n = (await this.findKey(e))?.key;
-		if (!n) throw new l("forbidden", "the KMS does not release the key for this space");
+		if (!n) throw new c("forbidden", "the KMS does not release the key for this space");
 		return {
 			key: e.key,
-			data: await gT(n, e, t)
+			data: await pP(n, e, t)
 		};
 	}
 	async open(e, t) {
@@ -17734,7 +17456,7 @@ var zO = class {
 			...e,
 			key: t.key
 		}, r = await this.findKey(n);
-		return r && DT(await vT(r.key, n, t.data), r.origin);
+		return r && SP(await hP(r.key, n, t.data), r.origin);
 	}
 	async findKey(e) {
 		let { key: t, resource: n, scope: r = "" } = e, i = /^(kms:\/\/[a-z0-9.-]+\/)keys\/[0-9a-f-]{36}$/.exec(t)?.[1];
@@ -17742,20 +17464,20 @@ var zO = class {
 		let a = await this.connect(), o = this.caches.get(a) ?? /* @__PURE__ */ new Map();
 		this.caches.set(a, o);
 		let s = o.get(r + t);
-		s || (o.size >= GO && o.clear(), s = a.derivationKey(t).then(async ({ resourceUri: e, key: t, origin: n = {} }) => ({
+		s || (o.size >= bB && o.clear(), s = a.derivationKey(t).then(async ({ resourceUri: e, key: t, origin: n = {} }) => ({
 			resource: e,
 			origin: n,
-			key: await fT(r ? await pT(t) : t)
+			key: await uP(r ? await dP(t) : t)
 		})), o.set(r + t, s));
 		try {
 			let t = await s;
-			return t.resource === n && ET(e, t.origin) ? t : null;
+			return t.resource === n && xP(e, t.origin) ? t : null;
 		} catch (e) {
-			if (o.delete(r + t), ["forbidden", "bad_request"].includes(u(e).code)) return null;
+			if (o.delete(r + t), ["forbidden", "bad_request"].includes(l(e).code)) return null;
 			throw e;
 		}
 	}
-}, qO = class {
+}, SB = class {
 	vault;
 	lock;
 	constructor(e, t) {
@@ -17767,7 +17489,7 @@ var zO = class {
 	add(e) {
 		return this.modify((t) => {
 			if (t.some(({ id: t }) => t === e.id)) return t;
-			if (t.length >= 200) throw new l("outbox_full");
+			if (t.length >= 200) throw new c("outbox_full");
 			return [...t, e];
 		});
 	}
@@ -17783,7 +17505,7 @@ var zO = class {
 	}
 	async readDevice() {
 		let e = await this.vault.get("session");
-		if (!e) throw new l("unauthorized");
+		if (!e) throw new c("unauthorized");
 		return e.grant.device.id;
 	}
 	async read(e) {
@@ -17810,26 +17532,35 @@ var zO = class {
 				data: await crypto.subtle.encrypt({
 					name: "AES-GCM",
 					iv: i
-				}, r, v(JSON.stringify(n)))
+				}, r, g(JSON.stringify(n)))
 			}), n;
 		});
 	}
-}, JO = 3e3, YO = /* @__PURE__ */ new Map();
-async function XO(e, t, n) {
-	let r = `sotto ${e}`, i = (e) => (t) => navigator.locks.request(`${r} ${e}`, t), a = (t, n) => fetch(e + String(t), n), o = await Zd(r);
-	t && await ek(o, a, t);
+}, 
+// sdk/src/messaging.ts
+CB = 3e3, wB = /* @__PURE__ */ new Map();
+async function TB(e, t, n) {
+	let r = `sotto ${e}`, i = (e) => (t) => navigator.locks.request(`${r} ${e}`, t), a = (t, n) => fetch(e + String(t), n), o = await oy(r);
+	t && await nV(o, a, t);
 	let s = new BroadcastChannel(r), c = {
-		state: EC,
+		state: aj,
 		device: "",
 		client: null
-	}, l = new $C({
+	}, l = new nM({
 		origin: e,
 		vault: o,
-		deviceName: Vd(navigator.userAgent),
+		deviceName: function(e) {
+			let t = (t) => t.find(([t]) => t.test(e))?.[1] ?? "";
+			return [t(Sv), t(Cv)].filter(Boolean).join(" · ");
+		}(navigator.userAgent),
 		fetch: a,
 		alone: i("account"),
 		tell: () => s.postMessage(""),
-		eraseSiteData: async () => tO(),
+		eraseSiteData: async () => function() {
+			try {
+				for (let e of Object.keys(localStorage)) e.startsWith(az) && localStorage.removeItem(e);
+			} catch {}
+		}(),
 		readEnrollmentToken: async () => n,
 		changed(e) {
 			c.state = e, e.device !== c.device && c.client?.close();
@@ -17842,44 +17573,44 @@ async function XO(e, t, n) {
 		session: c
 	};
 }
-async function ZO({ server: e, credentials: t, secondFactorCode: n, showConfirmationCode: r, identityFingerprint: i, enrollmentToken: a }) {
-	let { origin: o } = new URL(e), { agent: s, vault: c, lock: l, session: u } = await XO(o, i, a);
+async function EB({ server: e, credentials: t, secondFactorCode: n, showConfirmationCode: r, identityFingerprint: i, enrollmentToken: a }) {
+	let { origin: o } = new URL(e), { agent: s, vault: c, lock: l, session: u } = await TB(o, i, a);
 	if (await s.check(), !u.state.user) {
 		let { email: r, password: i } = await t();
-		await (n ? new aw(s.pendingSignIn).signInWithCode(r, i, n) : s.signIn(r, i)).catch(JS(e));
+		await (n ? new sM(s.pendingSignIn).signInWithCode(r, i, n) : s.signIn(r, i)).catch(rA(e));
 	}
-	await QO(s, r), u.device = u.state.device;
-	let d = await tk(o, s, c, l("outbox"));
-	return u.client = d, addEventListener("online", () => d.reconnect()), AC(() => void s.active()), d;
+	await eV(s, r), u.device = u.state.device;
+	let d = await rV(o, s, c, l("outbox"));
+	return u.client = d, addEventListener("online", () => d.reconnect()), cj(() => void s.active()), d;
 }
-async function QO(e, t) {
-	let n = new iw(e.confirmationHost);
+async function eV(e, t) {
+	let n = new oM(e.confirmationHost);
 	if (!t) return void await n.readOwn().catch(() => null);
 	let r = await n.readOwn();
 	if (r) {
 		t(r.code);
 		do
-			await new Promise((e) => setTimeout(e, JO));
+			await new Promise((e) => setTimeout(e, CB));
 		while (await n.readOwn().catch(() => r));
 	}
 }
-async function $O({ server: e, code: t }) {
-	let { origin: n } = new URL(e), r = YO.get(n) ?? new iw((await XO(n)).agent.confirmationHost);
-	YO.set(n, r), await r.confirm(t);
+async function tV({ server: e, code: t }) {
+	let { origin: n } = new URL(e), r = wB.get(n) ?? new oM((await TB(n)).agent.confirmationHost);
+	wB.set(n, r), await r.confirm(t);
 }
-async function ek(e, t, n) {
-	let r = await e.get("trust") ?? await IS(t);
-	if (!r) throw new l("no_accounts");
-	await e.put("trust", await FS(r, n));
+async function nV(e, t, n) {
+	let r = await e.get("trust") ?? await yk(t);
+	if (!r) throw new c("no_accounts");
+	await e.put("trust", await vk(r, n));
 }
-async function tk(e, t, n, r, { storesOutbox: i = !0 } = {}) {
-	return WO.start({
+async function rV(e, t, n, r, { storesOutbox: i = !0 } = {}) {
+	return yB.start({
 		origin: e,
 		agent: t,
 		storesOutbox: i,
 		account: await t.accountName(),
-		keyring: new KO(() => t.keys()),
-		outbox: new qO(n, r),
+		keyring: new xB(() => t.keys()),
+		outbox: new SB(n, r),
 		kms: {
 			resource: async (e) => (await t.keys()).resource(e),
 			queryMembers: async (e, n) => (await t.keys()).queryMembers(e, n),
@@ -17892,42 +17623,42 @@ async function tk(e, t, n, r, { storesOutbox: i = !0 } = {}) {
 	});
 }
 // sdk/src/bot.ts
-function nk() {
+function iV() {
 	let e = Promise.resolve();
 	return (t) => {
 		let n = e.then(t);
 		return e = n.catch(() => void 0), n;
 	};
 }
-async function rk({ server: e, id: t, key: n, identityFingerprint: r }) {
-	return ik(e, r, async (e) => e.signInWithKey(t, await b_(n)));
+async function aV({ server: e, id: t, key: n, identityFingerprint: r }) {
+	return oV(e, r, async (e) => e.signInWithKey(t, await i7(n)));
 }
-async function ik(e, t, n) {
-	let { origin: r } = new URL(e), i = (e, t) => fetch(r + String(e), t), a = nf();
-	t && await ek(a, i, t);
-	let o = null, s = new $C({
+async function oV(e, t, n) {
+	let { origin: r } = new URL(e), i = (e, t) => fetch(r + String(e), t), a = dy();
+	t && await nV(a, i, t);
+	let o = null, s = new nM({
 		origin: r,
 		vault: a,
 		deviceName: "",
 		fetch: i,
-		alone: nk(),
+		alone: iV(),
 		tell: () => void 0,
 		changed({ user: e }) {
 			e || o?.close();
 		}
 	});
 	try {
-		await s.start(), await n(s).catch(JS(e)), o = await tk(r, s, a, nk(), { storesOutbox: !1 });
+		await s.start(), await n(s).catch(rA(e)), o = await rV(r, s, a, iV(), { storesOutbox: !1 });
 	} catch (e) {
 		throw s.stop(), e;
 	}
 	return o.on("close", () => s.stop()), o;
 }
 // sdk/src/signed.ts
-function ak({ server: e, assertion: t, identityFingerprint: n }) {
-	return ik(e, n, async (e) => {
+function sV({ server: e, assertion: t, identityFingerprint: n }) {
+	return oV(e, n, async (e) => {
 		await e.pendingSignIn.start(), await e.pendingSignIn.step("/v1/session/signed", { assertion: t });
 		for (let t of ["pointerdown", "keydown"]) globalThis.addEventListener?.(t, () => void e.active(), { passive: !0 });
 	});
 }
-export { l as Failure, SC as Meeting, c as SottoRoom, $O as confirmSignIn, rk as connectBot, ZO as connectMessaging, ak as connectSignedUser, CS as isBot, xC as join, PE as locateMatches, TC as resetLinks };
+export { c as Failure, tj as Meeting, s as SottoRoom, tV as confirmSignIn, aV as connectBot, EB as connectMessaging, sV as connectSignedUser, ok as isBot, ej as join, SI as locateMatches, ij as resetLinks };

@@ -1148,19 +1148,6 @@ export interface Messaging {
         readonly "mentions"?: readonly (string)[] | null;
         readonly "revision": number;
     };
-    "ErrorDetail": {
-        readonly "location"?: string;
-        readonly "message"?: string;
-        readonly "value"?: unknown;
-    };
-    "ErrorModel": {
-        readonly "detail"?: string;
-        readonly "errors"?: readonly (Messaging["ErrorDetail"])[] | null;
-        readonly "instance"?: string;
-        readonly "status"?: number;
-        readonly "title"?: string;
-        readonly "type"?: string;
-    };
     "Feed": {
         readonly "name": string;
         readonly "pending": number;

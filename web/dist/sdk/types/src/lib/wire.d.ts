@@ -1029,7 +1029,7 @@ export interface ResumeOK {
     session: string;
     /** The seq of the latest event. The client has caught up once it has received this event. */
     seq: number;
-    /** As in subscribe.ok. A takeover by an older server ends a standing subscription. */
+    /** As in subscribe.ok. */
     standing?: boolean;
 }
 /** KnockOK confirms that the client is in the lobby. The lobby event reports its state and the outcome. */

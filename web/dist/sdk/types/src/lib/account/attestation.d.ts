@@ -16,7 +16,7 @@ export interface Claims {
     readonly name: string;
     readonly email: string;
     readonly org: string;
-    /** The account's ID. An identity service of version 1.0.0 omits it. */
+    /** The account's ID, which the format does not require. */
     readonly sub?: string;
     readonly jkt: string;
     /** Unix seconds. */

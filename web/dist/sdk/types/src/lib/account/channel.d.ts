@@ -55,8 +55,8 @@ interface Half {
 }
 /** The keys of a session, §3.4; overwrites both secrets. */
 export declare function derive(service: Service, staticSecret: Bytes, ephemeralSecret: Bytes, opening: Bytes, unconfirmed: Bytes): Promise<{
-    confirm: Bytes;
-    binding: Bytes;
+    confirm: Uint8Array<ArrayBuffer>;
+    binding: Uint8Array<ArrayBuffer>;
     toService: Half;
     toClient: Half;
 }>;

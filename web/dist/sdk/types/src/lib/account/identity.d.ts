@@ -10,7 +10,7 @@ export declare function isBot(account: string): boolean;
 export type DirectoryEntry = IdentityApi['DirectoryEntry'];
 /** What an administrator can turn off for an account. */
 export type Feature = 'meetings' | 'recording' | 'telephone' | 'messaging' | 'files' | 'bots' | 'captions' | 'broadcasts';
-/** A service of an earlier release omits these. */
+/** A session that an earlier release stored lacks these. */
 type LaterMembers = 'attestation' | 'idleSeconds';
 /** The response to a sign-up, a sign-in or a refresh. */
 export type Grant = Omit<IdentityApi['Session'], LaterMembers> & Partial<Pick<IdentityApi['Session'], LaterMembers>>;

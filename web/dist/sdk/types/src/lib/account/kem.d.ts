@@ -18,6 +18,6 @@ export declare const p256: Kem;
 export declare function p256Recipient(privateKey: CryptoKey, publicKey: Bytes): Recipient;
 /** MLKEM768-X25519 of draft-ietf-hpke-pq (X-Wing): holds as long as one of the two does. */
 export declare const hybrid: Kem;
-export declare function hybridRecipient(open: (enc: Bytes) => Promise<Bytes>, curveKey: CryptoKey, publicKey: Bytes): Recipient;
+export declare function hybridRecipient(latticePrivate: CryptoKey, curveKey: CryptoKey, publicKey: Bytes): Recipient;
 /** Whether the browser has what the hybrid needs. */
 export declare function hasHybrid(): Promise<boolean>;

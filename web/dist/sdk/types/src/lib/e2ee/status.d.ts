@@ -1,5 +1,5 @@
 import type { IdentityService } from '../account/issuer.js';
-import type { EncryptionPolicy, EncryptionState, FallbackCause } from '../wire.js';
+import type { EncryptionPolicy, FallbackCause } from '../wire.js';
 /** The weakest protection that a client accepts in a meeting. It only rises. */
 export type Pin = '' | 'required' | 'zero-trust';
 export declare const pinOf: (text: string | null | undefined) => Pin;
@@ -155,6 +155,4 @@ export type EncryptionUpdate = {
     readonly alarm: Alarm;
 };
 export declare function updateEncryption(s: EncryptionStatus, update: EncryptionUpdate): EncryptionStatus;
-/** The status of a session that takes no part: for want of the browser's support, or of the server's. */
-export declare function withoutEncryption(offered: EncryptionState | undefined): EncryptionUpdate;
 export {};

@@ -24,7 +24,7 @@ export declare class Access {
     constructor(services: Services, uri: string);
     /** Retrieves the space's resource with all authorizations, and updates `current`. */
     fetchResource(): Promise<Resource>;
-    /** Like `fetchResource`, with only the selected authorizations. An earlier KMS reports no `memberCount`. */
+    /** Like `fetchResource`, with only the selected authorizations. */
     queryResource(query?: MemberQuery): Promise<Resource>;
     private adoptResource;
 }

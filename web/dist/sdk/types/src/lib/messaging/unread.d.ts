@@ -25,7 +25,7 @@ export interface PendingMarks {
     set(space: string, marks: Marks): void;
 }
 export declare function mergeMarks(earlier: Mark | undefined, mark: Mark): Mark;
-/** An appliance of an earlier release has one position, so all its unread messages count as thread 0. */
+/** A bot's state, and one that an earlier release stored, have one position. All their unread messages count as thread 0. */
 export declare function readSummary({ unread, read, sequence, mentioned }: wire.Space): wire.Unread;
 /**
  * Returns the state after marks that have read exactly the messages since `state`, as in a space that

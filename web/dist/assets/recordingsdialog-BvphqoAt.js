@@ -1,1 +1,0 @@
-import"./playerdialog-B4YNGl-6.js";import{Ar as e,Jr as t,cr as n}from"./index-D5rismSD.js";import{n as r,t as i}from"./recordinglist-BQVyM9fq.js";function a({app:a,state:o}){let s=r(a,o.room);return o.dialog===`recordings`?e(n,{name:`recordings`,title:t(`recordings.title`),onClose:()=>a.dialog(``),children:e(i,{model:s})}):null}export{a as RecordingsDialog};
