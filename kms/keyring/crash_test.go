@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/lab/leaktest"
 	"github.com/sotto-edge/sotto/internal/lab/storetest"
 	"github.com/sotto-edge/sotto/internal/lab/suite"
 	"github.com/sotto-edge/sotto/internal/store"
@@ -102,6 +103,7 @@ func TestKilledAmidWrites(t *testing.T) {
 // The same, long.
 func TestSoakKilledAmidWrites(t *testing.T) {
 	suite.Require(t, suite.Soak)
+	leaktest.CheckAtEnd(t)
 	storetest.Each(t, func(t *testing.T, e storetest.Engine) { killed(t, e, 50) })
 }
 

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/lab/leaktest"
 	"github.com/sotto-edge/sotto/internal/lab/storetest"
 	"github.com/sotto-edge/sotto/internal/lab/suite"
 	"github.com/sotto-edge/sotto/kms/keyring"
@@ -30,6 +31,7 @@ func TestFailover(t *testing.T) {
 // Row AV5.
 func TestSoakPatroni(t *testing.T) {
 	suite.Require(t, suite.Soak)
+	leaktest.CheckAtEnd(t)
 	suite.RequireTool(t, "patroni")
 	const script = "../../deploy/postgres-lab.sh"
 	lab := func(args ...string) (string, error) {

@@ -17,6 +17,7 @@ import (
 	"github.com/pion/rtp"
 
 	"github.com/sotto-edge/sotto/client"
+	"github.com/sotto-edge/sotto/internal/lab/leaktest"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/suite"
 	"github.com/sotto-edge/sotto/signaling"
@@ -179,6 +180,7 @@ func (c *crowd) run(n int, lasts time.Duration) {
 // time and makes it a hundred clients.
 func TestSoak(t *testing.T) {
 	suite.Require(t, suite.Soak)
+	leaktest.CheckAtEnd(t)
 	clients, lasts := 25, 10*time.Second
 	if text := os.Getenv("SOTTO_SOAK"); text != "" {
 		d, err := time.ParseDuration(text)
