@@ -171,7 +171,7 @@ func TestSAMLAssertions(t *testing.T) {
 		"other recipient":  {signed(ssoOrigin, "https://other.example"), "audience"},
 		"other issuer":     {signed("urn:idp", "urn:other"), "issuer"},
 		"transient NameID": {signed("persistent", "transient"), "claims"},
-		"other condition":  {signed("</Conditions>", `<Other xmlns="urn:other"/></Conditions>`), "unknown condition"},
+		"other condition":  {signed("</Conditions>", `<Other xmlns="urn:other"/></Conditions>`), "malformed"},
 		"truncated":        {func(v ssoVisit) string { return v.signAssertion()[:500] }, "malformed"},
 
 		"wrapping: forged first":    {func(v ssoVisit) string { return forge(v, "") + own(v) }, ""},
