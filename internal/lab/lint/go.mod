@@ -3,14 +3,14 @@ module github.com/sotto-edge/sotto/internal/lab/lint
 go 1.27.0
 
 require (
-	github.com/polyfloyd/go-errorlint v1.8.0
-	golang.org/x/tools v0.51.0
+	codeberg.org/polyfloyd/go-errorlint v1.9.1
+	golang.org/x/tools v0.54.0
 	honnef.co/go/tools v0.8.2
 )
 
 require (
-	github.com/BurntSushi/toml v1.4.1-0.20240526193622-a339e1f7089c // indirect
-	golang.org/x/exp/typeparams v0.0.0-20231108232855-2478ac86f678 // indirect
-	golang.org/x/mod v0.41.0 // indirect
-	golang.org/x/sync v0.23.0 // indirect
+	github.com/BurntSushi/toml v1.6.0 // indirect
+	golang.org/x/exp/typeparams v0.0.0-20261113113407-e3970619a1a4 // indirect
+	golang.org/x/mod v0.44.0 // indirect
+	golang.org/x/sync v0.25.0 // indirect
 )

@@ -8,17 +8,36 @@ package main
 
 import (
 	"os"
+	"strings"
 
-	"github.com/polyfloyd/go-errorlint/errorlint"
+	"codeberg.org/polyfloyd/go-errorlint/errorlint"
+	"golang.org/x/tools/go/analysis"
 	"golang.org/x/tools/go/analysis/suite/vet"
 	"honnef.co/go/tools/lintcmd"
 	"honnef.co/go/tools/simple"
 	"honnef.co/go/tools/staticcheck"
+	"honnef.co/go/tools/staticcheck/sa1019"
 	"honnef.co/go/tools/stylecheck"
 	"honnef.co/go/tools/unused"
 )
 
+// allowX25519Keys drops the findings that age's X25519 keys are deprecated. Installations have such
+// backup keys, and age has no other functions for them.
+func allowX25519Keys(deprecations *analysis.Analyzer) {
+	run := deprecations.Run
+	deprecations.Run = func(pass *analysis.Pass) (any, error) {
+		filtered := *pass
+		filtered.Report = func(d analysis.Diagnostic) {
+			if !strings.Contains(d.Message, "X25519") || !strings.Contains(d.Message, "age-encryption.org/pq-warning") {
+				pass.Report(d)
+			}
+		}
+		return run(&filtered)
+	}
+}
+
 func main() {
+	allowX25519Keys(sa1019.Analyzer)
 	cmd := lintcmd.NewCommand("lint")
 	cmd.ParseFlags(os.Args[1:])
 	cmd.AddAnalyzers(simple.Analyzers...)
