@@ -28,8 +28,8 @@ import (
 
 	"github.com/sotto-edge/sotto/client/identity"
 	"github.com/sotto-edge/sotto/client/kms"
+	"github.com/sotto-edge/sotto/client/messaging/wire"
 	identitywire "github.com/sotto-edge/sotto/control/identity/wire"
-	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/format/xmppaddr"
 	"github.com/sotto-edge/sotto/internal/kms/gatewaymark"
 	"github.com/sotto-edge/sotto/kms/link"

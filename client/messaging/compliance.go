@@ -10,7 +10,7 @@ import (
 	"net/url"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
+	"github.com/sotto-edge/sotto/client/messaging/wire"
 )
 
 // Compliance calls the eDiscovery and archive services, and lists DLP alerts (docs/administer/compliance.md).

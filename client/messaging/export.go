@@ -15,7 +15,7 @@ import (
 	"time"
 	"unicode"
 
-	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
+	"github.com/sotto-edge/sotto/client/messaging/wire"
 )
 
 // exportFormat is the version of the format in docs/reference/messaging-export.md.

@@ -14,8 +14,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/feature/messaging/envelope"
-	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
+	"github.com/sotto-edge/sotto/client/messaging/envelope"
+	"github.com/sotto-edge/sotto/client/messaging/wire"
 )
 
 // MaxFileSize is the size of the largest file, in bytes.

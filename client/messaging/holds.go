@@ -6,7 +6,7 @@ import (
 	"net/url"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
+	"github.com/sotto-edge/sotto/client/messaging/wire"
 )
 
 // HoldScope is the subject of a legal hold.

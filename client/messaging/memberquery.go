@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
+	"github.com/sotto-edge/sotto/client/messaging/wire"
 	kmswire "github.com/sotto-edge/sotto/kms/wire"
 )
 

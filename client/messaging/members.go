@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/sotto-edge/sotto/client/kms"
+	"github.com/sotto-edge/sotto/client/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/auth/leaver"
-	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 	kmswire "github.com/sotto-edge/sotto/kms/wire"
 )
 

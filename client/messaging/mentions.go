@@ -3,7 +3,7 @@ package messaging
 import (
 	"slices"
 
-	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
+	"github.com/sotto-edge/sotto/client/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
 )
 

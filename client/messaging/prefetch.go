@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
+	"github.com/sotto-edge/sotto/client/messaging/wire"
 	kmswire "github.com/sotto-edge/sotto/kms/wire"
 )
 

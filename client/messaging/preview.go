@@ -3,7 +3,7 @@ package messaging
 import (
 	"io"
 
-	"github.com/sotto-edge/sotto/internal/feature/messaging/envelope"
+	"github.com/sotto-edge/sotto/client/messaging/envelope"
 	"github.com/sotto-edge/sotto/internal/media/thumbnail"
 )
 

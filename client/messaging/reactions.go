@@ -9,8 +9,8 @@ import (
 	"net/http"
 	"slices"
 
-	"github.com/sotto-edge/sotto/internal/feature/messaging/envelope"
-	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
+	"github.com/sotto-edge/sotto/client/messaging/envelope"
+	"github.com/sotto-edge/sotto/client/messaging/wire"
 )
 
 // maxReactionCopies is the number of messages of a space whose further reactions a Watcher keeps.

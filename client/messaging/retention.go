@@ -5,7 +5,7 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
+	"github.com/sotto-edge/sotto/client/messaging/wire"
 )
 
 // Retention is the retention period of a space. It is zero if the appliance does not report one.

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"testing"
 
-	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
+	"github.com/sotto-edge/sotto/client/messaging/wire"
 )
 
 const testSpace = "00000000-0000-4000-8000-000000000001"

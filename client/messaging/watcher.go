@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
+	"github.com/sotto-edge/sotto/client/messaging/wire"
 )
 
 // Event is one of *MessageEvent, *SpaceEvent, *ReadEvent, *TypingEvent and *PresenceEvent. Later

@@ -13,8 +13,8 @@ import (
 	_ "modernc.org/sqlite" // the driver of the server's database
 
 	"github.com/sotto-edge/sotto/client/messaging"
-	"github.com/sotto-edge/sotto/internal/feature/messaging/envelope"
-	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
+	"github.com/sotto-edge/sotto/client/messaging/envelope"
+	"github.com/sotto-edge/sotto/client/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	kmswire "github.com/sotto-edge/sotto/kms/wire"
 )

@@ -1,7 +1,7 @@
 package kmsserver
 
 import (
-	"github.com/sotto-edge/sotto/internal/feature/messaging/envelope"
+	"github.com/sotto-edge/sotto/client/messaging/envelope"
 	"github.com/sotto-edge/sotto/internal/kms/access"
 	"github.com/sotto-edge/sotto/internal/kms/jointicket"
 	"github.com/sotto-edge/sotto/kms/keyring"

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sotto-edge/sotto/client/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/compliance"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/contentlink"
-	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/telemetry/dependency"
 )
 

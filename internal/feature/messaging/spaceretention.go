@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"net/http"
 
+	"github.com/sotto-edge/sotto/client/messaging/wire"
 	"github.com/sotto-edge/sotto/control/activity"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/api"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/retention"
-	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 )
 
 // registerSpaceRetention lets moderators set the period of a group, and audits each change.

@@ -15,10 +15,10 @@ import (
 
 	"github.com/pion/rtp"
 
-	"github.com/sotto-edge/sotto/internal/feature/sip/codec"
 	"github.com/sotto-edge/sotto/internal/feature/sip/dtmf"
 	"github.com/sotto-edge/sotto/internal/feature/sip/prompt"
 	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/internal/media/codec"
 )
 
 // Line is the PCMU stream of a scripted trunk. It sends from another port than it listens on, and

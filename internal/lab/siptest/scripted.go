@@ -18,10 +18,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/feature/sip/codec"
 	"github.com/sotto-edge/sotto/internal/feature/sip/prompt"
 	"github.com/sotto-edge/sotto/internal/lab/appliancelab"
 	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/internal/media/codec"
 )
 
 // Script is one dialog whose requests a test writes itself, for what softphones do not send. It

@@ -38,7 +38,7 @@ var domains = map[string][]string{
 var identityPackages = []string{"control/identity", "control/identity/password"}
 
 // messagingFormats are the packages of the messaging feature that its Go client shares.
-var messagingFormats = []string{"internal/feature/messaging/wire", "internal/feature/messaging/envelope"}
+var messagingFormats = []string{"client/messaging/wire", "client/messaging/envelope"}
 
 // frontends are the subpackages that may import the root package of their domain, because they
 // adapt the outside world to it.
@@ -133,7 +133,7 @@ func findBrokenRule(f *File, from, to component, target string) string {
 	case f.Path == "sfu/example_test.go" && target == "signaling/sdp": // it is an application, and its clients need SDP
 		return ""
 	case to.layer == feature:
-		return unless(f.Dir == "client/messaging" && slices.Contains(messagingFormats, target) || f.Dir == "client/pcm" && target == "internal/feature/sip/codec",
+		return unless(f.Dir == "client/messaging" && slices.Contains(messagingFormats, target) || f.Dir == "client/pcm" && target == "internal/media/codec",
 			"a domain may not import a feature")
 	}
 	return unless(slices.Contains(domains[from.name], to.name) || to.name == "client" && f.Test, "no such edge between domains")

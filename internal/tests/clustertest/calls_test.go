@@ -14,8 +14,8 @@ import (
 	"github.com/coder/websocket/wsjson"
 
 	"github.com/sotto-edge/sotto/client/messaging"
+	"github.com/sotto-edge/sotto/client/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/auth/dpop"
-	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/lab"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 )

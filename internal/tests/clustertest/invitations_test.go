@@ -11,7 +11,7 @@ import (
 	"github.com/coder/websocket/wsjson"
 
 	"github.com/sotto-edge/sotto/client/messaging"
-	messagingwire "github.com/sotto-edge/sotto/internal/feature/messaging/wire"
+	messagingwire "github.com/sotto-edge/sotto/client/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/lab"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/signaling/wire"

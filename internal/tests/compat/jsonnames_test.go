@@ -12,7 +12,7 @@ import (
 
 // protocolPackages define messages that the manual describes. Their string constants are values in
 // those messages, such as error codes.
-var protocolPackages = []string{"signaling/wire", "control/identity/wire", "kms/wire", "internal/feature/messaging/wire"}
+var protocolPackages = []string{"signaling/wire", "control/identity/wire", "kms/wire", "client/messaging/wire"}
 
 // reportPackages define the JSON that commands print, or that no OpenAPI document describes.
 var reportPackages = []string{

@@ -13,7 +13,7 @@ import (
 	"golang.org/x/net/http2"
 	"golang.org/x/net/http2/hpack"
 
-	messaging "github.com/sotto-edge/sotto/internal/feature/messaging/wire"
+	messaging "github.com/sotto-edge/sotto/client/messaging/wire"
 	"github.com/sotto-edge/sotto/kms/relay"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )

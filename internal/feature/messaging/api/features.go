@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/sotto-edge/sotto/client/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/auth/featureswitch"
-	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 )
 
 // RequireFeature refuses a caller for which a feature is turned off.

@@ -4,7 +4,7 @@ import (
 	"context"
 	"net/http"
 
-	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
+	"github.com/sotto-edge/sotto/client/messaging/wire"
 )
 
 // Federation connects the API to the spaces and accounts of other installations.

@@ -11,7 +11,7 @@ import (
 	"io"
 	"strings"
 
-	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
+	"github.com/sotto-edge/sotto/client/messaging/wire"
 )
 
 // Store holds blobs.

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"strconv"
 
+	"github.com/sotto-edge/sotto/client/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/spaces"
-	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 )
 
 // DeleteTranscriptCopy deletes the messages that copy the transcript of a recording.

@@ -15,7 +15,7 @@ package contacts
 import (
 	"embed"
 
-	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
+	"github.com/sotto-edge/sotto/client/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/store"
 )
 

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/sotto-edge/sotto/client/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/settings"
-	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 )
 
 const (

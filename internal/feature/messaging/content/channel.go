@@ -8,9 +8,9 @@ import (
 	"sync"
 	"time"
 
+	"github.com/sotto-edge/sotto/client/messaging/envelope"
+	"github.com/sotto-edge/sotto/client/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/contentlink"
-	"github.com/sotto-edge/sotto/internal/feature/messaging/envelope"
-	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 	kmswire "github.com/sotto-edge/sotto/kms/wire"
 )
 

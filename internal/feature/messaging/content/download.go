@@ -5,10 +5,10 @@ import (
 	"errors"
 	"io"
 
+	"github.com/sotto-edge/sotto/client/messaging/envelope"
+	"github.com/sotto-edge/sotto/client/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/contentlink"
-	"github.com/sotto-edge/sotto/internal/feature/messaging/envelope"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/files"
-	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 )
 
 // ErrFileGone is the error of a file that the appliance no longer stores.

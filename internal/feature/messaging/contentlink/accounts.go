@@ -4,7 +4,7 @@ import (
 	"context"
 	"net/http"
 
-	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
+	"github.com/sotto-edge/sotto/client/messaging/wire"
 )
 
 // Procedures that refuse accounts that have never existed. CheckCustodians also accepts an account

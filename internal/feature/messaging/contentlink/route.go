@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
+	"github.com/sotto-edge/sotto/client/messaging/wire"
 )
 
 // listTimeout keeps a process or node that hangs from delaying the others. A node gets twice as

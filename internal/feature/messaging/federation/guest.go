@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/sotto-edge/sotto/client/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/api"
-	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 )
 
 const (

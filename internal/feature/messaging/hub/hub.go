@@ -10,7 +10,7 @@ import (
 	"encoding/json"
 	"sync"
 
-	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
+	"github.com/sotto-edge/sotto/client/messaging/wire"
 )
 
 const (

@@ -12,8 +12,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/sotto-edge/sotto/client/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/hub"
-	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 )
 
 const alice, bob = "u_alice@example.org", "u_bob@example.org"

@@ -3,7 +3,7 @@ package hub
 import (
 	"slices"
 
-	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
+	"github.com/sotto-edge/sotto/client/messaging/wire"
 )
 
 // presence is the state and the activity of a socket, or of several together.

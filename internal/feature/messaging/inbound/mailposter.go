@@ -13,10 +13,10 @@ import (
 	"net/netip"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/feature/messaging/envelope"
+	"github.com/sotto-edge/sotto/client/messaging/envelope"
+	"github.com/sotto-edge/sotto/client/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/inboundlink"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/mailformat"
-	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/format/mailaddress"
 	"github.com/sotto-edge/sotto/internal/media/thumbnail"
 	kmswire "github.com/sotto-edge/sotto/kms/wire"

@@ -7,9 +7,9 @@ import (
 
 	"github.com/emersion/go-smtp"
 
+	"github.com/sotto-edge/sotto/client/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/contentlink"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/mailformat"
-	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 )
 
 // The outcomes that only mail has. Each is a metric label.

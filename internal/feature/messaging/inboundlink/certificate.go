@@ -17,8 +17,8 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/sotto-edge/sotto/client/messaging/wire"
 	"github.com/sotto-edge/sotto/control/tlscert"
-	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 )
 
 // handshakeSigner lets the child present the appliance's certificate without holding its key. The

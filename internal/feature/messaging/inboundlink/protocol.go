@@ -9,8 +9,8 @@ import (
 	"crypto"
 	"net/netip"
 
+	"github.com/sotto-edge/sotto/client/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/contentlink"
-	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 )
 
 // Path is that of the WebSocket of a service on another machine.

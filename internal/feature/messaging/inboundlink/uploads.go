@@ -4,10 +4,10 @@ import (
 	"bytes"
 	"context"
 
+	"github.com/sotto-edge/sotto/client/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/api"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/files"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/mailformat"
-	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 )
 
 // Uploads stores the attachments of mail, under the policy and the quota of the address's owner.

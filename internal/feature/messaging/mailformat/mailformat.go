@@ -21,7 +21,7 @@ import (
 	"time"
 	"unicode"
 
-	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
+	"github.com/sotto-edge/sotto/client/messaging/wire"
 )
 
 // Limits of the input.

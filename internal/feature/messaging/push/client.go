@@ -15,8 +15,8 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/sotto-edge/sotto/client/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/calls"
-	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 )
 
 const (

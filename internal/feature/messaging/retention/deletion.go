@@ -3,8 +3,8 @@ package retention
 import (
 	"context"
 
+	"github.com/sotto-edge/sotto/client/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/spaces"
-	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 )
 
 // DeleteSpace deletes a space with its messages and files, unless a legal hold covers it. The members

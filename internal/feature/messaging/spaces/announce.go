@@ -1,6 +1,6 @@
 package spaces
 
-import "github.com/sotto-edge/sotto/internal/feature/messaging/wire"
+import "github.com/sotto-edge/sotto/client/messaging/wire"
 
 // Announce sends an event about the message Event.Sequence to the members that are given that message,
 // once the transaction has committed.

@@ -3,7 +3,7 @@ package spaces
 import (
 	"context"
 
-	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
+	"github.com/sotto-edge/sotto/client/messaging/wire"
 )
 
 var setHiddenUntil = Domain.Query(`UPDATE msg_member SET hidden_until = ? WHERE space = ? AND account = ?`)

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/sotto-edge/sotto/client/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/spaces"
-	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 )
 
 func TestPagesOfLargeMessagesAreCutWithoutLoss(t *testing.T) {

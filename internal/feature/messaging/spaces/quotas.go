@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 
+	"github.com/sotto-edge/sotto/client/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/auth/quota"
-	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 )
 
 var quotaTable = quota.NewTable(Domain, "msg_quota")

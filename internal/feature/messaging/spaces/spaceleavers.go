@@ -3,8 +3,8 @@ package spaces
 import (
 	"context"
 
+	"github.com/sotto-edge/sotto/client/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/auth/leaver"
-	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 )
 
 var (

@@ -7,7 +7,7 @@ import (
 	"errors"
 	"strings"
 
-	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
+	"github.com/sotto-edge/sotto/client/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/store"
 )
 

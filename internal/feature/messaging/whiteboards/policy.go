@@ -6,12 +6,12 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/sotto-edge/sotto/client/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/api"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/compliance"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/files"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/settings"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/spaces"
-	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/store"
 )
 

@@ -6,8 +6,8 @@ import (
 	"testing/synctest"
 
 	"github.com/sotto-edge/sotto/internal/client/audioport"
-	"github.com/sotto-edge/sotto/internal/feature/sip/codec"
 	"github.com/sotto-edge/sotto/internal/lab/audiotest"
+	"github.com/sotto-edge/sotto/internal/media/codec"
 )
 
 func simulate(t *testing.T, test func(*testing.T, *room)) {

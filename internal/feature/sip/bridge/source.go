@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/sotto-edge/sotto/internal/client/audioport"
-	"github.com/sotto-edge/sotto/internal/feature/sip/codec"
 	"github.com/sotto-edge/sotto/internal/feature/sip/playout"
+	"github.com/sotto-edge/sotto/internal/media/codec"
 )
 
 // source decodes one slot of the active receiver.

@@ -2,7 +2,7 @@ package bridge
 
 import (
 	"github.com/sotto-edge/sotto/internal/client/audioport"
-	"github.com/sotto-edge/sotto/internal/feature/sip/codec"
+	"github.com/sotto-edge/sotto/internal/media/codec"
 )
 
 const (

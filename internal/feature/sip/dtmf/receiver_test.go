@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/feature/sip/codec"
 	"github.com/sotto-edge/sotto/internal/feature/sip/playout"
+	"github.com/sotto-edge/sotto/internal/media/codec"
 )
 
 // receiveAll returns the keys in the audio, and the receiver's output.

@@ -19,8 +19,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/feature/sip/codec"
 	"github.com/sotto-edge/sotto/internal/feature/sip/relay"
+	"github.com/sotto-edge/sotto/internal/media/codec"
 )
 
 const (

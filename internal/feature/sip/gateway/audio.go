@@ -3,7 +3,7 @@ package gateway
 import (
 	"errors"
 
-	"github.com/sotto-edge/sotto/internal/feature/sip/codec"
+	"github.com/sotto-edge/sotto/internal/media/codec"
 )
 
 var errOverloaded = errors.New("the gateway is overloaded")

@@ -25,7 +25,6 @@ import (
 	"sync/atomic"
 
 	"github.com/sotto-edge/sotto/internal/feature/sip/bridge"
-	"github.com/sotto-edge/sotto/internal/feature/sip/codec"
 	"github.com/sotto-edge/sotto/internal/feature/sip/dialplan"
 	"github.com/sotto-edge/sotto/internal/feature/sip/phonelink"
 	"github.com/sotto-edge/sotto/internal/feature/sip/prompt"
@@ -33,6 +32,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/sip/store"
 	"github.com/sotto-edge/sotto/internal/feature/sip/trace"
 	"github.com/sotto-edge/sotto/internal/feature/sip/ua"
+	"github.com/sotto-edge/sotto/internal/media/codec"
 )
 
 const defaultMaxCalls = 500

@@ -3,10 +3,10 @@ package gateway
 import (
 	"sync"
 
-	"github.com/sotto-edge/sotto/internal/feature/sip/codec"
 	"github.com/sotto-edge/sotto/internal/feature/sip/rtpleg"
 	"github.com/sotto-edge/sotto/internal/feature/sip/store"
 	"github.com/sotto-edge/sotto/internal/feature/sip/ua"
+	"github.com/sotto-edge/sotto/internal/media/codec"
 )
 
 // widebandFirst is the default order in offers to phones. A carrier would only transcode wideband audio.

@@ -3,9 +3,9 @@ package playout
 import (
 	"testing"
 
-	"github.com/sotto-edge/sotto/internal/feature/sip/codec"
 	"github.com/sotto-edge/sotto/internal/lab/audiotest"
 	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/internal/media/codec"
 )
 
 func TestDTXKeepsSpeechAndBackgroundNoise(t *testing.T) {

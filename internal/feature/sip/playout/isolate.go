@@ -3,7 +3,7 @@ package playout
 import (
 	"slices"
 
-	"github.com/sotto-edge/sotto/internal/feature/sip/codec"
+	"github.com/sotto-edge/sotto/internal/media/codec"
 )
 
 // warmUpPackets is how many packets a new decoder needs to produce nearly the same audio as the old one.

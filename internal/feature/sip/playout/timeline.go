@@ -3,7 +3,7 @@ package playout
 import (
 	"slices"
 
-	"github.com/sotto-edge/sotto/internal/feature/sip/codec"
+	"github.com/sotto-edge/sotto/internal/media/codec"
 )
 
 // timeline maps RTP timestamps to positions that have neither wraparounds nor jumps.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/thesyncim/gopus/container/ogg"
 
-	"github.com/sotto-edge/sotto/internal/feature/sip/codec"
+	"github.com/sotto-edge/sotto/internal/media/codec"
 )
 
 //go:embed audio

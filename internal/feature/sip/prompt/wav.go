@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"math"
 
-	"github.com/sotto-edge/sotto/internal/feature/sip/codec"
+	"github.com/sotto-edge/sotto/internal/media/codec"
 )
 
 // Limits of a WAV file.

@@ -7,7 +7,7 @@ package relay
 import (
 	"sync"
 
-	"github.com/sotto-edge/sotto/internal/feature/sip/codec"
+	"github.com/sotto-edge/sotto/internal/media/codec"
 )
 
 const (

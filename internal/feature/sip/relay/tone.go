@@ -3,7 +3,7 @@ package relay
 import (
 	"math"
 
-	"github.com/sotto-edge/sotto/internal/feature/sip/codec"
+	"github.com/sotto-edge/sotto/internal/media/codec"
 )
 
 const toneAmplitude = 2500

@@ -4,8 +4,8 @@ import (
 	"math"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/feature/sip/codec"
 	"github.com/sotto-edge/sotto/internal/feature/sip/playout"
+	"github.com/sotto-edge/sotto/internal/media/codec"
 	"github.com/sotto-edge/sotto/internal/rtp"
 )
 

@@ -3,7 +3,7 @@ package rtpleg
 import (
 	"math/rand/v2"
 
-	"github.com/sotto-edge/sotto/internal/feature/sip/codec"
+	"github.com/sotto-edge/sotto/internal/media/codec"
 	"github.com/sotto-edge/sotto/internal/rtp"
 )
 

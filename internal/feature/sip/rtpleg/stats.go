@@ -4,7 +4,7 @@ import (
 	"math"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/feature/sip/codec"
+	"github.com/sotto-edge/sotto/internal/media/codec"
 )
 
 // Stats returns the call's statistics. It may be called after Close.

@@ -3,7 +3,7 @@ package rtpleg
 import (
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/feature/sip/codec"
+	"github.com/sotto-edge/sotto/internal/media/codec"
 	"github.com/sotto-edge/sotto/internal/rtp"
 	"github.com/sotto-edge/sotto/internal/udp"
 )

@@ -9,11 +9,11 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/sotto-edge/sotto/internal/feature/sip/codec"
 	"github.com/sotto-edge/sotto/internal/feature/sip/rtpleg"
 	"github.com/sotto-edge/sotto/internal/feature/sip/sipmsg"
 	"github.com/sotto-edge/sotto/internal/lab/audiotest"
 	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/internal/media/codec"
 )
 
 var forkSeeds = flag.Int("fork-seeds", 96, "number of carriers that TestForkingCarrier plays")

@@ -6,7 +6,7 @@ import type { StoredFile } from './attachment';
 import { measureJpeg } from './preview';
 
 test('opens the vectors of the reference', async () => {
-  const text = readFileSync(new URL('../../../../internal/feature/messaging/envelope/testdata/chunks.json', import.meta.url), 'utf8');
+  const text = readFileSync(new URL('../../../../client/messaging/envelope/testdata/chunks.json', import.meta.url), 'utf8');
   const vectors = JSON.parse(text) as { blob: StoredFile; index: number; plaintext: string; data: string }[];
   expect(vectors).toHaveLength(3);
   for (const { blob, index, plaintext, data } of vectors) expect(await openChunk(blob, index, fromBase64(data))).toEqual(fromBase64(plaintext));

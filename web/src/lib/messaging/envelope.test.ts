@@ -10,7 +10,7 @@ import { checkContent, decryptMessage } from './message';
 
 interface Vector { key: string; context: Required<Context>; content: object; data: string }
 
-const vectors = JSON.parse(readFileSync(new URL('../../../../internal/feature/messaging/envelope/testdata/vectors.json', import.meta.url), 'utf8')) as Vector[];
+const vectors = JSON.parse(readFileSync(new URL('../../../../client/messaging/envelope/testdata/vectors.json', import.meta.url), 'utf8')) as Vector[];
 const first = vectors[0]!;
 const importKey = (key: string): Promise<CryptoKey> => crypto.subtle.importKey('raw', fromBase64(key), 'HKDF', false, ['deriveKey']);
 const keyringOf = (resourceUri: string): Keyring => {

@@ -10,7 +10,7 @@ import type { Services } from './services';
 
 interface Case { name: string; plaintext: string; text: string | null; files: string[] }
 
-const cases = JSON.parse(readFileSync(new URL('../../../../internal/feature/messaging/envelope/testdata/plaintexts.json', import.meta.url), 'utf8')) as Case[];
+const cases = JSON.parse(readFileSync(new URL('../../../../client/messaging/envelope/testdata/plaintexts.json', import.meta.url), 'utf8')) as Case[];
 
 test.each(cases)('reads $name as the plaintext services do', async ({ plaintext, text, files }) => {
   const keyring = { open: async () => decodePlaintext(utf8(plaintext)) } as unknown as Backend['keyring'];

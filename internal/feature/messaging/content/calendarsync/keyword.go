@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/sotto-edge/sotto/client/messaging/envelope"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/calendar"
-	"github.com/sotto-edge/sotto/internal/feature/messaging/envelope"
 	"github.com/sotto-edge/sotto/internal/format/ical"
 	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
 )

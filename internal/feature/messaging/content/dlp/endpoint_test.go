@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/sotto-edge/sotto/client/messaging/wire"
 	"github.com/sotto-edge/sotto/control/webhook"
-	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 )
 
 // Only an explicit verdict ends a check, and nothing that a provider quotes reaches the appliance.

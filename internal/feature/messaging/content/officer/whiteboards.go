@@ -6,10 +6,10 @@ import (
 	"errors"
 	"strings"
 
+	"github.com/sotto-edge/sotto/client/messaging/envelope"
+	"github.com/sotto-edge/sotto/client/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/content"
-	"github.com/sotto-edge/sotto/internal/feature/messaging/envelope"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/whiteboards"
-	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 )
 
 const (

@@ -6,10 +6,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sotto-edge/sotto/client/messaging/envelope"
+	"github.com/sotto-edge/sotto/client/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/content"
-	"github.com/sotto-edge/sotto/internal/feature/messaging/envelope"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/index"
-	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	kmswire "github.com/sotto-edge/sotto/kms/wire"
 )

@@ -10,11 +10,11 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/sotto-edge/sotto/client/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/content"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/contentlink"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/index"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/terms"
-	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 )
 
 // The index of version 0.4.0 has whole words under counter labels:

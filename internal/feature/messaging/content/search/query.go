@@ -8,10 +8,10 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sotto-edge/sotto/client/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/content"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/contentlink"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/terms"
-	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 )
 
 const (

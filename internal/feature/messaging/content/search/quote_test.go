@@ -4,7 +4,7 @@ import (
 	"maps"
 	"testing"
 
-	"github.com/sotto-edge/sotto/internal/feature/messaging/envelope"
+	"github.com/sotto-edge/sotto/client/messaging/envelope"
 )
 
 func TestQuoteFallbackIsNotIndexed(t *testing.T) {

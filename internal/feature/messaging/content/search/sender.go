@@ -1,7 +1,7 @@
 package search
 
 import (
-	"github.com/sotto-edge/sotto/internal/feature/messaging/envelope"
+	"github.com/sotto-edge/sotto/client/messaging/envelope"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/terms"
 	kmswire "github.com/sotto-edge/sotto/kms/wire"
 )

@@ -8,8 +8,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/sotto-edge/sotto/client/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/content"
-	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 	kmswire "github.com/sotto-edge/sotto/kms/wire"
 )
 

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/sotto-edge/sotto/client/messaging/envelope"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/content/xmpp/component"
-	"github.com/sotto-edge/sotto/internal/feature/messaging/envelope"
 	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
 )
 

@@ -3,7 +3,7 @@ package envelope
 import (
 	"strings"
 
-	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
+	"github.com/sotto-edge/sotto/client/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/format/mailaddress"
 	kmswire "github.com/sotto-edge/sotto/kms/wire"
 )

@@ -7,8 +7,8 @@ import (
 	"os"
 	"testing"
 
-	"github.com/sotto-edge/sotto/internal/feature/messaging/envelope"
-	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
+	"github.com/sotto-edge/sotto/client/messaging/envelope"
+	"github.com/sotto-edge/sotto/client/messaging/wire"
 )
 
 type chunkVector struct {

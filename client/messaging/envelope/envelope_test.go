@@ -10,7 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/sotto-edge/sotto/internal/feature/messaging/envelope"
+	"github.com/sotto-edge/sotto/client/messaging/envelope"
 )
 
 var update = flag.Bool("update", false, "add new vectors to testdata/vectors.json")
