@@ -1,13 +1,13 @@
 #!/usr/bin/env bash
 # Makes the SIP gateway's prompts, as wideband Ogg Opus files, from the columns of
-# internal/feature/sip/prompt/prompts.tsv: name, English, Japanese, and the Asterisk recordings that
+# feature/sip/prompt/prompts.tsv: name, English, Japanese, and the Asterisk recordings that
 # say the English text. Text without a recording is synthesized; audio/CREDITS names the voices.
 # With arguments, it makes only the prompts of those names.
 #
 # Needs the Debian packages ffmpeg, asterisk-core-sounds-en-g722, festival, festvox-us-slt-hts,
 # open-jtalk, open-jtalk-mecab-naist-jdic and, from contrib, hts-voice-nitech-jp-atr503-m001.
 set -euo pipefail
-cd "$(dirname "$0")/../internal/feature/sip/prompt"
+cd "$(dirname "$0")/../feature/sip/prompt"
 
 voice=${JAPANESE_VOICE:-/usr/share/hts-voice/nitech-jp-atr503-m001/nitech_jp_atr503_m001.htsvoice}
 sounds=/usr/share/asterisk/sounds/en_US_f_Allison

@@ -15,10 +15,10 @@ import (
 
 	"golang.org/x/term"
 
+	"github.com/sotto-edge/sotto/feature/localclient"
+	"github.com/sotto-edge/sotto/feature/localclient/proxy"
+	"github.com/sotto-edge/sotto/feature/localclient/trust"
 	"github.com/sotto-edge/sotto/internal/auth/certfile"
-	"github.com/sotto-edge/sotto/internal/feature/localclient"
-	"github.com/sotto-edge/sotto/internal/feature/localclient/proxy"
-	"github.com/sotto-edge/sotto/internal/feature/localclient/trust"
 	"github.com/sotto-edge/sotto/internal/net/egress"
 )
 

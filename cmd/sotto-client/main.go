@@ -18,7 +18,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"github.com/sotto-edge/sotto/internal/feature/localclient"
+	"github.com/sotto-edge/sotto/feature/localclient"
 	"github.com/sotto-edge/sotto/internal/version"
 	"github.com/sotto-edge/sotto/web"
 )

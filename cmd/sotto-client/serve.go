@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/feature/identity/samlpost"
-	"github.com/sotto-edge/sotto/internal/feature/localclient"
+	"github.com/sotto-edge/sotto/feature/identity/samlpost"
+	"github.com/sotto-edge/sotto/feature/localclient"
 	"github.com/sotto-edge/sotto/internal/net/egress"
 	"github.com/sotto-edge/sotto/internal/system/browser"
 	"github.com/sotto-edge/sotto/web"

@@ -12,8 +12,8 @@ import (
 	"github.com/sotto-edge/sotto/cmd/internal/cli"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/tlscert"
-	"github.com/sotto-edge/sotto/internal/feature/turnserver"
-	"github.com/sotto-edge/sotto/internal/feature/turnserver/relaysetup"
+	"github.com/sotto-edge/sotto/feature/turnserver"
+	"github.com/sotto-edge/sotto/feature/turnserver/relaysetup"
 )
 
 type setupCommand struct {

@@ -10,7 +10,7 @@ import (
 
 	"github.com/sotto-edge/sotto/cmd/internal/service"
 	"github.com/sotto-edge/sotto/control/config"
-	"github.com/sotto-edge/sotto/internal/feature/backups"
+	"github.com/sotto-edge/sotto/feature/backups"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 )
 

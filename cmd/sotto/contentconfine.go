@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/sotto-edge/sotto/cmd/internal/cli"
-	"github.com/sotto-edge/sotto/internal/feature/messaging/content/preview"
+	"github.com/sotto-edge/sotto/feature/messaging/content/preview"
 )
 
 type contentConfine struct {

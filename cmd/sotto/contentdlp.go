@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"text/tabwriter"
 
-	"github.com/sotto-edge/sotto/internal/feature/messaging/content/dlp"
+	"github.com/sotto-edge/sotto/feature/messaging/content/dlp"
 	"github.com/sotto-edge/sotto/internal/format/textfile"
 )
 

@@ -1,15 +1,15 @@
 package main
 
 import (
-	"github.com/sotto-edge/sotto/internal/feature/messaging/content"
-	"github.com/sotto-edge/sotto/internal/feature/messaging/content/assistant"
-	"github.com/sotto-edge/sotto/internal/feature/messaging/content/calendarsync"
-	"github.com/sotto-edge/sotto/internal/feature/messaging/content/dlp"
-	"github.com/sotto-edge/sotto/internal/feature/messaging/content/gateway"
-	"github.com/sotto-edge/sotto/internal/feature/messaging/content/officer"
-	"github.com/sotto-edge/sotto/internal/feature/messaging/content/preview"
-	"github.com/sotto-edge/sotto/internal/feature/messaging/content/search"
-	"github.com/sotto-edge/sotto/internal/feature/messaging/content/xmpp"
+	"github.com/sotto-edge/sotto/feature/messaging/content"
+	"github.com/sotto-edge/sotto/feature/messaging/content/assistant"
+	"github.com/sotto-edge/sotto/feature/messaging/content/calendarsync"
+	"github.com/sotto-edge/sotto/feature/messaging/content/dlp"
+	"github.com/sotto-edge/sotto/feature/messaging/content/gateway"
+	"github.com/sotto-edge/sotto/feature/messaging/content/officer"
+	"github.com/sotto-edge/sotto/feature/messaging/content/preview"
+	"github.com/sotto-edge/sotto/feature/messaging/content/search"
+	"github.com/sotto-edge/sotto/feature/messaging/content/xmpp"
 )
 
 // listContentServices returns the plaintext services that a content process can host.

@@ -14,7 +14,7 @@ import (
 	"github.com/sotto-edge/sotto/cmd/internal/ctl/turnctl"
 	"github.com/sotto-edge/sotto/cmd/internal/service"
 	"github.com/sotto-edge/sotto/control/config"
-	"github.com/sotto-edge/sotto/internal/feature/messaging/spaces"
+	"github.com/sotto-edge/sotto/feature/messaging/spaces"
 	"github.com/sotto-edge/sotto/internal/store"
 )
 

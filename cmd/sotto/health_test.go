@@ -10,8 +10,8 @@ import (
 
 	"github.com/sotto-edge/sotto/cmd/internal/service"
 	"github.com/sotto-edge/sotto/control/config"
-	"github.com/sotto-edge/sotto/internal/feature/messaging/content/gateway"
-	"github.com/sotto-edge/sotto/internal/feature/messaging/contentlink"
+	"github.com/sotto-edge/sotto/feature/messaging/content/gateway"
+	"github.com/sotto-edge/sotto/feature/messaging/contentlink"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 )
 

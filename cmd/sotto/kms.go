@@ -6,7 +6,7 @@ import (
 	"github.com/sotto-edge/sotto/cmd/internal/ctl/kmsctl"
 	"github.com/sotto-edge/sotto/cmd/internal/kmsserver"
 	"github.com/sotto-edge/sotto/cmd/internal/service"
-	"github.com/sotto-edge/sotto/internal/feature/backups"
+	"github.com/sotto-edge/sotto/feature/backups"
 	"github.com/sotto-edge/sotto/kms/keyring"
 )
 

@@ -5,8 +5,8 @@ import (
 	"fmt"
 
 	"github.com/sotto-edge/sotto/cmd/internal/kubecommand"
-	"github.com/sotto-edge/sotto/internal/feature/cluster/kube"
-	"github.com/sotto-edge/sotto/internal/feature/cluster/provision"
+	"github.com/sotto-edge/sotto/feature/cluster/kube"
+	"github.com/sotto-edge/sotto/feature/cluster/provision"
 )
 
 type kubeCommand struct {

@@ -6,10 +6,10 @@ import (
 
 	"github.com/sotto-edge/sotto/cmd/internal/clustersetup"
 	"github.com/sotto-edge/sotto/cmd/internal/service"
-	"github.com/sotto-edge/sotto/internal/feature/cluster/enrollment"
-	"github.com/sotto-edge/sotto/internal/feature/cluster/provision"
-	"github.com/sotto-edge/sotto/internal/feature/operations/preflight"
-	"github.com/sotto-edge/sotto/internal/feature/setup"
+	"github.com/sotto-edge/sotto/feature/cluster/enrollment"
+	"github.com/sotto-edge/sotto/feature/cluster/provision"
+	"github.com/sotto-edge/sotto/feature/operations/preflight"
+	"github.com/sotto-edge/sotto/feature/setup"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 )
 

@@ -10,8 +10,8 @@ import (
 	"github.com/sotto-edge/sotto/cmd/internal/daemon"
 	"github.com/sotto-edge/sotto/cmd/internal/streamserver"
 	"github.com/sotto-edge/sotto/control/config"
-	"github.com/sotto-edge/sotto/internal/feature/backups"
-	"github.com/sotto-edge/sotto/internal/feature/recording/streamlink"
+	"github.com/sotto-edge/sotto/feature/backups"
+	"github.com/sotto-edge/sotto/feature/recording/streamlink"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 )
 

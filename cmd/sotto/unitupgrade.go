@@ -2,7 +2,7 @@ package main
 
 import (
 	"github.com/sotto-edge/sotto/control/config"
-	"github.com/sotto-edge/sotto/internal/feature/operations/update"
+	"github.com/sotto-edge/sotto/feature/operations/update"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 )
 

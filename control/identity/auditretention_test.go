@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/control/identity/wire"
-	"github.com/sotto-edge/sotto/internal/feature/identity/auditlog"
-	"github.com/sotto-edge/sotto/internal/feature/identity/core"
+	"github.com/sotto-edge/sotto/feature/identity/auditlog"
+	"github.com/sotto-edge/sotto/feature/identity/core"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 )
 

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/sotto-edge/sotto/control/identity/wire"
-	"github.com/sotto-edge/sotto/internal/feature/identity/catalog"
+	"github.com/sotto-edge/sotto/feature/identity/catalog"
 )
 
 // Row BT7.

@@ -1,7 +1,7 @@
 package identity
 
 import (
-	"github.com/sotto-edge/sotto/internal/feature/identity/core"
+	"github.com/sotto-edge/sotto/feature/identity/core"
 )
 
 // Cause is the reason for a refusal, as the audit log states it. An unauthenticated client gets the

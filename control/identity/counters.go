@@ -7,9 +7,9 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/sotto-edge/sotto/control/problem"
-	"github.com/sotto-edge/sotto/internal/feature/identity/counters"
-	"github.com/sotto-edge/sotto/internal/feature/identity/route"
-	"github.com/sotto-edge/sotto/internal/feature/identity/tokens"
+	"github.com/sotto-edge/sotto/feature/identity/counters"
+	"github.com/sotto-edge/sotto/feature/identity/route"
+	"github.com/sotto-edge/sotto/feature/identity/tokens"
 	"github.com/sotto-edge/sotto/internal/telemetry/dependency"
 )
 

@@ -12,8 +12,8 @@ import (
 
 	client "github.com/sotto-edge/sotto/client/identity"
 	"github.com/sotto-edge/sotto/control/identity/wire"
+	"github.com/sotto-edge/sotto/feature/identity/oauth"
 	"github.com/sotto-edge/sotto/internal/auth/grant"
-	"github.com/sotto-edge/sotto/internal/feature/identity/oauth"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 )
 

@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 
-	"github.com/sotto-edge/sotto/internal/feature/identity/accounts"
-	"github.com/sotto-edge/sotto/internal/feature/identity/providers"
+	"github.com/sotto-edge/sotto/feature/identity/accounts"
+	"github.com/sotto-edge/sotto/feature/identity/providers"
 	"github.com/sotto-edge/sotto/internal/store"
 )
 

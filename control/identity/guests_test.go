@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"github.com/sotto-edge/sotto/control/identity/wire"
-	"github.com/sotto-edge/sotto/internal/feature/identity/holdcheck"
-	"github.com/sotto-edge/sotto/internal/feature/identity/tokens"
+	"github.com/sotto-edge/sotto/feature/identity/holdcheck"
+	"github.com/sotto-edge/sotto/feature/identity/tokens"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/net/rpc"
 )

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/control/identity/wire"
-	"github.com/sotto-edge/sotto/internal/feature/identity/core"
-	"github.com/sotto-edge/sotto/internal/feature/identity/devicepolicy"
+	"github.com/sotto-edge/sotto/feature/identity/core"
+	"github.com/sotto-edge/sotto/feature/identity/devicepolicy"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 )
 

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/sotto-edge/sotto/control/identity/wire"
-	"github.com/sotto-edge/sotto/internal/feature/identity/oauth"
+	"github.com/sotto-edge/sotto/feature/identity/oauth"
 	"github.com/sotto-edge/sotto/internal/lab/storetest"
 )
 
@@ -14,7 +14,7 @@ func TestEarlierGrantsKeepMemberChanges(t *testing.T) {
 	eachWithOAuth(t, func(r *rig, alice device) {
 		app, bot := r.registerApp(alice, wire.GrantAuthorizationCode, write), r.registerApp(alice, wire.GrantClientCredentials, write)
 		tokens := r.expectGranted(app.redeem(app.authorize(alice, "")), write)
-		storetest.ReplayMigration(r.T, r.store, "../../internal/feature/identity/core/migrations/00014_members_scope.sql")
+		storetest.ReplayMigration(r.T, r.store, "../../feature/identity/core/migrations/00014_members_scope.sql")
 
 		tokens = r.expectGranted(app.refresh(tokens, ""), both)
 		r.expectGranted(app.refresh(tokens, write), both)

@@ -40,7 +40,7 @@ func TestMigrationFindsLeaversAndIssuers(t *testing.T) {
 		if e == storetest.SQLite {
 			driver, dialect, database = "sqlite", goose.DialectSQLite3, (&url.URL{Scheme: "file", Path: database}).String()
 		}
-		migrations := os.DirFS("../../internal/feature/identity/core/migrations")
+		migrations := os.DirFS("../../feature/identity/core/migrations")
 		schema := must.Get(goose.NewProvider(dialect, must.Get(sql.Open(driver, database))(t), migrations, goose.WithTableName("schema_identity")))(t)
 		defer schema.Close()
 		must.Get(schema.DownTo(t.Context(), versionWithoutStatus))(t)

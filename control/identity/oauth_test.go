@@ -14,7 +14,7 @@ import (
 
 	client "github.com/sotto-edge/sotto/client/identity"
 	"github.com/sotto-edge/sotto/control/identity/wire"
-	"github.com/sotto-edge/sotto/internal/feature/identity/oauth"
+	"github.com/sotto-edge/sotto/feature/identity/oauth"
 )
 
 // I2: a tampered, replayed, expired or wrong-client code is refused and audited.

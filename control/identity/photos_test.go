@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/sotto-edge/sotto/control/identity/wire"
-	"github.com/sotto-edge/sotto/internal/feature/identity/photos"
+	"github.com/sotto-edge/sotto/feature/identity/photos"
 	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/store"

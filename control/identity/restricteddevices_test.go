@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"github.com/sotto-edge/sotto/control/identity/wire"
-	"github.com/sotto-edge/sotto/internal/feature/identity/core"
-	"github.com/sotto-edge/sotto/internal/feature/identity/oauth"
+	"github.com/sotto-edge/sotto/feature/identity/core"
+	"github.com/sotto-edge/sotto/feature/identity/oauth"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 )
 

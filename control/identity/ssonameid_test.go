@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/control/identity/wire"
-	"github.com/sotto-edge/sotto/internal/feature/identity/samlpost"
+	"github.com/sotto-edge/sotto/feature/identity/samlpost"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 )
 

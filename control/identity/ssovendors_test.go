@@ -13,8 +13,8 @@ import (
 
 	client "github.com/sotto-edge/sotto/client/identity"
 	"github.com/sotto-edge/sotto/control/identity/wire"
-	"github.com/sotto-edge/sotto/internal/feature/identity/presets"
-	"github.com/sotto-edge/sotto/internal/feature/identity/sso"
+	"github.com/sotto-edge/sotto/feature/identity/presets"
+	"github.com/sotto-edge/sotto/feature/identity/sso"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 )
 

@@ -17,8 +17,8 @@ var webAssemblyLibraries = map[string]dependency{
 
 // serviceData is the third-party data that the services embed.
 var serviceData = []dependency{
-	{ecosystem: generic, name: "password-word-list", license: "MIT", credits: "internal/feature/identity/strength/CREDITS"},
-	{ecosystem: generic, name: "telephone-prompts", license: "CC-BY-SA-3.0 AND CC-BY-3.0", credits: "internal/feature/sip/prompt/audio/CREDITS"},
+	{ecosystem: generic, name: "password-word-list", license: "MIT", credits: "feature/identity/strength/CREDITS"},
+	{ecosystem: generic, name: "telephone-prompts", license: "CC-BY-SA-3.0 AND CC-BY-3.0", credits: "feature/sip/prompt/audio/CREDITS"},
 }
 
 // listWebAssemblyLibraries fails if the web client has an unknown module.

@@ -25,7 +25,7 @@ before(async () => {
   // A spoken sentence and a pause, over hiss and the clicks of typing.
   const noise = "anoisesrc=c=pink:a=0.8:seed=1,aeval='val(0)*(0.1+exp(-80*mod(t,0.15)))'"
   const microphone = renderFile(
-    'noisy.wav', '-i', join(root, 'internal/feature/sip/prompt/audio/en/zero-trust.opus'), '-filter_complex',
+    'noisy.wav', '-i', join(root, 'feature/sip/prompt/audio/en/zero-trust.opus'), '-filter_complex',
     `[0]aresample=48000,apad[speech];${noise}[noise];[speech][noise]amix=normalize=0`, '-t', String(loopSeconds),
   )
   const camera = renderFile('wall.y4m', '-f', 'lavfi', '-i', 'color=0x00ff00:s=320x180:r=3:d=1', '-pix_fmt', 'yuv420p')

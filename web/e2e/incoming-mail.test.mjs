@@ -9,7 +9,7 @@ import { Device } from './messaging.mjs'
 import { needsTool } from './require.mjs'
 
 const server = '127.0.0.1:2525'
-const sample = join(import.meta.dirname, '../../internal/feature/messaging/mailformat/testdata/mutt-iso-2022-jp.eml')
+const sample = join(import.meta.dirname, '../../feature/messaging/mailformat/testdata/mutt-iso-2022-jp.eml')
 const image = join(import.meta.dirname, '../public/icons/icon-192.png')
 
 /** Resolves to the transcript. */

@@ -12,7 +12,7 @@ import (
 
 	"github.com/sotto-edge/sotto/bench/internal/proc"
 	"github.com/sotto-edge/sotto/bench/internal/runner"
-	"github.com/sotto-edge/sotto/internal/feature/sip/ua"
+	"github.com/sotto-edge/sotto/feature/sip/ua"
 	"github.com/sotto-edge/sotto/internal/media/codec"
 	"github.com/sotto-edge/sotto/internal/system/memo"
 )

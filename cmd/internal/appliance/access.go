@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"context"
 
-	"github.com/sotto-edge/sotto/internal/feature/access"
+	"github.com/sotto-edge/sotto/feature/access"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/store/outage"
 )

@@ -3,11 +3,11 @@ package appliance
 import (
 	"context"
 
-	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
-	"github.com/sotto-edge/sotto/internal/feature/meetings"
-	inplace "github.com/sotto-edge/sotto/internal/feature/operations/upgrade"
-	"github.com/sotto-edge/sotto/internal/feature/turnserver"
-	"github.com/sotto-edge/sotto/internal/feature/turnserver/meetingrelay"
+	"github.com/sotto-edge/sotto/feature/cluster/member"
+	"github.com/sotto-edge/sotto/feature/meetings"
+	inplace "github.com/sotto-edge/sotto/feature/operations/upgrade"
+	"github.com/sotto-edge/sotto/feature/turnserver"
+	"github.com/sotto-edge/sotto/feature/turnserver/meetingrelay"
 	"github.com/sotto-edge/sotto/internal/net/hostaddr"
 )
 

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/control/backup"
-	"github.com/sotto-edge/sotto/internal/feature/operations"
-	"github.com/sotto-edge/sotto/internal/feature/operations/reconfigure"
+	"github.com/sotto-edge/sotto/feature/operations"
+	"github.com/sotto-edge/sotto/feature/operations/reconfigure"
 )
 
 // AddRetentionCounter lets the settings API say how much a shorter retention period deletes.

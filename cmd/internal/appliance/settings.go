@@ -3,9 +3,9 @@ package appliance
 import (
 	"context"
 
-	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
-	"github.com/sotto-edge/sotto/internal/feature/operations/preflight"
-	"github.com/sotto-edge/sotto/internal/feature/operations/reconfigure"
+	"github.com/sotto-edge/sotto/feature/cluster/member"
+	"github.com/sotto-edge/sotto/feature/operations/preflight"
+	"github.com/sotto-edge/sotto/feature/operations/reconfigure"
 )
 
 // openSettings opens the settings of the console, before the features that they configure.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/sotto-edge/sotto/cmd/internal/daemon"
 	"github.com/sotto-edge/sotto/control/admin"
-	inplace "github.com/sotto-edge/sotto/internal/feature/operations/upgrade"
+	inplace "github.com/sotto-edge/sotto/feature/operations/upgrade"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/internal/token"

@@ -17,7 +17,7 @@ import (
 	"github.com/sotto-edge/sotto/cmd/internal/identityserver"
 	"github.com/sotto-edge/sotto/cmd/internal/kmsserver"
 	"github.com/sotto-edge/sotto/cmd/internal/service"
-	"github.com/sotto-edge/sotto/internal/feature/cluster/enrollment"
+	"github.com/sotto-edge/sotto/feature/cluster/enrollment"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/storetest"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"

@@ -1,7 +1,7 @@
 package features
 
 import (
-	"github.com/sotto-edge/sotto/internal/feature/meetings/calendarfeed"
+	"github.com/sotto-edge/sotto/feature/meetings/calendarfeed"
 )
 
 // openCalendars follows openMessaging, but feeds also work without messaging.

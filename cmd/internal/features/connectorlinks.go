@@ -4,8 +4,8 @@ import (
 	"context"
 	"path/filepath"
 
-	"github.com/sotto-edge/sotto/internal/feature/recording/captionlink"
-	"github.com/sotto-edge/sotto/internal/feature/recording/streamlink"
+	"github.com/sotto-edge/sotto/feature/recording/captionlink"
+	"github.com/sotto-edge/sotto/feature/recording/streamlink"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 )
 

@@ -1,11 +1,11 @@
 package features
 
 import (
-	"github.com/sotto-edge/sotto/internal/feature/cluster/enrollment"
-	"github.com/sotto-edge/sotto/internal/feature/cluster/residency"
-	"github.com/sotto-edge/sotto/internal/feature/identity/identitylink"
-	"github.com/sotto-edge/sotto/internal/feature/identity/scim"
-	"github.com/sotto-edge/sotto/internal/feature/operations"
+	"github.com/sotto-edge/sotto/feature/cluster/enrollment"
+	"github.com/sotto-edge/sotto/feature/cluster/residency"
+	"github.com/sotto-edge/sotto/feature/identity/identitylink"
+	"github.com/sotto-edge/sotto/feature/identity/scim"
+	"github.com/sotto-edge/sotto/feature/operations"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 )
 

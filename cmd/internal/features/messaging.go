@@ -2,9 +2,9 @@ package features
 
 import (
 	"github.com/sotto-edge/sotto/cmd/internal/service"
-	"github.com/sotto-edge/sotto/internal/feature/access"
-	"github.com/sotto-edge/sotto/internal/feature/messaging"
-	"github.com/sotto-edge/sotto/internal/feature/operations/history"
+	"github.com/sotto-edge/sotto/feature/access"
+	"github.com/sotto-edge/sotto/feature/messaging"
+	"github.com/sotto-edge/sotto/feature/operations/history"
 )
 
 func (a *installation) openMessaging() (err error) {

@@ -4,8 +4,8 @@ import (
 	"fmt"
 
 	"github.com/sotto-edge/sotto/control/tlscert"
-	"github.com/sotto-edge/sotto/internal/feature/sip/attach"
-	"github.com/sotto-edge/sotto/internal/feature/sip/dialin"
+	"github.com/sotto-edge/sotto/feature/sip/attach"
+	"github.com/sotto-edge/sotto/feature/sip/dialin"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 )
 

@@ -4,8 +4,8 @@ import (
 	"context"
 	"math"
 
-	"github.com/sotto-edge/sotto/internal/feature/messaging/files"
-	"github.com/sotto-edge/sotto/internal/feature/operations/insight"
+	"github.com/sotto-edge/sotto/feature/messaging/files"
+	"github.com/sotto-edge/sotto/feature/operations/insight"
 	"github.com/sotto-edge/sotto/internal/storage/growth"
 	"github.com/sotto-edge/sotto/internal/store"
 )

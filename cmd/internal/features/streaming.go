@@ -2,8 +2,8 @@ package features
 
 import (
 	"github.com/sotto-edge/sotto/control/activity"
-	"github.com/sotto-edge/sotto/internal/feature/recording/live"
-	"github.com/sotto-edge/sotto/internal/feature/recording/streamlink"
+	"github.com/sotto-edge/sotto/feature/recording/live"
+	"github.com/sotto-edge/sotto/feature/recording/streamlink"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 )

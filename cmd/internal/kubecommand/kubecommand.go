@@ -9,8 +9,8 @@ import (
 	"net"
 
 	"github.com/sotto-edge/sotto/cmd/internal/cli"
-	"github.com/sotto-edge/sotto/internal/feature/cluster/kube"
-	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
+	"github.com/sotto-edge/sotto/feature/cluster/kube"
+	"github.com/sotto-edge/sotto/feature/cluster/member"
 	"github.com/sotto-edge/sotto/internal/system/run"
 )
 

@@ -5,7 +5,7 @@ import (
 	"os"
 
 	"github.com/sotto-edge/sotto/control/identity"
-	"github.com/sotto-edge/sotto/internal/feature/cluster/enrollment"
+	"github.com/sotto-edge/sotto/feature/cluster/enrollment"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/kms/keyring"

@@ -1,10 +1,10 @@
 package service
 
 import (
-	"github.com/sotto-edge/sotto/internal/feature/messaging/content/assistant"
-	"github.com/sotto-edge/sotto/internal/feature/messaging/content/calendarsync"
-	"github.com/sotto-edge/sotto/internal/feature/messaging/content/xmpp"
-	"github.com/sotto-edge/sotto/internal/feature/recording/captioner"
+	"github.com/sotto-edge/sotto/feature/messaging/content/assistant"
+	"github.com/sotto-edge/sotto/feature/messaging/content/calendarsync"
+	"github.com/sotto-edge/sotto/feature/messaging/content/xmpp"
+	"github.com/sotto-edge/sotto/feature/recording/captioner"
 	"github.com/sotto-edge/sotto/internal/kms/access"
 	"github.com/sotto-edge/sotto/internal/kms/servicesettings"
 )

@@ -4,7 +4,7 @@ import (
 	"context"
 	"path/filepath"
 
-	"github.com/sotto-edge/sotto/internal/feature/sip/attach"
+	"github.com/sotto-edge/sotto/feature/sip/attach"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/kms/door"
 )

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/sotto-edge/sotto/internal/feature/identity/strength"
+	"github.com/sotto-edge/sotto/feature/identity/strength"
 )
 
 // Length of a password, in characters.

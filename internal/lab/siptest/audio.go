@@ -9,7 +9,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/sotto-edge/sotto/internal/feature/sip/prompt"
+	"github.com/sotto-edge/sotto/feature/sip/prompt"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 )
 

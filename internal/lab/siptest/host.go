@@ -13,7 +13,7 @@ import (
 	"github.com/thesyncim/gopus"
 
 	"github.com/sotto-edge/sotto/client"
-	"github.com/sotto-edge/sotto/internal/feature/sip/prompt"
+	"github.com/sotto-edge/sotto/feature/sip/prompt"
 	"github.com/sotto-edge/sotto/internal/lab/appliancelab"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/signaling/wire"

@@ -15,8 +15,8 @@ import (
 
 	"github.com/pion/rtp"
 
-	"github.com/sotto-edge/sotto/internal/feature/sip/dtmf"
-	"github.com/sotto-edge/sotto/internal/feature/sip/prompt"
+	"github.com/sotto-edge/sotto/feature/sip/dtmf"
+	"github.com/sotto-edge/sotto/feature/sip/prompt"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/media/codec"
 )

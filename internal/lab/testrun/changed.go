@@ -13,7 +13,7 @@ type area struct {
 	tests []string // suites, and patterns for the base names of packages and browser test files
 }
 
-// featureAreas are the features outside the core, under internal/feature. A change to any other
+// featureAreas are the features outside the core, under feature. A change to any other
 // package of a program selects every end-to-end test.
 var featureAreas = []area{
 	{[]string{"sip"}, []string{"sip", "bridgetest", "benchtest", "drill", "chaos", "console-telephony*"}},
@@ -140,7 +140,7 @@ func (m impact) addLinkedPackage(name string) {
 	m.affected["make cross"] = true
 	m.affected["internal/tests/compat"] = true
 	m.affected["internal/tests/smoketest"] = true
-	a, isMapped := findArea(featureAreas, "internal/feature", name)
+	a, isMapped := findArea(featureAreas, "feature", name)
 	m.addUnits(func(u *unit) bool {
 		startsProgram := u.isBrowserFile() || u.isEndToEnd() || strings.Contains(u.source, `"os/exec"`) || m.findDependencies(u.imports...)["internal/lab"]
 		return startsProgram && (!isMapped || a.includes(u))

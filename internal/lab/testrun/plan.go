@@ -20,9 +20,9 @@ var racePackages = []string{
 // runs the packages of both lists a second time, with the race detector and without suites.
 var moreRacePackages = []string{
 	"client", "internal/tests/clienttest", "client/internal/e2ee", "client/kms", "client/messaging", "kms", "kms/abroad", "kms/link",
-	"internal/feature/cluster/directory", "internal/feature/cluster/link", "internal/feature/cluster/proxy", "internal/feature/cluster/replica",
-	"internal/feature/messaging/api", "internal/feature/messaging/calls", "internal/feature/messaging/hub",
-	"internal/feature/sip/bridge", "internal/feature/sip/gateway", "internal/feature/sip/rtpleg", "internal/feature/sip/ua",
+	"feature/cluster/directory", "feature/cluster/link", "feature/cluster/proxy", "feature/cluster/replica",
+	"feature/messaging/api", "feature/messaging/calls", "feature/messaging/hub",
+	"feature/sip/bridge", "feature/sip/gateway", "feature/sip/rtpleg", "feature/sip/ua",
 }
 
 // A plan is a list of stages. A stage starts its jobs in order, and ends before the next one starts.

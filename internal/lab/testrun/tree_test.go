@@ -38,12 +38,12 @@ export const exclusive = ['meeting.test.mjs']`,
 	}
 	var packages []listedPackage
 	for _, p := range []struct{ dir, name, imports, testImports, tests string }{
-		{"cmd/sotto", "main", "sfu internal/feature/sip internal/feature/messaging", "", ""},
+		{"cmd/sotto", "main", "sfu feature/sip feature/messaging", "", ""},
 		{"internal/lab/tones", "", "", "", ""},
 		{"internal/rtp", "", "", "", "-"},
 		{"sfu", "", "internal/rtp", "", "-"},
-		{"internal/feature/sip", "", "sfu", "internal/lab/tones", "-"},
-		{"internal/feature/messaging", "", "", "", "-"},
+		{"feature/sip", "", "sfu", "internal/lab/tones", "-"},
+		{"feature/messaging", "", "", "", "-"},
 		{"internal/tests/phonetest", "", "", "internal/lab/suite", "suite.Require(t, suite.SIP)"},
 		{"internal/tests/turntest", "", "", "internal/lab/suite", `if suite.Selected(suite.TURN) { read("docs/operate/turn.md") }`},
 	} {
@@ -61,21 +61,21 @@ func TestFindAffected(t *testing.T) {
 	const browsers = "console.test.mjs cpu.test.mjs dial.test.mjs meeting.test.mjs"
 	example := newExampleTree(t)
 	for changed, want := range map[string]string{
-		"":                                 "",
-		"Makefile":                         "",
-		"docs/operate/turn.md":             "turntest",
-		"sfu/a_test.go":                    "sfu",
-		"sfu/testdata/a.bin":               "sfu",
-		"internal/lab/tones/a.go":          "sip",
-		"internal/feature/sip/a.go":        "dial.test.mjs phonetest sip",
-		"internal/feature/sip/prompts/a.g": "dial.test.mjs phonetest sip",
-		"internal/rtp/a.go":                browsers + " phonetest rtp sfu sip turntest",
-		"go.mod":                           browsers + " messaging phonetest rtp sfu sip turntest",
-		"web/e2e/tones.mjs":                "dial.test.mjs",
-		"web/e2e/meeting.test.mjs":         "meeting.test.mjs",
-		"web/src/lib/a.test.ts":            "",
-		"web/src/lib/a.ts":                 browsers,
-		"web/dist/a.js":                    browsers,
+		"":                         "",
+		"Makefile":                 "",
+		"docs/operate/turn.md":     "turntest",
+		"sfu/a_test.go":            "sfu",
+		"sfu/testdata/a.bin":       "sfu",
+		"internal/lab/tones/a.go":  "sip",
+		"feature/sip/a.go":         "dial.test.mjs phonetest sip",
+		"feature/sip/prompts/a.g":  "dial.test.mjs phonetest sip",
+		"internal/rtp/a.go":        browsers + " phonetest rtp sfu sip turntest",
+		"go.mod":                   browsers + " messaging phonetest rtp sfu sip turntest",
+		"web/e2e/tones.mjs":        "dial.test.mjs",
+		"web/e2e/meeting.test.mjs": "meeting.test.mjs",
+		"web/src/lib/a.test.ts":    "",
+		"web/src/lib/a.ts":         browsers,
+		"web/dist/a.js":            browsers,
 		"web/src/pages/console/a.tsx web/dist/a.js": "console.test.mjs",
 	} {
 		var got []string
@@ -142,7 +142,7 @@ func TestListsOfRepository(t *testing.T) {
 			names = append(names, j.unit)
 		}
 	}
-	for parent, areas := range map[string][]area{"internal/feature": featureAreas, "web": webAreas} {
+	for parent, areas := range map[string][]area{"feature": featureAreas, "web": webAreas} {
 		for _, a := range areas {
 			for _, dir := range a.dirs {
 				names = append(names, path.Join(parent, dir))

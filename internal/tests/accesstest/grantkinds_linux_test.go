@@ -17,10 +17,10 @@ import (
 
 	"github.com/sotto-edge/sotto/client/identity"
 	identitywire "github.com/sotto-edge/sotto/control/identity/wire"
+	"github.com/sotto-edge/sotto/feature/cluster/join"
+	"github.com/sotto-edge/sotto/feature/cluster/pki"
 	"github.com/sotto-edge/sotto/internal/auth/dpop"
 	"github.com/sotto-edge/sotto/internal/auth/grant"
-	"github.com/sotto-edge/sotto/internal/feature/cluster/join"
-	"github.com/sotto-edge/sotto/internal/feature/cluster/pki"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 )
 

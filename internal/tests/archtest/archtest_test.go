@@ -113,19 +113,19 @@ func TestDirection(t *testing.T) {
 		{"perc not to sfu", "perc/srtp/a.go", m + "sfu", "no such edge"},
 		{"library to perc", "internal/media/rtpframe/a.go", m + "perc/frame", ""},
 		{"library not to a feature", "internal/rtp/a.go", m + "internal/media/codec", "only libraries and perc"},
-		{"feature to a domain", "internal/feature/sip/gateway/a.go", m + "client", ""},
-		{"feature to its root", "internal/feature/recording/live/a.go", m + "internal/feature/recording", ""},
-		{"feature to the cluster", "internal/feature/sip/dialin/a.go", m + "internal/feature/cluster/proxy", ""},
-		{"feature not to another", "internal/feature/sip/a.go", m + "client/messaging/wire", "cmd connects features"},
-		{"cluster not to a feature", "internal/feature/cluster/member/a.go", m + "internal/feature/sip", "cmd connects features"},
-		{"feature not to cmd", "internal/feature/sip/a.go", m + "cmd/internal/service", "only cmd may"},
-		{"feature not to the released identity package", "internal/feature/sip/a.go", m + "control/identity", "cmd connects features"},
-		{"feature to the identity wire types", "internal/feature/sip/a.go", m + "control/identity/wire", ""},
-		{"released identity package to its feature", "control/identity/a.go", m + "internal/feature/identity/sso", ""},
-		{"domain not to a feature", "internal/control/health/a.go", m + "internal/feature/cluster/node", "may not import a feature"},
+		{"feature to a domain", "feature/sip/gateway/a.go", m + "client", ""},
+		{"feature to its root", "feature/recording/live/a.go", m + "feature/recording", ""},
+		{"feature to the cluster", "feature/sip/dialin/a.go", m + "feature/cluster/proxy", ""},
+		{"feature not to another", "feature/sip/a.go", m + "client/messaging/wire", "cmd connects features"},
+		{"cluster not to a feature", "feature/cluster/member/a.go", m + "feature/sip", "cmd connects features"},
+		{"feature not to cmd", "feature/sip/a.go", m + "cmd/internal/service", "only cmd may"},
+		{"feature not to the released identity package", "feature/sip/a.go", m + "control/identity", "cmd connects features"},
+		{"feature to the identity wire types", "feature/sip/a.go", m + "control/identity/wire", ""},
+		{"released identity package to its feature", "control/identity/a.go", m + "feature/identity/sso", ""},
+		{"domain not to a feature", "internal/control/health/a.go", m + "feature/cluster/node", "may not import a feature"},
 		{"messaging client to the wire format", "client/messaging/a.go", m + "client/messaging/wire", ""},
-		{"messaging client not to the server", "client/messaging/a.go", m + "internal/feature/messaging/spaces", "may not import a feature"},
-		{"lab to anything", "internal/lab/clusterlab/a.go", m + "internal/feature/sip", ""},
+		{"messaging client not to the server", "client/messaging/a.go", m + "feature/messaging/spaces", "may not import a feature"},
+		{"lab to anything", "internal/lab/clusterlab/a.go", m + "feature/sip", ""},
 		{"lab from a test", "internal/rtp/a_test.go", m + "internal/lab/suite", ""},
 		{"lab from bench", "bench/sfu/a.go", m + "internal/lab/netns", ""},
 		{"lab not from cmd", "cmd/sotto/a.go", m + "internal/lab/netns", "only tests and bench"},
@@ -223,7 +223,7 @@ func TestHabits(t *testing.T) {
 
 func TestOneAPIConstructor(t *testing.T) {
 	source := importing(humaAdapter) + "var api = humago.New(nil, config)"
-	expect(t, Habits(parse(t, map[string]string{"internal/feature/mail/a.go": source})), "use httpapi.New")
+	expect(t, Habits(parse(t, map[string]string{"feature/mail/a.go": source})), "use httpapi.New")
 	expect(t, Habits(parse(t, map[string]string{"internal/control/httpapi/a.go": source})), "")
 }
 

@@ -13,7 +13,7 @@ type layer int
 const (
 	library layer = iota + 1 // the rest of internal
 	domain                   // importable packages, and their private parts in internal/DOMAIN
-	feature                  // internal/feature/NAME
+	feature                  // feature/NAME
 	process                  // cmd and bench
 	testLab                  // internal/lab and internal/tests
 )
@@ -104,7 +104,7 @@ func checkImport(f *File, from component, pkg string) string {
 
 func mayUseBrowserStack(f *File, from component) bool {
 	return f.Test || from.layer == testLab || from.name == "client" || from.name == "bench" ||
-		f.Dir == "internal/feature/recording/ingest" // runs in the streaming connector, which is a client
+		f.Dir == "feature/recording/ingest" // runs in the streaming connector, which is a client
 }
 
 func findBrokenRule(f *File, from, to component, target string) string {

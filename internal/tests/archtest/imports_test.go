@@ -16,7 +16,7 @@ import (
 
 var update = flag.Bool("update", false, "rewrite the lists of imports of the small programs")
 
-// coreFeatures are the directories of internal/feature that sotto-edge may import.
+// coreFeatures are the directories of feature that sotto-edge may import.
 var coreFeatures = []string{"meetings", "turnserver", "cluster", "access", "operations", "backups"}
 
 // A change to one of the lists shows a reviewer what a small program gains.
@@ -24,7 +24,7 @@ func TestImportsOfSmallPrograms(t *testing.T) {
 	_, files := loadRepository(t)
 	for program, forbidden := range map[string]string{
 		"sotto-edge": `^(client|bench|control/identity|kms/keyring|cmd/internal/(features|service))(/|$)`,
-		"sotto-turn": `^(client|bench|sfu|signaling|perc|kms|web)(/|$)|^internal/store$|^internal/feature/(meetings|access|cluster/member)$`,
+		"sotto-turn": `^(client|bench|sfu|signaling|perc|kms|web)(/|$)|^internal/store$|^feature/(meetings|access|cluster/member)$`,
 	} {
 		imports, file := ListImports(files, "cmd/"+program), filepath.Join(root, "cmd", program, "imports.txt")
 		for _, pkg := range imports {

@@ -9,7 +9,7 @@ import (
 // ownTransports are the directories, with those below them, that may configure net/http themselves.
 var ownTransports = []string{
 	"internal/net/egress",
-	"internal/net/unixsock", "internal/net/reversehttp", "internal/feature/cluster/link", // not outbound
+	"internal/net/unixsock", "internal/net/reversehttp", "feature/cluster/link", // not outbound
 	"client", // the SDK: the program that imports it chooses the route
 	"internal/lab", "internal/tests", "bench",
 }

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/sotto-edge/sotto/client/messaging"
-	"github.com/sotto-edge/sotto/internal/feature/messaging/content/assistant"
+	"github.com/sotto-edge/sotto/feature/messaging/content/assistant"
 	"github.com/sotto-edge/sotto/internal/lab"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/netns"

@@ -71,7 +71,7 @@ func createMailAddress(t *testing.T, owner *messaging.Client, sender string, mem
 
 // locateSample returns the argument of --data for the output of a mailer.
 func locateSample(t *testing.T, name string) string {
-	return "@" + filepath.Join(suite.Root(t), "internal/feature/messaging/mailformat/testdata", name+".eml")
+	return "@" + filepath.Join(suite.Root(t), "feature/messaging/mailformat/testdata", name+".eml")
 }
 
 // Mail is posted once, with its attachments, while the organization consents (BT11). The appliance sees

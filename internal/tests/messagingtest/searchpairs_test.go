@@ -31,7 +31,7 @@ const unlimitedWrites = "[messaging]\nwrites_per_second = 10000\n"
 // readPairs returns a kind, a query and a message for each pair, and a fourth value if they must not match.
 func readPairs(t *testing.T, name string) [][]any {
 	var file struct{ Pairs [][]any }
-	must.Succeed(t, json.Unmarshal(must.Get(os.ReadFile("../../feature/messaging/terms/testdata/"+name))(t), &file))
+	must.Succeed(t, json.Unmarshal(must.Get(os.ReadFile("../../../feature/messaging/terms/testdata/"+name))(t), &file))
 	return file.Pairs
 }
 

@@ -12,8 +12,8 @@ import (
 	"testing"
 
 	"github.com/sotto-edge/sotto/client/kms"
+	"github.com/sotto-edge/sotto/feature/messaging/content"
 	"github.com/sotto-edge/sotto/internal/auth/certfile"
-	"github.com/sotto-edge/sotto/internal/feature/messaging/content"
 	"github.com/sotto-edge/sotto/internal/lab/messaginglab"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/secretscan"

@@ -9,8 +9,8 @@ import (
 
 	"github.com/icholy/digest"
 
-	"github.com/sotto-edge/sotto/internal/feature/sip/sipmsg"
-	"github.com/sotto-edge/sotto/internal/feature/sip/store"
+	"github.com/sotto-edge/sotto/feature/sip/sipmsg"
+	"github.com/sotto-edge/sotto/feature/sip/store"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/siptest"
 	"github.com/sotto-edge/sotto/internal/lab/suite"

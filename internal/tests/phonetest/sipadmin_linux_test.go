@@ -19,7 +19,7 @@ import (
 
 	meeting "github.com/sotto-edge/sotto/client"
 	"github.com/sotto-edge/sotto/control/tlscert"
-	sipapi "github.com/sotto-edge/sotto/internal/feature/sip/admin"
+	sipapi "github.com/sotto-edge/sotto/feature/sip/admin"
 	"github.com/sotto-edge/sotto/internal/lab"
 	"github.com/sotto-edge/sotto/internal/lab/appliancelab"
 	"github.com/sotto-edge/sotto/internal/lab/must"

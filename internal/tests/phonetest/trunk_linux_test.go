@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	sipapi "github.com/sotto-edge/sotto/internal/feature/sip/admin"
-	"github.com/sotto-edge/sotto/internal/feature/sip/store"
+	sipapi "github.com/sotto-edge/sotto/feature/sip/admin"
+	"github.com/sotto-edge/sotto/feature/sip/store"
 	"github.com/sotto-edge/sotto/internal/lab"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/siptest"

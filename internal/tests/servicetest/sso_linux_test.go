@@ -20,7 +20,7 @@ func TestSSOCommands(t *testing.T) {
 		}
 		return out
 	}
-	run("add", "Example", "--metadata", "../../../internal/feature/identity/sso/testdata/idp.xml", "--mail-domain", "example.org", "--origin", "https://Meet.example.org:443/")
+	run("add", "Example", "--metadata", "../../../feature/identity/sso/testdata/idp.xml", "--mail-domain", "example.org", "--origin", "https://Meet.example.org:443/")
 	run("set", "example", "--enabled", "--claim", "subject=uid")
 	if out := run("map", "example", "cn=it,dc=example", "--role", "admin"); !strings.Contains(out, `"cn=it,dc=example": admin`) {
 		t.Errorf("map: %s", out)

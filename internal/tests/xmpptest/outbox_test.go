@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/client/messaging/wire"
-	"github.com/sotto-edge/sotto/internal/feature/messaging/xmpplink"
+	"github.com/sotto-edge/sotto/feature/messaging/xmpplink"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/prosodytest"
 	"github.com/sotto-edge/sotto/internal/lab/suite"

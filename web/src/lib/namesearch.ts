@@ -1,4 +1,4 @@
-// Searches names and titles, as the identity service does in internal/feature/identity/search.
+// Searches names and titles, as the identity service does in feature/identity/search.
 
 import { foldSpelling } from './messaging/folding';
 

@@ -11,7 +11,7 @@ import (
 	"github.com/sotto-edge/sotto/cmd/internal/ctl"
 	"github.com/sotto-edge/sotto/cmd/internal/ctl/appsctl"
 	"github.com/sotto-edge/sotto/control/identity/wire"
-	"github.com/sotto-edge/sotto/internal/feature/messaging/spaces"
+	"github.com/sotto-edge/sotto/feature/messaging/spaces"
 )
 
 type botCommands struct {

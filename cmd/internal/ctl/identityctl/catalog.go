@@ -8,7 +8,7 @@ import (
 
 	"github.com/sotto-edge/sotto/cmd/internal/ctl"
 	"github.com/sotto-edge/sotto/cmd/internal/ctl/appsctl"
-	"github.com/sotto-edge/sotto/internal/feature/identity/catalog"
+	"github.com/sotto-edge/sotto/feature/identity/catalog"
 )
 
 type catalogCommands struct {

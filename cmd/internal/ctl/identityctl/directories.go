@@ -13,8 +13,8 @@ import (
 
 	"github.com/sotto-edge/sotto/cmd/internal/ctl"
 	"github.com/sotto-edge/sotto/control/identity/wire"
-	"github.com/sotto-edge/sotto/internal/feature/identity/directoryflags"
-	"github.com/sotto-edge/sotto/internal/feature/identity/optional"
+	"github.com/sotto-edge/sotto/feature/identity/directoryflags"
+	"github.com/sotto-edge/sotto/feature/identity/optional"
 )
 
 type directoryCommands struct {

@@ -10,7 +10,7 @@ import (
 	"strconv"
 
 	"github.com/sotto-edge/sotto/cmd/internal/ctl"
-	"github.com/sotto-edge/sotto/internal/feature/identity/switches"
+	"github.com/sotto-edge/sotto/feature/identity/switches"
 )
 
 type featuresLimit struct {

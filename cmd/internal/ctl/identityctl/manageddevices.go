@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/cmd/internal/ctl"
-	"github.com/sotto-edge/sotto/internal/feature/identity/core"
-	"github.com/sotto-edge/sotto/internal/feature/identity/devicepolicy"
+	"github.com/sotto-edge/sotto/feature/identity/core"
+	"github.com/sotto-edge/sotto/feature/identity/devicepolicy"
 )
 
 type enrollmentCommands struct {

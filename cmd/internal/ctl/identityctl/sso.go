@@ -13,8 +13,8 @@ import (
 
 	"github.com/sotto-edge/sotto/cmd/internal/ctl"
 	"github.com/sotto-edge/sotto/control/identity/wire"
-	"github.com/sotto-edge/sotto/internal/feature/identity/presets"
-	"github.com/sotto-edge/sotto/internal/feature/identity/sso"
+	"github.com/sotto-edge/sotto/feature/identity/presets"
+	"github.com/sotto-edge/sotto/feature/identity/sso"
 	"github.com/sotto-edge/sotto/internal/format/textfile"
 )
 

@@ -15,9 +15,9 @@ import (
 	"github.com/sotto-edge/sotto/client/messaging"
 	"github.com/sotto-edge/sotto/cmd/internal/ctl"
 	"github.com/sotto-edge/sotto/control/identity/wire"
+	"github.com/sotto-edge/sotto/feature/identity/signinflags"
+	"github.com/sotto-edge/sotto/feature/messaging/archive"
 	"github.com/sotto-edge/sotto/internal/auth/certfile"
-	"github.com/sotto-edge/sotto/internal/feature/identity/signinflags"
-	"github.com/sotto-edge/sotto/internal/feature/messaging/archive"
 	"github.com/sotto-edge/sotto/internal/net/egress"
 	"github.com/sotto-edge/sotto/internal/system/run"
 )

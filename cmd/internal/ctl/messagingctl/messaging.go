@@ -17,9 +17,9 @@ import (
 	"github.com/sotto-edge/sotto/client/messaging/wire"
 	"github.com/sotto-edge/sotto/cmd/internal/ctl"
 	"github.com/sotto-edge/sotto/cmd/internal/ctl/identityctl"
-	messagingadmin "github.com/sotto-edge/sotto/internal/feature/messaging/admin"
-	"github.com/sotto-edge/sotto/internal/feature/messaging/files"
-	"github.com/sotto-edge/sotto/internal/feature/messaging/retention"
+	messagingadmin "github.com/sotto-edge/sotto/feature/messaging/admin"
+	"github.com/sotto-edge/sotto/feature/messaging/files"
+	"github.com/sotto-edge/sotto/feature/messaging/retention"
 	"github.com/sotto-edge/sotto/internal/format/xmppaddr"
 )
 

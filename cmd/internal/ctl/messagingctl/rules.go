@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/sotto-edge/sotto/internal/feature/messaging/contacts"
+	"github.com/sotto-edge/sotto/feature/messaging/contacts"
 )
 
 const contactsResource = "/settings/contacts"

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/sotto-edge/sotto/cmd/internal/ctl/identityctl"
-	sipapi "github.com/sotto-edge/sotto/internal/feature/sip/admin"
-	"github.com/sotto-edge/sotto/internal/feature/sip/store"
+	sipapi "github.com/sotto-edge/sotto/feature/sip/admin"
+	"github.com/sotto-edge/sotto/feature/sip/store"
 )
 
 type (

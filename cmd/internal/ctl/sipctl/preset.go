@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	sipapi "github.com/sotto-edge/sotto/internal/feature/sip/admin"
-	"github.com/sotto-edge/sotto/internal/feature/sip/store"
+	sipapi "github.com/sotto-edge/sotto/feature/sip/admin"
+	"github.com/sotto-edge/sotto/feature/sip/store"
 )
 
 type sipTrunksPresets struct{}

@@ -13,8 +13,8 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	sipapi "github.com/sotto-edge/sotto/internal/feature/sip/admin"
-	"github.com/sotto-edge/sotto/internal/feature/sip/store"
+	sipapi "github.com/sotto-edge/sotto/feature/sip/admin"
+	"github.com/sotto-edge/sotto/feature/sip/store"
 	"github.com/sotto-edge/sotto/internal/format/textfile"
 )
 

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/cmd/internal/ctl"
-	sipapi "github.com/sotto-edge/sotto/internal/feature/sip/admin"
+	sipapi "github.com/sotto-edge/sotto/feature/sip/admin"
 	"github.com/sotto-edge/sotto/internal/system/run"
 )
 

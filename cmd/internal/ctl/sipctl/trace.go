@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strconv"
 
-	sipapi "github.com/sotto-edge/sotto/internal/feature/sip/admin"
-	"github.com/sotto-edge/sotto/internal/feature/sip/trace"
+	sipapi "github.com/sotto-edge/sotto/feature/sip/admin"
+	"github.com/sotto-edge/sotto/feature/sip/trace"
 )
 
 type sipTrace struct {

@@ -4,7 +4,7 @@ import { kanjiVariants, typedLetters } from './folding';
 import { compileQuery } from './localquery';
 import { locateMatches } from './matches';
 
-const readTermsFile = (name: string): string => readFileSync(new URL(`../../../../internal/feature/messaging/terms/${name}`, import.meta.url), 'utf8');
+const readTermsFile = (name: string): string => readFileSync(new URL(`../../../../feature/messaging/terms/${name}`, import.meta.url), 'utf8');
 type Pair = [kind: string, query: string, message: string, matches?: boolean];
 
 test('the device agrees with the service, except where that uses a dictionary', () => {

@@ -7,7 +7,7 @@ test.each([
   ['members.go', 'a space has at most %d members', 'too_many_members'],
   ['contentrules.go', 'the content has %d bytes; the limit is %d', undefined],
 ])('%s: %s', (file, format, reason) => {
-  expect(readFileSync(new URL(`../../../../internal/feature/messaging/spaces/${file}`, import.meta.url), 'utf8')).toContain(`"${format}"`);
+  expect(readFileSync(new URL(`../../../../feature/messaging/spaces/${file}`, import.meta.url), 'utf8')).toContain(`"${format}"`);
   expect(findRefusalReason(new Failure('too_large', format.replaceAll('%d', '100')))).toBe(reason);
 });
 

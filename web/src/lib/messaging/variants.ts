@@ -1,4 +1,4 @@
-// Further spellings of a word, as in internal/feature/messaging/terms/variants.go.
+// Further spellings of a word, as in feature/messaging/terms/variants.go.
 
 import { foldSpelling, proclitics } from './folding';
 

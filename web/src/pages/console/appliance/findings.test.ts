@@ -23,7 +23,7 @@ test('findings are translated with their names, and unknown ones are kept', () =
 });
 
 test('every phrase in the server’s redundancy checks has a translation', () => {
-  const root = new URL('../../../../../internal/feature/', import.meta.url);
+  const root = new URL('../../../../../feature/', import.meta.url);
   const functions = readdirSync(root, { recursive: true, encoding: 'utf8' }).filter((file) => /(?<!_test)\.go$/.test(file)).flatMap((file) =>
     readFileSync(new URL(file, root), 'utf8').split('\nfunc ').slice(1)
       .filter((body) => /member\/(verdict|locations)\.go|redundancy\/builtin\.go/.test(file) || /\.Add(SinglePoint|Unobserved)\(|redundancy\.Service\{/.test(body)));

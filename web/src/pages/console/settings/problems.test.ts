@@ -15,7 +15,7 @@ test('refusals become instructions, and unknown ones are kept', () => {
 });
 
 test('the patterns have the server’s wording', () => {
-  const source = ['control/config', 'internal/feature/operations', 'internal/feature/operations/preflight', 'internal/feature/operations/reconfigure', 'internal/format/maintenance']
+  const source = ['control/config', 'feature/operations', 'feature/operations/preflight', 'feature/operations/reconfigure', 'internal/format/maintenance']
     .map((name) => new URL(`../../../../../${name}/`, import.meta.url))
     .flatMap((root) => readdirSync(root).filter((file) => /(?<!_test)\.go$/.test(file)).map((file) => readFileSync(new URL(file, root), 'utf8'))).join();
   const systemError = /bind:|no such file/;

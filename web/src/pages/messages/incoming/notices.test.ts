@@ -6,7 +6,7 @@ import { inboundNotices, translateNotice } from './notices';
 vi.mock('../../../ui/text/incoming', () => ({ t: (key: keyof typeof japanese) => japanese[key] }));
 
 const service = ['inbound/handler.go', 'mailformat/mailformat.go']
-  .map((name) => readFileSync(new URL(`../../../../../internal/feature/messaging/${name}`, import.meta.url), 'utf8')).join('');
+  .map((name) => readFileSync(new URL(`../../../../../feature/messaging/${name}`, import.meta.url), 'utf8')).join('');
 
 test.each(inboundNotices)('%s is translated as the service writes it', (key, written) => {
   expect(service).toContain(`"${written}"`);

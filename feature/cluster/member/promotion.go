@@ -1,0 +1,137 @@
+package member
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+
+	"github.com/sotto-edge/sotto/feature/cluster/gossip"
+	"github.com/sotto-edge/sotto/feature/cluster/link"
+	"github.com/sotto-edge/sotto/feature/cluster/node"
+	"github.com/sotto-edge/sotto/feature/cluster/pki"
+	"github.com/sotto-edge/sotto/feature/cluster/roster"
+	"github.com/sotto-edge/sotto/feature/cluster/site"
+	"github.com/sotto-edge/sotto/internal/control/dirlock"
+	"github.com/sotto-edge/sotto/internal/control/supervisor"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
+	"github.com/sotto-edge/sotto/internal/store/pgconfig"
+)
+
+// PromoteSite runs [site.Promote] for this node. It locks the data directory itself, unless the node
+// is running.
+func (s Setup) PromoteSite(ctx context.Context, q site.Request) (report site.Report, err error) {
+	m := &Member{dir: datadir.Cluster(s.DataDir), log: slog.New(slog.DiscardHandler)}
+	if !pki.Exists(m.dir) {
+		return report, errNotMember
+	} else if s.Config.Cluster.WitnessOnly {
+		return report, errors.New("a witness-only node has no database: run this command on a node that serves meetings")
+	}
+	_, running := dirlock.ReadInstance(s.DataDir)
+	promote := func() (err error) {
+		if err := m.loadFiles(); err != nil {
+			return err
+		}
+		m.openOffline()
+		defer m.Links.Close()
+		members := &siteMembers{gossip: m.Members, roster: m.roster, self: m.identity.Name(), running: running}
+		if err = members.checkNames(q.Lost); err == nil {
+			report, err = site.Promote(ctx, s.Config, m.dir, members, q)
+			report.Warnings = append(report.Warnings, describeSilentWitnesses(members.silent, q.Lost)...)
+		}
+		return err
+	}
+	if running {
+		err = supervisor.AsOwner(s.DataDir, promote)
+	} else {
+		err = s.WhileStopped(promote)
+	}
+	return report, err
+}
+
+// siteMembers implements site.Members outside the node's process.
+type siteMembers struct {
+	gossip  *gossip.Members
+	roster  *roster.File
+	self    node.ID
+	running bool // the node's process, which then owns the roster
+
+	silent []node.Info // the members that did not answer ListRunning
+}
+
+// describeSilentWitnesses warns of witness-only nodes that neither answer nor are to be removed.
+// Unlike the other nodes, they are not stopped for a promotion.
+func describeSilentWitnesses(silent []node.Info, lost []string) (warnings []string) {
+	for _, n := range silent {
+		if n.WitnessOnly && !slices.Contains(lost, string(n.ID)) {
+			warnings = append(warnings, fmt.Sprintf("the witness-only node %s does not answer, but stays a member: start it, or add it to --lost", n.ID))
+		}
+	}
+	return warnings
+}
+
+func (s *siteMembers) checkNames(lost []string) error {
+	for _, name := range lost {
+		if node.ID(name) == s.self {
+			return fmt.Errorf("--lost names this node, %s: run the command at the site that remains", name)
+		}
+		if !slices.ContainsFunc(s.roster.State().Members, func(m roster.Member) bool { return m.Name == node.ID(name) }) {
+			return fmt.Errorf("--lost: the cluster has no node %q", name)
+		}
+	}
+	return nil
+}
+
+// ListRunning implements site.Members.
+func (s *siteMembers) ListRunning(ctx context.Context) (running []node.Info, err error) {
+	if s.running {
+		running = append(running, node.Info{ID: s.self})
+	}
+	for _, r := range s.gossip.Probe(ctx) {
+		refusal, refused := errors.AsType[*link.Refusal](r.Outbound)
+		if refused && refusal.Reason == link.Removed {
+			return nil, explainMembershipError(gossip.ErrRemoved)
+		} else if refused || r.Outbound == nil {
+			running = append(running, r.Peer)
+		} else {
+			s.silent = append(s.silent, r.Peer)
+		}
+	}
+	return running, nil
+}
+
+// RemoveLost implements site.Members.
+func (s *siteMembers) RemoveLost(ctx context.Context, names []string) error {
+	next, removed := s.roster.State(), false
+	for _, name := range names {
+		if member, active := next.Named(node.ID(name)); active && s.running {
+			return fmt.Errorf("node %s is still a member: run `sotto ctl node remove %[1]s`", name)
+		} else if active {
+			member.Removed = true
+			next, removed = next.With(member), true
+		}
+	}
+	if !removed {
+		return nil
+	}
+	if err := s.roster.Update(func(roster.State) (roster.State, error) { return next, nil }); err != nil {
+		return err
+	}
+	_, err := s.gossip.RotateKey(ctx) // also tells the witnesses; stopped nodes catch up
+	return err
+}
+
+// applyStoredFence makes this process refuse the primaries that a promotion has replaced.
+func applyStoredFence(dir string) error {
+	fence, err := site.LoadFence(dir)
+	pgconfig.RaiseFence(fence)
+	return err
+}
+
+// storeAcceptedFence lets a node that joined after a promotion remember it too.
+func storeAcceptedFence(dir string, log *slog.Logger) {
+	if err := site.SaveFence(dir, pgconfig.GetAcceptedFence()); err != nil {
+		log.Error("database fence not saved", "err", err)
+	}
+}

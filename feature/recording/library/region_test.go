@@ -1,0 +1,47 @@
+package library
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/sotto-edge/sotto/feature/cluster/residency"
+	"github.com/sotto-edge/sotto/feature/recording/bucket"
+	"github.com/sotto-edge/sotto/feature/recording/catalog"
+	"github.com/sotto-edge/sotto/internal/issuer"
+	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/internal/lab/storetest"
+	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/signaling"
+)
+
+type fixedPolicies map[string]issuer.Policy
+
+func (p fixedPolicies) WatchPolicies() (map[string]issuer.Policy, <-chan struct{}) { return p, nil }
+
+func TestJournalIsReplayedInItsRegion(t *testing.T) {
+	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
+		c, lost, abroad := newTestCluster(t, e, new(bucket.Bucket))
+		abroad.cfg.Pins = residency.New(residency.Config{Policies: fixedPolicies{"own": {Region: "eu"}}, Organization: "own", Region: "us"})
+		abroad.cfg.Pins.Attach(new(signaling.Service))
+		id, state := formatID(1), new(partJournal)
+		state.current.Store(true)
+		lost.journals.parts.Store(id, state)
+		must.Succeed(t, lost.inventory.registerPart(t.Context(), Part{ID: id, Room: "room", Started: time.Now()}))
+
+		if _, err := abroad.OpenDownload(t.Context(), id, "archive"); err == nil || !strings.Contains(err.Error(), "region eu") {
+			t.Errorf("without a node in the region: %v", err)
+		}
+		abroad.cfg.FindNode = func(region string) string { return region + "-node" }
+		expectReader := func(want string) {
+			t.Helper()
+			parts := must.Get(abroad.findChain(t.Context(), nil, id))(t)
+			if err := assignJournaledParts(t.Context(), &abroad.cfg, parts); err != nil || parts[0].Node != want {
+				t.Errorf("read by %s, want %s; %v", parts[0].Node, want, err)
+			}
+		}
+		expectReader("eu-node")
+		must.Succeed(t, c.db.Update(t.Context(), func(tx *store.Tx) error { return catalog.MarkInBucket(tx, id) }))
+		expectReader(abroad.cfg.Node) // an uploaded part only passes through
+	})
+}

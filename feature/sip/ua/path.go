@@ -1,0 +1,160 @@
+package ua
+
+import (
+	"context"
+	"crypto/x509"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/sotto-edge/sotto/feature/sip/sipmsg"
+)
+
+const maxServiceRoutes = 8
+
+// Path says how a request outside a dialog reaches its target. With the zero value it goes to the host
+// of the Request-URI.
+type Path struct {
+	// Proxy is the URI of an outbound proxy, which a Route header names.
+	Proxy string
+	// Server is the URI of the next hop if there is no Proxy. No header names it.
+	Server string
+	// Backups are the URIs of further servers, which are tried in order.
+	Backups []string
+	// Roots, if not nil, verify the servers.
+	Roots *x509.CertPool
+	// Registration, if not nil, ties requests to the server that has accepted REGISTER on this path.
+	Registration *Registration
+}
+
+// Registration is what Register shares with the other requests on its Path.
+type Registration struct {
+	current   atomic.Pointer[registeredPath] // nil while not registered
+	expiresAt atomic.Pointer[time.Time]
+	refresh   chan struct{}
+	renewed   chan struct{} // that of the latest registeredPath; only Register uses this field
+}
+
+type registeredPath struct {
+	server       destination
+	serviceRoute []string      // RFC 3608
+	renewed      chan struct{} // closed when a later REGISTER succeeds
+}
+
+// NewRegistration returns the state of a path without a registration.
+func NewRegistration() *Registration { return &Registration{refresh: make(chan struct{}, 1)} }
+
+// Refresh causes an early REGISTER.
+func (r *Registration) Refresh() { notify(r.refresh) }
+
+// IsBound reports whether the registrar has the contact. A failed refresh does not remove it (RFC 3261 §10.3).
+func (r *Registration) IsBound() bool {
+	expiresAt := r.expiresAt.Load()
+	return expiresAt != nil && time.Now().Before(*expiresAt)
+}
+
+func (r *Registration) recordSuccess(out outcome, granted time.Duration) {
+	r.expiresAt.Store(new(time.Now().Add(granted)))
+	route := out.res.List("Service-Route")
+	if len(route) > maxServiceRoutes || slices.ContainsFunc(route, func(value string) bool {
+		address, err := sipmsg.ParseAddress(value)
+		return err != nil || !address.URI.IsSIP()
+	}) {
+		route = nil
+	}
+	previous := r.renewed
+	r.renewed = make(chan struct{})
+	r.current.Store(&registeredPath{out.destination, route, r.renewed})
+	if previous != nil {
+		close(previous)
+	}
+}
+
+func (p Path) findRegistered() *registeredPath {
+	if p.Registration == nil || !p.Registration.IsBound() {
+		return nil
+	}
+	return p.Registration.current.Load()
+}
+
+// reportUnreachable registers with another server if the one that holds the registration is lost.
+func (p Path) reportUnreachable(d destination) {
+	if r := p.findRegistered(); r != nil && r.server == d && p.Registration.current.CompareAndSwap(r, nil) {
+		p.Registration.Refresh()
+	}
+}
+
+// awaitMove reports whether the registration has moved to another server since an earlier result of
+// findRegistered. If its server has just been lost, it waits for the next REGISTER.
+func (p Path) awaitMove(ctx context.Context, earlier *registeredPath) bool {
+	if earlier != nil && p.findRegistered() == nil {
+		select {
+		case <-earlier.renewed:
+		case <-time.After(2 * failoverTimeout):
+		case <-ctx.Done():
+		}
+	}
+	current := p.findRegistered()
+	return current != nil && (earlier == nil || current.server != earlier.server)
+}
+
+// findNextHop returns the URI to resolve, and the Route header that names it, if any.
+func (p Path) findNextHop(target sipmsg.URI) (hop sipmsg.URI, route []string, err error) {
+	if p.Proxy != "" {
+		return parseNextHop(target, p.Proxy)
+	}
+	hop, _, err = parseNextHop(target, p.Server)
+	return hop, nil, err
+}
+
+// locate returns the destinations and the Route of a request other than REGISTER. The server that holds
+// the registration comes first, even if DNS no longer lists it.
+func (p Path) locate(ctx context.Context, l *locator, wait lookupWait, target sipmsg.URI) ([]destination, []string, error) {
+	hop, route, err := p.findNextHop(target)
+	if err != nil {
+		return nil, nil, err
+	}
+	destinations, err := p.locateServers(ctx, l, wait, hop)
+	r := p.findRegistered()
+	if r == nil {
+		return destinations, route, err
+	}
+	if len(r.serviceRoute) > 0 {
+		if first, _ := sipmsg.ParseAddress(r.serviceRoute[0]); strings.EqualFold(first.URI.Host, hop.Host) && first.URI.Port == hop.Port {
+			route = nil // the proxy has named itself
+		}
+	}
+	return moveToFront(destinations, r.server), append(route, r.serviceRoute...), nil
+}
+
+// locateServers returns the destinations of the next hop and of the backups, those that have just
+// failed last.
+func (p Path) locateServers(ctx context.Context, l *locator, wait lookupWait, hop sipmsg.URI) ([]destination, error) {
+	destinations, err := l.locate(ctx, wait, p.listServerURIs(hop)...)
+	for i := range destinations {
+		destinations[i].roots = p.Roots
+	}
+	return destinations, err
+}
+
+func (p Path) listServerURIs(hop sipmsg.URI) []sipmsg.URI {
+	uris := []sipmsg.URI{hop}
+	for _, backup := range p.Backups {
+		if uri, _, err := parseNextHop(hop, backup); err == nil {
+			uris = append(uris, uri)
+		}
+	}
+	return uris
+}
+
+func moveToFront(destinations []destination, first destination) []destination {
+	return slices.Insert(slices.DeleteFunc(destinations, func(d destination) bool { return d == first }), 0, first)
+}
+
+// addHeaders appends headers whose names have been validated. A User-Agent among them replaces the agent's.
+func addHeaders(req *sipmsg.Message, headers []Header) {
+	for _, h := range headers {
+		req.Add(h.Name, sipmsg.Printable(h.Value))
+	}
+}
