@@ -16,9 +16,9 @@ import (
 	"golang.org/x/time/rate"
 
 	client "github.com/sotto-edge/sotto/client/identity"
-	"github.com/sotto-edge/sotto/control/identity"
 	"github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/control/problem"
+	"github.com/sotto-edge/sotto/feature/identity"
 	"github.com/sotto-edge/sotto/internal/auth/certfile"
 	"github.com/sotto-edge/sotto/internal/net/peerclient"
 	"github.com/sotto-edge/sotto/internal/telemetry/dependency"

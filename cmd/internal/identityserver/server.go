@@ -14,9 +14,9 @@ import (
 
 	"github.com/sotto-edge/sotto/cmd/internal/service"
 	"github.com/sotto-edge/sotto/control/config"
-	"github.com/sotto-edge/sotto/control/identity"
 	"github.com/sotto-edge/sotto/feature/backups"
 	"github.com/sotto-edge/sotto/feature/cluster/enrollment"
+	"github.com/sotto-edge/sotto/feature/identity"
 	"github.com/sotto-edge/sotto/feature/identity/core"
 	"github.com/sotto-edge/sotto/feature/identity/providers"
 	"github.com/sotto-edge/sotto/feature/identity/tokens"

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"os"
 
-	"github.com/sotto-edge/sotto/control/identity"
 	"github.com/sotto-edge/sotto/feature/cluster/enrollment"
+	"github.com/sotto-edge/sotto/feature/identity"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/kms/keyring"

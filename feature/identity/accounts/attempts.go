@@ -5,10 +5,10 @@ import (
 	"errors"
 	"net/http"
 
-	"github.com/sotto-edge/sotto/control/identity/password"
 	"github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/control/problem"
 	"github.com/sotto-edge/sotto/feature/identity/core"
+	"github.com/sotto-edge/sotto/feature/identity/password"
 	"github.com/sotto-edge/sotto/internal/store"
 )
 

@@ -3,7 +3,7 @@
 //
 // A part is a package in this directory's parent that has its own tables and operations. It may
 // read the tables of others, and changes them through their functions. Its imports form no cycle:
-// where a lower part needs a higher one, it declares an interface, which control/identity connects.
+// where a lower part needs a higher one, it declares an interface, which feature/identity connects.
 //
 // A function that takes a transaction returns errors as they are. An operation passes its error
 // through ReportError, after the transaction, so that a refusal is audited although its change is

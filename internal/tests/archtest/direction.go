@@ -35,7 +35,7 @@ var domains = map[string][]string{
 }
 
 // identityPackages are the importable packages that belong to the identity feature.
-var identityPackages = []string{"control/identity", "control/identity/password"}
+var identityPackages = []string{"feature/identity", "feature/identity/password"}
 
 // messagingFormats are the packages of the messaging feature that its Go client shares.
 var messagingFormats = []string{"client/messaging/wire", "client/messaging/envelope"}

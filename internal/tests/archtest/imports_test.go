@@ -23,7 +23,7 @@ var coreFeatures = []string{"meetings", "turnserver", "cluster", "access", "oper
 func TestImportsOfSmallPrograms(t *testing.T) {
 	_, files := loadRepository(t)
 	for program, forbidden := range map[string]string{
-		"sotto-edge": `^(client|bench|control/identity|kms/keyring|cmd/internal/(features|service))(/|$)`,
+		"sotto-edge": `^(client|bench|feature/identity|kms/keyring|cmd/internal/(features|service))(/|$)`,
 		"sotto-turn": `^(client|bench|sfu|signaling|perc|kms|web)(/|$)|^internal/store$|^feature/(meetings|access|cluster/member)$`,
 	} {
 		imports, file := ListImports(files, "cmd/"+program), filepath.Join(root, "cmd", program, "imports.txt")

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/sotto-edge/sotto/control/identity"
+	"github.com/sotto-edge/sotto/feature/identity"
 	"github.com/sotto-edge/sotto/internal/lab/storetest"
 	"github.com/sotto-edge/sotto/internal/storage/sharedstate"
 	"github.com/sotto-edge/sotto/internal/store"

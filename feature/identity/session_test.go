@@ -16,10 +16,10 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	client "github.com/sotto-edge/sotto/client/identity"
-	"github.com/sotto-edge/sotto/control/identity"
-	"github.com/sotto-edge/sotto/control/identity/password"
 	"github.com/sotto-edge/sotto/control/identity/wire"
+	"github.com/sotto-edge/sotto/feature/identity"
 	"github.com/sotto-edge/sotto/feature/identity/core"
+	"github.com/sotto-edge/sotto/feature/identity/password"
 	"github.com/sotto-edge/sotto/internal/auth/dpop"
 	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/lab/must"

@@ -35,7 +35,6 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/sotto-edge/sotto/control/config"
-	"github.com/sotto-edge/sotto/control/identity/password"
 	"github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/control/problem"
 	"github.com/sotto-edge/sotto/feature/identity/accounts"
@@ -56,6 +55,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/identity/input"
 	"github.com/sotto-edge/sotto/feature/identity/lockout"
 	"github.com/sotto-edge/sotto/feature/identity/mail"
+	"github.com/sotto-edge/sotto/feature/identity/password"
 	"github.com/sotto-edge/sotto/feature/identity/photos"
 	"github.com/sotto-edge/sotto/feature/identity/providers"
 	"github.com/sotto-edge/sotto/feature/identity/provisioning"

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/sotto-edge/sotto/control/identity"
+	"github.com/sotto-edge/sotto/feature/identity"
 	"github.com/sotto-edge/sotto/internal/lab/storetest"
 	"github.com/sotto-edge/sotto/internal/lab/suite"
 	"github.com/sotto-edge/sotto/internal/store"
