@@ -8,7 +8,7 @@ import (
 
 	"github.com/cilium/ebpf"
 
-	"github.com/sotto-edge/sotto/internal/bpf/tc"
+	"github.com/sotto-edge/sotto/bpf/tc"
 )
 
 // GuardConfig is what a Guard is made of.

@@ -11,7 +11,7 @@ import (
 	"github.com/cilium/ebpf"
 	"github.com/cilium/ebpf/link"
 
-	"github.com/sotto-edge/sotto/internal/bpf/tc"
+	"github.com/sotto-edge/sotto/bpf/tc"
 )
 
 // Key is the 5-tuple by which packets of a flow come in, in one direction.

@@ -34,9 +34,9 @@ import (
 	"github.com/pion/dtls/v3"
 	"github.com/pion/rtcp"
 
-	"github.com/sotto-edge/sotto/internal/client/audioport"
-	"github.com/sotto-edge/sotto/internal/client/connectorauth"
-	"github.com/sotto-edge/sotto/internal/client/testhooks"
+	"github.com/sotto-edge/sotto/client/audioport"
+	"github.com/sotto-edge/sotto/client/connectorauth"
+	"github.com/sotto-edge/sotto/client/testhooks"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 

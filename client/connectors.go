@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/client/internal/e2ee"
-	"github.com/sotto-edge/sotto/internal/client/kmstrust"
+	"github.com/sotto-edge/sotto/client/kmstrust"
 )
 
 // trustTimeout bounds how long a connector's certificate can keep the client from sending.

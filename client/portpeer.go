@@ -9,8 +9,8 @@ import (
 
 	"github.com/pion/rtp"
 
+	"github.com/sotto-edge/sotto/client/audioport"
 	"github.com/sotto-edge/sotto/client/internal/audiotransport"
-	"github.com/sotto-edge/sotto/internal/client/audioport"
 	irtp "github.com/sotto-edge/sotto/internal/rtp"
 	"github.com/sotto-edge/sotto/perc/frame"
 	"github.com/sotto-edge/sotto/signaling/wire"

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/sfu/trunk"
+	"github.com/sotto-edge/sotto/sfu/trunk"
 )
 
 // Cascade connects a Node to the other nodes of a cluster, so that a meeting can have endpoints on

@@ -11,9 +11,9 @@ import (
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/probe"
 	"github.com/sotto-edge/sotto/internal/lab/sfulab"
-	"github.com/sotto-edge/sotto/internal/sfu/trunk"
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/sfu/record"
+	"github.com/sotto-edge/sotto/sfu/trunk"
 )
 
 // A recorded conference with data channels is moved whole, split and reunited.

@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	"github.com/sotto-edge/sotto/internal/auth/featureswitch"
-	"github.com/sotto-edge/sotto/internal/signaling/captionhook"
-	"github.com/sotto-edge/sotto/internal/signaling/streamtoken"
+	"github.com/sotto-edge/sotto/signaling/captionhook"
 	"github.com/sotto-edge/sotto/signaling/internal/group"
+	"github.com/sotto-edge/sotto/signaling/streamtoken"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 

@@ -6,8 +6,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/signaling/captionhook"
-	"github.com/sotto-edge/sotto/internal/signaling/streamtoken"
+	"github.com/sotto-edge/sotto/signaling/captionhook"
+	"github.com/sotto-edge/sotto/signaling/streamtoken"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 

@@ -13,8 +13,8 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/net/budget"
 	"github.com/sotto-edge/sotto/internal/net/ratelimit"
-	"github.com/sotto-edge/sotto/internal/signaling/entrynode"
 	"github.com/sotto-edge/sotto/internal/telemetry/tracing"
+	"github.com/sotto-edge/sotto/signaling/entrynode"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 

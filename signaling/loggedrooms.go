@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/sotto-edge/sotto/internal/signaling/roomcopy"
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/signaling/roomcopy"
 )
 
 var insertRooms = Domain.Query(`WITH r (room) AS (VALUES (CAST(? AS TEXT))` + strings.Repeat(`, (?)`, roomsPerRead-1) + `)

@@ -3,7 +3,7 @@ package signaling
 import (
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/signaling/credential"
+	"github.com/sotto-edge/sotto/signaling/credential"
 )
 
 const (

@@ -8,11 +8,11 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/signaling/apptoken"
-	"github.com/sotto-edge/sotto/internal/signaling/credential"
-	"github.com/sotto-edge/sotto/internal/signaling/roomcopy"
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/signaling/apptoken"
+	"github.com/sotto-edge/sotto/signaling/credential"
 	"github.com/sotto-edge/sotto/signaling/internal/removal"
+	"github.com/sotto-edge/sotto/signaling/roomcopy"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 

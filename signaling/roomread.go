@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/signaling/roomcopy"
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/signaling/roomcopy"
 )
 
 // roomRead is a room's record from one statement. A node with a region may be far from the database, so it

@@ -3,7 +3,7 @@ package signaling
 import (
 	"context"
 
-	"github.com/sotto-edge/sotto/internal/signaling/schedulelink"
+	"github.com/sotto-edge/sotto/signaling/schedulelink"
 )
 
 // canOrganize reports false for the meeting of a space in which the account is not a member.

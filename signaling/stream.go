@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/id"
-	"github.com/sotto-edge/sotto/internal/signaling/streamkey"
-	"github.com/sotto-edge/sotto/internal/signaling/whiprelay"
 	"github.com/sotto-edge/sotto/sfu"
+	"github.com/sotto-edge/sotto/signaling/streamkey"
+	"github.com/sotto-edge/sotto/signaling/whiprelay"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 

@@ -3,9 +3,9 @@ package signaling
 import (
 	"strings"
 
-	"github.com/sotto-edge/sotto/internal/signaling/streamtoken"
 	"github.com/sotto-edge/sotto/signaling/internal/group"
 	"github.com/sotto-edge/sotto/signaling/internal/lobby"
+	"github.com/sotto-edge/sotto/signaling/streamtoken"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/sotto-edge/sotto/internal/signaling/streamtoken"
+	"github.com/sotto-edge/sotto/signaling/streamtoken"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 

@@ -5,7 +5,7 @@ import (
 	"log/slog"
 	"slices"
 
-	"github.com/sotto-edge/sotto/internal/signaling/streamkey"
+	"github.com/sotto-edge/sotto/signaling/streamkey"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/sotto-edge/sotto/internal/signaling/credential"
-	"github.com/sotto-edge/sotto/internal/signaling/ownerlink"
+	"github.com/sotto-edge/sotto/signaling/credential"
+	"github.com/sotto-edge/sotto/signaling/ownerlink"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 

@@ -19,7 +19,7 @@ import (
 
 	"github.com/sotto-edge/sotto/client/internal/dial"
 	"github.com/sotto-edge/sotto/client/internal/rest"
-	"github.com/sotto-edge/sotto/internal/signaling/apptoken"
+	"github.com/sotto-edge/sotto/signaling/apptoken"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 

@@ -31,7 +31,7 @@ import (
 	"github.com/sotto-edge/sotto/client/messaging/wire"
 	identitywire "github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/internal/format/xmppaddr"
-	"github.com/sotto-edge/sotto/internal/kms/gatewaymark"
+	"github.com/sotto-edge/sotto/kms/gatewaymark"
 	"github.com/sotto-edge/sotto/kms/link"
 )
 

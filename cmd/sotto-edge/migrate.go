@@ -7,8 +7,8 @@ import (
 	"github.com/sotto-edge/sotto/cmd/internal/appliance"
 	"github.com/sotto-edge/sotto/cmd/internal/cli"
 	"github.com/sotto-edge/sotto/control/config"
-	"github.com/sotto-edge/sotto/internal/control/dbmove"
-	"github.com/sotto-edge/sotto/internal/control/edition"
+	"github.com/sotto-edge/sotto/control/dbmove"
+	"github.com/sotto-edge/sotto/control/edition"
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/internal/version"
 )

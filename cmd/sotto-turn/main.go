@@ -11,7 +11,7 @@ import (
 	"github.com/sotto-edge/sotto/cmd/internal/ctl"
 	"github.com/sotto-edge/sotto/cmd/internal/ctl/turnctl"
 	"github.com/sotto-edge/sotto/cmd/internal/turnonly"
-	"github.com/sotto-edge/sotto/internal/control/edition"
+	"github.com/sotto-edge/sotto/control/edition"
 	"github.com/sotto-edge/sotto/internal/system/systemd"
 )
 

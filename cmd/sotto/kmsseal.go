@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/sotto-edge/sotto/cmd/internal/kmsserver"
-	"github.com/sotto-edge/sotto/internal/control/exposure"
+	"github.com/sotto-edge/sotto/control/exposure"
 	"github.com/sotto-edge/sotto/internal/system/run"
 )
 

@@ -22,7 +22,7 @@ import (
 	"github.com/sotto-edge/sotto/cmd/internal/sdkcommand"
 	"github.com/sotto-edge/sotto/cmd/internal/turnonly"
 	"github.com/sotto-edge/sotto/control/config"
-	"github.com/sotto-edge/sotto/internal/control/edition"
+	"github.com/sotto-edge/sotto/control/edition"
 	build "github.com/sotto-edge/sotto/internal/version"
 )
 

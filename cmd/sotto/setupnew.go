@@ -5,11 +5,11 @@ import (
 
 	"github.com/sotto-edge/sotto/cmd/internal/service"
 	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/control/exposure"
+	"github.com/sotto-edge/sotto/control/hostsetup"
 	"github.com/sotto-edge/sotto/feature/backups"
 	"github.com/sotto-edge/sotto/feature/identity/password"
 	"github.com/sotto-edge/sotto/feature/setup"
-	"github.com/sotto-edge/sotto/internal/control/exposure"
-	"github.com/sotto-edge/sotto/internal/control/hostsetup"
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/internal/system/systemd"
 )

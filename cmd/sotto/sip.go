@@ -11,10 +11,10 @@ import (
 	"github.com/sotto-edge/sotto/cmd/internal/service"
 	"github.com/sotto-edge/sotto/cmd/internal/sipserver"
 	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/control/exposure"
+	"github.com/sotto-edge/sotto/control/supervisor"
 	"github.com/sotto-edge/sotto/feature/backups"
 	"github.com/sotto-edge/sotto/feature/sip/attach"
-	"github.com/sotto-edge/sotto/internal/control/exposure"
-	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/storage/secretfile"
 )

@@ -13,7 +13,7 @@ import (
 	"github.com/sotto-edge/sotto/cmd/internal/appliance"
 	"github.com/sotto-edge/sotto/cmd/internal/daemon"
 	"github.com/sotto-edge/sotto/cmd/internal/features"
-	"github.com/sotto-edge/sotto/internal/control/dirlock"
+	"github.com/sotto-edge/sotto/control/dirlock"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 )
 

@@ -5,8 +5,8 @@ import (
 	"path/filepath"
 
 	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/control/trial"
 	"github.com/sotto-edge/sotto/feature/backups"
-	"github.com/sotto-edge/sotto/internal/control/trial"
 )
 
 // restoreTrial is `sotto restore --trial`.

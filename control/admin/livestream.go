@@ -8,8 +8,8 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/sotto-edge/sotto/control/adminaccess"
 	"github.com/sotto-edge/sotto/control/problem"
-	"github.com/sotto-edge/sotto/internal/control/adminaccess"
 )
 
 // LiveStreams streams meetings to RTMP and HLS destinations. Errors wrap ErrNotFound if there is no

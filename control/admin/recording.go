@@ -8,7 +8,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/sotto-edge/sotto/internal/control/adminaccess"
+	"github.com/sotto-edge/sotto/control/adminaccess"
 )
 
 // ErrRefused is what implementations of Recordings wrap when the node does

@@ -6,7 +6,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/sotto-edge/sotto/internal/control/adminaccess"
+	"github.com/sotto-edge/sotto/control/adminaccess"
 )
 
 // linkResetter is an optional method of Config.Tokens.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/sotto-edge/sotto/internal/control/adminaccess"
+	"github.com/sotto-edge/sotto/control/adminaccess"
 )
 
 // Relay shows and ends what the node relays over TURN. Errors that wrap

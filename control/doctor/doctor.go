@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/control/config"
-	"github.com/sotto-edge/sotto/internal/control/destination"
+	"github.com/sotto-edge/sotto/control/destination"
 )
 
 // Status is the verdict of one line.

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/sotto-edge/sotto/control/adminaccess/tokentable"
 	"github.com/sotto-edge/sotto/internal/auth/grant"
-	"github.com/sotto-edge/sotto/internal/control/adminaccess/tokentable"
 	"github.com/sotto-edge/sotto/internal/store"
 )
 

@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 
 	"github.com/sotto-edge/sotto/control/backup/place"
-	"github.com/sotto-edge/sotto/internal/control/destination"
+	"github.com/sotto-edge/sotto/control/destination"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 )
 

@@ -11,7 +11,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/control/destination"
+	"github.com/sotto-edge/sotto/control/destination"
 	"github.com/sotto-edge/sotto/internal/store"
 )
 

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/sotto-edge/sotto/internal/control/lineage"
+	"github.com/sotto-edge/sotto/control/lineage"
 	"github.com/sotto-edge/sotto/internal/store"
 )
 

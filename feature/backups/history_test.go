@@ -18,7 +18,7 @@ import (
 	"filippo.io/age"
 
 	"github.com/sotto-edge/sotto/control/backup"
-	"github.com/sotto-edge/sotto/internal/control/lineage"
+	"github.com/sotto-edge/sotto/control/lineage"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/suite"
 )

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sotto-edge/sotto/control/adminops"
 	"github.com/sotto-edge/sotto/control/backup"
-	"github.com/sotto-edge/sotto/internal/control/adminops"
-	"github.com/sotto-edge/sotto/internal/control/supervisor"
+	"github.com/sotto-edge/sotto/control/supervisor"
 )
 
 // forgetSwappedSets drops the sets that are on another disk. The disk counts as swapped if it has no trace

@@ -15,9 +15,9 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/control/backup"
-	"github.com/sotto-edge/sotto/internal/control/destination"
-	"github.com/sotto-edge/sotto/internal/control/lineage"
-	"github.com/sotto-edge/sotto/internal/control/supervisor"
+	"github.com/sotto-edge/sotto/control/destination"
+	"github.com/sotto-edge/sotto/control/lineage"
+	"github.com/sotto-edge/sotto/control/supervisor"
 )
 
 const (

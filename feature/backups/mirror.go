@@ -12,7 +12,7 @@ import (
 	"net"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/control/destination"
+	"github.com/sotto-edge/sotto/control/destination"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 )
 

@@ -8,10 +8,10 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/sotto-edge/sotto/control/exposure"
+	"github.com/sotto-edge/sotto/control/servicesecrets"
 	"github.com/sotto-edge/sotto/feature/cluster/dbcluster"
 	"github.com/sotto-edge/sotto/feature/cluster/dbcluster/dbsetup"
-	"github.com/sotto-edge/sotto/internal/control/exposure"
-	"github.com/sotto-edge/sotto/internal/control/servicesecrets"
 	"github.com/sotto-edge/sotto/internal/storage/secretfile"
 	"github.com/sotto-edge/sotto/internal/system/systemd"
 )

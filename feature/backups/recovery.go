@@ -14,17 +14,17 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/control/dirlock"
-	"github.com/sotto-edge/sotto/internal/control/exposure"
-	"github.com/sotto-edge/sotto/internal/control/kitrecord"
+	"github.com/sotto-edge/sotto/control/dirlock"
+	"github.com/sotto-edge/sotto/control/exposure"
+	"github.com/sotto-edge/sotto/control/kitrecord"
 	"github.com/sotto-edge/sotto/internal/format/recoverykit"
 	"github.com/sotto-edge/sotto/internal/format/tomledit"
-	"github.com/sotto-edge/sotto/internal/kms/sealkey"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/storage/datadir/datamarker"
 	"github.com/sotto-edge/sotto/internal/system/mount"
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/internal/system/systemd"
+	"github.com/sotto-edge/sotto/kms/sealkey"
 )
 
 // startTimeout is how long Recover waits for the services to become ready.

@@ -13,9 +13,9 @@ import (
 
 	"filippo.io/age"
 
-	"github.com/sotto-edge/sotto/internal/control/destination"
-	"github.com/sotto-edge/sotto/internal/control/supervisor"
-	"github.com/sotto-edge/sotto/internal/control/trial"
+	"github.com/sotto-edge/sotto/control/destination"
+	"github.com/sotto-edge/sotto/control/supervisor"
+	"github.com/sotto-edge/sotto/control/trial"
 	"github.com/sotto-edge/sotto/internal/format/recoverykit"
 	"github.com/sotto-edge/sotto/internal/store"
 )

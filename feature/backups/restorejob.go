@@ -16,9 +16,9 @@ import (
 	"filippo.io/age"
 
 	"github.com/sotto-edge/sotto/control/backup"
-	"github.com/sotto-edge/sotto/internal/control/dbmove"
-	"github.com/sotto-edge/sotto/internal/control/destination"
-	"github.com/sotto-edge/sotto/internal/control/dirlock"
+	"github.com/sotto-edge/sotto/control/dbmove"
+	"github.com/sotto-edge/sotto/control/destination"
+	"github.com/sotto-edge/sotto/control/dirlock"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/store"

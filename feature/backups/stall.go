@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/control/destination"
+	"github.com/sotto-edge/sotto/control/destination"
 	"github.com/sotto-edge/sotto/internal/system/mount"
 )
 

@@ -9,9 +9,9 @@ import (
 	"slices"
 
 	"github.com/sotto-edge/sotto/control/backup"
+	"github.com/sotto-edge/sotto/control/settings"
+	"github.com/sotto-edge/sotto/control/supervisor"
 	"github.com/sotto-edge/sotto/feature/cluster/pki"
-	"github.com/sotto-edge/sotto/internal/control/settings"
-	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 )
 

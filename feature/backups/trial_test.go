@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 
 	"github.com/sotto-edge/sotto/control/config"
-	"github.com/sotto-edge/sotto/internal/control/trial"
+	"github.com/sotto-edge/sotto/control/trial"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 )
 

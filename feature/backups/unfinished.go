@@ -8,7 +8,7 @@ import (
 	"os"
 	"slices"
 
-	"github.com/sotto-edge/sotto/internal/control/dbmove"
+	"github.com/sotto-edge/sotto/control/dbmove"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/store"
 )

@@ -7,7 +7,7 @@ import (
 	"io"
 	"strings"
 
-	"github.com/sotto-edge/sotto/internal/control/dbmove"
+	"github.com/sotto-edge/sotto/control/dbmove"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/system/systemd"
 )

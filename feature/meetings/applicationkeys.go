@@ -5,11 +5,11 @@ import (
 	"context"
 	"net/http"
 
+	"github.com/sotto-edge/sotto/control/adminops"
 	"github.com/sotto-edge/sotto/control/problem"
 	"github.com/sotto-edge/sotto/internal/auth/grant"
-	"github.com/sotto-edge/sotto/internal/control/adminops"
-	"github.com/sotto-edge/sotto/internal/signaling/apptoken"
 	"github.com/sotto-edge/sotto/internal/token"
+	"github.com/sotto-edge/sotto/signaling/apptoken"
 )
 
 // maxApplicationKeys limits the keys of all applications together.

@@ -4,8 +4,8 @@ import (
 	"strings"
 
 	"github.com/sotto-edge/sotto/feature/messaging/calendar"
-	"github.com/sotto-edge/sotto/internal/signaling/auth"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
+	"github.com/sotto-edge/sotto/signaling/auth"
 )
 
 // OpenCalendar serves the meetings of spaces, and the calendar connector. Call it before the node serves.

@@ -6,12 +6,12 @@ import (
 	"net/http"
 
 	"github.com/sotto-edge/sotto/client/messaging/wire"
+	"github.com/sotto-edge/sotto/control/adminaccess"
 	"github.com/sotto-edge/sotto/feature/messaging/admin"
 	"github.com/sotto-edge/sotto/feature/messaging/blobs"
 	"github.com/sotto-edge/sotto/feature/messaging/compliance"
 	"github.com/sotto-edge/sotto/feature/messaging/files"
 	"github.com/sotto-edge/sotto/feature/messaging/spaces"
-	"github.com/sotto-edge/sotto/internal/control/adminaccess"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"

@@ -11,9 +11,9 @@ import (
 	"github.com/sotto-edge/sotto/feature/messaging/spaces"
 	"github.com/sotto-edge/sotto/internal/auth/groupsync"
 	"github.com/sotto-edge/sotto/internal/issuer"
-	"github.com/sotto-edge/sotto/internal/kms/joincheck"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
+	"github.com/sotto-edge/sotto/kms/joincheck"
 )
 
 // followedGroups routes the messages of a space to the members of the directory group that it follows.

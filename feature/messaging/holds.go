@@ -6,8 +6,8 @@ import (
 
 	"github.com/sotto-edge/sotto/client/messaging/wire"
 	"github.com/sotto-edge/sotto/control/activity"
+	"github.com/sotto-edge/sotto/control/refusals"
 	"github.com/sotto-edge/sotto/feature/messaging/api"
-	"github.com/sotto-edge/sotto/internal/control/refusals"
 	"github.com/sotto-edge/sotto/internal/issuer"
 )
 

@@ -11,9 +11,9 @@ import (
 	identitywire "github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/feature/messaging/api"
 	"github.com/sotto-edge/sotto/feature/messaging/spaces"
-	"github.com/sotto-edge/sotto/internal/kms/jointicket"
 	"github.com/sotto-edge/sotto/internal/net/rpc"
 	"github.com/sotto-edge/sotto/kms/channel"
+	"github.com/sotto-edge/sotto/kms/jointicket"
 )
 
 // openSpaces serves the directory of open spaces, and admits the accounts that the KMS has let join.

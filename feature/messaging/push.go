@@ -3,9 +3,9 @@ package messaging
 import (
 	"cmp"
 
+	"github.com/sotto-edge/sotto/control/egressguard"
 	"github.com/sotto-edge/sotto/feature/messaging/push"
 	"github.com/sotto-edge/sotto/feature/messaging/spaces"
-	"github.com/sotto-edge/sotto/internal/control/egressguard"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 )
 

@@ -12,8 +12,8 @@ import (
 	"github.com/sotto-edge/sotto/feature/messaging/federation"
 	"github.com/sotto-edge/sotto/feature/messaging/spaces"
 	"github.com/sotto-edge/sotto/internal/auth/leaver"
-	"github.com/sotto-edge/sotto/internal/signaling/ownerlink"
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/signaling/ownerlink"
 )
 
 // rosterLifetime limits the use of a cached roster whose version is unchanged, because a peer's notice

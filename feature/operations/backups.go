@@ -11,15 +11,15 @@ import (
 
 	"golang.org/x/sync/singleflight"
 
+	"github.com/sotto-edge/sotto/control/adminops"
 	"github.com/sotto-edge/sotto/control/backup"
 	"github.com/sotto-edge/sotto/control/backup/regular"
+	"github.com/sotto-edge/sotto/control/destination"
 	"github.com/sotto-edge/sotto/control/problem"
+	"github.com/sotto-edge/sotto/control/supervisor"
+	"github.com/sotto-edge/sotto/control/trial"
 	"github.com/sotto-edge/sotto/feature/cluster/member"
 	"github.com/sotto-edge/sotto/feature/cluster/proxy"
-	"github.com/sotto-edge/sotto/internal/control/adminops"
-	"github.com/sotto-edge/sotto/internal/control/destination"
-	"github.com/sotto-edge/sotto/internal/control/supervisor"
-	"github.com/sotto-edge/sotto/internal/control/trial"
 	"github.com/sotto-edge/sotto/internal/format/oneline"
 )
 

@@ -7,7 +7,7 @@ import (
 	"sync"
 
 	"github.com/sotto-edge/sotto/control/doctor"
-	"github.com/sotto-edge/sotto/internal/control/health"
+	"github.com/sotto-edge/sotto/control/health"
 )
 
 // CertificationError is the reason why a connector could not ask the KMS.

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"time"
 
+	"github.com/sotto-edge/sotto/control/adminops"
 	"github.com/sotto-edge/sotto/control/tlscert"
-	"github.com/sotto-edge/sotto/internal/control/adminops"
 	"github.com/sotto-edge/sotto/internal/telemetry/dependency"
 )
 

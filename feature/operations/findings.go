@@ -11,18 +11,18 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/sotto-edge/sotto/control/adminops"
 	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/control/destination"
+	"github.com/sotto-edge/sotto/control/health"
+	"github.com/sotto-edge/sotto/control/kitrecord"
+	"github.com/sotto-edge/sotto/control/kmsdomain"
+	"github.com/sotto-edge/sotto/control/supervisor"
+	"github.com/sotto-edge/sotto/control/trial"
 	"github.com/sotto-edge/sotto/feature/operations/preflight"
-	"github.com/sotto-edge/sotto/internal/control/adminops"
-	"github.com/sotto-edge/sotto/internal/control/destination"
-	"github.com/sotto-edge/sotto/internal/control/health"
-	"github.com/sotto-edge/sotto/internal/control/kitrecord"
-	"github.com/sotto-edge/sotto/internal/control/kmsdomain"
-	"github.com/sotto-edge/sotto/internal/control/supervisor"
-	"github.com/sotto-edge/sotto/internal/control/trial"
-	"github.com/sotto-edge/sotto/internal/kms/sealkey"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/kms/sealkey"
 )
 
 // backupGrace is the time for a backup that is due at a start, or when a service is turned on.

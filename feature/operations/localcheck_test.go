@@ -3,7 +3,7 @@ package operations
 import (
 	"testing"
 
-	"github.com/sotto-edge/sotto/internal/control/adminaccess"
+	"github.com/sotto-edge/sotto/control/adminaccess"
 )
 
 func TestOnlyDoctorsOwnRequestsAreNotRecorded(t *testing.T) {

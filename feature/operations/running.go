@@ -4,9 +4,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/sotto-edge/sotto/control/adminops"
+	"github.com/sotto-edge/sotto/control/dirlock"
 	"github.com/sotto-edge/sotto/control/doctor"
-	"github.com/sotto-edge/sotto/internal/control/adminops"
-	"github.com/sotto-edge/sotto/internal/control/dirlock"
 	"github.com/sotto-edge/sotto/internal/system/capability"
 )
 

@@ -6,8 +6,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/control/adminops"
-	"github.com/sotto-edge/sotto/internal/control/usage"
+	"github.com/sotto-edge/sotto/control/adminops"
+	"github.com/sotto-edge/sotto/control/usage"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/signaling"
 	"github.com/sotto-edge/sotto/turn"

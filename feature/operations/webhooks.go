@@ -9,9 +9,9 @@ import (
 
 	"github.com/sotto-edge/sotto/control/admin"
 	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/control/outbox"
 	"github.com/sotto-edge/sotto/control/webhook"
 	"github.com/sotto-edge/sotto/feature/cluster/lifecycle"
-	"github.com/sotto-edge/sotto/internal/control/outbox"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 	"github.com/sotto-edge/sotto/internal/token"

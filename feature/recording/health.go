@@ -5,8 +5,8 @@ import (
 	"errors"
 	"strings"
 
-	"github.com/sotto-edge/sotto/internal/client/connectorauth"
-	"github.com/sotto-edge/sotto/internal/control/health"
+	"github.com/sotto-edge/sotto/client/connectorauth"
+	"github.com/sotto-edge/sotto/control/health"
 )
 
 // ListProbes returns the connectors of this node that respond, for the check of their approvals.

@@ -8,8 +8,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/sotto-edge/sotto/client/connectorauth"
 	"github.com/sotto-edge/sotto/internal/auth/connectorcert"
-	"github.com/sotto-edge/sotto/internal/client/connectorauth"
 )
 
 const (

@@ -6,8 +6,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/sotto-edge/sotto/client/connectorauth"
 	"github.com/sotto-edge/sotto/feature/cluster/redundancy"
-	"github.com/sotto-edge/sotto/internal/client/connectorauth"
 )
 
 // The KMS audits each request for a certificate, so its answer is reused for this long.

@@ -8,12 +8,12 @@ import (
 	"strings"
 
 	"github.com/sotto-edge/sotto/control/doctor"
-	"github.com/sotto-edge/sotto/internal/control/kitrecord"
+	"github.com/sotto-edge/sotto/control/kitrecord"
 	"github.com/sotto-edge/sotto/internal/format/oneline"
-	"github.com/sotto-edge/sotto/internal/kms/sealkey"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/storage/datadir/datamarker"
 	"github.com/sotto-edge/sotto/kms/keyring"
+	"github.com/sotto-edge/sotto/kms/sealkey"
 )
 
 // Examine returns the results of `sotto doctor` for a missing data disk and for the protection of the

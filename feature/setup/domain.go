@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/sotto-edge/sotto/internal/control/hostsetup"
+	"github.com/sotto-edge/sotto/control/hostsetup"
 )
 
 // mailProviders are common domains whose addresses do not belong to one organization.

@@ -13,20 +13,20 @@ import (
 
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/doctor"
+	"github.com/sotto-edge/sotto/control/exposure"
+	"github.com/sotto-edge/sotto/control/hostsetup"
+	"github.com/sotto-edge/sotto/control/kitrecord"
+	"github.com/sotto-edge/sotto/control/settings"
 	"github.com/sotto-edge/sotto/internal/auth/servicekey"
-	"github.com/sotto-edge/sotto/internal/control/exposure"
-	"github.com/sotto-edge/sotto/internal/control/hostsetup"
-	"github.com/sotto-edge/sotto/internal/control/kitrecord"
-	"github.com/sotto-edge/sotto/internal/control/settings"
 	"github.com/sotto-edge/sotto/internal/format/recoverykit"
 	"github.com/sotto-edge/sotto/internal/id"
-	"github.com/sotto-edge/sotto/internal/kms/sealkey"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/storage/datadir/datamarker"
 	"github.com/sotto-edge/sotto/internal/system/mount"
 	"github.com/sotto-edge/sotto/internal/system/systemd"
 	"github.com/sotto-edge/sotto/kms/ops"
+	"github.com/sotto-edge/sotto/kms/sealkey"
 )
 
 // officerName is the name of the single administrator in the KMS.

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/sotto-edge/sotto/internal/control/edition"
-	"github.com/sotto-edge/sotto/internal/control/hostsetup"
+	"github.com/sotto-edge/sotto/control/edition"
+	"github.com/sotto-edge/sotto/control/hostsetup"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 )
 

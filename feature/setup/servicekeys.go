@@ -5,11 +5,11 @@ import (
 	"strings"
 
 	"github.com/sotto-edge/sotto/control/doctor"
-	"github.com/sotto-edge/sotto/internal/control/servicesecrets"
+	"github.com/sotto-edge/sotto/control/servicesecrets"
 	"github.com/sotto-edge/sotto/internal/format/oneline"
-	"github.com/sotto-edge/sotto/internal/kms/sealkey"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/system/systemd"
+	"github.com/sotto-edge/sotto/kms/sealkey"
 )
 
 // examineServiceKeys states the weakest protection that any service's keys have. Found completes

@@ -11,14 +11,14 @@ import (
 	"sync/atomic"
 
 	"github.com/sotto-edge/sotto/bpf"
+	"github.com/sotto-edge/sotto/bpf/tc"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/doctor"
-	"github.com/sotto-edge/sotto/internal/bpf/tc"
 	"github.com/sotto-edge/sotto/internal/format/oneline"
 	"github.com/sotto-edge/sotto/internal/net/hostaddr"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
-	"github.com/sotto-edge/sotto/internal/turn/offload"
 	"github.com/sotto-edge/sotto/turn"
+	"github.com/sotto-edge/sotto/turn/offload"
 	"github.com/sotto-edge/sotto/turn/relay"
 )
 

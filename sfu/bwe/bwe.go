@@ -36,7 +36,7 @@ package bwe
 import (
 	"math"
 
-	"github.com/sotto-edge/sotto/internal/sfu/dispersion"
+	"github.com/sotto-edge/sotto/sfu/internal/dispersion"
 )
 
 const (

@@ -5,8 +5,8 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/plain"
 	"github.com/sotto-edge/sotto/internal/rtp"
-	"github.com/sotto-edge/sotto/internal/sfu/trunk"
 	"github.com/sotto-edge/sotto/sfu/speaker"
+	"github.com/sotto-edge/sotto/sfu/trunk"
 )
 
 // speechTail is how long audio is still sent after speech to a node that pulls speech only. Its

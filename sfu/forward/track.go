@@ -7,8 +7,8 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/pktbuf"
 	"github.com/sotto-edge/sotto/internal/rtp"
-	"github.com/sotto-edge/sotto/internal/sfu/nack"
 	"github.com/sotto-edge/sotto/sfu/history"
+	"github.com/sotto-edge/sotto/sfu/internal/nack"
 	"github.com/sotto-edge/sotto/sfu/layer"
 	"github.com/sotto-edge/sotto/sfu/rtcp"
 	"github.com/sotto-edge/sotto/sfu/tap"

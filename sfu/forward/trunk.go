@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"github.com/sotto-edge/sotto/internal/plain"
-	"github.com/sotto-edge/sotto/internal/sfu/trunk"
 	"github.com/sotto-edge/sotto/internal/udp"
+	"github.com/sotto-edge/sotto/sfu/trunk"
 )
 
 // Timers of the trunk protocol. A pull is soft state: the pulling node repeats it, and the

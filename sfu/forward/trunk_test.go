@@ -10,10 +10,10 @@ import (
 	pionrtcp "github.com/pion/rtcp"
 
 	"github.com/sotto-edge/sotto/internal/rtp"
-	"github.com/sotto-edge/sotto/internal/sfu/trunk"
 	"github.com/sotto-edge/sotto/internal/udp"
 	"github.com/sotto-edge/sotto/sfu/forward"
 	"github.com/sotto-edge/sotto/sfu/tap"
+	"github.com/sotto-edge/sotto/sfu/trunk"
 )
 
 // trunkWire is one direction of a trunk. It does not allocate once it has its size.

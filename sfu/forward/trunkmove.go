@@ -3,7 +3,7 @@ package forward
 import (
 	"github.com/sotto-edge/sotto/internal/pktbuf"
 	"github.com/sotto-edge/sotto/internal/plain"
-	"github.com/sotto-edge/sotto/internal/sfu/trunk"
+	"github.com/sotto-edge/sotto/sfu/trunk"
 )
 
 // moveTracks hands over the offers and feeds of the tracks whose publishers have moved to another shard.

@@ -7,9 +7,9 @@ import (
 	pionrtcp "github.com/pion/rtcp"
 
 	"github.com/sotto-edge/sotto/internal/rtp"
-	"github.com/sotto-edge/sotto/internal/sfu/trunk"
 	"github.com/sotto-edge/sotto/sfu/forward"
 	"github.com/sotto-edge/sotto/sfu/transport"
+	"github.com/sotto-edge/sotto/sfu/trunk"
 )
 
 // The edge keeps addressing shard 0 after the publisher has moved to shard 1.

@@ -1,6 +1,6 @@
 package rtcp
 
-import "github.com/sotto-edge/sotto/internal/sfu/nack"
+import "github.com/sotto-edge/sotto/sfu/internal/nack"
 
 // NACKGenerator finds gaps in one stream and decides which packets to request, and when. Its uint64
 // fields count the packets that were abandoned (GaveUp), those that arrived after a request

@@ -8,9 +8,9 @@ import (
 	"strings"
 
 	"github.com/sotto-edge/sotto/internal/id"
-	"github.com/sotto-edge/sotto/internal/signaling/whiprelay"
 	"github.com/sotto-edge/sotto/signaling/internal/frontend"
 	"github.com/sotto-edge/sotto/signaling/sdp"
+	"github.com/sotto-edge/sotto/signaling/whiprelay"
 )
 
 // relayedTag is the entity tag of every relayed session, because none can restart ICE.

@@ -19,10 +19,10 @@ import (
 	"net/http"
 	"sync"
 
-	"github.com/sotto-edge/sotto/internal/signaling/whiprelay"
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/signaling"
 	"github.com/sotto-edge/sotto/signaling/internal/frontend"
+	"github.com/sotto-edge/sotto/signaling/whiprelay"
 )
 
 // Config configures a Handler.

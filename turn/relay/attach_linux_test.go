@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/sotto-edge/sotto/bpf"
-	"github.com/sotto-edge/sotto/internal/bpf/tc"
+	"github.com/sotto-edge/sotto/bpf/tc"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 )
 

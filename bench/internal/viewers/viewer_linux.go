@@ -13,7 +13,7 @@ import (
 
 	"github.com/sotto-edge/sotto/bench/internal/sink"
 	"github.com/sotto-edge/sotto/bench/internal/target"
-	"github.com/sotto-edge/sotto/internal/client/viewerkeys"
+	"github.com/sotto-edge/sotto/client/viewerkeys"
 	"github.com/sotto-edge/sotto/perc/frame"
 )
 

@@ -8,8 +8,8 @@ import (
 	"maps"
 	"time"
 
+	"github.com/sotto-edge/sotto/client/kmstrust"
 	"github.com/sotto-edge/sotto/internal/auth/connectorcert"
-	"github.com/sotto-edge/sotto/internal/client/kmstrust"
 	"github.com/sotto-edge/sotto/internal/system/memo"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )

@@ -1,8 +1,8 @@
 package appliance
 
 import (
-	"github.com/sotto-edge/sotto/internal/control/autocert"
-	"github.com/sotto-edge/sotto/internal/control/autocert/dbstorage"
+	"github.com/sotto-edge/sotto/control/autocert"
+	"github.com/sotto-edge/sotto/control/autocert/dbstorage"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 )
 

@@ -13,6 +13,10 @@ import (
 	"github.com/sotto-edge/sotto/cmd/internal/daemon"
 	"github.com/sotto-edge/sotto/control/activity"
 	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/control/dirlock"
+	"github.com/sotto-edge/sotto/control/health"
+	"github.com/sotto-edge/sotto/control/supervisor"
+	"github.com/sotto-edge/sotto/control/upgrade"
 	"github.com/sotto-edge/sotto/feature/access"
 	"github.com/sotto-edge/sotto/feature/cluster/member"
 	"github.com/sotto-edge/sotto/feature/meetings"
@@ -22,13 +26,8 @@ import (
 	inplace "github.com/sotto-edge/sotto/feature/operations/upgrade"
 	"github.com/sotto-edge/sotto/feature/turnserver"
 	"github.com/sotto-edge/sotto/feature/turnserver/meetingrelay"
-	"github.com/sotto-edge/sotto/internal/control/dirlock"
-	"github.com/sotto-edge/sotto/internal/control/health"
-	"github.com/sotto-edge/sotto/internal/control/supervisor"
-	"github.com/sotto-edge/sotto/internal/control/upgrade"
 	"github.com/sotto-edge/sotto/internal/net/hostaddr"
 	"github.com/sotto-edge/sotto/internal/net/httpserver"
-	"github.com/sotto-edge/sotto/internal/signaling/auth"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/storage/datadir/datamarker"
 	"github.com/sotto-edge/sotto/internal/store"
@@ -36,6 +35,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/system/idlememory"
 	"github.com/sotto-edge/sotto/internal/telemetry/logring"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
+	"github.com/sotto-edge/sotto/signaling/auth"
 )
 
 // doctorHint is appended to errors that `sotto doctor` can explain.

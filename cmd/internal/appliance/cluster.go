@@ -7,10 +7,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/sotto-edge/sotto/control/supervisor"
+	"github.com/sotto-edge/sotto/control/traceexport"
 	"github.com/sotto-edge/sotto/feature/cluster/dbcluster"
 	"github.com/sotto-edge/sotto/feature/cluster/member"
-	"github.com/sotto-edge/sotto/internal/control/supervisor"
-	"github.com/sotto-edge/sotto/internal/control/traceexport"
 )
 
 func (a *Appliance) openTracing(context.Context) error {

@@ -2,10 +2,10 @@ package appliance
 
 import (
 	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/control/egressguard"
 	"github.com/sotto-edge/sotto/feature/cluster/member"
 	"github.com/sotto-edge/sotto/feature/operations/history"
 	"github.com/sotto-edge/sotto/feature/operations/insight"
-	"github.com/sotto-edge/sotto/internal/control/egressguard"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 )
 

@@ -7,9 +7,9 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/sotto-edge/sotto/control/health"
 	"github.com/sotto-edge/sotto/feature/cluster/site"
 	"github.com/sotto-edge/sotto/feature/operations"
-	"github.com/sotto-edge/sotto/internal/control/health"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/storage/localcopy"
 	"github.com/sotto-edge/sotto/internal/store"

@@ -14,7 +14,7 @@ import (
 
 	"github.com/sotto-edge/sotto/cmd/internal/ctl"
 	"github.com/sotto-edge/sotto/control/config"
-	"github.com/sotto-edge/sotto/internal/control/edition"
+	"github.com/sotto-edge/sotto/control/edition"
 	"github.com/sotto-edge/sotto/internal/system/idlememory"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/sotto-edge/sotto/control/config"
-	"github.com/sotto-edge/sotto/internal/turn/coturn"
+	"github.com/sotto-edge/sotto/turn/coturn"
 )
 
 type configImport struct {

@@ -5,9 +5,9 @@ import (
 
 	"github.com/sotto-edge/sotto/cmd/internal/ctl"
 	"github.com/sotto-edge/sotto/control/config"
-	"github.com/sotto-edge/sotto/internal/control/kmsdomain"
-	"github.com/sotto-edge/sotto/internal/control/settings"
-	"github.com/sotto-edge/sotto/internal/control/trial"
+	"github.com/sotto-edge/sotto/control/kmsdomain"
+	"github.com/sotto-edge/sotto/control/settings"
+	"github.com/sotto-edge/sotto/control/trial"
 )
 
 // ConfigVariable names the configuration file of a command that is given none.

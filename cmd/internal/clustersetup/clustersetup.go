@@ -16,8 +16,8 @@ import (
 	"github.com/sotto-edge/sotto/cmd/internal/cli"
 	"github.com/sotto-edge/sotto/cmd/internal/ctl"
 	"github.com/sotto-edge/sotto/control/admin"
+	"github.com/sotto-edge/sotto/control/exposure"
 	"github.com/sotto-edge/sotto/feature/cluster/provision"
-	"github.com/sotto-edge/sotto/internal/control/exposure"
 	"github.com/sotto-edge/sotto/internal/system/run"
 )
 

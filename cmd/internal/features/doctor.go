@@ -7,6 +7,7 @@ import (
 	"github.com/sotto-edge/sotto/cmd/internal/service"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/doctor"
+	"github.com/sotto-edge/sotto/control/supervisor"
 	"github.com/sotto-edge/sotto/feature/cluster/enrollment"
 	"github.com/sotto-edge/sotto/feature/cluster/pki"
 	"github.com/sotto-edge/sotto/feature/operations"
@@ -14,7 +15,6 @@ import (
 	"github.com/sotto-edge/sotto/feature/operations/servicechecks"
 	"github.com/sotto-edge/sotto/feature/recording"
 	"github.com/sotto-edge/sotto/feature/recording/compose"
-	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 )
 

@@ -7,8 +7,8 @@ import (
 	"net/http"
 
 	"github.com/sotto-edge/sotto/cmd/internal/appliance"
+	"github.com/sotto-edge/sotto/control/health"
 	"github.com/sotto-edge/sotto/feature/operations/servicechecks"
-	"github.com/sotto-edge/sotto/internal/control/health"
 
 	"github.com/sotto-edge/sotto/cmd/internal/service"
 	"github.com/sotto-edge/sotto/feature/cluster/enrollment"
@@ -21,9 +21,9 @@ import (
 	"github.com/sotto-edge/sotto/feature/recording/library"
 	"github.com/sotto-edge/sotto/feature/sip/attach"
 	"github.com/sotto-edge/sotto/feature/sip/dialin"
-	"github.com/sotto-edge/sotto/internal/kms/approvals"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/kms/approvals"
 	"github.com/sotto-edge/sotto/kms/relay"
 )
 

@@ -4,11 +4,11 @@ import (
 	"slices"
 
 	"github.com/sotto-edge/sotto/cmd/internal/appliance"
+	"github.com/sotto-edge/sotto/control/health"
 	"github.com/sotto-edge/sotto/feature/cluster/member"
 	"github.com/sotto-edge/sotto/feature/identity/branding"
 	"github.com/sotto-edge/sotto/feature/identity/identitylink"
 	"github.com/sotto-edge/sotto/feature/identity/mail/maillink"
-	"github.com/sotto-edge/sotto/internal/control/health"
 	"github.com/sotto-edge/sotto/internal/store"
 )
 

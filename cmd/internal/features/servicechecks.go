@@ -4,15 +4,15 @@ import (
 	"context"
 
 	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/control/health"
+	"github.com/sotto-edge/sotto/control/supervisor"
 	"github.com/sotto-edge/sotto/feature/identity/identitylink"
 	"github.com/sotto-edge/sotto/feature/operations/servicechecks"
 	"github.com/sotto-edge/sotto/feature/recording/streamlink"
 	"github.com/sotto-edge/sotto/feature/sip/dialin"
-	"github.com/sotto-edge/sotto/internal/control/health"
-	"github.com/sotto-edge/sotto/internal/control/supervisor"
-	"github.com/sotto-edge/sotto/internal/kms/approvals"
-	"github.com/sotto-edge/sotto/internal/kms/pilotlink"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
+	"github.com/sotto-edge/sotto/kms/approvals"
+	"github.com/sotto-edge/sotto/kms/pilotlink"
 	"github.com/sotto-edge/sotto/kms/relay"
 )
 

@@ -5,15 +5,15 @@ import (
 	"fmt"
 
 	"github.com/sotto-edge/sotto/cmd/internal/service"
+	"github.com/sotto-edge/sotto/control/supervisor"
+	"github.com/sotto-edge/sotto/control/trial"
 	"github.com/sotto-edge/sotto/feature/backups"
 	"github.com/sotto-edge/sotto/feature/identity/identitylink"
 	"github.com/sotto-edge/sotto/feature/messaging/retention"
-	"github.com/sotto-edge/sotto/internal/control/supervisor"
-	"github.com/sotto-edge/sotto/internal/control/trial"
-	"github.com/sotto-edge/sotto/internal/kms/sealkey"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/storage/secretfile"
 	"github.com/sotto-edge/sotto/internal/system/systemd"
+	"github.com/sotto-edge/sotto/kms/sealkey"
 )
 
 // newServices returns the set of the appliance's services, which Start starts.

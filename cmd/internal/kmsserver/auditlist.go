@@ -10,9 +10,9 @@ import (
 	"strings"
 
 	"github.com/sotto-edge/sotto/cmd/internal/service"
-	"github.com/sotto-edge/sotto/internal/kms/auditarchive"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/kms/audit"
+	"github.com/sotto-edge/sotto/kms/auditarchive"
 )
 
 // ListConfig configures ListAudit.

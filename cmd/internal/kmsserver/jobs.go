@@ -6,14 +6,14 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/cmd/internal/service"
-	"github.com/sotto-edge/sotto/internal/kms/auditarchive"
-	"github.com/sotto-edge/sotto/internal/kms/candidate"
-	"github.com/sotto-edge/sotto/internal/kms/rotation"
 	"github.com/sotto-edge/sotto/internal/storage/growth"
 	"github.com/sotto-edge/sotto/internal/storage/sharedstate"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/system/periodic"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
+	"github.com/sotto-edge/sotto/kms/auditarchive"
+	"github.com/sotto-edge/sotto/kms/candidate"
+	"github.com/sotto-edge/sotto/kms/rotation"
 )
 
 // startJobs starts the periodic work of the KMS. Its result says why the last archiving has stopped.

@@ -2,8 +2,8 @@ package kmsserver
 
 import (
 	"github.com/sotto-edge/sotto/client/messaging/envelope"
-	"github.com/sotto-edge/sotto/internal/kms/access"
-	"github.com/sotto-edge/sotto/internal/kms/jointicket"
+	"github.com/sotto-edge/sotto/kms/access"
+	"github.com/sotto-edge/sotto/kms/jointicket"
 	"github.com/sotto-edge/sotto/kms/keyring"
 	"github.com/sotto-edge/sotto/kms/known"
 	"github.com/sotto-edge/sotto/kms/wire"

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/cmd/internal/daemon"
-	"github.com/sotto-edge/sotto/internal/kms/setupcode"
+	"github.com/sotto-edge/sotto/kms/setupcode"
 )
 
 // offersSetupCode reports whether the KMS creates its own root key, and has accounts and services

@@ -14,11 +14,11 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/format/textfile"
-	"github.com/sotto-edge/sotto/internal/kms/sealkey"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/telemetry/dependency"
 	"github.com/sotto-edge/sotto/kms/seal"
+	"github.com/sotto-edge/sotto/kms/sealkey"
 )
 
 // UnsealConfig selects what unwraps the root key: shares, a hardware module, or else the key file.

@@ -6,10 +6,10 @@ import (
 
 	"github.com/sotto-edge/sotto/cmd/internal/appliance"
 	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/control/dbmove"
 	"github.com/sotto-edge/sotto/feature/backups"
 	"github.com/sotto-edge/sotto/feature/messaging/blobs"
 	"github.com/sotto-edge/sotto/feature/messaging/files"
-	"github.com/sotto-edge/sotto/internal/control/dbmove"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/store"
 )

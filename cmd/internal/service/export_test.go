@@ -2,7 +2,7 @@ package service
 
 import (
 	"github.com/sotto-edge/sotto/control/config"
-	"github.com/sotto-edge/sotto/internal/control/supervisor"
+	"github.com/sotto-edge/sotto/control/supervisor"
 )
 
 // AddDescriptor lists another service until the returned function is called.

@@ -8,15 +8,15 @@ import (
 	"strings"
 
 	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/auth/servicekey"
-	"github.com/sotto-edge/sotto/internal/control/supervisor"
-	"github.com/sotto-edge/sotto/internal/kms/auditarchive"
-	"github.com/sotto-edge/sotto/internal/kms/pilotlink"
-	"github.com/sotto-edge/sotto/internal/kms/servicesettings"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/storage/sharedstate"
+	"github.com/sotto-edge/sotto/kms/auditarchive"
 	"github.com/sotto-edge/sotto/kms/keyring"
 	"github.com/sotto-edge/sotto/kms/known"
+	"github.com/sotto-edge/sotto/kms/pilotlink"
+	"github.com/sotto-edge/sotto/kms/servicesettings"
 )
 
 // KMSData describes the state of a KMS: its wrapped keys and its identity, but never the seal key.

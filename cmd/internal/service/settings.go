@@ -5,8 +5,8 @@ import (
 	"github.com/sotto-edge/sotto/feature/messaging/content/calendarsync"
 	"github.com/sotto-edge/sotto/feature/messaging/content/xmpp"
 	"github.com/sotto-edge/sotto/feature/recording/captioner"
-	"github.com/sotto-edge/sotto/internal/kms/access"
-	"github.com/sotto-edge/sotto/internal/kms/servicesettings"
+	"github.com/sotto-edge/sotto/kms/access"
+	"github.com/sotto-edge/sotto/kms/servicesettings"
 )
 
 // ListSchemas returns the settings that the KMS stores for services.

@@ -4,8 +4,8 @@ import (
 	"path/filepath"
 
 	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/control/supervisor"
 	sipstore "github.com/sotto-edge/sotto/feature/sip/store"
-	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 )
 

@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"github.com/sotto-edge/sotto/internal/control/supervisor"
+	"github.com/sotto-edge/sotto/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/storage/growth"
 	"github.com/sotto-edge/sotto/internal/store"
 )

@@ -5,9 +5,9 @@ import (
 	"net"
 	"net/netip"
 
+	"github.com/sotto-edge/sotto/control/autocert"
 	"github.com/sotto-edge/sotto/control/config"
-	"github.com/sotto-edge/sotto/internal/control/autocert"
-	"github.com/sotto-edge/sotto/internal/control/upgrade"
+	"github.com/sotto-edge/sotto/control/upgrade"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 )
 

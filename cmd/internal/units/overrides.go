@@ -5,15 +5,15 @@ import (
 	"os"
 	"slices"
 
+	"github.com/sotto-edge/sotto/control/servicesecrets"
+	"github.com/sotto-edge/sotto/control/supervisor"
 	"github.com/sotto-edge/sotto/feature/backups"
-	"github.com/sotto-edge/sotto/internal/control/servicesecrets"
-	"github.com/sotto-edge/sotto/internal/control/supervisor"
-	"github.com/sotto-edge/sotto/internal/kms/sealkey"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/storage/datadir/datamarker"
 	"github.com/sotto-edge/sotto/internal/storage/secretfile"
 	"github.com/sotto-edge/sotto/internal/system/mount"
 	"github.com/sotto-edge/sotto/internal/system/systemd"
+	"github.com/sotto-edge/sotto/kms/sealkey"
 )
 
 func (cfg Config) preparesUnits() bool { return cfg.SpecDir == "/run/sotto" && systemd.IsBooted() }

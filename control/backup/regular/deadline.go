@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/control/destination"
+	"github.com/sotto-edge/sotto/control/destination"
 )
 
 const (

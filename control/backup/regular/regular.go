@@ -35,8 +35,8 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/sotto-edge/sotto/control/backup"
-	"github.com/sotto-edge/sotto/internal/control/destination"
-	"github.com/sotto-edge/sotto/internal/control/lineage"
+	"github.com/sotto-edge/sotto/control/destination"
+	"github.com/sotto-edge/sotto/control/lineage"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/storage/retention"
 	"github.com/sotto-edge/sotto/internal/storage/secretfile"

@@ -34,8 +34,8 @@ import (
 	"github.com/sotto-edge/sotto/feature/cluster/replica"
 	"github.com/sotto-edge/sotto/feature/cluster/residency"
 	"github.com/sotto-edge/sotto/internal/net/rpc"
-	"github.com/sotto-edge/sotto/internal/sfu/trunk"
 	"github.com/sotto-edge/sotto/sfu"
+	"github.com/sotto-edge/sotto/sfu/trunk"
 	"github.com/sotto-edge/sotto/signaling"
 )
 

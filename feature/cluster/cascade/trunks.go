@@ -11,9 +11,9 @@ import (
 
 	"github.com/sotto-edge/sotto/feature/cluster/link"
 	"github.com/sotto-edge/sotto/feature/cluster/node"
-	"github.com/sotto-edge/sotto/internal/sfu/trunk"
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/sfu"
+	"github.com/sotto-edge/sotto/sfu/trunk"
 )
 
 const (

@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"github.com/sotto-edge/sotto/control/activity"
+	"github.com/sotto-edge/sotto/control/refusals"
 	"github.com/sotto-edge/sotto/feature/cluster/join"
 	"github.com/sotto-edge/sotto/feature/cluster/node"
-	"github.com/sotto-edge/sotto/internal/control/refusals"
 )
 
 // recordEvents logs the changes of the other nodes' states.

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/sotto-edge/sotto/control/component"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/feature/cluster/directory"
 	"github.com/sotto-edge/sotto/feature/cluster/gossip"
@@ -18,7 +19,6 @@ import (
 	"github.com/sotto-edge/sotto/feature/cluster/placement"
 	"github.com/sotto-edge/sotto/feature/cluster/proxy"
 	"github.com/sotto-edge/sotto/feature/cluster/residency"
-	"github.com/sotto-edge/sotto/internal/control/component"
 	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/storage/localcopy"

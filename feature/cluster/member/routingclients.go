@@ -12,10 +12,10 @@ import (
 
 	"github.com/sotto-edge/sotto/feature/cluster/directory"
 	"github.com/sotto-edge/sotto/feature/cluster/proxy"
-	"github.com/sotto-edge/sotto/internal/signaling/apptoken"
-	"github.com/sotto-edge/sotto/internal/signaling/streamkey"
 	"github.com/sotto-edge/sotto/internal/token"
 	"github.com/sotto-edge/sotto/signaling"
+	"github.com/sotto-edge/sotto/signaling/apptoken"
+	"github.com/sotto-edge/sotto/signaling/streamkey"
 	"github.com/sotto-edge/sotto/signaling/whip"
 	"github.com/sotto-edge/sotto/signaling/wire"
 	"github.com/sotto-edge/sotto/signaling/ws"

@@ -4,7 +4,7 @@ import (
 	"log/slog"
 	"testing"
 
-	"github.com/sotto-edge/sotto/internal/signaling/roomcopy"
+	"github.com/sotto-edge/sotto/signaling/roomcopy"
 )
 
 func TestLostMeetingLacksTheSitesLaterRules(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 	"syscall"
 
 	"github.com/sotto-edge/sotto/control/config"
-	"github.com/sotto-edge/sotto/internal/control/upgrade"
+	"github.com/sotto-edge/sotto/control/upgrade"
 	"github.com/sotto-edge/sotto/internal/net/hostaddr"
 )
 

@@ -3,7 +3,7 @@ package node
 import (
 	"context"
 
-	"github.com/sotto-edge/sotto/internal/signaling/entrynode"
+	"github.com/sotto-edge/sotto/signaling/entrynode"
 )
 
 // WithEntry returns a context for a client request that the node id has proxied to this one.

@@ -13,11 +13,11 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/sotto-edge/sotto/control/settings"
 	"github.com/sotto-edge/sotto/feature/cluster/dbcluster"
 	"github.com/sotto-edge/sotto/feature/cluster/dbcluster/dbsetup"
 	"github.com/sotto-edge/sotto/feature/cluster/keepalived"
 	"github.com/sotto-edge/sotto/feature/cluster/member"
-	"github.com/sotto-edge/sotto/internal/control/settings"
 	"github.com/sotto-edge/sotto/internal/format/tomledit"
 	"github.com/sotto-edge/sotto/internal/net/hostaddr"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"

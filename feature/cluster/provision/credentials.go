@@ -5,9 +5,9 @@ import (
 	"errors"
 	"io/fs"
 
-	"github.com/sotto-edge/sotto/internal/control/servicesecrets"
-	"github.com/sotto-edge/sotto/internal/kms/sealkey"
+	"github.com/sotto-edge/sotto/control/servicesecrets"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
+	"github.com/sotto-edge/sotto/kms/sealkey"
 )
 
 func (l Layout) isProtected() bool {

@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/control/servicesecrets"
+	"github.com/sotto-edge/sotto/control/servicesecrets"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/storage/secretfile"
 )

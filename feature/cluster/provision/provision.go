@@ -24,10 +24,10 @@ import (
 	"syscall"
 
 	"github.com/sotto-edge/sotto/control/config"
-	"github.com/sotto-edge/sotto/internal/control/edition"
-	"github.com/sotto-edge/sotto/internal/control/kmsdomain"
-	"github.com/sotto-edge/sotto/internal/control/settings"
-	"github.com/sotto-edge/sotto/internal/control/supervisor"
+	"github.com/sotto-edge/sotto/control/edition"
+	"github.com/sotto-edge/sotto/control/kmsdomain"
+	"github.com/sotto-edge/sotto/control/settings"
+	"github.com/sotto-edge/sotto/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/format/tomledit"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 )

@@ -16,13 +16,13 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/sotto-edge/sotto/control/servicesecrets"
+	"github.com/sotto-edge/sotto/control/supervisor"
 	"github.com/sotto-edge/sotto/feature/cluster/dbcluster"
 	"github.com/sotto-edge/sotto/feature/cluster/dbcluster/dbsetup"
 	"github.com/sotto-edge/sotto/feature/cluster/member"
 	"github.com/sotto-edge/sotto/feature/cluster/node"
 	"github.com/sotto-edge/sotto/feature/cluster/roster"
-	"github.com/sotto-edge/sotto/internal/control/servicesecrets"
-	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/system/systemd"
 )

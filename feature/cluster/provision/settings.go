@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/sotto-edge/sotto/internal/control/settings"
+	"github.com/sotto-edge/sotto/control/settings"
 	"github.com/sotto-edge/sotto/internal/format/tomledit"
 )
 

@@ -7,8 +7,8 @@ import (
 
 	"golang.org/x/sync/singleflight"
 
+	"github.com/sotto-edge/sotto/control/destination"
 	"github.com/sotto-edge/sotto/feature/cluster/node"
-	"github.com/sotto-edge/sotto/internal/control/destination"
 )
 
 // NewBackupCheck returns the check that a destination of the backups outlasts this node.

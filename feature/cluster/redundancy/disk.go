@@ -4,9 +4,9 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/sotto-edge/sotto/control/health"
 	"github.com/sotto-edge/sotto/feature/cluster/dbcluster"
 	"github.com/sotto-edge/sotto/feature/cluster/node"
-	"github.com/sotto-edge/sotto/internal/control/health"
 )
 
 // NewDiskCheck returns the check of the free space for this node's data, and for its server of the built-in database.

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sotto-edge/sotto/control/health"
 	"github.com/sotto-edge/sotto/feature/cluster/node"
-	"github.com/sotto-edge/sotto/internal/control/health"
 )
 
 // maxClockOffset is far more than NTP leaves, and far less than the lifetime of a token.

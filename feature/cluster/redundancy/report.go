@@ -16,8 +16,8 @@ import (
 	"slices"
 
 	"github.com/sotto-edge/sotto/control/admin"
+	"github.com/sotto-edge/sotto/control/health"
 	"github.com/sotto-edge/sotto/feature/cluster/node"
-	"github.com/sotto-edge/sotto/internal/control/health"
 )
 
 // Kind classifies a finding.

@@ -3,8 +3,8 @@ package core
 import (
 	"errors"
 
+	"github.com/sotto-edge/sotto/control/httpapi"
 	"github.com/sotto-edge/sotto/control/problem"
-	"github.com/sotto-edge/sotto/internal/control/httpapi"
 	"github.com/sotto-edge/sotto/internal/store"
 )
 

@@ -3,9 +3,9 @@ package identitylink
 import (
 	"net/http"
 
+	"github.com/sotto-edge/sotto/control/supervisor"
 	"github.com/sotto-edge/sotto/feature/cluster/member"
 	"github.com/sotto-edge/sotto/feature/identity/branding"
-	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/issuer"
 )
 

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/control/health"
+	"github.com/sotto-edge/sotto/control/health"
 	"github.com/sotto-edge/sotto/internal/net/rpc"
 	"github.com/sotto-edge/sotto/internal/version"
 )

@@ -5,9 +5,9 @@ import (
 	"net/http"
 	"slices"
 
+	"github.com/sotto-edge/sotto/control/adminaccess"
 	"github.com/sotto-edge/sotto/control/problem"
 	"github.com/sotto-edge/sotto/feature/messaging/metadata"
-	"github.com/sotto-edge/sotto/internal/control/adminaccess"
 )
 
 type eventsQuery struct {

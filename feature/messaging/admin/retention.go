@@ -4,9 +4,9 @@ import (
 	"context"
 	"net/http"
 
+	"github.com/sotto-edge/sotto/control/adminaccess"
 	"github.com/sotto-edge/sotto/feature/messaging/retention"
 	"github.com/sotto-edge/sotto/feature/messaging/spaces"
-	"github.com/sotto-edge/sotto/internal/control/adminaccess"
 	"github.com/sotto-edge/sotto/internal/store"
 )
 

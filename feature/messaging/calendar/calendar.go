@@ -16,9 +16,9 @@ import (
 	"github.com/sotto-edge/sotto/feature/messaging/contentlink"
 	"github.com/sotto-edge/sotto/feature/messaging/spaces"
 	"github.com/sotto-edge/sotto/internal/auth/grant"
-	"github.com/sotto-edge/sotto/internal/signaling/schedulelink"
 	"github.com/sotto-edge/sotto/internal/store"
 	kmswire "github.com/sotto-edge/sotto/kms/wire"
+	"github.com/sotto-edge/sotto/signaling/schedulelink"
 )
 
 //go:embed migrations

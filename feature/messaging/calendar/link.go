@@ -7,7 +7,7 @@ import (
 
 	"github.com/sotto-edge/sotto/client/messaging/wire"
 	"github.com/sotto-edge/sotto/feature/messaging/contentlink"
-	"github.com/sotto-edge/sotto/internal/signaling/schedulelink"
+	"github.com/sotto-edge/sotto/signaling/schedulelink"
 )
 
 // The procedures of the connector. Each refuses an account without a connection as wire.CodeAccountGone.

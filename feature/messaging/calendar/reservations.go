@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/client/messaging/wire"
-	"github.com/sotto-edge/sotto/internal/signaling/schedulelink"
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/signaling/schedulelink"
 	signalingwire "github.com/sotto-edge/sotto/signaling/wire"
 )
 

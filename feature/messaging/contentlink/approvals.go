@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/sotto-edge/sotto/client/messaging/wire"
-	"github.com/sotto-edge/sotto/internal/kms/approvals"
+	"github.com/sotto-edge/sotto/kms/approvals"
 )
 
 // ListApproved returns the names of the approved service accounts with consent. It is only a hint: a

@@ -10,9 +10,9 @@ import (
 	"strings"
 
 	"github.com/sotto-edge/sotto/client/messaging/wire"
-	"github.com/sotto-edge/sotto/internal/control/health"
-	"github.com/sotto-edge/sotto/internal/kms/approvals"
+	"github.com/sotto-edge/sotto/control/health"
 	"github.com/sotto-edge/sotto/internal/telemetry/dependency"
+	"github.com/sotto-edge/sotto/kms/approvals"
 	"github.com/sotto-edge/sotto/kms/keyring"
 )
 

@@ -10,12 +10,12 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/client/messaging/wire"
+	"github.com/sotto-edge/sotto/control/health"
+	"github.com/sotto-edge/sotto/control/servicelink"
 	"github.com/sotto-edge/sotto/control/tlscert"
 	"github.com/sotto-edge/sotto/feature/cluster/redundancy"
 	"github.com/sotto-edge/sotto/feature/messaging/contentlink"
 	"github.com/sotto-edge/sotto/feature/messaging/spaces"
-	"github.com/sotto-edge/sotto/internal/control/health"
-	"github.com/sotto-edge/sotto/internal/control/servicelink"
 	"github.com/sotto-edge/sotto/internal/net/reversehttp"
 )
 

@@ -17,8 +17,8 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/control/activity"
+	"github.com/sotto-edge/sotto/control/component"
 	"github.com/sotto-edge/sotto/control/config"
-	"github.com/sotto-edge/sotto/internal/control/component"
 	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/net/egress"

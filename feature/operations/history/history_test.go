@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/control/activity"
+	"github.com/sotto-edge/sotto/control/adminops"
 	"github.com/sotto-edge/sotto/control/config"
-	"github.com/sotto-edge/sotto/internal/control/adminops"
-	"github.com/sotto-edge/sotto/internal/control/outbox"
+	"github.com/sotto-edge/sotto/control/outbox"
 	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/lab/must"

@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/control/activity"
+	"github.com/sotto-edge/sotto/control/adminops"
 	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/control/outbox"
 	"github.com/sotto-edge/sotto/control/webhook"
-	"github.com/sotto-edge/sotto/internal/control/adminops"
-	"github.com/sotto-edge/sotto/internal/control/outbox"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/telemetry/dependency"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"

@@ -6,7 +6,7 @@ import (
 	"math"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/control/adminops"
+	"github.com/sotto-edge/sotto/control/adminops"
 	"github.com/sotto-edge/sotto/sfu"
 )
 

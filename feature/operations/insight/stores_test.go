@@ -3,8 +3,8 @@ package insight
 import (
 	"testing"
 
-	"github.com/sotto-edge/sotto/internal/control/adminops"
-	"github.com/sotto-edge/sotto/internal/control/health"
+	"github.com/sotto-edge/sotto/control/adminops"
+	"github.com/sotto-edge/sotto/control/health"
 )
 
 const gib = 1 << 30

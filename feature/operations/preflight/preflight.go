@@ -15,9 +15,9 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/control/kmsdomain"
+	"github.com/sotto-edge/sotto/control/servicelink"
 	"github.com/sotto-edge/sotto/internal/auth/certfile"
-	"github.com/sotto-edge/sotto/internal/control/kmsdomain"
-	"github.com/sotto-edge/sotto/internal/control/servicelink"
 	"github.com/sotto-edge/sotto/internal/format/oneline"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/storage/secretfile"

@@ -11,8 +11,8 @@ import (
 
 	"github.com/sotto-edge/sotto/control/backup/place"
 	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/control/settings"
 	"github.com/sotto-edge/sotto/feature/cluster/member"
-	"github.com/sotto-edge/sotto/internal/control/settings"
 	"github.com/sotto-edge/sotto/internal/format/textfile"
 )
 

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sotto-edge/sotto/control/adminops"
 	"github.com/sotto-edge/sotto/control/config"
-	"github.com/sotto-edge/sotto/internal/control/adminops"
 )
 
 const countTimeout = 10 * time.Second

@@ -4,9 +4,9 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/sotto-edge/sotto/internal/control/health"
-	"github.com/sotto-edge/sotto/internal/kms/approvals"
-	"github.com/sotto-edge/sotto/internal/kms/auditarchive"
+	"github.com/sotto-edge/sotto/control/health"
+	"github.com/sotto-edge/sotto/kms/approvals"
+	"github.com/sotto-edge/sotto/kms/auditarchive"
 )
 
 // NewArchivingCheck returns the check that a KMS archives the audit records that are due. The subject

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/sotto-edge/sotto/internal/kms/auditarchive"
+	"github.com/sotto-edge/sotto/kms/auditarchive"
 )
 
 func TestAdviceSaysWhyArchivingHasStopped(t *testing.T) {

@@ -10,10 +10,10 @@ import (
 	"os"
 	"time"
 
+	"github.com/sotto-edge/sotto/client/connectorauth"
+	"github.com/sotto-edge/sotto/control/health"
+	"github.com/sotto-edge/sotto/control/supervisor"
 	"github.com/sotto-edge/sotto/feature/operations"
-	"github.com/sotto-edge/sotto/internal/client/connectorauth"
-	"github.com/sotto-edge/sotto/internal/control/health"
-	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/net/rpc"
 	"github.com/sotto-edge/sotto/internal/net/unixsock"
 )

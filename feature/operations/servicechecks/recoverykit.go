@@ -3,9 +3,9 @@ package servicechecks
 import (
 	"context"
 
-	"github.com/sotto-edge/sotto/internal/control/health"
-	"github.com/sotto-edge/sotto/internal/control/kitrecord"
-	"github.com/sotto-edge/sotto/internal/kms/approvals"
+	"github.com/sotto-edge/sotto/control/health"
+	"github.com/sotto-edge/sotto/control/kitrecord"
+	"github.com/sotto-edge/sotto/kms/approvals"
 )
 
 // NewKitSealCheck returns the check that the node's last recovery kit unseals the KMS. Only the KMS can

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/sotto-edge/sotto/control/health"
 	"github.com/sotto-edge/sotto/internal/auth/connectorcert"
-	"github.com/sotto-edge/sotto/internal/control/health"
-	"github.com/sotto-edge/sotto/internal/kms/approvals"
+	"github.com/sotto-edge/sotto/kms/approvals"
 )
 
 // NewKMSBackupCheck returns the check of the backups that a KMS on another machine makes by itself.

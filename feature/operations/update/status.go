@@ -6,9 +6,9 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/sotto-edge/sotto/control/adminops"
+	"github.com/sotto-edge/sotto/control/health"
 	"github.com/sotto-edge/sotto/control/problem"
-	"github.com/sotto-edge/sotto/internal/control/adminops"
-	"github.com/sotto-edge/sotto/internal/control/health"
 	"github.com/sotto-edge/sotto/internal/format/oneline"
 	"github.com/sotto-edge/sotto/internal/telemetry/dependency"
 	"github.com/sotto-edge/sotto/internal/version"

@@ -13,7 +13,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/sotto-edge/sotto/control/admin"
-	process "github.com/sotto-edge/sotto/internal/control/upgrade"
+	process "github.com/sotto-edge/sotto/control/upgrade"
 	"github.com/sotto-edge/sotto/internal/format/oneline"
 	"github.com/sotto-edge/sotto/internal/system/gcdefer"
 	"github.com/sotto-edge/sotto/internal/version"

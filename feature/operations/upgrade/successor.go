@@ -14,9 +14,9 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/control/dirlock"
+	process "github.com/sotto-edge/sotto/control/upgrade"
 	"github.com/sotto-edge/sotto/feature/cluster/cascade"
-	"github.com/sotto-edge/sotto/internal/control/dirlock"
-	process "github.com/sotto-edge/sotto/internal/control/upgrade"
 	"github.com/sotto-edge/sotto/internal/format/oneline"
 	"github.com/sotto-edge/sotto/internal/system/gcdefer"
 	"github.com/sotto-edge/sotto/internal/version"

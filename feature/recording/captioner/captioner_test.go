@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/feature/recording/speech"
-	"github.com/sotto-edge/sotto/internal/kms/servicesettings"
+	"github.com/sotto-edge/sotto/kms/servicesettings"
 )
 
 func TestBacklogIsBounded(t *testing.T) {

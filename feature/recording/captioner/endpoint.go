@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/feature/recording/speech"
-	"github.com/sotto-edge/sotto/internal/kms/servicesettings"
+	"github.com/sotto-edge/sotto/kms/servicesettings"
 )
 
 // How long a recognizer may be unused before it is tested with silence.

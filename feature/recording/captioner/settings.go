@@ -10,12 +10,12 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/sotto-edge/sotto/client/connectorauth"
 	"github.com/sotto-edge/sotto/client/kms"
 	"github.com/sotto-edge/sotto/feature/recording/speech"
-	"github.com/sotto-edge/sotto/internal/client/connectorauth"
 	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
-	"github.com/sotto-edge/sotto/internal/kms/servicesettings"
 	"github.com/sotto-edge/sotto/kms/keyring"
+	"github.com/sotto-edge/sotto/kms/servicesettings"
 )
 
 const (

@@ -16,17 +16,17 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/sotto-edge/sotto/control/health"
 	"github.com/sotto-edge/sotto/feature/cluster/member"
 	"github.com/sotto-edge/sotto/feature/cluster/node"
 	"github.com/sotto-edge/sotto/feature/cluster/proxy"
 	"github.com/sotto-edge/sotto/feature/cluster/redundancy"
 	"github.com/sotto-edge/sotto/feature/recording/streamlink"
-	"github.com/sotto-edge/sotto/internal/control/health"
 	"github.com/sotto-edge/sotto/internal/id"
-	"github.com/sotto-edge/sotto/internal/signaling/captionhook"
-	"github.com/sotto-edge/sotto/internal/signaling/streamtoken"
 	"github.com/sotto-edge/sotto/internal/telemetry/dependency"
 	"github.com/sotto-edge/sotto/internal/token"
+	"github.com/sotto-edge/sotto/signaling/captionhook"
+	"github.com/sotto-edge/sotto/signaling/streamtoken"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 

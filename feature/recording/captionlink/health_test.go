@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/control/health"
+	"github.com/sotto-edge/sotto/control/health"
 )
 
 func TestFailingRecognizerKeepsItsLastSuccess(t *testing.T) {

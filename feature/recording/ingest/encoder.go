@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/client"
+	"github.com/sotto-edge/sotto/client/connectorauth"
 	"github.com/sotto-edge/sotto/feature/recording/streamlink"
-	"github.com/sotto-edge/sotto/internal/client/connectorauth"
-	"github.com/sotto-edge/sotto/internal/signaling/whiprelay"
+	"github.com/sotto-edge/sotto/signaling/whiprelay"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 

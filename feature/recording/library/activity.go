@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/sotto-edge/sotto/control/activity"
-	"github.com/sotto-edge/sotto/internal/control/refusals"
+	"github.com/sotto-edge/sotto/control/refusals"
 	"github.com/sotto-edge/sotto/internal/store"
 )
 

@@ -13,13 +13,13 @@ import (
 	"github.com/sotto-edge/sotto/internal/format/e2eeformat"
 	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/internal/net/rpc"
-	"github.com/sotto-edge/sotto/internal/signaling/apptoken"
-	"github.com/sotto-edge/sotto/internal/signaling/credential"
-	"github.com/sotto-edge/sotto/internal/signaling/streamkey"
-	"github.com/sotto-edge/sotto/internal/signaling/streamtoken"
-	"github.com/sotto-edge/sotto/internal/signaling/whiprelay"
 	"github.com/sotto-edge/sotto/internal/token"
 	"github.com/sotto-edge/sotto/signaling"
+	"github.com/sotto-edge/sotto/signaling/apptoken"
+	"github.com/sotto-edge/sotto/signaling/credential"
+	"github.com/sotto-edge/sotto/signaling/streamkey"
+	"github.com/sotto-edge/sotto/signaling/streamtoken"
+	"github.com/sotto-edge/sotto/signaling/whiprelay"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 

@@ -21,11 +21,11 @@ import (
 	"github.com/sotto-edge/sotto/feature/recording/streamlink"
 	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/internal/net/rpc"
-	"github.com/sotto-edge/sotto/internal/signaling/credential"
-	"github.com/sotto-edge/sotto/internal/signaling/streamtoken"
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/internal/token"
 	"github.com/sotto-edge/sotto/signaling"
+	"github.com/sotto-edge/sotto/signaling/credential"
+	"github.com/sotto-edge/sotto/signaling/streamtoken"
 )
 
 // childTimeout is how long a start waits for this node's own connector, which may be starting too.

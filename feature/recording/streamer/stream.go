@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/client"
+	"github.com/sotto-edge/sotto/client/connectorauth"
 	"github.com/sotto-edge/sotto/feature/recording/compose"
 	"github.com/sotto-edge/sotto/feature/recording/streamlink"
-	"github.com/sotto-edge/sotto/internal/client/connectorauth"
 	"github.com/sotto-edge/sotto/internal/format/e2eeformat"
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/signaling/wire"

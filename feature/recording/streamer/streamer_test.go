@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/sotto-edge/sotto/client/connectorauth"
 	"github.com/sotto-edge/sotto/feature/recording/streamlink"
-	"github.com/sotto-edge/sotto/internal/client/connectorauth"
 )
 
 func FuzzParseOrder(f *testing.F) {

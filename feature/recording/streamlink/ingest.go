@@ -1,6 +1,6 @@
 package streamlink
 
-import "github.com/sotto-edge/sotto/internal/signaling/whiprelay"
+import "github.com/sotto-edge/sotto/signaling/whiprelay"
 
 // The calls for encoders. The appliance serves the first, and a connector the others.
 const (

@@ -14,12 +14,12 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/sotto-edge/sotto/control/adminaccess"
+	"github.com/sotto-edge/sotto/control/httpapi"
 	"github.com/sotto-edge/sotto/control/problem"
 	"github.com/sotto-edge/sotto/feature/sip/gateway"
 	"github.com/sotto-edge/sotto/feature/sip/store"
 	"github.com/sotto-edge/sotto/feature/sip/trace"
-	"github.com/sotto-edge/sotto/internal/control/adminaccess"
-	"github.com/sotto-edge/sotto/internal/control/httpapi"
 )
 
 // Prefix starts the path of every operation.

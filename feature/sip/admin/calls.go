@@ -5,10 +5,10 @@ import (
 	"errors"
 	"net/http"
 
+	"github.com/sotto-edge/sotto/control/adminaccess"
 	"github.com/sotto-edge/sotto/control/problem"
 	"github.com/sotto-edge/sotto/feature/sip/gateway"
 	"github.com/sotto-edge/sotto/feature/sip/store"
-	"github.com/sotto-edge/sotto/internal/control/adminaccess"
 )
 
 // Response bodies of the lists of live state. The appliance merges those of all gateways.

@@ -4,8 +4,8 @@ import (
 	"context"
 	"net/http"
 
+	"github.com/sotto-edge/sotto/control/adminaccess"
 	"github.com/sotto-edge/sotto/feature/sip/store"
-	"github.com/sotto-edge/sotto/internal/control/adminaccess"
 )
 
 // ExtensionList lists the extensions of users.

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sotto-edge/sotto/control/adminaccess"
 	"github.com/sotto-edge/sotto/control/problem"
 	"github.com/sotto-edge/sotto/feature/sip/store"
-	"github.com/sotto-edge/sotto/internal/control/adminaccess"
 )
 
 // Response bodies of the lists of settings.

@@ -4,8 +4,8 @@ import (
 	"context"
 	"net/http"
 
+	"github.com/sotto-edge/sotto/control/adminaccess"
 	"github.com/sotto-edge/sotto/feature/sip/trace"
-	"github.com/sotto-edge/sotto/internal/control/adminaccess"
 )
 
 // TraceList lists traces, the most recently updated first. The appliance merges those of all gateways.

@@ -23,7 +23,7 @@ import (
 	"sync/atomic"
 
 	"github.com/sotto-edge/sotto/client"
-	"github.com/sotto-edge/sotto/internal/client/audioport"
+	"github.com/sotto-edge/sotto/client/audioport"
 	"github.com/sotto-edge/sotto/internal/media/codec"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )

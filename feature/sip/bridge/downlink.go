@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/client/audioport"
+	"github.com/sotto-edge/sotto/client/audioport"
 )
 
 const (

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"github.com/sotto-edge/sotto/internal/client/audioport"
+	"github.com/sotto-edge/sotto/client/audioport"
 	"github.com/sotto-edge/sotto/internal/lab/audiotest"
 	"github.com/sotto-edge/sotto/internal/media/codec"
 )

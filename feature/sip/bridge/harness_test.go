@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/client/audioport"
+	"github.com/sotto-edge/sotto/client/audioport"
 	"github.com/sotto-edge/sotto/internal/lab/audiotest"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/media/codec"

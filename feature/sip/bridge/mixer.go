@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/client/audioport"
+	"github.com/sotto-edge/sotto/client/audioport"
 	"github.com/sotto-edge/sotto/internal/media/codec"
 )
 

@@ -3,8 +3,8 @@ package bridge
 import (
 	"slices"
 
+	"github.com/sotto-edge/sotto/client/audioport"
 	"github.com/sotto-edge/sotto/feature/sip/playout"
-	"github.com/sotto-edge/sotto/internal/client/audioport"
 	"github.com/sotto-edge/sotto/internal/media/codec"
 )
 

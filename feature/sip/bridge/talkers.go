@@ -1,7 +1,7 @@
 package bridge
 
 import (
-	"github.com/sotto-edge/sotto/internal/client/audioport"
+	"github.com/sotto-edge/sotto/client/audioport"
 	"github.com/sotto-edge/sotto/internal/media/codec"
 )
 

@@ -11,9 +11,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/sotto-edge/sotto/control/adminaccess"
 	"github.com/sotto-edge/sotto/control/problem"
 	sipapi "github.com/sotto-edge/sotto/feature/sip/admin"
-	"github.com/sotto-edge/sotto/internal/control/adminaccess"
 )
 
 const (

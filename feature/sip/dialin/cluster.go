@@ -10,7 +10,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/cluster/node"
 	"github.com/sotto-edge/sotto/feature/cluster/proxy"
 	"github.com/sotto-edge/sotto/feature/sip/phonelink"
-	"github.com/sotto-edge/sotto/internal/signaling/dialprogress"
+	"github.com/sotto-edge/sotto/signaling/dialprogress"
 )
 
 const (

@@ -12,19 +12,19 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/control/activity"
+	"github.com/sotto-edge/sotto/control/component"
+	"github.com/sotto-edge/sotto/control/usage"
 	"github.com/sotto-edge/sotto/feature/cluster/member"
 	"github.com/sotto-edge/sotto/feature/sip/phonelink"
-	"github.com/sotto-edge/sotto/internal/control/component"
-	"github.com/sotto-edge/sotto/internal/control/usage"
 	"github.com/sotto-edge/sotto/internal/format/phoneline"
 	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/internal/issuer"
-	"github.com/sotto-edge/sotto/internal/signaling/auth"
-	"github.com/sotto-edge/sotto/internal/signaling/hostpin"
 	"github.com/sotto-edge/sotto/internal/telemetry/dependency"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 	"github.com/sotto-edge/sotto/internal/token"
 	"github.com/sotto-edge/sotto/signaling"
+	"github.com/sotto-edge/sotto/signaling/auth"
+	"github.com/sotto-edge/sotto/signaling/hostpin"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 

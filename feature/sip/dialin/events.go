@@ -5,10 +5,10 @@ import (
 	"encoding/json"
 
 	"github.com/sotto-edge/sotto/control/activity"
+	"github.com/sotto-edge/sotto/control/usage"
 	"github.com/sotto-edge/sotto/feature/sip/fraud"
 	"github.com/sotto-edge/sotto/feature/sip/phonelink"
 	"github.com/sotto-edge/sotto/feature/sip/store"
-	"github.com/sotto-edge/sotto/internal/control/usage"
 )
 
 // receiveEvent passes an event of a gateway to the activity log and the webhooks. The activity log gets

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"net/http"
 
+	"github.com/sotto-edge/sotto/control/health"
 	sipapi "github.com/sotto-edge/sotto/feature/sip/admin"
-	"github.com/sotto-edge/sotto/internal/control/health"
 	"github.com/sotto-edge/sotto/internal/telemetry/dependency"
 	"github.com/sotto-edge/sotto/internal/version"
 )

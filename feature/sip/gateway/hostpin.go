@@ -5,9 +5,9 @@ import (
 	"errors"
 	"time"
 
+	"github.com/sotto-edge/sotto/client/audioport"
 	"github.com/sotto-edge/sotto/feature/sip/phonelink"
 	"github.com/sotto-edge/sotto/feature/sip/prompt"
-	"github.com/sotto-edge/sotto/internal/client/audioport"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 

@@ -10,11 +10,11 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/client"
+	"github.com/sotto-edge/sotto/client/audioport"
 	"github.com/sotto-edge/sotto/feature/sip/bridge"
 	"github.com/sotto-edge/sotto/feature/sip/phonelink"
 	"github.com/sotto-edge/sotto/feature/sip/prompt"
 	"github.com/sotto-edge/sotto/feature/sip/store"
-	"github.com/sotto-edge/sotto/internal/client/audioport"
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )

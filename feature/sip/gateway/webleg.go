@@ -11,11 +11,11 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/client"
+	"github.com/sotto-edge/sotto/client/audioport"
 	"github.com/sotto-edge/sotto/feature/sip/bridge"
 	"github.com/sotto-edge/sotto/feature/sip/dialplan"
 	"github.com/sotto-edge/sotto/feature/sip/phonelink"
 	"github.com/sotto-edge/sotto/feature/sip/store"
-	"github.com/sotto-edge/sotto/internal/client/audioport"
 	"github.com/sotto-edge/sotto/internal/format/phoneline"
 	"github.com/sotto-edge/sotto/internal/media/codec"
 	"github.com/sotto-edge/sotto/internal/system/run"

@@ -8,7 +8,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/format/phoneline"
 	"github.com/sotto-edge/sotto/internal/net/rpc"
-	"github.com/sotto-edge/sotto/internal/signaling/dialprogress"
+	"github.com/sotto-edge/sotto/signaling/dialprogress"
 )
 
 // dialInSource holds a DialIn and streams its changes.

@@ -16,11 +16,11 @@ import (
 	"github.com/sotto-edge/sotto/feature/cluster/proxy"
 	"github.com/sotto-edge/sotto/feature/turnserver"
 	"github.com/sotto-edge/sotto/internal/system/cadence"
-	"github.com/sotto-edge/sotto/internal/turn/nodelink"
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/signaling"
 	"github.com/sotto-edge/sotto/signaling/wire"
 	"github.com/sotto-edge/sotto/turn"
+	"github.com/sotto-edge/sotto/turn/nodelink"
 )
 
 const (

@@ -8,10 +8,10 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/sotto-edge/sotto/internal/control/edition"
+	"github.com/sotto-edge/sotto/control/edition"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/system/systemd"
-	"github.com/sotto-edge/sotto/internal/turn/coturn"
+	"github.com/sotto-edge/sotto/turn/coturn"
 )
 
 const (

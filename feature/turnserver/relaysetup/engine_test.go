@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/sotto-edge/sotto/bpf/tc"
 	"github.com/sotto-edge/sotto/control/config"
-	"github.com/sotto-edge/sotto/internal/bpf/tc"
 	"github.com/sotto-edge/sotto/internal/format/tomledit"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 )

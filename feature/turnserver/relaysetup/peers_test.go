@@ -11,7 +11,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/turnserver"
 	"github.com/sotto-edge/sotto/internal/format/tomledit"
 	"github.com/sotto-edge/sotto/internal/lab/must"
-	"github.com/sotto-edge/sotto/internal/turn/coturn"
+	"github.com/sotto-edge/sotto/turn/coturn"
 )
 
 func TestPeersAfterImport(t *testing.T) {

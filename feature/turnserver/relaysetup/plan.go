@@ -12,12 +12,12 @@ import (
 	"strings"
 
 	"github.com/sotto-edge/sotto/control/config"
-	"github.com/sotto-edge/sotto/internal/control/settings"
+	"github.com/sotto-edge/sotto/control/settings"
 	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
 	"github.com/sotto-edge/sotto/internal/format/tomledit"
 	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/internal/system/systemd"
-	"github.com/sotto-edge/sotto/internal/turn/coturn"
+	"github.com/sotto-edge/sotto/turn/coturn"
 )
 
 const (

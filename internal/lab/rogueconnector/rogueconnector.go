@@ -13,10 +13,10 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/client"
+	"github.com/sotto-edge/sotto/client/connectorauth"
+	"github.com/sotto-edge/sotto/client/kmstrust"
 	"github.com/sotto-edge/sotto/feature/sip/phonelink"
 	"github.com/sotto-edge/sotto/internal/auth/connectorcert"
-	"github.com/sotto-edge/sotto/internal/client/connectorauth"
-	"github.com/sotto-edge/sotto/internal/client/kmstrust"
 	"github.com/sotto-edge/sotto/kms/channel"
 	"github.com/sotto-edge/sotto/kms/link"
 )

@@ -90,11 +90,11 @@ func TestDirection(t *testing.T) {
 		{"anyone may import internal", "turn/relay/a.go", m + "internal/udp", ""},
 		{"internal may import internal", "internal/rtp/a.go", m + "internal/pktbuf", ""},
 		{"internal knows no domain", "internal/rtp/a.go", m + "sfu", "only libraries and perc"},
-		{"private package imports its domain", "internal/kms/access/a.go", m + "kms/keyring", ""},
-		{"private package imports another domain", "internal/kms/access/a.go", m + "signaling/wire", "no such edge"},
-		{"private package from cmd", "cmd/internal/kmsserver/a.go", m + "internal/kms/access", ""},
-		{"private package from another domain", "signaling/a.go", m + "internal/kms/access", "no such edge"},
-		{"private package from a leaf", "internal/rtp/a.go", m + "internal/kms/access", "only libraries and perc"},
+		{"private package imports its domain", "kms/access/a.go", m + "kms/keyring", ""},
+		{"private package imports another domain", "kms/access/a.go", m + "signaling/wire", "no such edge"},
+		{"private package from cmd", "cmd/internal/kmsserver/a.go", m + "kms/access", ""},
+		{"private package from another domain", "signaling/a.go", m + "kms/access", "no such edge"},
+		{"private package from a leaf", "internal/rtp/a.go", m + "kms/access", "only libraries and perc"},
 		{"cmd wires", "cmd/sotto/a.go", m + "signaling/ws", ""},
 		{"cmd embeds the web client", "cmd/sotto/a.go", m + "web", ""},
 		{"cmd runs benches", "cmd/sotto/a.go", m + "bench", ""},
@@ -122,7 +122,7 @@ func TestDirection(t *testing.T) {
 		{"feature not to the released identity package", "feature/sip/a.go", m + "feature/identity", "cmd connects features"},
 		{"feature to the identity wire types", "feature/sip/a.go", m + "control/identity/wire", ""},
 		{"released identity package to its feature", "feature/identity/a.go", m + "feature/identity/sso", ""},
-		{"domain not to a feature", "internal/control/health/a.go", m + "feature/cluster/node", "may not import a feature"},
+		{"domain not to a feature", "control/health/a.go", m + "feature/cluster/node", "may not import a feature"},
 		{"messaging client to the wire format", "client/messaging/a.go", m + "client/messaging/wire", ""},
 		{"messaging client not to the server", "client/messaging/a.go", m + "feature/messaging/spaces", "may not import a feature"},
 		{"lab to anything", "internal/lab/clusterlab/a.go", m + "feature/sip", ""},
@@ -224,7 +224,7 @@ func TestHabits(t *testing.T) {
 func TestOneAPIConstructor(t *testing.T) {
 	source := importing(humaAdapter) + "var api = humago.New(nil, config)"
 	expect(t, Habits(parse(t, map[string]string{"feature/mail/a.go": source})), "use httpapi.New")
-	expect(t, Habits(parse(t, map[string]string{"internal/control/httpapi/a.go": source})), "")
+	expect(t, Habits(parse(t, map[string]string{"control/httpapi/a.go": source})), "")
 }
 
 func TestFeatures(t *testing.T) {

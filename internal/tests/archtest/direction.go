@@ -128,7 +128,7 @@ func findBrokenRule(f *File, from, to component, target string) string {
 		return unless(to == component{domain, "perc"}, "a library may import only libraries and perc")
 	case from.layer == feature:
 		return unless(to.layer == domain || to.name == "cluster", "cmd connects features, except that all may import the cluster")
-	case f.Dir == "internal/turn/coturn" && target == "control/config": // it converts one to the other
+	case f.Dir == "turn/coturn" && target == "control/config": // it converts one to the other
 		return ""
 	case f.Path == "sfu/example_test.go" && target == "signaling/sdp": // it is an application, and its clients need SDP
 		return ""

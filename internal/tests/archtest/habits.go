@@ -35,7 +35,7 @@ func Habits(files []*File) []Finding {
 				}
 			}
 		}
-		if f.importName(humaAdapter) != "" && f.Dir != "internal/control/httpapi" && bytes.Contains(f.Text, []byte("humago.New(")) {
+		if f.importName(humaAdapter) != "" && f.Dir != "control/httpapi" && bytes.Contains(f.Text, []byte("humago.New(")) {
 			out = append(out, Finding{f.Path, 0, "sets up huma itself: use httpapi.New, so that all APIs have one error format"})
 		}
 	}

@@ -11,7 +11,7 @@ var packetPath = map[string]bool{
 	"internal/udp": true, "internal/pktbuf": true, "internal/system/spsc": true, "internal/stun": true, "internal/rtp": true,
 	"perc/srtp": true, "perc/double": true, "perc/ekt": true,
 	"sfu/transport": true, "sfu/forward": true, "sfu/history": true, "sfu/tap": true, "sfu/rtcp": true, "sfu/speaker": true, "sfu/bwe": true,
-	"sfu/layer": true, "sfu/flexfec": true, "internal/sfu/nack": true, "internal/sfu/trunk": true, "internal/sfu/dispersion": true,
+	"sfu/layer": true, "sfu/flexfec": true, "sfu/internal/nack": true, "sfu/trunk": true, "sfu/internal/dispersion": true,
 }
 
 // offPath are imports that bring formatting, and with it boxing and

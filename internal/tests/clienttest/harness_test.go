@@ -23,7 +23,7 @@ import (
 	"github.com/pion/rtp"
 
 	"github.com/sotto-edge/sotto/client"
-	"github.com/sotto-edge/sotto/internal/client/testhooks"
+	"github.com/sotto-edge/sotto/client/testhooks"
 	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/token"

@@ -14,7 +14,7 @@ import (
 	"testing"
 
 	"github.com/sotto-edge/sotto/client"
-	"github.com/sotto-edge/sotto/internal/client/viewerkeys"
+	"github.com/sotto-edge/sotto/client/viewerkeys"
 	"github.com/sotto-edge/sotto/internal/format/e2eeformat"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/perc/frame"

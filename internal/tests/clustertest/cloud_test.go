@@ -18,8 +18,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/sotto-edge/sotto/control/autocert"
 	"github.com/sotto-edge/sotto/control/config"
-	"github.com/sotto-edge/sotto/internal/control/autocert"
 	"github.com/sotto-edge/sotto/internal/lab"
 	"github.com/sotto-edge/sotto/internal/lab/acmetest"
 	"github.com/sotto-edge/sotto/internal/lab/must"

@@ -6,15 +6,15 @@ import (
 	"testing"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/kms/auditarchive"
-	"github.com/sotto-edge/sotto/internal/kms/sealkey"
 	"github.com/sotto-edge/sotto/internal/lab"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/kms/audit"
+	"github.com/sotto-edge/sotto/kms/auditarchive"
 	"github.com/sotto-edge/sotto/kms/keyring"
 	"github.com/sotto-edge/sotto/kms/seal"
+	"github.com/sotto-edge/sotto/kms/sealkey"
 )
 
 var (

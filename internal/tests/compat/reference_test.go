@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/sotto-edge/sotto/control/adminaccess"
 	"github.com/sotto-edge/sotto/internal/auth/grant"
-	"github.com/sotto-edge/sotto/internal/control/adminaccess"
 	"github.com/sotto-edge/sotto/internal/lab/compatlist"
 )
 
@@ -35,7 +35,7 @@ func TestPermissionsReference(t *testing.T) {
 		"The role `operator` has every permission. The roles `viewer` and `integration` exist only for tokens.\n" +
 		"An [account's roles](../administer/accounts.md#assigning-roles) also decide what it can do with users and keys.\n\n" +
 		"| Permission | Allows | Other roles that have it |\n|---|---|---|\n"
-	for _, c := range listConstants(t, "../../control/adminaccess/roles.go", "Permission") {
+	for _, c := range listConstants(t, "../../../control/adminaccess/roles.go", "Permission") {
 		var holders []string
 		for _, role := range adminaccess.ListRoles() {
 			if role.Name != adminaccess.Operator && slices.Contains(role.Permissions, adminaccess.Permission(c.value)) {

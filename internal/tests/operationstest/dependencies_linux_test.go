@@ -28,8 +28,8 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/client/messaging"
+	"github.com/sotto-edge/sotto/control/health"
 	"github.com/sotto-edge/sotto/feature/recording/bucket"
-	"github.com/sotto-edge/sotto/internal/control/health"
 	"github.com/sotto-edge/sotto/internal/lab"
 	"github.com/sotto-edge/sotto/internal/lab/appliancelab"
 	"github.com/sotto-edge/sotto/internal/lab/messaginglab"

@@ -13,8 +13,8 @@ import (
 	"testing"
 
 	"github.com/sotto-edge/sotto/client"
-	"github.com/sotto-edge/sotto/internal/client/connectorauth"
-	"github.com/sotto-edge/sotto/internal/client/kmstrust"
+	"github.com/sotto-edge/sotto/client/connectorauth"
+	"github.com/sotto-edge/sotto/client/kmstrust"
 	"github.com/sotto-edge/sotto/internal/lab/appliancelab"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/rogueconnector"

@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sotto-edge/sotto/control/adminops"
 	sipapi "github.com/sotto-edge/sotto/feature/sip/admin"
-	"github.com/sotto-edge/sotto/internal/control/adminops"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/siptest"
 	"github.com/sotto-edge/sotto/internal/lab/suite"

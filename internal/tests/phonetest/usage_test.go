@@ -6,8 +6,8 @@ import (
 	"net/http"
 	"testing"
 
+	"github.com/sotto-edge/sotto/control/adminops"
 	"github.com/sotto-edge/sotto/feature/sip/store"
-	"github.com/sotto-edge/sotto/internal/control/adminops"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/siptest"
 	"github.com/sotto-edge/sotto/internal/lab/suite"

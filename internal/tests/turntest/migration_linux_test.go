@@ -67,7 +67,7 @@ func TestImportedGuides(t *testing.T) {
 			l, dir := newTopology(t), t.TempDir()
 			l.run(l.server, "openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj", "/CN=turn.example.org",
 				"-out", dir+"/fullchain.pem", "-keyout", dir+"/privkey.pem")
-			input := strings.ReplaceAll(string(must.Get(os.ReadFile("../../turn/coturn/testdata/"+guide.name+".conf"))(t)), "/etc/turn", dir)
+			input := strings.ReplaceAll(string(must.Get(os.ReadFile("../../../turn/coturn/testdata/"+guide.name+".conf"))(t)), "/etc/turn", dir)
 			notes := l.run(l.server, lab.Binary(t), "config", "import", lab.WriteFile(l.t, "turnserver.conf", input), "-o", dir+"/sotto.toml")
 			if !strings.Contains(notes, "no-multicast-peers: not needed") || strings.Contains(notes, Secret) {
 				t.Errorf("notes:\n%s", notes)

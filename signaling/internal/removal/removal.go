@@ -15,8 +15,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/signaling/apptoken"
-	"github.com/sotto-edge/sotto/internal/signaling/credential"
+	"github.com/sotto-edge/sotto/signaling/apptoken"
+	"github.com/sotto-edge/sotto/signaling/credential"
 )
 
 const (

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/signaling/credential"
+	"github.com/sotto-edge/sotto/signaling/credential"
 )
 
 var now = time.UnixMilli(1_800_000_000_000)

@@ -8,8 +8,8 @@ import (
 	"github.com/sotto-edge/sotto/cmd/internal/apiclient"
 	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/auth/leaver"
-	kmscommands "github.com/sotto-edge/sotto/internal/kms/commands"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
+	kmscommands "github.com/sotto-edge/sotto/kms/commands"
 	"github.com/sotto-edge/sotto/kms/keyring"
 )
 

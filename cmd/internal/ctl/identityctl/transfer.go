@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"github.com/sotto-edge/sotto/cmd/internal/apiclient"
-	"github.com/sotto-edge/sotto/internal/control/adminops"
+	"github.com/sotto-edge/sotto/control/adminops"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/kms/keyring"
 )

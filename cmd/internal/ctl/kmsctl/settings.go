@@ -1,6 +1,6 @@
 package kmsctl
 
-import "github.com/sotto-edge/sotto/internal/kms/servicesettings"
+import "github.com/sotto-edge/sotto/kms/servicesettings"
 
 type kmsSettings struct {
 	List    kmsSettingsList    `cmd:"" default:"withargs" help:"Show the approved and the requested settings of each service, without secrets."`

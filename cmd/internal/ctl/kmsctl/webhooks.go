@@ -6,7 +6,7 @@ import (
 	"text/tabwriter"
 
 	"github.com/sotto-edge/sotto/cmd/internal/ctl"
-	kmscommands "github.com/sotto-edge/sotto/internal/kms/commands"
+	kmscommands "github.com/sotto-edge/sotto/kms/commands"
 	"github.com/sotto-edge/sotto/kms/keyring"
 	"github.com/sotto-edge/sotto/kms/wire"
 )

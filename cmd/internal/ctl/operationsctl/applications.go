@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/sotto-edge/sotto/cmd/internal/ctl"
-	"github.com/sotto-edge/sotto/internal/control/adminops"
+	"github.com/sotto-edge/sotto/control/adminops"
 )
 
 type (

@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/cmd/internal/ctl"
+	"github.com/sotto-edge/sotto/control/adminops"
 	"github.com/sotto-edge/sotto/internal/auth/grant"
-	"github.com/sotto-edge/sotto/internal/control/adminops"
-	"github.com/sotto-edge/sotto/internal/signaling/streamkey"
+	"github.com/sotto-edge/sotto/signaling/streamkey"
 )
 
 // streamKeys is `sotto ctl stream-keys`.

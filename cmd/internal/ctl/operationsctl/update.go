@@ -7,7 +7,7 @@ import (
 	"net/http"
 
 	"github.com/sotto-edge/sotto/cmd/internal/ctl"
-	"github.com/sotto-edge/sotto/internal/control/adminops"
+	"github.com/sotto-edge/sotto/control/adminops"
 )
 
 type (

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/sotto-edge/sotto/control/health"
 	"github.com/sotto-edge/sotto/feature/identity/mail/message"
-	"github.com/sotto-edge/sotto/internal/control/health"
 )
 
 const (

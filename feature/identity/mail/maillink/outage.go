@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/sotto-edge/sotto/control/health"
 	"github.com/sotto-edge/sotto/feature/identity/mail/alerts"
 	"github.com/sotto-edge/sotto/feature/identity/mail/message"
-	"github.com/sotto-edge/sotto/internal/control/health"
 	"github.com/sotto-edge/sotto/internal/format/textfile"
 )
 

@@ -17,10 +17,10 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/sotto-edge/sotto/feature/messaging/contentlink"
-	"github.com/sotto-edge/sotto/internal/kms/servicesettings"
 	"github.com/sotto-edge/sotto/internal/net/egress"
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/internal/telemetry/dependency"
+	"github.com/sotto-edge/sotto/kms/servicesettings"
 )
 
 const (

@@ -11,11 +11,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/sotto-edge/sotto/internal/kms/servicesettings"
 	"github.com/sotto-edge/sotto/internal/lab"
 	"github.com/sotto-edge/sotto/internal/lab/modellab"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/suite"
+	"github.com/sotto-edge/sotto/kms/servicesettings"
 )
 
 func TestOllama(t *testing.T) {

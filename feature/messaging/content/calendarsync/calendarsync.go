@@ -25,12 +25,12 @@ import (
 	"github.com/sotto-edge/sotto/feature/messaging/content"
 	"github.com/sotto-edge/sotto/feature/messaging/content/caldav"
 	"github.com/sotto-edge/sotto/feature/messaging/contentlink"
-	"github.com/sotto-edge/sotto/internal/kms/servicesettings"
 	"github.com/sotto-edge/sotto/internal/net/egress"
 	"github.com/sotto-edge/sotto/internal/net/ratelimit"
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/internal/telemetry/dependency"
 	"github.com/sotto-edge/sotto/kms/keyring"
+	"github.com/sotto-edge/sotto/kms/servicesettings"
 )
 
 const (

@@ -13,7 +13,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/messaging/contentlink"
 	"github.com/sotto-edge/sotto/internal/format/ical"
 	"github.com/sotto-edge/sotto/internal/id"
-	"github.com/sotto-edge/sotto/internal/signaling/schedulelink"
+	"github.com/sotto-edge/sotto/signaling/schedulelink"
 )
 
 func TestReplaceKeyword(t *testing.T) {

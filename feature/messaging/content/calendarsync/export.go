@@ -15,8 +15,8 @@ import (
 	"github.com/sotto-edge/sotto/feature/messaging/content/caldav"
 	"github.com/sotto-edge/sotto/internal/format/ical"
 	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
-	"github.com/sotto-edge/sotto/internal/signaling/schedulelink"
 	kmswire "github.com/sotto-edge/sotto/kms/wire"
+	"github.com/sotto-edge/sotto/signaling/schedulelink"
 )
 
 // These keep the appliance from naming a user's own event, and from adding properties such as an

@@ -14,7 +14,7 @@ import (
 
 	"github.com/sotto-edge/sotto/client/messaging"
 	"github.com/sotto-edge/sotto/client/messaging/wire"
-	"github.com/sotto-edge/sotto/internal/control/httpapi"
+	"github.com/sotto-edge/sotto/control/httpapi"
 )
 
 // An upload is held in memory, so that its plaintext never reaches a disk.

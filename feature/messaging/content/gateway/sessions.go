@@ -15,9 +15,9 @@ import (
 	"github.com/sotto-edge/sotto/feature/messaging/content"
 	"github.com/sotto-edge/sotto/feature/messaging/contentlink"
 	"github.com/sotto-edge/sotto/internal/auth/certfile"
-	"github.com/sotto-edge/sotto/internal/kms/gatewaymark"
 	"github.com/sotto-edge/sotto/internal/net/egress"
 	"github.com/sotto-edge/sotto/internal/system/run"
+	"github.com/sotto-edge/sotto/kms/gatewaymark"
 )
 
 const (

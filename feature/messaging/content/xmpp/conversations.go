@@ -19,9 +19,9 @@ import (
 	"github.com/sotto-edge/sotto/internal/auth/confirmation"
 	"github.com/sotto-edge/sotto/internal/format/xmppaddr"
 	"github.com/sotto-edge/sotto/internal/issuer"
-	"github.com/sotto-edge/sotto/internal/kms/xmppcommand"
 	"github.com/sotto-edge/sotto/internal/net/ratelimit"
 	kmswire "github.com/sotto-edge/sotto/kms/wire"
+	"github.com/sotto-edge/sotto/kms/xmppcommand"
 )
 
 // Contacts can start this many conversations with one user at once, and one contact this many with users.

@@ -5,7 +5,7 @@ import (
 
 	"github.com/sotto-edge/sotto/client/messaging/envelope"
 	"github.com/sotto-edge/sotto/feature/messaging/content/xmpp/component"
-	"github.com/sotto-edge/sotto/internal/kms/servicesettings"
+	"github.com/sotto-edge/sotto/kms/servicesettings"
 )
 
 func TestSettings(t *testing.T) {

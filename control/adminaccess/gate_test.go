@@ -1,0 +1,138 @@
+package adminaccess_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/danielgtaylor/huma/v2"
+
+	"github.com/sotto-edge/sotto/control/adminaccess"
+	"github.com/sotto-edge/sotto/control/adminaccess/tokentable"
+	"github.com/sotto-edge/sotto/internal/auth/grant"
+	"github.com/sotto-edge/sotto/internal/lab/storetest"
+	"github.com/sotto-edge/sotto/internal/store"
+)
+
+func TestMain(m *testing.M) { storetest.Main(m) }
+
+const rootToken = "the unnamed token"
+
+// noGrants stores and ends nothing. The tests of package access use the real store.
+type noGrants struct{ adminaccess.Grants }
+
+func (noGrants) Record(_ context.Context, g grant.Grant) (grant.Grant, error) { return g, nil }
+func (noGrants) Get(context.Context, string) (grant.Grant, error)             { return grant.Grant{}, nil }
+
+func (noGrants) Revoke(context.Context, string) error { return grant.ErrNotFound }
+func (noGrants) Watch() <-chan struct{}               { return nil }
+
+// fixture is a Gate in front of a handler that serves every path.
+type fixture struct {
+	*adminaccess.Gate
+	db      *store.Store
+	now     time.Time
+	records []adminaccess.Record
+}
+
+func newFixture(t *testing.T, e storetest.Engine) *fixture {
+	f := &fixture{db: storetest.Open(t, e.Fresh(t), tokentable.Domain), now: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)}
+	f.Gate = &adminaccess.Gate{
+		AdminToken: rootToken, Tokens: &adminaccess.Tokens{Table: tokentable.Table{Database: f.db}, Grants: noGrants{}, Now: func() time.Time { return f.now }},
+		Record: func(r adminaccess.Record) { f.records = append(f.records, r) }, Log: slog.New(slog.DiscardHandler),
+	}
+	return f
+}
+
+// listTestRoutes declares two operations, and adds a third without a permission.
+func listTestRoutes() (routes adminaccess.Routes) {
+	for _, op := range []huma.Operation{
+		adminaccess.Require(adminaccess.StatusRead, huma.Operation{OperationID: "get-health", Method: "GET", Path: adminaccess.Prefix + "/health"}),
+		adminaccess.Require(adminaccess.MeetingsWrite, huma.Operation{OperationID: "remove-participant", Method: "DELETE", Path: adminaccess.Prefix + "/conferences/{room}/participants/{participant}"}),
+		{OperationID: "undeclared", Method: "POST", Path: adminaccess.Prefix + "/future"},
+	} {
+		routes.Add(&op)
+	}
+	return routes
+}
+
+func (f *fixture) createToken(t *testing.T, role string) string {
+	_, secret, err := f.Tokens.Create(t.Context(), adminaccess.NewAdminTokenPrincipal(), role, []string{role}, time.Hour)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return secret
+}
+
+func (f *fixture) expect(t *testing.T, want int, method, path, bearer string) {
+	t.Helper()
+	w, r := httptest.NewRecorder(), httptest.NewRequest(method, path, nil)
+	r.Header.Set("Authorization", "Bearer "+bearer)
+	r.Header.Set(adminaccess.AuditedHeader, "1") // it must mean nothing from a client
+	f.Wrap(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}), listTestRoutes()).ServeHTTP(w, r)
+	if w.Code != want {
+		t.Errorf("%s %s: %d %s, want %d", method, path, w.Code, w.Body, want)
+	}
+}
+
+func TestUnlistedRoutesAreDenied(t *testing.T) {
+	f := newFixture(t, storetest.SQLite)
+	operator := f.createToken(t, adminaccess.Operator)
+	for _, path := range []string{"/admin/v1/future", "/admin/v1/sip/future", "/admin/v1/messaging/settings/future", "/admin/v1/health", "/admin/v2/conferences"} {
+		f.expect(t, 401, "POST", path, "")
+		f.expect(t, 403, "POST", path, operator)
+		f.expect(t, 200, "POST", path, rootToken)
+		if last := f.records[len(f.records)-1]; last.Actor != "admin-token" || last.Object != "POST "+path {
+			t.Errorf("record of %s: %+v", path, last)
+		}
+	}
+	for _, path := range []string{"/debug/pprof/", "/api/v1/meetings", "/kms/example.org/serve"} {
+		f.expect(t, 404, "GET", path, rootToken)
+	}
+}
+
+func TestTokenExpiryAndRevocation(t *testing.T) {
+	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
+		f := newFixture(t, e)
+		viewer, security := f.createToken(t, "viewer"), f.createToken(t, "security")
+		f.expect(t, 200, "GET", "/admin/v1/health", viewer)
+		f.expect(t, 200, "GET", "/admin/v1/health", security)
+		if list, err := f.Tokens.List(t.Context()); err != nil || len(list) != 2 || !list[0].LastUsedAt.Equal(f.now) {
+			t.Errorf("list: %+v, %v", list, err)
+		}
+		if err := f.db.Dump(t.Context(), func(_ store.Table, values []any) error {
+			if strings.Contains(fmt.Sprint(values...), strings.TrimPrefix(viewer, adminaccess.TokenPrefix)) {
+				return errors.New("the database holds a secret")
+			}
+			return nil
+		}); err != nil {
+			t.Error(err)
+		}
+
+		if err := f.Tokens.Revoke(t.Context(), "security"); err != nil {
+			t.Error(err)
+		}
+		f.expect(t, 401, "GET", "/admin/v1/health", security)
+		f.now = f.now.Add(time.Hour)
+		f.expect(t, 401, "GET", "/admin/v1/health", viewer)
+		if last := f.records[len(f.records)-1]; last.Actor != "token:viewer" || last.Denial != "expired token" {
+			t.Errorf("record: %+v", last)
+		}
+	})
+}
+
+func TestDatabaseOutageLeavesTheUnnamedToken(t *testing.T) {
+	f := newFixture(t, storetest.SQLite)
+	viewer := f.createToken(t, "viewer")
+	if err := f.db.Close(); err != nil {
+		t.Fatal(err)
+	}
+	f.expect(t, 503, "GET", "/admin/v1/health", viewer)
+	f.expect(t, 200, "GET", "/admin/v1/health", rootToken)
+}

@@ -1,0 +1,234 @@
+// Package auth decides which users may create and join meetings when the appliance has an identity
+// service.
+//
+// Wrap the signaling frontend in [Accounts.Middleware], and give the same [Accounts] to signaling as
+// its Authenticator, Policy and Accounts. A user's cloud token is kept only for the duration of the
+// request; the participant session receives the name, the domain and the opaque account ID.
+package auth
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"log/slog"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/auth/dpop"
+	"github.com/sotto-edge/sotto/internal/auth/featureswitch"
+	"github.com/sotto-edge/sotto/internal/auth/grant"
+	"github.com/sotto-edge/sotto/internal/issuer"
+	"github.com/sotto-edge/sotto/internal/net/budget"
+	"github.com/sotto-edge/sotto/internal/token"
+	"github.com/sotto-edge/sotto/signaling"
+	"github.com/sotto-edge/sotto/signaling/credential"
+	"github.com/sotto-edge/sotto/signaling/ownerlink"
+	"github.com/sotto-edge/sotto/signaling/schedulelink"
+	"github.com/sotto-edge/sotto/signaling/wire"
+)
+
+// Accounts authenticates users by their DPoP-bound cloud tokens and applies the organisation's
+// policy for meeting creators and guests.
+type Accounts struct {
+	*signaling.Tokens
+	signaling.OpenHouse
+
+	// Colleagues may be set before the first request. It is nil without messaging.
+	Colleagues Colleagues
+	// AllowsAllFiles may be set before the first request. It is nil without messaging.
+	AllowsAllFiles func(ctx context.Context, domain string) (bool, error)
+	// Mailer may be set before the first request.
+	Mailer Mailer
+	// Schedule is set when the meetings are opened.
+	Schedule schedulelink.Schedule
+	// Owners is set when the meetings are opened.
+	Owners ownerlink.Owners
+	// Spaces may be set before the first request. It is nil without messaging.
+	Spaces ownerlink.Spaces
+
+	domain   string // of the organisation that owns this appliance
+	issuer   *issuer.Follower
+	visitors issuer.Visitors
+	url      string // server.url; may be empty
+	log      *slog.Logger
+}
+
+// New returns an Accounts that trusts the tokens and policies of the followed identity service.
+func New(tokens *signaling.Tokens, domain, url string, follower *issuer.Follower, log *slog.Logger) *Accounts {
+	return &Accounts{
+		Tokens: tokens, domain: domain, issuer: follower, url: strings.TrimRight(url, "/"), log: log,
+		visitors: issuer.Visitors{Tokens: follower.ListedDevices(), Proofs: dpop.NewVerifier(dpop.Config{}), SignedOut: follower.SignedOut, Applications: true},
+	}
+}
+
+// ShareReplayCache makes a proof valid on only one of the nodes that share the cache. Call it before
+// the first request.
+func (a *Accounts) ShareReplayCache(cache dpop.ReplayCache) {
+	a.visitors.Proofs = dpop.NewVerifier(dpop.Config{Shared: cache})
+}
+
+// caller is the sender of an external request. The appliance's own requests have no caller.
+type caller struct {
+	account *token.Claims // nil: a guest
+}
+
+type callerKey struct{}
+
+func callerFrom(ctx context.Context) (caller, bool) {
+	v, ok := ctx.Value(callerKey{}).(caller)
+	return v, ok
+}
+
+// Open implements signaling.Policy: a user may create meetings if the organisation allows it.
+func (a *Accounts) Open(ctx context.Context, c signaling.Caller, authorised bool) error {
+	v, _ := callerFrom(ctx)
+	if v.account == nil {
+		return a.OpenHouse.Open(ctx, c, authorised)
+	}
+	if featureswitch.IsListed(v.account.DisabledFeatures, featureswitch.Meetings) {
+		return errFeatureDisabled(featureswitch.Meetings)
+	}
+	if p, ok := a.issuer.Policy(v.account.Domain); !ok || p.Meetings != issuer.Everybody && !issuer.May(v.account.Role, issuer.Moderator) {
+		return &wire.Error{Code: wire.Forbidden, Message: "only moderators may create meetings in your organisation", Hint: "ask an administrator for the moderator role"}
+	}
+	return nil
+}
+
+// Account implements signaling.Accounts.
+func (a *Accounts) Account(ctx context.Context) string {
+	if v, _ := callerFrom(ctx); v.account != nil {
+		return v.account.Subject
+	}
+	return ""
+}
+
+// MinimumEncryption implements signaling.EncryptionMinimums.
+func (a *Accounts) MinimumEncryption(ctx context.Context, domain string) signaling.EncryptionPolicy {
+	if v, _ := callerFrom(ctx); domain == "" && v.account != nil {
+		domain = v.account.Domain
+	}
+	p, _ := a.issuer.Policy(domain)
+	if p.MinimumEncryption == "" {
+		return signaling.EncryptionPolicy{}
+	}
+	minimum, err := signaling.ParseEncryptionPolicy(p.MinimumEncryption)
+	if err != nil { // from a newer identity service
+		return signaling.EncryptionPolicy{Level: wire.EncryptionRequired}
+	}
+	return minimum
+}
+
+// IssueSeat implements signaling.Authenticator: a signed-in user joins under the account's name.
+// Anyone else is a guest, even with a host token.
+func (a *Accounts) IssueSeat(ctx context.Context, p signaling.Principal) (string, time.Time, error) {
+	switch v, external := callerFrom(ctx); {
+	case v.account != nil:
+		p.Name, p.Account, p.Domain = v.account.Name, v.account.Subject, v.account.Domain
+		if a.IsApplication(ctx) {
+			p.ID = credential.OAuthPrefix
+		}
+	case external && !a.guestsAllowed():
+		return "", time.Time{}, refuseGuest()
+	case external:
+		p.ID = credential.GuestPrefix
+	}
+	return a.Tokens.IssueSeat(ctx, p)
+}
+
+// Join implements signaling.Policy: it refuses a token that a guest got before guests were forbidden.
+func (a *Accounts) Join(ctx context.Context, p signaling.Principal) error {
+	if strings.HasPrefix(p.ID, credential.GuestPrefix) && !a.guestsAllowed() {
+		return refuseGuest()
+	}
+	return a.OpenHouse.Join(ctx, p)
+}
+
+func refuseGuest() *wire.Error {
+	return &wire.Error{Code: wire.Unauthorized, Message: "this organisation does not allow guests", Hint: "sign in and join again"}
+}
+
+// AllowsJoining reports whether the caller may join meetings by link.
+func (a *Accounts) AllowsJoining(ctx context.Context) bool {
+	return a.Account(ctx) != "" || a.guestsAllowed()
+}
+
+// guestsAllowed reports whether users without an account may join. They may until the organisation
+// has published a policy that forbids it; the last policy is kept across restarts.
+func (a *Accounts) guestsAllowed() bool {
+	p, ok := a.issuer.Policy(a.domain)
+	return !ok || p.Guests
+}
+
+// Middleware authenticates a request that carries a DPoP token before passing it to next.
+func (a *Accounts) Middleware(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		var v caller
+		if scheme, _, _ := strings.Cut(r.Header.Get("Authorization"), " "); strings.EqualFold(scheme, dpop.Scheme) {
+			claims, err := a.authenticate(r)
+			if err != nil {
+				a.reject(w, r, claims, err)
+				return
+			}
+			if !claims.Allows(token.ScopeMeetings) {
+				rejectScope(w)
+				return
+			}
+			budget.Release(r.Context())
+			v.account = &claims
+			sender := grant.NewAccountCaller(claims, time.Now())
+			if listedAt := claims.Lineage.IssuedAt; listedAt != 0 {
+				if !isOpenToListedDevices(r) {
+					a.reject(w, r, claims, issuer.ErrCutOff)
+					return
+				}
+				sender.Lineage.IssuedAt = listedAt // so that every revocation during the cut ends what it issues
+			}
+			r = r.WithContext(grant.WithCaller(r.Context(), sender))
+			r.Header.Del("Authorization")
+		}
+		next.ServeHTTP(w, r.WithContext(context.WithValue(r.Context(), callerKey{}, v)))
+	})
+}
+
+// authenticate verifies the token and its proof. If server.url is set, the proof must be for that
+// URL, regardless of the Host header: a proof for another name was made for another appliance.
+func (a *Accounts) authenticate(r *http.Request) (token.Claims, error) {
+	base := a.url
+	if base == "" {
+		base = "https://" + r.Host
+	}
+	return a.visitors.Recognise(r, base+r.URL.EscapedPath(), nil, time.Now())
+}
+
+// reject gives all unauthenticated clients the same response and logs the cause. A client with a
+// wrong clock receives a nonce (RFC 9449 §9).
+func (a *Accounts) reject(w http.ResponseWriter, r *http.Request, claims token.Claims, err error) {
+	status, oauthError := http.StatusUnauthorized, "invalid_token"
+	reply := wire.Error{Code: wire.Unauthorized, Message: "not signed in, or the session has expired", Hint: "refresh the session or sign in again"}
+	switch {
+	case errors.Is(err, dpop.ErrNonce):
+		oauthError = "use_dpop_nonce"
+		w.Header().Set(dpop.NonceHeader, a.visitors.Proofs.Nonce())
+	case errors.Is(err, issuer.ErrCutOff):
+		status, reply = http.StatusServiceUnavailable, describeCutOff()
+		w.Header().Set(cutOffHeader, "?1")
+		if isOpenToListedDevices(r) {
+			a.log.Warn("device refused at a cut-off site", slog.Any("cause", err), slog.String("user", claims.Subject), slog.String("device", claims.Device))
+		}
+	case errors.Is(err, dpop.ErrBusy): // the user is signed in; a new session would not help
+		status, reply = http.StatusTooManyRequests, wire.Error{Code: wire.RateLimited, Message: "too many requests", Hint: "reduce the request rate and retry later"}
+	default:
+		if errors.Is(err, dpop.ErrTarget) && a.url != "" && !strings.EqualFold("https://"+r.Host, a.url) { // a new session would not help either
+			status, reply = http.StatusForbidden, wire.Error{Code: wire.Misdirected, Message: "accounts are only valid at " + a.url, Hint: "open that address"}
+		}
+		a.log.Warn("account authentication failed", slog.Any("cause", err), slog.String("user", claims.Subject), slog.String("device", claims.Device), slog.String("path", r.URL.Path))
+	}
+	if status == http.StatusUnauthorized {
+		w.Header().Set("WWW-Authenticate", `DPoP error="`+oauthError+`", algs="ES256 EdDSA"`)
+	}
+	w.Header().Set("Content-Type", "application/json")
+	w.Header().Set("Cache-Control", "no-store")
+	w.WriteHeader(status)
+	_ = json.NewEncoder(w).Encode(wire.HTTPError{Error: reply}) // the client may have disconnected
+}
