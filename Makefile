@@ -199,7 +199,7 @@ bin/sotto-race:
 cross:
 	for arch in amd64 arm64; do GOOS=linux GOARCH=$$arch $(GO) build -o /dev/null $(PROGRAMS); done
 	for os in darwin windows; do for arch in amd64 arm64; do GOOS=$$os GOARCH=$$arch $(GO) build -o /dev/null ./cmd/sotto-client; done; done
-	GOOS=darwin $(GO) vet ./internal/udp
+	GOOS=darwin $(GO) vet ./internal/net/udp
 
 # The committed generated files match their generators, and the web client's build its sources.
 generated:

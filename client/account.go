@@ -12,9 +12,9 @@ import (
 	"github.com/sotto-edge/sotto/client/identity"
 	"github.com/sotto-edge/sotto/client/internal/e2ee"
 	"github.com/sotto-edge/sotto/internal/auth/attestation"
+	"github.com/sotto-edge/sotto/internal/auth/issuer"
+	"github.com/sotto-edge/sotto/internal/auth/token"
 	"github.com/sotto-edge/sotto/internal/format/e2eeformat"
-	"github.com/sotto-edge/sotto/internal/issuer"
-	"github.com/sotto-edge/sotto/internal/token"
 )
 
 // Account lets the other members of an encrypted meeting verify who the client is.

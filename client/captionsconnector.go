@@ -5,7 +5,7 @@ import (
 	"errors"
 
 	"github.com/sotto-edge/sotto/client/internal/e2ee"
-	"github.com/sotto-edge/sotto/internal/id"
+	"github.com/sotto-edge/sotto/internal/auth/id"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 

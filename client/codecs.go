@@ -15,8 +15,8 @@ import (
 	"github.com/pion/rtp/codecs"
 	"github.com/pion/webrtc/v4"
 
+	irtp "github.com/sotto-edge/sotto/internal/media/rtp"
 	"github.com/sotto-edge/sotto/internal/media/rtpframe"
-	irtp "github.com/sotto-edge/sotto/internal/rtp"
 	"github.com/sotto-edge/sotto/perc/frame"
 )
 

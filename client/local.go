@@ -14,7 +14,7 @@ import (
 	"github.com/pion/sdp/v3"
 	"github.com/pion/webrtc/v4"
 
-	irtp "github.com/sotto-edge/sotto/internal/rtp"
+	irtp "github.com/sotto-edge/sotto/internal/media/rtp"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 

@@ -11,7 +11,7 @@ import (
 
 	"github.com/sotto-edge/sotto/client/audioport"
 	"github.com/sotto-edge/sotto/client/internal/audiotransport"
-	irtp "github.com/sotto-edge/sotto/internal/rtp"
+	irtp "github.com/sotto-edge/sotto/internal/media/rtp"
 	"github.com/sotto-edge/sotto/perc/frame"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )

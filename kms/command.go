@@ -3,7 +3,7 @@ package kms
 import (
 	"context"
 
-	"github.com/sotto-edge/sotto/internal/token"
+	"github.com/sotto-edge/sotto/internal/auth/token"
 	"github.com/sotto-edge/sotto/kms/wire"
 )
 

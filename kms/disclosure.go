@@ -4,8 +4,8 @@ import (
 	"context"
 
 	"github.com/sotto-edge/sotto/internal/auth/connectorcert"
-	"github.com/sotto-edge/sotto/internal/issuer"
-	"github.com/sotto-edge/sotto/internal/token"
+	"github.com/sotto-edge/sotto/internal/auth/issuer"
+	"github.com/sotto-edge/sotto/internal/auth/token"
 	"github.com/sotto-edge/sotto/kms/wire"
 )
 

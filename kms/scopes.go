@@ -2,7 +2,7 @@ package kms
 
 import (
 	"github.com/sotto-edge/sotto/internal/auth/confirmation"
-	"github.com/sotto-edge/sotto/internal/token"
+	"github.com/sotto-edge/sotto/internal/auth/token"
 	"github.com/sotto-edge/sotto/kms/wire"
 )
 

@@ -5,7 +5,7 @@ import (
 	"sync"
 
 	"github.com/sotto-edge/sotto/internal/net/tunnel"
-	"github.com/sotto-edge/sotto/internal/udp"
+	"github.com/sotto-edge/sotto/internal/net/udp"
 )
 
 // Carrier takes datagrams to clients by another way than the socket. Send copies b and must not block: what cannot go is lost. One

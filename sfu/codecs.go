@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/sotto-edge/sotto/internal/rtp"
+	"github.com/sotto-edge/sotto/internal/media/rtp"
 )
 
 // Payload types and extension ids are the same in every offer, so that a packet's bytes mean the same in every session.

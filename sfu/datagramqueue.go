@@ -4,10 +4,10 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/sotto-edge/sotto/internal/pktbuf"
+	"github.com/sotto-edge/sotto/internal/net/pktbuf"
+	"github.com/sotto-edge/sotto/internal/net/udp"
 	"github.com/sotto-edge/sotto/internal/system/offheap"
 	"github.com/sotto-edge/sotto/internal/system/spsc"
-	"github.com/sotto-edge/sotto/internal/udp"
 )
 
 // datagramQueueSize holds a polling interval of 200 000 datagrams a second.

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/sotto-edge/sotto/internal/pktbuf"
-	"github.com/sotto-edge/sotto/internal/plain"
-	"github.com/sotto-edge/sotto/internal/rtp"
+	"github.com/sotto-edge/sotto/internal/format/plain"
+	"github.com/sotto-edge/sotto/internal/media/rtp"
+	"github.com/sotto-edge/sotto/internal/net/pktbuf"
 	"github.com/sotto-edge/sotto/perc/srtp"
 	"github.com/sotto-edge/sotto/sfu/transport/transporttest"
 )

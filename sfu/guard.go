@@ -3,7 +3,7 @@ package sfu
 import (
 	"net/netip"
 
-	"github.com/sotto-edge/sotto/internal/udp"
+	"github.com/sotto-edge/sotto/internal/net/udp"
 )
 
 // Guard keeps strangers from the media port. It hears of every address from which a session's client has sent an authenticated check,

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/sotto-edge/sotto/internal/rtp"
+	"github.com/sotto-edge/sotto/internal/media/rtp"
 	"github.com/sotto-edge/sotto/sfu"
 )
 

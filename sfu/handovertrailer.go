@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/sotto-edge/sotto/internal/plain"
+	"github.com/sotto-edge/sotto/internal/format/plain"
 )
 
 // trailerField declares state in the trailer of a Handover. On the wire, a field is its tag, its flag

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/sotto-edge/sotto/internal/rtp"
+	"github.com/sotto-edge/sotto/internal/media/rtp"
 	"github.com/sotto-edge/sotto/sfu/forward"
 )
 

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/sotto-edge/sotto/internal/rtp"
+	"github.com/sotto-edge/sotto/internal/media/rtp"
 	"github.com/sotto-edge/sotto/sfu/forward"
 )
 

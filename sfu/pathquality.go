@@ -3,7 +3,7 @@ package sfu
 import (
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/udp"
+	"github.com/sotto-edge/sotto/internal/net/udp"
 )
 
 // PathQuality describes the network between an endpoint and its node. Unlike the rest of

@@ -3,7 +3,7 @@ package sfu
 import (
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/udp"
+	"github.com/sotto-edge/sotto/internal/net/udp"
 )
 
 // The polling interval grows with the node's load, because larger batches cost less per packet; see

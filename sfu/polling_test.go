@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/udp"
+	"github.com/sotto-edge/sotto/internal/net/udp"
 )
 
 func TestPollIntervalFollowsTheLoad(t *testing.T) {

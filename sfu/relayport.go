@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 
 	"github.com/sotto-edge/sotto/internal/net/tunnel"
-	"github.com/sotto-edge/sotto/internal/udp"
+	"github.com/sotto-edge/sotto/internal/net/udp"
 )
 
 // RelayPort is the media port as a TURN server uses it, with Config.Relay: it reads what is TURN, and writes from any goroutine.

@@ -3,7 +3,7 @@ package sfu
 import (
 	"log/slog"
 
-	"github.com/sotto-edge/sotto/internal/udp"
+	"github.com/sotto-edge/sotto/internal/net/udp"
 )
 
 // NewNode opens the media port and starts forwarding. The caller closes the Node.

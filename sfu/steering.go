@@ -3,8 +3,8 @@ package sfu
 import (
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/net/udp"
 	"github.com/sotto-edge/sotto/internal/system/run"
-	"github.com/sotto-edge/sotto/internal/udp"
 )
 
 // Steering brings datagrams to the shard that has their session in the first place, so that they need not cross from another. What it

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/sotto-edge/sotto/internal/lab/must"
-	"github.com/sotto-edge/sotto/internal/udp"
+	"github.com/sotto-edge/sotto/internal/net/udp"
 	"github.com/sotto-edge/sotto/sfu"
 )
 

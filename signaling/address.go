@@ -7,8 +7,8 @@ import (
 	"maps"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/id"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/auth/id"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/signaling/roomcopy"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )

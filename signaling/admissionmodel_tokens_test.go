@@ -3,8 +3,8 @@ package signaling
 import (
 	"slices"
 
+	"github.com/sotto-edge/sotto/internal/auth/token"
 	labmust "github.com/sotto-edge/sotto/internal/lab/must"
-	"github.com/sotto-edge/sotto/internal/token"
 	"github.com/sotto-edge/sotto/signaling/credential"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )

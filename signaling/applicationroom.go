@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/sotto-edge/sotto/internal/auth/grant"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/signaling/apptoken"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )

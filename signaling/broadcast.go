@@ -7,8 +7,8 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/sotto-edge/sotto/internal/auth/id"
 	"github.com/sotto-edge/sotto/internal/format/e2eeformat"
-	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/signaling/credential"
 	"github.com/sotto-edge/sotto/signaling/internal/broadcast"

@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/auth/grant"
+	"github.com/sotto-edge/sotto/internal/auth/token"
 	labmust "github.com/sotto-edge/sotto/internal/lab/must"
-	"github.com/sotto-edge/sotto/internal/token"
 	"github.com/sotto-edge/sotto/signaling/credential"
 	"github.com/sotto-edge/sotto/signaling/internal/removal"
 	"github.com/sotto-edge/sotto/signaling/streamtoken"

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/auth/grant"
-	"github.com/sotto-edge/sotto/internal/store"
-	"github.com/sotto-edge/sotto/internal/token"
+	"github.com/sotto-edge/sotto/internal/auth/token"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/signaling/credential"
 	"github.com/sotto-edge/sotto/signaling/hostpin"
 	"github.com/sotto-edge/sotto/signaling/wire"

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/id"
+	"github.com/sotto-edge/sotto/internal/auth/id"
 	"github.com/sotto-edge/sotto/signaling/internal/lobby"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/sotto-edge/sotto/internal/auth/grant"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/signaling/credential"
 	"github.com/sotto-edge/sotto/signaling/ownerlink"
 	"github.com/sotto-edge/sotto/signaling/roomcopy"

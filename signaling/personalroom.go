@@ -3,7 +3,7 @@ package signaling
 import (
 	"context"
 
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 

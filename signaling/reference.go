@@ -3,7 +3,7 @@ package signaling
 import (
 	"cmp"
 
-	"github.com/sotto-edge/sotto/internal/id"
+	"github.com/sotto-edge/sotto/internal/auth/id"
 )
 
 // formatReference returns the name under which viewers know a room, because its ID would let them

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/format/ical"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 

@@ -12,7 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/signaling/internal/removal"
 	"github.com/sotto-edge/sotto/signaling/ownerlink"
 	"github.com/sotto-edge/sotto/signaling/roomcopy"

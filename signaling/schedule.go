@@ -9,8 +9,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/auth/id"
 	"github.com/sotto-edge/sotto/internal/format/ical"
-	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/signaling/internal/recurrence"
 	"github.com/sotto-edge/sotto/signaling/internal/text"
 	"github.com/sotto-edge/sotto/signaling/wire"

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/auth/grant"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/signaling/internal/recurrence"
 	"github.com/sotto-edge/sotto/signaling/schedulelink"
 	"github.com/sotto-edge/sotto/signaling/wire"

@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/time/rate"
 
-	"github.com/sotto-edge/sotto/internal/id"
+	"github.com/sotto-edge/sotto/internal/auth/id"
 	"github.com/sotto-edge/sotto/internal/net/budget"
 	"github.com/sotto-edge/sotto/internal/system/gcdefer"
 	"github.com/sotto-edge/sotto/sfu"

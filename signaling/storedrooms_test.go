@@ -4,7 +4,7 @@ import (
 	"context"
 	"testing"
 
-	"github.com/sotto-edge/sotto/internal/id"
+	"github.com/sotto-edge/sotto/internal/auth/id"
 	require "github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/storetest"
 	"github.com/sotto-edge/sotto/signaling/wire"

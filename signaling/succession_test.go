@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/auth/token"
 	labmust "github.com/sotto-edge/sotto/internal/lab/must"
-	"github.com/sotto-edge/sotto/internal/token"
 	"github.com/sotto-edge/sotto/signaling/credential"
 	"github.com/sotto-edge/sotto/signaling/internal/removal"
 	"github.com/sotto-edge/sotto/signaling/wire"

@@ -5,8 +5,8 @@ import (
 	"maps"
 	"net/netip"
 
-	"github.com/sotto-edge/sotto/internal/stun"
-	"github.com/sotto-edge/sotto/internal/udp"
+	"github.com/sotto-edge/sotto/internal/net/stun"
+	"github.com/sotto-edge/sotto/internal/net/udp"
 )
 
 // DiscoveryPair is the two addresses and two ports of NAT behavior discovery (RFC 5780 §6). It takes

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/stun"
-	"github.com/sotto-edge/sotto/internal/udp"
+	"github.com/sotto-edge/sotto/internal/net/stun"
+	"github.com/sotto-edge/sotto/internal/net/udp"
 	"github.com/sotto-edge/sotto/turn/auth"
 	"github.com/sotto-edge/sotto/turn/internal/pionturn"
 )

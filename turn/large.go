@@ -5,7 +5,7 @@ import (
 	"net/netip"
 	"runtime"
 
-	"github.com/sotto-edge/sotto/internal/stun"
+	"github.com/sotto-edge/sotto/internal/net/stun"
 	"github.com/sotto-edge/sotto/internal/system/offheap"
 )
 

@@ -20,7 +20,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/lab/netlab"
 	"github.com/sotto-edge/sotto/internal/lab/suite"
 	"github.com/sotto-edge/sotto/internal/net/ethtool"
-	"github.com/sotto-edge/sotto/internal/udp"
+	"github.com/sotto-edge/sotto/internal/net/udp"
 	"github.com/sotto-edge/sotto/turn"
 	"github.com/sotto-edge/sotto/turn/policy"
 	"github.com/sotto-edge/sotto/turn/relay"

@@ -5,7 +5,7 @@ import (
 	"net/netip"
 
 	"github.com/sotto-edge/sotto/internal/net/tunnel"
-	"github.com/sotto-edge/sotto/internal/udp"
+	"github.com/sotto-edge/sotto/internal/net/udp"
 )
 
 // openTunnel is FromMedia for a shard of this process's SFU, which then writes to the client itself. It

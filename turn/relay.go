@@ -14,8 +14,8 @@ import (
 
 	pion "github.com/pion/turn/v5"
 
+	"github.com/sotto-edge/sotto/internal/net/stun"
 	"github.com/sotto-edge/sotto/internal/net/tunnel"
-	"github.com/sotto-edge/sotto/internal/stun"
 	"github.com/sotto-edge/sotto/turn/policy"
 )
 

@@ -3,7 +3,7 @@ package turn
 import (
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/stun"
+	"github.com/sotto-edge/sotto/internal/net/stun"
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/turn/policy"
 )

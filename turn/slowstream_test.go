@@ -15,8 +15,8 @@ import (
 	"github.com/pion/stun/v4"
 
 	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/internal/media/rtp"
 	"github.com/sotto-edge/sotto/internal/net/tunnel"
-	"github.com/sotto-edge/sotto/internal/rtp"
 	"github.com/sotto-edge/sotto/turn"
 )
 

@@ -15,9 +15,9 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/net/budget"
 	"github.com/sotto-edge/sotto/internal/net/sendqueue"
-	"github.com/sotto-edge/sotto/internal/stun"
+	"github.com/sotto-edge/sotto/internal/net/stun"
+	"github.com/sotto-edge/sotto/internal/net/udp"
 	"github.com/sotto-edge/sotto/internal/system/run"
-	"github.com/sotto-edge/sotto/internal/udp"
 )
 
 // How long a client may take for its handshake, to get an allocation, and to take in what is sent to it.

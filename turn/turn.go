@@ -21,7 +21,7 @@ import (
 	"net/netip"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/udp"
+	"github.com/sotto-edge/sotto/internal/net/udp"
 	"github.com/sotto-edge/sotto/turn/auth"
 	"github.com/sotto-edge/sotto/turn/policy"
 	"github.com/sotto-edge/sotto/turn/relay"

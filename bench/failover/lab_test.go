@@ -21,8 +21,8 @@ import (
 
 	"github.com/sotto-edge/sotto/bench/failover"
 	"github.com/sotto-edge/sotto/client"
-	irtp "github.com/sotto-edge/sotto/internal/rtp"
-	"github.com/sotto-edge/sotto/internal/udp"
+	irtp "github.com/sotto-edge/sotto/internal/media/rtp"
+	"github.com/sotto-edge/sotto/internal/net/udp"
 	"github.com/sotto-edge/sotto/sfu/transport/transporttest"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )

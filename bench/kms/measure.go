@@ -18,7 +18,7 @@ import (
 	"github.com/sotto-edge/sotto/bench/internal/proc"
 	"github.com/sotto-edge/sotto/bench/internal/quantile"
 	"github.com/sotto-edge/sotto/client/kms"
-	"github.com/sotto-edge/sotto/internal/token"
+	"github.com/sotto-edge/sotto/internal/auth/token"
 	"github.com/sotto-edge/sotto/kms/channel"
 	"github.com/sotto-edge/sotto/kms/door"
 	"github.com/sotto-edge/sotto/kms/wire"

@@ -30,7 +30,7 @@ import (
 	"github.com/pion/rtp"
 
 	"github.com/sotto-edge/sotto/client"
-	irtp "github.com/sotto-edge/sotto/internal/rtp"
+	irtp "github.com/sotto-edge/sotto/internal/media/rtp"
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )

@@ -1,5 +1,5 @@
 /* Sends a shard's batch of encrypted packets to their subscribers. See
- * docs/design/fan-out.md. The structures match internal/udp/fanoutmemory.go. */
+ * docs/design/fan-out.md. The structures match internal/net/udp/fanoutmemory.go. */
 #include <linux/bpf.h>
 #include <linux/if_ether.h>
 #include <linux/in.h>

@@ -1,6 +1,6 @@
 /* Brings what comes to the one port of many sockets to that which owns the
  * sender's session, and there what can wait to a queue of its own. It replaces
- * the classic program of internal/udp, which has room for some 1500 peers. */
+ * the classic program of internal/net/udp, which has room for some 1500 peers. */
 #include <linux/bpf.h>
 #include <linux/if_ether.h>
 #include <linux/ip.h>

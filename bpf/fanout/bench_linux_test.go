@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/lab/must"
-	"github.com/sotto-edge/sotto/internal/udp"
+	"github.com/sotto-edge/sotto/internal/net/udp"
 )
 
 // BenchmarkSend reports the median time per packet of sending one frame to each subscriber, after a

@@ -7,7 +7,7 @@ import (
 
 	"github.com/sotto-edge/sotto/bpf/tc"
 	"github.com/sotto-edge/sotto/internal/lab/must"
-	"github.com/sotto-edge/sotto/internal/udp"
+	"github.com/sotto-edge/sotto/internal/net/udp"
 )
 
 func TestClsact(t *testing.T) {

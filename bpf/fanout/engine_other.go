@@ -5,7 +5,7 @@ package fanout
 import (
 	"errors"
 
-	"github.com/sotto-edge/sotto/internal/udp"
+	"github.com/sotto-edge/sotto/internal/net/udp"
 )
 
 // Engine exists only on Linux.

@@ -9,8 +9,8 @@ import (
 	"fmt"
 
 	"github.com/sotto-edge/sotto/control/identity/wire"
+	"github.com/sotto-edge/sotto/internal/auth/token"
 	"github.com/sotto-edge/sotto/internal/format/textfile"
-	"github.com/sotto-edge/sotto/internal/token"
 )
 
 // SignInWithKey signs a bot or an approved integration in, by its ID and Config.Key. The Client then

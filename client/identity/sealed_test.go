@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/client/identity"
+	"github.com/sotto-edge/sotto/internal/auth/token"
 	"github.com/sotto-edge/sotto/internal/net/httptunnel"
-	"github.com/sotto-edge/sotto/internal/token"
 	"github.com/sotto-edge/sotto/kms/channel"
 	"github.com/sotto-edge/sotto/kms/link"
 	"github.com/sotto-edge/sotto/kms/sealed"

@@ -8,9 +8,9 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/auth/id"
+	"github.com/sotto-edge/sotto/internal/auth/token"
 	"github.com/sotto-edge/sotto/internal/format/textfile"
-	"github.com/sotto-edge/sotto/internal/id"
-	"github.com/sotto-edge/sotto/internal/token"
 )
 
 // ServiceCredentials returns Config.Key and Config.Token for a plaintext service, which signs its

@@ -15,7 +15,7 @@ import (
 	"github.com/sotto-edge/sotto/cmd/internal/service"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/feature/messaging/spaces"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // ctlCommand is the command-line client of the admin API; its subcommands mirror the API.

@@ -14,7 +14,7 @@ import (
 	"github.com/sotto-edge/sotto/control/activity"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/storetest"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 func TestMain(m *testing.M) { storetest.Main(m) }

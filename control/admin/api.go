@@ -11,7 +11,7 @@ import (
 
 	"github.com/sotto-edge/sotto/control/adminaccess"
 	"github.com/sotto-edge/sotto/control/problem"
-	"github.com/sotto-edge/sotto/internal/id"
+	"github.com/sotto-edge/sotto/internal/auth/id"
 )
 
 type operations struct {

@@ -13,8 +13,8 @@ import (
 	"github.com/sotto-edge/sotto/control/httpapi"
 	"github.com/sotto-edge/sotto/control/problem"
 	"github.com/sotto-edge/sotto/internal/auth/grant"
+	"github.com/sotto-edge/sotto/internal/auth/token"
 	"github.com/sotto-edge/sotto/internal/net/budget"
-	"github.com/sotto-edge/sotto/internal/token"
 )
 
 // auditedHeader marks a request that a Gate has authorized and will audit. A node of version 1.2.0

@@ -17,7 +17,7 @@ import (
 	"github.com/sotto-edge/sotto/control/adminaccess/tokentable"
 	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/lab/storetest"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 func TestMain(m *testing.M) { storetest.Main(m) }

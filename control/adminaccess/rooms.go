@@ -7,7 +7,7 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/sotto-edge/sotto/internal/id"
+	"github.com/sotto-edge/sotto/internal/auth/id"
 )
 
 // MaySeeRoomIDs reports whether the caller can issue join tokens, and so gains nothing from a room ID.

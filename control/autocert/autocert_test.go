@@ -19,7 +19,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/lab/acmetest"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/storage/sharedstate"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 var discard = slog.New(slog.DiscardHandler)

@@ -39,7 +39,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/storage/secretfile"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // The numbers of the layouts in the archive. A program that knows only the first refuses what it could not restore.

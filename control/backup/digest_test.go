@@ -3,7 +3,7 @@ package backup
 import (
 	"testing"
 
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // A restore encodes the rows again, and compares their digest with the manifest's. The expected values

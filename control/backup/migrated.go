@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // selectVersions returns the schema versions to load the backup into, and whether they hold all of it.

@@ -14,9 +14,9 @@ import (
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/storetest"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
-	"github.com/sotto-edge/sotto/internal/store"
-	"github.com/sotto-edge/sotto/internal/store/lossmarker"
-	"github.com/sotto-edge/sotto/internal/store/readonly"
+	"github.com/sotto-edge/sotto/internal/storage/store"
+	"github.com/sotto-edge/sotto/internal/storage/store/lossmarker"
+	"github.com/sotto-edge/sotto/internal/storage/store/readonly"
 )
 
 func TestMain(m *testing.M) { storetest.Main(m) }

@@ -9,9 +9,9 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/sotto-edge/sotto/internal/store"
-	"github.com/sotto-edge/sotto/internal/store/lossmarker"
-	"github.com/sotto-edge/sotto/internal/store/pgconfig"
+	"github.com/sotto-edge/sotto/internal/storage/store"
+	"github.com/sotto-edge/sotto/internal/storage/store/lossmarker"
+	"github.com/sotto-edge/sotto/internal/storage/store/pgconfig"
 )
 
 // unfinishedTable is created only in a database without tables, so all others beside it are a partial copy.

@@ -14,7 +14,7 @@ import (
 
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/tlscert"
-	"github.com/sotto-edge/sotto/internal/udp"
+	"github.com/sotto-edge/sotto/internal/net/udp"
 )
 
 // Files is what the checks ask about files and limits.

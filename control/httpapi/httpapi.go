@@ -21,7 +21,7 @@ import (
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
 	"github.com/sotto-edge/sotto/control/problem"
-	"github.com/sotto-edge/sotto/internal/store/outage"
+	"github.com/sotto-edge/sotto/internal/storage/store/outage"
 )
 
 // Security is the way in which an API's callers authenticate. It only shapes the description.

@@ -13,8 +13,8 @@ import (
 
 	"filippo.io/age"
 
+	"github.com/sotto-edge/sotto/internal/auth/id"
 	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
-	"github.com/sotto-edge/sotto/internal/id"
 )
 
 const (

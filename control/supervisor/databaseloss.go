@@ -11,7 +11,7 @@ import (
 
 	"github.com/sotto-edge/sotto/control/health"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
-	"github.com/sotto-edge/sotto/internal/store/lossmarker"
+	"github.com/sotto-edge/sotto/internal/storage/store/lossmarker"
 	"github.com/sotto-edge/sotto/internal/system/run"
 )
 

@@ -7,8 +7,8 @@ import (
 	"log/slog"
 	"sync/atomic"
 
-	"github.com/sotto-edge/sotto/internal/store"
-	"github.com/sotto-edge/sotto/internal/store/lossmarker"
+	"github.com/sotto-edge/sotto/internal/storage/store"
+	"github.com/sotto-edge/sotto/internal/storage/store/lossmarker"
 	"github.com/sotto-edge/sotto/internal/system/run"
 )
 

@@ -13,7 +13,7 @@ import (
 	"github.com/sotto-edge/sotto/control/httpapi"
 	"github.com/sotto-edge/sotto/control/problem"
 	"github.com/sotto-edge/sotto/internal/auth/grant"
-	"github.com/sotto-edge/sotto/internal/token"
+	"github.com/sotto-edge/sotto/internal/auth/token"
 )
 
 // AccountPath is where users list and revoke their own grants.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/auth/grant"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 const (

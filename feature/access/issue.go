@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/auth/grant"
-	"github.com/sotto-edge/sotto/internal/id"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/auth/id"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // maxPerIssuer is the number of signed tokens of one kind that are stored for an account or a parent.

@@ -13,7 +13,7 @@ import (
 
 	"github.com/sotto-edge/sotto/control/adminaccess/tokentable"
 	"github.com/sotto-edge/sotto/internal/auth/grant"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // AddSource includes another feature's grants in List, Get and Revoke. Call it before serving.

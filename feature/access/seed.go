@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/control/adminaccess/tokentable"
+	"github.com/sotto-edge/sotto/internal/auth/token"
 	"github.com/sotto-edge/sotto/internal/storage/sharedstate"
-	"github.com/sotto-edge/sotto/internal/store"
-	"github.com/sotto-edge/sotto/internal/token"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // Names in the shared state.

@@ -4,8 +4,8 @@ import (
 	"testing"
 
 	"github.com/sotto-edge/sotto/internal/auth/grant"
+	"github.com/sotto-edge/sotto/internal/auth/token"
 	"github.com/sotto-edge/sotto/internal/lab/must"
-	"github.com/sotto-edge/sotto/internal/token"
 )
 
 func (f fixture) adoptSeed(name string, isNew bool, valid map[grant.Lineage]bool) {

@@ -20,7 +20,7 @@ import (
 
 	"github.com/sotto-edge/sotto/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/lab/must"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 const auditArchive = "example.org_000000000100_0123456789abcdef.jsonl.gz"

@@ -19,7 +19,7 @@ import (
 	"github.com/sotto-edge/sotto/control/backup/place"
 	"github.com/sotto-edge/sotto/control/destination"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // maxAuditArchiveBytes is far above the size of an archive.

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/control/destination"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 const (

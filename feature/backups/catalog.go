@@ -14,7 +14,7 @@ import (
 	"github.com/sotto-edge/sotto/control/backup"
 	"github.com/sotto-edge/sotto/control/backup/regular"
 	"github.com/sotto-edge/sotto/control/destination"
-	"github.com/sotto-edge/sotto/internal/store/outage"
+	"github.com/sotto-edge/sotto/internal/storage/store/outage"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 
 	"github.com/sotto-edge/sotto/control/lineage"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // currentLine is the line that a running appliance or standalone service writes to all its destinations.

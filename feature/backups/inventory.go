@@ -15,7 +15,7 @@ import (
 	"github.com/sotto-edge/sotto/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
-	"github.com/sotto-edge/sotto/internal/store/outage"
+	"github.com/sotto-edge/sotto/internal/storage/store/outage"
 )
 
 const inventoryName = "inventory.json"

@@ -10,8 +10,8 @@ import (
 	"github.com/sotto-edge/sotto/control/lineage"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
-	"github.com/sotto-edge/sotto/internal/store"
-	"github.com/sotto-edge/sotto/internal/store/outage"
+	"github.com/sotto-edge/sotto/internal/storage/store"
+	"github.com/sotto-edge/sotto/internal/storage/store/outage"
 )
 
 // maxFileRewinds bounds the file of locateRewinds.

@@ -16,7 +16,7 @@ import (
 	"github.com/sotto-edge/sotto/control/destination"
 	"github.com/sotto-edge/sotto/control/health"
 	"github.com/sotto-edge/sotto/control/supervisor"
-	"github.com/sotto-edge/sotto/internal/store/lossmarker"
+	"github.com/sotto-edge/sotto/internal/storage/store/lossmarker"
 	"github.com/sotto-edge/sotto/internal/system/run"
 )
 

@@ -17,7 +17,7 @@ import (
 	"github.com/sotto-edge/sotto/control/supervisor"
 	"github.com/sotto-edge/sotto/control/trial"
 	"github.com/sotto-edge/sotto/internal/format/recoverykit"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 const forceHint = "--force overwrites files (a PostgreSQL database must be empty)"

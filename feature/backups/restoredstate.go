@@ -9,7 +9,7 @@ import (
 
 	"github.com/sotto-edge/sotto/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
-	"github.com/sotto-edge/sotto/internal/store/lossmarker"
+	"github.com/sotto-edge/sotto/internal/storage/store/lossmarker"
 )
 
 func (t Target) getLossMarker() lossmarker.Marker {

@@ -21,7 +21,7 @@ import (
 	"github.com/sotto-edge/sotto/control/dirlock"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 var errUnusableFull = errors.New("its full backup is unusable")

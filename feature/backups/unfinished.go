@@ -10,7 +10,7 @@ import (
 
 	"github.com/sotto-edge/sotto/control/dbmove"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // A restore marks the directories of all its targets before it changes any. No server starts on a marked

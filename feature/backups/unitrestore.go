@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/sotto-edge/sotto/control/dbmove"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/internal/system/systemd"
 )
 

@@ -10,7 +10,7 @@ import (
 	"github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/feature/identity/core"
 	"github.com/sotto-edge/sotto/internal/auth/dpop"
-	"github.com/sotto-edge/sotto/internal/issuer"
+	"github.com/sotto-edge/sotto/internal/auth/issuer"
 	"github.com/sotto-edge/sotto/internal/lab/storetest"
 )
 

@@ -10,7 +10,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/identity"
 	"github.com/sotto-edge/sotto/internal/lab/storetest"
 	"github.com/sotto-edge/sotto/internal/storage/sharedstate"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // templates holds one migrated, empty database for each engine.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/sotto-edge/sotto/feature/identity/accounts"
 	"github.com/sotto-edge/sotto/feature/identity/providers"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // CountAccounts returns the number of accounts, in all organisations, that depend on the name of a

@@ -18,7 +18,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/identity/provisioning"
 	"github.com/sotto-edge/sotto/feature/identity/status"
 	"github.com/sotto-edge/sotto/feature/identity/switches"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/internal/system/periodic"
 )
 

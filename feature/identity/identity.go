@@ -15,7 +15,7 @@
 //   - An unknown address, a wrong password and a disabled or locked account get the same response
 //     and cost the same work, apart from the request to a directory that checks the password.
 //   - A signed-out device is rejected by this service at once, and by relying services as soon as
-//     they receive the revocation (internal/issuer).
+//     they receive the revocation (internal/auth/issuer).
 //   - Reusing a refresh token signs its device out.
 //   - Every change is audited in the same transaction, and a denial is audited before it is
 //     returned.
@@ -65,11 +65,11 @@ import (
 	"github.com/sotto-edge/sotto/feature/identity/switches"
 	"github.com/sotto-edge/sotto/feature/identity/tokens"
 	"github.com/sotto-edge/sotto/internal/auth/dpop"
+	"github.com/sotto-edge/sotto/internal/auth/token"
 	"github.com/sotto-edge/sotto/internal/storage/sharedstate"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/internal/telemetry/dependency"
-	"github.com/sotto-edge/sotto/internal/token"
 )
 
 // Domain holds the tables of the service.

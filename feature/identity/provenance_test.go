@@ -13,8 +13,8 @@ import (
 	"github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/feature/identity/oauth"
 	"github.com/sotto-edge/sotto/internal/auth/confirmation"
+	"github.com/sotto-edge/sotto/internal/auth/token"
 	"github.com/sotto-edge/sotto/internal/lab/must"
-	"github.com/sotto-edge/sotto/internal/token"
 )
 
 // expectCause checks what a KMS that has confirmed some codes would await, and returns the token's code.

@@ -8,7 +8,7 @@ import (
 	"github.com/sotto-edge/sotto/control/adminops"
 	"github.com/sotto-edge/sotto/control/problem"
 	"github.com/sotto-edge/sotto/internal/auth/grant"
-	"github.com/sotto-edge/sotto/internal/token"
+	"github.com/sotto-edge/sotto/internal/auth/token"
 	"github.com/sotto-edge/sotto/signaling/apptoken"
 )
 

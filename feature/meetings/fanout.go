@@ -11,9 +11,9 @@ import (
 	"github.com/sotto-edge/sotto/control/doctor"
 	"github.com/sotto-edge/sotto/control/edition"
 	"github.com/sotto-edge/sotto/internal/format/oneline"
+	"github.com/sotto-edge/sotto/internal/net/udp"
 	"github.com/sotto-edge/sotto/internal/system/capability"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
-	"github.com/sotto-edge/sotto/internal/udp"
 )
 
 var (

@@ -13,8 +13,8 @@ import (
 	"github.com/sotto-edge/sotto/feature/messaging/api"
 	"github.com/sotto-edge/sotto/feature/messaging/contacts"
 	"github.com/sotto-edge/sotto/internal/auth/dpop"
-	"github.com/sotto-edge/sotto/internal/issuer"
-	"github.com/sotto-edge/sotto/internal/token"
+	"github.com/sotto-edge/sotto/internal/auth/issuer"
+	"github.com/sotto-edge/sotto/internal/auth/token"
 )
 
 // authenticator has its own memory of proofs, so that a busy conversation cannot keep a

@@ -10,9 +10,9 @@ import (
 	"github.com/sotto-edge/sotto/feature/messaging/api"
 	"github.com/sotto-edge/sotto/feature/messaging/contacts"
 	"github.com/sotto-edge/sotto/feature/messaging/hub"
-	"github.com/sotto-edge/sotto/internal/issuer"
-	"github.com/sotto-edge/sotto/internal/store"
-	"github.com/sotto-edge/sotto/internal/token"
+	"github.com/sotto-edge/sotto/internal/auth/issuer"
+	"github.com/sotto-edge/sotto/internal/auth/token"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 const photoLookupTimeout = 5 * time.Second

@@ -9,7 +9,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/messaging/federation"
 	"github.com/sotto-edge/sotto/feature/messaging/spaces"
 	"github.com/sotto-edge/sotto/internal/net/peerclient"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 )
 

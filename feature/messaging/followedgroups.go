@@ -10,8 +10,8 @@ import (
 	"github.com/sotto-edge/sotto/feature/messaging/federation"
 	"github.com/sotto-edge/sotto/feature/messaging/spaces"
 	"github.com/sotto-edge/sotto/internal/auth/groupsync"
-	"github.com/sotto-edge/sotto/internal/issuer"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/auth/issuer"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 	"github.com/sotto-edge/sotto/kms/joincheck"
 )

@@ -8,7 +8,7 @@ import (
 	"github.com/sotto-edge/sotto/control/activity"
 	"github.com/sotto-edge/sotto/control/refusals"
 	"github.com/sotto-edge/sotto/feature/messaging/api"
-	"github.com/sotto-edge/sotto/internal/issuer"
+	"github.com/sotto-edge/sotto/internal/auth/issuer"
 )
 
 // runAsComplianceOfficer runs an operation if the caller is a compliance officer, and records the

@@ -14,7 +14,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/cluster/node"
 	"github.com/sotto-edge/sotto/feature/messaging/hub"
 	"github.com/sotto-edge/sotto/internal/net/rpc"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 const eventsPath = "/messaging/events"

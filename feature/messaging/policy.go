@@ -13,7 +13,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/messaging/spaces"
 	"github.com/sotto-edge/sotto/feature/messaging/whiteboards"
 	"github.com/sotto-edge/sotto/internal/format/xmppaddr"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 )
 

@@ -9,7 +9,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/messaging/spaces"
 	"github.com/sotto-edge/sotto/feature/messaging/whiteboards"
 	"github.com/sotto-edge/sotto/internal/auth/featureswitch"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 )
 

@@ -16,7 +16,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/cluster/lifecycle"
 	"github.com/sotto-edge/sotto/feature/cluster/member"
 	"github.com/sotto-edge/sotto/internal/storage/localcopy"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/internal/system/periodic"
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/internal/telemetry/dependency"

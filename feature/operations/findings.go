@@ -21,7 +21,7 @@ import (
 	"github.com/sotto-edge/sotto/control/trial"
 	"github.com/sotto-edge/sotto/feature/operations/preflight"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/kms/sealkey"
 )
 

@@ -18,7 +18,7 @@ import (
 	"github.com/sotto-edge/sotto/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/net/unixsock"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/internal/system/capability"
 )
 

@@ -9,8 +9,8 @@ import (
 	"github.com/sotto-edge/sotto/control/component"
 	"github.com/sotto-edge/sotto/control/problem"
 	"github.com/sotto-edge/sotto/internal/auth/dpop"
-	"github.com/sotto-edge/sotto/internal/issuer"
-	"github.com/sotto-edge/sotto/internal/token"
+	"github.com/sotto-edge/sotto/internal/auth/issuer"
+	"github.com/sotto-edge/sotto/internal/auth/token"
 )
 
 // addPublicConsole serves the console on the HTTPS port. Of the admin listener's routes, it adds only

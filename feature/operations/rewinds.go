@@ -9,8 +9,8 @@ import (
 
 	"github.com/sotto-edge/sotto/control/health"
 	"github.com/sotto-edge/sotto/internal/storage/sharedstate"
-	"github.com/sotto-edge/sotto/internal/store"
-	"github.com/sotto-edge/sotto/internal/store/outage"
+	"github.com/sotto-edge/sotto/internal/storage/store"
+	"github.com/sotto-edge/sotto/internal/storage/store/outage"
 )
 
 // acknowledgedRow has the last acknowledged epoch of each subject.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/sotto-edge/sotto/control/adminops"
 	"github.com/sotto-edge/sotto/control/usage"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/signaling"
 	"github.com/sotto-edge/sotto/turn"
 )

@@ -12,9 +12,9 @@ import (
 	"github.com/sotto-edge/sotto/control/outbox"
 	"github.com/sotto-edge/sotto/control/webhook"
 	"github.com/sotto-edge/sotto/feature/cluster/lifecycle"
+	"github.com/sotto-edge/sotto/internal/auth/token"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
-	"github.com/sotto-edge/sotto/internal/token"
 	"github.com/sotto-edge/sotto/signaling"
 )
 

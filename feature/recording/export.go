@@ -12,7 +12,7 @@ import (
 	"slices"
 
 	"github.com/sotto-edge/sotto/feature/recording/library"
-	"github.com/sotto-edge/sotto/internal/id"
+	"github.com/sotto-edge/sotto/internal/auth/id"
 	"github.com/sotto-edge/sotto/kms/wire"
 	"github.com/sotto-edge/sotto/perc/frame"
 	"github.com/sotto-edge/sotto/sfu/record"

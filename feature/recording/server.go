@@ -18,8 +18,8 @@ import (
 
 	"github.com/sotto-edge/sotto/client/connectorauth"
 	"github.com/sotto-edge/sotto/internal/auth/connectorcert"
+	"github.com/sotto-edge/sotto/internal/auth/token"
 	"github.com/sotto-edge/sotto/internal/net/reversehttp"
-	"github.com/sotto-edge/sotto/internal/token"
 	"github.com/sotto-edge/sotto/internal/version"
 	"github.com/sotto-edge/sotto/kms/link"
 )

@@ -13,8 +13,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/auth/token"
 	"github.com/sotto-edge/sotto/internal/system/run"
-	"github.com/sotto-edge/sotto/internal/token"
 	"github.com/sotto-edge/sotto/kms/wire"
 )
 

@@ -5,8 +5,8 @@ import (
 	"encoding/json"
 	"fmt"
 
+	"github.com/sotto-edge/sotto/internal/auth/issuer"
 	"github.com/sotto-edge/sotto/internal/format/xmppaddr"
-	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/kms/wire"
 	"github.com/sotto-edge/sotto/kms/xmppcommand"
 )

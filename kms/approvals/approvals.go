@@ -16,8 +16,8 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/net/rpc"
 	"github.com/sotto-edge/sotto/internal/net/unixsock"
-	"github.com/sotto-edge/sotto/internal/store"
-	"github.com/sotto-edge/sotto/internal/store/outage"
+	"github.com/sotto-edge/sotto/internal/storage/store"
+	"github.com/sotto-edge/sotto/internal/storage/store/outage"
 	"github.com/sotto-edge/sotto/internal/telemetry/dependency"
 	"github.com/sotto-edge/sotto/kms/auditarchive"
 	"github.com/sotto-edge/sotto/kms/keyring"

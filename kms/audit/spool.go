@@ -13,9 +13,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/plain"
+	"github.com/sotto-edge/sotto/internal/format/plain"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // Errors of a Spool.

@@ -9,7 +9,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/kms/seal"
 )
 

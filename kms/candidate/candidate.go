@@ -11,7 +11,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/auth/connectorcert"
 	"github.com/sotto-edge/sotto/internal/auth/servicekey"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/kms/decision"
 	"github.com/sotto-edge/sotto/kms/keyring"
 )

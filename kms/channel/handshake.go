@@ -9,7 +9,7 @@ import (
 	"encoding/binary"
 	"fmt"
 
-	"github.com/sotto-edge/sotto/internal/redact"
+	"github.com/sotto-edge/sotto/internal/telemetry/redact"
 )
 
 const secretLen = 32

@@ -13,10 +13,10 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/auth/token"
 	"github.com/sotto-edge/sotto/internal/auth/x509sign"
-	"github.com/sotto-edge/sotto/internal/plain"
-	"github.com/sotto-edge/sotto/internal/redact"
-	"github.com/sotto-edge/sotto/internal/token"
+	"github.com/sotto-edge/sotto/internal/format/plain"
+	"github.com/sotto-edge/sotto/internal/telemetry/redact"
 )
 
 // MaxValidity is how long a statement may be good for: so long can somebody who has stolen the static keys, but not the

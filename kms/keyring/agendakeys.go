@@ -2,7 +2,7 @@ package keyring
 
 import (
 	"github.com/sotto-edge/sotto/internal/format/agendakey"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/kms/wire"
 )
 

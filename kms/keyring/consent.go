@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/sotto-edge/sotto/internal/auth/connectorcert"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // storedConsentTypes has the stored names of the confined types that version 0.5 does not know. That

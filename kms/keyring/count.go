@@ -3,7 +3,7 @@ package keyring
 import (
 	"context"
 
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // CountKeys returns the number of a domain's keys that are not destroyed. It needs no seal key.

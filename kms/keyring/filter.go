@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/sotto-edge/sotto/internal/auth/connectorcert"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/kms/wire"
 )
 

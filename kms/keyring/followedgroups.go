@@ -6,7 +6,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/auth/groupsync"
 	"github.com/sotto-edge/sotto/internal/auth/membership"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/kms/audit"
 	"github.com/sotto-edge/sotto/kms/wire"
 )

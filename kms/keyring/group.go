@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/kms/audit"
 	"github.com/sotto-edge/sotto/kms/recent"
 	"github.com/sotto-edge/sotto/kms/seal"

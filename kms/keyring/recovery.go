@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/auth/membership"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/kms/audit"
 	"github.com/sotto-edge/sotto/kms/wire"
 )

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/sotto-edge/sotto/internal/format/mailaddress"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/kms/audit"
 	"github.com/sotto-edge/sotto/kms/seal"
 	"github.com/sotto-edge/sotto/kms/wire"

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/kms/audit"
 	"github.com/sotto-edge/sotto/kms/wire"
 )

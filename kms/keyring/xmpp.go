@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/sotto-edge/sotto/internal/format/xmppaddr"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/kms/wire"
 )
 

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/plain"
+	"github.com/sotto-edge/sotto/internal/format/plain"
 )
 
 // Messages of a Mux: a kind, the number of a channel, and in muxFrame a frame.

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/auth/dpop"
-	"github.com/sotto-edge/sotto/internal/issuer"
+	"github.com/sotto-edge/sotto/internal/auth/issuer"
 	"github.com/sotto-edge/sotto/kms/keyring"
 	"github.com/sotto-edge/sotto/kms/wire"
 )

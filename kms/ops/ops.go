@@ -21,8 +21,8 @@ import (
 	"net/http"
 	"strings"
 
+	"github.com/sotto-edge/sotto/internal/auth/id"
 	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
-	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/kms/decision"
 	"github.com/sotto-edge/sotto/kms/keyring"
 	"github.com/sotto-edge/sotto/kms/wire"

@@ -4,7 +4,7 @@ import (
 	"crypto/rand"
 	"crypto/subtle"
 
-	"github.com/sotto-edge/sotto/internal/redact"
+	"github.com/sotto-edge/sotto/internal/telemetry/redact"
 )
 
 // keyLen is the length of every key here: AES-256.

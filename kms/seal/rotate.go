@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // Reshare wraps the root keys by a new keeper and drops what the old one opened: old shares, an old file, an old module open nothing

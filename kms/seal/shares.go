@@ -13,7 +13,7 @@ import (
 	"github.com/cloudflare/circl/group"
 	"github.com/cloudflare/circl/secretsharing"
 
-	"github.com/sotto-edge/sotto/internal/redact"
+	"github.com/sotto-edge/sotto/internal/telemetry/redact"
 )
 
 // Shares are Shamir's, over the scalars of ristretto255, whose arithmetic takes constant time. The sealing key is derived from the

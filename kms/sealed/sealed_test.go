@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/token"
+	"github.com/sotto-edge/sotto/internal/auth/token"
 	"github.com/sotto-edge/sotto/kms/channel"
 	"github.com/sotto-edge/sotto/kms/link"
 )

@@ -10,7 +10,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/kms/keyring"
 	"github.com/sotto-edge/sotto/kms/seal"
 	"github.com/sotto-edge/sotto/kms/wire"

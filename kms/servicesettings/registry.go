@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/sotto-edge/sotto/internal/id"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/auth/id"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/kms/audit"
 	"github.com/sotto-edge/sotto/kms/decision"
 	"github.com/sotto-edge/sotto/kms/keyring"

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/sotto-edge/sotto/internal/auth/confirmation"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/kms/audit"
 	"github.com/sotto-edge/sotto/kms/keyring"
 	"github.com/sotto-edge/sotto/kms/ops"

@@ -18,7 +18,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/auth/confirmation"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/kms/audit"
 	"github.com/sotto-edge/sotto/kms/decision"
 	"github.com/sotto-edge/sotto/kms/keyring"

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/token"
+	"github.com/sotto-edge/sotto/internal/auth/token"
 )
 
 // Op is what a request asks for: a method and the shape of a uri.

@@ -22,7 +22,7 @@ import (
 	"encoding/binary"
 	"errors"
 
-	"github.com/sotto-edge/sotto/internal/rtp"
+	"github.com/sotto-edge/sotto/internal/media/rtp"
 	"github.com/sotto-edge/sotto/perc/srtp"
 )
 

@@ -1,6 +1,6 @@
 package srtp
 
-import "github.com/sotto-edge/sotto/internal/prefetch"
+import "github.com/sotto-edge/sotto/internal/system/prefetch"
 
 // ListMemory adds to a list the memory that c reads for every RTP packet. c may be nil.
 func ListMemory(l *prefetch.List, c *Context) {

@@ -25,7 +25,7 @@ package srtp
 import (
 	"errors"
 
-	"github.com/sotto-edge/sotto/internal/redact"
+	"github.com/sotto-edge/sotto/internal/telemetry/redact"
 )
 
 // What callers tell apart. Everything else that can go wrong is misuse and

@@ -1,6 +1,6 @@
 package bwe
 
-import "github.com/sotto-edge/sotto/internal/prefetch"
+import "github.com/sotto-edge/sotto/internal/system/prefetch"
 
 // ListMemory adds to a list the memory that e uses for every packet that is sent. e may be nil.
 func ListMemory(l *prefetch.List, e *Estimator) {

@@ -9,7 +9,7 @@ import (
 	"github.com/pion/datachannel"
 	"github.com/pion/sctp"
 
-	"github.com/sotto-edge/sotto/internal/plain"
+	"github.com/sotto-edge/sotto/internal/format/plain"
 	"github.com/sotto-edge/sotto/internal/telemetry/pionlog"
 )
 

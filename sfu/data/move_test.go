@@ -10,8 +10,8 @@ import (
 
 	"github.com/pion/sctp"
 
+	"github.com/sotto-edge/sotto/internal/format/plain"
 	"github.com/sotto-edge/sotto/internal/lab/must"
-	"github.com/sotto-edge/sotto/internal/plain"
 )
 
 func encodeSampleMember() []byte {

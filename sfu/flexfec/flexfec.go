@@ -17,7 +17,7 @@ import (
 	"crypto/subtle"
 	"encoding/binary"
 
-	"github.com/sotto-edge/sotto/internal/rtp"
+	"github.com/sotto-edge/sotto/internal/media/rtp"
 )
 
 const (

@@ -9,7 +9,7 @@ import (
 	pionfec "github.com/pion/interceptor/pkg/flexfec"
 	pionrtp "github.com/pion/rtp"
 
-	"github.com/sotto-edge/sotto/internal/rtp"
+	"github.com/sotto-edge/sotto/internal/media/rtp"
 	"github.com/sotto-edge/sotto/sfu/flexfec"
 	"github.com/sotto-edge/sotto/sfu/flexfec/flexfectest"
 )

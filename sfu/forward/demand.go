@@ -1,6 +1,6 @@
 package forward
 
-import "github.com/sotto-edge/sotto/internal/rtp"
+import "github.com/sotto-edge/sotto/internal/media/rtp"
 
 // demandPatience is how long a layer is not wanted before its publisher is told to stop it: views change back, and a layer that
 // starts costs a key frame.

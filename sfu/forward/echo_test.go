@@ -7,7 +7,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	pionrtcp "github.com/pion/rtcp"
 
-	"github.com/sotto-edge/sotto/internal/rtp"
+	"github.com/sotto-edge/sotto/internal/media/rtp"
 )
 
 // loses has the client report a loss of its leg n.

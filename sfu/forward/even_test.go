@@ -6,7 +6,7 @@ import (
 
 	pionrtcp "github.com/pion/rtcp"
 
-	"github.com/sotto-edge/sotto/internal/rtp"
+	"github.com/sotto-edge/sotto/internal/media/rtp"
 )
 
 // The packets of a picture, which an encoder cuts into nearly equal parts, leave equally long, so that the kernel takes them as one

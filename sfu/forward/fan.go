@@ -3,8 +3,8 @@ package forward
 import (
 	"math"
 
-	"github.com/sotto-edge/sotto/internal/prefetch"
-	"github.com/sotto-edge/sotto/internal/rtp"
+	"github.com/sotto-edge/sotto/internal/media/rtp"
+	"github.com/sotto-edge/sotto/internal/system/prefetch"
 )
 
 // fan schedules the pending packets of all layers for their legs.

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/sotto-edge/sotto/internal/rtp"
-	"github.com/sotto-edge/sotto/internal/udp"
+	"github.com/sotto-edge/sotto/internal/media/rtp"
+	"github.com/sotto-edge/sotto/internal/net/udp"
 )
 
 // What comes together goes to a receiver as one run, for which the short datagram has to be its end. For a second after the way out was

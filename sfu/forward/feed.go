@@ -3,8 +3,8 @@ package forward
 import (
 	"encoding/binary"
 
-	"github.com/sotto-edge/sotto/internal/plain"
-	"github.com/sotto-edge/sotto/internal/rtp"
+	"github.com/sotto-edge/sotto/internal/format/plain"
+	"github.com/sotto-edge/sotto/internal/media/rtp"
 	"github.com/sotto-edge/sotto/sfu/speaker"
 	"github.com/sotto-edge/sotto/sfu/trunk"
 )

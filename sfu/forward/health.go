@@ -1,6 +1,6 @@
 package forward
 
-import "github.com/sotto-edge/sotto/internal/rtp"
+import "github.com/sotto-edge/sotto/internal/media/rtp"
 
 // LegHealth are the figures by which it is judged how a leg fares. Counts are from the leg's beginning.
 type LegHealth struct {

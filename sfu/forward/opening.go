@@ -1,7 +1,7 @@
 package forward
 
 import (
-	"github.com/sotto-edge/sotto/internal/rtp"
+	"github.com/sotto-edge/sotto/internal/media/rtp"
 	"github.com/sotto-edge/sotto/sfu/layer"
 )
 

@@ -1,8 +1,8 @@
 package forward
 
 import (
-	"github.com/sotto-edge/sotto/internal/pktbuf"
-	"github.com/sotto-edge/sotto/internal/rtp"
+	"github.com/sotto-edge/sotto/internal/media/rtp"
+	"github.com/sotto-edge/sotto/internal/net/pktbuf"
 	"github.com/sotto-edge/sotto/sfu/layer"
 )
 

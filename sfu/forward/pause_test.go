@@ -7,7 +7,7 @@ import (
 
 	pionrtcp "github.com/pion/rtcp"
 
-	"github.com/sotto-edge/sotto/internal/udp"
+	"github.com/sotto-edge/sotto/internal/net/udp"
 )
 
 // polledHost runs a crowd on a node that reads its socket at an interval, and on a host that may pause.

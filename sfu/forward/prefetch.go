@@ -1,8 +1,8 @@
 package forward
 
 import (
-	"github.com/sotto-edge/sotto/internal/prefetch"
-	"github.com/sotto-edge/sotto/internal/rtp"
+	"github.com/sotto-edge/sotto/internal/media/rtp"
+	"github.com/sotto-edge/sotto/internal/system/prefetch"
 	"github.com/sotto-edge/sotto/sfu/bwe"
 	"github.com/sotto-edge/sotto/sfu/transport"
 )

@@ -3,7 +3,7 @@ package forward
 import (
 	"encoding/binary"
 
-	"github.com/sotto-edge/sotto/internal/rtp"
+	"github.com/sotto-edge/sotto/internal/media/rtp"
 	"github.com/sotto-edge/sotto/sfu/layer"
 	"github.com/sotto-edge/sotto/sfu/rtcp"
 	"github.com/sotto-edge/sotto/sfu/transport"

@@ -9,9 +9,9 @@ import (
 
 	pionrtcp "github.com/pion/rtcp"
 
-	"github.com/sotto-edge/sotto/internal/pktbuf"
-	"github.com/sotto-edge/sotto/internal/rtp"
-	"github.com/sotto-edge/sotto/internal/udp"
+	"github.com/sotto-edge/sotto/internal/media/rtp"
+	"github.com/sotto-edge/sotto/internal/net/pktbuf"
+	"github.com/sotto-edge/sotto/internal/net/udp"
 	"github.com/sotto-edge/sotto/sfu/forward"
 	"github.com/sotto-edge/sotto/sfu/transport"
 	"github.com/sotto-edge/sotto/sfu/transport/transporttest"

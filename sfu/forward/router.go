@@ -20,8 +20,8 @@ package forward
 import (
 	"math"
 
-	"github.com/sotto-edge/sotto/internal/pktbuf"
-	"github.com/sotto-edge/sotto/internal/rtp"
+	"github.com/sotto-edge/sotto/internal/media/rtp"
+	"github.com/sotto-edge/sotto/internal/net/pktbuf"
 	"github.com/sotto-edge/sotto/sfu/bwe"
 	"github.com/sotto-edge/sotto/sfu/history"
 	"github.com/sotto-edge/sotto/sfu/layer"

@@ -6,7 +6,7 @@ import (
 
 	pionrtcp "github.com/pion/rtcp"
 
-	"github.com/sotto-edge/sotto/internal/rtp"
+	"github.com/sotto-edge/sotto/internal/media/rtp"
 	"github.com/sotto-edge/sotto/sfu/forward"
 	"github.com/sotto-edge/sotto/sfu/layer/layertest"
 )

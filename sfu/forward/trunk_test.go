@@ -9,8 +9,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 	pionrtcp "github.com/pion/rtcp"
 
-	"github.com/sotto-edge/sotto/internal/rtp"
-	"github.com/sotto-edge/sotto/internal/udp"
+	"github.com/sotto-edge/sotto/internal/media/rtp"
+	"github.com/sotto-edge/sotto/internal/net/udp"
 	"github.com/sotto-edge/sotto/sfu/forward"
 	"github.com/sotto-edge/sotto/sfu/tap"
 	"github.com/sotto-edge/sotto/sfu/trunk"

@@ -3,7 +3,7 @@ package forward_test
 import (
 	"testing"
 
-	"github.com/sotto-edge/sotto/internal/rtp"
+	"github.com/sotto-edge/sotto/internal/media/rtp"
 )
 
 func TestAudioIsNumberedOnlyIfItIsReported(t *testing.T) {

@@ -15,7 +15,7 @@ import (
 	"math/bits"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/pktbuf"
+	"github.com/sotto-edge/sotto/internal/net/pktbuf"
 )
 
 // Bounds and defaults of a Config.

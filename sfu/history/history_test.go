@@ -7,7 +7,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/sotto-edge/sotto/internal/pktbuf"
+	"github.com/sotto-edge/sotto/internal/net/pktbuf"
 	"github.com/sotto-edge/sotto/sfu/history"
 )
 

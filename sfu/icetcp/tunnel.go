@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/net/tunnel"
-	"github.com/sotto-edge/sotto/internal/udp"
+	"github.com/sotto-edge/sotto/internal/net/udp"
 )
 
 // openTunnel lets a shard of package sfu write to a connection itself.

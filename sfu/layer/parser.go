@@ -3,7 +3,7 @@ package layer
 import (
 	"slices"
 
-	"github.com/sotto-edge/sotto/internal/rtp"
+	"github.com/sotto-edge/sotto/internal/media/rtp"
 )
 
 const (

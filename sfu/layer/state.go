@@ -5,7 +5,7 @@ import (
 	"encoding/binary"
 	"math"
 
-	"github.com/sotto-edge/sotto/internal/plain"
+	"github.com/sotto-edge/sotto/internal/format/plain"
 )
 
 // State is what another node needs to go on with a leg in the middle of a stream, without a key frame: which stream and which layers of

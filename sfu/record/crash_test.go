@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/lab/mediatest"
-	"github.com/sotto-edge/sotto/internal/rtp"
+	"github.com/sotto-edge/sotto/internal/media/rtp"
 	"github.com/sotto-edge/sotto/sfu/record"
 )
 

@@ -9,7 +9,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/lab/audiotest"
 	"github.com/sotto-edge/sotto/internal/lab/must"
-	"github.com/sotto-edge/sotto/internal/rtp"
+	"github.com/sotto-edge/sotto/internal/media/rtp"
 	"github.com/sotto-edge/sotto/perc/frame"
 	"github.com/sotto-edge/sotto/sfu/record"
 )

@@ -6,7 +6,7 @@ import (
 	"io"
 	"os"
 
-	"github.com/sotto-edge/sotto/internal/rtp"
+	"github.com/sotto-edge/sotto/internal/media/rtp"
 	"github.com/sotto-edge/sotto/perc/frame"
 	"github.com/sotto-edge/sotto/sfu/record/internal/container"
 )

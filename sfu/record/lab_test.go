@@ -13,7 +13,7 @@ import (
 	"github.com/pion/rtp/codecs"
 
 	"github.com/sotto-edge/sotto/internal/lab/mediatest"
-	"github.com/sotto-edge/sotto/internal/rtp"
+	"github.com/sotto-edge/sotto/internal/media/rtp"
 	"github.com/sotto-edge/sotto/sfu/record"
 	"github.com/sotto-edge/sotto/sfu/tap"
 )

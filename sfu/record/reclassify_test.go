@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/sotto-edge/sotto/internal/lab/mediatest"
-	"github.com/sotto-edge/sotto/internal/rtp"
+	"github.com/sotto-edge/sotto/internal/media/rtp"
 	"github.com/sotto-edge/sotto/perc/frame"
 	"github.com/sotto-edge/sotto/sfu/record"
 )

@@ -3,7 +3,7 @@ package record
 import (
 	"slices"
 
-	"github.com/sotto-edge/sotto/internal/rtp"
+	"github.com/sotto-edge/sotto/internal/media/rtp"
 )
 
 // Bounds of waiting for a packet that is missing: longer than it takes to ask for it twice over a slow path.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/rtp"
+	"github.com/sotto-edge/sotto/internal/media/rtp"
 	"github.com/sotto-edge/sotto/sfu/record/internal/container"
 	"github.com/sotto-edge/sotto/sfu/tap"
 )

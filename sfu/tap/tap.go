@@ -17,7 +17,7 @@ import (
 	"encoding/binary"
 	"sync/atomic"
 
-	"github.com/sotto-edge/sotto/internal/rtp"
+	"github.com/sotto-edge/sotto/internal/media/rtp"
 )
 
 // Kind says what a Record is.

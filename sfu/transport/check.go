@@ -1,6 +1,6 @@
 package transport
 
-import "github.com/sotto-edge/sotto/internal/stun"
+import "github.com/sotto-edge/sotto/internal/net/stun"
 
 // The clockwork of ICE here. RFC 8445 §14.3 would start at 500 ms; a client's
 // first packet waits for these checks, and there are few of them, each to an

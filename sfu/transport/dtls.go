@@ -3,7 +3,7 @@ package transport
 import (
 	"net/netip"
 
-	"github.com/sotto-edge/sotto/internal/udp"
+	"github.com/sotto-edge/sotto/internal/net/udp"
 	"github.com/sotto-edge/sotto/perc/srtp"
 )
 

@@ -3,8 +3,8 @@ package transport
 import (
 	"bytes"
 
-	"github.com/sotto-edge/sotto/internal/stun"
-	"github.com/sotto-edge/sotto/internal/udp"
+	"github.com/sotto-edge/sotto/internal/net/stun"
+	"github.com/sotto-edge/sotto/internal/net/udp"
 )
 
 // tieBreaker is the highest there is: whoever else claims to control is told to

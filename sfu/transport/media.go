@@ -3,8 +3,8 @@ package transport
 import (
 	"errors"
 
-	"github.com/sotto-edge/sotto/internal/rtp"
-	"github.com/sotto-edge/sotto/internal/udp"
+	"github.com/sotto-edge/sotto/internal/media/rtp"
+	"github.com/sotto-edge/sotto/internal/net/udp"
 	"github.com/sotto-edge/sotto/perc/srtp"
 )
 

@@ -1,6 +1,6 @@
 package transport
 
-import "github.com/sotto-edge/sotto/internal/udp"
+import "github.com/sotto-edge/sotto/internal/net/udp"
 
 // MoveSessions moves established sessions to another Mux on the same port. No other goroutine may use
 // either Mux meanwhile. It returns the paths whose addresses have changed their owner; Neighbours is

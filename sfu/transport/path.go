@@ -1,8 +1,8 @@
 package transport
 
 import (
-	"github.com/sotto-edge/sotto/internal/stun"
-	"github.com/sotto-edge/sotto/internal/udp"
+	"github.com/sotto-edge/sotto/internal/net/stun"
+	"github.com/sotto-edge/sotto/internal/net/udp"
 )
 
 // MaxPaths bounds the paths of one session.

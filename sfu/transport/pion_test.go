@@ -15,9 +15,9 @@ import (
 	pionsrtp "github.com/pion/srtp/v3"
 	"github.com/pion/transport/v5/packetio"
 
-	"github.com/sotto-edge/sotto/internal/pktbuf"
-	"github.com/sotto-edge/sotto/internal/rtp"
-	"github.com/sotto-edge/sotto/internal/udp"
+	"github.com/sotto-edge/sotto/internal/media/rtp"
+	"github.com/sotto-edge/sotto/internal/net/pktbuf"
+	"github.com/sotto-edge/sotto/internal/net/udp"
 	"github.com/sotto-edge/sotto/sfu/transport"
 	"github.com/sotto-edge/sotto/sfu/transport/handshake"
 	"github.com/sotto-edge/sotto/sfu/transport/internal/shardtest"

@@ -1,8 +1,8 @@
 package transport
 
 import (
-	"github.com/sotto-edge/sotto/internal/prefetch"
-	"github.com/sotto-edge/sotto/internal/udp"
+	"github.com/sotto-edge/sotto/internal/net/udp"
+	"github.com/sotto-edge/sotto/internal/system/prefetch"
 	"github.com/sotto-edge/sotto/perc/srtp"
 )
 

@@ -1,6 +1,6 @@
 package transport
 
-import "github.com/sotto-edge/sotto/internal/udp"
+import "github.com/sotto-edge/sotto/internal/net/udp"
 
 // settle is called after everything that may change which path is best, what state
 // the session is in, or when it has to act next.

@@ -4,11 +4,11 @@ import (
 	"encoding/base64"
 	"errors"
 
+	"github.com/sotto-edge/sotto/internal/media/rtp"
+	"github.com/sotto-edge/sotto/internal/net/stun"
 	"github.com/sotto-edge/sotto/internal/net/tunnel"
-	"github.com/sotto-edge/sotto/internal/prefetch"
-	"github.com/sotto-edge/sotto/internal/rtp"
-	"github.com/sotto-edge/sotto/internal/stun"
-	"github.com/sotto-edge/sotto/internal/udp"
+	"github.com/sotto-edge/sotto/internal/net/udp"
+	"github.com/sotto-edge/sotto/internal/system/prefetch"
 	"github.com/sotto-edge/sotto/perc/srtp"
 )
 

@@ -3,8 +3,8 @@ package transport
 import (
 	"net/netip"
 
-	"github.com/sotto-edge/sotto/internal/stun"
-	"github.com/sotto-edge/sotto/internal/udp"
+	"github.com/sotto-edge/sotto/internal/net/stun"
+	"github.com/sotto-edge/sotto/internal/net/udp"
 )
 
 // replication is the part of a session that concerns its copies on other nodes.

@@ -1,9 +1,9 @@
 package transport
 
 import (
+	"github.com/sotto-edge/sotto/internal/net/stun"
 	"github.com/sotto-edge/sotto/internal/net/tunnel"
-	"github.com/sotto-edge/sotto/internal/stun"
-	"github.com/sotto-edge/sotto/internal/udp"
+	"github.com/sotto-edge/sotto/internal/net/udp"
 )
 
 // videoOutput is an Output with queues that drop video first.

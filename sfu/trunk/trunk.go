@@ -22,7 +22,7 @@ import (
 	"crypto/cipher"
 	"encoding/binary"
 
-	"github.com/sotto-edge/sotto/internal/udp"
+	"github.com/sotto-edge/sotto/internal/net/udp"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/sotto-edge/sotto/internal/udp"
+	"github.com/sotto-edge/sotto/internal/net/udp"
 )
 
 // capture is an Output that keeps the datagrams.

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/auth/dpop"
-	"github.com/sotto-edge/sotto/internal/issuer"
-	"github.com/sotto-edge/sotto/internal/token"
+	"github.com/sotto-edge/sotto/internal/auth/issuer"
+	"github.com/sotto-edge/sotto/internal/auth/token"
 )
 
 // user is a signed-in user who sends requests to appliances.

@@ -1,7 +1,7 @@
 package auth
 
 import (
-	"github.com/sotto-edge/sotto/internal/issuer"
+	"github.com/sotto-edge/sotto/internal/auth/issuer"
 	"github.com/sotto-edge/sotto/signaling/ownerlink"
 )
 

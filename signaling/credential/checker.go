@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/auth/grant"
-	"github.com/sotto-edge/sotto/internal/token"
+	"github.com/sotto-edge/sotto/internal/auth/token"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 

@@ -11,8 +11,8 @@ import (
 	"strings"
 
 	"github.com/sotto-edge/sotto/internal/auth/grant"
-	"github.com/sotto-edge/sotto/internal/plain"
-	"github.com/sotto-edge/sotto/internal/token"
+	"github.com/sotto-edge/sotto/internal/auth/token"
+	"github.com/sotto-edge/sotto/internal/format/plain"
 )
 
 // These prefixes of a join token's ID say who requested it. Package signaling issues such a token for a

@@ -3,7 +3,7 @@ package credential
 import (
 	"strings"
 
-	"github.com/sotto-edge/sotto/internal/id"
+	"github.com/sotto-edge/sotto/internal/auth/id"
 )
 
 // The prefix of a host token's ID says what the removal of a host who joined with it does to the token.

@@ -5,7 +5,7 @@ package ownerlink
 import (
 	"context"
 
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // Owners keeps the owners of rooms. It is safe for concurrent use.

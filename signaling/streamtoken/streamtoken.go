@@ -4,7 +4,7 @@ package streamtoken
 import (
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/token"
+	"github.com/sotto-edge/sotto/internal/auth/token"
 	"github.com/sotto-edge/sotto/signaling/apptoken"
 	"github.com/sotto-edge/sotto/signaling/credential"
 	"github.com/sotto-edge/sotto/signaling/wire"

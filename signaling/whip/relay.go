@@ -7,7 +7,7 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/sotto-edge/sotto/internal/id"
+	"github.com/sotto-edge/sotto/internal/auth/id"
 	"github.com/sotto-edge/sotto/signaling/internal/frontend"
 	"github.com/sotto-edge/sotto/signaling/sdp"
 	"github.com/sotto-edge/sotto/signaling/whiprelay"

@@ -26,8 +26,8 @@ import (
 
 	"golang.org/x/text/secure/precis"
 
-	"github.com/sotto-edge/sotto/internal/redact"
-	"github.com/sotto-edge/sotto/internal/token"
+	"github.com/sotto-edge/sotto/internal/auth/token"
+	"github.com/sotto-edge/sotto/internal/telemetry/redact"
 )
 
 // Errors that callers match: they are counted by reason.

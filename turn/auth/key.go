@@ -9,8 +9,8 @@ import (
 	"encoding/binary"
 	"hash"
 
-	"github.com/sotto-edge/sotto/internal/redact"
-	"github.com/sotto-edge/sotto/internal/stun"
+	"github.com/sotto-edge/sotto/internal/net/stun"
+	"github.com/sotto-edge/sotto/internal/telemetry/redact"
 )
 
 // Algorithm is how a password becomes a key (RFC 8489 §18.5).
@@ -99,7 +99,7 @@ func (k Key) Opens(m *stun.Message, raw []byte) (Integrity, bool) {
 		if at < 0 {
 			return i, false
 		}
-		// RFC 8489 §14.6: the longer hash may be cut to a multiple of four, 16 bytes at least, which internal/stun has checked.
+		// RFC 8489 §14.6: the longer hash may be cut to a multiple of four, 16 bytes at least, which internal/net/stun has checked.
 		return i, hmac.Equal(k.sum(raw[:at], i, len(got))[:len(got)], got)
 	}
 	return SHA1Integrity, false

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/redact"
+	"github.com/sotto-edge/sotto/internal/telemetry/redact"
 )
 
 // NonceLife is how long a nonce is good for (RFC 8656 §5 wants an hour at most).

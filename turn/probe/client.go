@@ -14,7 +14,7 @@ import (
 
 	"github.com/pion/dtls/v3"
 
-	"github.com/sotto-edge/sotto/internal/stun"
+	"github.com/sotto-edge/sotto/internal/net/stun"
 	"github.com/sotto-edge/sotto/turn/auth"
 )
 

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/lab/netlab"
-	"github.com/sotto-edge/sotto/internal/udp"
+	"github.com/sotto-edge/sotto/internal/net/udp"
 	"github.com/sotto-edge/sotto/turn/relay"
 )
 

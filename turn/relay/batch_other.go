@@ -6,7 +6,7 @@ import (
 	"net"
 	"net/netip"
 
-	"github.com/sotto-edge/sotto/internal/udp"
+	"github.com/sotto-edge/sotto/internal/net/udp"
 )
 
 // Batch relays by the batch, on Linux.

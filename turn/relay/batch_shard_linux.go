@@ -8,8 +8,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/sotto-edge/sotto/internal/net/udp"
 	"github.com/sotto-edge/sotto/internal/system/offheap"
-	"github.com/sotto-edge/sotto/internal/udp"
 )
 
 const (

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/sotto-edge/sotto/internal/udp"
+	"github.com/sotto-edge/sotto/internal/net/udp"
 	"github.com/sotto-edge/sotto/turn/relay"
 )
 

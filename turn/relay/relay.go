@@ -13,7 +13,7 @@ import (
 	"fmt"
 	"net/netip"
 
-	"github.com/sotto-edge/sotto/internal/udp"
+	"github.com/sotto-edge/sotto/internal/net/udp"
 )
 
 // Flow is one channel of one allocation: what a packet in either direction is turned into.

@@ -13,8 +13,8 @@ import (
 	"github.com/pion/rtp/codecs"
 
 	"github.com/sotto-edge/sotto/client"
-	irtp "github.com/sotto-edge/sotto/internal/rtp"
-	"github.com/sotto-edge/sotto/internal/udp"
+	irtp "github.com/sotto-edge/sotto/internal/media/rtp"
+	"github.com/sotto-edge/sotto/internal/net/udp"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 

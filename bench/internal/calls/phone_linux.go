@@ -14,7 +14,7 @@ import (
 
 	"github.com/sotto-edge/sotto/bench/internal/runner"
 	"github.com/sotto-edge/sotto/internal/media/codec"
-	"github.com/sotto-edge/sotto/internal/rtp"
+	"github.com/sotto-edge/sotto/internal/media/rtp"
 )
 
 // clockPhases spreads the telephones' packets over the 20 ms of a frame, as independent clocks would.

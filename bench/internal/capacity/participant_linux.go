@@ -15,8 +15,8 @@ import (
 	"github.com/sotto-edge/sotto/bench/internal/installation"
 	"github.com/sotto-edge/sotto/bench/internal/sink"
 	"github.com/sotto-edge/sotto/bench/internal/tunnel"
-	"github.com/sotto-edge/sotto/internal/rtp"
-	"github.com/sotto-edge/sotto/internal/udp"
+	"github.com/sotto-edge/sotto/internal/media/rtp"
+	"github.com/sotto-edge/sotto/internal/net/udp"
 	"github.com/sotto-edge/sotto/perc/srtp"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )

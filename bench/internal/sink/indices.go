@@ -3,7 +3,7 @@ package sink
 import (
 	"encoding/binary"
 
-	"github.com/sotto-edge/sotto/internal/rtp"
+	"github.com/sotto-edge/sotto/internal/media/rtp"
 )
 
 // Indices is what is known of the SRTP and SRTCP indices that a server has used. To seal two different packets under one index and

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/rtp"
+	"github.com/sotto-edge/sotto/internal/media/rtp"
 )
 
 // who makes the next message.

@@ -21,7 +21,7 @@ import (
 	"github.com/pion/webrtc/v4"
 
 	"github.com/sotto-edge/sotto/bench/internal/sink"
-	irtp "github.com/sotto-edge/sotto/internal/rtp"
+	irtp "github.com/sotto-edge/sotto/internal/media/rtp"
 )
 
 // Payload types that the peers are offered.

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"time"
 
+	roomid "github.com/sotto-edge/sotto/internal/auth/id"
 	"github.com/sotto-edge/sotto/internal/format/e2eeformat"
-	roomid "github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/perc/mls"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/rtp"
+	"github.com/sotto-edge/sotto/internal/media/rtp"
 	"github.com/sotto-edge/sotto/perc/double"
 	"github.com/sotto-edge/sotto/perc/ekt"
 	"github.com/sotto-edge/sotto/perc/srtp"

@@ -5,8 +5,8 @@ import (
 	"context"
 
 	"github.com/sotto-edge/sotto/feature/access"
-	"github.com/sotto-edge/sotto/internal/store"
-	"github.com/sotto-edge/sotto/internal/store/outage"
+	"github.com/sotto-edge/sotto/internal/storage/store"
+	"github.com/sotto-edge/sotto/internal/storage/store/outage"
 )
 
 // openAccess opens the store of grants, which the later features check credentials against.

@@ -30,7 +30,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/net/httpserver"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/storage/datadir/datamarker"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/internal/system/capability"
 	"github.com/sotto-edge/sotto/internal/system/idlememory"
 	"github.com/sotto-edge/sotto/internal/telemetry/logring"

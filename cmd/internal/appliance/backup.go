@@ -17,7 +17,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/cluster/pki"
 	"github.com/sotto-edge/sotto/feature/cluster/roster"
 	"github.com/sotto-edge/sotto/feature/operations"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // DescribeBackup describes the appliance's own data, with the schemas of the core and those of features.

@@ -13,7 +13,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/operations/insight"
 	"github.com/sotto-edge/sotto/feature/operations/preflight"
 	"github.com/sotto-edge/sotto/internal/format/textfile"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // Plugins is what a program adds to the core. [NoPlugins] adds nothing.

@@ -18,8 +18,8 @@ import (
 	"github.com/sotto-edge/sotto/feature/operations/history"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/storage/sharedstate"
-	"github.com/sotto-edge/sotto/internal/store"
-	"github.com/sotto-edge/sotto/internal/store/readonly"
+	"github.com/sotto-edge/sotto/internal/storage/store"
+	"github.com/sotto-edge/sotto/internal/storage/store/readonly"
 	"github.com/sotto-edge/sotto/signaling"
 )
 

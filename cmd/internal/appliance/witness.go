@@ -8,9 +8,9 @@ import (
 	"github.com/sotto-edge/sotto/cmd/internal/daemon"
 	"github.com/sotto-edge/sotto/control/admin"
 	inplace "github.com/sotto-edge/sotto/feature/operations/upgrade"
+	"github.com/sotto-edge/sotto/internal/auth/token"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/system/run"
-	"github.com/sotto-edge/sotto/internal/token"
 )
 
 // openWitness opens a witness-only node: the cluster port and the admin API, and nothing else.

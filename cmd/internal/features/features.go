@@ -22,7 +22,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/sip/attach"
 	"github.com/sotto-edge/sotto/feature/sip/dialin"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/kms/approvals"
 	"github.com/sotto-edge/sotto/kms/relay"
 )

@@ -9,7 +9,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/identity/branding"
 	"github.com/sotto-edge/sotto/feature/identity/identitylink"
 	"github.com/sotto-edge/sotto/feature/identity/mail/maillink"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // openMailAndBranding connects meeting invitations, alerts, metrics and the public branding to the identity service.

@@ -7,7 +7,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/messaging/files"
 	"github.com/sotto-edge/sotto/feature/operations/insight"
 	"github.com/sotto-edge/sotto/internal/storage/growth"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // listLimitedStores returns the recordings and the files of messages, if they are turned on.

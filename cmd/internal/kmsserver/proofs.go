@@ -7,7 +7,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/auth/dpop"
 	"github.com/sotto-edge/sotto/internal/storage/sharedstate"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // newProofVerifier returns the verifier of administrators' DPoP proofs. Instances that share a

@@ -11,7 +11,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/messaging/blobs"
 	"github.com/sotto-edge/sotto/feature/messaging/files"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // CoreTarget describes the data of the appliance itself.

@@ -21,7 +21,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/messaging/whiteboards"
 	"github.com/sotto-edge/sotto/feature/messaging/xmpplink"
 	"github.com/sotto-edge/sotto/feature/recording/catalog"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // ListFeatureDomains returns the schemas that the features outside the core have in the appliance's database.

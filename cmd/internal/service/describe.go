@@ -10,7 +10,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/cluster/site"
 	"github.com/sotto-edge/sotto/internal/auth/servicekey"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
-	"github.com/sotto-edge/sotto/internal/store/pgconfig"
+	"github.com/sotto-edge/sotto/internal/storage/store/pgconfig"
 	"github.com/sotto-edge/sotto/internal/system/capability"
 	"github.com/sotto-edge/sotto/kms/pilotlink"
 )

@@ -11,7 +11,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/identity"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/storage/sharedstate"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // IdentityData describes the state of an identity service: accounts, token signing keys and its

@@ -6,7 +6,7 @@ import (
 
 	"github.com/sotto-edge/sotto/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/storage/growth"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // ReportStorage keeps measuring the service's database, and directories by the name of their store,

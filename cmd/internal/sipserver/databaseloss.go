@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/store/lossmarker"
+	"github.com/sotto-edge/sotto/internal/storage/store/lossmarker"
 	"github.com/sotto-edge/sotto/internal/system/run"
 )
 

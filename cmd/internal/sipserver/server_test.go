@@ -11,8 +11,8 @@ import (
 	"github.com/sotto-edge/sotto/feature/sip/store"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
-	db "github.com/sotto-edge/sotto/internal/store"
-	"github.com/sotto-edge/sotto/internal/store/lossmarker"
+	db "github.com/sotto-edge/sotto/internal/storage/store"
+	"github.com/sotto-edge/sotto/internal/storage/store/lossmarker"
 )
 
 func TestDatabaseOpensHoweverItsKeyFileWasSaved(t *testing.T) {

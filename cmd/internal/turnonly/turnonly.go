@@ -18,6 +18,7 @@ import (
 	"github.com/sotto-edge/sotto/control/upgrade"
 	"github.com/sotto-edge/sotto/feature/operations/preflight"
 	"github.com/sotto-edge/sotto/feature/turnserver"
+	"github.com/sotto-edge/sotto/internal/auth/token"
 	"github.com/sotto-edge/sotto/internal/net/hostaddr"
 	"github.com/sotto-edge/sotto/internal/net/httpserver"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
@@ -25,7 +26,6 @@ import (
 	"github.com/sotto-edge/sotto/internal/system/idlememory"
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
-	"github.com/sotto-edge/sotto/internal/token"
 )
 
 // turnProcess holds the components of `sotto turn`.

@@ -11,7 +11,7 @@ import (
 
 	"github.com/sotto-edge/sotto/control/adminaccess"
 	"github.com/sotto-edge/sotto/internal/auth/grant"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 //go:embed migrations/*.sql

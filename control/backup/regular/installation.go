@@ -14,8 +14,8 @@ import (
 
 	"github.com/sotto-edge/sotto/control/backup"
 	"github.com/sotto-edge/sotto/control/lineage"
+	"github.com/sotto-edge/sotto/internal/auth/id"
 	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
-	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 )
 

@@ -6,9 +6,9 @@ import (
 	"testing"
 
 	"github.com/sotto-edge/sotto/feature/cluster/delta"
+	"github.com/sotto-edge/sotto/internal/format/plain"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/probe"
-	"github.com/sotto-edge/sotto/internal/plain"
 	"github.com/sotto-edge/sotto/sfu"
 )
 

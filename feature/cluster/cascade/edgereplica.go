@@ -8,7 +8,7 @@ import (
 
 	"github.com/sotto-edge/sotto/feature/cluster/node"
 	"github.com/sotto-edge/sotto/feature/cluster/replica"
-	"github.com/sotto-edge/sotto/internal/plain"
+	"github.com/sotto-edge/sotto/internal/format/plain"
 	"github.com/sotto-edge/sotto/internal/system/bufpool"
 	"github.com/sotto-edge/sotto/sfu"
 )

@@ -12,7 +12,7 @@ import (
 
 	"github.com/sotto-edge/sotto/feature/cluster/link/linktest"
 	"github.com/sotto-edge/sotto/internal/lab/must"
-	"github.com/sotto-edge/sotto/internal/rtp"
+	"github.com/sotto-edge/sotto/internal/media/rtp"
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/sfu/forward"
 )

@@ -20,8 +20,8 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"github.com/sotto-edge/sotto/internal/store/pgconfig"
-	"github.com/sotto-edge/sotto/internal/store/pooler"
+	"github.com/sotto-edge/sotto/internal/storage/store/pgconfig"
+	"github.com/sotto-edge/sotto/internal/storage/store/pooler"
 	"github.com/sotto-edge/sotto/internal/system/run"
 )
 

@@ -4,7 +4,7 @@ import (
 	"context"
 	"math"
 
-	"github.com/sotto-edge/sotto/internal/store/pooler"
+	"github.com/sotto-edge/sotto/internal/storage/store/pooler"
 )
 
 // FetchConnectionLimit returns max_connections, or math.MaxInt behind a pooler, where that setting

@@ -12,7 +12,7 @@ import (
 
 	"github.com/sotto-edge/sotto/control/doctor"
 	"github.com/sotto-edge/sotto/internal/net/hostaddr"
-	"github.com/sotto-edge/sotto/internal/store/pgconfig"
+	"github.com/sotto-edge/sotto/internal/storage/store/pgconfig"
 )
 
 // VersionFile has the cluster's major version of PostgreSQL.

@@ -13,7 +13,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
 	"github.com/sotto-edge/sotto/internal/net/egress"
-	"github.com/sotto-edge/sotto/internal/store/pgconfig"
+	"github.com/sotto-edge/sotto/internal/storage/store/pgconfig"
 )
 
 // DataDir has a server's data. The server starts only while MinFreeMiB are free there.

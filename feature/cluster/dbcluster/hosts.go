@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
-	"github.com/sotto-edge/sotto/internal/store/pgconfig"
+	"github.com/sotto-edge/sotto/internal/storage/store/pgconfig"
 	"github.com/sotto-edge/sotto/internal/system/run"
 )
 

@@ -10,8 +10,8 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"github.com/sotto-edge/sotto/internal/store/pgconfig"
-	"github.com/sotto-edge/sotto/internal/store/pooler"
+	"github.com/sotto-edge/sotto/internal/storage/store/pgconfig"
+	"github.com/sotto-edge/sotto/internal/storage/store/pooler"
 )
 
 // statementTimeout leaves time for a second attempt before a node gives up a term's decision.

@@ -22,7 +22,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/feature/cluster/node"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/internal/system/cadence"
 	"github.com/sotto-edge/sotto/internal/system/run"
 )

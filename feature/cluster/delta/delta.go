@@ -18,7 +18,7 @@ import (
 	"errors"
 	"hash/crc32"
 
-	"github.com/sotto-edge/sotto/internal/plain"
+	"github.com/sotto-edge/sotto/internal/format/plain"
 	"github.com/sotto-edge/sotto/internal/system/bufpool"
 )
 

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/sotto-edge/sotto/feature/cluster/delta"
-	"github.com/sotto-edge/sotto/internal/plain"
+	"github.com/sotto-edge/sotto/internal/format/plain"
 )
 
 const limit = 1 << 20

@@ -5,7 +5,7 @@ import (
 	"errors"
 
 	"github.com/sotto-edge/sotto/feature/cluster/node"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // Assignment asks a node that is near the database to place a room. Nodes exchange it as JSON.

@@ -26,7 +26,7 @@ import (
 
 	"github.com/sotto-edge/sotto/feature/cluster/node"
 	"github.com/sotto-edge/sotto/feature/cluster/placement"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/internal/system/cadence"
 )
 

@@ -12,7 +12,7 @@ import (
 
 	"github.com/sotto-edge/sotto/control/dirlock"
 	"github.com/sotto-edge/sotto/internal/auth/certfile"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 const certificateKeyFile = "certificate-key.pem"

@@ -14,12 +14,12 @@ import (
 
 	"github.com/sotto-edge/sotto/control/dirlock"
 	"github.com/sotto-edge/sotto/control/supervisor"
-	"github.com/sotto-edge/sotto/internal/id"
+	"github.com/sotto-edge/sotto/internal/auth/id"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/storage/secretfile"
 	"github.com/sotto-edge/sotto/internal/storage/sharedstate"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/kms/sealkey"
 )
 

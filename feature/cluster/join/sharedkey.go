@@ -12,8 +12,8 @@ import (
 
 	"github.com/sotto-edge/sotto/feature/cluster/pki"
 	"github.com/sotto-edge/sotto/internal/format/textfile"
-	"github.com/sotto-edge/sotto/internal/redact"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
+	"github.com/sotto-edge/sotto/internal/telemetry/redact"
 )
 
 const (

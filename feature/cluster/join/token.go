@@ -25,8 +25,8 @@ import (
 
 	"github.com/sotto-edge/sotto/feature/cluster/pki"
 	"github.com/sotto-edge/sotto/internal/auth/grant"
-	"github.com/sotto-edge/sotto/internal/redact"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
+	"github.com/sotto-edge/sotto/internal/telemetry/redact"
 )
 
 const (

@@ -13,8 +13,8 @@ import (
 	"regexp"
 
 	"github.com/sotto-edge/sotto/feature/cluster/provision"
+	"github.com/sotto-edge/sotto/internal/auth/token"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
-	"github.com/sotto-edge/sotto/internal/token"
 )
 
 const databaseRootsFile = "database-ca.crt"

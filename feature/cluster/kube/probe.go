@@ -12,7 +12,7 @@ import (
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/feature/cluster/provision"
 	"github.com/sotto-edge/sotto/internal/net/unixsock"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 const (

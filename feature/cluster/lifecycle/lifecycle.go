@@ -15,7 +15,7 @@ import (
 	"github.com/sotto-edge/sotto/control/outbox"
 	"github.com/sotto-edge/sotto/feature/cluster/directory"
 	"github.com/sotto-edge/sotto/internal/storage/sharedstate"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/internal/system/run"
 )
 

@@ -5,7 +5,7 @@ import (
 
 	"github.com/sotto-edge/sotto/feature/cluster/directory"
 	"github.com/sotto-edge/sotto/internal/storage/sharedstate"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 const (

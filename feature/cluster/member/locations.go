@@ -15,7 +15,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/cluster/redundancy"
 	"github.com/sotto-edge/sotto/feature/cluster/residency"
 	"github.com/sotto-edge/sotto/feature/cluster/site"
-	"github.com/sotto-edge/sotto/internal/store/pgconfig"
+	"github.com/sotto-edge/sotto/internal/storage/store/pgconfig"
 	"github.com/sotto-edge/sotto/internal/system/cadence"
 )
 

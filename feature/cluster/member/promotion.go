@@ -16,7 +16,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/cluster/roster"
 	"github.com/sotto-edge/sotto/feature/cluster/site"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
-	"github.com/sotto-edge/sotto/internal/store/pgconfig"
+	"github.com/sotto-edge/sotto/internal/storage/store/pgconfig"
 )
 
 // PromoteSite runs [site.Promote] for this node. It locks the data directory itself, unless the node

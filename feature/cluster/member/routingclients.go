@@ -12,7 +12,7 @@ import (
 
 	"github.com/sotto-edge/sotto/feature/cluster/directory"
 	"github.com/sotto-edge/sotto/feature/cluster/proxy"
-	"github.com/sotto-edge/sotto/internal/token"
+	"github.com/sotto-edge/sotto/internal/auth/token"
 	"github.com/sotto-edge/sotto/signaling"
 	"github.com/sotto-edge/sotto/signaling/apptoken"
 	"github.com/sotto-edge/sotto/signaling/streamkey"

@@ -13,7 +13,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/cluster/placement"
 	"github.com/sotto-edge/sotto/feature/cluster/proxy"
 	"github.com/sotto-edge/sotto/feature/cluster/redundancy"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/internal/system/cadence"
 	"github.com/sotto-edge/sotto/signaling/roomcopy"
 )

@@ -19,7 +19,7 @@ import (
 
 	"github.com/sotto-edge/sotto/feature/cluster/node"
 	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
-	"github.com/sotto-edge/sotto/internal/redact"
+	"github.com/sotto-edge/sotto/internal/telemetry/redact"
 )
 
 const (

@@ -23,7 +23,7 @@ import (
 
 	"github.com/sotto-edge/sotto/feature/cluster/redundancy"
 	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
-	"github.com/sotto-edge/sotto/internal/store/pgconfig"
+	"github.com/sotto-edge/sotto/internal/storage/store/pgconfig"
 	"github.com/sotto-edge/sotto/internal/system/run"
 )
 

@@ -11,7 +11,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/cluster/dbcluster"
 	"github.com/sotto-edge/sotto/feature/cluster/node"
 	"github.com/sotto-edge/sotto/internal/net/hostaddr"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // selectServerState reads a replicationState, max_connections and the time.

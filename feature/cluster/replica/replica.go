@@ -21,7 +21,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/feature/cluster/node"
-	"github.com/sotto-edge/sotto/internal/plain"
+	"github.com/sotto-edge/sotto/internal/format/plain"
 )
 
 // Protocol is the ALPN name of the replication connections.

@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/feature/cluster/node"
-	"github.com/sotto-edge/sotto/internal/issuer"
+	"github.com/sotto-edge/sotto/internal/auth/issuer"
 	"github.com/sotto-edge/sotto/kms/link"
 	"github.com/sotto-edge/sotto/kms/relay"
 	"github.com/sotto-edge/sotto/signaling"

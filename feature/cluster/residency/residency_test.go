@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 
 	"github.com/sotto-edge/sotto/feature/cluster/node"
-	"github.com/sotto-edge/sotto/internal/issuer"
+	"github.com/sotto-edge/sotto/internal/auth/issuer"
 )
 
 type fakePolicies struct {

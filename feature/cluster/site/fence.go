@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
-	"github.com/sotto-edge/sotto/internal/store/pgconfig"
+	"github.com/sotto-edge/sotto/internal/storage/store/pgconfig"
 )
 
 const fenceFile = "database-fence"

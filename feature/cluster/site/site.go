@@ -24,8 +24,8 @@ import (
 	"github.com/sotto-edge/sotto/feature/cluster/node"
 	"github.com/sotto-edge/sotto/internal/net/egress"
 	"github.com/sotto-edge/sotto/internal/storage/sharedstate"
-	"github.com/sotto-edge/sotto/internal/store"
-	"github.com/sotto-edge/sotto/internal/store/pgconfig"
+	"github.com/sotto-edge/sotto/internal/storage/store"
+	"github.com/sotto-edge/sotto/internal/storage/store/pgconfig"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 

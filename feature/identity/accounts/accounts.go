@@ -10,7 +10,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/identity/devices"
 	"github.com/sotto-edge/sotto/feature/identity/issuance"
 	"github.com/sotto-edge/sotto/feature/identity/status"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 var (

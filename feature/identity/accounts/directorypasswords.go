@@ -11,7 +11,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/identity/core"
 	"github.com/sotto-edge/sotto/feature/identity/optional"
 	"github.com/sotto-edge/sotto/internal/auth/confirmation"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 var getDirectorySettings = core.Domain.Query(`SELECT d.settings FROM id_directory_user u JOIN id_directory d ON d.id = u.directory WHERE u.account = ?`)

@@ -2,7 +2,7 @@ package accounts
 
 import (
 	"github.com/sotto-edge/sotto/feature/identity/core"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // A directory's user needs no link yet, because the first single sign-on creates it.

@@ -2,7 +2,7 @@ package accounts
 
 import (
 	"github.com/sotto-edge/sotto/feature/identity/core"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // ReleasedMailSuffix follows the ID in the address of an account that a directory has deleted, once

@@ -13,7 +13,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/identity/holdcheck"
 	"github.com/sotto-edge/sotto/feature/identity/route"
 	"github.com/sotto-edge/sotto/feature/identity/tokens"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 const deletionBatch = 1000

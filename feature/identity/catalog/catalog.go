@@ -13,7 +13,7 @@ import (
 	"github.com/sotto-edge/sotto/control/policy"
 	"github.com/sotto-edge/sotto/feature/identity/core"
 	"github.com/sotto-edge/sotto/feature/identity/route"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // Values of the column listing. An empty one selects the organization's default.

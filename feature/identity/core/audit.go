@@ -5,7 +5,7 @@ import (
 	"errors"
 
 	"github.com/sotto-edge/sotto/control/problem"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // Cause is the reason for a refusal. It is audited, and not disclosed to an unauthenticated client.

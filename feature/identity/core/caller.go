@@ -5,8 +5,8 @@ import (
 	"errors"
 
 	"github.com/sotto-edge/sotto/control/policy"
-	"github.com/sotto-edge/sotto/internal/store"
-	"github.com/sotto-edge/sotto/internal/token"
+	"github.com/sotto-edge/sotto/internal/auth/token"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // Caller is the authenticated sender of a request. Its methods make the authorization decisions.

@@ -21,7 +21,7 @@ import (
 	"github.com/sotto-edge/sotto/control/policy"
 	"github.com/sotto-edge/sotto/feature/identity/counters"
 	"github.com/sotto-edge/sotto/internal/net/ratelimit"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/internal/system/run"
 )
 

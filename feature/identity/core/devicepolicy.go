@@ -5,7 +5,7 @@ import (
 
 	"github.com/sotto-edge/sotto/control/httpapi"
 	"github.com/sotto-edge/sotto/control/problem"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // Values of DevicePolicy.Unmanaged.

@@ -8,7 +8,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/identity/core"
 	"github.com/sotto-edge/sotto/feature/identity/issuance"
 	"github.com/sotto-edge/sotto/internal/auth/grant"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // EndCredential ends a durable credential and the sessions that depend on it. The caller writes the

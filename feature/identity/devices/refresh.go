@@ -12,8 +12,8 @@ import (
 	"github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/control/policy"
 	"github.com/sotto-edge/sotto/feature/identity/core"
-	"github.com/sotto-edge/sotto/internal/store"
-	"github.com/sotto-edge/sotto/internal/token"
+	"github.com/sotto-edge/sotto/internal/auth/token"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // refreshPrefix starts a refresh token, followed by the device, the generation and a MAC of them.

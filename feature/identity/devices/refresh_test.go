@@ -3,7 +3,7 @@ package devices
 import (
 	"testing"
 
-	"github.com/sotto-edge/sotto/internal/token"
+	"github.com/sotto-edge/sotto/internal/auth/token"
 )
 
 // Only a refresh token that this service has issued is accepted.

@@ -5,8 +5,8 @@ import (
 
 	"github.com/sotto-edge/sotto/feature/identity/core"
 	"github.com/sotto-edge/sotto/feature/identity/status"
-	"github.com/sotto-edge/sotto/internal/issuer"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/auth/issuer"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 var listPredecessors = core.Domain.Query(`SELECT id FROM id_device WHERE account = ? AND proof = ? AND closed > 0`)

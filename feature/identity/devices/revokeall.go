@@ -5,8 +5,8 @@ import (
 	"github.com/sotto-edge/sotto/feature/identity/issuance"
 	"github.com/sotto-edge/sotto/feature/identity/status"
 	"github.com/sotto-edge/sotto/internal/auth/grant"
-	"github.com/sotto-edge/sotto/internal/issuer"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/auth/issuer"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // endEnrollmentTokens replaces each digest with the ID, which no token matches. Deleting the tokens would

@@ -21,10 +21,10 @@ import (
 	"github.com/sotto-edge/sotto/internal/auth/attestation"
 	"github.com/sotto-edge/sotto/internal/auth/confirmation"
 	"github.com/sotto-edge/sotto/internal/auth/featureswitch"
-	"github.com/sotto-edge/sotto/internal/id"
-	"github.com/sotto-edge/sotto/internal/issuer"
-	"github.com/sotto-edge/sotto/internal/store"
-	"github.com/sotto-edge/sotto/internal/token"
+	"github.com/sotto-edge/sotto/internal/auth/id"
+	"github.com/sotto-edge/sotto/internal/auth/issuer"
+	"github.com/sotto-edge/sotto/internal/auth/token"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/kms/sealed"
 )
 

@@ -17,8 +17,8 @@ import (
 	"github.com/sotto-edge/sotto/feature/identity/route"
 	"github.com/sotto-edge/sotto/feature/identity/switches"
 	"github.com/sotto-edge/sotto/feature/identity/tokens"
-	"github.com/sotto-edge/sotto/internal/issuer"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/auth/issuer"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // signedPageSize keeps a page within one message of the secure channel.

@@ -18,8 +18,8 @@ import (
 	"github.com/sotto-edge/sotto/feature/identity/search"
 	"github.com/sotto-edge/sotto/feature/identity/status"
 	"github.com/sotto-edge/sotto/internal/auth/grant"
-	"github.com/sotto-edge/sotto/internal/issuer"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/auth/issuer"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 const (

@@ -17,8 +17,8 @@ import (
 	"github.com/sotto-edge/sotto/feature/identity/route"
 	"github.com/sotto-edge/sotto/feature/identity/search"
 	"github.com/sotto-edge/sotto/feature/identity/tokens"
-	"github.com/sotto-edge/sotto/internal/issuer"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/auth/issuer"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // A guest is an account of a peer. The service keeps the name and address of each guest that it has

@@ -15,8 +15,8 @@ import (
 	"github.com/sotto-edge/sotto/feature/identity/input"
 	"github.com/sotto-edge/sotto/feature/identity/route"
 	"github.com/sotto-edge/sotto/feature/identity/tokens"
-	"github.com/sotto-edge/sotto/internal/id"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/auth/id"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/internal/system/run"
 )
 

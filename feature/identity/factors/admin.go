@@ -14,7 +14,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/identity/devices"
 	"github.com/sotto-edge/sotto/feature/identity/provenance"
 	"github.com/sotto-edge/sotto/feature/identity/route"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 var upsertFactorPolicy = core.Domain.Query(`INSERT INTO id_factor_policy (organisation, required) VALUES (?, ?) ON CONFLICT (organisation) DO UPDATE SET required = excluded.required`)

@@ -12,7 +12,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/identity/passkey"
 	"github.com/sotto-edge/sotto/feature/identity/provenance"
 	"github.com/sotto-edge/sotto/internal/auth/confirmation"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 const (

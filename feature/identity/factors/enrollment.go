@@ -17,8 +17,8 @@ import (
 	"github.com/sotto-edge/sotto/feature/identity/provenance"
 	"github.com/sotto-edge/sotto/feature/identity/totp"
 	"github.com/sotto-edge/sotto/internal/auth/confirmation"
-	"github.com/sotto-edge/sotto/internal/id"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/auth/id"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // factorState is the state of a flow that verifies or enrolls a factor.

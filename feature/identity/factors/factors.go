@@ -27,7 +27,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/identity/passkey"
 	"github.com/sotto-edge/sotto/feature/identity/secrets"
 	"github.com/sotto-edge/sotto/feature/identity/totp"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 const (

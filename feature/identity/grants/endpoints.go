@@ -21,8 +21,8 @@ import (
 	"github.com/sotto-edge/sotto/feature/identity/secrets"
 	"github.com/sotto-edge/sotto/feature/identity/tokens"
 	"github.com/sotto-edge/sotto/internal/auth/dpop"
-	"github.com/sotto-edge/sotto/internal/store"
-	"github.com/sotto-edge/sotto/internal/token"
+	"github.com/sotto-edge/sotto/internal/auth/token"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // addEndpoints returns next with the OAuth endpoints, or next itself if there is no issuer.

@@ -18,7 +18,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/identity/secrets"
 	"github.com/sotto-edge/sotto/feature/identity/tokens"
 	"github.com/sotto-edge/sotto/internal/auth/dpop"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // Config holds the dependencies of a Service. All fields but the URLs are required.

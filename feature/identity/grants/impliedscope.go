@@ -3,8 +3,8 @@ package grants
 import (
 	"github.com/sotto-edge/sotto/feature/identity/core"
 	"github.com/sotto-edge/sotto/feature/identity/oauth"
-	"github.com/sotto-edge/sotto/internal/store"
-	"github.com/sotto-edge/sotto/internal/token"
+	"github.com/sotto-edge/sotto/internal/auth/token"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // These report whether a client or a grant predates the scope members:write.

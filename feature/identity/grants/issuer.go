@@ -14,8 +14,8 @@ import (
 	"github.com/sotto-edge/sotto/feature/identity/oauth"
 	"github.com/sotto-edge/sotto/feature/identity/provenance"
 	"github.com/sotto-edge/sotto/internal/auth/confirmation"
-	"github.com/sotto-edge/sotto/internal/id"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/auth/id"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 var (

@@ -2,7 +2,7 @@ package grants
 
 import (
 	"github.com/sotto-edge/sotto/feature/identity/core"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 var (

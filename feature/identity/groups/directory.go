@@ -13,7 +13,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/identity/route"
 	"github.com/sotto-edge/sotto/feature/identity/search"
 	"github.com/sotto-edge/sotto/feature/identity/status"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 var searchDirectory = core.Domain.Query(`SELECT id, name, (SELECT count(*) FROM id_group_member WHERE group_id = id) FROM id_group

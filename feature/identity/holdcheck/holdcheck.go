@@ -2,7 +2,7 @@
 // legal holds (docs/reference/identity-api.md#hold-checks).
 package holdcheck
 
-import "github.com/sotto-edge/sotto/internal/issuer"
+import "github.com/sotto-edge/sotto/internal/auth/issuer"
 
 // Path takes HoldAnswers and returns HoldChecks. It is below issuer.StatusPath, and so needs the
 // relay token on the secure channel.

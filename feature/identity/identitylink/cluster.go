@@ -6,7 +6,7 @@ import (
 	"github.com/sotto-edge/sotto/control/supervisor"
 	"github.com/sotto-edge/sotto/feature/cluster/member"
 	"github.com/sotto-edge/sotto/feature/identity/branding"
-	"github.com/sotto-edge/sotto/internal/issuer"
+	"github.com/sotto-edge/sotto/internal/auth/issuer"
 )
 
 // JoinCluster shares the identity service with the other nodes, and lets theirs stand in for it.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/sotto-edge/sotto/feature/identity/holdcheck"
 	"github.com/sotto-edge/sotto/internal/net/rpc"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/internal/system/run"
 )
 

@@ -9,9 +9,9 @@ import (
 	"sync"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/auth/token"
 	"github.com/sotto-edge/sotto/internal/storage/sharedstate"
-	"github.com/sotto-edge/sotto/internal/store"
-	"github.com/sotto-edge/sotto/internal/token"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // After freeAttempts failures a subject is locked for firstLock, and twice as long after each

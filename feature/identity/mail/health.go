@@ -15,7 +15,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/identity/mail/alerts"
 	"github.com/sotto-edge/sotto/feature/identity/mail/message"
 	"github.com/sotto-edge/sotto/feature/identity/route"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // failureDelay is how long mail fails before that is a health finding.

@@ -17,7 +17,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/identity/mail/message"
 	"github.com/sotto-edge/sotto/feature/identity/route"
 	"github.com/sotto-edge/sotto/internal/format/ical"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // The messages about meetings in an hour.

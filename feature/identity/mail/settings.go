@@ -14,7 +14,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/identity/mail/message"
 	"github.com/sotto-edge/sotto/feature/identity/secrets"
 	"github.com/sotto-edge/sotto/internal/format/textfile"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 const settingsPurpose = "mail settings"

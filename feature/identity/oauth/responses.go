@@ -1,6 +1,6 @@
 package oauth
 
-import "github.com/sotto-edge/sotto/internal/token"
+import "github.com/sotto-edge/sotto/internal/auth/token"
 
 // Paths below the issuer.
 const (

@@ -22,8 +22,8 @@ import (
 	"github.com/sotto-edge/sotto/feature/identity/input"
 	"github.com/sotto-edge/sotto/feature/identity/route"
 	"github.com/sotto-edge/sotto/feature/identity/tokens"
-	"github.com/sotto-edge/sotto/internal/issuer"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/auth/issuer"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 const fromVisible = ` FROM id_photo p JOIN id_account a ON a.id = p.account WHERE a.id = ? AND a.organisation = ? AND a.state = 'active'`

@@ -9,7 +9,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/identity/groups"
 	"github.com/sotto-edge/sotto/feature/identity/presets"
 	"github.com/sotto-edge/sotto/feature/identity/sso"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 var deleteCounter = core.Domain.Query(`DELETE FROM id_counter WHERE name = ?`)

@@ -17,7 +17,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/identity/devices"
 	"github.com/sotto-edge/sotto/feature/identity/provenance"
 	"github.com/sotto-edge/sotto/feature/identity/route"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 const causeLinkedElsewhere core.Cause = "subject or account is linked already"

@@ -12,7 +12,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/identity/flow"
 	"github.com/sotto-edge/sotto/feature/identity/search"
 	"github.com/sotto-edge/sotto/feature/identity/sso"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 const (

@@ -21,8 +21,8 @@ import (
 	"github.com/sotto-edge/sotto/feature/identity/route"
 	"github.com/sotto-edge/sotto/feature/identity/secrets"
 	"github.com/sotto-edge/sotto/feature/identity/sso"
-	"github.com/sotto-edge/sotto/internal/id"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/auth/id"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/internal/telemetry/dependency"
 )
 

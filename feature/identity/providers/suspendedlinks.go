@@ -2,7 +2,7 @@ package providers
 
 import (
 	"github.com/sotto-edge/sotto/feature/identity/core"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 const suspendedColumns = `organisation, issuer, subject, claim, account, created`

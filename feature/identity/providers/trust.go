@@ -7,7 +7,7 @@ import (
 
 	"github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/feature/identity/provenance"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // fetchesCertificates reports whether settings, before they are normalized, take the SAML certificates

@@ -13,7 +13,7 @@ import (
 	"github.com/sotto-edge/sotto/control/problem"
 	"github.com/sotto-edge/sotto/feature/identity/core"
 	"github.com/sotto-edge/sotto/feature/identity/groups"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 const selectProvisionedGroup = `SELECT group_id, external_id, name, created, modified FROM id_directory_group WHERE directory = ?`

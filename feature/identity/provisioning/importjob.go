@@ -14,7 +14,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/identity/groups"
 	"github.com/sotto-edge/sotto/feature/identity/input"
 	"github.com/sotto-edge/sotto/feature/identity/usercsv"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // importJob applies the rows of a CSV file, with the rights of the administrator who sent it.

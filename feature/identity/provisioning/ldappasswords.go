@@ -16,7 +16,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/identity/optional"
 	"github.com/sotto-edge/sotto/feature/identity/provenance"
 	"github.com/sotto-edge/sotto/internal/auth/confirmation"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // passwordSource is the entry against which the password of an account is checked.

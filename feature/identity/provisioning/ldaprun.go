@@ -11,7 +11,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/identity/core"
 	"github.com/sotto-edge/sotto/feature/identity/input"
 	"github.com/sotto-edge/sotto/feature/identity/ldapdir"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 const (

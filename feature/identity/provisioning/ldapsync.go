@@ -16,8 +16,8 @@ import (
 	"github.com/sotto-edge/sotto/feature/identity/counters"
 	"github.com/sotto-edge/sotto/feature/identity/ldapdir"
 	"github.com/sotto-edge/sotto/feature/identity/secrets"
-	"github.com/sotto-edge/sotto/internal/id"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/auth/id"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/internal/system/run"
 )
 

@@ -11,7 +11,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/identity/providers"
 	"github.com/sotto-edge/sotto/feature/identity/scim"
 	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // restorePeriod is how long after its deletion SCIM can create a user again and get the same account.

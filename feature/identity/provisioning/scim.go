@@ -19,7 +19,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/identity/providers"
 	"github.com/sotto-edge/sotto/feature/identity/scim"
 	"github.com/sotto-edge/sotto/feature/identity/secrets"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 var (

@@ -16,7 +16,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/identity/groups"
 	"github.com/sotto-edge/sotto/feature/identity/scim"
 	"github.com/sotto-edge/sotto/internal/net/ratelimit"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // The limits of a directory's filters that no index answers.

@@ -19,8 +19,8 @@ import (
 	"github.com/sotto-edge/sotto/feature/identity/devices"
 	"github.com/sotto-edge/sotto/feature/identity/input"
 	"github.com/sotto-edge/sotto/feature/identity/providers"
-	"github.com/sotto-edge/sotto/internal/id"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/auth/id"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // removedFromDirectory is the status, besides active and disabled, of a user that a directory no

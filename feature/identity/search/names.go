@@ -11,7 +11,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
 	"github.com/sotto-edge/sotto/internal/format/spelling"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // The ranks of a match, best first. The web client has the same in lib/namesearch.ts.

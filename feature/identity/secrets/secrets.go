@@ -11,8 +11,8 @@ import (
 
 	"golang.org/x/crypto/chacha20poly1305"
 
-	"github.com/sotto-edge/sotto/internal/redact"
-	"github.com/sotto-edge/sotto/internal/token"
+	"github.com/sotto-edge/sotto/internal/auth/token"
+	"github.com/sotto-edge/sotto/internal/telemetry/redact"
 )
 
 const wrappedPrefix = "v1."

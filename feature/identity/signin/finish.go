@@ -9,7 +9,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/identity/core"
 	"github.com/sotto-edge/sotto/feature/identity/devices"
 	"github.com/sotto-edge/sotto/feature/identity/factors"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // Finisher turns a proof of ownership of an account into a session, whatever the method of the

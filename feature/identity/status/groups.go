@@ -7,8 +7,8 @@ import (
 	"fmt"
 
 	"github.com/sotto-edge/sotto/feature/identity/core"
-	"github.com/sotto-edge/sotto/internal/issuer"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/auth/issuer"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // maxPageMembers keeps a document within a response of the secure channel.

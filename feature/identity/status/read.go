@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/sotto-edge/sotto/feature/identity/core"
-	"github.com/sotto-edge/sotto/internal/issuer"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/auth/issuer"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // These limits keep a document within a response of the secure channel.

@@ -2,7 +2,7 @@ package switches
 
 import (
 	"github.com/sotto-edge/sotto/feature/identity/core"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // A feature with a user limit is on only for accounts that have a row in id_feature_assignment, and

@@ -6,7 +6,7 @@ import (
 
 	"github.com/sotto-edge/sotto/feature/identity/core"
 	"github.com/sotto-edge/sotto/internal/auth/featureswitch"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // listSwitchesInRange has the order of resolveAccountFeatures: a later row overrides an earlier one.

@@ -20,7 +20,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/identity/groups"
 	"github.com/sotto-edge/sotto/feature/identity/route"
 	"github.com/sotto-edge/sotto/internal/auth/featureswitch"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 const causeFeatureDisabled core.Cause = "feature is turned off:"

@@ -13,9 +13,9 @@ import (
 	"github.com/sotto-edge/sotto/control/problem"
 	"github.com/sotto-edge/sotto/feature/identity/core"
 	"github.com/sotto-edge/sotto/feature/identity/route"
+	"github.com/sotto-edge/sotto/internal/auth/issuer"
 	"github.com/sotto-edge/sotto/internal/auth/x509sign"
-	"github.com/sotto-edge/sotto/internal/issuer"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/kms/channel"
 )
 

@@ -18,10 +18,10 @@ import (
 	"github.com/sotto-edge/sotto/feature/identity/route"
 	"github.com/sotto-edge/sotto/feature/identity/status"
 	"github.com/sotto-edge/sotto/feature/identity/switches"
-	"github.com/sotto-edge/sotto/internal/issuer"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/auth/issuer"
+	"github.com/sotto-edge/sotto/internal/auth/token"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/internal/system/run"
-	"github.com/sotto-edge/sotto/internal/token"
 )
 
 var noticesAfter = core.Domain.Query(`SELECT number, account, device, until FROM id_notice WHERE number > ? ORDER BY number LIMIT 500`)

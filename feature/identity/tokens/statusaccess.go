@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/sotto-edge/sotto/control/problem"
-	"github.com/sotto-edge/sotto/internal/issuer"
-	"github.com/sotto-edge/sotto/internal/token"
+	"github.com/sotto-edge/sotto/internal/auth/issuer"
+	"github.com/sotto-edge/sotto/internal/auth/token"
 )
 
 // RestrictStatus serves the status routes and the revocation list only to an appliance that presents

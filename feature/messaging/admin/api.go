@@ -21,7 +21,7 @@ import (
 	"github.com/sotto-edge/sotto/control/httpapi"
 	"github.com/sotto-edge/sotto/control/problem"
 	"github.com/sotto-edge/sotto/feature/messaging/spaces"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // Prefix starts the path of every operation.

@@ -7,7 +7,7 @@ import (
 	"github.com/sotto-edge/sotto/control/adminaccess"
 	"github.com/sotto-edge/sotto/feature/messaging/retention"
 	"github.com/sotto-edge/sotto/feature/messaging/spaces"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // RegisterRetention adds the retention period, expiry and erasure. Legal holds are not here: the

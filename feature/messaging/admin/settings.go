@@ -9,7 +9,7 @@ import (
 	"github.com/sotto-edge/sotto/control/adminaccess"
 	"github.com/sotto-edge/sotto/control/problem"
 	"github.com/sotto-edge/sotto/feature/messaging/settings"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // InOrganization is the input of an operation on an organization.

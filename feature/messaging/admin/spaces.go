@@ -8,7 +8,7 @@ import (
 	"github.com/sotto-edge/sotto/control/adminaccess"
 	"github.com/sotto-edge/sotto/feature/messaging/retention"
 	"github.com/sotto-edge/sotto/feature/messaging/spaces"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // InSpace is the input of an operation on a space.

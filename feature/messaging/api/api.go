@@ -24,11 +24,11 @@ import (
 	"github.com/sotto-edge/sotto/feature/messaging/spaces"
 	"github.com/sotto-edge/sotto/internal/auth/dpop"
 	"github.com/sotto-edge/sotto/internal/auth/featureswitch"
+	"github.com/sotto-edge/sotto/internal/auth/token"
 	"github.com/sotto-edge/sotto/internal/net/budget"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/internal/system/gcdefer"
 	"github.com/sotto-edge/sotto/internal/telemetry/tracing"
-	"github.com/sotto-edge/sotto/internal/token"
 )
 
 // maxBodyBytes holds the largest message in base64, and the longest list of members.

@@ -20,9 +20,9 @@ import (
 	"github.com/sotto-edge/sotto/feature/messaging/hub"
 	"github.com/sotto-edge/sotto/feature/messaging/spaces"
 	"github.com/sotto-edge/sotto/internal/auth/dpop"
+	"github.com/sotto-edge/sotto/internal/auth/token"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/storetest"
-	"github.com/sotto-edge/sotto/internal/token"
 )
 
 func TestMain(m *testing.M) { storetest.Main(m) }

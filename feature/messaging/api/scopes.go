@@ -4,7 +4,7 @@ import (
 	"net/http"
 
 	"github.com/sotto-edge/sotto/client/messaging/wire"
-	"github.com/sotto-edge/sotto/internal/token"
+	"github.com/sotto-edge/sotto/internal/auth/token"
 )
 
 // listScopes returns the scopes that each let an OAuth client call an operation. An operation that

@@ -10,8 +10,8 @@ import (
 	"github.com/sotto-edge/sotto/feature/messaging/api"
 	"github.com/sotto-edge/sotto/feature/messaging/hub"
 	"github.com/sotto-edge/sotto/feature/messaging/spaces"
+	"github.com/sotto-edge/sotto/internal/auth/token"
 	"github.com/sotto-edge/sotto/internal/lab/storetest"
-	"github.com/sotto-edge/sotto/internal/token"
 )
 
 // byScope takes the Authorization header for the scope of an OAuth client.

@@ -1,6 +1,6 @@
 package calendar
 
-import "github.com/sotto-edge/sotto/internal/store"
+import "github.com/sotto-edge/sotto/internal/storage/store"
 
 var (
 	selectAgendaSpace = Domain.Query(`SELECT COALESCE((SELECT space FROM msg_agenda WHERE room = ?), '')`)

@@ -16,7 +16,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/messaging/contentlink"
 	"github.com/sotto-edge/sotto/feature/messaging/spaces"
 	"github.com/sotto-edge/sotto/internal/auth/grant"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 	kmswire "github.com/sotto-edge/sotto/kms/wire"
 	"github.com/sotto-edge/sotto/signaling/schedulelink"
 )

@@ -13,7 +13,7 @@ package compliance
 import (
 	"embed"
 
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 //go:embed migrations

@@ -13,7 +13,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/messaging/retention"
 	"github.com/sotto-edge/sotto/feature/messaging/spaces"
 	"github.com/sotto-edge/sotto/internal/lab/storetest"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 func TestMain(m *testing.M) { storetest.Main(m) }

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 var listLagging = Domain.Query(`SELECT s.id, s.version, COALESCE(c.version, 0)` + fromLagging +

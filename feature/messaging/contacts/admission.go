@@ -6,7 +6,7 @@ import (
 
 	"github.com/sotto-edge/sotto/client/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/format/xmppaddr"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // admission checks accounts against the members of one space. Members that no rule can tell apart form a

@@ -2,7 +2,7 @@ package contacts
 
 import (
 	"github.com/sotto-edge/sotto/client/messaging/wire"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // FindSeparated returns those of an account's colleagues that the rules of their organization

@@ -10,9 +10,9 @@ import (
 	"github.com/sotto-edge/sotto/feature/messaging/contacts"
 	"github.com/sotto-edge/sotto/feature/messaging/settings"
 	"github.com/sotto-edge/sotto/feature/messaging/spaces"
+	"github.com/sotto-edge/sotto/internal/auth/token"
 	"github.com/sotto-edge/sotto/internal/lab/storetest"
-	"github.com/sotto-edge/sotto/internal/store"
-	"github.com/sotto-edge/sotto/internal/token"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 func TestMain(m *testing.M) { storetest.Main(m) }

@@ -2,7 +2,7 @@ package contacts
 
 import (
 	"github.com/sotto-edge/sotto/client/messaging/wire"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // CheckGuest decides whether a local account may share a space of another installation with its

@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/feature/messaging/contacts"
+	"github.com/sotto-edge/sotto/internal/auth/token"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/storage/localcopy"
-	"github.com/sotto-edge/sotto/internal/token"
 )
 
 func TestLocalCopy(t *testing.T) {

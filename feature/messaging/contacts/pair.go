@@ -1,6 +1,6 @@
 package contacts
 
-import "github.com/sotto-edge/sotto/internal/store"
+import "github.com/sotto-edge/sotto/internal/storage/store"
 
 // CheckAccounts refuses contact between two accounts, which need not share a space yet.
 func (c Checker) CheckAccounts(tx *store.Tx, a, b string) error {

@@ -11,10 +11,10 @@ import (
 	"github.com/sotto-edge/sotto/feature/messaging/contentlink"
 	"github.com/sotto-edge/sotto/internal/auth/confirmation"
 	"github.com/sotto-edge/sotto/internal/auth/servicekey"
+	"github.com/sotto-edge/sotto/internal/auth/token"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/storage/secretfile"
 	"github.com/sotto-edge/sotto/internal/system/run"
-	"github.com/sotto-edge/sotto/internal/token"
 	kmswire "github.com/sotto-edge/sotto/kms/wire"
 )
 

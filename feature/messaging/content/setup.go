@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/control/supervisor"
+	"github.com/sotto-edge/sotto/internal/auth/token"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/storage/secretfile"
-	"github.com/sotto-edge/sotto/internal/token"
 )
 
 // AsOwner creates the directory of a content process if necessary, and runs work with the privileges

@@ -9,7 +9,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/cluster/redundancy"
 	"github.com/sotto-edge/sotto/feature/messaging/spaces"
 	"github.com/sotto-edge/sotto/internal/storage/sharedstate"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/internal/system/cadence"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"github.com/sotto-edge/sotto/client/messaging/wire"
 	"github.com/sotto-edge/sotto/feature/messaging/spaces"
-	"github.com/sotto-edge/sotto/internal/issuer"
+	"github.com/sotto-edge/sotto/internal/auth/issuer"
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/internal/version"
 )

@@ -11,9 +11,9 @@ import (
 	"github.com/sotto-edge/sotto/client/messaging/wire"
 	"github.com/sotto-edge/sotto/feature/messaging/api"
 	"github.com/sotto-edge/sotto/feature/messaging/spaces"
+	"github.com/sotto-edge/sotto/internal/auth/token"
 	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
 	"github.com/sotto-edge/sotto/internal/net/budget"
-	"github.com/sotto-edge/sotto/internal/token"
 )
 
 // spacePath matches the operations on a space that are open to guests. Its groups are the ID and

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/sotto-edge/sotto/client/messaging/wire"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // maxBatchItems bounds the recipients, memberships, rings and typing events of one batch.

@@ -2,7 +2,7 @@ package federation
 
 import (
 	"github.com/sotto-edge/sotto/client/messaging/wire"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 var findForeignID = Domain.Query(`SELECT EXISTS (SELECT 1 FROM msg_foreign_space WHERE space = ?)`)

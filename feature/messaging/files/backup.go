@@ -7,7 +7,7 @@ import (
 
 	"github.com/sotto-edge/sotto/feature/messaging/blobs"
 	"github.com/sotto-edge/sotto/feature/messaging/spaces"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // digestVersion is the first version of Domain with the digests of blobs.

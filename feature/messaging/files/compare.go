@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/feature/messaging/blobs"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/internal/telemetry/dependency"
 )

@@ -22,9 +22,9 @@ import (
 	"github.com/sotto-edge/sotto/feature/messaging/files"
 	"github.com/sotto-edge/sotto/feature/messaging/settings"
 	"github.com/sotto-edge/sotto/feature/messaging/spaces"
+	"github.com/sotto-edge/sotto/internal/auth/token"
 	"github.com/sotto-edge/sotto/internal/lab/storetest"
-	"github.com/sotto-edge/sotto/internal/store"
-	"github.com/sotto-edge/sotto/internal/token"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 func TestMain(m *testing.M) { storetest.Main(m) }

@@ -9,7 +9,7 @@ import (
 	"github.com/sotto-edge/sotto/client/messaging/wire"
 	"github.com/sotto-edge/sotto/feature/messaging/contentlink"
 	"github.com/sotto-edge/sotto/feature/messaging/spaces"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // The legacy index is that of version 0.4.0, with a row for each posting. The search service reads

@@ -11,9 +11,9 @@ import (
 	"github.com/sotto-edge/sotto/client/messaging/wire"
 	"github.com/sotto-edge/sotto/feature/messaging/api"
 	"github.com/sotto-edge/sotto/internal/auth/featureswitch"
+	"github.com/sotto-edge/sotto/internal/auth/id"
 	"github.com/sotto-edge/sotto/internal/format/phoneline"
-	"github.com/sotto-edge/sotto/internal/id"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // PhoneCall is a telephone call of an account.

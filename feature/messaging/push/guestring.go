@@ -7,7 +7,7 @@ import (
 	"github.com/sotto-edge/sotto/client/messaging/wire"
 	"github.com/sotto-edge/sotto/feature/messaging/calls"
 	"github.com/sotto-edge/sotto/feature/messaging/status"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // maxGuestRings bounds the rings that other installations can keep in progress.

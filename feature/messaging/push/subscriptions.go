@@ -12,7 +12,7 @@ import (
 	"github.com/sotto-edge/sotto/client/messaging/wire"
 	"github.com/sotto-edge/sotto/feature/messaging/api"
 	"github.com/sotto-edge/sotto/internal/net/egress"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 //go:embed migrations

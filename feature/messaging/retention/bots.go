@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 var listHeldAccounts = Domain.Query(`SELECT domain, name, subject FROM msg_hold_subject WHERE subject LIKE '%@%'`)

@@ -9,7 +9,7 @@ import (
 
 	"github.com/sotto-edge/sotto/client/messaging/wire"
 	"github.com/sotto-edge/sotto/feature/messaging/spaces"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 const selectHolds = `SELECT name, accounts, spaces, placed_by, placed, released_by, released FROM msg_hold WHERE domain = ? AND `

@@ -16,7 +16,7 @@ import (
 	"fmt"
 
 	"github.com/sotto-edge/sotto/feature/messaging/settings"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 //go:embed migrations

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/sotto-edge/sotto/client/messaging/wire"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // Other features attach their objects, such as calls and recordings, to messages.

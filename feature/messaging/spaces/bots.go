@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/sotto-edge/sotto/client/messaging/wire"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 var listBotUsers = Domain.Query(`SELECT u.account, count(*) FROM msg_member b JOIN msg_member u ON u.space = b.space

@@ -2,7 +2,7 @@ package spaces
 
 import (
 	"github.com/sotto-edge/sotto/client/messaging/wire"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // ContentRules decides whether a space accepts new content, also content that another package stores.

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/sotto-edge/sotto/internal/auth/groupsync"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // The row of a deleted space stays, so that its ID is not registered again and that feeds see the expiry.

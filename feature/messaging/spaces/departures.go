@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/sotto-edge/sotto/client/messaging/wire"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // An account of another organization cannot write at the KMS of a space. When it leaves, its

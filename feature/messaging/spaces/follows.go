@@ -2,7 +2,7 @@ package spaces
 
 import (
 	"github.com/sotto-edge/sotto/client/messaging/wire"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // A member of a group follows the threads that they have started, answered or chosen. Both members

@@ -8,7 +8,7 @@ import (
 	"github.com/sotto-edge/sotto/client/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/auth/groupsync"
 	"github.com/sotto-edge/sotto/internal/auth/membership"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // GroupTable has the directory groups that spaces follow.

@@ -6,7 +6,7 @@ import (
 	"errors"
 
 	"github.com/sotto-edge/sotto/client/messaging/wire"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 const selectListings = `SELECT s.id, s.members, s.external, s.title_sender, s.title_key, s.title, l.challenge

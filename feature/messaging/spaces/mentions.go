@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/sotto-edge/sotto/client/messaging/wire"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 var setMentioned = Domain.Query(`UPDATE msg_member SET mentioned = ? WHERE space = ? AND account = ? AND mentioned < ?`)

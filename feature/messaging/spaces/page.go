@@ -4,7 +4,7 @@ import (
 	"errors"
 
 	"github.com/sotto-edge/sotto/client/messaging/wire"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // maxPageBytes bounds the memory of a client's request. The largest 200 messages take 64 MB as JSON.

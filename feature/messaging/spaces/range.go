@@ -2,7 +2,7 @@ package spaces
 
 import (
 	"github.com/sotto-edge/sotto/client/messaging/wire"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 var listRange = Domain.Query(selectMessages + `sequence > ? AND sequence <= ? ORDER BY sequence LIMIT ?`)

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/sotto-edge/sotto/client/messaging/wire"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 const selectReactions = `SELECT sender, version, key_uri, content FROM msg_reaction WHERE space = ? AND sequence = ? AND `

@@ -5,7 +5,7 @@ import (
 
 	"github.com/sotto-edge/sotto/client/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 	kmswire "github.com/sotto-edge/sotto/kms/wire"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/sotto-edge/sotto/client/messaging/wire"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 const selectSpaces = `SELECT s.id, s.domain, s.pair, s.moderated, s.title_sender, s.title_key, s.title, s.members, s.external, s.epoch, s.sequence, s.version, s.updated, s.expired,

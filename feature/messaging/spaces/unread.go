@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/sotto-edge/sotto/client/messaging/wire"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 const unreadInMain = ` FROM msg_message WHERE space = ? AND thread = 0 AND sequence > ? AND sender <> ? AND deleted_by = '' ORDER BY sequence`

@@ -12,7 +12,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/messaging/status"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/storetest"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 func TestMain(m *testing.M) { storetest.Main(m) }

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/sotto-edge/sotto/internal/auth/grant"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // listOfUser takes an account ID without its domain, or "" for all accounts.

@@ -6,7 +6,7 @@ import (
 	"github.com/sotto-edge/sotto/client/messaging/wire"
 	"github.com/sotto-edge/sotto/feature/messaging/contentlink"
 	"github.com/sotto-edge/sotto/feature/messaging/retention"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // Procedures of the content link, for eDiscovery.

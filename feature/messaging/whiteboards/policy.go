@@ -12,7 +12,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/messaging/files"
 	"github.com/sotto-edge/sotto/feature/messaging/settings"
 	"github.com/sotto-edge/sotto/feature/messaging/spaces"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 const maxDeletionBytes = 768

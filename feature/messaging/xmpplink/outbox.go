@@ -9,7 +9,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/messaging/contentlink"
 	"github.com/sotto-edge/sotto/feature/messaging/spaces"
 	"github.com/sotto-edge/sotto/internal/format/xmppaddr"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // maxQueued is the number of waiting messages of one conversation.

@@ -10,7 +10,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/messaging/api"
 	"github.com/sotto-edge/sotto/feature/messaging/contentlink"
 	"github.com/sotto-edge/sotto/internal/format/xmppaddr"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 const (

@@ -20,7 +20,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/messaging/spaces"
 	"github.com/sotto-edge/sotto/internal/format/xmppaddr"
 	"github.com/sotto-edge/sotto/internal/storage/sharedstate"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 //go:embed migrations

@@ -6,9 +6,9 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/sotto-edge/sotto/internal/net/udp"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/system/systemd"
-	"github.com/sotto-edge/sotto/internal/udp"
 )
 
 // sysctlFile sorts after Debian's 99-sysctl.conf. The package's postrm repeats the path.

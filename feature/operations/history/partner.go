@@ -12,7 +12,7 @@ import (
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/outbox"
 	"github.com/sotto-edge/sotto/control/webhook"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/internal/telemetry/dependency"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 )

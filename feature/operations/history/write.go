@@ -10,8 +10,8 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 
-	"github.com/sotto-edge/sotto/internal/id"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/auth/id"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 const rowsPerTransaction = 100

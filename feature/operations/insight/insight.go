@@ -20,7 +20,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/cluster/member"
 	"github.com/sotto-edge/sotto/feature/cluster/proxy"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/internal/telemetry/logring"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 )

@@ -31,10 +31,10 @@ import (
 	"github.com/sotto-edge/sotto/feature/cluster/member"
 	"github.com/sotto-edge/sotto/feature/cluster/proxy"
 	"github.com/sotto-edge/sotto/feature/operations/upgrade"
+	"github.com/sotto-edge/sotto/internal/auth/token"
 	"github.com/sotto-edge/sotto/internal/format/oneline"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
-	"github.com/sotto-edge/sotto/internal/token"
 )
 
 // ErrSuspended marks a member.ErrRestart after which Config.Recovering must be set.

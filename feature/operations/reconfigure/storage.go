@@ -10,9 +10,9 @@ import (
 
 	"github.com/sotto-edge/sotto/control/problem"
 	"github.com/sotto-edge/sotto/control/settings"
+	"github.com/sotto-edge/sotto/internal/auth/token"
 	"github.com/sotto-edge/sotto/internal/storage/sharedstate"
-	"github.com/sotto-edge/sotto/internal/store"
-	"github.com/sotto-edge/sotto/internal/token"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 const (

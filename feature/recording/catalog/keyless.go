@@ -3,7 +3,7 @@ package catalog
 import (
 	"slices"
 
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 var (

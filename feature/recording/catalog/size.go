@@ -1,6 +1,6 @@
 package catalog
 
-import "github.com/sotto-edge/sotto/internal/store"
+import "github.com/sotto-edge/sotto/internal/storage/store"
 
 var sumVideos = Domain.Query(`SELECT CAST(COALESCE(sum(bytes), 0) AS BIGINT) FROM rec_entry`)
 

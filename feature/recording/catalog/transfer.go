@@ -1,6 +1,6 @@
 package catalog
 
-import "github.com/sotto-edge/sotto/internal/store"
+import "github.com/sotto-edge/sotto/internal/storage/store"
 
 const formerOwners = `rec_former_owner f JOIN rec_directory d ON d.id = f.directory`
 

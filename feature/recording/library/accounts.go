@@ -15,7 +15,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/recording/hostapi"
 	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
 	"github.com/sotto-edge/sotto/internal/net/budget"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 	kmswire "github.com/sotto-edge/sotto/kms/wire"
 	"github.com/sotto-edge/sotto/signaling/credential"
 	"github.com/sotto-edge/sotto/signaling/wire"

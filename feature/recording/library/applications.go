@@ -8,7 +8,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/recording/catalog"
 	"github.com/sotto-edge/sotto/feature/recording/hostapi"
 	"github.com/sotto-edge/sotto/internal/net/budget"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/signaling/apptoken"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )

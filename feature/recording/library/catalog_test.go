@@ -21,13 +21,13 @@ import (
 	"github.com/sotto-edge/sotto/feature/recording/bucket"
 	"github.com/sotto-edge/sotto/feature/recording/catalog"
 	"github.com/sotto-edge/sotto/feature/recording/compose"
+	"github.com/sotto-edge/sotto/internal/auth/token"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/s3test"
 	"github.com/sotto-edge/sotto/internal/lab/storetest"
 	"github.com/sotto-edge/sotto/internal/lab/suite"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
-	"github.com/sotto-edge/sotto/internal/token"
 	"github.com/sotto-edge/sotto/sfu/record"
 )
 

@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // Database runs transactions, as a *store.Monitor does.

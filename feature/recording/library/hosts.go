@@ -13,8 +13,8 @@ import (
 	"github.com/sotto-edge/sotto/feature/recording/catalog"
 	"github.com/sotto-edge/sotto/feature/recording/hostapi"
 	"github.com/sotto-edge/sotto/internal/auth/grant"
-	"github.com/sotto-edge/sotto/internal/store"
-	"github.com/sotto-edge/sotto/internal/token"
+	"github.com/sotto-edge/sotto/internal/auth/token"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/signaling/credential"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )

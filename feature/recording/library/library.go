@@ -33,7 +33,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/cluster/residency"
 	"github.com/sotto-edge/sotto/feature/recording/bucket"
 	"github.com/sotto-edge/sotto/feature/recording/catalog"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/internal/system/periodic"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 	"github.com/sotto-edge/sotto/signaling/credential"

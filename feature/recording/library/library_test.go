@@ -17,9 +17,9 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/feature/recording/catalog"
+	"github.com/sotto-edge/sotto/internal/auth/token"
 	"github.com/sotto-edge/sotto/internal/lab/storetest"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
-	"github.com/sotto-edge/sotto/internal/token"
 	"github.com/sotto-edge/sotto/sfu/record"
 )
 

@@ -8,10 +8,10 @@ import (
 	"github.com/sotto-edge/sotto/feature/cluster/residency"
 	"github.com/sotto-edge/sotto/feature/recording/bucket"
 	"github.com/sotto-edge/sotto/feature/recording/catalog"
-	"github.com/sotto-edge/sotto/internal/issuer"
+	"github.com/sotto-edge/sotto/internal/auth/issuer"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/storetest"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/signaling"
 )
 

@@ -11,7 +11,7 @@ import (
 
 	"github.com/sotto-edge/sotto/feature/recording/catalog"
 	"github.com/sotto-edge/sotto/internal/format/transcript"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // transcriptAPI serves the transcript of a recording to those who may play it.

@@ -10,10 +10,10 @@ import (
 
 	"github.com/sotto-edge/sotto/control/admin"
 	"github.com/sotto-edge/sotto/feature/recording/streamlink"
+	"github.com/sotto-edge/sotto/internal/auth/id"
+	"github.com/sotto-edge/sotto/internal/auth/token"
 	"github.com/sotto-edge/sotto/internal/format/e2eeformat"
-	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/internal/net/rpc"
-	"github.com/sotto-edge/sotto/internal/token"
 	"github.com/sotto-edge/sotto/signaling"
 	"github.com/sotto-edge/sotto/signaling/apptoken"
 	"github.com/sotto-edge/sotto/signaling/credential"

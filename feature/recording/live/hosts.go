@@ -11,8 +11,8 @@ import (
 	"github.com/sotto-edge/sotto/feature/recording/streamlink"
 	"github.com/sotto-edge/sotto/internal/auth/featureswitch"
 	"github.com/sotto-edge/sotto/internal/auth/grant"
+	"github.com/sotto-edge/sotto/internal/auth/token"
 	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
-	"github.com/sotto-edge/sotto/internal/token"
 	"github.com/sotto-edge/sotto/signaling/credential"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )

@@ -3,7 +3,7 @@ package streamlink
 import (
 	"encoding/base64"
 
-	"github.com/sotto-edge/sotto/internal/token"
+	"github.com/sotto-edge/sotto/internal/auth/token"
 )
 
 // Service is a kind of connector that uses this link.

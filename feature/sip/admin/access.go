@@ -10,7 +10,7 @@ import (
 	"github.com/sotto-edge/sotto/control/problem"
 	"github.com/sotto-edge/sotto/feature/sip/phonelink"
 	"github.com/sotto-edge/sotto/feature/sip/store"
-	"github.com/sotto-edge/sotto/internal/issuer"
+	"github.com/sotto-edge/sotto/internal/auth/issuer"
 )
 
 // Blocks is implemented by gateway.Blocks.

@@ -14,9 +14,9 @@ import (
 	"github.com/coder/websocket"
 
 	"github.com/sotto-edge/sotto/feature/sip/phonelink"
-	"github.com/sotto-edge/sotto/internal/issuer"
+	"github.com/sotto-edge/sotto/internal/auth/issuer"
+	"github.com/sotto-edge/sotto/internal/auth/token"
 	"github.com/sotto-edge/sotto/internal/net/budget"
-	"github.com/sotto-edge/sotto/internal/token"
 )
 
 const (

@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/issuer"
-	"github.com/sotto-edge/sotto/internal/token"
+	"github.com/sotto-edge/sotto/internal/auth/issuer"
+	"github.com/sotto-edge/sotto/internal/auth/token"
 )
 
 func TestEmergencyPass(t *testing.T) {

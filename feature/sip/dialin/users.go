@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/feature/sip/phonelink"
-	"github.com/sotto-edge/sotto/internal/issuer"
+	"github.com/sotto-edge/sotto/internal/auth/issuer"
 )
 
 // userLookupTimeout is shorter than the gateway's timeout, so that a slow identity service does not

@@ -15,7 +15,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/sip/rtpleg"
 	"github.com/sotto-edge/sotto/feature/sip/store"
 	"github.com/sotto-edge/sotto/feature/sip/ua"
-	"github.com/sotto-edge/sotto/internal/id"
+	"github.com/sotto-edge/sotto/internal/auth/id"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/sip/phonelink"
 	"github.com/sotto-edge/sotto/feature/sip/prompt"
 	"github.com/sotto-edge/sotto/feature/sip/store"
-	"github.com/sotto-edge/sotto/internal/id"
+	"github.com/sotto-edge/sotto/internal/auth/id"
 )
 
 const (

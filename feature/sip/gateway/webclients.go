@@ -16,8 +16,8 @@ import (
 	"github.com/sotto-edge/sotto/feature/sip/phonelink"
 	"github.com/sotto-edge/sotto/feature/sip/store"
 	"github.com/sotto-edge/sotto/feature/sip/ua"
+	"github.com/sotto-edge/sotto/internal/auth/id"
 	"github.com/sotto-edge/sotto/internal/format/phoneline"
-	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/internal/system/run"
 )
 

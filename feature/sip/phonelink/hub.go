@@ -11,10 +11,10 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/sotto-edge/sotto/internal/id"
+	"github.com/sotto-edge/sotto/internal/auth/id"
+	"github.com/sotto-edge/sotto/internal/auth/token"
 	"github.com/sotto-edge/sotto/internal/net/reversehttp"
 	"github.com/sotto-edge/sotto/internal/net/rpc"
-	"github.com/sotto-edge/sotto/internal/token"
 )
 
 const (

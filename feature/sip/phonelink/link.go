@@ -18,7 +18,7 @@ import (
 	"github.com/sotto-edge/sotto/client/connectorauth"
 	"github.com/sotto-edge/sotto/client/kmstrust"
 	"github.com/sotto-edge/sotto/internal/auth/connectorcert"
-	"github.com/sotto-edge/sotto/internal/id"
+	"github.com/sotto-edge/sotto/internal/auth/id"
 	"github.com/sotto-edge/sotto/internal/net/egress"
 	"github.com/sotto-edge/sotto/internal/net/reversehttp"
 	"github.com/sotto-edge/sotto/internal/net/rpc"

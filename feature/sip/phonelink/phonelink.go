@@ -12,8 +12,8 @@ import (
 	"errors"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/auth/token"
 	"github.com/sotto-edge/sotto/internal/format/phoneline"
-	"github.com/sotto-edge/sotto/internal/token"
 )
 
 // Pattern is the route of a Hub on the appliance's HTTPS port.

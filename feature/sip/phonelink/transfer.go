@@ -5,7 +5,7 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/id"
+	"github.com/sotto-edge/sotto/internal/auth/id"
 	"github.com/sotto-edge/sotto/internal/net/rpc"
 )
 

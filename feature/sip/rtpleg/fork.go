@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/media/codec"
-	"github.com/sotto-edge/sotto/internal/rtp"
-	"github.com/sotto-edge/sotto/internal/udp"
+	"github.com/sotto-edge/sotto/internal/media/rtp"
+	"github.com/sotto-edge/sotto/internal/net/udp"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 
 	"github.com/sotto-edge/sotto/feature/sip/playout"
 	"github.com/sotto-edge/sotto/internal/media/codec"
-	"github.com/sotto-edge/sotto/internal/rtp"
+	"github.com/sotto-edge/sotto/internal/media/rtp"
 )
 
 const (

@@ -4,7 +4,7 @@ import (
 	"math/rand/v2"
 
 	"github.com/sotto-edge/sotto/internal/media/codec"
-	"github.com/sotto-edge/sotto/internal/rtp"
+	"github.com/sotto-edge/sotto/internal/media/rtp"
 )
 
 // sender is the outgoing RTP stream.

@@ -3,7 +3,7 @@ package rtpleg
 import (
 	"testing"
 
-	"github.com/sotto-edge/sotto/internal/rtp"
+	"github.com/sotto-edge/sotto/internal/media/rtp"
 )
 
 func TestInheritedRolloverCounter(t *testing.T) {

@@ -3,7 +3,7 @@ package store
 import (
 	"context"
 
-	db "github.com/sotto-edge/sotto/internal/store"
+	db "github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // Access holds the rules for peers that are not trunks. An address is an IPv4 address or an IPv6 /64,

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	db "github.com/sotto-edge/sotto/internal/store"
+	db "github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // SRTPPreferred is a value of Account.SRTP, besides SRTPOptional and SRTPRequired.

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/sotto-edge/sotto/internal/lab/must"
-	db "github.com/sotto-edge/sotto/internal/store"
+	db "github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 func TestOnlyNewAccountsRequireEncryption(t *testing.T) {

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	db "github.com/sotto-edge/sotto/internal/store"
+	db "github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // AttemptWindow is how long dial-out attempts are kept, whatever the retention of CDRs.

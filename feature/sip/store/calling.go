@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/sotto-edge/sotto/feature/sip/dialplan"
-	db "github.com/sotto-edge/sotto/internal/store"
+	db "github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 const (

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/id"
-	db "github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/auth/id"
+	db "github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // MaxPage is the largest number of CDRs that one query returns.

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	db "github.com/sotto-edge/sotto/internal/store"
+	db "github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // cdrRange ends the list queries. Its parameters are since, until, until, the cursor's ID and the limit.

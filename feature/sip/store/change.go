@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	db "github.com/sotto-edge/sotto/internal/store"
+	db "github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // Limits on the number of settings, which every gateway holds in memory.

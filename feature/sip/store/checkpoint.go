@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	db "github.com/sotto-edge/sotto/internal/store"
+	db "github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // ErrMoved means that another gateway has taken a call over, and writes or has written its CDR.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/storetest"
-	db "github.com/sotto-edge/sotto/internal/store"
+	db "github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 var selectCheckpointBody = Domain.Query(`SELECT body FROM sip_checkpoints WHERE id = ?`)

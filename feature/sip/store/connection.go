@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	db "github.com/sotto-edge/sotto/internal/store"
+	db "github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/internal/system/run"
 )
 

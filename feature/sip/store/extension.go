@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/sotto-edge/sotto/feature/sip/dialplan"
-	db "github.com/sotto-edge/sotto/internal/store"
+	db "github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // Extension makes a user of the identity service callable. A user has at most one.

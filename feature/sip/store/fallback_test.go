@@ -11,7 +11,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/storetest"
 	"github.com/sotto-edge/sotto/internal/storage/localcopy"
-	db "github.com/sotto-edge/sotto/internal/store"
+	db "github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 func TestOutageAcrossRestarts(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	db "github.com/sotto-edge/sotto/internal/store"
+	db "github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 const attemptsCopy = "dial-out attempts"

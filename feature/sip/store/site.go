@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/id"
-	db "github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/auth/id"
+	db "github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // maxAutonomy is the largest value of cluster.autonomy_hours.

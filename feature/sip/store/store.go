@@ -27,7 +27,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/storage/sharedstate"
-	db "github.com/sotto-edge/sotto/internal/store"
+	db "github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/internal/system/run"
 )
 

@@ -15,7 +15,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/storetest"
 	"github.com/sotto-edge/sotto/internal/storage/sharedstate"
-	db "github.com/sotto-edge/sotto/internal/store"
+	db "github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 var redirectTrunks = Domain.Query(`UPDATE sip_settings SET body = '{"name":"a","address":"other.example"}'`)

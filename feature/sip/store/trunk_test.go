@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/sotto-edge/sotto/internal/lab/must"
-	db "github.com/sotto-edge/sotto/internal/store"
+	db "github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // The standard behavior applies to new trunks only.

@@ -13,7 +13,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/sotto-edge/sotto/feature/sip/dialplan"
-	"github.com/sotto-edge/sotto/internal/id"
+	"github.com/sotto-edge/sotto/internal/auth/id"
 )
 
 const (

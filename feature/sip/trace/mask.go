@@ -10,8 +10,8 @@ import (
 	"strings"
 
 	"github.com/sotto-edge/sotto/feature/sip/sipmsg"
+	"github.com/sotto-edge/sotto/internal/auth/id"
 	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
-	"github.com/sotto-edge/sotto/internal/id"
 )
 
 const (

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/sotto-edge/sotto/internal/media/bits"
-	"github.com/sotto-edge/sotto/internal/rtp"
+	"github.com/sotto-edge/sotto/internal/media/rtp"
 	"github.com/sotto-edge/sotto/perc/frame"
 )
 

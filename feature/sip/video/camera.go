@@ -11,7 +11,7 @@ import (
 
 	"github.com/sotto-edge/sotto/client"
 	"github.com/sotto-edge/sotto/feature/sip/rtpleg"
-	"github.com/sotto-edge/sotto/internal/rtp"
+	"github.com/sotto-edge/sotto/internal/media/rtp"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 

@@ -6,8 +6,8 @@ import (
 	pionrtp "github.com/pion/rtp"
 
 	"github.com/sotto-edge/sotto/feature/sip/rtpleg"
+	"github.com/sotto-edge/sotto/internal/media/rtp"
 	"github.com/sotto-edge/sotto/internal/media/rtpframe"
-	"github.com/sotto-edge/sotto/internal/rtp"
 )
 
 const (

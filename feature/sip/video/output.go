@@ -10,7 +10,7 @@ import (
 	"github.com/pion/rtp/codecs"
 
 	"github.com/sotto-edge/sotto/feature/sip/rtpleg"
-	"github.com/sotto-edge/sotto/internal/rtp"
+	"github.com/sotto-edge/sotto/internal/media/rtp"
 )
 
 const (

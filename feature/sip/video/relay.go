@@ -23,7 +23,7 @@ import (
 	"github.com/sotto-edge/sotto/client"
 	"github.com/sotto-edge/sotto/client/audioport"
 	"github.com/sotto-edge/sotto/feature/sip/rtpleg"
-	"github.com/sotto-edge/sotto/internal/rtp"
+	"github.com/sotto-edge/sotto/internal/media/rtp"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 

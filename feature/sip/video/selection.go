@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/feature/sip/rtpleg"
-	"github.com/sotto-edge/sotto/internal/rtp"
+	"github.com/sotto-edge/sotto/internal/media/rtp"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 

@@ -13,9 +13,9 @@ import (
 
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/settings"
+	"github.com/sotto-edge/sotto/internal/auth/id"
 	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
 	"github.com/sotto-edge/sotto/internal/format/tomledit"
-	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/internal/system/systemd"
 	"github.com/sotto-edge/sotto/turn/coturn"
 )

@@ -10,7 +10,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/token"
+	"github.com/sotto-edge/sotto/internal/auth/token"
 )
 
 // Lifetime is how long after its issue an attestation can be used to join a meeting.

@@ -7,7 +7,7 @@ import (
 	"os"
 	"testing"
 
-	"github.com/sotto-edge/sotto/internal/token"
+	"github.com/sotto-edge/sotto/internal/auth/token"
 )
 
 // golden is testdata/proof.json, which the web client's tests verify too.

@@ -21,7 +21,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/auth/x509sign"
-	"github.com/sotto-edge/sotto/internal/plain"
+	"github.com/sotto-edge/sotto/internal/format/plain"
 	"github.com/sotto-edge/sotto/internal/system/memo"
 )
 

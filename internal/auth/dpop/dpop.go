@@ -24,8 +24,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/id"
-	"github.com/sotto-edge/sotto/internal/token"
+	"github.com/sotto-edge/sotto/internal/auth/id"
+	"github.com/sotto-edge/sotto/internal/auth/token"
 )
 
 // Errors to match: why a proof was refused. All but ErrNonce, which asks for another try, are the same to a stranger.

@@ -10,7 +10,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/token"
+	"github.com/sotto-edge/sotto/internal/auth/token"
 )
 
 // Grant describes a credential, without its secret.

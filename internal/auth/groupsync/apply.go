@@ -6,9 +6,9 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/sotto-edge/sotto/internal/auth/issuer"
 	"github.com/sotto-edge/sotto/internal/auth/leaver"
-	"github.com/sotto-edge/sotto/internal/issuer"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // batchSize bounds the accounts that one transaction changes, and so the delay of other requests.

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/sotto-edge/sotto/internal/auth/issuer"
 	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
-	"github.com/sotto-edge/sotto/internal/issuer"
 )
 
 // Errors of a Directory. The first two are wrapped with the account.

@@ -20,7 +20,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/issuer"
+	"github.com/sotto-edge/sotto/internal/auth/issuer"
 	"github.com/sotto-edge/sotto/internal/system/run"
 )
 

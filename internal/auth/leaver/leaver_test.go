@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/issuer"
+	"github.com/sotto-edge/sotto/internal/auth/issuer"
 )
 
 const memberID, memberDomain = "u_aaaaaaaaaaaaaaaa", "example.org"

@@ -19,7 +19,7 @@ import (
 	"testing"
 
 	"github.com/sotto-edge/sotto/internal/lab/pgserver"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 var shared struct {

@@ -13,7 +13,7 @@ import (
 	"github.com/pion/rtp"
 	"github.com/pion/rtp/codecs"
 
-	irtp "github.com/sotto-edge/sotto/internal/rtp"
+	irtp "github.com/sotto-edge/sotto/internal/media/rtp"
 	"github.com/sotto-edge/sotto/perc/frame"
 )
 

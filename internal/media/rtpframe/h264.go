@@ -5,7 +5,7 @@ import (
 
 	"github.com/pion/rtp/codecs"
 
-	irtp "github.com/sotto-edge/sotto/internal/rtp"
+	irtp "github.com/sotto-edge/sotto/internal/media/rtp"
 )
 
 // H264Payloader sends all parameter sets of an access unit. Pion's payloader aggregates one SPS with one

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/sotto-edge/sotto/internal/lab/must"
-	"github.com/sotto-edge/sotto/internal/stun"
+	"github.com/sotto-edge/sotto/internal/net/stun"
 )
 
 // The server answers the first request with another transaction ID, so only a retransmission succeeds.

@@ -1,9 +1,9 @@
 package tunnel
 
 import (
-	"github.com/sotto-edge/sotto/internal/rtp"
-	"github.com/sotto-edge/sotto/internal/stun"
-	"github.com/sotto-edge/sotto/internal/udp"
+	"github.com/sotto-edge/sotto/internal/media/rtp"
+	"github.com/sotto-edge/sotto/internal/net/stun"
+	"github.com/sotto-edge/sotto/internal/net/udp"
 )
 
 // AttrAudioTypes is a comprehension-optional STUN attribute (RFC 8489 §14) of Sotto's own. In a

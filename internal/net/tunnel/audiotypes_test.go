@@ -3,9 +3,9 @@ package tunnel_test
 import (
 	"testing"
 
+	"github.com/sotto-edge/sotto/internal/media/rtp"
+	"github.com/sotto-edge/sotto/internal/net/stun"
 	"github.com/sotto-edge/sotto/internal/net/tunnel"
-	"github.com/sotto-edge/sotto/internal/rtp"
-	"github.com/sotto-edge/sotto/internal/stun"
 )
 
 func buildResponse(value []byte) []byte {

@@ -2,7 +2,7 @@
 // on its own goroutine and without a lock that other shards take.
 package tunnel
 
-import "github.com/sotto-edge/sotto/internal/udp"
+import "github.com/sotto-edge/sotto/internal/net/udp"
 
 // A Tunnel leads from one shard to one client. None of its methods waits for the client.
 type Tunnel interface {

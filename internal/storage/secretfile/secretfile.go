@@ -19,9 +19,9 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/sotto-edge/sotto/internal/auth/token"
 	"github.com/sotto-edge/sotto/internal/format/textfile"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
-	"github.com/sotto-edge/sotto/internal/token"
 )
 
 const repairAdvice = "only root and the service can decrypt it, on the machine that encrypted it; " +

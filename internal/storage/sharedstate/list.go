@@ -3,7 +3,7 @@ package sharedstate
 import (
 	"strings"
 
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 var selectNames = Domain.Query(`SELECT name FROM shared_value WHERE expires = 0 AND substr(name, 1, ?) = ?`)

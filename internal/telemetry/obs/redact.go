@@ -4,7 +4,7 @@ import (
 	"io"
 	"regexp"
 
-	"github.com/sotto-edge/sotto/internal/id"
+	"github.com/sotto-edge/sotto/internal/auth/id"
 )
 
 var (

@@ -12,9 +12,9 @@ import (
 	"testing"
 
 	"github.com/sotto-edge/sotto/internal/auth/grant"
+	"github.com/sotto-edge/sotto/internal/auth/token"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/suite"
-	"github.com/sotto-edge/sotto/internal/token"
 )
 
 // grantRow is one way to issue a kind of credential. Every credential ends when its issuer is disabled

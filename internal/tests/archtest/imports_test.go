@@ -24,7 +24,7 @@ func TestImportsOfSmallPrograms(t *testing.T) {
 	_, files := loadRepository(t)
 	for program, forbidden := range map[string]string{
 		"sotto-edge": `^(client|bench|feature/identity|kms/keyring|cmd/internal/(features|service))(/|$)`,
-		"sotto-turn": `^(client|bench|sfu|signaling|perc|kms|web)(/|$)|^internal/store$|^feature/(meetings|access|cluster/member)$`,
+		"sotto-turn": `^(client|bench|sfu|signaling|perc|kms|web)(/|$)|^internal/storage/store$|^feature/(meetings|access|cluster/member)$`,
 	} {
 		imports, file := ListImports(files, "cmd/"+program), filepath.Join(root, "cmd", program, "imports.txt")
 		for _, pkg := range imports {

@@ -9,7 +9,7 @@ import (
 // `go mod tidy` in an importing module also fetches what the tests of each imported package import.
 func TestImportsOfGoSDK(t *testing.T) {
 	_, files := loadRepository(t)
-	for dir, forbidden := range map[string]string{"client": `^internal/store$`, "client/backend": `^internal/store$|/pion/`} {
+	for dir, forbidden := range map[string]string{"client": `^internal/storage/store$`, "client/backend": `^internal/storage/store$|/pion/`} {
 		used, withTests := append(ListImports(files, dir), dir), slices.Clone(files)
 		for _, f := range files {
 			if f.Test && slices.Contains(used, f.Dir) {

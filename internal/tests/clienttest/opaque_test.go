@@ -18,7 +18,7 @@ import (
 	"github.com/sotto-edge/sotto/client"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/suite"
-	irtp "github.com/sotto-edge/sotto/internal/rtp"
+	irtp "github.com/sotto-edge/sotto/internal/media/rtp"
 	"github.com/sotto-edge/sotto/sfu/layer/layertest"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )

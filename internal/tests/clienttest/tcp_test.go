@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/sotto-edge/sotto/client"
-	"github.com/sotto-edge/sotto/internal/udp"
+	"github.com/sotto-edge/sotto/internal/net/udp"
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/sfu/icetcp"
 	"github.com/sotto-edge/sotto/signaling/wire"

@@ -20,8 +20,8 @@ import (
 	"github.com/sotto-edge/sotto/internal/lab"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/netns"
+	"github.com/sotto-edge/sotto/internal/media/rtp"
 	"github.com/sotto-edge/sotto/internal/net/ethtool"
-	"github.com/sotto-edge/sotto/internal/rtp"
 )
 
 // A stream is one sequence of indices under one key. Each client of these tests has a single socket,

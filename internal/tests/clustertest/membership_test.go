@@ -17,11 +17,11 @@ import (
 	"filippo.io/age"
 
 	"github.com/sotto-edge/sotto/control/admin"
+	"github.com/sotto-edge/sotto/internal/auth/token"
 	"github.com/sotto-edge/sotto/internal/lab"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/suite"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
-	"github.com/sotto-edge/sotto/internal/token"
 )
 
 // wantCtlError runs `sotto ctl`, which must fail with a message that contains text.

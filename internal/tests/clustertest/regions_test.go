@@ -17,7 +17,7 @@ import (
 	"github.com/sotto-edge/sotto/client"
 	"github.com/sotto-edge/sotto/client/messaging"
 	"github.com/sotto-edge/sotto/control/admin"
-	"github.com/sotto-edge/sotto/internal/issuer"
+	"github.com/sotto-edge/sotto/internal/auth/issuer"
 	"github.com/sotto-edge/sotto/internal/lab"
 	"github.com/sotto-edge/sotto/internal/lab/mediatest"
 	"github.com/sotto-edge/sotto/internal/lab/must"

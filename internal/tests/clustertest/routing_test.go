@@ -23,7 +23,7 @@ import (
 
 	"github.com/sotto-edge/sotto/client"
 	"github.com/sotto-edge/sotto/control/admin"
-	"github.com/sotto-edge/sotto/internal/id"
+	"github.com/sotto-edge/sotto/internal/auth/id"
 	"github.com/sotto-edge/sotto/internal/lab"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/netns"

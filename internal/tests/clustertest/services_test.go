@@ -22,7 +22,7 @@ import (
 	"github.com/sotto-edge/sotto/client/identity"
 	"github.com/sotto-edge/sotto/client/kms"
 	identitywire "github.com/sotto-edge/sotto/control/identity/wire"
-	"github.com/sotto-edge/sotto/internal/issuer"
+	"github.com/sotto-edge/sotto/internal/auth/issuer"
 	"github.com/sotto-edge/sotto/internal/lab"
 	"github.com/sotto-edge/sotto/internal/lab/appliancelab"
 	"github.com/sotto-edge/sotto/internal/lab/must"

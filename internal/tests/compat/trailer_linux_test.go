@@ -19,7 +19,7 @@ const laterFields = `package sfu
 import (
 	"os"
 
-	"github.com/sotto-edge/sotto/internal/plain"
+	"github.com/sotto-edge/sotto/internal/format/plain"
 )
 
 func init() {

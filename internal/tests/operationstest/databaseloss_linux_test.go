@@ -14,6 +14,7 @@ import (
 	"filippo.io/age"
 
 	"github.com/sotto-edge/sotto/control/backup/regular"
+	"github.com/sotto-edge/sotto/internal/auth/token"
 	"github.com/sotto-edge/sotto/internal/lab"
 	"github.com/sotto-edge/sotto/internal/lab/appliancelab"
 	"github.com/sotto-edge/sotto/internal/lab/must"
@@ -21,7 +22,6 @@ import (
 	"github.com/sotto-edge/sotto/internal/lab/storetest"
 	"github.com/sotto-edge/sotto/internal/lab/suite"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
-	"github.com/sotto-edge/sotto/internal/token"
 )
 
 // A lost core.db is a fault, and suspends backups, until it is restored or the loss is acknowledged.

@@ -17,7 +17,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/lab/netns"
 	"github.com/sotto-edge/sotto/internal/lab/probe"
 	"github.com/sotto-edge/sotto/internal/lab/suite"
-	"github.com/sotto-edge/sotto/internal/udp"
+	"github.com/sotto-edge/sotto/internal/net/udp"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 

@@ -14,7 +14,7 @@ import (
 	"github.com/sotto-edge/sotto/client"
 	"github.com/sotto-edge/sotto/feature/sip/prompt"
 	"github.com/sotto-edge/sotto/feature/sip/store"
-	"github.com/sotto-edge/sotto/internal/id"
+	"github.com/sotto-edge/sotto/internal/auth/id"
 	"github.com/sotto-edge/sotto/internal/lab/appliancelab"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/siptest"

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/sotto-edge/sotto/internal/rtp"
+	"github.com/sotto-edge/sotto/internal/media/rtp"
 )
 
 // Got is what a Receiver gets.

@@ -5,7 +5,7 @@ import (
 	"net"
 	"slices"
 
-	"github.com/sotto-edge/sotto/internal/plain"
+	"github.com/sotto-edge/sotto/internal/format/plain"
 	"github.com/sotto-edge/sotto/sfu/transport"
 )
 

@@ -3,7 +3,7 @@ package breakout
 import (
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/plain"
+	"github.com/sotto-edge/sotto/internal/format/plain"
 	"github.com/sotto-edge/sotto/signaling/internal/coding"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )

@@ -1,6 +1,6 @@
 package broadcast
 
-import "github.com/sotto-edge/sotto/internal/plain"
+import "github.com/sotto-edge/sotto/internal/format/plain"
 
 // Code writes the state to a checkpoint, or reads it.
 func (s *State) Code(c *plain.Coder) {

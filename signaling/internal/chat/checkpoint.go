@@ -1,7 +1,7 @@
 package chat
 
 import (
-	"github.com/sotto-edge/sotto/internal/plain"
+	"github.com/sotto-edge/sotto/internal/format/plain"
 	"github.com/sotto-edge/sotto/signaling/internal/coding"
 )
 

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/plain"
+	"github.com/sotto-edge/sotto/internal/format/plain"
 	"github.com/sotto-edge/sotto/signaling/internal/coding"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )

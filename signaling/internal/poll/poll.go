@@ -8,7 +8,7 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/sotto-edge/sotto/internal/plain"
+	"github.com/sotto-edge/sotto/internal/format/plain"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/stun"
+	"github.com/sotto-edge/sotto/internal/net/stun"
 	"github.com/sotto-edge/sotto/turn/auth"
 )
 

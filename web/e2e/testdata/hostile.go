@@ -7,8 +7,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/pktbuf"
-	"github.com/sotto-edge/sotto/internal/rtp"
+	"github.com/sotto-edge/sotto/internal/net/pktbuf"
+	"github.com/sotto-edge/sotto/internal/media/rtp"
 )
 
 var hostile struct {

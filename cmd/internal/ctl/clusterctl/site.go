@@ -12,7 +12,7 @@ import (
 	"github.com/sotto-edge/sotto/cmd/internal/ctl"
 	"github.com/sotto-edge/sotto/feature/cluster/member"
 	"github.com/sotto-edge/sotto/feature/cluster/site"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // Site is `sotto ctl site`.

@@ -13,8 +13,8 @@ import (
 
 	"github.com/sotto-edge/sotto/control/exposure"
 	"github.com/sotto-edge/sotto/internal/auth/connectorcert"
+	"github.com/sotto-edge/sotto/internal/auth/token"
 	"github.com/sotto-edge/sotto/internal/storage/secretfile"
-	"github.com/sotto-edge/sotto/internal/token"
 	"github.com/sotto-edge/sotto/kms/keyring"
 	"github.com/sotto-edge/sotto/kms/ops"
 )

@@ -14,7 +14,7 @@ import (
 	"net/netip"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/store/pgconfig"
+	"github.com/sotto-edge/sotto/internal/storage/store/pgconfig"
 )
 
 // commonName is that of every certificate of the CA. PostgreSQL maps it to its roles.

@@ -36,7 +36,7 @@ import (
 
 	"github.com/sotto-edge/sotto/feature/cluster/dbcluster"
 	"github.com/sotto-edge/sotto/internal/storage/secretfile"
-	"github.com/sotto-edge/sotto/internal/store/pgconfig"
+	"github.com/sotto-edge/sotto/internal/storage/store/pgconfig"
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/internal/system/systemd"
 )

@@ -14,7 +14,7 @@ import (
 
 	"github.com/sotto-edge/sotto/feature/cluster/dbcluster"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/internal/system/systemd"
 )
 

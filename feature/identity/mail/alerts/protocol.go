@@ -5,7 +5,7 @@ import (
 
 	"github.com/sotto-edge/sotto/control/health"
 	"github.com/sotto-edge/sotto/feature/identity/mail/message"
-	"github.com/sotto-edge/sotto/internal/issuer"
+	"github.com/sotto-edge/sotto/internal/auth/issuer"
 )
 
 // The appliance's routes in the identity service. They are below issuer.StatusPath, and so need the

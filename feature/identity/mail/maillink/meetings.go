@@ -10,7 +10,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/identity/mail/alerts"
 	"github.com/sotto-edge/sotto/internal/format/ical"
 	"github.com/sotto-edge/sotto/internal/storage/sharedstate"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 const (

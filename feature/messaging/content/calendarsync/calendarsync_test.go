@@ -11,8 +11,8 @@ import (
 
 	"github.com/sotto-edge/sotto/feature/messaging/calendar"
 	"github.com/sotto-edge/sotto/feature/messaging/contentlink"
+	"github.com/sotto-edge/sotto/internal/auth/id"
 	"github.com/sotto-edge/sotto/internal/format/ical"
-	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/signaling/schedulelink"
 )
 

@@ -11,7 +11,7 @@ import (
 
 	"github.com/sotto-edge/sotto/control/webhook"
 	"github.com/sotto-edge/sotto/feature/messaging/content"
-	"github.com/sotto-edge/sotto/internal/token"
+	"github.com/sotto-edge/sotto/internal/auth/token"
 	"github.com/sotto-edge/sotto/internal/version"
 	"github.com/sotto-edge/sotto/kms/dlpregistry"
 	kmswire "github.com/sotto-edge/sotto/kms/wire"

@@ -15,8 +15,8 @@ import (
 	"github.com/sotto-edge/sotto/feature/messaging/content/xmpp/component"
 	"github.com/sotto-edge/sotto/feature/messaging/contentlink"
 	"github.com/sotto-edge/sotto/feature/messaging/xmpplink"
+	"github.com/sotto-edge/sotto/internal/auth/issuer"
 	"github.com/sotto-edge/sotto/internal/format/xmppaddr"
-	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/system/run"
 	kmswire "github.com/sotto-edge/sotto/kms/wire"
 )

@@ -4,7 +4,7 @@ import (
 	"bytes"
 
 	"github.com/sotto-edge/sotto/internal/media/bits"
-	"github.com/sotto-edge/sotto/internal/rtp"
+	"github.com/sotto-edge/sotto/internal/media/rtp"
 )
 
 // OBU types (AV1 bitstream specification §6.2.2).

@@ -2,7 +2,7 @@ package container
 
 import (
 	"github.com/sotto-edge/sotto/internal/media/bits"
-	"github.com/sotto-edge/sotto/internal/rtp"
+	"github.com/sotto-edge/sotto/internal/media/rtp"
 )
 
 // h264Lookahead covers the start of a slice header, an SFrame header and an authentication tag.

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/sotto-edge/sotto/internal/media/bits"
-	"github.com/sotto-edge/sotto/internal/rtp"
+	"github.com/sotto-edge/sotto/internal/media/rtp"
 )
 
 // NAL unit types (ITU-T H.264 table 7-1, RFC 6184 table 1).

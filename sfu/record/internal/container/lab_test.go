@@ -16,7 +16,7 @@ import (
 	"github.com/pion/rtp/codecs"
 
 	"github.com/sotto-edge/sotto/internal/lab/suite"
-	"github.com/sotto-edge/sotto/internal/rtp"
+	"github.com/sotto-edge/sotto/internal/media/rtp"
 )
 
 // memory is a file in memory that can be full.

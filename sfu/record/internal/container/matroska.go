@@ -6,7 +6,7 @@ import (
 	"io"
 	"math"
 
-	"github.com/sotto-edge/sotto/internal/rtp"
+	"github.com/sotto-edge/sotto/internal/media/rtp"
 )
 
 const (

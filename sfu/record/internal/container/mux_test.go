@@ -4,7 +4,7 @@ import (
 	"errors"
 	"testing"
 
-	"github.com/sotto-edge/sotto/internal/rtp"
+	"github.com/sotto-edge/sotto/internal/media/rtp"
 )
 
 // Of a write that failed nothing is left in a file that is closed, whether the disk has room again by then or not.

@@ -1,6 +1,6 @@
 package container
 
-import "github.com/sotto-edge/sotto/internal/rtp"
+import "github.com/sotto-edge/sotto/internal/media/rtp"
 
 // Picture is what one timestamp of a video stream shows, as a container takes it.
 type Picture struct {

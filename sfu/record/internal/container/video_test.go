@@ -13,7 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	pionrtp "github.com/pion/rtp"
 
-	"github.com/sotto-edge/sotto/internal/rtp"
+	"github.com/sotto-edge/sotto/internal/media/rtp"
 )
 
 var videoCodecs = []rtp.Codec{rtp.VP8, rtp.VP9, rtp.H264, rtp.AV1}

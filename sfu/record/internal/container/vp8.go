@@ -1,6 +1,6 @@
 package container
 
-import "github.com/sotto-edge/sotto/internal/rtp"
+import "github.com/sotto-edge/sotto/internal/media/rtp"
 
 // vp8 puts VP8 frames together (RFC 7741): they are the payloads without their descriptors.
 type vp8 struct{ buf []byte }

@@ -4,7 +4,7 @@ import (
 	"encoding/binary"
 
 	"github.com/sotto-edge/sotto/internal/media/bits"
-	"github.com/sotto-edge/sotto/internal/rtp"
+	"github.com/sotto-edge/sotto/internal/media/rtp"
 )
 
 const maxVP9Frames = 8 // in one superframe
