@@ -22,7 +22,7 @@ export CGO_ENABLED ?= 0
 BUILD_FLAGS := -trimpath -gcflags=all=-dwarf=false '-toolexec=env GOGC=400 GOMEMLIMIT=2GiB'
 export GOFLAGS := $(filter-out $(BUILD_FLAGS),$(shell $(GO) env GOFLAGS)) $(BUILD_FLAGS)
 
-# The linters are pinned here and in internal/lab/lint/go.mod, so that they add
+# The linters are pinned here and in test/lab/lint/go.mod, so that they add
 # no dependency to the module. The version is part of the file name.
 GOFUMPT  := $(TOOLS)/gofumpt-v0.12.0
 MISSPELL := $(TOOLS)/misspell-v0.3.4
@@ -60,13 +60,13 @@ SIGNING_KEY ?=
 APT_KEY     ?=
 FEED_DAYS   ?= 90
 
-# The test runner (internal/lab/testrun). ONLY is a regular expression for the
+# The test runner (test/lab/testrun). ONLY is a regular expression for the
 # packages and files to run, and LIST=1 prints them instead.
-TESTRUN = $(GO) build -buildvcs=false -o bin/testrun ./internal/lab/testrun && \
+TESTRUN = $(GO) build -buildvcs=false -o bin/testrun ./test/lab/testrun && \
           exec bin/testrun -only '$(value ONLY)' $(if $(LIST),-list)
 
 # Programs that several test files run. `make test-all` builds them once.
-HELPERS := ./cmd/examplebot ./cmd/sotto-client ./internal/tests/clustertest/rig ./web/e2e/testdata/encryptvideo
+HELPERS := ./cmd/examplebot ./cmd/sotto-client ./test/clustertest/rig ./web/e2e/testdata/encryptvideo
 
 .PHONY: help run cluster build dist test ci test-all acceptance check deps e2e pages race fuzz soak generate bench timing compare quality \
         $(BIN) bin/sotto-race helpers lint gofumpt analyze misspell web generated cross
@@ -77,7 +77,7 @@ run: $(BIN)
 
 ## cluster: try three nodes and PostgreSQL on https://localhost:8443 (needs Go and PostgreSQL)
 cluster: $(BIN)
-	$(GO) build -o bin/sotto-localcluster ./internal/lab/localcluster
+	$(GO) build -o bin/sotto-localcluster ./test/lab/localcluster
 	@exec bin/sotto-localcluster -sotto $(BIN) $(CLUSTER_FLAGS)
 
 ## build: build the static binaries in bin/
@@ -115,7 +115,7 @@ race: SUITE = race
 
 ## lint: run the linters, and print the largest types, files and packages (needs only Go)
 lint: gofumpt analyze misspell
-	@$(GO) run ./internal/tests/archtest/sizereport
+	@$(GO) run ./test/archtest/sizereport
 
 ## check: make lint, and then make test
 check: lint test
@@ -179,7 +179,7 @@ gofumpt: $(GOFUMPT)
 
 # go vet, Staticcheck and errorlint in one pass, tests included. Their results are cached with Go's.
 analyze:
-	$(GO) build -C internal/lab/lint -buildvcs=false -o $(CURDIR)/bin/lint .
+	$(GO) build -C test/lab/lint -buildvcs=false -o $(CURDIR)/bin/lint .
 	STATICCHECK_CACHE=$$($(GO) env GOCACHE)/staticcheck bin/lint ./...
 
 # The manual also has American spelling, except in code, where released names keep theirs.

@@ -8,8 +8,8 @@ import (
 
 	"github.com/cilium/ebpf"
 
-	"github.com/sotto-edge/sotto/internal/lab/suite"
 	"github.com/sotto-edge/sotto/internal/net/udp"
+	"github.com/sotto-edge/sotto/test/lab/suite"
 )
 
 // Each peer's datagrams come to the socket that has him, over either family, more of them than the filter on the sockets has room for;

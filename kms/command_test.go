@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/auth/token"
-	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/kms"
 	"github.com/sotto-edge/sotto/kms/wire"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 type echoCommands struct{}

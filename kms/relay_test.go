@@ -14,13 +14,13 @@ import (
 	"github.com/coder/websocket"
 
 	client "github.com/sotto-edge/sotto/client/kms"
-	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/kms"
 	"github.com/sotto-edge/sotto/kms/door"
 	"github.com/sotto-edge/sotto/kms/link"
 	"github.com/sotto-edge/sotto/kms/relay"
 	"github.com/sotto-edge/sotto/kms/wire"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 func (l *lab) serve(ctx context.Context, c link.Conn) { l.server.Serve(ctx, c) }

@@ -9,12 +9,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/net/budget"
 	"github.com/sotto-edge/sotto/kms"
 	"github.com/sotto-edge/sotto/kms/channel"
 	"github.com/sotto-edge/sotto/kms/link"
 	"github.com/sotto-edge/sotto/kms/relay"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 // startBudgetedRelay returns the URL of a relay whose clients are in a budget.

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Usage: deps.sh [ci | compare | SUITE...]
 #
-# Installs the tools that internal/lab/suite/tools.txt lists, and returns quickly
+# Installs the tools that test/lab/suite/tools.txt lists, and returns quickly
 # if they are present: those of `make ci`, or those of all tests outside suites
 # and of the named suites, or only the servers for `make compare`. `make run`,
 # `make build` and `make test` need none of them. Install Node.js yourself first.
@@ -20,7 +20,7 @@ case $suite in
   ci | compare) wanted=$suite ;;
   *) wanted="ci|base|${suite// /|}" ;;
 esac
-rows=$(awk -v wanted="(^|,)($wanted)(,|\$)" '/^[^#]/ && $2 ~ wanted { print $1, $3, $4 }' internal/lab/suite/tools.txt)
+rows=$(awk -v wanted="(^|,)($wanted)(,|\$)" '/^[^#]/ && $2 ~ wanted { print $1, $3, $4 }' test/lab/suite/tools.txt)
 mapfile -t apt_packages < <(sed -nE 's/^\S+ apt:(\S+).*/\1/p' <<<"$rows" | tr , '\n' | sort -u)
 
 installed() { [ "$(dpkg-query -W -f='${Status}' "$1" 2>/dev/null)" = "install ok installed" ]; }

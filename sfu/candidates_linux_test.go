@@ -4,8 +4,8 @@ import (
 	"net/netip"
 	"testing"
 
-	"github.com/sotto-edge/sotto/internal/lab/netlab"
 	"github.com/sotto-edge/sotto/sfu"
+	"github.com/sotto-edge/sotto/test/lab/netlab"
 )
 
 // An address that the machine gets later is offered: a server that starts with it may be there before its network.

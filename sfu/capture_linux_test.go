@@ -14,11 +14,11 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/sotto-edge/sotto/internal/lab/suite"
 	"github.com/sotto-edge/sotto/internal/net/stun"
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/sfu/transport"
 	"github.com/sotto-edge/sotto/sfu/transport/transporttest"
+	"github.com/sotto-edge/sotto/test/lab/suite"
 )
 
 // TestNothingForStrangersOnTheWire captures what a node really sends, while answers name third parties as candidates and datagrams of

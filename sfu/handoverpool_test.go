@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/sfu"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 // A standby holds exactly its last Handover, while exports and updates of other shapes reuse memory.

@@ -8,12 +8,12 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/client"
-	"github.com/sotto-edge/sotto/internal/lab/must"
-	"github.com/sotto-edge/sotto/internal/lab/probe"
-	"github.com/sotto-edge/sotto/internal/lab/sfulab"
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/sfu/record"
 	"github.com/sotto-edge/sotto/sfu/trunk"
+	"github.com/sotto-edge/sotto/test/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/probe"
+	"github.com/sotto-edge/sotto/test/lab/sfulab"
 )
 
 // A recorded conference with data channels is moved whole, split and reunited.

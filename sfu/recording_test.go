@@ -6,10 +6,10 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/sfu/record"
 	"github.com/sotto-edge/sotto/sfu/transport/transporttest"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 func recorder(t testing.TB, dir string) func(*sfu.Config) {

@@ -7,11 +7,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/lab/suite"
 	"github.com/sotto-edge/sotto/internal/net/stun"
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/sfu/transport"
 	"github.com/sotto-edge/sotto/sfu/transport/transporttest"
+	"github.com/sotto-edge/sotto/test/lab/suite"
 )
 
 // Who is about to find a way is answered at once, whichever socket the kernel chose: on that of a shard that has nobody, what can wait

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/sfu"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 // A video that the subscriber cannot decode leaves its place among the last N when it ends.

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/auth/id"
-	"github.com/sotto-edge/sotto/internal/lab/storetest"
 	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/signaling/wire"
+	"github.com/sotto-edge/sotto/test/lab/storetest"
 )
 
 // C10: a room has one short code at a time, which is typed in any spelling, and known after a restart.

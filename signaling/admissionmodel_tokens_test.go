@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"github.com/sotto-edge/sotto/internal/auth/token"
-	labmust "github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/signaling/credential"
 	"github.com/sotto-edge/sotto/signaling/wire"
+	labmust "github.com/sotto-edge/sotto/test/lab/must"
 )
 
 // modelToken is a copy of a rejoin token. The model keeps them in the order of their issue.

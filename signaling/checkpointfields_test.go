@@ -13,9 +13,9 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/sotto-edge/sotto/internal/format/plain"
-	labmust "github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/signaling/internal/group"
+	labmust "github.com/sotto-edge/sotto/test/lab/must"
 )
 
 // rewriteCheckpoint restores a room, and returns its fields and its encoded state before anything has run in it.

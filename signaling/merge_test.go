@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	labmust "github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/signaling/wire"
+	labmust "github.com/sotto-edge/sotto/test/lab/must"
 )
 
 func (s *sites) wantKeyHolders(visitors ...*visitor) {

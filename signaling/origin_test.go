@@ -3,9 +3,9 @@ package signaling
 import (
 	"testing"
 
-	require "github.com/sotto-edge/sotto/internal/lab/must"
-	"github.com/sotto-edge/sotto/internal/lab/storetest"
 	"github.com/sotto-edge/sotto/signaling/wire"
+	require "github.com/sotto-edge/sotto/test/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/storetest"
 )
 
 func TestNewRoomsAreGuardedAndOldOnesKeepTheirRules(t *testing.T) {

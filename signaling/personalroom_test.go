@@ -4,8 +4,8 @@ import (
 	"context"
 	"testing"
 
-	require "github.com/sotto-edge/sotto/internal/lab/must"
-	"github.com/sotto-edge/sotto/internal/lab/storetest"
+	require "github.com/sotto-edge/sotto/test/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/storetest"
 )
 
 type oneOrganization struct {

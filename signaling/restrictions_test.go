@@ -4,9 +4,9 @@ import (
 	"testing"
 	"time"
 
-	labmust "github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/signaling/credential"
 	"github.com/sotto-edge/sotto/signaling/wire"
+	labmust "github.com/sotto-edge/sotto/test/lab/must"
 )
 
 func (s *sites) issueHostToken(prefix string) string {

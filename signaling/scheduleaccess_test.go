@@ -5,9 +5,9 @@ import (
 	"reflect"
 	"testing"
 
-	require "github.com/sotto-edge/sotto/internal/lab/must"
-	"github.com/sotto-edge/sotto/internal/lab/storetest"
 	"github.com/sotto-edge/sotto/signaling/wire"
+	require "github.com/sotto-edge/sotto/test/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/storetest"
 )
 
 func (contextAccounts) CheckTransfer(context.Context, string, string) error { return nil }

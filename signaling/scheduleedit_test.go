@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	require "github.com/sotto-edge/sotto/internal/lab/must"
-	"github.com/sotto-edge/sotto/internal/lab/storetest"
 	"github.com/sotto-edge/sotto/signaling/wire"
+	require "github.com/sotto-edge/sotto/test/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/storetest"
 )
 
 func (contextAccounts) CheckInvitees(_ context.Context, _ string, invitees []string) error {

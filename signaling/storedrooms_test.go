@@ -5,9 +5,9 @@ import (
 	"testing"
 
 	"github.com/sotto-edge/sotto/internal/auth/id"
-	require "github.com/sotto-edge/sotto/internal/lab/must"
-	"github.com/sotto-edge/sotto/internal/lab/storetest"
 	"github.com/sotto-edge/sotto/signaling/wire"
+	require "github.com/sotto-edge/sotto/test/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/storetest"
 )
 
 type anyoneCreates struct{ OpenHouse }

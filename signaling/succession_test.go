@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/auth/token"
-	labmust "github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/signaling/credential"
 	"github.com/sotto-edge/sotto/signaling/internal/removal"
 	"github.com/sotto-edge/sotto/signaling/wire"
+	labmust "github.com/sotto-edge/sotto/test/lab/must"
 )
 
 // wantCopyRefused joins with a copy of a rejoin token, both as a user and as a client that rejoins by itself.

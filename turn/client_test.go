@@ -22,7 +22,7 @@ import (
 	pion3 "github.com/pion/turn/v3"
 	pion5 "github.com/pion/turn/v5"
 
-	"github.com/sotto-edge/sotto/internal/lab/suite"
+	"github.com/sotto-edge/sotto/test/lab/suite"
 	"github.com/sotto-edge/sotto/turn"
 	"github.com/sotto-edge/sotto/turn/auth"
 )

@@ -10,8 +10,8 @@ import (
 
 	"github.com/pion/stun/v4"
 
-	"github.com/sotto-edge/sotto/internal/lab/must"
-	"github.com/sotto-edge/sotto/internal/lab/netlab"
+	"github.com/sotto-edge/sotto/test/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/netlab"
 )
 
 func dialTCP(t *testing.T, to netip.AddrPort) *client {

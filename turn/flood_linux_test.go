@@ -11,8 +11,8 @@ import (
 
 	"github.com/pion/stun/v4"
 
-	"github.com/sotto-edge/sotto/internal/lab/netlab"
-	"github.com/sotto-edge/sotto/internal/lab/suite"
+	"github.com/sotto-edge/sotto/test/lab/netlab"
+	"github.com/sotto-edge/sotto/test/lab/suite"
 	"github.com/sotto-edge/sotto/turn"
 )
 

@@ -13,7 +13,7 @@ import (
 	"github.com/pion/logging"
 	pion5 "github.com/pion/turn/v5"
 
-	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/must"
 	"github.com/sotto-edge/sotto/turn"
 	"github.com/sotto-edge/sotto/turn/policy"
 )

@@ -17,10 +17,10 @@ import (
 	"github.com/pion/stun/v4"
 	"golang.org/x/sys/unix"
 
-	"github.com/sotto-edge/sotto/internal/lab/netlab"
-	"github.com/sotto-edge/sotto/internal/lab/suite"
 	"github.com/sotto-edge/sotto/internal/net/ethtool"
 	"github.com/sotto-edge/sotto/internal/net/udp"
+	"github.com/sotto-edge/sotto/test/lab/netlab"
+	"github.com/sotto-edge/sotto/test/lab/suite"
 	"github.com/sotto-edge/sotto/turn"
 	"github.com/sotto-edge/sotto/turn/policy"
 	"github.com/sotto-edge/sotto/turn/relay"

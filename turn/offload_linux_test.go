@@ -17,9 +17,9 @@ import (
 	"github.com/pion/stun/v4"
 	"golang.org/x/sys/unix"
 
-	"github.com/sotto-edge/sotto/internal/lab/must"
-	"github.com/sotto-edge/sotto/internal/lab/netlab"
-	"github.com/sotto-edge/sotto/internal/lab/suite"
+	"github.com/sotto-edge/sotto/test/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/netlab"
+	"github.com/sotto-edge/sotto/test/lab/suite"
 	"github.com/sotto-edge/sotto/turn"
 	"github.com/sotto-edge/sotto/turn/policy"
 	"github.com/sotto-edge/sotto/turn/relay"

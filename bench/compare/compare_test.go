@@ -12,7 +12,7 @@ import (
 
 	"github.com/sotto-edge/sotto/bench/internal/target"
 	"github.com/sotto-edge/sotto/bench/sfu"
-	"github.com/sotto-edge/sotto/internal/lab/suite"
+	"github.com/sotto-edge/sotto/test/lab/suite"
 )
 
 // bench is a stand-in for our binary: it writes down what it is asked for, and prints figures by the server's name.

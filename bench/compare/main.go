@@ -29,7 +29,7 @@ import (
 	"github.com/sotto-edge/sotto/bench/internal/target"
 	"github.com/sotto-edge/sotto/bench/sfu"
 	"github.com/sotto-edge/sotto/bench/turn"
-	"github.com/sotto-edge/sotto/internal/lab/netns"
+	"github.com/sotto-edge/sotto/test/lab/netns"
 )
 
 // The defaults fit into 16 minutes.

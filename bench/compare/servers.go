@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/sotto-edge/sotto/bench/internal/target"
-	"github.com/sotto-edge/sotto/internal/lab/pgserver"
+	"github.com/sotto-edge/sotto/test/lab/pgserver"
 )
 
 // The variants of Sotto besides target.Sotto, which takes the kernel path if the comparison runs as root.

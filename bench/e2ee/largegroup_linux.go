@@ -10,7 +10,7 @@ import (
 	"github.com/sotto-edge/sotto/bench/internal/quantile"
 	"github.com/sotto-edge/sotto/bench/internal/target"
 	"github.com/sotto-edge/sotto/client"
-	"github.com/sotto-edge/sotto/internal/lab/crowd"
+	"github.com/sotto-edge/sotto/test/lab/crowd"
 )
 
 // A largeGroup is a crowd that complete Go clients join.

@@ -3,9 +3,9 @@ package e2ee
 import (
 	"testing"
 
-	"github.com/sotto-edge/sotto/internal/lab"
-	"github.com/sotto-edge/sotto/internal/lab/must"
-	"github.com/sotto-edge/sotto/internal/lab/suite"
+	"github.com/sotto-edge/sotto/test/lab"
+	"github.com/sotto-edge/sotto/test/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/suite"
 )
 
 // runLargeGroup fails if a joiner gets no keys, or if any member loses its leaf.

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/bench/internal/terminal"
-	"github.com/sotto-edge/sotto/internal/lab"
+	"github.com/sotto-edge/sotto/test/lab"
 )
 
 func TestRun(t *testing.T) {

@@ -10,9 +10,9 @@ import (
 	"github.com/pion/dtls/v3"
 
 	"github.com/sotto-edge/sotto/bench/failover"
-	"github.com/sotto-edge/sotto/internal/lab/must"
-	"github.com/sotto-edge/sotto/internal/lab/suite"
 	"github.com/sotto-edge/sotto/sfu"
+	"github.com/sotto-edge/sotto/test/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/suite"
 )
 
 var golden = flag.Bool("golden", false, "write the golden handovers of the current version to sfu/testdata")

@@ -10,10 +10,10 @@ import (
 
 	"github.com/sotto-edge/sotto/bench/failover"
 	"github.com/sotto-edge/sotto/client"
-	"github.com/sotto-edge/sotto/internal/lab/must"
-	"github.com/sotto-edge/sotto/internal/lab/suite"
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/signaling/wire"
+	"github.com/sotto-edge/sotto/test/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/suite"
 )
 
 // TestHandOver moves a live conference of two clients from one node to another, on another port, by nomination alone: planned,

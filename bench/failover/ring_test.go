@@ -8,9 +8,9 @@ import (
 	"github.com/pion/dtls/v3"
 
 	"github.com/sotto-edge/sotto/bench/failover"
-	"github.com/sotto-edge/sotto/internal/lab/must"
-	"github.com/sotto-edge/sotto/internal/lab/suite"
 	"github.com/sotto-edge/sotto/signaling/wire"
+	"github.com/sotto-edge/sotto/test/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/suite"
 )
 
 // prepare waits until every client can follow to the next node.

@@ -7,9 +7,9 @@ import (
 	"testing"
 
 	"github.com/sotto-edge/sotto/bench/internal/target"
-	"github.com/sotto-edge/sotto/internal/lab"
-	"github.com/sotto-edge/sotto/internal/lab/netns"
-	"github.com/sotto-edge/sotto/internal/lab/suite"
+	"github.com/sotto-edge/sotto/test/lab"
+	"github.com/sotto-edge/sotto/test/lab/netns"
+	"github.com/sotto-edge/sotto/test/lab/suite"
 )
 
 // runGallery runs two meetings of four through the binary.

@@ -13,8 +13,8 @@ import (
 
 	"github.com/sotto-edge/sotto/bench/internal/target"
 	"github.com/sotto-edge/sotto/bench/internal/terminal"
-	"github.com/sotto-edge/sotto/internal/lab"
-	"github.com/sotto-edge/sotto/internal/lab/suite"
+	"github.com/sotto-edge/sotto/test/lab"
+	"github.com/sotto-edge/sotto/test/lab/suite"
 )
 
 // figures runs the command and returns its one object.

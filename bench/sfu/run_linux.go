@@ -18,7 +18,7 @@ import (
 	"github.com/sotto-edge/sotto/bench/internal/target"
 	"github.com/sotto-edge/sotto/bench/internal/tunnel"
 	"github.com/sotto-edge/sotto/client"
-	"github.com/sotto-edge/sotto/internal/lab/netns"
+	"github.com/sotto-edge/sotto/test/lab/netns"
 )
 
 // Times of a run.

@@ -19,10 +19,10 @@ import (
 	"github.com/sotto-edge/sotto/bench/internal/sink"
 	"github.com/sotto-edge/sotto/bench/internal/target"
 	"github.com/sotto-edge/sotto/bench/netem"
-	"github.com/sotto-edge/sotto/internal/lab"
-	"github.com/sotto-edge/sotto/internal/lab/suite"
 	"github.com/sotto-edge/sotto/internal/net/pktbuf"
 	"github.com/sotto-edge/sotto/signaling/wire"
+	"github.com/sotto-edge/sotto/test/lab"
+	"github.com/sotto-edge/sotto/test/lab/suite"
 )
 
 const (

@@ -19,7 +19,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/sotto-edge/sotto/bench/internal/proc"
-	"github.com/sotto-edge/sotto/internal/lab/netns"
+	"github.com/sotto-edge/sotto/test/lab/netns"
 	"github.com/sotto-edge/sotto/turn/relay"
 )
 

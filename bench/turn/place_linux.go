@@ -5,8 +5,8 @@ import (
 	"net"
 	"net/netip"
 
-	"github.com/sotto-edge/sotto/internal/lab/netns"
 	"github.com/sotto-edge/sotto/internal/net/ethtool"
+	"github.com/sotto-edge/sotto/test/lab/netns"
 )
 
 // place is where client, server and peer are: three machines in namespaces, or loopback.

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/net/udp"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 // BenchmarkSend reports the median time per packet of sending one frame to each subscriber, after a

@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"github.com/sotto-edge/sotto/bpf/tc"
-	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/net/udp"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 func TestClsact(t *testing.T) {

@@ -12,10 +12,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/lab/must"
-	"github.com/sotto-edge/sotto/internal/lab/netns"
-	"github.com/sotto-edge/sotto/internal/lab/suite"
 	"github.com/sotto-edge/sotto/internal/net/udp"
+	"github.com/sotto-edge/sotto/test/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/netns"
+	"github.com/sotto-edge/sotto/test/lab/suite"
 )
 
 // The whole process enters a namespace, because the engine attaches from a goroutine of its own.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/sotto-edge/sotto/internal/lab/suite"
+	"github.com/sotto-edge/sotto/test/lab/suite"
 )
 
 func captureOutput(t *testing.T, args ...string) string {

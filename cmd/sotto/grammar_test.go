@@ -10,8 +10,8 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"github.com/sotto-edge/sotto/internal/lab/compatlist"
-	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/compatlist"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 // helpPage is the parsed --help output of one command.
@@ -121,7 +121,7 @@ func (p helpPage) entries() []string {
 	return out
 }
 
-// TestReleasedCommandLine belongs to the compatibility tests of internal/tests/compat. It is here
+// TestReleasedCommandLine belongs to the compatibility tests of test/compat. It is here
 // because only this package has the grammar.
 func TestReleasedCommandLine(t *testing.T) {
 	t.Setenv("COLUMNS", "10000") // one line for each row

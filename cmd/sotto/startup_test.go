@@ -14,7 +14,7 @@ import (
 	"github.com/sotto-edge/sotto/cmd/internal/daemon"
 	"github.com/sotto-edge/sotto/cmd/internal/features"
 	"github.com/sotto-edge/sotto/control/dirlock"
-	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 // A start that fails names the key and the remedy, and releases the data directory.

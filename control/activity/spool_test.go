@@ -6,10 +6,10 @@ import (
 	"testing"
 
 	"github.com/sotto-edge/sotto/control/activity"
-	"github.com/sotto-edge/sotto/internal/lab/must"
-	"github.com/sotto-edge/sotto/internal/lab/storetest"
 	"github.com/sotto-edge/sotto/internal/storage/localcopy"
 	"github.com/sotto-edge/sotto/internal/storage/store"
+	"github.com/sotto-edge/sotto/test/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/storetest"
 )
 
 func TestSpooledEntriesArriveOnce(t *testing.T) {

@@ -16,10 +16,10 @@ import (
 	"github.com/sotto-edge/sotto/control/autocert/dbstorage"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/tlscert"
-	"github.com/sotto-edge/sotto/internal/lab/acmetest"
-	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/storage/sharedstate"
 	"github.com/sotto-edge/sotto/internal/storage/store"
+	"github.com/sotto-edge/sotto/test/lab/acmetest"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 var discard = slog.New(slog.DiscardHandler)

@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"github.com/sotto-edge/sotto/control/config"
-	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/system/capability"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 func readRestricted(t *testing.T, e Edition, document string, environ ...string) *config.Report {

@@ -7,9 +7,9 @@ import (
 	"testing"
 
 	"github.com/sotto-edge/sotto/control/supervisor"
-	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/storage/secretfile"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 func TestEmptyFileIsNoUnencryptedKey(t *testing.T) {

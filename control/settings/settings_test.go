@@ -7,7 +7,7 @@ import (
 
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/settings"
-	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 func TestLoadTrustsNothing(t *testing.T) {

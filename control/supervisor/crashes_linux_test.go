@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/system/run"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 func TestCrashesOfEarlierBootAreIgnored(t *testing.T) {

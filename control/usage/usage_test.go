@@ -7,7 +7,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/sotto-edge/sotto/internal/lab/storetest"
+	"github.com/sotto-edge/sotto/test/lab/storetest"
 )
 
 func TestMain(m *testing.M) { storetest.Main(m) }

@@ -5,7 +5,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/auth/token"
-	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 func (f fixture) adoptSeed(name string, isNew bool, valid map[grant.Lineage]bool) {

@@ -19,8 +19,8 @@ import (
 	"filippo.io/age"
 
 	"github.com/sotto-edge/sotto/control/supervisor"
-	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/storage/store"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 const auditArchive = "example.org_000000000100_0123456789abcdef.jsonl.gz"

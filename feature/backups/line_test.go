@@ -4,9 +4,9 @@ import (
 	"testing"
 
 	"github.com/sotto-edge/sotto/control/lineage"
-	"github.com/sotto-edge/sotto/internal/lab/must"
-	"github.com/sotto-edge/sotto/internal/lab/storetest"
 	"github.com/sotto-edge/sotto/internal/storage/store"
+	"github.com/sotto-edge/sotto/test/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/storetest"
 )
 
 func TestNodesAgreeOnTheLatestLine(t *testing.T) {

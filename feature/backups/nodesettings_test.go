@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/sotto-edge/sotto/internal/format/tomledit"
-	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 func TestRestoredConfigurationHasNoOtherNodesAddress(t *testing.T) {

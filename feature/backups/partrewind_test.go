@@ -11,10 +11,10 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/control/lineage"
-	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/storage/sharedstate"
 	"github.com/sotto-edge/sotto/internal/storage/store"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 // The appliance's database and the status of its backups stay current, as they do in PostgreSQL.

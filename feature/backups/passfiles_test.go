@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"github.com/sotto-edge/sotto/control/servicesecrets"
-	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/storage/secretfile"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 func TestPassfileIsBackedUpWithoutTheTPM(t *testing.T) {

@@ -19,10 +19,10 @@ import (
 	"github.com/sotto-edge/sotto/control/adminops"
 	"github.com/sotto-edge/sotto/control/backup"
 	"github.com/sotto-edge/sotto/control/destination"
-	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/storage/sharedstate"
 	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/internal/system/mount"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 func TestStalledShareIsReportedAndBlocksNothing(t *testing.T) {

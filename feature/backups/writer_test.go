@@ -15,8 +15,8 @@ import (
 
 	"github.com/sotto-edge/sotto/control/backup/regular"
 	"github.com/sotto-edge/sotto/control/destination"
-	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 func TestMarkerIdentifiesDestination(t *testing.T) {

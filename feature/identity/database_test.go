@@ -8,9 +8,9 @@ import (
 	"testing"
 
 	"github.com/sotto-edge/sotto/feature/identity"
-	"github.com/sotto-edge/sotto/internal/lab/storetest"
 	"github.com/sotto-edge/sotto/internal/storage/sharedstate"
 	"github.com/sotto-edge/sotto/internal/storage/store"
+	"github.com/sotto-edge/sotto/test/lab/storetest"
 )
 
 // templates holds one migrated, empty database for each engine.

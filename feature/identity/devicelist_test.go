@@ -18,9 +18,9 @@ import (
 	"github.com/sotto-edge/sotto/feature/identity/tokens"
 	"github.com/sotto-edge/sotto/internal/auth/issuer"
 	"github.com/sotto-edge/sotto/internal/auth/token"
-	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/storage/localcopy"
 	"github.com/sotto-edge/sotto/signaling/auth"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 // site is a node that keeps the device list.

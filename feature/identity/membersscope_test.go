@@ -5,7 +5,7 @@ import (
 
 	"github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/feature/identity/oauth"
-	"github.com/sotto-edge/sotto/internal/lab/storetest"
+	"github.com/sotto-edge/sotto/test/lab/storetest"
 )
 
 // Grants that predate members:write keep it without naming it, and new ones must ask for it.

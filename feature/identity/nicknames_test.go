@@ -6,7 +6,7 @@ import (
 
 	"github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/feature/identity/devices"
-	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 func TestNicknameBelongsToOneDeviceID(t *testing.T) {

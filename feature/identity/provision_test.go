@@ -13,8 +13,8 @@ import (
 	"github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/internal/auth/issuer"
 	"github.com/sotto-edge/sotto/internal/auth/token"
-	"github.com/sotto-edge/sotto/internal/lab/slapdtest"
-	"github.com/sotto-edge/sotto/internal/lab/suite"
+	"github.com/sotto-edge/sotto/test/lab/slapdtest"
+	"github.com/sotto-edge/sotto/test/lab/suite"
 )
 
 // scimCaller sends SCIM requests with the token of a directory.

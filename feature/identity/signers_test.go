@@ -15,7 +15,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/identity"
 	"github.com/sotto-edge/sotto/feature/identity/core"
 	"github.com/sotto-edge/sotto/internal/auth/token"
-	"github.com/sotto-edge/sotto/internal/lab/storetest"
+	"github.com/sotto-edge/sotto/test/lab/storetest"
 )
 
 // The key that signs tokens changes while people are signed in (row TD5): the next one is published before it signs, tokens of the old one are

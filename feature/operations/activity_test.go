@@ -9,8 +9,8 @@ import (
 	"github.com/sotto-edge/sotto/control/activity"
 	"github.com/sotto-edge/sotto/control/admin"
 	"github.com/sotto-edge/sotto/control/refusals"
-	"github.com/sotto-edge/sotto/internal/lab/storetest"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
+	"github.com/sotto-edge/sotto/test/lab/storetest"
 )
 
 // Row AU2: a handler's panic is recorded as a failure, unless it is http.ErrAbortHandler.

@@ -18,10 +18,10 @@ import (
 
 	"github.com/sotto-edge/sotto/feature/recording/library"
 	"github.com/sotto-edge/sotto/internal/auth/connectorcert"
-	"github.com/sotto-edge/sotto/internal/lab/must"
-	"github.com/sotto-edge/sotto/internal/lab/suite"
 	"github.com/sotto-edge/sotto/internal/version"
 	"github.com/sotto-edge/sotto/signaling"
+	"github.com/sotto-edge/sotto/test/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/suite"
 )
 
 // dialedIn is a connector that has dialed in to one node, and a second node of the same cluster.

@@ -10,10 +10,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/sotto-edge/sotto/internal/lab/must"
-	"github.com/sotto-edge/sotto/internal/lab/suite"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/kms/ops"
+	"github.com/sotto-edge/sotto/test/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/suite"
 )
 
 // The KMS appoints the officer, and its response is lost. TestSetupWithBucket repeats the request to a real KMS.

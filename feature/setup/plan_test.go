@@ -11,7 +11,7 @@ import (
 
 	"github.com/sotto-edge/sotto/control/edition"
 	"github.com/sotto-edge/sotto/control/hostsetup"
-	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 // newConfigIn returns valid answers for the package's configuration file.

@@ -7,8 +7,8 @@ import (
 
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/auth/token"
-	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/net/stun"
+	"github.com/sotto-edge/sotto/test/lab/must"
 	"github.com/sotto-edge/sotto/turn/auth"
 )
 

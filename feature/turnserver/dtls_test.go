@@ -14,10 +14,10 @@ import (
 	"github.com/pion/dtls/v3"
 	"github.com/pion/dtls/v3/pkg/crypto/selfsign"
 
-	"github.com/sotto-edge/sotto/internal/lab/dtlsrecord"
-	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/net/budget"
 	"github.com/sotto-edge/sotto/internal/net/dtlsmeter"
+	"github.com/sotto-edge/sotto/test/lab/dtlsrecord"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 // serveDTLS runs the handshake of each association on a loopback port.

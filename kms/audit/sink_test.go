@@ -22,8 +22,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/sotto-edge/sotto/internal/lab/storetest"
 	"github.com/sotto-edge/sotto/kms/audit"
+	"github.com/sotto-edge/sotto/test/lab/storetest"
 )
 
 // header is what comes before the structured data, RFC 5424 §6: with PRI, version, TIMESTAMP, HOSTNAME, APP-NAME, PROCID, MSGID.

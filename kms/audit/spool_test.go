@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/lab/storetest"
 	"github.com/sotto-edge/sotto/kms/audit"
+	"github.com/sotto-edge/sotto/test/lab/storetest"
 )
 
 // Rows of the time in which the database is away come into their chains later, each one time, whatever breaks off when.

@@ -3,8 +3,8 @@ package auditarchive
 import (
 	"testing"
 
-	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/kms/audit"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 func TestCopyWithoutItsFirstRowIsIncomplete(t *testing.T) {

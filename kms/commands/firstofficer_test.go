@@ -7,12 +7,12 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/auth/issuer"
-	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/kms/keyring"
 	"github.com/sotto-edge/sotto/kms/restoremark"
 	"github.com/sotto-edge/sotto/kms/setupcode"
 	"github.com/sotto-edge/sotto/kms/wire"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 const owner = admin + " " + issuer.RolePrefix + "admin"

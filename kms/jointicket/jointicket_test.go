@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/kms/channel"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 var statement = Statement{"kms://example.org/resources/1", "u_bob@example.org", "challenge"}

@@ -5,10 +5,10 @@ import (
 	"testing"
 
 	"github.com/sotto-edge/sotto/internal/format/agendakey"
-	"github.com/sotto-edge/sotto/internal/lab/must"
-	"github.com/sotto-edge/sotto/internal/lab/storetest"
 	"github.com/sotto-edge/sotto/kms/keyring"
 	"github.com/sotto-edge/sotto/kms/wire"
+	"github.com/sotto-edge/sotto/test/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/storetest"
 )
 
 // Row P7. Accounts of the released type calendar keep getting the keys themselves.

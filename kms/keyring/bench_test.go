@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/auth/id"
-	"github.com/sotto-edge/sotto/internal/lab/storetest"
 	"github.com/sotto-edge/sotto/kms/keyring"
 	"github.com/sotto-edge/sotto/kms/seal"
 	"github.com/sotto-edge/sotto/kms/wire"
+	"github.com/sotto-edge/sotto/test/lab/storetest"
 )
 
 // BenchmarkRelease is what a key costs, with its row on the disk: 64 callers at once.

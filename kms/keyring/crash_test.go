@@ -13,13 +13,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/lab/leaktest"
-	"github.com/sotto-edge/sotto/internal/lab/storetest"
-	"github.com/sotto-edge/sotto/internal/lab/suite"
 	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/kms/keyring"
 	"github.com/sotto-edge/sotto/kms/seal"
 	"github.com/sotto-edge/sotto/kms/wire"
+	"github.com/sotto-edge/sotto/test/lab/leaktest"
+	"github.com/sotto-edge/sotto/test/lab/storetest"
+	"github.com/sotto-edge/sotto/test/lab/suite"
 )
 
 // reopen opens a keyring on a database that has its root key already.

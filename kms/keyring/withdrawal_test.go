@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/lab/storetest"
 	"github.com/sotto-edge/sotto/kms/wire"
+	"github.com/sotto-edge/sotto/test/lab/storetest"
 )
 
 // TestWithdrawals: the KMS of another domain hears within a second that somebody of its domain has lost a resource, and nothing of others.

@@ -7,7 +7,7 @@ import (
 	"os"
 	"testing"
 
-	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 func TestKeyFileOverridesCredential(t *testing.T) {

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/media/rtp"
 	"github.com/sotto-edge/sotto/perc/srtp"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 func pattern(first byte, n int) []byte {

@@ -11,8 +11,8 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/sotto-edge/sotto/internal/lab/must"
-	"github.com/sotto-edge/sotto/internal/lab/suite"
+	"github.com/sotto-edge/sotto/test/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/suite"
 )
 
 // A peerRequest and a peerReply are the protocol of testdata/peer.mjs.

@@ -8,13 +8,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/lab/must"
-	"github.com/sotto-edge/sotto/internal/lab/suite"
 	"github.com/sotto-edge/sotto/perc/mls/internal/ciphersuite"
 	"github.com/sotto-edge/sotto/perc/mls/internal/codec"
 	"github.com/sotto-edge/sotto/perc/mls/internal/message"
 	"github.com/sotto-edge/sotto/perc/mls/internal/schedule"
 	"github.com/sotto-edge/sotto/perc/mls/internal/tree"
+	"github.com/sotto-edge/sotto/test/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/suite"
 )
 
 func newTestApplicant(s CipherSuite, name string) *Applicant {

@@ -11,8 +11,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/sotto-edge/sotto/internal/lab/must"
-	"github.com/sotto-edge/sotto/internal/lab/suite"
 	"github.com/sotto-edge/sotto/perc/mls/internal/ciphersuite"
 	"github.com/sotto-edge/sotto/perc/mls/internal/codec"
 	"github.com/sotto-edge/sotto/perc/mls/internal/framing"
@@ -20,6 +18,8 @@ import (
 	"github.com/sotto-edge/sotto/perc/mls/internal/message"
 	"github.com/sotto-edge/sotto/perc/mls/internal/schedule"
 	"github.com/sotto-edge/sotto/perc/mls/internal/tree"
+	"github.com/sotto-edge/sotto/test/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/suite"
 )
 
 // A vector is a JSON object of a vector file.

@@ -1,14 +1,14 @@
 #!/usr/bin/env bash
 # Usage: run.sh COMMAND...
 #
-# Runs a test in a network namespace of its own (internal/lab/isolate), so that
+# Runs a test in a network namespace of its own (test/lab/isolate), so that
 # neither its traffic nor the eBPF programs of its appliances reach the
 # machine's network. Needs root.
 set -euo pipefail
 root=$(cd "$(dirname "$0")/../.." && pwd)
 
-if [ ! "$root/bin/isolate" -nt "$root/internal/lab/isolate/main_linux.go" ]; then
-  "${GO:-go}" build -C "$root" -buildvcs=false -o "bin/isolate.$$" ./internal/lab/isolate
+if [ ! "$root/bin/isolate" -nt "$root/test/lab/isolate/main_linux.go" ]; then
+  "${GO:-go}" build -C "$root" -buildvcs=false -o "bin/isolate.$$" ./test/lab/isolate
   mv "$root/bin/isolate.$$" "$root/bin/isolate"
 fi
 

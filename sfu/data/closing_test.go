@@ -13,8 +13,8 @@ import (
 	"github.com/pion/logging"
 	"github.com/pion/sctp"
 
-	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/sfu/data"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 // faultyLink loses the packets to the client while it is down.

@@ -14,8 +14,8 @@ import (
 	"github.com/pion/logging"
 	"github.com/pion/sctp"
 
-	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/sfu/data"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 const patience = time.Minute

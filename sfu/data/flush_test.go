@@ -10,8 +10,8 @@ import (
 	"github.com/pion/datachannel"
 	"github.com/pion/logging"
 
-	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/sfu/data"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 func TestFlushRequestIsAnsweredOnItsChannel(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"github.com/pion/sctp"
 
 	"github.com/sotto-edge/sotto/internal/format/plain"
-	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 func encodeSampleMember() []byte {

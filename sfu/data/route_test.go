@@ -12,8 +12,8 @@ import (
 	"github.com/pion/logging"
 
 	"github.com/sotto-edge/sotto/internal/format/e2eeformat"
-	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/sfu/data"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 // A sender addresses each of 200 members between two messages for all, and then one who has left.

@@ -8,7 +8,7 @@ import (
 
 	pionrtcp "github.com/pion/rtcp"
 
-	"github.com/sotto-edge/sotto/internal/lab/accesslink"
+	"github.com/sotto-edge/sotto/test/lab/accesslink"
 )
 
 var varyingRates = []float64{3000, 2200, 1400, 900, 1600, 2600, 1800, 700, 500, 1100, 2000, 3500, 1500, 800, 2400}

@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/lab/mediatest"
 	"github.com/sotto-edge/sotto/internal/media/rtp"
 	"github.com/sotto-edge/sotto/sfu/record"
+	"github.com/sotto-edge/sotto/test/lab/mediatest"
 )
 
 const crashDirectory = "SOTTO_RECORD_CRASH_DIRECTORY"

@@ -12,11 +12,11 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/lab/mediatest"
-	"github.com/sotto-edge/sotto/internal/lab/suite"
 	"github.com/sotto-edge/sotto/internal/media/rtp"
 	"github.com/sotto-edge/sotto/sfu/record"
 	"github.com/sotto-edge/sotto/sfu/tap"
+	"github.com/sotto-edge/sotto/test/lab/mediatest"
+	"github.com/sotto-edge/sotto/test/lab/suite"
 )
 
 // On a disk that is full for a while the recording loses what it cannot write, says so, and goes on when there is room.

@@ -7,11 +7,11 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 
-	"github.com/sotto-edge/sotto/internal/lab/audiotest"
-	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/media/rtp"
 	"github.com/sotto-edge/sotto/perc/frame"
 	"github.com/sotto-edge/sotto/sfu/record"
+	"github.com/sotto-edge/sotto/test/lab/audiotest"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 func TestDTXDoesNotShiftAudio(t *testing.T) {

@@ -12,10 +12,10 @@ import (
 	pionrtp "github.com/pion/rtp"
 	"github.com/pion/rtp/codecs"
 
-	"github.com/sotto-edge/sotto/internal/lab/mediatest"
 	"github.com/sotto-edge/sotto/internal/media/rtp"
 	"github.com/sotto-edge/sotto/sfu/record"
 	"github.com/sotto-edge/sotto/sfu/tap"
+	"github.com/sotto-edge/sotto/test/lab/mediatest"
 )
 
 const (

@@ -16,10 +16,10 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/sotto-edge/sotto/internal/lab/mediatest"
 	"github.com/sotto-edge/sotto/internal/media/rtp"
 	"github.com/sotto-edge/sotto/sfu/record"
 	"github.com/sotto-edge/sotto/sfu/tap"
+	"github.com/sotto-edge/sotto/test/lab/mediatest"
 )
 
 // A flash and a beep that began together lie together, by the manifest, within 40 ms (they do within one picture and one sound),

@@ -9,9 +9,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/sotto-edge/sotto/internal/lab/mediatest"
 	"github.com/sotto-edge/sotto/internal/media/rtp"
 	"github.com/sotto-edge/sotto/sfu/record"
+	"github.com/sotto-edge/sotto/test/lab/mediatest"
 )
 
 func TestCameraFileHasOneResolution(t *testing.T) {

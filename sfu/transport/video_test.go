@@ -4,10 +4,10 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/media/rtp"
 	"github.com/sotto-edge/sotto/internal/net/udp"
 	"github.com/sotto-edge/sotto/perc/srtp"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 // CommitVideo records the payload type of a packet that is committed as video.

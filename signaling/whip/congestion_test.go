@@ -8,7 +8,7 @@ import (
 	"github.com/pion/interceptor/pkg/ccfb"
 	"github.com/pion/webrtc/v4"
 
-	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 // A viewer that tells of arrivals by stream (RFC 8888, pion's implementation) is understood.

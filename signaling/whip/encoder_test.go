@@ -17,10 +17,10 @@ import (
 	"github.com/pion/rtp"
 	"github.com/pion/srtp/v3"
 
-	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/net/stun"
 	"github.com/sotto-edge/sotto/internal/net/udp"
 	"github.com/sotto-edge/sotto/sfu/transport/handshake"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 func readCase(t *testing.T, name string) string {

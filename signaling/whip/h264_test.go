@@ -13,10 +13,10 @@ import (
 
 	"github.com/pion/webrtc/v4"
 
-	"github.com/sotto-edge/sotto/internal/lab/must"
-	"github.com/sotto-edge/sotto/internal/lab/suite"
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/sfu/record"
+	"github.com/sotto-edge/sotto/test/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/suite"
 )
 
 // splitFrames splits an Annex B stream with one slice per frame into the NAL units of each frame.

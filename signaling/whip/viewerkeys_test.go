@@ -11,10 +11,10 @@ import (
 
 	sotto "github.com/sotto-edge/sotto/client"
 	"github.com/sotto-edge/sotto/internal/format/e2eeformat"
-	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/signaling"
 	"github.com/sotto-edge/sotto/signaling/wire"
 	"github.com/sotto-edge/sotto/signaling/ws"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 func TestViewersOfALinkMayShareAnAddress(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 
 	"github.com/sotto-edge/sotto/bpf"
 	"github.com/sotto-edge/sotto/bpf/tc"
-	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 func TestClsactRelaysAndFilters(t *testing.T) {

@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/lab/netlab"
 	"github.com/sotto-edge/sotto/internal/net/udp"
+	"github.com/sotto-edge/sotto/test/lab/netlab"
 	"github.com/sotto-edge/sotto/turn/relay"
 )
 

@@ -52,7 +52,7 @@ http {
 
 /**
  * Starts the nodes, nginx and then the browsers, because Chromium aborts its requests when an interface appears. `call` sends a request
- * to internal/tests/clustertest/rig. With `services`, the nodes run a KMS, and with `pair` there are two; only Chromium starts then. `program`
+ * to test/clustertest/rig. With `services`, the nodes run a KMS, and with `pair` there are two; only Chromium starts then. `program`
  * replaces sotto.
  */
 export async function startCluster(t, config = '', { services = false, pair = false, onlyChromium = services || pair, program } = {}) {

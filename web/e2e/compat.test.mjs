@@ -1,5 +1,5 @@
 // The last release's SDK bundle and the browser profiles of all releases work with the current server and web client.
-// internal/tests/compat has the other compatibility tests.
+// test/compat has the other compatibility tests.
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { once } from 'node:events'
@@ -12,7 +12,7 @@ import { Device } from './messaging.mjs'
 import { readReleased, serveReleasedClient } from './released.mjs'
 import { needsCommit } from './require.mjs'
 
-const releases = readdirSync(join(root, 'internal/tests/compat/testdata/releases'))
+const releases = readdirSync(join(root, 'test/compat/testdata/releases'))
 const lastRelease = '04c89282'
 const timeout = 300_000
 

@@ -15,7 +15,7 @@ const small = { width: 320, height: 180 }
 /** Returns a function that gives the crowd a command, and resolves when the group has settled. */
 function startCrowd(t, server, room) {
   const binary = join(server.data, 'crowdbot')
-  execFileSync('go', ['build', '-o', binary, './internal/lab/crowd/crowdbot'], { cwd: root })
+  execFileSync('go', ['build', '-o', binary, './test/lab/crowd/crowdbot'], { cwd: root })
   const child = spawn(binary, [server.url, room], {
     env: { ...process.env, SSL_CERT_FILE: join(server.data, 'tls/cert.pem') }, stdio: ['pipe', 'pipe', 'inherit'],
   })

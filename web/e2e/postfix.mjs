@@ -1,4 +1,4 @@
-// A Postfix instance of the test's own, as internal/lab/smtptest/postfix.sh describes it.
+// A Postfix instance of the test's own, as test/lab/smtptest/postfix.sh describes it.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, readFileSync, readdirSync, rmSync } from 'node:fs'
@@ -20,7 +20,7 @@ export class Postfix {
 
   async start() {
     this.dir = mkdtempSync(join(tmpdir(), 'sotto-postfix-'))
-    const args = [join(root, 'internal/lab/smtptest/postfix.sh'), this.dir, `127.0.0.1:${this.port}`, '127.0.0.1:2465']
+    const args = [join(root, 'test/lab/smtptest/postfix.sh'), this.dir, `127.0.0.1:${this.port}`, '127.0.0.1:2465']
     this.child = spawn('sh', args, { stdio: ['ignore', 'ignore', 'inherit'], detached: true })
     this.exited = once(this.child, 'exit')
     await until('Postfix runs', async () => readFileSync(join(this.dir, 'log'), 'utf8').includes('daemon started'))

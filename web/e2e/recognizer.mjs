@@ -9,7 +9,7 @@ import { promisify } from 'node:util'
 import { root } from './lab.mjs'
 
 export const sentence = 'review the budget on monday'
-const model = join(root, 'internal/lab/speechtest/model')
+const model = join(root, 'test/lab/speechtest/model')
 let requests = 0
 
 /** Writes a WAV file with the sentence and a pause, and returns its path. */

@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url'
 import { selected } from './suites.mjs'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
-const table = 'internal/lab/suite/tools.txt'
+const table = 'test/lab/suite/tools.txt'
 const rows = readFileSync(join(root, table), 'utf8').split('\n').map((line) => line.split(/\s+/))
 
 function lookUpTool(name) {

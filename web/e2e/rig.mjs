@@ -1,4 +1,4 @@
-// Drives internal/tests/clustertest/rig, which runs a cluster in network namespaces.
+// Drives test/clustertest/rig, which runs a cluster in network namespaces.
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -8,7 +8,7 @@ import { pipeline } from 'node:stream'
 import { binary as sotto } from './lab.mjs'
 import { buildProgram } from './programs.mjs'
 
-export const buildRig = (binary) => buildProgram('./internal/tests/clustertest/rig', binary)
+export const buildRig = (binary) => buildProgram('./test/clustertest/rig', binary)
 
 /** Returns the description of the cluster, with `call` to send the rig a request and `stop` to end it. */
 export async function startRig(binary, config, { services = false, program = sotto, env = {} } = {}) {

@@ -1,4 +1,4 @@
-// A participant's machine: a network namespace behind internal/lab/shaper.
+// A participant's machine: a network namespace behind test/lab/shaper.
 import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, readlinkSync, rmSync, writeFileSync } from 'node:fs'
@@ -13,7 +13,7 @@ export const serverAddress = '198.18.0.1'
 
 export async function startShapedLink() {
   const dir = mkdtempSync(join(tmpdir(), 'sotto-link-'))
-  execFileSync('go', ['build', '-o', dir, './internal/lab/shaper'], { cwd: root, stdio: 'inherit' })
+  execFileSync('go', ['build', '-o', dir, './test/lab/shaper'], { cwd: root, stdio: 'inherit' })
   const holder = spawn('unshare', ['--net', 'cat'])
   const namespace = `/proc/${holder.pid}/ns/net`
   await until('the namespace', () => readlinkSync(namespace) !== readlinkSync('/proc/self/ns/net'))

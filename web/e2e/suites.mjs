@@ -1,7 +1,7 @@
 // The suites of the browser tests. Every *.test.mjs file belongs to at least one. A file in several suites can reserve a test for one of
 // them with the option `skip: unless('name')`, and widen a matrix or guard an assertion with `selected('name')`.
 
-/** Files by suite. internal/lab/testrun reads this table and the list `exclusive` as text. */
+/** Files by suite. test/lab/testrun reads this table and the list `exclusive` as text. */
 export const suites = {
   access: [
     'applications.test.mjs',

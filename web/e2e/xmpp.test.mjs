@@ -10,7 +10,7 @@ import { pictures, until } from './lab.mjs'
 import { Device } from './messaging.mjs'
 import { needsTool } from './require.mjs'
 
-const scripts = join(import.meta.dirname, '../../internal/lab/prosodytest')
+const scripts = join(import.meta.dirname, '../../test/lab/prosodytest')
 
 function startProcess(t, command, script, ...args) {
   const child = spawn(command, [join(scripts, script), ...args], { stdio: ['pipe', 'pipe', 'ignore'] })

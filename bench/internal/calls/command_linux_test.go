@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/sotto-edge/sotto/internal/lab"
-	"github.com/sotto-edge/sotto/internal/lab/suite"
+	"github.com/sotto-edge/sotto/test/lab"
+	"github.com/sotto-edge/sotto/test/lab/suite"
 )
 
 // TestCommand runs the benchmark through the binary. It asserts no speed.

@@ -14,8 +14,8 @@ import (
 	"github.com/sotto-edge/sotto/bench/internal/proc"
 	"github.com/sotto-edge/sotto/bench/internal/quantile"
 	"github.com/sotto-edge/sotto/bench/internal/runner"
-	"github.com/sotto-edge/sotto/internal/lab/netns"
 	"github.com/sotto-edge/sotto/signaling/wire"
+	"github.com/sotto-edge/sotto/test/lab/netns"
 )
 
 // rampSeconds is the longest wait for the bandwidth estimates of new participants.

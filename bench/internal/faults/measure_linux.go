@@ -11,7 +11,7 @@ import (
 
 	"github.com/sotto-edge/sotto/bench/internal/proc"
 	"github.com/sotto-edge/sotto/bench/internal/runner"
-	"github.com/sotto-edge/sotto/internal/lab/netns"
+	"github.com/sotto-edge/sotto/test/lab/netns"
 )
 
 const (

@@ -9,9 +9,9 @@ import (
 	"path/filepath"
 
 	"github.com/sotto-edge/sotto/bench/internal/runner"
-	"github.com/sotto-edge/sotto/internal/lab"
-	"github.com/sotto-edge/sotto/internal/lab/must"
-	"github.com/sotto-edge/sotto/internal/lab/netns"
+	"github.com/sotto-edge/sotto/test/lab"
+	"github.com/sotto-edge/sotto/test/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/netns"
 )
 
 // A site is a cluster of three nodes, or two independent servers as the baseline.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/bench/internal/child"
-	"github.com/sotto-edge/sotto/internal/lab"
+	"github.com/sotto-edge/sotto/test/lab"
 )
 
 const protectionTimeout = time.Minute

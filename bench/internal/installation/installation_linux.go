@@ -16,7 +16,7 @@ import (
 	"github.com/sotto-edge/sotto/bench/internal/child"
 	"github.com/sotto-edge/sotto/bench/internal/proc"
 	"github.com/sotto-edge/sotto/internal/format/textfile"
-	"github.com/sotto-edge/sotto/internal/lab"
+	"github.com/sotto-edge/sotto/test/lab"
 )
 
 // An Installation is the appliance or cluster under load. It is safe for concurrent use.

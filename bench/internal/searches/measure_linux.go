@@ -14,7 +14,7 @@ import (
 	"github.com/sotto-edge/sotto/bench/internal/runner"
 	"github.com/sotto-edge/sotto/client/messaging"
 	"github.com/sotto-edge/sotto/client/messaging/wire"
-	"github.com/sotto-edge/sotto/internal/lab/messaginglab"
+	"github.com/sotto-edge/sotto/test/lab/messaginglab"
 )
 
 const (

@@ -11,7 +11,7 @@ import (
 	"github.com/sotto-edge/sotto/bench/internal/proc"
 	"github.com/sotto-edge/sotto/client/messaging"
 	"github.com/sotto-edge/sotto/feature/messaging/hub"
-	"github.com/sotto-edge/sotto/internal/lab/messaginglab"
+	"github.com/sotto-edge/sotto/test/lab/messaginglab"
 )
 
 // serverConfig lifts the limits on one account and one address, which all load comes from.

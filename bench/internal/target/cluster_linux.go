@@ -7,7 +7,7 @@ import (
 	"syscall"
 
 	"github.com/sotto-edge/sotto/client"
-	"github.com/sotto-edge/sotto/internal/lab"
+	"github.com/sotto-edge/sotto/test/lab"
 )
 
 // cluster is three Sotto nodes on one host. The first one owns all meetings and is measured; the

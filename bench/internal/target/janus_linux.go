@@ -20,7 +20,7 @@ import (
 
 	"github.com/sotto-edge/sotto/bench/internal/child"
 	"github.com/sotto-edge/sotto/bench/internal/sink"
-	"github.com/sotto-edge/sotto/internal/lab/netns"
+	"github.com/sotto-edge/sotto/test/lab/netns"
 )
 
 // janusFolders is where the package of Debian puts the plugins; elsewhere it is beside the program.

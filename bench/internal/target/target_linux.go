@@ -20,7 +20,7 @@ import (
 
 	"github.com/sotto-edge/sotto/bench/internal/sink"
 	"github.com/sotto-edge/sotto/client"
-	"github.com/sotto-edge/sotto/internal/lab/netns"
+	"github.com/sotto-edge/sotto/test/lab/netns"
 )
 
 // Names of the servers.

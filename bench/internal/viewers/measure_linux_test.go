@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/bench/internal/terminal"
-	"github.com/sotto-edge/sotto/internal/lab"
+	"github.com/sotto-edge/sotto/test/lab"
 )
 
 // Row N11.

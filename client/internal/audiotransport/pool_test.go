@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/signaling/wire"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 // formatOffer returns an offer without candidates, so that nothing is sent.

@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"github.com/sotto-edge/sotto/client/messaging/wire"
-	"github.com/sotto-edge/sotto/internal/lab/must"
 	kmswire "github.com/sotto-edge/sotto/kms/wire"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 func TestOpenCheckedBindsSourceToItsKey(t *testing.T) {

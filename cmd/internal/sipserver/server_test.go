@@ -9,10 +9,10 @@ import (
 	"testing"
 
 	"github.com/sotto-edge/sotto/feature/sip/store"
-	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	db "github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/internal/storage/store/lossmarker"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 func TestDatabaseOpensHoweverItsKeyFileWasSaved(t *testing.T) {

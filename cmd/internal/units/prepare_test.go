@@ -10,8 +10,8 @@ import (
 	"testing"
 
 	"github.com/sotto-edge/sotto/control/config"
-	"github.com/sotto-edge/sotto/internal/lab/suite"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
+	"github.com/sotto-edge/sotto/test/lab/suite"
 )
 
 func createFiles(t *testing.T, paths ...string) {

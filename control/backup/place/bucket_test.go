@@ -6,7 +6,7 @@ import (
 	"os"
 	"testing"
 
-	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 func TestEmptyUploadHasContentLength(t *testing.T) {

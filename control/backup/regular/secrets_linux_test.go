@@ -11,8 +11,8 @@ import (
 	"filippo.io/age"
 
 	"github.com/sotto-edge/sotto/control/backup/place"
-	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/storage/secretfile"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 func TestChangedSecretsGetANewLocalKey(t *testing.T) {

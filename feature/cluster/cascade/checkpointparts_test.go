@@ -7,9 +7,9 @@ import (
 
 	"github.com/sotto-edge/sotto/feature/cluster/delta"
 	"github.com/sotto-edge/sotto/internal/format/plain"
-	"github.com/sotto-edge/sotto/internal/lab/must"
-	"github.com/sotto-edge/sotto/internal/lab/probe"
 	"github.com/sotto-edge/sotto/sfu"
+	"github.com/sotto-edge/sotto/test/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/probe"
 )
 
 // The names of the participants stand for their keys, beside which a real checkpoint has them. One

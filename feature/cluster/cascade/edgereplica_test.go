@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/feature/cluster/replica"
-	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/signaling/wire"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 // An edge executes commands that its standby's checkpoint lacks. The owner repeats them there.

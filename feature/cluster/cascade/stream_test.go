@@ -11,10 +11,10 @@ import (
 	"testing"
 
 	"github.com/sotto-edge/sotto/feature/cluster/link/linktest"
-	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/media/rtp"
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/sfu/forward"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 func TestStreamDeliversOnceAcrossConnections(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 func makeAddress(n byte) netip.Addr { return netip.AddrFrom4([4]byte{198, 18, 0, n}) }

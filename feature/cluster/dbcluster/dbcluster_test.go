@@ -14,8 +14,8 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/storage/store/pgconfig"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 func listAddresses(hosts ...byte) (addrs []netip.Addr) {

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/sotto-edge/sotto/feature/cluster/link"
-	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 func TestOutdatedNodeIsRefusedUntilItIsUpgraded(t *testing.T) {

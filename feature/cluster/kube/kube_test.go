@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/sotto-edge/sotto/control/config"
-	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 func TestSecretsAreNeverReplaced(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 
 	"github.com/sotto-edge/sotto/feature/cluster/link"
 	"github.com/sotto-edge/sotto/feature/cluster/link/linktest"
-	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 // serveSockets answers each message on /ws with the peer's name, and writes endlessly on /flood.

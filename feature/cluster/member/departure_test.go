@@ -6,8 +6,8 @@ import (
 
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/feature/cluster/dbcluster"
-	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 func TestOnlyTheLastMemberServesAloneWithTheBuiltInDatabase(t *testing.T) {

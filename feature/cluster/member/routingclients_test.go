@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"github.com/sotto-edge/sotto/feature/cluster/proxy"
-	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/system/run"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 // A node that stops waits for its proxied WebSockets while further ones arrive. A sync.WaitGroup

@@ -7,7 +7,7 @@ import (
 	"image/png"
 	"testing"
 
-	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 func TestLogoKeepsOnlyPixels(t *testing.T) {

@@ -6,8 +6,8 @@ import (
 	"github.com/go-ldap/ldap/v3"
 
 	"github.com/sotto-edge/sotto/control/identity/wire"
-	"github.com/sotto-edge/sotto/internal/lab/slapdtest"
-	"github.com/sotto-edge/sotto/internal/lab/suite"
+	"github.com/sotto-edge/sotto/test/lab/slapdtest"
+	"github.com/sotto-edge/sotto/test/lab/suite"
 )
 
 func TestAuthenticateFollowsThePasswordPolicy(t *testing.T) {

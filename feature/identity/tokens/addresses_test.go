@@ -6,8 +6,8 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/auth/issuer"
 	"github.com/sotto-edge/sotto/internal/auth/x509sign"
-	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/kms/channel"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 func TestOnlyTheKMSLooksUpAddresses(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/messaging/hub"
 	"github.com/sotto-edge/sotto/feature/messaging/spaces"
 	"github.com/sotto-edge/sotto/internal/auth/token"
-	"github.com/sotto-edge/sotto/internal/lab/storetest"
+	"github.com/sotto-edge/sotto/test/lab/storetest"
 )
 
 // byScope takes the Authorization header for the scope of an OAuth client.

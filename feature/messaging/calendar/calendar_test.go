@@ -5,9 +5,9 @@ import (
 	"testing"
 
 	"github.com/sotto-edge/sotto/feature/messaging/spaces"
-	"github.com/sotto-edge/sotto/internal/lab/must"
-	"github.com/sotto-edge/sotto/internal/lab/storetest"
 	"github.com/sotto-edge/sotto/internal/storage/store"
+	"github.com/sotto-edge/sotto/test/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/storetest"
 )
 
 var countCiphertexts = Domain.Query(`SELECT (SELECT count(content) FROM msg_agenda) + (SELECT count(content) FROM msg_calendar_connection) + (SELECT count(content) FROM msg_calendar_event)`)

@@ -6,8 +6,8 @@ import (
 
 	"github.com/sotto-edge/sotto/feature/messaging/contacts"
 	"github.com/sotto-edge/sotto/internal/auth/token"
-	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/storage/localcopy"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 func TestLocalCopy(t *testing.T) {

@@ -14,9 +14,9 @@ import (
 
 	"github.com/sotto-edge/sotto/client/messaging/wire"
 	"github.com/sotto-edge/sotto/feature/messaging/api"
-	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/internal/version"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 // switchedPolicy blocks all peers while it is set.

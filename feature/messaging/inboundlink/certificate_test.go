@@ -18,7 +18,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/control/tlscert"
-	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 type handlerTransport struct{ http.Handler }

@@ -9,7 +9,7 @@ import (
 
 	"github.com/sotto-edge/sotto/client/messaging/wire"
 	"github.com/sotto-edge/sotto/feature/messaging/spaces"
-	"github.com/sotto-edge/sotto/internal/lab/storetest"
+	"github.com/sotto-edge/sotto/test/lab/storetest"
 )
 
 func TestMain(m *testing.M) { storetest.Main(m) }

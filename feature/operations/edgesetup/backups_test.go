@@ -11,8 +11,8 @@ import (
 	"github.com/sotto-edge/sotto/control/edition"
 	"github.com/sotto-edge/sotto/control/hostsetup"
 	"github.com/sotto-edge/sotto/feature/cluster/pki"
-	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 func TestClusterNodeCreatesNoBackupKey(t *testing.T) {

@@ -5,8 +5,8 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/sotto-edge/sotto/internal/lab/mediatest"
-	"github.com/sotto-edge/sotto/internal/lab/suite"
+	"github.com/sotto-edge/sotto/test/lab/mediatest"
+	"github.com/sotto-edge/sotto/test/lab/suite"
 )
 
 // A key frame of a few kilobytes can declare a size that takes gigabytes to decode.

@@ -13,9 +13,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/lab/mediatest"
-	"github.com/sotto-edge/sotto/internal/lab/suite"
 	"github.com/sotto-edge/sotto/sfu/record"
+	"github.com/sotto-edge/sotto/test/lab/mediatest"
+	"github.com/sotto-edge/sotto/test/lab/suite"
 )
 
 func findFFmpeg(t *testing.T) *FFmpeg {

@@ -7,11 +7,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/lab/audiotest"
-	"github.com/sotto-edge/sotto/internal/lab/mediatest"
-	"github.com/sotto-edge/sotto/internal/lab/suite"
 	"github.com/sotto-edge/sotto/internal/media/rtpframe"
 	media "github.com/sotto-edge/sotto/perc/frame"
+	"github.com/sotto-edge/sotto/test/lab/audiotest"
+	"github.com/sotto-edge/sotto/test/lab/mediatest"
+	"github.com/sotto-edge/sotto/test/lab/suite"
 )
 
 func FuzzOpusDuration(f *testing.F) {

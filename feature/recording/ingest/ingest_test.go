@@ -16,8 +16,8 @@ import (
 	"github.com/bluenviron/gortmplib/pkg/message"
 
 	"github.com/sotto-edge/sotto/feature/recording/streamlink"
-	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/net/budget"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 func TestEncoderLimits(t *testing.T) {

@@ -18,9 +18,9 @@ import (
 
 	"github.com/sotto-edge/sotto/feature/recording/catalog"
 	"github.com/sotto-edge/sotto/internal/auth/token"
-	"github.com/sotto-edge/sotto/internal/lab/storetest"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 	"github.com/sotto-edge/sotto/sfu/record"
+	"github.com/sotto-edge/sotto/test/lab/storetest"
 )
 
 func formatID(n int) string { return fmt.Sprintf("20300101T0000%02dZ-aaaaaaaaaaaaaaaa", n) }

@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/lab/audiotest"
-	"github.com/sotto-edge/sotto/internal/lab/must"
-	"github.com/sotto-edge/sotto/internal/lab/speechtest"
+	"github.com/sotto-edge/sotto/test/lab/audiotest"
+	"github.com/sotto-edge/sotto/test/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/speechtest"
 )
 
 func mixNoise(pcm []int16, gain, noise float64) []int16 {

@@ -8,7 +8,7 @@ import (
 	"io"
 	"testing"
 
-	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 func FuzzReadMessage(f *testing.F) {

@@ -6,8 +6,8 @@ import (
 	"testing/synctest"
 
 	"github.com/sotto-edge/sotto/client/audioport"
-	"github.com/sotto-edge/sotto/internal/lab/audiotest"
 	"github.com/sotto-edge/sotto/internal/media/codec"
+	"github.com/sotto-edge/sotto/test/lab/audiotest"
 )
 
 func simulate(t *testing.T, test func(*testing.T, *room)) {

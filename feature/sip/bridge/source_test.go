@@ -5,9 +5,9 @@ import (
 	"testing"
 
 	"github.com/sotto-edge/sotto/client/audioport"
-	"github.com/sotto-edge/sotto/internal/lab/audiotest"
-	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/media/codec"
+	"github.com/sotto-edge/sotto/test/lab/audiotest"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 // An Opus packet without data repeats earlier audio (RFC 6716 §3.2.1), and a hostile server can send one

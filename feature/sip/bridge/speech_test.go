@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"github.com/sotto-edge/sotto/feature/sip/prompt"
-	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/media/codec"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 // line makes noise at a level in -dBov. A pole near 1 turns hiss into rumble.

@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"github.com/sotto-edge/sotto/feature/sip/phonelink"
-	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 func TestOutdatedGatewayIsRefused(t *testing.T) {

@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/feature/sip/prompt"
-	"github.com/sotto-edge/sotto/internal/lab/must"
-	"github.com/sotto-edge/sotto/internal/lab/suite"
+	"github.com/sotto-edge/sotto/test/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/suite"
 )
 
 // multimonRate is the sample rate of multimon-ng's raw format.

@@ -11,7 +11,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/sip/sipmsg"
 	"github.com/sotto-edge/sotto/feature/sip/store"
 	"github.com/sotto-edge/sotto/feature/sip/ua"
-	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 func TestRegistrarOutlastsRefusedRefresh(t *testing.T) {

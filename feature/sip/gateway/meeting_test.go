@@ -10,7 +10,7 @@ import (
 	"github.com/sotto-edge/sotto/client"
 	"github.com/sotto-edge/sotto/feature/sip/bridge"
 	"github.com/sotto-edge/sotto/feature/sip/phonelink"
-	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 func TestJoinIsRetriedWhileTheServerIsUnavailable(t *testing.T) {

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/lab/audiotest"
 	"github.com/sotto-edge/sotto/internal/media/codec"
+	"github.com/sotto-edge/sotto/test/lab/audiotest"
 )
 
 // scenario describes a G.711 sender and a network. Times are in milliseconds.

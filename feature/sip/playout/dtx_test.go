@@ -3,9 +3,9 @@ package playout
 import (
 	"testing"
 
-	"github.com/sotto-edge/sotto/internal/lab/audiotest"
-	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/media/codec"
+	"github.com/sotto-edge/sotto/test/lab/audiotest"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 func TestDTXKeepsSpeechAndBackgroundNoise(t *testing.T) {

@@ -6,9 +6,9 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/sotto-edge/sotto/internal/lab/audiotest"
-	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/media/codec"
+	"github.com/sotto-edge/sotto/test/lab/audiotest"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 // sharedTone is a processor for a running engine. It counts the frames in which it hears 1000 Hz.

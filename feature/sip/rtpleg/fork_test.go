@@ -3,7 +3,7 @@ package rtpleg
 import (
 	"testing"
 
-	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 func TestSilentAnswererKeepsLatch(t *testing.T) {

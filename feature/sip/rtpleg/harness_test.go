@@ -10,9 +10,9 @@ import (
 
 	"github.com/pion/rtp"
 
-	"github.com/sotto-edge/sotto/internal/lab/audiotest"
-	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/media/codec"
+	"github.com/sotto-edge/sotto/test/lab/audiotest"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 const testTimeout = time.Minute

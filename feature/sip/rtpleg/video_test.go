@@ -11,8 +11,8 @@ import (
 
 	"github.com/pion/rtcp"
 
-	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/media/rtp"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 var roomSystemOffer = makeOffer("127.0.0.1", "b=AS:1024", "m=audio 9 RTP/AVP 0",

@@ -4,8 +4,8 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/sotto-edge/sotto/internal/lab/must"
 	db "github.com/sotto-edge/sotto/internal/storage/store"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 func TestOnlyNewAccountsRequireEncryption(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"unicode"
 
 	"github.com/sotto-edge/sotto/feature/sip/sipmsg"
-	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 const (

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/feature/sip/sipmsg"
-	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 // Parameter names in any case, and MD5-sess as RFC 2617 §3.2.2 computes it.

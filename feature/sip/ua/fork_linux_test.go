@@ -11,9 +11,9 @@ import (
 
 	"github.com/sotto-edge/sotto/feature/sip/rtpleg"
 	"github.com/sotto-edge/sotto/feature/sip/sipmsg"
-	"github.com/sotto-edge/sotto/internal/lab/audiotest"
-	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/media/codec"
+	"github.com/sotto-edge/sotto/test/lab/audiotest"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 var forkSeeds = flag.Int("fork-seeds", 96, "number of carriers that TestForkingCarrier plays")

@@ -20,7 +20,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/feature/sip/sipmsg"
-	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 const testTimeout = 30 * time.Second

@@ -15,7 +15,7 @@ import (
 	"github.com/icholy/digest"
 
 	"github.com/sotto-edge/sotto/feature/sip/sipmsg"
-	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 const (

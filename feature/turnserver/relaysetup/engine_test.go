@@ -7,7 +7,7 @@ import (
 	"github.com/sotto-edge/sotto/bpf/tc"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/format/tomledit"
-	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 func simulateKernel(t *testing.T, clsact bool) {

@@ -10,7 +10,7 @@ import (
 
 	"github.com/sotto-edge/sotto/feature/turnserver"
 	"github.com/sotto-edge/sotto/internal/format/tomledit"
-	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/must"
 	"github.com/sotto-edge/sotto/turn/coturn"
 )
 

@@ -20,8 +20,8 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/format/e2eeformat"
-	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/perc/mls"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 var update = flag.Bool("update", false, "regenerate testdata/vectors.json, except the secret from the web client")

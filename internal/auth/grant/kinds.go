@@ -1,7 +1,7 @@
 package grant
 
 // Kind is a type of credential. Its values are stored. Each needs a row in the table of
-// internal/tests/accesstest. The comments of the constants are the text of docs/reference/grants.md.
+// test/accesstest. The comments of the constants are the text of docs/reference/grants.md.
 type Kind string
 
 // The kinds of the appliance.

@@ -10,7 +10,7 @@ import (
 )
 
 // New returns a function that returns the compiled expression. That function panics if the
-// expression is invalid, which a test in internal/tests/archtest rules out.
+// expression is invalid, which a test in test/archtest rules out.
 func New(expression string) func() *regexp.Regexp {
 	return sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(expression) })
 }

@@ -15,8 +15,8 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/format/release"
-	"github.com/sotto-edge/sotto/internal/lab/must"
-	"github.com/sotto-edge/sotto/internal/lab/releasetest"
+	"github.com/sotto-edge/sotto/test/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/releasetest"
 )
 
 // Only an authentic and current release is accepted (L3).

@@ -5,7 +5,7 @@ import (
 	"maps"
 	"testing"
 
-	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 var edits = []struct {

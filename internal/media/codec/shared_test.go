@@ -3,8 +3,8 @@ package codec
 import (
 	"testing"
 
-	"github.com/sotto-edge/sotto/internal/lab/audiotest"
-	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/audiotest"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 type countingEncoder struct {

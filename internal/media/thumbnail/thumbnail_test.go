@@ -9,7 +9,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 func formatExif(orientation byte) []byte {

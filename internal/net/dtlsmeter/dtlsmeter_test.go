@@ -4,8 +4,8 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/sotto-edge/sotto/internal/lab/dtlsrecord"
 	"github.com/sotto-edge/sotto/internal/net/dtlsmeter"
+	"github.com/sotto-edge/sotto/test/lab/dtlsrecord"
 )
 
 var applicationData = []byte{23, 0xfe, 0xfd, 0, 1, 0, 0, 0, 0, 0, 1, 0, 1, 'x'}

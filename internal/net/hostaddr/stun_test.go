@@ -7,8 +7,8 @@ import (
 	"net/netip"
 	"testing"
 
-	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/net/stun"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 // The server answers the first request with another transaction ID, so only a retransmission succeeds.

@@ -9,8 +9,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/net/sendqueue"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 // A link of 250 kbit/s is offered six times as much. The limits in bytes alone would let six seconds wait.

@@ -12,8 +12,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/net/sendqueue"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 // TestSlow: who does not read loses whole frames, the ones that come last, holds up nobody, and is given up after a while.

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/lab/suite"
+	"github.com/sotto-edge/sotto/test/lab/suite"
 )
 
 // What is aside ends a wait when it is heeded, then and only then, and tells how long it has been there.

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/sotto-edge/sotto/internal/lab/suite"
+	"github.com/sotto-edge/sotto/test/lab/suite"
 )
 
 // Who listens in another user's folder is not spoken to, nor who has the service's socket lead to his own; the service itself is.

@@ -5,7 +5,7 @@ import (
 	"os/exec"
 	"testing"
 
-	"github.com/sotto-edge/sotto/internal/lab/netlab"
+	"github.com/sotto-edge/sotto/test/lab/netlab"
 )
 
 func TestReadRate(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 func listPaths(t *testing.T, dir string) []string { return must.Get(filepath.Glob(dir + "/*"))(t) }

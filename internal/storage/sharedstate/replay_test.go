@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/auth/dpop"
-	"github.com/sotto-edge/sotto/internal/lab/storetest"
 	"github.com/sotto-edge/sotto/internal/storage/sharedstate"
+	"github.com/sotto-edge/sotto/test/lab/storetest"
 )
 
 // A proof is accepted by one node only, with and without the database.

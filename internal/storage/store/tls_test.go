@@ -16,8 +16,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/lab/storetest"
 	"github.com/sotto-edge/sotto/internal/storage/store"
+	"github.com/sotto-edge/sotto/test/lab/storetest"
 )
 
 // identify writes a certificate for an address and its key, for the user whose the folder is.

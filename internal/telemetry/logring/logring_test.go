@@ -12,8 +12,8 @@ import (
 	"testing"
 
 	"github.com/sotto-edge/sotto/internal/auth/id"
-	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/net/unixsock"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 func newLogger(process string) (*Ring, *slog.Logger) {

@@ -3,10 +3,10 @@ package handshake_test
 import (
 	"testing"
 
-	"github.com/sotto-edge/sotto/internal/lab/dtlsrecord"
-	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/sfu/transport"
 	"github.com/sotto-edge/sotto/sfu/transport/handshake"
+	"github.com/sotto-edge/sotto/test/lab/dtlsrecord"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 // startHandshakeWith sends a datagram from a client that has passed ICE, until its handshake runs.

@@ -20,7 +20,7 @@ const varying = [3000, 2200, 1400, 900, 1600, 2600, 1800, 700, 500, 1100, 2000, 
 const ofCamera = ['frozen', 'concealed', 'delay', 'height', 'dropped']
 const ofScreen = ['delay', 'lag', 'height', 'concealed']
 
-// `down` is the viewer's downlink; see internal/lab/accesslink.
+// `down` is the viewer's downlink; see test/lab/accesslink.
 const scenarios = [
   { title: 'Wi-Fi with stalls of 120 ms', down: { Rates: [20_000], Jitter: 15, Stall: 120, StallPeriod: 4000 } },
   { title: '5 % loss', down: { Loss: 0.05 } },

@@ -10,7 +10,7 @@ import (
 
 	"github.com/sotto-edge/sotto/feature/cluster/dbcluster"
 
-	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 // The servers are a, b and c, and the command runs on a.

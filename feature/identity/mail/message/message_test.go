@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/sotto-edge/sotto/internal/lab/must"
-	"github.com/sotto-edge/sotto/internal/lab/smtptest"
+	"github.com/sotto-edge/sotto/test/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/smtptest"
 )
 
 func FuzzTextAddsNoHeaderOrMarkup(f *testing.F) {

@@ -15,8 +15,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/sotto-edge/sotto/feature/messaging/contentlink"
-	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/kms/servicesettings"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 func formatAnswer(text string) string {

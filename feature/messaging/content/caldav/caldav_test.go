@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 func formatMultistatus(path, properties string) string {

@@ -14,7 +14,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/messaging/content"
 	"github.com/sotto-edge/sotto/feature/messaging/index"
 	"github.com/sotto-edge/sotto/feature/messaging/terms"
-	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 func encodeTexts(texts ...string) []byte {

@@ -10,8 +10,8 @@ import (
 	"github.com/sotto-edge/sotto/client/messaging/wire"
 	"github.com/sotto-edge/sotto/feature/messaging/content"
 	"github.com/sotto-edge/sotto/feature/messaging/index"
-	"github.com/sotto-edge/sotto/internal/lab/must"
 	kmswire "github.com/sotto-edge/sotto/kms/wire"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 func TestSpaceKeyDoesNotAuthenticateABlock(t *testing.T) {

@@ -5,11 +5,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/perc/mls/internal/ciphersuite"
 	"github.com/sotto-edge/sotto/perc/mls/internal/codec"
 	"github.com/sotto-edge/sotto/perc/mls/internal/message"
 	"github.com/sotto-edge/sotto/perc/mls/internal/tree"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 const suite = ciphersuite.X25519

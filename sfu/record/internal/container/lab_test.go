@@ -15,8 +15,8 @@ import (
 	pionrtp "github.com/pion/rtp"
 	"github.com/pion/rtp/codecs"
 
-	"github.com/sotto-edge/sotto/internal/lab/suite"
 	"github.com/sotto-edge/sotto/internal/media/rtp"
+	"github.com/sotto-edge/sotto/test/lab/suite"
 )
 
 // memory is a file in memory that can be full.

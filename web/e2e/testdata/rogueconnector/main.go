@@ -1,4 +1,4 @@
-// Command rogueconnector runs internal/lab/rogueconnector for certificates.test.mjs, and prints the
+// Command rogueconnector runs test/lab/rogueconnector for certificates.test.mjs, and prints the
 // chat messages that it can read. Its arguments are the fields of the Config, without TLS.
 package main
 
@@ -8,7 +8,7 @@ import (
 	"log"
 	"os"
 
-	"github.com/sotto-edge/sotto/internal/lab/rogueconnector"
+	"github.com/sotto-edge/sotto/test/lab/rogueconnector"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
