@@ -28,6 +28,7 @@ import (
 	"github.com/sotto-edge/sotto/sfu/record"
 	"github.com/sotto-edge/sotto/sfu/transport/transporttest"
 	"github.com/sotto-edge/sotto/signaling"
+	"github.com/sotto-edge/sotto/signaling/entrynode"
 	"github.com/sotto-edge/sotto/signaling/wire"
 	"github.com/sotto-edge/sotto/signaling/ws"
 	"github.com/sotto-edge/sotto/test/lab/must"
@@ -88,7 +89,7 @@ func newCluster(t *testing.T, n int) *cluster {
 	c.entry.Store(c.nodes[0])
 	c.server = httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if h := c.owner.Load().handler; r.URL.Path == "/ws" {
-			h.ServeProxied(w, r.WithContext(node.WithEntry(r.Context(), c.entry.Load().id)))
+			h.ServeProxied(w, r.WithContext(entrynode.NewContext(r.Context(), string(c.entry.Load().id))))
 		} else {
 			h.ServeHTTP(w, r)
 		}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/sotto-edge/sotto/feature/cluster/node"
 	"github.com/sotto-edge/sotto/sfu"
+	"github.com/sotto-edge/sotto/signaling/entrynode"
 )
 
 const (
@@ -56,7 +57,7 @@ func (m *Media) place(ctx context.Context, room string, o *sfu.JoinOptions) node
 	}) {
 		return id
 	}
-	return chooseNode(nodes, m.self, cmp.Or(node.Entry(ctx), m.self), counts, m.cfg.Threshold)
+	return chooseNode(nodes, m.self, cmp.Or(node.ID(entrynode.FromContext(ctx)), m.self), counts, m.cfg.Threshold)
 }
 
 // findTransport returns the node that has the shared transport of a key, or "".

@@ -31,6 +31,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/cluster/link"
 	"github.com/sotto-edge/sotto/feature/cluster/node"
 	"github.com/sotto-edge/sotto/internal/telemetry/tracing"
+	"github.com/sotto-edge/sotto/signaling/entrynode"
 )
 
 const (
@@ -120,7 +121,7 @@ func (p *Proxy) Register(service string, h http.Handler) {
 
 // restoreClient returns a request as the entry node has received it.
 func restoreClient(r *http.Request, entry node.ID) *http.Request {
-	r = r.Clone(node.WithEntry(r.Context(), entry))
+	r = r.Clone(entrynode.NewContext(r.Context(), string(entry)))
 	r.RemoteAddr, r.Host, r.RequestURI = r.Header.Get(headerRemote), r.Header.Get(headerHost), r.URL.RequestURI()
 	r.TLS = &tls.ConnectionState{HandshakeComplete: true} // clients reach a node over TLS only
 	r.Header.Add("Via", "1.1 "+string(entry))
