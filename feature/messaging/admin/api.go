@@ -97,14 +97,16 @@ func explainValidationError(_ huma.Context, _ string, body any) (any, error) {
 	return body, nil
 }
 
-// nameSchema prefixes the types of the sibling packages with their package, because several of them
+// nameSchema prefixes the types of the sibling packages and of wire with their package, because several of them
 // call their settings Policy.
 func nameSchema(t reflect.Type, hint string) string {
 	for t.Kind() == reflect.Pointer {
 		t = t.Elem()
 	}
 	name := huma.DefaultSchemaNamer(t, hint)
-	if own := reflect.TypeFor[API]().PkgPath(); t.PkgPath() == own || !strings.HasPrefix(t.PkgPath(), path.Dir(own)+"/") {
+	own := reflect.TypeFor[API]().PkgPath()
+	isSibling := t.PkgPath() != own && strings.HasPrefix(t.PkgPath(), path.Dir(own)+"/")
+	if !isSibling && t.PkgPath() != reflect.TypeFor[wire.Problem]().PkgPath() {
 		return name
 	}
 	feature := path.Base(t.PkgPath())
