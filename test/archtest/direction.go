@@ -11,11 +11,11 @@ import (
 type layer int
 
 const (
-	library layer = iota + 1 // the rest of internal
-	domain                   // importable packages, and their private parts in internal/DOMAIN
+	library layer = iota + 1 // internal/SUBJECT/NAME
+	domain                   // the keys of domains
 	feature                  // feature/NAME
 	process                  // cmd and bench
-	testLab                  // test/lab and test
+	testLab                  // test
 )
 
 // component is a library, domain, feature or program: the unit between which imports are restricted.
@@ -34,11 +34,8 @@ var domains = map[string][]string{
 	"perc":      nil, "kms": nil, "control": nil, "bpf": nil,
 }
 
-// identityPackages are the importable packages that belong to the identity feature.
-var identityPackages = []string{"feature/identity", "feature/identity/password"}
-
-// messagingFormats are the packages of the messaging feature that its Go client shares.
-var messagingFormats = []string{"client/messaging/wire", "client/messaging/envelope"}
+// subjects are the directories of internal. Linker flags name version.
+var subjects = []string{"auth", "format", "media", "net", "storage", "system", "telemetry", "version"}
 
 // frontends are the subpackages that may import the root package of their domain, because they
 // adapt the outside world to it.
@@ -67,23 +64,20 @@ func Direction(files []*File) []Finding {
 
 // classify returns the component of a directory.
 func classify(dir string) (_ component, ok bool) {
-	rest, private := strings.CutPrefix(dir, "internal/")
-	name, below, _ := strings.Cut(rest, "/")
-	_, isDomain := domains[name]
-	switch {
-	case slices.Contains(identityPackages, dir):
-		return component{feature, "identity"}, true
-	case isDomain:
-		return component{domain, name}, true
-	case !private:
-		return component{process, name}, name == "cmd" || name == "bench" || name == "web"
-	case name == "feature":
-		name, _, _ = strings.Cut(below, "/")
-		return component{feature, name}, name != ""
-	case name == "lab" || name == "tests":
-		return component{testLab, name}, true
+	top, below, _ := strings.Cut(dir, "/")
+	second, _, _ := strings.Cut(below, "/")
+	switch top {
+	case "internal":
+		return component{library, second}, slices.Contains(subjects, second)
+	case "feature":
+		return component{feature, second}, second != ""
+	case "cmd", "bench", "web":
+		return component{process, top}, true
+	case "test":
+		return component{testLab, top}, true
 	}
-	return component{library, name}, true
+	_, ok = domains[top]
+	return component{domain, top}, ok
 }
 
 // checkImport returns the reason why the file may not import the package, or "" if it may.
@@ -118,8 +112,7 @@ func findBrokenRule(f *File, from, to component, target string) string {
 	case to.layer == testLab:
 		return unless(f.Test || from.name == "bench", "only tests and bench may import the test lab")
 	case to == from:
-		dir := strings.TrimPrefix(f.Dir, "internal/")
-		return unless(from.layer != domain || target != to.name || dir == target || frontends[dir], "a subpackage imports its root package")
+		return unless(from.layer != domain || target != to.name || f.Dir == target || frontends[f.Dir], "a subpackage imports its root package")
 	case to.layer == process:
 		return unless(from == component{process, "cmd"}, "only cmd may import a program")
 	case to.layer == library || from.layer == process:
@@ -133,8 +126,7 @@ func findBrokenRule(f *File, from, to component, target string) string {
 	case f.Path == "sfu/example_test.go" && target == "signaling/sdp": // it is an application, and its clients need SDP
 		return ""
 	case to.layer == feature:
-		return unless(f.Dir == "client/messaging" && slices.Contains(messagingFormats, target) || f.Dir == "client/pcm" && target == "internal/media/codec",
-			"a domain may not import a feature")
+		return "a domain may not import a feature"
 	}
 	return unless(slices.Contains(domains[from.name], to.name) || to.name == "client" && f.Test, "no such edge between domains")
 }

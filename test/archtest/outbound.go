@@ -11,7 +11,7 @@ var ownTransports = []string{
 	"internal/net/egress",
 	"internal/net/unixsock", "internal/net/reversehttp", "feature/cluster/link", // not outbound
 	"client", // the SDK: the program that imports it chooses the route
-	"test/lab", "test", "bench",
+	"test", "bench",
 }
 
 // defaultHTTP are the names of net/http that use its default transport or its own proxy rule.
