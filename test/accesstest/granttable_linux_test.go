@@ -170,7 +170,7 @@ func TestGrantTableIsComplete(t *testing.T) {
 			t.Errorf("add the kind %s to grantTable", kind)
 		}
 	}
-	for _, audience := range listStringConstants(t, "token", "Audience") {
+	for _, audience := range listStringConstants(t, "auth/token", "Audience") {
 		if audienceKinds[token.Audience(audience)] == "" {
 			t.Errorf("give the audience %s a kind in audienceKinds", audience)
 		}

@@ -22,7 +22,7 @@ var Update = flag.Bool("update", false, "add new entries to the lists and regene
 const updateCommand = "go test ./test/compat -update"
 
 func locateList(t *testing.T, name string) string {
-	return filepath.Join(suite.Root(t), "internal", "tests", "compat", "testdata", name)
+	return filepath.Join(suite.Root(t), "test", "compat", "testdata", name)
 }
 
 // Read returns the entries of a list, one per line.

@@ -13,8 +13,8 @@ type area struct {
 	tests []string // suites, and patterns for the base names of packages and browser test files
 }
 
-// featureAreas are the features outside the core, under feature. A change to any other
-// package of a program selects every end-to-end test.
+// featureAreas are the features outside the core. A change to any other package
+// of a program selects every end-to-end test.
 var featureAreas = []area{
 	{[]string{"sip"}, []string{"sip", "bridgetest", "benchtest", "drill", "chaos", "console-telephony*"}},
 	{[]string{"messaging"}, []string{"messaging", "services", "integration", "access", "client", "console", "benchtest", "drill", "chaos", "cluster.*"}},

@@ -209,7 +209,7 @@ const longTimeout = "-timeout=3h"
 // testPackage runs the named tests of a package, or all of them.
 func testPackage(dir string, tests ...string) job {
 	j := job{name: dir, unit: dir, packages: []string{"./" + dir}, tests: tests, flags: []string{"-timeout=30m"}, slots: halfCore}
-	if strings.HasPrefix(dir, endToEndDirectory) {
+	if isEndToEndPackage(dir) {
 		j.slots = oneCore
 		if len(tests) == 0 {
 			j.flags = []string{longTimeout, "-parallel=3"} // they mostly wait for other processes

@@ -15,10 +15,9 @@ import (
 )
 
 const (
-	modulePrefix      = "github.com/sotto-edge/sotto/"
-	endToEndDirectory = "test/"
-	browserDirectory  = "web/e2e/"
-	suiteTable        = browserDirectory + "suites.mjs"
+	modulePrefix     = "github.com/sotto-edge/sotto/"
+	browserDirectory = "web/e2e/"
+	suiteTable       = browserDirectory + "suites.mjs"
 )
 
 // A unit is a Go package with tests, or a file of browser tests.
@@ -31,8 +30,10 @@ type unit struct {
 }
 
 func (u *unit) isBrowserFile() bool        { return strings.HasSuffix(u.name, ".mjs") }
-func (u *unit) isEndToEnd() bool           { return strings.HasPrefix(u.name, endToEndDirectory) }
+func (u *unit) isEndToEnd() bool           { return isEndToEndPackage(u.name) }
 func (u *unit) isInSuite(name string) bool { return slices.Contains(u.suites, name) }
+
+func isEndToEndPackage(dir string) bool { return isWithin(dir, "test") && !isWithin(dir, "test/lab") }
 
 func isGoPackage(unit string) bool {
 	return !strings.HasSuffix(unit, ".mjs") && !strings.HasPrefix(unit, "make ")
