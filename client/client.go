@@ -142,12 +142,12 @@ type Config struct {
 	// alone, at a fraction of the cost.
 	NoFeedback bool
 
-	// Internal is for Sotto's own services, and may change in any release. Leave it zero.
-	Internal struct {
-		Connector *connectorauth.Member
-		Port      *audioport.Port
-		Hooks     *testhooks.Hooks
-	}
+	// Connector is the KMS account with which a connector proves its type. Only Sotto's own services set it.
+	Connector *connectorauth.Member
+	// AudioPort gives the SIP gateway direct access to the audio. Only Sotto's own services set it.
+	AudioPort *audioport.Port
+	// TestHooks, if set, receives the hooks of the client. Only Sotto's own tests set it.
+	TestHooks *testhooks.Hooks
 }
 
 // Publication describes a track to publish.
@@ -201,7 +201,7 @@ func Join(ctx context.Context, cfg Config) (*Client, error) {
 		if err != nil {
 			return nil, err
 		}
-		if cfg.Internal.Port != nil && p.Source == wire.Microphone { // a gateway does not read it
+		if cfg.AudioPort != nil && p.Source == wire.Microphone { // a gateway does not read it
 			t.feedback = newQueue[rtcp.Packet](1)
 		}
 		plan.tracks = append(plan.tracks, t)
@@ -218,7 +218,7 @@ func Join(ctx context.Context, cfg Config) (*Client, error) {
 		return nil, errors.Join(err, c.closeSockets())
 	}
 	c.current.Store(s)
-	if hooks := cfg.Internal.Hooks; hooks != nil {
+	if hooks := cfg.TestHooks; hooks != nil {
 		*hooks = testHooks{c}
 	}
 	ctx, c.cancel = context.WithCancel(context.Background())

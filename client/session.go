@@ -43,9 +43,9 @@ type shared struct {
 }
 
 func newShared(cfg Config, server *url.URL) *shared {
-	port := cfg.Internal.Port
+	port := cfg.AudioPort
 	s := &shared{
-		base: &url.URL{Scheme: server.Scheme, Host: server.Host}, dialer: dial.New(), connector: cfg.Internal.Connector, port: port,
+		base: &url.URL{Scheme: server.Scheme, Host: server.Host}, dialer: dial.New(), connector: cfg.Connector, port: port,
 		events: newQueue[Event](scaleQueue(queuedEvents, port)), streams: newQueue[*Stream](queuedStreams), data: make(chan DataMessage, queuedData),
 	}
 	transport := &http.Transport{TLSClientConfig: dial.EnableResumption(cfg.TLS), DialContext: cfg.Dial}

@@ -31,10 +31,7 @@ type Handover struct {
 	b    []byte
 	copy uint64 // identifies a Copy in the process that made it; else 0
 
-	// Internal is for Sotto's own services, and may change in any release.
-	Internal struct {
-		Parts []plain.Part // of an Export, for the replication of changes
-	}
+	Parts []plain.Part // of an Export, for the replication of changes
 }
 
 // NewHandover takes bytes that came from Expose.

@@ -35,7 +35,7 @@ func (s *conferenceState) encode(size int) (Handover, error) {
 		s.writeTrailer(w)
 	}
 	h := Handover{b: w.Bytes()}
-	h.Internal.Parts = w.Parts()
+	h.Parts = w.Parts()
 	return h, w.Err()
 }
 

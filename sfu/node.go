@@ -117,15 +117,12 @@ type Config struct {
 	// UplinkRate is what the node can send, in bit/s; 0: the rate of its network device. See StartLoadShedding.
 	UplinkRate int64
 
-	// Internal is for Sotto's own services, and may change in any release. Leave it zero.
-	Internal struct {
-		// PollInterval makes the shards poll at a fixed interval under any load, for tests.
-		PollInterval time.Duration
-		// FindFirstJoin tells the age of a conference, which may have begun in another process.
-		FindFirstJoin func(conference string) (time.Time, bool)
-		// ConcurrentEvents lets the Observer get the events of different conferences at the same time.
-		ConcurrentEvents bool
-	}
+	// PollInterval makes the shards poll at a fixed interval under any load, for tests.
+	PollInterval time.Duration
+	// FindFirstJoin tells the age of a conference, which may have begun in another process.
+	FindFirstJoin func(conference string) (time.Time, bool)
+	// ConcurrentEvents lets the Observer get the events of different conferences at the same time.
+	ConcurrentEvents bool
 }
 
 func (c *Config) defaults() {
@@ -227,7 +224,7 @@ func NewNodeOn(group []*udp.Socket, cfg Config, log *slog.Logger) (*Node, error)
 	n := &Node{cfg: cfg, log: log, epoch: time.Now(), conferences: make(map[string]*conference), closing: make(chan struct{})}
 	n.data = data.NewHub(cfg.Data, n.dataClosed)
 	n.places.init()
-	n.mail.observer, n.mail.byConference, n.mail.queues = cfg.Observer, cfg.Internal.ConcurrentEvents, map[string][]Event{}
+	n.mail.observer, n.mail.byConference, n.mail.queues = cfg.Observer, cfg.ConcurrentEvents, map[string][]Event{}
 	n.relayed = newRelayQueue()
 	n.notices.init()
 	if err := n.start(group); err != nil {

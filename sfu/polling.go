@@ -74,7 +74,7 @@ func (s *shard) choosePollInterval(now int64) int64 {
 		stats.ReceivedDatagrams, stats.SentDatagrams = stats.ReceivedDatagrams+s.delivered, stats.SentDatagrams+s.output.packets
 		s.coalescer.Interval = s.tuner.tuneInterval(now, busy, float64(s.node.quotaPercent.Load())/100, stats)
 	}
-	if fixed := s.node.cfg.Internal.PollInterval; fixed > 0 {
+	if fixed := s.node.cfg.PollInterval; fixed > 0 {
 		return int64(fixed)
 	}
 	if s.tuner.load >= minBatchingLoad { // a shard that rarely sleeps would seem to have few datagrams

@@ -57,7 +57,7 @@ func TestSharedTransportMigratesWhole(t *testing.T) {
 			cfg.E2EE, cfg.Token = client.E2EEPreferred, sfulab.IssueTelephoneToken(t, room)
 		}
 		port := new(audioport.Port)
-		cfg.Internal.Port = port
+		cfg.AudioPort = port
 		cfg.Plaintext = true
 		c := must.Get(client.Join(ctx, cfg))(t)
 		t.Cleanup(func() { _ = c.Close() })

@@ -41,7 +41,7 @@ func listVideoLoads(n *Node) (loads []videoLoad) {
 
 func measureVideoLoad(c *conference) videoLoad {
 	n := c.node
-	if find := n.cfg.Internal.FindFirstJoin; find != nil && !c.age.settled {
+	if find := n.cfg.FindFirstJoin; find != nil && !c.age.settled {
 		var at time.Time
 		if at, c.age.settled = find(c.id); c.age.settled && at.Before(c.age.startedAt) {
 			c.age.startedAt = at

@@ -141,7 +141,7 @@ func (m *Meeting) takeState() {
 }
 
 func (m *Meeting) assembleCheckpoint(x *export, media sfu.Handover) (Checkpoint, error) {
-	e := envelope{version: checkpointVersion, room: m.room.id, sessions: uint32(x.sessions), media: media.Expose(), state: x.state, mediaParts: media.Internal.Parts, stateParts: x.parts}
+	e := envelope{version: checkpointVersion, room: m.room.id, sessions: uint32(x.sessions), media: media.Expose(), state: x.state, mediaParts: media.Parts, stateParts: x.parts}
 	w := plain.NewWriter(bufpool.Get(len(e.room) + len(e.media) + len(e.state) + 32))
 	w.TrackParts()
 	if e.code(w); len(w.Bytes()) > MaxCheckpointBytes {

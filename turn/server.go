@@ -15,19 +15,11 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/auth/id"
 	"github.com/sotto-edge/sotto/internal/net/ratelimit"
-	"github.com/sotto-edge/sotto/internal/net/tunnel"
-	"github.com/sotto-edge/sotto/internal/net/udp"
 	"github.com/sotto-edge/sotto/turn/internal/pionturn"
 )
 
 // Server is a TURN server.
 type Server struct {
-	// Internal is for Sotto's own services, and may change in any release.
-	Internal struct {
-		OpenTunnel     func(relayed, from netip.AddrPort, senders *udp.Senders) tunnel.Tunnel
-		HasAllocations func() bool
-	}
-
 	cfg     Config
 	log     *slog.Logger
 	realms  []*realm         // the first is that of who names none
@@ -77,7 +69,6 @@ func New(cfg Config) (*Server, error) {
 		refusals: refusalLog{log: cfg.Log, limits: make(map[string]*refusalLimit)},
 		closing:  make(chan struct{}),
 	}
-	s.Internal.OpenTunnel, s.Internal.HasAllocations = s.openTunnel, s.hasAllocations
 	s.annex, s.flows, s.limiter = newAnnex(s), newFlowManager(s), newRequestLimiter(&cfg, s.closing)
 	for i, r := range append([]Realm{{Auth: cfg.Auth, Peers: cfg.Peers, Limits: cfg.Limits}}, cfg.Realms...) {
 		s.realms = append(s.realms, newRealm(r, i))
@@ -211,8 +202,8 @@ func (s *Server) Allocations() []Allocation {
 	return out
 }
 
-// hasAllocations reports whether any client has an allocation. Unlike Stats, it takes constant time.
-func (s *Server) hasAllocations() bool { return s.counters.created.Load() != s.counters.deleted.Load() }
+// HasAllocations reports whether any client has an allocation. Unlike Stats, it takes constant time.
+func (s *Server) HasAllocations() bool { return s.counters.created.Load() != s.counters.deleted.Load() }
 
 // End ends an allocation, and says whether there was one of that id.
 func (s *Server) End(id string) bool {

@@ -87,7 +87,7 @@ func TestSlowStreamDropsOnlyVideo(t *testing.T) {
 				types.Add(c.audio)
 				var send func(b []byte)
 				if c.source == "this node" {
-					to := s.Internal.OpenTunnel(relayed, media, nil)
+					to := s.OpenTunnel(relayed, media, nil)
 					send = func(b []byte) {
 						to.Send(b, types.IsVideo(b))
 						to.Flush()
@@ -140,7 +140,7 @@ func TestIndicationsJoinTheRound(t *testing.T) {
 	s := serve(t, nil)
 	media := netip.MustParseAddrPort("127.0.0.1:8443")
 	client, relayed := dialStream(t, s, media, false)
-	to, audio := s.Internal.OpenTunnel(relayed, media, nil), buildRTP(111, 101)
+	to, audio := s.OpenTunnel(relayed, media, nil), buildRTP(111, 101)
 	to.Send(audio, false)
 	must.Succeed(t, client.conn.SetReadDeadline(time.Now().Add(50*time.Millisecond)))
 	if _, err := readPayload(client.conn); err == nil {

@@ -8,7 +8,7 @@ import (
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
-// Hooks is what client.Join stores in Config.Internal.Hooks.
+// Hooks is what client.Join stores in Config.TestHooks.
 type Hooks interface {
 	// DecryptsOpus reports whether the client's keys decrypt a captured payload.
 	DecryptsOpus(payload []byte) bool

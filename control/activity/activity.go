@@ -94,11 +94,8 @@ type Config struct {
 	Every time.Duration    // between two writes [1 s]
 	Log   *slog.Logger     // has a line for each entry but failures, and one when the database takes none [discards]
 
-	// Internal is for Sotto's own programs, and may change in any release. Leave it zero.
-	Internal struct {
-		Database *store.Monitor // of Store; it ends a write when an outage begins
-		Spool    *localcopy.Dir // keeps the entries that the database does not take
-	}
+	Database *store.Monitor // of Store; it ends a write when an outage begins
+	Spool    *localcopy.Dir // keeps the entries that the database does not take
 }
 
 // Bounds of what is recorded.
@@ -161,7 +158,7 @@ func New(cfg Config) *Log {
 		cfg.Log = slog.New(slog.DiscardHandler)
 	}
 	l := &Log{
-		pruner: newPruner(cfg), spool: spool{names: cfg.Internal.Spool.List(segmentPrefix + "*")},
+		pruner: newPruner(cfg), spool: spool{names: cfg.Spool.List(segmentPrefix + "*")},
 		cfg: cfg, process: id.New(""), group: run.NewGroup(context.Background()), writing: make(chan struct{}, 1),
 		limit: rate.NewLimiter(perSecond, burst), often: map[Entry]*tally{},
 	}
@@ -356,7 +353,7 @@ func (l *Log) write(ctx context.Context) error {
 	if err == nil {
 		return nil
 	}
-	if l.cfg.Internal.Spool != nil {
+	if l.cfg.Spool != nil {
 		_ = l.drainQueue(l.spoolRows) // the rest stays in memory, and the directory reports its problem
 	}
 	l.mu.Lock()
@@ -366,7 +363,7 @@ func (l *Log) write(ctx context.Context) error {
 }
 
 func (l *Log) useDatabase(ctx context.Context, f func(context.Context) error) error {
-	if monitor := l.cfg.Internal.Database; monitor != nil {
+	if monitor := l.cfg.Database; monitor != nil {
 		return monitor.Do(ctx, f)
 	}
 	return f(ctx)

@@ -42,7 +42,7 @@ func (l *Log) spoolRows(rows []Row) error {
 	for _, r := range rows {
 		tail = append(tail, spooledRow{r, r.id})
 	}
-	err := l.cfg.Internal.Spool.Write(s.names[len(s.names)-1], l.cfg.Now(), tail)
+	err := l.cfg.Spool.Write(s.names[len(s.names)-1], l.cfg.Now(), tail)
 	if err == nil {
 		s.tail = tail
 	}
@@ -51,7 +51,7 @@ func (l *Log) spoolRows(rows []Row) error {
 
 // drainSpool moves the segments into the database. A damaged one is recorded as a loss.
 func (l *Log) drainSpool(ctx context.Context) error {
-	dir := l.cfg.Internal.Spool
+	dir := l.cfg.Spool
 	for s := &l.spool; len(s.names) > 0; s.names = s.names[1:] {
 		var saved []spooledRow
 		if _, err := dir.ReadAnyAge(s.names[0], &saved); errors.Is(err, localcopy.ErrDamaged) {

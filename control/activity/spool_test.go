@@ -16,7 +16,7 @@ func TestSpooledEntriesArriveOnce(t *testing.T) {
 	database, dir, again := storetest.SQLite.Fresh(t), t.TempDir(), t.TempDir()
 	start := func(s *store.Store, dir string) *activity.Log {
 		return open(t, s, newClock(), func(cfg *activity.Config) {
-			cfg.Internal.Spool = must.Get(localcopy.OpenLasting(dir, [32]byte{}))(t)
+			cfg.Spool = must.Get(localcopy.OpenLasting(dir, [32]byte{}))(t)
 		})
 	}
 	failing := storetest.Open(t, database, activity.Domain)

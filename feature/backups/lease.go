@@ -147,13 +147,13 @@ func (k *sharedKeeper) startKeeper(ctx context.Context) error {
 		if err := checkInstallation(ctx, k.db, installation); err != nil {
 			return nil, err
 		}
-		if cfg.Internal.RecordRewind != nil && errors.Is(k.publishStatus(ctx), errLeaseLost) { // a database that cannot write is still backed up
+		if cfg.RecordRewind != nil && errors.Is(k.publishStatus(ctx), errLeaseLost) { // a database that cannot write is still backed up
 			return nil, errLeaseLost
 		}
 		return k.cfg.Source.Attach()
 	}
-	if record := cfg.Internal.RecordRewind; record != nil {
-		cfg.Internal.RecordRewind = func(ctx context.Context, parent lineage.Line, r lineage.Rewind) (lineage.Line, error) {
+	if record := cfg.RecordRewind; record != nil {
+		cfg.RecordRewind = func(ctx context.Context, parent lineage.Line, r lineage.Rewind) (lineage.Line, error) {
 			if err := k.publishStatus(ctx); err != nil { // the later backups may be those of a successor
 				return parent, err
 			}

@@ -207,14 +207,14 @@ func (s Schedule) configureKeeper(target Target, r route, version string, log *s
 	}
 	switch {
 	case r.follower != nil:
-		cfg.Internal.GetLine = func(context.Context) (lineage.Line, error) { return r.getOrder().Line, nil }
+		cfg.GetLine = func(context.Context) (lineage.Line, error) { return r.getOrder().Line, nil }
 	case target.Name != r.line.target.Name:
-		cfg.Internal.GetLine = r.line.get
+		cfg.GetLine = r.line.get
 	default:
-		cfg.Internal.GetLine, cfg.Internal.RecordRewind, cfg.Internal.DetectOverlap = r.line.refresh, r.line.recordRewind, true
+		cfg.GetLine, cfg.RecordRewind, cfg.DetectOverlap = r.line.refresh, r.line.recordRewind, true
 	}
-	if cfg.Internal.RecordRewind == nil && !store.Remote(target.Store.Database) {
-		cfg.Internal.RecordRewind = target.recordPartRewind
+	if cfg.RecordRewind == nil && !store.Remote(target.Store.Database) {
+		cfg.RecordRewind = target.recordPartRewind
 	}
 	err = scheduleBlobCopies(&cfg, target, r.open, log)
 	return cfg, err

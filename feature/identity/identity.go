@@ -111,9 +111,8 @@ type Config struct {
 	Now func() time.Time
 	// Log receives internal errors and the results of background work. [discards]
 	Log *slog.Logger
-
-	// Internal is for Sotto's own programs, and may change in any release. Leave it zero.
-	Internal struct{ Dependencies *dependency.Set }
+	// Dependencies tracks the outside services that the identity service uses. It may be nil.
+	Dependencies *dependency.Set
 }
 
 // Peers connects the directory to the identity services of other installations. An error that is a
@@ -189,7 +188,7 @@ func connectParts(cfg Config, c *core.Core, tasks *run.Group) *Service {
 	codes := accounts.NewCodes(c, cfg.Seed)
 	directories := provisioning.New(provisioning.Config{
 		Core: c, Secrets: wrapper, Sessions: sessions, Wipes: wipes, Codes: codes, Tasks: tasks, Shared: cfg.Shared,
-		Dependencies: cfg.Internal.Dependencies,
+		Dependencies: cfg.Dependencies,
 	})
 	passwords := accounts.NewPasswords(c, lockouts, sessions, codes, directories, cfg.Password)
 	users := accounts.NewUsers(c, sessions, wipes, provisioning.Records{})
@@ -231,10 +230,10 @@ func connectParts(cfg Config, c *core.Core, tasks *run.Group) *Service {
 	s.provisioning.Register(api, mux)
 	providers.Register(api, mux, providers.Config{
 		Core: c, Secrets: wrapper, Flows: flows, Sessions: sessions, Finisher: finisher, Directories: provisioning.Records{},
-		Dependencies: cfg.Internal.Dependencies,
+		Dependencies: cfg.Dependencies,
 	})
 	registerCounters(api, c.Counters)
-	registerDependencies(api, cfg.Internal.Dependencies)
+	registerDependencies(api, cfg.Dependencies)
 	s.handler = completeRoutes(mux, c)
 	return s
 }

@@ -15,7 +15,6 @@ import (
 	"github.com/sotto-edge/sotto/control/upgrade"
 	"github.com/sotto-edge/sotto/internal/net/hostaddr"
 	"github.com/sotto-edge/sotto/internal/net/tcpmux"
-	"github.com/sotto-edge/sotto/internal/net/tunnel"
 	"github.com/sotto-edge/sotto/internal/net/udp"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 	"github.com/sotto-edge/sotto/sfu"
@@ -49,8 +48,8 @@ func openMedia(cfg Config, service *signaling.Service, observer sfu.Observer, re
 		return nil, err
 	}
 	node.Observer, node.Recorder, node.Steering = observer, recorder, m.steering.open
-	node.Internal.ConcurrentEvents = true
-	node.Internal.FindFirstJoin = func(room string) (time.Time, bool) {
+	node.ConcurrentEvents = true
+	node.FindFirstJoin = func(room string) (time.Time, bool) {
 		if info, _ := service.Room(room); len(info.Participants) > 0 {
 			return info.Participants[0].Joined, true
 		}
@@ -104,7 +103,7 @@ func newNodeConfig(cfg Config) (sfu.Config, error) {
 		Shards:        media.Shards,
 		ReceiveBuffer: media.ReceiveBuffer, SendBuffer: media.SendBuffer,
 	}
-	node.Internal.PollInterval, _ = time.ParseDuration(os.Getenv("SOTTO_TEST_POLL_INTERVAL")) // 0 if it is not set
+	node.PollInterval, _ = time.ParseDuration(os.Getenv("SOTTO_TEST_POLL_INTERVAL")) // 0 if it is not set
 	if err := hostaddr.CheckNotBroadcast(node.Listen.Addr()); err != nil {
 		return node, fmt.Errorf("media.bind_address: %w", err)
 	}
@@ -142,10 +141,7 @@ func (m *Media) openSockets(predecessor *upgrade.Sockets, node sfu.Config) (err 
 // serveICETCP accepts media over TCP.
 func (m *Media) serveICETCP(port *tcpmux.Mux, log *slog.Logger) {
 	m.iceTCP = icetcp.New(icetcp.Config{Receiver: m.Node})
-	m.Node.Carry(udp.Stream, struct {
-		sfu.Carrier
-		tunnel.Opener
-	}{m.iceTCP, m.iceTCP.Internal.Tunnels})
+	m.Node.Carry(udp.Stream, m.iceTCP)
 	m.serving.Go(func() {
 		if err := m.iceTCP.Serve(port.ICE); err != nil {
 			log.Error("ICE-TCP listener failed", "err", err)

@@ -38,7 +38,7 @@ const readInterval = time.Hour
 func newActivityLog(cfg EventsConfig) activityLog {
 	counter := &usageCounter{Recorder: usage.New(cfg.Store, cfg.Log), starts: map[string]time.Time{}}
 	entries := activity.Config{Store: cfg.Store, Keep: time.Duration(cfg.Settings.Activity.KeepDays) * 24 * time.Hour, Log: cfg.Log}
-	entries.Internal.Database, entries.Internal.Spool = cfg.Database, cfg.Spool
+	entries.Database, entries.Spool = cfg.Database, cfg.Spool
 	d := activityLog{activity.New(entries), counter, cfg.Version, new(atomic.Bool)}
 	if f, ok := cfg.Log.Handler().(*activity.Failures); ok {
 		f.KeepIn(d.Log)

@@ -52,5 +52,5 @@ func (s *Server) EndAllocation(_ context.Context, id string) error {
 // HasAllocations reports whether any client has an allocation.
 func (s *Server) HasAllocations() bool {
 	server := s.server.Load()
-	return server != nil && server.Internal.HasAllocations()
+	return server != nil && server.HasAllocations()
 }

@@ -39,9 +39,8 @@ type SinkConfig struct {
 	Now func() time.Time
 	// Log is told when the receiver goes and comes back. [discards]
 	Log *slog.Logger
-
-	// Internal is for Sotto's own programs, and may change in any release. Leave it zero.
-	Internal struct{ Receiver *dependency.Tracker }
+	// Receiver records the state of the syslog receiver. It may be nil.
+	Receiver *dependency.Tracker
 }
 
 // Sink sends rows to a receiver of syslog over TLS, RFC 5425, from where it has come to. What it has not sent is in the database: it
@@ -134,7 +133,7 @@ func (s *Sink) serve(ctx context.Context) error {
 
 // note keeps since when it fails.
 func (s *Sink) note(err error) {
-	s.cfg.Internal.Receiver.Record(err)
+	s.cfg.Receiver.Record(err)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch {

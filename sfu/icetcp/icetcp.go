@@ -27,7 +27,6 @@ import (
 	"github.com/sotto-edge/sotto/internal/net/budget"
 	"github.com/sotto-edge/sotto/internal/net/ratelimit"
 	"github.com/sotto-edge/sotto/internal/net/sendqueue"
-	"github.com/sotto-edge/sotto/internal/net/tunnel"
 	"github.com/sotto-edge/sotto/internal/net/udp"
 )
 
@@ -66,9 +65,6 @@ const longest = 2048
 
 // Server takes connections.
 type Server struct {
-	// Internal is for Sotto's own services, and may change in any release.
-	Internal struct{ Tunnels tunnel.Opener }
-
 	cfg Config
 
 	accepted, refused, framesIn, framesOut, bytesIn, bytesOut, dropsIn, dropsOut, idle, framing, late atomic.Uint64
@@ -112,9 +108,7 @@ func New(cfg Config) *Server {
 	if cfg.Idle == 0 {
 		cfg.Idle = 30 * time.Second
 	}
-	s := &Server{cfg: cfg, conns: make(map[udp.Path]*conn), listeners: make(map[net.Listener]struct{})}
-	s.Internal.Tunnels = tunnel.OpenerFunc(s.openTunnel)
-	return s
+	return &Server{cfg: cfg, conns: make(map[udp.Path]*conn), listeners: make(map[net.Listener]struct{})}
 }
 
 // Serve accepts connections until the listener or the Server is closed.
@@ -218,7 +212,7 @@ func (s *Server) drop(c *conn) {
 
 // Send sends a datagram to who is connected by that path. It copies b and does not block.
 func (s *Server) Send(p udp.Path, b []byte) {
-	if t := s.openTunnel(p, nil); t != nil && t.Send(b, false) {
+	if t := s.OpenTunnel(p, nil); t != nil && t.Send(b, false) {
 		t.Flush()
 	}
 }

@@ -8,8 +8,8 @@ import (
 	"github.com/sotto-edge/sotto/internal/net/udp"
 )
 
-// openTunnel lets a shard of package sfu write to a connection itself.
-func (s *Server) openTunnel(p udp.Path, _ *udp.Senders) tunnel.Tunnel {
+// OpenTunnel lets a shard of package sfu write to a connection itself.
+func (s *Server) OpenTunnel(p udp.Path, _ *udp.Senders) tunnel.Tunnel {
 	s.mu.Lock()
 	c := s.conns[p]
 	s.mu.Unlock()

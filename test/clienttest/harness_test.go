@@ -138,7 +138,7 @@ func (m *meeting) join(name string, change func(*client.Config)) *member {
 	}
 	ctx, cancel := context.WithTimeout(m.t.Context(), patience)
 	defer cancel()
-	cfg.Internal.Hooks = new(testhooks.Hooks)
+	cfg.TestHooks = new(testhooks.Hooks)
 	c, err := client.Join(ctx, cfg)
 	if err != nil {
 		m.t.Fatal(err)
@@ -147,7 +147,7 @@ func (m *meeting) join(name string, change func(*client.Config)) *member {
 	if err := c.Connected(ctx); err != nil {
 		m.t.Fatalf("%s: %v", name, err)
 	}
-	return &member{t: m.t, Client: c, hooks: *cfg.Internal.Hooks}
+	return &member{t: m.t, Client: c, hooks: *cfg.TestHooks}
 }
 
 func (m *meeting) host(cfg *client.Config) { cfg.HostToken = m.HostToken }

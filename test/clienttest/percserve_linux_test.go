@@ -57,11 +57,11 @@ func TestPERCMeeting(t *testing.T) {
 		streams map[string]*client.Stream // by track ID
 	}
 	join := func(cfg client.Config) *participant {
-		cfg.Internal.Hooks = new(testhooks.Hooks)
+		cfg.TestHooks = new(testhooks.Hooks)
 		c := must.Get(client.Join(ctx, cfg))(t)
 		t.Cleanup(func() { _ = c.Close() })
 		callWithTimeout(t, "connect", c.Connected)
-		p := &participant{&member{t: t, Client: c, hooks: *cfg.Internal.Hooks}, map[wire.Source]*talker{}, map[string]*client.Stream{}}
+		p := &participant{&member{t: t, Client: c, hooks: *cfg.TestHooks}, map[wire.Source]*talker{}, map[string]*client.Stream{}}
 		for _, publication := range cfg.Publish {
 			p.talkers[publication.Source] = talk(t, c.Local(publication.Source), nil)
 		}

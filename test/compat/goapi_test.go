@@ -13,8 +13,9 @@ import (
 	"github.com/sotto-edge/sotto/test/lab/suite"
 )
 
-// announcedRemoval matches the lines about fields whose removal is an upgrade step in the changelog.
-var announcedRemoval = regexp.MustCompile(`(?m)^- \S*\b(Config\.AskConsent|Records\.Warning|ExportSummary\.Warning): removed$`)
+// announcedRemoval matches the lines about fields that were not supported, or whose removal is an upgrade step
+// in the changelog.
+var announcedRemoval = regexp.MustCompile(`(?m)^- \S*\b(Config\.(AskConsent|Internal)|Records\.Warning|ExportSummary\.Warning): removed$`)
 
 // TestAPIOfClients compares the packages whose `go doc` the manual refers to with the last release.
 func TestAPIOfClients(t *testing.T) {

@@ -131,7 +131,7 @@ func (c Config) start(ctx context.Context, p *service.Process, instance enrollme
 		Name: c.Domain, Store: database, Shared: store.Remote(marker.Store.Database), Seed: seed, KeyService: c.kmsRoots, Peers: peers, Log: log,
 		AuditRetention: time.Duration(c.AuditKeepDays) * 24 * time.Hour,
 	}
-	cfg.Internal.Dependencies = p.Dependencies
+	cfg.Dependencies = p.Dependencies
 	svc, err := identity.Open(ctx, cfg)
 	restoreGC()
 	if err != nil {

@@ -56,7 +56,7 @@ func (c Syslog) start(s *store.Store, dependencies *dependency.Set, log *slog.Lo
 		return nil, err
 	}
 	sink := audit.SinkConfig{Store: s, Address: c.Syslog, TLS: cfg, Host: host, Log: log}
-	sink.Internal.Receiver = dependencies.Track(dependency.Service{
+	sink.Receiver = dependencies.Track(dependency.Service{
 		Name: "syslog server " + c.Syslog, Remedy: "check the server and its certificates; the audit records wait in the database",
 	})
 	return audit.StartSink(sink), nil

@@ -62,7 +62,7 @@ func (list departures) resolve(names []backup.Name) (others departures, away gap
 // any attempt before it.
 func (k *Keeper) recordDeparture(name backup.Name, newest time.Time) {
 	previous, found := backup.ParseName(k.status.File)
-	if k.cfg.Internal.RecordRewind == nil || !found || !name.On.IsZero() {
+	if k.cfg.RecordRewind == nil || !found || !name.On.IsZero() {
 		return
 	}
 	list := append(parseDepartures(k.status.Departures), departure{previous.Full().Made.Unix(), newest.Unix(), name.Made.Unix()})

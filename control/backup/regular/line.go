@@ -15,8 +15,8 @@ import (
 const overlapIntervals = 3
 
 func (k *Keeper) loadLine(ctx context.Context) (err error) {
-	if k.cfg.Internal.GetLine != nil {
-		k.line, err = k.cfg.Internal.GetLine(ctx)
+	if k.cfg.GetLine != nil {
+		k.line, err = k.cfg.GetLine(ctx)
 	}
 	return err
 }
@@ -24,7 +24,7 @@ func (k *Keeper) loadLine(ctx context.Context) (err error) {
 // detectOverlap looks for recent backups of another installation, or of another copy of this one. If the
 // destination cannot be listed, the last result stands.
 func (k *Keeper) detectOverlap(ctx context.Context, now time.Time) {
-	if !k.cfg.Internal.DetectOverlap {
+	if !k.cfg.DetectOverlap {
 		return
 	}
 	incremental, full, err := k.listBackups(ctx)

@@ -24,8 +24,8 @@ func TestForgottenCopyKeepsTheOriginalsLastBackups(t *testing.T) {
 	must.Succeed(t, os.WriteFile(filepath.Join(drill.cfg.Dir, regular.InstallationFile), id, 0o600))
 	inherited, _ := backup.ParseName(original.pass(0).File)
 	line := lineage.Begin("", original.now, original.now.Add(time.Minute))
-	drill.cfg.Internal.GetLine = func(context.Context) (lineage.Line, error) { return line, nil }
-	drill.cfg.Internal.DetectOverlap, drill.cfg.Keep = true, time.Hour
+	drill.cfg.GetLine = func(context.Context) (lineage.Line, error) { return line, nil }
+	drill.cfg.DetectOverlap, drill.cfg.Keep = true, time.Hour
 	drill.restart()
 	if status := drill.pass(time.Minute); status.Overlap != "" {
 		t.Errorf("before the original has continued: %s", status.Overlap)
@@ -44,7 +44,7 @@ func TestSharedDestinationIsReported(t *testing.T) {
 	to := place.Folder{In: t.TempDir(), Name: "core"}
 	first, second := newSite(t, to), newSite(t, to)
 	for _, s := range []*site{first, second} {
-		s.cfg.Internal.DetectOverlap = true
+		s.cfg.DetectOverlap = true
 		s.restart()
 	}
 	first.pass(0)

@@ -91,14 +91,11 @@ type Config struct {
 	// recipients. After a change, the next backup is full.
 	Generation string
 
-	// Internal is for Sotto's own services, and may change in any release. Leave it zero.
-	Internal struct {
-		GetLine       func(context.Context) (lineage.Line, error) // nil: the original line
-		DetectOverlap bool                                        // fill in Status.Overlap
-		// RecordRewind is told of backups of a line that this machine has forgotten, and returns the line to
-		// continue with. It may be nil.
-		RecordRewind func(context.Context, lineage.Line, lineage.Rewind) (lineage.Line, error)
-	}
+	GetLine       func(context.Context) (lineage.Line, error) // nil: the original line
+	DetectOverlap bool                                        // fill in Status.Overlap
+	// RecordRewind is told of backups of a line that this machine has forgotten, and returns the line to
+	// continue with. It may be nil.
+	RecordRewind func(context.Context, lineage.Line, lineage.Rewind) (lineage.Line, error)
 }
 
 // Keeper looks after the backups in one place. It is for one goroutine.
@@ -166,7 +163,7 @@ func Open(cfg Config) (*Keeper, error) {
 	if k.status, err = Read(cfg.Dir, cfg.Where); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		k.log.Warn("cannot read the backup status", "err", err)
 	}
-	if k.previous = k.status.getLastAttempt(); k.status.Checked.IsZero() && cfg.Internal.RecordRewind != nil { // any attempt may have stored a backup
+	if k.previous = k.status.getLastAttempt(); k.status.Checked.IsZero() && cfg.RecordRewind != nil { // any attempt may have stored a backup
 		k.status.Checked = pickLater(k.status.Tried, k.status.Running)
 	}
 	return k, nil

@@ -30,7 +30,7 @@ func (k *Keeper) checkRewind(ctx context.Context, now time.Time) error {
 	others, away := parseDepartures(k.status.Departures).resolve(names)
 	if len(forgotten) > 0 {
 		rewind := describeRewind(slices.Concat(list, away), forgotten, now)
-		line, err := k.cfg.Internal.RecordRewind(ctx, k.line, rewind)
+		line, err := k.cfg.RecordRewind(ctx, k.line, rewind)
 		if err != nil {
 			return fmt.Errorf("the destination has backups that this machine does not remember; record the rewind: %w", err)
 		}
@@ -57,7 +57,7 @@ func (k *Keeper) isRewound(ctx context.Context, now time.Time) bool {
 // listForCheck returns the destination's backups, oldest first. It returns none if the Keeper does not look
 // for rewinds, or cannot list them.
 func (k *Keeper) listForCheck(ctx context.Context) []backup.Name {
-	if k.cfg.Internal.RecordRewind == nil {
+	if k.cfg.RecordRewind == nil {
 		return nil
 	}
 	incremental, full, err := k.listBackups(ctx)
@@ -118,7 +118,7 @@ func (k *Keeper) findNewestAttempt(now time.Time) time.Time {
 // recordAttempt keeps the gap before a backup if the machine may have returned from an image in it: the
 // process has started, or a scheduled backup is missing.
 func (k *Keeper) recordAttempt(list gaps, now time.Time) {
-	if k.cfg.Internal.RecordRewind == nil {
+	if k.cfg.RecordRewind == nil {
 		return
 	}
 	var usual time.Duration

@@ -181,12 +181,12 @@ func TestOnlyForgottenBackupsBeginALine(t *testing.T) {
 			s := newSite(t, place.Folder{In: share, Name: "core"})
 			var line lineage.Line
 			var lines int
-			s.cfg.Internal.GetLine = func(context.Context) (lineage.Line, error) { return line, nil }
-			s.cfg.Internal.RecordRewind = func(_ context.Context, parent lineage.Line, r lineage.Rewind) (lineage.Line, error) {
+			s.cfg.GetLine = func(context.Context) (lineage.Line, error) { return line, nil }
+			s.cfg.RecordRewind = func(_ context.Context, parent lineage.Line, r lineage.Rewind) (lineage.Line, error) {
 				line, lines = r.BeginLine(parent), lines+1
 				return line, nil
 			}
-			s.cfg.Internal.DetectOverlap = true
+			s.cfg.DetectOverlap = true
 			s.restart()
 			imaged := s.pass(0).Made.Add(time.Hour)
 			c.event(s, share)

@@ -179,7 +179,7 @@ func (k *edgeCheckpoint) Full() []byte { return encodeCheckpoint(k.line, k.Hando
 
 func (k *edgeCheckpoint) Parts() []plain.Part {
 	parts := []plain.Part{{}}
-	for _, p := range k.Handover.Internal.Parts {
+	for _, p := range k.Handover.Parts {
 		parts = append(parts, plain.Part{Start: len(checkpointPrefix) + len(k.line) + 1 + p.Start, Owner: p.Owner})
 	}
 	return parts

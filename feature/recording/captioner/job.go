@@ -79,7 +79,7 @@ func (j *job) joinMeeting(ctx context.Context) (err error) {
 	member := connectorauth.NewMember(j.owner.cfg.Account)
 	member.Destination = j.server
 	cfg := client.Config{Name: "Captions", AutoSubscribeAudio: true, Logger: j.owner.cfg.Log}
-	cfg.Internal.Connector = member
+	cfg.Connector = member
 	if j.Encrypted {
 		cfg.E2EE = client.E2EEPreferred
 	}

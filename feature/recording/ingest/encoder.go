@@ -77,7 +77,7 @@ func (e *encoder) attend() {
 	ctx, cancel := context.WithTimeout(e.ctx, admissionTimeout)
 	defer cancel()
 	cfg := client.Config{Name: e.Name, E2EE: client.E2EEPreferred, Knock: true, Rejoin: true, Logger: e.cfg.Log}
-	cfg.Internal.Connector = member
+	cfg.Connector = member
 	notice := time.AfterFunc(waitingNoticeDelay, func() {
 		e.cfg.Log.Info("encoder not admitted yet: unless the room's encryption is off, a host must admit it", slog.String("room", e.Ticket.Room))
 	})

@@ -134,7 +134,7 @@ func (s *stream) join(ctx context.Context, ticket streamlink.Ticket, member *con
 		if _, err := member.Certify(ctx); err != nil {
 			return nil, fmt.Errorf("%w: %w", errRefused, err)
 		}
-		cfg.E2EE, cfg.Internal.Connector = client.E2EEPreferred, member
+		cfg.E2EE, cfg.Connector = client.E2EEPreferred, member
 	}
 	for retry := (run.Backoff{Shortest: 200 * time.Millisecond, Longest: 2 * time.Second}); ; {
 		c, err := s.owner.cfg.Link.Join(ctx, ticket, cfg)

@@ -32,8 +32,8 @@ import (
 func Prepare(cfg *client.Config) *audioport.Port {
 	cfg.Publish = []client.Publication{{Source: wire.Microphone}}
 	cfg.AutoSubscribe, cfg.AutoSubscribeAudio, cfg.NoFeedback = false, false, true
-	cfg.Internal.Port = new(audioport.Port)
-	return cfg.Internal.Port
+	cfg.AudioPort = new(audioport.Port)
+	return cfg.AudioPort
 }
 
 // Bridge is one caller's audio in a meeting. It is safe for concurrent use.

@@ -34,7 +34,7 @@ func (l *Link) JoinWithKey(ctx context.Context, t Ticket, callKey []byte, cfg cl
 	if l.account != nil {
 		member := connectorauth.NewMember(l.account)
 		member.CallKey, member.HTTP = callKey, l.http
-		cfg.Internal.Connector = member
+		cfg.Connector = member
 	}
 	return client.Join(ctx, cfg)
 }

@@ -82,7 +82,7 @@ func (c mediaCarrier) Send(p udp.Path, b []byte) { c.server.FromMedia(p.Remote, 
 
 // OpenTunnel implements tunnel.Opener.
 func (c mediaCarrier) OpenTunnel(p udp.Path, senders *udp.Senders) tunnel.Tunnel {
-	return c.server.Internal.OpenTunnel(p.Remote, c.findCandidate(p), senders)
+	return c.server.OpenTunnel(p.Remote, c.findCandidate(p), senders)
 }
 
 // findCandidate returns the address from which the client expects a path's packets.

@@ -25,12 +25,6 @@ type Opener interface {
 	OpenTunnel(p udp.Path, senders *udp.Senders) Tunnel
 }
 
-// OpenerFunc makes an Opener of a function.
-type OpenerFunc func(p udp.Path, senders *udp.Senders) Tunnel
-
-// OpenTunnel implements Opener.
-func (f OpenerFunc) OpenTunnel(p udp.Path, senders *udp.Senders) Tunnel { return f(p, senders) }
-
 // A ChannelHandler relays a ChannelData message without waiting, or returns false. It is safe for
 // concurrent use, and does not keep b.
 type ChannelHandler = func(b []byte, from udp.Path) bool

@@ -54,7 +54,7 @@ func Join(ctx context.Context, cfg Config) (*client.Client, *connectorauth.Membe
 		}
 	}
 	caller := client.Config{Name: "Caller"}
-	caller.Internal.Connector = member
+	caller.Connector = member
 	joined, err := gateway.Join(ctx, ticket, caller)
 	return joined, member, err
 }
