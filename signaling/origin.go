@@ -111,7 +111,7 @@ func (r *Rooms) loadStoredOrigin(ctx context.Context, room string) (o roomOrigin
 		defer r.mu.Unlock()
 		return r.origins[room], nil
 	}
-	if err := r.db.View(store.WithoutSnapshot(ctx), func(tx *store.Tx) (err error) {
+	if err := r.db.Poll(ctx, func(tx *store.Tx) (err error) {
 		o, err = readOrigin(tx, room)
 		return err
 	}); err != nil {

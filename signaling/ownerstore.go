@@ -102,7 +102,7 @@ func (s ownerStore) read(ctx context.Context, room string) (o ownership, err err
 		return o, nil
 	}
 	var announcedIn string
-	if err := db.View(store.WithoutSnapshot(ctx), func(tx *store.Tx) (err error) {
+	if err := db.Poll(ctx, func(tx *store.Tx) (err error) {
 		if err = tx.One(selectOwnership, []any{room}, &o.account, &o.space, &o.closure); err == nil && o.space == "" && spaces != nil {
 			announcedIn, err = spaces.FindAnnouncement(tx, room)
 		}

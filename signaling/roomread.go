@@ -50,7 +50,7 @@ func (r *Rooms) findRecord(ctx context.Context, room string) (roomcopy.Record, b
 // addRead completes a read and returns a context with it. If that fails, or on a node without a region, it
 // returns ctx, and each step reads for itself.
 func (r *Rooms) addRead(ctx context.Context, read roomRead) context.Context {
-	if c := r.getCopy(); c == nil || c.IsCutOff() || r.db.View(store.WithoutSnapshot(ctx), func(tx *store.Tx) error {
+	if c := r.getCopy(); c == nil || c.IsCutOff() || r.db.Poll(ctx, func(tx *store.Tx) error {
 		records, err := readRecords(tx, []string{read.room})
 		read.record = records[read.room]
 		return err

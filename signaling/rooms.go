@@ -102,6 +102,10 @@ func (s *roomStore) View(ctx context.Context, f func(*store.Tx) error) error {
 	return refuseOutage(s.Monitor.View(ctx, f))
 }
 
+func (s *roomStore) Poll(ctx context.Context, f func(*store.Tx) error) error {
+	return refuseOutage(s.Monitor.Poll(ctx, f))
+}
+
 func (s *roomStore) Update(ctx context.Context, f func(*store.Tx) error) error {
 	return refuseOutage(s.Monitor.Update(ctx, f))
 }

@@ -111,7 +111,7 @@ func padBatch(rooms []string) []any {
 
 // ReadRooms implements roomcopy.Database.
 func (s roomSync) ReadRooms(ctx context.Context, rooms []string) (result roomcopy.Snapshot, err error) {
-	if err := s.db.View(store.WithoutSnapshot(ctx), func(tx *store.Tx) (err error) {
+	if err := s.db.Poll(ctx, func(tx *store.Tx) (err error) {
 		result.Rooms, err = readRecords(tx, rooms)
 		return err
 	}); err != nil {

@@ -284,7 +284,7 @@ func (l *Log) keep(ctx context.Context) error {
 		l.settle(now, false)
 		err := l.write(ctx)
 		if err == nil && (pruned.IsZero() || now.Sub(pruned) >= pruneEvery) {
-			if err = l.useDatabase(ctx, func(ctx context.Context) error { return l.pruner.prune(ctx, now) }); err == nil {
+			if err = l.prune(ctx, now); err == nil {
 				pruned = now
 			}
 		}
@@ -369,6 +369,21 @@ func (l *Log) useDatabase(ctx context.Context, f func(context.Context) error) er
 	return f(ctx)
 }
 
+func (l *Log) update(ctx context.Context, f func(*store.Tx) error) error {
+	if monitor := l.cfg.Database; monitor != nil {
+		return monitor.Update(ctx, f)
+	}
+	return l.cfg.Store.Update(ctx, f)
+}
+
+func (l *Log) prune(ctx context.Context, now time.Time) error {
+	prune := func(ctx context.Context) error { return l.pruner.prune(ctx, now) }
+	if monitor := l.cfg.Database; monitor != nil {
+		return monitor.Do(ctx, func(ctx context.Context) error { return monitor.Writes.Guard(ctx, prune) })
+	}
+	return prune(ctx)
+}
+
 // drainQueue passes the queued rows to save in batches, and forgets those that it accepts.
 func (l *Log) drainQueue(save func([]Row) error) error {
 	for {
@@ -390,7 +405,7 @@ func (l *Log) drainQueue(save func([]Row) error) error {
 }
 
 func (l *Log) insertRows(ctx context.Context, rows []Row) error {
-	err := l.cfg.Store.Update(ctx, func(tx *store.Tx) error {
+	err := l.update(ctx, func(tx *store.Tx) error {
 		for _, r := range rows {
 			if _, err := tx.Exec(addRow, store.Micros(r.At), r.id, string(r.Kind), r.Event, string(r.Outcome), r.Reason, r.Actor, r.Source, r.Room, r.Object, r.Times); err != nil {
 				return err

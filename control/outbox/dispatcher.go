@@ -157,7 +157,7 @@ func (d *Dispatcher) Run(ctx context.Context) error {
 }
 
 func (d *Dispatcher) listQueues(ctx context.Context) (queues []dueQueue, err error) {
-	err = d.cfg.Store.View(store.WithoutSnapshot(ctx), func(tx *store.Tx) (err error) {
+	err = d.cfg.Store.Poll(ctx, func(tx *store.Tx) (err error) {
 		queues, err = store.All(tx, listDue, []any{d.cfg.Prefix + "%"}, func(row store.Row) (q dueQueue, err error) {
 			var event, endpoint int64
 			err = row.Scan(&q.endpoint, &event, &endpoint)

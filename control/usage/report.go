@@ -20,9 +20,9 @@ type Totals struct {
 }
 
 // ReadReport returns the usage of each day from first to last, inclusive, and of the whole period. It
-// includes everything that this Recorder has been given.
-func (r *Recorder) ReadReport(ctx context.Context, first, last time.Time) (days []Totals, period Totals, err error) {
-	if err := r.flush(ctx); err != nil {
+// includes everything that this Recorder has been given, which it first writes through db.
+func (r *Recorder) ReadReport(ctx context.Context, db Updater, first, last time.Time) (days []Totals, period Totals, err error) {
+	if err := r.flush(ctx, db); err != nil {
 		return nil, Totals{}, err
 	}
 	from, to := toDay(first), toDay(last)

@@ -103,14 +103,14 @@ func New(db *store.Store, log *slog.Logger) *Recorder {
 		written: map[dayCounter]int64{}, totals: map[dayCounter]int64{}, accounts: map[dayAccount]bool{},
 	}
 	r.Job = &periodic.Job{
-		Name: "usage_flush", Interval: flushInterval, Do: r.flush,
+		Name: "usage_flush", Interval: flushInterval, Do: func(ctx context.Context) error { return r.flush(ctx, db) },
 		OnError: func(err error) { log.Debug("usage not written; retrying in a minute", "err", err) },
 	}
 	r.group.Go("usage", func(ctx context.Context) error {
 		stopped := r.Job.Run(ctx)
 		final, cancel := context.WithTimeout(context.WithoutCancel(ctx), finalFlushTimeout)
 		defer cancel()
-		if err := r.flush(final); err != nil {
+		if err := r.flush(final, r.store); err != nil {
 			log.Warn("final usage flush failed", "err", err)
 		}
 		return stopped
@@ -156,8 +156,13 @@ func (r *Recorder) Close() error {
 	return nil
 }
 
+// Updater is the Recorder's store, or a monitor of it.
+type Updater interface {
+	Update(context.Context, func(*store.Tx) error) error
+}
+
 // flush is idempotent, so it can be repeated after a commit with an unknown outcome.
-func (r *Recorder) flush(ctx context.Context) error {
+func (r *Recorder) flush(ctx context.Context, db Updater) error {
 	select {
 	case r.flushing <- struct{}{}:
 		defer func() { <-r.flushing }()
@@ -170,7 +175,7 @@ func (r *Recorder) flush(ctx context.Context) error {
 
 	maps.DeleteFunc(changed, func(key dayCounter, total int64) bool { return r.written[key] == total })
 	if len(changed) > 0 {
-		if err := r.store.Update(ctx, func(tx *store.Tx) error {
+		if err := db.Update(ctx, func(tx *store.Tx) error {
 			for key, total := range changed {
 				if _, err := tx.Exec(putCounter, key.day, r.process, string(key.counter), total); err != nil {
 					return err
@@ -185,7 +190,7 @@ func (r *Recorder) flush(ctx context.Context) error {
 
 	slices.SortFunc(accounts, func(a, b dayAccount) int { return cmp.Compare(a.day, b.day) })
 	for batch := range slices.Chunk(accounts, accountsPerWrite) {
-		if err := r.store.Update(ctx, func(tx *store.Tx) error { return writeAccounts(tx, batch) }); err != nil {
+		if err := db.Update(ctx, func(tx *store.Tx) error { return writeAccounts(tx, batch) }); err != nil {
 			return err
 		}
 		r.mu.Lock()

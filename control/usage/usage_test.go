@@ -21,7 +21,7 @@ func TestReportOfTwoNodes(t *testing.T) {
 		day := func(n int) time.Time { return time.Date(2026, 3, n, 0, 0, 0, 0, time.UTC) }
 		expect := func(first, last int, want []Totals, wantAccounts int64) {
 			t.Helper()
-			days, period, err := a.ReadReport(t.Context(), day(first), day(last))
+			days, period, err := a.ReadReport(t.Context(), db, day(first), day(last))
 			if diff := cmp.Diff(want, days); err != nil || diff != "" || period.Accounts != wantAccounts {
 				t.Errorf("days %d to %d: %d accounts, want %d; %v\n%s", first, last, period.Accounts, wantAccounts, err, diff)
 			}

@@ -41,6 +41,7 @@ const (
 // Database runs transactions on a store that has Domain.
 type Database interface {
 	View(ctx context.Context, f func(*store.Tx) error) error
+	Poll(ctx context.Context, f func(*store.Tx) error) error
 	Update(ctx context.Context, f func(*store.Tx) error) error
 }
 

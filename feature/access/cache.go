@@ -86,7 +86,7 @@ func (c *cache) refresh(ctx context.Context, complete bool) (changed bool, err e
 	var revision, since int64
 	var rows []row
 	// The rows may be newer than the revision. The next call then applies them again.
-	if err := c.db.View(store.WithoutSnapshot(ctx), func(tx *store.Tx) (err error) {
+	if err := c.db.Poll(ctx, func(tx *store.Tx) (err error) {
 		if err := tx.One(selectRevision, nil, &revision); err != nil {
 			return err
 		}

@@ -107,7 +107,7 @@ func (k *sharedKeeper) step(ctx context.Context) (err error) {
 		return sharedstate.Put(tx, k.leaseName(), current, time.Time{})
 	}
 	if k.keeper == nil {
-		err = k.db.View(store.WithoutSnapshot(ctx), read)
+		err = k.db.Poll(ctx, read)
 	}
 	if err == nil && (!isTaken || missed > 0) { // a renewal counts as missed only if writes are possible
 		err = k.db.Update(ctx, renew)

@@ -24,10 +24,10 @@ type authenticator struct {
 	url      string // server.url; may be empty
 }
 
-func newAuthenticator(cfg config.Config, follower *issuer.Follower, replays dpop.ReplayCache) authenticator {
+func newAuthenticator(cfg config.Config, follower *issuer.Follower, replays dpop.Cluster) authenticator {
 	// A proof is remembered for up to two minutes, and an account makes six requests for each write
 	// that it is allowed.
-	proofs := dpop.NewVerifier(dpop.Config{Remembered: 1_000_000, PerAccount: 6 * 130 * cfg.Messaging.WritesPerSecond, Shared: replays})
+	proofs := dpop.NewVerifier(dpop.Config{Remembered: 1_000_000, PerAccount: 6 * 130 * cfg.Messaging.WritesPerSecond, Cluster: replays})
 	return authenticator{issuer.Visitors{Tokens: follower, Proofs: proofs, SignedOut: follower.SignedOut, Applications: true}, strings.TrimRight(cfg.Server.URL, "/")}
 }
 

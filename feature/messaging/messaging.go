@@ -56,7 +56,7 @@ type Config struct {
 	// Accounts follows the identity service, and IdentityClient sends requests to it.
 	Accounts       *issuer.Follower
 	IdentityClient *http.Client
-	Replays        dpop.ReplayCache // nil on a single node
+	Replays        dpop.Cluster // nil on a single node
 	// OnSignOut registers a function that is called for each device that signs out.
 	OnSignOut func(func(device string))
 	KMS       *relay.Relay
@@ -67,7 +67,7 @@ type Config struct {
 	Cluster  *member.Member // nil on a single node
 	// Public serves the HTTPS port, part of which the API gateway reaches through its tunnel.
 	Public http.Handler
-	Lines  phoneline.Directory
+	Lines  phoneline.PassIssuer
 	// URL and Certificate are those of the HTTPS port.
 	URL         string
 	Certificate *tlscert.Source

@@ -66,7 +66,7 @@ func (s *roomSpaces) ListMembers(ctx context.Context, space string) (ownerlink.M
 		roster             []wire.Member
 	)
 	// A roster that is newer than its version is only read again.
-	err := s.database.View(store.WithoutSnapshot(ctx), func(tx *store.Tx) (err error) {
+	err := s.database.Poll(ctx, func(tx *store.Tx) (err error) {
 		if version, isLocal, err = spaces.ReadEpoch(tx, space); err == nil && !isLocal && s.peers != nil {
 			version, err = federation.ReadLastNotice(tx, space)
 		}

@@ -24,7 +24,7 @@ type adminAccounts struct {
 // newAdminAccounts has its own memory of proofs, so that a polling console cannot keep its user from
 // joining a meeting.
 func newAdminAccounts(l *Identity) adminAccounts {
-	proofs := dpop.NewVerifier(dpop.Config{PerAccount: 6000, Shared: l.Replays})
+	proofs := dpop.NewVerifier(dpop.Config{PerAccount: 6000, Cluster: l.Replays})
 	return adminAccounts{issuer.Visitors{Tokens: l.Follower, Proofs: proofs, SignedOut: l.Follower.SignedOut}, l.Domain, false}
 }
 

@@ -80,7 +80,7 @@ type Config struct {
 type Identity struct {
 	Domain   string // of the organization that owns the appliance
 	Follower *issuer.Follower
-	Replays  dpop.ReplayCache // nil on a single node
+	Replays  dpop.Cluster // nil on a single node
 }
 
 // Operations is the admin listener's handler and the fault monitor. Start its tasks after the services.

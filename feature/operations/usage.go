@@ -105,7 +105,7 @@ func newUsageReader(u *usageCounter, database *store.Monitor) adminops.UsageRead
 	return func(ctx context.Context, first, last time.Time) (report adminops.UsageReport, err error) {
 		u.sampleTURN()
 		err = database.Do(ctx, func(ctx context.Context) error {
-			days, period, err := u.ReadReport(ctx, first, last)
+			days, period, err := u.ReadReport(ctx, database, first, last)
 			report = adminops.UsageReport{Total: toAdminUsage(period)}
 			for i, day := range days {
 				report.Days = append(report.Days, adminops.UsageDay{Date: first.AddDate(0, 0, i).Format(time.DateOnly), Usage: toAdminUsage(day)})

@@ -84,7 +84,6 @@ func WithDependencies(set *dependency.Set, other http.Handler) http.Handler {
 }
 
 func summarize(ctx context.Context, keys *keyring.Keyring) (Summary, error) {
-	ctx = store.WithoutSnapshot(ctx)
 	consents, _, err := keys.Consents(ctx)
 	var accounts []keyring.Account
 	if err == nil && len(consents) > 0 {

@@ -64,7 +64,7 @@ func (f *follower) isCurrent(ctx context.Context) bool {
 	cfg := &f.ring.cfg
 	var seq int64
 	var root seal.Generation
-	err := cfg.Store.View(store.WithoutSnapshot(ctx), func(tx *store.Tx) error {
+	err := cfg.Store.Poll(ctx, func(tx *store.Tx) error {
 		return tx.One(selectPosition, []any{cfg.Host}, &seq, &root.Version, &root.Keeper)
 	})
 	f.mu.Lock()

@@ -125,7 +125,7 @@ func (k *Keyring) TakeConsent(ctx context.Context, by string, service Service) e
 
 // Consents returns the types that may see plaintext, and by whom it was asked for others that wait for a second person.
 func (k *Keyring) Consents(ctx context.Context) (given []Service, asked map[Service]string, err error) {
-	err = k.cfg.Store.View(ctx, func(tx *store.Tx) error {
+	err = k.cfg.Store.Poll(ctx, func(tx *store.Tx) error {
 		given, asked = nil, map[Service]string{}
 		_, err := store.All(tx, allConsents, []any{k.cfg.Host}, func(r store.Row) (_ struct{}, err error) {
 			var s string

@@ -314,7 +314,7 @@ func (k *Keyring) RemoveAccount(ctx context.Context, by, name string) error {
 
 // Accounts returns the accounts of services, also those to which nobody has agreed yet.
 func (k *Keyring) Accounts(ctx context.Context) (out []Account, err error) {
-	err = k.cfg.Store.View(ctx, func(tx *store.Tx) error { out, err = listAccounts(tx, k.cfg.Host); return err })
+	err = k.cfg.Store.Poll(ctx, func(tx *store.Tx) error { out, err = listAccounts(tx, k.cfg.Host); return err })
 	return out, err
 }
 

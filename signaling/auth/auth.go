@@ -64,8 +64,8 @@ func New(tokens *signaling.Tokens, domain, url string, follower *issuer.Follower
 
 // ShareReplayCache makes a proof valid on only one of the nodes that share the cache. Call it before
 // the first request.
-func (a *Accounts) ShareReplayCache(cache dpop.ReplayCache) {
-	a.visitors.Proofs = dpop.NewVerifier(dpop.Config{Shared: cache})
+func (a *Accounts) ShareReplayCache(cache dpop.Cluster) {
+	a.visitors.Proofs = dpop.NewVerifier(dpop.Config{Cluster: cache})
 }
 
 // caller is the sender of an external request. The appliance's own requests have no caller.

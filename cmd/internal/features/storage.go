@@ -29,7 +29,7 @@ func (a *installation) listLimitedStores() (stores []insight.LimitedStore) {
 		stores = append(stores, insight.LimitedStore{
 			Name: growth.Files, Remedy: "shorten the retention of messages, or raise messaging.files_total_quota_bytes",
 			Measure: func(ctx context.Context) (bytes, limit int64, err error) {
-				err = a.Database.View(store.WithoutSnapshot(ctx), func(tx *store.Tx) (err error) {
+				err = a.Database.Poll(ctx, func(tx *store.Tx) (err error) {
 					bytes, err = files.SumCharges(tx)
 					return err
 				})

@@ -84,6 +84,7 @@ type Meetings interface {
 type Database interface {
 	Available() bool
 	View(ctx context.Context, f func(*store.Tx) error) error
+	Poll(ctx context.Context, f func(*store.Tx) error) error
 	Update(ctx context.Context, f func(*store.Tx) error) error
 }
 
@@ -229,7 +230,7 @@ func (d *Directory) Locate(ctx context.Context, room string) (node.ID, error) {
 // Find returns the owner of a room, or ErrNoMeeting.
 func (d *Directory) Find(ctx context.Context, room string) (node.ID, error) {
 	return d.resolve(ctx, room, func() (owner node.ID, err error) {
-		err = d.cfg.Database.View(store.WithoutSnapshot(ctx), func(tx *store.Tx) error {
+		err = d.cfg.Database.Poll(ctx, func(tx *store.Tx) error {
 			owner, err = d.readOwner(tx, room, d.self)
 			return err
 		})

@@ -161,6 +161,8 @@ func (n *testNode) View(ctx context.Context, f func(*store.Tx) error) error {
 	return n.cluster.db.View(ctx, f)
 }
 
+func (n *testNode) Poll(ctx context.Context, f func(*store.Tx) error) error { return n.View(ctx, f) }
+
 func (n *testNode) Update(ctx context.Context, f func(*store.Tx) error) error {
 	if !n.Available() {
 		return store.ErrUnavailable

@@ -127,7 +127,7 @@ func (r *rows) write(ctx context.Context, batch []announcement) error {
 // sweep deletes the rows that are past their reservation and that stale selects.
 func (r *rows) sweep(ctx context.Context, stale func(row) bool) {
 	var old []row
-	err := r.db.View(store.WithoutSnapshot(ctx), func(tx *store.Tx) (err error) {
+	err := r.db.Poll(ctx, func(tx *store.Tx) (err error) {
 		old, err = store.All(tx, listRows, []any{store.Micros(time.Now().Add(-reservationTime))}, scanRow)
 		return err
 	})

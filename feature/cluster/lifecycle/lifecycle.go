@@ -120,7 +120,7 @@ func (r *Reporter) findTransitions(ctx context.Context, d *directory.Directory, 
 		}
 		return err
 	}
-	err := r.cfg.Store.View(store.WithoutSnapshot(ctx), find)
+	err := r.cfg.Store.Poll(ctx, find)
 	if err == nil && len(nodes)+len(meetings) > 0 { // a finding must hold in one snapshot
 		err = r.cfg.Store.View(ctx, find)
 	}

@@ -40,7 +40,7 @@ const (
 type PeerServices struct {
 	component.Parts
 	// Replays makes a DPoP proof valid on one node only.
-	Replays dpop.ReplayCache
+	Replays dpop.Cluster
 	// First reports whether this node created the cluster, and may therefore create its services.
 	First bool
 

@@ -53,7 +53,7 @@ func NewDatabaseCheck(cfg DatabaseConfig) Check {
 		var limit, millis int64
 		sent, err := time.Now(), db.Writes.Ready()
 		if err == nil {
-			err = db.View(store.WithoutSnapshot(ctx), func(tx *store.Tx) error {
+			err = db.Poll(ctx, func(tx *store.Tx) error {
 				return tx.One(selectServerState, nil, &state.connected, &state.synchronous, &state.names, &state.hasPatroni, &limit, &millis)
 			})
 		}

@@ -61,7 +61,7 @@ func (s *Core) PollChanges(ctx context.Context) error {
 			return nil
 		}
 		var last int64
-		err := s.View(store.WithoutSnapshot(ctx), func(tx *store.Tx) (err error) {
+		err := s.Poll(ctx, func(tx *store.Tx) (err error) {
 			last, err = ReadLastChange(tx)
 			return err
 		})

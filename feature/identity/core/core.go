@@ -71,6 +71,9 @@ func (s *Core) FormatURL(path string) string { return "identity://" + s.Name + p
 // View runs a read-only transaction.
 func (s *Core) View(ctx context.Context, f func(*store.Tx) error) error { return s.store.View(ctx, f) }
 
+// Poll runs queries that need not see the same state.
+func (s *Core) Poll(ctx context.Context, f func(*store.Tx) error) error { return s.store.Poll(ctx, f) }
+
 // Update runs a write transaction. f may run more than once, and must not call Update.
 func (s *Core) Update(ctx context.Context, f func(*store.Tx) error) error {
 	return s.serializeWrite(func() error { return s.store.Update(ctx, f) })

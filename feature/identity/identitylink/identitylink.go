@@ -59,7 +59,7 @@ type Link struct {
 	// The caller may set these before it serves.
 	Child   *run.Child        // nil: the service is not a child of the appliance
 	Peers   http.RoundTripper // to the identity services of other nodes; nil: none
-	Replays dpop.ReplayCache  // of the cluster; nil on a single node
+	Replays dpop.Cluster      // of the cluster; nil on a single node
 
 	roots        func() ([][]byte, error) // trust roots of the service
 	sealed       *client.Sealed           // nil: the service is local

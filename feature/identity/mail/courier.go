@@ -56,7 +56,7 @@ func (c *courier) run(ctx context.Context) error {
 	for first := true; ; first = false {
 		changed, interval := c.queue.changed.Wait(), idlePollInterval
 		var organisations []string
-		err := c.core.View(store.WithoutSnapshot(ctx), func(tx *store.Tx) (err error) {
+		err := c.core.Poll(ctx, func(tx *store.Tx) (err error) {
 			organisations, err = store.All(tx, listQueues, nil, core.ScanText)
 			return err
 		})

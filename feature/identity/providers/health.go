@@ -22,7 +22,7 @@ func (p providerRow) formatRevision() string { return fmt.Sprint(p.id, "/", p.re
 // dependency.Source only to be called before each listing.
 func (p *registry) trackProviders(ctx context.Context) ([]dependency.Status, error) {
 	var rows []providerRow
-	if err := p.core.View(store.WithoutSnapshot(ctx), func(tx *store.Tx) (err error) {
+	if err := p.core.Poll(ctx, func(tx *store.Tx) (err error) {
 		rows, err = store.All(tx, selectAllProviders, nil, scanProvider)
 		return err
 	}); err != nil {

@@ -24,7 +24,7 @@ var listAllDirectories = core.Domain.Query(`SELECT ` + directoryColumns + ` FROM
 func (s *Service) listDependencies(ctx context.Context) (statuses []dependency.Status, err error) {
 	c := s.sync.core
 	var all []directoryRow
-	if err := c.View(store.WithoutSnapshot(ctx), func(tx *store.Tx) (err error) {
+	if err := c.Poll(ctx, func(tx *store.Tx) (err error) {
 		all, err = store.All(tx, listAllDirectories, nil, scanDirectory)
 		return err
 	}); err != nil {

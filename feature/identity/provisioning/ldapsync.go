@@ -83,7 +83,7 @@ func (l *ldapSync) startDue(ctx context.Context) (wait time.Duration, err error)
 		due int64
 	}
 	var all []scheduled
-	if err := l.core.View(store.WithoutSnapshot(ctx), func(tx *store.Tx) (err error) {
+	if err := l.core.Poll(ctx, func(tx *store.Tx) (err error) {
 		all, err = store.All(tx, listScheduledDirectories, nil, func(row store.Row) (d scheduled, err error) {
 			err = row.Scan(&d.id, &d.due)
 			return d, err

@@ -139,7 +139,7 @@ func (s *Feed) signRevocations(ctx context.Context, after int64, wait time.Durat
 			}
 			return err
 		}
-		err := s.core.View(store.WithoutSnapshot(ctx), read)
+		err := s.core.Poll(ctx, read)
 		if err == nil && len(out.Entries) > 0 { // the keys and the status must not be older than the entries
 			out.Entries = nil
 			err = s.core.View(ctx, read)

@@ -34,7 +34,7 @@ func (j *Journal) MeasureLag(ctx context.Context, meter *LagMeter, s Subscriptio
 		version, cursor int64
 	}
 	var lagging []position
-	if err := j.db.View(store.WithoutSnapshot(ctx), func(tx *store.Tx) (err error) {
+	if err := j.db.Poll(ctx, func(tx *store.Tx) (err error) {
 		lagging, err = store.All(tx, listLagging, []any{s.CursorName()}, func(row store.Row) (p position, err error) {
 			err = row.Scan(&p.space, &p.version, &p.cursor)
 			return p, err

@@ -39,7 +39,7 @@ func (g *Registry) readServices(ctx context.Context, nodes []string) (all []stri
 	if len(nodes) == 0 {
 		return nil, nil
 	}
-	err = g.Database.View(store.WithoutSnapshot(ctx), func(tx *store.Tx) error {
+	err = g.Database.Poll(ctx, func(tx *store.Tx) error {
 		all = nil
 		for _, name := range nodes {
 			var services []string

@@ -98,7 +98,7 @@ func (c *Comparer) compareShard(ctx context.Context, shard string, result *FileC
 
 // readShard returns the sizes of the blobs whose names begin with two hexadecimal digits.
 func (s *Service) readShard(ctx context.Context, shard string) (sizes map[blobs.Name]int64, err error) {
-	err = s.cfg.Database.View(store.WithoutSnapshot(ctx), func(tx *store.Tx) error {
+	err = s.cfg.Database.Poll(ctx, func(tx *store.Tx) error {
 		sizes = map[blobs.Name]int64{}
 		bounds := []any{shard + "000000000000000000000000000000", shard + "ffffffffffffffffffffffffffffff"}
 		_, err := store.All(tx, listShardBlobs, bounds, func(row store.Row) (none struct{}, err error) {

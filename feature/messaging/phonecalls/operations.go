@@ -60,8 +60,8 @@ func (s *Service) Register(server *api.Server) {
 			if err != nil {
 				return line, wire.Errorf(wire.CodeUnavailable, "the SIP gateway does not respond")
 			}
-			if passes, ok := s.cfg.Lines.(phoneline.PassIssuer); ok && line.Emergency {
-				line.EmergencyPass = passes.IssueEmergencyPass(claims.Subject, claims.Device)
+			if line.Emergency {
+				line.EmergencyPass = s.cfg.Lines.IssueEmergencyPass(claims.Subject, claims.Device)
 			}
 			return line, nil
 		})

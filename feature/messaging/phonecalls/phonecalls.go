@@ -40,7 +40,7 @@ const (
 type Config struct {
 	Database  spaces.Database
 	Publisher spaces.Publisher
-	Lines     phoneline.Directory
+	Lines     phoneline.PassIssuer
 	// FindAccount returns the account of a user, or "" if its web clients take no calls.
 	FindAccount func(ctx context.Context, user string) (string, error)
 	// IsSeparated reports whether a contact rule keeps a user from calling an account.

@@ -31,6 +31,7 @@ var Domain = store.NewDomain("messaging", migrations)
 type Database interface {
 	Update(context.Context, func(*store.Tx) error) error
 	View(context.Context, func(*store.Tx) error) error
+	Poll(context.Context, func(*store.Tx) error) error
 }
 
 // Publisher receives events after their transaction has committed. It must not block.

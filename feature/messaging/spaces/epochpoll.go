@@ -62,7 +62,7 @@ func (p *EpochPoll) readEpochs(ctx context.Context) (epochs map[string]int64, er
 	maps.DeleteFunc(p.askedAt, func(_ string, at time.Time) bool { return began.Sub(at) > pollLifetime })
 	ids := slices.Collect(maps.Keys(p.askedAt))
 	p.mu.Unlock()
-	if err := p.database.View(store.WithoutSnapshot(ctx), func(tx *store.Tx) error {
+	if err := p.database.Poll(ctx, func(tx *store.Tx) error {
 		epochs = map[string]int64{}
 		for chunk := range slices.Chunk(ids, epochsPerRead) {
 			args := slices.Repeat([]any{""}, epochsPerRead)

@@ -18,9 +18,9 @@ type viewCounter struct {
 	views int
 }
 
-func (c *viewCounter) View(ctx context.Context, f func(*store.Tx) error) error {
+func (c *viewCounter) Poll(ctx context.Context, f func(*store.Tx) error) error {
 	c.views++
-	return c.Store.View(ctx, f)
+	return c.Store.Poll(ctx, f)
 }
 
 func TestSpacesShareTheirPoll(t *testing.T) {

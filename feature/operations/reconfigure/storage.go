@@ -52,7 +52,7 @@ func (s *storage) read(tx *store.Tx) (state settings.State, err error) {
 }
 
 func (s *storage) load(ctx context.Context) (state settings.State, err error) {
-	err = s.database.View(store.WithoutSnapshot(ctx), func(tx *store.Tx) (err error) {
+	err = s.database.Poll(ctx, func(tx *store.Tx) (err error) {
 		state, err = s.read(tx)
 		return err
 	})

@@ -50,11 +50,12 @@ func (r rollout) isCurrent(a attempt) bool {
 // Database is the database that the nodes share.
 type Database interface {
 	View(context.Context, func(*store.Tx) error) error
+	Poll(context.Context, func(*store.Tx) error) error
 	Update(context.Context, func(*store.Tx) error) error
 }
 
 func readRollout(ctx context.Context, db Database) (r rollout, err error) {
-	err = db.View(store.WithoutSnapshot(ctx), func(tx *store.Tx) error {
+	err = db.Poll(ctx, func(tx *store.Tx) error {
 		_, err := sharedstate.Get(tx, rolloutName, time.Now(), &r)
 		return err
 	})

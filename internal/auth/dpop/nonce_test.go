@@ -33,7 +33,7 @@ func TestNoncesOfOtherProcesses(t *testing.T) {
 	for name, nonceKey := range map[string][]byte{"recorded by the issuer": nil, "recorded in the cache": random(32)} {
 		t.Run(name, func(t *testing.T) {
 			c := &memoryCluster{now: time.Now(), records: map[[16]byte]time.Time{}, nodes: map[string]*Verifier{}}
-			cfg := Config{Shared: c, NonceKey: nonceKey, Now: func() time.Time { return c.now }}
+			cfg := Config{Cluster: c, NonceKey: nonceKey, Now: func() time.Time { return c.now }}
 			issuer, second, third := NewVerifier(cfg), NewVerifier(cfg), NewVerifier(cfg)
 			prove := func(nonce string) string {
 				proof, err := Prove(ed25519.NewKeyFromSeed(random(32)), Request{Nonce: nonce}, c.now.Add(-time.Hour))

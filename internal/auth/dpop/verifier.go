@@ -22,8 +22,10 @@ type Config struct {
 	NonceOnly bool
 	// Shared, if set, detects replay across processes. Without NonceKey it records only the proofs
 	// that have no nonce, and if it fails, the client is asked for one. A proof with a nonce is
-	// recorded by the issuer of the nonce, which other processes reach if Shared is a [Cluster].
+	// recorded by the issuer of the nonce.
 	Shared ReplayCache
+	// Cluster, if set, replaces Shared, and lets other processes reach the issuer of a nonce.
+	Cluster Cluster
 	// NonceKey makes nonces valid in all processes that have the key. Shared then records every
 	// proof, and its failure is ErrUnavailable. It is ignored without Shared. [a random key]
 	NonceKey []byte
@@ -76,13 +78,16 @@ func NewVerifier(cfg Config) *Verifier {
 	if cfg.Now == nil {
 		cfg.Now = time.Now
 	}
+	if cfg.Cluster != nil {
+		cfg.Shared = cfg.Cluster
+	}
 	now := cfg.Now()
 	v := &Verifier{cfg: cfg, key: random(32), started: now, turned: now, spans: [2]span{newSpan(), newSpan()}}
 	if v.sharesNonceKey() {
 		v.key = cfg.NonceKey
-	} else if cluster, ok := cfg.Shared.(Cluster); ok {
-		v.cluster = cluster
-		v.node = cluster.Register(v)
+	} else if cfg.Cluster != nil {
+		v.cluster = cfg.Cluster
+		v.node = v.cluster.Register(v)
 	}
 	return v
 }

@@ -57,6 +57,3 @@ func (f *Follower) IsCutOff() bool {
 	defer f.contact.mu.Unlock()
 	return f.contact.isCutOff
 }
-
-// pollKey marks the context of the follower's own poll, which alone is sent from a cut-off site.
-type pollKey struct{}

@@ -269,7 +269,7 @@ func (f *Follower) Reach(ctx context.Context) error { return f.turn(ctx) }
 
 // turn asks for what has changed.
 func (f *Follower) turn(ctx context.Context) error {
-	ctx, wasCutOff := context.WithValue(ctx, pollKey{}, true), f.IsCutOff()
+	wasCutOff := f.IsCutOff()
 	f.mu.Lock()
 	read := f.read
 	f.mu.Unlock()
@@ -283,7 +283,7 @@ func (f *Follower) turn(ctx context.Context) error {
 		seconds = 0
 	}
 	f.caughtUp = false
-	document, err := f.get(ctx, NewsPath+"?after="+strconv.FormatInt(f.last, 10)+"&wait="+strconv.Itoa(seconds))
+	document, err := f.poll(ctx, NewsPath+"?after="+strconv.FormatInt(f.last, 10)+"&wait="+strconv.Itoa(seconds))
 	if err != nil {
 		return err
 	}
@@ -308,7 +308,7 @@ func (f *Follower) forget() {
 
 // learn reads About.
 func (f *Follower) learn(ctx context.Context) error {
-	document, err := f.get(ctx, AboutPath)
+	document, err := f.poll(ctx, AboutPath)
 	if err != nil {
 		return err
 	}
@@ -395,9 +395,18 @@ func (f *Follower) get(ctx context.Context, path string) (string, error) {
 }
 
 func (f *Follower) fetchDocument(ctx context.Context, method, path string, body io.Reader) (string, error) {
-	if f.IsCutOff() && ctx.Value(pollKey{}) == nil {
+	if f.IsCutOff() {
 		return "", ErrCutOff
 	}
+	return f.sendRequest(ctx, method, path, body)
+}
+
+// poll is get for the follower's own poll, which alone is sent from a cut-off site.
+func (f *Follower) poll(ctx context.Context, path string) (string, error) {
+	return f.sendRequest(ctx, http.MethodGet, path, nil)
+}
+
+func (f *Follower) sendRequest(ctx context.Context, method, path string, body io.Reader) (string, error) {
 	ctx, release := f.contact.bindContext(ctx)
 	defer release()
 	ctx, cancel := context.WithTimeout(ctx, wait+patience)

@@ -71,7 +71,7 @@ func (s *statusSync) handleNews(ctx context.Context, news News) error {
 	if news.Status == nil || current && *news.Status == last {
 		return nil
 	}
-	return s.downloadChanges(ctx)
+	return s.downloadChanges(ctx, s.follower.poll)
 }
 
 // CatchUp returns when the list has every change that the issuer made before the call. Concurrent
@@ -82,10 +82,13 @@ func (s *Statuses) CatchUp(ctx context.Context) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
-	return s.follower.status.downloadChanges(ctx)
+	return s.follower.status.downloadChanges(ctx, s.follower.get)
 }
 
-func (s *statusSync) downloadChanges(ctx context.Context) error {
+// getFunc is Follower.get or Follower.poll.
+type getFunc func(ctx context.Context, path string) (string, error)
+
+func (s *statusSync) downloadChanges(ctx context.Context, get getFunc) error {
 	before := s.started.Load()
 	select {
 	case s.busy <- struct{}{}:
@@ -98,12 +101,12 @@ func (s *statusSync) downloadChanges(ctx context.Context) error {
 	}
 	download := s.started.Add(1)
 	last, current := s.list.readPosition()
-	changes, err := s.fetchChanges(ctx, last)
+	changes, err := s.fetchChanges(ctx, get, last)
 	diverged := err == nil && !s.list.isContinuedBy(changes)
 	if diverged {
 		s.follower.cfg.Log.Warn("account status differs from the identity service's, reloading it")
 		s.appendable = 0
-		changes, err = s.fetchChanges(ctx, 0)
+		changes, err = s.fetchChanges(ctx, get, 0)
 	}
 	if err != nil {
 		return err
@@ -120,11 +123,11 @@ func (s *statusSync) downloadChanges(ctx context.Context) error {
 }
 
 // fetchChanges returns all records after a number as one page.
-func (s *statusSync) fetchChanges(ctx context.Context, after int64) (StatusPage, error) {
+func (s *statusSync) fetchChanges(ctx context.Context, get getFunc, after int64) (StatusPage, error) {
 	all := StatusPage{After: after, Last: after, More: true}
 	for all.More {
 		nonce := id.Secret()
-		document, err := s.follower.get(ctx, fmt.Sprintf("%s?after=%d&nonce=%s", StatusPath, all.Last, nonce))
+		document, err := get(ctx, fmt.Sprintf("%s?after=%d&nonce=%s", StatusPath, all.Last, nonce))
 		if err != nil {
 			return all, err
 		}

@@ -87,6 +87,7 @@ type Clients interface {
 
 // PassIssuer is a Directory that issues Line.EmergencyPass.
 type PassIssuer interface {
+	Directory
 	IssueEmergencyPass(user, device string) string
 }
 

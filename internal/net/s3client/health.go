@@ -30,28 +30,24 @@ func (l Location) Track(set *dependency.Set, key string) {
 }
 
 func (l Location) probe(ctx context.Context) error {
-	ctx = context.WithValue(ctx, probeMark{}, true)
 	key := path.Join(l.Prefix, probeName)
-	if _, err := l.Client.PutObject(ctx, l.Bucket, key, strings.NewReader("\n"), 1, minio.PutObjectOptions{DisableMultipart: true}); err != nil {
+	if _, err := l.prober.PutObject(ctx, l.Bucket, key, strings.NewReader("\n"), 1, minio.PutObjectOptions{DisableMultipart: true}); err != nil {
 		return fmt.Errorf("write an object: %w", err)
 	}
 	// The probe of another node may have deleted the object.
-	if _, err := l.Client.StatObject(ctx, l.Bucket, key, minio.StatObjectOptions{}); err != nil && minio.ToErrorResponse(err).Code != minio.NoSuchKey {
+	if _, err := l.prober.StatObject(ctx, l.Bucket, key, minio.StatObjectOptions{}); err != nil && minio.ToErrorResponse(err).Code != minio.NoSuchKey {
 		return fmt.Errorf("read an object: %w", err)
 	}
-	if err := l.Client.RemoveObject(ctx, l.Bucket, key, minio.RemoveObjectOptions{}); err != nil {
+	if err := l.prober.RemoveObject(ctx, l.Bucket, key, minio.RemoveObjectOptions{}); err != nil {
 		return fmt.Errorf("delete an object: %w", err)
 	}
-	for object := range l.Client.ListObjectsIter(ctx, l.Bucket, minio.ListObjectsOptions{Prefix: key}) {
+	for object := range l.prober.ListObjectsIter(ctx, l.Bucket, minio.ListObjectsOptions{Prefix: key}) {
 		if object.Err != nil {
 			return fmt.Errorf("list objects: %w", object.Err)
 		}
 	}
 	return ctx.Err() // the listing may have ended early
 }
-
-// probeMark is the context key of the requests of a probe, whose own error is more precise.
-type probeMark struct{}
 
 // trackedTransport records the requests that fail.
 type trackedTransport struct {
@@ -63,7 +59,6 @@ type trackedTransport struct {
 func (t *trackedTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	response, err := t.next.RoundTrip(r)
 	switch {
-	case r.Context().Value(probeMark{}) != nil:
 	case err != nil:
 		t.tracker.Load().Record(err)
 	case response.StatusCode >= http.StatusBadRequest && (response.StatusCode != http.StatusNotFound || r.Method == http.MethodPut):

@@ -29,6 +29,7 @@ type Location struct {
 	Bucket, Prefix string
 
 	transport *trackedTransport
+	prober    *minio.Client // bypasses transport, because a probe's own error is more precise
 }
 
 // errURL does not quote the URL, which may contain a password.
@@ -55,9 +56,16 @@ func Open(cfg Config) (Location, error) {
 		cfg.Transport = transport
 	}
 	transport := &trackedTransport{next: cfg.Transport}
-	client, err := minio.New(u.Host, &minio.Options{
-		Creds: credentials.NewStaticV4(id, secret, ""), Secure: u.Scheme == "https", Region: u.Query().Get("region"),
-		Transport: transport, MaxRetries: cfg.MaxAttempts,
-	})
-	return Location{client, bucket, prefix, transport}, err
+	newClient := func(transport http.RoundTripper) (*minio.Client, error) {
+		return minio.New(u.Host, &minio.Options{
+			Creds: credentials.NewStaticV4(id, secret, ""), Secure: u.Scheme == "https", Region: u.Query().Get("region"),
+			Transport: transport, MaxRetries: cfg.MaxAttempts,
+		})
+	}
+	client, err := newClient(transport)
+	if err != nil {
+		return Location{}, err
+	}
+	prober, err := newClient(cfg.Transport)
+	return Location{client, bucket, prefix, transport, prober}, err
 }

@@ -112,7 +112,7 @@ func Agree(ctx context.Context, db *store.Store, name, proposal string) (agreed 
 // Purge deletes the values that have expired.
 func Purge(ctx context.Context, db *store.Store, now time.Time) error {
 	var expired int64
-	if err := db.View(store.WithoutSnapshot(ctx), func(tx *store.Tx) error {
+	if err := db.Poll(ctx, func(tx *store.Tx) error {
 		return tx.One(countExpired, []any{store.Micros(now)}, &expired)
 	}); err != nil || expired == 0 {
 		return err

@@ -6,13 +6,11 @@ import (
 	"errors"
 )
 
-type snapshotKey struct{}
-
-// WithoutSnapshot returns a context for a [Store.View] whose queries need not see the same state, as in a
-// poll. PostgreSQL then runs only those queries, without the four statements and two round trips of a
-// transaction. Behind a pooler it has no effect, because only a transaction stays on a known server.
-func WithoutSnapshot(ctx context.Context) context.Context {
-	return context.WithValue(ctx, snapshotKey{}, true)
+// Poll is [Store.View] for queries that need not see the same state. PostgreSQL then runs only those
+// queries, without the four statements and two round trips of a transaction. Behind a pooler it is the
+// same as View, because only a transaction stays on a known server.
+func (s *Store) Poll(ctx context.Context, f func(*Tx) error) error {
+	return s.read(ctx, &attempt{kind: readTx, autocommit: true}, f)
 }
 
 // autocommitStatements runs each query as a transaction of its own.

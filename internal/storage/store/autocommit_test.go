@@ -8,17 +8,17 @@ import (
 	"github.com/sotto-edge/sotto/test/lab/storetest"
 )
 
-func TestViewWithoutSnapshot(t *testing.T) {
-	s, ctx := storetest.Open(t, storetest.Postgres.Fresh(t), ledger), store.WithoutSnapshot(t.Context())
-	var inView, inUpdate string
+func TestPoll(t *testing.T) {
+	s, ctx := storetest.Open(t, storetest.Postgres.Fresh(t), ledger), t.Context()
+	var inPoll, inUpdate string
 	readIsolation := func(level *string) func(*store.Tx) error {
 		return func(tx *store.Tx) error { return tx.One(selectSetting, []any{"transaction_isolation"}, level) }
 	}
-	must.Succeed(t, s.View(ctx, readIsolation(&inView)), s.Update(ctx, readIsolation(&inUpdate)))
-	if inView != "read committed" || inUpdate != "serializable" {
-		t.Errorf("a view is %s, and an update %s", inView, inUpdate)
+	must.Succeed(t, s.Poll(ctx, readIsolation(&inPoll)), s.Update(ctx, readIsolation(&inUpdate)))
+	if inPoll != "read committed" || inUpdate != "serializable" {
+		t.Errorf("a poll is %s, and an update %s", inPoll, inUpdate)
 	}
-	if err := s.View(ctx, func(tx *store.Tx) error { _, err := tx.Exec(selectBackend); return err }); err == nil {
-		t.Error("a view accepts Exec")
+	if err := s.Poll(ctx, func(tx *store.Tx) error { _, err := tx.Exec(selectBackend); return err }); err == nil {
+		t.Error("a poll accepts Exec")
 	}
 }

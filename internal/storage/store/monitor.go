@@ -31,7 +31,7 @@ var probe = plain(`SELECT 1`)
 // probes fail, transactions return ErrUnavailable at once, including those under way.
 type Monitor struct {
 	// Writes begins no outage, because reads may still work. While it finds that commits wait for a
-	// standby, only updates return ErrUnavailable. It needs a task of its own.
+	// standby, only Update returns ErrUnavailable. It needs a task of its own.
 	Writes *WriteProbe
 
 	store *Store
@@ -150,7 +150,7 @@ func (m *Monitor) Do(ctx context.Context, f func(context.Context) error) error {
 	if m.store.deferral.isStep(ctx) {
 		return f(ctx)
 	}
-	return callDuring(context.WithValue(ctx, writeProbeKey{}, m.Writes), m.period(), f)
+	return callDuring(ctx, m.period(), f)
 }
 
 // callDuring returns ErrUnavailable if the context available ends before f has succeeded.
@@ -173,7 +173,12 @@ func (m *Monitor) View(ctx context.Context, f func(*Tx) error) error {
 	return m.Do(ctx, func(ctx context.Context) error { return m.store.View(ctx, f) })
 }
 
-// Update is Store.Update within Do.
+// Poll is Store.Poll within Do.
+func (m *Monitor) Poll(ctx context.Context, f func(*Tx) error) error {
+	return m.Do(ctx, func(ctx context.Context) error { return m.store.Poll(ctx, f) })
+}
+
+// Update is Store.Update within Do. It also fails while commits wait for a standby.
 func (m *Monitor) Update(ctx context.Context, f func(*Tx) error) error {
-	return m.Do(ctx, func(ctx context.Context) error { return m.store.Update(ctx, f) })
+	return m.Do(ctx, func(ctx context.Context) error { return m.store.update(ctx, m.Writes, f) })
 }

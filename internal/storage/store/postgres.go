@@ -103,7 +103,7 @@ func (e *postgresEngine) connect(ctx context.Context, s *Store) error {
 	}); err != nil {
 		return err
 	}
-	return s.retryTransaction(ctx, readTx, checkDurability)
+	return s.retryTransaction(ctx, &attempt{kind: readTx}, checkDurability)
 }
 
 // unprotected returns a host on another machine that is connected to in clear if somebody on the way there wants that, and nobody has said that it

@@ -77,7 +77,7 @@ func DetectRewinds(ctx context.Context, s *Store, cfg RewindConfig) error {
 	}
 	d.known = decodePositions(text)
 	d.writer = d.known.Writer
-	if err := d.check(func(f func(*Tx) error) error { return s.retryTransaction(ctx, checkTx, f) }); err != nil {
+	if err := d.check(func(f func(*Tx) error) error { return s.retryTransaction(ctx, &attempt{kind: checkTx}, f) }); err != nil {
 		return errors.Join(fmt.Errorf("store: compare the database with %s: %w", cfg.File, err), d.close())
 	}
 	s.rewinds.Store(d)
@@ -103,7 +103,7 @@ func RecordRewind(ctx context.Context, s *Store, keptUntil, noticed time.Time) e
 	}); err != nil {
 		return err
 	}
-	return d.check(func(f func(*Tx) error) error { return s.retryTransaction(ctx, checkTx, f) })
+	return d.check(func(f func(*Tx) error) error { return s.retryTransaction(ctx, &attempt{kind: checkTx}, f) })
 }
 
 // check repairs a rewind and adopts a new epoch, in a transaction at the isolation level READ COMMITTED.

@@ -50,7 +50,7 @@ func (n *rewindNode) write() {
 func (n *rewindNode) expectRewinds(want int) {
 	n.t.Helper()
 	var repairs []string
-	must.Succeed(n.t, n.View(store.WithoutSnapshot(n.t.Context()), func(tx *store.Tx) (err error) {
+	must.Succeed(n.t, n.Poll(n.t.Context(), func(tx *store.Tx) (err error) {
 		repairs, err = sharedstate.ListPermanent(tx, "repair/")
 		return err
 	}))

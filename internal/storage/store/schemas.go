@@ -11,7 +11,7 @@ var postgresTables = plain(`SELECT relname FROM pg_class WHERE relkind = 'r' AND
 // Versions, it creates nothing.
 func (s *Store) PostgresDomains(ctx context.Context) (domains []string, err error) {
 	var tables []string
-	err = s.View(ctx, func(tx *Tx) (err error) {
+	err = s.Poll(ctx, func(tx *Tx) (err error) {
 		tables, err = All(tx, postgresTables, nil, func(r Row) (name string, err error) {
 			err = r.Scan(&name)
 			return name, err

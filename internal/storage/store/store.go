@@ -148,10 +148,13 @@ func Remote(database string) bool {
 
 // Update runs f in a transaction and returns when what it wrote is durable. f may run several times: it must do nothing but use its Tx and set
 // variables of its own, and it must not call the Store. When f returns an error nothing is written, and Update returns that error.
-func (s *Store) Update(ctx context.Context, f func(*Tx) error) error {
+func (s *Store) Update(ctx context.Context, f func(*Tx) error) error { return s.update(ctx, nil, f) }
+
+// update is Update, which probe may refuse or interrupt unless it is nil.
+func (s *Store) update(ctx context.Context, probe *WriteProbe, f func(*Tx) error) error {
 	_, span := tracing.Start(ctx, "database update")
 	defer span.End()
-	err := s.guardUpdate(ctx, func(ctx context.Context) error { return s.retryTransaction(ctx, writeTx, f) })
+	err := probe.Guard(ctx, func(ctx context.Context) error { return s.retryTransaction(ctx, &attempt{kind: writeTx}, f) })
 	switch {
 	case err == nil:
 		s.counts.updates.Add(1)
@@ -163,20 +166,23 @@ func (s *Store) Update(ctx context.Context, f func(*Tx) error) error {
 
 // View runs f in a transaction that only reads, and sees one state of the database throughout. f may run several times.
 func (s *Store) View(ctx context.Context, f func(*Tx) error) error {
+	return s.read(ctx, &attempt{kind: readTx}, f)
+}
+
+func (s *Store) read(ctx context.Context, first *attempt, f func(*Tx) error) error {
 	_, span := tracing.Start(ctx, "database view")
 	defer span.End()
-	return s.retryTransaction(ctx, readTx, f)
+	return s.retryTransaction(ctx, first, f)
 }
 
 // retryTransaction adapts the timeouts of each attempt to the failure of the previous one.
-func (s *Store) retryTransaction(ctx context.Context, kind txKind, f func(*Tx) error) error {
-	a := &attempt{kind: kind, autocommit: kind == readTx && ctx.Value(snapshotKey{}) != nil}
+func (s *Store) retryTransaction(ctx context.Context, a *attempt, f func(*Tx) error) error {
 	return s.retry(ctx, func() error {
 		began := time.Now()
 		err := s.engine.transact(ctx, a, f)
 		if err != nil {
 			v := s.engine.verdict(err)
-			a = &attempt{kind: kind, autocommit: a.autocommit, blocked: v == blocked, slow: a.slow || v == unreachable && a.backend.Load() != 0 && time.Since(began) >= idleTimeout}
+			a = &attempt{kind: a.kind, autocommit: a.autocommit, blocked: v == blocked, slow: a.slow || v == unreachable && a.backend.Load() != 0 && time.Since(began) >= idleTimeout}
 		}
 		return err
 	})

@@ -37,9 +37,6 @@ type WriteProbe struct {
 	interrupt context.CancelFunc
 }
 
-// writeProbeKey holds the WriteProbe of a [Monitor] in the contexts of its calls.
-type writeProbeKey struct{}
-
 // NewWriteProbe returns a probe that reports success until Run finds otherwise.
 func NewWriteProbe(s *Store) *WriteProbe {
 	p := &WriteProbe{store: s}
@@ -80,11 +77,10 @@ func (p *WriteProbe) countStall(hasStalled bool) {
 	}
 }
 
-// guardUpdate refuses or interrupts an update of a Monitor's caller while commits wait for a standby. Such
-// commits would hold their callers, and every connection that reads need.
-func (s *Store) guardUpdate(ctx context.Context, update func(context.Context) error) error {
-	p, _ := ctx.Value(writeProbeKey{}).(*WriteProbe)
-	if p == nil || p.store != s {
+// Guard refuses or interrupts update while commits wait for a standby. Such commits would hold their
+// callers, and every connection that reads need. A nil WriteProbe only calls update.
+func (p *WriteProbe) Guard(ctx context.Context, update func(context.Context) error) error {
+	if p == nil {
 		return update(ctx)
 	}
 	p.mu.Lock()

@@ -89,13 +89,13 @@ func (m Marker) readOrigin() (recorded origin) {
 // isIntact reports whether the open store shows the database that the marker names. A failure proves no
 // loss, and that store may refuse to use a lost database, so a new connection then decides.
 func (m Marker) isIntact(ctx context.Context) bool {
-	ctx, cancel := context.WithTimeout(store.WithoutSnapshot(ctx), time.Second)
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
 	if empty, err := m.Running.IsEmpty(ctx); err != nil || empty {
 		return false
 	}
 	var created int64
-	err := m.Running.View(ctx, func(tx *store.Tx) error {
+	err := m.Running.Poll(ctx, func(tx *store.Tx) error {
 		_, err := sharedstate.Get(tx, creationRow, time.Time{}, &created)
 		return err
 	})
