@@ -31,14 +31,14 @@ type changeLog struct {
 }
 
 // refresh fetches the new changes. It fails only if the KMS cannot be asked.
-func (l *changeLog) refresh(ctx context.Context, client *kms.Client, resource string) error {
+func (l *changeLog) refresh(ctx context.Context, client *kms.Client, policy retryPolicy, resource string) error {
 	uri, ok := kmswire.ParseURI(resource)
 	for more := ok; more; {
 		l.mu.Lock()
 		after := len(l.subjects)
 		l.mu.Unlock()
 		var page []kmswire.MemberChange
-		if err := retry(ctx, func() (err error) {
+		if err := policy.run(ctx, func() (err error) {
 			page, err = client.ListChanges(ctx, "", uri, after)
 			return err
 		}); err != nil && !isForbidden(err) {
@@ -51,7 +51,7 @@ func (l *changeLog) refresh(ctx context.Context, client *kms.Client, resource st
 }
 
 // fetchForNotices returns a log that covers the notices among some messages.
-func (l *changeLog) fetchForNotices(ctx context.Context, client *kms.Client, resource string, messages []wire.Message) (*changeLog, error) {
+func (l *changeLog) fetchForNotices(ctx context.Context, client *kms.Client, policy retryPolicy, resource string, messages []wire.Message) (*changeLog, error) {
 	var accounts []string
 	for _, m := range messages {
 		if m.Omitted > 0 {
@@ -63,17 +63,17 @@ func (l *changeLog) fetchForNotices(ctx context.Context, client *kms.Client, res
 	}
 	uri, ok := kmswire.ParseURI(resource)
 	if !ok || !l.large.Load() {
-		return l, l.refresh(ctx, client, resource)
+		return l, l.refresh(ctx, client, policy, resource)
 	}
 	selected := new(changeLog)
 	slices.Sort(accounts)
 	for batch := range slices.Chunk(slices.Compact(accounts), kmswire.MaxChangeSubjects) {
 		var changes []kmswire.MemberChange
-		if err := retry(ctx, func() (err error) {
+		if err := policy.run(ctx, func() (err error) {
 			_, changes, err = client.QueryMembers(ctx, "", uri, kmswire.MemberQuery{AuthIDs: batch})
 			return err
 		}); isForbidden(err) {
-			return l, l.refresh(ctx, client, resource)
+			return l, l.refresh(ctx, client, policy, resource)
 		} else if err != nil {
 			return nil, err
 		}

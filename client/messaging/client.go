@@ -48,6 +48,8 @@ type Config struct {
 	Key crypto.Signer
 	// SignIn signs the device in, with the identity client's SignIn, SignInWithProvider, SignUp or Resume.
 	SignIn func(context.Context, *identity.Client) error
+	// Gateway tells the KMS that the API gateway acts as the device. Only Sotto's own services set it.
+	Gateway bool
 }
 
 // Client is the messaging client of one device. It is safe for concurrent use.
@@ -113,8 +115,12 @@ func (c *Client) signIn(ctx context.Context, cfg Config) error {
 	if err != nil {
 		return err
 	}
+	clientID := session.Device.ID
+	if cfg.Gateway {
+		clientID = gatewaymark.NameClient(clientID)
+	}
 	keys, err := newKMSClient(ctx, cfg, c.identity, session.User.Email, kms.Config{
-		Client: gatewaymark.NameClient(ctx, session.Device.ID), Token: c.identity.KMSToken, Another: c.identity.AnotherKMSToken,
+		Client: clientID, Token: c.identity.KMSToken, Another: c.identity.AnotherKMSToken,
 	})
 	c.account, c.keys = wire.AccountName(session.User.ID, session.Domain), newKeyring(keys)
 	c.marks.kms = keys

@@ -24,22 +24,24 @@ var ErrGuest = errors.New("messaging: only accounts of the organization that hos
 
 func (c *Client) isForeign(domain string) bool { return domain != wire.DomainOf(c.account) }
 
-type singleAttemptKey struct{}
-
-// attemptForeign runs an operation on a foreign space without retries and with a short timeout.
-func attemptForeign(ctx context.Context, operation func(context.Context) error) error {
-	ctx, cancel := context.WithTimeout(context.WithValue(ctx, singleAttemptKey{}, true), foreignTimeout)
+// attemptForeign runs an operation on a foreign space with a short timeout. The operation gets a copy of
+// the client that does not retry, and must not keep it.
+func (c *Client) attemptForeign(ctx context.Context, operation func(context.Context, *Client) error) error {
+	ctx, cancel := context.WithTimeout(ctx, foreignTimeout)
 	defer cancel()
-	return operation(ctx)
+	once, api, keys := *c, *c.api, *c.keys
+	api.policy, keys.policy = singleAttempt, singleAttempt
+	once.api, once.keys = &api, &keys
+	return operation(ctx, &once)
 }
 
 // isolate runs an operation on a space. If the space is foreign, or is not known yet and so may be,
 // a failure only schedules a resync, so that the events of the other spaces continue.
-func (w *Watcher) isolate(ctx context.Context, id string, operation func(context.Context) error) error {
+func (w *Watcher) isolate(ctx context.Context, id string, operation func(context.Context, *Client) error) error {
 	if f := w.spaces[id]; id == "" || f != nil && !w.client.isForeign(f.space.domain) {
-		return operation(ctx)
+		return operation(ctx, w.client)
 	}
-	if attemptForeign(ctx, operation) != nil {
+	if w.client.attemptForeign(ctx, operation) != nil {
 		w.resyncLater()
 	}
 	return nil

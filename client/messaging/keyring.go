@@ -20,14 +20,18 @@ var ErrUnreadable = errors.New("messaging: the content cannot be decrypted")
 
 // keyring caches the keys of spaces.
 type keyring struct {
-	kms *kms.Client
+	*keyCache
+	kms    *kms.Client
+	policy retryPolicy
+}
 
+type keyCache struct {
 	mu   sync.Mutex
 	keys map[string]kmswire.Key // by URI
 }
 
 func newKeyring(client *kms.Client) *keyring {
-	return &keyring{kms: client, keys: map[string]kmswire.Key{}}
+	return &keyring{kms: client, keyCache: &keyCache{keys: map[string]kmswire.Key{}}}
 }
 
 // fetchKey returns a copy of a key that is bound to the resource. The caller wipes it.
@@ -41,7 +45,7 @@ func (k *keyring) fetchKey(ctx context.Context, resource, uri string) (kmswire.K
 			return kmswire.Key{}, permanent{fmt.Errorf("%w: malformed key URI", ErrUnreadable)}
 		}
 		k.mu.Unlock()
-		err := retry(ctx, func() (err error) {
+		err := k.policy.run(ctx, func() (err error) {
 			key, err = k.kms.Key(ctx, parsed)
 			return err
 		})

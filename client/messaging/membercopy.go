@@ -43,7 +43,7 @@ func (m Members) fetchMembers(ctx context.Context, routed []wire.Member) (kmswir
 		resource, err = s.fetchResource(ctx)
 	}
 	if err == nil {
-		err = s.changes.refresh(ctx, m.kms, s.resource)
+		err = s.changes.refresh(ctx, m.kms, withRetries, s.resource)
 	}
 	if err == nil {
 		s.members.Store(&memberCopy{slices.Clone(resource.Authorizations), s.changes.countChanges()})
@@ -58,7 +58,7 @@ func (m Members) updateCopy(ctx context.Context, routed []wire.Member) (resource
 	if known == nil {
 		return resource, false, nil
 	}
-	if err := s.changes.refresh(ctx, m.kms, s.resource); isForbidden(err) { // fetchResource explains a refusal
+	if err := s.changes.refresh(ctx, m.kms, withRetries, s.resource); isForbidden(err) { // fetchResource explains a refusal
 		return resource, false, nil
 	} else if err != nil {
 		return resource, false, err

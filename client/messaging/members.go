@@ -57,7 +57,7 @@ func (m Members) List(ctx context.Context) ([]Member, error) {
 	}
 	isLocal := func(account string) bool { return wire.DomainOf(account) == m.space.domain }
 	if slices.ContainsFunc(routed.Departed, isLocal) {
-		if err := m.space.changes.refresh(ctx, m.kms, m.space.resource); err != nil {
+		if err := m.space.changes.refresh(ctx, m.kms, withRetries, m.space.resource); err != nil {
 			return nil, err
 		}
 	}

@@ -108,7 +108,7 @@ func (d decrypter) decryptAll(ctx context.Context, stored []wire.Message) (messa
 		d.client.keys.prefetchMessageKeys(ctx, stored)
 	}
 	if slices.ContainsFunc(stored, isNotice) {
-		if d.changes, err = d.changes.fetchForNotices(ctx, d.client.keys.kms, d.resource, stored); err != nil {
+		if d.changes, err = d.changes.fetchForNotices(ctx, d.client.keys.kms, d.client.keys.policy, d.resource, stored); err != nil {
 			return nil, err
 		}
 	}

@@ -128,7 +128,7 @@ func (d decrypter) applyReactions(ctx context.Context, c *reactionCopy, m wire.M
 }
 
 // handleReactions reports the changed message without a request, if the watcher has its previous version.
-func (w *Watcher) handleReactions(ctx context.Context, f *followed, e wire.Event) error {
+func (w *Watcher) handleReactions(ctx context.Context, client *Client, f *followed, e wire.Event) error {
 	change, c := e.Reactions, f.copies[e.Sequence]
 	if change == nil || change.Version <= f.Version {
 		return nil
@@ -140,9 +140,11 @@ func (w *Watcher) handleReactions(ctx context.Context, f *followed, e wire.Event
 	m := c.message
 	if m.Version, m.ReactionsVersion = change.Version, change.Version; c.version < change.Version {
 		page := wire.ReactionChanges{Changes: []wire.ReactionChange{change.ReactionChange}, Version: change.Version}
-		if err := f.space.newDecrypter().applyReactions(ctx, c, m, page); err != nil {
+		d := f.space.newDecrypter()
+		d.client = client
+		if err := d.applyReactions(ctx, c, m, page); err != nil {
 			return err
 		}
 	}
-	return w.queue(ctx, f, []wire.Message{m}, m.Version)
+	return w.queue(ctx, client, f, []wire.Message{m}, m.Version)
 }

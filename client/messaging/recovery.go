@@ -62,7 +62,7 @@ func (r Recovery) Review(ctx context.Context) (review Review, err error) {
 	} else if err != nil {
 		return review, err
 	}
-	if err := s.changes.refresh(ctx, r.kms, s.resource); err != nil {
+	if err := s.changes.refresh(ctx, r.kms, withRetries, s.resource); err != nil {
 		return review, err
 	}
 	added, removed, err := r.findDisputes(ctx, resource, routed)

@@ -72,13 +72,13 @@ func (c *Client) describe(ctx context.Context, s wire.Space) (SpaceInfo, error) 
 		return info, nil
 	}
 	var title envelope.Title
-	open := func(ctx context.Context) error {
+	open := func(ctx context.Context, c *Client) error {
 		return c.keys.open(ctx, envelope.Context{Purpose: envelope.ForTitle, Resource: info.Resource, Sender: s.Title.Sender}, s.Title.Content, &title)
 	}
 	var err error
 	if !c.isForeign(s.Domain) {
-		err = open(ctx)
-	} else if err = attemptForeign(ctx, open); err != nil && !errors.Is(err, ErrUnreadable) && ctx.Err() == nil {
+		err = open(ctx, c)
+	} else if err = c.attemptForeign(ctx, open); err != nil && !errors.Is(err, ErrUnreadable) && ctx.Err() == nil {
 		err = errors.Join(ErrUnreachable, err)
 	}
 	if errors.Is(err, ErrUnreadable) || errors.Is(err, ErrUnreachable) {

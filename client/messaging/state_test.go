@@ -22,7 +22,7 @@ func TestWatcherFollowsARestoredSpace(t *testing.T) {
 		t.Error("the last known state of an unreachable space moved the cursor")
 	}
 	w.follow(wire.Space{ID: testSpace, Version: 9, Sequence: 7}, false)
-	if err := w.handle(t.Context(), wire.Event{Type: wire.TypeMessage, Space: testSpace, Message: &wire.Message{Version: 10, Sequence: 8}}); err != nil {
+	if err := w.handle(t.Context(), w.client, wire.Event{Type: wire.TypeMessage, Space: testSpace, Message: &wire.Message{Version: 10, Sequence: 8}}); err != nil {
 		t.Fatal(err)
 	}
 	if len(w.pending) != 2 {

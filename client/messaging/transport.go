@@ -44,9 +44,10 @@ func hasCode(err error, code string) bool {
 
 // transport sends JSON requests to an appliance.
 type transport struct {
-	url   string
-	http  http.RoundTripper
-	plain http.RoundTripper // http, without the token and the proof
+	url    string
+	http   http.RoundTripper
+	plain  http.RoundTripper // http, without the token and the proof
+	policy retryPolicy
 }
 
 // do makes one attempt. in and out may be nil.
@@ -120,7 +121,7 @@ func isTransient(err error) bool {
 func retry(ctx context.Context, operation func() error) error {
 	for backoff := (run.Backoff{Shortest: firstRetryDelay, Longest: maxRetryDelay}); ; {
 		err := operation()
-		if err == nil || !isTransient(err) || ctx.Value(singleAttemptKey{}) != nil {
+		if err == nil || !isTransient(err) {
 			return err
 		}
 		if !backoff.Wait(ctx, 0) {
@@ -129,7 +130,22 @@ func retry(ctx context.Context, operation func() error) error {
 	}
 }
 
-// call is do with retries.
+// retryPolicy says whether an operation is repeated after a transient failure.
+type retryPolicy int
+
+const (
+	withRetries retryPolicy = iota
+	singleAttempt
+)
+
+func (p retryPolicy) run(ctx context.Context, operation func() error) error {
+	if p == singleAttempt {
+		return operation()
+	}
+	return retry(ctx, operation)
+}
+
+// call is do with the transport's retry policy.
 func (t *transport) call(ctx context.Context, method, path string, in, out any) error {
-	return retry(ctx, func() error { return t.do(ctx, method, path, in, out) })
+	return t.policy.run(ctx, func() error { return t.do(ctx, method, path, in, out) })
 }

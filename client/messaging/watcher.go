@@ -199,7 +199,7 @@ func (w *Watcher) Next(ctx context.Context) (Event, error) {
 		case w.stale:
 			err = w.resync(ctx)
 		case len(w.behind) > 0:
-			if err = w.isolate(ctx, w.behind[0], func(ctx context.Context) error { return w.catchUp(ctx, w.behind[0]) }); err == nil {
+			if err = w.isolate(ctx, w.behind[0], func(ctx context.Context, client *Client) error { return w.catchUp(ctx, client, w.behind[0]) }); err == nil {
 				w.behind = w.behind[1:]
 			}
 		default:
@@ -239,7 +239,7 @@ func (w *Watcher) receive(ctx context.Context) error {
 			w.Close()
 			return nil
 		}
-		err := w.isolate(ctx, event.Space, func(ctx context.Context) error { return w.handle(ctx, event) })
+		err := w.isolate(ctx, event.Space, func(ctx context.Context, client *Client) error { return w.handle(ctx, client, event) })
 		w.stale = w.stale || err != nil // the event is lost
 		return err
 	case <-w.retry:
@@ -250,7 +250,7 @@ func (w *Watcher) receive(ctx context.Context) error {
 	}
 }
 
-func (w *Watcher) handle(ctx context.Context, e wire.Event) error {
+func (w *Watcher) handle(ctx context.Context, client *Client, e wire.Event) error {
 	f := w.spaces[e.Space]
 	switch e.Type {
 	case wire.TypeResync:
@@ -264,19 +264,19 @@ func (w *Watcher) handle(ctx context.Context, e wire.Event) error {
 	case wire.TypePresence:
 		w.pending = append(w.pending, &PresenceEvent{e.Account, e.State})
 	case wire.TypeSpace:
-		return w.refresh(ctx, e.Space)
+		return w.refresh(ctx, client, e.Space)
 	case wire.TypeReactions:
 		if f == nil {
-			return w.refresh(ctx, e.Space)
+			return w.refresh(ctx, client, e.Space)
 		}
-		return w.handleReactions(ctx, f, e)
+		return w.handleReactions(ctx, client, f, e)
 	case wire.TypeMessage:
 		switch {
 		case f == nil:
-			return w.refresh(ctx, e.Space)
+			return w.refresh(ctx, client, e.Space)
 		case e.Message == nil || e.Message.Version <= f.Version:
 		case e.Message.Version == f.Version+1:
-			return w.queue(ctx, f, []wire.Message{*e.Message}, e.Message.Version)
+			return w.queue(ctx, client, f, []wire.Message{*e.Message}, e.Message.Version)
 		default:
 			w.markBehind(e.Space)
 		}
@@ -284,8 +284,8 @@ func (w *Watcher) handle(ctx context.Context, e wire.Event) error {
 	return nil
 }
 
-func (w *Watcher) refresh(ctx context.Context, id string) error {
-	state, err := w.client.fetchState(ctx, id)
+func (w *Watcher) refresh(ctx context.Context, client *Client, id string) error {
+	state, err := client.fetchState(ctx, id)
 	if hasCode(err, wire.CodeNotFound) {
 		w.drop(id)
 		return nil
@@ -298,7 +298,7 @@ func (w *Watcher) refresh(ctx context.Context, id string) error {
 
 // catchUp reads all changes before it reports any, because a message that was changed comes after
 // later messages that were not.
-func (w *Watcher) catchUp(ctx context.Context, id string) error {
+func (w *Watcher) catchUp(ctx context.Context, client *Client, id string) error {
 	f := w.spaces[id]
 	if f == nil {
 		return nil
@@ -307,7 +307,7 @@ func (w *Watcher) catchUp(ctx context.Context, id string) error {
 	for page.More {
 		path := fmt.Sprintf("/spaces/%s/changes?limit=%d&after=%d", id, wire.MaxPageSize, page.Version)
 		page = wire.Messages{}
-		if err := w.client.api.call(ctx, http.MethodGet, path, nil, &page); hasCode(err, wire.CodeNotFound) {
+		if err := client.api.call(ctx, http.MethodGet, path, nil, &page); hasCode(err, wire.CodeNotFound) {
 			w.drop(id)
 			return nil
 		} else if err != nil {
@@ -326,13 +326,13 @@ func (w *Watcher) catchUp(ctx context.Context, id string) error {
 	for _, sequence := range slices.Sorted(maps.Keys(latest)) {
 		messages = append(messages, latest[sequence])
 	}
-	return w.queue(ctx, f, messages, page.Version)
+	return w.queue(ctx, client, f, messages, page.Version)
 }
 
 // queue reports all messages or, if the KMS cannot be asked, none.
-func (w *Watcher) queue(ctx context.Context, f *followed, messages []wire.Message, version int64) error {
+func (w *Watcher) queue(ctx context.Context, client *Client, f *followed, messages []wire.Message, version int64) error {
 	d := f.space.newDecrypter()
-	d.copies = f.copies
+	d.client, d.copies = client, f.copies
 	decrypted, err := d.decryptAll(ctx, messages)
 	if err != nil {
 		return err

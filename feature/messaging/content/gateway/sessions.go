@@ -17,7 +17,6 @@ import (
 	"github.com/sotto-edge/sotto/internal/auth/certfile"
 	"github.com/sotto-edge/sotto/internal/net/egress"
 	"github.com/sotto-edge/sotto/internal/system/run"
-	"github.com/sotto-edge/sotto/kms/gatewaymark"
 )
 
 const (
@@ -147,14 +146,14 @@ func (p *sessionPool) connect(ctx context.Context, approval, keyID, secret strin
 	if err != nil {
 		return nil, err
 	}
-	cfg := messaging.Config{Transport: p.transport, Key: key, SignIn: messaging.SignInWithKey(approval)}
+	cfg := messaging.Config{Transport: p.transport, Key: key, SignIn: messaging.SignInWithKey(approval), Gateway: true}
 	if cfg.URL, err = contentlink.FetchURL.Call(ctx, p.env.Core, struct{}{}); err != nil {
 		return nil, err
 	}
 	if cfg.Roots, err = certfile.LoadPool(p.rootsFile); err != nil {
 		return nil, err
 	}
-	return messaging.Connect(gatewaymark.MarkContext(ctx), cfg)
+	return messaging.Connect(ctx, cfg)
 }
 
 // release ends a request. With discard, the next request of the token signs in again.
