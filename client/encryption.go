@@ -319,11 +319,6 @@ func (o sessionOwner) ReportAlarm(a e2ee.Alarm) {
 	o.session.events.put(&Alarm{Reason: AlarmReason(a.Kind), Participant: a.Participant, Detail: a.Detail})
 }
 
-func (o sessionOwner) Roster() ([]wire.Participant, bool) {
-	breakouts, _ := o.session.room.breakouts()
-	return o.session.room.snapshot(), len(breakouts.Rooms) > 0
-}
-
 func (o sessionOwner) ViewRoster(view func([]wire.Participant, bool)) {
 	r := o.session.room
 	r.mu.Lock()

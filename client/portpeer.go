@@ -102,7 +102,7 @@ func (p *portSession) setMedia(connected bool) {
 	p.updateState(func(state *audioport.State) { state.Media = connected })
 }
 
-// ReportVideo implements audioport.VideoReporter.
+// ReportVideo implements audioport.Session.
 func (p *portSession) ReportVideo(ctx context.Context, video wire.CallerVideo) error {
 	_, err := requestOn[*wire.TelephoneVideoOK](ctx, p.session, &wire.TelephoneVideo{Video: video})
 	return err

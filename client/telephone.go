@@ -72,7 +72,7 @@ func (s *session) allowTelephones(lifetime time.Duration, admissions ...string) 
 	}
 }
 
-// SendCommand implements audioport.Commander.
+// SendCommand implements audioport.Session.
 func (p *portSession) SendCommand(ctx context.Context, command wire.TelephoneCommand) (*wire.TelephoneCommandOK, error) {
 	return requestOn[*wire.TelephoneCommandOK](ctx, p.session, &command)
 }

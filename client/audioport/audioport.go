@@ -6,6 +6,8 @@
 package audioport
 
 import (
+	"context"
+	"errors"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -39,7 +41,7 @@ func IsMuted(p *wire.Participant) bool {
 	return !slices.ContainsFunc(p.Tracks, func(t wire.Track) bool { return t.Source == wire.Microphone && !t.Muted })
 }
 
-// Session is one participant session of a client. No method waits for the network.
+// Session is one participant session of a client. Only the methods with a context wait for the network.
 type Session interface {
 	// ListParticipants returns the roster, or nil if the session has left the given breakout room.
 	ListParticipants(breakout string) []wire.Participant
@@ -59,6 +61,11 @@ type Session interface {
 	// DiscardPackets drops the waiting packets that arrived before a time. It returns the number of
 	// the others, and the time between the arrivals of their first and their last.
 	DiscardPackets(before time.Time) (left int, span time.Duration)
+
+	// SendCommand sends a keypad command of a host.
+	SendCommand(context.Context, wire.TelephoneCommand) (*wire.TelephoneCommandOK, error)
+	// ReportVideo describes the caller's video in the roster.
+	ReportVideo(context.Context, wire.CallerVideo) error
 }
 
 // OutgoingFrame is an Opus packet of the microphone track.
@@ -90,4 +97,20 @@ type Port struct {
 	atomic.Pointer[State]
 	// PeerConnection, if set before the join, gives the client one, for video. Audio still uses the Session.
 	PeerConnection bool
+}
+
+// SendCommand sends a command in the port's current session.
+func SendCommand(ctx context.Context, port *Port, command wire.TelephoneCommand) (*wire.TelephoneCommandOK, error) {
+	if state := port.Load(); state != nil {
+		return state.Session.SendCommand(ctx, command)
+	}
+	return nil, errors.New("audioport: send a command: the client has no session")
+}
+
+// ReportVideo sends a report in the port's current session.
+func ReportVideo(ctx context.Context, port *Port, video wire.CallerVideo) error {
+	if state := port.Load(); state != nil {
+		return state.Session.ReportVideo(ctx, video)
+	}
+	return errors.New("audioport: report video: the client has no session")
 }

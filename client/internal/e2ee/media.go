@@ -117,9 +117,11 @@ func (d *Decryptor) Decrypt(in Input) (data []byte, origin Origin, encrypted boo
 }
 
 // isSenderConnected is false for a participant without signaling, who cannot follow a change of keys.
-func (d *Decryptor) isSenderConnected() bool {
-	roster, _ := d.session.owner.Roster()
-	return !slices.ContainsFunc(roster, func(p wire.Participant) bool { return p.ID == d.claimed.Participant && !p.Connected })
+func (d *Decryptor) isSenderConnected() (connected bool) {
+	d.session.owner.ViewRoster(func(roster []wire.Participant, _ bool) {
+		connected = !slices.ContainsFunc(roster, func(p wire.Participant) bool { return p.ID == d.claimed.Participant && !p.Connected })
+	})
+	return connected
 }
 
 // observe returns the alarm that is due after a frame, if any.

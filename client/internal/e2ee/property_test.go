@@ -46,9 +46,11 @@ type hostileNode struct {
 	status                 Status // as the application was last told
 }
 
-func (n *hostileNode) Deliver(wire.Event)                 {}
-func (n *hostileNode) ReportAlarm(Alarm)                  {}
-func (n *hostileNode) Roster() ([]wire.Participant, bool) { return n.roster, n.breakoutsOpen }
+func (n *hostileNode) Deliver(wire.Event) {}
+func (n *hostileNode) ReportAlarm(Alarm)  {}
+func (n *hostileNode) ViewRoster(view func([]wire.Participant, bool)) {
+	view(n.roster, n.breakoutsOpen)
+}
 
 func (n *hostileNode) ReportStatus(s Status) {
 	n.status, n.hasAgreed = s, n.hasAgreed && s.Mode == Fallback // an agreement ends with its fallback

@@ -45,12 +45,8 @@ type Owner interface {
 	Deliver(wire.Event)
 	ReportStatus(Status)
 	ReportAlarm(Alarm)
-	// Roster returns the participants and whether there are breakout rooms.
-	Roster() (participants []wire.Participant, breakoutsOpen bool)
-}
-
-// A rosterViewer is an Owner that lends its roster to a function, which saves a copy for each event.
-type rosterViewer interface {
+	// ViewRoster lends the participants to a function, which must not keep them, and tells it whether there are
+	// breakout rooms.
 	ViewRoster(func(participants []wire.Participant, breakoutsOpen bool))
 }
 
@@ -476,14 +472,9 @@ func (s *Session) buildStatus(holders []KeyHolder) Status {
 }
 
 func (s *Session) updateRoster() {
-	update := func(participants []wire.Participant, breakoutsOpen bool) {
+	s.owner.ViewRoster(func(participants []wire.Participant, breakoutsOpen bool) {
 		s.joinTimes.noteRoster(s.roster.update(participants, breakoutsOpen, time.Now()), time.Now())
-	}
-	if viewer, ok := s.owner.(rosterViewer); ok {
-		viewer.ViewRoster(update)
-	} else {
-		update(s.owner.Roster())
-	}
+	})
 }
 
 func (s *Session) checkInRoster(c e2eeformat.Credential) bool {
@@ -496,10 +487,11 @@ func (s *Session) checkInRoster(c e2eeformat.Credential) bool {
 
 func (s *Session) currentAuthor() author {
 	self := author{from: s.membership.self.Participant}
-	participants, _ := s.owner.Roster()
-	if i := slices.IndexFunc(participants, func(p wire.Participant) bool { return p.ID == self.from }); i >= 0 {
-		self.name = participants[i].Name
-	}
+	s.owner.ViewRoster(func(participants []wire.Participant, _ bool) {
+		if i := slices.IndexFunc(participants, func(p wire.Participant) bool { return p.ID == self.from }); i >= 0 {
+			self.name = participants[i].Name
+		}
+	})
 	return self
 }
 

@@ -35,11 +35,11 @@ type peer struct {
 	alarms    []AlarmKind
 }
 
-func (p *peer) Send(r wire.Request)                { p.sent = append(p.sent, r) }
-func (p *peer) Deliver(e wire.Event)               { p.delivered = append(p.delivered, e) }
-func (p *peer) ReportStatus(Status)                {}
-func (p *peer) ReportAlarm(a Alarm)                { p.alarms = append(p.alarms, a.Kind) }
-func (p *peer) Roster() ([]wire.Participant, bool) { return p.node.roster, false }
+func (p *peer) Send(r wire.Request)                            { p.sent = append(p.sent, r) }
+func (p *peer) Deliver(e wire.Event)                           { p.delivered = append(p.delivered, e) }
+func (p *peer) ReportStatus(Status)                            {}
+func (p *peer) ReportAlarm(a Alarm)                            { p.alarms = append(p.alarms, a.Kind) }
+func (p *peer) ViewRoster(view func([]wire.Participant, bool)) { view(p.node.roster, false) }
 
 func takeSent[R wire.Request](p *peer) (requests []R) {
 	for _, r := range p.sent {

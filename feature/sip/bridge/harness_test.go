@@ -52,6 +52,7 @@ func (r *room) announceRoster() {
 
 // caller is a bridge and its simulated session.
 type caller struct {
+	audioport.Session
 	*Bridge
 	room   *room
 	keys   []audioport.KeyID // it sends with the first
