@@ -12,20 +12,14 @@ import (
 // batchTimeout bounds how long an unreachable secondary KMS delays the rest of a batch.
 const batchTimeout = 3 * time.Second
 
-// resourceFilter is the optional part of Parts.Memberships that serves wire.OpFilterResources.
-type resourceFilter interface {
-	FilterResources(ctx context.Context, caller wire.Caller, authID string, resources []wire.ID) ([]wire.ID, error)
-}
-
 func (s *Server) filterResources(ctx context.Context, caller wire.Caller, r *wire.Request) ([]wire.ID, error) {
-	filter, ok := s.parts.Memberships.(resourceFilter)
 	switch {
-	case !ok:
+	case s.parts.Memberships == nil:
 		return nil, wire.Refuse(wire.StatusBadRequest, "unknown operation")
 	case len(r.AuthIDs) != 1:
 		return nil, wire.Refuse(wire.StatusBadRequest, "authIds: want exactly one")
 	}
-	return filter.FilterResources(ctx, caller, r.AuthIDs[0], r.ResourceIDs)
+	return s.parts.Memberships.FilterResources(ctx, caller, r.AuthIDs[0], r.ResourceIDs)
 }
 
 // releaseKeys treats each key of a batch as a request of its own, so that it is routed, authorized

@@ -12,21 +12,18 @@ type Commands interface {
 	// RunCommand authorizes and runs a command, and returns its output as JSON text. permissions is
 	// the role claim of the caller's verified cloud token.
 	RunCommand(ctx context.Context, caller wire.Caller, permissions string, command wire.Command) (string, error)
-}
-
-// serviceCommands is implemented by Commands that also answer service accounts.
-type serviceCommands interface {
+	// RunServiceCommand is RunCommand for a service account, which has no cloud token.
 	RunServiceCommand(ctx context.Context, caller wire.Caller, command wire.Command) (string, error)
 }
 
 // runCommand requires the cloud token to be that of the session's own device. The appliance sees
 // cloud tokens, so a token alone must authorize nothing.
 func (s *Server) runCommand(ctx context.Context, caller wire.Caller, command wire.Command) (string, error) {
-	if commands, ok := s.parts.Commands.(serviceCommands); ok && caller.Service != "" {
-		return commands.RunServiceCommand(ctx, caller, command)
-	}
-	if s.parts.Commands == nil || caller.Service != "" {
+	if s.parts.Commands == nil {
 		return "", wire.Refuse(wire.StatusForbidden, "forbidden: this session cannot run commands")
+	}
+	if caller.Service != "" {
+		return s.parts.Commands.RunServiceCommand(ctx, caller, command)
 	}
 	claims, err := s.parts.Tokens.Verify(command.Token.Expose(), token.Cloud, s.cfg.Now())
 	if err != nil || claims.Service != "" || claims.Subject != caller.User || claims.Domain != caller.Domain || claims.Device != caller.Device {

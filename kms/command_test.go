@@ -11,7 +11,7 @@ import (
 	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
-type echoCommands struct{}
+type echoCommands struct{ kms.Commands }
 
 func (echoCommands) RunCommand(_ context.Context, caller wire.Caller, permissions string, command wire.Command) (string, error) {
 	return caller.User + " " + permissions + " " + command.Name, nil

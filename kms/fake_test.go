@@ -234,7 +234,7 @@ type lab struct {
 	gate       *gate
 	issuer     *token.Signer
 	tokens     kms.Tokens // nil: those of the issuer count
-	abroad     kms.Holder
+	abroad     kms.Abroad
 	chain      [][]byte
 	certKey    crypto.Signer
 	roots      *x509.CertPool

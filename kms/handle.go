@@ -143,10 +143,8 @@ func (s *Server) do(ctx context.Context, who wire.Caller, r *wire.Request, out *
 	case wire.OpDeleteAuthorization:
 		out.Authorization = &wire.Authorization{}
 		*out.Authorization, out.Current, err = resources.Deauthorize(ctx, who, r.Object)
-	case wire.OpMarkResource, wire.OpResourceChanges:
-		out.Changes, err = s.handleMembership(ctx, who, r)
-	case wire.OpResourceMembers:
-		err = s.queryMembers(ctx, who, r, out)
+	case wire.OpMarkResource, wire.OpResourceChanges, wire.OpResourceMembers:
+		err = s.handleMembership(ctx, who, r, out)
 	case wire.OpFollowGroup:
 		err = s.followGroup(ctx, who, r)
 	case wire.OpResourceTitle, wire.OpJoinResource:

@@ -130,7 +130,7 @@ type Parts struct {
 	Tokens    Tokens
 	Journal   Journal        // [LogJournal]
 	Gate      Gate           // [OpenGate]
-	Abroad    Holder         // what KMSes of other domains hold; nil: its own users do not get that either
+	Abroad    Abroad         // what KMSes of other domains hold; nil: its own users do not get that either
 	Peers     *x509.CertPool // who certifies other KMSes; nil: none may ask
 	Log       *slog.Logger   // [discards]
 	Consents  Consents       // nil: a ping reports no consent
@@ -138,6 +138,7 @@ type Parts struct {
 	Disclosures Disclosures // nil: all are refused
 	Commands    Commands    // nil: all are refused
 	Memberships Memberships // nil: all are refused
+	Groups      Groups      // nil: the KMS has no identity service
 	SignIns     SignIns     // nil: no sign-in needs confirmation
 	Certifier   Certifier   // nil: all are refused
 	Sources     Sources     // nil: all are refused

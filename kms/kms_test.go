@@ -44,7 +44,10 @@ func TestManyUsers(t *testing.T) {
 	}
 	abroad := newShelf()
 	abroad.crowd, abroad.part = l.shelf.crowd, 250
-	l.abroad = abroad
+	l.abroad = struct {
+		*shelf
+		kms.MemberHolder
+	}{shelf: abroad}
 	l.start(l.identities...)
 	space, err := a.CreateResource(t.Context(), wire.NewResource{Count: 1})
 	must.Succeed(t, err)

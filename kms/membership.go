@@ -6,24 +6,62 @@ import (
 	"github.com/sotto-edge/sotto/kms/wire"
 )
 
-// Memberships marks direct spaces and reports who changed the members of a resource. Parts.Abroad
-// may implement it for the resources of other domains.
-type Memberships interface {
+// MemberHolder marks direct spaces, and reports the members of a resource and who changed them.
+type MemberHolder interface {
 	MarkResource(ctx context.Context, who wire.Caller, resource wire.URI, mark wire.Mark) error
 	// ListChanges returns up to wire.MaxChanges changes, oldest first, skipping the first after.
 	ListChanges(ctx context.Context, who wire.Caller, resource wire.URI, after int) ([]wire.MemberChange, error)
+	QueryMembers(ctx context.Context, caller wire.Caller, resource wire.URI, query wire.MemberQuery) (wire.Resource, []wire.MemberChange, error)
 }
 
-func (s *Server) handleMembership(ctx context.Context, who wire.Caller, r *wire.Request) ([]wire.MemberChange, error) {
-	holder := s.parts.Memberships
-	if federated, ok := s.parts.Abroad.(Memberships); ok && r.Object.Host != s.cfg.Host {
-		holder = federated
+// Memberships is the MemberHolder of this KMS's own resources.
+type Memberships interface {
+	MemberHolder
+	FilterResources(ctx context.Context, caller wire.Caller, authID string, resources []wire.ID) ([]wire.ID, error)
+	ReleaseIndexKey(ctx context.Context, caller wire.Caller, enforce bool) (key wire.Key, enforced bool, _ error)
+	CheckLost(ctx context.Context, caller wire.Caller, resource wire.URI) error
+}
+
+// Abroad serves the keys, resources and members that the KMSes of other domains hold.
+type Abroad interface {
+	Holder
+	MemberHolder
+}
+
+// Groups makes resources follow the groups of an identity service.
+type Groups interface {
+	FollowGroup(ctx context.Context, caller wire.Caller, resource wire.URI, group string) error
+	// QueryMembers replaces that of Memberships, because it first applies the pending changes.
+	QueryMembers(ctx context.Context, caller wire.Caller, resource wire.URI, query wire.MemberQuery) (wire.Resource, []wire.MemberChange, error)
+}
+
+func (s *Server) handleMembership(ctx context.Context, who wire.Caller, r *wire.Request, out *wire.Response) (err error) {
+	var holder MemberHolder = s.parts.Memberships
+	groups := s.parts.Groups
+	if r.Object.Host != s.cfg.Host && s.parts.Abroad != nil {
+		holder, groups = s.parts.Abroad, nil
 	}
 	switch {
 	case holder == nil:
-		return nil, wire.Refuse(wire.StatusBadRequest, "unknown operation")
+		err = wire.Refuse(wire.StatusBadRequest, "unknown operation")
 	case r.Op == wire.OpMarkResource:
-		return nil, holder.MarkResource(ctx, who, r.Object, r.Mark)
+		err = holder.MarkResource(ctx, who, r.Object, r.Mark)
+	case r.Op == wire.OpResourceChanges:
+		out.Changes, err = holder.ListChanges(ctx, who, r.Object, r.After)
+	default:
+		query := holder.QueryMembers
+		if groups != nil {
+			query = groups.QueryMembers
+		}
+		out.Resource = &wire.Resource{}
+		*out.Resource, out.Changes, err = query(ctx, who, r.Object, wire.MemberQuery{AuthIDs: r.AuthIDs, Offset: r.After, Count: r.Count, Digest: r.Digest})
 	}
-	return holder.ListChanges(ctx, who, r.Object, r.After)
+	return err
+}
+
+func (s *Server) followGroup(ctx context.Context, caller wire.Caller, r *wire.Request) error {
+	if s.parts.Groups == nil {
+		return wire.Refuse(wire.StatusBadRequest, "this KMS has no identity service, so it knows no groups")
+	}
+	return s.parts.Groups.FollowGroup(ctx, caller, r.Object, r.Group)
 }

@@ -16,10 +16,6 @@ type Sources interface {
 	DeleteSource(ctx context.Context, who wire.Caller, resource wire.URI, id string) error
 	// ReleaseSourceKey returns the source that has the secret, and the key with which it must encrypt.
 	ReleaseSourceKey(ctx context.Context, who wire.Caller, resource wire.URI, secret wire.Bearer) (wire.Source, wire.Key, error)
-}
-
-// mailSources is implemented by Sources that support mail addresses.
-type mailSources interface {
 	ReadMailDomain(ctx context.Context) (string, error)
 	ReleaseMailKey(ctx context.Context, who wire.Caller, resource wire.URI, secret wire.Bearer) (wire.Source, wire.Key, error)
 }
@@ -38,9 +34,8 @@ func setsSourceSecret(r *wire.Request) bool {
 }
 
 func handleSources(ctx context.Context, sources Sources, who wire.Caller, r *wire.Request, out *wire.Response) (err error) {
-	mail, supportsMail := sources.(mailSources)
 	isMail := r.Source != nil && r.Source.Mail
-	if sources == nil || isMail && !supportsMail {
+	if sources == nil {
 		return wire.Refuse(wire.StatusBadRequest, "unknown operation")
 	}
 	var source wire.Source
@@ -49,7 +44,7 @@ func handleSources(ctx context.Context, sources Sources, who wire.Caller, r *wir
 		out.Sources, err = sources.ListSources(ctx, who, r.Object)
 		out.Sources = slices.DeleteFunc(out.Sources, func(s wire.Source) bool { return s.Mail != isMail })
 		if isMail && err == nil {
-			out.MailDomain, err = mail.ReadMailDomain(ctx)
+			out.MailDomain, err = sources.ReadMailDomain(ctx)
 		}
 		return err
 	case wire.OpDeleteSource:
@@ -62,7 +57,7 @@ func handleSources(ctx context.Context, sources Sources, who wire.Caller, r *wir
 	default:
 		releaseKey := sources.ReleaseSourceKey
 		if isMail {
-			releaseKey = mail.ReleaseMailKey
+			releaseKey = sources.ReleaseMailKey
 		}
 		out.Key = &wire.Key{}
 		source, *out.Key, err = releaseKey(ctx, who, r.Object, r.Source.Secret)

@@ -35,6 +35,9 @@ type Holder interface {
 	ResourceFor(ctx context.Context, user string, resource, beyond wire.URI) (wire.Resource, error)
 	// Withdrawals waits for resources that somebody of this domain has lost since the number of the last answer; 0 asks for the number.
 	Withdrawals(ctx context.Context, after int) ([]wire.URI, int, error)
+	MarkResource(ctx context.Context, user string, resource wire.URI, mark wire.Mark) error
+	ListChanges(ctx context.Context, user string, resource wire.URI, after int) ([]wire.MemberChange, error)
+	QueryMembers(ctx context.Context, user string, resource wire.URI, query wire.MemberQuery) (wire.Resource, []wire.MemberChange, error)
 }
 
 // Journal keeps the audit of what goes out. An error stops it.

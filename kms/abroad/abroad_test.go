@@ -14,6 +14,7 @@ import (
 
 // holder is the KMS of a.example.
 type holder struct {
+	Holder
 	mu      sync.Mutex
 	in      map[string]bool
 	key     wire.Key

@@ -23,8 +23,8 @@ import (
 type MembersConfig struct {
 	Host      string
 	Keyring   *keyring.Keyring
-	Store     *store.Store // of the Keyring
-	Users     Users
+	Store     *store.Store     // of the Keyring
+	Follower  *issuer.Follower // nil: the KMS has no identity service
 	Joins     *joincheck.Client
 	Federated bool // accounts of other installations can be members
 	Log       *slog.Logger
@@ -32,7 +32,8 @@ type MembersConfig struct {
 	Certificate func() (chain [][]byte, signer crypto.Signer, err error)
 }
 
-// Members is a keyring whose members follow the state of their accounts. It implements kms.Resources.
+// Members is a keyring whose members follow the state of their accounts. It implements kms.Resources
+// and kms.Groups.
 type Members struct {
 	*keyring.Keyring
 	// Reconciler and Groups must be run by the caller.
@@ -45,16 +46,15 @@ type Members struct {
 	statuses  *issuer.Statuses
 }
 
-// FollowMembers returns nil unless the users are those of an identity service.
+// FollowMembers returns nil if cfg.Follower is nil.
 func FollowMembers(cfg MembersConfig) *Members {
-	users, ok := cfg.Users.(identityUsers)
-	if !ok {
+	if cfg.Follower == nil {
 		return nil
 	}
-	directory := leaver.NewDirectory(users.Follower)
+	directory := leaver.NewDirectory(cfg.Follower)
 	roster := keyring.Roster{Keyring: cfg.Keyring, Actor: "identity-service"}
 	m := &Members{Keyring: cfg.Keyring, Reconciler: leaver.New(directory, roster, cfg.Log), cfg: cfg, directory: directory, roster: roster}
-	m.Groups, m.statuses = m.newGroupSyncer(users.Follower), users.Statuses()
+	m.Groups, m.statuses = m.newGroupSyncer(cfg.Follower), cfg.Follower.Statuses()
 	return m
 }
 

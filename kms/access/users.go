@@ -44,18 +44,19 @@ type IdentityConfig struct {
 }
 
 // FollowIdentity admits users who are signed in at an identity service.
-func FollowIdentity(cfg IdentityConfig) Users {
+func FollowIdentity(cfg IdentityConfig) IdentityUsers {
 	follow := issuer.Config{URL: cfg.Address, Token: cfg.Token, Keep: cfg.StateFile, SignedOut: cfg.SignedOut, Withdrawn: cfg.KeysChanged, Log: cfg.Log}
 	if !strings.HasPrefix(cfg.Address, "https://") {
 		follow.URL, follow.Client = "http://identity", &http.Client{Transport: unixsock.Transport(cfg.Address)}
 	}
-	return identityUsers{issuer.Follow(follow)}
+	return IdentityUsers{issuer.Follow(follow)}
 }
 
-type identityUsers struct{ *issuer.Follower }
+// IdentityUsers implements Users with an identity service.
+type IdentityUsers struct{ *issuer.Follower }
 
 // Admit implements Users.
-func (s identityUsers) Admit(_ context.Context, caller wire.Caller) error {
+func (s IdentityUsers) Admit(_ context.Context, caller wire.Caller) error {
 	if caller.Device != "" && s.SignedOut(caller.Device) {
 		return issuer.ErrSignedOut
 	}

@@ -30,7 +30,7 @@ func (m *Members) RunXMPPCommand(ctx context.Context, caller wire.Caller, comman
 	case json.Unmarshal([]byte(command.Input), &in) != nil:
 		return nil, wire.Refuse(wire.StatusBadRequest, "bad_request: malformed input")
 	case command.Name == xmppcommand.LookUpAddress:
-		addresses := issuer.Addresses{Follower: m.cfg.Users.(identityUsers).Follower, Certificate: m.cfg.Certificate}
+		addresses := issuer.Addresses{Follower: m.cfg.Follower, Certificate: m.cfg.Certificate}
 		address, err := addresses.LookUp(ctx, issuer.Address{Organization: m.cfg.Host, ID: in.ID, Email: in.Email})
 		if err != nil {
 			return nil, wire.Refuse(wire.StatusUnavailable, fmt.Sprintf("unavailable: look up the address: %.150s", err))

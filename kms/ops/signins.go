@@ -11,6 +11,8 @@ type SignIns interface {
 	ListWaiting(ctx context.Context) ([]WaitingSignIn, error)
 	// Confirm records the decision of an authenticated officer.
 	Confirm(ctx context.Context, officer string, c Confirmation) (ConfirmationResult, error)
+	// AwaitsConfirmation reports whether the change of an identity provider or client secret is unconfirmed.
+	AwaitsConfirmation(ctx context.Context, basis string) (bool, error)
 }
 
 // WaitingSignIn is a sign-in that awaits confirmation. It lacks the code, which an officer must get
@@ -35,11 +37,6 @@ type ConfirmationResult struct {
 	Confirmed bool `json:"confirmed"` // false: a second officer must agree
 }
 
-// changeChecker is an optional extension of SignIns.
-type changeChecker interface {
-	AwaitsConfirmation(ctx context.Context, basis string) (bool, error)
-}
-
 type changeQuery struct {
 	Basis string `json:"basis"`
 }
@@ -53,10 +50,8 @@ func (a *api) registerSignIns(signIns SignIns) {
 		return signIns.ListWaiting(ctx)
 	})
 	handle(a, "POST /v1/sign-ins/confirm", officers, signIns.Confirm)
-	if checker, ok := signIns.(changeChecker); ok {
-		handle(a, "POST /v1/sign-ins/check", anybody, func(ctx context.Context, _ string, q changeQuery) (changeStatus, error) {
-			waiting, err := checker.AwaitsConfirmation(ctx, q.Basis)
-			return changeStatus{waiting}, err
-		})
-	}
+	handle(a, "POST /v1/sign-ins/check", anybody, func(ctx context.Context, _ string, q changeQuery) (changeStatus, error) {
+		waiting, err := signIns.AwaitsConfirmation(ctx, q.Basis)
+		return changeStatus{waiting}, err
+	})
 }

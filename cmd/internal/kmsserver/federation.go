@@ -84,7 +84,7 @@ func (c Config) openFederation(keys *keyring.Keyring, certs known.Config, roots 
 }
 
 // holder returns the server's source of federated keys, or nil without peers.
-func (f *federation) holder() kms.Holder {
+func (f *federation) holder() kms.Abroad {
 	if f.Abroad == nil {
 		return nil
 	}

@@ -174,7 +174,7 @@ func (c Config) start(ctx context.Context, p *service.Process, instance enrollme
 		return err
 	}
 	var server *kms.Server
-	users, err := c.loadUsers(func(user, device string) { server.Forget(user, device) }, func() { server.Rejudge() }, log)
+	users, follower, err := c.loadUsers(func(user, device string) { server.Forget(user, device) }, func() { server.Rejudge() }, log)
 	if err != nil {
 		return err
 	}
@@ -208,12 +208,13 @@ func (c Config) start(ctx context.Context, p *service.Process, instance enrollme
 		kms.Keys
 		kms.Resources
 	} = keys
+	var groups kms.Groups
 	var transfers keyring.Transfers
 	joins := joincheck.NewClient()
 	loadCertificate := func() ([][]byte, crypto.Signer, error) { return known.Certificate(certs) }
-	members := access.FollowMembers(access.MembersConfig{Host: c.Domain, Keyring: keys, Store: database, Users: users, Joins: joins, Certificate: loadCertificate, Federated: peerRoots != nil, Log: log})
+	members := access.FollowMembers(access.MembersConfig{Host: c.Domain, Keyring: keys, Store: database, Follower: follower, Joins: joins, Certificate: loadCertificate, Federated: peerRoots != nil, Log: log})
 	if members != nil {
-		resources, transfers = members, members.NewTransfers()
+		resources, groups, transfers = members, members, members.NewTransfers()
 	}
 	ledger := decision.Ledger{Host: c.Domain, Keyring: keys, Store: database, Sink: sink}
 	candidates := candidate.Registry{Ledger: ledger, Files: c.ServiceKeys}
@@ -231,7 +232,7 @@ func (c Config) start(ctx context.Context, p *service.Process, instance enrollme
 	server, err = kms.New(kms.Config{Host: c.Domain}, kms.Parts{
 		Keys: resources, Resources: resources, Tokens: access.WithServices(users, keys, candidates.ListInbound), Gate: users, Consents: keyring.ConsentReader{Keyring: keys},
 		Journal: sessionJournal{auditLog, kms.LogJournal{Log: log}}, Peers: peerRoots, Abroad: peers.holder(), Log: log,
-		Memberships: keys.Memberships, OpenResources: newOpenResources(keys, members, certs),
+		Memberships: keys.Memberships, Groups: groups, OpenResources: newOpenResources(keys, members, certs),
 		Disclosures: keyring.DisclosureLog{Keyring: keys}, Sources: access.NewSources(keys, members, runner.Settings),
 		Certifier: keyring.Certifier{Keyring: keys, Certificate: loadCertificate},
 		SignIns:   signIns, Router: router, Primary: primaryRoots, Commands: runner,
@@ -308,21 +309,23 @@ func (h *instanceHooks) dropFederatedKeys() {
 	}
 }
 
-// loadUsers returns the configured source of user tokens.
-func (c Config) loadUsers(signedOut func(user, device string), keysChanged func(), log *slog.Logger) (access.Users, error) {
+// loadUsers returns the configured source of user tokens, and its Follower if it is an identity service.
+func (c Config) loadUsers(signedOut func(user, device string), keysChanged func(), log *slog.Logger) (access.Users, *issuer.Follower, error) {
 	if c.Identity == "" {
-		return access.LoadIssuerFile(c.Issuers, keysChanged, log)
+		users, err := access.LoadIssuerFile(c.Issuers, keysChanged, log)
+		return users, nil, err
 	}
 	verifierToken, err := servicelink.LoadToken("kms: --identity-token-file", c.IdentityTokenFile)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	if verifierToken == "" && strings.HasPrefix(c.Identity, "https://") {
-		return nil, errors.New("kms: an https URL in --identity requires --identity-token-file, with the token of the identity service's --verifier-token-file")
+		return nil, nil, errors.New("kms: an https URL in --identity requires --identity-token-file, with the token of the identity service's --verifier-token-file")
 	}
-	return access.FollowIdentity(access.IdentityConfig{
+	users := access.FollowIdentity(access.IdentityConfig{
 		Address: c.Identity, Token: verifierToken, StateFile: filepath.Join(c.Data, "issuer"), SignedOut: signedOut, KeysChanged: keysChanged, Log: log,
-	}), nil
+	})
+	return users, users.Follower, nil
 }
 
 // sessionJournal writes session events to the audit chain and to the process log.
