@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/net/stun"
+	"github.com/sotto-edge/sotto/internal/net/tunnel"
 	"github.com/sotto-edge/sotto/internal/net/udp"
 	"github.com/sotto-edge/sotto/sfu"
 )
@@ -49,8 +50,8 @@ func check(ice sfu.ICEParams, theirs string) []byte {
 func TestBeside(t *testing.T) {
 	f := start(t, beside)
 	out := make(carrier, 64)
-	f.node.Carry(udp.Inside, out)
-	f.node.Carry(udp.Stream, out)
+	f.node.Carry(udp.Inside, sendFunc(out.Send))
+	f.node.Carry(udp.Stream, sendFunc(out.Send))
 	door := make(doorman, 64)
 	f.node.Guard(door)
 	local := netip.MustParseAddr("198.18.0.1")
@@ -106,7 +107,7 @@ func wait(t *testing.T, c carrier) datagram {
 func TestBesideIsBounded(t *testing.T) {
 	f := start(t, beside, func(c *sfu.Config) { c.Shards = 1 })
 	out := make(carrier, 64)
-	f.node.Carry(udp.Stream, out)
+	f.node.Carry(udp.Stream, sendFunc(out.Send))
 	p := udp.Path{Remote: netip.MustParseAddrPort("198.18.0.9:5000"), Way: udp.Stream}
 	f.node.Deliver(p, check(f.join("ann").offer(1).ICE, "abcd"))
 	wait(t, out)
@@ -200,7 +201,7 @@ func (s signal) Send(udp.Path, []byte) { s <- struct{}{} }
 func TestBesideAllocatesNothing(t *testing.T) {
 	f := start(t, beside)
 	came := make(signal)
-	f.node.Carry(udp.Inside, came)
+	f.node.Carry(udp.Inside, sendFunc(came.Send))
 	ice := f.join("p").offer(1).ICE
 	b := check(ice, "abcd")
 	p := udp.Path{Remote: netip.MustParseAddrPort("198.18.0.9:5000"), Local: netip.MustParseAddr("198.18.0.1"), Way: udp.Inside}
@@ -216,4 +217,28 @@ func TestBesideAllocatesNothing(t *testing.T) {
 	if n := testing.AllocsPerRun(500, trip); n >= 1 { // the node's other goroutines run beside it
 		t.Errorf("%v allocations", n)
 	}
+}
+
+// sendFunc is a tunnel.Opener whose tunnels pass each datagram to the function.
+type sendFunc func(udp.Path, []byte)
+
+func (f sendFunc) OpenTunnel(p udp.Path, _ *udp.Senders) tunnel.Tunnel {
+	return &funcTunnel{send: f, path: p}
+}
+
+type funcTunnel struct {
+	send    sendFunc
+	path    udp.Path
+	written tunnel.Written
+}
+
+func (t *funcTunnel) Send(b []byte, _ bool) bool {
+	t.send(t.path, b)
+	t.written.Datagrams, t.written.Bytes = t.written.Datagrams+1, t.written.Bytes+uint64(len(b))
+	return true
+}
+
+func (t *funcTunnel) Flush() (w tunnel.Written) {
+	w, t.written = t.written, w
+	return w
 }

@@ -2,27 +2,16 @@ package sfu
 
 import (
 	"net/netip"
-	"sync"
 
 	"github.com/sotto-edge/sotto/internal/net/tunnel"
 	"github.com/sotto-edge/sotto/internal/net/udp"
 )
 
-// Carrier takes datagrams to clients by another way than the socket. Send copies b and must not block: what cannot go is lost. One
-// goroutine at a time calls it.
-type Carrier interface{ Send(p udp.Path, b []byte) }
-
-// Carry says who takes what goes out by a way, with Config.Beside.
-func (n *Node) Carry(w udp.Way, c Carrier) {
-	opener, ok := c.(tunnel.Opener)
-	if !ok {
-		opener = &serialCarrier{carrier: c}
-	}
-	n.carriers[w].Store(&opener)
-}
+// Carry sets the opener of the tunnels through which datagrams leave by a way. It needs Config.Beside.
+func (n *Node) Carry(w udp.Way, opener tunnel.Opener) { n.carriers[w].Store(&opener) }
 
 // Deliver takes a datagram that came by another way than the socket, as if it had come from p.Remote; it copies it. Answers go to the
-// Carrier of p.Way. It returns false if the datagram is dropped. From a path without a session, it takes only STUN, and at a low
+// tunnels of p.Way. It returns false if the datagram is dropped. From a path without a session, it takes only STUN, and at a low
 // rate. Any goroutine may call it, with Config.Beside.
 func (n *Node) Deliver(p udp.Path, b []byte) bool {
 	d := udp.Datagram{Data: b, Path: p}
@@ -30,35 +19,6 @@ func (n *Node) Deliver(p udp.Path, b []byte) bool {
 		return s.deliver(&d)
 	}
 	return n.unknownPaths.deliver(n.shards[0], &d) // it passes a connectivity check on to its session's shard
-}
-
-// serialCarrier makes tunnels of a Carrier that has only Send.
-type serialCarrier struct {
-	mu      sync.Mutex
-	carrier Carrier
-}
-
-func (c *serialCarrier) OpenTunnel(p udp.Path, _ *udp.Senders) tunnel.Tunnel {
-	return &serialTunnel{serialCarrier: c, path: p}
-}
-
-type serialTunnel struct {
-	*serialCarrier
-	path    udp.Path
-	written tunnel.Written
-}
-
-func (t *serialTunnel) Send(b []byte, _ bool) bool {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.carrier.Send(t.path, b)
-	t.written.Datagrams, t.written.Bytes = t.written.Datagrams+1, t.written.Bytes+uint64(len(b))
-	return true
-}
-
-func (t *serialTunnel) Flush() (w tunnel.Written) {
-	w, t.written = t.written, w
-	return w
 }
 
 // shardOutput is a shard's transport.Output for all ways. It belongs to the shard's thread.
@@ -121,7 +81,7 @@ func (o *shardOutput) commit(n int, p udp.Path, isVideo bool) {
 	}
 }
 
-// PassToShard takes a datagram that another node has addressed to another shard.
+// PassToShard implements forward.TrunkOutput.
 func (o *shardOutput) PassToShard(index int, d *udp.Datagram) bool {
 	shards := o.shard.node.shards
 	if index < len(shards) {

@@ -100,7 +100,7 @@ type Config struct {
 	// Beside lets datagrams come and go by other ways than the socket: Carry and Deliver. Relay has what is TURN on the media port wait
 	// for the reader of RelayPort.
 	Beside, Relay bool
-	// StreamPort is a TCP port at which clients reach the Carrier of udp.Stream, at the addresses that are offered for UDP; 0: none.
+	// StreamPort is a TCP port at which clients reach the tunnels of udp.Stream, at the addresses that are offered for UDP; 0: none.
 	StreamPort uint16
 	// Steering makes what brings datagrams to their shard, for the sockets of all of them; it is not asked where there is one. nil stands
 	// for a program on the sockets that needs no privilege.

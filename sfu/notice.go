@@ -125,7 +125,7 @@ func (s *shard) State(p *forward.Peer, st transport.State) {
 
 // Changed implements transport.Watcher.
 func (s *shard) Changed(sess *transport.Session) {
-	if p := findPeer(sess); p != nil {
+	if p := forward.FindPeer(sess); p != nil {
 		s.node.notices.put(notice{dirty: p.User.(*endpoint).conf})
 	}
 }

@@ -156,9 +156,7 @@ func (a *answering) begin(e *endpoint) error {
 			transport.SetPublishOnly(e.transport.session)
 		}
 		if offer.SetupPassive {
-			if err := transport.SetDTLSClient(e.transport.session); err != nil {
-				return err
-			}
+			transport.SetDTLSClient(e.transport.session)
 		}
 		if err := e.transport.session.SetRemote(e.transport.remote, now); err != nil {
 			return fmt.Errorf("%w: %w", ErrBadOffer, err)

@@ -97,10 +97,11 @@ func (s *shard) open(cands []transport.Candidate, cert tls.Certificate) error {
 		MaxSessions: math.MaxInt, // the node enforces its limits
 		Neighbours:  &neighbours{shard: s, known: newRows()},
 		Relays:      &s.node.lookup.relays,
+		FanOut:      s.sock.FanOut(),
 	}
 	var out transport.Output = s.sock
 	if s.output, s.out = newShardOutput(s), make([]*forward.Link, len(s.node.shards)); cfg.Beside {
-		out = s.output
+		out, tc.CommitVideo = s.output, s.output.CommitVideo
 	}
 	if cfg.Relay {
 		tc.Relay = shardRelay{s}

@@ -7,7 +7,6 @@ import (
 	"encoding/binary"
 	"slices"
 
-	"github.com/sotto-edge/sotto/sfu/forward"
 	"github.com/sotto-edge/sotto/sfu/transport"
 )
 
@@ -157,13 +156,4 @@ func (t *takeover) attachEndpoint(e *endpoint, ref sharedReference) {
 	}
 	e.transport.shared, e.transport.ssrcs = t.shared[ref], t.shared[ref].ssrcs
 	e.transport.shared.endpoints = append(e.transport.shared.endpoints, e)
-}
-
-// findPeer returns a peer of a session, or nil.
-func findPeer(s *transport.Session) *forward.Peer {
-	if shared, ok := s.User.(interface{ FirstPeer() *forward.Peer }); ok {
-		return shared.FirstPeer()
-	}
-	p, _ := s.User.(*forward.Peer)
-	return p
 }

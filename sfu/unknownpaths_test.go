@@ -14,7 +14,7 @@ import (
 func TestUnknownPathsAreNoLoad(t *testing.T) {
 	f := start(t, beside)
 	out := make(carrier, 64)
-	f.node.Carry(udp.Stream, out)
+	f.node.Carry(udp.Stream, sendFunc(out.Send))
 	pathOf := func(port int) udp.Path {
 		return udp.Path{Remote: netip.AddrPortFrom(netip.MustParseAddr("198.18.0.9"), uint16(port)), Way: udp.Stream}
 	}
@@ -59,7 +59,7 @@ func TestUnknownPathsAreNoLoad(t *testing.T) {
 // holdFirstShard keeps shard 0 from reading its inbox.
 func (f *fixture) holdFirstShard() (release func()) {
 	stuck, free := make(chan struct{}), make(chan struct{})
-	f.node.Carry(udp.Inside, holdUp{stuck, free})
+	f.node.Carry(udp.Inside, sendFunc(holdUp{stuck, free}.Send))
 	request := stun.Append(nil, stun.BindingRequest, stun.TxID{})
 	f.node.Deliver(udp.Path{Remote: netip.MustParseAddrPort("198.18.0.8:5000"), Way: udp.Inside}, request.End(nil, true))
 	<-stuck

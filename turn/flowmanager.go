@@ -165,11 +165,3 @@ func (m *flowManager) reviewAll() {
 		m.enqueue(flowTask{reviewAll: true})
 	}
 }
-
-// engineOf returns the name of what relays an offloaded flow.
-func (m *flowManager) engineOf(f Flow) string {
-	if e, ok := m.offloader.(interface{ EngineOf(Flow) string }); ok {
-		return e.EngineOf(f)
-	}
-	return m.offloader.Engine()
-}

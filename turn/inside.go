@@ -9,9 +9,6 @@ import (
 	"github.com/sotto-edge/sotto/internal/net/stun"
 )
 
-// FromMedia is Deliver for a datagram from the media port of this process.
-func (s *Server) FromMedia(relayed, from netip.AddrPort, b []byte) { s.Deliver(from, relayed, b) }
-
 // Deliver passes a datagram to the client of a relayed UDP address, under the same permissions and
 // limits as one that arrives at its socket. It drops datagrams for any other address. It is safe
 // for concurrent use, and blocks no longer than a datagram takes to leave.

@@ -48,7 +48,7 @@ func withMedia(t *testing.T) (*service, *mediaPort) {
 	var echoing sync.WaitGroup
 	echoing.Go(func() {
 		for d := range m.came {
-			s.FromMedia(d.from, d.to, d.b)
+			s.Deliver(d.to, d.from, d.b)
 		}
 	})
 	t.Cleanup(func() { close(m.came); echoing.Wait() })
@@ -120,8 +120,8 @@ func TestMediaPortWithoutPermission(t *testing.T) {
 	s, m := withMedia(t)
 	c := dial(t, s.udp, name)
 	relayed := c.allocate()
-	s.FromMedia(relayed, m.at, []byte("unasked"))
-	s.FromMedia(netip.MustParseAddrPort("127.0.0.1:1"), m.at, []byte("to nobody"))
+	s.Deliver(m.at, relayed, []byte("unasked"))
+	s.Deliver(m.at, netip.MustParseAddrPort("127.0.0.1:1"), []byte("to nobody"))
 	if a := s.Allocations()[0]; a.RefusedByPolicy != 1 || a.Down.Packets != 0 {
 		t.Errorf("%+v", a)
 	}

@@ -8,7 +8,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/net/udp"
 )
 
-// OpenTunnel is FromMedia for a shard of this process's SFU, which then writes to the client itself. It
+// OpenTunnel is Deliver for a shard of this process's SFU, which then writes to the client itself. It
 // returns nil if no allocation has the relayed address.
 func (s *Server) OpenTunnel(relayed, from netip.AddrPort, senders *udp.Senders) tunnel.Tunnel {
 	r := s.network.relays.find(told{addr: relayed})

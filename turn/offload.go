@@ -181,7 +181,6 @@ func (m *flowManager) removeForbidden() {
 
 // reconcile removes the flows that the offloader has lost, and tells it which are left. It takes m.work.
 func (m *flowManager) reconcile() {
-	r, reconciles := m.offloader.(interface{ Reconcile(live []Flow) })
 	m.lockWork()
 	defer m.work.Unlock()
 	now := time.Now()
@@ -195,7 +194,7 @@ func (m *flowManager) reconcile() {
 		if ok && !c.of.user.limited() {
 			m.addCounters(c, up, down, now)
 		}
-		if !ok && reconciles {
+		if !ok {
 			lost = append(lost, c)
 		} else {
 			live = append(live, c.flow)
@@ -205,9 +204,7 @@ func (m *flowManager) reconcile() {
 		m.server.counters.lost.Add(1)
 		m.removeFlow(c)
 	}
-	if reconciles {
-		r.Reconcile(live)
-	}
+	m.offloader.Reconcile(live)
 	for _, c := range lost {
 		m.reviewAllocation(c.of, false)
 	}

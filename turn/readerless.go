@@ -1,6 +1,10 @@
 package turn
 
-import "net/netip"
+import (
+	"net/netip"
+
+	"github.com/sotto-edge/sotto/turn/relay"
+)
 
 // pion/turn has a goroutine and a buffer for each relayed socket, a third of an allocation's memory.
 // They are idle while an engine relays the channels, so the server ends that goroutine and delivers
@@ -10,14 +14,9 @@ import "net/netip"
 // without it, pion/turn keeps an orphan until its lifetime has passed. Meanwhile, a new allocation of
 // that client gets a synthetic 5-tuple.
 
-// pushSocket is a relayed socket that needs no reader, as those of the batch engine.
-type pushSocket interface {
-	SetHandler(func(from netip.AddrPort, b []byte))
-}
-
 // replaceReader is called before pion/turn starts its reader.
 func (r *relayed) replaceReader() {
-	if socket, ok := r.under.(pushSocket); ok {
+	if socket, ok := r.under.(relay.PushSocket); ok {
 		r.readerless = true
 		socket.SetHandler(func(from netip.AddrPort, b []byte) { r.deliver(r.translateSource(from), b) })
 	}

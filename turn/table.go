@@ -440,7 +440,7 @@ func (a *allocation) show() Allocation {
 	out, offloaded := a.look()
 	for i, c := range out.Channels {
 		if f, ok := offloaded[c.Number]; ok {
-			out.Channels[i].Engine = a.home.flows.engineOf(f)
+			out.Channels[i].Engine = a.home.flows.offloader.EngineOf(f)
 		}
 	}
 	return out

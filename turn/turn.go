@@ -36,19 +36,8 @@ type Counters = relay.Counters
 // ErrUnsupported is what an Offloader answers to a flow that it leaves to the server.
 var ErrUnsupported = relay.ErrUnsupported
 
-// Offloader relays flows without the server, which calls it from one goroutine at a time and never under a lock of the library's. One
-// that has Reconcile([]Flow) is told every ten seconds, or less often with many, which flows live; one that has EngineOf(Flow) string, who has a flow.
-type Offloader interface {
-	// Add begins to relay a flow; ErrUnsupported: the server goes on relaying it.
-	Add(Flow) error
-	// Remove ends it, before the server forgets it.
-	Remove(Flow)
-	// Count returns what has been relayed since Add, from the client and to it.
-	Count(Flow) (up, down Counters, ok bool)
-	// Engine is the name of what relays: "xdp", "tcx", "batch" or "none".
-	Engine() string
-	Close() error
-}
+// Offloader relays flows without the server, which calls it from one goroutine at a time and never under a lock of pion/turn.
+type Offloader = relay.Engine
 
 // NoOffloader leaves all flows to the server.
 type NoOffloader struct{}
@@ -64,6 +53,12 @@ func (NoOffloader) Count(Flow) (up, down Counters, ok bool) { return Counters{},
 
 // Engine implements Offloader.
 func (NoOffloader) Engine() string { return "none" }
+
+// EngineOf implements Offloader.
+func (NoOffloader) EngineOf(Flow) string { return "none" }
+
+// Reconcile implements Offloader.
+func (NoOffloader) Reconcile([]Flow) {}
 
 // Close implements Offloader.
 func (NoOffloader) Close() error { return nil }
@@ -84,7 +79,7 @@ type Socket interface {
 }
 
 // Media is the media port of this very process, which relayed datagrams reach without a socket. Deliver copies b and does not block;
-// false: the datagram is lost. What comes back is for FromMedia.
+// false: the datagram is lost. Responses come through Server.OpenTunnel.
 type Media interface {
 	Deliver(from, to netip.AddrPort, b []byte) bool
 }

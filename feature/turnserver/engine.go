@@ -94,7 +94,7 @@ func (e engine) listenPeers() func(netip.AddrPort) (net.PacketConn, error) {
 }
 
 // share lets the batch engine relay channels that are bound at the media port.
-func (e engine) share(port turn.Socket) turn.Socket {
+func (e engine) share(port relay.Shared) turn.Socket {
 	if e.Batch != nil {
 		if p, err := e.Batch.Share(port); err == nil {
 			return p

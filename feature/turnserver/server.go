@@ -26,6 +26,7 @@ import (
 	"github.com/sotto-edge/sotto/turn"
 	"github.com/sotto-edge/sotto/turn/auth"
 	"github.com/sotto-edge/sotto/turn/policy"
+	"github.com/sotto-edge/sotto/turn/relay"
 )
 
 // Config configures [Open].
@@ -64,7 +65,7 @@ type MediaPort interface {
 	Port() uint16
 	ListAddresses() []netip.AddrPort
 	// RelayPort returns the socket that has the port's TURN traffic.
-	RelayPort() turn.Socket
+	RelayPort() relay.Shared
 	// ReportClients tells a filter the remote addresses of the media sessions, from now on.
 	ReportClients(ClientFilter)
 	// SendThrough hands the packets for relayed clients to a server.

@@ -19,12 +19,13 @@ type sharedSession struct {
 	senders map[uint32]*Peer // a cache, by SSRC
 }
 
-// FirstPeer returns the oldest peer, or nil. Package sfu finds the session's conference by it.
-func (x *sharedSession) FirstPeer() *Peer {
-	if len(x.peers) == 0 {
-		return nil
+// FindPeer returns the peer of a session, or the oldest one of a shared session, or nil.
+func FindPeer(s *transport.Session) *Peer {
+	if x, ok := s.User.(*sharedSession); ok && len(x.peers) > 0 {
+		return x.peers[0]
 	}
-	return x.peers[0]
+	p, _ := s.User.(*Peer)
+	return p
 }
 
 func (x *sharedSession) removePeer(p *Peer) {

@@ -41,9 +41,11 @@ type TrackConfig struct {
 	User any
 }
 
-// Speakers hears how loud publishers are. speaker.Detector is one.
+// Speakers receives the audio levels of publishers.
 type Speakers interface {
 	Level(id uint64, level uint8, voice bool, now int64)
+	// MissLevel reports a packet that lacks the negotiated audio level.
+	MissLevel(*Track)
 	Remove(id uint64)
 }
 
@@ -269,9 +271,6 @@ func (t *Track) best(now int64) *Layer {
 	return nil
 }
 
-// levelObserver is a Speakers that is also told of packets that lack the negotiated audio level.
-type levelObserver interface{ MissLevel(*Track) }
-
 // level feeds the speaker detection from the audio level extension (RFC 6464).
 func (t *Track) level(p *Peer, h *rtp.Header, now int64) {
 	if t.speaker == nil || t.muted || p.ext.AudioLevel == 0 {
@@ -279,8 +278,8 @@ func (t *Track) level(p *Peer, h *rtp.Header, now int64) {
 	}
 	if level, voice, ok := rtp.ParseAudioLevel(h.Extension(p.ext.AudioLevel)); ok {
 		t.speaker.Level(t.speakerID, level, voice, now)
-	} else if observer, ok := t.speaker.(levelObserver); ok && !h.Padding {
-		observer.MissLevel(t)
+	} else if !h.Padding {
+		t.speaker.MissLevel(t)
 	}
 }
 

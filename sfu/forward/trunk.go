@@ -46,7 +46,7 @@ type Trunks struct {
 	port   *trunk.Port // nil: the node is not in a cluster
 	shard  uint16
 	links  []*Link // to the other shards, by index
-	passer shardPasser
+	out    TrunkOutput
 
 	offered map[uint64]*Track  // by name
 	feeds   map[uint64]*feed   // by pull ID
@@ -77,15 +77,16 @@ func (x *Trunks) init(r *Router) {
 	}
 }
 
-// shardPasser is a trunk.Output that also reaches the shards to which there is no Link.
-type shardPasser interface {
+// TrunkOutput is a trunk.Output that also reaches the shards to which there is no Link.
+type TrunkOutput interface {
+	trunk.Output
+	// PassToShard takes a datagram that is addressed to another shard. It returns false if there is no such shard.
 	PassToShard(index int, d *udp.Datagram) bool
 }
 
 // Enable lets the shard send and receive trunk datagrams. links leads to the node's other shards.
-func (x *Trunks) Enable(shard int, out trunk.Output, links []*Link) {
-	x.shard, x.links, x.port = uint16(shard), links, trunk.NewPort(uint16(shard), out)
-	x.passer, _ = out.(shardPasser)
+func (x *Trunks) Enable(shard int, out TrunkOutput, links []*Link) {
+	x.shard, x.out, x.links, x.port = uint16(shard), out, links, trunk.NewPort(uint16(shard), out)
 }
 
 // AddKey accepts datagrams with a key. If node is not empty, tracks are pulled from that node with
@@ -194,8 +195,7 @@ func (x *Trunks) begin(message byte, pull uint64) []byte {
 	return binary.BigEndian.AppendUint64(append(x.head[:0], message), pull)
 }
 
-// ReceiveTrunk handles a datagram that is not STUN, DTLS, TURN or RTP, and reports whether it
-// belongs to a trunk. transport.Mux calls it.
+// ReceiveTrunk implements transport.Handler.
 func (r *Router) ReceiveTrunk(d *udp.Datagram, now int64) bool {
 	x := &r.trunks
 	shard, ok := trunk.Destination(d.Data)
@@ -206,7 +206,7 @@ func (r *Router) ReceiveTrunk(d *udp.Datagram, now int64) bool {
 		x.links[shard].Forward(d)
 		return true
 	}
-	if shard != x.shard && x.passer != nil && x.passer.PassToShard(int(shard), d) {
+	if shard != x.shard && x.out.PassToShard(int(shard), d) {
 		return true
 	}
 	message, from := x.port.Open(d)

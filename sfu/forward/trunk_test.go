@@ -29,6 +29,8 @@ func (w *trunkWire) Reserve(n int) []byte {
 	return w.arena[len(w.arena):][:n]
 }
 
+func (*trunkWire) PassToShard(int, *udp.Datagram) bool { return false }
+
 func (w *trunkWire) Commit(n int, _ udp.Path) {
 	if !w.down {
 		w.arena = w.arena[:len(w.arena)+n]
@@ -269,6 +271,7 @@ func TestTrunkCarriesOnlyWantedLayers(t *testing.T) {
 type levelCounter struct{ n int }
 
 func (c *levelCounter) Level(uint64, uint8, bool, int64) { c.n++ }
+func (c *levelCounter) MissLevel(*forward.Track)         {}
 func (c *levelCounter) Remove(uint64)                    {}
 
 func TestTrunkCarriesSpeechOfUnwatchedMicrophone(t *testing.T) {

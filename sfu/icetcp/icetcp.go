@@ -210,13 +210,6 @@ func (s *Server) drop(c *conn) {
 	s.release(c)
 }
 
-// Send sends a datagram to who is connected by that path. It copies b and does not block.
-func (s *Server) Send(p udp.Path, b []byte) {
-	if t := s.OpenTunnel(p, nil); t != nil && t.Send(b, false) {
-		t.Flush()
-	}
-}
-
 // Stats returns the figures of now.
 func (s *Server) Stats() Stats {
 	s.mu.Lock()

@@ -105,13 +105,13 @@ func TestFrames(t *testing.T) {
 		if !bytes.Equal(got.b, want) {
 			t.Fatalf("%d bytes came as %d", n, len(got.b))
 		}
-		s.Send(got.path, got.b)
+		send(s, got.path, got.b)
 		back := make([]byte, 2+n)
 		if _, err := io.ReadFull(c, back); err != nil || !bytes.Equal(back, framed(want)) {
 			t.Fatalf("%d bytes come back otherwise: %v", n, err)
 		}
 	}
-	s.Send(udp.Path{Remote: netip.MustParseAddrPort("127.0.0.1:1"), Way: udp.Stream}, []byte("to nobody"))
+	send(s, udp.Path{Remote: netip.MustParseAddrPort("127.0.0.1:1"), Way: udp.Stream}, []byte("to nobody"))
 	if got := s.Stats(); got.FramesIn != 6 || got.FramesOut != 6 || got.Late != 1 || got.DropsIn+got.DropsOut != 0 {
 		t.Errorf("%+v", got)
 	}
@@ -132,9 +132,9 @@ func TestSlowReader(t *testing.T) {
 	b := make([]byte, 1200)
 	for i := uint32(0); s.Stats().DropsOut < 100; i++ {
 		binary.BigEndian.PutUint32(b, i)
-		s.Send(paths[0], b)
+		send(s, paths[0], b)
 	}
-	s.Send(paths[1], b)
+	send(s, paths[1], b)
 	if _, err := io.ReadFull(good, make([]byte, 2+len(b))); err != nil {
 		t.Fatal(err)
 	}
@@ -235,5 +235,12 @@ func TestUnanswered(t *testing.T) {
 	}
 	if got := s.Stats(); got.ClosedIdle != 1 {
 		t.Errorf("%+v", got)
+	}
+}
+
+// send sends one datagram through a new tunnel.
+func send(s *icetcp.Server, p udp.Path, b []byte) {
+	if t := s.OpenTunnel(p, nil); t != nil && t.Send(b, false) {
+		t.Flush()
 	}
 }

@@ -2,7 +2,6 @@ package record
 
 import (
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 
@@ -31,7 +30,7 @@ type disk struct {
 }
 
 // open makes a file with a name of ours. It must not be there.
-func (d *disk) open(name string) (io.WriterAt, error) {
+func (d *disk) open(name string) (container.File, error) {
 	if d.sink != nil {
 		return d.sink, nil
 	}

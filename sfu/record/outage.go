@@ -58,8 +58,8 @@ func (r *Recording) reportUnrecorded(now time.Time) {
 			list, t.entry.Interrupted = append(list, t.opts.ID), true
 		}
 	}
-	if m, ok := r.owner.(monitor); ok && !slices.Equal(list, r.unrecorded) {
+	if r.owner != nil && !slices.Equal(list, r.unrecorded) {
 		r.unrecorded = list
-		m.ReportUnrecorded(r, slices.Clone(list))
+		r.owner.ReportUnrecorded(r, slices.Clone(list))
 	}
 }

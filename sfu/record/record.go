@@ -66,15 +66,10 @@ const (
 	Crash    Reason = "crash"      // the server ended without a word; found at its next start
 )
 
-// Owner hears that a recording cannot go on. It is called once, from the recording's goroutine, and must not wait for it: it closes
-// the taps and calls Finish.
+// Owner is told about the state of a recording. Its methods are called from the recording's goroutine, and must not wait for it.
 type Owner interface {
+	// RecordingFails is called once if the recording cannot go on. The owner closes the taps and calls Finish.
 	RecordingFails(r *Recording, reason Reason)
-}
-
-// monitor is an optional interface of an Owner, which package sfu implements. It is called from the
-// recording's goroutine, and must not wait for it.
-type monitor interface {
 	// ReportUnrecorded is called with the IDs of all tracks that the recording is missing, whenever that
 	// list changes. Such a track is unmuted, but has been unreadable or sent nothing for several seconds.
 	// The list also has the tracks that Add has refused, even after their publications have ended.

@@ -501,6 +501,7 @@ func TestOverflow(t *testing.T) {
 
 type owner chan record.Reason
 
+func (owner) ReportUnrecorded(*record.Recording, []string)            {}
 func (o owner) RecordingFails(_ *record.Recording, why record.Reason) { o <- why }
 
 // A recording that comes to the bound ends itself, and another one does not begin.

@@ -46,3 +46,6 @@ func (a *appender) WriteAt(p []byte, offset int64) (int, error) {
 	a.size += int64(n)
 	return n, err
 }
+
+// Truncate does nothing, because a stream cannot take back what it has written.
+func (*appender) Truncate(int64) error { return nil }

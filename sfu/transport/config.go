@@ -25,6 +25,11 @@ type Candidate struct {
 
 // Config is everything a Mux needs to know. Secret and Pool are required.
 type Config struct {
+	// FanOut is that of the Output's socket. If it is nil, no packet leaves through the kernel's fan-out program.
+	FanOut *udp.FanOut
+	// CommitVideo replaces Output.Commit for video that leaves by another way than the socket, where a slow
+	// stream drops it first. If it is nil, all packets are treated alike.
+	CommitVideo func(n int, p udp.Path)
 	// Node is this node's number in the cluster, part of every ufrag.
 	Node uint16
 	// Secret is the cluster's key for ufrag MACs. It must be the same on every
@@ -114,6 +119,8 @@ type Handler interface {
 	RTCP(s *Session, compound []byte, now int64)
 	// State is called after each change of the session's state.
 	State(s *Session, st State, now int64)
+	// ReceiveTrunk gets a datagram that is not STUN, DTLS, TURN or RTP, and reports whether another node sent it.
+	ReceiveTrunk(d *udp.Datagram, now int64) bool
 }
 
 // Watcher is told, on the shard's thread, that a session has changed so much that a standby needs a
@@ -129,6 +136,9 @@ type Handshaker interface {
 	// that there is no room now; the ClientHello is then dropped, and the client
 	// will repeat it.
 	Start(id SessionID, fp Fingerprint, from netip.Addr) bool
+	// Connect is Start in the client role: it sends the ClientHello. False means that there is no
+	// capacity now; the Mux calls it again later.
+	Connect(id SessionID, fp Fingerprint, to netip.Addr) bool
 	// Deliver hands over one datagram from the peer; it must copy it.
 	Deliver(id SessionID, datagram []byte)
 	// End ends the handshake or the association, with a close_notify.
@@ -140,6 +150,9 @@ type NoHandshaker struct{}
 
 // Start implements Handshaker.
 func (NoHandshaker) Start(SessionID, Fingerprint, netip.Addr) bool { return false }
+
+// Connect implements Handshaker.
+func (NoHandshaker) Connect(SessionID, Fingerprint, netip.Addr) bool { return false }
 
 // Deliver implements Handshaker.
 func (NoHandshaker) Deliver(SessionID, []byte) {}

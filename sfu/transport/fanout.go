@@ -13,14 +13,6 @@ type kernelFlow struct {
 	probeID stun.TxID
 }
 
-// findFanOut returns the FanOut of an output, or nil.
-func findFanOut(out Output) *udp.FanOut {
-	if socket, ok := out.(interface{ FanOut() *udp.FanOut }); ok {
-		return socket.FanOut()
-	}
-	return nil
-}
-
 // openFlow reports whether the path has a flow, which it creates if the path can have one.
 func (p *path) openFlow(m *Mux) bool {
 	if p.flow == nil && m.fanOut != nil && p.addr.Way == udp.Wire && p.addr.Local.IsValid() {
@@ -47,8 +39,8 @@ func (p *path) commitRTP(s *Session, packet []byte) {
 	switch m := s.mux; {
 	case p.openFlow(m):
 		m.fanOut.Send(packet, &p.flow.Flow, &p.addr, m.now)
-	case p.addr.Way != udp.Wire && m.videoOut != nil && s.audioTypes.IsVideo(packet):
-		m.videoOut.CommitVideo(len(packet), p.addr)
+	case p.addr.Way != udp.Wire && m.cfg.CommitVideo != nil && s.audioTypes.IsVideo(packet):
+		m.cfg.CommitVideo(len(packet), p.addr)
 	default:
 		m.out.Commit(len(packet), p.addr)
 	}

@@ -63,6 +63,8 @@ func (r *recorder) RTP(_ *transport.Session, b *pktbuf.Buf, h *rtp.Header, index
 	r.indices = append(r.indices, index)
 }
 
+func (*recorder) ReceiveTrunk(*udp.Datagram, int64) bool { return false }
+
 func (r *recorder) RTCP(_ *transport.Session, c []byte, _ int64) {
 	r.rtcp = append(r.rtcp, slices.Clone(c))
 }
@@ -118,6 +120,7 @@ func (w *world) node(n byte, change ...func(*transport.Config)) *node {
 		f(&cfg)
 	}
 	var err error
+	cfg.CommitVideo = nd.out.CommitVideo
 	if nd.mux, err = transport.NewMux(cfg, nd.out, nd.handler, nd.shaker); err != nil {
 		w.t.Fatal(err)
 	}

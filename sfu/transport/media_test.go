@@ -44,6 +44,8 @@ func (e *echo) RTP(s *transport.Session, b *pktbuf.Buf, h *rtp.Header, _ uint64,
 	e.next++
 }
 
+func (*echo) ReceiveTrunk(*udp.Datagram, int64) bool { return false }
+
 func (e *echo) RTCP(s *transport.Session, c []byte, _ int64) {
 	e.rtcp++
 	if err := s.SendRTCP(c); err != nil {

@@ -24,7 +24,6 @@ type Mux struct {
 	cfg       Config
 	out       Output
 	fanOut    *udp.FanOut // of out; may be nil
-	videoOut  videoOutput // out, or nil if it treats all packets alike
 	handler   Handler
 	handshake Handshaker
 
@@ -65,12 +64,10 @@ func NewMux(cfg Config, out Output, handler Handler, handshaker Handshaker) (*Mu
 	if handshaker == nil {
 		handshaker = NoHandshaker{}
 	}
-	videoOut, _ := out.(videoOutput)
 	m := &Mux{
 		cfg:       cfg,
 		out:       out,
-		fanOut:    findFanOut(out),
-		videoOut:  videoOut,
+		fanOut:    cfg.FanOut,
 		handler:   handler,
 		handshake: handshaker,
 		sessions:  make(map[SessionID]*Session),
@@ -146,18 +143,13 @@ func (m *Mux) Receive(batch []udp.Datagram, now int64) {
 				m.counters.ChannelData++
 			}
 		default:
-			if h, ok := m.handler.(trunkHandler); ok && h.ReceiveTrunk(d, now) {
+			if m.handler.ReceiveTrunk(d, now) {
 				m.trunked++
 			} else {
 				m.counters.Unknown++
 			}
 		}
 	}
-}
-
-// trunkHandler is a Handler that also receives the datagrams of other nodes.
-type trunkHandler interface {
-	ReceiveTrunk(d *udp.Datagram, now int64) bool
 }
 
 // relayed hands what is TURN to the relay on the same port, if there is one. What comes by another way has been through it.

@@ -30,8 +30,10 @@ type tally struct {
 }
 
 func (h *tally) RTP(*transport.Session, *pktbuf.Buf, *rtp.Header, uint64, int64) { h.rtp.Add(1) }
-func (h *tally) RTCP(*transport.Session, []byte, int64)                          {}
-func (h *tally) State(_ *transport.Session, st transport.State, _ int64)         { h.state.Store(int32(st)) }
+func (*tally) ReceiveTrunk(*udp.Datagram, int64) bool                            { return false }
+
+func (h *tally) RTCP(*transport.Session, []byte, int64)                  {}
+func (h *tally) State(_ *transport.Session, st transport.State, _ int64) { h.state.Store(int32(st)) }
 
 func (h *tally) is(st transport.State) func() bool {
 	return func() bool { return transport.State(h.state.Load()) == st }

@@ -2,7 +2,6 @@ package transport_test
 
 import (
 	"errors"
-	"net/netip"
 	"testing"
 	"time"
 
@@ -156,41 +155,21 @@ func TestPublisherWithoutConsentIsHandedOver(t *testing.T) {
 	}
 }
 
-// connector is a Shaker that can take the client role.
-type connector struct {
-	transporttest.Shaker
-	connects int
-}
-
-func (h *connector) Connect(transport.SessionID, transport.Fingerprint, netip.Addr) bool {
-	h.connects++
-	return !h.Full
-}
-
 func TestDTLSClientRole(t *testing.T) {
 	w := newWorld(t)
 	n := w.node(1)
-	s, _ := offering(w, n)
-	if err := transport.SetDTLSClient(s); !errors.Is(err, transport.ErrNoDTLSClient) {
-		t.Errorf("with a server-only handshaker: %v", err)
-	}
-	h := &connector{Shaker: transporttest.Shaker{Full: true}}
-	var err error
-	if n.mux, err = transport.NewMux(transport.Config{Node: 1, Secret: transporttest.UfragKey(t), Pool: n.pool}, n.out, n.handler, h); err != nil {
-		t.Fatal(err)
-	}
+	h := n.shaker
+	h.Full = true
 	s, c := offering(w, n)
-	if err := transport.SetDTLSClient(s); err != nil {
-		t.Fatal(err)
-	}
-	if w.run(time.Second); h.connects != 0 {
+	transport.SetDTLSClient(s)
+	if w.run(time.Second); h.Connects != 0 {
 		t.Fatal("the handshake started without a path")
 	}
 	n.deliver(c.Addr, c.Request())
-	h.Full, h.connects = false, 0
+	h.Full, h.Connects = false, 0
 	n.deliver(c.Addr, transporttest.ClientHello)
-	if w.run(time.Second); h.connects != 1 || len(h.Started) != 0 {
-		t.Fatalf("%d handshakes as client, %d as server", h.connects, len(h.Started))
+	if w.run(time.Second); h.Connects != 1 || len(h.Started) != 0 {
+		t.Fatalf("%d handshakes as client, %d as server", h.Connects, len(h.Started))
 	}
 	var keys transport.Keys
 	keys, c.send, c.recv = transporttest.Exchange(t, srtp.AEADAES128GCM, 1)

@@ -6,12 +6,6 @@ import (
 	"github.com/sotto-edge/sotto/internal/net/udp"
 )
 
-// videoOutput is an Output with queues that drop video first.
-type videoOutput interface {
-	// CommitVideo is Commit for a video packet.
-	CommitVideo(n int, p udp.Path)
-}
-
 // AddAudioPayloadType declares that the session sends audio with a payload type. On a slow stream,
 // RTP packets with any other are dropped first.
 func (s *Session) AddAudioPayloadType(payloadType uint8) { s.audioTypes.Add(payloadType) }

@@ -27,19 +27,9 @@ type Config struct {
 	AwaitsAddress bool
 }
 
-// Engine has every method that the TURN server calls, including those that are optional in
-// turn.Offloader, so that an engine or wrapper without them does not compile.
-type Engine interface {
-	relay.Engine
-	// Reconcile repairs the engine's state and follows changes of the path MTU.
-	Reconcile(live []relay.Flow)
-	// EngineOf names the engine that relays a flow.
-	EngineOf(relay.Flow) string
-}
-
 // Selection is the result of Select. Closing Engine closes Kernel and Batch.
 type Selection struct {
-	Engine     Engine        // nil: no engine is available
+	Engine     relay.Engine  // nil: no engine is available
 	Kernel     *relay.Kernel // nil: nothing is relayed in the kernel
 	Batch      *relay.Batch  // nil: the server reads its sockets itself
 	Interfaces []string      // interfaces that Kernel is attached to

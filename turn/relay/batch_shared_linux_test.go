@@ -9,6 +9,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/sotto-edge/sotto/internal/net/tunnel"
 	"github.com/sotto-edge/sotto/internal/net/udp"
 	"github.com/sotto-edge/sotto/turn/relay"
 )
@@ -31,6 +32,8 @@ func (s shared) Write(b []byte, to udp.Path) error {
 	_, err := s.WriteToUDPAddrPort(b, to.Remote)
 	return err
 }
+
+func (shared) SetChannelHandler(tunnel.ChannelHandler) {}
 
 func (s shared) LocalAddr() netip.AddrPort { return addr(s.UDPConn) }
 

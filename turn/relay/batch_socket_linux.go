@@ -170,8 +170,8 @@ type Port struct {
 // Package turn uses it.
 func (p *Port) SetChannelHandler(handle tunnel.ChannelHandler) {
 	p.handler.Store(&handle)
-	if shared, ok := p.shared.(tunnel.Port); ok {
-		shared.SetChannelHandler(handle)
+	if p.shared != nil {
+		p.shared.SetChannelHandler(handle)
 	}
 }
 
@@ -182,6 +182,12 @@ func (p *Port) SyscallConn() (syscall.RawConn, error) {
 	}
 	return options{p.sockets[0]}, nil
 }
+
+// Package turn finds these methods by type assertion, because it also accepts sockets without them.
+var (
+	_ tunnel.Port = (*Port)(nil)
+	_ PushSocket  = (*Peers)(nil)
+)
 
 // Listen opens a port at one address of this host.
 func (e *Batch) Listen(at netip.AddrPort) (*Port, error) {

@@ -13,6 +13,7 @@ import (
 	"fmt"
 	"net/netip"
 
+	"github.com/sotto-edge/sotto/internal/net/tunnel"
 	"github.com/sotto-edge/sotto/internal/net/udp"
 )
 
@@ -33,10 +34,16 @@ type BatchConfig struct {
 
 // Shared is a UDP port that carries other things beside TURN. Read waits for what is TURN, in one goroutine; any may write.
 type Shared interface {
+	tunnel.Port
 	Read(b []byte) (int, udp.Path, error)
 	Write(b []byte, to udp.Path) error
 	LocalAddr() netip.AddrPort
 	Close() error
+}
+
+// PushSocket is a relayed socket that needs no reader, as those of the batch engine.
+type PushSocket interface {
+	SetHandler(func(from netip.AddrPort, b []byte))
 }
 
 // Counters is payload that was relayed.

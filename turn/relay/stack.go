@@ -4,10 +4,19 @@ import "errors"
 
 // Engine relays flows.
 type Engine interface {
+	// Add begins to relay a flow. After ErrUnsupported, the server goes on relaying it.
 	Add(Flow) error
+	// Remove ends a flow, before the server forgets it.
 	Remove(Flow)
+	// Count returns what has been relayed since Add, from the client and to it. It is not ok for a lost flow.
 	Count(Flow) (up, down Counters, ok bool)
+	// Reconcile repairs the engine's state and follows changes of the path MTU. The server calls it every ten
+	// seconds, or less often if there are many flows.
+	Reconcile(live []Flow)
+	// Engine returns the engine's name: "xdp", "tcx", "batch" or "none".
 	Engine() string
+	// EngineOf returns the name of the engine that relays a flow.
+	EngineOf(Flow) string
 	Close() error
 }
 
@@ -54,11 +63,7 @@ func (s *Stack) EngineOf(f Flow) string {
 }
 
 // Reconcile makes the upper one true to the flows that live.
-func (s *Stack) Reconcile(live []Flow) {
-	if r, ok := s.upper.(interface{ Reconcile([]Flow) }); ok {
-		r.Reconcile(live)
-	}
-}
+func (s *Stack) Reconcile(live []Flow) { s.upper.Reconcile(live) }
 
 // Close closes both.
 func (s *Stack) Close() error { return errors.Join(s.upper.Close(), s.lower.Close()) }

@@ -18,6 +18,7 @@ import (
 	"github.com/sotto-edge/sotto/signaling/wire"
 	"github.com/sotto-edge/sotto/turn"
 	"github.com/sotto-edge/sotto/turn/auth"
+	"github.com/sotto-edge/sotto/turn/relay"
 )
 
 // credentialTTL is how long a participant's TURN credentials can create allocations. Existing
@@ -59,7 +60,7 @@ type mediaPort struct {
 
 func (m mediaPort) Port() uint16                            { return m.node.LocalAddr().Port() }
 func (m mediaPort) ListAddresses() []netip.AddrPort         { return member.ListMediaAddresses(m.node) }
-func (m mediaPort) RelayPort() turn.Socket                  { return m.node.RelayPort() }
+func (m mediaPort) RelayPort() relay.Shared                 { return m.node.RelayPort() }
 func (m mediaPort) ReportClients(f turnserver.ClientFilter) { m.node.Guard(f) }
 
 func (m mediaPort) SendThrough(server *turn.Server) {
@@ -76,9 +77,6 @@ type mediaCarrier struct {
 	public *hostaddr.Public
 	port   uint16
 }
-
-// Send implements sfu.Carrier.
-func (c mediaCarrier) Send(p udp.Path, b []byte) { c.server.FromMedia(p.Remote, c.findCandidate(p), b) }
 
 // OpenTunnel implements tunnel.Opener.
 func (c mediaCarrier) OpenTunnel(p udp.Path, senders *udp.Senders) tunnel.Tunnel {

@@ -6,3 +6,6 @@ package udp
 type triggers struct{}
 
 func (*triggers) send(*FanOutMemory, *counters) {}
+
+// FanOut returns nil.
+func (*Socket) FanOut() *FanOut { return nil }

@@ -189,12 +189,10 @@ func (p *Pool) Start(id transport.SessionID, fp transport.Fingerprint, from neti
 	return p.start(id, fp, from, false)
 }
 
-// Connect implements transport.ClientHandshaker.
+// Connect implements transport.Handshaker.
 func (p *Pool) Connect(id transport.SessionID, fp transport.Fingerprint, to netip.Addr) bool {
 	return p.start(id, fp, to, true)
 }
-
-var _ transport.ClientHandshaker = (*Pool)(nil)
 
 func (p *Pool) start(id transport.SessionID, fp transport.Fingerprint, from netip.Addr, client bool) bool {
 	who := ratelimit.SourceOfAddr(from)

@@ -24,6 +24,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/media/rtp"
 	"github.com/sotto-edge/sotto/internal/net/pktbuf"
+	"github.com/sotto-edge/sotto/internal/net/udp"
 	"github.com/sotto-edge/sotto/perc/srtp"
 	"github.com/sotto-edge/sotto/sfu/transport"
 	"github.com/sotto-edge/sotto/sfu/transport/handshake"
@@ -46,6 +47,8 @@ func newObserver() *observer { return &observer{payloads: make(chan string, 16)}
 func (o *observer) RTP(_ *transport.Session, b *pktbuf.Buf, h *rtp.Header, _ uint64, _ int64) {
 	o.payloads <- string(b.Bytes()[h.HeaderLen:])
 }
+func (*observer) ReceiveTrunk(*udp.Datagram, int64) bool { return false }
+
 func (o *observer) RTCP(*transport.Session, []byte, int64) {}
 func (o *observer) State(_ *transport.Session, st transport.State, _ int64) {
 	o.state.Store(int32(st))

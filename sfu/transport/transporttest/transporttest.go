@@ -65,6 +65,7 @@ func Exchange(t testing.TB, p srtp.Profile, seed byte) (server transport.Keys, s
 type Shaker struct {
 	Full      bool // refuses
 	Started   []transport.SessionID
+	Connects  int // calls of Connect
 	Delivered [][]byte
 	Ended     []transport.SessionID
 }
@@ -76,6 +77,12 @@ func (h *Shaker) Start(id transport.SessionID, _ transport.Fingerprint, _ netip.
 	}
 	h.Started = append(h.Started, id)
 	return true
+}
+
+// Connect implements transport.Handshaker.
+func (h *Shaker) Connect(transport.SessionID, transport.Fingerprint, netip.Addr) bool {
+	h.Connects++
+	return !h.Full
 }
 
 // Deliver implements transport.Handshaker.

@@ -25,10 +25,16 @@ import (
 // ErrTooLarge is returned for a packet or picture that no container here takes.
 var ErrTooLarge = errors.New("container: too large")
 
+// File is the destination of a container.
+type File interface {
+	io.WriterAt
+	Truncate(size int64) error
+}
+
 // sink writes at its own offset, which moves only over what was written whole. After a failure the next write begins at the same
 // place, over whatever half of the last one had come to the disk.
 type sink struct {
-	w   io.WriterAt
+	w   File
 	off int64
 }
 
@@ -40,11 +46,9 @@ func (s *sink) append(b []byte) error {
 	return nil
 }
 
-// cut takes away what a failed write has left behind the end, if w has a Truncate, as files do. A file is closed with it.
+// cut takes away what a failed write has left behind the end. A file is closed with it.
 func (s *sink) cut() {
-	if f, ok := s.w.(interface{ Truncate(size int64) error }); ok {
-		_ = f.Truncate(s.off) // if not, readers find a broken end
-	}
+	_ = s.w.Truncate(s.off) // if not, readers find a broken end
 }
 
 // patch overwrites what stands at a place already written.

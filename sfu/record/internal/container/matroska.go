@@ -3,7 +3,6 @@ package container
 import (
 	"encoding/binary"
 	"fmt"
-	"io"
 	"math"
 
 	"github.com/sotto-edge/sotto/internal/media/rtp"
@@ -65,7 +64,7 @@ type cue struct{ at, place int64 }
 const seekRoom = 96
 
 // NewMatroska writes the head of a file.
-func NewMatroska(w io.WriterAt, cfg VideoConfig) (*Matroska, error) {
+func NewMatroska(w File, cfg VideoConfig) (*Matroska, error) {
 	codec, doctype := "", "webm"
 	switch cfg.Codec {
 	case rtp.VP8:

@@ -3,7 +3,6 @@ package container
 import (
 	"encoding/binary"
 	"fmt"
-	"io"
 )
 
 const (
@@ -45,7 +44,7 @@ type Ogg struct {
 
 // NewOgg writes the headers of a file with the given number of channels. The serial number tells streams apart that somebody
 // chains later.
-func NewOgg(w io.WriterAt, serial uint32, channels int) (*Ogg, error) {
+func NewOgg(w File, serial uint32, channels int) (*Ogg, error) {
 	o := &Ogg{out: sink{w: w}, serial: serial}
 	head := append([]byte("OpusHead"), 1, byte(channels)) // RFC 7845 §5.1
 	head = binary.LittleEndian.AppendUint16(head, preSkip)

@@ -27,7 +27,7 @@ type Dump struct {
 }
 
 // NewDump writes the head of a file that begins at the given wall-clock time in nanoseconds since 1970.
-func NewDump(w, index io.WriterAt, start int64) (*Dump, error) {
+func NewDump(w, index File, start int64) (*Dump, error) {
 	d := &Dump{out: sink{w: w}, index: sink{w: index}}
 	b := []byte(dumpMagic)
 	b = binary.BigEndian.AppendUint32(b, uint32(start/1e9))
