@@ -56,9 +56,9 @@ type Config struct {
 	// LiveStreams serves /admin/v1/conferences/{room}/stream; nil finds no meeting.
 	LiveStreams LiveStreams
 	// SIP serves everything under /admin/v1/sip/, after the token has been checked; nil responds with 404.
-	SIP http.Handler
+	SIP adminaccess.Handler
 	// Messaging serves everything under /admin/v1/messaging/ in the same way.
-	Messaging http.Handler
+	Messaging adminaccess.Handler
 	// Webhooks serves /admin/v1/webhooks; nil has none.
 	Webhooks Webhooks
 	// Encryption administers the encryption policies of rooms; nil is None.
@@ -88,7 +88,7 @@ type Config struct {
 }
 
 // New returns the handler of the admin interface.
-func New(cfg Config, log *slog.Logger) http.Handler {
+func New(cfg Config, log *slog.Logger) adminaccess.API {
 	if cfg.Authorized == nil {
 		cfg.Authorized = func(string) bool { return false }
 	}
@@ -127,10 +127,10 @@ func New(cfg Config, log *slog.Logger) http.Handler {
 	}
 
 	api, routes := newAPI(cfg, log)
-	for path, part := range map[string]http.Handler{"/admin/v1/messaging/": cfg.Messaging, "/admin/v1/sip/": cfg.SIP} {
+	for path, part := range map[string]adminaccess.Handler{"/admin/v1/messaging/": cfg.Messaging, "/admin/v1/sip/": cfg.SIP} {
 		if part != nil {
 			api.Mux.Handle(path, part)
-			routes = append(routes, adminaccess.ListRoutes(part)...)
+			routes = append(routes, part.ListRoutes()...)
 		}
 	}
 	if cfg.Messaging == nil { // so that its callers get 404, not 403
@@ -232,4 +232,8 @@ type Tokens interface {
 	// over WHEP. An error that wraps ErrNotFound tells that this is no room of
 	// the node.
 	StreamToken(ctx context.Context, room string, grant StreamGrant) (IssuedStream, error)
+	// ResetLinks ends all tokens of a room, and issues a new host token.
+	ResetLinks(ctx context.Context, room string) (Meeting, error)
+	// EndMeeting ends a meeting for all participants, and keeps its room.
+	EndMeeting(ctx context.Context, room string) error
 }

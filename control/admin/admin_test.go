@@ -29,6 +29,7 @@ var noon = time.Date(2030, 1, 1, 12, 0, 0, 0, time.UTC)
 
 // memory is a node with one meeting.
 type memory struct {
+	None
 	conferences map[string]Conference
 	broken      error
 	recording   *Recording

@@ -16,8 +16,11 @@ import (
 // there is no such node; a [*problem.Problem] is sent as it is.
 type Cluster interface {
 	ClusterStatus() ClusterStatus
+	// AssessRedundancy completes a status. It may wait for the other nodes.
+	AssessRedundancy(ctx context.Context, status *ClusterStatus)
 	ProbeLinks(ctx context.Context) ([]NodeLink, error)
-	IssueJoinToken(lifetime time.Duration) (ClusterToken, error)
+	// IssueJoinToken returns a token that also ends with the caller of the request.
+	IssueJoinToken(ctx context.Context, lifetime time.Duration) (ClusterToken, error)
 	RotateGossipKey(ctx context.Context) (ClusterChange, error)
 	RemoveNode(ctx context.Context, name string, force bool) (ClusterChange, error)
 }
@@ -75,11 +78,6 @@ type RedundancyFinding struct {
 	Kind   string `json:"kind" doc:"For example nodes, meetings, database, kms, identity, content, recorder, recordings, streaming or sip. Releases may add kinds."`
 	Found  string `json:"found"`
 	Remedy string `json:"remedy"`
-}
-
-// redundancyAssessor is an optional extension of Cluster, which may wait for the other nodes.
-type redundancyAssessor interface {
-	AssessRedundancy(ctx context.Context, status *ClusterStatus)
 }
 
 // NodeLink is the result of testing the paths to another node.
@@ -189,8 +187,8 @@ func respond[T any](o clusterOperations, doing string, call func() (T, error)) (
 
 func (o clusterOperations) getCluster(ctx context.Context, _ *nothing) (*bodyOf[ClusterStatus], error) {
 	status, err := o.readStatus()
-	if assessor, ok := o.base.cfg.Cluster.(redundancyAssessor); ok && err == nil {
-		assessor.AssessRedundancy(ctx, &status.Body)
+	if err == nil {
+		o.base.cfg.Cluster.AssessRedundancy(ctx, &status.Body)
 	}
 	return status, err
 }
@@ -238,18 +236,9 @@ func (o clusterOperations) leaveCluster(ctx context.Context, in *forcedChange) (
 	return respond(o, "leave the cluster", func() (MembershipChange, error) { return o.base.cfg.Membership.LeaveCluster(ctx, in.Force) })
 }
 
-// callerTokenIssuer is a Cluster whose join tokens end with the caller of the request.
-type callerTokenIssuer interface {
-	IssueCallerJoinToken(ctx context.Context, lifetime time.Duration) (ClusterToken, error)
-}
-
 func (o clusterOperations) makeToken(ctx context.Context, in *clusterTokenRequest) (*bodyOf[ClusterToken], error) {
 	return respond(o, "create a join token", func() (ClusterToken, error) {
-		lifetime := time.Duration(in.Body.Seconds) * time.Second
-		if issuer, ok := o.base.cfg.Cluster.(callerTokenIssuer); ok {
-			return issuer.IssueCallerJoinToken(ctx, lifetime)
-		}
-		return o.base.cfg.Cluster.IssueJoinToken(lifetime)
+		return o.base.cfg.Cluster.IssueJoinToken(ctx, time.Duration(in.Body.Seconds)*time.Second)
 	})
 }
 

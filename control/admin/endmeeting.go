@@ -9,21 +9,12 @@ import (
 	"github.com/sotto-edge/sotto/control/adminaccess"
 )
 
-// meetingEnder is an optional method of Config.Tokens.
-type meetingEnder interface {
-	EndMeeting(ctx context.Context, room string) error
-}
-
 func registerEndMeeting(api huma.API, o operations) {
 	huma.Register(api, adminaccess.Require(adminaccess.MeetingsWrite, huma.Operation{
 		OperationID: "end-meeting", Method: http.MethodPost, Path: "/admin/v1/conferences/{room}/end",
 		Summary: "End a meeting for all participants, and keep its room, link and schedule", Errors: []int{http.StatusUnauthorized, http.StatusNotFound},
 	}), func(ctx context.Context, in *inRoom) (*nothing, error) {
-		err := ErrNotFound
-		if rooms, ok := o.cfg.Tokens.(meetingEnder); ok {
-			err = rooms.EndMeeting(ctx, in.Room)
-		}
-		if err != nil {
+		if err := o.cfg.Tokens.EndMeeting(ctx, in.Room); err != nil {
 			return nil, o.refusal("end the meeting in "+in.Room, err)
 		}
 		return nil, nil

@@ -19,6 +19,9 @@ type LiveStreams interface {
 	// StartLiveStream returns while the stream is starting.
 	StartLiveStream(ctx context.Context, room, destination, key string) (LiveStream, error)
 	StopLiveStream(ctx context.Context, room string) error
+	ListStreamingConnectors(ctx context.Context) []StreamingConnector
+	// StreamingToken returns the token with which a connector on another machine connects.
+	StreamingToken() string
 }
 
 // LiveStream is the state of a meeting's stream.

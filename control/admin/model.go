@@ -160,3 +160,9 @@ func (None) OpenerToken(context.Context, OpenerGrant) (Issued, error) {
 func (None) StreamToken(context.Context, string, StreamGrant) (IssuedStream, error) {
 	return IssuedStream{}, errNoMeetings
 }
+
+// ResetLinks implements Tokens.
+func (None) ResetLinks(context.Context, string) (Meeting, error) { return Meeting{}, ErrNotFound }
+
+// EndMeeting implements Tokens.
+func (None) EndMeeting(context.Context, string) error { return ErrNotFound }

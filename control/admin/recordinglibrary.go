@@ -30,10 +30,6 @@ type RecordingLibrary interface {
 	// OpenDownload returns the handler that sends the file. The error wraps ErrRefused if there is
 	// no such file yet.
 	OpenDownload(ctx context.Context, id, format string) (http.Handler, error)
-}
-
-// RecordingDeleter is a RecordingLibrary that can delete.
-type RecordingDeleter interface {
 	// DeleteRecording deletes all files of a recording. The error wraps ErrRefused if it is running
 	// or under a legal hold.
 	DeleteRecording(ctx context.Context, id string) error
@@ -118,6 +114,8 @@ func (noLibrary) OpenDownload(context.Context, string, string) (http.Handler, er
 	return nil, ErrNotFound
 }
 
+func (noLibrary) DeleteRecording(context.Context, string) error { return ErrNotFound }
+
 type libraryOperations struct {
 	operations operations
 	library    RecordingLibrary
@@ -183,10 +181,7 @@ func (l libraryOperations) describe(operation string, call func(context.Context,
 }
 
 func (l libraryOperations) delete(ctx context.Context, in *inStoredRecording) (*struct{}, error) {
-	err := ErrNotFound
-	if deleter, ok := l.library.(RecordingDeleter); ok {
-		err = deleter.DeleteRecording(ctx, in.ID)
-	}
+	err := l.library.DeleteRecording(ctx, in.ID)
 	switch operation := "delete recording " + in.ID; {
 	case errors.Is(err, ErrRefused):
 		return nil, problem.New(http.StatusConflict, operation+": "+err.Error(), "a recording must have ended, and only a compliance officer can release a legal hold")

@@ -9,20 +9,12 @@ import (
 	"github.com/sotto-edge/sotto/control/adminaccess"
 )
 
-// linkResetter is an optional method of Config.Tokens.
-type linkResetter interface {
-	ResetLinks(ctx context.Context, room string) (Meeting, error)
-}
-
 func registerResetLinks(api huma.API, o operations) {
 	huma.Register(api, adminaccess.Require(adminaccess.MeetingsWrite, huma.Operation{
 		OperationID: "reset-links", Method: http.MethodPost, Path: "/admin/v1/conferences/{room}/reset-links",
 		Summary: "End all tokens of a room and issue a new host token", Errors: []int{http.StatusUnauthorized, http.StatusNotFound},
 	}), func(ctx context.Context, in *inRoom) (*newMeeting, error) {
-		m, err := Meeting{}, ErrNotFound
-		if tokens, ok := o.cfg.Tokens.(linkResetter); ok {
-			m, err = tokens.ResetLinks(ctx, in.Room)
-		}
+		m, err := o.cfg.Tokens.ResetLinks(ctx, in.Room)
 		if err != nil {
 			return nil, o.refusal("reset the links of "+in.Room, err)
 		}

@@ -9,13 +9,6 @@ import (
 	"github.com/sotto-edge/sotto/control/adminaccess"
 )
 
-// StreamingConnectors describes the streaming connectors. A Config.LiveStreams may implement it.
-type StreamingConnectors interface {
-	ListStreamingConnectors(ctx context.Context) []StreamingConnector
-	// StreamingToken returns the token with which a connector on another machine connects.
-	StreamingToken() string
-}
-
 // StreamingConnector is a connected streaming connector.
 type StreamingConnector struct {
 	Name         string   `json:"name" doc:"Its machine and KMS service account."`
@@ -41,12 +34,12 @@ type (
 )
 
 func registerStreamingConnectors(api huma.API, o operations) {
-	connectors, available := o.cfg.LiveStreams.(StreamingConnectors)
+	connectors := o.cfg.LiveStreams
 	huma.Register(api, adminaccess.Require(adminaccess.MeetingsRead, huma.Operation{
 		OperationID: "list-streaming-connectors", Method: http.MethodGet, Path: "/admin/v1/streaming/connectors",
 		Summary: "List the connected streaming connectors", Errors: []int{http.StatusUnauthorized, http.StatusNotFound},
 	}), func(ctx context.Context, _ *struct{}) (*streamingConnectorList, error) {
-		if !available {
+		if connectors == nil {
 			return nil, o.refusal("list streaming connectors", ErrNotFound)
 		}
 		out := new(streamingConnectorList)
@@ -58,7 +51,7 @@ func registerStreamingConnectors(api huma.API, o operations) {
 		OperationID: "get-streaming-token", Method: http.MethodGet, Path: "/admin/v1/streaming/token",
 		Summary: "Get the token of streaming connectors on other machines", Errors: []int{http.StatusUnauthorized, http.StatusNotFound},
 	}), func(context.Context, *struct{}) (*streamingToken, error) {
-		if !available {
+		if connectors == nil {
 			return nil, o.refusal("get streaming token", ErrNotFound)
 		}
 		out := new(streamingToken)

@@ -37,16 +37,11 @@ type API struct {
 	Routes Routes
 }
 
-// ListRoutes implements [RouteLister].
+// ListRoutes implements [Handler].
 func (a API) ListRoutes() Routes { return a.Routes }
 
-// RouteLister is implemented by the handlers of admin APIs.
-type RouteLister interface{ ListRoutes() Routes }
-
-// ListRoutes returns the routes of a handler, or none if it is not a [RouteLister].
-func ListRoutes(h http.Handler) Routes {
-	if lister, ok := h.(RouteLister); ok {
-		return lister.ListRoutes()
-	}
-	return nil
+// Handler serves an admin API, or a part of one, and declares its routes.
+type Handler interface {
+	http.Handler
+	ListRoutes() Routes
 }

@@ -14,8 +14,6 @@ import (
 //	file:"read"    the value is the path of a file that the server must be able to read
 //	console:"true" the console can store the key, so a hostile appliance chooses its value (see WithStored)
 //	console:"live" the same, for a key that the server reads at each use
-//
-// A section with a method Warnings() []Problem contributes to Report.Warnings.
 
 // section is a table of the document.
 type section struct {

@@ -114,12 +114,8 @@ func (r *Report) validateValues() {
 		r.Config.Recording.Connector = deriveConnector(r.Config.Static)
 	}
 	r.Refuse(maskSecrets(r.Config, r.Config.validate())...)
-	if len(r.Problems) == 0 { // the sections assume validated values
-		for s := range sections(&r.Config) {
-			if w, ok := s.value.Interface().(interface{ Warnings() []Problem }); ok {
-				r.Warn(w.Warnings()...)
-			}
-		}
+	if len(r.Problems) == 0 { // Warnings assumes validated values
+		r.Warn(r.Config.TURN.Warnings()...)
 	}
 }
 

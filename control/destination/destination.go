@@ -20,11 +20,15 @@ const (
 	minBytesPerSecond = 100 << 10
 )
 
-// Place is a directory or a bucket, as regular.Place describes it.
+// Place is a directory or a bucket that keeps backups.
 type Place interface {
+	// Put stores the content of a file, whole or not at all.
 	Put(ctx context.Context, name string, from *os.File) error
 	Get(ctx context.Context, name string) (io.ReadCloser, error)
+	// List returns the names of all entries, in any order.
 	List(ctx context.Context) ([]string, error)
+	// ListSizes is List with the size of each entry in bytes.
+	ListSizes(ctx context.Context) (map[string]int64, error)
 	Remove(ctx context.Context, name string) error
 }
 

@@ -14,11 +14,12 @@ import (
 // hungShare ignores contexts and blocks until its channel is closed.
 type hungShare chan struct{}
 
-func (h hungShare) Put(context.Context, string, *os.File) error        { <-h; return nil }
-func (h hungShare) List(context.Context) ([]string, error)             { <-h; return []string{"a"}, nil }
-func (h hungShare) Remove(context.Context, string) error               { <-h; return nil }
-func (h hungShare) Get(context.Context, string) (io.ReadCloser, error) { return io.NopCloser(h), nil }
-func (h hungShare) Read([]byte) (int, error)                           { <-h; return 0, io.EOF }
+func (h hungShare) Put(context.Context, string, *os.File) error         { <-h; return nil }
+func (h hungShare) List(context.Context) ([]string, error)              { <-h; return []string{"a"}, nil }
+func (h hungShare) ListSizes(context.Context) (map[string]int64, error) { <-h; return nil, nil }
+func (h hungShare) Remove(context.Context, string) error                { <-h; return nil }
+func (h hungShare) Get(context.Context, string) (io.ReadCloser, error)  { return io.NopCloser(h), nil }
+func (h hungShare) Read([]byte) (int, error)                            { <-h; return 0, io.EOF }
 
 func TestEveryOperationEndsAtItsDeadline(t *testing.T) {
 	file, err := os.Create(filepath.Join(t.TempDir(), "backup"))

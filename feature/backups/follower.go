@@ -185,7 +185,7 @@ func (f *follower) List(ctx context.Context) ([]string, error) {
 	return slices.Collect(maps.Keys(sizes)), err
 }
 
-// ListSizes serves destination.ListSizes.
+// ListSizes implements destination.Place.
 func (f *follower) ListSizes(ctx context.Context) (sizes map[string]int64, err error) {
 	err = f.current.Load().client.Call(ctx, http.MethodGet, f.formatURL("files", ""), nil, &sizes)
 	err = f.resolveError(err, func(p destination.Place) (err error) {

@@ -194,10 +194,6 @@ func (p observedPlace) Put(ctx context.Context, name string, from *os.File) erro
 	return err
 }
 
-func (p observedPlace) ListSizes(ctx context.Context) (map[string]int64, error) {
-	return destination.ListSizes(ctx, p.Place)
-}
-
 // writeSet starts from what is on the disk, as after a kill, and has each process make its part. If the
 // machine reports the set as complete, it returns the paths of its parts and its manifest.
 func (m *machine) writeSet(f fault) (files []string, overlap string, _ error) {

@@ -36,7 +36,7 @@ func (f File) checkSize(name string, sizes map[string]int64) error {
 	switch size, found := sizes[name]; {
 	case !found:
 		return errMissing
-	case size != f.Size && size != destination.UnknownSize:
+	case size != f.Size:
 		return fmt.Errorf("%w: it has %d bytes instead of %d", errDamaged, size, f.Size)
 	}
 	return nil

@@ -265,7 +265,7 @@ func (t Target) awaitDatabase(ctx context.Context) bool {
 }
 
 // openDestination returns the subdirectory of a service, such as "core", in a directory or bucket.
-func openDestination(to, service, credentials string) (regular.Place, error) {
+func openDestination(to, service, credentials string) (destination.Place, error) {
 	if !isBucket(to) {
 		return place.Folder{In: to, Name: service}, nil
 	}

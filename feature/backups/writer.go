@@ -102,11 +102,6 @@ func (p markedPlace) Remove(ctx context.Context, name string) error {
 	return p.Place.Remove(ctx, name)
 }
 
-// ListSizes serves destination.ListSizes.
-func (p markedPlace) ListSizes(ctx context.Context) (map[string]int64, error) {
-	return destination.ListSizes(ctx, p.Place)
-}
-
 // putStream uploads through a temporary file in the spool directory.
 func putStream(ctx context.Context, to destination.Place, spool, name string, content io.Reader) error {
 	return (&mirror{place: to, spool: spool}).upload(ctx, name, func(w io.Writer) error {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/sotto-edge/sotto/client/messaging/wire"
 	"github.com/sotto-edge/sotto/control/activity"
+	"github.com/sotto-edge/sotto/control/adminaccess"
 	"github.com/sotto-edge/sotto/control/component"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/supervisor"
@@ -85,7 +86,7 @@ type Config struct {
 type Messaging struct {
 	component.Parts
 	// Admin serves this feature's part of the admin API.
-	Admin http.Handler
+	Admin adminaccess.Handler
 	// Colleagues serves scheduled meetings.
 	Colleagues Colleagues
 	// RoomSpaces serves the rooms that belong to spaces.

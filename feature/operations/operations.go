@@ -108,7 +108,7 @@ func Open(cfg Config, faults *health.Monitor) (*Operations, error) {
 	api := completeAPI(&cfg, faults)
 	api.Authorized, api.Sources.Tokens = bearer.Matches, gate.Tokens
 
-	var operations http.Handler
+	var operations adminaccess.API
 	if cfg.Routing != nil {
 		cfg.Events.watchCluster(cfg.Routing)
 		operations = cfg.Routing.NewAdminHandler(api)
@@ -127,7 +127,7 @@ func Open(cfg Config, faults *health.Monitor) (*Operations, error) {
 	for _, pattern := range []string{"GET /{$}", "GET /console", "GET /console/"} {
 		mux.Handle(pattern, cfg.Console)
 	}
-	o := &Operations{Handler: adminaccess.WithOrigin(cfg.Settings.Server.AdminURL, gate.Wrap(adminaccess.ProtectRooms(cfg.RoomIDs, mux), adminaccess.ListRoutes(operations)))}
+	o := &Operations{Handler: adminaccess.WithOrigin(cfg.Settings.Server.AdminURL, gate.Wrap(adminaccess.ProtectRooms(cfg.RoomIDs, mux), operations.Routes))}
 	addPublicConsole(&o.Parts, &cfg, *gate, operations)
 	exposeDatabase(cfg.Database, cfg.Metrics)
 	reconcile := &periodic.Job{

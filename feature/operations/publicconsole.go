@@ -15,7 +15,7 @@ import (
 
 // addPublicConsole serves the console on the HTTPS port. Of the admin listener's routes, it adds only
 // the operations that declare a permission, and only for accounts.
-func addPublicConsole(parts *component.Parts, cfg *Config, gate adminaccess.Gate, api http.Handler) {
+func addPublicConsole(parts *component.Parts, cfg *Config, gate adminaccess.Gate, api adminaccess.API) {
 	if !cfg.Settings.Console.Public || cfg.Identity == nil {
 		return
 	}
@@ -23,10 +23,9 @@ func addPublicConsole(parts *component.Parts, cfg *Config, gate adminaccess.Gate
 	accounts.public = true
 	// Anyone can cause a refusal here. The activity log limits their rate; the server's log would not.
 	gate.AuthenticateAccount, gate.Log = accounts.authenticate, slog.New(slog.DiscardHandler)
-	routes := adminaccess.ListRoutes(api)
-	gated := adminaccess.WithOrigin(cfg.Settings.Server.URL, gate.Wrap(adminaccess.ProtectRooms(cfg.RoomIDs, api), routes))
+	gated := adminaccess.WithOrigin(cfg.Settings.Server.URL, gate.Wrap(adminaccess.ProtectRooms(cfg.RoomIDs, api), api.Routes))
 	listed := http.NewServeMux()
-	for _, route := range routes {
+	for _, route := range api.Routes {
 		method, path := route.Split()
 		listed.Handle(method+" "+path, gated)
 	}

@@ -36,7 +36,7 @@ func NewBucket(at, key string, transport http.RoundTripper) (*Bucket, error) {
 
 func (b *Bucket) key(name string) string { return path.Join(b.prefix, name) }
 
-// Put implements regular.Place.
+// Put implements destination.Place.
 func (b *Bucket) Put(ctx context.Context, name string, from *os.File) error {
 	info, err := from.Stat()
 	if err != nil {
@@ -55,7 +55,7 @@ func (b *Bucket) Put(ctx context.Context, name string, from *os.File) error {
 	return nil
 }
 
-// Get implements regular.Place.
+// Get implements destination.Place.
 func (b *Bucket) Get(ctx context.Context, name string) (io.ReadCloser, error) {
 	o, err := b.store.GetObject(ctx, b.name, b.key(name), minio.GetObjectOptions{})
 	if err == nil {
@@ -67,7 +67,7 @@ func (b *Bucket) Get(ctx context.Context, name string) (io.ReadCloser, error) {
 	return o, nil
 }
 
-// List implements regular.Place.
+// List implements destination.Place.
 func (b *Bucket) List(ctx context.Context) ([]string, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel() // ends what fills the channel
@@ -88,7 +88,7 @@ func (b *Bucket) List(ctx context.Context) ([]string, error) {
 	return out, nil
 }
 
-// Remove implements regular.Place.
+// Remove implements destination.Place.
 func (b *Bucket) Remove(ctx context.Context, name string) error {
 	if err := b.store.RemoveObject(ctx, b.name, b.key(name), minio.RemoveObjectOptions{}); err != nil {
 		return fmt.Errorf("place: remove %s: %w", name, err)

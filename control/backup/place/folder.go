@@ -27,7 +27,7 @@ func (f Folder) path(name string) string { return filepath.Join(f.In, f.Name, fi
 // part is what the name of a file begins with that is being written. One by one: the next overwrites what a killed process has left.
 const part = ".part"
 
-// Put implements regular.Place.
+// Put implements destination.Place.
 func (f Folder) Put(ctx context.Context, name string, from *os.File) error {
 	dir := f.In
 	for element := range strings.SplitSeq(f.Name, "/") {
@@ -53,7 +53,7 @@ func (f Folder) Put(ctx context.Context, name string, from *os.File) error {
 	return nil
 }
 
-// Get implements regular.Place.
+// Get implements destination.Place.
 func (f Folder) Get(ctx context.Context, name string) (io.ReadCloser, error) {
 	file, err := os.Open(f.path(name))
 	if err != nil {
@@ -65,7 +65,7 @@ func (f Folder) Get(ctx context.Context, name string) (io.ReadCloser, error) {
 	}{reader{ctx, file}, file}, nil
 }
 
-// List implements regular.Place.
+// List implements destination.Place.
 func (f Folder) List(context.Context) ([]string, error) {
 	all, err := os.ReadDir(filepath.Join(f.In, f.Name))
 	if err != nil {
@@ -78,7 +78,7 @@ func (f Folder) List(context.Context) ([]string, error) {
 	return out, nil
 }
 
-// Remove implements regular.Place.
+// Remove implements destination.Place.
 func (f Folder) Remove(_ context.Context, name string) error {
 	if err := os.Remove(f.path(name)); err != nil {
 		return fmt.Errorf("place: %w", err)

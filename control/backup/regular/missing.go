@@ -21,7 +21,7 @@ func (k *Keeper) isBaseLost(ctx context.Context) bool {
 		return false
 	}
 	size, found := sizes[file]
-	intact := found && (size == k.known.Bytes || size == destination.UnknownSize)
+	intact := found && size == k.known.Bytes
 	if k.unchecked++; intact && (k.unchecked >= baseCheckInterval || k.unchecked*destination.MinCheckBytes >= k.known.Bytes) {
 		var digest string
 		digest, err = destination.HashFile(ctx, k.cfg.Place, file) // an unreadable file is of no use either

@@ -26,7 +26,6 @@ import (
 	"io"
 	"io/fs"
 	"log/slog"
-	"os"
 	"path/filepath"
 	"strings"
 	"time"
@@ -51,21 +50,11 @@ const (
 // firstRetry is how long after a failure it is tried again, at first.
 const firstRetry = time.Minute
 
-// Place is where backups are kept.
-type Place interface {
-	// Put keeps what a file holds, whole or not at all.
-	Put(ctx context.Context, name string, from *os.File) error
-	Get(ctx context.Context, name string) (io.ReadCloser, error)
-	// List returns the names of all that is there, in whatever order.
-	List(ctx context.Context) ([]string, error)
-	Remove(ctx context.Context, name string) error
-}
-
 // Config says what is backed up, where to, and when.
 type Config struct {
 	Of     string        // whose backups they are, as "core"
 	Source backup.Source // its time and what it leaves out are filled in
-	Place  Place
+	Place  destination.Place
 	Where  string // the place in words, by which it is known again
 	Keys   []age.Recipient
 	Dir    string // for what is remembered and for files in the making

@@ -20,6 +20,7 @@ import (
 	"github.com/sotto-edge/sotto/control/backup"
 	"github.com/sotto-edge/sotto/control/backup/place"
 	"github.com/sotto-edge/sotto/control/backup/regular"
+	"github.com/sotto-edge/sotto/control/destination"
 	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/test/lab/suite"
 )
@@ -42,7 +43,7 @@ type site struct {
 	rows   int
 }
 
-func newSite(t *testing.T, to regular.Place) *site {
+func newSite(t *testing.T, to destination.Place) *site {
 	t.Helper()
 	owner, err := age.GenerateX25519Identity()
 	if err != nil {

@@ -8,13 +8,14 @@ import (
 
 	"github.com/sotto-edge/sotto/control/backup/place"
 	"github.com/sotto-edge/sotto/control/backup/regular"
+	"github.com/sotto-edge/sotto/control/destination"
 	"github.com/sotto-edge/sotto/control/lineage"
 	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 // interruptedPlace ends the process's context right after an upload.
 type interruptedPlace struct {
-	regular.Place
+	destination.Place
 	kill func()
 }
 

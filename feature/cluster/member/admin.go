@@ -123,13 +123,8 @@ func describeLinks(reports []gossip.Report) (links []admin.NodeLink) {
 	return links
 }
 
-// IssueJoinToken implements admin.Cluster.
-func (a *Admin) IssueJoinToken(lifetime time.Duration) (admin.ClusterToken, error) {
-	return a.IssueCallerJoinToken(context.Background(), lifetime)
-}
-
-// IssueCallerJoinToken returns a join token that ends with the context's caller.
-func (a *Admin) IssueCallerJoinToken(ctx context.Context, lifetime time.Duration) (admin.ClusterToken, error) {
+// IssueJoinToken returns a join token that ends with the context's caller.
+func (a *Admin) IssueJoinToken(ctx context.Context, lifetime time.Duration) (admin.ClusterToken, error) {
 	c := a.Member
 	switch {
 	case c == nil:

@@ -45,7 +45,7 @@ func (r *Routing) NewAdminHandler(cfg admin.Config) adminaccess.API {
 	cfg.Conferences, cfg.Relay, cfg.Drains = c, c, r.replicas.drains
 	local := admin.New(cfg, r.log)
 	r.Proxy.Register(serviceAdmin, local) // the sender has authorized and audits the request
-	return adminaccess.API{Handler: r.routeAdmin(local, cfg.Authorized), Routes: adminaccess.ListRoutes(local)}
+	return adminaccess.API{Handler: r.routeAdmin(local, cfg.Authorized), Routes: local.Routes}
 }
 
 // routeAdmin forwards the authorized calls that need a running meeting to its owner.

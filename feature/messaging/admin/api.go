@@ -71,7 +71,7 @@ func Register[I, O any](a *API, permission adminaccess.Permission, id, method, p
 	})
 }
 
-// ListRoutes implements adminaccess.RouteLister.
+// ListRoutes implements adminaccess.Handler.
 func (a *API) ListRoutes() adminaccess.Routes { return a.routes }
 
 // ServeHTTP implements http.Handler.

@@ -25,7 +25,7 @@ var (
 	errRunning = fmt.Errorf("%w: the recording is still running", admin.ErrRefused)
 )
 
-// DeleteRecording implements admin.RecordingDeleter.
+// DeleteRecording implements admin.RecordingLibrary.
 func (l *Library) DeleteRecording(ctx context.Context, id string) error {
 	if l.cfg.Directory != "" {
 		if err := l.inventory.scan(ctx, true); err != nil {

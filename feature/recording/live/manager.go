@@ -46,7 +46,7 @@ type Config struct {
 	Log             *slog.Logger
 }
 
-// Manager implements admin.LiveStreams and admin.StreamingConnectors. It is safe for concurrent use.
+// Manager implements admin.LiveStreams. It is safe for concurrent use.
 type Manager struct {
 	// Hub serves streamlink.Pattern. The caller closes it.
 	Hub *streamlink.Hub
@@ -178,10 +178,10 @@ func (m *Manager) StopLiveStream(ctx context.Context, room string) error {
 	return nil
 }
 
-// StreamingToken implements admin.StreamingConnectors.
+// StreamingToken implements admin.LiveStreams.
 func (m *Manager) StreamingToken() string { return m.Hub.Token }
 
-// ListStreamingConnectors implements admin.StreamingConnectors.
+// ListStreamingConnectors implements admin.LiveStreams.
 func (m *Manager) ListStreamingConnectors(ctx context.Context) []admin.StreamingConnector {
 	list := []admin.StreamingConnector{}
 	for _, c := range m.Connectors.Ask(ctx, Query{}).Connectors {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/control/activity"
+	"github.com/sotto-edge/sotto/control/adminaccess"
 	"github.com/sotto-edge/sotto/control/component"
 	"github.com/sotto-edge/sotto/control/usage"
 	"github.com/sotto-edge/sotto/feature/cluster/member"
@@ -62,7 +63,7 @@ type Phones struct {
 	// Token authenticates gateways.
 	Token string
 	// Admin serves this feature's part of the admin API.
-	Admin http.Handler
+	Admin adminaccess.Handler
 
 	cfg       Config
 	hub       *phonelink.Hub
