@@ -7,16 +7,16 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/sotto-edge/sotto/control/problem"
+	"github.com/sotto-edge/sotto/feature/identity/core"
 	"github.com/sotto-edge/sotto/feature/identity/counters"
 	"github.com/sotto-edge/sotto/feature/identity/route"
-	"github.com/sotto-edge/sotto/feature/identity/tokens"
 	"github.com/sotto-edge/sotto/internal/telemetry/dependency"
 )
 
 func registerCounters(api huma.API, set *counters.Set) {
 	huma.Register(api, route.Describe("get-counters", http.MethodGet, counters.Path, "Get the event counters of this instance (the appliance)", route.Needs{}, 200, 403),
 		func(ctx context.Context, _ *struct{}) (*route.Body[counters.IdentityCounters], error) {
-			if !tokens.IsAppliance(ctx) {
+			if !core.CallerOf(ctx).Transport.Appliance {
 				return nil, errApplianceOnly()
 			}
 			return route.Respond(set.Read(), nil)
@@ -26,7 +26,7 @@ func registerCounters(api huma.API, set *counters.Set) {
 func registerDependencies(api huma.API, set *dependency.Set) {
 	huma.Register(api, route.Describe("list-dependencies", http.MethodGet, counters.DependenciesPath, "List the states of directories and identity providers (the appliance)", route.Needs{}, 200, 403),
 		func(ctx context.Context, _ *struct{}) (*route.Body[counters.Dependencies], error) {
-			if !tokens.IsAppliance(ctx) {
+			if !core.CallerOf(ctx).Transport.Appliance {
 				return nil, errApplianceOnly()
 			}
 			return route.Respond(counters.Dependencies{Dependencies: set.List(ctx)}, nil)

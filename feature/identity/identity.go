@@ -254,7 +254,7 @@ func (s *Service) Open() http.Handler {
 			problem.New(http.StatusRequestEntityTooLarge, "the request body is too large or incomplete", "").Write(w)
 			return
 		}
-		r = r.WithContext(authn.MarkUnprotected(r.Context(), body))
+		r = core.MarkTransport(r, func(t *core.Transport) { t.Unprotected, t.Body = true, body })
 		r.Body = io.NopCloser(bytes.NewReader(body))
 		s.handler.ServeHTTP(w, r)
 	})
@@ -264,7 +264,7 @@ func (s *Service) Open() http.Handler {
 // token has the operator's rights.
 func (s *Service) Operator() http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		s.handler.ServeHTTP(w, r.WithContext(authn.MarkOperator(r.Context())))
+		s.handler.ServeHTTP(w, core.MarkTransport(r, func(t *core.Transport) { t.OperatorSocket = true }))
 	})
 }
 

@@ -142,7 +142,7 @@ func (s *Organisations) insert(tx *store.Tx, o wire.Organisation) (core.Organisa
 // transport.
 func (s *Organisations) describe(tx *store.Tx, c *core.Caller, row core.Organisation) (wire.Organisation, error) {
 	out := wire.Organisation{Domain: row.Domain, Name: row.Name, Created: store.Time(row.Created)}
-	if row.Claim != "" && !c.Unprotected && c.Roles().May(policy.Organisations) {
+	if row.Claim != "" && !c.Transport.Unprotected && c.Roles().May(policy.Organisations) {
 		out.Claim = s.codes.Format(ClaimCode, row.Claim)
 	}
 	var err error

@@ -12,7 +12,6 @@ import (
 	"github.com/sotto-edge/sotto/feature/identity/core"
 	"github.com/sotto-edge/sotto/feature/identity/holdcheck"
 	"github.com/sotto-edge/sotto/feature/identity/route"
-	"github.com/sotto-edge/sotto/feature/identity/tokens"
 	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
@@ -108,7 +107,7 @@ func (l *Log) registerCount(api huma.API) {
 			Before time.Time `query:"before" required:"true"`
 		},
 		) (*route.Body[holdcheck.AuditCount], error) {
-			if !tokens.IsAppliance(ctx) {
+			if !core.CallerOf(ctx).Transport.Appliance {
 				return nil, problem.New(http.StatusForbidden, "only the appliance counts audit records", "")
 			}
 			return route.Respond(core.Read(ctx, l.core, func(tx *store.Tx) (out holdcheck.AuditCount, err error) {

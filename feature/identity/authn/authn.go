@@ -22,22 +22,6 @@ import (
 	"github.com/sotto-edge/sotto/kms/sealed"
 )
 
-type (
-	operatorKey struct{}
-	bodyKey     struct{}
-)
-
-// MarkOperator marks the context of a request that came through the operator socket.
-func MarkOperator(ctx context.Context) context.Context {
-	return context.WithValue(ctx, operatorKey{}, true)
-}
-
-// MarkUnprotected marks the context of a request that others could read and change. Its proof must
-// cover the body, and operations with secrets are refused.
-func MarkUnprotected(ctx context.Context, body []byte) context.Context {
-	return context.WithValue(ctx, bodyKey{}, body)
-}
-
 // Authenticator identifies the caller of each operation, and checks what the operation requires of
 // it.
 type Authenticator struct {
@@ -56,7 +40,8 @@ func New(core *core.Core, keys *tokens.Keys, proofs, anonymousProofs *dpop.Verif
 // Authenticate is the middleware of all operations.
 func (s *Authenticator) Authenticate(ctx huma.Context, next func(huma.Context)) {
 	want, _ := ctx.Operation().Metadata[route.NeedsKey].(route.Needs)
-	c, err := s.identifyCaller(ctx, want)
+	transport := core.GetTransport(ctx.Context())
+	c, err := s.identifyCaller(ctx, want, transport)
 	if err != nil {
 		var denied *problem.Problem
 		if !errors.As(err, &denied) {
@@ -76,25 +61,25 @@ func (s *Authenticator) Authenticate(ctx huma.Context, next func(huma.Context)) 
 		route.WriteJSON(ctx.BodyWriter(), denied)
 		return
 	}
+	c.Transport = transport
 	next(huma.WithContext(ctx, core.WithCaller(ctx.Context(), c)))
 }
 
 // identifyCaller authenticates the sender of a request.
-func (s *Authenticator) identifyCaller(ctx huma.Context, want route.Needs) (*core.Caller, error) {
+func (s *Authenticator) identifyCaller(ctx huma.Context, want route.Needs, transport core.Transport) (*core.Caller, error) {
 	authorization := ctx.Header("Authorization")
 	e := core.Entry{Event: ctx.Operation().OperationID}
-	body, open := ctx.Context().Value(bodyKey{}).([]byte)
-	switch operator, _ := ctx.Context().Value(operatorKey{}).(bool); {
-	case open && want.Secret:
+	switch {
+	case transport.Unprotected && want.Secret:
 		return nil, s.core.ReportError(ctx.Context(), core.Refuse(e, core.CauseOpenWay, problem.New(http.StatusForbidden, "this operation carries secrets and requires the secure channel", "send it through the secure channel; see docs/reference/identity-api.md")))
 	case want.Level == route.Public:
 		return &core.Caller{}, nil
-	case want.Level == route.SignedInOrOperator && operator && authorization == "":
+	case want.Level == route.SignedInOrOperator && transport.OperatorSocket && authorization == "":
 		return core.NewOperator(s.core.Name), nil
 	}
 	r := dpop.Request{Method: ctx.Method(), URL: s.core.FormatURL(ctx.URL().Path)}
-	if open && len(body) > 0 {
-		r.Body = body
+	if len(transport.Body) > 0 {
+		r.Body = transport.Body
 	}
 	if want.Level == route.DeviceKey {
 		key, err := s.anonymousProofs.Verify(ctx.Header(dpop.Header), r)
@@ -108,7 +93,7 @@ func (s *Authenticator) identifyCaller(ctx huma.Context, want route.Needs) (*cor
 		text = ""
 	}
 	// One transaction reads the signing keys and the session. A fault of the token or the proof is reported first.
-	c := &core.Caller{Unprotected: open}
+	c := new(core.Caller)
 	var claims token.Claims
 	var tokenErr, sessionErr error
 	if err := s.core.View(ctx.Context(), func(tx *store.Tx) error {

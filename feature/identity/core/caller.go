@@ -3,6 +3,7 @@ package core
 import (
 	"context"
 	"errors"
+	"net/http"
 
 	"github.com/sotto-edge/sotto/control/policy"
 	"github.com/sotto-edge/sotto/internal/auth/token"
@@ -11,11 +12,11 @@ import (
 
 // Caller is the authenticated sender of a request. Its methods make the authorization decisions.
 type Caller struct {
-	Operator    bool           // the request came through the operator socket, without a token
-	Unprotected bool           // the request came outside the secure channel, so others can read the response
-	Key         token.ProofKey // set if the operation requires only a device key
-	Account     Account        // set if the operation requires a session
-	Device      Device
+	Operator  bool // the request came through the operator socket, without a token
+	Transport Transport
+	Key       token.ProofKey // set if the operation requires only a device key
+	Account   Account        // set if the operation requires a session
+	Device    Device
 
 	serviceName string // the operator's default organisation
 }
@@ -25,7 +26,34 @@ func NewOperator(serviceName string) *Caller {
 	return &Caller{Operator: true, serviceName: serviceName}
 }
 
-type callerKey struct{}
+// Transport says how a request has arrived. The zero value is the secure channel.
+type Transport struct {
+	OperatorSocket bool
+	Appliance      bool // the sender may use the routes that are only for the appliance
+	OmitRoles      bool // the status routes leave out present and lost roles
+	// Unprotected means that others can read and change the request and its response. The proof must
+	// then cover Body, and operations with secrets are refused.
+	Unprotected bool
+	Body        []byte
+}
+
+type (
+	transportKey struct{}
+	callerKey    struct{}
+)
+
+// MarkTransport returns a copy of a request with a changed Transport.
+func MarkTransport(r *http.Request, change func(*Transport)) *http.Request {
+	t := GetTransport(r.Context())
+	change(&t)
+	return r.WithContext(context.WithValue(r.Context(), transportKey{}, t))
+}
+
+// GetTransport is for the middleware that authenticates a request. Operations use Caller.Transport.
+func GetTransport(ctx context.Context) Transport {
+	t, _ := ctx.Value(transportKey{}).(Transport)
+	return t
+}
 
 // WithCaller returns a context from which CallerOf returns c.
 func WithCaller(ctx context.Context, c *Caller) context.Context {

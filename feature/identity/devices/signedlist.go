@@ -16,7 +16,6 @@ import (
 	"github.com/sotto-edge/sotto/feature/identity/core"
 	"github.com/sotto-edge/sotto/feature/identity/route"
 	"github.com/sotto-edge/sotto/feature/identity/switches"
-	"github.com/sotto-edge/sotto/feature/identity/tokens"
 	"github.com/sotto-edge/sotto/internal/auth/issuer"
 	"github.com/sotto-edge/sotto/internal/storage/store"
 )
@@ -85,7 +84,7 @@ func (s *sessionRules) allowsRefresh(r signedInRow, now time.Time) bool {
 func (s *Service) registerSignedList(api huma.API) {
 	operation := route.Describe("list-device-status", http.MethodGet, issuer.DevicesPath, "Get a signed page of the signed-in devices (the appliance)", route.Needs{}, 200, 403)
 	huma.Register(api, httpapi.DeclareMediaType("text/plain", operation), func(ctx context.Context, in *signedListIn) (*route.Text, error) {
-		if !tokens.IsAppliance(ctx) {
+		if !core.CallerOf(ctx).Transport.Appliance {
 			return nil, problem.New(http.StatusForbidden, "only the appliance lists the signed-in devices", "")
 		}
 		return route.RespondText(core.Read(ctx, s.core, func(tx *store.Tx) (string, error) {

@@ -16,7 +16,6 @@ import (
 	"github.com/sotto-edge/sotto/feature/identity/input"
 	"github.com/sotto-edge/sotto/feature/identity/route"
 	"github.com/sotto-edge/sotto/feature/identity/search"
-	"github.com/sotto-edge/sotto/feature/identity/tokens"
 	"github.com/sotto-edge/sotto/internal/auth/issuer"
 	"github.com/sotto-edge/sotto/internal/storage/store"
 )
@@ -205,7 +204,7 @@ func (d *Service) keepGuests(ctx context.Context, accounts []string) (failures e
 func (d *Service) registerHeldGuests(api huma.API) {
 	huma.Register(api, route.Describe("keep-held-guests", http.MethodPost, issuer.HeldGuestsPath, "Store the names of guests that a legal hold covers (the appliance)", route.Needs{}, 204, 400, 403),
 		func(ctx context.Context, in *route.Body[issuer.HeldGuests]) (*route.Empty, error) {
-			if !tokens.IsAppliance(ctx) {
+			if !core.CallerOf(ctx).Transport.Appliance {
 				return nil, problem.New(http.StatusForbidden, "only the appliance names the guests that a legal hold covers", "")
 			}
 			return nil, d.core.ReportError(ctx, d.keepGuests(ctx, in.Body.Accounts))

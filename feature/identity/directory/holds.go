@@ -14,7 +14,6 @@ import (
 	"github.com/sotto-edge/sotto/feature/identity/holdcheck"
 	"github.com/sotto-edge/sotto/feature/identity/input"
 	"github.com/sotto-edge/sotto/feature/identity/route"
-	"github.com/sotto-edge/sotto/feature/identity/tokens"
 	"github.com/sotto-edge/sotto/internal/auth/id"
 	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/internal/system/run"
@@ -127,7 +126,7 @@ type holdAnswersIn struct {
 func (h holdChecker) register(api huma.API) {
 	huma.Register(api, route.Describe("answer-hold-checks", http.MethodPost, holdcheck.Path, "Answer checks for legal holds, and get the open ones (the appliance)", route.Needs{}, 200, 400, 403),
 		func(ctx context.Context, in *holdAnswersIn) (*route.Body[holdcheck.HoldChecks], error) {
-			if !tokens.IsAppliance(ctx) {
+			if !core.CallerOf(ctx).Transport.Appliance {
 				return nil, problem.New(http.StatusForbidden, "only the appliance answers checks for legal holds", "")
 			}
 			var open holdcheck.HoldChecks

@@ -20,7 +20,6 @@ import (
 	"github.com/sotto-edge/sotto/feature/identity/accounts"
 	"github.com/sotto-edge/sotto/feature/identity/core"
 	"github.com/sotto-edge/sotto/feature/identity/secrets"
-	"github.com/sotto-edge/sotto/feature/identity/tokens"
 	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/internal/system/run"
 )
@@ -71,7 +70,7 @@ func errNotConfigured() error {
 }
 
 func requireAppliance(ctx context.Context) error {
-	if !tokens.IsAppliance(ctx) {
+	if !core.CallerOf(ctx).Transport.Appliance {
 		return problem.New(http.StatusForbidden, "only the appliance may call this operation", "")
 	}
 	return nil

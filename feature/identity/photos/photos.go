@@ -21,7 +21,6 @@ import (
 	"github.com/sotto-edge/sotto/feature/identity/core"
 	"github.com/sotto-edge/sotto/feature/identity/input"
 	"github.com/sotto-edge/sotto/feature/identity/route"
-	"github.com/sotto-edge/sotto/feature/identity/tokens"
 	"github.com/sotto-edge/sotto/internal/auth/issuer"
 	"github.com/sotto-edge/sotto/internal/storage/store"
 )
@@ -79,7 +78,7 @@ func (s *Service) Register(api huma.API) {
 		})
 	huma.Register(api, route.Describe("look-up-photos", http.MethodGet, issuer.PhotosPath, "Get the versions of profile photos (the appliance)", route.Needs{}, 200, 403),
 		func(ctx context.Context, in *versionsIn) (*route.Body[issuer.PhotoVersions], error) {
-			if !tokens.IsAppliance(ctx) {
+			if !core.CallerOf(ctx).Transport.Appliance {
 				return nil, problem.New(http.StatusForbidden, "only the appliance looks up photos", "")
 			}
 			return route.Respond(s.lookUpVersions(ctx, in.Domain, in.IDs...))

@@ -43,15 +43,15 @@ func (s *Feed) registerStatus(api huma.API) {
 		})
 	huma.Register(api, httpapi.DeclareMediaType("text/plain", route.Describe("list-status", http.MethodGet, issuer.StatusPath, "Get a signed page of the status list of accounts and devices", route.Needs{}, 200)),
 		func(ctx context.Context, in *statusPageIn) (*route.Text, error) {
-			return route.RespondText(core.Read(ctx, s.core, func(tx *store.Tx) (string, error) { return s.signStatusPage(ctx, tx, in) }))
+			return route.RespondText(core.Read(ctx, s.core, func(tx *store.Tx) (string, error) { return s.signStatusPage(core.CallerOf(ctx), tx, in) }))
 		})
 	huma.Register(api, httpapi.DeclareMediaType("text/plain", route.Describe("look-up-status", http.MethodGet, issuer.LookupPath, "Get the signed status of accounts", route.Needs{}, 200, 400)),
 		func(ctx context.Context, in *statusLookupIn) (*route.Text, error) {
-			return route.RespondText(core.Read(ctx, s.core, func(tx *store.Tx) (string, error) { return s.signLookup(ctx, tx, in) }))
+			return route.RespondText(core.Read(ctx, s.core, func(tx *store.Tx) (string, error) { return s.signLookup(core.CallerOf(ctx), tx, in) }))
 		})
 }
 
-func (s *Feed) signStatusPage(ctx context.Context, tx *store.Tx, in *statusPageIn) (string, error) {
+func (s *Feed) signStatusPage(c *core.Caller, tx *store.Tx, in *statusPageIn) (string, error) {
 	keys, err := s.keys.Load(tx)
 	if err != nil {
 		return "", err
@@ -61,11 +61,11 @@ func (s *Feed) signStatusPage(ctx context.Context, tx *store.Tx, in *statusPageI
 		return "", err
 	}
 	page.Nonce = in.Nonce
-	redactRoles(ctx, page.Accounts)
+	redactRoles(c, page.Accounts)
 	return page.Sign(keys.Signer)
 }
 
-func (s *Feed) signLookup(ctx context.Context, tx *store.Tx, in *statusLookupIn) (string, error) {
+func (s *Feed) signLookup(c *core.Caller, tx *store.Tx, in *statusLookupIn) (string, error) {
 	ids := strings.Split(in.IDs, ",")
 	if len(ids) > issuer.MaxLookupIDs || slices.ContainsFunc(ids, func(id string) bool { return !issuer.IsAccountID(id) }) {
 		return "", core.BadRequest(fmt.Errorf("ids: expected up to %d account IDs, separated by commas", issuer.MaxLookupIDs))
@@ -80,7 +80,7 @@ func (s *Feed) signLookup(ctx context.Context, tx *store.Tx, in *statusLookupIn)
 			return "", err
 		}
 	}
-	redactRoles(ctx, out.Accounts)
+	redactRoles(c, out.Accounts)
 	return out.Sign(keys.Signer)
 }
 

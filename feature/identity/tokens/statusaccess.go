@@ -1,11 +1,11 @@
 package tokens
 
 import (
-	"context"
 	"net/http"
 	"strings"
 
 	"github.com/sotto-edge/sotto/control/problem"
+	"github.com/sotto-edge/sotto/feature/identity/core"
 	"github.com/sotto-edge/sotto/internal/auth/issuer"
 	"github.com/sotto-edge/sotto/internal/auth/token"
 )
@@ -42,30 +42,23 @@ func requireToken(next, admitted http.Handler, prefix, secret, refusal string) h
 	})
 }
 
-type applianceKey struct{}
-
 // AdmitAppliance treats all callers of the status routes as the appliance. It is for the local socket.
 func AdmitAppliance(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		next.ServeHTTP(w, r.WithContext(context.WithValue(r.Context(), applianceKey{}, true)))
+		next.ServeHTTP(w, core.MarkTransport(r, func(t *core.Transport) { t.Appliance = true }))
 	})
 }
-
-// IsAppliance reports whether a request to a status route has passed AdmitAppliance.
-func IsAppliance(ctx context.Context) bool { return ctx.Value(applianceKey{}) != nil }
-
-type omitRolesKey struct{}
 
 // OmitRoles serves the status routes without present and lost roles. It is for the HTTPS listener,
 // where a remote KMS needs no roles.
 func OmitRoles(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		next.ServeHTTP(w, r.WithContext(context.WithValue(r.Context(), omitRolesKey{}, true)))
+		next.ServeHTTP(w, core.MarkTransport(r, func(t *core.Transport) { t.OmitRoles = true }))
 	})
 }
 
-func redactRoles(ctx context.Context, accounts []issuer.AccountStatus) {
-	if ctx.Value(omitRolesKey{}) == nil {
+func redactRoles(c *core.Caller, accounts []issuer.AccountStatus) {
+	if !c.Transport.OmitRoles {
 		return
 	}
 	for i := range accounts {
