@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/sotto-edge/sotto/bench/internal/runner"
+	"github.com/sotto-edge/sotto/feature/sip/ua"
 	"github.com/sotto-edge/sotto/internal/media/codec"
 	"github.com/sotto-edge/sotto/internal/media/rtp"
 )
@@ -30,6 +31,7 @@ var loopback = [4]byte{127, 0, 0, 1}
 // Its socket is polled, and the kernel stamps each packet. On loopback, waking a reader would count
 // as the gateway's CPU time.
 type phone struct {
+	ua.SingleSession
 	fd, port int
 	ssrc     uint32
 	phase    int
@@ -60,6 +62,9 @@ func (p *phone) Offer() ([]byte, error) {
 		"a=rtpmap:101 telephone-event/8000\r\na=rtcp-mux\r\n"
 	return fmt.Appendf(nil, sdp, p.ssrc, p.port), nil
 }
+
+// OfferAllCodecs implements ua.Negotiator.
+func (p *phone) OfferAllCodecs() ([]byte, error) { return p.Offer() }
 
 // Answer implements ua.Negotiator.
 func (p *phone) Answer(offer []byte) ([]byte, error) {

@@ -211,7 +211,7 @@ func (p *process) serve(ctx context.Context) (err error) {
 	services, records := run.NewGroup(context.WithoutCancel(ctx)), run.NewGroup(context.WithoutCancel(ctx))
 	defer func() { err = errors.Join(err, records.Stop(), services.Stop()) }()
 	services.Go("link", func(ctx context.Context) error {
-		return link.Run(ctx, phonelink.Handlers{Dialer: g, Admin: p.withApproval(api)})
+		return link.Run(ctx, phonelink.Handlers{Dialer: g, Registrar: g, Lines: g, Emergency: g, Admin: p.withApproval(api)})
 	})
 	services.Go("connector certificate", link.Account().Run)
 	services.Go("database", database.Run)

@@ -184,7 +184,7 @@ func (c *call) serve(dialog *ua.Call, dialogue func() *ending) {
 	select {
 	case <-c.media.negotiated: // after an offerless INVITE, with the ACK
 		c.player = c.g.prompts.NewPlayer(c.party.language, c.media.SampleRate())
-		c.media.SetProcessor(c)
+		c.media.SetSharingProcessor(c)
 		e = dialogue()
 	case <-c.ctx.Done():
 		e = c.ending()

@@ -215,11 +215,12 @@ func (s *peerSet) wrapMedia(c *call) ua.Negotiator {
 	if !c.party.gateway {
 		return c.media
 	}
-	return sealedMedia{c.media, s, c.describe().CallID}
+	return sealedMedia{media: c.media, peers: s, callID: c.describe().CallID}
 }
 
 // sealedMedia is a ua.Negotiator whose session descriptions only the other gateways can read or write.
 type sealedMedia struct {
+	ua.SingleSession
 	media  ua.Negotiator
 	peers  *peerSet
 	callID string
@@ -229,6 +230,8 @@ func (m sealedMedia) Offer() ([]byte, error) {
 	offer, err := m.media.Offer()
 	return m.sealSDP("offer", offer), err
 }
+
+func (m sealedMedia) OfferAllCodecs() ([]byte, error) { return m.Offer() }
 
 func (m sealedMedia) Answer(sealed []byte) ([]byte, error) {
 	offer, err := m.openSDP("offer", sealed)

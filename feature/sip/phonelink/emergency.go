@@ -24,7 +24,7 @@ type EmergencyRequest struct {
 	Key    []byte `json:"key"` // see audiostream.Accept
 }
 
-// EmergencyDialer is a Dialer that serves an EmergencyRequest.
+// EmergencyDialer serves an EmergencyRequest.
 type EmergencyDialer interface {
 	// StreamEmergencyCall returns at the end of the call. An error means that it has placed none.
 	StreamEmergencyCall(r EmergencyRequest, in io.ReadCloser, out io.Writer) error

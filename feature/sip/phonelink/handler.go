@@ -6,7 +6,6 @@ import (
 	"net/http"
 	"sync"
 
-	"github.com/sotto-edge/sotto/internal/format/phoneline"
 	"github.com/sotto-edge/sotto/internal/net/rpc"
 	"github.com/sotto-edge/sotto/signaling/dialprogress"
 )
@@ -56,14 +55,14 @@ func newGatewayHandler(dialIn *dialInSource, h Handlers) http.Handler {
 	if h.Dialer != nil {
 		mux.HandleFunc("POST "+dialPath, func(w http.ResponseWriter, r *http.Request) { serveDial(w, r, h.Dialer) })
 	}
-	if registrar, ok := h.Dialer.(Registrar); ok {
-		mux.Handle("POST "+registrationPath, rpc.NewHandler(newServer(), registrar.FindRegistration))
+	if h.Registrar != nil {
+		mux.Handle("POST "+registrationPath, rpc.NewHandler(newServer(), h.Registrar.FindRegistration))
 	}
-	if lines, ok := h.Dialer.(phoneline.Directory); ok {
-		mux.Handle("POST "+adminPrefix+linePath, rpc.NewHandler(newServer(), lines.FindLine))
+	if h.Lines != nil {
+		mux.Handle("POST "+adminPrefix+linePath, rpc.NewHandler(newServer(), h.Lines.FindLine))
 	}
-	if dialer, ok := h.Dialer.(EmergencyDialer); ok {
-		mux.HandleFunc("POST "+adminPrefix+emergencyPath, func(w http.ResponseWriter, r *http.Request) { serveEmergencyStream(w, r, dialer) })
+	if h.Emergency != nil {
+		mux.HandleFunc("POST "+adminPrefix+emergencyPath, func(w http.ResponseWriter, r *http.Request) { serveEmergencyStream(w, r, h.Emergency) })
 	}
 	if h.Admin != nil {
 		mux.Handle(adminPrefix+"/", http.StripPrefix(adminPrefix, h.Admin))

@@ -19,6 +19,7 @@ import (
 	"github.com/sotto-edge/sotto/client/kmstrust"
 	"github.com/sotto-edge/sotto/internal/auth/connectorcert"
 	"github.com/sotto-edge/sotto/internal/auth/id"
+	"github.com/sotto-edge/sotto/internal/format/phoneline"
 	"github.com/sotto-edge/sotto/internal/net/egress"
 	"github.com/sotto-edge/sotto/internal/net/reversehttp"
 	"github.com/sotto-edge/sotto/internal/net/rpc"
@@ -55,9 +56,12 @@ type Config struct {
 	KeyFile string
 }
 
-// Handlers serve the appliance's requests. Both are optional.
+// Handlers serve the appliance's requests. The requests of a nil field get status 404.
 type Handlers struct {
-	Dialer Dialer
+	Dialer    Dialer
+	Registrar Registrar
+	Lines     phoneline.Directory
+	Emergency EmergencyDialer
 	// Admin gets the requests that are sent through Hub.Gateways, which the appliance has
 	// authenticated.
 	Admin http.Handler

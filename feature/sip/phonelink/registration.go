@@ -15,7 +15,7 @@ const (
 	registrationTimeout = time.Second
 )
 
-// Registrar is an optional extension of Dialer. A phone is called through the gateway that has its
+// Registrar knows the registrations of phones. A phone is called through the gateway that has its
 // latest registration, because only that one has its connection and its NAT binding.
 type Registrar interface {
 	// FindRegistration returns when the registration of a DialRequest.Number expires; zero if it has none.

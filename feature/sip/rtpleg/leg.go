@@ -31,6 +31,7 @@ type Leg struct {
 	// processorMu is held during ProcessFrame, and never together with mu.
 	processorMu sync.Mutex
 	processor   Processor
+	sharing     SharingProcessor // processor, or nil if that shares nothing
 
 	mu           sync.Mutex
 	closed       bool
@@ -209,7 +210,14 @@ func (l *Leg) SampleRate() int {
 func (l *Leg) SetProcessor(p Processor) {
 	l.processorMu.Lock()
 	defer l.processorMu.Unlock()
-	l.processor = p
+	l.processor, l.sharing = p, nil
+}
+
+// SetSharingProcessor is SetProcessor for a processor whose encoded output other legs may share.
+func (l *Leg) SetSharingProcessor(p SharingProcessor) {
+	l.processorMu.Lock()
+	defer l.processorMu.Unlock()
+	l.processor, l.sharing = p, p
 }
 
 // Events returns the channel of the leg's events. It is never closed. Digits are dropped while 64

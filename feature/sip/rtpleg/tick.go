@@ -30,8 +30,8 @@ func (l *Leg) runTick(w *worker, now tick) {
 		l.processor.ProcessFrame(w.in[:samples], out)
 	}
 	var shared *codec.SharedStream
-	if p, ok := l.processor.(SharingProcessor); ok {
-		shared = p.SharedStream()
+	if l.sharing != nil {
+		shared = l.sharing.SharedStream()
 	}
 	l.processorMu.Unlock()
 	l.sendFrame(w, out, shared, now)

@@ -110,22 +110,23 @@ type Negotiator interface {
 	// Accept applies the answer to the last Offer. An error ends the call. During Dial it may be
 	// called again for the same offer, if the final answer differs from that of early media.
 	Accept(answer []byte) error
-}
-
-// CodecOfferer is an optional extension of Negotiator.
-type CodecOfferer interface {
 	// OfferAllCodecs replaces Offer in the response to a re-INVITE without SDP (RFC 3261 §14.2).
 	OfferAllCodecs() ([]byte, error)
-}
-
-// ForkSelector is the extension of Negotiator for an offer that several early dialogs may answer.
-type ForkSelector interface {
-	// SelectFork directs the media, Accept and Answer to the session of one dialog. A new ID starts
-	// from the unanswered offer.
+	// SelectFork directs the media, Accept and Answer to the session of one of the early dialogs that
+	// answer an offer. A new ID starts from the unanswered offer.
 	SelectFork(id int)
 	// ConfirmFork ends all sessions but the selected one.
 	ConfirmFork()
 }
+
+// SingleSession is embedded by a Negotiator that has the same session for all early dialogs.
+type SingleSession struct{}
+
+// SelectFork implements Negotiator.
+func (SingleSession) SelectFork(int) {}
+
+// ConfirmFork implements Negotiator.
+func (SingleSession) ConfirmFork() {}
 
 // Transport is a SIP transport, spelled as in a URI parameter.
 type Transport string

@@ -23,7 +23,7 @@ const (
 // offer/answer state (RFC 3261 §13.2.2.4, RFC 6337 §3.1).
 type fork struct {
 	dialog
-	id     int // for ForkSelector; from 1
+	id     int // for Negotiator.SelectFork; from 1
 	invite *clientTx
 	tag    string
 

@@ -78,6 +78,7 @@ func writeKeyPair(t *testing.T, dir string) string {
 
 // pcmuMedia describes a PCMU stream to a socket of the test, and reports the peer's direction.
 type pcmuMedia struct {
+	SingleSession
 	port       uint16
 	directions chan string
 }
@@ -85,7 +86,7 @@ type pcmuMedia struct {
 func newPCMUMedia(t *testing.T) *pcmuMedia {
 	conn := must.GetOrPanic(net.ListenPacket("udp", "127.0.0.1:0"))
 	t.Cleanup(func() { conn.Close() })
-	return &pcmuMedia{addrPort(conn.LocalAddr()).Port(), make(chan string, 256)}
+	return &pcmuMedia{port: addrPort(conn.LocalAddr()).Port(), directions: make(chan string, 256)}
 }
 
 func (m *pcmuMedia) provide(Peer) (Negotiator, error) { return m, nil }
@@ -93,6 +94,8 @@ func (m *pcmuMedia) provide(Peer) (Negotiator, error) { return m, nil }
 func (m *pcmuMedia) Offer() ([]byte, error) {
 	return fmt.Appendf(nil, "v=0\r\no=- 1 1 IN IP4 127.0.0.1\r\ns=-\r\nc=IN IP4 127.0.0.1\r\nt=0 0\r\nm=audio %d RTP/AVP 0\r\na=rtcp:%[1]d\r\n", m.port), nil
 }
+
+func (m *pcmuMedia) OfferAllCodecs() ([]byte, error) { return m.Offer() }
 
 func (m *pcmuMedia) Answer(offer []byte) ([]byte, error) {
 	if err := m.Accept(offer); err != nil {

@@ -45,8 +45,8 @@ func (o *offerAnswer) describe(offer []byte) ([]byte, error) {
 func (o *offerAnswer) describeForPeer(offer []byte) ([]byte, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if media, ok := o.media.(CodecOfferer); ok && offer == nil {
-		return media.OfferAllCodecs()
+	if offer == nil {
+		return o.media.OfferAllCodecs()
 	}
 	return describeSession(o.media, offer)
 }
@@ -66,10 +66,8 @@ func (o *offerAnswer) accept(answer []byte) error {
 func (o *offerAnswer) selectFork(id int, confirm bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if media, ok := o.media.(ForkSelector); ok {
-		if media.SelectFork(id); confirm {
-			media.ConfirmFork()
-		}
+	if o.media.SelectFork(id); confirm {
+		o.media.ConfirmFork()
 	}
 }
 

@@ -110,16 +110,21 @@ func uriOf(a *Agent, user string, transport Transport) string {
 
 // testMedia reports each call of the Negotiator and refuses descriptions that contain "refuse".
 type testMedia struct {
+	SingleSession
 	name   string
 	events chan string
 }
 
-func newTestMedia(name string) *testMedia { return &testMedia{name, make(chan string, 256)} }
+func newTestMedia(name string) *testMedia {
+	return &testMedia{name: name, events: make(chan string, 256)}
+}
 
 func (m *testMedia) Offer() ([]byte, error) {
 	m.events <- "offer"
 	return []byte(m.name + " offer"), nil
 }
+
+func (m *testMedia) OfferAllCodecs() ([]byte, error) { return m.Offer() }
 
 func (m *testMedia) Answer(offer []byte) ([]byte, error) {
 	return []byte(m.name + " answer"), m.record("answer", offer)
