@@ -177,7 +177,15 @@ func (errNone) Error() string { return "relay: no KMS" }
 // Reach opens a connection to the KMS of a domain: the one that dialled in last, or the one beside.
 func (r *Relay) Reach(ctx context.Context, domain string) (link.Conn, error) {
 	r.mu.Lock()
-	lines, dial := slices.Clone(r.lines[domain]), r.beside[domain]
+	dial := r.beside[domain]
+	r.mu.Unlock()
+	return r.ReachOrDial(ctx, domain, dial)
+}
+
+// ReachOrDial is Reach with dial, which may be nil, in place of the function that was passed to Beside.
+func (r *Relay) ReachOrDial(ctx context.Context, domain string, dial Dial) (link.Conn, error) {
+	r.mu.Lock()
+	lines := slices.Clone(r.lines[domain])
 	r.mu.Unlock()
 	for _, m := range slices.Backward(lines) {
 		if c, err := m.Open(); err == nil {

@@ -13,6 +13,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/sotto-edge/sotto/feature/cluster/node"
 	"github.com/sotto-edge/sotto/feature/cluster/pki"
 	"github.com/sotto-edge/sotto/internal/net/budget"
 	"github.com/sotto-edge/sotto/internal/system/run"
@@ -26,7 +27,7 @@ const (
 
 // Listen returns the listener of a protocol. Its Accept returns a [*Conn] from another member.
 // Listen panics if the protocol has an open listener.
-func (e *Endpoint) Listen(protocol string) net.Listener { return e.addListener(protocol, false) }
+func (e *Endpoint) Listen(protocol string) *Listener { return e.addListener(protocol, false) }
 
 // ListenAnonymous is like Listen, but also accepts peers without a certificate; see [DialPinned].
 func (e *Endpoint) ListenAnonymous(protocol string) net.Listener {
@@ -165,7 +166,7 @@ func (e *Endpoint) configureTLS(hello *tls.ClientHelloInfo) (*tls.Config, error)
 }
 
 // authorizeLink identifies the peer of c, and returns the verdict and its counter.
-func (e *Endpoint) authorizeLink(c *Conn) (*listener, Refusal, *uint64) {
+func (e *Endpoint) authorizeLink(c *Conn) (*Listener, Refusal, *uint64) {
 	state := c.ConnectionState()
 	version, protocol, _ := parseALPN(state.NegotiatedProtocol)
 	c.version = version
@@ -197,8 +198,8 @@ func (e *Endpoint) authorizeLink(c *Conn) (*listener, Refusal, *uint64) {
 	return l, Refusal{}, &e.stats.Accepted
 }
 
-// listener delivers the links of one protocol.
-type listener struct {
+// Listener accepts the links of one protocol.
+type Listener struct {
 	endpoint  *Endpoint
 	protocol  string
 	anonymous bool
@@ -207,28 +208,36 @@ type listener struct {
 	once      sync.Once
 }
 
-func (e *Endpoint) addListener(protocol string, anonymous bool) *listener {
+func (e *Endpoint) addListener(protocol string, anonymous bool) *Listener {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.listeners[protocol] != nil {
 		panic("link: two listeners for protocol " + protocol)
 	}
-	l := &listener{endpoint: e, protocol: protocol, anonymous: anonymous, conns: make(chan *Conn), done: make(chan struct{})}
+	l := &Listener{endpoint: e, protocol: protocol, anonymous: anonymous, conns: make(chan *Conn), done: make(chan struct{})}
 	e.listeners[protocol] = l
 	return l
 }
 
-func (l *listener) Accept() (net.Conn, error) {
+// Accept implements net.Listener.
+func (l *Listener) Accept() (net.Conn, error) {
+	c, _, err := l.AcceptPeer()
+	return c, err
+}
+
+// AcceptPeer is Accept, and also returns the authenticated node.
+func (l *Listener) AcceptPeer() (net.Conn, node.ID, error) {
 	select {
 	case c := <-l.conns:
-		return c, nil
+		return c, c.Peer(), nil
 	case <-l.done:
 	case <-l.endpoint.done:
 	}
-	return nil, net.ErrClosed
+	return nil, "", net.ErrClosed
 }
 
-func (l *listener) Close() error {
+// Close implements net.Listener.
+func (l *Listener) Close() error {
 	l.once.Do(func() {
 		l.endpoint.mu.Lock()
 		defer l.endpoint.mu.Unlock()
@@ -238,7 +247,8 @@ func (l *listener) Close() error {
 	return nil
 }
 
-func (l *listener) Addr() net.Addr {
+// Addr implements net.Listener.
+func (l *Listener) Addr() net.Addr {
 	if port := l.endpoint.cfg.Listener; port != nil {
 		return port.Addr()
 	}

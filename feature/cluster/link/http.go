@@ -39,10 +39,15 @@ func newHTTPLinks(e *Endpoint) *httpLinks {
 		Handler: h.mux, ReadHeaderTimeout: serverIdleTimeout, IdleTimeout: serverIdleTimeout,
 		ErrorLog: slog.NewLogLogger(e.cfg.Log.Handler(), slog.LevelWarn),
 		ConnContext: func(ctx context.Context, c net.Conn) context.Context {
-			if own, ok := c.(*Conn); ok {
-				setUserTimeout(own, httpUserTimeout)
+			var peer node.ID
+			switch c := c.(type) {
+			case *Conn:
+				setUserTimeout(c, httpUserTimeout)
+				peer = c.Peer()
+			case *stream:
+				peer = c.peer
 			}
-			return context.WithValue(ctx, peerKey{}, c.(interface{ Peer() node.ID }).Peer())
+			return context.WithValue(ctx, peerKey{}, peer)
 		},
 	}
 	if e.cfg.WrapHandler != nil {

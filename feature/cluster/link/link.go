@@ -80,7 +80,7 @@ type Endpoint struct {
 
 	mu         sync.Mutex
 	closed     bool
-	listeners  map[string]*listener
+	listeners  map[string]*Listener
 	conns      map[*net.TCPConn]pki.Peer // empty during the handshake and for anonymous peers
 	blocked    []node.ID
 	handshakes map[netip.Addr]int
@@ -105,7 +105,7 @@ func New(cfg Config) *Endpoint {
 	}
 	e := &Endpoint{
 		cfg: cfg, logRate: rate.NewLimiter(rate.Every(10*time.Second), 10), done: make(chan struct{}),
-		listeners: map[string]*listener{}, conns: map[*net.TCPConn]pki.Peer{}, handshakes: map[netip.Addr]int{},
+		listeners: map[string]*Listener{}, conns: map[*net.TCPConn]pki.Peer{}, handshakes: map[netip.Addr]int{},
 		members: map[netip.Addr]bool{}, sources: map[pki.KeyID]netip.Addr{},
 	}
 	e.http = newHTTPLinks(e)

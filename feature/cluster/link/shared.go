@@ -122,8 +122,6 @@ type stream struct {
 	once    sync.Once
 }
 
-func (s *stream) Peer() node.ID { return s.peer }
-
 func (s *stream) Close() error {
 	s.once.Do(func() {
 		_ = s.SetDeadline(time.Unix(1, 0)) // never fails

@@ -83,9 +83,6 @@ func (p *PeerServices) listPeers(region string) []node.Info {
 	return peers[:min(len(peers), maxServicePeers)]
 }
 
-// forwardedKey marks the context of a connection from another node, which is not forwarded again.
-type forwardedKey struct{}
-
 // ShareChannel extends a relay to the other nodes in both directions. local connects to this node's
 // service and probe checks it; both are nil if the service is remote.
 func (p *PeerServices) ShareChannel(r *relay.Relay, service, domain string, local relay.Dial, probe *supervisor.Probe) *LocalService {
@@ -102,9 +99,9 @@ func (p *PeerServices) ShareChannel(r *relay.Relay, service, domain string, loca
 			})
 		})
 	}
-	r.Beside(domain, func(ctx context.Context) (link.Conn, error) {
+	dial := func(ctx context.Context, mayForward bool) (link.Conn, error) {
 		unavailable := fmt.Errorf("no node has a usable %s service", service)
-		if local != nil && ctx.Value(forwardedKey{}) == nil {
+		if local != nil && mayForward {
 			if conn := p.dialNearPeer(ctx, protocol); conn != nil {
 				return conn, nil
 			}
@@ -117,7 +114,7 @@ func (p *PeerServices) ShareChannel(r *relay.Relay, service, domain string, loca
 				unavailable = err
 			}
 		}
-		if ctx.Value(forwardedKey{}) != nil {
+		if !mayForward {
 			return nil, unavailable
 		}
 		if conn := p.dialAnyPeer(ctx, protocol); conn != nil {
@@ -127,7 +124,11 @@ func (p *PeerServices) ShareChannel(r *relay.Relay, service, domain string, loca
 			return own.trackChannel(local(ctx)) // it tells the client what is wrong
 		}
 		return nil, unavailable
-	})
+	}
+	r.Beside(domain, func(ctx context.Context) (link.Conn, error) { return dial(ctx, true) })
+	reachHere := func(ctx context.Context) (link.Conn, error) { // another node's channel is not forwarded again
+		return r.ReachOrDial(ctx, domain, func(ctx context.Context) (link.Conn, error) { return dial(ctx, false) })
+	}
 	listener := p.links.Listen(protocol)
 	p.AddTask(service+" channels of other nodes", func(ctx context.Context) error {
 		var channels sync.WaitGroup
@@ -138,7 +139,7 @@ func (p *PeerServices) ShareChannel(r *relay.Relay, service, domain string, loca
 			if err != nil { // the links or the listener were closed
 				return nil
 			}
-			channels.Go(func() { serveChannel(ctx, conn, r, domain) })
+			channels.Go(func() { serveChannel(ctx, conn, reachHere) })
 		}
 	})
 	return own
@@ -203,10 +204,10 @@ func (p *PeerServices) dialChannel(ctx context.Context, peer node.ID, protocol s
 	return &trackedChannel{channel, func() bool { stop(); return true }}, nil
 }
 
-func serveChannel(ctx context.Context, conn net.Conn, r *relay.Relay, domain string) {
+func serveChannel(ctx context.Context, conn net.Conn, reach relay.Dial) {
 	peer := link.Stream(conn)
 	defer peer.Close()
-	service, err := r.Reach(context.WithValue(ctx, forwardedKey{}, true), domain)
+	service, err := reach(ctx)
 	if err != nil {
 		return
 	}

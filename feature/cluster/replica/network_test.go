@@ -68,23 +68,22 @@ func (n *network) dial(_ context.Context, from, to node.ID) (net.Conn, error) {
 }
 
 type listener struct {
-	net.Listener
 	n      *network
 	queue  []*pipeEnd
 	closed bool
 }
 
-func (l *listener) Accept() (net.Conn, error) {
+func (l *listener) AcceptPeer() (net.Conn, node.ID, error) {
 	l.n.mu.Lock()
 	defer l.n.mu.Unlock()
 	for ; !l.closed; l.n.changed.Wait() {
 		if len(l.queue) > 0 {
 			c := l.queue[0]
 			l.queue = l.queue[1:]
-			return c, nil
+			return c, c.other.self, nil
 		}
 	}
-	return nil, net.ErrClosed
+	return nil, "", net.ErrClosed
 }
 
 func (l *listener) Close() error {
@@ -103,8 +102,6 @@ type pipeEnd struct {
 	inbox  []byte
 	closed bool
 }
-
-func (e *pipeEnd) Peer() node.ID { return e.other.self }
 
 func (e *pipeEnd) Read(p []byte) (int, error) {
 	e.n.mu.Lock()

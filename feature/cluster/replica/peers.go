@@ -151,16 +151,11 @@ func (p *peers) connect(ctx context.Context, id node.ID) {
 
 func (p *peers) accept(ctx context.Context, wg *sync.WaitGroup) {
 	for {
-		raw, err := p.cfg.Listener.Accept()
+		raw, peer, err := p.cfg.Listener.AcceptPeer()
 		if err != nil {
 			return
 		}
-		authenticated, ok := raw.(interface{ Peer() node.ID })
-		if !ok {
-			_ = raw.Close()
-			continue
-		}
-		c := newConn(authenticated.Peer(), raw)
+		c := newConn(peer, raw)
 		p.mu.Lock()
 		if old := p.inbound[c.peer]; old != nil {
 			old.close(errReplaced)

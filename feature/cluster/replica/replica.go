@@ -122,13 +122,19 @@ type Members interface {
 	Changed() <-chan struct{}
 }
 
+// Listener accepts the connections of authenticated nodes.
+type Listener interface {
+	AcceptPeer() (net.Conn, node.ID, error)
+	Close() error
+}
+
 // Config configures a Manager. The fields from Database on are optional.
 type Config struct {
 	Members Members
 	// Dial opens an authenticated connection to a node's Listener.
 	Dial func(context.Context, node.ID) (net.Conn, error)
-	// Listener accepts connections that have a method Peer() node.ID. Run closes it.
-	Listener net.Listener
+	// Listener is closed by Run.
+	Listener Listener
 	// ReserveMove, if set, reports whether a node accepts a planned move now.
 	ReserveMove func(context.Context, node.ID) bool
 	// Import creates the standby copy of a meeting.
