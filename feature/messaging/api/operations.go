@@ -82,7 +82,7 @@ func (s *Server) registerSpaces() {
 				return Reply(space, err)
 			}
 			err = s.cfg.GuardMembers(ctx, actor, in.Body.ID, in.Body.Members, func() (err error) {
-				space, err = service.Spaces.Create(spaces.WithOwner(ctx, CallerOf(ctx).Claims.Owner), actor, in.Body)
+				space, err = service.Spaces.WithOwner(CallerOf(ctx).Claims.Owner).Create(ctx, actor, in.Body)
 				return err
 			})
 			return s.replyWithSpace(ctx, space, err)
@@ -140,7 +140,7 @@ func (s *Server) registerSpaces() {
 				return nil, err
 			}
 			return nil, s.cfg.GuardMembers(ctx, actor, in.Space, in.Body.Add, func() error {
-				return service.Members.Change(spaces.WithOwner(ctx, CallerOf(ctx).Claims.Owner), actor, in.Space, in.Body)
+				return service.Members.WithOwner(CallerOf(ctx).Claims.Owner).Change(ctx, actor, in.Space, in.Body)
 			})
 		})
 }

@@ -89,7 +89,7 @@ func New(cfg Config) *Service {
 	if cfg.CheckMember == nil {
 		cfg.CheckMember = checkSameOrganization
 	}
-	return &Service{Spaces{&cfg}, Members{&cfg}, Messages{&cfg}, ContentRules{cfg.CheckWrite}}
+	return &Service{Spaces{cfg: &cfg}, Members{cfg: &cfg}, Messages{&cfg}, ContentRules{cfg.CheckWrite}}
 }
 
 func checkSameOrganization(_ *store.Tx, space wire.Space, _, account string) error {

@@ -39,7 +39,7 @@ func (g FollowedGroups) SetGroup(ctx context.Context, actor, id, group string, s
 		if link, err := GroupTable.ReadLink(t.Tx, id); err != nil || link.Group == group {
 			return err
 		}
-		if err := t.cfg.Quotas.chargeActor(ctx, t, 0, size); err != nil {
+		if err := t.cfg.Quotas.chargeActor(t, "", 0, size); err != nil {
 			return err
 		}
 		if err := GroupTable.SaveLink(t.Tx, groupsync.Link{Space: id, Domain: t.space.Domain, Group: group}); err != nil {

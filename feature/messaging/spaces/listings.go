@@ -145,7 +145,7 @@ func (s Listings) Join(ctx context.Context, actor, id, challenge string) error {
 		if err := r.add(added); err != nil || !r.changed {
 			return err
 		}
-		if err := t.cfg.Quotas.chargeActor(ctx, t, 0, 1); err != nil {
+		if err := t.cfg.Quotas.chargeActor(t, "", 0, 1); err != nil {
 			return err
 		}
 		if err := keepActingModerator(t.Tx, id); err != nil {

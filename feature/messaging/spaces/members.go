@@ -25,7 +25,10 @@ var (
 )
 
 // Members lists and changes the members of spaces.
-type Members struct{ cfg *Config }
+type Members struct {
+	cfg   *Config
+	owner string // see WithOwner
+}
 
 func readMembers(tx *store.Tx, space string) ([]wire.Member, error) {
 	return store.All(tx, listMembers, []any{space}, func(row store.Row) (m wire.Member, err error) {
@@ -117,7 +120,7 @@ func (m Members) Change(ctx context.Context, actor, id string, in wire.MemberCha
 		if err := markIndividuals(t.Tx, id, actor, in); err != nil {
 			return err
 		}
-		if err := t.cfg.Quotas.chargeActor(ctx, t, 0, len(r.joined)); err != nil {
+		if err := t.cfg.Quotas.chargeActor(t, m.owner, 0, len(r.joined)); err != nil {
 			return err
 		}
 		if err := r.keepModerator(members); err != nil || !r.changed {

@@ -1,7 +1,6 @@
 package spaces
 
 import (
-	"context"
 	"errors"
 
 	"github.com/sotto-edge/sotto/client/messaging/wire"
@@ -30,16 +29,17 @@ func (q *Quotas) Stats() QuotaStats {
 	return QuotaStats{q.spaces.CountRefused(), q.invitations.CountRefused()}
 }
 
-type ownerKey struct{}
+// WithOwner returns s for the requests of a bot, which use the quotas of its owner's user ID. With an
+// empty owner, the actor uses its own.
+func (s Spaces) WithOwner(owner string) Spaces { return Spaces{s.cfg, owner} }
 
-// WithOwner returns the context for a request of a bot, which uses the quotas of its owner's user ID.
-func WithOwner(ctx context.Context, owner string) context.Context {
-	return context.WithValue(ctx, ownerKey{}, owner)
-}
+// WithOwner is the same as [Spaces.WithOwner].
+func (m Members) WithOwner(owner string) Members { return Members{m.cfg, owner} }
 
-func (q *Quotas) chargeActor(ctx context.Context, t *transaction, spaces, invitations int) error {
+// chargeActor charges the actor's owner, or the actor if owner is empty.
+func (q *Quotas) chargeActor(t *transaction, owner string, spaces, invitations int) error {
 	account := t.actor
-	if owner, _ := ctx.Value(ownerKey{}).(string); owner != "" {
+	if owner != "" {
 		account = wire.AccountName(owner, wire.DomainOf(t.actor))
 	}
 	err := q.spaces.Charge(t.Tx, account, spaces, t.now)

@@ -27,7 +27,10 @@ var (
 )
 
 // Spaces creates and lists spaces.
-type Spaces struct{ cfg *Config }
+type Spaces struct {
+	cfg   *Config
+	owner string // see WithOwner
+}
 
 // ReadSpace returns a space as one of its members sees it, and not_found to anyone else.
 func ReadSpace(tx *store.Tx, account, id string) (wire.Space, error) {
@@ -115,7 +118,7 @@ func (s Spaces) Create(ctx context.Context, actor string, in wire.NewSpace) (out
 	err = s.cfg.transact(ctx, actor, func(t *transaction) (err error) {
 		id := in.ID
 		if err = t.One(findSpace, []any{in.ID, pair}, &id); errors.Is(err, store.ErrNone) {
-			err = t.createSpace(ctx, in, pair)
+			err = t.createSpace(s.owner, in, pair)
 		}
 		if err != nil {
 			return err
@@ -128,8 +131,8 @@ func (s Spaces) Create(ctx context.Context, actor string, in wire.NewSpace) (out
 	return out, err
 }
 
-func (t *transaction) createSpace(ctx context.Context, in wire.NewSpace, pair sql.NullString) error {
-	if err := t.cfg.Quotas.chargeActor(ctx, t, 1, len(in.Members)); err != nil {
+func (t *transaction) createSpace(owner string, in wire.NewSpace, pair sql.NullString) error {
+	if err := t.cfg.Quotas.chargeActor(t, owner, 1, len(in.Members)); err != nil {
 		return err
 	}
 	t.space = wire.Space{ID: in.ID, Domain: wire.DomainOf(t.actor), Kind: in.Kind, Moderated: in.Moderated, Role: wire.Moderator}

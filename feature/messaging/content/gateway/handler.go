@@ -86,6 +86,11 @@ func operation(id, method, path, summary string) huma.Operation {
 const timeoutKey = "timeout" // in the Metadata of an operation that may take longer than requestTimeout
 
 func register[I, O any](api huma.API, op huma.Operation, handle func(context.Context, *messaging.Client, *I) (*O, error)) {
+	registerCall(api, op, func(ctx context.Context, c *call, in *I) (*O, error) { return handle(ctx, c.client, in) })
+}
+
+// registerCall is register for an operation that needs more of the call than its client.
+func registerCall[I, O any](api huma.API, op huma.Operation, handle func(context.Context, *call, *I) (*O, error)) {
 	timeout, ok := op.Metadata[timeoutKey].(time.Duration)
 	if !ok {
 		timeout = requestTimeout
@@ -94,7 +99,7 @@ func register[I, O any](api huma.API, op huma.Operation, handle func(context.Con
 		ctx, cancel := context.WithTimeout(ctx, timeout)
 		defer cancel()
 		c := ctx.Value(callKey{}).(*call)
-		out, err := handle(ctx, c.client, in)
+		out, err := handle(ctx, c, in)
 		if err != nil {
 			refusal := describeError(err)
 			c.refused = refusal.Status == http.StatusUnauthorized

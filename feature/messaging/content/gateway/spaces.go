@@ -151,9 +151,9 @@ func registerSpaces(api huma.API) {
 			return reply(toList(members, func(m messaging.Member) Member { return Member{m.Account, m.Moderator, m.AddedBy} }), err)
 		})
 	const member = "/spaces/{space}/members/{account}"
-	register(api, operation("add-member", http.MethodPut, member, "Add a member to a group"),
+	registerCall(api, operation("add-member", http.MethodPut, member, "Add a member to a group"),
 		changeMember(func(m messaging.Members, ctx context.Context, account string) error { return m.Add(ctx, account) }))
-	register(api, operation("remove-member", http.MethodDelete, member, "Remove a member from a group"), changeMember(messaging.Members.Remove))
+	registerCall(api, operation("remove-member", http.MethodDelete, member, "Remove a member from a group"), changeMember(messaging.Members.Remove))
 }
 
 func createSpace(ctx context.Context, c *messaging.Client, in *body[NewSpace]) (_ *body[Space], err error) {
@@ -182,15 +182,15 @@ type inMember struct {
 	Account string `path:"account" maxLength:"320"`
 }
 
-func changeMember(change func(messaging.Members, context.Context, string) error) func(context.Context, *messaging.Client, *inMember) (*struct{}, error) {
-	return func(ctx context.Context, c *messaging.Client, in *inMember) (*struct{}, error) {
+func changeMember(change func(messaging.Members, context.Context, string) error) func(context.Context, *call, *inMember) (*struct{}, error) {
+	return func(ctx context.Context, c *call, in *inMember) (*struct{}, error) {
 		if err := checkAccounts(in.Account); err != nil {
 			return nil, err
 		}
-		if ctx.Value(callKey{}).(*call).restricted && in.Account != c.Account() { // any token may leave
+		if c.restricted && in.Account != c.client.Account() { // any token may leave
 			return nil, wire.Errorf(wire.CodeInsufficientScope, "%s", token.DescribeMissingScope(token.ScopeMembers))
 		}
-		space, info, err := in.open(ctx, c)
+		space, info, err := in.open(ctx, c.client)
 		if err != nil {
 			return nil, err
 		}
