@@ -11,10 +11,14 @@ import (
 	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
-type echoCommands struct{ kms.Commands }
+type echoCommands struct{}
 
 func (echoCommands) RunCommand(_ context.Context, caller wire.Caller, permissions string, command wire.Command) (string, error) {
 	return caller.User + " " + permissions + " " + command.Name, nil
+}
+
+func (echoCommands) RunServiceCommand(_ context.Context, caller wire.Caller, command wire.Command) (string, error) {
+	return "service " + caller.Service + " " + command.Name, nil
 }
 
 // TestCommandToken checks that only the session's own cloud token states its permissions.
@@ -51,6 +55,7 @@ func TestCommandToken(t *testing.T) {
 	}
 	service := newUser(t, alice.name)
 	service.edit = func(c *token.Claims) { c.Service = "index" }
-	_, err = l.client(service).RunCommand(t.Context(), valid)
-	wants(t, err, wire.StatusForbidden)
+	if output, err := l.client(service).RunCommand(t.Context(), valid); err != nil || output != "service index get-state" {
+		t.Errorf("a service with a user's token: output %q, error %v", output, err)
+	}
 }

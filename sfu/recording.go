@@ -239,7 +239,7 @@ func (o recordingOwner) RecordingFails(r *record.Recording, why record.Reason) {
 	}
 }
 
-// ReportUnrecorded is the optional method of an owner that package record looks for.
+// ReportUnrecorded implements record.Owner.
 func (o recordingOwner) ReportUnrecorded(r *record.Recording, ids []string) {
 	tracks := make([]TrackID, len(ids))
 	for i, id := range ids {

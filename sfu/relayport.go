@@ -32,7 +32,7 @@ func (r RelayPort) Read(b []byte) (int, udp.Path, error) {
 	}
 }
 
-// SetChannelHandler has the shards offer ChannelData to a function before it is queued for Read. Package turn uses it.
+// SetChannelHandler has the shards offer ChannelData to a function before it is queued for Read.
 func (r RelayPort) SetChannelHandler(handle tunnel.ChannelHandler) {
 	r.node.relayed.handler.Store(&handle)
 }
