@@ -53,7 +53,7 @@ func (a *roomAccess) startTimer() {
 		return
 	}
 	interval := renewalInterval
-	if a.room.svc.cfg.findGrants() != nil {
+	if a.room.svc.cfg.Grants != nil {
 		interval = sweepInterval
 	}
 	a.timer = time.AfterFunc(interval, func() {
@@ -80,7 +80,7 @@ func (a *roomAccess) startTimer() {
 // refreshLinks applies a reset that another node has stored, as the transfer of a scheduled meeting
 // does, or that the meeting's checkpoint has missed.
 func (a *roomAccess) refreshLinks(ctx context.Context) {
-	grants := a.room.svc.cfg.findGrants()
+	grants := a.room.svc.cfg.Grants
 	if grants == nil || grants.GetRevision() == a.revision {
 		return
 	}

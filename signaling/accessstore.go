@@ -39,12 +39,7 @@ type accessStore struct {
 	links   map[string]int64         // without a database
 }
 
-func (s *accessStore) findDatabase() *roomStore {
-	if rooms := s.svc.cfg.findRooms(); rooms != nil {
-		return rooms.db
-	}
-	return nil
-}
+func (s *accessStore) findDatabase() *roomStore { return s.svc.cfg.Rooms.db }
 
 func readAccess(tx *store.Tx, room string) (a accessRecord, err error) {
 	m := &a.meeting
@@ -62,7 +57,7 @@ func (s *accessStore) load(ctx context.Context, room string) (a accessRecord, er
 	if read := findRead(ctx, room); read != nil && !isUnsaved { // it may have been saved after the read
 		unsaved, isUnsaved = read.unsaved, read.isUnsaved
 	}
-	if c, ok := s.svc.cfg.findRooms().findRecord(ctx, room); ok {
+	if c, ok := s.svc.cfg.Rooms.findRecord(ctx, room); ok {
 		a = accessRecord{c.Links, getRecordMeeting(c)}
 	} else if db := s.findDatabase(); db != nil {
 		if err := db.View(ctx, func(tx *store.Tx) (err error) {

@@ -42,8 +42,8 @@ func (r *Rooms) readPersonal(ctx context.Context, account string) (room string, 
 
 // RecordRooms stores an account as the owner of its personal room, and of the rooms that only the
 // activity log attributes to it. The row in personal_room marks that as done.
-func (s ownerStore) RecordRooms(ctx context.Context, account string) error {
-	return s.storeFirstRooms(ctx, account, s.svc.cfg.chooseGuard(wire.MeetingRequest{}))
+func (s *Service) RecordRooms(ctx context.Context, account string) error {
+	return ownerStore{s}.storeFirstRooms(ctx, account, s.cfg.chooseGuard(wire.MeetingRequest{}))
 }
 
 // storeFirstRooms is RecordRooms with the choice whether to guard a personal room that is new.
@@ -52,12 +52,12 @@ func (s ownerStore) storeFirstRooms(ctx context.Context, account string, guardsN
 	if db == nil {
 		return nil
 	}
-	_, stored, err := s.svc.cfg.findRooms().readPersonal(ctx, account)
+	_, stored, err := s.svc.cfg.Rooms.readPersonal(ctx, account)
 	if err != nil || stored {
 		return err
 	}
 	var created []string
-	if log, ok := s.svc.cfg.Passes.(creationLog); ok {
+	if log := s.svc.cfg.Creators; log != nil {
 		if created, err = log.ListCreated(ctx, account); err != nil {
 			return fmt.Errorf("signaling: find an account's rooms in the activity log: %w", err)
 		}
@@ -72,8 +72,8 @@ func (s ownerStore) storeFirstRooms(ctx context.Context, account string, guardsN
 	})
 }
 
-// RefreshMeetings makes the meetings on this node read their owners again, after RecordRooms for a leaver.
-func (s ownerStore) RefreshMeetings() { s.svc.access.ownerRevision.Add(1) }
+// RefreshOwners makes the meetings on this node read their owners again, after RecordRooms for a leaver.
+func (s *Service) RefreshOwners() { s.access.ownerRevision.Add(1) }
 
 // openPersonal returns an account's personal room. One that was closed, or whose ID is of a replaced
 // seed, gets a successor.
@@ -82,13 +82,13 @@ func (s ownerStore) openPersonal(ctx context.Context, account string, guardsNew 
 	if err := s.storeFirstRooms(ctx, account, guardsNew); err != nil && !errors.Is(err, ErrDatabaseUnavailable) {
 		return "", err
 	}
-	room, err := cfg.Addresses.Personal(ctx, account)
+	room, err := cfg.Rooms.Personal(ctx, account)
 	if err != nil {
 		return "", err
 	}
-	canonical, err := cfg.Directory.Lookup(ctx, room)
-	rooms, ok := cfg.Addresses.(*Rooms)
-	if !ok || rooms.db == nil || !errors.Is(err, &wire.Error{Code: wire.RoomClosed}) && !errors.Is(err, errRoomNotFound) {
+	canonical, err := cfg.Rooms.Lookup(ctx, room)
+	rooms := cfg.Rooms
+	if rooms.db == nil || !errors.Is(err, &wire.Error{Code: wire.RoomClosed}) && !errors.Is(err, errRoomNotFound) {
 		return canonical, err
 	}
 	successor, err := rooms.createSuccessor(ctx, room, account)
@@ -110,11 +110,11 @@ func (s ownerStore) openPersonal(ctx context.Context, account string, guardsNew 
 
 // TransferRooms gives a leaver's rooms to another account, ends their tokens, and returns their
 // number. It omits the personal room, unlisted rooms and those of spaces. Call Schedule.TransferAll first.
-func (s ownerStore) TransferRooms(ctx context.Context, from, to string) (int, error) {
+func (s *Service) TransferRooms(ctx context.Context, from, to string) (int, error) {
 	var count int64
 	err := s.RecordRooms(ctx, from)
 	if err == nil {
-		err = s.svc.access.findDatabase().Update(ctx, func(tx *store.Tx) (err error) {
+		err = s.access.findDatabase().Update(ctx, func(tx *store.Tx) (err error) {
 			if count, err = tx.Exec(transferRooms, to, nextGeneration(0), from); err == nil {
 				_, err = tx.Exec(transferPastMeetings, to, from, store.Micros(time.Now()))
 			}
@@ -122,7 +122,7 @@ func (s ownerStore) TransferRooms(ctx context.Context, from, to string) (int, er
 		})
 	}
 	if err != nil {
-		return 0, s.svc.public(err, "transfer the rooms")
+		return 0, s.public(err, "transfer the rooms")
 	}
 	return int(count), nil
 }

@@ -13,32 +13,6 @@ import (
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
-// Addresses resolves short codes and personal rooms. Rooms implements it.
-type Addresses interface {
-	// Code returns a room's short code, valid at least until the given time, and its expiry.
-	Code(ctx context.Context, room string, until time.Time) (string, time.Time, error)
-	// Find returns the room that has a code, or an error with the code not_found.
-	Find(ctx context.Context, code string) (string, error)
-	// Personal returns the room that belongs to an account.
-	Personal(ctx context.Context, account string) (string, error)
-}
-
-// NoAddresses supports neither short codes nor personal rooms.
-type NoAddresses struct{}
-
-var errNoAddresses = refuse(wire.Forbidden, "this server does not support meeting codes or personal rooms", "")
-
-// Code refuses.
-func (NoAddresses) Code(context.Context, string, time.Time) (string, time.Time, error) {
-	return "", time.Time{}, errNoAddresses
-}
-
-// Find refuses.
-func (NoAddresses) Find(context.Context, string) (string, error) { return "", errNoAddresses }
-
-// Personal refuses.
-func (NoAddresses) Personal(context.Context, string) (string, error) { return "", errNoAddresses }
-
 // CodeLife is the minimum lifetime of a short code. The fewer codes are valid, the harder they are
 // to guess.
 const CodeLife = 24 * time.Hour
@@ -62,7 +36,7 @@ func scheduled(until int64) (time.Time, *wire.Error) {
 // RoomCode returns a room's short code to any caller that knows the room id. The code is valid
 // until the given time, and for at least CodeLife.
 func (s *Service) RoomCode(ctx context.Context, room string, q wire.CodeRequest) (wire.CodeReply, error) {
-	proper, err := s.cfg.Directory.Lookup(ctx, room)
+	proper, err := s.cfg.Rooms.Lookup(ctx, room)
 	if err == nil {
 		err = ownerStore{s}.checkActive(ctx, proper)
 	}
@@ -79,7 +53,7 @@ func (s *Service) RoomCode(ctx context.Context, room string, q wire.CodeRequest)
 	if day := time.Now().Add(CodeLife); until.Before(day) {
 		until = day
 	}
-	code, expires, err := s.cfg.Addresses.Code(ctx, proper, until)
+	code, expires, err := s.cfg.Rooms.Code(ctx, proper, until)
 	if err != nil {
 		return wire.CodeReply{}, s.public(err, "create a meeting code")
 	}
@@ -93,9 +67,9 @@ func (s *Service) FindRoom(ctx context.Context, q wire.FindRequest) (wire.FindRe
 	if !ok {
 		return wire.FindReply{}, refuse(wire.BadRequest, "field code: invalid meeting code", "a code has ten digits; check for a typo")
 	}
-	room, err := s.cfg.Addresses.Find(ctx, code)
+	room, err := s.cfg.Rooms.Find(ctx, code)
 	if err == nil {
-		room, err = s.cfg.Directory.Lookup(ctx, room)
+		room, err = s.cfg.Rooms.Lookup(ctx, room)
 	}
 	if err == nil {
 		err = ownerStore{s}.checkActive(ctx, room)
@@ -106,26 +80,14 @@ func (s *Service) FindRoom(ctx context.Context, q wire.FindRequest) (wire.FindRe
 	return wire.FindReply{Room: room}, nil
 }
 
-// Accounts identifies the account that makes a request.
-type Accounts interface {
-	// Account returns the opaque id of the account, "" for a guest.
-	Account(ctx context.Context) string
-}
-
-// NoAccounts treats every caller as a guest.
-type NoAccounts struct{}
-
-// Account implements Accounts.
-func (NoAccounts) Account(context.Context) string { return "" }
-
 // personal returns the room of the account that asks.
 func (s *Service) personal(ctx context.Context, guardsNew bool) (string, error) {
-	account := s.cfg.Accounts.Account(ctx)
+	account := s.cfg.getAccount(ctx)
 	if account == "" {
 		return "", refuse(wire.Unauthorized, "a personal room requires an account", "sign in")
 	}
 	// The host token of this room would outlast the authorization of an OAuth client.
-	if a, ok := s.cfg.Accounts.(interface{ IsApplication(context.Context) bool }); ok && a.IsApplication(ctx) {
+	if s.cfg.Accounts.IsApplication(ctx) {
 		return "", refuse(wire.Forbidden, "an application cannot open a personal room", "create or schedule a meeting instead")
 	}
 	return ownerStore{s}.openPersonal(ctx, account, guardsNew)
@@ -145,7 +107,7 @@ type shortCode struct {
 	expires time.Time
 }
 
-// Code implements Addresses.
+// Code returns a room's short code, valid at least until the given time, and its expiry.
 func (r *Rooms) Code(ctx context.Context, room string, until time.Time) (string, time.Time, error) {
 	if r.db == nil {
 		r.mu.Lock()
@@ -216,7 +178,7 @@ func (r *Rooms) Code(ctx context.Context, room string, until time.Time) (string,
 	return code, time.UnixMicro(expires), nil
 }
 
-// Find implements Addresses.
+// Find returns the room that has a code, or an error with the code not_found.
 func (r *Rooms) Find(ctx context.Context, code string) (string, error) {
 	none := refuse(wire.NotFound, "no meeting has that code", "check the code, or ask for the meeting link")
 	if r.db == nil {
@@ -245,7 +207,7 @@ func (r *Rooms) Find(ctx context.Context, code string) (string, error) {
 	return room, nil
 }
 
-// Personal implements Addresses.
+// Personal returns the room that belongs to an account.
 func (r *Rooms) Personal(ctx context.Context, account string) (string, error) {
 	room, _, err := r.readPersonal(ctx, account)
 	if errors.Is(err, ErrDatabaseUnavailable) { // the account's first room may have a running meeting
@@ -256,7 +218,7 @@ func (r *Rooms) Personal(ctx context.Context, account string) (string, error) {
 
 // Invite returns the canonical form of the room id and the optional code of an invitation.
 func (s *Service) Invite(ctx context.Context, room, code string) (string, string, error) {
-	proper, err := s.cfg.Directory.Lookup(ctx, room)
+	proper, err := s.cfg.Rooms.Lookup(ctx, room)
 	if err != nil {
 		return "", "", s.public(err, "look up the room")
 	}

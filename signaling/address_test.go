@@ -106,13 +106,16 @@ func TestScheduledHost(t *testing.T) {
 }
 
 // someone is who asks, for tests.
-type someone string
+type someone struct {
+	openAccounts
+	account string
+}
 
-func (s someone) Account(context.Context) string { return string(s) }
+func (s someone) Account(context.Context) string { return s.account }
 
 // C10: an account has a room of its own, always the same one.
 func TestPersonalRoom(t *testing.T) {
-	w := newWorld(t, func(c *Config) { c.Accounts = someone("u_1") })
+	w := newWorld(t, func(c *Config) { c.Accounts = someone{account: "u_1"} })
 	open := func() wire.Meeting {
 		t.Helper()
 		m, err := w.svc.OpenMeeting(t.Context(), Caller{Loopback: true}, wire.MeetingRequest{Personal: true, Unguarded: true})

@@ -10,7 +10,7 @@ import (
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
-// Door is the admission policy of a room. A Directory stores it for the lifetime of the room, also
+// Door is the admission policy of a room. Rooms stores it for the lifetime of the room, also
 // between meetings.
 type Door struct {
 	wire.Door
@@ -28,27 +28,8 @@ type Pass struct {
 	credential *credential.Credential // set only for IssuePass
 }
 
-// Passes issues and verifies rejoin tokens. Tokens implements it.
-type Passes interface {
-	// Pass verifies a token for the room and returns its claims.
-	Pass(ctx context.Context, token, room string) (Pass, error)
-	// IssuePass returns a token with the claims.
-	IssuePass(ctx context.Context, p Pass) (string, error)
-}
-
-// NoPasses issues no rejoin tokens: a participant whose session has ended must knock again.
-type NoPasses struct{}
-
-// Pass rejects every token.
-func (NoPasses) Pass(context.Context, string, string) (Pass, error) {
-	return Pass{}, refuse(wire.Unauthorized, "the rejoin token is not valid on this server", "")
-}
-
-// IssuePass returns no token.
-func (NoPasses) IssuePass(context.Context, Pass) (string, error) { return "", nil }
-
 // roomAdmission enforces the admission policy of one room and writes changes through to the
-// Directory.
+// database.
 type roomAdmission struct {
 	room     *room
 	updating chan struct{} // semaphore: one policy change at a time
@@ -115,7 +96,7 @@ func (a *roomAdmission) loadPolicy(ctx context.Context) error {
 	if loaded {
 		return nil
 	}
-	policy, err := r.svc.cfg.Directory.Door(ctx, r.id)
+	policy, err := r.svc.cfg.Rooms.Door(ctx, r.id)
 	if err != nil {
 		return err
 	}
@@ -152,7 +133,7 @@ func (a *roomAdmission) isOpen() bool {
 	return !policy.Lobby && !policy.Locked && !policy.AfterRemoval
 }
 
-// updatePolicy stores a change in the Directory and then applies it. change may be called more than once.
+// updatePolicy stores a change in the database and then applies it. change may be called more than once.
 func (a *roomAdmission) updatePolicy(ctx context.Context, change func(*Door)) *wire.Error {
 	if err := a.writePolicy(ctx, change); err != nil {
 		return a.room.svc.public(err, "change the admission policy")

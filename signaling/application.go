@@ -67,15 +67,14 @@ func (p Principal) checkLineages(ctx context.Context, grants credential.Grants) 
 // authenticateKey verifies an API key that is sent as a bearer token.
 func (c *Config) authenticateKey(ctx context.Context, bearer string) (apptoken.Key, *wire.Error) {
 	const hint = "send the key as ID.SECRET; `sotto ctl application-keys` lists the valid keys"
-	tokens := findTokens(c.Auth)
-	if tokens == nil || c.findGrants() == nil || c.findRooms() == nil {
+	if c.Grants == nil {
 		return apptoken.Key{}, refuse(wire.Unauthorized, "this server has no API keys", "")
 	}
-	key, err := apptoken.Keys{Signer: tokens.Signer}.Authenticate(bearer)
+	key, err := apptoken.Keys{Signer: c.Tokens.Signer}.Authenticate(bearer)
 	if err != nil {
 		return key, refuse(wire.Unauthorized, err.Error(), hint)
 	}
-	if cause := key.NewCredential().FindEnd(ctx, c.findGrants()); cause != "" {
+	if cause := key.NewCredential().FindEnd(ctx, c.Grants); cause != "" {
 		return key, refuse(wire.Unauthorized, cause.Error(), hint)
 	}
 	return key, nil
@@ -95,22 +94,22 @@ func checkOwner(owner, presented string) *wire.Error {
 // checkApplication refuses early to issue what the room would not admit. Without the database it
 // refuses nothing, because the meeting checks every token itself.
 func (c *Config) checkApplication(ctx context.Context, room, application string) *wire.Error {
-	origin, err := c.findRooms().loadOrigin(ctx, room)
+	origin, err := c.Rooms.loadOrigin(ctx, room)
 	if err != nil {
 		return nil
 	}
 	return checkOwner(origin.application, application)
 }
 
-// issueApplicationToken serves a request for a join token that has an API key.
-func (s *Service) issueApplicationToken(ctx context.Context, bearer, room string, q wire.TokenRequest) (wire.TokenReply, error) {
+// IssueApplicationToken serves a request for a join token that has an API key.
+func (s *Service) IssueApplicationToken(ctx context.Context, bearer, room string, q wire.TokenRequest) (wire.TokenReply, error) {
 	a, err := AuthenticateApplication(ctx, s, bearer)
 	if err != nil {
 		return wire.TokenReply{}, err
 	}
 	own, err := a.lookUpRoom(ctx, room)
 	if errors.Is(err, ErrDatabaseUnavailable) { // a meeting on another node checks the token itself
-		own, err = s.cfg.Directory.Lookup(ctx, room)
+		own, err = s.cfg.Rooms.Lookup(ctx, room)
 	}
 	if err != nil {
 		return wire.TokenReply{}, s.public(err, "look up the room")
@@ -122,7 +121,7 @@ func (s *Service) issueApplicationToken(ctx context.Context, bearer, room string
 	if q.LifetimeSeconds < 0 || q.LifetimeSeconds > int(apptoken.MaxLifetime/time.Second) {
 		return wire.TokenReply{}, refuse(wire.BadRequest, "field lifetimeSeconds: want 1 to 86400", "")
 	}
-	tokens := findTokens(s.cfg.Auth)
+	tokens := s.cfg.Tokens
 	expires := tokens.now().Add(cmp.Or(time.Duration(q.LifetimeSeconds)*time.Second, SeatLife)).Truncate(time.Second)
 	text, err := apptoken.Keys{Signer: tokens.Signer}.Sign(a.key, claims, id.New(""), tokens.now(), expires)
 	if err != nil {

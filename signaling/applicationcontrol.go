@@ -37,7 +37,7 @@ func (a Application) refuseCall(err error) error {
 
 // lookUpRoom returns the canonical ID of one of the application's open rooms.
 func (a Application) lookUpRoom(ctx context.Context, room string) (string, error) {
-	id, isValid := a.svc.cfg.findRooms().ids.Parse(room)
+	id, isValid := a.svc.cfg.Rooms.ids.Parse(room)
 	var origin roomOrigin
 	var err error
 	if r := a.svc.room(id); isValid && r != nil { // a running meeting needs no database
@@ -46,13 +46,13 @@ func (a Application) lookUpRoom(ctx context.Context, room string) (string, error
 		r.mu.Unlock()
 	}
 	if isValid && origin.application != a.key.Application {
-		origin, err = a.svc.cfg.findRooms().loadOrigin(ctx, id)
+		origin, err = a.svc.cfg.Rooms.loadOrigin(ctx, id)
 	}
 	if err == nil && origin.application != a.key.Application {
 		err = refuse(wire.NotFound, "the application has no such room", "use the ID of a room that one of its API keys has created")
 	}
 	if err == nil {
-		id, err = a.svc.cfg.Directory.Lookup(ctx, id)
+		id, err = a.svc.cfg.Rooms.Lookup(ctx, id)
 	}
 	if err != nil {
 		return "", a.refuseCall(err)

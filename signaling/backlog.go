@@ -22,7 +22,7 @@ func (l *Link) chargeBacklog() {
 		}
 	}
 	if excess := bytes - linkAllowance; l.socket != nil && !l.backlog.Equals(excess) {
-		l.backlog.Set(excess, l.svc.cfg.Internal.Backlog, l.from, l.socket.Abort)
+		l.backlog.Set(excess, l.svc.cfg.Backlog, l.from, l.socket.Abort)
 	}
 }
 
@@ -36,7 +36,7 @@ func (sess *Session) chargeBacklog() {
 	if sess.backlog.Equals(excess) {
 		return
 	}
-	sess.backlog.Set(excess, sess.svc.cfg.Internal.Backlog, ratelimit.SourceOf(sess.remote), func() {
+	sess.backlog.Set(excess, sess.svc.cfg.Backlog, ratelimit.SourceOf(sess.remote), func() {
 		go func() { // the goroutine that evicts may hold the lock
 			sess.room.mu.Lock()
 			defer sess.room.mu.Unlock()

@@ -54,7 +54,7 @@ func (w *world) joinFrom(remote string) *client {
 
 func newBacklogWorld(t *testing.T, limit int) (*world, *budget.Budget) {
 	backlog := budget.New(limit, slog.New(slog.DiscardHandler))
-	return newWorld(t, func(c *Config) { c.Internal.Backlog = backlog }), backlog
+	return newWorld(t, func(c *Config) { c.Backlog = backlog }), backlog
 }
 
 func (w *world) emitBytes(c *client, bytes int) {

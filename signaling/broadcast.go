@@ -88,7 +88,7 @@ func (s *Service) Watch(ctx context.Context, r StreamRequest) (*Stream, *sfu.Off
 	if r.Caller.Bearer != "" { // a reference alone admits no viewer, not even a local one
 		r.Room = s.cfg.resolveReference(r.Room)
 	}
-	verify, link := s.cfg.Streams.View, ""
+	verify, link := s.cfg.Tokens.View, ""
 	if e2eeformat.IsViewerToken(r.Caller.Bearer) {
 		link = e2eeformat.HashViewerToken(r.Caller.Bearer)
 		verify = func(_ context.Context, token, room string) (Principal, error) {
@@ -110,7 +110,7 @@ func (s *Service) Watch(ctx context.Context, r StreamRequest) (*Stream, *sfu.Off
 		s.exit(room)
 		return nil, nil, refusal
 	}
-	if refusal := s.counters.overload.checkJoin(ctx, room, p, true); refusal != nil {
+	if refusal := s.counters.overload.checkJoin(ctx, room, p, "", true); refusal != nil {
 		s.exit(room)
 		return nil, nil, refusal
 	}

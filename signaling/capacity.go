@@ -8,26 +8,17 @@ import (
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
-// overloadReporter is a Media that can be overloaded.
-type overloadReporter interface {
-	FindOverload(ctx context.Context, conference string, ownerOnly bool) sfu.Overload
-}
-
-// FindOverload returns the stage of overload of the node that would serve a new endpoint. A Service
-// refuses meetings and joins accordingly. ownerOnly says that the endpoint cannot be on another node.
-func (m *NodeMedia) FindOverload(_ context.Context, _ string, ownerOnly bool) sfu.Overload {
+// FindOverload implements Media.
+func (m *NodeMedia) FindOverload(context.Context, string, string, bool) sfu.Overload {
 	return m.Node.Load().Overload
 }
 
-func (m *NodeMedia) findScarceResource() sfu.Resource { return m.Node.Load().Budget.Resource }
+// GetLoad implements Media.
+func (m *NodeMedia) GetLoad() sfu.Load { return m.Node.Load() }
 
 // explainOverload names what is short, without the details that only operators should see.
-func explainOverload(media overloadReporter) string {
-	node, ok := media.(interface{ findScarceResource() sfu.Resource })
-	if !ok {
-		return ""
-	}
-	return ": it is short of " + node.findScarceResource().Describe()
+func explainOverload(media Media) string {
+	return ": it is short of " + media.GetLoad().Budget.Resource.Describe()
 }
 
 // overloadRefusals refuses new sessions on an overloaded node, and counts them.
@@ -35,15 +26,15 @@ type overloadRefusals struct{ meetings, joins atomic.Int64 }
 
 // checkJoin returns the refusal of a new session, or nil. It must precede the reservation, which can
 // end the meeting's encryption. The holder of a rejoin token continues a session and is never refused.
-func (o *overloadRefusals) checkJoin(ctx context.Context, r *room, p Principal, ownerOnly bool) *wire.Error {
-	media, ok := r.svc.cfg.Media.(overloadReporter)
-	if !ok || p.rejoined {
+func (o *overloadRefusals) checkJoin(ctx context.Context, r *room, p Principal, entryNode string, ownerOnly bool) *wire.Error {
+	media := r.svc.cfg.Media
+	if p.rejoined {
 		return nil
 	}
 	r.mu.Lock()
 	starts := len(r.members) == 0
 	r.mu.Unlock()
-	switch stage := media.FindOverload(ctx, r.id, ownerOnly || starts); {
+	switch stage := media.FindOverload(ctx, r.id, entryNode, ownerOnly || starts); {
 	case starts && stage >= sfu.OverloadRefusesMeetings:
 		o.meetings.Add(1)
 		return refuseOverload("the server is overloaded and accepts no new meetings" + explainOverload(media))

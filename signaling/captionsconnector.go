@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/sotto-edge/sotto/internal/auth/featureswitch"
-	"github.com/sotto-edge/sotto/signaling/captionhook"
 	"github.com/sotto-edge/sotto/signaling/internal/group"
 	"github.com/sotto-edge/sotto/signaling/streamtoken"
 	"github.com/sotto-edge/sotto/signaling/wire"
@@ -25,12 +24,16 @@ type roomCaptioner struct {
 	stopped    bool   // the last connector was removed
 }
 
-func (c *roomCaptioner) findConnectors() captionhook.Connectors {
-	if hook, ok := c.room.svc.cfg.Policy.(interface{ GetCaptioners() captionhook.Connectors }); ok {
-		return hook.GetCaptioners()
-	}
-	return nil
+// Captioners reaches the captions connectors.
+type Captioners interface {
+	QueryCaptioners(ctx context.Context) wire.CaptionerQueryOK
+	// StartCaptioner has a connector join a room. sponsor is the participant whose client adds it to
+	// the MLS group, and empty if the meeting is not end-to-end encrypted.
+	StartCaptioner(ctx context.Context, room, sponsor string, q wire.CaptionerStart) error
 }
+
+// SetCaptioners lets hosts start captions connectors. Call it before the first connection.
+func SetCaptioners(s *Service, c Captioners) { s.captioners = c }
 
 func (c *roomCaptioner) findSession() *Session {
 	if i := slices.IndexFunc(c.room.seated, func(s *Session) bool { return s.principal.isCaptionsConnector() }); i >= 0 {
@@ -54,7 +57,7 @@ func (c *roomCaptioner) queryConnectors(ctx context.Context, host *Session) (wir
 		return nil, refusal
 	}
 	var offer wire.CaptionerQueryOK
-	if captioners := c.findConnectors(); captioners != nil {
+	if captioners := c.room.svc.captioners; captioners != nil {
 		Yield(ctx, func() { offer = captioners.QueryCaptioners(ctx) })
 	}
 	return &offer, nil
@@ -68,7 +71,7 @@ func (c *roomCaptioner) startConnector(ctx context.Context, host *Session, q *wi
 	if refusal != nil {
 		return nil, refusal
 	}
-	if err := callOutside(ctx, func() error { return c.findConnectors().StartCaptioner(ctx, c.room.id, sponsor, *q) }); err != nil {
+	if err := callOutside(ctx, func() error { return c.room.svc.captioners.StartCaptioner(ctx, c.room.id, sponsor, *q) }); err != nil {
 		return nil, host.svc.public(err, "start the captions connector")
 	}
 	if !q.Resume {
@@ -83,7 +86,7 @@ func (c *roomCaptioner) checkStart(host *Session, q *wire.CaptionerStart) (spons
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	switch {
-	case c.findConnectors() == nil:
+	case c.room.svc.captioners == nil:
 		return "", refuse(wire.Forbidden, "this server has no captions connector", "")
 	case q.Admission == "" || !group.IsBase64URL(q.Admission):
 		return "", refuse(wire.BadRequest, "field admission: want base64url", "")

@@ -6,12 +6,11 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/sotto-edge/sotto/signaling/captionhook"
 	"github.com/sotto-edge/sotto/signaling/streamtoken"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
-// startedJobs implements captionhook.Connectors.
+// startedJobs implements Captioners.
 type startedJobs chan streamtoken.Job
 
 func (startedJobs) QueryCaptioners(context.Context) wire.CaptionerQueryOK {
@@ -26,10 +25,7 @@ func (jobs startedJobs) StartCaptioner(_ context.Context, _, sponsor string, q w
 func TestCaptionsConnectorAdmission(t *testing.T) {
 	inBubble(t, nil, func(t *testing.T, p *nodePair) {
 		jobs := make(startedJobs, 1)
-		p.svc.cfg.Policy = struct {
-			Policy
-			*captionhook.Hook
-		}{OpenHouse{}, &captionhook.Hook{Connectors: jobs}}
+		SetCaptioners(p.svc, jobs)
 		host, guest := p.connect(), p.connect()
 		ann := must[*wire.JoinOK](host, &wire.Join{Version: 1, Token: p.joinToken(true), Name: "Ann", E2EE: 1}).Participant
 		must[*wire.JoinOK](guest, &wire.Join{Version: 1, Token: p.joinToken(false), Name: "Ben", E2EE: 1})

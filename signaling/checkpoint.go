@@ -39,10 +39,8 @@ type Checkpoint struct {
 	media   sfu.Handover
 	wiped   *atomic.Bool // shared by the copies of this value
 
-	// Internal is for Sotto's own services, and may change in any release.
-	Internal struct {
-		Parts []plain.Part // of an export, for the replication of changes
-	}
+	// Parts divides an export for the replication of changes.
+	Parts []plain.Part
 }
 
 // NewCheckpoint takes bytes that came from Expose. Import and Update copy what they keep.

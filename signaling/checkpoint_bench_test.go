@@ -24,8 +24,8 @@ func BenchmarkCheckpoint(b *testing.B) {
 		}
 	}
 	tokens, rooms := &Tokens{Signer: token.NewSigner(token.Seed{})}, NewRooms(id.NewRooms([32]byte{1}), nil)
-	m := &movableMedia{media: media{fake.New()}, joined: &participantList{}}
-	svc, err := New(Config{Media: m, Auth: tokens, Directory: rooms}, nil)
+	m := &movableMedia{media: media{Media: fake.New()}, joined: &participantList{}}
+	svc, err := New(Config{Media: m, Tokens: tokens, Rooms: rooms}, nil)
 	check(err)
 	defer svc.Close()
 	m.owner, m.Observer = svc, svc
@@ -40,7 +40,7 @@ func BenchmarkCheckpoint(b *testing.B) {
 	}
 	links := make([]*Link, 100)
 	for i := range links {
-		links[i], err = svc.Connect("198.18.0.9:1234")
+		links[i], err = svc.Connect("198.18.0.9:1234", "")
 		check(err)
 		defer links[i].Disconnect()
 		reply, err := svc.JoinToken(b.Context(), room, wire.TokenRequest{})

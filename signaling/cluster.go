@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/auth/id"
+	"github.com/sotto-edge/sotto/signaling/roomcopy"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -20,6 +21,10 @@ type Cluster interface {
 	// Opened is called when a room was created or activated. The joins of a created room wait until
 	// it returns.
 	Opened(ctx context.Context, m *Meeting)
+	// OpenRoomCopy returns the copy of the rooms that serves a site while it is cut off, or nil if the
+	// cluster keeps none. listEntryNodes returns, for each connected participant of a room's meeting on
+	// this node, the node that has proxied the connection, or "".
+	OpenRoomCopy(db roomcopy.Database, listEntryNodes func(room string) []string) *roomcopy.Copy
 }
 
 // maxSessionID is the limit of wire.Resume.Session.
@@ -27,11 +32,8 @@ const maxSessionID = 64
 
 // newSessionID returns an id of the form s_RANDOM_ROOM, by which any node can route a resume. A
 // room id that does not fit is left out.
-func newSessionID(room string, hasClaims bool) string {
-	session := id.New("s_")
-	if hasClaims {
-		session = id.New(claimsSessionPrefix)
-	}
+func newSessionID(room string) string {
+	session := id.New(claimsSessionPrefix)
 	if len(session)+1+len(room) > maxSessionID {
 		return session
 	}

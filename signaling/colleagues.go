@@ -23,11 +23,8 @@ type colleagueRules struct {
 }
 
 func (a *roomAdmission) getColleagueRules() colleagueRules {
-	c := colleagueRules{a.guard.origin.organization, &a.policy, &a.room.lobby.queue, &a.owner.ownership, &a.removals.List}
-	if rooms := a.room.svc.cfg.findRooms(); rooms != nil {
-		c.organization = cmp.Or(c.organization, rooms.organization)
-	}
-	return c
+	organization := cmp.Or(a.guard.origin.organization, a.room.svc.cfg.Rooms.organization)
+	return colleagueRules{organization, &a.policy, &a.room.lobby.queue, &a.owner.ownership, &a.removals.List}
 }
 
 // includes reports whether an account is that of a person in the room's organization.

@@ -10,7 +10,7 @@ import (
 
 func TestColleaguesSurviveACheckpoint(t *testing.T) {
 	newWaitingRoom := func() *room {
-		r := newRoom(&Service{}, "room")
+		r := newRoom(&Service{cfg: Config{Rooms: NewRooms(nil, nil)}}, "room")
 		r.admission.guard.origin.organization = "example.org"
 		for _, knock := range []string{"guest", "colleague", "bot", "outsider"} {
 			r.lobby.queue.Add(lobby.Entry{Knocker: wire.Knocker{Knock: knock}}, 400)

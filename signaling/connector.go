@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/auth/id"
+	"github.com/sotto-edge/sotto/internal/format/transcript"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -18,6 +19,9 @@ type Connector interface {
 	// Open starts a session for one recording. An error means that the connector is unavailable, and
 	// a *wire.Error with the code forbidden that it is not approved.
 	Open(ctx context.Context, a ConnectorAssignment) (ConnectorSession, error)
+	// Reopen is Open for a recording that continues. It prefers the connector with the assignment's
+	// participant ID.
+	Reopen(ctx context.Context, a ConnectorAssignment) (ConnectorSession, error)
 }
 
 // ConnectorAssignment identifies a connector in one meeting.
@@ -30,13 +34,27 @@ type ConnectorAssignment struct {
 // ConnectorSession is a connector's part in one recording. One goroutine uses it. MLS messages are
 // in base64url.
 type ConnectorSession interface {
+	// Participant returns the connector's participant ID. Clients accept only one key for an ID, and the
+	// connectors of a cluster may have different keys.
+	Participant() string
 	// KeyPackage makes the connector leave its group, if it has one, and returns a new KeyPackage.
 	KeyPackage(ctx context.Context) (string, error)
+	// KeyPackageWithProof is KeyPackage. It also returns the credential's proof, which is the previous
+	// one if that is still valid for the connector.
+	KeyPackageWithProof(ctx context.Context, previous string) (keyPackage, proof string, err error)
 	// EnterEpoch passes on a Welcome after KeyPackage, and a commit otherwise. It returns when the
 	// epoch's keys are escrowed.
 	EnterEpoch(ctx context.Context, epoch int64, message string) error
 	// StartRecording starts to record the meeting's ciphertext. Recorder.StopRecording ends that.
 	StartRecording(ctx context.Context) error
+	// ResumeRecording takes the place of StartRecording after the meeting has moved to this node, or an
+	// earlier session has failed: the SFU is recording already.
+	ResumeRecording(ctx context.Context) error
+	// SetFileKey passes on the host's sealed key for the video of a recording in an account's library. An
+	// error leaves the session usable.
+	SetFileKey(ctx context.Context, recording, account string, sealed []byte) error
+	// AppendCaption completes a line of the transcript and stores it. An error leaves the session usable.
+	AppendCaption(ctx context.Context, line transcript.Line, caption wire.CaptionLine) error
 	// Done is closed when the connection to the connector is lost.
 	Done() <-chan struct{}
 	Close() error
@@ -97,10 +115,6 @@ func (c *roomConnector) isDismissed() bool {
 	}
 }
 
-// keyedSession is a ConnectorSession that chooses its participant ID. Clients accept only one key
-// for an ID, and the connectors of a cluster may have different keys.
-type keyedSession interface{ Participant() string }
-
 // open opens the session, and returns the connector's participant ID for it.
 func (c *roomConnector) open(ctx context.Context, open func(context.Context, ConnectorAssignment) (ConnectorSession, error)) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, connectorOpenTimeout)
@@ -113,10 +127,7 @@ func (c *roomConnector) open(ctx context.Context, open func(context.Context, Con
 		return "", err
 	}
 	c.session, c.openedFor = session, assignment.Sponsor
-	if keyed, ok := session.(keyedSession); ok {
-		return keyed.Participant(), nil
-	}
-	return c.Participant, nil
+	return session.Participant(), nil
 }
 
 // recordWithConnector admits the connector for a host. It returns a reason if the recording can

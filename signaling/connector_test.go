@@ -12,6 +12,8 @@ import (
 
 // stubConnector is a Connector and its only session.
 type stubConnector struct {
+	ConnectorSession // the other methods are not used
+
 	recorder Recorder
 	openErr  error
 	lost     chan struct{}
@@ -24,6 +26,16 @@ func (c *stubConnector) Open(_ context.Context, a ConnectorAssignment) (Connecto
 	c.assigned = a
 	return c, c.openErr
 }
+
+func (c *stubConnector) Reopen(context.Context, ConnectorAssignment) (ConnectorSession, error) {
+	return nil, errors.New("connection refused")
+}
+
+func (c *stubConnector) KeyPackageWithProof(context.Context, string) (string, string, error) {
+	return "k", "", nil
+}
+
+func (c *stubConnector) Participant() string                        { return c.assigned.Participant }
 func (c *stubConnector) KeyPackage(context.Context) (string, error) { return "k", nil }
 func (c *stubConnector) EnterEpoch(_ context.Context, epoch int64, _ string) error {
 	c.epochs = append(c.epochs, epoch)
@@ -79,6 +91,7 @@ func TestConnectorDepartureRekeys(t *testing.T) {
 				must[*wire.RecordStopOK](ann, &wire.RecordStop{})
 			} else {
 				close(c.lost)
+				advanceClock(connectorLossTimeout + time.Second)
 			}
 			synctest.Wait()
 			ended, left, task := see[*wire.Recording](ann).Recording.Ended, see[*wire.Left](ann), see[*wire.E2EETask](ann)

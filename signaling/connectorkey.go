@@ -9,13 +9,6 @@ import (
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
-// videoSession is a ConnectorSession whose connector makes an encrypted video of the recording.
-type videoSession interface {
-	// SetFileKey passes on the host's sealed key for a recording of an account's library. An error
-	// leaves the session usable.
-	SetFileKey(ctx context.Context, recording, account string, sealed []byte) error
-}
-
 // fileKeyDelivery is a record.key request in the connector's queue, where it follows the Welcome.
 type fileKeyDelivery struct {
 	wire.Event
@@ -63,11 +56,7 @@ func deliverFileKey(ctx context.Context, sess *Session, q *wire.RecordKey) (wire
 
 // setFileKey runs on the connector's goroutine. The recording continues even if it fails.
 func (c *roomConnector) setFileKey(d *fileKeyDelivery) *wire.Error {
-	session, ok := c.session.(videoSession)
-	if !ok {
-		return refuse(wire.Forbidden, "the recording connector cannot make a video", "")
-	}
-	err := c.call(func(ctx context.Context) error { return session.SetFileKey(ctx, d.recording, d.account, d.sealed) })
+	err := c.call(func(ctx context.Context) error { return c.session.SetFileKey(ctx, d.recording, d.account, d.sealed) })
 	if err == nil {
 		return nil
 	}

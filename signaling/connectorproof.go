@@ -2,13 +2,6 @@ package signaling
 
 import "context"
 
-// provingSession is a ConnectorSession whose credential has a certificate.
-type provingSession interface {
-	// KeyPackageWithProof is KeyPackage. It also returns the credential's proof, which is the previous
-	// one if that is still valid for the connector.
-	KeyPackageWithProof(ctx context.Context, previous string) (keyPackage, proof string, err error)
-}
-
 // connectorProof keeps a connector's credential unchanged, because a client that omits connectorOnly may
 // add a connector again only with the same one. A host that may send a file key cannot have that:
 // the proof names an encryption key that ends with the session. The room's lock guards it.
@@ -19,11 +12,10 @@ type connectorProof struct {
 
 // requestKeyPackage takes the room's lock.
 func (c *roomConnector) requestKeyPackage(ctx context.Context) (string, error) {
-	session, ok := c.session.(provingSession)
-	if !ok || !c.proof.kept {
+	if !c.proof.kept {
 		return c.session.KeyPackage(ctx)
 	}
-	keyPackage, proof, err := session.KeyPackageWithProof(ctx, c.proof.text) // only this goroutine writes it
+	keyPackage, proof, err := c.session.KeyPackageWithProof(ctx, c.proof.text) // only this goroutine writes it
 	if err == nil {
 		c.room.mu.Lock()
 		defer c.room.mu.Unlock()

@@ -11,19 +11,6 @@ import (
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
-// ResumableConnectorSession is a ConnectorSession that can continue a recording after the meeting
-// has moved to this node, or an earlier session has failed. With any other, such a recording ends.
-type ResumableConnectorSession interface {
-	// ResumeRecording takes the place of StartRecording: the SFU is recording already.
-	ResumeRecording(ctx context.Context) error
-}
-
-// reopener is a Connector that prefers the connector with the assignment's participant ID when a
-// recording continues.
-type reopener interface {
-	Reopen(ctx context.Context, a ConnectorAssignment) (ConnectorSession, error)
-}
-
 // reattachInterval is the pause between two attempts to reach the connector after a move. An
 // in-place upgrade restarts the connector's process just then.
 const reattachInterval = 500 * time.Millisecond
@@ -67,7 +54,7 @@ func isFinal(err error) bool {
 
 // recoverFrom continues a running recording whose first session has failed.
 func (c *roomConnector) recoverFrom(err error) error {
-	if _, resumable := c.session.(ResumableConnectorSession); isFinal(err) || !resumable || !c.recording {
+	if isFinal(err) || c.session == nil || !c.recording {
 		return err
 	}
 	if !errors.Is(err, errSponsorReturned) {
@@ -106,12 +93,7 @@ func (c *roomConnector) rejoinGroup(timeout time.Duration) error {
 
 // reopen opens a new session. A connector with another key becomes the successor.
 func (c *roomConnector) reopen() error {
-	r := c.room
-	open := r.svc.cfg.Connector.Open
-	if connector, ok := r.svc.cfg.Connector.(reopener); ok {
-		open = connector.Reopen
-	}
-	participant, err := c.open(context.Background(), open)
+	participant, err := c.open(context.Background(), c.room.svc.cfg.Connector.Reopen)
 	if c.successor = ""; err != nil || participant == c.Participant {
 		return err
 	}
@@ -170,11 +152,7 @@ func (c *roomConnector) dropSession() {
 }
 
 func (c *roomConnector) resumeRecording() error {
-	session, ok := c.session.(ResumableConnectorSession)
-	if !ok {
-		return errors.New("the connector cannot continue a recording")
-	}
-	if err := c.call(session.ResumeRecording); err != nil {
+	if err := c.call(c.session.ResumeRecording); err != nil {
 		return fmt.Errorf("continue the recording: %w", err)
 	}
 	c.reattaching = false

@@ -30,6 +30,10 @@ func (c *restartingConnector) Open(_ context.Context, a ConnectorAssignment) (Co
 	return resumableSession{&stubConnector{recorder: c.recorder, assigned: a}, &c.resumed}, nil
 }
 
+func (c *restartingConnector) Reopen(ctx context.Context, a ConnectorAssignment) (ConnectorSession, error) {
+	return c.Open(ctx, a)
+}
+
 func (s resumableSession) ResumeRecording(context.Context) error {
 	s.resumed.Add(1)
 	return nil

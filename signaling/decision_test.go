@@ -282,17 +282,17 @@ func TestRejoinIsANewcomersAfterTheOthersHaveLeft(t *testing.T) {
 }
 
 func TestEndDuringAnOutageSurvivesATakeover(t *testing.T) {
-	directory := &failingDirectory{}
-	inBubble(t, func(c *Config) { directory.Directory, c.Directory = c.Directory, directory }, func(t *testing.T, p *nodePair) {
+	var down atomic.Bool
+	inBubble(t, failPolicyWrites(&down), func(t *testing.T, p *nodePair) {
 		host, ann := p.member("Host", true), p.member("Ann", false)
 		ann.disconnect()
-		directory.down.Store(true)
+		down.Store(true)
 		must[*wire.EndMeetingOK](host, &wire.EndMeeting{})
 		p.failOver(p.replicate())
 		advanceClock(5 * time.Second)
-		directory.down.Store(false)
+		down.Store(false)
 		advanceClock(2 * time.Second)
-		if door := labmust.Get(directory.Door(t.Context(), p.room))(t); HasMeeting(p.svc, p.room) || !door.parseRemovals().EndsMeeting(1) {
+		if door := labmust.Get(p.rooms.Door(t.Context(), p.room))(t); HasMeeting(p.svc, p.room) || !door.parseRemovals().EndsMeeting(1) {
 			t.Fatalf("the room has %q", door.Barred)
 		}
 		p.connect().wantDismissal(ann.resumption(0), wire.Removed{Reason: wire.RemovedEnded})
@@ -329,41 +329,44 @@ func TestTakeoverFindsARemovalThatItsCheckpointLacks(t *testing.T) {
 	})
 }
 
-// failingDirectory refuses to store a policy while down is set.
-type failingDirectory struct {
-	Directory
-	down atomic.Bool
-}
-
-func (d *failingDirectory) SetDoor(ctx context.Context, room string, policy Door) error {
-	if d.down.Load() {
-		return ErrDatabaseUnavailable
+// failPolicyWrites refuses to store an admission policy while down is set.
+func failPolicyWrites(down *atomic.Bool) func(*Config) {
+	return func(c *Config) {
+		c.updateDoor = func(ctx context.Context, room string, change func(*Door)) error {
+			if down.Load() {
+				return ErrDatabaseUnavailable
+			}
+			return c.Rooms.updateDoor(ctx, room, change)
+		}
 	}
-	return d.Directory.SetDoor(ctx, room, policy)
 }
 
 func TestRemovalDuringAnOutageIsStoredLater(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		directory := &failingDirectory{}
-		w := newWorld(t, func(c *Config) { directory.Directory, c.Directory = c.Directory, directory })
+		var down atomic.Bool
+		w := newWorld(t, failPolicyWrites(&down))
 		host, ann := w.member("Host", true), w.member("Ann", false)
-		directory.down.Store(true)
+		down.Store(true)
 		host.refused(wire.Unavailable, &wire.Moderate{Action: wire.ActionRemove, Participant: ann.join.Participant})
 		see[*wire.Removed](ann)
 		must[*wire.LeaveOK](host, &wire.Leave{})
 		advanceClock(5 * time.Second)
-		directory.down.Store(false)
+		down.Store(false)
 		advanceClock(2 * time.Second)
 		w.connect().refused(wire.ParticipantRemoved, &wire.Join{Version: 1, Token: w.joinToken(false), Name: "Ann", Pass: ann.join.Pass, Rejoin: true})
 	})
 }
 
-// otherPasses hides the claims of its tokens, as another implementation of Passes does.
-type otherPasses struct{ Passes }
-
 func TestSessionWithoutClaimsLearnsOfItsEnd(t *testing.T) {
-	w := newWorld(t, func(c *Config) { c.Passes = otherPasses{c.Auth.(Passes)} })
+	w := newWorld(t, nil)
 	host, ann, bob := w.member("Host", true), w.member("Ann", false), w.member("Bob", false)
+	for _, c := range []*client{ann, bob} { // as after a takeover from a node whose tokens have no claims
+		sess := w.svc.room(w.room).member(c.join.Participant)
+		w.svc.unregister(sess)
+		sess.id = strings.Replace(sess.id, claimsSessionPrefix, "s_", 1)
+		c.join.Session = sess.id
+		w.svc.register(sess)
+	}
 	ann.disconnect()
 	bob.disconnect()
 	must[*wire.ModerateOK](host, &wire.Moderate{Action: wire.ActionRemove, Participant: ann.join.Participant})
@@ -408,7 +411,7 @@ func TestForgedResumeTokenRevealsNothing(t *testing.T) {
 }
 
 func FuzzResumeToken(f *testing.F) {
-	cfg := Config{Passes: &Tokens{Signer: token.NewSigner(token.Seed{})}}
+	cfg := Config{Tokens: &Tokens{Signer: token.NewSigner(token.Seed{})}}
 	genuine := cfg.issueResumeToken("s_1a", credential.Credential{Admission: credential.Admission{Person: "h_a", AtMs: 5}})
 	f.Add(genuine)
 	f.Fuzz(func(t *testing.T, text string) {

@@ -9,6 +9,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/auth/id"
 	"github.com/sotto-edge/sotto/internal/auth/token"
+	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/signaling/apptoken"
 	"github.com/sotto-edge/sotto/signaling/credential"
 	"github.com/sotto-edge/sotto/signaling/wire"
@@ -22,7 +23,7 @@ const (
 	PassLife = 24 * time.Hour // of a rejoin token
 )
 
-// Tokens is the Authenticator for tokens signed by this node, or by another with the same key.
+// Tokens issues tokens, and verifies those of this node or of another with the same key.
 type Tokens struct {
 	Signer *token.Signer
 	Owner  token.Bearer     // the owner's token; zero: there is none
@@ -47,7 +48,7 @@ func (t *Tokens) verify(text string, a token.Audience, hint string) (token.Claim
 	return c, nil
 }
 
-// Seat implements Authenticator.
+// Seat verifies a join token and returns its principal.
 func (t *Tokens) Seat(_ context.Context, text string) (Principal, error) {
 	if apptoken.IsToken(text) {
 		return t.verifyApplication(text, "")
@@ -65,7 +66,7 @@ func (t *Tokens) Seat(_ context.Context, text string) (Principal, error) {
 	return p, nil
 }
 
-// Host implements Authenticator.
+// Host checks that a host token is for the room.
 func (t *Tokens) Host(_ context.Context, text, room string) error {
 	const hint = "use the host token returned when the meeting was created, or omit it"
 	c, err := t.verify(text, token.Host, hint)
@@ -78,7 +79,7 @@ func (t *Tokens) Host(_ context.Context, text, room string) error {
 	return nil
 }
 
-// Opener implements Authenticator.
+// Opener checks that a token allows its bearer to create meetings.
 func (t *Tokens) Opener(_ context.Context, text string) error {
 	if t.Owner.Matches(text) {
 		return nil
@@ -87,7 +88,7 @@ func (t *Tokens) Opener(_ context.Context, text string) error {
 	return err
 }
 
-// IssueSeat implements Authenticator.
+// IssueSeat returns a join token and its expiry.
 func (t *Tokens) IssueSeat(ctx context.Context, p Principal) (string, time.Time, error) {
 	expires := grant.GetCaller(ctx).LimitExpiry(t.now().Add(SeatLife)).Truncate(time.Second)
 	prefix := "j_"
@@ -101,20 +102,19 @@ func (t *Tokens) IssueSeat(ctx context.Context, p Principal) (string, time.Time,
 	return text, expires, err
 }
 
-// IssueHost implements Authenticator.
-func (t *Tokens) IssueHost(ctx context.Context, room string, until time.Time) (string, error) {
+// IssueHost returns a host token for a room, valid until the given time and for at least HostLife.
+func (t *Tokens) IssueHost(ctx context.Context, c credential.Credential, room string, until time.Time) (string, error) {
 	expires := t.now().Add(HostLife)
 	if until.After(expires) {
 		expires = until
 	}
-	c := credential.FromContext(ctx)
 	claims := token.Claims{
 		Audience: token.Host, Room: room, ID: cmp.Or(c.HostToken, id.New(credential.SharedHostPrefix)), Expires: grant.GetCaller(ctx).LimitExpiry(expires),
 	}
 	return t.Signer.Sign(c.AddTo(claims))
 }
 
-// Pass implements Passes.
+// Pass verifies a rejoin token for the room and returns its claims.
 func (t *Tokens) Pass(_ context.Context, text, room string) (Pass, error) {
 	c, err := t.verify(text, token.Pass, "")
 	if err == nil && c.Room != room {
@@ -126,7 +126,7 @@ func (t *Tokens) Pass(_ context.Context, text, room string) (Pass, error) {
 	return Pass{Room: c.Room, Role: wire.Role(c.Role), Holder: c.Subject, ID: c.ID}, nil
 }
 
-// IssuePass implements Passes.
+// IssuePass returns a rejoin token with the claims.
 func (t *Tokens) IssuePass(_ context.Context, p Pass) (string, error) {
 	claims := token.Claims{Audience: token.Pass, Room: p.Room, Role: string(p.Role), Subject: p.Holder, ID: p.ID, Expires: t.now().Add(PassLife)}
 	if p.credential != nil {
@@ -136,12 +136,12 @@ func (t *Tokens) IssuePass(_ context.Context, p Pass) (string, error) {
 	return t.Signer.Sign(claims)
 }
 
-// Ingest implements Streams. Hosts publish with their host token, and whoever may join with a join token: the seat is the same.
+// Ingest verifies a token for publishing into the room. Hosts publish with their host token, and whoever may join with a join token: the seat is the same.
 func (t *Tokens) Ingest(_ context.Context, text, room string) (Principal, error) {
 	return t.stream(text, room, token.Ingest, token.Host, token.Join)
 }
 
-// View implements Streams. A host token will do, too.
+// View verifies a token for watching the room. A host token will do, too.
 func (t *Tokens) View(_ context.Context, text, room string) (Principal, error) {
 	return t.stream(text, room, token.View, token.Host)
 }
@@ -180,11 +180,6 @@ func (t *Tokens) signStream(c credential.Credential, room string, view bool, nam
 	return text, expires, err
 }
 
-// IssueView implements Streams.
-func (t *Tokens) IssueView(ctx context.Context, room string) (string, time.Time, error) {
-	return t.signStream(credential.FromContext(ctx), room, true, "", t.now().Add(ViewLife))
-}
-
 // OpenHouse is the default Policy: a trusted local caller or the bearer of a valid token may create
 // meetings, any client with a join token may join, and hosts may moderate and record.
 type OpenHouse struct{}
@@ -220,3 +215,6 @@ type NoICEServers struct{}
 
 // For implements ICEServers.
 func (NoICEServers) For(context.Context, Principal) ([]wire.ICEServer, error) { return nil, nil }
+
+// ForCandidates implements ICEServers.
+func (NoICEServers) ForCandidates(Principal, []sfu.Candidate) []wire.ICEServer { return nil }

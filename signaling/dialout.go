@@ -111,7 +111,7 @@ func (c *roomCalls) dial(ctx context.Context, host *Session, q *wire.Dial) (wire
 		defer r.mu.Unlock()
 		call.cause = cause[:min(len(cause), maxCauseBytes)]
 	}
-	call.Internal.Listener = &listener
+	call.Listener = &listener
 	s.work.Go(func() { call.run(calling, host) })
 	return &wire.DialOK{}, nil
 }

@@ -66,27 +66,11 @@ func (p EncryptionPolicy) atLeast(minimum EncryptionPolicy) EncryptionPolicy {
 	return p
 }
 
-// EncryptionMinimums knows the weakest policy that an organization allows in the rooms that its
-// members create or host. Config.Accounts may implement it.
-type EncryptionMinimums interface {
-	// MinimumEncryption returns the minimum of the organization with that domain; the zero value
-	// if it has none. An empty domain stands for the account that makes the request, if any.
-	MinimumEncryption(ctx context.Context, domain string) EncryptionPolicy
-}
-
 func (c *Config) minimumEncryption(ctx context.Context, domain string) (minimum EncryptionPolicy) {
-	if minimums, ok := c.Accounts.(EncryptionMinimums); ok {
-		yieldAfter(ctx, 0, func() { minimum = minimums.MinimumEncryption(ctx, domain) })
+	if c.Accounts != nil {
+		yieldAfter(ctx, 0, func() { minimum = c.Accounts.MinimumEncryption(ctx, domain) })
 	}
 	return minimum
-}
-
-// EncryptionPolicies stores the encryption policies of rooms. Rooms implements it.
-type EncryptionPolicies interface {
-	// EncryptionPolicy returns the policy of a room; the zero value if none is stored.
-	EncryptionPolicy(ctx context.Context, room string) (EncryptionPolicy, error)
-	// SetEncryptionPolicy stores the policy of a room.
-	SetEncryptionPolicy(ctx context.Context, room string, p EncryptionPolicy) error
 }
 
 var (
@@ -96,7 +80,7 @@ var (
 	addEncryption = Domain.Query(`INSERT INTO room_encryption (room, policy, zero_trust) VALUES (?, ?, ?) ON CONFLICT (room) DO NOTHING`)
 )
 
-// EncryptionPolicy implements EncryptionPolicies.
+// EncryptionPolicy returns the policy of a room; the zero value if none is stored.
 func (r *Rooms) EncryptionPolicy(ctx context.Context, room string) (EncryptionPolicy, error) {
 	if c, ok := r.findRecord(ctx, room); ok {
 		return getRecordPolicy(c), nil
@@ -115,7 +99,7 @@ func (r *Rooms) EncryptionPolicy(ctx context.Context, room string) (EncryptionPo
 	return EncryptionPolicy{Level: wire.EncryptionPolicy(level), ZeroTrust: zeroTrust != 0}, nil
 }
 
-// SetEncryptionPolicy implements EncryptionPolicies.
+// SetEncryptionPolicy stores the policy of a room.
 func (r *Rooms) SetEncryptionPolicy(ctx context.Context, room string, p EncryptionPolicy) error {
 	return r.storeEncryptionPolicy(ctx, room, p, true)
 }
@@ -162,11 +146,11 @@ type Encryption struct{ Service *Service }
 // link.
 func (e Encryption) Policy(ctx context.Context, room string) (EncryptionPolicy, error) {
 	s := e.Service
-	id, err := s.cfg.Directory.Lookup(ctx, room)
+	id, err := s.cfg.Rooms.Lookup(ctx, room)
 	if err != nil {
 		return EncryptionPolicy{}, s.public(err, "look up the room")
 	}
-	stored, err := s.cfg.EncryptionPolicies.EncryptionPolicy(ctx, id)
+	stored, err := s.cfg.Rooms.EncryptionPolicy(ctx, id)
 	if err != nil {
 		return stored, s.public(err, "load the encryption policy")
 	}
@@ -179,7 +163,7 @@ func (e Encryption) Policy(ctx context.Context, room string) (EncryptionPolicy, 
 		return p, nil
 	}
 	// Without claiming the room: the node of a running meeting enforces the minimum itself.
-	if rooms, ok := s.cfg.EncryptionPolicies.(*Rooms); ok && currentCluster(s) != nil {
+	if rooms := s.cfg.Rooms; currentCluster(s) != nil {
 		if err = rooms.storeEncryptionPolicy(ctx, id, p, false); err == nil && minimum.Level == wire.EncryptionRequired {
 			err = rooms.requireEncryption(ctx, id, minimum.ZeroTrust)
 		}
@@ -202,7 +186,7 @@ func (e Encryption) Policy(ctx context.Context, room string) (EncryptionPolicy, 
 // Zero-Trust can be taken back. It refuses a policy below the organization's minimum, and off for a
 // guarded room.
 func (e Encryption) SetPolicy(ctx context.Context, room string, p EncryptionPolicy) error {
-	id, err := e.Service.cfg.Directory.Lookup(ctx, room)
+	id, err := e.Service.cfg.Rooms.Lookup(ctx, room)
 	if err != nil {
 		return err
 	}
@@ -237,7 +221,7 @@ func (e Encryption) initPolicy(ctx context.Context, id string, asked, minimum En
 	minimum = minimum.atLeast(cfg.minimumEncryption(ctx, ""))
 	if currentCluster(e.Service) != nil && (asked.Level != "" && personal || asked.Level == "" && minimum.rank() > 0) {
 		// Another node may run a meeting in the room, so the room is claimed only for a change.
-		current, err := cfg.EncryptionPolicies.EncryptionPolicy(ctx, id)
+		current, err := cfg.Rooms.EncryptionPolicy(ctx, id)
 		if err != nil || current == cmp.Or(asked, current, cfg.DefaultEncryption).atLeast(minimum) {
 			return err
 		}
@@ -249,7 +233,7 @@ func (e Encryption) initPolicy(ctx context.Context, id string, asked, minimum En
 	case asked.Level != "" && personal:
 		return e.withRoom(ctx, id, func(r *roomEncryption) *wire.Error { return r.setPolicy(ctx, asked.atLeast(minimum)) })
 	case asked.Level != "":
-		return cfg.EncryptionPolicies.SetEncryptionPolicy(ctx, id, asked.atLeast(minimum))
+		return cfg.Rooms.SetEncryptionPolicy(ctx, id, asked.atLeast(minimum))
 	case minimum.rank() > 0:
 		return e.withRoom(ctx, id, func(r *roomEncryption) *wire.Error { return r.raisePolicy(ctx, minimum) })
 	}
@@ -284,10 +268,10 @@ func (e *roomEncryption) load(ctx context.Context) error {
 	if loaded() {
 		return nil
 	}
-	p, err := cfg.EncryptionPolicies.EncryptionPolicy(ctx, r.id)
+	p, err := cfg.Rooms.EncryptionPolicy(ctx, r.id)
 	if err == nil && p.Level == "" {
 		if p = cfg.DefaultEncryption; p.Level == wire.EncryptionRequired {
-			err = cfg.EncryptionPolicies.SetEncryptionPolicy(ctx, r.id, p)
+			err = cfg.Rooms.SetEncryptionPolicy(ctx, r.id, p)
 		}
 	}
 	if err != nil {
@@ -374,7 +358,7 @@ func (e *roomEncryption) setPolicy(ctx context.Context, p EncryptionPolicy) *wir
 	if refusal != nil {
 		return refusal
 	}
-	err := callOutside(ctx, func() error { return r.svc.cfg.EncryptionPolicies.SetEncryptionPolicy(ctx, r.id, p) })
+	err := callOutside(ctx, func() error { return r.svc.cfg.Rooms.SetEncryptionPolicy(ctx, r.id, p) })
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if err != nil {

@@ -74,7 +74,7 @@ func (r *room) endForAll(ctx context.Context) {
 }
 
 // refuseEnding answers a client that arrives while a meeting's sessions are being ended. Its retry
-// starts a new meeting, or finds the room closed in the Directory.
+// starts a new meeting, or finds the room closed in the database.
 func refuseEnding() *wire.Error {
 	return &wire.Error{Code: wire.Unavailable, Message: "the previous meeting is ending", Hint: "try again", RetryAfterMs: 250}
 }

@@ -72,7 +72,7 @@ func (m *Meeting) exportMedia(ctx context.Context, x *export) (sfu.Handover, err
 	r.mu.Lock()
 	m.export = x
 	r.mu.Unlock()
-	media, err := r.svc.cfg.Media.(MovableMedia).MovableConference(r.id).Export(ctx, x.mode)
+	media, err := r.svc.cfg.Media.MovableConference(r.id).Export(ctx, x.mode)
 	if err == nil {
 		// The event comes unless the SFU is closing. After a freeze, giving up would lose the meeting.
 		timeout := time.NewTimer(requestTimeout)
@@ -148,7 +148,7 @@ func (m *Meeting) assembleCheckpoint(x *export, media sfu.Handover) (Checkpoint,
 		return Checkpoint{}, fmt.Errorf("%d bytes exceed the limit of %d", len(w.Bytes()), MaxCheckpointBytes)
 	}
 	c := Checkpoint{b: w.Bytes(), meeting: m, number: x.number, mode: x.mode, media: media, wiped: new(atomic.Bool)}
-	c.Internal.Parts = w.Parts()
+	c.Parts = w.Parts()
 	return c, w.Err()
 }
 

@@ -43,7 +43,7 @@ func (g *roomGuard) load(ctx context.Context) error {
 	if loaded {
 		return nil
 	}
-	o, err := r.svc.cfg.findRooms().loadOrigin(ctx, r.id)
+	o, err := r.svc.cfg.Rooms.loadOrigin(ctx, r.id)
 	switch {
 	case err == nil:
 		g.applyOrigin(o)

@@ -31,9 +31,9 @@ func (p *participantList) add(id sfu.ParticipantID) {
 	p.ids = append(p.ids, string(id))
 }
 
-func (m *movableMedia) Join(ctx context.Context, conference string, o sfu.JoinOptions) (Endpoint, error) {
+func (m *movableMedia) Join(ctx context.Context, conference, _ string, o sfu.JoinOptions) (Endpoint, error) {
 	m.joined.add(o.Participant)
-	return m.media.Join(ctx, conference, o)
+	return m.media.Join(ctx, conference, "", o)
 }
 
 func (m *movableMedia) JoinOffered(ctx context.Context, conference string, o sfu.OfferedJoin) (Endpoint, *sfu.Offer, error) {
@@ -97,6 +97,7 @@ func (s *fakeStandby) Activate(context.Context) (map[sfu.ParticipantID]Endpoint,
 }
 
 func (*fakeStandby) Unreached() []sfu.ParticipantID { return nil }
+func (*fakeStandby) ReachesAll() bool               { return false }
 func (*fakeStandby) Close(context.Context) error    { return nil }
 
 // lifeLog is the Witness of all Services of a test.
@@ -230,7 +231,7 @@ func (c *client) follow() {
 		c.w.t.Fatalf("closed with %+v, want %d", c.closing, wire.CloseMoved)
 	}
 	c.disconnect()
-	l, err := c.w.svc.Connect("198.18.0.9:1234")
+	l, err := c.w.svc.Connect("198.18.0.9:1234", "")
 	if err != nil {
 		c.w.t.Fatal(err)
 	}

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/sfu"
+	"github.com/sotto-edge/sotto/signaling/roomcopy"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -46,10 +47,10 @@ func TestRoomOfSession(t *testing.T) {
 	if room, ok := RoomOfSession(w.member("Ann", false).join.Session); !ok || room != w.room {
 		t.Errorf("got %q, %v, want %q", room, ok, w.room)
 	}
-	if room, _ := RoomOfSession(newSessionID("a_b", true)); room != "a_b" {
+	if room, _ := RoomOfSession(newSessionID("a_b")); room != "a_b" {
 		t.Errorf("got %q, want a_b", room)
 	}
-	for _, id := range []string{"", "s_", "s_abc", "s_abc_", "p_abc_room", newSessionID(strings.Repeat("r", 60), false)} {
+	for _, id := range []string{"", "s_", "s_abc", "s_abc_", "p_abc_room", newSessionID(strings.Repeat("r", 60))} {
 		if room, ok := RoomOfSession(id); ok || len(id) > maxSessionID {
 			t.Errorf("%q names the room %q", id, room)
 		}
@@ -249,22 +250,14 @@ func TestExportWaitsForARequestInProgress(t *testing.T) {
 	})
 }
 
-// stalledDirectory is a database whose writes wait.
-type stalledDirectory struct {
-	Directory
-	resume chan struct{}
-}
-
-func (d stalledDirectory) SetDoor(ctx context.Context, room string, door Door) error {
-	<-d.resume
-	return d.Directory.SetDoor(ctx, room, door)
-}
-
 func TestExportWaitsForNeitherDatabaseNorClients(t *testing.T) {
 	resume := make(chan struct{})
 	inBubble(t, func(c *Config) {
 		resume = make(chan struct{})
-		c.Directory = stalledDirectory{c.Directory, resume}
+		c.updateDoor = func(ctx context.Context, room string, change func(*Door)) error {
+			<-resume
+			return c.Rooms.updateDoor(ctx, room, change)
+		}
 	}, func(t *testing.T, p *nodePair) {
 		hosts := []*client{p.encrypting("Ann", true), p.encrypting("Bob", true), p.encrypting("Cy", true)}
 		door := &wire.SetDoor{Door: wire.Door{Lobby: true}}
@@ -455,6 +448,8 @@ func (c *testCluster) Claim(context.Context, string) error {
 	return c.claim()
 }
 
+func (*testCluster) OpenRoomCopy(roomcopy.Database, func(string) []string) *roomcopy.Copy { return nil }
+
 func (c *testCluster) Opened(_ context.Context, m *Meeting) {
 	<-time.After(time.Second)
 	c.opened.Add(1)
@@ -536,14 +531,9 @@ func TestOnlyTheOwnerServesARoom(t *testing.T) {
 	})
 }
 
-// personalAccount signs every caller in.
-type personalAccount struct{}
-
-func (personalAccount) Account(context.Context) string { return "account" }
-
 func TestLinksNeedNoClaim(t *testing.T) {
 	required := EncryptionPolicy{Level: wire.EncryptionRequired}
-	w := newWorld(t, func(c *Config) { c.DefaultEncryption, c.Accounts = required, personalAccount{} })
+	w := newWorld(t, func(c *Config) { c.DefaultEncryption, c.Accounts = required, someone{account: "account"} })
 	NewHandovers(w.svc).SetCluster(&testCluster{claim: func() error { return refuse(wire.Unavailable, "another node owns the room", "") }})
 	m, err := w.svc.OpenMeeting(t.Context(), Caller{Loopback: true}, wire.MeetingRequest{Personal: true})
 	if err != nil {

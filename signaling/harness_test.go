@@ -13,9 +13,12 @@ import (
 )
 
 // media is the fake as the Service wants it.
-type media struct{ *fake.Media }
+type media struct {
+	*fake.Media
+	MovableMedia // nil; see movableMedia
+}
 
-func (m media) Join(ctx context.Context, conference string, o sfu.JoinOptions) (Endpoint, error) {
+func (m media) Join(ctx context.Context, conference, _ string, o sfu.JoinOptions) (Endpoint, error) {
 	e, err := m.Media.Join(ctx, conference, o)
 	if err != nil {
 		return nil, err
@@ -47,7 +50,7 @@ func newWorld(t *testing.T, change func(*Config)) *world {
 	rooms := NewRooms(id.NewRooms([32]byte{1}), nil)
 	w := &world{t: t, media: fake.New(), rooms: rooms}
 	w.tokens = &Tokens{Signer: token.NewSigner(token.Seed{}), Owner: token.NewBearer("owner")}
-	cfg := Config{Media: media{w.media}, Auth: w.tokens, Streams: w.tokens, Directory: rooms}
+	cfg := Config{Media: media{Media: w.media}, Tokens: w.tokens, Rooms: rooms}
 	if change != nil {
 		change(&cfg)
 	}
@@ -108,7 +111,7 @@ func (w *world) connect() *client {
 
 func (w *world) connectFrom(remote string) *client {
 	w.t.Helper()
-	l, err := w.svc.Connect(remote)
+	l, err := w.svc.Connect(remote, "")
 	if err != nil {
 		w.t.Fatal(err)
 	}

@@ -22,12 +22,12 @@ type roomPIN struct {
 }
 
 func openRoomPIN(ctx context.Context, s *Service, room string) (roomPIN, error) {
-	db, tokens := s.access.findDatabase(), findTokens(s.cfg.Auth)
-	if s.telephony == nil || db == nil || tokens == nil {
+	db := s.access.findDatabase()
+	if s.telephony == nil || db == nil {
 		return roomPIN{}, refuse(wire.Forbidden, "this server has no host PINs", "")
 	}
-	room, err := s.cfg.Directory.Lookup(ctx, room)
-	return roomPIN{roomTokens{s, room}, db, tokens.Signer}, err
+	room, err := s.cfg.Rooms.Lookup(ctx, room)
+	return roomPIN{roomTokens{s, room}, db, s.cfg.Tokens.Signer}, err
 }
 
 // ManageHostPIN describes, creates or deletes the PIN with which a host of a room identifies itself on
@@ -43,8 +43,9 @@ func ManageHostPIN(ctx context.Context, s *Service, room string, q wire.HostPINR
 	return reply, nil
 }
 
-// verifyHostPIN is the hostpin.Verifier of a Service.
-func verifyHostPIN(ctx context.Context, s *Service, room, pin string) (proof string, err error) {
+// VerifyHostPIN returns the proof for a room's PIN. A wrong PIN is a wire.Unauthorized error, and any PIN
+// is a wire.RateLimited one after too many wrong ones.
+func VerifyHostPIN(ctx context.Context, s *Service, room, pin string) (proof string, err error) {
 	p, err := openRoomPIN(ctx, s, room)
 	if err != nil {
 		return "", err
@@ -91,7 +92,7 @@ func (p roomPIN) handleRequest(ctx context.Context, q wire.HostPINRequest) (repl
 		return reply, err
 	}
 	if err == nil {
-		s.lives.note(LifeEvent{Type: Moderated, Room: room, By: Person{Account: s.cfg.Accounts.Account(ctx)}, Why: action})
+		s.lives.note(LifeEvent{Type: Moderated, Room: room, By: Person{Account: s.cfg.getAccount(ctx)}, Why: action})
 	}
 	return reply, err
 }
@@ -127,7 +128,7 @@ func (p roomPIN) loadRecord(ctx context.Context) (record hostpin.Record, err err
 func (p roomPIN) dropIfEnded(ctx context.Context, record hostpin.Record) (hostpin.Record, error) {
 	s := p.tokens.svc
 	access, err := s.access.loadCurrent(ctx, p.tokens.room)
-	if err != nil || record.Credential.Links < access.links || record.Credential.FindEnd(ctx, s.cfg.findGrants()) != "" {
+	if err != nil || record.Credential.Links < access.links || record.Credential.FindEnd(ctx, s.cfg.Grants) != "" {
 		return hostpin.Record{}, err
 	}
 	if owner, err := (ownerStore{s}).load(ctx, p.tokens.room); err != nil || owner.excludesIssuer(record.Credential) {

@@ -14,7 +14,6 @@ import (
 	"github.com/sotto-edge/sotto/internal/net/budget"
 	"github.com/sotto-edge/sotto/internal/net/ratelimit"
 	"github.com/sotto-edge/sotto/internal/telemetry/tracing"
-	"github.com/sotto-edge/sotto/signaling/entrynode"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -26,14 +25,14 @@ type Link struct {
 	remote string
 	from   netip.Prefix // the source whose connection share it uses
 
+	entryNode string // that has proxied the connection, or empty
+
 	// Owned by the goroutine that calls Receive.
 	session  *Session
 	lobby    *roomLobby // of the latest knock; nil if it never knocked
 	knockID  string
 	encrypts bool // its latest join declared end-to-end encryption
 	strikes  *rate.Limiter
-
-	entryNode string // that has proxied the connection, or empty; constant once it has a session
 
 	known bool // it has joined or knocked; guarded by the Service's lock
 
@@ -82,10 +81,11 @@ const (
 	strikePerSecond = 1
 )
 
-// Connect registers a new connection from the given remote address.
-func (s *Service) Connect(remote string) (*Link, error) {
+// Connect registers a new connection from the given remote address. entryNode is the node that proxies
+// it, or empty.
+func (s *Service) Connect(remote, entryNode string) (*Link, error) {
 	l := &Link{
-		svc: s, remote: remote, from: ratelimit.SourceOf(remote), strikes: rate.NewLimiter(strikePerSecond, strikeBurst),
+		svc: s, remote: remote, entryNode: entryNode, from: ratelimit.SourceOf(remote), strikes: rate.NewLimiter(strikePerSecond, strikeBurst),
 		most: s.cfg.QueuedEvents, mostSize: queuedBytes / 2,
 	}
 	s.mu.Lock()
@@ -145,7 +145,6 @@ func (l *Link) dispatch(ctx context.Context, f wire.Frame) *wire.Error {
 		l.session.handle(l, f)
 		return nil
 	}
-	l.entryNode = entrynode.FromContext(ctx)
 	var err *wire.Error
 	switch r := f.Request.(type) {
 	case *wire.Join:

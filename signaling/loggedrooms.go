@@ -15,8 +15,8 @@ var insertRooms = Domain.Query(`WITH r (room) AS (VALUES (CAST(? AS TEXT))` + st
 // storeLoggedRooms gives a row to the rooms that only the activity log knows, so that a site's copy has
 // them. A single server and version 1.1.0 store nothing for an unused room without settings.
 func (s roomSync) storeLoggedRooms(ctx context.Context, stored map[string]roomcopy.Record) error {
-	log, ok := s.svc.cfg.Passes.(creationLog)
-	if !ok || len(stored) >= maxCopiedRooms {
+	log := s.svc.cfg.Creators
+	if log == nil || len(stored) >= maxCopiedRooms {
 		return nil
 	}
 	var rooms []string
@@ -28,7 +28,7 @@ func (s roomSync) storeLoggedRooms(ctx context.Context, stored map[string]roomco
 	}
 	rooms = slices.DeleteFunc(rooms, func(room string) bool {
 		_, isStored := stored[room]
-		return isStored || s.svc.cfg.findRooms().ids.IsMarked(room) // a marked room without its rules stays closed
+		return isStored || s.svc.cfg.Rooms.ids.IsMarked(room) // a marked room without its rules stays closed
 	})
 	for batch := range slices.Chunk(rooms[:min(len(rooms), maxCopiedRooms-len(stored))], roomsPerRead) {
 		if err := s.db.Update(ctx, func(tx *store.Tx) error {

@@ -49,8 +49,7 @@ func (m *Meeting) Movable() bool {
 	r := m.room
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	_, ok := r.svc.cfg.Media.(MovableMedia)
-	return ok && r.encryption.percMeeting() == ""
+	return r.encryption.percMeeting() == ""
 }
 
 // Hold makes replies, events, close frames, WHIP responses and LifeEvents wait for Commit or
@@ -138,8 +137,8 @@ func (m *Meeting) abandon() {
 	r.mu.Unlock()
 
 	here := m.leaveTable()
-	if media, ok := s.cfg.Media.(MovableMedia); ok && here {
-		media.MovableConference(r.id).Abandon()
+	if here {
+		s.cfg.Media.MovableConference(r.id).Abandon()
 	}
 	s.mu.Lock()
 	if here {
@@ -185,12 +184,11 @@ func (m *Meeting) finish() { m.finishOnce.Do(func() { close(m.done) }) }
 // endpoints, which is not an error.
 func (m *Meeting) withConference(f func(MovableConference) error) error {
 	r := m.room
-	media, ok := r.svc.cfg.Media.(MovableMedia)
-	if !ok || !r.retain() {
+	if !r.retain() {
 		return nil
 	}
 	defer r.svc.exit(r)
-	if err := f(media.MovableConference(r.id)); err != nil && !errors.Is(err, sfu.ErrNotFound) {
+	if err := f(r.svc.cfg.Media.MovableConference(r.id)); err != nil && !errors.Is(err, sfu.ErrNotFound) {
 		return fmt.Errorf("signaling: conference %s: %w", r.id, err)
 	}
 	return nil

@@ -15,35 +15,26 @@ import (
 // evictionInterval is how often a meeting is checked while it is cleared of what a minimum rules out.
 const evictionInterval = 50 * time.Millisecond
 
-// organizations knows the organizations that rooms belong to. Config.Accounts may implement it.
-type organizations interface {
-	// CallerOrganization returns the domain of the account that makes the request; "" for a guest.
-	CallerOrganization(ctx context.Context) string
-	// RoomMinimum returns the weakest policy of an organization's rooms. An empty domain stands for
-	// the organization that runs the server. It fails if the minimum is not known.
-	RoomMinimum(ctx context.Context, domain string) (EncryptionPolicy, error)
-}
-
 func (c *Config) findCallerOrganization(ctx context.Context) string {
-	if o, ok := c.Accounts.(organizations); ok {
-		return o.CallerOrganization(ctx)
+	if c.Accounts != nil {
+		return c.Accounts.CallerOrganization(ctx)
 	}
 	return ""
 }
 
 func (c *Config) findRoomMinimum(ctx context.Context, domain string) (minimum EncryptionPolicy, err error) {
-	if o, ok := c.Accounts.(organizations); ok {
-		Yield(ctx, func() { minimum, err = o.RoomMinimum(ctx, domain) })
+	if c.Accounts != nil {
+		Yield(ctx, func() { minimum, err = c.Accounts.RoomMinimum(ctx, domain) })
 	}
 	return minimum, err
 }
 
 // findStoredMinimum returns the minimum of a room that need not be open on this node.
 func (c *Config) findStoredMinimum(ctx context.Context, room string) (EncryptionPolicy, error) {
-	if _, ok := c.Accounts.(organizations); !ok {
+	if c.Accounts == nil {
 		return EncryptionPolicy{}, nil
 	}
-	origin, err := c.findRooms().loadOrigin(ctx, room)
+	origin, err := c.Rooms.loadOrigin(ctx, room)
 	if err != nil {
 		return EncryptionPolicy{}, err
 	}

@@ -6,7 +6,7 @@ import (
 	"github.com/sotto-edge/sotto/sfu"
 )
 
-// MovableMedia is a Media whose conferences can move between nodes. NodeMedia implements it.
+// MovableMedia is the part of Media that moves conferences between nodes.
 type MovableMedia interface {
 	// MovableConference returns a conference by its id.
 	MovableConference(id string) MovableConference
@@ -31,6 +31,7 @@ type MovableConference interface {
 type MediaStandby interface {
 	Update(ctx context.Context, h sfu.Handover) error
 	Unreached() []sfu.ParticipantID
+	ReachesAll() bool
 	Activate(ctx context.Context) (map[sfu.ParticipantID]Endpoint, error)
 	Close(ctx context.Context) error
 }

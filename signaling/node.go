@@ -15,7 +15,7 @@ import (
 type NodeMedia struct{ Node *sfu.Node }
 
 // Join implements Media.
-func (m *NodeMedia) Join(ctx context.Context, conference string, o sfu.JoinOptions) (Endpoint, error) {
+func (m *NodeMedia) Join(ctx context.Context, conference, _ string, o sfu.JoinOptions) (Endpoint, error) {
 	e, err := m.Node.Conference(conference).Join(ctx, o)
 	if err != nil {
 		return nil, fromNode(err)

@@ -15,7 +15,7 @@ type Organizations struct {
 
 // Attach connects to a Service. Call it before either is used.
 func (o *Organizations) Attach(s *Service) {
-	o.rooms, o.findMeeting, s.transfers.organizations = s.cfg.findRooms(), s.room, o
+	o.rooms, o.findMeeting, s.transfers.organizations = s.cfg.Rooms, s.room, o
 }
 
 // FindForRoom returns the organization of a room, whose ID must be canonical. It needs the database

@@ -27,16 +27,6 @@ func (o roomOrigin) merge(later roomOrigin) roomOrigin {
 // hasOwner reports whether an account or an application created the room.
 func (o roomOrigin) hasOwner() bool { return o.organization != "" || o.application != "" }
 
-// findRooms returns the Rooms that stores the origins; nil if the Config has none, in which case no
-// room is guarded.
-func (c *Config) findRooms() *Rooms {
-	rooms, ok := c.Directory.(*Rooms)
-	if !ok {
-		rooms, _ = c.EncryptionPolicies.(*Rooms)
-	}
-	return rooms
-}
-
 // IgnoreGuardedDefault leaves new rooms unguarded, unless the request asks for the guard and names an
 // encryption policy too. Call it before the Rooms is used.
 func (r *Rooms) IgnoreGuardedDefault() { r.ignoresGuarded = true }
@@ -48,8 +38,7 @@ func (c *Config) chooseOrigin(ctx context.Context, q wire.MeetingRequest, applic
 
 // chooseGuard reports whether a room that a request creates is guarded.
 func (c *Config) chooseGuard(q wire.MeetingRequest) bool {
-	rooms := c.findRooms()
-	return rooms != nil && !declinesGuard(q) && (!rooms.ignoresGuarded || q.Guarded && q.Encryption != "")
+	return !declinesGuard(q) && (!c.Rooms.ignoresGuarded || q.Guarded && q.Encryption != "")
 }
 
 // choosePersonalGuard reports whether a personal room is guarded after a request has opened it. The room
@@ -94,7 +83,7 @@ func writeOrigin(tx *store.Tx, room string, o roomOrigin) error {
 // restore has lost from an unguarded one, which needs no row.
 func (r *Rooms) loadOrigin(ctx context.Context, room string) (roomOrigin, error) {
 	o, err := r.loadStoredOrigin(ctx, room)
-	o.guarded = o.guarded || r != nil && r.ids != nil && r.ids.IsGuarded(room)
+	o.guarded = o.guarded || r.ids.IsGuarded(room)
 	return o, err
 }
 
@@ -102,9 +91,6 @@ func (r *Rooms) loadOrigin(ctx context.Context, room string) (roomOrigin, error)
 func (r *Rooms) loadStoredOrigin(ctx context.Context, room string) (o roomOrigin, err error) {
 	if c, ok := r.findRecord(ctx, room); ok {
 		return getRecordOrigin(c), nil
-	}
-	if r == nil {
-		return o, nil
 	}
 	if r.db == nil {
 		r.mu.Lock()
@@ -166,10 +152,10 @@ func (r *Rooms) mergeOrigin(ctx context.Context, room string, later roomOrigin) 
 
 // storeOrigin stores the origin of a room, and applies it to a meeting that is running there.
 func storeOrigin(ctx context.Context, s *Service, room string, o roomOrigin) (_ roomOrigin, err error) {
-	if o == (roomOrigin{}) || s.cfg.findRooms() == nil {
+	if o == (roomOrigin{}) {
 		return o, nil
 	}
-	if o, err = s.cfg.findRooms().mergeOrigin(ctx, room, o); err != nil {
+	if o, err = s.cfg.Rooms.mergeOrigin(ctx, room, o); err != nil {
 		return o, err
 	}
 	if r := s.room(room); r != nil {
@@ -181,6 +167,6 @@ func storeOrigin(ctx context.Context, s *Service, room string, o roomOrigin) (_ 
 // IsGuarded reports whether a room is guarded: only a host can make its meetings fall back to
 // plaintext. The room ID must be canonical.
 func IsGuarded(ctx context.Context, s *Service, room string) (bool, error) {
-	o, err := s.cfg.findRooms().loadOrigin(ctx, room)
+	o, err := s.cfg.Rooms.loadOrigin(ctx, room)
 	return o.guarded, err
 }

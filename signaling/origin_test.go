@@ -46,7 +46,7 @@ func TestNewRoomsAreGuardedAndOldOnesKeepTheirRules(t *testing.T) {
 
 		scheduled := schedule(false)
 		expect(s, "a scheduled room", scheduled, true)
-		expect(s, "its new link", require.Get(OwnedRooms{s.svc}.ReplaceLink(signIn(t, "ada"), scheduled))(t).Room, true)
+		expect(s, "its new link", require.Get(OwnedRooms{Service: s.svc}.ReplaceLink(signIn(t, "ada"), scheduled))(t).Room, true)
 		expect(s, "a declined scheduled room", schedule(true), false)
 
 		personal := wire.MeetingRequest{Personal: true}
@@ -54,7 +54,7 @@ func TestNewRoomsAreGuardedAndOldOnesKeepTheirRules(t *testing.T) {
 		if !require.Get(s.store.rooms.Door(t.Context(), open("bo", personal)))(t).Lobby {
 			t.Error("everyone who ever had the link of a personal room enters its later meetings")
 		}
-		expect(s, "a personal room that a list has created", require.Get(OwnedRooms{s.svc}.List(signIn(t, "cy"), 0))(t).Rooms[0].Room, true)
+		expect(s, "a personal room that a list has created", require.Get(OwnedRooms{Service: s.svc}.List(signIn(t, "cy"), 0))(t).Rooms[0].Room, true)
 		if _, err := s.svc.OpenMeeting(signIn(t, "bo"), local, wire.MeetingRequest{Personal: true, Unguarded: true}); code(err) != wire.Conflict {
 			t.Errorf("declining the guard of an existing room: %v", err)
 		}

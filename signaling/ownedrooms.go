@@ -28,7 +28,10 @@ var (
 
 // OwnedRooms lets the context's caller manage its rooms, on any node. The caller is an account, also as
 // the moderator of a space, or an application. Another owner's room is refused like an unknown one.
-type OwnedRooms struct{ Service *Service }
+type OwnedRooms struct {
+	Service *Service
+	Bearer  string // the request's unverified bearer token, which may be an API key; empty: none
+}
 
 // List returns a page of the calling account's open rooms, without unlisted ones and those of spaces.
 func (m OwnedRooms) List(ctx context.Context, offset int) (wire.OwnedRooms, error) {
@@ -38,7 +41,7 @@ func (m OwnedRooms) List(ctx context.Context, offset int) (wire.OwnedRooms, erro
 		return wire.OwnedRooms{}, refuse(wire.Unauthorized, "the list of rooms requires an account", "sign in")
 	}
 	var rooms []wire.OwnedRoom
-	err := ownerStore{s}.RecordRooms(ctx, account)
+	err := s.RecordRooms(ctx, account)
 	if err == nil {
 		err = db.View(ctx, func(tx *store.Tx) (err error) {
 			rooms, err = store.All(tx, selectOwnedRooms, []any{account, int64(ownedRoomsPage + 1), int64(max(offset, 0))}, scanOwnedRoom)
@@ -107,17 +110,17 @@ func (m OwnedRooms) ReplaceLink(ctx context.Context, room string) (link wire.Rep
 // authorizeCaller also returns a context in which new credentials derive from the caller.
 func (m OwnedRooms) authorizeCaller(ctx context.Context, room string) (_ context.Context, r managedRoom, err error) {
 	s, owners := m.Service, ownerStore{m.Service}
-	r = managedRoom{svc: s, rooms: s.cfg.findRooms(), caller: s.cfg.findOwnerAccount(ctx)}
+	r = managedRoom{svc: s, rooms: s.cfg.Rooms, caller: s.cfg.findOwnerAccount(ctx)}
 	var key apptoken.Key
-	if bearer := apptoken.GetBearer(ctx); apptoken.IsKey(bearer) {
+	if apptoken.IsKey(m.Bearer) {
 		var refusal *wire.Error
-		if key, refusal = s.cfg.authenticateKey(ctx, bearer); refusal != nil {
+		if key, refusal = s.cfg.authenticateKey(ctx, m.Bearer); refusal != nil {
 			return ctx, r, refusal
 		}
 		ctx = withKeyCaller(ctx, key)
 	} else if r.caller == "" {
 		return ctx, r, refuse(wire.Unauthorized, "only a room's owner can manage it", "sign in, or send the application's API key")
-	} else if err := owners.RecordRooms(ctx, r.caller); err != nil {
+	} else if err := s.RecordRooms(ctx, r.caller); err != nil {
 		return ctx, r, err
 	}
 	var allowed bool
@@ -180,7 +183,7 @@ func (r managedRoom) announceClosure(ctx context.Context, action string) {
 	s := r.svc
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), requestTimeout)
 	defer cancel()
-	if grants := s.cfg.findGrants(); grants != nil {
+	if grants := s.cfg.Grants; grants != nil {
 		if err := grants.RevokeRoom(ctx, r.id, ""); err != nil { // the meeting then ends within renewalInterval
 			_ = s.public(err, "update the list of grants")
 		}

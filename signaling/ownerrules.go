@@ -9,7 +9,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/signaling/credential"
 	"github.com/sotto-edge/sotto/signaling/internal/removal"
-	"github.com/sotto-edge/sotto/signaling/ownerlink"
+	"github.com/sotto-edge/sotto/signaling/membership"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -37,7 +37,7 @@ func (o *ownerRules) readRevision() int64 {
 		return -1
 	}
 	revision := o.room.svc.access.ownerRevision.Load()
-	if grants := o.room.svc.cfg.findGrants(); grants != nil {
+	if grants := o.room.svc.cfg.Grants; grants != nil {
 		revision += grants.GetRevision()
 	}
 	return revision
@@ -89,7 +89,7 @@ func (o *ownerRules) applyOwnership(current ownership) {
 	for _, sess := range r.seated {
 		p, member := &sess.principal, sess.principal.Account
 		if member == "" && p.callMember != "" { // an unverified claim, which therefore only ends a session
-			member = ownerlink.ForeignPrefix + p.callMember
+			member = membership.ForeignPrefix + p.callMember
 		}
 		if before.members.Includes(member) && current.excludes(member) {
 			r.admission.removals.record(listSessionRecords(sess, removal.Cause(grant.MembershipEnded), time.Now().UnixMilli())...)

@@ -9,7 +9,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/signaling/credential"
-	"github.com/sotto-edge/sotto/signaling/ownerlink"
+	"github.com/sotto-edge/sotto/signaling/membership"
 	"github.com/sotto-edge/sotto/signaling/roomcopy"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
@@ -44,19 +44,12 @@ func refuseClosed(reason string) *wire.Error {
 	return errRoomClosed
 }
 
-// ownerDirectory is an Accounts that knows the state of the accounts and spaces that own rooms.
-type ownerDirectory interface {
-	AttachOwners(ownerlink.Owners)
-	IsLeaver(account string) bool
-	GetSpaces() ownerlink.Spaces // nil without messaging
-}
-
 // ownership names the account or the space that owns a room. An application is in the roomOrigin.
 type ownership struct {
 	account string // in the room of a space: the organizer
 	space   string
-	members ownerlink.Members // of the space; nil if they have not been read
-	closure string            // reasonClosed or reasonReplaced; otherwise empty
+	members membership.Members // of the space; nil if they have not been read
+	closure string             // reasonClosed or reasonReplaced; otherwise empty
 }
 
 // excludes reports whether the room is that of a space in which the account is known not to be.
@@ -73,7 +66,7 @@ func (o ownership) excludesIssuer(c credential.Credential) bool {
 
 // isManager reports whether an account may close the room or replace its link.
 func (o ownership) isManager(account string) bool {
-	return account != "" && account == o.account && !o.excludes(account) || o.members[account] == ownerlink.Moderator
+	return account != "" && account == o.account && !o.excludes(account) || o.members[account] == membership.Moderator
 }
 
 // isHost reports whether an account hosts without a host token. A space's moderators stand in for an
@@ -91,7 +84,7 @@ func (s ownerStore) read(ctx context.Context, room string) (o ownership, err err
 	if read := findRead(ctx, room); read != nil && read.record.Scheduled && read.record.Space == "" {
 		ctx = dropRead(ctx) // it lacks the announcements of spaces
 	}
-	if c, ok := s.svc.cfg.findRooms().findRecord(ctx, room); ok {
+	if c, ok := s.svc.cfg.Rooms.findRecord(ctx, room); ok {
 		if c.Closure == reasonCanceled {
 			c.Closure = ""
 		}
@@ -138,28 +131,28 @@ func (s ownerStore) insertOwner(ctx context.Context, room, account string, q wir
 	return s.svc.access.execute(ctx, insertOwnership, room, account, q.Space, q.Unlisted)
 }
 
-func (s ownerStore) findSpaces() ownerlink.Spaces {
-	if directory, ok := s.svc.cfg.Accounts.(ownerDirectory); ok {
-		return directory.GetSpaces()
+func (s ownerStore) findSpaces() Spaces {
+	if accounts := s.svc.cfg.Accounts; accounts != nil {
+		return accounts.GetSpaces()
 	}
 	return nil
 }
 
-func (s ownerStore) listMembers(ctx context.Context, space string) (ownerlink.Members, error) {
+func (s ownerStore) listMembers(ctx context.Context, space string) (membership.Members, error) {
 	if members := s.svc.cfg.getRoomCopy().ListMembers(space); members != nil {
 		return members, nil
 	}
 	spaces := s.findSpaces()
 	if spaces == nil {
-		return ownerlink.Members{}, nil
+		return membership.Members{}, nil
 	}
 	members, err := spaces.ListMembers(ctx, space)
 	return members, refuseOutage(err)
 }
 
 func (s ownerStore) isSuspended(o ownership) bool {
-	directory, ok := s.svc.cfg.Accounts.(ownerDirectory)
-	return ok && o.space == "" && o.account != "" && directory.IsLeaver(o.account)
+	accounts := s.svc.cfg.Accounts
+	return accounts != nil && o.space == "" && o.account != "" && accounts.IsLeaver(o.account)
 }
 
 // checkActive refuses early to issue a token or code of a suspended room. Without the database it
@@ -180,7 +173,7 @@ func (s ownerStore) checkCreation(ctx context.Context, q wire.MeetingRequest) er
 		return refuse(wire.BadRequest, "fields space and personal exclude each other", "")
 	}
 	members, err := s.listMembers(ctx, q.Space)
-	if err == nil && !members.Includes(s.svc.cfg.Accounts.Account(ctx)) {
+	if err == nil && !members.Includes(s.svc.cfg.getAccount(ctx)) {
 		return s.countRefusal(refuse(wire.NotFound, "field space: no such space, or you are not a member of it", ""))
 	}
 	return err

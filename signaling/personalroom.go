@@ -16,15 +16,14 @@ var selectRoomUsed = Domain.Query(`SELECT EXISTS (SELECT 1 FROM room_origin WHER
 // closed if a restore loses it. The account keeps the ID that derives from its own if that is in use, or
 // if another caller acts for it, which leaves its organization unknown.
 func (s ownerStore) storeFirstPersonal(ctx context.Context, tx *store.Tx, account string, guardsNew bool) error {
-	cfg, ids := &s.svc.cfg, s.svc.cfg.findRooms().ids
+	cfg, ids := &s.svc.cfg, s.svc.cfg.Rooms.ids
 	derived, organization := ids.Personal(account), cfg.findCallerOrganization(ctx)
-	_, builtIn := cfg.Directory.(*Rooms)
 	room := derived
 	var used bool
 	if err := tx.One(selectRoomUsed, []any{derived}, &used); err != nil {
 		return err
 	}
-	for retry := !used && builtIn && organization != "" && cfg.Accounts.Account(ctx) == account; retry; {
+	for retry := !used && organization != "" && cfg.getAccount(ctx) == account; retry; {
 		room = ids.NewMarked()
 		if err := tx.One(selectRoomUsed, []any{room}, &retry); err != nil {
 			return err

@@ -8,10 +8,7 @@ import (
 	"github.com/sotto-edge/sotto/test/lab/storetest"
 )
 
-type oneOrganization struct {
-	Accounts
-	organizations
-}
+type oneOrganization struct{ Accounts }
 
 func (oneOrganization) CallerOrganization(context.Context) string { return "example.org" }
 
@@ -27,7 +24,7 @@ func TestFirstPersonalRoomIsMarkedUnlessInUse(t *testing.T) {
 			if (room == derived) != inUse || rooms.ids.IsMarked(room) == inUse {
 				t.Errorf("%s has the room %s, and the derived ID %s", account, room, derived)
 			}
-			if listed := require.Get(OwnedRooms{s.svc}.List(ctx, 0))(t).Rooms; len(listed) != 1 || listed[0].Room != room {
+			if listed := require.Get(OwnedRooms{Service: s.svc}.List(ctx, 0))(t).Rooms; len(listed) != 1 || listed[0].Room != room {
 				t.Errorf("%s has the list %+v, want only %s", account, listed, room)
 			}
 			if owner := require.Get(owners.read(ctx, derived))(t).account; owner != account {

@@ -158,3 +158,6 @@ func sendUnrecorded(sess *Session) {
 		sess.sendEvent(e)
 	}
 }
+
+// SetRecordingSpaceLow sets whether the hosts who join from now on are warned that the storage is nearly full.
+func (s *Service) SetRecordingSpaceLow(low bool) { s.recordingSpaceLow.Store(low) }

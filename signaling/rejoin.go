@@ -69,9 +69,9 @@ func (j *roomRejoins) readRejoinToken(ctx context.Context, text string) (e earli
 	if text == "" {
 		return e, false
 	}
-	passes, room := j.room.svc.cfg.Passes, j.room.id
-	claims := readClaims(passes, text, token.Pass)
-	pass, err := passes.Pass(ctx, text, room)
+	tokens, room := j.room.svc.cfg.Tokens, j.room.id
+	claims := credential.ReadClaims(tokens.Signer, text, token.Pass)
+	pass, err := tokens.Pass(ctx, text, room)
 	if e.pass, e.expired = pass, err != nil; e.expired {
 		e.pass = Pass{Room: claims.Room, Role: wire.Role(claims.Role), Holder: claims.Subject, ID: claims.ID}
 	}
@@ -113,7 +113,7 @@ func (j *roomRejoins) applyRejoinToken(ctx context.Context, p *Principal, text s
 	if admission.User = cmp.Or(admission.User, user); !ok || p.application != nil && admission.User != user {
 		return nil // an invalid token must not keep out a client that could join without one
 	}
-	revoked := earlier.credential.FindEnd(ctx, r.svc.cfg.findGrants())
+	revoked := earlier.credential.FindEnd(ctx, r.svc.cfg.Grants)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if p.telephone.is && !p.isIngest() { // a gateway keeps its first rejoin token through a reset

@@ -17,7 +17,7 @@ type roomRemovals struct {
 	room *room
 
 	removal.List // of the policy's Barred
-	// requested counts the calls of saveLater, and stored those that a write to the Directory has served.
+	// requested counts the calls of saveLater, and stored those that a write to the database has served.
 	requested, stored int
 	saving            bool // a goroutine is in saveAll
 
@@ -50,7 +50,7 @@ func (m *roomRemovals) record(records ...removal.Record) {
 	m.room.admission.applyPolicy(policy)
 }
 
-// storeRecords writes the records to the Directory. If that fails, it keeps trying in the background.
+// storeRecords writes the records to the database. If that fails, it keeps trying in the background.
 func (m *roomRemovals) storeRecords(ctx context.Context) *wire.Error {
 	refusal := m.room.admission.updatePolicy(ctx, func(*Door) {})
 	if refusal != nil {
@@ -61,7 +61,7 @@ func (m *roomRemovals) storeRecords(ctx context.Context) *wire.Error {
 	return refusal
 }
 
-// saveLater writes the records until the Directory has them, also after the room has emptied, or until the
+// saveLater writes the records until the database has them, also after the room has emptied, or until the
 // Service stops. The room's lock is held.
 func (m *roomRemovals) saveLater() { m.saveAfter(0) }
 
@@ -80,7 +80,7 @@ func (m *roomRemovals) saveAll(delay time.Duration) {
 		ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
 		err := r.admission.writePolicy(ctx, func(*Door) {})
 		cancel()
-		if r.svc.room(r.id) == r { // the Directory may have had further records
+		if r.svc.room(r.id) == r { // the database may have had further records
 			ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
 			r.admission.sweeper.sweep(ctx)
 			cancel()
@@ -217,7 +217,7 @@ func (m *roomRemovals) clearAccount(ctx context.Context, account string) {
 }
 
 // recordEnd ends every admission so far, also on the other side of a partition. The tokens of an earlier
-// release, or of another implementation of Passes, need records of their own. It takes the room's lock.
+// release need records of their own. It takes the room's lock.
 func (m *roomRemovals) recordEnd(ctx context.Context) *wire.Error {
 	r := m.room
 	r.mu.Lock()
@@ -234,7 +234,7 @@ func (m *roomRemovals) recordEnd(ctx context.Context) *wire.Error {
 }
 
 // keepUntilStored keeps a meeting that has ended in memory, and so on its standby, for as long as the
-// Directory lacks its records. It takes the room's lock.
+// database lacks its records. It takes the room's lock.
 func (m *roomRemovals) keepUntilStored() {
 	r := m.room
 	isStored := func() bool {

@@ -127,7 +127,7 @@ func (t roomTokens) checkHostToken(ctx context.Context, c credential.Credential)
 			return refusal, nil
 		}
 	}
-	policy, err := t.svc.cfg.Directory.Door(ctx, t.room)
+	policy, err := t.svc.cfg.Rooms.Door(ctx, t.room)
 	if list := policy.parseRemovals(); err == nil && list.HasRestrictions() {
 		var a accessRecord
 		a, err = t.svc.access.load(ctx, t.room)
@@ -139,10 +139,9 @@ func (t roomTokens) checkHostToken(ctx context.Context, c credential.Credential)
 	return refusal, err
 }
 
-// CheckIssuers refuses the context's credential if it derives from a former member of the room's space, or
+// CheckIssuers refuses a credential if it derives from a former member of the room's space, or
 // from the host token of a removed host. The room ID must be canonical.
-func CheckIssuers(ctx context.Context, s *Service, room string) error {
-	c := credential.FromContext(ctx)
+func CheckIssuers(ctx context.Context, s *Service, room string, c credential.Credential) error {
 	if err := (ownerStore{s}).checkMembers(ctx, room, c); err != nil {
 		return err
 	}

@@ -27,15 +27,11 @@ var resumeFields = []checkpointField{
 
 func hasResumeClaims(session string) bool { return strings.HasPrefix(session, claimsSessionPrefix) }
 
-// issueResumeToken returns a secret. With the built-in tokens, signed claims follow it, by which any node can
+// issueResumeToken returns a secret that is followed by signed claims, by which any node can
 // tell a client what became of a session that no longer exists.
 func (c *Config) issueResumeToken(session string, bound credential.Credential) string {
-	tokens := findTokens(c.Passes)
-	if tokens == nil {
-		return id.Secret()
-	}
 	text := id.Secret() + "~" + strconv.FormatInt(bound.Meeting.Epoch, 36) + "~" + bound.Admission.Format()
-	return text + "~" + computeResumeTag(tokens.Signer, session, text)
+	return text + "~" + computeResumeTag(c.Tokens.Signer, session, text)
 }
 
 // computeResumeTag hashes a signature that is never disclosed; Ed25519 is deterministic (RFC 8032 §5.1.6).
@@ -47,11 +43,11 @@ func computeResumeTag(signer *token.Signer, session, text string) string {
 // readResumeToken returns the claims of a resume token. Those of a session without claims are empty.
 func (c *Config) readResumeToken(session, text string) (claims credential.Credential, ok bool) {
 	claims.Links = math.MaxInt64
-	tokens, fields := findTokens(c.Passes), strings.Split(text, "~")
-	if !hasResumeClaims(session) || tokens == nil || len(fields) != 4 {
+	fields := strings.Split(text, "~")
+	if !hasResumeClaims(session) || len(fields) != 4 {
 		return claims, !hasResumeClaims(session)
 	}
-	tag := computeResumeTag(tokens.Signer, session, strings.Join(fields[:3], "~"))
+	tag := computeResumeTag(c.Tokens.Signer, session, strings.Join(fields[:3], "~"))
 	claims.Meeting.Epoch, _ = strconv.ParseInt(fields[1], 36, 64) // the tag covers it
 	claims.Admission = credential.ParseAdmission(fields[2])
 	return claims, subtle.ConstantTimeCompare([]byte(tag), []byte(fields[3])) == 1
@@ -134,7 +130,7 @@ func (s *Service) readAdmission(ctx context.Context, roomID string) (*roomAdmiss
 			return &r.admission, r.admission.merge.refresh(ctx)
 		}
 	}
-	roomID, err := s.cfg.Directory.Lookup(ctx, roomID)
+	roomID, err := s.cfg.Rooms.Lookup(ctx, roomID)
 	if err != nil {
 		return nil, err
 	}

@@ -346,7 +346,7 @@ func TestManyClients(t *testing.T) {
 func life(w *world, rng *rand.Rand, tok string) {
 	c := &client{w: w, replies: map[int64]wire.Reply{}}
 	var err error
-	if c.link, err = w.svc.Connect("x"); err != nil {
+	if c.link, err = w.svc.Connect("x", ""); err != nil {
 		w.t.Error(err)
 		return
 	}
@@ -377,7 +377,7 @@ func life(w *world, rng *rand.Rand, tok string) {
 				c.disconnect()
 			}
 			n := &client{w: w, id: c.id, seq: seen, join: ok, replies: map[int64]wire.Reply{}}
-			if n.link, err = w.svc.Connect("x"); err != nil {
+			if n.link, err = w.svc.Connect("x", ""); err != nil {
 				w.t.Error(err)
 				return
 			}

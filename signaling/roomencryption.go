@@ -12,7 +12,7 @@ import (
 // room and names no participant.
 func (e Encryption) Describe(ctx context.Context, room string) (wire.RoomEncryption, error) {
 	s := e.Service
-	id, err := s.cfg.Directory.Lookup(ctx, room)
+	id, err := s.cfg.Rooms.Lookup(ctx, room)
 	if err != nil {
 		return wire.RoomEncryption{}, s.public(err, "look up the room")
 	}
@@ -22,7 +22,7 @@ func (e Encryption) Describe(ctx context.Context, room string) (wire.RoomEncrypt
 		state, live = r.encryption.readState()
 	}
 	if !live {
-		stored, err := s.cfg.EncryptionPolicies.EncryptionPolicy(ctx, id)
+		stored, err := s.cfg.Rooms.EncryptionPolicy(ctx, id)
 		if err != nil {
 			return wire.RoomEncryption{}, s.public(err, "load the encryption policy")
 		}

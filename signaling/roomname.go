@@ -29,7 +29,7 @@ type namedRoom struct {
 // open returns the room, and creates it if the name is new or its room was closed. The name is claimed
 // last, so that a concurrent request never gets a room whose settings are incomplete.
 func (n namedRoom) open(ctx context.Context, c Caller) (m wire.Meeting, err error) {
-	rooms := n.svc.cfg.findRooms()
+	rooms := n.svc.cfg.Rooms
 	if n.application == "" || rooms.db == nil || n.request.Personal {
 		return m, refuse(wire.BadRequest, "field roomName: only an application's room can have a name", "send an API key as the bearer token, and omit personal")
 	}

@@ -2,9 +2,8 @@ package signaling
 
 import "context"
 
-// creationLog knows who created the rooms that have no stored owner. The appliance's Passes
-// implements it.
-type creationLog interface {
+// CreationLog knows who created the rooms that have no stored owner.
+type CreationLog interface {
 	IsCreator(ctx context.Context, account, room string) bool
 	// ListCreated returns the newest rooms first, and those of all creators for the empty account.
 	ListCreated(ctx context.Context, account string) ([]string, error)
@@ -13,7 +12,7 @@ type creationLog interface {
 // findOwnerAccount returns the account whose rooms the context's caller may manage, or "". An OAuth
 // client does not get that right from its user.
 func (c *Config) findOwnerAccount(ctx context.Context) string {
-	if a, ok := c.Accounts.(interface{ IsApplication(context.Context) bool }); ok && a.IsApplication(ctx) {
+	if c.Accounts == nil || c.Accounts.IsApplication(ctx) {
 		return ""
 	}
 	return c.Accounts.Account(ctx)
@@ -27,7 +26,7 @@ func (t roomTokens) isOwner(ctx context.Context, isHost bool) bool {
 	if account == "" {
 		return false
 	}
-	if personal, err := cfg.Addresses.Personal(ctx, account); err == nil && personal == t.room {
+	if personal, err := cfg.Rooms.Personal(ctx, account); err == nil && personal == t.room {
 		return cfg.Policy.Open(ctx, Caller{}, false) == nil
 	}
 	owner, err := ownerStore{t.svc}.load(ctx, t.room)
@@ -38,8 +37,8 @@ func (t roomTokens) isOwner(ctx context.Context, isHost bool) bool {
 // A reset of the links, which is also part of a transfer, may have taken the room from its creator,
 // who then needs a current host token.
 func (t roomTokens) recoverOwner(ctx context.Context, account string, isHost bool) bool {
-	log, ok := t.svc.cfg.Passes.(creationLog)
-	if !ok || !log.IsCreator(ctx, account, t.room) {
+	log := t.svc.cfg.Creators
+	if log == nil || !log.IsCreator(ctx, account, t.room) {
 		return false
 	}
 	a, err := t.svc.access.loadCurrent(ctx, t.room)

@@ -71,5 +71,5 @@ func (s *Service) readAhead(ctx context.Context, owner *ownerRules) context.Cont
 	s.access.mu.Lock()
 	read.unsaved, read.isUnsaved = s.access.unsaved[read.room]
 	s.access.mu.Unlock()
-	return s.cfg.findRooms().addRead(ctx, read)
+	return s.cfg.Rooms.addRead(ctx, read)
 }

@@ -33,7 +33,7 @@ var (
 		ON CONFLICT (room) DO UPDATE SET lobby = excluded.lobby, locked = excluded.locked, barred = excluded.barred, colleagues = excluded.colleagues, history = excluded.history`)
 )
 
-// Rooms is the Directory of the nodes that share a room key and a store. Room ids are
+// Rooms has the rooms of the nodes that share a room key and a store. Room ids are
 // self-authenticating, so only closed rooms and rooms with an admission policy are stored.
 type Rooms struct {
 	ids  *id.Rooms
@@ -55,7 +55,7 @@ type Rooms struct {
 	origins    map[string]roomOrigin
 }
 
-// NewRooms returns a Directory for the ids. Without a store, its state is lost when the process
+// NewRooms returns the Rooms for the ids. Without a store, its state is lost when the process
 // ends.
 func NewRooms(ids *id.Rooms, db *store.Store) *Rooms {
 	r := &Rooms{
@@ -117,7 +117,7 @@ func refuseOutage(err error) error {
 	return err
 }
 
-// Create implements Directory.
+// Create returns the ID of a new room.
 func (r *Rooms) Create(ctx context.Context) (string, error) {
 	if room, ok := r.getCopy().Create(r.ids.NewMarked); ok { // marked, because the other side lacks its policies
 		return room, nil
@@ -145,7 +145,7 @@ func (r *Rooms) checkCreation() error {
 	return nil
 }
 
-// Lookup implements Directory.
+// Lookup returns the canonical form of a room ID, or an error with the code not_found or room_closed.
 func (r *Rooms) Lookup(ctx context.Context, room string) (string, error) {
 	proper, ok := r.ids.Parse(room)
 	if !ok {
@@ -187,7 +187,7 @@ func (r *Rooms) readClosure(ctx context.Context, room string) (closed bool, reas
 	return true, reason, nil
 }
 
-// Close implements Directory. To close a room again changes nothing: a repetition needs no key.
+// Close closes a room permanently. To close a room again changes nothing: a repetition needs no key.
 func (r *Rooms) Close(ctx context.Context, room string) error {
 	proper, ok := r.ids.Parse(room)
 	if !ok {
@@ -211,7 +211,7 @@ func (r *Rooms) Close(ctx context.Context, room string) error {
 	return nil
 }
 
-// Door implements Directory.
+// Door returns a room's admission policy; the zero value if none is stored.
 func (r *Rooms) Door(ctx context.Context, room string) (Door, error) {
 	if c, ok := r.findRecord(ctx, room); ok {
 		return getRecordDoor(c), nil
@@ -246,25 +246,13 @@ func writeDoor(tx *store.Tx, room string, d Door) error {
 	return err
 }
 
-// SetDoor implements Directory.
+// SetDoor stores a room's admission policy.
 func (r *Rooms) SetDoor(ctx context.Context, room string, d Door) error {
 	return r.updateDoor(ctx, room, func(stored *Door) { *stored = d })
 }
 
-// updateDoor changes a room's admission policy atomically, unless another program implements the Directory.
-// change may be called more than once, and no lock is held then.
-func (c *Config) updateDoor(ctx context.Context, room string, change func(*Door)) error {
-	if rooms, ok := c.Directory.(*Rooms); ok {
-		return rooms.updateDoor(ctx, room, change)
-	}
-	d, err := c.Directory.Door(ctx, room)
-	if err != nil {
-		return err
-	}
-	change(&d)
-	return c.Directory.SetDoor(ctx, room, d)
-}
-
+// updateDoor changes a room's admission policy atomically. change may be called more than once, and no
+// lock is held then.
 func (r *Rooms) updateDoor(ctx context.Context, room string, change func(*Door)) error {
 	if c, ok := r.getCopy().Get(room); ok {
 		d := getRecordDoor(c)

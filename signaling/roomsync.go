@@ -14,7 +14,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/signaling/internal/removal"
-	"github.com/sotto-edge/sotto/signaling/ownerlink"
+	"github.com/sotto-edge/sotto/signaling/membership"
 	"github.com/sotto-edge/sotto/signaling/roomcopy"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
@@ -58,24 +58,21 @@ type roomSync struct {
 	logRead *atomic.Bool
 }
 
-// attachCopy lets the rooms outlast a cut of the site, if the cluster supports that.
+// attachCopy lets the rooms outlast a cut of the site.
 func attachCopy(s *Service, c Cluster) {
-	if keeper, ok := c.(roomcopy.Keeper); ok && s.access.findDatabase() != nil {
-		rooms, db := s.cfg.findRooms(), roomSync{s, s.access.findDatabase().Monitor, map[string]bool{}, new(atomic.Bool)}
-		rooms.copy.Store(keeper.OpenRoomCopy(db, db.listEntryNodes))
+	if s.access.findDatabase() != nil {
+		rooms, db := s.cfg.Rooms, roomSync{s, s.access.findDatabase().Monitor, map[string]bool{}, new(atomic.Bool)}
+		rooms.copy.Store(c.OpenRoomCopy(db, db.listEntryNodes))
 		rooms.storesAll.Store(true)
 	}
 }
 
 // getCopy may return nil, which knows no room.
 func (r *Rooms) getCopy() *roomcopy.Copy {
-	if r == nil {
-		return nil
-	}
 	return r.copy.Load()
 }
 
-func (c *Config) getRoomCopy() *roomcopy.Copy { return c.findRooms().getCopy() }
+func (c *Config) getRoomCopy() *roomcopy.Copy { return c.Rooms.getCopy() }
 
 // readRecords reads the named rooms, or all for nil.
 func readRecords(tx *store.Tx, rooms []string) (map[string]roomcopy.Record, error) {
@@ -123,7 +120,7 @@ func (s roomSync) ReadRooms(ctx context.Context, rooms []string) (result roomcop
 			return s.ReadRooms(ctx, nil)
 		}
 	}
-	result.Spaces = map[string]ownerlink.Members{}
+	result.Spaces = map[string]membership.Members{}
 	for room, r := range result.Rooms {
 		var err error
 		if rooms == nil && r.Scheduled && r.Space == "" && !s.checked[room] {
@@ -227,7 +224,7 @@ func (s roomSync) ApplyRooms(ctx context.Context, rooms map[string]roomcopy.Reco
 	}
 }
 
-// listEntryNodes implements the argument of roomcopy.Keeper. Connectors that only serve the participants
+// listEntryNodes implements the argument of Cluster.OpenRoomCopy. Connectors that only serve the participants
 // do not count.
 func (s roomSync) listEntryNodes(room string) (nodes []string) {
 	r := s.svc.room(room)

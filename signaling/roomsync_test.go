@@ -46,7 +46,7 @@ func TestSiteChangesAreMerged(t *testing.T) {
 	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
 		ctx, db, ids, dir := t.Context(), storetest.Open(t, e.Fresh(t), Domain), id.NewRooms([32]byte{1}), t.TempDir()
 		center, site := NewRooms(ids, db), NewRooms(ids, db)
-		link, tasks := &siteLink{roomSync: roomSync{svc: &Service{cfg: Config{Directory: site}}, db: center.db.Monitor}}, run.NewGroup(ctx)
+		link, tasks := &siteLink{roomSync: roomSync{svc: &Service{cfg: Config{Rooms: site}}, db: center.db.Monitor}}, run.NewGroup(ctx)
 		t.Cleanup(func() { _ = tasks.Stop() })
 		restart := func(lifetime time.Duration) {
 			_ = tasks.Stop()
@@ -115,8 +115,7 @@ func TestSiteChangesAreMerged(t *testing.T) {
 
 // loggedRooms is an activity log.
 type loggedRooms struct {
-	*Tokens
-	creationLog
+	CreationLog
 	rooms []string
 }
 
@@ -128,7 +127,7 @@ func TestCopyHasRoomsThatOnlyTheActivityLogKnows(t *testing.T) {
 		rooms := NewRooms(ids, storetest.Open(t, e.Fresh(t), Domain))
 		unused, withLobby, lost := labmust.Get(rooms.Create(t.Context()))(t), ids.New(), ids.NewMarked()
 		labmust.Succeed(t, rooms.SetDoor(t.Context(), withLobby, Door{Door: wire.Door{Lobby: true}}))
-		cfg := Config{Directory: rooms, Passes: loggedRooms{rooms: []string{unused, withLobby, lost, unused}}}
+		cfg := Config{Rooms: rooms, Creators: loggedRooms{rooms: []string{unused, withLobby, lost, unused}}}
 		link := roomSync{svc: &Service{cfg: cfg}, db: rooms.db.Monitor, logRead: new(atomic.Bool)}
 		got := labmust.Get(link.ReadRooms(t.Context(), nil))(t).Rooms
 		if len(got) != 2 || !got[unused].HasOrigin || got[withLobby].Lobby == got[unused].Lobby {

@@ -15,30 +15,6 @@ import (
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
-// findGrants returns the appliance's grants, which its Passes also implements; nil in other programs.
-func (c *Config) findGrants() credential.Grants {
-	grants, _ := c.Passes.(credential.Grants)
-	return grants
-}
-
-// findTokens returns the Tokens that an implementation of one of Config's interfaces is or embeds, or nil.
-func findTokens(implementation any) *Tokens {
-	if t, ok := implementation.(interface{ unwrapTokens() *Tokens }); ok {
-		return t.unwrapTokens()
-	}
-	return nil
-}
-
-func (t *Tokens) unwrapTokens() *Tokens { return t }
-
-// readClaims returns the claims of a token that verifier has accepted; none unless that is a Tokens.
-func readClaims(verifier any, text string, audience token.Audience) token.Claims {
-	if t := findTokens(verifier); t != nil {
-		return credential.ReadClaims(t.Signer, text, audience)
-	}
-	return token.Claims{}
-}
-
 // roomTokens issues the tokens of one room, on any node. Each keeps the lineages of the credentials
 // that were exchanged for it.
 type roomTokens struct {
@@ -49,7 +25,7 @@ type roomTokens struct {
 // newCredential records a grant of the context's caller.
 func (t roomTokens) newCredential(ctx context.Context, g grant.Grant, links int64) (credential.Credential, time.Time) {
 	lineage := grant.GetCaller(ctx).Lineage
-	if grants := t.svc.cfg.findGrants(); grants != nil {
+	if grants := t.svc.cfg.Grants; grants != nil {
 		g.Scope = t.room
 		lineage, g.ExpiresAt = grants.Issue(ctx, g)
 	}
@@ -91,23 +67,23 @@ func (t roomTokens) deriveHostLink(ctx context.Context, hostToken string) (strin
 func (t roomTokens) signHost(ctx context.Context, c credential.Credential, expires time.Time) (string, error) {
 	caller := grant.GetCaller(ctx)
 	caller.NotAfter = expires
-	return t.svc.cfg.Auth.IssueHost(credential.NewContext(grant.WithCaller(ctx, caller), c), t.room, expires)
+	return t.svc.cfg.Tokens.IssueHost(grant.WithCaller(ctx, caller), c, t.room, expires)
 }
 
 // verifyHost returns the claims of a host token that is valid under that generation of links.
 func (t roomTokens) verifyHost(ctx context.Context, text string, links int64) (token.Claims, error) {
-	if err := t.svc.cfg.Auth.Host(ctx, text, t.room); err != nil {
+	if err := t.svc.cfg.Tokens.Host(ctx, text, t.room); err != nil {
 		return token.Claims{}, err
 	}
-	claims := readClaims(t.svc.cfg.Auth, text, token.Host)
+	claims := credential.ReadClaims(t.svc.cfg.Tokens.Signer, text, token.Host)
 	if claims.Links < links {
 		return claims, credential.Refuse(grant.LinksReset)
 	}
 	c := credential.FromClaims(claims)
-	if refusal := credential.Refuse(c.FindEnd(ctx, t.svc.cfg.findGrants())); refusal != nil {
+	if refusal := credential.Refuse(c.FindEnd(ctx, t.svc.cfg.Grants)); refusal != nil {
 		return claims, refusal
 	}
-	return claims, CheckIssuers(credential.NewContext(ctx, c), t.svc, t.room)
+	return claims, CheckIssuers(ctx, t.svc, t.room, c)
 }
 
 var errTooManyLineages = refuse(wire.Forbidden, "the host token derives from too many other credentials", "ask the room's owner for a new host link")
@@ -147,7 +123,7 @@ func (t roomTokens) describeMeeting(ctx context.Context, a accessRecord) (creden
 		defer r.mu.Unlock()
 		return credential.Meeting{Epoch: a.meeting.lastEpoch, Locked: r.admission.policy.Locked}, err
 	}
-	policy, err := t.svc.cfg.Directory.Door(ctx, t.room)
+	policy, err := t.svc.cfg.Rooms.Door(ctx, t.room)
 	return credential.Meeting{Epoch: a.meeting.lastEpoch, Locked: policy.Locked}, err
 }
 
@@ -172,9 +148,6 @@ func (t roomTokens) deriveViewer(ctx context.Context, hostToken string) (c crede
 // reset ends the room's tokens and returns the new generation. The grant keep stays listed.
 func (t roomTokens) reset(ctx context.Context, keep string) (int64, error) {
 	s := t.svc
-	if findTokens(s.cfg.Auth) == nil {
-		return 0, refuse(wire.Forbidden, "this server does not support resetting links", "")
-	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), requestTimeout)
 	defer cancel()
 	links, err := s.access.advanceLinks(ctx, t.room)
@@ -186,13 +159,13 @@ func (t roomTokens) reset(ctx context.Context, keep string) (int64, error) {
 		_ = r.admission.removals.storeRecords(ctx) // of those who stay; it keeps trying
 		_ = r.output.awaitCommit(ctx)              // the database has the generation in any case
 	}
-	if grants := s.cfg.findGrants(); grants != nil {
+	if grants := s.cfg.Grants; grants != nil {
 		if err := grants.RevokeRoom(ctx, t.room, keep); err != nil { // the tokens have ended regardless
 			_ = s.public(err, "update the list of grants")
 		}
 	}
 	s.log.Info("signaling: links reset", slog.String("room", t.room))
-	s.lives.note(LifeEvent{Type: Moderated, Room: t.room, By: Person{Account: s.cfg.Accounts.Account(ctx)}, Why: "reset-links"})
+	s.lives.note(LifeEvent{Type: Moderated, Room: t.room, By: Person{Account: s.cfg.getAccount(ctx)}, Why: "reset-links"})
 	return links, nil
 }
 
@@ -235,11 +208,11 @@ func (t roomTokens) resetAsHost(ctx context.Context, hostToken string) (string, 
 // ResetLinks ends all host, join, rejoin, viewer and ingest tokens of a room, and returns a new host
 // token. Participants stay in a running meeting; its viewers and encoders are disconnected. The
 // caller needs a host token, or is the room's signed-in owner or its application.
-func ResetLinks(ctx context.Context, s *Service, room string, q wire.ResetLinksRequest) (reply wire.ResetLinksReply, err error) {
-	if bearer := apptoken.GetBearer(ctx); q.HostToken == "" && apptoken.IsKey(bearer) {
+func ResetLinks(ctx context.Context, s *Service, bearer, room string, q wire.ResetLinksRequest) (reply wire.ResetLinksReply, err error) {
+	if q.HostToken == "" && apptoken.IsKey(bearer) {
 		return resetAsApplication(ctx, s, bearer, room)
 	}
-	if room, err = s.cfg.Directory.Lookup(ctx, room); err != nil {
+	if room, err = s.cfg.Rooms.Lookup(ctx, room); err != nil {
 		return reply, s.public(err, "look up the room")
 	}
 	switch t := (roomTokens{s, room}); {
@@ -272,15 +245,12 @@ func IssueStreamToken(ctx context.Context, s *Service, room string, view bool, n
 	if refusal := s.cfg.checkApplication(ctx, room, ""); refusal != nil {
 		return "", time.Time{}, refusal
 	}
-	t, tokens := roomTokens{s, room}, findTokens(s.cfg.Streams)
-	if tokens == nil {
-		return "", time.Time{}, errors.New("signaling: issue a stream token: Config.Streams is not a Tokens")
-	}
+	t, tokens := roomTokens{s, room}, s.cfg.Tokens
 	kind, meeting := grant.IngestToken, credential.Meeting{}
 	a, err := s.access.loadCurrent(ctx, room)
 	if err == nil && view {
 		meeting, err = t.describeMeeting(ctx, a)
-		kind, meeting.Durable, room = grant.ViewerToken, true, s.cfg.formatViewerClaim(room)
+		kind, meeting.Durable, room = grant.ViewerToken, true, formatViewerClaim(room)
 	}
 	if err != nil {
 		return "", time.Time{}, err

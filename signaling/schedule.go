@@ -25,16 +25,12 @@ type Schedule struct {
 	store scheduleStore
 }
 
-// NewSchedule returns the Schedule of a Service whose Directory is rooms, which must have a store.
-func NewSchedule(svc *Service, rooms *Rooms) (*Schedule, error) {
-	if rooms.db == nil {
+// NewSchedule returns the Schedule of a Service, whose Rooms must have a store.
+func NewSchedule(svc *Service) (*Schedule, error) {
+	if svc.cfg.Rooms.db == nil {
 		return nil, errors.New("signaling: a schedule requires a store")
 	}
-	s := &Schedule{svc, scheduleStore{rooms}}
-	if user, ok := svc.cfg.Accounts.(scheduleUser); ok {
-		user.AttachSchedule(calendarLink{s, rooms.db})
-	}
-	return s, nil
+	return &Schedule{svc, scheduleStore{svc.cfg.Rooms}}, nil
 }
 
 // Create schedules a meeting in a new room with a lobby. The caller must be allowed to create
@@ -58,7 +54,7 @@ func (s *Schedule) Create(ctx context.Context, c Caller, q wire.ScheduleRequest)
 		return wire.ScheduledMeeting{}, err
 	}
 	e.room = opened.Room
-	if e.code, _, err = s.svc.cfg.Addresses.Code(ctx, e.room, e.ends.Add(CodeLife)); err != nil {
+	if e.code, _, err = s.svc.cfg.Rooms.Code(ctx, e.room, e.ends.Add(CodeLife)); err != nil {
 		return wire.ScheduledMeeting{}, s.svc.public(err, "create a meeting code")
 	}
 	if err := s.store.insert(ctx, e); err != nil {
@@ -140,7 +136,7 @@ var errUnscheduled = refuse(wire.NotFound, "no meeting is scheduled in this room
 
 // JoinToken is Service.JoinToken, except that the organizer needs no host token.
 func (s *Schedule) JoinToken(ctx context.Context, room string, q wire.TokenRequest) (wire.TokenReply, error) {
-	if account := s.svc.cfg.Accounts.Account(ctx); account != "" && q.HostToken == "" {
+	if account := s.svc.cfg.getAccount(ctx); account != "" && q.HostToken == "" {
 		// Errors are left to Service.JoinToken, which admits to a running meeting without the database.
 		if e, err := s.lookup(ctx, room); err == nil && s.isOrganizer(ctx, account, e) {
 			if q.HostToken, err = (roomTokens{s.svc, e.room}).issueHost(ctx, e.findHostTokenEnd()); err != nil {
@@ -204,7 +200,7 @@ func (e scheduleEntry) buildEvent() (ical.Event, error) {
 }
 
 func (s *Schedule) requireAccount(ctx context.Context) (string, error) {
-	account := s.svc.cfg.Accounts.Account(ctx)
+	account := s.svc.cfg.getAccount(ctx)
 	if account == "" {
 		return "", refuse(wire.Unauthorized, "the schedule requires an account", "sign in")
 	}
@@ -212,7 +208,7 @@ func (s *Schedule) requireAccount(ctx context.Context) (string, error) {
 }
 
 func (s *Schedule) lookup(ctx context.Context, room string) (scheduleEntry, error) {
-	canonical, err := s.svc.cfg.Directory.Lookup(ctx, room)
+	canonical, err := s.svc.cfg.Rooms.Lookup(ctx, room)
 	if err != nil {
 		return scheduleEntry{}, err
 	}
@@ -243,7 +239,7 @@ func (s *Schedule) describe(ctx context.Context, e scheduleEntry) (wire.Schedule
 		Room: e.room, Title: e.Title, At: series.Next(time.Now(), e.length()).UnixMilli(), Minutes: e.Minutes, TimeZone: e.TimeZone,
 		Repeat: e.Repeat, LastAt: series.Last().UnixMilli(), Code: e.code,
 	}
-	if s.isOrganizer(ctx, s.svc.cfg.Accounts.Account(ctx), e) {
+	if s.isOrganizer(ctx, s.svc.cfg.getAccount(ctx), e) {
 		if m.HostToken, err = (roomTokens{s.svc, e.room}).issueHost(ctx, e.findHostTokenEnd()); err != nil {
 			return wire.ScheduledMeeting{}, s.svc.public(err, "issue a token")
 		}

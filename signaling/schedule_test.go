@@ -11,6 +11,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/auth/id"
 	"github.com/sotto-edge/sotto/internal/auth/token"
 	"github.com/sotto-edge/sotto/internal/storage/store"
+	"github.com/sotto-edge/sotto/signaling/credential"
 	"github.com/sotto-edge/sotto/signaling/internal/fake"
 	"github.com/sotto-edge/sotto/signaling/wire"
 	"github.com/sotto-edge/sotto/test/lab/storetest"
@@ -19,7 +20,7 @@ import (
 type scheduleAccountKey struct{}
 
 // contextAccounts takes the calling account from the context.
-type contextAccounts struct{}
+type contextAccounts struct{ openAccounts }
 
 func (contextAccounts) Account(ctx context.Context) string {
 	account, _ := ctx.Value(scheduleAccountKey{}).(string)
@@ -37,13 +38,13 @@ func openSchedule(t *testing.T, database string) *Schedule {
 	t.Helper()
 	rooms := NewRooms(scheduleRoomIDs, storetest.Open(t, database, Domain))
 	svc, err := New(Config{
-		Media: media{fake.New()}, Directory: rooms, Accounts: contextAccounts{}, Auth: &Tokens{Signer: token.NewSigner(token.NewSeed())},
+		Media: media{Media: fake.New()}, Rooms: rooms, Accounts: contextAccounts{}, Tokens: &Tokens{Signer: token.NewSigner(token.NewSeed())},
 	}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = svc.Close() })
-	s, err := NewSchedule(svc, rooms)
+	s, err := NewSchedule(svc)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -185,7 +186,7 @@ func TestSeriesRunsIntoItsSecondYear(t *testing.T) {
 			if err != nil || time.Until(time.UnixMilli(m.At)) < 0 || time.Until(time.UnixMilli(m.At)) > 4*24*time.Hour {
 				t.Fatalf("until %q: %+v, %v", until, m, err)
 			}
-			if expires := readClaims(s.svc.cfg.Auth, m.HostToken, token.Host).Expires; time.Until(expires) > Farthest {
+			if expires := credential.ReadClaims(s.svc.cfg.Tokens.Signer, m.HostToken, token.Host).Expires; time.Until(expires) > Farthest {
 				t.Errorf("until %q: the host token lasts until %v", until, expires)
 			}
 			calendar, err := s.Calendar(ada, m.Room, "https://meet.example.org")

@@ -10,8 +10,6 @@ import (
 	"github.com/sotto-edge/sotto/test/lab/storetest"
 )
 
-func (contextAccounts) CheckTransfer(context.Context, string, string) error { return nil }
-
 func TestScheduleAnswersStrangersAsForUnknownRooms(t *testing.T) {
 	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
 		s, local := openSchedule(t, e.Fresh(t)), Caller{Loopback: true}

@@ -14,29 +14,18 @@ const notifyInviteesTimeout = 2 * time.Second
 
 var selectAllInvitees = Domain.Query(`SELECT invitee FROM scheduled_invitee WHERE room = ?`)
 
-// contactFilter is an Accounts that knows which accounts the caller may have contact with.
-type contactFilter interface {
-	FilterContacts(ctx context.Context, accounts []string) ([]string, error)
-}
-
-// inviteeNotifier is an Accounts that reaches the connected clients of accounts.
-type inviteeNotifier interface {
-	NotifyInvitees(ctx context.Context, invitees []string) error
-}
-
 // listSeparated returns the accounts that a contact rule separates from the caller.
-func listSeparated(ctx context.Context, accounts Accounts, others ...string) ([]string, error) {
-	filter, ok := accounts.(contactFilter)
-	if !ok {
+func (c *Config) listSeparated(ctx context.Context, others ...string) ([]string, error) {
+	if c.Accounts == nil {
 		return nil, nil
 	}
-	allowed, err := filter.FilterContacts(ctx, others)
+	allowed, err := c.Accounts.FilterContacts(ctx, others)
 	return subtractAccounts(others, allowed), err
 }
 
 // checkContacts names the separated accounts in its refusal, where the web client looks for them.
-func checkContacts(ctx context.Context, accounts Accounts, others ...string) error {
-	separated, err := listSeparated(ctx, accounts, others...)
+func (c *Config) checkContacts(ctx context.Context, others ...string) error {
+	separated, err := c.listSeparated(ctx, others...)
 	if err == nil && len(separated) > 0 {
 		return refuse(wire.Forbidden, "the contact rules do not allow contact with "+strings.Join(separated, ", "), "")
 	}
@@ -46,8 +35,8 @@ func checkContacts(ctx context.Context, accounts Accounts, others ...string) err
 // notifyInvitees follows a stored change of a meeting, and includes the removed invitees. Clients
 // also poll, so a failure only delays them.
 func (s *Schedule) notifyInvitees(ctx context.Context, room string) {
-	notifier, ok := s.svc.cfg.Accounts.(inviteeNotifier)
-	if !ok {
+	accounts := s.svc.cfg.Accounts
+	if accounts == nil {
 		return
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), notifyInviteesTimeout)
@@ -58,7 +47,7 @@ func (s *Schedule) notifyInvitees(ctx context.Context, room string) {
 		return err
 	})
 	if err == nil {
-		err = notifier.NotifyInvitees(ctx, invitees)
+		err = accounts.NotifyInvitees(ctx, invitees)
 	}
 	if err != nil {
 		s.svc.log.Warn("signaling: notifying invitees failed", slog.String("room", room), slog.Any("cause", err))

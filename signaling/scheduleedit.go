@@ -19,11 +19,6 @@ var (
 	advanceSeen   = Domain.Query(`UPDATE scheduled_invitee SET seen = seen + 1 WHERE room = ? AND seen = ?`)
 )
 
-// inviteeChecker is an Accounts that knows which accounts an organizer may invite.
-type inviteeChecker interface {
-	CheckInvitees(ctx context.Context, organizer string, invitees []string) error
-}
-
 // Settings returns the editable parts of a meeting of the calling account.
 func (s *Schedule) Settings(ctx context.Context, room string) (wire.ScheduleSettings, error) {
 	e, invitees, err := s.loadForEditing(ctx, room)
@@ -49,18 +44,14 @@ func (s *Schedule) Edit(ctx context.Context, c Caller, room string, q wire.Sched
 		return wire.ScheduledMeeting{}, s.svc.public(err, "check the permission to edit a meeting")
 	}
 	if added := subtractAccounts(q.Invitees, invitees); len(added) > 0 { // a leaver among the others does not prevent an edit
-		accounts, ok := s.svc.cfg.Accounts.(inviteeChecker)
-		if !ok {
-			return wire.ScheduledMeeting{}, refuse(wire.Forbidden, "this server does not support invitees", "")
-		}
-		if err := accounts.CheckInvitees(ctx, e.account, added); err != nil {
+		if err := s.svc.cfg.Accounts.CheckInvitees(ctx, e.account, added); err != nil {
 			return wire.ScheduledMeeting{}, s.svc.public(err, "check the invitees")
 		}
-		if err := checkContacts(ctx, s.svc.cfg.Accounts, added...); err != nil {
+		if err := s.svc.cfg.checkContacts(ctx, added...); err != nil {
 			return wire.ScheduledMeeting{}, s.svc.public(err, "check the contact rules")
 		}
 	}
-	if e.code, _, err = s.svc.cfg.Addresses.Code(ctx, e.room, e.ends.Add(CodeLife)); err != nil {
+	if e.code, _, err = s.svc.cfg.Rooms.Code(ctx, e.room, e.ends.Add(CodeLife)); err != nil {
 		return wire.ScheduledMeeting{}, s.svc.public(err, "extend the meeting code")
 	}
 	if err := s.store.rooms.db.Update(ctx, func(tx *store.Tx) error { return storeEdit(tx, old, e, q.Invitees) }); err != nil {

@@ -57,7 +57,7 @@ func (s *Schedule) readInvitations(ctx context.Context) (rows []invitationRow, e
 	for _, r := range rows {
 		organizers = append(organizers, r.meeting.account)
 	}
-	separated, err := listSeparated(ctx, s.svc.cfg.Accounts, organizers...)
+	separated, err := s.svc.cfg.listSeparated(ctx, organizers...)
 	if err != nil {
 		return nil, s.svc.public(err, "check the contact rules")
 	}

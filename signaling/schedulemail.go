@@ -12,12 +12,6 @@ import (
 
 const mailInviteesTimeout = 5 * time.Second
 
-// inviteeMailer is an Accounts that has calendar invitations mailed to accounts.
-type inviteeMailer interface {
-	GetHostName() string
-	MailInvitation(context.Context, ical.MeetingMail) error
-}
-
 // mailEdit follows a stored edit. The remaining invitees get an update only if the meeting has changed.
 func (s *Schedule) mailEdit(ctx context.Context, old, e scheduleEntry, before, after []string) {
 	i := ical.MeetingMail{Added: subtractAccounts(after, before), Canceled: subtractAccounts(before, after)}
@@ -44,15 +38,15 @@ func (s *Schedule) mailCancellation(ctx context.Context, e scheduleEntry) {
 // mailInvitees announces the revision after that of e to the recipients in i. The application lists
 // the change too, so a failure does not fail the request.
 func (s *Schedule) mailInvitees(ctx context.Context, e scheduleEntry, i ical.MeetingMail) {
-	mailer, ok := s.svc.cfg.Accounts.(inviteeMailer)
-	if !ok || len(i.Added)+len(i.Updated)+len(i.Canceled) == 0 {
+	accounts := s.svc.cfg.Accounts
+	if accounts == nil || len(i.Added)+len(i.Updated)+len(i.Canceled) == 0 {
 		return
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), mailInviteesTimeout)
 	defer cancel()
-	err := e.completeInvitation(ctx, s.svc, mailer.GetHostName(), &i)
+	err := e.completeInvitation(ctx, s.svc, accounts.GetHostName(), &i)
 	if err == nil {
-		err = mailer.MailInvitation(ctx, i)
+		err = accounts.MailInvitation(ctx, i)
 	}
 	if err != nil {
 		s.svc.log.Warn("signaling: mailing invitees failed", slog.String("room", e.room), slog.Any("cause", err))
@@ -62,7 +56,7 @@ func (s *Schedule) mailInvitees(ctx context.Context, e scheduleEntry, i ical.Mee
 // completeInvitation adds the meeting, and removes the recipients that a contact rule separates from
 // the organizer.
 func (e scheduleEntry) completeInvitation(ctx context.Context, svc *Service, host string, i *ical.MeetingMail) error {
-	separated, err := listSeparated(ctx, svc.cfg.Accounts, slices.Concat(i.Updated, i.Canceled)...)
+	separated, err := svc.cfg.listSeparated(ctx, slices.Concat(i.Updated, i.Canceled)...)
 	if err != nil {
 		return err
 	}

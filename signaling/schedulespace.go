@@ -1,10 +1,6 @@
 package signaling
 
-import (
-	"context"
-
-	"github.com/sotto-edge/sotto/signaling/schedulelink"
-)
+import "context"
 
 // canOrganize reports false for the meeting of a space in which the account is not a member.
 func (s *Schedule) canOrganize(ctx context.Context, account, room string) bool {
@@ -31,15 +27,16 @@ func (s *Schedule) omitFormerSpaces(ctx context.Context, entries []scheduleEntry
 	return kept, nil
 }
 
-func (l calendarLink) AssignSpace(ctx context.Context, room, space string) error {
-	s := l.schedule.svc
+// AssignSpace makes a space the owner of a room, permanently. The caller authorizes that.
+func (l Calendar) AssignSpace(ctx context.Context, room, space string) error {
+	s := l.Schedule.svc
 	o, err := ownerStore{s}.read(ctx, room)
 	switch {
 	case err != nil || o.space == space:
 		return err
 	case o.space != "":
-		return schedulelink.ErrOtherSpace
+		return ErrOtherSpace
 	}
-	defer ownerStore{s}.RefreshMeetings()
+	defer s.RefreshOwners()
 	return s.access.execute(ctx, claimForSpace, room, space)
 }

@@ -15,11 +15,6 @@ var (
 	errNotOrganizer = refuse(wire.Forbidden, "only the organizer may transfer the meeting", "")
 )
 
-// transferChecker is an Accounts that knows which accounts may receive a meeting.
-type transferChecker interface {
-	CheckTransfer(ctx context.Context, from, to string) error
-}
-
 // Transfer makes another account the organizer of a meeting of the calling account. The link, the
 // code and the calendar entry stay the same.
 func (s *Schedule) Transfer(ctx context.Context, room, to string) error {
@@ -27,19 +22,15 @@ func (s *Schedule) Transfer(ctx context.Context, room, to string) error {
 	if err != nil {
 		return err
 	}
-	accounts, ok := s.svc.cfg.Accounts.(transferChecker)
-	if !ok {
-		return refuse(wire.Forbidden, "this server does not support transfers", "")
-	}
 	e, err := s.authorizeOrganizer(ctx, account, room, "transfer")
 	switch {
 	case err == nil && !s.canOrganize(ctx, to, e.room):
 		return refuse(wire.BadRequest, "the new organizer must be a member of the meeting's space", "")
 	case err == nil:
-		err = accounts.CheckTransfer(ctx, account, to)
+		err = s.svc.cfg.Accounts.CheckTransfer(ctx, account, to)
 	}
 	if err == nil {
-		err = checkContacts(ctx, s.svc.cfg.Accounts, to)
+		err = s.svc.cfg.checkContacts(ctx, to)
 	}
 	if err != nil {
 		return s.svc.public(err, "transfer the meeting")

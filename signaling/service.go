@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/auth/grant"
+	"github.com/sotto-edge/sotto/internal/auth/id"
 	"github.com/sotto-edge/sotto/internal/auth/token"
 	"github.com/sotto-edge/sotto/signaling/apptoken"
 	"github.com/sotto-edge/sotto/signaling/credential"
@@ -30,7 +31,10 @@ type Service struct {
 	declarations declarations
 	access       accessStore
 
-	telephony Telephony // nil: no dial-out and no dial-in numbers
+	telephony  Telephony  // nil: no dial-out and no dial-in numbers
+	captioners Captioners // nil: no captions connectors
+
+	recordingSpaceLow atomic.Bool
 
 	// mu guards the maps. It is never held together with a room's lock.
 	mu           sync.Mutex
@@ -111,10 +115,7 @@ func New(cfg Config, log *slog.Logger) (*Service, error) {
 		idle: make(chan struct{}), transfers: newTransfers(),
 	}
 	s.access = accessStore{svc: s, unsaved: map[string]meetingRecord{}, links: map[string]int64{}}
-	s.lives.to, s.lives.rooms = cfg.Witness, cfg.findRooms()
-	if directory, ok := cfg.Accounts.(ownerDirectory); ok {
-		directory.AttachOwners(ownerStore{s})
-	}
+	s.lives.to, s.lives.rooms = cfg.Witness, cfg.Rooms
 	return s, nil
 }
 
@@ -292,9 +293,7 @@ func (s *Service) Stats() Stats {
 	st.CredentialsEnded = s.counters.credentialsEnded.Load()
 	st.OwnerRefusals = s.counters.ownerRefusals.Load()
 	st.GuardRefusals = s.counters.guardRefusals.Load()
-	if rooms := s.cfg.findRooms(); rooms != nil {
-		st.QuotaRefusals = rooms.quota.refusals.Load()
-	}
+	st.QuotaRefusals = s.cfg.Rooms.quota.refusals.Load()
 	e2ee := &s.counters.e2ee
 	st.Commits, st.CommitTimeouts = e2ee[group.CommitAccepted].Load(), e2ee[group.CommitTimedOut].Load()
 	st.StepTimeouts, st.Resets = e2ee[group.StepTimedOut].Load(), e2ee[group.ResetReported].Load()
@@ -365,23 +364,23 @@ func (s *Service) Remove(room, participant string) error {
 
 // CloseRoom closes a room permanently and ends its sessions.
 func (s *Service) CloseRoom(ctx context.Context, room string) error {
-	proper, err := s.cfg.Directory.Lookup(ctx, room)
+	proper, err := s.cfg.Rooms.Lookup(ctx, room)
 	if err != nil {
 		return err
 	}
-	if err := s.cfg.Directory.Close(ctx, proper); err != nil {
+	if err := s.cfg.Rooms.Close(ctx, proper); err != nil {
 		return err
 	}
 	s.log.Info("signaling: room closed", slog.String("room", proper))
 	if r := s.room(proper); r != nil {
 		r.close(ctx)
 	}
-	if grants := s.cfg.findGrants(); grants != nil { // stream keys would stay listed forever
+	if grants := s.cfg.Grants; grants != nil { // stream keys would stay listed forever
 		if err := grants.RevokeRoom(ctx, proper, ""); err != nil {
 			_ = s.public(err, "update the list of grants")
 		}
 	}
-	if rooms, ok := s.cfg.Directory.(*Rooms); ok && rooms.db != nil {
+	if rooms := s.cfg.Rooms; rooms.db != nil {
 		schedule := &Schedule{s, scheduleStore{rooms}}
 		schedule.notifyInvitees(ctx, proper)
 		if e, err := schedule.store.findRoom(ctx, proper); err == nil {
@@ -402,15 +401,15 @@ func (s *Service) OpenMeeting(ctx context.Context, c Caller, q wire.MeetingReque
 		}
 		ctx, authorised = withKeyCaller(ctx, key), true
 	} else if c.Bearer != "" {
-		if err := s.cfg.Auth.Opener(ctx, c.Bearer); err != nil {
+		if err := s.cfg.Tokens.Opener(ctx, c.Bearer); err != nil {
 			return wire.Meeting{}, s.public(err, "verify the token")
 		}
-		if opener := readClaims(s.cfg.Auth, c.Bearer, token.Open); opener.Lineage != (grant.Lineage{}) {
-			if refusal := credential.Refuse(credential.FromClaims(opener).FindEnd(ctx, s.cfg.findGrants())); refusal != nil {
+		if opener := credential.ReadClaims(s.cfg.Tokens.Signer, c.Bearer, token.Open); opener.Lineage != (grant.Lineage{}) {
+			if refusal := credential.Refuse(credential.FromClaims(opener).FindEnd(ctx, s.cfg.Grants)); refusal != nil {
 				return wire.Meeting{}, refusal
 			}
 			ctx = grant.WithCaller(ctx, grant.Caller{Lineage: opener.Lineage})
-		} else if t := findTokens(s.cfg.Auth); t != nil && t.Owner.Matches(c.Bearer) {
+		} else if s.cfg.Tokens.Owner.Matches(c.Bearer) {
 			ctx = grant.WithCaller(ctx, grant.Caller{Name: "owner-token"})
 		}
 		authorised = true
@@ -447,24 +446,21 @@ func (s *Service) OpenMeeting(ctx context.Context, c Caller, q wire.MeetingReque
 		return wire.Meeting{}, refuseBelow(minimum)
 	}
 	var room string
-	switch _, builtIn := s.cfg.Directory.(*Rooms); {
-	case q.Personal:
+	if q.Personal {
 		if room, err = s.personal(ctx, origin.guarded); err == nil {
 			origin.guarded, err = choosePersonalGuard(ctx, s, room, q)
 		}
-	case builtIn || key.Application != "":
-		room, err = s.cfg.findRooms().createWithOrigin(ctx, origin, q.Lobby || encryption.Level == wire.EncryptionRequired)
-	default:
-		room, err = s.cfg.Directory.Create(ctx)
+	} else {
+		room, err = s.cfg.Rooms.createWithOrigin(ctx, origin, q.Lobby || encryption.Level == wire.EncryptionRequired)
 	}
 	if err == nil && !q.Personal {
-		err = s.cfg.findRooms().chargeRoom(ctx, s.cfg.Accounts.Account(ctx), room)
+		err = s.cfg.Rooms.chargeRoom(ctx, s.cfg.getAccount(ctx), room)
 	}
 	if err != nil {
 		return wire.Meeting{}, s.public(err, "create a room")
 	}
 	if (q.Lobby || q.Space != "" || q.HideHistory) && !q.Personal { // a personal room keeps its admission policy
-		if err := s.cfg.Directory.SetDoor(ctx, room, newDoor(q)); err != nil {
+		if err := s.cfg.Rooms.SetDoor(ctx, room, newDoor(q)); err != nil {
 			return wire.Meeting{}, s.public(err, "create a room")
 		}
 	}
@@ -474,7 +470,7 @@ func (s *Service) OpenMeeting(ctx context.Context, c Caller, q wire.MeetingReque
 	if err := (Encryption{s}).initPolicy(ctx, room, encryption, minimum, q.Personal); err != nil {
 		return wire.Meeting{}, s.public(err, "set the encryption policy")
 	}
-	if account := s.cfg.Accounts.Account(ctx); account != "" && !q.Personal {
+	if account := s.cfg.getAccount(ctx); account != "" && !q.Personal {
 		if err := (ownerStore{s}).insertOwner(ctx, room, account, q); err != nil {
 			return wire.Meeting{}, s.public(err, "create a room")
 		}
@@ -493,10 +489,7 @@ func (s *Service) OpenMeeting(ctx context.Context, c Caller, q wire.MeetingReque
 
 // JoinToken issues a token that lets its bearer join the room.
 func (s *Service) JoinToken(ctx context.Context, room string, r wire.TokenRequest) (wire.TokenReply, error) {
-	if bearer := apptoken.GetBearer(ctx); apptoken.IsKey(bearer) {
-		return s.issueApplicationToken(ctx, bearer, room, r)
-	}
-	proper, err := s.cfg.Directory.Lookup(ctx, room)
+	proper, err := s.cfg.Rooms.Lookup(ctx, room)
 	if err != nil {
 		return wire.TokenReply{}, s.public(err, "look up the room")
 	}
@@ -545,7 +538,12 @@ func (s *Service) JoinToken(ctx context.Context, room string, r wire.TokenReques
 		p.Name = name
 	}
 	p.credential = derived
-	text, expires, err := s.cfg.Auth.IssueSeat(ctx, p)
+	if accounts := s.cfg.Accounts; accounts != nil {
+		if p, err = accounts.IdentifyCaller(ctx, p); err != nil {
+			return wire.TokenReply{}, s.public(err, "issue a token")
+		}
+	}
+	text, expires, err := s.cfg.Tokens.IssueSeat(ctx, p)
 	if err != nil {
 		return wire.TokenReply{}, s.public(err, "issue a token")
 	}
@@ -561,7 +559,7 @@ func (s *Service) JoinToken(ctx context.Context, room string, r wire.TokenReques
 // WatchToken issues a token that lets its bearers watch the room's current meeting, or else its
 // next one. Only a host may request one.
 func (s *Service) WatchToken(ctx context.Context, room string, r wire.WatchRequest) (wire.WatchReply, error) {
-	proper, err := s.cfg.Directory.Lookup(ctx, room)
+	proper, err := s.cfg.Rooms.Lookup(ctx, room)
 	if err != nil {
 		return wire.WatchReply{}, s.public(err, "look up the room")
 	}
@@ -575,9 +573,9 @@ func (s *Service) WatchToken(ctx context.Context, room string, r wire.WatchReque
 	if err := s.cfg.authorizeViewerToken(ctx); err != nil {
 		return wire.WatchReply{}, s.public(err, "check the policy on viewers")
 	}
-	text, expires, err := s.cfg.Streams.IssueView(credential.NewContext(ctx, derived), s.cfg.formatViewerClaim(proper))
+	text, expires, err := s.cfg.Tokens.signStream(derived, formatViewerClaim(proper), true, "", s.cfg.Tokens.now().Add(ViewLife))
 	if err != nil {
 		return wire.WatchReply{}, s.public(err, "issue a token")
 	}
-	return wire.WatchReply{Token: text, ExpiresAt: expires.UnixMilli(), Reference: s.cfg.formatReference(proper)}, nil
+	return wire.WatchReply{Token: text, ExpiresAt: expires.UnixMilli(), Reference: id.FormatReference(proper)}, nil
 }

@@ -294,7 +294,7 @@ func TestStop(t *testing.T) {
 			t.Errorf("closing %+v", c.closing)
 		}
 	}
-	if _, err := w.svc.Connect("x"); !errors.Is(err, &wire.Error{Code: wire.TooMany}) {
+	if _, err := w.svc.Connect("x", ""); !errors.Is(err, &wire.Error{Code: wire.TooMany}) {
 		t.Errorf("connecting to a stopping server: %v", err)
 	}
 	unseen[*wire.Left](a)
@@ -328,12 +328,12 @@ func TestClose(t *testing.T) {
 func TestConnectionLimits(t *testing.T) {
 	w := newWorld(t, func(c *Config) { c.Links, c.WaitingLinks = 3, 2 })
 	a, b := w.connect(), w.connectFrom("198.18.0.10:1")
-	if _, err := w.svc.Connect("x"); !errors.Is(err, &wire.Error{Code: wire.TooMany}) {
+	if _, err := w.svc.Connect("x", ""); !errors.Is(err, &wire.Error{Code: wire.TooMany}) {
 		t.Errorf("a third that waits: %v", err)
 	}
 	must[*wire.JoinOK](a, &wire.Join{Version: 1, Token: w.joinToken(false), Name: "x"})
 	w.connect()
-	if _, err := w.svc.Connect("x"); !errors.Is(err, &wire.Error{Code: wire.TooMany}) {
+	if _, err := w.svc.Connect("x", ""); !errors.Is(err, &wire.Error{Code: wire.TooMany}) {
 		t.Errorf("a fourth: %v", err)
 	}
 	b.disconnect()
@@ -347,7 +347,7 @@ func TestSilentConnections(t *testing.T) {
 	a := w.member("Ada", false)
 	a.disconnect()
 	for port := range 20 {
-		l, err := w.svc.Connect("203.0.113.5:" + strconv.Itoa(1000+port))
+		l, err := w.svc.Connect("203.0.113.5:"+strconv.Itoa(1000+port), "")
 		if err == nil {
 			t.Cleanup(l.Disconnect) // the end of the service waits for it
 		}

@@ -69,7 +69,7 @@ type Session struct {
 func newSession(r *room, p Principal, name, client, remote string) *Session {
 	cfg := &r.svc.cfg
 	sess := &Session{
-		svc: r.svc, room: r, id: newSessionID(r.id, findTokens(cfg.Passes) != nil), participant: sfu.ParticipantID(id.New("p_")),
+		svc: r.svc, room: r, id: newSessionID(r.id), participant: sfu.ParticipantID(id.New("p_")),
 		principal: p, name: name, client: client, remote: remote, since: time.Now(),
 		limiter:          rate.NewLimiter(rate.Limit(cfg.RequestsPerSecond), cfg.RequestBurst),
 		roomEventLimiter: rate.NewLimiter(roomEventsPerSecond, roomEventBurst),
@@ -141,7 +141,7 @@ func (s *Service) join(ctx context.Context, l *Link, reqID int64, r *wire.Join) 
 	} else if p.isStreamOut() {
 		r.Client = "stream" // which tells it from the participants in the admin API
 	}
-	if refusal := s.counters.overload.checkJoin(ctx, room, p, r.Data && terms.data || r.PERC != ""); refusal != nil {
+	if refusal := s.counters.overload.checkJoin(ctx, room, p, l.entryNode, r.Data && terms.data || r.PERC != ""); refusal != nil {
 		s.exit(room)
 		return refusal
 	}
@@ -181,7 +181,7 @@ func (s *Service) join(ctx context.Context, l *Link, reqID int64, r *wire.Join) 
 	if r.Data && sess.media.dataAllowed {
 		sess.media.data = wire.DataOpen
 	}
-	endpoint, err := s.joinMedia(ctx, room.id, sfu.JoinOptions{
+	endpoint, err := s.joinMedia(ctx, room.id, l.entryNode, sfu.JoinOptions{
 		Participant: sess.participant, Label: name, Publish: publish, Data: sess.media.data != "", PassThrough: r.PERC != "",
 		Standbys: room.meeting.currentStandbys(), TransportKey: p.telephone.selectTransportKey(r),
 	})
@@ -217,14 +217,14 @@ func (s *Service) join(ctx context.Context, l *Link, reqID int64, r *wire.Join) 
 // authenticate verifies a join token and an optional rejoin token. On success the caller holds a
 // reference to the room.
 func (s *Service) authenticate(ctx context.Context, token, pass string, automatic bool) (Principal, *room, *wire.Error) {
-	p, err := s.cfg.Auth.Seat(ctx, token)
+	p, err := s.cfg.Tokens.Seat(ctx, token)
 	if err != nil {
 		return p, nil, s.public(err, "verify the token")
 	}
-	if refusal := p.checkLineages(ctx, s.cfg.findGrants()); refusal != nil {
+	if refusal := p.checkLineages(ctx, s.cfg.Grants); refusal != nil {
 		return p, nil, refusal
 	}
-	if p.Room, err = s.cfg.Directory.Lookup(ctx, p.Room); err != nil {
+	if p.Room, err = s.cfg.Rooms.Lookup(ctx, p.Room); err != nil {
 		return p, nil, s.public(err, "look up the room")
 	}
 	r, refusal := s.open(ctx, p.Room)
@@ -323,12 +323,12 @@ func (sess *Session) sit(l *Link, reqID int64, endpoint Endpoint, publish []sfu.
 		Version: wire.Version, Session: sess.id, ResumeToken: t.secret, Participant: string(sess.participant), Role: sess.principal.Role,
 		Room: r.id, Limits: sess.svc.cfg.limits(), ICEServers: t.ice,
 		ResumeWindowMs: int(sess.svc.cfg.ResumeWindow / time.Millisecond), HeartbeatMs: int(sess.svc.cfg.Heartbeat / time.Millisecond),
-		Recording: r.recording, CanRecord: sess.svc.cfg.Recorder != nil, RecordingSpaceLow: isSpaceLow(sess.svc.cfg.Recorder),
+		Recording: r.recording, CanRecord: sess.svc.cfg.Recorder != nil, RecordingSpaceLow: sess.svc.cfg.Recorder != nil && sess.svc.recordingSpaceLow.Load(),
 		Pass: t.pass.text, Door: r.admission.describePolicy(), Breakouts: r.breakouts.describe(sess.principal.Role == wire.RoleHost), Metadata: r.metadata,
 		Encryption: r.encryption.group.State(), PERC: r.encryption.percMeeting() != "", Guard: r.admission.guard.describe(),
 		AdmittedBy: sess.principal.telephone.sponsor, Admission: sess.principal.telephone.admission,
 	}
-	if sess.svc.cfg.formatReference(r.id) != "" {
+	if id.FormatReference(r.id) != "" {
 		ok.Limits.ViewerLinkVersion = 2
 	}
 	if t.e2ee {

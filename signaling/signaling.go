@@ -31,9 +31,16 @@ import (
 // A *wire.Error from Media or Endpoint is sent to the client unchanged; any other error is logged
 // and reported as internal.
 type Media interface {
-	Join(ctx context.Context, conference string, o sfu.JoinOptions) (Endpoint, error)
+	MovableMedia
+	// Join creates an endpoint. entryNode is the node that proxies the client's connection, or empty.
+	Join(ctx context.Context, conference, entryNode string, o sfu.JoinOptions) (Endpoint, error)
 	// JoinOffered is for clients that offer; it returns the answer.
 	JoinOffered(ctx context.Context, conference string, o sfu.OfferedJoin) (Endpoint, *sfu.Offer, error)
+	// FindOverload returns the stage of overload of the node that would serve a new endpoint. ownerOnly
+	// means that the endpoint cannot be on another node.
+	FindOverload(ctx context.Context, conference, entryNode string, ownerOnly bool) sfu.Overload
+	// GetLoad returns the load of this node.
+	GetLoad() sfu.Load
 }
 
 // Endpoint is one participant's media, as in *sfu.Endpoint. It is safe for concurrent use.
@@ -64,13 +71,7 @@ type Recorder interface {
 	StopRecording(ctx context.Context, conference string) error
 }
 
-// isSpaceLow asks a Recorder that knows whether its storage is nearly full.
-func isSpaceLow(r Recorder) bool {
-	storage, ok := r.(interface{ IsSpaceLow() bool })
-	return ok && storage.IsSpaceLow()
-}
-
-// Principal is a client's identity, as verified by an Authenticator.
+// Principal is a client's identity, as verified by Tokens.
 type Principal struct {
 	Room string
 	Role wire.Role
@@ -112,21 +113,6 @@ type Caller struct {
 	Remote   string // address of the peer; empty: the appliance itself
 }
 
-// Authenticator issues and verifies tokens. Tokens implements it.
-type Authenticator interface {
-	// Seat verifies a join token and returns its principal.
-	Seat(ctx context.Context, token string) (Principal, error)
-	// Host checks that a host token is for the room.
-	Host(ctx context.Context, token, room string) error
-	// Opener checks that a token allows its bearer to create meetings.
-	Opener(ctx context.Context, token string) error
-	// IssueSeat returns a join token and its expiry.
-	IssueSeat(ctx context.Context, p Principal) (string, time.Time, error)
-	// IssueHost returns a host token for a room, valid until the given time and for at least
-	// HostLife.
-	IssueHost(ctx context.Context, room string, until time.Time) (string, error)
-}
-
 // Policy authorizes requests: each method returns nil to allow one. OpenHouse implements it.
 type Policy interface {
 	// Open authorizes creating a meeting. authorised reports whether the caller has a valid token.
@@ -142,43 +128,30 @@ type Policy interface {
 	Data(ctx context.Context, p Principal) error
 }
 
-// Directory creates and looks up rooms. Rooms implements it.
-type Directory interface {
-	// Create returns the id of a new room.
-	Create(ctx context.Context) (string, error)
-	// Lookup returns the canonical form of a room id, or an error with the code not_found or
-	// room_closed.
-	Lookup(ctx context.Context, room string) (string, error)
-	// Close closes a room permanently.
-	Close(ctx context.Context, room string) error
-	// Door returns a room's admission policy; the zero value if none is stored.
-	Door(ctx context.Context, room string) (Door, error)
-	// SetDoor stores a room's admission policy.
-	SetDoor(ctx context.Context, room string, d Door) error
-}
-
 // ICEServers returns the STUN and TURN servers that a participant should use. Nil means none.
 type ICEServers interface {
 	For(ctx context.Context, p Principal) ([]wire.ICEServer, error)
+	// ForCandidates returns the servers for an offer with these candidates, or nil if the client keeps
+	// its own. It does not block.
+	ForCandidates(p Principal, candidates []sfu.Candidate) []wire.ICEServer
 }
 
-// Config configures a Service. Media, Auth and Directory are required; the comments give the
+// Config configures a Service. Media, Tokens and Rooms are required; the comments give the
 // defaults of the other fields.
 type Config struct {
-	Media              Media
-	Auth               Authenticator
-	Policy             Policy // OpenHouse
-	Directory          Directory
-	ICE                ICEServers         // none
-	Recorder           Recorder           // none: recording is disabled
-	RecordingHolder    RecordingHolder    // none: a recording ends with the last participant's session
-	Connector          Connector          // none: a recording makes the meeting fall back to plaintext
-	Streams            Streams            // NoStreams
-	Passes             Passes             // Auth if it implements Passes, otherwise NoPasses
-	Addresses          Addresses          // Directory if it implements Addresses, otherwise NoAddresses
-	Accounts           Accounts           // NoAccounts; it may also implement EncryptionMinimums
-	EncryptionPolicies EncryptionPolicies // Directory, if it stores them too; otherwise in memory
-	Witness            Witness            // none
+	Media           Media
+	Tokens          *Tokens
+	Rooms           *Rooms
+	Policy          Policy            // OpenHouse
+	Accounts        Accounts          // none: every caller is a guest, and no organization's rules apply
+	Grants          credential.Grants // none: there are no API keys or stream keys, and tokens do not end with their issuers
+	Creators        CreationLog       // none: a room without a stored owner has no owner
+	ICE             ICEServers        // none
+	Recorder        Recorder          // none: recording is disabled
+	RecordingHolder RecordingHolder   // none: a recording ends with the last participant's session
+	Transcripts     Transcripts       // none: recordings have no transcript
+	Connector       Connector         // none: a recording makes the meeting fall back to plaintext
+	Witness         Witness           // none
 
 	DefaultEncryption EncryptionPolicy // of rooms without a policy of their own [preferred]
 
@@ -195,23 +168,22 @@ type Config struct {
 	Links             int // maximum open connections [8192]
 	WaitingLinks      int // maximum connections that have not joined, shared fairly between sources [4096]
 
-	// Internal is for Sotto's own programs, and may change in any release. Leave it zero.
-	Internal struct {
-		// Backlog bounds what the node holds for clients that do not read or acknowledge it
-		// [budget.GetBacklog].
-		Backlog *budget.Budget
-	}
+	// Backlog bounds what the node holds for clients that do not read or acknowledge it [budget.GetBacklog].
+	Backlog *budget.Budget
+
+	// updateDoor is Rooms.updateDoor, unless a test simulates a database whose writes fail or wait.
+	updateDoor func(ctx context.Context, room string, change func(*Door)) error
 }
 
 // queuedBytes bounds the events that are kept for one session, beside their number: an offer of fifty sections has 60 KiB.
 const queuedBytes = 4 << 20
 
 func (c *Config) defaults() error {
-	if c.Media == nil || c.Auth == nil || c.Directory == nil {
-		return errors.New("signaling: Media, Auth and Directory must be set")
+	if c.Media == nil || c.Tokens == nil || c.Rooms == nil {
+		return errors.New("signaling: Media, Tokens and Rooms must be set")
 	}
-	if c.Internal.Backlog == nil {
-		c.Internal.Backlog = budget.GetBacklog()
+	if c.Backlog == nil {
+		c.Backlog = budget.GetBacklog()
 	}
 	if c.Policy == nil {
 		c.Policy = OpenHouse{}
@@ -219,29 +191,8 @@ func (c *Config) defaults() error {
 	if c.ICE == nil {
 		c.ICE = NoICEServers{}
 	}
-	if c.Streams == nil {
-		c.Streams = NoStreams{}
-	}
-	if c.Passes == nil {
-		var is bool
-		if c.Passes, is = c.Auth.(Passes); !is {
-			c.Passes = NoPasses{}
-		}
-	}
-	if c.Addresses == nil {
-		var is bool
-		if c.Addresses, is = c.Directory.(Addresses); !is {
-			c.Addresses = NoAddresses{}
-		}
-	}
-	if c.EncryptionPolicies == nil {
-		var is bool
-		if c.EncryptionPolicies, is = c.Directory.(EncryptionPolicies); !is {
-			c.EncryptionPolicies = NewRooms(nil, nil)
-		}
-	}
-	if c.Accounts == nil {
-		c.Accounts = NoAccounts{}
+	if c.updateDoor == nil {
+		c.updateDoor = c.Rooms.updateDoor
 	}
 	if c.DefaultEncryption.Level == "" {
 		c.DefaultEncryption.Level = wire.EncryptionPreferred

@@ -80,7 +80,7 @@ func (r *region) start() {
 	r.media = fake.New()
 	joined := &participantList{}
 	for _, svc := range []**Service{&r.other, &r.svc} {
-		m := &movableMedia{media: media{r.media}, joined: joined}
+		m := &movableMedia{media: media{Media: r.media}, joined: joined}
 		cfg := r.cfg
 		cfg.Media, cfg.Recorder, cfg.RecordingHolder = m, m, m
 		*svc = labmust.Get(New(cfg, nil))(r.t)
@@ -140,8 +140,8 @@ func withLimitedSites(t *testing.T, ofApplication bool, participants int, test f
 		room := ids.New()
 		start := func(name string) *region {
 			r := &region{nodePair: &nodePair{world: &world{t: t, tokens: s.tokens.Tokens, rooms: NewRooms(ids, db), room: room}}}
-			r.host = labmust.Get(s.tokens.IssueHost(t.Context(), room, time.Time{}))(t)
-			r.cfg = Config{Auth: s.tokens, Streams: s.tokens, Directory: r.rooms, Participants: participants}
+			r.host = labmust.Get(s.tokens.IssueHost(t.Context(), credential.Credential{}, room, time.Time{}))(t)
+			r.cfg = Config{Tokens: s.tokens.Tokens, Grants: s.tokens, Rooms: r.rooms, Participants: participants}
 			r.rooms.copy.Store(roomcopy.New(roomcopy.Config{
 				Database: r, Region: name, Log: slog.Default(), IsCutOff: r.cut.Load,
 				HasMeeting: func(string) bool { return true }, Share: func(roomcopy.Entry) {},

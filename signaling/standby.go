@@ -61,15 +61,11 @@ func (h Handovers) TakeStreams() []*Stream {
 // if the room is here already. The caller closes the Standby.
 func (h Handovers) Import(ctx context.Context, c Checkpoint) (*Standby, error) {
 	svc := h.svc
-	media, ok := svc.cfg.Media.(MovableMedia)
-	if !ok {
-		return nil, ErrNotMovable
-	}
 	e, err := readEnvelope(c.b)
 	if err != nil {
 		return nil, err
 	}
-	s := &Standby{svc: svc, room: e.room, media: media}
+	s := &Standby{svc: svc, room: e.room, media: svc.cfg.Media}
 	svc.mu.Lock()
 	taken := svc.rooms[s.room] != nil || svc.transfers.standbys[s.room] != nil || svc.transfers.frozen[s.room] != nil
 	if !taken {
@@ -158,8 +154,7 @@ func (s *Standby) Unreached() []string {
 func (s *Standby) ReachesAll() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	conference, ok := s.conference.(interface{ ReachesAll() bool })
-	return ok && conference.ReachesAll()
+	return s.conference != nil && s.conference.ReachesAll()
 }
 
 // Activate makes this node the owner of the meeting. Media starts first, and the database is not

@@ -18,7 +18,7 @@ func TestOwnersRecoverRoomsAfterANewSeed(t *testing.T) {
 	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
 		s, ada, local := openSchedule(t, e.Fresh(t)), signIn(t, "ada"), Caller{Loopback: true}
 		s.svc.cfg.Policy = anyoneCreates{}
-		owned := OwnedRooms{s.svc}
+		owned := OwnedRooms{Service: s.svc}
 		schedule := func() string { return require.Get(s.Create(ada, local, requestInDays(2)))(t).Room }
 		kept, closed, canceled := schedule(), schedule(), schedule()
 		personal := require.Get(s.svc.OpenMeeting(ada, local, wire.MeetingRequest{Personal: true, Encryption: wire.EncryptionRequired}))(t).Room

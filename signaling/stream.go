@@ -6,7 +6,6 @@ import (
 	"log/slog"
 	"math"
 	"strings"
-	"time"
 
 	"github.com/sotto-edge/sotto/internal/auth/id"
 	"github.com/sotto-edge/sotto/sfu"
@@ -25,34 +24,6 @@ type StreamRequest struct {
 	Remote string // address
 	Screen bool   // the video is a screen share, not a camera
 	Offer  sfu.ClientOffer
-}
-
-// Streams issues and verifies the tokens for WHIP and WHEP. Tokens implements it.
-type Streams interface {
-	// Ingest verifies a token for publishing into the room and returns its principal.
-	Ingest(ctx context.Context, token, room string) (Principal, error)
-	// View verifies a token for watching the room and returns its principal.
-	View(ctx context.Context, token, room string) (Principal, error)
-	// IssueView returns a token for watching the room, and its expiry.
-	IssueView(ctx context.Context, room string) (string, time.Time, error)
-}
-
-// NoStreams refuses all tokens.
-type NoStreams struct{}
-
-// Ingest refuses.
-func (NoStreams) Ingest(context.Context, string, string) (Principal, error) {
-	return Principal{}, refuse(wire.Unauthorized, "the token is not valid on this server", "")
-}
-
-// View refuses.
-func (NoStreams) View(context.Context, string, string) (Principal, error) {
-	return Principal{}, refuse(wire.Unauthorized, "the token is not valid on this server", "")
-}
-
-// IssueView refuses.
-func (NoStreams) IssueView(context.Context, string) (string, time.Time, error) {
-	return "", time.Time{}, refuse(wire.Forbidden, "viewers are not supported on this server", "")
 }
 
 // Stream is a WHIP publisher, which is a participant, or a WHEP viewer, which is not. It is safe
@@ -138,7 +109,7 @@ func (st *Stream) Close() { st.close() }
 
 // admitStream finds the room, whom the caller is and the ICE servers for it.
 func (s *Service) admitStream(ctx context.Context, r *StreamRequest, check func(context.Context, string, string) (Principal, error)) (p Principal, ice []wire.ICEServer, err error) {
-	room, err := s.cfg.Directory.Lookup(ctx, r.Room)
+	room, err := s.cfg.Rooms.Lookup(ctx, r.Room)
 	if err != nil {
 		return p, nil, s.public(err, "look up the room")
 	}
@@ -147,7 +118,7 @@ func (s *Service) admitStream(ctx context.Context, r *StreamRequest, check func(
 		if p, err = check(ctx, r.Caller.Bearer, room); err != nil {
 			return p, nil, s.public(err, "verify the token")
 		}
-		if refusal := p.checkLineages(ctx, s.cfg.findGrants()); refusal != nil {
+		if refusal := p.checkLineages(ctx, s.cfg.Grants); refusal != nil {
 			return p, nil, refusal
 		}
 	} else if s.cfg.Policy.Open(ctx, r.Caller, false) != nil { // who may open meetings here may also stream
@@ -200,7 +171,7 @@ func (s *Service) Ingest(ctx context.Context, r StreamRequest) (*Stream, *sfu.Of
 		s.exit(room)
 		return nil, nil, refusal
 	}
-	if refusal := s.counters.overload.checkJoin(ctx, room, p, true); refusal != nil {
+	if refusal := s.counters.overload.checkJoin(ctx, room, p, "", true); refusal != nil {
 		s.exit(room)
 		return nil, nil, refusal
 	}

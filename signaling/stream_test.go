@@ -324,3 +324,5 @@ func TestStreamsNeedLeave(t *testing.T) {
 		}
 	}
 }
+
+func (*people) ForCandidates(Principal, []sfu.Candidate) []wire.ICEServer { return nil }

@@ -9,13 +9,12 @@ import (
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
-// verifyPublisher is Streams.Ingest that also accepts the appliance's stream keys.
+// verifyPublisher is Tokens.Ingest that also accepts the appliance's stream keys.
 func (c *Config) verifyPublisher(ctx context.Context, bearer, room string) (p Principal, err error) {
-	tokens := findTokens(c.Streams)
-	if tokens == nil || !streamkey.IsKey(bearer) {
-		return c.Streams.Ingest(ctx, bearer, room)
+	if !streamkey.IsKey(bearer) {
+		return c.Tokens.Ingest(ctx, bearer, room)
 	}
-	if p.credential, p.Name, err = streamkey.Verify(ctx, tokens.Signer, c.findGrants(), bearer, room); err != nil {
+	if p.credential, p.Name, err = streamkey.Verify(ctx, c.Tokens.Signer, c.Grants, bearer, room); err != nil {
 		return p, err
 	}
 	p.Room, p.Role, p.ID, p.admitted = room, wire.RoleParticipant, p.findStreamKey(), true

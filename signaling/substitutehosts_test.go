@@ -5,12 +5,12 @@ import (
 	"testing"
 
 	"github.com/sotto-edge/sotto/signaling/credential"
-	"github.com/sotto-edge/sotto/signaling/ownerlink"
+	"github.com/sotto-edge/sotto/signaling/membership"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
 func TestOnlyModeratorsSubstituteForTheHost(t *testing.T) {
-	rules := ownerRules{room: &room{}, ownership: ownership{account: "gone", members: ownerlink.Members{"ann": ownerlink.Moderator, "bo": ownerlink.Member}}}
+	rules := ownerRules{room: &room{}, ownership: ownership{account: "gone", members: membership.Members{"ann": membership.Moderator, "bo": membership.Member}}}
 	join := func(account, tokenID string, role wire.Role) *Session {
 		sess := &Session{principal: Principal{Account: account, ID: tokenID, Role: role, pass: Pass{ID: "v_1"}}}
 		rules.room.seated = append(rules.room.seated, sess)

@@ -69,7 +69,7 @@ func (t *roomSuccessions) issueToken(ctx context.Context, pass Pass, c credentia
 	token.serial, pass.credential = t.takeSerial(), new(r.admission.access.bind(c))
 	r.mu.Unlock()
 	pass.ID += serialMark + strconv.FormatInt(token.serial, 36)
-	token.text, err = r.svc.cfg.Passes.IssuePass(ctx, pass)
+	token.text, err = r.svc.cfg.Tokens.IssuePass(ctx, pass)
 	return token, err
 }
 

@@ -73,7 +73,7 @@ func (s *roomSweeper) sweep(ctx context.Context) {
 	r.mu.Unlock()
 	var refused []presence
 	for _, p := range list {
-		if p.request.revoked = p.request.principal.credential.FindEnd(ctx, r.svc.cfg.findGrants()); p.request.revoked != "" {
+		if p.request.revoked = p.request.principal.credential.FindEnd(ctx, r.svc.cfg.Grants); p.request.revoked != "" {
 			p.verdict = r.admission.ask(p.request)
 		}
 		if p.verdict.refusal != nil {
@@ -88,7 +88,7 @@ func (s *roomSweeper) checkSession(ctx context.Context, sess *Session) verdict {
 	s.room.mu.Lock()
 	q := s.newStayRequest(sess)
 	s.room.mu.Unlock()
-	q.revoked = q.principal.credential.FindEnd(ctx, s.room.svc.cfg.findGrants())
+	q.revoked = q.principal.credential.FindEnd(ctx, s.room.svc.cfg.Grants)
 	v := s.room.admission.ask(q)
 	if v.refusal != nil {
 		s.endPresences(presence{q, v, sess, sess.endForVerdict})

@@ -12,7 +12,6 @@ import (
 	"github.com/sotto-edge/sotto/signaling/apptoken"
 	"github.com/sotto-edge/sotto/signaling/credential"
 	"github.com/sotto-edge/sotto/signaling/dialprogress"
-	"github.com/sotto-edge/sotto/signaling/hostpin"
 	"github.com/sotto-edge/sotto/signaling/internal/group"
 	"github.com/sotto-edge/sotto/signaling/streamtoken"
 	"github.com/sotto-edge/sotto/signaling/wire"
@@ -49,20 +48,12 @@ type Call struct {
 	Authenticated bool
 	// Admitted lets a telephone that dials in skip the lobby and the lock, as after a host PIN.
 	Admitted bool
-
-	// Internal is for Sotto's own gateway, and may change in any release. Leave it as it is.
-	Internal struct {
-		Listener *dialprogress.Listener // of a dial-out; never nil in a call of Telephony.Dial
-	}
+	// Listener receives the details of a dial-out. It is never nil in a call of Telephony.Dial.
+	Listener *dialprogress.Listener
 }
 
 // SetTelephony lets a Service serve telephones. Call it before the first connection.
-func SetTelephony(s *Service, t Telephony) {
-	s.telephony = t
-	if consumer, ok := t.(hostpin.Consumer); ok {
-		consumer.SetPINVerifier(func(ctx context.Context, room, pin string) (string, error) { return verifyHostPIN(ctx, s, room, pin) })
-	}
-}
+func SetTelephony(s *Service, t Telephony) { s.telephony = t }
 
 // IssueTelephoneToken returns the join token of a telephone. For one that dials in, only the Room
 // of the Call is set; one that a host has called skips the lobby and the lock.

@@ -14,32 +14,25 @@ const (
 	maxQueuedCaptions = connectorQueue / 4
 )
 
-// transcribingRecorder is a Recorder that keeps the transcripts of recordings.
-type transcribingRecorder interface {
+// Transcripts keeps the transcripts of recordings.
+type Transcripts interface {
 	// AppendTranscript adds a line to the transcript of a running recording, and reports its own failures.
 	AppendTranscript(ctx context.Context, conference string, line transcript.Line)
 	// ReportLostCaption notes a caption that a transcript lacks.
 	ReportLostCaption(cause error)
 }
 
-// transcribingSession is a ConnectorSession whose connector encrypts captions for the transcript.
-type transcribingSession interface {
-	// AppendCaption completes the line and stores it. An error leaves the session usable.
-	AppendCaption(ctx context.Context, line transcript.Line, caption wire.CaptionLine) error
-}
-
 // recordedCaption is a caption in the connector's queue, where it follows the commit of its epoch.
 type recordedCaption struct {
 	wire.CaptionLine
-	line     transcript.Line
-	recorder transcribingRecorder
+	line transcript.Line
 }
 
 // recordCaption adds a final caption to the transcript, if the meeting is being recorded. It takes
 // the room's lock.
 func recordCaption(ctx context.Context, sess *Session, caption wire.CaptionLine, ageMs int) {
-	recorder, ok := sess.svc.cfg.Recorder.(transcribingRecorder)
-	if !ok {
+	transcripts := sess.svc.cfg.Transcripts
+	if transcripts == nil {
 		return
 	}
 	r, now := sess.room, time.Now().UnixMilli()
@@ -58,23 +51,23 @@ func recordCaption(ctx context.Context, sess *Session, caption wire.CaptionLine,
 	case c == nil && caption.Sealed == "":
 		line.Cue = &cue
 	case c == nil || caption.Sealed == "" || len(c.events) >= maxQueuedCaptions:
-		recorder.ReportLostCaption(transcript.ErrNoConnector)
+		transcripts.ReportLostCaption(transcript.ErrNoConnector)
 	default:
-		c.enqueueEvent(&recordedCaption{caption, line, recorder})
+		c.enqueueEvent(&recordedCaption{caption, line})
 	}
 	r.mu.Unlock()
 	if line.Cue != nil {
-		Yield(ctx, func() { recorder.AppendTranscript(ctx, r.id, line) })
+		Yield(ctx, func() { transcripts.AppendTranscript(ctx, r.id, line) })
 	}
 }
 
 // transcribe runs on the connector's goroutine. The recording continues even if it fails.
 func (c *roomConnector) transcribe(e *recordedCaption) {
 	err := transcript.ErrNoConnector
-	if session, ok := c.session.(transcribingSession); ok {
-		err = c.call(func(ctx context.Context) error { return session.AppendCaption(ctx, e.line, e.CaptionLine) })
+	if c.session != nil {
+		err = c.call(func(ctx context.Context) error { return c.session.AppendCaption(ctx, e.line, e.CaptionLine) })
 	}
 	if err != nil {
-		e.recorder.ReportLostCaption(err)
+		c.room.svc.cfg.Transcripts.ReportLostCaption(err)
 	}
 }

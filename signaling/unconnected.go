@@ -17,14 +17,12 @@ import (
 // connectPatience is how long a session keeps its place on a full node without connecting its media.
 const connectPatience = 10 * time.Second
 
-func (m *NodeMedia) isFull() bool { return m.Node.Load().Full }
-
 // joinMedia is Media.Join, which may replace another session on a full node. Only that refusal does so,
 // so that a client that is refused for another reason ends nobody's session.
-func (s *Service) joinMedia(ctx context.Context, room string, o sfu.JoinOptions) (Endpoint, error) {
-	endpoint, err := s.cfg.Media.Join(ctx, room, o)
+func (s *Service) joinMedia(ctx context.Context, room, entryNode string, o sfu.JoinOptions) (Endpoint, error) {
+	endpoint, err := s.cfg.Media.Join(ctx, room, entryNode, o)
 	if errors.Is(err, transport.ErrTooManySessions) && s.evictUnconnected() {
-		return s.cfg.Media.Join(ctx, room, o)
+		return s.cfg.Media.Join(ctx, room, entryNode, o)
 	}
 	return endpoint, err
 }
@@ -41,7 +39,7 @@ func (s *Service) joinMediaOffered(ctx context.Context, room string, o sfu.Offer
 // evictUnconnected makes room on a node that has reached its limit of media sessions. Of the source
 // with the most sessions whose media has never connected, it ends the oldest, if that has stalled.
 func (s *Service) evictUnconnected() (evicted bool) {
-	if node, ok := s.cfg.Media.(interface{ isFull() bool }); !ok || !node.isFull() {
+	if !s.cfg.Media.GetLoad().Full {
 		return false
 	}
 	s.mu.Lock()

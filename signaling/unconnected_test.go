@@ -17,13 +17,13 @@ type fullMedia struct {
 	limit int
 }
 
-func (m fullMedia) isFull() bool { return m.Open() >= m.limit }
+func (m fullMedia) GetLoad() sfu.Load { return sfu.Load{Full: m.Open() >= m.limit} }
 
-func (m fullMedia) Join(ctx context.Context, conference string, o sfu.JoinOptions) (Endpoint, error) {
-	if m.isFull() {
+func (m fullMedia) Join(ctx context.Context, conference, _ string, o sfu.JoinOptions) (Endpoint, error) {
+	if m.GetLoad().Full {
 		return nil, fromNode(transport.ErrTooManySessions)
 	}
-	return m.media.Join(ctx, conference, o)
+	return m.media.Join(ctx, conference, "", o)
 }
 
 func TestRefusedJoinEndsNoSession(t *testing.T) {

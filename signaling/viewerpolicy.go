@@ -9,14 +9,6 @@ import (
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
-// viewerPolicy is implemented by a Config.Accounts whose organization can restrict broadcasts.
-type viewerPolicy interface {
-	// AllowsViewers reports whether people without an account may watch. It does not block.
-	AllowsViewers() bool
-	// AuthorizeCaller applies a feature switch to the sender of an HTTP request.
-	AuthorizeCaller(ctx context.Context, feature string) error
-}
-
 // The web client selects its text by the words "no guests".
 func refuseViewers() *wire.Error {
 	return refuse(wire.Forbidden, "this organization allows no guests, and so no viewers", "sign in and join the meeting instead")
@@ -24,21 +16,20 @@ func refuseViewers() *wire.Error {
 
 // authorizeViewerToken applies the organization's policy to a host who requests a viewer token.
 func (c *Config) authorizeViewerToken(ctx context.Context) error {
-	policy, ok := c.Accounts.(viewerPolicy)
-	if !ok {
+	if c.Accounts == nil {
 		return nil
-	} else if !policy.AllowsViewers() {
+	} else if !c.Accounts.AllowsViewers() {
 		return refuseViewers()
 	}
-	return policy.AuthorizeCaller(ctx, featureswitch.Broadcasts)
+	return c.Accounts.AuthorizeCaller(ctx, featureswitch.Broadcasts)
 }
 
 // excludesViewer reports whether the policy on guests keeps a viewer out. As with join tokens, it does
 // not apply to an application's room or to the operator's tokens, which alone are durable. The room's
 // lock is held.
 func (b *roomBroadcast) excludesViewer(c credential.Credential) bool {
-	policy, ok := b.room.svc.cfg.Accounts.(viewerPolicy)
-	return ok && !c.Meeting.Durable && b.room.admission.guard.origin.application == "" && !policy.AllowsViewers()
+	accounts := b.room.svc.cfg.Accounts
+	return accounts != nil && !c.Meeting.Durable && b.room.admission.guard.origin.application == "" && !accounts.AllowsViewers()
 }
 
 // removeExcludedViewers applies a change of the policy on guests to a running broadcast.

@@ -26,12 +26,6 @@ const (
 	presentationElement = "presentation"
 )
 
-// optionalFeatures is implemented by a Config.Accounts whose organizations can turn features on.
-type optionalFeatures interface {
-	HasOptedIn(organization, feature string) bool
-	AllowsWhiteboardImages(ctx context.Context, organization string) (bool, error)
-}
-
 // roomWhiteboards handles the whiteboard requests of one room. The room's lock guards its state.
 //
 // Whiteboards are large, so checkpoints include neither this state nor its events and replies. After a
@@ -51,16 +45,16 @@ type whiteboardSubscriber struct {
 
 // isEnabled is called without the room's lock.
 func (w *roomWhiteboards) isEnabled() bool {
-	features, ok := w.room.svc.cfg.Accounts.(optionalFeatures)
+	accounts := w.room.svc.cfg.Accounts
 	organization := cmp.Or(w.room.admission.guard.organization.Load(), new(""))
-	return ok && features.HasOptedIn(*organization, featureswitch.Whiteboard)
+	return accounts != nil && accounts.HasOptedIn(*organization, featureswitch.Whiteboard)
 }
 
 // allowsImages is called without the room's lock, and only while whiteboards are enabled.
 func (w *roomWhiteboards) allowsImages() (bool, error) {
 	return w.images.Check(func(ctx context.Context) (bool, error) {
 		organization := cmp.Or(w.room.admission.guard.organization.Load(), new(""))
-		return w.room.svc.cfg.Accounts.(optionalFeatures).AllowsWhiteboardImages(ctx, *organization)
+		return w.room.svc.cfg.Accounts.AllowsWhiteboardImages(ctx, *organization)
 	})
 }
 

@@ -8,7 +8,7 @@ import (
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
-type optedInAccounts struct{ NoAccounts }
+type optedInAccounts struct{ openAccounts }
 
 func (optedInAccounts) HasOptedIn(string, string) bool { return true }
 

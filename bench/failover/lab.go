@@ -125,7 +125,7 @@ func New(cfg Config) (*Lab, error) {
 	rooms := signaling.NewRooms(id.NewRooms(key), nil)
 	var err error
 	l.svc, err = signaling.New(signaling.Config{
-		Media: l, Auth: &signaling.Tokens{Signer: token.NewSigner(token.NewSeed())}, Directory: rooms,
+		Media: l, Tokens: &signaling.Tokens{Signer: token.NewSigner(token.NewSeed())}, Rooms: rooms,
 	}, cfg.Log)
 	if err != nil {
 		return nil, fmt.Errorf("failover: %w", err)

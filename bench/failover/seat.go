@@ -11,7 +11,7 @@ import (
 )
 
 // Join implements signaling.Media: people join at whichever node has the conference.
-func (l *Lab) Join(ctx context.Context, conference string, o sfu.JoinOptions) (signaling.Endpoint, error) {
+func (l *Lab) Join(ctx context.Context, conference, _ string, o sfu.JoinOptions) (signaling.Endpoint, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	o.Standbys = l.standbyNodes()
@@ -32,6 +32,33 @@ func (l *Lab) JoinOffered(ctx context.Context, conference string, o sfu.OfferedJ
 		return nil, nil, err
 	}
 	return l.take(ctx, conference, o.Participant, e), answer, nil
+}
+
+// FindOverload implements signaling.Media. The lab refuses no join for overload, which would end a measurement.
+func (*Lab) FindOverload(context.Context, string, string, bool) (none sfu.Overload) { return none }
+
+// GetLoad implements signaling.Media.
+func (l *Lab) GetLoad() sfu.Load { return l.getOwner().Load() }
+
+// MovableConference implements signaling.Media.
+func (l *Lab) MovableConference(id string) signaling.MovableConference {
+	return l.getOwner().Conference(id)
+}
+
+// Import implements signaling.Media. The lab moves only the media, so its one Service imports nothing.
+func (*Lab) Import(context.Context, sfu.Handover) (signaling.MediaStandby, error) {
+	return nil, signaling.ErrNotMovable
+}
+
+// Adopt implements signaling.Media.
+func (*Lab) Adopt(_ context.Context, _ string, local map[sfu.ParticipantID]signaling.Endpoint) map[sfu.ParticipantID]signaling.Endpoint {
+	return local
+}
+
+func (l *Lab) getOwner() *sfu.Node {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.ring[l.owner]
 }
 
 // take gives an endpoint its seat. The lock is held.

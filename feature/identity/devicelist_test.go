@@ -186,7 +186,7 @@ func TestListedDeviceGetsOnlyMeetings(t *testing.T) {
 		device, bob := r.join(r.first(), "bob", "admin")
 		s := r.startSite(r.TempDir(), longAutonomy)
 		s.connectBriefly()
-		accounts := auth.New(nil, domain, "", s.Follower, slog.New(slog.DiscardHandler))
+		accounts := auth.New(domain, "", s.Follower, slog.New(slog.DiscardHandler))
 		appliance := way{accounts.Middleware(http.HandlerFunc(func(_ http.ResponseWriter, request *http.Request) {
 			if got := accounts.Account(request.Context()); got != bob.User.ID {
 				r.Errorf("admitted as %q", got)

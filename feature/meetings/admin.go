@@ -134,8 +134,7 @@ func (a *Admin) JoinToken(ctx context.Context, room string, g admin.Grant) (admi
 			return admin.Issued{}, adminError(err)
 		}
 		// This host token does not leave the process, and is valid under any generation of links.
-		hostContext := credential.NewContext(ctx, credential.Credential{Links: math.MaxInt64})
-		if request.HostToken, err = a.tokens.IssueHost(hostContext, canonical, time.Time{}); err != nil {
+		if request.HostToken, err = a.tokens.IssueHost(ctx, credential.Credential{Links: math.MaxInt64}, canonical, time.Time{}); err != nil {
 			return admin.Issued{}, err
 		}
 		request.Role = wire.Role(g.Role)

@@ -6,14 +6,14 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/auth/issuer"
-	"github.com/sotto-edge/sotto/signaling/ownerlink"
+	"github.com/sotto-edge/sotto/signaling"
 )
 
 const recordRetryDelay = 5 * time.Second
 
 // recordLeaversRooms gives each leaver's rooms a stored owner, without which they would not be suspended.
 // It runs until the context ends.
-func recordLeaversRooms(ctx context.Context, statuses *issuer.Statuses, owners ownerlink.Owners, log *slog.Logger) error {
+func recordLeaversRooms(ctx context.Context, statuses *issuer.Statuses, service *signaling.Service, log *slog.Logger) error {
 	for recorded := map[string]bool{}; ; {
 		var retry <-chan time.Time
 		changed := statuses.LeaversChanged()
@@ -22,7 +22,7 @@ func recordLeaversRooms(ctx context.Context, statuses *issuer.Statuses, owners o
 			if recorded[leaver.ID] {
 				continue
 			}
-			if err := owners.RecordRooms(ctx, leaver.ID); err != nil {
+			if err := service.RecordRooms(ctx, leaver.ID); err != nil {
 				if ctx.Err() == nil {
 					log.Warn("recording the rooms of a leaver failed, retrying", "account", leaver.ID, "err", err)
 				}
@@ -30,7 +30,7 @@ func recordLeaversRooms(ctx context.Context, statuses *issuer.Statuses, owners o
 				break
 			}
 			recorded[leaver.ID] = true
-			owners.RefreshMeetings()
+			service.RefreshOwners()
 		}
 		select {
 		case <-changed:

@@ -11,7 +11,6 @@ import (
 	"net/http"
 	"net/url"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/sotto-edge/sotto/control/activity"
@@ -35,7 +34,6 @@ import (
 	"github.com/sotto-edge/sotto/sfu/record"
 	"github.com/sotto-edge/sotto/signaling"
 	"github.com/sotto-edge/sotto/signaling/auth"
-	"github.com/sotto-edge/sotto/signaling/captionhook"
 	"github.com/sotto-edge/sotto/signaling/credential"
 	"github.com/sotto-edge/sotto/signaling/whip"
 	"github.com/sotto-edge/sotto/signaling/whiprelay"
@@ -89,16 +87,10 @@ type Meetings struct {
 	// Credentials checks the tokens of rooms for other features.
 	Credentials credential.Checker
 	Recorder    *record.Recorder // nil: recording is disabled
-	Captions    captionhook.Hook
 
 	releaser    *memoryReleaser // observes SFU events on their way to signaling
 	endSessions func() error
-
-	recordingSpaceLow atomic.Bool
 }
-
-// SetRecordingSpaceLow warns the hosts who join from now on, or ends that.
-func (m *Meetings) SetRecordingSpaceLow(low bool) { m.recordingSpaceLow.Store(low) }
 
 // Open opens the media port and starts the signaling service.
 func Open(cfg Config) (_ *Meetings, err error) {
@@ -126,13 +118,9 @@ func Open(cfg Config) (_ *Meetings, err error) {
 			return nil, fmt.Errorf("recording.directory: %w", err)
 		}
 		closers.Add(m.Recorder.Close)
-		signals.Recorder, signals.Connector = newTranscriber(cfg, media, &m.recordingSpaceLow), cfg.Connector
-		signals.RecordingHolder = media
+		signals.Recorder, signals.RecordingHolder = media, media
+		signals.Transcripts, signals.Connector = newTranscriber(cfg, media), cfg.Connector
 	}
-	signals.Policy = struct {
-		signaling.Policy
-		*captionhook.Hook
-	}{signals.Policy, &m.Captions}
 	if m.Service, err = signaling.New(signals, cfg.Log); err != nil {
 		return nil, err
 	}
@@ -157,11 +145,11 @@ func Open(cfg Config) (_ *Meetings, err error) {
 	m.Credentials = credential.Checker{Grants: cfg.Grants, ReadLinks: func(ctx context.Context, room string) (int64, error) {
 		return signaling.ReadLinksGeneration(ctx, m.Service, room)
 	}, CheckIssuers: func(ctx context.Context, room string, c credential.Credential) error {
-		return signaling.CheckIssuers(credential.NewContext(ctx, c), m.Service, room)
+		return signaling.CheckIssuers(ctx, m.Service, room, c)
 	}}
 	if accounts := cfg.Accounts; accounts != nil {
 		m.AddTask("leavers' rooms", func(ctx context.Context) error {
-			return recordLeaversRooms(ctx, accounts.GetStatuses(), accounts.Owners, cfg.Log)
+			return recordLeaversRooms(ctx, accounts.GetStatuses(), m.Service, cfg.Log)
 		})
 	}
 	obs.Expose(cfg.Metrics, "sotto_signaling", func() (signaling.Stats, error) { return m.Service.Stats(), nil })
@@ -171,15 +159,11 @@ func Open(cfg Config) (_ *Meetings, err error) {
 
 func newSignalingConfig(cfg Config, media signaling.Media) (signals signaling.Config, err error) {
 	signals = signaling.Config{
-		Media: media, Auth: cfg.Tokens, Policy: signaling.OpenHouse{}, Streams: cfg.Tokens, ICE: cfg.ICE, Directory: cfg.Rooms, Witness: cfg.Events,
+		Media: media, Tokens: cfg.Tokens, Rooms: cfg.Rooms, ICE: cfg.ICE, Witness: cfg.Events,
 		Participants: cfg.Settings.Media.MaxParticipants, Viewers: cfg.Settings.Media.MaxViewers,
 	}
 	if cfg.Grants != nil {
-		signals.Passes = struct {
-			*signaling.Tokens
-			credential.Grants
-			loggedCreators
-		}{cfg.Tokens, cfg.Grants, loggedCreators{cfg.Activity}}
+		signals.Grants, signals.Creators = cfg.Grants, loggedCreators{cfg.Activity}
 	}
 	if signals.DefaultEncryption, err = signaling.ParseEncryptionPolicy(cfg.Settings.Encryption.Default); err != nil {
 		return signals, fmt.Errorf("encryption.default: %w", err)
@@ -189,7 +173,7 @@ func newSignalingConfig(cfg Config, media signaling.Media) (signals signaling.Co
 		cfg.Rooms.IgnoreGuardedDefault()
 	}
 	if cfg.Accounts != nil {
-		signals.Auth, signals.Policy, signals.Accounts = cfg.Accounts, cfg.Accounts, cfg.Accounts
+		signals.Policy, signals.Accounts = cfg.Accounts, cfg.Accounts
 	}
 	if cfg.Settings.Media.Data {
 		signals.DataBytes = sfu.DataBytes
@@ -213,13 +197,13 @@ func (m *Meetings) addRoutes(cfg Config) (err error) {
 	hosts, distrustLoopback := origins(server.URL), !server.LoopbackTrusted()
 	socketConfig := ws.Config{Origins: hosts, Embedders: server.Embedders, DistrustLoopback: distrustLoopback}
 	socketConfig.ShareAddress = shareAddress{server.URL, cfg.HTTPS.Addr().(*net.TCPAddr).AddrPort(), hostaddr.ListLAN, cfg.Certificate.CoversAddress}.find
-	if socketConfig.Schedule, err = signaling.NewSchedule(m.Service, cfg.Rooms); err != nil {
+	if socketConfig.Schedule, err = signaling.NewSchedule(m.Service); err != nil {
 		return err
 	}
 	if cfg.Routing != nil {
 		socketConfig.Cluster = cfg.Routing
 	}
-	socketConfig.Internal.Webhooks = cfg.Webhooks
+	socketConfig.Webhooks = cfg.Webhooks
 	m.Schedule = socketConfig.Schedule
 	sockets := ws.New(m.Service, socketConfig, cfg.Log)
 	var frontend http.Handler = sockets
@@ -228,7 +212,7 @@ func (m *Meetings) addRoutes(cfg Config) (err error) {
 	}
 	frontend = refusals.Wrap(frontend, cfg.Activity, cfg.Log)
 	streamConfig := whip.Config{Origins: hosts, DistrustLoopback: distrustLoopback}
-	streamConfig.Internal.FindConnector = func() whiprelay.Connector { return m.Encoders }
+	streamConfig.FindConnector = func() whiprelay.Connector { return m.Encoders }
 	streams := refusals.Wrap(whip.New(m.Service, streamConfig, cfg.Log), cfg.Activity, cfg.Log)
 	if cfg.Routing != nil {
 		frontend, streams = cfg.Routing.RouteAPI(sockets, frontend), cfg.Routing.RouteStreams(streams)

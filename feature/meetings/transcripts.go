@@ -15,27 +15,23 @@ import (
 	"github.com/sotto-edge/sotto/signaling"
 )
 
-// transcriber is a signaling.Recorder that also stores the captions of unencrypted recordings.
+// transcriber implements signaling.Transcripts. It stores the captions of unencrypted recordings.
 type transcriber struct {
-	*signaling.NodeMedia
+	media     *signaling.NodeMedia
 	directory string
 	log       *slog.Logger
 	warnings  rate.Sometimes
 	lost      atomic.Int64
-	spaceLow  *atomic.Bool
 }
-
-// IsSpaceLow reports whether a recording may soon stop for lack of space.
-func (t *transcriber) IsSpaceLow() bool { return t.spaceLow.Load() }
 
 type transcriptStats struct {
 	Lost int64 `metric:"lost_captions_total" help:"Final captions of recorded meetings that could not be added to a transcript."`
 }
 
-func newTranscriber(cfg Config, media *signaling.NodeMedia, spaceLow *atomic.Bool) *transcriber {
+func newTranscriber(cfg Config, media *signaling.NodeMedia) *transcriber {
 	t := &transcriber{
-		NodeMedia: media, directory: datadir.Recordings(cfg.DataDir, cfg.Settings.Recording.Directory),
-		log: cfg.Log, warnings: rate.Sometimes{Interval: time.Minute}, spaceLow: spaceLow,
+		media: media, directory: datadir.Recordings(cfg.DataDir, cfg.Settings.Recording.Directory),
+		log: cfg.Log, warnings: rate.Sometimes{Interval: time.Minute},
 	}
 	obs.Expose(cfg.Metrics, "sotto_transcripts", func() (transcriptStats, error) { return transcriptStats{t.lost.Load()}, nil })
 	return t
@@ -43,7 +39,7 @@ func newTranscriber(cfg Config, media *signaling.NodeMedia, spaceLow *atomic.Boo
 
 // AppendTranscript adds a line to the transcript of a conference's running recording.
 func (t *transcriber) AppendTranscript(ctx context.Context, conference string, line transcript.Line) {
-	recording, err := t.Node.Conference(conference).Recording(ctx)
+	recording, err := t.media.Node.Conference(conference).Recording(ctx)
 	if err == nil {
 		err = transcript.Append(filepath.Join(t.directory, recording.ID), line)
 	}

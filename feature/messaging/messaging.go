@@ -41,7 +41,7 @@ import (
 	"github.com/sotto-edge/sotto/kms/joincheck"
 	"github.com/sotto-edge/sotto/kms/relay"
 	kmswire "github.com/sotto-edge/sotto/kms/wire"
-	"github.com/sotto-edge/sotto/signaling/ownerlink"
+	"github.com/sotto-edge/sotto/signaling"
 )
 
 // Config configures [Open].
@@ -90,7 +90,7 @@ type Messaging struct {
 	// Colleagues serves scheduled meetings.
 	Colleagues Colleagues
 	// RoomSpaces serves the rooms that belong to spaces.
-	RoomSpaces ownerlink.Spaces
+	RoomSpaces signaling.Spaces
 	// PhoneClients serves the SIP gateways.
 	PhoneClients phoneline.Clients
 	// ListRefusedJoiners serves the KMS.

@@ -13,14 +13,14 @@ import (
 	"github.com/sotto-edge/sotto/feature/messaging/spaces"
 	"github.com/sotto-edge/sotto/internal/auth/leaver"
 	"github.com/sotto-edge/sotto/internal/storage/store"
-	"github.com/sotto-edge/sotto/signaling/ownerlink"
+	"github.com/sotto-edge/sotto/signaling/membership"
 )
 
 // rosterLifetime limits the use of a cached roster whose version is unchanged, because a peer's notice
 // can be lost, and a database that has lost transactions repeats epochs.
 const rosterLifetime = 30 * time.Second
 
-// roomSpaces implements ownerlink.Spaces.
+// roomSpaces implements signaling.Spaces.
 type roomSpaces struct {
 	calendar.Announcements
 	database  spaces.Database
@@ -33,7 +33,7 @@ type roomSpaces struct {
 }
 
 type cachedRoster struct {
-	members ownerlink.Members
+	members membership.Members
 	version int64
 	readAt  time.Time
 }
@@ -46,16 +46,16 @@ func newRoomSpaces(m *Messaging, peers *federation.Service) *roomSpaces {
 	}}
 }
 
-func (s *roomSpaces) HasMembers(ctx context.Context, space string, members ownerlink.Members) bool {
+func (s *roomSpaces) HasMembers(ctx context.Context, space string, members membership.Members) bool {
 	s.mu.Lock()
 	cached := s.rosters[space]
 	s.mu.Unlock()
 	return time.Since(cached.readAt) < rosterLifetime && maps.Equal(members, cached.members) && s.epochs.HasEpoch(ctx, space, cached.version)
 }
 
-func (s *roomSpaces) ListMembers(ctx context.Context, space string) (ownerlink.Members, error) {
+func (s *roomSpaces) ListMembers(ctx context.Context, space string) (membership.Members, error) {
 	if !wire.IsSpaceID(space) {
-		return ownerlink.Members{}, nil
+		return membership.Members{}, nil
 	}
 	s.mu.Lock()
 	cached := s.rosters[space]
@@ -98,18 +98,18 @@ func (s *roomSpaces) ListMembers(ctx context.Context, space string) (ownerlink.M
 }
 
 // assignRoles lets every person manage the rooms of a space that has no moderator.
-func (s *roomSpaces) assignRoles(roster []wire.Member) ownerlink.Members {
+func (s *roomSpaces) assignRoles(roster []wire.Member) membership.Members {
 	hasModerator := slices.ContainsFunc(roster, func(m wire.Member) bool { return m.Role == wire.Moderator })
-	members := make(ownerlink.Members, len(roster))
+	members := make(membership.Members, len(roster))
 	for _, m := range roster {
 		switch user, domain := leaver.SplitAccount(m.Account); {
 		case user == "": // from a peer; it would match every guest
 		case s.isForeign(domain):
-			members[ownerlink.ForeignPrefix+user] = ownerlink.Member
+			members[membership.ForeignPrefix+user] = membership.Member
 		case m.Role == wire.Moderator || !hasModerator && !wire.IsBot(m.Account):
-			members[user] = ownerlink.Moderator
+			members[user] = membership.Moderator
 		default:
-			members[user] = ownerlink.Member
+			members[user] = membership.Member
 		}
 	}
 	return members

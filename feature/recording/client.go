@@ -279,7 +279,7 @@ func (s *session) StartRecording(ctx context.Context) (err error) {
 	return errors.Join(s.flushRecords(), s.attach(ctx))
 }
 
-// ResumeRecording implements signaling.ResumableConnectorSession.
+// ResumeRecording implements signaling.ConnectorSession.
 func (s *session) ResumeRecording(ctx context.Context) (err error) {
 	if s.dir, err = s.client.Node.ResumeCiphertext(ctx, s.assignment.Room); err != nil {
 		return err

@@ -1,7 +1,6 @@
 package apptoken
 
 import (
-	"context"
 	"crypto/sha256"
 	"encoding/base64"
 	"encoding/json"
@@ -66,17 +65,4 @@ func DecodeSession(text string) *Session {
 // not know the generation of a room's links, so a reset does not end them.
 func (k Key) NewCredential() credential.Credential {
 	return credential.New(grant.Lineage{Grant: k.Grant}, math.MaxInt64)
-}
-
-type bearerKey struct{}
-
-// WithBearer returns a context with the unverified bearer token of a request for a join token.
-func WithBearer(ctx context.Context, bearer string) context.Context {
-	return context.WithValue(ctx, bearerKey{}, bearer)
-}
-
-// GetBearer returns the context's bearer token, or "".
-func GetBearer(ctx context.Context) string {
-	bearer, _ := ctx.Value(bearerKey{}).(string)
-	return bearer
 }

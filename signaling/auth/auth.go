@@ -2,7 +2,7 @@
 // service.
 //
 // Wrap the signaling frontend in [Accounts.Middleware], and give the same [Accounts] to signaling as
-// its Authenticator, Policy and Accounts. A user's cloud token is kept only for the duration of the
+// its Policy and Accounts. A user's cloud token is kept only for the duration of the
 // request; the participant session receives the name, the domain and the opaque account ID.
 package auth
 
@@ -23,15 +23,12 @@ import (
 	"github.com/sotto-edge/sotto/internal/net/budget"
 	"github.com/sotto-edge/sotto/signaling"
 	"github.com/sotto-edge/sotto/signaling/credential"
-	"github.com/sotto-edge/sotto/signaling/ownerlink"
-	"github.com/sotto-edge/sotto/signaling/schedulelink"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
 // Accounts authenticates users by their DPoP-bound cloud tokens and applies the organisation's
 // policy for meeting creators and guests.
 type Accounts struct {
-	*signaling.Tokens
 	signaling.OpenHouse
 
 	// Colleagues may be set before the first request. It is nil without messaging.
@@ -40,12 +37,8 @@ type Accounts struct {
 	AllowsAllFiles func(ctx context.Context, domain string) (bool, error)
 	// Mailer may be set before the first request.
 	Mailer Mailer
-	// Schedule is set when the meetings are opened.
-	Schedule schedulelink.Schedule
-	// Owners is set when the meetings are opened.
-	Owners ownerlink.Owners
 	// Spaces may be set before the first request. It is nil without messaging.
-	Spaces ownerlink.Spaces
+	Spaces signaling.Spaces
 
 	domain   string // of the organisation that owns this appliance
 	issuer   *issuer.Follower
@@ -55,9 +48,9 @@ type Accounts struct {
 }
 
 // New returns an Accounts that trusts the tokens and policies of the followed identity service.
-func New(tokens *signaling.Tokens, domain, url string, follower *issuer.Follower, log *slog.Logger) *Accounts {
+func New(domain, url string, follower *issuer.Follower, log *slog.Logger) *Accounts {
 	return &Accounts{
-		Tokens: tokens, domain: domain, issuer: follower, url: strings.TrimRight(url, "/"), log: log,
+		domain: domain, issuer: follower, url: strings.TrimRight(url, "/"), log: log,
 		visitors: issuer.Visitors{Tokens: follower.ListedDevices(), Proofs: dpop.NewVerifier(dpop.Config{}), SignedOut: follower.SignedOut, Applications: true},
 	}
 }
@@ -103,7 +96,7 @@ func (a *Accounts) Account(ctx context.Context) string {
 	return ""
 }
 
-// MinimumEncryption implements signaling.EncryptionMinimums.
+// MinimumEncryption implements signaling.Accounts.
 func (a *Accounts) MinimumEncryption(ctx context.Context, domain string) signaling.EncryptionPolicy {
 	if v, _ := callerFrom(ctx); domain == "" && v.account != nil {
 		domain = v.account.Domain
@@ -119,9 +112,9 @@ func (a *Accounts) MinimumEncryption(ctx context.Context, domain string) signali
 	return minimum
 }
 
-// IssueSeat implements signaling.Authenticator: a signed-in user joins under the account's name.
+// IdentifyCaller implements signaling.Accounts: a signed-in user joins under the account's name.
 // Anyone else is a guest, even with a host token.
-func (a *Accounts) IssueSeat(ctx context.Context, p signaling.Principal) (string, time.Time, error) {
+func (a *Accounts) IdentifyCaller(ctx context.Context, p signaling.Principal) (signaling.Principal, error) {
 	switch v, external := callerFrom(ctx); {
 	case v.account != nil:
 		p.Name, p.Account, p.Domain = v.account.Name, v.account.Subject, v.account.Domain
@@ -129,11 +122,11 @@ func (a *Accounts) IssueSeat(ctx context.Context, p signaling.Principal) (string
 			p.ID = credential.OAuthPrefix
 		}
 	case external && !a.guestsAllowed():
-		return "", time.Time{}, refuseGuest()
+		return signaling.Principal{}, refuseGuest()
 	case external:
 		p.ID = credential.GuestPrefix
 	}
-	return a.Tokens.IssueSeat(ctx, p)
+	return p, nil
 }
 
 // Join implements signaling.Policy: it refuses a token that a guest got before guests were forbidden.

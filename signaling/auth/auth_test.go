@@ -42,7 +42,7 @@ func newUser(t *testing.T) *user {
 // appliance returns the Accounts of an appliance with the given server.url.
 func (d *user) appliance(url string) *Accounts {
 	follower := issuer.Follow(issuer.Config{Keys: []ed25519.PublicKey{d.signer.Public()}})
-	return New(nil, "example.org", url, follower, slog.New(slog.DiscardHandler))
+	return New("example.org", url, follower, slog.New(slog.DiscardHandler))
 }
 
 // request sends a request with a proof for site and returns the status.

@@ -9,13 +9,9 @@ import (
 	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/auth/issuer"
 	"github.com/sotto-edge/sotto/internal/auth/token"
-	"github.com/sotto-edge/sotto/signaling/schedulelink"
 )
 
-// AttachSchedule sets Schedule. signaling.NewSchedule calls it.
-func (a *Accounts) AttachSchedule(s schedulelink.Schedule) { a.Schedule = s }
-
-// ActFor returns a context in which Schedule acts with the present rights of an account, and the
+// ActFor returns a context in which a Calendar acts with the present rights of an account, and the
 // account's domain. It is for requests without a cloud token, which the caller has authorized.
 func (a *Accounts) ActFor(ctx context.Context, id string) (_ context.Context, domain string, _ error) {
 	found, err := a.issuer.Statuses().LookUp(ctx, id)

@@ -6,7 +6,6 @@
 package credential
 
 import (
-	"context"
 	"strconv"
 	"strings"
 
@@ -128,18 +127,4 @@ func (c *Credential) Code(coder *plain.Coder) {
 	plain.Int(coder, &c.Meeting.Epoch)
 	coder.Bool(&c.Meeting.Durable)
 	coder.Bool(&c.Meeting.Locked)
-}
-
-type contextKey struct{}
-
-// NewContext returns a context for Authenticator.IssueHost and Streams.IssueView of package signaling.
-// Those released methods take no struct that could hold the credential, and other programs may wrap them.
-func NewContext(ctx context.Context, c Credential) context.Context {
-	return context.WithValue(ctx, contextKey{}, c)
-}
-
-// FromContext returns the context's credential, or the zero value.
-func FromContext(ctx context.Context) Credential {
-	c, _ := ctx.Value(contextKey{}).(Credential)
-	return c
 }

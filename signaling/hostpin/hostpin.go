@@ -5,7 +5,6 @@
 package hostpin
 
 import (
-	"context"
 	"crypto/hmac"
 	"crypto/rand"
 	"crypto/sha256"
@@ -36,13 +35,6 @@ type Record struct {
 	ExpiresAt  time.Time             `json:"expiresAt"`
 	RecoversAt time.Time             `json:"recoversAt,omitzero"` // when the budget is full again
 }
-
-// Verifier returns the Proof for a room's PIN. A wrong PIN is a wire.Unauthorized error, and any PIN is
-// a wire.RateLimited one after too many wrong ones.
-type Verifier func(ctx context.Context, room, pin string) (proof string, err error)
-
-// Consumer is a signaling.Telephony that gets the service's Verifier when it is installed.
-type Consumer interface{ SetPINVerifier(Verifier) }
 
 // Verdict is the result of a guess.
 type Verdict uint8

@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/storage/localcopy"
-	"github.com/sotto-edge/sotto/signaling/ownerlink"
+	"github.com/sotto-edge/sotto/signaling/membership"
 )
 
 const (
@@ -49,7 +49,7 @@ type Record struct {
 // Snapshot is a part of the database. It lacks the rooms of a space whose members are unknown.
 type Snapshot struct {
 	Rooms  map[string]Record
-	Spaces map[string]ownerlink.Members
+	Spaces map[string]membership.Members
 	// NeedsChanges marks a stored snapshot that was written after the file of changes.
 	NeedsChanges bool
 }
@@ -58,7 +58,7 @@ type Snapshot struct {
 type Entry struct {
 	Room         string
 	Base, Record Record // as in the database, and with the site's changes
-	Members      ownerlink.Members
+	Members      membership.Members
 	Version      int64 // the time of the read or change, in microseconds; 0: not read yet
 	ReadAtMs     int64 // when Base was read or merged, which is before any later cut
 	Created      bool  // at the site
@@ -81,13 +81,6 @@ type Database interface {
 	ApplyRooms(ctx context.Context, rooms map[string]Record)
 	// EndRevokedSessions returns once no meeting of this node has a session whose access has ended.
 	EndRevokedSessions(ctx context.Context)
-}
-
-// Keeper is a signaling.Cluster that keeps a Copy.
-type Keeper interface {
-	// OpenRoomCopy may return nil. listEntryNodes returns, for each connected participant of a room's meeting
-	// on this node, the node that has proxied the connection, or "".
-	OpenRoomCopy(db Database, listEntryNodes func(room string) []string) *Copy
 }
 
 // Config configures [New].
@@ -202,7 +195,7 @@ func (c *Copy) Find(match func(Record) bool) string {
 }
 
 // ListMembers returns the last known members of a space, and nil if the database must answer.
-func (c *Copy) ListMembers(space string) ownerlink.Members {
+func (c *Copy) ListMembers(space string) membership.Members {
 	if !c.IsCutOff() {
 		return nil
 	}

@@ -68,7 +68,7 @@ func newWorld(t *testing.T, change func(*Config, *signaling.Config)) *world {
 	rooms := signaling.NewRooms(id.NewRooms([32]byte{1}), nil)
 	w := &world{t: t, tokens: &signaling.Tokens{Signer: token.NewSigner(token.NewSeed()), Owner: token.NewBearer("owner")}}
 	media := &signaling.NodeMedia{}
-	door, cfg := Config{}, signaling.Config{Media: media, Auth: w.tokens, Streams: w.tokens, Directory: rooms}
+	door, cfg := Config{}, signaling.Config{Media: media, Tokens: w.tokens, Rooms: rooms}
 	if change != nil {
 		change(&door, &cfg)
 	}

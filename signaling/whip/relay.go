@@ -24,7 +24,7 @@ func nameRelayedSession(r *http.Request, name string) whiprelay.Session {
 
 // relayOffer has a streaming connector answer an offer that the meeting has refused, if one can.
 func (h *Handler) relayOffer(w http.ResponseWriter, r *http.Request, offer string, screen bool, refusal error) *Problem {
-	connector := h.cfg.Internal.FindConnector()
+	connector := h.cfg.FindConnector()
 	publisher, ok := errors.AsType[*whiprelay.PlaintextError](refusal)
 	if !ok || connector == nil {
 		return fromService(refusal)
@@ -51,7 +51,7 @@ func (h *Handler) relayOffer(w http.ResponseWriter, r *http.Request, offer strin
 // routeSession serves the session URLs of streaming connectors, and leaves the others to local.
 func (h *Handler) routeSession(local http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		connector := h.cfg.Internal.FindConnector()
+		connector := h.cfg.FindConnector()
 		if connector == nil || !strings.HasPrefix(r.PathValue("id"), whiprelay.SessionPrefix) {
 			local(w, r)
 			return

@@ -15,6 +15,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/format/plain"
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/signaling"
+	"github.com/sotto-edge/sotto/signaling/roomcopy"
 	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
@@ -22,6 +23,8 @@ import (
 type heldCluster chan *signaling.Meeting
 
 func (heldCluster) Claim(context.Context, string) error { return nil }
+
+func (heldCluster) OpenRoomCopy(roomcopy.Database, func(string) []string) *roomcopy.Copy { return nil }
 
 func (c heldCluster) Opened(_ context.Context, m *signaling.Meeting) {
 	m.Hold()

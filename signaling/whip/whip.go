@@ -40,16 +40,14 @@ type Config struct {
 	// limits: a reverse proxy on this host must limit its clients.
 	OffersPerSecond float64
 	OfferBurst      int
-
-	// Internal is for Sotto's own appliance, and may change in any release. Leave it zero.
-	Internal struct {
-		FindConnector func() whiprelay.Connector // its result is nil without streaming connectors
-	}
+	// FindConnector returns the streaming connectors, which take the publishers of encrypted meetings, or
+	// nil if there are none [none].
+	FindConnector func() whiprelay.Connector
 }
 
 func (c *Config) defaults() {
-	if c.Internal.FindConnector == nil {
-		c.Internal.FindConnector = func() whiprelay.Connector { return nil }
+	if c.FindConnector == nil {
+		c.FindConnector = func() whiprelay.Connector { return nil }
 	}
 	if c.PerAddress == 0 {
 		c.PerAddress = 64

@@ -278,7 +278,7 @@ func TestPreflight(t *testing.T) {
 	}
 }
 
-type turnServer struct{}
+type turnServer struct{ signaling.NoICEServers }
 
 func (turnServer) For(context.Context, signaling.Principal) ([]wire.ICEServer, error) {
 	return []wire.ICEServer{{URLs: []string{"stun:198.18.0.1"}}, {URLs: []string{"turn:198.18.0.1?transport=tcp"}, Username: `a"b`, Credential: "c"}}, nil

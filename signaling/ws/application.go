@@ -59,7 +59,7 @@ func (h *Handler) mountApplication() {
 		return struct{}{}, c.EndMeeting(ctx, c.room)
 	}))
 
-	webhooks := h.cfg.Internal.Webhooks
+	webhooks := h.cfg.Webhooks
 	if webhooks == nil {
 		return
 	}

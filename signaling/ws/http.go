@@ -78,12 +78,16 @@ func (h *Handler) joinToken(w http.ResponseWriter, r *http.Request) {
 	if !h.body(w, r, &body) {
 		return
 	}
-	issue := h.svc.JoinToken
-	if h.cfg.Schedule != nil {
-		issue = h.cfg.Schedule.JoinToken
+	var t wire.TokenReply
+	var err error
+	switch bearer, _ := frontend.Bearer(r); {
+	case apptoken.IsKey(bearer):
+		t, err = h.svc.IssueApplicationToken(r.Context(), bearer, r.PathValue("room"), body)
+	case h.cfg.Schedule != nil:
+		t, err = h.cfg.Schedule.JoinToken(r.Context(), r.PathValue("room"), body)
+	default:
+		t, err = h.svc.JoinToken(r.Context(), r.PathValue("room"), body)
 	}
-	bearer, _ := frontend.Bearer(r)
-	t, err := issue(apptoken.WithBearer(r.Context(), bearer), r.PathValue("room"), body)
 	if err != nil {
 		refuse(w, frontend.Status(err), err)
 		return

@@ -2,7 +2,6 @@ package ws
 
 import (
 	"cmp"
-	"context"
 	"net/http"
 	"strconv"
 	"strings"
@@ -29,9 +28,10 @@ func (o ownerRoutes) mount(mux *http.ServeMux) {
 	mux.HandleFunc("/api/v1/rooms/{room}/replace-link", wrongMethod("POST"))
 }
 
-func (ownerRoutes) addBearer(r *http.Request) context.Context {
-	bearer, _ := frontend.Bearer(r)
-	return apptoken.WithBearer(r.Context(), bearer)
+// withBearer returns the rooms for the sender of a request, which may be an application.
+func (o ownerRoutes) withBearer(r *http.Request) signaling.OwnedRooms {
+	o.rooms.Bearer, _ = frontend.Bearer(r)
+	return o.rooms
 }
 
 func (o ownerRoutes) listRooms(w http.ResponseWriter, r *http.Request) {
@@ -45,13 +45,13 @@ func (o ownerRoutes) listRooms(w http.ResponseWriter, r *http.Request) {
 }
 
 func (o ownerRoutes) getRoom(w http.ResponseWriter, r *http.Request) {
-	room, err := o.rooms.Get(o.addBearer(r), r.PathValue("room"))
+	room, err := o.withBearer(r).Get(r.Context(), r.PathValue("room"))
 	respondOrRefuse(w, http.StatusOK, room, err)
 }
 
 func (o ownerRoutes) closeRoom(w http.ResponseWriter, r *http.Request) {
 	if o.readBody(w, r, &struct{}{}) {
-		respondOrRefuse(w, http.StatusOK, struct{}{}, o.rooms.Close(o.addBearer(r), r.PathValue("room")))
+		respondOrRefuse(w, http.StatusOK, struct{}{}, o.withBearer(r).Close(r.Context(), r.PathValue("room")))
 	}
 }
 
@@ -59,7 +59,7 @@ func (o ownerRoutes) replaceLink(w http.ResponseWriter, r *http.Request) {
 	if !o.readBody(w, r, &struct{}{}) {
 		return
 	}
-	link, err := o.rooms.ReplaceLink(o.addBearer(r), r.PathValue("room"))
+	link, err := o.withBearer(r).ReplaceLink(r.Context(), r.PathValue("room"))
 	if err == nil {
 		var policy signaling.EncryptionPolicy
 		policy, err = signaling.Encryption{Service: o.rooms.Service}.Policy(r.Context(), link.Room)

@@ -42,10 +42,10 @@ const upstreamReadLimit = 8 << 20
 // upstreamCost is the memory of a connection to the room's owner.
 const upstreamCost = 24 << 10
 
-// ServeProxied serves a WebSocket that another node proxies. It is not routed again, and its
+// ServeProxied serves a WebSocket that the node entryNode proxies. It is not routed again, and its
 // requests carry the values of the request's context.
-func (h *Handler) ServeProxied(w http.ResponseWriter, r *http.Request) {
-	h.accept(context.WithoutCancel(r.Context()), w, r, nil)
+func (h *Handler) ServeProxied(w http.ResponseWriter, r *http.Request, entryNode string) {
+	h.accept(context.WithoutCancel(r.Context()), w, r, nil, entryNode)
 }
 
 // CountGuess counts an invalid meeting code that another node has received from the address remote.

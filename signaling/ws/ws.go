@@ -49,9 +49,8 @@ type Config struct {
 	Schedule *signaling.Schedule
 	// ShareAddress returns the origin at which other devices can reach this server. Optional.
 	ShareAddress func() wire.ShareAddress
-
-	// Internal is for Sotto's own programs, and may change in any release. Leave it zero.
-	Internal struct{ Webhooks applicationWebhooks }
+	// Webhooks stores the webhooks of applications; nil disables its routes.
+	Webhooks applicationWebhooks
 }
 
 // Handler serves /ws and /api/v1/meetings.
@@ -120,12 +119,12 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) { h.mux.Serv
 const readLimit = 4 * wire.MaxFrameBytes
 
 func (h *Handler) socket(w http.ResponseWriter, r *http.Request) {
-	h.accept(tracing.Detach(r.Context()), w, r, h.cfg.Cluster)
+	h.accept(tracing.Detach(r.Context()), w, r, h.cfg.Cluster, "")
 }
 
 // accept performs the handshake of a WebSocket and starts its goroutine, whose context derives from
 // ctx. With a nil cluster the connection is served on this node.
-func (h *Handler) accept(ctx context.Context, w http.ResponseWriter, r *http.Request, cluster Cluster) {
+func (h *Handler) accept(ctx context.Context, w http.ResponseWriter, r *http.Request, cluster Cluster, entryNode string) {
 	if !frontend.SameOrigin(r, h.cfg.Origins) && !slices.Contains(h.cfg.Embedders, r.Header.Get("Origin")) {
 		refuse(w, http.StatusForbidden, &wire.Error{
 			Code: wire.Forbidden, Message: "cross-origin connection refused",
@@ -139,7 +138,7 @@ func (h *Handler) accept(ctx context.Context, w http.ResponseWriter, r *http.Req
 		})
 		return
 	}
-	link, err := h.svc.Connect(r.RemoteAddr)
+	link, err := h.svc.Connect(r.RemoteAddr, entryNode)
 	if err != nil {
 		refuse(w, http.StatusServiceUnavailable, err)
 		return

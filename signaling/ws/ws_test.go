@@ -26,9 +26,12 @@ import (
 	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
-type media struct{ *fake.Media }
+type media struct {
+	*fake.Media
+	signaling.MovableMedia // not used
+}
 
-func (m media) Join(ctx context.Context, conference string, o sfu.JoinOptions) (signaling.Endpoint, error) {
+func (m media) Join(ctx context.Context, conference, _ string, o sfu.JoinOptions) (signaling.Endpoint, error) {
 	e, err := m.Media.Join(ctx, conference, o)
 	if err != nil {
 		return nil, err
@@ -45,8 +48,8 @@ func newService(t *testing.T, change func(*signaling.Config)) *signaling.Service
 	rooms := signaling.NewRooms(id.NewRooms([32]byte{1}), nil)
 	m := fake.New()
 	cfg := signaling.Config{
-		Media: media{m}, Directory: rooms,
-		Auth: &signaling.Tokens{Signer: token.NewSigner(token.NewSeed()), Owner: token.NewBearer("owner")},
+		Media: media{Media: m}, Rooms: rooms,
+		Tokens: &signaling.Tokens{Signer: token.NewSigner(token.NewSeed()), Owner: token.NewBearer("owner")},
 	}
 	if change != nil {
 		change(&cfg)

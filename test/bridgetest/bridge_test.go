@@ -42,18 +42,18 @@ type meeting struct {
 // sharingMedia puts the callers on one transport, as signaling does only for telephones.
 type sharingMedia struct{ *signaling.NodeMedia }
 
-func (m sharingMedia) Join(ctx context.Context, conference string, o sfu.JoinOptions) (signaling.Endpoint, error) {
+func (m sharingMedia) Join(ctx context.Context, conference, _ string, o sfu.JoinOptions) (signaling.Endpoint, error) {
 	if len(o.Publish) == 1 && o.Publish[0].Source == sfu.Microphone {
 		o.TransportKey = "gateway"
 	}
-	return m.NodeMedia.Join(ctx, conference, o)
+	return m.NodeMedia.Join(ctx, conference, "", o)
 }
 
 func newMeeting(t *testing.T, level client.E2EELevel) *meeting {
 	log, media := slog.New(slog.DiscardHandler), &signaling.NodeMedia{}
 	service, err := signaling.New(signaling.Config{
-		Media: sharingMedia{media}, Auth: &signaling.Tokens{Signer: token.NewSigner(token.Seed{})},
-		Directory: signaling.NewRooms(id.NewRooms([32]byte{7}), nil), Participants: 50,
+		Media: sharingMedia{media}, Tokens: &signaling.Tokens{Signer: token.NewSigner(token.Seed{})},
+		Rooms: signaling.NewRooms(id.NewRooms([32]byte{7}), nil), Participants: 50,
 	}, log)
 	if err != nil {
 		t.Fatal(err)

@@ -14,6 +14,7 @@ import (
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/sfu/transport/transporttest"
 	"github.com/sotto-edge/sotto/signaling"
+	"github.com/sotto-edge/sotto/signaling/roomcopy"
 	"github.com/sotto-edge/sotto/signaling/wire"
 	"github.com/sotto-edge/sotto/test/lab/must"
 )
@@ -198,3 +199,5 @@ func TestEncryptedMeetingMovesBetweenServers(t *testing.T) {
 		t.Errorf("%+v", st)
 	}
 }
+
+func (*replicator) OpenRoomCopy(roomcopy.Database, func(string) []string) *roomcopy.Copy { return nil }

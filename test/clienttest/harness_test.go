@@ -67,7 +67,7 @@ func startServer(log *slog.Logger, change func(*signaling.Config), settings ...f
 	rooms := signaling.NewRooms(id.NewRooms([32]byte{7}), nil)
 	media := &signaling.NodeMedia{}
 	cfg := signaling.Config{
-		Media: media, Auth: &signaling.Tokens{Signer: token.NewSigner(token.Seed{})}, Directory: rooms, Participants: 500,
+		Media: media, Tokens: &signaling.Tokens{Signer: token.NewSigner(token.Seed{})}, Rooms: rooms, Participants: 500,
 	}
 	if change != nil {
 		change(&cfg)

@@ -2,6 +2,7 @@ package features
 
 import (
 	"github.com/sotto-edge/sotto/feature/meetings/calendarfeed"
+	"github.com/sotto-edge/sotto/signaling"
 )
 
 // openCalendars follows openMessaging, but feeds also work without messaging.
@@ -10,8 +11,9 @@ func (a *installation) openCalendars() {
 		return
 	}
 	cfg := calendarfeed.Config{URL: a.Settings.Server.URL, Seed: a.Seed, Grants: a.Access, Accounts: a.identity.Accounts, Log: a.Log, Metrics: a.Metrics}
+	cfg.Calendar = signaling.Calendar{Schedule: a.Meetings.Schedule}
 	if a.messaging != nil {
-		cfg.ListMeetings = a.messaging.OpenCalendar(a.identity.Accounts).ListForFeed
+		cfg.ListMeetings = a.messaging.OpenCalendar(a.identity.Accounts, cfg.Calendar).ListForFeed
 	}
 	a.Add(calendarfeed.Open(cfg))
 }

@@ -22,7 +22,7 @@ func (a *installation) serveHub(hub *streamlink.Hub, childDir string) {
 
 func (a *installation) openCaptions() *streamlink.Hub {
 	c := captionlink.Open(captionlink.Config{
-		Seed: a.Seed, Signer: a.Tokens.Signer, Meetings: &a.Meetings.Captions, Routing: a.Routing, Log: a.Log,
+		Seed: a.Seed, Signer: a.Tokens.Signer, Meetings: a.Meetings.Service, Routing: a.Routing, Log: a.Log,
 	})
 	a.Dependencies.AddSource(c.ListDependencies)
 	if a.Cluster != nil {

@@ -7,15 +7,14 @@ import (
 	"net/http"
 
 	"github.com/sotto-edge/sotto/cmd/internal/appliance"
-	"github.com/sotto-edge/sotto/control/health"
-	"github.com/sotto-edge/sotto/feature/operations/servicechecks"
-
 	"github.com/sotto-edge/sotto/cmd/internal/service"
+	"github.com/sotto-edge/sotto/control/health"
 	"github.com/sotto-edge/sotto/feature/cluster/enrollment"
 	"github.com/sotto-edge/sotto/feature/identity/identitylink"
 	"github.com/sotto-edge/sotto/feature/meetings"
 	"github.com/sotto-edge/sotto/feature/messaging"
 	"github.com/sotto-edge/sotto/feature/messaging/spaces"
+	"github.com/sotto-edge/sotto/feature/operations/servicechecks"
 	"github.com/sotto-edge/sotto/feature/recording"
 	"github.com/sotto-edge/sotto/feature/recording/catalog"
 	"github.com/sotto-edge/sotto/feature/recording/library"
@@ -108,7 +107,7 @@ func (a *installation) ExtendAPI(api *appliance.API) error {
 		api.Messaging = a.messaging.Admin
 	}
 	if a.identity != nil {
-		api.Identity, api.Sources.Transfers = a.identity.Admin, leaverTransfers{a.Accounts, a.Meetings.Schedule, a.library}
+		api.Identity, api.Sources.Transfers = a.identity.Admin, leaverTransfers{a.Accounts, a.Meetings.Service, a.Meetings.Schedule, a.library}
 	}
 	return nil
 }

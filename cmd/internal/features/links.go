@@ -13,7 +13,7 @@ import (
 // other nodes.
 func (a *installation) OpenLinks() (err error) {
 	a.Services = newServices(a)
-	if a.identity, err = identitylink.Open(a.Settings, a.DataDir, a.Tokens, a.Log); err != nil {
+	if a.identity, err = identitylink.Open(a.Settings, a.DataDir, a.Log); err != nil {
 		return err
 	}
 	if a.identity != nil {

@@ -14,7 +14,7 @@ import (
 func (a *installation) listLimitedStores() (stores []insight.LimitedStore) {
 	if recorder := a.Meetings.Recorder; recorder != nil {
 		stores = append(stores, insight.LimitedStore{
-			Name: growth.Recordings, SetLow: a.Meetings.SetRecordingSpaceLow,
+			Name: growth.Recordings, SetLow: a.Meetings.Service.SetRecordingSpaceLow,
 			Remedy: "delete recordings, set recording.keep_days or recording.tracks_keep_days, or raise recording.max_bytes and enlarge the disk",
 			Measure: func(context.Context) (bytes, limit int64, err error) {
 				bytes, err = growth.MeasureDirectory(a.locateRecordings())

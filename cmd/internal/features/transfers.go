@@ -18,6 +18,7 @@ import (
 // leaverTransfers implements adminops.Transfers.
 type leaverTransfers struct {
 	accounts *auth.Accounts
+	service  *signaling.Service
 	schedule *signaling.Schedule
 	library  *library.Library
 }
@@ -27,7 +28,7 @@ func (t leaverTransfers) TransferMeetings(ctx context.Context, from, to string) 
 		out.Transferred, err = t.schedule.TransferAll(ctx, from, to)
 	}
 	if err == nil {
-		out.Rooms, err = t.accounts.Owners.TransferRooms(ctx, from, to)
+		out.Rooms, err = t.service.TransferRooms(ctx, from, to)
 	}
 	return out, convertTransferError(err)
 }

@@ -179,9 +179,9 @@ func (m *Media) dial(ctx context.Context, to node.ID, protocol string) (*link.Co
 }
 
 // Join implements signaling.Media. If the chosen edge fails, the endpoint is placed on this node.
-func (m *Media) Join(ctx context.Context, room string, o sfu.JoinOptions) (signaling.Endpoint, error) {
+func (m *Media) Join(ctx context.Context, room, entryNode string, o sfu.JoinOptions) (signaling.Endpoint, error) {
 	// A shared transport can be in an edge that has moved to this node.
-	if to := m.place(ctx, room, &o); to != m.self || m.findMeeting(room).findTransportNode(o.TransportKey) == m.self {
+	if to := m.place(ctx, room, node.ID(entryNode), &o); to != m.self || m.findMeeting(room).findTransportNode(o.TransportKey) == m.self {
 		e, err := m.joinEdge(ctx, room, to, o)
 		if err == nil {
 			m.counters.remoteJoins.Add(1)
@@ -190,7 +190,7 @@ func (m *Media) Join(ctx context.Context, room string, o sfu.JoinOptions) (signa
 		m.counters.fallbacks.Add(1)
 		m.log.Warn("cascade: join on an edge failed, using the owner", "room", room, "node", to, "err", err)
 	}
-	e, err := m.NodeMedia.Join(ctx, room, o)
+	e, err := m.NodeMedia.Join(ctx, room, entryNode, o)
 	if err != nil {
 		return nil, err
 	}

@@ -26,7 +26,7 @@ func TestRealDeltaDoesNotRevealAnotherParticipantsSecret(t *testing.T) {
 	meeting := c.ownerMeeting()
 	meeting.Hold()
 	checkpoint := must.Get(meeting.Export(t.Context(), sfu.Copy))(t)
-	whole, parts := bytes.Clone(checkpoint.Expose()), checkpoint.Internal.Parts
+	whole, parts := bytes.Clone(checkpoint.Expose()), checkpoint.Parts
 	must.Succeed(t, meeting.Commit(t.Context(), checkpoint))
 
 	base := delta.NewBase(whole, parts)

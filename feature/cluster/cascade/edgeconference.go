@@ -202,7 +202,7 @@ func (c *edgeConference) join(ctx context.Context, cmd *command) (err error) {
 	c.endpoints[id] = e // before the first offer is emitted
 	c.mu.Unlock()
 	options := sfu.JoinOptions{Participant: id, Label: cmd.Label, Publish: cmd.Publish, TransportKey: cmd.TransportKey}
-	if e.Endpoint, err = c.media.NodeMedia.Join(ctx, c.id, options); err != nil {
+	if e.Endpoint, err = c.media.NodeMedia.Join(ctx, c.id, "", options); err != nil {
 		c.closeEndpoint(id)
 	}
 	return err

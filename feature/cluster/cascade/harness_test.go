@@ -28,7 +28,6 @@ import (
 	"github.com/sotto-edge/sotto/sfu/record"
 	"github.com/sotto-edge/sotto/sfu/transport/transporttest"
 	"github.com/sotto-edge/sotto/signaling"
-	"github.com/sotto-edge/sotto/signaling/entrynode"
 	"github.com/sotto-edge/sotto/signaling/wire"
 	"github.com/sotto-edge/sotto/signaling/ws"
 	"github.com/sotto-edge/sotto/test/lab/must"
@@ -89,7 +88,7 @@ func newCluster(t *testing.T, n int) *cluster {
 	c.entry.Store(c.nodes[0])
 	c.server = httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if h := c.owner.Load().handler; r.URL.Path == "/ws" {
-			h.ServeProxied(w, r.WithContext(entrynode.NewContext(r.Context(), string(c.entry.Load().id))))
+			h.ServeProxied(w, r, string(c.entry.Load().id))
 		} else {
 			h.ServeHTTP(w, r)
 		}
@@ -113,8 +112,8 @@ func startNode(t testing.TB, c *cluster, name node.ID) *testNode {
 	must.Succeed(t, err)
 	n.media = New(&signaling.NodeMedia{}, Config{Links: n.links, Members: c, Threshold: 100, Log: log})
 	n.service, err = signaling.New(signaling.Config{
-		Media: n.media, Recorder: n.media, Auth: &signaling.Tokens{Signer: token.NewSigner(token.Seed{})},
-		Directory: signaling.NewRooms(id.NewRooms([32]byte{7}), nil), DataBytes: sfu.DataBytes,
+		Media: n.media, Recorder: n.media, Tokens: &signaling.Tokens{Signer: token.NewSigner(token.Seed{})},
+		Rooms: signaling.NewRooms(id.NewRooms([32]byte{7}), nil), DataBytes: sfu.DataBytes,
 	}, log)
 	must.Succeed(t, err)
 	n.media.Node, err = sfu.NewNode(sfu.Config{

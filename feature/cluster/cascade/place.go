@@ -10,7 +10,6 @@ import (
 
 	"github.com/sotto-edge/sotto/feature/cluster/node"
 	"github.com/sotto-edge/sotto/sfu"
-	"github.com/sotto-edge/sotto/signaling/entrynode"
 )
 
 const (
@@ -23,12 +22,12 @@ const (
 )
 
 // FindOverload lets a join through on an overloaded owner if an edge can serve it.
-func (m *Media) FindOverload(ctx context.Context, room string, ownerOnly bool) sfu.Overload {
-	stage := m.NodeMedia.FindOverload(ctx, room, ownerOnly)
+func (m *Media) FindOverload(ctx context.Context, room, entryNode string, ownerOnly bool) sfu.Overload {
+	stage := m.NodeMedia.FindOverload(ctx, room, entryNode, ownerOnly)
 	if ownerOnly || stage < sfu.OverloadRefusesJoins {
 		return stage
 	}
-	edge := m.place(ctx, room, &sfu.JoinOptions{})
+	edge := m.place(ctx, room, node.ID(entryNode), &sfu.JoinOptions{})
 	for _, n := range m.cfg.Members.List() {
 		if n.ID == edge && edge != m.self {
 			return sfu.Overload(n.Load.Overload)
@@ -38,7 +37,7 @@ func (m *Media) FindOverload(ctx context.Context, room string, ownerOnly bool) s
 }
 
 // place chooses the node of a new endpoint.
-func (m *Media) place(ctx context.Context, room string, o *sfu.JoinOptions) node.ID {
+func (m *Media) place(ctx context.Context, room string, entry node.ID, o *sfu.JoinOptions) node.ID {
 	// Data channels and double-encrypted tracks do not cross a trunk.
 	if m.cfg.Threshold <= 0 || o.Data || o.PassThrough {
 		return m.self
@@ -57,7 +56,7 @@ func (m *Media) place(ctx context.Context, room string, o *sfu.JoinOptions) node
 	}) {
 		return id
 	}
-	return chooseNode(nodes, m.self, cmp.Or(node.ID(entrynode.FromContext(ctx)), m.self), counts, m.cfg.Threshold)
+	return chooseNode(nodes, m.self, cmp.Or(entry, m.self), counts, m.cfg.Threshold)
 }
 
 // findTransport returns the node that has the shared transport of a key, or "".

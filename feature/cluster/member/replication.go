@@ -212,7 +212,7 @@ type meetingCheckpoint struct {
 
 func (c meetingCheckpoint) Full() []byte { return c.Expose() }
 
-func (c meetingCheckpoint) Parts() []plain.Part { return c.Internal.Parts }
+func (c meetingCheckpoint) Parts() []plain.Part { return c.Checkpoint.Parts }
 
 func (c meetingCheckpoint) ICE() []byte { return c.Checkpoint.ICE().Expose() }
 

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/feature/cluster/directory"
+	"github.com/sotto-edge/sotto/feature/cluster/link"
 	"github.com/sotto-edge/sotto/feature/cluster/proxy"
 	"github.com/sotto-edge/sotto/internal/auth/token"
 	"github.com/sotto-edge/sotto/signaling"
@@ -94,7 +95,9 @@ func (r *Routing) RouteAPI(sockets *ws.Handler, api http.Handler) http.Handler {
 		sockets.CountGuess(remote)
 		return struct{}{}, nil
 	})
-	r.Proxy.Register(serviceSocket, http.HandlerFunc(sockets.ServeProxied))
+	r.Proxy.Register(serviceSocket, http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
+		sockets.ServeProxied(w, req, string(link.Peer(req)))
+	}))
 	r.Proxy.Register(serviceAPI, mountAt(ws.Patterns(), api))
 	r.forwarder.kinds["meetings"] = ForwardedRequests{Matches: r.isAboutStoredRooms, Refuse: func(w http.ResponseWriter) {
 		refusal := r.describeFailure(directory.ErrUnreachable)

@@ -66,7 +66,7 @@ func (r *Routing) DescribeCut() (found, remedy string) {
 	return found, "restore the link between the sites; if the database is at this site, check that PostgreSQL runs"
 }
 
-// OpenRoomCopy implements roomcopy.Keeper.
+// OpenRoomCopy implements signaling.Cluster.
 func (r *replication) OpenRoomCopy(db roomcopy.Database, listEntryNodes func(room string) []string) *roomcopy.Copy {
 	r.routing.site.listEntryNames = listEntryNodes
 	return r.routing.site.open(db)

@@ -31,7 +31,6 @@ import (
 	"github.com/sotto-edge/sotto/feature/cluster/link"
 	"github.com/sotto-edge/sotto/feature/cluster/node"
 	"github.com/sotto-edge/sotto/internal/telemetry/tracing"
-	"github.com/sotto-edge/sotto/signaling/entrynode"
 )
 
 const (
@@ -105,7 +104,8 @@ func (p *Proxy) Stats() Stats {
 	return Stats{Sockets: int(p.sockets.Load()), Requests: p.requests.Load(), Retries: p.retries.Load()}
 }
 
-// Register makes h serve the requests that other nodes forward to the named service.
+// Register makes h serve the requests that other nodes forward to the named service. link.Peer
+// returns the entry node of such a request.
 func (p *Proxy) Register(service string, h http.Handler) {
 	p.links.Handle(pathPrefix+service+"/", http.StripPrefix(pathPrefix+service, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		owner, err := p.directory.Find(r.Context(), r.Header.Get(headerRoom))
@@ -121,7 +121,7 @@ func (p *Proxy) Register(service string, h http.Handler) {
 
 // restoreClient returns a request as the entry node has received it.
 func restoreClient(r *http.Request, entry node.ID) *http.Request {
-	r = r.Clone(entrynode.NewContext(r.Context(), string(entry)))
+	r = r.Clone(r.Context())
 	r.RemoteAddr, r.Host, r.RequestURI = r.Header.Get(headerRemote), r.Header.Get(headerHost), r.URL.RequestURI()
 	r.TLS = &tls.ConnectionState{HandshakeComplete: true} // clients reach a node over TLS only
 	r.Header.Add("Via", "1.1 "+string(entry))

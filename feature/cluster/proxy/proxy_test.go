@@ -14,10 +14,10 @@ import (
 	"github.com/coder/websocket"
 
 	"github.com/sotto-edge/sotto/feature/cluster/directory"
+	"github.com/sotto-edge/sotto/feature/cluster/link"
 	"github.com/sotto-edge/sotto/feature/cluster/link/linktest"
 	"github.com/sotto-edge/sotto/feature/cluster/node"
 	"github.com/sotto-edge/sotto/internal/system/run"
-	"github.com/sotto-edge/sotto/signaling/entrynode"
 )
 
 // fakeDirectory is one node's view of a single room.
@@ -85,7 +85,7 @@ func describeRequest(self node.ID) http.HandlerFunc {
 		body, _ := io.ReadAll(r.Body)
 		w.Header().Set("Node", string(self))
 		w.WriteHeader(http.StatusCreated)
-		fmt.Fprintln(w, r.RemoteAddr, r.Host, r.URL.RequestURI(), r.Header["Via"], r.Header.Get("Origin"), r.TLS != nil, entrynode.FromContext(r.Context()), len(body))
+		fmt.Fprintln(w, r.RemoteAddr, r.Host, r.URL.RequestURI(), r.Header["Via"], r.Header.Get("Origin"), r.TLS != nil, link.Peer(r), len(body))
 	}
 }
 

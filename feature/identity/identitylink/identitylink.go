@@ -38,7 +38,6 @@ import (
 	"github.com/sotto-edge/sotto/kms/known"
 	"github.com/sotto-edge/sotto/kms/link"
 	"github.com/sotto-edge/sotto/kms/relay"
-	"github.com/sotto-edge/sotto/signaling"
 	"github.com/sotto-edge/sotto/signaling/auth"
 )
 
@@ -71,7 +70,7 @@ type Link struct {
 
 // Open returns the link to the configured identity service, or nil if there is none. dir is the
 // appliance's data directory.
-func Open(cfg config.Config, dir string, tokens *signaling.Tokens, log *slog.Logger) (*Link, error) {
+func Open(cfg config.Config, dir string, log *slog.Logger) (*Link, error) {
 	idCfg := cfg.Identity
 	if idCfg.Domain == "" {
 		return nil, nil
@@ -115,7 +114,7 @@ func Open(cfg config.Config, dir string, tokens *signaling.Tokens, log *slog.Log
 		}
 	}
 	l.Feed, l.Follower = follow.Client, issuer.Follow(follow)
-	l.Accounts = auth.New(tokens, idCfg.Domain, cfg.Server.URL, l.Follower, log)
+	l.Accounts = auth.New(idCfg.Domain, cfg.Server.URL, l.Follower, log)
 	return l, nil
 }
 

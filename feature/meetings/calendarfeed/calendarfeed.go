@@ -28,8 +28,8 @@ import (
 	"github.com/sotto-edge/sotto/internal/format/ical"
 	"github.com/sotto-edge/sotto/internal/net/ratelimit"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
+	"github.com/sotto-edge/sotto/signaling"
 	"github.com/sotto-edge/sotto/signaling/auth"
-	"github.com/sotto-edge/sotto/signaling/schedulelink"
 )
 
 const (
@@ -55,8 +55,9 @@ type Config struct {
 	Seed     token.Seed
 	Grants   Grants
 	Accounts *auth.Accounts
+	Calendar signaling.Calendar
 	// ListMeetings, if not nil, replaces that of the schedule, to add the meetings of an account's spaces.
-	ListMeetings func(ctx context.Context, account string) ([]schedulelink.Meeting, error)
+	ListMeetings func(ctx context.Context, account string) ([]signaling.CalendarMeeting, error)
 	Log          *slog.Logger
 	Metrics      *obs.Metrics
 }
@@ -189,16 +190,16 @@ func (s *server) buildFeed(r *http.Request) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	var meetings []schedulelink.Meeting
+	var meetings []signaling.CalendarMeeting
 	if s.cfg.ListMeetings != nil {
 		meetings, err = s.cfg.ListMeetings(ctx, id+"@"+domain)
 	} else {
-		meetings, err = s.cfg.Accounts.Schedule.ListMeetings(ctx, nil)
+		meetings, err = s.cfg.Calendar.ListMeetings(ctx, nil)
 	}
 	if err != nil {
 		return nil, err
 	}
-	if err := s.cfg.Accounts.Schedule.AddLinks(ctx, cmp.Or(strings.TrimRight(s.cfg.URL, "/"), "https://"+r.Host), meetings); err != nil {
+	if err := s.cfg.Calendar.AddLinks(ctx, cmp.Or(strings.TrimRight(s.cfg.URL, "/"), "https://"+r.Host), meetings); err != nil {
 		return nil, err
 	}
 	events := make([]ical.Event, len(meetings))

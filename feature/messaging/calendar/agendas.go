@@ -10,7 +10,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/messaging/api"
 	"github.com/sotto-edge/sotto/feature/messaging/spaces"
 	"github.com/sotto-edge/sotto/internal/storage/store"
-	"github.com/sotto-edge/sotto/signaling/schedulelink"
+	"github.com/sotto-edge/sotto/signaling"
 )
 
 var (
@@ -86,7 +86,7 @@ func (s *Service) setAgenda(ctx context.Context, actor string, in *agendaInput) 
 	if err := s.cfg.Database.View(ctx, checkAnnouncement); err != nil {
 		return nil, err
 	}
-	if err := s.cfg.Schedule.AssignSpace(ctx, in.Room, in.Space); errors.Is(err, schedulelink.ErrOtherSpace) {
+	if err := s.cfg.Schedule.AssignSpace(ctx, in.Room, in.Space); errors.Is(err, signaling.ErrOtherSpace) {
 		return nil, wire.Errorf(wire.CodeForbidden, "the meeting belongs to another space")
 	} else if err != nil {
 		return nil, err
@@ -147,7 +147,7 @@ func (s *Service) addMeetings(ctx context.Context, to *Snapshot) (err error) {
 
 // ListForFeed returns the meetings of the account of the context, with those of its spaces, and without
 // those that come from its own calendar.
-func (s *Service) ListForFeed(ctx context.Context, account string) ([]schedulelink.Meeting, error) {
+func (s *Service) ListForFeed(ctx context.Context, account string) ([]signaling.CalendarMeeting, error) {
 	snapshot, err := s.readRows(ctx, account)
 	if err == nil {
 		err = s.addMeetings(ctx, &snapshot)

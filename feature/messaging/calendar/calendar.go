@@ -18,7 +18,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/storage/store"
 	kmswire "github.com/sotto-edge/sotto/kms/wire"
-	"github.com/sotto-edge/sotto/signaling/schedulelink"
+	"github.com/sotto-edge/sotto/signaling"
 )
 
 //go:embed migrations
@@ -32,7 +32,7 @@ type Config struct {
 	Database     spaces.Database
 	Domain       string // of the organization that the connector serves
 	URL          string // base URL of links
-	Schedule     schedulelink.Schedule
+	Schedule     signaling.Calendar
 	ActFor       func(ctx context.Context, id string) (context.Context, string, error)
 	CheckLineage func(context.Context, grant.Lineage) error
 }

@@ -7,7 +7,7 @@ import (
 
 	"github.com/sotto-edge/sotto/client/messaging/wire"
 	"github.com/sotto-edge/sotto/feature/messaging/contentlink"
-	"github.com/sotto-edge/sotto/signaling/schedulelink"
+	"github.com/sotto-edge/sotto/signaling"
 )
 
 // The procedures of the connector. Each refuses an account without a connection as wire.CodeAccountGone.
@@ -18,7 +18,7 @@ const (
 	ReadSnapshot contentlink.Procedure[SnapshotRequest, Snapshot] = "calendar/snapshot"
 	// Reserve schedules or moves the meeting of an event. With a Room whose meeting was canceled in Sotto,
 	// it drops the reservation and returns a zero Meeting.
-	Reserve contentlink.Procedure[ReservationRequest, schedulelink.Meeting] = "calendar/reserve"
+	Reserve contentlink.Procedure[ReservationRequest, signaling.CalendarMeeting] = "calendar/reserve"
 	// Release removes the meeting of an event from the schedule. Reserve brings it back with the same link.
 	Release contentlink.Procedure[ReservationRequest, struct{}] = "calendar/release"
 	// SaveReport records the result of a synchronization.
@@ -33,24 +33,24 @@ type SnapshotRequest struct {
 
 // Snapshot is the state of one account.
 type Snapshot struct {
-	Connection   *wire.CalendarConnection `json:"connection"`
-	Meetings     []schedulelink.Meeting   `json:"meetings"` // ordered by room
-	Agendas      []wire.Agenda            `json:"agendas"`
-	Reservations []Reservation            `json:"reservations"`
+	Connection   *wire.CalendarConnection    `json:"connection"`
+	Meetings     []signaling.CalendarMeeting `json:"meetings"` // ordered by room
+	Agendas      []wire.Agenda               `json:"agendas"`
+	Reservations []Reservation               `json:"reservations"`
 }
 
 // FindMeeting returns the meeting in a room.
-func (s Snapshot) FindMeeting(room string) (schedulelink.Meeting, bool) {
-	i, found := slices.BinarySearchFunc(s.Meetings, room, func(m schedulelink.Meeting, room string) int { return strings.Compare(m.Room, room) })
+func (s Snapshot) FindMeeting(room string) (signaling.CalendarMeeting, bool) {
+	i, found := slices.BinarySearchFunc(s.Meetings, room, func(m signaling.CalendarMeeting, room string) int { return strings.Compare(m.Room, room) })
 	if !found {
-		return schedulelink.Meeting{}, false
+		return signaling.CalendarMeeting{}, false
 	}
 	return s.Meetings[i], true
 }
 
 // ListExported returns the meetings that do not come from the account's calendar.
-func (s Snapshot) ListExported() []schedulelink.Meeting {
-	return slices.DeleteFunc(slices.Clone(s.Meetings), func(m schedulelink.Meeting) bool {
+func (s Snapshot) ListExported() []signaling.CalendarMeeting {
+	return slices.DeleteFunc(slices.Clone(s.Meetings), func(m signaling.CalendarMeeting) bool {
 		return slices.ContainsFunc(s.Reservations, func(r Reservation) bool { return r.Room == m.Room })
 	})
 }

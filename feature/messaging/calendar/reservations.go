@@ -7,7 +7,7 @@ import (
 
 	"github.com/sotto-edge/sotto/client/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/storage/store"
-	"github.com/sotto-edge/sotto/signaling/schedulelink"
+	"github.com/sotto-edge/sotto/signaling"
 	signalingwire "github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -55,7 +55,7 @@ func translateRefusal(err error) error {
 	return err
 }
 
-func (s *Service) reserveMeeting(ctx context.Context, in ReservationRequest) (m schedulelink.Meeting, _ error) {
+func (s *Service) reserveMeeting(ctx context.Context, in ReservationRequest) (m signaling.CalendarMeeting, _ error) {
 	var title wire.Sealed
 	if in.Title != nil {
 		title = *in.Title
@@ -71,7 +71,7 @@ func (s *Service) reserveMeeting(ctx context.Context, in ReservationRequest) (m 
 	if len(in.Event) > 64 || in.Room != "" && in.Room != room {
 		return m, wire.Errorf(wire.CodeNotFound, "the room is not reserved for this event")
 	}
-	if m, err = s.cfg.Schedule.Reserve(ctx, room, in.Start, in.Minutes); errors.Is(err, schedulelink.ErrRoomClosed) {
+	if m, err = s.cfg.Schedule.Reserve(ctx, room, in.Start, in.Minutes); errors.Is(err, signaling.ErrMeetingCanceled) {
 		if in.Room != "" {
 			return m, s.executeQuery(ctx, deleteReservation, in.Account, in.Event)
 		}
@@ -93,7 +93,7 @@ func (s *Service) reserveMeeting(ctx context.Context, in ReservationRequest) (m 
 	}); err != nil {
 		return m, err
 	}
-	linked := []schedulelink.Meeting{m}
+	linked := []signaling.CalendarMeeting{m}
 	err = s.cfg.Schedule.AddLinks(ctx, s.cfg.URL, linked)
 	return linked[0], err
 }

@@ -25,7 +25,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/auth/id"
 	"github.com/sotto-edge/sotto/internal/auth/token"
 	"github.com/sotto-edge/sotto/internal/telemetry/dependency"
-	"github.com/sotto-edge/sotto/signaling/captionhook"
+	"github.com/sotto-edge/sotto/signaling"
 	"github.com/sotto-edge/sotto/signaling/streamtoken"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
@@ -59,12 +59,12 @@ type Start struct {
 type Config struct {
 	Seed     token.Seed
 	Signer   *token.Signer
-	Meetings *captionhook.Hook
+	Meetings *signaling.Service
 	Routing  *member.Routing // nil on a single node
 	Log      *slog.Logger
 }
 
-// Connectors implements captionhook.Connectors. It is safe for concurrent use.
+// Connectors implements signaling.Captioners. It is safe for concurrent use.
 type Connectors struct {
 	// Hub serves the pattern of streamlink.Captions. The caller closes it.
 	Hub *streamlink.Hub
@@ -91,7 +91,7 @@ func Open(cfg Config) *Connectors {
 		c.call = proxy.NewProcedure(r.Proxy, "captions-call", c.Hub.Call)
 	}
 	c.lastSuccess.Store(new(time.Time))
-	cfg.Meetings.Connectors = c
+	signaling.SetCaptioners(cfg.Meetings, c)
 	return c
 }
 
@@ -115,7 +115,7 @@ func (c *Connectors) listApproved(ctx context.Context) []connector {
 	return slices.DeleteFunc(all, func(c connector) bool { return len(c.Status.Offer.Languages) == 0 })
 }
 
-// QueryCaptioners implements captionhook.Connectors. All connectors have the same settings.
+// QueryCaptioners implements signaling.Captioners. All connectors have the same settings.
 func (c *Connectors) QueryCaptioners(ctx context.Context) (offer wire.CaptionerQueryOK) {
 	if all := c.listApproved(ctx); len(all) > 0 {
 		offer = all[0].Status.Offer
@@ -123,7 +123,7 @@ func (c *Connectors) QueryCaptioners(ctx context.Context) (offer wire.CaptionerQ
 	return offer
 }
 
-// StartCaptioner implements captionhook.Connectors.
+// StartCaptioner implements signaling.Captioners.
 func (c *Connectors) StartCaptioner(ctx context.Context, room, sponsor string, q wire.CaptionerStart) error {
 	ticket, issueErr := streamtoken.Issue(c.cfg.Signer, streamtoken.Job{ID: id.New(""), Room: room, Captions: true, Host: sponsor, Admission: q.Admission})
 	body, err := json.Marshal(Start{Ticket: streamlink.Ticket{Room: room, Token: ticket}, Language: q.Language, Encrypted: sponsor != ""})

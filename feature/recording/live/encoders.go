@@ -29,12 +29,12 @@ type Encoders struct {
 	connectors *Connectors
 	tokens     *signaling.Tokens
 	checker    credential.Checker
-	rooms      signaling.Directory
+	rooms      *signaling.Rooms
 	roomIDs    *id.Rooms
 }
 
 // ServeEncoders answers the connectors' requests for tickets.
-func ServeEncoders(m *Manager, rooms signaling.Directory, roomIDs *id.Rooms) *Encoders {
+func ServeEncoders(m *Manager, rooms *signaling.Rooms, roomIDs *id.Rooms) *Encoders {
 	e := &Encoders{connectors: m.Connectors, tokens: m.cfg.Tokens, checker: m.cfg.Credentials, rooms: rooms, roomIDs: roomIDs}
 	m.Hub.Handle(streamlink.EncoderPath, rpc.NewHandler(streamlink.NewServer(), e.authorize))
 	return e

@@ -25,7 +25,6 @@ import (
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 	"github.com/sotto-edge/sotto/signaling"
 	"github.com/sotto-edge/sotto/signaling/auth"
-	"github.com/sotto-edge/sotto/signaling/hostpin"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -68,7 +67,6 @@ type Phones struct {
 	cfg       Config
 	hub       *phonelink.Hub
 	gateways  gatewaySet // the hub's, and in a cluster those of the other nodes
-	verifier  hostpin.Verifier
 	trunks    *dependency.Group
 	clients   phoneline.Clients // nil without messaging
 	emergency *emergencyRelay   // nil without an identity service
@@ -158,11 +156,8 @@ func (p *Phones) admitHost(ctx context.Context, room, pin string) (phonelink.Tic
 	return ticket, err
 }
 
-// SetPINVerifier implements hostpin.Consumer.
-func (p *Phones) SetPINVerifier(v hostpin.Verifier) { p.verifier = v }
-
 func (p *Phones) verifyPIN(ctx context.Context, room, pin string) (proof string, err error) {
-	switch proof, err = p.verifier(ctx, room, pin); {
+	switch proof, err = signaling.VerifyHostPIN(ctx, p.cfg.Meetings, room, pin); {
 	case errors.Is(err, &wire.Error{Code: wire.Unauthorized}):
 		err = &phonelink.Refusal{Reason: phonelink.WrongPIN}
 	case errors.Is(err, &wire.Error{Code: wire.RateLimited}):
@@ -211,7 +206,7 @@ func (p *Phones) DialIn(context.Context) wire.DialIn {
 
 // Dial implements signaling.Telephony.
 func (p *Phones) Dial(ctx context.Context, c signaling.Call, ringing func()) wire.CallState {
-	listener := c.Internal.Listener
+	listener := c.Listener
 	ticket, err := p.issueTicket(c)
 	if err == nil {
 		err = p.sendDial(ctx, phonelink.DialRequest{

@@ -52,6 +52,9 @@ func (l *Link) For(_ context.Context, p signaling.Principal) ([]wire.ICEServer, 
 	return []wire.ICEServer{{URLs: l.Server.Describe().ClientURLs, Username: c.Username, Credential: c.Password}}, nil
 }
 
+// ForCandidates implements signaling.ICEServers. A single node has one server, so the client keeps it.
+func (*Link) ForCandidates(signaling.Principal, []sfu.Candidate) []wire.ICEServer { return nil }
+
 // mediaPort implements turnserver.MediaPort. Relayed packets reach the SFU within the process.
 type mediaPort struct {
 	node   *sfu.Node

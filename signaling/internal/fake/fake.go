@@ -557,3 +557,9 @@ func AnswerTo(offer string) string {
 	}
 	return out.String()
 }
+
+// FindOverload reports no overload.
+func (*Media) FindOverload(context.Context, string, string, bool) (none sfu.Overload) { return none }
+
+// GetLoad reports an idle node.
+func (*Media) GetLoad() sfu.Load { return sfu.Load{} }

@@ -20,8 +20,8 @@ import (
 func Start(t testing.TB, cfg sfu.Config) (*sfu.Node, *httptest.Server) {
 	log, media := slog.New(slog.DiscardHandler), &signaling.NodeMedia{}
 	service := must.Get(signaling.New(signaling.Config{
-		Media: media, Auth: &signaling.Tokens{Signer: token.NewSigner(token.Seed{})},
-		Directory: signaling.NewRooms(id.NewRooms([32]byte{7}), nil), DataBytes: sfu.DataBytes,
+		Media: media, Tokens: &signaling.Tokens{Signer: token.NewSigner(token.Seed{})},
+		Rooms: signaling.NewRooms(id.NewRooms([32]byte{7}), nil), DataBytes: sfu.DataBytes,
 	}, log))(t)
 	cfg.Listen, cfg.Observer = netip.MustParseAddrPort("127.0.0.1:0"), service
 	media.Node = must.Get(sfu.NewNode(cfg, log))(t)

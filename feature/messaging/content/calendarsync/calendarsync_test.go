@@ -13,7 +13,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/messaging/contentlink"
 	"github.com/sotto-edge/sotto/internal/auth/id"
 	"github.com/sotto-edge/sotto/internal/format/ical"
-	"github.com/sotto-edge/sotto/signaling/schedulelink"
+	"github.com/sotto-edge/sotto/signaling"
 )
 
 func TestReplaceKeyword(t *testing.T) {
@@ -53,7 +53,7 @@ func TestInvitationsAreIgnored(t *testing.T) {
 
 func TestApplianceCannotInjectProperties(t *testing.T) {
 	const uid, link = "m_a@sotto", "https://sotto.example/m/room"
-	for _, m := range []schedulelink.Meeting{
+	for _, m := range []signaling.CalendarMeeting{
 		{UID: "the user's own event", Link: link, TimeZone: "UTC"},
 		{UID: uid, Link: link, TimeZone: "UTC", Rule: "FREQ=DAILY\r\nATTENDEE:mailto:a@mail.example"},
 		{UID: uid, Link: link, TimeZone: "UTC\r\nATTENDEE:mailto:a@mail.example"},
@@ -77,7 +77,7 @@ func TestApplianceCannotSearchEvents(t *testing.T) {
 }
 
 func TestApplianceCannotConfirmTitle(t *testing.T) {
-	m := schedulelink.Meeting{UID: "m_a@sotto", Title: "Merger", Link: "https://sotto.example/m/room", TimeZone: "UTC"}
+	m := signaling.CalendarMeeting{UID: "m_a@sotto", Title: "Merger", Link: "https://sotto.example/m/room", TimeZone: "UTC"}
 	event, err := m.BuildEvent(time.Now())
 	if err != nil {
 		t.Fatal(err)

@@ -16,7 +16,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/format/ical"
 	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
 	kmswire "github.com/sotto-edge/sotto/kms/wire"
-	"github.com/sotto-edge/sotto/signaling/schedulelink"
+	"github.com/sotto-edge/sotto/signaling"
 )
 
 // These keep the appliance from naming a user's own event, and from adding properties such as an
@@ -120,7 +120,7 @@ func (p *pass) openAgendas(ctx context.Context) (map[string]spaceAgenda, error) 
 
 // writeMeeting creates the event of a meeting, or updates the one at a path. An event that the user has
 // deleted returns only when the meeting changes.
-func (p *pass) writeMeeting(ctx context.Context, m schedulelink.Meeting, space, path string) error {
+func (p *pass) writeMeeting(ctx context.Context, m signaling.CalendarMeeting, space, path string) error {
 	event, err := m.BuildEvent(p.now)
 	if err != nil || !uidPattern().MatchString(m.UID) || !rulePattern().MatchString(m.Rule) || !linkPattern().MatchString(m.Link) {
 		return errUnreadable
