@@ -120,10 +120,7 @@ func (s *EdgeStandby) Update(ctx context.Context, checkpoint []byte) error {
 func (s *EdgeStandby) Unreached() []string { return convertIDs[string](s.standby.Unreached()) }
 
 // ReachesAll reports whether those participants only depend on the TURN server of the edge's node.
-func (s *EdgeStandby) ReachesAll() bool {
-	standby, ok := s.standby.(interface{ ReachesAll() bool })
-	return ok && standby.ReachesAll()
-}
+func (s *EdgeStandby) ReachesAll() bool { return s.standby.ReachesAll() }
 
 // Close drops the checkpoint and wipes its keys.
 func (s *EdgeStandby) Close() error { return s.standby.Close(context.Background()) }
