@@ -40,7 +40,7 @@ func (tx *Tx) Exec(q Query, args ...any) (int64, error) {
 	return r.RowsAffected()
 }
 
-// One scans the first row that a query returns; ErrNone when there is none. An empty BYTEA may be read as a nil slice.
+// One scans the first row that a query returns; ErrNone when there is none.
 func (tx *Tx) One(q Query, args []any, dest ...any) (err error) {
 	if err := tx.ctx.Err(); err != nil {
 		return err

@@ -130,19 +130,28 @@ func readSystemIdentifier(ctx context.Context, conn *pgconn.PgConn) (string, err
 
 // SplitHosts returns one configuration for each host of the connection string, in its order.
 func (c *Config) SplitHosts() []*pgx.ConnConfig {
-	first := c.Copy()
-	first.Fallbacks = nil
-	hosts := []*pgx.ConnConfig{first}
-	for _, f := range c.Fallbacks {
-		if last := hosts[len(hosts)-1]; last.Host == f.Host && last.Port == f.Port { // with or without TLS
-			last.Fallbacks = append(last.Fallbacks, f)
-			continue
+	var hosts []*pgx.ConnConfig
+	for _, attempt := range listAttempts(&c.Config) {
+		if !slices.ContainsFunc(hosts, func(host *pgx.ConnConfig) bool { return host.Host == attempt.Host && host.Port == attempt.Port }) {
+			host := c.Copy()
+			setAttempts(&host.Config, slices.DeleteFunc(listAttempts(&host.Config), func(a *pgconn.FallbackConfig) bool {
+				return a.Host != attempt.Host || a.Port != attempt.Port
+			}))
+			hosts = append(hosts, host)
 		}
-		host := c.Copy()
-		host.Host, host.Port, host.TLSConfig, host.Fallbacks = f.Host, f.Port, f.TLSConfig, nil
-		hosts = append(hosts, host)
 	}
 	return hosts
+}
+
+// listAttempts returns the ways in which pgx tries to connect: to each host, with or without TLS.
+func listAttempts(c *pgconn.Config) []*pgconn.FallbackConfig {
+	return append([]*pgconn.FallbackConfig{{Host: c.Host, Port: c.Port, TLSConfig: c.TLSConfig}}, c.Fallbacks...)
+}
+
+// setAttempts takes only attempts of c itself, because pgx finds the client certificate by the address of
+// a TLS configuration.
+func setAttempts(c *pgconn.Config, attempts []*pgconn.FallbackConfig) {
+	c.Host, c.Port, c.TLSConfig, c.Fallbacks = attempts[0].Host, attempts[0].Port, attempts[0].TLSConfig, attempts[1:]
 }
 
 // ListAddresses returns the HOST:PORT of each host of the connection string, sorted.

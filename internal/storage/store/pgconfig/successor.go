@@ -1,7 +1,8 @@
 package pgconfig
 
 import (
-	"slices"
+	"net"
+	"strconv"
 	"sync/atomic"
 
 	"github.com/jackc/pgx/v5"
@@ -15,14 +16,13 @@ func RecordSuccessor(host *pgx.ConnConfig) { successor.Store(FormatAddress(host)
 
 // PreferSuccessor makes connections try the host of [RecordSuccessor] first, if the connection string has it.
 func (c *Config) PreferSuccessor() {
-	for _, host := range c.SplitHosts()[1:] {
-		if FormatAddress(host) == successor.Load() {
-			first := &pgconn.FallbackConfig{Host: c.Host, Port: c.Port, TLSConfig: c.TLSConfig}
-			others := slices.DeleteFunc(append([]*pgconn.FallbackConfig{first}, c.Fallbacks...), func(f *pgconn.FallbackConfig) bool {
-				return f.Host == host.Host && f.Port == host.Port
-			})
-			c.Host, c.Port, c.TLSConfig, c.Fallbacks = host.Host, host.Port, host.TLSConfig, append(host.Fallbacks, others...)
-			return
+	var first, others []*pgconn.FallbackConfig
+	for _, a := range listAttempts(&c.Config) {
+		if net.JoinHostPort(a.Host, strconv.Itoa(int(a.Port))) == successor.Load() {
+			first = append(first, a)
+		} else {
+			others = append(others, a)
 		}
 	}
+	setAttempts(&c.Config, append(first, others...))
 }
