@@ -172,7 +172,7 @@ require (
 	gopkg.in/ini.v1 v1.68.0 // indirect
 	mellium.im/reader v0.1.0 // indirect
 	mellium.im/xmlstream v0.15.4 // indirect
-	modernc.org/libc v1.80.2 // indirect
+	modernc.org/libc v1.80.2 // indirect; sqlite asks for exactly 1.80.1, but goose requires this one
 	modernc.org/mathutil v1.7.1 // indirect
 	modernc.org/memory v1.12.1 // indirect
 )
