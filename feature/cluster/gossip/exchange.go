@@ -183,7 +183,9 @@ func (m *Members) CheckPeers(ctx context.Context) error {
 		case own != "" && r.Database != "" && r.Database != own:
 			return fmt.Errorf("node %s uses a different database: store.database must name the same PostgreSQL database on every node", peer.ID)
 		}
-		if err := r.peer.checkVersion(); err != nil {
+		if err := r.peer.checkVersion(); err != nil && r.peer.WitnessOnly {
+			return nil // gossip keeps it out, and it serves nobody
+		} else if err != nil {
 			return err
 		}
 		m.view.observe(r.peer, true)

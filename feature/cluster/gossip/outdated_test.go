@@ -37,3 +37,16 @@ func TestOutdatedNodeIsRefusedUntilItIsUpgraded(t *testing.T) {
 	waitForView(t, "a=alive b=failed c=alive", a, upgraded.start(t))
 	must.Succeed(t, a.CheckLink("c", "unknown"))
 }
+
+func TestOutdatedWitnessKeepsNoNodeFromStarting(t *testing.T) {
+	a, b, c := startCluster(t)
+	c.kill()
+	waitForView(t, "a=alive b=alive c=failed", a, b)
+	old := openNode(t, c.dir, func(cfg *Config) { cfg.Self.Version, cfg.Self.WitnessOnly = "1.1.0", true }).start(t)
+	must.WaitFor(t, "the witness's address", func() bool {
+		addr, _ := b.Resolve("c")
+		return addr == old.Self().Link
+	})
+	b.kill()
+	must.Succeed(t, openNode(t, b.dir).CheckPeers(t.Context()))
+}
