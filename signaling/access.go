@@ -28,7 +28,7 @@ type roomAccess struct {
 	revision int64 // of the grants when the links were last read; only the timer uses it
 }
 
-func (a *roomAccess) load(ctx context.Context) error {
+func (a *roomAccess) load(ctx context.Context, read *roomRead) error {
 	r := a.room
 	r.mu.Lock()
 	a.expireMeeting()
@@ -37,7 +37,7 @@ func (a *roomAccess) load(ctx context.Context) error {
 	if loaded {
 		return nil
 	}
-	stored, err := r.svc.access.load(ctx, r.id)
+	stored, err := r.svc.access.load(ctx, r.id, read)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if err == nil && !a.loaded {
@@ -66,7 +66,7 @@ func (a *roomAccess) startTimer() {
 		r.admission.owner.enforce(ctx)
 		r.admission.sweeper.sweep(ctx)
 		r.broadcast.removeExcludedViewers()
-		_ = a.load(ctx) // repeated at the next tick
+		_ = a.load(ctx, nil) // repeated at the next tick
 		a.refreshLinks(ctx)
 		r.admission.admitUnscreened(ctx)
 		r.admission.merge.noteCut()
@@ -85,7 +85,7 @@ func (a *roomAccess) refreshLinks(ctx context.Context) {
 		return
 	}
 	revision := grants.GetRevision()
-	if stored, err := a.room.svc.access.load(ctx, a.room.id); err == nil {
+	if stored, err := a.room.svc.access.load(ctx, a.room.id, nil); err == nil {
 		a.revision = revision
 		a.applyReset(ctx, stored.links)
 	}

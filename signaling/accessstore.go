@@ -49,15 +49,15 @@ func readAccess(tx *store.Tx, room string) (a accessRecord, err error) {
 	return a, err
 }
 
-func (s *accessStore) load(ctx context.Context, room string) (a accessRecord, err error) {
+func (s *accessStore) load(ctx context.Context, room string, read *roomRead) (a accessRecord, err error) {
 	s.mu.Lock()
 	unsaved, isUnsaved := s.unsaved[room]
 	a.links = s.links[room]
 	s.mu.Unlock()
-	if read := findRead(ctx, room); read != nil && !isUnsaved { // it may have been saved after the read
+	if read != nil && !isUnsaved { // it may have been saved after the read
 		unsaved, isUnsaved = read.unsaved, read.isUnsaved
 	}
-	if c, ok := s.svc.cfg.Rooms.findRecord(ctx, room); ok {
+	if c, ok := s.svc.cfg.Rooms.findRecord(room, read); ok {
 		a = accessRecord{c.Links, getRecordMeeting(c)}
 	} else if db := s.findDatabase(); db != nil {
 		if err := db.View(ctx, func(tx *store.Tx) (err error) {
@@ -78,7 +78,7 @@ func (s *accessStore) load(ctx context.Context, room string) (a accessRecord, er
 
 // loadCurrent is load, except that a meeting on this node answers for itself, also in an outage.
 func (s *accessStore) loadCurrent(ctx context.Context, room string) (accessRecord, error) {
-	stored, err := s.load(ctx, room)
+	stored, err := s.load(ctx, room, nil)
 	if r := s.svc.room(room); r != nil {
 		r.mu.Lock()
 		defer r.mu.Unlock()

@@ -56,39 +56,39 @@ func (s *Service) open(ctx context.Context, id string) (*room, *wire.Error) {
 	if refusal != nil {
 		return nil, refusal
 	}
-	ctx = s.readAhead(ctx, &r.admission.owner)
-	if err := r.admission.loadPolicy(ctx); err != nil {
+	read := s.readAhead(ctx, &r.admission.owner)
+	if err := r.admission.loadPolicy(ctx, read); err != nil {
 		s.exit(r)
 		return nil, s.public(err, "load the admission policy")
 	}
-	if err := r.admission.guard.load(ctx); err != nil {
+	if err := r.admission.guard.load(ctx, read); err != nil {
 		s.exit(r)
 		return nil, s.public(err, "load the admission policy")
 	}
-	if err := r.admission.access.load(ctx); err != nil {
+	if err := r.admission.access.load(ctx, read); err != nil {
 		s.exit(r)
 		return nil, s.public(err, "load the admission policy")
 	}
-	if refusal := r.admission.owner.refresh(ctx); refusal != nil {
+	if refusal := r.admission.owner.refresh(ctx, read); refusal != nil {
 		s.exit(r)
 		return nil, refusal
 	}
-	if err := r.encryption.load(ctx); err != nil {
+	if err := r.encryption.load(ctx, read); err != nil {
 		s.exit(r)
 		return nil, s.public(err, "load the encryption policy")
 	}
-	if err := r.admission.merge.refresh(ctx); err != nil {
+	if err := r.admission.merge.refresh(ctx, read); err != nil {
 		s.exit(r)
 		return nil, s.public(err, "load the admission policy")
 	}
-	if refusal := (roomMinimum{room: r}).enforcePolicy(dropRead(ctx)); refusal != nil {
+	if refusal := (roomMinimum{room: r}).enforcePolicy(ctx); refusal != nil {
 		s.exit(r)
 		return nil, refusal
 	}
 	return r, nil
 }
 
-func (a *roomAdmission) loadPolicy(ctx context.Context) error {
+func (a *roomAdmission) loadPolicy(ctx context.Context, read *roomRead) error {
 	r := a.room
 	r.mu.Lock()
 	loaded := a.loaded
@@ -96,7 +96,7 @@ func (a *roomAdmission) loadPolicy(ctx context.Context) error {
 	if loaded {
 		return nil
 	}
-	policy, err := r.svc.cfg.Rooms.Door(ctx, r.id)
+	policy, err := r.svc.cfg.Rooms.loadDoor(ctx, r.id, read)
 	if err != nil {
 		return err
 	}

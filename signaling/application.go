@@ -94,7 +94,7 @@ func checkOwner(owner, presented string) *wire.Error {
 // checkApplication refuses early to issue what the room would not admit. Without the database it
 // refuses nothing, because the meeting checks every token itself.
 func (c *Config) checkApplication(ctx context.Context, room, application string) *wire.Error {
-	origin, err := c.Rooms.loadOrigin(ctx, room)
+	origin, err := c.Rooms.loadOrigin(ctx, room, nil)
 	if err != nil {
 		return nil
 	}

@@ -46,7 +46,7 @@ func (a Application) lookUpRoom(ctx context.Context, room string) (string, error
 		r.mu.Unlock()
 	}
 	if isValid && origin.application != a.key.Application {
-		origin, err = a.svc.cfg.Rooms.loadOrigin(ctx, id)
+		origin, err = a.svc.cfg.Rooms.loadOrigin(ctx, id, nil)
 	}
 	if err == nil && origin.application != a.key.Application {
 		err = refuse(wire.NotFound, "the application has no such room", "use the ID of a room that one of its API keys has created")

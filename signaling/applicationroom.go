@@ -28,7 +28,7 @@ func (r *Rooms) createWithOrigin(ctx context.Context, o roomOrigin, hasRules boo
 	}
 	for {
 		room := generate()
-		if origin, err := r.loadStoredOrigin(ctx, room); err != nil || origin == (roomOrigin{}) {
+		if origin, err := r.loadStoredOrigin(ctx, room, nil); err != nil || origin == (roomOrigin{}) {
 			if err == nil && o == (roomOrigin{}) { // which the caller does not store
 				err = r.db.Update(ctx, func(tx *store.Tx) error { return writeOrigin(tx, room, o) })
 			}
@@ -39,11 +39,11 @@ func (r *Rooms) createWithOrigin(ctx context.Context, o roomOrigin, hasRules boo
 
 // checkOriginStored refuses a marked room that the database has lost, as in a restore, and one
 // that a cut-off site has yet to store. It would otherwise admit everyone who has its link.
-func (r *Rooms) checkOriginStored(ctx context.Context, room string) error {
+func (r *Rooms) checkOriginStored(ctx context.Context, room string, read *roomRead) error {
 	if !r.ids.IsMarked(room) {
 		return nil
 	}
-	stored, err := r.hasOrigin(ctx, room)
+	stored, err := r.hasOrigin(ctx, room, read)
 	if err == nil && !stored {
 		return refuse(wire.RoomClosed, "the room is closed because the server has no record of its owner or its rules", "ask the organizer to create a new room")
 	}

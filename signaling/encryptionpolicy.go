@@ -82,7 +82,11 @@ var (
 
 // EncryptionPolicy returns the policy of a room; the zero value if none is stored.
 func (r *Rooms) EncryptionPolicy(ctx context.Context, room string) (EncryptionPolicy, error) {
-	if c, ok := r.findRecord(ctx, room); ok {
+	return r.loadEncryptionPolicy(ctx, room, nil)
+}
+
+func (r *Rooms) loadEncryptionPolicy(ctx context.Context, room string, read *roomRead) (EncryptionPolicy, error) {
+	if c, ok := r.findRecord(room, read); ok {
 		return getRecordPolicy(c), nil
 	}
 	if r.db == nil {
@@ -249,7 +253,7 @@ func (e *roomEncryption) policy() EncryptionPolicy {
 
 // load creates the room's group with the stored policy or the default, unless it exists. A default
 // that is required is stored: clients remember it, so it must outlast a change of the default.
-func (e *roomEncryption) load(ctx context.Context) error {
+func (e *roomEncryption) load(ctx context.Context, read *roomRead) error {
 	r, cfg := e.room, &e.room.svc.cfg
 	loaded := func() bool {
 		r.mu.Lock()
@@ -268,7 +272,7 @@ func (e *roomEncryption) load(ctx context.Context) error {
 	if loaded() {
 		return nil
 	}
-	p, err := cfg.Rooms.EncryptionPolicy(ctx, r.id)
+	p, err := cfg.Rooms.loadEncryptionPolicy(ctx, r.id, read)
 	if err == nil && p.Level == "" {
 		if p = cfg.DefaultEncryption; p.Level == wire.EncryptionRequired {
 			err = cfg.Rooms.SetEncryptionPolicy(ctx, r.id, p)

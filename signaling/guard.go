@@ -35,7 +35,7 @@ type roomGuard struct {
 }
 
 // load reads the room's origin, unless it is known. It takes the room's lock.
-func (g *roomGuard) load(ctx context.Context) error {
+func (g *roomGuard) load(ctx context.Context, read *roomRead) error {
 	r := g.room
 	r.mu.Lock()
 	loaded, restored := g.loaded, g.restored
@@ -43,7 +43,7 @@ func (g *roomGuard) load(ctx context.Context) error {
 	if loaded {
 		return nil
 	}
-	o, err := r.svc.cfg.Rooms.loadOrigin(ctx, r.id)
+	o, err := r.svc.cfg.Rooms.loadOrigin(ctx, r.id, read)
 	switch {
 	case err == nil:
 		g.applyOrigin(o)

@@ -131,7 +131,7 @@ func (p roomPIN) dropIfEnded(ctx context.Context, record hostpin.Record) (hostpi
 	if err != nil || record.Credential.Links < access.links || record.Credential.FindEnd(ctx, s.cfg.Grants) != "" {
 		return hostpin.Record{}, err
 	}
-	if owner, err := (ownerStore{s}).load(ctx, p.tokens.room); err != nil || owner.excludesIssuer(record.Credential) {
+	if owner, err := (ownerStore{s}).load(ctx, p.tokens.room, nil); err != nil || owner.excludesIssuer(record.Credential) {
 		return hostpin.Record{}, err
 	}
 	if refusal, err := p.tokens.checkHostToken(ctx, record.Credential); err != nil || refusal != nil {

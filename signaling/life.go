@@ -118,7 +118,7 @@ func (l *lives) tell(done chan struct{}) {
 		l.mu.Unlock()
 		if e.Type == RecordingEnded && e.Application == "" { // it can outlast its meeting
 			ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
-			origin, _ := l.rooms.loadOrigin(ctx, e.Room) // the other receivers must not wait for the database
+			origin, _ := l.rooms.loadOrigin(ctx, e.Room, nil) // the other receivers must not wait for the database
 			cancel()
 			e.Application = origin.application
 		}

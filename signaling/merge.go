@@ -139,15 +139,14 @@ func (m *roomMerge) adopt(stored Door) {
 
 // refresh returns once the meeting has applied every merge that the database knows of. Without the database,
 // the meeting keeps the rules that it has.
-func (m *roomMerge) refresh(ctx context.Context) error {
+func (m *roomMerge) refresh(ctx context.Context, read *roomRead) error {
 	r, rooms := m.room, m.room.svc.cfg.getRoomCopy()
 	if rooms == nil || rooms.IsCutOff() {
 		return nil
 	}
-	if read := findRead(ctx, r.id); read != nil && !rooms.HasChanges(r.id) {
-		return m.apply(dropRead(ctx), read.record)
+	if read != nil && !rooms.HasChanges(r.id) {
+		return m.apply(ctx, read.record)
 	}
-	ctx = dropRead(ctx)
 	var records map[string]roomcopy.Record
 	err := refuseOutage(rooms.MergeFirst(ctx, r.id))
 	if err == nil {

@@ -34,7 +34,7 @@ func (c *Config) findStoredMinimum(ctx context.Context, room string) (Encryption
 	if c.Accounts == nil {
 		return EncryptionPolicy{}, nil
 	}
-	origin, err := c.Rooms.loadOrigin(ctx, room)
+	origin, err := c.Rooms.loadOrigin(ctx, room, nil)
 	if err != nil {
 		return EncryptionPolicy{}, err
 	}
@@ -156,7 +156,7 @@ func EnforceMinimums(ctx context.Context, s *Service) {
 		r.mu.Lock()
 		loaded := r.encryption.group != nil && (r.admission.guard.loaded || r.admission.guard.restored)
 		r.mu.Unlock()
-		if loaded && r.admission.guard.load(ctx) == nil { // otherwise the request that opens it does this
+		if loaded && r.admission.guard.load(ctx, nil) == nil { // otherwise the request that opens it does this
 			if refusal := (roomMinimum{room: r, withHosts: true}).enforcePolicy(ctx); refusal != nil && !r.departed.Load() {
 				s.log.Warn("signaling: enforcing the minimum encryption failed", slog.String("room", r.id), slog.Any("error", refusal))
 			}

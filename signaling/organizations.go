@@ -24,7 +24,7 @@ func (o *Organizations) FindForRoom(ctx context.Context, room string) (string, e
 	if organization, known := o.GetForMeeting(room); known {
 		return organization, nil
 	}
-	origin, err := o.rooms.loadOrigin(ctx, room)
+	origin, err := o.rooms.loadOrigin(ctx, room, nil)
 	return origin.organization, err
 }
 

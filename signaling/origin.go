@@ -81,15 +81,15 @@ func writeOrigin(tx *store.Tx, room string, o roomOrigin) error {
 
 // loadOrigin returns the origin of a room. If none is stored, only the ID tells a guarded room that a
 // restore has lost from an unguarded one, which needs no row.
-func (r *Rooms) loadOrigin(ctx context.Context, room string) (roomOrigin, error) {
-	o, err := r.loadStoredOrigin(ctx, room)
+func (r *Rooms) loadOrigin(ctx context.Context, room string, read *roomRead) (roomOrigin, error) {
+	o, err := r.loadStoredOrigin(ctx, room, read)
 	o.guarded = o.guarded || r.ids.IsGuarded(room)
 	return o, err
 }
 
 // loadStoredOrigin returns the zero value if no origin is stored.
-func (r *Rooms) loadStoredOrigin(ctx context.Context, room string) (o roomOrigin, err error) {
-	if c, ok := r.findRecord(ctx, room); ok {
+func (r *Rooms) loadStoredOrigin(ctx context.Context, room string, read *roomRead) (o roomOrigin, err error) {
+	if c, ok := r.findRecord(room, read); ok {
 		return getRecordOrigin(c), nil
 	}
 	if r.db == nil {
@@ -107,12 +107,12 @@ func (r *Rooms) loadStoredOrigin(ctx context.Context, room string) (o roomOrigin
 }
 
 // hasOrigin reports whether an origin is stored. That of a room from a cut-off site may be empty.
-func (r *Rooms) hasOrigin(ctx context.Context, room string) (bool, error) {
-	if c, ok := r.findRecord(ctx, room); ok {
+func (r *Rooms) hasOrigin(ctx context.Context, room string, read *roomRead) (bool, error) {
+	if c, ok := r.findRecord(room, read); ok {
 		return c.HasOrigin, nil
 	}
 	if r.db == nil {
-		o, err := r.loadOrigin(ctx, room)
+		o, err := r.loadOrigin(ctx, room, nil)
 		return o != roomOrigin{}, err
 	}
 	err := r.db.View(ctx, func(tx *store.Tx) error {
@@ -167,6 +167,6 @@ func storeOrigin(ctx context.Context, s *Service, room string, o roomOrigin) (_ 
 // IsGuarded reports whether a room is guarded: only a host can make its meetings fall back to
 // plaintext. The room ID must be canonical.
 func IsGuarded(ctx context.Context, s *Service, room string) (bool, error) {
-	o, err := s.cfg.Rooms.loadOrigin(ctx, room)
+	o, err := s.cfg.Rooms.loadOrigin(ctx, room, nil)
 	return o.guarded, err
 }

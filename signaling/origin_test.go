@@ -32,7 +32,7 @@ func TestNewRoomsAreGuardedAndOldOnesKeepTheirRules(t *testing.T) {
 		room := open("", wire.MeetingRequest{})
 		expect(s, "a new room", room, true)
 		expect(restored, "a room that a restore has lost", require.Get(restored.store.rooms.Lookup(t.Context(), room))(t), true)
-		if !require.Get(s.store.rooms.loadStoredOrigin(t.Context(), room))(t).guarded {
+		if !require.Get(s.store.rooms.loadStoredOrigin(t.Context(), room, nil))(t).guarded {
 			t.Error("the guard is not stored, so a node of an earlier release would not enforce it")
 		}
 		for _, q := range []wire.MeetingRequest{{Lobby: true}, {Lobby: true, Unguarded: true}, {Encryption: wire.EncryptionRequired}} {

@@ -129,10 +129,10 @@ func (m OwnedRooms) authorizeCaller(ctx context.Context, room string) (_ context
 	}
 	if allowed && key.Application != "" {
 		var origin roomOrigin
-		origin, err = r.rooms.loadOrigin(ctx, r.id)
+		origin, err = r.rooms.loadOrigin(ctx, r.id, nil)
 		allowed = origin.application == key.Application
 	} else if allowed {
-		r.owner, err = owners.load(ctx, r.id)
+		r.owner, err = owners.load(ctx, r.id, nil)
 		allowed = r.owner.isManager(r.caller)
 	}
 	if err == nil && !allowed {

@@ -44,7 +44,7 @@ func (o *ownerRules) readRevision() int64 {
 }
 
 // refresh reads the rules, and returns the reason why the room admits nobody, or nil.
-func (o *ownerRules) refresh(ctx context.Context) *wire.Error {
+func (o *ownerRules) refresh(ctx context.Context, read *roomRead) *wire.Error {
 	r, owners := o.room, ownerStore{o.room.svc}
 	r.mu.Lock()
 	known := !o.readAt.IsZero() || len(r.seated)+r.lobby.queue.Len() > 0
@@ -55,10 +55,10 @@ func (o *ownerRules) refresh(ctx context.Context) *wire.Error {
 		defer cancel()
 	}
 	began, revision := time.Now(), o.readRevision()
-	if read := findRead(ctx, r.id); read != nil {
+	if read != nil {
 		began, revision = read.began, read.revision
 	}
-	current, err := owners.load(ctx, r.id)
+	current, err := owners.load(ctx, r.id, read)
 	if err != nil && !known {
 		return r.svc.public(err, "read the room's owner")
 	}
@@ -124,7 +124,7 @@ func (o *ownerRules) enforce(ctx context.Context) {
 	isCurrent := revision == o.readRevision() && time.Since(readAt) < renewalInterval
 	var refusal *wire.Error
 	if !isCurrent || last.closure != "" || (ownerStore{r.svc}).isSuspended(last) || !o.hasSameMembers(ctx, last) {
-		refusal = o.refresh(ctx)
+		refusal = o.refresh(ctx, nil)
 	}
 	switch {
 	case r.departed.Load():

@@ -80,11 +80,11 @@ func (o ownership) isHost(account string) bool {
 type ownerStore struct{ svc *Service }
 
 // read returns the ownership without the members.
-func (s ownerStore) read(ctx context.Context, room string) (o ownership, err error) {
-	if read := findRead(ctx, room); read != nil && read.record.Scheduled && read.record.Space == "" {
-		ctx = dropRead(ctx) // it lacks the announcements of spaces
+func (s ownerStore) read(ctx context.Context, room string, read *roomRead) (o ownership, err error) {
+	if read != nil && read.record.Scheduled && read.record.Space == "" {
+		read = nil // it lacks the announcements of spaces
 	}
-	if c, ok := s.svc.cfg.Rooms.findRecord(ctx, room); ok {
+	if c, ok := s.svc.cfg.Rooms.findRecord(room, read); ok {
 		if c.Closure == reasonCanceled {
 			c.Closure = ""
 		}
@@ -112,8 +112,8 @@ func (s ownerStore) read(ctx context.Context, room string) (o ownership, err err
 
 // load returns the ownership with the members. The rooms of a space that has none, as after its
 // deletion, are closed.
-func (s ownerStore) load(ctx context.Context, room string) (ownership, error) {
-	o, err := s.read(ctx, room)
+func (s ownerStore) load(ctx context.Context, room string, read *roomRead) (ownership, error) {
+	o, err := s.read(ctx, room, read)
 	if err == nil && o.space != "" {
 		o.members, err = s.listMembers(ctx, o.space)
 		if err == nil && len(o.members) == 0 && o.closure == "" && s.findSpaces() != nil {
@@ -158,7 +158,7 @@ func (s ownerStore) isSuspended(o ownership) bool {
 // checkActive refuses early to issue a token or code of a suspended room. Without the database it
 // refuses nothing, because a meeting knows its owner.
 func (s ownerStore) checkActive(ctx context.Context, room string) error {
-	if o, err := s.read(ctx, room); err == nil && s.isSuspended(o) {
+	if o, err := s.read(ctx, room, nil); err == nil && s.isSuspended(o) {
 		return s.countRefusal(errRoomSuspended)
 	}
 	return nil
@@ -186,7 +186,7 @@ func (s ownerStore) countRefusal(refusal *wire.Error) *wire.Error {
 
 // checkMembers refuses a credential for a space's room that derives from a former member.
 func (s ownerStore) checkMembers(ctx context.Context, room string, c credential.Credential) error {
-	o, err := s.load(ctx, room)
+	o, err := s.load(ctx, room, nil)
 	switch {
 	case errors.Is(err, ErrDatabaseUnavailable): // the meeting applies the members that it knows
 		return nil

@@ -27,7 +27,7 @@ func TestFirstPersonalRoomIsMarkedUnlessInUse(t *testing.T) {
 			if listed := require.Get(OwnedRooms{Service: s.svc}.List(ctx, 0))(t).Rooms; len(listed) != 1 || listed[0].Room != room {
 				t.Errorf("%s has the list %+v, want only %s", account, listed, room)
 			}
-			if owner := require.Get(owners.read(ctx, derived))(t).account; owner != account {
+			if owner := require.Get(owners.read(ctx, derived, nil))(t).account; owner != account {
 				t.Errorf("the derived room of %s has the owner %q", account, owner)
 			}
 		}

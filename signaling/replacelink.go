@@ -21,7 +21,7 @@ var (
 
 // createSuccessor returns a new room with the settings of another. The caller stores its owner.
 func (r *Rooms) createSuccessor(ctx context.Context, room, account string) (string, error) {
-	origin, originErr := r.loadOrigin(ctx, room)
+	origin, originErr := r.loadOrigin(ctx, room, nil)
 	admission, admissionErr := r.Door(ctx, room)
 	encryption, encryptionErr := r.EncryptionPolicy(ctx, room)
 	if err := errors.Join(originErr, admissionErr, encryptionErr); err != nil {

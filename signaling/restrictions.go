@@ -130,7 +130,7 @@ func (t roomTokens) checkHostToken(ctx context.Context, c credential.Credential)
 	policy, err := t.svc.cfg.Rooms.Door(ctx, t.room)
 	if list := policy.parseRemovals(); err == nil && list.HasRestrictions() {
 		var a accessRecord
-		a, err = t.svc.access.load(ctx, t.room)
+		a, err = t.svc.access.load(ctx, t.room, nil)
 		refusal = restrictions{list, &a.meeting}.checkHostToken(c)
 	}
 	if errors.Is(err, ErrDatabaseUnavailable) {

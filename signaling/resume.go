@@ -127,7 +127,7 @@ func (s *Service) readAdmission(ctx context.Context, roomID string) (*roomAdmiss
 		loaded := r.admission.loaded && r.admission.access.loaded
 		r.mu.Unlock()
 		if loaded {
-			return &r.admission, r.admission.merge.refresh(ctx)
+			return &r.admission, r.admission.merge.refresh(ctx, nil)
 		}
 	}
 	roomID, err := s.cfg.Rooms.Lookup(ctx, roomID)
@@ -135,10 +135,10 @@ func (s *Service) readAdmission(ctx context.Context, roomID string) (*roomAdmiss
 		return nil, err
 	}
 	a := &newRoom(s, roomID).admission
-	if err := a.loadPolicy(ctx); err != nil {
+	if err := a.loadPolicy(ctx, nil); err != nil {
 		return nil, err
 	}
-	a.access.accessRecord, err = s.access.load(ctx, roomID)
+	a.access.accessRecord, err = s.access.load(ctx, roomID, nil)
 	return a, err
 }
 

@@ -29,7 +29,7 @@ func (t roomTokens) isOwner(ctx context.Context, isHost bool) bool {
 	if personal, err := cfg.Rooms.Personal(ctx, account); err == nil && personal == t.room {
 		return cfg.Policy.Open(ctx, Caller{}, false) == nil
 	}
-	owner, err := ownerStore{t.svc}.load(ctx, t.room)
+	owner, err := ownerStore{t.svc}.load(ctx, t.room, nil)
 	return err == nil && (owner.isHost(account) || owner.account == "" && owner.space == "" && t.recoverOwner(ctx, account, isHost))
 }
 

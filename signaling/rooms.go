@@ -151,10 +151,10 @@ func (r *Rooms) Lookup(ctx context.Context, room string) (string, error) {
 	if !ok {
 		return "", errRoomNotFound
 	}
-	ctx = r.addRead(ctx, roomRead{room: proper})
-	closed, reason, err := r.readClosure(ctx, proper)
+	read := r.readRoom(ctx, proper, roomRead{})
+	closed, reason, err := r.readClosure(ctx, proper, read)
 	if err == nil {
-		err = r.checkOriginStored(ctx, proper)
+		err = r.checkOriginStored(ctx, proper, read)
 	}
 	if errors.Is(err, ErrDatabaseUnavailable) && r.env.HasMeeting != nil && r.env.HasMeeting(proper) {
 		return proper, nil
@@ -168,8 +168,8 @@ func (r *Rooms) Lookup(ctx context.Context, room string) (string, error) {
 	return proper, nil
 }
 
-func (r *Rooms) readClosure(ctx context.Context, room string) (closed bool, reason string, err error) {
-	if c, ok := r.findRecord(ctx, room); ok {
+func (r *Rooms) readClosure(ctx context.Context, room string, read *roomRead) (closed bool, reason string, err error) {
+	if c, ok := r.findRecord(room, read); ok {
 		return c.Closure != "", c.Closure, nil
 	}
 	if r.db == nil {
@@ -213,7 +213,11 @@ func (r *Rooms) Close(ctx context.Context, room string) error {
 
 // Door returns a room's admission policy; the zero value if none is stored.
 func (r *Rooms) Door(ctx context.Context, room string) (Door, error) {
-	if c, ok := r.findRecord(ctx, room); ok {
+	return r.loadDoor(ctx, room, nil)
+}
+
+func (r *Rooms) loadDoor(ctx context.Context, room string, read *roomRead) (Door, error) {
+	if c, ok := r.findRecord(room, read); ok {
 		return getRecordDoor(c), nil
 	}
 	if r.db == nil {

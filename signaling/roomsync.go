@@ -125,7 +125,7 @@ func (s roomSync) ReadRooms(ctx context.Context, rooms []string) (result roomcop
 		var err error
 		if rooms == nil && r.Scheduled && r.Space == "" && !s.checked[room] {
 			var o ownership
-			o, err = ownerStore{s.svc}.read(ctx, room)
+			o, err = ownerStore{s.svc}.read(ctx, room, nil)
 			r.Space, s.checked[room] = o.space, err == nil
 		}
 		if _, read := result.Spaces[r.Space]; r.Space != "" && !read {
@@ -257,7 +257,7 @@ func (s roomSync) EndRevokedSessions(ctx context.Context) {
 			// Rooms are merged one at a time, and a join must wait only for that of its own room. The copy
 			// calls ApplyRooms after each merge.
 			if !s.svc.cfg.getRoomCopy().HasChanges(r.id) {
-				_ = r.admission.merge.refresh(ctx) // each join repeats it
+				_ = r.admission.merge.refresh(ctx, nil) // each join repeats it
 			}
 			r.admission.sweeper.sweep(ctx)
 		})

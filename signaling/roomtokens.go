@@ -118,7 +118,7 @@ func (t roomTokens) deriveJoin(ctx context.Context, hostToken string) (c credent
 // describeMeeting returns the claim of a viewer token for the current meeting, or else the next one.
 func (t roomTokens) describeMeeting(ctx context.Context, a accessRecord) (credential.Meeting, error) {
 	if r := t.svc.room(t.room); r != nil {
-		err := r.admission.loadPolicy(ctx)
+		err := r.admission.loadPolicy(ctx, nil)
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		return credential.Meeting{Epoch: a.meeting.lastEpoch, Locked: r.admission.policy.Locked}, err

@@ -38,7 +38,7 @@ func (s *Schedule) refuseStranger(ctx context.Context, account, room string) (ow
 	if !ok {
 		return ownership{}, owners.countRefusal(errUnscheduled)
 	}
-	o, err := owners.load(ctx, canonical)
+	o, err := owners.load(ctx, canonical, nil)
 	if err != nil || o.isManager(account) || o.members.Includes(account) {
 		return o, err
 	}

@@ -4,7 +4,7 @@ import "context"
 
 // canOrganize reports false for the meeting of a space in which the account is not a member.
 func (s *Schedule) canOrganize(ctx context.Context, account, room string) bool {
-	o, err := ownerStore{s.svc}.load(ctx, room)
+	o, err := ownerStore{s.svc}.load(ctx, room, nil)
 	return err == nil && !o.excludes(account)
 }
 
@@ -16,7 +16,7 @@ func (s *Schedule) isOrganizer(ctx context.Context, account string, e scheduleEn
 // omitFormerSpaces returns the meetings without those whose organizers have left their spaces.
 func (s *Schedule) omitFormerSpaces(ctx context.Context, entries []scheduleEntry) (kept []scheduleEntry, err error) {
 	for _, e := range entries {
-		o, err := ownerStore{s.svc}.load(ctx, e.room)
+		o, err := ownerStore{s.svc}.load(ctx, e.room, nil)
 		if err != nil {
 			return nil, err
 		}
@@ -30,7 +30,7 @@ func (s *Schedule) omitFormerSpaces(ctx context.Context, entries []scheduleEntry
 // AssignSpace makes a space the owner of a room, permanently. The caller authorizes that.
 func (l Calendar) AssignSpace(ctx context.Context, room, space string) error {
 	s := l.Schedule.svc
-	o, err := ownerStore{s}.read(ctx, room)
+	o, err := ownerStore{s}.read(ctx, room, nil)
 	switch {
 	case err != nil || o.space == space:
 		return err

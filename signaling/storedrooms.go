@@ -19,7 +19,7 @@ func (r *Rooms) parseStored(room string) (string, bool) {
 
 // checkOpen refuses a closed room, given an ID from parseStored.
 func (r *Rooms) checkOpen(ctx context.Context, room string) error {
-	closed, reason, err := r.readClosure(ctx, room)
+	closed, reason, err := r.readClosure(ctx, room, nil)
 	if closed {
 		return refuseClosed(reason)
 	}
