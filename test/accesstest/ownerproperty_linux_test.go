@@ -126,6 +126,11 @@ func (run *ownersRun) replenishRooms() {
 		}
 		r.id, r.leakedHostToken = created.Room, created.HostToken
 		run.rooms = append(run.rooms, r)
+		if r.personal { // the model knows a waiting room only in the space
+			host := run.awaitJoin(r.owner, run.nodes[0], r.id)
+			host.request(2, "door", `,"door":{"lobby":false,"locked":false}`)
+			host.request(3, "leave", "")
+		}
 	}
 }
 
