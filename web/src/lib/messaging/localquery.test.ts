@@ -13,8 +13,8 @@ test('the device agrees with the service, except where that uses a dictionary', 
   expect(different.map(([, query]) => query)).toEqual([
     'send invoice', 'policy', '送る', '確認する', '遅れる', '高い', '京都', '高山', '申込む', 'お問い合わせ', 'APIの仕様',
   ]);
-  expect(readTermsFile('../../../format/spelling/fold.go')).toContain(`\`${kanjiVariants}\``);
-  expect(readTermsFile('../../../format/spelling/marks.go')).toContain(`\`${typedLetters}\``);
+  expect(readTermsFile('../../../internal/format/spelling/fold.go')).toContain(`\`${kanjiVariants}\``);
+  expect(readTermsFile('../../../internal/format/spelling/marks.go')).toContain(`\`${typedLetters}\``);
 });
 
 test('an asterisk or an exclusion needs no word', () => {

@@ -35,7 +35,7 @@ test('every phrase in the server’s redundancy checks has a translation', () =>
 }, 60_000);
 
 test('every literal subject, finding and remedy of the health checks has a translation', () => {
-  const sources = ['internal', 'cmd'].map((name) => new URL(`../../../../../${name}/`, import.meta.url)).flatMap((root) =>
+  const sources = ['cmd', 'control', 'feature', 'internal', 'kms', 'signaling', 'turn'].map((name) => new URL(`../../../../../${name}/`, import.meta.url)).flatMap((root) =>
     readdirSync(root, { recursive: true, encoding: 'utf8' }).filter((file) => /(?<!_test)\.go$/.test(file)).map((file) => readFileSync(new URL(file, root), 'utf8')));
   const phrases = sources.filter((source) => /\b(Fault|dependency\.Service)\{/.test(source))
     .flatMap((source) => [...source.replace(/^\/\/.*/gm, '').matchAll(/\b(?:Found|Remedy): +("(?:\\.|[^"\\\n])*")/g)].map((match) => JSON.parse(match[1]!) as string));

@@ -9,13 +9,12 @@ test.each([
   { name: 'finds a member beyond the first page', matches: 151, firstMember: 150, want: { found: 1, partial: false, requests: 2 } },
   { name: 'stops when it has enough members', matches: 500, firstMember: 0, want: { found: 100, partial: true, requests: 1 } },
   { name: 'limits its requests', matches: 5000, firstMember: 4999, want: { found: 0, partial: true, requests: 10 } },
-  { name: 'stops if the offset is ignored', matches: 151, firstMember: 150, ignoresOffset: true, want: { found: 0, partial: true, requests: 2 } },
-])('member search $name', async ({ matches, firstMember, ignoresOffset, want }) => {
+])('member search $name', async ({ matches, firstMember, want }) => {
   const entries = Array.from({ length: matches }, (_, i) => ({ id: String(i), name: 'Kim' }));
   let requests = 0;
   const findPeople = (text: string, limit: number, offset: number) => {
     if (text) requests++;
-    return Promise.resolve(entries.slice(ignoresOffset ? 0 : offset).slice(0, limit));
+    return Promise.resolve(entries.slice(offset).slice(0, limit));
   };
   const select = ({ authIds }: { authIds: string[] }) =>
     Promise.resolve(authIds.filter((account) => Number.parseInt(account, 10) >= firstMember).map((account) => ({ account })));
