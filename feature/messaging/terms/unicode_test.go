@@ -13,7 +13,7 @@ import (
 // Unicode version.
 func TestVersionFollowsUnicode(t *testing.T) {
 	want := map[int]string{1: "15.0.0", 2: "17.0.0"}[terms.Version]
-	if unicode.Version != want || norm.Version != want {
+	if [2]string{unicode.Version, norm.Version} != [2]string{want, want} {
 		t.Errorf("Unicode is %s, and %s for normalization, but version %d has %q: raise terms.Version", unicode.Version, norm.Version, terms.Version, want)
 	}
 	const emoji, kanji = "\U0001fae9", "\U0002ebf0" // of Unicode 16.0 and 15.1
