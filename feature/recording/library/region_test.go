@@ -8,6 +8,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/cluster/residency"
 	"github.com/sotto-edge/sotto/feature/recording/bucket"
 	"github.com/sotto-edge/sotto/feature/recording/catalog"
+	"github.com/sotto-edge/sotto/internal/auth/id"
 	"github.com/sotto-edge/sotto/internal/auth/issuer"
 	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/signaling"
@@ -23,7 +24,10 @@ func TestJournalIsReplayedInItsRegion(t *testing.T) {
 	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
 		c, lost, abroad := newTestCluster(t, e, new(bucket.Bucket))
 		abroad.cfg.Pins = residency.New(residency.Config{Policies: fixedPolicies{"own": {Region: "eu"}}, Organization: "own", Region: "us"})
-		abroad.cfg.Pins.Attach(new(signaling.Service))
+		rooms := signaling.NewRooms(id.NewRooms([32]byte{}), nil)
+		service := must.Get(signaling.New(signaling.Config{Media: struct{ signaling.Media }{}, Tokens: new(signaling.Tokens), Rooms: rooms}, nil))(t)
+		defer service.Close()
+		abroad.cfg.Pins.Attach(service)
 		id, state := formatID(1), new(partJournal)
 		state.current.Store(true)
 		lost.journals.parts.Store(id, state)
