@@ -78,8 +78,9 @@ func TestStandingSubscriptionSurvivesATakeover(t *testing.T) {
 		p.media.Fail("Subscribe", errors.New("the edge does not answer"))
 		bob := p.member("Bob", false, mic)
 		ann.expectSubscribed()
-		p.failOver(p.replicate())
+		checkpoint := p.replicate()
 		p.media.Fail("Subscribe", nil)
+		p.failOver(checkpoint)
 		ann.expectSubscribed(bob.getTrack(0))
 
 		ann.drain()
