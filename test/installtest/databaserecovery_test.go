@@ -68,6 +68,7 @@ func (d *recoveryDrill) recoverWithoutFormerPrimary(t *testing.T) {
 	behind.expectRefusal(recoverCommand+" --yes", "`"+recoverCommand+" --off "+primary.name+"`")
 	behind.expectRefusal(recoverCommand+" --yes --off "+primary.name+" --off "+ahead.name, ahead.name+" is not off")
 	behind.expectRefusal(recoverCommand+" --off "+primary.name, "confirm with --yes")
+	must.Succeed(t, contains(behind.run("echo n | script -qec '"+recoverCommand+" --off "+primary.name+" 2>&1 | tee /run/out' /dev/null"), "Continue?", "canceled"))
 
 	// The first attempt is killed once it has made its choice known to Patroni.
 	command := recoverCommand + " --yes --off " + primary.name

@@ -20,16 +20,22 @@ func (c Confirmation) ConfirmDeletion(s Streams, what string) error {
 	if c.Yes {
 		return nil
 	}
+	if !isTerminal(s.Stderr) { // a script that captures the output would wait for an answer to a hidden question
+		return fmt.Errorf("ctl: %w", errUnconfirmed)
+	}
 	if err := s.AskToContinue(); err != nil {
 		return fmt.Errorf("ctl: %w", err)
 	}
 	return nil
 }
 
-// AskToContinue fails unless the user agrees at a terminal. It is for commands that have the flag --yes.
+var errUnconfirmed = errors.New("nothing was changed; confirm with --yes")
+
+// AskToContinue fails unless the user agrees at a terminal. The output may go through a pipe, as it does
+// for an operator who keeps a log with tee. It is for commands that have the flag --yes.
 func (s Streams) AskToContinue() error {
-	if !isTerminal(s.Stdin) || !isTerminal(s.Stderr) {
-		return errors.New("nothing was changed; confirm with --yes")
+	if !isTerminal(s.Stdin) {
+		return errUnconfirmed
 	}
 	fmt.Fprint(s.Stderr, "Continue? [y/N]: ")
 	var answer string
