@@ -128,11 +128,16 @@ func seedEtcd(ctx context.Context, etcd *etcdClient, system string) error {
 	if err := etcd.writeKey(ctx, patroniKeys+"initialize", system); err != nil {
 		return err
 	}
-	cached, _ := atomicfile.Read(postgresDataDir+"/patroni.dynamic.json", 1<<20) // changeSettings refuses an empty one
-	if settings, err := changeSettings(cached, allowSingleServer); err == nil {
+	if settings, err := changeSettings(readCachedSettings(), allowSingleServer); err == nil {
 		return etcd.writeKey(ctx, patroniKeys+"config", settings)
 	}
 	return nil
+}
+
+// readCachedSettings returns the copy that Patroni keeps of its dynamic configuration, or nothing.
+func readCachedSettings() []byte {
+	cached, _ := atomicfile.Read(postgresDataDir+"/patroni.dynamic.json", 1<<20) // no caller accepts an empty one
+	return cached
 }
 
 // allowSingleServer suspends strict mode until a standby has joined.

@@ -126,8 +126,13 @@ func (e *etcdClient) addUnreportedLoss(ctx context.Context, r *Recovery) error {
 	if err != nil || text == "" {
 		return err
 	}
+	return r.addMarkedLoss([]byte(text))
+}
+
+// addMarkedLoss reads the mark of [Recovery.markLoss] from Patroni's settings.
+func (r *Recovery) addMarkedLoss(text []byte) error {
 	var settings dbcluster.Replication
-	if err := json.Unmarshal([]byte(text), &settings); err != nil {
+	if err := json.Unmarshal(text, &settings); err != nil {
 		return fmt.Errorf("read the configuration of Patroni: %w", err)
 	}
 	if settings.UnreportedLoss != "" {

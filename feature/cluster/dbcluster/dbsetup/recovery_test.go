@@ -41,6 +41,7 @@ func TestCopySelection(t *testing.T) {
 		{name: "unfinished upgrade", quorum: true, servers: [3]serverState{upgraded, recent, old}, want: "b alone=false loss=true"},
 		{name: "lost upgrade", quorum: true, servers: [3]serverState{lockedOut, lockedOut, silent}, off: "c", want: "a alone=true loss=true"},
 		{name: "closed copy after an upgrade", quorum: true, servers: [3]serverState{lockedOut, exiting, silent}, off: "c", want: "on node b cannot be read"},
+		{name: "closed copy beside an upgraded one", quorum: true, servers: [3]serverState{followed, exiting, silent}, off: "c", want: "run this command there too"},
 		{name: "upgraded elsewhere", quorum: true, servers: [3]serverState{lockedOut, followed, silent}, off: "c", want: "newest copy is on node b"},
 		{name: "upgraded here", quorum: true, servers: [3]serverState{followed, lockedOut, silent}, off: "c", want: "a alone=false loss=true"},
 		{name: "upgrade never promoted", quorum: true, servers: [3]serverState{upgraded, lockedOut, silent}, off: "c", want: "newest copy is on node b"},
@@ -93,6 +94,19 @@ func TestEarlierLossWins(t *testing.T) {
 		if r.addLoss(tt[1]); !r.MayLose || !r.LastWrite.Equal(tt[2]) {
 			t.Errorf("%v and %v: got %+v", tt[0], tt[1], r)
 		}
+	}
+}
+
+func TestPlanIncludesMarkedLoss(t *testing.T) {
+	earlier := Recovery{MayLose: true, LastWrite: time.Unix(10, 5)}
+	var r Recovery
+	must.Succeed(t, r.addMarkedLoss([]byte(`{"ttl": 20}`)))
+	if r.MayLose {
+		t.Fatal("settings without a mark report a loss")
+	}
+	must.Succeed(t, r.addMarkedLoss([]byte(must.Get(changeSettings([]byte(`{"ttl": 20}`), earlier.markLoss))(t))))
+	if !r.MayLose || !r.LastWrite.Equal(earlier.LastWrite) {
+		t.Errorf("got %+v", r)
 	}
 }
 

@@ -155,6 +155,9 @@ func (m Machine) PlanRecovery(ctx context.Context, c Cluster, request Request) (
 	if err == nil && s.hasQuorum { // the server that an interrupted recovery has given up may be unknown by now
 		err = etcd.addUnreportedLoss(ctx, &r)
 	}
+	if err == nil && r.Alone {
+		_ = r.addMarkedLoss(readCachedSettings()) // the new etcd gets these settings, unless they are damaged
+	}
 	return r, errors.Join(err, ctx.Err())
 }
 
@@ -215,7 +218,7 @@ func selectCopy(s survey, self netip.Addr, request Request) (r Recovery, _ error
 			if command += " --off " + name; !isOff {
 				silent = append(silent, name)
 			}
-		case canElect && !server.hasPatroni && !s.isLockedOut(server.System), server.isWritable && server.addr != self:
+		case canElect && !server.hasPatroni && server.hasCopy() && !s.isLockedOut(server.System), server.isWritable && server.addr != self:
 			pending = fmt.Errorf("the server on node %s is not under the control of Patroni: run `systemctl restart sotto-patroni` there, or else `sotto setup cluster`", name)
 		case server.isEmpty:
 			r.MayLose = true
@@ -275,7 +278,8 @@ func (m Machine) awaitElection(ctx context.Context, etcd *etcdClient) error {
 	return fmt.Errorf("the server %s holds Patroni's leader key, but is no working primary: see `journalctl -u sotto-patroni` there, or switch it off", holder)
 }
 
-// PlanKeyReplacement returns the recovery that gives a working database new keys, and loses nothing.
+// PlanKeyReplacement returns the recovery that gives a working database new keys. It loses nothing,
+// but reports the loss of an interrupted recovery.
 func (m Machine) PlanKeyReplacement(ctx context.Context, c Cluster, request Request) (Recovery, error) {
 	etcd, err := newEtcdClient(c)
 	if err != nil {
@@ -288,5 +292,7 @@ func (m Machine) PlanKeyReplacement(ctx context.Context, c Cluster, request Requ
 	case primary.addr != m.Addr:
 		return Recovery{}, fmt.Errorf("the primary is on node %s: run this command there", request.GetName(primary.addr))
 	}
-	return Recovery{Alone: true, Source: m.Addr, System: primary.System, isLive: true}, nil
+	r := Recovery{Alone: true, Source: m.Addr, System: primary.System, isLive: true}
+	err = etcd.addUnreportedLoss(ctx, &r)
+	return r, err
 }
