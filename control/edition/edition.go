@@ -32,6 +32,7 @@ func (e Edition) RenameCommands(message string) string {
 			"`sotto setup invite", "`sotto-edge setup invite", "`sotto setup join", "`sotto-edge setup join",
 			"`sotto setup recover", "`sotto-edge setup recover", "`sotto backup", "`sotto-edge backup",
 			" sotto setup invite | sotto setup join`", " sotto-edge setup invite | sotto-edge setup join`",
+			"`sotto restore --force --kit FILE`", "`sotto-edge restore --force --from SOURCE --key-file FILE`", ". Use `sotto restore --trial` for drills", "",
 			"`sotto restore`", "`sotto-edge restore`", "`sotto setup kernel-forwarding", "`sotto-edge setup kernel-forwarding",
 		}
 	case TURN: // messages quote `sotto serve` where they need the admin listener

@@ -126,6 +126,12 @@ func TestRenameCommands(t *testing.T) {
 	}
 }
 
+func TestEdgeRestoresWithoutKit(t *testing.T) {
+	if got := Edge.RenameCommands("run `sotto restore --force --kit FILE`"); got != "run `sotto-edge restore --force --from SOURCE --key-file FILE`" {
+		t.Error(got)
+	}
+}
+
 func TestSmallProgramsHaveTheirOwnForwardingRemedy(t *testing.T) {
 	for _, e := range []Edition{Edge, TURN} {
 		if got := e.RenameCommands(capability.KernelForwardingRemedy); strings.Contains(got, "`sotto ") || strings.Contains(got, "core.") != (e == Edge) {

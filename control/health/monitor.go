@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/sotto-edge/sotto/control/edition"
 	"github.com/sotto-edge/sotto/internal/system/cadence"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 )
@@ -21,8 +22,9 @@ type Check = func(context.Context) []Fault
 
 // Monitor runs checks, and logs when a finding begins or ends. Its methods are safe for concurrent use.
 type Monitor struct {
-	log   *slog.Logger
-	added chan struct{}
+	log     *slog.Logger
+	program edition.Edition
+	added   chan struct{}
 
 	mu          sync.Mutex
 	sources     []*source
@@ -44,8 +46,10 @@ type findingID struct {
 
 func (f Fault) id() findingID { return findingID{f.Kind, f.Subject} }
 
-// NewMonitor returns a Monitor without checks.
-func NewMonitor(log *slog.Logger) *Monitor { return &Monitor{log: log, added: make(chan struct{}, 1)} }
+// NewMonitor returns a Monitor without checks. Its findings quote the commands of program.
+func NewMonitor(log *slog.Logger, program edition.Edition) *Monitor {
+	return &Monitor{log: log, program: program, added: make(chan struct{}, 1)}
+}
 
 // ExposeMetrics registers a gauge for each kind.
 func (m *Monitor) ExposeMetrics(metrics *obs.Metrics) {
@@ -126,6 +130,9 @@ func (m *Monitor) runCheck(ctx context.Context, s *source) {
 	current := MergeGroups(s.selectDue(s.check(limited), time.Now()))
 	if ctx.Err() != nil { // the shutdown has caused the result
 		return
+	}
+	for i, f := range current {
+		current[i].Found, current[i].Remedy = m.program.RenameCommands(f.Found), m.program.RenameCommands(f.Remedy)
 	}
 	m.mu.Lock()
 	previous, subscribers := s.reported, m.subscribers

@@ -13,12 +13,13 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/sotto-edge/sotto/control/edition"
 	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 func TestMonitorReportsAfterGraceDespiteHangingCheck(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		m, changes := NewMonitor(slog.New(slog.DiscardHandler)), make(chan bool, 4)
+		m, changes := NewMonitor(slog.New(slog.DiscardHandler), edition.Full), make(chan bool, 4)
 		m.Subscribe(func(f Fault, active bool) {
 			if f.Kind == ServiceMissing {
 				changes <- active
@@ -97,6 +98,20 @@ func TestEveryKindHasMetricAlertManualAndTitle(t *testing.T) {
 		}
 		if !strings.Contains(manual, "| `"+string(kind)+"` |") || !strings.Contains(titles, "'kind."+string(kind)+"'") {
 			t.Errorf("%s lacks its row in the manual or its title in the console", kind)
+		}
+	}
+}
+
+func TestFindingsNameTheInstalledProgram(t *testing.T) {
+	var log strings.Builder
+	m := NewMonitor(slog.New(slog.NewTextHandler(&log, nil)), edition.Edge)
+	m.AddCheck(Interval, func(context.Context) []Fault {
+		return []Fault{{Kind: DatabaseRewound, Remedy: "run `sotto ctl acknowledge-rewind`"}}
+	})
+	m.runCheck(t.Context(), m.sources[0])
+	for _, output := range []string{m.Faults()[0].String(), log.String()} {
+		if !strings.Contains(output, "run `sotto-edge ctl acknowledge-rewind`") {
+			t.Error(output)
 		}
 	}
 }

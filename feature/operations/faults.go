@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
 	"sync/atomic"
 	"time"
 
@@ -76,7 +75,6 @@ func listFaults(cfg *Config, now time.Time) []health.Fault {
 		})
 	}
 	if fault := (DatabaseMarkers{cfg.Settings.Store, cfg.DataDir}).checkLoss(); fault != nil {
-		fault.Remedy = strings.ReplaceAll(fault.Remedy, "`sotto migrate`", "`"+cfg.Program+" migrate`")
 		faults = append(faults, *fault)
 	}
 	if _, fault := checkDataDisks(cfg.DataDir); fault != nil {

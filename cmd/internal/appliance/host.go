@@ -58,7 +58,7 @@ func newHost(ctx context.Context, opts Options, log *slog.Logger, logs *obs.LogC
 		<-h.Exclusive.Context().Done()
 		return h.Exclusive.Wait()
 	})
-	h.Health, h.Dependencies = health.NewMonitor(log), dependency.OpenSet(opts.DataDir)
+	h.Health, h.Dependencies = health.NewMonitor(log, opts.Edition), dependency.OpenSet(opts.DataDir)
 	if !trial.IsCopy(opts.DataDir) { // which reaches no other server
 		h.Health.WatchDependencies(h.Dependencies, h.Metrics)
 		h.Exclusive.Go("dependencies", h.Dependencies.Run)
