@@ -15,6 +15,7 @@ import (
 	"github.com/sotto-edge/sotto/control/doctor"
 	"github.com/sotto-edge/sotto/feature/cluster/dbcluster"
 	"github.com/sotto-edge/sotto/feature/cluster/link"
+	"github.com/sotto-edge/sotto/feature/cluster/node"
 	"github.com/sotto-edge/sotto/feature/cluster/pki"
 	"github.com/sotto-edge/sotto/feature/cluster/redundancy"
 	"github.com/sotto-edge/sotto/internal/format/oneline"
@@ -57,7 +58,7 @@ func AddChecks(lines []doctor.Line, cfg config.Config, dir, version string, get 
 	if _, ok := dirlock.ReadInstance(dir); ok {
 		return append(lines, examineRunningMember(get)...)
 	}
-	return append(lines, m.examineStoppedMember(cfg.Cluster, version)...)
+	return m.examineStoppedMember(lines, cfg, version)
 }
 
 func checkNodeCertificate(expiry, now time.Time) doctor.Line {
@@ -92,21 +93,22 @@ func examineRunningMember(get func(path string, out any) error) (lines []doctor.
 	return append(append(lines, redundancy), describeFindings(status)...)
 }
 
-func (m *Member) examineStoppedMember(cfg config.Cluster, version string) []doctor.Line {
-	port := doctor.Line{Status: doctor.OK, Check: "cluster port", Found: cfg.Listen + " is free for TCP and UDP"}
-	if sockets, err := listenCluster(cfg.Listen); err != nil {
-		port.Status, port.Found, port.Do = doctor.Fail, fmt.Sprintf("cannot listen on %s for TCP and UDP", cfg.Listen), "stop the program that uses it, or change cluster.listen"
+// examineStoppedMember adds the checks of the cluster port and the outbound links to lines.
+func (m *Member) examineStoppedMember(lines []doctor.Line, cfg config.Config, version string) []doctor.Line {
+	port := doctor.Line{Status: doctor.OK, Check: "cluster port", Found: cfg.Cluster.Listen + " is free for TCP and UDP"}
+	if sockets, err := listenCluster(cfg.Cluster.Listen); err != nil {
+		port.Status, port.Found, port.Do = doctor.Fail, fmt.Sprintf("cannot listen on %s for TCP and UDP", cfg.Cluster.Listen), "stop the program that uses it, or change cluster.listen"
 	} else {
 		sockets.tcp.Close()
 		sockets.udp.Close()
 	}
-	lines := []doctor.Line{port}
+	lines = append(lines, port)
 	m.openOffline()
 	defer m.Links.Close()
 	reports := m.Members.Probe(context.Background())
 	for _, r := range reports {
 		if refusal, ok := errors.AsType[*link.Refusal](r.Outbound); ok && refusal.Reason == link.Removed {
-			return append(lines, doctor.Line{Status: doctor.Fail, Check: "cluster", Found: refusal.Message, Do: "run `sotto ctl cluster leave`, and then join again"})
+			return reportRemoval(lines, cfg, r.Peer.ID, refusal.Message)
 		}
 	}
 	for _, l := range describeLinks(reports) {
@@ -114,6 +116,18 @@ func (m *Member) examineStoppedMember(cfg config.Cluster, version string) []doct
 		lines = append(lines, checkNodeLink(l, admin.Node{Version: version}, "outbound links work; start this node to test the rest")...)
 	}
 	return lines
+}
+
+// reportRemoval replaces the lines about the cluster and its database, which no longer admit this node.
+func reportRemoval(lines []doctor.Line, cfg config.Config, member node.ID, found string) []doctor.Line {
+	remedy := "run `sotto ctl cluster leave`, and then join again"
+	if dbcluster.IsConfigured(cfg.Store.Database) {
+		remedy = fmt.Sprintf("join again with `ssh %s sotto setup invite | sotto setup join`", member)
+	}
+	lines = slices.DeleteFunc(lines, func(l doctor.Line) bool {
+		return slices.Contains([]string{"cluster", "database", "database ports"}, l.Check)
+	})
+	return append(lines, doctor.Line{Status: doctor.Fail, Check: "cluster", Found: found, Do: remedy})
 }
 
 // checkNodeLink returns a line for each problem with another node, or one with the text good.
