@@ -55,6 +55,11 @@ func checkRewind(t *testing.T, cluster *lab.Lab, save, rewind func()) {
 	if out, _, err := last.Exec(must.Context(t), "doctor", "--config", last.ConfigFile); err == nil || strings.Count(out, "went back to") != 3 {
 		t.Errorf("doctor: %v:\n%s", err, out)
 	}
+	if first != last {
+		if status := ctl(t, first, "cluster", "status"); strings.Count(status, "`sotto ctl acknowledge-rewind`") != 3 {
+			t.Errorf("the status does not name each rewind once:\n%s", status)
+		}
+	}
 	must.Succeed(t, last.Stop(), last.Start(must.Context(t)))
 	expectAll(fault+"database", fault+"kms", fault+"identity")
 	ctl(t, first, "acknowledge-rewind")

@@ -3,6 +3,7 @@
 package installtest
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -41,7 +42,12 @@ func TestDatabaseRecoveryWithQuorum(t *testing.T) {
 		standbys[0]: "rm -r /var/lib/sotto-etcd/member",
 	} {
 		m.run("systemctl stop sotto-etcd; " + damage + "; systemctl start sotto-etcd")
-		t.Log(m.run("sotto-edge setup cluster"))
+		finding := "etcd on node " + m.name + " has no vote"
+		standbys[1].awaitFinding(finding)
+		if status := standbys[1].run("sotto-edge ctl cluster status"); strings.Contains(status, "allow the TCP ports") || strings.Contains(status, "not connected to both") {
+			t.Errorf("the status blames a firewall:\n%s", status)
+		}
+		t.Log(standbys[1].followRemedy(finding, d.nodes))
 		d.awaitThreeServers()
 		m.expectFailure(listCopiesAside, "No such file")
 	}
@@ -297,7 +303,19 @@ func (d *recoveryDrill) awaitThreeServers() {
 	}
 }
 
+var rewindRemedy = regexp.MustCompile("its data went back to 20.*\n.*-> repeat the revocations.* run `(sotto-edge [^`]+)`")
+
+// acknowledgeLoss runs the remedy of a rewind as the status prints it. The log must have the same one.
 func (d *recoveryDrill) acknowledgeLoss(m *clusterMachine) {
-	m.await("sotto-edge doctor || true", "its data went back to 20")
-	m.run("sotto-edge ctl acknowledge-rewind")
+	const status, found = "sotto-edge ctl cluster status", "its data went back to 20"
+	m.await("sotto-edge doctor || true", found)
+	m.await(status, found)
+	out := m.run(status)
+	match := rewindRemedy.FindStringSubmatch(out)
+	if match == nil {
+		m.t.Fatalf("the status has no remedy for the rewind:\n%s", out)
+	}
+	m.await("journalctl -u sotto-edge | grep database_rewound", "`"+match[1]+"`")
+	m.run(match[1])
+	m.await(status + " >/run/status && ! grep '" + found + "' /run/status")
 }

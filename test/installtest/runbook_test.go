@@ -242,8 +242,9 @@ func TestClusterStatusNamesTheRecovery(t *testing.T) {
 	other.run("systemctl stop sotto-patroni")
 	primary.awaitFinding("writes wait for a standby")
 	cutPower(primary)
-	survivor.run("systemctl start sotto-patroni")
-	other.run("systemctl start sotto-patroni")
+	for _, m := range c.listOthers(primary) {
+		survivor.followRemedy("node "+primary.name+" is down and Patroni does not answer on node "+m.name, c.nodes)
+	}
 	survivor.followRemedy("no running server is known to have every write", c.nodes)
 	c.closeRoom(survivor)
 

@@ -103,6 +103,7 @@ func (a *Appliance) openOperations(api API) (*operations.Operations, error) {
 		c.Redundancy.AddCheck(redundancy.NewDatabaseCheck(redundancy.DatabaseConfig{
 			Database: a.Database, Settings: a.Settings, Self: c.Links.Self(), ListNodes: c.Members.List, HasPrimary: c.HasPrimary, DescribeCut: a.Routing.DescribeCut,
 		}))
+		c.Redundancy.AddCheck(redundancy.NewRewindCheck(a.Health.Faults))
 		c.Redundancy.AddCheck(redundancy.NewDiskCheck(c.Links.Self(), a.DataDir))
 		c.Redundancy.AddCheck(redundancy.NewVirtualAddressCheck(c.Links.Self()))
 		c.Redundancy.AddCheck(redundancy.NewSettingsCheck(a.Settings))

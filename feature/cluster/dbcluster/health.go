@@ -174,6 +174,26 @@ func (o *Observer) ListUnreachable(ctx context.Context, port uint16) (unreachabl
 	return unreachable, silent
 }
 
+// IsListening reports whether one of the ports, by default all of the database, accepts a connection. A recovery
+// refuses to give up a machine that does.
+func IsListening(ctx context.Context, host netip.Addr, ports ...uint16) bool {
+	if len(ports) == 0 {
+		ports = []uint16{PostgresPort, PatroniPort, EtcdClientPort, EtcdPeerPort}
+	}
+	accepted := make([]bool, len(ports))
+	var dialing sync.WaitGroup
+	for i, port := range ports {
+		dialing.Go(func() {
+			if conn, err := new(net.Dialer).DialContext(ctx, "tcp", netip.AddrPortFrom(host, port).String()); err == nil {
+				accepted[i] = true
+				_ = conn.Close() // nothing was sent
+			}
+		})
+	}
+	dialing.Wait()
+	return slices.Contains(accepted, true)
+}
+
 var activePeer = lazyregexp.New(`(?m)^etcd_network_active_peers\{.*\} [1-9]`)
 
 func (o *Observer) readEtcd(ctx context.Context) Health {

@@ -106,7 +106,9 @@ func newServiceCheck(service string, own *LocalService) redundancy.Check {
 // describeFindings returns doctor's lines for the findings of a status.
 func describeFindings(status admin.ClusterStatus) (lines []doctor.Line) {
 	for _, f := range status.SinglePoints {
-		lines = append(lines, doctor.Line{Status: doctor.Warn, Check: "single point", Found: f.Found, Do: f.Remedy})
+		if f.Kind != string(redundancy.Rewind) { // doctor shows the fault itself
+			lines = append(lines, doctor.Line{Status: doctor.Warn, Check: "single point", Found: f.Found, Do: f.Remedy})
+		}
 	}
 	for _, f := range status.Unobserved {
 		lines = append(lines, doctor.Line{Status: doctor.OK, Check: "not checked", Found: f.Found + ": " + f.Remedy})

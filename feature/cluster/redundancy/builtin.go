@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/sotto-edge/sotto/control/admin"
 	"github.com/sotto-edge/sotto/feature/cluster/dbcluster"
 	"github.com/sotto-edge/sotto/feature/cluster/node"
 )
@@ -26,11 +27,12 @@ type builtinState struct {
 	unreachable []netip.Addr // servers whose PostgreSQL accepts no connection from this node
 	lostPeers   []netip.Addr // servers whose etcd accepts none; known only while an operator waits
 	silentPeers []netip.Addr // those of them that send no refusal either
+	listening   []netip.Addr // nodes that are down, but run a part of the database; known only while an operator waits
 	self        node.ID
 	nodes       []node.Info // sorted, so that all nodes name the same one in a remedy
 }
 
-// builtinFinding is a state of the built-in database with its remedy. A remedy has at most one command to run on a node.
+// builtinFinding is a state of the built-in database with its remedy. A remedy names the node for each command.
 type builtinFinding struct {
 	found, remedy string
 	stopsWrites   bool
@@ -42,13 +44,24 @@ func observeBuiltin(ctx context.Context, self node.ID, nodes []node.Info, isInte
 	observer := dbcluster.NewObserver()
 	s := builtinState{self: self, nodes: slices.SortedFunc(slices.Values(nodes), func(a, b node.Info) int { return cmp.Compare(a.ID, b.ID) })}
 	var probes sync.WaitGroup
+	listens := make([]bool, len(nodes))
 	probes.Go(func() { s.unreachable, _ = observer.ListUnreachable(ctx, dbcluster.PostgresPort) })
 	if isInteractive { // etcd logs each probe, but version 3.5 takes minutes to notice a silent peer itself
 		probes.Go(func() { s.lostPeers, s.silentPeers = observer.ListUnreachable(ctx, dbcluster.EtcdPeerPort) })
+		for i, n := range nodes {
+			if !n.Reachable() && !n.WitnessOnly {
+				probes.Go(func() { listens[i] = dbcluster.IsListening(ctx, getAddress(n)) })
+			}
+		}
 	}
 	health, err := observer.ReadHealth(ctx)
 	probes.Wait()
 	s.Health, s.answers = health, err == nil
+	for i, n := range nodes {
+		if listens[i] {
+			s.listening = append(s.listening, getAddress(n))
+		}
+	}
 	if slices.ContainsFunc(nodes, func(n node.Info) bool { return slices.Contains(s.lostPeers, getAddress(n)) }) {
 		s.Peers = 0
 	}
@@ -86,7 +99,44 @@ func (s builtinState) isServer() bool {
 
 func isRunning(n node.Info, _ dbcluster.Server) bool { return n.Reachable() }
 
-func isDown(n node.Info, server dbcluster.Server) bool { return !n.Reachable() && !server.IsWorking() }
+// isOn reports whether a node's machine runs, if only a part of the database.
+func (s builtinState) isOn(n node.Info) bool {
+	return n.Reachable() || slices.Contains(s.listening, getAddress(n))
+}
+
+func (s builtinState) isOff(n node.Info, server dbcluster.Server) bool {
+	return !s.isOn(n) && !server.IsWorking()
+}
+
+// hasStoppedEtcd reports whether this node's member of etcd is stopped or hung, or has yet to join.
+func (s builtinState) hasStoppedEtcd() bool { return s.isServer() && !s.Votes && !s.Leaderless }
+
+func describeMissingVote(id node.ID) string { return fmt.Sprintf("etcd on node %s has no vote", id) }
+
+func describeEtcdCut(id node.ID) string {
+	return fmt.Sprintf("etcd on node %s is not connected to both other members", id)
+}
+
+// addBuiltinState reports a state in which the database still commits writes, and returns any finding.
+func (r *Report) addBuiltinState(s builtinState) builtinFinding {
+	f := s.diagnose()
+	if f.found != "" && !f.stopsWrites {
+		r.HasStoppedEtcd = s.hasStoppedEtcd()
+		r.addStartObstacle(f.found)
+		r.AddSinglePoint(Database, f.found, f.remedy)
+	}
+	return f
+}
+
+// omitEtcdCut returns a node's report without its finding that a member of etcd is out of reach.
+func (r Report) omitEtcdCut(id node.ID) Report {
+	found := describeEtcdCut(id)
+	r.SinglePoints = slices.DeleteFunc(slices.Clone(r.SinglePoints), func(f admin.RedundancyFinding) bool { return f.Found == found })
+	if r.StartObstacle == found {
+		r.StartObstacle = ""
+	}
+	return r
+}
 
 func formatRepair(id node.ID) string {
 	return fmt.Sprintf("if this lasts, run `sotto setup cluster` on node %s", id)
@@ -102,7 +152,7 @@ func formatPatroniEdit(setting string, id node.ID) string {
 func (s builtinState) diagnose() builtinFinding {
 	switch {
 	case !s.HasPrimary() && s.commits && s.isServer() && !s.Votes:
-		return builtinFinding{found: fmt.Sprintf("etcd on node %s has no vote", s.self), remedy: formatRepair(s.self)}
+		return builtinFinding{found: describeMissingVote(s.self), remedy: formatRepair(s.self)}
 	case !s.HasPrimary() && s.commits:
 		return builtinFinding{found: fmt.Sprintf("the primary of the database does not answer node %s", s.self), remedy: failoverRemedy}
 	case !s.HasPrimary():
@@ -113,7 +163,7 @@ func (s builtinState) diagnose() builtinFinding {
 	switch {
 	case slices.ContainsFunc(s.Servers, func(server dbcluster.Server) bool { return server.Streaming }):
 	case s.Strict && s.SynchronousMode:
-		if s.countServers(node.Info.Reachable) < 2 {
+		if s.countServers(s.isOn) < 2 {
 			remedy = s.formatRecovery()
 		}
 		return builtinFinding{fmt.Sprintf("writes wait for a standby, so no new meeting starts; %s", found), remedy, true}
@@ -130,40 +180,49 @@ func (s builtinState) diagnose() builtinFinding {
 	return builtinFinding{found: found, remedy: remedy}
 }
 
-// formatRecovery prefers the return of a machine, which loses nothing.
-func (s builtinState) formatRecovery() string {
-	isOff := func(n node.Info, server dbcluster.Server) bool { // without a primary, no server counts as working
-		return isDown(n, server) && (slices.Contains(s.unreachable, getAddress(n)) || !slices.Contains(s.Known, getAddress(n)))
-	}
-	var off []string
+// formatOffFlags names the machines that a recovery gives up.
+func (s builtinState) formatOffFlags() string {
+	var flags []string
 	for _, n := range s.nodes {
-		if s.hasServer(n) && isOff(n, s.FindServer(getAddress(n))) {
-			off = append(off, "--off "+string(n.ID))
+		if s.hasServer(n) && s.isOff(n, s.FindServer(getAddress(n))) {
+			flags = append(flags, "--off "+string(n.ID))
 		}
 	}
+	return strings.Join(flags, " ")
+}
+
+// formatRecovery prefers the return of a machine, which loses nothing.
+func (s builtinState) formatRecovery() string {
 	survivor := s.findNode(isRunning).ID
-	switch down := s.findNode(isOff).ID; {
+	switch down := s.findNode(s.isOff).ID; {
 	case survivor == "":
 		return "start the machines of the database; if all are lost for good, restore a backup on a new server"
 	case down != "":
-		return fmt.Sprintf("start the machine of node %s; if no lost machine can return, run `sotto setup recover %s` on node %s", down, strings.Join(off, " "), survivor)
+		return fmt.Sprintf("start the machine of node %s; if no lost machine can return, run `sotto setup recover %s` on node %s", down, s.formatOffFlags(), survivor)
 	}
 	return fmt.Sprintf("if this lasts for a minute, run `sotto setup recover` on node %s", survivor)
 }
 
 // diagnoseOutage explains why there is no primary.
 func (s builtinState) diagnoseOutage() (found, remedy string) {
-	stopped := s.findNode(func(n node.Info, server dbcluster.Server) bool { return n.Reachable() && !server.Addr.IsValid() }).ID
+	stopped := s.findNode(func(n node.Info, server dbcluster.Server) bool { return s.isOn(n) && !server.Addr.IsValid() }).ID
 	filtered := s.findNode(func(n node.Info, _ dbcluster.Server) bool {
 		return n.Reachable() && slices.Contains(s.silentPeers, getAddress(n))
 	}).ID
-	running := s.findNode(isRunning).ID
+	running, off := s.findNode(isRunning).ID, s.findNode(s.isOff).ID
 	isCurrent := s.answers && (s.Votes || !s.Leaderless && len(s.lostPeers) < 2) // it takes a quorum to replace old keys
 	switch {
-	case s.countServers(node.Info.Reachable) < 2 && len(s.Known) > 1 && !s.Votes:
+	case s.countServers(s.isOn) < 2 && len(s.Known) > 1 && !s.Votes:
 		return "the database has no primary, because fewer than two of its machines are running", s.formatRecovery()
 	case !isCurrent && filtered != "":
 		return fmt.Sprintf("node %s cannot reach the database server on node %s", s.self, filtered), firewallRemedy
+	case off != "" && stopped != "" && (isCurrent && !s.HasLeader && !s.Paused || !isCurrent && s.Votes):
+		// The lost machine may have been the only candidate. `setup cluster` would then wait for a primary in
+		// vain, and a recovery starts only the Patroni of its own machine.
+		other := s.findNode(func(n node.Info, _ dbcluster.Server) bool { return s.isOn(n) && n.ID != stopped }).ID
+		return fmt.Sprintf("the database has no primary, because node %s is down and Patroni does not answer on node %s", off, stopped),
+			fmt.Sprintf("start the machine of node %s; if it cannot return, run `systemctl restart sotto-patroni` on node %s and then `sotto setup recover %s` on node %s",
+				off, stopped, s.formatOffFlags(), cmp.Or(other, stopped))
 	case !isCurrent && s.Votes:
 		return fmt.Sprintf("Patroni does not answer on node %s", s.self), formatRepair(s.self)
 	case !isCurrent && len(s.Known) == 1 && running != "":
@@ -191,11 +250,11 @@ func (s builtinState) diagnoseServers() (found, remedy string) {
 	if n := s.findNode(func(_ node.Info, server dbcluster.Server) bool { return server.Cloning }); n.ID != "" {
 		return fmt.Sprintf("the database server on node %s is copying the primary", n.ID), "if this lasts, see `journalctl -u sotto-patroni` there"
 	}
-	if n := s.findNode(func(n node.Info, server dbcluster.Server) bool { return n.Reachable() && !server.IsWorking() }); n.ID != "" {
+	if n := s.findNode(func(n node.Info, server dbcluster.Server) bool { return s.isOn(n) && !server.IsWorking() }); n.ID != "" {
 		return fmt.Sprintf("the database server on node %s is neither the primary nor a standby", n.ID), formatRepair(n.ID)
 	}
 	running := cmp.Or(s.findNode(isRunning).ID, s.self)
-	if n := s.findNode(isDown); n.ID != "" {
+	if n := s.findNode(s.isOff); n.ID != "" {
 		return fmt.Sprintf("the database server on node %s is down", n.ID),
 			fmt.Sprintf("start that machine; if it is lost for good, run `sotto ctl node remove %s` on node %s", n.ID, running)
 	}
@@ -209,14 +268,19 @@ func (s builtinState) diagnoseServers() (found, remedy string) {
 	return "the database runs on fewer than three nodes", remedy
 }
 
-// diagnoseSettings checks what three working servers still need. Each node vouches for its own member of etcd.
+// diagnoseSettings checks what three working servers still need. Each running node vouches for its own member of etcd.
 func (s builtinState) diagnoseSettings() (found, remedy string) {
 	running := cmp.Or(s.findNode(isRunning).ID, s.self)
+	refusing := s.findNode(func(n node.Info, _ dbcluster.Server) bool {
+		return !n.Reachable() && slices.Contains(s.lostPeers, getAddress(n)) && !slices.Contains(s.silentPeers, getAddress(n))
+	}).ID
 	switch {
 	case s.isServer() && !s.Votes:
-		return fmt.Sprintf("etcd on node %s has no vote", s.self), formatRepair(s.self)
+		return describeMissingVote(s.self), formatRepair(s.self)
+	case refusing != "":
+		return describeMissingVote(refusing), formatRepair(refusing)
 	case s.isServer() && s.Peers < dbcluster.Size-1:
-		return fmt.Sprintf("etcd on node %s is not connected to both other members", s.self), firewallRemedy
+		return describeEtcdCut(s.self), firewallRemedy
 	case s.Paused:
 		return "Patroni is paused, so it would promote no standby", formatPatroniEdit("pause=false", running)
 	case !s.SynchronousMode:

@@ -11,8 +11,21 @@ import (
 	"github.com/sotto-edge/sotto/feature/cluster/node"
 )
 
-func TestBuiltinDiagnosis(t *testing.T) {
+// newHealthyState returns the view of node n0, which has the primary. Node n3 has no server.
+func newHealthyState() builtinState {
 	address := func(i byte) netip.Addr { return netip.AddrFrom4([4]byte{198, 18, 0, i}) }
+	s := builtinState{answers: true, self: "n0", Health: dbcluster.Health{
+		Votes: true, Peers: 2, HasLeader: true, Replication: dbcluster.Replication{SynchronousMode: true, Strict: true},
+		Known:   []netip.Addr{address(0), address(1), address(2)},
+		Servers: []dbcluster.Server{{Addr: address(0), Primary: true}, {Addr: address(1), Streaming: true, Synchronous: true}, {Addr: address(2), Streaming: true}},
+	}}
+	for i := range byte(4) {
+		s.nodes = append(s.nodes, node.Info{ID: node.ID(fmt.Sprint("n", i)), State: node.Alive, Link: netip.AddrPortFrom(address(i), 8445)})
+	}
+	return s
+}
+
+func TestBuiltinDiagnosis(t *testing.T) {
 	keepServers := func(s *builtinState, count int) { s.Servers = s.Servers[:count] }
 	loseMachines := func(s *builtinState, first int) {
 		for keepServers(s, first); first < dbcluster.Size; first++ {
@@ -25,6 +38,10 @@ func TestBuiltinDiagnosis(t *testing.T) {
 		}
 	}
 	loseQuorum := func(s *builtinState) { s.Health, s.answers = dbcluster.Health{Known: s.Known}, false }
+	stopNode := func(s *builtinState, i int) {
+		s.nodes[i].State, s.listening = node.Failed, append(s.listening, s.Known[i])
+	}
+	const restart = "start the machine of node n2; if it cannot return, run `systemctl restart sotto-patroni` on node "
 	const repair, recovery = "`sotto setup cluster` on node ", "`sotto setup recover --off n1 --off n2` on node n0"
 	for name, tt := range map[string]struct {
 		change        func(*builtinState)
@@ -52,16 +69,23 @@ func TestBuiltinDiagnosis(t *testing.T) {
 			keepServers(s, 1)
 			s.nodes, s.Strict, s.Suspended = s.nodes[:1], false, true
 		}, "writes are on one disk", "`sotto setup join`", false},
-		"both standbys stopped":   {func(s *builtinState) { keepServers(s, 1) }, "writes wait", repair + "n1", true},
-		"both standbys lost":      {func(s *builtinState) { loseMachines(s, 1) }, "writes wait", recovery, true},
-		"no candidate":            {func(s *builtinState) { loseMachines(s, 2); losePrimary(s) }, "every write", "start the machine of node n2; if no lost machine can return, run `sotto setup recover --off n2`", true},
-		"only Sotto stopped":      {func(s *builtinState) { loseMachines(s, 2); losePrimary(s); s.nodes[1].State = node.Failed }, "every write", "`sotto setup recover --off n2` on node n0", true},
-		"the candidate stopped":   {func(s *builtinState) { keepServers(s, 2); losePrimary(s) }, "node n2 does not run", repair + "n2", true},
-		"paused without primary":  {func(s *builtinState) { losePrimary(s); s.Paused = true }, "paused", "pause=false", true},
-		"during a failover":       {func(s *builtinState) { losePrimary(s); s.HasLeader = true }, "does not answer", "wait", true},
-		"only Patroni is cut off": {func(s *builtinState) { loseQuorum(s); s.commits, s.Votes = true, true }, "does not answer", "8451", false},
-		"one machine":             {func(s *builtinState) { loseMachines(s, 1); loseQuorum(s) }, "fewer than two", recovery, true},
-		"no machine":              {func(s *builtinState) { loseMachines(s, 0); loseQuorum(s); s.self = "n3" }, "fewer than two", "restore a backup", true},
+		"both standbys stopped":              {func(s *builtinState) { keepServers(s, 1) }, "writes wait", repair + "n1", true},
+		"both standbys lost":                 {func(s *builtinState) { loseMachines(s, 1) }, "writes wait", recovery, true},
+		"no candidate":                       {func(s *builtinState) { loseMachines(s, 2); losePrimary(s) }, "every write", "start the machine of node n2; if no lost machine can return, run `sotto setup recover --off n2`", true},
+		"only Sotto stopped":                 {func(s *builtinState) { loseMachines(s, 2); losePrimary(s); stopNode(s, 1) }, "every write", "`sotto setup recover --off n2` on node n0", true},
+		"only etcd runs on a standby":        {func(s *builtinState) { loseMachines(s, 2); stopNode(s, 2) }, "node n2 is neither", repair + "n2", false},
+		"only etcd runs on the last standby": {func(s *builtinState) { loseMachines(s, 1); stopNode(s, 1) }, "writes wait", repair + "n1", true},
+		"only etcd runs on the candidate":    {func(s *builtinState) { loseMachines(s, 2); losePrimary(s); stopNode(s, 2) }, "node n2 does not run", repair + "n2", true},
+		"only Patroni runs on a machine":     {func(s *builtinState) { loseMachines(s, 1); loseQuorum(s); stopNode(s, 1) }, "no quorum", "`sotto setup recover --off n2` on node n0", true},
+		"a stopped node without etcd":        {func(s *builtinState) { stopNode(s, 2); s.lostPeers, s.Peers = s.Known[2:], 0 }, "etcd on node n2 has no vote", repair + "n2", false},
+		"the primary lost, two stopped":      {func(s *builtinState) { loseMachines(s, 2); loseQuorum(s); s.Votes = true }, "no primary, because node n2 is down", restart + "n0 and then `sotto setup recover --off n2` on node n1", true},
+		"the primary lost, one stopped":      {func(s *builtinState) { loseMachines(s, 2); keepServers(s, 1); losePrimary(s) }, "no primary, because node n2 is down", restart + "n1 and then `sotto setup recover --off n2` on node n0", true},
+		"the candidate stopped":              {func(s *builtinState) { keepServers(s, 2); losePrimary(s) }, "node n2 does not run", repair + "n2", true},
+		"paused without primary":             {func(s *builtinState) { losePrimary(s); s.Paused = true }, "paused", "pause=false", true},
+		"during a failover":                  {func(s *builtinState) { losePrimary(s); s.HasLeader = true }, "does not answer", "wait", true},
+		"only Patroni is cut off":            {func(s *builtinState) { loseQuorum(s); s.commits, s.Votes = true, true }, "does not answer", "8451", false},
+		"one machine":                        {func(s *builtinState) { loseMachines(s, 1); loseQuorum(s) }, "fewer than two", recovery, true},
+		"no machine":                         {func(s *builtinState) { loseMachines(s, 0); loseQuorum(s); s.self = "n3" }, "fewer than two", "restore a backup", true},
 		"old keys on one machine": {func(s *builtinState) {
 			loseMachines(s, 1)
 			losePrimary(s)
@@ -76,17 +100,43 @@ func TestBuiltinDiagnosis(t *testing.T) {
 		"no Patroni runs":              {func(s *builtinState) { loseQuorum(s); s.Votes = true }, "on node n0", repair + "n0", true},
 		"the only server stopped":      {func(s *builtinState) { loseQuorum(s); s.Known = s.Known[:1] }, "on node n0", repair + "n0", true},
 	} {
-		s := builtinState{answers: true, self: "n0", Health: dbcluster.Health{
-			Votes: true, Peers: 2, HasLeader: true, Replication: dbcluster.Replication{SynchronousMode: true, Strict: true},
-			Known:   []netip.Addr{address(0), address(1), address(2)},
-			Servers: []dbcluster.Server{{Addr: address(0), Primary: true}, {Addr: address(1), Streaming: true, Synchronous: true}, {Addr: address(2), Streaming: true}},
-		}}
-		for i := range byte(4) {
-			s.nodes = append(s.nodes, node.Info{ID: node.ID(fmt.Sprint("n", i)), State: node.Alive, Link: netip.AddrPortFrom(address(i), 8445)})
-		}
+		s := newHealthyState()
 		tt.change(&s)
 		if f := s.diagnose(); !strings.Contains(f.found, tt.found) || !strings.Contains(f.remedy, tt.remedy) || (f.found == "") != (tt.found == "") || f.stopsWrites != tt.stopsWrites {
 			t.Errorf("%s: got %+v", name, f)
+		}
+	}
+}
+
+func TestEtcdFindingsOfAllNodes(t *testing.T) {
+	missingVote := []string{describeMissingVote("n2")}
+	cuts := []string{describeEtcdCut("n0"), describeEtcdCut("n1")}
+	for name, tt := range map[string]struct {
+		health dbcluster.Health // of the member on n2
+		want   []string
+	}{
+		"it cannot start":            {dbcluster.Health{}, missingVote},
+		"a firewall cuts it off":     {dbcluster.Health{Leaderless: true}, slices.Concat(cuts, missingVote)},
+		"a firewall drops some data": {dbcluster.Health{Votes: true, Peers: 2}, cuts},
+	} {
+		nodes := newHealthyState().nodes
+		reports := make([]Report, len(nodes))
+		for i, n := range nodes {
+			s := newHealthyState()
+			if s.self, s.Peers, s.Votes = n.ID, 1, i < dbcluster.Size; n.ID == "n2" {
+				s.Votes, s.Leaderless, s.Peers = tt.health.Votes, tt.health.Leaderless, tt.health.Peers
+			}
+			var part Report
+			part.addBuiltinState(s)
+			reports[i].addReport(part)
+		}
+		all := mergeReports(nodes, reports)
+		var got []string
+		for _, f := range all.SinglePoints {
+			got = append(got, f.Found)
+		}
+		if !slices.Equal(got, tt.want) || all.StartObstacle != tt.want[0] {
+			t.Errorf("%s: got %q under the verdict %q", name, got, all.StartObstacle)
 		}
 	}
 }

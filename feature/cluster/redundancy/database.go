@@ -76,11 +76,7 @@ func NewDatabaseCheck(cfg DatabaseConfig) Check {
 		var builtin builtinFinding
 		if observing.Wait(); isBuiltin {
 			observed.commits = err == nil
-			builtin = observed.diagnose()
-		}
-		if builtin.found != "" && !builtin.stopsWrites {
-			r.addStartObstacle(builtin.found)
-			r.AddSinglePoint(Database, builtin.found, builtin.remedy)
+			builtin = r.addBuiltinState(observed)
 		}
 		switch cut, remedy := cfg.DescribeCut(); {
 		case cut != "":

@@ -20,6 +20,18 @@ func (m *Monitor) ListFaults(context.Context) []health.Fault {
 	return slices.Clone(m.own.faults)
 }
 
+// NewRewindCheck returns the check that no database has gone back in time without an acknowledgment.
+// listFaults returns the faults of this node.
+func NewRewindCheck(listFaults func() []health.Fault) Check {
+	return func(_ context.Context, r *Report) {
+		for _, f := range listFaults() {
+			if f.Kind == health.DatabaseRewound {
+				r.AddSinglePoint(Rewind, fmt.Sprintf("%s: %s, so closed rooms and revoked credentials may have returned", f.Subject, f.Found), f.Remedy)
+			}
+		}
+	}
+}
+
 // addFault reports a fault of this node, which the status shows on all nodes.
 func (r *Report) addFault(f health.Fault) {
 	r.faults = append(r.faults, f)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/control/health"
 	"github.com/sotto-edge/sotto/feature/cluster/node"
 )
 
@@ -17,6 +18,26 @@ func TestClockFault(t *testing.T) {
 		r.checkClock("n1", sent, sent.Add(offset), sent.Add(time.Minute))
 		if (len(r.faults) == 0) != (want == "") || want != "" && !strings.Contains(r.faults[0].Found, want) {
 			t.Errorf("offset %s: got %v, want %q", offset, r.faults, want)
+		}
+	}
+}
+
+func TestRewindIsOneFinding(t *testing.T) {
+	rewind := health.Fault{Kind: health.DatabaseRewound, Subject: "kms", Found: "its data went back", Remedy: "acknowledge it"}
+	for name, tt := range map[string]struct {
+		fault        health.Fault
+		databaseDown bool
+		want         int
+	}{
+		"unacknowledged":   {rewind, false, 1},
+		"another fault":    {health.Fault{Kind: health.DiskFull}, false, 0},
+		"during an outage": {rewind, true, 0}, // its remedy needs the database
+	} {
+		r := Report{databaseDown: tt.databaseDown}
+		NewRewindCheck(func() []health.Fault { return []health.Fault{tt.fault} })(t.Context(), &r)
+		got := mergeReports([]node.Info{{ID: "a"}, {ID: "b"}}, []Report{r, r}).SinglePoints
+		if len(got) != tt.want || tt.want > 0 && (!strings.HasPrefix(got[0].Found, "kms: its data went back") || got[0].Remedy != rewind.Remedy) {
+			t.Errorf("%s: got %v", name, got)
 		}
 	}
 }

@@ -23,7 +23,7 @@ import (
 // Kind classifies a finding.
 type Kind string
 
-// The kinds of findings. Balancer and Bucket are only ever unobserved.
+// The kinds of findings. Balancer and Bucket are only ever unobserved. Rewind is a fault, which has its own metric.
 const (
 	Nodes      Kind = "nodes"
 	Meetings   Kind = "meetings"
@@ -41,6 +41,7 @@ const (
 	Backups    Kind = "backups"
 	Balancer   Kind = "balancer"
 	Bucket     Kind = "bucket"
+	Rewind     Kind = "rewind"
 )
 
 // singlePointKinds are the labels of the metric.
@@ -74,6 +75,8 @@ type Report struct {
 	StartObstacle string
 	// VirtualAddress is valid while keepalived has assigned it to the node.
 	VirtualAddress netip.Addr
+	// HasStoppedEtcd explains why the other nodes miss a member of etcd, so that they do not blame a firewall.
+	HasStoppedEtcd bool
 
 	Services                 []Service
 	SinglePoints, Unobserved []admin.RedundancyFinding
@@ -101,6 +104,7 @@ func (r *Report) addReport(other Report) {
 	r.addStartObstacle(other.StartObstacle)
 	r.Obstacle = cmp.Or(r.Obstacle, other.Obstacle)
 	r.VirtualAddress = cmp.Or(r.VirtualAddress, other.VirtualAddress)
+	r.HasStoppedEtcd = r.HasStoppedEtcd || other.HasStoppedEtcd
 	r.databaseDown = r.databaseDown || other.databaseDown
 	r.faults = append(r.faults, other.faults...)
 	r.Services = append(r.Services, other.Services...)
@@ -111,7 +115,11 @@ func (r *Report) addReport(other Report) {
 // fewer than two machines. reports is parallel to nodes.
 func mergeReports(nodes []node.Info, reports []Report) (all Report) {
 	machines := map[string][]string{} // by kind and name of the service
+	hasStoppedEtcd := slices.ContainsFunc(reports, func(r Report) bool { return r.HasStoppedEtcd })
 	for i, r := range reports {
+		if hasStoppedEtcd {
+			r = r.omitEtcdCut(nodes[i].ID)
+		}
 		all.addReport(r)
 		for _, s := range r.Services {
 			for _, address := range s.Instances {

@@ -6,12 +6,10 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
-	"net"
 	"net/http"
 	"net/netip"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"sync"
 	"time"
@@ -98,23 +96,11 @@ func (e *etcdClient) surveyServer(ctx context.Context, host netip.Addr) serverSt
 	return s
 }
 
-// isListening reports whether one of the ports, by default all of the database, accepts a connection.
+// isListening is dbcluster.IsListening with the time limit of a survey.
 func isListening(ctx context.Context, host netip.Addr, ports ...uint16) bool {
-	if len(ports) == 0 {
-		ports = slices.Concat(unitPorts[etcdUnit], unitPorts[patroniUnit])
-	}
-	accepted := make([]bool, len(ports))
-	var dialing sync.WaitGroup
-	for i, port := range ports {
-		dialing.Go(func() {
-			if conn, err := (&net.Dialer{Timeout: probeTimeout}).DialContext(ctx, "tcp", netip.AddrPortFrom(host, port).String()); err == nil {
-				accepted[i] = true
-				_ = conn.Close() // nothing was sent
-			}
-		})
-	}
-	dialing.Wait()
-	return slices.Contains(accepted, true)
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	return dbcluster.IsListening(ctx, host, ports...)
 }
 
 // queryServer returns the first row of a statement's result on one server, which may be a standby.

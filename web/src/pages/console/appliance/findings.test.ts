@@ -18,6 +18,8 @@ test('findings are translated with their names, and unknown ones are kept', () =
     .toEqual(['メディア', 'CPU クォータ（0.5 コア分）が不足しています。新しい会議の受け付けを停止しています']);
   expect(translateFinding('if this lasts, run `sotto-edge setup cluster` on node n1'))
     .toBe('この状態が続く場合は、ノード n1 で `sotto-edge setup cluster` を実行してください');
+  expect(translateFinding('kms: its data went back to 2027-01-01T00:00:00Z, and changes from then until 2027-01-02T00:00:00Z are lost, so closed rooms and revoked credentials may have returned'))
+    .toMatch(/^閉鎖したルーム.*（kms）。[^a-z]*2027-01-01T00:00:00Z[^a-z]*$/);
   setLanguage('en');
   expect(findings.map(translateFinding)).toEqual(findings);
 });
