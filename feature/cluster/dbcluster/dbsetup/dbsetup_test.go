@@ -85,7 +85,7 @@ func TestCertificates(t *testing.T) {
 func TestTemplatesAreFilled(t *testing.T) {
 	for _, addr := range []netip.Addr{findAddress('a'), netip.MustParseAddr("2001:db8::1")} {
 		config := formatPatroniConfig(addr, 15)
-		for _, f := range append(formatFilterFiles(addr), formatConversion(15, 17), formatEtcdUnit(addr), formatPatroniUnit(), config, formatStandbyWatch(addr, 15), formatStrictModeScript(15), formatBootstrap()) {
+		for _, f := range append(slices.Concat(formatFilterFiles(addr), formatPatroniFiles(addr, 15)), formatConversion(15, 17), formatEtcdUnit(addr), formatPatroniUnit(), formatBootstrap()) {
 			if regexp.MustCompile(`@[A-Z_]+@`).MatchString(f.Content) || f.Content == header {
 				t.Errorf("%s:\n%s", f.Path, f.Content)
 			}

@@ -80,9 +80,23 @@ func formatPatroniConfig(addr netip.Addr, version int) systemd.File {
 		"@POSTGRES@", withPort(dbcluster.PostgresPort), "@PATRONI@", withPort(dbcluster.PatroniPort), "@ETCD@", withPort(dbcluster.EtcdClientPort))
 }
 
+// formatPatroniFiles returns the settings of Patroni, and the scripts that its unit runs.
+func formatPatroniFiles(addr netip.Addr, version int) []systemd.File {
+	return []systemd.File{
+		fillTemplate(dbcluster.ConfigDir+"/run-patroni", "run-patroni"), formatStateCheck(addr, version), formatStrictModeScript(version),
+		formatStandbyWatch(addr, version), formatDiskWatch(), formatPatroniConfig(addr, version),
+	}
+}
+
+func formatStateCheck(addr netip.Addr, version int) systemd.File {
+	key, _ := postgresKey.describeDelivery()
+	return fillTemplate(dbcluster.ConfigDir+"/check-state", "check-state", "@ADDRESS@", addr.String(), "@KEY@", key, "@BIN_DIR@", locatePostgres(version))
+}
+
 func formatStandbyWatch(addr netip.Addr, version int) systemd.File {
+	key, _ := postgresKey.describeDelivery()
 	return fillTemplate(dbcluster.ConfigDir+"/watch-standby", "watch-standby", "@NAME@", formatName(addr), "@BIN_DIR@", locatePostgres(version),
-		"@MIN_FREE@", strconv.Itoa(dbcluster.MinFreeMiB))
+		"@KEY@", key, "@MIN_FREE@", strconv.Itoa(dbcluster.MinFreeMiB))
 }
 
 func formatDiskWatch() systemd.File {

@@ -21,7 +21,7 @@ func (m Machine) Refresh(ctx context.Context, c Cluster) error {
 	if !exists(systemd.UnitDir + "/" + patroniUnit) {
 		return nil
 	}
-	changed, err := systemd.PutFiles(formatPatroniConfig(m.Addr, c.Version), formatStrictModeScript(c.Version), formatStandbyWatch(m.Addr, c.Version), formatDiskWatch())
+	changed, err := systemd.PutFiles(formatPatroniFiles(m.Addr, c.Version)...)
 	if err == nil && changed && systemd.Control(ctx, "is-active", patroniUnit) == nil {
 		err = systemd.Control(ctx, "reload", patroniUnit)
 	}

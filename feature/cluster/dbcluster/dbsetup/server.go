@@ -146,7 +146,7 @@ func (m Machine) startPatroni(ctx context.Context, c Cluster) error {
 	}
 	clients := systemd.File{Path: patroniClientsFile, Content: string(ca) + encodeCertificate(observer.Leaf.Raw)}
 	return m.startUnit(ctx, c, postgresKey, func() []systemd.File {
-		return []systemd.File{clients, formatPatroniConfig(m.Addr, c.Version), formatStrictModeScript(c.Version), formatStandbyWatch(m.Addr, c.Version), formatDiskWatch(), formatPatroniUnit()}
+		return append(formatPatroniFiles(m.Addr, c.Version), clients, formatPatroniUnit())
 	})
 }
 

@@ -35,6 +35,7 @@ postgresql:
   pgpass: /run/sotto-postgres/pgpass
   use_unix_socket: true
   use_unix_socket_repl: true
+  pre_promote: sh /etc/sotto-database/check-state
   # Patroni's own method, but with a longer timeout: a copy fills the link and the disk, and no commit waits for it.
   # With a slot, an unfinished copy would count as the standby for which strict mode waits.
   create_replica_methods: [copy]
