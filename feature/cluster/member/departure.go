@@ -14,8 +14,12 @@ import (
 // a cluster with other members.
 const departureSuffix = "-left"
 
-var errDeparted = errors.New("this node has left a cluster that has other members, and its database may be outdated: " +
-	"join it again with `ssh MEMBER sotto setup invite | sotto setup join`, or run `sotto ctl cluster init` if no member is left")
+const (
+	departureCause  = "this node has left a cluster that has other members, and its database may be outdated"
+	departureRemedy = "join it again with `ssh MEMBER sotto setup invite | sotto setup join`, or run `sotto ctl cluster init` if no member is left"
+)
+
+var errDeparted = errors.New(departureCause + ": " + departureRemedy)
 
 // recordDeparture precedes the end of a membership.
 func recordDeparture(dir string, wasLast bool) error {

@@ -27,5 +27,8 @@ func TestOnlyTheLastMemberServesAloneWithTheBuiltInDatabase(t *testing.T) {
 		if _, err := Open(Config{DataDir: data, Settings: settings}); !errors.Is(err, step.want) {
 			t.Errorf("%+v: %v", step, err)
 		}
+		if lines := AddChecks(nil, settings, data, "", nil); (len(lines) == 1 && lines[0].Do == departureRemedy) != (step.want != nil) {
+			t.Errorf("%+v: doctor says %+v", step, lines)
+		}
 	}
 }

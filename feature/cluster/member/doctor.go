@@ -37,6 +37,9 @@ func AddChecks(lines []doctor.Line, cfg config.Config, dir, version string, get 
 	}
 	m := &Member{dir: datadir.Cluster(dir), log: slog.New(slog.DiscardHandler)}
 	if !pki.Exists(m.dir) {
+		if checkDeparture(m.dir, cfg) != nil {
+			return append(lines, doctor.Line{Status: doctor.Fail, Check: "cluster", Found: departureCause, Do: departureRemedy})
+		}
 		if cfg.Cluster.WitnessOnly {
 			lines = append(lines, doctor.Line{Status: doctor.Fail, Check: "cluster", Found: "cluster.witness_only is set, but this node is not a member", Do: "run `sotto ctl cluster join TOKEN`"})
 		}
