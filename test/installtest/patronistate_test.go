@@ -53,21 +53,29 @@ func TestDatabaseAfterDemotion(t *testing.T) {
 	primary.failNextStart()
 	primary.run(`kill -STOP $(grep -lz '^/etc/sotto-database/watch-standby$' /proc/[0-9]*/cmdline | cut -d/ -f3)`)
 	others := listOthers(c.nodes, primary)
-	for _, m := range others {
-		m.run("systemctl stop sotto-patroni")
+	runOnOthers := func(script string) {
+		for _, m := range others {
+			m.run(script)
+		}
 	}
-	primary.await(psql+"'SHOW synchronous_standby_names'", "*")
-	for _, m := range others {
-		m.run("systemctl stop sotto-etcd")
+	demoteAndPromote := func() {
+		runOnOthers("systemctl stop sotto-patroni")
+		primary.await(psql+"'SHOW synchronous_standby_names'", "*")
+		runOnOthers("systemctl stop sotto-etcd")
+		primary.await(psql+"'SELECT pg_is_in_recovery()::text'", "true")
+		runOnOthers("systemctl start sotto-etcd")
+		primary.await(psql+"'SELECT pg_is_in_recovery()::text'", "false")
 	}
-	primary.await(psql+"'SELECT pg_is_in_recovery()::text'", "true")
-	for _, m := range others {
-		m.run("systemctl start sotto-etcd")
-	}
-	primary.await(psql+"'SELECT pg_is_in_recovery()::text'", "false")
+	demoteAndPromote()
 	must.Succeed(t, contains(primary.run(psql+"'SHOW synchronous_standby_names'; "+readLog), "*", "lost track", "pre-promote"))
-	for _, m := range others {
-		m.run("systemctl start sotto-patroni")
-	}
+	runOnOthers("systemctl start sotto-patroni")
+	awaitRedundancy(c.nodes...)
+
+	// A primary that was promoted without either check is repaired by the remedy of the status.
+	primary.run(`echo 'postgresql: {pre_promote: /bin/true}' >/etc/sotto-database/patroni/zz.yml; chmod 644 /etc/sotto-database/patroni/zz.yml
+		systemctl reload sotto-patroni; touch /run/sotto-postgres/{detach,hide}`)
+	demoteAndPromote()
+	runOnOthers("systemctl start sotto-patroni")
+	must.Succeed(t, contains(standby.followRemedy("has lost track of the primary", c.nodes), "lost track of PostgreSQL"))
 	awaitRedundancy(c.nodes...)
 }

@@ -82,4 +82,8 @@ func TestObserverSkipsLostHost(t *testing.T) {
 	if got := must.Get(pgconfig.ReadBuiltinHosts(o.hostsFile))(t); !slices.Equal(got, listAddresses(4, 2, 3)) {
 		t.Errorf("the hosts are %v", got)
 	}
+	pages["/primary"] = `{"state": "start failed", "role": "master"}`
+	if got := must.Get(o.ReadHealth(t.Context()))(t); got.HasPrimary() || !got.FindServer(hosts[1]).Untracked {
+		t.Errorf("after a failed start, got %+v", got)
+	}
 }

@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/netip"
 	"slices"
+	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -60,6 +61,9 @@ type Server struct {
 	Addr    netip.Addr
 	Primary bool // it holds the leader key, and answers as the primary
 	Cloning bool // it is copying the primary's data
+	// Untracked means that it holds the leader key while Patroni records a failed start. If PostgreSQL runs
+	// nevertheless, it gets no synchronous standby, and Patroni reports none of the standbys.
+	Untracked bool
 	// Streaming means that it receives the primary's write-ahead log. Synchronous means that commits
 	// also wait for it, and that Patroni would promote it.
 	Streaming, Synchronous bool
@@ -88,6 +92,7 @@ func (h Health) HasSynchronousStandby() bool {
 
 // primaryStatus is the response to Patroni's GET /primary, which fails on any other server.
 type primaryStatus struct {
+	State       string `json:"state"`
 	Replication []struct {
 		Name      string `json:"application_name"`
 		State     string `json:"state"`
@@ -109,8 +114,9 @@ func (o *Observer) ReadHealth(ctx context.Context) (Health, error) {
 	var status primaryStatus
 	for _, m := range t.Members {
 		h.HasLeader = h.HasLeader || m.Role == roleLeader
-		isPrimary := m.Role == roleLeader && o.fetchPrimary(ctx, m.Host, &status, &h.Replication) == nil
-		h.Servers = append(h.Servers, Server{Addr: m.Host, Primary: isPrimary, Cloning: m.State == "creating replica"})
+		leads := m.Role == roleLeader && o.fetchPrimary(ctx, m.Host, &status, &h.Replication) == nil
+		isUntracked := leads && strings.Contains(status.State, " failed")
+		h.Servers = append(h.Servers, Server{Addr: m.Host, Primary: leads && !isUntracked, Untracked: isUntracked, Cloning: m.State == "creating replica"})
 	}
 	for _, standby := range status.Replication {
 		if i := slices.IndexFunc(t.Members, func(m patroniMember) bool { return m.Name == standby.Name }); i >= 0 && standby.State == "streaming" {

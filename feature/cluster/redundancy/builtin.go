@@ -150,7 +150,9 @@ func formatPatroniEdit(setting string, id node.ID) string {
 // diagnose returns the first reason why the database commits no writes, or might not survive the loss of a
 // machine. It returns the zero value if there is none.
 func (s builtinState) diagnose() builtinFinding {
-	switch {
+	switch untracked := s.findNode(func(_ node.Info, server dbcluster.Server) bool { return server.Untracked }).ID; {
+	case untracked != "":
+		return builtinFinding{fmt.Sprintf("Patroni on node %s has lost track of the primary", untracked), formatRepair(untracked), !s.commits}
 	case !s.HasPrimary() && s.commits && s.isServer() && !s.Votes:
 		return builtinFinding{found: describeMissingVote(s.self), remedy: formatRepair(s.self)}
 	case !s.HasPrimary() && s.commits:

@@ -65,6 +65,10 @@ func TestBuiltinDiagnosis(t *testing.T) {
 		"asynchronous":                      {func(s *builtinState) { s.SynchronousMode = false }, "synchronous mode is off", "-s synchronous_mode=true`", false},
 		"not strict":                        {func(s *builtinState) { s.Strict = false }, "strict mode is off", repair + "n0", false},
 		"an interrupted recovery":           {func(s *builtinState) { loseMachines(s, 2); s.UnreportedLoss = "2027-01-01T00:00:00Z" }, "has not finished", repair + "n0", false},
+		"an untracked primary": {func(s *builtinState) {
+			losePrimary(s)
+			s.HasLeader, s.commits, s.Servers[2].Untracked = true, true, true
+		}, "has lost track", repair + "n2", false},
 		"after a recovery": {func(s *builtinState) {
 			keepServers(s, 1)
 			s.nodes, s.Strict, s.Suspended = s.nodes[:1], false, true

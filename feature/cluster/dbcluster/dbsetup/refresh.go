@@ -47,12 +47,23 @@ func (m Machine) requireStandby(ctx context.Context) error {
 	})
 }
 
-// restartHungPatroni restarts this machine's Patroni if its unit runs, but its API completes no handshake.
+// restartHungPatroni restarts this machine's Patroni if its unit runs, but its API completes no handshake, or
+// it has lost track of the primary.
 func (m Machine) restartHungPatroni(ctx context.Context) error {
-	if systemd.Control(ctx, "is-active", patroniUnit) != nil || !dbcluster.NewObserver().IsHung(ctx, m.Addr) {
+	if systemd.Control(ctx, "is-active", patroniUnit) != nil {
 		return nil
 	}
-	fmt.Fprintln(m.Out, "Restarting Patroni, which does not answer.")
+	observer := dbcluster.NewObserver()
+	bounded, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	switch health, _ := observer.ReadHealth(bounded); { // without an answer, it lists no server
+	case health.FindServer(m.Addr).Untracked:
+		fmt.Fprintln(m.Out, "Restarting Patroni, which has lost track of PostgreSQL.")
+	case observer.IsHung(ctx, m.Addr):
+		fmt.Fprintln(m.Out, "Restarting Patroni, which does not answer.")
+	default:
+		return nil
+	}
 	return systemd.Control(ctx, "restart", patroniUnit)
 }
 

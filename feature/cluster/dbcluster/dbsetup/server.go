@@ -201,6 +201,9 @@ func (m Machine) discardStandby(ctx context.Context) error {
 	if own := health.FindServer(m.Addr); err != nil || own.IsWorking() || own.Cloning {
 		return err
 	}
+	if slices.ContainsFunc(health.Servers, func(s dbcluster.Server) bool { return s.Untracked }) {
+		return errors.New("the primary must be repaired first: follow `sotto ctl cluster status`")
+	}
 	if !health.HasPrimary() { // this machine may have the only copy of acknowledged writes
 		return systemd.AddUnitLog(ctx, errors.New("the database has no primary: start the other nodes, or run `sotto setup recover`"), patroniUnit)
 	}

@@ -324,6 +324,7 @@ const findings = [
   "Patroni's synchronous mode is off, so a failover can lose acknowledged writes",
   "Patroni's strict mode is off, so a primary without standbys would acknowledge writes alone",
   'run `systemctl start sotto-keepalived` on node {node}',
+  'Patroni on node {node} has lost track of the primary',
   'the database server on node {node} is neither the primary nor a standby',
   'etcd on node {node} has no vote',
   'the database runs on fewer than three nodes',

@@ -323,6 +323,7 @@ export default {
   "Patroni's synchronous mode is off, so a failover can lose acknowledged writes": 'Patroni の同期モードが無効なため、フェイルオーバー時に確定済みの書き込みが失われるおそれがあります',
   "Patroni's strict mode is off, so a primary without standbys would acknowledge writes alone": 'Patroni の厳密同期モードが無効なため、スタンバイがなくなるとプライマリだけで書き込みが確定されます',
   'run `systemctl start sotto-keepalived` on node {node}': 'ノード {node} で `systemctl start sotto-keepalived` を実行してください',
+  'Patroni on node {node} has lost track of the primary': 'ノード {node} の Patroni が、プライマリの状態を把握できていません',
   'the database server on node {node} is neither the primary nor a standby': 'ノード {node} のデータベースサーバーは、プライマリとしてもスタンバイとしても動作していません',
   'etcd on node {node} has no vote': 'ノード {node} の etcd に投票権がありません',
   'the database runs on fewer than three nodes': 'データベースが動作しているノードが 3 台未満です',
