@@ -59,10 +59,12 @@ func TestDatabaseAfterDemotion(t *testing.T) {
 		}
 	}
 	demoteAndPromote := func() {
+		since := primary.run("date +%s")
 		runOnOthers("systemctl stop sotto-patroni")
-		primary.await(psql+"'SHOW synchronous_standby_names'", "*")
 		runOnOthers("systemctl stop sotto-etcd")
 		primary.await(psql+"'SELECT pg_is_in_recovery()::text'", "true")
+		// Patroni records the failure a second after the server has begun to answer.
+		primary.await("journalctl -u sotto-patroni --since @"+since, "postmaster is not running")
 		runOnOthers("systemctl start sotto-etcd")
 		primary.await(psql+"'SELECT pg_is_in_recovery()::text'", "false")
 	}
