@@ -33,6 +33,19 @@ async function coverPage({ page }, hidden) {
   return () => tab.close().then(() => page.bringToFront())
 }
 
+/** Connects Playwright without its emulation of the focus, which keeps every page visible and has no option. */
+async function connectWithRealFocus(port) {
+  const socket = new WebSocket((await (await fetch(`http://127.0.0.1:${port}/json/version`)).json()).webSocketDebuggerUrl)
+  await once(socket, 'open')
+  const transport = {
+    send: (message) => socket.send(JSON.stringify(message.method === 'Emulation.setFocusEmulationEnabled' ? { ...message, params: { enabled: false } } : message)),
+    close: () => socket.close(),
+  }
+  socket.onmessage = ({ data }) => transport.onmessage?.(JSON.parse(data))
+  socket.onclose = () => transport.onclose?.()
+  return playwright.connectOverCDP(transport, { noDefaults: true })
+}
+
 before(async () => {
   mkdirSync(out, { recursive: true })
   const listener = createServer().listen(0, '127.0.0.1')
@@ -40,7 +53,7 @@ before(async () => {
   const { port } = listener.address()
   await once(listener.close(), 'close')
   ;[browser] = await Promise.all([chromium({ devices: 1, more: ['--ignore-certificate-errors', `--remote-debugging-port=${port}`] }), server.start()])
-  const [context] = (await playwright.connectOverCDP(`http://127.0.0.1:${port}`, { noDefaults: true })).contexts()
+  const [context] = (await connectWithRealFocus(port)).contexts()
   await context.grantPermissions(['notifications'])
   const person = async (_name, url, { prepare }) => {
     const page = await context.newPage()
