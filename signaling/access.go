@@ -9,6 +9,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/signaling/credential"
 	"github.com/sotto-edge/sotto/signaling/internal/removal"
+	"github.com/sotto-edge/sotto/signaling/roomgate"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -64,7 +65,7 @@ func (a *roomAccess) startTimer() {
 		ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
 		defer cancel()
 		r.admission.owner.enforce(ctx)
-		r.admission.sweeper.sweep(ctx)
+		r.admission.sweeper.sweep(ctx, roomgate.NoOperation)
 		r.broadcast.removeExcludedViewers()
 		_ = a.load(ctx, nil) // repeated at the next tick
 		a.refreshLinks(ctx)
@@ -196,7 +197,7 @@ func (a *roomAccess) applyReset(ctx context.Context, links int64) {
 		r.admission.successions.recordSession(sess, removal.Succession{Links: links})
 	}
 	r.mu.Unlock()
-	r.admission.sweeper.sweep(ctx)
+	r.admission.sweeper.sweep(ctx, roomgate.NoOperation)
 	for _, sess := range sessions {
 		p := sess.currentPrincipal()
 		token, err := r.admission.successions.issueToken(ctx, p.pass, p.credential)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/sotto-edge/sotto/signaling/credential"
 	"github.com/sotto-edge/sotto/signaling/internal/removal"
+	"github.com/sotto-edge/sotto/signaling/roomgate"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -134,8 +135,8 @@ func (a *roomAdmission) isOpen() bool {
 }
 
 // updatePolicy stores a change in the database and then applies it. change may be called more than once.
-func (a *roomAdmission) updatePolicy(ctx context.Context, change func(*Door)) *wire.Error {
-	if err := a.writePolicy(ctx, change); err != nil {
+func (a *roomAdmission) updatePolicy(ctx context.Context, op *roomgate.Operation, change func(*Door)) *wire.Error {
+	if err := a.writePolicy(ctx, op, change); err != nil {
 		return a.room.svc.public(err, "change the admission policy")
 	}
 	return nil
@@ -143,15 +144,15 @@ func (a *roomAdmission) updatePolicy(ctx context.Context, change func(*Door)) *w
 
 // writePolicy combines the meeting's policy with the stored one, which has the records of earlier owners and
 // of other sites.
-func (a *roomAdmission) writePolicy(ctx context.Context, change func(*Door)) error {
+func (a *roomAdmission) writePolicy(ctx context.Context, op *roomgate.Operation, change func(*Door)) error {
 	r := a.room
-	if err := acquire(ctx, a.updating); err != nil {
+	if err := op.Acquire(ctx, a.updating); err != nil {
 		return err
 	}
 	defer func() { <-a.updating }()
 	var stored Door
 	var requests int
-	if err := callOutside(ctx, func() error {
+	if err := op.CallOutside(ctx, func() error {
 		return r.svc.cfg.updateDoor(ctx, r.id, func(d *Door) {
 			live := r.svc.room(r.id) == r
 			r.mu.Lock()
@@ -177,14 +178,14 @@ func (a *roomAdmission) writePolicy(ctx context.Context, change func(*Door)) err
 	return nil
 }
 
-func (a *roomAdmission) setPolicy(ctx context.Context, sess *Session, q *wire.SetDoor) (wire.Reply, *wire.Error) {
-	if refusal := sess.authorizeModeration(ctx); refusal != nil {
+func (a *roomAdmission) setPolicy(ctx context.Context, op *roomgate.Operation, sess *Session, q *wire.SetDoor) (wire.Reply, *wire.Error) {
+	if refusal := sess.authorizeModeration(ctx, op); refusal != nil {
 		return nil, refusal
 	}
 	if a.owner.hasSpace() {
 		q.Door.Lobby = true
 	}
-	if refusal := a.updatePolicy(ctx, func(d *Door) {
+	if refusal := a.updatePolicy(ctx, op, func(d *Door) {
 		if d.Door = mergePolicy(d.Door, q.Door); q.Reopen {
 			d.changeRemovals(func(list *removal.List) {
 				list.Restrict(removal.Newcomers, removal.Restriction{Epoch: removal.Lifted, AtMs: list.GetNextTime("", time.Now())})
@@ -201,11 +202,11 @@ func (a *roomAdmission) setPolicy(ctx context.Context, sess *Session, q *wire.Se
 	sess.moderated("door", nil)
 	r.log.Info("signaling: admission policy changed", slog.String("room", r.id), slog.Bool("lobby", q.Door.Lobby), slog.Bool("locked", q.Door.Locked))
 	if open {
-		if _, refusal := r.lobby.resolveKnocks(ctx, nil, wire.LobbyAdmitted, decider{host: string(sess.participant)}); refusal != nil {
+		if _, refusal := r.lobby.resolveKnocks(ctx, op, nil, wire.LobbyAdmitted, decider{host: string(sess.participant)}); refusal != nil {
 			return nil, refusal
 		}
 	}
-	if refusal := a.admitColleagues(ctx, decider{host: string(sess.participant)}); refusal != nil {
+	if refusal := a.admitColleagues(ctx, op, decider{host: string(sess.participant)}); refusal != nil {
 		return nil, refusal
 	}
 	return &wire.SetDoorOK{}, nil

@@ -10,6 +10,7 @@ import (
 	"github.com/sotto-edge/sotto/signaling/apptoken"
 	"github.com/sotto-edge/sotto/signaling/credential"
 	"github.com/sotto-edge/sotto/signaling/internal/lobby"
+	"github.com/sotto-edge/sotto/signaling/roomgate"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -140,7 +141,7 @@ func (a *roomAdmission) admitApplication(ctx context.Context, p *Principal) *wir
 	if !(apptoken.Key{Grant: p.credential.Lineages[0].Grant}).RequiresEncryption() {
 		return nil
 	}
-	refusal := a.room.encryption.raisePolicy(ctx, EncryptionPolicy{Level: wire.EncryptionRequired}) // another key may have created the room
+	refusal := a.room.encryption.raisePolicy(ctx, roomgate.NoOperation, EncryptionPolicy{Level: wire.EncryptionRequired}) // another key may have created the room
 	if refusal != nil && refusal.Code == wire.Conflict {
 		return refuse(wire.Conflict, "the token's API key requires end-to-end encryption, but "+refusal.Message, "end the meeting first")
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/signaling/apptoken"
+	"github.com/sotto-edge/sotto/signaling/roomgate"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -145,15 +146,15 @@ func (a Application) MuteParticipant(ctx context.Context, roomID string, q wire.
 		return list, a.refuseCall(errNoSelection)
 	}
 	err := a.withMeeting(ctx, roomID, false, func(ctx context.Context, r *room) *wire.Error {
-		ctx, endOperation, refusal := r.beginOperation(ctx)
+		ctx, op, refusal := r.beginOperation(ctx)
 		if refusal != nil {
 			return refusal
 		}
-		defer endOperation()
+		defer op.End()
 		for _, sess := range r.selectSessions(q.Participant, q.Subject) {
 			tracks := sess.media.selectTracks(func(t *wire.Track) bool { return t.Source == q.Source || q.Source == "" && t.Kind == wire.KindAudio })
 			if len(tracks) > 0 {
-				if refusal := sess.media.setMuted(ctx, tracks, true, ""); refusal != nil && r.member(string(sess.participant)) != nil {
+				if refusal := sess.media.setMuted(ctx, op, tracks, true, ""); refusal != nil && r.member(string(sess.participant)) != nil {
 					return refusal
 				}
 			}
@@ -189,7 +190,7 @@ func (a Application) RemoveParticipant(ctx context.Context, roomID string, q wir
 		case q.Subject != "":
 			return r.admission.removals.removeSubject(ctx, q.Subject, min(max(q.Now, now.UnixMilli()), now.Add(apptoken.MaxSkew).UnixMilli()))
 		case named != nil:
-			return r.admission.removals.removeParticipant(ctx, named, nil)
+			return r.admission.removals.removeParticipant(ctx, roomgate.NoOperation, named, nil)
 		}
 		return nil
 	})

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/signaling/internal/breakout"
+	"github.com/sotto-edge/sotto/signaling/roomgate"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -29,8 +30,8 @@ type roomBreakouts struct {
 	timerID int         // identifies the current timer, so that one that fired late does nothing
 }
 
-func (b *roomBreakouts) open(ctx context.Context, sess *Session, q *wire.BreakoutOpen) (wire.Reply, *wire.Error) {
-	if refusal := sess.authorizeModeration(ctx); refusal != nil {
+func (b *roomBreakouts) open(ctx context.Context, op *roomgate.Operation, sess *Session, q *wire.BreakoutOpen) (wire.Reply, *wire.Error) {
+	if refusal := sess.authorizeModeration(ctx, op); refusal != nil {
 		return nil, refusal
 	}
 	if len(q.Rooms) == 0 {
@@ -70,7 +71,7 @@ func (b *roomBreakouts) open(ctx context.Context, sess *Session, q *wire.Breakou
 	}
 	b.setTimer(q.Seconds)
 	r.mu.Unlock()
-	refusal := b.moveSessions(ctx, moves)
+	refusal := b.moveSessions(ctx, op, moves)
 	r.log.Info("signaling: breakout rooms opened", slog.String("room", r.id), slog.Int("rooms", len(names)), slog.Int("participants", len(moves)))
 	if refusal != nil {
 		return nil, refusal
@@ -78,8 +79,8 @@ func (b *roomBreakouts) open(ctx context.Context, sess *Session, q *wire.Breakou
 	return ok, nil
 }
 
-func (b *roomBreakouts) close(ctx context.Context, sess *Session, q *wire.BreakoutClose) (wire.Reply, *wire.Error) {
-	if refusal := sess.authorizeModeration(ctx); refusal != nil {
+func (b *roomBreakouts) close(ctx context.Context, op *roomgate.Operation, sess *Session, q *wire.BreakoutClose) (wire.Reply, *wire.Error) {
+	if refusal := sess.authorizeModeration(ctx, op); refusal != nil {
 		return nil, refusal
 	}
 	if refusal := validateSeconds(q.Seconds); refusal != nil {
@@ -101,7 +102,7 @@ func (b *roomBreakouts) close(ctx context.Context, sess *Session, q *wire.Breako
 		return nil, refuse(wire.Conflict, "no breakout rooms are open", "")
 	}
 	if q.Seconds == 0 {
-		if refusal := b.closeNow(ctx); refusal != nil {
+		if refusal := b.closeNow(ctx, op); refusal != nil {
 			return nil, refusal
 		}
 	}
@@ -115,10 +116,10 @@ func validateSeconds(seconds int) *wire.Error {
 	return nil
 }
 
-func (b *roomBreakouts) move(ctx context.Context, sess *Session, q *wire.BreakoutMove) (wire.Reply, *wire.Error) {
-	target, refusal := b.checkMove(sess, q, sess.authorizeModeration(ctx) == nil)
+func (b *roomBreakouts) move(ctx context.Context, op *roomgate.Operation, sess *Session, q *wire.BreakoutMove) (wire.Reply, *wire.Error) {
+	target, refusal := b.checkMove(sess, q, sess.authorizeModeration(ctx, op) == nil)
 	if refusal == nil {
-		refusal = b.moveSessions(ctx, map[*Session]string{target: q.Room})
+		refusal = b.moveSessions(ctx, op, map[*Session]string{target: q.Room})
 	}
 	if refusal != nil {
 		return nil, refusal
@@ -152,17 +153,17 @@ func (b *roomBreakouts) checkMove(sess *Session, q *wire.BreakoutMove, moderator
 }
 
 // restoreAssignment moves a participant who has rejoined back to the assigned breakout.
-func (b *roomBreakouts) restoreAssignment(ctx context.Context, sess *Session) {
+func (b *roomBreakouts) restoreAssignment(ctx context.Context, op *roomgate.Operation, sess *Session) {
 	b.room.mu.Lock()
 	breakoutID := b.set.Assignment(sess.principal.Person())
 	b.room.mu.Unlock()
 	if breakoutID != mainRoom {
-		_ = b.moveSessions(ctx, map[*Session]string{sess: breakoutID}) // on failure the session stays in the main room
+		_ = b.moveSessions(ctx, op, map[*Session]string{sess: breakoutID}) // on failure the session stays in the main room
 	}
 }
 
 // closeNow closes the breakouts and moves all participants to the main room.
-func (b *roomBreakouts) closeNow(ctx context.Context) *wire.Error {
+func (b *roomBreakouts) closeNow(ctx context.Context, op *roomgate.Operation) *wire.Error {
 	r := b.room
 	r.mu.Lock()
 	b.setTimer(0)
@@ -176,14 +177,14 @@ func (b *roomBreakouts) closeNow(ctx context.Context) *wire.Error {
 		}
 	}
 	r.mu.Unlock()
-	return b.moveSessions(ctx, moves)
+	return b.moveSessions(ctx, op, moves)
 }
 
 // moveSessions moves each session to its breakout and then announces the new state. A failed move
 // does not stop the others, and a session that has ended is no error.
-func (b *roomBreakouts) moveSessions(ctx context.Context, moves map[*Session]string) (refusal *wire.Error) {
+func (b *roomBreakouts) moveSessions(ctx context.Context, op *roomgate.Operation, moves map[*Session]string) (refusal *wire.Error) {
 	for sess, breakoutID := range moves {
-		if err := b.moveSession(ctx, sess, breakoutID); err != nil && err.Code != wire.NotFound {
+		if err := b.moveSession(ctx, op, sess, breakoutID); err != nil && err.Code != wire.NotFound {
 			refusal = err
 		}
 	}
@@ -195,14 +196,14 @@ func (b *roomBreakouts) moveSessions(ctx context.Context, moves map[*Session]str
 
 // moveSession moves the media first and the roster entry second, so that a participant is never
 // audible in a breakout whose roster no longer lists them.
-func (b *roomBreakouts) moveSession(ctx context.Context, sess *Session, breakoutID string) *wire.Error {
-	endpoint, unlock, refusal := sess.media.lockEndpoint(ctx) // no other move or mute between the two steps
+func (b *roomBreakouts) moveSession(ctx context.Context, op *roomgate.Operation, sess *Session, breakoutID string) *wire.Error {
+	endpoint, unlock, refusal := sess.media.lockEndpoint(ctx, op) // no other move or mute between the two steps
 	if refusal != nil {
 		return refusal
 	}
 	defer unlock()
 	for rollback := false; ; rollback = true {
-		if err := ignoreGone(endpoint.SetCircle(ctx, breakoutID)); err != nil {
+		if err := ignoreGone(endpoint.SetCircle(ctx, op, breakoutID)); err != nil {
 			return b.room.svc.public(err, "move the participant")
 		}
 		if b.commitMove(sess, breakoutID, rollback) {
@@ -264,11 +265,11 @@ func (b *roomBreakouts) setDeadline(at time.Time) {
 	r.svc.work.Add(1)
 	b.timer = time.AfterFunc(time.Until(at), func() {
 		defer r.svc.work.Done()
-		ctx, endOperation, refusal := r.beginOperation(context.Background())
+		ctx, op, refusal := r.beginOperation(context.Background())
 		if refusal != nil {
 			return
 		}
-		defer endOperation()
+		defer op.End()
 		r.mu.Lock()
 		current := b.timerID == timerID
 		if current {
@@ -278,7 +279,7 @@ func (b *roomBreakouts) setDeadline(at time.Time) {
 		if current {
 			ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 			defer cancel()
-			_ = b.closeNow(ctx) // failures are logged
+			_ = b.closeNow(ctx, op) // failures are logged
 		}
 	})
 }

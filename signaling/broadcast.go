@@ -12,6 +12,7 @@ import (
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/signaling/credential"
 	"github.com/sotto-edge/sotto/signaling/internal/broadcast"
+	"github.com/sotto-edge/sotto/signaling/roomgate"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -123,12 +124,12 @@ func (s *Service) Watch(ctx context.Context, r StreamRequest) (*Stream, *sfu.Off
 	if link == "" {
 		room.encryption.awaitPlaintext(ctx)
 	}
-	ctx, endOperation, refusal := room.beginOperation(ctx)
+	ctx, op, refusal := room.beginOperation(ctx)
 	if refusal != nil {
 		b.removeViewer(v)
 		return nil, nil, refusal
 	}
-	defer endOperation()
+	defer op.End()
 	endpoint, answer, err := s.joinMediaOffered(ctx, room.id, sfu.OfferedJoin{
 		Participant: v.id, Offer: r.Offer, Standbys: room.meeting.currentStandbys(), Requires: b.streamVideo(),
 	})
@@ -382,18 +383,18 @@ func (v *viewer) applyProgram(e Endpoint, program broadcast.Program) error {
 	defer cancel()
 	unsubscribe, subscribe := v.subscriptions.Reconcile(program)
 	if len(unsubscribe) > 0 {
-		if err := e.Unsubscribe(ctx, trackIDs(unsubscribe)); err != nil {
+		if err := e.Unsubscribe(ctx, roomgate.NoOperation, trackIDs(unsubscribe)); err != nil {
 			return ignoreGone(err)
 		}
 	}
 	for _, track := range subscribe {
 		id := sfu.TrackID(track)
 		if track == program.Video { // before subscribing, so that the video starts at full resolution
-			if err := e.SetViews(ctx, []sfu.View{{Track: id, Width: 1920, Height: 1080, Pinned: true}}); err != nil {
+			if err := e.SetViews(ctx, roomgate.NoOperation, []sfu.View{{Track: id, Width: 1920, Height: 1080, Pinned: true}}); err != nil {
 				return ignoreGone(err)
 			}
 		}
-		if err := ignoreGone(e.Subscribe(ctx, []sfu.TrackID{id})); err != nil {
+		if err := ignoreGone(e.Subscribe(ctx, roomgate.NoOperation, []sfu.TrackID{id})); err != nil {
 			return err
 		}
 		v.subscriptions[track] = true

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/sotto-edge/sotto/internal/auth/featureswitch"
+	"github.com/sotto-edge/sotto/signaling/roomgate"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -26,7 +27,7 @@ func (c *sessionCaptions) hasOwnCaptions() bool {
 	return c.sess.principal.Role != wire.RoleCaptioner && len(c.languages) > 0
 }
 
-func (c *sessionCaptions) sendCaption(ctx context.Context, q *wire.Caption) (wire.Reply, *wire.Error) {
+func (c *sessionCaptions) sendCaption(ctx context.Context, op *roomgate.Operation, q *wire.Caption) (wire.Reply, *wire.Error) {
 	sess := c.sess
 	language, refusal := languageTag(q.Language)
 	if refusal != nil {
@@ -44,7 +45,7 @@ func (c *sessionCaptions) sendCaption(ctx context.Context, q *wire.Caption) (wir
 		}
 		if q.Final {
 			// An outage of the identity service does not interrupt captions that have been allowed.
-			if refusal := authorizeFeature(ctx, sess, featureswitch.Captions); refusal != nil && refusal.Code == wire.Forbidden {
+			if refusal := authorizeFeature(ctx, op, sess, featureswitch.Captions); refusal != nil && refusal.Code == wire.Forbidden {
 				c.setLanguages(nil)
 				return nil, refusal
 			}
@@ -59,7 +60,7 @@ func (c *sessionCaptions) sendCaption(ctx context.Context, q *wire.Caption) (wir
 		return nil, refusal
 	}
 	if delivered && q.Final {
-		recordCaption(ctx, sess, line, q.AgeMs)
+		recordCaption(ctx, op, sess, line, q.AgeMs)
 	}
 	return &wire.CaptionOK{}, nil
 }
@@ -122,7 +123,7 @@ func (c *sessionCaptions) subscribeCaptions(q *wire.Captions) (_ wire.Reply, ref
 }
 
 // setOwnCaptions executes captions.own. Stopping is never refused.
-func (c *sessionCaptions) setOwnCaptions(ctx context.Context, q *wire.OwnCaptions) (wire.Reply, *wire.Error) {
+func (c *sessionCaptions) setOwnCaptions(ctx context.Context, op *roomgate.Operation, q *wire.OwnCaptions) (wire.Reply, *wire.Error) {
 	sess := c.sess
 	var languages []string
 	if q.Language != "" {
@@ -131,7 +132,7 @@ func (c *sessionCaptions) setOwnCaptions(ctx context.Context, q *wire.OwnCaption
 			refusal = sess.limitRoomEvents()
 		}
 		if refusal == nil {
-			refusal = authorizeFeature(ctx, sess, featureswitch.Captions)
+			refusal = authorizeFeature(ctx, op, sess, featureswitch.Captions)
 		}
 		if refusal != nil {
 			return nil, refusal

@@ -7,6 +7,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/auth/featureswitch"
 	"github.com/sotto-edge/sotto/signaling/internal/group"
+	"github.com/sotto-edge/sotto/signaling/roomgate"
 	"github.com/sotto-edge/sotto/signaling/streamtoken"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
@@ -42,36 +43,36 @@ func (c *roomCaptioner) findSession() *Session {
 	return nil
 }
 
-func (c *roomCaptioner) authorizeHost(ctx context.Context, host *Session) *wire.Error {
-	if refusal := host.authorizeModeration(ctx); refusal != nil {
+func (c *roomCaptioner) authorizeHost(ctx context.Context, op *roomgate.Operation, host *Session) *wire.Error {
+	if refusal := host.authorizeModeration(ctx, op); refusal != nil {
 		return refusal
 	}
-	if refusal := authorizeFeature(ctx, host, featureswitch.Captions); refusal != nil {
+	if refusal := authorizeFeature(ctx, op, host, featureswitch.Captions); refusal != nil {
 		return refusal
 	}
 	return host.limitRoomEvents()
 }
 
-func (c *roomCaptioner) queryConnectors(ctx context.Context, host *Session) (wire.Reply, *wire.Error) {
-	if refusal := c.authorizeHost(ctx, host); refusal != nil {
+func (c *roomCaptioner) queryConnectors(ctx context.Context, op *roomgate.Operation, host *Session) (wire.Reply, *wire.Error) {
+	if refusal := c.authorizeHost(ctx, op, host); refusal != nil {
 		return nil, refusal
 	}
 	var offer wire.CaptionerQueryOK
 	if captioners := c.room.svc.captioners; captioners != nil {
-		Yield(ctx, func() { offer = captioners.QueryCaptioners(ctx) })
+		op.Yield(func() { offer = captioners.QueryCaptioners(ctx) })
 	}
 	return &offer, nil
 }
 
-func (c *roomCaptioner) startConnector(ctx context.Context, host *Session, q *wire.CaptionerStart) (wire.Reply, *wire.Error) {
-	if refusal := c.authorizeHost(ctx, host); refusal != nil {
+func (c *roomCaptioner) startConnector(ctx context.Context, op *roomgate.Operation, host *Session, q *wire.CaptionerStart) (wire.Reply, *wire.Error) {
+	if refusal := c.authorizeHost(ctx, op, host); refusal != nil {
 		return nil, refusal
 	}
 	sponsor, refusal := c.checkStart(host, q)
 	if refusal != nil {
 		return nil, refusal
 	}
-	if err := callOutside(ctx, func() error { return c.room.svc.captioners.StartCaptioner(ctx, c.room.id, sponsor, *q) }); err != nil {
+	if err := op.CallOutside(ctx, func() error { return c.room.svc.captioners.StartCaptioner(ctx, c.room.id, sponsor, *q) }); err != nil {
 		return nil, host.svc.public(err, "start the captions connector")
 	}
 	if !q.Resume {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/sotto-edge/sotto/signaling/internal/chat"
 	"github.com/sotto-edge/sotto/signaling/internal/text"
+	"github.com/sotto-edge/sotto/signaling/roomgate"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -46,7 +47,7 @@ func (c *roomChat) announceArchiving(sess *Session) (wire.Reply, *wire.Error) {
 	return &wire.ArchiveOK{}, nil
 }
 
-func (c *roomChat) sendMessage(ctx context.Context, sess *Session, q *wire.Chat) (wire.Reply, *wire.Error) {
+func (c *roomChat) sendMessage(ctx context.Context, op *roomgate.Operation, sess *Session, q *wire.Chat) (wire.Reply, *wire.Error) {
 	if refusal := c.room.encryption.validateMessage(sess, q.Text, q.Sealed); refusal != nil {
 		return nil, refusal
 	}
@@ -54,7 +55,7 @@ func (c *roomChat) sendMessage(ctx context.Context, sess *Session, q *wire.Chat)
 		return nil, refusal
 	}
 	if q.Everywhere {
-		if refusal := sess.authorizeModeration(ctx); refusal != nil {
+		if refusal := sess.authorizeModeration(ctx, op); refusal != nil {
 			return nil, refusal
 		}
 	}
@@ -92,8 +93,8 @@ func (c *roomChat) editMessage(sess *Session, q *wire.ChatEdit) (wire.Reply, *wi
 	return &wire.ChatEditOK{}, nil
 }
 
-func (c *roomChat) deleteMessage(ctx context.Context, sess *Session, q *wire.ChatDelete) (wire.Reply, *wire.Error) {
-	moderator := sess.authorizeModeration(ctx) == nil
+func (c *roomChat) deleteMessage(ctx context.Context, op *roomgate.Operation, sess *Session, q *wire.ChatDelete) (wire.Reply, *wire.Error) {
+	moderator := sess.authorizeModeration(ctx, op) == nil
 	c.room.mu.Lock()
 	defer c.room.mu.Unlock()
 	m, err := c.log.Delete(q.Line, chat.Editor{Author: sess.principal.Person(), Breakout: sess.breakoutID, Moderator: moderator})

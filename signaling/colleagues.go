@@ -7,6 +7,7 @@ import (
 
 	"github.com/sotto-edge/sotto/signaling/internal/lobby"
 	"github.com/sotto-edge/sotto/signaling/internal/removal"
+	"github.com/sotto-edge/sotto/signaling/roomgate"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -44,7 +45,7 @@ func (c colleagueRules) admitsUnder(rules wire.Door, account, domain string) boo
 }
 
 // admitColleagues admits the colleagues that no longer need to wait. It takes the room's lock.
-func (a *roomAdmission) admitColleagues(ctx context.Context, by decider) *wire.Error {
+func (a *roomAdmission) admitColleagues(ctx context.Context, op *roomgate.Operation, by decider) *wire.Error {
 	r := a.room
 	var knocks []string
 	r.mu.Lock()
@@ -58,7 +59,7 @@ func (a *roomAdmission) admitColleagues(ctx context.Context, by decider) *wire.E
 	if len(knocks) == 0 {
 		return nil
 	}
-	_, refusal := r.lobby.resolveKnocks(ctx, knocks, wire.LobbyAdmitted, by)
+	_, refusal := r.lobby.resolveKnocks(ctx, op, knocks, wire.LobbyAdmitted, by)
 	return refusal
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/auth/id"
 	"github.com/sotto-edge/sotto/internal/format/transcript"
+	"github.com/sotto-edge/sotto/signaling/roomgate"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -133,7 +134,7 @@ func (c *roomConnector) open(ctx context.Context, open func(context.Context, Con
 // recordWithConnector admits the connector for a host. It returns a reason if the recording can
 // only be made without one. The recording starts later, because the host's session must first be
 // free to send the commit. It takes the room's lock.
-func (e *roomEncryption) recordWithConnector(ctx context.Context, host string, connectorOnly bool) (wire.RecorderAbsence, error) {
+func (e *roomEncryption) recordWithConnector(ctx context.Context, op *roomgate.Operation, host string, connectorOnly bool) (wire.RecorderAbsence, error) {
 	r, s := e.room, e.room.svc
 	r.mu.Lock()
 	refusal := e.group.CheckConnector(host)
@@ -150,7 +151,7 @@ func (e *roomEncryption) recordWithConnector(ctx context.Context, host string, c
 	}
 	c := newConnector(r, ConnectorAssignment{Room: r.id, Participant: id.New("p_"), Sponsor: host})
 	c.proof.kept = !connectorOnly
-	if err := callOutside(ctx, func() (err error) {
+	if err := op.CallOutside(ctx, func() (err error) {
 		c.Participant, err = c.open(ctx, s.cfg.Connector.Open)
 		return err
 	}); err != nil {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"log/slog"
 
+	"github.com/sotto-edge/sotto/signaling/roomgate"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -22,7 +23,7 @@ func refuseAbsentConnector() *wire.Error {
 }
 
 // deliverFileKey executes record.key. It takes the room's lock.
-func deliverFileKey(ctx context.Context, sess *Session, q *wire.RecordKey) (wire.Reply, *wire.Error) {
+func deliverFileKey(ctx context.Context, op *roomgate.Operation, sess *Session, q *wire.RecordKey) (wire.Reply, *wire.Error) {
 	sealed, err := base64.RawURLEncoding.DecodeString(q.Sealed)
 	if err != nil {
 		return nil, refuse(wire.BadRequest, "field sealed: want base64url", "")
@@ -40,7 +41,7 @@ func deliverFileKey(ctx context.Context, sess *Session, q *wire.RecordKey) (wire
 	if !admitted {
 		return nil, refusal
 	}
-	yieldAfter(ctx, 0, func() {
+	op.YieldNow(func() {
 		select {
 		case refusal = <-d.result:
 		case <-c.dismissed:

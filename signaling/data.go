@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"github.com/sotto-edge/sotto/sfu"
+	"github.com/sotto-edge/sotto/signaling/roomgate"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -22,11 +23,11 @@ func (c *Config) allowsData(ctx context.Context, p Principal) (bool, error) {
 }
 
 // openData gives the client data channels after it has joined.
-func (m *mediaSession) openData(ctx context.Context) (wire.Reply, *wire.Error) {
+func (m *mediaSession) openData(ctx context.Context, op *roomgate.Operation) (wire.Reply, *wire.Error) {
 	if !m.dataAllowed {
 		return nil, refuse(wire.Forbidden, "data channels are not available to this participant", "check limits.dataBytes in join.ok")
 	}
-	endpoint, unlock, refusal := m.lockEndpoint(ctx) // they may be muted, from the moment on at which they are there
+	endpoint, unlock, refusal := m.lockEndpoint(ctx, op) // they may be muted, from the moment on at which they are there
 	if refusal != nil {
 		return nil, refusal
 	}
@@ -45,8 +46,8 @@ func (m *mediaSession) openData(ctx context.Context) (wire.Reply, *wire.Error) {
 }
 
 // muteData lets nothing of what the session sends on data channels through, or everything again, until a host says otherwise.
-func (m *mediaSession) muteData(ctx context.Context, muted bool) *wire.Error {
-	endpoint, unlock, refusal := m.lockEndpoint(ctx)
+func (m *mediaSession) muteData(ctx context.Context, op *roomgate.Operation, muted bool) *wire.Error {
+	endpoint, unlock, refusal := m.lockEndpoint(ctx, op)
 	if refusal != nil {
 		return refusal
 	}

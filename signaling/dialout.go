@@ -10,6 +10,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/auth/featureswitch"
 	"github.com/sotto-edge/sotto/signaling/dialprogress"
 	"github.com/sotto-edge/sotto/signaling/internal/group"
+	"github.com/sotto-edge/sotto/signaling/roomgate"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -66,12 +67,12 @@ func (c *roomCalls) add(call *outgoingCall) *wire.Error {
 }
 
 // dial starts a call. It takes the room's lock.
-func (c *roomCalls) dial(ctx context.Context, host *Session, q *wire.Dial) (wire.Reply, *wire.Error) {
+func (c *roomCalls) dial(ctx context.Context, op *roomgate.Operation, host *Session, q *wire.Dial) (wire.Reply, *wire.Error) {
 	r, s := host.room, host.svc
-	if refusal := host.authorizeModeration(ctx); refusal != nil {
+	if refusal := host.authorizeModeration(ctx, op); refusal != nil {
 		return nil, refusal
 	}
-	if refusal := authorizeFeature(ctx, host, featureswitch.Telephone); refusal != nil {
+	if refusal := authorizeFeature(ctx, op, host, featureswitch.Telephone); refusal != nil {
 		return nil, refusal
 	}
 	switch {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/signaling/internal/group"
+	"github.com/sotto-edge/sotto/signaling/roomgate"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -169,7 +170,7 @@ func (e *roomEncryption) awaitPlaintext(ctx context.Context) {
 }
 
 // startRecording calls start once the meeting has fallen back to plaintext. It takes the room's lock.
-func (e *roomEncryption) startRecording(ctx context.Context, start func() error) error {
+func (e *roomEncryption) startRecording(ctx context.Context, op *roomgate.Operation, start func() error) error {
 	r := e.room
 	r.mu.Lock()
 	refusal := e.addCause(recordingCause, wire.FallbackCause{Kind: wire.FallbackRecording})
@@ -177,7 +178,7 @@ func (e *roomEncryption) startRecording(ctx context.Context, start func() error)
 	if refusal != nil {
 		return refusal
 	}
-	yieldAfter(ctx, 0, func() { e.awaitPlaintext(ctx) })
+	op.YieldNow(func() { e.awaitPlaintext(ctx) })
 	if r.departed.Load() {
 		return refuseMoved()
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/signaling/internal/group"
 	"github.com/sotto-edge/sotto/signaling/roomcopy"
+	"github.com/sotto-edge/sotto/signaling/roomgate"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -66,9 +67,9 @@ func (p EncryptionPolicy) atLeast(minimum EncryptionPolicy) EncryptionPolicy {
 	return p
 }
 
-func (c *Config) minimumEncryption(ctx context.Context, domain string) (minimum EncryptionPolicy) {
+func (c *Config) minimumEncryption(ctx context.Context, op *roomgate.Operation, domain string) (minimum EncryptionPolicy) {
 	if c.Accounts != nil {
-		yieldAfter(ctx, 0, func() { minimum = c.Accounts.MinimumEncryption(ctx, domain) })
+		op.YieldNow(func() { minimum = c.Accounts.MinimumEncryption(ctx, domain) })
 	}
 	return minimum
 }
@@ -195,14 +196,14 @@ func (e Encryption) SetPolicy(ctx context.Context, room string, p EncryptionPoli
 		return err
 	}
 	return e.withRoom(ctx, id, func(r *roomEncryption) *wire.Error {
-		refusal := roomMinimum{room: r.room, withHosts: true}.checkPolicy(ctx, p)
+		refusal := roomMinimum{room: r.room, withHosts: true}.checkPolicy(ctx, roomgate.NoOperation, p)
 		if refusal == nil && p.Level == wire.EncryptionOff && r.policy().Level == wire.EncryptionPreferred {
 			refusal = r.room.admission.guard.checkOperator("turn its encryption off")
 		}
 		if refusal != nil {
 			return refusal
 		}
-		return r.changePolicy(ctx, p, decider{})
+		return r.changePolicy(ctx, roomgate.NoOperation, p, decider{})
 	})
 }
 
@@ -222,7 +223,7 @@ func (e Encryption) withRoom(ctx context.Context, id string, f func(*roomEncrypt
 // the minimum of the creator's organization. A personal room may have a policy and a meeting already.
 func (e Encryption) initPolicy(ctx context.Context, id string, asked, minimum EncryptionPolicy, personal bool) error {
 	cfg := &e.Service.cfg
-	minimum = minimum.atLeast(cfg.minimumEncryption(ctx, ""))
+	minimum = minimum.atLeast(cfg.minimumEncryption(ctx, roomgate.NoOperation, ""))
 	if currentCluster(e.Service) != nil && (asked.Level != "" && personal || asked.Level == "" && minimum.rank() > 0) {
 		// Another node may run a meeting in the room, so the room is claimed only for a change.
 		current, err := cfg.Rooms.EncryptionPolicy(ctx, id)
@@ -235,11 +236,13 @@ func (e Encryption) initPolicy(ctx context.Context, id string, asked, minimum En
 	}
 	switch {
 	case asked.Level != "" && personal:
-		return e.withRoom(ctx, id, func(r *roomEncryption) *wire.Error { return r.setPolicy(ctx, asked.atLeast(minimum)) })
+		return e.withRoom(ctx, id, func(r *roomEncryption) *wire.Error {
+			return r.setPolicy(ctx, roomgate.NoOperation, asked.atLeast(minimum))
+		})
 	case asked.Level != "":
 		return cfg.Rooms.SetEncryptionPolicy(ctx, id, asked.atLeast(minimum))
 	case minimum.rank() > 0:
-		return e.withRoom(ctx, id, func(r *roomEncryption) *wire.Error { return r.raisePolicy(ctx, minimum) })
+		return e.withRoom(ctx, id, func(r *roomEncryption) *wire.Error { return r.raisePolicy(ctx, roomgate.NoOperation, minimum) })
 	}
 	return nil
 }
@@ -288,40 +291,40 @@ func (e *roomEncryption) load(ctx context.Context, read *roomRead) error {
 }
 
 // admitHost raises the policy to the minimum of the organization of a principal that is to host.
-func (e *roomEncryption) admitHost(ctx context.Context, p Principal) *wire.Error {
+func (e *roomEncryption) admitHost(ctx context.Context, op *roomgate.Operation, p Principal) *wire.Error {
 	if p.Domain == "" {
 		return nil
 	}
-	refusal := e.raisePolicy(ctx, e.room.svc.cfg.minimumEncryption(ctx, p.Domain))
+	refusal := e.raisePolicy(ctx, op, e.room.svc.cfg.minimumEncryption(ctx, op, p.Domain))
 	if refusal != nil && refusal.Code == wire.Conflict {
 		return refuse(wire.Conflict, "the host's organization requires stronger encryption, but "+refusal.Message, "create another meeting")
 	}
 	return refusal
 }
 
-func (e *roomEncryption) raisePolicy(ctx context.Context, minimum EncryptionPolicy) *wire.Error {
+func (e *roomEncryption) raisePolicy(ctx context.Context, op *roomgate.Operation, minimum EncryptionPolicy) *wire.Error {
 	if e.policy().rank() >= minimum.rank() {
 		return nil
 	}
-	refusal := e.setPolicy(ctx, minimum)
+	refusal := e.setPolicy(ctx, op, minimum)
 	if e.policy().rank() >= minimum.rank() { // also if another request has raised it further
 		return nil
 	}
 	return refusal
 }
 
-func (e *roomEncryption) handleSetPolicy(ctx context.Context, sess *Session, q *wire.SetEncryption) (wire.Reply, *wire.Error) {
-	if refusal := sess.authorizeModeration(ctx); refusal != nil {
+func (e *roomEncryption) handleSetPolicy(ctx context.Context, op *roomgate.Operation, sess *Session, q *wire.SetEncryption) (wire.Reply, *wire.Error) {
+	if refusal := sess.authorizeModeration(ctx, op); refusal != nil {
 		return nil, refusal
 	}
 	if refusal := sess.limitRoomEvents(); refusal != nil {
 		return nil, refusal
 	}
 	p := EncryptionPolicy{Level: q.Policy, ZeroTrust: q.ZeroTrust}
-	if refusal := (roomMinimum{room: e.room, withHosts: true}).checkPolicy(ctx, p); refusal != nil {
+	if refusal := (roomMinimum{room: e.room, withHosts: true}).checkPolicy(ctx, op, p); refusal != nil {
 		return nil, refusal
 	}
-	if refusal := e.changePolicy(ctx, p, decider{host: string(sess.participant)}); refusal != nil {
+	if refusal := e.changePolicy(ctx, op, p, decider{host: string(sess.participant)}); refusal != nil {
 		return nil, refusal
 	}
 	sess.moderated("encryption", nil)
@@ -330,8 +333,8 @@ func (e *roomEncryption) handleSetPolicy(ctx context.Context, sess *Session, q *
 
 // changePolicy is setPolicy for a host or the operator. With the policy off, it admits the clients
 // that only the encryption has kept in the lobby, such as an encoder.
-func (e *roomEncryption) changePolicy(ctx context.Context, p EncryptionPolicy, by decider) *wire.Error {
-	if refusal := e.setPolicy(ctx, p); refusal != nil || p.Level != wire.EncryptionOff {
+func (e *roomEncryption) changePolicy(ctx context.Context, op *roomgate.Operation, p EncryptionPolicy, by decider) *wire.Error {
+	if refusal := e.setPolicy(ctx, op, p); refusal != nil || p.Level != wire.EncryptionOff {
 		return refusal
 	}
 	r := e.room
@@ -341,15 +344,15 @@ func (e *roomEncryption) changePolicy(ctx context.Context, p EncryptionPolicy, b
 	if !open {
 		return nil
 	}
-	_, refusal := r.lobby.resolveKnocks(ctx, nil, wire.LobbyAdmitted, by)
+	_, refusal := r.lobby.resolveKnocks(ctx, op, nil, wire.LobbyAdmitted, by)
 	return refusal
 }
 
 // setPolicy stores a policy and then applies it: clients remember required, so the node must not
 // forget it in a restart.
-func (e *roomEncryption) setPolicy(ctx context.Context, p EncryptionPolicy) *wire.Error {
+func (e *roomEncryption) setPolicy(ctx context.Context, op *roomgate.Operation, p EncryptionPolicy) *wire.Error {
 	r := e.room
-	if err := acquire(ctx, e.updating); err != nil {
+	if err := op.Acquire(ctx, e.updating); err != nil {
 		return r.svc.public(err, "change the encryption policy")
 	}
 	defer func() { <-e.updating }()
@@ -362,7 +365,7 @@ func (e *roomEncryption) setPolicy(ctx context.Context, p EncryptionPolicy) *wir
 	if refusal != nil {
 		return refusal
 	}
-	err := callOutside(ctx, func() error { return r.svc.cfg.Rooms.SetEncryptionPolicy(ctx, r.id, p) })
+	err := op.CallOutside(ctx, func() error { return r.svc.cfg.Rooms.SetEncryptionPolicy(ctx, r.id, p) })
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if err != nil {

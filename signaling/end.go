@@ -4,31 +4,32 @@ import (
 	"context"
 	"log/slog"
 
+	"github.com/sotto-edge/sotto/signaling/roomgate"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
 // prepareEnd authorizes a host's request to end the meeting. The caller queues the reply and then calls
 // endMeeting.
-func (r *room) prepareEnd(ctx context.Context, host *Session) (wire.Reply, *wire.Error) {
-	if refusal := host.authorizeModeration(ctx); refusal != nil {
+func (r *room) prepareEnd(ctx context.Context, op *roomgate.Operation, host *Session) (wire.Reply, *wire.Error) {
+	if refusal := host.authorizeModeration(ctx, op); refusal != nil {
 		return nil, refusal
 	}
 	r.mu.Lock()
 	host.isEnding = true // a sweep would close its connection before the reply
 	r.mu.Unlock()
-	_ = r.admission.removals.recordEnd(ctx) // a host must be able to end the meeting while the database is down
+	_ = r.admission.removals.recordEnd(ctx, op) // a host must be able to end the meeting while the database is down
 	return &wire.EndMeetingOK{}, nil
 }
 
 // endMeeting disconnects all participants, viewers and waiting clients. The next join starts a new
 // meeting.
-func (r *room) endMeeting(ctx context.Context, host *Session) {
+func (r *room) endMeeting(ctx context.Context, op *roomgate.Operation, host *Session) {
 	if r.departed.Load() {
 		return // the client repeats its request to the new owner
 	}
 	host.moderated("end", nil)
 	r.log.Info("signaling: meeting ended by a host", slog.String("room", r.id), slog.String("by", string(host.participant)))
-	r.endForAll(ctx)
+	r.endForAll(ctx, op)
 }
 
 // EndMeeting ends a room's meeting on behalf of the administrator. The room, its link and its schedule stay.
@@ -50,7 +51,7 @@ func (s *Service) EndMeeting(ctx context.Context, room string) error {
 // endFromOutside ends the meeting for an application's key or the administrator. It does so even if it fails
 // to store the end.
 func (r *room) endFromOutside(ctx context.Context, by Person) *wire.Error {
-	unstored := r.admission.removals.recordEnd(ctx)
+	unstored := r.admission.removals.recordEnd(ctx, roomgate.NoOperation)
 	if r.departed.Load() {
 		return refuseMoved()
 	}
@@ -60,15 +61,15 @@ func (r *room) endFromOutside(ctx context.Context, by Person) *wire.Error {
 		r.log.Info("signaling: meeting ended through an API", slog.String("room", r.id), slog.String("key", by.ID))
 	}
 	r.mu.Unlock()
-	r.endForAll(ctx)
+	r.endForAll(ctx, roomgate.NoOperation)
 	return unstored
 }
 
-func (r *room) endForAll(ctx context.Context) {
+func (r *room) endForAll(ctx context.Context, op *roomgate.Operation) {
 	r.admission.removals.keepUntilStored()
 	r.admission.access.endMeeting(ctx)
 	r.encryption.dismissJoiningConnector()
-	r.disconnectAll(ctx, wire.LobbyEnded, ending{
+	r.disconnectAll(ctx, op, wire.LobbyEnded, ending{
 		reason: wire.LeftRemoved, final: &wire.Removed{Reason: wire.RemovedEnded}, code: wire.CloseRemoved, text: "meeting ended",
 	})
 }

@@ -38,10 +38,10 @@ type export struct {
 // Checkpoint.ICE.
 func (m *Meeting) Export(ctx context.Context, mode sfu.HandoverMode) (Checkpoint, error) {
 	r := m.room
-	if err := r.gate.Acquire(ctx, gateSize); err != nil {
+	if err := r.gate.Lock(ctx); err != nil {
 		return Checkpoint{}, err
 	}
-	defer r.gate.Release(gateSize)
+	defer r.gate.Unlock()
 	if !r.retain() {
 		return Checkpoint{}, ErrMeetingGone
 	}

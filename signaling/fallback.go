@@ -136,16 +136,16 @@ func (f *roomFallback) retrySubscriptions(subscriber *Session) {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
 	defer cancel()
-	ctx, endOperation, refusal := f.room.beginOperation(ctx)
+	ctx, op, refusal := f.room.beginOperation(ctx)
 	if refusal != nil {
 		return
 	}
-	defer endOperation()
+	defer op.End()
 	f.room.mu.Lock()
 	tracks := f.deferred[subscriber]
 	delete(f.deferred, subscriber)
 	f.room.mu.Unlock()
-	_, _ = subscriber.media.subscribeTracks(ctx, tracks) // it logs a fault, and skips tracks that have ended
+	_, _ = subscriber.media.subscribeTracks(ctx, op, tracks) // it logs a fault, and skips tracks that have ended
 	f.room.output.requestCheckpoint()
 }
 

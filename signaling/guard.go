@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/signaling/internal/lobby"
+	"github.com/sotto-edge/sotto/signaling/roomgate"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -184,8 +185,8 @@ func (g *roomGuard) filterAdmissions(entries []lobby.Entry, by decider, named bo
 }
 
 // setAllowed handles a host's request. It takes the room's lock.
-func (g *roomGuard) setAllowed(ctx context.Context, sess *Session, q *wire.SetGuard) (wire.Reply, *wire.Error) {
-	if refusal := sess.authorizeModeration(ctx); refusal != nil {
+func (g *roomGuard) setAllowed(ctx context.Context, op *roomgate.Operation, sess *Session, q *wire.SetGuard) (wire.Reply, *wire.Error) {
+	if refusal := sess.authorizeModeration(ctx, op); refusal != nil {
 		return nil, refusal
 	}
 	if refusal := sess.limitRoomEvents(); refusal != nil {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/signaling/internal/fake"
+	"github.com/sotto-edge/sotto/signaling/roomgate"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -31,9 +32,9 @@ func (p *participantList) add(id sfu.ParticipantID) {
 	p.ids = append(p.ids, string(id))
 }
 
-func (m *movableMedia) Join(ctx context.Context, conference, _ string, o sfu.JoinOptions) (Endpoint, error) {
+func (m *movableMedia) Join(ctx context.Context, op *roomgate.Operation, conference, _ string, o sfu.JoinOptions) (Endpoint, error) {
 	m.joined.add(o.Participant)
-	return m.media.Join(ctx, conference, "", o)
+	return m.media.Join(ctx, op, conference, "", o)
 }
 
 func (m *movableMedia) JoinOffered(ctx context.Context, conference string, o sfu.OfferedJoin) (Endpoint, *sfu.Offer, error) {

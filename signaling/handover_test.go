@@ -13,6 +13,7 @@ import (
 
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/signaling/roomcopy"
+	"github.com/sotto-edge/sotto/signaling/roomgate"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -269,7 +270,7 @@ func TestExportWaitsForNeitherDatabaseNorClients(t *testing.T) {
 		synctest.Wait()
 		start := time.Now()
 		p.move()
-		if waited := time.Since(start); waited > yieldDelay {
+		if waited := time.Since(start); waited > roomgate.YieldDelay {
 			t.Errorf("the export waited %v", waited)
 		}
 		close(resume)

@@ -9,6 +9,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/auth/token"
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/signaling/internal/fake"
+	"github.com/sotto-edge/sotto/signaling/roomgate"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -18,7 +19,7 @@ type media struct {
 	MovableMedia // nil; see movableMedia
 }
 
-func (m media) Join(ctx context.Context, conference, _ string, o sfu.JoinOptions) (Endpoint, error) {
+func (m media) Join(ctx context.Context, _ *roomgate.Operation, conference, _ string, o sfu.JoinOptions) (Endpoint, error) {
 	e, err := m.Media.Join(ctx, conference, o)
 	if err != nil {
 		return nil, err

@@ -11,6 +11,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/signaling/credential"
 	"github.com/sotto-edge/sotto/signaling/hostpin"
+	"github.com/sotto-edge/sotto/signaling/roomgate"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -147,8 +148,8 @@ type telephoneCommand struct {
 	caller *Session
 }
 
-func (c telephoneCommand) execute(ctx context.Context) (wire.Reply, *wire.Error) {
-	refusal := c.authorizeCaller(ctx)
+func (c telephoneCommand) execute(ctx context.Context, op *roomgate.Operation) (wire.Reply, *wire.Error) {
+	refusal := c.authorizeCaller(ctx, op)
 	if refusal != nil {
 		return nil, refusal
 	}
@@ -160,12 +161,12 @@ func (c telephoneCommand) execute(ctx context.Context) (wire.Reply, *wire.Error)
 	r.mu.Unlock()
 	switch {
 	case c.Command == "mute-all":
-		refusal = c.muteOthers(ctx)
+		refusal = c.muteOthers(ctx, op)
 	case c.Command == "toggle-lock" && (!locked || mayOpen):
 		locked = !locked
-		refusal = c.setLock(ctx, locked)
+		refusal = c.setLock(ctx, op, locked)
 	case c.Command == "admit-all" && mayOpen:
-		if _, refusal = r.lobby.resolveKnocks(ctx, nil, wire.LobbyAdmitted, decider{host: string(c.caller.participant)}); refusal == nil {
+		if _, refusal = r.lobby.resolveKnocks(ctx, op, nil, wire.LobbyAdmitted, decider{host: string(c.caller.participant)}); refusal == nil {
 			c.caller.moderated("admit", nil)
 		}
 	case c.Command == "toggle-lock" || c.Command == "admit-all":
@@ -181,7 +182,7 @@ func (c telephoneCommand) execute(ctx context.Context) (wire.Reply, *wire.Error)
 }
 
 // authorizeCaller reads the PIN's record each time, so that its end also ends a caller's authority.
-func (c telephoneCommand) authorizeCaller(ctx context.Context) *wire.Error {
+func (c telephoneCommand) authorizeCaller(ctx context.Context, op *roomgate.Operation) *wire.Error {
 	if p := c.caller.currentPrincipal(); !p.telephone.is || p.isStreaming() {
 		return refuse(wire.Forbidden, "only a telephone can send this request", "")
 	}
@@ -189,7 +190,7 @@ func (c telephoneCommand) authorizeCaller(ctx context.Context) *wire.Error {
 		return refusal
 	}
 	var record hostpin.Record
-	if err := callOutside(ctx, func() error {
+	if err := op.CallOutside(ctx, func() error {
 		p, err := openRoomPIN(ctx, c.caller.svc, c.caller.room.id)
 		if err == nil {
 			record, err = p.loadRecord(ctx)
@@ -204,14 +205,14 @@ func (c telephoneCommand) authorizeCaller(ctx context.Context) *wire.Error {
 	return nil
 }
 
-func (c telephoneCommand) muteOthers(ctx context.Context) *wire.Error {
-	_, refusal := moderation{&wire.Moderate{Action: wire.ActionMute}, c.caller.room, c.caller}.applyToTargets(ctx)
+func (c telephoneCommand) muteOthers(ctx context.Context, op *roomgate.Operation) *wire.Error {
+	_, refusal := moderation{&wire.Moderate{Action: wire.ActionMute}, c.caller.room, c.caller}.applyToTargets(ctx, op)
 	return refusal
 }
 
-func (c telephoneCommand) setLock(ctx context.Context, locked bool) *wire.Error {
+func (c telephoneCommand) setLock(ctx context.Context, op *roomgate.Operation, locked bool) *wire.Error {
 	r := c.caller.room
-	if refusal := r.admission.updatePolicy(ctx, func(d *Door) { d.Locked = locked }); refusal != nil {
+	if refusal := r.admission.updatePolicy(ctx, op, func(d *Door) { d.Locked = locked }); refusal != nil {
 		return refusal
 	}
 	r.mu.Lock()

@@ -10,6 +10,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/auth/id"
 	"github.com/sotto-edge/sotto/signaling/internal/lobby"
+	"github.com/sotto-edge/sotto/signaling/roomgate"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -187,8 +188,8 @@ func (lb *roomLobby) withdraw(knock string, l *Link) {
 	lb.dequeue(knock, func(current *Link) bool { return current == l }, &wire.Lobby{State: wire.LobbyGone}, decider{})
 }
 
-func (lb *roomLobby) admit(ctx context.Context, sess *Session, q *wire.Admit) (wire.Reply, *wire.Error) {
-	if refusal := sess.authorizeModeration(ctx); refusal != nil {
+func (lb *roomLobby) admit(ctx context.Context, op *roomgate.Operation, sess *Session, q *wire.Admit) (wire.Reply, *wire.Error) {
+	if refusal := sess.authorizeModeration(ctx, op); refusal != nil {
 		return nil, refusal
 	}
 	if q.Knocks != nil && len(q.Knocks) == 0 { // such as an empty selection
@@ -199,7 +200,7 @@ func (lb *roomLobby) admit(ctx context.Context, sess *Session, q *wire.Admit) (w
 		state, action = wire.LobbyRefused, "refuse"
 	}
 	by := decider{host: string(sess.participant), sponsors: q.Connectors && len(q.Knocks) > 0, acceptsFallback: q.Unencrypted && len(q.Knocks) > 0}
-	missing, refusal := lb.resolveKnocks(ctx, q.Knocks, state, by)
+	missing, refusal := lb.resolveKnocks(ctx, op, q.Knocks, state, by)
 	if refusal != nil {
 		return nil, refusal
 	}
@@ -217,7 +218,7 @@ type decider struct {
 
 // resolveKnocks gives the listed knocks their final state; an empty list means all. It returns the
 // ids that were not in the queue. A telephone that needs a sponsor is not admitted without one.
-func (lb *roomLobby) resolveKnocks(ctx context.Context, knocks []string, state wire.LobbyState, by decider) (missing []string, refusal *wire.Error) {
+func (lb *roomLobby) resolveKnocks(ctx context.Context, op *roomgate.Operation, knocks []string, state wire.LobbyState, by decider) (missing []string, refusal *wire.Error) {
 	r := lb.room
 	cutOff := state == wire.LobbyAdmitted && r.admission.merge.noteCut()
 	r.mu.Lock()
@@ -252,7 +253,7 @@ func (lb *roomLobby) resolveKnocks(ctx context.Context, knocks []string, state w
 			outcome.Pass = token.text
 		}
 		if state == wire.LobbyAdmitted && len(knocks) > 0 {
-			r.admission.removals.clearAccount(ctx, e.Account)
+			r.admission.removals.clearAccount(ctx, op, e.Account)
 		}
 		if lb.dequeue(e.Knock, nil, outcome, by) {
 			r.log.Info("signaling: lobby request resolved", slog.String("room", r.id), slog.String("knock", e.Knock),

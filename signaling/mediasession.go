@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/sotto-edge/sotto/sfu"
+	"github.com/sotto-edge/sotto/signaling/roomgate"
 	"github.com/sotto-edge/sotto/signaling/sdp"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
@@ -89,7 +90,7 @@ func (m *mediaSession) activeEndpoint() (Endpoint, *wire.Error) {
 	return m.endpoint, nil
 }
 
-func (m *mediaSession) publish(ctx context.Context, r *wire.Publish) (wire.Reply, *wire.Error) {
+func (m *mediaSession) publish(ctx context.Context, op *roomgate.Operation, r *wire.Publish) (wire.Reply, *wire.Error) {
 	endpoint, refusal := m.activeEndpoint()
 	if refusal != nil {
 		return nil, refusal
@@ -106,10 +107,10 @@ func (m *mediaSession) publish(ctx context.Context, r *wire.Publish) (wire.Reply
 	ok := &wire.PublishOK{}
 	var tracks []*wire.Track
 	for _, p := range publish {
-		id, err := endpoint.Publish(ctx, p)
+		id, err := endpoint.Publish(ctx, op, p)
 		if err != nil { // all or nothing
 			for _, t := range tracks {
-				if err := endpoint.Unpublish(ctx, sfu.TrackID(t.ID)); err != nil {
+				if err := endpoint.Unpublish(ctx, op, sfu.TrackID(t.ID)); err != nil {
 					_ = m.room.svc.public(err, "roll back a publication")
 				}
 			}
@@ -132,7 +133,7 @@ func (m *mediaSession) publish(ctx context.Context, r *wire.Publish) (wire.Reply
 	return ok, nil
 }
 
-func (m *mediaSession) unpublish(ctx context.Context, r *wire.Unpublish) (wire.Reply, *wire.Error) {
+func (m *mediaSession) unpublish(ctx context.Context, op *roomgate.Operation, r *wire.Unpublish) (wire.Reply, *wire.Error) {
 	endpoint, refusal := m.activeEndpoint()
 	if refusal != nil {
 		return nil, refusal
@@ -142,14 +143,14 @@ func (m *mediaSession) unpublish(ctx context.Context, r *wire.Unpublish) (wire.R
 			return nil, refusal
 		}
 	}
-	if refusal := m.endTracks(ctx, endpoint, r.Tracks); refusal != nil {
+	if refusal := m.endTracks(ctx, op, endpoint, r.Tracks); refusal != nil {
 		return nil, refusal
 	}
 	return &wire.UnpublishOK{}, nil
 }
 
 // endTracks ends own tracks; those that have ended already are passed over.
-func (m *mediaSession) endTracks(ctx context.Context, endpoint Endpoint, ids []string) *wire.Error {
+func (m *mediaSession) endTracks(ctx context.Context, op *roomgate.Operation, endpoint Endpoint, ids []string) *wire.Error {
 	for _, id := range ids {
 		m.room.mu.Lock()
 		have := m.track(id) != nil
@@ -157,7 +158,7 @@ func (m *mediaSession) endTracks(ctx context.Context, endpoint Endpoint, ids []s
 		if !have {
 			continue
 		}
-		if err := ignoreGone(endpoint.Unpublish(ctx, sfu.TrackID(id))); err != nil {
+		if err := ignoreGone(endpoint.Unpublish(ctx, op, sfu.TrackID(id))); err != nil {
 			return m.room.svc.public(err, "unpublish")
 		}
 		m.room.mu.Lock()
@@ -184,10 +185,10 @@ func (m *mediaSession) checkOwner(id string) *wire.Error {
 	}
 }
 
-func (m *mediaSession) subscribe(ctx context.Context, r *wire.Subscribe) (wire.Reply, *wire.Error) {
-	ok, refusal := m.subscribeTracks(ctx, r.Tracks)
+func (m *mediaSession) subscribe(ctx context.Context, op *roomgate.Operation, r *wire.Subscribe) (wire.Reply, *wire.Error) {
+	ok, refusal := m.subscribeTracks(ctx, op, r.Tracks)
 	if refusal == nil && r.Standing != nil {
-		refusal = m.setStanding(ctx, r.Standing)
+		refusal = m.setStanding(ctx, op, r.Standing)
 	}
 	if refusal != nil {
 		return nil, refusal
@@ -198,7 +199,7 @@ func (m *mediaSession) subscribe(ctx context.Context, r *wire.Subscribe) (wire.R
 	return ok, nil
 }
 
-func (m *mediaSession) subscribeTracks(ctx context.Context, tracks []string) (*wire.SubscribeOK, *wire.Error) {
+func (m *mediaSession) subscribeTracks(ctx context.Context, op *roomgate.Operation, tracks []string) (*wire.SubscribeOK, *wire.Error) {
 	endpoint, refusal := m.activeEndpoint()
 	if refusal != nil {
 		return nil, refusal
@@ -224,10 +225,10 @@ func (m *mediaSession) subscribeTracks(ctx context.Context, tracks []string) (*w
 	if len(ids) == 0 {
 		return ok, nil
 	}
-	err := endpoint.Subscribe(ctx, ids)
+	err := endpoint.Subscribe(ctx, op, ids)
 	var e *wire.Error
 	if errors.As(err, &e) && e.Code == wire.NotFound {
-		return m.subscribeEach(ctx, endpoint, ids, ok)
+		return m.subscribeEach(ctx, op, endpoint, ids, ok)
 	}
 	if err != nil {
 		return nil, m.room.svc.public(err, "subscribe")
@@ -236,9 +237,9 @@ func (m *mediaSession) subscribeTracks(ctx context.Context, tracks []string) (*w
 }
 
 // subscribeEach is for when a track ended between the roster and the conference: the others must not suffer.
-func (m *mediaSession) subscribeEach(ctx context.Context, endpoint Endpoint, ids []sfu.TrackID, ok *wire.SubscribeOK) (*wire.SubscribeOK, *wire.Error) {
+func (m *mediaSession) subscribeEach(ctx context.Context, op *roomgate.Operation, endpoint Endpoint, ids []sfu.TrackID, ok *wire.SubscribeOK) (*wire.SubscribeOK, *wire.Error) {
 	for _, id := range ids {
-		err := endpoint.Subscribe(ctx, []sfu.TrackID{id})
+		err := endpoint.Subscribe(ctx, op, []sfu.TrackID{id})
 		var e *wire.Error
 		switch {
 		case err == nil:
@@ -251,21 +252,21 @@ func (m *mediaSession) subscribeEach(ctx context.Context, endpoint Endpoint, ids
 	return ok, nil
 }
 
-func (m *mediaSession) unsubscribe(ctx context.Context, r *wire.Unsubscribe) (wire.Reply, *wire.Error) {
+func (m *mediaSession) unsubscribe(ctx context.Context, op *roomgate.Operation, r *wire.Unsubscribe) (wire.Reply, *wire.Error) {
 	endpoint, refusal := m.activeEndpoint()
-	if refusal = cmp.Or(refusal, m.applyStanding(ctx)); refusal != nil {
+	if refusal = cmp.Or(refusal, m.applyStanding(ctx, op)); refusal != nil {
 		return nil, refusal
 	}
 	m.room.encryption.fallback.cancelSubscriptions(m.session, r.Tracks)
-	if err := endpoint.Unsubscribe(ctx, trackIDs(r.Tracks)); err != nil {
+	if err := endpoint.Unsubscribe(ctx, op, trackIDs(r.Tracks)); err != nil {
 		return nil, m.room.svc.public(err, "unsubscribe")
 	}
 	return &wire.UnsubscribeOK{}, nil
 }
 
-func (m *mediaSession) view(ctx context.Context, r *wire.View) (wire.Reply, *wire.Error) {
+func (m *mediaSession) view(ctx context.Context, op *roomgate.Operation, r *wire.View) (wire.Reply, *wire.Error) {
 	endpoint, refusal := m.activeEndpoint()
-	if refusal = cmp.Or(refusal, m.applyStanding(ctx)); refusal != nil {
+	if refusal = cmp.Or(refusal, m.applyStanding(ctx, op)); refusal != nil {
 		return nil, refusal
 	}
 	views := make([]sfu.View, 0, len(r.Views))
@@ -278,11 +279,11 @@ func (m *mediaSession) view(ctx context.Context, r *wire.View) (wire.Reply, *wir
 	if r.Videos < 0 {
 		return nil, refuse(wire.BadRequest, fmt.Sprintf("field videos: %d is negative", r.Videos), "")
 	}
-	if err := endpoint.SetViews(ctx, views); err != nil {
+	if err := endpoint.SetViews(ctx, op, views); err != nil {
 		return nil, m.room.svc.public(err, "apply the views")
 	}
 	if r.Videos > 0 {
-		if err := endpoint.SetVideos(ctx, r.Videos); err != nil {
+		if err := endpoint.SetVideos(ctx, op, r.Videos); err != nil {
 			return nil, m.room.svc.public(err, "limit the number of videos")
 		}
 	}
@@ -296,7 +297,7 @@ func checkVideoSize(field string, width, height int) *wire.Error {
 	return nil
 }
 
-func (m *mediaSession) answer(ctx context.Context, r *wire.Answer) (wire.Reply, *wire.Error) {
+func (m *mediaSession) answer(ctx context.Context, op *roomgate.Operation, r *wire.Answer) (wire.Reply, *wire.Error) {
 	m.room.mu.Lock()
 	endpoint, offer, answered, ended := m.endpoint, m.offer, m.answered, m.session.ended
 	m.room.mu.Unlock()
@@ -310,7 +311,7 @@ func (m *mediaSession) answer(ctx context.Context, r *wire.Answer) (wire.Reply, 
 	if err != nil {
 		return nil, refuse(wire.BadRequest, "field sdp: "+strings.TrimPrefix(err.Error(), "sdp: "), "send the browser's answer unmodified")
 	}
-	if err := endpoint.Answer(ctx, r.Number, a); err != nil {
+	if err := endpoint.Answer(ctx, op, r.Number, a); err != nil {
 		return nil, m.room.svc.public(err, "apply the answer")
 	}
 	m.room.mu.Lock()
@@ -351,11 +352,11 @@ func firstCodec(list []sfu.Codec) string {
 	return codecs[sfu.Audio][0]
 }
 
-func (m *mediaSession) mute(ctx context.Context, r *wire.Mute) (wire.Reply, *wire.Error) {
+func (m *mediaSession) mute(ctx context.Context, op *roomgate.Operation, r *wire.Mute) (wire.Reply, *wire.Error) {
 	if refusal := m.checkOwner(r.Track); refusal != nil {
 		return nil, refusal
 	}
-	if refusal := m.setMuted(ctx, []string{r.Track}, r.Muted, string(m.session.participant)); refusal != nil {
+	if refusal := m.setMuted(ctx, op, []string{r.Track}, r.Muted, string(m.session.participant)); refusal != nil {
 		return nil, refusal
 	}
 	return &wire.MuteOK{}, nil
@@ -363,8 +364,8 @@ func (m *mediaSession) mute(ctx context.Context, r *wire.Mute) (wire.Reply, *wir
 
 // lockEndpoint returns the endpoint for an exclusive change. The owner and hosts may mute or move a
 // session concurrently, and the SFU and the roster must agree afterwards.
-func (m *mediaSession) lockEndpoint(ctx context.Context) (endpoint Endpoint, unlock func(), refusal *wire.Error) {
-	if err := acquire(ctx, m.changing); err != nil {
+func (m *mediaSession) lockEndpoint(ctx context.Context, op *roomgate.Operation) (endpoint Endpoint, unlock func(), refusal *wire.Error) {
+	if err := op.Acquire(ctx, m.changing); err != nil {
 		return nil, nil, m.room.svc.public(err, "mute")
 	}
 	unlock = func() { <-m.changing }
@@ -376,14 +377,14 @@ func (m *mediaSession) lockEndpoint(ctx context.Context) (endpoint Endpoint, unl
 }
 
 // setMuted mutes or unmutes tracks of the session in somebody's name.
-func (m *mediaSession) setMuted(ctx context.Context, tracks []string, muted bool, by string) *wire.Error {
-	endpoint, unlock, refusal := m.lockEndpoint(ctx)
+func (m *mediaSession) setMuted(ctx context.Context, op *roomgate.Operation, tracks []string, muted bool, by string) *wire.Error {
+	endpoint, unlock, refusal := m.lockEndpoint(ctx, op)
 	if refusal != nil {
 		return refusal
 	}
 	defer unlock()
 	for _, id := range tracks {
-		if err := endpoint.SetMuted(ctx, sfu.TrackID(id), muted); err != nil {
+		if err := endpoint.SetMuted(ctx, op, sfu.TrackID(id), muted); err != nil {
 			return m.room.svc.public(err, "mute")
 		}
 		m.room.mu.Lock()
@@ -397,12 +398,12 @@ func (m *mediaSession) setMuted(ctx context.Context, tracks []string, muted bool
 	return nil
 }
 
-func (m *mediaSession) restart(ctx context.Context) (wire.Reply, *wire.Error) {
+func (m *mediaSession) restart(ctx context.Context, op *roomgate.Operation) (wire.Reply, *wire.Error) {
 	endpoint, refusal := m.activeEndpoint()
 	if refusal != nil {
 		return nil, refusal
 	}
-	if err := endpoint.Restart(ctx); err != nil {
+	if err := endpoint.Restart(ctx, op); err != nil {
 		return nil, m.room.svc.public(err, "restart ICE")
 	}
 	return &wire.RestartOK{}, nil
@@ -437,12 +438,12 @@ func (m *mediaSession) selectTracks(match func(*wire.Track) bool) (ids []string)
 }
 
 // stopScreenShare ends the screen-share tracks, if the session has any.
-func (m *mediaSession) stopScreenShare(ctx context.Context) *wire.Error {
+func (m *mediaSession) stopScreenShare(ctx context.Context, op *roomgate.Operation) *wire.Error {
 	endpoint, refusal := m.activeEndpoint()
 	if refusal != nil {
 		return nil // the share ended with the session
 	}
-	return m.endTracks(ctx, endpoint, m.selectTracks(func(t *wire.Track) bool {
+	return m.endTracks(ctx, op, endpoint, m.selectTracks(func(t *wire.Track) bool {
 		return t.Source == wire.Screen || t.Source == wire.ScreenAudio
 	}))
 }

@@ -91,10 +91,10 @@ func (m *Meeting) Release(ctx context.Context) error {
 func (m *Meeting) SetStandbys(ctx context.Context, nodes []sfu.StandbyNode) error {
 	r := m.room
 	// A join in progress would restore the previous list.
-	if err := r.gate.Acquire(ctx, gateSize); err != nil {
+	if err := r.gate.Lock(ctx); err != nil {
 		return err
 	}
-	defer r.gate.Release(gateSize)
+	defer r.gate.Unlock()
 	r.mu.Lock()
 	m.standbys = slices.Clone(nodes)
 	r.mu.Unlock()

@@ -13,6 +13,7 @@ import (
 	"github.com/sotto-edge/sotto/signaling/credential"
 	"github.com/sotto-edge/sotto/signaling/internal/removal"
 	"github.com/sotto-edge/sotto/signaling/roomcopy"
+	"github.com/sotto-edge/sotto/signaling/roomgate"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -156,7 +157,7 @@ func (m *roomMerge) refresh(ctx context.Context, read *roomRead) error {
 		})
 	}
 	if errors.Is(err, ErrDatabaseUnavailable) {
-		r.admission.sweeper.sweep(ctx) // the policy may have taken up a merge just before
+		r.admission.sweeper.sweep(ctx, roomgate.NoOperation) // the policy may have taken up a merge just before
 		return nil
 	} else if err != nil {
 		return err
@@ -183,7 +184,7 @@ func (m *roomMerge) apply(ctx context.Context, stored roomcopy.Record) error {
 	if !due {
 		return nil
 	}
-	a.sweeper.sweep(ctx)
+	a.sweeper.sweep(ctx, roomgate.NoOperation)
 	a.guard.applyOrigin(getRecordOrigin(stored))
 	a.access.applyReset(ctx, stored.Links)
 	if refusal := m.mergeEncryption(ctx, getRecordPolicy(stored)); refusal != nil {
@@ -205,7 +206,7 @@ func (m *roomMerge) mergeEncryption(ctx context.Context, stored EncryptionPolicy
 	if own := e.policy(); stored.Level == "" || own == stored {
 		return nil
 	} else if own.rank() > stored.rank() {
-		return e.setPolicy(ctx, own)
+		return e.setPolicy(ctx, roomgate.NoOperation, own)
 	}
 	var excluded []*Session
 	r.mu.Lock()
@@ -222,9 +223,9 @@ func (m *roomMerge) mergeEncryption(ctx context.Context, stored EncryptionPolicy
 		sess.endForVerdict(voidAdmission)
 	}
 	if records {
-		_ = r.svc.stopRecording(ctx, r.id, "") // if it goes on, the policy cannot rise
+		_ = r.svc.stopRecording(ctx, roomgate.NoOperation, r.id, "") // if it goes on, the policy cannot rise
 	}
-	refusal := e.raisePolicy(ctx, stored)
+	refusal := e.raisePolicy(ctx, roomgate.NoOperation, stored)
 	if refusal != nil && refusal.Code == wire.Conflict { // the recording has yet to report its end
 		return refuseMoved()
 	}

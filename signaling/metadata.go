@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"strconv"
 
+	"github.com/sotto-edge/sotto/signaling/roomgate"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -22,8 +23,8 @@ func properMetadata(s string) *wire.Error {
 	return nil
 }
 
-func (sess *Session) setMetadata(ctx context.Context, q *wire.SetMetadata) (wire.Reply, *wire.Error) {
-	if refusal := sess.authorizeModeration(ctx); refusal != nil {
+func (sess *Session) setMetadata(ctx context.Context, op *roomgate.Operation, q *wire.SetMetadata) (wire.Reply, *wire.Error) {
+	if refusal := sess.authorizeModeration(ctx, op); refusal != nil {
 		return nil, refusal
 	}
 	if refusal := sess.limitRoomEvents(); refusal != nil {

@@ -9,6 +9,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/signaling/roomcopy"
+	"github.com/sotto-edge/sotto/signaling/roomgate"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -22,9 +23,9 @@ func (c *Config) findCallerOrganization(ctx context.Context) string {
 	return ""
 }
 
-func (c *Config) findRoomMinimum(ctx context.Context, domain string) (minimum EncryptionPolicy, err error) {
+func (c *Config) findRoomMinimum(ctx context.Context, op *roomgate.Operation, domain string) (minimum EncryptionPolicy, err error) {
 	if c.Accounts != nil {
-		Yield(ctx, func() { minimum, err = c.Accounts.RoomMinimum(ctx, domain) })
+		op.Yield(func() { minimum, err = c.Accounts.RoomMinimum(ctx, domain) })
 	}
 	return minimum, err
 }
@@ -38,7 +39,7 @@ func (c *Config) findStoredMinimum(ctx context.Context, room string) (Encryption
 	if err != nil {
 		return EncryptionPolicy{}, err
 	}
-	return c.findRoomMinimum(ctx, origin.organization)
+	return c.findRoomMinimum(ctx, roomgate.NoOperation, origin.organization)
 }
 
 // roomMinimum is the weakest encryption policy that organizations allow in one room. Its methods
@@ -48,7 +49,7 @@ type roomMinimum struct {
 	withHosts bool // the organizations of the hosts that are present count, besides the room's own
 }
 
-func (m roomMinimum) findPolicy(ctx context.Context) (EncryptionPolicy, *wire.Error) {
+func (m roomMinimum) findPolicy(ctx context.Context, op *roomgate.Operation) (EncryptionPolicy, *wire.Error) {
 	r := m.room
 	var domains []string
 	r.mu.Lock()
@@ -61,19 +62,19 @@ func (m roomMinimum) findPolicy(ctx context.Context) (EncryptionPolicy, *wire.Er
 		}
 	}
 	r.mu.Unlock()
-	minimum, err := r.svc.cfg.findRoomMinimum(ctx, organization)
+	minimum, err := r.svc.cfg.findRoomMinimum(ctx, op, organization)
 	if err != nil {
 		return minimum, r.svc.public(err, "read the organization's minimum")
 	}
 	for _, domain := range domains {
-		minimum = minimum.atLeast(r.svc.cfg.minimumEncryption(ctx, domain))
+		minimum = minimum.atLeast(r.svc.cfg.minimumEncryption(ctx, op, domain))
 	}
 	return minimum, nil
 }
 
 // checkPolicy refuses a policy below the minimum.
-func (m roomMinimum) checkPolicy(ctx context.Context, p EncryptionPolicy) *wire.Error {
-	minimum, refusal := m.findPolicy(ctx)
+func (m roomMinimum) checkPolicy(ctx context.Context, op *roomgate.Operation, p EncryptionPolicy) *wire.Error {
+	minimum, refusal := m.findPolicy(ctx, op)
 	if refusal == nil && p.rank() < minimum.rank() {
 		return refuseBelow(minimum)
 	}
@@ -87,7 +88,7 @@ func refuseBelow(minimum EncryptionPolicy) *wire.Error {
 // enforcePolicy raises the room's policy to the minimum. It first ends whatever that policy rules out.
 func (m roomMinimum) enforcePolicy(ctx context.Context) *wire.Error {
 	r := m.room
-	minimum, refusal := m.findPolicy(ctx)
+	minimum, refusal := m.findPolicy(ctx, roomgate.NoOperation)
 	if refusal != nil {
 		return refusal
 	}
@@ -98,7 +99,7 @@ func (m roomMinimum) enforcePolicy(ctx context.Context) *wire.Error {
 	defer cancel()
 	for !r.departed.Load() {
 		m.evictBelow(ctx, minimum)
-		refusal = r.encryption.raisePolicy(ctx, minimum)
+		refusal = r.encryption.raisePolicy(ctx, roomgate.NoOperation, minimum)
 		if refusal == nil {
 			r.output.requestCheckpoint()
 		}
@@ -141,7 +142,7 @@ func (m roomMinimum) evictBelow(ctx context.Context, minimum EncryptionPolicy) {
 		sess.end(how)
 	}
 	if recorded {
-		_ = r.svc.stopRecording(ctx, r.id, "") // it may be ending already; the caller tries again
+		_ = r.svc.stopRecording(ctx, roomgate.NoOperation, r.id, "") // it may be ending already; the caller tries again
 	}
 }
 

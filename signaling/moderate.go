@@ -9,6 +9,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/auth/id"
 	"github.com/sotto-edge/sotto/signaling/credential"
 	"github.com/sotto-edge/sotto/signaling/internal/removal"
+	"github.com/sotto-edge/sotto/signaling/roomgate"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -24,21 +25,21 @@ type moderation struct {
 	host *Session
 }
 
-func (m moderation) execute(ctx context.Context) (wire.Reply, *wire.Error) {
-	if refusal := m.host.authorizeModeration(ctx); refusal != nil {
+func (m moderation) execute(ctx context.Context, op *roomgate.Operation) (wire.Reply, *wire.Error) {
+	if refusal := m.host.authorizeModeration(ctx, op); refusal != nil {
 		return nil, refusal
 	}
-	return m.applyToTargets(ctx)
+	return m.applyToTargets(ctx, op)
 }
 
 // applyToTargets is execute for a request that has been authorized.
-func (m moderation) applyToTargets(ctx context.Context) (wire.Reply, *wire.Error) {
+func (m moderation) applyToTargets(ctx context.Context, op *roomgate.Operation) (wire.Reply, *wire.Error) {
 	targets, refusal := m.resolveTargets()
 	if refusal != nil {
 		return nil, refusal
 	}
 	for _, target := range targets {
-		if refusal := m.applyAction(ctx, target); refusal != nil {
+		if refusal := m.applyAction(ctx, op, target); refusal != nil {
 			return nil, refusal
 		}
 	}
@@ -83,23 +84,23 @@ func (m moderation) resolveTargets() ([]*Session, *wire.Error) {
 	return []*Session{target}, nil
 }
 
-func (m moderation) applyAction(ctx context.Context, target *Session) *wire.Error {
+func (m moderation) applyAction(ctx context.Context, op *roomgate.Operation, target *Session) *wire.Error {
 	board, participant := &m.room.reactions.board, string(target.participant)
 	switch m.Action {
 	case wire.ActionRemove:
-		return m.room.admission.removals.removeParticipant(ctx, target, m.host)
+		return m.room.admission.removals.removeParticipant(ctx, op, target, m.host)
 	case wire.ActionMute:
-		return m.muteTracks(ctx, target)
+		return m.muteTracks(ctx, op, target)
 	case wire.ActionMuteData, wire.ActionUnmuteData:
-		return target.media.muteData(ctx, m.Action == wire.ActionMuteData)
+		return target.media.muteData(ctx, op, m.Action == wire.ActionMuteData)
 	case wire.ActionStopShare:
-		return target.media.stopScreenShare(ctx)
+		return target.media.stopScreenShare(ctx, op)
 	case wire.ActionMakeHost:
-		return m.changeRole(ctx, target, wire.RoleHost)
+		return m.changeRole(ctx, op, target, wire.RoleHost)
 	case wire.ActionMakeParticipant:
-		return m.changeRole(ctx, target, wire.RoleParticipant)
+		return m.changeRole(ctx, op, target, wire.RoleParticipant)
 	case wire.ActionMakeCaptioner:
-		return m.changeRole(ctx, target, wire.RoleCaptioner)
+		return m.changeRole(ctx, op, target, wire.RoleCaptioner)
 	case wire.ActionLowerHand:
 		target.update(func() bool { return board.LowerHand(participant) })
 	case wire.ActionSpotlight, wire.ActionUnlight:
@@ -123,25 +124,25 @@ func (m moderation) setChatDisabled(target *Session, disabled bool) {
 }
 
 // muteTracks mutes the named track, or all audio tracks of the target.
-func (m moderation) muteTracks(ctx context.Context, target *Session) *wire.Error {
+func (m moderation) muteTracks(ctx context.Context, op *roomgate.Operation, target *Session) *wire.Error {
 	tracks := target.media.selectTracks(func(t *wire.Track) bool {
 		return t.ID == m.Track || m.Track == "" && t.Kind == wire.KindAudio
 	})
 	if m.Track != "" && len(tracks) == 0 {
 		return refuse(wire.NotFound, "the participant has no such track", "")
 	}
-	return target.media.setMuted(ctx, tracks, true, string(m.host.participant))
+	return target.media.setMuted(ctx, op, tracks, true, string(m.host.participant))
 }
 
 // changeRole gives the target and its rejoin tokens a new role, so that a demoted host can return as a
 // host only with the meeting's host token.
-func (m moderation) changeRole(ctx context.Context, target *Session, role wire.Role) *wire.Error {
+func (m moderation) changeRole(ctx context.Context, op *roomgate.Operation, target *Session, role wire.Role) *wire.Error {
 	r, old := m.room, target.currentPrincipal()
 	if old.Role == role {
 		return nil
 	}
 	if role == wire.RoleHost {
-		if refusal := r.encryption.admitHost(ctx, old); refusal != nil {
+		if refusal := r.encryption.admitHost(ctx, op, old); refusal != nil {
 			return refusal
 		}
 	}
@@ -159,7 +160,7 @@ func (m moderation) changeRole(ctx context.Context, target *Session, role wire.R
 	if v.refusal != nil {
 		return refuse(wire.NotFound, "participant not found", "")
 	}
-	if refusal := r.admission.updatePolicy(ctx, func(d *Door) {
+	if refusal := r.admission.updatePolicy(ctx, op, func(d *Door) {
 		d.changeRemovals(func(list *removal.List) {
 			list.Add(removal.Record{Key: old.Person(), Cause: removal.RoleChanged, AtMs: nowMs})
 			list.AddSuccession(person, succession)

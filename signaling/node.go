@@ -6,6 +6,7 @@ import (
 
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/sfu/transport"
+	"github.com/sotto-edge/sotto/signaling/roomgate"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -15,7 +16,7 @@ import (
 type NodeMedia struct{ Node *sfu.Node }
 
 // Join implements Media.
-func (m *NodeMedia) Join(ctx context.Context, conference, _ string, o sfu.JoinOptions) (Endpoint, error) {
+func (m *NodeMedia) Join(ctx context.Context, _ *roomgate.Operation, conference, _ string, o sfu.JoinOptions) (Endpoint, error) {
 	e, err := m.Node.Conference(conference).Join(ctx, o)
 	if err != nil {
 		return nil, fromNode(err)
@@ -57,36 +58,36 @@ func (n nodeEndpoint) Tracks(ctx context.Context) (map[sfu.Source]sfu.TrackID, e
 	return t, fromNode(err)
 }
 
-func (n nodeEndpoint) Publish(ctx context.Context, p sfu.Publish) (sfu.TrackID, error) {
+func (n nodeEndpoint) Publish(ctx context.Context, _ *roomgate.Operation, p sfu.Publish) (sfu.TrackID, error) {
 	t, err := n.e.Publish(ctx, p)
 	return t, fromNode(err)
 }
 
-func (n nodeEndpoint) Unpublish(ctx context.Context, t sfu.TrackID) error {
+func (n nodeEndpoint) Unpublish(ctx context.Context, _ *roomgate.Operation, t sfu.TrackID) error {
 	return fromNode(n.e.Unpublish(ctx, t))
 }
 
-func (n nodeEndpoint) Subscribe(ctx context.Context, t []sfu.TrackID) error {
+func (n nodeEndpoint) Subscribe(ctx context.Context, _ *roomgate.Operation, t []sfu.TrackID) error {
 	return fromNode(n.e.Subscribe(ctx, t))
 }
 
-func (n nodeEndpoint) Unsubscribe(ctx context.Context, t []sfu.TrackID) error {
+func (n nodeEndpoint) Unsubscribe(ctx context.Context, _ *roomgate.Operation, t []sfu.TrackID) error {
 	return fromNode(n.e.Unsubscribe(ctx, t))
 }
 
-func (n nodeEndpoint) SetViews(ctx context.Context, v []sfu.View) error {
+func (n nodeEndpoint) SetViews(ctx context.Context, _ *roomgate.Operation, v []sfu.View) error {
 	return fromNode(n.e.SetViews(ctx, v))
 }
 
-func (n nodeEndpoint) SetVideos(ctx context.Context, most int) error {
+func (n nodeEndpoint) SetVideos(ctx context.Context, _ *roomgate.Operation, most int) error {
 	return fromNode(n.e.SetVideos(ctx, most))
 }
 
-func (n nodeEndpoint) SetCircle(ctx context.Context, name string) error {
+func (n nodeEndpoint) SetCircle(ctx context.Context, _ *roomgate.Operation, name string) error {
 	return fromNode(n.e.SetCircle(ctx, name))
 }
 
-func (n nodeEndpoint) SetMuted(ctx context.Context, t sfu.TrackID, muted bool) error {
+func (n nodeEndpoint) SetMuted(ctx context.Context, _ *roomgate.Operation, t sfu.TrackID, muted bool) error {
 	return fromNode(n.e.SetMuted(ctx, t, muted))
 }
 
@@ -96,11 +97,13 @@ func (n nodeEndpoint) MuteData(ctx context.Context, muted bool) error {
 	return fromNode(n.e.MuteData(ctx, muted))
 }
 
-func (n nodeEndpoint) Answer(ctx context.Context, number int, a sfu.Answer) error {
+func (n nodeEndpoint) Answer(ctx context.Context, _ *roomgate.Operation, number int, a sfu.Answer) error {
 	return fromNode(n.e.Answer(ctx, number, a))
 }
 
-func (n nodeEndpoint) Restart(ctx context.Context) error { return fromNode(n.e.Restart(ctx)) }
+func (n nodeEndpoint) Restart(ctx context.Context, _ *roomgate.Operation) error {
+	return fromNode(n.e.Restart(ctx))
+}
 
 func (n nodeEndpoint) RestartOffered(ctx context.Context, p sfu.ICEParams) (sfu.ICEParams, error) {
 	out, err := n.e.RestartOffered(ctx, p)

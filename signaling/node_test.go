@@ -10,11 +10,10 @@ import (
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
-// The service and a real endpoint are what each other expects.
+// The service and a real node are what each other expects.
 var (
 	_ sfu.Observer = (*Service)(nil)
 	_ Media        = (*NodeMedia)(nil)
-	_ Endpoint     = (*sfu.Endpoint)(nil)
 )
 
 func TestNodeErrors(t *testing.T) {

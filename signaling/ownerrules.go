@@ -10,6 +10,7 @@ import (
 	"github.com/sotto-edge/sotto/signaling/credential"
 	"github.com/sotto-edge/sotto/signaling/internal/removal"
 	"github.com/sotto-edge/sotto/signaling/membership"
+	"github.com/sotto-edge/sotto/signaling/roomgate"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -131,9 +132,9 @@ func (o *ownerRules) enforce(ctx context.Context) {
 	case refusal != nil && refusal.Code == wire.RoomClosed:
 		o.endMeeting(ctx, refusal)
 	case last.space != "":
-		_ = r.admission.admitColleagues(ctx, decider{}) // new members; repeated at the next tick
+		_ = r.admission.admitColleagues(ctx, roomgate.NoOperation, decider{}) // new members; repeated at the next tick
 		for _, sess := range o.listSubstituteHosts() {
-			_ = moderation{room: r, host: sess}.changeRole(ctx, sess, wire.RoleHost) // repeated likewise
+			_ = moderation{room: r, host: sess}.changeRole(ctx, roomgate.NoOperation, sess, wire.RoleHost) // repeated likewise
 		}
 	}
 }
@@ -180,8 +181,8 @@ func (o *ownerRules) endMeeting(ctx context.Context, why *wire.Error) {
 	r.log.Info("signaling: ending a meeting whose room is closed or suspended", slog.String("room", r.id), slog.String("cause", why.Message))
 	r.admission.access.endMeeting(ctx)
 	r.encryption.dismissJoiningConnector()
-	r.disconnectAll(ctx, wire.LobbyClosed, ending{reason: wire.LeftRemoved, final: final, code: wire.CloseRemoved, text: "room closed"})
-	_ = r.admission.removals.recordEnd(ctx) // afterward, so that no sweep gives another reason; repeated in the background
+	r.disconnectAll(ctx, roomgate.NoOperation, wire.LobbyClosed, ending{reason: wire.LeftRemoved, final: final, code: wire.CloseRemoved, text: "room closed"})
+	_ = r.admission.removals.recordEnd(ctx, roomgate.NoOperation) // afterward, so that no sweep gives another reason; repeated in the background
 }
 
 // isPerson reports whether a principal has joined with a join token, unlike a stream or a telephone.

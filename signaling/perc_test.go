@@ -4,6 +4,7 @@ import (
 	"errors"
 	"testing"
 
+	"github.com/sotto-edge/sotto/signaling/roomgate"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -30,7 +31,7 @@ func TestPERCMeetingAdmitsOnlyItsKind(t *testing.T) {
 	stream := StreamRequest{Room: w.room, Caller: Caller{Loopback: true}}
 	_, _, whip := w.svc.Ingest(t.Context(), stream)
 	_, _, whep := w.svc.Watch(t.Context(), stream)
-	recording := w.svc.room(w.room).encryption.startRecording(t.Context(), func() error { return nil })
+	recording := w.svc.room(w.room).encryption.startRecording(t.Context(), roomgate.NoOperation, func() error { return nil })
 	for _, err := range []error{whip, whep, recording} {
 		if !errors.Is(err, &wire.Error{Code: wire.Conflict}) {
 			t.Errorf("a consumer of plaintext: %v", err)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/auth/id"
 	"github.com/sotto-edge/sotto/signaling/internal/poll"
+	"github.com/sotto-edge/sotto/signaling/roomgate"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -78,8 +79,8 @@ func (rp *roomPolls) castVote(sess *Session, q *wire.PollVote) (wire.Reply, *wir
 	return &wire.PollVoteOK{}, nil
 }
 
-func (rp *roomPolls) endPoll(ctx context.Context, sess *Session, q *wire.PollEnd) (wire.Reply, *wire.Error) {
-	moderator := sess.authorizeModeration(ctx) == nil
+func (rp *roomPolls) endPoll(ctx context.Context, op *roomgate.Operation, sess *Session, q *wire.PollEnd) (wire.Reply, *wire.Error) {
+	moderator := sess.authorizeModeration(ctx, op) == nil
 	rp.room.mu.Lock()
 	defer rp.room.mu.Unlock()
 	p, refusal := rp.findPoll(sess, q.Poll)

@@ -6,14 +6,15 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/auth/featureswitch"
 	"github.com/sotto-edge/sotto/sfu"
+	"github.com/sotto-edge/sotto/signaling/roomgate"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
-func (sess *Session) record(ctx context.Context, q *wire.RecordStart) (wire.Reply, *wire.Error) {
-	if err := callOutside(ctx, func() error { return sess.svc.cfg.Policy.Record(ctx, sess.currentPrincipal()) }); err != nil {
+func (sess *Session) record(ctx context.Context, op *roomgate.Operation, q *wire.RecordStart) (wire.Reply, *wire.Error) {
+	if err := op.CallOutside(ctx, func() error { return sess.svc.cfg.Policy.Record(ctx, sess.currentPrincipal()) }); err != nil {
 		return nil, sess.svc.public(err, "check the permission to record")
 	}
-	if refusal := authorizeFeature(ctx, sess, featureswitch.Recording); refusal != nil {
+	if refusal := authorizeFeature(ctx, op, sess, featureswitch.Recording); refusal != nil {
 		return nil, refusal
 	}
 	if q.Resume {
@@ -23,44 +24,44 @@ func (sess *Session) record(ctx context.Context, q *wire.RecordStart) (wire.Repl
 		return nil, refusal
 	}
 	if q.ConnectorOnly && sess.svc.cfg.Recorder != nil {
-		absence, err := sess.room.encryption.recordWithConnector(ctx, string(sess.participant), true)
+		absence, err := sess.room.encryption.recordWithConnector(ctx, op, string(sess.participant), true)
 		if err != nil {
 			return nil, sess.svc.public(err, "record the meeting")
 		}
 		return &wire.RecordStartOK{Declined: absence}, nil
 	}
-	if err := sess.svc.record(ctx, sess.room, string(sess.participant)); err != nil {
+	if err := sess.svc.record(ctx, op, sess.room, string(sess.participant)); err != nil {
 		return nil, sess.svc.public(err, "record the meeting")
 	}
 	return &wire.RecordStartOK{}, nil
 }
 
-func (sess *Session) stopRecording(ctx context.Context) (wire.Reply, *wire.Error) {
-	if err := callOutside(ctx, func() error { return sess.svc.cfg.Policy.Record(ctx, sess.currentPrincipal()) }); err != nil {
+func (sess *Session) stopRecording(ctx context.Context, op *roomgate.Operation) (wire.Reply, *wire.Error) {
+	if err := op.CallOutside(ctx, func() error { return sess.svc.cfg.Policy.Record(ctx, sess.currentPrincipal()) }); err != nil {
 		return nil, sess.svc.public(err, "check the permission to record")
 	}
-	if err := sess.svc.stopRecording(ctx, sess.room.id, string(sess.participant)); err != nil {
+	if err := sess.svc.stopRecording(ctx, op, sess.room.id, string(sess.participant)); err != nil {
 		return nil, sess.svc.public(err, "stop the recording")
 	}
 	return &wire.RecordStopOK{}, nil
 }
 
 // record starts a recording. The caller holds a reference to the room, whose policies are loaded.
-func (s *Service) record(ctx context.Context, r *room, by string) error {
+func (s *Service) record(ctx context.Context, op *roomgate.Operation, r *room, by string) error {
 	if s.cfg.Recorder == nil {
 		return refuse(wire.Forbidden, "recording is disabled on this server", "ask the operator to enable it")
 	}
-	if absence, err := r.encryption.recordWithConnector(ctx, by, false); absence == "" {
+	if absence, err := r.encryption.recordWithConnector(ctx, op, by, false); absence == "" {
 		return err
 	}
-	if err := r.encryption.startRecording(ctx, func() error { return s.cfg.Recorder.StartRecording(ctx, r.id, by) }); err != nil {
+	if err := r.encryption.startRecording(ctx, op, func() error { return s.cfg.Recorder.StartRecording(ctx, r.id, by) }); err != nil {
 		return err
 	}
 	s.log.Info("signaling: recording started", slog.String("room", r.id), slog.String("by", by))
 	return nil
 }
 
-func (s *Service) stopRecording(ctx context.Context, room, by string) error {
+func (s *Service) stopRecording(ctx context.Context, op *roomgate.Operation, room, by string) error {
 	if s.cfg.Recorder == nil {
 		return refuse(wire.Conflict, "the meeting is not being recorded", "")
 	}
@@ -68,7 +69,7 @@ func (s *Service) stopRecording(ctx context.Context, room, by string) error {
 		return nil
 	}
 	var err error
-	if Yield(ctx, func() { err = s.cfg.Recorder.StopRecording(ctx, room) }); err != nil { // it waits for the disk
+	if op.Yield(func() { err = s.cfg.Recorder.StopRecording(ctx, room) }); err != nil { // it waits for the disk
 		return err
 	}
 	s.log.Info("signaling: recording stopped", slog.String("room", room), slog.String("by", by))
@@ -88,7 +89,7 @@ func (s *Service) StartRecording(ctx context.Context, room string) error {
 	if refusal := r.admission.guard.checkOperator("start a recording"); refusal != nil {
 		return refusal
 	}
-	return s.record(ctx, r, "")
+	return s.record(ctx, roomgate.NoOperation, r, "")
 }
 
 // StopRecording ends the recording of a live room on behalf of the administrator.
@@ -96,7 +97,7 @@ func (s *Service) StopRecording(ctx context.Context, room string) error {
 	if s.room(room) == nil {
 		return refuse(wire.NotFound, "the room has no active meeting", "")
 	}
-	return s.stopRecording(ctx, room, "")
+	return s.stopRecording(ctx, roomgate.NoOperation, room, "")
 }
 
 // recordingEnds are the reasons of package sfu/record that are no fault.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/sotto-edge/sotto/signaling/apptoken"
 	"github.com/sotto-edge/sotto/signaling/internal/removal"
+	"github.com/sotto-edge/sotto/signaling/roomgate"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -51,8 +52,8 @@ func (m *roomRemovals) record(records ...removal.Record) {
 }
 
 // storeRecords writes the records to the database. If that fails, it keeps trying in the background.
-func (m *roomRemovals) storeRecords(ctx context.Context) *wire.Error {
-	refusal := m.room.admission.updatePolicy(ctx, func(*Door) {})
+func (m *roomRemovals) storeRecords(ctx context.Context, op *roomgate.Operation) *wire.Error {
+	refusal := m.room.admission.updatePolicy(ctx, op, func(*Door) {})
 	if refusal != nil {
 		m.room.mu.Lock()
 		defer m.room.mu.Unlock()
@@ -78,11 +79,11 @@ func (m *roomRemovals) saveAll(delay time.Duration) {
 	for {
 		time.Sleep(delay)
 		ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
-		err := r.admission.writePolicy(ctx, func(*Door) {})
+		err := r.admission.writePolicy(ctx, roomgate.NoOperation, func(*Door) {})
 		cancel()
 		if r.svc.room(r.id) == r { // the database may have had further records
 			ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
-			r.admission.sweeper.sweep(ctx)
+			r.admission.sweeper.sweep(ctx, roomgate.NoOperation)
 			cancel()
 		}
 		r.mu.Lock()
@@ -172,7 +173,7 @@ func (m *roomRemovals) findTarget(participant string) *Session {
 // removeParticipant ends a person's session and admission, so that it can return only by a host's
 // decision. by is nil for an administrator or application. It disconnects the person even if it fails.
 // It takes the room's lock.
-func (m *roomRemovals) removeParticipant(ctx context.Context, target, by *Session) *wire.Error {
+func (m *roomRemovals) removeParticipant(ctx context.Context, op *roomgate.Operation, target, by *Session) *wire.Error {
 	cause := removal.ByHost
 	if by == nil {
 		cause = removal.ByAdmin
@@ -181,8 +182,8 @@ func (m *roomRemovals) removeParticipant(ctx context.Context, target, by *Sessio
 	m.record(m.listRemovalRecords(target, cause)...)
 	m.room.admission.restrictLinks(target, by)
 	m.room.mu.Unlock()
-	defer m.room.admission.sweeper.sweep(ctx)
-	return m.storeRecords(ctx)
+	defer m.room.admission.sweeper.sweep(ctx, op)
+	return m.storeRecords(ctx, op)
 }
 
 // removeSubject ends the admissions, sessions, viewers and knocks of a subject, and its tokens that were
@@ -200,17 +201,17 @@ func (m *roomRemovals) removeSubject(ctx context.Context, subject string, untilM
 	}
 	m.record(append(records, removal.Record{Key: removal.SubjectKey(hash), Cause: removal.ByAdmin, AtMs: untilMs})...)
 	r.mu.Unlock()
-	defer r.admission.sweeper.sweep(ctx)
-	return m.storeRecords(ctx)
+	defer r.admission.sweeper.sweep(ctx, roomgate.NoOperation)
+	return m.storeRecords(ctx, roomgate.NoOperation)
 }
 
 // clearAccount forgets the removal of an account that a host admits again. It takes the room's lock.
-func (m *roomRemovals) clearAccount(ctx context.Context, account string) {
+func (m *roomRemovals) clearAccount(ctx context.Context, op *roomgate.Operation, account string) {
 	m.room.mu.Lock()
 	_, removed := m.Find(removal.AccountKey(account))
 	m.room.mu.Unlock()
 	if removed { // after a failure, the account has to knock once more
-		_ = m.room.admission.updatePolicy(ctx, func(d *Door) {
+		_ = m.room.admission.updatePolicy(ctx, op, func(d *Door) {
 			d.changeRemovals(func(list *removal.List) { list.ClearAccount(account) })
 		})
 	}
@@ -218,7 +219,7 @@ func (m *roomRemovals) clearAccount(ctx context.Context, account string) {
 
 // recordEnd ends every admission so far, also on the other side of a partition. The tokens of an earlier
 // release need records of their own. It takes the room's lock.
-func (m *roomRemovals) recordEnd(ctx context.Context) *wire.Error {
+func (m *roomRemovals) recordEnd(ctx context.Context, op *roomgate.Operation) *wire.Error {
 	r := m.room
 	r.mu.Lock()
 	at := m.GetNextTime("", time.Now())
@@ -230,7 +231,7 @@ func (m *roomRemovals) recordEnd(ctx context.Context) *wire.Error {
 	}
 	m.record(append(records, removal.Record{Key: removal.EndKey, Cause: removal.Ended, AtMs: at})...)
 	r.mu.Unlock()
-	return m.storeRecords(ctx)
+	return m.storeRecords(ctx, op)
 }
 
 // keepUntilStored keeps a meeting that has ended in memory, and so on its standby, for as long as the

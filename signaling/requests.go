@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/signaling/internal/text"
+	"github.com/sotto-edge/sotto/signaling/roomgate"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -48,18 +49,18 @@ func (sess *Session) handle(l *Link, f wire.Frame) {
 		l.replyNow(f.ID, sess.room.reactions.handleRequest(sess, react))
 		return
 	}
-	ctx, endOperation, refusal := sess.room.beginOperation(context.Background())
+	ctx, op, refusal := sess.room.beginOperation(context.Background())
 	if refusal != nil {
 		return // the connection is about to be closed, and the client sends the request to the new owner
 	}
-	defer endOperation()
+	defer op.End()
 	if reply := sess.room.chat.whiteboards.handleRequest(sess, f.Request); reply != nil {
 		l.replyNow(f.ID, reply)
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	reply, err := sess.execute(ctx, f.Request)
+	reply, err := sess.execute(ctx, op, f.Request)
 	if err != nil {
 		reply = &wire.Failure{Error: *err}
 	} else if isFullCommitPart(f.Request) {
@@ -82,7 +83,7 @@ func (sess *Session) handle(l *Link, f wire.Frame) {
 	case *wire.LeaveOK:
 		sess.end(ending{reason: wire.LeftLeave, code: wire.CloseNormal, text: "left", forGood: !f.Request.(*wire.Leave).Returning})
 	case *wire.EndMeetingOK:
-		sess.room.endMeeting(ctx, sess)
+		sess.room.endMeeting(ctx, op, sess)
 	}
 }
 
@@ -104,60 +105,60 @@ func (sess *Session) executed(l *Link, f wire.Frame) ([]byte, *wire.Error) {
 }
 
 // execute routes a request to the component that owns its state.
-func (sess *Session) execute(ctx context.Context, r wire.Request) (wire.Reply, *wire.Error) {
+func (sess *Session) execute(ctx context.Context, op *roomgate.Operation, r wire.Request) (wire.Reply, *wire.Error) {
 	if refusal := permitRequest(sess.principal.application, r); refusal != nil {
 		return nil, refusal
 	}
 	room := sess.room
 	switch r := r.(type) {
 	case *wire.Publish:
-		return sess.media.publish(ctx, r)
+		return sess.media.publish(ctx, op, r)
 	case *wire.Unpublish:
-		return sess.media.unpublish(ctx, r)
+		return sess.media.unpublish(ctx, op, r)
 	case *wire.Subscribe:
-		return sess.media.subscribe(ctx, r)
+		return sess.media.subscribe(ctx, op, r)
 	case *wire.Unsubscribe:
-		return sess.media.unsubscribe(ctx, r)
+		return sess.media.unsubscribe(ctx, op, r)
 	case *wire.View:
-		return sess.media.view(ctx, r)
+		return sess.media.view(ctx, op, r)
 	case *wire.Data:
-		return sess.media.openData(ctx)
+		return sess.media.openData(ctx, op)
 	case *wire.Answer:
-		return sess.media.answer(ctx, r)
+		return sess.media.answer(ctx, op, r)
 	case *wire.Mute:
-		return sess.media.mute(ctx, r)
+		return sess.media.mute(ctx, op, r)
 	case *wire.Moderate:
-		return moderation{r, room, sess}.execute(ctx)
+		return moderation{r, room, sess}.execute(ctx, op)
 	case *wire.Admit:
-		return room.lobby.admit(ctx, sess, r)
+		return room.lobby.admit(ctx, op, sess, r)
 	case *wire.SetDoor:
-		return room.admission.setPolicy(ctx, sess, r)
+		return room.admission.setPolicy(ctx, op, sess, r)
 	case *wire.SetGuard:
-		return room.admission.guard.setAllowed(ctx, sess, r)
+		return room.admission.guard.setAllowed(ctx, op, sess, r)
 	case *wire.SetMetadata:
-		return sess.setMetadata(ctx, r)
+		return sess.setMetadata(ctx, op, r)
 	case *wire.BreakoutOpen:
-		return room.breakouts.open(ctx, sess, r)
+		return room.breakouts.open(ctx, op, sess, r)
 	case *wire.BreakoutClose:
-		return room.breakouts.close(ctx, sess, r)
+		return room.breakouts.close(ctx, op, sess, r)
 	case *wire.BreakoutMove:
-		return room.breakouts.move(ctx, sess, r)
+		return room.breakouts.move(ctx, op, sess, r)
 	case *wire.RecordStart:
-		return sess.record(ctx, r)
+		return sess.record(ctx, op, r)
 	case *wire.RecordKey:
-		return deliverFileKey(ctx, sess, r)
+		return deliverFileKey(ctx, op, sess, r)
 	case *wire.RecordStop:
-		return sess.stopRecording(ctx)
+		return sess.stopRecording(ctx, op)
 	case *wire.Hand:
 		return room.reactions.setHand(sess, r)
 	case *wire.Rename:
 		return sess.rename(r)
 	case *wire.Chat:
-		return room.chat.sendMessage(ctx, sess, r)
+		return room.chat.sendMessage(ctx, op, sess, r)
 	case *wire.ChatEdit:
 		return room.chat.editMessage(sess, r)
 	case *wire.ChatDelete:
-		return room.chat.deleteMessage(ctx, sess, r)
+		return room.chat.deleteMessage(ctx, op, sess, r)
 	case *wire.History:
 		return room.chat.listHistory(sess)
 	case *wire.PollCreate:
@@ -165,17 +166,17 @@ func (sess *Session) execute(ctx context.Context, r wire.Request) (wire.Reply, *
 	case *wire.PollVote:
 		return room.chat.polls.castVote(sess, r)
 	case *wire.PollEnd:
-		return room.chat.polls.endPoll(ctx, sess, r)
+		return room.chat.polls.endPoll(ctx, op, sess, r)
 	case *wire.PollList:
 		return room.chat.polls.listPolls(sess)
 	case *wire.Caption:
-		return sess.captions.sendCaption(ctx, r)
+		return sess.captions.sendCaption(ctx, op, r)
 	case *wire.Captions:
 		return sess.captions.subscribeCaptions(r)
 	case *wire.OwnCaptions:
-		return sess.captions.setOwnCaptions(ctx, r)
+		return sess.captions.setOwnCaptions(ctx, op, r)
 	case *wire.SetEncryption:
-		return room.encryption.handleSetPolicy(ctx, sess, r)
+		return room.encryption.handleSetPolicy(ctx, op, sess, r)
 	case *wire.E2EEKey, *wire.E2EECommit, *wire.E2EEReady, *wire.E2EEReset:
 		return room.encryption.handleGroupRequest(sess, r)
 	case *wire.Archive:
@@ -185,27 +186,27 @@ func (sess *Session) execute(ctx context.Context, r wire.Request) (wire.Reply, *
 	case *wire.E2EEAlarm:
 		return sess.svc.counters.alarms.countReport(r), nil
 	case *wire.ViewerLink:
-		return room.broadcast.link.handleRequest(ctx, sess, r)
+		return room.broadcast.link.handleRequest(ctx, op, sess, r)
 	case *wire.Dial:
-		return room.calls.dial(ctx, sess, r)
+		return room.calls.dial(ctx, op, sess, r)
 	case *wire.CancelDial:
 		return room.calls.cancelDial(sess, r)
 	case *wire.ListenDial:
 		return room.calls.takeAudio(sess, r)
 	case *wire.TelephoneCommand:
-		return telephoneCommand{r, sess}.execute(ctx)
+		return telephoneCommand{r, sess}.execute(ctx, op)
 	case *wire.TelephoneVideo:
 		return videoReport{r.Video, sess}.execute()
 	case *wire.CaptionerQuery:
-		return room.broadcast.captioner.queryConnectors(ctx, sess)
+		return room.broadcast.captioner.queryConnectors(ctx, op, sess)
 	case *wire.CaptionerStart:
-		return room.broadcast.captioner.startConnector(ctx, sess, r)
+		return room.broadcast.captioner.startConnector(ctx, op, sess, r)
 	case *wire.CaptionerReport:
 		return room.broadcast.captioner.recordReport(sess, r)
 	case *wire.Restart:
-		return sess.media.restart(ctx)
+		return sess.media.restart(ctx, op)
 	case *wire.EndMeeting:
-		return room.prepareEnd(ctx, sess)
+		return room.prepareEnd(ctx, op, sess)
 	case *wire.Leave:
 		return &wire.LeaveOK{}, nil
 	}
@@ -276,8 +277,8 @@ func (sess *Session) limitRoomEvents() *wire.Error {
 }
 
 // authorizeModeration asks the Policy whether the participant may moderate.
-func (sess *Session) authorizeModeration(ctx context.Context) *wire.Error {
-	if err := callOutside(ctx, func() error { return sess.svc.cfg.Policy.Moderate(ctx, sess.currentPrincipal()) }); err != nil {
+func (sess *Session) authorizeModeration(ctx context.Context, op *roomgate.Operation) *wire.Error {
+	if err := op.CallOutside(ctx, func() error { return sess.svc.cfg.Policy.Moderate(ctx, sess.currentPrincipal()) }); err != nil {
 		return sess.svc.public(err, "check the permission to moderate")
 	}
 	return nil

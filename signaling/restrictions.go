@@ -9,6 +9,7 @@ import (
 
 	"github.com/sotto-edge/sotto/signaling/credential"
 	"github.com/sotto-edge/sotto/signaling/internal/removal"
+	"github.com/sotto-edge/sotto/signaling/roomgate"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -105,7 +106,7 @@ func (a *roomAdmission) admitUnscreened(ctx context.Context) {
 	a.wasScreening = a.getRestrictions().screensNewcomers()
 	r.mu.Unlock()
 	if due {
-		_, _ = r.lobby.resolveKnocks(ctx, nil, wire.LobbyAdmitted, decider{}) // the next host sees the others
+		_, _ = r.lobby.resolveKnocks(ctx, roomgate.NoOperation, nil, wire.LobbyAdmitted, decider{}) // the next host sees the others
 	}
 }
 

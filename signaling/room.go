@@ -9,10 +9,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"golang.org/x/sync/semaphore"
-
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/signaling/credential"
+	"github.com/sotto-edge/sotto/signaling/roomgate"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -26,8 +25,8 @@ type room struct {
 
 	meeting  *Meeting
 	output   *outputHold
-	gate     *semaphore.Weighted // see operation
-	departed atomic.Bool         // frozen or abandoned; set under mu
+	gate     *roomgate.Gate
+	departed atomic.Bool // frozen or abandoned; set under mu
 
 	// mu guards the fields below, the state of the components, and the marked fields of every member.
 	// No callback of Config is called with it held. The lock of a Link may be taken under it.
@@ -57,8 +56,9 @@ func newRoom(s *Service, id string) *room {
 	r := &room{
 		svc: s, id: id, log: s.log,
 		members: map[sfu.ParticipantID]*Session{}, owners: map[string]*Session{}, speakers: map[string]string{},
-		output: newOutputHold(&s.lives), gate: semaphore.NewWeighted(gateSize),
+		output: newOutputHold(&s.lives),
 	}
+	r.gate = roomgate.New(&r.departed)
 	r.meeting = &Meeting{room: r, done: make(chan struct{})}
 	r.admission = roomAdmission{room: r, updating: make(chan struct{}, 1), guard: roomGuard{room: r}, owner: ownerRules{room: r}, merge: roomMerge{room: r}}
 	r.admission.access = roomAccess{room: r, knocks: map[string]credential.Credential{}}
@@ -71,6 +71,15 @@ func newRoom(s *Service, id string) *room {
 	r.chat.room, r.reactions.room, r.breakouts.room, r.broadcast.room, r.broadcast.link.room = r, r, r, r, r
 	r.broadcast.captioner.room, r.starter.room, r.vacancy.room = r, r, r
 	return r
+}
+
+// beginOperation is roomgate.Gate.Begin with the refusal for a meeting that has left this node.
+func (r *room) beginOperation(ctx context.Context) (context.Context, *roomgate.Operation, *wire.Error) {
+	ctx, op, ok := r.gate.Begin(ctx)
+	if !ok {
+		return nil, nil, refuseMoved()
+	}
+	return ctx, op, nil
 }
 
 // In a room of more than crowd, reports to everybody wait for others, as long as reportDelay: what a hundred people's coming costs
@@ -103,18 +112,18 @@ func (r *room) find(participant string) *Session {
 
 // close refuses further joins, and ends all knocks and sessions.
 func (r *room) close(ctx context.Context) {
-	r.disconnectAll(ctx, wire.LobbyClosed, ending{
+	r.disconnectAll(ctx, roomgate.NoOperation, wire.LobbyClosed, ending{
 		reason: wire.LeftRemoved, final: &wire.Removed{Reason: wire.RemovedClosed}, code: wire.CloseRemoved, text: "room closed",
 	})
 }
 
 // disconnectAll ends all knocks and sessions, and refuses new ones until the room has emptied.
-func (r *room) disconnectAll(ctx context.Context, knocks wire.LobbyState, how ending) {
+func (r *room) disconnectAll(ctx context.Context, op *roomgate.Operation, knocks wire.LobbyState, how ending) {
 	r.mu.Lock()
 	r.closed = true
 	members := slices.Collect(maps.Values(r.members))
 	r.mu.Unlock()
-	_, _ = r.lobby.resolveKnocks(ctx, nil, knocks, decider{}) // only an admission can fail
+	_, _ = r.lobby.resolveKnocks(ctx, op, nil, knocks, decider{}) // only an admission can fail
 	for _, sess := range members {
 		sess.end(how)
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/sotto-edge/sotto/signaling/internal/removal"
 	"github.com/sotto-edge/sotto/signaling/membership"
 	"github.com/sotto-edge/sotto/signaling/roomcopy"
+	"github.com/sotto-edge/sotto/signaling/roomgate"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -259,7 +260,7 @@ func (s roomSync) EndRevokedSessions(ctx context.Context) {
 			if !s.svc.cfg.getRoomCopy().HasChanges(r.id) {
 				_ = r.admission.merge.refresh(ctx, nil) // each join repeats it
 			}
-			r.admission.sweeper.sweep(ctx)
+			r.admission.sweeper.sweep(ctx, roomgate.NoOperation)
 		})
 	}
 	sweeps.Wait()

@@ -12,6 +12,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/auth/token"
 	"github.com/sotto-edge/sotto/signaling/apptoken"
 	"github.com/sotto-edge/sotto/signaling/credential"
+	"github.com/sotto-edge/sotto/signaling/roomgate"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -156,8 +157,8 @@ func (t roomTokens) reset(ctx context.Context, keep string) (int64, error) {
 	}
 	if r := s.room(t.room); r != nil {
 		r.admission.access.applyReset(ctx, links)
-		_ = r.admission.removals.storeRecords(ctx) // of those who stay; it keeps trying
-		_ = r.output.awaitCommit(ctx)              // the database has the generation in any case
+		_ = r.admission.removals.storeRecords(ctx, roomgate.NoOperation) // of those who stay; it keeps trying
+		_ = r.output.awaitCommit(ctx)                                    // the database has the generation in any case
 	}
 	if grants := s.cfg.Grants; grants != nil {
 		if err := grants.RevokeRoom(ctx, t.room, keep); err != nil { // the tokens have ended regardless

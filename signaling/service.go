@@ -16,6 +16,7 @@ import (
 	"github.com/sotto-edge/sotto/signaling/apptoken"
 	"github.com/sotto-edge/sotto/signaling/credential"
 	"github.com/sotto-edge/sotto/signaling/internal/group"
+	"github.com/sotto-edge/sotto/signaling/roomgate"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -356,7 +357,7 @@ func (s *Service) Remove(room, participant string) error {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
 	defer cancel()
-	if refusal := r.admission.removals.removeParticipant(ctx, sess, nil); refusal != nil {
+	if refusal := r.admission.removals.removeParticipant(ctx, roomgate.NoOperation, sess, nil); refusal != nil {
 		return refusal
 	}
 	return r.output.awaitCommit(ctx)
@@ -438,7 +439,7 @@ func (s *Service) OpenMeeting(ctx context.Context, c Caller, q wire.MeetingReque
 		return wire.Meeting{}, refusal
 	}
 	origin := s.cfg.chooseOrigin(ctx, q, key.Application)
-	minimum, err := s.cfg.findRoomMinimum(ctx, origin.organization)
+	minimum, err := s.cfg.findRoomMinimum(ctx, roomgate.NoOperation, origin.organization)
 	if err != nil {
 		return wire.Meeting{}, s.public(err, "read the organization's minimum")
 	}

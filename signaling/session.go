@@ -14,6 +14,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/system/gcdefer"
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/signaling/credential"
+	"github.com/sotto-edge/sotto/signaling/roomgate"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -172,16 +173,16 @@ func (s *Service) join(ctx context.Context, l *Link, reqID int64, r *wire.Join) 
 	if cause != "" {
 		room.encryption.awaitPlaintext(ctx)
 	}
-	ctx, endOperation, refusal := room.beginOperation(ctx)
+	ctx, op, refusal := room.beginOperation(ctx)
 	if refusal != nil {
 		sess.end(ending{})
 		return refusal
 	}
-	defer endOperation()
+	defer op.End()
 	if r.Data && sess.media.dataAllowed {
 		sess.media.data = wire.DataOpen
 	}
-	endpoint, err := s.joinMedia(ctx, room.id, l.entryNode, sfu.JoinOptions{
+	endpoint, err := s.joinMedia(ctx, op, room.id, l.entryNode, sfu.JoinOptions{
 		Participant: sess.participant, Label: name, Publish: publish, Data: sess.media.data != "", PassThrough: r.PERC != "",
 		Standbys: room.meeting.currentStandbys(), TransportKey: p.telephone.selectTransportKey(r),
 	})
@@ -206,7 +207,7 @@ func (s *Service) join(ctx context.Context, l *Link, reqID int64, r *wire.Join) 
 	l.session = sess
 	s.joined(l)
 	room.admission.merge.noteCut()
-	room.breakouts.restoreAssignment(ctx, sess)
+	room.breakouts.restoreAssignment(ctx, op, sess)
 	replaceExcluded(sess)
 	s.counters.joins.Add(1)
 	s.log.Info("signaling: participant joined", slog.String("room", room.id), slog.String("participant", string(sess.participant)),
@@ -247,7 +248,7 @@ func (s *Service) authenticate(ctx context.Context, token, pass string, automati
 		return p, nil, s.public(err, "check the permission to join")
 	}
 	if p.Role == wire.RoleHost {
-		if refusal := r.encryption.admitHost(ctx, p); refusal != nil {
+		if refusal := r.encryption.admitHost(ctx, roomgate.NoOperation, p); refusal != nil {
 			s.exit(r)
 			return p, nil, refusal
 		}

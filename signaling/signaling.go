@@ -23,6 +23,7 @@ import (
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/signaling/apptoken"
 	"github.com/sotto-edge/sotto/signaling/credential"
+	"github.com/sotto-edge/sotto/signaling/roomgate"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -33,7 +34,8 @@ import (
 type Media interface {
 	MovableMedia
 	// Join creates an endpoint. entryNode is the node that proxies the client's connection, or empty.
-	Join(ctx context.Context, conference, entryNode string, o sfu.JoinOptions) (Endpoint, error)
+	// It waits for another node in op.Yield.
+	Join(ctx context.Context, op *roomgate.Operation, conference, entryNode string, o sfu.JoinOptions) (Endpoint, error)
 	// JoinOffered is for clients that offer; it returns the answer.
 	JoinOffered(ctx context.Context, conference string, o sfu.OfferedJoin) (Endpoint, *sfu.Offer, error)
 	// FindOverload returns the stage of overload of the node that would serve a new endpoint. ownerOnly
@@ -44,20 +46,22 @@ type Media interface {
 }
 
 // Endpoint is one participant's media, as in *sfu.Endpoint. It is safe for concurrent use.
+//
+// A method that may wait for another node takes the caller's operation, and waits in its Yield.
 type Endpoint interface {
 	Tracks(ctx context.Context) (map[sfu.Source]sfu.TrackID, error)
-	Publish(ctx context.Context, p sfu.Publish) (sfu.TrackID, error)
-	Unpublish(ctx context.Context, t sfu.TrackID) error
-	Subscribe(ctx context.Context, t []sfu.TrackID) error
-	Unsubscribe(ctx context.Context, t []sfu.TrackID) error
-	SetViews(ctx context.Context, v []sfu.View) error
-	SetVideos(ctx context.Context, n int) error
-	SetCircle(ctx context.Context, name string) error
-	SetMuted(ctx context.Context, t sfu.TrackID, muted bool) error
+	Publish(ctx context.Context, op *roomgate.Operation, p sfu.Publish) (sfu.TrackID, error)
+	Unpublish(ctx context.Context, op *roomgate.Operation, t sfu.TrackID) error
+	Subscribe(ctx context.Context, op *roomgate.Operation, t []sfu.TrackID) error
+	Unsubscribe(ctx context.Context, op *roomgate.Operation, t []sfu.TrackID) error
+	SetViews(ctx context.Context, op *roomgate.Operation, v []sfu.View) error
+	SetVideos(ctx context.Context, op *roomgate.Operation, n int) error
+	SetCircle(ctx context.Context, op *roomgate.Operation, name string) error
+	SetMuted(ctx context.Context, op *roomgate.Operation, t sfu.TrackID, muted bool) error
 	OpenData(ctx context.Context) error
 	MuteData(ctx context.Context, muted bool) error
-	Answer(ctx context.Context, number int, a sfu.Answer) error
-	Restart(ctx context.Context) error
+	Answer(ctx context.Context, op *roomgate.Operation, number int, a sfu.Answer) error
+	Restart(ctx context.Context, op *roomgate.Operation) error
 	RestartOffered(ctx context.Context, p sfu.ICEParams) (sfu.ICEParams, error)
 	Close() error
 }

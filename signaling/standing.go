@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/sfu"
+	"github.com/sotto-edge/sotto/signaling/roomgate"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -50,7 +51,7 @@ func (t standingTerms) covers(track *wire.Track) bool {
 }
 
 // setStanding replaces the standing subscription, and applies it to the present tracks.
-func (m *mediaSession) setStanding(ctx context.Context, q *wire.Standing) *wire.Error {
+func (m *mediaSession) setStanding(ctx context.Context, op *roomgate.Operation, q *wire.Standing) *wire.Error {
 	terms := standingTerms{Audio: q.Audio, Video: q.Video}
 	if v := q.View; v != nil {
 		if refusal := checkVideoSize("standing.view", v.Width, v.Height); refusal != nil {
@@ -62,7 +63,7 @@ func (m *mediaSession) setStanding(ctx context.Context, q *wire.Standing) *wire.
 	m.standing.terms = terms
 	m.standing.markAll()
 	m.room.mu.Unlock()
-	return m.applyStanding(ctx)
+	return m.applyStanding(ctx, op)
 }
 
 // announceTracks notes tracks for the standing subscriptions in their owner's breakout room. The room's lock is held.
@@ -107,14 +108,14 @@ func (m *mediaSession) runStanding() {
 	m.room.mu.Unlock()
 	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
 	defer cancel()
-	if ctx, endOperation, refusal := m.room.beginOperation(ctx); refusal == nil {
-		defer endOperation()
-		_ = m.applyStanding(ctx) // it logs a fault, and tries again
+	if ctx, op, refusal := m.room.beginOperation(ctx); refusal == nil {
+		defer op.End()
+		_ = m.applyStanding(ctx, op) // it logs a fault, and tries again
 	}
 }
 
 // applyStanding subscribes to the pending tracks. The caller has the session's turn, and is in an operation.
-func (m *mediaSession) applyStanding(ctx context.Context) *wire.Error {
+func (m *mediaSession) applyStanding(ctx context.Context, op *roomgate.Operation) *wire.Error {
 	m.room.mu.Lock()
 	s := &m.standing
 	endpoint, taken, renewals := m.endpoint, len(s.pending), s.renewals
@@ -122,7 +123,7 @@ func (m *mediaSession) applyStanding(ctx context.Context) *wire.Error {
 	m.room.mu.Unlock()
 	var refusal *wire.Error
 	if endpoint != nil && len(tracks) > 0 {
-		refusal = m.subscribeWithViews(ctx, endpoint, tracks, views)
+		refusal = m.subscribeWithViews(ctx, op, endpoint, tracks, views)
 	}
 	m.room.mu.Lock()
 	defer m.room.mu.Unlock()
@@ -163,14 +164,14 @@ func (m *mediaSession) listPending() (tracks []string, views []sfu.View) {
 	return tracks, views
 }
 
-func (m *mediaSession) subscribeWithViews(ctx context.Context, endpoint Endpoint, tracks []string, views []sfu.View) *wire.Error {
+func (m *mediaSession) subscribeWithViews(ctx context.Context, op *roomgate.Operation, endpoint Endpoint, tracks []string, views []sfu.View) *wire.Error {
 	for batch := range slices.Chunk(views, standingBatch) {
-		if err := ignoreGone(endpoint.SetViews(ctx, batch)); err != nil {
+		if err := ignoreGone(endpoint.SetViews(ctx, op, batch)); err != nil {
 			return m.room.svc.public(err, "apply the default view")
 		}
 	}
 	for batch := range slices.Chunk(tracks, standingBatch) {
-		if _, refusal := m.subscribeTracks(ctx, batch); refusal != nil {
+		if _, refusal := m.subscribeTracks(ctx, op, batch); refusal != nil {
 			return refusal
 		}
 	}

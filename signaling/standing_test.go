@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 
 	"github.com/sotto-edge/sotto/sfu"
+	"github.com/sotto-edge/sotto/signaling/roomgate"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -116,7 +117,7 @@ type stalledEdge struct {
 	fails chan struct{}
 }
 
-func (e stalledEdge) Subscribe(ctx context.Context, _ []sfu.TrackID) error {
-	Yield(ctx, func() { <-e.fails })
+func (e stalledEdge) Subscribe(_ context.Context, op *roomgate.Operation, _ []sfu.TrackID) error {
+	op.Yield(func() { <-e.fails })
 	return errors.New("the link to the edge is closed")
 }

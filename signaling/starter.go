@@ -5,6 +5,7 @@ import (
 	"log/slog"
 
 	"github.com/sotto-edge/sotto/sfu"
+	"github.com/sotto-edge/sotto/signaling/roomgate"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -49,7 +50,7 @@ func (s *recordingStarter) noteState(state wire.RecordingState) (removed bool) {
 }
 
 // stopRecording stops the recording of a starter. The next sweep repeats a failure. It takes the room's lock.
-func (s *recordingStarter) stopRecording(ctx context.Context, starter *Principal) {
+func (s *recordingStarter) stopRecording(ctx context.Context, op *roomgate.Operation, starter *Principal) {
 	r := s.room
 	r.mu.Lock()
 	due := s.principal == starter && !s.removed && s.isRecording()
@@ -59,7 +60,7 @@ func (s *recordingStarter) stopRecording(ctx context.Context, starter *Principal
 		return
 	}
 	r.log.Info("signaling: stopping a recording whose starter was removed", slog.String("room", r.id))
-	err := r.svc.stopRecording(ctx, r.id, "")
+	err := r.svc.stopRecording(ctx, op, r.id, "")
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if err != nil || !r.recording.Active {

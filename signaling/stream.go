@@ -60,11 +60,11 @@ func (st *Stream) ICEServers() []wire.ICEServer { return st.ice }
 func (st *Stream) Restart(ctx context.Context, p sfu.ICEParams) (sfu.ICEParams, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	ctx, endOperation, refusal := st.room.beginOperation(ctx)
+	ctx, op, refusal := st.room.beginOperation(ctx)
 	if refusal != nil {
 		return sfu.ICEParams{}, refusal
 	}
-	defer endOperation()
+	defer op.End()
 	out, err := st.endpoint.RestartOffered(ctx, p)
 	if err != nil {
 		return out, st.room.refuseJoin(err, "restart ICE")
@@ -184,12 +184,12 @@ func (s *Service) Ingest(ctx context.Context, r StreamRequest) (*Stream, *sfu.Of
 		return nil, nil, refusal
 	}
 	room.encryption.awaitPlaintext(ctx)
-	ctx, endOperation, refusal := room.beginOperation(ctx)
+	ctx, op, refusal := room.beginOperation(ctx)
 	if refusal != nil {
 		sess.end(ending{})
 		return nil, nil, refusal
 	}
-	defer endOperation()
+	defer op.End()
 	endpoint, answer, err := s.joinMediaOffered(ctx, room.id, sfu.OfferedJoin{
 		Participant: sess.participant, Label: name, Offer: r.Offer, Sources: sources(r.Offer.Sections, r.Screen),
 		Standbys: room.meeting.currentStandbys(),

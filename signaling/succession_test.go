@@ -9,6 +9,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/auth/token"
 	"github.com/sotto-edge/sotto/signaling/credential"
 	"github.com/sotto-edge/sotto/signaling/internal/removal"
+	"github.com/sotto-edge/sotto/signaling/roomgate"
 	"github.com/sotto-edge/sotto/signaling/wire"
 	labmust "github.com/sotto-edge/sotto/test/lab/must"
 )
@@ -172,7 +173,7 @@ func TestDroppedSuccessionAdmitsNoCopy(t *testing.T) {
 		ann.leave()
 		advanceClock(time.Second)
 		a := &s.center.svc.room(s.center.room).admission
-		labmust.Succeed(t, a.writePolicy(t.Context(), func(d *Door) {
+		labmust.Succeed(t, a.writePolicy(t.Context(), roomgate.NoOperation, func(d *Door) {
 			for i := range removal.MaxSuccessions {
 				d.Barred = append(d.Barred, removal.FormatSuccession(fmt.Sprint("h_", i), removal.Succession{Oldest: time.Now().UnixMilli(), AtMs: time.Now().UnixMilli()}))
 			}

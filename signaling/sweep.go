@@ -7,6 +7,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/signaling/internal/removal"
+	"github.com/sotto-edge/sotto/signaling/roomgate"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -36,7 +37,7 @@ func (s *roomSweeper) newKnockRequest(k wire.Knocker) admissionRequest {
 
 // listPresences returns everything in the meeting that is refused, or that has lineages to check. The
 // room's lock is held.
-func (s *roomSweeper) listPresences(ctx context.Context) (list []presence) {
+func (s *roomSweeper) listPresences(ctx context.Context, op *roomgate.Operation) (list []presence) {
 	r := s.room
 	add := func(q admissionRequest, sess *Session, end func(verdict)) {
 		if v := r.admission.decide(q); v.refusal != nil || q.principal.credential.Lineages[0] != (grant.Lineage{}) {
@@ -44,7 +45,7 @@ func (s *roomSweeper) listPresences(ctx context.Context) (list []presence) {
 		}
 	}
 	if starter := r.starter.principal; r.starter.isRecording() { // first, so that nothing is recorded without its owner
-		add(admissionRequest{way: wayStay, principal: starter, starter: true}, nil, func(verdict) { r.starter.stopRecording(ctx, starter) })
+		add(admissionRequest{way: wayStay, principal: starter, starter: true}, nil, func(verdict) { r.starter.stopRecording(ctx, op, starter) })
 	}
 	for _, sess := range r.members {
 		if !sess.isEnding {
@@ -64,10 +65,10 @@ func (s *roomSweeper) listPresences(ctx context.Context) (list []presence) {
 }
 
 // sweep ends everything in the meeting that decide no longer admits. It takes the room's lock.
-func (s *roomSweeper) sweep(ctx context.Context) {
+func (s *roomSweeper) sweep(ctx context.Context, op *roomgate.Operation) {
 	r := s.room
 	r.mu.Lock()
-	list := s.listPresences(ctx)
+	list := s.listPresences(ctx, op)
 	r.admission.removals.recordPresence()
 	r.admission.successions.recordPresence()
 	r.mu.Unlock()

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/format/transcript"
+	"github.com/sotto-edge/sotto/signaling/roomgate"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -30,7 +31,7 @@ type recordedCaption struct {
 
 // recordCaption adds a final caption to the transcript, if the meeting is being recorded. It takes
 // the room's lock.
-func recordCaption(ctx context.Context, sess *Session, caption wire.CaptionLine, ageMs int) {
+func recordCaption(ctx context.Context, op *roomgate.Operation, sess *Session, caption wire.CaptionLine, ageMs int) {
 	transcripts := sess.svc.cfg.Transcripts
 	if transcripts == nil {
 		return
@@ -57,7 +58,7 @@ func recordCaption(ctx context.Context, sess *Session, caption wire.CaptionLine,
 	}
 	r.mu.Unlock()
 	if line.Cue != nil {
-		Yield(ctx, func() { transcripts.AppendTranscript(ctx, r.id, line) })
+		op.Yield(func() { transcripts.AppendTranscript(ctx, r.id, line) })
 	}
 }
 

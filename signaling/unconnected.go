@@ -11,6 +11,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/net/ratelimit"
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/sfu/transport"
+	"github.com/sotto-edge/sotto/signaling/roomgate"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -19,10 +20,10 @@ const connectPatience = 10 * time.Second
 
 // joinMedia is Media.Join, which may replace another session on a full node. Only that refusal does so,
 // so that a client that is refused for another reason ends nobody's session.
-func (s *Service) joinMedia(ctx context.Context, room, entryNode string, o sfu.JoinOptions) (Endpoint, error) {
-	endpoint, err := s.cfg.Media.Join(ctx, room, entryNode, o)
+func (s *Service) joinMedia(ctx context.Context, op *roomgate.Operation, room, entryNode string, o sfu.JoinOptions) (Endpoint, error) {
+	endpoint, err := s.cfg.Media.Join(ctx, op, room, entryNode, o)
 	if errors.Is(err, transport.ErrTooManySessions) && s.evictUnconnected() {
-		return s.cfg.Media.Join(ctx, room, entryNode, o)
+		return s.cfg.Media.Join(ctx, op, room, entryNode, o)
 	}
 	return endpoint, err
 }

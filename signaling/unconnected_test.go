@@ -8,6 +8,7 @@ import (
 
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/sfu/transport"
+	"github.com/sotto-edge/sotto/signaling/roomgate"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -19,11 +20,11 @@ type fullMedia struct {
 
 func (m fullMedia) GetLoad() sfu.Load { return sfu.Load{Full: m.Open() >= m.limit} }
 
-func (m fullMedia) Join(ctx context.Context, conference, _ string, o sfu.JoinOptions) (Endpoint, error) {
+func (m fullMedia) Join(ctx context.Context, op *roomgate.Operation, conference, _ string, o sfu.JoinOptions) (Endpoint, error) {
 	if m.GetLoad().Full {
 		return nil, fromNode(transport.ErrTooManySessions)
 	}
-	return m.media.Join(ctx, conference, "", o)
+	return m.media.Join(ctx, op, conference, "", o)
 }
 
 func TestRefusedJoinEndsNoSession(t *testing.T) {

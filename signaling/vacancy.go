@@ -9,6 +9,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/signaling/internal/broadcast"
 	"github.com/sotto-edge/sotto/signaling/internal/poll"
+	"github.com/sotto-edge/sotto/signaling/roomgate"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -122,7 +123,7 @@ func (v *roomVacancy) yieldTo(ctx context.Context, p Principal) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, recordingEndWait)
 	defer cancel()
-	_ = r.svc.stopRecording(ctx, r.id, "") // it has ended already, unless somebody else is there
+	_ = r.svc.stopRecording(ctx, roomgate.NoOperation, r.id, "") // it has ended already, unless somebody else is there
 	for v.isRecorded() && run.Sleep(ctx, 5*time.Millisecond) {
 	}
 }
@@ -150,7 +151,7 @@ func (v *roomVacancy) expire() {
 	if v.apply(); stops {
 		ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
 		defer cancel()
-		_ = r.svc.stopRecording(ctx, r.id, "") // fails if it has ended meanwhile
+		_ = r.svc.stopRecording(ctx, roomgate.NoOperation, r.id, "") // fails if it has ended meanwhile
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/format/e2eeformat"
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/signaling/credential"
+	"github.com/sotto-edge/sotto/signaling/roomgate"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -37,8 +38,8 @@ func (l *roomViewerLink) findAudience(id string) *audience {
 	return nil
 }
 
-func (l *roomViewerLink) handleRequest(ctx context.Context, host *Session, q *wire.ViewerLink) (wire.Reply, *wire.Error) {
-	if refusal := host.authorizeModeration(ctx); refusal != nil {
+func (l *roomViewerLink) handleRequest(ctx context.Context, op *roomgate.Operation, host *Session, q *wire.ViewerLink) (wire.Reply, *wire.Error) {
+	if refusal := host.authorizeModeration(ctx, op); refusal != nil {
 		return nil, refusal
 	}
 	if refusal := host.limitRoomEvents(); refusal != nil {
@@ -53,7 +54,7 @@ func (l *roomViewerLink) handleRequest(ctx context.Context, host *Session, q *wi
 		}
 		return &wire.ViewerLinkOK{}, nil
 	}
-	if refusal := authorizeFeature(ctx, host, featureswitch.Broadcasts); refusal != nil {
+	if refusal := authorizeFeature(ctx, op, host, featureswitch.Broadcasts); refusal != nil {
 		return nil, refusal
 	}
 	l.revoke(l.findOrphan())

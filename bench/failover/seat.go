@@ -8,10 +8,11 @@ import (
 
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/signaling"
+	"github.com/sotto-edge/sotto/signaling/roomgate"
 )
 
 // Join implements signaling.Media: people join at whichever node has the conference.
-func (l *Lab) Join(ctx context.Context, conference, _ string, o sfu.JoinOptions) (signaling.Endpoint, error) {
+func (l *Lab) Join(ctx context.Context, _ *roomgate.Operation, conference, _ string, o sfu.JoinOptions) (signaling.Endpoint, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	o.Standbys = l.standbyNodes()
@@ -99,36 +100,36 @@ func (s *seat) Tracks(ctx context.Context) (out map[sfu.Source]sfu.TrackID, err 
 	return out, err
 }
 
-func (s *seat) Publish(ctx context.Context, p sfu.Publish) (t sfu.TrackID, err error) {
+func (s *seat) Publish(ctx context.Context, _ *roomgate.Operation, p sfu.Publish) (t sfu.TrackID, err error) {
 	err = s.do(ctx, func(e *sfu.Endpoint) error { t, err = e.Publish(ctx, p); return err })
 	return t, err
 }
 
-func (s *seat) Unpublish(ctx context.Context, t sfu.TrackID) error {
+func (s *seat) Unpublish(ctx context.Context, _ *roomgate.Operation, t sfu.TrackID) error {
 	return s.do(ctx, func(e *sfu.Endpoint) error { return e.Unpublish(ctx, t) })
 }
 
-func (s *seat) Subscribe(ctx context.Context, t []sfu.TrackID) error {
+func (s *seat) Subscribe(ctx context.Context, _ *roomgate.Operation, t []sfu.TrackID) error {
 	return s.do(ctx, func(e *sfu.Endpoint) error { return e.Subscribe(ctx, t) })
 }
 
-func (s *seat) Unsubscribe(ctx context.Context, t []sfu.TrackID) error {
+func (s *seat) Unsubscribe(ctx context.Context, _ *roomgate.Operation, t []sfu.TrackID) error {
 	return s.do(ctx, func(e *sfu.Endpoint) error { return e.Unsubscribe(ctx, t) })
 }
 
-func (s *seat) SetViews(ctx context.Context, v []sfu.View) error {
+func (s *seat) SetViews(ctx context.Context, _ *roomgate.Operation, v []sfu.View) error {
 	return s.do(ctx, func(e *sfu.Endpoint) error { return e.SetViews(ctx, v) })
 }
 
-func (s *seat) SetVideos(ctx context.Context, n int) error {
+func (s *seat) SetVideos(ctx context.Context, _ *roomgate.Operation, n int) error {
 	return s.do(ctx, func(e *sfu.Endpoint) error { return e.SetVideos(ctx, n) })
 }
 
-func (s *seat) SetCircle(ctx context.Context, name string) error {
+func (s *seat) SetCircle(ctx context.Context, _ *roomgate.Operation, name string) error {
 	return s.do(ctx, func(e *sfu.Endpoint) error { return e.SetCircle(ctx, name) })
 }
 
-func (s *seat) SetMuted(ctx context.Context, t sfu.TrackID, muted bool) error {
+func (s *seat) SetMuted(ctx context.Context, _ *roomgate.Operation, t sfu.TrackID, muted bool) error {
 	return s.do(ctx, func(e *sfu.Endpoint) error { return e.SetMuted(ctx, t, muted) })
 }
 
@@ -140,11 +141,11 @@ func (s *seat) MuteData(ctx context.Context, muted bool) error {
 	return s.do(ctx, func(e *sfu.Endpoint) error { return e.MuteData(ctx, muted) })
 }
 
-func (s *seat) Answer(ctx context.Context, number int, a sfu.Answer) error {
+func (s *seat) Answer(ctx context.Context, _ *roomgate.Operation, number int, a sfu.Answer) error {
 	return s.do(ctx, func(e *sfu.Endpoint) error { return e.Answer(ctx, number, a) })
 }
 
-func (s *seat) Restart(ctx context.Context) error {
+func (s *seat) Restart(ctx context.Context, _ *roomgate.Operation) error {
 	return s.do(ctx, func(e *sfu.Endpoint) error { return e.Restart(ctx) })
 }
 

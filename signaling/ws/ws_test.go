@@ -22,6 +22,7 @@ import (
 	"github.com/sotto-edge/sotto/signaling"
 	"github.com/sotto-edge/sotto/signaling/internal/fake"
 	"github.com/sotto-edge/sotto/signaling/internal/frontend"
+	"github.com/sotto-edge/sotto/signaling/roomgate"
 	"github.com/sotto-edge/sotto/signaling/wire"
 	"github.com/sotto-edge/sotto/test/lab/must"
 )
@@ -31,7 +32,7 @@ type media struct {
 	signaling.MovableMedia // not used
 }
 
-func (m media) Join(ctx context.Context, conference, _ string, o sfu.JoinOptions) (signaling.Endpoint, error) {
+func (m media) Join(ctx context.Context, _ *roomgate.Operation, conference, _ string, o sfu.JoinOptions) (signaling.Endpoint, error) {
 	e, err := m.Media.Join(ctx, conference, o)
 	if err != nil {
 		return nil, err

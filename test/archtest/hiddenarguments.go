@@ -24,7 +24,6 @@ var contextValueFiles = map[string]string{
 	"kms/sealed/sealed.go":                         "the secure channel passes its connection to net/http handlers",
 	"signaling/auth/auth.go":                       "middleware passes the account to huma's handlers",
 	"signaling/auth/calendar.go":                   "a calendar's request has its account where the middleware would put it",
-	"signaling/operation.go":                       "an operation's hold on its meeting lasts as long as its context",
 }
 
 // HiddenArguments checks that dependencies and arguments are declared: no struct has a field named

@@ -21,6 +21,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/media/codec"
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/signaling"
+	"github.com/sotto-edge/sotto/signaling/roomgate"
 	"github.com/sotto-edge/sotto/signaling/wire"
 	"github.com/sotto-edge/sotto/signaling/ws"
 	"github.com/sotto-edge/sotto/test/lab/audiotest"
@@ -42,11 +43,11 @@ type meeting struct {
 // sharingMedia puts the callers on one transport, as signaling does only for telephones.
 type sharingMedia struct{ *signaling.NodeMedia }
 
-func (m sharingMedia) Join(ctx context.Context, conference, _ string, o sfu.JoinOptions) (signaling.Endpoint, error) {
+func (m sharingMedia) Join(ctx context.Context, op *roomgate.Operation, conference, _ string, o sfu.JoinOptions) (signaling.Endpoint, error) {
 	if len(o.Publish) == 1 && o.Publish[0].Source == sfu.Microphone {
 		o.TransportKey = "gateway"
 	}
-	return m.NodeMedia.Join(ctx, conference, "", o)
+	return m.NodeMedia.Join(ctx, op, conference, "", o)
 }
 
 func newMeeting(t *testing.T, level client.E2EELevel) *meeting {

@@ -37,6 +37,7 @@ import (
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/sfu/trunk"
 	"github.com/sotto-edge/sotto/signaling"
+	"github.com/sotto-edge/sotto/signaling/roomgate"
 )
 
 // edgePrefix starts the ID of a conference that this node serves as an edge. It is separate from
@@ -179,10 +180,10 @@ func (m *Media) dial(ctx context.Context, to node.ID, protocol string) (*link.Co
 }
 
 // Join implements signaling.Media. If the chosen edge fails, the endpoint is placed on this node.
-func (m *Media) Join(ctx context.Context, room, entryNode string, o sfu.JoinOptions) (signaling.Endpoint, error) {
+func (m *Media) Join(ctx context.Context, op *roomgate.Operation, room, entryNode string, o sfu.JoinOptions) (signaling.Endpoint, error) {
 	// A shared transport can be in an edge that has moved to this node.
 	if to := m.place(ctx, room, node.ID(entryNode), &o); to != m.self || m.findMeeting(room).findTransportNode(o.TransportKey) == m.self {
-		e, err := m.joinEdge(ctx, room, to, o)
+		e, err := m.joinEdge(ctx, op, room, to, o)
 		if err == nil {
 			m.counters.remoteJoins.Add(1)
 			return e, nil
@@ -190,7 +191,7 @@ func (m *Media) Join(ctx context.Context, room, entryNode string, o sfu.JoinOpti
 		m.counters.fallbacks.Add(1)
 		m.log.Warn("cascade: join on an edge failed, using the owner", "room", room, "node", to, "err", err)
 	}
-	e, err := m.NodeMedia.Join(ctx, room, entryNode, o)
+	e, err := m.NodeMedia.Join(ctx, op, room, entryNode, o)
 	if err != nil {
 		return nil, err
 	}
@@ -207,13 +208,13 @@ func (m *Media) JoinOffered(ctx context.Context, room string, o sfu.OfferedJoin)
 	return m.wrapLocal(room, o.Participant, e), answer, nil
 }
 
-func (m *Media) joinEdge(ctx context.Context, room string, to node.ID, o sfu.JoinOptions) (signaling.Endpoint, error) {
+func (m *Media) joinEdge(ctx context.Context, op *roomgate.Operation, room string, to node.ID, o sfu.JoinOptions) (signaling.Endpoint, error) {
 	for {
 		mt, err := m.openMeeting(ctx, room)
 		if err != nil {
 			return nil, err
 		}
-		if e, err := mt.join(ctx, to, o); !errors.Is(err, errMeetingClosed) {
+		if e, err := mt.join(ctx, op, to, o); !errors.Is(err, errMeetingClosed) {
 			return e, err
 		}
 	}

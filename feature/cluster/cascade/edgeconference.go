@@ -10,6 +10,7 @@ import (
 
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/signaling"
+	"github.com/sotto-edge/sotto/signaling/roomgate"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -156,39 +157,39 @@ func (e *edgeEndpoint) execute(ctx context.Context, cmd *command, r *report) (er
 		// The owner refuses a second track of a source, so an existing one is unknown to the client:
 		// its request timed out, or was repeated after a takeover.
 		if tracks, _ := e.Tracks(ctx); tracks[cmd.Publish[0].Source] != "" {
-			_ = e.Unpublish(ctx, tracks[cmd.Publish[0].Source])
+			_ = e.Unpublish(ctx, roomgate.NoOperation, tracks[cmd.Publish[0].Source])
 		}
-		r.Track, err = e.Publish(ctx, cmd.Publish[0])
+		r.Track, err = e.Publish(ctx, roomgate.NoOperation, cmd.Publish[0])
 		return err
 	case cmd.Op == opUnpublish:
-		return e.Unpublish(ctx, cmd.Track)
+		return e.Unpublish(ctx, roomgate.NoOperation, cmd.Track)
 	case cmd.Op == opSubscribe:
-		if err = e.Subscribe(ctx, cmd.Tracks); err != nil {
+		if err = e.Subscribe(ctx, roomgate.NoOperation, cmd.Tracks); err != nil {
 			for _, t := range cmd.Tracks { // the owner may not be waiting, and so cannot retry the others
-				_ = e.Subscribe(ctx, []sfu.TrackID{t})
+				_ = e.Subscribe(ctx, roomgate.NoOperation, []sfu.TrackID{t})
 			}
 		}
 		return err
 	case cmd.Op == opUnsubscribe:
-		return e.Unsubscribe(ctx, cmd.Tracks)
+		return e.Unsubscribe(ctx, roomgate.NoOperation, cmd.Tracks)
 	case cmd.Op == opSetViews:
-		return e.SetViews(ctx, cmd.Views)
+		return e.SetViews(ctx, roomgate.NoOperation, cmd.Views)
 	case cmd.Op == opSetVideos:
-		return e.SetVideos(ctx, cmd.Number)
+		return e.SetVideos(ctx, roomgate.NoOperation, cmd.Number)
 	case cmd.Op == opSetCircle:
-		return e.SetCircle(ctx, cmd.Circle)
+		return e.SetCircle(ctx, roomgate.NoOperation, cmd.Circle)
 	case cmd.Op == opSetMuted:
-		return e.SetMuted(ctx, cmd.Track, cmd.Muted)
+		return e.SetMuted(ctx, roomgate.NoOperation, cmd.Track, cmd.Muted)
 	case cmd.Op == opAnswer && cmd.Answer != nil:
 		if cmd.Number != 0 && cmd.Number == e.answered {
 			return nil // repeated to a new owner, whose checkpoint preceded it
 		}
-		if err = e.Answer(ctx, cmd.Number, *cmd.Answer); err == nil {
+		if err = e.Answer(ctx, roomgate.NoOperation, cmd.Number, *cmd.Answer); err == nil {
 			e.answered = cmd.Number
 		}
 		return err
 	case cmd.Op == opRestart:
-		return e.Restart(ctx)
+		return e.Restart(ctx, roomgate.NoOperation)
 	}
 	return fmt.Errorf("unknown or incomplete operation %q", cmd.Op)
 }
@@ -202,7 +203,7 @@ func (c *edgeConference) join(ctx context.Context, cmd *command) (err error) {
 	c.endpoints[id] = e // before the first offer is emitted
 	c.mu.Unlock()
 	options := sfu.JoinOptions{Participant: id, Label: cmd.Label, Publish: cmd.Publish, TransportKey: cmd.TransportKey}
-	if e.Endpoint, err = c.media.NodeMedia.Join(ctx, c.id, "", options); err != nil {
+	if e.Endpoint, err = c.media.NodeMedia.Join(ctx, roomgate.NoOperation, c.id, "", options); err != nil {
 		c.closeEndpoint(id)
 	}
 	return err
@@ -259,12 +260,12 @@ func (e *edgeEndpoint) rollBack(ctx context.Context, m sfu.Member) error {
 	tracks, err := e.Tracks(ctx)
 	for _, id := range tracks {
 		if i := slices.IndexFunc(m.Tracks, func(t sfu.MemberTrack) bool { return t.ID == id }); i < 0 {
-			err = errors.Join(err, e.Unpublish(ctx, id))
+			err = errors.Join(err, e.Unpublish(ctx, roomgate.NoOperation, id))
 		} else {
-			err = errors.Join(err, e.SetMuted(ctx, id, m.Tracks[i].Muted))
+			err = errors.Join(err, e.SetMuted(ctx, roomgate.NoOperation, id, m.Tracks[i].Muted))
 		}
 	}
-	return errors.Join(err, e.SetCircle(ctx, m.Circle))
+	return errors.Join(err, e.SetCircle(ctx, roomgate.NoOperation, m.Circle))
 }
 
 func (c *edgeConference) close() {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/signaling"
+	"github.com/sotto-edge/sotto/signaling/roomgate"
 )
 
 // localEndpoint is an endpoint on the owner. It announces its changes to the meeting's edges.
@@ -27,29 +28,29 @@ func (l *localEndpoint) announce() {
 	}
 }
 
-func (l *localEndpoint) Publish(ctx context.Context, p sfu.Publish) (sfu.TrackID, error) {
+func (l *localEndpoint) Publish(ctx context.Context, op *roomgate.Operation, p sfu.Publish) (sfu.TrackID, error) {
 	defer l.announce()
-	return l.Endpoint.Publish(ctx, p)
+	return l.Endpoint.Publish(ctx, op, p)
 }
 
-func (l *localEndpoint) Unpublish(ctx context.Context, t sfu.TrackID) error {
+func (l *localEndpoint) Unpublish(ctx context.Context, op *roomgate.Operation, t sfu.TrackID) error {
 	defer l.announce()
-	return l.Endpoint.Unpublish(ctx, t)
+	return l.Endpoint.Unpublish(ctx, op, t)
 }
 
-func (l *localEndpoint) SetCircle(ctx context.Context, name string) error {
+func (l *localEndpoint) SetCircle(ctx context.Context, op *roomgate.Operation, name string) error {
 	defer l.announce()
-	return l.Endpoint.SetCircle(ctx, name)
+	return l.Endpoint.SetCircle(ctx, op, name)
 }
 
-func (l *localEndpoint) SetMuted(ctx context.Context, t sfu.TrackID, muted bool) error {
+func (l *localEndpoint) SetMuted(ctx context.Context, op *roomgate.Operation, t sfu.TrackID, muted bool) error {
 	defer l.announce()
-	return l.Endpoint.SetMuted(ctx, t, muted)
+	return l.Endpoint.SetMuted(ctx, op, t, muted)
 }
 
-func (l *localEndpoint) Answer(ctx context.Context, number int, a sfu.Answer) error {
+func (l *localEndpoint) Answer(ctx context.Context, op *roomgate.Operation, number int, a sfu.Answer) error {
 	defer l.announce()
-	return l.Endpoint.Answer(ctx, number, a)
+	return l.Endpoint.Answer(ctx, op, number, a)
 }
 
 func (l *localEndpoint) Close() error {

@@ -10,6 +10,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/cluster/node"
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/signaling"
+	"github.com/sotto-edge/sotto/signaling/roomgate"
 )
 
 var errMeetingClosed = errors.New("the meeting's cascade is closed")
@@ -34,7 +35,7 @@ func newMeeting(m *Media, room string, bridge *sfu.Bridge) *meeting {
 }
 
 // join creates an endpoint on an edge.
-func (mt *meeting) join(ctx context.Context, to node.ID, o sfu.JoinOptions) (signaling.Endpoint, error) {
+func (mt *meeting) join(ctx context.Context, op *roomgate.Operation, to node.ID, o sfu.JoinOptions) (signaling.Endpoint, error) {
 	mt.mu.Lock()
 	if mt.closed {
 		mt.mu.Unlock()
@@ -58,7 +59,7 @@ func (mt *meeting) join(ctx context.Context, to node.ID, o sfu.JoinOptions) (sig
 	}
 	mt.mu.Unlock()
 
-	if _, err := e.awaitResult(ctx, c); err != nil {
+	if _, err := e.awaitResult(ctx, op, c); err != nil {
 		if errors.Is(err, errEdgeTimeout) {
 			mt.media.penalize(to)
 		}

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/sfu"
-	"github.com/sotto-edge/sotto/signaling"
+	"github.com/sotto-edge/sotto/signaling/roomgate"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -57,10 +57,10 @@ func (e *remoteEndpoint) startCall(cmd command) *call {
 }
 
 // awaitReply returns the reply of a call, or nil if it does not arrive in time.
-func (e *remoteEndpoint) awaitReply(ctx context.Context, c *call, timeout time.Duration) *report {
+func (e *remoteEndpoint) awaitReply(ctx context.Context, op *roomgate.Operation, c *call, timeout time.Duration) *report {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	signaling.Yield(ctx, func() {
+	op.Yield(func() {
 		select {
 		case <-c.done:
 		case <-ctx.Done():
@@ -78,8 +78,8 @@ func (e *remoteEndpoint) awaitReply(ctx context.Context, c *call, timeout time.D
 	return c.reply
 }
 
-func (e *remoteEndpoint) awaitResult(ctx context.Context, c *call) (*report, error) {
-	switch r := e.awaitReply(ctx, c, resultTimeout); {
+func (e *remoteEndpoint) awaitResult(ctx context.Context, op *roomgate.Operation, c *call) (*report, error) {
+	switch r := e.awaitReply(ctx, op, c, resultTimeout); {
 	case r == nil:
 		return nil, errEdgeTimeout
 	case r.Error != nil:
@@ -196,7 +196,7 @@ func (e *remoteEndpoint) begin(ctx context.Context, cmd command) (c *call, respo
 }
 
 // send runs a command that has no result. While the edge is unresponsive it only queues it.
-func (e *remoteEndpoint) send(ctx context.Context, cmd command) error {
+func (e *remoteEndpoint) send(ctx context.Context, op *roomgate.Operation, cmd command) error {
 	c, responsive, err := e.begin(ctx, cmd)
 	if err != nil {
 		return err
@@ -205,7 +205,7 @@ func (e *remoteEndpoint) send(ctx context.Context, cmd command) error {
 	if !responsive {
 		timeout = 0
 	}
-	if r := e.awaitReply(ctx, c, timeout); r != nil && r.Error != nil {
+	if r := e.awaitReply(ctx, op, c, timeout); r != nil && r.Error != nil {
 		return r.Error
 	}
 	return nil
@@ -224,12 +224,12 @@ func (e *remoteEndpoint) Tracks(context.Context) (map[sfu.Source]sfu.TrackID, er
 	return tracks, nil
 }
 
-func (e *remoteEndpoint) Publish(ctx context.Context, p sfu.Publish) (sfu.TrackID, error) {
+func (e *remoteEndpoint) Publish(ctx context.Context, op *roomgate.Operation, p sfu.Publish) (sfu.TrackID, error) {
 	c, _, err := e.begin(ctx, command{Op: opPublish, Publish: []sfu.Publish{p}})
 	if err != nil {
 		return "", err
 	}
-	r, err := e.awaitResult(ctx, c)
+	r, err := e.awaitResult(ctx, op, c)
 	if errors.Is(err, errEdgeTimeout) {
 		return "", &wire.Error{Code: wire.Internal, Message: "the media node is unreachable", Hint: "try again", RetryAfterMs: 1000}
 	}
@@ -239,40 +239,40 @@ func (e *remoteEndpoint) Publish(ctx context.Context, p sfu.Publish) (sfu.TrackI
 	return r.Track, nil
 }
 
-func (e *remoteEndpoint) Unpublish(ctx context.Context, t sfu.TrackID) error {
-	return e.send(ctx, command{Op: opUnpublish, Track: t})
+func (e *remoteEndpoint) Unpublish(ctx context.Context, op *roomgate.Operation, t sfu.TrackID) error {
+	return e.send(ctx, op, command{Op: opUnpublish, Track: t})
 }
 
-func (e *remoteEndpoint) Subscribe(ctx context.Context, t []sfu.TrackID) error {
-	return e.send(ctx, command{Op: opSubscribe, Tracks: t})
+func (e *remoteEndpoint) Subscribe(ctx context.Context, op *roomgate.Operation, t []sfu.TrackID) error {
+	return e.send(ctx, op, command{Op: opSubscribe, Tracks: t})
 }
 
-func (e *remoteEndpoint) Unsubscribe(ctx context.Context, t []sfu.TrackID) error {
-	return e.send(ctx, command{Op: opUnsubscribe, Tracks: t})
+func (e *remoteEndpoint) Unsubscribe(ctx context.Context, op *roomgate.Operation, t []sfu.TrackID) error {
+	return e.send(ctx, op, command{Op: opUnsubscribe, Tracks: t})
 }
 
-func (e *remoteEndpoint) SetViews(ctx context.Context, v []sfu.View) error {
-	return e.send(ctx, command{Op: opSetViews, Views: v})
+func (e *remoteEndpoint) SetViews(ctx context.Context, op *roomgate.Operation, v []sfu.View) error {
+	return e.send(ctx, op, command{Op: opSetViews, Views: v})
 }
 
-func (e *remoteEndpoint) SetVideos(ctx context.Context, n int) error {
-	return e.send(ctx, command{Op: opSetVideos, Number: n})
+func (e *remoteEndpoint) SetVideos(ctx context.Context, op *roomgate.Operation, n int) error {
+	return e.send(ctx, op, command{Op: opSetVideos, Number: n})
 }
 
-func (e *remoteEndpoint) SetCircle(ctx context.Context, name string) error {
-	return e.send(ctx, command{Op: opSetCircle, Circle: name})
+func (e *remoteEndpoint) SetCircle(ctx context.Context, op *roomgate.Operation, name string) error {
+	return e.send(ctx, op, command{Op: opSetCircle, Circle: name})
 }
 
-func (e *remoteEndpoint) SetMuted(ctx context.Context, t sfu.TrackID, muted bool) error {
-	return e.send(ctx, command{Op: opSetMuted, Track: t, Muted: muted})
+func (e *remoteEndpoint) SetMuted(ctx context.Context, op *roomgate.Operation, t sfu.TrackID, muted bool) error {
+	return e.send(ctx, op, command{Op: opSetMuted, Track: t, Muted: muted})
 }
 
-func (e *remoteEndpoint) Answer(ctx context.Context, number int, a sfu.Answer) error {
-	return e.send(ctx, command{Op: opAnswer, Number: number, Answer: &a})
+func (e *remoteEndpoint) Answer(ctx context.Context, op *roomgate.Operation, number int, a sfu.Answer) error {
+	return e.send(ctx, op, command{Op: opAnswer, Number: number, Answer: &a})
 }
 
-func (e *remoteEndpoint) Restart(ctx context.Context) error {
-	return e.send(ctx, command{Op: opRestart})
+func (e *remoteEndpoint) Restart(ctx context.Context, op *roomgate.Operation) error {
+	return e.send(ctx, op, command{Op: opRestart})
 }
 
 func (e *remoteEndpoint) RestartOffered(context.Context, sfu.ICEParams) (sfu.ICEParams, error) {

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/sfu"
+	"github.com/sotto-edge/sotto/signaling/roomgate"
 )
 
 // Media holds the endpoints of all conferences. Set Observer before the first Join.
@@ -337,7 +338,7 @@ func (e *Endpoint) Tracks(ctx context.Context) (map[sfu.Source]sfu.TrackID, erro
 }
 
 // Publish adds a track.
-func (e *Endpoint) Publish(ctx context.Context, p sfu.Publish) (sfu.TrackID, error) {
+func (e *Endpoint) Publish(ctx context.Context, _ *roomgate.Operation, p sfu.Publish) (sfu.TrackID, error) {
 	if err := e.call(ctx, "Publish", p.Source); err != nil {
 		return "", err
 	}
@@ -349,7 +350,7 @@ func (e *Endpoint) Publish(ctx context.Context, p sfu.Publish) (sfu.TrackID, err
 }
 
 // Unpublish ends a track.
-func (e *Endpoint) Unpublish(ctx context.Context, t sfu.TrackID) error {
+func (e *Endpoint) Unpublish(ctx context.Context, _ *roomgate.Operation, t sfu.TrackID) error {
 	if err := e.call(ctx, "Unpublish", t); err != nil {
 		return err
 	}
@@ -364,7 +365,7 @@ func (e *Endpoint) Unpublish(ctx context.Context, t sfu.TrackID) error {
 }
 
 // Subscribe shows tracks in slots.
-func (e *Endpoint) Subscribe(ctx context.Context, t []sfu.TrackID) error {
+func (e *Endpoint) Subscribe(ctx context.Context, _ *roomgate.Operation, t []sfu.TrackID) error {
 	if err := e.call(ctx, "Subscribe", t); err != nil {
 		return err
 	}
@@ -376,7 +377,7 @@ func (e *Endpoint) Subscribe(ctx context.Context, t []sfu.TrackID) error {
 }
 
 // Unsubscribe frees slots.
-func (e *Endpoint) Unsubscribe(ctx context.Context, t []sfu.TrackID) error {
+func (e *Endpoint) Unsubscribe(ctx context.Context, _ *roomgate.Operation, t []sfu.TrackID) error {
 	if err := e.call(ctx, "Unsubscribe", t); err != nil {
 		return err
 	}
@@ -408,12 +409,12 @@ func (e *Endpoint) bindings() {
 }
 
 // SetVideos notes the bound.
-func (e *Endpoint) SetVideos(ctx context.Context, n int) error {
+func (e *Endpoint) SetVideos(ctx context.Context, _ *roomgate.Operation, n int) error {
 	return e.call(ctx, "SetVideos", n)
 }
 
 // SetCircle notes where the endpoint is, and frees its slots and those that show others its tracks.
-func (e *Endpoint) SetCircle(ctx context.Context, name string) error {
+func (e *Endpoint) SetCircle(ctx context.Context, _ *roomgate.Operation, name string) error {
 	if err := e.call(ctx, "SetCircle", name); err != nil {
 		return err
 	}
@@ -435,7 +436,7 @@ func (e *Endpoint) SetCircle(ctx context.Context, name string) error {
 }
 
 // SetViews notes how tracks are shown.
-func (e *Endpoint) SetViews(ctx context.Context, v []sfu.View) error {
+func (e *Endpoint) SetViews(ctx context.Context, _ *roomgate.Operation, v []sfu.View) error {
 	return e.call(ctx, "SetViews", v)
 }
 
@@ -450,7 +451,7 @@ func (e *Endpoint) Quality(q ...sfu.Quality) {
 }
 
 // SetMuted mutes an own track.
-func (e *Endpoint) SetMuted(ctx context.Context, t sfu.TrackID, muted bool) error {
+func (e *Endpoint) SetMuted(ctx context.Context, _ *roomgate.Operation, t sfu.TrackID, muted bool) error {
 	if err := e.call(ctx, "SetMuted", t, muted); err != nil {
 		return err
 	}
@@ -471,7 +472,7 @@ func (e *Endpoint) MuteData(ctx context.Context, muted bool) error {
 }
 
 // Answer takes an answer and makes the next offer if there is more to offer.
-func (e *Endpoint) Answer(ctx context.Context, number int, a sfu.Answer) error {
+func (e *Endpoint) Answer(ctx context.Context, _ *roomgate.Operation, number int, a sfu.Answer) error {
 	if err := e.call(ctx, "Answer", number); err != nil {
 		return err
 	}
@@ -491,7 +492,7 @@ func (e *Endpoint) Answer(ctx context.Context, number int, a sfu.Answer) error {
 }
 
 // Restart makes an offer with new credentials.
-func (e *Endpoint) Restart(ctx context.Context) error {
+func (e *Endpoint) Restart(ctx context.Context, _ *roomgate.Operation) error {
 	if err := e.call(ctx, "Restart"); err != nil {
 		return err
 	}
