@@ -43,6 +43,7 @@ type Database interface {
 	View(ctx context.Context, f func(*store.Tx) error) error
 	Poll(ctx context.Context, f func(*store.Tx) error) error
 	Update(ctx context.Context, f func(*store.Tx) error) error
+	RunStep(ctx context.Context, step func(context.Context, *store.Store) error) error
 }
 
 // Config configures [Open].
@@ -95,7 +96,7 @@ func Open(ctx context.Context, cfg Config) (*Grants, error) {
 	if cfg.Deferral.IsPending() {
 		s.loadCopy()
 	}
-	if err := cfg.Deferral.Do(ctx, func(ctx context.Context) error { return s.refreshCache(ctx, true) }); err != nil {
+	if err := cfg.Database.RunStep(ctx, func(ctx context.Context, db *store.Store) error { return s.refreshCache(ctx, db, true) }); err != nil {
 		return nil, fmt.Errorf("access: read the revoked grants: %w", err)
 	}
 	purge := &periodic.Job{
@@ -181,8 +182,8 @@ func (s *Grants) DiscardCache() {
 	s.cache.stale = true
 }
 
-func (s *Grants) refreshCache(ctx context.Context, complete bool) error {
-	changed, err := s.cache.refresh(ctx, complete)
+func (s *Grants) refreshCache(ctx context.Context, db Database, complete bool) error {
+	changed, err := s.cache.refresh(ctx, db, complete)
 	if changed {
 		s.changed.Ring()
 	}
@@ -192,7 +193,7 @@ func (s *Grants) refreshCache(ctx context.Context, complete bool) error {
 // pollChanges learns of other nodes' changes from the database, so it needs no link to them.
 func (s *Grants) pollChanges(ctx context.Context) error {
 	for failing := false; cadence.Await(ctx, pollInterval); {
-		err := s.refreshCache(ctx, false)
+		err := s.refreshCache(ctx, s.cfg.Database, false)
 		switch {
 		case err == nil && failing: // sessions may have been admitted unverified
 			s.changed.Ring()
@@ -225,7 +226,7 @@ func (s *Grants) purgeExpired(ctx context.Context, now time.Time) error {
 	}); err != nil {
 		return err
 	}
-	return s.refreshCache(ctx, true)
+	return s.refreshCache(ctx, s.cfg.Database, true)
 }
 
 func (s *Grants) increment(counter *int64) {

@@ -80,13 +80,13 @@ func (c *cache) keepRow(r row) {
 
 // refresh applies the revocations and transfers since the last call, and reports whether there were
 // any. With complete, it reads all of them again, and so forgets the purged ones.
-func (c *cache) refresh(ctx context.Context, complete bool) (changed bool, err error) {
+func (c *cache) refresh(ctx context.Context, db Database, complete bool) (changed bool, err error) {
 	c.refreshing.Lock()
 	defer c.refreshing.Unlock()
 	var revision, since int64
 	var rows []row
 	// The rows may be newer than the revision. The next call then applies them again.
-	if err := c.db.Poll(ctx, func(tx *store.Tx) (err error) {
+	if err := db.Poll(ctx, func(tx *store.Tx) (err error) {
 		if err := tx.One(selectRevision, nil, &revision); err != nil {
 			return err
 		}
@@ -125,4 +125,6 @@ func (c *cache) refresh(ctx context.Context, complete bool) (changed bool, err e
 }
 
 // Refresh returns once the node knows every revocation that preceded the call.
-func (s *Grants) Refresh(ctx context.Context) error { return s.refreshCache(ctx, false) }
+func (s *Grants) Refresh(ctx context.Context) error {
+	return s.refreshCache(ctx, s.cfg.Database, false)
+}

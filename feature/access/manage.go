@@ -183,7 +183,7 @@ func (s *Grants) commitChange(ctx context.Context, change func(tx *store.Tx, rev
 		return change(tx, revision)
 	})
 	if err == nil {
-		_ = s.refreshCache(ctx, false) // pollChanges retries
+		_ = s.refreshCache(ctx, s.cfg.Database, false) // pollChanges retries
 	}
 	return err
 }

@@ -29,11 +29,16 @@ var (
 // replacement in a database without a record, such as one from an earlier release.
 //
 // A node may start without its data directory by mistake, so the return of an earlier seed resumes its
-// grants, other than admin tokens. The database must have sharedstate.Domain. Call it before serving.
+// grants, other than admin tokens. The database must have sharedstate.Domain. It is a step of the start: see
+// [store.Store.RunStep].
 func (s *Grants) AdoptSeed(ctx context.Context, seed token.Seed, isNew bool) error {
+	return s.cfg.Database.RunStep(ctx, func(ctx context.Context, db *store.Store) error { return s.recordSeed(ctx, db, seed, isNew) })
+}
+
+func (s *Grants) recordSeed(ctx context.Context, db *store.Store, seed token.Seed, isNew bool) error {
 	fingerprint := fmt.Sprintf("%x", seed.Derive("seed fingerprint").Key())
 	var revoked, resumed int64
-	err := s.cfg.Database.Update(ctx, func(tx *store.Tx) error {
+	err := db.Update(ctx, func(tx *store.Tx) error {
 		var previous string
 		revoked, resumed = 0, 0
 		found, err := sharedstate.Get(tx, currentSeedName, time.Now(), &previous)
@@ -56,7 +61,7 @@ func (s *Grants) AdoptSeed(ctx context.Context, seed token.Seed, isNew bool) err
 	if revoked+resumed > 0 {
 		s.cfg.Log.Warn("the seed has changed, so the tokens and API keys of the previous one are revoked", "revoked", revoked, "resumed", resumed)
 	}
-	return s.refreshCache(ctx, true)
+	return s.refreshCache(ctx, db, true)
 }
 
 // revokeSeed revokes all grants, and returns their number. The fingerprint is empty if it is unknown.

@@ -18,7 +18,6 @@ var contextValueFiles = map[string]string{
 	"internal/net/budget/request.go":               "the server passes a request's budget to net/http handlers",
 	"internal/net/httpserver/budget.go":            "net/http passes a connection only through ConnContext",
 	"internal/storage/store/attempt.go":            "database/sql passes only the context to the driver's BeginTx",
-	"internal/storage/store/deferral.go":           "start-up steps use the same stores as the requests that must wait for them",
 	"internal/storage/store/opener.go":             "database/sql passes only the context to the driver's BeginTx",
 	"internal/telemetry/tracing/tracing.go":        "OpenTelemetry keeps the current span in the context, and the tracer goes with it",
 	"kms/sealed/sealed.go":                         "the secure channel passes its connection to net/http handlers",

@@ -22,7 +22,7 @@ func (a *Appliance) openAccess(ctx context.Context) (err error) {
 	if a.Access, err = access.Open(ctx, cfg); err != nil {
 		return err
 	}
-	if err := a.Deferral.Do(ctx, func(ctx context.Context) error { return a.Access.AdoptSeed(ctx, a.Seed, a.isSeedNew) }); err != nil {
+	if err := a.Access.AdoptSeed(ctx, a.Seed, a.isSeedNew); err != nil {
 		return err
 	}
 	if a.Accounts != nil {

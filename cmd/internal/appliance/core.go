@@ -75,8 +75,8 @@ func (a *Appliance) openCore(ctx context.Context) (err error) {
 	if err := a.claim.CheckAdmission(ctx, a.Cluster, true); err != nil {
 		return err
 	}
-	if err := a.Deferral.Do(ctx, func(ctx context.Context) error {
-		return markers.FinishRestore(func() error { return c.Store.Update(ctx, a.features.RepairRestored) })
+	if err := c.Store.RunStep(ctx, func(ctx context.Context, db *store.Store) error {
+		return markers.FinishRestore(func() error { return db.Update(ctx, a.features.RepairRestored) })
 	}); err != nil {
 		return err
 	}

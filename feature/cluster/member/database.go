@@ -144,7 +144,7 @@ func (m *Member) findFirstNode(ctx context.Context, db *store.Store) (string, er
 	file := filepath.Join(m.dir, firstNodeFile)
 	saved, _ := os.ReadFile(file) // without it, the node creates no service
 	first := string(saved)
-	err := m.deferral.Do(ctx, func(ctx context.Context) (err error) {
+	err := db.RunStep(ctx, func(ctx context.Context, db *store.Store) (err error) {
 		if first, err = sharedstate.Agree(ctx, db, firstNodeRow, string(m.Members.Self().ID)); err == nil && first != string(saved) {
 			_ = atomicfile.Put(file, []byte(first), 0o600) // a full disk must not prevent the start
 		}

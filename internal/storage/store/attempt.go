@@ -53,6 +53,7 @@ type attempt struct {
 	slow    bool // an earlier attempt may have exceeded idleTimeout
 
 	autocommit bool // its queries need no enclosing transaction
+	isStep     bool // it may run while a Deferral is pending
 
 	heartbeat bool   // the commit is counted even if nothing has changed
 	count     string // the statement that counts the commit, or ""

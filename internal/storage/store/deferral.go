@@ -27,9 +27,6 @@ type Deferral struct {
 	failure atomic.Pointer[error]
 }
 
-// stepKey marks the context of a deferred step.
-type stepKey struct{}
-
 // Defer returns nil unless [CheckReachable] fails.
 func Defer(ctx context.Context, database string, log *slog.Logger) *Deferral {
 	err := CheckReachable(ctx, database)
@@ -41,14 +38,22 @@ func Defer(ctx context.Context, database string, log *slog.Logger) *Deferral {
 	return &Deferral{server: server, log: log, done: make(chan struct{})}
 }
 
-// Do runs a step or leaves it to Run, which must not have begun. The step must be safe to repeat, and pass
-// its own context to the store.
+// Do runs a step or leaves it to Run, which must not have begun. The step must be safe to repeat. One that
+// needs a store of this Deferral goes to [Store.RunStep] instead.
 func (d *Deferral) Do(ctx context.Context, step func(context.Context) error) error {
 	if d == nil {
 		return step(ctx)
 	}
 	d.steps = append(d.steps, step)
 	return nil
+}
+
+// RunStep is [Deferral.Do] for the Deferral that opened the store, if any. The step gets a handle with the
+// same connections, which alone runs transactions while steps are pending. It must not keep that handle.
+func (s *Store) RunStep(ctx context.Context, step func(ctx context.Context, db *Store) error) error {
+	handle := *s
+	handle.isStep = true
+	return s.deferral.Do(ctx, func(ctx context.Context) error { return step(ctx, &handle) })
 }
 
 // ReadFirst passes the first column of a query to apply, from the very connection that finds the server. The
@@ -79,11 +84,11 @@ func (d *Deferral) Open(ctx context.Context, cfg Config) (*Store, error) {
 	if err != nil {
 		return nil, fmt.Errorf("store: %w", err)
 	}
-	return s, d.Do(ctx, func(ctx context.Context) error {
-		if err := e.connect(ctx, s); err != nil || s.isSchemaCurrent(ctx) {
+	return s, s.RunStep(ctx, func(ctx context.Context, db *Store) error {
+		if err := e.connect(ctx, db); err != nil || db.isSchemaCurrent(ctx) {
 			return err
 		}
-		return s.migrate(ctx)
+		return db.migrate(ctx)
 	})
 }
 
@@ -106,7 +111,7 @@ func (d *Deferral) Run(ctx context.Context) error {
 		if _, err := findServer(ctx, d.server, awaitHost); err != nil {
 			break
 		}
-		switch err := d.runSteps(context.WithValue(ctx, stepKey{}, d)); {
+		switch err := d.runSteps(ctx); {
 		case ctx.Err() != nil:
 			return nil
 		case err == nil:
@@ -182,5 +187,3 @@ func (d *Deferral) GetError() error {
 	}
 	return nil
 }
-
-func (d *Deferral) isStep(ctx context.Context) bool { return d != nil && ctx.Value(stepKey{}) == d }

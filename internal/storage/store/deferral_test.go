@@ -47,8 +47,11 @@ func TestDeferredStepsPrecedeTransactions(t *testing.T) {
 	defer s.Close()
 	monitor, refusal := store.NewMonitor(s), errors.New("refused")
 	var accepted, heldRan atomic.Bool
-	must.Succeed(t, d.Do(ctx, func(ctx context.Context) error {
-		if err := monitor.Update(ctx, addValue("step/")); err != nil || accepted.Load() {
+	must.Succeed(t, monitor.RunStep(ctx, func(ctx context.Context, db *store.Store) error {
+		if err := s.Update(ctx, addValue("data/")); !errors.Is(err, store.ErrUnavailable) {
+			t.Errorf("an update without the step's handle: %v", err)
+		}
+		if err := db.Update(ctx, addValue("step/")); err != nil || accepted.Load() {
 			return err
 		}
 		return refusal

@@ -147,10 +147,13 @@ func (m *Monitor) Available() bool { return m.period().Err() == nil }
 
 // Do calls f with a context that ends when an outage begins.
 func (m *Monitor) Do(ctx context.Context, f func(context.Context) error) error {
-	if m.store.deferral.isStep(ctx) {
-		return f(ctx)
-	}
 	return callDuring(ctx, m.period(), f)
+}
+
+// RunStep is Store.RunStep. It is not within Do, because the database counts as down until all steps
+// have succeeded.
+func (m *Monitor) RunStep(ctx context.Context, step func(ctx context.Context, db *Store) error) error {
+	return m.store.RunStep(ctx, step)
 }
 
 // callDuring returns ErrUnavailable if the context available ends before f has succeeded.

@@ -74,7 +74,7 @@ func newPostgres(s *Store) (*postgresEngine, error) {
 		return nil, fmt.Errorf("connection string for PostgreSQL on %s has no sslmode: use sslmode=verify-full, or sslmode=disable on a trusted network", host)
 	}
 	cfg.OnNotice = notReplicated
-	e := &postgresEngine{counts: &s.counts, rewinds: &s.rewinds, sharing: newConnSharing(), opener: newOpener(), lockWaiters: make(chan struct{}, max(1, s.cfg.Connections/4))}
+	e := &postgresEngine{counts: s.counts, rewinds: s.rewinds, sharing: newConnSharing(), opener: newOpener(), lockWaiters: make(chan struct{}, max(1, s.cfg.Connections/4))}
 	s.engine, e.deferral, e.connector = e, s.deferral, newConnector(cfg)
 	e.db, e.reserved, e.monitored = sql.OpenDB(e.connector), sql.OpenDB(e.connector), sql.OpenDB(e.connector)
 	e.monitored.SetMaxOpenConns(1)
@@ -167,7 +167,7 @@ func (e *postgresEngine) transact(ctx context.Context, a *attempt, f func(*Tx) e
 	if e.closed.Load() {
 		return ErrClosed
 	}
-	if e.deferral.IsPending() && !e.deferral.isStep(ctx) {
+	if e.deferral.IsPending() && !a.isStep {
 		return ErrUnavailable
 	}
 	if a.blocked {

@@ -93,7 +93,7 @@ func openSQLite(ctx context.Context, s *Store) (*sqliteEngine, error) {
 		q := url.Values{"_pragma": append([]string{"busy_timeout(5000)", "journal_mode(WAL)", "synchronous(FULL)", "foreign_keys(1)", "secure_delete(1)"}, more...), "_txlock": {"immediate"}}
 		return (&url.URL{Scheme: "file", Path: path, RawQuery: q.Encode()}).String()
 	}
-	e := &sqliteEngine{counts: &s.counts, rewinds: &s.rewinds, queue: make(chan *write), prepared: map[string]*sql.Stmt{}}
+	e := &sqliteEngine{counts: s.counts, rewinds: s.rewinds, queue: make(chan *write), prepared: map[string]*sql.Stmt{}}
 	e.idleCache = defaultCache
 	if s.cfg.SmallCache {
 		e.idleCache = smallCache

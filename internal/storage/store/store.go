@@ -83,9 +83,10 @@ const (
 type Store struct {
 	cfg      Config
 	engine   engine
-	counts   counters
-	deferral *Deferral                      // nil if the database answered at the start
-	rewinds  atomic.Pointer[rewindDetector] // nil without DetectRewinds
+	counts   *counters
+	deferral *Deferral                       // nil if the database answered at the start
+	rewinds  *atomic.Pointer[rewindDetector] // holds nil without DetectRewinds
+	isStep   bool                            // it is the copy that RunStep hands out
 }
 
 type counters struct{ updates, commits, conflicts, waits, unknown atomic.Int64 }
@@ -123,7 +124,7 @@ func newStore(cfg Config) *Store {
 		cfg.Log = slog.New(slog.DiscardHandler)
 	}
 	cfg.Domains = append([]*Domain{own}, cfg.Domains...)
-	return &Store{cfg: cfg}
+	return &Store{cfg: cfg, counts: new(counters), rewinds: new(atomic.Pointer[rewindDetector])}
 }
 
 // open leaves the schema as it is.
@@ -179,6 +180,7 @@ func (s *Store) read(ctx context.Context, first *attempt, f func(*Tx) error) err
 func (s *Store) retryTransaction(ctx context.Context, a *attempt, f func(*Tx) error) error {
 	return s.retry(ctx, func() error {
 		began := time.Now()
+		a.isStep = s.isStep
 		err := s.engine.transact(ctx, a, f)
 		if err != nil {
 			v := s.engine.verdict(err)
@@ -232,7 +234,7 @@ func (u unavailableError) Unwrap() []error { return []error{ErrUnavailable, u.er
 
 // Stats returns what was counted.
 func (s *Store) Stats() Stats {
-	c := &s.counts
+	c := s.counts
 	return Stats{c.updates.Load(), c.commits.Load(), c.conflicts.Load(), c.waits.Load(), c.unknown.Load()}
 }
 

@@ -13,7 +13,7 @@ func (m Marker) locatePosition() string { return filepath.Join(m.Dir, "database-
 // OpenStore is [Marker.Open] with [store.Open] and [store.DetectRewinds]. Store.Log must be set.
 func (m Marker) OpenStore(ctx context.Context, repair func(*store.Tx) error) (db *store.Store, err error) {
 	wasLost := m.IsFileLost()
-	detectRewinds := func(ctx context.Context) error {
+	detectRewinds := func(ctx context.Context, db *store.Store) error {
 		return store.DetectRewinds(ctx, db, store.RewindConfig{
 			File: m.locatePosition(), Repair: repair,
 			MayBeNew: !m.exists() || wasLost || m.usesPostgres() && m.readOrigin() == origin{},
@@ -23,7 +23,7 @@ func (m Marker) OpenStore(ctx context.Context, repair func(*store.Tx) error) (db
 		if db, err = m.Deferral.Open(ctx, m.Store); err != nil {
 			return err
 		}
-		if err = m.Deferral.Do(ctx, detectRewinds); err != nil {
+		if err = db.RunStep(ctx, detectRewinds); err != nil {
 			db, err = nil, errors.Join(err, db.Close())
 		}
 		return err
