@@ -27,6 +27,8 @@ import (
 
 func TestMain(m *testing.M) { storetest.Main(m) }
 
+const botOfAlice = "b_helper"
+
 // byName takes the Authorization header for the user's ID.
 type byName struct{}
 
@@ -39,6 +41,8 @@ func (byName) Authenticate(r *http.Request) (token.Claims, error) {
 		return claims, dpop.ErrNonce
 	case "expiring":
 		claims.Expires = time.Now()
+	case botOfAlice:
+		claims.Owner = "u_alice"
 	}
 	return claims, nil
 }
@@ -47,7 +51,9 @@ func (byName) SignedOut(token.Claims) bool { return false }
 
 func start(t *testing.T) (*api.Server, *httptest.Server) {
 	events := hub.New()
-	service := spaces.New(spaces.Config{Database: storetest.Open(t, storetest.SQLite.Fresh(t), spaces.Domain), Publishers: []spaces.Publisher{events}})
+	service := spaces.New(spaces.Config{
+		Database: storetest.Open(t, storetest.SQLite.Fresh(t), spaces.Domain), Publishers: []spaces.Publisher{events}, Quotas: spaces.NewQuotas(2, 2),
+	})
 	s := api.New(api.Config{Service: service, Hub: events, Authenticator: byName{}, WritesPerSecond: 1, Log: slog.New(slog.DiscardHandler)})
 	server := httptest.NewServer(s)
 	t.Cleanup(server.Close)
@@ -104,6 +110,37 @@ func TestRateLimitIsPerAccount(t *testing.T) {
 	if w, _ := call(s, "alice", "GET", "/spaces", ""); w.Code != http.StatusOK {
 		t.Errorf("reading: %d", w.Code)
 	}
+}
+
+func TestBotUsesDailyLimitsOfItsOwner(t *testing.T) {
+	s, _ := start(t)
+	formatID := func(space int) string { return fmt.Sprintf("00000000-0000-4000-8000-%012d", space) }
+	expect := func(user, method, path, body, code string) {
+		t.Helper()
+		if w, problem := call(s, user, method, path, body); problem.Code != code {
+			t.Errorf("%s: %s %s: %d %s, want the code %q", user, method, path, w.Code, w.Body, code)
+		}
+	}
+	create := func(user string, space int, code string) {
+		t.Helper()
+		expect(user, "POST", "/spaces", fmt.Sprintf(`{"id":%q,"kind":"group"}`, formatID(space)), code)
+	}
+	invite := func(user string, space int, invitee, code string) {
+		t.Helper()
+		body := fmt.Sprintf(`{"add":[{"account":"%s@example.org","role":"participant"}]}`, invitee)
+		expect(user, "PATCH", "/spaces/"+formatID(space)+"/members", body, code)
+	}
+	create("u_alice", 1, "")
+	create(botOfAlice, 2, "")
+	create("u_alice", 3, wire.CodeDailyLimit)
+	create(botOfAlice, 3, wire.CodeDailyLimit)
+	create("u_bob", 3, "")
+
+	invite("u_alice", 1, "u_carol", "")
+	invite(botOfAlice, 2, "u_carol", "")
+	invite("u_alice", 1, "u_dave", wire.CodeDailyLimit)
+	invite(botOfAlice, 2, "u_dave", wire.CodeDailyLimit)
+	invite("u_bob", 3, "u_dave", "")
 }
 
 func TestSendSocketAppliesTheChecksOfHTTP(t *testing.T) {
