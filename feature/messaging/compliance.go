@@ -51,7 +51,7 @@ func registerCompliance(m *Messaging, editor spaces.Spaces, journal *compliance.
 			Order string `query:"order" enum:"oldest,newest" default:"oldest"`
 		},
 		) (*api.Body[wire.Alerts], error) {
-			return runAsComplianceOfficer(ctx, log, "list-alerts", "", func() (wire.Alerts, error) {
+			return runAsComplianceOfficer(api.CallerOf(ctx), log, "list-alerts", "", func() (wire.Alerts, error) {
 				if in.Order == "newest" {
 					return alerts.ListNewest(ctx, wire.DomainOf(officer), in.After, in.Limit)
 				}
@@ -60,7 +60,7 @@ func registerCompliance(m *Messaging, editor spaces.Spaces, journal *compliance.
 		})
 	api.Register(m.server, api.Operation("list-feeds", http.MethodGet, "/feeds", "List the archives and DLP providers (compliance officers)"),
 		func(ctx context.Context, officer string, _ *struct{}) (*api.Body[wire.Feeds], error) {
-			return runAsComplianceOfficer(ctx, log, "list-feeds", "", func() (wire.Feeds, error) { return journal.ListFeeds(ctx, wire.DomainOf(officer)) })
+			return runAsComplianceOfficer(api.CallerOf(ctx), log, "list-feeds", "", func() (wire.Feeds, error) { return journal.ListFeeds(ctx, wire.DomainOf(officer)) })
 		})
 }
 

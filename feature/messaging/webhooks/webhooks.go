@@ -115,8 +115,7 @@ func readRecords(tx *store.Tx, query store.Query, key string) ([]record, error) 
 	})
 }
 
-func ownerOf(ctx context.Context) Owner {
-	caller := api.CallerOf(ctx)
+func ownerOf(caller api.Caller) Owner {
 	if caller.Claims.IsIntegration() {
 		return Owner{caller.Account, caller.Claims.Proof}
 	}
@@ -127,21 +126,22 @@ func ownerOf(ctx context.Context) Owner {
 func (s *Service) Register(server *api.Server) {
 	api.Register(server, api.Operation("list-webhooks", http.MethodGet, "/webhooks", "List your webhooks"),
 		func(ctx context.Context, _ string, _ *struct{}) (*api.Body[wire.Webhooks], error) {
-			return api.Reply(s.list(ctx, ownerOf(ctx)))
+			return api.Reply(s.list(ctx, ownerOf(api.CallerOf(ctx))))
 		})
 	api.Register(server, api.Operation("create-webhook", http.MethodPost, "/webhooks", "Register a webhook"),
 		func(ctx context.Context, _ string, in *api.Body[wire.NewWebhook]) (*api.Body[wire.Webhook], error) {
-			if api.CallerOf(ctx).Claims.Restricted {
+			caller := api.CallerOf(ctx)
+			if caller.Claims.Restricted {
 				return nil, wire.Errorf(wire.CodeDeviceRestricted, "an unmanaged device cannot create a webhook; use a device that your organization manages")
 			}
-			return api.Reply(s.create(ctx, ownerOf(ctx), in.Body))
+			return api.Reply(s.create(ctx, ownerOf(caller), caller.Claims.Device, in.Body))
 		})
 	api.Register(server, api.Operation("delete-webhook", http.MethodDelete, "/webhooks/{webhook}", "Delete a webhook, if it exists"),
 		func(ctx context.Context, _ string, in *struct {
 			Webhook string `path:"webhook" maxLength:"64"`
 		},
 		) (*struct{}, error) {
-			owner := ownerOf(ctx)
+			owner := ownerOf(api.CallerOf(ctx))
 			return nil, s.cfg.Database.Update(ctx, func(tx *store.Tx) error {
 				return s.remove(tx, owner.Account, func(r record) bool { return r.ID == in.Webhook && r.isManagedBy(owner) })
 			})
@@ -166,7 +166,7 @@ func (s *Service) list(ctx context.Context, owner Owner) (out wire.Webhooks, err
 	return out, err
 }
 
-func (s *Service) create(ctx context.Context, owner Owner, in wire.NewWebhook) (wire.Webhook, error) {
+func (s *Service) create(ctx context.Context, owner Owner, device string, in wire.NewWebhook) (wire.Webhook, error) {
 	if err := s.cfg.CheckURL(in.URL); err != nil {
 		return wire.Webhook{}, wire.Errorf(wire.CodeBadRequest, "url: %v", err)
 	}
@@ -186,7 +186,7 @@ func (s *Service) create(ctx context.Context, owner Owner, in wire.NewWebhook) (
 			_, err = spaces.ReadSpace(tx, owner.Account, in.Space)
 		}
 		if err == nil {
-			_, err = tx.Exec(insertWebhook, w.ID, owner.Account, owner.Approval, w.URL, w.Secret, strings.Join(w.Events, " "), w.Space, now, api.CallerOf(ctx).Claims.Device)
+			_, err = tx.Exec(insertWebhook, w.ID, owner.Account, owner.Approval, w.URL, w.Secret, strings.Join(w.Events, " "), w.Space, now, device)
 		}
 		return err
 	})
