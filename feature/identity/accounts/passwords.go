@@ -111,7 +111,7 @@ func NewPasswords(core *core.Core, lockouts lockout.Tracker, sessions *devices.S
 func (s *Passwords) Register(api huma.API) {
 	huma.Register(api, route.Describe("set-password", http.MethodPut, "/v1/password", "Set a password with a reset code", route.Needs{Level: route.DeviceKey, Secret: true}, 204, 400, 409, 410),
 		func(ctx context.Context, in *route.Body[wire.PasswordReset]) (*route.Empty, error) {
-			return nil, s.reset(ctx, in.Body.Email, in.Body.Code, in.Body.NewPassword)
+			return nil, s.reset(ctx, core.CallerOf(ctx), in.Body.Email, in.Body.Code, in.Body.NewPassword)
 		})
 	huma.Register(api, route.Describe("change-password", http.MethodPut, "/v1/me/password", "Change your password", route.Needs{Level: route.SignedIn, Secret: true}, 204, 400, 403, 409),
 		func(ctx context.Context, in *route.Body[wire.PasswordChange]) (*route.Empty, error) {
@@ -241,7 +241,7 @@ func (s *Passwords) createResetCode(ctx context.Context, c *core.Caller, account
 }
 
 // reset sets a password, given a reset code.
-func (s *Passwords) reset(ctx context.Context, email, code, chosen string) error {
+func (s *Passwords) reset(ctx context.Context, c *core.Caller, email, code, chosen string) error {
 	email, _, err := input.ParseEmail(email)
 	if err != nil {
 		return core.BadRequest(err)
@@ -275,7 +275,7 @@ func (s *Passwords) reset(ctx context.Context, email, code, chosen string) error
 		if err := StorePassword(tx, a.ID, hash, store.Micros(s.core.Now())); err != nil {
 			return err
 		}
-		if err := provenance.RecordPasswordReset(tx, a.ID, core.CallerOf(ctx).Key.Thumbprint(), s.core.Now()); err != nil {
+		if err := provenance.RecordPasswordReset(tx, a.ID, c.Key.Thumbprint(), s.core.Now()); err != nil {
 			return err
 		}
 		if err := devices.KeepConfirmers(tx, a.ID, s.core.Now(), func() error { return s.sessions.SignOutAll(tx, a.ID, "") }); err != nil {

@@ -41,12 +41,12 @@ func NewSupport(core *core.Core) *Support {
 func (d *Support) Register(api huma.API) {
 	huma.Register(api, route.Describe("look-up-for-support", http.MethodPost, "/v1/support/lookup", "Get the metadata of an account, as far as the policy allows", route.Needs{Level: route.SignedIn, Right: policy.LookUpAccounts}, 200, 400, 404),
 		func(ctx context.Context, in *route.Body[wire.SupportLookup]) (*route.Body[wire.SupportView], error) {
-			return route.Respond(d.lookUp(ctx, in.Body))
+			return route.Respond(d.lookUp(ctx, core.CallerOf(ctx), in.Body))
 		})
 }
 
 // lookUp reads in the transaction that audits it, so nothing is shown unless the record is stored.
-func (d *Support) lookUp(ctx context.Context, in wire.SupportLookup) (wire.SupportView, error) {
+func (d *Support) lookUp(ctx context.Context, c *core.Caller, in wire.SupportLookup) (wire.SupportView, error) {
 	email, _, err := input.ParseEmail(in.Email)
 	if err != nil {
 		return wire.SupportView{}, core.BadRequest(err)
@@ -55,7 +55,7 @@ func (d *Support) lookUp(ctx context.Context, in wire.SupportLookup) (wire.Suppo
 	if err != nil {
 		return wire.SupportView{}, core.BadRequest(fmt.Errorf("reason: %w", err))
 	}
-	view, err := core.Write(ctx, d.core, "", nil, func(tx *store.Tx, c *core.Caller) (out wire.SupportView, e core.Entry, err error) {
+	view, err := core.Write(ctx, d.core, c, "", nil, func(tx *store.Tx) (out wire.SupportView, e core.Entry, err error) {
 		e = c.NewEntry("support.lookup", c.Account.Organisation, email+": "+reason)
 		if err := c.RequireRight(policy.LookUpAccounts, e); err != nil {
 			return out, e, err

@@ -76,7 +76,7 @@ func (s *Users) Register(api huma.API) {
 		})
 	huma.Register(api, route.Describe("list-users", http.MethodGet, "/v1/users", "List accounts, ordered by email address", read, 200, 400, 404),
 		func(ctx context.Context, in *userPage) (*route.Body[wire.Users], error) {
-			return route.Respond(s.listUsers(ctx, in))
+			return route.Respond(s.listUsers(ctx, core.CallerOf(ctx), in))
 		})
 	huma.Register(api, route.Describe("get-user", http.MethodGet, "/v1/users/{user}", "Get an account", route.Needs{Level: route.SignedInOrOperator, Right: policy.SeeAccounts}, 200, 404),
 		func(ctx context.Context, in *route.UserPath) (*route.Body[wire.User], error) {
@@ -92,8 +92,8 @@ func (s *Users) Register(api huma.API) {
 		})
 }
 
-func (s *Users) listUsers(ctx context.Context, in *userPage) (wire.Users, error) {
-	organisation, err := search.ResolveScope(ctx, in.Organisation, in.After, in.Search)
+func (s *Users) listUsers(ctx context.Context, c *core.Caller, in *userPage) (wire.Users, error) {
+	organisation, err := search.ResolveScope(c, in.Organisation, in.After, in.Search)
 	if err != nil {
 		return wire.Users{}, err
 	}

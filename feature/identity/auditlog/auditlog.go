@@ -61,12 +61,12 @@ func (l *Log) Register(api huma.API) {
 	l.registerCount(api)
 	huma.Register(api, route.Describe("audit", http.MethodGet, "/v1/audit", "List audit records, by default oldest first", route.Needs{Level: route.SignedInOrOperator, Right: policy.Audit}, 200, 400, 404),
 		func(ctx context.Context, in *auditPage) (*route.Body[wire.Records], error) {
-			return route.Respond(l.listRecords(ctx, in))
+			return route.Respond(l.listRecords(ctx, core.CallerOf(ctx), in))
 		})
 }
 
-func (l *Log) listRecords(ctx context.Context, in *auditPage) (wire.Records, error) {
-	organisation, err := search.ResolveScope(ctx, in.Organisation, in.Event, in.Actor, in.Search)
+func (l *Log) listRecords(ctx context.Context, c *core.Caller, in *auditPage) (wire.Records, error) {
+	organisation, err := search.ResolveScope(c, in.Organisation, in.Event, in.Actor, in.Search)
 	if err != nil {
 		return wire.Records{}, err
 	}

@@ -75,11 +75,11 @@ func (b *Service) Register(api huma.API) {
 	member := route.Needs{Level: route.SignedInOrOperator}
 	huma.Register(api, route.Describe("list-bots", http.MethodGet, "/v1/bots", "List your bots or, as an administrator, all", member, 200, 404),
 		func(ctx context.Context, in *route.IDPage) (*route.Body[wire.Bots], error) {
-			return route.Respond(b.list(ctx, in))
+			return route.Respond(b.list(ctx, core.CallerOf(ctx), in))
 		})
 	huma.Register(api, route.Describe("create-bot", http.MethodPost, "/v1/bots", "Create a bot", member, 201, 400, 403, 409),
 		func(ctx context.Context, in *route.Creation[wire.NewBot]) (*route.Body[wire.Bot], error) {
-			return route.Respond(b.create(ctx, in.Body, in.Key))
+			return route.Respond(b.create(ctx, core.CallerOf(ctx), in.Body, in.Key))
 		})
 	huma.Register(api, route.Describe("get-bot", http.MethodGet, "/v1/bots/{id}", "Get a bot", member, 200, 404),
 		func(ctx context.Context, in *route.IDPath) (*route.Body[wire.Bot], error) {
@@ -87,10 +87,12 @@ func (b *Service) Register(api huma.API) {
 		})
 	huma.Register(api, route.Describe("change-bot", http.MethodPut, "/v1/bots/{id}", "Allow or deny a bot, or replace its key", member, 200, 403, 404),
 		func(ctx context.Context, in *route.IDPathWith[wire.BotChange]) (*route.Body[wire.Bot], error) {
-			return route.Respond(b.change(ctx, in.ID, in.Body))
+			return route.Respond(b.change(ctx, core.CallerOf(ctx), in.ID, in.Body))
 		})
 	huma.Register(api, route.Describe("delete-bot", http.MethodDelete, "/v1/bots/{id}", "Delete a bot", member, 204, 403, 404),
-		func(ctx context.Context, in *route.IDPath) (*route.Empty, error) { return nil, b.delete(ctx, in.ID) })
+		func(ctx context.Context, in *route.IDPath) (*route.Empty, error) {
+			return nil, b.delete(ctx, core.CallerOf(ctx), in.ID)
+		})
 	huma.Register(api, route.Describe("get-bot-policy", http.MethodGet, "/v1/bot-policy", "Get the default for new bots and integrations", member, 200, 404),
 		func(ctx context.Context, in *route.OrganisationQuery) (*route.Body[wire.BotPolicy], error) {
 			return route.Respond(core.Read(ctx, b.core, func(tx *store.Tx) (wire.BotPolicy, error) {
@@ -103,7 +105,8 @@ func (b *Service) Register(api huma.API) {
 		})
 	huma.Register(api, route.Describe("change-bot-policy", http.MethodPut, "/v1/bot-policy", "Set the default for new bots and integrations", route.Needs{Level: route.SignedInOrOperator, Right: policy.Settings}, 200, 404),
 		func(ctx context.Context, in *botPolicyIn) (*route.Body[wire.BotPolicy], error) {
-			return route.Respond(core.Write(ctx, b.core, "", nil, func(tx *store.Tx, c *core.Caller) (wire.BotPolicy, core.Entry, error) {
+			c := core.CallerOf(ctx)
+			return route.Respond(core.Write(ctx, b.core, c, "", nil, func(tx *store.Tx) (wire.BotPolicy, core.Entry, error) {
 				organisation, err := c.ResolveOrganisation(tx, in.Organisation)
 				if err == nil {
 					_, err = tx.Exec(putBotPolicy, organisation, in.Body.AllowNew)
@@ -141,8 +144,7 @@ func Find(tx *store.Tx, c *core.Caller, account string) (wire.Bot, error) {
 	return bot, nil
 }
 
-func (b *Service) list(ctx context.Context, in *route.IDPage) (wire.Bots, error) {
-	c := core.CallerOf(ctx)
+func (b *Service) list(ctx context.Context, c *core.Caller, in *route.IDPage) (wire.Bots, error) {
 	return core.Read(ctx, b.core, func(tx *store.Tx) (wire.Bots, error) {
 		organisation, err := c.ResolveOrganisation(tx, in.Organisation)
 		if err != nil {
@@ -157,15 +159,15 @@ func (b *Service) list(ctx context.Context, in *route.IDPage) (wire.Bots, error)
 	})
 }
 
-func (b *Service) create(ctx context.Context, in wire.NewBot, key string) (wire.Bot, error) {
+func (b *Service) create(ctx context.Context, c *core.Caller, in wire.NewBot, key string) (wire.Bot, error) {
 	name, err := input.ParseName(in.Name)
 	if err != nil {
 		return wire.Bot{}, core.BadRequest(fmt.Errorf("name: %w", err))
 	}
-	if core.CallerOf(ctx).Operator != (in.Owner != "") {
+	if c.Operator != (in.Owner != "") {
 		return wire.Bot{}, core.BadRequest(errors.New("owner: required on the operator socket, and not allowed elsewhere"))
 	}
-	return core.Write(ctx, b.core, key, in, func(tx *store.Tx, c *core.Caller) (out wire.Bot, e core.Entry, err error) {
+	return core.Write(ctx, b.core, c, key, in, func(tx *store.Tx) (out wire.Bot, e core.Entry, err error) {
 		owner := c.Account
 		if c.Operator {
 			if owner, err = c.FindAccount(tx, in.Owner); err != nil {
@@ -251,11 +253,11 @@ func ToVerb(allowed bool) string {
 	return "deny"
 }
 
-func (b *Service) change(ctx context.Context, account string, in wire.BotChange) (wire.Bot, error) {
+func (b *Service) change(ctx context.Context, c *core.Caller, account string, in wire.BotChange) (wire.Bot, error) {
 	if (in.Allowed == nil) == (in.Thumbprint == "") {
 		return wire.Bot{}, core.BadRequest(errors.New("give either allowed or thumbprint"))
 	}
-	return core.Write(ctx, b.core, "", nil, func(tx *store.Tx, c *core.Caller) (bot wire.Bot, e core.Entry, err error) {
+	return core.Write(ctx, b.core, c, "", nil, func(tx *store.Tx) (bot wire.Bot, e core.Entry, err error) {
 		if bot, err = Find(tx, c, account); err != nil {
 			return bot, e, err
 		}
@@ -294,8 +296,8 @@ func (b *Service) replaceKey(tx *store.Tx, c *core.Caller, bot wire.Bot, thumbpr
 	return b.sessions.SignOutAll(tx, bot.ID, "")
 }
 
-func (b *Service) delete(ctx context.Context, account string) error {
-	_, err := core.Write(ctx, b.core, "", nil, func(tx *store.Tx, c *core.Caller) (bot wire.Bot, e core.Entry, err error) {
+func (b *Service) delete(ctx context.Context, c *core.Caller, account string) error {
+	_, err := core.Write(ctx, b.core, c, "", nil, func(tx *store.Tx) (bot wire.Bot, e core.Entry, err error) {
 		if bot, err = Find(tx, c, account); err != nil {
 			return bot, e, err
 		}

@@ -79,16 +79,16 @@ func (s *Service) Register(api huma.API) {
 			if err != nil {
 				return nil, core.BadRequest(err)
 			}
-			return nil, s.changeLogo(ctx, "logo.set", in.Organisation, putLogo, image)
+			return nil, s.changeLogo(ctx, core.CallerOf(ctx), "logo.set", in.Organisation, putLogo, image)
 		})
 	huma.Register(api, route.Describe("remove-logo", http.MethodDelete, Path+"/logo", "Remove the logo of an organization", admin, 204, 404),
 		func(ctx context.Context, in *route.OrganisationQuery) (*route.Empty, error) {
-			return nil, s.changeLogo(ctx, "logo.remove", in.Organisation, dropLogo)
+			return nil, s.changeLogo(ctx, core.CallerOf(ctx), "logo.remove", in.Organisation, dropLogo)
 		})
 }
 
-func (s *Service) changeLogo(ctx context.Context, event, named string, change store.Query, args ...any) error {
-	return s.core.UpdateAsCaller(ctx, policy.Settings, func(tx *store.Tx, c *core.Caller) (core.Entry, error) {
+func (s *Service) changeLogo(ctx context.Context, c *core.Caller, event, named string, change store.Query, args ...any) error {
+	return s.core.UpdateAsCaller(ctx, c, policy.Settings, func(tx *store.Tx) (core.Entry, error) {
 		organisation, err := c.ResolveOrganisation(tx, named)
 		if err == nil {
 			_, err = tx.Exec(change, append([]any{organisation}, args...)...)

@@ -90,7 +90,8 @@ func (s *Service) Register(api huma.API) {
 		})
 	huma.Register(api, route.Describe("change-app", http.MethodPut, "/v1/apps/{id}", "Change the name, description or listing of a bot or integration", member, 200, 400, 403, 404),
 		func(ctx context.Context, in *route.IDPathWith[AppChange]) (*route.Body[App], error) {
-			return route.Respond(core.Write(ctx, s.core, "", nil, func(tx *store.Tx, c *core.Caller) (App, core.Entry, error) {
+			c := core.CallerOf(ctx)
+			return route.Respond(core.Write(ctx, s.core, c, "", nil, func(tx *store.Tx) (App, core.Entry, error) {
 				return changeApp(tx, c, in.ID, in.Body)
 			}))
 		})

@@ -92,13 +92,12 @@ func (s *Core) serializeWrite(write func() error) error {
 
 // UpdateAsCaller runs f if the caller still has a right, audits the entry that f returns, and
 // reports any error.
-func (s *Core) UpdateAsCaller(ctx context.Context, right policy.Right, f func(*store.Tx, *Caller) (Entry, error)) error {
-	c := CallerOf(ctx)
+func (s *Core) UpdateAsCaller(ctx context.Context, c *Caller, right policy.Right, f func(*store.Tx) (Entry, error)) error {
 	return s.ReportError(ctx, s.Update(ctx, func(tx *store.Tx) error {
 		if err := c.Reauthorize(tx, right); err != nil {
 			return err
 		}
-		e, err := f(tx, c)
+		e, err := f(tx)
 		if err != nil {
 			return err
 		}
@@ -116,13 +115,12 @@ func Read[T any](ctx context.Context, s *Core, query func(*store.Tx) (T, error))
 }
 
 // Write runs a change if the caller is still signed in, and audits it. key may be empty.
-func Write[T any](ctx context.Context, s *Core, key string, request any, change func(*store.Tx, *Caller) (T, Entry, error)) (T, error) {
-	c := CallerOf(ctx)
+func Write[T any](ctx context.Context, s *Core, c *Caller, key string, request any, change func(*store.Tx) (T, Entry, error)) (T, error) {
 	out, err := UpdateOnce(ctx, s, c, key, request, func(tx *store.Tx) (out T, err error) {
 		if err := c.Reauthorize(tx, policy.Nothing); err != nil {
 			return out, err
 		}
-		out, e, err := change(tx, c)
+		out, e, err := change(tx)
 		if err != nil {
 			return out, err
 		}

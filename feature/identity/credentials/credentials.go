@@ -57,11 +57,13 @@ func (s *Service) Register(api huma.API) {
 		})
 	huma.Register(api, route.Describe("revoke-grant", http.MethodDelete, "/v1/grants/{id}", "Revoke a credential", member, 204, 403, 404),
 		func(ctx context.Context, in *route.IDPath) (*route.Empty, error) {
-			return nil, s.core.UpdateAsCaller(ctx, policy.Nothing, func(tx *store.Tx, c *core.Caller) (core.Entry, error) { return s.revokeGrant(tx, c, in.ID) })
+			c := core.CallerOf(ctx)
+			return nil, s.core.UpdateAsCaller(ctx, c, policy.Nothing, func(tx *store.Tx) (core.Entry, error) { return s.revokeGrant(tx, c, in.ID) })
 		})
 	huma.Register(api, route.Describe("revoke-user-grants", http.MethodDelete, "/v1/users/{user}/grants", "Revoke a user's sign-ins, password and second factors, and all that the account and its bots have issued", route.Needs{Level: route.SignedInOrOperator, Right: policy.ShutOut}, 204, 404),
 		func(ctx context.Context, in *route.UserPath) (*route.Empty, error) {
-			return nil, s.core.UpdateAsCaller(ctx, policy.ShutOut, func(tx *store.Tx, c *core.Caller) (core.Entry, error) { return s.revokeGrantsOf(tx, c, in.User) })
+			c := core.CallerOf(ctx)
+			return nil, s.core.UpdateAsCaller(ctx, c, policy.ShutOut, func(tx *store.Tx) (core.Entry, error) { return s.revokeGrantsOf(tx, c, in.User) })
 		})
 	s.registerTransfers(api)
 }

@@ -55,25 +55,25 @@ func (s *Service) registerTransfers(api huma.API) {
 	}
 	huma.Register(api, describe("transfer-grant", "/v1/grants/{id}/transfer", "Give a credential another issuer"),
 		func(ctx context.Context, in *route.IDPathWith[transferRequest]) (*route.Body[transferResult], error) {
-			return s.runTransfer(ctx, in.ID, in.Body, (*transfer).moveGrant)
+			return s.runTransfer(ctx, core.CallerOf(ctx), in.ID, in.Body, (*transfer).moveGrant)
 		})
 	huma.Register(api, describe("transfer-bot", "/v1/bots/{id}/transfer", "Give a bot another owner"),
 		func(ctx context.Context, in *route.IDPathWith[transferRequest]) (*route.Body[transferResult], error) {
-			return s.runTransfer(ctx, in.ID, in.Body, (*transfer).moveBot)
+			return s.runTransfer(ctx, core.CallerOf(ctx), in.ID, in.Body, (*transfer).moveBot)
 		})
 	huma.Register(api, describe("transfer-user-grants", "/v1/users/{user}/grants/transfer", "Transfer the credentials of an account, which may have been deleted"),
 		func(ctx context.Context, in *userTransferIn) (*route.Body[transferResult], error) {
-			return s.runTransfer(ctx, in.User, in.Body, (*transfer).moveGrantsOf)
+			return s.runTransfer(ctx, core.CallerOf(ctx), in.User, in.Body, (*transfer).moveGrantsOf)
 		})
 	huma.Register(api, describe("transfer-user-bots", "/v1/users/{user}/bots/transfer", "Transfer the bots of an account, which may have been deleted"),
 		func(ctx context.Context, in *userTransferIn) (*route.Body[transferResult], error) {
-			return s.runTransfer(ctx, in.User, in.Body, (*transfer).moveBotsOf)
+			return s.runTransfer(ctx, core.CallerOf(ctx), in.User, in.Body, (*transfer).moveBotsOf)
 		})
 }
 
-func (s *Service) runTransfer(ctx context.Context, id string, in transferRequest, move func(*transfer, string) error) (*route.Body[transferResult], error) {
+func (s *Service) runTransfer(ctx context.Context, c *core.Caller, id string, in transferRequest, move func(*transfer, string) error) (*route.Body[transferResult], error) {
 	var t transfer
-	err := s.core.UpdateAsCaller(ctx, policy.Accounts, func(tx *store.Tx, c *core.Caller) (e core.Entry, err error) {
+	err := s.core.UpdateAsCaller(ctx, c, policy.Accounts, func(tx *store.Tx) (e core.Entry, err error) {
 		t = transfer{Service: s, tx: tx, caller: c, revokeSecrets: in.RevokeSecrets}
 		if t.to, err = c.FindAccount(tx, in.To); err != nil {
 			return e, err

@@ -81,7 +81,7 @@ func (s *Settings) changePolicy(ctx context.Context, in *policyIn) (*route.Body[
 		return nil, core.BadRequest(errors.New("lockSeconds: want 0 or 30 to 86400"))
 	}
 	object := fmt.Sprintf("lockSeconds: %d, unmanaged: %s", p.LockSeconds, p.Unmanaged)
-	return route.Respond(p, applyChange(ctx, s.core, in.ChangeQuery, "device.policy", object, func(tx *store.Tx, organisation string) error {
+	return route.Respond(p, applyChange(ctx, core.CallerOf(ctx), s.core, in.ChangeQuery, "device.policy", object, func(tx *store.Tx, organisation string) error {
 		_, err := tx.Exec(upsertPolicy, organisation, p.LockSeconds, p.Unmanaged)
 		return err
 	}))
@@ -118,8 +118,8 @@ func readInventory(tx *store.Tx, c *core.Core, organisation string) (inventory, 
 }
 
 // applyChange makes and audits a change, unless checkLockout refuses its result.
-func applyChange(ctx context.Context, s *core.Core, q ChangeQuery, event, object string, change func(tx *store.Tx, organisation string) error) error {
-	return s.UpdateAsCaller(ctx, policy.Settings, func(tx *store.Tx, c *core.Caller) (core.Entry, error) {
+func applyChange(ctx context.Context, c *core.Caller, s *core.Core, q ChangeQuery, event, object string, change func(tx *store.Tx, organisation string) error) error {
+	return s.UpdateAsCaller(ctx, c, policy.Settings, func(tx *store.Tx) (core.Entry, error) {
 		organisation, err := c.ResolveOrganisation(tx, q.Organisation)
 		e := c.NewEntry(event, organisation, object)
 		if err != nil {

@@ -132,8 +132,8 @@ func (s *Enrollments) createToken(ctx context.Context, in *createTokenIn) (*rout
 	}
 	t := EnrollmentToken{ID: id.New("et_"), Name: name, Created: s.core.Now(), Token: managedconfig.NewToken()}
 	query := ChangeQuery{OrganisationQuery: in.OrganisationQuery}
-	return route.Respond(t, applyChange(ctx, s.core, query, "enrollment.token.create", t.ID, func(tx *store.Tx, organisation string) error {
-		c := core.CallerOf(ctx)
+	c := core.CallerOf(ctx)
+	return route.Respond(t, applyChange(ctx, c, s.core, query, "enrollment.token.create", t.ID, func(tx *store.Tx, organisation string) error {
 		if err := c.RequireUnrestricted(tx, c.NewEntry("enrollment.token.create", organisation, t.ID)); err != nil { // it could enroll itself
 			return err
 		}
@@ -148,7 +148,7 @@ func (s *Enrollments) createToken(ctx context.Context, in *createTokenIn) (*rout
 }
 
 func (s *Enrollments) revokeToken(ctx context.Context, in *revokeTokenIn) (*route.Empty, error) {
-	return nil, applyChange(ctx, s.core, in.ChangeQuery, "enrollment.token.revoke", in.ID, func(tx *store.Tx, organisation string) error {
+	return nil, applyChange(ctx, core.CallerOf(ctx), s.core, in.ChangeQuery, "enrollment.token.revoke", in.ID, func(tx *store.Tx, organisation string) error {
 		deleted, err := tx.Exec(deleteToken, in.ID, organisation)
 		if err == nil && deleted == 0 {
 			return core.NotFound("enrollment token")

@@ -66,14 +66,14 @@ func (s *Locks) Register(api huma.API) {
 }
 
 // updateDevice runs and audits a change if the request is signed by the key of a signed-in device.
-func (s *Locks) updateDevice(ctx context.Context, device, event string, change func(*store.Tx, core.Device, *core.Entry) error) error {
+func (s *Locks) updateDevice(ctx context.Context, c *core.Caller, device, event string, change func(*store.Tx, core.Device, *core.Entry) error) error {
 	return s.core.ReportError(ctx, s.core.Update(ctx, func(tx *store.Tx) error {
 		e := core.Entry{Event: event}
 		d, _, _, err := core.VerifySession(tx, device, &e)
 		switch {
 		case err != nil:
 			return err
-		case d.Thumbprint != core.CallerOf(ctx).Key.Thumbprint():
+		case d.Thumbprint != c.Key.Thumbprint():
 			return core.Refuse(e, core.CauseKey, core.Unauthorized())
 		case !s.core.Now().Before(store.Time(d.Ends)):
 			return core.Refuse(e, core.CauseEnded, core.Unauthorized())
@@ -88,7 +88,7 @@ func (s *Locks) updateDevice(ctx context.Context, device, event string, change f
 func (s *Locks) setPIN(ctx context.Context, in *route.IDPathWith[pinVerifier]) (*route.Body[lockSecret], error) {
 	out := lockSecret{Secret: make([]byte, 32), AttemptsLeft: maxAttempts}
 	_, _ = rand.Read(out.Secret) // never fails
-	return route.Respond(out, s.updateDevice(ctx, in.ID, "session.pin", func(tx *store.Tx, d core.Device, _ *core.Entry) error {
+	return route.Respond(out, s.updateDevice(ctx, core.CallerOf(ctx), in.ID, "session.pin", func(tx *store.Tx, d core.Device, _ *core.Entry) error {
 		_, err := tx.Exec(upsertLock, d.ID, s.secrets.Digest(lockPurpose, in.Body.Verifier), s.secrets.Wrap(lockPurpose, d.ID, out.Secret))
 		return err
 	}))
@@ -96,7 +96,7 @@ func (s *Locks) setPIN(ctx context.Context, in *route.IDPathWith[pinVerifier]) (
 
 func (s *Locks) verifyPIN(ctx context.Context, in *route.IDPathWith[pinVerifier]) (*route.Body[lockSecret], error) {
 	var out lockSecret
-	err := s.updateDevice(ctx, in.ID, "session.unlock", func(tx *store.Tx, d core.Device, e *core.Entry) error {
+	err := s.updateDevice(ctx, core.CallerOf(ctx), in.ID, "session.unlock", func(tx *store.Tx, d core.Device, e *core.Entry) error {
 		var digest, wrapped string
 		var failures int64
 		err := tx.One(selectLock, []any{d.ID}, &digest, &wrapped, &failures)
@@ -124,7 +124,7 @@ func (s *Locks) verifyPIN(ctx context.Context, in *route.IDPathWith[pinVerifier]
 }
 
 func (s *Locks) signOut(ctx context.Context, in *route.IDPath) (*route.Empty, error) {
-	return nil, s.updateDevice(ctx, in.ID, "session.close", func(tx *store.Tx, d core.Device, e *core.Entry) error {
+	return nil, s.updateDevice(ctx, core.CallerOf(ctx), in.ID, "session.close", func(tx *store.Tx, d core.Device, e *core.Entry) error {
 		e.Object = d.ID
 		return s.sessions.SignOut(tx, d)
 	})

@@ -44,11 +44,11 @@ func (s *Service) registerNicknames(api huma.API) {
 		})
 	huma.Register(api, route.Describe("set-device-nickname", http.MethodPut, item, "Set the encrypted nickname of one of your devices", owner, 204, 404),
 		func(ctx context.Context, in *nicknameIn) (*route.Empty, error) {
-			return nil, s.replaceNickname(ctx, in.Device, &in.Body)
+			return nil, s.replaceNickname(ctx, core.CallerOf(ctx), in.Device, &in.Body)
 		})
 	huma.Register(api, route.Describe("delete-device-nickname", http.MethodDelete, item, "Remove the nickname of one of your devices", owner, 204, 404),
 		func(ctx context.Context, in *deviceIn) (*route.Empty, error) {
-			return nil, s.replaceNickname(ctx, in.Device, nil)
+			return nil, s.replaceNickname(ctx, core.CallerOf(ctx), in.Device, nil)
 		})
 }
 
@@ -63,13 +63,13 @@ func readNicknames(tx *store.Tx, account string) (DeviceNicknames, error) {
 	return out, err
 }
 
-func (s *Service) replaceNickname(ctx context.Context, device string, nickname *DeviceNickname) error {
+func (s *Service) replaceNickname(ctx context.Context, c *core.Caller, device string, nickname *DeviceNickname) error {
 	if !input.IsStorable(device) {
 		return core.NotFound("device")
 	}
 	return s.core.ReportError(ctx, s.core.Update(ctx, func(tx *store.Tx) error {
 		d, err := core.FindDevice(tx, device)
-		if errors.Is(err, store.ErrNone) || err == nil && (d.Account != core.CallerOf(ctx).Account.ID || d.Closed != 0) {
+		if errors.Is(err, store.ErrNone) || err == nil && (d.Account != c.Account.ID || d.Closed != 0) {
 			return core.NotFound("device")
 		} else if err != nil {
 			return err

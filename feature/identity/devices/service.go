@@ -77,12 +77,14 @@ func (s *Service) Register(api huma.API) {
 		})
 	huma.Register(api, route.Describe("my-devices", http.MethodGet, "/v1/devices", "List your devices", route.Needs{Level: route.SignedIn}, 200),
 		func(ctx context.Context, _ *route.Empty) (*route.Body[wire.Devices], error) {
-			list, err := s.listOwnedDevices(ctx, core.CallerOf(ctx), core.CallerOf(ctx).Account.ID)
+			c := core.CallerOf(ctx)
+			list, err := s.listOwnedDevices(ctx, c, c.Account.ID)
 			return route.Respond(wire.Devices{Devices: list}, err)
 		})
 	huma.Register(api, route.Describe("sign-out-device", http.MethodDelete, "/v1/devices/{device}", "Sign out one of your devices", route.Needs{Level: route.SignedIn}, 204, 404),
 		func(ctx context.Context, in *deviceIn) (*route.Empty, error) {
-			return nil, s.signOutAsCaller(ctx, core.CallerOf(ctx), core.CallerOf(ctx).Account.ID, in.Device, "")
+			c := core.CallerOf(ctx)
+			return nil, s.signOutAsCaller(ctx, c, c.Account.ID, in.Device, "")
 		})
 	huma.Register(api, route.Describe("sign-out-everywhere", http.MethodDelete, "/v1/devices", "Sign out all your devices", route.Needs{Level: route.SignedIn}, 204),
 		func(ctx context.Context, in *signOutAllIn) (*route.Empty, error) {
@@ -107,7 +109,7 @@ func (s *Service) Register(api huma.API) {
 		})
 	huma.Register(api, route.Describe("list-signed-in-devices", http.MethodGet, "/v1/signed-in-devices", "List the devices of all users, ordered by email address", read, 200, 400, 404),
 		func(ctx context.Context, in *devicePage) (*route.Body[wire.UserDevices], error) {
-			return route.Respond(s.listDevices(ctx, in))
+			return route.Respond(s.listDevices(ctx, core.CallerOf(ctx), in))
 		})
 }
 
@@ -180,8 +182,8 @@ func (s *Service) signOutAsCaller(ctx context.Context, c *core.Caller, account, 
 	}))
 }
 
-func (s *Service) listDevices(ctx context.Context, in *devicePage) (wire.UserDevices, error) {
-	organisation, err := search.ResolveScope(ctx, in.Organisation, in.After, in.Search)
+func (s *Service) listDevices(ctx context.Context, c *core.Caller, in *devicePage) (wire.UserDevices, error) {
+	organisation, err := search.ResolveScope(c, in.Organisation, in.After, in.Search)
 	if err != nil {
 		return wire.UserDevices{}, err
 	}
@@ -191,7 +193,7 @@ func (s *Service) listDevices(ctx context.Context, in *devicePage) (wire.UserDev
 		source.Scan = func(row store.Row) (d wire.UserDevice, err error) {
 			var created, seen int64
 			err = row.Scan(&d.ID, &d.Name, &created, &seen, &d.User, &d.UserName, &d.Email, &d.Managed)
-			d.Created, d.Seen, d.Current = store.Time(created), store.Time(seen), d.ID == core.CallerOf(ctx).Device.ID
+			d.Created, d.Seen, d.Current = store.Time(created), store.Time(seen), d.ID == c.Device.ID
 			return d, err
 		}
 		q := search.ParseQuery(in.Search)

@@ -86,11 +86,11 @@ type (
 func (w *Wipes) Register(api huma.API) {
 	huma.Register(api, route.Describe("request-wipe", http.MethodPost, "/v1/users/{user}/wipes", "Sign out a user's devices and have them erase their local data", route.Needs{Level: route.SignedInOrOperator, Right: policy.ShutOut}, 201, 404),
 		func(ctx context.Context, in *newWipeIn) (*route.Body[wire.Wipes], error) {
-			return route.Respond(w.requestAsCaller(ctx, in.User, in.Body.Device))
+			return route.Respond(w.requestAsCaller(ctx, core.CallerOf(ctx), in.User, in.Body.Device))
 		})
 	huma.Register(api, route.Describe("list-wipes", http.MethodGet, "/v1/wipes", "List remote wipes, newest first", route.Needs{Level: route.SignedInOrOperator, Right: policy.SeeAccounts}, 200, 400, 404),
 		func(ctx context.Context, in *wipePage) (*route.Body[wire.Wipes], error) {
-			return route.Respond(w.list(ctx, *in))
+			return route.Respond(w.list(ctx, core.CallerOf(ctx), *in))
 		})
 	huma.Register(api, route.Describe("get-own-wipe", http.MethodGet, "/v1/session/wipe", "Find out whether this device must erase its local data", route.Needs{Level: route.DeviceKey}, 200, 401),
 		func(ctx context.Context, _ *route.Empty) (*route.Body[wire.WipeStatus], error) {
@@ -100,11 +100,13 @@ func (w *Wipes) Register(api huma.API) {
 			}))
 		})
 	huma.Register(api, route.Describe("confirm-wipe", http.MethodPut, "/v1/session/wipe", "Confirm that this device has erased its local data", route.Needs{Level: route.DeviceKey}, 204, 401),
-		func(ctx context.Context, _ *route.Empty) (*route.Empty, error) { return nil, w.confirm(ctx) })
+		func(ctx context.Context, _ *route.Empty) (*route.Empty, error) {
+			return nil, w.confirm(ctx, core.CallerOf(ctx))
+		})
 }
 
-func (w *Wipes) requestAsCaller(ctx context.Context, account, device string) (wire.Wipes, error) {
-	return core.Write(ctx, w.core, "", nil, func(tx *store.Tx, c *core.Caller) (out wire.Wipes, e core.Entry, err error) {
+func (w *Wipes) requestAsCaller(ctx context.Context, c *core.Caller, account, device string) (wire.Wipes, error) {
+	return core.Write(ctx, w.core, c, "", nil, func(tx *store.Tx) (out wire.Wipes, e core.Entry, err error) {
 		a, err := c.FindAccount(tx, account)
 		if err != nil {
 			return out, e, err
@@ -125,12 +127,12 @@ func (w *Wipes) requestAsCaller(ctx context.Context, account, device string) (wi
 	})
 }
 
-func (w *Wipes) list(ctx context.Context, page wipePage) (wire.Wipes, error) {
+func (w *Wipes) list(ctx context.Context, c *core.Caller, page wipePage) (wire.Wipes, error) {
 	if err := search.CheckText(page.User); err != nil {
 		return wire.Wipes{}, err
 	}
 	return core.Read(ctx, w.core, func(tx *store.Tx) (out wire.Wipes, err error) {
-		if page.Organisation, err = core.CallerOf(ctx).ResolveOrganisation(tx, page.Organisation); err != nil {
+		if page.Organisation, err = c.ResolveOrganisation(tx, page.Organisation); err != nil {
 			return out, err
 		}
 		return readWipes(tx, page)
@@ -156,9 +158,9 @@ func readWipes(tx *store.Tx, page wipePage) (wire.Wipes, error) {
 	return out, err
 }
 
-func (w *Wipes) confirm(ctx context.Context) error {
+func (w *Wipes) confirm(ctx context.Context, c *core.Caller) error {
 	return w.core.ReportError(ctx, w.core.Update(ctx, func(tx *store.Tx) error {
-		pending, err := store.All(tx, listPendingWipes, []any{core.CallerOf(ctx).Key.Thumbprint()}, scanWipe)
+		pending, err := store.All(tx, listPendingWipes, []any{c.Key.Thumbprint()}, scanWipe)
 		if err != nil {
 			return err
 		}

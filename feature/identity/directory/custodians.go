@@ -60,8 +60,7 @@ func (d *Service) findErasable(tx *store.Tx, c *core.Caller, id string) (core.Ac
 }
 
 // checkErasure authorizes the caller first, so that others learn nothing of holds.
-func (d *Service) checkErasure(ctx context.Context, in *eraseNameIn) error {
-	c := core.CallerOf(ctx)
+func (d *Service) checkErasure(ctx context.Context, c *core.Caller, in *eraseNameIn) error {
 	err := d.core.View(ctx, func(tx *store.Tx) (err error) {
 		if err = c.Reauthorize(tx, policy.Discovery); err == nil {
 			_, err = d.findErasable(tx, c, in.ID)
@@ -79,11 +78,11 @@ func (d *Service) checkErasure(ctx context.Context, in *eraseNameIn) error {
 	return nil
 }
 
-func (d *Service) eraseName(ctx context.Context, in *eraseNameIn) error {
-	if err := d.checkErasure(ctx, in); err != nil {
+func (d *Service) eraseName(ctx context.Context, c *core.Caller, in *eraseNameIn) error {
+	if err := d.checkErasure(ctx, c, in); err != nil {
 		return d.core.ReportError(ctx, err)
 	}
-	return d.core.UpdateAsCaller(ctx, policy.Discovery, func(tx *store.Tx, c *core.Caller) (core.Entry, error) {
+	return d.core.UpdateAsCaller(ctx, c, policy.Discovery, func(tx *store.Tx) (core.Entry, error) {
 		a, err := d.findErasable(tx, c, in.ID)
 		if err == nil {
 			err = accounts.EraseName(tx, in.ID)
@@ -101,7 +100,9 @@ func (d *Service) registerCustodians(api huma.API) {
 	holdChecker{d.core}.register(api)
 	officer := route.Needs{Level: route.SignedIn, Right: policy.Discovery}
 	huma.Register(api, route.Describe("forget-custodian", http.MethodDelete, "/v1/custodians/{id}", "Erase the name and address of a deleted account or a guest (compliance officers)", route.Needs{Level: route.SignedInOrOperator}, 204, 403, 404, 409),
-		func(ctx context.Context, in *eraseNameIn) (*route.Empty, error) { return nil, d.eraseName(ctx, in) })
+		func(ctx context.Context, in *eraseNameIn) (*route.Empty, error) {
+			return nil, d.eraseName(ctx, core.CallerOf(ctx), in)
+		})
 	huma.Register(api, route.Describe("search-custodians", http.MethodGet, "/v1/custodians", "Find active, disabled and deleted accounts, and guests (compliance officers)", officer, 200, 400),
 		func(ctx context.Context, in *struct {
 			Search string `query:"search" maxLength:"254" doc:"Words of a name or email address, or parts of them."`

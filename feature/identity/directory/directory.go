@@ -63,7 +63,8 @@ func (d *Service) Register(api huma.API) {
 		})
 	huma.Register(api, route.Describe("look-up-directory", http.MethodPost, "/v1/directory/lookup", "Get the names of accounts of your organisation", member, 200),
 		func(ctx context.Context, in *route.Body[wire.DirectoryLookup]) (*route.Body[wire.Directory], error) {
-			return route.Respond(d.lookUpEverywhere(ctx, core.CallerOf(ctx).Account.Organisation, in.Body.IDs))
+			c := core.CallerOf(ctx)
+			return route.Respond(d.lookUpEverywhere(ctx, c, c.Account.Organisation, in.Body.IDs))
 		})
 }
 
@@ -91,15 +92,14 @@ func (d *Service) search(ctx context.Context, organisation, text string, limit, 
 }
 
 // isOfficer reports whether the caller is a compliance officer in person.
-func isOfficer(ctx context.Context) bool {
-	c := core.CallerOf(ctx)
+func isOfficer(c *core.Caller) bool {
 	return c.Roles().May(policy.Discovery) && !c.Device.IsIntegration()
 }
 
 // lookUp includes disabled accounts, whose messages still need a name.
-func (d *Service) lookUp(ctx context.Context, organisation string, ids []string) (wire.Directory, error) {
+func (d *Service) lookUp(ctx context.Context, c *core.Caller, organisation string, ids []string) (wire.Directory, error) {
 	find := core.FindAccount
-	if isOfficer(ctx) {
+	if isOfficer(c) {
 		find = findCustodian
 	}
 	return d.read(ctx, func(tx *store.Tx) (found []core.Account, err error) {

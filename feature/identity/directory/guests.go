@@ -139,17 +139,17 @@ func (d *Service) resolveGuests(ctx context.Context, query wire.PeerQuery) ([]wi
 
 // lookUpGuests asks the peer of a domain, and uses the stored entries if there is none or it does not
 // answer. Compliance officers also get the accounts that the peer has deleted.
-func (d *Service) lookUpGuests(ctx context.Context, domain string, ids []string) ([]wire.DirectoryEntry, error) {
+func (d *Service) lookUpGuests(ctx context.Context, c *core.Caller, domain string, ids []string) ([]wire.DirectoryEntry, error) {
 	if d.findPeer(d.core.Name, domain) != domain {
 		return d.readGuests(ctx, domain, ids)
 	}
 	current, peerErr := d.resolveGuests(ctx, wire.PeerQuery{To: domain, IDs: ids})
-	if peerErr == nil && !isOfficer(ctx) {
+	if peerErr == nil && !isOfficer(c) {
 		return current, nil
 	}
 	current = slices.DeleteFunc(current, hasReleasedAddress)
 	stored, err := d.readGuests(ctx, domain, omitFound(ids, current))
-	if err == nil && len(stored) < len(ids) && !isOfficer(ctx) {
+	if err == nil && len(stored) < len(ids) && !isOfficer(c) {
 		return nil, peerErr // a client would take the others for unknown accounts
 	}
 	for i := range stored {

@@ -27,11 +27,11 @@ type Peers interface {
 func (d *Service) registerPeerQuery(api huma.API) {
 	huma.Register(api, route.Describe("answer-peer", http.MethodPost, "/v1/directory/peer", "Answer the identity service of a federated installation", route.Needs{}, 200, 403, 429),
 		func(ctx context.Context, in *route.Body[wire.SignedPeerQuery]) (*route.Body[wire.Directory], error) {
-			return route.Respond(d.answerPeer(ctx, in.Body))
+			return route.Respond(d.answerPeer(ctx, core.CallerOf(ctx), in.Body))
 		})
 }
 
-func (d *Service) answerPeer(ctx context.Context, signed wire.SignedPeerQuery) (out wire.Directory, err error) {
+func (d *Service) answerPeer(ctx context.Context, c *core.Caller, signed wire.SignedPeerQuery) (out wire.Directory, err error) {
 	if d.peers == nil {
 		return out, problem.New(http.StatusForbidden, "this identity service has no peers", "")
 	}
@@ -44,7 +44,7 @@ func (d *Service) answerPeer(ctx context.Context, signed wire.SignedPeerQuery) (
 			return store.All(tx, findByAddress, []any{d.core.Name, email}, core.ScanAccount)
 		})
 	} else {
-		out, err = d.lookUp(ctx, d.core.Name, query.IDs[:min(len(query.IDs), wire.MaxDirectoryLookup)])
+		out, err = d.lookUp(ctx, c, d.core.Name, query.IDs[:min(len(query.IDs), wire.MaxDirectoryLookup)])
 	}
 	if err != nil {
 		return out, err
@@ -87,14 +87,14 @@ func (d *Service) searchEverywhere(ctx context.Context, organisation, text strin
 }
 
 // lookUpEverywhere also resolves the accounts of present and former peers, which have the form USER@DOMAIN.
-func (d *Service) lookUpEverywhere(ctx context.Context, organisation string, ids []string) (wire.Directory, error) {
-	out, err := d.lookUp(ctx, organisation, ids)
+func (d *Service) lookUpEverywhere(ctx context.Context, c *core.Caller, organisation string, ids []string) (wire.Directory, error) {
+	out, err := d.lookUp(ctx, c, organisation, ids)
 	for domain, ids := range groupByDomain(ids) {
 		if err != nil || organisation != d.core.Name {
 			break
 		}
 		var found []wire.DirectoryEntry
-		found, err = d.lookUpGuests(ctx, domain, ids)
+		found, err = d.lookUpGuests(ctx, c, domain, ids)
 		out.Entries = append(out.Entries, found...)
 	}
 	return out, err

@@ -58,11 +58,11 @@ func (o *SelfService) Register(api huma.API) {
 		})
 	huma.Register(api, route.Describe("reauthenticate", http.MethodPost, "/v1/me/reauthentication", "Confirm your password before changing second factors", secret, 204, 403),
 		func(ctx context.Context, in *route.Body[wire.Reauthentication]) (*route.Empty, error) {
-			return nil, o.reauthenticate(ctx, in.Body.Password)
+			return nil, o.reauthenticate(ctx, core.CallerOf(ctx), in.Body.Password)
 		})
 	huma.Register(api, route.Describe("begin-totp", http.MethodPost, "/v1/me/factors/totp", "Get a TOTP key to add", secret, 200, 403),
 		func(ctx context.Context, _ *route.Empty) (*route.Body[wire.TOTPEnrollment], error) {
-			return route.Respond(changeOwnFactors(ctx, o, func(set factorSet, c *core.Caller) (out wire.TOTPEnrollment, err error) {
+			return route.Respond(changeOwnFactors(ctx, core.CallerOf(ctx), o, func(set factorSet, c *core.Caller) (out wire.TOTPEnrollment, err error) {
 				en := enrollment{set, &factorState{}}
 				if out, err = en.offerTOTP(); err == nil {
 					out.Flow, err = o.beginFlow(en, c)
@@ -72,7 +72,7 @@ func (o *SelfService) Register(api huma.API) {
 		})
 	huma.Register(api, route.Describe("begin-passkey", http.MethodPost, "/v1/me/factors/passkey", "Get the WebAuthn options to add a passkey", secret, 200, 400, 403, 409),
 		func(ctx context.Context, in *route.Body[wire.PasskeyOrigin]) (*route.Body[wire.PasskeyOptions], error) {
-			return route.Respond(changeOwnFactors(ctx, o, func(set factorSet, c *core.Caller) (out wire.PasskeyOptions, err error) {
+			return route.Respond(changeOwnFactors(ctx, core.CallerOf(ctx), o, func(set factorSet, c *core.Caller) (out wire.PasskeyOptions, err error) {
 				en := enrollment{set, &factorState{}}
 				if out, err = en.offerPasskey(in.Body.Origin); err == nil {
 					out.Flow, err = o.beginFlow(en, c)
@@ -86,17 +86,16 @@ func (o *SelfService) Register(api huma.API) {
 		})
 	huma.Register(api, route.Describe("remove-factor", http.MethodDelete, "/v1/me/factors/{factor}", "Remove one of your second factors", route.Needs{Level: route.SignedIn}, 204, 403, 404, 409),
 		func(ctx context.Context, in *factorIn) (*route.Empty, error) {
-			return changeOwnFactors(ctx, o, func(set factorSet, c *core.Caller) (*route.Empty, error) { return nil, o.remove(set, c, in.Factor) })
+			return changeOwnFactors(ctx, core.CallerOf(ctx), o, func(set factorSet, c *core.Caller) (*route.Empty, error) { return nil, o.remove(set, c, in.Factor) })
 		})
 	huma.Register(api, route.Describe("replace-recovery-codes", http.MethodPost, "/v1/me/recovery-codes", "Replace your recovery codes", secret, 201, 403, 409),
 		func(ctx context.Context, _ *route.Empty) (*route.Body[wire.RecoveryCodes], error) {
-			return route.Respond(changeOwnFactors(ctx, o, o.replaceRecoveryCodes))
+			return route.Respond(changeOwnFactors(ctx, core.CallerOf(ctx), o, o.replaceRecoveryCodes))
 		})
 }
 
 // changeOwnFactors runs a change if the caller has authenticated recently.
-func changeOwnFactors[T any](ctx context.Context, o *SelfService, change func(factorSet, *core.Caller) (T, error)) (T, error) {
-	c := core.CallerOf(ctx)
+func changeOwnFactors[T any](ctx context.Context, c *core.Caller, o *SelfService, change func(factorSet, *core.Caller) (T, error)) (T, error) {
 	return RunStep(ctx, o.core, func(tx *store.Tx) (out T, err error) {
 		if core.IsBot(c.Account.ID) {
 			return out, core.ErrBotCredentials()
@@ -119,13 +118,12 @@ func changeOwnFactors[T any](ctx context.Context, o *SelfService, change func(fa
 	})
 }
 
-func (o *SelfService) reauthenticate(ctx context.Context, password string) error {
-	c := core.CallerOf(ctx)
+func (o *SelfService) reauthenticate(ctx context.Context, c *core.Caller, password string) error {
 	e := c.NewEntry("session.reauthenticate", c.Account.Organisation, c.Account.ID)
 	if err := o.passwords.Confirm(ctx, c, password, e); err != nil {
 		return err
 	}
-	_, err := core.Write(ctx, o.core, "", nil, func(tx *store.Tx, c *core.Caller) (route.Empty, core.Entry, error) {
+	_, err := core.Write(ctx, o.core, c, "", nil, func(tx *store.Tx) (route.Empty, core.Entry, error) {
 		proved, err := core.ReadAssurance(tx, c.Device)
 		if err == nil {
 			proved.Confirmed = store.Micros(o.core.Now())

@@ -105,7 +105,7 @@ func (o *oauthClients) register(api huma.API) {
 	member, withSecret := route.Needs{Level: route.SignedInOrOperator}, route.Needs{Level: route.SignedInOrOperator, Secret: true}
 	huma.Register(api, route.Describe("list-oauth-clients", http.MethodGet, "/v1/oauth/clients", "List the OAuth clients of your organisation", member, 200, 404),
 		func(ctx context.Context, in *route.IDPage) (*route.Body[wire.OAuthClients], error) {
-			return route.Respond(o.list(ctx, in))
+			return route.Respond(o.list(ctx, core.CallerOf(ctx), in))
 		})
 	huma.Register(api, route.Describe("create-oauth-client", http.MethodPost, "/v1/oauth/clients", "Register an OAuth client", withSecret, 201, 400, 403, 404, 409),
 		func(ctx context.Context, in *struct {
@@ -114,7 +114,7 @@ func (o *oauthClients) register(api huma.API) {
 			Body         wire.NewOAuthClient
 		},
 		) (*route.Body[wire.OAuthClient], error) {
-			return route.Respond(o.create(ctx, in.Organisation, in.Body, in.Key))
+			return route.Respond(o.create(ctx, core.CallerOf(ctx), in.Organisation, in.Body, in.Key))
 		})
 	huma.Register(api, route.Describe("get-oauth-client", http.MethodGet, "/v1/oauth/clients/{id}", "Get an OAuth client", member, 200, 404),
 		func(ctx context.Context, in *route.IDPath) (*route.Body[wire.OAuthClient], error) {
@@ -122,15 +122,15 @@ func (o *oauthClients) register(api huma.API) {
 		})
 	huma.Register(api, route.Describe("change-oauth-client", http.MethodPut, "/v1/oauth/clients/{id}", "Replace the name, scopes and redirect URIs of an OAuth client", member, 200, 400, 403, 404),
 		func(ctx context.Context, in *route.IDPathWith[wire.OAuthClientSettings]) (*route.Body[wire.OAuthClient], error) {
-			return route.Respond(o.change(ctx, in.ID, in.Body))
+			return route.Respond(o.change(ctx, core.CallerOf(ctx), in.ID, in.Body))
 		})
 	huma.Register(api, route.Describe("replace-oauth-client-secret", http.MethodPost, "/v1/oauth/clients/{id}/secret", "Replace the secret of an OAuth client", withSecret, 200, 403, 404, 409),
 		func(ctx context.Context, in *route.IDPath) (*route.Body[wire.OAuthClient], error) {
-			return route.Respond(o.replaceSecret(ctx, in.ID))
+			return route.Respond(o.replaceSecret(ctx, core.CallerOf(ctx), in.ID))
 		})
 	huma.Register(api, route.Describe("delete-oauth-client", http.MethodDelete, "/v1/oauth/clients/{id}", "Delete an OAuth client and its grants", member, 204, 403, 404),
 		func(ctx context.Context, in *route.IDPath) (*route.Empty, error) {
-			return nil, o.integrations.delete(ctx, in.ID)
+			return nil, o.integrations.delete(ctx, core.CallerOf(ctx), in.ID)
 		})
 }
 
@@ -154,16 +154,16 @@ func (o *oauthClients) describe(tx *store.Tx, c *core.Caller, clientID string) (
 	}, err
 }
 
-func (o *oauthClients) list(ctx context.Context, in *route.IDPage) (wire.OAuthClients, error) {
+func (o *oauthClients) list(ctx context.Context, c *core.Caller, in *route.IDPage) (wire.OAuthClients, error) {
 	return core.Read(ctx, o.core, func(tx *store.Tx) (out wire.OAuthClients, err error) {
-		organisation, err := core.CallerOf(ctx).ResolveOrganisation(tx, in.Organisation)
+		organisation, err := c.ResolveOrganisation(tx, in.Organisation)
 		if err != nil {
 			return out, err
 		}
 		ids, err := store.All(tx, listOAuthClients, []any{organisation, in.After, in.Limit}, core.ScanText)
 		out = wire.OAuthClients{Clients: make([]wire.OAuthClient, len(ids)), Issuer: o.issuerURL}
 		for i := 0; i < len(ids) && err == nil; i++ {
-			out.Clients[i], err = o.describe(tx, core.CallerOf(ctx), ids[i])
+			out.Clients[i], err = o.describe(tx, c, ids[i])
 		}
 		return out, err
 	})
@@ -189,13 +189,13 @@ func (c *oauthClient) applySettings(in wire.OAuthClientSettings) (err error) {
 	return nil
 }
 
-func (o *oauthClients) create(ctx context.Context, organisation string, in wire.NewOAuthClient, key string) (wire.OAuthClient, error) {
+func (o *oauthClients) create(ctx context.Context, c *core.Caller, organisation string, in wire.NewOAuthClient, key string) (wire.OAuthClient, error) {
 	client := oauthClient{id: id.New("i_"), grantTypes: slices.Compact(slices.Sorted(slices.Values(in.GrantTypes)))}
 	if err := client.applySettings(in.OAuthClientSettings); err != nil {
 		return wire.OAuthClient{}, err
 	}
 	hasBot, signs := slices.Contains(in.GrantTypes, wire.GrantClientCredentials), slices.Contains(in.GrantTypes, wire.GrantSignedSignIn)
-	switch operator := core.CallerOf(ctx).Operator; {
+	switch operator := c.Operator; {
 	case (hasBot || signs) && !in.Confidential:
 		return wire.OAuthClient{}, core.BadRequest(errors.New("confidential: required by client_credentials and signed_sign_in"))
 	case !operator && in.Owner != "":
@@ -205,7 +205,7 @@ func (o *oauthClients) create(ctx context.Context, organisation string, in wire.
 	case in.Confidential:
 		client.secretSalt = rand.Text()
 	}
-	out, err := core.Write(ctx, o.core, key, in, func(tx *store.Tx, c *core.Caller) (out wire.OAuthClient, e core.Entry, err error) {
+	out, err := core.Write(ctx, o.core, c, key, in, func(tx *store.Tx) (out wire.OAuthClient, e core.Entry, err error) {
 		owner, err := o.resolveOwner(tx, c, in.Owner, organisation)
 		if err != nil {
 			return out, e, err
@@ -233,7 +233,7 @@ func (o *oauthClients) create(ctx context.Context, organisation string, in wire.
 	}
 	// The secret is added last, because the response to an Idempotency-Key is stored.
 	return core.Read(ctx, o.core, func(tx *store.Tx) (wire.OAuthClient, error) {
-		stored, err := o.findManaged(tx, core.CallerOf(ctx), out.ID, &core.Entry{Event: "oauth.client.create"})
+		stored, err := o.findManaged(tx, c, out.ID, &core.Entry{Event: "oauth.client.create"})
 		out.Secret = stored.deriveSecret(o.secrets)
 		return out, err
 	})
@@ -320,8 +320,8 @@ func (o *oauthClients) findManaged(tx *store.Tx, c *core.Caller, clientID string
 	return client, nil
 }
 
-func (o *oauthClients) change(ctx context.Context, clientID string, in wire.OAuthClientSettings) (wire.OAuthClient, error) {
-	return core.Write(ctx, o.core, "", nil, func(tx *store.Tx, c *core.Caller) (out wire.OAuthClient, e core.Entry, err error) {
+func (o *oauthClients) change(ctx context.Context, c *core.Caller, clientID string, in wire.OAuthClientSettings) (wire.OAuthClient, error) {
+	return core.Write(ctx, o.core, c, "", nil, func(tx *store.Tx) (out wire.OAuthClient, e core.Entry, err error) {
 		e.Event = "oauth.client.change"
 		client, err := o.findManaged(tx, c, clientID, &e)
 		if err != nil {
@@ -345,8 +345,8 @@ func (o *oauthClients) change(ctx context.Context, clientID string, in wire.OAut
 	})
 }
 
-func (o *oauthClients) replaceSecret(ctx context.Context, clientID string) (wire.OAuthClient, error) {
-	return core.Write(ctx, o.core, "", nil, func(tx *store.Tx, c *core.Caller) (out wire.OAuthClient, e core.Entry, err error) {
+func (o *oauthClients) replaceSecret(ctx context.Context, c *core.Caller, clientID string) (wire.OAuthClient, error) {
+	return core.Write(ctx, o.core, c, "", nil, func(tx *store.Tx) (out wire.OAuthClient, e core.Entry, err error) {
 		e.Event = "oauth.client.secret"
 		client, err := o.findManaged(tx, c, clientID, &e)
 		if err != nil {

@@ -70,17 +70,19 @@ func (o *oauthConsent) register(api huma.API) {
 	user := route.Needs{Level: route.SignedIn, Secret: true}
 	huma.Register(api, route.Describe("describe-oauth-request", http.MethodPost, "/v1/oauth/consent/prompt", "Describe an authorization request to its user", user, 200, 400, 404, 429),
 		func(ctx context.Context, in *route.Body[wire.ConsentRequest]) (*route.Body[wire.ConsentPrompt], error) {
+			c := core.CallerOf(ctx)
 			if in.Body.Query == "" {
-				return route.Respond(o.deviceCodes.describe(ctx, in.Body.UserCode))
+				return route.Respond(o.deviceCodes.describe(ctx, c, in.Body.UserCode))
 			}
-			return route.Respond(o.describe(ctx, in.Body.Query))
+			return route.Respond(o.describe(ctx, c, in.Body.Query))
 		})
 	huma.Register(api, route.Describe("decide-oauth-request", http.MethodPost, "/v1/oauth/consent", "Approve or deny an authorization request", user, 200, 400, 404, 429),
 		func(ctx context.Context, in *route.Body[wire.ConsentDecision]) (*route.Body[wire.ConsentResult], error) {
+			c := core.CallerOf(ctx)
 			if in.Body.Query == "" {
-				return route.Respond(wire.ConsentResult{}, o.deviceCodes.decide(ctx, in.Body.UserCode, in.Body.Approve))
+				return route.Respond(wire.ConsentResult{}, o.deviceCodes.decide(ctx, c, in.Body.UserCode, in.Body.Approve))
 			}
-			return route.Respond(o.decide(ctx, in.Body.Query, in.Body.Approve))
+			return route.Respond(o.decide(ctx, c, in.Body.Query, in.Body.Approve))
 		})
 }
 
@@ -138,9 +140,9 @@ func (o *oauthConsent) parseRequest(tx *store.Tx, c *core.Caller, query string) 
 	return r, nil
 }
 
-func (o *oauthConsent) describe(ctx context.Context, query string) (wire.ConsentPrompt, error) {
+func (o *oauthConsent) describe(ctx context.Context, c *core.Caller, query string) (wire.ConsentPrompt, error) {
 	return core.Read(ctx, o.core, func(tx *store.Tx) (wire.ConsentPrompt, error) {
-		r, err := o.parseRequest(tx, core.CallerOf(ctx), query)
+		r, err := o.parseRequest(tx, c, query)
 		return wire.ConsentPrompt{
 			Name: r.client.name, OwnerEmail: r.client.ownerEmail, Scopes: strings.Fields(r.code.Scope),
 			RedirectHost: oauth.DescribeRedirectURI(r.code.RedirectURI), Error: r.errorDescription,
@@ -148,8 +150,8 @@ func (o *oauthConsent) describe(ctx context.Context, query string) (wire.Consent
 	})
 }
 
-func (o *oauthConsent) decide(ctx context.Context, query string, approve bool) (wire.ConsentResult, error) {
-	return core.Write(ctx, o.core, "", nil, func(tx *store.Tx, c *core.Caller) (out wire.ConsentResult, e core.Entry, err error) {
+func (o *oauthConsent) decide(ctx context.Context, c *core.Caller, query string, approve bool) (wire.ConsentResult, error) {
+	return core.Write(ctx, o.core, c, "", nil, func(tx *store.Tx) (out wire.ConsentResult, e core.Entry, err error) {
 		r, err := o.parseRequest(tx, c, query)
 		if err != nil {
 			return out, e, err

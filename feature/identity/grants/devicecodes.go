@@ -133,8 +133,7 @@ func (o *oauthDevices) loadPending(tx *store.Tx, c *core.Caller, typed string) (
 
 // checkGuess locks an account out of user codes after several wrong ones (RFC 8628 §5.1). A valid
 // code does not clear the count, because anyone can request one.
-func (o *oauthDevices) checkGuess(ctx context.Context, typed string) error {
-	c := core.CallerOf(ctx)
+func (o *oauthDevices) checkGuess(ctx context.Context, c *core.Caller, typed string) error {
 	err := o.core.View(ctx, func(tx *store.Tx) error { _, _, err := o.loadPending(tx, c, typed); return err })
 	if err != nil && !errors.As(err, new(*core.Refusal)) {
 		return o.core.ReportError(ctx, err)
@@ -153,25 +152,25 @@ func (o *oauthDevices) checkGuess(ctx context.Context, typed string) error {
 	return o.core.ReportError(ctx, err)
 }
 
-func (o *oauthDevices) describe(ctx context.Context, typed string) (wire.ConsentPrompt, error) {
-	if err := o.checkGuess(ctx, typed); err != nil {
+func (o *oauthDevices) describe(ctx context.Context, c *core.Caller, typed string) (wire.ConsentPrompt, error) {
+	if err := o.checkGuess(ctx, c, typed); err != nil {
 		return wire.ConsentPrompt{}, err
 	}
 	return core.Read(ctx, o.core, func(tx *store.Tx) (wire.ConsentPrompt, error) {
-		f, state, err := o.loadPending(tx, core.CallerOf(ctx), typed)
+		f, state, err := o.loadPending(tx, c, typed)
 		if err != nil {
 			return wire.ConsentPrompt{}, err
 		}
-		client, err := findConsentClient(tx, core.CallerOf(ctx), state.Client)
+		client, err := findConsentClient(tx, c, state.Client)
 		return wire.ConsentPrompt{Name: client.name, OwnerEmail: client.ownerEmail, Scopes: strings.Fields(state.Scope), UserCode: f.ID}, err
 	})
 }
 
-func (o *oauthDevices) decide(ctx context.Context, typed string, approve bool) error {
-	if err := o.checkGuess(ctx, typed); err != nil {
+func (o *oauthDevices) decide(ctx context.Context, c *core.Caller, typed string, approve bool) error {
+	if err := o.checkGuess(ctx, c, typed); err != nil {
 		return err
 	}
-	_, err := core.Write(ctx, o.core, "", nil, func(tx *store.Tx, c *core.Caller) (_ route.Empty, e core.Entry, err error) {
+	_, err := core.Write(ctx, o.core, c, "", nil, func(tx *store.Tx) (_ route.Empty, e core.Entry, err error) {
 		f, state, err := o.loadPending(tx, c, typed)
 		if err != nil {
 			return route.Empty{}, e, err

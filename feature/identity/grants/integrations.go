@@ -104,18 +104,20 @@ func (g *integrations) register(api huma.API) {
 	member, user := route.Needs{Level: route.SignedInOrOperator}, route.Needs{Level: route.SignedIn}
 	huma.Register(api, route.Describe("list-integrations", http.MethodGet, "/v1/integrations", "List the integrations of your organisation", member, 200, 404),
 		func(ctx context.Context, in *route.IDPage) (*route.Body[wire.Integrations], error) {
-			return route.Respond(g.list(ctx, in))
+			return route.Respond(g.list(ctx, core.CallerOf(ctx), in))
 		})
 	huma.Register(api, route.Describe("create-integration", http.MethodPost, "/v1/integrations", "Register an integration", user, 201, 400, 403, 409),
 		func(ctx context.Context, in *route.Creation[wire.NewIntegration]) (*route.Body[wire.Integration], error) {
-			return route.Respond(g.create(ctx, in.Body, in.Key))
+			return route.Respond(g.create(ctx, core.CallerOf(ctx), in.Body, in.Key))
 		})
 	huma.Register(api, route.Describe("change-integration", http.MethodPut, "/v1/integrations/{id}", "Allow or deny an integration", route.Needs{Level: route.SignedInOrOperator, Right: policy.ShutOut}, 200, 404),
 		func(ctx context.Context, in *route.IDPathWith[wire.IntegrationChange]) (*route.Body[wire.Integration], error) {
-			return route.Respond(g.setAllowed(ctx, in.ID, in.Body.Allowed))
+			return route.Respond(g.setAllowed(ctx, core.CallerOf(ctx), in.ID, in.Body.Allowed))
 		})
 	huma.Register(api, route.Describe("delete-integration", http.MethodDelete, "/v1/integrations/{id}", "Delete an integration and its approvals", member, 204, 403, 404),
-		func(ctx context.Context, in *route.IDPath) (*route.Empty, error) { return nil, g.delete(ctx, in.ID) })
+		func(ctx context.Context, in *route.IDPath) (*route.Empty, error) {
+			return nil, g.delete(ctx, core.CallerOf(ctx), in.ID)
+		})
 	huma.Register(api, route.Describe("list-integration-approvals", http.MethodGet, "/v1/integrations/{id}/approvals", "List the users of an integration", route.Needs{Level: route.SignedInOrOperator, Right: policy.SeeAccounts}, 200, 404),
 		func(ctx context.Context, in *approvalPage) (*route.Body[wire.Approvals], error) {
 			return route.Respond(core.Read(ctx, g.core, func(tx *store.Tx) (wire.Approvals, error) {
@@ -133,10 +135,12 @@ func (g *integrations) register(api huma.API) {
 		})
 	huma.Register(api, route.Describe("create-approval", http.MethodPost, "/v1/approvals", "Let an integration act for you", user, 201, 403, 404, 409),
 		func(ctx context.Context, in *route.Creation[wire.NewApproval]) (*route.Body[wire.Approval], error) {
-			return route.Respond(g.approve(ctx, in.Body, in.Key))
+			return route.Respond(g.approve(ctx, core.CallerOf(ctx), in.Body, in.Key))
 		})
 	huma.Register(api, route.Describe("delete-approval", http.MethodDelete, "/v1/approvals/{id}", "Revoke an approval", member, 204, 404),
-		func(ctx context.Context, in *route.IDPath) (*route.Empty, error) { return nil, g.revoke(ctx, in.ID) })
+		func(ctx context.Context, in *route.IDPath) (*route.Empty, error) {
+			return nil, g.revoke(ctx, core.CallerOf(ctx), in.ID)
+		})
 }
 
 // findIntegration returns an integration of an organisation that the caller may see.
@@ -148,9 +152,9 @@ func findIntegration(tx *store.Tx, c *core.Caller, integration string) (integrat
 	return i, err
 }
 
-func (g *integrations) list(ctx context.Context, in *route.IDPage) (wire.Integrations, error) {
+func (g *integrations) list(ctx context.Context, c *core.Caller, in *route.IDPage) (wire.Integrations, error) {
 	return core.Read(ctx, g.core, func(tx *store.Tx) (out wire.Integrations, err error) {
-		organisation, err := core.CallerOf(ctx).ResolveOrganisation(tx, in.Organisation)
+		organisation, err := c.ResolveOrganisation(tx, in.Organisation)
 		if err != nil {
 			return out, err
 		}
@@ -163,12 +167,12 @@ func (g *integrations) list(ctx context.Context, in *route.IDPage) (wire.Integra
 	})
 }
 
-func (g *integrations) create(ctx context.Context, in wire.NewIntegration, key string) (wire.Integration, error) {
+func (g *integrations) create(ctx context.Context, c *core.Caller, in wire.NewIntegration, key string) (wire.Integration, error) {
 	name, err := input.ParseName(in.Name)
 	if err != nil {
 		return wire.Integration{}, core.BadRequest(fmt.Errorf("name: %w", err))
 	}
-	return core.Write(ctx, g.core, key, in, func(tx *store.Tx, c *core.Caller) (out wire.Integration, e core.Entry, err error) {
+	return core.Write(ctx, g.core, c, key, in, func(tx *store.Tx) (out wire.Integration, e core.Entry, err error) {
 		owner, owned := c.Account, 0
 		if err := switches.Require(tx, owner, featureswitch.Bots, c.NewEntry("integration.create", owner.Organisation, name)); err != nil {
 			return out, e, err
@@ -202,8 +206,8 @@ func (g *integrations) closeDevices(tx *store.Tx, integration string) error {
 	return err
 }
 
-func (g *integrations) setAllowed(ctx context.Context, integration string, allowed bool) (wire.Integration, error) {
-	return core.Write(ctx, g.core, "", nil, func(tx *store.Tx, c *core.Caller) (wire.Integration, core.Entry, error) {
+func (g *integrations) setAllowed(ctx context.Context, c *core.Caller, integration string, allowed bool) (wire.Integration, error) {
+	return core.Write(ctx, g.core, c, "", nil, func(tx *store.Tx) (wire.Integration, core.Entry, error) {
 		i, err := findIntegration(tx, c, integration)
 		if err == nil {
 			_, err = tx.Exec(allowIntegration, allowed, i.ID)
@@ -215,8 +219,8 @@ func (g *integrations) setAllowed(ctx context.Context, integration string, allow
 	})
 }
 
-func (g *integrations) delete(ctx context.Context, integration string) error {
-	_, err := core.Write(ctx, g.core, "", nil, func(tx *store.Tx, c *core.Caller) (route.Empty, core.Entry, error) {
+func (g *integrations) delete(ctx context.Context, c *core.Caller, integration string) error {
+	_, err := core.Write(ctx, g.core, c, "", nil, func(tx *store.Tx) (route.Empty, core.Entry, error) {
 		i, err := findIntegration(tx, c, integration)
 		e := c.NewEntry("integration.delete", i.organisation, i.ID)
 		if err == nil && i.Owner != c.Account.ID {
@@ -233,8 +237,8 @@ func (g *integrations) delete(ctx context.Context, integration string) error {
 	return err
 }
 
-func (g *integrations) approve(ctx context.Context, in wire.NewApproval, key string) (wire.Approval, error) {
-	return core.Write(ctx, g.core, key, in, func(tx *store.Tx, c *core.Caller) (out wire.Approval, e core.Entry, err error) {
+func (g *integrations) approve(ctx context.Context, c *core.Caller, in wire.NewApproval, key string) (wire.Approval, error) {
+	return core.Write(ctx, g.core, c, key, in, func(tx *store.Tx) (out wire.Approval, e core.Entry, err error) {
 		i, err := findIntegration(tx, c, in.Integration)
 		if err != nil {
 			return out, e, err
@@ -282,8 +286,8 @@ func (g *integrations) approve(ctx context.Context, in wire.NewApproval, key str
 }
 
 // revoke is for the account that has approved, and for administrators.
-func (g *integrations) revoke(ctx context.Context, approval string) error {
-	_, err := core.Write(ctx, g.core, "", nil, func(tx *store.Tx, c *core.Caller) (_ route.Empty, e core.Entry, err error) {
+func (g *integrations) revoke(ctx context.Context, c *core.Caller, approval string) error {
+	_, err := core.Write(ctx, g.core, c, "", nil, func(tx *store.Tx) (_ route.Empty, e core.Entry, err error) {
 		a, err := core.QueryOne(tx, getApproval, scanApproval, approval)
 		if errors.Is(err, store.ErrNone) || err == nil && a.User != c.Account.ID && !c.Roles().May(policy.ShutOut) {
 			err = core.NotFound("approval")

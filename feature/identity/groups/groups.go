@@ -53,29 +53,31 @@ func (g *Service) Register(api huma.API) {
 	const member = "/v1/groups/{group}/members/{user}"
 	huma.Register(api, route.Describe("create-group", http.MethodPost, "/v1/groups", "Create a group", write, 201, 400, 404, 409),
 		func(ctx context.Context, in *newGroupIn) (*route.Body[wire.Group], error) {
-			return route.Respond(g.create(ctx, in.Organisation, in.Body.Name))
+			return route.Respond(g.create(ctx, core.CallerOf(ctx), in.Organisation, in.Body.Name))
 		})
 	huma.Register(api, route.Describe("delete-group", http.MethodDelete, "/v1/groups/{group}", "Delete a group", write, 204, 404),
-		func(ctx context.Context, in *Path) (*route.Empty, error) { return nil, g.delete(ctx, in.Group) })
+		func(ctx context.Context, in *Path) (*route.Empty, error) {
+			return nil, g.delete(ctx, core.CallerOf(ctx), in.Group)
+		})
 	huma.Register(api, route.Describe("add-group-member", http.MethodPut, member, "Add an account to a group", write, 204, 404, 409),
 		func(ctx context.Context, in *groupMember) (*route.Empty, error) {
-			return nil, g.setMember(ctx, in, true)
+			return nil, g.setMember(ctx, core.CallerOf(ctx), in, true)
 		})
 	huma.Register(api, route.Describe("remove-group-member", http.MethodDelete, member, "Remove an account from a group", write, 204, 404),
 		func(ctx context.Context, in *groupMember) (*route.Empty, error) {
-			return nil, g.setMember(ctx, in, false)
+			return nil, g.setMember(ctx, core.CallerOf(ctx), in, false)
 		})
 }
 
-func (g *Service) create(ctx context.Context, organisation, name string) (out wire.Group, err error) {
-	if organisation, err = core.CallerOf(ctx).ResolveScope(organisation); err != nil {
+func (g *Service) create(ctx context.Context, c *core.Caller, organisation, name string) (out wire.Group, err error) {
+	if organisation, err = c.ResolveScope(organisation); err != nil {
 		return out, err
 	}
 	if out.Name, err = input.ParseName(name); err != nil {
 		return out, core.BadRequest(fmt.Errorf("name: %w", err))
 	}
 	out.ID = "g_" + strings.ToLower(rand.Text()[:8])
-	return out, g.core.UpdateAsCaller(ctx, policy.Accounts, func(tx *store.Tx, c *core.Caller) (e core.Entry, err error) {
+	return out, g.core.UpdateAsCaller(ctx, c, policy.Accounts, func(tx *store.Tx) (e core.Entry, err error) {
 		if _, err := core.FindOrganisation(tx, organisation); errors.Is(err, store.ErrNone) {
 			return e, core.NotFound("organisation")
 		}
@@ -92,8 +94,8 @@ func (g *Service) create(ctx context.Context, organisation, name string) (out wi
 	})
 }
 
-func (g *Service) delete(ctx context.Context, group string) error {
-	return g.core.UpdateAsCaller(ctx, policy.Accounts, func(tx *store.Tx, c *core.Caller) (core.Entry, error) {
+func (g *Service) delete(ctx context.Context, c *core.Caller, group string) error {
+	return g.core.UpdateAsCaller(ctx, c, policy.Accounts, func(tx *store.Tx) (core.Entry, error) {
 		organisation, err := FindVisibleOrganisation(tx, c, group)
 		if err == nil {
 			err = Delete(tx, group)
@@ -102,8 +104,8 @@ func (g *Service) delete(ctx context.Context, group string) error {
 	})
 }
 
-func (g *Service) setMember(ctx context.Context, in *groupMember, member bool) error {
-	return g.core.UpdateAsCaller(ctx, policy.Accounts, func(tx *store.Tx, c *core.Caller) (e core.Entry, err error) {
+func (g *Service) setMember(ctx context.Context, c *core.Caller, in *groupMember, member bool) error {
+	return g.core.UpdateAsCaller(ctx, c, policy.Accounts, func(tx *store.Tx) (e core.Entry, err error) {
 		organisation, err := FindVisibleOrganisation(tx, c, in.Group)
 		if err != nil {
 			return e, err

@@ -55,11 +55,11 @@ func (g *Service) registerLists(api huma.API) {
 	read := route.Needs{Level: route.SignedInOrOperator, Right: policy.SeeAccounts}
 	huma.Register(api, route.Describe("list-groups", http.MethodGet, "/v1/groups", "List groups, ordered by name", read, 200, 400, 404),
 		func(ctx context.Context, in *groupListPage) (*route.Body[wire.Groups], error) {
-			return route.Respond(g.listGroups(ctx, in))
+			return route.Respond(g.listGroups(ctx, core.CallerOf(ctx), in))
 		})
 	huma.Register(api, route.Describe("list-group-members", http.MethodGet, "/v1/groups/{group}/members", "List the members of a group, ordered by email address", read, 200, 400, 404),
 		func(ctx context.Context, in *memberPage) (*route.Body[wire.Users], error) {
-			return route.Respond(g.listMembers(ctx, in))
+			return route.Respond(g.listMembers(ctx, core.CallerOf(ctx), in))
 		})
 	huma.Register(api, route.Describe("list-user-groups", http.MethodGet, "/v1/users/{user}/groups", "List the groups of an account, ordered by name", read, 200, 400, 404),
 		func(ctx context.Context, in *struct {
@@ -98,8 +98,8 @@ func newGroupSource(query store.Query) search.Source[wire.Group] {
 	}
 }
 
-func (g *Service) listGroups(ctx context.Context, in *groupListPage) (wire.Groups, error) {
-	organisation, err := search.ResolveScope(ctx, in.Organisation, in.After, in.Search)
+func (g *Service) listGroups(ctx context.Context, c *core.Caller, in *groupListPage) (wire.Groups, error) {
+	organisation, err := search.ResolveScope(c, in.Organisation, in.After, in.Search)
 	if err != nil {
 		return wire.Groups{}, err
 	}
@@ -114,12 +114,12 @@ func (g *Service) listGroups(ctx context.Context, in *groupListPage) (wire.Group
 	})
 }
 
-func (g *Service) listMembers(ctx context.Context, in *memberPage) (wire.Users, error) {
+func (g *Service) listMembers(ctx context.Context, c *core.Caller, in *memberPage) (wire.Users, error) {
 	if err := search.CheckText(in.After, in.Search); err != nil {
 		return wire.Users{}, err
 	}
 	return core.Read(ctx, g.core, func(tx *store.Tx) (wire.Users, error) {
-		organisation, err := FindVisibleOrganisation(tx, core.CallerOf(ctx), in.Group)
+		organisation, err := FindVisibleOrganisation(tx, c, in.Group)
 		if err != nil {
 			return wire.Users{}, err
 		}

@@ -64,15 +64,15 @@ func (s *administration) register(api huma.API) {
 		})
 	huma.Register(api, route.Describe("set-mail", http.MethodPut, "/v1/mail", "Replace the mail settings", secret, 204, 400, 404, 409),
 		func(ctx context.Context, in *settingsIn) (*route.Empty, error) {
-			return nil, s.changeSettings(ctx, in.Organisation, &in.Body)
+			return nil, s.changeSettings(ctx, core.CallerOf(ctx), in.Organisation, &in.Body)
 		})
 	huma.Register(api, route.Describe("delete-mail", http.MethodDelete, "/v1/mail", "Turn mail off, and empty the queue", admin, 204, 404, 409),
 		func(ctx context.Context, in *route.OrganisationQuery) (*route.Empty, error) {
-			return nil, s.changeSettings(ctx, in.Organisation, nil)
+			return nil, s.changeSettings(ctx, core.CallerOf(ctx), in.Organisation, nil)
 		})
 	huma.Register(api, route.Describe("test-mail", http.MethodPost, "/v1/mail/test", "Send a test message, and wait for the SMTP server", admin, 204, 400, 404, 409, 429),
 		func(ctx context.Context, in *testIn) (*route.Empty, error) {
-			return nil, s.sendTest(ctx, in.Organisation, in.Body.To)
+			return nil, s.sendTest(ctx, core.CallerOf(ctx), in.Organisation, in.Body.To)
 		})
 }
 
@@ -97,12 +97,12 @@ func (s *administration) readState(tx *store.Tx, c *core.Caller, named string) (
 }
 
 // changeSettings turns mail off if to is nil.
-func (s *administration) changeSettings(ctx context.Context, named string, to *mailSettings) error {
+func (s *administration) changeSettings(ctx context.Context, c *core.Caller, named string, to *mailSettings) error {
 	if s.queue.settings.isFromFile() {
 		return problem.New(http.StatusConflict, "the mail settings come from the configuration file", "change or remove [mail] there")
 	}
 	defer s.queue.changed.Ring()
-	return s.core.UpdateAsCaller(ctx, policy.Settings, func(tx *store.Tx, c *core.Caller) (core.Entry, error) {
+	return s.core.UpdateAsCaller(ctx, c, policy.Settings, func(tx *store.Tx) (core.Entry, error) {
 		organisation, err := c.ResolveOrganisation(tx, named)
 		e, steps := c.NewEntry("mail.settings", organisation, "off"), []store.Query{dropStatus, dropSettings, dropQueue, dropTracker}
 		if err == nil && to != nil {
@@ -139,14 +139,14 @@ func (s *administration) storeSettings(tx *store.Tx, organisation string, to mai
 	return err
 }
 
-func (s *administration) sendTest(ctx context.Context, named, to string) error {
+func (s *administration) sendTest(ctx context.Context, c *core.Caller, named, to string) error {
 	if !message.IsAddress(to) {
 		return core.BadRequest(errors.New("to: want an address without a name"))
 	}
 	var organisation string
 	var settings *mailSettings
 	var sender message.Sender
-	if err := s.core.UpdateAsCaller(ctx, policy.Settings, func(tx *store.Tx, c *core.Caller) (e core.Entry, err error) {
+	if err := s.core.UpdateAsCaller(ctx, c, policy.Settings, func(tx *store.Tx) (e core.Entry, err error) {
 		if organisation, err = c.ResolveOrganisation(tx, named); err != nil {
 			return e, err
 		}

@@ -61,7 +61,8 @@ func (s *codeMailer) register(api huma.API) {
 	huma.Register(api, route.Describe("mail-code", http.MethodPost, "/v1/mail/codes", "Mail the latest invitation or reset code of an address to it", admin, 204, 400, 404, 409, 429),
 		func(ctx context.Context, in *route.Body[codeRecipient]) (*route.Empty, error) {
 			defer s.queue.changed.Ring()
-			return nil, s.cfg.Core.UpdateAsCaller(ctx, policy.Accounts, func(tx *store.Tx, c *core.Caller) (core.Entry, error) { return s.mailNewest(tx, c, in.Body) })
+			c := core.CallerOf(ctx)
+			return nil, s.cfg.Core.UpdateAsCaller(ctx, c, policy.Accounts, func(tx *store.Tx) (core.Entry, error) { return s.mailNewest(tx, c, in.Body) })
 		})
 	huma.Register(api, route.Describe("get-reset-offer", http.MethodGet, "/v1/password/requests", "Find out whether reset links can be requested", route.Needs{}, 200),
 		func(ctx context.Context, _ *route.Empty) (*route.Body[resetOffer], error) {

@@ -44,16 +44,16 @@ func newAlertMailer(q *queue) *alertMailer {
 func (s *alertMailer) register(api huma.API) {
 	huma.Register(api, route.Describe("report-health", http.MethodPost, alerts.ReportPath, "Report the health findings of a node (the appliance)", route.Needs{}, 200, 403),
 		func(ctx context.Context, in *route.Body[alerts.HealthReport]) (*route.Body[alerts.MailReport], error) {
-			return route.Respond(s.acceptReport(ctx, in.Body))
+			return route.Respond(s.acceptReport(ctx, core.CallerOf(ctx), in.Body))
 		})
 	huma.Register(api, route.Describe("mail-alerts", http.MethodPost, alerts.DigestPath, "Send alerts without the database (the appliance)", route.Needs{}, 204, 403, 409, 429),
 		func(ctx context.Context, in *route.Body[alerts.AlertDigest]) (*route.Empty, error) {
-			return nil, s.sendDigest(ctx, in.Body)
+			return nil, s.sendDigest(ctx, core.CallerOf(ctx), in.Body)
 		})
 }
 
-func (s *alertMailer) acceptReport(ctx context.Context, in alerts.HealthReport) (out alerts.MailReport, err error) {
-	if err := requireAppliance(ctx); err != nil {
+func (s *alertMailer) acceptReport(ctx context.Context, c *core.Caller, in alerts.HealthReport) (out alerts.MailReport, err error) {
+	if err := requireAppliance(c); err != nil {
 		return out, err
 	}
 	if out, err = core.Read(ctx, s.core, s.readReport); err != nil || out.Route == nil {
@@ -127,8 +127,8 @@ func (s *alertMailer) trackFindings(tx *store.Tx, in alerts.HealthReport, out *a
 	return err
 }
 
-func (s *alertMailer) sendDigest(ctx context.Context, digest alerts.AlertDigest) error {
-	if err := requireAppliance(ctx); err != nil {
+func (s *alertMailer) sendDigest(ctx context.Context, c *core.Caller, digest alerts.AlertDigest) error {
+	if err := requireAppliance(c); err != nil {
 		return err
 	}
 	settings := s.lastSettings.Load()

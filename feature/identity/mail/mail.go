@@ -10,7 +10,6 @@
 package mail
 
 import (
-	"context"
 	"net/http"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -69,8 +68,8 @@ func errNotConfigured() error {
 	return problem.Coded(http.StatusConflict, "mail_off", "mail is not configured", "set it up on the console's Mail page, or in [mail]")
 }
 
-func requireAppliance(ctx context.Context) error {
-	if !core.CallerOf(ctx).Transport.Appliance {
+func requireAppliance(c *core.Caller) error {
+	if !c.Transport.Appliance {
 		return problem.New(http.StatusForbidden, "only the appliance may call this operation", "")
 	}
 	return nil

@@ -44,7 +44,7 @@ type meeting struct {
 func (s *meetingMailer) register(api huma.API) {
 	huma.Register(api, route.Describe("mail-meeting", http.MethodPost, alerts.MeetingPath, "Mail a change of a meeting to its invitees (the appliance)", route.Needs{}, 204, 400, 403),
 		func(ctx context.Context, in *route.Body[ical.MeetingMail]) (*route.Empty, error) {
-			if err := requireAppliance(ctx); err != nil {
+			if err := requireAppliance(core.CallerOf(ctx)); err != nil {
 				return nil, err
 			}
 			zone, err := time.LoadLocation(in.Body.TimeZone)

@@ -61,15 +61,16 @@ func (s *Service) Register(api huma.API) {
 	member, admin := route.Needs{Level: route.SignedIn}, route.Needs{Level: route.SignedInOrOperator, Right: policy.Accounts}
 	huma.Register(api, route.Describe("set-my-photo", http.MethodPut, "/v1/me/photo", "Set your profile photo", member, 204, 400),
 		func(ctx context.Context, in *route.Body[Photo]) (*route.Empty, error) {
-			return nil, s.setOwnPhoto(ctx, in.Body.Image)
+			return nil, s.setOwnPhoto(ctx, core.CallerOf(ctx), in.Body.Image)
 		})
 	huma.Register(api, route.Describe("delete-my-photo", http.MethodDelete, "/v1/me/photo", "Remove your profile photo", member, 204),
 		func(ctx context.Context, _ *route.Empty) (*route.Empty, error) {
-			return nil, s.removePhoto(ctx, policy.Nothing, core.CallerOf(ctx).Account.ID)
+			c := core.CallerOf(ctx)
+			return nil, s.removePhoto(ctx, c, policy.Nothing, c.Account.ID)
 		})
 	huma.Register(api, route.Describe("delete-user-photo", http.MethodDelete, "/v1/users/{user}/photo", "Remove the profile photo of an account", admin, 204, 404),
 		func(ctx context.Context, in *route.UserPath) (*route.Empty, error) {
-			return nil, s.removePhoto(ctx, policy.Accounts, in.User)
+			return nil, s.removePhoto(ctx, core.CallerOf(ctx), policy.Accounts, in.User)
 		})
 	huma.Register(api, route.Describe("look-up-my-photo", http.MethodGet, "/v1/me/photo", "Get the version of your profile photo", member, 200),
 		func(ctx context.Context, _ *route.Empty) (*route.Body[issuer.PhotoVersions], error) {
@@ -85,23 +86,23 @@ func (s *Service) Register(api huma.API) {
 		})
 	huma.Register(api, route.Describe("get-photo", http.MethodGet, "/v1/directory/photos/{id}", "Get the profile photo of an account", member, 200, 404),
 		func(ctx context.Context, in *photoIn) (*route.Body[Photo], error) {
-			return route.Respond(s.readPhoto(ctx, in.ID, in.Version))
+			return route.Respond(s.readPhoto(ctx, core.CallerOf(ctx), in.ID, in.Version))
 		})
 }
 
-func (s *Service) setOwnPhoto(ctx context.Context, data []byte) error {
+func (s *Service) setOwnPhoto(ctx context.Context, c *core.Caller, data []byte) error {
 	image, err := reencodeImage(data)
 	if err != nil {
 		return core.BadRequest(err)
 	}
-	return s.core.UpdateAsCaller(ctx, policy.Nothing, func(tx *store.Tx, c *core.Caller) (core.Entry, error) {
+	return s.core.UpdateAsCaller(ctx, c, policy.Nothing, func(tx *store.Tx) (core.Entry, error) {
 		_, err := tx.Exec(putPhoto, c.Account.ID, rand.Text(), image)
 		return c.NewEntry("photo.set", c.Account.Organisation, c.Account.ID), err
 	})
 }
 
-func (s *Service) removePhoto(ctx context.Context, right policy.Right, account string) error {
-	return s.core.UpdateAsCaller(ctx, right, func(tx *store.Tx, c *core.Caller) (core.Entry, error) {
+func (s *Service) removePhoto(ctx context.Context, c *core.Caller, right policy.Right, account string) error {
+	return s.core.UpdateAsCaller(ctx, c, right, func(tx *store.Tx) (core.Entry, error) {
 		a, err := c.FindAccount(tx, account)
 		if err == nil {
 			_, err = tx.Exec(deletePhoto, a.ID)
@@ -128,9 +129,9 @@ func (s *Service) lookUpVersions(ctx context.Context, domain string, ids ...stri
 	})
 }
 
-func (s *Service) readPhoto(ctx context.Context, id, version string) (Photo, error) {
+func (s *Service) readPhoto(ctx context.Context, c *core.Caller, id, version string) (Photo, error) {
 	return core.Read(ctx, s.core, func(tx *store.Tx) (photo Photo, err error) {
-		if err = tx.One(getImage, []any{id, core.CallerOf(ctx).Account.Organisation, version}, &photo.Image); errors.Is(err, store.ErrNone) {
+		if err = tx.One(getImage, []any{id, c.Account.Organisation, version}, &photo.Image); errors.Is(err, store.ErrNone) {
 			err = core.NotFound("photo")
 		}
 		return photo, err

@@ -79,23 +79,25 @@ func (f *roundTrips) register(api huma.API, mux *http.ServeMux) {
 	device := route.Needs{Level: route.DeviceKey, Secret: true}
 	huma.Register(api, route.Describe("begin-sso", http.MethodPost, "/v1/sso/flows", "Begin a sign-in at an identity provider", device, 201, 400, 404, 502),
 		func(ctx context.Context, in *route.Body[wire.SSOStart]) (*route.Body[wire.SSOFlow], error) {
-			return route.Respond(f.beginSignIn(ctx, in.Body))
+			return route.Respond(f.beginSignIn(ctx, core.CallerOf(ctx), in.Body))
 		})
 	huma.Register(api, route.Describe("begin-link", http.MethodPost, "/v1/me/links", "Begin linking your account to your identity provider", route.Needs{Level: route.SignedIn, Secret: true}, 201, 400, 404, 502),
 		func(ctx context.Context, in *route.Body[wire.SSOOrigin]) (*route.Body[wire.SSOFlow], error) {
-			p, err := f.selectProvider(ctx, wire.SSOStart{Email: core.CallerOf(ctx).Account.Email})
+			c := core.CallerOf(ctx)
+			p, err := f.selectProvider(ctx, wire.SSOStart{Email: c.Account.Email})
 			if err != nil {
 				return nil, err
 			}
-			return route.Respond(f.beginSignedIn(ctx, p, ssoLink, in.Body.Origin))
+			return route.Respond(f.beginSignedIn(ctx, c, p, ssoLink, in.Body.Origin))
 		})
 	huma.Register(api, route.Describe("begin-test-sign-in", http.MethodPost, "/v1/providers/{provider}/test-sign-in", "Begin a test sign-in, which changes nothing", route.Needs{Level: route.SignedIn, Right: policy.Settings, Secret: true}, 201, 400, 404, 502),
 		func(ctx context.Context, in *providerOrigin) (*route.Body[wire.SSOFlow], error) {
-			p, err := f.providers.load(ctx, in.Provider)
+			c := core.CallerOf(ctx)
+			p, err := f.providers.load(ctx, c, in.Provider)
 			if err != nil {
 				return nil, err
 			}
-			return route.Respond(f.beginSignedIn(ctx, p, ssoTest, in.Body.Origin))
+			return route.Respond(f.beginSignedIn(ctx, c, p, ssoTest, in.Body.Origin))
 		})
 	f.registerResponses(api, "sso", "/v1/sso", "a sign-in", device)
 	f.registerResponses(api, "my-sso", "/v1/me/sso", "linking or a test", route.Needs{Level: route.SignedIn, Secret: true})
@@ -105,20 +107,20 @@ func (f *roundTrips) register(api huma.API, mux *http.ServeMux) {
 func (f *roundTrips) registerResponses(api huma.API, name, prefix, purpose string, want route.Needs) {
 	huma.Register(api, route.Describe("upload-"+name+"-part", http.MethodPost, prefix+"/parts", "Upload a leading part of a large response, for "+purpose, want, 204, 410),
 		func(ctx context.Context, in *route.Body[wire.SSOResponse]) (*route.Empty, error) {
-			return nil, f.storePart(ctx, in.Body)
+			return nil, f.storePart(ctx, core.CallerOf(ctx), in.Body)
 		})
 	huma.Register(api, route.Describe("finish-"+name, http.MethodPost, prefix+"/responses", "Submit the response of an identity provider, for "+purpose, want, 200, 403, 409, 410, 502),
 		func(ctx context.Context, in *route.Body[wire.SSOResponse]) (*route.Body[wire.SSOResult], error) {
-			return route.Respond(f.finish(ctx, in.Body))
+			return route.Respond(f.finish(ctx, core.CallerOf(ctx), in.Body))
 		})
 }
 
 // callerThumbprint identifies the device key of the caller, who may be signed in.
-func callerThumbprint(ctx context.Context) string {
-	if c := core.CallerOf(ctx); c.Device.ID != "" {
+func callerThumbprint(c *core.Caller) string {
+	if c.Device.ID != "" {
 		return c.Device.Thumbprint
 	}
-	return core.CallerOf(ctx).Key.Thumbprint()
+	return c.Key.Thumbprint()
 }
 
 // selectProvider returns the enabled provider of an address, or the only one with an ID or issuer.
@@ -148,9 +150,9 @@ func (f *roundTrips) selectProvider(ctx context.Context, in wire.SSOStart) (p pr
 	return p, f.core.ReportError(ctx, err)
 }
 
-func (f *roundTrips) beginSignIn(ctx context.Context, in wire.SSOStart) (out wire.SSOFlow, err error) {
+func (f *roundTrips) beginSignIn(ctx context.Context, c *core.Caller, in wire.SSOStart) (out wire.SSOFlow, err error) {
 	if in.Renew != "" {
-		return f.beginRenewal(ctx, in)
+		return f.beginRenewal(ctx, c, in)
 	}
 	name, err := input.ParseDeviceName(in.DeviceName)
 	if err != nil {
@@ -160,11 +162,11 @@ func (f *roundTrips) beginSignIn(ctx context.Context, in wire.SSOStart) (out wir
 	if err != nil {
 		return out, err
 	}
-	return f.begin(ctx, p, flow.Flow{Thumbprint: core.CallerOf(ctx).Key.Thumbprint(), DeviceName: name}, ssoFlowState{Purpose: ssoSignIn}, in)
+	return f.begin(ctx, p, flow.Flow{Thumbprint: c.Key.Thumbprint(), DeviceName: name}, ssoFlowState{Purpose: ssoSignIn}, in)
 }
 
-func (f *roundTrips) beginSignedIn(ctx context.Context, p providerRow, purpose, origin string) (wire.SSOFlow, error) {
-	c, start := core.CallerOf(ctx), wire.SSOStart{Origin: origin}
+func (f *roundTrips) beginSignedIn(ctx context.Context, c *core.Caller, p providerRow, purpose, origin string) (wire.SSOFlow, error) {
+	start := wire.SSOStart{Origin: origin}
 	if purpose == ssoLink {
 		start.Email = c.Account.Email
 	}
@@ -225,9 +227,9 @@ func (f *roundTrips) forwardAssertion(w http.ResponseWriter, r *http.Request) {
 	})
 }
 
-func (f *roundTrips) storePart(ctx context.Context, in wire.SSOResponse) error {
+func (f *roundTrips) storePart(ctx context.Context, c *core.Caller, in wire.SSOResponse) error {
 	return f.core.ReportError(ctx, f.core.Update(ctx, func(tx *store.Tx) error {
-		if _, err := f.flows.Load(tx, ssoFlowKind, in.Flow, callerThumbprint(ctx), new(ssoFlowState), &core.Entry{Event: ssoSignIn}); err != nil {
+		if _, err := f.flows.Load(tx, ssoFlowKind, in.Flow, callerThumbprint(c), new(ssoFlowState), &core.Entry{Event: ssoSignIn}); err != nil {
 			return err
 		}
 		number, err := core.IncrementCounter(tx, "flow part")
@@ -272,13 +274,13 @@ type ssoAttempt struct {
 }
 
 // consume deletes the flow in a transaction of its own, so that a flow has one attempt whatever its outcome.
-func (f *roundTrips) consume(ctx context.Context, in wire.SSOResponse) (a ssoAttempt, err error) {
+func (f *roundTrips) consume(ctx context.Context, c *core.Caller, in wire.SSOResponse) (a ssoAttempt, err error) {
 	err = f.core.Update(ctx, func(tx *store.Tx) (err error) {
 		a = ssoAttempt{entry: core.Entry{Event: ssoSignIn}}
 		if a.response, err = f.joinParts(tx, in); err != nil {
 			return err
 		}
-		if a.Flow, err = f.flows.Take(tx, ssoFlowKind, in.Flow, callerThumbprint(ctx), &a.ssoFlowState, &a.entry); err != nil {
+		if a.Flow, err = f.flows.Take(tx, ssoFlowKind, in.Flow, callerThumbprint(c), &a.ssoFlowState, &a.entry); err != nil {
 			return err
 		}
 		a.entry.Event, a.entry.Device, a.entry.Object = a.Purpose, a.Device, a.Provider
@@ -299,8 +301,8 @@ func (a *ssoAttempt) loadProvider(tx *store.Tx) (err error) {
 	return err
 }
 
-func (f *roundTrips) finish(ctx context.Context, in wire.SSOResponse) (out wire.SSOResult, err error) {
-	a, err := f.consume(ctx, in)
+func (f *roundTrips) finish(ctx context.Context, c *core.Caller, in wire.SSOResponse) (out wire.SSOResult, err error) {
+	a, err := f.consume(ctx, c, in)
 	if err != nil {
 		return out, f.reportFailure(ctx, a.Provider, err)
 	}

@@ -107,23 +107,26 @@ func (l *linkAdmin) register(api huma.API) {
 	write := route.Needs{Level: route.SignedInOrOperator, Right: policy.Accounts, Secret: true}
 	huma.Register(api, route.Describe("my-links", http.MethodGet, "/v1/me/links", "List your links to identity providers", route.Needs{Level: route.SignedIn}, 200),
 		func(ctx context.Context, _ *route.Empty) (*route.Body[wire.Links], error) {
-			return route.Respond(l.list(ctx, core.CallerOf(ctx).Account.ID))
+			c := core.CallerOf(ctx)
+			return route.Respond(l.list(ctx, c, c.Account.ID))
 		})
 	huma.Register(api, route.Describe("list-user-links", http.MethodGet, "/v1/users/{user}/links", "List a user's links to identity providers", route.Needs{Level: route.SignedInOrOperator, Right: policy.SeeAccounts}, 200, 404),
 		func(ctx context.Context, in *route.UserPath) (*route.Body[wire.Links], error) {
-			return route.Respond(l.list(ctx, in.User))
+			return route.Respond(l.list(ctx, core.CallerOf(ctx), in.User))
 		})
 	huma.Register(api, route.Describe("link-user", http.MethodPut, path, "Link an account to a subject of an identity provider", write, 200, 400, 404, 409),
 		func(ctx context.Context, in *newLinkIn) (*route.Body[wire.Link], error) {
-			return route.Respond(l.add(ctx, in))
+			return route.Respond(l.add(ctx, core.CallerOf(ctx), in))
 		})
 	huma.Register(api, route.Describe("unlink-user", http.MethodDelete, path, "Remove a link and sign out the user's devices", write, 204, 404),
-		func(ctx context.Context, in *userLink) (*route.Empty, error) { return nil, l.remove(ctx, in) })
+		func(ctx context.Context, in *userLink) (*route.Empty, error) {
+			return nil, l.remove(ctx, core.CallerOf(ctx), in)
+		})
 }
 
-func (l *linkAdmin) list(ctx context.Context, account string) (out wire.Links, err error) {
+func (l *linkAdmin) list(ctx context.Context, c *core.Caller, account string) (out wire.Links, err error) {
 	err = l.core.View(ctx, func(tx *store.Tx) (err error) {
-		a, err := core.CallerOf(ctx).FindAccount(tx, account)
+		a, err := c.FindAccount(tx, account)
 		if err != nil {
 			return err
 		}
@@ -139,8 +142,7 @@ func (l *linkAdmin) list(ctx context.Context, account string) (out wire.Links, e
 }
 
 // change runs f if the caller could also reset the account's password, which gives the same access as a link.
-func (l *linkAdmin) change(ctx context.Context, account, provider, event string, f func(*store.Tx, providerRow, core.Entry) error) error {
-	c := core.CallerOf(ctx)
+func (l *linkAdmin) change(ctx context.Context, c *core.Caller, account, provider, event string, f func(*store.Tx, providerRow, core.Entry) error) error {
 	return l.core.ReportError(ctx, l.core.Update(ctx, func(tx *store.Tx) error {
 		if err := c.Reauthorize(tx, policy.Accounts); err != nil {
 			return err
@@ -166,19 +168,19 @@ func (l *linkAdmin) change(ctx context.Context, account, provider, event string,
 	}))
 }
 
-func (l *linkAdmin) add(ctx context.Context, in *newLinkIn) (out wire.Link, err error) {
+func (l *linkAdmin) add(ctx context.Context, c *core.Caller, in *newLinkIn) (out wire.Link, err error) {
 	if strings.ContainsRune(in.Body.Subject, 0) {
 		return out, core.BadRequest(errors.New("subject: contains a NUL character"))
 	}
-	err = l.change(ctx, in.User, in.Provider, "account.link", func(tx *store.Tx, p providerRow, e core.Entry) (err error) {
+	err = l.change(ctx, c, in.User, in.Provider, "account.link", func(tx *store.Tx, p providerRow, e core.Entry) (err error) {
 		out, err = addLink(tx, l.core, p, in.User, "", in.Body.Subject, e)
 		return err
 	})
 	return out, err
 }
 
-func (l *linkAdmin) remove(ctx context.Context, in *userLink) error {
-	return l.change(ctx, in.User, in.Provider, "account.unlink", func(tx *store.Tx, p providerRow, e core.Entry) error {
+func (l *linkAdmin) remove(ctx context.Context, c *core.Caller, in *userLink) error {
+	return l.change(ctx, c, in.User, in.Provider, "account.unlink", func(tx *store.Tx, p providerRow, e core.Entry) error {
 		if removed, err := tx.Exec(deleteLink, in.User, p.issuer); err != nil {
 			return err
 		} else if removed == 0 {

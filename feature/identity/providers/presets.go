@@ -2,7 +2,6 @@ package providers
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"time"
@@ -19,9 +18,9 @@ type presetsIn struct {
 	Language     string   `query:"language" enum:"en,ja" default:"en"`
 }
 
-func listPresets(ctx context.Context, in *presetsIn) (out presets.ProviderPresets, err error) {
+func listPresets(c *core.Caller, in *presetsIn) (out presets.ProviderPresets, err error) {
 	var p providerRow
-	if p.organisation, err = core.CallerOf(ctx).ResolveScope(in.Organisation); err != nil {
+	if p.organisation, err = c.ResolveScope(in.Organisation); err != nil {
 		return out, err
 	}
 	for _, origin := range in.Origins {

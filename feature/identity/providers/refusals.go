@@ -148,9 +148,9 @@ func (f *roundTrips) countSignIn(p providerRow, u sso.User) {
 }
 
 // listProblems serves the records about one provider to administrators, who cannot read the audit log.
-func (p *registry) listProblems(ctx context.Context, provider string) (sso.SignInProblems, error) {
+func (p *registry) listProblems(ctx context.Context, c *core.Caller, provider string) (sso.SignInProblems, error) {
 	return core.Read(ctx, p.core, func(tx *store.Tx) (out sso.SignInProblems, err error) {
-		row, err := findProvider(tx, core.CallerOf(ctx), provider)
+		row, err := findProvider(tx, c, provider)
 		if err != nil {
 			return out, err
 		}

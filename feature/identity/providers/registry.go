@@ -57,36 +57,36 @@ func (p *registry) register(api huma.API) {
 	const path = "/v1/providers/{provider}"
 	huma.Register(api, route.Describe("list-providers", http.MethodGet, "/v1/providers", "List identity providers", read, 200, 404),
 		func(ctx context.Context, in *route.OrganisationQuery) (*route.Body[wire.Providers], error) {
-			return route.Respond(p.list(ctx, in.Organisation))
+			return route.Respond(p.list(ctx, core.CallerOf(ctx), in.Organisation))
 		})
 	huma.Register(api, route.Describe("create-provider", http.MethodPost, "/v1/providers", "Add an identity provider", write, 201, 400, 404, 409),
 		func(ctx context.Context, in *newProviderIn) (*route.Body[wire.Provider], error) {
-			return route.Respond(p.create(ctx, in.Organisation, in.Body))
+			return route.Respond(p.create(ctx, core.CallerOf(ctx), in.Organisation, in.Body))
 		})
 	huma.Register(api, route.Describe("get-provider", http.MethodGet, path, "Get an identity provider, and what to register at it", read, 200, 404),
 		func(ctx context.Context, in *providerIn) (*route.Body[wire.Provider], error) {
-			row, err := p.load(ctx, in.Provider)
+			row, err := p.load(ctx, core.CallerOf(ctx), in.Provider)
 			return route.Respond(row.describe(), err)
 		})
 	huma.Register(api, route.Describe("change-provider", http.MethodPut, path, "Replace the settings of an identity provider", write, 200, 400, 404, 409),
 		func(ctx context.Context, in *providerChange) (*route.Body[wire.Provider], error) {
-			return route.Respond(p.change(ctx, in.Provider, in.Body))
+			return route.Respond(p.change(ctx, core.CallerOf(ctx), in.Provider, in.Body))
 		})
 	huma.Register(api, route.Describe("delete-provider", http.MethodDelete, path, "Delete an identity provider; its links remain", write, 204, 404),
 		func(ctx context.Context, in *providerIn) (*route.Empty, error) {
-			return nil, p.delete(ctx, in.Provider)
+			return nil, p.delete(ctx, core.CallerOf(ctx), in.Provider)
 		})
 	huma.Register(api, route.Describe("list-provider-presets", http.MethodGet, "/v1/provider-presets", "List the presets for vendors, with the steps at each provider", read, 200, 400, 404),
 		func(ctx context.Context, in *presetsIn) (*route.Body[presets.ProviderPresets], error) {
-			return route.Respond(listPresets(ctx, in))
+			return route.Respond(listPresets(core.CallerOf(ctx), in))
 		})
 	huma.Register(api, route.Describe("list-provider-problems", http.MethodGet, path+"/problems", "List the last 20 sign-ins that were refused or lacked a detail", read, 200, 404),
 		func(ctx context.Context, in *providerIn) (*route.Body[sso.SignInProblems], error) {
-			return route.Respond(p.listProblems(ctx, in.Provider))
+			return route.Respond(p.listProblems(ctx, core.CallerOf(ctx), in.Provider))
 		})
 	huma.Register(api, route.Describe("test-provider", http.MethodPost, path+"/test", "Check an identity provider without signing in", write, 200, 404),
 		func(ctx context.Context, in *providerIn) (*route.Body[wire.ProviderReport], error) {
-			return route.Respond(p.test(ctx, in.Provider))
+			return route.Respond(p.test(ctx, core.CallerOf(ctx), in.Provider))
 		})
 }
 
@@ -102,9 +102,9 @@ func findProvider(tx *store.Tx, c *core.Caller, provider string) (providerRow, e
 	return row, nil
 }
 
-func (p *registry) load(ctx context.Context, provider string) (row providerRow, err error) {
+func (p *registry) load(ctx context.Context, c *core.Caller, provider string) (row providerRow, err error) {
 	err = p.core.View(ctx, func(tx *store.Tx) (err error) {
-		row, err = findProvider(tx, core.CallerOf(ctx), provider)
+		row, err = findProvider(tx, c, provider)
 		if err == nil {
 			row.confirmationCode, row.confirmationBasis, err = provenance.ReadProviderCode(tx, provider)
 		}
@@ -113,8 +113,8 @@ func (p *registry) load(ctx context.Context, provider string) (row providerRow, 
 	return row, p.core.ReportError(ctx, err)
 }
 
-func (p *registry) list(ctx context.Context, organisation string) (out wire.Providers, err error) {
-	if organisation, err = core.CallerOf(ctx).ResolveScope(organisation); err != nil {
+func (p *registry) list(ctx context.Context, c *core.Caller, organisation string) (out wire.Providers, err error) {
+	if organisation, err = c.ResolveScope(organisation); err != nil {
 		return out, err
 	}
 	err = p.core.View(ctx, func(tx *store.Tx) error {
@@ -131,27 +131,27 @@ func (p *registry) list(ctx context.Context, organisation string) (out wire.Prov
 	return out, p.core.ReportError(ctx, err)
 }
 
-func (p *registry) create(ctx context.Context, organisation string, settings wire.ProviderSettings) (out wire.Provider, err error) {
-	if organisation, err = core.CallerOf(ctx).ResolveScope(organisation); err != nil {
+func (p *registry) create(ctx context.Context, c *core.Caller, organisation string, settings wire.ProviderSettings) (out wire.Provider, err error) {
+	if organisation, err = c.ResolveScope(organisation); err != nil {
 		return out, err
 	}
-	return p.put(ctx, providerRow{id: id.New("p_"), organisation: organisation}, settings, "provider.create")
+	return p.put(ctx, c, providerRow{id: id.New("p_"), organisation: organisation}, settings, "provider.create")
 }
 
-func (p *registry) change(ctx context.Context, provider string, settings wire.ProviderSettings) (wire.Provider, error) {
-	old, err := p.load(ctx, provider)
+func (p *registry) change(ctx context.Context, c *core.Caller, provider string, settings wire.ProviderSettings) (wire.Provider, error) {
+	old, err := p.load(ctx, c, provider)
 	if err != nil {
 		return wire.Provider{}, err
 	}
 	if (old.settings.SAML == nil) != (settings.SAML == nil) {
 		return wire.Provider{}, problem.New(http.StatusBadRequest, "the protocol of a provider cannot change", "add another provider")
 	}
-	return p.put(ctx, old, settings, "provider.change")
+	return p.put(ctx, c, old, settings, "provider.change")
 }
 
 // put stores the successor of old, whose revision is 0 for a new provider.
-func (p *registry) put(ctx context.Context, old providerRow, settings wire.ProviderSettings, event string) (out wire.Provider, err error) {
-	c, row := core.CallerOf(ctx), old
+func (p *registry) put(ctx context.Context, c *core.Caller, old providerRow, settings wire.ProviderSettings, event string) (out wire.Provider, err error) {
+	row := old
 	e := c.NewEntry(event, row.organisation, row.id)
 	// The operator of an installation with several organisations decides which of them reach its network.
 	if settings.PrivateNetwork && row.organisation != p.core.Name && !c.Roles().May(policy.Organisations) {
@@ -309,8 +309,7 @@ func checkProviderAuthority(tx *store.Tx, c *core.Caller, row providerRow, e cor
 	return nil
 }
 
-func (p *registry) delete(ctx context.Context, provider string) error {
-	c := core.CallerOf(ctx)
+func (p *registry) delete(ctx context.Context, c *core.Caller, provider string) error {
 	return p.core.ReportError(ctx, p.core.Update(ctx, func(tx *store.Tx) error {
 		if err := c.Reauthorize(tx, policy.Settings); err != nil {
 			return err
@@ -334,8 +333,8 @@ func (p *registry) delete(ctx context.Context, provider string) error {
 	}))
 }
 
-func (p *registry) test(ctx context.Context, provider string) (out wire.ProviderReport, err error) {
-	row, err := p.load(ctx, provider)
+func (p *registry) test(ctx context.Context, c *core.Caller, provider string) (out wire.ProviderReport, err error) {
+	row, err := p.load(ctx, c, provider)
 	if err != nil {
 		return out, err
 	}
@@ -366,7 +365,7 @@ func (p *registry) test(ctx context.Context, provider string) (out wire.Provider
 			all = append(all, *warning)
 		}
 		out = newProviderReport(row.id, all)
-		return p.core.Record(tx, core.CallerOf(ctx).NewEntry("provider.test", row.organisation, row.id))
+		return p.core.Record(tx, c.NewEntry("provider.test", row.organisation, row.id))
 	})
 	return out, p.core.ReportError(ctx, err)
 }

@@ -20,8 +20,8 @@ var selectLinkedProviders = core.Domain.Query(`SELECT ` + providerColumns + ` FR
 
 // beginRenewal begins the return of a session to its provider. The device key is the only
 // credential, because the session's tokens may have expired.
-func (f *roundTrips) beginRenewal(ctx context.Context, in wire.SSOStart) (wire.SSOFlow, error) {
-	thumbprint := core.CallerOf(ctx).Key.Thumbprint()
+func (f *roundTrips) beginRenewal(ctx context.Context, c *core.Caller, in wire.SSOStart) (wire.SSOFlow, error) {
+	thumbprint := c.Key.Thumbprint()
 	var account core.Account
 	p, err := core.Read(ctx, f.core, func(tx *store.Tx) (providerRow, error) {
 		e := core.Entry{Event: ssoRenew}

@@ -99,40 +99,44 @@ func (dc *connections) register(api huma.API) {
 	type connection = route.Body[wire.DirectoryConnection]
 	huma.Register(api, route.Describe("list-directories", http.MethodGet, "/v1/directories", "List the SCIM, LDAP and CSV directories", read, 200, 404),
 		func(ctx context.Context, in *route.OrganisationQuery) (*route.Body[wire.DirectoryConnections], error) {
-			return route.Respond(dc.list(ctx, in.Organisation))
+			return route.Respond(dc.list(ctx, core.CallerOf(ctx), in.Organisation))
 		})
 	huma.Register(api, route.Describe("create-directory", http.MethodPost, "/v1/directories", "Add a directory", secret, 201, 400, 404, 409),
 		func(ctx context.Context, in *newDirectoryIn) (*connection, error) {
-			return route.Respond(dc.create(ctx, in))
+			return route.Respond(dc.create(ctx, core.CallerOf(ctx), in))
 		})
 	huma.Register(api, route.Describe("get-directory", http.MethodGet, path, "Get a directory and its status", read, 200, 404),
 		func(ctx context.Context, in *directoryIn) (*connection, error) {
-			return route.Respond(dc.get(ctx, in.Directory))
+			return route.Respond(dc.get(ctx, core.CallerOf(ctx), in.Directory))
 		})
 	huma.Register(api, route.Describe("change-directory", http.MethodPut, path, "Replace the settings of a directory", secret, 200, 400, 404, 409),
 		func(ctx context.Context, in *directoryWith[wire.DirectorySettings]) (*connection, error) {
-			return route.Respond(dc.change(ctx, in.Directory, "directory.change", func(tx *store.Tx, d *directoryRow) error { return dc.save(tx, core.CallerOf(ctx), d, in.Body) }))
+			c := core.CallerOf(ctx)
+			return route.Respond(dc.change(ctx, c, in.Directory, "directory.change", func(tx *store.Tx, d *directoryRow) error { return dc.save(tx, c, d, in.Body) }))
 		})
 	huma.Register(api, route.Describe("delete-directory", http.MethodDelete, path, "Delete a directory and keep its accounts and groups", write, 204, 404),
 		func(ctx context.Context, in *directoryIn) (*route.Empty, error) {
-			return nil, dc.delete(ctx, in.Directory)
+			return nil, dc.delete(ctx, core.CallerOf(ctx), in.Directory)
 		})
 	huma.Register(api, route.Describe("rotate-directory-token", http.MethodPost, path+"/token", "Replace the token of a SCIM directory", secret, 200, 404, 409),
 		func(ctx context.Context, in *directoryIn) (*connection, error) {
-			return route.Respond(dc.rotateToken(ctx, in.Directory))
+			return route.Respond(dc.rotateToken(ctx, core.CallerOf(ctx), in.Directory))
 		})
 	huma.Register(api, route.Describe("detach-directory-user", http.MethodDelete, path+"/users/{user}", "Make a directory forget an account", write, 204, 404),
-		func(ctx context.Context, in *directoryUser) (*route.Empty, error) { return nil, dc.detachUser(ctx, in) })
+		func(ctx context.Context, in *directoryUser) (*route.Empty, error) {
+			return nil, dc.detachUser(ctx, core.CallerOf(ctx), in)
+		})
 	huma.Register(api, route.Describe("test-directory", http.MethodPost, path+"/test", "Test the connection to an LDAP directory", write, 200, 404, 409),
 		func(ctx context.Context, in *directoryIn) (*route.Body[wire.DirectoryTest], error) {
-			return route.Respond(dc.sync.testConnection(ctx, in.Directory))
+			return route.Respond(dc.sync.testConnection(ctx, core.CallerOf(ctx), in.Directory))
 		})
 	huma.Register(api, route.Describe("sync-directory", http.MethodPost, path+"/sync", "Synchronize an LDAP directory; after 15 s, poll it until running is false", write, 200, 404, 409),
 		func(ctx context.Context, in *directoryWith[wire.SyncRequest]) (*connection, error) {
-			if err := dc.sync.syncNow(ctx, in.Directory, in.Body); err != nil {
+			c := core.CallerOf(ctx)
+			if err := dc.sync.syncNow(ctx, c, in.Directory, in.Body); err != nil {
 				return nil, err
 			}
-			return route.Respond(dc.get(ctx, in.Directory))
+			return route.Respond(dc.get(ctx, c, in.Directory))
 		})
 }
 
@@ -178,8 +182,8 @@ func (dc *connections) describe(tx *store.Tx, d directoryRow) (wire.DirectoryCon
 		tx.One(countDirectoryEntries, []any{d.id, d.id}, &out.Users, &out.Groups))
 }
 
-func (dc *connections) list(ctx context.Context, organisation string) (out wire.DirectoryConnections, err error) {
-	if organisation, err = core.CallerOf(ctx).ResolveScope(organisation); err != nil {
+func (dc *connections) list(ctx context.Context, c *core.Caller, organisation string) (out wire.DirectoryConnections, err error) {
+	if organisation, err = c.ResolveScope(organisation); err != nil {
 		return out, err
 	}
 	err = dc.core.View(ctx, func(tx *store.Tx) error {
@@ -199,9 +203,9 @@ func (dc *connections) list(ctx context.Context, organisation string) (out wire.
 	return out, dc.core.ReportError(ctx, err)
 }
 
-func (dc *connections) get(ctx context.Context, directory string) (out wire.DirectoryConnection, err error) {
+func (dc *connections) get(ctx context.Context, c *core.Caller, directory string) (out wire.DirectoryConnection, err error) {
 	err = dc.core.View(ctx, func(tx *store.Tx) error {
-		d, err := findDirectory(tx, core.CallerOf(ctx), directory)
+		d, err := findDirectory(tx, c, directory)
 		if err == nil {
 			out, err = dc.describe(tx, d)
 		}
@@ -211,8 +215,7 @@ func (dc *connections) get(ctx context.Context, directory string) (out wire.Dire
 }
 
 // change runs f on a directory, or on a zero row if the ID is empty, and audits the event.
-func (dc *connections) change(ctx context.Context, directory, event string, f func(*store.Tx, *directoryRow) error) (out wire.DirectoryConnection, err error) {
-	c := core.CallerOf(ctx)
+func (dc *connections) change(ctx context.Context, c *core.Caller, directory, event string, f func(*store.Tx, *directoryRow) error) (out wire.DirectoryConnection, err error) {
 	err = dc.core.Update(ctx, func(tx *store.Tx) error {
 		var d directoryRow
 		err := c.Reauthorize(tx, policy.Accounts)
@@ -238,22 +241,22 @@ func (dc *connections) change(ctx context.Context, directory, event string, f fu
 	return out, dc.core.ReportError(ctx, err)
 }
 
-func (dc *connections) create(ctx context.Context, in *newDirectoryIn) (wire.DirectoryConnection, error) {
-	organisation, err := core.CallerOf(ctx).ResolveScope(in.Organisation)
+func (dc *connections) create(ctx context.Context, c *core.Caller, in *newDirectoryIn) (wire.DirectoryConnection, error) {
+	organisation, err := c.ResolveScope(in.Organisation)
 	if err != nil {
 		return wire.DirectoryConnection{}, err
 	}
 	token := ""
-	out, err := dc.change(ctx, "", "directory.create", func(tx *store.Tx, d *directoryRow) (err error) {
+	out, err := dc.change(ctx, c, "", "directory.create", func(tx *store.Tx, d *directoryRow) (err error) {
 		if _, err := core.FindOrganisation(tx, organisation); errors.Is(err, store.ErrNone) {
 			return core.NotFound("organisation")
 		}
 		d.id, d.organisation, d.created = id.New("dir_"), organisation, store.Micros(dc.core.Now())
 		if in.Body.Type == wire.DirectorySCIM {
-			token, err = dc.saveWithToken(tx, core.CallerOf(ctx), d, in.Body)
+			token, err = dc.saveWithToken(tx, c, d, in.Body)
 			return err
 		}
-		return dc.save(tx, core.CallerOf(ctx), d, in.Body)
+		return dc.save(tx, c, d, in.Body)
 	})
 	out.Token = token
 	return out, err
@@ -269,21 +272,21 @@ func (dc *connections) saveWithToken(tx *store.Tx, c *core.Caller, d *directoryR
 	return token, issuance.Record(tx, grant.SCIMToken, d.id, c, "", dc.core.Now())
 }
 
-func (dc *connections) rotateToken(ctx context.Context, directory string) (wire.DirectoryConnection, error) {
+func (dc *connections) rotateToken(ctx context.Context, c *core.Caller, directory string) (wire.DirectoryConnection, error) {
 	token := ""
-	out, err := dc.change(ctx, directory, "directory.token", func(tx *store.Tx, d *directoryRow) (err error) {
+	out, err := dc.change(ctx, c, directory, "directory.token", func(tx *store.Tx, d *directoryRow) (err error) {
 		if err := d.requireType(wire.DirectorySCIM); err != nil {
 			return err
 		}
-		token, err = dc.saveWithToken(tx, core.CallerOf(ctx), d, d.DirectorySettings)
+		token, err = dc.saveWithToken(tx, c, d, d.DirectorySettings)
 		return err
 	})
 	out.Token = token
 	return out, err
 }
 
-func (dc *connections) delete(ctx context.Context, directory string) error {
-	_, err := dc.change(ctx, directory, "directory.delete", func(tx *store.Tx, d *directoryRow) error {
+func (dc *connections) delete(ctx context.Context, c *core.Caller, directory string) error {
+	_, err := dc.change(ctx, c, directory, "directory.delete", func(tx *store.Tx, d *directoryRow) error {
 		dc.sync.pools.Delete(d.id)
 		_, err := tx.Exec(dropDirectory, d.id)
 		return err
@@ -291,8 +294,8 @@ func (dc *connections) delete(ctx context.Context, directory string) error {
 	return err
 }
 
-func (dc *connections) detachUser(ctx context.Context, in *directoryUser) error {
-	return dc.core.UpdateAsCaller(ctx, policy.Accounts, func(tx *store.Tx, c *core.Caller) (core.Entry, error) {
+func (dc *connections) detachUser(ctx context.Context, c *core.Caller, in *directoryUser) error {
+	return dc.core.UpdateAsCaller(ctx, c, policy.Accounts, func(tx *store.Tx) (core.Entry, error) {
 		d, err := findDirectory(tx, c, in.Directory)
 		if err != nil {
 			return core.Entry{}, err

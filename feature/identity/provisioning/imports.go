@@ -74,20 +74,20 @@ func (u *userImports) register(api huma.API) {
 	const path = "/v1/user-imports/{import}"
 	huma.Register(api, route.Describe("create-user-import", http.MethodPost, "/v1/user-imports", "Begin the upload of a CSV file of users", secret, 201, 404),
 		func(ctx context.Context, in *route.OrganisationQuery) (*route.Body[wire.UserImport], error) {
-			return route.Respond(u.create(ctx, in.Organisation))
+			return route.Respond(u.create(ctx, core.CallerOf(ctx), in.Organisation))
 		})
 	huma.Register(api, route.Describe("put-user-import-chunk", http.MethodPut, path+"/chunks/{number}", "Upload a part of the file; the first has the number 0", secret, 204, 400, 404, 409),
 		func(ctx context.Context, in *userImportChunkIn) (*route.Empty, error) {
-			return nil, u.putChunk(ctx, in)
+			return nil, u.putChunk(ctx, core.CallerOf(ctx), in)
 		})
 	huma.Register(api, route.Describe("run-user-import", http.MethodPost, path+"/run", "Check or apply the file; once it is applied, this returns the same report", secret, 200, 400, 404, 409),
 		func(ctx context.Context, in *userImportRunIn) (*route.Body[wire.UserImportReport], error) {
-			report, err := u.run(ctx, in.Import, in.Body)
+			report, err := u.run(ctx, core.CallerOf(ctx), in.Import, in.Body)
 			return route.Respond(report, u.core.ReportError(ctx, err))
 		})
 	huma.Register(api, route.Describe("list-user-import-codes", http.MethodGet, path+"/codes", "List the unused password codes of an import", secret, 200, 404),
 		func(ctx context.Context, in *userImportCodesIn) (*route.Body[wire.PasswordCodes], error) {
-			return route.Respond(u.listCodes(ctx, in))
+			return route.Respond(u.listCodes(ctx, core.CallerOf(ctx), in))
 		})
 }
 
@@ -100,12 +100,12 @@ func (u *userImports) find(tx *store.Tx, c *core.Caller, upload string) (organis
 	return organisation, report, err
 }
 
-func (u *userImports) create(ctx context.Context, organisation string) (out wire.UserImport, err error) {
-	if organisation, err = core.CallerOf(ctx).ResolveScope(organisation); err != nil {
+func (u *userImports) create(ctx context.Context, c *core.Caller, organisation string) (out wire.UserImport, err error) {
+	if organisation, err = c.ResolveScope(organisation); err != nil {
 		return out, err
 	}
 	out = wire.UserImport{ID: id.New("imp_"), Expires: u.core.Now().Add(userImportLifetime).UTC(), ChunkBytes: wire.UserImportChunkBytes, MaxChunks: maxUserImportChunks}
-	return out, u.core.UpdateAsCaller(ctx, policy.Accounts, func(tx *store.Tx, c *core.Caller) (e core.Entry, err error) {
+	return out, u.core.UpdateAsCaller(ctx, c, policy.Accounts, func(tx *store.Tx) (e core.Entry, err error) {
 		if _, err := core.FindOrganisation(tx, organisation); errors.Is(err, store.ErrNone) {
 			return e, core.NotFound("organisation")
 		}
@@ -116,13 +116,13 @@ func (u *userImports) create(ctx context.Context, organisation string) (out wire
 	})
 }
 
-func (u *userImports) putChunk(ctx context.Context, in *userImportChunkIn) error {
+func (u *userImports) putChunk(ctx context.Context, c *core.Caller, in *userImportChunkIn) error {
 	data, err := base64.StdEncoding.DecodeString(in.Body.Data)
 	if err != nil || len(data) > wire.UserImportChunkBytes {
 		return core.BadRequest(fmt.Errorf("data: want at most %d bytes in base64", wire.UserImportChunkBytes))
 	}
 	return u.core.ReportError(ctx, u.core.Update(ctx, func(tx *store.Tx) error {
-		if _, report, err := u.find(tx, core.CallerOf(ctx), in.Import); err != nil {
+		if _, report, err := u.find(tx, c, in.Import); err != nil {
 			return err
 		} else if report != "" {
 			return problem.New(http.StatusConflict, "the import has been applied", "begin another one")
@@ -155,8 +155,7 @@ func readUserImportFile(tx *store.Tx, upload string, chunks int) (file []byte, _
 var errImportRolledBack = errors.New("identity: the import was rolled back")
 
 // run checks all rows without writing, and then applies them in one transaction.
-func (u *userImports) run(ctx context.Context, upload string, request wire.UserImportRequest) (report wire.UserImportReport, err error) {
-	c := core.CallerOf(ctx)
+func (u *userImports) run(ctx context.Context, c *core.Caller, upload string, request wire.UserImportRequest) (report wire.UserImportReport, err error) {
 	job := importJob{upload: upload, caller: c, passwordCodes: request.PasswordCodes}
 	var organisation, applied string
 	var data []byte
@@ -235,9 +234,9 @@ func (u *userImports) finish(tx *store.Tx, job importJob, report wire.UserImport
 	return job.audit(tx, "users.import", fmt.Sprintf("%s: %d rows, %d created", job.upload, report.Users, report.Created))
 }
 
-func (u *userImports) listCodes(ctx context.Context, in *userImportCodesIn) (out wire.PasswordCodes, err error) {
+func (u *userImports) listCodes(ctx context.Context, c *core.Caller, in *userImportCodesIn) (out wire.PasswordCodes, err error) {
 	err = u.core.View(ctx, func(tx *store.Tx) error {
-		if _, _, err := u.find(tx, core.CallerOf(ctx), in.Import); err != nil {
+		if _, _, err := u.find(tx, c, in.Import); err != nil {
 			return err
 		}
 		codes, err := store.All(tx, listUserImportCodes, []any{in.Import, cleanText(in.After, 254), in.Limit}, func(row store.Row) (code wire.PasswordCode, err error) {

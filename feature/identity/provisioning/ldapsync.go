@@ -157,8 +157,8 @@ func (l *ldapSync) findForRequest(tx *store.Tx, c *core.Caller, directory string
 }
 
 // syncNow starts a new run, after the one in progress, which may have read the directory too early.
-func (l *ldapSync) syncNow(ctx context.Context, directory string, request wire.SyncRequest) error {
-	c, timeout := core.CallerOf(ctx), time.After(ldapRequestWait)
+func (l *ldapSync) syncNow(ctx context.Context, c *core.Caller, directory string, request wire.SyncRequest) error {
+	timeout := time.After(ldapRequestWait)
 	for {
 		finished, err := l.start(ctx, c, request, func(tx *store.Tx) (directoryRow, error) { return l.findForRequest(tx, c, directory) })
 		var retry <-chan time.Time
@@ -194,9 +194,9 @@ func (l *ldapSync) readDirectory(ctx context.Context, d directoryRow) (ldapdir.S
 	return l.findPool(d.id).Read(ctx, settings)
 }
 
-func (l *ldapSync) testConnection(ctx context.Context, directory string) (wire.DirectoryTest, error) {
+func (l *ldapSync) testConnection(ctx context.Context, c *core.Caller, directory string) (wire.DirectoryTest, error) {
 	var d directoryRow
-	if err := l.core.UpdateAsCaller(ctx, policy.Accounts, func(tx *store.Tx, c *core.Caller) (_ core.Entry, err error) {
+	if err := l.core.UpdateAsCaller(ctx, c, policy.Accounts, func(tx *store.Tx) (_ core.Entry, err error) {
 		d, err = l.findForRequest(tx, c, directory)
 		return c.NewEntry("directory.test", d.organisation, d.id), err
 	}); err != nil {

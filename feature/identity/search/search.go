@@ -3,7 +3,6 @@
 package search
 
 import (
-	"context"
 	"errors"
 	"strings"
 
@@ -27,11 +26,11 @@ func CheckText(texts ...string) error {
 func ToSubstringPattern(text string) string { return "%" + EscapeLike.Replace(text) + "%" }
 
 // ResolveScope validates the text parameters of a request, and returns its organisation.
-func ResolveScope(ctx context.Context, named string, texts ...string) (string, error) {
+func ResolveScope(c *core.Caller, named string, texts ...string) (string, error) {
 	if err := CheckText(append(texts, named)...); err != nil {
 		return "", err
 	}
-	return core.CallerOf(ctx).ResolveScope(named)
+	return c.ResolveScope(named)
 }
 
 // NewAccountSource returns the source for a query of core.AccountColumns.

@@ -91,11 +91,11 @@ func (s *Limits) Register(api huma.API) {
 		})
 	huma.Register(api, route.Describe("set-feature-limit", http.MethodPut, one, "Limit a feature to a number of users", write, 204, 404),
 		func(ctx context.Context, in *setLimitIn) (*route.Empty, error) {
-			return nil, s.changeLimit(ctx, in.Organisation, in.Feature, &in.Body)
+			return nil, s.changeLimit(ctx, core.CallerOf(ctx), in.Organisation, in.Feature, &in.Body)
 		})
 	huma.Register(api, route.Describe("remove-feature-limit", http.MethodDelete, one, "Remove the user limit of a feature", write, 204, 404),
 		func(ctx context.Context, in *removeLimitIn) (*route.Empty, error) {
-			return nil, s.changeLimit(ctx, in.Organisation, in.Feature, nil)
+			return nil, s.changeLimit(ctx, core.CallerOf(ctx), in.Organisation, in.Feature, nil)
 		})
 }
 
@@ -133,11 +133,11 @@ func listUsers(tx *store.Tx, c *core.Caller, in *featureUsersIn) (out featureUse
 }
 
 // changeLimit removes the limit if to is nil.
-func (s *Limits) changeLimit(ctx context.Context, named, feature string, to *FeatureLimit) error {
+func (s *Limits) changeLimit(ctx context.Context, c *core.Caller, named, feature string, to *FeatureLimit) error {
 	if !slices.Contains(featureswitch.Names(), feature) {
 		return core.NotFound("feature")
 	}
-	return s.core.UpdateAsCaller(ctx, policy.Settings, func(tx *store.Tx, c *core.Caller) (e core.Entry, err error) {
+	return s.core.UpdateAsCaller(ctx, c, policy.Settings, func(tx *store.Tx) (e core.Entry, err error) {
 		organisation, err := c.ResolveOrganisation(tx, named)
 		if err != nil {
 			return e, err

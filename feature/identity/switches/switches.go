@@ -169,27 +169,27 @@ func (f *Service) Register(api huma.API) {
 	const organisation, group, user = "/v1/features", "/v1/groups/{group}/features", "/v1/users/{user}/features"
 	huma.Register(api, route.Describe("get-features", http.MethodGet, organisation, "Get the feature switches of an organisation", read, 200, 404),
 		func(ctx context.Context, in *route.OrganisationQuery) (*output, error) {
-			return route.Respond(f.get(ctx, selectOrganisationSubject(in.Organisation)))
+			return route.Respond(f.get(ctx, core.CallerOf(ctx), selectOrganisationSubject(in.Organisation)))
 		})
 	huma.Register(api, route.Describe("change-features", http.MethodPut, organisation, "Replace the feature switches of an organisation", write, 200, 400, 404),
 		func(ctx context.Context, in *organisationFeaturesIn) (*output, error) {
-			return route.Respond(f.replace(ctx, selectOrganisationSubject(in.Organisation), in.Body.Switches))
+			return route.Respond(f.replace(ctx, core.CallerOf(ctx), selectOrganisationSubject(in.Organisation), in.Body.Switches))
 		})
 	huma.Register(api, route.Describe("get-group-features", http.MethodGet, group, "Get the feature switches of a group", read, 200, 404),
 		func(ctx context.Context, in *groups.Path) (*output, error) {
-			return route.Respond(f.get(ctx, selectGroupSubject(in.Group)))
+			return route.Respond(f.get(ctx, core.CallerOf(ctx), selectGroupSubject(in.Group)))
 		})
 	huma.Register(api, route.Describe("change-group-features", http.MethodPut, group, "Replace the feature switches of a group", write, 200, 400, 404),
 		func(ctx context.Context, in *groupFeaturesIn) (*output, error) {
-			return route.Respond(f.replace(ctx, selectGroupSubject(in.Group), in.Body.Switches))
+			return route.Respond(f.replace(ctx, core.CallerOf(ctx), selectGroupSubject(in.Group), in.Body.Switches))
 		})
 	huma.Register(api, route.Describe("get-user-features", http.MethodGet, user, "Get the feature switches of a user", read, 200, 404),
 		func(ctx context.Context, in *route.UserPath) (*output, error) {
-			return route.Respond(f.get(ctx, selectAccountSubject(in.User)))
+			return route.Respond(f.get(ctx, core.CallerOf(ctx), selectAccountSubject(in.User)))
 		})
 	huma.Register(api, route.Describe("change-user-features", http.MethodPut, user, "Replace the feature switches of a user", write, 200, 400, 404, 409),
 		func(ctx context.Context, in *userFeaturesIn) (*output, error) {
-			return route.Respond(f.replace(ctx, selectAccountSubject(in.User), in.Body.Switches))
+			return route.Respond(f.replace(ctx, core.CallerOf(ctx), selectAccountSubject(in.User), in.Body.Switches))
 		})
 }
 
@@ -233,9 +233,9 @@ func (subject switchSubject) read(tx *store.Tx) (out wire.Features, err error) {
 	return out, err
 }
 
-func (f *Service) get(ctx context.Context, find findSubject) (wire.Features, error) {
+func (f *Service) get(ctx context.Context, c *core.Caller, find findSubject) (wire.Features, error) {
 	return core.Read(ctx, f.core, func(tx *store.Tx) (wire.Features, error) {
-		subject, err := find(tx, core.CallerOf(ctx))
+		subject, err := find(tx, c)
 		if err != nil {
 			return wire.Features{}, err
 		}
@@ -243,14 +243,14 @@ func (f *Service) get(ctx context.Context, find findSubject) (wire.Features, err
 	})
 }
 
-func (f *Service) replace(ctx context.Context, find findSubject, switches map[string]bool) (wire.Features, error) {
+func (f *Service) replace(ctx context.Context, c *core.Caller, find findSubject, switches map[string]bool) (wire.Features, error) {
 	known := append(featureswitch.Names(), featureswitch.ListOptIn()...)
 	for name := range switches {
 		if !slices.Contains(known, name) {
 			return wire.Features{}, core.BadRequest(fmt.Errorf("switches: unknown feature %.64q; want one of %s", name, strings.Join(known, ", ")))
 		}
 	}
-	return core.Write(ctx, f.core, "", nil, func(tx *store.Tx, c *core.Caller) (out wire.Features, e core.Entry, err error) {
+	return core.Write(ctx, f.core, c, "", nil, func(tx *store.Tx) (out wire.Features, e core.Entry, err error) {
 		subject, err := find(tx, c)
 		if err != nil {
 			return out, e, err
