@@ -2,7 +2,6 @@ package federation
 
 import (
 	"context"
-	"errors"
 	"maps"
 	"net/http"
 	"slices"
@@ -12,7 +11,6 @@ import (
 	"github.com/sotto-edge/sotto/feature/messaging/spaces"
 	"github.com/sotto-edge/sotto/internal/auth/issuer"
 	"github.com/sotto-edge/sotto/internal/system/run"
-	"github.com/sotto-edge/sotto/internal/version"
 )
 
 const (
@@ -67,9 +65,7 @@ func (s *Service) LookUpGuests(ctx context.Context, accounts []string) (map[stri
 			if err == nil {
 				err = p.call(ctx, http.MethodPost, "/accounts", "", accountsQuery{chunk}, &answer)
 			}
-			if hasCode(err, wire.CodeNotFound) {
-				return nil, version.RefusePeer("the installation of " + p.domain)
-			} else if err != nil && !hasCode(err, wire.CodeForbidden) {
+			if err != nil && !hasCode(err, wire.CodeForbidden) {
 				return nil, err
 			}
 			maps.DeleteFunc(answer.States, func(account string, _ issuer.AccountState) bool { return !slices.Contains(chunk, account) })
@@ -106,9 +102,7 @@ func (s *Service) FollowAccounts(ctx context.Context, leavers spaces.Leavers, ch
 func (s *Service) followGuests(ctx context.Context, p *peer, leavers spaces.Leavers) error {
 	for run.Sleep(ctx, guestSweepPause) {
 		delay := guestSweepInterval
-		if err := s.sweepGuests(ctx, p, leavers); errors.Is(err, version.ErrOutdated) {
-			s.cfg.Log.Error("cannot check the accounts of a federated installation", "err", err)
-		} else if err != nil {
+		if err := s.sweepGuests(ctx, p, leavers); err != nil {
 			s.cfg.Log.Debug("checking the accounts of a federated installation failed", "peer", p.domain, "err", err)
 			delay = maxRetryDelay
 		}

@@ -67,6 +67,7 @@ type Stats struct {
 	Unauthenticated int64 `metric:"unauthenticated_total" help:"Federation requests without valid credentials of a peer."`
 	RefusedEvents   int64 `metric:"refused_events_total" help:"Events from a peer that were malformed, blocked by a policy, or not about its own spaces."`
 	Resyncs         int64 `metric:"resyncs_total" help:"Times that a peer was told to catch up, because events may have been lost."`
+	Outdated        int64 `metric:"outdated_total" help:"Requests to or from a peer that were refused because its version is too old."`
 }
 
 // Service connects an appliance to its peers. It is safe for concurrent use.
@@ -105,8 +106,9 @@ func (s *Service) Run(ctx context.Context) error {
 
 // Stats returns the counters.
 func (s *Service) Stats() Stats {
-	stats := Stats{0, s.forwarded.Load(), s.unauthenticated.Load(), s.refusedEvents.Load(), s.resyncs.Load()}
+	stats := Stats{0, s.forwarded.Load(), s.unauthenticated.Load(), s.refusedEvents.Load(), s.resyncs.Load(), 0}
 	for _, p := range s.peers {
+		stats.Outdated += p.outdatedRefusals.Load()
 		if p.down.Load() {
 			stats.Unreachable++
 		}

@@ -265,10 +265,11 @@ func TestOverflowBecomesResync(t *testing.T) {
 	each(t, func(f *fixture) {
 		f.create(1, bob, carol)
 		var sent []batch
-		f.answer = func(_ http.ResponseWriter, r *http.Request) {
+		f.answer = func(w http.ResponseWriter, r *http.Request) {
 			var b batch
-			if err := json.NewDecoder(r.Body).Decode(&b); err != nil {
-				f.Error(err)
+			if err := readJSON(w, r, &b); err != nil { // the version probe
+				f.server.WriteError(w, err)
+				return
 			}
 			sent = append(sent, b)
 		}

@@ -55,6 +55,14 @@ func (h handler) serve(w http.ResponseWriter, r *http.Request) error {
 		return wire.Errorf(wire.CodeUnauthorized, "not authenticated as a peer; check kms.peers, kms.peer_roots_file and the clocks of both installations")
 	case !p.limiter.Allow():
 		return wire.Errorf(wire.CodeRateLimited, "too many requests; the limit for an installation is %d per second", requestsPerSecond)
+	}
+	if err := p.recheckVersion(r.Context()); err != nil {
+		return err
+	}
+	if p.down.Swap(false) {
+		signal(p.heard)
+	}
+	switch {
 	case route == "POST /events" && p.failNextBatch.Swap(false), route == "POST /accounts" && p.failNextQuery.Swap(false):
 		w.WriteHeader(http.StatusServiceUnavailable) // without a problem, so that it counts as a failure of the link
 		return nil
@@ -93,9 +101,6 @@ func (h handler) authenticate(r *http.Request) (*peer, error) {
 		return nil, err
 	}
 	budget.Release(r.Context())
-	if p.down.Swap(false) {
-		signal(p.heard)
-	}
 	return p, nil
 }
 

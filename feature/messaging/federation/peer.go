@@ -37,6 +37,9 @@ type peer struct {
 	health      *dependency.Tracker
 	// down is set while batches fail. Requests of clients then fail at once.
 	down atomic.Bool
+	// version is the result of probeVersion. An outdated peer stays down.
+	version          atomic.Int32
+	outdatedRefusals atomic.Int64
 	// heard is signaled by an authenticated request from a peer that is down.
 	heard chan struct{}
 	// accountsChanged is signaled when the peer announces a change in the state of its accounts.
@@ -83,6 +86,9 @@ func (p *peer) reportFailure(cause error) error {
 	if cause != nil {
 		p.cfg.Log.Debug("federation request failed", "peer", p.domain, "err", cause)
 		signal(p.backlog.ready)
+	}
+	if err := p.refuseOutdated(); err != nil {
+		return err
 	}
 	return wire.Errorf(wire.CodeUnavailable, "the installation of %s is unreachable; repeat the request", p.domain)
 }

@@ -3,7 +3,6 @@ package federation
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"net/http"
 	"net/http/httptest"
 	"slices"
@@ -15,7 +14,6 @@ import (
 	"github.com/sotto-edge/sotto/client/messaging/wire"
 	"github.com/sotto-edge/sotto/feature/messaging/api"
 	"github.com/sotto-edge/sotto/internal/storage/store"
-	"github.com/sotto-edge/sotto/internal/version"
 	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
@@ -134,17 +132,6 @@ func TestEarlierVersionIsMadeToResync(t *testing.T) {
 		}
 		if !slices.Equal(got, []int{503, 503, 204}) {
 			f.Errorf("statuses %v", got)
-		}
-	})
-}
-
-func TestGuestsOfAnOutdatedPeerAreRefused(t *testing.T) {
-	each(t, func(f *fixture) {
-		f.answer = func(w http.ResponseWriter, _ *http.Request) {
-			f.server.WriteError(w, wire.Errorf(wire.CodeNotFound, "no such federation operation"))
-		}
-		if _, err := f.service.LookUpGuests(f.Context(), []string{bob}); !errors.Is(err, version.ErrOutdated) {
-			f.Errorf("got %v", err)
 		}
 	})
 }
