@@ -55,6 +55,7 @@ type Service struct {
 
 type counters struct {
 	guardRefusals, credentialsEnded, whiteboardBytes, applicationRefusals         atomic.Int64
+	outdatedConnectors                                                            atomic.Int64
 	joins, resumes, expired, slow, violations, ingests, views, whiteboardRefusals atomic.Int64
 
 	ownerRefusals, evicted atomic.Int64
@@ -85,6 +86,8 @@ type Stats struct {
 	ApplicationRefusals int64 `metric:"application_refusals_total" help:"Calls of applications that were refused for their API key, room or participant."`
 
 	OwnerRefusals int64 `metric:"owner_refusals_total" help:"HTTP requests refused because the caller does not own the room or is not in its space, or because the room is suspended."`
+
+	OutdatedConnectors int64 `metric:"outdated_connectors_total" help:"Joins of streaming and captions connectors that were refused because their version is too old."`
 
 	CredentialsEnded int64 `metric:"credentials_ended_total" help:"Participants, viewers and waiting clients disconnected because their credential ended."`
 
@@ -289,6 +292,7 @@ func (s *Service) Stats() Stats {
 	st.WhiteboardBytes = int(s.counters.whiteboardBytes.Load())
 	st.Viewers, st.Ingests, st.Views = int(s.viewers.Load()), s.counters.ingests.Load(), s.counters.views.Load()
 	st.ApplicationRefusals = s.counters.applicationRefusals.Load()
+	st.OutdatedConnectors = s.counters.outdatedConnectors.Load()
 	st.Evicted = s.counters.evicted.Load()
 	st.Missed = s.lives.missed.Load()
 	st.CredentialsEnded = s.counters.credentialsEnded.Load()

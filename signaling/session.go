@@ -1,6 +1,7 @@
 package signaling
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"log/slog"
@@ -116,7 +117,7 @@ func (s *Service) join(ctx context.Context, l *Link, reqID int64, r *wire.Join) 
 	if refusal != nil {
 		return refusal
 	}
-	if refusal := permitRequest(p.application, r); refusal != nil {
+	if refusal := cmp.Or(s.checkConnectorVersion(p, r), permitRequest(p.application, r)); refusal != nil {
 		s.exit(room)
 		return refusal
 	}
