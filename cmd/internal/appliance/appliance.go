@@ -91,7 +91,7 @@ func runOnce(ctx context.Context, opts Options) (err error) {
 	if err := opts.Edition.CheckDirectory(opts.DataDir); err != nil {
 		return err
 	}
-	if err := inplace.CheckPredecessor(opts.Process, func() string { return operations.ReadRunningVersion(opts.DataDir) }); err != nil {
+	if err := inplace.CheckPredecessor(ctx, opts.Process, func() string { return operations.ReadRunningVersion(opts.DataDir) }); err != nil {
 		return err
 	}
 	deferral := deferDatabase(ctx, opts, log)

@@ -19,7 +19,6 @@ import (
 	"github.com/sotto-edge/sotto/feature/cluster/cascade"
 	"github.com/sotto-edge/sotto/internal/format/oneline"
 	"github.com/sotto-edge/sotto/internal/system/gcdefer"
-	"github.com/sotto-edge/sotto/internal/version"
 	"github.com/sotto-edge/sotto/signaling"
 )
 
@@ -59,24 +58,6 @@ func describeInheritance(cfg *Config) process.Inheritance {
 	plain, secure := cfg.Relay.Ports()
 	in.Settings[inheritedTURNPort], in.Settings[inheritedTURNTLSPort] = fmt.Sprint(plain), fmt.Sprint(secure)
 	return in
-}
-
-// CheckPredecessor refuses to succeed a process whose version is too old. Call it before the database
-// is migrated. Releases up to 1.2.0 do not pass their version on, so readVersion must ask them. If it
-// returns "", the upgrade goes ahead.
-func CheckPredecessor(p *process.Process, readVersion func() string) error {
-	predecessor := p.Predecessor()
-	if predecessor == nil {
-		return nil
-	}
-	running, ok := predecessor.Settings[inheritedVersion]
-	if !ok {
-		running = readVersion()
-	}
-	if running != "" && !version.IsSupported(running) {
-		return fmt.Errorf("version %s is too old for an upgrade in place: upgrade it to %s first, or restart the server if it is not in a cluster", running, version.OldestSupported)
-	}
-	return nil
 }
 
 // LockDataDir locks the data directory. A successor shares its predecessor's lock, provided that
