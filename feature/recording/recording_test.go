@@ -16,6 +16,8 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/coder/websocket"
+
 	"github.com/sotto-edge/sotto/feature/recording/library"
 	"github.com/sotto-edge/sotto/internal/auth/connectorcert"
 	"github.com/sotto-edge/sotto/internal/version"
@@ -171,6 +173,27 @@ func TestOutdatedPeersAreRefused(t *testing.T) {
 	}
 	if _, err := newKMSDialer(nil, request{})(t.Context()); !errors.Is(err, version.ErrOutdated) {
 		t.Errorf("a node that does not relay: %v", err)
+	}
+}
+
+// A connector of version 1.1.0 accepts a file key, but does not put it in the escrow.
+func TestFileKeyOfAnOutdatedConnectorIsRefused(t *testing.T) {
+	connector := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		socket, err := websocket.Accept(w, r, nil)
+		if err != nil {
+			return // the dial fails
+		}
+		c := newConn(r.Context(), socket)
+		defer c.close()
+		for c.receive(r.Context(), new(request)) == nil && c.send(r.Context(), response{FileKey: []byte("sealed")}) == nil {
+		}
+	}))
+	defer connector.Close()
+	e := &endpoint{transport: redirect{must.Get(url.Parse(connector.URL))(t)}, path: sessionPath}
+	s := &session{client: Client{Hub: NewHub(HubConfig{})}, caller: caller{endpoint: e, conn: must.Get(e.dial(t.Context()))(t)}}
+	defer s.conn.close()
+	if err := s.SetFileKey(t.Context(), "id", "account", nil); err == nil || !strings.Contains(err.Error(), version.ErrOutdated.Error()) {
+		t.Errorf("got %v", err)
 	}
 }
 

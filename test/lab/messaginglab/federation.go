@@ -17,7 +17,13 @@ import (
 // StartOrganization is Start for an installation with a domain, in which its users have their addresses.
 func StartOrganization(t lab.T, domain string) *Lab {
 	t.Helper()
-	return start(t, domain, fmt.Sprintf("[identity]\ndomain = %q\n[kms]\ndomain = %[1]q\n", domain))
+	return StartOrganizationWith(t, "", domain)
+}
+
+// StartOrganizationWith is StartOrganization with another binary.
+func StartOrganizationWith(t lab.T, binary, domain string) *Lab {
+	t.Helper()
+	return start(t, binary, domain, fmt.Sprintf("[identity]\ndomain = %q\n[kms]\ndomain = %[1]q\n", domain))
 }
 
 // Email returns the address of the account with a name at this installation.

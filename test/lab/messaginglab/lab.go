@@ -44,12 +44,12 @@ type Lab struct {
 // Start starts an appliance and closes it when the test ends. toml continues a [server] table.
 func Start(t lab.T, toml string) *Lab {
 	t.Helper()
-	return start(t, "", toml)
+	return start(t, "", "", toml)
 }
 
-func start(t lab.T, domain, toml string) *Lab {
+func start(t lab.T, binary, domain, toml string) *Lab {
 	t.Helper()
-	l := newLab(lab.Start(t, lab.Config{Services: true, Manual: true}), domain)
+	l := newLab(lab.Start(t, lab.Config{Binary: binary, Services: true, Manual: true}), domain)
 	t.Cleanup(l.stop)
 	must.Succeed(t, l.setUp(must.Context(t), toml))
 	return l
