@@ -47,7 +47,7 @@ func TestMeetingOfACrashedServerEnds(t *testing.T) {
 
 func TestOperatorsViewerTokenPassesOneLobby(t *testing.T) {
 	w := newWorld(t, nil)
-	text, _, err := IssueStreamToken(t.Context(), w.svc, w.room, true, "", time.Hour)
+	text, _, err := IssueStreamToken(t.Context(), w.svc, Caller{}, w.room, true, "", time.Hour)
 	if err != nil {
 		t.Fatal(err)
 	}

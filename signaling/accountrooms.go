@@ -43,11 +43,16 @@ func (r *Rooms) readPersonal(ctx context.Context, account string) (room string, 
 // RecordRooms stores an account as the owner of its personal room, and of the rooms that only the
 // activity log attributes to it. The row in personal_room marks that as done.
 func (s *Service) RecordRooms(ctx context.Context, account string) error {
-	return ownerStore{s}.storeFirstRooms(ctx, account, s.cfg.chooseGuard(wire.MeetingRequest{}))
+	return s.recordRoomsAs(ctx, Caller{}, account)
 }
 
-// storeFirstRooms is RecordRooms with the choice whether to guard a personal room that is new.
-func (s ownerStore) storeFirstRooms(ctx context.Context, account string, guardsNew bool) error {
+// recordRoomsAs is RecordRooms for a request, whose caller may be the account itself.
+func (s *Service) recordRoomsAs(ctx context.Context, caller Caller, account string) error {
+	return ownerStore{s}.storeFirstRooms(ctx, caller, account, s.cfg.chooseGuard(wire.MeetingRequest{}))
+}
+
+// storeFirstRooms is recordRoomsAs with the choice whether to guard a personal room that is new.
+func (s ownerStore) storeFirstRooms(ctx context.Context, caller Caller, account string, guardsNew bool) error {
 	db := s.svc.access.findDatabase()
 	if db == nil {
 		return nil
@@ -68,7 +73,7 @@ func (s ownerStore) storeFirstRooms(ctx context.Context, account string, guardsN
 				return err
 			}
 		}
-		return s.storeFirstPersonal(ctx, tx, account, guardsNew)
+		return s.storeFirstPersonal(caller, tx, account, guardsNew)
 	})
 }
 
@@ -77,9 +82,9 @@ func (s *Service) RefreshOwners() { s.access.ownerRevision.Add(1) }
 
 // openPersonal returns an account's personal room. One that was closed, or whose ID is of a replaced
 // seed, gets a successor.
-func (s ownerStore) openPersonal(ctx context.Context, account string, guardsNew bool) (string, error) {
+func (s ownerStore) openPersonal(ctx context.Context, caller Caller, account string, guardsNew bool) (string, error) {
 	cfg := &s.svc.cfg
-	if err := s.storeFirstRooms(ctx, account, guardsNew); err != nil && !errors.Is(err, ErrDatabaseUnavailable) {
+	if err := s.storeFirstRooms(ctx, caller, account, guardsNew); err != nil && !errors.Is(err, ErrDatabaseUnavailable) {
 		return "", err
 	}
 	room, err := cfg.Rooms.Personal(ctx, account)

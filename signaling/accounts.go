@@ -9,23 +9,16 @@ import (
 )
 
 // Accounts applies the accounts and the policies of an identity service. Package auth implements it.
-// "The caller" is the sender of the HTTP request that the context belongs to.
 type Accounts interface {
-	// Account returns the opaque ID of the caller's account; "" for a guest.
-	Account(ctx context.Context) string
-	// CallerOrganization returns the domain of the caller's account; "" for a guest.
-	CallerOrganization(ctx context.Context) string
-	// IsApplication reports whether an OAuth client is acting for the caller's account.
-	IsApplication(ctx context.Context) bool
 	// AllowsJoining reports whether the caller may join meetings by link.
-	AllowsJoining(ctx context.Context) bool
+	AllowsJoining(caller Caller) bool
 	// IdentifyCaller adds the caller's identity to the principal of a new join token, or refuses a guest.
-	IdentifyCaller(ctx context.Context, p Principal) (Principal, error)
+	IdentifyCaller(caller Caller, p Principal) (Principal, error)
 
 	// AuthorizeFeature applies a feature switch to a participant.
 	AuthorizeFeature(ctx context.Context, p Principal, feature string) error
 	// AuthorizeCaller applies a feature switch to the caller.
-	AuthorizeCaller(ctx context.Context, feature string) error
+	AuthorizeCaller(ctx context.Context, caller Caller, feature string) error
 	// AllowsViewers reports whether people without an account may watch. It does not block.
 	AllowsViewers() bool
 	// HasOptedIn reports whether an organization has turned an opt-in feature on.
@@ -34,7 +27,7 @@ type Accounts interface {
 	AllowsWhiteboardImages(ctx context.Context, organization string) (bool, error)
 
 	// MinimumEncryption returns the weakest policy that an organization allows in the rooms that its members
-	// create or host; the zero value if it has none. An empty domain stands for the caller's, if any.
+	// create or host; the zero value if it has none.
 	MinimumEncryption(ctx context.Context, domain string) EncryptionPolicy
 	// RoomMinimum returns the weakest policy of an organization's rooms. An empty domain stands for
 	// the organization that runs the server. It fails if the minimum is not known.
@@ -50,9 +43,9 @@ type Accounts interface {
 	// CheckTransfer refuses an account that may not receive another's meeting.
 	CheckTransfer(ctx context.Context, from, to string) error
 	// FilterContacts returns the accounts that the caller may have contact with.
-	FilterContacts(ctx context.Context, accounts []string) ([]string, error)
+	FilterContacts(ctx context.Context, caller Caller, accounts []string) ([]string, error)
 	// NotifyInvitees announces a change of a meeting to the connected clients of accounts.
-	NotifyInvitees(ctx context.Context, invitees []string) error
+	NotifyInvitees(ctx context.Context, caller Caller, invitees []string) error
 	// MailInvitation has a calendar invitation mailed to accounts.
 	MailInvitation(ctx context.Context, m ical.MeetingMail) error
 	// GetHostName returns the host name that mailed invitations use.
@@ -71,12 +64,4 @@ type Spaces interface {
 	FindAnnouncement(tx *store.Tx, room string) (string, error)
 	// MoveAnnouncement keeps a meeting in its space's calendar when it gets a new room.
 	MoveAnnouncement(tx *store.Tx, from, to string) error
-}
-
-// getAccount returns the ID of the caller's account; "" for a guest.
-func (c *Config) getAccount(ctx context.Context) string {
-	if c.Accounts == nil {
-		return ""
-	}
-	return c.Accounts.Account(ctx)
 }

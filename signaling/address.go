@@ -81,16 +81,16 @@ func (s *Service) FindRoom(ctx context.Context, q wire.FindRequest) (wire.FindRe
 }
 
 // personal returns the room of the account that asks.
-func (s *Service) personal(ctx context.Context, guardsNew bool) (string, error) {
-	account := s.cfg.getAccount(ctx)
+func (s *Service) personal(ctx context.Context, caller Caller, guardsNew bool) (string, error) {
+	account := caller.GetAccountID()
 	if account == "" {
 		return "", refuse(wire.Unauthorized, "a personal room requires an account", "sign in")
 	}
 	// The host token of this room would outlast the authorization of an OAuth client.
-	if s.cfg.Accounts.IsApplication(ctx) {
+	if caller.IsApplication() {
 		return "", refuse(wire.Forbidden, "an application cannot open a personal room", "create or schedule a meeting instead")
 	}
-	return ownerStore{s}.openPersonal(ctx, account, guardsNew)
+	return ownerStore{s}.openPersonal(ctx, caller, account, guardsNew)
 }
 
 var (

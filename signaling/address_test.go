@@ -1,11 +1,11 @@
 package signaling
 
 import (
-	"context"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/auth/id"
 	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/signaling/wire"
@@ -96,29 +96,21 @@ func TestScheduledHost(t *testing.T) {
 			t.Errorf("a meeting in years: %v", err)
 		}
 		time.Sleep(time.Until(day) - time.Minute)
-		if reply, err := w.svc.JoinToken(t.Context(), m.Room, wire.TokenRequest{HostToken: m.HostToken}); err != nil || reply.Role != wire.RoleHost {
+		if reply, err := w.svc.JoinToken(t.Context(), Caller{}, m.Room, wire.TokenRequest{HostToken: m.HostToken}); err != nil || reply.Role != wire.RoleHost {
 			t.Errorf("on the day: %+v, %v", reply, err)
 		}
-		if _, err := w.svc.JoinToken(t.Context(), w.room, wire.TokenRequest{HostToken: w.host}); code(err) != wire.TokenExpired {
+		if _, err := w.svc.JoinToken(t.Context(), Caller{}, w.room, wire.TokenRequest{HostToken: w.host}); code(err) != wire.TokenExpired {
 			t.Errorf("the token of an old meeting: %v", err)
 		}
 	})
 }
 
-// someone is who asks, for tests.
-type someone struct {
-	openAccounts
-	account string
-}
-
-func (s someone) Account(context.Context) string { return s.account }
-
 // C10: an account has a room of its own, always the same one.
 func TestPersonalRoom(t *testing.T) {
-	w := newWorld(t, func(c *Config) { c.Accounts = someone{account: "u_1"} })
+	w := newWorld(t, func(c *Config) { c.Accounts = openAccounts{} })
 	open := func() wire.Meeting {
 		t.Helper()
-		m, err := w.svc.OpenMeeting(t.Context(), Caller{Loopback: true}, wire.MeetingRequest{Personal: true, Unguarded: true})
+		m, err := w.svc.OpenMeeting(t.Context(), signIn("u_1"), wire.MeetingRequest{Personal: true, Unguarded: true})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -138,7 +130,7 @@ func TestPersonalRoom(t *testing.T) {
 // X2: whose account somebody has joined under is told to everybody, so that outsiders are seen.
 func TestDomains(t *testing.T) {
 	w := newWorld(t, nil)
-	text, _, err := w.tokens.IssueSeat(t.Context(), Principal{Room: w.room, Role: wire.RoleParticipant, Name: "Ann", Domain: "example.org"})
+	text, _, err := w.tokens.IssueSeat(grant.Caller{}, Principal{Room: w.room, Role: wire.RoleParticipant, Name: "Ann", Domain: "example.org"})
 	if err != nil {
 		t.Fatal(err)
 	}

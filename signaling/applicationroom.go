@@ -3,9 +3,7 @@ package signaling
 import (
 	"context"
 
-	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/storage/store"
-	"github.com/sotto-edge/sotto/signaling/apptoken"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -50,20 +48,16 @@ func (r *Rooms) checkOriginStored(ctx context.Context, room string, read *roomRe
 	return err
 }
 
-// withKeyCaller returns a context in which new credentials derive from an API key.
-func withKeyCaller(ctx context.Context, key apptoken.Key) context.Context {
-	return grant.WithCaller(ctx, grant.Caller{Lineage: grant.Lineage{Grant: key.Grant}, Name: key.Application})
-}
-
 // resetAsApplication ends the room's host tokens, and returns one that derives from an API key of
 // the room's application.
-func resetAsApplication(ctx context.Context, s *Service, bearer, room string) (reply wire.ResetLinksReply, _ error) {
-	a, err := AuthenticateApplication(ctx, s, bearer)
+func resetAsApplication(ctx context.Context, s *Service, caller Caller, room string) (reply wire.ResetLinksReply, _ error) {
+	a, err := AuthenticateApplication(ctx, s, caller.Bearer)
 	if err == nil {
 		room, err = a.lookUpRoom(ctx, room)
 	}
 	if err == nil {
-		reply.HostToken, err = roomTokens{s, room}.resetAsOwner(withKeyCaller(ctx, a.key))
+		caller.Issuer = newKeyIssuer(a.key)
+		reply.HostToken, err = roomTokens{s, room}.resetAsOwner(ctx, caller)
 	}
 	if err != nil {
 		return reply, s.public(err, "reset the links")

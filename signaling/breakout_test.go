@@ -217,7 +217,7 @@ func TestBreakoutTimerOfNobody(t *testing.T) {
 		policy := &interrupted{}
 		w := newWorld(t, func(c *Config) { c.Policy = policy })
 		for _, q := range []wire.Request{plan(maxBreakoutSeconds, []*client{}), &wire.BreakoutClose{Seconds: maxBreakoutSeconds}} {
-			w.host = labmust.Get(w.tokens.IssueHost(t.Context(), credential.Credential{}, w.room, time.Time{}))(t) // the removal suspends it
+			w.host = labmust.Get(w.tokens.IssueHost(credential.Credential{}, w.room, time.Now().Add(HostLife)))(t) // the removal suspends it
 			host := w.member("Host", true)
 			if _, ends := q.(*wire.BreakoutClose); ends {
 				must[*wire.BreakoutOpenOK](host, plan(0, []*client{}))

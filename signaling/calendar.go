@@ -30,8 +30,8 @@ var ErrMeetingCanceled = errors.New("signaling: the room is closed")
 // ErrOtherSpace is the error of AssignSpace for a room that belongs to another space.
 var ErrOtherSpace = errors.New("signaling: the room belongs to another space")
 
-// Calendar gives calendar feeds and the calendar connector access to the Schedule. It acts for the
-// account of the context; see auth.Accounts.ActFor.
+// Calendar gives calendar feeds and the calendar connector access to the Schedule. Its callers come
+// from auth.Accounts.ActFor.
 type Calendar struct{ Schedule *Schedule }
 
 // CalendarMeeting is a scheduled meeting or series.
@@ -73,8 +73,8 @@ func (m CalendarMeeting) BuildEvent(now time.Time) (ical.Event, error) {
 
 // ListMeetings returns the meetings that the account organizes or is invited to, and those in the
 // given rooms, ordered by room. It includes those of the last 30 days, and none that is canceled.
-func (l Calendar) ListMeetings(ctx context.Context, rooms []string) ([]CalendarMeeting, error) {
-	account, err := l.Schedule.requireAccount(ctx)
+func (l Calendar) ListMeetings(ctx context.Context, caller Caller, rooms []string) ([]CalendarMeeting, error) {
+	account, err := requireAccount(caller)
 	if err != nil {
 		return nil, err
 	}
@@ -105,7 +105,7 @@ func (l Calendar) ListMeetings(ctx context.Context, rooms []string) ([]CalendarM
 	for _, e := range invited {
 		organizers = append(organizers, e.account)
 	}
-	separated, err := l.Schedule.svc.cfg.listSeparated(ctx, organizers...)
+	separated, err := l.Schedule.svc.cfg.listSeparated(ctx, caller, organizers...)
 	if err != nil {
 		return nil, err
 	}
@@ -154,16 +154,16 @@ func (l Calendar) AddLinks(ctx context.Context, origin string, meetings []Calend
 
 // Reserve schedules a single meeting in a room that it has returned to the same account, or in a new
 // one if room is empty. It leaves a transferred meeting as it is.
-func (l Calendar) Reserve(ctx context.Context, room string, start time.Time, minutes int) (_ CalendarMeeting, err error) {
-	ctx = grant.WithCaller(ctx, grant.Caller{}) // the host token is discarded, so it must not be listed as a grant
+func (l Calendar) Reserve(ctx context.Context, caller Caller, room string, start time.Time, minutes int) (_ CalendarMeeting, err error) {
+	caller.Issuer = grant.Caller{} // the host token is discarded, so it must not be listed as a grant
 	q := wire.ScheduleRequest{Title: placeholderTitle, Start: start.UTC().Format("2006-01-02T15:04"), TimeZone: "UTC", Minutes: minutes}
 	if room == "" {
 		var created wire.ScheduledMeeting
 		q.AdmitColleagues = true
-		created, err = l.Schedule.Create(ctx, Caller{}, q)
+		created, err = l.Schedule.Create(ctx, caller, q)
 		room = created.Room
 	} else {
-		err = l.moveMeeting(ctx, room, q)
+		err = l.moveMeeting(ctx, caller, room, q)
 	}
 	if err != nil {
 		return CalendarMeeting{}, err
@@ -175,33 +175,33 @@ func (l Calendar) Reserve(ctx context.Context, room string, start time.Time, min
 	return e.describeForCalendar()
 }
 
-func (l Calendar) moveMeeting(ctx context.Context, room string, q wire.ScheduleRequest) error {
+func (l Calendar) moveMeeting(ctx context.Context, caller Caller, room string, q wire.ScheduleRequest) error {
 	s := l.Schedule
-	account := s.svc.cfg.getAccount(ctx)
+	account := caller.GetAccountID()
 	old, err := s.lookup(ctx, room)
 	switch refusal, refused := errors.AsType[*wire.Error](err); {
 	case refused && refusal.Code == wire.RoomClosed:
 		return ErrMeetingCanceled
 	case isUnscheduled(err):
-		return l.restoreMeeting(ctx, account, room, q)
+		return l.restoreMeeting(ctx, caller, account, room, q)
 	case err != nil || old.account != account:
 		return err
 	}
-	settings, err := s.Settings(ctx, room)
+	settings, err := s.Settings(ctx, caller, room)
 	if q.Title = old.Title; err == nil && q != settings.Meeting {
-		_, err = s.Edit(ctx, Caller{}, room, wire.ScheduleSettings{Meeting: q, Invitees: settings.Invitees})
+		_, err = s.Edit(ctx, caller, room, wire.ScheduleSettings{Meeting: q, Invitees: settings.Invitees})
 	}
 	return err
 }
 
 // restoreMeeting schedules a meeting in a room whose previous one was released or has expired.
-func (l Calendar) restoreMeeting(ctx context.Context, account, room string, q wire.ScheduleRequest) (err error) {
+func (l Calendar) restoreMeeting(ctx context.Context, caller Caller, account, room string, q wire.ScheduleRequest) (err error) {
 	cfg := l.Schedule.svc.cfg
 	e, refusal := newScheduleEntry(q, account)
 	if refusal != nil {
 		return refusal
 	}
-	if err := cfg.Policy.Open(ctx, Caller{}, false); err != nil {
+	if err := cfg.Policy.Open(ctx, caller, false); err != nil {
 		return err
 	}
 	e.room = room
@@ -213,8 +213,8 @@ func (l Calendar) restoreMeeting(ctx context.Context, account, room string, q wi
 
 // Release removes a reserved meeting from the schedule. The room stays open, unless the meeting has
 // invitees: then it is canceled.
-func (l Calendar) Release(ctx context.Context, room string) error {
-	if _, _, err := l.Schedule.loadForEditing(ctx, room); err != nil {
+func (l Calendar) Release(ctx context.Context, caller Caller, room string) error {
+	if _, _, err := l.Schedule.loadForEditing(ctx, caller, room); err != nil {
 		return err
 	}
 	var deleted int64
@@ -224,5 +224,5 @@ func (l Calendar) Release(ctx context.Context, room string) error {
 	}); err != nil || deleted > 0 {
 		return err
 	}
-	return l.Schedule.Cancel(ctx, room)
+	return l.Schedule.Cancel(ctx, caller, room)
 }

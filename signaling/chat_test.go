@@ -156,11 +156,11 @@ func TestCaptions(t *testing.T) {
 	bot.refused(wire.TooMany, &wire.Caption{Language: "fr", Passage: "1", Text: "x"})
 
 	// A host's token can name the role, nobody else's.
-	reply, err := w.svc.JoinToken(t.Context(), w.room, wire.TokenRequest{HostToken: w.host, Role: wire.RoleCaptioner})
+	reply, err := w.svc.JoinToken(t.Context(), Caller{}, w.room, wire.TokenRequest{HostToken: w.host, Role: wire.RoleCaptioner})
 	if err != nil || reply.Role != wire.RoleCaptioner {
 		t.Fatal(reply, err)
 	}
-	if _, err := w.svc.JoinToken(t.Context(), w.room, wire.TokenRequest{Role: wire.RoleCaptioner}); code(err) != wire.Unauthorized {
+	if _, err := w.svc.JoinToken(t.Context(), Caller{}, w.room, wire.TokenRequest{Role: wire.RoleCaptioner}); code(err) != wire.Unauthorized {
 		t.Errorf("without a host token: %v", err)
 	}
 }

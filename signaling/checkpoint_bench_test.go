@@ -43,7 +43,7 @@ func BenchmarkCheckpoint(b *testing.B) {
 		links[i], err = svc.Connect("198.18.0.9:1234", "")
 		check(err)
 		defer links[i].Disconnect()
-		reply, err := svc.JoinToken(b.Context(), room, wire.TokenRequest{})
+		reply, err := svc.JoinToken(b.Context(), Caller{}, room, wire.TokenRequest{})
 		check(err)
 		send(links[i], &wire.Join{Version: 1, Token: reply.Token, Name: fmt.Sprint("Participant ", i), Publish: []wire.Publication{mic, camera}, E2EE: 1})
 	}

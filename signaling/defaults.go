@@ -89,8 +89,8 @@ func (t *Tokens) Opener(_ context.Context, text string) error {
 }
 
 // IssueSeat returns a join token and its expiry.
-func (t *Tokens) IssueSeat(ctx context.Context, p Principal) (string, time.Time, error) {
-	expires := grant.GetCaller(ctx).LimitExpiry(t.now().Add(SeatLife)).Truncate(time.Second)
+func (t *Tokens) IssueSeat(issuer grant.Caller, p Principal) (string, time.Time, error) {
+	expires := issuer.LimitExpiry(t.now().Add(SeatLife)).Truncate(time.Second)
 	prefix := "j_"
 	if p.ID == credential.GuestPrefix || p.ID == credential.OAuthPrefix {
 		prefix = p.ID
@@ -102,15 +102,9 @@ func (t *Tokens) IssueSeat(ctx context.Context, p Principal) (string, time.Time,
 	return text, expires, err
 }
 
-// IssueHost returns a host token for a room, valid until the given time and for at least HostLife.
-func (t *Tokens) IssueHost(ctx context.Context, c credential.Credential, room string, until time.Time) (string, error) {
-	expires := t.now().Add(HostLife)
-	if until.After(expires) {
-		expires = until
-	}
-	claims := token.Claims{
-		Audience: token.Host, Room: room, ID: cmp.Or(c.HostToken, id.New(credential.SharedHostPrefix)), Expires: grant.GetCaller(ctx).LimitExpiry(expires),
-	}
+// IssueHost returns a host token for a room.
+func (t *Tokens) IssueHost(c credential.Credential, room string, expires time.Time) (string, error) {
+	claims := token.Claims{Audience: token.Host, Room: room, ID: cmp.Or(c.HostToken, id.New(credential.SharedHostPrefix)), Expires: expires}
 	return t.Signer.Sign(c.AddTo(claims))
 }
 

@@ -221,9 +221,9 @@ func (e Encryption) withRoom(ctx context.Context, id string, f func(*roomEncrypt
 
 // initPolicy gives a room the policy that its creator asks for, which may be none, but at least
 // the minimum of the creator's organization. A personal room may have a policy and a meeting already.
-func (e Encryption) initPolicy(ctx context.Context, id string, asked, minimum EncryptionPolicy, personal bool) error {
+func (e Encryption) initPolicy(ctx context.Context, caller Caller, id string, asked, minimum EncryptionPolicy, personal bool) error {
 	cfg := &e.Service.cfg
-	minimum = minimum.atLeast(cfg.minimumEncryption(ctx, roomgate.NoOperation, ""))
+	minimum = minimum.atLeast(cfg.minimumEncryption(ctx, roomgate.NoOperation, caller.GetOrganization()))
 	if currentCluster(e.Service) != nil && (asked.Level != "" && personal || asked.Level == "" && minimum.rank() > 0) {
 		// Another node may run a meeting in the room, so the room is claimed only for a change.
 		current, err := cfg.Rooms.EncryptionPolicy(ctx, id)

@@ -534,9 +534,9 @@ func TestOnlyTheOwnerServesARoom(t *testing.T) {
 
 func TestLinksNeedNoClaim(t *testing.T) {
 	required := EncryptionPolicy{Level: wire.EncryptionRequired}
-	w := newWorld(t, func(c *Config) { c.DefaultEncryption, c.Accounts = required, someone{account: "account"} })
+	w := newWorld(t, func(c *Config) { c.DefaultEncryption, c.Accounts = required, openAccounts{} })
 	NewHandovers(w.svc).SetCluster(&testCluster{claim: func() error { return refuse(wire.Unavailable, "another node owns the room", "") }})
-	m, err := w.svc.OpenMeeting(t.Context(), Caller{Loopback: true}, wire.MeetingRequest{Personal: true})
+	m, err := w.svc.OpenMeeting(t.Context(), signIn("account"), wire.MeetingRequest{Personal: true})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -545,11 +545,11 @@ func TestLinksNeedNoClaim(t *testing.T) {
 		t.Errorf("policy %v, stored %v, error %v", got, stored, err)
 	}
 	same := wire.MeetingRequest{Personal: true, Encryption: wire.EncryptionRequired}
-	if _, err := w.svc.OpenMeeting(t.Context(), Caller{Loopback: true}, same); err != nil {
+	if _, err := w.svc.OpenMeeting(t.Context(), signIn("account"), same); err != nil {
 		t.Errorf("the same policy again: %v", err)
 	}
 	same.ZeroTrust = true
-	if _, err := w.svc.OpenMeeting(t.Context(), Caller{Loopback: true}, same); !errors.Is(err, &wire.Error{Code: wire.Unavailable}) {
+	if _, err := w.svc.OpenMeeting(t.Context(), signIn("account"), same); !errors.Is(err, &wire.Error{Code: wire.Unavailable}) {
 		t.Errorf("a change behind the owner's back: %v", err)
 	}
 }

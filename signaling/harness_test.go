@@ -85,7 +85,7 @@ func (w *world) joinToken(host bool) string {
 	if host {
 		r.HostToken = w.host
 	}
-	reply, err := w.svc.JoinToken(w.t.Context(), w.room, r)
+	reply, err := w.svc.JoinToken(w.t.Context(), Caller{}, w.room, r)
 	if err != nil {
 		w.t.Fatal(err)
 	}

@@ -33,10 +33,10 @@ func openRoomPIN(ctx context.Context, s *Service, room string) (roomPIN, error) 
 
 // ManageHostPIN describes, creates or deletes the PIN with which a host of a room identifies itself on
 // a telephone.
-func ManageHostPIN(ctx context.Context, s *Service, room string, q wire.HostPINRequest) (reply wire.HostPINReply, err error) {
+func ManageHostPIN(ctx context.Context, s *Service, caller Caller, room string, q wire.HostPINRequest) (reply wire.HostPINReply, err error) {
 	p, err := openRoomPIN(ctx, s, room)
 	if err == nil {
-		reply, err = p.handleRequest(ctx, q)
+		reply, err = p.handleRequest(ctx, caller, q)
 	}
 	if err != nil {
 		return wire.HostPINReply{}, s.public(err, "manage the host PIN")
@@ -68,7 +68,7 @@ func VerifyHostPIN(ctx context.Context, s *Service, room, pin string) (proof str
 	return record.Proof, err
 }
 
-func (p roomPIN) handleRequest(ctx context.Context, q wire.HostPINRequest) (reply wire.HostPINReply, err error) {
+func (p roomPIN) handleRequest(ctx context.Context, caller Caller, q wire.HostPINRequest) (reply wire.HostPINReply, err error) {
 	s, room := p.tokens.svc, p.tokens.room
 	access, err := s.access.loadCurrent(ctx, room)
 	if err != nil {
@@ -82,7 +82,7 @@ func (p roomPIN) handleRequest(ctx context.Context, q wire.HostPINRequest) (repl
 		err = refuse(wire.BadRequest, "the fields create and delete exclude each other", "")
 	case q.Create:
 		action, reply.ExpiresAt = "create-host-pin", host.Expires.UnixMilli()
-		reply.PIN, err = p.createPIN(ctx, host)
+		reply.PIN, err = p.createPIN(ctx, caller, host)
 	case q.Delete:
 		err = p.db.Update(ctx, func(tx *store.Tx) error { return hostpin.Delete(tx, room) })
 	default:
@@ -93,17 +93,17 @@ func (p roomPIN) handleRequest(ctx context.Context, q wire.HostPINRequest) (repl
 		return reply, err
 	}
 	if err == nil {
-		s.lives.note(LifeEvent{Type: Moderated, Room: room, By: Person{Account: s.cfg.getAccount(ctx)}, Why: action})
+		s.lives.note(LifeEvent{Type: Moderated, Room: room, By: Person{Account: caller.GetAccountID()}, Why: action})
 	}
 	return reply, err
 }
 
-func (p roomPIN) createPIN(ctx context.Context, host token.Claims) (pin string, err error) {
-	caller := grant.GetCaller(ctx).Lineage
-	if caller.Account != "" {
-		caller.Binding = grant.BindAccount
+func (p roomPIN) createPIN(ctx context.Context, caller Caller, host token.Claims) (pin string, err error) {
+	lineage := caller.Issuer.Lineage
+	if lineage.Account != "" {
+		lineage.Binding = grant.BindAccount
 	}
-	c, ok := credential.FromClaims(host).Inherit(caller)
+	c, ok := credential.FromClaims(host).Inherit(lineage)
 	if !ok {
 		return "", errTooManyLineages
 	}

@@ -189,8 +189,8 @@ func (sess *Session) moderated(what string, whom *Session) {
 }
 
 // opened notes that somebody has got the link of a meeting.
-func (s *Service) opened(ctx context.Context, c Caller, room string, authorised bool) {
-	e := LifeEvent{Type: MeetingOpened, Room: room, Who: Person{Account: s.cfg.getAccount(ctx)}, Why: OpenedHere, From: c.Remote}
+func (s *Service) opened(c Caller, room string, authorised bool) {
+	e := LifeEvent{Type: MeetingOpened, Room: room, Who: Person{Account: c.GetAccountID()}, Why: OpenedHere, From: c.Remote}
 	switch {
 	case e.Who.Account != "":
 		e.Why = OpenedByAccount

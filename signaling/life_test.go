@@ -30,7 +30,7 @@ func TestLifeEvents(t *testing.T) {
 		d := &diary{}
 		w := newWorld(t, func(c *Config) { c.Witness = d })
 		host := w.member("Ann", true)
-		token, err := w.svc.JoinToken(t.Context(), w.room, wire.TokenRequest{HostToken: w.host, Role: wire.RoleParticipant, Name: "Ben", Metadata: `{"user":7}`})
+		token, err := w.svc.JoinToken(t.Context(), Caller{}, w.room, wire.TokenRequest{HostToken: w.host, Role: wire.RoleParticipant, Name: "Ben", Metadata: `{"user":7}`})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -136,9 +136,9 @@ func TestMetadata(t *testing.T) {
 	guest.refused(wire.Forbidden, &wire.SetMetadata{Text: "mine"})
 
 	ask := func(m string) (wire.TokenReply, error) {
-		return w.svc.JoinToken(t.Context(), w.room, wire.TokenRequest{HostToken: w.host, Role: wire.RoleParticipant, Metadata: m})
+		return w.svc.JoinToken(t.Context(), Caller{}, w.room, wire.TokenRequest{HostToken: w.host, Role: wire.RoleParticipant, Metadata: m})
 	}
-	if _, err := w.svc.JoinToken(t.Context(), w.room, wire.TokenRequest{Metadata: "x"}); err == nil {
+	if _, err := w.svc.JoinToken(t.Context(), Caller{}, w.room, wire.TokenRequest{Metadata: "x"}); err == nil {
 		t.Error("somebody vouches for himself")
 	}
 	if _, err := ask(strings.Repeat("<", 200)); err == nil { // six bytes each in JSON

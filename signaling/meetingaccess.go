@@ -10,6 +10,6 @@ import (
 func (s *Service) DescribeAccess(ctx context.Context, c Caller) wire.MeetingAccess {
 	return wire.MeetingAccess{
 		Create: s.cfg.Policy.Open(ctx, c, false) == nil,
-		Join:   s.cfg.Accounts == nil || s.cfg.Accounts.AllowsJoining(ctx),
+		Join:   s.cfg.Accounts == nil || s.cfg.Accounts.AllowsJoining(c),
 	}
 }

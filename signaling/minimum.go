@@ -16,13 +16,6 @@ import (
 // evictionInterval is how often a meeting is checked while it is cleared of what a minimum rules out.
 const evictionInterval = 50 * time.Millisecond
 
-func (c *Config) findCallerOrganization(ctx context.Context) string {
-	if c.Accounts != nil {
-		return c.Accounts.CallerOrganization(ctx)
-	}
-	return ""
-}
-
 func (c *Config) findRoomMinimum(ctx context.Context, op *roomgate.Operation, domain string) (minimum EncryptionPolicy, err error) {
 	if c.Accounts != nil {
 		op.Yield(func() { minimum, err = c.Accounts.RoomMinimum(ctx, domain) })

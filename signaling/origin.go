@@ -31,11 +31,6 @@ func (o roomOrigin) hasOwner() bool { return o.organization != "" || o.applicati
 // encryption policy too. Call it before the Rooms is used.
 func (r *Rooms) IgnoreGuardedDefault() { r.ignoresGuarded = true }
 
-// chooseOrigin returns the origin of a room that a request creates.
-func (c *Config) chooseOrigin(ctx context.Context, q wire.MeetingRequest, application string) roomOrigin {
-	return roomOrigin{c.chooseGuard(q), c.findCallerOrganization(ctx), application}
-}
-
 // chooseGuard reports whether a room that a request creates is guarded.
 func (c *Config) chooseGuard(q wire.MeetingRequest) bool {
 	return !declinesGuard(q) && (!c.Rooms.ignoresGuarded || q.Guarded && q.Encryption != "")

@@ -10,17 +10,17 @@ import (
 
 func TestNewRoomsAreGuardedAndOldOnesKeepTheirRules(t *testing.T) {
 	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
-		s, local := openSchedule(t, e.Fresh(t)), Caller{Loopback: true}
+		s := openSchedule(t, e.Fresh(t))
 		s.svc.cfg.Policy = anyoneCreates{}
 		restored := openSchedule(t, e.Fresh(t)) // the same seed, and none of the rooms
 		open := func(account string, q wire.MeetingRequest) string {
 			t.Helper()
-			return require.Get(s.svc.OpenMeeting(signIn(t, account), local, q))(t).Room
+			return require.Get(s.svc.OpenMeeting(t.Context(), signIn(account), q))(t).Room
 		}
 		schedule := func(unguarded bool) string {
 			q := requestInDays(2)
 			q.Unguarded = unguarded
-			return require.Get(s.Create(signIn(t, "ada"), local, q))(t).Room
+			return require.Get(s.Create(t.Context(), signIn("ada"), q))(t).Room
 		}
 		expect := func(in *Schedule, what, room string, want bool) {
 			t.Helper()
@@ -46,7 +46,7 @@ func TestNewRoomsAreGuardedAndOldOnesKeepTheirRules(t *testing.T) {
 
 		scheduled := schedule(false)
 		expect(s, "a scheduled room", scheduled, true)
-		expect(s, "its new link", require.Get(OwnedRooms{Service: s.svc}.ReplaceLink(signIn(t, "ada"), scheduled))(t).Room, true)
+		expect(s, "its new link", require.Get(OwnedRooms{Service: s.svc}.ReplaceLink(t.Context(), signIn("ada"), scheduled))(t).Room, true)
 		expect(s, "a declined scheduled room", schedule(true), false)
 
 		personal := wire.MeetingRequest{Personal: true}
@@ -54,8 +54,8 @@ func TestNewRoomsAreGuardedAndOldOnesKeepTheirRules(t *testing.T) {
 		if !require.Get(s.store.rooms.Door(t.Context(), open("bo", personal)))(t).Lobby {
 			t.Error("everyone who ever had the link of a personal room enters its later meetings")
 		}
-		expect(s, "a personal room that a list has created", require.Get(OwnedRooms{Service: s.svc}.List(signIn(t, "cy"), 0))(t).Rooms[0].Room, true)
-		if _, err := s.svc.OpenMeeting(signIn(t, "bo"), local, wire.MeetingRequest{Personal: true, Unguarded: true}); code(err) != wire.Conflict {
+		expect(s, "a personal room that a list has created", require.Get(OwnedRooms{Service: s.svc}.List(t.Context(), signIn("cy"), 0))(t).Rooms[0].Room, true)
+		if _, err := s.svc.OpenMeeting(t.Context(), signIn("bo"), wire.MeetingRequest{Personal: true, Unguarded: true}); code(err) != wire.Conflict {
 			t.Errorf("declining the guard of an existing room: %v", err)
 		}
 		open("di", wire.MeetingRequest{Personal: true, Unguarded: true})

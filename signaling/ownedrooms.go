@@ -26,22 +26,19 @@ var (
 	setCloseReason  = Domain.Query(`UPDATE closed_room SET reason = ? WHERE room = ? AND reason = ''`)
 )
 
-// OwnedRooms lets the context's caller manage its rooms, on any node. The caller is an account, also as
+// OwnedRooms lets a caller manage its rooms, on any node. The caller is an account, also as
 // the moderator of a space, or an application. Another owner's room is refused like an unknown one.
-type OwnedRooms struct {
-	Service *Service
-	Bearer  string // the request's unverified bearer token, which may be an API key; empty: none
-}
+type OwnedRooms struct{ Service *Service }
 
 // List returns a page of the calling account's open rooms, without unlisted ones and those of spaces.
-func (m OwnedRooms) List(ctx context.Context, offset int) (wire.OwnedRooms, error) {
+func (m OwnedRooms) List(ctx context.Context, caller Caller, offset int) (wire.OwnedRooms, error) {
 	s := m.Service
-	account, db := s.cfg.findOwnerAccount(ctx), s.access.findDatabase()
+	account, db := caller.GetOwnerID(), s.access.findDatabase()
 	if account == "" || db == nil {
 		return wire.OwnedRooms{}, refuse(wire.Unauthorized, "the list of rooms requires an account", "sign in")
 	}
 	var rooms []wire.OwnedRoom
-	err := s.RecordRooms(ctx, account)
+	err := s.recordRoomsAs(ctx, caller, account)
 	if err == nil {
 		err = db.View(ctx, func(tx *store.Tx) (err error) {
 			rooms, err = store.All(tx, selectOwnedRooms, []any{account, int64(ownedRoomsPage + 1), int64(max(offset, 0))}, scanOwnedRoom)
@@ -61,8 +58,8 @@ func scanOwnedRoom(row store.Row) (r wire.OwnedRoom, err error) {
 }
 
 // Get describes an open room.
-func (m OwnedRooms) Get(ctx context.Context, room string) (wire.OwnedRoom, error) {
-	ctx, r, err := m.authorizeCaller(ctx, room)
+func (m OwnedRooms) Get(ctx context.Context, caller Caller, room string) (wire.OwnedRoom, error) {
+	r, err := m.authorizeCaller(ctx, caller, room)
 	if err == nil {
 		err = r.rooms.checkOpen(ctx, r.id)
 	}
@@ -83,8 +80,8 @@ func (m OwnedRooms) Get(ctx context.Context, room string) (wire.OwnedRoom, error
 
 // Close closes a room permanently, cancels what is scheduled in it, and ends its meeting. It can be
 // repeated.
-func (m OwnedRooms) Close(ctx context.Context, room string) error {
-	ctx, r, err := m.authorizeCaller(ctx, room)
+func (m OwnedRooms) Close(ctx context.Context, caller Caller, room string) error {
+	r, err := m.authorizeCaller(ctx, caller, room)
 	if err == nil {
 		err = r.close(ctx)
 	}
@@ -96,8 +93,8 @@ func (m OwnedRooms) Close(ctx context.Context, room string) error {
 
 // ReplaceLink moves a room's settings and schedule to a new room ID and code, and ends its meeting.
 // The earlier link, code and tokens admit nobody. The frontend fills in the URL.
-func (m OwnedRooms) ReplaceLink(ctx context.Context, room string) (link wire.ReplacedLink, err error) {
-	ctx, r, err := m.authorizeCaller(ctx, room)
+func (m OwnedRooms) ReplaceLink(ctx context.Context, caller Caller, room string) (link wire.ReplacedLink, err error) {
+	r, err := m.authorizeCaller(ctx, caller, room)
 	if err == nil {
 		link, err = r.replaceLink(ctx)
 	}
@@ -107,21 +104,21 @@ func (m OwnedRooms) ReplaceLink(ctx context.Context, room string) (link wire.Rep
 	return link, nil
 }
 
-// authorizeCaller also returns a context in which new credentials derive from the caller.
-func (m OwnedRooms) authorizeCaller(ctx context.Context, room string) (_ context.Context, r managedRoom, err error) {
+// authorizeCaller returns a room that the caller may manage.
+func (m OwnedRooms) authorizeCaller(ctx context.Context, caller Caller, room string) (r managedRoom, err error) {
 	s, owners := m.Service, ownerStore{m.Service}
-	r = managedRoom{svc: s, rooms: s.cfg.Rooms, caller: s.cfg.findOwnerAccount(ctx)}
+	r = managedRoom{svc: s, rooms: s.cfg.Rooms, caller: caller, account: caller.GetOwnerID()}
 	var key apptoken.Key
-	if apptoken.IsKey(m.Bearer) {
+	if apptoken.IsKey(caller.Bearer) {
 		var refusal *wire.Error
-		if key, refusal = s.cfg.authenticateKey(ctx, m.Bearer); refusal != nil {
-			return ctx, r, refusal
+		if key, refusal = s.cfg.authenticateKey(ctx, caller.Bearer); refusal != nil {
+			return r, refusal
 		}
-		ctx = withKeyCaller(ctx, key)
-	} else if r.caller == "" {
-		return ctx, r, refuse(wire.Unauthorized, "only a room's owner can manage it", "sign in, or send the application's API key")
-	} else if err := s.RecordRooms(ctx, r.caller); err != nil {
-		return ctx, r, err
+		r.caller.Issuer = newKeyIssuer(key)
+	} else if r.account == "" {
+		return r, refuse(wire.Unauthorized, "only a room's owner can manage it", "sign in, or send the application's API key")
+	} else if err := s.recordRoomsAs(ctx, caller, r.account); err != nil {
+		return r, err
 	}
 	var allowed bool
 	if s.access.findDatabase() != nil {
@@ -133,21 +130,22 @@ func (m OwnedRooms) authorizeCaller(ctx context.Context, room string) (_ context
 		allowed = origin.application == key.Application
 	} else if allowed {
 		r.owner, err = owners.load(ctx, r.id, nil)
-		allowed = r.owner.isManager(r.caller)
+		allowed = r.owner.isManager(r.account)
 	}
 	if err == nil && !allowed {
 		err = owners.countRefusal(errRoomNotFound)
 	}
-	return ctx, r, err
+	return r, err
 }
 
 // managedRoom is a room that the caller of a request may manage.
 type managedRoom struct {
-	svc    *Service
-	rooms  *Rooms
-	id     string
-	owner  ownership
-	caller string // empty for an application
+	svc     *Service
+	rooms   *Rooms
+	id      string
+	owner   ownership
+	caller  Caller
+	account string // of the caller; empty for an application
 }
 
 func (r managedRoom) getSchedule() *Schedule { return &Schedule{r.svc, scheduleStore{r.rooms}} }
@@ -171,8 +169,8 @@ func (r managedRoom) close(ctx context.Context) error {
 	}
 	r.announceClosure(ctx, "close-room")
 	if closed > 0 && scheduled.room != "" {
-		schedule.notifyInvitees(ctx, r.id)
-		schedule.mailCancellation(ctx, scheduled)
+		schedule.notifyInvitees(ctx, r.caller, r.id)
+		schedule.mailCancellation(ctx, r.caller, scheduled)
 	}
 	return nil
 }
@@ -189,5 +187,5 @@ func (r managedRoom) announceClosure(ctx context.Context, action string) {
 		}
 	}
 	s.log.Info("signaling: room closed by its owner", slog.String("room", r.id), slog.String("action", action))
-	s.lives.note(LifeEvent{Type: Moderated, Room: r.id, By: Person{Account: r.caller}, Why: action})
+	s.lives.note(LifeEvent{Type: Moderated, Room: r.id, By: Person{Account: r.account}, Why: action})
 }

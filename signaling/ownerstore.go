@@ -165,7 +165,7 @@ func (s ownerStore) checkActive(ctx context.Context, room string) error {
 }
 
 // checkCreation refuses a room for a space unless a member asks for it.
-func (s ownerStore) checkCreation(ctx context.Context, q wire.MeetingRequest) error {
+func (s ownerStore) checkCreation(ctx context.Context, caller Caller, q wire.MeetingRequest) error {
 	if q.Space == "" {
 		return nil
 	}
@@ -173,7 +173,7 @@ func (s ownerStore) checkCreation(ctx context.Context, q wire.MeetingRequest) er
 		return refuse(wire.BadRequest, "fields space and personal exclude each other", "")
 	}
 	members, err := s.listMembers(ctx, q.Space)
-	if err == nil && !members.Includes(s.svc.cfg.getAccount(ctx)) {
+	if err == nil && !members.Includes(caller.GetAccountID()) {
 		return s.countRefusal(refuse(wire.NotFound, "field space: no such space, or you are not a member of it", ""))
 	}
 	return err

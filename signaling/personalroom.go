@@ -1,8 +1,6 @@
 package signaling
 
 import (
-	"context"
-
 	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
@@ -15,15 +13,15 @@ var selectRoomUsed = Domain.Query(`SELECT EXISTS (SELECT 1 FROM room_origin WHER
 // storeFirstPersonal gives an account its first personal room. Its ID is marked, so that the room is
 // closed if a restore loses it. The account keeps the ID that derives from its own if that is in use, or
 // if another caller acts for it, which leaves its organization unknown.
-func (s ownerStore) storeFirstPersonal(ctx context.Context, tx *store.Tx, account string, guardsNew bool) error {
-	cfg, ids := &s.svc.cfg, s.svc.cfg.Rooms.ids
-	derived, organization := ids.Personal(account), cfg.findCallerOrganization(ctx)
+func (s ownerStore) storeFirstPersonal(caller Caller, tx *store.Tx, account string, guardsNew bool) error {
+	ids := s.svc.cfg.Rooms.ids
+	derived, organization := ids.Personal(account), caller.GetOrganization()
 	room := derived
 	var used bool
 	if err := tx.One(selectRoomUsed, []any{derived}, &used); err != nil {
 		return err
 	}
-	for retry := !used && organization != "" && cfg.getAccount(ctx) == account; retry; {
+	for retry := !used && organization != "" && caller.GetAccountID() == account; retry; {
 		room = ids.NewMarked()
 		if err := tx.One(selectRoomUsed, []any{room}, &retry); err != nil {
 			return err

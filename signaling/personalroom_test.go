@@ -1,30 +1,26 @@
 package signaling
 
 import (
-	"context"
 	"testing"
 
+	"github.com/sotto-edge/sotto/internal/auth/token"
 	require "github.com/sotto-edge/sotto/test/lab/must"
 	"github.com/sotto-edge/sotto/test/lab/storetest"
 )
 
-type oneOrganization struct{ Accounts }
-
-func (oneOrganization) CallerOrganization(context.Context) string { return "example.org" }
-
 func TestFirstPersonalRoomIsMarkedUnlessInUse(t *testing.T) {
 	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
 		s := openSchedule(t, e.Fresh(t))
-		s.svc.cfg.Accounts = oneOrganization{Accounts: s.svc.cfg.Accounts}
 		rooms, owners := s.store.rooms, ownerStore{s.svc}
 		require.Get(rooms.mergeOrigin(t.Context(), rooms.ids.Personal("ada"), roomOrigin{organization: "example.org"}))(t)
 		for account, inUse := range map[string]bool{"ada": true, "bo": false} {
-			ctx, derived := signIn(t, account), rooms.ids.Personal(account)
-			room := require.Get(owners.openPersonal(ctx, account, true))(t)
+			ctx, derived := t.Context(), rooms.ids.Personal(account)
+			caller := Caller{Account: &token.Claims{Subject: account, Domain: "example.org"}}
+			room := require.Get(owners.openPersonal(ctx, caller, account, true))(t)
 			if (room == derived) != inUse || rooms.ids.IsMarked(room) == inUse {
 				t.Errorf("%s has the room %s, and the derived ID %s", account, room, derived)
 			}
-			if listed := require.Get(OwnedRooms{Service: s.svc}.List(ctx, 0))(t).Rooms; len(listed) != 1 || listed[0].Room != room {
+			if listed := require.Get(OwnedRooms{Service: s.svc}.List(t.Context(), caller, 0))(t).Rooms; len(listed) != 1 || listed[0].Room != room {
 				t.Errorf("%s has the list %+v, want only %s", account, listed, room)
 			}
 			if owner := require.Get(owners.read(ctx, derived, nil))(t).account; owner != account {

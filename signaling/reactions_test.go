@@ -106,7 +106,7 @@ func TestRename(t *testing.T) {
 		a.refused(wire.BadRequest, &wire.Rename{Name: name})
 	}
 	a.refused(wire.TooLarge, &wire.Rename{Name: strings.Repeat("x", 10_000)})
-	reply, err := w.svc.JoinToken(t.Context(), w.room, wire.TokenRequest{Name: "Grace"})
+	reply, err := w.svc.JoinToken(t.Context(), Caller{}, w.room, wire.TokenRequest{Name: "Grace"})
 	if err != nil {
 		t.Fatal(err)
 	}

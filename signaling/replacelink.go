@@ -50,17 +50,17 @@ func (r managedRoom) replaceLink(ctx context.Context) (link wire.ReplacedLink, e
 	if err := r.rooms.checkOpen(ctx, r.id); err != nil {
 		return link, err
 	}
-	if err := r.svc.cfg.Policy.Open(ctx, Caller{}, r.caller == ""); err != nil {
+	if err := r.svc.cfg.Policy.Open(ctx, r.caller, r.account == ""); err != nil {
 		return link, err
 	}
-	if link.Room, err = r.rooms.createSuccessor(ctx, r.id, r.caller); err != nil {
+	if link.Room, err = r.rooms.createSuccessor(ctx, r.id, r.account); err != nil {
 		return link, err
 	}
 	var expires time.Time
 	if link.Code, expires, err = r.renewCode(ctx, link.Room); err != nil {
 		return link, err
 	}
-	if link.HostToken, err = (roomTokens{r.svc, link.Room}).issueHost(ctx, expires); err != nil {
+	if link.HostToken, err = (roomTokens{r.svc, link.Room}).issueHost(ctx, r.caller, expires); err != nil {
 		return link, err
 	}
 	if err := r.rooms.db.Update(ctx, func(tx *store.Tx) error { return r.switchRoom(tx, link) }); err != nil {
@@ -93,8 +93,8 @@ func (r managedRoom) switchRoom(tx *store.Tx, link wire.ReplacedLink) error {
 	} else if closed == 0 || current.account != r.owner.account {
 		return refuse(wire.Conflict, "the room was changed by another request", "look the room up again")
 	}
-	if r.caller != r.owner.account {
-		if err := makeScheduleSpace(tx, r.caller); err != nil {
+	if r.account != r.owner.account {
+		if err := makeScheduleSpace(tx, r.account); err != nil {
 			return err
 		}
 	}
@@ -102,10 +102,10 @@ func (r managedRoom) switchRoom(tx *store.Tx, link wire.ReplacedLink) error {
 		query store.Query
 		args  []any
 	}{
-		{insertOwnership, []any{link.Room, r.caller, r.owner.space, false}},
+		{insertOwnership, []any{link.Room, r.account, r.owner.space, false}},
 		{movePersonal, []any{link.Room, r.id}},
 		{moveRoomName, []any{link.Room, r.id}},
-		{copyScheduled, []any{link.Room, r.caller, link.Code, r.id}},
+		{copyScheduled, []any{link.Room, r.account, link.Code, r.id}},
 		{moveInvitees, []any{link.Room, r.id}},
 		{deleteScheduledRoom, []any{r.id}},
 	} {
@@ -122,9 +122,9 @@ func (r managedRoom) switchRoom(tx *store.Tx, link wire.ReplacedLink) error {
 // updateInvitees sends the new link to the invitees of an upcoming meeting. Their lists have it already.
 func (r managedRoom) updateInvitees(ctx context.Context, successor string) {
 	schedule := r.getSchedule()
-	if e, invitees, err := schedule.loadForEditing(ctx, successor); err == nil && e.ends.After(time.Now()) {
-		schedule.notifyInvitees(ctx, successor)
+	if e, invitees, err := schedule.loadForEditing(ctx, r.caller, successor); err == nil && e.ends.After(time.Now()) {
+		schedule.notifyInvitees(ctx, r.caller, successor)
 		e.revision-- // mailInvitees announces the next one
-		schedule.mailInvitees(ctx, e, ical.MeetingMail{Updated: invitees})
+		schedule.mailInvitees(ctx, r.caller, e, ical.MeetingMail{Updated: invitees})
 	}
 }

@@ -10,11 +10,11 @@ import (
 )
 
 func (s *sites) issueHostToken(prefix string) string {
-	return labmust.Get(roomTokens{s.center.svc, s.center.room}.issueHostAs(s.t.Context(), time.Now().Add(300*24*time.Hour), prefix))(s.t)
+	return labmust.Get(roomTokens{s.center.svc, s.center.room}.issueHostAs(s.t.Context(), Caller{}, time.Now().Add(300*24*time.Hour), prefix))(s.t)
 }
 
 func (s *sites) requestToken(q wire.TokenRequest) (wire.TokenReply, error) {
-	return s.center.svc.JoinToken(s.t.Context(), s.center.room, q)
+	return s.center.svc.JoinToken(s.t.Context(), Caller{}, s.center.room, q)
 }
 
 func (s *sites) copyHostLink(hostToken string) string {
@@ -163,8 +163,8 @@ func TestARemovedHostsLinkEnds(t *testing.T) {
 				s.center.restart()
 				advanceClock(time.Minute)
 				_, joinErr := s.requestToken(wire.TokenRequest{HostToken: ann.hostToken})
-				_, resetErr := ResetLinks(t.Context(), s.center.svc, "", s.center.room, wire.ResetLinksRequest{HostToken: ann.hostToken})
-				_, watchErr := s.center.svc.WatchToken(t.Context(), s.center.room, wire.WatchRequest{HostToken: ann.hostToken})
+				_, resetErr := ResetLinks(t.Context(), s.center.svc, Caller{}, s.center.room, wire.ResetLinksRequest{HostToken: ann.hostToken})
+				_, watchErr := s.center.svc.WatchToken(t.Context(), Caller{}, s.center.room, wire.WatchRequest{HostToken: ann.hostToken})
 				for _, err := range []error{joinErr, resetErr, watchErr} {
 					if err == nil || err.Error() != errHostLinkEnded.Error() {
 						t.Errorf("the link gets %v", err)
@@ -188,7 +188,7 @@ func TestASharedHostTokenIsSuspendedForTheMeeting(t *testing.T) {
 		owner.setDoor(false, true)
 		s.center.restart()
 		s.want(ann.enter(s.center), wire.RoomLocked)
-		_, resetErr := ResetLinks(t.Context(), s.center.svc, "", s.center.room, wire.ResetLinksRequest{HostToken: hostToken})
+		_, resetErr := ResetLinks(t.Context(), s.center.svc, Caller{}, s.center.room, wire.ResetLinksRequest{HostToken: hostToken})
 		_, linkErr := s.requestToken(wire.TokenRequest{HostToken: hostToken, HostLink: true})
 		_, _, ingestErr := s.center.svc.Ingest(t.Context(), StreamRequest{Room: s.center.room, Caller: Caller{Bearer: hostToken}})
 		_, metadataErr := s.requestToken(wire.TokenRequest{HostToken: hostToken, Metadata: "chair"})
@@ -215,7 +215,7 @@ func TestAResetDoesNotEscapeASuspension(t *testing.T) {
 		hostToken := s.issueHostToken(credential.SharedHostPrefix)
 		owner, ann := s.newBearer("owner", hostToken), s.newBearer("ann", hostToken)
 		s.gather(s.center, owner, ann)
-		reset := labmust.Get(ResetLinks(t.Context(), s.center.svc, "", s.center.room, wire.ResetLinksRequest{HostToken: hostToken}))(t)
+		reset := labmust.Get(ResetLinks(t.Context(), s.center.svc, Caller{}, s.center.room, wire.ResetLinksRequest{HostToken: hostToken}))(t)
 		owner.remove(ann)
 		s.want(s.newBearer("ann", reset.HostToken).enter(s.center), wire.InLobby)
 	})
@@ -227,7 +227,7 @@ func TestACoHostCannotLockOutTheOwner(t *testing.T) {
 			owner := s.newBearer("owner", s.issueHostToken(prefix))
 			ann := s.newBearer("ann", s.copyHostLink(owner.hostToken))
 			s.gather(s.center, owner, ann)
-			if _, err := ResetLinks(t.Context(), s.center.svc, "", s.center.room, wire.ResetLinksRequest{HostToken: ann.hostToken}); code(err) != wire.Forbidden {
+			if _, err := ResetLinks(t.Context(), s.center.svc, Caller{}, s.center.room, wire.ResetLinksRequest{HostToken: ann.hostToken}); code(err) != wire.Forbidden {
 				t.Errorf("a reset by a host link: %v", err)
 			}
 			ann.remove(owner)

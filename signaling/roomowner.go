@@ -9,25 +9,16 @@ type CreationLog interface {
 	ListCreated(ctx context.Context, account string) ([]string, error)
 }
 
-// findOwnerAccount returns the account whose rooms the context's caller may manage, or "". An OAuth
-// client does not get that right from its user.
-func (c *Config) findOwnerAccount(ctx context.Context) string {
-	if c.Accounts == nil || c.Accounts.IsApplication(ctx) {
-		return ""
-	}
-	return c.Accounts.Account(ctx)
-}
-
-// isOwner reports whether the context's caller hosts the room without a host token. isHost means that
+// isOwner reports whether the caller hosts the room without a host token. isHost means that
 // the caller has presented a valid one.
-func (t roomTokens) isOwner(ctx context.Context, isHost bool) bool {
+func (t roomTokens) isOwner(ctx context.Context, caller Caller, isHost bool) bool {
 	cfg := &t.svc.cfg
-	account := cfg.findOwnerAccount(ctx)
+	account := caller.GetOwnerID()
 	if account == "" {
 		return false
 	}
 	if personal, err := cfg.Rooms.Personal(ctx, account); err == nil && personal == t.room {
-		return cfg.Policy.Open(ctx, Caller{}, false) == nil
+		return cfg.Policy.Open(ctx, caller, false) == nil
 	}
 	owner, err := ownerStore{t.svc}.load(ctx, t.room, nil)
 	return err == nil && (owner.isHost(account) || owner.account == "" && owner.space == "" && t.recoverOwner(ctx, account, isHost))

@@ -23,30 +23,30 @@ type roomTokens struct {
 	room string // canonical
 }
 
-// newCredential records a grant of the context's caller.
-func (t roomTokens) newCredential(ctx context.Context, g grant.Grant, links int64) (credential.Credential, time.Time) {
-	lineage := grant.GetCaller(ctx).Lineage
+// newCredential records a grant of the caller.
+func (t roomTokens) newCredential(ctx context.Context, caller Caller, g grant.Grant, links int64) (credential.Credential, time.Time) {
+	lineage := caller.Issuer.Lineage
 	if grants := t.svc.cfg.Grants; grants != nil {
 		g.Scope = t.room
-		lineage, g.ExpiresAt = grants.Issue(ctx, g)
+		lineage, g.ExpiresAt = grants.Issue(ctx, caller.Issuer, g)
 	}
 	return credential.New(lineage, links), g.ExpiresAt
 }
 
-// issueHost returns a host token of the context's caller.
-func (t roomTokens) issueHost(ctx context.Context, until time.Time) (string, error) {
-	return t.issueHostAs(ctx, until, credential.SharedHostPrefix)
+// issueHost returns a host token of the caller.
+func (t roomTokens) issueHost(ctx context.Context, caller Caller, until time.Time) (string, error) {
+	return t.issueHostAs(ctx, caller, until, credential.SharedHostPrefix)
 }
 
 // issueHostAs is issueHost with one of the prefixes of a host token's ID.
-func (t roomTokens) issueHostAs(ctx context.Context, until time.Time, prefix string) (string, error) {
+func (t roomTokens) issueHostAs(ctx context.Context, caller Caller, until time.Time, prefix string) (string, error) {
 	a, err := t.svc.access.loadCurrent(ctx, t.room)
 	if err != nil {
 		return "", err
 	}
-	c, expires := t.newCredential(ctx, grant.Grant{Kind: grant.HostToken, ExpiresAt: time.Now().Add(max(HostLife, time.Until(until)))}, a.links)
+	c, expires := t.newCredential(ctx, caller, grant.Grant{Kind: grant.HostToken, ExpiresAt: time.Now().Add(max(HostLife, time.Until(until)))}, a.links)
 	c.HostToken = id.New(prefix)
-	return t.signHost(ctx, c, expires)
+	return t.svc.cfg.Tokens.IssueHost(c, t.room, expires)
 }
 
 // deriveHostLink returns a host token to pass on. It ends with the given one, and when a host who has joined
@@ -62,13 +62,7 @@ func (t roomTokens) deriveHostLink(ctx context.Context, hostToken string) (strin
 	}
 	c := credential.FromClaims(host)
 	c.HostToken = credential.NewHostLink(host.ID)
-	return t.signHost(ctx, c, host.Expires)
-}
-
-func (t roomTokens) signHost(ctx context.Context, c credential.Credential, expires time.Time) (string, error) {
-	caller := grant.GetCaller(ctx)
-	caller.NotAfter = expires
-	return t.svc.cfg.Tokens.IssueHost(grant.WithCaller(ctx, caller), c, t.room, expires)
+	return t.svc.cfg.Tokens.IssueHost(c, t.room, host.Expires)
 }
 
 // verifyHost returns the claims of a host token that is valid under that generation of links.
@@ -89,8 +83,8 @@ func (t roomTokens) verifyHost(ctx context.Context, text string, links int64) (t
 
 var errTooManyLineages = refuse(wire.Forbidden, "the host token derives from too many other credentials", "ask the room's owner for a new host link")
 
-// deriveJoin returns the credential of a join token for the context's caller, who may have a host token.
-func (t roomTokens) deriveJoin(ctx context.Context, hostToken string) (c credential.Credential, isSuspended bool, err error) {
+// deriveJoin returns the credential of a join token for the caller, who may have a host token.
+func (t roomTokens) deriveJoin(ctx context.Context, caller Caller, hostToken string) (c credential.Credential, isSuspended bool, err error) {
 	a, err := t.svc.access.loadCurrent(ctx, t.room)
 	links := a.links
 	if errors.Is(err, ErrDatabaseUnavailable) { // the meeting's node compares the generations at the join
@@ -105,11 +99,11 @@ func (t roomTokens) deriveJoin(ctx context.Context, hostToken string) (c credent
 			return c, false, err
 		}
 		links = min(links, host.Links)
-		if !t.isOwner(ctx, true) { // the owner's role does not depend on the token
+		if !t.isOwner(ctx, caller, true) { // the owner's role does not depend on the token
 			c, isSuspended = credential.FromClaims(host), err != nil
 		}
 	}
-	c, ok := c.Inherit(grant.GetCaller(ctx).Lineage)
+	c, ok := c.Inherit(caller.Issuer.Lineage)
 	if c.Links = links; !ok {
 		return c, false, errTooManyLineages
 	}
@@ -129,7 +123,7 @@ func (t roomTokens) describeMeeting(ctx context.Context, a accessRecord) (creden
 }
 
 // deriveViewer returns the credential of a host's viewer token.
-func (t roomTokens) deriveViewer(ctx context.Context, hostToken string) (c credential.Credential, err error) {
+func (t roomTokens) deriveViewer(ctx context.Context, caller Caller, hostToken string) (c credential.Credential, err error) {
 	a, err := t.svc.access.loadCurrent(ctx, t.room)
 	if err != nil {
 		return c, err
@@ -138,7 +132,7 @@ func (t roomTokens) deriveViewer(ctx context.Context, hostToken string) (c crede
 	if err != nil {
 		return c, err
 	}
-	c, ok := credential.FromClaims(host).Inherit(grant.GetCaller(ctx).Lineage)
+	c, ok := credential.FromClaims(host).Inherit(caller.Issuer.Lineage)
 	if !ok {
 		return c, errTooManyLineages
 	}
@@ -147,7 +141,7 @@ func (t roomTokens) deriveViewer(ctx context.Context, hostToken string) (c crede
 }
 
 // reset ends the room's tokens and returns the new generation. The grant keep stays listed.
-func (t roomTokens) reset(ctx context.Context, keep string) (int64, error) {
+func (t roomTokens) reset(ctx context.Context, caller Caller, keep string) (int64, error) {
 	s := t.svc
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), requestTimeout)
 	defer cancel()
@@ -166,21 +160,21 @@ func (t roomTokens) reset(ctx context.Context, keep string) (int64, error) {
 		}
 	}
 	s.log.Info("signaling: links reset", slog.String("room", t.room))
-	s.lives.note(LifeEvent{Type: Moderated, Room: t.room, By: Person{Account: s.cfg.getAccount(ctx)}, Why: "reset-links"})
+	s.lives.note(LifeEvent{Type: Moderated, Room: t.room, By: Person{Account: caller.GetAccountID()}, Why: "reset-links"})
 	return links, nil
 }
 
-// resetAsOwner ends the room's tokens and returns a host token of the context's caller.
-func (t roomTokens) resetAsOwner(ctx context.Context) (string, error) {
-	if _, err := t.reset(ctx, ""); err != nil {
+// resetAsOwner ends the room's tokens and returns a host token of the caller.
+func (t roomTokens) resetAsOwner(ctx context.Context, caller Caller) (string, error) {
+	if _, err := t.reset(ctx, caller, ""); err != nil {
 		return "", err
 	}
-	return t.issueHost(ctx, time.Time{})
+	return t.issueHost(ctx, caller, time.Time{})
 }
 
 // resetAsHost ends the room's tokens, and replaces a host token with one of the same lineage and expiry.
 // It keeps the ID too, by which the removal of its holder suspends it.
-func (t roomTokens) resetAsHost(ctx context.Context, hostToken string) (string, error) {
+func (t roomTokens) resetAsHost(ctx context.Context, caller Caller, hostToken string) (string, error) {
 	a, err := t.svc.access.loadCurrent(ctx, t.room)
 	if err != nil {
 		return "", err
@@ -192,35 +186,35 @@ func (t roomTokens) resetAsHost(ctx context.Context, hostToken string) (string, 
 	if strings.HasPrefix(host.ID, credential.HostLinkPrefix) {
 		return "", refuse(wire.Forbidden, "a host link cannot reset the links, which would end the owner's host token", "ask the room's owner")
 	}
-	caller := grant.GetCaller(ctx).Lineage
-	if caller.Account != "" {
-		caller.Binding = grant.BindAccount
+	lineage := caller.Issuer.Lineage
+	if lineage.Account != "" {
+		lineage.Binding = grant.BindAccount
 	}
-	c, ok := credential.FromClaims(host).Inherit(caller)
+	c, ok := credential.FromClaims(host).Inherit(lineage)
 	if !ok || c.Lineages[len(c.Lineages)-1] != (grant.Lineage{}) { // a join token needs one more
 		return "", errTooManyLineages
 	}
-	if c.Links, err = t.reset(ctx, host.Lineage.Grant); err != nil {
+	if c.Links, err = t.reset(ctx, caller, host.Lineage.Grant); err != nil {
 		return "", err
 	}
-	return t.signHost(ctx, c, host.Expires)
+	return t.svc.cfg.Tokens.IssueHost(c, t.room, host.Expires)
 }
 
 // ResetLinks ends all host, join, rejoin, viewer and ingest tokens of a room, and returns a new host
 // token. Participants stay in a running meeting; its viewers and encoders are disconnected. The
 // caller needs a host token, or is the room's signed-in owner or its application.
-func ResetLinks(ctx context.Context, s *Service, bearer, room string, q wire.ResetLinksRequest) (reply wire.ResetLinksReply, err error) {
-	if q.HostToken == "" && apptoken.IsKey(bearer) {
-		return resetAsApplication(ctx, s, bearer, room)
+func ResetLinks(ctx context.Context, s *Service, caller Caller, room string, q wire.ResetLinksRequest) (reply wire.ResetLinksReply, err error) {
+	if q.HostToken == "" && apptoken.IsKey(caller.Bearer) {
+		return resetAsApplication(ctx, s, caller, room)
 	}
 	if room, err = s.cfg.Rooms.Lookup(ctx, room); err != nil {
 		return reply, s.public(err, "look up the room")
 	}
 	switch t := (roomTokens{s, room}); {
-	case t.isOwner(ctx, false):
-		reply.HostToken, err = t.resetAsOwner(ctx)
+	case t.isOwner(ctx, caller, false):
+		reply.HostToken, err = t.resetAsOwner(ctx, caller)
 	default:
-		reply.HostToken, err = t.resetAsHost(ctx, q.HostToken)
+		reply.HostToken, err = t.resetAsHost(ctx, caller, q.HostToken)
 	}
 	if err != nil {
 		return reply, s.public(err, "reset the links")
@@ -229,8 +223,8 @@ func ResetLinks(ctx context.Context, s *Service, bearer, room string, q wire.Res
 }
 
 // ResetLinksAsOperator is ResetLinks without a check of the caller. The room ID must be canonical.
-func ResetLinksAsOperator(ctx context.Context, s *Service, room string) (hostToken string, err error) {
-	return roomTokens{s, room}.resetAsOwner(ctx)
+func ResetLinksAsOperator(ctx context.Context, s *Service, caller Caller, room string) (hostToken string, err error) {
+	return roomTokens{s, room}.resetAsOwner(ctx, caller)
 }
 
 // ReadLinksGeneration returns a number that grows with each reset of a room's links. The room ID
@@ -242,7 +236,7 @@ func ReadLinksGeneration(ctx context.Context, s *Service, room string) (int64, e
 
 // IssueStreamToken returns a token for publishing into a room or for watching it. A viewer token
 // passes the lobby of the current or next meeting. The room ID must be canonical.
-func IssueStreamToken(ctx context.Context, s *Service, room string, view bool, name string, life time.Duration) (string, time.Time, error) {
+func IssueStreamToken(ctx context.Context, s *Service, caller Caller, room string, view bool, name string, life time.Duration) (string, time.Time, error) {
 	if refusal := s.cfg.checkApplication(ctx, room, ""); refusal != nil {
 		return "", time.Time{}, refusal
 	}
@@ -256,7 +250,7 @@ func IssueStreamToken(ctx context.Context, s *Service, room string, view bool, n
 	if err != nil {
 		return "", time.Time{}, err
 	}
-	c, expires := t.newCredential(ctx, grant.Grant{Kind: kind, Subject: name, ExpiresAt: tokens.now().Add(life)}, a.links)
+	c, expires := t.newCredential(ctx, caller, grant.Grant{Kind: kind, Subject: name, ExpiresAt: tokens.now().Add(life)}, a.links)
 	c.Meeting = meeting
 	return tokens.signStream(c, room, view, name, expires)
 }

@@ -19,7 +19,7 @@ import (
 const maxScheduledMinutes = 24 * 60
 
 // Schedule manages the meetings that accounts have scheduled. Its state is in the database, so any
-// node can serve any call. The calling account comes from Config.Accounts.
+// node can serve any call.
 type Schedule struct {
 	svc   *Service
 	store scheduleStore
@@ -36,7 +36,7 @@ func NewSchedule(svc *Service) (*Schedule, error) {
 // Create schedules a meeting in a new room with a lobby. The caller must be allowed to create
 // meetings.
 func (s *Schedule) Create(ctx context.Context, c Caller, q wire.ScheduleRequest) (wire.ScheduledMeeting, error) {
-	account, err := s.requireAccount(ctx)
+	account, err := requireAccount(c)
 	if err != nil {
 		return wire.ScheduledMeeting{}, err
 	}
@@ -60,7 +60,7 @@ func (s *Schedule) Create(ctx context.Context, c Caller, q wire.ScheduleRequest)
 	if err := s.store.insert(ctx, e); err != nil {
 		return wire.ScheduledMeeting{}, s.svc.public(err, "schedule the meeting")
 	}
-	return s.describe(ctx, e)
+	return s.describe(ctx, c, e)
 }
 
 func newScheduleEntry(q wire.ScheduleRequest, account string) (scheduleEntry, *wire.Error) {
@@ -87,8 +87,8 @@ func newScheduleEntry(q wire.ScheduleRequest, account string) (scheduleEntry, *w
 }
 
 // List returns the calling account's meetings that are not over.
-func (s *Schedule) List(ctx context.Context) (wire.Schedule, error) {
-	account, err := s.requireAccount(ctx)
+func (s *Schedule) List(ctx context.Context, caller Caller) (wire.Schedule, error) {
+	account, err := requireAccount(caller)
 	if err != nil {
 		return wire.Schedule{}, err
 	}
@@ -99,24 +99,24 @@ func (s *Schedule) List(ctx context.Context) (wire.Schedule, error) {
 	if err != nil {
 		return wire.Schedule{}, s.svc.public(err, "read the schedule")
 	}
-	return s.describeAll(ctx, entries...)
+	return s.describeAll(ctx, caller, entries...)
 }
 
 // Find returns the meeting that is scheduled in a room, if any, to any caller that knows the room id.
-func (s *Schedule) Find(ctx context.Context, room string) (wire.Schedule, error) {
+func (s *Schedule) Find(ctx context.Context, caller Caller, room string) (wire.Schedule, error) {
 	e, err := s.lookup(ctx, room)
 	switch {
 	case isUnscheduled(err):
-		return s.describeAll(ctx)
+		return s.describeAll(ctx, caller)
 	case err != nil:
 		return wire.Schedule{}, s.svc.public(err, "read the schedule")
 	}
-	return s.describeAll(ctx, e)
+	return s.describeAll(ctx, caller, e)
 }
 
 // Cancel cancels a meeting of the calling account and closes its room to further joins.
-func (s *Schedule) Cancel(ctx context.Context, room string) error {
-	account, err := s.requireAccount(ctx)
+func (s *Schedule) Cancel(ctx context.Context, caller Caller, room string) error {
+	account, err := requireAccount(caller)
 	if err != nil {
 		return err
 	}
@@ -127,29 +127,29 @@ func (s *Schedule) Cancel(ctx context.Context, room string) error {
 	if err != nil {
 		return s.svc.public(err, "cancel the meeting")
 	}
-	s.notifyInvitees(ctx, e.room)
-	s.mailCancellation(ctx, e)
+	s.notifyInvitees(ctx, caller, e.room)
+	s.mailCancellation(ctx, caller, e)
 	return nil
 }
 
 var errUnscheduled = refuse(wire.NotFound, "no meeting is scheduled in this room", "")
 
 // JoinToken is Service.JoinToken, except that the organizer needs no host token.
-func (s *Schedule) JoinToken(ctx context.Context, room string, q wire.TokenRequest) (wire.TokenReply, error) {
-	if account := s.svc.cfg.getAccount(ctx); account != "" && q.HostToken == "" {
+func (s *Schedule) JoinToken(ctx context.Context, caller Caller, room string, q wire.TokenRequest) (wire.TokenReply, error) {
+	if account := caller.GetAccountID(); account != "" && q.HostToken == "" {
 		// Errors are left to Service.JoinToken, which admits to a running meeting without the database.
 		if e, err := s.lookup(ctx, room); err == nil && s.isOrganizer(ctx, account, e) {
-			if q.HostToken, err = (roomTokens{s.svc, e.room}).issueHost(ctx, e.findHostTokenEnd()); err != nil {
+			if q.HostToken, err = (roomTokens{s.svc, e.room}).issueHost(ctx, caller, e.findHostTokenEnd()); err != nil {
 				return wire.TokenReply{}, s.svc.public(err, "issue a token")
 			}
-			reply, err := s.svc.JoinToken(ctx, room, q)
-			if err == nil && (roomTokens{s.svc, e.room}).isOwner(ctx, true) {
+			reply, err := s.svc.JoinToken(ctx, caller, room, q)
+			if err == nil && (roomTokens{s.svc, e.room}).isOwner(ctx, caller, true) {
 				reply.HostToken = q.HostToken
 			}
 			return reply, err
 		}
 	}
-	return s.svc.JoinToken(ctx, room, q)
+	return s.svc.JoinToken(ctx, caller, room, q)
 }
 
 // Calendar returns the iCalendar file of the meeting that is scheduled in a room. The link in it
@@ -199,8 +199,8 @@ func (e scheduleEntry) buildEvent() (ical.Event, error) {
 	}, nil
 }
 
-func (s *Schedule) requireAccount(ctx context.Context) (string, error) {
-	account := s.svc.cfg.getAccount(ctx)
+func requireAccount(caller Caller) (string, error) {
+	account := caller.GetAccountID()
 	if account == "" {
 		return "", refuse(wire.Unauthorized, "the schedule requires an account", "sign in")
 	}
@@ -215,11 +215,11 @@ func (s *Schedule) lookup(ctx context.Context, room string) (scheduleEntry, erro
 	return s.store.findRoom(ctx, canonical)
 }
 
-func (s *Schedule) describeAll(ctx context.Context, entries ...scheduleEntry) (wire.Schedule, error) {
+func (s *Schedule) describeAll(ctx context.Context, caller Caller, entries ...scheduleEntry) (wire.Schedule, error) {
 	meetings := make([]wire.ScheduledMeeting, len(entries))
 	for i, e := range entries {
 		var err error
-		if meetings[i], err = s.describe(ctx, e); err != nil {
+		if meetings[i], err = s.describe(ctx, caller, e); err != nil {
 			return wire.Schedule{}, err
 		}
 	}
@@ -230,7 +230,7 @@ func (s *Schedule) describeAll(ctx context.Context, entries ...scheduleEntry) (w
 }
 
 // describe returns a meeting as the caller may see it.
-func (s *Schedule) describe(ctx context.Context, e scheduleEntry) (wire.ScheduledMeeting, error) {
+func (s *Schedule) describe(ctx context.Context, caller Caller, e scheduleEntry) (wire.ScheduledMeeting, error) {
 	series, err := recurrence.Expand(e.ScheduleRequest)
 	if err != nil {
 		return wire.ScheduledMeeting{}, s.svc.public(err, "read the schedule")
@@ -239,8 +239,8 @@ func (s *Schedule) describe(ctx context.Context, e scheduleEntry) (wire.Schedule
 		Room: e.room, Title: e.Title, At: series.Next(time.Now(), e.length()).UnixMilli(), Minutes: e.Minutes, TimeZone: e.TimeZone,
 		Repeat: e.Repeat, LastAt: series.Last().UnixMilli(), Code: e.code,
 	}
-	if s.isOrganizer(ctx, s.svc.cfg.getAccount(ctx), e) {
-		if m.HostToken, err = (roomTokens{s.svc, e.room}).issueHost(ctx, e.findHostTokenEnd()); err != nil {
+	if s.isOrganizer(ctx, caller.GetAccountID(), e) {
+		if m.HostToken, err = (roomTokens{s.svc, e.room}).issueHost(ctx, caller, e.findHostTokenEnd()); err != nil {
 			return wire.ScheduledMeeting{}, s.svc.public(err, "issue a token")
 		}
 	}

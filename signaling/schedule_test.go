@@ -1,13 +1,13 @@
 package signaling
 
 import (
-	"context"
 	"io/fs"
 	"strings"
 	"testing"
 	"testing/fstest"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/auth/id"
 	"github.com/sotto-edge/sotto/internal/auth/token"
 	"github.com/sotto-edge/sotto/internal/storage/store"
@@ -17,18 +17,10 @@ import (
 	"github.com/sotto-edge/sotto/test/lab/storetest"
 )
 
-type scheduleAccountKey struct{}
-
-// contextAccounts takes the calling account from the context.
-type contextAccounts struct{ openAccounts }
-
-func (contextAccounts) Account(ctx context.Context) string {
-	account, _ := ctx.Value(scheduleAccountKey{}).(string)
-	return account
-}
-
-func signIn(t *testing.T, account string) context.Context {
-	return context.WithValue(t.Context(), scheduleAccountKey{}, account)
+// signIn returns a caller with an account, who may create meetings.
+func signIn(account string) Caller {
+	claims := token.Claims{Subject: account}
+	return Caller{Loopback: true, Account: &claims, Issuer: grant.NewAccountCaller(claims, time.Now())}
 }
 
 var scheduleRoomIDs = id.NewRooms([32]byte{7})
@@ -38,7 +30,7 @@ func openSchedule(t *testing.T, database string) *Schedule {
 	t.Helper()
 	rooms := NewRooms(scheduleRoomIDs, storetest.Open(t, database, Domain))
 	svc, err := New(Config{
-		Media: media{Media: fake.New()}, Rooms: rooms, Accounts: contextAccounts{}, Tokens: &Tokens{Signer: token.NewSigner(token.NewSeed())},
+		Media: media{Media: fake.New()}, Rooms: rooms, Accounts: colleagueAccounts{}, Tokens: &Tokens{Signer: token.NewSigner(token.NewSeed())},
 	}, nil)
 	if err != nil {
 		t.Fatal(err)
@@ -83,38 +75,38 @@ func TestScheduleAcrossNodesAfterMigration(t *testing.T) {
 		database, closed := e.Fresh(t), scheduleRoomIDs.New()
 		createTablesBeforeSchedule(t, database, closed)
 		one, other := openSchedule(t, database), openSchedule(t, database)
-		ada, bo, guest := signIn(t, "ada"), signIn(t, "bo"), t.Context()
-		if _, err := one.Find(guest, closed); code(err) != wire.RoomClosed {
+		ada, bo, guest := signIn("ada"), signIn("bo"), Caller{}
+		if _, err := one.Find(t.Context(), guest, closed); code(err) != wire.RoomClosed {
 			t.Errorf("a room that was closed before the migration: %v", err)
 		}
 
 		q := requestInDays(3)
 		q.Repeat, q.RepeatUntil = wire.RepeatWeekly, requestInDays(20).Start[:10]
-		series, err := one.Create(ada, Caller{Loopback: true}, q)
+		series, err := one.Create(t.Context(), ada, q)
 		if err != nil || series.LastAt-series.At != (14*24*time.Hour).Milliseconds() {
 			t.Fatalf("%+v, %v", series, err)
 		}
-		single, err := one.Create(ada, Caller{Loopback: true}, requestInDays(2))
+		single, err := one.Create(t.Context(), ada, requestInDays(2))
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got, err := other.List(ada); err != nil || len(got.Meetings) != 2 || got.Meetings[0].Room != single.Room || got.Meetings[1].HostToken == "" {
+		if got, err := other.List(t.Context(), ada); err != nil || len(got.Meetings) != 2 || got.Meetings[0].Room != single.Room || got.Meetings[1].HostToken == "" {
 			t.Errorf("the organizer's list: %+v, %v", got, err)
 		}
-		if got, err := other.List(bo); err != nil || len(got.Meetings) != 0 {
+		if got, err := other.List(t.Context(), bo); err != nil || len(got.Meetings) != 0 {
 			t.Errorf("another account's list: %+v, %v", got, err)
 		}
 		series.HostToken = ""
-		for ctx, role := range map[context.Context]wire.Role{ada: wire.RoleHost, bo: wire.RoleParticipant, guest: wire.RoleParticipant} {
-			if got, err := other.JoinToken(ctx, strings.ToUpper(series.Room), wire.TokenRequest{}); err != nil || got.Role != role {
+		for caller, role := range map[Caller]wire.Role{ada: wire.RoleHost, bo: wire.RoleParticipant, guest: wire.RoleParticipant} {
+			if got, err := other.JoinToken(t.Context(), caller, strings.ToUpper(series.Room), wire.TokenRequest{}); err != nil || got.Role != role {
 				t.Errorf("role %q, want %q: %v", got.Role, role, err)
 			}
-			if got, err := other.Find(ctx, series.Room); err != nil || len(got.Meetings) != 1 || (got.Meetings[0] == series) == (role == wire.RoleHost) {
+			if got, err := other.Find(t.Context(), caller, series.Room); err != nil || len(got.Meetings) != 1 || (got.Meetings[0] == series) == (role == wire.RoleHost) {
 				t.Errorf("a %s finds %+v, %v", role, got, err)
 			}
 		}
 		uid := func(s *Schedule, room string) string {
-			file, err := s.Calendar(guest, room, "https://meet.example")
+			file, err := s.Calendar(t.Context(), room, "https://meet.example")
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -125,15 +117,15 @@ func TestScheduleAcrossNodesAfterMigration(t *testing.T) {
 			t.Error("a UID must be the same on all nodes, and differ between meetings")
 		}
 
-		for ctx, want := range map[context.Context]wire.Code{bo: wire.NotFound, guest: wire.Unauthorized} {
-			if err := other.Cancel(ctx, series.Room); code(err) != want {
+		for caller, want := range map[Caller]wire.Code{bo: wire.NotFound, guest: wire.Unauthorized} {
+			if err := other.Cancel(t.Context(), caller, series.Room); code(err) != want {
 				t.Errorf("cancel: %v, want %s", err, want)
 			}
 		}
-		if err := other.Cancel(ada, series.Room); err != nil {
+		if err := other.Cancel(t.Context(), ada, series.Room); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := one.JoinToken(guest, series.Room, wire.TokenRequest{}); code(err) != wire.RoomClosed {
+		if _, err := one.JoinToken(t.Context(), guest, series.Room, wire.TokenRequest{}); code(err) != wire.RoomClosed {
 			t.Errorf("joining a cancelled meeting: %v", err)
 		}
 	})
@@ -141,7 +133,7 @@ func TestScheduleAcrossNodesAfterMigration(t *testing.T) {
 
 func TestScheduleLimits(t *testing.T) {
 	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
-		s, ada, local := openSchedule(t, e.Fresh(t)), signIn(t, "ada"), Caller{Loopback: true}
+		s, ada := openSchedule(t, e.Fresh(t)), signIn("ada")
 		for name, change := range map[string]func(*wire.ScheduleRequest){
 			"line break":    func(q *wire.ScheduleRequest) { q.Title = "a\r\nb" },
 			"bidi override": func(q *wire.ScheduleRequest) { q.Title = "a\u202eb" },
@@ -151,26 +143,26 @@ func TestScheduleLimits(t *testing.T) {
 		} {
 			q := requestInDays(2)
 			change(&q)
-			if _, err := s.Create(ada, local, q); code(err) != wire.BadRequest {
+			if _, err := s.Create(t.Context(), ada, q); code(err) != wire.BadRequest {
 				t.Errorf("%s: %v", name, err)
 			}
 		}
-		if _, err := s.Create(ada, Caller{}, requestInDays(2)); code(err) != wire.Unauthorized {
+		if _, err := s.Create(t.Context(), Caller{Account: ada.Account}, requestInDays(2)); code(err) != wire.Unauthorized {
 			t.Errorf("without the permission to create meetings: %v", err)
 		}
 		for i := range maxScheduled { // the first one is over
 			entry := scheduleEntry{ScheduleRequest: requestInDays(2), room: scheduleRoomIDs.New(), account: "ada", ends: time.Now().Add(time.Duration(i) * time.Hour)}
-			if err := s.store.insert(ada, entry); err != nil {
+			if err := s.store.insert(t.Context(), entry); err != nil {
 				t.Fatal(err)
 			}
 		}
-		if _, err := s.Create(ada, local, requestInDays(2)); err != nil {
+		if _, err := s.Create(t.Context(), ada, requestInDays(2)); err != nil {
 			t.Errorf("in place of a past meeting: %v", err)
 		}
-		if _, err := s.Create(ada, local, requestInDays(2)); code(err) != wire.Conflict {
+		if _, err := s.Create(t.Context(), ada, requestInDays(2)); code(err) != wire.Conflict {
 			t.Errorf("beyond the limit: %v", err)
 		}
-		if _, err := s.Create(signIn(t, "bo"), local, requestInDays(2)); err != nil {
+		if _, err := s.Create(t.Context(), signIn("bo"), requestInDays(2)); err != nil {
 			t.Errorf("another account: %v", err)
 		}
 	})
@@ -178,18 +170,18 @@ func TestScheduleLimits(t *testing.T) {
 
 func TestSeriesRunsIntoItsSecondYear(t *testing.T) {
 	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
-		s, ada := openSchedule(t, e.Fresh(t)), signIn(t, "ada")
+		s, ada := openSchedule(t, e.Fresh(t)), signIn("ada")
 		for _, until := range []string{time.Now().AddDate(0, 6, 0).Format(time.DateOnly), ""} {
 			q := requestInDays(-51*7 + 2)
 			q.Repeat, q.RepeatUntil = wire.RepeatWeekly, until
-			m, err := s.Create(ada, Caller{Loopback: true}, q)
+			m, err := s.Create(t.Context(), ada, q)
 			if err != nil || time.Until(time.UnixMilli(m.At)) < 0 || time.Until(time.UnixMilli(m.At)) > 4*24*time.Hour {
 				t.Fatalf("until %q: %+v, %v", until, m, err)
 			}
 			if expires := credential.ReadClaims(s.svc.cfg.Tokens.Signer, m.HostToken, token.Host).Expires; time.Until(expires) > Farthest {
 				t.Errorf("until %q: the host token lasts until %v", until, expires)
 			}
-			calendar, err := s.Calendar(ada, m.Room, "https://meet.example.org")
+			calendar, err := s.Calendar(t.Context(), m.Room, "https://meet.example.org")
 			if isEndless := strings.Contains(string(calendar), "RRULE:FREQ=WEEKLY\r\n"); err != nil || isEndless != (until == "") || len(calendar) > 8000 {
 				t.Errorf("until %q: %v\n%s", until, err, calendar)
 			}

@@ -1,7 +1,6 @@
 package signaling
 
 import (
-	"context"
 	"reflect"
 	"testing"
 
@@ -12,19 +11,19 @@ import (
 
 func TestScheduleAnswersStrangersAsForUnknownRooms(t *testing.T) {
 	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
-		s, local := openSchedule(t, e.Fresh(t)), Caller{Loopback: true}
-		organizer, invitee, stranger := signIn(t, "ada"), signIn(t, "bo"), signIn(t, "cy")
+		s := openSchedule(t, e.Fresh(t))
+		organizer, invitee, stranger := signIn("ada"), signIn("bo"), signIn("cy")
 		settings := wire.ScheduleSettings{Meeting: requestInDays(2), Invitees: []string{"bo"}}
-		open := require.Get(s.Create(organizer, local, settings.Meeting))(t).Room
-		canceled := require.Get(s.Create(organizer, local, settings.Meeting))(t).Room
-		require.Get(s.Edit(organizer, local, open, settings))(t)
-		require.Succeed(t, s.Cancel(organizer, canceled))
-		callAll := func(ctx context.Context, room string) map[string]error {
-			_, read := s.Settings(ctx, room)
-			_, edit := s.Edit(ctx, local, room, settings)
+		open := require.Get(s.Create(t.Context(), organizer, settings.Meeting))(t).Room
+		canceled := require.Get(s.Create(t.Context(), organizer, settings.Meeting))(t).Room
+		require.Get(s.Edit(t.Context(), organizer, open, settings))(t)
+		require.Succeed(t, s.Cancel(t.Context(), organizer, canceled))
+		callAll := func(caller Caller, room string) map[string]error {
+			_, read := s.Settings(t.Context(), caller, room)
+			_, edit := s.Edit(t.Context(), caller, room, settings)
 			return map[string]error{
-				"read": read, "edit": edit, "cancel": s.Cancel(ctx, room), "transfer": s.Transfer(ctx, room, "di"),
-				"reply": s.Reply(ctx, room, wire.InvitationReply{}),
+				"read": read, "edit": edit, "cancel": s.Cancel(t.Context(), caller, room), "transfer": s.Transfer(t.Context(), caller, room, "di"),
+				"reply": s.Reply(t.Context(), caller, room, wire.InvitationReply{}),
 			}
 		}
 
@@ -41,7 +40,7 @@ func TestScheduleAnswersStrangersAsForUnknownRooms(t *testing.T) {
 				t.Errorf("%s by an invitee: %v", call, err)
 			}
 		}
-		if err := s.Cancel(organizer, canceled); code(err) != wire.RoomClosed {
+		if err := s.Cancel(t.Context(), organizer, canceled); code(err) != wire.RoomClosed {
 			t.Errorf("the organizer's second cancellation: %v", err)
 		}
 	})

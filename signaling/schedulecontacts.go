@@ -15,17 +15,17 @@ const notifyInviteesTimeout = 2 * time.Second
 var selectAllInvitees = Domain.Query(`SELECT invitee FROM scheduled_invitee WHERE room = ?`)
 
 // listSeparated returns the accounts that a contact rule separates from the caller.
-func (c *Config) listSeparated(ctx context.Context, others ...string) ([]string, error) {
+func (c *Config) listSeparated(ctx context.Context, caller Caller, others ...string) ([]string, error) {
 	if c.Accounts == nil {
 		return nil, nil
 	}
-	allowed, err := c.Accounts.FilterContacts(ctx, others)
+	allowed, err := c.Accounts.FilterContacts(ctx, caller, others)
 	return subtractAccounts(others, allowed), err
 }
 
 // checkContacts names the separated accounts in its refusal, where the web client looks for them.
-func (c *Config) checkContacts(ctx context.Context, others ...string) error {
-	separated, err := c.listSeparated(ctx, others...)
+func (c *Config) checkContacts(ctx context.Context, caller Caller, others ...string) error {
+	separated, err := c.listSeparated(ctx, caller, others...)
 	if err == nil && len(separated) > 0 {
 		return refuse(wire.Forbidden, "the contact rules do not allow contact with "+strings.Join(separated, ", "), "")
 	}
@@ -34,7 +34,7 @@ func (c *Config) checkContacts(ctx context.Context, others ...string) error {
 
 // notifyInvitees follows a stored change of a meeting, and includes the removed invitees. Clients
 // also poll, so a failure only delays them.
-func (s *Schedule) notifyInvitees(ctx context.Context, room string) {
+func (s *Schedule) notifyInvitees(ctx context.Context, caller Caller, room string) {
 	accounts := s.svc.cfg.Accounts
 	if accounts == nil {
 		return
@@ -47,7 +47,7 @@ func (s *Schedule) notifyInvitees(ctx context.Context, room string) {
 		return err
 	})
 	if err == nil {
-		err = accounts.NotifyInvitees(ctx, invitees)
+		err = accounts.NotifyInvitees(ctx, caller, invitees)
 	}
 	if err != nil {
 		s.svc.log.Warn("signaling: notifying invitees failed", slog.String("room", room), slog.Any("cause", err))

@@ -20,15 +20,15 @@ var (
 )
 
 // Settings returns the editable parts of a meeting of the calling account.
-func (s *Schedule) Settings(ctx context.Context, room string) (wire.ScheduleSettings, error) {
-	e, invitees, err := s.loadForEditing(ctx, room)
+func (s *Schedule) Settings(ctx context.Context, caller Caller, room string) (wire.ScheduleSettings, error) {
+	e, invitees, err := s.loadForEditing(ctx, caller, room)
 	return wire.ScheduleSettings{Meeting: e.ScheduleRequest, Invitees: append([]string{}, invitees...)}, err
 }
 
 // Edit replaces the settings of a meeting of the calling account, which must be allowed to create
 // meetings. The link and the iCalendar UID stay the same, and so does a code that has not expired.
 func (s *Schedule) Edit(ctx context.Context, c Caller, room string, q wire.ScheduleSettings) (wire.ScheduledMeeting, error) {
-	old, invitees, err := s.loadForEditing(ctx, room)
+	old, invitees, err := s.loadForEditing(ctx, c, room)
 	if err != nil {
 		return wire.ScheduledMeeting{}, err
 	}
@@ -47,7 +47,7 @@ func (s *Schedule) Edit(ctx context.Context, c Caller, room string, q wire.Sched
 		if err := s.svc.cfg.Accounts.CheckInvitees(ctx, e.account, added); err != nil {
 			return wire.ScheduledMeeting{}, s.svc.public(err, "check the invitees")
 		}
-		if err := s.svc.cfg.checkContacts(ctx, added...); err != nil {
+		if err := s.svc.cfg.checkContacts(ctx, c, added...); err != nil {
 			return wire.ScheduledMeeting{}, s.svc.public(err, "check the contact rules")
 		}
 	}
@@ -57,13 +57,13 @@ func (s *Schedule) Edit(ctx context.Context, c Caller, room string, q wire.Sched
 	if err := s.store.rooms.db.Update(ctx, func(tx *store.Tx) error { return storeEdit(tx, old, e, q.Invitees) }); err != nil {
 		return wire.ScheduledMeeting{}, s.svc.public(err, "edit the meeting")
 	}
-	s.notifyInvitees(ctx, e.room)
-	s.mailEdit(ctx, old, e, invitees, q.Invitees)
-	return s.describe(ctx, e)
+	s.notifyInvitees(ctx, c, e.room)
+	s.mailEdit(ctx, c, old, e, invitees, q.Invitees)
+	return s.describe(ctx, c, e)
 }
 
-func (s *Schedule) loadForEditing(ctx context.Context, room string) (e scheduleEntry, invitees []string, err error) {
-	account, err := s.requireAccount(ctx)
+func (s *Schedule) loadForEditing(ctx context.Context, caller Caller, room string) (e scheduleEntry, invitees []string, err error) {
+	account, err := requireAccount(caller)
 	if err != nil {
 		return e, nil, err
 	}

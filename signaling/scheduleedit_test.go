@@ -12,7 +12,10 @@ import (
 	"github.com/sotto-edge/sotto/test/lab/storetest"
 )
 
-func (contextAccounts) CheckInvitees(_ context.Context, _ string, invitees []string) error {
+// colleagueAccounts lets an organizer invite everyone but "outsider".
+type colleagueAccounts struct{ openAccounts }
+
+func (colleagueAccounts) CheckInvitees(_ context.Context, _ string, invitees []string) error {
 	if slices.Contains(invitees, "outsider") {
 		return refuse(wire.BadRequest, "not a colleague", "")
 	}
@@ -24,60 +27,60 @@ func TestInviteesFollowEdits(t *testing.T) {
 	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
 		database := e.Fresh(t)
 		one, other := openSchedule(t, database), openSchedule(t, database)
-		ada, bo, cy, local := signIn(t, "ada"), signIn(t, "bo"), signIn(t, "cy"), Caller{Loopback: true}
-		created := require.Get(one.Create(ada, local, requestInDays(2)))(t)
+		ada, bo, cy := signIn("ada"), signIn("bo"), signIn("cy")
+		created := require.Get(one.Create(t.Context(), ada, requestInDays(2)))(t)
 		room := created.Room
-		original := string(require.Get(other.Calendar(bo, room, "https://meet.example"))(t))
-		edit := func(ctx context.Context, c Caller, days int, invitees ...string) error {
-			_, err := one.Edit(ctx, c, room, wire.ScheduleSettings{Meeting: requestInDays(days), Invitees: invitees})
+		original := string(require.Get(other.Calendar(t.Context(), room, "https://meet.example"))(t))
+		edit := func(c Caller, days int, invitees ...string) error {
+			_, err := one.Edit(t.Context(), c, room, wire.ScheduleSettings{Meeting: requestInDays(days), Invitees: invitees})
 			return err
 		}
-		expect := func(ctx context.Context, notice string) wire.InvitationReply {
+		expect := func(caller Caller, notice string) wire.InvitationReply {
 			t.Helper()
-			got := require.Get(other.Invitations(ctx))(t).Invitations
+			got := require.Get(other.Invitations(t.Context(), caller))(t).Invitations
 			if len(got) != 1 || got[0].Notice != notice || got[0].Meeting.HostToken != "" || got[0].Meeting.Code != created.Code {
 				t.Fatalf("%+v, want the notice %q", got, notice)
 			}
 			return wire.InvitationReply{Revision: got[0].Revision}
 		}
 
-		require.Succeed(t, edit(ada, local, 2, "bo", "bo"))
+		require.Succeed(t, edit(ada, 2, "bo", "bo"))
 		first := expect(bo, "invited")
-		require.Succeed(t, other.Reply(bo, room, first))
-		require.Succeed(t, edit(ada, local, 2, "bo", "cy"))
-		_, readByInvitee := other.Settings(bo, room)
-		refusals := []wire.Code{code(readByInvitee), code(edit(bo, local, 3)), code(edit(ada, Caller{}, 3)), code(edit(ada, local, -3)), code(edit(ada, local, 3, "outsider"))}
+		require.Succeed(t, other.Reply(t.Context(), bo, room, first))
+		require.Succeed(t, edit(ada, 2, "bo", "cy"))
+		_, readByInvitee := other.Settings(t.Context(), bo, room)
+		refusals := []wire.Code{code(readByInvitee), code(edit(bo, 3)), code(edit(Caller{Account: ada.Account}, 3)), code(edit(ada, -3)), code(edit(ada, 3, "outsider"))}
 		if want := []wire.Code{wire.Forbidden, wire.Forbidden, wire.Unauthorized, wire.BadRequest, wire.BadRequest}; !slices.Equal(refusals, want) {
 			t.Errorf("refusals %v, want %v", refusals, want)
 		}
 		expect(bo, "")
 
-		require.Succeed(t, edit(ada, local, 90, "bo"))
-		require.Succeed(t, other.Reply(bo, room, first))
+		require.Succeed(t, edit(ada, 90, "bo"))
+		require.Succeed(t, other.Reply(t.Context(), bo, room, first))
 		expect(bo, "changed")
 		expect(cy, "cancelled")
-		if got := require.Get(other.Settings(ada, room))(t); got.Meeting != requestInDays(90) || !slices.Equal(got.Invitees, []string{"bo"}) {
+		if got := require.Get(other.Settings(t.Context(), ada, room))(t); got.Meeting != requestInDays(90) || !slices.Equal(got.Invitees, []string{"bo"}) {
 			t.Errorf("settings: %+v", got)
 		}
-		require.Succeed(t, edit(ada, local, 90, "bo", "cy"))
+		require.Succeed(t, edit(ada, 90, "bo", "cy"))
 		expect(bo, "changed")
 		expect(cy, "invited")
 
-		require.Succeed(t, one.Cancel(ada, room))
+		require.Succeed(t, one.Cancel(t.Context(), ada, room))
 		expect(bo, "cancelled")
-		for ctx, want := range map[context.Context]wire.Code{t.Context(): wire.Unauthorized, signIn(t, "di"): wire.NotFound} {
-			if file, err := other.Cancellation(ctx, room); code(err) != want {
+		for caller, want := range map[Caller]wire.Code{{}: wire.Unauthorized, signIn("di"): wire.NotFound} {
+			if file, err := other.Cancellation(t.Context(), caller, room); code(err) != want {
 				t.Errorf("cancellation without an invitation: %q, %v, want %s", file, err, want)
 			}
 		}
-		file := string(require.Get(other.Cancellation(bo, room))(t))
+		file := string(require.Get(other.Cancellation(t.Context(), bo, room))(t))
 		for _, want := range []string{regexp.MustCompile(`UID:.*`).FindString(original), "SEQUENCE:5\r\n", "STATUS:CANCELLED"} {
 			if !strings.Contains(file, want) {
 				t.Errorf("the cancellation lacks %q:\n%s", want, file)
 			}
 		}
-		require.Succeed(t, other.Reply(bo, room, wire.InvitationReply{Remove: true}))
-		if invited, own := require.Get(one.Invitations(bo))(t), require.Get(one.List(ada))(t); len(invited.Invitations)+len(own.Meetings) != 0 {
+		require.Succeed(t, other.Reply(t.Context(), bo, room, wire.InvitationReply{Remove: true}))
+		if invited, own := require.Get(one.Invitations(t.Context(), bo))(t), require.Get(one.List(t.Context(), ada))(t); len(invited.Invitations)+len(own.Meetings) != 0 {
 			t.Errorf("still listed: %+v, %+v", invited, own)
 		}
 		expect(cy, "cancelled")

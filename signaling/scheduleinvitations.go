@@ -42,8 +42,8 @@ func scanInvitation(row store.Row) (r invitationRow, err error) {
 }
 
 // readInvitations omits the meetings of organizers that a contact rule separates from the caller.
-func (s *Schedule) readInvitations(ctx context.Context) (rows []invitationRow, err error) {
-	account, err := s.requireAccount(ctx)
+func (s *Schedule) readInvitations(ctx context.Context, caller Caller) (rows []invitationRow, err error) {
+	account, err := requireAccount(caller)
 	if err != nil {
 		return nil, err
 	}
@@ -57,7 +57,7 @@ func (s *Schedule) readInvitations(ctx context.Context) (rows []invitationRow, e
 	for _, r := range rows {
 		organizers = append(organizers, r.meeting.account)
 	}
-	separated, err := s.svc.cfg.listSeparated(ctx, organizers...)
+	separated, err := s.svc.cfg.listSeparated(ctx, caller, organizers...)
 	if err != nil {
 		return nil, s.svc.public(err, "check the contact rules")
 	}
@@ -66,15 +66,15 @@ func (s *Schedule) readInvitations(ctx context.Context) (rows []invitationRow, e
 
 // Invitations returns the first 200 meetings that the calling account is invited to and that are
 // not over. A cancelled one stays until the account removes it.
-func (s *Schedule) Invitations(ctx context.Context) (wire.Invitations, error) {
-	rows, err := s.readInvitations(ctx)
+func (s *Schedule) Invitations(ctx context.Context, caller Caller) (wire.Invitations, error) {
+	rows, err := s.readInvitations(ctx, caller)
 	if err != nil {
 		return wire.Invitations{}, err
 	}
 	list := make([]wire.Invitation, len(rows))
 	for i, r := range rows {
 		list[i] = wire.Invitation{Organizer: r.meeting.account, Revision: r.meeting.revision, Notice: r.notice}
-		if list[i].Meeting, err = s.describe(ctx, r.meeting); err != nil {
+		if list[i].Meeting, err = s.describe(ctx, caller, r.meeting); err != nil {
 			return wire.Invitations{}, err
 		}
 	}
@@ -83,8 +83,8 @@ func (s *Schedule) Invitations(ctx context.Context) (wire.Invitations, error) {
 
 // Reply acknowledges or removes an invitation of the calling account. Acknowledging an outdated
 // revision has no effect.
-func (s *Schedule) Reply(ctx context.Context, room string, q wire.InvitationReply) error {
-	account, err := s.requireAccount(ctx)
+func (s *Schedule) Reply(ctx context.Context, caller Caller, room string, q wire.InvitationReply) error {
+	account, err := requireAccount(caller)
 	if err != nil {
 		return err
 	}
@@ -110,8 +110,8 @@ func (s *Schedule) Reply(ctx context.Context, room string, q wire.InvitationRepl
 
 // Cancellation returns the iCalendar file that marks the event of Calendar as canceled. It is only
 // for an account whose Invitations list the meeting as canceled.
-func (s *Schedule) Cancellation(ctx context.Context, room string) ([]byte, error) {
-	rows, err := s.readInvitations(ctx)
+func (s *Schedule) Cancellation(ctx context.Context, caller Caller, room string) ([]byte, error) {
+	rows, err := s.readInvitations(ctx, caller)
 	if err != nil {
 		return nil, err
 	}

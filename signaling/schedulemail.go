@@ -13,17 +13,17 @@ import (
 const mailInviteesTimeout = 5 * time.Second
 
 // mailEdit follows a stored edit. The remaining invitees get an update only if the meeting has changed.
-func (s *Schedule) mailEdit(ctx context.Context, old, e scheduleEntry, before, after []string) {
+func (s *Schedule) mailEdit(ctx context.Context, caller Caller, old, e scheduleEntry, before, after []string) {
 	i := ical.MeetingMail{Added: subtractAccounts(after, before), Canceled: subtractAccounts(before, after)}
 	if e.ScheduleRequest != old.ScheduleRequest {
 		i.Updated = subtractAccounts(after, i.Added)
 	}
 	e.uid, e.revision = old.uid, old.revision
-	s.mailInvitees(ctx, e, i)
+	s.mailInvitees(ctx, caller, e, i)
 }
 
 // mailCancellation follows the closing of a meeting's room.
-func (s *Schedule) mailCancellation(ctx context.Context, e scheduleEntry) {
+func (s *Schedule) mailCancellation(ctx context.Context, caller Caller, e scheduleEntry) {
 	var i ical.MeetingMail
 	if err := s.store.rooms.db.View(ctx, func(tx *store.Tx) (err error) {
 		i.Canceled, err = readInvitees(tx, e)
@@ -31,20 +31,20 @@ func (s *Schedule) mailCancellation(ctx context.Context, e scheduleEntry) {
 	}); err != nil {
 		s.svc.log.Warn("signaling: mailing invitees failed", slog.String("room", e.room), slog.Any("cause", err))
 	} else if e.ends.After(time.Now()) {
-		s.mailInvitees(ctx, e, i)
+		s.mailInvitees(ctx, caller, e, i)
 	}
 }
 
 // mailInvitees announces the revision after that of e to the recipients in i. The application lists
 // the change too, so a failure does not fail the request.
-func (s *Schedule) mailInvitees(ctx context.Context, e scheduleEntry, i ical.MeetingMail) {
+func (s *Schedule) mailInvitees(ctx context.Context, caller Caller, e scheduleEntry, i ical.MeetingMail) {
 	accounts := s.svc.cfg.Accounts
 	if accounts == nil || len(i.Added)+len(i.Updated)+len(i.Canceled) == 0 {
 		return
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), mailInviteesTimeout)
 	defer cancel()
-	err := e.completeInvitation(ctx, s.svc, accounts.GetHostName(), &i)
+	err := e.completeInvitation(ctx, caller, s.svc, accounts.GetHostName(), &i)
 	if err == nil {
 		err = accounts.MailInvitation(ctx, i)
 	}
@@ -55,8 +55,8 @@ func (s *Schedule) mailInvitees(ctx context.Context, e scheduleEntry, i ical.Mee
 
 // completeInvitation adds the meeting, and removes the recipients that a contact rule separates from
 // the organizer.
-func (e scheduleEntry) completeInvitation(ctx context.Context, svc *Service, host string, i *ical.MeetingMail) error {
-	separated, err := svc.cfg.listSeparated(ctx, slices.Concat(i.Updated, i.Canceled)...)
+func (e scheduleEntry) completeInvitation(ctx context.Context, caller Caller, svc *Service, host string, i *ical.MeetingMail) error {
+	separated, err := svc.cfg.listSeparated(ctx, caller, slices.Concat(i.Updated, i.Canceled)...)
 	if err != nil {
 		return err
 	}

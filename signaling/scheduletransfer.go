@@ -17,8 +17,8 @@ var (
 
 // Transfer makes another account the organizer of a meeting of the calling account. The link, the
 // code and the calendar entry stay the same.
-func (s *Schedule) Transfer(ctx context.Context, room, to string) error {
-	account, err := s.requireAccount(ctx)
+func (s *Schedule) Transfer(ctx context.Context, caller Caller, room, to string) error {
+	account, err := requireAccount(caller)
 	if err != nil {
 		return err
 	}
@@ -30,12 +30,12 @@ func (s *Schedule) Transfer(ctx context.Context, room, to string) error {
 		err = s.svc.cfg.Accounts.CheckTransfer(ctx, account, to)
 	}
 	if err == nil {
-		err = s.svc.cfg.checkContacts(ctx, to)
+		err = s.svc.cfg.checkContacts(ctx, caller, to)
 	}
 	if err != nil {
 		return s.svc.public(err, "transfer the meeting")
 	}
-	return s.replaceOrganizer(ctx, to, e)
+	return s.replaceOrganizer(ctx, caller, to, e)
 }
 
 // TransferAll gives all upcoming meetings of an account to another, or none, and returns their
@@ -45,14 +45,14 @@ func (s *Schedule) TransferAll(ctx context.Context, from, to string) (int, error
 	if err != nil {
 		return 0, s.svc.public(err, "read the schedule")
 	}
-	if err := s.replaceOrganizer(ctx, to, entries...); err != nil {
+	if err := s.replaceOrganizer(ctx, Caller{}, to, entries...); err != nil {
 		return 0, err
 	}
 	return len(entries), nil
 }
 
 // replaceOrganizer also resets the links of the rooms, which ends the former organizer's host tokens.
-func (s *Schedule) replaceOrganizer(ctx context.Context, to string, entries ...scheduleEntry) error {
+func (s *Schedule) replaceOrganizer(ctx context.Context, caller Caller, to string, entries ...scheduleEntry) error {
 	err := s.store.rooms.db.Update(ctx, func(tx *store.Tx) error {
 		for _, e := range entries {
 			if err := makeScheduleSpace(tx, to); err != nil {
@@ -76,10 +76,10 @@ func (s *Schedule) replaceOrganizer(ctx context.Context, to string, entries ...s
 	}
 	for _, e := range entries {
 		s.svc.log.Info("signaling: scheduled meeting transferred", slog.String("room", e.room), slog.String("from", e.account), slog.String("to", to))
-		if _, failure := (roomTokens{s.svc, e.room}).reset(ctx, ""); failure != nil {
+		if _, failure := (roomTokens{s.svc, e.room}).reset(ctx, caller, ""); failure != nil {
 			err = s.svc.public(failure, "reset the links of the transferred meeting")
 		}
-		s.notifyInvitees(ctx, e.room)
+		s.notifyInvitees(ctx, caller, e.room)
 	}
 	return err
 }

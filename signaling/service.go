@@ -387,9 +387,9 @@ func (s *Service) CloseRoom(ctx context.Context, room string) error {
 	}
 	if rooms := s.cfg.Rooms; rooms.db != nil {
 		schedule := &Schedule{s, scheduleStore{rooms}}
-		schedule.notifyInvitees(ctx, proper)
+		schedule.notifyInvitees(ctx, Caller{}, proper)
 		if e, err := schedule.store.findRoom(ctx, proper); err == nil {
-			schedule.mailCancellation(ctx, e)
+			schedule.mailCancellation(ctx, Caller{}, e)
 		}
 	}
 	return nil
@@ -404,7 +404,7 @@ func (s *Service) OpenMeeting(ctx context.Context, c Caller, q wire.MeetingReque
 		if key, refusal = s.cfg.authenticateKey(ctx, c.Bearer); refusal != nil {
 			return wire.Meeting{}, refusal
 		}
-		ctx, authorised = withKeyCaller(ctx, key), true
+		c.Issuer, authorised = newKeyIssuer(key), true
 	} else if c.Bearer != "" {
 		if err := s.cfg.Tokens.Opener(ctx, c.Bearer); err != nil {
 			return wire.Meeting{}, s.public(err, "verify the token")
@@ -413,9 +413,9 @@ func (s *Service) OpenMeeting(ctx context.Context, c Caller, q wire.MeetingReque
 			if refusal := credential.Refuse(credential.FromClaims(opener).FindEnd(ctx, s.cfg.Grants)); refusal != nil {
 				return wire.Meeting{}, refusal
 			}
-			ctx = grant.WithCaller(ctx, grant.Caller{Lineage: opener.Lineage})
+			c.Issuer = grant.Caller{Lineage: opener.Lineage}
 		} else if s.cfg.Tokens.Owner.Matches(c.Bearer) {
-			ctx = grant.WithCaller(ctx, grant.Caller{Name: "owner-token"})
+			c.Issuer = grant.Caller{Name: "owner-token"}
 		}
 		authorised = true
 	}
@@ -425,7 +425,7 @@ func (s *Service) OpenMeeting(ctx context.Context, c Caller, q wire.MeetingReque
 	if key.RequiresEncryption() && q.Encryption != "" && q.Encryption != wire.EncryptionRequired {
 		return wire.Meeting{}, refuse(wire.Forbidden, "the API key requires end-to-end encryption", "omit the field encryption, or use a key without that setting")
 	}
-	if err := (ownerStore{s}).checkCreation(ctx, q); err != nil {
+	if err := (ownerStore{s}).checkCreation(ctx, c, q); err != nil {
 		return wire.Meeting{}, s.public(err, "read the members of the space")
 	}
 	if q.RoomName != "" {
@@ -442,7 +442,7 @@ func (s *Service) OpenMeeting(ctx context.Context, c Caller, q wire.MeetingReque
 	if refusal := group.CheckChange(group.Policy{}, group.Policy(encryption)); refusal != nil {
 		return wire.Meeting{}, refusal
 	}
-	origin := s.cfg.chooseOrigin(ctx, q, key.Application)
+	origin := roomOrigin{s.cfg.chooseGuard(q), c.GetOrganization(), key.Application}
 	minimum, err := s.cfg.findRoomMinimum(ctx, roomgate.NoOperation, origin.organization)
 	if err != nil {
 		return wire.Meeting{}, s.public(err, "read the organization's minimum")
@@ -452,14 +452,14 @@ func (s *Service) OpenMeeting(ctx context.Context, c Caller, q wire.MeetingReque
 	}
 	var room string
 	if q.Personal {
-		if room, err = s.personal(ctx, origin.guarded); err == nil {
+		if room, err = s.personal(ctx, c, origin.guarded); err == nil {
 			origin.guarded, err = choosePersonalGuard(ctx, s, room, q)
 		}
 	} else {
 		room, err = s.cfg.Rooms.createWithOrigin(ctx, origin, q.Lobby || encryption.Level == wire.EncryptionRequired)
 	}
 	if err == nil && !q.Personal {
-		err = s.cfg.Rooms.chargeRoom(ctx, s.cfg.getAccount(ctx), room)
+		err = s.cfg.Rooms.chargeRoom(ctx, c.GetAccountID(), room)
 	}
 	if err != nil {
 		return wire.Meeting{}, s.public(err, "create a room")
@@ -472,10 +472,10 @@ func (s *Service) OpenMeeting(ctx context.Context, c Caller, q wire.MeetingReque
 	if origin, err = storeOrigin(ctx, s, room, origin); err != nil {
 		return wire.Meeting{}, s.public(err, "create a room")
 	}
-	if err := (Encryption{s}).initPolicy(ctx, room, encryption, minimum, q.Personal); err != nil {
+	if err := (Encryption{s}).initPolicy(ctx, c, room, encryption, minimum, q.Personal); err != nil {
 		return wire.Meeting{}, s.public(err, "set the encryption policy")
 	}
-	if account := s.cfg.getAccount(ctx); account != "" && !q.Personal {
+	if account := c.GetAccountID(); account != "" && !q.Personal {
 		if err := (ownerStore{s}).insertOwner(ctx, room, account, q); err != nil {
 			return wire.Meeting{}, s.public(err, "create a room")
 		}
@@ -484,16 +484,16 @@ func (s *Service) OpenMeeting(ctx context.Context, c Caller, q wire.MeetingReque
 	if q.PrivateHostToken {
 		prefix = credential.PrivateHostPrefix
 	}
-	host, err := roomTokens{s, room}.issueHostAs(ctx, until, prefix)
+	host, err := roomTokens{s, room}.issueHostAs(ctx, c, until, prefix)
 	if err != nil {
 		return wire.Meeting{}, s.public(err, "issue a token")
 	}
-	s.opened(ctx, c, room, authorised)
+	s.opened(c, room, authorised)
 	return wire.Meeting{Room: room, HostToken: host, Guarded: origin.guarded}, nil
 }
 
 // JoinToken issues a token that lets its bearer join the room.
-func (s *Service) JoinToken(ctx context.Context, room string, r wire.TokenRequest) (wire.TokenReply, error) {
+func (s *Service) JoinToken(ctx context.Context, caller Caller, room string, r wire.TokenRequest) (wire.TokenReply, error) {
 	proper, err := s.cfg.Rooms.Lookup(ctx, room)
 	if err != nil {
 		return wire.TokenReply{}, s.public(err, "look up the room")
@@ -506,13 +506,13 @@ func (s *Service) JoinToken(ctx context.Context, room string, r wire.TokenReques
 	}
 	p := Principal{Room: proper, Role: wire.RoleParticipant}
 	tokens, ownerToken := roomTokens{s, proper}, ""
-	if r.HostToken == "" && tokens.isOwner(ctx, false) {
-		if ownerToken, err = tokens.issueHost(ctx, time.Time{}); err != nil && !errors.Is(err, ErrDatabaseUnavailable) {
+	if r.HostToken == "" && tokens.isOwner(ctx, caller, false) {
+		if ownerToken, err = tokens.issueHost(ctx, caller, time.Time{}); err != nil && !errors.Is(err, ErrDatabaseUnavailable) {
 			return wire.TokenReply{}, s.public(err, "issue a token")
 		}
 		r.HostToken = ownerToken
 	}
-	derived, isSuspended, err := tokens.deriveJoin(ctx, r.HostToken)
+	derived, isSuspended, err := tokens.deriveJoin(ctx, caller, r.HostToken)
 	if err == nil {
 		err = ownerStore{s}.checkActive(ctx, proper)
 	}
@@ -544,11 +544,11 @@ func (s *Service) JoinToken(ctx context.Context, room string, r wire.TokenReques
 	}
 	p.credential = derived
 	if accounts := s.cfg.Accounts; accounts != nil {
-		if p, err = accounts.IdentifyCaller(ctx, p); err != nil {
+		if p, err = accounts.IdentifyCaller(caller, p); err != nil {
 			return wire.TokenReply{}, s.public(err, "issue a token")
 		}
 	}
-	text, expires, err := s.cfg.Tokens.IssueSeat(ctx, p)
+	text, expires, err := s.cfg.Tokens.IssueSeat(caller.Issuer, p)
 	if err != nil {
 		return wire.TokenReply{}, s.public(err, "issue a token")
 	}
@@ -563,7 +563,7 @@ func (s *Service) JoinToken(ctx context.Context, room string, r wire.TokenReques
 
 // WatchToken issues a token that lets its bearers watch the room's current meeting, or else its
 // next one. Only a host may request one.
-func (s *Service) WatchToken(ctx context.Context, room string, r wire.WatchRequest) (wire.WatchReply, error) {
+func (s *Service) WatchToken(ctx context.Context, caller Caller, room string, r wire.WatchRequest) (wire.WatchReply, error) {
 	proper, err := s.cfg.Rooms.Lookup(ctx, room)
 	if err != nil {
 		return wire.WatchReply{}, s.public(err, "look up the room")
@@ -571,11 +571,11 @@ func (s *Service) WatchToken(ctx context.Context, room string, r wire.WatchReque
 	if refusal := s.cfg.checkApplication(ctx, proper, ""); refusal != nil {
 		return wire.WatchReply{}, refusal
 	}
-	derived, err := roomTokens{s, proper}.deriveViewer(ctx, r.HostToken)
+	derived, err := roomTokens{s, proper}.deriveViewer(ctx, caller, r.HostToken)
 	if err != nil {
 		return wire.WatchReply{}, s.public(err, "verify the host token")
 	}
-	if err := s.cfg.authorizeViewerToken(ctx); err != nil {
+	if err := s.cfg.authorizeViewerToken(ctx, caller); err != nil {
 		return wire.WatchReply{}, s.public(err, "check the policy on viewers")
 	}
 	text, expires, err := s.cfg.Tokens.signStream(derived, formatViewerClaim(proper), true, "", s.cfg.Tokens.now().Add(ViewLife))

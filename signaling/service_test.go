@@ -75,7 +75,7 @@ func TestJoinRefusals(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	closed, err := w.svc.JoinToken(t.Context(), other.Room, wire.TokenRequest{})
+	closed, err := w.svc.JoinToken(t.Context(), Caller{}, other.Room, wire.TokenRequest{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -113,7 +113,7 @@ func TestJoinRefusals(t *testing.T) {
 
 func TestTokenName(t *testing.T) {
 	w := newWorld(t, nil)
-	reply, err := w.svc.JoinToken(t.Context(), strings.ToUpper(w.room), wire.TokenRequest{Name: " Grace "})
+	reply, err := w.svc.JoinToken(t.Context(), Caller{}, strings.ToUpper(w.room), wire.TokenRequest{Name: " Grace "})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -166,7 +166,7 @@ func TestMeetingsAndTokens(t *testing.T) {
 		{w.room, wire.TokenRequest{Name: "a\x00"}, wire.BadRequest, ""},
 		{"aaaaa-aaaaa-aaaaa-aaaaa-aaaaaa", wire.TokenRequest{}, wire.NotFound, ""},
 	} {
-		reply, err := w.svc.JoinToken(ctx, c.room, c.r)
+		reply, err := w.svc.JoinToken(ctx, Caller{}, c.room, c.r)
 		if c.code == "" {
 			if err != nil || reply.Role != c.role {
 				t.Errorf("%+v: %+v, %v", c.r, reply, err)
@@ -178,7 +178,7 @@ func TestMeetingsAndTokens(t *testing.T) {
 			t.Errorf("%+v: %v, want %s", c.r, err, c.code)
 		}
 	}
-	watch, err := w.svc.WatchToken(ctx, w.room, wire.WatchRequest{HostToken: w.host})
+	watch, err := w.svc.WatchToken(ctx, Caller{}, w.room, wire.WatchRequest{HostToken: w.host})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -197,7 +197,7 @@ func TestMeetingsAndTokens(t *testing.T) {
 		}
 	}
 	for _, host := range []string{"", "x", opener, watch.Token} {
-		if reply, err := w.svc.WatchToken(ctx, w.room, wire.WatchRequest{HostToken: host}); !errors.Is(err, &wire.Error{Code: wire.Unauthorized}) {
+		if reply, err := w.svc.WatchToken(ctx, Caller{}, w.room, wire.WatchRequest{HostToken: host}); !errors.Is(err, &wire.Error{Code: wire.Unauthorized}) {
 			t.Errorf("host token %q: %+v, %v", host, reply, err)
 		}
 	}
@@ -205,10 +205,10 @@ func TestMeetingsAndTokens(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := w.svc.JoinToken(ctx, second.Room, wire.TokenRequest{HostToken: w.host}); !errors.Is(err, &wire.Error{Code: wire.Forbidden}) {
+	if _, err := w.svc.JoinToken(ctx, Caller{}, second.Room, wire.TokenRequest{HostToken: w.host}); !errors.Is(err, &wire.Error{Code: wire.Forbidden}) {
 		t.Errorf("the host token of another room: %v", err)
 	}
-	if _, err := w.svc.WatchToken(ctx, second.Room, wire.WatchRequest{HostToken: w.host}); !errors.Is(err, &wire.Error{Code: wire.Forbidden}) {
+	if _, err := w.svc.WatchToken(ctx, Caller{}, second.Room, wire.WatchRequest{HostToken: w.host}); !errors.Is(err, &wire.Error{Code: wire.Forbidden}) {
 		t.Errorf("the host token of another room: %v", err)
 	}
 }

@@ -110,13 +110,6 @@ type Principal struct {
 // differs between people who share a join token.
 func (p Principal) Person() string { return p.pass.Holder }
 
-// Caller is the sender of a request to create a meeting, or to publish or watch a stream.
-type Caller struct {
-	Loopback bool   // the request comes from this host, and loopback is trusted
-	Bearer   string // the bearer token; empty: none
-	Remote   string // address of the peer; empty: the appliance itself
-}
-
 // Policy authorizes requests: each method returns nil to allow one. OpenHouse implements it.
 type Policy interface {
 	// Open authorizes creating a meeting. authorised reports whether the caller has a valid token.

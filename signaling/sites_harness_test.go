@@ -36,7 +36,7 @@ func (g *revocableTokens) Check(_ context.Context, l grant.Lineage) error {
 	return nil
 }
 
-func (*revocableTokens) Issue(_ context.Context, g grant.Grant) (grant.Lineage, time.Time) {
+func (*revocableTokens) Issue(_ context.Context, _ grant.Caller, g grant.Grant) (grant.Lineage, time.Time) {
 	return grant.Lineage{}, g.ExpiresAt
 }
 
@@ -140,7 +140,7 @@ func withLimitedSites(t *testing.T, ofApplication bool, participants int, test f
 		room := ids.New()
 		start := func(name string) *region {
 			r := &region{nodePair: &nodePair{world: &world{t: t, tokens: s.tokens.Tokens, rooms: NewRooms(ids, db), room: room}}}
-			r.host = labmust.Get(s.tokens.IssueHost(t.Context(), credential.Credential{}, room, time.Time{}))(t)
+			r.host = labmust.Get(s.tokens.IssueHost(credential.Credential{}, room, time.Now().Add(HostLife)))(t)
 			r.cfg = Config{Tokens: s.tokens.Tokens, Grants: s.tokens, Rooms: r.rooms, Participants: participants}
 			r.rooms.copy.Store(roomcopy.New(roomcopy.Config{
 				Database: r, Region: name, Log: slog.Default(), IsCutOff: r.cut.Load,
@@ -190,7 +190,7 @@ func (s *sites) removeSubject(at *region, subject string) {
 }
 
 func (s *sites) resetLinks(at *region) {
-	labmust.Get(ResetLinksAsOperator(s.t.Context(), at.svc, at.room))(s.t)
+	labmust.Get(ResetLinksAsOperator(s.t.Context(), at.svc, Caller{}, at.room))(s.t)
 	s.links = labmust.Get(ReadLinksGeneration(s.t.Context(), at.svc, at.room))(s.t)
 }
 
@@ -227,7 +227,7 @@ func (v *visitor) signToken(issuedAt time.Time) string {
 		role = wire.RoleHost
 	}
 	if s.key == (apptoken.Key{}) {
-		text, _, err := s.tokens.IssueSeat(s.t.Context(), Principal{Room: s.center.room, Role: role, Account: v.account, credential: credential.Credential{Links: s.links}})
+		text, _, err := s.tokens.IssueSeat(grant.Caller{}, Principal{Room: s.center.room, Role: role, Account: v.account, credential: credential.Credential{Links: s.links}})
 		labmust.Succeed(s.t, err)
 		return text
 	}

@@ -88,7 +88,7 @@ func TestViewerLinkEndsWithAReset(t *testing.T) {
 		if err := v.Find(p.svc, ann.join.Room, link.Token()); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := ResetLinksAsOperator(t.Context(), p.svc, ann.join.Room); err != nil {
+		if _, err := ResetLinksAsOperator(t.Context(), p.svc, Caller{}, ann.join.Room); err != nil {
 			t.Fatal(err)
 		}
 		if _, err := v.AwaitKeys(t.Context(), task.Epoch); !errors.Is(err, &wire.Error{Code: wire.Forbidden}) {

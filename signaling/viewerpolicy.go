@@ -15,13 +15,13 @@ func refuseViewers() *wire.Error {
 }
 
 // authorizeViewerToken applies the organization's policy to a host who requests a viewer token.
-func (c *Config) authorizeViewerToken(ctx context.Context) error {
+func (c *Config) authorizeViewerToken(ctx context.Context, caller Caller) error {
 	if c.Accounts == nil {
 		return nil
 	} else if !c.Accounts.AllowsViewers() {
 		return refuseViewers()
 	}
-	return c.Accounts.AuthorizeCaller(ctx, featureswitch.Broadcasts)
+	return c.Accounts.AuthorizeCaller(ctx, caller, featureswitch.Broadcasts)
 }
 
 // excludesViewer reports whether the policy on guests keeps a viewer out. As with join tokens, it does

@@ -25,6 +25,7 @@ import (
 	"github.com/sotto-edge/sotto/control/adminops"
 	"github.com/sotto-edge/sotto/control/httpapi"
 	"github.com/sotto-edge/sotto/control/problem"
+	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/net/budget"
 	"github.com/sotto-edge/sotto/internal/telemetry/tracing"
 )
@@ -65,7 +66,7 @@ type Config struct {
 	Encryption Encryption
 	// OpenUnguardedMeeting creates a room that is not guarded, with a policy or else the default one;
 	// nil refuses.
-	OpenUnguardedMeeting func(ctx context.Context, policy string) (Meeting, error)
+	OpenUnguardedMeeting func(ctx context.Context, caller grant.Caller, policy string) (Meeting, error)
 	// Upgrader upgrades nodes in place; nil finds no node.
 	Upgrader Upgrader
 	// Activity is what was done; nil is None.
@@ -222,18 +223,18 @@ type Conferences interface {
 // Tokens opens meetings and lets people into them.
 type Tokens interface {
 	// OpenMeeting makes a room and its link.
-	OpenMeeting(ctx context.Context) (Meeting, error)
+	OpenMeeting(ctx context.Context, caller grant.Caller) (Meeting, error)
 	// JoinToken lets its holder into one room. An error that wraps
 	// ErrNotFound tells that this is no room of the node.
-	JoinToken(ctx context.Context, room string, grant Grant) (Issued, error)
+	JoinToken(ctx context.Context, caller grant.Caller, room string, g Grant) (Issued, error)
 	// OpenerToken lets its holder open meetings.
-	OpenerToken(ctx context.Context, grant OpenerGrant) (Issued, error)
+	OpenerToken(ctx context.Context, caller grant.Caller, g OpenerGrant) (Issued, error)
 	// StreamToken lets its holder publish into a room over WHIP, or watch it
 	// over WHEP. An error that wraps ErrNotFound tells that this is no room of
 	// the node.
-	StreamToken(ctx context.Context, room string, grant StreamGrant) (IssuedStream, error)
+	StreamToken(ctx context.Context, caller grant.Caller, room string, g StreamGrant) (IssuedStream, error)
 	// ResetLinks ends all tokens of a room, and issues a new host token.
-	ResetLinks(ctx context.Context, room string) (Meeting, error)
+	ResetLinks(ctx context.Context, caller grant.Caller, room string) (Meeting, error)
 	// EndMeeting ends a meeting for all participants, and keeps its room.
 	EndMeeting(ctx context.Context, room string) error
 }

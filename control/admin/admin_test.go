@@ -19,6 +19,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/sotto-edge/sotto/control/problem"
+	"github.com/sotto-edge/sotto/internal/auth/grant"
 )
 
 var update = flag.Bool("update", false, "write the description anew")
@@ -97,11 +98,11 @@ func (m *memory) RemoveParticipant(ctx context.Context, room, participant string
 	return ErrNotFound
 }
 
-func (m *memory) OpenMeeting(context.Context) (Meeting, error) {
+func (m *memory) OpenMeeting(context.Context, grant.Caller) (Meeting, error) {
 	return Meeting{Room: "room-2", URL: "https://localhost:8443/m/room-2", HostToken: "h"}, m.broken
 }
 
-func (m *memory) JoinToken(ctx context.Context, room string, g Grant) (Issued, error) {
+func (m *memory) JoinToken(ctx context.Context, _ grant.Caller, room string, g Grant) (Issued, error) {
 	if _, err := m.Conference(ctx, room); err != nil {
 		return Issued{}, err
 	}
@@ -109,7 +110,7 @@ func (m *memory) JoinToken(ctx context.Context, room string, g Grant) (Issued, e
 	return Issued{Token: "j", ExpiresAt: noon}, nil
 }
 
-func (m *memory) StreamToken(_ context.Context, room string, g StreamGrant) (IssuedStream, error) {
+func (m *memory) StreamToken(_ context.Context, _ grant.Caller, room string, g StreamGrant) (IssuedStream, error) {
 	m.granted = append(m.granted, g)
 	if _, ok := m.conferences[room]; !ok {
 		return IssuedStream{}, fmt.Errorf("%w: %s", ErrNotFound, room)
@@ -117,7 +118,7 @@ func (m *memory) StreamToken(_ context.Context, room string, g StreamGrant) (Iss
 	return IssuedStream{Issued: Issued{Token: "w", ExpiresAt: noon.Add(g.Lifetime)}, URL: "https://x/whip/" + room}, m.broken
 }
 
-func (m *memory) OpenerToken(_ context.Context, g OpenerGrant) (Issued, error) {
+func (m *memory) OpenerToken(_ context.Context, _ grant.Caller, g OpenerGrant) (Issued, error) {
 	m.granted = append(m.granted, g)
 	return Issued{Token: "o", ExpiresAt: noon.Add(g.Lifetime)}, m.broken
 }

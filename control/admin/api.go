@@ -148,13 +148,13 @@ func (o operations) listConferences(ctx context.Context, _ *nothing) (*conferenc
 func (o operations) openMeeting(ctx context.Context, in *askMeeting) (*newMeeting, error) {
 	var m Meeting
 	var err error
-	switch {
+	switch caller := adminaccess.GetCaller(ctx); {
 	case !in.Guarded:
-		m, err = o.cfg.OpenUnguardedMeeting(ctx, in.Encryption)
+		m, err = o.cfg.OpenUnguardedMeeting(ctx, caller, in.Encryption)
 	case in.Encryption == "":
-		m, err = o.cfg.Tokens.OpenMeeting(ctx)
+		m, err = o.cfg.Tokens.OpenMeeting(ctx, caller)
 	default:
-		m, err = o.cfg.Encryption.OpenMeetingWithPolicy(ctx, in.Encryption)
+		m, err = o.cfg.Encryption.OpenMeetingWithPolicy(ctx, caller, in.Encryption)
 	}
 	if errors.Is(err, ErrRefused) {
 		return nil, problem.New(http.StatusConflict, "create meeting: "+err.Error(), "omit the parameter encryption, or choose a stronger policy")
@@ -201,7 +201,7 @@ func (o operations) removeParticipant(ctx context.Context, in *inParticipant) (*
 }
 
 func (o operations) makeJoinToken(ctx context.Context, in *askJoinToken) (*newToken, error) {
-	t, err := o.cfg.Tokens.JoinToken(ctx, in.Room, Grant{Name: in.Body.Name, Role: in.Body.Role, Metadata: in.Body.Metadata})
+	t, err := o.cfg.Tokens.JoinToken(ctx, adminaccess.GetCaller(ctx), in.Room, Grant{Name: in.Body.Name, Role: in.Body.Role, Metadata: in.Body.Metadata})
 	if err != nil {
 		return nil, o.refusal("create join token for "+in.Room, err)
 	}
@@ -210,7 +210,7 @@ func (o operations) makeJoinToken(ctx context.Context, in *askJoinToken) (*newTo
 }
 
 func (o operations) makeStreamToken(ctx context.Context, in *askStreamToken) (*newStreamToken, error) {
-	t, err := o.cfg.Tokens.StreamToken(ctx, in.Room, StreamGrant{
+	t, err := o.cfg.Tokens.StreamToken(ctx, adminaccess.GetCaller(ctx), in.Room, StreamGrant{
 		Watch: in.Body.Use == "watch", Name: in.Body.Name, Lifetime: time.Duration(in.Body.LifetimeSeconds) * time.Second,
 	})
 	if err != nil {
@@ -221,7 +221,7 @@ func (o operations) makeStreamToken(ctx context.Context, in *askStreamToken) (*n
 }
 
 func (o operations) makeOpenerToken(ctx context.Context, in *askOpenerToken) (*newToken, error) {
-	t, err := o.cfg.Tokens.OpenerToken(ctx, OpenerGrant{Lifetime: time.Duration(in.Body.LifetimeSeconds) * time.Second})
+	t, err := o.cfg.Tokens.OpenerToken(ctx, adminaccess.GetCaller(ctx), OpenerGrant{Lifetime: time.Duration(in.Body.LifetimeSeconds) * time.Second})
 	if err != nil {
 		return nil, o.refusal("create opener token", err)
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/sotto-edge/sotto/control/adminaccess"
 	"github.com/sotto-edge/sotto/control/problem"
+	"github.com/sotto-edge/sotto/internal/auth/grant"
 )
 
 // Cluster shows and changes the nodes of the cluster. An error that wraps [ErrNotFound] means that
@@ -20,7 +21,7 @@ type Cluster interface {
 	AssessRedundancy(ctx context.Context, status *ClusterStatus)
 	ProbeLinks(ctx context.Context) ([]NodeLink, error)
 	// IssueJoinToken returns a token that also ends with the caller of the request.
-	IssueJoinToken(ctx context.Context, lifetime time.Duration) (ClusterToken, error)
+	IssueJoinToken(ctx context.Context, caller grant.Caller, lifetime time.Duration) (ClusterToken, error)
 	RotateGossipKey(ctx context.Context) (ClusterChange, error)
 	RemoveNode(ctx context.Context, name string, force bool) (ClusterChange, error)
 }
@@ -238,7 +239,7 @@ func (o clusterOperations) leaveCluster(ctx context.Context, in *forcedChange) (
 
 func (o clusterOperations) makeToken(ctx context.Context, in *clusterTokenRequest) (*bodyOf[ClusterToken], error) {
 	return respond(o, "create a join token", func() (ClusterToken, error) {
-		return o.base.cfg.Cluster.IssueJoinToken(ctx, time.Duration(in.Body.Seconds)*time.Second)
+		return o.base.cfg.Cluster.IssueJoinToken(ctx, adminaccess.GetCaller(ctx), time.Duration(in.Body.Seconds)*time.Second)
 	})
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"github.com/sotto-edge/sotto/control/adminaccess"
 	"github.com/sotto-edge/sotto/control/problem"
+	"github.com/sotto-edge/sotto/internal/auth/grant"
 )
 
 // Encryption administers the end-to-end encryption policies of rooms: off, preferred, required or
@@ -18,7 +19,7 @@ type Encryption interface {
 	// SetRoomEncryption returns an error that wraps ErrRefused if the room cannot take the policy.
 	SetRoomEncryption(ctx context.Context, room, policy string) (RoomEncryption, error)
 	// OpenMeetingWithPolicy is Tokens.OpenMeeting for a room with a policy of its own.
-	OpenMeetingWithPolicy(ctx context.Context, policy string) (Meeting, error)
+	OpenMeetingWithPolicy(ctx context.Context, caller grant.Caller, policy string) (Meeting, error)
 }
 
 // RoomEncryption is the encryption policy of a room.
@@ -53,7 +54,7 @@ func (None) SetRoomEncryption(context.Context, string, string) (RoomEncryption, 
 }
 
 // OpenMeetingWithPolicy refuses.
-func (None) OpenMeetingWithPolicy(context.Context, string) (Meeting, error) {
+func (None) OpenMeetingWithPolicy(context.Context, grant.Caller, string) (Meeting, error) {
 	return Meeting{}, errNoMeetings
 }
 

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"time"
+
+	"github.com/sotto-edge/sotto/internal/auth/grant"
 )
 
 // ErrNotFound is what implementations wrap when a room or a participant is
@@ -144,25 +146,29 @@ func (None) RemoveParticipant(context.Context, string, string) error { return Er
 var errNoMeetings = errors.New("admin: this node does not host meetings")
 
 // OpenMeeting refuses.
-func (None) OpenMeeting(context.Context) (Meeting, error) { return Meeting{}, errNoMeetings }
+func (None) OpenMeeting(context.Context, grant.Caller) (Meeting, error) {
+	return Meeting{}, errNoMeetings
+}
 
 // JoinToken refuses.
-func (None) JoinToken(context.Context, string, Grant) (Issued, error) {
+func (None) JoinToken(context.Context, grant.Caller, string, Grant) (Issued, error) {
 	return Issued{}, errNoMeetings
 }
 
 // OpenerToken refuses.
-func (None) OpenerToken(context.Context, OpenerGrant) (Issued, error) {
+func (None) OpenerToken(context.Context, grant.Caller, OpenerGrant) (Issued, error) {
 	return Issued{}, errNoMeetings
 }
 
 // StreamToken refuses.
-func (None) StreamToken(context.Context, string, StreamGrant) (IssuedStream, error) {
+func (None) StreamToken(context.Context, grant.Caller, string, StreamGrant) (IssuedStream, error) {
 	return IssuedStream{}, errNoMeetings
 }
 
 // ResetLinks implements Tokens.
-func (None) ResetLinks(context.Context, string) (Meeting, error) { return Meeting{}, ErrNotFound }
+func (None) ResetLinks(context.Context, grant.Caller, string) (Meeting, error) {
+	return Meeting{}, ErrNotFound
+}
 
 // EndMeeting implements Tokens.
 func (None) EndMeeting(context.Context, string) error { return ErrNotFound }

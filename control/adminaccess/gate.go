@@ -12,7 +12,6 @@ import (
 
 	"github.com/sotto-edge/sotto/control/httpapi"
 	"github.com/sotto-edge/sotto/control/problem"
-	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/auth/token"
 	"github.com/sotto-edge/sotto/internal/net/budget"
 )
@@ -123,7 +122,7 @@ func (g *Gate) serveRoute(w http.ResponseWriter, r *http.Request, route Route, n
 			g.Record(record)
 		}
 	}()
-	ctx := grant.WithCaller(context.WithValue(r.Context(), requestKey{}, state), principal.toCaller())
+	ctx := context.WithValue(r.Context(), requestKey{}, state)
 	if record.Read && principal.Kind != KindAdminToken { // a change runs to its end
 		var stop func()
 		ctx, stop = interruptAtEnd(ctx, response, g.Tokens.Grants, principal.Lineage)

@@ -27,8 +27,11 @@ const rootToken = "the unnamed token"
 // noGrants stores and ends nothing. The tests of package access use the real store.
 type noGrants struct{ adminaccess.Grants }
 
-func (noGrants) Record(_ context.Context, g grant.Grant) (grant.Grant, error) { return g, nil }
-func (noGrants) Get(context.Context, string) (grant.Grant, error)             { return grant.Grant{}, nil }
+func (noGrants) Record(_ context.Context, _ grant.Caller, g grant.Grant) (grant.Grant, error) {
+	return g, nil
+}
+
+func (noGrants) Get(context.Context, string) (grant.Grant, error) { return grant.Grant{}, nil }
 
 func (noGrants) Revoke(context.Context, string) error { return grant.ErrNotFound }
 func (noGrants) Watch() <-chan struct{}               { return nil }

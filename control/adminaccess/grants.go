@@ -43,7 +43,7 @@ func (p Principal) CheckIssuer(g grant.Grant) error {
 }
 
 func (s *Tokens) recordGrant(ctx context.Context, t Token, creator grant.Caller) error {
-	_, err := s.Grants.Record(grant.WithCaller(ctx, creator), grant.Grant{
+	_, err := s.Grants.Record(ctx, creator, grant.Grant{
 		ID: t.Grant, Kind: grant.AdminToken, Subject: t.Name, Scope: strings.Join(t.Roles, " "), CreatedAt: t.CreatedAt, ExpiresAt: t.ExpiresAt,
 	})
 	return err

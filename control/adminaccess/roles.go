@@ -6,7 +6,7 @@
 //   - A route without a declared permission is refused to everyone but the holder of the unnamed admin token.
 //   - Every change and every refusal is reported with its actor.
 //   - A named token is stored only as a hash, and cannot create other named tokens.
-//   - A request's context carries its grant.Caller, so whatever it issues ends with the caller.
+//   - A handler gets its request's grant.Caller from [GetCaller], so that what it issues ends with the caller.
 //   - The unnamed token needs neither the database nor the identity service.
 package adminaccess
 
@@ -172,6 +172,15 @@ func GetPrincipal(ctx context.Context) Principal {
 		return r.principal
 	}
 	return newAdminTokenPrincipal()
+}
+
+// GetCaller returns a request's principal as the issuer of credentials. The caller of a request that
+// another node has forwarded is anonymous.
+func GetCaller(ctx context.Context) grant.Caller {
+	if r, ok := ctx.Value(requestKey{}).(*request); ok {
+		return r.principal.toCaller()
+	}
+	return grant.Caller{}
 }
 
 // SetObject replaces the object in the request's audit record, which by default consists of its

@@ -36,8 +36,8 @@ type Sources struct {
 	Insight      Insight
 	Usage        UsageReader
 	Quality      func(ctx context.Context, room string) (Quality, error)
-	// CreateStreamKey creates a key whose issuer is the context's caller.
-	CreateStreamKey func(context.Context, StreamKeyRequest) (CreatedStreamKey, error)
+	// CreateStreamKey creates a key whose issuer is the caller.
+	CreateStreamKey func(context.Context, grant.Caller, StreamKeyRequest) (CreatedStreamKey, error)
 	// AcknowledgeRewinds ends the fault database_rewound.
 	AcknowledgeRewinds func(context.Context) error
 	// CaptionsToken admits captions connectors on other machines.

@@ -15,7 +15,7 @@ import (
 // ApplicationKeys manages the API keys of applications.
 type ApplicationKeys interface {
 	ListKeys(ctx context.Context) ([]ApplicationKey, error)
-	CreateKey(ctx context.Context, application string, requireEncryption bool) (CreatedApplicationKey, error)
+	CreateKey(ctx context.Context, caller grant.Caller, application string, requireEncryption bool) (CreatedApplicationKey, error)
 	// RevokeKey returns grant.ErrNotFound for an unknown ID.
 	RevokeKey(ctx context.Context, id string, keepHostTokens bool) error
 }
@@ -60,7 +60,7 @@ func (h handlers) registerApplications() {
 	create := describe(adminaccess.TokensCreate, "create-application-key", http.MethodPost, "/application-keys", "Create an API key for a new or existing application")
 	create.DefaultStatus = http.StatusCreated
 	register(h, keys != nil, create, func(ctx context.Context, in *body[ApplicationKeyRequest]) (*body[CreatedApplicationKey], error) {
-		created, err := keys.CreateKey(ctx, in.Body.Application, in.Body.RequireEncryption)
+		created, err := keys.CreateKey(ctx, adminaccess.GetCaller(ctx), in.Body.Application, in.Body.RequireEncryption)
 		adminaccess.SetObject(ctx, created.ID)
 		return &body[CreatedApplicationKey]{created}, err
 	})

@@ -39,7 +39,7 @@ func (h handlers) registerStreamKeys() {
 	create := describe(adminaccess.MeetingsCreate, "create-stream-key", http.MethodPost, "/stream-keys", "Create a stream key with which an encoder publishes to a new or existing room")
 	create.DefaultStatus = http.StatusCreated
 	register(h, h.CreateStreamKey != nil, create, func(ctx context.Context, in *body[StreamKeyRequest]) (*body[CreatedStreamKey], error) {
-		created, err := h.CreateStreamKey(ctx, in.Body)
+		created, err := h.CreateStreamKey(ctx, adminaccess.GetCaller(ctx), in.Body)
 		adminaccess.SetObject(ctx, created.ID)
 		return &body[CreatedStreamKey]{created}, err
 	})

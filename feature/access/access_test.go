@@ -55,7 +55,7 @@ func (f fixture) openNode(accounts *issuer.Statuses) *Grants {
 var ann = grant.Lineage{Account: "u_ann", Device: "d_1", IssuedAt: 1}
 
 func (f fixture) issue(kind grant.Kind, by grant.Lineage) grant.Lineage {
-	l, _ := f.Issue(grant.WithCaller(f.Context(), grant.Caller{Lineage: by}), grant.Grant{Kind: kind, Scope: "room", ExpiresAt: time.Now().AddDate(1, 0, 0)})
+	l, _ := f.Issue(f.Context(), grant.Caller{Lineage: by}, grant.Grant{Kind: kind, Scope: "room", ExpiresAt: time.Now().AddDate(1, 0, 0)})
 	return l
 }
 

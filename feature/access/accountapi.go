@@ -14,6 +14,7 @@ import (
 	"github.com/sotto-edge/sotto/control/problem"
 	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/auth/token"
+	"github.com/sotto-edge/sotto/signaling/auth"
 )
 
 // AccountPath is where users list and revoke their own grants.
@@ -32,8 +33,8 @@ type accountAPI struct {
 	audit  func(activity.Entry)
 }
 
-// NewAccountHandler serves AccountPath and the paths below it. The request's context must carry its
-// grant.Caller.
+// NewAccountHandler serves AccountPath and the paths below it. Wrap it in
+// auth.Accounts.Middleware.
 func NewAccountHandler(grants *Grants, audit func(activity.Entry)) http.Handler {
 	a := accountAPI{grants, audit}
 	api := httpapi.New(httpapi.Config{Title: "Sotto grants API", DescriptionPath: AccountPath + "/openapi.json", Security: httpapi.DPoP})
@@ -51,7 +52,7 @@ func NewAccountHandler(grants *Grants, audit func(activity.Entry)) http.Handler 
 
 // requireAccount returns the caller's account. An application that acts for it is refused.
 func requireAccount(ctx context.Context) (string, error) {
-	l := grant.GetCaller(ctx).Lineage
+	l := auth.GetCaller(ctx).Issuer.Lineage
 	switch {
 	case l.Account == "":
 		return "", problem.New(http.StatusUnauthorized, "not signed in", "send the cloud token of an account with a DPoP proof")

@@ -21,11 +21,11 @@ const expiryPrecision = time.Minute
 var errOverLimit = errors.New("the issuer has too many grants")
 
 // Issue implements grant.Authority.
-func (s *Grants) Issue(ctx context.Context, g grant.Grant) (grant.Lineage, time.Time) {
-	if caller := grant.GetCaller(ctx); caller.Name == "" && caller.Lineage.Account == "" && caller.Lineage.Grant == "" {
+func (s *Grants) Issue(ctx context.Context, caller grant.Caller, g grant.Grant) (grant.Lineage, time.Time) {
+	if caller.Name == "" && caller.Lineage.Account == "" && caller.Lineage.Grant == "" {
 		return grant.Lineage{}, caller.LimitExpiry(g.ExpiresAt)
 	}
-	r := s.deriveRow(ctx, g)
+	r := s.deriveRow(ctx, caller, g)
 	lineage := r.getIssuerLineage()
 	if existing := s.renewHostGrant(ctx, r); existing != "" {
 		r.ID = existing
@@ -83,18 +83,17 @@ func (s *Grants) insertWithinLimit(ctx context.Context, r row) error {
 
 // Record implements grant.Authority. It keeps the ID and CreatedAt if they are set, and changes
 // nothing if the ID is in use. The caller limits the number of such grants.
-func (s *Grants) Record(ctx context.Context, g grant.Grant) (grant.Grant, error) {
-	r := s.deriveRow(ctx, g)
+func (s *Grants) Record(ctx context.Context, caller grant.Caller, g grant.Grant) (grant.Grant, error) {
+	r := s.deriveRow(ctx, caller, g)
 	if err := s.cfg.Database.Update(ctx, func(tx *store.Tx) error { return insertRow(tx, r) }); err != nil {
 		return grant.Grant{}, fmt.Errorf("access: record %s: %w", g.Kind, err)
 	}
 	return r.Grant, nil
 }
 
-// deriveRow completes a grant for the context's caller. It expires no later than a named admin token
+// deriveRow completes a grant for the caller. It expires no later than a named admin token
 // among its parents. Other parents do not limit it: a room outlives the opener token that created it.
-func (s *Grants) deriveRow(ctx context.Context, g grant.Grant) row {
-	caller := grant.GetCaller(ctx)
+func (s *Grants) deriveRow(ctx context.Context, caller grant.Caller, g grant.Grant) row {
 	l := caller.Lineage
 	g.ID, g.ExpiresAt = cmp.Or(g.ID, id.New("gr_")), caller.LimitExpiry(g.ExpiresAt)
 	g.Issuer = grant.Issuer{Account: l.Account, Device: l.Device, Parent: l.Grant, Name: caller.Name}

@@ -188,7 +188,7 @@ func TestListedDeviceGetsOnlyMeetings(t *testing.T) {
 		s.connectBriefly()
 		accounts := auth.New(domain, "", s.Follower, slog.New(slog.DiscardHandler))
 		appliance := way{accounts.Middleware(http.HandlerFunc(func(_ http.ResponseWriter, request *http.Request) {
-			if got := accounts.Account(request.Context()); got != bob.User.ID {
+			if got := auth.GetCaller(request.Context()).GetAccountID(); got != bob.User.ID {
 				r.Errorf("admitted as %q", got)
 			}
 		}))}

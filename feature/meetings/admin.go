@@ -108,13 +108,18 @@ func (a *Admin) RemoveParticipant(ctx context.Context, room, participant string)
 	return adminError(a.service.Remove(canonical, participant))
 }
 
-// OpenMeeting implements admin.Tokens. An administrator may always create a meeting.
-func (a *Admin) OpenMeeting(ctx context.Context) (admin.Meeting, error) {
-	return a.createRoom(ctx, wire.MeetingRequest{})
+// toSignalingCaller returns the appliance itself, acting for an administrator.
+func toSignalingCaller(administrator grant.Caller) signaling.Caller {
+	return signaling.Caller{Loopback: true, Issuer: administrator}
 }
 
-func (a *Admin) createRoom(ctx context.Context, request wire.MeetingRequest) (admin.Meeting, error) {
-	opened, err := a.service.OpenMeeting(ctx, signaling.Caller{Loopback: true}, request)
+// OpenMeeting implements admin.Tokens. An administrator may always create a meeting.
+func (a *Admin) OpenMeeting(ctx context.Context, caller grant.Caller) (admin.Meeting, error) {
+	return a.createRoom(ctx, caller, wire.MeetingRequest{})
+}
+
+func (a *Admin) createRoom(ctx context.Context, caller grant.Caller, request wire.MeetingRequest) (admin.Meeting, error) {
+	opened, err := a.service.OpenMeeting(ctx, toSignalingCaller(caller), request)
 	if refusal := (*wire.Error)(nil); errors.As(err, &refusal) && refusal.Code == wire.Forbidden {
 		return admin.Meeting{}, fmt.Errorf("%w: %s", admin.ErrRefused, refusal.Message)
 	}
@@ -126,7 +131,7 @@ func (a *Admin) createRoom(ctx context.Context, request wire.MeetingRequest) (ad
 }
 
 // JoinToken implements admin.Tokens.
-func (a *Admin) JoinToken(ctx context.Context, room string, g admin.Grant) (admin.Issued, error) {
+func (a *Admin) JoinToken(ctx context.Context, caller grant.Caller, room string, g admin.Grant) (admin.Issued, error) {
 	request := wire.TokenRequest{Name: g.Name, Metadata: g.Metadata}
 	if g.Role == string(wire.RoleHost) || g.Metadata != "" {
 		canonical, err := a.rooms.Lookup(ctx, room)
@@ -134,12 +139,12 @@ func (a *Admin) JoinToken(ctx context.Context, room string, g admin.Grant) (admi
 			return admin.Issued{}, adminError(err)
 		}
 		// This host token does not leave the process, and is valid under any generation of links.
-		if request.HostToken, err = a.tokens.IssueHost(ctx, credential.Credential{Links: math.MaxInt64}, canonical, time.Time{}); err != nil {
+		if request.HostToken, err = a.tokens.IssueHost(credential.Credential{Links: math.MaxInt64}, canonical, time.Now().Add(signaling.HostLife)); err != nil {
 			return admin.Issued{}, err
 		}
 		request.Role = wire.Role(g.Role)
 	}
-	t, err := a.service.JoinToken(ctx, room, request)
+	t, err := a.service.JoinToken(ctx, toSignalingCaller(caller), room, request)
 	if err != nil {
 		return admin.Issued{}, describeTokenError(err)
 	}
@@ -147,12 +152,12 @@ func (a *Admin) JoinToken(ctx context.Context, room string, g admin.Grant) (admi
 }
 
 // StreamToken implements admin.Tokens.
-func (a *Admin) StreamToken(ctx context.Context, room string, g admin.StreamGrant) (admin.IssuedStream, error) {
+func (a *Admin) StreamToken(ctx context.Context, caller grant.Caller, room string, g admin.StreamGrant) (admin.IssuedStream, error) {
 	canonical, err := a.rooms.Lookup(ctx, room)
 	if err != nil {
 		return admin.IssuedStream{}, adminError(err)
 	}
-	text, expires, err := signaling.IssueStreamToken(ctx, a.service, canonical, g.Watch, g.Name, g.Lifetime)
+	text, expires, err := signaling.IssueStreamToken(ctx, a.service, toSignalingCaller(caller), canonical, g.Watch, g.Name, g.Lifetime)
 	out := admin.IssuedStream{Issued: admin.Issued{Token: text, ExpiresAt: expires.UTC()}, URL: a.url + "/whip/" + canonical}
 	if g.Watch {
 		out.URL = a.url + "/whep/" + id.FormatReference(canonical)
@@ -162,7 +167,7 @@ func (a *Admin) StreamToken(ctx context.Context, room string, g admin.StreamGran
 }
 
 // ResetLinks ends all tokens of a room and returns a new host token.
-func (a *Admin) ResetLinks(ctx context.Context, room string) (admin.Meeting, error) {
+func (a *Admin) ResetLinks(ctx context.Context, caller grant.Caller, room string) (admin.Meeting, error) {
 	canonical, err := a.rooms.Lookup(ctx, room)
 	if err != nil {
 		return admin.Meeting{}, adminError(err)
@@ -171,15 +176,15 @@ func (a *Admin) ResetLinks(ctx context.Context, room string) (admin.Meeting, err
 	if err != nil {
 		return admin.Meeting{}, err
 	}
-	hostToken, err := signaling.ResetLinksAsOperator(ctx, a.service, canonical)
+	hostToken, err := signaling.ResetLinksAsOperator(ctx, a.service, toSignalingCaller(caller), canonical)
 	return admin.Meeting{Room: canonical, URL: encryption.URL, HostToken: hostToken}, adminError(err)
 }
 
 // OpenerToken implements admin.Tokens.
-func (a *Admin) OpenerToken(ctx context.Context, g admin.OpenerGrant) (admin.Issued, error) {
+func (a *Admin) OpenerToken(ctx context.Context, caller grant.Caller, g admin.OpenerGrant) (admin.Issued, error) {
 	lineage, expires := grant.Lineage{}, time.Now().Add(g.Lifetime)
 	if a.grants != nil {
-		lineage, expires = a.grants.Issue(ctx, grant.Grant{Kind: grant.OpenerToken, ExpiresAt: expires})
+		lineage, expires = a.grants.Issue(ctx, caller, grant.Grant{Kind: grant.OpenerToken, ExpiresAt: expires})
 	}
 	expires = expires.Truncate(time.Second)
 	text, err := a.tokens.Signer.Sign(token.Claims{Audience: token.Open, ID: id.New("o_"), Expires: expires, Lineage: lineage})

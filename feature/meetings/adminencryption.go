@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"github.com/sotto-edge/sotto/control/admin"
+	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/signaling"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
@@ -42,23 +43,23 @@ func (a *Admin) SetRoomEncryption(ctx context.Context, room, policy string) (adm
 }
 
 // OpenMeetingWithPolicy implements admin.Encryption.
-func (a *Admin) OpenMeetingWithPolicy(ctx context.Context, policy string) (admin.Meeting, error) {
+func (a *Admin) OpenMeetingWithPolicy(ctx context.Context, caller grant.Caller, policy string) (admin.Meeting, error) {
 	p, err := signaling.ParseEncryptionPolicy(policy)
 	if err != nil {
 		return admin.Meeting{}, err
 	}
-	return a.createRoom(ctx, wire.MeetingRequest{Encryption: p.Level, ZeroTrust: p.ZeroTrust})
+	return a.createRoom(ctx, caller, wire.MeetingRequest{Encryption: p.Level, ZeroTrust: p.ZeroTrust})
 }
 
 // OpenUnguardedMeeting implements the function of that name in admin.Config.
-func (a *Admin) OpenUnguardedMeeting(ctx context.Context, policy string) (_ admin.Meeting, err error) {
+func (a *Admin) OpenUnguardedMeeting(ctx context.Context, caller grant.Caller, policy string) (_ admin.Meeting, err error) {
 	var p signaling.EncryptionPolicy
 	if policy != "" {
 		if p, err = signaling.ParseEncryptionPolicy(policy); err != nil {
 			return admin.Meeting{}, err
 		}
 	}
-	return a.createRoom(ctx, wire.MeetingRequest{Encryption: p.Level, ZeroTrust: p.ZeroTrust, Unguarded: true})
+	return a.createRoom(ctx, caller, wire.MeetingRequest{Encryption: p.Level, ZeroTrust: p.ZeroTrust, Unguarded: true})
 }
 
 func toAdminEncryption(s wire.EncryptionState) admin.MeetingEncryption {

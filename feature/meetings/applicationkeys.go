@@ -17,7 +17,7 @@ const maxApplicationKeys = 1000
 
 // GrantStore stores the appliance's grants.
 type GrantStore interface {
-	Record(ctx context.Context, g grant.Grant) (grant.Grant, error)
+	Record(ctx context.Context, caller grant.Caller, g grant.Grant) (grant.Grant, error)
 	Get(ctx context.Context, id string) (grant.Grant, error)
 	List(ctx context.Context, f grant.Filter) (grant.GrantPage, error)
 	Revoke(ctx context.Context, id string) error
@@ -52,8 +52,8 @@ func (a ApplicationKeys) ListKeys(ctx context.Context) (keys []adminops.Applicat
 	}
 }
 
-// CreateKey creates a key whose issuer is the context's caller.
-func (a ApplicationKeys) CreateKey(ctx context.Context, application string, requireEncryption bool) (none adminops.CreatedApplicationKey, _ error) {
+// CreateKey creates a key whose issuer is the caller.
+func (a ApplicationKeys) CreateKey(ctx context.Context, caller grant.Caller, application string, requireEncryption bool) (none adminops.CreatedApplicationKey, _ error) {
 	keys, err := a.ListKeys(ctx)
 	if err != nil {
 		return none, err
@@ -62,7 +62,7 @@ func (a ApplicationKeys) CreateKey(ctx context.Context, application string, requ
 		return none, problem.New(http.StatusConflict, "there are too many API keys", "revoke the keys that are no longer used")
 	}
 	key := apptoken.NewKey(application, requireEncryption)
-	g, err := a.Grants.Record(ctx, grant.Grant{ID: key.Grant, Kind: grant.ApplicationKey, Subject: key.FormatID(), Scope: application})
+	g, err := a.Grants.Record(ctx, caller, grant.Grant{ID: key.Grant, Kind: grant.ApplicationKey, Subject: key.FormatID(), Scope: application})
 	if err != nil {
 		return none, err
 	}

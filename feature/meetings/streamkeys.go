@@ -36,9 +36,9 @@ type StreamKeys struct {
 	Streaming config.Streaming
 }
 
-// CreateKey creates a key whose issuer is the context's caller.
-func (s StreamKeys) CreateKey(ctx context.Context, q adminops.StreamKeyRequest) (adminops.CreatedStreamKey, error) {
-	created, err := s.issueKey(ctx, q)
+// CreateKey creates a key whose issuer is the caller.
+func (s StreamKeys) CreateKey(ctx context.Context, caller grant.Caller, q adminops.StreamKeyRequest) (adminops.CreatedStreamKey, error) {
+	created, err := s.issueKey(ctx, caller, q)
 	switch unavailable, isUnavailable := errors.AsType[*admin.UnavailableError](err); {
 	case isUnavailable:
 		err = problem.New(http.StatusServiceUnavailable, unavailable.Reason, "try again later")
@@ -50,7 +50,7 @@ func (s StreamKeys) CreateKey(ctx context.Context, q adminops.StreamKeyRequest) 
 	return created, err
 }
 
-func (s StreamKeys) issueKey(ctx context.Context, q adminops.StreamKeyRequest) (none adminops.CreatedStreamKey, _ error) {
+func (s StreamKeys) issueKey(ctx context.Context, caller grant.Caller, q adminops.StreamKeyRequest) (none adminops.CreatedStreamKey, _ error) {
 	name := strings.TrimSpace(e2eeformat.SanitizeName(q.Name))
 	if name == "" {
 		return none, problem.New(http.StatusUnprocessableEntity, "the name has no visible characters", "")
@@ -60,7 +60,7 @@ func (s StreamKeys) issueKey(ctx context.Context, q adminops.StreamKeyRequest) (
 	} else if len(page.Grants) >= maxStreamKeys {
 		return none, problem.New(http.StatusConflict, "there are too many stream keys", "revoke the keys that are no longer used")
 	}
-	room, viewer, err := s.prepareRoom(ctx, q.Room, name)
+	room, viewer, err := s.prepareRoom(ctx, caller, q.Room, name)
 	if err != nil {
 		return none, err
 	}
@@ -73,7 +73,7 @@ func (s StreamKeys) issueKey(ctx context.Context, q adminops.StreamKeyRequest) (
 		return none, adminError(err)
 	}
 	key, g := streamkey.New(s.Admin.tokens.Signer, room, name, links)
-	if g, err = s.Grants.Record(ctx, g); err != nil {
+	if g, err = s.Grants.Record(ctx, caller, g); err != nil {
 		return none, err
 	}
 	reference := id.FormatReference(room) // the ID would let the key's holder join
@@ -84,20 +84,20 @@ func (s StreamKeys) issueKey(ctx context.Context, q adminops.StreamKeyRequest) (
 }
 
 // prepareRoom returns the canonical ID of the given room. Without one, it creates a room with a viewer link.
-func (s StreamKeys) prepareRoom(ctx context.Context, given, name string) (string, *adminops.ViewerAccess, error) {
+func (s StreamKeys) prepareRoom(ctx context.Context, caller grant.Caller, given, name string) (string, *adminops.ViewerAccess, error) {
 	if given != "" {
 		room, ok := s.RoomIDs.Resolve(given)
 		if !ok {
 			return "", nil, admin.ErrNotFound
 		}
-		_, err := s.Admin.JoinToken(ctx, room, admin.Grant{}) // a room that refuses the operator's tokens would refuse the key
+		_, err := s.Admin.JoinToken(ctx, caller, room, admin.Grant{}) // a room that refuses the operator's tokens would refuse the key
 		return room, nil, err
 	}
-	m, err := s.Admin.createRoom(ctx, wire.MeetingRequest{Encryption: wire.EncryptionOff})
+	m, err := s.Admin.createRoom(ctx, caller, wire.MeetingRequest{Encryption: wire.EncryptionOff})
 	if err != nil {
 		return "", nil, err
 	}
-	v, err := s.Admin.StreamToken(ctx, m.Room, admin.StreamGrant{Watch: true, Name: name, Lifetime: viewerLinkLifetime})
+	v, err := s.Admin.StreamToken(ctx, caller, m.Room, admin.StreamGrant{Watch: true, Name: name, Lifetime: viewerLinkLifetime})
 	return m.Room, &adminops.ViewerAccess{Link: v.Link, URL: v.URL, Token: v.Token, ExpiresAt: v.ExpiresAt}, err
 }
 

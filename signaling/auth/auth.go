@@ -61,46 +61,34 @@ func (a *Accounts) ShareReplayCache(cache dpop.Cluster) {
 	a.visitors.Proofs = dpop.NewVerifier(dpop.Config{Cluster: cache})
 }
 
-// caller is the sender of an external request. The appliance's own requests have no caller.
-type caller struct {
-	account *token.Claims // nil: a guest
-}
-
 type callerKey struct{}
 
-func callerFrom(ctx context.Context) (caller, bool) {
-	v, ok := ctx.Value(callerKey{}).(caller)
-	return v, ok
+// GetCaller returns the Account and the Issuer that Middleware has authenticated; otherwise, a guest.
+// Only a request's handler calls it, and passes the result on as a parameter.
+func GetCaller(ctx context.Context) signaling.Caller {
+	caller, _ := ctx.Value(callerKey{}).(signaling.Caller)
+	return caller
 }
+
+// GetCaller is the function of that name, for a handler that has the Accounts behind an interface.
+func (*Accounts) GetCaller(ctx context.Context) signaling.Caller { return GetCaller(ctx) }
 
 // Open implements signaling.Policy: a user may create meetings if the organisation allows it.
 func (a *Accounts) Open(ctx context.Context, c signaling.Caller, authorised bool) error {
-	v, _ := callerFrom(ctx)
-	if v.account == nil {
+	if c.Account == nil {
 		return a.OpenHouse.Open(ctx, c, authorised)
 	}
-	if featureswitch.IsListed(v.account.DisabledFeatures, featureswitch.Meetings) {
+	if featureswitch.IsListed(c.Account.DisabledFeatures, featureswitch.Meetings) {
 		return errFeatureDisabled(featureswitch.Meetings)
 	}
-	if p, ok := a.issuer.Policy(v.account.Domain); !ok || p.Meetings != issuer.Everybody && !issuer.May(v.account.Role, issuer.Moderator) {
+	if p, ok := a.issuer.Policy(c.Account.Domain); !ok || p.Meetings != issuer.Everybody && !issuer.May(c.Account.Role, issuer.Moderator) {
 		return &wire.Error{Code: wire.Forbidden, Message: "only moderators may create meetings in your organisation", Hint: "ask an administrator for the moderator role"}
 	}
 	return nil
 }
 
-// Account implements signaling.Accounts.
-func (a *Accounts) Account(ctx context.Context) string {
-	if v, _ := callerFrom(ctx); v.account != nil {
-		return v.account.Subject
-	}
-	return ""
-}
-
 // MinimumEncryption implements signaling.Accounts.
-func (a *Accounts) MinimumEncryption(ctx context.Context, domain string) signaling.EncryptionPolicy {
-	if v, _ := callerFrom(ctx); domain == "" && v.account != nil {
-		domain = v.account.Domain
-	}
+func (a *Accounts) MinimumEncryption(_ context.Context, domain string) signaling.EncryptionPolicy {
 	p, _ := a.issuer.Policy(domain)
 	if p.MinimumEncryption == "" {
 		return signaling.EncryptionPolicy{}
@@ -113,17 +101,17 @@ func (a *Accounts) MinimumEncryption(ctx context.Context, domain string) signali
 }
 
 // IdentifyCaller implements signaling.Accounts: a signed-in user joins under the account's name.
-// Anyone else is a guest, even with a host token.
-func (a *Accounts) IdentifyCaller(ctx context.Context, p signaling.Principal) (signaling.Principal, error) {
-	switch v, external := callerFrom(ctx); {
-	case v.account != nil:
-		p.Name, p.Account, p.Domain = v.account.Name, v.account.Subject, v.account.Domain
-		if a.IsApplication(ctx) {
+// Anyone else but the appliance itself is a guest, even with a host token.
+func (a *Accounts) IdentifyCaller(caller signaling.Caller, p signaling.Principal) (signaling.Principal, error) {
+	switch isAppliance := caller.Loopback && caller.Remote == ""; {
+	case caller.Account != nil:
+		p.Name, p.Account, p.Domain = caller.Account.Name, caller.Account.Subject, caller.Account.Domain
+		if caller.IsApplication() {
 			p.ID = credential.OAuthPrefix
 		}
-	case external && !a.guestsAllowed():
+	case !isAppliance && !a.guestsAllowed():
 		return signaling.Principal{}, refuseGuest()
-	case external:
+	case !isAppliance:
 		p.ID = credential.GuestPrefix
 	}
 	return p, nil
@@ -142,8 +130,8 @@ func refuseGuest() *wire.Error {
 }
 
 // AllowsJoining reports whether the caller may join meetings by link.
-func (a *Accounts) AllowsJoining(ctx context.Context) bool {
-	return a.Account(ctx) != "" || a.guestsAllowed()
+func (a *Accounts) AllowsJoining(caller signaling.Caller) bool {
+	return caller.Account != nil || a.guestsAllowed()
 }
 
 // guestsAllowed reports whether users without an account may join. They may until the organisation
@@ -153,10 +141,10 @@ func (a *Accounts) guestsAllowed() bool {
 	return !ok || p.Guests
 }
 
-// Middleware authenticates a request that carries a DPoP token before passing it to next.
+// Middleware authenticates a request that carries a DPoP token before passing it to next, which
+// reads the result with GetCaller.
 func (a *Accounts) Middleware(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		var v caller
 		if scheme, _, _ := strings.Cut(r.Header.Get("Authorization"), " "); strings.EqualFold(scheme, dpop.Scheme) {
 			claims, err := a.authenticate(r)
 			if err != nil {
@@ -168,7 +156,6 @@ func (a *Accounts) Middleware(next http.Handler) http.Handler {
 				return
 			}
 			budget.Release(r.Context())
-			v.account = &claims
 			sender := grant.NewAccountCaller(claims, time.Now())
 			if listedAt := claims.Lineage.IssuedAt; listedAt != 0 {
 				if !isOpenToListedDevices(r) {
@@ -177,10 +164,10 @@ func (a *Accounts) Middleware(next http.Handler) http.Handler {
 				}
 				sender.Lineage.IssuedAt = listedAt // so that every revocation during the cut ends what it issues
 			}
-			r = r.WithContext(grant.WithCaller(r.Context(), sender))
+			r = r.WithContext(context.WithValue(r.Context(), callerKey{}, signaling.Caller{Account: &claims, Issuer: sender}))
 			r.Header.Del("Authorization")
 		}
-		next.ServeHTTP(w, r.WithContext(context.WithValue(r.Context(), callerKey{}, v)))
+		next.ServeHTTP(w, r)
 	})
 }
 

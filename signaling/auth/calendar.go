@@ -9,26 +9,26 @@ import (
 	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/auth/issuer"
 	"github.com/sotto-edge/sotto/internal/auth/token"
+	"github.com/sotto-edge/sotto/signaling"
 )
 
-// ActFor returns a context in which a Calendar acts with the present rights of an account, and the
-// account's domain. It is for requests without a cloud token, which the caller has authorized.
-func (a *Accounts) ActFor(ctx context.Context, id string) (_ context.Context, domain string, _ error) {
+// ActFor returns a caller with the present rights of an account. It is for requests without a cloud
+// token, which have been authorized in another way.
+func (a *Accounts) ActFor(ctx context.Context, id string) (none signaling.Caller, _ error) {
 	found, err := a.issuer.Statuses().LookUp(ctx, id)
 	if err != nil {
-		return nil, "", err
+		return none, err
 	} else if !found[id].IsActive() {
-		return nil, "", grant.AccountEnded
+		return none, grant.AccountEnded
 	}
 	claims := token.Claims{Subject: id, Domain: found[id].Organization, GroupsOmitted: true}
 	if roles := found[id].Roles; slices.Contains(roles, "moderator") || slices.Contains(roles, "admin") { // those with policy.Meetings
 		claims.Role = issuer.Moderator
 	}
 	if allowed, err := a.issuer.AllowsFeature(ctx, claims.Domain, id, featureswitch.Meetings); err != nil {
-		return nil, "", err
+		return none, err
 	} else if !allowed {
 		claims.DisabledFeatures = featureswitch.Meetings
 	}
-	ctx = grant.WithCaller(ctx, grant.NewAccountCaller(claims, time.Now()))
-	return context.WithValue(ctx, callerKey{}, caller{&claims}), claims.Domain, nil
+	return signaling.Caller{Account: &claims, Issuer: grant.NewAccountCaller(claims, time.Now())}, nil
 }

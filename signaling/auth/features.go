@@ -21,13 +21,9 @@ func (a *Accounts) AuthorizeFeature(ctx context.Context, p signaling.Principal, 
 	return errFeatureDisabled(name)
 }
 
-// AuthorizeCaller is AuthorizeFeature for the sender of a request that has passed Middleware.
-func (a *Accounts) AuthorizeCaller(ctx context.Context, name string) error {
-	var p signaling.Principal
-	if v, _ := callerFrom(ctx); v.account != nil {
-		p.Account, p.Domain = v.account.Subject, v.account.Domain
-	}
-	return a.AuthorizeFeature(ctx, p, name)
+// AuthorizeCaller is AuthorizeFeature for the sender of a request.
+func (a *Accounts) AuthorizeCaller(ctx context.Context, caller signaling.Caller, name string) error {
+	return a.AuthorizeFeature(ctx, signaling.Principal{Account: caller.GetAccountID(), Domain: caller.GetOrganization()}, name)
 }
 
 // AllowsViewers reports whether hosts may share viewer links. A viewer has no account, and so is a guest.

@@ -5,6 +5,7 @@ import (
 	"log/slog"
 
 	"github.com/sotto-edge/sotto/internal/auth/token"
+	"github.com/sotto-edge/sotto/signaling"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -30,20 +31,20 @@ type Colleagues interface {
 }
 
 // FilterContacts returns the accounts that the caller may have contact with.
-func (a *Accounts) FilterContacts(ctx context.Context, ids []string) ([]string, error) {
-	if v, _ := callerFrom(ctx); v.account != nil && a.Colleagues != nil {
-		return a.Colleagues.FilterContacts(ctx, *v.account, ids)
+func (a *Accounts) FilterContacts(ctx context.Context, caller signaling.Caller, ids []string) ([]string, error) {
+	if caller.Account != nil && a.Colleagues != nil {
+		return a.Colleagues.FilterContacts(ctx, *caller.Account, ids)
 	}
 	return ids, nil
 }
 
 // NotifyInvitees announces a change of a meeting to the connected clients of its invitees.
-func (a *Accounts) NotifyInvitees(ctx context.Context, invitees []string) error {
+func (a *Accounts) NotifyInvitees(ctx context.Context, caller signaling.Caller, invitees []string) error {
 	if a.Colleagues == nil || len(invitees) == 0 {
 		return nil
 	}
-	if v, _ := callerFrom(ctx); v.account != nil {
-		a.Colleagues.NotifyInvitees(v.account.Domain, invitees)
+	if caller.Account != nil {
+		a.Colleagues.NotifyInvitees(caller.Account.Domain, invitees)
 		return nil
 	}
 	found, err := a.issuer.Statuses().LookUp(ctx, invitees...) // an administrator has made the change

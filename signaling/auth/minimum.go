@@ -17,14 +17,6 @@ const (
 	enforcementInterval = 2 * time.Second
 )
 
-// CallerOrganization returns the domain of the account that makes the request; "" for a guest.
-func (a *Accounts) CallerOrganization(ctx context.Context) string {
-	if v, _ := callerFrom(ctx); v.account != nil {
-		return v.account.Domain
-	}
-	return ""
-}
-
 // RoomMinimum returns the weakest encryption policy of an organization's rooms; an empty domain is
 // the appliance's own organization. While the identity service is unreachable, its last policies
 // apply. If this node has never received any, RoomMinimum fails.

@@ -12,7 +12,7 @@ import (
 
 // Grants is the part of the appliance's grant.Authority that meetings use.
 type Grants interface {
-	Issue(ctx context.Context, g grant.Grant) (grant.Lineage, time.Time)
+	Issue(ctx context.Context, caller grant.Caller, g grant.Grant) (grant.Lineage, time.Time)
 	Check(ctx context.Context, l grant.Lineage) error
 	// LookUp returns a stored grant, or grant.Revoked if there is none. It does not check the issuer.
 	LookUp(ctx context.Context, id string) (grant.Grant, error)

@@ -67,8 +67,8 @@ func TestViewersOfALinkMayShareAnAddress(t *testing.T) {
 
 func TestViewerTokenRevealsNoRoomID(t *testing.T) {
 	w := newWorld(t, nil)
-	issued := must.Get(w.svc.WatchToken(t.Context(), w.room, wire.WatchRequest{HostToken: w.host}))(t)
-	operators, _, err := signaling.IssueStreamToken(t.Context(), w.svc, w.room, true, "", time.Hour)
+	issued := must.Get(w.svc.WatchToken(t.Context(), signaling.Caller{}, w.room, wire.WatchRequest{HostToken: w.host}))(t)
+	operators, _, err := signaling.IssueStreamToken(t.Context(), w.svc, signaling.Caller{}, w.room, true, "", time.Hour)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -91,7 +91,7 @@ func TestViewerTokenRevealsNoRoomID(t *testing.T) {
 			t.Errorf("a local request to %s with only the reference: status %d", path, got)
 		}
 	}
-	if _, err := w.svc.JoinToken(t.Context(), issued.Reference, wire.TokenRequest{}); err == nil {
+	if _, err := w.svc.JoinToken(t.Context(), signaling.Caller{}, issued.Reference, wire.TokenRequest{}); err == nil {
 		t.Error("the reference yields a join token")
 	}
 }

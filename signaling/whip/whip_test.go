@@ -158,7 +158,7 @@ func TestRefusals(t *testing.T) {
 		t.Fatal(err)
 	}
 	issue := func(room string, view bool, life time.Duration) string {
-		text, _, err := signaling.IssueStreamToken(t.Context(), w.svc, room, view, "Studio", life)
+		text, _, err := signaling.IssueStreamToken(t.Context(), w.svc, signaling.Caller{}, room, view, "Studio", life)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -221,13 +221,13 @@ func TestRefusals(t *testing.T) {
 func TestTokens(t *testing.T) {
 	w := newWorld(t, nil)
 	issue := func(view bool, name string) string {
-		text, _, err := signaling.IssueStreamToken(t.Context(), w.svc, w.room, view, name, time.Hour)
+		text, _, err := signaling.IssueStreamToken(t.Context(), w.svc, signaling.Caller{}, w.room, view, name, time.Hour)
 		if err != nil {
 			t.Fatal(err)
 		}
 		return "Bearer " + text
 	}
-	seat, err := w.svc.JoinToken(t.Context(), w.room, wire.TokenRequest{Name: "Ann"})
+	seat, err := w.svc.JoinToken(t.Context(), signaling.Caller{}, w.room, wire.TokenRequest{Name: "Ann"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -335,7 +335,7 @@ func TestLimitsOfAnAddress(t *testing.T) {
 func TestLimitsOverHTTP(t *testing.T) {
 	w := newWorld(t, nil)
 	h := New(w.svc, Config{PerAddress: 1, OfferBurst: 3, OffersPerSecond: 0.001}, nil) // none more while the test runs
-	text, _, err := signaling.IssueStreamToken(t.Context(), w.svc, w.room, false, "", time.Hour)
+	text, _, err := signaling.IssueStreamToken(t.Context(), w.svc, signaling.Caller{}, w.room, false, "", time.Hour)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -16,7 +16,7 @@ type hostPINHandler struct {
 func (h hostPINHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	var body wire.HostPINRequest
 	if h.readBody(w, r, &body) {
-		reply, err := signaling.ManageHostPIN(r.Context(), h.svc, r.PathValue("room"), body)
+		reply, err := signaling.ManageHostPIN(r.Context(), h.svc, readCaller(r), r.PathValue("room"), body)
 		respondOrRefuse(w, http.StatusOK, reply, err)
 	}
 }

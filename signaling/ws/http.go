@@ -15,12 +15,21 @@ import (
 
 	"github.com/sotto-edge/sotto/signaling"
 	"github.com/sotto-edge/sotto/signaling/apptoken"
+	"github.com/sotto-edge/sotto/signaling/auth"
 	"github.com/sotto-edge/sotto/signaling/internal/frontend"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
 // maxBody bounds the body of an HTTP call: two tokens and a name.
 const maxBody = 8 << 10
+
+// readCaller returns the sender of a request. It leaves Loopback to the calls that trust it.
+func readCaller(r *http.Request) signaling.Caller {
+	caller := auth.GetCaller(r.Context())
+	caller.Bearer, _ = frontend.Bearer(r)
+	caller.Remote = r.RemoteAddr
+	return caller
+}
 
 func (h *Handler) openMeeting(w http.ResponseWriter, r *http.Request) {
 	var body wire.MeetingRequest
@@ -34,15 +43,15 @@ func (h *Handler) openMeeting(w http.ResponseWriter, r *http.Request) {
 		refuse(w, http.StatusBadRequest, &wire.Error{Code: wire.BadRequest, Message: unknown})
 		return
 	}
-	bearer, ok := frontend.Bearer(r)
-	if !ok {
+	if _, ok := frontend.Bearer(r); !ok {
 		refuse(w, http.StatusBadRequest, &wire.Error{
 			Code: wire.BadRequest, Message: "the Authorization header is not of the form Bearer TOKEN", Hint: "",
 		})
 		return
 	}
-	local := !h.cfg.DistrustLoopback && frontend.Loopback(r, h.cfg.Origins)
-	m, err := h.svc.OpenMeeting(r.Context(), signaling.Caller{Loopback: local, Bearer: bearer, Remote: r.RemoteAddr}, body)
+	caller := readCaller(r)
+	caller.Loopback = !h.cfg.DistrustLoopback && frontend.Loopback(r, h.cfg.Origins)
+	m, err := h.svc.OpenMeeting(r.Context(), caller, body)
 	if err != nil {
 		refuse(w, frontend.Status(err), err)
 		return
@@ -80,13 +89,13 @@ func (h *Handler) joinToken(w http.ResponseWriter, r *http.Request) {
 	}
 	var t wire.TokenReply
 	var err error
-	switch bearer, _ := frontend.Bearer(r); {
-	case apptoken.IsKey(bearer):
-		t, err = h.svc.IssueApplicationToken(r.Context(), bearer, r.PathValue("room"), body)
+	switch caller := readCaller(r); {
+	case apptoken.IsKey(caller.Bearer):
+		t, err = h.svc.IssueApplicationToken(r.Context(), caller.Bearer, r.PathValue("room"), body)
 	case h.cfg.Schedule != nil:
-		t, err = h.cfg.Schedule.JoinToken(r.Context(), r.PathValue("room"), body)
+		t, err = h.cfg.Schedule.JoinToken(r.Context(), caller, r.PathValue("room"), body)
 	default:
-		t, err = h.svc.JoinToken(r.Context(), r.PathValue("room"), body)
+		t, err = h.svc.JoinToken(r.Context(), caller, r.PathValue("room"), body)
 	}
 	if err != nil {
 		refuse(w, frontend.Status(err), err)
@@ -113,7 +122,7 @@ func (h *Handler) watchToken(w http.ResponseWriter, r *http.Request) {
 	if !h.body(w, r, &body) {
 		return
 	}
-	t, err := h.svc.WatchToken(r.Context(), r.PathValue("room"), body)
+	t, err := h.svc.WatchToken(r.Context(), readCaller(r), r.PathValue("room"), body)
 	if err != nil {
 		refuse(w, frontend.Status(err), err)
 		return

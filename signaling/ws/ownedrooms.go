@@ -28,30 +28,24 @@ func (o ownerRoutes) mount(mux *http.ServeMux) {
 	mux.HandleFunc("/api/v1/rooms/{room}/replace-link", wrongMethod("POST"))
 }
 
-// withBearer returns the rooms for the sender of a request, which may be an application.
-func (o ownerRoutes) withBearer(r *http.Request) signaling.OwnedRooms {
-	o.rooms.Bearer, _ = frontend.Bearer(r)
-	return o.rooms
-}
-
 func (o ownerRoutes) listRooms(w http.ResponseWriter, r *http.Request) {
 	offset, err := strconv.ParseUint(cmp.Or(r.URL.Query().Get("offset"), "0"), 10, 31)
 	if err != nil {
 		refuse(w, http.StatusBadRequest, &wire.Error{Code: wire.BadRequest, Message: "parameter offset: want a number of rooms"})
 		return
 	}
-	list, err := o.rooms.List(r.Context(), int(offset))
+	list, err := o.rooms.List(r.Context(), readCaller(r), int(offset))
 	respondOrRefuse(w, http.StatusOK, list, err)
 }
 
 func (o ownerRoutes) getRoom(w http.ResponseWriter, r *http.Request) {
-	room, err := o.withBearer(r).Get(r.Context(), r.PathValue("room"))
+	room, err := o.rooms.Get(r.Context(), readCaller(r), r.PathValue("room"))
 	respondOrRefuse(w, http.StatusOK, room, err)
 }
 
 func (o ownerRoutes) closeRoom(w http.ResponseWriter, r *http.Request) {
 	if o.readBody(w, r, &struct{}{}) {
-		respondOrRefuse(w, http.StatusOK, struct{}{}, o.withBearer(r).Close(r.Context(), r.PathValue("room")))
+		respondOrRefuse(w, http.StatusOK, struct{}{}, o.rooms.Close(r.Context(), readCaller(r), r.PathValue("room")))
 	}
 }
 
@@ -59,7 +53,7 @@ func (o ownerRoutes) replaceLink(w http.ResponseWriter, r *http.Request) {
 	if !o.readBody(w, r, &struct{}{}) {
 		return
 	}
-	link, err := o.withBearer(r).ReplaceLink(r.Context(), r.PathValue("room"))
+	link, err := o.rooms.ReplaceLink(r.Context(), readCaller(r), r.PathValue("room"))
 	if err == nil {
 		var policy signaling.EncryptionPolicy
 		policy, err = signaling.Encryption{Service: o.rooms.Service}.Policy(r.Context(), link.Room)

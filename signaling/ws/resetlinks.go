@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/sotto-edge/sotto/signaling"
-	"github.com/sotto-edge/sotto/signaling/internal/frontend"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -36,8 +35,7 @@ func (h *Handler) resetLinks(w http.ResponseWriter, r *http.Request) {
 	}
 	var body wire.ResetLinksRequest
 	if h.body(w, r, &body) {
-		bearer, _ := frontend.Bearer(r)
-		reply, err := signaling.ResetLinks(r.Context(), h.svc, bearer, r.PathValue("room"), body)
+		reply, err := signaling.ResetLinks(r.Context(), h.svc, readCaller(r), r.PathValue("room"), body)
 		respondOrRefuse(w, http.StatusOK, reply, err)
 	}
 }

@@ -21,7 +21,7 @@ func (h *Handler) mountSchedule() {
 			To string `json:"to" limit:"64 bytes"`
 		}
 		if h.body(w, r, &body) {
-			respondOrRefuse(w, http.StatusOK, struct{}{}, h.cfg.Schedule.Transfer(r.Context(), r.PathValue("room"), body.To))
+			respondOrRefuse(w, http.StatusOK, struct{}{}, h.cfg.Schedule.Transfer(r.Context(), readCaller(r), r.PathValue("room"), body.To))
 		}
 	})
 	h.mux.HandleFunc("/api/v1/meetings/{room}/schedule/transfer", wrongMethod("POST"))
@@ -31,31 +31,31 @@ func (h *Handler) mountSchedule() {
 // mountInvitations adds the routes that edit a scheduled meeting, and those of its invitees.
 func mountInvitations(mux *http.ServeMux, schedule *signaling.Schedule, readBody func(http.ResponseWriter, *http.Request, any) bool) {
 	mux.HandleFunc("GET /api/v1/meetings/{room}/schedule/settings", func(w http.ResponseWriter, r *http.Request) {
-		settings, err := schedule.Settings(r.Context(), r.PathValue("room"))
+		settings, err := schedule.Settings(r.Context(), readCaller(r), r.PathValue("room"))
 		respondOrRefuse(w, http.StatusOK, settings, err)
 	})
 	mux.HandleFunc("PUT /api/v1/meetings/{room}/schedule/settings", func(w http.ResponseWriter, r *http.Request) {
 		var body wire.ScheduleSettings
 		if readBody(w, r, &body) {
-			m, err := schedule.Edit(r.Context(), signaling.Caller{Remote: r.RemoteAddr}, r.PathValue("room"), body)
+			m, err := schedule.Edit(r.Context(), readCaller(r), r.PathValue("room"), body)
 			respondOrRefuse(w, http.StatusOK, m, err)
 		}
 	})
 	mux.HandleFunc("/api/v1/meetings/{room}/schedule/settings", wrongMethod("GET, PUT"))
 	mux.HandleFunc("GET /api/v1/schedule/invitations", func(w http.ResponseWriter, r *http.Request) {
-		list, err := schedule.Invitations(r.Context())
+		list, err := schedule.Invitations(r.Context(), readCaller(r))
 		respondOrRefuse(w, http.StatusOK, list, err)
 	})
 	mux.HandleFunc("/api/v1/schedule/invitations", wrongMethod("GET"))
 	mux.HandleFunc("POST /api/v1/meetings/{room}/schedule/reply", func(w http.ResponseWriter, r *http.Request) {
 		var body wire.InvitationReply
 		if readBody(w, r, &body) {
-			respondOrRefuse(w, http.StatusOK, struct{}{}, schedule.Reply(r.Context(), r.PathValue("room"), body))
+			respondOrRefuse(w, http.StatusOK, struct{}{}, schedule.Reply(r.Context(), readCaller(r), r.PathValue("room"), body))
 		}
 	})
 	mux.HandleFunc("/api/v1/meetings/{room}/schedule/reply", wrongMethod("POST"))
 	mux.HandleFunc("GET /api/v1/meetings/{room}/cancellation.ics", func(w http.ResponseWriter, r *http.Request) {
-		if file, err := schedule.Cancellation(r.Context(), r.PathValue("room")); err != nil {
+		if file, err := schedule.Cancellation(r.Context(), readCaller(r), r.PathValue("room")); err != nil {
 			refuse(w, frontend.Status(err), err)
 		} else {
 			writeCalendar(w, file)
@@ -67,24 +67,24 @@ func mountInvitations(mux *http.ServeMux, schedule *signaling.Schedule, readBody
 func (h *Handler) scheduleMeeting(w http.ResponseWriter, r *http.Request) {
 	var body wire.ScheduleRequest
 	if h.body(w, r, &body) {
-		m, err := h.cfg.Schedule.Create(r.Context(), signaling.Caller{Remote: r.RemoteAddr}, body)
+		m, err := h.cfg.Schedule.Create(r.Context(), readCaller(r), body)
 		respondOrRefuse(w, http.StatusCreated, m, err)
 	}
 }
 
 func (h *Handler) listScheduled(w http.ResponseWriter, r *http.Request) {
-	list, err := h.cfg.Schedule.List(r.Context())
+	list, err := h.cfg.Schedule.List(r.Context(), readCaller(r))
 	respondOrRefuse(w, http.StatusOK, list, err)
 }
 
 func (h *Handler) findScheduled(w http.ResponseWriter, r *http.Request) {
-	list, err := h.cfg.Schedule.Find(r.Context(), r.PathValue("room"))
+	list, err := h.cfg.Schedule.Find(r.Context(), readCaller(r), r.PathValue("room"))
 	respondOrRefuse(w, http.StatusOK, list, err)
 }
 
 func (h *Handler) cancelScheduled(w http.ResponseWriter, r *http.Request) {
 	if h.body(w, r, &struct{}{}) {
-		respondOrRefuse(w, http.StatusOK, struct{}{}, h.cfg.Schedule.Cancel(r.Context(), r.PathValue("room")))
+		respondOrRefuse(w, http.StatusOK, struct{}{}, h.cfg.Schedule.Cancel(r.Context(), readCaller(r), r.PathValue("room")))
 	}
 }
 

@@ -568,7 +568,7 @@ func TestHeartbeat(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		tok, err := svc.JoinToken(t.Context(), m.Room, wire.TokenRequest{})
+		tok, err := svc.JoinToken(t.Context(), signaling.Caller{}, m.Room, wire.TokenRequest{})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -14,15 +14,13 @@ var contextValueFiles = map[string]string{
 	"feature/identity/core/caller.go":              "middleware passes the transport and the caller to huma's handlers",
 	"feature/messaging/api/api.go":                 "middleware passes the caller to huma's handlers",
 	"feature/messaging/content/gateway/handler.go": "middleware passes the bot's client to huma's handlers",
-	"internal/auth/grant/grant.go":                 "middleware passes the caller to huma's handlers, and they to whatever issues a credential",
 	"internal/net/budget/request.go":               "the server passes a request's budget to net/http handlers",
 	"internal/net/httpserver/budget.go":            "net/http passes a connection only through ConnContext",
 	"internal/storage/store/attempt.go":            "database/sql passes only the context to the driver's BeginTx",
 	"internal/storage/store/opener.go":             "database/sql passes only the context to the driver's BeginTx",
 	"internal/telemetry/tracing/tracing.go":        "OpenTelemetry keeps the current span in the context, and the tracer goes with it",
 	"kms/sealed/sealed.go":                         "the secure channel passes its connection to net/http handlers",
-	"signaling/auth/auth.go":                       "middleware passes the account to huma's handlers",
-	"signaling/auth/calendar.go":                   "a calendar's request has its account where the middleware would put it",
+	"signaling/auth/auth.go":                       "middleware passes the account to the handlers",
 }
 
 // HiddenArguments checks that dependencies and arguments are declared: no struct has a field named

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/sotto-edge/sotto/client"
+	"github.com/sotto-edge/sotto/signaling"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -20,7 +21,7 @@ func TestRejoinFetchesAnotherToken(t *testing.T) {
 			if calls.Add(1) == 2 {
 				return "", errors.New("the back end is restarting")
 			}
-			reply, err := m.svc.JoinToken(ctx, m.Room, wire.TokenRequest{})
+			reply, err := m.svc.JoinToken(ctx, signaling.Caller{}, m.Room, wire.TokenRequest{})
 			return reply.Token, err
 		}
 	})

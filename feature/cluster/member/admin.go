@@ -123,8 +123,8 @@ func describeLinks(reports []gossip.Report) (links []admin.NodeLink) {
 	return links
 }
 
-// IssueJoinToken returns a join token that ends with the context's caller.
-func (a *Admin) IssueJoinToken(ctx context.Context, lifetime time.Duration) (admin.ClusterToken, error) {
+// IssueJoinToken returns a join token that ends with the caller.
+func (a *Admin) IssueJoinToken(ctx context.Context, caller grant.Caller, lifetime time.Duration) (admin.ClusterToken, error) {
 	c := a.Member
 	switch {
 	case c == nil:
@@ -132,9 +132,8 @@ func (a *Admin) IssueJoinToken(ctx context.Context, lifetime time.Duration) (adm
 	case c.Members.Self().WitnessOnly:
 		return admin.ClusterToken{}, refuseClusterChange(errors.New("a witness-only node does not hold the secrets that a new node needs: create the token on another node"))
 	}
-	caller := grant.GetCaller(ctx)
 	expires := caller.LimitExpiry(time.Now().Add(min(lifetime, join.MaxLifetime)))
-	g, err := c.Grants.Record(ctx, grant.Grant{Kind: grant.ClusterToken, ExpiresAt: expires})
+	g, err := c.Grants.Record(ctx, caller, grant.Grant{Kind: grant.ClusterToken, ExpiresAt: expires})
 	if err != nil && caller.Lineage != (grant.Lineage{}) { // the unnamed admin token needs no database
 		return admin.ClusterToken{}, refuseClusterChange(err)
 	}

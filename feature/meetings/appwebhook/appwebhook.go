@@ -135,7 +135,7 @@ func (r *Registry) SetWebhook(ctx context.Context, keyID, target string) (wire.W
 		parsed, _ := url.Parse(target) // the guard has parsed it
 		caller := grant.Caller{Lineage: grant.Lineage{Grant: key.Grant}, Name: key.Application}
 		var g grant.Grant
-		g, err = r.grants.Record(grant.WithCaller(ctx, caller), grant.Grant{Kind: grant.ApplicationWebhook, Subject: parsed.Host, Scope: key.Application})
+		g, err = r.grants.Record(ctx, caller, grant.Grant{Kind: grant.ApplicationWebhook, Subject: parsed.Host, Scope: key.Application})
 		next = record{URL: target, KeyID: keyID, Grant: g.ID}
 		if err == nil {
 			err = r.replaceRecord(ctx, key.Application, next)

@@ -43,7 +43,7 @@ var errRateLimited = problem.Coded(http.StatusTooManyRequests, "rate_limited", "
 
 // Grants stores the feeds.
 type Grants interface {
-	Record(context.Context, grant.Grant) (grant.Grant, error)
+	Record(context.Context, grant.Caller, grant.Grant) (grant.Grant, error)
 	Get(ctx context.Context, id string) (grant.Grant, error)
 	List(context.Context, grant.Filter) (grant.GrantPage, error)
 	Revoke(ctx context.Context, id string) error
@@ -57,7 +57,7 @@ type Config struct {
 	Accounts *auth.Accounts
 	Calendar signaling.Calendar
 	// ListMeetings, if not nil, replaces that of the schedule, to add the meetings of an account's spaces.
-	ListMeetings func(ctx context.Context, account string) ([]signaling.CalendarMeeting, error)
+	ListMeetings func(ctx context.Context, caller signaling.Caller, account string) ([]signaling.CalendarMeeting, error)
 	Log          *slog.Logger
 	Metrics      *obs.Metrics
 }
@@ -120,13 +120,14 @@ type createdFeed struct {
 }
 
 func (s *server) createFeed(ctx context.Context, _ *struct{}) (*createdFeed, error) {
-	account := s.cfg.Accounts.Account(ctx)
+	caller := auth.GetCaller(ctx)
+	account := caller.GetAccountID()
 	switch {
 	case account == "":
 		return nil, problem.New(http.StatusUnauthorized, "not signed in", "send the cloud token of an account with a DPoP proof")
-	case s.cfg.Accounts.IsApplication(ctx):
+	case caller.IsApplication():
 		return nil, problem.New(http.StatusForbidden, "an application cannot create a calendar feed", "")
-	case s.cfg.Accounts.IsRestricted(ctx):
+	case caller.Account.Restricted:
 		return nil, httpapi.RefuseRestricted()
 	case !s.allowRequest(account):
 		return nil, errRateLimited
@@ -138,7 +139,7 @@ func (s *server) createFeed(ctx context.Context, _ *struct{}) (*createdFeed, err
 	if err != nil {
 		return nil, err
 	}
-	g, err := s.cfg.Grants.Record(ctx, grant.Grant{Kind: grant.CalendarFeed})
+	g, err := s.cfg.Grants.Record(ctx, caller.Issuer, grant.Grant{Kind: grant.CalendarFeed})
 	var out createdFeed
 	out.Body.ID, out.Body.Path = g.ID, basePath+"/"+g.ID+"/"+s.deriveSecret(g.ID)+"/sotto.ics"
 	return &out, err
@@ -186,15 +187,16 @@ func (s *server) buildFeed(r *http.Request) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	ctx, domain, err := s.cfg.Accounts.ActFor(r.Context(), id)
+	ctx := r.Context()
+	caller, err := s.cfg.Accounts.ActFor(ctx, id)
 	if err != nil {
 		return nil, err
 	}
 	var meetings []signaling.CalendarMeeting
 	if s.cfg.ListMeetings != nil {
-		meetings, err = s.cfg.ListMeetings(ctx, id+"@"+domain)
+		meetings, err = s.cfg.ListMeetings(ctx, caller, id+"@"+caller.GetOrganization())
 	} else {
-		meetings, err = s.cfg.Calendar.ListMeetings(ctx, nil)
+		meetings, err = s.cfg.Calendar.ListMeetings(ctx, caller, nil)
 	}
 	if err != nil {
 		return nil, err

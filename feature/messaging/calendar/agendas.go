@@ -52,11 +52,11 @@ func (s *Service) setAgenda(ctx context.Context, actor string, in *agendaInput) 
 	if err := checkCiphertext(in.Body.Content, wire.DomainOf(actor)); err != nil {
 		return nil, err
 	}
-	ctx, _, err := s.cfg.ActFor(ctx, trimDomain(actor))
+	caller, err := s.cfg.ActFor(ctx, trimDomain(actor))
 	if err != nil {
 		return nil, err
 	}
-	meetings, err := s.cfg.Schedule.ListMeetings(ctx, nil)
+	meetings, err := s.cfg.Schedule.ListMeetings(ctx, caller, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -123,14 +123,14 @@ func (s *Service) readRows(ctx context.Context, account string) (out Snapshot, e
 	return out, err
 }
 
-// addMeetings completes a snapshot for the account of the context, and deletes the agendas of meetings
+// addMeetings completes a snapshot for the caller's account, and deletes the agendas of meetings
 // that were canceled or have expired.
-func (s *Service) addMeetings(ctx context.Context, to *Snapshot) (err error) {
+func (s *Service) addMeetings(ctx context.Context, caller signaling.Caller, to *Snapshot) (err error) {
 	var rooms []string
 	for _, a := range to.Agendas {
 		rooms = append(rooms, a.Room)
 	}
-	if to.Meetings, err = s.cfg.Schedule.ListMeetings(ctx, rooms); err != nil {
+	if to.Meetings, err = s.cfg.Schedule.ListMeetings(ctx, caller, rooms); err != nil {
 		return err
 	}
 	for _, room := range rooms {
@@ -145,12 +145,12 @@ func (s *Service) addMeetings(ctx context.Context, to *Snapshot) (err error) {
 	return err
 }
 
-// ListForFeed returns the meetings of the account of the context, with those of its spaces, and without
+// ListForFeed returns the meetings of the caller's account, with those of its spaces, and without
 // those that come from its own calendar.
-func (s *Service) ListForFeed(ctx context.Context, account string) ([]signaling.CalendarMeeting, error) {
+func (s *Service) ListForFeed(ctx context.Context, caller signaling.Caller, account string) ([]signaling.CalendarMeeting, error) {
 	snapshot, err := s.readRows(ctx, account)
 	if err == nil {
-		err = s.addMeetings(ctx, &snapshot)
+		err = s.addMeetings(ctx, caller, &snapshot)
 	}
 	return snapshot.ListExported(), err
 }
@@ -164,8 +164,9 @@ func (s *Service) getCalendar(ctx context.Context, actor string, _ *struct{}) (*
 	if err != nil || len(snapshot.Agendas)+len(snapshot.Reservations) == 0 {
 		return api.Reply(out, err)
 	}
-	if ctx, _, err = s.cfg.ActFor(ctx, trimDomain(actor)); err == nil {
-		err = s.addMeetings(ctx, &snapshot)
+	caller, err := s.cfg.ActFor(ctx, trimDomain(actor))
+	if err == nil {
+		err = s.addMeetings(ctx, caller, &snapshot)
 	}
 	agendas := snapshot.Agendas
 	for _, r := range snapshot.Reservations {

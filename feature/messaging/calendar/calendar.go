@@ -33,7 +33,7 @@ type Config struct {
 	Domain       string // of the organization that the connector serves
 	URL          string // base URL of links
 	Schedule     signaling.Calendar
-	ActFor       func(ctx context.Context, id string) (context.Context, string, error)
+	ActFor       func(ctx context.Context, id string) (signaling.Caller, error)
 	CheckLineage func(context.Context, grant.Lineage) error
 }
 

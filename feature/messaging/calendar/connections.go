@@ -9,6 +9,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/messaging/api"
 	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/storage/store"
+	"github.com/sotto-edge/sotto/signaling"
 )
 
 var (
@@ -53,16 +54,16 @@ func (s *Service) readConnection(ctx context.Context, account string) (*wire.Cal
 	return &c, nil
 }
 
-// actForConnected returns the context and the rows of an account that has connected its calendar.
-func (s *Service) actForConnected(ctx context.Context, account string) (context.Context, Snapshot, error) {
+// actForConnected returns the caller and the rows of an account that has connected its calendar.
+func (s *Service) actForConnected(ctx context.Context, account string) (caller signaling.Caller, _ Snapshot, _ error) {
 	rows, err := s.readRows(ctx, account)
 	if err == nil && rows.Connection != nil {
-		ctx, _, err = s.cfg.ActFor(ctx, trimDomain(account))
+		caller, err = s.cfg.ActFor(ctx, trimDomain(account))
 	}
 	if err == nil && rows.Connection == nil || errors.Is(err, grant.AccountEnded) {
 		err = wire.Errorf(wire.CodeAccountGone, "the account has no calendar connection")
 	}
-	return ctx, rows, err
+	return caller, rows, err
 }
 
 func (s *Service) listAccounts(ctx context.Context, _ struct{}) (accounts []string, err error) {
@@ -77,9 +78,9 @@ func (s *Service) listAccounts(ctx context.Context, _ struct{}) (accounts []stri
 }
 
 func (s *Service) readSnapshot(ctx context.Context, in SnapshotRequest) (Snapshot, error) {
-	ctx, out, err := s.actForConnected(ctx, in.Account)
+	caller, out, err := s.actForConnected(ctx, in.Account)
 	if err == nil {
-		err = s.addMeetings(ctx, &out)
+		err = s.addMeetings(ctx, caller, &out)
 	}
 	if err == nil && in.WithLinks {
 		err = s.cfg.Schedule.AddLinks(ctx, s.cfg.URL, out.Meetings)

@@ -63,7 +63,7 @@ func (s *Service) reserveMeeting(ctx context.Context, in ReservationRequest) (m 
 			return m, err
 		}
 	}
-	ctx, rows, err := s.actForConnected(ctx, in.Account)
+	caller, rows, err := s.actForConnected(ctx, in.Account)
 	if err != nil {
 		return m, err
 	}
@@ -71,11 +71,11 @@ func (s *Service) reserveMeeting(ctx context.Context, in ReservationRequest) (m 
 	if len(in.Event) > 64 || in.Room != "" && in.Room != room {
 		return m, wire.Errorf(wire.CodeNotFound, "the room is not reserved for this event")
 	}
-	if m, err = s.cfg.Schedule.Reserve(ctx, room, in.Start, in.Minutes); errors.Is(err, signaling.ErrMeetingCanceled) {
+	if m, err = s.cfg.Schedule.Reserve(ctx, caller, room, in.Start, in.Minutes); errors.Is(err, signaling.ErrMeetingCanceled) {
 		if in.Room != "" {
 			return m, s.executeQuery(ctx, deleteReservation, in.Account, in.Event)
 		}
-		m, err = s.cfg.Schedule.Reserve(ctx, "", in.Start, in.Minutes)
+		m, err = s.cfg.Schedule.Reserve(ctx, caller, "", in.Start, in.Minutes)
 	}
 	if err != nil {
 		return m, translateRefusal(err)
@@ -99,11 +99,11 @@ func (s *Service) reserveMeeting(ctx context.Context, in ReservationRequest) (m 
 }
 
 func (s *Service) releaseMeeting(ctx context.Context, in ReservationRequest) (none struct{}, _ error) {
-	ctx, rows, err := s.actForConnected(ctx, in.Account)
+	caller, rows, err := s.actForConnected(ctx, in.Account)
 	if err != nil {
 		return none, err
 	}
-	if err := s.cfg.Schedule.Release(ctx, rows.findRoom(in.Event)); err != nil {
+	if err := s.cfg.Schedule.Release(ctx, caller, rows.findRoom(in.Event)); err != nil {
 		return none, translateRefusal(err)
 	}
 	return none, s.executeQuery(ctx, clearReservation, in.Account, in.Event)

@@ -1,7 +1,6 @@
 package library
 
 import (
-	"context"
 	"encoding/base64"
 	"encoding/json"
 	"errors"
@@ -13,6 +12,7 @@ import (
 	"github.com/sotto-edge/sotto/control/admin"
 	"github.com/sotto-edge/sotto/feature/recording/catalog"
 	"github.com/sotto-edge/sotto/feature/recording/hostapi"
+	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
 	"github.com/sotto-edge/sotto/internal/net/budget"
 	"github.com/sotto-edge/sotto/internal/storage/store"
@@ -58,11 +58,13 @@ func (a accountAPI) mount(handle func(string, http.Handler)) {
 type call struct {
 	*http.Request
 	account, id string
+	lineage     grant.Lineage // of the sign-in; zero for an application or a ticket
 }
 
 func serveAccount[In any](a accountAPI, serve func(call, In) (any, error)) http.Handler {
 	return hostapi.Handle(a.cfg.Log, func(r *http.Request, in In) (out any, err error) {
-		switch c := (call{r, a.getAccount(r), r.PathValue("id")}); {
+		caller := a.readCaller(r)
+		switch c := (call{r, caller.GetOwnerID(), r.PathValue("id"), caller.Issuer.Lineage}); {
 		case c.account == "":
 			return nil, &wire.Error{Code: wire.Unauthorized, Message: "this needs a signed-in user", Hint: "sign in"}
 		case c.id != "" && !validEntryID().MatchString(c.id) && !validID().MatchString(c.id):
@@ -179,14 +181,14 @@ func (a accountAPI) list(c call, in entryQuery) (any, error) {
 		entries, err := catalog.ListAccessible(tx, c.account, in.Room, in.Limit+1)
 		out = entryList{Entries: make([]entryView, min(len(entries), in.Limit)), More: len(entries) > in.Limit}
 		for i := 0; i < len(out.Entries) && err == nil; i++ {
-			out.Entries[i], err = a.describeEntry(c.Context(), tx, entries[i], c.account)
+			out.Entries[i], err = a.describeEntry(tx, c, entries[i])
 		}
 		return err
 	})
 	return out, err
 }
 
-func (a accountAPI) describeEntry(ctx context.Context, tx *store.Tx, e catalog.Entry, account string) (v entryView, err error) {
+func (a accountAPI) describeEntry(tx *store.Tx, c call, e catalog.Entry) (v entryView, err error) {
 	if e, err = a.states.resolveState(tx, e); err != nil {
 		return v, err
 	}
@@ -194,11 +196,11 @@ func (a accountAPI) describeEntry(ctx context.Context, tx *store.Tx, e catalog.E
 		ID: e.ID, Owner: e.Owner, Author: e.Author, Created: e.Created, Details: sealedDetails{e.KeyURI, e.Sealed},
 		State: e.State, Reason: e.Reason, Notes: e.Notes, Seconds: e.Duration.Seconds(), Bytes: e.Bytes,
 	}
-	if e.Owner != account { // a room's ID admits to its meetings
+	if e.Owner != c.account { // a room's ID admits to its meetings
 		return v, nil
 	}
 	if v.Room = e.Room; v.State != catalog.StateRecording && v.Reason != reasonFilesMissing {
-		v.ArchiveURL = a.formatLink(e.Room, e.Recording, admin.RecordingArchive, account, getSignIn(ctx))
+		v.ArchiveURL = a.formatLink(e.Room, e.Recording, admin.RecordingArchive, c.account, newSignIn(c.lineage))
 	}
 	if _, v.Posted, err = catalog.FindPost(tx, e.ID); err != nil {
 		return v, err
@@ -413,7 +415,7 @@ func (a accountAPI) issueTicket(c call, in openRequest, e catalog.Entry, life ti
 	}
 	a.cfg.Audit(event)
 	a.counters.playbacks.Add(1)
-	text, _ := json.Marshal(playbackTicket{c.id, c.account, e.Video, time.Now().Add(life).Unix(), getSignIn(c.Context())}) // cannot fail
+	text, _ := json.Marshal(playbackTicket{c.id, c.account, e.Video, time.Now().Add(life).Unix(), newSignIn(c.lineage)}) // cannot fail
 	return openResponse{a.signer.SignDocument(playbackTicketKind, text), e.Bytes}
 }
 
@@ -449,7 +451,7 @@ func (a accountAPI) locateVideo(r *http.Request) (http.HandlerFunc, error) {
 	budget.Release(r.Context())
 	var d catalog.Directory
 	err = a.view(r.Context(), func(tx *store.Tx) error {
-		e, err := a.getPlayable(tx, call{r, t.Account, t.Entry})
+		e, err := a.getPlayable(tx, call{Request: r, account: t.Account, id: t.Entry})
 		if err != nil {
 			return err
 		}

@@ -48,7 +48,7 @@ func (a applicationAPI) authenticateApplication(r *http.Request) (call, error) {
 		return call{}, &wire.Error{Code: wire.Unauthorized, Message: err.Error(), Hint: "send the API key as the bearer token"}
 	}
 	budget.Release(r.Context())
-	c := call{r, apptoken.FormatOwner(key.Application), r.PathValue("id")}
+	c := call{Request: r, account: apptoken.FormatOwner(key.Application), id: r.PathValue("id")}
 	if err = a.cfg.Credentials.Check(r.Context(), "", key.NewCredential()); err == nil && !validEntryID().MatchString(c.id) {
 		err = admin.ErrNotFound
 	}

@@ -25,6 +25,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 	"github.com/sotto-edge/sotto/sfu/record"
+	"github.com/sotto-edge/sotto/signaling"
 	"github.com/sotto-edge/sotto/test/lab/must"
 	"github.com/sotto-edge/sotto/test/lab/s3test"
 	"github.com/sotto-edge/sotto/test/lab/storetest"
@@ -104,13 +105,14 @@ func (c *testCluster) Middleware(next http.Handler) http.Handler {
 	})
 }
 
-func (c *testCluster) Account(ctx context.Context) string {
-	account, _ := ctx.Value(accountKey{}).(string)
-	return strings.TrimPrefix(account, "application of ")
-}
-
-func (c *testCluster) IsApplication(ctx context.Context) bool {
-	return ctx.Value(accountKey{}) != c.Account(ctx)
+func (c *testCluster) GetCaller(ctx context.Context) signaling.Caller {
+	header, _ := ctx.Value(accountKey{}).(string)
+	account, isApplication := strings.CutPrefix(header, "application of ")
+	claims := token.Claims{Subject: account}
+	if isApplication {
+		claims.Audience = token.Application
+	}
+	return signaling.Caller{Account: &claims}
 }
 
 func (c *testCluster) GatherParts(ctx context.Context, rooms []string) (all []Part, err error) {

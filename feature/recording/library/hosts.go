@@ -15,6 +15,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/auth/token"
 	"github.com/sotto-edge/sotto/internal/storage/store"
+	"github.com/sotto-edge/sotto/signaling"
 	"github.com/sotto-edge/sotto/signaling/credential"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
@@ -69,8 +70,7 @@ type prepareRequest struct {
 // Callers identifies the accounts of requests, as an *auth.Accounts does.
 type Callers interface {
 	Middleware(next http.Handler) http.Handler
-	Account(ctx context.Context) string
-	IsApplication(ctx context.Context) bool
+	GetCaller(ctx context.Context) signaling.Caller
 }
 
 // hostAPI serves the recordings that have no entry to their owners. Those that no account owns open
@@ -100,17 +100,17 @@ func (l *Library) MountHostAPI(mux *http.ServeMux, signer *token.Signer, callers
 	applicationAPI{accountAPI{h}}.mountApplication(func(pattern string, handler http.Handler) { mux.Handle(pattern, wrap(handler)) })
 }
 
-// getAccount returns the ID of the signed-in user, or "". No OAuth scope covers recordings.
-func (h hostAPI) getAccount(r *http.Request) string {
-	if h.callers == nil || h.callers.IsApplication(r.Context()) {
-		return ""
+// readCaller returns the sender of a request. No OAuth scope covers recordings, so only its GetOwnerID counts.
+func (h hostAPI) readCaller(r *http.Request) signaling.Caller {
+	if h.callers == nil {
+		return signaling.Caller{}
 	}
-	return h.callers.Account(r.Context())
+	return h.callers.GetCaller(r.Context())
 }
 
-func (h hostAPI) listAccountRooms(r *http.Request, withShared bool) (rooms []string, err error) {
-	if account := h.getAccount(r); account != "" {
-		err = h.view(r.Context(), func(tx *store.Tx) (err error) {
+func (h hostAPI) listAccountRooms(ctx context.Context, account string, withShared bool) (rooms []string, err error) {
+	if account != "" {
+		err = h.view(ctx, func(tx *store.Tx) (err error) {
 			if rooms, err = catalog.ListOwnedRooms(tx, account); err != nil || !withShared {
 				return err
 			}
@@ -127,9 +127,10 @@ func (h hostAPI) list(r *http.Request, in listRequest) (_ any, err error) {
 	if len(in.HostTokens) > maxHostTokens {
 		return nil, &wire.Error{Code: wire.BadRequest, Message: "more than 64 host tokens"}
 	}
+	caller := h.readCaller(r)
 	var rooms []string
 	if in.Owned {
-		if rooms, err = h.listAccountRooms(r, in.Shared); err != nil {
+		if rooms, err = h.listAccountRooms(r.Context(), caller.GetOwnerID(), in.Shared); err != nil {
 			return nil, err
 		}
 		rooms = slices.DeleteFunc(rooms, func(room string) bool { return in.Room != "" && room != in.Room })
@@ -150,10 +151,10 @@ func (h hostAPI) list(r *http.Request, in listRequest) (_ any, err error) {
 	} else if err != nil {
 		return nil, err
 	}
-	accessible, err := h.findAccessibleKeyless(r.Context(), h.getAccount(r), chains)
+	accessible, err := h.findAccessibleKeyless(r.Context(), caller.GetOwnerID(), chains)
 	for _, c := range chains {
 		k, isAccessible := accessible[c[0].ID]
-		view, err := h.authorize(r, c, hosts)
+		view, err := h.authorize(caller, c, hosts)
 		switch {
 		case err == nil:
 		case !errors.Is(err, admin.ErrNotFound):
@@ -175,11 +176,11 @@ func (h hostAPI) list(r *http.Request, in listRequest) (_ any, err error) {
 
 // authorize returns the caller's view of a recording, or admin.ErrNotFound. hosts has the claims of
 // the caller's host tokens, by room.
-func (h hostAPI) authorize(r *http.Request, c chain, hosts map[string]token.Claims) (view hostRecording, err error) {
+func (h hostAPI) authorize(caller signaling.Caller, c chain, hosts map[string]token.Claims) (view hostRecording, err error) {
 	host, isHost := hosts[c[0].Room]
 	actor, from := host.ID, credential.FromClaims(host)
-	if view.Owned = c[0].owner != "" && c[0].owner == h.getAccount(r); view.Owned {
-		actor, from = c[0].owner, getSignIn(r.Context())
+	if view.Owned = c[0].owner != "" && c[0].owner == caller.GetOwnerID(); view.Owned {
+		actor, from = c[0].owner, newSignIn(caller.Issuer.Lineage)
 	}
 	if mayOpen := view.Owned || isHost && c[0].owner == ""; !mayOpen || c[0].encryptedVideo.State != "" {
 		return hostRecording{}, admin.ErrNotFound
@@ -202,9 +203,9 @@ func (h hostAPI) checkOwner(ctx context.Context, recording, actor string) error 
 	})
 }
 
-// getSignIn returns the credential of the calling account, which no reset of links ends.
-func getSignIn(ctx context.Context) credential.Credential {
-	return credential.New(grant.GetCaller(ctx).Lineage, math.MaxInt64)
+// newSignIn returns the credential of an account's sign-in, which no reset of links ends.
+func newSignIn(lineage grant.Lineage) credential.Credential {
+	return credential.New(lineage, math.MaxInt64)
 }
 
 func (h hostAPI) formatLink(room, recording, format, actor string, from credential.Credential) string {
@@ -213,7 +214,8 @@ func (h hostAPI) formatLink(room, recording, format, actor string, from credenti
 }
 
 func (h hostAPI) prepare(r *http.Request, in prepareRequest) (any, error) {
-	rooms, err := h.listAccountRooms(r, false)
+	caller := h.readCaller(r)
+	rooms, err := h.listAccountRooms(r.Context(), caller.GetOwnerID(), false)
 	if err != nil {
 		return nil, err
 	}
@@ -227,7 +229,7 @@ func (h hostAPI) prepare(r *http.Request, in prepareRequest) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	view, err := h.authorize(r, c, hosts)
+	view, err := h.authorize(caller, c, hosts)
 	if err != nil {
 		return nil, err
 	}

@@ -115,7 +115,7 @@ func (a keylessAPI) locateFile(r *http.Request) (http.HandlerFunc, error) {
 	if err != nil {
 		return nil, err
 	}
-	parts, err := a.findPlayable(call{r, t.Account, t.Entry})
+	parts, err := a.findPlayable(call{Request: r, account: t.Account, id: t.Entry})
 	if err == nil && t.Video != formatVideoName(len(parts)) {
 		err = errReplaced
 	}

@@ -52,7 +52,7 @@ func (a accountAPI) describePlayable(c call, _ struct{}) (any, error) {
 	err := a.view(c.Context(), func(tx *store.Tx) error {
 		e, err := a.getPlayable(tx, c)
 		if err == nil {
-			v, err = a.describeEntry(c.Context(), tx, e, c.account)
+			v, err = a.describeEntry(tx, c, e)
 		}
 		return err
 	})

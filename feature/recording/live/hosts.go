@@ -13,6 +13,8 @@ import (
 	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/auth/token"
 	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
+	"github.com/sotto-edge/sotto/signaling"
+	"github.com/sotto-edge/sotto/signaling/auth"
 	"github.com/sotto-edge/sotto/signaling/credential"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
@@ -22,7 +24,7 @@ var validID = lazyregexp.New(`^[\w-]{0,32}$`)
 // Callers applies feature switches to the accounts of requests, as an *auth.Accounts does.
 type Callers interface {
 	Middleware(next http.Handler) http.Handler
-	AuthorizeCaller(ctx context.Context, feature string) error
+	AuthorizeCaller(ctx context.Context, caller signaling.Caller, feature string) error
 }
 
 type hostRequest struct {
@@ -91,13 +93,14 @@ func (m *Manager) MountHostAPI(mux *http.ServeMux, wrap func(http.Handler) http.
 			if err == nil {
 				err = in.validate()
 			}
+			caller := auth.GetCaller(r.Context())
 			if err == nil && hasSwitch {
-				err = m.cfg.Callers.AuthorizeCaller(r.Context(), featureswitch.Broadcasts)
+				err = m.cfg.Callers.AuthorizeCaller(r.Context(), caller, featureswitch.Broadcasts)
 			}
 			if err != nil {
 				return nil, err
 			}
-			return m.serveHost(r.Context(), action, host, in)
+			return m.serveHost(r.Context(), caller.Issuer, action, host, in)
 		})
 		if hasSwitch {
 			handler = m.cfg.Callers.Middleware(handler)
@@ -106,12 +109,12 @@ func (m *Manager) MountHostAPI(mux *http.ServeMux, wrap func(http.Handler) http.
 	}
 }
 
-func (m *Manager) serveHost(ctx context.Context, action string, host token.Claims, in hostRequest) (out hostResponse, err error) {
+func (m *Manager) serveHost(ctx context.Context, caller grant.Caller, action string, host token.Claims, in hostRequest) (out hostResponse, err error) {
 	var started admin.LiveStream
 	if action == "start" {
 		if started, err = m.start(ctx, request{
 			Room: host.Room, Destination: in.Destination, Key: in.Key, ID: in.Stream, Layout: in.Layout, Host: in.Participant, Admission: in.Admission, Resume: in.Resume,
-			Credential: m.deriveCredential(ctx, host, in.Pass),
+			Credential: m.deriveCredential(caller.Lineage, host, in.Pass),
 		}, host.ID); err != nil {
 			return out, err
 		}
@@ -136,8 +139,8 @@ func (m *Manager) serveHost(ctx context.Context, action string, host token.Claim
 
 // deriveCredential returns the credential of a host's stream. Beside the host token, it ends with the
 // participant of the rejoin token, and with the signed-in caller.
-func (m *Manager) deriveCredential(ctx context.Context, host token.Claims, pass string) credential.Credential {
-	c, caller := credential.FromClaims(host), grant.GetCaller(ctx).Lineage
+func (m *Manager) deriveCredential(caller grant.Lineage, host token.Claims, pass string) credential.Credential {
+	c := credential.FromClaims(host)
 	if claims := credential.ReadClaims(m.cfg.Tokens.Signer, pass, token.Pass); claims.Room == host.Room {
 		c.Admission = credential.ParseAdmission(claims.Name)
 	}

@@ -1,9 +1,9 @@
 // Package grant describes every bearer credential in the same terms: a kind, an issuer, a subject, a
 // scope and an end. The appliance, the identity service and the KMS each store their own.
 //
-// Authentication puts a [Caller] into the context with [WithCaller]. Code that signs a token calls
-// [Authority.Issue] and puts the resulting [Lineage] into the claims. Code that accepts a token, or
-// keeps a session open for one, calls [Authority.Check].
+// Authentication yields a [Caller]. Code that signs a token passes it to [Authority.Issue], and puts
+// the resulting [Lineage] into the claims. Code that accepts a token, or keeps a session open for
+// one, calls [Authority.Check].
 package grant
 
 import (
@@ -46,7 +46,8 @@ const (
 	BindRoles                        // like BindAccount, and ends when the account loses an administrator's role
 )
 
-// Caller is the authenticated sender of a request. The zero value is an anonymous one.
+// Caller is the authenticated sender of a request. The zero value is an anonymous one, whose
+// credentials end with no account or grant.
 type Caller struct {
 	Lineage  Lineage
 	Name     string    // for display; the admin and owner tokens have a name and no lineage
@@ -68,28 +69,15 @@ func (c Caller) LimitExpiry(expires time.Time) time.Time {
 	return expires
 }
 
-type callerKey struct{}
-
-// WithCaller returns a context in which new credentials derive from the caller.
-func WithCaller(ctx context.Context, c Caller) context.Context {
-	return context.WithValue(ctx, callerKey{}, c)
-}
-
-// GetCaller returns the context's caller, or an anonymous one.
-func GetCaller(ctx context.Context) Caller {
-	c, _ := ctx.Value(callerKey{}).(Caller)
-	return c
-}
-
 // Authority stores and checks the appliance's grants.
 type Authority interface {
-	// Issue returns the lineage and expiry of a long-lived signed token for the context's caller. It
+	// Issue returns the lineage and expiry of a long-lived signed token for the caller. It
 	// reads Kind, Subject, Scope and ExpiresAt. The grant is stored unless the caller is anonymous or
 	// over its limit, or the database fails; the token ends with its caller in any case.
-	Issue(ctx context.Context, g Grant) (Lineage, time.Time)
-	// Record stores a grant for the context's caller, or fails. It is for a credential whose secret is
+	Issue(ctx context.Context, caller Caller, g Grant) (Lineage, time.Time)
+	// Record stores a grant for the caller, or fails. It is for a credential whose secret is
 	// stored, and whose lineage is Lineage{Grant: ID}.
-	Record(ctx context.Context, g Grant) (Grant, error)
+	Record(ctx context.Context, caller Caller, g Grant) (Grant, error)
 	// Check returns nil or a [Cause]. It does not check expiry. It may wait for the first lookup of a
 	// grant, and then answers from memory, at most a second behind other nodes. During an outage it
 	// uses the last known state.
