@@ -28,8 +28,8 @@ type RecordingLibrary interface {
 	// PrepareVideo starts making the video, unless it exists, is being made or is unavailable.
 	PrepareVideo(ctx context.Context, id string) (StoredRecording, error)
 	// OpenDownload returns the handler that sends the file. The error wraps ErrRefused if there is
-	// no such file yet.
-	OpenDownload(ctx context.Context, id, format string) (http.Handler, error)
+	// no such file yet. Without showRoomIDs, an archive names rooms by their references.
+	OpenDownload(ctx context.Context, id, format string, showRoomIDs bool) (http.Handler, error)
 	// DeleteRecording deletes all files of a recording. The error wraps ErrRefused if it is running
 	// or under a legal hold.
 	DeleteRecording(ctx context.Context, id string) error
@@ -110,7 +110,7 @@ func (noLibrary) PrepareVideo(context.Context, string) (StoredRecording, error) 
 	return StoredRecording{}, ErrNotFound
 }
 
-func (noLibrary) OpenDownload(context.Context, string, string) (http.Handler, error) {
+func (noLibrary) OpenDownload(context.Context, string, string, bool) (http.Handler, error) {
 	return nil, ErrNotFound
 }
 
@@ -193,7 +193,7 @@ func (l libraryOperations) delete(ctx context.Context, in *inStoredRecording) (*
 
 func (l libraryOperations) download(format string) func(context.Context, *inStoredRecording) (*huma.StreamResponse, error) {
 	return func(ctx context.Context, in *inStoredRecording) (*huma.StreamResponse, error) {
-		h, err := l.library.OpenDownload(ctx, in.ID, format)
+		h, err := l.library.OpenDownload(ctx, in.ID, format, adminaccess.GetPrincipal(ctx).MaySeeRoomIDs())
 		if err != nil {
 			return nil, l.toProblem("download recording "+in.ID, err)
 		}

@@ -141,6 +141,17 @@ func (g *Gate) serveRoute(w http.ResponseWriter, r *http.Request, route Route, n
 	record.Status = cmp.Or(response.status, http.StatusOK)
 }
 
+// AdmitAdminToken replaces the Gate on a node that knows only the unnamed admin token. It gives the
+// requests with that token their principal, and leaves the refusal of the others to next.
+func AdmitAdminToken(adminToken token.Bearer, next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if scheme, secret, _ := strings.Cut(r.Header.Get("Authorization"), " "); strings.EqualFold(scheme, "Bearer") && adminToken.Matches(secret) {
+			r = r.WithContext(context.WithValue(r.Context(), requestKey{}, &request{principal: newAdminTokenPrincipal()}))
+		}
+		next.ServeHTTP(w, r)
+	})
+}
+
 func (g *Gate) authenticate(r *http.Request) (Principal, error) {
 	scheme, secret, _ := strings.Cut(r.Header.Get("Authorization"), " ")
 	isBearer := strings.EqualFold(scheme, "Bearer")

@@ -16,6 +16,7 @@ import (
 	"github.com/sotto-edge/sotto/control/adminaccess"
 	"github.com/sotto-edge/sotto/control/adminaccess/tokentable"
 	"github.com/sotto-edge/sotto/internal/auth/grant"
+	"github.com/sotto-edge/sotto/internal/auth/token"
 	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/test/lab/storetest"
 )
@@ -138,4 +139,30 @@ func TestDatabaseOutageLeavesTheUnnamedToken(t *testing.T) {
 	}
 	f.expect(t, 503, "GET", "/admin/v1/health", viewer)
 	f.expect(t, 200, "GET", "/admin/v1/health", rootToken)
+}
+
+func TestOnlyAuthenticationYieldsAPrincipal(t *testing.T) {
+	var principal adminaccess.Principal
+	var caller grant.Caller
+	bare := http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		principal, caller = adminaccess.GetPrincipal(r.Context()), adminaccess.GetCaller(r.Context())
+	})
+	serve := func(h http.Handler, bearer string) {
+		r := httptest.NewRequest(http.MethodGet, adminaccess.Prefix+"/health", nil)
+		r.Header.Set("Authorization", "Bearer "+bearer)
+		h.ServeHTTP(httptest.NewRecorder(), r)
+	}
+	admitting := adminaccess.AdmitAdminToken(token.NewBearer(rootToken), bare)
+	for bearer, h := range map[string]http.Handler{rootToken: bare, "another token": admitting} {
+		if serve(h, bearer); len(principal.Roles)+len(principal.Permissions) > 0 || caller != (grant.Caller{}) {
+			t.Errorf("%s: %+v, %+v, want nobody", bearer, principal, caller)
+		}
+	}
+	if serve(admitting, rootToken); principal.Kind != adminaccess.KindAdminToken || !principal.MaySeeRoomIDs() {
+		t.Errorf("the admin token without a Gate: %+v", principal)
+	}
+	f := newFixture(t, storetest.SQLite)
+	if serve(f.Wrap(bare, listTestRoutes()), f.createToken(t, "viewer")); caller.Lineage.Grant == "" || !caller.NotAfter.Equal(f.now.Add(time.Hour)) {
+		t.Errorf("what a named token issues would outlive it: %+v", caller)
+	}
 }

@@ -165,13 +165,13 @@ type request struct {
 
 type requestKey struct{}
 
-// GetPrincipal returns the caller of an authorized request. A node without a Gate accepts only the
-// unnamed admin token.
+// GetPrincipal returns the caller whom a Gate or AdmitAdminToken has authenticated, and otherwise one
+// without roles or permissions. Only a request's handler calls it, and passes the result on as a parameter.
 func GetPrincipal(ctx context.Context) Principal {
 	if r, ok := ctx.Value(requestKey{}).(*request); ok {
 		return r.principal
 	}
-	return newAdminTokenPrincipal()
+	return Principal{}
 }
 
 // GetCaller returns a request's principal as the issuer of credentials. The caller of a request that

@@ -2,7 +2,6 @@ package adminaccess
 
 import (
 	"bytes"
-	"context"
 	"net/http"
 	"regexp"
 	"strings"
@@ -10,11 +9,11 @@ import (
 	"github.com/sotto-edge/sotto/internal/auth/id"
 )
 
-// MaySeeRoomIDs reports whether the caller can issue join tokens, and so gains nothing from a room ID.
-func MaySeeRoomIDs(ctx context.Context) bool { return GetPrincipal(ctx).HasPermission(MeetingsCreate) }
+// MaySeeRoomIDs reports whether the principal can issue join tokens, and so gains nothing from a room ID.
+func (p Principal) MaySeeRoomIDs() bool { return p.HasPermission(MeetingsCreate) }
 
 // ProtectRooms lets the parameter room of every operation be a reference, and replaces the room IDs
-// in responses with references unless the caller [MaySeeRoomIDs]. It belongs inside [Gate.Wrap], and
+// in responses with references unless the caller [Principal.MaySeeRoomIDs]. It belongs inside [Gate.Wrap], and
 // leaves the requests alone that the Gate does not authorize.
 func ProtectRooms(rooms *id.Rooms, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -22,7 +21,7 @@ func ProtectRooms(rooms *id.Rooms, next http.Handler) http.Handler {
 			next.ServeHTTP(w, r)
 			return
 		}
-		if r = resolveRooms(rooms, r); MaySeeRoomIDs(r.Context()) {
+		if r = resolveRooms(rooms, r); GetPrincipal(r.Context()).MaySeeRoomIDs() {
 			next.ServeHTTP(w, r)
 			return
 		}

@@ -78,11 +78,11 @@ func (h grantHandlers) transferGrant(ctx context.Context, in *grantTransfer) (*s
 	if err != nil {
 		return nil, err
 	}
-	return nil, h.transferTo(ctx, g, recipient)
+	return nil, h.transferTo(ctx, adminaccess.GetPrincipal(ctx), g, recipient)
 }
 
-func (h grantHandlers) transferTo(ctx context.Context, g grant.Grant, recipient adminaccess.Principal) error {
-	if err := adminaccess.GetPrincipal(ctx).CheckIssuer(g); err != nil {
+func (h grantHandlers) transferTo(ctx context.Context, caller adminaccess.Principal, g grant.Grant, recipient adminaccess.Principal) error {
+	if err := caller.CheckIssuer(g); err != nil {
 		return err
 	}
 	if recipient.CheckIssuer(g) != nil {
@@ -107,7 +107,7 @@ func (h grantHandlers) transferAll(ctx context.Context, in *accountGrantsTransfe
 			if !g.Transferable {
 				continue
 			}
-			switch err := h.transferTo(ctx, g, recipient); {
+			switch err := h.transferTo(ctx, adminaccess.GetPrincipal(ctx), g, recipient); {
 			case err == nil:
 				result.Transferred++
 			case errors.Is(err, adminaccess.ErrEscalation), errors.Is(err, grant.ErrNotTransferable):

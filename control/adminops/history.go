@@ -10,9 +10,9 @@ import (
 
 // History reads the meetings that the caller's organization may see.
 type History interface {
-	ListMeetings(context.Context, HistoryQuery) (PastMeetings, error)
-	GetMeeting(ctx context.Context, id string) (MeetingReport, error)
-	GetSeries(ctx context.Context, meeting, participant string) (QualitySeries, error)
+	ListMeetings(context.Context, adminaccess.Principal, HistoryQuery) (PastMeetings, error)
+	GetMeeting(ctx context.Context, caller adminaccess.Principal, id string) (MeetingReport, error)
+	GetSeries(ctx context.Context, caller adminaccess.Principal, meeting, participant string) (QualitySeries, error)
 	GetSharing(context.Context) (QualitySharing, error)
 }
 
@@ -125,14 +125,14 @@ func (h handlers) registerHistory() {
 	available := h.History != nil
 	register(h, available, describe(permission, "list-history", http.MethodGet, "/history", "Search past and running meetings"),
 		func(ctx context.Context, in *HistoryQuery) (*body[PastMeetings], error) {
-			return respond(h.History.ListMeetings(ctx, *in))
+			return respond(h.History.ListMeetings(ctx, adminaccess.GetPrincipal(ctx), *in))
 		})
 	register(h, available, describe(permission, "get-history", http.MethodGet, "/history/{meeting}", "Get the participants of a meeting, and the causes of bad quality"),
 		func(ctx context.Context, in *struct {
 			Meeting string `path:"meeting" pattern:"^[a-z0-9_]{1,32}$"`
 		},
 		) (*body[MeetingReport], error) {
-			return respond(h.History.GetMeeting(ctx, in.Meeting))
+			return respond(h.History.GetMeeting(ctx, adminaccess.GetPrincipal(ctx), in.Meeting))
 		})
 	register(h, available, describe(permission, "get-quality-series", http.MethodGet, "/history/{meeting}/participants/{participant}", "Get a participant's quality over time"),
 		func(ctx context.Context, in *struct {
@@ -140,7 +140,7 @@ func (h handlers) registerHistory() {
 			Participant string `path:"participant" pattern:"^[A-Za-z0-9_-]{1,64}$"`
 		},
 		) (*body[QualitySeries], error) {
-			return respond(h.History.GetSeries(ctx, in.Meeting, in.Participant))
+			return respond(h.History.GetSeries(ctx, adminaccess.GetPrincipal(ctx), in.Meeting, in.Participant))
 		})
 	register(h, available, describe(adminaccess.ConfigRead, "get-quality-sharing", http.MethodGet, "/quality-sharing", "Get the state of the export of quality data to a partner"),
 		func(ctx context.Context, _ *noInput) (*body[QualitySharing], error) {

@@ -2,7 +2,10 @@ package adminops
 
 import (
 	"context"
+	"maps"
 	"net/http"
+	"slices"
+	"strings"
 
 	"github.com/sotto-edge/sotto/control/adminaccess"
 )
@@ -10,7 +13,7 @@ import (
 // Settings reads and changes the configuration keys that the console can store.
 type Settings interface {
 	ListSettings(context.Context) (SettingList, error)
-	ChangeSettings(context.Context, SettingsChange) (SettingsRevision, error)
+	ChangeSettings(ctx context.Context, actor string, change SettingsChange) (SettingsRevision, error)
 	PreviewSettings(context.Context, SettingsChange) (SettingsPreview, error)
 }
 
@@ -84,7 +87,8 @@ func (h handlers) registerSettings() {
 	change := describe(adminaccess.ConfigWrite, "change-settings", http.MethodPatch, "/settings", "Validate and store settings, which the nodes then apply one at a time")
 	change.DefaultStatus = http.StatusAccepted
 	register(h, h.Settings != nil, change, func(ctx context.Context, in *body[SettingsChange]) (*body[SettingsRevision], error) {
-		revision, err := h.Settings.ChangeSettings(ctx, in.Body)
+		adminaccess.SetObject(ctx, strings.Join(slices.Sorted(maps.Keys(in.Body.Values)), " "))
+		revision, err := h.Settings.ChangeSettings(ctx, adminaccess.GetPrincipal(ctx).Actor, in.Body)
 		return &body[SettingsRevision]{revision}, err
 	})
 }

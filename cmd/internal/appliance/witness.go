@@ -7,6 +7,7 @@ import (
 
 	"github.com/sotto-edge/sotto/cmd/internal/daemon"
 	"github.com/sotto-edge/sotto/control/admin"
+	"github.com/sotto-edge/sotto/control/adminaccess"
 	inplace "github.com/sotto-edge/sotto/feature/operations/upgrade"
 	"github.com/sotto-edge/sotto/internal/auth/token"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
@@ -36,7 +37,7 @@ func (a *Appliance) openWitness(context.Context) error {
 		Authorized: adminToken.Matches, Ready: a.checkReady, Metrics: a.Metrics.Handler(), Cluster: nodes, Membership: nodes, Drains: a.Cluster.Drains(),
 		Upgrader: inplace.Witness{},
 	}, a.Log)
-	a.admin = a.ingress.NewAdminServer(adminPort, adminCert, handler)
+	a.admin = a.ingress.NewAdminServer(adminPort, adminCert, adminaccess.AdmitAdminToken(adminToken, handler))
 	a.Group.Go("admin certificate", adminCert.Watch)
 	a.Group.Go("reload", run.OnHangup(a.reloadLog))
 	a.Group.Go("admin", a.admin.Serve)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/sotto-edge/sotto/cmd/internal/daemon"
 	"github.com/sotto-edge/sotto/control/admin"
+	"github.com/sotto-edge/sotto/control/adminaccess"
 	"github.com/sotto-edge/sotto/control/dirlock"
 	"github.com/sotto-edge/sotto/control/tlscert"
 	"github.com/sotto-edge/sotto/control/upgrade"
@@ -116,7 +117,7 @@ func (p *turnProcess) startAdmin(metrics *obs.Metrics) error {
 		return fmt.Errorf("server.admin_listen: %w", err)
 	}
 	handler := admin.New(admin.Config{Authorized: bearer.Matches, Metrics: metrics.Handler(), Relay: p.relay}, p.log)
-	p.admin = p.ingress.NewAdminServer(l, cert, handler)
+	p.admin = p.ingress.NewAdminServer(l, cert, adminaccess.AdmitAdminToken(bearer, handler))
 	p.group.Go("admin certificate", cert.Watch)
 	p.group.Go("admin", p.admin.Serve)
 	return nil

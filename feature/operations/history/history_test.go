@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/control/activity"
+	"github.com/sotto-edge/sotto/control/adminaccess"
 	"github.com/sotto-edge/sotto/control/adminops"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/outbox"
@@ -24,6 +25,8 @@ import (
 )
 
 func TestMain(m *testing.M) { storetest.Main(m) }
+
+var operator = adminaccess.Principal{Roles: []string{adminaccess.Operator}}
 
 var (
 	rooms        = id.NewRooms([32]byte{1})
@@ -70,7 +73,7 @@ func flush(t *testing.T, h *History) {
 
 func listNamesOf(t *testing.T, h *History, q adminops.HistoryQuery) (names string) {
 	for q.Limit = 1; ; {
-		page := must.Get(h.ListMeetings(t.Context(), q))(t)
+		page := must.Get(h.ListMeetings(t.Context(), operator, q))(t)
 		for _, m := range page.Meetings {
 			names += fmt.Sprint(m.Names)
 		}
@@ -96,15 +99,15 @@ func TestATakeoverDuringAnOutageLeavesOneRecord(t *testing.T) {
 		attend(t, n2, room, "ann", start)
 		flush(t, n1)
 
-		meetings := must.Get(n1.ListMeetings(t.Context(), adminops.HistoryQuery{Limit: 9, Issues: true}))(t).Meetings
+		meetings := must.Get(n1.ListMeetings(t.Context(), operator, adminops.HistoryQuery{Limit: 9, Issues: true}))(t).Meetings
 		if len(meetings) != 1 || meetings[0].Participants != 1 || meetings[0].Affected != 1 || meetings[0].Running {
 			t.Fatalf("%+v", meetings)
 		}
-		p := must.Get(n1.GetMeeting(t.Context(), meetings[0].ID))(t).Participants[0]
+		p := must.Get(n1.GetMeeting(t.Context(), operator, meetings[0].ID))(t).Participants[0]
 		if fmt.Sprint(p.Findings) != "[{uplinkLoss 300 0.1}]" || p.End != "leave" || p.Mean.UplinkLoss != 0.05 || len(p.Paths) != 2 || p.Paths[1].Node != "n2" {
 			t.Errorf("%+v", p)
 		}
-		points := must.Get(n1.GetSeries(t.Context(), meetings[0].ID, p.ID))(t).Points
+		points := must.Get(n1.GetSeries(t.Context(), operator, meetings[0].ID, p.ID))(t).Points
 		if len(points) != 120 || points[59].UplinkLoss != 0 || points[59].UplinkBitrate != 64_000 || points[60].UplinkLoss != 0.1 {
 			t.Errorf("%+v", points)
 		}
@@ -176,7 +179,7 @@ func TestSharingFollowsTheChoice(t *testing.T) {
 		if *settings = chosen; must.Get(h.GetSharing(t.Context()))(t).Queued != 0 {
 			t.Error("a withdrawn report returns with its partner")
 		}
-		meeting := must.Get(h.ListMeetings(t.Context(), adminops.HistoryQuery{Search: "foreign", Limit: 1}))(t).Meetings[0].ID
+		meeting := must.Get(h.ListMeetings(t.Context(), operator, adminops.HistoryQuery{Search: "foreign", Limit: 1}))(t).Meetings[0].ID
 		must.Succeed(t, h.cfg.Store.View(t.Context(), func(tx *store.Tx) error {
 			found, err := readMeetings(tx, getMeeting, "example.org", meeting)
 			if len(found) > 0 {

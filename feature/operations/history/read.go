@@ -48,8 +48,8 @@ func describeMissing(what string) error {
 }
 
 // resolveScope returns the organization whose meetings the caller may see.
-func (h *History) resolveScope(ctx context.Context) string {
-	if slices.Contains(adminaccess.GetPrincipal(ctx).Roles, adminaccess.Operator) {
+func (h *History) resolveScope(caller adminaccess.Principal) string {
+	if slices.Contains(caller.Roles, adminaccess.Operator) {
 		return "*"
 	}
 	return h.cfg.Organization
@@ -57,7 +57,7 @@ func (h *History) resolveScope(ctx context.Context) string {
 
 // ListMeetings implements adminops.History. A room matches only as a whole, because a search for
 // parts would reveal its ID to a caller who may see only its reference.
-func (h *History) ListMeetings(ctx context.Context, q adminops.HistoryQuery) (adminops.PastMeetings, error) {
+func (h *History) ListMeetings(ctx context.Context, caller adminaccess.Principal, q adminops.HistoryQuery) (adminops.PastMeetings, error) {
 	before, beforeID := int64(math.MaxInt64), ""
 	if at, rest, found := strings.Cut(q.Cursor, "-"); found {
 		before, _ = strconv.ParseInt(at, 10, 64) // the API has validated it
@@ -72,7 +72,7 @@ func (h *History) ListMeetings(ctx context.Context, q adminops.HistoryQuery) (ad
 	}
 	page, pattern := adminops.PastMeetings{KeepDays: h.cfg.Settings().KeepDays}, store.MatchSubstring(text)
 	err := h.cfg.Database.View(ctx, func(tx *store.Tx) (err error) {
-		page.Meetings, err = readMeetings(tx, searchMeetings, h.resolveScope(ctx), before, beforeID, store.Micros(q.Since), !q.Issues,
+		page.Meetings, err = readMeetings(tx, searchMeetings, h.resolveScope(caller), before, beforeID, store.Micros(q.Since), !q.Issues,
 			room, text, pattern, text, pattern, q.Limit+1)
 		return err
 	})
@@ -113,9 +113,9 @@ func scanText(row store.Row) (text string, err error) {
 }
 
 // viewMeeting calls read if the caller may see the meeting.
-func (h *History) viewMeeting(ctx context.Context, id string, read func(*store.Tx, adminops.PastMeeting) error) error {
+func (h *History) viewMeeting(ctx context.Context, caller adminaccess.Principal, id string, read func(*store.Tx, adminops.PastMeeting) error) error {
 	return h.cfg.Database.View(ctx, func(tx *store.Tx) error {
-		found, err := readMeetings(tx, getMeeting, h.resolveScope(ctx), id)
+		found, err := readMeetings(tx, getMeeting, h.resolveScope(caller), id)
 		if len(found) == 0 {
 			return cmp.Or(err, describeMissing("meeting"))
 		}
@@ -124,8 +124,8 @@ func (h *History) viewMeeting(ctx context.Context, id string, read func(*store.T
 }
 
 // GetMeeting implements adminops.History.
-func (h *History) GetMeeting(ctx context.Context, id string) (report adminops.MeetingReport, err error) {
-	err = h.viewMeeting(ctx, id, func(tx *store.Tx, m adminops.PastMeeting) (err error) {
+func (h *History) GetMeeting(ctx context.Context, caller adminaccess.Principal, id string) (report adminops.MeetingReport, err error) {
+	err = h.viewMeeting(ctx, caller, id, func(tx *store.Tx, m adminops.PastMeeting) (err error) {
 		report.Meeting = m
 		report.Participants, err = readParticipants(tx, listSegments, id)
 		return err
@@ -176,10 +176,10 @@ func readParticipants(tx *store.Tx, query store.Query, args ...any) ([]adminops.
 }
 
 // GetSeries implements adminops.History.
-func (h *History) GetSeries(ctx context.Context, meeting, participant string) (adminops.QualitySeries, error) {
+func (h *History) GetSeries(ctx context.Context, caller adminaccess.Principal, meeting, participant string) (adminops.QualitySeries, error) {
 	var joined int64
 	var parts []series
-	err := h.viewMeeting(ctx, meeting, func(tx *store.Tx, _ adminops.PastMeeting) (err error) {
+	err := h.viewMeeting(ctx, caller, meeting, func(tx *store.Tx, _ adminops.PastMeeting) (err error) {
 		parts, err = store.All(tx, listSeries, []any{meeting, participant}, func(row store.Row) (series, error) {
 			var data []byte
 			if err := row.Scan(&joined, &data); err != nil {

@@ -14,7 +14,6 @@ import (
 
 	"github.com/sotto-edge/sotto/control/activity"
 	"github.com/sotto-edge/sotto/control/admin"
-	"github.com/sotto-edge/sotto/control/adminaccess"
 	"github.com/sotto-edge/sotto/control/adminops"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/problem"
@@ -62,9 +61,8 @@ func (m *Manager) loadState(ctx context.Context) (settings.State, error) {
 }
 
 // ChangeSettings implements adminops.Settings.
-func (m *Manager) ChangeSettings(ctx context.Context, change adminops.SettingsChange) (result adminops.SettingsRevision, _ error) {
+func (m *Manager) ChangeSettings(ctx context.Context, actor string, change adminops.SettingsChange) (result adminops.SettingsRevision, _ error) {
 	keys := slices.Sorted(maps.Keys(change.Values))
-	adminaccess.SetObject(ctx, strings.Join(keys, " "))
 	if i := slices.IndexFunc(keys, func(key string) bool { return !m.cfg.Edition.Reads(key) }); i >= 0 {
 		m.refused.Add(1)
 		return result, refuseValues([]config.Problem{{Key: keys[i], What: m.cfg.Edition.String() + " does not have this setting; the program sotto has all features"}})
@@ -98,7 +96,7 @@ func (m *Manager) ChangeSettings(ctx context.Context, change adminops.SettingsCh
 		if slices.Contains(keys, s.Key) {
 			text, _ := json.Marshal(maskValue(s)) // plain data
 			m.cfg.Activity.Add(activity.Entry{
-				Kind: activity.Admin, Event: "setting.changed", Actor: adminaccess.GetPrincipal(ctx).Actor, Object: s.Key + " = " + string(text),
+				Kind: activity.Admin, Event: "setting.changed", Actor: actor, Object: s.Key + " = " + string(text),
 			})
 		}
 	}

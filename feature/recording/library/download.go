@@ -12,7 +12,6 @@ import (
 	"strconv"
 
 	"github.com/sotto-edge/sotto/control/admin"
-	"github.com/sotto-edge/sotto/control/adminaccess"
 	"github.com/sotto-edge/sotto/internal/auth/id"
 )
 
@@ -32,12 +31,12 @@ organization's key service releases their key to an approved account:
 `
 
 // OpenDownload implements admin.RecordingLibrary.
-func (l *Library) OpenDownload(ctx context.Context, id, format string) (http.Handler, error) {
-	return l.openDownload(ctx, nil, Event{Recording: id, Detail: format})
+func (l *Library) OpenDownload(ctx context.Context, id, format string, showRoomIDs bool) (http.Handler, error) {
+	return l.openDownload(ctx, nil, Event{Recording: id, Detail: format}, showRoomIDs)
 }
 
 // openDownload takes the recording, the format and the actor from the event that it reports.
-func (l *Library) openDownload(ctx context.Context, rooms []string, d Event) (http.Handler, error) {
+func (l *Library) openDownload(ctx context.Context, rooms []string, d Event, showRoomIDs bool) (http.Handler, error) {
 	c, err := l.findChain(ctx, rooms, d.Recording)
 	if err != nil {
 		return nil, err
@@ -47,7 +46,7 @@ func (l *Library) openDownload(ctx context.Context, rooms []string, d Event) (ht
 			return nil, err
 		}
 	}
-	serve, extension := download{l, c}.serveArchive, ".zip"
+	serve, extension := func(w http.ResponseWriter, r *http.Request) { download{l, c}.serveArchive(w, r, showRoomIDs) }, ".zip"
 	switch {
 	case c.last().Running:
 		return nil, fmt.Errorf("%w: the recording is still running", admin.ErrRefused)
@@ -82,11 +81,11 @@ func (d download) serveVideo(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-func (d download) serveArchive(w http.ResponseWriter, r *http.Request) {
+func (d download) serveArchive(w http.ResponseWriter, r *http.Request, showRoomIDs bool) {
 	if w.Header().Set("Content-Type", "application/zip"); r.Method == http.MethodHead {
 		return
 	}
-	if err := d.writeArchive(r.Context(), w); err != nil {
+	if err := d.writeArchive(r.Context(), w, showRoomIDs); err != nil {
 		if r.Context().Err() == nil {
 			d.cfg.Log.Warn("download of a recording failed", "recording", d.chain[0].ID, "err", err)
 		}
@@ -94,7 +93,7 @@ func (d download) serveArchive(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-func (d download) writeArchive(ctx context.Context, w io.Writer) error {
+func (d download) writeArchive(ctx context.Context, w io.Writer, showRoomIDs bool) error {
 	archive := zip.NewWriter(w)
 	add := func(name string) (io.Writer, error) {
 		return archive.CreateHeader(&zip.FileHeader{Name: name, Method: zip.Store, Modified: d.chain[0].Started})
@@ -109,7 +108,7 @@ func (d download) writeArchive(ctx context.Context, w io.Writer) error {
 		}
 		err = d.readFiles(ctx, p, func(name string, _ int64, content io.Reader) error {
 			entry, err := add(p.ID + "/" + name)
-			if err == nil && path.Ext(name) == ".json" && !adminaccess.MaySeeRoomIDs(ctx) {
+			if err == nil && path.Ext(name) == ".json" && !showRoomIDs {
 				content, err = redactRooms(content)
 			}
 			if err == nil {

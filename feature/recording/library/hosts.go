@@ -253,7 +253,7 @@ func (h hostAPI) download(w http.ResponseWriter, r *http.Request, format string)
 		hostapi.WriteError(w, h.cfg.Log, err)
 		return
 	}
-	download, err := h.openDownload(r.Context(), []string{t.Room}, Event{Recording: t.Recording, Detail: format, Actor: t.Actor})
+	download, err := h.openDownload(r.Context(), []string{t.Room}, Event{Recording: t.Recording, Detail: format, Actor: t.Actor}, true) // a host knows the room
 	if err != nil {
 		hostapi.WriteError(w, h.cfg.Log, err)
 		return

@@ -33,7 +33,7 @@ func TestJournalIsReplayedInItsRegion(t *testing.T) {
 		lost.journals.parts.Store(id, state)
 		must.Succeed(t, lost.inventory.registerPart(t.Context(), Part{ID: id, Room: "room", Started: time.Now()}))
 
-		if _, err := abroad.OpenDownload(t.Context(), id, "archive"); err == nil || !strings.Contains(err.Error(), "region eu") {
+		if _, err := abroad.OpenDownload(t.Context(), id, "archive", true); err == nil || !strings.Contains(err.Error(), "region eu") {
 			t.Errorf("without a node in the region: %v", err)
 		}
 		abroad.cfg.FindNode = func(region string) string { return region + "-node" }

@@ -37,7 +37,7 @@ func (n *testNode) expectTracks(number int, want bool) {
 		must.Succeed(c, node.deleteExpiredTracks(c.Context(), time.Hour))
 	}
 	w := httptest.NewRecorder()
-	must.Get(n.OpenDownload(c.Context(), formatID(number), "archive"))(c).ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/", nil))
+	must.Get(n.OpenDownload(c.Context(), formatID(number), "archive", true))(c).ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/", nil))
 	var names []string
 	var videoBytes int64
 	isVideo := func(name string) bool {
