@@ -194,9 +194,6 @@ func readChanges(tx *store.Tx, c contentlink.Cursor) (batch contentlink.Batch, e
 		states, batch.More, batch.Version = states[:pageSize], true, states[pageSize-1].Version
 	}
 	batch.Messages.Messages = states
-	if err == nil && strings.HasPrefix(c.Service, wire.ArchiveService+"/") { // DLP does not read reactions
-		err = attachBatchReactions(tx, &batch)
-	}
 	return batch, err
 }
 

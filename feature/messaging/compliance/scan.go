@@ -96,11 +96,7 @@ func scan(tx *store.Tx, r ScanRequest) (page ScanPage, err error) {
 	if err != nil {
 		return page, err
 	}
-	attached := 0
 	for _, s := range states {
-		if attached > fullPageBytes {
-			return page, nil
-		}
 		m := s.Message
 		page.Next.Sequence, page.Next.Version = m.Sequence, m.Version
 		if m.Created.Before(r.From) || !r.Until.IsZero() && !m.Created.Before(r.Until) || len(r.Senders) > 0 && !slices.Contains(r.Senders, m.Sender) {
@@ -113,11 +109,7 @@ func scan(tx *store.Tx, r ScanRequest) (page ScanPage, err error) {
 			}
 			s.DeletedBy = present.DeletedBy
 		}
-		size, err := attachReactions(tx, page.Next.Space, &s.Message)
-		if err != nil {
-			return page, err
-		}
-		page.States, attached = append(page.States, s), attached+size
+		page.States = append(page.States, s)
 	}
 	if !more {
 		page.Next.Through = 0
