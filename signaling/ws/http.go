@@ -3,6 +3,7 @@ package ws
 import (
 	"bytes"
 	"encoding/json"
+	"encoding/json/jsontext"
 	"errors"
 	"io"
 	"maps"
@@ -178,6 +179,10 @@ func (h *Handler) body(w http.ResponseWriter, r *http.Request, into any) bool {
 	}
 	if refusal := wire.DecodeBody(text, into); refusal != nil {
 		refuse(w, frontend.Status(refusal), refusal)
+		return false
+	}
+	if !jsontext.Value(text).IsValid(jsontext.AllowInvalidUTF8(true)) { // the syntax is right, so a name is repeated
+		refuse(w, http.StatusBadRequest, &wire.Error{Code: wire.BadRequest, Message: "the body has the same member twice", Hint: "send each member once"})
 		return false
 	}
 	return true

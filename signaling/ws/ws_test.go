@@ -478,6 +478,7 @@ func TestHTTPRefusals(t *testing.T) {
 	}{
 		{"/api/v1/meetings", "application/json", `{"x":`, 400, wire.BadRequest},
 		{"/api/v1/meetings", "application/json", `[]`, 400, wire.BadRequest},
+		{"/api/v1/meetings", "application/json", `{"guarded":true,"guarded":false}`, 400, wire.BadRequest},
 		{"/api/v1/meetings", "text/plain", `{}`, 415, wire.BadRequest},
 		{"/api/v1/meetings", "application/json", `{"x":"` + strings.Repeat("x", maxBody) + `"}`, 413, wire.TooLarge},
 		{"/api/v1/meetings/" + m.Room + "/token", "application/json", `{"name":1}`, 400, wire.BadRequest},
