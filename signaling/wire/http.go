@@ -16,8 +16,9 @@ type MeetingRequest struct {
 	// Refuse connectors. Only with the policy required.
 	ZeroTrust bool `json:"zeroTrust,omitempty"`
 	// In a guarded room, only a host can make a meeting fall back to hop-by-hop encryption. A new room
-	// is guarded unless this is false. If the operator has turned encryption.guard off, it is guarded
-	// only if this is true and the field encryption is set.
+	// is guarded unless the request has "guarded": false, which a Go program sends by setting Unguarded.
+	// If the operator has turned encryption.guard off, it is guarded only if this is true and the field
+	// encryption is set.
 	Guarded bool `json:"guarded,omitempty"`
 	// Unguarded declines the guard, as for an encoder. It is sent as "guarded": false.
 	Unguarded bool `json:"-"`
