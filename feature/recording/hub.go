@@ -62,6 +62,7 @@ type Hub struct {
 	cfg          HubConfig
 	local        *http.Transport // nil without a socket
 	auth         reversehttp.Authenticator
+	refusals     reversehttp.Refusals
 	rejectedKeys atomic.Int64
 	lifetime     context.Context
 	stop         context.CancelFunc
@@ -103,7 +104,7 @@ func (h *Hub) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	defer link.Close()
 	e, err := openDialedIn(h.lifetime, link)
 	if errors.Is(err, version.ErrOutdated) {
-		reversehttp.Refuse(h.lifetime, link, r.RemoteAddr, err, h.cfg.Log)
+		h.refusals.Record(r.RemoteAddr, err, h.cfg.Log)
 	}
 	if err != nil {
 		return // the connector reconnects

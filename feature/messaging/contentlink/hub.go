@@ -78,6 +78,7 @@ type Hub struct {
 	cfg      Config
 	hints    hints
 	auth     reversehttp.Authenticator
+	refusals reversehttp.Refusals
 	requests atomic.Int64
 	inUse    atomic.Bool
 	lifetime context.Context
@@ -149,7 +150,7 @@ func (h *Hub) Attach(ctx context.Context, path, remote string, conn *reversehttp
 	}
 	_, err = ListFailures.Call(ctx, client, struct{}{}) // a process reports no version
 	if err = rpc.RequireRoute("the content process", err); errors.Is(err, version.ErrOutdated) {
-		reversehttp.Refuse(ctx, conn, remote, err, h.cfg.Log)
+		h.refusals.Record(remote, err, h.cfg.Log)
 		return
 	}
 	h.mu.Lock()

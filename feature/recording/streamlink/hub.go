@@ -57,10 +57,11 @@ type Hub struct {
 	Service Service
 	Token   string // of its connectors
 
-	log     *slog.Logger
-	auth    reversehttp.Authenticator
-	mux     *http.ServeMux
-	serving sync.WaitGroup
+	log      *slog.Logger
+	auth     reversehttp.Authenticator
+	refusals reversehttp.Refusals
+	mux      *http.ServeMux
+	serving  sync.WaitGroup
 
 	mu     sync.Mutex
 	links  []*hubLink // in the order of connecting
@@ -210,7 +211,7 @@ func (h *Hub) serveLink(w http.ResponseWriter, r *http.Request) {
 	}
 	if h.Service == Streaming { // a connector reports no version, and one of captions has no jobs
 		if err := rpc.RequireRoute("the streaming connector", l.call(r.Context(), JobsPath, struct{}{}, nil)); errors.Is(err, version.ErrOutdated) {
-			reversehttp.Refuse(r.Context(), conn, r.RemoteAddr, err, h.log)
+			h.refusals.Record(r.RemoteAddr, err, h.log)
 			return
 		}
 	}

@@ -15,6 +15,12 @@ import (
 // to restart or avoid a node.
 func (p *Phones) reportGatewayProblems(ctx context.Context) (findings []health.Fault) {
 	trunks, failures := map[string]dependency.Service{}, map[string]error{}
+	if p.hub.FindRefusal() != nil {
+		findings = append(findings, health.Fault{
+			Kind: health.ServiceNotReady, Subject: "sip", Found: "a SIP gateway is older than version " + version.OldestSupported,
+			Remedy: "upgrade it on its machine",
+		})
+	}
 	for _, c := range p.hub.ListConnections() {
 		gateways, _ := fetchSIPList[sipapi.GatewayInfo](ctx, c.Admin, "gateways") // another check reports an outage
 		for _, g := range gateways {

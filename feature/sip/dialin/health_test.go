@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/sotto-edge/sotto/feature/sip/phonelink"
+	"github.com/sotto-edge/sotto/internal/telemetry/dependency"
 	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
@@ -37,5 +38,10 @@ func TestOutdatedGatewayIsRefused(t *testing.T) {
 	must.WaitFor(t, "a gateway's address", func() bool { return hub.DialIn().SIPHost != "" })
 	if host := hub.DialIn().SIPHost; host != "1.2.0" || hub.Stats().Gateways != 1 {
 		t.Errorf("the first of %d gateways is %s", hub.Stats().Gateways, host)
+	}
+	must.WaitFor(t, "the refused gateway's next attempt", func() bool { return checked.Load() > 2 })
+	phones := Phones{hub: hub, trunks: new(dependency.Set).NewGroup()}
+	if found := phones.reportGatewayProblems(t.Context()); len(found) != 1 || found[0].Found != "a SIP gateway is older than version 1.2.0" {
+		t.Errorf("got %+v", found)
 	}
 }

@@ -45,10 +45,11 @@ type Stats struct {
 
 // Hub is the appliance's end of the links of all gateways. Serve it at Pattern.
 type Hub struct {
-	cfg     HubConfig
-	auth    reversehttp.Authenticator
-	mux     *http.ServeMux
-	serving sync.WaitGroup
+	cfg      HubConfig
+	auth     reversehttp.Authenticator
+	refusals reversehttp.Refusals
+	mux      *http.ServeMux
+	serving  sync.WaitGroup
 
 	mu       sync.Mutex
 	gateways []*gateway // in the order of connecting
@@ -182,7 +183,7 @@ func (h *Hub) serveLink(w http.ResponseWriter, r *http.Request) {
 	}
 	if h.cfg.CheckGateway != nil {
 		if err := h.cfg.CheckGateway(ctx, adminTransport{g.client}); err != nil {
-			reversehttp.Refuse(r.Context(), conn, r.RemoteAddr, err, h.cfg.Log)
+			h.refusals.Record(r.RemoteAddr, err, h.cfg.Log)
 			return
 		}
 	}
@@ -199,6 +200,9 @@ func (h *Hub) serveLink(w http.ResponseWriter, r *http.Request) {
 	})
 	h.cfg.Log.Info("sip: gateway disconnected", slog.String("remote", r.RemoteAddr), slog.Any("cause", err))
 }
+
+// FindRefusal returns the error of CheckGateway for a gateway that is still trying to connect, or nil.
+func (h *Hub) FindRefusal() error { return h.refusals.FindRecent() }
 
 func (h *Hub) add(g *gateway) bool {
 	h.mu.Lock()

@@ -2,7 +2,6 @@ package reversehttp
 
 import (
 	"context"
-	"log/slog"
 	"net/http"
 	"strings"
 	"sync/atomic"
@@ -87,15 +86,4 @@ func Accept(w http.ResponseWriter, r *http.Request) (*Conn, error) {
 		return nil, err
 	}
 	return wrapSocket(socket), nil
-}
-
-// Refuse logs why an accepted process is not used. It then keeps the connection idle for a minute,
-// because a Dialer would reconnect at once. The caller closes it.
-func Refuse(ctx context.Context, conn *Conn, remote string, cause error, log *slog.Logger) {
-	log.Error("connection refused", "remote", remote, "err", cause)
-	select {
-	case <-time.After(time.Minute):
-	case <-conn.Closed():
-	case <-ctx.Done():
-	}
 }

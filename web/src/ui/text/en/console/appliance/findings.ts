@@ -70,6 +70,7 @@ const findings = [
   'the new KMS is not connected',
   'start it with --primary-roots if kms.pilot_stage is group, or with --secondary-roots if it is everyone',
   'the identity service is older than version {version}',
+  'a SIP gateway is older than version {version}',
   'upgrade it on its machine',
   'the service runs separately, and is not connected',
   'start it on its machine, and read its log; check its --relay and --relay-token-file',

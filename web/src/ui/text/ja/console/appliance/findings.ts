@@ -69,6 +69,7 @@ export default {
   'the new KMS is not connected': '新しい KMS が接続されていません',
   'start it with --primary-roots if kms.pilot_stage is group, or with --secondary-roots if it is everyone': 'kms.pilot_stage が group の場合は --primary-roots、everyone の場合は --secondary-roots を付けて起動してください',
   'the identity service is older than version {version}': 'ID サービスのバージョンが {version} より古いため、利用できません',
+  'a SIP gateway is older than version {version}': 'バージョンが {version} より古いため、利用できない SIP ゲートウェイがあります',
   'upgrade it on its machine': '該当のマシンでサービスをアップグレードしてください',
   'the service runs separately, and is not connected': '別に実行されるサービスが接続されていません',
   'start it on its machine, and read its log; check its --relay and --relay-token-file': '該当のマシンでサービスを起動し、ログと --relay、--relay-token-file を確認してください',
