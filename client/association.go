@@ -9,8 +9,8 @@ import (
 	"github.com/pion/webrtc/v4"
 )
 
-// association is the SCTP association of a session's data channels. pion cannot restart one
-// (RFC 9260 §5.2.2), so the answer asks a node that takes over to send a DTLS warning alert instead.
+// association is the SCTP association of a session's data channels. A restart (RFC 9260 §5.2.2)
+// would not open the channels again, so the answer asks a node that takes over to send a DTLS warning alert instead.
 // That ends pion's association but not DTLS, over which the client then opens a new one.
 type association struct {
 	media *media

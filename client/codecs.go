@@ -157,9 +157,8 @@ func intercept(r *interceptor.Registry, log logging.LoggerFactory, feedback bool
 	return nil
 }
 
-// repairs is the interceptor that gives each retransmission a header of its own, and names the layer that it repairs: pion's responder
-// repeats the header of the original, to several requests at the same time, but interceptors nearer to the wire write into it, and on
-// the retransmission stream the layer stands in another extension (RFC 8852 §3.2).
+// repairs is the interceptor that names the layer which a retransmission repairs. pion's responder repeats the header of
+// the original, but the retransmission stream has the layer in another extension (RFC 8852 §3.2).
 type repairs struct{ interceptor.NoOp }
 
 // NewInterceptor implements interceptor.Factory.

@@ -117,6 +117,8 @@ func (m *media) settings() (webrtc.SettingEngine, error) {
 	s.SetRelayAcceptanceMinWait(0)
 	s.SetReceiveMTU(receiveMTU)
 	s.SetSCTPMaxMessageSize(maxDataBytes)
+	// After an outage, each loss in the backlog would otherwise cost the RTO.Max of 60 s (RFC 9260 §6.3.1).
+	s.SetSCTPRTOMax(5 * time.Second)
 	// The server's goodbye may be quicker than the reply to what caused it. It is run that closes.
 	s.DisableCloseByDTLS(true)
 	// Slots are known before their first packet, so that none is lost while its track is looked for.
