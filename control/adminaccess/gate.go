@@ -95,7 +95,7 @@ func (g *Gate) serveRoute(w http.ResponseWriter, r *http.Request, route Route, n
 		Operation: cmp.Or(route.Operation, "unlisted-route"), Actor: principal.Actor, Remote: r.RemoteAddr,
 		Room: r.PathValue("room"), Read: route.isRead(),
 	}
-	state := &request{principal: principal, object: joinPathParameters(r, route)}
+	state := newRequest(principal, joinPathParameters(r, route))
 	var refusal *problem.Problem
 	switch {
 	case !listed && principal.Kind != KindAdminToken:
@@ -146,7 +146,7 @@ func (g *Gate) serveRoute(w http.ResponseWriter, r *http.Request, route Route, n
 func AdmitAdminToken(adminToken token.Bearer, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if scheme, secret, _ := strings.Cut(r.Header.Get("Authorization"), " "); strings.EqualFold(scheme, "Bearer") && adminToken.Matches(secret) {
-			r = r.WithContext(context.WithValue(r.Context(), requestKey{}, &request{principal: newAdminTokenPrincipal()}))
+			r = r.WithContext(context.WithValue(r.Context(), requestKey{}, newRequest(newAdminTokenPrincipal(), "")))
 		}
 		next.ServeHTTP(w, r)
 	})

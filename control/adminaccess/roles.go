@@ -157,10 +157,15 @@ func (p Principal) checkGrant(roles []string) error {
 	return nil
 }
 
-// request is the gate's state of one authorized request.
+// request is the gate's state of one authorized request. A forwarded one has only an issuer.
 type request struct {
 	principal Principal
+	issuer    grant.Caller
 	object    string
+}
+
+func newRequest(p Principal, object string) *request {
+	return &request{principal: p, issuer: p.toCaller(), object: object}
 }
 
 type requestKey struct{}
@@ -174,11 +179,10 @@ func GetPrincipal(ctx context.Context) Principal {
 	return Principal{}
 }
 
-// GetCaller returns a request's principal as the issuer of credentials. The caller of a request that
-// another node has forwarded is anonymous.
+// GetCaller returns a request's principal as the issuer of credentials, also if another node has forwarded it.
 func GetCaller(ctx context.Context) grant.Caller {
 	if r, ok := ctx.Value(requestKey{}).(*request); ok {
-		return r.principal.toCaller()
+		return r.issuer
 	}
 	return grant.Caller{}
 }

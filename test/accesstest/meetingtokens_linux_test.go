@@ -236,6 +236,18 @@ func TestResetLinksAcrossNodesAndFailover(t *testing.T) {
 	var ingest admin.IssuedStream
 	must.Succeed(t, other.Admin(must.Context(t), http.MethodPost, "/conferences/"+v.room+"/stream-tokens", struct{}{}, &ingest))
 	v.offer(201, "whip", ingest.Token)
+
+	// One of these nodes forwards the request to the owner of the meeting.
+	transport := &http.Transport{TLSClientConfig: appliancelab.InsecureTLS(), DisableKeepAlives: true}
+	for _, n := range cluster.Nodes[1:] {
+		name := "ci-" + n.Name
+		secret := must.Get(n.Ctl(must.Context(t), "admin-tokens", "create", name, "--role", "operator"))(t)
+		issued := grantCaller{t, transport, n.AdminURL + "/admin/v1", secret}.create("/conferences/"+v.room+"/reset-links", "")
+		v.join("join.ok", issued.HostToken, "")
+		must.Get(n.Ctl(must.Context(t), "admin-tokens", "revoke", name))(t)
+		visitor := grantCaller{t: t, transport: transport, base: v.site + "/api/v1"}
+		visitor.awaitStatus(401, "POST", "/meetings/"+v.room+"/token", `{"hostToken":"`+issued.HostToken+`"}`)
+	}
 }
 
 // I10, DV2: tokens and live sessions end with the account or device from which they derive.

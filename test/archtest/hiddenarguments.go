@@ -7,6 +7,7 @@ import (
 
 // contextValueFiles may put a value in a context. Each has the reason why a parameter cannot carry it.
 var contextValueFiles = map[string]string{
+	"control/adminaccess/forwarded.go":             "middleware passes the administrator of another node to huma's handlers",
 	"control/adminaccess/gate.go":                  "middleware passes the administrator to huma's handlers",
 	"control/adminaccess/origin.go":                "middleware passes the origin to huma's handlers",
 	"control/autocert/autocert.go":                 "certmagic calls back with only the context",

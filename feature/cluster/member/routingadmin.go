@@ -44,7 +44,7 @@ func (r *Routing) NewAdminHandler(cfg admin.Config) adminaccess.API {
 	})
 	cfg.Conferences, cfg.Relay, cfg.Drains = c, c, r.replicas.drains
 	local := admin.New(cfg, r.log)
-	r.Proxy.Register(serviceAdmin, local) // the sender has authorized and audits the request
+	r.Proxy.Register(serviceAdmin, adminaccess.AcceptForwarded(local)) // the sender has authorized and audits the request
 	return adminaccess.API{Handler: r.routeAdmin(local, cfg.Authorized), Routes: local.Routes}
 }
 
@@ -61,7 +61,13 @@ func (r *Routing) routeAdmin(local http.Handler, authorized func(token string) b
 			room, ok := r.cfg.RoomIDs.Parse(req.PathValue("room"))
 			if !ok || !authorized(readCredentials(req)) {
 				local.ServeHTTP(w, req)
-			} else if err := r.Proxy.Serve(w, req, serviceAdmin, proxy.Target{Room: room}, local); err != nil {
+				return
+			}
+			err := adminaccess.AttachIssuer(req)
+			if err == nil {
+				err = r.Proxy.Serve(w, req, serviceAdmin, proxy.Target{Room: room}, local)
+			}
+			if err != nil {
 				DescribeUnavailable(r.describeFailure(err)).Write(w)
 			}
 		})
