@@ -1833,8 +1833,8 @@ export interface MeetingRequest {
     zeroTrust?: boolean;
     /**
      * In a guarded room, only a host can make a meeting fall back to hop-by-hop encryption. A new room is guarded unless
-     * this is false. If the operator has turned encryption.guard off, it is guarded only if this is true and the field
-     * encryption is set.
+     * the request has "guarded": false, which a Go program sends by setting Unguarded. If the operator has turned
+     * encryption.guard off, it is guarded only if this is true and the field encryption is set.
      */
     guarded?: boolean;
     /**
