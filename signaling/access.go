@@ -142,8 +142,8 @@ func (a *roomAccess) noteEmpty(last *Session, reason wire.LeftReason) {
 }
 
 // endMeeting ends the meeting's tokens and refuses further joins. It waits briefly for the database,
-// because the next meeting may start on another node.
-func (a *roomAccess) endMeeting(ctx context.Context) {
+// because the next meeting may start on another node. A node that takes over meanwhile ends the sessions.
+func (a *roomAccess) endMeeting(ctx context.Context, op *roomgate.Operation) {
 	r := a.room
 	r.mu.Lock()
 	a.enterPhase(meetingOver, 0)
@@ -151,7 +151,7 @@ func (a *roomAccess) endMeeting(ctx context.Context) {
 	m, loaded := a.meeting, a.loaded
 	r.mu.Unlock()
 	if loaded {
-		_ = r.svc.access.writeMeeting(ctx, r.id, m) // flushMeeting retries
+		op.Yield(func() { _ = r.svc.access.writeMeeting(ctx, r.id, m) }) // flushMeeting retries
 	}
 }
 

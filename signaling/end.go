@@ -67,7 +67,12 @@ func (r *room) endFromOutside(ctx context.Context, by Person) *wire.Error {
 
 func (r *room) endForAll(ctx context.Context, op *roomgate.Operation) {
 	r.admission.removals.keepUntilStored()
-	r.admission.access.endMeeting(ctx)
+	r.admission.access.endMeeting(ctx, op)
+	r.dismissAll(ctx, op)
+}
+
+// dismissAll tells everybody that the meeting has ended.
+func (r *room) dismissAll(ctx context.Context, op *roomgate.Operation) {
 	r.encryption.dismissJoiningConnector()
 	r.disconnectAll(ctx, op, wire.LobbyEnded, ending{
 		reason: wire.LeftRemoved, final: &wire.Removed{Reason: wire.RemovedEnded}, code: wire.CloseRemoved, text: "meeting ended",

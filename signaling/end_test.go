@@ -4,6 +4,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/sotto-edge/sotto/signaling/roomgate"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -44,6 +45,20 @@ func TestEndMeeting(t *testing.T) {
 	if lines := must[*wire.HistoryOK](next, &wire.History{}).Lines; len(lines) != 0 || len(next.join.Roster) != 1 || len(next.join.Breakouts.Rooms) != 0 {
 		t.Errorf("the next meeting starts with %+v and chat %+v", next.join, lines)
 	}
+}
+
+func TestTakeoverFinishesAnEndThatWaitsForTheDatabase(t *testing.T) {
+	inBubble(t, nil, func(t *testing.T, p *nodePair) {
+		ann := p.member("Ann", true)
+		r := p.svc.room(p.room)
+		if refusal := r.admission.removals.recordEnd(t.Context(), roomgate.NoOperation); refusal != nil {
+			t.Fatal(refusal)
+		}
+		r.admission.access.endMeeting(t.Context(), roomgate.NoOperation)
+		p.failOver(p.replicate())
+		synctest.Wait()
+		p.connect().wantDismissal(ann.resumption(0), wire.Removed{Reason: wire.RemovedEnded})
+	})
 }
 
 func TestEndMeetingReleasesTheConnector(t *testing.T) {

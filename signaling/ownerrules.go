@@ -179,7 +179,7 @@ func (o *ownerRules) endMeeting(ctx context.Context, why *wire.Error) {
 		final.Cause = "link-replaced"
 	}
 	r.log.Info("signaling: ending a meeting whose room is closed or suspended", slog.String("room", r.id), slog.String("cause", why.Message))
-	r.admission.access.endMeeting(ctx)
+	r.admission.access.endMeeting(ctx, roomgate.NoOperation)
 	r.encryption.dismissJoiningConnector()
 	r.disconnectAll(ctx, roomgate.NoOperation, wire.LobbyClosed, ending{reason: wire.LeftRemoved, final: final, code: wire.CloseRemoved, text: "room closed"})
 	_ = r.admission.removals.recordEnd(ctx, roomgate.NoOperation) // afterward, so that no sweep gives another reason; repeated in the background

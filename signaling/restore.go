@@ -10,6 +10,7 @@ import (
 
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/signaling/internal/group"
+	"github.com/sotto-edge/sotto/signaling/roomgate"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -208,8 +209,8 @@ func (x *restoration) resume(now time.Time) {
 
 	if ended {
 		r.admission.removals.keepUntilStored()
-	}
-	if x.state.closed {
+		r.dismissAll(context.Background(), roomgate.NoOperation)
+	} else if x.state.closed {
 		r.close(context.Background())
 	}
 	for _, sess := range x.lost {
