@@ -41,8 +41,8 @@ func (p *peer) probeVersion(ctx context.Context) error {
 		if p.version.Swap(versionOutdated) != versionOutdated {
 			p.cfg.Log.Error("federated installation refused", "peer", p.domain, "err", p.describeOutdated())
 		}
-	default: // the next request reports the failure
-		p.version.Store(versionUnknown)
+	default: // a refusal stands, and otherwise the next request reports the failure
+		p.version.CompareAndSwap(versionSupported, versionUnknown)
 	}
 	return nil
 }

@@ -55,6 +55,13 @@ func TestOutdatedPeerIsRefusedUntilItIsUpgraded(t *testing.T) {
 			f.Errorf("%d refusals, and then %d", before, after)
 		}
 
+		answer := f.answer
+		f.answer = func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusBadGateway) }
+		if status := postAsPeer(); status != http.StatusServiceUnavailable {
+			f.Errorf("after a probe that a proxy has failed: status %d", status)
+		}
+
+		f.answer = answer
 		isUpgraded.Store(true)
 		if status := postAsPeer(); status != http.StatusNoContent || p.down.Load() {
 			f.Errorf("the first request after the upgrade: status %d, down %t", status, p.down.Load())
