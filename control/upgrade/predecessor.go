@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"golang.org/x/sync/errgroup"
+
+	"github.com/sotto-edge/sotto/internal/net/unixsock"
 )
 
 // Concurrency is how many meetings are exported, imported or activated at a time. Each mostly waits
@@ -20,6 +22,9 @@ type Predecessor struct {
 	process *Process
 	channel *channel
 }
+
+// FindPID returns the predecessor's process ID, or 0. The parent would be another process after its death.
+func (p *Predecessor) FindPID() int { return unixsock.FindPeerPID(p.channel.conn) }
 
 // Handler performs the successor's part of a hand-over. An error ends the hand-over.
 type Handler interface {

@@ -3,7 +3,6 @@ package upgrade
 import (
 	"context"
 	"fmt"
-	"os"
 	"os/exec"
 	"strings"
 	"time"
@@ -23,7 +22,7 @@ func CheckPredecessor(ctx context.Context, p *process.Process, readMetric func()
 	}
 	running := predecessor.Settings[inheritedVersion]
 	if running == "" { // releases up to 1.2.0 do not pass it on
-		running = readProcessVersion(ctx, os.Getppid())
+		running = readProcessVersion(ctx, predecessor.FindPID())
 	}
 	if running == "" {
 		running = readMetric()
