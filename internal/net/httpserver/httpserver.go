@@ -58,6 +58,7 @@ type Certificate interface {
 type Server struct {
 	listener net.Listener // of TLS connections
 	http     *http.Server
+	tls      *tls.Config // of the listener; nil on a shared port
 }
 
 // TLSConfig returns the TLS configuration of the HTTPS port.
@@ -69,12 +70,13 @@ func TLSConfig(cert Certificate) *tls.Config {
 
 // OnMux returns a server for the HTTP connections of a shared TCP port.
 func OnMux(mux *tcpmux.Mux, h http.Handler, timeouts *Timeouts, log *slog.Logger) *Server {
-	return &Server{streamListener{mux.Web}, newHTTPServer(h, idleTimeout, timeouts, log)}
+	return &Server{streamListener{mux.Web}, newHTTPServer(h, idleTimeout, timeouts, log), nil}
 }
 
 // OnListener returns a server for a TCP port of its own.
 func OnListener(l net.Listener, cert Certificate, h http.Handler, timeouts *Timeouts, log *slog.Logger) *Server {
-	return &Server{streamListener{tls.NewListener(RefusePlainHTTP(l), TLSConfig(cert))}, newHTTPServer(h, idleTimeout, timeouts, log)}
+	config := TLSConfig(cert)
+	return &Server{streamListener{tls.NewListener(RefusePlainHTTP(l), config)}, newHTTPServer(h, idleTimeout, timeouts, log), config}
 }
 
 func newHTTPServer(h http.Handler, idle time.Duration, timeouts *Timeouts, log *slog.Logger) *http.Server {
