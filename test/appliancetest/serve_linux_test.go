@@ -57,8 +57,8 @@ func TestServe(t *testing.T) {
 		}
 	}
 	owner, err := os.ReadFile(datadir.OwnerToken(r.DataDir))
-	if err != nil || !strings.Contains(banner, strings.TrimSpace(string(owner))) || !strings.Contains(banner, datadir.AdminToken(r.DataDir)) {
-		t.Errorf("banner, %v:\n%s", err, banner)
+	if err != nil || strings.Contains(banner, strings.TrimSpace(string(owner))) || !strings.Contains(banner, datadir.OwnerToken(r.DataDir)) || !strings.Contains(banner, datadir.AdminToken(r.DataDir)) {
+		t.Errorf("a banner in a file must name the files of the tokens, and show none; %v:\n%s", err, banner)
 	}
 	if strings.Contains(r.Log(), strings.TrimSpace(string(owner))) {
 		t.Error("the owner token is logged")
