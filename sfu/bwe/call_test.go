@@ -96,6 +96,7 @@ func (c *call) step() {
 	if now >= c.tickAt {
 		c.tickAt = min(c.est.Tick(now), now+100*ms)
 		c.allocate()
+		c.w.digest.Add(uint64(c.tickAt), c.est.Target(), c.est.PacingRate())
 	}
 	if now >= c.pacerAt {
 		c.pacerAt = now + 5*ms
@@ -107,6 +108,7 @@ func (c *call) step() {
 	}
 	if held := c.est.Congested(); held != c.wasHeld {
 		c.wasHeld = held
+		c.w.digest.Add(uint64(now))
 		if held {
 			c.heldSince = now
 		} else {
@@ -156,6 +158,7 @@ func (c *call) pace() {
 func (c *call) send(size int, probe bwe.ProbeID, media bool) {
 	seq := c.seq
 	c.seq++
+	c.w.digest.Add(uint64(c.w.now), uint64(size), uint64(probe))
 	if c.ccfb {
 		c.est.SentStream(77, seq, size, probe, c.w.now)
 	} else {

@@ -36,7 +36,7 @@ func TestREMB(t *testing.T) {
 
 // TestREMBBounds bounds what feedback on packets has found.
 func TestREMBBounds(t *testing.T) {
-	w := newWorld(1)
+	w := newWorld(t, 1)
 	l := w.newLink(20e6, 200*ms, 20*ms)
 	c := w.newCall(l, 20*ms)
 	w.run(3 * second)
@@ -91,7 +91,7 @@ func TestReceiverReports(t *testing.T) {
 
 // TestNobodyAnswers sends to a receiver that is silent from the start: no probe but the first two.
 func TestNobodyAnswers(t *testing.T) {
-	w := newWorld(1)
+	w := newWorld(t, 1)
 	c := w.newCall(w.newLink(20e6, 200*ms, 20*ms), 20*ms)
 	c.backLoss = func() bool { return true }
 	w.run(10 * second)
@@ -105,7 +105,7 @@ func TestNobodyAnswers(t *testing.T) {
 
 // TestSequenceWraps runs over the end of the numbers many times; there is no seam.
 func TestSequenceWraps(t *testing.T) {
-	w := newWorld(3)
+	w := newWorld(t, 3)
 	c := w.newCall(w.newLink(20e6, 200*ms, 20*ms), 20*ms)
 	w.run(3 * second)
 	c.minTarget, c.held = c.est.Target(), 0
@@ -117,7 +117,7 @@ func TestSequenceWraps(t *testing.T) {
 
 // TestGapInNumbers leaves numbers out, as when a packet could not be sent. They are no losses.
 func TestGapInNumbers(t *testing.T) {
-	w := newWorld(3)
+	w := newWorld(t, 3)
 	c := w.newCall(w.newLink(20e6, 200*ms, 20*ms), 20*ms)
 	c.onTick = func() {
 		if w.rng.IntN(20) == 0 {

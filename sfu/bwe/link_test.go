@@ -3,6 +3,9 @@ package bwe_test
 import (
 	"container/heap"
 	"math/rand/v2"
+	"testing"
+
+	"github.com/sotto-edge/sotto/sfu/internal/digesttest"
 )
 
 const (
@@ -18,10 +21,12 @@ type world struct {
 	queue events
 	n     int
 	steps []func()
+
+	digest *digesttest.Digest
 }
 
-func newWorld(seed uint64) *world {
-	return &world{now: second, rng: rand.New(rand.NewPCG(seed, 7))}
+func newWorld(t testing.TB, seed uint64) *world {
+	return &world{now: second, rng: rand.New(rand.NewPCG(seed, 7)), digest: digesttest.Open(t)}
 }
 
 func (w *world) after(d int64, f func()) {

@@ -18,7 +18,7 @@ func holds(t *testing.T, want, runs uint64, scenario func(w *world) (figures str
 	t.Helper()
 	held := uint64(0)
 	for seed := uint64(1); seed <= runs; seed++ {
-		figures, ok := scenario(newWorld(seed))
+		figures, ok := scenario(newWorld(t, seed))
 		mark := "    "
 		if ok {
 			held++
