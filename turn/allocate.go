@@ -1,9 +1,11 @@
 package turn
 
 import (
-	"encoding/binary"
+	"net/netip"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/auth/id"
+	"github.com/sotto-edge/sotto/internal/net/ratelimit"
 	"github.com/sotto-edge/sotto/internal/net/stun"
 )
 
@@ -17,111 +19,189 @@ const (
 	FamilyClient               // that of the client's address if the server has it, otherwise the other
 )
 
-// The bounds of an allocation's lifetime (RFC 8656 §7.2).
-const (
-	defaultLifetime = 10 * time.Minute
-	maxLifetime     = time.Hour
-)
-
 // The protocol numbers of REQUESTED-TRANSPORT.
 const (
 	protocolUDP = 17
 	protocolTCP = 6
 )
 
-// grantLifetime returns the lifetime for an Allocate or Refresh request (RFC 8656 §§7.2, 8.2). Only
-// a Refresh can get 0, which deletes the allocation.
-func grantLifetime(m *stun.Message) (lifetime time.Duration, valid bool) {
-	v, requested := m.Attr(attrLifetime)
-	switch {
-	case !requested:
-		return defaultLifetime, true
-	case len(v) != 4:
-		return 0, false
-	}
-	lifetime = time.Duration(binary.BigEndian.Uint32(v)) * time.Second
-	if lifetime == 0 && m.Type.Method() == methodRefresh {
-		return 0, true
-	}
-	return min(max(lifetime, defaultLifetime), maxLifetime), true
+// allocateOptions are the parts of a request that only Allocate has.
+type allocateOptions struct {
+	tcp          bool
+	dualStack    bool
+	dontFragment bool
+	evenPort     bool
+	reserveNext  bool // the R bit of EVEN-PORT
+	hasToken     bool
+	token        string // RESERVATION-TOKEN
+	// ports are the relay ports to bind for IPv4 and IPv6; 0 selects one at random. No attribute sets them.
+	ports [2]uint16
 }
 
-func hasAny(m *stun.Message, types ...stun.AttrType) bool {
-	for _, t := range types {
-		if _, ok := m.Attr(t); ok {
-			return true
+// parseAllocate reads the attributes that only Allocate has (RFC 8656 §7.2), and returns an error code or 0.
+func (r *request) parseAllocate(m *stun.Message) int {
+	transport, _ := m.Attr(attrRequestedTransport)
+	if len(transport) != 4 {
+		return codeBadRequest
+	}
+	even, evenPort := m.Attr(attrEvenPort)
+	token, hasToken := m.Attr(attrReservationToken)
+	additional, dualStack := m.Attr(attrAdditionalAddressFamily)
+	if !dualStack {
+		additional, dualStack = m.Attr(attrOldAdditionalFamily)
+	}
+	r.allocateOptions = allocateOptions{
+		tcp: transport[0] == protocolTCP, dualStack: dualStack, dontFragment: hasAny(m, attrDontFragment),
+		evenPort: evenPort, reserveNext: len(even) > 0 && even[0]&0x80 != 0, hasToken: hasToken, token: string(token),
+	}
+	switch {
+	case !r.tcp && transport[0] != protocolUDP:
+		return codeUnsupportedProtocol
+	case r.tcp && (!r.stream || r.dontFragment || evenPort || hasToken): // RFC 6062 §5.1
+	case r.ticket != "": // RFC 8016 §3.1.1
+	case hasToken && (evenPort || r.family != 0):
+	case dualStack && (r.family != 0 || hasToken || r.reserveNext || len(additional) != 4 || additional[0] != familyIPv6):
+	default:
+		return 0
+	}
+	return codeBadRequest
+}
+
+// allocate executes an Allocate request. held is non-nil only for a retransmission.
+func (s *Server) allocate(r *request, held *allocation) response {
+	s.control.Lock()
+	defer s.control.Unlock()
+	t := s.network.topology.Load()
+	switch {
+	case s.table.get(r.fiveTuple) != held:
+		return response{code: codeAllocationMismatch}
+	case held != nil:
+		return s.describeAllocation(r, held, t)
+	case s.isClosing() || r.port.isClosed():
+		return response{code: codeInsufficient}
+	}
+	ipv6, code := s.checkAllocate(r, t)
+	if code == codeQuotaReached {
+		s.counters.quota.Add(1)
+		if to, ok := s.chooseAlternate(r); ok {
+			return response{code: codeTryAlternate, alternate: to}
 		}
 	}
-	return false
+	if code == 0 {
+		held, code = s.createAllocation(r, t, ipv6)
+	}
+	if code != 0 {
+		return response{code: code}
+	}
+	if r.dualStack && !ipv6 && !r.tcp && t.Relay6.IsValid() {
+		s.createAllocation(r, t, true) // the response reports a failure in ADDRESS-ERROR-CODE
+	}
+	return s.describeAllocation(r, held, t)
 }
 
-// checkAllocate returns the error code for an Allocate request (RFC 8656 §7.2), or 0. held is non-nil
-// only for a retransmission.
-func (s *Server) checkAllocate(m *stun.Message, r *request, held *allocation) int {
-	transport, ok := m.Attr(attrRequestedTransport)
-	if !ok || len(transport) != 4 {
-		return codeBadRequest
+// checkAllocate returns the family of the first relayed address, and an error code or 0.
+func (s *Server) checkAllocate(r *request, t *topology) (ipv6 bool, code int) {
+	has4, has6, limit := t.Relay4.IsValid(), t.Relay6.IsValid(), s.cfg.Limits.Allocations
+	switch byDefault := s.cfg.DefaultFamily; {
+	case r.family != 0:
+		ipv6 = r.family == familyIPv6
+	case r.dualStack:
+		ipv6 = !has4
+	default:
+		ipv6 = byDefault == FamilyIPv6 || byDefault == FamilyClient && has6 && (!has4 || r.client.Addr().Is6())
 	}
-	tcp := transport[0] == protocolTCP
 	switch {
-	case tcp && (!r.stream || hasAny(m, attrDontFragment, attrEvenPort, attrReservationToken)):
-		return codeBadRequest // RFC 6062 §5.1
-	case tcp && (!dontFragments || s.cfg.DisableTCPRelay || r.mediaOnly), !tcp && transport[0] != protocolUDP:
-		return codeUnsupportedProtocol
+	case r.tcp && (!dontFragments || s.cfg.DisableTCPRelay || r.mediaOnly):
+		code = codeUnsupportedProtocol
+	case r.mobile && r.tcp:
+		code = codeMobilityForbidden // peer connections are bound to other connections of the client
+	case r.mobile && r.mediaOnly:
+		code = codeMobilityForbidden // its meeting is charged for the first transport only; ICE moves instead
+	case !r.hasToken && (ipv6 && !has6 || !ipv6 && !has4): // a reservation has its address, and already counts
+		code = codeFamilyNotSupported
+	case !r.hasToken && !s.table.hasRoom(r.realm, r.user, r.client.Addr(), limit), !s.table.hasMeetingRoom(r, limit):
+		code = codeQuotaReached
 	}
-	ticket, mobile := m.Attr(attrMobilityTicket)
-	switch {
-	case mobile && len(ticket) > 0:
-		return codeBadRequest // RFC 8016 §3.1.1
-	case mobile && tcp:
-		return codeMobilityForbidden // peer connections are bound to other connections of the client
-	case mobile && r.mediaOnly:
-		return codeMobilityForbidden // its meeting is charged for the first transport only; ICE moves instead
-	}
-	even, _ := m.Attr(attrEvenPort)
-	r.reserves = len(even) > 0 && even[0]&0x80 != 0
-	if code := r.chooseFamily(m, s.network.topology.Load(), s.cfg.DefaultFamily, tcp); code != 0 {
-		return code
-	}
-	if held == nil && !hasAny(m, attrReservationToken) && !s.table.room(r.realm, r.user, r.client.Addr(), s.cfg.Limits.Allocations) {
-		s.counters.quota.Add(1)
-		return codeQuotaReached
-	}
-	if held == nil && !s.table.hasMeetingRoom(r, s.cfg.Limits.Allocations) {
-		s.counters.quota.Add(1)
-		return codeQuotaReached
-	}
-	r.mobile, r.dontFragment = mobile, hasAny(m, attrDontFragment)
-	return 0
+	return ipv6, code
 }
 
-// chooseFamily decides the families of the relayed addresses, or returns an error code.
-func (r *request) chooseFamily(m *stun.Message, t *topology, byDefault Family, tcp bool) int {
-	family, requested := m.Attr(attrRequestedAddressFamily)
-	additional, both := m.Attr(attrAdditionalAddressFamily)
-	if !both {
-		additional, both = m.Attr(attrOldAdditionalFamily)
+// chooseAlternate returns the server to which a client is redirected when this one is full (RFC 8489
+// §10). It takes turns among those of the client's address family.
+func (s *Server) chooseAlternate(r *request) (netip.AddrPort, bool) {
+	if len(s.cfg.Alternates) == 0 || !s.table.isFull(s.cfg.Limits.Allocations) {
+		return netip.AddrPort{}, false
 	}
-	reserved := hasAny(m, attrReservationToken)
-	if both && (requested || reserved || r.reserves || len(additional) != 4 || additional[0] != 2) {
-		return codeBadRequest
+	first := int(s.counters.sentAway.Load() + 1)
+	for i := range s.cfg.Alternates {
+		if to := s.cfg.Alternates[(first+i)%len(s.cfg.Alternates)]; to.Addr().Is4() == r.client.Addr().Is4() {
+			s.counters.sentAway.Add(1)
+			return to, true
+		}
 	}
-	has4, has6 := t.Relay4.IsValid(), t.Relay6.IsValid()
-	ipv6 := false
+	return netip.AddrPort{}, false
+}
+
+// createAllocation opens one relayed address, and enters it in pion/turn and in the table. s.control is held.
+func (s *Server) createAllocation(r *request, t *topology, ipv6 bool) (_ *allocation, code int) {
+	rel := s.openRelayed(r, t, ipv6)
+	if rel == nil {
+		return nil, codeInsufficient
+	}
+	a := &allocation{
+		id: id.New("a_"), server: s, tx: r.tx, user: rel.user, rel: rel, created: time.Now(), mobile: r.mobile,
+		origin: ratelimit.SourceOfAddr(r.client.Addr()), charge: newMeetingCharge(r), expires: r.expires,
+		permissions: map[netip.Addr]time.Time{}, channels: map[uint16]*channel{},
+	}
+	a.from.Store(new(r.source))
+	rel.alloc = a
+	if r.reserveNext {
+		if a.token = s.reserveNextPort(rel); a.token == "" {
+			s.counters.quota.Add(1)
+			code = codeInsufficient
+		}
+	}
 	switch {
-	case requested:
-		ipv6 = len(family) == 4 && family[0] == 2
-	case both && !has4:
-		ipv6, r.family = true, 6
-	case both && (!has6 || tcp):
-		r.family = 4
-	case both, reserved: // pion/turn redeems reservations only for IPv4
-	case byDefault == FamilyIPv6, byDefault == FamilyClient && has6 && (!has4 || r.client.Addr().Is6()):
-		ipv6, r.family = true, 6
+	case code != 0:
+	case r.tcp:
+		a.pion, code = s.pion.AllocateTCP(r.realm.id(r.user), a.isIPv6(), rel.listener)
+	default:
+		a.pion, code = s.pion.AllocateUDP(a.isIPv6())
 	}
-	if ipv6 && !has6 || !ipv6 && !has4 {
-		return codeFamilyNotSupported
+	if code != 0 {
+		s.cancelReservation(a.token)
+		_ = rel.Close()
+		s.table.releaseQuota(rel.user)
+		return nil, code
 	}
-	r.bothFamilies = both
-	return 0
+	s.network.relays.add(rel)
+	s.table.add(a)
+	s.flows.enqueue(flowTask{opened: rel.public})
+	a.startTimer()
+	if !r.tcp {
+		rel.startReceiving()
+	}
+	s.counters.created.Add(1)
+	s.cfg.Allocated()
+	s.log.Debug("TURN allocation", "client", r.client, "over", string(r.transport), "relayed", rel.public, "user", truncateText(r.user))
+	return a, 0
+}
+
+// describeAllocation returns the success response to an Allocate request or its retransmission.
+func (s *Server) describeAllocation(r *request, a *allocation, t *topology) response {
+	res := response{relayed: [2]netip.AddrPort{a.rel.public}, token: a.token}
+	switch other := a.other.Load(); {
+	case other != nil:
+		res.relayed[1] = other.rel.public
+	case !r.dualStack:
+	case a.isIPv6():
+		res.addressError = addressError(familyIPv4, codeFamilyNotSupported)
+	case r.tcp || !t.Relay6.IsValid():
+		res.addressError = addressError(familyIPv6, codeFamilyNotSupported)
+	default:
+		res.addressError = addressError(familyIPv6, codeInsufficient)
+	}
+	if a.mobile {
+		res.ticket = s.table.issueTicket(a)
+	}
+	return res
 }

@@ -5,14 +5,14 @@ import "sync"
 // clientIndex finds an allocation by its client's 5-tuple. Every packet is looked up, so reading takes no lock.
 type clientIndex struct{ allocations sync.Map }
 
-func (x *clientIndex) get(k key) *allocation {
+func (x *clientIndex) get(k fiveTuple) *allocation {
 	found, _ := x.allocations.Load(k)
 	a, _ := found.(*allocation)
 	return a
 }
 
 // set removes the entry for nil.
-func (x *clientIndex) set(k key, a *allocation) {
+func (x *clientIndex) set(k fiveTuple, a *allocation) {
 	if a == nil {
 		x.allocations.Delete(k)
 	} else {
@@ -20,6 +20,6 @@ func (x *clientIndex) set(k key, a *allocation) {
 	}
 }
 
-func (x *clientIndex) list(yield func(key, *allocation) bool) {
-	x.allocations.Range(func(k, a any) bool { return yield(k.(key), a.(*allocation)) })
+func (x *clientIndex) list(yield func(fiveTuple, *allocation) bool) {
+	x.allocations.Range(func(k, a any) bool { return yield(k.(fiveTuple), a.(*allocation)) })
 }

@@ -103,6 +103,10 @@ func (m message) add(t stun.AttrType, value []byte) message {
 	return b.End(nil, false)
 }
 
+func (m message) addUint32(t stun.AttrType, v uint32) message {
+	return m.add(t, binary.BigEndian.AppendUint32(make([]byte, 0, 4), v))
+}
+
 func (m message) addXORAddress(t stun.AttrType, a netip.AddrPort) message {
 	b := stun.Extend(m)
 	b.XORAddress(t, a)
@@ -171,4 +175,38 @@ func frame(b []byte) int {
 		return -1
 	}
 	return stun.HeaderLen + n
+}
+
+// unknownAttributes returns the value of UNKNOWN-ATTRIBUTES (RFC 8489 §14.13).
+func unknownAttributes(raw []byte, understood map[stun.AttrType]bool) (unknown []byte) {
+	attributes(raw, func(t stun.AttrType, _ []byte) {
+		if t < 0x8000 && !understood[t] && len(unknown) < 32 {
+			unknown = binary.BigEndian.AppendUint16(unknown, uint16(t))
+		}
+	})
+	return unknown
+}
+
+// addressError is the value of ADDRESS-ERROR-CODE (RFC 8656 §18.12).
+func addressError(family byte, code int) []byte {
+	return append([]byte{family, 0, byte(code / 100), byte(code % 100)}, reasons[code]...)
+}
+
+// The values of REQUESTED-ADDRESS-FAMILY (RFC 8656 §18.6).
+const familyIPv4, familyIPv6 = 1, 2
+
+func familyOf(a netip.Addr) byte {
+	if a.Is6() {
+		return familyIPv6
+	}
+	return familyIPv4
+}
+
+func hasAny(m *stun.Message, types ...stun.AttrType) bool {
+	for _, t := range types {
+		if _, ok := m.Attr(t); ok {
+			return true
+		}
+	}
+	return false
 }

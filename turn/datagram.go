@@ -1,102 +1,59 @@
 package turn
 
 import (
-	"encoding/binary"
 	"errors"
 	"net"
 	"net/netip"
+	"sync/atomic"
 
 	"github.com/sotto-edge/sotto/internal/net/tunnel"
 	"github.com/sotto-edge/sotto/internal/net/udp"
-	"github.com/sotto-edge/sotto/turn/internal/pionturn"
 )
 
-// mtu is the largest frame that is taken.
-const mtu = 2048
-
-// datagrams is a UDP port as the library sees it. One goroutine of the library's reads it.
-type datagrams struct {
-	pionturn.NoDeadlines
-
+// udpListener serves the clients of one UDP socket.
+type udpListener struct {
 	server *Server
-	signer *pionturn.Signer
 	socket Socket
-	local  net.Addr
 	at     netip.AddrPort
-	last   key // of the frame that the library has had
-	buf    []byte
+	closed atomic.Bool
 }
 
-func newDatagrams(s *Server, socket Socket) *datagrams {
-	at := socket.LocalAddr()
-	d := &datagrams{server: s, socket: socket, local: net.UDPAddrFromAddrPort(at), at: at, buf: make([]byte, 65536)}
+func newUDPListener(s *Server, socket Socket) *udpListener {
+	l := &udpListener{server: s, socket: socket, at: socket.LocalAddr()}
 	if port, ok := socket.(tunnel.Port); ok && s.cfg.Media != nil {
-		port.SetChannelHandler(d.relayToMedia)
+		port.SetChannelHandler(l.relayToMedia)
 	}
-	return d
+	return l
 }
 
-// ReadFrom implements net.PacketConn: what the library is to have.
-func (d *datagrams) ReadFrom(b []byte) (int, net.Addr, error) {
-	d.server.done(d.last)
-	for {
-		n, path, err := d.socket.Read(d.buf)
-		if err != nil {
-			if errors.Is(err, net.ErrClosed) {
-				return 0, nil, err
+// serve reads until the socket is closed, and then ends the allocations that cannot move elsewhere.
+func (l *udpListener) serve() {
+	s, buffer, from := l.server, make([]byte, maxDatagram), source{transport: UDP, port: l}
+	for !l.isClosed() {
+		switch n, path, err := l.socket.Read(buffer); {
+		case err == nil:
+			from.fiveTuple, from.path = fiveTuple{client: path.Remote, server: l.at}, path
+			if response := s.receive(buffer[:n], &from); response != nil {
+				l.deliver(response, path)
 			}
-			d.server.counters.receiveErrors.Add(1)
-			if d.server.over() {
-				return 0, nil, net.ErrClosed
-			}
-			continue
+		case errors.Is(err, net.ErrClosed):
+			l.closed.Store(true)
+		default:
+			s.counters.receiveErrors.Add(1)
 		}
-		k := key{client: path.Remote, server: d.at}
-		forward, answer := d.server.receive(d.buf[:n], source{key: k, transport: UDP, path: path, port: d, signer: d.signer})
-		if answer != nil {
-			d.deliver(answer, path)
-		}
-		if forward == nil || len(forward) >= mtu {
-			continue
-		}
-		d.last = k
-		return copy(b, forward), net.UDPAddrFromAddrPort(path.Remote), nil
+	}
+	s.endAllocations(func(a *allocation) bool { return !a.mobile && a.at().port == clientPort(l) })
+}
+
+func (l *udpListener) deliver(b []byte, to udp.Path) {
+	if l.socket.Write(b, to) != nil {
+		l.server.counters.sendErrors.Add(1)
 	}
 }
 
-// deliver implements port.
-func (d *datagrams) deliver(b []byte, to udp.Path) {
-	if d.socket.Write(b, to) != nil {
-		d.server.counters.sendErrors.Add(1)
-	}
-}
+func (l *udpListener) isClosed() bool { return l.closed.Load() }
 
-// WriteTo implements net.PacketConn.
-func (d *datagrams) WriteTo(b []byte, addr net.Addr) (int, error) {
-	k := key{client: addrPort(addr), server: d.at}
-	out, r := d.server.answer(b, k)
-	path := udp.Path{Remote: k.client}
-	if r != nil {
-		path = r.path
-	} else if a := d.server.table.inner(k); a != nil {
-		path = a.at().path
-	}
-	if isChannelData(out) {
-		out = out[:min(len(out), 4+int(binary.BigEndian.Uint16(out[2:])))] // the library pads it as on a stream; engines do not
-	}
-	if out != nil {
-		d.deliver(out, path)
-	}
-	return len(b), nil
-}
-
-// LocalAddr implements net.PacketConn.
-func (d *datagrams) LocalAddr() net.Addr { return d.local }
-
-// Close implements net.PacketConn.
-func (d *datagrams) Close() error { return d.socket.Close() }
-
-// Listen opens a UDP port at one address of this host, so that answers leave from where they were asked.
+// Listen opens a UDP port on one address of this host, so that responses leave from the address that the client called.
 func Listen(addr netip.AddrPort) (Socket, error) {
 	c, err := net.ListenUDP("udp", net.UDPAddrFromAddrPort(addr))
 	if err != nil {

@@ -51,9 +51,7 @@ func (a *allocation) findDeadline(now time.Time) (wait time.Duration, due bool) 
 			consider(now)
 		case c.offloaded:
 			consider(c.expires.Add(-expiryMargin))
-			if end, known := a.until(); known {
-				consider(end.Add(-expiryMargin))
-			}
+			consider(a.expires.Add(-expiryMargin))
 		case !c.until.IsZero():
 			consider(c.until)
 		}

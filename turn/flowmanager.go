@@ -16,7 +16,7 @@ const (
 )
 
 // flowManager is the only caller of the Offloader and the Guard, which may have to wait for the kernel. It
-// acts on the events of pion/turn, which come under that library's locks and are queued, and on each
+// acts on changes of the table, which are queued because they are made under its locks, and on each
 // allocation's next deadline. Between the two, an allocation costs nothing.
 type flowManager struct {
 	server    *Server
@@ -129,7 +129,7 @@ func (m *flowManager) lockWork() {
 	}
 }
 
-// finishTasks returns when the queued tasks are done. The caller holds no lock of pion/turn.
+// finishTasks returns when the queued tasks are done.
 func (m *flowManager) finishTasks() {
 	m.lockWork()
 	m.work.Unlock()

@@ -31,11 +31,11 @@ func bindTestChannel(offloader Offloader) (*Server, *allocation, Flow) {
 
 	owner := &user{bytes: new(policy.Bucket), realm: &realm{bytes: new(policy.Bucket)}}
 	owner.realm.Peers = policy.NewPeers([]netip.Prefix{netip.PrefixFrom(peer.Addr(), 32)}, nil)
-	a := &allocation{home: s, user: owner, rel: &relayed{user: owner}}
+	a := &allocation{server: s, user: owner, rel: &relayed{user: owner}, expires: time.Now().Add(maxLifetime)}
 	a.from.Store(&from)
 	const number = 0x4001
-	a.channels = map[uint16]*channel{number: {of: a, peer: peer, flow: a.flow(number, peer), expires: time.Now().Add(channelLife)}}
-	s.table.byKey.set(a.inner, a)
+	a.channels = map[uint16]*channel{number: {of: a, peer: peer, flow: a.flow(number, peer), expires: time.Now().Add(channelLifetime)}}
+	s.table.byID[a.id] = a
 	return s, a, a.channels[number].flow
 }
 
@@ -63,7 +63,8 @@ func TestMoveOffloadsOnlyTheNewAddress(t *testing.T) {
 		if s.flows.finishTasks(); len(offloader.flows) != 0 {
 			t.Fatalf("a withdrawn flow is offloaded again: %v", offloader.flows)
 		}
-		a.move(after)
+		a.from.Store(&after)
+		a.replaceFlows()
 		checkOffloaded(after.client)
 	})
 }
@@ -91,9 +92,9 @@ func TestIdleFlowIsLeftAloneUntilItsDeadline(t *testing.T) {
 		go s.flows.run()
 		defer s.flows.close()
 		s.flows.reviewAll()
-		time.Sleep(channelLife - time.Second)
+		time.Sleep(channelLifetime - time.Second)
 		synctest.Wait()
-		if most := int32(channelLife / reconcileInterval); offloader.removals.Load() != 0 || offloader.reads.Load() > most {
+		if most := int32(channelLifetime / reconcileInterval); offloader.removals.Load() != 0 || offloader.reads.Load() > most {
 			t.Errorf("%d removals after %d reads, want none after at most %d", offloader.removals.Load(), offloader.reads.Load(), most)
 		}
 		time.Sleep(time.Second - time.Millisecond)

@@ -34,16 +34,16 @@ func (m *flowManager) admit(of session, more int) {
 	}
 }
 
-// tellGuard tells the guard, if there is one, from where the client of an allocation may send: from where it is, and from where it has
-// said that it will be. It is called under the table's locm.
-func (a *allocation) tellGuard(there bool) {
-	m := a.home.flows
+// updateGuard registers the client's current and announced 5-tuples with the guard, or removes them.
+// The table's lock is held.
+func (a *allocation) updateGuard(live bool) {
+	m := a.server.flows
 	if m.guard == nil {
 		return
 	}
 	var known []session
 	for _, at := range []*source{a.at(), a.next.Load()} {
-		if there && at != nil && at.transport == UDP && at.path.Local.IsValid() {
+		if live && at != nil && at.transport == UDP && at.path.Local.IsValid() {
 			known = append(known, session{at.client, netip.AddrPortFrom(at.path.Local, at.server.Port())})
 		}
 	}

@@ -9,7 +9,7 @@ import "net/netip"
 
 // translateDestination returns where the datagrams for a peer are sent.
 func (r *relayed) translateDestination(peer netip.AddrPort) netip.AddrPort {
-	if !r.mediaOnly && r.told != r.local && peer.Addr() == r.told.Addr() && r.user.realm.Peers.AllowsPort(peer) {
+	if !r.mediaOnly && r.public != r.local && peer.Addr() == r.public.Addr() && r.user.realm.Peers.AllowsPort(peer) {
 		return netip.AddrPortFrom(r.local.Addr(), peer.Port())
 	}
 	return peer
@@ -17,8 +17,8 @@ func (r *relayed) translateDestination(peer netip.AddrPort) netip.AddrPort {
 
 // translateSource returns the peer that the client knows the sender of a datagram as.
 func (r *relayed) translateSource(from netip.AddrPort) netip.AddrPort {
-	a := r.alloc.Load()
-	if a == nil || r.told == r.local || from.Addr() != r.local.Addr() {
+	a := r.alloc
+	if r.public == r.local || from.Addr() != r.local.Addr() {
 		return from
 	}
 	a.mu.Lock()
@@ -29,8 +29,8 @@ func (r *relayed) translateSource(from netip.AddrPort) netip.AddrPort {
 // choosePeerAddress is translateSource under the allocation's lock. A client may use both addresses
 // of one sender. The public one applies if it has a permission, unless only the local one has a channel.
 func (a *allocation) choosePeerAddress(from netip.AddrPort) netip.AddrPort {
-	public := netip.AddrPortFrom(a.relayed.Addr(), from.Port())
-	if _, permitted := a.permitted[public.Addr()]; !permitted || a.rel.translateDestination(public) != from {
+	public := netip.AddrPortFrom(a.rel.public.Addr(), from.Port())
+	if _, permitted := a.permissions[public.Addr()]; !permitted || a.rel.translateDestination(public) != from {
 		return from
 	}
 	chosen := public

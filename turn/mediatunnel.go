@@ -11,7 +11,7 @@ import (
 // OpenTunnel is Deliver for a shard of this process's SFU, which then writes to the client itself. It
 // returns nil if no allocation has the relayed address.
 func (s *Server) OpenTunnel(relayed, from netip.AddrPort, senders *udp.Senders) tunnel.Tunnel {
-	r := s.network.relays.find(told{addr: relayed})
+	r := s.network.relays.find(relayKey{addr: relayed})
 	if r == nil {
 		s.counters.refused.Add(1)
 		return nil
@@ -64,7 +64,7 @@ func (t *mediaTunnel) followClient(at *source) {
 	t.Flush()
 	t.client, t.sender, t.stream = at, nil, nil
 	switch port := at.port.(type) {
-	case *datagrams:
+	case *udpListener:
 		t.sender = t.senders.Find(port.socket)
 	case *stream:
 		t.stream = port
@@ -82,18 +82,18 @@ func (t *mediaTunnel) Flush() (w tunnel.Written) {
 }
 
 // relayToMedia is the tunnel.ChannelHandler of a UDP port. It takes ChannelData for the media port from a
-// client that has not moved, which needs neither pion/turn nor the offloader.
-func (d *datagrams) relayToMedia(b []byte, from udp.Path) bool {
-	k := key{client: from.Remote, server: d.at}
-	a := d.server.table.get(k)
-	if a == nil || a.at().key != k || len(b) < channelHeaderSize {
+// client that has not moved, which needs neither the listener's goroutine nor the offloader.
+func (l *udpListener) relayToMedia(b []byte, from udp.Path) bool {
+	k := fiveTuple{client: from.Remote, server: l.at}
+	a := l.server.table.get(k)
+	if a == nil || a.at().fiveTuple != k || len(b) < channelHeaderSize {
 		return false
 	}
 	end := channelHeaderSize + int(binary.BigEndian.Uint16(b[2:]))
 	to, bound := a.peerOf(binary.BigEndian.Uint16(b))
-	if !bound || end > len(b) || a.rel.peers.findRoute(to).route != routeMedia {
+	if !bound || end > len(b) || a.rel.findRoute(to).route != routeMedia {
 		return false
 	}
-	a.rel.peers.relay(b[channelHeaderSize:end], to, false)
+	a.rel.relay(b[channelHeaderSize:end], to, false)
 	return true
 }

@@ -92,5 +92,5 @@ func (s *meetingShares) add(c meetingCharge, n int) {
 func (t *table) hasMeetingRoom(r *request, most int) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.meetings.hasRoom(newMeetingCharge(r), most, most-t.opening)
+	return t.meetings.hasRoom(newMeetingCharge(r), most, most-t.inUse)
 }

@@ -14,6 +14,9 @@ type Addresses struct {
 	// Relay4, Relay6, Public4 and Public6 replace those of Config.
 	Relay4, Relay6   netip.Addr
 	Public4, Public6 netip.Addr
+	// Additional are further local addresses to relay from. A client that calls one of them gets its
+	// relayed address of that family there, and is told that very address.
+	Additional []netip.Addr
 	// Discovery enables NAT behavior discovery, for at most one pair per address family.
 	Discovery []DiscoveryPair
 }
@@ -61,10 +64,18 @@ func (s *Server) SetNodes(nodes []Node) {
 type topology struct {
 	Addresses
 	nodes   []Node
-	sockets map[netip.AddrPort]*datagrams
+	sockets map[netip.AddrPort]*udpListener
 }
 
-// relayAddress returns the address to bind for a family, and the one that clients are told.
+// chooseRelayAddress is relayAddress for a client that has called one of the server's addresses.
+func (t *topology) chooseRelayAddress(called netip.Addr, ipv6 bool) (bind, public netip.Addr) {
+	if called.Is6() == ipv6 && slices.Contains(t.Additional, called) {
+		return called, called
+	}
+	return t.relayAddress(ipv6)
+}
+
+// relayAddress returns the default address to bind for a family, and the one that clients know.
 func (t *topology) relayAddress(ipv6 bool) (bind, public netip.Addr) {
 	bind, public = t.Relay4, t.Public4
 	if ipv6 {
@@ -79,7 +90,7 @@ func (t *topology) relayAddress(ipv6 bool) (bind, public netip.Addr) {
 // isOwn reports whether new allocations get their relayed addresses on a.
 func (t *topology) isOwn(a netip.Addr) bool {
 	_, public := t.relayAddress(a.Is6())
-	return a == public
+	return a == public || slices.Contains(t.Additional, a)
 }
 
 // isNode reports whether a is an address of another node.
@@ -154,7 +165,7 @@ func (n *network) permitsAddress(r *realm, a netip.Addr) bool {
 
 // findRelayed returns the open relayed address of this server that a peer stands for, if the realm
 // may reach it. The machine's other ports are left to the peer policy.
-func (n *network) findRelayed(r *realm, peer told) *relayed {
+func (n *network) findRelayed(r *realm, peer relayKey) *relayed {
 	if target := n.relays.find(peer); target != nil && r.Peers.AllowsAllocations(peer.addr.Addr()) {
 		return target
 	}
@@ -164,7 +175,7 @@ func (n *network) findRelayed(r *realm, peer told) *relayed {
 // permitsPeer reports whether a channel or a connection may lead to a peer.
 func (n *network) permitsPeer(from *relayed, peer netip.AddrPort) bool {
 	switch r := from.user.realm; {
-	case !from.mediaOnly && n.findRelayed(r, told{peer, from.tcp}) != nil:
+	case !from.mediaOnly && n.findRelayed(r, relayKey{peer, from.tcp}) != nil:
 		return true
 	case from.tcp:
 		return r.Peers.Peer(peer)
@@ -175,5 +186,5 @@ func (n *network) permitsPeer(from *relayed, peer netip.AddrPort) bool {
 // canOffload reports whether datagrams to a peer leave through the relayed socket. It is asked
 // again after each change, so a channel never outlasts the allocation or the cluster node that permitted its peer.
 func (n *network) canOffload(from *relayed, peer netip.AddrPort) bool {
-	return n.relays.find(told{addr: peer}) == nil && from.chooseRoute(n.topology.Load(), peer) == routeSocket
+	return n.relays.find(relayKey{addr: peer}) == nil && from.chooseRoute(n.topology.Load(), peer) == routeSocket
 }

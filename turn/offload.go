@@ -27,7 +27,7 @@ func (m *flowManager) reviewAllocation(a *allocation, queued bool) {
 	a.reviewQueued = a.reviewQueued && !queued
 	a.mu.Unlock()
 	now, limited := time.Now(), a.user.limited()
-	for _, c := range a.bound() {
+	for _, c := range a.listChannels() {
 		_, offloaded := m.offloaded[c]
 		over := offloaded && limited && !m.readCounters(c, now)
 		a.mu.Lock()
@@ -54,9 +54,8 @@ func (m *flowManager) reviewAllocation(a *allocation, queued bool) {
 // mayOffload reports whether a channel belongs with the offloader. The allocation's lock is held.
 func (a *allocation) mayOffload(c *channel, now time.Time) bool {
 	end := now.Add(expiryMargin)
-	until, known := a.until()
-	return !a.gone && !c.ended && !a.dormant.Load() && a.at().transport == UDP && c.flow.Server.Addr().IsValid() && a.home.network.canOffload(a.rel, c.peer) &&
-		a.choosePeerAddress(c.flow.Peer) == c.peer && !now.Before(c.until) && c.expires.After(end) && (!known || until.After(end))
+	return !a.rel.ended.Load() && !c.ended && !a.dormant.Load() && a.at().transport == UDP && c.flow.Server.Addr().IsValid() && a.server.network.canOffload(a.rel, c.peer) &&
+		a.choosePeerAddress(c.flow.Peer) == c.peer && !now.Before(c.until) && c.expires.After(end) && a.expires.After(end)
 }
 
 // addFlow offers a channel to the offloader.
@@ -150,7 +149,7 @@ func (m *flowManager) readAllCounters() {
 }
 
 // withdraw removes the current channels of an allocation from the offloader, and keeps them out for
-// calmDown. It takes m.work, and the caller holds no lock of pion/turn.
+// calmDown. It takes m.work.
 func (m *flowManager) withdraw(a *allocation) {
 	if !m.offloads {
 		return
@@ -158,7 +157,7 @@ func (m *flowManager) withdraw(a *allocation) {
 	m.lockWork()
 	defer m.work.Unlock()
 	until := time.Now().Add(calmDown)
-	for _, c := range a.bound() {
+	for _, c := range a.listChannels() {
 		a.mu.Lock()
 		c.until = until
 		a.mu.Unlock()

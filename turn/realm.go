@@ -47,11 +47,11 @@ func newRealm(r Realm, index int) *realm {
 	return &realm{Realm: r, name: r.Auth.Realm(), index: index, nonces: auth.NewNonces(features), bytes: policy.NewBucket(rate, rate)}
 }
 
-// id is what the library knows a user by.
+// id returns a name for a user that is unique among all realms.
 func (r *realm) id(user string) string { return strconv.Itoa(r.index) + ":" + user }
 
-// named returns the realm of a name.
-func (s *Server) named(name string) *realm {
+// findRealm returns the realm with a name, or nil.
+func (s *Server) findRealm(name string) *realm {
 	for _, r := range s.realms {
 		if r.name == name {
 			return r
@@ -60,18 +60,8 @@ func (s *Server) named(name string) *realm {
 	return nil
 }
 
-// byID is the inverse of id.
-func (s *Server) byID(id string) (r *realm, user string) {
-	index, user, _ := strings.Cut(id, ":")
-	i, err := strconv.Atoi(index)
-	if err != nil || i < 0 || i >= len(s.realms) {
-		return s.realms[0], id
-	}
-	return s.realms[i], user
-}
-
-// welcome returns the realm whose credentials a client is asked for that has named none.
-func (s *Server) welcome(from source, origin string) *realm {
+// chooseRealm returns the realm for a request that names none.
+func (s *Server) chooseRealm(from source, origin string) *realm {
 	if len(s.realms) == 1 {
 		return s.realms[0]
 	}

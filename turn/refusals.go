@@ -139,10 +139,10 @@ func (a *allocation) logForbiddenPeer(peer netip.AddrPort) {
 	switch {
 	case a.rel.mediaOnly && !a.user.realm.Peers.Denied(peer.Addr()):
 		reason = reasonNotMedia
-	case a.home.network.permitsAddress(a.user.realm, peer.Addr()):
+	case a.server.network.permitsAddress(a.user.realm, peer.Addr()):
 		reason = reasonPortClosed
 	case a.user.realm.Peers.Denied(peer.Addr()):
 		reason = reasonPeerDenied
 	}
-	a.home.refusals.record(a.at(), refusal{reason: reason, user: a.user.name, peer: peer})
+	a.server.refusals.record(a.at(), refusal{reason: reason, user: a.user.name, peer: peer})
 }

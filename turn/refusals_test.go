@@ -16,7 +16,7 @@ func TestRefusalLogIsBounded(t *testing.T) {
 		user := "ann\nlevel=ERROR msg=\"x\"\x1b[2J\u2028" + strings.Repeat("\x00", 60000)
 		refuse := func(host int, reason string) {
 			client := netip.AddrPortFrom(netip.AddrFrom4([4]byte{198, 18, byte(host >> 8), byte(host)}), 1)
-			log.record(&source{key: key{client: client}}, refusal{reason: reason, user: user})
+			log.record(&source{fiveTuple: fiveTuple{client: client}}, refusal{reason: reason, user: user})
 		}
 		expectLines := func(want int) {
 			t.Helper()

@@ -1,66 +1,52 @@
 package turn
 
 import (
-	"maps"
-	"net"
 	"net/netip"
-	"slices"
 	"sync"
 )
 
-// told is a relayed transport address as clients know it.
-type told struct {
+// relayKey is a relayed transport address.
+type relayKey struct {
 	addr netip.AddrPort
 	tcp  bool
 }
 
-func toldBy(a net.Addr) told {
-	_, tcp := a.(*net.TCPAddr)
-	return told{addrPort(a), tcp}
-}
-
 // registry holds the open relayed addresses. Its lock may be taken under any other.
 type registry struct {
-	mu      sync.RWMutex
-	byTold  map[told]*relayed
-	byLocal map[told]*relayed // by the bound address, which differs behind a NAT
+	mu       sync.RWMutex
+	byPublic map[relayKey]*relayed
+	byLocal  map[relayKey]*relayed // by the bound address, which differs behind a NAT
 }
 
 func newRegistry() *registry {
-	return &registry{byTold: map[told]*relayed{}, byLocal: map[told]*relayed{}}
+	return &registry{byPublic: map[relayKey]*relayed{}, byLocal: map[relayKey]*relayed{}}
 }
 
 func (g *registry) add(r *relayed) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.byTold[told{r.told, r.tcp}], g.byLocal[told{r.local, r.tcp}] = r, r
+	g.byPublic[relayKey{r.public, r.tcp}], g.byLocal[relayKey{r.local, r.tcp}] = r, r
 }
 
 func (g *registry) remove(r *relayed) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if k := (told{r.told, r.tcp}); g.byTold[k] == r {
-		delete(g.byTold, k)
+	if k := (relayKey{r.public, r.tcp}); g.byPublic[k] == r {
+		delete(g.byPublic, k)
 	}
-	if k := (told{r.local, r.tcp}); g.byLocal[k] == r {
+	if k := (relayKey{r.local, r.tcp}); g.byLocal[k] == r {
 		delete(g.byLocal, k)
 	}
 }
 
-func (g *registry) find(k told) *relayed {
+func (g *registry) find(k relayKey) *relayed {
 	g.mu.RLock()
 	defer g.mu.RUnlock()
-	return g.byTold[k]
+	return g.byPublic[k]
 }
 
-func (g *registry) findBound(k told) *relayed {
+func (g *registry) findBound(k relayKey) *relayed {
 	g.mu.RLock()
 	defer g.mu.RUnlock()
 	return g.byLocal[k]
-}
-
-func (g *registry) list() []*relayed {
-	g.mu.RLock()
-	defer g.mu.RUnlock()
-	return slices.Collect(maps.Values(g.byTold))
 }

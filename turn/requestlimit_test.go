@@ -32,7 +32,7 @@ func TestStreamRequestsWait(t *testing.T) {
 			{"198.18.2.2:1", true, 0, 0},
 			{"198.18.1.1:1", false, 0, 0},
 		} {
-			from, start := source{key: key{client: netip.MustParseAddrPort(c.client), stream: true}}, time.Now()
+			from, start := source{fiveTuple: fiveTuple{client: netip.MustParseAddrPort(c.client), stream: true}}, time.Now()
 			for range 300 {
 				if !limiter.admit(&signed, from, nil) {
 					t.Fatalf("%s: a request was dropped", c.client)
@@ -55,7 +55,7 @@ func TestARequestStopsWaitingWhenItsConnectionIsEvicted(t *testing.T) {
 		limiter := newRequestLimiter(&cfg, nil)
 		pipe, _ := net.Pipe()
 		conn, _ := budget.New(1<<20, nil).Admit(pipe)
-		from := source{key: key{client: netip.MustParseAddrPort("198.18.2.1:1"), stream: true}, port: &stream{counted: budget.Find(conn)}}
+		from := source{fiveTuple: fiveTuple{client: netip.MustParseAddrPort("198.18.2.1:1"), stream: true}, port: &stream{counted: budget.Find(conn)}}
 		var request stun.Message
 		for start := time.Now(); time.Since(start) == 0; {
 			limiter.admit(&request, from, nil)
@@ -83,7 +83,7 @@ func TestValidDatagramsAreRefunded(t *testing.T) {
 			t.Fatal("the requests do not parse")
 		}
 		for valid, want := range map[bool]int{false: 100, true: 1100} {
-			limiter, from := newRequestLimiter(&cfg, nil), source{key: key{client: netip.MustParseAddrPort("198.18.2.1:1")}}
+			limiter, from := newRequestLimiter(&cfg, nil), source{fiveTuple: fiveTuple{client: netip.MustParseAddrPort("198.18.2.1:1")}}
 			challenged, served := 0, 0
 			for range 2000 {
 				if limiter.admit(&plain, from, nil) {

@@ -1,63 +1,63 @@
 package turn
 
 import (
+	"crypto/rand"
 	"net"
 	"net/netip"
 	"time"
 )
 
-// reservationLife is how long the port beside an even one waits for whoever holds its token (RFC 8656 §7.2 wants 30 s at least).
-const reservationLife = 30 * time.Second
+// reservationLifetime is how long a reserved port waits for its token. RFC 8656 §7.2 requires at least 30 s.
+const reservationLifetime = 30 * time.Second
 
-// reservation is a port beside an even one. It takes the room of one allocation of its user.
+// reservation is the port after an even one. It counts as one allocation of its user. Server.control
+// guards the reservations, and is held when the methods of this file are called.
 type reservation struct {
-	conn  net.PacketConn
-	user  *user
-	timer *time.Timer
+	conn   net.PacketConn
+	public netip.Addr
+	user   *user
+	timer  *time.Timer
 }
 
-// reserve holds the port beside that of an allocation open, once, and says whether it is the client's.
-func (s *Server) reserve(a *allocation) bool {
-	s.mu.Lock()
-	again := a.reserved
-	a.reserved = true
-	s.mu.Unlock()
-	if again {
-		return true
+// reserveNextPort binds the port after a relayed one, and returns its RESERVATION-TOKEN or "".
+func (s *Server) reserveNextPort(even *relayed) (token string) {
+	if even.local.Port() == s.cfg.LastPort {
+		return ""
 	}
-	if a.local.Port() == s.cfg.LastPort {
-		return false
+	u := s.table.acquireQuota(even.user.realm, even.user.name, s.cfg.Limits.Allocations)
+	if u == nil {
+		return ""
 	}
-	u, ok := s.table.enter(a.user.realm, a.user.name, s.cfg.Limits.Allocations)
-	if !ok {
-		return false
-	}
-	at := netip.AddrPortFrom(a.local.Addr(), a.local.Port()+1)
-	conn, err := s.cfg.ListenPeers(at)
+	conn, err := s.cfg.ListenPeers(netip.AddrPortFrom(even.local.Addr(), even.local.Port()+1))
 	if err != nil {
-		s.table.leave(u)
-		return false
+		s.table.releaseQuota(u)
+		return ""
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.reserved[at] = &reservation{conn, u, time.AfterFunc(reservationLife, func() {
-		if c := s.claim(at); c != nil {
-			_ = c.Close()
-		}
+	var random [8]byte
+	_, _ = rand.Read(random[:]) // never fails (crypto/rand)
+	token = string(random[:])
+	s.reservations[token] = &reservation{conn, even.public.Addr(), u, time.AfterFunc(reservationLifetime, func() {
+		s.control.Lock()
+		defer s.control.Unlock()
+		s.cancelReservation(token)
 	})}
-	return true
+	return token
 }
 
-// claim takes a reserved port; nil: it is not reserved.
-func (s *Server) claim(at netip.AddrPort) net.PacketConn {
-	s.mu.Lock()
-	r := s.reserved[at]
-	delete(s.reserved, at)
-	s.mu.Unlock()
+// claimReservation returns the socket that a token stands for and its public address, or nil.
+func (s *Server) claimReservation(token string) (net.PacketConn, netip.Addr) {
+	r := s.reservations[token]
 	if r == nil {
-		return nil
+		return nil, netip.Addr{}
 	}
+	delete(s.reservations, token)
 	r.timer.Stop()
-	s.table.leave(r.user)
-	return r.conn
+	s.table.releaseQuota(r.user)
+	return r.conn, r.public
+}
+
+func (s *Server) cancelReservation(token string) {
+	if conn, _ := s.claimReservation(token); conn != nil {
+		_ = conn.Close()
+	}
 }

@@ -90,7 +90,7 @@ type DropStats struct {
 	IdleConnections    uint64 `metric:"idle_connections_total" help:"TURN connections closed because they made no allocation in time."`
 	SendErrors         uint64 `metric:"send_errors_total" help:"Failed sends of the TURN server."`
 	ReceiveErrors      uint64 `metric:"receive_errors_total" help:"Failed receives of the TURN server."`
-	Overflows          uint64 `metric:"overflows_total" help:"Frames of dual-stack or mobile allocations dropped because their queue was full."`
+	Overflows          uint64 `metric:"overflows_total" help:"CreatePermission requests refused because they name more than 128 peers."`
 }
 
 // FallbackStats counts flows that the server relays because the offloader does not.
@@ -129,7 +129,7 @@ func (s *Server) Stats() Stats {
 		},
 	}
 	s.mu.Lock()
-	out.Connections = len(s.conns)
+	out.Connections = len(s.streams)
 	s.mu.Unlock()
 	for _, a := range s.table.all() {
 		switch a.at().transport {
@@ -142,7 +142,7 @@ func (s *Server) Stats() Stats {
 		case DTLS:
 			out.Allocations.DTLS++
 		}
-		if a.relayed.Addr().Is4() {
+		if !a.isIPv6() {
 			out.Allocations.IPv4++
 		} else {
 			out.Allocations.IPv6++

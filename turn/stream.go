@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"io"
+	"maps"
 	"net"
 	"os"
 	"slices"
@@ -14,130 +15,163 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/net/budget"
+	"github.com/sotto-edge/sotto/internal/net/ratelimit"
 	"github.com/sotto-edge/sotto/internal/net/sendqueue"
 	"github.com/sotto-edge/sotto/internal/net/stun"
 	"github.com/sotto-edge/sotto/internal/net/udp"
 	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
-// How long a client may take for its handshake, to get an allocation, and to take in what is sent to it.
+// How long a client may take for its handshake, to get an allocation, and to read what is sent to it.
 const (
 	handshakeLimit = 10 * time.Second
 	idleLimit      = 30 * time.Second
 	writeLimit     = 10 * time.Second
 )
 
-// streams is a listener as the library sees it: what it accepts has shaken hands.
-type streams struct {
-	Listener
-	server   *Server
-	instance *instance
-	ready    chan *stream
-}
+// maxUnauthenticatedFrame is the longest message that is buffered for a client without an allocation.
+const maxUnauthenticatedFrame = 2048
 
-func newStreams(in *instance, l Listener) *streams {
-	return &streams{Listener: l, server: in.server, instance: in, ready: make(chan *stream)}
-}
-
-// run accepts until the listener is closed.
-func (l *streams) run() {
-	defer l.server.running.Done()
+// acceptStreams runs until the listener is closed.
+func (g *listenerGroup) acceptStreams(l Listener) {
+	s := g.server
 	for backoff := (run.Backoff{Shortest: 5 * time.Millisecond, Longest: time.Second}); ; {
-		c, err := l.Listener.Accept()
-		switch {
-		case errors.Is(err, net.ErrClosed) || l.server.over():
-			return
-		case err != nil: // temporary, such as a lack of file descriptors
-			select {
-			case <-time.After(backoff.Next(0)):
-			case <-l.instance.closing:
+		c, err := l.Accept()
+		if err != nil {
+			if errors.Is(err, net.ErrClosed) {
 				return
 			}
-			continue
+			select { // the error is temporary, such as a lack of file descriptors
+			case <-time.After(backoff.Next(0)):
+				continue
+			case <-g.closing:
+				return
+			}
 		}
 		backoff.Reset()
-		st := newStream(l, c)
-		if l.server.cfg.Sources.Denied(st.source.client.Addr()) {
-			l.server.counters.denied.Add(1)
+		switch st := newStream(g, l.Transport, c); {
+		case s.cfg.Sources.Denied(st.source.client.Addr()):
+			s.counters.denied.Add(1)
 			_ = c.Close()
-			continue
-		}
-		if !l.server.admit(st) {
-			l.server.refusals.record(&st.source, refusal{reason: reasonConnections})
+		case !s.addStream(st):
+			s.refusals.record(&st.source, refusal{reason: reasonConnections})
 			_ = c.Close()
-			continue
+		default:
+			g.running.Go(st.serve)
 		}
-		l.server.running.Add(1)
-		go l.greet(st)
 	}
 }
 
-// greet shakes hands with one client and gives it to the library.
-func (l *streams) greet(st *stream) {
-	defer l.server.running.Done()
+// addStream counts a connection, and reports false if it exceeds a limit.
+func (s *Server) addStream(st *stream) bool {
+	from := ratelimit.SourceOfAddr(st.source.client.Addr())
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if left := s.cfg.Limits.Connections - len(s.streams); left <= 0 || s.streamsFrom.OverShare(from, left) || isDone(st.group.closing) {
+		s.counters.connections.Add(1)
+		return false
+	}
+	s.streams[st] = struct{}{}
+	s.streamsFrom.Acquire(from)
+	return true
+}
+
+func (s *Server) removeStream(st *stream) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	delete(s.streams, st)
+	s.streamsFrom.Release(ratelimit.SourceOfAddr(st.source.client.Addr()))
+}
+
+func (s *Server) listStreams(g *listenerGroup) []*stream {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.DeleteFunc(slices.Collect(maps.Keys(s.streams)), func(st *stream) bool { return st.group != g })
+}
+
+// stream is a client's connection over TCP, TLS or DTLS.
+type stream struct {
+	net.Conn
+	server *Server
+	group  *listenerGroup
+	source source
+	packet bool // over DTLS, each Read returns one message
+
+	counted *budget.Conn     // see table.assign
+	queue   *sendqueue.Queue // writes to the client, unless this is a data connection
+
+	// These belong to the reader.
+	chunk  []byte
+	buf    []byte // received and not yet handled
+	idle   time.Time
+	isData bool // it is a client data connection (RFC 6062 §5.4)
+
+	closed    atomic.Bool
+	closeOnce sync.Once
+}
+
+func newStream(g *listenerGroup, transport Transport, c net.Conn) *stream {
+	k := fiveTuple{client: addrPort(c.RemoteAddr()), server: addrPort(c.LocalAddr()), stream: transport != DTLS}
+	st := &stream{Conn: c, server: g.server, group: g, packet: transport == DTLS, idle: time.Now(), counted: budget.Find(c)}
+	st.source = source{fiveTuple: k, transport: transport, path: udp.Path{Remote: k.client}, port: st}
+	return st
+}
+
+// serve handles the client's messages until the connection ends or becomes a data connection.
+func (st *stream) serve() {
+	if st.completeHandshake() {
+		st.group.running.Go(st.readMessages) // a new goroutine, because a handshake leaves a large stack
+	} else {
+		_ = st.Close()
+	}
+}
+
+func (st *stream) completeHandshake() bool {
 	ctx, cancel := context.WithTimeout(context.Background(), handshakeLimit)
 	defer cancel()
-	var err error
 	if c, ok := st.Conn.(interface{ HandshakeContext(context.Context) error }); ok { // TLS or DTLS
-		err = c.HandshakeContext(ctx)
-	}
-	if err != nil {
-		l.server.counters.handshakes.Add(1)
-		if !errors.Is(err, io.EOF) { // as after a load balancer's health check
-			l.server.refusals.record(&st.source, refusal{reason: reasonHandshake, err: err})
+		if err := c.HandshakeContext(ctx); err != nil {
+			st.server.counters.handshakes.Add(1)
+			if !errors.Is(err, io.EOF) { // as after a load balancer's health check
+				st.server.refusals.record(&st.source, refusal{reason: reasonHandshake, err: err})
+			}
+			return false
 		}
-		_ = st.Close()
-		return
 	}
 	if c, ok := st.Conn.(interface{ ConnectionState() tls.ConnectionState }); ok {
 		st.source.name = c.ConnectionState().ServerName
 	}
 	st.counted.NoteProgress()
 	st.startQueue()
-	select {
-	case l.ready <- st:
-	case <-l.instance.closing:
-		_ = st.Close()
+	return true
+}
+
+func (st *stream) readMessages() {
+	for {
+		f, err := st.peekFrame()
+		if err != nil {
+			_ = st.Close()
+			return
+		}
+		st.buf = st.buf[len(f):]
+		if response := st.server.receive(f, &st.source); response != nil {
+			st.respond(response)
+		}
+		if st.isData {
+			return
+		}
 	}
 }
 
-// Accept implements net.Listener for the library.
-func (l *streams) Accept() (net.Conn, error) {
-	select {
-	case st := <-l.ready:
-		return st, nil
-	case <-l.instance.closing:
-		return nil, net.ErrClosed
-	}
-}
-
-// stream is one client's connection as the library sees it: each Read gives one frame that the library is to have, until the
-// connection is bound to one of a peer's (RFC 6062 §5.4) and carries bytes.
-type stream struct {
-	net.Conn
-	server *Server
-	source source
-	packet bool // over DTLS each Read is a frame
-
-	counted *budget.Conn // see table.assign
-
-	queue *sendqueue.Queue // writes to the client, until the connection carries bytes
-
-	// The reader's.
-	chunk []byte
-	buf   []byte // what came and has not been read
-	idle  time.Time
-
-	raw    atomic.Bool
-	gone   atomic.Bool
-	closed sync.Once
-}
-
-func newStream(l *streams, c net.Conn) *stream {
-	k := key{client: addrPort(c.RemoteAddr()), server: addrPort(c.LocalAddr()), stream: l.Transport != DTLS}
-	st := &stream{Conn: c, server: l.server, packet: l.Transport == DTLS, idle: time.Now(), counted: budget.Find(c)}
-	st.source = source{key: k, transport: l.Transport, path: udp.Path{Remote: k.client}, port: st, signer: l.instance.signer}
-	return st
+// becomeDataConnection sends the response to ConnectionBind, and hands the connection to pion/turn.
+func (st *stream) becomeDataConnection(response []byte, splice func(io.ReadWriteCloser)) {
+	st.respond(response)
+	_ = st.Conn.SetReadDeadline(time.Time{})
+	st.server.counters.bound.Add(1)
+	st.counted.Release()
+	st.queue.Release()
+	st.isData = true
+	splice(st)
 }
 
 // startQueue follows the handshake.
@@ -151,36 +185,18 @@ func (st *stream) startQueue() {
 	st.queue = sendqueue.New(conn, sendqueue.Config{Backlog: budget.GetBacklog(), Patience: writeLimit})
 }
 
-// Read implements net.Conn for the library.
+// Read reads from a data connection, beginning with the bytes that followed ConnectionBind.
 func (st *stream) Read(b []byte) (int, error) {
-	if st.raw.Load() {
-		if len(st.buf) > 0 {
-			n := copy(b, st.buf)
-			st.buf = st.buf[n:]
-			return n, nil
-		}
+	if len(st.buf) == 0 {
 		return st.Conn.Read(b)
 	}
-	st.server.done(st.source.key)
-	for {
-		f, err := st.next()
-		if err != nil {
-			return 0, err
-		}
-		forward, answer := st.server.receive(f, st.source)
-		st.buf = st.buf[len(f):]
-		if answer != nil {
-			st.respond(answer)
-		}
-		if forward == nil || len(forward) >= mtu-4 {
-			continue
-		}
-		return copy(b, forward), nil
-	}
+	n := copy(b, st.buf)
+	st.buf = st.buf[n:]
+	return n, nil
 }
 
-// next returns the next frame, which stays at the head of the buffer.
-func (st *stream) next() ([]byte, error) {
+// peekFrame returns the next frame, which stays at the head of the buffer.
+func (st *stream) peekFrame() ([]byte, error) {
 	for {
 		n := frame(st.buf)
 		switch {
@@ -191,13 +207,13 @@ func (st *stream) next() ([]byte, error) {
 		case n < 0:
 			st.server.counters.malformed.Add(1)
 			return nil, errFrame
-		case n > mtu && st.server.table.get(st.source.key) == nil: // nobody is to look at it, so nothing of a stranger's waits for its end
+		case n > maxUnauthenticatedFrame && st.server.table.get(st.source.fiveTuple) == nil:
 			st.server.counters.malformed.Add(1)
 			return nil, errFrame
 		case n > 0 && len(st.buf) >= n:
 			return st.buf[:n], nil
 		}
-		if err := st.more(); err != nil {
+		if err := st.fillBuffer(); err != nil {
 			return nil, err
 		}
 	}
@@ -208,8 +224,8 @@ var errFrame = errors.New("turn: invalid STUN or ChannelData frame")
 // maxDTLSDatagram is the most that pion/dtls receives. Reading a record into less is an error.
 const maxDTLSDatagram = 8192
 
-// more reads what has come. A client without an allocation has to get one before long.
-func (st *stream) more() error {
+// fillBuffer reads more bytes. A client without an allocation must get one within idleLimit.
+func (st *stream) fillBuffer() error {
 	size := 4096
 	if st.packet {
 		size = maxDTLSDatagram
@@ -235,7 +251,7 @@ func (st *stream) more() error {
 			}
 			return err
 		}
-		if st.server.table.get(st.source.key) == nil {
+		if st.server.table.get(st.source.fiveTuple) == nil {
 			st.server.counters.idle.Add(1)
 			return err
 		}
@@ -244,33 +260,13 @@ func (st *stream) more() error {
 	}
 }
 
-// Write implements net.Conn for the library.
-func (st *stream) Write(b []byte) (int, error) {
-	if st.raw.Load() {
-		return st.Conn.Write(b)
-	}
-	out, r := st.server.answer(b, st.source.key)
-	if out == nil {
-		return len(b), nil
-	}
-	bound := r != nil && binary.BigEndian.Uint16(out) == uint16(stun.NewType(methodConnectionBind, stun.ClassSuccess))
-	if st.respond(out); bound {
-		_ = st.Conn.SetReadDeadline(time.Time{})
-		st.server.counters.bound.Add(1)
-		st.counted.Release()
-		st.queue.Release()
-		st.raw.Store(true)
-	}
-	return len(b), nil
-}
-
 // respond sends a response. It is charged, because a client without an allocation may never read it.
 func (st *stream) respond(b []byte) {
 	st.counted.Charge(budget.InputFactor * len(b))
 	st.deliver(b, st.source.path)
 }
 
-// deliver implements port. A client that is too slow loses its peers' data before any response.
+// deliver implements clientPort. A client that is too slow loses its peers' data before any response.
 func (st *stream) deliver(b []byte, _ udp.Path) {
 	st.addFrame(isChannelData(b) || binary.BigEndian.Uint16(b) == uint16(stun.NewType(methodData, stun.ClassIndication)), b)
 	st.queue.Flush()
@@ -300,8 +296,8 @@ func (c recordPerFrame) Write(b []byte) (written int, err error) {
 	return written, err
 }
 
-// hangUp closes the connection and ends what writes to it.
-func (st *stream) hangUp() error {
+// closeConn closes the connection and its send queue.
+func (st *stream) closeConn() error {
 	st.server.mu.Lock()
 	queue := st.queue
 	st.server.mu.Unlock()
@@ -311,21 +307,24 @@ func (st *stream) hangUp() error {
 	return queue.Close()
 }
 
-// Close implements net.Conn. With the connection ends what the library does not know to be of it, unless it may move.
+// Close closes the connection and ends its allocation, unless that is mobile.
 func (st *stream) Close() error {
-	st.closed.Do(func() {
-		st.server.takePending(st.source.key, nil)
-		st.server.dismiss(st)
-		st.gone.Store(true)
-		if a, to, ok := st.server.table.left(st.source.key); ok {
-			st.server.arrive(a, to)
+	st.closeOnce.Do(func() {
+		s, k := st.server, st.source.fiveTuple
+		s.control.Lock() // waits for an Allocate request that is being executed
+		st.closed.Store(true)
+		s.control.Unlock()
+		if a, to, moving := s.table.abandonClient(k); moving {
+			s.completeMove(a, to)
 		}
-		for a := st.server.table.get(st.source.key); a != nil; a = a.other.Load() {
-			if a.inner != st.source.key && !a.mobile {
-				a.rel.shut()
-				break
+		if first := s.table.get(k); first != nil && !first.mobile && first.at().port == clientPort(st) {
+			for _, a := range first.listFamilies() {
+				s.endAllocation(a)
 			}
 		}
+		s.removeStream(st)
 	})
-	return st.hangUp()
+	return st.closeConn()
 }
+
+func (st *stream) isClosed() bool { return st.closed.Load() }

@@ -1,10 +1,10 @@
 // Package turn implements a TURN server (RFC 8656) over UDP, TCP, TLS and DTLS, with TCP
 // allocations (RFC 6062).
 //
-// Call [New] with open sockets and listeners; the package opens no listener itself. pion/turn keeps
-// allocations, permissions and channels. A front end authenticates every request, checks every peer
-// address and adds the features that pion/turn lacks, so unauthenticated input never reaches
-// pion/turn. An [Offloader] relays the packets of bound channels; the server relays the rest. It
+// Call [New] with open sockets and listeners; the package opens no listener itself. A front end
+// authenticates every request and checks every peer address before pion/turn sees the request. The
+// server's table decides when allocations, permissions and channels expire. An [Offloader] relays the
+// packets of bound channels, and the front end relays the rest. The server
 // guarantees that:
 //   - permissions, lifetimes, quotas and limits hold whichever of the two relays a flow;
 //   - a flow is removed from the Offloader before the server forgets it;
@@ -36,7 +36,7 @@ type Counters = relay.Counters
 // ErrUnsupported is what an Offloader answers to a flow that it leaves to the server.
 var ErrUnsupported = relay.ErrUnsupported
 
-// Offloader relays flows without the server, which calls it from one goroutine at a time and never under a lock of pion/turn.
+// Offloader relays flows without the server, which calls it from one goroutine at a time.
 type Offloader = relay.Engine
 
 // NoOffloader leaves all flows to the server.

@@ -13,7 +13,7 @@ import (
 // limits as one that arrives at its socket. It drops datagrams for any other address. It is safe
 // for concurrent use, and blocks no longer than a datagram takes to leave.
 func (s *Server) Deliver(from, to netip.AddrPort, b []byte) {
-	if r := s.network.relays.find(told{addr: to}); r != nil {
+	if r := s.network.relays.find(relayKey{addr: to}); r != nil {
 		r.deliver(from, b)
 	} else {
 		s.counters.refused.Add(1)
@@ -48,11 +48,8 @@ func (r *relayed) deliver(from netip.AddrPort, b []byte) {
 // admitFromPeer applies the permissions and limits to a peer's datagram. It returns a nil allocation if the
 // datagram is to be dropped, and channel 0 if none is bound to the peer.
 func (r *relayed) admitFromPeer(from netip.AddrPort, size int) (_ *allocation, channel uint16) {
-	s, a := r.server, r.alloc.Load()
-	if a == nil {
-		return nil, 0
-	}
-	switch number, allowed := a.towards(from); {
+	s, a := r.server, r.alloc
+	switch number, allowed := a.findChannel(from); {
 	case !allowed || !r.isInScope(s.network.topology.Load(), from):
 		a.refused.Add(1)
 		s.counters.refused.Add(1)
@@ -101,23 +98,4 @@ func (r *relayed) sendData(at *source, from netip.AddrPort, channel uint16, b []
 	}
 	f.whole = append(append(append(f.whole[:0], header...), b...), trailer...)
 	at.port.deliver(f.whole, at.path)
-}
-
-// towards returns the channel that is bound to a peer, or 0, and whether the peer has a permission.
-func (a *allocation) towards(peer netip.AddrPort) (number uint16, allowed bool) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	if _, allowed = a.permitted[peer.Addr()]; !allowed {
-		return 0, false
-	}
-	if c := a.channels[a.inside]; c != nil && c.peer == peer {
-		return a.inside, true
-	}
-	for n, c := range a.channels {
-		if c.peer == peer {
-			a.inside = n
-			return n, true
-		}
-	}
-	return 0, true
 }

@@ -14,7 +14,7 @@ import (
 )
 
 // An allocation over UDP keeps no goroutine, and its client can allocate again after End.
-func TestReaderlessAllocation(t *testing.T) {
+func TestIdleAllocationKeepsNoGoroutine(t *testing.T) {
 	batch := must.Get(relay.NewBatch(relay.BatchConfig{}))(t)
 	t.Cleanup(func() { _ = batch.Close() })
 	s := serve(t, func(cfg *turn.Config) { cfg.Offloader, cfg.ListenPeers = batch, batch.ListenPeers })
@@ -34,7 +34,7 @@ func TestReaderlessAllocation(t *testing.T) {
 		}
 		if round == 0 {
 			must.WaitFor(t, "the reader to exit", func() bool {
-				return !strings.Contains(string(buffer[:runtime.Stack(buffer, true)]), "turn.(*peers).ReadFrom")
+				return !strings.Contains(string(buffer[:runtime.Stack(buffer, true)]), "packetConnHandler")
 			})
 		}
 		s.End(s.Allocations()[0].ID)

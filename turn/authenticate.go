@@ -1,0 +1,101 @@
+package turn
+
+import (
+	"encoding/binary"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/net/stun"
+	"github.com/sotto-edge/sotto/turn/auth"
+)
+
+// challenge asks for credentials (RFC 8489 §9.2.4). It has only the required attributes, because any
+// source gets one and it is longer than the request.
+func (s *Server) challenge(m *stun.Message, code int, of *realm) []byte {
+	a := newMessage(stun.NewType(m.Type.Method(), stun.ClassError), m.Tx).bareError(code)
+	a = a.add(stun.AttrRealm, []byte(of.name)).add(stun.AttrNonce, []byte(of.nonces.New(time.Now())))
+	return a.add(attrPasswordAlgorithms, of.listAlgorithms())
+}
+
+// algorithms is the value of PASSWORD-ALGORITHMS, the better one first (RFC 8489 §14.11).
+var algorithms = []byte{0, byte(auth.SHA256), 0, 0, 0, byte(auth.MD5), 0, 0}
+
+// listAlgorithms returns the realm's PASSWORD-ALGORITHMS. The challenge precedes the user name, so one
+// user with only an MD5 key limits the whole realm to MD5.
+func (r *realm) listAlgorithms() []byte {
+	if r.Auth.RequiresMD5() {
+		return algorithms[4:]
+	}
+	return algorithms
+}
+
+// authenticate checks a request's long-term credentials (RFC 8489 §9.2.4). If they fail, it returns the error response.
+func (s *Server) authenticate(m *stun.Message, raw []byte, from source, held *allocation) (*request, []byte) {
+	origin, _ := m.Attr(attrOrigin)
+	of := s.chooseRealm(from, string(origin))
+	realmName, hasRealm := m.Attr(stun.AttrRealm)
+	if named := s.findRealm(string(realmName)); named != nil {
+		of = named
+	}
+	if !hasIntegrity(m) {
+		s.counters.unauthenticated.Add(1)
+		return nil, s.challenge(m, codeUnauthorized, of)
+	}
+	plain := newMessage(stun.NewType(m.Type.Method(), stun.ClassError), m.Tx)
+	user, named := m.Username()
+	hash, hashed := m.Attr(attrUserHash)
+	nonce, hasNonce := m.Attr(stun.AttrNonce)
+	algorithm, agreed := passwordAlgorithm(m, of.listAlgorithms())
+	if !named && !hashed || !hasRealm || !hasNonce || !agreed {
+		s.counters.badCredentials.Add(1)
+		s.refusals.record(&from, refusal{reason: reasonIncomplete, user: string(user)})
+		return nil, plain.bareError(codeBadRequest)
+	}
+	now := time.Now()
+	if !of.nonces.Fresh(string(nonce), now) {
+		s.counters.staleNonces.Add(1)
+		return nil, s.challenge(m, codeStaleNonce, of)
+	}
+	username := string(user)
+	if !named && len(hash) == 32 {
+		username, _ = of.Auth.ByHash([32]byte(hash))
+	}
+	candidates, err := of.Auth.Candidates(nil, username, algorithm, now, held != nil)
+	switch {
+	case errors.Is(err, auth.ErrExpired):
+		s.counters.expired.Add(1)
+		s.refusals.record(&from, refusal{reason: reasonExpired, user: username})
+		return nil, s.challenge(m, codeUnauthorized, of)
+	case err != nil:
+		s.counters.unknownUsers.Add(1)
+		s.refusals.record(&from, refusal{reason: reasonUnknownUser, user: username})
+		return nil, s.challenge(m, codeUnauthorized, of)
+	}
+	for _, c := range candidates {
+		if i, ok := c.Key.Opens(m, raw); ok {
+			s.counters.authenticated.Add(1)
+			return &request{
+				source: from, tx: m.Tx, method: m.Type.Method(), realm: of, user: c.User, mediaOnly: c.MediaOnly, meeting: c.Meeting,
+				key: c.Key, integrity: i, fingerprint: m.HasFingerprint(),
+			}, nil
+		}
+	}
+	s.counters.wrongPasswords.Add(1)
+	s.refusals.record(&from, refusal{reason: reasonWrongPassword, user: username})
+	return nil, s.challenge(m, codeUnauthorized, of)
+}
+
+// passwordAlgorithm returns the client's algorithm, and whether it echoed the server's list (RFC 8489 §9.2.4).
+func passwordAlgorithm(m *stun.Message, offered []byte) (auth.Algorithm, bool) {
+	one, chosen := m.Attr(attrPasswordAlgorithm)
+	all, seen := m.Attr(attrPasswordAlgorithms)
+	if !chosen && !seen {
+		return auth.MD5, true
+	}
+	if !chosen || !seen || !slices.Equal(all, offered) || len(one) != 4 || binary.BigEndian.Uint16(one[2:]) != 0 {
+		return 0, false
+	}
+	a := auth.Algorithm(binary.BigEndian.Uint16(one))
+	return a, a == auth.MD5 || a == auth.SHA256
+}
