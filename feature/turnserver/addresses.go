@@ -3,10 +3,12 @@ package turnserver
 import (
 	"net"
 	"net/netip"
+	"slices"
 	"strconv"
 
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/net/hostaddr"
+	"github.com/sotto-edge/sotto/turn"
 )
 
 // parseListenAddress parses a listen address from a validated configuration. The address is invalid
@@ -50,6 +52,7 @@ func relayAddresses(cfg config.TURN, public []netip.Addr) ([]netip.Addr, error) 
 	}
 	out := make([]netip.Addr, 2)
 	out[0], out[1] = chooseRelayAddresses(cfg, public, local)
+	out = append(out, parseAddrs(cfg.RelayAddresses)...)
 	for _, text := range append([]string{cfg.Listen}, cfg.AdditionalListen...) {
 		addrs, _ := expandListenAddress(text, local)
 		out = append(out, addrs...)
@@ -67,6 +70,33 @@ func chooseRelayAddresses(cfg config.TURN, public []netip.Addr, local []netip.Pr
 	hostaddr.Pick(&public4, &public6, public, nil)
 	routed4, routed6 := hostaddr.FindDefaultSources()
 	return preferReachable(v4, routed4, public4, local), preferReachable(v6, routed6, public6, local)
+}
+
+// sharedAddressSpace is as unreachable as the private networks (RFC 6598).
+var sharedAddressSpace = netip.MustParsePrefix("100.64.0.0/10")
+
+// chooseAdditionalAddresses returns the other local addresses to relay from when a client calls them.
+// configured and public are turn.relay_addresses and media.public_addresses.
+func chooseAdditionalAddresses(a turn.Addresses, configured, public []netip.Addr, local []netip.Prefix) (out []netip.Addr) {
+	for _, p := range local {
+		addr, relay, announced := p.Addr(), a.Relay4, a.Public4
+		if addr.Is6() {
+			relay, announced = a.Relay6, a.Public6
+		}
+		switch {
+		case addr == relay || !relay.IsValid():
+		case announced.IsValid() && (announced != relay || !slices.Contains(public, addr)): // clients must be told a public address
+		case len(configured) > 0:
+			if slices.Contains(configured, addr) {
+				out = append(out, addr)
+			}
+		case !addr.IsGlobalUnicast():
+		case !addr.IsPrivate() && !sharedAddressSpace.Contains(addr),
+			slices.ContainsFunc(local, func(subnet netip.Prefix) bool { return subnet.Addr() == relay && subnet.Contains(addr) }):
+			out = append(out, addr) // peers that reach the default address reach this one too
+		}
+	}
+	return out
 }
 
 // preferReachable returns the first local address of a family, unless the source address of the default

@@ -52,6 +52,7 @@ type network struct {
 func (n *network) chooseAddresses(local []netip.Prefix) (a turn.Addresses) {
 	a.Relay4, a.Relay6 = chooseRelayAddresses(n.cfg.TURN, n.public.List(), local)
 	hostaddr.Pick(&a.Public4, &a.Public6, n.public.List(), nil)
+	a.Additional = chooseAdditionalAddresses(a, parseAddrs(n.cfg.TURN.RelayAddresses), n.public.List(), local)
 	a.Discovery = slices.DeleteFunc(n.listeners.findDiscoveryPairs(local), func(p turn.DiscoveryPair) bool {
 		public := a.Public4
 		if p.Primary.Addr().Is6() {
@@ -148,6 +149,7 @@ func (n *network) apply(server *turn.Server, a turn.Addresses, local []netip.Pre
 			info.Addresses = append(info.Addresses, bind)
 		}
 	}
+	info.Addresses = append(info.Addresses, a.Additional...)
 	n.info.Store(info)
 
 	if !a.Relay4.IsValid() && cfg.DefaultAddressFamily == config.FamilyIPv4 {
