@@ -42,7 +42,7 @@ type clsactAttachment struct {
 }
 
 func (p clsactProgram) Attach(index int) (Attachment, error) {
-	conn, err := netlink.Dial()
+	conn, err := netlink.Dial(unix.NETLINK_ROUTE)
 	if err != nil {
 		return nil, err
 	}

@@ -18,7 +18,6 @@ var (
 
 // From linux/netfilter/nfnetlink_conntrack.h.
 const (
-	conntrackNew = unix.NFNL_SUBSYS_CTNETLINK << 8
 	conntrackGet = unix.NFNL_SUBSYS_CTNETLINK<<8 | 1
 
 	ctaTupleOrig, ctaStatus                       = 1, 3
@@ -44,19 +43,19 @@ const (
 
 // conntrack reads the kernel's connection table. The eBPF programs run before netfilter, so they
 // must not relay a flow whose addresses or ports it translates.
-type conntrack struct{ netlink *asker }
+type conntrack struct{ netlink *netlink.Conn }
 
 // openConntrack does not fail: on a kernel without nfnetlink every 5-tuple is untracked.
 func openConntrack() conntrack {
-	a, _ := newAsker(unix.NETLINK_NETFILTER)
-	return conntrack{a}
+	conn, _ := netlink.Dial(unix.NETLINK_NETFILTER)
+	return conntrack{conn}
 }
 
 func (c conntrack) close() error {
 	if c.netlink == nil {
 		return nil
 	}
-	return c.netlink.close()
+	return c.netlink.Close()
 }
 
 // lookUp finds the connection of the datagrams that a local socket sends to remote. The kernel
@@ -76,11 +75,11 @@ func (c conntrack) lookUp(local, remote netip.AddrPort) tracking {
 	tuple := netlink.AppendAttribute(netlink.AppendAttribute(nil, unix.NLA_F_NESTED|ctaTupleIP, addresses), unix.NLA_F_NESTED|ctaTupleProto, ports)
 	header := []byte{familyOf(local.Addr()), unix.NFNETLINK_V0, 0, 0} // struct nfgenmsg
 
-	m, err := c.netlink.ask(conntrackGet, conntrackNew, 0, netlink.AppendAttribute(header, unix.NLA_F_NESTED|ctaTupleOrig, tuple))
-	if err != nil || len(m.Data) < len(header) {
+	m, err := c.netlink.Get(conntrackGet, netlink.AppendAttribute(header, unix.NLA_F_NESTED|ctaTupleOrig, tuple))
+	if err != nil || len(m) < len(header) {
 		return untracked
 	}
-	for kind, value := range netlink.Attributes(m.Data[len(header):]) {
+	for kind, value := range netlink.Attributes(m[len(header):]) {
 		if kind == ctaStatus && len(value) == 4 && binary.BigEndian.Uint32(value)&statusNAT != 0 {
 			return translated
 		}

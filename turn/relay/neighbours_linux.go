@@ -24,8 +24,8 @@ type hop struct {
 type neighbours struct {
 	kernel *bpf.Relay
 	routes *routes
-	family *asker // generic netlink
-	netdev uint16 // the family of what network devices can do; 0: the kernel has none, and nothing is known to take frames
+	family *netlink.Conn // generic netlink
+	netdev uint16        // the family of what network devices can do; 0: the kernel has none, and nothing is known to take frames
 
 	rows map[hop]uint32
 	free []uint32 // rows given back
@@ -42,16 +42,16 @@ const (
 )
 
 func newNeighbours(kernel *bpf.Relay, r *routes, most int) (*neighbours, error) {
-	a, err := newAsker(unix.NETLINK_GENERIC)
+	conn, err := netlink.Dial(unix.NETLINK_GENERIC)
 	if err != nil {
 		return nil, err
 	}
-	n := &neighbours{kernel: kernel, routes: r, family: a, rows: map[hop]uint32{}, next: 1, most: uint32(most)}
-	m, err := a.ask(unix.GENL_ID_CTRL, unix.GENL_ID_CTRL, 0, netlink.AppendAttribute([]byte{unix.CTRL_CMD_GETFAMILY, 1, 0, 0}, unix.CTRL_ATTR_FAMILY_NAME, []byte("netdev\x00")))
+	n := &neighbours{kernel: kernel, routes: r, family: conn, rows: map[hop]uint32{}, next: 1, most: uint32(most)}
+	m, err := conn.Get(unix.GENL_ID_CTRL, netlink.AppendAttribute([]byte{unix.CTRL_CMD_GETFAMILY, 1, 0, 0}, unix.CTRL_ATTR_FAMILY_NAME, []byte("netdev\x00")))
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("relay: query network device features (XDP needs Linux 6.3): %w", err), a.close())
+		return nil, errors.Join(fmt.Errorf("relay: query network device features (XDP needs Linux 6.3): %w", err), conn.Close())
 	}
-	for kind, value := range netlink.Attributes(m.Data[4:]) {
+	for kind, value := range netlink.Attributes(m[4:]) {
 		if kind == unix.CTRL_ATTR_FAMILY_ID && len(value) >= 2 {
 			n.netdev = binary.NativeEndian.Uint16(value)
 		}
@@ -59,7 +59,7 @@ func newNeighbours(kernel *bpf.Relay, r *routes, most int) (*neighbours, error) 
 	return n, nil
 }
 
-func (n *neighbours) close() error { return n.family.close() }
+func (n *neighbours) close() error { return n.family.Close() }
 
 // row returns where XDP finds a neighbour; 0: there is no room, and it does without.
 func (n *neighbours) row(h hop) uint32 {
@@ -115,11 +115,11 @@ func (n *neighbours) refresh(h hop) {
 // transmits says whether a device takes frames from XDP. Where it does not, they would be lost without a word.
 func (n *neighbours) transmits(index uint32) bool {
 	body := netlink.AppendAttribute([]byte{netdevGet, 1, 0, 0}, netdevIndex, binary.NativeEndian.AppendUint32(nil, index))
-	m, err := n.family.ask(n.netdev, n.netdev, 0, body)
-	if err != nil || len(m.Data) < 4 {
+	m, err := n.family.Get(n.netdev, body)
+	if err != nil || len(m) < 4 {
 		return false
 	}
-	for kind, value := range netlink.Attributes(m.Data[4:]) {
+	for kind, value := range netlink.Attributes(m[4:]) {
 		if kind == netdevFeatures && len(value) >= 8 {
 			return binary.NativeEndian.Uint64(value)&netdevTransmit != 0
 		}
@@ -135,21 +135,22 @@ func (n *neighbours) resolve(h hop) (address [6]byte, ok bool) {
 		b = binary.NativeEndian.AppendUint32(b, h.at)
 		return netlink.AppendAttribute(append(b, 0, 0, flags, 0), unix.NDA_DST, h.addr.AsSlice())
 	}
-	m, err := n.routes.ask(unix.RTM_GETNEIGH, unix.RTM_NEWNEIGH, 0, message(0))
-	if err != nil || len(m.Data) < unix.SizeofNdMsg {
+	m, err := n.routes.conn.Get(unix.RTM_GETNEIGH, message(0))
+	if err != nil || len(m) < unix.SizeofNdMsg {
 		return address, false
 	}
-	state := binary.NativeEndian.Uint16(m.Data[8:])
+	state := binary.NativeEndian.Uint16(m[8:])
 	if state&(unix.NUD_REACHABLE|unix.NUD_STALE|unix.NUD_DELAY|unix.NUD_PROBE|unix.NUD_PERMANENT) == 0 {
 		return address, false
 	}
-	for kind, value := range netlink.Attributes(m.Data[unix.SizeofNdMsg:]) {
+	for kind, value := range netlink.Attributes(m[unix.SizeofNdMsg:]) {
 		if kind == unix.NDA_LLADDR && len(value) == len(address) {
 			address, ok = [6]byte(value), true
 		}
 	}
 	if state == unix.NUD_STALE {
-		ok = ok && n.routes.tell(unix.RTM_NEWNEIGH, 0, message(unix.NTF_USE)) == nil
+		_, err = n.routes.conn.Request(unix.RTM_NEWNEIGH, 0, message(unix.NTF_USE))
+		ok = ok && err == nil
 	}
 	return address, ok
 }

@@ -14,6 +14,7 @@ import (
 
 var (
 	errNoWay    = errors.New("relay: no usable kernel route")
+	errNetlink  = errors.New("relay: unexpected netlink response")
 	errEthernet = errors.New("relay: not an Ethernet interface")
 )
 
@@ -22,7 +23,7 @@ const changes = unix.RTMGRP_LINK | unix.RTMGRP_IPV4_ROUTE | unix.RTMGRP_IPV6_ROU
 
 // routes asks the kernel for routes and interfaces (rtnetlink).
 type routes struct {
-	*asker
+	conn    *netlink.Conn
 	devices map[uint32]*device // asked for since forget
 }
 
@@ -35,11 +36,21 @@ type device struct {
 }
 
 func newRoutes() (*routes, error) {
-	a, err := newAsker(unix.NETLINK_ROUTE)
+	conn, err := netlink.Dial(unix.NETLINK_ROUTE)
 	if err != nil {
 		return nil, err
 	}
-	return &routes{asker: a, devices: map[uint32]*device{}}, nil
+	return &routes{conn: conn, devices: map[uint32]*device{}}, nil
+}
+
+func (r *routes) close() error { return r.conn.Close() }
+
+// parseUint32 returns the value of a netlink attribute, or 0 if it is too short.
+func parseUint32(b []byte) uint32 {
+	if len(b) < 4 {
+		return 0
+	}
+	return binary.NativeEndian.Uint32(b)
 }
 
 // forget is called when interfaces may have changed.
@@ -58,19 +69,19 @@ func (r *routes) find(from, to netip.Addr) (bpf.Way, error) {
 	bits := byte(to.BitLen())
 	body := []byte{familyOf(to), bits, bits, 0, 0, 0, 0, 0, 0, 0, 0, 0} // struct rtmsg
 	body = netlink.AppendAttribute(netlink.AppendAttribute(body, unix.RTA_DST, to.AsSlice()), unix.RTA_SRC, from.AsSlice())
-	m, err := r.ask(unix.RTM_GETROUTE, unix.RTM_NEWROUTE, 0, body)
+	m, err := r.conn.Get(unix.RTM_GETROUTE, body)
 	if err != nil {
 		return bpf.Way{}, fmt.Errorf("%w: %w", errNoWay, err)
 	}
-	if len(m.Data) < unix.SizeofRtMsg || m.Data[7] != unix.RTN_UNICAST {
+	if len(m) < unix.SizeofRtMsg || m[7] != unix.RTN_UNICAST {
 		return bpf.Way{}, errNoWay // this machine itself, a broadcast, a blackhole
 	}
 	w := bpf.Way{Hop: to}
 	var mtu uint32
-	for kind, value := range netlink.Attributes(m.Data[unix.SizeofRtMsg:]) {
+	for kind, value := range netlink.Attributes(m[unix.SizeofRtMsg:]) {
 		switch kind {
 		case unix.RTA_OIF:
-			w.Interface = number(value)
+			w.Interface = parseUint32(value)
 		case unix.RTA_GATEWAY:
 			hop, ok := netip.AddrFromSlice(value)
 			if !ok {
@@ -82,7 +93,7 @@ func (r *routes) find(from, to netip.Addr) (bpf.Way, error) {
 		case unix.RTA_METRICS:
 			for kind, value := range netlink.Attributes(value) {
 				if kind == unix.RTAX_MTU {
-					mtu = number(value)
+					mtu = parseUint32(value)
 				}
 			}
 		}
@@ -105,18 +116,18 @@ func (r *routes) device(index uint32) (*device, error) {
 	}
 	body := make([]byte, unix.SizeofIfInfomsg)
 	binary.NativeEndian.PutUint32(body[4:], index)
-	m, err := r.ask(unix.RTM_GETLINK, unix.RTM_NEWLINK, 0, body)
+	m, err := r.conn.Get(unix.RTM_GETLINK, body)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errNoWay, err)
 	}
-	if len(m.Data) < unix.SizeofIfInfomsg || binary.NativeEndian.Uint16(m.Data[2:]) != unix.ARPHRD_ETHER {
+	if len(m) < unix.SizeofIfInfomsg || binary.NativeEndian.Uint16(m[2:]) != unix.ARPHRD_ETHER {
 		return nil, errEthernet
 	}
 	d := &device{}
-	for kind, value := range netlink.Attributes(m.Data[unix.SizeofIfInfomsg:]) {
+	for kind, value := range netlink.Attributes(m[unix.SizeofIfInfomsg:]) {
 		switch kind {
 		case unix.IFLA_MTU:
-			d.mtu = number(value)
+			d.mtu = parseUint32(value)
 		case unix.IFLA_ADDRESS:
 			copy(d.address[:], value)
 		}

@@ -3,6 +3,7 @@ package netlink
 import (
 	"bytes"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"sync"
 	"syscall"
@@ -12,7 +13,7 @@ import (
 
 // Dump sends a dump request to rtnetlink, and returns the body of each response.
 func Dump(request uint16, body []byte) ([][]byte, error) {
-	c, err := Dial()
+	c, err := Dial(unix.NETLINK_ROUTE)
 	if err != nil {
 		return nil, err
 	}
@@ -20,16 +21,17 @@ func Dump(request uint16, body []byte) ([][]byte, error) {
 	return c.Request(request, unix.NLM_F_DUMP, body)
 }
 
-// Conn sends requests to rtnetlink, in the network namespace where it was opened.
+// Conn sends requests to the kernel, in the network namespace where it was opened.
 type Conn struct {
 	mu       sync.Mutex
 	fd       int
 	sequence uint32
+	buf      [8192]byte
 }
 
-// Dial opens a Conn.
-func Dial() (*Conn, error) {
-	fd, err := unix.Socket(unix.AF_NETLINK, unix.SOCK_RAW|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, unix.NETLINK_ROUTE)
+// Dial opens a Conn for a protocol such as NETLINK_ROUTE.
+func Dial(protocol int) (*Conn, error) {
+	fd, err := unix.Socket(unix.AF_NETLINK, unix.SOCK_RAW|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, protocol)
 	if err != nil {
 		return nil, fmt.Errorf("netlink: open socket: %w", err)
 	}
@@ -40,21 +42,37 @@ func Dial() (*Conn, error) {
 func (c *Conn) Close() error { return unix.Close(c.fd) }
 
 // Request returns the body of each response. If the kernel refuses, the error wraps its errno.
-func (c *Conn) Request(request, flags uint16, body []byte) (bodies [][]byte, _ error) {
+func (c *Conn) Request(request, flags uint16, body []byte) ([][]byte, error) {
+	return c.exchange(request, unix.NLM_F_ACK|flags, body)
+}
+
+// Get is Request for a query that has exactly one response. It saves reading an acknowledgment.
+func (c *Conn) Get(request uint16, body []byte) ([]byte, error) {
+	bodies, err := c.exchange(request, 0, body)
+	if err != nil {
+		return nil, err
+	}
+	if len(bodies) == 0 {
+		return nil, errors.New("netlink: empty response")
+	}
+	return bodies[0], nil
+}
+
+func (c *Conn) exchange(request, flags uint16, body []byte) (bodies [][]byte, _ error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.sequence++
-	header := unix.NlMsghdr{Len: uint32(unix.SizeofNlMsghdr + len(body)), Type: request, Flags: unix.NLM_F_REQUEST | unix.NLM_F_ACK | flags, Seq: c.sequence}
-	b, _ := binary.Append(nil, binary.NativeEndian, header) // cannot fail for this type
+	header := unix.NlMsghdr{Len: uint32(unix.SizeofNlMsghdr + len(body)), Type: request, Flags: unix.NLM_F_REQUEST | flags, Seq: c.sequence}
+	b, _ := binary.Append(c.buf[:0], binary.NativeEndian, header) // cannot fail for this type
 	if _, err := unix.Write(c.fd, append(b, body...)); err != nil {
 		return nil, fmt.Errorf("netlink: send request: %w", err)
 	}
-	for buf := make([]byte, 8192); ; {
-		n, err := unix.Read(c.fd, buf) // the kernel queues each part during the call before
+	for {
+		n, err := unix.Read(c.fd, c.buf[:]) // the kernel queues each part during the call before
 		if err != nil {
 			return nil, fmt.Errorf("netlink: receive response: %w", err)
 		}
-		messages, err := syscall.ParseNetlinkMessage(buf[:n])
+		messages, err := syscall.ParseNetlinkMessage(c.buf[:n])
 		if err != nil {
 			return nil, fmt.Errorf("netlink: parse response: %w", err)
 		}
@@ -70,7 +88,9 @@ func (c *Conn) Request(request, flags uint16, body []byte) (bodies [][]byte, _ e
 			if m.Header.Type == unix.NLMSG_DONE || m.Header.Type == unix.NLMSG_ERROR {
 				return bodies, nil
 			}
-			bodies = append(bodies, bytes.Clone(m.Data))
+			if bodies = append(bodies, bytes.Clone(m.Data)); flags&unix.NLM_F_ACK == 0 {
+				return bodies, nil
+			}
 		}
 	}
 }
