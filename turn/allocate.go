@@ -34,8 +34,9 @@ type allocateOptions struct {
 	reserveNext  bool // the R bit of EVEN-PORT
 	hasToken     bool
 	token        string // RESERVATION-TOKEN
-	// ports are the relay ports to bind for IPv4 and IPv6; 0 selects one at random. No attribute sets them.
-	ports [2]uint16
+	// fixed are the local transport addresses to bind for IPv4 and IPv6, which must be on relay addresses
+	// and in the port range. The server chooses one that is invalid. No attribute sets them.
+	fixed [2]netip.AddrPort
 }
 
 // parseAllocate reads the attributes that only Allocate has (RFC 8656 §7.2), and returns an error code or 0.

@@ -15,7 +15,7 @@ type Addresses struct {
 	Relay4, Relay6   netip.Addr
 	Public4, Public6 netip.Addr
 	// Additional are further local addresses to relay from. A client that calls one of them gets its
-	// relayed address of that family there, and is told that very address.
+	// relayed address of that family there. None may be behind a NAT.
 	Additional []netip.Addr
 	// Discovery enables NAT behavior discovery, for at most one pair per address family.
 	Discovery []DiscoveryPair

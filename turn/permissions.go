@@ -47,7 +47,8 @@ func (s *Server) bindChannel(r *request, held *allocation) int {
 	if slices.ContainsFunc(held.listFamilies(), func(a *allocation) bool { return a.hasConflictingChannel(r.channel, peer) }) {
 		return codeBadRequest
 	}
-	if code := a.pion.BindChannel(r.channel, peer); code != 0 {
+	// The table has no conflict, so a 400 is about a binding that has expired before pion/turn's timer.
+	if code := a.pion.BindChannel(r.channel, peer); code != 0 && code != codeBadRequest {
 		return code
 	}
 	a.installChannel(r.channel, peer, r.expires)

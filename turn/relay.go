@@ -1,6 +1,7 @@
 package turn
 
 import (
+	"cmp"
 	"errors"
 	"net"
 	"net/netip"
@@ -40,7 +41,14 @@ type relayed struct {
 // returns nil if either fails.
 func (s *Server) openRelayed(r *request, t *topology, ipv6 bool) *relayed {
 	rel := &relayed{server: s, tcp: r.tcp, mediaOnly: r.mediaOnly, dontFragment: r.dontFragment}
-	bind, public := t.chooseRelayAddress(r.calledAddress(), ipv6)
+	fixed := r.fixed[0]
+	if ipv6 {
+		fixed = r.fixed[1]
+	}
+	bind, public := t.chooseRelayAddress(cmp.Or(fixed.Addr(), r.calledAddress()), ipv6)
+	if fixed.IsValid() && fixed.Addr() != bind {
+		return nil
+	}
 	if r.hasToken {
 		if rel.conn, public = s.claimReservation(r.token); rel.conn == nil {
 			return nil
@@ -55,7 +63,7 @@ func (s *Server) openRelayed(r *request, t *topology, ipv6 bool) *relayed {
 	}
 	if !r.hasToken {
 		search := portSearch{server: s, addr: bind, tcp: r.tcp, listen: rel.listen}
-		if search.open(r.ports[familyOf(bind)-familyIPv4], r.evenPort) != nil {
+		if search.open(fixed.Port(), r.evenPort) != nil {
 			s.table.releaseQuota(rel.user)
 			return nil
 		}

@@ -63,7 +63,8 @@ func (NoOffloader) Reconcile([]Flow) {}
 // Close implements Offloader.
 func (NoOffloader) Close() error { return nil }
 
-// Guard keeps strangers from the server's UDP ports. It is told of the 5-tuples that have an allocation, one goroutine at a time.
+// Guard filters unauthenticated sources at the server's UDP ports. The server registers the 5-tuples that have an
+// allocation, from one goroutine at a time.
 type Guard interface {
 	Admit(client, server netip.AddrPort) error
 	Forget(client, server netip.AddrPort) error
@@ -129,7 +130,7 @@ type Config struct {
 
 	// Relay4 and Relay6 are the addresses that relayed ones are opened on; an invalid one: none of that family.
 	Relay4, Relay6 netip.Addr
-	// Public4 and Public6 are what clients are told instead, behind a NAT that keeps ports.
+	// Public4 and Public6 are what clients see instead, behind a NAT that preserves ports.
 	Public4, Public6 netip.Addr
 	// DefaultFamily is for clients that request no address family.
 	DefaultFamily Family
