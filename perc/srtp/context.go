@@ -2,7 +2,6 @@ package srtp
 
 import (
 	"encoding/binary"
-	"math"
 	"slices"
 )
 
@@ -18,32 +17,34 @@ type Context struct {
 	m    *master
 	t    transform // nil after Zero
 
-	// Who else has the state. It is of this Context alone, and so in no copy.
-	lease uint64 // indices left to a stream that the last copy does not have; 0: there is no copy
-	due   bool   // a stream has used a quarter of the last copy's lease
-	given bool   // another Context goes on: this one never seals again
+	// The lease; see lease.go. These three fields are not part of a checkpoint.
+	leaseLen      uint64 // n of the latest call of Lease; 0 if no checkpoint can be restored
+	checkpointDue bool   // an SSRC has used a quarter of the latest lease
+	stopped       bool   // Lease(0) was called, so the Context never seals again
 
-	// Sender. SRTCP has one index for all SSRCs: it only has to grow, and so
-	// an SSRC that comes and goes needs no memory of its own.
-	streams     table[Stream]
-	rtcpNext    uint64
-	rtcpLimit   uint64
-	rtcpGranted uint64 // the limit once the last copy has been taken
+	// Sender. All SSRCs share one SRTCP index. It only has to increase, so an SSRC that sends only
+	// RTCP needs no state.
+	streams          table[Stream]
+	rtcpNext         uint64 // the SRTCP index of the next packet
+	rtcpLimit        uint64 // the highest SRTCP index that may be used
+	rtcpPendingLimit uint64 // becomes rtcpLimit at Renew
 
 	// Receiver.
 	sources table[source]
 }
 
-// Stream is what a sender knows of one SSRC. It belongs to its Context.
+// Stream is a sender's state for one SSRC. It belongs to its Context.
 type Stream struct {
-	owner  *Context
-	ssrc   uint32
-	placed bool // it is known where the stream is; not so after Restore, while nothing has been used
-	used   window
-	limit  uint64
+	owner *Context
+	ssrc  uint32
+	// hasPosition is false for a restored stream without a used index, until Context.Stream
+	// supplies beforeFirst.
+	hasPosition bool
+	used        window // packet indices
+	limit       uint64 // the highest packet index that may be used
 
-	granted uint64 // the limit once the last copy has been taken
-	last    uint64 // the index before the first, while nothing has been used
+	pendingLimit uint64 // becomes limit at Renew
+	beforeFirst  uint64 // the packet index before the first; relevant only until one is used
 }
 
 // source is what a receiver knows of one SSRC.
@@ -69,41 +70,38 @@ func newContext(m *master, role Role) (*Context, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Context{role: role, m: m, t: t, rtcpLimit: maxRTCPIndex, rtcpGranted: maxRTCPIndex}, nil
+	return &Context{role: role, m: m, t: t, rtcpLimit: maxRTCPIndex, rtcpPendingLimit: maxRTCPIndex}, nil
 }
 
 // Profile returns the profile, zero after Zero.
 func (c *Context) Profile() Profile { return c.m.profile }
 
-// Stream returns the sender's stream with the given SSRC and makes it if
-// there is none. A stream is never forgotten, because its indices must not
-// come back; ErrTooManyStreams says that 512 SSRCs have been used.
+// Stream returns the sender's stream with the given SSRC, and creates it if necessary. A stream is
+// never removed, because its packet indices could then be used again. After 512 SSRCs, Stream
+// returns ErrTooManyStreams.
 //
-// last is the index before the first that the stream will use. Where a copy
-// of the state is elsewhere and the stream is not in it, its lease begins
-// there, and so must who goes on by that copy: behind last and the lease.
-// The same holds for one that nothing had been used of when it was restored:
-// the state does not say where it is.
+// last is the packet index before the first that the stream will use. If the latest checkpoint has
+// no used index for this SSRC, the stream's lease counts from last. A successor that restores that
+// checkpoint must start the SSRC above last plus the length of the lease.
 func (c *Context) Stream(ssrc uint32, last uint64) (*Stream, error) {
 	if err := c.check(Sender); err != nil {
 		return nil, err
 	}
 	s := c.streams.get(ssrc)
-	if s != nil && s.placed {
-		s.last = max(s.last, last) // its limit stays: who has the copy goes on from where it was
+	if s != nil && s.hasPosition {
+		s.beforeFirst = max(s.beforeFirst, last) // the limit stays, because a successor counts from the old value
 		return s, nil
 	}
 	if s == nil {
 		if c.streams.len() >= maxSendStreams {
 			return nil, ErrTooManyStreams
 		}
-		s = &Stream{owner: c, ssrc: ssrc, limit: math.MaxUint64, granted: math.MaxUint64}
+		s = &Stream{owner: c, ssrc: ssrc, limit: noLimit, pendingLimit: noLimit}
 		c.streams.put(ssrc, s)
 	}
-	s.placed, s.last = true, last
-	if c.lease > 0 {
-		s.granted = last + c.lease
-		s.limit = min(s.limit, s.granted) // one that was restored may have a limit already
+	s.hasPosition, s.beforeFirst = true, last
+	if c.leaseLen > 0 {
+		s.startLease(last, c.leaseLen)
 	}
 	return s, nil
 }
@@ -111,12 +109,12 @@ func (c *Context) Stream(ssrc uint32, last uint64) (*Stream, error) {
 // SSRC returns the stream's SSRC.
 func (s *Stream) SSRC() uint32 { return s.ssrc }
 
-// Highest returns the highest index used or, after Restore, given up; false
-// if there is none yet.
+// Highest returns the highest packet index that was used, or skipped by Restore. It returns false if
+// there is none.
 func (s *Stream) Highest() (uint64, bool) { return s.used.top, s.used.any }
 
-// Spent reports whether nothing is left of the stream's lease.
-func (s *Stream) Spent() bool { return s.owner.given || s.used.any && s.used.top >= s.limit }
+// Spent reports whether the stream has used every packet index of its lease.
+func (s *Stream) Spent() bool { return s.owner.stopped || s.used.any && s.used.top >= s.limit }
 
 // RTCPNext returns the index of the sender's next SRTCP packet.
 func (c *Context) RTCPNext() uint64 { return c.rtcpNext }
@@ -125,11 +123,10 @@ func (c *Context) RTCPNext() uint64 { return c.rtcpNext }
 // extension; the encrypted payload and the tag are appended. The payload is
 // in place if it starts where dst ends.
 //
-// index is the 48-bit SRTP index, roll-over counter and sequence number; its
-// low 16 bits and the SSRC of s must be what the header says. ErrIndexReused
-// refuses an index that has been used or is more than 511 below the highest,
-// ErrLease one beyond the lease. Either way it is gone: a later lease counts
-// from behind it.
+// index is the 48-bit packet index, 2^16 * ROC + SEQ. The header must carry its SEQ and the SSRC of
+// s. SealRTP returns ErrIndexReused for an index that was used or is more than 511 below the
+// highest. It returns ErrLease for an index above the lease's limit; that index then counts as
+// used, so the next lease starts above it.
 func (c *Context) SealRTP(s *Stream, index uint64, dst, payload []byte) ([]byte, error) {
 	if err := c.check(Sender); err != nil {
 		return nil, err
@@ -147,17 +144,17 @@ func (c *Context) SealRTP(s *Stream, index uint64, dst, payload []byte) ([]byte,
 		return nil, errHeader
 	}
 	switch {
-	case c.given:
+	case c.stopped:
 		return nil, ErrLease
 	case index > maxIndex:
 		return nil, ErrExhausted
 	case s.used.seen(index):
 		return nil, ErrIndexReused
 	}
-	// Marked first: whatever happens below, the index is gone.
+	// The index counts as used even if the lease refuses it.
 	s.used.mark(index)
-	if index+c.lease-c.lease/4 >= s.granted {
-		c.due = true
+	if index+c.leaseLen-c.leaseLen/4 >= s.pendingLimit {
+		c.checkpointDue = true
 	}
 	if index > s.limit {
 		return nil, ErrLease
@@ -170,7 +167,7 @@ func (c *Context) SealRTP(s *Stream, index uint64, dst, payload []byte) ([]byte,
 // dst = pkt[:0] opens in place. It returns the 48-bit index of the packet.
 //
 // The state of an SSRC comes to be with its first authentic packet.
-// ErrTooManyStreams refuses a new SSRC beside 64 others. After ErrAuth the
+// ErrTooManyStreams refuses a new SSRC after 512 others. After ErrAuth the
 // contents of a packet opened in place are lost.
 func (c *Context) OpenRTP(dst, pkt []byte, headerLen int) (out []byte, index uint64, err error) {
 	return c.openRTP(dst, pkt, headerLen, unknownROC)
@@ -222,8 +219,8 @@ func (c *Context) openRTP(dst, pkt []byte, headerLen int, roc int64) (out []byte
 }
 
 // SealRTCP protects the compound packet pkt under the next SRTCP index and
-// appends it to dst; dst = pkt[:0] seals in place. ErrLease refuses an index
-// beyond the lease.
+// appends it to dst; dst = pkt[:0] seals in place. It returns ErrLease if that
+// index is above the lease's limit.
 func (c *Context) SealRTCP(dst, pkt []byte) ([]byte, error) {
 	if err := c.check(Sender); err != nil {
 		return nil, err
@@ -235,7 +232,7 @@ func (c *Context) SealRTCP(dst, pkt []byte) ([]byte, error) {
 		return nil, errLong
 	}
 	switch {
-	case c.given:
+	case c.stopped:
 		return nil, ErrLease
 	case c.rtcpNext > maxRTCPIndex:
 		return nil, ErrExhausted

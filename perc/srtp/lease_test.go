@@ -6,9 +6,9 @@ import (
 )
 
 // grant sets a limit as a lease would.
-func grant(s *Stream, limit uint64) { s.limit, s.granted = limit, limit }
+func grant(s *Stream, limit uint64) { s.limit, s.pendingLimit = limit, limit }
 
-// holder seals the next packets of one stream, and compounds, and says how many it could.
+// holder seals the next SRTP packets of one stream and as many SRTCP packets, and counts the successes.
 type holder struct {
 	t    *testing.T
 	c    *Context
@@ -39,11 +39,11 @@ func (h *holder) seal(n int) (sealed [2]int) {
 	return sealed
 }
 
-// both is a number of packets and as many compounds.
+// both is n SRTP packets and n SRTCP packets.
 func both(n int) [2]int { return [2]int{n, n} }
 
-// A lease is as long as was said, is no longer for a copy that may have been lost, and begins anew with one that has been taken, even
-// where much was refused in between.
+// A lease allows exactly n indices. An unacknowledged checkpoint does not extend it, and an
+// acknowledged one does, however many packets were refused in between.
 func TestLease(t *testing.T) {
 	h := &holder{t: t, c: newTestContext(t, AEADAES128GCM, Sender), next: 20_000}
 	h.seal(7)
@@ -54,12 +54,12 @@ func TestLease(t *testing.T) {
 		{func() {}, both(50)},
 		{func() { h.c.Lease(20) }, both(20)},
 		{func() { h.c.Lease(20) }, both(0)},
-		{func() { h.c.Renew() }, [2]int{0, 20}}, // what has been refused since the copy is gone, too; compounds have not moved
+		{func() { h.c.Renew() }, [2]int{0, 20}}, // refused packet indices count as used; refused SRTCP indices do not
 		{func() { h.c.Lease(20); h.c.Renew() }, both(20)},
 		{func() { h.c.Release() }, both(50)},
 		{func() { h.c.Lease(30); h.c.Renew() }, both(30)},
 		{func() { h.c.Lease(0) }, both(0)},
-		{func() { h.c.Renew(); h.c.Release(); h.c.Lease(20) }, both(0)}, // given away for good
+		{func() { h.c.Renew(); h.c.Release(); h.c.Lease(20) }, both(0)}, // stopped permanently
 	} {
 		step.do()
 		if got := h.seal(50); got != step.want {
@@ -68,7 +68,7 @@ func TestLease(t *testing.T) {
 	}
 }
 
-// A stream that began after the copy has its lease from its first packet on.
+// The lease of a stream that starts after the checkpoint counts from its first packet index.
 func TestLeaseOfANewStream(t *testing.T) {
 	h := &holder{t: t, c: newTestContext(t, AEADAES128GCM, Sender), next: 30_000}
 	h.c.Lease(20)
@@ -77,7 +77,7 @@ func TestLeaseOfANewStream(t *testing.T) {
 	}
 }
 
-// One that nothing has been sent on yet keeps its place: the lease counts from there.
+// So does the lease of a stream that exists at the checkpoint but has sent nothing.
 func TestLeaseOfAnUnusedStream(t *testing.T) {
 	h := &holder{t: t, c: newTestContext(t, AEADAES128GCM, Sender), next: 30_000}
 	h.seal(0)
@@ -87,7 +87,7 @@ func TestLeaseOfAnUnusedStream(t *testing.T) {
 	}
 }
 
-// One that nothing had been sent on when it came from elsewhere has its lease from where it begins, too, whatever lease it came with.
+// So does the lease of a restored stream that has sent nothing, with or without a saved limit.
 func TestLeaseOfARestoredUnusedStream(t *testing.T) {
 	for name, x := range map[string]struct {
 		before, after func(*Context)
@@ -116,7 +116,8 @@ func TestLeaseOfARestoredUnusedStream(t *testing.T) {
 	}
 }
 
-// Numbers that are passed over after the copy are part of the lease: who goes on by the copy does not know of them.
+// Indices that the owner skips after the checkpoint use up the lease, because the successor does
+// not know about them.
 func TestLeaseOfAnUnusedStreamThatMovesOn(t *testing.T) {
 	h := &holder{t: t, c: newTestContext(t, AEADAES128GCM, Sender), next: 30_000}
 	h.seal(0)
@@ -127,7 +128,7 @@ func TestLeaseOfAnUnusedStreamThatMovesOn(t *testing.T) {
 	}
 }
 
-// Nothing can be sealed by who has given the state away, not even the very first packet, and who has it goes on at once.
+// After Lease(0) the owner seals nothing, and the successor starts with the very next index.
 func TestGivenAway(t *testing.T) {
 	h := &holder{t: t, c: newTestContext(t, AEADAES128GCM, Sender), next: 1}
 	h.c.Lease(0)

@@ -8,7 +8,7 @@ func ListMemory(l *prefetch.List, c *Context) {
 		return
 	}
 	if c.role == Sender {
-		prefetch.AddFields(l, &c.role, &c.given)
+		prefetch.AddFields(l, &c.role, &c.stopped)
 	} else {
 		prefetch.Add(l, c)
 	}

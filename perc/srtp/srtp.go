@@ -8,11 +8,11 @@
 //
 // Guarantees:
 //   - No SRTP or SRTCP index is used twice under one key. The sender tracks its indices in a
-//     window, and indices older than the window count as used. A lease (Context.Lease) bounds the
-//     indices that may be used until another node holding a copy of the state has agreed.
-//   - A Context restored on another node with the correct skip continues, with its rollover
-//     counter, beyond everything that the original may have sent. A restored receiver still rejects
-//     packets that it has already seen.
+//     window, and indices older than the window count as used. After a checkpoint, a lease
+//     (Context.Lease) limits the indices that the sender may use.
+//   - A sender that is restored from that checkpoint starts above the limit, so the two never share
+//     a keystream; lease.go states the rule and the caller's obligations. A restored receiver
+//     rejects the packets that were received before the checkpoint.
 //   - There is no allocation per packet if dst has capacity for the result.
 //   - Key material cannot be printed or marshalled, except by AppendState. Its output is as secret
 //     as the keys, and the caller must encrypt it.

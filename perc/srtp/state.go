@@ -68,16 +68,13 @@ func (c *Context) AppendState(dst []byte) []byte {
 // Restore builds a Context from the first bytes of b, the output of
 // AppendState, and returns the rest of b.
 //
-// With skip 0 the Context that wrote the state is known to have stopped, and
-// this one takes its place exactly. With a larger skip the other one may
-// have gone on for up to skip packets per SSRC and as many SRTCP packets, or
-// still does, under a lease of that length. So a sender gives up all indices
-// up to the highest plus skip and all that the saved limit had granted, and
-// has no limits itself: the lease was the other's. A stream that had neither
-// a packet nor a limit comes back untouched.
+// With skip 0, the Context that wrote the state must have stopped, and the new one continues exactly
+// where it ended, with the same limits. Otherwise skip is the length of that Context's lease. A
+// restored sender then starts above every packet index and SRTCP index that the lease allows, and
+// has no limit of its own; lease.go states the rule.
 //
-// A receiver comes back as it was saved: what the other one opened since is
-// opened once more.
+// A receiver gets the replay list (RFC 3711 §3.3.2) of the checkpoint. It therefore accepts, once,
+// a packet that the previous Context received after the checkpoint.
 func Restore(b []byte, skip uint64) (c *Context, rest []byte, err error) {
 	r := reader{plain.Read(b)}
 	version, role, p := r.Uint8(), Role(r.Uint8()), Profile(r.Uint16())
@@ -113,14 +110,9 @@ func Restore(b []byte, skip uint64) (c *Context, rest []byte, err error) {
 func (c *Context) restoreSender(r *reader, skip uint64) {
 	next, limit := uint64(r.Uint32()), uint64(r.Uint32())
 	r.Require(next <= maxRTCPIndex+1 && limit <= maxRTCPIndex)
-	c.rtcpNext, c.rtcpLimit, c.rtcpGranted = next, limit, limit
+	c.rtcpNext, c.rtcpLimit, c.rtcpPendingLimit = next, limit, limit
 	if skip > 0 {
-		// min first: the sum of two large numbers would wrap.
-		next = min(next+min(skip, maxRTCPIndex+1), maxRTCPIndex+1)
-		if limit != maxRTCPIndex {
-			next = max(next, limit+1)
-		}
-		c.rtcpNext, c.rtcpLimit, c.rtcpGranted = next, maxRTCPIndex, maxRTCPIndex
+		c.skipLeasedRTCPIndices(skip)
 	}
 	for range r.count(maxSendStreams) {
 		s := &Stream{owner: c, ssrc: r.Uint32(), limit: r.Uint64()}
@@ -130,27 +122,10 @@ func (c *Context) restoreSender(r *reader, skip uint64) {
 		}
 		c.streams.put(s.ssrc, s)
 		if skip > 0 {
-			s.give(skip)
+			s.skipLeasedIndices(skip)
 		}
-		s.granted, s.placed = s.limit, s.used.any
+		s.pendingLimit, s.hasPosition = s.limit, s.used.any
 	}
-}
-
-// give gives up what another holder of the state may use.
-func (s *Stream) give(skip uint64) {
-	granted := s.limit != math.MaxUint64
-	if !s.used.any && !granted {
-		return
-	}
-	var top uint64
-	if s.used.any {
-		top = s.used.top + min(skip, maxIndex)
-	}
-	if granted {
-		top = max(top, s.limit)
-	}
-	s.used.fill(min(top, maxIndex))
-	s.limit = math.MaxUint64
 }
 
 func (c *Context) restoreReceiver(r *reader) {

@@ -87,8 +87,8 @@ const (
 	rolePublishOnly   = 4
 )
 
-// Checkpoint writes the session down, and leaves it lease more packets of each stream: whoever restores it skips as many. With 0 it
-// sends no media any more.
+// Checkpoint serializes the session, and limits it to lease more packet indices for each SSRC (see
+// srtp.Context.Lease). With a lease of 0, the session sends no more media.
 func (s *Session) Checkpoint(now int64, lease uint64) Checkpoint {
 	return NewCheckpoint(AppendCheckpoint(make([]byte, 0, 1024), s, now, lease))
 }
@@ -163,11 +163,12 @@ func AppendCheckpoint(b []byte, s *Session, now int64, lease uint64) []byte {
 	return b
 }
 
-// Restore makes a standby from a checkpoint: a session that answers checks and makes
-// its own, so that its paths stay open, and does nothing else before Activate. skip is
-// how many packets per SSRC the node that wrote the checkpoint may have sent since: the
-// lease it had. It is 0 only if that node is frozen or dead and wrote the checkpoint
-// last. A session that is already here is refused: it would use every index twice.
+// Restore creates a standby session from a checkpoint. Until Activate, it only sends and answers
+// connectivity checks, which keeps its paths open.
+//
+// skip is the lease of the node that wrote the checkpoint. It may be 0 only if that node has sent
+// nothing since and never will. Restore refuses a session that the Mux already has, because the two
+// would use the same packet indices.
 func (m *Mux) Restore(c Checkpoint, skip uint64, now int64) (*Session, error) {
 	m.now = now
 	s, err := m.decode(c.Expose(), skip)

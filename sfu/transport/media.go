@@ -144,7 +144,7 @@ func (s *Session) SendRTP(st *srtp.Stream, index uint64, hdr, payload []byte) er
 	}
 	m.reserved = nil
 	sealed, err := s.send.SealRTP(st, index, hdr, payload)
-	if s.send.CopyDue() {
+	if s.send.CheckpointDue() {
 		ReportChange(s)
 	}
 	if err != nil {

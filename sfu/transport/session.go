@@ -255,20 +255,20 @@ func (s *Session) Freeze() {
 	}
 	s.mode = modeFrozen
 	if s.send != nil {
-		s.send.Lease(0) // whoever holds the context cannot go on either
+		s.send.Lease(0) // also stops callers that hold the SRTP context
 	}
 	s.mux.timers.remove(s)
 	s.count()
 }
 
-// Renew says that the standby has taken the last Checkpoint: its lease counts from there.
+// Renew extends the lease to that of the latest Checkpoint, which the standby has acknowledged.
 func (s *Session) Renew() {
 	if s.send != nil {
 		s.send.Renew()
 	}
 }
 
-// Release says that nobody can go on by any Checkpoint: whoever had one has been struck.
+// Release removes the lease. Call it only when no node can restore a Checkpoint any more.
 func (s *Session) Release() {
 	if s.send != nil {
 		s.send.Release()
