@@ -141,7 +141,7 @@ func (c *conference) freeze() {
 	})
 	_ = c.shards(func(s *shard, es []*endpoint, now int64) error {
 		for left := linkRoom; left > 0; { // other conferences go on meanwhile
-			n := s.links(now)
+			n := s.readLinks(now)
 			if n == 0 {
 				break
 			}

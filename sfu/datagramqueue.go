@@ -8,6 +8,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/net/udp"
 	"github.com/sotto-edge/sotto/internal/system/offheap"
 	"github.com/sotto-edge/sotto/internal/system/spsc"
+	"github.com/sotto-edge/sotto/sfu/internal/scheduler"
 )
 
 // datagramQueueSize holds a polling interval of 200 000 datagrams a second.
@@ -85,14 +86,8 @@ func (s *shard) deliver(d *udp.Datagram) bool {
 	if !s.inbox.put(d, s.node.now()) {
 		return false
 	}
-	s.wakeForInbox()
+	s.scheduler.Notify(scheduler.InboxDatagram)
 	return true
-}
-
-func (s *shard) wakeForInbox() {
-	if s.asleep.Load() != 0 && !s.polling.Load() {
-		s.sock.Wake()
-	}
 }
 
 // readInbox gives up to a batch of delivered datagrams to the Mux, and returns their number.

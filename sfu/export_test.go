@@ -11,6 +11,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/media/rtp"
 	"github.com/sotto-edge/sotto/internal/net/pktbuf"
 	"github.com/sotto-edge/sotto/perc/srtp"
+	"github.com/sotto-edge/sotto/sfu/internal/scheduler"
 	"github.com/sotto-edge/sotto/sfu/transport/transporttest"
 )
 
@@ -36,9 +37,9 @@ func Peak(n *Node, buffers int) (soon, later bool) {
 		for _, b := range all {
 			b.Release()
 		}
-		s.timers(now + trimInterval)
-		soon = s.spare && s.sleep(now) >= 0
-		s.timers(now + 2*trimInterval)
+		s.runTimers(now + trimInterval)
+		soon = s.spare && s.NextDeadline() != scheduler.Never
+		s.runTimers(now + 2*trimInterval)
 		later = s.spare
 	})
 	return soon, later

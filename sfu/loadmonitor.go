@@ -73,7 +73,7 @@ func (m *loadMonitor) sampleShards() []loadSample {
 	samples, quiet := make([]loadSample, len(m.last)), !m.isOverloaded()
 	for i, s := range m.node.shards {
 		last, now := &m.last[i], m.node.now()
-		busy, drops := s.busy(now), s.sock.Stats().ReceiveDrops+s.inbox.dropped.Load()+s.inboundLinkDrops.Load()
+		busy, drops := s.scheduler.BusyTime(now), s.sock.Stats().ReceiveDrops+s.inbox.dropped.Load()+s.inboundLinkDrops.Load()
 		samples[i] = loadSample{utilization: min(max(float64(busy-last.busy)/float64(now-last.at), 0), 1), overflowed: drops != last.drops}
 		last.at, last.busy, last.drops = now, busy, drops
 		quiet = quiet && samples[i].utilization < quietUtilization
@@ -88,7 +88,7 @@ func (m *loadMonitor) sampleShards() []loadSample {
 		s.finish(func(now int64) {
 			last, c := &m.last[i], &s.router.Counters
 			packets := c.PacketsIn + c.Mirrored + c.PacketsOut
-			elapsed, behind := max(time.Duration(now-last.packetsAt), governorInterval), s.backlog.measure(now)
+			elapsed, behind := max(time.Duration(now-last.packetsAt), governorInterval), s.scheduler.BacklogTime(now)
 			samples[i].packetRate = float64(packets-last.packets) / elapsed.Seconds()
 			samples[i].backlog = float64(behind-last.behind) / float64(elapsed)
 			last.packets, last.behind, last.packetsAt = packets, behind, now
@@ -112,7 +112,7 @@ func (m *loadMonitor) governShards(samples []loadSample) {
 	n.overload, n.budget = m.shared.findScarcest(findLeastOverload(n.loads), used)
 	n.used = BudgetStats{Threads: used, Process: m.shared.process.utilization, CPUQuota: m.shared.quota.utilization, Uplink: m.shared.uplink.utilization}
 	n.mu.Unlock()
-	n.quotaPercent.Store(int64(100 * m.shared.quota.utilization))
+	n.schedulers.SetQuotaUsage(m.shared.quota.utilization)
 	if max(used, m.shared.process.utilization, m.shared.quota.utilization) > cool {
 		gcdefer.Relax()
 	}

@@ -79,7 +79,7 @@ func (m migration) moveConference(c *conference, share float64) (moved int) {
 	unbound := m.unbindCrossingSlots(c, endpoints)
 	m.from.finish(func(now int64) {
 		for range linkRoom / batchSize { // requests of closed mirrors still refer to the tracks
-			m.from.links(now)
+			m.from.readLinks(now)
 		}
 		m.to.finish(func(int64) {
 			if m.transferEndpoints(c, endpoints) {
@@ -112,7 +112,7 @@ func (m migration) unbindCrossingSlots(c *conference, endpoints []*endpoint) map
 	c.legs.flush(nil)
 	for _, s := range c.node.shards {
 		if s != m.from {
-			s.finish(func(int64) { s.publish() })
+			s.finish(func(int64) { s.publishLinks() })
 		}
 	}
 	return unbound

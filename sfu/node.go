@@ -38,6 +38,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/net/tunnel"
 	"github.com/sotto-edge/sotto/internal/net/udp"
 	"github.com/sotto-edge/sotto/sfu/data"
+	"github.com/sotto-edge/sotto/sfu/internal/scheduler"
 	"github.com/sotto-edge/sotto/sfu/record"
 	"github.com/sotto-edge/sotto/sfu/transport"
 	"github.com/sotto-edge/sotto/sfu/transport/handshake"
@@ -201,8 +202,7 @@ type Node struct {
 	placement   Placement
 	closed      bool
 
-	unsettled    atomic.Int64 // shards with a session that is about to find its way
-	quotaPercent atomic.Int64 // used share of the CPU quota
+	schedulers scheduler.Group // of the shards
 
 	closing   chan struct{}
 	steered   atomic.Int64 // addresses
@@ -223,6 +223,7 @@ func NewNodeOn(group []*udp.Socket, cfg Config, log *slog.Logger) (*Node, error)
 	}
 	n := &Node{cfg: cfg, log: log, epoch: time.Now(), conferences: make(map[string]*conference), closing: make(chan struct{})}
 	n.data = data.NewHub(cfg.Data, n.dataClosed)
+	n.schedulers.Now, n.schedulers.FixedPollInterval = n.now, cfg.PollInterval
 	n.places.init()
 	n.mail.observer, n.mail.byConference, n.mail.queues = cfg.Observer, cfg.ConcurrentEvents, map[string][]Event{}
 	n.relayed = newRelayQueue()
@@ -275,9 +276,6 @@ func (n *Node) start(group []*udp.Socket) error {
 	go n.assess()
 	n.helpers.Add(1)
 	go n.listen()
-	for _, s := range n.shards {
-		s.born = n.now()
-	}
 	for _, s := range n.shards {
 		n.threads.Add(1)
 		go s.run()

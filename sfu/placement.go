@@ -133,7 +133,7 @@ func (b *busySample) updateLoads(loads []load, shards []*shard, now int64) {
 		return
 	}
 	for i, s := range shards {
-		busy := s.busy(now)
+		busy := s.scheduler.BusyTime(now)
 		loads[i].busy = float64(busy-b.busy[i]) / float64(span)
 		b.busy[i] = busy
 	}

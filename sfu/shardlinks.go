@@ -5,6 +5,7 @@ import (
 	"sync"
 
 	"github.com/sotto-edge/sotto/sfu/forward"
+	"github.com/sotto-edge/sotto/sfu/internal/scheduler"
 )
 
 // linkRoom is the number of packets that may be under way from one shard to another: some tens of milliseconds.
@@ -59,27 +60,27 @@ func (s *shard) addLink(l shardLink) {
 	s.linked, s.out[l.to.index] = append(s.linked, l), l.out
 }
 
-// links takes in a batch from each of the other shards, and returns how much it was.
-func (s *shard) links(now int64) (n int) {
+// readLinks handles a batch of messages from each of the other shards, and returns their number.
+func (s *shard) readLinks(now int64) (n int) {
 	for i := range s.linked {
 		n += s.linked[i].in.Receive(s.router, s.mux, batchSize, now)
 	}
 	if n > 0 {
-		s.mediaAt = now
+		s.scheduler.RecordMedia(now)
 	}
 	return n
 }
 
-// publish hands over what there is for other shards, and wakes those that sleep.
-func (s *shard) publish() {
+// publishLinks makes the queued messages visible to the other shards, and notifies them.
+func (s *shard) publishLinks() {
 	for i := range s.linked {
 		l := &s.linked[i]
 		if dropped := l.out.Counters.Dropped; dropped != l.dropped {
 			l.to.inboundLinkDrops.Add(dropped - l.dropped)
 			l.dropped = dropped
 		}
-		if l.out.Publish() && l.to.asleep.Load() != 0 {
-			l.to.sock.Wake()
+		if l.out.Publish() {
+			l.to.scheduler.Notify(scheduler.LinkMessage)
 		}
 	}
 }

@@ -19,7 +19,9 @@ func (n *Node) listenUDP(group []*udp.Socket) (err error) {
 	}
 	n.cfg.Shards = len(group)
 	for i, sock := range group {
-		n.shards = append(n.shards, &shard{node: n, index: i, sock: sock})
+		s := &shard{node: n, index: i, sock: sock}
+		s.scheduler = n.schedulers.Add(s, sock)
+		n.shards = append(n.shards, s)
 	}
 	return err
 }

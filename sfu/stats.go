@@ -70,7 +70,7 @@ func (n *Node) Stats(ctx context.Context) (Stats, error) {
 		err := s.do(ctx, func(now int64) error {
 			add(&st.Forward, s.router.Counters)
 			add(&st.Transport, s.mux.Counters())
-			st.PollIntervalSeconds = max(st.PollIntervalSeconds, time.Duration(s.pollInterval).Seconds())
+			st.PollIntervalSeconds = max(st.PollIntervalSeconds, s.scheduler.PollInterval().Seconds())
 			st.BuffersInUse += s.pool.InUse()
 			x.PacketsOut, x.PacketsMirrored = s.router.Counters.PacketsOut, s.router.Counters.Mirrored
 			x.DatagramsForOthers = s.mux.Counters().Passed
@@ -78,7 +78,7 @@ func (n *Node) Stats(ctx context.Context) (Stats, error) {
 			for _, l := range s.linked {
 				x.LinkDrops += l.out.Counters.Dropped
 			}
-			x.Busy, x.Lifetime = time.Duration(s.busy(now)), time.Duration(now-s.born)
+			x.Busy, x.Lifetime = time.Duration(s.scheduler.BusyTime(now)), time.Duration(s.scheduler.Lifetime(now))
 			return nil
 		})
 		if err != nil {

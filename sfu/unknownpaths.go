@@ -9,6 +9,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/net/ratelimit"
 	"github.com/sotto-edge/sotto/internal/net/udp"
+	"github.com/sotto-edge/sotto/sfu/internal/scheduler"
 )
 
 const (
@@ -33,7 +34,7 @@ func (u *unknownPaths) deliver(s *shard, d *udp.Datagram) bool {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if udp.Classify(d.Data) == udp.KindSTUN && u.spendBudget(d.Path) && s.inbox.putUnknown(d, s.node.now()) {
-		s.wakeForInbox()
+		s.scheduler.Notify(scheduler.InboxDatagram)
 		return true
 	}
 	u.dropped.Add(1)

@@ -12,6 +12,7 @@ var packetPath = map[string]bool{
 	"perc/srtp": true, "perc/double": true, "perc/ekt": true,
 	"sfu/transport": true, "sfu/forward": true, "sfu/history": true, "sfu/tap": true, "sfu/rtcp": true, "sfu/speaker": true, "sfu/bwe": true,
 	"sfu/layer": true, "sfu/flexfec": true, "sfu/internal/nack": true, "sfu/trunk": true, "sfu/internal/dispersion": true,
+	"sfu/internal/scheduler": true,
 }
 
 // offPath are imports that bring formatting, and with it boxing and

@@ -1,4 +1,4 @@
-package sfu
+package scheduler
 
 import (
 	"testing"
@@ -46,13 +46,14 @@ func TestShardPollsWhenSaturatedAndNotWhenLight(t *testing.T) {
 		{14e6, 1e6, maxPollInterval, maxPollInterval},
 		{0.1e6, 0.75e6, minPollInterval, 0},
 	} {
-		s := &shard{node: &Node{}}
-		s.coalescer.Interval, s.tuner.load = c.interval, float64(c.work)/float64(c.work+c.sleep)
+		s := &Scheduler{group: &Group{}}
+		s.poller.coalescer.Interval, s.poller.tuner.load = c.interval, float64(c.work)/float64(c.work+c.sleep)
 		for round := range 5000 {
-			s.backlog.recordPause(s.tuner.at, s.tuner.at+c.sleep)
-			s.coalescer.Observe()
-			s.tuner.at += c.sleep + c.work
-			if got := s.choosePollInterval(s.tuner.at); round > 1000 && got != c.want {
+			s.backlog.recordPause(s.poller.tuner.at, s.poller.tuner.at+c.sleep)
+			s.poller.coalescer.Observe()
+			s.poller.tuner.at += c.sleep + c.work
+			s.choosePollInterval(s.poller.tuner.at)
+			if got := s.poller.interval; round > 1000 && got != c.want {
 				t.Fatalf("%+v, round %d: interval %d ns", c, round, got)
 			}
 		}

@@ -1,4 +1,4 @@
-package sfu
+package scheduler
 
 import "time"
 
@@ -6,7 +6,7 @@ import "time"
 // packet waits longer meanwhile, and jitter buffers absorb that much.
 const maxCatchUp = int64(50 * time.Millisecond)
 
-// backlogMeter measures how long a shard is behind its input. Utilization does not tell: a shard
+// backlogMeter measures how long a shard is behind its input. Utilization does not show it: a shard
 // that polls stops sleeping as soon as a round takes its interval, although it still keeps up.
 type backlogMeter struct {
 	caughtUpAt int64

@@ -1,4 +1,4 @@
-package sfu
+package scheduler
 
 import (
 	"time"
@@ -28,6 +28,18 @@ const (
 	// queuedDatagramSize is what the kernel typically charges to a receive buffer for one datagram.
 	queuedDatagramSize = 2304
 )
+
+// poller holds a shard's choice between polling its socket and waking up for each datagram.
+type poller struct {
+	interval int64 // between two polls; 0 if each datagram wakes the shard
+	polledAt int64 // when the socket was last read
+
+	tuner     pollTuner     // chooses the interval
+	coalescer udp.Coalescer // decides whether polling at that interval saves wake-ups
+	uncounted int64         // working time for which the coalescer's clock stood still
+}
+
+func (p *poller) nextPollAt() int64 { return p.polledAt + p.interval }
 
 // pollTuner derives a shard's polling interval from the node's busy time and its own socket's counters.
 type pollTuner struct {
@@ -62,26 +74,22 @@ func (p *pollTuner) tuneInterval(now, busy int64, quotaUsed float64, stats udp.S
 	return max(minPollInterval, int64(interval))
 }
 
-// choosePollInterval returns the time between two reads of the socket, or 0 if each datagram is to
-// wake the shard.
-func (s *shard) choosePollInterval(now int64) int64 {
-	if now-s.tuner.at >= pollTuningWindow {
-		var busy int64
-		for _, other := range s.node.shards {
-			busy += other.busy(now)
-		}
-		stats := s.sock.Stats()
-		stats.ReceivedDatagrams, stats.SentDatagrams = stats.ReceivedDatagrams+s.delivered, stats.SentDatagrams+s.output.packets
-		s.coalescer.Interval = s.tuner.tuneInterval(now, busy, float64(s.node.quotaPercent.Load())/100, stats)
+// RoundSize returns the number of packets after which a round stops reading its queues.
+func (s *Scheduler) RoundSize() int { return max(minRoundSize, s.poller.tuner.roundSize) }
+
+// choosePollInterval sets the polling interval for the next sleep.
+func (s *Scheduler) choosePollInterval(now int64) {
+	p, g := &s.poller, s.group
+	if now-p.tuner.at >= pollTuningWindow {
+		p.coalescer.Interval = p.tuner.tuneInterval(now, g.sumBusyTime(now), float64(g.quotaPercent.Load())/100, s.shard.Traffic())
 	}
-	if fixed := s.node.cfg.PollInterval; fixed > 0 {
-		return int64(fixed)
+	if p.interval = int64(g.FixedPollInterval); p.interval > 0 {
+		return
 	}
-	if s.tuner.load >= minBatchingLoad { // a shard that rarely sleeps would seem to have few datagrams
-		s.uncounted += now - s.backlog.caughtUpAt
+	if p.tuner.load >= minBatchingLoad { // a shard that rarely sleeps would seem to have few datagrams
+		p.uncounted += now - s.backlog.caughtUpAt
 	}
-	if !s.coalescer.Polls(now - s.uncounted) {
-		return 0
+	if p.coalescer.Polls(now - p.uncounted) {
+		p.interval = p.coalescer.Interval
 	}
-	return s.coalescer.Interval
 }
