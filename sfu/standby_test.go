@@ -68,7 +68,8 @@ func readGoldenHandovers(t testing.TB) map[string][]byte {
 	return out
 }
 
-// Handovers written by the released versions activate with their keys, tracks and slots.
+// Handovers written by the released versions activate with their keys, tracks and slots. The
+// files with a release in their name come from TestWriteGoldenHandovers at that release's commit.
 func TestGoldenHandovers(t *testing.T) {
 	for name, b := range readGoldenHandovers(t) {
 		t.Run(name, func(t *testing.T) {
