@@ -15,6 +15,7 @@ import (
 	"github.com/pion/rtp"
 	"github.com/pion/webrtc/v4"
 
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	irtcp "github.com/sotto-edge/sotto/sfu/rtcp"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
@@ -141,14 +142,14 @@ func (s *slot) take(p Packet, clockRate uint32) {
 	if p.Repaired {
 		ext, status = s.reception.Repaired(p.SequenceNumber)
 	} else {
-		ext, status = s.reception.Update(p.SequenceNumber, p.Timestamp, clockRate, now)
+		ext, status = s.reception.Update(p.SequenceNumber, p.Timestamp, clockRate, mono.Time(now))
 	}
 	if status == irtcp.Duplicate {
 		return
 	}
 	if s.nack != nil {
-		s.nack.Received(ext, now)
-		if s.nack.Next() != math.MaxInt64 {
+		s.nack.Received(ext, mono.Time(now))
+		if s.nack.Next() != mono.Never {
 			select {
 			case s.m.gaps <- struct{}{}:
 			default:
@@ -206,7 +207,7 @@ func (s *slot) next(track *webrtc.TrackRemote) (Packet, error) {
 }
 
 // now is monotonic nanoseconds, never 0.
-func (m *media) now() int64 { return int64(time.Since(m.began)) + 1 }
+func (m *media) now() int64 { return int64(time.Since(m.began) + 1) }
 
 // repair asks for lost packets when it is time to, for all slots.
 func (m *media) repair(ctx context.Context) {
@@ -243,8 +244,8 @@ func (s *slot) ask(seqs []uint16) (next int64) {
 		s.mu.Unlock()
 		return math.MaxInt64
 	}
-	seqs = s.nack.Missing(s.m.now(), s.m.roundTrip(), seqs)
-	next = s.nack.Next()
+	seqs = s.nack.Missing(mono.Time(s.m.now()), time.Duration(s.m.roundTrip()), seqs)
+	next = int64(s.nack.Next())
 	s.mu.Unlock()
 	if len(seqs) > 0 {
 		err := s.m.writeRTCP(&rtcp.TransportLayerNack{MediaSSRC: s.ssrc.Load(), Nacks: rtcp.NackPairsFromSequenceNumbers(seqs)})

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/forward"
 	"github.com/sotto-edge/sotto/sfu/quality"
 )
@@ -60,7 +61,7 @@ func (n *Node) assess() {
 }
 
 func (c *conference) assess() {
-	err := c.shards(func(_ *shard, es []*endpoint, now int64) error {
+	err := c.shards(func(_ *shard, es []*endpoint, now mono.Time) error {
 		for _, e := range es {
 			if e.transport.state == StateConnected {
 				e.measure(now, &c.node.scores)
@@ -79,7 +80,7 @@ func (c *conference) assess() {
 }
 
 // measure judges what e sends and gets. It is called on the shard's thread, with the conference's lock held.
-func (e *endpoint) measure(now int64, scores *scores) {
+func (e *endpoint) measure(now mono.Time, scores *scores) {
 	for _, p := range e.publications {
 		if p.media == nil || p.muted || !p.media.Live() {
 			p.quality = nil
@@ -140,7 +141,7 @@ func sampleSent(source Source, last, h *forward.TrackHealth) (quality.Sample, bo
 	if h.Expected < last.Expected || h.Received < last.Received || h.GaveUp < last.GaveUp {
 		return quality.Sample{}, false // the streams are others
 	}
-	s := quality.Sample{Sound: source.Kind() == Audio, RoundTrip: time.Duration(h.RoundTrip), Jitter: time.Duration(h.Jitter)}
+	s := quality.Sample{Sound: source.Kind() == Audio, RoundTrip: h.RoundTrip, Jitter: h.Jitter}
 	expected, got := h.Expected-last.Expected, h.Received-last.Received
 	if got == 0 && source != Screen { // one that does not change need not be sent
 		s.Stalled = 1
@@ -161,8 +162,8 @@ func sampleSent(source Source, last, h *forward.TrackHealth) (quality.Sample, bo
 // A shared screen counts as stalled beyond staleScreenDelay, and while its grade is poor, beyond recentScreenDelay.
 // On a slow link the delay restarts from zero at each skip to a key frame, although the viewer has not caught up.
 const (
-	staleScreenDelay  = int64(3 * time.Second)
-	recentScreenDelay = int64(time.Second)
+	staleScreenDelay  = 3 * time.Second
+	recentScreenDelay = time.Second
 )
 
 // sampleReceived is what the node knows of a slot since the last time; false where nothing was to be sent.
@@ -171,7 +172,7 @@ func sampleReceived(k Kind, last, h *forward.LegHealth) (quality.Sample, bool) {
 		return quality.Sample{}, false
 	}
 	s := quality.Sample{
-		Sound: k == Audio, RoundTrip: time.Duration(h.RoundTrip), Jitter: time.Duration(h.Jitter),
+		Sound: k == Audio, RoundTrip: h.RoundTrip, Jitter: h.Jitter,
 		KeyRequests: int(h.KeyRequests - last.KeyRequests), Slower: float64(h.Slower),
 	}
 	switch packets := h.Packets - last.Packets; {

@@ -60,7 +60,7 @@ func TestStaleScreenStaysPoor(t *testing.T) {
 	} {
 		r, got := received{last: forward.LegHealth{Due: true}}, ""
 		for _, delay := range c.delays {
-			r.scoreInterval(Video, &forward.LegHealth{Due: true, Packets: r.last.Packets + 80, ScreenDelay: delay * int64(time.Second/10)})
+			r.scoreInterval(Video, &forward.LegHealth{Due: true, Packets: r.last.Packets + 80, ScreenDelay: time.Duration(delay) * time.Second / 10})
 			if r.meter.Grade() == quality.Poor {
 				got += "P"
 			} else {

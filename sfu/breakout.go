@@ -6,11 +6,12 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/speaker"
 )
 
 // speakerHold is the least time between two changes of the most recent speaker, and so of last-N.
-const speakerHold = int64(2 * time.Second)
+const speakerHold = 2 * time.Second
 
 // breakoutGroup is the participants of a conference who receive only one another. It has speakers of its
 // own; transports, publications, slots and the recording continue when someone changes groups.
@@ -22,7 +23,7 @@ type breakoutGroup struct {
 
 	loudest  []*publisher // who speaks now, in the detector's order
 	recent   []*publisher // who has been the active speaker, the latest first
-	recentAt int64        // when that last changed
+	recentAt mono.Time    // when that last changed
 
 	// limited has, by kind, those who subscribe to more tracks than they are sent. No other
 	// endpoint's selection depends on the speakers.
@@ -112,8 +113,8 @@ func (g *breakoutGroup) updateLoudest(speakers map[uint64]*publisher) bool {
 }
 
 // updateRecent puts the active speaker, who may be nil, first. It reports whether the order has changed.
-func (g *breakoutGroup) updateRecent(active *publisher, now int64) bool {
-	if active == nil || len(g.recent) > 0 && (g.recent[0] == active || now-g.recentAt < speakerHold) {
+func (g *breakoutGroup) updateRecent(active *publisher, now mono.Time) bool {
+	if active == nil || len(g.recent) > 0 && (g.recent[0] == active || now.Sub(g.recentAt) < speakerHold) {
 		return false
 	}
 	g.recent, g.recentAt = slices.Insert(deleteValue(g.recent, active), 0, active), now

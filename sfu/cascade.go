@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/trunk"
 )
 
@@ -24,7 +25,7 @@ type Cascade struct {
 // per Node: a second call would reset the trunks.
 func NewCascade(n *Node, name string) *Cascade {
 	for _, s := range n.shards {
-		s.finish(func(int64) { s.router.Trunks().Enable(s.index, s.output, s.out) })
+		s.finish(func(mono.Time) { s.router.Trunks().Enable(s.index, s.output, s.out) })
 	}
 	return &Cascade{node: n, name: name, process: random64()}
 }
@@ -45,7 +46,7 @@ func (x *Cascade) AddKey(k trunk.Key, node string, addr netip.AddrPort) error {
 	}
 	d.mu.Unlock()
 	for _, s := range x.node.shards {
-		if err := s.call(func(int64) error {
+		if err := s.call(func(mono.Time) error {
 			if !s.router.Trunks().AddKey(k, node, addr) {
 				return errors.New("sfu: add trunk key: the key ID is in use")
 			}
@@ -60,7 +61,7 @@ func (x *Cascade) AddKey(k trunk.Key, node string, addr netip.AddrPort) error {
 // RemoveKey is the reverse of AddKey.
 func (x *Cascade) RemoveKey(id uint32) {
 	for _, s := range x.node.shards {
-		s.post(func(int64) { s.router.Trunks().RemoveKey(id) })
+		s.post(func(mono.Time) { s.router.Trunks().RemoveKey(id) })
 	}
 	d := &x.node.places
 	d.mu.Lock()
@@ -76,10 +77,10 @@ func (x *Cascade) RemoveKey(id uint32) {
 // node has left requests for tracks unanswered.
 func (x *Cascade) TrunkState(node string) (needed bool, unanswered time.Duration) {
 	for _, s := range x.node.shards {
-		s.finish(func(now int64) {
+		s.finish(func(now mono.Time) {
 			trunks := s.router.Trunks()
 			needed = needed || trunks.HasTracksOf(node)
-			unanswered = max(unanswered, time.Duration(trunks.Unanswered(node, now)))
+			unanswered = max(unanswered, trunks.Unanswered(node, now))
 		})
 	}
 	return needed, unanswered
@@ -89,7 +90,7 @@ func (x *Cascade) TrunkState(node string) (needed bool, unanswered time.Duration
 func (x *Cascade) Stats(ctx context.Context) (trunk.Stats, error) {
 	var st trunk.Stats
 	for _, s := range x.node.shards {
-		if err := s.do(ctx, func(int64) error {
+		if err := s.do(ctx, func(mono.Time) error {
 			add(&st, s.router.Trunks().Stats())
 			return nil
 		}); err != nil {

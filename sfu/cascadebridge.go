@@ -10,6 +10,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/forward"
 )
 
@@ -136,7 +137,7 @@ func (b *Bridge) describeLocal(e *endpoint) Member {
 		t := MemberTrack{ID: p.id, Source: p.source, Muted: p.muted, Encrypted: p.encrypted, Levels: p.levels}
 		if media, s, name := p.media, e.shard, trunkName(p.id, m.Circle); media != nil {
 			t.Codecs, t.RIDs = media.Formats()
-			s.post(func(now int64) { s.router.Trunks().Offer(media, name, now) })
+			s.post(func(now mono.Time) { s.router.Trunks().Offer(media, name, now) })
 		}
 		m.Tracks = append(m.Tracks, t)
 	}

@@ -3,6 +3,7 @@ package sfu
 import (
 	"slices"
 
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/forward"
 )
 
@@ -50,7 +51,7 @@ func (r *remoteMember) openPull(p *publication, t *MemberTrack) {
 		cfg.Speaker, cfg.SpeakerID = newEar(e.shard, c), e.speakerID
 	}
 	var pull *forward.Pull
-	e.shard.finish(func(int64) { pull = e.shard.router.Trunks().NewPull(random64(), cfg) })
+	e.shard.finish(func(mono.Time) { pull = e.shard.router.Trunks().NewPull(random64(), cfg) })
 	if pull == nil {
 		return // the node is closed
 	}
@@ -63,7 +64,7 @@ func (r *remoteMember) updateSources() {
 	node, shard := r.Node, uint16(r.Shard)
 	for id, pull := range r.pulls {
 		name := trunkName(id, r.Circle)
-		r.proxy.shard.post(func(int64) { pull.SetSource(node, shard, name) })
+		r.proxy.shard.post(func(mono.Time) { pull.SetSource(node, shard, name) })
 	}
 }
 

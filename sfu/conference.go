@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/data"
 	"github.com/sotto-edge/sotto/sfu/record"
 )
@@ -69,8 +70,8 @@ type conference struct {
 
 	speakers map[uint64]*publisher // by speakerID, those on other nodes included
 	speakerN uint64
-	heardAt  int64 // the last level
-	lookedAt int64 // the last look for the speaker
+	heardAt  mono.Time // the last level
+	lookedAt mono.Time // the last look for the speaker
 
 	catalog       catalog
 	groups        map[string]*breakoutGroup
@@ -114,13 +115,13 @@ func (c *conference) emit(e Event) {
 }
 
 // shards calls f on the thread of each shard with the endpoints that live there. The first error ends it.
-func (c *conference) shards(f func(s *shard, es []*endpoint, now int64) error) error {
+func (c *conference) shards(f func(s *shard, es []*endpoint, now mono.Time) error) error {
 	on := make(map[*shard][]*endpoint)
 	for _, e := range c.endpoints {
 		on[e.shard] = append(on[e.shard], e)
 	}
 	for s, es := range on {
-		if err := s.call(func(now int64) error { return f(s, es, now) }); err != nil {
+		if err := s.call(func(now mono.Time) error { return f(s, es, now) }); err != nil {
 			return err
 		}
 	}
@@ -133,13 +134,13 @@ func (c *conference) freeze() {
 	c.stopRecording(record.Moved)
 	// What has arrived is not sent again by who published it, so it all goes out first: what is on its way between shards, and what
 	// waits for room on a receiver's link. Only a shard that has ended fails, and that one sends nothing.
-	_ = c.shards(func(_ *shard, es []*endpoint, _ int64) error {
+	_ = c.shards(func(_ *shard, es []*endpoint, _ mono.Time) error {
 		for _, e := range es {
 			e.transport.session.StopReceiving()
 		}
 		return nil
 	})
-	_ = c.shards(func(s *shard, es []*endpoint, now int64) error {
+	_ = c.shards(func(s *shard, es []*endpoint, now mono.Time) error {
 		for left := linkRoom; left > 0; { // other conferences go on meanwhile
 			n := s.readLinks(now)
 			if n == 0 {
@@ -262,15 +263,15 @@ func (c *conference) hear(levels []level) {
 }
 
 // findSpeaker looks who speaks and says so when that changed. It returns false when nothing can change before somebody is heard again.
-func (c *conference) findSpeaker(now int64) bool {
+func (c *conference) findSpeaker(now mono.Time) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	switch {
 	case c.over:
 		return false
 	case c.away:
-		return now-c.heardAt < speakerSilence
-	case now-c.lookedAt < speakerInterval/2:
+		return now.Sub(c.heardAt) < speakerSilence
+	case now.Sub(c.lookedAt) < speakerInterval/2:
 		return true
 	}
 	c.lookedAt = now
@@ -293,7 +294,7 @@ func (c *conference) findSpeaker(now int64) bool {
 		speaks = speaks || id != 0
 	}
 	c.emitDelayedEvents(now)
-	return speaks || now-c.heardAt < speakerSilence || len(c.delayedEvents) > 0
+	return speaks || now.Sub(c.heardAt) < speakerSilence || len(c.delayedEvents) > 0
 }
 
 // ConferenceInfo describes a conference to operators.
@@ -378,7 +379,7 @@ func (n *Node) Conferences(ctx context.Context) ([]ConferenceInfo, error) {
 func (c *conference) info() (ConferenceInfo, error) {
 	info := ConferenceInfo{ID: c.id}
 	elsewhere := make(map[TrackID]uint64) // packets that mirrors have sent
-	err := c.shards(func(s *shard, es []*endpoint, _ int64) error {
+	err := c.shards(func(s *shard, es []*endpoint, _ mono.Time) error {
 		for _, e := range es {
 			info.Endpoints = append(info.Endpoints, e.info())
 		}

@@ -1,6 +1,9 @@
 package sfu
 
-import "github.com/sotto-edge/sotto/sfu/transport"
+import (
+	"github.com/sotto-edge/sotto/internal/system/mono"
+	"github.com/sotto-edge/sotto/sfu/transport"
+)
 
 // Contact describes the connectivity between this node and one client of a conference.
 type Contact struct {
@@ -34,7 +37,7 @@ func (x *Cascade) ListContacts() (contacts []Contact) {
 	}
 	for shard, list := range sessions {
 		found := make([]Contact, 0, len(list))
-		shard.finish(func(now int64) {
+		shard.finish(func(now mono.Time) {
 			for _, s := range list {
 				if s.standby != nil {
 					found = append(found, Contact{s.standby.Contact(now), s.conference, true})

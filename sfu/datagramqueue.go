@@ -3,9 +3,11 @@ package sfu
 import (
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/sotto-edge/sotto/internal/net/pktbuf"
 	"github.com/sotto-edge/sotto/internal/net/udp"
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/internal/system/offheap"
 	"github.com/sotto-edge/sotto/internal/system/spsc"
 	"github.com/sotto-edge/sotto/sfu/internal/scheduler"
@@ -27,16 +29,16 @@ type datagramQueue struct {
 type queuedDatagram struct {
 	data      []byte
 	path      udp.Path
-	arrivedAt int64
+	arrivedAt mono.Time
 	isUnknown bool
 }
 
-func (q *datagramQueue) put(d *udp.Datagram, now int64) bool { return q.add(d, now, false) }
+func (q *datagramQueue) put(d *udp.Datagram, now mono.Time) bool { return q.add(d, now, false) }
 
 // putUnknown is put for a path without a session, within maxUnknownQueued. It does not count a drop.
-func (q *datagramQueue) putUnknown(d *udp.Datagram, now int64) bool { return q.add(d, now, true) }
+func (q *datagramQueue) putUnknown(d *udp.Datagram, now mono.Time) bool { return q.add(d, now, true) }
 
-func (q *datagramQueue) add(d *udp.Datagram, now int64, isUnknown bool) bool {
+func (q *datagramQueue) add(d *udp.Datagram, now mono.Time, isUnknown bool) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	ring := q.ring.Load()
@@ -57,7 +59,7 @@ func (q *datagramQueue) add(d *udp.Datagram, now int64, isUnknown bool) bool {
 		return false
 	}
 	start := ring.Place() * pktbuf.Size
-	*slot = queuedDatagram{append(q.buffers[start:start:start+len(d.Data)], d.Data...), d.Path, now - d.Waited, isUnknown}
+	*slot = queuedDatagram{append(q.buffers[start:start:start+len(d.Data)], d.Data...), d.Path, now.Add(-time.Duration(d.Waited)), isUnknown}
 	if isUnknown {
 		q.unknown.Add(1)
 	}
@@ -91,9 +93,9 @@ func (s *shard) deliver(d *udp.Datagram) bool {
 }
 
 // readInbox gives up to a batch of delivered datagrams to the Mux, and returns their number.
-func (s *shard) readInbox(batch []udp.Datagram, now int64) (n int) {
+func (s *shard) readInbox(batch []udp.Datagram, now mono.Time) (n int) {
 	for d := s.inbox.peek(); d != nil && n < len(batch); d = s.inbox.peek() {
-		batch[0] = udp.Datagram{Data: d.data, Path: d.path, Waited: max(0, now-d.arrivedAt)}
+		batch[0] = udp.Datagram{Data: d.data, Path: d.path, Waited: int64(max(0, now.Sub(d.arrivedAt)))}
 		s.mux.Receive(batch[:1], now)
 		s.inbox.pop()
 		n++

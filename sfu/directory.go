@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 
 	"github.com/sotto-edge/sotto/internal/net/udp"
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/transport"
 )
 
@@ -163,7 +164,7 @@ func (n *neighbours) Claim(a udp.Path) bool {
 	if owner == nil {
 		return true
 	}
-	owner.post(func(now int64) { owner.mux.Yield(a, now) })
+	owner.post(func(now mono.Time) { owner.mux.Yield(a, now) })
 	return false
 }
 

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/data"
 	"github.com/sotto-edge/sotto/sfu/forward"
 	"github.com/sotto-edge/sotto/sfu/transport"
@@ -49,7 +50,7 @@ func (e *endpoint) begin(opts JoinOptions) error {
 	} else {
 		legs = append(e.addSlots(Audio, slotBatch), e.addSlots(Video, slotBatch)...)
 	}
-	err := e.open(token(10), func(int64) error {
+	err := e.open(token(10), func(mono.Time) error {
 		legs.open(e)
 		return nil
 	})
@@ -57,7 +58,7 @@ func (e *endpoint) begin(opts JoinOptions) error {
 		return err
 	}
 	if err = e.openData(); err != nil {
-		e.shard.post(func(now int64) {
+		e.shard.post(func(now mono.Time) {
 			e.peer.Close(now)
 			e.transport.session.Close()
 		})
@@ -67,13 +68,13 @@ func (e *endpoint) begin(opts JoinOptions) error {
 }
 
 // open makes the endpoint's session on a shard, and calls f there for what belongs to it. It leaves nothing when that fails.
-func (e *endpoint) open(cname string, f func(now int64) error) error {
+func (e *endpoint) open(cname string, f func(now mono.Time) error) error {
 	e.transport.id = transport.SessionID(random64())
 	if err := e.conf.node.place(e); err != nil {
 		return err
 	}
 	ssrc := e.transport.newSSRC()
-	err := e.shard.call(func(now int64) error {
+	err := e.shard.call(func(now mono.Time) error {
 		sess, err := e.shard.mux.Open(e.transport.id, now)
 		if err != nil {
 			return fmt.Errorf("sfu: %w", err)
@@ -117,7 +118,7 @@ func (e *endpoint) close() {
 		s.binding = binding{}
 	}
 	last := e.transport.shared.removeEndpoint(e)
-	e.shard.post(func(now int64) {
+	e.shard.post(func(now mono.Time) {
 		if e.peer != nil { // nil after a failed takeover
 			e.peer.Close(now)
 		}
@@ -225,7 +226,7 @@ func (e *endpoint) startMedia(g *agreement, remote transport.RemoteParams) error
 		e.data.SetTakes(g.data.Largest)
 		e.data.SetReopens(g.data.Reopens)
 	}
-	return e.shard.call(func(now int64) error {
+	return e.shard.call(func(now mono.Time) error {
 		// SetRemote is needed after a Restart even if the credentials are the same. A failed transport, as
 		// after a takeover during the handshake, is no fault of the answer: EventState has the client rejoin.
 		session := e.transport.session
@@ -266,7 +267,7 @@ func (e *endpoint) configureTrack(s answeredSection) forward.TrackConfig {
 
 // info is called on the shard's thread, with the conference's lock held.
 func (e *endpoint) info() EndpointInfo {
-	info := EndpointInfo{Participant: e.id, State: e.transport.state, RoundTripNS: e.peer.RoundTrip(), Cipher: e.transport.session.Cipher(), Quality: summarizeQuality(e)}
+	info := EndpointInfo{Participant: e.id, State: e.transport.state, RoundTripNS: int64(e.peer.RoundTrip()), Cipher: e.transport.session.Cipher(), Quality: summarizeQuality(e)}
 	for _, p := range e.publications {
 		t := TrackInfo{ID: p.id, Source: p.source, Muted: p.muted}
 		if m := p.media; m != nil {

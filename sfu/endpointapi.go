@@ -3,6 +3,8 @@ package sfu
 import (
 	"context"
 	"fmt"
+
+	"github.com/sotto-edge/sotto/internal/system/mono"
 )
 
 // Endpoint is one participant's media: what it publishes and the slots that it receives in.
@@ -111,7 +113,7 @@ func (e *Endpoint) SetViews(ctx context.Context, views []View) error {
 			for _, s := range e.slots {
 				if s.track == p && !s.paused {
 					fv := e.subscription.getView(p)
-					e.shard.post(func(now int64) { s.leg.SetView(fv, now) })
+					e.shard.post(func(now mono.Time) { s.leg.SetView(fv, now) })
 				}
 			}
 		}

@@ -3,6 +3,7 @@ package sfu
 import (
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/quality"
 )
 
@@ -17,7 +18,7 @@ type EndpointQuality struct {
 
 // measurement is the last interval of one track.
 type measurement struct {
-	at      int64  // nanoseconds
+	at      mono.Time
 	bytes   uint32 // a running count, which wraps
 	bitrate int64
 	score   float64 // 0: the interval had no sample
@@ -29,10 +30,10 @@ type measurement struct {
 }
 
 // startInterval computes the bitrate since the previous call and discards the previous sample.
-func (m *measurement) startInterval(now int64, bytes uint32) {
+func (m *measurement) startInterval(now mono.Time, bytes uint32) {
 	next := measurement{at: now, bytes: bytes}
 	if sent := int32(bytes - m.bytes); sent > 0 && now > m.at { // a count restarts when a stream is replaced
-		next.bitrate = int64(float64(sent) * 8 / time.Duration(now-m.at).Seconds())
+		next.bitrate = int64(float64(sent) * 8 / now.Sub(m.at).Seconds())
 	}
 	*m = next
 }

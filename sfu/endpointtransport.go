@@ -3,6 +3,7 @@ package sfu
 import (
 	"fmt"
 
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/transport"
 )
 
@@ -19,10 +20,10 @@ type endpointTransport struct {
 	fingerprint Fingerprint            // of the certificate that the client was offered, also after a takeover
 	lacksDTLS   bool                   // the DTLS association stayed on another node
 
-	ranking     *ranking // the order of nodes that the client was offered
-	settled     bool     // a pair is known to be selected under the current credentials
-	refreshed   *ranking // the conference's ranking at the last restart by RefreshStandby
-	unreachedAt int64    // since when the standby has reported the client as unreached; 0: it does not
+	ranking     *ranking  // the order of nodes that the client was offered
+	settled     bool      // a pair is known to be selected under the current credentials
+	refreshed   *ranking  // the conference's ranking at the last restart by RefreshStandby
+	unreachedAt mono.Time // since when the standby has reported the client as unreached; 0: it does not
 }
 
 func (t *endpointTransport) describeICE(n *Node) ICEParams {
@@ -33,7 +34,7 @@ func (t *endpointTransport) describeICE(n *Node) ICEParams {
 func (t *endpointTransport) restartICE(s *shard, standbys *ranking) {
 	t.settled, t.ranking = false, t.ranking.restart(standbys)
 	if !t.remote.Fingerprint.IsZero() && t.shared == nil { // before the first answer there is nothing to restart
-		s.finish(func(int64) { t.local = t.session.Restart() })
+		s.finish(func(mono.Time) { t.local = t.session.Restart() })
 	}
 }
 

@@ -10,26 +10,26 @@ import (
 	"github.com/sotto-edge/sotto/internal/format/plain"
 	"github.com/sotto-edge/sotto/internal/media/rtp"
 	"github.com/sotto-edge/sotto/internal/net/pktbuf"
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/perc/srtp"
-	"github.com/sotto-edge/sotto/sfu/internal/scheduler"
 	"github.com/sotto-edge/sotto/sfu/transport/transporttest"
 )
 
 // Hear gives the conference of e the level of one of its packets, as a shard's notice does; what packets carry is shown in
 // sfu/forward.
-func Hear(e *Endpoint, loud uint8, voice bool, now int64) {
+func Hear(e *Endpoint, loud uint8, voice bool, now mono.Time) {
 	c := e.e.conf
 	c.hear([]level{{conf: c, id: e.e.speakerID, loud: loud, voice: voice, at: now}})
 }
 
 // Look lets the conference of e see who speaks at a moment. It returns whether it would look again without hearing anything.
-func Look(e *Endpoint, now int64) bool { return e.e.conf.findSpeaker(now) }
+func Look(e *Endpoint, now mono.Time) bool { return e.e.conf.findSpeaker(now) }
 
 // Peak has a shard need n packet buffers for a moment. It returns whether there is memory of them that may be given back a while later,
 // and whether there is still when it has been looked at once more.
 func Peak(n *Node, buffers int) (soon, later bool) {
 	s := n.shards[0]
-	s.finish(func(now int64) {
+	s.finish(func(now mono.Time) {
 		var all []*pktbuf.Buf
 		for range buffers {
 			all = append(all, s.pool.Get())
@@ -37,9 +37,9 @@ func Peak(n *Node, buffers int) (soon, later bool) {
 		for _, b := range all {
 			b.Release()
 		}
-		s.runTimers(now + trimInterval)
-		soon = s.spare && s.NextDeadline() != scheduler.Never
-		s.runTimers(now + 2*trimInterval)
+		s.runTimers(now.Add(trimInterval))
+		soon = s.spare && s.NextDeadline() != mono.Never
+		s.runTimers(now.Add(2 * trimInterval))
 		later = s.spare
 	})
 	return soon, later
@@ -102,7 +102,7 @@ func IgnoreShards(n *Node) { n.notices.close() }
 func EmitMarker(n *Node) { n.mail.put(Event{}) }
 
 // Speak reports one audio packet of each given participant, local or remote, and runs speaker detection.
-func Speak(n *Node, conference string, ids []ParticipantID, now int64) {
+func Speak(n *Node, conference string, ids []ParticipantID, now mono.Time) {
 	c, err := n.enter(context.Background(), conference, false)
 	if err != nil {
 		return
@@ -153,7 +153,7 @@ func checkSubscriber(t testing.TB, e *endpoint) (references int) {
 			references++
 		}
 	}
-	e.shard.finish(func(int64) {
+	e.shard.finish(func(mono.Time) {
 		for _, s := range e.slots {
 			if got := s.leg.Track(); (got != nil) != s.isSending() || got != nil && got != s.track.mirrors[e.shard].track {
 				t.Errorf("the leg of slot %s of %s does not follow its binding", s.mid, e.id)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/format/plain"
 	"github.com/sotto-edge/sotto/internal/system/bufpool"
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/record"
 	"github.com/sotto-edge/sotto/sfu/transport"
 	"github.com/sotto-edge/sotto/sfu/transport/handshake"
@@ -170,7 +171,7 @@ func (c *Conference) changeLease(ctx context.Context, last *Handover, change fun
 	}
 	for i, list := range sessions {
 		if len(list) > 0 {
-			c.node.shards[i].post(func(int64) {
+			c.node.shards[i].post(func(mono.Time) {
 				for _, s := range list {
 					change(s)
 				}
@@ -194,7 +195,7 @@ func (c *Conference) Abandon() {
 	}
 	conf.away = true
 	var used []*shard
-	_ = conf.shards(func(s *shard, es []*endpoint, _ int64) error { // a shard that has ended sends nothing
+	_ = conf.shards(func(s *shard, es []*endpoint, _ mono.Time) error { // a shard that has ended sends nothing
 		for _, e := range es {
 			e.transport.session.Freeze()
 		}
@@ -204,7 +205,7 @@ func (c *Conference) Abandon() {
 	conf.stopRecording(record.Moved)
 	conf.close()
 	for _, s := range used { // the sessions are gone on return, so that this node can import them again
-		s.finish(func(int64) {})
+		s.finish(func(mono.Time) {})
 	}
 }
 
@@ -229,7 +230,7 @@ func captureState(c *conference, mode HandoverMode) (*conferenceState, error) {
 		ice sessionState
 	}
 	all := make([]captured, 0, len(c.endpoints))
-	err := c.shards(func(_ *shard, es []*endpoint, now int64) error {
+	err := c.shards(func(_ *shard, es []*endpoint, now mono.Time) error {
 		for _, e := range es {
 			if state := e.transport.session.State(); state > StateFailed || state == StateFailed && e.negotiation.clientOffers {
 				continue
@@ -263,7 +264,7 @@ func captureState(c *conference, mode HandoverMode) (*conferenceState, error) {
 }
 
 // captureMedia appends an endpoint's session, tracks and legs on the shard's thread, and sets the lease.
-func captureMedia(st *conferenceState, e *endpoint, ice sessionState, now int64) {
+func captureMedia(st *conferenceState, e *endpoint, ice sessionState, now mono.Time) {
 	st.Endpoints = append(st.Endpoints, endpointState{SpeakerID: e.speakerID, Session: ice.ID, Transport: ice.Transport, Peer: e.peer.State()})
 	es := &st.Endpoints[len(st.Endpoints)-1]
 	st.reuseLists(es)

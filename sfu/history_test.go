@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"github.com/sotto-edge/sotto/internal/media/rtp"
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/sfu/forward"
 	"github.com/sotto-edge/sotto/test/lab/must"
@@ -57,7 +58,7 @@ type history struct {
 	cascade     *sfu.Cascade
 	bridge      *sfu.Bridge
 	clients     []*simulatedClient
-	now         int64
+	now         mono.Time
 	serial      uint32
 	aliases     map[any]int // number the random track IDs, SSRCs and ICE credentials
 	transcript  []byte
@@ -182,7 +183,7 @@ func (h *history) speak() {
 		ids = append(ids, h.pickClient().ID)
 	}
 	for range 1 << h.IntN(8) {
-		h.now += 20 * ms
+		h.now = h.now.Add(20 * ms)
 		sfu.Speak(h.node, "room", ids, h.now)
 	}
 }

@@ -1,6 +1,9 @@
 package sfu
 
-import "github.com/sotto-edge/sotto/sfu/forward"
+import (
+	"github.com/sotto-edge/sotto/internal/system/mono"
+	"github.com/sotto-edge/sotto/sfu/forward"
+)
 
 // legQueue collects the new bindings of one change, so that each shard gets them in one message.
 type legQueue struct {
@@ -21,10 +24,10 @@ func (q legQueue) add(s *shard, u legUpdate) { q.updates[s] = append(q.updates[s
 // flush sends the updates to their shards, and waits for waitFor, which may be nil.
 func (q legQueue) flush(waitFor *shard) {
 	for s := range q.newMirrors { // the requests of an unknown mirror would be lost, the first for a key frame among them
-		s.finish(func(int64) {})
+		s.finish(func(mono.Time) {})
 	}
 	for s, updates := range q.updates {
-		apply := func(now int64) {
+		apply := func(now mono.Time) {
 			for _, u := range updates {
 				if u.slot.leg.Bind(u.track, now); u.track != nil {
 					u.slot.leg.SetView(u.view, now)

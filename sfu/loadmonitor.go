@@ -6,6 +6,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/system/cadence"
 	"github.com/sotto-edge/sotto/internal/system/gcdefer"
+	"github.com/sotto-edge/sotto/internal/system/mono"
 )
 
 // The monitor leaves all shards asleep if each is below quietUtilization, and always one below idleUtilization.
@@ -20,17 +21,18 @@ type loadMonitor struct {
 	governors []governor      // by shard
 	last      []shardCounters // by shard
 	shared    sharedResources
-	sheds     bool  // some endpoint may have its video reduced
-	balanceAt int64 // earliest time of the next move
+	sheds     bool      // some endpoint may have its video reduced
+	balanceAt mono.Time // earliest time of the next move
 }
 
 // shardCounters are a shard's totals at the last sample.
 type shardCounters struct {
-	at, busy  int64
+	at        mono.Time
+	busy      time.Duration
 	drops     uint64
 	packets   uint64
-	behind    int64
-	packetsAt int64 // packets and behind are not read while the node is quiet
+	behind    time.Duration
+	packetsAt mono.Time // packets and behind are not read while the node is quiet
 }
 
 // StartLoadShedding turns on overload protection: the node moves sessions off a busy shard, reduces
@@ -74,7 +76,7 @@ func (m *loadMonitor) sampleShards() []loadSample {
 	for i, s := range m.node.shards {
 		last, now := &m.last[i], m.node.now()
 		busy, drops := s.scheduler.BusyTime(now), s.sock.Stats().ReceiveDrops+s.inbox.dropped.Load()+s.inboundLinkDrops.Load()
-		samples[i] = loadSample{utilization: min(max(float64(busy-last.busy)/float64(now-last.at), 0), 1), overflowed: drops != last.drops}
+		samples[i] = loadSample{utilization: min(max(float64(busy-last.busy)/float64(now.Sub(last.at)), 0), 1), overflowed: drops != last.drops}
 		last.at, last.busy, last.drops = now, busy, drops
 		quiet = quiet && samples[i].utilization < quietUtilization
 	}
@@ -85,10 +87,10 @@ func (m *loadMonitor) sampleShards() []loadSample {
 		if samples[i].utilization < idleUtilization && m.governors[i].stage == OverloadNone {
 			continue
 		}
-		s.finish(func(now int64) {
+		s.finish(func(now mono.Time) {
 			last, c := &m.last[i], &s.router.Counters
 			packets := c.PacketsIn + c.Mirrored + c.PacketsOut
-			elapsed, behind := max(time.Duration(now-last.packetsAt), governorInterval), s.scheduler.BacklogTime(now)
+			elapsed, behind := max(now.Sub(last.packetsAt), governorInterval), s.scheduler.BacklogTime(now)
 			samples[i].packetRate = float64(packets-last.packets) / elapsed.Seconds()
 			samples[i].backlog = float64(behind-last.behind) / float64(elapsed)
 			last.packets, last.behind, last.packetsAt = packets, behind, now
@@ -147,7 +149,7 @@ func (m *loadMonitor) logChange(before, load Load) {
 const unbalanced = 0.6
 
 // balanceInterval lets the smoothed loads follow a move before the next one.
-const balanceInterval = int64(3 * time.Second)
+const balanceInterval = 3 * time.Second
 
 func (m *loadMonitor) balanceShards() {
 	n := m.node
@@ -158,7 +160,7 @@ func (m *loadMonitor) balanceShards() {
 	if moved := (migration{n.shards[from], n.shards[to]}).moveShare(share, m.governors[from].stage != OverloadNone); moved > 0 {
 		n.log.Info("sfu: sessions moved off a busy shard", "from", from, "to", to, "sessions", moved)
 	}
-	m.balanceAt = n.now() + balanceInterval
+	m.balanceAt = n.now().Add(balanceInterval)
 }
 
 // planBalance returns the share of one shard's load that should move to another, or 0. Packet rates

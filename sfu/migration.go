@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/forward"
 	"github.com/sotto-edge/sotto/sfu/transport"
 )
@@ -77,11 +78,11 @@ func (m migration) moveConference(c *conference, share float64) (moved int) {
 	}
 	c.node.links.connectMigration(m.from, m.to)
 	unbound := m.unbindCrossingSlots(c, endpoints)
-	m.from.finish(func(now int64) {
+	m.from.finish(func(now mono.Time) {
 		for range linkRoom / batchSize { // requests of closed mirrors still refer to the tracks
 			m.from.readLinks(now)
 		}
-		m.to.finish(func(int64) {
+		m.to.finish(func(mono.Time) {
 			if m.transferEndpoints(c, endpoints) {
 				moved = len(endpoints)
 			}
@@ -112,7 +113,7 @@ func (m migration) unbindCrossingSlots(c *conference, endpoints []*endpoint) map
 	c.legs.flush(nil)
 	for _, s := range c.node.shards {
 		if s != m.from {
-			s.finish(func(int64) { s.publishLinks() })
+			s.finish(func(mono.Time) { s.publishLinks() })
 		}
 	}
 	return unbound

@@ -1,6 +1,9 @@
 package sfu
 
-import "github.com/sotto-edge/sotto/sfu/forward"
+import (
+	"github.com/sotto-edge/sotto/internal/system/mono"
+	"github.com/sotto-edge/sotto/sfu/forward"
+)
 
 // mirrored is a publication on a shard where slots show it.
 type mirrored struct {
@@ -19,7 +22,7 @@ func (p *publication) reach(s *shard) *mirrored {
 			forth, back := s.node.links.connectShards(at, s)
 			m.mirror = forward.NewMirror(p.media, s.router, forth, back, p.muted)
 			m.track = m.mirror.Track()
-			at.post(func(int64) { m.origin.AddMirror(m.mirror) })
+			at.post(func(mono.Time) { m.origin.AddMirror(m.mirror) })
 			p.owner.conf.legs.newMirrors[at] = true
 		}
 		if p.mirrors == nil {
@@ -42,7 +45,7 @@ func (p *publication) leave(s *shard) {
 	}
 	delete(p.mirrors, s)
 	if m.mirror != nil {
-		p.owner.shard.post(func(now int64) { m.origin.RemoveMirror(m.mirror, now) })
+		p.owner.shard.post(func(now mono.Time) { m.origin.RemoveMirror(m.mirror, now) })
 		s.post(m.mirror.Close)
 	}
 }
@@ -77,7 +80,7 @@ func (p *publication) mute(muted bool) error {
 		return nil
 	}
 	set := func(s *shard, t *forward.Track) error {
-		return s.call(func(now int64) error {
+		return s.call(func(now mono.Time) error {
 			t.SetMuted(muted, now)
 			return nil
 		})

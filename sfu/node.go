@@ -37,6 +37,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/net/tunnel"
 	"github.com/sotto-edge/sotto/internal/net/udp"
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/data"
 	"github.com/sotto-edge/sotto/sfu/internal/scheduler"
 	"github.com/sotto-edge/sotto/sfu/record"
@@ -240,7 +241,7 @@ func (n *Node) start(group []*udp.Socket) error {
 	if err := n.listenUDP(group); err != nil {
 		return fmt.Errorf("sfu: open media port: %w", err)
 	}
-	n.loads, n.sampled.busy, n.standbys.sessions = make([]load, len(n.shards)), make([]int64, len(n.shards)), make([]int, len(n.shards))
+	n.loads, n.sampled.busy, n.standbys.sessions = make([]load, len(n.shards)), make([]time.Duration, len(n.shards)), make([]int, len(n.shards))
 	cands, err := candidates(&n.cfg, n.LocalAddr())
 	if err != nil {
 		return err
@@ -293,8 +294,8 @@ func (n *Node) abandon() {
 	}
 }
 
-// now reads the packet clock: monotonic nanoseconds, never 0.
-func (n *Node) now() int64 { return int64(time.Since(n.epoch)) + 1 }
+// now reads the packet clock, which is never 0.
+func (n *Node) now() mono.Time { return mono.Time(time.Since(n.epoch) + 1) }
 
 // LocalAddr returns the address of the media port.
 func (n *Node) LocalAddr() netip.AddrPort { return n.shards[0].sock.LocalAddr() }
@@ -302,8 +303,8 @@ func (n *Node) LocalAddr() netip.AddrPort { return n.shards[0].sock.LocalAddr() 
 // Candidates returns what is offered to clients. The machine may have got other addresses since the start, so whoever asks looks, unless
 // somebody has just done so.
 func (n *Node) Candidates() []Candidate {
-	at, now := n.lookup.at.Load(), n.now()
-	if (at == 0 || now-at >= int64(time.Second)) && n.lookup.at.CompareAndSwap(at, now) {
+	at, now := mono.Time(n.lookup.at.Load()), n.now()
+	if (at == 0 || now.Sub(at) >= time.Second) && n.lookup.at.CompareAndSwap(int64(at), int64(now)) {
 		refreshCandidates(n)
 	}
 	return *n.candidates.Load()
@@ -333,7 +334,7 @@ func (n *Node) Close() error {
 			c.mu.Unlock()
 		}
 		for _, s := range n.shards {
-			_ = s.call(func(int64) error { return nil }) // the sessions are closed there before their associations end
+			_ = s.call(func(mono.Time) error { return nil }) // the sessions are closed there before their associations end
 			_ = s.dtls.Close()
 		}
 		close(n.closing)

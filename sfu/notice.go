@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/forward"
 	"github.com/sotto-edge/sotto/sfu/speaker"
 	"github.com/sotto-edge/sotto/sfu/transport"
@@ -14,8 +15,8 @@ import (
 // speakerInterval is how often the active speaker is looked for, speakerSilence how long after the last level: the detector has
 // decided by then.
 const (
-	speakerInterval = int64(100 * time.Millisecond)
-	speakerSilence  = int64(3 * time.Second)
+	speakerInterval = 100 * time.Millisecond
+	speakerSilence  = 3 * time.Second
 )
 
 // notice is what a shard has to tell control: one of its fields is set.
@@ -30,7 +31,7 @@ type notice struct {
 	problem string
 	unrated *publication // it has packets without an audio level
 	levels  []level
-	now     int64
+	now     mono.Time
 }
 
 // level is the loudness of one packet, as its publisher says it.
@@ -39,7 +40,7 @@ type level struct {
 	id     uint64
 	voice  bool
 	loud   uint8
-	at     int64
+	at     mono.Time
 	remove bool // nothing of id any more
 }
 
@@ -48,22 +49,22 @@ type level struct {
 type ear struct {
 	shard  *shard
 	conf   *conference
-	active int64 // the last active packet
-	missed bool  // a packet had no level
+	active mono.Time // the last active packet
+	missed bool      // a packet had no level
 }
 
 // What control is told of a microphone that has fallen silent, and when activity is a beginning again.
 const (
-	earTail = int64(500 * time.Millisecond)
+	earTail = 500 * time.Millisecond
 	earRest = earTail
 )
 
 func newEar(s *shard, c *conference) *ear { return &ear{shard: s, conf: c, active: math.MinInt64 / 2} }
 
 // Level implements forward.Speakers.
-func (e *ear) Level(id uint64, loud uint8, voice bool, now int64) {
+func (e *ear) Level(id uint64, loud uint8, voice bool, now mono.Time) {
 	active := speaker.Active(loud, voice)
-	silent := now - e.active
+	silent := now.Sub(e.active)
 	if !active && silent > earTail {
 		return
 	}
@@ -92,15 +93,15 @@ func (e *ear) Remove(id uint64) {
 	e.shard.tellAt = 0 // at once
 }
 
-func (s *shard) hear(l level, now int64) {
+func (s *shard) hear(l level, now mono.Time) {
 	if len(s.heard) == 0 {
-		s.tellAt = now + speakerInterval
+		s.tellAt = now.Add(speakerInterval)
 	}
 	s.heard = append(s.heard, l)
 }
 
 // tell hands what was heard to control.
-func (s *shard) tell(now int64) {
+func (s *shard) tell(now mono.Time) {
 	s.node.notices.put(notice{levels: s.heard, now: now})
 	s.heard = make([]level, 0, cap(s.heard))
 }
@@ -156,7 +157,7 @@ func (n *Node) listen() {
 			}
 		}
 		if len(talking) > 0 {
-			timer.Reset(time.Duration(speakerInterval))
+			timer.Reset(speakerInterval)
 		}
 	}
 }

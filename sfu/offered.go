@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/sotto-edge/sotto/internal/media/rtp"
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/forward"
 	"github.com/sotto-edge/sotto/sfu/transport"
 )
@@ -80,7 +81,7 @@ func (e *Endpoint) RestartOffered(ctx context.Context, p ICEParams) (ICEParams, 
 		}
 		remote := e.transport.remote
 		remote.Ufrag, remote.Pwd = p.Ufrag, p.Pwd
-		err := e.shard.call(func(now int64) error {
+		err := e.shard.call(func(now mono.Time) error {
 			if !remote.Valid() {
 				return transport.ErrRemoteParams
 			}
@@ -150,7 +151,7 @@ func (a *answering) begin(e *endpoint) error {
 		return s.Kind == Audio && s.SSRC != 0 && !hasTransportCC(s.Extensions)
 	})
 	cname := token(10)
-	err = e.open(cname, func(now int64) error {
+	err = e.open(cname, func(now mono.Time) error {
 		e.transport.session.PeerOffers()
 		if len(legs) == 0 {
 			transport.SetPublishOnly(e.transport.session)

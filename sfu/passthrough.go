@@ -3,6 +3,8 @@ package sfu
 import (
 	"fmt"
 	"slices"
+
+	"github.com/sotto-edge/sotto/internal/system/mono"
 )
 
 // In a pass-through conference, media is double-encrypted (RFC 8723) and keeps its publisher's
@@ -69,7 +71,7 @@ func dedicateSlot(e *endpoint, origin *section) {
 		s.rtx = e.transport.newSSRC()
 	}
 	legs := newLegs{newLegFor(s)}
-	e.shard.post(func(now int64) {
+	e.shard.post(func(now mono.Time) {
 		if s.leg != nil {
 			s.leg.Close(now)
 		}

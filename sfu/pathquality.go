@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/net/udp"
+	"github.com/sotto-edge/sotto/internal/system/mono"
 )
 
 // PathQuality describes the network between an endpoint and its node. Unlike the rest of
@@ -66,9 +67,9 @@ func ReadQuality(conference string, n *Node) []EndpointInfo {
 		return nil
 	}
 	infos := make([]EndpointInfo, 0, len(c.endpoints))
-	_ = c.shards(func(_ *shard, es []*endpoint, _ int64) error { // only a shard that has ended fails
+	_ = c.shards(func(_ *shard, es []*endpoint, _ mono.Time) error { // only a shard that has ended fails
 		for _, e := range es {
-			infos = append(infos, EndpointInfo{Participant: e.id, State: e.transport.state, RoundTripNS: e.peer.RoundTrip(), Quality: summarizeQuality(e)})
+			infos = append(infos, EndpointInfo{Participant: e.id, State: e.transport.state, RoundTripNS: int64(e.peer.RoundTrip()), Quality: summarizeQuality(e)})
 		}
 		return nil
 	})

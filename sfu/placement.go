@@ -3,7 +3,9 @@ package sfu
 import (
 	"fmt"
 	"slices"
+	"time"
 
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/transport"
 )
 
@@ -117,18 +119,18 @@ func findLightShard(loads []load, sessions int) int {
 	return found
 }
 
-// sampleEvery is how often the threads' work is looked at, in nanoseconds, while there is anybody to place.
-const sampleEvery = int64(1e9)
+// sampleEvery is how often the threads' work is looked at, while there is anybody to place.
+const sampleEvery = time.Second
 
-// busySample is how long each shard had worked at one moment, in nanoseconds.
+// busySample is how long each shard had worked at one moment.
 type busySample struct {
-	busy []int64
-	at   int64
+	busy []time.Duration
+	at   mono.Time
 }
 
 // updateLoads updates the utilization of the shards if it is due. The caller holds Node.mu.
-func (b *busySample) updateLoads(loads []load, shards []*shard, now int64) {
-	span := now - b.at
+func (b *busySample) updateLoads(loads []load, shards []*shard, now mono.Time) {
+	span := now.Sub(b.at)
 	if span < sampleEvery {
 		return
 	}

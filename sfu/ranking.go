@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/transport"
 )
 
@@ -28,8 +29,8 @@ const (
 	rankStep           = 16 // of the local preference, from one node to the next
 	maxRank            = (math.MaxUint16 - basePreference) / rankStep
 
-	// unreachedGrace is how long a standby gets to validate a pair before ICE is restarted, in nanoseconds.
-	unreachedGrace = int64(2 * time.Second)
+	// unreachedGrace is how long a standby gets to validate a pair before ICE is restarted.
+	unreachedGrace = 2 * time.Second
 )
 
 // ranking is the order of nodes that a client was offered with one set of ICE credentials. Each node's
@@ -213,7 +214,7 @@ func (c *Conference) RefreshStandby(ctx context.Context, unreached []Participant
 			if isRestarting(e) {
 				pending++
 			}
-		case !ranked || e.transport.unreachedAt != 0 && now-e.transport.unreachedAt >= unreachedGrace:
+		case !ranked || e.transport.unreachedAt != 0 && now.Sub(e.transport.unreachedAt) >= unreachedGrace:
 			if !ranked || !isRestarting(e) {
 				e.negotiation.requestICERestart()
 				e.sendOffer()
@@ -235,6 +236,6 @@ func isRestarting(e *endpoint) bool {
 	if e.transport.settled {
 		return false
 	}
-	e.shard.finish(func(int64) { e.transport.settled = transport.Settled(e.transport.session) })
+	e.shard.finish(func(mono.Time) { e.transport.settled = transport.Settled(e.transport.session) })
 	return !e.transport.settled
 }

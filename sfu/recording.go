@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/forward"
 	"github.com/sotto-edge/sotto/sfu/record"
 	"github.com/sotto-edge/sotto/sfu/transport"
@@ -160,7 +161,7 @@ func (c *conference) tap(p *publication) {
 		s.post(media.Untap) // an earlier tap is that of another group
 		return
 	}
-	s.post(func(now int64) { keys.tap = media.Tap(ring, now) })
+	s.post(func(now mono.Time) { keys.tap = media.Tap(ring, now) })
 }
 
 // tapKeys lets the recorder ask for key frames.
@@ -184,7 +185,7 @@ func (k *tapKeys) RequestKey() {
 	if s == nil {
 		return
 	}
-	s.post(func(now int64) {
+	s.post(func(now mono.Time) {
 		if k.findShard() != s {
 			k.RequestKey()
 		} else if k.tap != nil {
@@ -200,7 +201,7 @@ func (c *conference) stopRecording(why record.Reason) {
 		return
 	}
 	c.recording = nil
-	_ = c.shards(func(_ *shard, es []*endpoint, now int64) error { // a shard that has ended puts nothing into rings any more
+	_ = c.shards(func(_ *shard, es []*endpoint, now mono.Time) error { // a shard that has ended puts nothing into rings any more
 		for _, e := range es {
 			for _, p := range e.publications {
 				if p.media != nil {

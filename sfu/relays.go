@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sync/atomic"
 
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/transport"
 )
 
@@ -47,7 +48,7 @@ func avoidRelay(lost transport.LostRelay, c *conference) {
 		return
 	}
 	var stranded []*endpoint
-	_ = c.shards(func(_ *shard, es []*endpoint, now int64) error { // only a shard that has ended fails
+	_ = c.shards(func(_ *shard, es []*endpoint, now mono.Time) error { // only a shard that has ended fails
 		for _, e := range es {
 			if transport.Settled(e.transport.session) && !lost.Avoid(e.transport.session, now) && !e.negotiation.clientOffers {
 				stranded = append(stranded, e)

@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"slices"
 
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/forward"
 	"github.com/sotto-edge/sotto/sfu/transport"
 )
@@ -124,7 +125,7 @@ func (t *takeover) addEndpoint(es *endpointState, sessions map[transport.Session
 }
 
 // shardFunc runs on the thread of s with the endpoints that live there.
-type shardFunc = func(s *shard, es []*endpoint, now int64) error
+type shardFunc = func(s *shard, es []*endpoint, now mono.Time) error
 
 // startMedia restores tracks and legs and activates the sessions. Each step is complete on all shards
 // before the next begins, so that no packet arrives before its legs exist. A conference on a single
@@ -146,13 +147,13 @@ func (t *takeover) startMedia() error {
 		return steps(t.conf.shards)
 	}
 	s := t.order[0].shard
-	return s.call(func(now int64) error {
+	return s.call(func(now mono.Time) error {
 		return steps(func(f shardFunc) error { return f(s, t.order, now) })
 	})
 }
 
 // restorePeers loads the keys and restores what the endpoints publish.
-func (t *takeover) restorePeers(s *shard, es []*endpoint, now int64) error {
+func (t *takeover) restorePeers(s *shard, es []*endpoint, now mono.Time) error {
 	for _, e := range es {
 		if !e.transport.shared.isFirst(e) {
 			continue
@@ -216,7 +217,7 @@ func (t *takeover) bindSlots() {
 }
 
 // restoreLegs makes the legs of the slots.
-func (t *takeover) restoreLegs(_ *shard, es []*endpoint, now int64) error {
+func (t *takeover) restoreLegs(_ *shard, es []*endpoint, now mono.Time) error {
 	resumed := make(map[*mirrored]bool)
 	for _, e := range es {
 		r := t.of[e]
@@ -242,7 +243,7 @@ func (t *takeover) restoreLegs(_ *shard, es []*endpoint, now int64) error {
 }
 
 // activateSessions nominates the pairs that the clients keep with this node.
-func (t *takeover) activateSessions(_ *shard, es []*endpoint, now int64) error {
+func (t *takeover) activateSessions(_ *shard, es []*endpoint, now mono.Time) error {
 	for _, e := range es {
 		if !e.transport.shared.isFirst(e) {
 			continue
@@ -265,7 +266,7 @@ func (t *takeover) activateSessions(_ *shard, es []*endpoint, now int64) error {
 }
 
 // requestKeyFrames asks for key frames if sequence numbers were skipped, and has the layers reviewed.
-func (t *takeover) requestKeyFrames(_ *shard, es []*endpoint, now int64) error {
+func (t *takeover) requestKeyFrames(_ *shard, es []*endpoint, now mono.Time) error {
 	for _, e := range es {
 		forward.ResumeLegs(e.peer, t.state.Lease > 0, now)
 	}

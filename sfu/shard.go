@@ -12,6 +12,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/net/pktbuf"
 	"github.com/sotto-edge/sotto/internal/net/udp"
 	"github.com/sotto-edge/sotto/internal/system/memquota"
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/forward"
 	"github.com/sotto-edge/sotto/sfu/internal/scheduler"
 	"github.com/sotto-edge/sotto/sfu/rtcp"
@@ -34,7 +35,7 @@ type shard struct {
 	inboundLinkDrops atomic.Uint64
 
 	mu      sync.Mutex
-	queue   []func(now int64)
+	queue   []func(now mono.Time)
 	stopped bool
 
 	output *shardOutput
@@ -44,12 +45,12 @@ type shard struct {
 	delivered, relayDrops uint64 // datagrams
 
 	pool   *pktbuf.Pool
-	trimAt int64 // when the pool next releases unused memory
-	spare  bool  // the pool has memory to release at trimAt
+	trimAt mono.Time // when the pool next releases unused memory
+	spare  bool      // the pool has memory to release at trimAt
 	mux    *transport.Mux
 	router *forward.Router
-	heard  []level // audio levels that the conferences have not been sent yet
-	tellAt int64   // when they are sent
+	heard  []level   // audio levels that the conferences have not been sent yet
+	tellAt mono.Time // when they are sent
 
 	media uint64 // the number of media packets received, as of the last round
 }
@@ -87,7 +88,7 @@ func (s *shard) open(cands []transport.Candidate, cert tls.Certificate) error {
 
 // trimInterval is the minimum time for which unused buffers are kept. Video starts and stops often,
 // and new memory has to be zeroed.
-const trimInterval = int64(20 * time.Second)
+const trimInterval = 20 * time.Second
 
 // batchSize is how many datagrams are read from one queue at a time.
 const batchSize = 64
@@ -154,7 +155,7 @@ func (s *shard) readQueues(batch []udp.Datagram, round scheduler.Round) (datagra
 }
 
 // readLowPriority handles the feedback, receiver reports and STUN in the socket's second queue.
-func (s *shard) readLowPriority(batch []udp.Datagram, now int64) {
+func (s *shard) readLowPriority(batch []udp.Datagram, now mono.Time) {
 	s.router.Refused(s.sock.Stats().SendDrops, now)
 	total := 0
 	for total < maxLowPriorityRead {
@@ -172,7 +173,7 @@ func (s *shard) readLowPriority(batch []udp.Datagram, now int64) {
 }
 
 // runTimers runs the timers that are due.
-func (s *shard) runTimers(now int64) {
+func (s *shard) runTimers(now mono.Time) {
 	if s.mux.NextDeadline() <= now {
 		s.mux.Tick(now)
 	}
@@ -183,12 +184,12 @@ func (s *shard) runTimers(now int64) {
 		s.tell(now)
 	}
 	if s.trimAt <= now {
-		s.trimAt, s.spare = now+trimInterval, s.pool.Trim()
+		s.trimAt, s.spare = now.Add(trimInterval), s.pool.Trim()
 	}
 }
 
 // NextDeadline implements scheduler.Shard.
-func (s *shard) NextDeadline() int64 {
+func (s *shard) NextDeadline() mono.Time {
 	next := min(s.mux.NextDeadline(), s.router.NextDeadline())
 	if len(s.heard) > 0 {
 		next = min(next, s.tellAt)
@@ -220,7 +221,7 @@ func (s *shard) Traffic() udp.Stats {
 }
 
 // runCommands runs the posted commands, and reports whether the shard is to stop.
-func (s *shard) runCommands(now int64) bool {
+func (s *shard) runCommands(now mono.Time) bool {
 	for {
 		s.mu.Lock()
 		q := s.queue
@@ -239,7 +240,7 @@ func (s *shard) runCommands(now int64) bool {
 
 // post queues f for the shard's goroutine, which runs commands in order. It returns false if the
 // shard has stopped.
-func (s *shard) post(f func(now int64)) bool {
+func (s *shard) post(f func(now mono.Time)) bool {
 	s.mu.Lock()
 	if s.stopped {
 		s.mu.Unlock()
@@ -252,17 +253,17 @@ func (s *shard) post(f func(now int64)) bool {
 }
 
 // reply queues the result of a handshake.
-func (s *shard) reply(f func(m *transport.Mux, now int64)) {
-	s.post(func(now int64) { f(s.mux, now) })
+func (s *shard) reply(f func(m *transport.Mux, now mono.Time)) {
+	s.post(func(now mono.Time) { f(s.mux, now) })
 }
 
 // call runs f on the shard's goroutine and waits for it. That goroutine never waits for the control
 // plane, so the caller may hold any lock.
-func (s *shard) call(f func(now int64) error) error { return s.do(context.Background(), f) }
+func (s *shard) call(f func(now mono.Time) error) error { return s.do(context.Background(), f) }
 
 // finish is call for a function that cannot fail. It does nothing if the shard has stopped.
-func (s *shard) finish(f func(now int64)) {
-	_ = s.call(func(now int64) error {
+func (s *shard) finish(f func(now mono.Time)) {
+	_ = s.call(func(now mono.Time) error {
 		f(now)
 		return nil
 	})
@@ -270,10 +271,10 @@ func (s *shard) finish(f func(now int64)) {
 
 // do is call with a context. If ctx ends before f has started, f never runs. Once f has started, do
 // waits for it, so that the caller can safely read its results.
-func (s *shard) do(ctx context.Context, f func(now int64) error) error {
+func (s *shard) do(ctx context.Context, f func(now mono.Time) error) error {
 	done := make(chan error, 1)
 	var taken atomic.Bool // set by the shard when it starts f, or by the caller when it cancels
-	if !s.post(func(now int64) {
+	if !s.post(func(now mono.Time) {
 		if !taken.Swap(true) {
 			done <- f(now)
 		}

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/forward"
 	"github.com/sotto-edge/sotto/sfu/internal/scheduler"
 )
@@ -51,8 +52,8 @@ func (t *linkTable) connectShards(a, b *shard) (forth, back *forward.Link) {
 	}
 	forth, back = forward.NewLink(linkRoom), forward.NewLink(linkRoom)
 	t.links[[2]*shard{a, b}], t.links[[2]*shard{b, a}] = forth, back
-	a.post(func(int64) { a.addLink(shardLink{to: b, out: forth, in: back}) })
-	b.post(func(int64) { b.addLink(shardLink{to: a, out: back, in: forth}) })
+	a.post(func(mono.Time) { a.addLink(shardLink{to: b, out: forth, in: back}) })
+	b.post(func(mono.Time) { b.addLink(shardLink{to: a, out: back, in: forth}) })
 	return forth, back
 }
 
@@ -61,7 +62,7 @@ func (s *shard) addLink(l shardLink) {
 }
 
 // readLinks handles a batch of messages from each of the other shards, and returns their number.
-func (s *shard) readLinks(now int64) (n int) {
+func (s *shard) readLinks(now mono.Time) (n int) {
 	for i := range s.linked {
 		n += s.linked[i].in.Receive(s.router, s.mux, batchSize, now)
 	}

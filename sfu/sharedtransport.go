@@ -7,6 +7,7 @@ import (
 	"encoding/binary"
 	"slices"
 
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/transport"
 )
 
@@ -50,12 +51,12 @@ func (x *Cascade) HasTransport(ctx context.Context, conference, key string) bool
 func (t *sharedTransport) openEndpoint(e *endpoint) (err error) {
 	e.transport.shared, e.transport.ssrcs = t, t.ssrcs
 	if len(t.endpoints) == 0 {
-		err = e.open(token(10), func(int64) error { return nil })
+		err = e.open(token(10), func(mono.Time) error { return nil })
 	} else {
 		first, ssrc, cname := t.endpoints[0], e.transport.newSSRC(), token(10)
 		own, from := &e.transport, &first.transport
 		e.shard, own.id, own.session, own.local, own.fingerprint = first.shard, from.id, from.session, from.local, from.fingerprint
-		err = e.shard.call(func(int64) error {
+		err = e.shard.call(func(mono.Time) error {
 			e.peer = e.shard.router.NewPeer(e.transport.session, ssrc, cname, e)
 			return nil
 		})

@@ -4,6 +4,8 @@ import (
 	"math"
 	"slices"
 	"time"
+
+	"github.com/sotto-edge/sotto/internal/system/mono"
 )
 
 // conferenceAge belongs to the load monitor.
@@ -120,7 +122,7 @@ func (l videoLoad) applyReduction() {
 	for _, e := range l.conf.endpoints {
 		if share, peer := l.reduction[e.shard.index], e.peer; share != e.videoReduction {
 			e.videoReduction = share
-			e.shard.post(func(now int64) { peer.ReduceVideo(share, now) })
+			e.shard.post(func(now mono.Time) { peer.ReduceVideo(share, now) })
 		}
 	}
 }

@@ -1,6 +1,9 @@
 package sfu
 
-import "github.com/sotto-edge/sotto/sfu/forward"
+import (
+	"github.com/sotto-edge/sotto/internal/system/mono"
+	"github.com/sotto-edge/sotto/sfu/forward"
+)
 
 // slotBatch is the number of slots by which the pool of one kind grows, because every offer is costly for a browser.
 const slotBatch = 3
@@ -25,7 +28,7 @@ func (e *endpoint) growSlots(k Kind, waiting []*publication) {
 		}
 	} else if _, unanswered := e.countSlots(k); len(waiting) > unanswered && !e.negotiation.clientOffers && !e.negotiation.isFull() {
 		legs := e.addSlots(k, (len(waiting)-unanswered+slotBatch-1)/slotBatch*slotBatch)
-		e.shard.post(func(int64) { legs.open(e) })
+		e.shard.post(func(mono.Time) { legs.open(e) })
 	}
 }
 

@@ -4,14 +4,17 @@ import (
 	"context"
 	"net/netip"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/sotto-edge/sotto/internal/system/mono"
 )
 
 // The speaker is news for the whole conference, once a change, and nobody is one when the speaker leaves. Levels and time are
 // handed in here, as a shard's notice brings them; that packets carry them is shown in sfu/forward.
 func TestSpeakerEvents(t *testing.T) {
-	const ms = int64(1e6)
+	const ms = time.Millisecond
 	var got []ParticipantID
 	n, err := NewNode(Config{Listen: netip.MustParseAddrPort("127.0.0.1:0"), Observer: observe(func(e Event) {
 		if e.Type == EventSpeaker && e.Conference == "room" && e.Participant == "" {
@@ -29,7 +32,7 @@ func TestSpeakerEvents(t *testing.T) {
 		}
 	}
 	c := ends["a"].e.conf
-	now := int64(1e15) // the real clock stays out of this
+	now := mono.Time(1e15) // the real clock stays out of this
 	hear := func(who ParticipantID) {
 		var levels []level
 		for id, e := range ends {
@@ -41,8 +44,8 @@ func TestSpeakerEvents(t *testing.T) {
 		}
 		c.hear(levels)
 	}
-	talk := func(who ParticipantID, span int64) {
-		for end := now + span; now < end; now += 20 * ms {
+	talk := func(who ParticipantID, span time.Duration) {
+		for end := now.Add(span); now < end; now = now.Add(20 * ms) {
 			hear(who)
 			c.findSpeaker(now)
 		}
@@ -55,7 +58,7 @@ func TestSpeakerEvents(t *testing.T) {
 	c.hear([]level{{conf: c, id: ends["b"].e.speakerID, remove: true}})
 	delete(ends, "b")
 	talk("", 3000*ms)
-	for end := now + speakerSilence; c.findSpeaker(now); now += 100 * ms {
+	for end := now.Add(speakerSilence); c.findSpeaker(now); now = now.Add(100 * ms) {
 		if now > end {
 			t.Fatal("looks for a speaker where nobody is heard")
 		}

@@ -5,19 +5,21 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/test/lab/suite"
 )
 
-const ms = int64(1e6)
+const ms = time.Millisecond
 
 // stage is a conference in which people speak, in time of its own.
 type stage struct {
 	*fixture
-	now    int64
+	now    mono.Time
 	people []*member
 	ear    *member // wants everything of everybody
 }
@@ -46,13 +48,13 @@ func newStage(t *testing.T, n int, publish []sfu.Publish, change ...func(*sfu.Co
 
 // speak lets some speak for a while, in milliseconds, and all others be silent.
 func (s *stage) speak(span int64, who ...int) {
-	for end := s.now + span*ms; s.now < end; s.now += 20 * ms {
+	for end := s.now.Add(time.Duration(span) * ms); s.now < end; s.now = s.now.Add(20 * ms) {
 		for i, m := range s.people {
 			if slices.Contains(who, i) {
 				sfu.Hear(m.Endpoint, 30, true, s.now)
 			}
 		}
-		if len(who) > 0 || s.now/(100*ms)*(100*ms) == s.now {
+		if len(who) > 0 || mono.Time(time.Duration(int64(s.now)/int64(100*ms))*(100*ms)) == s.now {
 			sfu.Look(s.people[0].Endpoint, s.now)
 		}
 	}
@@ -302,8 +304,8 @@ func TestSeenCalm(t *testing.T) {
 		s.speak(400, turn%6) // and a pause long enough for anybody to take over
 		s.speak(600)
 		if sent, _ := s.has(s.ear, sfu.Camera); !slices.Equal(sent, last) {
-			if last != nil && s.now-changed < 2000*ms {
-				t.Fatalf("changed after %d ms", (s.now-changed)/ms)
+			if last != nil && s.now.Sub(changed) < 2000*ms {
+				t.Fatalf("changed after %d ms", int64(s.now.Sub(changed)/ms))
 			}
 			last, changed = sent, s.now
 		}
@@ -322,11 +324,11 @@ func TestHeardOfHundreds(t *testing.T) {
 	}
 	s := newStage(t, n, nil)
 	rnd := rand.New(rand.NewPCG(1, 2))
-	until := make([]int64, n)
+	until := make([]mono.Time, n)
 	began := s.now
 	for i := range 1000 { // 20 s
 		if i%5 == 0 {
-			until[rnd.IntN(n)] = s.now + rnd.Int64N(4000)*ms
+			until[rnd.IntN(n)] = s.now.Add(time.Duration(rnd.Int64N(4000)) * ms)
 		}
 		for i, m := range s.people {
 			if s.now < until[i] {
@@ -334,11 +336,11 @@ func TestHeardOfHundreds(t *testing.T) {
 			}
 		}
 		sfu.Look(s.ear.Endpoint, s.now)
-		s.now += 20 * ms
+		s.now = s.now.Add(20 * ms)
 	}
 	events := s.events(s.ear)
-	if most := int((s.now - began) / (250 * ms)); events < 5 || events > most {
-		t.Errorf("%d events in %d s", events, (s.now-began)/(1000*ms))
+	if most := int(s.now.Sub(began) / (250 * ms)); events < 5 || events > most {
+		t.Errorf("%d events in %d s", events, int64(s.now.Sub(began)/(1000*ms)))
 	}
 	if sent, _ := s.has(s.ear, sfu.Microphone); len(sent) != 3 {
 		t.Errorf("heard: %v", sent)
@@ -349,7 +351,7 @@ func TestHeardOfHundreds(t *testing.T) {
 		t.Errorf("heard in silence: %v", sent)
 	}
 	for sfu.Look(s.ear.Endpoint, s.now) {
-		if s.now += 100 * ms; s.now > began+60000*ms {
+		if s.now = s.now.Add(100 * ms); s.now > began.Add(60000*ms) {
 			t.Fatal("looks for speakers where nobody is heard")
 		}
 	}

@@ -7,12 +7,13 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/system/bufpool"
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/transport"
 )
 
 // probeInterval is how often at most an Update makes a standby check the clients that have no validated
-// pair with it, in nanoseconds.
-const probeInterval = int64(3 * time.Second)
+// pair with it.
+const probeInterval = 3 * time.Second
 
 // Standby is a conference of another node that this node can take over. It keeps a candidate pair with
 // each client valid and holds the last Handover; tracks, legs and SRTP contexts are built only by
@@ -30,7 +31,7 @@ type Standby struct {
 type standbyCopy struct {
 	sessions map[transport.SessionID]*standbySession
 	digest   [32]byte
-	probedAt int64
+	probedAt mono.Time
 	raw      []byte           // the last Handover, unless it was ICE-only
 	state    *conferenceState // decoded from raw
 }
@@ -97,7 +98,7 @@ func (s *Standby) Update(ctx context.Context, h Handover) error {
 func (s *Standby) updateSessions(st *conferenceState, digest [32]byte) error {
 	n := s.node
 	changed, now := digest != s.digest, n.now()
-	if !changed && now-s.probedAt < probeInterval {
+	if !changed && now.Sub(s.probedAt) < probeInterval {
 		return nil
 	}
 	s.digest, s.probedAt = digest, now
@@ -126,7 +127,7 @@ func (s *Standby) updateSessions(st *conferenceState, digest [32]byte) error {
 	}
 	probe := !st.Media || !sameAddresses(ownAddresses(n), st.Origin) // an inherited socket has its pairs
 	for sh, list := range on {
-		err := sh.call(func(now int64) error {
+		err := sh.call(func(now mono.Time) error {
 			for _, x := range list {
 				ss := s.sessions[x.ID]
 				if changed {
@@ -148,7 +149,7 @@ func (s *Standby) updateSessions(st *conferenceState, digest [32]byte) error {
 }
 
 // update opens or updates the session on the shard's thread.
-func (ss *standbySession) update(x *sessionState, now int64) (err error) {
+func (ss *standbySession) update(x *sessionState, now mono.Time) (err error) {
 	cp := transport.NewCheckpoint(x.Transport)
 	if ss.ice != nil {
 		return ss.ice.Update(cp, now)
@@ -173,7 +174,7 @@ func (s *Standby) closeSessions(gone func(transport.SessionID) bool) {
 		delete(s.sessions, id)
 	}
 	for sh, list := range on {
-		sh.finish(func(int64) {
+		sh.finish(func(mono.Time) {
 			for _, b := range list {
 				b.Session().Close()
 			}
@@ -231,7 +232,7 @@ func (s *Standby) listUnreached(withoutOwnerRelay bool) []ParticipantID {
 	}
 	var out []ParticipantID
 	for sh, list := range on {
-		sh.finish(func(now int64) {
+		sh.finish(func(now mono.Time) {
 			for _, ss := range list {
 				if ss.ice.Unreached(now) || ownerRelay.Isolates(ss.ice, now) {
 					out = append(out, ss.participant)

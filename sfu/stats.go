@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/net/udp"
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/data"
 	"github.com/sotto-edge/sotto/sfu/forward"
 	"github.com/sotto-edge/sotto/sfu/transport"
@@ -67,7 +68,7 @@ func (n *Node) Stats(ctx context.Context) (Stats, error) {
 	for _, s := range n.shards {
 		sock := s.sock.Stats()
 		x := ShardStats{DatagramsIn: sock.ReceivedDatagrams, DatagramsOut: sock.SentDatagrams}
-		err := s.do(ctx, func(now int64) error {
+		err := s.do(ctx, func(now mono.Time) error {
 			add(&st.Forward, s.router.Counters)
 			add(&st.Transport, s.mux.Counters())
 			st.PollIntervalSeconds = max(st.PollIntervalSeconds, s.scheduler.PollInterval().Seconds())

@@ -4,19 +4,21 @@ import (
 	"iter"
 	"slices"
 	"time"
+
+	"github.com/sotto-edge/sotto/internal/system/mono"
 )
 
 // This file runs selectTracks and bindSlots for the subscribers whom a change affects, and carries the
 // result to the shards and the clients.
 
 // slotEventInterval is the least time between two EventSlots that report only a change of speakers.
-const slotEventInterval = int64(300 * time.Millisecond)
+const slotEventInterval = 300 * time.Millisecond
 
 // slotEventState says when a client needs an EventSlots.
 type slotEventState struct {
-	changed bool  // a binding has changed since an event was last sent or delayed
-	delayed bool  // an event waits for slotEventInterval, in conference.delayedEvents
-	sentAt  int64 // of the last event that reported a change of speakers
+	changed bool      // a binding has changed since an event was last sent or delayed
+	delayed bool      // an event waits for slotEventInterval, in conference.delayedEvents
+	sentAt  mono.Time // of the last event that reported a change of speakers
 }
 
 func (e *endpoint) setSubscribed(p *publication, subscribed bool) {
@@ -78,7 +80,7 @@ func (c *conference) updateSubscribers(waitFor *shard, endpoints ...*endpoint) {
 
 // reselectTracks is updateSubscribers for a change in the ranking of one kind of tracks. A change of
 // video is reported at once, because its tile must show the right name.
-func (c *conference) reselectTracks(endpoints iter.Seq[*endpoint], k Kind, now int64) {
+func (c *conference) reselectTracks(endpoints iter.Seq[*endpoint], k Kind, now mono.Time) {
 	for e := range endpoints {
 		e.updateSlots(k)
 		switch events := &e.slotEvents; {
@@ -140,8 +142,8 @@ func (e *endpoint) emitSlots() {
 	e.conf.emit(event)
 }
 
-func (e *endpoint) emitSlotsIfDue(now int64) bool {
-	due := now-e.slotEvents.sentAt >= slotEventInterval
+func (e *endpoint) emitSlotsIfDue(now mono.Time) bool {
+	due := now.Sub(e.slotEvents.sentAt) >= slotEventInterval
 	if due {
 		e.slotEvents.sentAt = now
 		e.emitSlots()
@@ -149,6 +151,6 @@ func (e *endpoint) emitSlotsIfDue(now int64) bool {
 	return due
 }
 
-func (c *conference) emitDelayedEvents(now int64) {
+func (c *conference) emitDelayedEvents(now mono.Time) {
 	c.delayedEvents = slices.DeleteFunc(c.delayedEvents, func(e *endpoint) bool { return !e.slotEvents.delayed || e.emitSlotsIfDue(now) })
 }

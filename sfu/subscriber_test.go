@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/test/lab/must"
 )
@@ -44,7 +45,7 @@ func BenchmarkSubscribers(b *testing.B) {
 	for i, m := range members {
 		must.Succeed(b, m.Subscribe(f.ctx, tracks[:2*i]), m.Subscribe(f.ctx, tracks[2*i+2:]))
 	}
-	now := int64(1e15)
+	now := mono.Time(1e15)
 	run := func(name string, change func(i int)) {
 		b.Run(name, func(b *testing.B) {
 			b.ReportAllocs()
@@ -57,7 +58,7 @@ func BenchmarkSubscribers(b *testing.B) {
 		})
 	}
 	run("speaker", func(i int) {
-		now += 2000 * ms
+		now = now.Add(2000 * ms)
 		sfu.Speak(f.node, "room", []sfu.ParticipantID{members[i%200].id}, now)
 	})
 	run("mute", func(i int) { must.Succeed(b, members[199].SetMuted(f.ctx, tracks[399], i%2 == 0)) })

@@ -4,9 +4,9 @@ import "math"
 
 // Candidate is one way to send a stream: a simulcast stream with a spatial and a temporal layer.
 type Candidate struct {
-	Rate   uint64 // measured, bit/s
-	Pixels uint32 // of a picture; 0: not known
-	Frames uint8  // a second; 0: not known
+	Rate   Bitrate // measured
+	Pixels uint32  // of a picture; 0: not known
+	Frames uint8   // a second; 0: not known
 }
 
 // Stream is what there is to send to one receiver of one track, and what the receiver makes of it.
@@ -26,10 +26,10 @@ type Stream struct {
 
 // Allocation is the sum of what Allocate has chosen.
 type Allocation struct {
-	Used uint64 // bit/s
+	Used Bitrate
 	// Need is the budget with which the next step up would be made; 0: nobody would get better. It is what to tell
 	// Estimator.Want.
-	Need uint64
+	Need Bitrate
 }
 
 const (
@@ -54,9 +54,9 @@ const (
 // What is sent is kept as long as it fits, a little over the budget even; steps up must fit with a margin. It is shared out anew
 // only when it no longer fits, or when somebody is so much worse off than another that it is worth the change. Between these
 // nothing moves, so that an estimate that trembles does not make layers flap.
-func Allocate(budget uint64, streams []Stream, out []int) Allocation {
+func Allocate(budget Bitrate, streams []Stream, out []int) Allocation {
 	var ideal [maxStreams]int16
-	sound, kept := 0.0, 0.0
+	var sound, kept Bitrate
 	for i := range streams {
 		s := &streams[i]
 		out[i] = -1
@@ -70,7 +70,7 @@ func Allocate(budget uint64, streams []Stream, out []int) Allocation {
 		}
 	}
 	n := min(len(streams), maxStreams)
-	video := max(float64(budget)-sound, 0)
+	video := max(budget-sound, 0)
 	switch {
 	case kept > video/keepMargin:
 		share(video/downMargin, streams[:n], ideal[:n])
@@ -91,7 +91,7 @@ func Allocate(budget uint64, streams []Stream, out []int) Allocation {
 }
 
 // share shares out budget from nothing.
-func share(budget float64, streams []Stream, level []int16) {
+func share(budget Bitrate, streams []Stream, level []int16) {
 	for i := range level {
 		level[i] = -1
 	}
@@ -99,7 +99,7 @@ func share(budget float64, streams []Stream, level []int16) {
 }
 
 // raise spends what is left on steps up, the worst-off first.
-func raise(left float64, streams []Stream, level []int16) {
+func raise(left Bitrate, streams []Stream, level []int16) {
 	var full [maxStreams / 64]uint64 // cannot go higher
 	for {
 		best, bestRank := -1, math.Inf(1)
@@ -159,8 +159,8 @@ func adopt(streams []Stream, level []int16, out []int) {
 }
 
 // sum adds up what was chosen, and what the next step would need.
-func sum(sound float64, streams []Stream, out []int) Allocation {
-	video, step := 0.0, math.Inf(1)
+func sum(sound Bitrate, streams []Stream, out []int) Allocation {
+	video, step := Bitrate(0), Unlimited
 	for i := range streams {
 		s := &streams[i]
 		if s.Audio {
@@ -174,19 +174,19 @@ func sum(sound float64, streams []Stream, out []int) Allocation {
 			step = min(step, s.rate(next)-s.rate(out[i]))
 		}
 	}
-	a := Allocation{Used: uint64(sound + video)}
-	if !math.IsInf(step, 1) {
-		a.Need = uint64(sound+(video+max(step, 0))*upMargin) + 1
+	a := Allocation{Used: sound + video}
+	if step != Unlimited {
+		a.Need = (sound + (video+max(step, 0))*upMargin).Floor() + 1
 	}
 	return a
 }
 
 // rate is what a candidate costs, 0 for none.
-func (s *Stream) rate(c int) float64 {
+func (s *Stream) rate(c int) Bitrate {
 	if c < 0 {
 		return 0
 	}
-	return float64(s.Candidates[c].Rate)
+	return s.Candidates[c].Rate
 }
 
 // rank orders those that want to go higher: the lowest is next.
@@ -208,7 +208,7 @@ func (s *Stream) rank(c int) float64 {
 	if s.Screen {
 		weight *= 1e12 // behind nothing, and far before any face
 	}
-	return s.rate(c) / weight
+	return float64(s.rate(c)) / weight
 }
 
 // useful returns the highest candidate up to c that is of use.

@@ -55,7 +55,7 @@ func with(s bwe.Stream, change func(*bwe.Stream)) bwe.Stream {
 func TestAllocate(t *testing.T) {
 	for _, c := range []struct {
 		name    string
-		budget  uint64
+		budget  bwe.Bitrate
 		streams []bwe.Stream
 		want    []int
 	}{
@@ -79,7 +79,7 @@ func TestAllocate(t *testing.T) {
 			out := make([]int, len(c.streams))
 			a := bwe.Allocate(c.budget, c.streams, out)
 			if d := cmp.Diff(c.want, out); d != "" {
-				t.Errorf("%s\nused %d, need %d", d, a.Used, a.Need)
+				t.Errorf("%s\nused %.0f, need %.0f", d, a.Used, a.Need)
 			}
 		})
 	}
@@ -93,18 +93,18 @@ func TestNeed(t *testing.T) {
 	}
 	out := make([]int, len(streams))
 	before := make([]int, len(streams))
-	budget := uint64(100_000)
+	budget := bwe.Bitrate(100_000)
 	for steps := 0; ; steps++ {
 		a := bwe.Allocate(budget, streams, out)
 		if steps > 0 && cmp.Equal(out, before) {
-			t.Fatalf("%d asked for and given, and nothing changes: %d of it used", budget, a.Used)
+			t.Fatalf("%.0f asked for and given, and nothing changes: %.0f of it used", budget, a.Used)
 		}
 		copy(before, out)
 		if a.Need == 0 {
 			break
 		}
 		if a.Need <= budget || steps > 100 {
-			t.Fatalf("needs %d, has %d", a.Need, budget)
+			t.Fatalf("needs %.0f, has %.0f", a.Need, budget)
 		}
 		budget = a.Need
 		for i := range streams {
@@ -131,10 +131,10 @@ func TestNoFlapping(t *testing.T) {
 				streams[i].Candidates = append([]bwe.Candidate(nil), base[i].Candidates...)
 				for k := range streams[i].Candidates {
 					r := &streams[i].Candidates[k].Rate
-					*r = uint64(float64(*r) * (0.98 + 0.04*rng.Float64()))
+					*r = bwe.Bitrate(float64(*r) * (0.98 + 0.04*rng.Float64()))
 				}
 			}
-			bwe.Allocate(uint64(budget*(0.98+0.04*rng.Float64())), streams, out)
+			bwe.Allocate(bwe.Bitrate(budget*(0.98+0.04*rng.Float64())), streams, out)
 			for i := range streams {
 				if round > 20 && out[i] != streams[i].Current {
 					changes[i]++
@@ -155,7 +155,7 @@ func TestChanges(t *testing.T) {
 	sent := func(s bwe.Stream, current int) bwe.Stream { s.Current = current; return s }
 	for _, c := range []struct {
 		name    string
-		budget  uint64
+		budget  bwe.Bitrate
 		streams []bwe.Stream
 		want    []int
 	}{
@@ -173,7 +173,7 @@ func TestChanges(t *testing.T) {
 			out := make([]int, len(c.streams))
 			a := bwe.Allocate(c.budget, c.streams, out)
 			if d := cmp.Diff(c.want, out); d != "" {
-				t.Errorf("%s\nused %d, need %d", d, a.Used, a.Need)
+				t.Errorf("%s\nused %.0f, need %.0f", d, a.Used, a.Need)
 			}
 		})
 	}

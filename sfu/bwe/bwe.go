@@ -35,15 +35,17 @@ package bwe
 
 import (
 	"math"
+	"time"
 
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/internal/dispersion"
 )
 
 const (
-	millisecond int64 = 1e6
-	second      int64 = 1e9
+	millisecond time.Duration = 1e6
+	second      time.Duration = 1e9
 
-	never = int64(math.MaxInt64)
+	never = mono.Never
 )
 
 // reportCalm is how long nothing more is tried after a receiver report of a full path: there is no telling how much less it would take.
@@ -52,7 +54,7 @@ const reportCalm = 10 * second
 // Config is what an estimator starts from. The zero value is ready to use.
 type Config struct {
 	// Start is the estimate before anything is known, 300 kbit/s if zero; Min and Max bound it, 50 kbit/s and 30 Mbit/s.
-	Start, Min, Max uint64
+	Start, Min, Max Bitrate
 	// Inherited says that Start was measured for this receiver, by another node. The estimate then stays at or above it
 	// for the first feedbacks, which cover too few packets to measure a rate.
 	Inherited bool
@@ -65,9 +67,9 @@ const inheritedFeedbacks = 5
 type Estimator struct {
 	// Every packet that is sent uses the fields up to probe.active, which are prefetched as one range.
 	started  bool
-	now      int64 // newest time handed in
-	interval int64 // between feedbacks, smoothed
-	rtt      int64 // least age of the newest packet of a feedback, recent
+	now      mono.Time     // newest time handed in
+	interval time.Duration // between feedbacks, smoothed
+	rtt      time.Duration // least age of the newest packet of a feedback, recent
 	flight   flight
 	sent     meter // what was sent, by our clock
 	probe    prober
@@ -76,7 +78,7 @@ type Estimator struct {
 
 	target float64 // bit/s
 	cap    float64 // limit set by the receiver (REMB), +Inf if it sets none
-	capAt  int64
+	capAt  mono.Time
 	floor  float64 // see SetFloor
 
 	keys []key // beside flight.ring, where packets are told by SentStream
@@ -94,10 +96,10 @@ type Estimator struct {
 	shaper shaperDetector
 
 	feedbacks  uint64
-	feedbackAt int64 // last
-	told       int64 // newest number that this feedback is the first to tell of, 0: none
-	reportAt   int64 // last receiver report that was acted on
-	fullAt     int64 // last that spoke of a full path
+	feedbackAt mono.Time // last
+	told       int64     // newest number that this feedback is the first to tell of, 0: none
+	reportAt   mono.Time // last receiver report that was acted on
+	fullAt     mono.Time // last that spoke of a full path
 	receiverClock
 
 	bursts dispersion.Meter // it has no effect on the target
@@ -131,7 +133,7 @@ func New(cfg Config) *Estimator {
 
 // Sent notes a packet as it leaves: its transport-wide sequence number, its size with headers, and the probe that it is of, or
 // NoProbe. Numbers go up by one; a number that is left out never counts as lost. It returns the packet's id, see Missed.
-func (e *Estimator) Sent(seq uint16, size int, probe ProbeID, now int64) (id int64) {
+func (e *Estimator) Sent(seq uint16, size int, probe ProbeID, now mono.Time) (id int64) {
 	e.start(now)
 	ext := e.flight.extend(seq)
 	e.put(ext, size, probe, now)
@@ -139,7 +141,7 @@ func (e *Estimator) Sent(seq uint16, size int, probe ProbeID, now int64) (id int
 }
 
 // SentStream notes a packet as it leaves, for a receiver that names it by stream and sequence number (RFC 8888).
-func (e *Estimator) SentStream(ssrc uint32, seq uint16, size int, probe ProbeID, now int64) (id int64) {
+func (e *Estimator) SentStream(ssrc uint32, seq uint16, size int, probe ProbeID, now mono.Time) (id int64) {
 	e.start(now)
 	ext := e.flight.next
 	e.put(ext, size, probe, now)
@@ -156,51 +158,51 @@ func (e *Estimator) Missed(id int64) bool {
 	return r != nil && r.state&(received|missed) == missed
 }
 
-func (e *Estimator) start(now int64) {
+func (e *Estimator) start(now mono.Time) {
 	if !e.started {
 		e.started = true
-		e.flight.epoch = now
+		e.flight.epoch = int64(now)
 		e.probe.first(now)
 	}
 	e.now = max(e.now, now)
 }
 
-func (e *Estimator) put(ext int64, size int, probe ProbeID, now int64) {
+func (e *Estimator) put(ext int64, size int, probe ProbeID, now mono.Time) {
 	size = min(max(size, 0), math.MaxUint16)
 	// Media that leaves while a probe does is part of it: together they are the rate that is tried.
 	id := e.probe.send(probe, size, now)
 	e.flight.put(ext, size, id, now, e.lifetime())
-	e.sent.add(now/1000, size)
+	e.sent.add(mono.Time(int64(now)/1000), size)
 }
 
 // lifetime is how long a packet's record is of use: a feedback may be late by a full queue.
-func (e *Estimator) lifetime() int64 { return 3*e.rtt + 2*e.interval + 500*millisecond }
+func (e *Estimator) lifetime() time.Duration { return 3*e.rtt + 2*e.interval + 500*millisecond }
 
 // REMB takes the receiver's own estimate. It bounds the target; and it is the target when there is no feedback on packets.
-func (e *Estimator) REMB(bps uint64, now int64) {
+func (e *Estimator) REMB(bps Bitrate, now mono.Time) {
 	e.now = max(e.now, now)
 	e.cap, e.capAt = float64(max(bps, e.cfg.Min)), now
-	calm := e.fullAt == 0 || now-e.fullAt > reportCalm
-	if e.cap < e.target || calm && !e.hasFeedback(now) && e.sent.rate(e.now/1000, 500_000) > 0 {
+	calm := e.fullAt == 0 || now.Sub(e.fullAt) > reportCalm
+	if e.cap < e.target || calm && !e.hasFeedback(now) && e.sent.rate(int64(e.now)/1000, 500_000) > 0 {
 		e.set(e.cap)
 	}
 }
 
 // ReceiverReport takes the share of packets that one stream lost, in 1/256 (RFC 3550 §6.4.1). It counts when nothing better
 // is known; full says that it does, and that the path carries less than what is sent.
-func (e *Estimator) ReceiverReport(fractionLost uint8, now int64) (full bool) {
+func (e *Estimator) ReceiverReport(fractionLost uint8, now mono.Time) (full bool) {
 	e.now = max(e.now, now)
-	if e.hasFeedback(now) || now-e.reportAt < 500*millisecond && e.reportAt != 0 {
+	if e.hasFeedback(now) || now.Sub(e.reportAt) < 500*millisecond && e.reportAt != 0 {
 		return false
 	}
-	dt := float64(min(now-e.reportAt, 5*second)) / float64(second)
+	dt := float64(min(now.Sub(e.reportAt), 5*second)) / float64(second)
 	if e.reportAt == 0 {
 		dt = 0
 	}
 	e.reportAt = now
-	p, sent := float64(fractionLost)/256, e.sent.rate(e.now/1000, 500_000)
+	p, sent := float64(fractionLost)/256, e.sent.rate(int64(e.now)/1000, 500_000)
 	switch {
-	case p > 0.1 && e.fullAt != 0 && now-e.fullAt < 1500*millisecond:
+	case p > 0.1 && e.fullAt != 0 && now.Sub(e.fullAt) < 1500*millisecond:
 		return true // some of it was lost before there was less
 	case p > 0.1:
 		if e.fullAt == 0 {
@@ -211,7 +213,7 @@ func (e *Estimator) ReceiverReport(fractionLost uint8, now int64) (full bool) {
 		}
 		e.set(e.target * (1 - p))
 		return true
-	case p < 0.02 && (e.fullAt == 0 || now-e.fullAt > reportCalm):
+	case p < 0.02 && (e.fullAt == 0 || now.Sub(e.fullAt) > reportCalm):
 		// Proof is what is sent without loss; a quarter more may be tried, or what the next step up needs.
 		if e.target < max(1.25*sent, e.probe.want) {
 			e.set(e.target * (1 + 0.08*dt))
@@ -222,27 +224,27 @@ func (e *Estimator) ReceiverReport(fractionLost uint8, now int64) (full bool) {
 
 // SetFloor sets the bitrate of the audio and the lowest video layers. The target stays at or above it
 // while another flow fills the queue, because sending less would not drain that queue.
-func (e *Estimator) SetFloor(bps uint64) { e.floor = float64(bps) }
+func (e *Estimator) SetFloor(bps Bitrate) { e.floor = float64(bps) }
 
 // Target is what may be sent, in bit/s, everything together.
-func (e *Estimator) Target() uint64 { return uint64(e.target) }
+func (e *Estimator) Target() Bitrate { return Bitrate(e.target).Floor() }
 
 // PacingRate is how fast what waits may leave, in bit/s: a frame is spread over less than its interval, but not sent as one
 // burst. Audio need not wait.
-func (e *Estimator) PacingRate() uint64 {
+func (e *Estimator) PacingRate() Bitrate {
 	if p := &e.probe; e.shaper.isProbing(p) {
-		return uint64(max(2.5*e.target, 1.5*p.rate)) // the probe must leave room for media
+		return Bitrate(max(2.5*e.target, 1.5*p.rate)).Floor() // the probe must leave room for media
 	}
-	if c := &e.ctl; c.held || c.rivalry || c.heldAt != 0 && e.now-c.heldAt < afterHold {
-		return uint64(1.2 * e.target) // what has waited must not make the queue again
+	if c := &e.ctl; c.held || c.rivalry || c.heldAt != 0 && e.now.Sub(c.heldAt) < afterHold {
+		return Bitrate(1.2 * e.target).Floor() // what has waited must not make the queue again
 	}
-	return uint64(2.5 * e.target)
+	return Bitrate(2.5 * e.target).Floor()
 }
 
 // Congested says that a queue stands on the path, or that nothing is heard any more: what is not audio waits. It may be a doubt
 // that ends with the next feedback: what waits is sent then, unless Target says that another layer is to go down at once.
 func (e *Estimator) Congested() bool {
-	return e.ctl.held && e.now-e.ctl.heldAt < pauseAtMost || e.ctl.doubt || e.ctl.stalled
+	return e.ctl.held && e.now.Sub(e.ctl.heldAt) < pauseAtMost || e.ctl.doubt || e.ctl.stalled
 }
 
 // Draining says that a queue of ours is known to stand on the path, and that media waits until it is gone.
@@ -250,7 +252,7 @@ func (e *Estimator) Draining() bool { return e.ctl.held }
 
 // EstimateBurst returns the size of a burst that the path delivers within d nanoseconds. It returns
 // false if no burst was sent recently.
-func (e *Estimator) EstimateBurst(d int64) (bytes int, known bool) {
+func (e *Estimator) EstimateBurst(d time.Duration) (bytes int, known bool) {
 	return e.bursts.EstimateBytes(d / 1000)
 }
 
@@ -258,8 +260,8 @@ func (e *Estimator) EstimateBurst(d int64) (bytes int, known bool) {
 func (e *Estimator) Loss() float64 { return e.loss.ratio(e.now) }
 
 // hasFeedback says whether the receiver reports on packets. One that did so and fell silent does.
-func (e *Estimator) hasFeedback(now int64) bool {
-	return e.feedbacks > 0 && now-e.feedbackAt < 10*second
+func (e *Estimator) hasFeedback(now mono.Time) bool {
+	return e.feedbacks > 0 && now.Sub(e.feedbackAt) < 10*second
 }
 
 // set moves the target within its bounds.
@@ -272,14 +274,14 @@ func (e *Estimator) set(v float64) {
 
 // bound is what the receiver has said that it can take, while that is fresh.
 func (e *Estimator) bound() float64 {
-	if e.now-e.capAt < 10*second {
+	if e.now.Sub(e.capAt) < 10*second {
 		return e.cap
 	}
 	return math.Inf(1)
 }
 
 // Tick does what time alone makes due and returns when to call it next: math.MaxInt64 while nothing is under way.
-func (e *Estimator) Tick(now int64) (next int64) {
+func (e *Estimator) Tick(now mono.Time) (next mono.Time) {
 	e.now = max(e.now, now)
 	if !e.started {
 		return never

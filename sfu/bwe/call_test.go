@@ -2,7 +2,9 @@ package bwe_test
 
 import (
 	"math"
+	"time"
 
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/bwe"
 	"github.com/sotto-edge/sotto/sfu/rtcp"
 )
@@ -22,70 +24,70 @@ type call struct {
 	l   *link
 	est *bwe.Estimator
 
-	rates    []uint64
+	rates    []bwe.Bitrate
 	layer    int // sent, -1 none
 	switchTo int
-	switchAt int64
+	switchAt mono.Time
 
 	seq      uint16
 	ccfb     bool
 	pacer    []int
-	pacerAt  int64
+	pacerAt  mono.Time
 	budget   float64
-	audioAt  int64
-	frameAt  int64
-	tickAt   int64
+	audioAt  mono.Time
+	frameAt  mono.Time
+	tickAt   mono.Time
 	wasHeld  bool
 	noProbes bool
 
 	rec      rtcp.TWCCRecorder
-	arrivals map[uint16]int64
-	interval int64 // of feedback
-	fbAt     int64
-	back     int64
+	arrivals map[uint16]mono.Time
+	interval time.Duration // of feedback
+	fbAt     mono.Time
+	back     time.Duration
 	backLoss func() bool
-	backJit  int64
+	backJit  time.Duration
 
 	// figures
 	delivered  int
 	video      int // bytes of media delivered
-	longest    int64
+	longest    time.Duration
 	offered    int
-	held       int64
-	heldSince  int64
+	held       time.Duration
+	heldSince  mono.Time
 	probeBytes int
-	minTarget  uint64
+	minTarget  bwe.Bitrate
 	onTick     func()
 }
 
-func (w *world) newCall(l *link, back int64, rates ...uint64) *call {
+func (w *world) newCall(l *link, back time.Duration, rates ...bwe.Bitrate) *call {
 	if len(rates) == 0 {
-		rates = []uint64{lowRate, midRate, highRate}
+		rates = []bwe.Bitrate{lowRate, midRate, highRate}
 	}
 	c := &call{
 		w: w, l: l, est: bwe.New(bwe.Config{}), rates: rates, layer: -1, switchTo: -1, interval: 50 * ms, back: back,
 		seq: uint16(w.rng.Uint32()), minTarget: math.MaxUint64,
 	}
 	// Nothing is in step with anything.
-	c.audioAt, c.frameAt = w.now+w.rng.Int64N(20*ms), w.now+w.rng.Int64N(33*ms)
-	c.fbAt = w.now + w.rng.Int64N(c.interval)
+	c.audioAt, c.frameAt = w.now.Add(time.Duration(w.rng.Int64N(int64(20*ms)))), w.now.Add(time.Duration(w.rng.Int64N(int64(33*ms))))
+	c.fbAt = w.now.Add(time.Duration(w.rng.Int64N(int64(c.interval))))
 	w.steps = append(w.steps, c.step)
 	return c
 }
 
 // streamsOf makes the receiver name packets by stream.
 func (c *call) byStreams() {
-	c.ccfb, c.est, c.arrivals = true, bwe.New(bwe.Config{}), map[uint16]int64{}
+	c.ccfb, c.est, c.arrivals = true, bwe.New(bwe.Config{}), map[uint16]mono.Time{}
 }
 
 func (c *call) step() {
 	now := c.w.now
 	if now >= c.audioAt {
-		c.audioAt += 20 * ms
+		c.audioAt = c.audioAt.Add(20 * ms)
 		c.send(audioRate/8/50, bwe.NoProbe, true)
 	}
 	if now >= c.frameAt {
-		c.frameAt += 33 * ms
+		c.frameAt = c.frameAt.Add(33 * ms)
 		c.frame(1)
 	}
 	if c.switchAt != 0 && now >= c.switchAt {
@@ -94,16 +96,16 @@ func (c *call) step() {
 		c.frame(3) // key frame
 	}
 	if now >= c.tickAt {
-		c.tickAt = min(c.est.Tick(now), now+100*ms)
+		c.tickAt = min(c.est.Tick(now), now.Add(100*ms))
 		c.allocate()
-		c.w.digest.Add(uint64(c.tickAt), c.est.Target(), c.est.PacingRate())
+		c.w.digest.Add(uint64(c.tickAt), uint64(c.est.Target()), uint64(c.est.PacingRate()))
 	}
 	if now >= c.pacerAt {
-		c.pacerAt = now + 5*ms
+		c.pacerAt = now.Add(5 * ms)
 		c.pace()
 	}
 	if now >= c.fbAt {
-		c.fbAt += c.interval
+		c.fbAt = c.fbAt.Add(c.interval)
 		c.feedback()
 	}
 	if held := c.est.Congested(); held != c.wasHeld {
@@ -112,8 +114,8 @@ func (c *call) step() {
 		if held {
 			c.heldSince = now
 		} else {
-			c.held += now - c.heldSince
-			c.longest = max(c.longest, now-c.heldSince)
+			c.held += now.Sub(c.heldSince)
+			c.longest = max(c.longest, now.Sub(c.heldSince))
 		}
 	}
 	c.minTarget = min(c.minTarget, c.est.Target())
@@ -191,7 +193,7 @@ func (c *call) allocate() {
 	c.est.Want(a.Need, c.w.now)
 	if out[1] != c.switchTo {
 		c.switchTo = out[1]
-		c.switchAt = c.w.now + keyDelay
+		c.switchAt = c.w.now.Add(keyDelay)
 		if out[1] < 0 {
 			c.switchAt = c.w.now
 		}
@@ -220,10 +222,10 @@ func (c *call) feedback() {
 				continue
 			}
 			delete(c.arrivals, first+uint16(i))
-			ages = append(ages, int32((c.w.now-at)*1024/second))
+			ages = append(ages, int32(c.w.now.Sub(at)*1024/second))
 			last = i + 1
 		}
-		compounds = append(compounds, rtcp.AppendCCFB(nil, 1, 77, uint32(c.w.now*65536/second), first, ages[:last]))
+		compounds = append(compounds, rtcp.AppendCCFB(nil, 1, 77, uint32(int64(c.w.now)*65536/int64(second)), first, ages[:last]))
 	} else {
 		for c.rec.Pending() {
 			compounds = append(compounds, c.rec.Append(nil, 1, 2, 1100))
@@ -234,7 +236,7 @@ func (c *call) feedback() {
 	}
 	d := c.back
 	if c.backJit > 0 {
-		d += c.w.rng.Int64N(2 * c.backJit)
+		d += time.Duration(c.w.rng.Int64N(int64(2 * c.backJit)))
 	}
 	for _, b := range compounds {
 		c.w.after(d, func() { c.hear(b) })

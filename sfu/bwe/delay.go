@@ -1,6 +1,11 @@
 package bwe
 
-import "math"
+import (
+	"math"
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/system/mono"
+)
 
 const (
 	baseSlots = 8
@@ -17,9 +22,9 @@ const (
 
 // delay follows how long packets are under way. Both clocks are in microseconds; the offset between them is unknown and cancels.
 type delay struct {
-	base     [baseSlots]int64
+	base     [baseSlots]time.Duration
 	baseSlot int64
-	lowest   int64 // of base
+	lowest   time.Duration // of base
 
 	groups [samples]group
 	n      int64
@@ -29,27 +34,27 @@ type delay struct {
 
 	step stair // where the delay has been of late
 
-	last     int64 // delay of the packet before
-	lastSent int64
+	last     time.Duration // delay of the packet before
+	lastSent mono.Time
 	jitter   float64 // mean fall between neighbours beyond what a queue can fall
 }
 
 type group struct {
-	sent  int64
-	least int64 // delay
+	sent  mono.Time
+	least time.Duration // delay
 }
 
 // stair is a time in which the delay stayed where it was.
 type stair struct {
-	lo, hi int64 // of its samples
-	rise   int64 // of the first against those before
-	since  int64 // when that left
-	n      int   // samples
+	lo, hi time.Duration // of its samples
+	rise   time.Duration // of the first against those before
+	since  mono.Time     // when that left
+	n      int           // samples
 }
 
 type packet struct {
-	arrival int64
-	owd     int64
+	arrival mono.Time
+	owd     time.Duration
 	size    int
 }
 
@@ -61,9 +66,9 @@ func (d *delay) reset() {
 }
 
 // add takes one packet in.
-func (d *delay) add(sent, arrival int64, size int) {
-	owd := arrival - sent
-	if slot := sent / baseSlot; slot > d.baseSlot {
+func (d *delay) add(sent, arrival mono.Time, size int) {
+	owd := arrival.Sub(sent)
+	if slot := int64(sent) / baseSlot; slot > d.baseSlot {
 		for i := int64(0); i < min(slot-d.baseSlot, baseSlots); i++ {
 			d.base[uint64(slot-i)%baseSlots] = unknownBase
 		}
@@ -79,26 +84,26 @@ func (d *delay) add(sent, arrival int64, size int) {
 
 	if d.last != unknownBase {
 		// A queue falls by no more than the time that has gone by.
-		fall := d.last - owd - max(sent-d.lastSent, 0)
+		fall := d.last - owd - max(sent.Sub(d.lastSent), 0)
 		d.jitter += (float64(min(max(fall, 0), 60_000)) - d.jitter) / 32
 	}
 	d.last, d.lastSent = owd, sent
 	d.tail[d.tailN%tailSize] = packet{arrival: arrival, owd: owd, size: size}
 	d.tailN++
 
-	if g := d.at(0); d.n > 0 && sent-g.sent < burst {
+	if g := d.at(0); d.n > 0 && sent.Sub(g.sent) < burst {
 		g.least = min(g.least, owd)
 		return
 	}
 	if d.n > 0 {
-		d.step.add(d.at(0), steady+int64(2*d.jitter))
+		d.step.add(d.at(0), steady+time.Duration(2*d.jitter))
 	}
 	d.n++
 	*d.at(0) = group{sent: sent, least: owd}
 }
 
 // add takes a sample in that is complete; width is how far they may lie apart.
-func (s *stair) add(g *group, width int64) {
+func (s *stair) add(g *group, width time.Duration) {
 	lo, hi := min(s.lo, g.least), max(s.hi, g.least)
 	if s.n == 0 || hi-lo > width {
 		*s = stair{lo: g.least, hi: g.least, rise: g.least - s.lo, since: g.sent, n: 1}
@@ -121,14 +126,14 @@ func (d *delay) settle() {
 func (d *delay) at(i int64) *group { return &d.groups[uint64(d.n-1-i)%samples] }
 
 // low is the queueing delay in microseconds: the least of the last samples over the base.
-func (d *delay) low() int64 {
+func (d *delay) low() time.Duration {
 	if d.n == 0 {
 		return 0
 	}
 	least, newest := d.at(0).least, d.at(0).sent
 	for i := int64(1); i < min(d.n, samples); i++ {
 		g := d.at(i)
-		if i >= lowAtLeast && newest-g.sent > lowWindow {
+		if i >= lowAtLeast && newest.Sub(g.sent) > lowWindow {
 			break
 		}
 		least = min(least, g.least)
@@ -137,7 +142,7 @@ func (d *delay) low() int64 {
 }
 
 // newest is the delay of the last packet over the base, in microseconds.
-func (d *delay) newest() int64 {
+func (d *delay) newest() time.Duration {
 	if d.last == unknownBase {
 		return 0
 	}
@@ -158,7 +163,7 @@ func (d *delay) trail() float64 {
 	if bytes == 0 {
 		return 0
 	}
-	return float64(bytes) * 8e6 / float64(max(d.tail[(d.tailN-1)%tailSize].arrival-d.tail[i%tailSize].arrival, 1000))
+	return float64(bytes) * 8e6 / float64(max(d.tail[(d.tailN-1)%tailSize].arrival.Sub(d.tail[i%tailSize].arrival), 1000))
 }
 
 // forget drops the samples, not what is known of the path.

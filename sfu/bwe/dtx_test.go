@@ -2,9 +2,10 @@ package bwe_test
 
 import (
 	"fmt"
-	"math"
 	"testing"
+	"time"
 
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/bwe"
 )
 
@@ -17,9 +18,9 @@ func TestEstimateOutlastsDTX(t *testing.T) {
 				c := w.newCall(l, 20*ms)
 				w.run(10 * second)
 				before, reported := c.est.Target(), 0.0
-				c.audioAt, c.frameAt, c.noProbes = math.MaxInt64, math.MaxInt64, true
+				c.audioAt, c.frameAt, c.noProbes = mono.Never, mono.Never, true
 				for range 150 {
-					for _, pause := range []int64{20 * ms, 400 * ms} {
+					for _, pause := range []time.Duration{20 * ms, 400 * ms} {
 						if w.rng.Float64() < loss {
 							c.est.Sent(c.seq, 80, bwe.NoProbe, w.now)
 							c.seq++

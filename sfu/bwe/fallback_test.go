@@ -2,35 +2,37 @@ package bwe_test
 
 import (
 	"testing"
+	"time"
 
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/bwe"
 )
 
 // media sends at a rate for a while, 20 ms a packet.
-func media(e *bwe.Estimator, rate int, from, d int64, seq *uint16) int64 {
-	for now := from; now < from+d; now += 20 * ms {
+func media(e *bwe.Estimator, rate int, from mono.Time, d time.Duration, seq *uint16) mono.Time {
+	for now := from; now < from.Add(d); now = now.Add(20 * ms) {
 		*seq++
 		e.Sent(*seq, rate/8/50, bwe.NoProbe, now)
 	}
-	return from + d
+	return from.Add(d)
 }
 
 // TestREMB is a receiver that estimates itself and reports no packets.
 func TestREMB(t *testing.T) {
 	e := bwe.New(bwe.Config{})
 	var seq uint16
-	now := media(e, 300_000, second, second, &seq)
+	now := media(e, 300_000, mono.Time(second), second, &seq)
 	e.REMB(2_000_000, now)
 	if got := e.Target(); got != 2_000_000 {
-		t.Errorf("target %d, told 2000000", got)
+		t.Errorf("target %.0f, told 2000000", got)
 	}
-	e.REMB(400_000, now+second)
+	e.REMB(400_000, now.Add(second))
 	if got := e.Target(); got != 400_000 {
-		t.Errorf("target %d, told 400000", got)
+		t.Errorf("target %.0f, told 400000", got)
 	}
-	e.REMB(5_000_000, now+20*second)
+	e.REMB(5_000_000, now.Add(20*second))
 	if got := e.Target(); got != 400_000 {
-		t.Errorf("target %d without a packet sent for long", got)
+		t.Errorf("target %.0f without a packet sent for long", got)
 	}
 }
 
@@ -41,16 +43,16 @@ func TestREMBBounds(t *testing.T) {
 	c := w.newCall(l, 20*ms)
 	w.run(3 * second)
 	if got := c.est.Target(); got < 2e6 {
-		t.Fatalf("target %d", got)
+		t.Fatalf("target %.0f", got)
 	}
 	c.onTick = func() {
-		if w.now%(100*ms) == 0 {
+		if w.now.SinceOrigin()%(100*ms) == 0 {
 			c.est.REMB(800_000, w.now)
 		}
 	}
 	w.run(3 * second)
 	if got := c.est.Target(); got > 800_000 || c.layer != 1 {
-		t.Logf("target %d, layer %d", got, c.layer)
+		t.Logf("target %.0f, layer %d", got, c.layer)
 		t.Error("the receiver's own bound does not hold")
 	}
 	c.onTick = nil
@@ -63,7 +65,7 @@ func TestREMBBounds(t *testing.T) {
 func TestReceiverReports(t *testing.T) {
 	e := bwe.New(bwe.Config{})
 	var seq uint16
-	now := second
+	now := mono.Time(second)
 	report := func(n int, fraction uint8, rate int) {
 		for range n {
 			now = media(e, rate, now, second, &seq)
@@ -72,20 +74,20 @@ func TestReceiverReports(t *testing.T) {
 	}
 	report(30, 0, 300_000)
 	if got := e.Target(); got < 350_000 || got > 450_000 {
-		t.Errorf("after half a minute without loss the target is %d, with 300 kbit/s sent", got)
+		t.Errorf("after half a minute without loss the target is %.0f, with 300 kbit/s sent", got)
 	}
 	report(60, 0, 300_000)
 	if got := e.Target(); got > 450_000 {
-		t.Errorf("target %d, with 300 kbit/s sent", got)
+		t.Errorf("target %.0f, with 300 kbit/s sent", got)
 	}
 	before := e.Target()
 	report(5, 13, 300_000)
 	if got := e.Target(); got != before {
-		t.Errorf("5 %% of loss move the target from %d to %d", before, got)
+		t.Errorf("5 %% of loss move the target from %.0f to %.0f", before, got)
 	}
 	report(5, 77, 300_000)
 	if got := e.Target(); got > before/2 {
-		t.Errorf("30 %% of loss for five seconds leave a target of %d", got)
+		t.Errorf("30 %% of loss for five seconds leave a target of %.0f", got)
 	}
 }
 
@@ -96,7 +98,7 @@ func TestNobodyAnswers(t *testing.T) {
 	c.backLoss = func() bool { return true }
 	w.run(10 * second)
 	if got := c.est.Target(); got != 300_000 {
-		t.Errorf("target %d", got)
+		t.Errorf("target %.0f", got)
 	}
 	if c.probeBytes == 0 || c.probeBytes > 10_000 {
 		t.Errorf("%d bytes of probes", c.probeBytes)
@@ -111,7 +113,7 @@ func TestSequenceWraps(t *testing.T) {
 	c.minTarget, c.held = c.est.Target(), 0
 	w.run(600 * second)
 	if c.minTarget < 2e6 || c.held != 0 || c.layer != 2 {
-		t.Errorf("target as low as %d, held for %d ms, layer %d", c.minTarget, c.held/ms, c.layer)
+		t.Errorf("target as low as %.0f, held for %d ms, layer %d", c.minTarget, c.held/ms, c.layer)
 	}
 }
 

@@ -1,6 +1,11 @@
 package bwe
 
-import "github.com/sotto-edge/sotto/sfu/rtcp"
+import (
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/system/mono"
+	"github.com/sotto-edge/sotto/sfu/rtcp"
+)
 
 const (
 	tickMicros = 250 // transport-wide feedback counts arrivals in these
@@ -10,7 +15,7 @@ const (
 )
 
 // TransportFeedback takes feedback on transport-wide sequence numbers.
-func (e *Estimator) TransportFeedback(f rtcp.TWCC, now int64) {
+func (e *Estimator) TransportFeedback(f rtcp.TWCC, now mono.Time) {
 	if !e.begin(now) {
 		return
 	}
@@ -27,7 +32,7 @@ func (e *Estimator) TransportFeedback(f rtcp.TWCC, now int64) {
 }
 
 // StreamFeedback takes feedback on the sequence numbers of streams (RFC 8888).
-func (e *Estimator) StreamFeedback(f rtcp.CCFB, now int64) {
+func (e *Estimator) StreamFeedback(f rtcp.CCFB, now mono.Time) {
 	if len(e.keys) == 0 || !e.begin(now) {
 		return
 	}
@@ -53,27 +58,27 @@ func (e *Estimator) StreamFeedback(f rtcp.CCFB, now int64) {
 	e.finish(now)
 }
 
-func (e *Estimator) begin(now int64) bool {
+func (e *Estimator) begin(now mono.Time) bool {
 	e.now = max(e.now, now)
 	return e.started
 }
 
 // unwrap turns an arrival in ticks of mul/div microseconds, which wrap, into microseconds that do not.
-func (c *receiverClock) unwrap(tick uint32, mul, div int64) int64 {
+func (c *receiverClock) unwrap(tick uint32, mul, div int64) mono.Time {
 	if !c.clockSet {
 		c.clockSet, c.ticks = true, int64(tick)
 	}
 	t := c.ticks + int64(int32(tick-uint32(c.ticks)))
-	us := t * mul / div
+	us := mono.Time(t * mul / div)
 	if t > c.ticks {
 		c.ticks = t
 	}
-	c.clock = max(c.clock, us)
+	c.clock = int64(max(mono.Time(c.clock), us))
 	return us
 }
 
 // arrived takes in that a packet came; timed says that its arrival is known.
-func (e *Estimator) arrived(ext, arrival int64, timed bool, now int64) {
+func (e *Estimator) arrived(ext int64, arrival mono.Time, timed bool, now mono.Time) {
 	r := e.flight.get(ext)
 	if r == nil || r.state&received != 0 {
 		return
@@ -88,26 +93,26 @@ func (e *Estimator) arrived(ext, arrival int64, timed bool, now int64) {
 	if !timed {
 		return
 	}
-	sent := e.flight.sentAt(r, now) / 1000
+	sent := mono.Time(int64(e.flight.sentAt(r, now)) / 1000)
 	if d := &e.delay; d.last != unknownBase {
-		if jump := arrival - sent - d.last; jump > clockJump || jump < -clockJump {
+		if jump := arrival.Sub(sent) - d.last; jump > clockJump || jump < -clockJump {
 			d.reset()
-			e.acked, e.clock, e.stall = meter{}, arrival, stallDetector{}
+			e.acked, e.clock, e.stall = meter{}, int64(arrival), stallDetector{}
 		}
 	}
 	e.delay.add(sent, arrival, int(r.size))
 	e.stall.addPacket(sent, arrival, e.delay.newest(), int(r.size))
-	e.review.addPacket(e.delay.newest(), int(r.size), sent <= e.ctl.heldAt/1000)
+	e.review.addPacket(e.delay.newest(), int(r.size), sent <= mono.Time(int64(e.ctl.heldAt)/1000))
 	e.bursts.AddPacket(ext, sent, arrival, int(r.size))
 	e.acked.add(arrival, int(r.size))
 	e.probe.arrived(r.probe, sent, arrival, int(r.size))
-	if c := &e.ctl; c.held && sent < c.heldAt/1000 && arrival-sent-e.delay.lowest > quiet {
+	if c := &e.ctl; c.held && sent < mono.Time(int64(c.heldAt)/1000) && arrival.Sub(sent)-e.delay.lowest > quiet {
 		c.pressed.add(sent, arrival, int(r.size))
 	}
 }
 
 // missing takes in that a packet has not come, so far.
-func (e *Estimator) missing(ext, now int64) {
+func (e *Estimator) missing(ext int64, now mono.Time) {
 	r := e.flight.get(ext)
 	if r == nil || r.state&(received|missed) != 0 {
 		return
@@ -121,16 +126,16 @@ func (e *Estimator) missing(ext, now int64) {
 }
 
 // finish draws the conclusions of one feedback.
-func (e *Estimator) finish(now int64) {
+func (e *Estimator) finish(now mono.Time) {
 	if e.told == 0 {
 		return // nothing that we sent and did not know of
 	}
 	if r := e.flight.get(e.told); r != nil {
-		e.roundTrip(now - e.flight.sentAt(r, now))
+		e.roundTrip(now.Sub(e.flight.sentAt(r, now)))
 	}
 	e.told = 0
 	if e.feedbacks > 0 {
-		gap := min(now-e.feedbackAt, 250*millisecond)
+		gap := min(now.Sub(e.feedbackAt), 250*millisecond)
 		e.interval += (gap - e.interval) / 8
 	} else {
 		e.interval = 100 * millisecond
@@ -157,7 +162,7 @@ func (e *Estimator) finish(now int64) {
 }
 
 // roundTrip follows the least age of the newest packet in a feedback; it may rise slowly.
-func (e *Estimator) roundTrip(age int64) {
+func (e *Estimator) roundTrip(age time.Duration) {
 	if e.rtt == 0 || age < e.rtt {
 		e.rtt = age
 		return
@@ -166,7 +171,7 @@ func (e *Estimator) roundTrip(age int64) {
 }
 
 // inFront follows how old the first packet that has not arrived is at worst while there is no queue.
-func (e *Estimator) inFront(now int64) {
+func (e *Estimator) inFront(now mono.Time) {
 	c := &e.ctl
 	c.overdue -= c.overdue / 128
 	c.overdue = max(c.overdue, min(float64(e.inQueue(now)), 100_000))

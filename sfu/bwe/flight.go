@@ -1,5 +1,11 @@
 package bwe
 
+import (
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/system/mono"
+)
+
 // Bounds of the record of what is under way: 1 KiB at first, 16 KiB on a path of many megabits and a deep queue. Powers of two, so
 // that no place is found by division, which for each packet that leaves shows in a profile.
 const (
@@ -46,7 +52,7 @@ func (f *flight) extend(seq uint16) int64 {
 }
 
 // put records a packet. Numbers that were left out are unknown.
-func (f *flight) put(ext int64, size int, probe ProbeID, now, lifetime int64) {
+func (f *flight) put(ext int64, size int, probe ProbeID, now mono.Time, lifetime time.Duration) {
 	switch {
 	case f.ring == nil:
 		f.ring = make([]record, minFlight)
@@ -60,11 +66,11 @@ func (f *flight) put(ext int64, size int, probe ProbeID, now, lifetime int64) {
 	for ; f.next < ext; f.next++ {
 		f.forget(f.next)
 	}
-	if old := f.slot(ext); old.state&known != 0 && len(f.ring) < maxFlight && now-f.sentAt(old, now) < lifetime {
+	if old := f.slot(ext); old.state&known != 0 && len(f.ring) < maxFlight && now.Sub(f.sentAt(old, now)) < lifetime {
 		f.ring = regrow(f.ring, 2*len(f.ring), f.next)
 	}
 	f.forget(ext)
-	*f.slot(ext) = record{at: uint32((now - f.epoch) / 1000), size: uint16(size), probe: probe, state: known}
+	*f.slot(ext) = record{at: uint32(int64(now.Add(-time.Duration(f.epoch))) / 1000), size: uint16(size), probe: probe, state: known}
 	f.next++
 	f.waiting += size
 }
@@ -96,9 +102,9 @@ func (f *flight) get(ext int64) *record {
 }
 
 // sentAt is when the packet left, in nanoseconds.
-func (f *flight) sentAt(r *record, now int64) int64 {
-	us := (now - f.epoch) / 1000
-	return f.epoch + 1000*(us-int64(uint32(us)-r.at))
+func (f *flight) sentAt(r *record, now mono.Time) mono.Time {
+	us := int64(now.Add(-time.Duration(f.epoch))) / 1000
+	return mono.Time(f.epoch + 1000*(us-int64(uint32(us)-r.at)))
 }
 
 // arrivedUpTo moves newest behind ext.
@@ -111,7 +117,7 @@ func (f *flight) arrivedUpTo(ext int64) {
 }
 
 // oldest returns when the first packet left of which nothing is known, and that nothing behind it has arrived.
-func (f *flight) oldest(now int64) (at int64, ok bool) {
+func (f *flight) oldest(now mono.Time) (at mono.Time, ok bool) {
 	for ext := f.newest; ext < f.next; ext++ {
 		if r := f.get(ext); r != nil {
 			return f.sentAt(r, now), true
@@ -121,7 +127,7 @@ func (f *flight) oldest(now int64) (at int64, ok bool) {
 }
 
 // waitingSince counts the bytes that left before a time, and of which nothing is known, nor that anything behind them has arrived.
-func (f *flight) waitingSince(before, now int64) (bytes int) {
+func (f *flight) waitingSince(before, now mono.Time) (bytes int) {
 	for ext := f.newest; ext < f.next; ext++ {
 		r := f.get(ext)
 		if r == nil {
@@ -136,7 +142,7 @@ func (f *flight) waitingSince(before, now int64) (bytes int) {
 }
 
 // last returns when the newest packet left.
-func (f *flight) last(now int64) int64 {
+func (f *flight) last(now mono.Time) mono.Time {
 	if r := f.get(f.next - 1); r != nil {
 		return f.sentAt(r, now)
 	}
@@ -167,8 +173,8 @@ type meter struct {
 	used  bool
 }
 
-func (m *meter) add(us int64, size int) {
-	n := us / meterSlot
+func (m *meter) add(us mono.Time, size int) {
+	n := int64(us) / meterSlot
 	if !m.used || n > m.head+10*meterSlots || n < m.head-10*meterSlots {
 		*m = meter{head: n, first: n, used: true}
 	}

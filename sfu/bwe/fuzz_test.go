@@ -4,14 +4,16 @@ import (
 	"encoding/binary"
 	"slices"
 	"testing"
+	"time"
 	"unsafe"
 
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/bwe"
 	"github.com/sotto-edge/sotto/sfu/rtcp"
 )
 
 // feed gives e each feedback in b.
-func feed(e *bwe.Estimator, b []byte, now int64) {
+func feed(e *bwe.Estimator, b []byte, now mono.Time) {
 	for it := rtcp.NewIterator(b); it.Next(); {
 		if f, ok := rtcp.ParseTWCC(it.Packet); ok {
 			e.TransportFeedback(f, now)
@@ -37,7 +39,7 @@ func FuzzEstimator(f *testing.F) {
 		feedback = append([]byte(nil), feedback...) // the script changes it
 		e := bwe.New(bwe.Config{Max: most})
 		var (
-			now   = second
+			now   = mono.Time(second)
 			seq   = uint16(1)
 			start = e.Target()
 			probe bwe.ProbeID
@@ -59,14 +61,14 @@ func FuzzEstimator(f *testing.F) {
 			case 2:
 				feed(e, feedback, now)
 			case 3:
-				now += arg * arg * ms / 16
+				now = now.Add(time.Duration(arg*arg) * ms / 16)
 			case 4:
 				e.ReceiverReport(uint8(arg), now)
 				if isWanted { // without feedback, a report of no loss lets the target grow toward the next layer
 					start = e.Target()
 				}
 			case 5:
-				e.Want(uint64(arg)<<16, now)
+				e.Want(bwe.Bitrate(arg)*65536, now)
 				isWanted = arg > 0
 			case 6:
 				if p, ok := e.Probe(now); ok {
@@ -89,14 +91,14 @@ func FuzzEstimator(f *testing.F) {
 			}
 			got := e.Target()
 			if got < least || got > most {
-				t.Fatalf("target %d", got)
+				t.Fatalf("target %.0f", got)
 			}
 			if !send && got > start {
-				t.Fatalf("target %d after step %d with nothing sent, %d at first", got, script[0]%10, start)
+				t.Fatalf("target %.0f after step %d with nothing sent, %.0f at first", got, script[0]%10, start)
 			}
 			start = min(start, got)
 			if r := e.PacingRate(); r < got {
-				t.Fatalf("pacing %d below the target %d", r, got)
+				t.Fatalf("pacing %.0f below the target %.0f", r, got)
 			}
 			if l := e.Loss(); l < 0 || l > 1 {
 				t.Fatalf("loss %v", l)
@@ -109,8 +111,8 @@ func FuzzEstimator(f *testing.F) {
 func FuzzAllocate(f *testing.F) {
 	f.Add(uint64(1_000_000), []byte{0x10, 3, 1, 40, 2, 80, 9, 120, 0x30, 1, 1, 4})
 	f.Add(uint64(0), []byte{0xff, 9})
-	f.Fuzz(func(t *testing.T, budget uint64, b []byte) {
-		budget %= 1 << 40
+	f.Fuzz(func(t *testing.T, bps uint64, b []byte) {
+		budget := bwe.Bitrate(bps % (1 << 40))
 		var streams []bwe.Stream
 		for len(b) >= 2 && len(streams) < 60 {
 			s := bwe.Stream{
@@ -119,9 +121,9 @@ func FuzzAllocate(f *testing.F) {
 			}
 			n := int(b[1] & 7)
 			b = b[2:]
-			rate := uint64(0)
+			rate := bwe.Bitrate(0)
 			for ; n > 0 && len(b) >= 2; n, b = n-1, b[2:] {
-				rate += uint64(b[0]) * 1000
+				rate += bwe.Bitrate(b[0]) * bwe.Kbps
 				s.Candidates = append(s.Candidates, bwe.Candidate{Rate: rate, Pixels: uint32(b[1]) * 10_000, Frames: b[1] & 63})
 			}
 			s.Current = min(s.Current, len(s.Candidates)-1)
@@ -129,7 +131,7 @@ func FuzzAllocate(f *testing.F) {
 		}
 		out := make([]int, len(streams))
 		a := bwe.Allocate(budget, streams, out)
-		var used, audio uint64
+		var used, audio bwe.Bitrate
 		for i, s := range streams {
 			if out[i] < -1 || out[i] >= len(s.Candidates) {
 				t.Fatalf("stream %d of %d candidates gets %d", i, len(s.Candidates), out[i])
@@ -146,10 +148,10 @@ func FuzzAllocate(f *testing.F) {
 			}
 		}
 		if used != a.Used {
-			t.Fatalf("used %d, told %d", used, a.Used)
+			t.Fatalf("used %.0f, told %.0f", used, a.Used)
 		}
 		if used > audio && float64(used-audio) > (float64(budget)-float64(audio))/0.95+1 {
-			t.Fatalf("used %d of %d", used, budget)
+			t.Fatalf("used %.0f of %.0f", used, budget)
 		}
 		// Applied, and asked again with the same budget, it comes to rest.
 		before := make([]int, len(streams))
@@ -173,14 +175,14 @@ func FuzzAllocate(f *testing.F) {
 type busy struct {
 	e    *bwe.Estimator
 	rec  rtcp.TWCCRecorder
-	now  int64
+	now  mono.Time
 	seq  uint16
 	buf  []byte
 	back rtcp.TWCC
 }
 
 func newBusy() *busy {
-	b := &busy{e: bwe.New(bwe.Config{}), now: second, buf: make([]byte, 0, 2000)}
+	b := &busy{e: bwe.New(bwe.Config{}), now: mono.Time(second), buf: make([]byte, 0, 2000)}
 	for range 2000 {
 		b.send()
 		b.hear()
@@ -199,10 +201,10 @@ func (b *busy) send() {
 }
 
 func (b *busy) one() {
-	b.now += ms
+	b.now = b.now.Add(ms)
 	b.seq++
 	b.e.Sent(b.seq, 1000, bwe.NoProbe, b.now)
-	b.rec.Received(b.seq, b.now+20*ms+int64(b.seq%3)*ms)
+	b.rec.Received(b.seq, b.now.Add(20*ms).Add(time.Duration(b.seq%3)*ms))
 }
 
 func (b *busy) hear() {
@@ -226,7 +228,7 @@ func TestNothingAllocates(t *testing.T) {
 		t.Errorf("%v allocations for an allocation", n)
 	}
 	if got := b.e.Target(); got < 5e6 {
-		t.Errorf("target %d after 8 Mbit/s without loss", got)
+		t.Errorf("target %.0f after 8 Mbit/s without loss", got)
 	}
 	if size := unsafe.Sizeof(*b.e); size > 4096 {
 		t.Errorf("an estimator takes %d bytes", size)
@@ -239,7 +241,7 @@ func BenchmarkSent(b *testing.B) {
 	x := newBusy()
 	b.ReportAllocs()
 	for b.Loop() {
-		x.now += ms
+		x.now = x.now.Add(ms)
 		x.seq++
 		x.e.Sent(x.seq, 1000, bwe.NoProbe, x.now)
 	}
@@ -267,7 +269,7 @@ func BenchmarkRecorder(b *testing.B) {
 func BenchmarkNew(b *testing.B) {
 	b.ReportAllocs()
 	for b.Loop() {
-		bwe.New(bwe.Config{}).Sent(1, 1000, bwe.NoProbe, second)
+		bwe.New(bwe.Config{}).Sent(1, 1000, bwe.NoProbe, mono.Time(second))
 	}
 }
 

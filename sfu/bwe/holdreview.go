@@ -1,5 +1,11 @@
 package bwe
 
+import (
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/system/mono"
+)
+
 // pauseMargin is by how many microseconds the packets behind a pause may be later than the first, while
 // the receiver reads them.
 const pauseMargin = 5000
@@ -8,12 +14,12 @@ const pauseMargin = 5000
 // a collapse of the path, and it is too short for stallDetector. But behind a bottleneck each packet waits
 // longer than the last, whereas those behind a pause arrive together.
 type holdReview struct {
-	before   float64 // the target; 0: the hold was justified
-	queue    int64   // of the packet that caused the hold, in microseconds
-	followed int     // bytes that were sent before the hold, and have arrived since
+	before   float64       // the target; 0: the hold was justified
+	queue    time.Duration // of the packet that caused the hold, in microseconds
+	followed int           // bytes that were sent before the hold, and have arrived since
 }
 
-func (r *holdReview) addPacket(queue int64, size int, sentBeforeHold bool) {
+func (r *holdReview) addPacket(queue time.Duration, size int, sentBeforeHold bool) {
 	if queue > r.queue+pauseMargin {
 		r.before = 0
 	}
@@ -23,8 +29,8 @@ func (r *holdReview) addPacket(queue int64, size int, sentBeforeHold bool) {
 }
 
 // refuteHold reports whether it has ended the hold and restored the target.
-func (r *holdReview) refuteHold(e *Estimator, now int64) bool {
-	if now-e.ctl.heldAt > heldProof+e.rtt {
+func (r *holdReview) refuteHold(e *Estimator, now mono.Time) bool {
+	if now.Sub(e.ctl.heldAt) > heldProof+e.rtt {
 		r.before = 0
 	}
 	if r.before == 0 || r.followed < packetSize || r.queue > moment || e.loss.ratio(now) > 0 {
@@ -32,6 +38,6 @@ func (r *holdReview) refuteHold(e *Estimator, now int64) bool {
 	}
 	e.set(max(e.target, r.before))
 	e.forgetQueue(now)
-	r.before, e.probe.nextAt = 0, min(e.probe.nextAt, now+probeSoon)
+	r.before, e.probe.nextAt = 0, min(e.probe.nextAt, now.Add(probeSoon))
 	return true
 }

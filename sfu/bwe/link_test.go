@@ -4,19 +4,21 @@ import (
 	"container/heap"
 	"math/rand/v2"
 	"testing"
+	"time"
 
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/internal/digesttest"
 )
 
 const (
-	ms     int64 = 1e6
-	second int64 = 1e9
-	step   int64 = 250_000
+	ms                   = time.Millisecond
+	second               = time.Second
+	step   time.Duration = 250_000
 )
 
 // world is simulated time: events in order, and what is stepped every quarter of a millisecond.
 type world struct {
-	now   int64
+	now   mono.Time
 	rng   *rand.Rand
 	queue events
 	n     int
@@ -26,16 +28,16 @@ type world struct {
 }
 
 func newWorld(t testing.TB, seed uint64) *world {
-	return &world{now: second, rng: rand.New(rand.NewPCG(seed, 7)), digest: digesttest.Open(t)}
+	return &world{now: mono.Time(second), rng: rand.New(rand.NewPCG(seed, 7)), digest: digesttest.Open(t)}
 }
 
-func (w *world) after(d int64, f func()) {
+func (w *world) after(d time.Duration, f func()) {
 	w.n++
-	heap.Push(&w.queue, event{at: w.now + d, n: w.n, f: f})
+	heap.Push(&w.queue, event{at: w.now.Add(d), n: w.n, f: f})
 }
 
-func (w *world) run(d int64) {
-	for end := w.now + d; w.now < end; w.now += step {
+func (w *world) run(d time.Duration) {
+	for end := w.now.Add(d); w.now < end; w.now = w.now.Add(step) {
 		for len(w.queue) > 0 && w.queue[0].at <= w.now {
 			heap.Pop(&w.queue).(event).f()
 		}
@@ -46,7 +48,7 @@ func (w *world) run(d int64) {
 }
 
 type event struct {
-	at int64
+	at mono.Time
 	n  int
 	f  func()
 }
@@ -71,18 +73,18 @@ type link struct {
 	w      *world
 	rate   float64 // bit/s
 	limit  int     // bytes of queue
-	delay  int64
-	jitter int64 // each packet is late by up to twice this
-	order  bool  // jitter does not reorder
+	delay  time.Duration
+	jitter time.Duration // each packet is late by up to twice this
+	order  bool          // jitter does not reorder
 	loss   func() bool
-	lastAt int64
+	lastAt mono.Time
 
 	packets []queued
 	bytes   int
 	credit  float64
 	carried int
 	drops   int
-	peak    int64 // longest queue, in time
+	peak    time.Duration // longest queue, in time
 }
 
 type queued struct {
@@ -90,7 +92,7 @@ type queued struct {
 	deliver func()
 }
 
-func (w *world) newLink(rate float64, queue int64, delay int64) *link {
+func (w *world) newLink(rate float64, queue time.Duration, delay time.Duration) *link {
 	l := &link{w: w, delay: delay, limit: 1 << 30}
 	l.setRate(rate, queue)
 	w.steps = append(w.steps, l.step)
@@ -98,7 +100,7 @@ func (w *world) newLink(rate float64, queue int64, delay int64) *link {
 }
 
 // setRate changes the rate, and the queue's limit to what takes so long to drain.
-func (l *link) setRate(rate float64, queue int64) {
+func (l *link) setRate(rate float64, queue time.Duration) {
 	l.rate = rate
 	l.limit = int(rate / 8 * float64(queue) / float64(second))
 }
@@ -117,8 +119,8 @@ func (l *link) send(size int, deliver func()) {
 }
 
 // waits is how long the last packet in the queue waits.
-func (l *link) waits() int64 {
-	return int64(float64(l.bytes) * 8 / l.rate * float64(second))
+func (l *link) waits() time.Duration {
+	return time.Duration(float64(l.bytes) * 8 / l.rate * float64(second))
 }
 
 func (l *link) step() {
@@ -131,12 +133,12 @@ func (l *link) step() {
 		l.carried += p.size
 		d := l.delay
 		if l.jitter > 0 {
-			d += l.w.rng.Int64N(2 * l.jitter)
+			d += time.Duration(l.w.rng.Int64N(int64(2 * l.jitter)))
 		}
-		if at := l.w.now + d; l.order {
+		if at := l.w.now.Add(d); l.order {
 			at = max(at, l.lastAt)
 			l.lastAt = at
-			d = at - l.w.now
+			d = at.Sub(l.w.now)
 		}
 		l.w.after(d, p.deliver)
 	}
@@ -164,17 +166,17 @@ func bursts(rng *rand.Rand, share, length float64) func() bool {
 type tcp struct {
 	w              *world
 	l              *link
-	back           int64
+	back           time.Duration
 	window, thresh float64
 	flying         int
 	next, acked    int
-	cutAt          int64
-	heard          int64
+	cutAt          mono.Time
+	heard          mono.Time
 	delivered      int
 	stopped        bool
 }
 
-func (w *world) newTCP(l *link, back int64) *tcp {
+func (w *world) newTCP(l *link, back time.Duration) *tcp {
 	t := &tcp{w: w, l: l, back: back, window: 10, thresh: 64, heard: w.now}
 	w.steps = append(w.steps, t.step)
 	return t
@@ -184,7 +186,7 @@ func (t *tcp) step() {
 	if t.stopped {
 		return
 	}
-	if t.w.now-t.heard > second {
+	if t.w.now.Sub(t.heard) > second {
 		t.flying, t.window, t.heard = 0, 2, t.w.now
 	}
 	for t.flying < int(t.window) {
@@ -198,7 +200,7 @@ func (t *tcp) step() {
 	}
 }
 
-func (t *tcp) ack(seq int, sent int64) {
+func (t *tcp) ack(seq int, sent mono.Time) {
 	t.heard = t.w.now
 	if seq > t.acked {
 		lost := seq - t.acked - 1

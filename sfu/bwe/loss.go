@@ -1,5 +1,7 @@
 package bwe
 
+import "github.com/sotto-edge/sotto/internal/system/mono"
+
 const (
 	lossSlots = 8
 	lossSlot  = 128 * millisecond
@@ -12,11 +14,11 @@ type loss struct {
 	arrived, lost [lossSlots]uint16
 	head          int64
 
-	lastAt int64 // last loss
+	lastAt mono.Time // last loss
 }
 
-func (l *loss) advance(now int64) int {
-	n := now / lossSlot
+func (l *loss) advance(now mono.Time) int {
+	n := int64(now) / int64(lossSlot)
 	if n > l.head+lossSlots {
 		l.arrived, l.lost, l.head = [lossSlots]uint16{}, [lossSlots]uint16{}, n
 	}
@@ -28,7 +30,7 @@ func (l *loss) advance(now int64) int {
 	return int(uint64(l.head) % lossSlots)
 }
 
-func (l *loss) count(arrived bool, now int64) {
+func (l *loss) count(arrived bool, now mono.Time) {
 	i := l.advance(now)
 	if arrived {
 		l.arrived[i] += one(l.arrived[i])
@@ -46,7 +48,7 @@ func one(n uint16) uint16 {
 }
 
 // found takes back a loss: the packet was only late.
-func (l *loss) found(now int64) {
+func (l *loss) found(now mono.Time) {
 	l.advance(now)
 	for i := range l.lost {
 		if l.lost[i] > 0 {
@@ -57,7 +59,7 @@ func (l *loss) found(now int64) {
 }
 
 // ratio is the share of packets lost of those of the last second; 0 if there were few.
-func (l *loss) ratio(now int64) float64 {
+func (l *loss) ratio(now mono.Time) float64 {
 	l.advance(now)
 	arrived, lost := 0, 0
 	for i := range l.lost {
@@ -71,4 +73,6 @@ func (l *loss) ratio(now int64) float64 {
 }
 
 // recent says that a packet was lost just now.
-func (l *loss) recent(now int64) bool { return l.lastAt != 0 && now-l.lastAt < 100*millisecond }
+func (l *loss) recent(now mono.Time) bool {
+	return l.lastAt != 0 && now.Sub(l.lastAt) < 100*millisecond
+}

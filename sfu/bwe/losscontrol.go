@@ -1,5 +1,11 @@
 package bwe
 
+import (
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/system/mono"
+)
+
 const (
 	// Less loss than lossMinimum is no sign of a limit. More than severeLoss needs no second sample.
 	lossMinimum = 0.10
@@ -29,9 +35,9 @@ const (
 // sent than the link has just delivered, it is inherent, and the target returns.
 type lossControl struct {
 	inherent float64
-	next     int64 // the first packet that no sample has counted
-	after    int64 // packets that left before this time do not count
-	passed   int64 // when the last packet that has arrived left
+	next     int64     // the first packet that no sample has counted
+	after    mono.Time // packets that left before this time do not count
+	passed   mono.Time // when the last packet that has arrived left
 	sample   lossSample
 	wasHigh  bool // the loss of the previous sample
 
@@ -45,7 +51,7 @@ type lossControl struct {
 
 // lossSample counts bytes, because a policer drops large packets first.
 type lossSample struct {
-	first, last int64 // send times
+	first, last mono.Time // send times
 	packets     int
 	sent, lost  float64
 }
@@ -54,7 +60,7 @@ func (s *lossSample) getRatio() float64 { return s.lost / max(s.sent, 1) }
 
 // toRate converts bytes of the sample to bit/s.
 func (s *lossSample) toRate(bytes float64) float64 {
-	return 8 * bytes * float64(second) / float64(max(s.last-s.first, 1))
+	return 8 * bytes * float64(second) / float64(max(s.last.Sub(s.first), 1))
 }
 
 func (s *lossSample) add(other lossSample) {
@@ -68,7 +74,7 @@ func (s *lossSample) add(other lossSample) {
 func (l *lossControl) getTolerance() float64 { return max(lossMinimum, 1.5*l.inherent+0.06) }
 
 // countPackets adds the packets whose fate is certain. Those of a probe are judged with it.
-func (l *lossControl) countPackets(f *flight, certainBefore, now int64) {
+func (l *lossControl) countPackets(f *flight, certainBefore, now mono.Time) {
 	for l.next = max(l.next, f.next-int64(len(f.ring))); l.next < f.newest; l.next++ {
 		r := f.get(l.next)
 		if r == nil || r.state&(received|missed) == 0 {
@@ -81,8 +87,8 @@ func (l *lossControl) countPackets(f *flight, certainBefore, now int64) {
 		if r.state&received != 0 {
 			l.passed = at
 		}
-		isOutage := at-l.passed > outageTime && l.before == 0 // at a trial's low rate, a burst of loss lasts as long
-		if r.probe != NoProbe || at < l.after || at-l.sample.last > probeIdle || isOutage {
+		isOutage := at.Sub(l.passed) > outageTime && l.before == 0 // at a trial's low rate, a burst of loss lasts as long
+		if r.probe != NoProbe || at < l.after || at.Sub(l.sample.last) > probeIdle || isOutage {
 			l.sample = lossSample{last: at}
 			continue
 		}
@@ -95,14 +101,14 @@ func (l *lossControl) countPackets(f *flight, certainBefore, now int64) {
 }
 
 // followLoss moves the target whenever a sample is complete.
-func (e *Estimator) followLoss(now int64) {
+func (e *Estimator) followLoss(now mono.Time) {
 	l := &e.lossControl
 	if e.delay.low() > 2*e.threshold() || e.ctl.rivalry { // a queue overflows, which is for the delay-based control
 		l.after, l.before, l.wasHigh = now, 0, false
 	}
-	l.countPackets(&e.flight, e.delay.lastSent*1000-reorderWindow, now)
+	l.countPackets(&e.flight, mono.Time(time.Duration(int64(e.delay.lastSent)*1000)-reorderWindow), now)
 	s := l.sample
-	if s.packets < lossSamplePackets || s.last-s.first < lossSampleTime {
+	if s.packets < lossSamplePackets || s.last.Sub(s.first) < lossSampleTime {
 		return
 	}
 	ratio, wasHigh := s.getRatio(), l.wasHigh
@@ -113,7 +119,7 @@ func (e *Estimator) followLoss(now int64) {
 	case l.wasHigh && (wasHigh || ratio > severeLoss):
 		l.delivered = min(s.toRate(s.sent-s.lost), e.acked.rate(e.clock, 300_000))
 		l.isLimit = wasHigh
-		l.before, l.ratio, l.since, l.after = max(l.before, e.target), ratio, lossSample{}, now+e.response()
+		l.before, l.ratio, l.since, l.after = max(l.before, e.target), ratio, lossSample{}, now.Add(e.response())
 		e.set(min(e.target, backoff*l.delivered))
 		e.probe.overuse(now, e.target)
 		e.shaper.noteBucket(now, e.target, l.delivered)
@@ -121,11 +127,11 @@ func (e *Estimator) followLoss(now int64) {
 	case l.before > 0:
 		e.judgeTrial(s, now)
 	default:
-		l.inherent += (min(ratio, lastingInherent) - l.inherent) * min(float64(s.last-s.first)/float64(inherentMemory), 1)
+		l.inherent += (min(ratio, lastingInherent) - l.inherent) * min(float64(s.last.Sub(s.first))/float64(inherentMemory), 1)
 	}
 }
 
-func (e *Estimator) judgeTrial(s lossSample, now int64) {
+func (e *Estimator) judgeTrial(s lossSample, now mono.Time) {
 	l := &e.lossControl
 	l.since.add(s)
 	switch ratio := l.since.getRatio(); {
@@ -133,7 +139,7 @@ func (e *Estimator) judgeTrial(s lossSample, now int64) {
 		e.set(max(e.target, l.before))
 		e.shaper = shaperDetector{}
 		l.before, l.wasHigh, l.inherent = 0, false, min(max(ratio, l.ratio), maxInherent)
-	case l.since.last-l.since.first >= trialTime:
+	case l.since.last.Sub(l.since.first) >= trialTime:
 		l.before, l.inherent = 0, ratio
 		e.ctl.limit, e.ctl.limitAt = l.delivered, now
 	}

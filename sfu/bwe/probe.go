@@ -1,5 +1,11 @@
 package bwe
 
+import (
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/system/mono"
+)
+
 // ProbeID tells the packets of one probe from all others.
 type ProbeID uint8
 
@@ -9,8 +15,8 @@ const NoProbe ProbeID = 0
 // Probe is what should leave now, behind the media, as padding or as packets sent again.
 type Probe struct {
 	ID    ProbeID
-	Rate  uint64 // that is tried, bit/s, media included
-	Bytes int    // due now
+	Rate  Bitrate // that is tried, bit/s, media included
+	Bytes int     // due now
 }
 
 const (
@@ -42,40 +48,40 @@ type prober struct {
 	initial bool // in the doubling at the start
 	again   bool // in which one probe has failed
 
-	nextAt   int64
-	retry    int64
-	provenAt int64 // last success
-	tried    uint8 // before any feedback
+	nextAt   mono.Time
+	retry    time.Duration
+	provenAt mono.Time // last success
+	tried    uint8     // before any feedback
 
 	id      ProbeID
 	pending bool // has left, or part of it, and is not judged
 	rate    float64
-	startAt int64
-	doneAt  int64
-	askedAt int64 // last call of Probe
-	lead    int64 // by which the probe is sent ahead
-	shadow  int64 // until when its queue may be seen
+	startAt mono.Time
+	doneAt  mono.Time
+	askedAt mono.Time     // last call of Probe
+	lead    time.Duration // by which the probe is sent ahead
+	shadow  mono.Time     // until when its queue may be seen
 
 	// What left, in microseconds and bytes.
 	bytes, sent         int
-	firstSent, lastSent int64
-	firstLast           int64 // end of the first burst
+	firstSent, lastSent mono.Time
+	firstLast           mono.Time // end of the first burst
 	firstBytes          int
-	burstSent           int64
+	burstSent           mono.Time
 	burstBytes          int
 	got, gotFirst, lost int
-	firstGot, lastGot   int64
-	leadGot             int64 // when the very first packet came
+	firstGot, lastGot   mono.Time
+	leadGot             mono.Time // when the very first packet came
 	leadBytes           int
-	headLeast, endLeast int64 // delay in its first and last third
+	headLeast, endLeast time.Duration // delay in its first and last third
 }
 
-func (p *prober) first(now int64) {
+func (p *prober) first(now mono.Time) {
 	p.initial, p.retry, p.nextAt = true, probeRetry, now
 }
 
 // Want says that an upgrade to this rate, everything together, is plausible: it is probed for. 0 ends that.
-func (e *Estimator) Want(bps uint64, now int64) {
+func (e *Estimator) Want(bps Bitrate, now mono.Time) {
 	e.now = max(e.now, now)
 	e.probe.want = float64(min(bps, e.cfg.Max))
 }
@@ -83,31 +89,33 @@ func (e *Estimator) Want(bps uint64, now int64) {
 // Probe says what should be sent now beyond the media, to try a higher rate. The sender calls it each time that its pacer has
 // run, every 5 ms while a probe lasts (Tick says so), and tells what it sends by Sent with the probe's ID. Of a session whose
 // receiver reports no packets it is not to be called.
-func (e *Estimator) Probe(now int64) (Probe, bool) {
+func (e *Estimator) Probe(now mono.Time) (Probe, bool) {
 	e.start(now)
 	p := &e.probe
 	if !p.active && !e.beginProbe(e.now) {
 		return Probe{}, false
 	}
-	if e.now-p.startAt > probeTimeout+p.length() || e.now-p.startAt > probeTimeout && e.ctl.stalled {
+	if e.now.Sub(p.startAt) > probeTimeout+p.length() || e.now.Sub(p.startAt) > probeTimeout && e.ctl.stalled {
 		e.abandonProbe(e.now)
 		return Probe{}, false
 	}
 	if e.now > p.askedAt { // a sender that comes round less often sends further ahead, or it would prove less
-		p.lead, p.askedAt = min(max(e.now-max(p.askedAt, p.startAt), probeQuantum), 3*probeQuantum), e.now
+		p.lead, p.askedAt = min(max(e.now.Sub(max(p.askedAt, p.startAt)), probeQuantum), 3*probeQuantum), e.now
 	}
-	due := int(p.rate/8*float64(e.now-p.startAt+p.lead)/float64(second)) - p.sent
+	due := int(p.rate/8*float64(e.now.Sub(p.startAt)+p.lead)/float64(second)) - p.sent
 	if due = min(due, p.bytes-p.sent); due <= 0 {
 		return Probe{}, false
 	}
-	return Probe{ID: p.id, Rate: uint64(p.rate), Bytes: due}, true
+	return Probe{ID: p.id, Rate: Bitrate(p.rate), Bytes: due}, true
 }
 
 // Starting says whether the rate is still searched for in leaps, as at the beginning: nothing has spoken against more.
 func (e *Estimator) Starting() bool { return e.probe.initial }
 
 // length is how long the probe lasts.
-func (p *prober) length() int64 { return int64(float64(p.bytes) * 8 / p.rate * float64(second)) }
+func (p *prober) length() time.Duration {
+	return time.Duration(float64(p.bytes) * 8 / p.rate * float64(second))
+}
 
 // goal is the rate that the next probe tries, 0 if none is due.
 func (e *Estimator) goal() float64 {
@@ -131,7 +139,7 @@ func (e *Estimator) goal() float64 {
 	return 0
 }
 
-func (e *Estimator) beginProbe(now int64) bool {
+func (e *Estimator) beginProbe(now mono.Time) bool {
 	p := &e.probe
 	if p.pending || now < p.nextAt || !e.calm(now) {
 		return false
@@ -142,7 +150,7 @@ func (e *Estimator) beginProbe(now int64) bool {
 		}
 		p.tried++
 	}
-	if !p.initial && now-p.provenAt < probeUse && e.underused(now) {
+	if !p.initial && now.Sub(p.provenAt) < probeUse && e.underused(now) {
 		return false // what was proven last is to be used first: others may have need of the rest
 	}
 	rate := e.goal()
@@ -154,7 +162,7 @@ func (e *Estimator) beginProbe(now int64) bool {
 		id++
 	}
 	// Jitter blurs a short probe.
-	length := e.shaper.startProbe(now, isNearlyIdle(&e.sent, e.target, e.now)) + int64(1500*e.spread())
+	length := e.shaper.startProbe(now, isNearlyIdle(&e.sent, e.target, e.now)) + time.Duration(1500*e.spread())
 	p.id, p.rate, p.startAt, p.active = id, rate, now, true
 	p.lead = probeQuantum
 	p.bytes = max(probeBytes, int(rate/8*float64(length)/float64(second)))
@@ -164,8 +172,8 @@ func (e *Estimator) beginProbe(now int64) bool {
 }
 
 // calm says that nothing speaks against more.
-func (e *Estimator) calm(now int64) bool {
-	if e.feedbacks > 0 && now-e.flight.last(now) > probeIdle {
+func (e *Estimator) calm(now mono.Time) bool {
+	if e.feedbacks > 0 && now.Sub(e.flight.last(now)) > probeIdle {
 		return true // signs of congestion are stale, and an idle path yields no feedback to clear them
 	}
 	c := &e.ctl
@@ -174,18 +182,18 @@ func (e *Estimator) calm(now int64) bool {
 }
 
 // sent counts a packet and returns the probe that it is part of.
-func (p *prober) send(id ProbeID, size int, now int64) ProbeID {
+func (p *prober) send(id ProbeID, size int, now mono.Time) ProbeID {
 	if !p.active {
 		return NoProbe
 	}
-	us := now / 1000
+	us := mono.Time(int64(now) / 1000)
 	if p.sent == 0 {
 		p.firstSent, p.burstSent, p.firstBytes = us, us, 0
 	}
-	if us-p.burstSent >= probeBurst {
+	if us.Sub(p.burstSent) >= probeBurst {
 		p.burstSent, p.burstBytes = us, 0
 	}
-	if us-p.firstSent < probeBurst {
+	if us.Sub(p.firstSent) < probeBurst {
 		p.firstLast, p.firstBytes = us, p.firstBytes+size
 	}
 	p.lastSent = us
@@ -198,7 +206,7 @@ func (p *prober) send(id ProbeID, size int, now int64) ProbeID {
 }
 
 // arrived takes in a packet of a probe; all times are in microseconds.
-func (p *prober) arrived(id ProbeID, sent, arrival int64, size int) {
+func (p *prober) arrived(id ProbeID, sent, arrival mono.Time, size int) {
 	if id == NoProbe || id != p.id || p.sent == 0 {
 		return
 	}
@@ -206,17 +214,17 @@ func (p *prober) arrived(id ProbeID, sent, arrival int64, size int) {
 		p.firstGot, p.lastGot = arrival, arrival
 		p.leadGot, p.leadBytes = arrival, size
 	}
-	if sent-p.firstSent < probeBurst {
+	if sent.Sub(p.firstSent) < probeBurst {
 		p.gotFirst += size
 		p.firstGot = max(p.firstGot, arrival)
 	}
 	p.got += size
 	p.lastGot = max(p.lastGot, arrival)
 	third := p.length() / 3000
-	if at := sent - p.firstSent; at < third {
-		p.headLeast = min(p.headLeast, arrival-sent)
+	if at := sent.Sub(p.firstSent); at < third {
+		p.headLeast = min(p.headLeast, arrival.Sub(sent))
 	} else if at > 2*third-probeBurst {
-		p.endLeast = min(p.endLeast, arrival-sent)
+		p.endLeast = min(p.endLeast, arrival.Sub(sent))
 	}
 }
 
@@ -229,12 +237,12 @@ func (p *prober) missing(id ProbeID, size int) {
 
 // judge says what the probe has shown, once all of it has come or no more will come: the rate that got through, and whether
 // that was all that was sent.
-func (p *prober) judge(now, patience int64, spread float64) (rate float64, full, done bool) {
-	if !p.pending || p.got+p.lost < p.sent && now-p.doneAt < patience {
+func (p *prober) judge(now mono.Time, patience time.Duration, spread float64) (rate float64, full, done bool) {
+	if !p.pending || p.got+p.lost < p.sent && now.Sub(p.doneAt) < patience {
 		return 0, false, false
 	}
 	p.pending = false
-	span, came := p.lastSent-p.firstLast, p.lastGot-p.firstGot
+	span, came := p.lastSent.Sub(p.firstLast), p.lastGot.Sub(p.firstGot)
 	if 10*p.got < 8*p.sent || span <= probeBurst || p.got <= p.gotFirst {
 		return 0, false, true
 	}
@@ -249,10 +257,10 @@ func (p *prober) judge(now, patience int64, spread float64) (rate float64, full,
 	if rate <= 0.9*left {
 		return rate, false, true
 	}
-	tried := min(p.rate, float64(p.sent-p.burstBytes)*8e6/float64(max(p.burstSent-p.firstSent, 1)))
+	tried := min(p.rate, float64(p.sent-p.burstBytes)*8e6/float64(max(p.burstSent.Sub(p.firstSent), 1)))
 	// Where the first burst was a whole picture, what followed left more slowly than was tried, and may have come as fast behind a
 	// queue that the picture had made. Then all of it took longer to come than to leave.
-	if took := p.lastGot - p.leadGot; took > p.lastSent-p.firstSent+probeQuantum/1000 {
+	if took := p.lastGot.Sub(p.leadGot); took > p.lastSent.Sub(p.firstSent)+probeQuantum/1000 {
 		if all := max(rate, float64(p.got-p.leadBytes)*8e6/float64(took)); all <= 0.9*tried {
 			return all, false, true
 		}
@@ -261,14 +269,14 @@ func (p *prober) judge(now, patience int64, spread float64) (rate float64, full,
 }
 
 // judgeProbe makes the target of what a probe has shown.
-func (e *Estimator) judgeProbe(now int64) {
+func (e *Estimator) judgeProbe(now mono.Time) {
 	p := &e.probe
 	e.shaper.abortIfCongested(e, now)
 	rate, full, done := p.judge(now, 2*e.rtt+2*e.interval, e.spread())
 	if !done {
 		return
 	}
-	p.shadow = now + e.response()
+	p.shadow = now.Add(e.response())
 	switch {
 	case 10*(p.got+p.lost) < 8*p.sent:
 		p.nextAt = now // feedback was lost, and says nothing
@@ -292,55 +300,55 @@ func (e *Estimator) judgeProbe(now int64) {
 	}
 }
 
-func (e *Estimator) probeFailed(now int64) {
+func (e *Estimator) probeFailed(now mono.Time) {
 	p := &e.probe
 	if p.initial && !p.again {
-		p.again, p.nextAt = true, now+probeSoon // one that jitter has blurred must not cost a good path its start
+		p.again, p.nextAt = true, now.Add(probeSoon) // one that jitter has blurred must not cost a good path its start
 		return
 	}
 	p.initial = false
-	p.nextAt = now + p.retry
+	p.nextAt = now.Add(p.retry)
 	p.retry = min(p.retry*3/2, probeRetryMax)
 }
 
 // abandonProbe gives up a probe that could not be sent or would lie.
-func (e *Estimator) abandonProbe(now int64) {
+func (e *Estimator) abandonProbe(now mono.Time) {
 	p := &e.probe
 	if p.active {
 		p.doneAt = now
 	}
 	p.active, p.pending = false, false
-	p.nextAt = max(p.nextAt, now+p.retry)
+	p.nextAt = max(p.nextAt, now.Add(p.retry))
 }
 
 // overuse takes in that a queue was seen: what is under way would be measured in it. Who has much waits longer before it asks for
 // more, so that of two who share a path the smaller one comes first.
-func (p *prober) overuse(now int64, target float64) {
+func (p *prober) overuse(now mono.Time, target float64) {
 	p.active, p.pending, p.initial = false, false, false
-	p.nextAt = max(p.nextAt, now+probeCalm+min(int64(target/1e6*float64(second)), probeRetryMax))
+	p.nextAt = max(p.nextAt, now.Add(probeCalm).Add(min(time.Duration(target/1e6*float64(second)), probeRetryMax)))
 }
 
 // shadows says whether a queue of now may be that of a probe.
-func (p *prober) shadows(now int64) bool { return p.active || p.pending || now < p.shadow }
+func (p *prober) shadows(now mono.Time) bool { return p.active || p.pending || now < p.shadow }
 
 // schedule returns when the prober has something to do.
-func (e *Estimator) schedule(now int64) int64 {
+func (e *Estimator) schedule(now mono.Time) mono.Time {
 	p := &e.probe
 	switch {
 	case p.active:
-		return now + probeQuantum
+		return now.Add(probeQuantum)
 	case p.pending:
-		if now-p.doneAt > 2*e.rtt+2*e.interval+second {
+		if now.Sub(p.doneAt) > 2*e.rtt+2*e.interval+second {
 			// No feedback told of it.
 			p.pending = false
 			if e.feedbacks > 0 {
 				e.probeFailed(now)
 			}
-			return now + probeQuantum
+			return now.Add(probeQuantum)
 		}
-		return p.doneAt + 2*e.rtt + 2*e.interval + second + millisecond
+		return p.doneAt.Add(2 * e.rtt).Add(2 * e.interval).Add(second).Add(millisecond)
 	case e.goal() == 0 || e.feedbacks == 0 && p.tried >= unanswered:
 		return never
 	}
-	return max(p.nextAt, now+probeQuantum)
+	return max(p.nextAt, now.Add(probeQuantum))
 }

@@ -3,7 +3,9 @@ package bwe_test
 import (
 	"fmt"
 	"testing"
+	"time"
 
+	"github.com/sotto-edge/sotto/sfu/bwe"
 	"github.com/sotto-edge/sotto/test/lab/suite"
 )
 
@@ -32,13 +34,13 @@ func holds(t *testing.T, want, runs uint64, scenario func(w *world) (figures str
 	}
 }
 
-func kbit(bps uint64) string { return fmt.Sprintf("%d kbit/s", bps/1000) }
+func kbit(bps bwe.Bitrate) string { return fmt.Sprintf("%.0f kbit/s", bps/1000) }
 
 // until runs until f, for d at most, and returns how long it took.
-func (w *world) until(d int64, f func() bool) (int64, bool) {
-	for from := w.now; w.now < from+d; w.run(ms) {
+func (w *world) until(d time.Duration, f func() bool) (time.Duration, bool) {
+	for from := w.now; w.now < from.Add(d); w.run(ms) {
 		if f() {
-			return w.now - from, true
+			return w.now.Sub(from), true
 		}
 	}
 	return d, f()
@@ -51,7 +53,7 @@ func TestStart(t *testing.T) {
 		top, _ := w.until(5*second, func() bool { return c.layer >= 2 })
 		five, ok := w.until(2*second-top, func() bool { return c.est.Target() >= 5e6 })
 		w.run(2 * second)
-		return fmt.Sprintf("1.5 Mbit/s sent after %d ms, 5 Mbit/s proven after %d ms, queue at most %d ms", top/ms, (top+five)/ms, l.peak/ms),
+		return fmt.Sprintf("1.5 Mbit/s sent after %d ms, 5 Mbit/s proven after %d ms, queue at most %d ms", top/ms, int64((top+five)/ms), l.peak/ms),
 			ok && top < second && l.peak < 60*ms && c.layer == 3
 	})
 }
@@ -60,13 +62,13 @@ func TestStart(t *testing.T) {
 // queue. The queue grows by more than four seconds a second until the receiver's next feedback (every 50 ms) can tell of it and
 // has come back: about 300 ms of queue stand by then on a path of 10 ms, whoever the sender is, and 400 ms on one of 40 ms.
 func TestBottleneckAppearsAndClears(t *testing.T) {
-	for _, oneWay := range []int64{5 * ms, 20 * ms} {
-		t.Run(fmt.Sprintf("round trip of %d ms", 2*oneWay/ms), func(t *testing.T) {
-			var sum int64
+	for _, oneWay := range []time.Duration{5 * ms, 20 * ms} {
+		t.Run(fmt.Sprintf("round trip of %d ms", int64(2*oneWay/ms)), func(t *testing.T) {
+			var sum time.Duration
 			seeds(t, func(w *world) (string, bool) {
 				l := w.newLink(20e6, 2*second, oneWay)
 				c := w.newCall(l, oneWay)
-				w.run(10*second + w.rng.Int64N(100*ms))
+				w.run(10*second + time.Duration(w.rng.Int64N(int64(100*ms))))
 				if c.layer != 2 {
 					return "never at the top", false
 				}
@@ -84,7 +86,7 @@ func TestBottleneckAppearsAndClears(t *testing.T) {
 				l.setRate(20e6, 2*second)
 				up, ok := w.until(15*second, func() bool { return c.layer == 2 })
 				return fmt.Sprintf("down decided after %d ms, low after %d ms, queue at most %d ms (later %d), held %d ms at most, target %s, top again after %d ms",
-						down/ms, (low+down)/ms, peak/ms, later/ms, c.longest/ms, kbit(target), up/ms),
+						int64(down/ms), int64((low+down)/ms), peak/ms, later/ms, c.longest/ms, kbit(target), up/ms),
 					ok && down <= 150*ms && low+down < 500*ms && peak <= 600*ms && later < 150*ms && layer == 0 && target < 400_000 && up < 10*second
 			})
 			mean := sum / 10
@@ -165,7 +167,7 @@ func TestDeepQueue(t *testing.T) {
 	seeds(t, func(w *world) (string, bool) {
 		l := w.newLink(1_200_000, second, 20*ms)
 		c := w.newCall(l, 20*ms, 100_000, 200_000, 300_000, 450_000, 600_000, 800_000, 1_000_000, 1_300_000, 1_600_000, 2_000_000)
-		var sum, n, worst int64
+		var sum, n, worst time.Duration
 		w.run(5 * second)
 		first := l.peak
 		got := c.video
@@ -175,7 +177,7 @@ func TestDeepQueue(t *testing.T) {
 		}
 		w.run(60 * second)
 		return fmt.Sprintf("queue at most %d ms at the start, %d ms later, %d ms in the mean; %d of 1200 kbit/s used; target %s",
-				first/ms, worst/ms, sum/n/ms, (c.video-got)*8/60_000, kbit(c.est.Target())),
+				int64(first/ms), worst/ms, sum/n/ms, (c.video-got)*8/60_000, kbit(c.est.Target())),
 			first < 300*ms && worst < 300*ms && sum/n < 60*ms && (c.video-got)*8/60 > 650_000
 	})
 }
@@ -205,16 +207,16 @@ func TestJitter(t *testing.T) {
 // TestLongerRoute: packets take longer from one moment to the next, as they do when a telephone leaves the house. That is no queue, and
 // what is sent goes on.
 func TestLongerRoute(t *testing.T) {
-	for more, jitter := range map[int64]int64{40 * ms: 5 * ms, 100 * ms: 0, 200 * ms: 5 * ms} {
-		t.Run(fmt.Sprintf("%d ms more, jitter of %d ms", more/ms, 2*jitter/ms), func(t *testing.T) {
+	for more, jitter := range map[time.Duration]time.Duration{40 * ms: 5 * ms, 100 * ms: 0, 200 * ms: 5 * ms} {
+		t.Run(fmt.Sprintf("%d ms more, jitter of %d ms", more/ms, int64(2*jitter/ms)), func(t *testing.T) {
 			seeds(t, func(w *world) (string, bool) {
 				l := w.newLink(20e6, 200*ms, 15*ms)
 				l.jitter, l.order = jitter, true
 				c := w.newCall(l, 15*ms, 1_000_000)
-				w.run(5*second + w.rng.Int64N(100*ms))
+				w.run(5*second + time.Duration(w.rng.Int64N(int64(100*ms))))
 				l.delay, c.back = l.delay+more, c.back+more
 				c.minTarget, c.held, c.longest = c.est.Target(), 0, 0
-				none := int64(0)
+				none := time.Duration(0)
 				c.onTick = func() {
 					if c.layer < 0 {
 						none += step
@@ -243,13 +245,13 @@ func TestPauses(t *testing.T) {
 			}
 			if l.rate = 10e6; w.now >= pauseAt {
 				l.rate = 1
-				if w.now > pauseAt+120*ms {
-					pauseAt += 5 * second
+				if w.now > pauseAt.Add(120*ms) {
+					pauseAt = pauseAt.Add(5 * second)
 				}
 			}
 		})
 		w.run(10 * second)
-		var sum, n int64
+		var sum, n time.Duration
 		drops := l.drops
 		c.onTick = func() {
 			if l.rate > 1 {
@@ -302,7 +304,7 @@ func TestLostFeedback(t *testing.T) {
 // seeds, and any change of the estimator draws anew with which: the bound is two standard deviations below that.
 func TestTwoCalls(t *testing.T) {
 	suite.SkipIfShort(t)
-	steps := []uint64{100_000, 200_000, 300_000, 450_000, 600_000, 800_000, 1_000_000, 1_300_000, 1_600_000, 2_000_000, 2_500_000, 3_000_000}
+	steps := []bwe.Bitrate{100_000, 200_000, 300_000, 450_000, 600_000, 800_000, 1_000_000, 1_300_000, 1_600_000, 2_000_000, 2_500_000, 3_000_000}
 	holds(t, 30, 40, func(w *world) (string, bool) {
 		l := w.newLink(2_500_000, 300*ms, 20*ms)
 		a := w.newCall(l, 20*ms, steps...)
@@ -311,7 +313,7 @@ func TestTwoCalls(t *testing.T) {
 		w.run(30 * second)
 		fa, fb := a.video, b.video
 		l.peak = 0
-		var sum, n int64
+		var sum, n time.Duration
 		a.onTick = func() { sum, n = sum+l.waits(), n+1 }
 		w.run(60 * second)
 		ra, rb := float64(a.video-fa)*8/60, float64(b.video-fb)*8/60
@@ -323,13 +325,13 @@ func TestTwoCalls(t *testing.T) {
 // TestGreedyRival shares with a flow that fills the queue and backs off for losses only.
 func TestGreedyRival(t *testing.T) {
 	suite.SkipIfShort(t)
-	steps := []uint64{100_000, 200_000, 300_000, 450_000, 600_000, 800_000, 1_000_000, 1_300_000, 1_600_000, 2_000_000, 2_500_000, 3_000_000}
-	for _, queue := range []int64{60 * ms, 150 * ms, 300 * ms} {
+	steps := []bwe.Bitrate{100_000, 200_000, 300_000, 450_000, 600_000, 800_000, 1_000_000, 1_300_000, 1_600_000, 2_000_000, 2_500_000, 3_000_000}
+	for _, queue := range []time.Duration{60 * ms, 150 * ms, 300 * ms} {
 		t.Run(fmt.Sprintf("queue of %d ms", queue/ms), func(t *testing.T) {
 			seeds(t, func(w *world) (string, bool) {
 				l := w.newLink(3_000_000, queue, 20*ms)
 				c := w.newCall(l, 20*ms, steps...)
-				w.run(5*second + w.rng.Int64N(second))
+				w.run(5*second + time.Duration(w.rng.Int64N(int64(second))))
 				rival := w.newTCP(l, 20*ms)
 				w.run(20 * second)
 				got, theirs := c.delivered, rival.delivered
@@ -337,7 +339,7 @@ func TestGreedyRival(t *testing.T) {
 				ours, other := float64(c.delivered-got)*8/60, float64(rival.delivered-theirs)*8/60
 				rival.stopped = true
 				w.run(10 * second)
-				var sum, n int64
+				var sum, n time.Duration
 				c.onTick = func() { sum, n = sum+l.waits(), n+1 }
 				got = c.delivered
 				w.run(20 * second)

@@ -1,5 +1,11 @@
 package bwe
 
+import (
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/system/mono"
+)
+
 const (
 	// A probe is refuted if severe congestion takes the target below refutedShare of its bitrate within probation.
 	probation    = 5 * second
@@ -21,32 +27,32 @@ const (
 // such a path last long enough to empty the bucket.
 type shaperDetector struct {
 	proven    float64 // bitrate of the last successful probe; 0 once it is refuted
-	provenAt  int64
+	provenAt  mono.Time
 	refuted   float64 // bitrate of the last refuted probe
-	refutedAt int64
-	length    int64 // of long probes; it doubles while they are refuted too
+	refutedAt mono.Time
+	length    time.Duration // of long probes; it doubles while they are refuted too
 
-	pausedProbeAt int64 // provenAt of the last probe that a pause contradicted
-	fromIdle      bool  // the last probe started on a nearly idle path
+	pausedProbeAt mono.Time // provenAt of the last probe that a pause contradicted
+	fromIdle      bool      // the last probe started on a nearly idle path
 
 	got, lost int // bytes of the current probe as of the previous feedback
 }
 
 // isNearlyIdle reports whether the send rate is far below the target.
-func isNearlyIdle(sent *meter, target float64, now int64) bool {
-	return sent.rate(now/1000, 475_000) < idleShare*target
+func isNearlyIdle(sent *meter, target float64, now mono.Time) bool {
+	return sent.rate(int64(now)/1000, 475_000) < idleShare*target
 }
 
 // isSuspected reports whether a probe was refuted and none has succeeded near its bitrate since.
 func (s *shaperDetector) isSuspected() bool { return s.length > 0 && s.proven < backoff*s.refuted }
 
 // isOnProbation reports whether the target rests on a recent probe.
-func (s *shaperDetector) isOnProbation(now int64) bool {
-	return s.proven > 0 && now-s.provenAt < probation+s.length
+func (s *shaperDetector) isOnProbation(now mono.Time) bool {
+	return s.proven > 0 && now.Sub(s.provenAt) < probation+s.length
 }
 
 // isContradicted reports whether target is far below the bitrate of a recent probe.
-func (s *shaperDetector) isContradicted(now int64, target float64) bool {
+func (s *shaperDetector) isContradicted(now mono.Time, target float64) bool {
 	return s.isOnProbation(now) && target < refutedShare*s.proven
 }
 
@@ -56,14 +62,14 @@ func (s *shaperDetector) isProbing(p *prober) bool { return (p.active || p.pendi
 // checkOverload reviews the last probe if the target was just reduced for a queue that is deep or
 // overflows, or for a repeated pause. Milder congestion refutes no probe: it is how a flow gains
 // its share of a shared link.
-func (s *shaperDetector) checkOverload(e *Estimator, now int64) {
-	reduced := e.ctl.held || now-e.ctl.cutAt < 2*e.response()
+func (s *shaperDetector) checkOverload(e *Estimator, now mono.Time) {
+	reduced := e.ctl.held || now.Sub(e.ctl.cutAt) < 2*e.response()
 	if reduced && !e.ctl.rivalry && (e.delay.newest() > deep || e.loss.recent(now) && e.loss.ratio(now) > lossyShare) {
 		s.reviewProbe(now, e.target)
 	}
 	// Pausing the only video keeps the queue shallow, however far that video exceeds the link.
 	if e.ctl.held && s.fromIdle && s.isContradicted(now, e.target) && s.pausedProbeAt != s.provenAt {
-		if s.length > 0 || s.pausedProbeAt != 0 && s.provenAt-s.pausedProbeAt < pauseMemory {
+		if s.length > 0 || s.pausedProbeAt != 0 && s.provenAt.Sub(s.pausedProbeAt) < pauseMemory {
 			s.reviewProbe(now, e.target)
 			s.length = max(s.length, maxFirstProbe) // the bucket had little time to refill, so its size is unknown
 		}
@@ -72,27 +78,27 @@ func (s *shaperDetector) checkOverload(e *Estimator, now int64) {
 }
 
 // reviewProbe lengthens the probes if a reduction to target refutes the last one.
-func (s *shaperDetector) reviewProbe(now int64, target float64) {
+func (s *shaperDetector) reviewProbe(now mono.Time, target float64) {
 	if s.isContradicted(now, target) {
 		s.proven, s.refuted, s.refutedAt = 0, s.proven, now
 		limit := maxLongProbe
 		if s.length == 0 {
 			limit = maxFirstProbe
 		}
-		s.length = min(max(2*s.length, s.length+2*(now-s.provenAt), minLongProbe), limit)
+		s.length = min(max(2*s.length, s.length+2*now.Sub(s.provenAt), minLongProbe), limit)
 	}
 }
 
 // noteBucket takes a limit that drops packets without a queue, which only a token bucket does.
-func (s *shaperDetector) noteBucket(now int64, target, limit float64) {
+func (s *shaperDetector) noteBucket(now mono.Time, target, limit float64) {
 	s.reviewProbe(now, target)
 	s.proven, s.refuted, s.refutedAt, s.length = 0, max(s.refuted, 2*limit), now, max(s.length, maxFirstProbe)
 }
 
 // startProbe returns the minimum duration of a probe that starts now.
-func (s *shaperDetector) startProbe(now int64, idle bool) int64 {
+func (s *shaperDetector) startProbe(now mono.Time, idle bool) time.Duration {
 	s.got, s.lost, s.fromIdle = 0, 0, idle
-	if !s.isSuspected() && !s.isOnProbation(now) || now-s.refutedAt > shaperMemory {
+	if !s.isSuspected() && !s.isOnProbation(now) || now.Sub(s.refutedAt) > shaperMemory {
 		s.length, s.refuted = 0, 0
 	}
 	if s.isSuspected() {
@@ -102,7 +108,7 @@ func (s *shaperDetector) startProbe(now int64, idle bool) int64 {
 }
 
 // abortIfCongested ends a long probe at the first feedback that shows a queue or heavy loss.
-func (s *shaperDetector) abortIfCongested(e *Estimator, now int64) {
+func (s *shaperDetector) abortIfCongested(e *Estimator, now mono.Time) {
 	p := &e.probe
 	if !s.isProbing(p) {
 		return
@@ -111,6 +117,6 @@ func (s *shaperDetector) abortIfCongested(e *Estimator, now int64) {
 	s.got, s.lost = p.got, p.lost
 	if e.delay.newest() > e.threshold() || lost > packetSize && float64(lost) > e.lossControl.getTolerance()*float64(got+lost) {
 		p.active, p.pending = false, false
-		p.nextAt, p.shadow = now+longProbeRetry, now+e.response()+longProbeDrain
+		p.nextAt, p.shadow = now.Add(longProbeRetry), now.Add(e.response()).Add(longProbeDrain)
 	}
 }

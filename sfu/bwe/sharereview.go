@@ -1,5 +1,7 @@
 package bwe
 
+import "github.com/sotto-edge/sotto/internal/system/mono"
+
 const (
 	// shareWindow spans several cycles of the loss-based AIMD.
 	shareWindow = 6 * second
@@ -13,15 +15,15 @@ const (
 // that there is no other flow. But in a shared queue a flow receives more when it sends more, whereas alone it
 // receives the link's rate whatever it sends.
 type shareReview struct {
-	since       int64
+	since       mono.Time
 	sent, acked moments
 }
 
 // refuteRival takes the bitrates at one feedback, and reports whether it ends a window in which the flow was alone.
-func (r *shareReview) refuteRival(sent, acked float64, now int64) bool {
+func (r *shareReview) refuteRival(sent, acked float64, now mono.Time) bool {
 	r.sent.add(sent)
 	r.acked.add(acked)
-	if now-r.since < shareWindow {
+	if now.Sub(r.since) < shareWindow {
 		return false
 	}
 	least, variance := minSentDeviation*r.sent.mean, r.sent.getVariance()

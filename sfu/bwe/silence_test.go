@@ -2,7 +2,9 @@ package bwe_test
 
 import (
 	"testing"
+	"time"
 
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/bwe"
 	"github.com/sotto-edge/sotto/sfu/rtcp"
 )
@@ -11,24 +13,24 @@ import (
 // what was under way is lost, no feedback ends that.
 func TestNothingEndsIt(t *testing.T) {
 	for name, c := range map[string]struct {
-		waits func(i int64) int64 // how long the i-th of the last packets is under way; 0: for ever
+		waits func(i int64) time.Duration // how long the i-th of the last packets is under way; 0: for ever
 		held  bool
-		most  int64
+		most  time.Duration
 	}{
-		"all of a burst but the first is lost": {func(i int64) int64 { return []int64{10 * ms, 0}[min(i, 1)] }, false, 300 * ms},
-		"a deep queue":                         {func(i int64) int64 { return 10*ms + i*8*ms }, true, 800 * ms},
+		"all of a burst but the first is lost": {func(i int64) time.Duration { return []time.Duration{10 * ms, 0}[min(i, 1)] }, false, 300 * ms},
+		"a deep queue":                         {func(i int64) time.Duration { return 10*ms + time.Duration(i*8)*ms }, true, 800 * ms},
 	} {
 		t.Run(name, func(t *testing.T) {
 			e := bwe.New(bwe.Config{Start: 3_000_000})
 			var rec rtcp.TWCCRecorder
-			now, seq := second, uint16(0)
-			send := func(way int64) {
+			now, seq := mono.Time(second), uint16(0)
+			send := func(way time.Duration) {
 				e.Sent(seq, 1200, bwe.NoProbe, now)
 				if way > 0 {
-					rec.Received(seq, now+way)
+					rec.Received(seq, now.Add(way))
 				}
 				seq++
-				now += 5 * ms
+				now = now.Add(5 * ms)
 			}
 			report := func() {
 				for it := rtcp.NewIterator(rec.Append(nil, 1, 2, 1100)); it.Next(); {
@@ -55,13 +57,13 @@ func TestNothingEndsIt(t *testing.T) {
 				t.Fatalf("congested %t, draining %t", e.Congested(), e.Draining())
 			}
 			until := now
-			for e.Congested() && until-now < 10*second {
-				until += 10 * ms
+			for e.Congested() && until.Sub(now) < 10*second {
+				until = until.Add(10 * ms)
 				e.Tick(until)
 			}
-			t.Logf("media waits for %d ms", (until-now)/ms)
-			if until-now > c.most {
-				t.Errorf("media waits for %d ms", (until-now)/ms)
+			t.Logf("media waits for %d ms", int64(until.Sub(now)/ms))
+			if until.Sub(now) > c.most {
+				t.Errorf("media waits for %d ms", int64(until.Sub(now)/ms))
 			}
 		})
 	}
@@ -71,13 +73,13 @@ func TestNothingEndsIt(t *testing.T) {
 func TestSilenceIsNoBlackout(t *testing.T) {
 	e := bwe.New(bwe.Config{Start: 3_000_000})
 	var rec rtcp.TWCCRecorder
-	now := second
+	now := mono.Time(second)
 	for seq := range uint16(1000) {
 		e.Sent(seq, 1200, bwe.NoProbe, now)
 		if seq < 999 {
-			rec.Received(seq, now+10*ms)
+			rec.Received(seq, now.Add(10*ms))
 		}
-		now += 5 * ms
+		now = now.Add(5 * ms)
 		if seq%10 == 9 {
 			for it := rtcp.NewIterator(rec.Append(nil, 1, 2, 1100)); it.Next(); {
 				if f, ok := rtcp.ParseTWCC(it.Packet); ok {
@@ -88,11 +90,11 @@ func TestSilenceIsNoBlackout(t *testing.T) {
 	}
 	before := e.Target()
 	looks := 0
-	for end := now + 30*second; now < end; looks++ {
-		now = min(end, max(e.Tick(now), now+ms))
+	for end := now.Add(30 * second); now < end; looks++ {
+		now = min(end, max(e.Tick(now), now.Add(ms)))
 	}
 	if after := e.Target(); after < before/2 {
-		t.Errorf("%d bit/s after 30 s of silence, %d before", after, before)
+		t.Errorf("%.0f bit/s after 30 s of silence, %.0f before", after, before)
 	}
 	if looks > 20 {
 		t.Errorf("%d looks at nothing", looks)
@@ -103,40 +105,40 @@ func TestSilenceIsNoBlackout(t *testing.T) {
 // queue that has just begun; but of many packets a queue lets some through, and late.
 func TestReceiverThatLooksAway(t *testing.T) {
 	for name, c := range map[string]struct {
-		every  int64   // a packet leaves
-		away   []int64 // at the end of each feedback
+		every  time.Duration   // a packet leaves
+		away   []time.Duration // at the end of each feedback
 		paused bool
 	}{
-		"many packets, for a moment":     {ms, []int64{30 * ms}, false},
-		"few packets: it may be a queue": {8 * ms, []int64{30 * ms}, true},
-		"for long":                       {ms, []int64{90 * ms}, true},
-		"for a moment, then for long":    {ms, []int64{30 * ms, 90 * ms}, true},
+		"many packets, for a moment":     {ms, []time.Duration{30 * ms}, false},
+		"few packets: it may be a queue": {8 * ms, []time.Duration{30 * ms}, true},
+		"for long":                       {ms, []time.Duration{90 * ms}, true},
+		"for a moment, then for long":    {ms, []time.Duration{30 * ms, 90 * ms}, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			e := bwe.New(bwe.Config{Start: 3_000_000})
 			var rec rtcp.TWCCRecorder
-			now, seq := second, uint16(0)
-			run := func(until, seen int64) {
-				for ; now < until; now += c.every {
+			now, seq := mono.Time(second), uint16(0)
+			run := func(until, seen mono.Time) {
+				for ; now < until; now = now.Add(c.every) {
 					if e.Sent(seq, 1200, bwe.NoProbe, now); now < seen {
-						rec.Received(seq, now+5*ms)
+						rec.Received(seq, now.Add(5*ms))
 					}
 					seq++
 				}
 				for it := rtcp.NewIterator(rec.Append(nil, 1, 2, 1100)); it.Next(); {
 					if f, ok := rtcp.ParseTWCC(it.Packet); ok {
-						e.TransportFeedback(f, now+5*ms)
+						e.TransportFeedback(f, now.Add(5*ms))
 					}
 				}
 			}
 			for range 50 {
-				run(now+100*ms, now+100*ms)
+				run(now.Add(100*ms), now.Add(100*ms))
 			}
 			if e.Congested() {
 				t.Fatal("a path without a queue is full")
 			}
 			for _, away := range c.away {
-				run(now+100*ms, now+100*ms-away)
+				run(now.Add(100*ms), now.Add(100*ms).Add(-away))
 			}
 			if e.Congested() != c.paused {
 				t.Errorf("media waits: %t", e.Congested())
@@ -149,8 +151,8 @@ func TestReceiverThatLooksAway(t *testing.T) {
 // than where nothing was ever lost.
 func TestReportsAreLostAsWell(t *testing.T) {
 	for name, c := range map[string]struct {
-		lost        uint16 // one in so many
-		least, most int64  // how long nothing has been heard when media begins to wait
+		lost        uint16        // one in so many
+		least, most time.Duration // how long nothing has been heard when media begins to wait
 	}{
 		"a good path":         {0, 200 * ms, 700 * ms},
 		"a path that loses":   {10, 1200 * ms, 1700 * ms},
@@ -159,14 +161,14 @@ func TestReportsAreLostAsWell(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			e := bwe.New(bwe.Config{Start: 1_000_000})
 			var rec rtcp.TWCCRecorder
-			now, seq := second, uint16(0)
+			now, seq := mono.Time(second), uint16(0)
 			send := func() {
 				e.Sent(seq, 1200, bwe.NoProbe, now)
 				if c.lost == 0 || seq%c.lost != 0 {
-					rec.Received(seq, now+10*ms)
+					rec.Received(seq, now.Add(10*ms))
 				}
 				seq++
-				now += 10 * ms
+				now = now.Add(10 * ms)
 			}
 			for i := range 1000 {
 				send()
@@ -180,11 +182,11 @@ func TestReportsAreLostAsWell(t *testing.T) {
 				}
 			}
 			from := now
-			for !e.Congested() && now-from < 5*second {
+			for !e.Congested() && now.Sub(from) < 5*second {
 				send()
 				e.Tick(now)
 			}
-			if d := now - from; d < c.least || d > c.most {
+			if d := now.Sub(from); d < c.least || d > c.most {
 				t.Errorf("media waits after %d ms of silence", d/ms)
 			}
 		})

@@ -1,5 +1,11 @@
 package bwe
 
+import (
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/system/mono"
+)
+
 const (
 	// A gap in the arrivals is a stall if the packets after it show that the path could have delivered
 	// so many large packets meanwhile.
@@ -26,16 +32,18 @@ const (
 
 // delayEpisode is a period in which packets arrive late. Times are microseconds of the receiver's clock.
 type delayEpisode struct {
-	peak     int64 // queuing delay; 0: there is no episode
-	duration int64
-	stalls   int64 // sum of the gaps that a burst followed
-	gaps     int64 // sum of the later gaps
+	peak     time.Duration // queuing delay; 0: there is no episode
+	duration time.Duration
+	stalls   time.Duration // sum of the gaps that a burst followed
+	gaps     time.Duration // sum of the later gaps
 
-	lastGap, lastGapEnd int64
-	burstBytes          int64 // since lastGapEnd
-	batchSent           int64 // send time of the packet that ended the last gap
+	lastGap    time.Duration
+	lastGapEnd mono.Time
+	burstBytes int64     // since lastGapEnd
+	batchSent  mono.Time // send time of the packet that ended the last gap
 
-	backlogGaps, backlogTime int64 // since the receiver last caught up
+	backlogGaps int64
+	backlogTime time.Duration // since the receiver last caught up
 }
 
 // isQueue reports whether the backlog has lasted too long for a stall.
@@ -44,7 +52,7 @@ func (ep *delayEpisode) isQueue() bool {
 }
 
 // trackBacklog takes a packet's queuing delay and the gap before its arrival.
-func (ep *delayEpisode) trackBacklog(queue, gap int64) {
+func (ep *delayEpisode) trackBacklog(queue, gap time.Duration) {
 	if queue-gap < moment && !ep.isQueue() { // less may be jitter
 		ep.backlogGaps, ep.backlogTime = 0, 0
 	} else if ep.backlogTime += gap; gap > quiet {
@@ -56,20 +64,21 @@ func (ep *delayEpisode) trackBacklog(queue, gap int64) {
 // bottleneck delivers late packets steadily; a stalled receiver reports none, and then a burst.
 type stallDetector struct {
 	episode     delayEpisode
-	lastArrival int64   // microseconds of the receiver's clock
-	before      float64 // the target before the episode
+	lastArrival mono.Time // microseconds of the receiver's clock
+	before      float64   // the target before the episode
 
 	ended              bool // a stall ended in the feedback at hand
-	lastAt, restoredAt int64
+	lastAt, restoredAt mono.Time
 
-	trialAt, trialInterval int64
-	trialFailed            bool
-	trialPartial           bool // the last trial fell short of the next layer, and so tested nothing
+	trialAt       mono.Time
+	trialInterval time.Duration
+	trialFailed   bool
+	trialPartial  bool // the last trial fell short of the next layer, and so tested nothing
 }
 
 // addPacket takes a send time, an arrival time and the queuing delay, in microseconds.
-func (s *stallDetector) addPacket(sent, arrival, queue int64, size int) {
-	ep, gap := &s.episode, min(max(arrival-s.lastArrival, 0), queue)
+func (s *stallDetector) addPacket(sent, arrival mono.Time, queue time.Duration, size int) {
+	ep, gap := &s.episode, min(max(arrival.Sub(s.lastArrival), 0), queue)
 	s.lastArrival = max(s.lastArrival, arrival)
 	if queue < quiet && ep.peak == 0 {
 		return
@@ -79,8 +88,8 @@ func (s *stallDetector) addPacket(sent, arrival, queue int64, size int) {
 	if gap > quiet {
 		ep.batchSent = sent
 		ep.gaps, ep.lastGap, ep.lastGapEnd, ep.burstBytes = ep.gaps+gap, gap, arrival, 0
-	} else if sent-ep.batchSent >= burst { // a shaper releases a GSO batch whole, at any rate
-		if ep.burstBytes += int64(size); ep.lastGap*ep.burstBytes >= stallPackets*packetSize*(s.lastArrival-ep.lastGapEnd) {
+	} else if sent.Sub(ep.batchSent) >= burst { // a shaper releases a GSO batch whole, at any rate
+		if ep.burstBytes += int64(size); time.Duration(int64(ep.lastGap)*ep.burstBytes) >= stallPackets*packetSize*s.lastArrival.Sub(ep.lastGapEnd) {
 			ep.stalls, ep.gaps = ep.stalls+ep.gaps, 0
 		}
 	}
@@ -93,11 +102,11 @@ func (s *stallDetector) addPacket(sent, arrival, queue int64, size int) {
 
 // excuseDelay reports whether a stall explains the delay in this feedback. When a stall has ended, it
 // undoes the reductions that the stall caused.
-func (s *stallDetector) excuseDelay(e *Estimator, now int64) bool {
+func (s *stallDetector) excuseDelay(e *Estimator, now mono.Time) bool {
 	c, ep := &e.ctl, &s.episode
-	starved, stalls := s.lastAt != 0 && now-s.lastAt < starvedWithin, ep.stalls
+	starved, stalls := s.lastAt != 0 && now.Sub(s.lastAt) < starvedWithin, ep.stalls
 	// The burst may be in the next feedback. A path hardly collapses so far between two packets.
-	if starved || ep.gaps == ep.lastGap && float64(ep.gaps)*e.sent.rate(now/1000, 300_000) > collapse*packetSize*8e6 {
+	if starved || ep.gaps == ep.lastGap && float64(ep.gaps)*e.sent.rate(int64(now)/1000, 300_000) > collapse*packetSize*8e6 {
 		stalls += ep.gaps
 	}
 	if s.ended {
@@ -121,11 +130,11 @@ func (s *stallDetector) noteTarget(target float64) {
 	}
 }
 
-func (s *stallDetector) restoreTarget(e *Estimator, now int64) {
+func (s *stallDetector) restoreTarget(e *Estimator, now mono.Time) {
 	if e.target >= s.before {
 		return
 	}
-	if s.restoredAt != 0 && now-s.restoredAt < starvedWithin {
+	if s.restoredAt != 0 && now.Sub(s.restoredAt) < starvedWithin {
 		s.before *= starvedShare
 	}
 	s.restoredAt, e.ctl.rivalry = now, false
@@ -133,13 +142,13 @@ func (s *stallDetector) restoreTarget(e *Estimator, now int64) {
 }
 
 // raiseOnTrial raises the target if it is too low for video: small, or mostly unused.
-func (s *stallDetector) raiseOnTrial(e *Estimator, now int64) {
-	low := e.target < trialRate/2 || e.sent.rate(now/1000, 475_000) < e.target/3
+func (s *stallDetector) raiseOnTrial(e *Estimator, now mono.Time) {
+	low := e.target < trialRate/2 || e.sent.rate(int64(now)/1000, 475_000) < e.target/3
 	interval := minTrialInterval
 	if s.trialFailed {
 		interval = min(2*s.trialInterval, maxTrialInterval)
 	}
-	if low && e.probe.want > e.target && e.loss.ratio(now) <= lossMinimum && now-s.trialAt >= interval {
+	if low && e.probe.want > e.target && e.loss.ratio(now) <= lossMinimum && now.Sub(s.trialAt) >= interval {
 		if s.trialFailed || !s.trialPartial {
 			s.trialInterval = max(interval, minTrialInterval)
 		}

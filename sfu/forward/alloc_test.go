@@ -66,7 +66,7 @@ func TestPathAllocatesNothing(t *testing.T) {
 	step := func() {
 		r.mux.Receive(batches[i], r.now)
 		r.router.Flush(r.now)
-		r.now += 10 * ms
+		r.now = r.now.Add(10 * ms)
 		if r.router.NextDeadline() <= r.now {
 			r.router.Tick(r.now)
 		}
@@ -152,7 +152,7 @@ func TestMirroredPathAllocatesNothing(t *testing.T) {
 		p.up.Publish()
 		p.up.Receive(p.a.router, p.a.mux, 64, p.a.now)
 		for _, r := range []*rig{p.a, p.b} {
-			r.now += 10 * ms
+			r.now = r.now.Add(10 * ms)
 			if r.router.NextDeadline() <= r.now {
 				r.router.Tick(r.now)
 			}
@@ -202,7 +202,7 @@ func BenchmarkForward(b *testing.B) {
 				r.mux.Receive(batch, r.now)
 				r.router.Flush(r.now)
 				busy += time.Since(begin)
-				r.now += ms
+				r.now = r.now.Add(ms)
 			}
 			b.ReportMetric(float64(busy.Nanoseconds())/float64(b.N), "ns/packet")
 			b.ReportMetric(0, "ns/op")

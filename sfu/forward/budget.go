@@ -1,8 +1,10 @@
 package forward
 
 import (
-	"math"
+	"time"
 
+	"github.com/sotto-edge/sotto/internal/system/mono"
+	"github.com/sotto-edge/sotto/sfu/bwe"
 	"github.com/sotto-edge/sotto/sfu/flexfec"
 )
 
@@ -13,8 +15,8 @@ const (
 	// target would rise until a queue stands.
 	redundancyFill = 0.75
 
-	allowanceDepth = 200 * millisecond
-	rateMemory     = second
+	allowanceDepth = 200 * time.Millisecond
+	rateMemory     = time.Second
 )
 
 // repairBudget divides what media leaves of the target. Retransmissions come first; FEC and second copies
@@ -23,39 +25,41 @@ type repairBudget struct {
 	limited                     bool // false until the link has a target
 	retransmissions, redundancy allowance
 
-	bytes      int     // retransmitted since measuredAt
-	rate       float64 // of the retransmissions, in bit/s
-	measuredAt int64
+	bytes      int         // retransmitted since measuredAt
+	rate       bwe.Bitrate // of the retransmissions
+	measuredAt mono.Time
 }
 
-// reserveRetransmissions returns the part of the target that media may use, in bit/s.
-func (b *repairBudget) reserveRetransmissions(target uint64, now int64) uint64 {
-	if elapsed := now - b.measuredAt; elapsed >= adaptInterval {
-		b.rate += (8*float64(b.bytes)*float64(second)/float64(elapsed) - b.rate) * min(float64(elapsed)/float64(rateMemory), 1)
+// reserveRetransmissions returns the part of the target that media may use.
+func (b *repairBudget) reserveRetransmissions(target bwe.Bitrate, now mono.Time) bwe.Bitrate {
+	if elapsed := now.Sub(b.measuredAt); elapsed >= adaptInterval {
+		b.rate += (bwe.RateOf(b.bytes, elapsed) - b.rate).Scale(min(float64(elapsed)/float64(rateMemory), 1))
 		b.bytes, b.measuredAt = 0, now
 	}
-	return target - uint64(min(b.rate, retransmissionShare*float64(target)))
+	return target - min(b.rate, retransmissionShare*target).Floor()
 }
 
 // divide takes the target and the bitrate of the media. settled means that the target is more than a guess.
-func (b *repairBudget) divide(target, media uint64, settled bool) {
-	if b.limited = settled && target != math.MaxInt64; b.limited {
-		b.retransmissions.rate = int64(max(min(float64(target)-float64(media), float64(media)), retransmissionShare*float64(target)) / 8)
-		b.redundancy.rate = int64(max(min(redundancyFill*float64(target)-float64(media), float64(media))-b.rate, 0) / 8)
+func (b *repairBudget) divide(target, media bwe.Bitrate, settled bool) {
+	if b.limited = settled && target != bwe.Unlimited; b.limited {
+		b.retransmissions.rate = max(min(target-media, media), retransmissionShare*target)
+		b.redundancy.rate = max(min(redundancyFill*target-media, media)-b.rate, 0)
 	}
 }
 
-func (b *repairBudget) allows(a *allowance, now int64) bool { return !b.limited || a.hasCredit(now) }
+func (b *repairBudget) allows(a *allowance, now mono.Time) bool {
+	return !b.limited || a.hasCredit(now)
+}
 
 // allowance is a token bucket that one packet may overdraw.
 type allowance struct {
-	rate   int64 // bytes a second
+	rate   bwe.Bitrate
 	credit int64 // bytes
-	at     int64
+	at     mono.Time
 }
 
-func (a *allowance) hasCredit(now int64) bool {
-	depth := max(a.rate*allowanceDepth/second, 2*flexfec.MaxPacket)
-	a.credit, a.at = min(max(a.credit, -depth)+a.rate*min(now-a.at, second)/second, depth), now
-	return a.rate > 0 && a.credit > 0
+func (a *allowance) hasCredit(now mono.Time) bool {
+	depth := max(a.rate.BytesIn(allowanceDepth), 2*flexfec.MaxPacket)
+	a.credit, a.at = min(max(a.credit, -depth)+a.rate.BytesIn(min(now.Sub(a.at), time.Second)), depth), now
+	return a.rate.BytesIn(time.Second) > 0 && a.credit > 0
 }

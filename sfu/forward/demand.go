@@ -1,17 +1,22 @@
 package forward
 
-import "github.com/sotto-edge/sotto/internal/media/rtp"
+import (
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/media/rtp"
+	"github.com/sotto-edge/sotto/internal/system/mono"
+)
 
 // demandPatience is how long a layer is not wanted before its publisher is told to stop it: views change back, and a layer that
 // starts costs a key frame.
-const demandPatience = 2 * second
+const demandPatience = 2 * time.Second
 
 // Demand returns the highest layer that any receiver can make use of, by how large it shows the track. The lowest is always wanted:
 // it is there at once for whoever comes next.
 func (t *Track) Demand() int { return t.demand }
 
 // review looks which layers are of use. What is wanted is asked for at once, and what is not any more is stopped after a while.
-func (t *Track) review(now int64) {
+func (t *Track) review(now mono.Time) {
 	t.updatePull()
 	if t.kind != rtp.KindVideo || len(t.layers) == 1 {
 		return
@@ -33,7 +38,7 @@ func (t *Track) review(now int64) {
 	case top > t.demand || t.lowerAt != 0 && now >= t.lowerAt:
 		m := t.peer.mirror
 		if m != nil && !m.want(top) {
-			t.look(now + 10*millisecond)
+			t.look(now.Add(10 * time.Millisecond))
 			return
 		}
 		t.demand, t.lowerAt = top, 0
@@ -41,12 +46,12 @@ func (t *Track) review(now int64) {
 			t.peer.router.obs.Demand(t, top)
 		}
 	case t.lowerAt == 0:
-		t.look(now + demandPatience)
+		t.look(now.Add(demandPatience))
 	}
 }
 
 // look has the track reviewed again at a time.
-func (t *Track) look(at int64) {
+func (t *Track) look(at mono.Time) {
 	t.lowerAt = at
 	t.peer.router.timers.sooner(t.peer, at)
 }
@@ -84,7 +89,7 @@ func (t *Track) pixelsOf(i int) uint32 {
 }
 
 // measure takes the size of the layer's pictures from what a key frame has told.
-func (l *Layer) measure(now int64) {
+func (l *Layer) measure(now mono.Time) {
 	if n := l.parser.Size().Pixels(); n != 0 && n != l.pixels {
 		l.pixels = n
 		l.track.review(now)

@@ -1,8 +1,9 @@
 package forward
 
 import (
-	"math"
+	"time"
 
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/bwe"
 )
 
@@ -13,7 +14,7 @@ import (
 // The last packet of a picture goes twice without being asked for, where the link has room to spare: that it is lost shows only with
 // the next picture, so that its repair is late by as much, and one more failure makes people see it.
 const (
-	echoDelay = 10 * millisecond
+	echoDelay = 10 * time.Millisecond
 	maxEchoes = 64 // that wait for one peer
 )
 
@@ -21,12 +22,12 @@ const (
 type echo struct {
 	leg    *Leg
 	number int64
-	at     int64
+	at     mono.Time
 }
 
 // echo lets what left as number go a second time, if the link is such that it is worth it. A queue on the path says that packets are
 // lost for want of room: more of them would make it worse.
-func (l *Leg) echo(number, now int64) {
+func (l *Leg) echo(number int64, now mono.Time) {
 	o := &l.peer.out
 	if now >= l.lossyUntil || o.est != nil && o.est.Congested() || len(o.echoes) >= maxEchoes {
 		return
@@ -34,12 +35,12 @@ func (l *Leg) echo(number, now int64) {
 	if o.echoes == nil {
 		o.echoes = make([]echo, 0, maxEchoes)
 	}
-	o.echoes = append(o.echoes, echo{leg: l, number: number, at: now + echoDelay})
-	l.peer.router.timers.sooner(l.peer, now+echoDelay)
+	o.echoes = append(o.echoes, echo{leg: l, number: number, at: now.Add(echoDelay)})
+	l.peer.router.timers.sooner(l.peer, now.Add(echoDelay))
 }
 
 // sendEchoes sends the echoes that are due, as far as the link has room for them.
-func (p *Peer) sendEchoes(now int64) {
+func (p *Peer) sendEchoes(now mono.Time) {
 	o, sent := &p.out, 0
 	for _, e := range o.echoes {
 		if e.at > now {
@@ -62,9 +63,9 @@ func (p *Peer) sendEchoes(now int64) {
 }
 
 // nextEcho returns when the next echo is due.
-func (o *sender) nextEcho() int64 {
+func (o *sender) nextEcho() mono.Time {
 	if len(o.echoes) == 0 {
-		return math.MaxInt64
+		return mono.Never
 	}
 	return o.echoes[0].at
 }
@@ -72,7 +73,7 @@ func (o *sender) nextEcho() int64 {
 // later lets a repair wait for room on the link. While packets wait in the pacer they use up all room there is as it comes, so that a
 // request finds none whenever it comes: without a place of its own in front of them what the receiver stands still for would be sent
 // last of all.
-func (l *Leg) later(number, now int64) {
+func (l *Leg) later(number int64, now mono.Time) {
 	o := &l.peer.out
 	for _, e := range o.held {
 		if e.leg == l && e.number == number {
@@ -101,19 +102,19 @@ func (o *sender) forgetHeld(leg *Leg) {
 	o.held = kept
 }
 
-func (o *sender) mayRetransmit(now int64) bool {
+func (o *sender) mayRetransmit(now mono.Time) bool {
 	return o.pace.spares(now) && o.budget.allows(&o.budget.retransmissions, now)
 }
 
 // sendHeld sends the repairs that waited for room, as far as there is some now, and returns when there is more.
-func (p *Peer) sendHeld(now int64) int64 {
+func (p *Peer) sendHeld(now mono.Time) mono.Time {
 	o, done := &p.out, 0
 	for _, e := range o.held {
 		if !o.mayRetransmit(now) {
 			break
 		}
 		done++
-		if p.ready() && now-e.at <= pacerPatient {
+		if p.ready() && now.Sub(e.at) <= pacerPatient {
 			e.leg.repairNow(e.number, now)
 		}
 	}
@@ -123,10 +124,10 @@ func (p *Peer) sendHeld(now int64) int64 {
 		o.held = o.held[:kept]
 	}
 	if len(o.held) == 0 {
-		return math.MaxInt64
+		return mono.Never
 	}
 	if o.budget.limited && o.budget.retransmissions.credit <= 0 {
-		return max(o.pace.room(o.pace.slack()), now+echoDelay)
+		return max(o.pace.room(o.pace.slack()), now.Add(echoDelay))
 	}
-	return max(o.pace.room(o.pace.slack()), now+quantum)
+	return max(o.pace.room(o.pace.slack()), now.Add(quantum))
 }

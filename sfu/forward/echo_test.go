@@ -3,11 +3,13 @@ package forward_test
 import (
 	"fmt"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 	pionrtcp "github.com/pion/rtcp"
 
 	"github.com/sotto-edge/sotto/internal/media/rtp"
+	"github.com/sotto-edge/sotto/internal/system/mono"
 )
 
 // loses has the client report a loss of its leg n.
@@ -36,7 +38,7 @@ func TestRepairGoesTwiceOnALossyLink(t *testing.T) {
 				t.Errorf("%s: %+v", what, p)
 			}
 			seen[p.index] = true
-			got = append(got, (p.at-began)/ms)
+			got = append(got, int64(p.at.Sub(began)/ms))
 		}
 		if d := cmp.Diff(want, got); d != "" {
 			t.Errorf("%s: sent after ms %s", what, d)
@@ -151,7 +153,7 @@ func TestReferenceTimeIsAnswered(t *testing.T) {
 	r.waited = 0
 	asked := r.now
 	var got []*pionrtcp.ExtendedReport
-	for len(got) == 0 && r.now < asked+2*sec {
+	for len(got) == 0 && r.now < asked.Add(2*sec) {
 		sv.push(delta("x"))
 		r.run(50 * ms)
 		got = reports[*pionrtcp.ExtendedReport](c)
@@ -163,12 +165,12 @@ func TestReferenceTimeIsAnswered(t *testing.T) {
 	if !ok || len(block.Reports) != 2 {
 		t.Fatalf("%+v", got[0].Reports[0])
 	}
-	var delays [2]int64
+	var delays [2]time.Duration
 	for i, want := range []pionrtcp.DLRRReport{{SSRC: 1, LastRR: 0x66667777}, {SSRC: 2, LastRR: 0x88889999}} {
 		d := block.Reports[i]
-		delays[i] = int64(d.DLRR) * sec / 65536
-		if d.SSRC != want.SSRC || d.LastRR != want.LastRR || delays[i] <= 0 || delays[i] > r.now-asked+30*ms {
-			t.Errorf("answer %d is %+v after %d ns", i, d, r.now-asked)
+		delays[i] = time.Duration(d.DLRR) * sec / 65536
+		if d.SSRC != want.SSRC || d.LastRR != want.LastRR || delays[i] <= 0 || delays[i] > r.now.Sub(asked)+30*ms {
+			t.Errorf("answer %d is %+v after %d ns", i, d, r.now.Sub(asked))
 		}
 	}
 	if apart := delays[0] - delays[1]; apart < 9*ms || apart > 11*ms {
@@ -197,12 +199,12 @@ func TestEchoOfWhatWaited(t *testing.T) {
 		k.m.s[0].picture(delta(""), 12_000) // more than may leave at once
 		k.run(100*ms, nil)
 	}
-	left, echoes := make(map[uint16]int64), 0
+	left, echoes := make(map[uint16]mono.Time), 0
 	for _, p := range k.c.got {
 		if p.SSRC == 1001 {
 			left[p.SequenceNumber] = p.at
 		} else if p.SSRC == 2001 && p.at > from {
-			if after := (p.at - left[be16(p.payload)]) / ms; after != 10 {
+			if after := int64(p.at.Sub(left[be16(p.payload)]) / ms); after != 10 {
 				t.Errorf("again after %d ms", after)
 			}
 			echoes++

@@ -1,18 +1,19 @@
 package forward
 
 import (
-	"math"
+	"time"
 
 	"github.com/sotto-edge/sotto/internal/media/rtp"
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/internal/system/prefetch"
 )
 
 // fan schedules the pending packets of all layers for their legs.
 type fan struct {
-	video, audio []*Layer // with pending packets
-	heldTo       int64    // when the first held packet is due; math.MaxInt64: there is none
-	refused      uint64   // datagrams that did not fit into the send buffer, so far
-	fullTo       int64    // until when that buffer counts as full
+	video, audio []*Layer  // with pending packets
+	heldTo       mono.Time // when the first held packet is due; math.MaxInt64: there is none
+	refused      uint64    // datagrams that did not fit into the send buffer, so far
+	fullTo       mono.Time // until when that buffer counts as full
 
 	ready     []*Layer // forwarded in this flush
 	turns     []turn
@@ -32,9 +33,9 @@ type turns struct{ first, last int32 }
 // Flush forwards the pending packets, subscriber by subscriber, so that those for one address leave as one GSO batch. The packets of a
 // video frame may wait for its last one. Audio never waits. It follows the video, because only the last datagram of a batch may be short,
 // unless the send buffer was full recently: the last datagrams are the ones that are dropped.
-func (r *Router) Flush(now int64) {
+func (r *Router) Flush(now mono.Time) {
 	f := &r.fan
-	f.heldTo = math.MaxInt64
+	f.heldTo = mono.Never
 	if now < f.fullTo {
 		f.audio = f.gather(f.audio, now)
 		f.out(now)
@@ -45,7 +46,7 @@ func (r *Router) Flush(now int64) {
 }
 
 // releaseHeld forwards all pending packets, also those of incomplete frames.
-func (r *Router) releaseHeld(now int64) {
+func (r *Router) releaseHeld(now mono.Time) {
 	for _, l := range r.fan.video {
 		l.hold.urgent = true
 	}
@@ -53,14 +54,14 @@ func (r *Router) releaseHeld(now int64) {
 }
 
 // Refused says how many datagrams have found no room on the way out so far.
-func (r *Router) Refused(n uint64, now int64) {
+func (r *Router) Refused(n uint64, now mono.Time) {
 	if f := &r.fan; n != f.refused {
-		f.refused, f.fullTo = n, now+second
+		f.refused, f.fullTo = n, now.Add(time.Second)
 	}
 }
 
 // addTurns gives a turn to each leg that has a use for the packets of l.
-func (f *fan) addTurns(l *Layer, now int64) {
+func (f *fan) addTurns(l *Layer, now mono.Time) {
 	t := l.track
 	for _, leg := range t.legs {
 		prefetch.Object(&leg.peer)
@@ -78,7 +79,7 @@ func (f *fan) addTurns(l *Layer, now int64) {
 }
 
 // isUnusedBy reports whether the leg is sending another simulcast layer, and stays with it.
-func (l *Layer) isUnusedBy(leg *Leg, now int64) bool {
+func (l *Layer) isUnusedBy(leg *Leg, now mono.Time) bool {
 	at := leg.num.layer
 	return at != nil && at != l && !leg.fresh && leg.waits == 0 && int(leg.sel.Target().Stream) == at.index && at.live(now)
 }
@@ -98,7 +99,7 @@ func (f *fan) chainTurns() {
 }
 
 // out forwards what is ready.
-func (f *fan) out(now int64) {
+func (f *fan) out(now mono.Time) {
 	if len(f.ready) == 0 {
 		return
 	}
@@ -136,7 +137,7 @@ func (f *fan) out(now int64) {
 }
 
 // gather adds the layers that are due to f.ready, and returns those that keep packets.
-func (f *fan) gather(layers []*Layer, now int64) []*Layer {
+func (f *fan) gather(layers []*Layer, now mono.Time) []*Layer {
 	kept := layers[:0]
 	for _, l := range layers {
 		h := &l.hold

@@ -3,6 +3,7 @@ package forward_test
 import (
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/sotto-edge/sotto/internal/media/rtp"
 	"github.com/sotto-edge/sotto/internal/net/udp"
@@ -22,7 +23,7 @@ func TestSoundEndsTheRun(t *testing.T) {
 
 	for _, step := range []struct {
 		refused uint64
-		wait    int64
+		wait    time.Duration
 		sound   int // its place
 	}{{0, 0, 1}, {3, 0, 0}, {3, 900 * ms, 0}, {3, 200 * ms, 1}} {
 		r.run(step.wait)

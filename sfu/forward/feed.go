@@ -2,16 +2,18 @@ package forward
 
 import (
 	"encoding/binary"
+	"time"
 
 	"github.com/sotto-edge/sotto/internal/format/plain"
 	"github.com/sotto-edge/sotto/internal/media/rtp"
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/speaker"
 	"github.com/sotto-edge/sotto/sfu/trunk"
 )
 
 // speechTail is how long audio is still sent after speech to a node that pulls speech only. Its
 // speaker detection needs the quiet packets to see the pause.
-const speechTail = 500 * millisecond
+const speechTail = 500 * time.Millisecond
 
 // feed sends a local track to one other node: it is the publisher's side of a Pull.
 type feed struct {
@@ -19,13 +21,13 @@ type feed struct {
 	id, name   uint64
 	mirror     Mirror // the entry in the track's list of mirrors
 	route      trunk.Route
-	expiresAt  int64
+	expiresAt  mono.Time
 	speechOnly bool
-	speechAt   int64 // time of the last packet with speech
+	speechAt   mono.Time // time of the last packet with speech
 }
 
 // handlePull starts or refreshes a feed, and serves the requests that come with the pull.
-func (x *Trunks) handlePull(id uint64, r *plain.Reader, from trunk.Route, now int64) {
+func (x *Trunks) handlePull(id uint64, r *plain.Reader, from trunk.Route, now mono.Time) {
 	name, flags, top, sentAt := r.Uint64(), r.Uint8(), int(r.Uint8()), r.Uint64()
 	if !r.OK() {
 		return
@@ -36,7 +38,7 @@ func (x *Trunks) handlePull(id uint64, r *plain.Reader, from trunk.Route, now in
 		f = nil
 	}
 	ack := binary.BigEndian.AppendUint64(x.begin(messageAck, id), sentAt)
-	ack = binary.BigEndian.AppendUint64(ack, x.router.epoch+ntpOf(now))
+	ack = binary.BigEndian.AppendUint64(ack, x.router.readNTP(now))
 	if t == nil {
 		from.Send(append(ack, 0, 0), nil)
 		return
@@ -51,7 +53,7 @@ func (x *Trunks) handlePull(id uint64, r *plain.Reader, from trunk.Route, now in
 		f.mirror.demand = top
 		flags |= flagKeyFrame
 	}
-	f.route, f.expiresAt, f.speechOnly = from, now+feedLifetime, flags&flagSpeechOnly != 0
+	f.route, f.expiresAt, f.speechOnly = from, now.Add(feedLifetime), flags&flagSpeechOnly != 0
 	before := f.mirror.demand
 	f.mirror.demand = top
 	for _, l := range t.layers[:before+1] {
@@ -66,7 +68,7 @@ func (x *Trunks) handlePull(id uint64, r *plain.Reader, from trunk.Route, now in
 	f.mirror.handleFeedback(r.Rest(), now)
 }
 
-func (f *feed) close(now int64) {
+func (f *feed) close(now mono.Time) {
 	delete(f.trunks.feeds, f.id)
 	f.mirror.origin.RemoveMirror(&f.mirror, now)
 }
@@ -85,7 +87,7 @@ func (f *feed) carries(l *Layer) bool {
 }
 
 // requestKeyFrame asks the publisher for a key frame of the highest layer that is sent.
-func (f *feed) requestKeyFrame(now int64) {
+func (f *feed) requestKeyFrame(now mono.Time) {
 	t := f.mirror.origin
 	for i := len(t.layers) - 1; i >= 0 && t.kind == rtp.KindVideo; i-- {
 		if l := t.layers[i]; l.live(now) && f.carries(l) {
@@ -116,7 +118,7 @@ func (f *feed) detectSpeech(l *Layer, packet []byte) bool {
 			f.speechAt = l.lastAt
 		}
 	}
-	return f.speechAt != 0 && l.lastAt-f.speechAt <= speechTail
+	return f.speechAt != 0 && l.lastAt.Sub(f.speechAt) <= speechTail
 }
 
 // sendReport sends the last sender report of l, converted to this node's clock.

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/sotto-edge/sotto/internal/media/rtp"
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/bwe"
 	"github.com/sotto-edge/sotto/sfu/layer"
 	"github.com/sotto-edge/sotto/sfu/tap"
@@ -142,7 +143,7 @@ func lacksParameterSets(from *Layer, p *packet) bool {
 }
 
 // insertParameterSets sends the cached sets on l if p, which is sent next, lacks them.
-func insertParameterSets(l *Leg, from *Layer, p *packet, now int64) {
+func insertParameterSets(l *Leg, from *Layer, p *packet, now mono.Time) {
 	if !lacksParameterSets(from, p) || p.ext <= l.num.seen {
 		return
 	}
@@ -161,7 +162,7 @@ func insertParameterSets(l *Leg, from *Layer, p *packet, now int64) {
 }
 
 // resendParameterSets retransmits the inserted packet of sp (RFC 4588 §4).
-func resendParameterSets(l *Leg, sp *span, now int64) bool {
+func resendParameterSets(l *Leg, sp *span, now mono.Time) bool {
 	m, _ := l.codec(rtp.H264)
 	if m.RTX == 0 {
 		return false
@@ -173,7 +174,7 @@ func resendParameterSets(l *Leg, sp *span, now int64) bool {
 }
 
 // sendInserted sends a packet that the publisher did not send on one of the leg's streams.
-func sendInserted(l *Leg, s *transport.Stream, payloadType uint8, index int64, timestamp uint32, payload []byte, now int64) bool {
+func sendInserted(l *Leg, s *transport.Stream, payloadType uint8, index int64, timestamp uint32, payload []byte, now mono.Time) bool {
 	header := l.peer.sess.ReserveRTP(maxHeader + len(payload))[:0]
 	header = l.appendHeader(header, &packet{}, payloadType, s.SSRC(), uint16(index), timestamp, layer.Stamp{}, now)
 	if l.peer.sess.SendRTP(s, uint64(index), header, payload) != nil {
@@ -186,7 +187,7 @@ func sendInserted(l *Leg, s *transport.Stream, payloadType uint8, index int64, t
 
 // insertParameterSets copies the cached sets to the ring if p needs them. starts says that p is the first packet of its layer. It
 // returns the sequence number of p's record, and whether that record starts a key frame.
-func (x *Tap) insertParameterSets(from *Layer, p *packet, starts bool, now int64) (sequence int64, key bool) {
+func (x *Tap) insertParameterSets(from *Layer, p *packet, starts bool, now mono.Time) (sequence int64, key bool) {
 	if starts {
 		x.insertedAt = math.MinInt64
 	}
@@ -198,7 +199,7 @@ func (x *Tap) insertParameterSets(from *Layer, p *packet, starts bool, now int64
 	}
 	x.ring.Put(&tap.Record{
 		Kind: tap.Packet, Codec: rtp.H264, Layer: uint8(from.index), Key: p.info.Key, Stream: from.id,
-		At: now, Sequence: p.ext + x.inserted, Data: buildParameterSetsPacket(from, &p.h),
+		At: int64(now), Sequence: p.ext + x.inserted, Data: buildParameterSetsPacket(from, &p.h),
 	})
 	x.inserted, x.insertedAt = x.inserted+1, p.ext
 	return p.ext + x.inserted, false

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"slices"
 	"testing"
+	"time"
 
 	pionrtcp "github.com/pion/rtcp"
 
@@ -35,7 +36,7 @@ func startEncoder(r *rig) (*forward.Track, *source) {
 }
 
 // sendGOP sends a P-frame, an IDR frame of two slices, and a P-frame.
-func sendGOP(s *source, run func(int64)) {
+func sendGOP(s *source, run func(time.Duration)) {
 	s.c.deliver(s.next(pSlice))
 	run(10 * ms)
 	s.c.deliver(s.packet(idrSlice, false), s.next(secondSlice))
@@ -180,7 +181,7 @@ func TestH264InspectionAllocatesNothing(t *testing.T) {
 		batches = append(batches, batch)
 	}
 	step := func() {
-		r.now += 10 * ms
+		r.now = r.now.Add(10 * ms)
 		r.mux.Receive(batches[0], r.now)
 		r.router.Flush(r.now)
 		batches = batches[1:]

@@ -1,17 +1,22 @@
 package forward
 
-import "github.com/sotto-edge/sotto/internal/media/rtp"
+import (
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/media/rtp"
+	"github.com/sotto-edge/sotto/internal/system/mono"
+)
 
 // LegHealth are the figures by which it is judged how a leg fares. Counts are from the leg's beginning.
 type LegHealth struct {
-	Due         bool   // something is to be sent: what it shows comes in, and is seen
-	Packets     uint32 // sent
-	Resent      uint32 // and sent once more because they were asked for
-	Lost        int32  // as the receiver reports it, which does not know of what was sent again
-	Fraction    uint8  // of 256 packets, how many were lost between its last two reports
-	KeyRequests uint32 // of the receiver: its picture stands still
-	RoundTrip   int64  // nanoseconds; 0: not known
-	Jitter      int64  // nanoseconds
+	Due         bool          // something is to be sent: what it shows comes in, and is seen
+	Packets     uint32        // sent
+	Resent      uint32        // and sent once more because they were asked for
+	Lost        int32         // as the receiver reports it, which does not know of what was sent again
+	Fraction    uint8         // of 256 packets, how many were lost between its last two reports
+	KeyRequests uint32        // of the receiver: its picture stands still
+	RoundTrip   time.Duration // 0: not known
+	Jitter      time.Duration
 	Sent        uint32 // pixels of the picture that is sent
 	Useful      uint32 // and of the one that should be: the smallest that comes in and is as large as it is shown
 	Slower      uint8  // temporal layers that are left out
@@ -19,12 +24,12 @@ type LegHealth struct {
 	// PathLoss is the fraction of all packets to the peer that congestion feedback reported lost in the
 	// last second. Unlike Lost, it excludes packets that never reached this node.
 	PathLoss float64
-	// ScreenDelay is how long the oldest packet of a shared screen has waited for the link, in nanoseconds.
-	ScreenDelay int64
+	// ScreenDelay is how long the oldest packet of a shared screen has waited for the link.
+	ScreenDelay time.Duration
 }
 
 // Health returns the figures of the leg.
-func (l *Leg) Health(now int64) LegHealth {
+func (l *Leg) Health(now mono.Time) LegHealth {
 	h := LegHealth{
 		Packets: l.packets, Resent: l.resends, Lost: l.lost, Fraction: l.fraction, KeyRequests: l.keyRequests, RoundTrip: l.peer.RoundTrip(),
 	}
@@ -32,7 +37,7 @@ func (l *Leg) Health(now int64) LegHealth {
 		h.PathLoss = est.Loss()
 	}
 	if l.clock > 0 {
-		h.Jitter = int64(l.jitter) * second / l.clock
+		h.Jitter = measureTicks(int64(l.jitter), l.clock)
 	}
 	t := l.track
 	if t == nil || t.muted || !l.Usable() || !l.peer.ready() || t.best(now) == nil {
@@ -47,7 +52,7 @@ func (l *Leg) Health(now int64) LegHealth {
 	}
 	h.Due = true
 	if queue := &l.peer.out.pace.slides; l.slides && l.waits > 0 {
-		h.ScreenDelay = now - queue.queue[queue.head].at
+		h.ScreenDelay = now.Sub(queue.queue[queue.head].at)
 	}
 	current := l.sel.Current()
 	for i, y := range t.layers {
@@ -72,16 +77,16 @@ func (l *Leg) Health(now int64) LegHealth {
 // TrackHealth are the figures by which it is judged how a publication comes in. Counts are from the beginning of the streams that come
 // now: they may fall when streams change.
 type TrackHealth struct {
-	Expected, Received uint64 // packets, retransmissions left out
-	GaveUp             uint64 // of pictures: those that were asked for and never came
-	RoundTrip          int64  // nanoseconds; 0: not known
-	Jitter             int64  // nanoseconds
-	Live               int    // layers up to the highest that comes
-	Wanted             int    // that are of use, as far as they ever came
+	Expected, Received uint64        // packets, retransmissions left out
+	GaveUp             uint64        // of pictures: those that were asked for and never came
+	RoundTrip          time.Duration // 0: not known
+	Jitter             time.Duration
+	Live               int // layers up to the highest that comes
+	Wanted             int // that are of use, as far as they ever came
 }
 
 // Health returns the figures of the track. It is for the shard of its publisher.
-func (t *Track) Health(now int64) TrackHealth {
+func (t *Track) Health(now mono.Time) TrackHealth {
 	h := TrackHealth{RoundTrip: t.peer.RoundTrip(), Wanted: min(t.demand+1, t.sizes)}
 	for i, l := range t.layers {
 		if l.nack != nil {
@@ -94,7 +99,7 @@ func (t *Track) Health(now int64) TrackHealth {
 		h.Received += l.reception.Packets
 		if l.live(now) {
 			h.Live = i + 1
-			h.Jitter = max(h.Jitter, int64(l.reception.Jitter())*second/max(int64(t.codec.ClockRate()), 1))
+			h.Jitter = max(h.Jitter, measureTicks(int64(l.reception.Jitter()), max(int64(t.codec.ClockRate()), 1)))
 		}
 	}
 	return h

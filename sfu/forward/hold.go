@@ -2,15 +2,17 @@ package forward
 
 import (
 	"math"
+	"time"
 
 	"github.com/sotto-edge/sotto/internal/media/rtp"
+	"github.com/sotto-edge/sotto/internal/system/mono"
 )
 
 const (
 	// maxHold is the longest that the first packets of a paced frame wait for its last one.
-	maxHold = 20 * millisecond
+	maxHold = 20 * time.Millisecond
 	// holdPenalty is how much later a frame may be complete at a subscriber because it left as a burst.
-	holdPenalty = millisecond
+	holdPenalty = time.Millisecond
 	// usefulHold is three full packets. A batch of four has most of the gain, so a subscriber that
 	// accepts less does not shorten the batches of the others.
 	usefulHold = 3600
@@ -23,32 +25,33 @@ const (
 // long for that burst is "immediate", and gets the packets as they arrive. Legs are classified
 // whenever a layer is released, so that holding a packet reads no subscriber's state.
 type frameHold struct {
-	due     int64 // when the plan is to be made again; 0: in the next flush
-	listed  bool  // the layer is in one of the fan's lists
-	urgent  bool  // nothing may wait
-	closed  bool  // the pending packets are not just the start of one delta frame
-	partial bool  // the current flush is for the immediate legs only
+	due     mono.Time // when the plan is to be made again; 0: in the next flush
+	listed  bool      // the layer is in one of the fan's lists
+	urgent  bool      // nothing may wait
+	closed  bool      // the pending packets are not just the start of one delta frame
+	partial bool      // the current flush is for the immediate legs only
 
-	heldSince int64 // arrival of the first pending packet
-	since     int64 // arrival of the first packet that no leg has had
-	bytes     int   // of the pending packets
-	heldBytes int   // of those that have been held
-	budget    int   // the most bytes that all legs accept, except the immediate ones
-	need      int   // the budget below which a leg becomes immediate in this release
-	immediate int   // number of immediate legs
-	sent      int   // number of pending packets that they have had
+	heldSince mono.Time // arrival of the first pending packet
+	since     mono.Time // arrival of the first packet that no leg has had
+	bytes     int       // of the pending packets
+	heldBytes int       // of those that have been held
+	budget    int       // the most bytes that all legs accept, except the immediate ones
+	need      int       // the budget below which a leg becomes immediate in this release
+	immediate int       // number of immediate legs
+	sent      int       // number of pending packets that they have had
 	sentBytes int
 
-	lastAt, lastExt int64
-	gap             int64 // between the packets of a frame, smoothed
-	lastTS          uint32
+	lastAt  mono.Time
+	lastExt int64
+	gap     time.Duration // between the packets of a frame, smoothed
+	lastTS  uint32
 }
 
 // addPacket notes a packet that becomes pending. late says that it is a retransmission.
-func (h *frameHold) addPacket(p *packet, late bool, now int64) {
+func (h *frameHold) addPacket(p *packet, late bool, now mono.Time) {
 	sameFrame := p.h.Timestamp == h.lastTS && h.lastAt != 0
 	if sameFrame {
-		h.gap += (now - h.lastAt - h.gap) / 8
+		h.gap += (now.Sub(h.lastAt) - h.gap) / 8
 	}
 	if h.bytes == 0 {
 		h.heldSince, h.urgent, h.closed = now, false, false
@@ -66,13 +69,13 @@ func (h *frameHold) addPacket(p *packet, late bool, now int64) {
 
 // planFlush says whether packets of l are forwarded now, and when those that stay pending are due.
 // The time is zero if none stay.
-func (h *frameHold) planFlush(l *Layer, now int64) (forward bool, due int64) {
+func (h *frameHold) planFlush(l *Layer, now mono.Time) (forward bool, due mono.Time) {
 	h.partial = false
 	if l.track.kind != rtp.KindVideo || len(l.pending) == 0 {
 		return true, 0
 	}
 	last := &l.pending[len(l.pending)-1]
-	due = h.heldSince + maxHold
+	due = h.heldSince.Add(maxHold)
 	holds := !h.urgent && !h.closed && h.bytes <= h.budget && now < due
 	if holds {
 		h.heldBytes = h.bytes
@@ -80,8 +83,8 @@ func (h *frameHold) planFlush(l *Layer, now int64) (forward bool, due int64) {
 	switch {
 	case holds && (h.immediate == 0 || h.sent == len(l.pending)):
 		return false, due
-	case !h.urgent && !last.h.Marker && h.gap <= quantum/2 && now < h.since+quantum: // the frame arrives as a burst
-		return false, h.since + quantum
+	case !h.urgent && !last.h.Marker && h.gap <= quantum/2 && now < h.since.Add(quantum): // the frame arrives as a burst
+		return false, h.since.Add(quantum)
 	case holds:
 		h.partial = true
 		return true, due
@@ -121,12 +124,12 @@ func (h *frameHold) reset() { h.bytes, h.heldBytes, h.sent, h.sentBytes = 0, 0, 
 
 // updateHoldBudget sets how many bytes of a frame may be held for the subscriber. On a lossy link none
 // may, because the first packets' retransmissions would be later too.
-func (o *sender) updateHoldBudget(now int64) {
+func (o *sender) updateHoldBudget(now mono.Time) {
 	bytes, known := o.est.EstimateBurst(holdPenalty)
 	if !known {
 		bytes = usefulHold // the next bursts measure the link
 	}
-	o.holdBudget = min(bytes, int(int64(o.pace.rate/8)*pacerBurst/second))
+	o.holdBudget = min(bytes, int(o.pace.rate.BytesIn(pacerBurst)))
 	if o.overflowed(now) || o.est.Loss() > 0 {
 		o.holdBudget = 0
 	}

@@ -4,9 +4,12 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/sotto-edge/sotto/internal/media/rtp"
 	"github.com/sotto-edge/sotto/internal/net/udp"
+	"github.com/sotto-edge/sotto/internal/system/mono"
+	"github.com/sotto-edge/sotto/sfu/bwe"
 	"github.com/sotto-edge/sotto/sfu/forward"
 )
 
@@ -32,7 +35,7 @@ func newPacedCall(t *testing.T, packets int, rates ...int64) *pacedCall {
 	return k
 }
 
-func (k *pacedCall) wait(d int64) {
+func (k *pacedCall) wait(d time.Duration) {
 	k.run(d)
 	for _, p := range k.links {
 		p.carry(k.now)
@@ -51,16 +54,16 @@ func (k *pacedCall) makePacket(first, last bool) []byte {
 }
 
 // sendFrame returns, for each link, how much later the frame was complete than its last packet alone would have been.
-func (k *pacedCall) sendFrame(packets int) (penalties []int64) {
-	var lastAt int64
+func (k *pacedCall) sendFrame(packets int) (penalties []time.Duration) {
+	var lastAt mono.Time
 	for i := range packets {
 		lastAt = k.now
 		k.camera.c.deliver(k.makePacket(i == 0, i == packets-1))
-		k.wait(16 * ms / int64(packets))
+		k.wait(time.Duration(int64(16*ms) / int64(packets)))
 	}
 	k.wait(17_321_000)
 	for _, p := range k.links {
-		penalties = append(penalties, p.free-lastAt-1122*8*sec/p.rate)
+		penalties = append(penalties, p.free.Sub(lastAt)-time.Duration(int64(1122*8*sec)/p.rate))
 	}
 	return penalties
 }
@@ -76,7 +79,7 @@ func TestFrameHoldFollowsEachLink(t *testing.T) {
 		t.Run(fmt.Sprint(packets, " packets"), func(t *testing.T) {
 			const frames = 1800
 			k := newPacedCall(t, packets, rates...)
-			late, estimates := make([]int, len(rates)), make([]uint64, len(rates))
+			late, estimates := make([]int, len(rates)), make([]bwe.Bitrate, len(rates))
 			for i, p := range k.links {
 				p.c.got, p.seen, estimates[i] = nil, 0, p.c.peer.Estimate()
 			}
@@ -97,8 +100,8 @@ func TestFrameHoldFollowsEachLink(t *testing.T) {
 				if n := countBatches(got); p.rate >= 40e6 && n > frames*max(1, packets/4)*21/20 {
 					t.Errorf("%d Mbit/s: %d batches for %d frames", p.rate/1e6, n, frames)
 				}
-				if e := p.c.peer.Estimate(); e < estimates[i] || e > uint64(p.rate) {
-					t.Errorf("%d Mbit/s: the estimate went from %d to %d", p.rate/1e6, estimates[i], e)
+				if e := p.c.peer.Estimate(); e < estimates[i] || e > bwe.Bitrate(p.rate) {
+					t.Errorf("%d Mbit/s: the estimate went from %.0f to %.0f", p.rate/1e6, estimates[i], e)
 				}
 			}
 		})
@@ -191,9 +194,9 @@ func TestFrameHoldAllocatesNothing(t *testing.T) {
 		for range 4 {
 			k.mux.Receive(input[:1], k.now)
 			k.router.Flush(k.now)
-			input, k.now = input[1:], k.now+4*ms
+			input, k.now = input[1:], k.now.Add(4*ms)
 		}
-		k.now += 17 * ms
+		k.now = k.now.Add(17 * ms)
 	})
 	if held := k.router.Counters.FramesHeld - before; allocations != 0 || held < frames {
 		t.Errorf("%v allocations per frame, with %d frames held", allocations, held)

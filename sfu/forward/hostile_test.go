@@ -4,6 +4,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
+	"time"
 
 	pionrtcp "github.com/pion/rtcp"
 
@@ -105,7 +106,7 @@ func TestHostileRTCP(t *testing.T) {
 			c = b.c
 		}
 		b.router.RTCP(c.sess, m, b.now)
-		b.now += int64(rnd.IntN(int(ms)))
+		b.now = b.now.Add(time.Duration(rnd.IntN(int(ms))))
 		if i%100 == 0 {
 			b.run(0)
 			b.sent, b.moved = nil, 0
@@ -117,8 +118,8 @@ func TestHostileRTCP(t *testing.T) {
 	if n.MalformedRTCP < 10_000 || n.IgnoredRTCP < 1000 || n.KeyRequestsIn < 1000 || n.NACKsIn < 1000 || n.ReceiverEstimates < 1000 || n.FeedbackIn < 1000 {
 		t.Errorf("counters %+v", n)
 	}
-	if limit := uint64(b.now-1000*sec)/uint64(500*ms)*3 + 10; n.KeyRequestsOut > limit {
-		t.Errorf("%d PLI in %d ms", n.KeyRequestsOut, (b.now-1000*sec)/ms)
+	if limit := uint64(b.now.Add(-1000*sec))/uint64(500*ms)*3 + 10; n.KeyRequestsOut > limit {
+		t.Errorf("%d PLI in %d ms", n.KeyRequestsOut, int64(b.now.Add(-1000*sec))/int64(ms))
 	}
 	b.alive(t)
 }
@@ -153,7 +154,7 @@ func TestHostileRTP(t *testing.T) {
 			p = mutate(rnd, p)
 		}
 		b.packet(p)
-		b.now += int64(rnd.IntN(int(ms)))
+		b.now = b.now.Add(time.Duration(rnd.IntN(int(ms))))
 		if i%16 == 0 {
 			b.router.Flush(b.now)
 		}
@@ -217,7 +218,7 @@ func FuzzRTCP(f *testing.F) {
 	b := newBusy(f)
 	b.null = true
 	f.Fuzz(func(_ *testing.T, compound []byte) {
-		b.now += ms
+		b.now = b.now.Add(ms)
 		b.router.RTCP(b.a.sess, append([]byte(nil), compound...), b.now)
 		b.router.RTCP(b.c.sess, compound, b.now)
 		b.router.Tick(b.now)
@@ -234,7 +235,7 @@ func FuzzRTP(f *testing.F) {
 		if len(p) > 1500 {
 			return
 		}
-		b.now += ms
+		b.now = b.now.Add(ms)
 		b.packet(p)
 		b.router.Flush(b.now)
 		b.router.Tick(b.now)

@@ -1,10 +1,11 @@
 package forward
 
 import (
-	"math"
 	"slices"
+	"time"
 
 	"github.com/sotto-edge/sotto/internal/media/rtp"
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/bwe"
 	"github.com/sotto-edge/sotto/sfu/layer"
 	"github.com/sotto-edge/sotto/sfu/transport"
@@ -51,21 +52,21 @@ type Leg struct {
 	lastTS      uint32
 	packets     uint32
 	octets      uint32
-	lastAt      int64
-	lossyUntil  int64 // until when the loss justifies redundancy
+	lastAt      mono.Time
+	lossyUntil  mono.Time // until when the loss justifies redundancy
 
 	// Every video packet also uses this one.
 	sel layer.Selector
 
 	view      View
-	slides    bool  // its packets wait in the pacer's queue for screens
-	beginning bool  // they include the key frame that it starts with
-	keyed     int64 // number of the last key frame that it started with
-	clock     int64 // clock rate of the last packet
-	waiting   int64 // since when it waits for a key frame; 0: it does not
+	slides    bool      // its packets wait in the pacer's queue for screens
+	beginning bool      // they include the key frame that it starts with
+	keyed     int64     // number of the last key frame that it started with
+	clock     int64     // clock rate of the last packet
+	waiting   mono.Time // since when it waits for a key frame; 0: it does not
 
-	screenKey uint32 // timestamp of the last key frame that left the queue for screens
-	lateUntil int64  // see screenLate
+	screenKey uint32    // timestamp of the last key frame that left the queue for screens
+	lateUntil mono.Time // see screenLate
 
 	legRepair
 	legReports
@@ -86,8 +87,8 @@ type legReports struct {
 	reported    uint32 // Leg.packets at the last receiver report
 	silence     silence
 	srMid       uint32 // middle 32 bits of the NTP time in the last sender report
-	srAt        int64
-	rtt         int64
+	srAt        mono.Time
+	rtt         time.Duration
 	lost        int32 // cumulative, as the receiver reports it
 	fraction    uint8
 	jitter      uint32
@@ -97,7 +98,7 @@ type legReports struct {
 
 type resent struct {
 	number int64
-	at     int64
+	at     mono.Time
 }
 
 func newSelector() (s layer.Selector) {
@@ -161,7 +162,7 @@ func (l *Leg) codec(c rtp.Codec) (CodecMap, bool) {
 }
 
 // Bind makes the leg show t from the next packet (audio) or key frame (video) on; nil frees it.
-func (l *Leg) Bind(t *Track, now int64) {
+func (l *Leg) Bind(t *Track, now mono.Time) {
 	if l.track == t {
 		return
 	}
@@ -184,7 +185,7 @@ func (l *Leg) Bind(t *Track, now int64) {
 }
 
 // restart makes the leg begin anew with the next packet it can begin with.
-func (l *Leg) restart(now int64) {
+func (l *Leg) restart(now mono.Time) {
 	l.num.reset()
 	l.sel.Reset()
 	l.waiting = 0
@@ -193,7 +194,7 @@ func (l *Leg) restart(now int64) {
 // askKey has the leg begin with the last key frame, if it waits for one and that is at hand, or asks the publisher for a new one.
 // Before its receiver is connected none is of use: it would be gone by then, and the next one is not to be had at once (see
 // keyInterval).
-func (l *Leg) askKey(now int64) {
+func (l *Leg) askKey(now mono.Time) {
 	if l.track == nil || l.kind != rtp.KindVideo || !l.peer.ready() {
 		return
 	}
@@ -210,7 +211,7 @@ func (l *Leg) askKey(now int64) {
 }
 
 // forward sends what is pending of from, as far as this leg shows it.
-func (l *Leg) forward(from *Layer, now int64) {
+func (l *Leg) forward(from *Layer, now mono.Time) {
 	ps, size := from.pending, 0
 	if l.kind == rtp.KindVideo {
 		ps, size = from.hold.assignPackets(from, l)
@@ -247,7 +248,7 @@ func (l *Leg) forward(from *Layer, now int64) {
 }
 
 // apply gives a packet of from its number, or none, and sends it.
-func (l *Leg) apply(from *Layer, p *packet, v layer.Verdict, stamp layer.Stamp, now int64) {
+func (l *Leg) apply(from *Layer, p *packet, v layer.Verdict, stamp layer.Stamp, now mono.Time) {
 	at := l.shows(from)
 	switch {
 	case v == layer.Begin || v == layer.Send && !at:
@@ -284,7 +285,7 @@ func (l *Leg) open() bool {
 
 // choose says what becomes of p. Key frames are read from clear bytes; should a codec hide them, the leg starts without after a
 // while rather than never.
-func (l *Leg) choose(from *Layer, p *packet, now int64) (layer.Verdict, layer.Stamp) {
+func (l *Leg) choose(from *Layer, p *packet, now mono.Time) (layer.Verdict, layer.Stamp) {
 	if l.kind == rtp.KindAudio {
 		if l.shows(from) {
 			return layer.Send, layer.Stamp{}
@@ -319,7 +320,7 @@ func (l *Leg) choose(from *Layer, p *packet, now int64) (layer.Verdict, layer.St
 	if l.waiting == 0 {
 		l.waiting = now
 	}
-	if now-l.waiting > keyPatience {
+	if now.Sub(l.waiting) > keyPatience {
 		blind := p.info
 		blind.Key, blind.Start = true, true
 		v, stamp = l.sel.Select(from.index, &blind)
@@ -328,11 +329,11 @@ func (l *Leg) choose(from *Layer, p *packet, now int64) (layer.Verdict, layer.St
 }
 
 // start begins a new span with p: the numbers go on where they stopped, the timestamp as far as the clock has gone since.
-func (l *Leg) start(from *Layer, p *packet, stamp layer.Stamp, now int64) {
+func (l *Leg) start(from *Layer, p *packet, stamp layer.Stamp, now mono.Time) {
 	clock := int64(p.codec.ClockRate())
 	ts := l.lastTS
 	if l.lastAt != 0 {
-		gap := (now - l.lastAt) * clock / second
+		gap := countTicks(now.Sub(l.lastAt), clock)
 		if gap < clock/100 {
 			gap = clock / 100
 		}
@@ -349,7 +350,7 @@ func (l *Leg) start(from *Layer, p *packet, stamp layer.Stamp, now int64) {
 }
 
 // send sends p under the leg's next number.
-func (l *Leg) send(p *packet, stamp layer.Stamp, now int64) {
+func (l *Leg) send(p *packet, stamp layer.Stamp, now mono.Time) {
 	r := l.peer.router
 	m, payload, ok := l.suit(p, now)
 	if !ok {
@@ -407,7 +408,7 @@ func (l *Leg) send(p *packet, stamp layer.Stamp, now int64) {
 
 // leave leaves p out. If it has come late its number is given already, and an empty packet goes in its place, so that the receiver
 // does not ask for it for ever.
-func (l *Leg) leave(p *packet, now int64) {
+func (l *Leg) leave(p *packet, now mono.Time) {
 	number, ts, hole := l.num.leave(p.ext)
 	if !hole {
 		return
@@ -431,7 +432,7 @@ func (l *Leg) leave(p *packet, now int64) {
 
 // resend answers a request for the leg's number seq, unless it is a copy of one just before. Who asks again after a round trip may do
 // so sooner than that by our measure of it, which is another and lags: half of it tells the two apart.
-func (l *Leg) resend(seq uint16, now int64) {
+func (l *Leg) resend(seq uint16, now mono.Time) {
 	r := l.peer.router
 	number := l.num.extend(seq)
 	wait := max(l.peer.RoundTrip()/2, resendInterval)
@@ -439,7 +440,7 @@ func (l *Leg) resend(seq uint16, now int64) {
 		l.resent = new([64]resent)
 	}
 	last := &l.resent[uint64(number)%uint64(len(l.resent))]
-	if last.number == number && now-last.at < wait {
+	if last.number == number && now.Sub(last.at) < wait {
 		return
 	}
 	if l.beginning || number < l.keyed && l.peer.out.narrow(now) || l.peer.out.repairs <= 0 {
@@ -457,7 +458,7 @@ func (l *Leg) resend(seq uint16, now int64) {
 }
 
 // repairNow sends what was asked for.
-func (l *Leg) repairNow(number, now int64) bool {
+func (l *Leg) repairNow(number int64, now mono.Time) bool {
 	r := l.peer.router
 	size := l.again(number, 0, bwe.NoProbe, now)
 	if size == 0 {
@@ -487,7 +488,7 @@ func (l *Leg) beyondRepair(number int64) *Layer {
 		return nil
 	}
 	from, ext := sp.layer, number-sp.offset
-	if ext < from.opening.first || !from.ring.Past(ext) || from.nack.Next() != math.MaxInt64 { // or it may be what the publisher is asked for
+	if ext < from.opening.first || !from.ring.Past(ext) || from.nack.Next() != mono.Never { // or it may be what the publisher is asked for
 		return nil
 	}
 	return from
@@ -496,7 +497,7 @@ func (l *Leg) beyondRepair(number int64) *Layer {
 // again sends a packet of the history once more, over the retransmission stream (RFC 4588). Without one it cannot be: the same
 // index may not be sealed twice, and the header has changed since. One shorter than least is passed over.
 // It returns the size that was sent, or 0.
-func (l *Leg) again(number int64, least int, probe bwe.ProbeID, now int64) int {
+func (l *Leg) again(number int64, least int, probe bwe.ProbeID, now mono.Time) int {
 	r := l.peer.router
 	sp := l.num.find(number)
 	if sp == nil || sp.layer == nil || l.repair == nil || sp.layer.ring == nil || sp.layer.id != sp.id || l.track == nil || l.repair.Spent() {
@@ -556,7 +557,7 @@ func (l *Leg) again(number int64, least int, probe bwe.ProbeID, now int64) int {
 }
 
 // Close frees the leg and takes it from its receiver.
-func (l *Leg) Close(now int64) {
+func (l *Leg) Close(now mono.Time) {
 	l.Bind(nil, now)
 	for i, x := range l.peer.legs {
 		if x == l {

@@ -204,7 +204,7 @@ func TestExtensions(t *testing.T) {
 		return m
 	}
 	got := c.take()
-	ast := rtp.AbsSendTime(r.now)
+	ast := rtp.AbsSendTime(int64(r.now))
 	for i, want := range []map[uint8][]byte{
 		{9: []byte("s"), 10: {0, 1}, 11: ast[:], 13: {3}, 14: {0xa0, 1, 2}},
 		{9: []byte("s"), 10: {0, 2}, 11: ast[:], 14: long},

@@ -4,6 +4,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/media/rtp"
 	"github.com/sotto-edge/sotto/internal/net/pktbuf"
 	"github.com/sotto-edge/sotto/internal/net/udp"
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/internal/system/offheap"
 	"github.com/sotto-edge/sotto/internal/system/spsc"
 	"github.com/sotto-edge/sotto/sfu/transport"
@@ -103,7 +104,7 @@ func (l *Link) Publish() bool { return l.ring.Publish() }
 func (l *Link) Empty() bool { return l.ring.Empty() }
 
 // Receive takes up to limit parcels and returns how many there were. r and m are the receiving shard's.
-func (l *Link) Receive(r *Router, m *transport.Mux, limit int, now int64) int {
+func (l *Link) Receive(r *Router, m *transport.Mux, limit int, now mono.Time) int {
 	for n := range limit {
 		p := l.ring.Front()
 		if p == nil {

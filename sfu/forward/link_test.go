@@ -5,8 +5,11 @@ import (
 	"maps"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/sotto-edge/sotto/internal/media/rtp"
+	"github.com/sotto-edge/sotto/internal/system/mono"
+	"github.com/sotto-edge/sotto/sfu/bwe"
 	"github.com/sotto-edge/sotto/sfu/forward"
 	"github.com/sotto-edge/sotto/sfu/rtcp"
 )
@@ -14,50 +17,50 @@ import (
 // path is what lies between the node and one receiver: a bottleneck with a queue, and a receiver that reports what came when.
 type path struct {
 	c     *client
-	rate  int64 // bit/s
-	burst int64 // bytes that a token bucket passes at once
-	queue int64 // longest, in time; what does not fit is lost
-	delay int64 // behind it
-	back  int64 // of reports on their way to the node
-	free  int64 // when the bottleneck is
-	seen  int   // of c.got
+	rate  int64         // bit/s
+	burst int64         // bytes that a token bucket passes at once
+	queue time.Duration // longest, in time; what does not fit is lost
+	delay time.Duration // behind it
+	back  time.Duration // of reports on their way to the node
+	free  mono.Time     // when the bottleneck is
+	seen  int           // of c.got
 
 	recorder   rtcp.TWCCRecorder
 	streams    map[uint32]*arrivals // by SSRC; nil: it goes by transport-wide numbers
 	lost       int
 	nth        int // of so many that get through one is lost behind it; 0: none is
 	through    int
-	longest    int64 // wait
+	longest    time.Duration // wait
 	arrived    []packet
-	feedbackAt int64
+	feedbackAt mono.Time
 	reports    []report // on their way
 	view       *viewer  // nil: nobody looks
 
-	gso  bool  // the token bucket releases packets that were sent together as one unit
-	slot int64 // the link delivers only at multiples of this time
+	gso  bool          // the token bucket releases packets that were sent together as one unit
+	slot time.Duration // the link delivers only at multiples of this time
 
-	stalled func(now int64) bool // reports whether the receiver is not running; nil: it always is
-	readAt  int64                // when it has read the last packet
+	stalled func(now mono.Time) bool // reports whether the receiver is not running; nil: it always is
+	readAt  mono.Time                // when it has read the last packet
 }
 
 // arrivals are what a receiver of RFC 8888 remembers of a stream since its last report.
 type arrivals struct {
 	next uint16 // first number that it has not told of
-	at   map[uint16]int64
+	at   map[uint16]mono.Time
 }
 
 // tell writes the feedback of this moment.
-func (s *arrivals) tell(ssrc uint32, now int64) []byte {
+func (s *arrivals) tell(ssrc uint32, now mono.Time) []byte {
 	var ages []int32
 	for seq, left := s.next, len(s.at); left > 0; seq++ {
 		age := int32(-1)
 		if at, ok := s.at[seq]; ok {
-			age = int32((now - at) * 1024 / sec)
+			age = int32(now.Sub(at) * 1024 / sec)
 			left--
 		}
 		ages = append(ages, age)
 	}
-	b := rtcp.AppendCCFB(nil, 1, ssrc, uint32(now/1000*65536/1_000_000), s.next, ages)
+	b := rtcp.AppendCCFB(nil, 1, ssrc, uint32(int64(now)/1000*65536/1_000_000), s.next, ages)
 	s.next += uint16(len(ages))
 	clear(s.at)
 	return b
@@ -65,27 +68,27 @@ func (s *arrivals) tell(ssrc uint32, now int64) []byte {
 
 // report is RTCP that has left the receiver.
 type report struct {
-	at int64 // when it arrives
+	at mono.Time // when it arrives
 	b  []byte
 }
 
 // carry takes what the node has sent to the receiver through the bottleneck.
-func (p *path) carry(now int64) {
-	batch, batchAt := 0, int64(0)
+func (p *path) carry(now mono.Time) {
+	batch, batchAt := 0, mono.Time(0)
 	for ; p.seen < len(p.c.got); p.seen++ {
 		x := p.c.got[p.seen]
-		start := max(x.at-p.burst*8*sec/p.rate, p.free)
-		if start-x.at > p.queue {
+		start := max(x.at.Add(-time.Duration(p.burst*8*int64(sec)/p.rate)), p.free)
+		if start.Sub(x.at) > p.queue {
 			p.lost++
 			continue
 		}
-		p.free = start + int64(len(x.raw)+16+28)*8*sec/p.rate
-		p.longest = max(p.longest, p.free-x.at)
+		p.free = start.Add(time.Duration(int64(len(x.raw)+16+28) * 8 * int64(sec) / p.rate))
+		p.longest = max(p.longest, p.free.Sub(x.at))
 		if x.at != batchAt || int64(batch+1)*1200 > p.burst {
 			batch, batchAt = 0, x.at
 		}
-		if x.at = max(x.at, p.free) + p.delay; p.slot > 0 {
-			x.at += p.slot - x.at%p.slot
+		if x.at = max(x.at, p.free).Add(p.delay); p.slot > 0 {
+			x.at = x.at.Add(p.slot - time.Duration(int64(x.at)%int64(p.slot)))
 		}
 		for i := 1; p.gso && i <= batch; i++ {
 			p.arrived[len(p.arrived)-i].at = x.at
@@ -94,14 +97,14 @@ func (p *path) carry(now int64) {
 		p.arrived = append(p.arrived, x)
 	}
 	if p.stalled != nil && p.stalled(now) {
-		p.readAt = now + 5*ms // the next step
+		p.readAt = now.Add(5 * ms) // the next step
 		return
 	}
 	for len(p.arrived) > 0 && max(p.arrived[0].at, p.readAt) <= now {
 		x := p.arrived[0]
 		if p.stalled != nil {
 			x.at = max(x.at, p.readAt)
-			p.readAt = x.at + ms/4
+			p.readAt = x.at.Add(ms / 4)
 		}
 		p.arrived = p.arrived[1:]
 		if p.through++; p.nth > 0 && p.through%p.nth == 0 {
@@ -113,7 +116,7 @@ func (p *path) carry(now int64) {
 		if p.streams != nil {
 			s := p.streams[x.SSRC]
 			if s == nil {
-				s = &arrivals{next: x.SequenceNumber, at: map[uint16]int64{}}
+				s = &arrivals{next: x.SequenceNumber, at: map[uint16]mono.Time{}}
 				p.streams[x.SSRC] = s
 			}
 			if int16(x.SequenceNumber-s.next) >= 0 {
@@ -129,16 +132,16 @@ func (p *path) carry(now int64) {
 		p.view.look(now)
 	}
 	if now >= p.feedbackAt && p.streams != nil {
-		p.feedbackAt = now + 50*ms
+		p.feedbackAt = now.Add(50 * ms)
 		for _, ssrc := range slices.Sorted(maps.Keys(p.streams)) {
 			if s := p.streams[ssrc]; len(s.at) > 0 {
-				p.reports = append(p.reports, report{now + p.back, s.tell(ssrc, now)})
+				p.reports = append(p.reports, report{now.Add(p.back), s.tell(ssrc, now)})
 			}
 		}
 	}
 	if now >= p.feedbackAt && p.recorder.Pending() {
-		p.feedbackAt = now + 50*ms
-		p.reports = append(p.reports, report{now + p.back, p.recorder.Append(nil, 1, 1001, 1100)})
+		p.feedbackAt = now.Add(50 * ms)
+		p.reports = append(p.reports, report{now.Add(p.back), p.recorder.Append(nil, 1, 1001, 1100)})
 	}
 	for len(p.reports) > 0 && p.reports[0].at <= now {
 		p.c.reportRaw(p.reports[0].b)
@@ -189,9 +192,9 @@ type call struct {
 	m     *simulcaster
 	leg   *forward.Leg // of the picture
 	voice *source
-	begun int64
-	rate  int   // of the picture, in the last second
-	late  int64 // longest that sound has waited, see run
+	begun mono.Time
+	rate  int           // of the picture, in the last second
+	late  time.Duration // longest that sound has waited, see run
 }
 
 // newCall has three sizes of the picture, or one, of these rates.
@@ -214,11 +217,13 @@ func newCall(t *testing.T, rate int64, rates ...int) *call {
 }
 
 // run lets d pass, or less when until holds before.
-func (k *call) run(d int64, until func() bool) int64 {
+func (k *call) run(d time.Duration, until func() bool) time.Duration {
 	from := k.now
-	due := func(every int64) bool { return (k.now-k.begun)/every != (k.now+5*ms-k.begun)/every }
+	due := func(every time.Duration) bool {
+		return int64(k.now.Sub(k.begun)/every) != int64(k.now.Add(5*ms).Sub(k.begun)/every)
+	}
 	k.late = 0
-	for k.now-from < d {
+	for k.now.Sub(from) < d {
 		if k.voice != nil && due(20*ms) {
 			k.voice.push(make([]byte, 80))
 		}
@@ -229,13 +234,13 @@ func (k *call) run(d int64, until func() bool) int64 {
 		k.p.carry(k.now)
 		k.rate = 0
 		for i := max(0, len(k.c.got)-400); i < len(k.c.got); i++ {
-			if x := &k.c.got[i]; x.SSRC == 1001 && k.now-x.at < sec {
+			if x := &k.c.got[i]; x.SSRC == 1001 && k.now.Sub(x.at) < sec {
 				k.rate += 8 * len(x.raw)
 			}
 		}
-		k.late = max(k.late, k.p.free-k.now)
+		k.late = max(k.late, k.p.free.Sub(k.now))
 		if until != nil && until() {
-			return k.now - from
+			return k.now.Sub(from)
 		}
 	}
 	return d
@@ -283,7 +288,7 @@ func followsLink(t *testing.T, k *call) {
 	k.p.rate = 300e3
 	down := k.run(10*sec, func() bool { return k.rate < 300e3 })
 	k.run(5*sec, nil)
-	t.Logf("less after %d ms, longest wait %d ms, %d lost; then %d kbit/s, estimate %d", down/ms, k.p.longest/ms, k.p.lost, k.rate/1000, k.c.peer.Estimate()/1000)
+	t.Logf("less after %d ms, longest wait %d ms, %d lost; then %d kbit/s, estimate %.0f", down/ms, k.p.longest/ms, k.p.lost, k.rate/1000, k.c.peer.Estimate()/1000)
 	if k.rate == 0 || k.rate > 300e3 {
 		t.Errorf("%d bit/s of picture on a link of 300 kbit/s", k.rate)
 	}
@@ -313,7 +318,7 @@ func TestPictureLeavesWhole(t *testing.T) {
 		before := k.router.Counters.Paced
 		k.run(10*sec, nil)
 		if n := k.router.Counters.Paced - before; n > 0 {
-			t.Errorf("%d packets of 300 pictures at %d kbit/s waited, estimate %d kbit/s", n, rate/1000, k.c.peer.Estimate()/1000)
+			t.Errorf("%d packets of 300 pictures at %d kbit/s waited, estimate %.0f kbit/s", n, rate/1000, k.c.peer.Estimate()/1000)
 		}
 	}
 }
@@ -329,7 +334,7 @@ func pictureGivesWay(t *testing.T, k *call) {
 	k.p.rate = 300e3
 	k.run(6*sec, nil)
 	k.run(4*sec, nil)
-	t.Logf("sound waits %d ms, picture %d kbit/s, estimate %d kbit/s", k.late/ms, k.rate/1000, k.c.peer.Estimate()/1000)
+	t.Logf("sound waits %d ms, picture %d kbit/s, estimate %.0f kbit/s", k.late/ms, k.rate/1000, k.c.peer.Estimate()/1000)
 	if k.late > 300*ms || k.rate > 300e3 {
 		t.Errorf("sound waits %d ms, with %d bit/s of picture", k.late/ms, k.rate)
 	}
@@ -337,7 +342,7 @@ func pictureGivesWay(t *testing.T, k *call) {
 	again := k.run(20*sec, func() bool { return k.rate > 1400e3 })
 	t.Logf("the picture again after %d ms, %d probes", again/ms, k.router.Counters.Probes)
 	if again > 15*sec {
-		t.Errorf("the picture again after %d ms, estimate %d", again/ms, k.c.peer.Estimate())
+		t.Errorf("the picture again after %d ms, estimate %.0f", again/ms, k.c.peer.Estimate())
 	}
 }
 
@@ -349,13 +354,13 @@ func TestBottleneck(t *testing.T) {
 		for phase := range int64(10) {
 			k := newCall(t, 20e6, rates...)
 			k.p.queue = 300 * ms
-			k.run(6*sec+phase*45*ms, nil)
+			k.run(6*sec+time.Duration(phase*45)*ms, nil)
 			k.p.rate = 300e3
 			k.run(2*sec, nil)
 			k.p.longest, k.p.lost = 0, 0
 			k.run(13*sec, nil)
-			t.Logf("%v, phase %d: %d kbit/s of picture, longest wait %d ms, %d lost, estimate %d kbit/s",
-				rates, phase, k.rate/1000, k.p.longest/ms, k.p.lost, k.c.peer.Estimate()/1000)
+			t.Logf("%v, phase %d: %d kbit/s of picture, longest wait %d ms, %d lost, estimate %.0f kbit/s",
+				rates, phase, k.rate/1000, int64(k.p.longest/ms), k.p.lost, k.c.peer.Estimate()/1000)
 			if k.rate < rates[0]*9/10 || k.rate > 300e3 || k.p.lost > 0 {
 				t.Errorf("%d bit/s of picture, %d packets lost", k.rate, k.p.lost)
 			}
@@ -390,13 +395,13 @@ func TestFollowsLosses(t *testing.T) {
 	}
 	k.p.rate = 300e3
 	seconds(10)
-	t.Logf("%d kbit/s, %d/256 lost, estimate %d kbit/s", k.rate/1000, lost, k.c.peer.Estimate()/1000)
+	t.Logf("%d kbit/s, %d/256 lost, estimate %.0f kbit/s", k.rate/1000, lost, k.c.peer.Estimate()/1000)
 	if k.rate > 300e3 || lost > 10 {
 		t.Errorf("%d bit/s of picture, %d of 256 packets lost", k.rate, lost)
 	}
 	k.p.rate = 6e6
 	seconds(60)
-	t.Logf("%d kbit/s, estimate %d kbit/s", k.rate/1000, k.c.peer.Estimate()/1000)
+	t.Logf("%d kbit/s, estimate %.0f kbit/s", k.rate/1000, k.c.peer.Estimate()/1000)
 	if k.rate < 1400e3 {
 		t.Errorf("%d bit/s after a minute without loss", k.rate)
 	}
@@ -430,7 +435,7 @@ func TestRepairsGoBeforeWhatWaits(t *testing.T) {
 		if k.router.Counters.RetransmitHeld == had {
 			continue // there was room
 		}
-		if k.p.free > k.now+50*ms {
+		if k.p.free > k.now.Add(50*ms) {
 			continue // a queue stands on the path
 		}
 		wait := k.run(300*ms, func() bool {
@@ -447,7 +452,7 @@ func TestRepairsGoBeforeWhatWaits(t *testing.T) {
 			gone = missed // no picture has left for a second, and this one is no longer kept
 			continue
 		}
-		waits = append(waits, (k.now-asked)/ms)
+		waits = append(waits, int64(k.now.Sub(asked)/ms))
 	}
 	t.Logf("%d of %d that found no room were answered, after ms %v", answered, len(waits), waits)
 	if k.router.Counters.RetransmitHeld == held || len(waits) < 20 || 20*answered < 19*len(waits) {
@@ -568,8 +573,8 @@ func slides(t *testing.T, rate int64, nth int) {
 		}
 	}
 	n := r.router.Counters
-	t.Logf("%d of 5 slides late, %d key frames asked for, %d lost, %d sent again, %d packets given up, estimate %d kbit/s, longest wait %d ms",
-		late, asked, p.lost, n.Retransmitted, n.PacerDropped, c.peer.Estimate()/1000, p.longest/ms)
+	t.Logf("%d of 5 slides late, %d key frames asked for, %d lost, %d sent again, %d packets given up, estimate %.0f kbit/s, longest wait %d ms",
+		late, asked, p.lost, n.Retransmitted, n.PacerDropped, c.peer.Estimate()/1000, int64(p.longest/ms))
 	if late > 0 || asked > 0 || p.lost > 0 || p.longest > 400*ms {
 		t.Errorf("%d of 5 slides are late, %d key frames asked for, sound waits %d ms", late, asked, p.longest/ms)
 	}
@@ -586,7 +591,7 @@ func TestCameraBesideSlides(t *testing.T) {
 		leg := k.c.slot(3, rtp.KindVideo, vp8)
 		leg.Bind(track, k.now)
 		leg.SetView(forward.View{Pixels: 1280 * 720, Screen: true}, k.now)
-		asked, late, last, still := 0, 0, int64(0), int64(0)
+		asked, late, last, still := 0, 0, mono.Time(0), time.Duration(0)
 		for i := range 60 {
 			keys := b.pli()
 			asked += keys
@@ -600,11 +605,11 @@ func TestCameraBesideSlides(t *testing.T) {
 			}
 		}
 		for _, at := range append(k.p.view.shown, k.now) {
-			still = max(still, at-last)
+			still = max(still, at.Sub(last))
 			last = at
 		}
 		t.Logf("%d kbit/s: %d of 5 slides late, %d key frames asked for, %d of the camera; it shows %d pictures and stands still for %d ms; %d lost, %d packets given up, longest wait %d ms",
-			rate/1000, late, asked, k.router.Counters.KeyRequestsOut, len(k.p.view.shown), still/ms, k.p.lost, k.router.Counters.PacerDropped, k.p.longest/ms)
+			rate/1000, late, asked, k.router.Counters.KeyRequestsOut, len(k.p.view.shown), int64(still/ms), k.p.lost, k.router.Counters.PacerDropped, int64(k.p.longest/ms))
 		if late > 0 || asked > 0 || k.p.longest > 400*ms {
 			t.Errorf("%d kbit/s: %d of 5 slides are late, %d key frames asked for, sound waits %d ms", rate/1000, late, asked, k.p.longest/ms)
 		}
@@ -621,13 +626,13 @@ func TestProbesProveNoMoreThanThereIs(t *testing.T) {
 		k := newCall(t, link, 150e3, 1000e3, 2000e3)
 		k.p.delay, k.p.back = 50*ms, 50*ms
 		k.run(5*sec, nil)
-		most := uint64(0)
+		most := bwe.Bitrate(0)
 		k.run(40*sec, func() bool {
 			most = max(most, k.c.peer.Estimate())
 			return false
 		})
-		if most > uint64(link)*6/5 {
-			t.Errorf("a link of %d bit/s is taken for one of %d", link, most)
+		if most > bwe.Bitrate(link)*6/5 {
+			t.Errorf("a link of %d bit/s is taken for one of %.0f", link, most)
 		}
 	}
 }

@@ -1,6 +1,11 @@
 package forward
 
-import "github.com/sotto-edge/sotto/sfu/rtcp"
+import (
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/system/mono"
+	"github.com/sotto-edge/sotto/sfu/rtcp"
+)
 
 // A listener that gets no RED has only the speaker's Opus FEC (RFC 7587 §3.3), which the encoder turns on by the
 // loss in receiver reports. The reports to a speaker therefore include the loss of such listeners.
@@ -9,16 +14,16 @@ const (
 	// maxListenerLoss turns FEC fully on. More would let one listener's reports lower the quality for all.
 	maxListenerLoss = 26
 	// listenerLossHold outlasts two of a browser's reports on audio.
-	listenerLossHold = 15 * second
+	listenerLossHold = 15 * time.Second
 )
 
 // listenerLoss is the highest recent fraction lost.
 type listenerLoss struct {
 	fraction uint8
-	until    int64
+	until    mono.Time
 }
 
-func (l listenerLoss) getFraction(now int64) uint8 {
+func (l listenerLoss) getFraction(now mono.Time) uint8 {
 	if now >= l.until {
 		return 0
 	}
@@ -26,12 +31,12 @@ func (l listenerLoss) getFraction(now int64) uint8 {
 }
 
 // noteListenerLoss takes a report's fraction lost. A mirror passes it on to its origin.
-func (t *Track) noteListenerLoss(fraction uint8, now int64) {
+func (t *Track) noteListenerLoss(fraction uint8, now mono.Time) {
 	fraction = min(fraction, maxListenerLoss)
-	if fraction < minListenerLoss || fraction <= t.listenerLoss.getFraction(now+listenerLossHold/2) {
+	if fraction < minListenerLoss || fraction <= t.listenerLoss.getFraction(now.Add(listenerLossHold/2)) {
 		return
 	}
-	t.listenerLoss = listenerLoss{fraction, now + listenerLossHold}
+	t.listenerLoss = listenerLoss{fraction, now.Add(listenerLossHold)}
 	if p := t.peer; p.mirror != nil {
 		p.router.scratch = rtcp.AppendReceiverReport(p.router.scratch[:0], 0, []rtcp.ReportBlock{{SSRC: t.layers[0].ssrc, FractionLost: fraction}})
 		p.send(p.router.scratch)

@@ -2,6 +2,7 @@ package forward_test
 
 import (
 	"testing"
+	"time"
 
 	pionrtcp "github.com/pion/rtcp"
 
@@ -39,7 +40,7 @@ func TestSpeakerLearnsLossOfListenerWithoutRED(t *testing.T) {
 			}
 			listener := shard.join(2, ours)
 			listener.slot(1, rtp.KindAudio, codecs...).Bind(track, shard.now)
-			speakFor := func(d int64) (lastReported uint8) {
+			speakFor := func(d time.Duration) (lastReported uint8) {
 				for ; d > 0; d -= 100 * ms {
 					p.push(microphone, speech)
 					p.run(95 * ms)

@@ -1,12 +1,18 @@
 package forward
 
+import (
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/system/mono"
+)
+
 // On a link that loses much a request for a repair is lost as often as anything else, and the receiver asks again only a round trip
 // later. But it also tells, for the sake of the estimate, what has arrived. What that says is lost is sent again unless it has been
 // already: so a picture stands still longer only where two reports are lost one after the other.
 
 const (
-	copiesKept = 256        // of one peer: half a second of 5 Mbit/s
-	copiesAge  = 2 * second // after the last one a report that tells of them is not to be expected
+	copiesKept = 256             // of one peer: half a second of 5 Mbit/s
+	copiesAge  = 2 * time.Second // after the last one a report that tells of them is not to be expected
 )
 
 // copyOf is a packet of a leg, or a repair of it.
@@ -20,11 +26,11 @@ type copyOf struct {
 type copies struct {
 	ring [copiesKept]copyOf
 	n    int
-	at   int64 // when the last one left
+	at   mono.Time // when the last one left
 }
 
 // copied remembers that the packet number left as id.
-func (l *Leg) copied(id, number, now int64) {
+func (l *Leg) copied(id, number int64, now mono.Time) {
 	o := &l.peer.out
 	if o.est == nil {
 		return
@@ -38,12 +44,12 @@ func (l *Leg) copied(id, number, now int64) {
 }
 
 // repairLost sends again what the last report tells of as lost.
-func (p *Peer) repairLost(now int64) {
+func (p *Peer) repairLost(now mono.Time) {
 	c := p.out.copies
 	if c == nil {
 		return
 	}
-	if now-c.at > copiesAge {
+	if now.Sub(c.at) > copiesAge {
 		p.out.copies = nil
 		return
 	}

@@ -1,6 +1,9 @@
 package forward_test
 
-import "testing"
+import (
+	"testing"
+	"time"
+)
 
 // On a link that loses much, what a report on arrivals tells of as lost is sent again although nobody asks for it.
 func TestLostRequests(t *testing.T) {
@@ -19,9 +22,9 @@ func TestLostRequests(t *testing.T) {
 		k.p.view.deaf = true
 		before := k.router.Counters
 		k.run(10*sec, nil)
-		longest, shown := int64(0), k.p.view.shown
+		longest, shown := time.Duration(0), k.p.view.shown
 		for i, at := range shown[1:] {
-			longest = max(longest, at-shown[i])
+			longest = max(longest, at.Sub(shown[i]))
 		}
 		if n := k.router.Counters.Retransmitted - before.Retransmitted; len(shown) < 290 || longest > 200*ms || n > 60 {
 			t.Errorf("by stream %v: %d of 300 pictures, longest gap %d ms, %d repairs of some 45 packets", byStream, len(shown), longest/ms, n)

@@ -3,6 +3,7 @@ package forward_test
 import (
 	"math/rand/v2"
 	"testing"
+	"time"
 
 	pionrtcp "github.com/pion/rtcp"
 
@@ -31,9 +32,9 @@ func newCrowd(t *testing.T, n int, link int64, rate int) *crowd {
 }
 
 // run lets d pass. It returns how many pictures came whole in the last second, and how many came in part.
-func (k *crowd) run(d int64) (whole, part int) {
-	for end := k.now + d; k.now < end; {
-		if k.now/(35*ms) != (k.now-5*ms)/(35*ms) {
+func (k *crowd) run(d time.Duration) (whole, part int) {
+	for end := k.now.Add(d); k.now < end; {
+		if int64(k.now)/int64(35*ms) != int64(k.now.Add(-5*ms))/int64(35*ms) {
 			for _, m := range k.ms {
 				m.frame()
 			}
@@ -43,7 +44,7 @@ func (k *crowd) run(d int64) (whole, part int) {
 	}
 	rates := make([]int, len(k.ms))
 	for _, x := range k.c.got {
-		if i := int(x.SSRC) - 1001; k.now-x.at < sec && i >= 0 && i < len(rates) {
+		if i := int(x.SSRC) - 1001; k.now.Sub(x.at) < sec && i >= 0 && i < len(rates) {
 			rates[i] += 8 * len(x.raw)
 		}
 	}
@@ -63,7 +64,7 @@ func (k *crowd) run(d int64) (whole, part int) {
 func TestManyPictures(t *testing.T) {
 	wide := newCrowd(t, 9, 50e6, 1e6)
 	if whole, _ := wide.run(3 * sec); whole != 9 {
-		t.Errorf("%d of 9 pictures after three seconds, estimate %d", whole, wide.c.peer.Estimate())
+		t.Errorf("%d of 9 pictures after three seconds, estimate %.0f", whole, wide.c.peer.Estimate())
 	}
 	if n := wide.router.Counters.PacerDropped; n != 0 {
 		t.Errorf("%d packets given up on a wide link", n)
@@ -89,7 +90,7 @@ func TestManyPictures(t *testing.T) {
 	narrow.p.longest = 0
 	dropped := narrow.router.Counters.PacerDropped
 	whole, part := narrow.run(4 * sec)
-	t.Logf("4 Mbit/s: %d pictures whole, %d in part, longest wait %d ms, estimate %d", whole, part, narrow.p.longest/ms, narrow.c.peer.Estimate())
+	t.Logf("4 Mbit/s: %d pictures whole, %d in part, longest wait %d ms, estimate %.0f", whole, part, narrow.p.longest/ms, narrow.c.peer.Estimate())
 	if whole < 3 || whole > 4 || part != 0 {
 		t.Errorf("%d pictures of 1 Mbit/s whole and %d in part on a link of 4 Mbit/s", whole, part)
 	}
@@ -108,7 +109,7 @@ func TestChanceIsNoFullPath(t *testing.T) {
 		k.c.take()
 		k.p.seen = 0
 		if whole, _ := k.run(sec); whole != 9 {
-			t.Fatalf("%d of 9 pictures, estimate %d kbit/s", whole, k.c.peer.Estimate()/1000)
+			t.Fatalf("%d of 9 pictures, estimate %.0f kbit/s", whole, k.c.peer.Estimate()/1000)
 		}
 		rr := &pionrtcp.ReceiverReport{SSRC: 9}
 		for i := range uint32(9) {

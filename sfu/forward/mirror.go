@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/sotto-edge/sotto/internal/media/rtp"
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/rtcp"
 )
 
@@ -53,7 +54,7 @@ func (m *Mirror) Restore(s TrackState) {
 }
 
 // Close lets go of what the mirror holds. Its legs are freed. What is still under way is dropped.
-func (m *Mirror) Close(now int64) {
+func (m *Mirror) Close(now mono.Time) {
 	p := m.track.peer
 	m.closed = true
 	m.track.Close(now)
@@ -71,7 +72,7 @@ func (t *Track) AddMirror(m *Mirror) {
 }
 
 // RemoveMirror is the reverse of AddMirror.
-func (t *Track) RemoveMirror(m *Mirror, now int64) {
+func (t *Track) RemoveMirror(m *Mirror, now mono.Time) {
 	if i := slices.Index(t.mirrors, m); i >= 0 {
 		t.mirrors = slices.Delete(t.mirrors, i, i+1)
 		t.review(now)
@@ -117,7 +118,7 @@ func (m *Mirror) report(l *Layer) {
 	if m.feed != nil {
 		m.feed.sendReport(l)
 	} else if p := m.down.parcel(parcelReport, m); p != nil {
-		p.layer, p.ssrc, p.ntp, p.rtp, p.ext = uint8(l.index), l.ssrc, rc.SenderNTP+l.peer.clock.offset, rc.SenderRTP, rc.SenderAt
+		p.layer, p.ssrc, p.ntp, p.rtp, p.ext = uint8(l.index), l.ssrc, rc.SenderNTP+l.peer.clock.offset, rc.SenderRTP, int64(rc.SenderAt)
 		m.down.ring.Push()
 		m.down.Counters.Messages++
 	}
@@ -135,7 +136,7 @@ func (m *Mirror) stopped(l *Layer) {
 }
 
 // asked answers a request of the mirror.
-func (m *Mirror) asked(p *parcel, now int64) {
+func (m *Mirror) asked(p *parcel, now mono.Time) {
 	if !slices.Contains(m.origin.mirrors, m) {
 		return // it is gone, or the track is
 	}
@@ -152,7 +153,7 @@ func (m *Mirror) asked(p *parcel, now int64) {
 }
 
 // handleFeedback serves the PLIs, NACKs and receiver reports of the mirror.
-func (m *Mirror) handleFeedback(compound []byte, now int64) {
+func (m *Mirror) handleFeedback(compound []byte, now mono.Time) {
 	it := rtcp.NewIterator(compound)
 	for it.Next() {
 		l := m.origin.layerOf(it.MediaSSRC())
@@ -191,7 +192,7 @@ func (t *Track) layerOf(ssrc uint32) *Layer {
 // The following run on the shard that shows the mirror.
 
 // take takes in what came down.
-func (m *Mirror) take(r *Router, p *parcel, now int64) {
+func (m *Mirror) take(r *Router, p *parcel, now mono.Time) {
 	if m.closed || int(p.layer) >= len(m.track.layers) {
 		return
 	}
@@ -201,7 +202,7 @@ func (m *Mirror) take(r *Router, p *parcel, now int64) {
 		m.receive(r, l, p, now)
 	case parcelReport:
 		l.bind(p.ssrc)
-		l.reception.SenderReport(p.ntp, p.rtp, p.ext)
+		l.reception.SenderReport(p.ntp, p.rtp, mono.Time(p.ext))
 		l.peer.clock.known = true // the times are by ours already
 	case parcelStopped:
 		if l.bound && l.ssrc == p.ssrc {
@@ -210,7 +211,7 @@ func (m *Mirror) take(r *Router, p *parcel, now int64) {
 	}
 }
 
-func (m *Mirror) receive(r *Router, l *Layer, p *parcel, now int64) {
+func (m *Mirror) receive(r *Router, l *Layer, p *parcel, now mono.Time) {
 	t := m.track
 	if p.ext == parameterSetsNumber {
 		receiveParameterSets(l, p.data[:p.size])
@@ -242,7 +243,7 @@ func (m *Mirror) receive(r *Router, l *Layer, p *parcel, now int64) {
 		l.heard(now)
 	}
 	if l.peer.ext = p.ids; l.peer.timer < 0 {
-		r.timers.sooner(l.peer, now+reportInterval) // a history that is not added to must still be let go
+		r.timers.sooner(l.peer, now.Add(reportInterval)) // a history that is not added to must still be let go
 	}
 	if t.codec != p.codec && p.codec != rtp.RED {
 		t.setCodec(p.codec)

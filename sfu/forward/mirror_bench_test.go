@@ -51,8 +51,8 @@ func BenchmarkShards(b *testing.B) {
 				p.down.Receive(p.b.router, p.b.mux, 64, p.b.now)
 				p.b.router.Flush(p.b.now)
 				busy += time.Since(begin)
-				p.a.now += 20 * ms
-				p.b.now += 20 * ms
+				p.a.now = p.a.now.Add(20 * ms)
+				p.b.now = p.b.now.Add(20 * ms)
 			}
 			b.ReportMetric(float64(busy.Nanoseconds())/float64(b.N)/40, "ns/sent")
 			b.ReportMetric(0, "ns/op")

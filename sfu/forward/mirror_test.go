@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 	pionrtcp "github.com/pion/rtcp"
@@ -51,7 +52,7 @@ func (p *pair) carry() {
 }
 
 // run lets time pass on both.
-func (p *pair) run(d int64) {
+func (p *pair) run(d time.Duration) {
 	for ; d > 0; d -= 5 * ms {
 		p.carry()
 		p.a.run(min(d, 5*ms))

@@ -1,12 +1,14 @@
 package forward
 
+import "github.com/sotto-edge/sotto/internal/system/mono"
+
 // MovePeers moves peers to another Router. No other goroutine may use either Router meanwhile. The
 // peers' tracks must have no mirrors on other shards, and no leg may connect a moving peer with one
 // that stays. newSpeakers replaces the TrackConfig.Speaker of each track that has one.
 //
 // Buffers belong to their shard's pool, so queued packets are sent first and the retransmission
 // history is dropped.
-func (r *Router) MovePeers(peers []*Peer, to *Router, newSpeakers func() Speakers, now int64) {
+func (r *Router) MovePeers(peers []*Peer, to *Router, newSpeakers func() Speakers, now mono.Time) {
 	for _, p := range peers {
 		p.SendAll(now)
 	}

@@ -6,10 +6,13 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
+	"time"
 
 	pionrtcp "github.com/pion/rtcp"
 
 	"github.com/sotto-edge/sotto/internal/media/rtp"
+	"github.com/sotto-edge/sotto/internal/system/mono"
+	"github.com/sotto-edge/sotto/sfu/bwe"
 	"github.com/sotto-edge/sotto/sfu/forward"
 	"github.com/sotto-edge/sotto/sfu/rtcp"
 	"github.com/sotto-edge/sotto/test/lab/accesslink"
@@ -21,8 +24,8 @@ type network struct {
 	random   *rand.Rand
 	receiver *client
 	link     accesslink.Link
-	delay    int64 // of the last packet that the link has accepted
-	oneWay   int64 // the feedback's delay
+	delay    time.Duration // of the last packet that the link has accepted
+	oneWay   time.Duration // the feedback's delay
 	download *cubic
 	voice    *source
 	videos   []*encoder
@@ -34,13 +37,13 @@ type network struct {
 	steps    int64
 
 	seconds []traffic // since the last reset
-	resetAt int64
+	resetAt mono.Time
 }
 
 // traffic counts the IP bytes of one second.
 type traffic struct {
 	sent, delivered float64
-	delay           int64 // the longest
+	delay           time.Duration // the longest
 }
 
 const (
@@ -50,7 +53,7 @@ const (
 
 var cameraLayers = []int{80e3, 350e3, 1000e3}
 
-func newNetwork(t *testing.T, seed uint64, oneWay int64) *network {
+func newNetwork(t *testing.T, seed uint64, oneWay time.Duration) *network {
 	r := newRig(t)
 	n := &network{rig: r, random: rand.New(rand.NewPCG(seed, 3)), receiver: r.join(1, ours), oneWay: oneWay, streams: map[uint32]*reception{}, resetAt: r.now}
 	n.setLink(accesslink.Profile{Rates: []float64{20_000}})
@@ -93,7 +96,7 @@ func (n *network) addVideo(screen bool, frameSize func(layer int, key bool) int)
 	if screen {
 		e.leg.SetView(forward.View{Pixels: 1280 * 720, Screen: true}, n.now)
 	}
-	e.decoder = decoder{ssrc: 1000 + id, packets: map[uint16]packet{}, requested: map[uint16]int64{}}
+	e.decoder = decoder{ssrc: 1000 + id, packets: map[uint16]packet{}, requested: map[uint16]mono.Time{}}
 	n.videos = append(n.videos, e)
 	return e
 }
@@ -111,24 +114,24 @@ func (n *network) addCamera() *encoder {
 // addScreen shares a document whose frames have one size in both layers, so that each layer's bitrate limits its
 // frame rate. At rest it repeats a small frame once a second.
 func (n *network) addScreen(frame int, moves func() bool) *encoder {
-	var due [2]int64
+	var due [2]mono.Time
 	return n.addVideo(true, func(layer int, key bool) int {
 		if layer == 2 || n.now < due[layer] && !key {
 			return 0
 		}
-		size, interval := frame, max(int64(frame)*8*sec/[]int64{400e3, 2500e3}[layer], []int64{sec / 3, sec / 15}[layer])
+		size, interval := frame, max([]bwe.Bitrate{400e3, 2500e3}[layer].TimeFor(int64(frame)), []time.Duration{sec / 3, sec / 15}[layer])
 		if key {
 			size, interval = 120_000, 2*interval
 		} else if !moves() {
 			size, interval = 200, sec
 		}
-		due[layer] = n.now + interval
+		due[layer] = n.now.Add(interval)
 		return size
 	})
 }
 
 // encodeFrame puts the layer and the capture time into the frame's first packet.
-func (e *encoder) encodeFrame(now int64) {
+func (e *encoder) encodeFrame(now mono.Time) {
 	for _, pli := range reports[pliPacket](e.publisher) {
 		e.wantsKey[slices.IndexFunc(e.layers, func(s *source) bool { return s.ssrc == pli.MediaSSRC })] = true
 	}
@@ -150,16 +153,16 @@ func (e *encoder) encodeFrame(now int64) {
 type decoder struct {
 	ssrc        uint32
 	packets     map[uint16]packet
-	requested   map[uint16]int64
+	requested   map[uint16]mono.Time
 	next, top   uint16
 	started     bool
-	lastPLI     int64
+	lastPLI     mono.Time
 	shown       []shownFrame
-	lastShownAt int64
+	lastShownAt mono.Time
 }
 
 type shownFrame struct {
-	at, captured int64
+	at, captured mono.Time
 	layer        int
 }
 
@@ -183,7 +186,7 @@ func (d *decoder) addPacket(x packet) {
 }
 
 // decodeFrom shows the frame that starts at first, if it is complete.
-func (d *decoder) decodeFrom(first uint16, now int64) bool {
+func (d *decoder) decodeFrom(first uint16, now mono.Time) bool {
 	head, last := d.packets[first], first
 	for ; ; last++ {
 		x, ok := d.packets[last]
@@ -205,13 +208,13 @@ func (d *decoder) decodeFrom(first uint16, now int64) bool {
 }
 
 // decode returns the feedback that is due.
-func (d *decoder) decode(now, rtt int64) (feedback []pionrtcp.Packet) {
+func (d *decoder) decode(now mono.Time, rtt time.Duration) (feedback []pionrtcp.Packet) {
 	var missing []uint16
 	for seq := d.next; d.started && int16(d.top-seq) >= 0; seq++ {
 		x, ok := d.packets[seq]
 		if ok && (seq == d.next || isKey(x)) && d.decodeFrom(seq, now) {
 			seq, missing = d.next-1, nil
-		} else if !ok && now-d.requested[seq] > rtt+20*ms {
+		} else if !ok && now.Sub(d.requested[seq]) > rtt+20*ms {
 			missing = append(missing, seq)
 		}
 	}
@@ -221,7 +224,7 @@ func (d *decoder) decode(now, rtt int64) (feedback []pionrtcp.Packet) {
 	if len(missing) > 0 {
 		feedback = append(feedback, &pionrtcp.TransportLayerNack{MediaSSRC: d.ssrc, Nacks: pionrtcp.NackPairsFromSequenceNumbers(missing[:min(len(missing), 200)])})
 	}
-	if len(d.packets) > 0 && now-max(d.lastShownAt, d.lastPLI) > 3*sec {
+	if len(d.packets) > 0 && now.Sub(max(d.lastShownAt, d.lastPLI)) > 3*sec {
 		d.lastPLI, feedback = now, append(feedback, &pionrtcp.PictureLossIndication{MediaSSRC: d.ssrc})
 	}
 	return feedback
@@ -272,8 +275,8 @@ func (c *cubic) advance(link *accesslink.Link, now, back float64) {
 
 func (n *network) startDownload(hyStart bool) { n.download = &cubic{window: 10, hyStart: hyStart} }
 
-func (n *network) play(d int64) {
-	for end := n.now + d; n.now < end; n.steps++ {
+func (n *network) play(d time.Duration) {
+	for end := n.now.Add(d); n.now < end; n.steps++ {
 		if n.steps%4 == 0 {
 			clear(n.voice.history)
 			n.voice.push(make([]byte, 80))
@@ -290,7 +293,7 @@ func (n *network) play(d int64) {
 }
 
 func (n *network) transmit() {
-	for int((n.now-n.resetAt)/sec) >= len(n.seconds) {
+	for int(n.now.Sub(n.resetAt)/sec) >= len(n.seconds) {
 		n.seconds = append(n.seconds, traffic{})
 	}
 	second := &n.seconds[len(n.seconds)-1]
@@ -298,7 +301,7 @@ func (n *network) transmit() {
 		size := len(x.raw) + ipOverhead
 		second.sent += float64(size)
 		if at, ok := n.link.Admit(size, float64(x.at)/float64(ms)); ok {
-			x.at, n.delay = int64(at*float64(ms)), int64(at*float64(ms))-x.at
+			x.at, n.delay = mono.Time(at*float64(ms)), mono.Time(at*float64(ms)).Sub(x.at)
 			n.inFlight, second.delivered = append(n.inFlight, x), second.delivered+float64(size)
 			second.delay = max(second.delay, n.delay)
 		}
@@ -334,10 +337,10 @@ func (n *network) receive() {
 	if b, err := pionrtcp.Marshal(packets); err != nil {
 		n.t.Fatal(err)
 	} else if len(b) > 0 {
-		n.feedback = append(n.feedback, report{n.now + n.oneWay, b})
+		n.feedback = append(n.feedback, report{n.now.Add(n.oneWay), b})
 	}
 	for n.steps%12 == 0 && n.recorder.Pending() {
-		n.feedback = append(n.feedback, report{n.now + n.oneWay, n.recorder.Append(nil, 1, 1001, 1100)})
+		n.feedback = append(n.feedback, report{n.now.Add(n.oneWay), n.recorder.Append(nil, 1, 1001, 1100)})
 	}
 	for ; len(n.feedback) > 0 && n.feedback[0].at <= n.now; n.feedback = n.feedback[1:] {
 		n.receiver.reportRaw(n.feedback[0].b)
@@ -346,13 +349,13 @@ func (n *network) receive() {
 
 // outcome is what the receiver has had in a period.
 type outcome struct {
-	frozen          float64 // fraction of the time in gaps over 200 ms, for the worst video
-	dropped         float64 // fraction of the bytes
-	excess          float64 // the highest ratio of sent to delivered bytes in three seconds
-	layer           float64 // mean of the first video's frames
-	lag, longestLag int64   // of what the first video shows: the mean and the maximum
+	frozen          float64       // fraction of the time in gaps over 200 ms, for the worst video
+	dropped         float64       // fraction of the bytes
+	excess          float64       // the highest ratio of sent to delivered bytes in three seconds
+	layer           float64       // mean of the first video's frames
+	lag, longestLag time.Duration // of what the first video shows: the mean and the maximum
 	keyFrames       int
-	delay           int64 // on the link, which audio has too: the mean of each second's longest
+	delay           time.Duration // on the link, which audio has too: the mean of each second's longest
 }
 
 func (o outcome) String() string {
@@ -361,7 +364,7 @@ func (o outcome) String() string {
 }
 
 // measure plays for d.
-func (n *network) measure(d int64) (o outcome) {
+func (n *network) measure(d time.Duration) (o outcome) {
 	n.seconds, n.resetAt = nil, n.now
 	for _, e := range n.videos {
 		e.decoder.shown, e.keyFrames = e.decoder.shown[max(len(e.decoder.shown)-1, 0):], [forward.MaxLayers]int{}
@@ -375,19 +378,19 @@ func (n *network) measure(d int64) (o outcome) {
 			o.excess = max(o.excess, (s.sent+a.sent+b.sent)/max(s.delivered+a.delivered+b.delivered, 1))
 		}
 	}
-	o.delay = total.delay / int64(len(n.seconds))
+	o.delay = time.Duration(int64(total.delay) / int64(len(n.seconds)))
 	o.dropped = 1 - total.delivered/total.sent
 	for i, e := range n.videos {
-		last, frozen, frames := shownFrame{at: n.resetAt, captured: n.resetAt}, int64(0), e.decoder.shown
+		last, frozen, frames := shownFrame{at: n.resetAt, captured: n.resetAt}, time.Duration(0), e.decoder.shown
 		for _, f := range append(frames, shownFrame{at: n.now}) {
-			gap := max(f.at-max(last.at, n.resetAt), 0)
+			gap := max(f.at.Sub(max(last.at, n.resetAt)), 0)
 			if gap > 200*ms {
 				frozen += gap
 			}
 			if i == 0 {
 				o.layer += float64(f.layer) / float64(max(len(frames), 1))
-				o.lag += int64(float64(f.at-gap/2-last.captured) * float64(gap) / float64(d))
-				o.longestLag = max(o.longestLag, f.at-last.captured)
+				o.lag += time.Duration(float64(f.at.Add(-gap/2).Sub(last.captured)) * float64(gap) / float64(d))
+				o.longestLag = max(o.longestLag, f.at.Sub(last.captured))
 			}
 			last = f
 		}

@@ -1,7 +1,10 @@
 package forward
 
 import (
+	"time"
+
 	"github.com/sotto-edge/sotto/internal/media/rtp"
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/layer"
 )
 
@@ -11,24 +14,24 @@ const (
 	openingAge  = keyInterval // of the key frame at most; after that a new one can be had at once
 	openingMost = 64          // packets at most: a link of which nothing is known may be narrow
 	// greeting is how long a receiver that has just connected is left to take its keys: they are behind what it is sent first.
-	greeting = 20 * millisecond
+	greeting = 20 * time.Millisecond
 )
 
 // opening is what a receiver can begin with: the packets of a layer from its last key frame on, as they were parsed. The packets
 // themselves are in the layer's history. It is empty when something is missing, or when it has become too much.
 type opening struct {
-	at    int64 // when the key frame came
-	first int64 // its number
+	at    mono.Time // when the key frame came
+	first int64     // its number
 	infos []layer.Info
 }
 
 // take notes a packet that has come.
-func (o *opening) take(ext int64, in *layer.Info, now int64) {
+func (o *opening) take(ext int64, in *layer.Info, now mono.Time) {
 	switch {
 	case in.Key && in.Start:
 		o.at, o.first, o.infos = now, ext, append(o.infos[:0], *in)
 	case len(o.infos) == 0:
-	case ext != o.first+int64(len(o.infos)) || len(o.infos) == openingMost || now-o.at > openingAge:
+	case ext != o.first+int64(len(o.infos)) || len(o.infos) == openingMost || now.Sub(o.at) > openingAge:
 		o.infos = o.infos[:0]
 	default:
 		o.infos = append(o.infos, *in)
@@ -39,11 +42,11 @@ func (o *opening) take(ext int64, in *layer.Info, now int64) {
 func (o *opening) forget() { o.infos = o.infos[:0] }
 
 // fresh says whether a receiver can begin with it now.
-func (o *opening) fresh(now int64) bool { return len(o.infos) > 0 && now-o.at <= openingAge }
+func (o *opening) fresh(now mono.Time) bool { return len(o.infos) > 0 && now.Sub(o.at) <= openingAge }
 
 // opens returns the layer that the leg can begin with at once, nil if there is none. It is for links of which nothing is known yet:
 // on all others there is rather no room for half a second of pictures in one go.
-func (l *Leg) opens(now int64) *Layer {
+func (l *Leg) opens(now mono.Time) *Layer {
 	if l.num.layer != nil || l.waits > 0 || l.track.muted || l.peer.out.pace.rate != 0 {
 		return nil
 	}
@@ -63,7 +66,7 @@ func (l *Leg) opens(now int64) *Layer {
 
 // begin sends what from has had since its last key frame; false if that cannot be. Pictures leave with a hundredth of a second between
 // them, so that the receiver shows them as they come and is where everybody is.
-func (l *Leg) begin(from *Layer, now int64) bool {
+func (l *Leg) begin(from *Layer, now mono.Time) bool {
 	r, o := l.peer.router, &from.opening
 	past := r.past[:0]
 	defer func() {
@@ -108,14 +111,14 @@ func (l *Leg) begin(from *Layer, now int64) bool {
 }
 
 // greet has the legs of a receiver that has just connected begin: those that have something to begin with in a moment.
-func (p *Peer) greet(now int64) {
-	p.greetAt = now + greeting
+func (p *Peer) greet(now mono.Time) {
+	p.greetAt = now.Add(greeting)
 	p.router.timers.sooner(p, p.greetAt)
 	p.askKeys(now)
 }
 
 // askKeys asks for key frames for all legs that wait for one.
-func (p *Peer) askKeys(now int64) {
+func (p *Peer) askKeys(now mono.Time) {
 	for _, l := range p.legs {
 		l.askKey(now)
 	}

@@ -1,8 +1,11 @@
 package forward
 
 import (
+	"time"
+
 	"github.com/sotto-edge/sotto/internal/media/rtp"
 	"github.com/sotto-edge/sotto/internal/net/pktbuf"
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/layer"
 )
 
@@ -94,7 +97,7 @@ func (p *packet) content() []byte {
 const maxHeader = 12 + 4 + 18 + 4 + 5 + 4 + 4 + 257 + 3
 
 // appendHeader writes the leg's header for p: the leg's identity and numbering, its own extensions, and those it passes on.
-func (l *Leg) appendHeader(dst []byte, p *packet, payloadType uint8, ssrc uint32, seq uint16, ts uint32, stamp layer.Stamp, now int64) []byte {
+func (l *Leg) appendHeader(dst []byte, p *packet, payloadType uint8, ssrc uint32, seq uint16, ts uint32, stamp layer.Stamp, now mono.Time) []byte {
 	ids := &l.peer.ext
 	dst = rtp.AppendHeader(dst, stamp.Marker(&p.info), payloadType, seq, ts, ssrc, true)
 	if p.h.Padding {
@@ -108,7 +111,7 @@ func (l *Leg) appendHeader(dst []byte, p *packet, payloadType uint8, ssrc uint32
 		l.peer.router.dependency = stamp.AppendDependency(l.peer.router.dependency[:0], &p.info, dep)
 		dep = l.peer.router.dependency
 	}
-	ast := rtp.AbsSendTime(now)
+	ast := rtp.AbsSendTime(now.SinceOrigin().Nanoseconds())
 
 	w := rtp.BeginExtensions(dst)
 	w.Add(ids.MID, l.mid)
@@ -140,7 +143,7 @@ func addPresent(w *rtp.ExtensionWriter, id uint8, v []byte) {
 // All others are sent the sound itself.
 const (
 	redFraction = 3
-	redPatience = 30 * second
+	redPatience = 30 * time.Second
 )
 
 // unpack finds the sound itself in a packet of redundant sound, if it can be seen: Opus as the publisher's section has it.
@@ -157,7 +160,7 @@ func (p *packet) unpack(up *uplink) {
 
 // suit says how p goes to the leg: under which payload type, and what of its payload. Whoever loses nothing needs nothing twice; and
 // what is in redundant sound has payload types of its own, so that it is passed on only where they mean the same.
-func (l *Leg) suit(p *packet, now int64) (m CodecMap, payload []byte, ok bool) {
+func (l *Leg) suit(p *packet, now mono.Time) (m CodecMap, payload []byte, ok bool) {
 	m, ok = l.codec(p.codec)
 	payload, l.canSendRED = p.payload(), ok && p.codec == rtp.RED
 	if p.codec != rtp.RED || p.opusAt == 0 {

@@ -1,8 +1,9 @@
 package forward
 
 import (
-	"math"
+	"time"
 
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/bwe"
 	"github.com/sotto-edge/sotto/sfu/flexfec"
 	"github.com/sotto-edge/sotto/sfu/layer"
@@ -13,22 +14,22 @@ import (
 // sent parity behind its pictures, from which it restores most of what is lost by itself. Parity has only what the pictures leave of
 // the link: no layer is given up for it.
 const (
-	parityTrip  = 100 * millisecond // the least round trip for which it is worth its bytes
-	parityWait  = 60 * millisecond  // a group ends after so long, or with a picture after half of it: larger ones take less parity
-	parityUsual = 0.6               // of the media is what it takes at 1 Mbit/s, and what room is looked for
+	parityTrip  = 100 * time.Millisecond // the least round trip for which it is worth its bytes
+	parityWait  = 60 * time.Millisecond  // a group ends after so long, or with a picture after half of it: larger ones take less parity
+	parityUsual = 0.6                    // of the media is what it takes at 1 Mbit/s, and what room is looked for
 )
 
 // parity is the FlexFEC stream of a leg while it is in use.
 type parity struct {
 	stream *transport.Stream
-	since  int64 // when the first packet of the group left
+	since  mono.Time // when the first packet of the group left
 	group  flexfec.Group
 	header [maxHeader]byte // of the packet that begins the next group
 }
 
 // allowParity decides whether FEC is sent, and returns the target with which it would have enough room, or 0 if
 // it is not wanted. used is the bitrate of the media.
-func (p *Peer) allowParity(used uint64, now int64) (need uint64) {
+func (p *Peer) allowParity(used bwe.Bitrate, now mono.Time) (need bwe.Bitrate) {
 	wanted := false
 	for _, l := range p.legs {
 		if l.needsParity(now) {
@@ -42,17 +43,17 @@ func (p *Peer) allowParity(used uint64, now int64) (need uint64) {
 		return 0
 	}
 	b := &p.out.budget
-	p.out.sendsParity = !b.limited || 8*uint64(b.redundancy.rate) > used/8 // less would restore little
-	return uint64(((1+parityUsual)*float64(used) + b.rate) / redundancyFill)
+	p.out.sendsParity = !b.limited || b.redundancy.rate > used/8 // less would restore little
+	return (((1+parityUsual)*used + b.rate) / redundancyFill).Floor()
 }
 
 // needsParity says whether the leg's receiver takes parity and loses enough for it.
-func (l *Leg) needsParity(now int64) bool {
+func (l *Leg) needsParity(now mono.Time) bool {
 	return now < l.lossyUntil && l.fec != 0 && l.Usable() && l.codecs[0].FEC != 0
 }
 
 // protect adds a packet that has just left to the leg's parity, and says whether it did. header is not valid afterwards.
-func (l *Leg) protect(header, payload []byte, now int64) bool {
+func (l *Leg) protect(header, payload []byte, now mono.Time) bool {
 	if !l.peer.out.sendsParity || !l.needsParity(now) || len(header)+len(payload) > flexfec.MaxPacket {
 		return false
 	}
@@ -72,16 +73,16 @@ func (l *Leg) protect(header, payload []byte, now int64) bool {
 	}
 	if first {
 		y.since = now
-		l.peer.router.timers.sooner(l.peer, now+parityWait)
+		l.peer.router.timers.sooner(l.peer, now.Add(parityWait))
 	}
-	if y.group.Full() || l.ended && now-y.since >= parityWait/2 {
+	if y.group.Full() || l.ended && now.Sub(y.since) >= parityWait/2 {
 		l.sendParity(now)
 	}
 	return true
 }
 
 // sendParity ends the leg's group, and sends as much of its parity as there is room for.
-func (l *Leg) sendParity(now int64) {
+func (l *Leg) sendParity(now mono.Time) {
 	p := l.peer
 	for payload := range l.parity.group.Drain {
 		if !p.ready() || l.parity.stream.Spent() || !l.needsParity(now) || p.out.est.Congested() || !p.out.budget.allows(&p.out.budget.redundancy, now) {
@@ -102,15 +103,15 @@ func (l *Leg) sendParity(now int64) {
 }
 
 // sendDueParity ends the groups that have waited long enough for more, and returns when the next one has.
-func (p *Peer) sendDueParity(now int64) int64 {
-	next := int64(math.MaxInt64)
+func (p *Peer) sendDueParity(now mono.Time) mono.Time {
+	next := mono.Never
 	for _, l := range p.legs {
 		switch y := l.parity; {
 		case y == nil || y.group.Empty():
-		case now >= y.since+parityWait:
+		case now >= y.since.Add(parityWait):
 			l.sendParity(now)
 		default:
-			next = min(next, y.since+parityWait)
+			next = min(next, y.since.Add(parityWait))
 		}
 	}
 	return next

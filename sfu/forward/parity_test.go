@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
+	"time"
 
 	pionrtcp "github.com/pion/rtcp"
 
@@ -19,7 +20,7 @@ var vp8WithFEC = forward.CodecMap{Codec: rtp.VP8, PayloadType: 96, RTX: 97, FEC:
 
 // answersAfter has the client answer the next sender report of its leg 1 so that the round trip is trip, and report a loss with it. The
 // publisher's stream is s; run lets time pass.
-func (c *client) answersAfter(trip int64, fraction uint8, s *source, run func(int64)) {
+func (c *client) answersAfter(trip time.Duration, fraction uint8, s *source, run func(time.Duration)) {
 	c.r.t.Helper()
 	s.c.report(&pionrtcp.SenderReport{SSRC: s.ssrc, NTPTime: 1 << 40, RTPTime: s.ts})
 	reports[*pionrtcp.SenderReport](c)
@@ -39,7 +40,7 @@ func (c *client) answersAfter(trip int64, fraction uint8, s *source, run func(in
 }
 
 // farCall is a picture of 1 Mbit/s, or of these rates, to a receiver that has told its round trip and its loss.
-func farCall(t *testing.T, m forward.CodecMap, link, trip int64, fraction uint8, rates ...int) *call {
+func farCall(t *testing.T, m forward.CodecMap, link int64, trip time.Duration, fraction uint8, rates ...int) *call {
 	if rates == nil {
 		rates = []int{1000e3}
 	}
@@ -47,13 +48,13 @@ func farCall(t *testing.T, m forward.CodecMap, link, trip int64, fraction uint8,
 	k.leg.SetCodecs([]forward.CodecMap{m})
 	k.p.delay, k.p.back = trip/2, trip/2
 	k.run(10*sec, nil)
-	k.c.answersAfter(trip, fraction, k.m.s[len(rates)-1], func(d int64) { k.run(d, nil) })
+	k.c.answersAfter(trip, fraction, k.m.s[len(rates)-1], func(d time.Duration) { k.run(d, nil) })
 	k.run(sec, nil)
 	return k
 }
 
 // sentIn lets d pass, and returns what left for the receiver meanwhile.
-func (k *call) sentIn(d int64) []packet {
+func (k *call) sentIn(d time.Duration) []packet {
 	from := len(k.c.got)
 	k.run(d, nil)
 	return k.c.got[from:]
@@ -61,7 +62,7 @@ func (k *call) sentIn(d int64) []packet {
 
 // restore is a receiver that loses some packets of leg 1 and of its parity. It returns how many of the picture these were, and for
 // each that it has restored how much later.
-func restore(t *testing.T, sent []packet, loses func(packet) bool) (lost int, after []int64) {
+func restore(t *testing.T, sent []packet, loses func(packet) bool) (lost int, after []time.Duration) {
 	t.Helper()
 	var r flexfectest.Receiver
 	missing := map[uint16]packet{}
@@ -80,7 +81,7 @@ func restore(t *testing.T, sent []packet, loses func(packet) bool) (lost int, af
 				if !bytes.Equal(b, was.raw) {
 					t.Fatalf("restored %x, sent %x", b, was.raw)
 				}
-				after = append(after, p.at-was.at)
+				after = append(after, p.at.Sub(was.at))
 			}
 		}
 	}
@@ -92,7 +93,7 @@ func TestParityRestores(t *testing.T) {
 	k := farCall(t, vp8WithFEC, 20e6, 300*ms, 13)
 	sent, chance := k.sentIn(20*sec), rand.New(rand.NewPCG(1, 2))
 	lost, after := restore(t, sent, func(packet) bool { return chance.IntN(20) == 0 })
-	if lost < 80 || len(after) < lost*95/100 || slices.Max(after) > 60*ms {
+	if lost < 80 || len(after) < lost*95/100 || time.Duration(slices.Max(after)) > 60*ms {
 		t.Errorf("%d of %d restored, after %v ns", len(after), lost, after)
 	}
 	if media, parity, again := len(of(sent, 1001)), len(of(sent, 3001)), len(of(sent, 2001)); 3*parity > 2*media || again > 0 {
@@ -176,7 +177,7 @@ func TestParityAllocatesNothing(t *testing.T) {
 	got := testing.AllocsPerRun(1, func() {
 		k.mux.Receive(next[0], k.now)
 		k.router.Flush(k.now)
-		k.now, next = k.now+60*ms, next[1:]
+		k.now, next = k.now.Add(60*ms), next[1:]
 		k.router.Tick(k.now)
 	})
 	if n := k.router.Counters.Parity - before; got != 0 || n < 24 {

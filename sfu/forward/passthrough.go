@@ -2,6 +2,7 @@ package forward
 
 import (
 	"github.com/sotto-edge/sotto/internal/media/rtp"
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/perc/double"
 	"github.com/sotto-edge/sotto/perc/ekt"
 	"github.com/sotto-edge/sotto/sfu/layer"
@@ -30,7 +31,7 @@ func opaqueInfo(h *rtp.Header) layer.Info { return layer.Info{End: h.Marker} }
 
 // choosePassThrough is Leg.choose for pass-through video. Key frames are not visible, so a leg
 // starts with any packet and requests a key frame when it does.
-func choosePassThrough(l *Leg, from *Layer, now int64) layer.Verdict {
+func choosePassThrough(l *Leg, from *Layer, now mono.Time) layer.Verdict {
 	if l.sel.Current() != layer.None {
 		return layer.Send
 	}

@@ -87,7 +87,7 @@ func TestPassThroughAllocatesNothing(t *testing.T) {
 	step := func() {
 		r.mux.Receive(batches[0], r.now)
 		r.router.Flush(r.now)
-		r.now, batches = r.now+10*ms, batches[1:]
+		r.now, batches = r.now.Add(10*ms), batches[1:]
 	}
 	for range warm {
 		step()

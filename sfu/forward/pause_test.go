@@ -4,43 +4,47 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
+	"time"
 
 	pionrtcp "github.com/pion/rtcp"
 
 	"github.com/sotto-edge/sotto/internal/net/udp"
+	"github.com/sotto-edge/sotto/internal/system/mono"
+	"github.com/sotto-edge/sotto/sfu/bwe"
 )
 
 // polledHost runs a crowd on a node that reads its socket at an interval, and on a host that may pause.
 type polledHost struct {
 	*crowd
-	interval, polledAt int64
-	frameAt            []int64 // by publisher
+	interval time.Duration
+	polledAt mono.Time
+	frameAt  []mono.Time // by publisher
 }
 
 type queuedDatagram struct {
 	udp.Datagram
-	at int64
+	at mono.Time
 }
 
-func newPolledHost(t *testing.T, cameras, rate int, interval int64, random *rand.Rand) *polledHost {
+func newPolledHost(t *testing.T, cameras, rate int, interval time.Duration, random *rand.Rand) *polledHost {
 	h := &polledHost{crowd: newCrowd(t, cameras, 1e9, rate), interval: interval}
 	h.socket = []queuedDatagram{}
 	for range cameras {
-		h.frameAt = append(h.frameAt, h.now+random.Int64N(sec/30))
+		h.frameAt = append(h.frameAt, h.now.Add(time.Duration(random.Int64N(int64(sec/30)))))
 	}
 	return h
 }
 
 // advance lets time pass in which the node and the clients run or not. Publishers catch up after a pause.
-func (h *polledHost) advance(d int64, node, clients bool) {
-	h.p.stalled = func(int64) bool { return !clients }
-	for end := h.now + d; h.now < end; h.now += ms {
+func (h *polledHost) advance(d time.Duration, node, clients bool) {
+	h.p.stalled = func(mono.Time) bool { return !clients }
+	for end := h.now.Add(d); h.now < end; h.now = h.now.Add(ms) {
 		for i, m := range h.ms {
-			for ; clients && h.frameAt[i] <= h.now; h.frameAt[i] += sec / 30 {
+			for ; clients && h.frameAt[i] <= h.now; h.frameAt[i] = h.frameAt[i].Add(sec / 30) {
 				m.frame()
 			}
 		}
-		if node && h.now >= h.polledAt+h.interval {
+		if node && h.now >= h.polledAt.Add(h.interval) {
 			h.poll()
 		}
 		h.p.carry(h.now)
@@ -49,7 +53,7 @@ func (h *polledHost) advance(d int64, node, clients bool) {
 
 func (h *polledHost) poll() {
 	for _, d := range h.socket {
-		d.Waited = h.now - d.at
+		d.Waited = int64(h.now.Sub(d.at))
 		h.mux.Receive([]udp.Datagram{d.Datagram}, h.now)
 	}
 	h.socket, h.polledAt = h.socket[:0], h.now
@@ -68,7 +72,7 @@ func (h *polledHost) countMissing() uint64 {
 func TestPausesLoseNoVideo(t *testing.T) {
 	for _, c := range []struct {
 		cameras, rate int
-		interval      int64
+		interval      time.Duration
 		seed          uint64
 	}{{9, 200e3, 2 * ms, 43}, {9, 330e3, 10 * ms, 22}, {1, 2e6, 2 * ms, 9}, {1, 2e6, 10 * ms, 16}, {1, 8e6, 10 * ms, 4}} {
 		random := rand.New(rand.NewPCG(1, c.seed))
@@ -76,24 +80,24 @@ func TestPausesLoseNoVideo(t *testing.T) {
 		h.advance(2*sec, true, true)
 		before, estimate := h.countMissing(), h.c.peer.Estimate()
 		for i := range 200 {
-			h.advance(random.Int64N(25)*ms, i%3 == 0, i%3 == 1)
-			h.advance((10+random.Int64N(60))*ms, true, true)
+			h.advance(time.Duration(random.Int64N(25))*ms, i%3 == 0, i%3 == 1)
+			h.advance(time.Duration(10+random.Int64N(60))*ms, true, true)
 		}
 		if lost := h.countMissing() - before; lost > 0 {
-			t.Errorf("%+v: lost %d packets, and the estimate went from %d to %d", c, lost, estimate, h.c.peer.Estimate())
+			t.Errorf("%+v: lost %d packets, and the estimate went from %.0f to %.0f", c, lost, estimate, h.c.peer.Estimate())
 		}
 	}
 }
 
 func TestProbesProveTheirRateUnderPolling(t *testing.T) {
-	var estimates []uint64
-	for _, interval := range []int64{ms, 10 * ms} {
+	var estimates []bwe.Bitrate
+	for _, interval := range []time.Duration{ms, 10 * ms} {
 		h := newPolledHost(t, 1, 2e6, interval, rand.New(rand.NewPCG(1, 2)))
 		h.advance(sec, true, true)
 		estimates = append(estimates, h.c.peer.Estimate())
 	}
 	if estimates[1] < estimates[0]*95/100 {
-		t.Errorf("the estimates without and with polling are %d", estimates)
+		t.Errorf("the estimates without and with polling are %.0f", estimates)
 	}
 }
 
@@ -109,7 +113,7 @@ func TestExcusedCongestionKeepsTheEstimate(t *testing.T) {
 		k.run(200*ms, nil)
 		k.p.rate = 20e6
 		if k.run(sec, nil); k.c.peer.Estimate() >= before != excused {
-			t.Errorf("excused: %t; the estimate went from %d to %d", excused, before, k.c.peer.Estimate())
+			t.Errorf("excused: %t; the estimate went from %.0f to %.0f", excused, before, k.c.peer.Estimate())
 		}
 	}
 }

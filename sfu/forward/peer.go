@@ -1,9 +1,10 @@
 package forward
 
 import (
-	"math"
+	"time"
 
 	"github.com/sotto-edge/sotto/internal/media/rtp"
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/internal/system/prefetch"
 	"github.com/sotto-edge/sotto/sfu/rtcp"
 	"github.com/sotto-edge/sotto/sfu/transport"
@@ -29,10 +30,10 @@ type Peer struct {
 	// Every packet from the peer uses these.
 	in         []inbound
 	twcc       *rtcp.TWCCRecorder // made with the first packet: most peers only receive
-	feedbackAt int64              // when feedback is due; 0: nothing to report
-	rtt        int64              // last measured, 0: unknown
+	feedbackAt mono.Time          // when feedback is due; 0: nothing to report
+	rtt        time.Duration      // last measured, 0: unknown
 	timer      int                // place in the router's heap, -1: not in it
-	deadline   int64
+	deadline   mono.Time
 
 	mirror    *Mirror // stands for the publisher of a track on another shard
 	tracks    []*Track
@@ -41,8 +42,8 @@ type Peer struct {
 	cname     string // of our SSRCs, all of them
 	clock     clock  // of what it publishes
 	asked     [2]reference
-	reportAt  int64
-	greetAt   int64 // when its legs begin, once it has connected
+	reportAt  mono.Time
+	greetAt   mono.Time // when its legs begin, once it has connected
 	skips     skips
 	reduction videoReduction
 }
@@ -79,9 +80,9 @@ func (p *Peer) SetExtensions(e Extensions) { p.ext = e }
 // SetStreamFeedback says whether the peer tells of arrivals by the numbers of each stream (RFC 8888).
 func (p *Peer) SetStreamFeedback(on bool) { p.stream = on }
 
-// RoundTrip returns the last measured round trip time in nanoseconds, 0 if none was: that of media reports, which a peer that
+// RoundTrip returns the last measured round trip time, 0 if none was: that of media reports, which a peer that
 // receives nothing does not send, or else that of consent checks.
-func (p *Peer) RoundTrip() int64 {
+func (p *Peer) RoundTrip() time.Duration {
 	if p.rtt != 0 {
 		return p.rtt
 	}
@@ -92,7 +93,7 @@ func (p *Peer) RoundTrip() int64 {
 }
 
 // Close ends what the peer publishes and frees its legs. The session is the caller's to close.
-func (p *Peer) Close(now int64) {
+func (p *Peer) Close(now mono.Time) {
 	for len(p.tracks) > 0 {
 		p.tracks[len(p.tracks)-1].Close(now)
 	}
@@ -283,20 +284,20 @@ func (t *Track) matchLayer(p *Peer, h *rtp.Header) (*Track, int, bool) {
 }
 
 // arrived notes a packet by its transport-wide sequence number and makes feedback due within its interval.
-func (p *Peer) arrived(seq uint16, now int64) {
+func (p *Peer) arrived(seq uint16, now mono.Time) {
 	if p.twcc == nil {
 		p.twcc = new(rtcp.TWCCRecorder)
 	}
 	p.twcc.Received(seq, p.sess.Arrived()) // polling must not look like a queue on the path
 	if p.feedbackAt == 0 {
-		p.feedbackAt = transport.Coarse(now + feedbackInterval - transport.Grain/2)
+		p.feedbackAt = transport.Coarse(now.Add(feedbackInterval).Add(-transport.Grain / 2))
 		p.router.timers.sooner(p, p.feedbackAt)
 	}
 }
 
 // tick does what is due for the peer and returns its next deadline.
-func (p *Peer) tick(now int64) int64 {
-	next := int64(math.MaxInt64)
+func (p *Peer) tick(now mono.Time) mono.Time {
+	next := mono.Never
 	if p.greetAt > now {
 		next = p.greetAt
 	} else if p.greetAt != 0 {
@@ -314,11 +315,11 @@ func (p *Peer) tick(now int64) int64 {
 	p.sendEchoes(now)
 	next = min(next, p.pump(now), p.sendDueParity(now), p.out.nextEcho()) // in this order: what leaves now may go again in a moment
 	if p.reportAt <= now {
-		p.reportAt = transport.Coarse(now + reportInterval - transport.Grain/2)
+		p.reportAt = transport.Coarse(now.Add(reportInterval).Add(-transport.Grain / 2))
 		listMemory(p)
 		padIdleStreams(p, now)
 		if !p.sendReports(now) {
-			p.reportAt = now + reportInterval - now%reportInterval // all who have nothing to say wake the thread together
+			p.reportAt = now.Truncate(reportInterval).Add(reportInterval) // all who have nothing to say wake the thread together
 		}
 	}
 	next = min(next, p.reportAt)

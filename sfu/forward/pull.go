@@ -7,6 +7,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/media/rtp"
 	"github.com/sotto-edge/sotto/internal/net/pktbuf"
 	"github.com/sotto-edge/sotto/internal/net/udp"
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/trunk"
 )
 
@@ -39,7 +40,7 @@ type Pull struct {
 
 	mode         pullMode
 	top          int // highest layer requested
-	sentAt       int64
+	sentAt       mono.Time
 	acknowledged bool
 }
 
@@ -65,7 +66,7 @@ func (p *Pull) SetSource(node string, shard uint16, name uint64) {
 }
 
 // Close ends the pull and closes its track.
-func (p *Pull) Close(now int64) {
+func (p *Pull) Close(now mono.Time) {
 	p.release()
 	delete(p.trunks.pulls, p.id)
 	p.mirror.Close(now)
@@ -84,7 +85,7 @@ func (p *Pull) wantedMode() pullMode {
 }
 
 // tick sends the pull if it has changed or is due to be repeated.
-func (p *Pull) tick(now int64) {
+func (p *Pull) tick(now mono.Time) {
 	t, mode := p.mirror.track, p.wantedMode()
 	if mode == pullNothing {
 		p.release()
@@ -95,9 +96,9 @@ func (p *Pull) tick(now int64) {
 	if p.acknowledged {
 		interval = pullRefresh
 	}
-	if mode != p.mode || t.demand != p.top || p.sentAt == 0 || now-p.sentAt >= interval {
+	if mode != p.mode || t.demand != p.top || p.sentAt == 0 || now.Sub(p.sentAt) >= interval {
 		s := p.source
-		if s.waitingSince == 0 || now-s.pulledAt > 2*pullRefresh {
+		if s.waitingSince == 0 || now.Sub(s.pulledAt) > 2*pullRefresh {
 			s.waitingSince = now
 		}
 		p.mode, p.top, p.sentAt, p.acknowledged, s.pulledAt = mode, t.demand, now, false, now
@@ -117,7 +118,7 @@ func (p *Pull) release() {
 }
 
 // sendPull sends the current pull with optional RTCP. sentAt is 0 if no RTT is to be measured.
-func (p *Pull) sendPull(flags byte, sentAt int64, feedback []byte) {
+func (p *Pull) sendPull(flags byte, sentAt mono.Time, feedback []byte) {
 	if p.mode == pullNothing {
 		return // the first pull brings a key frame
 	}
@@ -134,7 +135,7 @@ func (p *Pull) send(head, body []byte) {
 }
 
 // handleMessage handles a message from the publisher's node. It fails r if that is malformed.
-func (p *Pull) handleMessage(kind byte, r *plain.Reader, now int64) {
+func (p *Pull) handleMessage(kind byte, r *plain.Reader, now mono.Time) {
 	switch kind {
 	case messageAck:
 		p.handleAck(r, now)
@@ -160,16 +161,16 @@ func (p *Pull) readLayer(r *plain.Reader) *Layer {
 	return layers[index]
 }
 
-func (p *Pull) handleAck(r *plain.Reader, now int64) {
-	sentAt, ntp, exists, sizes := int64(r.Uint64()), r.Uint64(), r.Bool(), int(r.Uint8())
+func (p *Pull) handleAck(r *plain.Reader, now mono.Time) {
+	sentAt, ntp, exists, sizes := mono.Time(r.Uint64()), r.Uint64(), r.Bool(), int(r.Uint8())
 	if !r.OK() {
 		return
 	}
 	t := p.mirror.track
 	p.source.waitingSince = 0
-	p.source.clock.compare(ntp, p.trunks.router.epoch+ntpOf(now))
+	p.source.clock.compare(ntp, p.trunks.router.readNTP(now))
 	if sentAt == p.sentAt {
-		p.acknowledged, t.peer.rtt = exists, now-sentAt
+		p.acknowledged, t.peer.rtt = exists, now.Sub(sentAt)
 	}
 	if sizes = min(sizes, len(t.layers)); sizes > t.sizes { // layers that do not cross yet
 		t.sizes = sizes
@@ -177,16 +178,16 @@ func (p *Pull) handleAck(r *plain.Reader, now int64) {
 	}
 }
 
-func (p *Pull) handleReport(r *plain.Reader, now int64) {
+func (p *Pull) handleReport(r *plain.Reader, now mono.Time) {
 	l, ssrc, ntp, timestamp := p.readLayer(r), r.Uint32(), r.Uint64(), r.Uint32()
 	if !r.OK() || !p.source.clock.known {
 		return
 	}
 	const maxAge = 1 << 40 // 256 s in NTP units
 	ntp += p.source.clock.offset
-	age := min(max(int64(p.trunks.router.epoch+ntpOf(now)-ntp), 0), maxAge)
+	age := min(max(int64(p.trunks.router.readNTP(now)-ntp), 0), maxAge)
 	l.bind(ssrc)
-	l.reception.SenderReport(ntp, timestamp, now-(age>>16*second)>>16)
+	l.reception.SenderReport(ntp, timestamp, now.Add(-measureTicks(age>>16, compactNTPRate)))
 	l.peer.clock.known = true // ntp is by this node's clock
 	for _, m := range l.track.mirrors {
 		m.report(l)
@@ -196,7 +197,7 @@ func (p *Pull) handleReport(r *plain.Reader, now int64) {
 	}
 }
 
-func (p *Pull) handlePacket(r *plain.Reader, now int64) {
+func (p *Pull) handlePacket(r *plain.Reader, now mono.Time) {
 	l, late, ext := p.readLayer(r), r.Bool(), int64(r.Uint64())
 	ids := Extensions{AudioLevel: r.Uint8(), Orientation: r.Uint8(), Dependency: r.Uint8()}
 	packet, t, router := r.Rest(), p.mirror.track, p.trunks.router
@@ -234,7 +235,7 @@ func (p *Pull) handlePacket(r *plain.Reader, now int64) {
 	l.packets++
 	l.bytes += uint64(len(packet))
 	if t.peer.timer < 0 {
-		router.timers.sooner(t.peer, now+reportInterval) // expires the history
+		router.timers.sooner(t.peer, now.Add(reportInterval)) // expires the history
 	}
 	if t.codec != codec && codec != rtp.RED {
 		t.setCodec(codec)
@@ -250,7 +251,7 @@ func (p *Pull) handlePacket(r *plain.Reader, now int64) {
 
 // followSequence tracks the highest sequence number of a remote layer. Video that resumes after an
 // outage of the trunk, or after it was not wanted, restarts as a new stream from a key frame.
-func followSequence(l *Layer, ext, now int64) {
+func followSequence(l *Layer, ext int64, now mono.Time) {
 	reception := l.reception
 	if gap := ext - reception.Highest; reception.Started && l.ring != nil && !l.live(now) && max(gap, -gap) > maxRepairableGap {
 		ssrc := l.ssrc

@@ -5,9 +5,11 @@ import (
 	"math"
 	"math/rand/v2"
 	"testing"
+	"time"
 
 	pionrtcp "github.com/pion/rtcp"
 
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/test/lab/accesslink"
 )
 
@@ -35,11 +37,11 @@ func TestCommonLinks(t *testing.T) {
 			var mean outcome
 			seeds := max(limitRuns[uint64](12), 3)
 			for seed := range seeds {
-				n := newNetwork(t, seed, (20+int64(seed%3)*5)*ms)
+				n := newNetwork(t, seed, time.Duration(20+int64(seed%3)*5)*ms)
 				for range max(c.cameras, 1) {
 					n.addCamera()
 				}
-				n.play(5*sec + int64(seed)*35*ms)
+				n.play(5*sec + time.Duration(seed*35)*ms)
 				if n.setLink(c.link); c.download {
 					n.startDownload(seed%4 != 3)
 				}
@@ -77,17 +79,17 @@ func TestRandomLinks(t *testing.T) {
 	for seed := range max(limitRuns[uint64](150), 12) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		link, download := drawLink(random)
-		oneWay := (5 + random.Int64N(55)) * ms
+		oneWay := time.Duration(5+random.Int64N(55)) * ms
 		n := newNetwork(t, seed, oneWay)
 		n.addCamera()
-		n.play(random.Int64N(2) * 5 * sec) // the link is there from the start, or appears later
+		n.play(time.Duration(random.Int64N(2)*5) * sec) // the link is there from the start, or appears later
 		if n.setLink(link); download {
 			n.startDownload(seed%4 != 3)
 		}
 		n.play(5 * sec)
 		o := n.measure(25 * sec)
 		description := fmt.Sprintf("seed %d: rate %v, buffer %v, policer %v/%v, loss %v, RTT %d ms, download %v: %v",
-			seed, link.Rates, link.Buffer, link.Police, link.Bucket, link.Loss, 2*oneWay/ms, download, o)
+			seed, link.Rates, link.Buffer, link.Police, link.Bucket, link.Loss, int64(2*oneWay/ms), download, o)
 		if o.excess > 1.8 || o.dropped > 0.15 || o.frozen > 0.2 {
 			t.Error(description)
 		} else {
@@ -100,18 +102,18 @@ func TestScreenKeepsUp(t *testing.T) {
 	for _, c := range []struct {
 		rate       float64
 		layer      float64
-		longestLag int64
+		longestLag time.Duration
 	}{{600, 0, 4 * sec}, {1000, 0, 3 * sec}, {1500, 0, 3 * sec}, {2200, 0, 4 * sec}, {4000, 0.9, 1500 * ms}, {20_000, 1, 1500 * ms}} {
-		for name, period := range map[string]int64{"scrolling": 6 * sec, "video": 0} {
+		for name, period := range map[string]time.Duration{"scrolling": 6 * sec, "video": 0} {
 			t.Run(fmt.Sprintf("%s at %v kbit/s", name, c.rate), func(t *testing.T) {
 				n := newNetwork(t, 1, 25*ms)
 				started := false
-				n.addScreen(40_000, func() bool { return started && (period == 0 || n.now%period < period/2) })
+				n.addScreen(40_000, func() bool { return started && (period == 0 || n.now.SinceOrigin()%period < period/2) })
 				n.setLink(newBottleneck(c.rate, 300))
 				n.play(8 * sec)
 				started = true
 				o := n.measure(30 * sec)
-				if t.Log(o); o.longestLag > c.longestLag || o.layer < c.layer-0.01 || o.keyFrames > 1 || o.delay > int64(100_000/c.rate+45)*ms {
+				if t.Log(o); o.longestLag > c.longestLag || o.layer < c.layer-0.01 || o.keyFrames > 1 || o.delay > time.Duration(100_000/c.rate+45)*ms {
 					t.Errorf("want a lag under %d ms, at least layer %v, at most one key frame, and a short queue", c.longestLag/ms, c.layer)
 				}
 			})
@@ -136,18 +138,18 @@ func TestLinkBelowTheLowestLayer(t *testing.T) {
 
 // Nothing passes in either direction, as during a change of network.
 func TestVideoReturnsAfterAnOutage(t *testing.T) {
-	for _, outage := range []int64{50 * ms, 75 * ms, 100 * ms, 150 * ms, 190 * ms, 250 * ms, 400 * ms, sec, 3 * sec, 8 * sec} {
+	for _, outage := range []time.Duration{50 * ms, 75 * ms, 100 * ms, 150 * ms, 190 * ms, 250 * ms, 400 * ms, sec, 3 * sec, 8 * sec} {
 		n := newNetwork(t, 1, 25*ms)
 		n.addCamera()
 		n.play(5 * sec)
 		n.setLink(accesslink.Profile{Loss: 1})
-		for range outage / step {
+		for range int64(outage / step) {
 			n.feedback = nil
 			n.play(step)
 		}
 		n.setLink(accesslink.Profile{Rates: []float64{20_000}})
 		first, later := n.measure(4*sec), n.measure(2*sec)
-		if t.Log(outage/ms, first, later); first.frozen > 0.25 || later.layer < 1.9 {
+		if t.Log(int64(outage/ms), first, later); first.frozen > 0.25 || later.layer < 1.9 {
 			t.Errorf("after %d ms, want video within a second, and the top layer within four", outage/ms)
 		}
 	}
@@ -173,13 +175,13 @@ func TestSlidesBesideACameraOnANarrowLink(t *testing.T) {
 	for _, rate := range []float64{250, 400} {
 		n := newNetwork(t, 1, 5*ms)
 		n.setLink(newBottleneck(rate, 300))
-		var due [2]int64
+		var due [2]mono.Time
 		var sharing bool
 		screen := n.addVideo(true, func(layer int, key bool) int {
 			if !sharing || layer == 2 || n.now < due[layer] {
 				return 0
 			}
-			if due[layer] = n.now + sec; key || n.now/sec%15 == 0 {
+			if due[layer] = n.now.Add(sec); key || int64(n.now)/int64(sec)%15 == 0 {
 				return 35_000
 			}
 			return 700
@@ -200,12 +202,12 @@ func TestScreenOnALinkBelowItsBitrate(t *testing.T) {
 	for _, c := range []struct {
 		rate       float64
 		single     bool
-		longestLag int64
+		longestLag time.Duration
 	}{{450, false, 10 * sec}, {250, false, 18 * sec}, {1000, true, 6 * sec}, {600, true, 8 * sec}} {
 		var mean outcome
 		seeds := max(limitRuns[uint64](6), 3)
 		for seed := range seeds {
-			n := newNetwork(t, seed, (1+24*int64(seed%2))*ms)
+			n := newNetwork(t, seed, time.Duration(1+24*int64(seed%2))*ms)
 			screen := n.addScreen(20_000, func() bool { return true })
 			if c.single {
 				sendOnlyUpperLayer(screen)
@@ -214,12 +216,12 @@ func TestScreenOnALinkBelowItsBitrate(t *testing.T) {
 				n.addCamera()
 			}
 			n.setLink(newBottleneck(1000, 250))
-			n.play(10*sec + int64(seed)*170*ms)
+			n.play(10*sec + time.Duration(seed*170)*ms)
 			n.setLink(newBottleneck(c.rate, 250+150*float64(seed%2)))
 			n.play(5 * sec)
 			o := n.measure(40 * sec)
 			t.Logf("%+v, seed %d: %v", c, seed, o)
-			mean.dropped, mean.longestLag, mean.keyFrames = mean.dropped+o.dropped/float64(seeds), mean.longestLag+o.longestLag/int64(seeds), max(mean.keyFrames, screen.keyFrames[0])
+			mean.dropped, mean.longestLag, mean.keyFrames = mean.dropped+o.dropped/float64(seeds), mean.longestLag+time.Duration(int64(o.longestLag)/int64(seeds)), max(mean.keyFrames, screen.keyFrames[0])
 		}
 		if mean.dropped > 0.04 || mean.longestLag > c.longestLag || mean.keyFrames > 18 {
 			t.Errorf("%+v: the link overflows, the screen is late, or it costs too many key frames: %v", c, mean)
@@ -233,11 +235,11 @@ func TestScreenDoesNotCompeteWithItself(t *testing.T) {
 		rate float64
 		seed uint64
 	}{{250, 1}, {350, 1}, {350, 2}, {350, 4}} {
-		n := newNetwork(t, c.seed, (1+24*int64(c.seed%2))*ms)
+		n := newNetwork(t, c.seed, time.Duration(1+24*int64(c.seed%2))*ms)
 		n.addScreen(20_000, func() bool { return true })
 		n.addCamera()
 		n.setLink(newBottleneck(1000, 250))
-		n.play(10*sec + int64(c.seed)*170*ms)
+		n.play(10*sec + time.Duration(int64(c.seed)*170)*ms)
 		n.setLink(newBottleneck(c.rate, 250+150*float64(c.seed%2)))
 		n.play(15 * sec)
 		if o := n.measure(30 * sec); o.dropped > 0.02 || o.delay > 220*ms {
@@ -257,7 +259,7 @@ func TestLateScreenIsNotSynchronized(t *testing.T) {
 			if layer > 0 || n.steps%70 > 6 {
 				return 0
 			}
-			return 500 + int(min(n.now-n.resetAt, 5*sec)/sec*6000)
+			return 500 + int(int64(min(n.now.Sub(n.resetAt), 5*sec)/sec)*6000)
 		})
 		n.play(20 * sec)
 		source := screen.layers[0]

@@ -2,6 +2,7 @@ package forward_test
 
 import (
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 	pionrtcp "github.com/pion/rtcp"
@@ -145,7 +146,7 @@ func TestRedundancyDoesNotOverloadThePath(t *testing.T) {
 	for _, step := range []struct {
 		name    string
 		seconds int
-		rtt     int64
+		rtt     time.Duration
 		lost    uint8
 		want    uint8
 	}{
@@ -158,14 +159,14 @@ func TestRedundancyDoesNotOverloadThePath(t *testing.T) {
 		{"its delay stays", 20, 900 * ms, 50, red.PayloadType},
 	} {
 		for range step.seconds {
-			a.report(&pionrtcp.SenderReport{SSRC: micSSRC, NTPTime: uint64(r.now/sec) << 32})
+			a.report(&pionrtcp.SenderReport{SSRC: micSSRC, NTPTime: uint64(int64(r.now)/int64(sec)) << 32})
 			src.push(twice("one", "two"))
 			r.run(sec)
 		}
 		sent := reports[*pionrtcp.SenderReport](b)
 		ntp := sent[len(sent)-3].NTPTime
 		b.report(&pionrtcp.ReceiverReport{SSRC: 9, Reports: []pionrtcp.ReceptionReport{
-			{SSRC: 1001, FractionLost: step.lost, LastSenderReport: uint32(ntp >> 16), Delay: uint32((r.now - since(ntp) - step.rtt) * 65536 / sec)},
+			{SSRC: 1001, FractionLost: step.lost, LastSenderReport: uint32(ntp >> 16), Delay: uint32(int64((r.now.Sub(since(ntp)) - step.rtt) * 65536 / sec))},
 		}})
 		b.take()
 		src.push(twice("two", "three"))

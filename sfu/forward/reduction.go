@@ -3,6 +3,7 @@ package forward
 import (
 	"math"
 
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/bwe"
 	"github.com/sotto-edge/sotto/sfu/layer"
 )
@@ -25,13 +26,13 @@ type videoReduction uint32
 
 // ReduceVideo sheds load. As the share rises from 0 to 1, subscribers get lower layers, then fewer
 // videos, and finally only audio. Publishers are told to stop the layers that become unused.
-func (r *Router) ReduceVideo(share float64, now int64) {
+func (r *Router) ReduceVideo(share float64, now mono.Time) {
 	r.reduction = convertShare(share)
 	r.reviewDemand(now)
 }
 
 // ReduceVideo is Router.ReduceVideo for one subscriber. The larger of the two shares applies.
-func (p *Peer) ReduceVideo(share float64, now int64) {
+func (p *Peer) ReduceVideo(share float64, now mono.Time) {
 	before := findLimit(p)
 	if p.reduction = convertShare(share); findLimit(p) == before {
 		return
@@ -39,14 +40,14 @@ func (p *Peer) ReduceVideo(share float64, now int64) {
 	p.out.adaptAt = now
 	for _, l := range p.legs {
 		if l.track != nil && len(l.track.layers) > 1 && l.track.lowerAt == 0 {
-			l.track.look(now + demandPatience/4) // one review covers all subscribers
+			l.track.look(now.Add(demandPatience / 4)) // one review covers all subscribers
 		}
 	}
 }
 
 // ExcuseCongestion keeps a queue in the node or on its uplink from lowering the subscribers' estimates, while
 // the caller removes it with ReduceVideo.
-func (r *Router) ExcuseCongestion(now int64) {
+func (r *Router) ExcuseCongestion(now mono.Time) {
 	for p := range r.peers {
 		if p.out.est != nil {
 			p.out.est.ExcuseCongestion(now)
@@ -61,7 +62,7 @@ func convertShare(share float64) videoReduction {
 }
 
 // reviewDemand reviews each track that has a subscriber on this shard.
-func (r *Router) reviewDemand(now int64) {
+func (r *Router) reviewDemand(now mono.Time) {
 	for p := range r.peers {
 		for _, l := range p.legs {
 			if l.track != nil && l.track.legs[0] == l {

@@ -35,7 +35,7 @@ func TestReduceVideoKeepsTheScreenShareLongest(t *testing.T) {
 	for i, want := range []int{7, 7, 7, 4, 1, 0} {
 		k.router.ReduceVideo(float64(i)/5, k.now)
 		whole, part := k.run(2 * sec)
-		if screen := findLongestPause(of(k.c.got, 1007), k.now-sec, k.now) < sec; whole != want || part != 0 || screen != (want > 0) {
+		if screen := findLongestPause(of(k.c.got, 1007), k.now.Add(-sec), k.now) < sec; whole != want || part != 0 || screen != (want > 0) {
 			t.Errorf("limit %d: %d whole and %d partial videos, want %d; screen share: %t", i, whole, part, want, screen)
 		}
 	}

@@ -1,27 +1,33 @@
 package forward
 
-import "github.com/sotto-edge/sotto/sfu/rtcp"
+import (
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/system/mono"
+	"github.com/sotto-edge/sotto/sfu/bwe"
+	"github.com/sotto-edge/sotto/sfu/rtcp"
+)
 
 // A path that loses overloadFraction/256 of the audio behind a queue of overloadDelay has no room for RED.
 const (
 	overloadFraction = 26
-	overloadDelay    = 200 * millisecond
-	overloadRate     = 150_000 // an estimate above this shows room
+	overloadDelay    = 200 * time.Millisecond
+	overloadRate     = 150 * bwe.Kbps // an estimate above this shows room
 )
 
 // redundancyBrake suspends RED where it would cause the loss that it answers. It uses receiver reports,
 // because a peer that receives only audio has no bandwidth estimator.
 type redundancyBrake struct {
-	minRTT int64
-	until  int64
+	minRTT time.Duration
+	until  mono.Time
 }
 
 // checkOverload takes the report block of an audio leg, and reports whether RED is suspended.
-func (brake *redundancyBrake) checkOverload(l *Leg, b rtcp.ReportBlock, now int64) bool {
+func (brake *redundancyBrake) checkOverload(l *Leg, b rtcp.ReportBlock, now mono.Time) bool {
 	p := l.peer
 	// Behind a long queue, a block seldom refers to the latest sender report.
-	rtt := p.sess.Arrived() - l.srAt + (int64(l.srMid-b.LastSR)-int64(b.DelaySinceLastSR))*second/65536
-	if b.LastSR == 0 || rtt <= 0 || rtt >= 10*second {
+	rtt := p.sess.Arrived().Sub(l.srAt) + measureTicks(int64(l.srMid-b.LastSR)-int64(b.DelaySinceLastSR), compactNTPRate)
+	if b.LastSR == 0 || rtt <= 0 || rtt >= 10*time.Second {
 		return now < brake.until
 	}
 	if brake.minRTT == 0 || rtt < brake.minRTT {
@@ -29,8 +35,8 @@ func (brake *redundancyBrake) checkOverload(l *Leg, b rtcp.ReportBlock, now int6
 	}
 	if rtt > brake.minRTT+overloadDelay && b.FractionLost >= overloadFraction && p.Estimate() < overloadRate {
 		if now < l.lossyUntil {
-			brake.until = now + redPatience
-		} else if now < brake.until && now > brake.until-redPatience/2 { // the delay has outlasted RED, so it has another cause
+			brake.until = now.Add(redPatience)
+		} else if now < brake.until && now > brake.until.Add(-redPatience/2) { // the delay has outlasted RED, so it has another cause
 			*brake = redundancyBrake{minRTT: rtt}
 		}
 	}

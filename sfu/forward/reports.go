@@ -2,8 +2,11 @@ package forward
 
 import (
 	"encoding/binary"
+	"time"
 
 	"github.com/sotto-edge/sotto/internal/media/rtp"
+	"github.com/sotto-edge/sotto/internal/system/mono"
+	"github.com/sotto-edge/sotto/sfu/bwe"
 	"github.com/sotto-edge/sotto/sfu/layer"
 	"github.com/sotto-edge/sotto/sfu/rtcp"
 	"github.com/sotto-edge/sotto/sfu/transport"
@@ -25,7 +28,7 @@ const (
 )
 
 // RTCP takes one authenticated compound.
-func (r *Router) RTCP(s *transport.Session, compound []byte, now int64) {
+func (r *Router) RTCP(s *transport.Session, compound []byte, now mono.Time) {
 	p, ok := s.User.(*Peer)
 	if !ok && len(compound) >= 8 {
 		p = findSender(s.User, binary.BigEndian.Uint32(compound[4:]))
@@ -65,7 +68,7 @@ func (r *Router) RTCP(s *transport.Session, compound []byte, now int64) {
 	}
 }
 
-func (p *Peer) onSenderReport(pkt rtcp.Packet, now int64) {
+func (p *Peer) onSenderReport(pkt rtcp.Packet, now mono.Time) {
 	sr, ok := rtcp.ParseSenderReport(pkt)
 	if !ok {
 		p.router.Counters.MalformedRTCP++
@@ -73,7 +76,7 @@ func (p *Peer) onSenderReport(pkt rtcp.Packet, now int64) {
 	}
 	if l := p.layer(sr.SSRC); l != nil {
 		l.reception.SenderReport(sr.NTP, sr.RTPTime, now)
-		p.clock.compare(sr.NTP, p.router.epoch+ntpOf(now))
+		p.clock.compare(sr.NTP, p.router.readNTP(now))
 		for _, m := range l.track.mirrors {
 			m.report(l)
 		}
@@ -84,7 +87,7 @@ func (p *Peer) onSenderReport(pkt rtcp.Packet, now int64) {
 	p.onReportBlocks(sr.Blocks, now)
 }
 
-func (p *Peer) onReceiverReport(pkt rtcp.Packet, now int64) {
+func (p *Peer) onReceiverReport(pkt rtcp.Packet, now mono.Time) {
 	rr, ok := rtcp.ParseReceiverReport(pkt)
 	if !ok {
 		p.router.Counters.MalformedRTCP++
@@ -113,7 +116,7 @@ func (p *Peer) leg(ssrc uint32) *Leg {
 	return nil
 }
 
-func (p *Peer) onReportBlocks(blocks rtcp.ReportBlocks, now int64) {
+func (p *Peer) onReportBlocks(blocks rtcp.ReportBlocks, now mono.Time) {
 	for b := range blocks.All {
 		l := p.leg(b.SSRC)
 		if l == nil {
@@ -123,7 +126,7 @@ func (p *Peer) onReportBlocks(blocks rtcp.ReportBlocks, now int64) {
 		if l.kind == rtp.KindAudio && p.out.brake.checkOverload(l, b, now) {
 			l.lossyUntil = 0
 		} else if b.FractionLost >= redFraction && (l.kind == rtp.KindAudio || !l.peer.out.overflowed(now)) {
-			l.lossyUntil = now + redPatience
+			l.lossyUntil = now.Add(redPatience)
 		}
 		if l.kind == rtp.KindAudio && l.track != nil && (!l.canSendRED || now >= l.lossyUntil) {
 			l.track.noteListenerLoss(b.FractionLost, now)
@@ -135,8 +138,8 @@ func (p *Peer) onReportBlocks(blocks rtcp.ReportBlocks, now int64) {
 			p.out.losses.lost += n * int(b.FractionLost)
 		}
 		if b.LastSR != 0 && b.LastSR == l.srMid {
-			delay := int64(b.DelaySinceLastSR) * second / 65536
-			if rtt := p.sess.Arrived() - l.srAt - delay; rtt >= 0 && rtt < 10*second {
+			delay := measureTicks(int64(b.DelaySinceLastSR), compactNTPRate)
+			if rtt := p.sess.Arrived().Sub(l.srAt) - delay; rtt >= 0 && rtt < 10*time.Second {
 				l.rtt, p.rtt = rtt, rtt
 			}
 		}
@@ -153,7 +156,7 @@ func (p *Peer) onReportBlocks(blocks rtcp.ReportBlocks, now int64) {
 	}
 }
 
-func (p *Peer) onTransportFeedback(pkt rtcp.Packet, now int64) {
+func (p *Peer) onTransportFeedback(pkt rtcp.Packet, now mono.Time) {
 	r := p.router
 	switch pkt.Format() {
 	case rtcp.FormatNACK:
@@ -198,7 +201,7 @@ func (p *Peer) onTransportFeedback(pkt rtcp.Packet, now int64) {
 	}
 }
 
-func (p *Peer) onPayloadFeedback(pkt rtcp.Packet, now int64) {
+func (p *Peer) onPayloadFeedback(pkt rtcp.Packet, now mono.Time) {
 	r := p.router
 	switch pkt.Format() {
 	case rtcp.FormatPLI:
@@ -217,7 +220,7 @@ func (p *Peer) onPayloadFeedback(pkt rtcp.Packet, now int64) {
 	case rtcp.FormatREMB:
 		if remb, ok := rtcp.ParseREMB(pkt); ok {
 			r.Counters.ReceiverEstimates++
-			p.estimator().REMB(remb.BitsPerSecond, now)
+			p.estimator().REMB(bwe.Bitrate(remb.BitsPerSecond), now)
 			r.news = true
 		} else {
 			r.Counters.IgnoredRTCP++
@@ -228,7 +231,7 @@ func (p *Peer) onPayloadFeedback(pkt rtcp.Packet, now int64) {
 }
 
 // onKeyRequest asks for a key frame of the layer that the leg shows. Requests of many legs become one.
-func (p *Peer) onKeyRequest(ssrc uint32, now int64) {
+func (p *Peer) onKeyRequest(ssrc uint32, now mono.Time) {
 	l := p.leg(ssrc)
 	if l == nil || l.track == nil {
 		return
@@ -245,7 +248,7 @@ func (p *Peer) onKeyRequest(ssrc uint32, now int64) {
 
 // onExtendedReport notes the reference time of a receiver, to be answered with the next report. libwebrtc names one SSRC for all it
 // receives; should another name many, the latest are answered.
-func (p *Peer) onExtendedReport(pkt rtcp.Packet, now int64) {
+func (p *Peer) onExtendedReport(pkt rtcp.Packet, now mono.Time) {
 	t, ok := rtcp.ParseReferenceTime(pkt)
 	if !ok {
 		p.router.Counters.IgnoredRTCP++
@@ -268,16 +271,16 @@ func (p *Peer) onExtendedReport(pkt rtcp.Packet, now int64) {
 type reference struct {
 	ssrc   uint32
 	middle uint32
-	at     int64 // when it came
+	at     mono.Time // when it came
 }
 
 // appendAnswers appends the answers to what receivers asked since the last report.
-func (p *Peer) appendAnswers(b []byte, now int64) []byte {
+func (p *Peer) appendAnswers(b []byte, now mono.Time) []byte {
 	var list [len(p.asked)]rtcp.DelaySinceRRTR
 	n := 0
 	for i := range p.asked {
 		if a := &p.asked[i]; a.at != 0 {
-			list[n] = rtcp.DelaySinceRRTR{SSRC: a.ssrc, Last: a.middle, Delay: now - a.at}
+			list[n] = rtcp.DelaySinceRRTR{SSRC: a.ssrc, Last: a.middle, Delay: now.Sub(a.at)}
 			n++
 			*a = reference{}
 		}
@@ -287,7 +290,7 @@ func (p *Peer) appendAnswers(b []byte, now int64) []byte {
 
 // onGoodbye takes layers for stopped at once: libwebrtc says goodbye to a simulcast layer that it pauses. Legs that show them go on
 // with the best one left, from its key frame, which is asked for. The publication is its owner's to end.
-func (p *Peer) onGoodbye(pkt rtcp.Packet, now int64) {
+func (p *Peer) onGoodbye(pkt rtcp.Packet, now mono.Time) {
 	bye, ok := rtcp.ParseBYE(pkt)
 	if !ok {
 		p.router.Counters.MalformedRTCP++
@@ -306,7 +309,7 @@ func (p *Peer) onGoodbye(pkt rtcp.Packet, now int64) {
 }
 
 // stop takes the layer for one that is not received, until a newer packet comes.
-func (l *Layer) stop(now int64) {
+func (l *Layer) stop(now mono.Time) {
 	l.lastAt, l.keyWanted = 0, false
 	for _, leg := range l.track.legs {
 		if leg.shows(l) {
@@ -333,7 +336,7 @@ func (p *Peer) sendFeedback() {
 
 // sendReports sends a sender report for each leg in use, and reception reports for what the peer sends. Of what has been silent since
 // the report before the last nothing is said (RFC 3550 §6.4). It returns whether there was something.
-func (p *Peer) sendReports(now int64) bool {
+func (p *Peer) sendReports(now mono.Time) bool {
 	if !p.ready() {
 		return false
 	}
@@ -401,7 +404,7 @@ func (s *silence) goesOn(count uint64) bool {
 
 // clockNow returns the NTP time and the leg's timestamp of this moment, by the publisher's last sender report: receivers align sound
 // and picture of one publisher by it.
-func (l *Leg) clockNow(now int64) (ntp uint64, ts uint32, ok bool) {
+func (l *Leg) clockNow(now mono.Time) (ntp uint64, ts uint32, ok bool) {
 	if l.num.layer == nil || !l.shows(l.num.layer) || l.packets == 0 {
 		return 0, 0, false
 	}
@@ -409,9 +412,9 @@ func (l *Leg) clockNow(now int64) (ntp uint64, ts uint32, ok bool) {
 	if !rc.HasReport || !c.known {
 		return 0, 0, false
 	}
-	gap := now - rc.SenderAt
+	gap := now.Sub(rc.SenderAt)
 	ntp = rc.SenderNTP + c.offset + ntpOf(gap)
-	ts = rc.SenderRTP + uint32(gap*l.clock/second) + l.num.ts
+	ts = rc.SenderRTP + uint32(countTicks(gap, l.clock)) + l.num.ts
 	return ntp, ts, true
 }
 
@@ -420,8 +423,8 @@ type Stats struct {
 	Packets, Octets uint32
 	Lost            int32 // negative when duplicates came
 	FractionLost    uint8
-	Jitter          uint32       // in units of the codec's clock
-	RoundTrip       int64        // nanoseconds
+	Jitter          uint32 // in units of the codec's clock
+	RoundTrip       time.Duration
 	Sends           layer.Target // the layers that are sent; layer.None: nothing is
 }
 

@@ -3,11 +3,13 @@ package forward_test
 import (
 	"math"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 	pionrtcp "github.com/pion/rtcp"
 
 	"github.com/sotto-edge/sotto/internal/media/rtp"
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/forward"
 )
 
@@ -91,7 +93,7 @@ func TestTransportFeedback(t *testing.T) {
 	_, sv := a.video("1", cameraSSRC, cameraRTX)
 	stray := a.source(5, 0, vp8)
 	began := r.now
-	arrived := make(map[uint16]int64)
+	arrived := make(map[uint16]mono.Time)
 	n := uint16(65000)
 	for i := range 1000 {
 		n++
@@ -109,19 +111,19 @@ func TestTransportFeedback(t *testing.T) {
 	}
 	r.run(200 * ms)
 	fbs := reports[*pionrtcp.TransportLayerCC](a)
-	if want := int((r.now - began) / (100 * ms)); len(fbs) < want-3 || len(fbs) > want+1 {
-		t.Errorf("%d feedbacks in %d ms", len(fbs), (r.now-began)/ms)
+	if want := int(r.now.Sub(began) / (100 * ms)); len(fbs) < want-3 || len(fbs) > want+1 {
+		t.Errorf("%d feedbacks in %d ms", len(fbs), int64(r.now.Sub(began)/ms))
 	}
-	got := make(map[uint16]int64)
+	got := make(map[uint16]time.Duration)
 	for i, fb := range fbs {
 		if fb.FbPktCount != uint8(i) || fb.MediaSSRC != cameraSSRC || fb.SenderSSRC != 0xfeed0001 {
 			t.Errorf("feedback %d: count %d, media %x, sender %x", i, fb.FbPktCount, fb.MediaSSRC, fb.SenderSSRC)
 		}
-		at := int64(fb.ReferenceTime) * 64 * ms
+		at := time.Duration(int64(fb.ReferenceTime)*64) * ms
 		seq, deltas := fb.BaseSequenceNumber, fb.RecvDeltas
 		note := func(symbol uint16) {
 			if symbol != pionrtcp.TypeTCCPacketNotReceived {
-				at += deltas[0].Delta * 1000
+				at += time.Duration(deltas[0].Delta * 1000)
 				deltas = deltas[1:]
 				got[seq] = at
 			}
@@ -150,7 +152,7 @@ func TestTransportFeedback(t *testing.T) {
 	}
 	first := uint16(65001)
 	for seq, at := range arrived {
-		d := (got[seq] - got[first]) - (at - arrived[first])
+		d := (got[seq] - got[first]) - at.Sub(arrived[first])
 		if d < -ms/4 || d > ms/4 {
 			t.Fatalf("packet %d is %d ns off", seq, d)
 		}
@@ -170,7 +172,9 @@ func TestTransportFeedback(t *testing.T) {
 }
 
 // since is an NTP time of the rig's node in nanoseconds of its packet clock.
-func since(ntp uint64) int64 { return int64(ntp>>32)*sec + int64(ntp&math.MaxUint32)*sec>>32 }
+func since(ntp uint64) mono.Time {
+	return mono.Time(time.Duration(ntp>>32)*sec + time.Duration(int64(time.Duration(ntp&math.MaxUint32)*sec)>>32))
+}
 
 // Publishers' clocks differ; receivers are told all times by the node's. Sound and picture of one publisher are moved alike, so that
 // what belongs together stays together, even when a report is late.
@@ -204,9 +208,9 @@ func TestOneClock(t *testing.T) {
 	}
 	for i := range 5 { // each second; the reports on sound are under way for 40 ms more
 		for _, x := range streams {
-			went := r.now - at
+			went := r.now.Sub(at)
 			sr := &pionrtcp.SenderReport{
-				SSRC: x.s.ssrc, NTPTime: x.ntp + uint64(went/sec)<<32 + uint64(went%sec)<<32/uint64(sec), RTPTime: x.s.ts + uint32(went*x.clock/sec),
+				SSRC: x.s.ssrc, NTPTime: x.ntp + uint64(went/sec)<<32 + uint64(went%sec)<<32/uint64(sec), RTPTime: x.s.ts + uint32(int64(went)*x.clock/int64(sec)),
 			}
 			if i > 0 && x.clock == 48000 {
 				r.run(40 * ms)
@@ -221,7 +225,7 @@ func TestOneClock(t *testing.T) {
 			x.s.push(key("picture"))
 		}
 		r.run(1 * sec)
-		offsets := map[*client]int64{}
+		offsets := map[*client]time.Duration{}
 		srs := reports[*pionrtcp.SenderReport](c)
 		if len(srs) != 4 {
 			t.Fatalf("%d reports in a second", len(srs))
@@ -229,7 +233,7 @@ func TestOneClock(t *testing.T) {
 		for _, sr := range srs {
 			x := streams[sr.SSRC]
 			// By how much the node's clock is ahead of what the stream's own time says.
-			off := since(sr.NTPTime) - at - int64(sr.RTPTime-x.first)*sec/x.clock
+			off := since(sr.NTPTime).Sub(at) - time.Duration(int64(sr.RTPTime-x.first)*int64(sec)/x.clock)
 			if other, ok := offsets[x.s.c]; ok && (off-other > ms/10 || other-off > ms/10) {
 				t.Errorf("sound and picture are %d ns apart", off-other)
 			}
@@ -267,11 +271,11 @@ func TestSenderReports(t *testing.T) {
 	for i, sr := range srs {
 		// The leg's clock is the publisher's, moved; NTP times are by the node's clock.
 		ticks := int64(sr.RTPTime-first.Timestamp) - 500
-		ns := since(sr.NTPTime) - at
-		if d := ticks - ns*90000/sec; d < -1 || d > 1 || sr.SSRC != 1001 || sr.PacketCount != uint32(2+i) || sr.OctetCount != uint32(20+10*i) {
+		ns := since(sr.NTPTime).Sub(at)
+		if d := ticks - int64(ns*90000/sec); d < -1 || d > 1 || sr.SSRC != 1001 || sr.PacketCount != uint32(2+i) || sr.OctetCount != uint32(20+10*i) {
 			t.Errorf("%d ticks off: %+v", d, sr)
 		}
-		if ns <= 0 || ns > r.now-at {
+		if ns <= 0 || ns > r.now.Sub(at) {
 			t.Errorf("report is %d ns after the publisher's", ns)
 		}
 	}
@@ -282,7 +286,7 @@ func TestSenderReports(t *testing.T) {
 	// The receiver answers 30 ms later, having kept it for all but 20 ms since it was sent.
 	last := srs[9]
 	r.run(30 * ms)
-	kept := uint32((r.now - since(last.NTPTime) - 20*ms) * 65536 / sec)
+	kept := uint32(int64((r.now.Sub(since(last.NTPTime)) - 20*ms) * 65536 / sec))
 	c.report(&pionrtcp.ReceiverReport{SSRC: 1, Reports: []pionrtcp.ReceptionReport{
 		{SSRC: 99}, {SSRC: 1001, LastSenderReport: uint32(last.NTPTime >> 16), Delay: kept, FractionLost: 25, TotalLost: 3, Jitter: 44},
 	}})
@@ -362,7 +366,7 @@ func TestReceiverReports(t *testing.T) {
 	if v.SSRC != cameraSSRC || v.TotalLost != 24 || v.LastSequenceNumber != uint32(sv.seq-1) || v.LastSenderReport != 0x5678_9abc {
 		t.Errorf("video %+v", v)
 	}
-	if d := int64(v.Delay) * sec / 65536; d <= 0 || d > r.now-at {
+	if d := time.Duration(v.Delay) * sec / 65536; d <= 0 || d > r.now.Sub(at) {
 		t.Errorf("delay %d", d)
 	}
 	if au.SSRC != micSSRC || au.TotalLost != 0 || au.FractionLost != 0 || au.LastSenderReport != 0 {

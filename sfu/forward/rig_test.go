@@ -6,12 +6,14 @@ import (
 	"net/netip"
 	"slices"
 	"testing"
+	"time"
 
 	pionrtcp "github.com/pion/rtcp"
 
 	"github.com/sotto-edge/sotto/internal/media/rtp"
 	"github.com/sotto-edge/sotto/internal/net/pktbuf"
 	"github.com/sotto-edge/sotto/internal/net/udp"
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/forward"
 	"github.com/sotto-edge/sotto/sfu/internal/digesttest"
 	"github.com/sotto-edge/sotto/sfu/transport"
@@ -19,8 +21,8 @@ import (
 )
 
 const (
-	ms  = int64(1e6)
-	sec = int64(1e9)
+	ms  = time.Millisecond
+	sec = time.Second
 
 	cameraSSRC = 0x11110001
 	cameraRTX  = 0x11110002
@@ -48,7 +50,7 @@ var (
 // rig is one shard without a socket: a Mux, a Router and the clients around them, in simulated time.
 type rig struct {
 	t       testing.TB
-	now     int64
+	now     mono.Time
 	mux     *transport.Mux
 	router  *forward.Router
 	pool    *pktbuf.Pool
@@ -56,9 +58,9 @@ type rig struct {
 	sent    []datagram
 	moved   int
 	buf     []byte
-	null    bool  // datagrams are forgotten
-	waited  int64 // how long datagrams have lain in the socket
-	n       int   // datagrams out
+	null    bool          // datagrams are forgotten
+	waited  time.Duration // how long datagrams have lain in the socket
+	n       int           // datagrams out
 
 	socket []queuedDatagram // not nil: datagrams wait here for a poll
 
@@ -102,7 +104,7 @@ func newRigWith(t testing.TB, buffers int) *rig { return newRigSharing(t, buffer
 
 func newRigSharing(t testing.TB, buffers, historyBuffers int) *rig {
 	t.Helper()
-	r := &rig{t: t, now: 1000 * sec, pool: pktbuf.NewPool(buffers), clients: make(map[netip.AddrPort]*client), digest: digesttest.Open(t)}
+	r := &rig{t: t, now: mono.Time(1000 * sec), pool: pktbuf.NewPool(buffers), clients: make(map[netip.AddrPort]*client), digest: digesttest.Open(t)}
 	r.router = forward.New(forward.Config{Observer: r, Pool: r.pool, HistoryBuffers: historyBuffers})
 	var err error
 	r.mux, err = transport.NewMux(transport.Config{
@@ -121,7 +123,7 @@ type packet struct {
 	index   uint64
 	payload []byte
 	raw     []byte
-	at      int64
+	at      mono.Time
 }
 
 // client is a participant: ICE agent, SRTP contexts, and a Peer on the router.
@@ -176,7 +178,7 @@ func (r *rig) join(id int, ext forward.Extensions) *client { return r.open(id, e
 func (c *client) deliver(data ...[]byte) {
 	batch := make([]udp.Datagram, 0, len(data))
 	for _, b := range data {
-		batch = append(batch, udp.Datagram{Data: slices.Clone(b), Path: udp.Path{Remote: c.Addr, Local: serverAddr.Addr()}, Waited: c.r.waited})
+		batch = append(batch, udp.Datagram{Data: slices.Clone(b), Path: udp.Path{Remote: c.Addr, Local: serverAddr.Addr()}, Waited: int64(c.r.waited)})
 	}
 	if c.r.socket != nil {
 		for _, d := range batch {
@@ -236,8 +238,8 @@ func (c *client) read() {
 }
 
 // run lets time pass.
-func (r *rig) run(d int64) {
-	for end := r.now + d; ; {
+func (r *rig) run(d time.Duration) {
+	for end := r.now.Add(d); ; {
 		next := min(end, r.mux.NextDeadline(), r.router.NextDeadline())
 		r.now = max(r.now, next)
 		if r.mux.NextDeadline() <= r.now {

@@ -14,14 +14,15 @@
 //
 // The package has no notion of conferences, permissions or SDP; package sfu binds tracks to legs.
 // All state belongs to one shard and may be used only from its thread. Time is passed in as
-// monotonic nanoseconds.
+// a mono.Time.
 package forward
 
 import (
-	"math"
+	"time"
 
 	"github.com/sotto-edge/sotto/internal/media/rtp"
 	"github.com/sotto-edge/sotto/internal/net/pktbuf"
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/bwe"
 	"github.com/sotto-edge/sotto/sfu/history"
 	"github.com/sotto-edge/sotto/sfu/layer"
@@ -29,24 +30,20 @@ import (
 	"github.com/sotto-edge/sotto/sfu/transport"
 )
 
-// Time spans of the media path, in nanoseconds.
+// Time spans of the media path.
 const (
-	microsecond = int64(1e3)
-	millisecond = int64(1e6)
-	second      = int64(1e9)
-
-	reportInterval   = second            // sender and receiver reports (RFC 3550 §6.2, at the reduced minimum)
-	feedbackInterval = 100 * millisecond // transport-wide feedback to publishers
-	keyInterval      = 500 * millisecond // at most one key frame request a stream in this time
-	keySpacing       = 100 * millisecond // but for a few that were not used before, which may come as close as this
+	reportInterval   = time.Second            // sender and receiver reports (RFC 3550 §6.2, at the reduced minimum)
+	feedbackInterval = 100 * time.Millisecond // transport-wide feedback to publishers
+	keyInterval      = 500 * time.Millisecond // at most one key frame request a stream in this time
+	keySpacing       = 100 * time.Millisecond // but for a few that were not used before, which may come as close as this
 	keySpares        = 2
-	layerTimeout     = 1000 * millisecond // a simulcast layer without packets for so long is not chosen
-	layerBehind      = 10                 // … or during so many pictures of a lower one,
-	layerSilence     = 300 * millisecond  // and for this long
-	keyPatience      = 3 * second         // a leg that waits for a key frame starts without one after this
-	keyWish          = 3 * second         // a wish for a key frame is repeated for so long, unless it is renewed
-	resendInterval   = 20 * millisecond   // a packet is not retransmitted twice in this time, if the round trip is unknown
-	quantum          = 1700 * microsecond // the longest wait for the rest of a frame that arrives as a burst
+	layerTimeout     = 1000 * time.Millisecond // a simulcast layer without packets for so long is not chosen
+	layerBehind      = 10                      // … or during so many pictures of a lower one,
+	layerSilence     = 300 * time.Millisecond  // and for this long
+	keyPatience      = 3 * time.Second         // a leg that waits for a key frame starts without one after this
+	keyWish          = 3 * time.Second         // a wish for a key frame is repeated for so long, unless it is renewed
+	resendInterval   = 20 * time.Millisecond   // a packet is not retransmitted twice in this time, if the round trip is unknown
+	quantum          = 1700 * time.Microsecond // the longest wait for the rest of a frame that arrives as a burst
 )
 
 // Observer hears of what the owner of a Router cannot see from its own calls. It is called on the shard's thread and must not
@@ -180,7 +177,7 @@ func New(cfg Config) *Router {
 		pool:       cfg.Pool,
 		maxHistory: cfg.MaxHistory, historyBuffers: cfg.HistoryBuffers,
 		epoch:   cfg.Epoch,
-		fan:     fan{heldTo: math.MaxInt64},
+		fan:     fan{heldTo: mono.Never},
 		peers:   make(map[*Peer]struct{}),
 		scratch: make([]byte, 0, 2048),
 		seqs:    make([]uint16, 0, 256),
@@ -190,7 +187,7 @@ func New(cfg Config) *Router {
 }
 
 // RTP takes one authenticated packet. The buffer is borrowed: what is kept is retained.
-func (r *Router) RTP(s *transport.Session, b *pktbuf.Buf, h *rtp.Header, _ uint64, now int64) {
+func (r *Router) RTP(s *transport.Session, b *pktbuf.Buf, h *rtp.Header, _ uint64, now mono.Time) {
 	p, ok := s.User.(*Peer)
 	if !ok {
 		if p = findSender(s.User, h.SSRC); p == nil {
@@ -287,7 +284,7 @@ func (r *Router) trimHistory(ring *history.Ring) {
 }
 
 // take keeps a packet that is to be forwarded with the batch at hand, and for repair. late says that it was missing.
-func (l *Layer) take(b *pktbuf.Buf, h *rtp.Header, ext int64, codec rtp.Codec, late bool, now int64) {
+func (l *Layer) take(b *pktbuf.Buf, h *rtp.Header, ext int64, codec rtp.Codec, late bool, now mono.Time) {
 	if l.ring != nil {
 		l.nack.Received(ext, now)
 		if h.Marker && !l.keyWanted { // see takeoverRepair
@@ -336,10 +333,10 @@ func (l *Layer) take(b *pktbuf.Buf, h *rtp.Header, ext int64, codec rtp.Codec, l
 }
 
 // State passes a change of a session's transport on to the owner.
-func (r *Router) State(s *transport.Session, st transport.State, now int64) {
+func (r *Router) State(s *transport.Session, st transport.State, now mono.Time) {
 	for _, p := range listUninformedPeers(s.User, st) {
 		if st == transport.StateConnected {
-			p.reportAt = transport.Coarse(now + reportInterval - transport.Grain/2)
+			p.reportAt = transport.Coarse(now.Add(reportInterval).Add(-transport.Grain / 2))
 			r.timers.sooner(p, p.reportAt)
 			p.greet(now)
 		}
@@ -348,10 +345,10 @@ func (r *Router) State(s *transport.Session, st transport.State, now int64) {
 }
 
 // NextDeadline returns the time of the next Tick that has something to do, or math.MaxInt64.
-func (r *Router) NextDeadline() int64 { return min(r.timers.next(), r.fan.heldTo, r.trunks.tickAt) }
+func (r *Router) NextDeadline() mono.Time { return min(r.timers.next(), r.fan.heldTo, r.trunks.tickAt) }
 
 // Tick does what is due: feedback, reports, requests for what is missing.
-func (r *Router) Tick(now int64) {
+func (r *Router) Tick(now mono.Time) {
 	if r.fan.heldTo <= now {
 		r.Flush(now)
 	}

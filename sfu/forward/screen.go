@@ -2,8 +2,10 @@ package forward
 
 import (
 	"cmp"
+	"time"
 
 	"github.com/sotto-edge/sotto/internal/media/rtp"
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/bwe"
 	"github.com/sotto-edge/sotto/sfu/layer"
 )
@@ -14,29 +16,29 @@ import (
 const (
 	// fullScreenRate is the least budget for a layer above the lowest. Its mean bitrate fits any link until the
 	// content moves, and a change of layer then costs every viewer a key frame.
-	fullScreenRate    = 2_000_000
-	fullScreenRateAV1 = 800_000
+	fullScreenRate    = 2 * bwe.Mbps
+	fullScreenRateAV1 = 800 * bwe.Kbps
 	// screenBehind is how many frames of a lower layer show that a silent one has stopped.
 	screenBehind = 4
 	// minScreenRate is the least at which the lowest layer is shown, as a series of key frames.
-	minScreenRate = 100_000
+	minScreenRate = 100 * bwe.Kbps
 	// maxScreenBacklog is how long the queued frames may take, apart from the largest. Beyond it, the viewer skips to a key frame.
-	maxScreenBacklog = 2 * second
+	maxScreenBacklog = 2 * time.Second
 	// screenLate is the wait in the queue from which a screen is not synchronized with audio, for screenLateMemory.
-	screenLate       = 300 * millisecond
-	screenLateMemory = 10 * second
+	screenLate       = 300 * time.Millisecond
+	screenLateMemory = 10 * time.Second
 )
 
 // isScreenLive reports whether the screen is being received, and the layer has not stopped on its own.
-func (l *Layer) isScreenLive(now int64) bool {
+func (l *Layer) isScreenLive(now mono.Time) bool {
 	if !l.bound || l.lastAt == 0 {
 		return false
 	}
-	if now-l.lastAt < layerTimeout {
+	if now.Sub(l.lastAt) < layerTimeout {
 		return true
 	}
 	for _, other := range l.track.layers {
-		if other.lastAt != 0 && now-other.lastAt < layerTimeout {
+		if other.lastAt != 0 && now.Sub(other.lastAt) < layerTimeout {
 			return l.behind < screenBehind
 		}
 	}
@@ -53,17 +55,17 @@ func (t *Track) getScreenPixels() uint32 {
 
 // adjustScreenOffers corrects the candidates of a screen for the budget of its viewer. It reports whether
 // the screen needs all that the link has.
-func (l *Leg) adjustScreenOffers(offers []bwe.Candidate, targets []layer.Target, budget uint64) (short bool) {
+func (l *Leg) adjustScreenOffers(offers []bwe.Candidate, targets []layer.Target, budget bwe.Bitrate) (short bool) {
 	for i, target := range targets {
 		offer := &offers[i]
 		if target.Stream == targets[0].Stream {
 			if short = offer.Rate > budget/4*3; short || l.isScreenQueued() { // the lowest layer can take longer, or skip frames
-				offer.Rate = min(offer.Rate, max(budget/2, minScreenRate))
+				offer.Rate = min(offer.Rate, max((budget/2).Floor(), minScreenRate))
 			}
 			continue
 		}
 		offer.Frames = offers[i-1].Frames + 1
-		needed := uint64(fullScreenRate)
+		needed := fullScreenRate
 		if l.track.codec == rtp.AV1 {
 			needed = fullScreenRateAV1
 		}
@@ -89,7 +91,7 @@ func restrictCameras(streams []bwe.Stream) {
 func (l *Leg) isScreenQueued() bool { return l.slides && l.waits > 0 }
 
 // skipsFrames reports whether a screen takes no further frames until its queue is empty.
-func (l *Leg) skipsFrames(budget uint64) bool {
+func (l *Leg) skipsFrames(budget bwe.Bitrate) bool {
 	if !l.isScreenQueued() {
 		return false
 	}
@@ -104,7 +106,7 @@ func (l *Leg) skipsFrames(budget uint64) bool {
 			total, frame, largest = total+size, frame+size, max(largest, frame+size)
 		}
 	}
-	return l.sel.Target() == layer.None || 8*(total-largest)*second/maxScreenBacklog > int64(budget)
+	return l.sel.Target() == layer.None || bwe.RateOf(total-largest, maxScreenBacklog) > budget
 }
 
 // awaitsScreenKey reports whether a key frame is being sent, or will be requested when the queue is empty.
@@ -114,11 +116,11 @@ func (l *Leg) awaitsScreenKey() bool {
 
 // noteScreenPacket follows a packet that leaves the queue. It charges the pacer so that the screen leaves at the
 // target: at a camera's pace, its large frames would fill the link's queue, which audio shares.
-func (l *Leg) noteScreenPacket(x *queued, now int64) {
+func (l *Leg) noteScreenPacket(x *queued, now mono.Time) {
 	o := &l.peer.out
-	o.pace.spend(int(float64(len(x.p.buf.Bytes())) * max(float64(o.pace.rate)/float64(o.est.Target())-1, 0)))
-	if now-x.at > screenLate {
-		l.lateUntil = now + screenLateMemory
+	o.pace.spend(int(float64(len(x.p.buf.Bytes())) * max(float64(o.pace.rate/o.est.Target())-1, 0)))
+	if now.Sub(x.at) > screenLate {
+		l.lateUntil = now.Add(screenLateMemory)
 	}
 	if x.p.info.Key {
 		l.screenKey = x.p.h.Timestamp

@@ -2,9 +2,10 @@ package forward
 
 import (
 	"cmp"
-	"math"
+	"time"
 
 	"github.com/sotto-edge/sotto/internal/media/rtp"
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/internal/system/prefetch"
 	"github.com/sotto-edge/sotto/sfu/bwe"
 	"github.com/sotto-edge/sotto/sfu/layer"
@@ -13,19 +14,19 @@ import (
 )
 
 const (
-	adaptInterval = 100 * millisecond // layers are shared out anew so often at most,
-	adaptAtOnce   = 20 * millisecond  // or so often while a queue stands
-	probePackets  = 32                // of a probe in one go
-	maxRepairs    = 512               // most packets that are sent again without anything new: a few times what a second of loss takes
+	adaptInterval = 100 * time.Millisecond // layers are shared out anew so often at most,
+	adaptAtOnce   = 20 * time.Millisecond  // or so often while a queue stands
+	probePackets  = 32                     // of a probe in one go
+	maxRepairs    = 512                    // most packets that are sent again without anything new: a few times what a second of loss takes
 
 	// A link is judged by what it was seen to carry, so at first something must be sent: this long the lowest layer of everything
 	// goes out, whatever the estimate says. A peer that has not reported by the end of it never will.
-	settling = 2 * second
+	settling = 2 * time.Second
 
 	// startRate is what a link is taken for before anything is known of it: room for a picture that one can make out, and sound.
 	// openingRate is what may leave all the same while it settles: without something sent nothing becomes known.
-	startRate   = 600_000
-	openingRate = 2_000_000
+	startRate   = 600 * bwe.Kbps
+	openingRate = 2 * bwe.Mbps
 )
 
 // sender is what is known of the link to one peer, and what is done about it. A peer that says nothing of its link is sent at once
@@ -33,15 +34,15 @@ const (
 type sender struct {
 	// Every packet uses the fields up to pace.
 	est        *bwe.Estimator // nil before anything is sent
-	since      int64          // when the first packet left under it
-	adaptAt    int64          // when layers may be allocated again
+	since      mono.Time      // when the first packet left under it
+	adaptAt    mono.Time      // when layers may be allocated again
 	repairs    int            // packets that may be retransmitted before more is sent
 	holdBudget int            // bytes; see frameHold
 	pace       pacer
 
-	heard int64 // when the first report came; 0: there was none
-	told  int64 // when the last one came
-	full  int64 // when a queue of ours stood on the path last; 0: never
+	heard mono.Time // when the first report came; 0: there was none
+	told  mono.Time // when the last one came
+	full  mono.Time // when a queue of ours stood on the path last; 0: never
 
 	heldReports int // since video began to wait for a queue to drain
 
@@ -84,7 +85,7 @@ type View struct {
 const unknownPixels = 1280 * 720
 
 // SetView says how the receiver shows the leg. What is sent follows at once.
-func (l *Leg) SetView(v View, now int64) {
+func (l *Leg) SetView(v View, now mono.Time) {
 	l.view = v
 	if l.track == nil {
 		return
@@ -102,8 +103,8 @@ func (p *Peer) estimator() *bwe.Estimator {
 	return p.out.est
 }
 
-// Estimate returns what the peer's link is taken to carry, in bit/s, and 0 if nothing is known of it.
-func (p *Peer) Estimate() uint64 {
+// Estimate returns what the peer's link is taken to carry, and 0 if nothing is known of it.
+func (p *Peer) Estimate() bwe.Bitrate {
 	if p.out.est == nil {
 		return 0
 	}
@@ -112,7 +113,7 @@ func (p *Peer) Estimate() uint64 {
 
 // transmitted notes a packet that left as number of the stream ssrc, under the peer's current transport-wide number. It returns the
 // estimator's id of it, 0 without one.
-func (l *Leg) transmitted(ssrc uint32, number int64, size int, probe bwe.ProbeID, now int64) (id int64) {
+func (l *Leg) transmitted(ssrc uint32, number int64, size int, probe bwe.ProbeID, now mono.Time) (id int64) {
 	p := l.peer
 	if p.out.est == nil || l.isUnreported() {
 		return 0
@@ -131,7 +132,7 @@ func (l *Leg) transmitted(ssrc uint32, number int64, size int, probe bwe.ProbeID
 
 // hold lets a packet wait until the link has room. What waits of a layer is given up when another one begins, and when there is no
 // end of it the picture is given up until the next key frame.
-func (p *Peer) hold(x queued, now int64) {
+func (p *Peer) hold(x queued, now mono.Time) {
 	if x.verdict == layer.Begin {
 		p.router.Counters.PacerDropped += uint64(p.out.pace.drop(x.leg, now))
 		p.out.forgetHeld(x.leg)
@@ -147,15 +148,15 @@ func (p *Peer) hold(x queued, now int64) {
 }
 
 // overflowed says that what was lost of late found no room in a full queue: to send more is no answer to that.
-func (o *sender) overflowed(now int64) bool { return o.full != 0 && now-o.full < settling }
+func (o *sender) overflowed(now mono.Time) bool { return o.full != 0 && now.Sub(o.full) < settling }
 
 // narrow says that what is sent now is at the cost of something else.
-func (o *sender) narrow(now int64) bool {
-	return o.est != nil && (o.pace.waits() || o.pace.opened != 0 && now-o.pace.opened < second || !o.pace.spares(now))
+func (o *sender) narrow(now mono.Time) bool {
+	return o.est != nil && (o.pace.waits() || o.pace.opened != 0 && now.Sub(o.pace.opened) < time.Second || !o.pace.spares(now))
 }
 
 // onFeedback takes a report on the arrival of what was sent.
-func (p *Peer) onFeedback(f rtcp.TWCC, now int64) {
+func (p *Peer) onFeedback(f rtcp.TWCC, now mono.Time) {
 	if p.out.est == nil || p.stream {
 		return
 	}
@@ -166,7 +167,7 @@ func (p *Peer) onFeedback(f rtcp.TWCC, now int64) {
 }
 
 // onStreamFeedback is onFeedback for a peer that tells of arrivals by stream.
-func (p *Peer) onStreamFeedback(f rtcp.CCFB, now int64) {
+func (p *Peer) onStreamFeedback(f rtcp.CCFB, now mono.Time) {
 	if p.out.est == nil || !p.stream {
 		return
 	}
@@ -176,7 +177,7 @@ func (p *Peer) onStreamFeedback(f rtcp.CCFB, now int64) {
 }
 
 // reported acts on news of the link.
-func (p *Peer) reported(now int64) {
+func (p *Peer) reported(now mono.Time) {
 	if p.out.told = now; p.out.heard == 0 {
 		p.out.heard = now
 	}
@@ -184,7 +185,7 @@ func (p *Peer) reported(now int64) {
 		p.out.heldReports = 0
 	}
 	p.repairLost(now)
-	if at := p.out.adaptAt; now >= at || p.out.est.Congested() && now >= at-adaptInterval+adaptAtOnce {
+	if at := p.out.adaptAt; now >= at || p.out.est.Congested() && now >= at.Add(adaptAtOnce-adaptInterval) {
 		p.adapt(now)
 		for _, l := range p.legs {
 			if l.sel.Target() != layer.None {
@@ -196,33 +197,33 @@ func (p *Peer) reported(now int64) {
 }
 
 // pump lets leave what may, and returns when to look again.
-func (p *Peer) pump(now int64) int64 {
+func (p *Peer) pump(now mono.Time) mono.Time {
 	o := &p.out
 	if o.est == nil {
-		return math.MaxInt64
+		return mono.Never
 	}
 	if o.heard == 0 {
-		return math.MaxInt64
+		return mono.Never
 	}
 	next := o.est.Tick(now)
 	if o.est.Draining() {
 		o.full = now
 	}
 	// A peer that has not said anything for so long does not tell any more when the path is free.
-	o.pace.set(o.est.PacingRate(), o.est.Congested() && now-o.told < settling, now)
+	o.pace.set(o.est.PacingRate(), o.est.Congested() && now.Sub(o.told) < settling, now)
 	heldTo := p.sendHeld(now)
 	p.sendPaced(now)
 	if !o.pace.waits() || o.est.Starting() && !o.pace.shut {
 		p.probe(now)
 	}
-	if next = max(next, now+millisecond); next > now+transport.Grain && next != math.MaxInt64 {
+	if next = max(next, now.Add(time.Millisecond)); next > now.Add(transport.Grain) && next != mono.Never {
 		next = transport.Coarse(next)
 	}
 	return min(next, heldTo, o.pace.next())
 }
 
 // sendPaced sends what waited in the pacer, as far as there is room for it.
-func (p *Peer) sendPaced(now int64) {
+func (p *Peer) sendPaced(now mono.Time) {
 	for {
 		x, ok := p.out.pace.take(now)
 		if !ok {
@@ -236,7 +237,7 @@ func (p *Peer) sendPaced(now int64) {
 }
 
 // release sends what has waited.
-func (p *Peer) release(x *queued, now int64) {
+func (p *Peer) release(x *queued, now mono.Time) {
 	if x.id == x.from.id && p.sess.Ready() {
 		x.leg.apply(x.from, &x.p, x.verdict, x.stamp, now)
 		if x.leg.view.Screen && x.from.ring != nil {
@@ -248,7 +249,7 @@ func (p *Peer) release(x *queued, now int64) {
 
 // SendAll sends everything that waits for room on the peer's link, whatever the link carries: the node that goes on in a moment has
 // none of it, and the publisher does not send again what has arrived here.
-func (p *Peer) SendAll(now int64) {
+func (p *Peer) SendAll(now mono.Time) {
 	p.router.releaseHeld(now)
 	p.out.pace.set(0, false, now)
 	p.sendHeld(now)
@@ -257,7 +258,7 @@ func (p *Peer) SendAll(now int64) {
 
 // probe sends what the estimator wants tried, behind the media. At the start more may be shown than the link is known to carry: what
 // waits for that is as good to try it with, and were it waited for, nothing more would become known.
-func (p *Peer) probe(now int64) {
+func (p *Peer) probe(now mono.Time) {
 	for range probePackets {
 		pr, ok := p.out.est.Probe(now)
 		if !ok {
@@ -291,7 +292,7 @@ func (p *Peer) proberLeg() *Leg {
 
 // probe sends one packet of a probe: one of the history again, which the receiver drops as a duplicate, so that a probe is of the
 // size of media; or padding, when nothing was sent of late.
-func (l *Leg) probe(id bwe.ProbeID, now int64) bool {
+func (l *Leg) probe(id bwe.ProbeID, now mono.Time) bool {
 	l.peer.out.probes++
 	l.peer.router.Counters.Probes++
 	for i := range int64(4) { // many small ones would cost the receiver more than they show
@@ -304,7 +305,7 @@ func (l *Leg) probe(id bwe.ProbeID, now int64) bool {
 }
 
 // pad sends a packet of nothing but padding (RFC 3550 §5.1).
-func (l *Leg) pad(id bwe.ProbeID, now int64) bool {
+func (l *Leg) pad(id bwe.ProbeID, now mono.Time) bool {
 	m, stream, ssrc, number := l.codecs[0], l.repair, l.rtx, int64(0)
 	payloadType := m.RTX
 	if l.stream.Spent() || payloadType != 0 && l.repair.Spent() {
@@ -334,7 +335,7 @@ func (l *Leg) pad(id bwe.ProbeID, now int64) bool {
 var padding = [255]byte{254: 255}
 
 // retarget sees that what the leg is to have exists.
-func (l *Leg) retarget(now int64) {
+func (l *Leg) retarget(now mono.Time) {
 	t := l.sel.Target()
 	if now >= l.peer.out.adaptAt || l.fresh || t.Stream >= 0 && !l.track.layers[t.Stream].live(now) {
 		l.peer.adapt(now)
@@ -342,8 +343,8 @@ func (l *Leg) retarget(now int64) {
 }
 
 // adapt shares the link out between the legs.
-func (p *Peer) adapt(now int64) {
-	p.out.adaptAt = now + adaptInterval
+func (p *Peer) adapt(now mono.Time) {
+	p.out.adaptAt = now.Add(adaptInterval)
 	r := p.router
 	budget, settled := p.budget(now)
 	screenIsShort := false
@@ -438,7 +439,7 @@ func (p *Peer) adapt(now int64) {
 		o.leg.sel.SetTarget(t)
 	}
 	if p.out.budget.divide(budget, a.Used, settled); a.Need > 0 {
-		a.Need += uint64(p.out.budget.rate)
+		a.Need += p.out.budget.rate.Floor()
 	} else if screenIsShort {
 		a.Need = 2 * budget
 	}
@@ -447,7 +448,7 @@ func (p *Peer) adapt(now int64) {
 }
 
 // sumLowestRates returns the bitrate of the audio and the lowest layer of each visible camera. A screen can take longer.
-func sumLowestRates(streams []bwe.Stream) (sum uint64) {
+func sumLowestRates(streams []bwe.Stream) (sum bwe.Bitrate) {
 	for i := range streams {
 		if s := &streams[i]; s.Audio || s.Pixels > 0 && !s.Screen {
 			sum += s.Candidates[0].Rate
@@ -456,13 +457,13 @@ func sumLowestRates(streams []bwe.Stream) (sum uint64) {
 	return sum
 }
 
-// budget is what the peer may be sent, in bit/s, and whether that rests on more than a guess.
-func (p *Peer) budget(now int64) (bps uint64, settled bool) {
+// budget is what the peer may be sent, and whether that rests on more than a guess.
+func (p *Peer) budget(now mono.Time) (target bwe.Bitrate, settled bool) {
 	est := p.estimator()
 	switch o := &p.out; {
-	case o.heard == 0 && (p.ext.TransportCC == 0 && !p.stream || o.since != 0 && now-o.since > settling):
-		return math.MaxInt64, true
-	case o.heard == 0 || now-o.heard < settling:
+	case o.heard == 0 && (p.ext.TransportCC == 0 && !p.stream || o.since != 0 && now.Sub(o.since) > settling):
+		return bwe.Unlimited, true
+	case o.heard == 0 || now.Sub(o.heard) < settling:
 		return est.Target(), false
 	}
 	return est.Target(), true
@@ -476,10 +477,10 @@ type offered struct {
 
 // candidates lists what can be sent on the leg, in the order of rates: the temporal layers of the lowest picture, and each larger
 // picture whole.
-func (l *Leg) candidates(now int64) {
+func (l *Leg) candidates(now mono.Time) {
 	r := l.peer.router
 	t := l.track
-	first, floor := true, uint64(0)
+	first, floor := true, bwe.Bitrate(0)
 	for i, y := range t.layers {
 		if !y.live(now) {
 			continue
@@ -498,7 +499,7 @@ func (l *Leg) candidates(now int64) {
 					rate = y.meter.slides(uint8(s), uint8(k))
 				}
 				if !y.meter.known {
-					rate = uint64(2*size) >> (temporal - 1 - k)
+					rate = bwe.Bitrate(2 * size >> (temporal - 1 - k))
 				}
 				if rate <= floor { // it costs nothing more than the one below, or is not sent
 					rate = floor + 1

@@ -3,6 +3,7 @@ package forward_test
 import (
 	"fmt"
 	"testing"
+	"time"
 
 	"github.com/sotto-edge/sotto/internal/media/rtp"
 )
@@ -25,9 +26,9 @@ func newShapedCall(t *testing.T, camera int) *shapedCall {
 }
 
 // play runs the call for d and returns for how long the large video was forwarded.
-func (k *shapedCall) play(d int64) (forwarded int64) {
+func (k *shapedCall) play(d time.Duration) (forwarded time.Duration) {
 	const interval = 65 * ms
-	for end := k.now + d; k.now < end; k.frames++ {
+	for end := k.now.Add(d); k.now < end; k.frames++ {
 		head, size, before := delta(""), 700_000/8/15, len(k.c.got)
 		if k.large.c.pli() > 0 || k.frames%30 == 0 {
 			head, size = key(""), 2*size
@@ -43,8 +44,9 @@ func (k *shapedCall) play(d int64) (forwarded int64) {
 
 // shapedLink is a bottleneck of 400 kbit/s; see path for the fields.
 type shapedLink struct {
-	burst, queue, slot int64
-	gso                bool
+	burst       int64
+	queue, slot time.Duration
+	gso         bool
 }
 
 func (l shapedLink) applyTo(p *path) {
@@ -68,33 +70,33 @@ func TestOversizedVideoStaysPausedBehindShaper(t *testing.T) {
 		for i, camera := range []int{30e3, 80e3, 200e3}[:limitRuns[int64](3)] {
 			t.Run(fmt.Sprint(name, " ", camera), func(t *testing.T) {
 				k := newShapedCall(t, camera)
-				k.p.delay, k.p.back = int64(i)*10*ms, int64(i)*10*ms
+				k.p.delay, k.p.back = time.Duration(i*10)*ms, time.Duration(i*10)*ms
 				k.play(4 * sec)
 				link.applyTo(k.p)
 				k.play(12 * sec)
 				early := k.p.lost
 				k.p.lost, k.p.through, k.p.view.shown = 0, 0, nil
-				last, frozen := k.now, int64(0)
+				last, frozen := k.now, time.Duration(0)
 				forwarded := k.play(60 * sec)
 				for _, at := range append(k.p.view.shown, k.now) {
-					if at-last > 200*ms {
-						frozen += at - last
+					if at.Sub(last) > 200*ms {
+						frozen += at.Sub(last)
 					}
 					last = at
 				}
 				lost, sent := k.p.lost, k.p.lost+k.p.through
 				k.p.rate = 20e6
 				lifted := k.now
-				for k.play(sec) < sec/2 && k.now-lifted < 60*sec {
+				for k.play(sec) < sec/2 && k.now.Sub(lifted) < 60*sec {
 				}
-				t.Logf("forwarded %d ms, lost %d then %d of %d, camera frozen %d ms, resumed after %d s", forwarded/ms, early, lost, sent, frozen/ms, (k.now-lifted)/sec)
+				t.Logf("forwarded %d ms, lost %d then %d of %d, camera frozen %d ms, resumed after %d s", forwarded/ms, early, lost, sent, frozen/ms, int64(k.now.Sub(lifted)/sec))
 				if forwarded > 3*sec || 20*lost > sent || frozen > 4*sec {
 					t.Error("the large video disturbs the call")
 				}
 				if link.burst > 0 && forwarded > 0 {
 					t.Error("the token bucket misled a probe")
 				}
-				if k.now-lifted > 12*sec {
+				if k.now.Sub(lifted) > 12*sec {
 					t.Error("the large video resumed late")
 				}
 			})
@@ -108,8 +110,8 @@ func TestOnlyVideoResumesAfterCongestion(t *testing.T) {
 		for phase := range limitRuns[int64](4) {
 			t.Run(fmt.Sprint(name, " ", phase), func(t *testing.T) {
 				k := newShapedCall(t, 0)
-				k.voice, k.m.s, k.p.delay = nil, nil, phase*7*ms
-				k.play(4*sec + phase*200*ms)
+				k.voice, k.m.s, k.p.delay = nil, nil, time.Duration(phase*7)*ms
+				k.play(4*sec + time.Duration(phase*200)*ms)
 				link.applyTo(k.p)
 				k.play(12 * sec)
 				limited := k.play(30 * sec)
@@ -130,10 +132,10 @@ func TestOversizedVideoStaysPausedBehindLargeBucket(t *testing.T) {
 			for phase := range limitRuns[int64](3) {
 				t.Run(fmt.Sprint(burst>>10, " KiB ", camera, " ", phase), func(t *testing.T) {
 					k := newShapedCall(t, camera)
-					if k.p.delay = phase * 7 * ms; camera == 0 {
+					if k.p.delay = time.Duration(phase*7) * ms; camera == 0 {
 						k.voice, k.m.s = nil, nil
 					}
-					k.play(4*sec + phase*200*ms)
+					k.play(4*sec + time.Duration(phase*200)*ms)
 					shapedLink{burst: burst, queue: 200 * ms}.applyTo(k.p)
 					k.play(60 * sec)
 					limited := k.play(60 * sec)

@@ -2,9 +2,11 @@ package forward
 
 import (
 	"slices"
+	"time"
 
 	"github.com/sotto-edge/sotto/internal/format/plain"
 	"github.com/sotto-edge/sotto/internal/media/rtp"
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/bwe"
 	"github.com/sotto-edge/sotto/sfu/layer"
 	"github.com/sotto-edge/sotto/sfu/rtcp"
@@ -19,7 +21,7 @@ type PeerState struct {
 	Extensions   Extensions
 	ByStream     bool // it tells of arrivals by stream
 	Inbound      []InboundState
-	Estimate     uint64 // of the downlink in bit/s; 0: unknown
+	Estimate     uint64 // of the downlink in bit/s, as checkpoints store it; 0: unknown
 	Skips        uint8  // takeovers that have skipped a lease, saturating
 }
 
@@ -56,9 +58,9 @@ type TrackState struct {
 type LayerState struct {
 	Bound     bool
 	SSRC, RTX uint32
-	Reception []byte // as package rtcp writes it
-	Structure []byte // as package layer does
-	Age       int64  // nanoseconds since the last packet, -1: there was none
+	Reception []byte        // as package rtcp writes it
+	Structure []byte        // as package layer does
+	Age       time.Duration // since the last packet, -1: there was none
 
 	// What layer selection needs to keep its choice.
 	pixels     uint32
@@ -79,7 +81,7 @@ type LegState struct {
 	Seen            int64 // publisher's highest number that was sent or left out
 	Highest         int64
 	LastTS          uint32
-	Age             int64 // nanoseconds since the last packet, -1: there was none
+	Age             time.Duration // since the last packet, -1: there was none
 	RepairSeq       int64
 	ParitySeq       int64
 	Packets, Octets uint32
@@ -174,25 +176,25 @@ func codeCodec(c *plain.Coder, m *CodecMap) {
 }
 
 // age is the time since at; -1 for a time that never was.
-func age(at, now int64) int64 {
+func age(at, now mono.Time) time.Duration {
 	if at == 0 {
 		return -1
 	}
-	return now - at
+	return now.Sub(at)
 }
 
 // since is the reverse of age.
-func since(age, now int64) int64 {
+func since(age time.Duration, now mono.Time) mono.Time {
 	if age < 0 {
 		return 0
 	}
-	return max(1, now-age)
+	return max(1, now.Add(-age))
 }
 
 // State returns the peer's state.
 func (p *Peer) State() PeerState {
 	s := PeerState{LocalSSRC: p.localSSRC, CNAME: p.cname, TransportSeq: p.transportSeq, Extensions: p.ext, ByStream: p.stream}
-	s.Estimate, s.Skips = p.Estimate(), p.skips.count
+	s.Estimate, s.Skips = uint64(p.Estimate()), p.skips.count
 	s.Inbound = slices.Grow(s.Inbound, len(p.in))
 	for _, in := range p.in {
 		t := in.layer.track
@@ -211,7 +213,7 @@ func (p *Peer) Restore(s PeerState, skip uint16) bool {
 	p.transportSeq, p.ext, p.stream = s.TransportSeq+skip, s.Extensions, s.ByStream
 	p.skips = restoreSkips(s.Skips, skip != 0)
 	if s.Estimate != 0 {
-		p.out.est = bwe.New(bwe.Config{Start: max(s.Estimate/100*restoredPercent, min(s.Estimate, startRate)), Inherited: true})
+		p.out.est = bwe.New(bwe.Config{Start: max(bwe.Bitrate(s.Estimate/100*restoredPercent), min(bwe.Bitrate(s.Estimate), startRate)), Inherited: true})
 	}
 	for _, t := range p.tracks {
 		for _, l := range t.layers {
@@ -243,7 +245,7 @@ func (p *Peer) Restore(s PeerState, skip uint16) bool {
 }
 
 // State returns the track's state.
-func (t *Track) State(now int64) TrackState {
+func (t *Track) State(now mono.Time) TrackState {
 	s := TrackState{
 		MID: t.up.mid, Kind: t.kind, Codec: t.codec, Codecs: t.up.codecs, RIDs: t.up.rids, SSRCs: t.up.ssrcs, RTX: t.up.rtx,
 		Muted: t.muted, Live: t.live,
@@ -261,7 +263,7 @@ func (t *Track) State(now int64) TrackState {
 }
 
 // RestoreTrack adds a track as s describes it. Of cfg the speaker and the owner's mark are used.
-func (p *Peer) RestoreTrack(s TrackState, cfg TrackConfig, now int64) (*Track, bool) {
+func (p *Peer) RestoreTrack(s TrackState, cfg TrackConfig, now mono.Time) (*Track, bool) {
 	cfg.MID, cfg.Kind, cfg.Codecs, cfg.RIDs, cfg.SSRCs, cfg.RTX, cfg.Muted = s.MID, s.Kind, s.Codecs, s.RIDs, s.SSRCs, s.RTX, s.Muted
 	t := p.NewTrack(cfg)
 	if len(t.layers) != len(s.Layers) {
@@ -301,7 +303,7 @@ func (p *Peer) RestoreTrack(s TrackState, cfg TrackConfig, now int64) (*Track, b
 }
 
 // restore binds the layer to its stream and sets what is known of the stream's structure and bitrate.
-func (l *Layer) restore(s *LayerState, now int64) {
+func (l *Layer) restore(s *LayerState, now mono.Time) {
 	l.pending = make([]packet, 0, 4) // it grows as needed: a takeover restores thousands of layers at once
 	l.bind(s.SSRC)
 	l.track.sizes = l.index + 1
@@ -312,7 +314,7 @@ func (l *Layer) restore(s *LayerState, now int64) {
 
 // Resume restores the mirror's layers from the publisher's state, so that restored legs keep their
 // layer and need no key frame.
-func (m *Mirror) Resume(s *TrackState, now int64) {
+func (m *Mirror) Resume(s *TrackState, now mono.Time) {
 	for i := range s.Layers[:min(len(s.Layers), len(m.track.layers))] {
 		if s.Layers[i].Bound {
 			m.track.layers[i].restore(&s.Layers[i], now)
@@ -321,7 +323,7 @@ func (m *Mirror) Resume(s *TrackState, now int64) {
 }
 
 // State returns the leg's state.
-func (l *Leg) State(now int64) LegState {
+func (l *Leg) State(now mono.Time) LegState {
 	s := LegState{
 		MID: string(l.mid), Kind: l.kind, SSRC: l.ssrc, RTX: l.rtx, FEC: l.fec, Codecs: l.codecs, Layer: -1,
 		Highest: l.num.highest, LastTS: l.lastTS, Age: age(l.lastAt, now), RepairSeq: l.repairSeq, ParitySeq: l.paritySeq,
@@ -339,13 +341,13 @@ const nackLookback = 128
 
 // RestoreLeg adds a leg as s describes it, showing t (nil: nothing). Every number goes on skip further: the node that had the leg
 // before may still have used those between.
-func (p *Peer) RestoreLeg(s LegState, t *Track, skip, now int64) *Leg {
+func (p *Peer) RestoreLeg(s LegState, t *Track, skip int64, now mono.Time) *Leg {
 	l := p.NewLeg(LegConfig{MID: s.MID, Kind: s.Kind, SSRC: s.SSRC, RTXSSRC: s.RTX, FECSSRC: s.FEC})
 	l.SetCodecs(s.Codecs)
 	l.packets, l.octets = s.Packets, s.Octets
 	l.num.highest, l.lastTS, l.lastAt = s.Highest+skip, s.LastTS, since(s.Age, now)
 	l.repairSeq, l.paritySeq = s.RepairSeq+skip, s.ParitySeq+skip
-	p.router.timers.sooner(p, now+reportInterval) // a restored session may be connected already, and never say so
+	p.router.timers.sooner(p, now.Add(reportInterval)) // a restored session may be connected already, and never say so
 	if t == nil {
 		return l
 	}

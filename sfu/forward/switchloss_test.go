@@ -6,10 +6,12 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
+	"time"
 
 	pionrtcp "github.com/pion/rtcp"
 
 	"github.com/sotto-edge/sotto/internal/media/rtp"
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/forward"
 	"github.com/sotto-edge/sotto/sfu/layer/layertest"
 	"github.com/sotto-edge/sotto/sfu/rtcp"
@@ -19,20 +21,20 @@ import (
 type lossyLink struct {
 	random  *rand.Rand
 	percent int // lost; as many are delayed
-	due     map[int64][]func()
+	due     map[mono.Time][]func()
 }
 
-func (l *lossyLink) sendAt(at int64, deliver func()) {
+func (l *lossyLink) sendAt(at mono.Time, deliver func()) {
 	switch n := l.random.IntN(100); {
 	case n < l.percent:
 		return
 	case n < 2*l.percent:
-		at += l.random.Int64N(30) * ms
+		at = at.Add(time.Duration(l.random.Int64N(30)) * ms)
 	}
-	l.due[at+ms] = append(l.due[at+ms], deliver)
+	l.due[at.Add(ms)] = append(l.due[at.Add(ms)], deliver)
 }
 
-func (l *lossyLink) deliverDue(now int64) {
+func (l *lossyLink) deliverDue(now mono.Time) {
 	for _, deliver := range l.due[now] {
 		deliver()
 	}
@@ -45,7 +47,7 @@ type switchingPublisher struct {
 	link     lossyLink
 	sources  []*source
 	encoders []*layertest.Publisher
-	spacing  int64 // between the packets of a frame
+	spacing  time.Duration // between the packets of a frame
 }
 
 func (p *switchingPublisher) sendFrames() {
@@ -54,7 +56,7 @@ func (p *switchingPublisher) sendFrames() {
 		wantsKey := slices.ContainsFunc(requests, func(pli pliPacket) bool { return pli.MediaSSRC == s.ssrc })
 		for n, encoded := range p.encoders[i].Next(wantsKey) {
 			b := s.packet(encoded.Payload, encoded.Marker)
-			p.link.sendAt(p.r.now+int64(n)*p.spacing, func() { p.deliver(b) })
+			p.link.sendAt(p.r.now.Add(time.Duration(n)*p.spacing), func() { p.deliver(b) })
 		}
 	}
 }
@@ -81,9 +83,10 @@ type switchingSubscriber struct {
 	nack     rtcp.NACKGenerator
 	feedback rtcp.TWCCRecorder
 	highest  int64
-	missing  map[int64]int64 // since when, by sequence number
+	missing  map[int64]mono.Time // since when, by sequence number
 
-	sentAt, longestPause int64 // of the packets that the SFU sends
+	sentAt       mono.Time
+	longestPause time.Duration // of the packets that the SFU sends
 }
 
 func (s *switchingSubscriber) receivePacket(p packet) {
@@ -111,7 +114,7 @@ func (s *switchingSubscriber) receivePacket(p packet) {
 		before := len(s.decoder.Order)
 		s.decoder.Take(layertest.Got{TS: int(p.Timestamp), Marker: p.Marker, Payload: payload, Codec: rtp.VP8})
 		if decoded := s.decoder.Order[before:]; len(decoded) > 0 && (*s.frames)[decoded[0]].Key { // it supersedes all earlier packets
-			maps.DeleteFunc(s.missing, func(older, _ int64) bool { return older < ext })
+			maps.DeleteFunc(s.missing, func(older int64, _ mono.Time) bool { return older < ext })
 		}
 	}
 }
@@ -120,7 +123,7 @@ func (s *switchingSubscriber) exchangePackets() {
 	now := s.r.now
 	for _, p := range s.take() {
 		if s.sentAt != 0 {
-			s.longestPause = max(s.longestPause, now-s.sentAt)
+			s.longestPause = max(s.longestPause, now.Sub(s.sentAt))
 		}
 		s.sentAt = now
 		s.link.sendAt(now, func() { s.receivePacket(p) })
@@ -129,7 +132,7 @@ func (s *switchingSubscriber) exchangePackets() {
 	if seqs := s.nack.Missing(now, 2*ms, make([]uint16, 0, 16)); len(seqs) > 0 {
 		s.report(&pionrtcp.TransportLayerNack{MediaSSRC: 1001, Nacks: pionrtcp.NackPairsFromSequenceNumbers(seqs)})
 	}
-	if now%(50*ms) == 0 && s.feedback.Pending() {
+	if now.SinceOrigin()%(50*ms) == 0 && s.feedback.Pending() {
 		s.reportRaw(s.feedback.Append(nil, 1, 1001, 1100))
 	}
 }
@@ -140,15 +143,15 @@ func (s *switchingSubscriber) checkProgress(t *testing.T) {
 		t.Fatalf("no packet is missing, but %d frames cannot be decoded: %s", n, first)
 	}
 	for ext, since := range s.missing {
-		if s.r.now-since > 500*ms {
+		if s.r.now.Sub(since) > 500*ms {
 			t.Fatalf("packet %d is not repaired", ext)
 		}
 	}
 }
 
-func runLossySwitches(t *testing.T, seed uint64, spacing int64) {
+func runLossySwitches(t *testing.T, seed uint64, spacing time.Duration) {
 	r, random := newRig(t), rand.New(rand.NewPCG(seed, 0))
-	newLink := func() lossyLink { return lossyLink{random: random, due: map[int64][]func(){}} }
+	newLink := func() lossyLink { return lossyLink{random: random, due: map[mono.Time][]func(){}} }
 	var frames []*layertest.Frame
 	p := &switchingPublisher{client: r.join(1, theirs), link: newLink(), spacing: spacing}
 	var track *forward.Track
@@ -159,7 +162,7 @@ func runLossySwitches(t *testing.T, seed uint64, spacing int64) {
 	}
 	var subscribers []*switchingSubscriber
 	for i := range 2 {
-		s := &switchingSubscriber{client: r.join(2+i, ours), link: newLink(), decoder: layertest.NewReceiver(t, &frames), frames: &frames, missing: map[int64]int64{}}
+		s := &switchingSubscriber{client: r.join(2+i, ours), link: newLink(), decoder: layertest.NewReceiver(t, &frames), frames: &frames, missing: map[int64]mono.Time{}}
 		s.leg, s.decoder.Late = s.slot(1, rtp.KindVideo, vp8), true
 		s.leg.Bind(track, r.now)
 		subscribers = append(subscribers, s)
@@ -199,7 +202,7 @@ func runLossySwitches(t *testing.T, seed uint64, spacing int64) {
 
 // Paced frames are held; frames that arrive as a burst are not.
 func TestSimulcastSwitchesUnderLoss(t *testing.T) {
-	for name, spacing := range map[string]int64{"burst": 0, "paced": 4 * ms} {
+	for name, spacing := range map[string]time.Duration{"burst": 0, "paced": 4 * ms} {
 		for seed := range limitRuns[uint64](20) {
 			t.Run(fmt.Sprint(name, " ", seed), func(t *testing.T) { runLossySwitches(t, seed, spacing) })
 		}

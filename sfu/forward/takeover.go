@@ -2,8 +2,10 @@ package forward
 
 import (
 	"math"
+	"time"
 
 	"github.com/sotto-edge/sotto/internal/media/rtp"
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/bwe"
 	"github.com/sotto-edge/sotto/sfu/layer"
 	"github.com/sotto-edge/sotto/sfu/transport"
@@ -27,7 +29,7 @@ const (
 const (
 	padAfter  = 3
 	padRounds = 3
-	padIdle   = 500 * millisecond
+	padIdle   = 500 * time.Millisecond
 )
 
 // skips tracks the leases that a peer's streams have skipped.
@@ -49,7 +51,7 @@ func restoreSkips(count uint8, skipped bool) skips {
 }
 
 // padIdleStreams sends one round of padding, if one is due.
-func padIdleStreams(p *Peer, now int64) {
+func padIdleStreams(p *Peer, now mono.Time) {
 	if p.skips.rounds == 0 || !p.ready() {
 		return
 	}
@@ -64,7 +66,7 @@ func padIdleStreams(p *Peer, now int64) {
 				m = sent
 			}
 		}
-		if (l.lastAt == 0 || now-l.lastAt > padIdle) && l.waits == 0 && !l.stream.Spent() {
+		if (l.lastAt == 0 || now.Sub(l.lastAt) > padIdle) && l.waits == 0 && !l.stream.Spent() {
 			sendPadding(l, l.stream, m.PayloadType, l.num.insert(), now)
 		}
 		if l.repair != nil && m.RTX != 0 && !l.repair.Spent() {
@@ -82,7 +84,7 @@ func padIdleStreams(p *Peer, now int64) {
 }
 
 // sendPadding sends a packet without payload on one of the leg's streams (RFC 3550 §5.1).
-func sendPadding(l *Leg, s *transport.Stream, payloadType uint8, index, now int64) {
+func sendPadding(l *Leg, s *transport.Stream, payloadType uint8, index int64, now mono.Time) {
 	empty := packet{h: rtp.Header{Padding: true}}
 	hdr := l.peer.sess.ReserveRTP(maxHeader + 1)[:0]
 	hdr = l.appendHeader(hdr, &empty, payloadType, s.SSRC(), uint16(index), l.lastTS, layer.Stamp{}, now)
@@ -100,7 +102,7 @@ func RestoreView(l *Leg, v View) { l.view = v }
 // ResumeLegs is called for each restored peer once all sessions of its conference are active. If
 // sequence numbers were skipped, it requests a key frame of every layer that p receives, repeatedly
 // until it arrives: a receiver cannot repair so long a gap.
-func ResumeLegs(p *Peer, skipped bool, now int64) {
+func ResumeLegs(p *Peer, skipped bool, now mono.Time) {
 	for _, l := range p.legs {
 		if l.kind != rtp.KindVideo || l.track == nil {
 			continue
@@ -119,9 +121,9 @@ func ResumeLegs(p *Peer, skipped bool, now int64) {
 
 // repeatKeyRequestEarly shortens the wait before a takeover's key frame request is first repeated.
 // It leaves together with the nomination, and a client that has not yet switched pairs can drop it.
-func repeatKeyRequestEarly(l *Layer, now int64) {
+func repeatKeyRequestEarly(l *Layer, now mono.Time) {
 	if l.keyWanted && l.keyAt == now {
-		l.keyDue = min(l.keyDue, now+keySpacing+2*l.peer.RoundTrip())
+		l.keyDue = min(l.keyDue, now.Add(keySpacing).Add(2*l.peer.RoundTrip()))
 		l.peer.router.timers.sooner(l.peer, l.keyDue)
 	}
 }

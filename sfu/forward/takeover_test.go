@@ -33,7 +33,7 @@ func TestIdleStreamsArePaddedAfterSkips(t *testing.T) {
 func TestEstimateIsRestored(t *testing.T) {
 	c := newRig(t).join(1, forward.Extensions{})
 	if c.peer.Restore(forward.PeerState{Estimate: 4e6}, 0); c.peer.Estimate() != 2.8e6 {
-		t.Errorf("estimate %d", c.peer.Estimate())
+		t.Errorf("estimate %.0f", c.peer.Estimate())
 	}
 }
 

@@ -2,6 +2,7 @@ package forward
 
 import (
 	"github.com/sotto-edge/sotto/internal/media/rtp"
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/tap"
 )
 
@@ -14,14 +15,14 @@ type Tap struct {
 
 	layer   *Layer // nil: waits for a packet to start from
 	layerID uint32
-	waiting int64 // since when it waits for a key frame
+	waiting mono.Time // since when it waits for a key frame
 
 	inserted   int64 // packets of parameter sets, by which the sequence numbers are shifted
 	insertedAt int64 // the publisher's number of the packet after the last of them
 }
 
 // Tap begins to copy what the publisher sends into ring. A track has one tap at a time: another one ends the first.
-func (t *Track) Tap(ring *tap.Ring, now int64) *Tap {
+func (t *Track) Tap(ring *tap.Ring, now mono.Time) *Tap {
 	t.Untap(now)
 	x := &Tap{track: t, ring: ring, waiting: now}
 	t.tap = x
@@ -37,7 +38,7 @@ func (t *Track) Tap(ring *tap.Ring, now int64) *Tap {
 }
 
 // RequestKey asks for a key frame of the layer that is copied: the reader cannot go on without one.
-func (x *Tap) RequestKey(now int64) {
+func (x *Tap) RequestKey(now mono.Time) {
 	if x.track.tap != x || x.track.kind != rtp.KindVideo {
 		return
 	}
@@ -49,7 +50,7 @@ func (x *Tap) RequestKey(now int64) {
 }
 
 // Close ends the copying. It may be called twice, and after the track's Close.
-func (x *Tap) Close(now int64) {
+func (x *Tap) Close(now mono.Time) {
 	if x.track.tap != x {
 		return
 	}
@@ -59,20 +60,20 @@ func (x *Tap) Close(now int64) {
 }
 
 // Untap ends the track's tap, if it has one.
-func (t *Track) Untap(now int64) {
+func (t *Track) Untap(now mono.Time) {
 	if t.tap != nil {
 		t.tap.Close(now)
 	}
 }
 
 // note puts a record that is no packet.
-func (x *Tap) note(k tap.Kind, now int64) { x.ring.Put(&tap.Record{Kind: k, At: now}) }
+func (x *Tap) note(k tap.Kind, now mono.Time) { x.ring.Put(&tap.Record{Kind: k, At: int64(now)}) }
 
 // report passes the publisher's clock on, if it is known.
 func (x *Tap) report(l *Layer) {
 	if rc := &l.reception; l.bound && rc.HasReport {
 		x.ring.Put(&tap.Record{
-			Kind: tap.Report, Layer: uint8(l.index), Stream: l.id, At: rc.SenderAt, NTP: rc.SenderNTP, Sequence: int64(rc.SenderRTP),
+			Kind: tap.Report, Layer: uint8(l.index), Stream: l.id, At: int64(rc.SenderAt), NTP: rc.SenderNTP, Sequence: int64(rc.SenderRTP),
 		})
 	}
 }
@@ -81,7 +82,7 @@ func (x *Tap) report(l *Layer) {
 func (x *Tap) shows(from *Layer) bool { return from != nil && x.layer == from && x.layerID == from.id }
 
 // take copies what is wanted of a batch.
-func (x *Tap) take(from *Layer, ps []packet, now int64) {
+func (x *Tap) take(from *Layer, ps []packet, now mono.Time) {
 	if !x.shows(from) && x.track.best(now) != from {
 		return
 	}
@@ -107,14 +108,14 @@ func (x *Tap) take(from *Layer, ps []packet, now int64) {
 		}
 		x.ring.Put(&tap.Record{
 			Kind: tap.Packet, Codec: codec, Layer: uint8(from.index), Key: key, Stream: from.id,
-			At: now, Sequence: sequence, Data: data,
+			At: int64(now), Sequence: sequence, Data: data,
 		})
 	}
 }
 
 // canStart says whether the copy can go over to another layer at p. Where a codec hides its key frames it does so after a while
 // without one, as legs do, unless there is still a picture.
-func (x *Tap) canStart(p *packet, now int64) bool {
+func (x *Tap) canStart(p *packet, now mono.Time) bool {
 	if x.track.kind != rtp.KindVideo || p.info.Key {
 		return true
 	}
@@ -124,5 +125,5 @@ func (x *Tap) canStart(p *packet, now int64) bool {
 	if x.waiting == 0 {
 		x.waiting = now
 	}
-	return now-x.waiting > keyPatience
+	return now.Sub(x.waiting) > keyPatience
 }

@@ -86,10 +86,10 @@ func TestTemporalLayers(t *testing.T) {
 			t.Errorf("picture %d after %d", id, last)
 		}
 		if last = id; i > len(got)-20 && p.payload[5]>>6 == 2 && k.c.peer.Estimate() < 500e3 {
-			t.Errorf("of the third layer with an estimate of %d", k.c.peer.Estimate())
+			t.Errorf("of the third layer with an estimate of %.0f", k.c.peer.Estimate())
 		}
 	}
-	t.Logf("packets by layer %v, %d fillers, %d recovered, estimate %d", ids, k.router.Counters.Fillers, k.router.Counters.Recovered, k.c.peer.Estimate()/1000)
+	t.Logf("packets by layer %v, %d fillers, %d recovered, estimate %.0f", ids, k.router.Counters.Fillers, k.router.Counters.Recovered, k.c.peer.Estimate()/1000)
 	if ids[0] == 0 || ids[1] == 0 || ids[2] >= ids[0]+ids[1] || k.router.Counters.Recovered == 0 {
 		t.Errorf("packets by layer %v", ids)
 	}

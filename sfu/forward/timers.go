@@ -2,22 +2,23 @@ package forward
 
 import (
 	"container/heap"
-	"math"
+
+	"github.com/sotto-edge/sotto/internal/system/mono"
 )
 
 // timers keeps every peer's next deadline, soonest first. A peer has one deadline: the earliest of all it has to do.
 type timers struct{ h peerHeap }
 
 // next returns the soonest deadline, or math.MaxInt64.
-func (t *timers) next() int64 {
+func (t *timers) next() mono.Time {
 	if len(t.h) == 0 {
-		return math.MaxInt64
+		return mono.Never
 	}
 	return t.h[0].deadline
 }
 
 // due returns a peer whose deadline has come, or nil. The caller sets its next one.
-func (t *timers) due(now int64) *Peer {
+func (t *timers) due(now mono.Time) *Peer {
 	if len(t.h) == 0 || t.h[0].deadline > now {
 		return nil
 	}
@@ -25,7 +26,7 @@ func (t *timers) due(now int64) *Peer {
 }
 
 // set moves p's deadline to at.
-func (t *timers) set(p *Peer, at int64) {
+func (t *timers) set(p *Peer, at mono.Time) {
 	p.deadline = at
 	if p.timer < 0 {
 		heap.Push(&t.h, p)
@@ -35,7 +36,7 @@ func (t *timers) set(p *Peer, at int64) {
 }
 
 // sooner brings p's deadline forward to at, if it is later than that.
-func (t *timers) sooner(p *Peer, at int64) {
+func (t *timers) sooner(p *Peer, at mono.Time) {
 	if p.timer < 0 || p.deadline > at {
 		t.set(p, at)
 	}

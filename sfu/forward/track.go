@@ -1,12 +1,12 @@
 package forward
 
 import (
-	"math"
 	"slices"
 	"sync/atomic"
 
 	"github.com/sotto-edge/sotto/internal/media/rtp"
 	"github.com/sotto-edge/sotto/internal/net/pktbuf"
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/history"
 	"github.com/sotto-edge/sotto/sfu/internal/nack"
 	"github.com/sotto-edge/sotto/sfu/layer"
@@ -43,7 +43,7 @@ type TrackConfig struct {
 
 // Speakers receives the audio levels of publishers.
 type Speakers interface {
-	Level(id uint64, level uint8, voice bool, now int64)
+	Level(id uint64, level uint8, voice bool, now mono.Time)
 	// MissLevel reports a packet that lacks the negotiated audio level.
 	MissLevel(*Track)
 	Remove(id uint64)
@@ -74,9 +74,9 @@ type Track struct {
 	speaker   Speakers
 	speakerID uint64
 	forwarded uint64
-	sizes     int   // layers that have been received at some time, those below included
-	demand    int   // the highest layer that is of use to anybody, as its publisher was told
-	lowerAt   int64 // when it is to be told that less will do; 0: it is not
+	sizes     int       // layers that have been received at some time, those below included
+	demand    int       // the highest layer that is of use to anybody, as its publisher was told
+	lowerAt   mono.Time // when it is to be told that less will do; 0: it is not
 
 	listenerLoss listenerLoss
 }
@@ -164,7 +164,7 @@ type LayerStats struct {
 	RID            string
 	SSRC           uint32
 	Packets, Bytes uint64
-	LastAt         int64
+	LastAt         mono.Time
 	Within         layer.Layers // that the stream has of its own; 0 where nothing is known yet, and for sound
 	Size           layer.Size   // of its largest pictures; zero where nothing told it
 }
@@ -185,7 +185,7 @@ func (t *Track) Layers() []LayerStats {
 }
 
 // SetMuted stops or resumes forwarding at once. After a pause legs begin anew: the pause is no loss.
-func (t *Track) SetMuted(muted bool, now int64) {
+func (t *Track) SetMuted(muted bool, now mono.Time) {
 	if t.muted == muted {
 		return
 	}
@@ -218,7 +218,7 @@ func (t *Track) SetMuted(muted bool, now int64) {
 }
 
 // RequestKey asks for a key frame of the layer that legs will start from.
-func (t *Track) RequestKey(now int64) {
+func (t *Track) RequestKey(now mono.Time) {
 	if t.kind != rtp.KindVideo || t.muted {
 		return
 	}
@@ -230,7 +230,7 @@ func (t *Track) RequestKey(now int64) {
 }
 
 // Close ends the publication: its legs are freed, its history let go.
-func (t *Track) Close(now int64) {
+func (t *Track) Close(now mono.Time) {
 	for len(t.legs) > 0 {
 		t.legs[len(t.legs)-1].Bind(nil, now)
 	}
@@ -254,7 +254,7 @@ func (t *Track) Close(now int64) {
 	}
 }
 
-func (t *Track) removeLeg(l *Leg, now int64) {
+func (t *Track) removeLeg(l *Leg, now mono.Time) {
 	if i := slices.Index(t.legs, l); i >= 0 {
 		t.legs = slices.Delete(t.legs, i, i+1)
 		t.review(now)
@@ -262,7 +262,7 @@ func (t *Track) removeLeg(l *Leg, now int64) {
 }
 
 // best returns the highest layer that is being received, or nil.
-func (t *Track) best(now int64) *Layer {
+func (t *Track) best(now mono.Time) *Layer {
 	for i := len(t.layers) - 1; i >= 0; i-- {
 		if l := t.layers[i]; l.live(now) {
 			return l
@@ -272,7 +272,7 @@ func (t *Track) best(now int64) *Layer {
 }
 
 // level feeds the speaker detection from the audio level extension (RFC 6464).
-func (t *Track) level(p *Peer, h *rtp.Header, now int64) {
+func (t *Track) level(p *Peer, h *rtp.Header, now mono.Time) {
 	if t.speaker == nil || t.muted || p.ext.AudioLevel == 0 {
 		return
 	}
@@ -304,14 +304,14 @@ type Layer struct {
 	hold      frameHold
 
 	keyWanted bool
-	keyUntil  int64 // when the wish is given up
-	keyAt     int64 // last request
-	keyDue    int64 // the next one, if one is wanted
-	keySpare  int   // requests that may come sooner than the limit
+	keyUntil  mono.Time // when the wish is given up
+	keyAt     mono.Time // last request
+	keyDue    mono.Time // the next one, if one is wanted
+	keySpare  int       // requests that may come sooner than the limit
 	packets   uint64
 	bytes     uint64
 	silence   silence // of its reports
-	lastAt    int64
+	lastAt    mono.Time
 	behind    int // pictures of a layer below since
 	gaveUp    uint64
 }
@@ -340,16 +340,16 @@ func (l *Layer) bind(ssrc uint32) {
 
 // live says whether the layer is being received. It is not when it has been silent for so many pictures of a layer below it: that
 // is known sooner than by time alone, which must allow for the few pictures a second of a screen.
-func (l *Layer) live(now int64) bool {
+func (l *Layer) live(now mono.Time) bool {
 	if l.track.screen {
 		return l.isScreenLive(now)
 	}
-	silent := now - l.lastAt
+	silent := now.Sub(l.lastAt)
 	return l.bound && l.lastAt != 0 && silent < layerTimeout && (l.behind < layerBehind || silent < layerSilence)
 }
 
 // heard notes that the layer goes on. One that was not there before is a choice for every leg.
-func (l *Layer) heard(now int64) {
+func (l *Layer) heard(now mono.Time) {
 	if !l.live(now) {
 		if l.index >= l.track.sizes {
 			l.track.sizes = l.index + 1
@@ -372,8 +372,8 @@ func (l *Layer) ended() {
 }
 
 // tick does what is due for the layer and returns its next deadline.
-func (l *Layer) tick(now int64) int64 {
-	next := int64(math.MaxInt64)
+func (l *Layer) tick(now mono.Time) mono.Time {
+	next := mono.Never
 	l.ring.Expire(now) // a stream that has stopped must not hold its buffers
 	if l.track.muted || !l.track.watched() {
 		l.nack.Reset()
@@ -391,7 +391,7 @@ func (l *Layer) tick(now int64) int64 {
 	}
 	if l.keyWanted {
 		if now >= l.keyDue && !l.sendPLI(now) {
-			l.keyDue = now + keyInterval // the transport is away
+			l.keyDue = now.Add(keyInterval) // the transport is away
 		}
 		next = min(next, l.keyDue)
 	}
@@ -430,14 +430,14 @@ func (l *Layer) unwrap(b *pktbuf.Buf, h *rtp.Header) bool {
 }
 
 // wantKey asks for a key frame now, or as soon as the rate limit allows.
-func (l *Layer) wantKey(now int64) {
+func (l *Layer) wantKey(now mono.Time) {
 	if l.track.muted || !l.bound {
 		return
 	}
-	if l.keyUntil = now + keyWish; !l.keyWanted {
-		l.keyWanted, l.keyDue = true, l.keyAt+keyInterval
+	if l.keyUntil = now.Add(keyWish); !l.keyWanted {
+		l.keyWanted, l.keyDue = true, l.keyAt.Add(keyInterval)
 		if l.keyAt == 0 || l.keySpare > 0 {
-			l.keyDue = l.keyAt + keySpacing
+			l.keyDue = l.keyAt.Add(keySpacing)
 		}
 	}
 	if now >= l.keyDue {
@@ -448,27 +448,27 @@ func (l *Layer) wantKey(now int64) {
 }
 
 // sendPLI asks for a key frame; false if the transport cannot.
-func (l *Layer) sendPLI(now int64) bool {
+func (l *Layer) sendPLI(now mono.Time) bool {
 	r := l.peer.router
 	r.scratch = rtcp.AppendPLI(r.scratch[:0], l.peer.localSSRC, l.ssrc)
 	if !l.peer.send(r.scratch) {
 		return false
 	}
 	// Requests that were not made are spare, a few: many who come at the same moment need not wait for each other.
-	l.keySpare = min(l.keySpare+int((now-l.keyAt)/keyInterval)-1, keySpares)
-	l.keyAt, l.keyDue = now, now+keyInterval
+	l.keySpare = min(l.keySpare+int(now.Sub(l.keyAt)/keyInterval)-1, keySpares)
+	l.keyAt, l.keyDue = now, now.Add(keyInterval)
 	if l.track.passThrough {
 		l.keyWanted = false // the key frame will not be visible; a subscriber that misses it asks again
 	}
 	if l.peer.mirror == nil {
 		r.Counters.KeyRequestsOut++
 	}
-	r.timers.sooner(l.peer, now+keyInterval)
+	r.timers.sooner(l.peer, now.Add(keyInterval))
 	return true
 }
 
 // askMissing requests what is missing from the publisher; what cannot be had any more makes a key frame necessary.
-func (l *Layer) askMissing(now int64) {
+func (l *Layer) askMissing(now mono.Time) {
 	r := l.peer.router
 	r.seqs = l.nack.Missing(now, l.peer.RoundTrip(), r.seqs[:0])
 	if len(r.seqs) > 0 {

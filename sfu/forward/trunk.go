@@ -2,22 +2,23 @@ package forward
 
 import (
 	"encoding/binary"
-	"math"
 	"net/netip"
 	"slices"
+	"time"
 
 	"github.com/sotto-edge/sotto/internal/format/plain"
 	"github.com/sotto-edge/sotto/internal/net/udp"
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/trunk"
 )
 
 // Timers of the trunk protocol. A pull is soft state: the pulling node repeats it, and the
 // publisher's node forgets one that is not repeated. Any loss therefore heals by itself.
 const (
-	trunkTick    = 100 * millisecond
-	pullRefresh  = second
-	pullRetry    = 200 * millisecond // while a pull is not acknowledged
-	feedLifetime = 5 * second
+	trunkTick    = 100 * time.Millisecond
+	pullRefresh  = time.Second
+	pullRetry    = 200 * time.Millisecond // while a pull is not acknowledged
+	feedLifetime = 5 * time.Second
 )
 
 // The messages of a trunk. Each starts with its type (1 byte) and the ID of a pull (8 bytes).
@@ -54,7 +55,7 @@ type Trunks struct {
 	sources map[string]*source // by node
 
 	hasMoved bool // an offered track has moved to another shard
-	tickAt   int64
+	tickAt   mono.Time
 	head     [32]byte // a message's fixed fields are built here
 }
 
@@ -62,9 +63,9 @@ type Trunks struct {
 type source struct {
 	session      *trunk.Session // nil: no key yet
 	addr         netip.AddrPort
-	clock        clock // relates the node's clock to this one
-	waitingSince int64 // time of the first pull since the last acknowledgment; 0: none
-	pulledAt     int64
+	clock        clock     // relates the node's clock to this one
+	waitingSince mono.Time // time of the first pull since the last acknowledgment; 0: none
+	pulledAt     mono.Time
 }
 
 // Trunks returns the shard's side of the cascade. It may be called from any goroutine.
@@ -72,7 +73,7 @@ func (r *Router) Trunks() *Trunks { return &r.trunks }
 
 func (x *Trunks) init(r *Router) {
 	*x = Trunks{
-		router: r, tickAt: math.MaxInt64, offered: make(map[uint64]*Track), feeds: make(map[uint64]*feed),
+		router: r, tickAt: mono.Never, offered: make(map[uint64]*Track), feeds: make(map[uint64]*feed),
 		pulls: make(map[uint64]*Pull), sources: make(map[string]*source),
 	}
 }
@@ -126,13 +127,13 @@ func (x *Trunks) HasTracksOf(node string) bool {
 	return false
 }
 
-// Unanswered returns for how many nanoseconds node has left current pulls unanswered.
-func (x *Trunks) Unanswered(node string, now int64) int64 {
+// Unanswered returns for how long node has left current pulls unanswered.
+func (x *Trunks) Unanswered(node string, now mono.Time) time.Duration {
 	s := x.sources[node]
-	if s == nil || s.waitingSince == 0 || now-s.pulledAt > pullRefresh {
+	if s == nil || s.waitingSince == 0 || now.Sub(s.pulledAt) > pullRefresh {
 		return 0
 	}
-	return now - s.waitingSince
+	return now.Sub(s.waitingSince)
 }
 
 // Stats returns the shard's trunk metrics.
@@ -149,7 +150,7 @@ func (x *Trunks) Stats() trunk.Stats {
 
 // Offer lets other nodes pull t under a name until t is closed. If t had another name, the pulls of
 // that name end at once.
-func (x *Trunks) Offer(t *Track, name uint64, now int64) {
+func (x *Trunks) Offer(t *Track, name uint64, now mono.Time) {
 	if x.offered[name] == t {
 		return
 	}
@@ -166,7 +167,7 @@ func (x *Trunks) Offer(t *Track, name uint64, now int64) {
 // wake makes the next tick due at once.
 func (x *Trunks) wake() { x.tickAt = 0 }
 
-func (x *Trunks) tick(now int64) {
+func (x *Trunks) tick(now mono.Time) {
 	for name, t := range x.offered {
 		if !slices.Contains(t.peer.tracks, t) {
 			delete(x.offered, name)
@@ -176,13 +177,13 @@ func (x *Trunks) tick(now int64) {
 	for _, p := range x.pulls {
 		p.tick(now)
 	}
-	x.tickAt = math.MaxInt64
+	x.tickAt = mono.Never
 	if len(x.offered)+len(x.pulls) > 0 {
-		x.tickAt = now + trunkTick - now%trunkTick
+		x.tickAt = now.Truncate(trunkTick).Add(trunkTick)
 	}
 }
 
-func (x *Trunks) expireFeeds(now int64) {
+func (x *Trunks) expireFeeds(now mono.Time) {
 	for _, f := range x.feeds {
 		if now >= f.expiresAt || x.offered[f.name] != f.mirror.origin {
 			f.close(now)
@@ -196,7 +197,7 @@ func (x *Trunks) begin(message byte, pull uint64) []byte {
 }
 
 // ReceiveTrunk implements transport.Handler.
-func (r *Router) ReceiveTrunk(d *udp.Datagram, now int64) bool {
+func (r *Router) ReceiveTrunk(d *udp.Datagram, now mono.Time) bool {
 	x := &r.trunks
 	shard, ok := trunk.Destination(d.Data)
 	if !ok || x.port == nil || d.Path.Way != udp.Wire {
@@ -224,7 +225,7 @@ func (r *Router) ReceiveTrunk(d *udp.Datagram, now int64) bool {
 
 // handleMessage reports whether an authenticated message was well-formed. It ignores unknown types
 // and trailing fields, which a later version may add.
-func (x *Trunks) handleMessage(message []byte, from trunk.Route, now int64) bool {
+func (x *Trunks) handleMessage(message []byte, from trunk.Route, now mono.Time) bool {
 	r := plain.Read(message)
 	kind, id := r.Uint8(), r.Uint64()
 	if !r.OK() {

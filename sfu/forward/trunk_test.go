@@ -5,12 +5,14 @@ import (
 	"net/netip"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 	pionrtcp "github.com/pion/rtcp"
 
 	"github.com/sotto-edge/sotto/internal/media/rtp"
 	"github.com/sotto-edge/sotto/internal/net/udp"
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/forward"
 	"github.com/sotto-edge/sotto/sfu/tap"
 	"github.com/sotto-edge/sotto/sfu/trunk"
@@ -60,7 +62,7 @@ type nodes struct {
 
 func newNodes(t testing.TB) *nodes {
 	n := &nodes{origin: newRig(t), edge: newRig(t)}
-	n.edge.now += 77 * sec // the nodes' clocks are unrelated
+	n.edge.now = n.edge.now.Add(77 * sec) // the nodes' clocks are unrelated
 	n.origin.router.Trunks().Enable(0, &n.toEdge, nil)
 	n.edge.router.Trunks().Enable(0, &n.toOrigin, nil)
 	n.addKey(1)
@@ -83,7 +85,7 @@ func (n *nodes) pull(tr *forward.Track, speakers forward.Speakers) *forward.Pull
 	return p
 }
 
-func (n *nodes) run(d int64) {
+func (n *nodes) run(d time.Duration) {
 	for ; d > 0; d -= 5 * ms {
 		for n.toEdge.deliver(n.edge) || n.toOrigin.deliver(n.origin) {
 		}
@@ -171,10 +173,10 @@ func TestTrunkRetransmitsLostPackets(t *testing.T) {
 }
 
 func TestTrunkHealsAfterOutage(t *testing.T) {
-	for _, outage := range []int64{2 * sec, 20 * sec} { // shorter and longer than a feed's lifetime
+	for _, outage := range []time.Duration{2 * sec, 20 * sec} { // shorter and longer than a feed's lifetime
 		n, src, viewer := watchCamera(t)
 		n.setDown(true)
-		for range outage / (10 * ms) {
+		for range int64(outage / (10 * ms)) {
 			n.push(src, delta("lost"))
 		}
 		if n.edge.router.Trunks().Unanswered("origin", n.edge.now) < outage/3 {
@@ -270,9 +272,9 @@ func TestTrunkCarriesOnlyWantedLayers(t *testing.T) {
 
 type levelCounter struct{ n int }
 
-func (c *levelCounter) Level(uint64, uint8, bool, int64) { c.n++ }
-func (c *levelCounter) MissLevel(*forward.Track)         {}
-func (c *levelCounter) Remove(uint64)                    {}
+func (c *levelCounter) Level(uint64, uint8, bool, mono.Time) { c.n++ }
+func (c *levelCounter) MissLevel(*forward.Track)             {}
+func (c *levelCounter) Remove(uint64)                        {}
 
 func TestTrunkCarriesSpeechOfUnwatchedMicrophone(t *testing.T) {
 	n := newNodes(t)
@@ -306,8 +308,8 @@ func TestTrunkConvertsSenderReports(t *testing.T) {
 		t.Fatal("no sender report")
 	}
 	sr, last := srs[len(srs)-1], got[len(got)-1]
-	captured := int64(sr.NTPTime>>32)*sec + int64(sr.NTPTime&0xffffffff)*sec>>32 + int64(int32(last.Timestamp-sr.RTPTime))*sec/90000
-	if d := last.at - captured; d < -10*ms || d > 10*ms {
+	captured := mono.Time(time.Duration(sr.NTPTime>>32)*sec + time.Duration(int64(time.Duration(sr.NTPTime&0xffffffff)*sec)>>32) + time.Duration(int32(last.Timestamp-sr.RTPTime))*sec/90000)
+	if d := last.at.Sub(captured); d < -10*ms || d > 10*ms {
 		t.Errorf("the report dates a packet %d ms before its arrival", d/ms)
 	}
 }
@@ -351,7 +353,7 @@ func TestTrunkAllocatesNothing(t *testing.T) {
 		n.toEdge.deliver(n.edge)
 		n.toOrigin.deliver(n.origin)
 		for _, r := range [...]*rig{n.origin, n.edge} {
-			r.now += 10 * ms
+			r.now = r.now.Add(10 * ms)
 			r.router.Tick(r.now)
 		}
 		batches = batches[1:]

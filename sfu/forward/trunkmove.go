@@ -3,6 +3,7 @@ package forward
 import (
 	"github.com/sotto-edge/sotto/internal/format/plain"
 	"github.com/sotto-edge/sotto/internal/net/pktbuf"
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/trunk"
 )
 
@@ -45,7 +46,7 @@ func (x *Trunks) relayMessage(message []byte, from trunk.Route) {
 	}
 }
 
-func (x *Trunks) handleRelayed(message []byte, from trunk.Route, now int64) {
+func (x *Trunks) handleRelayed(message []byte, from trunk.Route, now mono.Time) {
 	if !x.isForUnknownTrack(message) {
 		x.handleMessage(message, x.port.Adopt(from), now)
 	}

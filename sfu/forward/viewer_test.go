@@ -2,8 +2,11 @@ package forward_test
 
 import (
 	"testing"
+	"time"
 
 	pionrtcp "github.com/pion/rtcp"
+
+	"github.com/sotto-edge/sotto/internal/system/mono"
 )
 
 // viewer is what shows the picture of a path's receiver: it asks for what is missing, and shows what can be decoded, when that can be.
@@ -13,15 +16,15 @@ type viewer struct {
 	next  uint16            // first packet of the next picture
 	top   uint16            // highest that came
 	begun bool
-	asked map[uint16]int64
-	plied int64
+	asked map[uint16]mono.Time
+	plied mono.Time
 	deaf  bool // the node is, to what it asks for
 
-	shown []int64 // when
+	shown []mono.Time // when
 }
 
 func newViewer(c *client) *viewer {
-	return &viewer{c: c, got: map[uint16]packet{}, asked: map[uint16]int64{}}
+	return &viewer{c: c, got: map[uint16]packet{}, asked: map[uint16]mono.Time{}}
 }
 
 // take takes a packet in.
@@ -73,7 +76,7 @@ func (v *viewer) whole(from uint16) (uint16, bool) {
 func isKey(x packet) bool { return len(x.payload) > 1 && x.payload[0]&0x10 != 0 && x.payload[1]&1 == 0 }
 
 // look shows what can be shown, and asks for what is missing.
-func (v *viewer) look(now int64) {
+func (v *viewer) look(now mono.Time) {
 	for v.begun {
 		if x, ok := v.got[v.next]; ok && len(x.payload) > 0 && int(x.payload[len(x.payload)-1]) == len(x.payload) && x.Padding {
 			delete(v.got, v.next) // a probe between two pictures
@@ -103,7 +106,7 @@ func (v *viewer) look(now int64) {
 	}
 	var missing []uint16
 	for seq := v.next; int16(v.top-seq) > 0; seq++ {
-		if _, ok := v.got[seq]; !ok && now-v.asked[seq] > 100*ms {
+		if _, ok := v.got[seq]; !ok && now.Sub(v.asked[seq]) > 100*ms {
 			v.asked[seq] = now
 			missing = append(missing, seq)
 		}
@@ -111,13 +114,13 @@ func (v *viewer) look(now int64) {
 	if len(missing) > 0 {
 		v.c.report(&pionrtcp.TransportLayerNack{SenderSSRC: 1, MediaSSRC: 1001, Nacks: pionrtcp.NackPairsFromSequenceNumbers(missing)})
 	}
-	if n := len(v.shown); n > 0 && now-v.shown[n-1] > 400*ms && now-v.plied > 400*ms {
+	if n := len(v.shown); n > 0 && now.Sub(v.shown[n-1]) > 400*ms && now.Sub(v.plied) > 400*ms {
 		v.plied = now
 		v.c.report(&pionrtcp.PictureLossIndication{SenderSSRC: 1, MediaSSRC: 1001})
 	}
 }
 
-func (v *viewer) show(end uint16, now int64) {
+func (v *viewer) show(end uint16, now mono.Time) {
 	v.shown = append(v.shown, now)
 	for seq := v.next; seq != end+1; seq++ {
 		delete(v.got, seq)
@@ -137,13 +140,13 @@ func TestFreezeAtBottleneck(t *testing.T) {
 		for phase := range int64(20) {
 			k := newCall(t, 20e6, rates...)
 			k.p.queue, k.p.delay, k.p.back, k.p.view = 300*ms, 20*ms, 20*ms, newViewer(k.c)
-			k.run(6*sec+phase*5*ms, nil)
-			last, worst := k.now, int64(0)
+			k.run(6*sec+time.Duration(phase*5)*ms, nil)
+			last, worst := k.now, time.Duration(0)
 			k.p.view.shown = nil
 			k.p.rate = 300e3
 			k.run(2*sec, nil)
 			for _, at := range append(k.p.view.shown, k.now) {
-				worst = max(worst, at-last)
+				worst = max(worst, at.Sub(last))
 				last = at
 			}
 			t.Logf("%v, phase %d: longest freeze %d ms, %d lost, %d pictures", rates, phase, worst/ms, k.p.lost, len(k.p.view.shown))

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/net/pktbuf"
+	"github.com/sotto-edge/sotto/internal/system/mono"
 )
 
 // Bounds and defaults of a Config.
@@ -36,7 +37,7 @@ type Config struct {
 
 // Ring is the history of one stream.
 type Ring struct {
-	maxAge   int64
+	maxAge   time.Duration
 	maxSlots int
 
 	slots   []slot // a power of two
@@ -49,7 +50,7 @@ type Ring struct {
 type slot struct {
 	buf *pktbuf.Buf // nil: empty
 	ext int64
-	at  int64
+	at  mono.Time
 }
 
 // New makes an empty ring.
@@ -65,7 +66,7 @@ func New(c Config) *Ring {
 	}
 	most := powerOfTwo(min(c.MaxSlots, maxSlots))
 	return &Ring{
-		maxAge:   int64(c.MaxAge),
+		maxAge:   c.MaxAge,
 		maxSlots: most,
 		slots:    make([]slot, min(powerOfTwo(min(c.Slots, maxSlots)), most)),
 	}
@@ -78,7 +79,7 @@ func powerOfTwo(n int) int {
 // Put keeps a packet under its extended sequence number, with a reference of its own: the caller's stays the caller's. It
 // answers false, and takes none, when the number is held already or too far behind. What is held already is as young as a new one
 // from then on.
-func (r *Ring) Put(ext int64, b *pktbuf.Buf, now int64) bool {
+func (r *Ring) Put(ext int64, b *pktbuf.Buf, now mono.Time) bool {
 	if !r.started {
 		r.started, r.oldest, r.newest = true, ext, ext
 	}
@@ -133,10 +134,10 @@ func (r *Ring) Len() int {
 }
 
 // Expire gives back packets that are older than the maximum age. Put does it too; a stream that has stopped needs it.
-func (r *Ring) Expire(now int64) {
+func (r *Ring) Expire(now mono.Time) {
 	for r.held > 0 {
 		s := r.slot(r.oldest)
-		if s.buf != nil && now-s.at <= r.maxAge {
+		if s.buf != nil && now.Sub(s.at) <= r.maxAge {
 			return
 		}
 		r.drop(s)

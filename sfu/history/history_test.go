@@ -8,13 +8,14 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/sotto-edge/sotto/internal/net/pktbuf"
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/history"
 )
 
-const ms = int64(time.Millisecond)
+const ms = time.Millisecond
 
 // put stores a packet that carries its own number, as the shard does: it gives its own reference back at once.
-func put(r *history.Ring, p *pktbuf.Pool, ext, now int64) bool {
+func put(r *history.Ring, p *pktbuf.Pool, ext int64, now mono.Time) bool {
 	b := p.Get()
 	binary.BigEndian.PutUint64(b.Tail(), uint64(ext))
 	b.SetLen(8)
@@ -91,7 +92,7 @@ func TestRingAges(t *testing.T) {
 	p := pktbuf.NewPool(4096)
 	r := history.New(history.Config{MaxAge: 100 * time.Millisecond})
 	for i := range int64(10) {
-		put(r, p, i, i*20*ms)
+		put(r, p, i, mono.Time(time.Duration(i*20)*ms))
 	}
 	if r.Has(3) || !r.Has(4) || r.Len() != 6 {
 		t.Errorf("after Put %d are held", r.Len()) // 4 is 100 ms old, 3 older
@@ -99,15 +100,15 @@ func TestRingAges(t *testing.T) {
 	if !r.Past(3) || r.Past(4) {
 		t.Error("what is past is not what was given back")
 	}
-	r.Expire(220 * ms)
+	r.Expire(mono.Time(220 * ms))
 	if r.Has(5) || !r.Has(6) {
 		t.Errorf("after Expire %d are held", r.Len())
 	}
-	r.Expire(1000 * ms)
+	r.Expire(mono.Time(1000 * ms))
 	if r.Len() != 0 || p.InUse() != 0 {
 		t.Errorf("%d held, %d in use after a second", r.Len(), p.InUse())
 	}
-	if !put(r, p, 1_000_000, 1000*ms) || !put(r, p, 999_999, 1000*ms) {
+	if !put(r, p, 1_000_000, mono.Time(1000*ms)) || !put(r, p, 999_999, mono.Time(1000*ms)) {
 		t.Error("an empty ring does not start anew")
 	}
 }
@@ -119,19 +120,19 @@ func TestRingKeepsWhatIsPutAgain(t *testing.T) {
 	for i := range int64(10) {
 		put(r, p, i, 0)
 	}
-	if put(r, p, 4, 80*ms) {
+	if put(r, p, 4, mono.Time(80*ms)) {
 		t.Error("a packet was kept twice")
 	}
-	r.Expire(150 * ms)
+	r.Expire(mono.Time(150 * ms))
 	if r.Has(3) || !r.Has(4) {
 		t.Errorf("%d are held", r.Len())
 	}
-	if !put(r, p, 2, 150*ms) {
+	if !put(r, p, 2, mono.Time(150*ms)) {
 		t.Error("a packet that was too old was not taken again")
 	}
-	r.Expire(250 * ms)
+	r.Expire(mono.Time(250 * ms))
 	has(t, r, 2)
-	r.Expire(251 * ms)
+	r.Expire(mono.Time(251 * ms))
 	if r.Len() != 0 || p.InUse() != 0 {
 		t.Errorf("%d held, %d in use", r.Len(), p.InUse())
 	}
@@ -142,14 +143,14 @@ func TestRingGrowsWithTheRate(t *testing.T) {
 	r := history.New(history.Config{Slots: 5, MaxSlots: 1000}) // 8 and 1024
 	// 500 packets per second: a second of them is kept.
 	for i := range int64(3000) {
-		put(r, p, i, i*2*ms)
+		put(r, p, i, mono.Time(time.Duration(i*2)*ms))
 	}
 	if r.Len() != 501 {
 		t.Errorf("%d held at 500 packets per second, want 501", r.Len())
 	}
 	// 5000 packets per second: the limit.
 	for i := range int64(6000) {
-		put(r, p, 3000+i, 6000*ms+i*ms/5)
+		put(r, p, 3000+i, mono.Time(6000*ms+time.Duration(i)*ms/5))
 	}
 	if r.Len() != 1024 || p.InUse() != 1024 {
 		t.Errorf("%d held at 5000 packets per second, want 1024", r.Len())
@@ -169,7 +170,7 @@ func TestRingJump(t *testing.T) {
 	for i := range int64(16) {
 		put(r, p, i, 0)
 	}
-	put(r, p, 30_003, ms)
+	put(r, p, 30_003, mono.Time(ms))
 	if r.Len() != 1 || p.InUse() != 1 || !r.Has(30_003) || r.Has(3) {
 		t.Errorf("%d held, %d in use after a jump", r.Len(), p.InUse())
 	}
@@ -184,10 +185,10 @@ func TestRingHistories(t *testing.T) {
 			r    = history.New(history.Config{Slots: rapid.IntRange(1, 64).Draw(t, "slots"), MaxSlots: most, MaxAge: 500 * time.Millisecond})
 			at   = map[int64]bool{}
 			next = rapid.Int64Range(-100, 1<<20).Draw(t, "first")
-			now  = int64(0)
+			now  = mono.Time(0)
 		)
 		for range rapid.IntRange(1, 400).Draw(t, "steps") {
-			now += rapid.Int64Range(0, 20).Draw(t, "time") * ms
+			now = now.Add(time.Duration(rapid.Int64Range(0, 20).Draw(t, "time")) * ms)
 			ext := next
 			switch rapid.IntRange(0, 9).Draw(t, "what") {
 			case 0:
@@ -199,7 +200,7 @@ func TestRingHistories(t *testing.T) {
 					ext = next + rapid.Int64Range(0, 70_000).Draw(t, "lost")
 				}
 			case 3:
-				now += rapid.Int64Range(0, 800).Draw(t, "pause") * ms
+				now = now.Add(time.Duration(rapid.Int64Range(0, 800).Draw(t, "pause")) * ms)
 				r.Expire(now)
 			case 4:
 				if rapid.IntRange(0, 9).Draw(t, "release") == 0 {
@@ -239,7 +240,7 @@ func TestRingHistories(t *testing.T) {
 				t.Fatalf("%d can be had of %d held", n, r.Len())
 			}
 		}
-		r.Expire(now + 501*ms)
+		r.Expire(now.Add(501 * ms))
 		if r.Len() != 0 || p.InUse() != 0 {
 			t.Fatalf("%d held, %d in use in the end", r.Len(), p.InUse())
 		}
@@ -249,11 +250,11 @@ func TestRingHistories(t *testing.T) {
 func TestNothingAllocates(t *testing.T) {
 	p := pktbuf.NewPool(4096)
 	r := history.New(history.Config{})
-	ext, now := int64(0), int64(0)
+	ext, now := int64(0), mono.Time(0)
 	run := func() {
 		for range 1000 {
 			ext++
-			now += 2 * ms
+			now = now.Add(2 * ms)
 			put(r, p, ext, now)
 			r.Get(ext - 20)
 		}
@@ -267,11 +268,11 @@ func TestNothingAllocates(t *testing.T) {
 func BenchmarkPut(b *testing.B) {
 	p := pktbuf.NewPool(4096)
 	r := history.New(history.Config{})
-	ext, now := int64(0), int64(0)
+	ext, now := int64(0), mono.Time(0)
 	b.ReportAllocs()
 	for b.Loop() {
 		ext++
-		now += 2 * ms
+		now = now.Add(2 * ms)
 		put(r, p, ext, now)
 	}
 }

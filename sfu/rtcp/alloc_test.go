@@ -3,6 +3,7 @@ package rtcp_test
 import (
 	"testing"
 
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/rtcp"
 )
 
@@ -17,7 +18,7 @@ func TestNothingAllocates(t *testing.T) {
 		r      rtcp.Reception
 		gen    rtcp.NACKGenerator
 		rec    rtcp.TWCCRecorder
-		now    int64
+		now    mono.Time
 		seq    uint16
 		sum    int
 	)
@@ -69,7 +70,7 @@ func TestNothingAllocates(t *testing.T) {
 	}
 	receive := func() {
 		for range 50 {
-			now += 2 * ms
+			now = now.Add(2 * ms)
 			seq++
 			if seq%7 == 0 {
 				continue
@@ -103,12 +104,12 @@ func BenchmarkReceive(b *testing.B) {
 		rec rtcp.TWCCRecorder
 		buf = make([]byte, 0, 4096)
 		out = make([]uint16, 0, 512)
-		now int64
+		now mono.Time
 		seq uint16
 	)
 	b.ReportAllocs()
 	for b.Loop() {
-		now += ms
+		now = now.Add(ms)
 		seq++
 		ext, _ := r.Update(seq, uint32(now), 90000, now)
 		gen.Received(ext, now)

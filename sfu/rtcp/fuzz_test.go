@@ -4,9 +4,11 @@ import (
 	"bytes"
 	"slices"
 	"testing"
+	"time"
 
 	pion "github.com/pion/rtcp"
 
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/rtcp"
 )
 
@@ -269,12 +271,12 @@ func FuzzFeedback(f *testing.F) {
 			r   rtcp.Reception
 			buf [4096]byte
 			out [512]uint16
-			now int64
+			now mono.Time
 		)
 		b = b[:min(len(b), 3000)]
 		for ; len(b) >= 3; b = b[3:] {
 			seq := uint16(b[0])<<8 | uint16(b[1])
-			now += int64(b[2]) * int64(b[2]) * 250_000
+			now = now.Add(time.Duration(int64(b[2]) * int64(b[2]) * 250_000))
 			rec.Received(seq, now)
 			ext, status := r.Update(seq, uint32(now), 90000, now)
 			if status != rtcp.Duplicate {

@@ -1,6 +1,11 @@
 package rtcp
 
-import "github.com/sotto-edge/sotto/sfu/internal/nack"
+import (
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/system/mono"
+	"github.com/sotto-edge/sotto/sfu/internal/nack"
+)
 
 // NACKGenerator finds gaps in one stream and decides which packets to request, and when. Its uint64
 // fields count the packets that were abandoned (GaveUp), those that arrived after a request
@@ -17,16 +22,16 @@ type NACKGenerator nack.Generator
 
 // Received records the arrival of a packet, original or repaired, by the extended sequence number
 // that Reception.Update returns.
-func (g *NACKGenerator) Received(ext, now int64) { (*nack.Generator)(g).Received(ext, now) }
+func (g *NACKGenerator) Received(ext int64, now mono.Time) { (*nack.Generator)(g).Received(ext, now) }
 
 // Missing appends the sequence numbers that are due, oldest first, up to the capacity of out, and
 // counts the packets that it abandons. Those that do not fit remain due.
-func (g *NACKGenerator) Missing(now, rtt int64, out []uint16) []uint16 {
+func (g *NACKGenerator) Missing(now mono.Time, rtt time.Duration, out []uint16) []uint16 {
 	return (*nack.Generator)(g).Missing(now, rtt, out)
 }
 
 // Next returns the time at which to call Missing, or the highest int64 if there are no gaps.
-func (g *NACKGenerator) Next() int64 { return (*nack.Generator)(g).Next() }
+func (g *NACKGenerator) Next() mono.Time { return (*nack.Generator)(g).Next() }
 
 // LimitNextGap forgets all gaps, and of the one before the next new packet requests only the last n
 // packets. The others are not counted.

@@ -4,40 +4,42 @@ import (
 	"math"
 	"slices"
 	"testing"
+	"time"
 
 	"pgregory.net/rapid"
 
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/rtcp"
 )
 
-func missing(g *rtcp.NACKGenerator, now, rtt int64) []uint16 {
+func missing(g *rtcp.NACKGenerator, now mono.Time, rtt time.Duration) []uint16 {
 	return g.Missing(now, rtt, make([]uint16, 0, 512))
 }
 
 func TestGeneratorGrace(t *testing.T) {
 	var g rtcp.NACKGenerator
 	g.Received(65534, 0)
-	g.Received(65536, ms) // 65535 is missing
-	if got := missing(&g, ms, 0); len(got) != 0 {
+	g.Received(65536, mono.Time(ms)) // 65535 is missing
+	if got := missing(&g, mono.Time(ms), 0); len(got) != 0 {
 		t.Fatalf("%v asked for without a grace", got)
 	}
-	g.Received(65535, 2*ms) // it was only late
-	g.Received(65537, 3*ms)
-	if got := missing(&g, 100*ms, 0); len(got) != 0 || g.Next() != math.MaxInt64 {
+	g.Received(65535, mono.Time(2*ms)) // it was only late
+	g.Received(65537, mono.Time(3*ms))
+	if got := missing(&g, mono.Time(100*ms), 0); len(got) != 0 || g.Next() != mono.Never {
 		t.Fatalf("%v asked for, next at %d, though nothing is missing", got, g.Next())
 	}
 
-	g.Received(65539, 101*ms)
-	g.Received(65540, 102*ms)
-	if got := missing(&g, 102*ms, 0); !slices.Equal(got, []uint16{2}) {
+	g.Received(65539, mono.Time(101*ms))
+	g.Received(65540, mono.Time(102*ms))
+	if got := missing(&g, mono.Time(102*ms), 0); !slices.Equal(got, []uint16{2}) {
 		t.Fatalf("asked for %v at the second packet behind the gap, want 2", got)
 	}
 
-	g.Received(65542, 103*ms) // and a gap behind which nothing comes
-	if got := missing(&g, 112*ms, 1000*ms); len(got) != 0 {
+	g.Received(65542, mono.Time(103*ms)) // and a gap behind which nothing comes
+	if got := missing(&g, mono.Time(112*ms), 1000*ms); len(got) != 0 {
 		t.Fatalf("%v asked for early", got)
 	}
-	if got := missing(&g, 113*ms, 1000*ms); !slices.Equal(got, []uint16{5}) {
+	if got := missing(&g, mono.Time(113*ms), 1000*ms); !slices.Equal(got, []uint16{5}) {
 		t.Fatalf("asked for %v after the grace time, want 5", got)
 	}
 	if g.Recovered != 0 || g.Requested != 2 {
@@ -48,9 +50,9 @@ func TestGeneratorGrace(t *testing.T) {
 func TestGeneratorRetries(t *testing.T) {
 	for _, c := range []struct {
 		name  string
-		rtt   int64
+		rtt   time.Duration
 		tries int
-		first int64
+		first time.Duration
 	}{
 		{"short round trip", 1 * ms, 10, 20 * ms},
 		{"middling round trip", 80 * ms, 7, 90 * ms}, // the waits sum up to 270, 405, 608, 911 ms and more than a second
@@ -62,8 +64,8 @@ func TestGeneratorRetries(t *testing.T) {
 			g.Received(10, 0)
 			g.Received(12, 0)
 			g.Received(13, 0)
-			var at []int64
-			for g.Next() != math.MaxInt64 {
+			var at []mono.Time
+			for g.Next() != mono.Never {
 				now := g.Next()
 				if got := missing(&g, now, c.rtt); len(got) != 0 {
 					if !slices.Equal(got, []uint16{11}) {
@@ -77,7 +79,7 @@ func TestGeneratorRetries(t *testing.T) {
 			}
 			for i := 1; i < len(at); i++ {
 				wait := float64(c.first) * math.Pow(1.5, float64(max(0, i-3)))
-				if got := at[i] - at[i-1]; math.Abs(float64(got)-wait) > 10 {
+				if got := at[i].Sub(at[i-1]); math.Abs(float64(got)-wait) > 10 {
 					t.Errorf("wait %d is %d ns, want %.0f", i, got, wait)
 				}
 			}
@@ -99,19 +101,19 @@ func TestGeneratorGivesUp(t *testing.T) {
 		t.Errorf("asks for %d after giving up %d", len(got), had)
 	}
 	for e := int64(1002); e < 1600; e++ {
-		g.Received(e, ms)
+		g.Received(e, mono.Time(ms))
 	}
-	if got = missing(&g, 30*ms, 0); len(got) != 0 || g.GaveUp != 999 {
+	if got = missing(&g, mono.Time(30*ms), 0); len(got) != 0 || g.GaveUp != 999 {
 		t.Errorf("asks for %d that are more than 512 behind, gave up %d", len(got), g.GaveUp)
 	}
 	g.Received(1601, 0)
 	g.Reset()
-	if g.Next() != math.MaxInt64 || g.GaveUp != 999 {
+	if g.Next() != mono.Never || g.GaveUp != 999 {
 		t.Errorf("after a reset next at %d, gave up %d", g.Next(), g.GaveUp)
 	}
 	g.Received(5, 0)
 	g.Received(7, 0)
-	if got = missing(&g, 10*ms, 0); !slices.Equal(got, []uint16{6}) {
+	if got = missing(&g, mono.Time(10*ms), 0); !slices.Equal(got, []uint16{6}) {
 		t.Errorf("asks for %v after a reset", got)
 	}
 }
@@ -138,28 +140,29 @@ func TestGeneratorKeepsToTheRoomGiven(t *testing.T) {
 func TestGeneratorOverALossyPath(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		type arrival struct {
-			at, ext int64
+			at  mono.Time
+			ext int64
 		}
 		var (
 			g       rtcp.NACKGenerator
-			rtt     = rapid.Int64Range(1, 300).Draw(t, "rtt") * ms
+			rtt     = time.Duration(rapid.Int64Range(1, 300).Draw(t, "rtt")) * ms
 			loss    = rapid.IntRange(0, 40).Draw(t, "loss percent")
-			reorder = rapid.Int64Range(0, 30).Draw(t, "reorder") * ms
+			reorder = time.Duration(rapid.Int64Range(0, 30).Draw(t, "reorder")) * ms
 			start   = rapid.Int64Range(0, 1<<17).Draw(t, "first")
 			inLine  []arrival
 			have    = map[int64]bool{}
-			asked   = map[int64]int64{}
+			asked   = map[int64]mono.Time{}
 			highest = start
 			sent    = start
 		)
 		lost := func() bool { return rapid.IntRange(0, 99).Draw(t, "fate") < loss }
 		const total = 300
 		inLine = append(inLine, arrival{0, start})
-		for now := int64(0); now < 4000*ms; now += ms {
-			if now%(5*ms) == 0 && sent < start+total {
+		for now := mono.Time(0); now < mono.Time(4000*ms); now = now.Add(ms) {
+			if now.SinceOrigin()%(5*ms) == 0 && sent < start+total {
 				sent++
 				if !lost() {
-					inLine = append(inLine, arrival{now + rtt/2 + rapid.Int64Range(0, int64(reorder)).Draw(t, "jitter"), sent})
+					inLine = append(inLine, arrival{now.Add(rtt / 2).Add(time.Duration(rapid.Int64Range(0, int64(reorder)).Draw(t, "jitter"))), sent})
 				}
 			}
 			rest := inLine[:0]
@@ -181,16 +184,16 @@ func TestGeneratorOverALossyPath(t *testing.T) {
 				if have[ext] || ext <= start || ext > sent {
 					t.Fatalf("asks for %d: have it %v, sent up to %d", ext, have[ext], sent)
 				}
-				if last, ok := asked[ext]; ok && now-last < min(rtt, 1000*ms) {
-					t.Fatalf("asks for %d after %d ms again", ext, (now-last)/ms)
+				if last, ok := asked[ext]; ok && now.Sub(last) < min(rtt, 1000*ms) {
+					t.Fatalf("asks for %d after %d ms again", ext, int64(now.Sub(last)/ms))
 				}
 				asked[ext] = now
 				if request, reply := lost(), lost(); !request && !reply {
-					inLine = append(inLine, arrival{now + rtt, ext})
+					inLine = append(inLine, arrival{now.Add(rtt), ext})
 				}
 			}
 		}
-		if g.Next() != math.MaxInt64 {
+		if g.Next() != mono.Never {
 			t.Fatalf("gaps are left, next at %d", g.Next())
 		}
 		gaps := uint64(0)

@@ -3,8 +3,10 @@ package rtcp
 import (
 	"encoding/binary"
 	"errors"
+	"time"
 
 	"github.com/sotto-edge/sotto/internal/format/plain"
+	"github.com/sotto-edge/sotto/internal/system/mono"
 )
 
 // Status says what a sequence number is to the packets before it.
@@ -41,7 +43,7 @@ type Reception struct {
 	// Of the last sender report: NTP and RTP time of one moment, and when it came.
 	SenderNTP uint64
 	SenderRTP uint32
-	SenderAt  int64
+	SenderAt  mono.Time
 	HasReport bool
 
 	Started  bool
@@ -62,7 +64,7 @@ type Reception struct {
 const noBadSeq = 1 << 16
 
 // Update takes a packet into account and returns its extended sequence number. now is when it arrived.
-func (r *Reception) Update(seq uint16, ts, clockRate uint32, now int64) (int64, Status) {
+func (r *Reception) Update(seq uint16, ts, clockRate uint32, now mono.Time) (int64, Status) {
 	r.Packets++
 	ext, status := r.place(seq)
 	if status != Duplicate {
@@ -99,7 +101,7 @@ func (r *Reception) Extend(seq uint16) int64 {
 }
 
 // SenderReport notes the times of a report of this sender, and when it came.
-func (r *Reception) SenderReport(ntp uint64, rtp uint32, now int64) {
+func (r *Reception) SenderReport(ntp uint64, rtp uint32, now mono.Time) {
 	r.SenderNTP, r.SenderRTP, r.SenderAt, r.HasReport = ntp, rtp, now, true
 }
 
@@ -117,7 +119,7 @@ func (r *Reception) Lost() int64 {
 }
 
 // Block makes a report block. The loss fraction is of the time since the block before, so each is to be sent.
-func (r *Reception) Block(now int64) ReportBlock {
+func (r *Reception) Block(now mono.Time) ReportBlock {
 	b := ReportBlock{
 		SSRC:            r.SSRC,
 		CumulativeLost:  int32(min(max(r.Lost(), minCumulativeLost), maxCumulativeLost)),
@@ -135,7 +137,7 @@ func (r *Reception) Block(now int64) ReportBlock {
 	}
 	if r.HasReport {
 		b.LastSR = NTPMiddle(r.SenderNTP)
-		b.DelaySinceLastSR = shortTime(now - r.SenderAt)
+		b.DelaySinceLastSR = shortTime(now.Sub(r.SenderAt))
 	}
 	return b
 }
@@ -202,7 +204,7 @@ func (r *Reception) shift(n int64) {
 	}
 }
 
-func (r *Reception) interarrival(ts, rate uint32, now int64) {
+func (r *Reception) interarrival(ts, rate uint32, now mono.Time) {
 	if rate == 0 {
 		return
 	}
@@ -222,7 +224,7 @@ func (r *Reception) interarrival(ts, rate uint32, now int64) {
 
 // AppendState appends a checkpoint. Times are written as ages at now, so that another process with another monotonic clock
 // can go on.
-func (r *Reception) AppendState(dst []byte, now int64) []byte {
+func (r *Reception) AppendState(dst []byte, now mono.Time) []byte {
 	var flags uint8
 	if r.Started {
 		flags |= 1
@@ -234,7 +236,7 @@ func (r *Reception) AppendState(dst []byte, now int64) []byte {
 	dst = binary.BigEndian.AppendUint32(dst, r.SSRC)
 	dst = binary.BigEndian.AppendUint64(dst, r.SenderNTP)
 	dst = binary.BigEndian.AppendUint32(dst, r.SenderRTP)
-	dst = binary.BigEndian.AppendUint64(dst, uint64(now-r.SenderAt))
+	dst = binary.BigEndian.AppendUint64(dst, uint64(now.Sub(r.SenderAt)))
 	dst = binary.BigEndian.AppendUint64(dst, uint64(r.Base))
 	dst = binary.BigEndian.AppendUint64(dst, uint64(r.Highest))
 	dst = binary.BigEndian.AppendUint64(dst, r.Packets)
@@ -251,7 +253,7 @@ func (r *Reception) AppendState(dst []byte, now int64) []byte {
 
 // RestoreReception reads what AppendState wrote and returns what stands behind it. The transit time starts afresh, since
 // clocks of two processes cannot be compared: the next packet adds no jitter.
-func RestoreReception(b []byte, now int64) (Reception, []byte, error) {
+func RestoreReception(b []byte, now mono.Time) (Reception, []byte, error) {
 	p := plain.Read(b)
 	version, flags := p.Uint8(), p.Uint8()
 	p.Require(version == receptionState && flags <= 3)
@@ -259,7 +261,7 @@ func RestoreReception(b []byte, now int64) (Reception, []byte, error) {
 	r.SSRC = p.Uint32()
 	r.SenderNTP = p.Uint64()
 	r.SenderRTP = p.Uint32()
-	r.SenderAt = now - int64(p.Uint64())
+	r.SenderAt = now.Add(-time.Duration(p.Uint64()))
 	r.Base, r.Highest = int64(p.Uint64()), int64(p.Uint64())
 	r.Packets, r.Restarts = p.Uint64(), p.Uint64()
 	r.expectedPrior, r.receivedPrior = int64(p.Uint64()), p.Uint64()

@@ -5,9 +5,11 @@ import (
 	"errors"
 	"math"
 	"testing"
+	"time"
 
 	"pgregory.net/rapid"
 
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/rtcp"
 )
 
@@ -92,8 +94,8 @@ func TestReceptionBlock(t *testing.T) {
 			r.Update(seq, 0, 8000, 0)
 		}
 	}
-	r.SenderReport(0x0123_4567_89ab_cdef, 1234, 5000*ms)
-	got := r.Block(5500 * ms)
+	r.SenderReport(0x0123_4567_89ab_cdef, 1234, mono.Time(5000*ms))
+	got := r.Block(mono.Time(5500 * ms))
 	want := rtcp.ReportBlock{
 		SSRC: 77, FractionLost: 64, CumulativeLost: 25, HighestSequence: 99, LastSR: 0x4567_89ab, DelaySinceLastSR: 1 << 15,
 	}
@@ -103,13 +105,13 @@ func TestReceptionBlock(t *testing.T) {
 	for seq := uint16(100); seq < 200; seq++ {
 		r.Update(seq, 0, 8000, 0)
 	}
-	if got = r.Block(5500 * ms); got.FractionLost != 0 || got.CumulativeLost != 25 || got.HighestSequence != 199 {
+	if got = r.Block(mono.Time(5500 * ms)); got.FractionLost != 0 || got.CumulativeLost != 25 || got.HighestSequence != 199 {
 		t.Errorf("the second block: %+v", got)
 	}
 	for range 40 {
 		r.Update(199, 0, 8000, 0)
 	}
-	if got = r.Block(math.MaxInt64); got.CumulativeLost != -15 || got.FractionLost != 0 || got.DelaySinceLastSR != 65535<<16 {
+	if got = r.Block(mono.Never); got.CumulativeLost != -15 || got.FractionLost != 0 || got.DelaySinceLastSR != 65535<<16 {
 		t.Errorf("with duplicates: %+v", got)
 	}
 }
@@ -119,13 +121,13 @@ func TestReceptionJitter(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var r rtcp.Reception
 		rate := rapid.SampledFrom([]uint32{8000, 48000, 90000}).Draw(t, "rate")
-		start := rapid.Int64Range(0, 1<<55).Draw(t, "start") // more than a year of uptime
+		start := time.Duration(rapid.Int64Range(0, 1<<55).Draw(t, "start")) // more than a year of uptime
 		ts := rapid.Uint32().Draw(t, "timestamp")
 		want, before := 0.0, 0.0
 		for i := range rapid.IntRange(1, 300).Draw(t, "packets") {
 			// One packet each 20 ms, each up to 50 ms late.
-			late := rapid.Int64Range(0, 50*ms).Draw(t, "late")
-			r.Update(uint16(i), ts+uint32(i)*rate/50, rate, start+int64(i)*20*ms+late)
+			late := mono.Time(rapid.Int64Range(0, int64(50*ms)).Draw(t, "late"))
+			r.Update(uint16(i), ts+uint32(i)*rate/50, rate, late.Add(start+time.Duration(i*20)*ms))
 			transit := float64(late) / 1e9 * float64(rate)
 			if i > 0 {
 				want += (math.Abs(transit-before) - want) / 16
@@ -141,9 +143,9 @@ func TestReceptionJitter(t *testing.T) {
 func TestReceptionJitterIgnoresAClockStep(t *testing.T) {
 	var r rtcp.Reception
 	r.Update(1, 0, 90000, 0)
-	r.Update(2, 1<<30, 90000, 20*ms)
-	r.Update(3, 1<<30+1800, 48000, 40*ms) // and a change of rate
-	r.Update(4, 1<<30+3600, 0, 60*ms)     // and an unknown one
+	r.Update(2, 1<<30, 90000, mono.Time(20*ms))
+	r.Update(3, 1<<30+1800, 48000, mono.Time(40*ms)) // and a change of rate
+	r.Update(4, 1<<30+3600, 0, mono.Time(60*ms))     // and an unknown one
 	if r.Jitter() != 0 {
 		t.Errorf("jitter %d", r.Jitter())
 	}
@@ -153,8 +155,8 @@ func TestReceptionState(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		a := rtcp.Reception{SSRC: rapid.Uint32().Draw(t, "ssrc")}
 		seq := rapid.Uint16().Draw(t, "first")
-		now := int64(1e15)
-		update := func(r *rtcp.Reception, seq uint16, now int64) (int64, rtcp.Status) {
+		now := mono.Time(1e15)
+		update := func(r *rtcp.Reception, seq uint16, now mono.Time) (int64, rtcp.Status) {
 			return r.Update(seq, 0, 90000, now)
 		}
 		for range rapid.IntRange(0, 200).Draw(t, "packets") {
@@ -168,7 +170,7 @@ func TestReceptionState(t *testing.T) {
 			a.Block(now)
 		}
 		// The other process's clock is elsewhere.
-		const other = int64(7e12)
+		const other = mono.Time(7e12)
 		state := a.AppendState(nil, now)
 		b, rest, err := rtcp.RestoreReception(append(bytes.Clone(state), 1, 2, 3), other)
 		if err != nil || !bytes.Equal(rest, []byte{1, 2, 3}) {
@@ -185,7 +187,7 @@ func TestReceptionState(t *testing.T) {
 				t.Fatalf("packet %d: %d %d, restored %d %d", seq, ea, sa, eb, sb)
 			}
 		}
-		ba, bb := a.Block(now+5*ms), b.Block(other+5*ms)
+		ba, bb := a.Block(now.Add(5*ms)), b.Block(other.Add(5*ms))
 		ba.Jitter, bb.Jitter = 0, 0
 		if ba != bb {
 			t.Fatalf("block %+v, restored %+v", ba, bb)

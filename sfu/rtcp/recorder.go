@@ -1,6 +1,10 @@
 package rtcp
 
-import "math"
+import (
+	"math"
+
+	"github.com/sotto-edge/sotto/internal/system/mono"
+)
 
 const (
 	// twccWindow bounds what a recorder remembers, in packets: at 100 ms between feedbacks, 20000 packets per second.
@@ -34,7 +38,7 @@ type TWCCRecorder struct {
 }
 
 // Received notes the arrival of a packet. Of duplicates the first counts.
-func (r *TWCCRecorder) Received(seq uint16, now int64) {
+func (r *TWCCRecorder) Received(seq uint16, now mono.Time) {
 	if !r.started {
 		r.started = true
 		// One cycle up, so that packets before the first are not negative.
@@ -152,8 +156,8 @@ func (r *TWCCRecorder) has(ext int64) bool {
 	return r.received[ext&(twccWindow-1)>>6]>>(ext&63)&1 != 0
 }
 
-func (r *TWCCRecorder) set(ext, now int64) {
-	r.ticks[ext&(twccWindow-1)] = uint32(now / twccTick)
+func (r *TWCCRecorder) set(ext int64, now mono.Time) {
+	r.ticks[ext&(twccWindow-1)] = uint32(int64(now) / twccTick)
 	r.received[ext&(twccWindow-1)>>6] |= 1 << (ext & 63)
 	r.pending = true
 }

@@ -2,16 +2,18 @@ package rtcp_test
 
 import (
 	"testing"
+	"time"
 
 	pion "github.com/pion/rtcp"
 	"pgregory.net/rapid"
 
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/rtcp"
 )
 
-const ms = int64(1e6)
+const ms = time.Millisecond
 
-func ticks(now int64) uint32 { return uint32(now / 250_000) }
+func ticks(now mono.Time) uint32 { return uint32(int64(now) / 250_000) }
 
 // TestRecorderHistories plays whole histories at a recorder (losses, reordering, duplicates, jumps in the numbers and in
 // time, feedback at any moment and of any size), reads the feedback with pion/rtcp, and holds it against what was put in.
@@ -19,7 +21,7 @@ func TestRecorderHistories(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var (
 			r        rtcp.TWCCRecorder
-			now      = rapid.Int64Range(0, 1<<52).Draw(t, "start")
+			now      = mono.Time(rapid.Int64Range(0, 1<<52).Draw(t, "start"))
 			highest  = int64(1)<<16 | int64(rapid.Uint16().Draw(t, "first"))
 			arrivals = map[int64]uint32{}
 			told     = map[int64]bool{}
@@ -72,7 +74,7 @@ func TestRecorderHistories(t *testing.T) {
 			case 0:
 				feedback()
 			case 1: // the network is gone for a while
-				now += rapid.Int64Range(0, 20_000).Draw(t, "pause") * ms
+				now = now.Add(time.Duration(rapid.Int64Range(0, 20_000).Draw(t, "pause")) * ms)
 			case 2: // losses
 				highest += int64(rapid.IntRange(1, 900).Draw(t, "lost"))
 				receive(highest + 1)
@@ -85,7 +87,7 @@ func TestRecorderHistories(t *testing.T) {
 				}
 			default:
 				for range rapid.IntRange(1, 200).Draw(t, "burst") {
-					now += rapid.Int64Range(0, 30*ms).Draw(t, "gap")
+					now = now.Add(time.Duration(rapid.Int64Range(0, int64(30*ms)).Draw(t, "gap")))
 					receive(highest + 1)
 				}
 			}
@@ -108,10 +110,10 @@ func TestRecorderHistories(t *testing.T) {
 
 func TestRecorderWritesRunsSmall(t *testing.T) {
 	var r rtcp.TWCCRecorder
-	now := 3 * int64(1e9)
+	now := mono.Time(3 * int64(1e9))
 	for i := range 400 {
 		r.Received(uint16(65400+i), now)
-		now += ms / 4
+		now = now.Add(ms / 4)
 	}
 	b := r.Append(nil, 1, 2, 1200)
 	// 20 bytes of header, one run, a delta of one byte each, filled to words.
@@ -125,15 +127,15 @@ func TestRecorderWritesRunsSmall(t *testing.T) {
 
 func TestRecorderReportsLatePacketsAfterwards(t *testing.T) {
 	var r rtcp.TWCCRecorder
-	now := int64(1e9)
+	now := mono.Time(1e9)
 	for _, seq := range []uint16{65534, 65535, 1} {
 		r.Received(seq, now)
 	}
 	r.Append(nil, 1, 2, 1200)
-	r.Received(0, now+5*ms)
+	r.Received(0, now.Add(5*ms))
 	p := pionOne[*pion.TransportLayerCC](t, r.Append(nil, 1, 2, 1200))
 	got := pionFates(p)
-	if len(got) != 2 || got[0] != (fate{0, true, ticks(now + 5*ms)}) || got[1] != (fate{1, true, ticks(now)}) {
+	if len(got) != 2 || got[0] != (fate{0, true, ticks(now.Add(5 * ms))}) || got[1] != (fate{1, true, ticks(now)}) {
 		t.Errorf("late packet reported as %+v", got)
 	}
 }

@@ -8,7 +8,7 @@
 //
 // Guarantees:
 //   - There is no I/O, clock access, locking or per-packet allocation. Time is passed in as
-//     monotonic nanoseconds, and as NTP time where a report needs it.
+//     a mono.Time, and as NTP time where a report needs it.
 //   - A parsed view aliases its input and is valid as long as the input is.
 //   - Every parser checks all lengths before it returns true, so the iterators of a parsed view
 //     cannot run past the end.
@@ -58,8 +58,6 @@ const (
 	headerLen         = 4
 	feedbackHeaderLen = headerLen + 8
 	maxPacketLen      = 1200 // no single packet is made longer: it must cross every path in one datagram
-
-	second int64 = 1e9
 )
 
 // Packet is a view over one packet of a compound, padding taken off. The zero Packet has no bytes and type 0.

@@ -1,6 +1,9 @@
 package rtcp
 
-import "encoding/binary"
+import (
+	"encoding/binary"
+	"time"
+)
 
 // Block types of extended reports: RFC 3611 §4.4, §4.5.
 const (
@@ -41,9 +44,9 @@ func ParseReferenceTime(p Packet) (ReferenceTime, bool) {
 
 // DelaySinceRRTR answers one receiver's reference time (RFC 3611 §4.5).
 type DelaySinceRRTR struct {
-	SSRC  uint32 // of the receiver
-	Last  uint32 // middle 32 bits of its reference time
-	Delay int64  // since that came, in nanoseconds
+	SSRC  uint32        // of the receiver
+	Last  uint32        // middle 32 bits of its reference time
+	Delay time.Duration // since that came
 }
 
 // AppendDelaysSinceRRTR appends an extended report with one block that answers all of list. It appends nothing when there are none.
@@ -65,7 +68,7 @@ func AppendDelaysSinceRRTR(dst []byte, sender uint32, list []DelaySinceRRTR) []b
 }
 
 // shortTime is a time span in 1/65536 s, as far as 32 bits hold it.
-func shortTime(span int64) uint32 {
-	span = min(max(span, 0), 65535*second)
-	return uint32(span/second<<16 | span%second<<16/second)
+func shortTime(span time.Duration) uint32 {
+	span = min(max(span, 0), 65535*time.Second)
+	return uint32(span/time.Second<<16 | span%time.Second<<16/time.Second)
 }

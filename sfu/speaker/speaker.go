@@ -19,9 +19,12 @@
 // levels, so a client can misreport its own. There is no locking; the conference's owner calls it.
 package speaker
 
-import "slices"
+import (
+	"slices"
+	"time"
 
-const millisecond int64 = 1e6
+	"github.com/sotto-edge/sotto/internal/system/mono"
+)
 
 // Levels are in decibels above the lowest level that RFC 6464 §3 can express, so that louder is more.
 const (
@@ -31,20 +34,20 @@ const (
 	activeUnsaid  = floor - 45 // and if it does not: some clients never set the flag
 	louder        = 6          // decibels that are "clearly louder"
 	notLouder     = 3          // below which the clock of "clearly louder" starts again
-	attack        = 60 * millisecond
-	release       = 250 * millisecond
-	proof         = 100 * millisecond  // of activity, before anybody can be the speaker
-	takeover      = 300 * millisecond  // of being clearly louder
-	syllables     = 50 * millisecond   // of quiet packets, after which an activity is over
-	lost          = 125 * millisecond  // of no packets, likewise: above the longest packet of Opus
-	longest       = 60 * millisecond   // that one packet stands for
-	stale         = 100 * millisecond  // without a packet, after which the level falls
-	pause         = 500 * millisecond  // without activity, after which a speaker is silent and others may take over
-	hangover      = 1500 * millisecond // without activity, after which nobody need hear somebody any more
-	steadyUp      = 300 * millisecond  // of speech, in which what is taken for somebody's loudness rises …
-	steadyDown    = 1000 * millisecond // … and falls
-	contested     = 16                 // places that one may come to before one's turn; behind them it is the order of beginning
-	nobodyTimeout = 2000 * millisecond // without activity, after which there is no speaker
+	attack        = 60 * time.Millisecond
+	release       = 250 * time.Millisecond
+	proof         = 100 * time.Millisecond  // of activity, before anybody can be the speaker
+	takeover      = 300 * time.Millisecond  // of being clearly louder
+	syllables     = 50 * time.Millisecond   // of quiet packets, after which an activity is over
+	lost          = 125 * time.Millisecond  // of no packets, likewise: above the longest packet of Opus
+	longest       = 60 * time.Millisecond   // that one packet stands for
+	stale         = 100 * time.Millisecond  // without a packet, after which the level falls
+	pause         = 500 * time.Millisecond  // without activity, after which a speaker is silent and others may take over
+	hangover      = 1500 * time.Millisecond // without activity, after which nobody need hear somebody any more
+	steadyUp      = 300 * time.Millisecond  // of speech, in which what is taken for somebody's loudness rises …
+	steadyDown    = 1000 * time.Millisecond // … and falls
+	contested     = 16                      // places that one may come to before one's turn; behind them it is the order of beginning
+	nobodyTimeout = 2000 * time.Millisecond // without activity, after which there is no speaker
 )
 
 // Detector follows the levels of one conference. The zero Detector is ready to use.
@@ -53,24 +56,24 @@ type Detector struct {
 	index   map[uint64]int
 	current uint64   // 0: nobody
 	floor   []uint64 // who speaks, or did until a moment ago, in the order of Heard
-	now     int64
+	now     mono.Time
 }
 
 type member struct {
 	id     uint64
-	level  float32 // smoothed
-	steady float32 // smoothed over what is spoken, pauses left out
-	heard  int64   // last packet
-	from   int64   // begin of the activity
-	active int64   // last active packet; the activity lasts from..active
-	louder int64   // since when clearly louder than the speaker, if isLouder
+	level  float32   // smoothed
+	steady float32   // smoothed over what is spoken, pauses left out
+	heard  mono.Time // last packet
+	from   mono.Time // begin of the activity
+	active mono.Time // last active packet; the activity lasts from..active
+	louder mono.Time // since when clearly louder than the speaker, if isLouder
 
 	running  bool // an activity is going on
 	ever     bool // active is set
 	proven   bool // the activity was long enough to be speech, or is a pause of one that was
 	isLouder bool
-	floored  bool  // among those of floor …
-	began    int64 // … since
+	floored  bool      // among those of floor …
+	began    mono.Time // … since
 }
 
 // Active says whether a packet of that level counts as activity.
@@ -81,7 +84,7 @@ func Active(level uint8, voice bool) bool {
 
 // Level takes in the level of one packet of id, which is not 0: level in -dBov, 0 the loudest and 127 silence, and voice
 // as the client says it (RFC 6464 §3).
-func (d *Detector) Level(id uint64, level uint8, voice bool, now int64) {
+func (d *Detector) Level(id uint64, level uint8, voice bool, now mono.Time) {
 	i, ok := d.index[id]
 	if !ok {
 		if d.index == nil {
@@ -96,20 +99,20 @@ func (d *Detector) Level(id uint64, level uint8, voice bool, now int64) {
 	loud := float32(floor - int(min(level, floor)))
 	span := m.smooth(loud, now)
 	if Active(level, voice) {
-		if !m.running || now-m.active > lost {
+		if !m.running || now.Sub(m.active) > lost {
 			m.running, m.from = true, now
 		}
-		if m.ever && now-m.active > pause {
+		if m.ever && now.Sub(m.active) > pause {
 			m.proven = false
 		}
 		m.active, m.ever = now, true
-		m.proven = m.proven || now-m.from >= proof
+		m.proven = m.proven || now.Sub(m.from) >= proof
 		if !m.floored {
 			m.floored, m.steady, m.began = true, loud, now
 			d.floor = append(d.floor, id)
 		}
 		m.speaks(loud, span)
-	} else if now-m.active > syllables {
+	} else if now.Sub(m.active) > syllables {
 		m.running = false
 	}
 }
@@ -132,7 +135,7 @@ func (d *Detector) Remove(id uint64) {
 
 // Tick decides. It returns the speaker, 0 for nobody, and whether that is a change since the last Tick. It is to be called
 // every 20 to 100 ms; a coarser tick only decides later.
-func (d *Detector) Tick(now int64) (speaker uint64, changed bool) {
+func (d *Detector) Tick(now mono.Time) (speaker uint64, changed bool) {
 	d.now = max(d.now, now)
 	var cur *member
 	if i, ok := d.index[d.current]; ok {
@@ -142,7 +145,7 @@ func (d *Detector) Tick(now int64) (speaker uint64, changed bool) {
 	if cur != nil {
 		curLevel = cur.at(now)
 	}
-	silent := cur == nil || now-cur.active > pause
+	silent := cur == nil || now.Sub(cur.active) > pause
 	var best *member
 	for i := range d.members {
 		m := &d.members[i]
@@ -156,10 +159,10 @@ func (d *Detector) Tick(now int64) (speaker uint64, changed bool) {
 		case level < curLevel+notLouder:
 			m.isLouder = false
 		}
-		if !m.proven || now-m.active > lost {
+		if !m.proven || now.Sub(m.active) > lost {
 			continue // only who speaks at this moment takes over
 		}
-		if (silent || m.isLouder && now-m.louder >= takeover) && (best == nil || level > best.at(now)) {
+		if (silent || m.isLouder && now.Sub(m.louder) >= takeover) && (best == nil || level > best.at(now)) {
 			best = m
 		}
 	}
@@ -170,7 +173,7 @@ func (d *Detector) Tick(now int64) (speaker uint64, changed bool) {
 		for i := range d.members {
 			d.members[i].isLouder = false // than another, from now on
 		}
-	case cur == nil, now-cur.active > nobodyTimeout:
+	case cur == nil, now.Sub(cur.active) > nobodyTimeout:
 		d.current = 0
 	}
 	d.contest(now)
@@ -182,10 +185,10 @@ func (d *Detector) Tick(now int64) (speaker uint64, changed bool) {
 func (d *Detector) Heard(dst []uint64) []uint64 { return append(dst, d.floor...) }
 
 // contest lets those go who have fallen silent, and those behind come before others where they have the right to.
-func (d *Detector) contest(now int64) {
+func (d *Detector) contest(now mono.Time) {
 	d.floor = slices.DeleteFunc(d.floor, func(id uint64) bool {
 		m := &d.members[d.index[id]]
-		m.floored = now-m.active <= hangover
+		m.floored = now.Sub(m.active) <= hangover
 		return !m.floored
 	})
 	for j := 1; j < len(d.floor); j++ {
@@ -193,7 +196,7 @@ func (d *Detector) contest(now int64) {
 		if m.yields(now) {
 			continue
 		}
-		patient := m.proven && now-m.began >= takeover
+		patient := m.proven && now.Sub(m.began) >= takeover
 		// The one to change places with: who has paused, or else who is the least loud, the last of equals.
 		weakest, by := -1, float32(0)
 		for i := range min(j, contested) {
@@ -216,13 +219,13 @@ func (d *Detector) contest(now int64) {
 }
 
 // yields says whether somebody who speaks may come before m: it has paused, or was a noise that is over.
-func (m *member) yields(now int64) bool {
-	silent := now - m.active
+func (m *member) yields(now mono.Time) bool {
+	silent := now.Sub(m.active)
 	return silent > pause || !m.proven && silent > lost
 }
 
 // speaks takes in an active packet, which stands for the time span.
-func (m *member) speaks(loud float32, span int64) {
+func (m *member) speaks(loud float32, span time.Duration) {
 	over := steadyDown
 	if loud > m.steady {
 		over = steadyUp
@@ -231,13 +234,13 @@ func (m *member) speaks(loud float32, span int64) {
 }
 
 // smooth moves the level towards that of a new packet: fast up, slow down. It returns the time that the packet stands for.
-func (m *member) smooth(to float32, now int64) int64 {
+func (m *member) smooth(to float32, now mono.Time) time.Duration {
 	span := release
 	if to > m.level {
 		span = attack
 	}
 	// A packet stands for the time since the one before, but not for a gap of silence suppression.
-	dt := min(max(now-m.heard, 0), longest)
+	dt := min(max(now.Sub(m.heard), 0), longest)
 	m.level = m.at(now)
 	m.level += (to - m.level) * float32(dt) / float32(span+dt)
 	m.heard = max(m.heard, now)
@@ -245,8 +248,8 @@ func (m *member) smooth(to float32, now int64) int64 {
 }
 
 // at is the level at a moment: that of the last packet, or less when none has come for a while.
-func (m *member) at(now int64) float32 {
-	gap := now - m.heard - stale
+func (m *member) at(now mono.Time) float32 {
+	gap := now.Sub(m.heard) - stale
 	if gap <= 0 {
 		return m.level
 	}

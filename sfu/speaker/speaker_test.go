@@ -6,6 +6,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/speaker"
 )
 
@@ -55,11 +56,11 @@ func simulate(d *speaker.Detector, until int64, ptime int64, talks ...talk) []ch
 						level, voice = l, v
 					}
 				}
-				d.Level(id, level, voice, now*ms)
+				d.Level(id, level, voice, mono.Time(now*ms))
 			}
 		}
 		if now%50 == 0 {
-			if id, changed := d.Tick(now * ms); changed {
+			if id, changed := d.Tick(mono.Time(now * ms)); changed {
 				out = append(out, change{now, id})
 			}
 		}
@@ -127,16 +128,16 @@ func TestSilenceSuppression(t *testing.T) {
 	// With DTX nothing comes in silence: time alone must end a turn.
 	var d speaker.Detector
 	for now := int64(0); now < 1000; now += 20 {
-		d.Level(1, 30, true, now*ms)
-		d.Tick(now * ms)
+		d.Level(1, 30, true, mono.Time(now*ms))
+		d.Tick(mono.Time(now * ms))
 	}
-	if id, changed := d.Tick(2900 * ms); id != 1 || changed {
+	if id, changed := d.Tick(mono.Time(2900 * ms)); id != 1 || changed {
 		t.Errorf("speaker %d, changed %v, two seconds after the last word", id, changed)
 	}
-	if id, changed := d.Tick(3000 * ms); id != 0 || !changed {
+	if id, changed := d.Tick(mono.Time(3000 * ms)); id != 0 || !changed {
 		t.Errorf("speaker %d, changed %v, later", id, changed)
 	}
-	if id, changed := d.Tick(4000 * ms); id != 0 || changed {
+	if id, changed := d.Tick(mono.Time(4000 * ms)); id != 0 || changed {
 		t.Errorf("speaker %d, changed %v, much later", id, changed)
 	}
 }
@@ -144,16 +145,16 @@ func TestSilenceSuppression(t *testing.T) {
 func TestRemove(t *testing.T) {
 	var d speaker.Detector
 	simulate(&d, 2000, 20, talk{id: 1, from: 0, to: 2000, level: 30}, talk{id: 2, from: 0, to: 2000, level: 32}, talk{id: 3})
-	first, _ := d.Tick(2000 * ms)
+	first, _ := d.Tick(mono.Time(2000 * ms))
 	other := 3 - first
 	d.Remove(99)
 	d.Remove(first)
-	if id, changed := d.Tick(2000 * ms); id != other || !changed {
+	if id, changed := d.Tick(mono.Time(2000 * ms)); id != other || !changed {
 		t.Errorf("speaker %d, changed %v, after %d left; want %d", id, changed, first, other)
 	}
 	d.Remove(other)
 	d.Remove(3)
-	if id, changed := d.Tick(2000 * ms); id != 0 || !changed {
+	if id, changed := d.Tick(mono.Time(2000 * ms)); id != 0 || !changed {
 		t.Errorf("speaker %d, changed %v, after all left", id, changed)
 	}
 	if l := d.Heard(nil); len(l) != 0 {
@@ -181,9 +182,9 @@ func listen(d *speaker.Detector, until int64, n int, talks ...talk) (out []place
 					level, voice = l, v
 				}
 			}
-			d.Level(id, level, voice, now*ms)
+			d.Level(id, level, voice, mono.Time(now*ms))
 		}
-		d.Tick(now * ms)
+		d.Tick(mono.Time(now * ms))
 		heard := d.Heard(nil)
 		heard = heard[:min(n, len(heard))]
 		slices.Sort(heard)
@@ -258,7 +259,7 @@ func TestHeard(t *testing.T) {
 	if got := d.Heard(nil); !slices.Equal(got, []uint64{2}) {
 		t.Errorf("heard %v after one has left", got)
 	}
-	d.Tick(1600 * ms)
+	d.Tick(mono.Time(1600 * ms))
 	if got := d.Heard(nil); len(got) != 0 {
 		t.Errorf("heard %v after silence", got)
 	}
@@ -343,12 +344,12 @@ func TestCalm(t *testing.T) {
 				if now%200 == 0 {
 					level[id] = rapid.SampledFrom([]uint8{10, 25, 40, 80, 127}).Draw(t, "level")
 				}
-				d.Level(id, level[id], level[id] < 70, now*ms)
+				d.Level(id, level[id], level[id] < 70, mono.Time(now*ms))
 				if level[id] < 70 {
 					spoke[id] = now
 				}
 			}
-			id, changed := d.Tick(now * ms)
+			id, changed := d.Tick(mono.Time(now * ms))
 			if changed != (id != current) {
 				t.Fatalf("at %d: speaker %d after %d, changed %v", now, id, current, changed)
 			}
@@ -373,9 +374,9 @@ func TestNothingAllocates(t *testing.T) {
 		for range 50 {
 			now += 20 * ms
 			for id := uint64(1); id < 20; id++ {
-				d.Level(id, uint8(now/ms+int64(id)*7)&63, true, now)
+				d.Level(id, uint8(now/ms+int64(id)*7)&63, true, mono.Time(now))
 			}
-			d.Tick(now)
+			d.Tick(mono.Time(now))
 			dst = d.Heard(dst[:0])
 		}
 	}
@@ -392,9 +393,9 @@ func BenchmarkTick500(b *testing.B) {
 	for b.Loop() {
 		now += 50 * ms
 		for id := uint64(1); id <= 500; id++ {
-			d.Level(id, uint8(20+(id*7+uint64(now/ms/50)*3)%20), true, now)
+			d.Level(id, uint8(20+(id*7+uint64(now/ms/50)*3)%20), true, mono.Time(now))
 		}
-		d.Tick(now)
+		d.Tick(mono.Time(now))
 	}
 }
 
@@ -405,8 +406,8 @@ func BenchmarkTick100(b *testing.B) {
 	for b.Loop() {
 		now += 50 * ms
 		for id := uint64(1); id <= 100; id++ {
-			d.Level(id, uint8(id), true, now)
+			d.Level(id, uint8(id), true, mono.Time(now))
 		}
-		d.Tick(now)
+		d.Tick(mono.Time(now))
 	}
 }

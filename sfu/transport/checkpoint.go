@@ -4,10 +4,12 @@ import (
 	"encoding/binary"
 	"errors"
 	"net/netip"
+	"time"
 
 	"github.com/sotto-edge/sotto/internal/format/plain"
 	"github.com/sotto-edge/sotto/internal/net/stun"
 	"github.com/sotto-edge/sotto/internal/net/udp"
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/perc/srtp"
 )
 
@@ -89,12 +91,12 @@ const (
 
 // Checkpoint serializes the session, and limits it to lease more packet indices for each SSRC (see
 // srtp.Context.Lease). With a lease of 0, the session sends no more media.
-func (s *Session) Checkpoint(now int64, lease uint64) Checkpoint {
+func (s *Session) Checkpoint(now mono.Time, lease uint64) Checkpoint {
 	return NewCheckpoint(AppendCheckpoint(make([]byte, 0, 1024), s, now, lease))
 }
 
 // appendCredentials appends the part of a checkpoint that precedes the paths.
-func appendCredentials(b []byte, s *Session, nomination uint32, silence int64) []byte {
+func appendCredentials(b []byte, s *Session, nomination uint32, silence time.Duration) []byte {
 	s.reported = false
 	b = append(b, checkpointVersion)
 	b = binary.BigEndian.AppendUint64(b, uint64(s.id))
@@ -104,7 +106,7 @@ func appendCredentials(b []byte, s *Session, nomination uint32, silence int64) [
 	}
 	b = append(b, byte(state), s.role.flags())
 	b = binary.BigEndian.AppendUint32(b, nomination)
-	b = appendAge(b, silence, 0)
+	b = binary.BigEndian.AppendUint64(b, uint64(max(0, silence)))
 	b = append(b, byte(s.fingerprint.hash))
 	b = append(b, s.fingerprint.sum[:fingerprintHashes[s.fingerprint.hash].size]...)
 	if !s.previous.used {
@@ -137,8 +139,8 @@ func AppendPlaceholderCheckpoint(b []byte, s *Session, id SessionID) []byte {
 }
 
 // AppendCheckpoint is Session.Checkpoint into a buffer of the caller, who must wipe it.
-func AppendCheckpoint(b []byte, s *Session, now int64, lease uint64) []byte {
-	b = appendCredentials(b, s, s.nomination, now-s.heard)
+func AppendCheckpoint(b []byte, s *Session, now mono.Time, lease uint64) []byte {
+	b = appendCredentials(b, s, s.nomination, now.Sub(s.heard))
 	count, selected := len(b), byte(noPath)
 	b = append(b, 0, noPath)
 	for i := range s.paths {
@@ -169,7 +171,7 @@ func AppendCheckpoint(b []byte, s *Session, now int64, lease uint64) []byte {
 // skip is the lease of the node that wrote the checkpoint. It may be 0 only if that node has sent
 // nothing since and never will. Restore refuses a session that the Mux already has, because the two
 // would use the same packet indices.
-func (m *Mux) Restore(c Checkpoint, skip uint64, now int64) (*Session, error) {
+func (m *Mux) Restore(c Checkpoint, skip uint64, now mono.Time) (*Session, error) {
 	m.now = now
 	s, err := m.decode(c.Expose(), skip)
 	if err != nil {
@@ -196,7 +198,7 @@ func (m *Mux) admit(s *Session) (*Session, error) {
 }
 
 // Update gives a standby a later checkpoint of the same session. Its own paths stay.
-func (s *Session) Update(c Checkpoint, skip uint64, now int64) error {
+func (s *Session) Update(c Checkpoint, skip uint64, now mono.Time) error {
 	s.mux.now = now
 	if s.mode != modeStandby || s.over() {
 		return ErrNotStandby
@@ -224,7 +226,7 @@ func decodeUpdate(s *Session, c Checkpoint, skip uint64) (*Session, error) {
 }
 
 // applyUpdate moves the decoded checkpoint n into the standby s.
-func applyUpdate(s, n *Session, now int64) {
+func applyUpdate(s, n *Session, now mono.Time) {
 	n.standBy()
 	s.forget()
 	for i := range s.paths { // two successive owners may have given one number to different credentials
@@ -271,7 +273,7 @@ func (s *Session) mergePaths(n *Session) {
 
 // takeoverPath is where a standby begins: its own proven path; else where the
 // client has been heard; else where the primary had it.
-func (s *Session) takeoverPath(now int64) int {
+func (s *Session) takeoverPath(now mono.Time) int {
 	if i := s.bestPath(-1, now); i >= 0 {
 		return i
 	}
@@ -327,7 +329,7 @@ func (g *generation) append(b []byte) []byte {
 	return plain.AppendName(b, g.remotePwd)
 }
 
-func (p *path) append(b []byte, now int64) []byte {
+func (p *path) append(b []byte, now mono.Time) []byte {
 	var flags byte
 	if p.valid {
 		flags |= flagValid
@@ -345,8 +347,8 @@ func (p *path) append(b []byte, now int64) []byte {
 	return binary.BigEndian.AppendUint64(b, uint64(max(0, p.rtt)))
 }
 
-func appendAge(b []byte, now, then int64) []byte {
-	return binary.BigEndian.AppendUint64(b, uint64(max(0, now-then)))
+func appendAge(b []byte, now, then mono.Time) []byte {
+	return binary.BigEndian.AppendUint64(b, uint64(max(0, now.Sub(then))))
 }
 
 // decode builds a session that is in no table yet. It accepts only what Checkpoint
@@ -461,7 +463,7 @@ func (s *Session) decodePath(r *reader, p *path) {
 	p.remote = r.Uint32()
 	p.heard = r.age(now)
 	p.consent = r.age(now)
-	p.rtt = int64(r.Uint64() & (1<<62 - 1))
+	p.rtt = time.Duration(r.Uint64() & (1<<62 - 1))
 	p.made = now
 	p.priority = pairPriority(s.mux.localPriority(p.addr), p.remote)
 	r.Require(remote.IsValid() && s.generationOf(p) != nil)
@@ -497,6 +499,6 @@ type reader struct{ plain.Reader }
 
 // age reads a relative time as an absolute one. Whatever is older than a day is as
 // good as a day old.
-func (r *reader) age(now int64) int64 {
-	return now - int64(min(r.Uint64(), uint64(24*3600*second)))
+func (r *reader) age(now mono.Time) mono.Time {
+	return now.Add(-time.Duration(min(r.Uint64(), uint64(24*3600*time.Second))))
 }

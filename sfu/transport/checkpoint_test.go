@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/perc/srtp"
 	"github.com/sotto-edge/sotto/sfu/transport"
 	"github.com/sotto-edge/sotto/sfu/transport/transporttest"
@@ -21,7 +22,7 @@ import (
 const lease = 500
 
 // move takes a checkpoint as another process would get it.
-func move(s *transport.Session, now int64) transport.Checkpoint {
+func move(s *transport.Session, now mono.Time) transport.Checkpoint {
 	return transport.NewCheckpoint(bytes.Clone(s.Checkpoint(now, lease).Expose()))
 }
 
@@ -53,7 +54,7 @@ func TestCheckpointRoundTrip(t *testing.T) {
 			s, c := w.connect(a, 77, 1000, gcm)
 			grow(w, a, s, c)
 			first := move(s, w.now)
-			w.now += 17 * sec // no two nodes share a clock
+			w.now = w.now.Add(17 * sec) // no two nodes share a clock
 			b := w.node(2)
 			r, err := b.mux.Resume(first, 0, w.now)
 			if err != nil {
@@ -207,7 +208,7 @@ func TestStandby(t *testing.T) {
 		t.Errorf("%d nominations in 110 ms", len(c.Checks))
 	}
 	for i, k := range c.Checks {
-		if !k.UseCandidate || k.Nomination <= 1 || k.At != start+int64(i)*20*ms {
+		if !k.UseCandidate || k.Nomination <= 1 || k.At != start.Add(time.Duration(i*20)*ms) {
 			t.Errorf("nomination %+v", k)
 		}
 	}
@@ -551,7 +552,7 @@ func FuzzRestoreCheckpoint(f *testing.F) {
 		}
 		w.run(40 * time.Second)
 		r.Close()
-		if n.mux.Len() != 0 || n.mux.NextDeadline() != transport.Never {
+		if n.mux.Len() != 0 || n.mux.NextDeadline() != mono.Never {
 			t.Fatal("session left behind")
 		}
 	})

@@ -5,10 +5,12 @@ import (
 	"errors"
 	"io"
 	"net/netip"
+	"time"
 
 	"github.com/sotto-edge/sotto/internal/media/rtp"
 	"github.com/sotto-edge/sotto/internal/net/pktbuf"
 	"github.com/sotto-edge/sotto/internal/net/udp"
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/perc/srtp"
 )
 
@@ -44,9 +46,9 @@ type Config struct {
 	// PlainSTUNPerSecond bounds answers to Binding requests without USERNAME,
 	// over all sources; 0 means 200, negative means none.
 	PlainSTUNPerSecond int
-	// ConnectTimeout is how many nanoseconds a session may take from SetRemote
+	// ConnectTimeout is how long a session may take from SetRemote
 	// to media; 0 means 30 s.
-	ConnectTimeout int64
+	ConnectTimeout time.Duration
 	// Neighbours are the other Muxes on the same port; nil means that there are none.
 	Neighbours Neighbours
 	// Relay takes what is TURN on this port; nil means that there is none.
@@ -63,7 +65,7 @@ type Config struct {
 const (
 	defaultMaxSessions    = 4096
 	defaultPlainSTUN      = 200
-	defaultConnectTimeout = 30 * second
+	defaultConnectTimeout = 30 * time.Second
 )
 
 // check fills in the defaults.
@@ -114,13 +116,13 @@ type Handler interface {
 	// RTP gets an authenticated, decrypted packet: header and payload in b, h a
 	// view into it, index the 48-bit SRTP index. The reference to b is the
 	// Mux's: a handler that keeps b retains it.
-	RTP(s *Session, b *pktbuf.Buf, h *rtp.Header, index uint64, now int64)
+	RTP(s *Session, b *pktbuf.Buf, h *rtp.Header, index uint64, now mono.Time)
 	// RTCP gets an authenticated, decrypted compound; valid during the call.
-	RTCP(s *Session, compound []byte, now int64)
+	RTCP(s *Session, compound []byte, now mono.Time)
 	// State is called after each change of the session's state.
-	State(s *Session, st State, now int64)
+	State(s *Session, st State, now mono.Time)
 	// ReceiveTrunk gets a datagram that is not STUN, DTLS, TURN or RTP, and reports whether another node sent it.
-	ReceiveTrunk(d *udp.Datagram, now int64) bool
+	ReceiveTrunk(d *udp.Datagram, now mono.Time) bool
 }
 
 // Watcher is told, on the shard's thread, that a session has changed so much that a standby needs a
@@ -254,8 +256,3 @@ type RemoteParams struct {
 
 // Valid reports whether the credentials are well-formed (RFC 8839 §5.4).
 func (p *RemoteParams) Valid() bool { return iceChars(p.Ufrag, 4) && iceChars(p.Pwd, 22) }
-
-const (
-	millisecond = int64(1e6)
-	second      = int64(1e9)
-)

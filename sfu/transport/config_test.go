@@ -96,9 +96,9 @@ func TestIPv6(t *testing.T) {
 		t.Fatal(err)
 	}
 	n.receive(c.Addr, local, c.Request())
-	w.now += 30 * ms // the way there and back
+	w.now = w.now.Add(30 * ms) // the way there and back
 	w.pump()
-	w.now += 10 * ms
+	w.now = w.now.Add(10 * ms)
 	w.pump()
 	n.receive(c.Addr, local, transporttest.ClientHello)
 	keys, _, _ := transporttest.Exchange(t, gcm, 1)
@@ -124,19 +124,19 @@ func TestIPv6(t *testing.T) {
 }
 
 func TestRTT(t *testing.T) {
-	for _, waited := range []int64{0, 15 * ms} { // let wait before the node has looked at it
+	for _, waited := range []time.Duration{0, 15 * ms} { // let wait before the node has looked at it
 		w := newWorld(t)
 		n := w.node(1)
 		s, c := w.connect(n, 1, 1000, gcm)
 		c.Deaf = true // answers by hand, 40 ms late
 		w.run(3 * time.Second)
 		k := c.LastCheck()
-		w.run(40*time.Millisecond - time.Duration(w.now-k.At))
+		w.run(40*time.Millisecond - w.now.Sub(k.At))
 		n.waited = waited
 		n.deliver(c.Addr, c.Answer(k.Tx, c.Key))
 		if got := s.RTT(); got != 40*ms-waited {
 			t.Logf("checks %+v", c.Checks)
-			t.Errorf("RTT = %v", time.Duration(got))
+			t.Errorf("RTT = %v", got)
 		}
 	}
 }

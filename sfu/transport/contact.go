@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/net/udp"
+	"github.com/sotto-edge/sotto/internal/system/mono"
 )
 
 // Contact describes how the connectivity checks between this node and one client fare. Comparing it
@@ -21,13 +22,13 @@ type Contact struct {
 	// Connecting reports whether the session's owner has yet to connect.
 	Connecting bool
 	// The times since the last authenticated packet, answer to a check, and transmission of a check;
-	// Never if there was none.
+	// mono.Never if there was none.
 	SinceHeard, SinceAnswer, SinceCheck time.Duration
 }
 
 // NewContact describes an active session at the time now.
-func NewContact(now int64, s *Session) Contact {
-	const never = time.Duration(Never)
+func NewContact(now mono.Time, s *Session) Contact {
+	const never = time.Duration(mono.Never)
 	c := Contact{
 		Session: s.id, Connecting: s.state == StateConnecting, Expected: !s.over() && s.connectBy != 0,
 		SinceHeard: never, SinceAnswer: never, SinceCheck: never,
@@ -37,16 +38,16 @@ func NewContact(now int64, s *Session) Contact {
 		if !p.used || p.inherited || s.selected >= 0 && i != s.selected {
 			continue
 		}
-		heard := time.Duration(now - p.heard)
+		heard := now.Sub(p.heard)
 		if heard < c.SinceHeard && p.addr.Way != udp.Inside {
 			c.Addr = p.addr.Remote.Addr()
 		}
 		c.SinceHeard = min(c.SinceHeard, heard)
 		if p.sent != 0 {
-			c.SinceCheck = min(c.SinceCheck, time.Duration(now-p.sent))
+			c.SinceCheck = min(c.SinceCheck, now.Sub(p.sent))
 		}
 		if p.valid {
-			c.SinceAnswer = min(c.SinceAnswer, time.Duration(now-p.consent))
+			c.SinceAnswer = min(c.SinceAnswer, now.Sub(p.consent))
 		}
 		// A publisher need not answer checks.
 		c.Answering = c.Answering || p.valid && p.consent >= p.asked || s.role.publishOnly && i == s.selected && heard < time.Second
@@ -55,7 +56,7 @@ func NewContact(now int64, s *Session) Contact {
 }
 
 // Contact describes the standby's session at the time now.
-func (b *Standby) Contact(now int64) Contact {
+func (b *Standby) Contact(now mono.Time) Contact {
 	c := NewContact(now, b.s)
 	c.Connecting, c.Expected = !b.owner.connected, b.offered && !b.s.silent && b.owner.addr.Remote.IsValid()
 	return c

@@ -13,7 +13,7 @@
 //   - Media is sent only on the nominated path, and only while the peer consents (RFC 7675). A
 //     session marked with [SetPublishOnly] needs no consent, and is sent only bounded DTLS and RTCP.
 //   - Receiving and sending RTP does not allocate. The package has no locks, goroutines, clock
-//     access or logging: time is passed in as monotonic nanoseconds, and events are counted.
+//     access or logging: time is passed in as a mono.Time, and events are counted.
 //   - A restored session never uses an SRTP index that the previous owner may still use, provided
 //     that the previous owner respects its lease.
 //

@@ -2,14 +2,16 @@ package transport
 
 import (
 	"net/netip"
+	"time"
 
 	"github.com/sotto-edge/sotto/internal/net/udp"
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/perc/srtp"
 )
 
 const (
 	maxHello  = 1500
-	lingerFor = 2 * second
+	lingerFor = 2 * time.Second
 	maxLinger = 1024
 	lingerOut = 4 // datagrams
 )
@@ -18,14 +20,14 @@ const (
 type linger struct {
 	id    SessionID
 	path  udp.Path
-	until int64
+	until mono.Time
 	left  int
 }
 
 // dtls handles one DTLS datagram. What is in it is for the Handshaker to judge;
 // here counts only that it comes from an address that has passed ICE, which takes
 // the place of a HelloVerifyRequest (RFC 6347 §4.2.1).
-func (m *Mux) dtls(d *udp.Datagram, now int64) {
+func (m *Mux) dtls(d *udp.Datagram, now mono.Time) {
 	s := m.lookup(&d.Path)
 	if s == nil && m.pass(d) {
 		return
@@ -95,7 +97,7 @@ func (s *Session) helloAgain() {
 
 // HandshakePacket sends a datagram of a handshake to the client: by the selected
 // path, or before there is one by that on which the client speaks DTLS.
-func (m *Mux) HandshakePacket(id SessionID, datagram []byte, now int64) {
+func (m *Mux) HandshakePacket(id SessionID, datagram []byte, now mono.Time) {
 	m.now = now
 	p, ok := m.handshakePath(id)
 	if !ok {
@@ -131,7 +133,7 @@ func (m *Mux) handshakePath(id SessionID) (udp.Path, bool) {
 }
 
 // HandshakeDone takes the keys of a finished handshake.
-func (m *Mux) HandshakeDone(id SessionID, k Keys, now int64) {
+func (m *Mux) HandshakeDone(id SessionID, k Keys, now mono.Time) {
 	m.now = now
 	s := m.sessions[id]
 	if s == nil || s.handshake != handshakeRunning || s.over() {
@@ -159,7 +161,7 @@ func (m *Mux) HandshakeDone(id SessionID, k Keys, now int64) {
 
 // HandshakeFailed says that a handshake has failed, for whatever reason: the
 // session is of no use any more.
-func (m *Mux) HandshakeFailed(id SessionID, now int64) {
+func (m *Mux) HandshakeFailed(id SessionID, now mono.Time) {
 	m.now = now
 	s := m.sessions[id]
 	if s == nil || s.handshake == handshakeNone {
@@ -172,7 +174,7 @@ func (m *Mux) HandshakeFailed(id SessionID, now int64) {
 
 // HandshakeClosed says that the peer has sent its close_notify, or that the
 // association has ended otherwise after the handshake.
-func (m *Mux) HandshakeClosed(id SessionID, now int64) {
+func (m *Mux) HandshakeClosed(id SessionID, now mono.Time) {
 	m.now = now
 	s := m.sessions[id]
 	if s == nil || s.handshake == handshakeNone || s.over() {
@@ -192,7 +194,7 @@ func (m *Mux) linger(s *Session) {
 	if !ok || len(m.lingering) >= maxLinger {
 		return
 	}
-	m.lingering = append(m.lingering, linger{id: s.id, path: p, until: m.now + lingerFor, left: lingerOut})
+	m.lingering = append(m.lingering, linger{id: s.id, path: p, until: m.now.Add(lingerFor), left: lingerOut})
 }
 
 func (s *Session) setContexts(send, recv *srtp.Context) {

@@ -2,13 +2,15 @@ package transport
 
 import (
 	"slices"
+	"time"
 
 	"github.com/sotto-edge/sotto/internal/net/udp"
+	"github.com/sotto-edge/sotto/internal/system/mono"
 )
 
 const (
-	connectRetry = 200 * millisecond // after the Handshaker had no capacity
-	maxEarly     = 64                // datagrams
+	connectRetry = 200 * time.Millisecond // after the Handshaker had no capacity
+	maxEarly     = 64                     // datagrams
 )
 
 // dtlsClient is the state of a session that has yet to complete its handshake in the client role. It
@@ -51,7 +53,7 @@ func holdEarlyMedia(s *Session, d *udp.Datagram) bool {
 }
 
 // finishClientHandshake processes the media that arrived before the keys.
-func finishClientHandshake(s *Session, now int64) {
+func finishClientHandshake(s *Session, now mono.Time) {
 	c := s.role.dtlsClient
 	if c == nil {
 		return

@@ -1,5 +1,7 @@
 package transport
 
+import "github.com/sotto-edge/sotto/internal/system/mono"
+
 // Session returns the session of that id, or nil.
 func (m *Mux) Session(id SessionID) *Session { return m.sessions[id] }
 
@@ -19,7 +21,7 @@ func (s *Session) Controlled() bool { return s.role.yielded }
 
 // Resume makes a session that goes on where it was, over the paths in the checkpoint, which shows that all of it is there. Nodes take over
 // by Restore and Activate.
-func (m *Mux) Resume(c Checkpoint, skip uint64, now int64) (*Session, error) {
+func (m *Mux) Resume(c Checkpoint, skip uint64, now mono.Time) (*Session, error) {
 	m.now = now
 	s, err := m.decode(c.Expose(), skip)
 	if err != nil {
@@ -39,16 +41,16 @@ func (m *Mux) Resume(c Checkpoint, skip uint64, now int64) (*Session, error) {
 }
 
 // takeOver makes a decoded session go on where it was.
-func (s *Session) takeOver(now int64) {
+func (s *Session) takeOver(now mono.Time) {
 	if s.selected >= 0 && s.paths[s.selected].generation == s.current.number {
 		s.selectedAt = now
 	}
 	if s.state == StateConnecting && s.current.remoteKey != nil || s.selected < 0 {
-		s.connectBy = now + s.mux.cfg.ConnectTimeout
+		s.connectBy = now.Add(s.mux.cfg.ConnectTimeout)
 	}
 	for i := range s.paths {
 		if p := &s.paths[i]; p.used && p.valid {
-			p.next = now + s.mux.jitter(consentInterval)
+			p.next = now.Add(s.mux.jitter(consentInterval))
 		}
 	}
 }

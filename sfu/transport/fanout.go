@@ -3,6 +3,7 @@ package transport
 import (
 	"github.com/sotto-edge/sotto/internal/net/stun"
 	"github.com/sotto-edge/sotto/internal/net/udp"
+	"github.com/sotto-edge/sotto/internal/system/mono"
 )
 
 // kernelFlow is the state of a path whose RTP packets may leave through the kernel's fan-out program.
@@ -25,7 +26,7 @@ func (p *path) openFlow(m *Mux) bool {
 // A probe that is due goes first: afterwards it would overwrite the header, which callers still read.
 func (p *path) reserveRTP(s *Session, n int) []byte {
 	m := s.mux
-	if p.flow != nil && p.flow.NeedsProbe(m.now) && s.Ready() {
+	if p.flow != nil && p.flow.NeedsProbe(int64(m.now)) && s.Ready() {
 		p.sendProbe(s)
 	}
 	if p.flow != nil && p.flow.UsesKernel() {
@@ -38,7 +39,7 @@ func (p *path) reserveRTP(s *Session, n int) []byte {
 func (p *path) commitRTP(s *Session, packet []byte) {
 	switch m := s.mux; {
 	case p.openFlow(m):
-		m.fanOut.Send(packet, &p.flow.Flow, &p.addr, m.now)
+		m.fanOut.Send(packet, &p.flow.Flow, &p.addr, int64(m.now))
 	case p.addr.Way != udp.Wire && m.cfg.CommitVideo != nil && s.audioTypes.IsVideo(packet):
 		m.cfg.CommitVideo(len(packet), p.addr)
 	default:
@@ -52,13 +53,13 @@ func (p *path) sendProbe(s *Session) {
 		return
 	}
 	b := p.buildCheck(s, g, flow.probeID)
-	m.fanOut.Probe(b.End(g.remoteKey, true), &flow.Flow, &p.addr, m.now)
+	m.fanOut.Probe(b.End(g.remoteKey, true), &flow.Flow, &p.addr, int64(m.now))
 	m.counters.Checks++
 }
 
 // acceptProbeResponse reports whether a message is the authentic success response to the path's
 // probe.
-func (p *path) acceptProbeResponse(s *Session, from udp.Path, msg *stun.Message, now int64) bool {
+func (p *path) acceptProbeResponse(s *Session, from udp.Path, msg *stun.Message, now mono.Time) bool {
 	if p.flow == nil || !p.flow.AwaitsResponse() || msg.Tx != p.flow.probeID || from != p.addr || msg.Type != stun.BindingSuccess {
 		return false
 	}
@@ -66,6 +67,6 @@ func (p *path) acceptProbeResponse(s *Session, from udp.Path, msg *stun.Message,
 		return false
 	}
 	s.mux.counters.Responses++
-	s.mux.fanOut.Confirm(&p.flow.Flow, now)
+	s.mux.fanOut.Confirm(&p.flow.Flow, int64(now))
 	return true
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/pion/webrtc/v4"
 	"github.com/pion/webrtc/v4/pkg/media"
 
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/transport"
 	"github.com/sotto-edge/sotto/sfu/transport/internal/shardtest"
 )
@@ -167,7 +168,7 @@ func handOver(t *testing.T, planned bool, lease uint64, profile dtls.SRTPProtect
 
 	var sa, sb *transport.Session
 	var local transport.LocalParams
-	a.Do(func(m *transport.Mux, now int64) {
+	a.Do(func(m *transport.Mux, now mono.Time) {
 		var err error
 		if sa, err = m.Open(0x5e551011, now); err != nil {
 			t.Error(err)
@@ -176,13 +177,13 @@ func handOver(t *testing.T, planned bool, lease uint64, profile dtls.SRTPProtect
 		local = sa.Local()
 	})
 	checkpoint := func() (c transport.Checkpoint) {
-		a.Do(func(_ *transport.Mux, now int64) { c = sa.Checkpoint(now, lease) })
+		a.Do(func(_ *transport.Mux, now mono.Time) { c = sa.Checkpoint(now, lease) })
 		return c
 	}
 	// The standby knows the session before the client knows the standby: pion checks a
 	// pair only until it has a nominated one.
 	early := checkpoint()
-	b.Do(func(m *transport.Mux, now int64) {
+	b.Do(func(m *transport.Mux, now mono.Time) {
 		var err error
 		if sb, err = m.Restore(early, 0, now); err != nil {
 			t.Error(err)
@@ -192,22 +193,22 @@ func handOver(t *testing.T, planned bool, lease uint64, profile dtls.SRTPProtect
 		t.FailNow()
 	}
 	remote := client.answer(t, offer(local, a.Pool.Fingerprint(), a, b))
-	b.Until(t, "check at the standby", func(m *transport.Mux, _ int64) bool { return m.Counters().Requests > 0 })
-	a.Do(func(_ *transport.Mux, now int64) {
+	b.Until(t, "check at the standby", func(m *transport.Mux, _ mono.Time) bool { return m.Counters().Requests > 0 })
+	a.Do(func(_ *transport.Mux, now mono.Time) {
 		if err := sa.SetRemote(remote, now); err != nil {
 			t.Error(err)
 		}
 	})
 	answered := checkpoint()
 	// The client may be connected by then: such a copy leaves a lease from index 0 on, and media will begin far behind it.
-	a.Do(func(*transport.Mux, int64) { sa.Release() })
-	b.Do(func(_ *transport.Mux, now int64) {
+	a.Do(func(*transport.Mux, mono.Time) { sa.Release() })
+	b.Do(func(_ *transport.Mux, now mono.Time) {
 		if err := sb.Update(answered, 0, now); err != nil {
 			t.Error(err)
 		}
 	})
-	a.Until(t, "ready", func(*transport.Mux, int64) bool { return sa.Ready() })
-	b.Until(t, "pair of the standby", func(*transport.Mux, int64) bool { return sb.Validated() })
+	a.Until(t, "ready", func(*transport.Mux, mono.Time) bool { return sa.Ready() })
+	b.Until(t, "pair of the standby", func(*transport.Mux, mono.Time) bool { return sb.Validated() })
 
 	// Media both ways, a packet every 5 ms. next is the downward index; who sends it
 	// changes with the hand-over.
@@ -226,7 +227,7 @@ func handOver(t *testing.T, planned bool, lease uint64, profile dtls.SRTPProtect
 			case <-tick.C:
 			}
 			mu.Lock()
-			node.Do(func(*transport.Mux, int64) {
+			node.Do(func(*transport.Mux, mono.Time) {
 				if sess.Ready() && trySend(t, sess, next, "media") == nil {
 					next++
 				}
@@ -240,7 +241,7 @@ func handOver(t *testing.T, planned bool, lease uint64, profile dtls.SRTPProtect
 
 	update := func(skip uint64) {
 		c := checkpoint()
-		b.Do(func(_ *transport.Mux, now int64) {
+		b.Do(func(_ *transport.Mux, now mono.Time) {
 			if err := sb.Update(c, skip, now); err != nil {
 				t.Error(err)
 			}
@@ -258,13 +259,13 @@ func handOver(t *testing.T, planned bool, lease uint64, profile dtls.SRTPProtect
 
 	mu.Lock()
 	if planned {
-		a.Do(func(*transport.Mux, int64) { sa.Freeze() })
+		a.Do(func(*transport.Mux, mono.Time) { sa.Freeze() })
 		update(0)
 	} else {
 		a.Stop()
 	}
 	lastOfA := next - 1
-	b.Do(func(_ *transport.Mux, now int64) {
+	b.Do(func(_ *transport.Mux, now mono.Time) {
 		if err := sb.Activate(now); err != nil {
 			t.Error(err)
 			return
@@ -292,11 +293,11 @@ func handOver(t *testing.T, planned bool, lease uint64, profile dtls.SRTPProtect
 	mark := client.count()
 	shardtest.Until(t, "media down over B", func() bool { return client.count() > mark+100 })
 	shardtest.Until(t, "media up over B", func() bool { return seenB.rtp.Load() > 50 })
-	b.Until(t, "nomination answered", func(m *transport.Mux, _ int64) bool {
+	b.Until(t, "nomination answered", func(m *transport.Mux, _ mono.Time) bool {
 		c := m.Counters()
 		return c.Nominations > 0 && c.PathChanges == 1
 	})
-	b.Do(func(m *transport.Mux, _ int64) {
+	b.Do(func(m *transport.Mux, _ mono.Time) {
 		if c := m.Counters(); c.AuthFailed != 0 {
 			t.Errorf("B could not open %d packets", c.AuthFailed)
 		}

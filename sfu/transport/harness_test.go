@@ -13,21 +13,22 @@ import (
 	"github.com/sotto-edge/sotto/internal/net/pktbuf"
 	"github.com/sotto-edge/sotto/internal/net/stun"
 	"github.com/sotto-edge/sotto/internal/net/udp"
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/perc/srtp"
 	"github.com/sotto-edge/sotto/sfu/transport"
 	"github.com/sotto-edge/sotto/sfu/transport/transporttest"
 )
 
 const (
-	ms  = int64(time.Millisecond)
-	sec = int64(time.Second)
+	ms  = time.Millisecond
+	sec = time.Second
 )
 
 var clientIP = netip.MustParseAddr("198.18.1.1")
 
 // datagram is one that the server sent.
 type datagram struct {
-	at   int64
+	at   mono.Time
 	path udp.Path
 	data []byte
 }
@@ -35,7 +36,7 @@ type datagram struct {
 // memory is an Output that keeps everything.
 type memory struct {
 	buf   []byte
-	now   *int64
+	now   *mono.Time
 	sent  []datagram
 	video []uint8
 }
@@ -58,18 +59,18 @@ type recorder struct {
 	onState func(*transport.Session, transport.State)
 }
 
-func (r *recorder) RTP(_ *transport.Session, b *pktbuf.Buf, h *rtp.Header, index uint64, _ int64) {
+func (r *recorder) RTP(_ *transport.Session, b *pktbuf.Buf, h *rtp.Header, index uint64, _ mono.Time) {
 	r.rtp = append(r.rtp, slices.Clone(b.Bytes()[h.HeaderLen:]))
 	r.indices = append(r.indices, index)
 }
 
-func (*recorder) ReceiveTrunk(*udp.Datagram, int64) bool { return false }
+func (*recorder) ReceiveTrunk(*udp.Datagram, mono.Time) bool { return false }
 
-func (r *recorder) RTCP(_ *transport.Session, c []byte, _ int64) {
+func (r *recorder) RTCP(_ *transport.Session, c []byte, _ mono.Time) {
 	r.rtcp = append(r.rtcp, slices.Clone(c))
 }
 
-func (r *recorder) State(s *transport.Session, st transport.State, _ int64) {
+func (r *recorder) State(s *transport.Session, st transport.State, _ mono.Time) {
 	r.states = append(r.states, st)
 	if r.onState != nil {
 		r.onState(s, st)
@@ -78,8 +79,8 @@ func (r *recorder) State(s *transport.Session, st transport.State, _ int64) {
 
 // node is one server: a Mux with a memory around it.
 type node struct {
-	way     udp.Way // by which it receives
-	waited  int64   // how long what is delivered has waited
+	way     udp.Way       // by which it receives
+	waited  time.Duration // how long what is delivered has waited
 	world   *world
 	ip      netip.Addr
 	mux     *transport.Mux
@@ -94,14 +95,14 @@ type node struct {
 // world is a simulated network with its clock.
 type world struct {
 	t       testing.TB
-	now     int64
+	now     mono.Time
 	nodes   map[netip.Addr]*node
 	clients map[netip.AddrPort]*client
 }
 
 func newWorld(t testing.TB) *world {
 	return &world{
-		t: t, now: 1000 * sec,
+		t: t, now: mono.Time(1000 * sec),
 		nodes:   make(map[netip.Addr]*node),
 		clients: make(map[netip.AddrPort]*client),
 	}
@@ -139,7 +140,7 @@ func (n *node) receive(from netip.AddrPort, to netip.Addr, b []byte) {
 	if n.dead {
 		return
 	}
-	n.mux.Receive([]udp.Datagram{{Data: slices.Clone(b), Path: udp.Path{Remote: from, Local: to, Way: n.way}, Waited: n.waited}}, n.world.now)
+	n.mux.Receive([]udp.Datagram{{Data: slices.Clone(b), Path: udp.Path{Remote: from, Local: to, Way: n.way}, Waited: int64(n.waited)}}, n.world.now)
 }
 
 // pump delivers what nodes have sent until nothing moves.
@@ -163,7 +164,7 @@ func (w *world) pump() {
 // run lets time pass.
 func (w *world) run(d time.Duration) {
 	w.t.Helper()
-	end := w.now + int64(d)
+	end := w.now.Add(d)
 	for {
 		next := end
 		for _, n := range w.nodes {
@@ -177,7 +178,7 @@ func (w *world) run(d time.Duration) {
 			}
 		}
 		if next < w.now {
-			w.t.Fatalf("deadline %v ago", time.Duration(w.now-next))
+			w.t.Fatalf("deadline %v ago", w.now.Sub(next))
 		}
 		w.now = next
 		for _, n := range w.nodes {
@@ -188,7 +189,7 @@ func (w *world) run(d time.Duration) {
 		w.pump()
 		for _, c := range w.clients {
 			if c.every > 0 && c.next <= w.now {
-				c.next = w.now + c.every
+				c.next = w.now.Add(c.every)
 				c.node.deliver(c.Addr, c.Request())
 			}
 		}
@@ -203,8 +204,8 @@ type client struct {
 	transporttest.Agent
 	w     *world
 	node  *node
-	every int64 // between its Binding requests, 0: it makes none
-	next  int64
+	every time.Duration // between its Binding requests, 0: it makes none
+	next  mono.Time
 
 	send *srtp.Context
 	recv *srtp.Context

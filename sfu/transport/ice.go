@@ -2,9 +2,11 @@ package transport
 
 import (
 	"bytes"
+	"time"
 
 	"github.com/sotto-edge/sotto/internal/net/stun"
 	"github.com/sotto-edge/sotto/internal/net/udp"
+	"github.com/sotto-edge/sotto/internal/system/mono"
 )
 
 // tieBreaker is the highest there is: whoever else claims to control is told to
@@ -22,7 +24,7 @@ const (
 )
 
 // stun handles one STUN message.
-func (m *Mux) stun(d *udp.Datagram, now int64) {
+func (m *Mux) stun(d *udp.Datagram, now mono.Time) {
 	msg := &m.msg
 	if msg.Parse(d.Data) != nil {
 		m.counters.STUNMalformed++
@@ -48,7 +50,7 @@ func (m *Mux) stun(d *udp.Datagram, now int64) {
 
 // request handles a Binding request (RFC 8445 §7.3). Until its integrity has been
 // checked nothing is sent, kept or changed on account of it.
-func (m *Mux) request(d *udp.Datagram, msg *stun.Message, now int64) {
+func (m *Mux) request(d *udp.Datagram, msg *stun.Message, now mono.Time) {
 	username, ok := msg.Username()
 	if !ok {
 		m.plainRequest(d, msg, now)
@@ -140,7 +142,7 @@ func (m *Mux) credentials(username []byte, d *udp.Datagram) (*Session, *generati
 // plainRequest answers a Binding request without credentials as a plain STUN
 // server does (RFC 8489 §6.3), within a global rate: anybody can forge its source.
 // Over a connection it does not: an answer keeps that open.
-func (m *Mux) plainRequest(d *udp.Datagram, msg *stun.Message, now int64) {
+func (m *Mux) plainRequest(d *udp.Datagram, msg *stun.Message, now mono.Time) {
 	if msg.HasIntegrity() {
 		m.counters.BadIntegrity++
 		return
@@ -170,7 +172,7 @@ func (m *Mux) refuseUnknown(d *udp.Datagram, msg *stun.Message, unknown []stun.A
 // response handles the answer to a check of ours (RFC 8445 §7.2.5). It must come
 // from where the check went (§7.2.5.2.1) and be signed with the peer's password;
 // everything else is as if it had never come.
-func (m *Mux) response(d *udp.Datagram, msg *stun.Message, now int64) {
+func (m *Mux) response(d *udp.Datagram, msg *stun.Message, now mono.Time) {
 	s := m.lookup(&d.Path)
 	if s == nil && m.pass(d) {
 		return
@@ -203,11 +205,11 @@ func (m *Mux) response(d *udp.Datagram, msg *stun.Message, now int64) {
 	tx := p.tx
 	p.tx = transaction{}
 	if tx.tries == 1 {
-		p.rtt = max(1, now-d.Waited-tx.began)
+		p.rtt = max(1, now.Add(-time.Duration(d.Waited)).Sub(tx.began))
 	}
 	p.valid = true
 	p.consent = now
-	p.next = now + m.jitter(s.checkInterval())
+	p.next = now.Add(m.jitter(s.checkInterval()))
 	if tx.kind == txNominate && s.nominating == i {
 		s.nominating = -1
 		s.selectPath(i, now)
@@ -216,7 +218,7 @@ func (m *Mux) response(d *udp.Datagram, msg *stun.Message, now int64) {
 }
 
 // refused handles an error response that is authentic.
-func (s *Session) refused(i int, msg *stun.Message, now int64) {
+func (s *Session) refused(i int, msg *stun.Message, now mono.Time) {
 	p := &s.paths[i]
 	code, _ := msg.ErrorCode()
 	if code == stun.CodeRoleConflict {
@@ -229,13 +231,13 @@ func (s *Session) refused(i int, msg *stun.Message, now int64) {
 			s.reclaim()
 		}
 		if s.mux.draw(p.tx.id[:]) {
-			p.tx.next = now + p.tx.wait
+			p.tx.next = now.Add(p.tx.wait)
 			return
 		}
 	}
 	if p.tx.kind == txCheck {
 		p.tx = transaction{}
-		p.next = now + s.mux.jitter(s.checkInterval())
+		p.next = now.Add(s.mux.jitter(s.checkInterval()))
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/sotto-edge/sotto/internal/net/stun"
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/perc/srtp"
 	"github.com/sotto-edge/sotto/sfu/transport"
 )
@@ -185,7 +186,7 @@ func TestNominationRepeats(t *testing.T) {
 		if !k.UseCandidate || k.Nomination != 1 || k.Tx != c.Checks[0].Tx {
 			t.Fatalf("check %+v", k)
 		}
-		at = append(at, (k.At-start)/ms)
+		at = append(at, int64(k.At.Sub(start)/ms))
 	}
 	if diff := cmp.Diff([]int64{0, 50, 150, 350, 750}, at); diff != "" {
 		t.Errorf("nominations at:\n%s", diff)
@@ -242,19 +243,19 @@ func TestRebinding(t *testing.T) {
 	w.run(20 * time.Second)
 	delete(w.clients, c.Addr) // nothing reaches the old address any more
 	d := c.also(2000)
-	d.every, d.next = sec, w.now+sec
+	d.every, d.next = sec, w.now.Add(sec)
 	start := w.now
-	for w.now < start+5*sec {
+	for w.now < start.Add(5*sec) {
 		w.run(50 * time.Millisecond)
 		if p, _ := s.Path(); p.Remote == d.Addr {
 			break
 		}
 	}
-	t.Logf("moved %v after the rebinding, %v after the first check", time.Duration(w.now-start), time.Duration(w.now-start-sec))
+	t.Logf("moved %v after the rebinding, %v after the first check", w.now.Sub(start), (w.now.Sub(start) - sec))
 	if p, _ := s.Path(); p.Remote != d.Addr {
 		t.Fatal("never moved")
 	}
-	if w.now-start > 3*sec {
+	if w.now.Sub(start) > 3*sec {
 		t.Error("moved too late")
 	}
 	if s.State() != transport.StateConnected {
@@ -298,12 +299,12 @@ func TestConsent(t *testing.T) {
 	if s.State() != transport.StateConnected {
 		t.Fatalf("state %v", s.State())
 	}
-	gaps := make(map[int64]bool)
+	gaps := make(map[time.Duration]bool)
 	for i := 3; i < len(c.Checks); i++ {
-		gap := c.Checks[i].At - c.Checks[i-1].At
+		gap := c.Checks[i].At.Sub(c.Checks[i-1].At)
 		gaps[gap] = true
 		if gap < 2*sec || gap > 6*sec {
-			t.Errorf("checks %v apart", time.Duration(gap))
+			t.Errorf("checks %v apart", gap)
 		}
 	}
 	if len(gaps) < 3 {
@@ -327,13 +328,13 @@ func TestConsent(t *testing.T) {
 		t.Errorf("state %v after a packet", s.State())
 	}
 	// It answers nothing for good: packets are no consent (RFC 7675 §5.1).
-	for w.now < silent+40*sec && s.State() != transport.StateFailed {
+	for w.now < silent.Add(40*sec) && s.State() != transport.StateFailed {
 		w.run(time.Second)
 		if s.State() != transport.StateFailed {
 			n.deliver(c.Addr, c.packet("x"))
 		}
 	}
-	if d := time.Duration(w.now - silent); s.State() != transport.StateFailed || d > 31*time.Second || d < 25*time.Second {
+	if d := w.now.Sub(silent); s.State() != transport.StateFailed || d > 31*time.Second || d < 25*time.Second {
 		t.Errorf("state %v after %v", s.State(), d)
 	}
 	seen := len(n.out.sent)
@@ -351,7 +352,7 @@ func TestConsent(t *testing.T) {
 	}
 	s.Close()
 	s.Close()
-	if n.mux.Len() != 0 || n.mux.NextDeadline() != transport.Never {
+	if n.mux.Len() != 0 || n.mux.NextDeadline() != mono.Never {
 		t.Error("session left behind")
 	}
 }

@@ -6,6 +6,9 @@ import (
 	"math/rand/v2"
 	"strings"
 	"testing"
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/system/mono"
 )
 
 func TestTimers(t *testing.T) {
@@ -13,20 +16,20 @@ func TestTimers(t *testing.T) {
 	var h timers
 	sessions := make([]*Session, 200)
 	for i := range sessions {
-		sessions[i] = &Session{deadline: Never}
+		sessions[i] = &Session{deadline: mono.Never}
 	}
 	for range 20000 {
 		s := sessions[r.IntN(len(sessions))]
 		switch r.IntN(4) {
 		case 0:
 			h.remove(s)
-			s.deadline = Never
+			s.deadline = mono.Never
 		case 1:
-			h.set(s, Never)
+			h.set(s, mono.Never)
 		default:
-			h.set(s, r.Int64N(1000))
+			h.set(s, mono.Time(r.Int64N(1000)))
 		}
-		soonest, n := Never, 0
+		soonest, n := mono.Never, 0
 		for _, s := range sessions {
 			if s.timer != 0 {
 				soonest = min(soonest, s.deadline)
@@ -34,7 +37,7 @@ func TestTimers(t *testing.T) {
 				if h.heap[s.timer-1] != s {
 					t.Fatal("session does not know its place")
 				}
-			} else if s.deadline != Never {
+			} else if s.deadline != mono.Never {
 				t.Fatal("deadline of a session that is not in the heap")
 			}
 		}
@@ -164,7 +167,7 @@ func TestBucket(t *testing.T) {
 			n++
 		}
 	}
-	if n != 10 || !b.take(5+second) || newBucketZero().take(1) {
+	if n != 10 || !b.take(mono.Time(5+time.Second)) || newBucketZero().take(1) {
 		t.Errorf("%d tokens at once", n)
 	}
 }

@@ -2,14 +2,16 @@ package transport
 
 import (
 	"errors"
+	"time"
 
 	"github.com/sotto-edge/sotto/internal/media/rtp"
 	"github.com/sotto-edge/sotto/internal/net/udp"
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/perc/srtp"
 )
 
 // media handles one SRTP or SRTCP datagram.
-func (m *Mux) media(d *udp.Datagram, now int64) {
+func (m *Mux) media(d *udp.Datagram, now mono.Time) {
 	s := m.lookup(&d.Path)
 	if s == nil {
 		if !m.pass(d) {
@@ -32,7 +34,7 @@ func (m *Mux) media(d *udp.Datagram, now int64) {
 		m.counters.UnknownAddress++
 		return
 	}
-	s.arrived = now - d.Waited
+	s.arrived = now.Add(-time.Duration(d.Waited))
 	if rtp.IsRTCP(d.Data) {
 		m.rtcpIn(s, i, d, now)
 	} else {
@@ -40,7 +42,7 @@ func (m *Mux) media(d *udp.Datagram, now int64) {
 	}
 }
 
-func (m *Mux) rtpIn(s *Session, i int, b []byte, now int64) {
+func (m *Mux) rtpIn(s *Session, i int, b []byte, now mono.Time) {
 	h := &s.header
 	if !h.Parse(b) {
 		m.counters.RTPMalformed++
@@ -77,7 +79,7 @@ func (m *Mux) rtpIn(s *Session, i int, b []byte, now int64) {
 	buf.Release()
 }
 
-func (m *Mux) rtcpIn(s *Session, i int, d *udp.Datagram, now int64) {
+func (m *Mux) rtcpIn(s *Session, i int, d *udp.Datagram, now mono.Time) {
 	b := d.Data
 	plain, err := s.recv.OpenRTCP(b[:0], b)
 	if err != nil {
@@ -91,7 +93,7 @@ func (m *Mux) rtcpIn(s *Session, i int, d *udp.Datagram, now int64) {
 }
 
 // listen notes that the client was heard on path i.
-func (s *Session) listen(i int, now int64) {
+func (s *Session) listen(i int, now mono.Time) {
 	s.paths[i].heard = now
 	s.heard = now
 	if s.state == StateDisconnected {

@@ -8,6 +8,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/media/rtp"
 	"github.com/sotto-edge/sotto/internal/net/pktbuf"
 	"github.com/sotto-edge/sotto/internal/net/udp"
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/perc/srtp"
 	"github.com/sotto-edge/sotto/sfu/transport"
 	"github.com/sotto-edge/sotto/sfu/transport/transporttest"
@@ -34,7 +35,7 @@ type echo struct {
 	rtcp   int
 }
 
-func (e *echo) RTP(s *transport.Session, b *pktbuf.Buf, h *rtp.Header, _ uint64, _ int64) {
+func (e *echo) RTP(s *transport.Session, b *pktbuf.Buf, h *rtp.Header, _ uint64, _ mono.Time) {
 	payload := b.Bytes()[h.HeaderLen:]
 	hdr := s.ReserveRTP(rtp.FixedHeaderLen + len(payload))[:0]
 	hdr = rtp.AppendHeader(hdr, h.Marker, h.PayloadType, uint16(e.next), h.Timestamp, serverSSRC, false)
@@ -44,15 +45,15 @@ func (e *echo) RTP(s *transport.Session, b *pktbuf.Buf, h *rtp.Header, _ uint64,
 	e.next++
 }
 
-func (*echo) ReceiveTrunk(*udp.Datagram, int64) bool { return false }
+func (*echo) ReceiveTrunk(*udp.Datagram, mono.Time) bool { return false }
 
-func (e *echo) RTCP(s *transport.Session, c []byte, _ int64) {
+func (e *echo) RTCP(s *transport.Session, c []byte, _ mono.Time) {
 	e.rtcp++
 	if err := s.SendRTCP(c); err != nil {
 		e.failed = err
 	}
 }
-func (e *echo) State(*transport.Session, transport.State, int64) {}
+func (e *echo) State(*transport.Session, transport.State, mono.Time) {}
 
 // TestNoAllocation follows packets from the sealed datagram through Receive, the handler
 // and SendRTP back to a sealed datagram.
@@ -95,7 +96,7 @@ func TestNoAllocation(t *testing.T) {
 			got := testing.AllocsPerRun(runs, func() {
 				batch[0].Data, batch[1].Data = sealed[i], compound[i]
 				i++
-				now += ms
+				now = now.Add(ms)
 				m.Receive(batch, now)
 			})
 			if got != 0 {
@@ -239,7 +240,7 @@ func TestCloseFromHandler(t *testing.T) {
 	_, c := w.connect(n, 1, 1000, gcm)
 	c.Deaf = true
 	w.run(time.Minute)
-	if n.mux.Len() != 0 || n.mux.NextDeadline() != transport.Never {
+	if n.mux.Len() != 0 || n.mux.NextDeadline() != mono.Never {
 		t.Error("session left behind")
 	}
 }
@@ -292,7 +293,7 @@ func TestDTLSHandOver(t *testing.T) {
 	if len(c.Other) != 2 {
 		t.Error("closed session still sends")
 	}
-	if n.mux.NextDeadline() != transport.Never {
+	if n.mux.NextDeadline() != mono.Never {
 		t.Error("timer left behind")
 	}
 }

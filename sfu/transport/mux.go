@@ -4,9 +4,11 @@ import (
 	"encoding/binary"
 	"errors"
 	"net/netip"
+	"time"
 
 	"github.com/sotto-edge/sotto/internal/net/stun"
 	"github.com/sotto-edge/sotto/internal/net/udp"
+	"github.com/sotto-edge/sotto/internal/system/mono"
 )
 
 // What Open and Restore refuse.
@@ -14,9 +16,6 @@ var (
 	ErrTooManySessions = errors.New("transport: too many sessions")
 	ErrDuplicate       = errors.New("transport: session already exists")
 )
-
-// Never is the deadline of who waits for nothing.
-const Never = int64(1<<63 - 1)
 
 // Mux is the transport of one shard: it sorts the datagrams of one socket to
 // sessions and runs their timers. It belongs to the shard's thread.
@@ -43,7 +42,7 @@ type Mux struct {
 	unsettled int    // sessions
 	trunked   uint64 // datagrams from other nodes
 
-	now      int64
+	now      mono.Time
 	ufrags   *ufragCodec
 	plain    bucket
 	random   uint64
@@ -86,7 +85,7 @@ func NewMux(cfg Config, out Output, handler Handler, handshaker Handshaker) (*Mu
 }
 
 // Open makes a session. Its credentials can be offered at once.
-func (m *Mux) Open(id SessionID, now int64) (*Session, error) {
+func (m *Mux) Open(id SessionID, now mono.Time) (*Session, error) {
 	m.now = now
 	if err := m.room(id); err != nil {
 		return nil, err
@@ -124,7 +123,7 @@ func (m *Mux) Unsettled() bool { return m.unsettled > 0 }
 func (m *Mux) Media() uint64 { return m.counters.RTPIn + m.trunked }
 
 // Receive takes one batch of datagrams, which it may change in place.
-func (m *Mux) Receive(batch []udp.Datagram, now int64) {
+func (m *Mux) Receive(batch []udp.Datagram, now mono.Time) {
 	m.now = now
 	prefetchBatch(m, batch)
 	for i := range batch {
@@ -163,7 +162,7 @@ func (m *Mux) relayed(d *udp.Datagram) bool {
 
 // Tick does what is due. A shard calls it when NextDeadline has come, and before
 // it runs control code, because the methods that take no time use the latest one.
-func (m *Mux) Tick(now int64) {
+func (m *Mux) Tick(now mono.Time) {
 	m.now = now
 	for {
 		s := m.timers.first()
@@ -177,9 +176,9 @@ func (m *Mux) Tick(now int64) {
 	}
 }
 
-// NextDeadline is when Tick must be called next; Never if there is no need.
-func (m *Mux) NextDeadline() int64 {
-	next := Never
+// NextDeadline is when Tick must be called next; mono.Never if there is no need.
+func (m *Mux) NextDeadline() mono.Time {
+	next := mono.Never
 	if s := m.timers.first(); s != nil {
 		next = s.deadline
 	}
@@ -209,14 +208,14 @@ func (m *Mux) lookup(a *udp.Path) *Session {
 // claim gives the row of a's remote address to s. A row is not taken from a session that was heard
 // there lately: a participant who forges a source address must not be able to
 // steal the packets of another.
-func (m *Mux) claim(a udp.Path, s *Session, now int64) bool {
+func (m *Mux) claim(a udp.Path, s *Session, now mono.Time) bool {
 	rows := m.rows[a.Way]
 	owner := rows[a.Remote]
 	if owner == s {
 		return true
 	}
 	if owner != nil {
-		if owner.heardAt(a) > now-disconnectAfter {
+		if owner.heardAt(a) > now.Add(-disconnectAfter) {
 			m.counters.PathConflicts++
 			return false
 		}
@@ -232,9 +231,9 @@ func (m *Mux) claim(a udp.Path, s *Session, now int64) bool {
 }
 
 // Yield lets a neighbour have the remote address of a, by the same rule as claim's.
-func (m *Mux) Yield(a udp.Path, now int64) {
+func (m *Mux) Yield(a udp.Path, now mono.Time) {
 	m.now = now
-	if owner := m.rows[a.Way][a.Remote]; owner != nil && owner.heardAt(a) <= now-disconnectAfter {
+	if owner := m.rows[a.Way][a.Remote]; owner != nil && owner.heardAt(a) <= now.Add(-disconnectAfter) {
 		owner.dropRemote(a, now)
 	}
 }
@@ -292,32 +291,32 @@ func (m *Mux) draw(b []byte) bool {
 
 // jitter returns d times something between 0.8 and 1.2 (RFC 7675 §5.1). It needs
 // to be uneven, not unguessable.
-func (m *Mux) jitter(d int64) int64 {
+func (m *Mux) jitter(d time.Duration) time.Duration {
 	m.random ^= m.random << 13
 	m.random ^= m.random >> 7
 	m.random ^= m.random << 17
-	return d*8/10 + int64(m.random%1024)*(d*4/10)/1024
+	return d*8/10 + time.Duration(m.random%1024)*(d*4/10)/1024
 }
 
-// bucket is a token bucket in nanoseconds.
+// bucket is a token bucket that counts time.
 type bucket struct {
-	cost, burst int64 // time that one token takes; most time saved up
-	full        int64 // when the bucket will be full again
+	cost, burst time.Duration // time that one token takes; most time saved up
+	full        mono.Time     // when the bucket will be full again
 }
 
 func newBucket(perSecond int) bucket {
 	if perSecond <= 0 {
 		return bucket{}
 	}
-	return bucket{cost: max(1, second/int64(perSecond)), burst: second}
+	return bucket{cost: max(1, time.Second/time.Duration(perSecond)), burst: time.Second}
 }
 
-func (b *bucket) take(now int64) bool {
+func (b *bucket) take(now mono.Time) bool {
 	if b.cost == 0 {
 		return false
 	}
-	full := max(b.full, now) + b.cost
-	if full-now > b.burst {
+	full := max(b.full, now).Add(b.cost)
+	if full.Sub(now) > b.burst {
 		return false
 	}
 	b.full = full

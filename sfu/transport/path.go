@@ -1,8 +1,11 @@
 package transport
 
 import (
+	"time"
+
 	"github.com/sotto-edge/sotto/internal/net/stun"
 	"github.com/sotto-edge/sotto/internal/net/udp"
+	"github.com/sotto-edge/sotto/internal/system/mono"
 )
 
 // MaxPaths bounds the paths of one session.
@@ -24,15 +27,15 @@ type path struct {
 	named    bool   // a peer in control has nominated it
 	priority uint64 // of the pair, RFC 8445 §6.1.2.3
 	remote   uint32 // PRIORITY of the client's check
-	made     int64
-	heard    int64 // last authenticated packet from there
-	consent  int64 // last answer to a check of ours
-	asked    int64 // last beginning of one
-	sent     int64 // last transmission of one
-	patience int64 // silence before the selected path is asked, drawn anew each time
-	next     int64 // next check when none is outstanding
-	rtt      int64 // of the last answered check that was sent once; 0 unknown
-	credit   int64 // bytes of SRTP received, less the RTCP sent without consent
+	made     mono.Time
+	heard    mono.Time     // last authenticated packet from there
+	consent  mono.Time     // last answer to a check of ours
+	asked    mono.Time     // last beginning of one
+	sent     mono.Time     // last transmission of one
+	patience time.Duration // silence before the selected path is asked, drawn anew each time
+	next     mono.Time     // next check when none is outstanding
+	rtt      time.Duration // of the last answered check that was sent once; 0 unknown
+	credit   int64         // bytes of SRTP received, less the RTCP sent without consent
 
 	relayed     bool // through a TURN server of the cluster
 	followsData bool // relayed, and the client is libwebrtc
@@ -53,9 +56,9 @@ type transaction struct {
 	kind  txKind
 	id    stun.TxID
 	value uint32 // nomination value
-	began int64
-	next  int64 // next repetition
-	wait  int64 // interval to it
+	began mono.Time
+	next  mono.Time     // next repetition
+	wait  time.Duration // interval to it
 	tries int
 }
 
@@ -138,7 +141,7 @@ func (s *Session) findPath(a udp.Path) int {
 
 // takePath returns the path of that address and generation, made if need be; -1
 // when the session has too many or makes them too fast.
-func (s *Session) takePath(a udp.Path, generation uint8, now int64) int {
+func (s *Session) takePath(a udp.Path, generation uint8, now mono.Time) int {
 	free, inherited, oldest := -1, -1, -1
 	for i := range s.paths {
 		p := &s.paths[i]
@@ -152,7 +155,7 @@ func (s *Session) takePath(a udp.Path, generation uint8, now int64) int {
 		case p.generation == generation && p.adopt(a):
 			return i
 		case i != s.selected && i != s.nominating &&
-			(p.heard <= now-pathQuiet || generation == s.current.number && p.generation != generation) &&
+			(p.heard <= now.Add(-pathQuiet) || generation == s.current.number && p.generation != generation) &&
 			(oldest < 0 || p.heard < s.paths[oldest].heard):
 			oldest = i
 		}
@@ -205,7 +208,7 @@ func (s *Session) dropPaths() {
 }
 
 // dropRemote forgets all paths to the remote address of a, which another session has.
-func (s *Session) dropRemote(a udp.Path, now int64) {
+func (s *Session) dropRemote(a udp.Path, now mono.Time) {
 	for i := range s.paths {
 		if s.paths[i].from(a) {
 			s.dropPath(i)
@@ -224,8 +227,8 @@ func (s *Session) dropOtherPaths(generation uint8) {
 }
 
 // heardAt is when the client was last heard from the remote address of a.
-func (s *Session) heardAt(a udp.Path) int64 {
-	var t int64
+func (s *Session) heardAt(a udp.Path) mono.Time {
+	var t mono.Time
 	for i := range s.paths {
 		if p := &s.paths[i]; p.from(a) {
 			t = max(t, p.heard)
@@ -236,12 +239,12 @@ func (s *Session) heardAt(a udp.Path) int64 {
 
 // bestPath returns the best path of the current generation other than except:
 // validated, heard lately, highest priority; -1 if there is none.
-func (s *Session) bestPath(except int, now int64) int {
+func (s *Session) bestPath(except int, now mono.Time) int {
 	best := -1
 	for i := range s.paths {
 		p := &s.paths[i]
 		if !p.used || p.inherited || !p.valid || i == except ||
-			p.generation != s.current.number || p.heard <= now-disconnectAfter {
+			p.generation != s.current.number || p.heard <= now.Add(-disconnectAfter) {
 			continue
 		}
 		if best < 0 || p.priority > s.paths[best].priority ||

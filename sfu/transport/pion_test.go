@@ -18,6 +18,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/media/rtp"
 	"github.com/sotto-edge/sotto/internal/net/pktbuf"
 	"github.com/sotto-edge/sotto/internal/net/udp"
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/transport"
 	"github.com/sotto-edge/sotto/sfu/transport/handshake"
 	"github.com/sotto-edge/sotto/sfu/transport/internal/shardtest"
@@ -29,11 +30,13 @@ type tally struct {
 	state atomic.Int32
 }
 
-func (h *tally) RTP(*transport.Session, *pktbuf.Buf, *rtp.Header, uint64, int64) { h.rtp.Add(1) }
-func (*tally) ReceiveTrunk(*udp.Datagram, int64) bool                            { return false }
+func (h *tally) RTP(*transport.Session, *pktbuf.Buf, *rtp.Header, uint64, mono.Time) { h.rtp.Add(1) }
+func (*tally) ReceiveTrunk(*udp.Datagram, mono.Time) bool                            { return false }
 
-func (h *tally) RTCP(*transport.Session, []byte, int64)                  {}
-func (h *tally) State(_ *transport.Session, st transport.State, _ int64) { h.state.Store(int32(st)) }
+func (h *tally) RTCP(*transport.Session, []byte, mono.Time) {}
+func (h *tally) State(_ *transport.Session, st transport.State, _ mono.Time) {
+	h.state.Store(int32(st))
+}
 
 func (h *tally) is(st transport.State) func() bool {
 	return func() bool { return transport.State(h.state.Load()) == st }
@@ -120,7 +123,7 @@ func TestPion(t *testing.T) {
 
 			var s *transport.Session
 			var local transport.LocalParams
-			shard.Do(func(m *transport.Mux, now int64) {
+			shard.Do(func(m *transport.Mux, now mono.Time) {
 				if s, err = m.Open(9, now); err != nil {
 					return
 				}
@@ -187,7 +190,7 @@ func TestPion(t *testing.T) {
 				if _, err := conn.Write(sealed); err != nil {
 					t.Fatal(err)
 				}
-				shard.Do(func(*transport.Mux, int64) { send(t, s, uint64(65500+i), "to pion") })
+				shard.Do(func(*transport.Mux, mono.Time) { send(t, s, uint64(65500+i), "to pion") })
 			}
 			shardtest.Until(t, "all packets at the server", func() bool { return seen.rtp.Load() == packets })
 			for i := range packets {

@@ -1,5 +1,11 @@
 package transport
 
+import (
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/system/mono"
+)
+
 // Encoders that are written for ICE-lite servers, such as ffmpeg, send checks but stop answering them
 // once DTLS has begun. A session that only publishes therefore continues without consent (RFC 7675)
 // while authenticated checks or SRTP arrive from its path. Such an address may be forged, so it is
@@ -7,7 +13,7 @@ package transport
 // that came from it.
 const (
 	// answerPatience is how long a path may leave the nomination unanswered before it is selected anyway.
-	answerPatience     = second
+	answerPatience     = time.Second
 	maxUnconsentedDTLS = 64
 	maxRTCPCredit      = 16 << 10 // bytes
 )
@@ -24,7 +30,7 @@ type publisher struct {
 func SetPublishOnly(s *Session) { s.role.publishOnly = true }
 
 // aliveAt returns the time from which the expiry of the selected path p is counted.
-func aliveAt(s *Session, p *path) int64 {
+func aliveAt(s *Session, p *path) mono.Time {
 	if s.role.publishOnly {
 		return max(p.consent, p.heard)
 	}
@@ -33,30 +39,30 @@ func aliveAt(s *Session, p *path) int64 {
 
 // findUnansweredPath returns the path that a publisher without a working selected path was last heard
 // on, and the time from which it may be selected. The index is -1 if there is none.
-func findUnansweredPath(s *Session, now int64) (index int, at int64) {
+func findUnansweredPath(s *Session, now mono.Time) (index int, at mono.Time) {
 	if !s.role.publishOnly {
-		return -1, Never
+		return -1, mono.Never
 	}
 	index = -1
 	for i := range s.paths {
 		p := &s.paths[i]
-		if p.used && !p.inherited && i != s.selected && p.generation == s.current.number && now-p.heard < disconnectAfter &&
+		if p.used && !p.inherited && i != s.selected && p.generation == s.current.number && now.Sub(p.heard) < disconnectAfter &&
 			(index < 0 || p.heard > s.paths[index].heard) {
 			index = i
 		}
 	}
 	if index < 0 {
-		return -1, Never
+		return -1, mono.Never
 	}
-	at = s.paths[index].made + answerPatience
+	at = s.paths[index].made.Add(answerPatience)
 	if Settled(s) {
-		at = max(at, s.paths[s.selected].heard+disconnectAfter)
+		at = max(at, s.paths[s.selected].heard.Add(disconnectAfter))
 	}
 	return index, at
 }
 
 // selectUnansweredPath selects a publisher's path that has not answered in time.
-func selectUnansweredPath(s *Session, now int64) {
+func selectUnansweredPath(s *Session, now mono.Time) {
 	if i, at := findUnansweredPath(s, now); i >= 0 && now >= at {
 		s.mux.counters.UnansweredPaths++
 		s.selectPath(i, now)

@@ -58,8 +58,8 @@ func TestPublisherWithoutConsentIsKept(t *testing.T) {
 			if got := len(c.Checks) - sent; got > 60 || !tc.checks && got > 0 {
 				t.Errorf("%d checks in the second minute", got)
 			}
-			if next := n.mux.NextDeadline(); next-w.now < 10*ms {
-				t.Errorf("the next deadline is in %v", time.Duration(next-w.now))
+			if next := n.mux.NextDeadline(); next.Sub(w.now) < 10*ms {
+				t.Errorf("the next deadline is in %v", next.Sub(w.now))
 			}
 			if err := s.SendRTCP(receiverReport); err != nil {
 				t.Errorf("RTCP: %v", err)

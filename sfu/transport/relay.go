@@ -3,9 +3,11 @@ package transport
 import (
 	"net/netip"
 	"slices"
+	"time"
 
 	"github.com/sotto-edge/sotto/internal/net/stun"
 	"github.com/sotto-edge/sotto/internal/net/udp"
+	"github.com/sotto-edge/sotto/internal/system/mono"
 )
 
 // In a cluster, a relayed client has allocations on several nodes. A session prefers the one on its
@@ -23,7 +25,7 @@ const (
 	attrGoogNetworkInfo stun.AttrType = 0xc057
 
 	// localRelayWait is how long a nomination of another node's relay waits for this node's.
-	localRelayWait = 300 * millisecond
+	localRelayWait = 300 * time.Millisecond
 
 	// switchMarker is a datagram that is not STUN and that its receiver drops (RFC 7983 §7).
 	switchMarker = "\xff\xff\xff\xff"
@@ -52,9 +54,9 @@ func (p *path) needsNomination(s *Session) bool {
 }
 
 // findNominationTime returns when p may become the first selected path of its generation.
-func (p *path) findNominationTime(s *Session) int64 {
+func (p *path) findNominationTime(s *Session) mono.Time {
 	if p.relayed && p.addr.Way == udp.Wire && p.needsNomination(s) {
-		return p.made + localRelayWait
+		return p.made.Add(localRelayWait)
 	}
 	return 0
 }
@@ -74,13 +76,13 @@ func (r LostRelay) carries(p *path) bool {
 
 // Avoid moves a session, or a standby's, away from the relay. Its paths rank last until the client
 // checks them again. The result is false if the client needs an ICE restart to leave the relay.
-func (r LostRelay) Avoid(s *Session, now int64) (follows bool) {
+func (r LostRelay) Avoid(s *Session, now mono.Time) (follows bool) {
 	s.mux.now = now
 	affected := !s.over() && s.selected >= 0 && r.carries(&s.paths[s.selected])
 	for i := range s.paths {
 		if p := &s.paths[i]; r.carries(p) {
 			p.priority = 0
-		} else if affected && p.valid && now-p.heard < 2*consentInterval {
+		} else if affected && p.valid && now.Sub(p.heard) < 2*consentInterval {
 			p.heard = now // an idle path is heard too seldom for bestPath
 		}
 	}
@@ -100,13 +102,13 @@ func (r LostRelay) Avoid(s *Session, now int64) (follows bool) {
 
 // Isolates reports whether a client that uses TURN or ICE-TCP has no validated pair with the standby
 // that would outlast the relay.
-func (r LostRelay) Isolates(b *Standby, now int64) bool {
+func (r LostRelay) Isolates(b *Standby, now mono.Time) bool {
 	s := b.s
 	if s.silent || s.role.peerOffers || !b.owner.connected || b.owner.addr.Remote.IsValid() {
 		return false
 	}
 	for i := range s.paths {
-		if p := &s.paths[i]; p.valid && p.generation == s.current.number && now-p.heard < disconnectAfter && !r.carries(p) {
+		if p := &s.paths[i]; p.valid && p.generation == s.current.number && now.Sub(p.heard) < disconnectAfter && !r.carries(p) {
 			return false
 		}
 	}

@@ -1,8 +1,11 @@
 package transport
 
 import (
+	"time"
+
 	"github.com/sotto-edge/sotto/internal/net/stun"
 	"github.com/sotto-edge/sotto/internal/net/udp"
+	"github.com/sotto-edge/sotto/internal/system/mono"
 )
 
 // Roles. This side controls (RFC 8445 §6.1.1), with the highest tie-breaker there
@@ -14,13 +17,13 @@ import (
 
 // yieldAfter is how long a peer has to insist. One that gives in does so a round
 // trip after the first 487.
-const yieldAfter = second
+const yieldAfter = time.Second
 
 // role is what a session knows of who controls.
 type role struct {
 	peerOffers bool
 	yielded    bool
-	insistsAt  int64 // since when the peer has claimed to control; 0: it does not
+	insistsAt  mono.Time // since when the peer has claimed to control; 0: it does not
 
 	publisher
 	dtlsClient *dtlsClient // nil in the DTLS server role and after the handshake
@@ -32,7 +35,7 @@ func (s *Session) PeerOffers() { s.role.peerOffers = true }
 
 // conflict handles an authentic request of a peer that claims to control. False
 // means that it is left in control, and the request one like any other.
-func (s *Session) conflict(d *udp.Datagram, msg *stun.Message, g *generation, now int64) bool {
+func (s *Session) conflict(d *udp.Datagram, msg *stun.Message, g *generation, now mono.Time) bool {
 	m, r := s.mux, &s.role
 	if r.yielded {
 		return false
@@ -42,7 +45,7 @@ func (s *Session) conflict(d *udp.Datagram, msg *stun.Message, g *generation, no
 		if r.insistsAt == 0 {
 			r.insistsAt = now
 		}
-		if now-r.insistsAt >= yieldAfter {
+		if now.Sub(r.insistsAt) >= yieldAfter {
 			s.yield()
 			return false
 		}
@@ -82,7 +85,7 @@ func (s *Session) reclaim() { s.role.yielded, s.role.insistsAt = false, 0 }
 
 // follow selects the best of the paths that a peer in control has nominated
 // (RFC 8445 §7.3.1.5). Those that nominate aggressively name several.
-func (s *Session) follow(now int64) {
+func (s *Session) follow(now mono.Time) {
 	best := -1
 	for i := range s.paths {
 		p := &s.paths[i]

@@ -63,7 +63,7 @@ func TestPeerThatOfferedGivesIn(t *testing.T) {
 
 // insist lets the client claim to control for so long.
 func insist(w *world, n *node, c *client, d time.Duration, how func(*stun.Builder)) {
-	for end := w.now + int64(d); w.now < end; {
+	for end := w.now.Add(d); w.now < end; {
 		n.deliver(c.Addr, c.Request(how))
 		w.run(100 * time.Millisecond)
 	}
@@ -112,7 +112,7 @@ func TestPeerThatInsistsControls(t *testing.T) {
 	}
 	// The first one dies: the other is where it goes on.
 	c.Deaf = true
-	w.clients[d.Addr].every = int64(time.Second)
+	w.clients[d.Addr].every = time.Second
 	w.run(10 * time.Second)
 	if p, ok := s.Path(); !ok || p.Remote != d.Addr {
 		t.Errorf("path %v %v, expected %v", p, ok, d.Addr)

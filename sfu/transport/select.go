@@ -1,10 +1,15 @@
 package transport
 
-import "github.com/sotto-edge/sotto/internal/net/udp"
+import (
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/net/udp"
+	"github.com/sotto-edge/sotto/internal/system/mono"
+)
 
 // settle is called after everything that may change which path is best, what state
 // the session is in, or when it has to act next.
-func (s *Session) settle(now int64) {
+func (s *Session) settle(now mono.Time) {
 	if s.over() {
 		return
 	}
@@ -31,7 +36,7 @@ func (s *Session) count() {
 	case s.seeksSince == 0:
 		s.seeksSince = s.mux.now
 	default:
-		u = s.mux.now < s.seeksSince+s.mux.cfg.ConnectTimeout
+		u = s.mux.now < s.seeksSince.Add(s.mux.cfg.ConnectTimeout)
 	}
 	if u == s.unsettled {
 		return
@@ -46,14 +51,14 @@ func (s *Session) count() {
 // choose decides which path to nominate: the first that is proven; a better one
 // that turns up soon; UDP in place of TCP or TURN; and another when the selected one dies. Besides, a path is
 // never left: flapping costs more than the second-best path.
-func (s *Session) choose(now int64) {
+func (s *Session) choose(now mono.Time) {
 	if s.role.yielded {
 		s.follow(now)
 		return
 	}
 	if n := s.nominating; n >= 0 {
 		p := &s.paths[n]
-		if p.valid && now-p.tx.began < nominationPatience {
+		if p.valid && now.Sub(p.tx.began) < nominationPatience {
 			return
 		}
 		if best := s.bestPath(n, now); best >= 0 {
@@ -78,9 +83,9 @@ func (s *Session) choose(now int64) {
 		// The other one is proven, so media need not wait for the answer.
 		s.selectPath(best, now)
 		s.nominate(best, now, firstRetry)
-	case q.priority > p.priority && now-s.selectedAt < improveWithin && q.canReplace(p, s):
+	case q.priority > p.priority && now.Sub(s.selectedAt) < improveWithin && q.canReplace(p, s):
 		s.nominate(best, now, firstRetry)
-	case q.isDirectUDP() && !p.isDirectUDP() && q.priority > p.priority && now-max(s.changedAt, s.selectedAt) >= returnAfter && now-q.consent < second:
+	case q.isDirectUDP() && !p.isDirectUDP() && q.priority > p.priority && now.Sub(max(s.changedAt, s.selectedAt)) >= returnAfter && now.Sub(q.consent) < time.Second:
 		s.nominate(best, now, firstRetry)
 	case s.suspect(p, q, now) && p.tx.kind == txNone:
 		s.begin(cur, txCheck, firstRetry, now)
@@ -91,23 +96,23 @@ func (p *path) isDirectUDP() bool { return p.addr.Way == udp.Wire && !p.relayed 
 
 // dead reports whether the selected path is not worth staying on when there is
 // another.
-func (s *Session) dead(p *path, now int64) bool {
-	if now-p.heard >= disconnectAfter || now-p.consent >= consentExpiry {
+func (s *Session) dead(p *path, now mono.Time) bool {
+	if now.Sub(p.heard) >= disconnectAfter || now.Sub(p.consent) >= consentExpiry {
 		return true
 	}
 	t := &p.tx
-	return t.kind != txNone && t.began >= p.heard && t.tries > 2 && now-t.began >= probePatience+2*p.rtt
+	return t.kind != txNone && t.began >= p.heard && t.tries > 2 && now.Sub(t.began) >= probePatience+2*p.rtt
 }
 
 // suspect reports that q has been heard since p fell silent: the client may have
 // got a new address from its NAT.
-func (s *Session) suspect(p, q *path, now int64) bool {
-	return q.heard > p.heard && now-p.heard >= suspectAfter
+func (s *Session) suspect(p, q *path, now mono.Time) bool {
+	return q.heard > p.heard && now.Sub(p.heard) >= suspectAfter
 }
 
 // selectPath sends media to path i from now on. With the first path of a new
 // generation the old credentials end (RFC 8445 §9).
-func (s *Session) selectPath(i int, now int64) {
+func (s *Session) selectPath(i int, now mono.Time) {
 	if s.selected != i {
 		s.mux.counters.PathChanges++
 		s.changedAt = now
@@ -127,10 +132,10 @@ func (s *Session) selectPath(i int, now int64) {
 }
 
 // judge sets the state.
-func (s *Session) judge(now int64) {
-	silent := now-s.heard >= disconnectAfter
+func (s *Session) judge(now mono.Time) {
+	silent := now.Sub(s.heard) >= disconnectAfter
 	switch {
-	case s.selected >= 0 && now-aliveAt(s, &s.paths[s.selected]) >= consentExpiry:
+	case s.selected >= 0 && now.Sub(aliveAt(s, &s.paths[s.selected])) >= consentExpiry:
 		// choose would have left it for another.
 		s.mux.counters.ConsentExpired++
 		s.fail(now)
@@ -139,7 +144,7 @@ func (s *Session) judge(now int64) {
 	case s.state == StateConnecting && s.connectBy != 0 && now >= s.connectBy:
 		s.fail(now)
 	case s.state == StateConnected && (silent || s.selected < 0):
-		s.connectBy = now + consentExpiry
+		s.connectBy = now.Add(consentExpiry)
 		s.setState(StateDisconnected, now)
 	case s.state == StateDisconnected && !silent && s.selected >= 0:
 		s.setState(StateConnected, now)
@@ -151,8 +156,8 @@ func (s *Session) judge(now int64) {
 
 // schedule computes when the session has to act next. Packets do not call it: the
 // deadlines that they push back are computed anew when they come.
-func (s *Session) schedule(now int64) {
-	due := Never
+func (s *Session) schedule(now mono.Time) {
+	due := mono.Never
 	for i := range s.paths {
 		p := &s.paths[i]
 		if !p.used || p.inherited {
@@ -166,27 +171,27 @@ func (s *Session) schedule(now int64) {
 		}
 		switch {
 		case p.valid:
-			due = min(due, Coarse(p.consent+consentExpiry))
+			due = min(due, Coarse(p.consent.Add(consentExpiry)))
 		case i == s.selected:
-			due = min(due, Coarse(aliveAt(s, p)+consentExpiry))
+			due = min(due, Coarse(aliveAt(s, p).Add(consentExpiry)))
 		default:
-			due = min(due, Coarse(p.heard+consentExpiry))
+			due = min(due, Coarse(p.heard.Add(consentExpiry)))
 		}
 	}
 	if s.mode == modeActive {
 		due = min(due, s.choiceDue(now))
 	}
-	s.mux.timers.set(s, max(due, now+millisecond))
+	s.mux.timers.set(s, max(due, now.Add(time.Millisecond)))
 }
 
 // choiceDue is when choose or judge must look again.
-func (s *Session) choiceDue(now int64) int64 {
-	due := Never
+func (s *Session) choiceDue(now mono.Time) mono.Time {
+	due := mono.Never
 	if s.unsettled {
-		due = Coarse(s.seeksSince + s.mux.cfg.ConnectTimeout)
+		due = Coarse(s.seeksSince.Add(s.mux.cfg.ConnectTimeout))
 	}
 	if s.state == StateConnected {
-		due = min(due, Coarse(s.heard+disconnectAfter))
+		due = min(due, Coarse(s.heard.Add(disconnectAfter)))
 	} else if s.connectBy > now {
 		due = min(due, s.connectBy)
 	}
@@ -197,17 +202,17 @@ func (s *Session) choiceDue(now int64) int64 {
 		due = min(due, s.paths[best].findNominationTime(s))
 	}
 	if needsClientHello(s) {
-		due = min(due, now+connectRetry)
+		due = min(due, now.Add(connectRetry))
 	}
 	if s.selected < 0 {
 		return due
 	}
 	p := &s.paths[s.selected]
 	if best := s.bestPath(s.selected, now); best >= 0 && s.paths[best].heard > p.heard {
-		if at := p.heard + suspectAfter; at > now {
+		if at := p.heard.Add(suspectAfter); at > now {
 			due = min(due, at)
 		}
-		if at := p.heard + disconnectAfter; at > now {
+		if at := p.heard.Add(disconnectAfter); at > now {
 			due = min(due, at)
 		}
 	}
@@ -215,7 +220,7 @@ func (s *Session) choiceDue(now int64) int64 {
 }
 
 // tick does what is due for the session.
-func (s *Session) tick(now int64) {
+func (s *Session) tick(now mono.Time) {
 	for i := range s.paths {
 		s.tickPath(i, now)
 	}
@@ -225,17 +230,17 @@ func (s *Session) tick(now int64) {
 	}
 }
 
-func (s *Session) tickPath(i int, now int64) {
+func (s *Session) tickPath(i int, now mono.Time) {
 	p := &s.paths[i]
 	if !p.used || p.inherited {
 		return
 	}
-	expired := p.valid && now-p.consent >= consentExpiry
+	expired := p.valid && now.Sub(p.consent) >= consentExpiry
 	if expired {
 		p.valid = false
 	}
 	switch {
-	case expired || now-max(p.heard, p.consent) >= consentExpiry:
+	case expired || now.Sub(max(p.heard, p.consent)) >= consentExpiry:
 		if i != s.selected {
 			s.dropPath(i)
 			return

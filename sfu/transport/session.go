@@ -3,11 +3,13 @@ package transport
 import (
 	"encoding/base64"
 	"errors"
+	"time"
 
 	"github.com/sotto-edge/sotto/internal/media/rtp"
 	"github.com/sotto-edge/sotto/internal/net/stun"
 	"github.com/sotto-edge/sotto/internal/net/tunnel"
 	"github.com/sotto-edge/sotto/internal/net/udp"
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/internal/system/prefetch"
 	"github.com/sotto-edge/sotto/perc/srtp"
 )
@@ -39,8 +41,8 @@ type Session struct {
 	role role
 
 	// Every received one also uses these.
-	heard   int64 // last authenticated packet on any path
-	arrived int64 // when the current packet reached the host
+	heard   mono.Time // last authenticated packet on any path
+	arrived mono.Time // when the current packet reached the host
 	header  rtp.Header
 
 	id         SessionID
@@ -48,20 +50,20 @@ type Session struct {
 
 	// Timers.
 	timer     int // place in Mux.timers, 0 for none
-	deadline  int64
-	connectBy int64 // when connecting is given up; 0 before SetRemote
+	deadline  mono.Time
+	connectBy mono.Time // when connecting is given up; 0 before SetRemote
 
 	// ICE.
 	current    generation
 	previous   generation // while the old credentials keep media alive after Restart
 	paths      [MaxPaths]path
-	nominating int    // whose nomination is on its way; -1 for none
-	nomination uint32 // last nomination value used
-	selectedAt int64  // when the current generation got its first selected path
-	changedAt  int64  // of the selected path
+	nominating int       // whose nomination is on its way; -1 for none
+	nomination uint32    // last nomination value used
+	selectedAt mono.Time // when the current generation got its first selected path
+	changedAt  mono.Time // of the selected path
 	newPaths   bucket
-	seeksSince int64 // when it began to look for a way, with these credentials; 0: it does not
-	unsettled  bool  // counted in Mux.unsettled
+	seeksSince mono.Time // when it began to look for a way, with these credentials; 0: it does not
+	unsettled  bool      // counted in Mux.unsettled
 
 	replication
 
@@ -109,7 +111,7 @@ func newSession(m *Mux, id SessionID) *Session {
 	return &Session{
 		mux:         m,
 		id:          id,
-		deadline:    Never,
+		deadline:    mono.Never,
 		selected:    -1,
 		nominating:  -1,
 		replication: replication{inherited: -1},
@@ -149,7 +151,7 @@ func (s *Session) Local() LocalParams { return s.current.local }
 
 // SetRemote takes what the answer says. Repeating it is harmless; credentials may
 // change only after Restart, the fingerprint never.
-func (s *Session) SetRemote(p RemoteParams, now int64) error {
+func (s *Session) SetRemote(p RemoteParams, now mono.Time) error {
 	s.mux.now = now
 	g := &s.current
 	switch {
@@ -166,7 +168,7 @@ func (s *Session) SetRemote(p RemoteParams, now int64) error {
 		s.fingerprint = p.Fingerprint
 	}
 	if s.state == StateConnecting && s.connectBy == 0 {
-		s.connectBy = now + s.mux.cfg.ConnectTimeout
+		s.connectBy = now.Add(s.mux.cfg.ConnectTimeout)
 	}
 	if g.remoteKey == nil {
 		g.setRemote(p.Ufrag, p.Pwd)
@@ -220,9 +222,9 @@ func (s *Session) Path() (udp.Path, bool) {
 	return s.paths[s.selected].addr, true
 }
 
-// RTT returns the last round trip measured on the selected path, in nanoseconds; 0
+// RTT returns the last round trip measured on the selected path; 0
 // when unknown.
-func (s *Session) RTT() int64 {
+func (s *Session) RTT() time.Duration {
 	if s.selected < 0 {
 		return 0
 	}
@@ -230,7 +232,7 @@ func (s *Session) RTT() int64 {
 }
 
 // Arrived returns when the packet that the handler is given reached the host. It may have been queued since.
-func (s *Session) Arrived() int64 { return s.arrived }
+func (s *Session) Arrived() mono.Time { return s.arrived }
 
 // Cipher names the SRTP profile in use, "" before the handshake is done.
 func (s *Session) Cipher() string {
@@ -279,7 +281,7 @@ func (s *Session) Release() {
 // with a higher nomination value, every 20 ms until that is answered, and media
 // leaves by that path at once. With ErrNoPath the session is active, but waits for
 // the client's next check.
-func (s *Session) Activate(now int64) error {
+func (s *Session) Activate(now mono.Time) error {
 	s.mux.now = now
 	switch {
 	case s.over():
@@ -292,8 +294,8 @@ func (s *Session) Activate(now int64) error {
 		s.send.Release() // what was granted to the primary ended with it
 	}
 	s.heard = now
-	s.connectBy = now + s.mux.cfg.ConnectTimeout // the client may have got its keys after the checkpoint, or be nowhere
-	if s.nomination != 0 {                       // the primary may have nominated again since it wrote the checkpoint
+	s.connectBy = now.Add(s.mux.cfg.ConnectTimeout) // the client may have got its keys after the checkpoint, or be nowhere
+	if s.nomination != 0 {                          // the primary may have nominated again since it wrote the checkpoint
 		s.nomination += nominationJump
 	}
 	i := s.takeoverPath(now)
@@ -357,7 +359,7 @@ func (s *Session) end(st State) {
 }
 
 // fail ends what the session does; it stays in the table until Close.
-func (s *Session) fail(now int64) {
+func (s *Session) fail(now mono.Time) {
 	if s.over() {
 		return
 	}
@@ -373,7 +375,7 @@ func (s *Session) fail(now int64) {
 func (s *Session) over() bool { return s.state >= StateFailed || s.mode == modeFrozen }
 
 // setState changes the state and tells the handler, which may close the session.
-func (s *Session) setState(st State, now int64) {
+func (s *Session) setState(st State, now mono.Time) {
 	if s.state == st || s.over() {
 		return
 	}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/net/stun"
 	"github.com/sotto-edge/sotto/internal/net/udp"
+	"github.com/sotto-edge/sotto/internal/system/mono"
 )
 
 // replication is the part of a session that concerns its copies on other nodes.
@@ -52,7 +53,7 @@ type ownerPath struct {
 
 // NewStandby makes a standby from a checkpoint, with or without keys. It refuses a session that is
 // already in m.
-func NewStandby(m *Mux, c Checkpoint, now int64) (*Standby, error) {
+func NewStandby(m *Mux, c Checkpoint, now mono.Time) (*Standby, error) {
 	m.now = now
 	s, err := m.decode(c.Expose(), 0)
 	if err != nil {
@@ -85,14 +86,14 @@ func (b *Standby) noteOwner(n *Session) {
 func (b *Standby) Session() *Session { return b.s }
 
 // Update applies a later checkpoint and discards its keys. Validated paths stay.
-func (b *Standby) Update(c Checkpoint, now int64) error {
+func (b *Standby) Update(c Checkpoint, now mono.Time) error {
 	err := b.Load(c, 0, now)
 	b.s.forget()
 	return err
 }
 
 // Load is Update that keeps the keys, in preparation for Activate. See Mux.Restore for skip.
-func (b *Standby) Load(c Checkpoint, skip uint64, now int64) error {
+func (b *Standby) Load(c Checkpoint, skip uint64, now mono.Time) error {
 	s := b.s
 	s.mux.now = now
 	if s.mode != modeStandby || s.over() {
@@ -115,7 +116,7 @@ func (b *Standby) Load(c Checkpoint, skip uint64, now int64) error {
 // Probe checks the client at the address where the owner reaches it, unless a path is valid. Clients
 // check a candidate only when they learn it, so a node that was restarted or absent must begin. It
 // succeeds unless the client's NAT maps or filters by destination.
-func (b *Standby) Probe(now int64) {
+func (b *Standby) Probe(now mono.Time) {
 	s, remote := b.s, b.owner.addr.Remote
 	s.mux.now = now
 	if s.silent || s.over() || !remote.IsValid() || b.owner.generation != s.current.number || s.bestPath(-1, now) >= 0 {
@@ -129,7 +130,7 @@ func (b *Standby) Probe(now int64) {
 		}
 	}
 	if i := s.takePath(udp.Path{Remote: remote}, b.owner.generation, now); i >= 0 {
-		s.paths[i].heard = now - disconnectAfter // any path on which the client is heard is better
+		s.paths[i].heard = now.Add(-disconnectAfter) // any path on which the client is heard is better
 		s.trigger(i, now)
 		s.settle(now)
 	}
@@ -137,7 +138,7 @@ func (b *Standby) Probe(now int64) {
 
 // Unreached reports whether the client is connected to the owner over UDP, would follow a nomination,
 // and has no validated pair with this node.
-func (b *Standby) Unreached(now int64) bool {
+func (b *Standby) Unreached(now mono.Time) bool {
 	return !b.s.silent && b.owner.addr.Remote.IsValid() && b.s.bestPath(-1, now) < 0
 }
 
@@ -152,7 +153,7 @@ func (b *Standby) Client() netip.AddrPort { return b.owner.addr.Remote }
 //
 // A session without keys cannot continue, because the DTLS handshake and the certificate are the
 // previous owner's. It fails as soon as its client is known to be there, so that the client rejoins.
-func (b *Standby) Activate(sameSocket bool, now int64) (follows bool) {
+func (b *Standby) Activate(sameSocket bool, now mono.Time) (follows bool) {
 	s := b.s
 	s.mux.now, s.silent, s.udpOnly = now, false, false
 	if s.mode != modeStandby || s.over() {
@@ -161,7 +162,7 @@ func (b *Standby) Activate(sameSocket bool, now int64) (follows bool) {
 	if s.send == nil {
 		s.mode, s.keyless = modeActive, true
 		if !s.fingerprint.IsZero() { // otherwise the timeout starts with the answer
-			s.connectBy = now + s.mux.cfg.ConnectTimeout
+			s.connectBy = now.Add(s.mux.cfg.ConnectTimeout)
 		}
 		for i := range s.paths {
 			if s.paths[i].used {
@@ -215,7 +216,7 @@ func (b *Standby) Fail() {
 func localPreference(priority uint32) uint16 { return uint16(priority >> 8) }
 
 // resume continues on the owner's selected path.
-func (b *Standby) resume(now int64) bool {
+func (b *Standby) resume(now mono.Time) bool {
 	s := b.s
 	if !b.owner.addr.Remote.IsValid() {
 		return false
@@ -227,7 +228,7 @@ func (b *Standby) resume(now int64) bool {
 	p := &s.paths[i]
 	p.valid, p.named, p.consent, p.heard = true, s.role.yielded, now, now
 	p.remote, p.priority = b.owner.priority, pairPriority(s.mux.localPriority(p.addr), b.owner.priority)
-	p.next, p.patience = now+s.mux.jitter(consentInterval), s.mux.jitter(probeAfter)
+	p.next, p.patience = now.Add(s.mux.jitter(consentInterval)), s.mux.jitter(probeAfter)
 	for j := range s.paths {
 		if s.paths[j].inherited {
 			s.dropPath(j)
@@ -235,7 +236,7 @@ func (b *Standby) resume(now int64) bool {
 	}
 	s.mode, s.heard = modeActive, now
 	s.send.Release()
-	s.selectedAt = now - improveWithin // the choice of the path is final
+	s.selectedAt = now.Add(-improveWithin) // the choice of the path is final
 	s.selectPath(i, now)
 	s.settle(now)
 	return true
@@ -246,7 +247,7 @@ func (b *Standby) resume(now int64) bool {
 //
 // An aggressive nomination gets a temporary error (RFC 8489 §6.3.4) instead of silence. aiortc cancels
 // its unanswered checks when it connects, and then never selects their pairs; a failed pair it checks again.
-func recordCheck(s *Session, a udp.Path, g *generation, msg *stun.Message, now int64) {
+func recordCheck(s *Session, a udp.Path, g *generation, msg *stun.Message, now mono.Time) {
 	if s.role.peerOffers && msg.UseCandidate() {
 		b := stun.Append(s.mux.reserve(stunRoom)[:0], stun.BindingError, msg.Tx)
 		b.ErrorCode(stun.CodeServerError, "Server Error")

@@ -1,11 +1,17 @@
 package transport
 
+import (
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/system/mono"
+)
+
 // Grain is what Coarse rounds to.
-const Grain = 100 * millisecond
+const Grain = 100 * time.Millisecond
 
 // Coarse returns the moment at or after at when what need not be exact falls due: the same for many sessions, and for what else
 // their shard does, so that its thread wakes once for all of them.
-func Coarse(at int64) int64 { return at + Grain - 1 - (at+Grain-1)%Grain }
+func Coarse(at mono.Time) mono.Time { return at.Add(Grain - 1).Truncate(Grain) }
 
 // timers is a binary heap of sessions by deadline. Sessions know their place in
 // it, so that a deadline can be moved; packets never touch it.
@@ -20,12 +26,12 @@ func (t *timers) first() *Session {
 	return t.heap[0]
 }
 
-// set puts s at its new deadline; Never takes it out.
-func (t *timers) set(s *Session, deadline int64) {
+// set puts s at its new deadline; mono.Never takes it out.
+func (t *timers) set(s *Session, deadline mono.Time) {
 	switch {
-	case deadline == Never:
+	case deadline == mono.Never:
 		t.remove(s)
-		s.deadline = Never
+		s.deadline = mono.Never
 	case s.timer == 0:
 		s.deadline = deadline
 		t.heap = append(t.heap, s)

@@ -8,7 +8,7 @@ import (
 // packetPath is the closed list of packages through which every packet runs.
 // Folders below them are not on the list unless they stand here themselves.
 var packetPath = map[string]bool{
-	"internal/net/udp": true, "internal/net/pktbuf": true, "internal/system/spsc": true, "internal/net/stun": true, "internal/media/rtp": true,
+	"internal/net/udp": true, "internal/net/pktbuf": true, "internal/system/spsc": true, "internal/system/mono": true, "internal/net/stun": true, "internal/media/rtp": true,
 	"perc/srtp": true, "perc/double": true, "perc/ekt": true,
 	"sfu/transport": true, "sfu/forward": true, "sfu/history": true, "sfu/tap": true, "sfu/rtcp": true, "sfu/speaker": true, "sfu/bwe": true,
 	"sfu/layer": true, "sfu/flexfec": true, "sfu/internal/nack": true, "sfu/trunk": true, "sfu/internal/dispersion": true,

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 
 	"github.com/sotto-edge/sotto/internal/media/rtp"
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/rtcp"
 )
 
@@ -78,7 +79,7 @@ func (a *account) take(b []byte, at int64) (on bool) {
 		return false
 	}
 	if v := h.Extension(a.layout.Transport); a.layout.Transport != 0 && len(v) == 2 {
-		a.arrived.Received(binary.BigEndian.Uint16(v), at)
+		a.arrived.Received(binary.BigEndian.Uint16(v), mono.Time(at))
 	}
 	if a.layout.Probe != 0 && h.PayloadType == a.layout.Probe {
 		return false
@@ -98,13 +99,13 @@ func (a *account) take(b []byte, at int64) (on bool) {
 	if s.video {
 		clock = 90000
 	}
-	ext, status := s.reception.Update(h.SequenceNumber, h.Timestamp, clock, at)
+	ext, status := s.reception.Update(h.SequenceNumber, h.Timestamp, clock, mono.Time(at))
 	if status == rtcp.Duplicate || !s.note(ext) {
 		a.duplicates++
 		return false
 	}
 	if s.video {
-		s.nack.Received(ext, at)
+		s.nack.Received(ext, mono.Time(at))
 	} else {
 		a.audioPackets++
 	}
@@ -150,7 +151,7 @@ func (a *account) repairedBy(ssrc uint32, seq uint16, at int64) {
 		return
 	}
 	ext, status := s.reception.Repaired(seq)
-	s.nack.Received(ext, at)
+	s.nack.Received(ext, mono.Time(at))
 	if status == rtcp.Duplicate || !s.note(ext) {
 		a.duplicates++
 		return
@@ -232,7 +233,7 @@ const blindFor = 200e6
 func (a *account) requests(dst []byte, now int64) []byte {
 	var room [64]uint16
 	for _, s := range a.streams {
-		if seqs := s.nack.Missing(now, 0, room[:0]); len(seqs) > 0 {
+		if seqs := s.nack.Missing(mono.Time(now), 0, room[:0]); len(seqs) > 0 {
 			dst = rtcp.AppendNACK(dst, a.own, s.ssrc, seqs)
 		}
 		if s.blind && now-s.asked >= blindFor {
@@ -254,7 +255,7 @@ func (a *account) feedback(dst []byte) []byte {
 func (a *account) report(dst []byte, now int64) []byte {
 	var blocks []rtcp.ReportBlock
 	for _, s := range a.streams {
-		blocks = append(blocks, s.reception.Block(now))
+		blocks = append(blocks, s.reception.Block(mono.Time(now)))
 	}
 	return rtcp.AppendReceiverReport(dst, a.own, blocks)
 }

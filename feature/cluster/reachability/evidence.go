@@ -4,6 +4,7 @@ import (
 	"net/netip"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/sfu/transport"
 )
@@ -54,7 +55,7 @@ func (s *session) update(c sfu.Contact, now time.Time) {
 		// A client whose own network has just returned reaches one node before the other.
 		checkedAgain := c.SinceCheck >= transitTime && c.SinceCheck < now.Sub(s.firstElsewhere)
 		// After a move, this node cannot check a client on ICE-TCP, because only clients open connections.
-		recoveredByMove := c.Standby && c.SinceCheck == time.Duration(transport.Never) && s.firstElsewhere.Sub(s.silentAt) < checkTimeout
+		recoveredByMove := c.Standby && c.SinceCheck == time.Duration(mono.Never) && s.firstElsewhere.Sub(s.silentAt) < checkTimeout
 		s.confirmed = s.confirmed || silent || recoveredByMove || checkedAgain && now.Sub(s.failedAt) >= checkTimeout
 	}
 	s.Contact, s.seenAt = c, now

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/feature/cluster/node"
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/sfu/transport"
 )
@@ -125,7 +126,7 @@ func TestOnlyComparativeEvidenceCounts(t *testing.T) {
 
 // Another client's evidence moves the meeting before this one has answered a standby.
 func TestTCPClientCountsIfTheMoveRestoresIt(t *testing.T) {
-	const never = time.Duration(transport.Never)
+	const never = time.Duration(mono.Never)
 	for delay, want := range map[time.Duration]bool{time.Second: true, 10 * time.Second: false} {
 		var s session
 		moved := time.Now()

@@ -9,6 +9,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/media/codec"
 	"github.com/sotto-edge/sotto/internal/media/rtp"
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/rtcp"
 )
 
@@ -227,15 +228,15 @@ func (v *Video) handlePacket(c *channel, packet []byte, d *datagram, now tick) b
 // trackSequence also follows a short jump back, which rtcp.Reception takes for hundreds of duplicates.
 func (v *Video) trackSequence(h *rtp.Header, arrivedNs int64) rtcp.Status {
 	r := &v.reception
-	stalled := v.staleSinceNs != 0 && arrivedNs-v.staleSinceNs >= int64(restartTimeout) && r.Extend(h.SequenceNumber) <= r.Highest
+	stalled := v.staleSinceNs != 0 && time.Duration(arrivedNs-v.staleSinceNs) >= restartTimeout && r.Extend(h.SequenceNumber) <= r.Highest
 	if stalled || h.SSRC != r.SSRC {
 		*r = rtcp.Reception{SSRC: h.SSRC, Restarts: r.Restarts + 1}
 		v.nacks.Reset()
 	}
-	extended, status := r.Update(h.SequenceNumber, h.Timestamp, VideoClockRate, arrivedNs)
+	extended, status := r.Update(h.SequenceNumber, h.Timestamp, VideoClockRate, mono.Time(arrivedNs))
 	if v.staleSinceNs = cmp.Or(v.staleSinceNs, arrivedNs); status == rtcp.New {
 		v.staleSinceNs = 0
 	}
-	v.nacks.Received(extended, arrivedNs)
+	v.nacks.Received(extended, mono.Time(arrivedNs))
 	return status
 }

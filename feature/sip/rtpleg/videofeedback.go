@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/rtcp"
 )
 
@@ -35,8 +36,8 @@ func (v *Video) RequestKeyFrame() bool {
 }
 
 func (v *Video) sendDueFeedback(now time.Time) {
-	if v.terms.Receive && slices.Contains(v.feedback, feedbackNACK) && v.nacks.Next() <= now.UnixNano() {
-		if missing := v.nacks.Missing(now.UnixNano(), int64(v.ports.reporter.roundTrip), make([]uint16, 0, 128)); len(missing) > 0 {
+	if v.terms.Receive && slices.Contains(v.feedback, feedbackNACK) && v.nacks.Next() <= mono.Time(now.UnixNano()) {
+		if missing := v.nacks.Missing(mono.Time(now.UnixNano()), v.ports.reporter.roundTrip, make([]uint16, 0, 128)); len(missing) > 0 {
 			v.sendCompound(nil, rtcp.AppendNACK(nil, v.out.ssrc, v.reception.SSRC, missing))
 		}
 	}
@@ -45,7 +46,7 @@ func (v *Video) sendDueFeedback(now time.Time) {
 	}
 	var blocks []rtcp.ReportBlock
 	if v.reportAt = now; v.reception.Started {
-		blocks = append(blocks, v.reception.Block(now.UnixNano()))
+		blocks = append(blocks, v.reception.Block(mono.Time(now.UnixNano())))
 	}
 	v.sendCompound(blocks, nil)
 }
@@ -85,7 +86,7 @@ func (v *Video) handleFeedback(compound []byte, arrivedNs int64) bool {
 		if _, isFIR := rtcp.ParseFIR(packet); isPLI || isFIR || packet.Type() == typeLegacyFIR {
 			notify(v.keyRequests)
 		} else if report, ok := rtcp.ParseSenderReport(packet); ok && report.SSRC == v.reception.SSRC {
-			v.reception.SenderReport(report.NTP, report.RTPTime, arrivedNs)
+			v.reception.SenderReport(report.NTP, report.RTPTime, mono.Time(arrivedNs))
 		} else if nack, ok := rtcp.ParseNACK(packet); ok {
 			for sequence := range nack.Seqs {
 				v.retransmitPacket(sequence)

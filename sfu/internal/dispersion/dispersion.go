@@ -5,6 +5,12 @@
 // microseconds.
 package dispersion
 
+import (
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/system/mono"
+)
+
 const (
 	// A smaller packet takes too little time on the link to be measured.
 	minSize = 400
@@ -24,29 +30,30 @@ const (
 
 // Meter measures one path. The zero value is ready to use.
 type Meter struct {
-	sequence, sent, arrival int64 // of the previous packet
-	expiresAt               int64
-	gaps, bytes, samples    float32 // decaying sums
+	sequence             int64
+	sent, arrival        mono.Time // of the previous packet
+	expiresAt            mono.Time
+	gaps, bytes, samples float32 // decaying sums
 }
 
 // AddPacket takes a packet's transport-wide sequence number, its send time on the sender's clock and
 // its arrival time on the receiver's.
-func (m *Meter) AddPacket(sequence, sent, arrival int64, size int) {
+func (m *Meter) AddPacket(sequence int64, sent, arrival mono.Time, size int) {
 	if sequence == m.sequence+1 && sent == m.sent && size >= minSize {
 		keep := float32(1 - 1.0/window)
 		if sent >= m.expiresAt {
 			keep = 0
 		}
-		m.gaps = keep*m.gaps + float32(min(max(arrival-m.arrival, m.arrival-arrival), maxGap))
+		m.gaps = keep*m.gaps + float32(min(max(arrival.Sub(m.arrival), m.arrival.Sub(arrival)), maxGap))
 		m.bytes, m.samples = keep*m.bytes+float32(size), keep*m.samples+1
-		m.expiresAt = sent + max(minLifetime, int64(lifetimeGaps*m.gaps/m.samples))
+		m.expiresAt = sent.Add(max(minLifetime, time.Duration(lifetimeGaps*m.gaps/m.samples)))
 	}
 	m.sequence, m.sent, m.arrival = sequence, sent, arrival
 }
 
 // EstimateBytes returns the size of a burst that the path delivers within d, at most 64 KiB. It
 // returns false if no burst was measured recently.
-func (m *Meter) EstimateBytes(d int64) (bytes int, known bool) {
+func (m *Meter) EstimateBytes(d time.Duration) (bytes int, known bool) {
 	if m.sent >= m.expiresAt {
 		return 0, false
 	}

@@ -1,19 +1,25 @@
 package dispersion
 
-import "testing"
+import (
+	"testing"
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/system/mono"
+)
 
 // link delivers a frame every 33 ms, and reports arrivals in steps of 250 µs.
 type link struct {
 	Meter
-	now, next int64
+	now  mono.Time
+	next int64
 }
 
 func (l *link) sendFrames(frames, packets int, mbps int64) {
 	for range frames {
-		l.now += 33_333
+		l.now = l.now.Add(33_333)
 		for i := range int64(packets) {
 			l.next++
-			l.AddPacket(l.next, l.now, (l.now+(i+1)*1200*8/mbps)/250*250, 1200)
+			l.AddPacket(l.next, l.now, mono.Time(int64(l.now.Add(time.Duration((i+1)*1200*8/mbps)))/250*250), 1200)
 		}
 	}
 }

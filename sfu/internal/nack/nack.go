@@ -2,28 +2,23 @@
 // each packet and [Generator.Missing] at [Generator.Next].
 //
 // It implements rtcp.NACKGenerator, which documents the timing, and adds the deferred requests that
-// the SFU needs after a takeover. Times are in nanoseconds.
+// the SFU needs after a takeover.
 package nack
 
 import (
-	"math"
 	"time"
+
+	"github.com/sotto-edge/sotto/internal/system/mono"
 )
 
 const (
-	millisecond = int64(time.Millisecond)
-	second      = int64(time.Second)
-)
-
-const (
-	nackCapacity = 256                  // gaps remembered; a burst of more is repaired by a key frame
-	nackWindow   = 512                  // sequence numbers behind the newest that are still asked for
-	nackTries    = 10                   // requests for one packet
-	nackMaxAge   = 1 * second           // since the gap was seen
-	nackMinRetry = 20 * millisecond     // between requests, however short the round trip
-	nackSteady   = 3                    // repetitions in the same time; those after them wait longer and longer
-	nackGrace    = 10 * millisecond     // for a reordered packet, when nothing comes behind it
-	nackNever    = int64(math.MaxInt64) // deadline of a generator with no gaps
+	nackCapacity = 256                   // gaps remembered; a burst of more is repaired by a key frame
+	nackWindow   = 512                   // sequence numbers behind the newest that are still asked for
+	nackTries    = 10                    // requests for one packet
+	nackMaxAge   = 1 * time.Second       // since the gap was seen
+	nackMinRetry = 20 * time.Millisecond // between requests, however short the round trip
+	nackSteady   = 3                     // repetitions in the same time; those after them wait longer and longer
+	nackGrace    = 10 * time.Millisecond // for a reordered packet, when nothing comes behind it
 )
 
 // Generator tracks the missing packets of one stream. Its zero value is ready to use.
@@ -34,7 +29,7 @@ type Generator struct {
 
 	started bool
 	highest int64
-	next    int64 // deadline, valid if n > 0
+	next    mono.Time // deadline, valid if n > 0
 	n       int
 	limit   int64                       // of the next gap; 0: none
 	extra   int64                       // packets before that limit that are deferred
@@ -44,14 +39,14 @@ type Generator struct {
 
 type missingPacket struct {
 	ext   int64
-	found int64 // when the gap was seen
-	due   int64 // when it is to be asked for; nackNever while it is deferred
+	found mono.Time // when the gap was seen
+	due   mono.Time // when it is to be asked for; mono.Never while it is deferred
 	tries uint8
 }
 
 // Received notes the arrival of a packet by its extended sequence number, repaired ones included. It is the number
 // that Reception.Update returns.
-func (g *Generator) Received(ext, now int64) {
+func (g *Generator) Received(ext int64, now mono.Time) {
 	if !g.started {
 		g.started, g.highest = true, ext
 		return
@@ -62,7 +57,7 @@ func (g *Generator) Received(ext, now int64) {
 	}
 	// What was a gap before this packet has had its grace.
 	for i := range g.missing[:g.n] {
-		if m := &g.missing[i]; m.tries == 0 && m.due > now && m.due != nackNever {
+		if m := &g.missing[i]; m.tries == 0 && m.due > now && m.due != mono.Never {
 			m.due, g.next = now, min(g.next, now)
 		}
 	}
@@ -82,45 +77,45 @@ func (g *Generator) Received(ext, now int64) {
 	}
 	g.drop(g.n + int(ext-from) - nackCapacity)
 	if g.n == 0 {
-		g.next = nackNever
+		g.next = mono.Never
 	}
 	for e := from; e < ext; e++ {
-		g.missing[g.n] = missingPacket{ext: e, found: now, due: now + nackGrace}
+		g.missing[g.n] = missingPacket{ext: e, found: now, due: now.Add(nackGrace)}
 		if e < prompt {
-			g.missing[g.n].due, g.defers = nackNever, true
+			g.missing[g.n].due, g.defers = mono.Never, true
 		}
 		g.n++
 	}
-	g.next = min(g.next, now+nackGrace)
+	g.next = min(g.next, now.Add(nackGrace))
 }
 
 // Missing appends to out the sequence numbers to ask for now, oldest first and never beyond the capacity of out, and
 // counts what it gives up. What found no room is due at once.
-func (g *Generator) Missing(now, rtt int64, out []uint16) []uint16 {
+func (g *Generator) Missing(now mono.Time, rtt time.Duration, out []uint16) []uint16 {
 	if g.n == 0 || now < g.next {
 		return out
 	}
-	g.next = nackNever
+	g.next = mono.Never
 	kept := 0
 	for i := range g.missing[:g.n] {
 		m := g.missing[i]
-		if m.due == nackNever {
+		if m.due == mono.Never {
 			g.missing[kept] = m
 			kept++
 			continue
 		}
-		expired := now-m.found >= nackMaxAge || g.highest-m.ext > nackWindow
+		expired := now.Sub(m.found) >= nackMaxAge || g.highest-m.ext > nackWindow
 		if m.due <= now && m.tries >= nackTries || expired {
 			g.GaveUp++
 			continue
 		}
 		if m.due <= now && len(out) < cap(out) {
 			out = append(out, uint16(m.ext))
-			m.due = now + retryAfter(rtt, m.tries)
+			m.due = now.Add(retryAfter(rtt, m.tries))
 			m.tries++
 			g.Requested++
 		}
-		g.next = min(g.next, m.due, m.found+nackMaxAge)
+		g.next = min(g.next, m.due, m.found.Add(nackMaxAge))
 		g.missing[kept] = m
 		kept++
 	}
@@ -129,9 +124,9 @@ func (g *Generator) Missing(now, rtt int64, out []uint16) []uint16 {
 }
 
 // Next is the time at which Missing has something to do, and the highest int64 when there are no gaps.
-func (g *Generator) Next() int64 {
+func (g *Generator) Next() mono.Time {
 	if g.n == 0 {
-		return nackNever
+		return mono.Never
 	}
 	return g.next
 }
@@ -144,13 +139,13 @@ func (g *Generator) LimitNextGap(n int) { g.n, g.limit, g.extra = 0, int64(n), 0
 func (g *Generator) DeferBeforeLimit(n int) { g.extra = int64(n) }
 
 // RequestDeferred makes the deferred packets due. It forgets those that are too far behind.
-func (g *Generator) RequestDeferred(now int64) {
+func (g *Generator) RequestDeferred(now mono.Time) {
 	if !g.defers {
 		return
 	}
 	kept := 0
 	for _, m := range g.missing[:g.n] {
-		if m.due == nackNever {
+		if m.due == mono.Never {
 			if g.highest-m.ext > nackWindow {
 				continue
 			}
@@ -168,7 +163,7 @@ func (g *Generator) Reset() {
 	g.started, g.n, g.limit, g.extra = false, 0, 0, 0
 }
 
-func retryAfter(rtt int64, tries uint8) int64 {
+func retryAfter(rtt time.Duration, tries uint8) time.Duration {
 	d := min(max(rtt+rtt/8, nackMinRetry), nackMaxAge)
 	for range int(tries) - nackSteady + 1 {
 		d += d / 2

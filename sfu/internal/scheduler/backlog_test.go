@@ -1,17 +1,21 @@
 package scheduler
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/sotto-edge/sotto/internal/system/mono"
+)
 
 func TestBacklogExcludesSleepAndShortRounds(t *testing.T) {
 	var b backlogMeter
-	b.recordPause(15*ms, 1000*ms)
-	b.recordPause(1015*ms, 1015*ms)
-	if got := b.measure(1030 * ms); got != 0 {
+	b.recordPause(mono.Time(15*ms), mono.Time(1000*ms))
+	b.recordPause(mono.Time(1015*ms), mono.Time(1015*ms))
+	if got := b.measure(mono.Time(1030 * ms)); got != 0 {
 		t.Errorf("behind for %d ns while keeping up", got)
 	}
-	during := b.measure(1165 * ms)
-	b.recordPause(1265*ms, 2000*ms)
-	if after := b.measure(2001 * ms); during != 100*ms || after != 200*ms {
+	during := b.measure(mono.Time(1165 * ms))
+	b.recordPause(mono.Time(1265*ms), mono.Time(2000*ms))
+	if after := b.measure(mono.Time(2001 * ms)); during != 100*ms || after != 200*ms {
 		t.Errorf("behind for %d ns, then for %d ns", during, after)
 	}
 }

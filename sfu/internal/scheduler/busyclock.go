@@ -1,6 +1,11 @@
 package scheduler
 
-import "sync/atomic"
+import (
+	"sync/atomic"
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/system/mono"
+)
 
 // busyClock is a stopwatch that runs while a shard works. The shard pauses and resumes it in turn,
 // and any goroutine may read it.
@@ -11,13 +16,13 @@ type busyClock struct {
 	value atomic.Int64
 }
 
-func (c *busyClock) pause(now int64)  { c.value.Store(^c.read(now)) }
-func (c *busyClock) resume(now int64) { c.value.Store(now - c.read(now)) }
+func (c *busyClock) pause(now mono.Time)  { c.value.Store(^int64(c.read(now))) }
+func (c *busyClock) resume(now mono.Time) { c.value.Store(int64(now.Add(-c.read(now)))) }
 
-func (c *busyClock) read(now int64) int64 {
+func (c *busyClock) read(now mono.Time) time.Duration {
 	v := c.value.Load()
 	if v < 0 {
-		return ^v
+		return time.Duration(^v)
 	}
-	return max(0, now-v)
+	return max(0, now.Sub(mono.Time(v)))
 }

@@ -5,12 +5,13 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/net/udp"
+	"github.com/sotto-edge/sotto/internal/system/mono"
 )
 
 // A Group holds what the Schedulers of one node share.
 type Group struct {
 	// Now reads the node's clock, which is never 0.
-	Now func() int64
+	Now func() mono.Time
 	// FixedPollInterval, unless zero, makes the shards poll at that interval under any load.
 	FixedPollInterval time.Duration
 
@@ -30,7 +31,7 @@ func (g *Group) add(shard Shard, sock socket, buffers udp.Features) *Scheduler {
 	s := &Scheduler{group: g, shard: shard, socket: sock, createdAt: now, sleptAt: now, readable: true}
 	s.busy.value.Store(^0)
 	s.backlog.caughtUpAt = now
-	s.poller.coalescer.Interval, s.poller.tuner.buffers = minPollInterval, buffers
+	s.poller.coalescer.Interval, s.poller.tuner.buffers = minPollInterval.Nanoseconds(), buffers
 	g.members = append(g.members, s)
 	return s
 }
@@ -39,7 +40,7 @@ func (g *Group) add(shard Shard, sock socket, buffers udp.Features) *Scheduler {
 func (g *Group) SetQuotaUsage(share float64) { g.quotaPercent.Store(int64(100 * share)) }
 
 // sumBusyTime returns the busy time of all shards together.
-func (g *Group) sumBusyTime(now int64) (busy int64) {
+func (g *Group) sumBusyTime(now mono.Time) (busy time.Duration) {
 	for _, s := range g.members {
 		busy += s.BusyTime(now)
 	}

@@ -29,29 +29,29 @@ func TestPollIntervalFollowsTheLoad(t *testing.T) {
 		p.buffers = udp.Features{ReceiveBuffer: step.buffer, SendBuffer: step.buffer}
 		for range 60 {
 			stats := udp.Stats{ReceivedDatagrams: p.stats.ReceivedDatagrams + step.datagrams, SentBytes: p.stats.SentBytes + step.bytes}
-			got := p.tuneInterval(p.at+pollTuningWindow, p.busy+int64(step.load*float64(pollTuningWindow)), step.quota, stats)
-			if jump := time.Duration(got - last).Abs(); step.buffer == large && jump > 3*time.Millisecond {
+			got := p.tuneInterval(p.at.Add(pollTuningWindow), p.busy+time.Duration(step.load*float64(pollTuningWindow)), step.quota, stats)
+			if jump := (got - last).Abs(); step.buffer == large && jump > 3*time.Millisecond {
 				t.Errorf("%s: the interval jumped by %v", step.name, jump)
 			}
 			last = got
 		}
-		if got := time.Duration(last).Round(time.Millisecond); got != step.want {
+		if got := last.Round(time.Millisecond); got != step.want {
 			t.Errorf("%s: %v, want %v", step.name, got, step.want)
 		}
 	}
 }
 
 func TestShardPollsWhenSaturatedAndNotWhenLight(t *testing.T) {
-	for _, c := range []struct{ work, sleep, interval, want int64 }{
+	for _, c := range []struct{ work, sleep, interval, want time.Duration }{
 		{14e6, 1e6, maxPollInterval, maxPollInterval},
 		{0.1e6, 0.75e6, minPollInterval, 0},
 	} {
 		s := &Scheduler{group: &Group{}}
-		s.poller.coalescer.Interval, s.poller.tuner.load = c.interval, float64(c.work)/float64(c.work+c.sleep)
+		s.poller.coalescer.Interval, s.poller.tuner.load = int64(c.interval), float64(c.work)/float64(c.work+c.sleep)
 		for round := range 5000 {
-			s.backlog.recordPause(s.poller.tuner.at, s.poller.tuner.at+c.sleep)
+			s.backlog.recordPause(s.poller.tuner.at, s.poller.tuner.at.Add(c.sleep))
 			s.poller.coalescer.Observe()
-			s.poller.tuner.at += c.sleep + c.work
+			s.poller.tuner.at = s.poller.tuner.at.Add(c.sleep + c.work)
 			s.choosePollInterval(s.poller.tuner.at)
 			if got := s.poller.interval; round > 1000 && got != c.want {
 				t.Fatalf("%+v, round %d: interval %d ns", c, round, got)

@@ -2,7 +2,7 @@
 //
 // Add one [Scheduler] for each shard to a [Group]. The shard then works in rounds, each between a
 // call of [Scheduler.BeginRound] and one of [Scheduler.EndRound], which sleeps. Times are
-// nanoseconds on the node's monotonic clock.
+// readings of the node's monotonic clock.
 //
 // A sleep ends as follows:
 //
@@ -34,11 +34,11 @@
 package scheduler
 
 import (
-	"math"
 	"sync/atomic"
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/net/udp"
+	"github.com/sotto-edge/sotto/internal/system/mono"
 )
 
 // An Event is a kind of work that another goroutine has for a shard.
@@ -53,16 +53,13 @@ const (
 	sessionConnecting
 )
 
-// Never is the deadline of a shard that has no timer.
-const Never = math.MaxInt64
-
 // Shard is what a Scheduler needs to know of its shard. Only the shard's goroutine calls it.
 type Shard interface {
 	// HasPending reports whether work of any of the given kinds is queued. It must read the queues
 	// with atomic operations.
 	HasPending(Event) bool
-	// NextDeadline returns when the next timer is due, or Never.
-	NextDeadline() int64
+	// NextDeadline returns when the next timer is due, or mono.Never.
+	NextDeadline() mono.Time
 	// Traffic returns the total traffic of the shard's socket and tunnels.
 	Traffic() udp.Stats
 }
@@ -88,15 +85,15 @@ type Scheduler struct {
 	group     *Group
 	shard     Shard
 	socket    socket
-	createdAt int64
+	createdAt mono.Time
 
 	wakeOn atomic.Uint32 // the Events that must wake the shard; 0 while it works
 	busy   busyClock
 
-	sleptAt     int64 // when the shard went to sleep; 0 if it has not slept since the last round
-	woke        bool  // the current round follows a sleep
-	readable    bool  // the socket may have datagrams
-	connecting  bool  // the shard is counted in Group.connecting
+	sleptAt     mono.Time // when the shard went to sleep; 0 if it has not slept since the last round
+	woke        bool      // the current round follows a sleep
+	readable    bool      // the socket may have datagrams
+	connecting  bool      // the shard is counted in Group.connecting
 	poller      poller
 	lowPriority lowPriorityQueue
 	backlog     backlogMeter
@@ -107,7 +104,7 @@ type Scheduler struct {
 type Round struct{ Socket, Inbox bool }
 
 // BeginRound starts a round.
-func (s *Scheduler) BeginRound(now int64) Round {
+func (s *Scheduler) BeginRound(now mono.Time) Round {
 	if s.woke = s.sleptAt != 0; s.woke {
 		s.wakeOn.Store(0)
 		s.busy.resume(now)
@@ -129,14 +126,14 @@ func (s *Scheduler) RecordDatagrams(n int) {
 }
 
 // RecordMedia records that the shard has received media, from a client or from another shard.
-func (s *Scheduler) RecordMedia(now int64) { s.lowPriority.mediaAt = now }
+func (s *Scheduler) RecordMedia(now mono.Time) { s.lowPriority.mediaAt = now }
 
 // LowPriorityDue reports whether this round is to read the socket's low-priority queue.
-func (s *Scheduler) LowPriorityDue(now int64) bool { return s.lowPriority.isDue(now) }
+func (s *Scheduler) LowPriorityDue(now mono.Time) bool { return s.lowPriority.isDue(now) }
 
 // RecordLowPriorityRead records that the round has read n datagrams from the low-priority queue,
 // and whether that emptied it.
-func (s *Scheduler) RecordLowPriorityRead(now int64, n int, emptied bool) {
+func (s *Scheduler) RecordLowPriorityRead(now mono.Time, n int, emptied bool) {
 	s.lowPriority.recordRead(now, n, emptied)
 }
 
@@ -171,7 +168,7 @@ func (s *Scheduler) EndRound(more bool) {
 
 // sleep blocks unless work is pending, and reports whether the socket may have datagrams. It is the
 // shard's side of the protocol in the package comment.
-func (s *Scheduler) sleep(now int64) (readable bool) {
+func (s *Scheduler) sleep(now mono.Time) (readable bool) {
 	polling, idle := s.poller.interval > 0, s.lowPriority.isIdle(now)
 	events := LinkMessage
 	if !polling {
@@ -192,15 +189,15 @@ func (s *Scheduler) sleep(now int64) (readable bool) {
 }
 
 // computeTimeout returns the longest time that the shard may sleep. It is negative for no limit.
-func (s *Scheduler) computeTimeout(now int64) time.Duration {
+func (s *Scheduler) computeTimeout(now mono.Time) time.Duration {
 	deadline := s.poller.nextPollAt()
 	if s.poller.interval == 0 {
 		deadline = s.shard.NextDeadline()
 	}
-	if deadline = min(deadline, s.lowPriority.nextReadAt(now)); deadline == Never {
+	if deadline = min(deadline, s.lowPriority.nextReadAt(now)); deadline == mono.Never {
 		return -1
 	}
-	return time.Duration(max(deadline, now) - now)
+	return max(deadline, now).Sub(now)
 }
 
 // Notify wakes the shard if it is asleep and waits for e. The caller must have published the work
@@ -215,13 +212,13 @@ func (s *Scheduler) Notify(e Event) {
 func (s *Scheduler) Wake() { s.socket.Wake() }
 
 // PollInterval returns the time between two polls, or 0 if each datagram wakes the shard.
-func (s *Scheduler) PollInterval() time.Duration { return time.Duration(s.poller.interval) }
+func (s *Scheduler) PollInterval() time.Duration { return s.poller.interval }
 
 // BusyTime returns the total time for which the shard has not slept.
-func (s *Scheduler) BusyTime(now int64) int64 { return s.busy.read(now) }
+func (s *Scheduler) BusyTime(now mono.Time) time.Duration { return s.busy.read(now) }
 
 // Lifetime returns the time since the Scheduler was created.
-func (s *Scheduler) Lifetime(now int64) int64 { return now - s.createdAt }
+func (s *Scheduler) Lifetime(now mono.Time) time.Duration { return now.Sub(s.createdAt) }
 
 // BacklogTime returns the total time for which the shard has been behind its input.
-func (s *Scheduler) BacklogTime(now int64) int64 { return s.backlog.measure(now) }
+func (s *Scheduler) BacklogTime(now mono.Time) time.Duration { return s.backlog.measure(now) }

@@ -10,18 +10,19 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/net/udp"
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/transport"
 )
 
-const ms = int64(time.Millisecond)
+const ms = time.Millisecond
 
 // fake is a shard and its socket on a simulated clock. Its Wait returns at once, and records how
 // the shard would have slept.
 type fake struct {
 	*Scheduler
-	now      *int64
+	now      *mono.Time
 	pending  Event
-	deadline int64
+	deadline mono.Time
 
 	last  sleep
 	wakes int
@@ -36,10 +37,10 @@ type sleep struct {
 }
 
 func newFakes(n int, pollInterval time.Duration) (fakes []*fake) {
-	now := new(10 * transport.Grain)
-	g := &Group{FixedPollInterval: pollInterval, Now: func() int64 { return *now }}
+	now := new(mono.Time(10 * transport.Grain))
+	g := &Group{FixedPollInterval: pollInterval, Now: func() mono.Time { return *now }}
 	for range n {
-		f := &fake{now: now, deadline: Never}
+		f := &fake{now: now, deadline: mono.Never}
 		f.Scheduler = g.add(fakeShard{f}, fakeSocket{f}, udp.Features{})
 		fakes = append(fakes, f)
 	}
@@ -74,8 +75,8 @@ func (f fakeShard) HasPending(e Event) bool {
 	defer f.runStep()
 	return f.pending&e != 0
 }
-func (f fakeShard) NextDeadline() int64 { return f.deadline }
-func (f fakeShard) Traffic() udp.Stats  { return udp.Stats{} }
+func (f fakeShard) NextDeadline() mono.Time { return f.deadline }
+func (f fakeShard) Traffic() udp.Stats      { return udp.Stats{} }
 
 type fakeSocket struct{ *fake }
 
@@ -115,7 +116,7 @@ func TestSleep(t *testing.T) {
 		fakes := newFakes(2, c.poll)
 		f := fakes[0]
 		if f.pending = c.pending; c.timer != 0 {
-			f.deadline = *f.now + int64(c.timer)
+			f.deadline = f.now.Add(c.timer)
 		}
 		fakes[1].SetConnecting(c.connecting)
 		if got := f.runRound(c.media, c.lowPriority); got != c.want {
@@ -142,14 +143,14 @@ func TestNotifyWakesOnlyWhenNeeded(t *testing.T) {
 func TestEarlyWakeUpDoesNotPoll(t *testing.T) {
 	f := newFakes(1, 4*time.Millisecond)[0]
 	f.runRound(true, 0)
-	*f.now += ms
+	*f.now = f.now.Add(ms)
 	if got := f.BeginRound(*f.now); got != (Round{}) {
 		t.Errorf("before the poll: %+v", got)
 	}
 	if f.EndRound(false); f.last.timeout != 3*time.Millisecond {
 		t.Errorf("the next poll is in %v", f.last.timeout)
 	}
-	*f.now += 3 * ms
+	*f.now = f.now.Add(3 * ms)
 	if got := f.BeginRound(*f.now); got != (Round{Socket: true, Inbox: true}) {
 		t.Errorf("at the poll: %+v", got)
 	}
@@ -168,11 +169,11 @@ func TestUnfinishedWorkPreventsSleep(t *testing.T) {
 
 func TestBusyTimeExcludesSleep(t *testing.T) {
 	f := newFakes(1, 0)[0]
-	for round := range int64(3) {
-		*f.now += 7 * ms
+	for round := range time.Duration(3) {
+		*f.now = f.now.Add(7 * ms)
 		asleep := f.BusyTime(*f.now)
 		f.BeginRound(*f.now)
-		*f.now += 2 * ms
+		*f.now = f.now.Add(2 * ms)
 		if working := f.BusyTime(*f.now); asleep != round*2*ms || working != asleep+2*ms {
 			t.Errorf("round %d: busy for %d ns, then for %d ns", round, asleep, working)
 		}
@@ -214,8 +215,8 @@ type countingShard struct {
 func (s *countingShard) HasPending(e Event) bool {
 	return e&LinkMessage != 0 && s.queued[LinkMessage].Load() > 0 || e&InboxDatagram != 0 && s.queued[InboxDatagram].Load() > 0
 }
-func (*countingShard) NextDeadline() int64 { return Never }
-func (*countingShard) Traffic() udp.Stats  { return udp.Stats{} }
+func (*countingShard) NextDeadline() mono.Time { return mono.Never }
+func (*countingShard) Traffic() udp.Stats      { return udp.Stats{} }
 
 // The shard sleeps on a real socket without a timeout. The producer waits until each piece of work
 // is done before it queues the next, so no later wake-up can hide a lost one.
@@ -226,7 +227,7 @@ func TestNoWakeUpIsLostUnderStress(t *testing.T) {
 	}
 	defer sock.Close()
 	// The clock stands still, so the shard is idle and never starts to poll.
-	g, shard := &Group{Now: func() int64 { return int64(time.Hour) }}, new(countingShard)
+	g, shard := &Group{Now: func() mono.Time { return mono.Time(time.Hour) }}, new(countingShard)
 	s := g.Add(shard, sock)
 
 	var stop atomic.Bool
@@ -278,7 +279,7 @@ func spin(n int) {
 
 func TestRoundDoesNotAllocate(t *testing.T) {
 	f := newFakes(1, 0)[0]
-	if n := testing.AllocsPerRun(100, func() { *f.now += 10 * ms; f.runRound(true, 1) }); n != 0 {
+	if n := testing.AllocsPerRun(100, func() { *f.now = f.now.Add(10 * ms); f.runRound(true, 1) }); n != 0 {
 		t.Errorf("%v allocations", n)
 	}
 }

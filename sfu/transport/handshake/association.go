@@ -12,6 +12,7 @@ import (
 
 	"github.com/pion/dtls/v3"
 
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/internal/telemetry/pionlog"
 	"github.com/sotto-edge/sotto/perc/srtp"
 	"github.com/sotto-edge/sotto/sfu/transport"
@@ -64,7 +65,7 @@ func (a *association) run() {
 		return
 	}
 	a.pool.done.Add(1)
-	a.post(func(m *transport.Mux, id transport.SessionID, now int64) {
+	a.post(func(m *transport.Mux, id transport.SessionID, now mono.Time) {
 		m.HandshakeDone(id, keys, now)
 		keys.Local.Zero()
 		keys.Remote.Zero()
@@ -200,7 +201,7 @@ func (a *association) finish() {
 }
 
 func (a *association) emit(datagram []byte) {
-	a.pool.cfg.Post(func(m *transport.Mux, now int64) {
+	a.pool.cfg.Post(func(m *transport.Mux, now mono.Time) {
 		if !a.pool.replaced(a) {
 			m.HandshakePacket(a.id, datagram, now)
 		}
@@ -208,8 +209,8 @@ func (a *association) emit(datagram []byte) {
 }
 
 // post posts a result, which is void if the session has ended the association by then.
-func (a *association) post(f func(*transport.Mux, transport.SessionID, int64)) {
-	a.pool.cfg.Post(func(m *transport.Mux, now int64) {
+func (a *association) post(f func(*transport.Mux, transport.SessionID, mono.Time)) {
+	a.pool.cfg.Post(func(m *transport.Mux, now mono.Time) {
 		if !a.ended.Load() {
 			f(m, a.id, now)
 		}

@@ -6,6 +6,7 @@ import (
 	"io"
 	"testing"
 
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/transport"
 	"github.com/sotto-edge/sotto/sfu/transport/handshake"
 	"github.com/sotto-edge/sotto/sfu/transport/internal/shardtest"
@@ -61,7 +62,7 @@ func TestData(t *testing.T) {
 				t.Fatal(err)
 			}
 		} else {
-			r.shard.Do(func(*transport.Mux, int64) { r.sess.Close() })
+			r.shard.Do(func(*transport.Mux, mono.Time) { r.sess.Close() })
 		}
 		if _, err := server.Read(b); !errors.Is(err, io.EOF) {
 			t.Errorf("read after the end: %v", err)

@@ -42,6 +42,7 @@ import (
 	"github.com/pion/dtls/v3"
 
 	"github.com/sotto-edge/sotto/internal/net/ratelimit"
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/perc/srtp"
 	"github.com/sotto-edge/sotto/sfu/transport"
 )
@@ -50,7 +51,7 @@ import (
 type Config struct {
 	// Post runs f on the thread that owns the Mux, soon and in the order of the calls.
 	// It must not block, nor call the Pool: some calls are made under its lock.
-	Post func(f func(m *transport.Mux, now int64))
+	Post func(f func(m *transport.Mux, now mono.Time))
 	// Certificate is the server's; without one the Pool makes its own.
 	Certificate tls.Certificate
 	// Profiles in order of the server's preference; nil means AES-128-GCM, then
@@ -379,7 +380,7 @@ func (p *Pool) act(id transport.SessionID, k *parked, v verdict) {
 	switch v {
 	case again:
 		p.repeated.Add(1)
-		p.cfg.Post(func(m *transport.Mux, now int64) {
+		p.cfg.Post(func(m *transport.Mux, now mono.Time) {
 			if p.owner(id) == k {
 				m.HandshakePacket(id, k.flight, now)
 			}
@@ -388,7 +389,7 @@ func (p *Pool) act(id transport.SessionID, k *parked, v verdict) {
 		delete(p.parked, id)
 		p.leave(id, k) // RFC 5246 §7.2.1
 		p.cut(id)
-		p.cfg.Post(func(m *transport.Mux, now int64) {
+		p.cfg.Post(func(m *transport.Mux, now mono.Time) {
 			if p.vacant(id) {
 				m.HandshakeClosed(id, now)
 			}
@@ -400,7 +401,7 @@ func (p *Pool) act(id transport.SessionID, k *parked, v verdict) {
 func (p *Pool) leave(id transport.SessionID, k *parked) {
 	b := k.farewell()
 	k.wipe()
-	p.cfg.Post(func(m *transport.Mux, now int64) {
+	p.cfg.Post(func(m *transport.Mux, now mono.Time) {
 		if b != nil && p.vacant(id) {
 			m.HandshakePacket(id, b, now)
 		}

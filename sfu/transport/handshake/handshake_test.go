@@ -25,6 +25,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/media/rtp"
 	"github.com/sotto-edge/sotto/internal/net/pktbuf"
 	"github.com/sotto-edge/sotto/internal/net/udp"
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/perc/srtp"
 	"github.com/sotto-edge/sotto/sfu/transport"
 	"github.com/sotto-edge/sotto/sfu/transport/handshake"
@@ -44,13 +45,13 @@ type observer struct {
 
 func newObserver() *observer { return &observer{payloads: make(chan string, 16)} }
 
-func (o *observer) RTP(_ *transport.Session, b *pktbuf.Buf, h *rtp.Header, _ uint64, _ int64) {
+func (o *observer) RTP(_ *transport.Session, b *pktbuf.Buf, h *rtp.Header, _ uint64, _ mono.Time) {
 	o.payloads <- string(b.Bytes()[h.HeaderLen:])
 }
-func (*observer) ReceiveTrunk(*udp.Datagram, int64) bool { return false }
+func (*observer) ReceiveTrunk(*udp.Datagram, mono.Time) bool { return false }
 
-func (o *observer) RTCP(*transport.Session, []byte, int64) {}
-func (o *observer) State(_ *transport.Session, st transport.State, _ int64) {
+func (o *observer) RTCP(*transport.Session, []byte, mono.Time) {}
+func (o *observer) State(_ *transport.Session, st transport.State, _ mono.Time) {
 	o.state.Store(int32(st))
 }
 
@@ -86,7 +87,7 @@ func (r *rig) client(id transport.SessionID) {
 	}
 	r.id = id
 	var local transport.LocalParams
-	r.shard.Do(func(m *transport.Mux, now int64) {
+	r.shard.Do(func(m *transport.Mux, now mono.Time) {
 		if r.sess, err = m.Open(id, now); err == nil {
 			local = r.sess.Local()
 		}
@@ -100,7 +101,7 @@ func (r *rig) client(id transport.SessionID) {
 // answer gives the session the client's parameters and starts the client.
 func (r *rig) answer(fp transport.Fingerprint) {
 	r.t.Helper()
-	r.shard.Do(func(_ *transport.Mux, now int64) {
+	r.shard.Do(func(_ *transport.Mux, now mono.Time) {
 		if err := r.sess.SetRemote(r.peer.Params(fp), now); err != nil {
 			r.t.Error(err)
 		}
@@ -138,7 +139,7 @@ func (r *rig) connect(opts ...dtls.ClientOption) *dtls.Conn {
 		r.t.Fatalf("client: %v", err)
 	}
 	// This session: what is seen last may be the end of another's.
-	r.shard.Until(r.t, "connected", func(*transport.Mux, int64) bool { return r.sess.State() == transport.StateConnected })
+	r.shard.Until(r.t, "connected", func(*transport.Mux, mono.Time) bool { return r.sess.State() == transport.StateConnected })
 	return conn
 }
 
@@ -204,7 +205,7 @@ func TestServerChoosesProfile(t *testing.T) {
 			if got := <-r.seen.payloads; got != "up" {
 				t.Errorf("server got %q", got)
 			}
-			r.shard.Do(func(*transport.Mux, int64) {
+			r.shard.Do(func(*transport.Mux, mono.Time) {
 				if err := r.sess.SendRTCP([]byte{0x80, 201, 0, 1, 0, 0, 0, 9}); err != nil {
 					t.Error(err)
 				}
@@ -346,8 +347,8 @@ func TestHelloBeforeAnswer(t *testing.T) {
 	}()
 	// The client's first check may have been lost on its way to a session that did not
 	// know the client's credentials; DTLS needs only that it was authenticated.
-	r.shard.Until(t, "hello", func(m *transport.Mux, _ int64) bool { return m.Counters().HellosBeforeAnswer > 0 })
-	r.shard.Do(func(_ *transport.Mux, now int64) {
+	r.shard.Until(t, "hello", func(m *transport.Mux, _ mono.Time) bool { return m.Counters().HellosBeforeAnswer > 0 })
+	r.shard.Do(func(_ *transport.Mux, now mono.Time) {
 		if err := r.sess.SetRemote(r.peer.Params(transport.FingerprintOf(r.cert.Certificate[0])), now); err != nil {
 			t.Error(err)
 		}
@@ -363,7 +364,7 @@ func TestLimit(t *testing.T) {
 	fp := transport.FingerprintOf(r.cert.Certificate[0])
 	r.answer(fp)
 	hello := []byte{22, 0xfe, 0xfd, 0, 0, 0, 0, 0, 0, 0, 0, 0, 12, 1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0}
-	r.shard.Until(t, "path", func(*transport.Mux, int64) bool { _, ok := r.sess.Path(); return ok })
+	r.shard.Until(t, "path", func(*transport.Mux, mono.Time) bool { _, ok := r.sess.Path(); return ok })
 	r.peer.Send(hello) // the only place is taken by a client that goes no further
 	shardtest.Until(t, "running", func() bool { return r.shard.Pool.Stats().Running == 1 })
 
@@ -377,11 +378,11 @@ func TestLimit(t *testing.T) {
 		conn, err = r.dial() // repeats its ClientHello until there is room
 		done <- err
 	}()
-	r.shard.Until(t, "deferred", func(m *transport.Mux, _ int64) bool { return m.Counters().HandshakesDeferred > 0 })
+	r.shard.Until(t, "deferred", func(m *transport.Mux, _ mono.Time) bool { return m.Counters().HandshakesDeferred > 0 })
 	if st := r.shard.Pool.Stats(); st.Refused == 0 {
 		t.Errorf("stats %+v", st)
 	}
-	r.shard.Do(func(*transport.Mux, int64) { first.Close() })
+	r.shard.Do(func(*transport.Mux, mono.Time) { first.Close() })
 	if err := <-done; err != nil {
 		t.Fatal(err)
 	}
@@ -395,7 +396,7 @@ func TestLimit(t *testing.T) {
 // A handshake that comes to no end fails after a while, and leaves its place.
 func TestTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p, err := handshake.NewPool(handshake.Config{Limit: 1, Timeout: time.Second, Post: func(func(*transport.Mux, int64)) {}})
+		p, err := handshake.NewPool(handshake.Config{Limit: 1, Timeout: time.Second, Post: func(func(*transport.Mux, mono.Time)) {}})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -423,7 +424,7 @@ func TestTimeout(t *testing.T) {
 // when there is none.
 func TestStalledHandshakesMakeRoom(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p, err := handshake.NewPool(handshake.Config{Limit: 4, Post: func(func(*transport.Mux, int64)) {}})
+		p, err := handshake.NewPool(handshake.Config{Limit: 4, Post: func(func(*transport.Mux, mono.Time)) {}})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -458,8 +459,8 @@ func TestStalledHandshakesMakeRoom(t *testing.T) {
 
 // The queue of an association is bounded, and delivering never blocks.
 func TestQueueIsBounded(t *testing.T) {
-	posted := make(chan func(*transport.Mux, int64), 1000)
-	p, err := handshake.NewPool(handshake.Config{Post: func(f func(*transport.Mux, int64)) { posted <- f }})
+	posted := make(chan func(*transport.Mux, mono.Time), 1000)
+	p, err := handshake.NewPool(handshake.Config{Post: func(f func(*transport.Mux, mono.Time)) { posted <- f }})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -499,7 +500,7 @@ func TestClientCloses(t *testing.T) {
 func TestServerCloses(t *testing.T) {
 	r := newRig(t, handshake.Config{})
 	conn := r.connect()
-	r.shard.Do(func(*transport.Mux, int64) { r.sess.Close() })
+	r.shard.Do(func(*transport.Mux, mono.Time) { r.sess.Close() })
 	if _, err := conn.Read(make([]byte, 100)); !errors.Is(err, io.EOF) {
 		t.Errorf("client read %v, want EOF after close_notify", err)
 	}
@@ -513,7 +514,7 @@ func TestNoGoroutineLeft(t *testing.T) {
 	t.Run("rig", func(t *testing.T) {
 		r := newRig(t, handshake.Config{})
 		conn := r.connect()
-		r.shard.Do(func(m *transport.Mux, now int64) {
+		r.shard.Do(func(m *transport.Mux, now mono.Time) {
 			for id := transport.SessionID(100); id < 110; id++ { // handshakes that never get anywhere
 				if !r.shard.Pool.Start(id, transport.FingerprintOf([]byte("x")), netip.Addr{}) {
 					t.Error("not started")
@@ -531,7 +532,7 @@ func TestNoGoroutineLeft(t *testing.T) {
 }
 
 func TestConfigIsChecked(t *testing.T) {
-	post := func(func(*transport.Mux, int64)) {}
+	post := func(func(*transport.Mux, mono.Time)) {}
 	rsaKey, err := rsa.GenerateKey(rand.Reader, 2048)
 	if err != nil {
 		t.Fatal(err)
@@ -558,7 +559,7 @@ func TestKeysComeBeforeTheLastFlight(t *testing.T) {
 		sess, ready := r.sess, make(chan bool, 16)
 		r.peer.Drop = func(b []byte) bool {
 			if b[0] == 20 { // ChangeCipherSpec
-				r.shard.Do(func(*transport.Mux, int64) { ready <- sess.Sender() != nil })
+				r.shard.Do(func(*transport.Mux, mono.Time) { ready <- sess.Sender() != nil })
 			}
 			return false
 		}

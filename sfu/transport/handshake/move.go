@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/sotto-edge/sotto/internal/format/plain"
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/transport"
 )
 
@@ -87,7 +88,7 @@ func (p *Pool) Import(id transport.SessionID, state []byte) (data net.Conn, inte
 
 // postRecord sends a record unless its association has ended by then.
 func (p *Pool) postRecord(id transport.SessionID, k *parked, record []byte) {
-	p.cfg.Post(func(m *transport.Mux, now int64) {
+	p.cfg.Post(func(m *transport.Mux, now mono.Time) {
 		if p.owner(id) == k {
 			m.HandshakePacket(id, record, now)
 		}

@@ -4,11 +4,12 @@ import (
 	"encoding/binary"
 	"testing"
 
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/transport"
 )
 
 func newIdlePool(t testing.TB) *Pool {
-	p, err := NewPool(Config{Post: func(func(*transport.Mux, int64)) {}})
+	p, err := NewPool(Config{Post: func(func(*transport.Mux, mono.Time)) {}})
 	if err != nil {
 		t.Fatal(err)
 	}

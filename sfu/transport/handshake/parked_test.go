@@ -13,6 +13,7 @@ import (
 
 	"github.com/pion/dtls/v3"
 
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/transport"
 	"github.com/sotto-edge/sotto/sfu/transport/handshake"
 	"github.com/sotto-edge/sotto/sfu/transport/internal/shardtest"
@@ -104,7 +105,7 @@ func TestParkedCloses(t *testing.T) {
 			t.Run("server", func(t *testing.T) {
 				r := newRig(t, handshake.Config{})
 				conn, _ := r.tapped(dtls.WithCipherSuites(suite))
-				r.shard.Do(func(*transport.Mux, int64) { r.sess.Close() })
+				r.shard.Do(func(*transport.Mux, mono.Time) { r.sess.Close() })
 				if _, err := conn.Read(make([]byte, 100)); err == nil {
 					t.Error("client got data")
 				}
@@ -223,7 +224,7 @@ func TestCloseAtOnce(t *testing.T) {
 			t.Fatal(err)
 		}
 		sess := r.sess
-		r.shard.Until(t, "closed", func(*transport.Mux, int64) bool {
+		r.shard.Until(t, "closed", func(*transport.Mux, mono.Time) bool {
 			return sess.State() == transport.StateClosed || sess.State() == transport.StateFailed
 		})
 	}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/net/stun"
 	"github.com/sotto-edge/sotto/internal/net/udp"
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/perc/srtp"
 	"github.com/sotto-edge/sotto/sfu/transport"
 )
@@ -95,7 +96,7 @@ func (h *Shaker) End(id transport.SessionID) { h.Ended = append(h.Ended, id) }
 
 // Check is what an Agent saw of one of the server's Binding requests.
 type Check struct {
-	At           int64
+	At           mono.Time
 	Tx           stun.TxID
 	UseCandidate bool
 	Nomination   uint32
@@ -167,7 +168,7 @@ func (a *Agent) Request(change ...func(*stun.Builder)) []byte {
 }
 
 // Receive takes a datagram of the server's and returns the client's replies.
-func (a *Agent) Receive(b []byte, now int64) (replies [][]byte) {
+func (a *Agent) Receive(b []byte, now mono.Time) (replies [][]byte) {
 	if udp.Classify(b) != udp.KindSTUN {
 		a.Other = append(a.Other, slices.Clone(b))
 		return nil

@@ -13,6 +13,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/net/pktbuf"
 	"github.com/sotto-edge/sotto/internal/net/udp"
+	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/transport"
 	"github.com/sotto-edge/sotto/sfu/transport/handshake"
 )
@@ -38,7 +39,7 @@ type Shard struct {
 	epoch time.Time
 
 	mu      sync.Mutex
-	queue   []func(m *transport.Mux, now int64)
+	queue   []func(m *transport.Mux, now mono.Time)
 	stopped bool
 	done    chan struct{}
 	once    sync.Once
@@ -79,7 +80,7 @@ func New(t testing.TB, cfg Config) *Shard {
 func (s *Shard) Addr() netip.AddrPort { return s.addr }
 
 // Post queues f for the shard's goroutine.
-func (s *Shard) Post(f func(m *transport.Mux, now int64)) {
+func (s *Shard) Post(f func(m *transport.Mux, now mono.Time)) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if !s.stopped {
@@ -90,9 +91,9 @@ func (s *Shard) Post(f func(m *transport.Mux, now int64)) {
 
 // Do runs f on the shard's goroutine and waits for it. On a stopped shard nothing
 // happens.
-func (s *Shard) Do(f func(m *transport.Mux, now int64)) {
+func (s *Shard) Do(f func(m *transport.Mux, now mono.Time)) {
 	ran := make(chan struct{})
-	s.Post(func(m *transport.Mux, now int64) {
+	s.Post(func(m *transport.Mux, now mono.Time) {
 		f(m, now)
 		close(ran)
 	})
@@ -103,10 +104,10 @@ func (s *Shard) Do(f func(m *transport.Mux, now int64)) {
 }
 
 // Until waits for a condition that is asked on the shard's goroutine.
-func (s *Shard) Until(t testing.TB, what string, cond func(m *transport.Mux, now int64) bool) {
+func (s *Shard) Until(t testing.TB, what string, cond func(m *transport.Mux, now mono.Time) bool) {
 	t.Helper()
 	Until(t, what, func() (ok bool) {
-		s.Do(func(m *transport.Mux, now int64) { ok = cond(m, now) })
+		s.Do(func(m *transport.Mux, now mono.Time) { ok = cond(m, now) })
 		return ok
 	})
 }
@@ -146,15 +147,15 @@ func (s *Shard) run() {
 		s.sock.Flush()
 		if n == 0 && len(queue) == 0 {
 			wait := time.Duration(-1)
-			if next := s.mux.NextDeadline(); next != transport.Never {
-				wait = max(0, time.Duration(next-s.now()))
+			if next := s.mux.NextDeadline(); next != mono.Never {
+				wait = max(0, next.Sub(s.now()))
 			}
 			s.sock.Wait(wait)
 		}
 	}
 }
 
-func (s *Shard) now() int64 { return int64(time.Since(s.epoch)) + 1 }
+func (s *Shard) now() mono.Time { return mono.Time(time.Since(s.epoch) + 1) }
 
 // Until waits for a condition. It asks again every few milliseconds.
 func Until(t testing.TB, what string, cond func() bool) {
