@@ -57,7 +57,7 @@ type TURN struct {
 	Realm           string   `toml:"realm" console:"true" doc:"Authentication realm of users and secrets."`
 	Users           []string `toml:"users" console:"true" secret:"true" doc:"Static credentials, each as \"name:password\", or as \"name:0xKEY\" with the hexadecimal MD5 of name:realm:password. Reloaded on SIGHUP."`
 	Secrets         []string `toml:"secrets" console:"true" secret:"true" doc:"Shared secrets for time-limited credentials (coturn's static-auth-secret), at least 16 characters each. All of them are accepted, so a secret can be rotated. Reloaded on SIGHUP."`
-	RelayAddresses  []string `toml:"relay_addresses" doc:"Local addresses to relay from, one per address family. Empty selects the machine's public address of each family, or else its first."`
+	RelayAddresses  []string `toml:"relay_addresses" doc:"Local addresses to relay from. A client gets the one that it called, or else the first of the family. Empty selects the machine's public address of each family, or else its first."`
 	FirstPort       int      `toml:"first_port" console:"true" doc:"Lowest UDP or TCP port of relayed addresses; at least 1024."`
 	LastPort        int      `toml:"last_port" console:"true" doc:"Highest port of relayed addresses."`
 	AllowPeers      []string `toml:"allow_peers" doc:"Peer networks, such as \"10.1.0.0/16\", to relay to even though they are private or local to this machine. An entry such as \"203.0.113.5:10000\" or \"self:20000-40000\" opens only those UDP ports; self stands for this machine, also behind a 1:1 NAT. The entry \"allocations\" lets clients reach each other even if deny_peers covers this machine."`

@@ -69,6 +69,31 @@ func TestIPv6OnlyHost(t *testing.T) {
 	}
 }
 
+// A client that calls a floating address is relayed from it, unless relay_addresses excludes it.
+func TestRelayFromCalledAddress(t *testing.T) {
+	suite.Require(t, suite.TURN)
+	t.Parallel()
+	const floatingIP = "198.18.0.7"
+	for name, c := range map[string]struct{ setting, want string }{
+		"default":  {"", floatingIP},
+		"listed":   {fmt.Sprintf("relay_addresses = [%q, %q]", serverIP, floatingIP), floatingIP},
+		"excluded": {fmt.Sprintf("relay_addresses = [%q]", serverIP), serverIP},
+	} {
+		t.Run(name, func(t *testing.T) {
+			l := newTopology(t)
+			l.server.IP("addr add " + floatingIP + "/32 dev eth0")
+			l.serve("addresses-at-boot", c.setting)
+			primary := l.dial("udp", server, "ann").Allocate(UDP)
+			expectRelayedAt(t, primary, serverIP)
+			for _, network := range []string{"udp", "tcp"} {
+				floating := l.dial(network, floatingIP+":3478", "bob").Allocate(UDP)
+				expectRelayedAt(t, floating, c.want)
+				Exchange(l.dial("udp", server, "ann").Allocate(UDP), floating)
+			}
+		})
+	}
+}
+
 func TestDefaultFamilyOfClient(t *testing.T) {
 	suite.Require(t, suite.TURN)
 	l := newTopology(t)
