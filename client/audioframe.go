@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"github.com/pion/rtp"
-	"github.com/pion/webrtc/v4"
 
 	irtp "github.com/sotto-edge/sotto/internal/media/rtp"
+	"github.com/sotto-edge/sotto/perc/frame"
 )
 
 // AudioFrame is one Opus packet with its audio level.
@@ -30,7 +30,7 @@ func WriteAudioFrame(t *LocalTrack, f AudioFrame) error {
 	if t.ended.Load() {
 		return ErrClosed
 	}
-	if t.codec.kind() != webrtc.RTPCodecTypeAudio {
+	if t.codec != frame.Opus {
 		return fmt.Errorf("client: %s is not an audio track", t.source)
 	}
 	if f.Gap > 0 {

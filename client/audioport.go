@@ -7,7 +7,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/pion/rtp"
 	"github.com/pion/webrtc/v4"
 
 	"github.com/sotto-edge/sotto/client/audioport"
@@ -196,7 +195,7 @@ func (p *portSession) ReadFrames(frames []audioport.IncomingFrame) []audioport.I
 			codec = frame.RED
 		}
 		p.assembled = r.assembler.Add(p.assembled[:0], rtpframe.Packet{
-			Packet: &rtp.Packet{Header: rtp.Header{Timestamp: packet.Timestamp}, Payload: packet.Payload}, Codec: codec, Arrived: packet.Arrived,
+			Timestamp: packet.Timestamp, Payload: packet.Payload, Codec: codec, Arrived: packet.Arrived,
 		})
 		for _, in := range p.assembled {
 			if f, ok := r.decryptFrame(in, p.keys); ok {

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
-	"strings"
 
 	"github.com/pion/interceptor"
 	"github.com/pion/interceptor/pkg/nack"
@@ -12,89 +11,50 @@ import (
 	"github.com/pion/interceptor/pkg/twcc"
 	"github.com/pion/logging"
 	"github.com/pion/rtp"
-	"github.com/pion/rtp/codecs"
 	"github.com/pion/webrtc/v4"
 
 	irtp "github.com/sotto-edge/sotto/internal/media/rtp"
-	"github.com/sotto-edge/sotto/internal/media/rtpframe"
-	"github.com/sotto-edge/sotto/perc/frame"
 )
-
-// codec is what the client can send.
-type codec struct {
-	webrtc.RTPCodecParameters
-	rtx     webrtc.PayloadType // 0: none
-	payload func() rtp.Payloader
-}
 
 var videoFeedback = []webrtc.RTCPFeedback{
 	{Type: "nack"}, {Type: "nack", Parameter: "pli"}, {Type: "ccm", Parameter: "fir"}, {Type: "transport-cc"},
 }
 
-// known are the codecs by their name in publications. The payload types are the server's; pion would map others.
-var known = map[string]codec{
-	"opus": audio(111, webrtc.MimeTypeOpus, "minptime=10;useinbandfec=1", func() rtp.Payloader { return &codecs.OpusPayloader{} }),
-	"vp8":  video(96, webrtc.MimeTypeVP8, "", func() rtp.Payloader { return &codecs.VP8Payloader{EnablePictureID: true} }),
-	"vp9":  video(98, webrtc.MimeTypeVP9, "profile-id=0", func() rtp.Payloader { return &codecs.VP9Payloader{} }),
-	"h264": video(102, webrtc.MimeTypeH264, "level-asymmetry-allowed=1;packetization-mode=1;profile-level-id=42e01f",
-		func() rtp.Payloader { return &rtpframe.H264Payloader{} }),
-	"av1": video(45, webrtc.MimeTypeAV1, "level-idx=5;profile=0;tier=0", func() rtp.Payloader { return &codecs.AV1Payloader{} }),
-}
-
-// frameCodecs are the frame formats by payload type.
-var frameCodecs = map[uint8]frame.Codec{63: frame.RED, 111: frame.Opus, 96: frame.VP8, 98: frame.VP9, 102: frame.H264, 45: frame.AV1}
-
-// order is that of registration.
-var order = []string{"opus", "vp8", "vp9", "h264", "av1"}
-
-func audio(pt webrtc.PayloadType, mime, fmtp string, payload func() rtp.Payloader) codec {
-	return codec{payload: payload, RTPCodecParameters: webrtc.RTPCodecParameters{
-		PayloadType: pt, RTPCodecCapability: webrtc.RTPCodecCapability{
-			MimeType: mime, ClockRate: 48000, Channels: 2, SDPFmtpLine: fmtp, RTCPFeedback: []webrtc.RTCPFeedback{{Type: "transport-cc"}},
-		},
-	}}
-}
-
-func video(pt webrtc.PayloadType, mime, fmtp string, payload func() rtp.Payloader) codec {
-	return codec{rtx: pt + 1, payload: payload, RTPCodecParameters: webrtc.RTPCodecParameters{
-		PayloadType: pt, RTPCodecCapability: webrtc.RTPCodecCapability{
-			MimeType: mime, ClockRate: 90000, SDPFmtpLine: fmtp, RTCPFeedback: videoFeedback,
-		},
-	}}
-}
-
-func (c codec) kind() webrtc.RTPCodecType {
-	if strings.HasPrefix(c.MimeType, "audio/") {
-		return webrtc.RTPCodecTypeAudio
+// describeCodec returns a codec's row of the table in pion's terms. The payload type is the server's.
+func describeCodec(c irtp.Codec) webrtc.RTPCodecParameters {
+	info, feedback := irtp.Describe(c), videoFeedback
+	if info.Kind == irtp.KindAudio {
+		feedback = []webrtc.RTCPFeedback{{Type: "transport-cc"}}
 	}
-	return webrtc.RTPCodecTypeVideo
-}
-
-// retransmission is the codec's retransmission format (RFC 4588 §8.1).
-func (c codec) retransmission() webrtc.RTPCodecParameters {
-	return webrtc.RTPCodecParameters{PayloadType: c.rtx, RTPCodecCapability: webrtc.RTPCodecCapability{
-		MimeType: webrtc.MimeTypeRTX, ClockRate: c.ClockRate, SDPFmtpLine: "apt=" + strconv.Itoa(int(c.PayloadType)),
+	return webrtc.RTPCodecParameters{PayloadType: webrtc.PayloadType(info.PayloadType), RTPCodecCapability: webrtc.RTPCodecCapability{
+		MimeType: info.Kind.String() + "/" + info.Name, ClockRate: info.ClockRate, Channels: info.Channels, SDPFmtpLine: info.FMTP, RTCPFeedback: feedback,
 	}}
 }
 
-// preference is the codec with its retransmission format.
-func (c codec) preference() []webrtc.RTPCodecParameters {
-	if c.rtx == 0 {
-		return []webrtc.RTPCodecParameters{c.RTPCodecParameters}
+// describeWithRTX returns a codec and, if it has one, its retransmission format (RFC 4588 §8.1).
+func describeWithRTX(c irtp.Codec) []webrtc.RTPCodecParameters {
+	info, formats := irtp.Describe(c), []webrtc.RTPCodecParameters{describeCodec(c)}
+	if info.RTX == 0 {
+		return formats
 	}
-	return []webrtc.RTPCodecParameters{c.RTPCodecParameters, c.retransmission()}
+	return append(formats, webrtc.RTPCodecParameters{PayloadType: webrtc.PayloadType(info.RTX), RTPCodecCapability: webrtc.RTPCodecCapability{
+		MimeType: webrtc.MimeTypeRTX, ClockRate: info.ClockRate, SDPFmtpLine: "apt=" + strconv.Itoa(int(info.PayloadType)),
+	}})
 }
 
-// register tells pion which codecs and header extensions there are. RED is only received, and only
+// register registers the codecs and header extensions with pion. RED is only received, and only
 // Stream.ReadFrame unpacks it.
 func register(e *webrtc.MediaEngine, withRED bool) error {
 	var errs []error
 	if withRED {
-		errs = append(errs, e.RegisterCodec(audio(63, "audio/red", "111/111", nil).RTPCodecParameters, webrtc.RTPCodecTypeAudio))
+		errs = append(errs, e.RegisterCodec(describeCodec(irtp.RED), webrtc.RTPCodecTypeAudio))
 	}
-	for _, name := range order {
-		for _, p := range known[name].preference() {
-			errs = append(errs, e.RegisterCodec(p, known[name].kind()))
+	for c := range irtp.Codecs() {
+		if c == irtp.RED {
+			continue
+		}
+		for _, p := range describeWithRTX(c) {
+			errs = append(errs, e.RegisterCodec(p, webrtc.NewRTPCodecType(c.Kind().String())))
 		}
 	}
 	for _, x := range []struct {

@@ -14,6 +14,8 @@ import (
 	"github.com/pion/rtp"
 
 	"github.com/sotto-edge/sotto/client/internal/e2ee"
+	"github.com/sotto-edge/sotto/client/internal/packetizer"
+	irtp "github.com/sotto-edge/sotto/internal/media/rtp"
 	"github.com/sotto-edge/sotto/internal/media/rtpframe"
 	"github.com/sotto-edge/sotto/perc/frame"
 	"github.com/sotto-edge/sotto/signaling/wire"
@@ -98,7 +100,10 @@ func (s *Stream) assembleFrames(ctx context.Context) error {
 		if !open {
 			return io.EOF
 		}
-		r.assembled = r.assembler.Add(r.assembled, rtpframe.Packet{Packet: p.Packet, Codec: frameCodecs[p.PayloadType], Arrived: p.Arrived})
+		r.assembled = r.assembler.Add(r.assembled, rtpframe.Packet{
+			Codec: irtp.CodecByPayloadType(p.PayloadType), SequenceNumber: p.SequenceNumber, Timestamp: p.Timestamp, Marker: p.Marker,
+			Payload: p.Payload, Arrived: p.Arrived,
+		})
 	}
 	if len(r.assembled) == 0 && r.assembler.Lost() {
 		s.requestKeyFrameSoon()
@@ -150,7 +155,7 @@ type frameWriter struct {
 	mu          sync.Mutex
 	encryptor   *e2ee.Encryptor // of the current session; nil unless the client encrypts the track
 	overhead    uint16          // bytes that PERC adds to each packet
-	packetizers [maxLayers]*rtpframe.Packetizer
+	packetizers [maxLayers]*packetizer.Packetizer
 	dropped     bool // the previous frame, for lack of a key
 	encrypted   bool // the previous frame
 }
@@ -184,7 +189,7 @@ func (t *LocalTrack) packetizeFrame(layer int, data []byte, duration time.Durati
 	w := &t.frames
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	sent, codec := data, frameCodecs[uint8(t.codec.PayloadType)]
+	sent, codec := data, t.codec
 	if w.encryptor != nil && len(data) > 0 {
 		if sent, err = w.encryptor.Encrypt(codec, data); err != nil {
 			return nil, err
@@ -197,9 +202,9 @@ func (t *LocalTrack) packetizeFrame(layer int, data []byte, duration time.Durati
 		w.dropped, w.encrypted = sent == nil, sent != nil && !plaintext
 	}
 	if w.packetizers[layer] == nil {
-		w.packetizers[layer] = rtpframe.NewPacketizer(t.codec.payload(), t.codec.ClockRate, w.overhead)
+		w.packetizers[layer] = packetizer.New(codec, w.overhead)
 	}
-	packets := w.packetizers[layer].Packetize(data, sent, uint32(duration.Seconds()*float64(t.codec.ClockRate)+0.5)) // a dropped frame advances the clock too
+	packets := w.packetizers[layer].Packetize(data, sent, uint32(duration.Seconds()*float64(codec.ClockRate())+0.5)) // a dropped frame advances the clock too
 	if w.encryptor != nil && len(data) > 0 && sent == nil && w.encryptor.AwaitsConsent() {
 		return nil, ErrNoConsent
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/pion/sdp/v3"
 	"github.com/pion/webrtc/v4"
 
+	"github.com/sotto-edge/sotto/client/internal/packetizer"
 	irtp "github.com/sotto-edge/sotto/internal/media/rtp"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
@@ -25,7 +26,7 @@ const queuedFeedback = 256
 type LocalTrack struct {
 	publication Publication // Muted is that at the start of the current session
 	source      wire.Source
-	codec       codec
+	codec       irtp.Codec
 	id          atomic.Pointer[string]
 	wanted      atomic.Int32 // layers that are of use to anybody; 0: all
 
@@ -38,19 +39,17 @@ type LocalTrack struct {
 }
 
 func newLocalTrack(p Publication) (*LocalTrack, error) {
-	name := strings.ToLower(p.Codec)
-	sound := p.Source == wire.Microphone || p.Source == wire.ScreenAudio
-	if name == "" {
-		name = "vp8"
-		if sound {
-			name = "opus"
-		}
+	codec, kind := irtp.VP8, irtp.KindVideo
+	if p.Source == wire.Microphone || p.Source == wire.ScreenAudio {
+		codec, kind = irtp.Opus, irtp.KindAudio
 	}
-	k, ok := known[name]
-	if !ok || sound != (k.kind() == webrtc.RTPCodecTypeAudio) {
+	if p.Codec != "" {
+		codec = irtp.ParseCodec(p.Codec)
+	}
+	if !packetizer.Supports(codec) || codec.Kind() != kind || strings.Contains(p.Codec, "/") {
 		return nil, fmt.Errorf("client: codec %q is not supported for source %s", p.Codec, p.Source)
 	}
-	return &LocalTrack{publication: p, source: p.Source, codec: k, keys: make(chan struct{}, 1), feedback: newQueue[rtcp.Packet](queuedFeedback)}, nil
+	return &LocalTrack{publication: p, source: p.Source, codec: codec, keys: make(chan struct{}, 1), feedback: newQueue[rtcp.Packet](queuedFeedback)}, nil
 }
 
 // ID returns the track ID, or "" until the server has assigned one. A rejoin changes it.
@@ -184,7 +183,7 @@ type binding struct {
 	layers  []*webrtc.TrackLocalStaticRTP
 	numbers []numbering // of each layer
 	rids    []string
-	codec   webrtc.PayloadType
+	codec   irtp.Codec
 	owner   atomic.Pointer[LocalTrack]
 	dead    bool // the m-line was inactive meanwhile
 }
@@ -234,10 +233,10 @@ func (b *binding) carry(m *media, mid string, t *LocalTrack, rids []string) (*bi
 		return nil, fmt.Errorf("no transceiver for m-section %s", mid)
 	}
 	x := m.pc.GetTransceivers()[i]
-	if err := x.SetCodecPreferences(t.codec.preference()); err != nil {
+	if err := x.SetCodecPreferences(describeWithRTX(t.codec)); err != nil {
 		return nil, err
 	}
-	if b != nil && !b.dead && b.codec == t.codec.PayloadType && slices.Equal(b.rids, rids) {
+	if b != nil && !b.dead && b.codec == t.codec && slices.Equal(b.rids, rids) {
 		b.take(t) // one ended and another began between two offers
 		return b, nil
 	}
@@ -252,7 +251,7 @@ func (b *binding) carry(m *media, mid string, t *LocalTrack, rids []string) (*bi
 		if err := b.sender.ReplaceTrack(l); err != nil {
 			return nil, err
 		}
-		b.layers, b.codec = []*webrtc.TrackLocalStaticRTP{l}, t.codec.PayloadType
+		b.layers, b.codec = []*webrtc.TrackLocalStaticRTP{l}, t.codec
 		b.take(t)
 		return b, nil
 	}
@@ -265,11 +264,11 @@ func (b *binding) carry(m *media, mid string, t *LocalTrack, rids []string) (*bi
 
 func layer(t *LocalTrack, rid string) (*webrtc.TrackLocalStaticRTP, error) {
 	// One id for all layers: they are encodings of one track.
-	return webrtc.NewTrackLocalStaticRTP(t.codec.RTPCodecCapability, string(t.source), "sotto", webrtc.WithRTPStreamID(rid))
+	return webrtc.NewTrackLocalStaticRTP(describeCodec(t.codec).RTPCodecCapability, string(t.source), "sotto", webrtc.WithRTPStreamID(rid))
 }
 
 func newBinding(m *media, x *webrtc.RTPTransceiver, t *LocalTrack, rids []string) (*binding, error) {
-	b := &binding{mid: x.Mid(), ids: map[string]uint8{}, rids: rids, codec: t.codec.PayloadType}
+	b := &binding{mid: x.Mid(), ids: map[string]uint8{}, rids: rids, codec: t.codec}
 	if len(rids) == 0 {
 		rids = []string{""}
 	}

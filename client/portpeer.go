@@ -84,7 +84,7 @@ func (p *portSession) divertAudio(mid string, packet Packet) bool {
 		return false
 	}
 	a, ok := p.transport.(*peerAudio)
-	codec := frameCodecs[packet.PayloadType]
+	codec := irtp.CodecByPayloadType(packet.PayloadType)
 	if !ok || codec != frame.Opus && codec != frame.RED || len(packet.Payload) == 0 {
 		return false
 	}

@@ -228,10 +228,10 @@ type Fingerprint struct {
 type Section struct {
 	MID        string
 	Kind       Kind
-	Direction  Direction // as the server sees it
-	Source     Source    // RecvOnly: what belongs here
-	Track      TrackID   // RecvOnly: the publication that this section is for
-	Codecs     []Codec   // in the order of preference
+	Direction  Direction       // as the server sees it
+	Source     Source          // RecvOnly: what belongs here
+	Track      TrackID         // RecvOnly: the publication that this section is for
+	Codecs     []PayloadFormat // in the order of preference
 	Extensions []Extension
 	RIDs       []string // RecvOnly with simulcast, and Inactive after it: from the lowest resolution to the highest
 	SSRC       uint32   // SendOnly
@@ -244,8 +244,9 @@ type Section struct {
 	Protocol   string   // of the m-line; empty: UDP/TLS/RTP/SAVPF
 }
 
-// Codec is one payload type of a section.
-type Codec struct {
+// PayloadFormat is one payload type of an m-section, as SDP describes it. A client may offer formats
+// that are not in the codec table.
+type PayloadFormat struct {
 	PayloadType uint8
 	Name        string // encoding name as in SDP: "opus", "VP8"
 	ClockRate   int
@@ -274,7 +275,7 @@ type AnswerSection struct {
 	MID        string
 	Rejected   bool
 	Direction  Direction // as the client sees it
-	Codecs     []Codec
+	Codecs     []PayloadFormat
 	Extensions []Extension
 	RIDs       []string // that the client will send, in its order
 	SSRCs      []uint32 // of media, in the order of the answer, retransmission streams left out

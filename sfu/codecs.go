@@ -9,28 +9,58 @@ import (
 
 // Payload types and extension ids are the same in every offer, so that a packet's bytes mean the same in every session.
 var (
-	videoFeedback = []string{"nack", "nack pli", "ccm fir", "transport-cc"}
+	opus = describeCodec(rtp.Opus)
+	// vp8 is the video codec that every browser has.
+	vp8 = describeCodec(rtp.VP8)
+	// flexFEC is what the node generates for subscribers (sfu/flexfec). The repair window, in
+	// microseconds, is the one that Chromium offers.
+	flexFEC = PayloadFormat{PayloadType: 49, Name: "flexfec-03", ClockRate: 90000, FMTP: "repair-window=10000000"}
 
-	// usedtx asks the publisher to pause in silence (RFC 7587 §3.1.3). Screen audio cannot be exempted, because a payload type
-	// has one configuration in a BUNDLE group (RFC 8843 §9.1.1).
-	opus = Codec{PayloadType: 111, Name: "opus", ClockRate: 48000, Channels: 2, FMTP: "minptime=10;useinbandfec=1;usedtx=1", Feedback: []string{"transport-cc"}}
-	// What was said is said again in the next packet, or the next two. Before Opus: Chromium sends what comes first. Where it is not
-	// needed, the node takes it off again (sfu/forward).
-	red  = Codec{PayloadType: 63, Name: "red", ClockRate: 48000, Channels: 2, FMTP: "111/111", Feedback: []string{"transport-cc"}}
-	vp8  = Codec{PayloadType: 96, Name: "VP8", ClockRate: 90000, RTX: 97, Feedback: videoFeedback}
-	vp9  = Codec{PayloadType: 98, Name: "VP9", ClockRate: 90000, FMTP: "profile-id=0", RTX: 99, Feedback: videoFeedback}
-	h264 = Codec{
-		PayloadType: 102, Name: "H264", ClockRate: 90000, RTX: 103, Feedback: videoFeedback,
-		FMTP: "level-asymmetry-allowed=1;packetization-mode=1;profile-level-id=42e01f",
-	}
-	av1 = Codec{PayloadType: 45, Name: "AV1", ClockRate: 90000, FMTP: "level-idx=5;profile=0;tier=0", RTX: 46, Feedback: videoFeedback}
-	// Parity that the node makes for receivers (sfu/flexfec). The window, in microseconds, is the one that Chromium names.
-	flexFEC = Codec{PayloadType: 49, Name: "flexfec-03", ClockRate: 90000, FMTP: "repair-window=10000000"}
-
-	audioCodecs     = []Codec{red, opus}
-	videoCodecs     = []Codec{vp8, vp9, h264, av1}
-	videoSlotCodecs = slices.Concat(videoCodecs, []Codec{flexFEC})
+	// RED precedes Opus because Chromium sends the first format. The node removes the redundancy for
+	// subscribers that do not need it (sfu/forward).
+	audioCodecs     = []PayloadFormat{describeCodec(rtp.RED), opus}
+	videoCodecs     = describeVideoCodecs()
+	videoSlotCodecs = slices.Concat(videoCodecs, []PayloadFormat{flexFEC})
 )
+
+// describeCodec returns the payload format that the node offers for a row of the codec table.
+func describeCodec(c rtp.Codec) PayloadFormat {
+	info := rtp.Describe(c)
+	format := PayloadFormat{
+		PayloadType: info.PayloadType, Name: info.Name, ClockRate: int(info.ClockRate), Channels: int(info.Channels),
+		FMTP: info.FMTP, RTX: info.RTX, Feedback: []string{"transport-cc"},
+	}
+	if info.Kind == rtp.KindVideo {
+		format.Feedback = []string{"nack", "nack pli", "ccm fir", "transport-cc"}
+	}
+	if c == rtp.Opus {
+		// usedtx asks the publisher to pause in silence (RFC 7587 §3.1.3). Screen audio cannot be exempted,
+		// because a payload type has one configuration in a BUNDLE group (RFC 8843 §9.1.1).
+		format.FMTP += ";usedtx=1"
+	}
+	return format
+}
+
+func describeVideoCodecs() (formats []PayloadFormat) {
+	for c := range rtp.Codecs() {
+		if c.Kind() == rtp.KindVideo {
+			formats = append(formats, describeCodec(c))
+		}
+	}
+	return formats
+}
+
+// CodecNames returns the values that Publish.Codec may have for a kind of media, the default first.
+func CodecNames(kind Kind) (names []string) {
+	formats := videoCodecs
+	if kind == Audio {
+		formats = []PayloadFormat{opus}
+	}
+	for _, f := range formats {
+		names = append(names, strings.ToLower(f.Name))
+	}
+	return names
+}
 
 // Extension ids.
 const (
@@ -65,39 +95,39 @@ var (
 var simulcastRIDs = []string{"q", "h", "f"}
 
 // flexFECOf finds FlexFEC among the formats of a client; the payload type is 0 if it is not there.
-func flexFECOf(codecs []Codec) Codec {
+func flexFECOf(codecs []PayloadFormat) PayloadFormat {
 	for _, c := range codecs {
 		if strings.EqualFold(c.Name, flexFEC.Name) && c.ClockRate == flexFEC.ClockRate {
 			c.RTX, c.Feedback = 0, nil
 			return c
 		}
 	}
-	return Codec{}
+	return PayloadFormat{}
 }
 
 // publishCodecs returns the codecs to offer a publisher: the one it prefers, then the one that every browser has.
-func publishCodecs(p *Publish) ([]Codec, error) {
+func publishCodecs(p *Publish) ([]PayloadFormat, error) {
 	preferred := p.Codec
 	if p.Source.Kind() == Audio {
 		switch {
 		case preferred != "" && !strings.EqualFold(preferred, opus.Name):
 			return nil, ErrUnsupportedCodec
 		case p.Encrypted:
-			return []Codec{opus}, nil
+			return []PayloadFormat{opus}, nil
 		}
 		return audioCodecs, nil
 	}
 	if preferred == "" {
-		return []Codec{vp8}, nil
+		return []PayloadFormat{vp8}, nil
 	}
 	for _, c := range videoCodecs {
 		if !strings.EqualFold(c.Name, preferred) {
 			continue
 		}
 		if c.PayloadType == vp8.PayloadType {
-			return []Codec{vp8}, nil
+			return []PayloadFormat{vp8}, nil
 		}
-		return []Codec{c, vp8}, nil
+		return []PayloadFormat{c, vp8}, nil
 	}
 	return nil, ErrUnsupportedCodec
 }

@@ -201,7 +201,7 @@ func (n *negotiation) applyAnswer(g *agreement) (newSlots bool) {
 }
 
 // codecMaps lists what an answer accepted of the codecs in offered, in the answer's order.
-func codecMaps(as *AnswerSection, offered ...[]Codec) []forward.CodecMap {
+func codecMaps(as *AnswerSection, offered ...[]PayloadFormat) []forward.CodecMap {
 	if as.Rejected || as.Direction == Inactive {
 		return nil
 	}

@@ -281,7 +281,7 @@ func (a *answering) agreeExtensions(cs *ClientSection, audio, video []Extension)
 // agreeCongestion takes feedback by stream from a client that offers it for all that it receives, and nothing better.
 func (a *answering) agreeCongestion(cs *ClientSection, answer *Section) {
 	if hasTransportCC(answer.Extensions) ||
-		slices.ContainsFunc(cs.Codecs, func(c Codec) bool { return !slices.Contains(c.Feedback, FeedbackCongestion) }) {
+		slices.ContainsFunc(cs.Codecs, func(c PayloadFormat) bool { return !slices.Contains(c.Feedback, FeedbackCongestion) }) {
 		return
 	}
 	a.stream = true

@@ -29,11 +29,11 @@ func clientOffer(d sfu.Direction, change ...func(*sfu.ClientOffer)) sfu.ClientOf
 		ICE:         sfu.ICEParams{Ufrag: "clnt", Pwd: "clientpassword22charsX"},
 		Fingerprint: sfu.Fingerprint{Algorithm: "sha-256", Value: "00" + repeat(":01", 31)},
 		Sections: []sfu.ClientSection{
-			{Kind: sfu.Audio, AnswerSection: sfu.AnswerSection{MID: "a", Direction: d, Extensions: ext, Codecs: []sfu.Codec{
+			{Kind: sfu.Audio, AnswerSection: sfu.AnswerSection{MID: "a", Direction: d, Extensions: ext, Codecs: []sfu.PayloadFormat{
 				{PayloadType: 0, Name: "PCMU", ClockRate: 8000},
 				{PayloadType: 120, Name: "OPUS", ClockRate: 48000, Channels: 2, FMTP: "stereo=1", Feedback: []string{"transport-cc", "nack"}},
 			}}},
-			{Kind: sfu.Video, AnswerSection: sfu.AnswerSection{MID: "v", Direction: d, Extensions: ext, SSRCs: []uint32{77}, RTXSSRC: 78, Codecs: []sfu.Codec{
+			{Kind: sfu.Video, AnswerSection: sfu.AnswerSection{MID: "v", Direction: d, Extensions: ext, SSRCs: []uint32{77}, RTXSSRC: 78, Codecs: []sfu.PayloadFormat{
 				{PayloadType: 100, Name: "H264", ClockRate: 90000, FMTP: "packetization-mode=2;profile-level-id=42e01f"},
 				{PayloadType: 101, Name: "H264", ClockRate: 90000, FMTP: "packetization-mode=1;profile-level-id=64001f"},
 				{PayloadType: 102, Name: "H264", ClockRate: 90000, FMTP: "packetization-mode=1; profile-level-id=42e01f", RTX: 103, Feedback: []string{"nack", "nack pli", "goog-remb"}},
@@ -304,7 +304,7 @@ func TestClientsThatOfferAreHandedOver(t *testing.T) {
 
 // FlexFEC is agreed with viewers that offer it, under their number; of publishers it is not taken.
 func TestFlexFECWhereOffered(t *testing.T) {
-	fec := sfu.Codec{PayloadType: 118, Name: "flexfec-03", ClockRate: 90000, FMTP: "repair-window=200000"}
+	fec := sfu.PayloadFormat{PayloadType: 118, Name: "flexfec-03", ClockRate: 90000, FMTP: "repair-window=200000"}
 	offers := func(o *sfu.ClientOffer) { o.Sections[1].Codecs = append(o.Sections[1].Codecs, fec) }
 	f := start(t)
 	_, viewer := f.offered("viewer", clientOffer(sfu.RecvOnly, offers))

@@ -1,6 +1,7 @@
 package sfu
 
 import (
+	"cmp"
 	"encoding/base64"
 	"errors"
 	"fmt"
@@ -27,7 +28,7 @@ func CheckClientOffer(o *ClientOffer, direction Direction) error {
 		}
 		if len(agreeCodecs(cs, publishes)) == 0 {
 			return fmt.Errorf("%s m-section %.20q has no supported codec: it offers %s; the server supports %s",
-				cs.Kind, cs.MID, describeCodecs(cs.Codecs), supportedCodecs[cs.Kind])
+				cs.Kind, cs.MID, describeCodecs(cs.Codecs), describeSupportedCodecs(cs.Kind))
 		}
 		if count[cs.Kind]++; publishes && count[cs.Kind] > maxOfferedTracks {
 			return fmt.Errorf("more than %d %s tracks", maxOfferedTracks, cs.Kind)
@@ -42,21 +43,39 @@ func CheckClientOffer(o *ClientOffer, direction Direction) error {
 	return errors.New("no m-section is recvonly or sendrecv; to send media, use WHIP")
 }
 
-var supportedCodecs = map[Kind]string{
-	Audio: "opus/48000/2",
-	Video: "VP8, VP9 with profile-id=0, H264 with packetization-mode=1 and AV1 with profile=0",
+// describeSupportedCodecs lists the codecs of a kind for an error message.
+func describeSupportedCodecs(kind Kind) string {
+	if kind == Audio {
+		return fmt.Sprintf("%s/%d/%d", opus.Name, opus.ClockRate, opus.Channels)
+	}
+	var names []string
+	for _, c := range videoCodecs {
+		name := c.Name
+		if key, value := findVariant(c); key != "" {
+			name += " with " + key + "=" + value
+		}
+		names = append(names, name)
+	}
+	last := len(names) - 1
+	return strings.Join(names[:last], ", ") + " and " + names[last]
+}
+
+// findVariant returns the name of the codec's rtp.CodecInfo.VariantParameter, and its value in c.
+func findVariant(c PayloadFormat) (key, value string) {
+	if key = rtp.Describe(rtp.ParseCodec(c.Name)).VariantParameter; key == "" {
+		return "", ""
+	}
+	return key, formatParameter(c.FMTP, key)
 }
 
 // describeCodecs lists offered codecs for an error message, with the parameters that can make one unsupported.
-func describeCodecs(codecs []Codec) string {
+func describeCodecs(codecs []PayloadFormat) string {
 	const limit = 8
 	var names []string
 	for _, c := range codecs {
 		name := fmt.Sprintf("%.20s/%d", c.Name, c.ClockRate)
-		for _, key := range []string{"packetization-mode", "profile-id", "profile"} {
-			if value := formatParameter(c.FMTP, key); value != "" {
-				name += fmt.Sprintf(" %s=%.8s", key, value)
-			}
+		if key, value := findVariant(c); value != "" {
+			name += fmt.Sprintf(" %s=%.8s", key, value)
 		}
 		if len(names) < limit && !slices.Contains(names, name) {
 			names = append(names, name)
@@ -113,14 +132,14 @@ func logUnsharedCodec(e *endpoint, p *publication) {
 
 // agreeCodecs returns the supported codecs of an m-section, in the client's order and with its payload types. Of several formats of one
 // codec it takes the one that most receivers support.
-func agreeCodecs(cs *ClientSection, publishes bool) (out []Codec) {
+func agreeCodecs(cs *ClientSection, publishes bool) (out []PayloadFormat) {
 	list := audioCodecs
 	if cs.Kind == Video {
 		list = videoCodecs
 	}
 	var ranks []int
 	for _, c := range cs.Codecs {
-		i := slices.IndexFunc(list, func(o Codec) bool { return strings.EqualFold(o.Name, c.Name) && o.ClockRate == c.ClockRate })
+		i := slices.IndexFunc(list, func(o PayloadFormat) bool { return strings.EqualFold(o.Name, c.Name) && o.ClockRate == c.ClockRate })
 		rank := rankFormat(c, publishes)
 		if i < 0 || rank == 0 {
 			continue
@@ -133,7 +152,7 @@ func agreeCodecs(cs *ClientSection, publishes bool) (out []Codec) {
 				agreed.Feedback = append(agreed.Feedback, f)
 			}
 		}
-		switch k := slices.IndexFunc(out, func(o Codec) bool { return o.Name == agreed.Name }); {
+		switch k := slices.IndexFunc(out, func(o PayloadFormat) bool { return o.Name == agreed.Name }); {
 		case k < 0:
 			out, ranks = append(out, agreed), append(ranks, rank)
 		case rank > ranks[k]:
@@ -144,33 +163,24 @@ func agreeCodecs(cs *ClientSection, publishes bool) (out []Codec) {
 }
 
 // rankFormat ranks a format of a codec by its parameters; 0 means unsupported.
-func rankFormat(c Codec, publishes bool) int {
-	switch rtp.ParseCodec(c.Name) {
-	case rtp.H264:
-		mode := formatParameter(c.FMTP, "packetization-mode")
-		switch {
-		case mode == "1" && strings.HasPrefix(strings.ToLower(formatParameter(c.FMTP, "profile-level-id")), "42e0"):
-			return 3 // Constrained Baseline, which all browsers decode
-		case mode == "1":
-			return 2
-		case !publishes || mode != "" && mode != "0":
-			return 0 // mode 0 is a subset of mode 1 (RFC 6184 §5.4): it can be forwarded, but not produced
-		}
-	case rtp.VP9:
-		if p := formatParameter(c.FMTP, "profile-id"); p != "" && p != "0" {
-			return 0
-		}
-	case rtp.AV1:
-		if p := formatParameter(c.FMTP, "profile"); p != "" && p != "0" {
-			return 0
-		}
+func rankFormat(c PayloadFormat, publishes bool) int {
+	codec := rtp.ParseCodec(c.Name)
+	key, variant := findVariant(c)
+	supported := key == "" || cmp.Or(variant, "0") == formatParameter(rtp.Describe(codec).FMTP, key) // each defaults to 0
+	switch {
+	case codec == rtp.H264 && supported && strings.HasPrefix(strings.ToLower(formatParameter(c.FMTP, "profile-level-id")), "42e0"):
+		return 3 // Constrained Baseline, which all browsers decode
+	case supported:
+		return 2
+	case codec == rtp.H264 && publishes && cmp.Or(variant, "0") == "0":
+		return 1 // packetization mode 0 is a subset of mode 1 (RFC 6184 §5.4): it can be forwarded, but not produced
 	}
-	return 1
+	return 0
 }
 
 // answerParameters returns the fmtp that answers c. The sprop- parameters describe what the offerer sends and are not repeated. Opus is
 // stereo in the direction of the media if the client declares it (RFC 7587 §6.1).
-func answerParameters(c Codec, publishes bool) string {
+func answerParameters(c PayloadFormat, publishes bool) string {
 	var kept []string
 	for f := range strings.SplitSeq(c.FMTP, ";") {
 		if f = strings.TrimSpace(f); f != "" && !strings.HasPrefix(strings.ToLower(f), "sprop-") {
@@ -191,7 +201,7 @@ func answerParameters(c Codec, publishes bool) string {
 
 // offeredParameterSets returns the NAL units in the sprop-parameter-sets of the agreed H.264 format (RFC 6184 §8.1). It skips malformed
 // ones, because the stream may also carry them in band.
-func offeredParameterSets(offered []Codec, agreed []forward.CodecMap) (units [][]byte) {
+func offeredParameterSets(offered []PayloadFormat, agreed []forward.CodecMap) (units [][]byte) {
 	for _, c := range offered {
 		if !slices.ContainsFunc(agreed, func(m forward.CodecMap) bool { return m.Codec == rtp.H264 && m.PayloadType == c.PayloadType }) {
 			continue

@@ -24,7 +24,7 @@ type publication struct {
 	index     int // in conference.tracks; -1 once it has ended
 	owner     *publisher
 	source    Source
-	codecs    []Codec
+	codecs    []PayloadFormat
 	simulcast bool
 	encrypted bool // end to end
 	muted     bool

@@ -329,13 +329,13 @@ func (t *takeover) announce(own []netip.AddrPort) {
 }
 
 // codecByName finds a codec that this node offers.
-func codecByName(name string) (Codec, bool) {
-	for _, list := range [][]Codec{audioCodecs, videoCodecs} {
+func codecByName(name string) (PayloadFormat, bool) {
+	for _, list := range [][]PayloadFormat{audioCodecs, videoCodecs} {
 		for _, c := range list {
 			if c.Name == name {
 				return c, true
 			}
 		}
 	}
-	return Codec{}, false
+	return PayloadFormat{}, false
 }

@@ -105,7 +105,7 @@ func (h *history) changeStreams(name string, publish bool) {
 	if publish {
 		open, direction = h.svc.Ingest, sfu.SendOnly
 	}
-	section := sfu.AnswerSection{MID: "0", Direction: direction, Codecs: []sfu.Codec{{Name: "opus"}}}
+	section := sfu.AnswerSection{MID: "0", Direction: direction, Codecs: []sfu.PayloadFormat{{Name: "opus"}}}
 	offer := sfu.ClientOffer{Sections: []sfu.ClientSection{{Kind: sfu.Audio, AnswerSection: section}}}
 	stream, _, err := open(h.t.Context(), StreamRequest{Room: h.room, Caller: Caller{Loopback: true}, Offer: offer})
 	if err == nil {

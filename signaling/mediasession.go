@@ -37,8 +37,8 @@ type mediaSession struct {
 	unconnected bool // its transport has never connected; false after a takeover
 }
 
-// codecs are what may be asked for, by the kind of media; the first is the default.
-var codecs = map[sfu.Kind][]string{sfu.Audio: {"opus"}, sfu.Video: {"vp8", "vp9", "h264", "av1"}}
+// codecs are the names that a publisher may ask for, by the kind of media. The first is the default.
+var codecs = map[sfu.Kind][]string{sfu.Audio: sfu.CodecNames(sfu.Audio), sfu.Video: sfu.CodecNames(sfu.Video)}
 
 // publications checks what a client wants to publish beside the tracks that it has.
 func publications(list []wire.Publication, have []*wire.Track) ([]sfu.Publish, *wire.Error) {
@@ -343,7 +343,7 @@ func (m *mediaSession) applyAnswer(o *sfu.Offer, a *sfu.Answer) {
 }
 
 // firstCodec names what is sent, which may be wrapped into redundancy.
-func firstCodec(list []sfu.Codec) string {
+func firstCodec(list []sfu.PayloadFormat) string {
 	for _, c := range list {
 		if name := strings.ToLower(c.Name); name != "red" {
 			return name

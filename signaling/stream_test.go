@@ -28,7 +28,7 @@ func soundAndPicture(d sfu.Direction) sfu.ClientOffer {
 	for i, k := range []sfu.Kind{sfu.Audio, sfu.Video} {
 		name := []string{"opus", "VP8"}[i]
 		o.Sections = append(o.Sections, sfu.ClientSection{Kind: k, AnswerSection: sfu.AnswerSection{
-			MID: name, Direction: d, Codecs: []sfu.Codec{{PayloadType: 96, Name: name}},
+			MID: name, Direction: d, Codecs: []sfu.PayloadFormat{{PayloadType: 96, Name: name}},
 		}})
 	}
 	return o

@@ -10,20 +10,24 @@
 //   - Decrypt returns a frame at most once, and only authenticated media.
 package frame
 
-import "errors"
+import (
+	"errors"
+
+	"github.com/sotto-edge/sotto/internal/media/rtp"
+)
 
 // Codec is the format of a frame.
-type Codec uint8
+type Codec = rtp.Codec
 
-// The codecs. The values of all but RED are the first byte of the SFrame metadata, so that no frame
+// The codecs. The number of each but RED is the first byte of the SFrame metadata, so that no frame
 // authenticates as another codec's.
 const (
-	Opus Codec = 1
-	VP8  Codec = 2
-	VP9  Codec = 3 // one spatial layer per frame
-	H264 Codec = 4 // an access unit in Annex B format
-	AV1  Codec = 5 // one spatial layer per frame, in the low-overhead bitstream format
-	RED  Codec = 6 // an RFC 2198 payload whose blocks are Opus with payload type 111
+	Opus = rtp.Opus
+	VP8  = rtp.VP8
+	VP9  = rtp.VP9  // one spatial layer per frame
+	H264 = rtp.H264 // an access unit in Annex B format
+	AV1  = rtp.AV1  // one spatial layer per frame, in the low-overhead bitstream format
+	RED  = rtp.RED  // an RFC 2198 payload whose blocks are Opus with payload type 111
 )
 
 // Source is what a track captures.

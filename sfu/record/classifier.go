@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/sotto-edge/sotto/internal/media/rtp"
+	"github.com/sotto-edge/sotto/internal/media/rtpframe"
 	"github.com/sotto-edge/sotto/sfu/record/internal/container"
 )
 
@@ -37,14 +38,14 @@ type classifier struct {
 	lastTS      uint32 // RTP timestamp
 
 	// Video.
-	dep     *container.Depacketizer
+	stream  *container.VideoStream
 	firstTS uint32 // RTP timestamp of the first key frame
 }
 
 func newClassifier(codec rtp.Codec) *classifier {
 	c := new(classifier)
-	c.dep = container.NewDepacketizer(codec, func(p *container.Picture) {
-		if p.Doubtful {
+	c.stream = container.NewVideoStream(codec, func(p *rtpframe.Sample) {
+		if p.Implausible {
 			c.invalid++
 			return
 		}
@@ -60,21 +61,21 @@ func (c *classifier) hold(p *packet) bool {
 	held := *p
 	held.data = slices.Clone(p.data)
 	c.held, c.bytes = append(c.held, held), c.bytes+len(p.data)
-	return c.inspect(p) || c.isFull() && (c.dep == nil || c.valid+c.invalid > 0)
+	return c.inspect(p) || c.isFull() && (c.stream == nil || c.valid+c.invalid > 0)
 }
 
 // inspect adds a packet to the sample and reports whether that is complete.
 func (c *classifier) inspect(p *packet) bool {
-	if c.dep == nil {
+	if c.stream == nil {
 		c.inspectAudio(p)
 		return c.valid+c.invalid >= sampleAudioPackets
 	}
-	malformed := c.dep.Malformed
+	malformed := c.stream.Malformed()
 	if p.turned {
-		c.dep.Restart()
+		c.stream.Restart()
 	}
-	c.dep.Push(p.number, p.ts, p.marker, p.payload())
-	c.invalid += int(c.dep.Malformed - malformed)
+	c.stream.Push(p.number, p.ts, p.marker, p.payload())
+	c.invalid += int(c.stream.Malformed() - malformed)
 	return c.valid+c.invalid >= sampleVideoFrames
 }
 
@@ -101,7 +102,7 @@ func (c *classifier) inspectAudio(p *packet) {
 }
 
 // needsKeyFrame reports whether the sample cannot grow before the next key frame.
-func (c *classifier) needsKeyFrame() bool { return c.dep != nil && c.dep.Waiting() }
+func (c *classifier) needsKeyFrame() bool { return c.stream != nil && c.stream.Waiting() }
 
 func (c *classifier) isFull() bool {
 	return len(c.held) >= maxSamplePackets || c.bytes >= maxSampleBytes
@@ -114,7 +115,7 @@ func (c *classifier) isOpaque() bool {
 // findFirstFrame returns the position of the first decodable video frame among the held packets.
 func (c *classifier) findFirstFrame() (pos int64, ok bool) {
 	i := slices.IndexFunc(c.held, func(p packet) bool { return p.ts == c.firstTS })
-	if c.dep == nil || c.valid == 0 || i < 0 {
+	if c.stream == nil || c.valid == 0 || i < 0 {
 		return 0, false
 	}
 	return c.held[i].pos, true

@@ -11,18 +11,6 @@ import (
 	"github.com/sotto-edge/sotto/sfu/record/internal/container"
 )
 
-// exportCodecs maps FileEntry.Codec to the codecs that can be decrypted.
-var exportCodecs = map[string]struct {
-	rtp   rtp.Codec
-	frame frame.Codec
-}{
-	rtp.Opus.String(): {rtp.Opus, frame.Opus},
-	rtp.VP8.String():  {rtp.VP8, frame.VP8},
-	rtp.VP9.String():  {rtp.VP9, frame.VP9},
-	rtp.H264.String(): {rtp.H264, frame.H264},
-	rtp.AV1.String():  {rtp.AV1, frame.AV1},
-}
-
 var exportSources = map[frame.Source]string{
 	frame.Microphone: "microphone", frame.Camera: "camera", frame.Screen: "screen", frame.ScreenAudio: "screen-audio",
 }
@@ -100,7 +88,7 @@ func (t *trackExport) convertFiles(src *os.Root, epochs []frame.Epoch) error {
 	return nil
 }
 
-func (t *trackExport) decryptFrame(codec frame.Codec, ciphertext []byte) ([]byte, bool) {
+func (t *trackExport) decryptFrame(codec rtp.Codec, ciphertext []byte) ([]byte, bool) {
 	for i, ring := range t.rings {
 		plaintext, origin, err := ring.Decrypt(codec, ciphertext)
 		if err == nil && origin.Participant == t.entry.Participant && exportSources[origin.Source] == t.entry.Source {
@@ -125,21 +113,21 @@ func (t *trackExport) createFile(codec rtp.Codec, out *FileEntry, decrypt contai
 	video := newPictures(d, codec, out, name, func(from, to int64) {
 		put(&t.entry.Gaps, Gap{Span: Span{AtSeconds: out.OffsetSeconds + seconds(from), Seconds: seconds(to - from)}, Reason: GapLoss}, &t.entry.Omitted)
 	})
-	if video.dep.Decrypt = decrypt; t.sink == nil {
+	if video.stream.Decrypt = decrypt; t.sink == nil {
 		video.camera = newCameraFiles(t.entry)
 	}
 	return video, nil
 }
 
 func (t *trackExport) convertFile(in *FileEntry, dump io.Reader) error {
-	codec, ok := exportCodecs[in.Codec]
-	if !ok {
+	codec := rtp.ParseCodec(in.Codec)
+	if codec == rtp.Unknown || codec == rtp.RED {
 		t.entry.Undecrypted++ // RED that the node could not unpack
 		return nil
 	}
-	decrypt := func(ciphertext []byte) ([]byte, bool) { return t.decryptFrame(codec.frame, ciphertext) }
+	decrypt := func(ciphertext []byte) ([]byte, bool) { return t.decryptFrame(codec, ciphertext) }
 	out := &FileEntry{Codec: in.Codec, OffsetSeconds: in.OffsetSeconds}
-	f, err := t.createFile(codec.rtp, out, decrypt)
+	f, err := t.createFile(codec, out, decrypt)
 	if err != nil {
 		return err
 	}
@@ -152,14 +140,15 @@ func (t *trackExport) convertFile(in *FileEntry, dump io.Reader) error {
 			return nil
 		}
 		p := packet{
-			codec: codec.rtp, ts: h.Timestamp, marker: h.Marker, turned: h.SSRC != last.SSRC,
+			codec: codec, ts: h.Timestamp, marker: h.Marker, turned: h.SSRC != last.SSRC,
 			data: data, from: h.HeaderLen, to: len(data) - rtp.PaddingLen(data, &h),
 		}
 		if number++; !p.turned {
 			number += int64(h.SequenceNumber - last.SequenceNumber - 1) // the packets are in order
 		}
 		p.number, last = number, h
-		if codec.rtp == rtp.Opus && p.to > p.from {
+		if codec == rtp.Opus && p.to > p.from {
+			var ok bool
 			if p.data, ok = decrypt(p.payload()); !ok {
 				return nil
 			}

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 
 	"github.com/sotto-edge/sotto/internal/media/rtp"
+	"github.com/sotto-edge/sotto/internal/media/rtpframe"
 	"github.com/sotto-edge/sotto/sfu/record/internal/container"
 )
 
@@ -103,12 +104,12 @@ func (s *sound) duration() int64 { return s.ogg.End() * 1e9 / container.OpusRate
 
 // pictures puts packets together and writes them into Matroska. The file is made with the first key frame, whose size it tells.
 type pictures struct {
-	d     *disk
-	name  func(extension string) string
-	codec rtp.Codec
-	entry *FileEntry
-	dep   *container.Depacketizer
-	file  *container.Matroska
+	d      *disk
+	name   func(extension string) string
+	codec  rtp.Codec
+	entry  *FileEntry
+	stream *container.VideoStream
+	file   *container.Matroska
 
 	camera cameraFiles
 
@@ -125,7 +126,7 @@ type pictures struct {
 
 func newPictures(d *disk, c rtp.Codec, entry *FileEntry, name func(string) string, gap func(from, to int64)) *pictures {
 	v := &pictures{d: d, name: name, codec: c, entry: entry, shown: -1, gap: gap}
-	v.dep = container.NewDepacketizer(c, v.picture)
+	v.stream = container.NewVideoStream(c, v.picture)
 	return v
 }
 
@@ -135,17 +136,17 @@ func (v *pictures) write(p *packet, pos int64) error {
 		v.ts, v.before = p.ts, v.pos
 	}
 	v.pos = pos
-	malformed := v.dep.Malformed
+	malformed := v.stream.Malformed()
 	if p.turned {
-		v.dep.Restart()
+		v.stream.Restart()
 	}
-	v.dep.Push(p.number, p.ts, p.marker, p.payload())
-	v.doubtful += int(v.dep.Malformed - malformed)
+	v.stream.Push(p.number, p.ts, p.marker, p.payload())
+	v.doubtful += int(v.stream.Malformed() - malformed)
 	return v.err
 }
 
-func (v *pictures) picture(p *container.Picture) {
-	if p.Doubtful {
+func (v *pictures) picture(p *rtpframe.Sample) {
+	if p.Implausible {
 		v.doubtful++
 		v.skip()
 		return
@@ -170,8 +171,8 @@ func (v *pictures) picture(p *container.Picture) {
 	if e := v.entry; v.d.sink != nil && p.Key && p.Width*p.Height > e.Width*e.Height {
 		e.Width, e.Height = p.Width, p.Height
 	}
-	if v.dep.Dropped != 0 || v.dropped != 0 {
-		v.dep.Dropped, v.dropped = 0, 0
+	if v.stream.Skipped || v.dropped != 0 {
+		v.stream.Skipped, v.dropped = false, 0
 		if v.shown >= 0 {
 			v.gap(v.shown, at)
 		}
@@ -190,9 +191,9 @@ func (v *pictures) skip() {
 }
 
 // waiting says that nothing is written before the next key frame.
-func (v *pictures) waiting() bool { return v.skipping || v.dep.Waiting() }
+func (v *pictures) waiting() bool { return v.skipping || v.stream.Waiting() }
 
-func (v *pictures) begin(p *container.Picture) error {
+func (v *pictures) begin(p *rtpframe.Sample) error {
 	cfg := container.VideoConfig{Codec: v.codec, Width: p.Width, Height: p.Height, Private: p.Private}
 	name := v.name(cfg.Extension())
 	w, err := v.d.open(name)
@@ -206,7 +207,7 @@ func (v *pictures) begin(p *container.Picture) error {
 	}
 	v.file = m
 	v.entry.Name, v.entry.Format, v.entry.Width, v.entry.Height = name, FormatWebM, p.Width, p.Height
-	if v.codec == rtp.H264 {
+	if !rtp.Describe(v.codec).WebM {
 		v.entry.Format = FormatMatroska
 	}
 	return nil

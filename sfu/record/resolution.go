@@ -3,7 +3,7 @@ package record
 import (
 	"slices"
 
-	"github.com/sotto-edge/sotto/sfu/record/internal/container"
+	"github.com/sotto-edge/sotto/internal/media/rtpframe"
 )
 
 const (
@@ -30,7 +30,7 @@ func newCameraFiles(track *TrackEntry) cameraFiles {
 }
 
 // splitOnResize ends the current file before a key frame of another size.
-func (v *pictures) splitOnResize(p *container.Picture, at int64) error {
+func (v *pictures) splitOnResize(p *rtpframe.Sample, at int64) error {
 	c, old := &v.camera, v.entry
 	if c.track == nil || v.file == nil || !p.Key || p.Width == 0 || p.Width == old.Width && p.Height == old.Height || len(c.track.Files) >= maxCameraFiles {
 		return nil

@@ -3,9 +3,9 @@ package record
 import (
 	"slices"
 
+	"github.com/sotto-edge/sotto/internal/media/rtpframe"
 	"github.com/sotto-edge/sotto/perc/frame"
 	"github.com/sotto-edge/sotto/perc/sframe"
-	"github.com/sotto-edge/sotto/sfu/record/internal/container"
 )
 
 const (
@@ -44,7 +44,7 @@ type sframeDetector struct {
 
 // push takes the next packet and passes on, in order, those whose class is known.
 func (d *sframeDetector) push(p *packet, out func(*packet)) {
-	rest, startsFrame := container.LocateCiphertext(p.codec, p.payload())
+	rest, startsFrame := rtpframe.LocateCiphertext(p.codec, p.payload())
 	if !startsFrame {
 		if len(d.held) == 0 && (p.ts == d.timestamp || p.to == p.from) {
 			d.emit(p, d.encrypted, out)

@@ -93,7 +93,7 @@ type section struct {
 	kind       string
 	protocol   string
 	formats    []string
-	maps       map[string]sfu.Codec // by format, from rtpmap
+	maps       map[string]sfu.PayloadFormat // by format, from rtpmap
 	fmtp       map[string]string
 	feedback   map[string][]string
 	direction  string
@@ -378,7 +378,7 @@ func (p *parser) rtpmap(s *section, value string) error {
 	if len(f) < 2 || len(f) > 3 || p.token("encoding", f[0]) != nil {
 		return p.errorf("rtpmap %.40q, want name/clock", encoding)
 	}
-	c := sfu.Codec{PayloadType: uint8(n), Name: f[0]}
+	c := sfu.PayloadFormat{PayloadType: uint8(n), Name: f[0]}
 	if c.ClockRate, err = strconv.Atoi(f[1]); err != nil || c.ClockRate <= 0 || c.ClockRate > 1e6 {
 		return p.errorf("invalid clock rate %.20q", f[1])
 	}

@@ -102,11 +102,11 @@ func TestParseDetails(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := sfu.Codec{PayloadType: 96, Name: "VP8", ClockRate: 90000, RTX: 97, Feedback: []string{"transport-cc", "ccm fir", "nack", "nack pli"}}
+	want := sfu.PayloadFormat{PayloadType: 96, Name: "VP8", ClockRate: 90000, RTX: 97, Feedback: []string{"transport-cc", "ccm fir", "nack", "nack pli"}}
 	if diff := cmp.Diff(want, a.Sections[1].Codecs[0]); diff != "" {
 		t.Errorf("VP8 (-want +got):\n%s", diff)
 	}
-	want = sfu.Codec{PayloadType: 111, Name: "opus", ClockRate: 48000, Channels: 2, FMTP: "minptime=10;useinbandfec=1", Feedback: []string{"transport-cc"}}
+	want = sfu.PayloadFormat{PayloadType: 111, Name: "opus", ClockRate: 48000, Channels: 2, FMTP: "minptime=10;useinbandfec=1", Feedback: []string{"transport-cc"}}
 	if diff := cmp.Diff(want, a.Sections[0].Codecs[0]); diff != "" {
 		t.Errorf("opus (-want +got):\n%s", diff)
 	}

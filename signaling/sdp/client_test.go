@@ -155,9 +155,9 @@ func TestWriteAnswer(t *testing.T) {
 		Number: 1, Fingerprint: sfu.Fingerprint{Algorithm: "sha-256", Value: "AB"},
 		ICE: sfu.ICEParams{Ufrag: "u", Pwd: "p", Candidates: []sfu.Candidate{{Addr: netip.MustParseAddrPort("198.18.0.1:5000"), Priority: 1, Foundation: "1"}}},
 		Sections: []sfu.Section{
-			{MID: "a", Kind: sfu.Audio, Rejected: true, Codecs: []sfu.Codec{{PayloadType: 9, Name: "G722", ClockRate: 8000}}},
-			{MID: "v", Kind: sfu.Video, Direction: sfu.RecvOnly, Codecs: []sfu.Codec{{PayloadType: 96, Name: "VP8", ClockRate: 90000, RTX: 97}}, RIDs: []string{"h", "l"}},
-			{MID: "w", Kind: sfu.Video, Direction: sfu.SendOnly, Codecs: []sfu.Codec{{PayloadType: 96, Name: "VP8", ClockRate: 90000}}, SSRC: 5, CNAME: "c", StreamID: "s"},
+			{MID: "a", Kind: sfu.Audio, Rejected: true, Codecs: []sfu.PayloadFormat{{PayloadType: 9, Name: "G722", ClockRate: 8000}}},
+			{MID: "v", Kind: sfu.Video, Direction: sfu.RecvOnly, Codecs: []sfu.PayloadFormat{{PayloadType: 96, Name: "VP8", ClockRate: 90000, RTX: 97}}, RIDs: []string{"h", "l"}},
+			{MID: "w", Kind: sfu.Video, Direction: sfu.SendOnly, Codecs: []sfu.PayloadFormat{{PayloadType: 96, Name: "VP8", ClockRate: 90000}}, SSRC: 5, CNAME: "c", StreamID: "s"},
 		},
 	}, nil)
 	for _, want := range []string{

@@ -31,12 +31,12 @@ const (
 // out of use.
 func testOffer() sfu.Offer {
 	fb := []string{"nack", "nack pli", "ccm fir", "transport-cc"}
-	opus := sfu.Codec{PayloadType: 111, Name: "opus", ClockRate: 48000, Channels: 2, FMTP: "minptime=10;useinbandfec=1", Feedback: []string{"transport-cc"}}
-	vp8 := sfu.Codec{PayloadType: 96, Name: "VP8", ClockRate: 90000, RTX: 97, Feedback: fb}
-	vp9 := sfu.Codec{PayloadType: 98, Name: "VP9", ClockRate: 90000, RTX: 99, FMTP: "profile-id=0", Feedback: fb}
-	h264 := sfu.Codec{PayloadType: 102, Name: "H264", ClockRate: 90000, RTX: 103, FMTP: "level-asymmetry-allowed=1;packetization-mode=1;profile-level-id=42e01f", Feedback: fb}
-	av1 := sfu.Codec{PayloadType: 45, Name: "AV1", ClockRate: 90000, RTX: 46, Feedback: fb}
-	all := []sfu.Codec{vp8, vp9, h264, av1}
+	opus := sfu.PayloadFormat{PayloadType: 111, Name: "opus", ClockRate: 48000, Channels: 2, FMTP: "minptime=10;useinbandfec=1", Feedback: []string{"transport-cc"}}
+	vp8 := sfu.PayloadFormat{PayloadType: 96, Name: "VP8", ClockRate: 90000, RTX: 97, Feedback: fb}
+	vp9 := sfu.PayloadFormat{PayloadType: 98, Name: "VP9", ClockRate: 90000, RTX: 99, FMTP: "profile-id=0", Feedback: fb}
+	h264 := sfu.PayloadFormat{PayloadType: 102, Name: "H264", ClockRate: 90000, RTX: 103, FMTP: "level-asymmetry-allowed=1;packetization-mode=1;profile-level-id=42e01f", Feedback: fb}
+	av1 := sfu.PayloadFormat{PayloadType: 45, Name: "AV1", ClockRate: 90000, RTX: 46, Feedback: fb}
+	all := []sfu.PayloadFormat{vp8, vp9, h264, av1}
 	audio := []sfu.Extension{{ID: 1, URI: uriMID}, {ID: 4, URI: uriTWCC}, {ID: 5, URI: uriSendTime}, {ID: 6, URI: uriLevel}}
 	video := []sfu.Extension{{ID: 1, URI: uriMID}, {ID: 4, URI: uriTWCC}, {ID: 5, URI: uriSendTime}, {ID: 7, URI: uriRotation}, {ID: 8, URI: uriDependency}}
 	videoIn := append([]sfu.Extension{{ID: 2, URI: uriRID}, {ID: 3, URI: uriRepaired}}, video...)
@@ -53,14 +53,14 @@ func testOffer() sfu.Offer {
 		},
 		Fingerprint: sfu.Fingerprint{Algorithm: "sha-256", Value: strings.TrimSuffix(strings.Repeat("0A:", 32), ":")},
 		Sections: []sfu.Section{
-			{MID: "0", Kind: sfu.Audio, Direction: sfu.RecvOnly, Source: sfu.Microphone, Track: "t1", Codecs: []sfu.Codec{opus}, Extensions: audio},
-			{MID: "1", Kind: sfu.Video, Direction: sfu.RecvOnly, Source: sfu.Camera, Track: "t2", Codecs: []sfu.Codec{vp8}, Extensions: videoIn, RIDs: []string{"q", "h", "f"}},
-			{MID: "2", Kind: sfu.Video, Direction: sfu.RecvOnly, Source: sfu.Screen, Track: "t3", Codecs: []sfu.Codec{vp9, vp8}, Extensions: videoIn},
-			{MID: "3", Kind: sfu.Audio, Direction: sfu.SendOnly, Codecs: []sfu.Codec{opus}, Extensions: audio, SSRC: 1001, CNAME: "cname", StreamID: "slot-3"},
+			{MID: "0", Kind: sfu.Audio, Direction: sfu.RecvOnly, Source: sfu.Microphone, Track: "t1", Codecs: []sfu.PayloadFormat{opus}, Extensions: audio},
+			{MID: "1", Kind: sfu.Video, Direction: sfu.RecvOnly, Source: sfu.Camera, Track: "t2", Codecs: []sfu.PayloadFormat{vp8}, Extensions: videoIn, RIDs: []string{"q", "h", "f"}},
+			{MID: "2", Kind: sfu.Video, Direction: sfu.RecvOnly, Source: sfu.Screen, Track: "t3", Codecs: []sfu.PayloadFormat{vp9, vp8}, Extensions: videoIn},
+			{MID: "3", Kind: sfu.Audio, Direction: sfu.SendOnly, Codecs: []sfu.PayloadFormat{opus}, Extensions: audio, SSRC: 1001, CNAME: "cname", StreamID: "slot-3"},
 			{MID: "4", Kind: sfu.Video, Direction: sfu.SendOnly, Codecs: all, Extensions: video, SSRC: 1002, RTXSSRC: 1003, CNAME: "cname", StreamID: "slot-4"},
 			{MID: "5", Kind: sfu.Video, Direction: sfu.SendOnly, Codecs: all, Extensions: video, SSRC: 4294967295, RTXSSRC: 1005, CNAME: "cname"},
-			{MID: "6", Kind: sfu.Audio, Direction: sfu.Inactive, Source: sfu.ScreenAudio, Codecs: []sfu.Codec{opus}, Extensions: audio},
-			{MID: "7", Kind: sfu.Video, Codecs: []sfu.Codec{vp8}, Rejected: true},
+			{MID: "6", Kind: sfu.Audio, Direction: sfu.Inactive, Source: sfu.ScreenAudio, Codecs: []sfu.PayloadFormat{opus}, Extensions: audio},
+			{MID: "7", Kind: sfu.Video, Codecs: []sfu.PayloadFormat{vp8}, Rejected: true},
 		},
 	}
 }

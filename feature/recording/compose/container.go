@@ -6,16 +6,14 @@ import (
 	"slices"
 	"time"
 
-	media "github.com/sotto-edge/sotto/perc/frame"
+	"github.com/sotto-edge/sotto/internal/media/rtp"
 )
 
 // Live media reaches a decoder in containers that need no buffering: IVF for video, and Matroska
 // (RFC 9559) with one block per cluster for Opus. Both count milliseconds.
 
-var fourCCs = map[media.Codec]string{media.VP8: "VP80", media.VP9: "VP90", media.H264: "H264", media.AV1: "AV01"}
-
-func formatIVFHeader(codec media.Codec) []byte {
-	b := append([]byte("DKIF\x00\x00\x20\x00"), fourCCs[codec]...)
+func formatIVFHeader(codec rtp.Codec) []byte {
+	b := append([]byte("DKIF\x00\x00\x20\x00"), rtp.Describe(codec).FourCC...)
 	for _, field := range []uint32{uint32(outputSize.height<<16 | outputSize.width), 1000, 1, 0, 0} {
 		b = binary.LittleEndian.AppendUint32(b, field)
 	}

@@ -12,20 +12,18 @@ import (
 	"github.com/pion/rtcp"
 	"github.com/pion/webrtc/v4"
 
+	"github.com/sotto-edge/sotto/internal/media/rtp"
 	"github.com/sotto-edge/sotto/internal/media/rtpframe"
-	"github.com/sotto-edge/sotto/perc/frame"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
 const keyFrameRequestInterval = 500 * time.Millisecond
 
-var codecs = map[string]frame.Codec{"opus": frame.Opus, "vp8": frame.VP8, "vp9": frame.VP9, "h264": frame.H264, "av1": frame.AV1}
-
 // forwardTrack publishes the frames of a WHIP track as they are, and returns why it has ended.
 func forwardTrack(e *encoder, pc *webrtc.PeerConnection, remote *webrtc.TrackRemote, receiver *webrtc.RTPReceiver) error {
 	_, name, _ := strings.Cut(strings.ToLower(remote.Codec().MimeType), "/")
-	codec, ok := codecs[name]
-	if !ok {
+	codec := rtp.ParseCodec(name)
+	if codec == rtp.Unknown || codec == rtp.RED {
 		return fmt.Errorf("the codec %s is not supported", name)
 	}
 	var (
@@ -33,7 +31,7 @@ func forwardTrack(e *encoder, pc *webrtc.PeerConnection, remote *webrtc.TrackRem
 		assembler   rtpframe.Assembler
 		frames      []rtpframe.Frame
 		sets        = parseParameterSets(remote.Codec().SDPFmtpLine)
-		decodable   = codec == frame.Opus
+		decodable   = codec == rtp.Opus
 		requestedAt time.Time
 	)
 	for wanted := isBestLayer(remote.RID(), receiver); ; {
@@ -53,15 +51,17 @@ func forwardTrack(e *encoder, pc *webrtc.PeerConnection, remote *webrtc.TrackRem
 			}
 		}
 		now := time.Now()
-		frames = assembler.Add(assembler.Flush(frames[:0], now), rtpframe.Packet{Packet: packet, Codec: codec, Arrived: now})
+		frames = assembler.Add(assembler.Flush(frames[:0], now), rtpframe.Packet{
+			Codec: codec, SequenceNumber: packet.SequenceNumber, Timestamp: packet.Timestamp, Marker: packet.Marker, Payload: packet.Payload, Arrived: now,
+		})
 		for _, f := range frames {
-			if codec == frame.H264 {
+			if codec == rtp.H264 {
 				f.Data = sets.complete(f.Data, f.KeyFrame)
 			}
 			if out == nil {
 				continue
 			}
-			if decodable = codec == frame.Opus || f.KeyFrame || decodable && !f.AfterLoss; decodable {
+			if decodable = codec == rtp.Opus || f.KeyFrame || decodable && !f.AfterLoss; decodable {
 				if err := out.write(f.Data, f.Timestamp); err != nil {
 					return err
 				}

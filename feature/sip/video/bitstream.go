@@ -8,7 +8,6 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/media/bits"
 	"github.com/sotto-edge/sotto/internal/media/rtp"
-	"github.com/sotto-edge/sotto/perc/frame"
 )
 
 const (
@@ -19,10 +18,7 @@ const (
 	maxSPSID, maxPPSID   = 31, 255 // ITU-T H.264 §7.4.2
 )
 
-var (
-	frameCodecs = map[rtp.Codec]frame.Codec{rtp.VP8: frame.VP8, rtp.H264: frame.H264}
-	startCode   = []byte{0, 0, 0, 1}
-)
+var startCode = []byte{0, 0, 0, 1}
 
 // encodedFrame is a VP8 frame, or an H.264 access unit in Annex B format.
 type encodedFrame struct {

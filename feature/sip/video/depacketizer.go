@@ -3,8 +3,6 @@ package video
 import (
 	"time"
 
-	pionrtp "github.com/pion/rtp"
-
 	"github.com/sotto-edge/sotto/feature/sip/rtpleg"
 	"github.com/sotto-edge/sotto/internal/media/rtp"
 	"github.com/sotto-edge/sotto/internal/media/rtpframe"
@@ -41,8 +39,8 @@ func (d *depacketizer) addPacket(p rtpleg.VideoPacket, now time.Time) []encodedF
 	if d.assembler.Timeout = reorderTimeout; p.Repairable {
 		d.assembler.Timeout = 0
 	}
-	packet := &pionrtp.Packet{Header: pionrtp.Header{SequenceNumber: p.Sequence, Timestamp: p.Timestamp, Marker: p.Marker}, Payload: p.Payload}
-	return d.selectDecodable(d.assembler.Add(nil, rtpframe.Packet{Packet: packet, Codec: frameCodecs[p.Codec], Arrived: now}))
+	packet := rtpframe.Packet{Codec: p.Codec, SequenceNumber: p.Sequence, Timestamp: p.Timestamp, Marker: p.Marker, Payload: p.Payload, Arrived: now}
+	return d.selectDecodable(d.assembler.Add(nil, packet))
 }
 
 // skipOverduePackets notices a loss while the endpoint sends nothing, as during a still presentation.

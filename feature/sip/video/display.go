@@ -174,7 +174,7 @@ func (d *display) readStream(ctx context.Context, s *client.Stream) {
 	d.reading.Go(func() {
 		var parser frameParser
 		for f, err := s.ReadFrame(ctx); err == nil && ctx.Err() == nil; f, err = s.ReadFrame(ctx) {
-			if f.Codec == frameCodecs[codec] {
+			if f.Codec == codec {
 				d.out.forwardFrame(parser.parseFrame(codec, f.Data, f.Timestamp), time.Now())
 			}
 		}

@@ -215,7 +215,7 @@ func FuzzDepacketizer(f *testing.F) {
 	f.Add([]byte{0x10, 0x11, 0x92, 0x3b, 0xd2}, sps, pps, idr, delta)
 	f.Add([]byte{0x10, 0x11, 0x92}, packetizeVP8(blankVP8, 0)[0], pps, idr, []byte{28, 0x85, 0x88})
 	f.Fuzz(func(t *testing.T, schedule, a, b, c, d []byte) {
-		for codec := range frameCodecs {
+		for _, codec := range []rtp.Codec{rtp.VP8, rtp.H264} {
 			in, sender := depacketizer{codec: codec}, new(recordingSender)
 			out := output{sender: sender}
 			out.applyTerms(rtpleg.VideoTerms{Formats: []rtpleg.VideoFormat{{Codec: codec, Macroblocks: 99}}})

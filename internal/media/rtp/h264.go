@@ -63,7 +63,7 @@ func sizeH264(b []byte) (width, height uint16) {
 		return 0, 0
 	}
 	w, h, ok := SizeSPS(b)
-	if !ok || w > largestSide || h > largestSide {
+	if !ok || w > maxSide || h > maxSide {
 		return 0, 0
 	}
 	return uint16(w), uint16(h)

@@ -2,8 +2,8 @@
 //
 // Start with [Header.Parse] and [AppendHeader]. The package covers the fixed header
 // (RFC 3550 §5.1), both header extension formats (RFC 8285), the few extensions that the packet
-// path reads, the RTX payload (RFC 4588), sequence number arithmetic, and key frame detection for
-// each codec.
+// path reads, the RTX payload (RFC 4588), and sequence number arithmetic. It also has the
+// codec table ([Describe]), with key frame detection for each codec.
 //
 // Guarantees:
 //   - No input causes an out-of-bounds read or an allocation.
@@ -11,7 +11,7 @@
 //   - Nothing is read beyond the codec's payload descriptor and the header byte after it, because
 //     the rest may be encrypted end to end.
 //
-// The package keeps no stream state and knows no payload type numbers. RTCP is in sfu/rtcp.
+// The package keeps no stream state. RTCP is in sfu/rtcp.
 package rtp
 
 import "encoding/binary"

@@ -130,3 +130,12 @@ func keyFrameVP9(b []byte) bool {
 	var d VP9Descriptor
 	return d.Parse(b) && !d.InterPicture && d.StartFrame && d.SID == 0
 }
+
+// sizeVP9 reads the resolution of the highest layer from the scalability structure (RFC 9628 §4.2.1).
+func sizeVP9(b []byte) (width, height uint16) {
+	var d VP9Descriptor
+	if !d.Parse(b) {
+		return 0, 0
+	}
+	return d.Width, d.Height
+}

@@ -1,20 +1,21 @@
-// Package rtpframe converts between RTP packets and whole encoded frames without reading the frames,
-// which may be encrypted.
+// Package rtpframe assembles RTP packets into encoded frames.
 //
-// An Assembler takes the packets of one stream. A Packetizer makes those of one layer.
+// An [Assembler] takes the packets of one stream. It does not read the frames, which may be
+// encrypted. A [SampleBuilder] converts plaintext frames to the form that a container stores.
+//
+// Guarantees:
+//   - A video frame with a missing packet is never returned.
+//   - No input causes a panic. An Assembler holds at most 1024 packets and one frame of 8 MiB.
+//
+// The package allocates, so it must not be used on the packet path.
 package rtpframe
 
 import (
+	"bytes"
 	"cmp"
-	"encoding/binary"
-	"slices"
 	"time"
 
-	"github.com/pion/rtp"
-	"github.com/pion/rtp/codecs"
-
-	irtp "github.com/sotto-edge/sotto/internal/media/rtp"
-	"github.com/sotto-edge/sotto/perc/frame"
+	"github.com/sotto-edge/sotto/internal/media/rtp"
 )
 
 const (
@@ -22,25 +23,29 @@ const (
 	reorderTimeout = 500 * time.Millisecond
 	maxBuffered    = 1024 // packets behind a missing one
 	maxFrameSize   = 8 << 20
-	audioHistory   = 64 // timestamps that are remembered to drop repeats
 )
 
-// A Frame is an encoded frame, or one spatial layer of a VP9 frame.
+// A Frame is an Opus packet, a VP8 frame, one spatial layer of a VP9 frame, an H.264 access unit in
+// Annex B format, or AV1 OBUs in the low-overhead format.
 type Frame struct {
-	Codec     frame.Codec // never RED
+	Codec     rtp.Codec // never RED
 	Data      []byte
 	Timestamp uint32
 	Arrived   time.Time // of the packet that was added last
 	KeyFrame  bool
+	Marker    bool // the last packet of a video frame had the marker bit
 	AfterLoss bool // video was lost since the previous frame
 	Redundant bool // recovered from a RED block
 }
 
 // A Packet is an RTP packet with the codec of its payload type.
 type Packet struct {
-	*rtp.Packet
-	Codec   frame.Codec
-	Arrived time.Time
+	Codec          rtp.Codec
+	SequenceNumber uint16
+	Timestamp      uint32
+	Marker         bool
+	Payload        []byte // without padding
+	Arrived        time.Time
 }
 
 // An Assembler returns video frames in order, and each audio frame once. The zero value is ready.
@@ -53,17 +58,22 @@ type Assembler struct {
 
 	buffered map[uint16]Packet
 	next     uint16 // the sequence number that is due
-	partial  *Frame
-	parser   rtp.Depacketizer
-	size     int // of the payloads of partial
-	lost     bool
+
+	depacketizer depacketizer // for partial.Codec
+	partial      Frame        // the frame in progress, without its Data
+	packets      int          // in partial; 0 if no frame is in progress
+	size         int          // of their payloads
+	skipping     bool         // partial was discarded, and its remaining packets are too
+	lost         bool
+
+	discarded, malformed uint64
 
 	audioSeen []uint32 // oldest first
 }
 
-// Add takes a packet and appends the frames that it completes.
+// Add takes a packet in any order, and appends the frames that it completes. It keeps the payload.
 func (a *Assembler) Add(out []Frame, p Packet) []Frame {
-	if p.Codec == frame.Opus || p.Codec == frame.RED {
+	if p.Codec.Kind() == rtp.KindAudio {
 		return a.addAudio(out, p)
 	}
 	if a.buffered == nil {
@@ -71,7 +81,8 @@ func (a *Assembler) Add(out []Frame, p Packet) []Frame {
 	}
 	if int16(p.SequenceNumber-a.next) >= maxBuffered { // as after a takeover: the gap cannot be repaired
 		clear(a.buffered)
-		a.next, a.partial, a.lost = p.SequenceNumber, nil, true
+		a.next = p.SequenceNumber
+		a.MarkLoss()
 	}
 	if int16(p.SequenceNumber-a.next) >= 0 {
 		a.buffered[p.SequenceNumber] = p
@@ -81,6 +92,12 @@ func (a *Assembler) Add(out []Frame, p Packet) []Frame {
 
 // Lost reports whether video was lost since the last complete frame.
 func (a *Assembler) Lost() bool { return a.lost }
+
+// Discarded returns the number of video packets that arrived in order, but became part of no frame.
+func (a *Assembler) Discarded() uint64 { return a.discarded }
+
+// Malformed returns the number of video frames that were discarded for violating the payload format.
+func (a *Assembler) Malformed() uint64 { return a.malformed }
 
 // Deadline returns when Flush gives up on a missing packet, or the zero time if none is missing.
 func (a *Assembler) Deadline() (deadline time.Time) {
@@ -105,24 +122,10 @@ func (a *Assembler) Flush(out []Frame, now time.Time) []Frame {
 		}
 		delete(a.buffered, a.next)
 		a.next++
-		if len(p.Payload) == 0 {
-			continue
-		}
-		if a.MarkerOptional && a.partial != nil && a.partial.Timestamp != p.Timestamp {
-			out = append(out, a.takeFrame(now))
-		}
-		if a.addVideo(p) {
-			out = append(out, a.takeFrame(now))
-		}
+		p.Arrived = now
+		out = a.AddInOrder(out, p)
 	}
 	return out
-}
-
-func (a *Assembler) takeFrame(now time.Time) Frame {
-	f := *a.partial
-	f.Arrived, f.AfterLoss = now, a.lost
-	a.partial, a.lost = nil, false
-	return f
 }
 
 func (a *Assembler) skipGap() {
@@ -131,96 +134,84 @@ func (a *Assembler) skipGap() {
 		gap = min(gap, seq-a.next)
 	}
 	a.next += gap
-	a.partial, a.lost = nil, true
+	a.MarkLoss()
 }
 
-// addVideo adds the next packet to the partial frame and reports whether that is complete.
-func (a *Assembler) addVideo(p Packet) bool {
-	if a.partial != nil && (a.partial.Timestamp != p.Timestamp || a.partial.Codec != p.Codec) {
-		a.partial, a.lost = nil, true
+// MarkLoss records that video packets are missing before the next one, and discards the frame in
+// progress. Add and Flush call it themselves.
+func (a *Assembler) MarkLoss() {
+	a.skipping = a.skipping || a.packets > 0
+	a.discarded += uint64(a.packets)
+	a.packets, a.lost = 0, true
+}
+
+// AddInOrder replaces Add for a caller that reorders video packets itself, and calls MarkLoss at
+// each gap. It ignores the sequence number, and does not keep the payload.
+func (a *Assembler) AddInOrder(out []Frame, p Packet) []Frame {
+	if len(p.Payload) == 0 { // padding
+		return out
 	}
-	parser, codec := newParser(p.Codec)
-	keyFrame := irtp.KeyFrame(codec, p.Payload)
-	if a.partial == nil {
-		// H.264 and AV1 do not mark the start of a frame, so after a loss only a key frame is certain.
-		if parser == nil || !canStartFrame(parser, p) || a.lost && !keyFrame && (p.Codec == frame.H264 || p.Codec == frame.AV1) {
-			a.lost = true
-			return false
+	if p.Timestamp != a.partial.Timestamp || p.Codec != a.partial.Codec {
+		if a.packets > 0 && a.MarkerOptional && p.Timestamp != a.partial.Timestamp {
+			out = a.finishFrame(out, p.Arrived)
+		} else if a.packets > 0 {
+			a.MarkLoss()
 		}
-		a.partial, a.parser = &Frame{Codec: p.Codec, Timestamp: p.Timestamp}, parser
-		a.size = 0
+		a.skipping = false
 	}
-	data, err := a.parser.Unmarshal(p.Payload)
-	if a.size += len(p.Payload); err != nil || a.size > maxFrameSize {
-		a.partial, a.lost = nil, true
-		return false
+	if a.packets == 0 && !a.startFrame(p) {
+		a.discarded++
+		a.lost = true
+	} else if a.addPayload(p) && a.depacketizer.endsFrame(p.Marker) {
+		out = a.finishFrame(out, p.Arrived)
 	}
-	a.partial.Data = append(a.partial.Data, data...)
-	a.partial.KeyFrame = a.partial.KeyFrame || keyFrame
-	if vp9, ok := a.parser.(*codecs.VP9Packet); ok {
-		end := vp9.E
-		*vp9 = codecs.VP9Packet{} // Unmarshal appends to the previous descriptor's lists
-		return end
-	}
-	return p.Marker
-}
-
-// canStartFrame excludes the later partitions of a VP8 frame, which have the start bit too (RFC 7741 §4.2).
-func canStartFrame(parser rtp.Depacketizer, p Packet) bool {
-	const partitionIndex = 0x07
-	return parser.IsPartitionHead(p.Payload) && (p.Codec != frame.VP8 || p.Payload[0]&partitionIndex == 0)
-}
-
-func newParser(codec frame.Codec) (rtp.Depacketizer, irtp.Codec) {
-	switch codec {
-	case frame.VP8:
-		return &codecs.VP8Packet{}, irtp.VP8
-	case frame.VP9:
-		return &codecs.VP9Packet{}, irtp.VP9
-	case frame.H264:
-		return &codecs.H264Packet{}, irtp.H264
-	case frame.AV1:
-		return &codecs.AV1Depacketizer{}, irtp.AV1
-	}
-	return nil, 0
-}
-
-func (a *Assembler) addAudio(out []Frame, p Packet) []Frame {
-	blocks := []Frame{{Data: p.Payload, Timestamp: p.Timestamp}}
-	if p.Codec == frame.RED {
-		blocks = splitRED(p.Payload, p.Timestamp)
-	}
-	for _, b := range blocks {
-		// A redundant block is of use only if it is later than the frame returned last.
-		stale := b.Redundant && (len(a.audioSeen) == 0 || int32(b.Timestamp-a.audioSeen[len(a.audioSeen)-1]) <= 0)
-		if stale || len(b.Data) == 0 || slices.Contains(a.audioSeen, b.Timestamp) {
-			continue
-		}
-		a.audioSeen = append(a.audioSeen[max(0, len(a.audioSeen)+1-audioHistory):], b.Timestamp)
-		b.Codec, b.Arrived = frame.Opus, p.Arrived
-		out = append(out, b)
-	}
+	a.skipping = a.skipping && !p.Marker
 	return out
 }
 
-// splitRED returns the blocks of a payload (RFC 2198 §3), the primary one last, or nil if it is
-// malformed.
-func splitRED(payload []byte, timestamp uint32) (blocks []Frame) {
-	end := 0
-	for end < len(payload) && payload[end]&0x80 != 0 {
-		end += 4
-	}
-	if end >= len(payload) {
-		return nil
-	}
-	rest := payload[end+1:]
-	for header := range slices.Chunk(payload[:end], 4) {
-		fields := binary.BigEndian.Uint32(header)
-		n := int(fields & 0x3ff)
-		if n > len(rest) {
-			return nil
+// startFrame starts a frame with p, and reports whether that is possible.
+func (a *Assembler) startFrame(p Packet) bool {
+	if p.Codec != a.partial.Codec {
+		a.partial.Codec, a.depacketizer = p.Codec, nil
+		if f, ok := formats[p.Codec]; ok {
+			a.depacketizer = f.newDepacketizer()
 		}
-		blocks, rest = append(blocks, Frame{Data: rest[:n:n], Timestamp: timestamp - fields>>10&0x3fff, Redundant: true}), rest[n:]
 	}
-	return append(blocks, Frame{Data: rest, Timestamp: timestamp})
+	if a.skipping || a.depacketizer == nil || a.lost && !a.depacketizer.startsFrame(p.Payload) {
+		return false
+	}
+	a.depacketizer.reset()
+	a.partial, a.size = Frame{Codec: p.Codec, Timestamp: p.Timestamp}, 0
+	return true
+}
+
+// addPayload adds p to the frame in progress. If that fails, it discards the frame.
+func (a *Assembler) addPayload(p Packet) bool {
+	a.packets++
+	if a.size += len(p.Payload); a.size > maxFrameSize {
+		a.MarkLoss()
+		return false
+	}
+	if !a.depacketizer.add(p.Payload) {
+		a.malformed++
+		a.MarkLoss()
+		return false
+	}
+	a.partial.KeyFrame = a.partial.KeyFrame || rtp.KeyFrame(p.Codec, p.Payload)
+	a.partial.Marker = p.Marker
+	return true
+}
+
+// finishFrame appends the frame in progress, or discards it if it ends within a fragmented unit.
+func (a *Assembler) finishFrame(out []Frame, now time.Time) []Frame {
+	data, complete := a.depacketizer.frame()
+	if !complete {
+		a.malformed++
+		a.MarkLoss()
+		return out
+	}
+	f := a.partial
+	f.Data, f.Arrived, f.AfterLoss = bytes.Clone(data), now, a.lost
+	a.packets, a.lost = 0, false
+	return append(out, f)
 }

@@ -254,11 +254,11 @@ func (e *Endpoint) call(ctx context.Context, method string, what ...any) error {
 	return nil
 }
 
-func codecs(k sfu.Kind) []sfu.Codec {
+func codecs(k sfu.Kind) []sfu.PayloadFormat {
 	if k == sfu.Audio {
-		return []sfu.Codec{{PayloadType: 111, Name: "opus", ClockRate: 48000, Channels: 2}}
+		return []sfu.PayloadFormat{{PayloadType: 111, Name: "opus", ClockRate: 48000, Channels: 2}}
 	}
-	return []sfu.Codec{{PayloadType: 96, Name: "VP8", ClockRate: 90000, RTX: 97}}
+	return []sfu.PayloadFormat{{PayloadType: 96, Name: "VP8", ClockRate: 90000, RTX: 97}}
 }
 
 func (e *Endpoint) publish(p sfu.Publish) sfu.TrackID {

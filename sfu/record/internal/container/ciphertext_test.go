@@ -4,13 +4,14 @@ import (
 	"testing"
 
 	"github.com/sotto-edge/sotto/internal/media/rtp"
+	"github.com/sotto-edge/sotto/internal/media/rtpframe"
 	"github.com/sotto-edge/sotto/perc/frame"
 	"github.com/sotto-edge/sotto/perc/sframe"
 )
 
 // TestLocateCiphertext finds the SFrame header of every encrypted frame in its RTP packets.
 func TestLocateCiphertext(t *testing.T) {
-	for c, frameCodec := range map[rtp.Codec]frame.Codec{rtp.VP8: frame.VP8, rtp.VP9: frame.VP9, rtp.H264: frame.H264, rtp.AV1: frame.AV1} {
+	for _, c := range videoCodecs {
 		t.Run(c.String(), func(t *testing.T) {
 			var ring frame.KeyRing
 			if err := ring.AddEpoch(frame.Epoch{Number: 1, BaseKey: make([]byte, 16), Senders: map[uint32]string{0: "ann"}}); err != nil {
@@ -18,7 +19,7 @@ func TestLocateCiphertext(t *testing.T) {
 			}
 			encrypted, sender := video{codec: c}, frame.NewSender(&ring, frame.Camera)
 			for _, f := range encode(t, c).frames {
-				f, err := sender.Encrypt(1, frameCodec, 0, f)
+				f, err := sender.Encrypt(1, c, 0, f)
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -36,7 +37,7 @@ func TestLocateCiphertext(t *testing.T) {
 			}
 			want := sframe.Header{KID: uint64(frame.Camera)<<20 | 1}
 			for _, payload := range payloads {
-				if rest, ok := LocateCiphertext(c, payload); ok {
+				if rest, ok := rtpframe.LocateCiphertext(c, payload); ok {
 					if h, _, err := sframe.ParseHeader(rest); err != nil || h != want {
 						t.Fatalf("header %+v, %v; want %+v", h, err, want)
 					}
@@ -56,7 +57,7 @@ func FuzzLocateCiphertext(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, payload []byte) {
 		for _, c := range []rtp.Codec{rtp.Opus, rtp.VP8, rtp.VP9, rtp.H264, rtp.AV1} {
-			if rest, _ := LocateCiphertext(c, payload); len(rest) > len(payload) {
+			if rest, _ := rtpframe.LocateCiphertext(c, payload); len(rest) > len(payload) {
 				t.Errorf("%v: %d bytes from a payload of %d", c, len(rest), len(payload))
 			}
 		}

@@ -1,15 +1,14 @@
-// Package container writes received RTP to playable files: it reassembles video frames (VP8, VP9,
-// H.264, AV1) and writes Ogg for Opus, WebM and Matroska for video, and rtpdump for streams that it
-// cannot parse.
+// Package container writes received RTP to playable files: Ogg for Opus, WebM and Matroska for
+// video, and rtpdump for streams that it cannot parse.
 //
-// Start with [NewDepacketizer], [NewOgg], [NewMatroska] or [NewDump].
+// Start with [NewVideoStream], [NewOgg], [NewMatroska] or [NewDump].
 //
 // Guarantees:
 //   - A file is always playable up to its last complete page or cluster, even if the process dies.
 //   - A failed write leaves no partial page or cluster in the middle of the file, so the writer can
 //     continue when disk space is available again.
 //   - A frame with a missing packet is never written, nor is a frame that depends on it.
-//   - No input makes a depacketizer panic or exceed its documented memory limits.
+//   - No input makes a VideoStream panic or exceed its documented memory limits.
 //
 // The package uses only its callers' clocks, opens no files and decodes nothing. Each file holds
 // one track, because a meeting's tracks start and end independently; they are aligned afterwards

@@ -6,13 +6,14 @@ import (
 	"testing"
 
 	"github.com/sotto-edge/sotto/internal/media/rtp"
+	"github.com/sotto-edge/sotto/internal/media/rtpframe"
 	"github.com/sotto-edge/sotto/perc/frame"
 )
 
 // TestDecrypt encrypts, packetizes and decrypts the frames of each codec, and compares what ffmpeg
 // decodes with the source.
 func TestDecrypt(t *testing.T) {
-	for c, frameCodec := range map[rtp.Codec]frame.Codec{rtp.VP8: frame.VP8, rtp.VP9: frame.VP9, rtp.H264: frame.H264, rtp.AV1: frame.AV1} {
+	for _, c := range videoCodecs {
 		t.Run(c.String(), func(t *testing.T) {
 			var ring frame.KeyRing
 			if err := ring.AddEpoch(frame.Epoch{Number: 1, BaseKey: make([]byte, 16), Senders: map[uint32]string{0: "ann"}}); err != nil {
@@ -21,7 +22,7 @@ func TestDecrypt(t *testing.T) {
 			source, sender := encode(t, c), frame.NewSender(&ring, frame.Camera)
 			encrypted := video{codec: c}
 			for _, f := range source.frames {
-				f, err := sender.Encrypt(1, frameCodec, 0, f)
+				f, err := sender.Encrypt(1, c, 0, f)
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -29,17 +30,17 @@ func TestDecrypt(t *testing.T) {
 			}
 			var file memory
 			var w *Matroska
-			d := NewDepacketizer(c, func(p *Picture) {
+			d := NewVideoStream(c, func(p *rtpframe.Sample) {
 				var err error
 				if w == nil {
 					w, err = NewMatroska(&file, VideoConfig{Codec: c, Width: p.Width, Height: p.Height, Private: p.Private})
 				}
-				if err != nil || p.Doubtful || w.Write(int64(p.Timestamp)*1e9/90000, p.Key, p.Data) != nil {
-					t.Fatalf("frame at %d: doubtful %t, %v", p.Timestamp, p.Doubtful, err)
+				if err != nil || p.Implausible || w.Write(int64(p.Timestamp)*1e9/90000, p.Key, p.Data) != nil {
+					t.Fatalf("frame at %d: doubtful %t, %v", p.Timestamp, p.Implausible, err)
 				}
 			})
 			d.Decrypt = func(ciphertext []byte) ([]byte, bool) {
-				plaintext, _, err := ring.Decrypt(frameCodec, ciphertext)
+				plaintext, _, err := ring.Decrypt(c, ciphertext)
 				return plaintext, err == nil
 			}
 			if c == rtp.VP9 { // the payloader reads the frame's header, which is encrypted
@@ -55,8 +56,8 @@ func TestDecrypt(t *testing.T) {
 					d.Push(int64(i), p.Timestamp, p.Marker, p.Payload)
 				}
 			}
-			if w == nil || w.Close() != nil || d.Dropped > 0 {
-				t.Fatalf("%d frames dropped", d.Dropped)
+			if w == nil || w.Close() != nil || d.Skipped {
+				t.Fatal("frames were skipped, or the file is incomplete")
 			}
 			if !slices.Equal(pictures(t, file.b, "t.mkv"), pictures(t, source.source, "source"+source.ext)) {
 				t.Error("the decoded frames differ from the source")
@@ -71,7 +72,7 @@ func FuzzDecrypt(f *testing.F) {
 	f.Add([]byte{0x12, 0, 0x36, 0, 0x80, 0x80})
 	f.Fuzz(func(_ *testing.T, plaintext []byte) {
 		for c, payload := range map[rtp.Codec][]byte{rtp.VP8: {0x10, 0}, rtp.VP9: {0x0c, 0}, rtp.H264: {0x65, 0x88}, rtp.AV1: {0x18, 0x08, 0}} {
-			d := NewDepacketizer(c, func(*Picture) {})
+			d := NewVideoStream(c, func(*rtpframe.Sample) {})
 			d.Decrypt = func([]byte) ([]byte, bool) { return bytes.Clone(plaintext), true }
 			d.Push(1, 0, true, payload)
 		}

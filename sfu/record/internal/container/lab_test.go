@@ -16,6 +16,7 @@ import (
 	"github.com/pion/rtp/codecs"
 
 	"github.com/sotto-edge/sotto/internal/media/rtp"
+	"github.com/sotto-edge/sotto/internal/media/rtpframe"
 	"github.com/sotto-edge/sotto/test/lab/suite"
 )
 
@@ -217,12 +218,12 @@ func (v video) packets() []*pionrtp.Packet {
 }
 
 // record depacketizes and writes what keep lets through.
-func record(t testing.TB, v video, keep func(i int, p *pionrtp.Packet) bool) (file []byte, name string, dropped uint64) {
+func record(t testing.TB, v video, keep func(i int, p *pionrtp.Packet) bool) (file []byte, name string, skipped bool) {
 	t.Helper()
 	var m memory
 	var w *Matroska
-	d := NewDepacketizer(v.codec, func(p *Picture) {
-		if p.Doubtful {
+	d := NewVideoStream(v.codec, func(p *rtpframe.Sample) {
+		if p.Implausible {
 			t.Errorf("%v: the picture at %d is taken for encrypted", v.codec, p.Timestamp)
 		}
 		if w == nil {
@@ -250,5 +251,5 @@ func record(t testing.TB, v video, keep func(i int, p *pionrtp.Packet) bool) (fi
 	if err := w.Close(); err != nil {
 		t.Fatal(err)
 	}
-	return m.b, name, d.Dropped
+	return m.b, name, d.Skipped
 }

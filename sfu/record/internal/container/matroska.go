@@ -25,7 +25,7 @@ type VideoConfig struct {
 
 // Extension returns the usual end of the file's name.
 func (c VideoConfig) Extension() string {
-	if c.Codec == rtp.H264 { // no codec of WebM
+	if !rtp.Describe(c.Codec).WebM {
 		return ".mkv"
 	}
 	return ".webm"
@@ -65,20 +65,14 @@ const seekRoom = 96
 
 // NewMatroska writes the head of a file.
 func NewMatroska(w File, cfg VideoConfig) (*Matroska, error) {
-	codec, doctype := "", "webm"
-	switch cfg.Codec {
-	case rtp.VP8:
-		codec = "V_VP8"
-	case rtp.VP9:
-		codec = "V_VP9"
-	case rtp.AV1:
-		codec = "V_AV1"
-	case rtp.H264:
-		codec, doctype = "V_MPEG4/ISO/AVC", "matroska"
-	default:
+	codec, doctype := rtp.Describe(cfg.Codec), "matroska"
+	if codec.WebM {
+		doctype = "webm"
+	}
+	if codec.MatroskaID == "" {
 		return nil, fmt.Errorf("container: no Matroska mapping for %v", cfg.Codec)
 	}
-	m := &Matroska{out: sink{w: w}, spacing: 1, reorders: cfg.Codec == rtp.H264}
+	m := &Matroska{out: sink{w: w}, spacing: 1, reorders: codec.BFrames}
 
 	head := appendUint(nil, idEBMLVersion, 1)
 	head = appendUint(head, idEBMLReadVersion, 1)
@@ -109,7 +103,7 @@ func NewMatroska(w File, cfg VideoConfig) (*Matroska, error) {
 	entry = appendUint(entry, idTrackUID, 1)
 	entry = appendUint(entry, idTrackType, 1)
 	entry = appendUint(entry, idFlagLacing, 0)
-	entry = appendString(entry, idCodecID, codec)
+	entry = appendString(entry, idCodecID, codec.MatroskaID)
 	if len(cfg.Private) > 0 {
 		entry = appendBytes(entry, idCodecPrivate, cfg.Private)
 	}

@@ -14,6 +14,7 @@ import (
 	pionrtp "github.com/pion/rtp"
 
 	"github.com/sotto-edge/sotto/internal/media/rtp"
+	"github.com/sotto-edge/sotto/internal/media/rtpframe"
 )
 
 var videoCodecs = []rtp.Codec{rtp.VP8, rtp.VP9, rtp.H264, rtp.AV1}
@@ -23,9 +24,9 @@ func TestVideo(t *testing.T) {
 	for _, c := range videoCodecs {
 		t.Run(c.String(), func(t *testing.T) {
 			v := encode(t, c)
-			file, name, dropped := record(t, v, nil)
-			if dropped != 0 {
-				t.Errorf("%d dropped", dropped)
+			file, name, skipped := record(t, v, nil)
+			if skipped {
+				t.Error("frames were skipped")
 			}
 			got := ffprobe(t, file, name)
 			want := probe{
@@ -54,7 +55,7 @@ func TestVideoLoss(t *testing.T) {
 			for seed := range uint64(4) {
 				rnd := rand.New(rand.NewPCG(seed, 1))
 				lost := make([]bool, len(v.frames))
-				file, name, dropped := record(t, v, func(_ int, p *pionrtp.Packet) bool {
+				file, name, skipped := record(t, v, func(_ int, p *pionrtp.Packet) bool {
 					if rnd.IntN(150) != 0 {
 						return true
 					}
@@ -75,7 +76,7 @@ func TestVideoLoss(t *testing.T) {
 				if !slices.Equal(got, want) {
 					t.Errorf("seed %d: %d pictures, want %d", seed, len(got), len(want))
 				}
-				if dropped == 0 && slices.Contains(lost, true) {
+				if !skipped && slices.Contains(lost, true) {
 					t.Errorf("seed %d: nothing counted", seed)
 				}
 			}
@@ -182,9 +183,9 @@ func TestDoubtful(t *testing.T) {
 				}
 			}
 			var doubtful, whole int
-			d := NewDepacketizer(c, func(p *Picture) {
+			d := NewVideoStream(c, func(p *rtpframe.Sample) {
 				whole++
-				if p.Doubtful {
+				if p.Implausible {
 					doubtful++
 				}
 			})
@@ -209,9 +210,9 @@ func TestDoubtful(t *testing.T) {
 					vd.Parse(p.Payload)
 					scramble(p.Payload[vd.Len:])
 				case rtp.H264:
-					if k := p.Payload[0] & 0x1f; k == nalFUA {
+					if k := p.Payload[0] & 0x1f; k == 28 { // FU-A
 						scramble(p.Payload[2:])
-					} else if k == nalSlice || k == nalIDR {
+					} else if k == rtp.H264Slice || k == rtp.H264IDR {
 						scramble(p.Payload[1:])
 					}
 				case rtp.AV1:
@@ -219,8 +220,8 @@ func TestDoubtful(t *testing.T) {
 				}
 				d.Push(ext, p.Timestamp, p.Marker, p.Payload)
 			}
-			if bad, good := doubtful+int(d.Malformed), whole-doubtful; bad < 2*good || bad == 0 {
-				t.Errorf("%d pictures doubted, %d malformed, %d taken for good", doubtful, d.Malformed, good)
+			if bad, good := doubtful+int(d.Malformed()), whole-doubtful; bad < 2*good || bad == 0 {
+				t.Errorf("%d pictures doubted, %d malformed, %d taken for good", doubtful, d.Malformed(), good)
 			}
 		})
 	}
@@ -229,8 +230,8 @@ func TestDoubtful(t *testing.T) {
 // A VP9 picture of several spatial layers becomes a superframe (VP9 bitstream specification, annex B).
 func TestSuperframe(t *testing.T) {
 	base := []byte{0x82, 0x49, 0x83, 0x42, 0x00, 0x13, 0xf0, 0x0b, 0x30, 1, 2, 3} // a key frame of 320x180
-	var got []Picture
-	d := NewDepacketizer(rtp.VP9, func(p *Picture) {
+	var got []rtpframe.Sample
+	d := NewVideoStream(rtp.VP9, func(p *rtpframe.Sample) {
 		q := *p
 		q.Data = bytes.Clone(p.Data)
 		got = append(got, q)
@@ -246,7 +247,7 @@ func TestSuperframe(t *testing.T) {
 	d.Push(2, 9, true, append(layer(1, true), 0x86, 5, 6, 7, 8))
 	want := append(bytes.Clone(base), 0x86, 5, 6, 7, 8)
 	want = append(want, 0xd9, 12, 0, 0, 0, 5, 0, 0, 0, 0xd9)
-	if d := cmp.Diff([]Picture{{Data: want, Timestamp: 9, Key: true, Width: 320, Height: 180}}, got); d != "" {
+	if d := cmp.Diff([]rtpframe.Sample{{Data: want, Timestamp: 9, Key: true, Width: 320, Height: 180}}, got); d != "" {
 		t.Error(d)
 	}
 }
@@ -263,14 +264,14 @@ func TestSpatialLayers(t *testing.T) {
 			}
 			var m memory
 			var w *Matroska
-			d := NewDepacketizer(rtp.VP9, func(p *Picture) {
+			d := NewVideoStream(rtp.VP9, func(p *rtpframe.Sample) {
 				if w == nil {
 					if w, err = NewMatroska(&m, VideoConfig{Codec: rtp.VP9, Width: p.Width, Height: p.Height}); err != nil {
 						t.Fatal(err)
 					}
 				}
-				if err := w.Write(int64(p.Timestamp)*1e9/90000, p.Key, p.Data); err != nil || p.Doubtful {
-					t.Fatal(err, p.Doubtful)
+				if err := w.Write(int64(p.Timestamp)*1e9/90000, p.Key, p.Data); err != nil || p.Implausible {
+					t.Fatal(err, p.Implausible)
 				}
 			})
 			seq, all := int64(0), ivf(source)
@@ -332,9 +333,9 @@ func layersOf(t *testing.T, b []byte) (out [][]byte) {
 	return out
 }
 
-// FuzzDepacketizer feeds any packets, in any order, to each depacketizer: no panic, no picture that was not whole, and none before
+// FuzzVideoStream feeds any packets, in any order, to a stream of each codec: no panic, no picture that was not whole, and none before
 // a key frame.
-func FuzzDepacketizer(f *testing.F) {
+func FuzzVideoStream(f *testing.F) {
 	f.Add(uint8(0), []byte{1, 0x80, 12, 0x10, 0x10, 0, 0, 0x9d, 1, 0x2a, 64, 0, 64, 0, 0})
 	f.Add(uint8(1), []byte{1, 0x80, 16, 0x2c, 0, 0, 0x82, 0x49, 0x83, 0x42, 0x00, 0x13, 0xf0, 0x0b, 0x30, 1, 2, 3, 1})
 	f.Add(uint8(2), []byte{1, 0, 11, 0x67, 0x42, 0xc0, 0x1e, 0xd9, 0x00, 0xa0, 0x47, 0xfe, 0x88, 0, 1, 0, 3, 0x68, 0xce, 0x38, 1, 0x80, 4, 0x65, 0x88, 0x80, 0x10})
@@ -343,7 +344,7 @@ func FuzzDepacketizer(f *testing.F) {
 	f.Fuzz(func(t *testing.T, which uint8, in []byte) {
 		c := videoCodecs[which%4]
 		input, keyed := 0, false
-		d := NewDepacketizer(c, func(p *Picture) {
+		d := NewVideoStream(c, func(p *rtpframe.Sample) {
 			if !keyed && !p.Key {
 				t.Fatal("a picture before the first key frame")
 			}
@@ -351,7 +352,7 @@ func FuzzDepacketizer(f *testing.F) {
 			if len(p.Data) == 0 || len(p.Data) > 3*input+64 {
 				t.Fatalf("a picture of %d bytes from %d", len(p.Data), input)
 			}
-			if p.Key && !p.Doubtful && (p.Width <= 0 || p.Height <= 0) {
+			if p.Key && !p.Implausible && (p.Width <= 0 || p.Height <= 0) {
 				t.Fatalf("a key frame of %dx%d", p.Width, p.Height)
 			}
 		})

@@ -1,4 +1,7 @@
-package rtpframe
+// Package packetizer splits the encoded frames that a client sends into RTP packets.
+//
+// Call [New] for each layer of a track.
+package packetizer
 
 import (
 	"github.com/pion/rtp"
@@ -16,11 +19,21 @@ type Packetizer struct {
 	vp9   bool
 }
 
-// NewPacketizer returns a Packetizer with a random first sequence number and timestamp. The packets
-// have no SSRC or payload type, and leave room for overhead bytes more.
-func NewPacketizer(payloader rtp.Payloader, clockRate uint32, overhead uint16) *Packetizer {
-	_, vp9 := payloader.(*codecs.VP9Payloader)
-	return &Packetizer{rtp.NewPacketizer(mtu-overhead, 0, 0, payloader, rtp.NewRandomSequencer(), clockRate), vp9}
+var payloaders = map[irtp.Codec]func() rtp.Payloader{
+	irtp.Opus: func() rtp.Payloader { return &codecs.OpusPayloader{} },
+	irtp.VP8:  func() rtp.Payloader { return &codecs.VP8Payloader{EnablePictureID: true} },
+	irtp.VP9:  func() rtp.Payloader { return &codecs.VP9Payloader{} },
+	irtp.H264: func() rtp.Payloader { return &h264Payloader{} },
+	irtp.AV1:  func() rtp.Payloader { return &codecs.AV1Payloader{} },
+}
+
+// Supports reports whether frames of a codec can be packetized.
+func Supports(c irtp.Codec) bool { return payloaders[c] != nil }
+
+// New returns a Packetizer for a supported codec, with a random first sequence number and timestamp.
+// The packets have no SSRC or payload type, and leave room for overhead bytes more.
+func New(c irtp.Codec, overhead uint16) *Packetizer {
+	return &Packetizer{rtp.NewPacketizer(mtu-overhead, 0, 0, payloaders[c](), rtp.NewRandomSequencer(), c.ClockRate()), c == irtp.VP9}
 }
 
 // Packetize returns the packets of sent, which is the frame plain or its encryption, and advances

@@ -1,4 +1,4 @@
-package container
+package rtpframe
 
 import (
 	"bytes"
@@ -16,32 +16,35 @@ const (
 	obuTileList  = 8
 	obuPadding   = 15
 
+	obuHasSize = 0x02 // obu_has_size_field in an OBU header
+
 	maxSequence = 1024
 )
 
-// av1 puts AV1 temporal units together (https://aomediacodec.github.io/av1-rtp-spec/ §4): OBUs with their sizes, as a file holds
-// them, without the temporal delimiters that a container makes superfluous.
-type av1 struct {
-	buf   []byte
-	part  []byte // of an OBU that goes on in the next packet
-	going bool
-
-	key, header, doubtful bool
-
-	sequence []byte // the last sequence header, as it stands in a file; it stays
-	info     av1Sequence
+var av1Format = format{
+	newDepacketizer:  func() depacketizer { return new(av1Depacketizer) },
+	newSampleBuilder: func() SampleBuilder { return new(av1SampleBuilder) },
+	locateCiphertext: locateAV1Ciphertext,
 }
 
-func (a *av1) reset() {
-	a.buf, a.part, a.going, a.key, a.header, a.doubtful = a.buf[:0], a.part[:0], false, false, false, false
+// av1Depacketizer joins OBU elements into OBUs with size fields, without temporal delimiters and
+// tile lists (https://aomediacodec.github.io/av1-rtp-spec/ §4 and §5).
+type av1Depacketizer struct {
+	buf        []byte
+	part       []byte // the fragments of the current OBU
+	fragmented bool   // that OBU continues in the next packet
 }
 
-func (a *av1) starts(b []byte) bool { return rtp.KeyFrame(rtp.AV1, b) }
+// startsFrame accepts only the start of a key frame, because the payload format does not mark the
+// first packet of other frames.
+func (*av1Depacketizer) startsFrame(b []byte) bool { return rtp.KeyFrame(rtp.AV1, b) }
 
-func (a *av1) add(b []byte) bool {
+func (a *av1Depacketizer) reset() { a.buf, a.part, a.fragmented = a.buf[:0], a.part[:0], false }
+
+func (a *av1Depacketizer) add(b []byte) bool {
 	head := b[0]
 	z, y, count := head&0x80 != 0, head&0x40 != 0, int(head>>4&3)
-	if z != a.going {
+	if z != a.fragmented {
 		return false
 	}
 	b = b[1:]
@@ -61,10 +64,10 @@ func (a *av1) add(b []byte) bool {
 			return false
 		}
 		a.part = append(a.part, element...)
-		if a.going = last && y; a.going {
+		if a.fragmented = last && y; a.fragmented {
 			return true
 		}
-		if !a.unit(a.part) {
+		if !a.appendOBU(a.part) {
 			return false
 		}
 		a.part = a.part[:0]
@@ -72,43 +75,116 @@ func (a *av1) add(b []byte) bool {
 	return true
 }
 
-// unit takes one whole OBU and writes it with its size.
-func (a *av1) unit(b []byte) bool {
-	if len(b) < 1 {
-		return true // an element may be empty
-	}
-	head, body := b[0], b[1:]
-	kind := head >> 3 & 15
-	if head&0x81 != 0 || kind == 0 || kind > obuTileList && kind < obuPadding {
-		a.doubtful = true
-	}
-	var ext []byte
-	if head&0x04 != 0 {
-		if len(body) < 1 {
-			return false
-		}
-		ext, body = body[:1], body[1:]
-	}
-	if head&0x02 != 0 { // it has a size already
-		size, used := leb128(body)
-		if used == 0 || size > uint64(len(body)-used) {
-			return false
-		}
-		body = body[used : used+int(size)]
-	}
-	switch kind {
-	case obuDelimiter, obuTileList, obuPadding:
+// appendOBU appends a whole OBU. The length of its element overrides any size field that it has.
+func (a *av1Depacketizer) appendOBU(b []byte) bool {
+	if len(b) == 0 {
 		return true
 	}
+	header, _, rest, ok := cutOBUHeader(b)
+	if kind := obuType(b[0]); ok && kind != obuDelimiter && kind != obuTileList {
+		a.buf = appendSizedOBU(a.buf, header, rest)
+	}
+	return ok
+}
+
+func (*av1Depacketizer) endsFrame(marker bool) bool { return marker }
+func (a *av1Depacketizer) frame() ([]byte, bool)    { return a.buf, !a.fragmented }
+
+func obuType(header byte) byte { return header >> 3 & 15 }
+
+// cutOBUHeader splits b, which is not empty, into an OBU header, the size of the OBU's payload, and
+// all that follows the size field (AV1 bitstream specification §5.3). An OBU without a size field
+// extends to the end of b.
+func cutOBUHeader(b []byte) (header []byte, size uint64, rest []byte, ok bool) {
+	n := 1 + int(b[0]>>2&1) // obu_extension_flag
+	if n > len(b) {
+		return nil, 0, nil, false
+	}
+	if b[0]&obuHasSize == 0 {
+		return b[:n], uint64(len(b) - n), b[n:], true
+	}
+	size, used := leb128(b[n:])
+	return b[:n], size, b[n+used:], used > 0
+}
+
+func appendSizedOBU(dst, header, payload []byte) []byte {
+	dst = append(append(dst, header[0]|obuHasSize), header[1:]...)
+	return append(appendLEB128(dst, uint64(len(payload))), payload...)
+}
+
+// locateAV1Ciphertext returns the payload of the first OBU that holds a frame header.
+func locateAV1Ciphertext(b []byte) ([]byte, bool) {
+	continues, count := b[0]&0x80 != 0, int(b[0]>>4&3)
+	b = b[1:]
+	for i := 1; len(b) > 0; i++ {
+		n := len(b)
+		if count == 0 || i < count {
+			size, used := leb128(b)
+			if used == 0 || size > uint64(len(b)-used) {
+				break
+			}
+			n, b = int(size), b[used:]
+		}
+		unit := b[:n]
+		if b = b[n:]; n == 0 || i == 1 && continues {
+			continue
+		}
+		if kind := obuType(unit[0]); kind != obuFrame && kind != obuHeader {
+			continue
+		}
+		body := unit[min(1+int(unit[0]>>2&1), n):] // after the extension byte
+		if unit[0]&obuHasSize != 0 {
+			_, used := leb128(body)
+			body = body[used:]
+		}
+		return body, true
+	}
+	return nil, false
+}
+
+// av1SampleBuilder stores a temporal unit as OBUs with size fields, without the temporal delimiter
+// and padding (https://aomediacodec.github.io/av1-isobmff/ §2.4).
+type av1SampleBuilder struct {
+	buf []byte
+
+	key, header, implausible bool
+
+	sequence []byte // the latest sequence header OBU
+	info     av1Sequence
+}
+
+func (a *av1SampleBuilder) Reset() {
+	a.buf, a.key, a.header, a.implausible = a.buf[:0], false, false, false
+}
+
+func (a *av1SampleBuilder) Add(f *Frame) bool {
+	for b := f.Data; len(b) > 0; {
+		header, size, rest, ok := cutOBUHeader(b)
+		if !ok || size > uint64(len(rest)) {
+			return false
+		}
+		a.addOBU(header, rest[:size])
+		b = rest[size:]
+	}
+	return true
+}
+
+func (a *av1SampleBuilder) addOBU(header, body []byte) {
+	const forbiddenAndReserved = 0x81
+	kind := obuType(header[0])
+	if header[0]&forbiddenAndReserved != 0 || kind == 0 || kind > obuTileList && kind < obuPadding {
+		a.implausible = true
+	}
+	if kind == obuDelimiter || kind == obuTileList || kind == obuPadding {
+		return
+	}
 	from := len(a.buf)
-	a.buf = append(append(a.buf, head|0x02), ext...)
-	a.buf = appendLEB128(a.buf, uint64(len(body)))
-	a.buf = append(a.buf, body...)
+	a.buf = appendSizedOBU(a.buf, header, body)
 	switch kind {
 	case obuSequence:
 		info, ok := parseSequence(body)
 		if !ok || len(body) > maxSequence {
-			a.doubtful = true
+			a.implausible = true
 			break
 		}
 		if obu := a.buf[from:]; !bytes.Equal(obu, a.sequence) {
@@ -121,14 +197,13 @@ func (a *av1) unit(b []byte) bool {
 			a.key = true
 		}
 	}
-	return true
 }
 
-func (a *av1) picture() (Picture, bool) {
-	if a.going || len(a.buf) == 0 {
-		return Picture{}, false
+func (a *av1SampleBuilder) Build() (Sample, bool) {
+	if len(a.buf) == 0 {
+		return Sample{}, false
 	}
-	p := Picture{Data: a.buf, Key: a.key, Doubtful: a.doubtful}
+	p := Sample{Data: a.buf, Key: a.key, Implausible: a.implausible}
 	if a.key {
 		s := &a.info
 		p.Width, p.Height = s.width, s.height

@@ -1,4 +1,4 @@
-package container
+package rtpframe
 
 import (
 	"encoding/binary"
@@ -9,69 +9,94 @@ import (
 
 const maxVP9Frames = 8 // in one superframe
 
-// vp9 puts VP9 pictures together (RFC 9628). A picture of several spatial layers is several frames, which a file holds as one
-// superframe (VP9 bitstream specification, annex B). Encoders mark all of them as shown, for only libvpx shows the last one of a
-// superframe alone; here the others are hidden, as the specification wants it, so that all decoders do.
-type vp9 struct {
-	buf    []byte
-	begins []int // where frames begin
-	ended  bool  // the frame at hand has its last packet
-	key    bool  // by the descriptor of the first
-
-	super []byte     // the superframe
-	slots [8]vp9Size // of the frames that others may refer to
+var vp9Format = format{
+	newDepacketizer:  func() depacketizer { return new(vp9Depacketizer) },
+	newSampleBuilder: func() SampleBuilder { return new(vp9SampleBuilder) },
+	locateCiphertext: locateVP9Ciphertext,
 }
 
-func (v *vp9) reset() { v.buf, v.begins, v.ended, v.key = v.buf[:0], v.begins[:0], true, false }
-
-func (v *vp9) starts(b []byte) bool {
-	var d rtp.VP9Descriptor
-	return d.Parse(b) && d.StartFrame && d.SID == 0
+// vp9Depacketizer joins the payloads of one spatial layer, from the B bit to the E bit (RFC 9628 §4.2).
+type vp9Depacketizer struct {
+	buf            []byte
+	started, ended bool
 }
 
-func (v *vp9) add(b []byte) bool {
+func (*vp9Depacketizer) startsFrame(b []byte) bool {
 	var d rtp.VP9Descriptor
-	if !d.Parse(b) || len(b) == d.Len || d.StartFrame != v.ended {
+	return d.Parse(b) && d.StartFrame
+}
+
+func (v *vp9Depacketizer) reset() { v.buf, v.started, v.ended = v.buf[:0], false, false }
+
+func (v *vp9Depacketizer) add(b []byte) bool {
+	var d rtp.VP9Descriptor
+	if !d.Parse(b) || d.StartFrame == v.started {
 		return false
 	}
-	if d.StartFrame {
-		if len(v.begins) == maxVP9Frames {
-			return false
-		}
-		if len(v.begins) == 0 {
-			v.key = !d.InterPicture && d.SID == 0
-		}
-		v.begins = append(v.begins, len(v.buf))
-	}
-	v.ended = d.EndFrame
-	v.buf = append(v.buf, b[d.Len:]...)
+	v.buf, v.started, v.ended = append(v.buf, b[d.Len:]...), true, d.EndFrame
 	return true
 }
 
-func (v *vp9) picture() (Picture, bool) {
-	if !v.ended || len(v.begins) == 0 {
-		return Picture{}, false
+func (v *vp9Depacketizer) endsFrame(marker bool) bool { return v.ended || marker }
+func (v *vp9Depacketizer) frame() ([]byte, bool)      { return v.buf, v.ended }
+
+// locateVP9Ciphertext skips the payload descriptor: the whole frame is encrypted.
+func locateVP9Ciphertext(b []byte) ([]byte, bool) {
+	var d rtp.VP9Descriptor
+	if !d.Parse(b) || !d.StartFrame {
+		return nil, false
 	}
-	h, ok := parseVP9(v.frame(0), &v.slots)
-	p := Picture{Data: v.buf, Key: v.key, Doubtful: !ok || h.key != v.key}
-	if p.Doubtful {
+	return b[d.Len:], true
+}
+
+// vp9SampleBuilder stores the spatial layers of a picture as one superframe (VP9 bitstream
+// specification, annex B). Encoders mark every layer as shown, and only libvpx knows to show just
+// the last. The builder therefore hides the others, as the specification requires.
+type vp9SampleBuilder struct {
+	frames [][]byte // lowest layer first
+	key    bool     // according to the payload descriptor of the first
+
+	super []byte     // the superframe
+	slots [8]vp9Size // the sizes of the reference frames
+}
+
+func (v *vp9SampleBuilder) Reset() { v.frames = v.frames[:0] }
+
+func (v *vp9SampleBuilder) Add(f *Frame) bool {
+	if len(f.Data) == 0 || len(v.frames) == maxVP9Frames {
+		return false
+	}
+	if len(v.frames) == 0 {
+		v.key = f.KeyFrame
+	}
+	v.frames = append(v.frames, f.Data)
+	return true
+}
+
+func (v *vp9SampleBuilder) Build() (Sample, bool) {
+	if len(v.frames) == 0 {
+		return Sample{}, false
+	}
+	h, ok := parseVP9(v.frames[0], &v.slots)
+	p := Sample{Data: v.frames[0], Key: v.key, Implausible: !ok || h.key != v.key}
+	if p.Implausible {
 		return p, true
 	}
 	size := h.size
-	if n := len(v.begins); n > 1 {
+	if n := len(v.frames); n > 1 {
 		marker := byte(0xc0 | 3<<3 | (n - 1)) // sizes of four bytes
 		index := [2 + 4*maxVP9Frames]byte{marker}
 		v.super = v.super[:0]
 		for i := range n {
 			from := len(v.super)
 			if i+1 == n {
-				v.super = append(v.super, v.frame(i)...)
+				v.super = append(v.super, v.frames[i]...)
 			} else {
-				next, _ := parseVP9(v.frame(i+1), &v.slots)
+				next, _ := parseVP9(v.frames[i+1], &v.slots)
 				if next.size != (vp9Size{}) {
 					size = next.size
 				}
-				v.super = h.hide(v.super, v.frame(i), next)
+				v.super = h.hide(v.super, v.frames[i], next)
 				h = next
 			}
 			binary.LittleEndian.PutUint32(index[1+4*i:], uint32(len(v.super)-from))
@@ -84,14 +109,6 @@ func (v *vp9) picture() (Picture, bool) {
 		p.Width, p.Height = size.width, size.height
 	}
 	return p, true
-}
-
-// frame returns one frame of the picture.
-func (v *vp9) frame(i int) []byte {
-	if i+1 < len(v.begins) {
-		return v.buf[v.begins[i]:v.begins[i+1]]
-	}
-	return v.buf[v.begins[i]:]
 }
 
 type vp9Size struct{ width, height int }
