@@ -32,7 +32,7 @@ type repairBudget struct {
 
 // reserveRetransmissions returns the part of the target that media may use.
 func (b *repairBudget) reserveRetransmissions(target bwe.Bitrate, now mono.Time) bwe.Bitrate {
-	if elapsed := now.Sub(b.measuredAt); elapsed >= adaptInterval {
+	if elapsed := now.Sub(b.measuredAt); elapsed >= allocationInterval {
 		b.rate += (bwe.RateOf(b.bytes, elapsed) - b.rate).Scale(min(float64(elapsed)/float64(rateMemory), 1))
 		b.bytes, b.measuredAt = 0, now
 	}

@@ -15,8 +15,8 @@ const demandPatience = 2 * time.Second
 // it is there at once for whoever comes next.
 func (t *Track) Demand() int { return t.demand }
 
-// review looks which layers are of use. What is wanted is asked for at once, and what is not any more is stopped after a while.
-func (t *Track) review(now mono.Time) {
+// updateDemand looks which layers are of use. What is wanted is asked for at once, and what is not any more is stopped after a while.
+func (t *Track) updateDemand(now mono.Time) {
 	t.updatePull()
 	if t.kind != rtp.KindVideo || len(t.layers) == 1 {
 		return
@@ -24,7 +24,7 @@ func (t *Track) review(now mono.Time) {
 	top := 0
 	for _, l := range t.legs {
 		limit := findLimit(l.peer)
-		top = max(top, l.useful(limit.capPixels(l.view.Pixels, l.view.Screen)))
+		top = max(top, l.useful(limit.capPixels(l.selection.view.Pixels, l.selection.view.Screen)))
 	}
 	for _, m := range t.mirrors {
 		top = max(top, m.demand)
@@ -92,9 +92,9 @@ func (t *Track) pixelsOf(i int) uint32 {
 func (l *Layer) measure(now mono.Time) {
 	if n := l.parser.Size().Pixels(); n != 0 && n != l.pixels {
 		l.pixels = n
-		l.track.review(now)
+		l.track.updateDemand(now)
 		for _, leg := range l.track.legs {
-			leg.fresh = true
+			leg.selection.requestAllocation()
 		}
 	}
 }

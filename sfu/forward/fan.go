@@ -80,8 +80,8 @@ func (f *fan) addTurns(l *Layer, now mono.Time) {
 
 // isUnusedBy reports whether the leg is sending another simulcast layer, and stays with it.
 func (l *Layer) isUnusedBy(leg *Leg, now mono.Time) bool {
-	at := leg.num.layer
-	return at != nil && at != l && !leg.fresh && leg.waits == 0 && int(leg.sel.Target().Stream) == at.index && at.live(now)
+	at := leg.rewriter.seq.layer
+	return at != nil && at != l && !leg.selection.needsAllocation && leg.queue.packets == 0 && int(leg.selection.Target().Stream) == at.index && at.live(now)
 }
 
 // chainTurns groups the turns by peer.
@@ -114,7 +114,7 @@ func (f *fan) out(now mono.Time) {
 		f.prefetchAhead(n)
 		for i := p.turns.first; i != 0; {
 			t := &f.turns[i-1]
-			t.leg.forward(t.from, now)
+			t.leg.forwardPending(t.from, now)
 			i = t.next
 		}
 		p.turns = turns{}

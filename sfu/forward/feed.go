@@ -61,7 +61,7 @@ func (x *Trunks) handlePull(id uint64, r *plain.Reader, from trunk.Route, now mo
 			f.sendStopped(l)
 		}
 	}
-	t.review(now)
+	t.updateDemand(now)
 	if flags&flagKeyFrame != 0 {
 		f.requestKeyFrame(now)
 	}
@@ -91,7 +91,7 @@ func (f *feed) requestKeyFrame(now mono.Time) {
 	t := f.mirror.origin
 	for i := len(t.layers) - 1; i >= 0 && t.kind == rtp.KindVideo; i-- {
 		if l := t.layers[i]; l.live(now) && f.carries(l) {
-			l.wantKey(now)
+			l.requestKeyFrame(now)
 			return
 		}
 	}

@@ -144,33 +144,32 @@ func lacksParameterSets(from *Layer, p *packet) bool {
 
 // insertParameterSets sends the cached sets on l if p, which is sent next, lacks them.
 func insertParameterSets(l *Leg, from *Layer, p *packet, now mono.Time) {
-	if !lacksParameterSets(from, p) || p.ext <= l.num.seen {
+	if !lacksParameterSets(from, p) || p.ext <= l.rewriter.seq.seen {
 		return
 	}
-	m, ok := l.codec(rtp.H264)
+	m, ok := l.rewriter.findCodec(rtp.H264)
 	if !ok {
 		return
 	}
-	x, timestamp := from.track.h264, l.num.ts+p.h.Timestamp
+	x, timestamp := from.track.h264, l.rewriter.seq.ts+p.h.Timestamp
 	payload := x.layers[from.index].sets.appendPayload(x.buffer[:0])
-	if sendInserted(l, l.stream, m.PayloadType, l.num.insertParameterSets(p.ext, timestamp), timestamp, payload, now) {
-		l.peer.out.repairs = min(l.peer.out.repairs+1, maxRepairs)
-		l.packets++
-		l.octets += uint32(len(payload))
+	if sendInserted(l, l.rewriter.stream, m.PayloadType, l.rewriter.seq.insertParameterSets(p.ext, timestamp), timestamp, payload, now) {
+		l.peer.out.rtxCredit = min(l.peer.out.rtxCredit+1, maxRTXCredit)
+		l.rewriter.countPacket(len(payload))
 		l.peer.router.Counters.ParameterSets++
 	}
 }
 
 // resendParameterSets retransmits the inserted packet of sp (RFC 4588 §4).
 func resendParameterSets(l *Leg, sp *span, now mono.Time) bool {
-	m, _ := l.codec(rtp.H264)
+	m, _ := l.rewriter.findCodec(rtp.H264)
 	if m.RTX == 0 {
 		return false
 	}
 	x := sp.layer.track.h264
 	payload := x.layers[sp.layer.index].sets.appendPayload(binary.BigEndian.AppendUint16(x.buffer[:0], uint16(sp.first)))
-	l.repairSeq++
-	return sendInserted(l, l.repair, m.RTX, l.repairSeq, sp.ts, payload, now)
+	l.rtxSeq++
+	return sendInserted(l, l.rtxStream, m.RTX, l.rtxSeq, sp.ts, payload, now)
 }
 
 // sendInserted sends a packet that the publisher did not send on one of the leg's streams.
@@ -181,7 +180,7 @@ func sendInserted(l *Leg, s *transport.Stream, payloadType uint8, index int64, t
 		l.peer.router.Counters.SendErrors++
 		return false
 	}
-	l.transmitted(s.SSRC(), index, len(header)+len(payload), bwe.NoProbe, now)
+	l.recordSent(s.SSRC(), index, len(header)+len(payload), bwe.NoProbe, now)
 	return true
 }
 

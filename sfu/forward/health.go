@@ -31,13 +31,13 @@ type LegHealth struct {
 // Health returns the figures of the leg.
 func (l *Leg) Health(now mono.Time) LegHealth {
 	h := LegHealth{
-		Packets: l.packets, Resent: l.resends, Lost: l.lost, Fraction: l.fraction, KeyRequests: l.keyRequests, RoundTrip: l.peer.RoundTrip(),
+		Packets: l.rewriter.packets, Resent: l.retransmissions, Lost: l.lost, Fraction: l.fractionLost, KeyRequests: l.keyRequests, RoundTrip: l.peer.RoundTrip(),
 	}
 	if est := l.peer.out.est; est != nil {
 		h.PathLoss = est.Loss()
 	}
-	if l.clock > 0 {
-		h.Jitter = measureTicks(int64(l.jitter), l.clock)
+	if l.rewriter.clockRate > 0 {
+		h.Jitter = measureTicks(int64(l.jitter), l.rewriter.clockRate)
 	}
 	t := l.track
 	if t == nil || t.muted || !l.Usable() || !l.peer.ready() || t.best(now) == nil {
@@ -47,14 +47,14 @@ func (l *Leg) Health(now mono.Time) LegHealth {
 		h.Due = true
 		return h
 	}
-	if l.view.Pixels == 0 {
+	if l.selection.view.Pixels == 0 {
 		return h
 	}
 	h.Due = true
-	if queue := &l.peer.out.pace.slides; l.slides && l.waits > 0 {
+	if queue := &l.peer.out.pace.screens; l.queue.isScreen && l.queue.packets > 0 {
 		h.ScreenDelay = now.Sub(queue.queue[queue.head].at)
 	}
-	current := l.sel.Current()
+	current := l.selection.Current()
 	for i, y := range t.layers {
 		if !y.live(now) {
 			continue
@@ -63,7 +63,7 @@ func (l *Leg) Health(now mono.Time) LegHealth {
 		spatial, temporal := max(have.Spatial, 1), max(have.Temporal, 1)
 		for s := range spatial {
 			size := t.pixelsOf(i) >> (2 * (spatial - 1 - s))
-			if 10*uint64(h.Useful) < 7*uint64(l.view.Pixels) {
+			if 10*uint64(h.Useful) < 7*uint64(l.selection.view.Pixels) {
 				h.Useful = size
 			}
 			if int(current.Stream) == i && current.Spatial == s {

@@ -110,7 +110,7 @@ func (h *frameHold) assignPackets(l *Layer, leg *Leg) (packets []packet, bytes i
 		return packets, bytes
 	}
 	o := &leg.peer.out
-	immediate := o.holdBudget < h.need || o.pace.shut || o.pace.waits()
+	immediate := o.holdBudget < h.need || o.pace.paused || o.pace.hasQueued()
 	if leg.immediate[l.index] = immediate; immediate {
 		h.immediate++
 	} else {
@@ -130,7 +130,7 @@ func (o *sender) updateHoldBudget(now mono.Time) {
 		bytes = usefulHold // the next bursts measure the link
 	}
 	o.holdBudget = min(bytes, int(o.pace.rate.BytesIn(pacerBurst)))
-	if o.overflowed(now) || o.est.Loss() > 0 {
+	if o.overflowedRecently(now) || o.est.Loss() > 0 {
 		o.holdBudget = 0
 	}
 }

@@ -29,28 +29,28 @@ type copies struct {
 	at   mono.Time // when the last one left
 }
 
-// copied remembers that the packet number left as id.
-func (l *Leg) copied(id, number int64, now mono.Time) {
+// watchForLoss remembers that the packet number left as id.
+func (l *Leg) watchForLoss(id, number int64, now mono.Time) {
 	o := &l.peer.out
 	if o.est == nil {
 		return
 	}
-	if o.copies == nil {
-		o.copies = new(copies)
+	if o.watched == nil {
+		o.watched = new(copies)
 	}
-	o.copies.ring[o.copies.n%copiesKept] = copyOf{id: id, leg: l, number: number}
-	o.copies.n++
-	o.copies.at = now
+	o.watched.ring[o.watched.n%copiesKept] = copyOf{id: id, leg: l, number: number}
+	o.watched.n++
+	o.watched.at = now
 }
 
-// repairLost sends again what the last report tells of as lost.
-func (p *Peer) repairLost(now mono.Time) {
-	c := p.out.copies
+// retransmitLost sends again what the last report tells of as lost.
+func (p *Peer) retransmitLost(now mono.Time) {
+	c := p.out.watched
 	if c == nil {
 		return
 	}
 	if now.Sub(c.at) > copiesAge {
-		p.out.copies = nil
+		p.out.watched = nil
 		return
 	}
 	for n, end := max(0, c.n-copiesKept), c.n; n < end; n++ {
@@ -68,7 +68,7 @@ func (p *Peer) repairLost(now mono.Time) {
 		}
 		p.router.budget--
 		p.router.Counters.Noticed++
-		lost.leg.resend(uint16(lost.number), now)
+		lost.leg.handleNACK(uint16(lost.number), now)
 	}
 }
 

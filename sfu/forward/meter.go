@@ -64,8 +64,8 @@ func (m *meter) roll(now mono.Time) {
 // upTo is the rate of the stream with its spatial layers up to s and its temporal layers up to t.
 func (m *meter) upTo(s, t uint8) bwe.Bitrate { return upTo(&m.rate, s, t) }
 
-// slides is upTo for a stream that comes in bursts.
-func (m *meter) slides(s, t uint8) bwe.Bitrate { return upTo(&m.mean, s, t) }
+// screenRate is upTo for a stream that comes in bursts.
+func (m *meter) screenRate(s, t uint8) bwe.Bitrate { return upTo(&m.mean, s, t) }
 
 func upTo(rates *[maxSpatial][maxTemporal]uint32, s, t uint8) (sum bwe.Bitrate) {
 	for i := range min(int(s)+1, maxSpatial) {

@@ -75,7 +75,7 @@ func (t *Track) AddMirror(m *Mirror) {
 func (t *Track) RemoveMirror(m *Mirror, now mono.Time) {
 	if i := slices.Index(t.mirrors, m); i >= 0 {
 		t.mirrors = slices.Delete(t.mirrors, i, i+1)
-		t.review(now)
+		t.updateDemand(now)
 	}
 }
 
@@ -146,7 +146,7 @@ func (m *Mirror) asked(p *parcel, now mono.Time) {
 		return
 	case parcelDemand:
 		m.demand = int(p.layer)
-		m.origin.review(now)
+		m.origin.updateDemand(now)
 		return
 	}
 	m.handleFeedback(p.data[:p.size], now)
@@ -167,7 +167,7 @@ func (m *Mirror) handleFeedback(compound []byte, now mono.Time) {
 				l.track.noteListenerLoss(b.FractionLost, now)
 			}
 		case it.Type() == rtcp.TypePayloadFeedback && it.Format() == rtcp.FormatPLI:
-			l.wantKey(now)
+			l.requestKeyFrame(now)
 		case it.Type() == rtcp.TypeTransportFeedback && it.Format() == rtcp.FormatNACK && l.ring != nil:
 			nack, _ := rtcp.ParseNACK(it.Packet)
 			for seq := range nack.Seqs {
@@ -218,7 +218,7 @@ func (m *Mirror) receive(r *Router, l *Layer, p *parcel, now mono.Time) {
 		return
 	}
 	if t.muted || len(t.legs) == 0 {
-		l.opening.forget()
+		l.keyFrameCache.forget()
 		return
 	}
 	l.bind(p.ssrc)

@@ -25,7 +25,7 @@ func (r *Router) MovePeers(peers []*Peer, to *Router, newSpeakers func() Speaker
 			for _, l := range t.layers {
 				if l.ring != nil {
 					l.ring.Release()
-					l.opening.forget()
+					l.keyFrameCache.forget()
 					r.histories, to.histories = r.histories-1, to.histories+1
 				}
 			}
@@ -41,11 +41,7 @@ func (r *Router) MovePeers(peers []*Peer, to *Router, newSpeakers func() Speaker
 func (r *Router) dropForeignSpans() {
 	for p := range r.peers {
 		for _, l := range p.legs {
-			for i := range l.num.spans {
-				if s := &l.num.spans[i]; s.layer != nil && s.layer.peer.router != r {
-					s.layer = nil
-				}
-			}
+			l.rewriter.seq.releaseForeignLayers(r)
 		}
 	}
 }

@@ -41,33 +41,35 @@ func (o *opening) take(ext int64, in *layer.Info, now mono.Time) {
 // forget is for when packets come that nobody keeps.
 func (o *opening) forget() { o.infos = o.infos[:0] }
 
-// fresh says whether a receiver can begin with it now.
-func (o *opening) fresh(now mono.Time) bool { return len(o.infos) > 0 && now.Sub(o.at) <= openingAge }
+// isRecent says whether a receiver can begin with it now.
+func (o *opening) isRecent(now mono.Time) bool {
+	return len(o.infos) > 0 && now.Sub(o.at) <= openingAge
+}
 
-// opens returns the layer that the leg can begin with at once, nil if there is none. It is for links of which nothing is known yet:
+// findCachedKeyFrame returns the layer that the leg can begin with at once, nil if there is none. It is for links of which nothing is known yet:
 // on all others there is rather no room for half a second of pictures in one go.
-func (l *Leg) opens(now mono.Time) *Layer {
-	if l.num.layer != nil || l.waits > 0 || l.track.muted || l.peer.out.pace.rate != 0 {
+func (l *Leg) findCachedKeyFrame(now mono.Time) *Layer {
+	if l.rewriter.seq.layer != nil || l.queue.packets > 0 || l.track.muted || l.peer.out.pace.rate != 0 {
 		return nil
 	}
-	if l.fresh {
-		l.peer.adapt(now)
+	if l.selection.needsAllocation {
+		l.peer.allocateLayers(now)
 	}
-	i, ok := l.sel.NeedsKey()
+	i, ok := l.selection.NeedsKey()
 	if !ok || i >= len(l.track.layers) {
 		return nil
 	}
 	from := l.track.layers[i]
-	if !from.opening.fresh(now) {
+	if !from.keyFrameCache.isRecent(now) {
 		return nil
 	}
 	return from
 }
 
-// begin sends what from has had since its last key frame; false if that cannot be. Pictures leave with a hundredth of a second between
+// sendCachedKeyFrame sends what from has had since its last key frame; false if that cannot be. Pictures leave with a hundredth of a second between
 // them, so that the receiver shows them as they come and is where everybody is.
-func (l *Leg) begin(from *Layer, now mono.Time) bool {
-	r, o := l.peer.router, &from.opening
+func (l *Leg) sendCachedKeyFrame(from *Layer, now mono.Time) bool {
+	r, o := l.peer.router, &from.keyFrameCache
 	past := r.past[:0]
 	defer func() {
 		clear(past)
@@ -92,19 +94,19 @@ func (l *Leg) begin(from *Layer, now mono.Time) bool {
 	if len(past) == 0 {
 		return true
 	}
-	if l.stream == nil && !l.open() || l.stream.Spent() {
+	if l.rewriter.stream == nil && !l.openStreams() || l.rewriter.stream.Spent() {
 		return false
 	}
 	for i := range past {
 		p := &past[i]
-		v, stamp := l.choose(from, p, now)
+		v, stamp := l.selectPacket(from, p, now)
 		if i == 0 && v != layer.Begin {
 			return false
 		}
 		if v == layer.Send && p.h.Timestamp != past[i-1].h.Timestamp {
 			v = layer.Begin
 		}
-		l.apply(from, p, v, stamp, now)
+		l.applyVerdict(from, p, v, stamp, now)
 	}
 	r.Counters.Openings++
 	return true
@@ -112,14 +114,14 @@ func (l *Leg) begin(from *Layer, now mono.Time) bool {
 
 // greet has the legs of a receiver that has just connected begin: those that have something to begin with in a moment.
 func (p *Peer) greet(now mono.Time) {
-	p.greetAt = now.Add(greeting)
-	p.router.timers.sooner(p, p.greetAt)
+	p.videoStartAt = now.Add(greeting)
+	p.router.timers.sooner(p, p.videoStartAt)
 	p.askKeys(now)
 }
 
 // askKeys asks for key frames for all legs that wait for one.
 func (p *Peer) askKeys(now mono.Time) {
 	for _, l := range p.legs {
-		l.askKey(now)
+		l.requestKeyFrame(now)
 	}
 }

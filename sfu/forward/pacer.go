@@ -9,138 +9,139 @@ import (
 )
 
 const (
-	pacerBurst   = 10 * time.Millisecond  // what may leave at once, in time of the pacing rate …
-	pacerLeast   = 3000                   // … and in bytes, at least
-	pacerDebt    = time.Second / 2        // what sound has taken is made up for no longer than so
-	pacerPatient = 400 * time.Millisecond // a packet that would wait longer is not worth sending,
-	pacerShut    = time.Second            // unless the path is full and will be free again,
-	pacerSlide   = 8 * time.Second        // or it is of a shared screen: instead of a slide there would be the same one again
-	pacerSlots   = 1024                   // most packets that wait in one line
-	pacerFirst   = 2                      // initial size of a queue: most only ever hold the end of a frame
-	pacerFew     = 16                     // room for so many is kept, a picture or two;
-	pacerKeeps   = 2 * time.Second        // more, for so long after it was needed
+	pacerBurst          = 10 * time.Millisecond  // the largest burst, as a time at the pacing rate
+	minPacerBurst       = 3000                   // the burst that is allowed at any rate, in bytes
+	maxPacerDebt        = time.Second / 2        // the most that unpaced packets, such as audio, can delay video
+	maxQueueDelay       = 400 * time.Millisecond // a camera packet that waits longer is no longer useful
+	maxPausedQueueDelay = time.Second            // replaces maxQueueDelay while the pacer is paused
+	maxScreenQueueDelay = 8 * time.Second        // replaces both for screens: a dropped frame would only have to be sent again
+	maxQueuedPackets    = 1024                   // in each of the two queues
+	initialQueueSize    = 2                      // most queues only ever hold the end of a frame
+	retainedQueueSize   = 16                     // a queue of this capacity, a frame or two, is never freed
+	queueRetention      = 2 * time.Second        // how long a larger queue is kept after it was last needed
 )
 
-// queued is a packet that waits for the peer's link to have room for it, and what is to become of it then. Its number it gets when
-// it leaves, so that what is given up leaves no gap.
-type queued struct {
+// queuedPacket is a packet in the pacer, with the decision of layer selection. It gets its sequence
+// number only when it is sent, so dropping it leaves no gap.
+type queuedPacket struct {
 	leg     *Leg
 	from    *Layer
-	id      uint32 // of the layer
-	p       packet // with a reference of its own to the buffer
+	id      uint32 // from.id when the packet was queued
+	p       packet // holds a reference to its buffer
 	verdict layer.Verdict
 	stamp   layer.Stamp
-	at      mono.Time // when it came
+	at      mono.Time // when the packet was queued
 }
 
-// line is packets that wait, in the order in which they came.
-type line struct {
-	queue []queued // a ring, made when it is needed
+// packetQueue is a first-in, first-out queue of packets.
+type packetQueue struct {
+	queue []queuedPacket // a ring, allocated on demand
 	head  int
 	n     int
 
-	fullAt mono.Time // when more than a few waited last
+	fullAt mono.Time // when it last held more than retainedQueueSize packets
 }
 
-// pacer holds back what the peer's link cannot take yet. Nearly always nothing waits: what it lets pass at once is never copied.
-// Sound is not held back, but counted.
+// pacer is a token bucket that limits video to the pacing rate of one peer. Most packets find
+// credit and are never queued. Audio is never queued, but it uses credit.
 type pacer struct {
-	shut   bool        // nothing may leave: a queue on the path is to drain
-	opened mono.Time   // when it was shut last no more
-	rate   bwe.Bitrate // 0: no limit is known
-	credit int64       // bytes that may leave now; below zero after sound, or a packet larger than what was left
-	at     mono.Time   // when credit was reckoned
+	paused     bool        // no video is sent, so that a queue on the path can drain
+	resumedAt  mono.Time   // when the last pause ended
+	rate       bwe.Bitrate // 0 means unlimited
+	credit     int64       // bytes that may be sent now; negative after audio or a large packet
+	refilledAt mono.Time   // when credit was last updated
 
-	// Slides of shared screens have a line of their own, and leave when nothing else waits: in front of a camera one would hold it up
-	// for seconds. Cameras cannot keep a slide from leaving for long: what has waited for pacerPatient of them is given up.
-	pictures, slides line
+	// Screen packets have their own queue, which is served only when the cameras' is empty, because a
+	// large screen frame could delay a camera for seconds. Cameras cannot starve a screen for long:
+	// their packets are dropped after maxQueueDelay.
+	cameras, screens packetQueue
 }
 
-// set says how fast packets may leave, or that none may.
-func (q *pacer) set(rate bwe.Bitrate, shut bool, now mono.Time) {
-	if q.shut && !shut {
-		q.opened = now
+// setRate sets the pacing rate, and pauses or resumes the pacer.
+func (q *pacer) setRate(rate bwe.Bitrate, shut bool, now mono.Time) {
+	if q.paused && !shut {
+		q.resumedAt = now
 	}
-	q.rate, q.shut = rate, shut
-	q.pictures.shrink(now)
-	q.slides.shrink(now)
+	q.rate, q.paused = rate, shut
+	q.cameras.shrink(now)
+	q.screens.shrink(now)
 }
 
-// refill reckons the credit of this moment.
+// refill adds the credit that has accrued since the last call.
 func (q *pacer) refill(now mono.Time) {
 	if q.rate == 0 {
 		return
 	}
-	gap := min(now.Sub(q.at), time.Second)
-	q.at = now
-	q.credit = max(q.credit, -q.rate.BytesIn(pacerDebt))
-	q.credit = min(q.credit+q.rate.BytesIn(gap), q.most())
+	gap := min(now.Sub(q.refilledAt), time.Second)
+	q.refilledAt = now
+	q.credit = max(q.credit, -q.rate.BytesIn(maxPacerDebt))
+	q.credit = min(q.credit+q.rate.BytesIn(gap), q.maxCredit())
 }
 
-// open says whether a packet of leg may leave at once.
-func (q *pacer) open(leg *Leg, now mono.Time) bool {
-	return q.affords(now) && leg.waits == 0 && q.pictures.n == 0 && (q.slides.n == 0 || !leg.view.Screen)
+// canSendNow reports whether a packet of leg may be sent without being queued.
+func (q *pacer) canSendNow(leg *Leg, now mono.Time) bool {
+	return q.hasCredit(now) && leg.queue.packets == 0 && q.cameras.n == 0 && (q.screens.n == 0 || !leg.selection.view.Screen)
 }
 
-// takes says whether size bytes for leg, a picture mostly, may leave at once. One that has nearly all the room it needs is not cut: its
-// end would leave alone, and nothing can be shown without it. What is too much is made up for by what comes next.
-func (q *pacer) takes(leg *Leg, size int, now mono.Time) bool {
-	return q.open(leg, now) && (q.rate == 0 || int64(size) <= q.credit+q.slack())
+// canSendBurst reports whether size bytes for leg, usually one frame, may be sent without being
+// queued. A frame may overdraw the credit slightly, because the subscriber could not decode it
+// until its queued tail arrived. Later packets repay the overdraft.
+func (q *pacer) canSendBurst(leg *Leg, size int, now mono.Time) bool {
+	return q.canSendNow(leg, now) && (q.rate == 0 || int64(size) <= q.credit+q.maxOverdraft())
 }
 
-// most is what may leave at once after a pause, in bytes.
-func (q *pacer) most() int64 { return max(pacerLeast, q.rate.BytesIn(pacerBurst)) }
+// maxCredit returns the largest burst, in bytes.
+func (q *pacer) maxCredit() int64 { return max(minPacerBurst, q.rate.BytesIn(pacerBurst)) }
 
-// slack is how far credit may be overdrawn by the end of a picture and by what is sent again.
-func (q *pacer) slack() int64 { return q.most() / 2 }
+// maxOverdraft returns how many bytes the end of a frame or a retransmission may overdraw.
+func (q *pacer) maxOverdraft() int64 { return q.maxCredit() / 2 }
 
-// affords says whether there is room for a packet.
-func (q *pacer) affords(now mono.Time) bool {
+// hasCredit reports whether the pacer allows a media packet now.
+func (q *pacer) hasCredit(now mono.Time) bool {
 	q.refill(now)
-	return !q.shut && (q.rate == 0 || q.credit > 0)
+	return !q.paused && (q.rate == 0 || q.credit > 0)
 }
 
-// spares says whether there is room for a packet that is sent again. It has some behind a picture that has just left, and before all
-// that waits, see Peer.sendHeld.
-func (q *pacer) spares(now mono.Time) bool {
+// hasRTXCredit reports whether the pacer allows a retransmission now. Retransmissions may overdraw
+// the credit, which gives them priority over queued media.
+func (q *pacer) hasRTXCredit(now mono.Time) bool {
 	q.refill(now)
-	return !q.shut && (q.rate == 0 || q.credit > -q.slack())
+	return !q.paused && (q.rate == 0 || q.credit > -q.maxOverdraft())
 }
 
-// spend counts what has left.
+// spend charges a sent packet to the credit.
 func (q *pacer) spend(size int) {
 	if q.rate != 0 {
 		q.credit -= int64(size)
 	}
 }
 
-// waits says whether anything does.
-func (q *pacer) waits() bool { return q.pictures.n > 0 || q.slides.n > 0 }
+// hasQueued reports whether any packet is queued.
+func (q *pacer) hasQueued() bool { return q.cameras.n > 0 || q.screens.n > 0 }
 
-// line returns the one that packets of leg wait in.
-func (q *pacer) line(leg *Leg) *line {
-	if leg.slides {
-		return &q.slides
+// findQueue returns the queue that holds the packets of leg.
+func (q *pacer) findQueue(leg *Leg) *packetQueue {
+	if leg.queue.isScreen {
+		return &q.screens
 	}
-	return &q.pictures
+	return &q.cameras
 }
 
-// put lets a packet wait. It is false when too many do, or for too long. What has waited for the path to be free has its turn then.
-func (q *pacer) put(x queued, now mono.Time) bool {
-	if x.leg.waits == 0 {
-		x.leg.slides = x.leg.view.Screen // and for those behind it, too: they must not overtake it
-	}
-	w := q.line(x.leg)
+// enqueue queues a packet. It returns false if the queue is full, or if its oldest packet has
+// waited too long. When a pause ends, the waiting time starts again from zero.
+func (q *pacer) enqueue(x queuedPacket, now mono.Time) bool {
+	x.leg.queue.chooseQueue(x.leg.selection.view.Screen)
+	w := q.findQueue(x.leg)
 	if w.n > 0 {
 		at := w.queue[w.head].at
-		waited, most := now.Sub(max(at, q.opened)), pacerPatient
-		if q.shut {
-			waited, most = now.Sub(at), pacerShut
+		waited, limit := now.Sub(max(at, q.resumedAt)), maxQueueDelay
+		if q.paused {
+			waited, limit = now.Sub(at), maxPausedQueueDelay
 		}
-		if x.leg.slides {
-			most = pacerSlide
+		if x.leg.queue.isScreen {
+			limit = maxScreenQueueDelay
 		}
-		if waited > most {
+		if waited > limit {
 			return false
 		}
 	}
@@ -148,120 +149,115 @@ func (q *pacer) put(x queued, now mono.Time) bool {
 		return false
 	}
 	x.p.buf.Retain()
-	x.leg.waits++
-	if x.verdict == layer.Begin {
-		x.leg.beginning = true
-	}
+	x.leg.queue.recordEnqueued(x.verdict)
 	return true
 }
 
-// take returns the next packet that may leave; the caller releases its buffer.
-func (q *pacer) take(now mono.Time) (queued, bool) {
-	if !q.waits() || !q.affords(now) {
-		return queued{}, false
+// dequeue returns the next packet if there is credit for it. The caller releases its buffer.
+func (q *pacer) dequeue(now mono.Time) (queuedPacket, bool) {
+	if !q.hasQueued() || !q.hasCredit(now) {
+		return queuedPacket{}, false
 	}
 	return q.pop()
 }
 
-// pop returns the next packet, whether there is room for it or not; the caller releases its buffer.
-func (q *pacer) pop() (queued, bool) {
-	if !q.waits() {
-		return queued{}, false
+// pop returns the next packet regardless of credit. The caller releases its buffer.
+func (q *pacer) pop() (queuedPacket, bool) {
+	if !q.hasQueued() {
+		return queuedPacket{}, false
 	}
-	w := &q.pictures
+	w := &q.cameras
 	if w.n == 0 {
-		w = &q.slides
+		w = &q.screens
 	}
 	x := w.pop()
-	x.leg.waits--
-	if x.verdict == layer.Begin {
-		x.leg.beginning = false
-	}
+	x.leg.queue.recordDequeued(x.verdict)
 	return x, true
 }
 
-// next returns when the next packet may leave, or math.MaxInt64.
-func (q *pacer) next() mono.Time {
-	if !q.waits() {
+// nextSendAt returns when the next queued packet may be sent, or mono.Never.
+func (q *pacer) nextSendAt() mono.Time {
+	if !q.hasQueued() {
 		return mono.Never
 	}
-	return q.room(0)
+	return q.nextCreditAt(0)
 }
 
-// room returns when there is room for a packet that may overdraw credit by slack. While it is shut the next feedback tells.
-func (q *pacer) room(slack int64) mono.Time {
-	if q.shut {
+// nextCreditAt returns when a packet that may overdraw the credit by slack bytes can be sent. It
+// returns mono.Never during a pause, whose end is not known in advance.
+func (q *pacer) nextCreditAt(slack int64) mono.Time {
+	if q.paused {
 		return mono.Never
 	}
 	if q.rate == 0 || q.credit > -slack {
-		return q.at
+		return q.refilledAt
 	}
 	wait := q.rate.TimeFor(1-slack-q.credit) + time.Nanosecond
-	return q.at.Add(max(wait, quantum)) // not a wake-up for each packet
+	return q.refilledAt.Add(max(wait, quantum)) // avoid a wake-up for each packet
 }
 
-// drop gives up what waits for leg, and returns how many packets that were.
-func (q *pacer) drop(leg *Leg, now mono.Time) (n int) {
-	if leg.waits == 0 {
+// dropLeg drops the queued packets of leg, and returns their number.
+func (q *pacer) dropLeg(leg *Leg, now mono.Time) (n int) {
+	if leg.queue.packets == 0 {
 		return 0
 	}
-	w, kept := q.line(leg), 0
+	w, kept := q.findQueue(leg), 0
 	for i := range w.n {
 		x := w.get(i)
 		if x.leg == leg {
 			if x.id == x.from.id {
-				leg.apply(x.from, &x.p, layer.Drop, x.stamp, now)
+				leg.applyVerdict(x.from, &x.p, layer.Drop, x.stamp, now)
 			}
 			x.p.buf.Release()
-			*x = queued{}
+			*x = queuedPacket{}
 			n++
 			continue
 		}
 		if kept != i {
 			*w.get(kept) = *x
-			*x = queued{}
+			*x = queuedPacket{}
 		}
 		kept++
 	}
 	w.n = kept
-	leg.waits, leg.beginning = 0, false
+	leg.queue.recordDropped()
 	return n
 }
 
-// get returns the i-th from the head.
-func (w *line) get(i int) *queued { return &w.queue[(w.head+i)%len(w.queue)] }
+// get returns the packet at position i, where 0 is the oldest.
+func (w *packetQueue) get(i int) *queuedPacket { return &w.queue[(w.head+i)%len(w.queue)] }
 
-// push adds a packet; false if there are too many.
-func (w *line) push(x queued, now mono.Time) bool {
+// push appends a packet. It returns false if the queue is full.
+func (w *packetQueue) push(x queuedPacket, now mono.Time) bool {
 	if w.n == len(w.queue) {
-		if w.n >= pacerSlots {
+		if w.n >= maxQueuedPackets {
 			return false
 		}
-		grown := make([]queued, max(pacerFirst, 2*len(w.queue)))
+		grown := make([]queuedPacket, max(initialQueueSize, 2*len(w.queue)))
 		for i := range w.n {
 			grown[i] = *w.get(i)
 		}
 		w.queue, w.head = grown, 0
 	}
 	*w.get(w.n) = x
-	if w.n++; w.n > pacerFew {
+	if w.n++; w.n > retainedQueueSize {
 		w.fullAt = now
 	}
 	return true
 }
 
-// pop takes the first packet out.
-func (w *line) pop() queued {
+// pop removes and returns the oldest packet.
+func (w *packetQueue) pop() queuedPacket {
 	x := w.queue[w.head]
-	w.queue[w.head] = queued{}
+	w.queue[w.head] = queuedPacket{}
 	w.head = (w.head + 1) % len(w.queue)
 	w.n--
 	return x
 }
 
-// shrink gives back room for more than a few that was not needed of late.
-func (w *line) shrink(now mono.Time) {
-	if w.n == 0 && len(w.queue) > pacerFew && now.Sub(w.fullAt) > pacerKeeps {
+// shrink frees a large queue that is empty and has not been needed for queueRetention.
+func (w *packetQueue) shrink(now mono.Time) {
+	if w.n == 0 && len(w.queue) > retainedQueueSize && now.Sub(w.fullAt) > queueRetention {
 		w.queue, w.head = nil, 0
 	}
 }

@@ -114,7 +114,7 @@ func (l *Leg) appendHeader(dst []byte, p *packet, payloadType uint8, ssrc uint32
 	ast := rtp.AbsSendTime(now.SinceOrigin().Nanoseconds())
 
 	w := rtp.BeginExtensions(dst)
-	w.Add(ids.MID, l.mid)
+	w.Add(ids.MID, l.rewriter.mid)
 	if !l.isUnreported() {
 		l.peer.transportSeq++
 		tcc := [2]byte{byte(l.peer.transportSeq >> 8), byte(l.peer.transportSeq)}
@@ -158,15 +158,15 @@ func (p *packet) unpack(up *uplink) {
 	}
 }
 
-// suit says how p goes to the leg: under which payload type, and what of its payload. Whoever loses nothing needs nothing twice; and
+// choosePayload says how p goes to the leg: under which payload type, and what of its payload. Whoever loses nothing needs nothing twice; and
 // what is in redundant sound has payload types of its own, so that it is passed on only where they mean the same.
-func (l *Leg) suit(p *packet, now mono.Time) (m CodecMap, payload []byte, ok bool) {
-	m, ok = l.codec(p.codec)
+func (l *Leg) choosePayload(p *packet, now mono.Time) (m CodecMap, payload []byte, ok bool) {
+	m, ok = l.rewriter.findCodec(p.codec)
 	payload, l.canSendRED = p.payload(), ok && p.codec == rtp.RED
 	if p.codec != rtp.RED || p.opusAt == 0 {
 		return m, payload, ok
 	}
-	inner, plain := l.codec(rtp.Opus)
+	inner, plain := l.rewriter.findCodec(rtp.Opus)
 	l.canSendRED = ok && (!plain || inner.PayloadType == p.opusType)
 	if plain && (!l.canSendRED || now >= l.lossyUntil) {
 		l.peer.router.Counters.Unpacked++

@@ -39,7 +39,7 @@ func (p *Peer) allowParity(used bwe.Bitrate, now mono.Time) (need bwe.Bitrate) {
 		}
 	}
 	p.out.sendsParity = false
-	if !wanted || p.RoundTrip() < parityTrip || p.out.overflowed(now) {
+	if !wanted || p.RoundTrip() < parityTrip || p.out.overflowedRecently(now) {
 		return 0
 	}
 	b := &p.out.budget
@@ -49,16 +49,16 @@ func (p *Peer) allowParity(used bwe.Bitrate, now mono.Time) (need bwe.Bitrate) {
 
 // needsParity says whether the leg's receiver takes parity and loses enough for it.
 func (l *Leg) needsParity(now mono.Time) bool {
-	return now < l.lossyUntil && l.fec != 0 && l.Usable() && l.codecs[0].FEC != 0
+	return now < l.lossyUntil && l.fecSSRC != 0 && l.Usable() && l.rewriter.codecs[0].FEC != 0
 }
 
-// protect adds a packet that has just left to the leg's parity, and says whether it did. header is not valid afterwards.
-func (l *Leg) protect(header, payload []byte, now mono.Time) bool {
+// protectWithFEC adds a packet that has just left to the leg's parity, and says whether it did. header is not valid afterwards.
+func (l *Leg) protectWithFEC(header, payload []byte, now mono.Time) bool {
 	if !l.peer.out.sendsParity || !l.needsParity(now) || len(header)+len(payload) > flexfec.MaxPacket {
 		return false
 	}
 	if l.parity == nil {
-		s, err := l.peer.sess.Stream(l.fec, uint64(l.paritySeq))
+		s, err := l.peer.sess.Stream(l.fecSSRC, uint64(l.fecSeq))
 		if err != nil {
 			return false
 		}
@@ -75,7 +75,7 @@ func (l *Leg) protect(header, payload []byte, now mono.Time) bool {
 		y.since = now
 		l.peer.router.timers.sooner(l.peer, now.Add(parityWait))
 	}
-	if y.group.Full() || l.ended && now.Sub(y.since) >= parityWait/2 {
+	if y.group.Full() || l.rewriter.frameEnded && now.Sub(y.since) >= parityWait/2 {
 		l.sendParity(now)
 	}
 	return true
@@ -89,16 +89,16 @@ func (l *Leg) sendParity(now mono.Time) {
 			p.router.Counters.ParityDropped++
 			continue
 		}
-		l.paritySeq++
+		l.fecSeq++
 		hdr := p.sess.ReserveRTP(maxHeader + len(payload))[:0]
-		hdr = l.appendHeader(hdr, &packet{}, l.codecs[0].FEC, l.fec, uint16(l.paritySeq), l.lastTS, layer.Stamp{}, now)
-		if p.sess.SendRTP(l.parity.stream, uint64(l.paritySeq), hdr, payload) != nil {
+		hdr = l.appendHeader(hdr, &packet{}, l.rewriter.codecs[0].FEC, l.fecSSRC, uint16(l.fecSeq), l.rewriter.lastTimestamp, layer.Stamp{}, now)
+		if p.sess.SendRTP(l.parity.stream, uint64(l.fecSeq), hdr, payload) != nil {
 			p.router.Counters.SendErrors++
 			continue
 		}
 		p.router.Counters.Parity++
 		p.out.budget.redundancy.credit -= int64(len(hdr) + len(payload))
-		l.transmitted(l.fec, l.paritySeq, len(hdr)+len(payload), bwe.NoProbe, now)
+		l.recordSent(l.fecSSRC, l.fecSeq, len(hdr)+len(payload), bwe.NoProbe, now)
 	}
 }
 

@@ -29,15 +29,15 @@ func validPassThrough(t *Track, pkt []byte, h *rtp.Header) bool {
 // opaqueInfo describes a packet whose payload descriptor is encrypted.
 func opaqueInfo(h *rtp.Header) layer.Info { return layer.Info{End: h.Marker} }
 
-// choosePassThrough is Leg.choose for pass-through video. Key frames are not visible, so a leg
+// choosePassThrough is Leg.selectPacket for pass-through video. Key frames are not visible, so a leg
 // starts with any packet and requests a key frame when it does.
 func choosePassThrough(l *Leg, from *Layer, now mono.Time) layer.Verdict {
-	if l.sel.Current() != layer.None {
+	if l.selection.Current() != layer.None {
 		return layer.Send
 	}
-	verdict, _ := l.sel.Select(from.index, &layer.Info{Key: true})
+	verdict, _ := l.selection.Select(from.index, &layer.Info{Key: true})
 	if verdict == layer.Begin {
-		from.wantKey(now)
+		from.requestKeyFrame(now)
 	}
 	return verdict
 }

@@ -23,7 +23,7 @@ type Peer struct {
 	router       *Router
 	sess         *transport.Session // nil: mirror
 	ext          Extensions
-	stream       bool   // it reports arrivals by stream (RFC 8888)
+	usesCCFB     bool   // it reports arrivals by stream (RFC 8888)
 	transportSeq uint16 // transport-wide sequence number of what we send to it
 	out          sender
 
@@ -35,17 +35,17 @@ type Peer struct {
 	timer      int                // place in the router's heap, -1: not in it
 	deadline   mono.Time
 
-	mirror    *Mirror // stands for the publisher of a track on another shard
-	tracks    []*Track
-	legs      []*Leg
-	localSSRC uint32 // sender of our feedback
-	cname     string // of our SSRCs, all of them
-	clock     clock  // of what it publishes
-	asked     [2]reference
-	reportAt  mono.Time
-	greetAt   mono.Time // when its legs begin, once it has connected
-	skips     skips
-	reduction videoReduction
+	mirror       *Mirror // stands for the publisher of a track on another shard
+	tracks       []*Track
+	legs         []*Leg
+	localSSRC    uint32 // sender of our feedback
+	cname        string // of our SSRCs, all of them
+	clock        clock  // of what it publishes
+	asked        [2]reference
+	reportAt     mono.Time
+	videoStartAt mono.Time // when its legs begin, once it has connected
+	skips        skips
+	reduction    videoReduction
 }
 
 // inbound is one received stream.
@@ -78,7 +78,7 @@ func (p *Peer) CNAME() string { return p.cname }
 func (p *Peer) SetExtensions(e Extensions) { p.ext = e }
 
 // SetStreamFeedback says whether the peer tells of arrivals by the numbers of each stream (RFC 8888).
-func (p *Peer) SetStreamFeedback(on bool) { p.stream = on }
+func (p *Peer) SetStreamFeedback(on bool) { p.usesCCFB = on }
 
 // RoundTrip returns the last measured round trip time, 0 if none was: that of media reports, which a peer that
 // receives nothing does not send, or else that of consent checks.
@@ -298,10 +298,10 @@ func (p *Peer) arrived(seq uint16, now mono.Time) {
 // tick does what is due for the peer and returns its next deadline.
 func (p *Peer) tick(now mono.Time) mono.Time {
 	next := mono.Never
-	if p.greetAt > now {
-		next = p.greetAt
-	} else if p.greetAt != 0 {
-		p.greetAt = 0
+	if p.videoStartAt > now {
+		next = p.videoStartAt
+	} else if p.videoStartAt != 0 {
+		p.videoStartAt = 0
 		p.askKeys(now)
 	}
 	if p.feedbackAt != 0 {
@@ -313,7 +313,7 @@ func (p *Peer) tick(now mono.Time) mono.Time {
 		}
 	}
 	p.sendEchoes(now)
-	next = min(next, p.pump(now), p.sendDueParity(now), p.out.nextEcho()) // in this order: what leaves now may go again in a moment
+	next = min(next, p.runPacer(now), p.sendDueParity(now), p.out.nextEcho()) // in this order: what leaves now may go again in a moment
 	if p.reportAt <= now {
 		p.reportAt = transport.Coarse(now.Add(reportInterval).Add(-transport.Grain / 2))
 		listMemory(p)
@@ -326,7 +326,7 @@ func (p *Peer) tick(now mono.Time) mono.Time {
 	for _, t := range p.tracks {
 		if t.lowerAt != 0 {
 			if t.lowerAt <= now {
-				t.review(now)
+				t.updateDemand(now)
 			}
 			if t.lowerAt != 0 { // not yet, or there was no room to tell it
 				next = min(next, t.lowerAt)

@@ -60,16 +60,16 @@ func (f *fan) prefetchAhead(i int) {
 		prefetch.Fields(&p.sent, &p.out.pace)
 		for n := p.turns.first; n != 0; n = f.turns[n-1].next {
 			if l := f.turns[n-1].leg; l.kind == rtp.KindVideo {
-				prefetch.Fields(&l.peer, &l.view)
+				prefetch.Fields(&l.peer, &l.selection.view)
 			} else {
-				prefetch.Fields(&l.peer, &l.lossyUntil)
+				prefetch.Fields(&l.peer, &l.rewriter.lastSentAt)
 			}
 		}
 	}
 	if p := f.receiverAt(i + 2); p != nil {
 		p.sent.Fetch()
 		for n := p.turns.first; n != 0; n = f.turns[n-1].next {
-			prefetch.Object(f.turns[n-1].leg.stream)
+			prefetch.Object(f.turns[n-1].leg.rewriter.stream)
 		}
 	}
 	if p := f.receiverAt(i + 1); p != nil {

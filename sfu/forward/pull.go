@@ -91,7 +91,7 @@ func (p *Pull) tick(now mono.Time) {
 		p.release()
 		return
 	}
-	t.review(now)
+	t.updateDemand(now)
 	interval := pullRetry
 	if p.acknowledged {
 		interval = pullRefresh
@@ -174,7 +174,7 @@ func (p *Pull) handleAck(r *plain.Reader, now mono.Time) {
 	}
 	if sizes = min(sizes, len(t.layers)); sizes > t.sizes { // layers that do not cross yet
 		t.sizes = sizes
-		t.review(now)
+		t.updateDemand(now)
 	}
 }
 
@@ -214,7 +214,7 @@ func (p *Pull) handlePacket(r *plain.Reader, now mono.Time) {
 	t.peer.ext = ids
 	t.level(t.peer, &h, now)
 	if t.muted || !t.watched() {
-		l.opening.forget()
+		l.keyFrameCache.forget()
 		return
 	}
 	if l.bind(h.SSRC); l.ring != nil && l.ring.Has(ext) {
@@ -257,7 +257,7 @@ func followSequence(l *Layer, ext int64, now mono.Time) {
 		ssrc := l.ssrc
 		l.close()
 		l.bind(ssrc)
-		l.wantKey(now)
+		l.requestKeyFrame(now)
 		reception.Started = false
 	}
 	if !reception.Started || ext > reception.Highest {

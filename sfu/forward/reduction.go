@@ -37,7 +37,7 @@ func (p *Peer) ReduceVideo(share float64, now mono.Time) {
 	if p.reduction = convertShare(share); findLimit(p) == before {
 		return
 	}
-	p.out.adaptAt = now
+	p.out.nextAllocationAt = now
 	for _, l := range p.legs {
 		if l.track != nil && len(l.track.layers) > 1 && l.track.lowerAt == 0 {
 			l.track.look(now.Add(demandPatience / 4)) // one review covers all subscribers
@@ -51,7 +51,7 @@ func (r *Router) ExcuseCongestion(now mono.Time) {
 	for p := range r.peers {
 		if p.out.est != nil {
 			p.out.est.ExcuseCongestion(now)
-			p.out.adaptAt = now
+			p.out.nextAllocationAt = now
 			r.timers.sooner(p, now)
 		}
 	}
@@ -66,7 +66,7 @@ func (r *Router) reviewDemand(now mono.Time) {
 	for p := range r.peers {
 		for _, l := range p.legs {
 			if l.track != nil && l.track.legs[0] == l {
-				l.track.review(now)
+				l.track.updateDemand(now)
 			}
 		}
 	}
@@ -80,7 +80,7 @@ func findLimit(p *Peer) videoLimit {
 // isShed reports whether a leg's video is stopped during an overload. Its queued packets and its
 // retransmissions would keep the uplink full.
 func isShed(l *Leg) bool {
-	return l.sel.Target() == layer.None && findLimit(l.peer) != videoLimits[0]
+	return l.selection.Target() == layer.None && findLimit(l.peer) != videoLimits[0]
 }
 
 // capPixels returns the displayed size to serve. A screen share keeps its size, to stay legible.

@@ -36,7 +36,7 @@ func (r *Router) RTCP(s *transport.Session, compound []byte, now mono.Time) {
 	if p == nil {
 		return
 	}
-	r.budget, r.fates, r.news = maxResend, maxFates, false
+	r.budget, r.fates, r.hasFeedback = maxResend, maxFates, false
 	it := rtcp.NewIterator(compound)
 	for it.Next() {
 		switch it.Type() {
@@ -63,8 +63,8 @@ func (r *Router) RTCP(s *transport.Session, compound []byte, now mono.Time) {
 	if it.Malformed() {
 		r.Counters.MalformedRTCP++
 	}
-	if r.news {
-		p.reported(now)
+	if r.hasFeedback {
+		p.applyFeedback(now)
 	}
 }
 
@@ -109,7 +109,7 @@ func (p *Peer) layer(ssrc uint32) *Layer {
 // leg finds the leg that sends the stream ssrc.
 func (p *Peer) leg(ssrc uint32) *Leg {
 	for _, l := range p.legs {
-		if l.ssrc == ssrc {
+		if l.rewriter.ssrc == ssrc {
 			return l
 		}
 	}
@@ -122,20 +122,20 @@ func (p *Peer) onReportBlocks(blocks rtcp.ReportBlocks, now mono.Time) {
 		if l == nil {
 			continue
 		}
-		l.fraction, l.lost, l.jitter = b.FractionLost, b.CumulativeLost, b.Jitter
+		l.fractionLost, l.lost, l.jitter = b.FractionLost, b.CumulativeLost, b.Jitter
 		if l.kind == rtp.KindAudio && p.out.brake.checkOverload(l, b, now) {
 			l.lossyUntil = 0
-		} else if b.FractionLost >= redFraction && (l.kind == rtp.KindAudio || !l.peer.out.overflowed(now)) {
+		} else if b.FractionLost >= redFraction && (l.kind == rtp.KindAudio || !l.peer.out.overflowedRecently(now)) {
 			l.lossyUntil = now.Add(redPatience)
 		}
 		if l.kind == rtp.KindAudio && l.track != nil && (!l.canSendRED || now >= l.lossyUntil) {
 			l.track.noteListenerLoss(b.FractionLost, now)
 		}
 		if l.kind == rtp.KindVideo {
-			n := int(l.packets - l.reported)
-			l.reported = l.packets
-			p.out.losses.packets += n
-			p.out.losses.lost += n * int(b.FractionLost)
+			n := int(l.rewriter.packets - l.packetsAtReport)
+			l.packetsAtReport = l.rewriter.packets
+			p.out.videoLoss.packets += n
+			p.out.videoLoss.lost += n * int(b.FractionLost)
 		}
 		if b.LastSR != 0 && b.LastSR == l.srMid {
 			delay := measureTicks(int64(b.DelaySinceLastSR), compactNTPRate)
@@ -144,11 +144,11 @@ func (p *Peer) onReportBlocks(blocks rtcp.ReportBlocks, now mono.Time) {
 			}
 		}
 	}
-	lost, ok := p.out.losses.share()
+	lost, ok := p.out.videoLoss.takeFraction()
 	if !ok || p.out.est == nil || !p.out.est.ReceiverReport(lost, now) {
 		return
 	}
-	p.router.news, p.out.full = true, now
+	p.router.hasFeedback, p.out.lastDrainingAt = true, now
 	for _, l := range p.legs {
 		if l.kind == rtp.KindVideo {
 			l.lossyUntil = 0 // to send more is no answer to that
@@ -173,7 +173,7 @@ func (p *Peer) onTransportFeedback(pkt rtcp.Packet, now mono.Time) {
 		for seq := range nack.Seqs {
 			r.Counters.NACKsIn++
 			if r.budget--; r.budget >= 0 {
-				l.resend(seq, now)
+				l.handleNACK(seq, now)
 			}
 		}
 	case rtcp.FormatTWCC:
@@ -220,8 +220,8 @@ func (p *Peer) onPayloadFeedback(pkt rtcp.Packet, now mono.Time) {
 	case rtcp.FormatREMB:
 		if remb, ok := rtcp.ParseREMB(pkt); ok {
 			r.Counters.ReceiverEstimates++
-			p.estimator().REMB(bwe.Bitrate(remb.BitsPerSecond), now)
-			r.news = true
+			p.ensureEstimator().REMB(bwe.Bitrate(remb.BitsPerSecond), now)
+			r.hasFeedback = true
 		} else {
 			r.Counters.IgnoredRTCP++
 		}
@@ -239,8 +239,8 @@ func (p *Peer) onKeyRequest(ssrc uint32, now mono.Time) {
 	if l.keyRequests++; l.awaitsScreenKey() {
 		return
 	}
-	if at := l.num.layer; at != nil && l.shows(at) {
-		at.wantKey(now)
+	if at := l.rewriter.seq.layer; at != nil && l.rewriter.isForwarding(at) {
+		at.requestKeyFrame(now)
 		return
 	}
 	l.track.RequestKey(now)
@@ -312,7 +312,7 @@ func (p *Peer) onGoodbye(pkt rtcp.Packet, now mono.Time) {
 func (l *Layer) stop(now mono.Time) {
 	l.lastAt, l.keyWanted = 0, false
 	for _, leg := range l.track.legs {
-		if leg.shows(l) {
+		if leg.rewriter.isForwarding(l) {
 			l.track.RequestKey(now)
 			return
 		}
@@ -344,17 +344,17 @@ func (p *Peer) sendReports(now mono.Time) bool {
 	r := p.router
 	b := r.scratch[:0]
 	for _, l := range p.legs {
-		l.num.forget()
+		l.rewriter.seq.releaseEndedLayers()
 		ntp, ts, ok := l.clockNow(now)
-		if !ok || l.silence.goesOn(uint64(l.packets)) {
+		if !ok || l.silence.goesOn(uint64(l.rewriter.packets)) {
 			continue
 		}
-		if some = true; now < l.lateUntil {
+		if some = true; now < l.queue.lateUntil {
 			ntp = 0 // no wallclock (RFC 3550 §6.4.1), or a browser would delay the paired speech to match the screen
 		}
 		l.srMid, l.srAt = rtcp.NTPMiddle(ntp), now
-		b = rtcp.AppendSenderReport(b, rtcp.SenderReport{SSRC: l.ssrc, NTP: ntp, RTPTime: ts, Packets: l.packets, Octets: l.octets}, nil)
-		b = rtcp.AppendSDESCNAME(b, l.ssrc, p.cname)
+		b = rtcp.AppendSenderReport(b, rtcp.SenderReport{SSRC: l.rewriter.ssrc, NTP: ntp, RTPTime: ts, Packets: l.rewriter.packets, Octets: l.rewriter.octets}, nil)
+		b = rtcp.AppendSDESCNAME(b, l.rewriter.ssrc, p.cname)
 		r.Counters.ReportsOut++
 		if len(b) > maxRTCP-maxReport {
 			p.send(b)
@@ -405,16 +405,16 @@ func (s *silence) goesOn(count uint64) bool {
 // clockNow returns the NTP time and the leg's timestamp of this moment, by the publisher's last sender report: receivers align sound
 // and picture of one publisher by it.
 func (l *Leg) clockNow(now mono.Time) (ntp uint64, ts uint32, ok bool) {
-	if l.num.layer == nil || !l.shows(l.num.layer) || l.packets == 0 {
+	if l.rewriter.seq.layer == nil || !l.rewriter.isForwarding(l.rewriter.seq.layer) || l.rewriter.packets == 0 {
 		return 0, 0, false
 	}
-	rc, c := &l.num.layer.reception, &l.num.layer.peer.clock
+	rc, c := &l.rewriter.seq.layer.reception, &l.rewriter.seq.layer.peer.clock
 	if !rc.HasReport || !c.known {
 		return 0, 0, false
 	}
 	gap := now.Sub(rc.SenderAt)
 	ntp = rc.SenderNTP + c.offset + ntpOf(gap)
-	ts = rc.SenderRTP + uint32(countTicks(gap, l.clock)) + l.num.ts
+	ts = rc.SenderRTP + uint32(countTicks(gap, l.rewriter.clockRate)) + l.rewriter.seq.ts
 	return ntp, ts, true
 }
 
@@ -431,6 +431,6 @@ type Stats struct {
 // Stats returns the figures of the leg.
 func (l *Leg) Stats() Stats {
 	return Stats{
-		Packets: l.packets, Octets: l.octets, Lost: l.lost, FractionLost: l.fraction, Jitter: l.jitter, RoundTrip: l.rtt, Sends: l.sel.Current(),
+		Packets: l.rewriter.packets, Octets: l.rewriter.octets, Lost: l.lost, FractionLost: l.fractionLost, Jitter: l.jitter, RoundTrip: l.rtt, Sends: l.selection.Current(),
 	}
 }

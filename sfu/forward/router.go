@@ -40,7 +40,7 @@ const (
 	layerTimeout     = 1000 * time.Millisecond // a simulcast layer without packets for so long is not chosen
 	layerBehind      = 10                      // … or during so many pictures of a lower one,
 	layerSilence     = 300 * time.Millisecond  // and for this long
-	keyPatience      = 3 * time.Second         // a leg that waits for a key frame starts without one after this
+	keyFrameTimeout  = 3 * time.Second         // a leg that waits for a key frame starts without one after this
 	keyWish          = 3 * time.Second         // a wish for a key frame is repeated for so long, unless it is renewed
 	resendInterval   = 20 * time.Millisecond   // a packet is not retransmitted twice in this time, if the round trip is unknown
 	quantum          = 1700 * time.Microsecond // the longest wait for the rest of a frame that arrives as a burst
@@ -153,13 +153,13 @@ type Router struct {
 	streams []bwe.Stream
 	offers  []bwe.Candidate
 	targets []layer.Target
-	offered []offered
+	offered []allocationEntry
 	choice  []int
 
-	seqs   []uint16
-	budget int  // packets that the compound at hand may still have sent again
-	fates  int  // packets that it may still speak of
-	news   bool // it has told something of the sender's link
+	seqs        []uint16
+	budget      int  // packets that the compound at hand may still have sent again
+	fates       int  // packets that it may still speak of
+	hasFeedback bool // it has told something of the sender's link
 
 	past []packet // what a leg begins with
 
@@ -263,7 +263,7 @@ func (r *Router) RTP(s *transport.Session, b *pktbuf.Buf, h *rtp.Header, _ uint6
 		if l.nack != nil {
 			l.nack.Reset() // nobody misses anything, and whoever comes begins anew
 		}
-		l.opening.forget()
+		l.keyFrameCache.forget()
 		return
 	}
 	for _, m := range t.mirrors {
@@ -318,7 +318,7 @@ func (l *Layer) take(b *pktbuf.Buf, h *rtp.Header, ext int64, codec rtp.Codec, l
 		if pkt.info.Key {
 			l.measure(now)
 		}
-		l.opening.take(ext, &pkt.info, now)
+		l.keyFrameCache.take(ext, &pkt.info, now)
 	}
 	if h.Marker {
 		l.ended()

@@ -69,7 +69,7 @@ func (l *Leg) adjustScreenOffers(offers []bwe.Candidate, targets []layer.Target,
 		if l.track.codec == rtp.AV1 {
 			needed = fullScreenRateAV1
 		}
-		if l.sel.Target().Stream >= target.Stream {
+		if l.selection.Target().Stream >= target.Stream {
 			needed -= needed / 5
 		}
 		if budget < needed {
@@ -88,7 +88,7 @@ func restrictCameras(streams []bwe.Stream) {
 	}
 }
 
-func (l *Leg) isScreenQueued() bool { return l.slides && l.waits > 0 }
+func (l *Leg) isScreenQueued() bool { return l.queue.isScreen && l.queue.packets > 0 }
 
 // skipsFrames reports whether a screen takes no further frames until its queue is empty.
 func (l *Leg) skipsFrames(budget bwe.Bitrate) bool {
@@ -97,7 +97,7 @@ func (l *Leg) skipsFrames(budget bwe.Bitrate) bool {
 	}
 	var total, largest, frame int64
 	var timestamp uint32
-	for i, queue := 0, &l.peer.out.pace.slides; i < queue.n; i++ {
+	for i, queue := 0, &l.peer.out.pace.screens; i < queue.n; i++ {
 		if x := queue.get(i); x.leg == l && x.verdict != layer.Drop {
 			if x.p.h.Timestamp != timestamp {
 				frame, timestamp = 0, x.p.h.Timestamp
@@ -106,23 +106,18 @@ func (l *Leg) skipsFrames(budget bwe.Bitrate) bool {
 			total, frame, largest = total+size, frame+size, max(largest, frame+size)
 		}
 	}
-	return l.sel.Target() == layer.None || bwe.RateOf(total-largest, maxScreenBacklog) > budget
+	return l.selection.Target() == layer.None || bwe.RateOf(total-largest, maxScreenBacklog) > budget
 }
 
 // awaitsScreenKey reports whether a key frame is being sent, or will be requested when the queue is empty.
 func (l *Leg) awaitsScreenKey() bool {
-	return l.isScreenQueued() && (l.beginning || l.sel.Target() == layer.None || l.peer.out.pace.slides.get(0).p.h.Timestamp == l.screenKey)
+	return l.isScreenQueued() && (l.queue.hasKeyFrame || l.selection.Target() == layer.None || l.peer.out.pace.screens.get(0).p.h.Timestamp == l.queue.screenKeyTimestamp)
 }
 
 // noteScreenPacket follows a packet that leaves the queue. It charges the pacer so that the screen leaves at the
 // target: at a camera's pace, its large frames would fill the link's queue, which audio shares.
-func (l *Leg) noteScreenPacket(x *queued, now mono.Time) {
+func (l *Leg) noteScreenPacket(x *queuedPacket, now mono.Time) {
 	o := &l.peer.out
 	o.pace.spend(int(float64(len(x.p.buf.Bytes())) * max(float64(o.pace.rate/o.est.Target())-1, 0)))
-	if now.Sub(x.at) > screenLate {
-		l.lateUntil = now.Add(screenLateMemory)
-	}
-	if x.p.info.Key {
-		l.screenKey = x.p.h.Timestamp
-	}
+	l.queue.recordScreenPacket(x, now)
 }

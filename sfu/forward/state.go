@@ -193,7 +193,7 @@ func since(age time.Duration, now mono.Time) mono.Time {
 
 // State returns the peer's state.
 func (p *Peer) State() PeerState {
-	s := PeerState{LocalSSRC: p.localSSRC, CNAME: p.cname, TransportSeq: p.transportSeq, Extensions: p.ext, ByStream: p.stream}
+	s := PeerState{LocalSSRC: p.localSSRC, CNAME: p.cname, TransportSeq: p.transportSeq, Extensions: p.ext, ByStream: p.usesCCFB}
 	s.Estimate, s.Skips = uint64(p.Estimate()), p.skips.count
 	s.Inbound = slices.Grow(s.Inbound, len(p.in))
 	for _, in := range p.in {
@@ -210,7 +210,7 @@ func (p *Peer) State() PeerState {
 // Restore sets the state of a new Peer whose tracks are restored already, in any order. The transport-wide numbers go on skip further,
 // as the SRTP indices do. The bandwidth estimate starts below the last one, because the path is a new one.
 func (p *Peer) Restore(s PeerState, skip uint16) bool {
-	p.transportSeq, p.ext, p.stream = s.TransportSeq+skip, s.Extensions, s.ByStream
+	p.transportSeq, p.ext, p.usesCCFB = s.TransportSeq+skip, s.Extensions, s.ByStream
 	p.skips = restoreSkips(s.Skips, skip != 0)
 	if s.Estimate != 0 {
 		p.out.est = bwe.New(bwe.Config{Start: max(bwe.Bitrate(s.Estimate/100*restoredPercent), min(bwe.Bitrate(s.Estimate), startRate)), Inherited: true})
@@ -325,13 +325,13 @@ func (m *Mirror) Resume(s *TrackState, now mono.Time) {
 // State returns the leg's state.
 func (l *Leg) State(now mono.Time) LegState {
 	s := LegState{
-		MID: string(l.mid), Kind: l.kind, SSRC: l.ssrc, RTX: l.rtx, FEC: l.fec, Codecs: l.codecs, Layer: -1,
-		Highest: l.num.highest, LastTS: l.lastTS, Age: age(l.lastAt, now), RepairSeq: l.repairSeq, ParitySeq: l.paritySeq,
-		Packets: l.packets, Octets: l.octets, Selection: l.sel.State(), Target: l.sel.Target(),
+		MID: string(l.rewriter.mid), Kind: l.kind, SSRC: l.rewriter.ssrc, RTX: l.rtxSSRC, FEC: l.fecSSRC, Codecs: l.rewriter.codecs, Layer: -1,
+		Highest: l.rewriter.seq.highest, LastTS: l.rewriter.lastTimestamp, Age: age(l.rewriter.lastSentAt, now), RepairSeq: l.rtxSeq, ParitySeq: l.fecSeq,
+		Packets: l.rewriter.packets, Octets: l.rewriter.octets, Selection: l.selection.State(), Target: l.selection.Target(),
 	}
-	if at := l.num.layer; at != nil && l.shows(at) {
+	if at := l.rewriter.seq.layer; at != nil && l.rewriter.isForwarding(at) {
 		s.Layer = at.index
-		s.First, s.Offset, s.TSOffset, s.Seen = l.num.from(), l.num.offset, l.num.ts, l.num.seen
+		s.First, s.Offset, s.TSOffset, s.Seen = l.rewriter.seq.offsetStart(), l.rewriter.seq.offset, l.rewriter.seq.ts, l.rewriter.seq.seen
 	}
 	return s
 }
@@ -344,28 +344,17 @@ const nackLookback = 128
 func (p *Peer) RestoreLeg(s LegState, t *Track, skip int64, now mono.Time) *Leg {
 	l := p.NewLeg(LegConfig{MID: s.MID, Kind: s.Kind, SSRC: s.SSRC, RTXSSRC: s.RTX, FECSSRC: s.FEC})
 	l.SetCodecs(s.Codecs)
-	l.packets, l.octets = s.Packets, s.Octets
-	l.num.highest, l.lastTS, l.lastAt = s.Highest+skip, s.LastTS, since(s.Age, now)
-	l.repairSeq, l.paritySeq = s.RepairSeq+skip, s.ParitySeq+skip
+	l.rewriter.restore(&s, skip, now)
+	l.rtxSeq, l.fecSeq = s.RepairSeq+skip, s.ParitySeq+skip
 	p.router.timers.sooner(p, now.Add(reportInterval)) // a restored session may be connected already, and never say so
 	if t == nil {
 		return l
 	}
 	l.track = t
 	t.legs = append(t.legs, l)
-	l.waiting, l.fresh = now, true
+	l.selection.awaitKeyFrame(now)
 	if s.Layer >= 0 && s.Layer < len(t.layers) && t.layers[s.Layer].bound {
-		from := t.layers[s.Layer]
-		l.clock, l.waiting = int64(t.codec.ClockRate()), 0
-		first := s.First
-		if skip != 0 {
-			first = l.num.highest + 1 // what is late belongs to numbers that may be used
-		}
-		if s.Selection.Stream >= 0 && int(s.Target.Stream) < len(t.layers) {
-			l.sel.SetTarget(s.Target)
-			l.fresh = false
-		}
-		l.num.restore(from, s.Seen, first, s.Offset+skip, s.TSOffset, l.sel.Restore(s.Selection))
+		l.rewriter.resumeLayer(&s, t.layers[s.Layer], l.selection.resume(&s, len(t.layers)), skip)
 	}
 	return l
 }

@@ -57,28 +57,28 @@ func padIdleStreams(p *Peer, now mono.Time) {
 	}
 	p.skips.rounds--
 	for _, l := range p.legs {
-		if !l.Usable() || l.stream == nil && !l.open() {
+		if !l.Usable() || l.rewriter.stream == nil && !l.openStreams() {
 			continue
 		}
-		m := l.codecs[0]
+		m := l.rewriter.codecs[0]
 		if l.track != nil {
-			if sent, ok := l.codec(l.track.codec); ok {
+			if sent, ok := l.rewriter.findCodec(l.track.codec); ok {
 				m = sent
 			}
 		}
-		if (l.lastAt == 0 || now.Sub(l.lastAt) > padIdle) && l.waits == 0 && !l.stream.Spent() {
-			sendPadding(l, l.stream, m.PayloadType, l.num.insert(), now)
+		if (l.rewriter.lastSentAt == 0 || now.Sub(l.rewriter.lastSentAt) > padIdle) && l.queue.packets == 0 && !l.rewriter.stream.Spent() {
+			sendPadding(l, l.rewriter.stream, m.PayloadType, l.rewriter.seq.insert(), now)
 		}
-		if l.repair != nil && m.RTX != 0 && !l.repair.Spent() {
-			l.repairSeq++
-			sendPadding(l, l.repair, m.RTX, l.repairSeq, now)
+		if l.rtxStream != nil && m.RTX != 0 && !l.rtxStream.Spent() {
+			l.rtxSeq++
+			sendPadding(l, l.rtxStream, m.RTX, l.rtxSeq, now)
 		}
-		if l.fec == 0 || m.FEC == 0 {
+		if l.fecSSRC == 0 || m.FEC == 0 {
 			continue
 		}
-		if fec, err := p.sess.Stream(l.fec, uint64(l.paritySeq)); err == nil && !fec.Spent() {
-			l.paritySeq++
-			sendPadding(l, fec, m.FEC, l.paritySeq, now)
+		if fec, err := p.sess.Stream(l.fecSSRC, uint64(l.fecSeq)); err == nil && !fec.Spent() {
+			l.fecSeq++
+			sendPadding(l, fec, m.FEC, l.fecSeq, now)
 		}
 	}
 }
@@ -87,17 +87,17 @@ func padIdleStreams(p *Peer, now mono.Time) {
 func sendPadding(l *Leg, s *transport.Stream, payloadType uint8, index int64, now mono.Time) {
 	empty := packet{h: rtp.Header{Padding: true}}
 	hdr := l.peer.sess.ReserveRTP(maxHeader + 1)[:0]
-	hdr = l.appendHeader(hdr, &empty, payloadType, s.SSRC(), uint16(index), l.lastTS, layer.Stamp{}, now)
+	hdr = l.appendHeader(hdr, &empty, payloadType, s.SSRC(), uint16(index), l.rewriter.lastTimestamp, layer.Stamp{}, now)
 	if l.peer.sess.SendRTP(s, uint64(index), hdr, []byte{1}) != nil {
 		l.peer.router.Counters.SendErrors++
 		return
 	}
-	l.transmitted(s.SSRC(), index, len(hdr)+1, bwe.NoProbe, now)
+	l.recordSent(s.SSRC(), index, len(hdr)+1, bwe.NoProbe, now)
 }
 
 // RestoreView sets the view of a restored leg. Unlike SetView it leaves the choice of layers alone,
 // which needs all legs of the peer.
-func RestoreView(l *Leg, v View) { l.view = v }
+func RestoreView(l *Leg, v View) { l.selection.setView(v) }
 
 // ResumeLegs is called for each restored peer once all sessions of its conference are active. If
 // sequence numbers were skipped, it requests a key frame of every layer that p receives, repeatedly
@@ -108,13 +108,13 @@ func ResumeLegs(p *Peer, skipped bool, now mono.Time) {
 			continue
 		}
 		if l.track.lowerAt == 0 {
-			l.track.review(now)
+			l.track.updateDemand(now)
 		}
-		if from := l.num.layer; from != nil && skipped {
-			from.wantKey(now)
+		if from := l.rewriter.seq.layer; from != nil && skipped {
+			from.requestKeyFrame(now)
 			repeatKeyRequestEarly(from, now)
 		} else {
-			l.askKey(now)
+			l.requestKeyFrame(now)
 		}
 	}
 }

@@ -32,7 +32,7 @@ func (t *Track) Tap(ring *tap.Ring, now mono.Time) *Tap {
 	if t.muted {
 		x.note(tap.Muted, now)
 	}
-	t.review(now)
+	t.updateDemand(now)
 	t.RequestKey(now)
 	return x
 }
@@ -43,7 +43,7 @@ func (x *Tap) RequestKey(now mono.Time) {
 		return
 	}
 	if x.shows(x.layer) && x.layer.live(now) {
-		x.layer.wantKey(now)
+		x.layer.requestKeyFrame(now)
 		return
 	}
 	x.track.RequestKey(now)
@@ -55,7 +55,7 @@ func (x *Tap) Close(now mono.Time) {
 		return
 	}
 	x.track.tap = nil
-	x.track.review(now)
+	x.track.updateDemand(now)
 	x.note(tap.End, now)
 }
 
@@ -91,7 +91,7 @@ func (x *Tap) take(from *Layer, ps []packet, now mono.Time) {
 		starts := !x.shows(from)
 		if starts {
 			if !x.canStart(p, now) {
-				from.wantKey(now)
+				from.requestKeyFrame(now)
 				continue
 			}
 			x.layer, x.layerID, x.waiting = from, from.id, 0
@@ -125,5 +125,5 @@ func (x *Tap) canStart(p *packet, now mono.Time) bool {
 	if x.waiting == 0 {
 		x.waiting = now
 	}
-	return now.Sub(x.waiting) > keyPatience
+	return now.Sub(x.waiting) > keyFrameTimeout
 }

@@ -196,7 +196,7 @@ func (t *Track) SetMuted(muted bool, now mono.Time) {
 			l.drop()
 		}
 		for _, leg := range t.legs {
-			leg.peer.out.pace.drop(leg, now)
+			leg.peer.out.pace.dropLeg(leg, now)
 		}
 		if t.tap != nil {
 			t.tap.note(tap.Muted, now)
@@ -223,7 +223,7 @@ func (t *Track) RequestKey(now mono.Time) {
 		return
 	}
 	if l := t.best(now); l != nil {
-		l.wantKey(now)
+		l.requestKeyFrame(now)
 	} else if m := t.peer.mirror; m != nil {
 		m.requestKey()
 	}
@@ -257,7 +257,7 @@ func (t *Track) Close(now mono.Time) {
 func (t *Track) removeLeg(l *Leg, now mono.Time) {
 	if i := slices.Index(t.legs, l); i >= 0 {
 		t.legs = slices.Delete(t.legs, i, i+1)
-		t.review(now)
+		t.updateDemand(now)
 	}
 }
 
@@ -293,15 +293,15 @@ type Layer struct {
 	ssrc  uint32
 	rtx   uint32
 
-	reception rtcp.Reception
-	nack      *nack.Generator // nil for audio: a late sound is no use
-	ring      *history.Ring   // nil for audio
-	parser    layer.Parser
-	pixels    uint32 // of its pictures; 0: not known
-	meter     meter
-	opening   opening
-	pending   []packet // to be forwarded
-	hold      frameHold
+	reception     rtcp.Reception
+	nack          *nack.Generator // nil for audio: a late sound is no use
+	ring          *history.Ring   // nil for audio
+	parser        layer.Parser
+	pixels        uint32 // of its pictures; 0: not known
+	meter         meter
+	keyFrameCache opening
+	pending       []packet // to be forwarded
+	hold          frameHold
 
 	keyWanted bool
 	keyUntil  mono.Time // when the wish is given up
@@ -353,10 +353,10 @@ func (l *Layer) heard(now mono.Time) {
 	if !l.live(now) {
 		if l.index >= l.track.sizes {
 			l.track.sizes = l.index + 1
-			l.track.review(now)
+			l.track.updateDemand(now)
 		}
 		for _, leg := range l.track.legs {
-			leg.fresh = true
+			leg.selection.requestAllocation()
 		}
 	}
 	l.lastAt, l.behind = now, 0
@@ -407,7 +407,7 @@ func (l *Layer) close() {
 	}
 	l.bound, l.lastAt, l.keyWanted = false, 0, false
 	l.id, l.rtx = 0, 0
-	l.opening.infos = l.opening.infos[:0]
+	l.keyFrameCache.infos = l.keyFrameCache.infos[:0]
 }
 
 // unwrap turns a retransmission (RFC 4588 §4) into the packet that it carries, in place; false for padding, which probes are
@@ -429,8 +429,8 @@ func (l *Layer) unwrap(b *pktbuf.Buf, h *rtp.Header) bool {
 	return h.Parse(b.Bytes())
 }
 
-// wantKey asks for a key frame now, or as soon as the rate limit allows.
-func (l *Layer) wantKey(now mono.Time) {
+// requestKeyFrame asks for a key frame now, or as soon as the rate limit allows.
+func (l *Layer) requestKeyFrame(now mono.Time) {
 	if l.track.muted || !l.bound {
 		return
 	}
@@ -480,7 +480,7 @@ func (l *Layer) askMissing(now mono.Time) {
 	if n := l.nack.GaveUp; n != l.gaveUp {
 		l.gaveUp = n
 		if l.track.watched() {
-			l.wantKey(now)
+			l.requestKeyFrame(now)
 		}
 	}
 	r.timers.sooner(l.peer, l.nack.Next())

@@ -65,7 +65,7 @@ func TestChromium(t *testing.T) {
 			infos := make([]Info, len(packets))
 			for i, p := range packets {
 				in := parsers[p.stream].Parse(tt.codec, p.dd, p.payload, p.marker)
-				if in.unknown || !in.described {
+				if in.unknown || !in.hasDescriptor {
 					t.Fatalf("packet %d: descriptor %x was not understood", i, p.dd)
 				}
 				infos[i] = in

@@ -232,7 +232,7 @@ func (d *descriptor) mandatory(r *bitReader) bool {
 func (d *descriptor) frame(r *bitReader, s *structure, in *Info) bool {
 	in.maskAt = uint16(r.at)
 	if d.hasActive {
-		in.masked, in.activeRaw = true, r.read(int(s.targets))
+		in.hasMask, in.activeRaw = true, r.read(int(s.targets))
 	}
 	i := (d.template - s.offset) & (maxTemplates - 1)
 	if i >= s.templates {
@@ -247,10 +247,10 @@ func (d *descriptor) frame(r *bitReader, s *structure, in *Info) bool {
 			sets.add(s.rank[k], r.read(2))
 		}
 	}
-	in.present, in.need, in.begin = uint64(sets.present), uint64(sets.need), uint64(sets.begin)
-	in.blind, in.nrefs = t.blind, 0
+	in.present, in.required, in.switchable = uint64(sets.present), uint64(sets.need), uint64(sets.begin)
+	in.unknownRefs, in.nrefs = t.blind, 0
 	if d.fdiffs {
-		in.blind = false
+		in.unknownRefs = false
 		for n := r.read(2); n > 0; n = r.read(2) {
 			in.refer(r.read(4*int(n)) + 1)
 		}
@@ -264,7 +264,7 @@ func (d *descriptor) frame(r *bitReader, s *structure, in *Info) bool {
 			r.read(8)
 		}
 	}
-	in.used = uint16(r.at)
+	in.descriptorBits = uint16(r.at)
 	in.st = s
 	return !r.bad
 }
@@ -272,7 +272,7 @@ func (d *descriptor) frame(r *bitReader, s *structure, in *Info) bool {
 // refer adds a reference to the frame that lies so far back.
 func (in *Info) refer(diff uint32) {
 	if in.nrefs == maxRefs {
-		in.blind = true
+		in.unknownRefs = true
 		return
 	}
 	in.refs[in.nrefs] = uint16(diff)

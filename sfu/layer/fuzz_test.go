@@ -49,7 +49,7 @@ func sendFuzzed(t *testing.T, c rtp.Codec, first, dd, payload []byte, firstDD []
 			t.Fatal("patched behind the descriptor")
 		}
 		var q Parser
-		if again := q.Parse(c, nil, pk.payload, marker); c == rtp.VP8 && again.Temporal != in.Temporal && !in.described {
+		if again := q.Parse(c, nil, pk.payload, marker); c == rtp.VP8 && again.Temporal != in.Temporal && !in.hasDescriptor {
 			t.Fatal("patched the layer")
 		}
 		patch.Undo(pk.payload)

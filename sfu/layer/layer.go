@@ -1,7 +1,9 @@
 // Package layer selects, per packet, which layers of a published video reach a receiver, and
 // rewrites the remaining packets into a consistent stream.
 //
-// It has three parts:
+// As in RFC 9628, a frame is one spatial layer, and a picture is all frames with one timestamp.
+//
+// The package has three parts:
 //   - A [Parser], one per received stream, reads frame information from a packet's unencrypted
 //     bytes: the payload descriptors of VP8 (RFC 7741) and VP9 (RFC 9628), and for any codec the
 //     dependency descriptor (https://aomediacodec.github.io/av1-rtp-spec/, appendix A).
@@ -21,64 +23,65 @@
 // a receiver's target layers. All state belongs to one shard.
 package layer
 
-// Info is what a packet's clear bytes say of the frame that it is part of. It holds no view of the packet, and is good for as long
-// as the Parser that made it meets no more than two new structures: that is, for a batch.
+// Info describes the frame to which a packet belongs, from the packet's unencrypted bytes. It does
+// not refer to the packet's memory. It stays valid until its Parser has read more than two new
+// dependency structures, which is enough for one batch of packets.
 type Info struct {
-	// Key: a key frame begins with this packet. With spatial layers it is the lowest one's.
+	// Key means that a key frame starts with this packet. With spatial layers, it is the lowest layer's.
 	Key bool
-	// Start and End: the first and the last packet of a frame; with spatial layers, of a layer's frame.
+	// Start and End mark the first and the last packet of a frame. Each spatial layer is a frame.
 	Start, End bool
-	// Spatial and Temporal name the layer, from 0.
+	// Spatial and Temporal are the frame's layer indices, from 0.
 	Spatial, Temporal uint8
-	// Switch: a receiver that had only lower layers may have this one, or higher ones, from this frame on.
+	// Switch means that a receiver of lower layers may switch up to this layer, or above, at this frame.
 	Switch bool
 
-	source  source
-	marker  bool // as the publisher has it
-	first   bool // the first frame of its picture, as far as is known
-	unknown bool // of a structure that has not been seen
-	blind   bool // what it refers to is not known
-	astray  bool // its number does not go on from the others', see reach
-	up      bool // VP9: U
-	sync    bool // VP8: Y
+	source         source
+	marker         bool // the publisher's marker bit
+	firstInPicture bool // the frame is the first of its picture, as far as the parser can tell
+	unknown        bool // the layers are unknown: the descriptor is malformed, or its dependency structure is missing
+	unknownRefs    bool // the frame's references are unknown
+	outOfRange     bool // the frame number is more than frameWindow ahead of the stream
+	switchingUp    bool // the U bit of VP9
+	layerSync      bool // the Y bit of VP8
 
-	announced uint8 // VP9: number of spatial layers that a structure names
+	announcedSpatial uint8 // the number of spatial layers in a VP9 scalability structure
 
-	epoch uint32 // a new one when the numbers of the stream began anew
-	frame int64  // number of the frame, unwrapped; it grows in decoding order
+	epoch uint32 // increases whenever the stream's frame numbers restart
+	frame int64  // the unwrapped frame number, which increases in decoding order
 
-	refs  [maxRefs]uint16 // how far back in frame numbers what it refers to lies
+	refs  [maxRefs]uint16 // the distance to each referenced frame, in frame numbers
 	nrefs uint8
 
-	// Sets of decode targets. Targets are ranked: the higher the bit the more there is to see.
-	present uint64 // the frame is part of
-	need    uint64 // of these, those that do not do without
-	begin   uint64 // those that may begin here if the frame can be decoded
-	active  uint64 // those that the publisher is sending
+	// Sets of decode targets. A target's bit is its rank, which orders them by spatial and then temporal layer.
+	present    uint64 // the targets that contain the frame
+	required   uint64 // the targets that cannot be decoded further without it
+	switchable uint64 // the targets to which a receiver may switch here, if it can decode the frame
+	active     uint64 // the targets that the publisher is sending
 
-	st        *structure // nil without a dependency descriptor
-	activeRaw uint32     // active, in the order of the descriptor
-	maskAt    uint16     // bit in the descriptor at which the active decode targets stand, or would stand
-	used      uint16     // bits of the descriptor that have a meaning
-	masked    bool       // they stand there
-	number    uint16     // frame number on the wire
-	described bool       // there is a descriptor
+	st             *structure // nil without a dependency descriptor
+	activeRaw      uint32     // active, in the descriptor's order instead of by rank
+	maskAt         uint16     // the bit offset at which the descriptor has, or would have, the active decode targets bitmask
+	descriptorBits uint16     // the length of the descriptor without its padding
+	hasMask        bool       // the descriptor has that bitmask
+	number         uint16     // the descriptor's frame_number
+	hasDescriptor  bool       // the packet has a dependency descriptor
 
-	gapless     bool // VP8: picture ids close over dropped frames
-	pictureID   uint16
-	pictureBits uint8 // 0, 7 or 15
-	pictureAt   uint8 // offsets into the payload; 0: absent
-	tl0At       uint8
-	keyAt       uint8
-	tl0         uint8
-	keyIdx      uint8
+	contiguousIDs bool // VP8: the rewritten picture IDs must have no gaps for dropped frames
+	pictureID     uint16
+	pictureBits   uint8 // 0, 7 or 15
+	pictureAt     uint8 // this and the next two are offsets into the payload; 0 if the field is absent
+	tl0At         uint8
+	keyAt         uint8
+	tl0           uint8
+	keyIdx        uint8
 }
 
-// source is where the knowledge of an Info comes from.
+// source says which descriptor an Info was read from.
 type source uint8
 
 const (
-	sourceNone source = iota // no layers: marker and key frames only
+	sourceNone source = iota // no layers; only the marker bit and key frames are known
 	sourceVP8
 	sourceVP9
 	sourceDescriptor
@@ -86,27 +89,29 @@ const (
 
 const maxRefs = 8
 
-// Layers are numbers of layers: 0 when nothing is known yet.
+// Layers holds a number of spatial and of temporal layers, both 0 while they are unknown. The
+// Selector also uses it for a pair of layer indices.
 type Layers struct{ Spatial, Temporal uint8 }
 
-// Target names what a leg is to have: the highest layers, of one simulcast stream. A stream that has fewer gives what it has.
+// Target names a simulcast stream and the highest of its layers that a leg is to forward. If the
+// stream has fewer layers, all of them are forwarded.
 type Target struct {
-	Stream            int8 // 0 is the lowest; below 0: nothing is sent
+	Stream            int8 // the simulcast stream, where 0 is the lowest; negative to send nothing
 	Spatial, Temporal uint8
 }
 
-// Top is a layer above all there are: a Target of Top is whatever the stream has.
+// Top is the highest possible layer index. In a Target, it selects all layers of the stream.
 const Top = 7
 
-// None is the Target of a leg that is paused.
+// None is the Target of a paused leg.
 var None = Target{Stream: -1}
 
-// Verdict is what a leg does with a packet.
+// Verdict is the Selector's decision on a packet.
 type Verdict uint8
 
 // Verdicts.
 const (
-	Drop  Verdict = iota // it is not sent; the leg's numbers close over it
-	Send                 // it is sent
-	Begin                // it is sent, and the leg's numbers and timestamps begin anew here: another stream, or the first after a pause
+	Drop  Verdict = iota // do not forward the packet, and leave no gap in the sequence numbers
+	Send                 // forward the packet
+	Begin                // forward it as the first packet of another stream, or the first after a pause
 )

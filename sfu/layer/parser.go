@@ -7,20 +7,22 @@ import (
 )
 
 const (
-	// reach is how far back frames are remembered and refer, in frame numbers. What comes later than that is too late. What jumps
-	// further ahead without being a key frame is either left over from before the numbers began anew, and must not move the stream
-	// to where it would be too late for all that follows, or comes after so long a gap that only a key frame helps.
-	reach = 256
-	// restart is the longest way that a key frame jumps forward in the same numbers. At one that jumps further, or back over what
-	// is remembered, they begin anew: an encoder was replaced.
-	restart = 2048
-	// base is the first unwrapped number: late frames may lie below the first that came.
-	base = 1 << 20
+	// frameWindow is how many frame numbers back the Selector remembers its decisions. Older packets
+	// are dropped. A frame that is further ahead than this, and is not a key frame, is out of range.
+	// Either it is left over from before an encoder restart, and accepting it would make all later
+	// frames seem too old, or it follows a gap so long that only a key frame can help.
+	frameWindow = 256
+	// maxKeyFrameJump is how far a key frame's number may jump ahead within one stream. A larger jump,
+	// or a jump back by frameWindow or more, means that the encoder has restarted.
+	maxKeyFrameJump = 2048
+	// firstFrameNumber is the base of unwrapped frame numbers. It leaves space for late frames that
+	// precede the first one received.
+	firstFrameNumber = 1 << 20
 )
 
 const (
-	remembered = 3              // structures whose frames may still come late, or be asked for again
-	structures = remembered + 2 // and those that packets of one batch may hold on to besides: see Info
+	keptStructures   = 3                  // dependency structures that are kept for late and retransmitted packets
+	storedStructures = keptStructures + 2 // includes those to which the packets of one batch may refer; see Info
 )
 
 // Parser reads the packets of one received stream. The zero Parser is ready.
@@ -28,46 +30,48 @@ type Parser struct {
 	source  source
 	started bool
 	epoch   uint32
-	highest int64 // frame number
-	spatial uint8 // of the frame with it
-	ended   bool  // a marker was seen since the last picture began
+	highest int64 // the highest frame number so far
+	spatial uint8 // the spatial layer of that frame
+	ended   bool  // that frame's marker bit has been seen
 
-	descriptors *descriptors // made when the first structure comes
+	descriptors *descriptors // nil until the first dependency structure arrives
 
-	layers     Layers
-	size       Size
-	parameters bool // H.264: key frames have theirs in front
+	layers   Layers
+	size     Size
+	sendsSPS bool // H.264: the encoder sends an SPS before each key frame
 }
 
-// descriptors is what a stream's dependency descriptors have told.
+// descriptors holds the state that a stream's dependency descriptors have established.
 type descriptors struct {
-	rooms  [structures]*structure // made when they are first needed
-	n      uint32
-	known  [remembered]known // the newest first
-	active uint32            // decode targets, by index
-	last   []byte            // the descriptor that brought the last structure
+	storage [storedStructures]*structure // allocated on demand
+	n       uint32
+	known   [keptStructures]knownStructure // the newest first
+	active  uint32                         // the active decode targets, in the descriptor's order
+	last    []byte                         // the descriptor that carried the latest structure
 }
 
-// known is a structure and the number of the key frame with which it came.
-type known struct {
+// knownStructure is a dependency structure and the frame number of the key frame that carried it.
+type knownStructure struct {
 	st   *structure
 	from int64
 }
 
-// Layers returns how many layers the stream has: what it announced last, or else what was seen.
+// Layers returns how many layers the stream has, as it last announced or else as observed.
 func (p *Parser) Layers() Layers { return p.layers }
 
-// Size is the size of a picture.
+// Size is a video resolution.
 type Size struct{ Width, Height uint32 }
 
-// Pixels returns how many pixels the picture has.
+// Pixels returns the width times the height.
 func (s Size) Pixels() uint32 { return s.Width * s.Height }
 
-// Size returns how large the pictures of the highest spatial layer are, as the last key frame that told it says; the zero Size before.
+// Size returns the resolution of the highest spatial layer, from the last key frame that gave it.
+// It is zero until then.
 func (p *Parser) Size() Size { return p.size }
 
-// Parse reads a packet as it comes in: the dependency descriptor, nil without one, the payload without padding, and the RTP marker.
-// What it cannot make sense of gives an Info that switches nothing and begins nothing.
+// Parse reads a received packet, given its dependency descriptor (nil if it has none), its payload
+// without padding, and its marker bit. For a malformed packet, the Info marks neither a key frame
+// nor a switching point.
 func (p *Parser) Parse(c rtp.Codec, dependency, payload []byte, marker bool) Info {
 	return p.parse(c, dependency, payload, marker, true, detectKey)
 }
@@ -90,7 +94,8 @@ const (
 	notKey
 )
 
-// Peek reads a packet that was parsed before, when it is sent again. It gives what a Stamp needs and learns nothing.
+// Peek reads a packet again for a retransmission. It returns the fields that a Stamp needs, and
+// does not advance the stream's state.
 func (p *Parser) Peek(c rtp.Codec, dependency, payload []byte, marker bool) Info {
 	return p.parse(c, dependency, payload, marker, false, detectKey)
 }
@@ -98,23 +103,23 @@ func (p *Parser) Peek(c rtp.Codec, dependency, payload []byte, marker bool) Info
 func (p *Parser) parse(c rtp.Codec, dependency, payload []byte, marker, learn bool, hint keyHint) Info {
 	in := Info{marker: marker, End: marker, epoch: p.epoch}
 	var number uint16
-	width := uint8(0) // bits of number; 0: the frames have none
-	switch c {
-	case rtp.VP8:
-		number, width = in.vp8(payload)
-	case rtp.VP9:
-		number, width = in.vp9(payload)
+	width := uint8(0) // the number of bits in number; 0 if the frames are not numbered
+	switch rtp.Describe(c).Layers {
+	case rtp.LayersFromVP8:
+		number, width = in.parseVP8(payload)
+	case rtp.LayersFromVP9:
+		number, width = in.parseVP9(payload)
 	default:
 		in.Key = hint == isKey || hint == detectKey && rtp.KeyFrame(c, payload)
-		if in.Key && c == rtp.H264 && hint == detectKey { // each slice of one looks like its beginning
+		if in.Key && c == rtp.H264 && hint == detectKey { // each IDR slice looks like the start of a key frame, so prefer the SPS
 			first := rtp.H264Parameters(payload)
-			p.parameters = p.parameters || first
-			in.Key = first || !p.parameters
+			p.sendsSPS = p.sendsSPS || first
+			in.Key = first || !p.sendsSPS
 		}
 		in.Start = in.Key || p.ended || !p.started
-		in.present, in.need, in.active = 1, 1, 1
+		in.present, in.required, in.active = 1, 1, 1
 		if in.Key {
-			in.begin = 1
+			in.switchable = 1
 		}
 	}
 	if learn && in.Key {
@@ -122,28 +127,28 @@ func (p *Parser) parse(c rtp.Codec, dependency, payload []byte, marker, learn bo
 			p.size = Size{Width: uint32(w), Height: uint32(h)}
 		}
 	}
-	var fresh *structure
+	var carried *structure
 	if len(dependency) >= mandatoryLen {
-		fresh = p.describe(&in, dependency, learn)
+		carried = p.parseDescriptor(&in, dependency, learn)
 		if in.source == sourceDescriptor {
 			number, width = in.number, 16
 		}
 	}
 	if learn {
-		if fresh != nil {
+		if carried != nil {
 			p.descriptors.last = append(p.descriptors.last[:0], dependency...)
 		}
-		p.place(&in, number, width, fresh)
-		p.count(&in)
+		p.numberFrame(&in, number, width, carried)
+		p.countLayers(&in)
 		if in.source == sourceVP9 {
-			in.active = ^uint64(0) >> (64 - 8*p.layers.Spatial) // more than there are would do without the highest (RFC 9628 §4.2, Z)
+			in.active = ^uint64(0) >> (64 - 8*p.layers.Spatial) // only existing layers are active: a target above them would lack the top layer's frames (the Z bit, RFC 9628 §4.2)
 		}
 	}
 	return in
 }
 
-// vp8 reads a VP8 payload descriptor.
-func (in *Info) vp8(payload []byte) (number uint16, width uint8) {
+// parseVP8 reads a VP8 payload descriptor. It returns the picture ID and its number of bits.
+func (in *Info) parseVP8(payload []byte) (number uint16, width uint8) {
 	var d rtp.VP8Descriptor
 	in.source = sourceVP8
 	if !d.Parse(payload) {
@@ -153,11 +158,11 @@ func (in *Info) vp8(payload []byte) (number uint16, width uint8) {
 	in.Start = d.StartPartition && d.Partition == 0
 	in.Key = in.Start && len(payload) > d.Len && payload[d.Len]&0x01 == 0 // the inverse key frame bit (RFC 7741 §4.3)
 	in.Temporal = d.TID
-	in.sync = d.LayerSync && d.TID > 0
-	in.Switch = in.Key || in.sync
+	in.layerSync = d.LayerSync && d.TID > 0
+	in.Switch = in.Key || in.layerSync
 	at := uint8(2)
 	if d.PictureIDBits != 0 {
-		in.pictureID, in.pictureBits, in.pictureAt, in.gapless = d.PictureID, d.PictureIDBits, at, true
+		in.pictureID, in.pictureBits, in.pictureAt, in.contiguousIDs = d.PictureID, d.PictureIDBits, at, true
 		at += pictureLen(d.PictureIDBits)
 	}
 	if d.HasTL0PicIdx {
@@ -170,14 +175,15 @@ func (in *Info) vp8(payload []byte) (number uint16, width uint8) {
 	return d.PictureID, d.PictureIDBits
 }
 
-// Decode targets of VP9 are those that its layers make: with the layers s and t, bit 8s+t.
+// For VP9, bit 8s+t is the decode target with spatial layer s and temporal layer t. These masks
+// hold the targets with t = 0, and those with s = 0.
 const (
-	column = uint64(0x0101010101010101)
-	row    = uint64(0xff)
+	vp9BaseTargets     = uint64(0x0101010101010101)
+	vp9TemporalTargets = uint64(0xff)
 )
 
-// vp9 reads a VP9 payload descriptor.
-func (in *Info) vp9(payload []byte) (number uint16, width uint8) {
+// parseVP9 reads a VP9 payload descriptor. It returns the picture ID and its number of bits.
+func (in *Info) parseVP9(payload []byte) (number uint16, width uint8) {
 	var d rtp.VP9Descriptor
 	in.source = sourceVP9
 	if !d.Parse(payload) {
@@ -187,28 +193,28 @@ func (in *Info) vp9(payload []byte) (number uint16, width uint8) {
 	in.Start, in.End = d.StartFrame, d.EndFrame || in.marker
 	in.Key = d.StartFrame && !d.InterPicture && d.SID == 0
 	in.Spatial, in.Temporal = d.SID, d.TID
-	in.up = d.SwitchingUp
-	in.announced = d.SpatialLayers
+	in.switchingUp = d.SwitchingUp
+	in.announcedSpatial = d.SpatialLayers
 
-	upper := row << d.TID & row // the temporal layers that have this one
+	upper := vp9TemporalTargets << d.TID & vp9TemporalTargets // this temporal layer and all higher ones
 	if d.NotReference {
-		in.present = upper << (8 * d.SID) // higher spatial layers do without (RFC 9628 §4.2, Z)
+		in.present = upper << (8 * d.SID) // higher spatial layers do not refer to this frame (the Z bit, RFC 9628 §4.2)
 	} else {
-		in.present = column << (8 * d.SID) * upper
+		in.present = vp9BaseTargets << (8 * d.SID) * upper
 	}
-	in.need = in.present
+	in.required = in.present
 	switch {
 	case !d.InterPicture && d.SID == 0:
-		in.begin = ^uint64(0)
+		in.switchable = ^uint64(0)
 	case !d.InterPicture && d.InterLayer:
-		in.begin = upper << (8 * d.SID)
+		in.switchable = upper << (8 * d.SID)
 	}
-	in.Switch = in.begin != 0 || d.SwitchingUp
+	in.Switch = in.switchable != 0 || d.SwitchingUp
 	if d.InterLayer && d.SID > 0 {
 		in.refer(1)
 	}
 	if d.InterPicture {
-		in.blind = !d.Flexible
+		in.unknownRefs = !d.Flexible
 		for _, diff := range d.Differences[:d.NumDifferences] {
 			in.refer(8 * uint32(diff))
 		}
@@ -222,18 +228,19 @@ func (in *Info) vp9(payload []byte) (number uint16, width uint8) {
 	return d.PictureID, d.PictureIDBits
 }
 
-// pictureLen is the length of a picture id of so many bits.
+// pictureLen returns the length in bytes of a picture ID with the given number of bits.
 func pictureLen(bits uint8) uint8 { return (bits + 1) / 8 }
 
-// describe reads a dependency descriptor into in, and returns the structure it brings if that is not the current one. Codecs that
-// have descriptors of their own use it only once a structure came.
-func (p *Parser) describe(in *Info, b []byte, learn bool) (fresh *structure) {
+// parseDescriptor reads a dependency descriptor into in. If learn is set and the descriptor carries
+// a dependency structure, it returns that structure. For VP8 and VP9, the payload descriptor
+// supplies the layers until a structure has arrived.
+func (p *Parser) parseDescriptor(in *Info, b []byte, learn bool) (carried *structure) {
 	r := bitReader{b: b}
 	var d descriptor
 	if !d.mandatory(&r) {
 		return nil
 	}
-	in.number, in.described = d.number, true
+	in.number, in.hasDescriptor = d.number, true
 	ds := p.descriptors
 	var st *structure
 	switch {
@@ -242,78 +249,79 @@ func (p *Parser) describe(in *Info, b []byte, learn bool) (fresh *structure) {
 			ds = new(descriptors)
 			p.descriptors = ds
 		}
-		st = ds.spare()
+		st = ds.findUnused()
 		size, ok := st.parse(&r)
 		if !d.start || !ok {
-			in.obscure(&d)
+			in.markUnknown(&d)
 			return nil
 		}
 		if size != (Size{}) {
 			p.size = size
 		}
-		if known := ds.like(st); known != nil {
+		if known := ds.findEqual(st); known != nil {
 			st = known
 		}
-		fresh = st
+		carried = st
 	case d.hasStructure:
 		var tmp structure
 		if _, ok := tmp.parse(&r); ok && d.start {
-			st = ds.like(&tmp)
+			st = ds.findEqual(&tmp)
 		}
 	case ds == nil || ds.known[0].st == nil:
 		if in.source == sourceNone {
-			in.obscure(&d)
+			in.markUnknown(&d)
 		}
 		return nil
 	case p.source == sourceDescriptor:
-		st = ds.of(unwrap(p.highest, d.number, 16))
+		st = ds.findForFrame(unwrap(p.highest, d.number, 16))
 	}
-	was := *in
+	saved := *in
 	if st == nil || !d.frame(&r, st, in) {
-		*in = was
-		in.obscure(&d)
+		*in = saved
+		in.markUnknown(&d)
 		return nil
 	}
 	in.source, in.unknown = sourceDescriptor, false
 	in.Start, in.End = d.start, d.end || in.marker
 	in.Key = d.hasStructure
-	in.up, in.sync = false, false
-	in.Switch = in.begin != 0
-	if !in.masked {
+	in.switchingUp, in.layerSync = false, false
+	in.Switch = in.switchable != 0
+	if !in.hasMask {
 		in.activeRaw = ds.active
 		if d.hasStructure {
 			in.activeRaw = st.all()
 		}
 	}
 	in.active = st.ranked(in.activeRaw & st.all())
-	return fresh
+	return carried
 }
 
-// obscure makes the best of a descriptor whose structure is not known: the frame belongs to everything, and begins nothing.
-func (in *Info) obscure(d *descriptor) {
-	in.source, in.unknown, in.blind = sourceDescriptor, true, true
+// markUnknown handles a descriptor whose dependency structure is unknown. The frame then counts as
+// part of every decode target, and as a switching point of none.
+func (in *Info) markUnknown(d *descriptor) {
+	in.source, in.unknown, in.unknownRefs = sourceDescriptor, true, true
 	in.Start, in.End = d.start, d.end || in.marker
-	in.Key, in.Switch, in.up, in.sync = false, false, false, false
+	in.Key, in.Switch, in.switchingUp, in.layerSync = false, false, false, false
 	in.Spatial, in.Temporal = 0, 0
-	in.present, in.need, in.begin, in.active = ^uint64(0), 0, 0, 0
-	in.nrefs, in.st, in.masked = 0, nil, false
+	in.present, in.required, in.switchable, in.active = ^uint64(0), 0, 0, 0
+	in.nrefs, in.st, in.hasMask = 0, nil, false
 }
 
-// spare returns room for a structure that no packet at hand uses.
-func (d *descriptors) spare() *structure {
+// findUnused returns storage for a new structure that no current packet refers to.
+func (d *descriptors) findUnused() *structure {
 	for i := d.n; ; i++ {
-		room := &d.rooms[i%structures]
-		if *room == nil {
-			*room = new(structure)
+		slot := &d.storage[i%storedStructures]
+		if *slot == nil {
+			*slot = new(structure)
 		}
-		if !slices.ContainsFunc(d.known[:], func(k known) bool { return k.st == *room }) {
-			return *room
+		if !slices.ContainsFunc(d.known[:], func(k knownStructure) bool { return k.st == *slot }) {
+			return *slot
 		}
 	}
 }
 
-// like returns the structure with the content of st, or nil.
-func (d *descriptors) like(st *structure) *structure {
+// findEqual returns the known structure that equals st, or nil.
+func (d *descriptors) findEqual(st *structure) *structure {
 	if d == nil {
 		return nil
 	}
@@ -328,14 +336,15 @@ func (d *descriptors) like(st *structure) *structure {
 	return nil
 }
 
-// learn makes st the structure of the frames from this one to the next that brought one.
-func (d *descriptors) learn(st *structure, frame int64, anew bool) {
-	if !slices.ContainsFunc(d.known[:], func(k known) bool { return k.st == st }) {
+// addStructure records that st applies from the given frame until the next frame that carries a
+// structure. If the stream has restarted, it forgets all other structures.
+func (d *descriptors) addStructure(st *structure, frame int64, restarted bool) {
+	if !slices.ContainsFunc(d.known[:], func(k knownStructure) bool { return k.st == st }) {
 		d.n++
 		st.gen = d.n
 	}
-	if anew {
-		d.known = [remembered]known{{st, frame}}
+	if restarted {
+		d.known = [keptStructures]knownStructure{{st, frame}}
 		return
 	}
 	for i := range d.known {
@@ -344,18 +353,18 @@ func (d *descriptors) learn(st *structure, frame int64, anew bool) {
 		case k.st == nil || frame >= k.from:
 			if k.st != st {
 				copy(d.known[i+1:], d.known[i:])
-				*k = known{st, frame}
+				*k = knownStructure{st, frame}
 			}
 			return
-		case k.st == st: // a late one, whose structure was the same as the next
+		case k.st == st: // a late key frame has the same structure as the next one
 			k.from = frame
 			return
 		}
 	}
 }
 
-// of returns the structure that a frame without one is of, or nil.
-func (d *descriptors) of(frame int64) *structure {
+// findForFrame returns the structure that applies to a frame, or nil.
+func (d *descriptors) findForFrame(frame int64) *structure {
 	for _, k := range d.known {
 		if k.st != nil && frame >= k.from {
 			return k.st
@@ -364,25 +373,26 @@ func (d *descriptors) of(frame int64) *structure {
 	return nil
 }
 
-// unwrap takes a number of so many bits to the one nearest to highest.
+// unwrap extends a wrapping number of the given bit width to the value nearest to highest.
 func unwrap(highest int64, number uint16, width uint8) int64 {
 	shift := 16 - width
 	return highest + int64(int16((number-uint16(highest))<<shift)>>shift)
 }
 
-// place gives the frame its number, and notes where the stream stands.
-func (p *Parser) place(in *Info, number uint16, width uint8, fresh *structure) {
-	anew := !p.started || in.source != p.source && in.Key
+// numberFrame sets the unwrapped frame number and the epoch of in, and advances the stream's state.
+// It detects encoder restarts and out-of-range frames.
+func (p *Parser) numberFrame(in *Info, number uint16, width uint8, carried *structure) {
+	restarted := !p.started || in.source != p.source && in.Key
 	switch {
-	case anew:
+	case restarted:
 		p.source, p.started = in.source, true
 	case in.source != p.source:
-		in.unknown, in.blind, in.Key, in.begin = true, true, false, 0
+		in.unknown, in.unknownRefs, in.Key, in.switchable = true, true, false, 0
 		in.frame = p.highest
 		return
 	}
 	unit, spatial := int64(1), int64(0)
-	if p.source == sourceVP9 { // the layers of a picture share its number
+	if p.source == sourceVP9 { // all spatial layers of a picture have the same picture ID
 		unit, spatial = 8, int64(in.Spatial)
 	}
 	picture := p.highest / unit
@@ -390,29 +400,29 @@ func (p *Parser) place(in *Info, number uint16, width uint8, fresh *structure) {
 		picture = unwrap(picture, number, width)
 		frame := picture*unit + spatial
 		switch {
-		case anew:
+		case restarted:
 		case in.Key:
-			anew = frame > p.highest+restart*unit || frame <= p.highest-reach
-		case frame > p.highest+reach:
-			in.unknown, in.blind, in.astray, in.begin = true, true, true, 0
-			in.frame = p.highest - reach
+			restarted = frame > p.highest+maxKeyFrameJump*unit || frame <= p.highest-frameWindow
+		case frame > p.highest+frameWindow:
+			in.unknown, in.unknownRefs, in.outOfRange, in.switchable = true, true, true, 0
+			in.frame = p.highest - frameWindow
 			return
 		}
-	} else if in.Start && in.Spatial <= p.spatial { // in the order they come
+	} else if in.Start && in.Spatial <= p.spatial { // without picture IDs, number the pictures in order of arrival
 		picture++
 	}
-	if anew {
-		// Far above what was, so that nothing of before is taken for late.
-		picture = (p.highest/unit+base)&^(1<<16-1) + int64(number)
+	if restarted {
+		// Continue far above the old frame numbers, so that no new frame is mistaken for a late one.
+		picture = (p.highest/unit+firstFrameNumber)&^(1<<16-1) + int64(number)
 		p.highest, p.ended = picture*unit-1, true
 		p.epoch++
 	}
 	in.frame, in.epoch = picture*unit+spatial, p.epoch
-	if fresh != nil {
-		p.descriptors.learn(fresh, in.frame, anew)
+	if carried != nil {
+		p.descriptors.addStructure(carried, in.frame, restarted)
 	}
 	if in.frame > p.highest {
-		in.first = p.ended || in.Spatial <= p.spatial
+		in.firstInPicture = p.ended || in.Spatial <= p.spatial
 		p.highest, p.spatial, p.ended = in.frame, in.Spatial, false
 		if in.st != nil && in.st == p.descriptors.known[0].st {
 			p.descriptors.active = in.activeRaw
@@ -423,15 +433,15 @@ func (p *Parser) place(in *Info, number uint16, width uint8, fresh *structure) {
 	}
 }
 
-// count keeps the number of layers.
-func (p *Parser) count(in *Info) {
+// countLayers updates the stream's number of layers.
+func (p *Parser) countLayers(in *Info) {
 	switch {
 	case in.unknown:
 	case in.st != nil:
 		p.layers = Layers{Spatial: in.st.spatial, Temporal: in.st.temporal}
 	default:
-		if in.announced > 0 && in.Key {
-			p.layers.Spatial = in.announced
+		if in.announcedSpatial > 0 && in.Key {
+			p.layers.Spatial = in.announcedSpatial
 		}
 		p.layers.Spatial = max(p.layers.Spatial, in.Spatial+1)
 		p.layers.Temporal = max(p.layers.Temporal, in.Temporal+1)

@@ -123,11 +123,11 @@ func TestParseCaptured(t *testing.T) {
 		if got := in.refs[:in.nrefs]; !slices.Equal(got, tt.refs) {
 			t.Errorf("%.6s refers to %v, want %v", tt.hex, got, tt.refs)
 		}
-		if in.present != tt.present || in.begin != tt.begin || in.active != tt.active {
-			t.Errorf("%.6s: present %o, begin %o, active %o; want %o, %o, %o", tt.hex, in.present, in.begin, in.active, tt.present, tt.begin, tt.active)
+		if in.present != tt.present || in.switchable != tt.begin || in.active != tt.active {
+			t.Errorf("%.6s: present %o, begin %o, active %o; want %o, %o, %o", tt.hex, in.present, in.switchable, in.active, tt.present, tt.begin, tt.active)
 		}
-		if int(in.used) > 4*len(tt.hex) || int(in.used) <= 4*len(tt.hex)-8 {
-			t.Errorf("%.6s: read %d bits of %d", tt.hex, in.used, 4*len(tt.hex))
+		if int(in.descriptorBits) > 4*len(tt.hex) || int(in.descriptorBits) <= 4*len(tt.hex)-8 {
+			t.Errorf("%.6s: read %d bits of %d", tt.hex, in.descriptorBits, 4*len(tt.hex))
 		}
 	}
 	if got, want := p.Layers(), (Layers{3, 3}); got != want {

@@ -2,321 +2,333 @@ package layer
 
 import "math/bits"
 
-// patience is for how many frames a higher temporal layer is waited for before a key frame is worth asking for. Streams with
-// switching points offer one every few frames.
-const patience = 120
+// maxFramesWaited is how many frames a leg waits for a switching point to a higher temporal layer
+// before it asks for a key frame. Streams that have switching points offer one every few frames.
+const maxFramesWaited = 120
 
-// maxAstray is how many packets in a row may have numbers from elsewhere before the stream is taken to have gone there. A frame of
-// before a restart that comes late has hardly more.
-const maxAstray = 16
+// maxOutOfRange is the number of consecutive packets with out-of-range frame numbers after which
+// the stream is assumed to have jumped. Fewer may just be a late frame from before an encoder
+// restart.
+const maxOutOfRange = 16
 
-// publisherMarker as the highest spatial layer of a Stamp: the marker stays as it is.
+// publisherMarker is the value of Stamp.spatial that leaves the publisher's marker bit unchanged.
 const publisherMarker = 0xff
 
-// Selector chooses the packets of one leg. The zero Selector sends the lowest layers of the lowest stream.
+// A Selector decides which packets of a video track one leg forwards. The zero Selector forwards the
+// lowest layers of the lowest simulcast stream.
 //
-// It looks at frames in the order of their numbers and notes which decode targets a receiver could have: those of which it was sent
-// every frame that others depend on, since a frame at which they may begin. To these it may switch at any time. That is the rule
-// of appendix A.7 for streams with a dependency descriptor; VP9 is treated the same, its layers making the targets. For VP8 the
-// same is noted of temporal layers.
+// A decode target is a combination of a spatial and a temporal layer. The Selector tracks which
+// decode targets are intact: since a switching point of that target, the receiver was sent every
+// frame that the target requires. It may switch to any intact target at a frame boundary.
+//
+// This is the rule for streams with a dependency descriptor (AV1 RTP specification, appendix A.7).
+// For VP9, the decode targets are derived from the layer indices. For VP8, temporal layers take
+// their place. Sets of decode targets are bit masks, as in Info.
 type Selector struct {
 	target Target
 
-	on      bool // something is being sent
-	lost    bool // the stream began anew, or went on after a long gap, and its key frame was missed
-	astray  uint8
-	resumed bool // another node was in the middle of it, see State
-	stream  int8
-	source  source
-	epoch   uint32
+	sending        bool   // the leg has started a stream with a key frame, and is not paused
+	missedKeyFrame bool   // the stream restarted or jumped ahead, and its key frame has not arrived
+	outOfRange     uint8  // consecutive packets with Info.outOfRange
+	restored       bool   // Restore was called, and the stream's next packet has not arrived yet
+	stream         int8   // the simulcast stream being forwarded
+	source         source // where that stream's layer information comes from
+	epoch          uint32 // its Info.epoch
 
-	now, before choice // what is sent, and what was sent until then
-	whole       uint64 // decode targets that the receiver could have; VP8: temporal layers
-	active      uint64 // as the last frame had it
-	gen         uint32 // structure that the sets are of
-	st          *structure
-	allowed     uint64 // decode targets within the target, see allow
-	stale       bool   // allowed is
-	told        bool   // the receiver was told of fewer decode targets than there are
+	current, previous choice     // late packets may still belong to the previous choice
+	intact            uint64     // the intact decode targets; for VP8, temporal layers
+	active            uint64     // the decode targets that the publisher was sending at the last frame
+	gen               uint32     // st.gen, or 0 without st
+	st                *structure // the dependency structure to which the sets refer
+	allowed           uint64     // the decode targets that do not exceed target
+	allowedStale      bool       // allowed must be recomputed
+	maskSent          bool       // the active decode targets bitmask has been rewritten since the last key frame
 
-	highest     int64 // frame number
-	begun       int64 // first frame
-	seen, sent  window
-	top         Layers // ids of the highest layers that the stream has
-	lastTL0     uint8  // of the last frame, sent or not
-	lastLayer   uint8
-	waited      uint16
-	out         last
-	outPictures bool // out has a picture id; likewise below
-	outNumbers  bool
-	outTL0      bool
-	outKeys     bool
+	highest      int64  // the highest frame number so far
+	firstFrame   int64  // the frame number at which forwarding started
+	seen, sent   window // the recent frames that were decided on, and those that were forwarded
+	topLayers    Layers // the highest layer indices seen since the last key frame
+	lastTL0      uint8  // TL0PICIDX of the newest frame, whether it was forwarded or not
+	lastTemporal uint8  // the temporal layer of that frame
+	framesWaited uint16 // frames for which the leg has stayed below its target temporal layer
+
+	lastSent sentCounters
+	// These say which fields of lastSent are valid.
+	hasPictureID, hasFrameNumber, hasTL0, hasKeyIdx bool
 }
 
-// choice is a decode target, or for VP8 a temporal layer, from some frame on.
+// A choice is the decode target, or for VP8 the temporal layer, that is forwarded from a frame on.
 type choice struct {
-	rank  uint8
-	gen   uint32
-	since int64
+	rank  uint8  // the target's bit in a set of decode targets
+	gen   uint32 // of the dependency structure to which rank refers
+	since int64  // the first frame number; 0 if there is no choice
 	stamp Stamp
 }
 
-// last is what the receiver has got last.
-type last struct {
+// sentCounters holds the picture ID, frame number, TL0PICIDX and KEYIDX of the newest forwarded
+// frame, after rewriting.
+type sentCounters struct {
 	picture, number uint16
 	tl0, keyIdx     uint8
 }
 
-// SetTarget says what the leg is to have from now on.
+// SetTarget sets the highest layers that the leg is to forward. None pauses the leg.
 func (s *Selector) SetTarget(t Target) {
 	t.Spatial, t.Temporal = min(t.Spatial, Top), min(t.Temporal, Top)
 	if s.target == t {
 		return
 	}
-	s.target, s.stale, s.waited = t, true, 0
+	s.target, s.allowedStale, s.framesWaited = t, true, 0
 	if t.Stream < 0 {
-		s.on, s.resumed = false, false // what is missed meanwhile makes it begin anew
+		s.sending, s.restored = false, false // frames are missed during a pause, so resuming needs a key frame
 	}
 }
 
-// Target returns what was set.
+// Target returns the target that was last set.
 func (s *Selector) Target() Target { return s.target }
 
-// Current returns what is sent: None before the first key frame and during a pause.
+// Current returns the layers being forwarded. It is None before the first key frame and during a
+// pause.
 func (s *Selector) Current() Target {
-	if !s.on {
+	if !s.sending {
 		return None
 	}
-	l := s.layers(s.now.rank)
-	return Target{Stream: s.stream, Spatial: min(l.Spatial, s.top.Spatial), Temporal: min(l.Temporal, s.top.Temporal)}
+	l := s.layersOf(s.current.rank)
+	return Target{Stream: s.stream, Spatial: min(l.Spatial, s.topLayers.Spatial), Temporal: min(l.Temporal, s.topLayers.Temporal)}
 }
 
-// Reset is for when the leg shows another track, or this one after a pause or a gap: nothing is sent until a key frame. What the
-// receiver has got is remembered, and the numbers go on from there.
-func (s *Selector) Reset() { s.on, s.resumed = false, false }
+// Reset stops forwarding until the next key frame. Call it when the leg switches tracks, or after a
+// gap in the stream. The rewritten counters continue from their last values.
+func (s *Selector) Reset() { s.sending, s.restored = false, false }
 
-// NeedsKey names the stream of which a key frame would bring the leg to its target, if nothing less does.
+// NeedsKey reports whether the leg needs a key frame to reach its target, and of which simulcast
+// stream.
 func (s *Selector) NeedsKey() (stream int, ok bool) {
 	switch {
 	case s.target.Stream < 0:
 		return 0, false
-	case !s.on || s.lost || s.stream != s.target.Stream:
+	case !s.sending || s.missedKeyFrame || s.stream != s.target.Stream:
 		return int(s.target.Stream), true
 	}
-	return int(s.stream), s.stuck()
+	return int(s.stream), s.isStuck()
 }
 
-// stuck says whether the leg gets no nearer to its target without a key frame.
-func (s *Selector) stuck() bool {
+// isStuck reports whether the leg cannot get closer to its target within the current stream without
+// a key frame.
+func (s *Selector) isStuck() bool {
 	switch s.source {
 	case sourceNone:
 		return false
 	case sourceVP8:
-		return s.waited > patience
+		return s.framesWaited > maxFramesWaited
 	}
-	within := s.within(min(s.target.Spatial, s.top.Spatial), min(s.target.Temporal, s.top.Temporal)) & s.active
-	if within == 0 {
+	reachable := s.targetsUpTo(min(s.target.Spatial, s.topLayers.Spatial), min(s.target.Temporal, s.topLayers.Temporal)) & s.active
+	if reachable == 0 {
 		return false
 	}
-	best, now := s.layers(top(within)), s.layers(s.now.rank)
-	if best.Spatial != min(now.Spatial, s.top.Spatial) {
-		return s.whole&within&^s.below(best.Spatial) == 0
+	best, current := s.layersOf(highestTarget(reachable)), s.layersOf(s.current.rank)
+	if best.Spatial != min(current.Spatial, s.topLayers.Spatial) {
+		return s.intact&reachable&^s.targetsBelow(best.Spatial) == 0
 	}
-	return s.waited > patience
+	return s.framesWaited > maxFramesWaited
 }
 
-// Select says what becomes of a packet of a stream, and with which Stamp it is sent. Packets of one stream come in as they
-// arrive: a late one gets the answer that its frame got, or would have got in time.
+// Select decides whether a packet of a simulcast stream is forwarded, and returns how to rewrite
+// it. Pass the packets in order of arrival. A late packet gets the same decision as the rest of its
+// frame, or the one that the frame would have got on time.
 func (s *Selector) Select(stream int, in *Info) (Verdict, Stamp) {
 	if s.target.Stream < 0 {
 		return Drop, Stamp{}
 	}
-	if s.resumed && int(s.stream) == stream {
-		s.resume(in)
+	if s.restored && int(s.stream) == stream {
+		s.resumeStream(in)
 	}
-	if !s.on || int(s.stream) != stream {
+	if !s.sending || int(s.stream) != stream {
 		if stream != int(s.target.Stream) || !in.Key {
 			return Drop, Stamp{}
 		}
-		s.begin(stream, in)
-		return Begin, s.now.stamp
+		s.startStream(stream, in)
+		return Begin, s.current.stamp
 	}
 	if in.epoch != s.epoch {
 		if !in.Key {
-			s.lost = true
+			s.missedKeyFrame = true
 			return Drop, Stamp{}
 		}
-		s.begin(stream, in)
-		return Send, s.now.stamp
+		s.startStream(stream, in)
+		return Send, s.current.stamp
 	}
-	if in.astray {
-		s.astray = min(s.astray+1, maxAstray)
-		s.lost = s.astray == maxAstray
+	if in.outOfRange {
+		s.outOfRange = min(s.outOfRange+1, maxOutOfRange)
+		s.missedKeyFrame = s.outOfRange == maxOutOfRange
 		return Drop, Stamp{}
 	}
-	s.lost, s.astray = false, 0
+	s.missedKeyFrame, s.outOfRange = false, 0
 	if in.frame <= s.highest {
-		return s.late(in)
+		return s.selectLate(in)
 	}
-	s.guess(in)
-	s.advance(in.frame)
-	if !s.decide(in) {
+	s.skipMissingVP8Frames(in)
+	s.advanceWindows(in.frame)
+	if !s.selectFrame(in) {
 		s.seen.set(0)
-		if in.gapless {
-			s.now.stamp.picture--
+		if in.contiguousIDs {
+			s.current.stamp.picture--
 		}
 		return Drop, Stamp{}
 	}
 	s.seen.set(0)
 	s.sent.set(0)
-	s.note(in, &s.now.stamp)
-	return Send, s.now.stamp
+	s.recordSent(in, &s.current.stamp)
+	return Send, s.current.stamp
 }
 
-// begin starts with a key frame of a stream. The receiver's numbers go on from what it has got.
-func (s *Selector) begin(stream int, in *Info) {
-	s.on, s.lost, s.astray, s.stream, s.source, s.epoch = true, false, 0, int8(stream), in.source, in.epoch
-	s.highest, s.begun, s.before = in.frame, in.frame, choice{}
+// startStream starts forwarding a stream at a key frame. It chooses offsets that make the rewritten
+// counters continue from the last forwarded frame.
+func (s *Selector) startStream(stream int, in *Info) {
+	s.sending, s.missedKeyFrame, s.outOfRange, s.stream, s.source, s.epoch = true, false, 0, int8(stream), in.source, in.epoch
+	s.highest, s.firstFrame, s.previous = in.frame, in.frame, choice{}
 	s.seen, s.sent = window{1}, window{1}
-	s.top = Layers{Spatial: in.Spatial, Temporal: in.Temporal}
-	s.told, s.waited = false, 0
-	s.lastTL0, s.lastLayer = in.tl0, in.Temporal
+	s.topLayers = Layers{Spatial: in.Spatial, Temporal: in.Temporal}
+	s.maskSent, s.framesWaited = false, 0
+	s.lastTL0, s.lastTemporal = in.tl0, in.Temporal
 
 	st := Stamp{}
-	if in.pictureAt > 0 && s.outPictures {
-		st.picture = s.out.picture + 1 - in.pictureID
+	if in.pictureAt > 0 && s.hasPictureID {
+		st.picture = s.lastSent.picture + 1 - in.pictureID
 	}
-	if in.described && s.outNumbers {
-		st.number = s.out.number + 1 - in.number
+	if in.hasDescriptor && s.hasFrameNumber {
+		st.number = s.lastSent.number + 1 - in.number
 	}
-	if in.tl0At > 0 && s.outTL0 {
-		st.tl0 = s.out.tl0 + 1 - in.tl0
+	if in.tl0At > 0 && s.hasTL0 {
+		st.tl0 = s.lastSent.tl0 + 1 - in.tl0
 	}
-	if in.keyAt > 0 && s.outKeys {
-		st.keyIdx = s.out.keyIdx + 1 - in.keyIdx
+	if in.keyAt > 0 && s.hasKeyIdx {
+		st.keyIdx = s.lastSent.keyIdx + 1 - in.keyIdx
 	}
-	s.now = choice{since: in.frame, stamp: st}
-	s.restructure(in)
-	s.whole, s.active = in.begin, in.active
+	s.current = choice{since: in.frame, stamp: st}
+	s.adoptStructure(in)
+	s.intact, s.active = in.switchable, in.active
 	if s.source == sourceVP8 {
-		s.whole = ^uint64(0)
+		s.intact = ^uint64(0)
 	}
-	s.decide(in)
-	s.before = choice{}
-	s.note(in, &s.now.stamp)
+	s.selectFrame(in)
+	s.previous = choice{}
+	s.recordSent(in, &s.current.stamp)
 }
 
-// note keeps what the receiver has got of a frame that is newer than all before.
-func (s *Selector) note(in *Info, st *Stamp) {
+// recordSent stores the rewritten counters of the newest forwarded frame.
+func (s *Selector) recordSent(in *Info, st *Stamp) {
 	if in.pictureAt > 0 {
-		s.out.picture, s.outPictures = in.pictureID+st.picture, true
+		s.lastSent.picture, s.hasPictureID = in.pictureID+st.picture, true
 		if in.pictureBits == 7 {
-			s.out.picture &= 0x7f
+			s.lastSent.picture &= 0x7f
 		}
 	}
-	if in.described {
-		s.out.number, s.outNumbers = in.number+st.number, true
+	if in.hasDescriptor {
+		s.lastSent.number, s.hasFrameNumber = in.number+st.number, true
 	}
 	if in.tl0At > 0 {
-		s.out.tl0, s.outTL0 = in.tl0+st.tl0, true
+		s.lastSent.tl0, s.hasTL0 = in.tl0+st.tl0, true
 	}
 	if in.keyAt > 0 {
-		s.out.keyIdx, s.outKeys = (in.keyIdx+st.keyIdx)&0x1f, true
+		s.lastSent.keyIdx, s.hasKeyIdx = (in.keyIdx+st.keyIdx)&0x1f, true
 	}
 }
 
-// advance makes room for a frame in the windows.
-func (s *Selector) advance(frame int64) {
+// advanceWindows makes frame the highest frame number, and shifts the windows accordingly.
+func (s *Selector) advanceWindows(frame int64) {
 	n := frame - s.highest
 	s.highest = frame
 	s.seen.shift(n)
 	s.sent.shift(n)
 }
 
-// decide says whether a frame is sent, and switches before it where that is wanted and possible.
-func (s *Selector) decide(in *Info) bool {
+// selectFrame reports whether a new frame is forwarded. It first switches to another decode target
+// if the leg's target calls for it and the frame allows it.
+func (s *Selector) selectFrame(in *Info) bool {
 	if in.unknown {
-		return in.source == sourceDescriptor // it may well be needed; the receiver will know
+		return in.source == sourceDescriptor // the receiver may need it, and can decide for itself
 	}
 	if in.Key {
-		s.top = Layers{}
+		s.topLayers = Layers{}
 	}
-	s.top.Spatial, s.top.Temporal = max(s.top.Spatial, in.Spatial), max(s.top.Temporal, in.Temporal)
-	s.active, s.lastTL0, s.lastLayer = in.active, in.tl0, in.Temporal
+	s.topLayers.Spatial, s.topLayers.Temporal = max(s.topLayers.Spatial, in.Spatial), max(s.topLayers.Temporal, in.Temporal)
+	s.active, s.lastTL0, s.lastTemporal = in.active, in.tl0, in.Temporal
 	if s.source == sourceVP8 {
-		return s.temporal(in)
+		return s.selectVP8Frame(in)
 	}
 	if in.st != nil && in.st.gen != s.gen {
-		s.restructure(in)
-		if !in.Key { // its key frame was late, and all since has been sent for want of knowledge
-			s.whole = uint64(in.st.all())
+		s.adoptStructure(in)
+		if !in.Key { // the key frame with this structure came late, and all frames were forwarded meanwhile
+			s.intact = uint64(in.st.all())
 		}
 	}
-	if s.stale {
-		s.allowed, s.stale = s.within(s.target.Spatial, s.target.Temporal), false
+	if s.allowedStale {
+		s.allowed, s.allowedStale = s.targetsUpTo(s.target.Spatial, s.target.Temporal), false
 	}
 
-	could, begin := s.whole, in.begin
+	candidates, switchable := s.intact, in.switchable
 	switch {
 	case in.Key:
-		could = begin
-	case begin&^could != 0 && s.decodable(in):
+		candidates = switchable
+	case switchable&^candidates != 0 && s.isDecodable(in):
 		if s.source == sourceVP9 {
-			begin &= could << 8 // of the spatial layer below, too, every temporal layer is needed
+			switchable &= candidates << 8 // a target also needs the same temporal layer of the spatial layer below
 		}
-		could |= begin
+		candidates |= switchable
 	}
-	if in.up { // upper temporal pictures do without the earlier ones (RFC 9628 §4.2, U)
-		could |= (could >> in.Temporal & column) * row
+	if in.switchingUp { // later pictures of higher temporal layers do not refer to earlier ones (the U bit, RFC 9628 §4.2)
+		candidates |= (candidates >> in.Temporal & vp9BaseTargets) * vp9TemporalTargets
 	}
-	if rank, ok := s.choose(could&in.active, in); ok {
+	if rank, ok := s.chooseTarget(candidates&in.active, in); ok {
 		s.switchTo(rank, in)
 	}
-	if in.present>>s.now.rank&1 == 0 {
-		s.whole &^= in.need
+	if in.present>>s.current.rank&1 == 0 {
+		s.intact &^= in.required
 		return false
 	}
-	s.whole = could
-	s.wait()
+	s.intact = candidates
+	s.countWaitedFrame()
 	return true
 }
 
-// choose returns the best decode target that the receiver could have; false to stay.
-func (s *Selector) choose(could uint64, in *Info) (rank uint8, ok bool) {
-	anew := in.Key || s.now.gen != s.gen
-	set := could & s.allowed
-	if set == 0 && anew {
-		set = could & -could // the lowest there is is above the target
+// chooseTarget returns the best decode target among the candidates. It returns false if the leg is
+// to keep its current one.
+func (s *Selector) chooseTarget(candidates uint64, in *Info) (rank uint8, ok bool) {
+	mustChoose := in.Key || s.current.gen != s.gen
+	set := candidates & s.allowed
+	if set == 0 && mustChoose {
+		set = candidates & -candidates // all candidates exceed the leg's target, so take the lowest
 	}
-	now := s.layers(s.now.rank)
+	current := s.layersOf(s.current.rank)
 	if set == 0 {
-		// It takes a key frame to get down to that spatial layer. Until then fewer pictures help.
-		set = could & s.within(now.Spatial, s.target.Temporal) &^ s.below(now.Spatial)
+		// Switching down to the target spatial layer needs a key frame. Until then, lower the frame rate.
+		set = candidates & s.targetsUpTo(current.Spatial, s.target.Temporal) &^ s.targetsBelow(current.Spatial)
 	}
 	if set == 0 {
 		return 0, false
 	}
-	rank = top(set)
-	to := s.layers(rank)
-	if !anew && !in.first && (to.Spatial < min(now.Spatial, in.Spatial) || to.Temporal < now.Temporal) {
-		return 0, false // some of the picture has gone out without a marker: the next one, then
+	rank = highestTarget(set)
+	next := s.layersOf(rank)
+	if !mustChoose && !in.firstInPicture && (next.Spatial < min(current.Spatial, in.Spatial) || next.Temporal < current.Temporal) {
+		return 0, false // part of this picture was already sent without a marker bit, so switch at the next one
 	}
-	return rank, anew || rank != s.now.rank
+	return rank, mustChoose || rank != s.current.rank
 }
 
-// switchTo sends another decode target from this frame on.
+// switchTo makes rank the decode target from this frame on, and updates the stamp.
 func (s *Selector) switchTo(rank uint8, in *Info) {
-	if s.now.since != in.frame {
-		s.before = s.now
+	if s.current.since != in.frame {
+		s.previous = s.current
 	}
-	s.now.rank, s.now.since, s.now.gen = rank, in.frame, s.gen
-	st := &s.now.stamp
+	s.current.rank, s.current.since, s.current.gen = rank, in.frame, s.gen
+	st := &s.current.stamp
 	switch {
 	case in.st != nil:
-		whole := in.st.within[rank] == in.st.all()
-		s.told = !whole || s.told && !in.Key
+		includesAll := in.st.within[rank] == in.st.all()
+		s.maskSent = !includesAll || s.maskSent && !in.Key
 		st.spatial, st.target = in.st.layer[rank].Spatial, 0
-		if s.told {
+		if s.maskSent {
 			st.target = rank + 1
 		}
 	case s.source == sourceVP9:
@@ -326,45 +338,47 @@ func (s *Selector) switchTo(rank uint8, in *Info) {
 	}
 }
 
-// temporal decides on a frame of VP8. A layer is whole from a frame on that depends on the base layer only (RFC 7741 §4.2, Y),
-// and until one of its frames is dropped.
-func (s *Selector) temporal(in *Info) bool {
+// selectVP8Frame reports whether a VP8 frame is forwarded. A temporal layer becomes intact at a
+// frame that depends only on the base layer (the Y bit, RFC 7741 §4.2), and stays intact until a
+// frame of that layer or a lower one is dropped.
+func (s *Selector) selectVP8Frame(in *Info) bool {
 	t := min(in.Temporal, Top)
-	through := uint64(2)<<t - 1 // this layer and those below
+	required := uint64(2)<<t - 1 // this layer and all lower ones
 	if in.Key {
-		s.whole = ^uint64(0)
+		s.intact = ^uint64(0)
 	}
-	open := s.whole
-	if in.sync {
-		open |= 1 << t
+	intact := s.intact
+	if in.layerSync {
+		intact |= 1 << t
 	}
-	send := t <= s.target.Temporal && open>>t&1 != 0 && (in.sync || open&through == through)
+	send := t <= s.target.Temporal && intact>>t&1 != 0 && (in.layerSync || intact&required == required)
 	if send || t == 0 {
-		s.whole = open
+		s.intact = intact
 		send = true
 	} else {
-		s.whole &^= ^uint64(0) << t
+		s.intact &^= ^uint64(0) << t
 	}
-	rank := min(uint8(bits.TrailingZeros64(^(s.whole|1)))-1, s.target.Temporal)
-	if rank != s.now.rank || s.now.stamp.spatial != publisherMarker {
+	rank := min(uint8(bits.TrailingZeros64(^(s.intact|1)))-1, s.target.Temporal)
+	if rank != s.current.rank || s.current.stamp.spatial != publisherMarker {
 		s.switchTo(rank, in)
 	}
-	s.wait()
+	s.countWaitedFrame()
 	return send
 }
 
-// wait counts the frames for which a temporal layer is missing.
-func (s *Selector) wait() {
-	if now := s.layers(s.now.rank); now.Temporal >= min(s.target.Temporal, s.top.Temporal) {
-		s.waited = 0
-	} else if s.waited <= patience {
-		s.waited++
+// countWaitedFrame counts a frame if the leg is below its target temporal layer, and otherwise
+// resets the count.
+func (s *Selector) countWaitedFrame() {
+	if current := s.layersOf(s.current.rank); current.Temporal >= min(s.target.Temporal, s.topLayers.Temporal) {
+		s.framesWaited = 0
+	} else if s.framesWaited <= maxFramesWaited {
+		s.framesWaited++
 	}
 }
 
-// decodable says whether the receiver was sent everything that a frame refers to.
-func (s *Selector) decodable(in *Info) bool {
-	if in.blind {
+// isDecodable reports whether all frames that a frame refers to were forwarded.
+func (s *Selector) isDecodable(in *Info) bool {
+	if in.unknownRefs {
 		return false
 	}
 	for _, diff := range in.refs[:in.nrefs] {
@@ -375,46 +389,47 @@ func (s *Selector) decodable(in *Info) bool {
 	return true
 }
 
-// late answers for a packet of a frame that is not the newest, or of the newest again.
-func (s *Selector) late(in *Info) (Verdict, Stamp) {
-	at := s.highest - in.frame
-	if at >= reach || in.frame < s.begun {
+// selectLate decides on a packet whose frame number is not new: a further packet of the newest
+// frame, or a packet of an older one.
+func (s *Selector) selectLate(in *Info) (Verdict, Stamp) {
+	age := s.highest - in.frame
+	if age >= frameWindow || in.frame < s.firstFrame {
 		return Drop, Stamp{}
 	}
-	c := &s.now
+	c := &s.current
 	if in.frame < c.since {
-		c = &s.before
+		c = &s.previous
 	}
 	st := c.stamp
-	st.picture = s.now.stamp.picture
-	if at > 0 && in.gapless {
-		st.picture += s.droppedAfter(at)
+	st.picture = s.current.stamp.picture
+	if age > 0 && in.contiguousIDs {
+		st.picture += s.countDroppedAfter(age)
 	}
-	if s.seen.has(at) {
-		if !s.sent.has(at) {
+	if s.seen.has(age) {
+		if !s.sent.has(age) {
 			return Drop, Stamp{}
 		}
 		return Send, st
 	}
-	if in.frame >= c.since && s.part(in, c) {
-		s.seen.set(at)
-		s.sent.set(at)
-		if bits.TrailingZeros64(s.sent[0]) == int(at) {
-			s.note(in, &st) // all that came since was dropped
+	if in.frame >= c.since && s.isInChoice(in, c) {
+		s.seen.set(age)
+		s.sent.set(age)
+		if bits.TrailingZeros64(s.sent[0]) == int(age) {
+			s.recordSent(in, &st) // all later frames were dropped, so this is the newest one forwarded
 		}
 		return Send, st
 	}
-	// It is not noted as dropped: the numbers of what was sent since have left room for it.
+	// The frame is not marked as seen, because the picture IDs of later frames have left a gap for it.
 	if s.source == sourceVP8 {
-		s.whole &^= ^uint64(0) << min(in.Temporal, Top)
+		s.intact &^= ^uint64(0) << min(in.Temporal, Top)
 	} else if in.st == nil || in.st.gen == s.gen {
-		s.whole &^= in.need
+		s.intact &^= in.required
 	}
 	return Drop, Stamp{}
 }
 
-// part says whether a frame belongs to what was chosen.
-func (s *Selector) part(in *Info, c *choice) bool {
+// isInChoice reports whether a frame belongs to the decode target of c.
+func (s *Selector) isInChoice(in *Info, c *choice) bool {
 	switch {
 	case c.since == 0:
 		return false
@@ -428,28 +443,30 @@ func (s *Selector) part(in *Info, c *choice) bool {
 	return in.present>>c.rank&1 != 0
 }
 
-// droppedAfter counts the frames dropped since the one that lies so far back.
-func (s *Selector) droppedAfter(at int64) uint16 {
+// countDroppedAfter returns how many of the newest frames were dropped, looking at the given number
+// of frames.
+func (s *Selector) countDroppedAfter(frames int64) uint16 {
 	n := 0
 	for i := range s.seen {
 		low := int64(i) * 64
-		if low >= at {
+		if low >= frames {
 			break
 		}
 		w := s.seen[i] &^ s.sent[i]
-		if at-low < 64 {
-			w &= 1<<(at-low) - 1
+		if frames-low < 64 {
+			w &= 1<<(frames-low) - 1
 		}
 		n += bits.OnesCount64(w)
 	}
 	return uint16(n)
 }
 
-// guess closes the picture ids of VP8 over frames that have not come and would be dropped. Left open, the gap would make a
-// receiver wait for them with frames that do not need them.
-func (s *Selector) guess(in *Info) {
+// skipMissingVP8Frames treats the missing frames before a VP8 frame as dropped, if they must belong
+// to temporal layers that the leg does not forward. That closes the gap in the picture IDs, which
+// would make the receiver wait for frames that it does not need.
+func (s *Selector) skipMissingVP8Frames(in *Info) {
 	gap := in.frame - s.highest - 1
-	if s.source != sourceVP8 || gap < 1 || gap > 16 || !in.gapless || in.tl0At == 0 || in.Key {
+	if s.source != sourceVP8 || gap < 1 || gap > 16 || !in.contiguousIDs || in.tl0At == 0 || in.Key {
 		return
 	}
 	tl0 := s.lastTL0
@@ -457,31 +474,31 @@ func (s *Selector) guess(in *Info) {
 		tl0++
 	}
 	if in.tl0 != tl0 {
-		return // one of them is of the base layer
+		return // a missing frame belongs to the base layer
 	}
-	lowest := s.now.rank == 0
-	// Between the base layer and the next one lies the third: the pattern that every encoder uses.
-	middle := s.now.rank == 1 && s.top.Temporal >= 2 && gap == 1 && s.lastLayer+in.Temporal == 1
-	if !lowest && !middle {
+	onlyBaseLayer := s.current.rank == 0
+	// In the usual pattern of three temporal layers (0, 2, 1, 2), the frame between layers 0 and 1 is in layer 2.
+	missingTopLayer := s.current.rank == 1 && s.topLayers.Temporal >= 2 && gap == 1 && s.lastTemporal+in.Temporal == 1
+	if !onlyBaseLayer && !missingTopLayer {
 		return
 	}
 	for range gap {
-		s.advance(s.highest + 1)
+		s.advanceWindows(s.highest + 1)
 		s.seen.set(0)
-		s.now.stamp.picture--
+		s.current.stamp.picture--
 	}
 }
 
-// restructure takes the sets of decode targets to be those of another structure.
-func (s *Selector) restructure(in *Info) {
-	s.st, s.gen, s.stale = in.st, 0, true
+// adoptStructure makes the sets of decode targets refer to the frame's dependency structure.
+func (s *Selector) adoptStructure(in *Info) {
+	s.st, s.gen, s.allowedStale = in.st, 0, true
 	if in.st != nil {
 		s.gen = in.st.gen
 	}
 }
 
-// layers returns the layers of a decode target, or for VP8 of a temporal layer.
-func (s *Selector) layers(rank uint8) Layers {
+// layersOf returns the layer indices of a decode target.
+func (s *Selector) layersOf(rank uint8) Layers {
 	switch {
 	case s.source == sourceVP9:
 		return Layers{Spatial: rank >> 3, Temporal: rank & 7}
@@ -493,38 +510,38 @@ func (s *Selector) layers(rank uint8) Layers {
 	return Layers{}
 }
 
-// within returns the decode targets of at most these layers.
-func (s *Selector) within(spatial, temporal uint8) uint64 {
+// targetsUpTo returns the decode targets that exceed neither of the given layers.
+func (s *Selector) targetsUpTo(spatial, temporal uint8) uint64 {
 	switch {
 	case s.source == sourceVP9:
-		return (uint64(2)<<temporal - 1) * (column & (uint64(2)<<(8*spatial+7) - 1))
+		return (uint64(2)<<temporal - 1) * (vp9BaseTargets & (uint64(2)<<(8*spatial+7) - 1))
 	case s.st != nil:
 		return s.st.upTo(spatial, temporal)
 	}
 	return 1
 }
 
-// below returns the decode targets below a spatial layer.
-func (s *Selector) below(spatial uint8) uint64 {
+// targetsBelow returns the decode targets whose spatial layer is lower than the given one.
+func (s *Selector) targetsBelow(spatial uint8) uint64 {
 	if spatial == 0 {
 		return 0
 	}
-	return s.within(spatial-1, Top)
+	return s.targetsUpTo(spatial-1, Top)
 }
 
-// window remembers something of the last frames: bit i of those up to the highest is of the one i back.
-type window [reach / 64]uint64
+// window has one bit for each recent frame. Bit i is for the frame number Selector.highest - i.
+type window [frameWindow / 64]uint64
 
-func (w *window) has(i int64) bool { return uint64(i) < reach && w[i>>6]>>(i&63)&1 != 0 }
+func (w *window) has(i int64) bool { return uint64(i) < frameWindow && w[i>>6]>>(i&63)&1 != 0 }
 
 func (w *window) set(i int64) {
-	if uint64(i) < reach {
+	if uint64(i) < frameWindow {
 		w[i>>6] |= 1 << (i & 63)
 	}
 }
 
 func (w *window) shift(n int64) {
-	if n >= reach {
+	if n >= frameWindow {
 		*w = window{}
 		return
 	}

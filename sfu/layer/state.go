@@ -8,17 +8,19 @@ import (
 	"github.com/sotto-edge/sotto/internal/format/plain"
 )
 
-// State is what another node needs to go on with a leg in the middle of a stream, without a key frame: which stream and which layers of
-// it the receiver has, how its packets are changed, and what came last. Of what dependency descriptors say the Parser has to know, too,
-// see its State: without it everything is sent until the next key frame.
+// State is the checkpoint of a Selector. With it, another node can continue the leg in the middle
+// of a stream, without a key frame.
+//
+// A stream with dependency descriptors also needs Parser.State. Without that, all layers are
+// forwarded until the next key frame.
 type State struct {
-	Stream int8 // -1: nothing is sent
+	Stream int8 // the simulcast stream being forwarded, or -1
 
-	rank  uint8  // of the decode target that is sent
-	whole uint64 // decode targets that the receiver could have
+	rank   uint8  // of the decode target being forwarded
+	intact uint64 // see Selector.intact
 
-	frame            uint16 // low bits of the newest frame's number
-	seen, sent       uint64 // what became of the last 64
+	frame            uint16 // the low bits of the highest frame number
+	seen, sent       uint64 // the windows, for the last 64 frames
 	lastTL0, lastTID uint8
 
 	picture, number, addPicture, addNumber          uint16
@@ -26,10 +28,10 @@ type State struct {
 	hasPicture, hasNumber, hasTL0, hasKeyIdx        bool
 }
 
-// Code describes the state to a Coder.
+// Code encodes or decodes the state.
 func (s *State) Code(c *plain.Coder) {
 	plain.Int(c, &s.Stream)
-	for _, v := range []*uint64{&s.whole, &s.seen, &s.sent} {
+	for _, v := range []*uint64{&s.intact, &s.seen, &s.sent} {
 		plain.Int(c, v)
 	}
 	for _, v := range []*uint16{&s.frame, &s.picture, &s.number, &s.addPicture, &s.addNumber} {
@@ -43,57 +45,57 @@ func (s *State) Code(c *plain.Coder) {
 	}
 }
 
-// State returns the state of now.
+// State returns the Selector's checkpoint.
 func (s *Selector) State() State {
 	st := State{
 		Stream:  -1,
-		picture: s.out.picture, number: s.out.number, tl0: s.out.tl0, keyIdx: s.out.keyIdx,
-		hasPicture: s.outPictures, hasNumber: s.outNumbers, hasTL0: s.outTL0, hasKeyIdx: s.outKeys,
+		picture: s.lastSent.picture, number: s.lastSent.number, tl0: s.lastSent.tl0, keyIdx: s.lastSent.keyIdx,
+		hasPicture: s.hasPictureID, hasNumber: s.hasFrameNumber, hasTL0: s.hasTL0, hasKeyIdx: s.hasKeyIdx,
 	}
-	if s.on && !s.lost {
-		n := s.now.stamp
-		st.Stream, st.rank, st.whole = s.stream, s.now.rank, s.whole
+	if s.sending && !s.missedKeyFrame {
+		n := s.current.stamp
+		st.Stream, st.rank, st.intact = s.stream, s.current.rank, s.intact
 		st.frame, st.seen, st.sent = uint16(s.highest), s.seen[0], s.sent[0]
-		st.lastTL0, st.lastTID = s.lastTL0, s.lastLayer
+		st.lastTL0, st.lastTID = s.lastTL0, s.lastTemporal
 		st.addPicture, st.addNumber, st.addTL0, st.addKeyIdx = n.picture, n.number, n.tl0, n.keyIdx
 		st.spatial, st.target = n.spatial, n.target
 	}
 	return st
 }
 
-// Restore makes a new Selector go on from st. It returns how the packets of its stream are changed.
+// Restore makes a new Selector continue from st, and returns the stamp that was in use.
 func (s *Selector) Restore(st State) Stamp {
-	s.out = last{picture: st.picture, number: st.number, tl0: st.tl0, keyIdx: st.keyIdx}
-	s.outPictures, s.outNumbers, s.outTL0, s.outKeys = st.hasPicture, st.hasNumber, st.hasTL0, st.hasKeyIdx
-	s.stream, s.resumed, s.whole, s.told = st.Stream, st.Stream >= 0, st.whole, st.target > 0
+	s.lastSent = sentCounters{picture: st.picture, number: st.number, tl0: st.tl0, keyIdx: st.keyIdx}
+	s.hasPictureID, s.hasFrameNumber, s.hasTL0, s.hasKeyIdx = st.hasPicture, st.hasNumber, st.hasTL0, st.hasKeyIdx
+	s.stream, s.restored, s.intact, s.maskSent = st.Stream, st.Stream >= 0, st.intact, st.target > 0
 	s.highest, s.seen, s.sent = int64(st.frame), window{st.seen}, window{st.sent}
-	s.lastTL0, s.lastLayer = st.lastTL0, st.lastTID
-	s.now = choice{rank: min(st.rank, 63), stamp: Stamp{
+	s.lastTL0, s.lastTemporal = st.lastTL0, st.lastTID
+	s.current = choice{rank: min(st.rank, 63), stamp: Stamp{
 		picture: st.addPicture, number: st.addNumber, tl0: st.addTL0, keyIdx: st.addKeyIdx, spatial: st.spatial, target: st.target,
 	}}
-	return s.now.stamp
+	return s.current.stamp
 }
 
-// resume begins with the first packet that comes after Restore. Every Parser gives a frame a number with the same low bits: by them it is
-// known where the stream has got to.
-func (s *Selector) resume(in *Info) {
-	s.resumed, s.on, s.lost, s.source, s.epoch = false, true, false, in.source, in.epoch
-	ahead := int64(int16(uint16(in.frame-s.highest)<<1)) >> 1 // VP8 and VP9 have fifteen
+// resumeStream handles the first packet after Restore. Every Parser gives a frame the same low
+// bits, so they show how far the stream has advanced since the checkpoint.
+func (s *Selector) resumeStream(in *Info) {
+	s.restored, s.sending, s.missedKeyFrame, s.source, s.epoch = false, true, false, in.source, in.epoch
+	ahead := int64(int16(uint16(in.frame-s.highest)<<1)) >> 1 // compare 15 bits, the width of a VP8 or VP9 picture ID
 	s.highest = in.frame - ahead
-	if ahead <= -64 || ahead >= reach {
+	if ahead <= -64 || ahead >= frameWindow {
 		s.highest, s.seen, s.sent = in.frame-1, window{}, window{}
-		s.lastTL0, s.lastLayer = in.tl0, in.Temporal
+		s.lastTL0, s.lastTemporal = in.tl0, in.Temporal
 	}
-	s.begun = max(1, s.highest-63)
-	s.restructure(in)
-	s.now.since, s.now.gen = s.begun, s.gen
+	s.firstFrame = max(1, s.highest-63)
+	s.adoptStructure(in)
+	s.current.since, s.current.gen = s.firstFrame, s.gen
 	if in.unknown {
-		s.whole = ^uint64(0)
+		s.intact = ^uint64(0)
 	}
 }
 
-// State returns what another node needs to read the stream in its middle: how many layers it has, which decode targets are active, and the
-// last dependency structure, if there is one.
+// State returns the Parser's checkpoint: the number of layers, the active decode targets, and the
+// latest dependency structure if there is one.
 func (p *Parser) State() []byte {
 	b := []byte{p.layers.Spatial, p.layers.Temporal}
 	if ds := p.descriptors; ds != nil && len(ds.last) > 0 {
@@ -102,7 +104,7 @@ func (p *Parser) State() []byte {
 	return b
 }
 
-// Restore makes a new Parser go on from what State has returned. From anything else nothing is learnt.
+// Restore makes a new Parser continue from the result of State. It ignores malformed input.
 func (p *Parser) Restore(state []byte) {
 	if len(state) < 2 || state[0] > Top+1 || state[1] > Top+1 {
 		return
@@ -117,12 +119,12 @@ func (p *Parser) Restore(state []byte) {
 		return
 	}
 	ds := new(descriptors)
-	st := ds.spare()
+	st := ds.findUnused()
 	size, ok := st.parse(&r)
 	if !ok {
 		return
 	}
-	ds.learn(st, math.MinInt64, true) // the numbers begin anew
+	ds.addStructure(st, math.MinInt64, true) // it applies to all frames, because the new Parser numbers them differently
 	ds.active, ds.last = binary.BigEndian.Uint32(state)&st.all(), bytes.Clone(r.b)
 	p.descriptors, p.source, p.size = ds, sourceDescriptor, size
 }
