@@ -123,7 +123,11 @@ func TestScreenKeepsUp(t *testing.T) {
 
 // Each attempt to show video costs a key frame, for every other viewer of that layer too.
 func TestLinkBelowTheLowestLayer(t *testing.T) {
-	for rate, keyFrames := range map[float64]int{100: 8, 150: 6} {
+	for _, c := range []struct {
+		rate      float64
+		keyFrames int
+	}{{100, 8}, {150, 6}} {
+		rate, keyFrames := c.rate, c.keyFrames
 		n := newNetwork(t, 1, 25*ms)
 		n.addCamera()
 		n.play(5 * sec)
