@@ -3,6 +3,7 @@ package bpf
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"net/netip"
 	"time"
 
@@ -23,6 +24,11 @@ type GuardConfig struct {
 // mediaShare is how many packets of strangers at the media port count as one: a whole company behind one address may join at once.
 const mediaShare = 10
 
+const (
+	maxGuardNetworks = 1 << 24 // only the entries in use take memory
+	verdictDenied    = 2       // in the map of networks
+)
+
 // Guard drops what comes to guarded ports from those without a session, unless it is STUN and not too much of it. Attach, Prune,
 // Interfaces and Close may be called from one goroutine at a time, the rest from any until Close.
 type Guard struct {
@@ -30,6 +36,8 @@ type Guard struct {
 	program tc.Program
 	packet  time.Duration // that one packet takes of a stranger's time
 	links   map[int]tc.Attachment
+
+	networks map[guardNetwork]uint8 // as the kernel has them
 }
 
 // NewGuard loads the guard. It drops nothing until it is attached, and has a port to guard.
@@ -39,11 +47,11 @@ func NewGuard(cfg GuardConfig) (*Guard, error) {
 		return nil, fmt.Errorf("bpf: parse packet filter object: %w", err)
 	}
 	for name, most := range map[string]int{
-		"guarded": cfg.Ports, "sessions": cfg.Sessions, "sources": cfg.Sources, "networks": 1 + len(cfg.Allow) + len(cfg.Deny),
+		"guarded": cfg.Ports, "sessions": cfg.Sessions, "sources": cfg.Sources, "networks": maxGuardNetworks,
 	} {
 		spec.Maps[name].MaxEntries = uint32(most)
 	}
-	g := &Guard{packet: time.Second / time.Duration(cfg.Rate), links: map[int]tc.Attachment{}}
+	g := &Guard{packet: time.Second / time.Duration(cfg.Rate), links: map[int]tc.Attachment{}, networks: map[guardNetwork]uint8{}}
 	if err := spec.Variables["burst_time"].Set(uint64(g.packet) * uint64(cfg.Burst-1)); err != nil {
 		return nil, fmt.Errorf("bpf: configure packet filter: %w", err)
 	}
@@ -53,22 +61,62 @@ func NewGuard(cfg GuardConfig) (*Guard, error) {
 	if g.program, err = tc.Prepare(g.objects.GuardTcx, tc.Hook{First: true}); err != nil {
 		return nil, errors.Join(fmt.Errorf("bpf: load packet filter: %w", err), g.objects.Close())
 	}
-	// By number, the latter counts. The first is there so that a network of IPv6 which has the mapped addresses in it, "::/0", has none of IPv4.
-	for verdict, networks := range [][]netip.Prefix{{netip.PrefixFrom(netip.IPv4Unspecified(), 0)}, cfg.Allow, cfg.Deny} {
+	if err := g.SetNetworks(cfg.Allow, cfg.Deny); err != nil {
+		return nil, errors.Join(err, g.Close())
+	}
+	return g, nil
+}
+
+// SetNetworks replaces GuardConfig.Allow and GuardConfig.Deny. If it fails, the previous ones stay. It may
+// be called from one goroutine at a time.
+func (g *Guard) SetNetworks(allow, deny []netip.Prefix) error {
+	wanted := map[guardNetwork]uint8{}
+	// The index is the verdict, and deny wins a tie. The first entry keeps an IPv6 network that contains
+	// the mapped addresses, such as ::/0, from matching IPv4.
+	for verdict, networks := range [][]netip.Prefix{{netip.PrefixFrom(netip.IPv4Unspecified(), 0)}, allow, deny} {
 		for _, p := range networks {
 			p = p.Masked()
-			bits := p.Bits()
+			key := guardNetwork{Bits: uint32(p.Bits())}
 			if p.Addr().Is4() {
-				bits += 96
+				key.Bits += 96
 			}
-			key := guardNetwork{Bits: uint32(bits)}
 			key.Addr.Word = words(p.Addr())
-			if err := g.objects.Networks.Put(key, uint8(verdict)); err != nil {
-				return nil, errors.Join(fmt.Errorf("bpf: add network %s: %w", p, err), g.Close())
+			wanted[key] = uint8(verdict)
+		}
+	}
+	previous := maps.Clone(g.networks)
+	if err := g.writeNetworks(wanted); err != nil {
+		return fmt.Errorf("bpf: update the networks of the packet filter: %w", errors.Join(err, g.writeNetworks(previous)))
+	}
+	return nil
+}
+
+// writeNetworks changes the map in an order in which no source is denied that both lists let pass.
+func (g *Guard) writeNetworks(wanted map[guardNetwork]uint8) error {
+	for _, step := range []struct{ remove, denied bool }{{false, false}, {true, true}, {false, true}, {true, false}} {
+		entries := wanted
+		if step.remove {
+			entries = g.networks
+		}
+		for key, verdict := range entries {
+			old, present := g.networks[key]
+			_, kept := wanted[key]
+			switch {
+			case (verdict == verdictDenied) != step.denied:
+			case step.remove && !kept:
+				if err := g.objects.Networks.Delete(key); err != nil {
+					return err
+				}
+				delete(g.networks, key)
+			case !step.remove && (!present || old != verdict):
+				if err := g.objects.Networks.Put(key, verdict); err != nil {
+					return err
+				}
+				g.networks[key] = verdict
 			}
 		}
 	}
-	return g, nil
+	return nil
 }
 
 // Attach has the guard see what comes in by an interface, before anybody else does. It does so once, however often it is called.

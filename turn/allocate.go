@@ -80,12 +80,15 @@ func (s *Server) allocate(r *request, held *allocation) response {
 		return s.describeAllocation(r, held, t)
 	case s.isClosing() || r.port.isClosed():
 		return response{code: codeInsufficient}
+	case s.isDenied(&r.source): // by a reload since serveRequest
+		return response{code: codeForbidden}
+	case s.IsDraining() && !r.hasToken: // a reserved port belongs to an existing allocation
+		return s.redirectOrRefuse(r, t, codeInsufficient)
 	}
 	ipv6, code := s.checkAllocate(r, t)
 	if code == codeQuotaReached {
-		s.counters.quota.Add(1)
-		if to, ok := s.chooseAlternate(r); ok {
-			return response{code: codeTryAlternate, alternate: to}
+		if s.counters.quota.Add(1); s.table.isFull(s.getAllocationLimit()) {
+			return s.redirectOrRefuse(r, t, code)
 		}
 	}
 	if code == 0 {
@@ -102,7 +105,7 @@ func (s *Server) allocate(r *request, held *allocation) response {
 
 // checkAllocate returns the family of the first relayed address, and an error code or 0.
 func (s *Server) checkAllocate(r *request, t *topology) (ipv6 bool, code int) {
-	has4, has6, limit := t.Relay4.IsValid(), t.Relay6.IsValid(), s.cfg.Limits.Allocations
+	has4, has6, limit := t.Relay4.IsValid(), t.Relay6.IsValid(), s.getAllocationLimit()
 	switch byDefault := s.cfg.DefaultFamily; {
 	case r.family != 0:
 		ipv6 = r.family == familyIPv6
@@ -126,22 +129,6 @@ func (s *Server) checkAllocate(r *request, t *topology) (ipv6 bool, code int) {
 	return ipv6, code
 }
 
-// chooseAlternate returns the server to which a client is redirected when this one is full (RFC 8489
-// §10). It takes turns among those of the client's address family.
-func (s *Server) chooseAlternate(r *request) (netip.AddrPort, bool) {
-	if len(s.cfg.Alternates) == 0 || !s.table.isFull(s.cfg.Limits.Allocations) {
-		return netip.AddrPort{}, false
-	}
-	first := int(s.counters.sentAway.Load() + 1)
-	for i := range s.cfg.Alternates {
-		if to := s.cfg.Alternates[(first+i)%len(s.cfg.Alternates)]; to.Addr().Is4() == r.client.Addr().Is4() {
-			s.counters.sentAway.Add(1)
-			return to, true
-		}
-	}
-	return netip.AddrPort{}, false
-}
-
 // createAllocation opens one relayed address, and enters it in pion/turn and in the table. s.control is held.
 func (s *Server) createAllocation(r *request, t *topology, ipv6 bool) (_ *allocation, code int) {
 	rel := s.openRelayed(r, t, ipv6)
@@ -150,7 +137,7 @@ func (s *Server) createAllocation(r *request, t *topology, ipv6 bool) (_ *alloca
 	}
 	a := &allocation{
 		id: id.New("a_"), server: s, tx: r.tx, user: rel.user, rel: rel, created: time.Now(), mobile: r.mobile,
-		origin: ratelimit.SourceOfAddr(r.client.Addr()), charge: newMeetingCharge(r), expires: r.expires,
+		origin: ratelimit.SourceOfAddr(r.client.Addr()), charge: newMeetingCharge(r), expires: r.expires, credential: r.credential,
 		permissions: map[netip.Addr]time.Time{}, channels: map[uint16]*channel{},
 	}
 	a.from.Store(new(r.source))

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/net/stun"
+	"github.com/sotto-edge/sotto/turn/auth"
 	"github.com/sotto-edge/sotto/turn/internal/pionturn"
 )
 
@@ -35,7 +36,8 @@ type allocation struct {
 	tickets [2]string                  // the last two mobility tickets (RFC 8016)
 	known   []session                  // the 5-tuples that the guard admits
 
-	mu             sync.Mutex // only the flow manager's queue is locked under it
+	mu             sync.Mutex       // only the flow manager's queue is locked under it
+	credential     auth.Fingerprint // of the client's last request
 	expires        time.Time
 	permissions    map[netip.Addr]time.Time // when each expires; see removeExpired for those in the past
 	channels       map[uint16]*channel
@@ -102,6 +104,15 @@ func (a *allocation) chooseByFamily(peer netip.Addr) *allocation {
 		return other
 	}
 	return a
+}
+
+// setCredential notes the credential of a request of the owner, who may have got one of a newer secret.
+func (a *allocation) setCredential(credential auth.Fingerprint) {
+	for _, a := range a.listFamilies() {
+		a.mu.Lock()
+		a.credential = credential
+		a.mu.Unlock()
+	}
 }
 
 func (a *allocation) hasPermission(peer netip.Addr) bool {
@@ -217,7 +228,7 @@ func (a *allocation) describe() Allocation {
 	at, offloaded := a.at(), map[uint16]Flow{}
 	out := Allocation{
 		ID: a.id, Transport: at.transport, Client: at.client, Server: at.server, Relayed: a.rel.public, TCP: a.rel.tcp,
-		Realm: a.user.realm.name, User: a.user.name, Created: a.created, Expires: a.expires.Truncate(time.Second), Mobile: a.mobile,
+		Realm: a.user.realm.name, User: a.user.name, Credential: a.credential, Created: a.created, Expires: a.expires.Truncate(time.Second), Mobile: a.mobile,
 		Up: a.up.read(), Down: a.down.read(), OffloadedUp: a.offUp, OffloadedDown: a.offDown,
 		DroppedPackets: a.dropped.Load(), RefusedByPolicy: a.refused.Load(),
 		Permissions: slices.AppendSeq([]netip.Addr{}, maps.Keys(a.permissions)), Channels: []Channel{},

@@ -52,8 +52,8 @@ func (s *Server) authenticate(m *stun.Message, raw []byte, from source, held *al
 		s.refusals.record(&from, refusal{reason: reasonIncomplete, user: string(user)})
 		return nil, plain.bareError(codeBadRequest)
 	}
-	now := time.Now()
-	if !of.nonces.Fresh(string(nonce), now) {
+	now, redirected := time.Now(), auth.IsRedirectNonce(string(nonce))
+	if !redirected && !of.nonces.Fresh(string(nonce), now) {
 		s.counters.staleNonces.Add(1)
 		return nil, s.challenge(m, codeStaleNonce, of)
 	}
@@ -73,13 +73,20 @@ func (s *Server) authenticate(m *stun.Message, raw []byte, from source, held *al
 		return nil, s.challenge(m, codeUnauthorized, of)
 	}
 	for _, c := range candidates {
-		if i, ok := c.Key.Opens(m, raw); ok {
-			s.counters.authenticated.Add(1)
-			return &request{
-				source: from, tx: m.Tx, method: m.Type.Method(), realm: of, user: c.User, mediaOnly: c.MediaOnly, meeting: c.Meeting,
-				key: c.Key, integrity: i, fingerprint: m.HasFingerprint(),
-			}, nil
+		integrity, ok := c.Key.Opens(m, raw)
+		if !ok {
+			continue
 		}
+		if redirected && !c.Key.AcceptsRedirectNonce(string(nonce), now) {
+			s.counters.staleNonces.Add(1)
+			return nil, s.challenge(m, codeStaleNonce, of)
+		}
+		s.counters.authenticated.Add(1)
+		of.Auth.RecordUse(c.Fingerprint, now)
+		return &request{
+			source: from, tx: m.Tx, method: m.Type.Method(), realm: of, user: c.User, credential: c.Fingerprint, mediaOnly: c.MediaOnly, meeting: c.Meeting,
+			key: c.Key, integrity: integrity, fingerprint: m.HasFingerprint(),
+		}, nil
 	}
 	s.counters.wrongPasswords.Add(1)
 	s.refusals.record(&from, refusal{reason: reasonWrongPassword, user: username})

@@ -11,7 +11,7 @@ import (
 func TestOffloadRefusesFormerNode(t *testing.T) {
 	n := newNetwork(Addresses{Relay4: netip.MustParseAddr("198.18.0.1")})
 	rules := new(realm)
-	rules.Peers = policy.NewPeers(nil, nil)
+	rules.rules.Store(&Realm{Peers: policy.NewPeers(nil, nil)})
 	from, media := &relayed{user: &user{realm: rules}}, netip.MustParseAddrPort("198.18.0.2:8443")
 	n.update(func(t *topology) { t.nodes = []Node{{Media: []netip.AddrPort{media}}} })
 	if !n.canOffload(from, media) {

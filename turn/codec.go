@@ -37,6 +37,7 @@ const (
 	attrAdditionalAddressFamily stun.AttrType = 0x8000
 	attrAddressErrorCode        stun.AttrType = 0x8001
 	attrPasswordAlgorithms      stun.AttrType = 0x8002
+	attrAlternateDomain         stun.AttrType = 0x8003 // RFC 8489 §14.16
 	attrAlternateServer         stun.AttrType = 0x8023 // RFC 8489 §14.15
 	attrOrigin                  stun.AttrType = 0x802F // draft-johnston-tram-stun-origin
 	attrMobilityTicket          stun.AttrType = 0x8030 // RFC 8016 §3.3

@@ -42,7 +42,7 @@ func (l *udpListener) serve() {
 			s.counters.receiveErrors.Add(1)
 		}
 	}
-	s.endAllocations(func(a *allocation) bool { return !a.mobile && a.at().port == clientPort(l) })
+	s.endAllocations(endSocketClosed, func(a *allocation) bool { return !a.mobile && a.at().port == clientPort(l) })
 }
 
 func (l *udpListener) deliver(b []byte, to udp.Path) {

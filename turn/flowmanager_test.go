@@ -30,7 +30,7 @@ func bindTestChannel(offloader Offloader) (*Server, *allocation, Flow) {
 	from.client = netip.MustParseAddrPort("198.18.1.1:4000")
 
 	owner := &user{bytes: new(policy.Bucket), realm: &realm{bytes: new(policy.Bucket)}}
-	owner.realm.Peers = policy.NewPeers([]netip.Prefix{netip.PrefixFrom(peer.Addr(), 32)}, nil)
+	owner.realm.rules.Store(&Realm{Peers: policy.NewPeers([]netip.Prefix{netip.PrefixFrom(peer.Addr(), 32)}, nil)})
 	a := &allocation{server: s, user: owner, rel: &relayed{user: owner}, expires: time.Now().Add(maxLifetime)}
 	a.from.Store(&from)
 	const number = 0x4001

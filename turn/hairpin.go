@@ -9,7 +9,7 @@ import "net/netip"
 
 // translateDestination returns where the datagrams for a peer are sent.
 func (r *relayed) translateDestination(peer netip.AddrPort) netip.AddrPort {
-	if !r.mediaOnly && r.public != r.local && peer.Addr() == r.public.Addr() && r.user.realm.Peers.AllowsPort(peer) {
+	if !r.mediaOnly && r.public != r.local && peer.Addr() == r.public.Addr() && r.user.realm.getPeers().AllowsPort(peer) {
 		return netip.AddrPortFrom(r.local.Addr(), peer.Port())
 	}
 	return peer

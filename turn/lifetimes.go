@@ -37,7 +37,7 @@ func (a *allocation) advanceTimer(at time.Time) {
 // expire runs when the timer fires.
 func (a *allocation) expire() {
 	if live := a.removeExpired(time.Now()); !live {
-		a.server.endAllocation(a)
+		a.server.endAllocation(a, endExpired)
 	}
 }
 

@@ -69,7 +69,7 @@ func (g *listenerGroup) Close() error {
 			sockets = append(sockets, l.socket)
 		}
 		g.err = closeAll(sockets, g.listeners)
-		for _, st := range s.listStreams(g) {
+		for _, st := range s.listStreams(func(st *stream) bool { return st.group == g }) {
 			_ = st.Close()
 		}
 		g.running.Wait()

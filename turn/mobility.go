@@ -49,6 +49,17 @@ func (t *table) cancelMove(first *allocation) {
 	first.updateGuard(true)
 }
 
+// cancelMoves cancels the announced moves whose destination matches.
+func (t *table) cancelMoves(match func(*source) bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, a := range t.byID {
+		if next := a.next.Load(); next != nil && match(next) {
+			t.cancelMove(a)
+		}
+	}
+}
+
 // switchClient makes the announced 5-tuple the only one. It reports false if to is not that 5-tuple.
 func (t *table) switchClient(first *allocation, to fiveTuple) bool {
 	t.mu.Lock()

@@ -160,13 +160,13 @@ func (t *topology) sendToNode(from, to netip.AddrPort, b []byte) (sent bool) {
 // permitsAddress reports whether a permission may be installed (RFC 8656 §10.2).
 func (n *network) permitsAddress(r *realm, a netip.Addr) bool {
 	t := n.topology.Load()
-	return r.Peers.Addr(a) || t.isOwn(a) && r.Peers.AllowsAllocations(a) || t.isNode(a) && !r.Peers.Denied(a)
+	return r.getPeers().Addr(a) || t.isOwn(a) && r.getPeers().AllowsAllocations(a) || t.isNode(a) && !r.getPeers().Denied(a)
 }
 
 // findRelayed returns the open relayed address of this server that a peer stands for, if the realm
 // may reach it. The machine's other ports are left to the peer policy.
 func (n *network) findRelayed(r *realm, peer relayKey) *relayed {
-	if target := n.relays.find(peer); target != nil && r.Peers.AllowsAllocations(peer.addr.Addr()) {
+	if target := n.relays.find(peer); target != nil && r.getPeers().AllowsAllocations(peer.addr.Addr()) {
 		return target
 	}
 	return nil
@@ -178,7 +178,7 @@ func (n *network) permitsPeer(from *relayed, peer netip.AddrPort) bool {
 	case !from.mediaOnly && n.findRelayed(r, relayKey{peer, from.tcp}) != nil:
 		return true
 	case from.tcp:
-		return r.Peers.Peer(peer)
+		return r.getPeers().Peer(peer)
 	}
 	return from.chooseRoute(n.topology.Load(), peer) != routeRefused
 }

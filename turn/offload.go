@@ -140,12 +140,23 @@ func (m *flowManager) readAllCounters() {
 	if now.Before(m.countAt) {
 		return
 	}
+	m.readCountersOfUnlimited(now)
+	m.countAt = now.Add(100 * time.Since(now))
+}
+
+// readUnmeteredCounters is readAllCounters without the limit on its time. It takes m.work.
+func (m *flowManager) readUnmeteredCounters() {
+	m.work.Lock()
+	defer m.work.Unlock()
+	m.readCountersOfUnlimited(time.Now())
+}
+
+func (m *flowManager) readCountersOfUnlimited(now time.Time) {
 	for c := range m.offloaded {
 		if !c.of.user.limited() { // the others are metered
 			m.readCounters(c, now)
 		}
 	}
-	m.countAt = now.Add(100 * time.Since(now))
 }
 
 // withdraw removes the current channels of an allocation from the offloader, and keeps them out for

@@ -75,7 +75,7 @@ func (s *Server) checkPeers(r *request, held *allocation) int {
 			return codeForbidden
 		}
 	}
-	if slices.ContainsFunc(held.listFamilies(), func(a *allocation) bool { return a.exceeds(r.peers, r.channel, r.realm.Limits.Permissions) }) {
+	if slices.ContainsFunc(held.listFamilies(), func(a *allocation) bool { return a.exceeds(r.peers, r.channel, r.realm.getLimits().Permissions) }) {
 		s.counters.quota.Add(1)
 		return codeInsufficient
 	}

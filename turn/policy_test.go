@@ -238,7 +238,7 @@ func TestAlternateServer(t *testing.T) {
 	first, second := netip.MustParseAddrPort("127.0.0.1:1001"), netip.MustParseAddrPort("127.0.0.2:1002")
 	s := serve(t, func(c *turn.Config) {
 		c.Limits.UserAllocations, c.Limits.Allocations = 1, 2
-		c.Alternates = []netip.AddrPort{first, netip.MustParseAddrPort("[2001:db8::1]:1003"), second}
+		c.Alternates = []turn.Alternate{{Address: first}, {Address: netip.MustParseAddrPort("[2001:db8::1]:1003")}, {Address: second}}
 	})
 	dial(t, s.udp, name).allocate()
 	if _, code := dial(t, s.udp, name).ask(stun.MethodAllocate, wantUDP); code != 486 {

@@ -4,6 +4,7 @@ import (
 	"net/netip"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/net/ratelimit"
@@ -25,7 +26,10 @@ type Realm struct {
 
 // realm is a Realm at work.
 type realm struct {
-	Realm
+	Auth   *auth.Authority
+	Serves []string
+	rules  atomic.Pointer[Realm] // for Peers and Limits; changed under Server.control
+
 	name        string
 	index       int
 	nonces      *auth.Nonces
@@ -35,17 +39,24 @@ type realm struct {
 }
 
 func newRealm(r Realm, index int) *realm {
-	features := auth.PasswordAlgorithms
-	if r.Auth.Anonymous() {
-		features |= auth.UsernameAnonymity
-	}
-	if index > 0 && r.Limits.Allocations == 0 {
-		r.Limits.Allocations = -1
-	}
-	r.Limits.defaults()
 	rate := max(0, r.Limits.RealmBytes)
-	return &realm{Realm: r, name: r.Auth.Realm(), index: index, nonces: auth.NewNonces(features), bytes: policy.NewBucket(rate, rate)}
+	out := &realm{Auth: r.Auth, Serves: r.Serves, name: r.Auth.Realm(), index: index, nonces: r.Auth.NewNonces(), bytes: policy.NewBucket(rate, rate)}
+	out.rules.Store(&r)
+	return out
 }
+
+// replaceRules applies the credentials, the peer policy and the limits of a realm with the same name.
+func (r *realm) replaceRules(next Realm) {
+	_ = r.Auth.Replace(next.Auth) // fails only for another name
+	next.Peers.ShareMachine(r.getPeers())
+	r.rules.Store(&next)
+	rate := max(0, next.Limits.RealmBytes)
+	r.bytes.SetRate(rate, rate)
+}
+
+func (r *realm) getPeers() *policy.Peers { return r.rules.Load().Peers }
+
+func (r *realm) getLimits() *Limits { return &r.rules.Load().Limits }
 
 // id returns a name for a user that is unique among all realms.
 func (r *realm) id(user string) string { return strconv.Itoa(r.index) + ":" + user }

@@ -59,7 +59,7 @@ func (s *Server) receive(b []byte, from *source) []byte {
 // serveRequest rate-limits, authenticates and executes a request.
 func (s *Server) serveRequest(m *stun.Message, raw []byte, from *source) []byte {
 	held := s.table.get(from.fiveTuple)
-	if held == nil && s.cfg.Sources.Denied(from.client.Addr()) {
+	if held == nil && s.isDenied(from) {
 		s.counters.denied.Add(1)
 		s.refusals.record(from, refusal{reason: reasonSourceDenied})
 		return nil

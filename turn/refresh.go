@@ -44,6 +44,7 @@ func (s *Server) refresh(r *request, held *allocation) response {
 			s.counters.wrongCredentials.Add(1)
 			return response{code: codeWrongCredentials}
 		}
+		held.setCredential(r.credential)
 	}
 	targets := slices.DeleteFunc(held.listFamilies(), func(a *allocation) bool {
 		return r.family != 0 && r.family != familyOf(a.rel.public.Addr())
@@ -53,7 +54,7 @@ func (s *Server) refresh(r *request, held *allocation) response {
 	}
 	if r.expires.IsZero() {
 		for _, a := range targets {
-			s.endAllocation(a)
+			s.endAllocation(a, endReleased)
 		}
 		targets = nil
 	}
@@ -68,7 +69,7 @@ func (s *Server) refresh(r *request, held *allocation) response {
 			return response{code: code}
 		}
 	}
-	if moving && !r.port.isClosed() {
+	if moving && !r.port.isClosed() && !s.isDenied(&r.source) {
 		s.table.announceMove(held, r.source)
 	}
 	if a := s.table.get(r.fiveTuple); a != nil && a.mobile && r.mobile && r.isFromOwner(a) {
@@ -80,8 +81,16 @@ func (s *Server) refresh(r *request, held *allocation) response {
 // endAllocation is the only way in which an allocation ends: when its client releases it, when it
 // expires, when its connection or listener closes, and at the operator's command. It reports false if
 // the allocation has already ended. The caller holds no lock.
-func (s *Server) endAllocation(a *allocation) bool {
+func (s *Server) endAllocation(a *allocation, reason endReason) bool {
 	s.flows.withdraw(a) // may wait for the kernel, so other clients' requests must not wait for it
+	if !s.deleteAllocation(a) {
+		return false
+	}
+	s.logUsage(a, reason)
+	return true
+}
+
+func (s *Server) deleteAllocation(a *allocation) bool {
 	s.control.Lock()
 	defer s.control.Unlock()
 	if a.rel.ended.Swap(true) {
@@ -98,18 +107,17 @@ func (s *Server) endAllocation(a *allocation) bool {
 	a.pion.Delete()
 	s.table.releaseQuota(a.user)
 	s.counters.deleted.Add(1)
-	s.log.Debug("TURN allocation ended", "client", a.at().client, "relayed", a.rel.public, "user", truncateText(a.user.name))
 	return true
 }
 
 // endAllocations ends those that match. The caller has made allocate refuse further ones.
-func (s *Server) endAllocations(match func(*allocation) bool) {
+func (s *Server) endAllocations(reason endReason, match func(*allocation) bool) {
 	s.control.Lock() // waits for one that is being created
 	all := s.table.all()
 	s.control.Unlock()
 	for _, a := range all {
 		if match(a) {
-			s.endAllocation(a)
+			s.endAllocation(a, reason)
 		}
 	}
 }

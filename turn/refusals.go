@@ -19,6 +19,7 @@ const (
 	reasonExpired       = "expired credentials"
 	reasonWrongPassword = "wrong password or shared secret"
 	reasonSourceDenied  = "client is in deny_sources"
+	reasonDraining      = "the server is draining"
 	reasonRequestRate   = "too many requests"
 	reasonConnections   = "too many connections"
 	reasonHandshake     = "handshake failed"
@@ -120,6 +121,8 @@ func (s *Server) logErrorResponse(r *request, code int) {
 	}
 	line := refusal{reason: strings.ToLower(reasons[code]), user: r.user}
 	switch {
+	case code == codeInsufficient && r.method == methodAllocate && s.IsDraining():
+		line.reason = reasonDraining
 	case code == codeInsufficient && r.method == methodAllocate:
 		line.reason = "no relay port is available"
 	case line.reason == "" && r.method == methodConnect:
@@ -137,11 +140,11 @@ func (s *Server) logErrorResponse(r *request, code int) {
 func (a *allocation) logForbiddenPeer(peer netip.AddrPort) {
 	reason := reasonPeerClosed
 	switch {
-	case a.rel.mediaOnly && !a.user.realm.Peers.Denied(peer.Addr()):
+	case a.rel.mediaOnly && !a.user.realm.getPeers().Denied(peer.Addr()):
 		reason = reasonNotMedia
 	case a.server.network.permitsAddress(a.user.realm, peer.Addr()):
 		reason = reasonPortClosed
-	case a.user.realm.Peers.Denied(peer.Addr()):
+	case a.user.realm.getPeers().Denied(peer.Addr()):
 		reason = reasonPeerDenied
 	}
 	a.server.refusals.record(a.at(), refusal{reason: reason, user: a.user.name, peer: peer})

@@ -54,7 +54,7 @@ func (s *Server) openRelayed(r *request, t *topology, ipv6 bool) *relayed {
 			return nil
 		}
 	}
-	if rel.user = s.table.acquireQuota(r.realm, r.user, s.cfg.Limits.Allocations); rel.user == nil {
+	if rel.user = s.table.acquireQuota(r.realm, r.user, s.getAllocationLimit()); rel.user == nil {
 		s.counters.quota.Add(1)
 		if r.hasToken {
 			_ = rel.Close()
@@ -111,7 +111,7 @@ func (r *relayed) receive(from netip.AddrPort, b []byte) { r.deliver(r.translate
 
 // readSocket runs until the socket is closed or fails, and then ends the allocation.
 func (r *relayed) readSocket() {
-	defer r.server.endAllocation(r.alloc)
+	defer r.server.endAllocation(r.alloc, endSocketClosed)
 	owner := new(*relayed)
 	defer runtime.KeepAlive(owner)
 	buffer := offheap.Bytes(owner, maxDatagram) // only the pages that datagrams reach take memory
@@ -190,7 +190,7 @@ func (r *relayed) findRoute(to netip.AddrPort) *cachedRoute {
 		return last
 	}
 	route := &cachedRoute{peer: to, addr: net.UDPAddrFromAddrPort(r.translateDestination(to)), topology: t, route: r.chooseRoute(t, to)}
-	if !r.mediaOnly && to.Port() >= cfg.FirstPort && to.Port() <= cfg.LastPort && r.user.realm.Peers.AllowsAllocations(to.Addr()) {
+	if !r.mediaOnly && to.Port() >= cfg.FirstPort && to.Port() <= cfg.LastPort && r.user.realm.getPeers().AllowsAllocations(to.Addr()) {
 		route.own = t.isOwn(to.Addr()) || r.server.network.relays.find(relayKey{addr: to}) != nil || to.Addr() == r.public.Addr()
 	}
 	r.lastRoute.Store(route)

@@ -16,10 +16,12 @@ type request struct {
 	tx     stun.TxID
 	method stun.Method
 
-	realm     *realm
-	user      string
-	mediaOnly bool   // see auth.Candidate
-	meeting   string // the same
+	// See auth.Candidate.
+	realm      *realm
+	user       string
+	credential auth.Fingerprint
+	mediaOnly  bool
+	meeting    string
 
 	// expires is when the allocation, the permissions or the channel end unless they are refreshed.
 	// It is zero in a Refresh request that deletes the allocation.
@@ -45,8 +47,8 @@ type request struct {
 type response struct {
 	code int // 0: success
 
-	unknown      []byte         // with 420
-	alternate    netip.AddrPort // with 300
+	unknown      []byte    // with 420
+	alternate    Alternate // with 300
 	relayed      [2]netip.AddrPort
 	addressError []byte
 	token        string // RESERVATION-TOKEN
@@ -71,6 +73,8 @@ func (s *Server) execute(r *request) response {
 		return response{code: codeAllocationMismatch}
 	case r.invalid != 0:
 		return response{code: r.invalid}
+	case held != nil:
+		held.setCredential(r.credential)
 	}
 	switch r.method {
 	case methodAllocate:
@@ -150,8 +154,12 @@ func (r *request) encodeResponse(res *response) []byte {
 	if len(res.unknown) > 0 {
 		m = m.add(stun.AttrUnknownAttributes, res.unknown)
 	}
-	if res.alternate.IsValid() {
-		m = m.add(attrAlternateServer, plainAddress(res.alternate))
+	if res.code == codeTryAlternate {
+		m = m.add(attrAlternateServer, plainAddress(res.alternate.Address))
+		m = m.add(stun.AttrNonce, []byte(r.realm.nonces.NewRedirect(r.key, time.Now())))
+	}
+	if res.alternate.Domain != "" {
+		m = m.add(attrAlternateDomain, []byte(res.alternate.Domain))
 	}
 	m = r.key.Seal(m, r.integrity)
 	if r.fingerprint {

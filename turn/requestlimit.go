@@ -1,6 +1,7 @@
 package turn
 
 import (
+	"sync/atomic"
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/net/stun"
@@ -15,7 +16,7 @@ const maxSources = 65536
 // the client retransmits it. Requests on streams are never retransmitted (RFC 8489 §6.2.2), so they
 // wait instead. Streams have their own budgets, which spoofed datagrams cannot exhaust.
 type requestLimiter struct {
-	sources *policy.Sources
+	rules   *atomic.Pointer[Rules]
 	closing <-chan struct{}
 
 	strangers *policy.Strangers // datagrams without credentials from sources without an allocation
@@ -26,12 +27,13 @@ type requestLimiter struct {
 	streams   *policy.Strangers // all other requests on streams
 }
 
-func newRequestLimiter(cfg *Config, closing <-chan struct{}) *requestLimiter {
+func newRequestLimiter(rules *atomic.Pointer[Rules], closing <-chan struct{}) *requestLimiter {
+	limits := rules.Load().Limits
 	scaled := func(n float64) *policy.Strangers {
-		return policy.NewStrangers(n*cfg.Limits.SourceRequests, n*cfg.Limits.Requests, maxSources)
+		return policy.NewStrangers(n*limits.SourceRequests, n*limits.Requests, maxSources)
 	}
 	return &requestLimiter{
-		sources: cfg.Sources, closing: closing,
+		rules: rules, closing: closing,
 		strangers: scaled(1), signed: scaled(1), verified: scaled(10), known: scaled(10), guesses: scaled(1), streams: scaled(10),
 	}
 }
@@ -40,7 +42,7 @@ func newRequestLimiter(cfg *Config, closing <-chan struct{}) *requestLimiter {
 func (l *requestLimiter) admit(m *stun.Message, from source, held *allocation) bool {
 	client := from.client.Addr()
 	switch {
-	case l.sources.Allowed(client):
+	case l.rules.Load().Sources.Allowed(client):
 		return true
 	case !from.stream && held != nil:
 		return l.known.Take(client, time.Now())
@@ -76,7 +78,7 @@ func (l *requestLimiter) admit(m *stun.Message, from source, held *allocation) b
 // refund is called for a request with valid credentials.
 func (l *requestLimiter) refund(from source, held *allocation) {
 	switch client, now := from.client.Addr(), time.Now(); {
-	case held != nil || l.sources.Allowed(client):
+	case held != nil || l.rules.Load().Sources.Allowed(client):
 	case from.stream:
 		l.guesses.Refund(client, now)
 	case l.verified.Take(client, now):

@@ -3,6 +3,7 @@ package turn
 import (
 	"net"
 	"net/netip"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -17,7 +18,7 @@ func TestStreamRequestsWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cfg := Config{Sources: policy.NewSources([]netip.Prefix{netip.MustParsePrefix("198.18.1.0/24")}, nil)}
 		cfg.Limits.defaults()
-		limiter := newRequestLimiter(&cfg, nil)
+		limiter := newLimiterFor(&cfg, nil)
 		var signed stun.Message
 		request := newMessage(stun.NewType(methodAllocate, stun.ClassRequest), stun.TxID{}).add(stun.AttrMessageIntegrity, make([]byte, 20))
 		if err := signed.Parse(request); err != nil {
@@ -52,7 +53,7 @@ func TestARequestStopsWaitingWhenItsConnectionIsEvicted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var cfg Config
 		cfg.Limits.defaults()
-		limiter := newRequestLimiter(&cfg, nil)
+		limiter := newLimiterFor(&cfg, nil)
 		pipe, _ := net.Pipe()
 		conn, _ := budget.New(1<<20, nil).Admit(pipe)
 		from := source{fiveTuple: fiveTuple{client: netip.MustParseAddrPort("198.18.2.1:1"), stream: true}, port: &stream{counted: budget.Find(conn)}}
@@ -83,7 +84,7 @@ func TestValidDatagramsAreRefunded(t *testing.T) {
 			t.Fatal("the requests do not parse")
 		}
 		for valid, want := range map[bool]int{false: 100, true: 1100} {
-			limiter, from := newRequestLimiter(&cfg, nil), source{fiveTuple: fiveTuple{client: netip.MustParseAddrPort("198.18.2.1:1")}}
+			limiter, from := newLimiterFor(&cfg, nil), source{fiveTuple: fiveTuple{client: netip.MustParseAddrPort("198.18.2.1:1")}}
 			challenged, served := 0, 0
 			for range 2000 {
 				if limiter.admit(&plain, from, nil) {
@@ -100,4 +101,10 @@ func TestValidDatagramsAreRefunded(t *testing.T) {
 			}
 		}
 	})
+}
+
+func newLimiterFor(cfg *Config, closing <-chan struct{}) *requestLimiter {
+	rules := new(atomic.Pointer[Rules])
+	rules.Store(&cfg.Rules)
+	return newRequestLimiter(rules, closing)
 }

@@ -24,7 +24,7 @@ func (s *Server) reserveNextPort(even *relayed) (token string) {
 	if even.local.Port() == s.cfg.LastPort {
 		return ""
 	}
-	u := s.table.acquireQuota(even.user.realm, even.user.name, s.cfg.Limits.Allocations)
+	u := s.table.acquireQuota(even.user.realm, even.user.name, s.getAllocationLimit())
 	if u == nil {
 		return ""
 	}

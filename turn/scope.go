@@ -9,7 +9,7 @@ import "net/netip"
 
 // isInScope reports whether the allocation's credentials cover a UDP peer.
 func (r *relayed) isInScope(t *topology, peer netip.AddrPort) bool {
-	return !r.mediaOnly || r.user.realm.Peers.Media(peer) || t.isNodeMedia(peer)
+	return !r.mediaOnly || r.user.realm.getPeers().Media(peer) || t.isNodeMedia(peer)
 }
 
 // chooseRoute returns the route to a UDP peer that is not a relayed address of this server.
@@ -17,11 +17,11 @@ func (r *relayed) chooseRoute(t *topology, peer netip.AddrPort) peerRoute {
 	if !r.isInScope(t, peer) {
 		return routeRefused
 	}
-	return t.routeOutside(r.user.realm.Peers, peer)
+	return t.routeOutside(r.user.realm.getPeers(), peer)
 }
 
 // permitsAddress reports whether the allocation may have a permission for an address.
 func (r *relayed) permitsAddress(a netip.Addr) bool {
 	n, of := r.server.network, r.user.realm
-	return n.permitsAddress(of, a) && (!r.mediaOnly || of.Peers.HasMediaAt(a) || n.topology.Load().hasNodeMediaAt(a))
+	return n.permitsAddress(of, a) && (!r.mediaOnly || of.getPeers().HasMediaAt(a) || n.topology.Load().hasNodeMediaAt(a))
 }

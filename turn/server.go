@@ -14,7 +14,7 @@ import (
 
 // Server is a TURN server.
 type Server struct {
-	cfg     Config
+	cfg     Config // its Rules are those of the start
 	log     *slog.Logger
 	realms  []*realm // the first is the default
 	pion    *pionturn.Server
@@ -22,6 +22,10 @@ type Server struct {
 	network *network
 	flows   *flowManager
 	table   table
+
+	// Changed under control.
+	rules    atomic.Pointer[Rules]
+	draining atomic.Bool
 
 	refusals  refusalLog
 	counters  counters
@@ -64,8 +68,9 @@ func New(cfg Config) (*Server, error) {
 		streams:      map[*stream]struct{}{},
 		closing:      make(chan struct{}),
 	}
-	s.flows, s.limiter = newFlowManager(s), newRequestLimiter(&cfg, s.closing)
-	for i, r := range append([]Realm{{Auth: cfg.Auth, Peers: cfg.Peers, Limits: cfg.Limits}}, cfg.Realms...) {
+	s.rules.Store(&cfg.Rules)
+	s.flows, s.limiter = newFlowManager(s), newRequestLimiter(&s.rules, s.closing)
+	for i, r := range cfg.listRealms() {
 		s.realms = append(s.realms, newRealm(r, i))
 	}
 	go s.flows.run()
@@ -94,7 +99,7 @@ func (s *Server) HasAllocations() bool { return s.counters.created.Load() != s.c
 // End ends an allocation and closes its socket. It reports whether there was one with that ID.
 func (s *Server) End(id string) bool {
 	a := s.table.findByID(id)
-	if a == nil || !s.endAllocation(a) {
+	if a == nil || !s.endAllocation(a, endByOperator) {
 		return false
 	}
 	s.counters.ended.Add(1)
@@ -112,7 +117,7 @@ func (s *Server) Close() error {
 		for _, g := range groups {
 			s.err = errors.Join(s.err, g.Close())
 		}
-		s.endAllocations(func(*allocation) bool { return true })
+		s.endAllocations(endStopped, func(*allocation) bool { return true })
 		s.control.Lock()
 		for token := range s.reservations {
 			s.cancelReservation(token)

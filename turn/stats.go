@@ -23,6 +23,7 @@ type Stats struct {
 	Allocations   AllocationStats `metric:"allocations"`
 	Connections   int             `metric:"connections" help:"Clients connected to the TURN server over TCP, TLS or DTLS."`
 	Flows         int             `metric:"flows" help:"Channels relayed by the offload engine."`
+	Draining      int             `metric:"draining" help:"1 while the TURN server redirects or refuses new allocations because of a drain."`
 	Fallbacks     FallbackStats   `metric:"fallbacks"`
 	Up            Traffic         `metric:"up" help:"Counts traffic from clients to peers through the TURN server."`
 	Down          Traffic         `metric:"down" help:"Counts traffic from peers to clients through the TURN server."`
@@ -127,6 +128,9 @@ func (s *Server) Stats() Stats {
 			FlowsTakenBack: c.takenBack.Load(), FailedHandshakes: c.handshakes.Load(), ConnectionsRefused: c.connections.Load(),
 			IdleConnections: c.idle.Load(), SendErrors: c.sendErrors.Load(), ReceiveErrors: c.receiveErrors.Load(), Overflows: c.overflows.Load(),
 		},
+	}
+	if s.IsDraining() {
+		out.Draining = 1
 	}
 	s.mu.Lock()
 	out.Connections = len(s.streams)

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/net/budget"
@@ -50,7 +51,7 @@ func (g *listenerGroup) acceptStreams(l Listener) {
 		}
 		backoff.Reset()
 		switch st := newStream(g, l.Transport, c); {
-		case s.cfg.Sources.Denied(st.source.client.Addr()):
+		case s.isDenied(&st.source):
 			s.counters.denied.Add(1)
 			_ = c.Close()
 		case !s.addStream(st):
@@ -83,10 +84,10 @@ func (s *Server) removeStream(st *stream) {
 	s.streamsFrom.Release(ratelimit.SourceOfAddr(st.source.client.Addr()))
 }
 
-func (s *Server) listStreams(g *listenerGroup) []*stream {
+func (s *Server) listStreams(match func(*stream) bool) []*stream {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return slices.DeleteFunc(slices.Collect(maps.Keys(s.streams)), func(st *stream) bool { return st.group != g })
+	return slices.DeleteFunc(slices.Collect(maps.Keys(s.streams)), func(st *stream) bool { return !match(st) })
 }
 
 // stream is a client's connection over TCP, TLS or DTLS.
@@ -131,10 +132,7 @@ func (st *stream) completeHandshake() bool {
 	defer cancel()
 	if c, ok := st.Conn.(interface{ HandshakeContext(context.Context) error }); ok { // TLS or DTLS
 		if err := c.HandshakeContext(ctx); err != nil {
-			st.server.counters.handshakes.Add(1)
-			if !errors.Is(err, io.EOF) { // as after a load balancer's health check
-				st.server.refusals.record(&st.source, refusal{reason: reasonHandshake, err: err})
-			}
+			st.recordFailedHandshake(err)
 			return false
 		}
 	}
@@ -144,6 +142,19 @@ func (st *stream) completeHandshake() bool {
 	st.counted.NoteProgress()
 	st.startQueue()
 	return true
+}
+
+// recordFailedHandshake ignores a load balancer's health check, which closes or resets its connection
+// without a ClientHello. One that hangs up later is only counted.
+func (st *stream) recordFailedHandshake(err error) {
+	hungUp := errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE)
+	if c, ok := st.Conn.(*tls.Conn); ok && hungUp && c.ConnectionState().Version == 0 {
+		return
+	}
+	st.server.counters.handshakes.Add(1)
+	if !hungUp {
+		st.server.refusals.record(&st.source, refusal{reason: reasonHandshake, err: err})
+	}
 }
 
 func (st *stream) readMessages() {
@@ -319,7 +330,7 @@ func (st *stream) Close() error {
 		}
 		if first := s.table.get(k); first != nil && !first.mobile && first.at().port == clientPort(st) {
 			for _, a := range first.listFamilies() {
-				s.endAllocation(a)
+				s.endAllocation(a, endDisconnected)
 			}
 		}
 		s.removeStream(st)

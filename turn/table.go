@@ -63,7 +63,7 @@ func (t *table) isFull(limit int) bool {
 }
 
 func (t *table) isWithinQuotas(r *realm, u *user, limit int) bool {
-	return t.inUse < limit && r.allocations < r.Limits.Allocations && (u == nil || u.allocations < r.Limits.UserAllocations)
+	return t.inUse < limit && r.allocations < r.getLimits().Allocations && (u == nil || u.allocations < r.getLimits().UserAllocations)
 }
 
 // acquireQuota counts one relay port for a user, or returns nil if a quota is reached.
@@ -75,7 +75,7 @@ func (t *table) acquireQuota(r *realm, name string, limit int) *user {
 		return nil
 	}
 	if u == nil {
-		rate := max(0, r.Limits.UserBytes)
+		rate := max(0, r.getLimits().UserBytes)
 		u = &user{name: name, realm: r, bytes: policy.NewBucket(rate, rate)}
 		t.users[r.id(name)] = u
 	}
@@ -83,6 +83,16 @@ func (t *table) acquireQuota(r *realm, name string, limit int) *user {
 	r.allocations++
 	u.allocations++
 	return u
+}
+
+// updateUserRates applies the realms' bandwidth limits to the users that have allocations.
+func (t *table) updateUserRates() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, u := range t.users {
+		rate := max(0, u.realm.getLimits().UserBytes)
+		u.bytes.SetRate(rate, rate)
+	}
 }
 
 func (t *table) releaseQuota(u *user) {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net"
 	"net/netip"
+	"sync"
 	"time"
 
 	"github.com/sotto-edge/sotto/turn/policy"
@@ -43,6 +44,7 @@ type tcpRelay struct {
 	rel    *relayed
 	open   context.Context // ends with Close
 	cancel context.CancelFunc
+	conns  sync.Map // the open *peerConn, as keys
 }
 
 // listenTCPRelay shares the port with the allocation's outgoing connections only after it is bound,
@@ -73,7 +75,7 @@ func (l *tcpRelay) Accept() (net.Conn, error) {
 		c, err := l.Listener.Accept()
 		if err != nil {
 			if l.open.Err() == nil {
-				s.endAllocation(a)
+				s.endAllocation(a, endSocketClosed)
 			}
 			return nil, err
 		}
@@ -81,11 +83,10 @@ func (l *tcpRelay) Accept() (net.Conn, error) {
 		if from := s.network.relays.findBound(relayKey{peer, true}); from != nil {
 			peer = from.public // another allocation of this server, which clients know by its public address
 		}
-		if a.hasPermission(peer.Addr()) {
-			return &peerConn{Conn: c, alloc: a, peer: peer}, nil
+		if conn, ok := l.addConn(&peerConn{Conn: c, alloc: a, peer: peer, accepted: true}); ok {
+			return conn, nil
 		}
 		s.counters.refused.Add(1)
-		_ = c.Close()
 	}
 }
 
@@ -94,7 +95,7 @@ func (l *tcpRelay) DialPeer(network string, peer netip.AddrPort) (net.Conn, erro
 	s, of, to := l.rel.server, l.rel.user.realm, peer
 	if target := s.network.findRelayed(of, relayKey{peer, true}); target != nil {
 		to = target.local // a NAT may not hairpin
-	} else if !of.Peers.Peer(peer) {
+	} else if !of.getPeers().Peer(peer) {
 		s.counters.forbidden.Add(1)
 		return nil, errForbidden
 	}
@@ -103,7 +104,30 @@ func (l *tcpRelay) DialPeer(network string, peer netip.AddrPort) (net.Conn, erro
 	if err != nil {
 		return nil, err
 	}
-	return &peerConn{Conn: conn, alloc: l.rel.alloc, peer: peer}, nil
+	if conn, ok := l.addConn(&peerConn{Conn: conn, alloc: l.rel.alloc, peer: peer}); ok {
+		return conn, nil
+	}
+	return nil, errForbidden
+}
+
+// addConn enters a connection, or closes it if its peer is not permitted. It checks afterwards, so that
+// either it or a concurrent closeForbidden sees a new policy.
+func (l *tcpRelay) addConn(c *peerConn) (_ net.Conn, ok bool) {
+	l.conns.Store(c, nil)
+	if !c.isPermitted() || c.accepted && !c.alloc.hasPermission(c.peer.Addr()) {
+		_ = c.Close()
+		return nil, false
+	}
+	return c, true
+}
+
+// closeForbidden closes the connections whose peers the policy no longer permits.
+func (l *tcpRelay) closeForbidden() {
+	for key := range l.conns.Range {
+		if c := key.(*peerConn); !c.isPermitted() {
+			_ = c.Close()
+		}
+	}
 }
 
 // SendIndication sends a message over the control connection.
@@ -121,8 +145,20 @@ func (l *tcpRelay) Close() error {
 // bandwidth limits.
 type peerConn struct {
 	net.Conn
-	alloc *allocation
-	peer  netip.AddrPort
+	alloc    *allocation
+	peer     netip.AddrPort
+	accepted bool // the peer opened it, so the policy for addresses applies
+}
+
+func (c *peerConn) isPermitted() bool {
+	rel := c.alloc.rel
+	return rel.server.network.permitsPeer(rel, c.peer) || c.accepted && rel.permitsAddress(c.peer.Addr())
+}
+
+// Close implements net.Conn.
+func (c *peerConn) Close() error {
+	c.alloc.rel.listener.conns.Delete(c)
+	return c.Conn.Close()
 }
 
 // RemoteAddr returns the peer's address as the client knows it.
@@ -148,9 +184,9 @@ func (c *peerConn) countBytes(n int, ofAllocation, ofServer *traffic) {
 	ofServer.add(n)
 	now := time.Now()
 	for _, b := range []*policy.Bucket{c.alloc.user.bytes, c.alloc.user.realm.bytes} {
-		if !b.Spend(float64(n), now) {
+		if rate := b.Rate(); rate > 0 && !b.Spend(float64(n), now) {
 			select {
-			case <-time.After(time.Duration(float64(n) / b.Rate() * float64(time.Second))):
+			case <-time.After(time.Duration(float64(n) / rate * float64(time.Second))):
 			case <-c.alloc.server.closing:
 			}
 		}

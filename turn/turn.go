@@ -23,7 +23,6 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/net/udp"
 	"github.com/sotto-edge/sotto/turn/auth"
-	"github.com/sotto-edge/sotto/turn/policy"
 	"github.com/sotto-edge/sotto/turn/relay"
 )
 
@@ -118,12 +117,7 @@ type Limits struct {
 
 // Config is what a Server is made of.
 type Config struct {
-	Auth  *auth.Authority
-	Peers *policy.Peers
-	// Realms are others than that of Auth.
-	Realms []Realm
-	// Sources says from where clients may come; nil: from everywhere. Who has an allocation keeps it.
-	Sources *policy.Sources
+	Rules
 
 	Sockets   []Socket
 	Listeners []Listener
@@ -138,24 +132,18 @@ type Config struct {
 	DisableTCPRelay bool
 	// FirstPort and LastPort bound the ports of relayed addresses [49152, 65535] (RFC 8656 §7.2).
 	FirstPort, LastPort uint16
-	// Alternates are servers that clients are sent to when there is no room for another allocation (RFC 8489 §10).
-	Alternates []netip.AddrPort
 	// ListenPeers opens the UDP socket of a relayed address; nil: the system's. A data plane that reads them itself gives its own.
 	ListenPeers func(netip.AddrPort) (net.PacketConn, error)
 
-	Offloader Offloader // NoOffloader
-	Guard     Guard     // none
-	Media     Media     // nil: peers that are the media port are reached by the socket, as others
-	Limits    Limits
+	Offloader Offloader    // NoOffloader
+	Guard     Guard        // none
+	Media     Media        // nil: peers that are the media port are reached by the socket, as others
 	Log       *slog.Logger // none
 	// Allocated is called with each new allocation, under locks of the server, so that it must not wait; nil: nobody wants to know.
 	Allocated func()
 }
 
 func (c *Config) defaults() error {
-	if c.Auth == nil || c.Peers == nil {
-		return errors.New("turn: Auth and Peers must be set")
-	}
 	if !c.Relay4.IsValid() && !c.Relay6.IsValid() {
 		return errors.New("turn: no relay address")
 	}
@@ -182,15 +170,7 @@ func (c *Config) defaults() error {
 	if c.Allocated == nil {
 		c.Allocated = func() {}
 	}
-	c.Limits.defaults()
-	names := map[string]bool{c.Auth.Realm(): true}
-	for _, r := range c.Realms {
-		if r.Auth == nil || r.Peers == nil || names[r.Auth.Realm()] {
-			return errors.New("turn: each realm needs a unique name and its own Auth and Peers")
-		}
-		names[r.Auth.Realm()] = true
-	}
-	return nil
+	return c.Rules.validate()
 }
 
 func (l *Limits) defaults() {
@@ -221,6 +201,7 @@ type Allocation struct {
 	Relayed         netip.AddrPort
 	TCP             bool // relays connections (RFC 6062)
 	Realm, User     string
+	Credential      auth.Fingerprint // of the last request of its client
 	Created         time.Time
 	Expires         time.Time // unless it is refreshed
 	Mobile          bool      // moves with its client (RFC 8016)

@@ -34,12 +34,13 @@ func renameDefaultFile(k *kong.Kong) error {
 
 // commands is the root of the command line.
 type commands struct {
-	Setup   setupCommand         `cmd:"" help:"Start the packaged relay with a certificate and a secret, and print the settings for Synapse, Nextcloud Talk and Jitsi."`
-	Serve   turnonly.Command     `cmd:"" help:"Run the TURN relay, with no other port open."`
-	Test    turnonly.TestCommand `cmd:"" help:"Test a TURN relay over each transport from this machine, and name the cause of a failure."`
-	Ctl     ctlCommand           `cmd:"" help:"Issue credentials, and manage the allocations of a relay that runs with --admin."`
-	Config  cli.ConfigCommand    `cmd:"" help:"Print the annotated default configuration, validate a file, or convert coturn's."`
-	Version cli.VersionCommand   `cmd:"" help:"Print the version and the revision. The same as --version."`
+	Setup   setupCommand           `cmd:"" help:"Start the packaged relay with a certificate and a secret, and print the settings for Synapse, Nextcloud Talk and Jitsi."`
+	Serve   turnonly.Command       `cmd:"" help:"Run the TURN relay, with no other port open."`
+	Doctor  turnonly.DoctorCommand `cmd:"" help:"Check this machine's ports, clock, certificate and addresses, and suggest fixes."`
+	Test    turnonly.TestCommand   `cmd:"" help:"Test a TURN relay over each transport from this machine, and name the cause of a failure."`
+	Ctl     ctlCommand             `cmd:"" help:"Issue credentials, and manage the allocations of a relay that runs with --admin."`
+	Config  cli.ConfigCommand      `cmd:"" help:"Print the annotated default configuration, validate a file, or convert coturn's."`
+	Version cli.VersionCommand     `cmd:"" help:"Print the version and the revision. The same as --version."`
 }
 
 type ctlCommand struct {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/sotto-edge/sotto/cmd/internal/cli"
 	"github.com/sotto-edge/sotto/cmd/internal/features"
+	"github.com/sotto-edge/sotto/cmd/internal/turnonly"
 	"github.com/sotto-edge/sotto/control/dirlock"
 	"github.com/sotto-edge/sotto/control/doctor"
 	"github.com/sotto-edge/sotto/control/hostsetup"
@@ -14,13 +15,19 @@ import (
 	"github.com/sotto-edge/sotto/internal/system/systemd"
 )
 
-type doctorCommand struct{ cli.DoctorFlags }
+type doctorCommand struct {
+	cli.DoctorFlags
+	TURN bool `name:"turn" help:"Check the machine for 'sotto turn'. This is the default while that command runs on the data directory."`
+}
 
 // Run prints the results. It fails if the appliance cannot run.
 func (c doctorCommand) Run(env environment) error {
 	cfg, dir, err := c.Load(env)
 	if err != nil {
 		return err
+	}
+	if running, _ := dirlock.ReadInstance(dir); c.TURN || running.RelayOnly {
+		return c.Report(env, turnonly.Examine(cfg, dir))
 	}
 	lines := features.Examine(cfg, dir, version)
 	lines = append(lines, setup.Examine(context.Background(), describeSetupNode(cfg, c.Config, dir))...)

@@ -52,6 +52,8 @@ type Config struct {
 	Recordings  Recordings
 	Tokens      Tokens
 	Relay       Relay
+	// LocalRelay serves /admin/v1/turn/drain and /admin/v1/turn/secrets; nil has no TURN server.
+	LocalRelay LocalRelay
 	// RecordingLibrary serves /admin/v1/recordings; nil has none.
 	RecordingLibrary RecordingLibrary
 	// LiveStreams serves /admin/v1/conferences/{room}/stream; nil finds no meeting.

@@ -114,6 +114,7 @@ func (o operations) register(api huma.API) {
 	registerEndMeeting(api, o)
 	o.registerRecordings(api)
 	o.registerRelay(api)
+	o.registerLocalRelay(api)
 	o.registerActivity(api)
 	o.registerDrains(api)
 	huma.Register(api, adminaccess.Require(adminaccess.MeetingsCreate, huma.Operation{

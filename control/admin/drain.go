@@ -28,6 +28,8 @@ type Drain struct {
 	Immovable int    `json:"immovable" doc:"Those of the meetings that cannot be moved (PERC, or pinned to a region without another node). The drain waits for them to end."`
 	Sessions  int    `json:"sessions" doc:"Media sessions that the node still serves."`
 	Standby   int    `json:"standby" doc:"Meetings for which the node is still the hot standby."`
+
+	Allocations int `json:"allocations" doc:"TURN allocations that the node still has. It accepts no new ones while it drains, but done does not wait for them."`
 }
 
 type drainOfNode struct {

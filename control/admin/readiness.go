@@ -4,6 +4,8 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+
+	"github.com/sotto-edge/sotto/control/health"
 )
 
 // serveReadiness answers GET /readyz. A fault that leaves meetings running does not change the
@@ -15,8 +17,12 @@ func serveReadiness(w http.ResponseWriter, r *http.Request, cfg Config) {
 	if cfg.Faults != nil {
 		faults, unready = cfg.Faults()
 	}
+	var drain []string
+	if cfg.LocalRelay != nil && cfg.LocalRelay.IsDraining() {
+		drain = []string{health.RelayDraining}
+	}
 	if err := cfg.Ready(); err != nil {
-		text(w, http.StatusServiceUnavailable, strings.Join(append([]string{err.Error()}, faults...), "\n"))
+		text(w, http.StatusServiceUnavailable, strings.Join(slices.Concat([]string{err.Error()}, drain, faults), "\n"))
 		return
 	}
 	status, verdict := http.StatusOK, "ok"
@@ -34,5 +40,5 @@ func serveReadiness(w http.ResponseWriter, r *http.Request, cfg Config) {
 	if unready || len(faults) > 0 && strict {
 		status = http.StatusServiceUnavailable
 	}
-	text(w, status, strings.Join(slices.Concat([]string{verdict}, cfg.Services(), faults, advice), "\n"))
+	text(w, status, strings.Join(slices.Concat([]string{verdict}, cfg.Services(), drain, faults, advice), "\n"))
 }

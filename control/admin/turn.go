@@ -32,6 +32,8 @@ type Allocation struct {
 	Created   time.Time `json:"created"`
 	Expires   time.Time `json:"expires" doc:"Time at which the allocation expires unless the client refreshes it."`
 
+	SecretFingerprint string `json:"secretFingerprint,omitempty" doc:"Fingerprint of the shared secret from which the client's credentials derive. Absent for a static user and a join token."`
+
 	Permissions []string  `json:"permissions" nullable:"false" doc:"Peer addresses that are permitted to reach the client."`
 	Channels    []Channel `json:"channels" nullable:"false"`
 	Relays      []Relayed `json:"relays" nullable:"false" doc:"Relayed payload per engine: the server itself, and the engine that bound channels are offloaded to, if any."`

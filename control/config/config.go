@@ -55,23 +55,24 @@ type TURN struct {
 	TLSListen       string   `toml:"tls_listen" console:"true" doc:"Listen address for TURN over TLS and DTLS, which use the HTTPS certificate. Empty disables it."`
 	SharedPorts     bool     `toml:"shared_ports" console:"true" doc:"Also serve TURN over UDP on media.port, and over TCP and TLS on server.listen."`
 	Realm           string   `toml:"realm" console:"true" doc:"Authentication realm of users and secrets."`
-	Users           []string `toml:"users" console:"true" secret:"true" doc:"Static credentials, each as \"name:password\", or as \"name:0xKEY\" with the hexadecimal MD5 of name:realm:password. Reloaded on SIGHUP."`
-	Secrets         []string `toml:"secrets" console:"true" secret:"true" doc:"Shared secrets for time-limited credentials (coturn's static-auth-secret), at least 16 characters each. All of them are accepted, so a secret can be rotated. Reloaded on SIGHUP."`
+	Users           []string `toml:"users" reload:"true" console:"true" secret:"true" doc:"Static credentials, each as \"name:password\", or as \"name:0xKEY\" with the hexadecimal MD5 of name:realm:password. Reloaded on SIGHUP."`
+	Secrets         []string `toml:"secrets" reload:"true" console:"true" secret:"true" doc:"Shared secrets for time-limited credentials (coturn's static-auth-secret), at least 16 characters each. All of them are accepted, so a secret can be rotated. Reloaded on SIGHUP."`
 	RelayAddresses  []string `toml:"relay_addresses" doc:"Local addresses to relay from. A client gets the one that it called, or else the first of the family. Empty selects the machine's public address of each family, or else its first."`
 	FirstPort       int      `toml:"first_port" console:"true" doc:"Lowest UDP or TCP port of relayed addresses; at least 1024."`
 	LastPort        int      `toml:"last_port" console:"true" doc:"Highest port of relayed addresses."`
-	AllowPeers      []string `toml:"allow_peers" doc:"Peer networks, such as \"10.1.0.0/16\", to relay to even though they are private or local to this machine. An entry such as \"203.0.113.5:10000\" or \"self:20000-40000\" opens only those UDP ports; self stands for this machine, also behind a 1:1 NAT. The entry \"allocations\" lets clients reach each other even if deny_peers covers this machine."`
-	DenyPeers       []string `toml:"deny_peers" doc:"Peer networks not to relay to."`
-	Allocations     int      `toml:"allocations" console:"true" doc:"Maximum number of concurrent allocations."`
-	UserAllocations int      `toml:"user_allocations" console:"true" doc:"Maximum number of concurrent allocations per user."`
-	Alternates      []string `toml:"alternate_servers" doc:"Servers, each as \"address:port\", to redirect clients to when all allocations are in use. Unlike coturn's alternate-server, this does not redirect while there is capacity."`
-	UserBytes       int      `toml:"user_bytes_per_second" console:"true" doc:"Bandwidth limit per user, for both directions together. 0 means no limit."`
-	TotalBytes      int      `toml:"total_bytes_per_second" console:"true" doc:"Bandwidth limit for all users together. 0 means no limit."`
+	AllowPeers      []string `toml:"allow_peers" reload:"true" doc:"Peer networks, such as \"10.1.0.0/16\", to relay to even though they are private or local to this machine. An entry such as \"203.0.113.5:10000\" or \"self:20000-40000\" opens only those UDP ports; self stands for this machine, also behind a 1:1 NAT. The entry \"allocations\" lets clients reach each other even if deny_peers covers this machine. Reloaded on SIGHUP."`
+	DenyPeers       []string `toml:"deny_peers" reload:"true" doc:"Peer networks not to relay to. Reloaded on SIGHUP."`
+	Allocations     int      `toml:"allocations" reload:"true" console:"true" doc:"Maximum number of concurrent allocations. Reloaded on SIGHUP."`
+	UserAllocations int      `toml:"user_allocations" reload:"true" console:"true" doc:"Maximum number of concurrent allocations per user. Reloaded on SIGHUP."`
+	Alternates      []string `toml:"alternate_servers" reload:"true" doc:"Servers, each as \"address:port\", to which clients over UDP and TCP are redirected while this one is full or draining. Unlike coturn's alternate-server, this does not redirect at other times. Reloaded on SIGHUP."`
+	TLSAlternates   []string `toml:"tls_alternate_servers" reload:"true" doc:"Like alternate_servers, for clients over TLS and DTLS. If a server's certificate has another name than this one's, append it: \"198.51.100.7:5349#turn2.example.org\". Reloaded on SIGHUP."`
+	UserBytes       int      `toml:"user_bytes_per_second" reload:"true" console:"true" doc:"Bandwidth limit per user, for both directions together. 0 means no limit. Reloaded on SIGHUP."`
+	TotalBytes      int      `toml:"total_bytes_per_second" reload:"true" console:"true" doc:"Bandwidth limit for all users together. 0 means no limit. Reloaded on SIGHUP."`
 	Engine          string   `toml:"engine" doc:"Engine that relays channels bound over UDP. \"auto\": eBPF in the kernel on Linux 6.6 or later, where it is permitted and the interface supports it, otherwise \"batch\". \"tcx\": eBPF in the kernel, on Linux 6.1 or later; startup fails if it is unavailable. \"xdp\": like \"tcx\", but in the network driver where supported, which costs less CPU; some drivers are known to fail with XDP, so test yours. \"batch\": batched relaying in user space. \"off\": no offload; the TURN server relays each packet. The doctor command reports the engine in use."`
 	Guard           bool     `toml:"guard" doc:"Filter UDP traffic to turn.listen with eBPF. From sources without an allocation, packets other than STUN are dropped and STUN is limited to 100 packets/s per address. Clients with an allocation are never filtered. Takes effect only while the kernel relays."`
-	AllowSources    []string `toml:"allow_sources" doc:"Source networks that are exempt from the rate limits of the guard and the server."`
-	DenySources     []string `toml:"deny_sources" doc:"Source networks that may not use TURN over any transport, with or without the guard. They can still join meetings. The longest matching prefix of deny_sources and allow_sources applies."`
-	Realms          []Realm  `toml:"realms" doc:"Additional realms, each a [[turn.realms]] table with these keys: name; serves (the local addresses, TLS server names and origins that select the realm); and its own users, secrets, allow_peers, deny_peers, allocations, user_allocations, user_bytes_per_second and total_bytes_per_second."`
+	AllowSources    []string `toml:"allow_sources" reload:"true" doc:"Source networks that are exempt from the rate limits of the guard and the server. Reloaded on SIGHUP."`
+	DenySources     []string `toml:"deny_sources" reload:"true" doc:"Source networks that may not use TURN over any transport, with or without the guard. They can still join meetings. The longest matching prefix of deny_sources and allow_sources applies. Reloaded on SIGHUP."`
+	Realms          []Realm  `toml:"realms" doc:"Additional realms, each a [[turn.realms]] table with these keys: name; serves (the local addresses, TLS server names and origins that select the realm); and its own users, secrets, allow_peers, deny_peers, allocations, user_allocations, user_bytes_per_second and total_bytes_per_second. SIGHUP reloads all of these but name and serves."`
 
 	// The keys of embedded structs belong to the same table.
 	TURNNetwork
@@ -272,7 +273,7 @@ func Default() Config {
 			},
 			TURN: TURN{
 				Listen: ":3478", TLSListen: ":5349", SharedPorts: true, Realm: "sotto", Users: []string{}, Secrets: []string{}, RelayAddresses: []string{},
-				FirstPort: 49152, LastPort: 65535, AllowPeers: []string{}, DenyPeers: []string{}, Allocations: 10000, UserAllocations: 20, Alternates: []string{}, Engine: EngineAuto,
+				FirstPort: 49152, LastPort: 65535, AllowPeers: []string{}, DenyPeers: []string{}, Allocations: 10000, UserAllocations: 20, Alternates: []string{}, TLSAlternates: []string{}, Engine: EngineAuto,
 				Guard: true, AllowSources: []string{}, DenySources: []string{}, Realms: []Realm{},
 				TURNNetwork: defaultTURNNetwork(), TURNAccess: TURNAccess{DisableTransports: []string{}, DisableTCPRelay: true},
 			},
@@ -323,8 +324,7 @@ func ResolveDataDir(configured string, getenv func(string) string, uid int) (str
 	return dir, nil
 }
 
-// NeedsRestart returns the keys in which two static parts differ: those that
-// a reload cannot take over.
+// NeedsRestart returns the keys in which two static parts differ.
 func NeedsRestart(running, wanted Static) []string {
 	var keys []string
 	now := map[string]any{}

@@ -12,6 +12,7 @@ import (
 //	doc:"text"     its description
 //	secret:"true"  the value is never printed, and can be read from a file named by name_file
 //	file:"read"    the value is the path of a file that the server must be able to read
+//	reload:"true"  SIGHUP applies the key, although its table is static
 //	console:"true" the console can store the key, so a hostile appliance chooses its value (see WithStored)
 //	console:"live" the same, for a key that the server reads at each use
 
@@ -89,4 +90,26 @@ func visitStrings(v reflect.Value, tag reflect.StructTag, visit func(reflect.Val
 			visitStrings(v.FieldByIndex(f.Index), f.Tag, visit)
 		}
 	}
+}
+
+// WithReloaded returns the settings that are in effect after a reload. Realms are matched by name, and
+// keep what selects them.
+func (s Static) WithReloaded(next Static) Static {
+	wanted := map[string]reflect.Value{}
+	for e := range entries(next) {
+		wanted[e.key] = e.value
+	}
+	for e := range entries(&s) {
+		if e.tag.Get("reload") == "true" {
+			e.value.Set(wanted[e.key])
+		}
+	}
+	s.TURN.Realms = slices.Clone(s.TURN.Realms)
+	for i, running := range s.TURN.Realms {
+		if j := slices.IndexFunc(next.TURN.Realms, func(r Realm) bool { return r.Name == running.Name }); j >= 0 {
+			s.TURN.Realms[i] = next.TURN.Realms[j]
+			s.TURN.Realms[i].Serves = running.Serves
+		}
+	}
+	return s
 }

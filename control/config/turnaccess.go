@@ -4,13 +4,14 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"strings"
 
 	"github.com/sotto-edge/sotto/internal/format/portrange"
 )
 
 // TURNAccess holds the keys of the [turn] table that restrict transports and peers.
 type TURNAccess struct {
-	AllowOverridesDeny bool     `toml:"allow_overrides_deny" doc:"Let a network in allow_peers override a wider one in deny_peers, in every realm: the longest matching prefix applies. If false, deny_peers always wins."`
+	AllowOverridesDeny bool     `toml:"allow_overrides_deny" reload:"true" doc:"Let a network in allow_peers override a wider one in deny_peers, in every realm: the longest matching prefix applies. If false, deny_peers always wins. Reloaded on SIGHUP."`
 	DisableTransports  []string `toml:"disable_transports" doc:"Transports that clients may not use, out of \"udp\", \"tcp\", \"tls\" and \"dtls\". Their ports are not opened. Traffic to peers is not affected."`
 	DetectTLS          bool     `toml:"detect_tls" doc:"Accept both plain TCP and TLS on every TCP port of TURN, as coturn does, so that one port can serve turn: and turns: URLs."`
 	DisableTCPRelay    bool     `toml:"disable_tcp_relay" doc:"Refuse TCP allocations (RFC 6062), with which clients open TCP connections to peers. WebRTC does not use them. Clients can still connect over TCP."`
@@ -106,4 +107,33 @@ func parsePeerNetwork(text string) (p netip.Prefix, mapped bool) {
 		p = netip.PrefixFrom(p.Addr().Unmap(), p.Bits()-96)
 	}
 	return p.Masked(), mapped
+}
+
+// ParseAlternate parses an entry of turn.alternate_servers or turn.tls_alternate_servers. domain is empty
+// unless the entry names one.
+func ParseAlternate(text string) (server netip.AddrPort, domain string, ok bool) {
+	address, domain, named := strings.Cut(text, "#")
+	server, err := netip.ParseAddrPort(address)
+	if err != nil || server.Port() == 0 || server.Addr().Zone() != "" || named && !isHostName(domain) {
+		return netip.AddrPort{}, "", false
+	}
+	return netip.AddrPortFrom(server.Addr().Unmap(), server.Port()), strings.TrimSuffix(domain, "."), true
+}
+
+func (t TURN) validateAlternates(wrong func(key, format string, args ...any)) {
+	for _, text := range t.Alternates {
+		if _, domain, ok := ParseAlternate(text); !ok || domain != "" {
+			wrong("turn.alternate_servers", "%q: want an address with a port, such as 198.51.100.7:3478", text)
+		}
+	}
+	for _, text := range t.TLSAlternates {
+		if _, _, ok := ParseAlternate(text); !ok {
+			wrong("turn.tls_alternate_servers", "%q: want an address with a port and optionally a name, such as 198.51.100.7:5349#turn2.example.org", text)
+		}
+	}
+}
+
+// ServesTLS reports whether one of the TURN ports presents a certificate.
+func (t TURN) ServesTLS() bool {
+	return t.DetectTLS || (t.TLSListen != "" || len(t.AdditionalTLSListen) > 0) && (t.Serves("tls") || t.Serves("dtls"))
 }

@@ -252,11 +252,7 @@ func (t TURN) validate(wrong func(key, format string, args ...any)) {
 			wrong("turn.relay_addresses", "%q: want an address of this machine", a)
 		}
 	}
-	for _, a := range t.Alternates {
-		if to, err := netip.ParseAddrPort(a); err != nil || to.Port() == 0 || to.Addr().Zone() != "" {
-			wrong("turn.alternate_servers", "%q: want an address with a port, such as 198.51.100.7:3478", a)
-		}
-	}
+	t.validateAlternates(wrong)
 	for key, all := range map[string][]string{"turn.allow_sources": t.AllowSources, "turn.deny_sources": t.DenySources} {
 		for _, p := range all {
 			if _, err := netip.ParsePrefix(p); err != nil {

@@ -24,6 +24,8 @@ type Instance struct {
 	URL   string `json:"url"`
 	Admin string `json:"admin"`
 	Media string `json:"media"` // address of the media port
+	// RelayOnly is set by a process that serves only TURN. Its Admin is empty without --admin.
+	RelayOnly bool `json:"relayOnly,omitempty"`
 }
 
 func instanceFile(dir string) string { return filepath.Join(dir, "node.json") }

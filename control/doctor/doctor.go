@@ -109,13 +109,8 @@ type Engine struct {
 
 // Examine runs all checks, in the order in which they matter.
 func Examine(cfg Config) []Line {
-	var lines []Line
-	add := func(check string, found ...Line) {
-		for _, l := range found {
-			l.Check = check
-			lines = append(lines, l)
-		}
-	}
+	var lines report
+	add := lines.add
 	now, synchronised, clockErr := cfg.Machine.Clock()
 	add("clock", clock(now, synchronised, clockErr))
 	add("data folder", dataFolder(cfg))
@@ -135,9 +130,9 @@ func Examine(cfg Config) []Line {
 			add("udp offload", offload(media))
 		}
 	}
-	add("addresses", addresses(cfg)...)
+	add("addresses", addresses(cfg, "for participants outside this network, forward the media port")...)
 	add("certificate", certificate(cfg, now)...)
-	add("open files", openFiles(cfg))
+	add("open files", checkOpenFiles(cfg, cfg.Config.Media.MaxSessions, "media.max_sessions"))
 	add("media steering", steering(cfg.Steering))
 	add("turn engine", turnEngine(cfg.Engine))
 	add("turn firewall", describeFirewallBypass(cfg.Engine))
@@ -147,13 +142,19 @@ func Examine(cfg Config) []Line {
 	for _, b := range cfg.Backups {
 		add("backup of "+b.Of, regularBackup(b, now, cfg.RunningPID != 0))
 	}
-	kept := lines[:0]
+	return lines
+}
+
+// report collects the lines of the checks.
+type report []Line
+
+// add appends the lines of a check, except for empty ones.
+func (r *report) add(check string, lines ...Line) {
 	for _, l := range lines {
-		if l.Status != "" {
-			kept = append(kept, l)
+		if l.Check = check; l.Status != "" {
+			*r = append(*r, l)
 		}
 	}
-	return kept
 }
 
 // Worst returns the gravest verdict.
@@ -208,14 +209,18 @@ func dataFolder(cfg Config) Line {
 }
 
 func tcpPort(cfg Config, addr, key string) Line {
-	err := cfg.Machine.ListenTCP(addr)
+	return describePort(cfg, addr, key, "ss -ltnp", cfg.Machine.ListenTCP(addr))
+}
+
+// describePort returns the line for an attempt to listen. tool shows the process that has the port.
+func describePort(cfg Config, addr, key, tool string, err error) Line {
 	switch {
 	case err == nil:
 		return Line{Status: OK, Found: addr + " is free"}
 	case cfg.RunningPID != 0 && errors.Is(err, syscall.EADDRINUSE):
-		return Line{Status: OK, Found: fmt.Sprintf("%s is in use by the running appliance (process %d)", addr, cfg.RunningPID)}
+		return Line{Status: OK, Found: fmt.Sprintf("%s is in use by the running server (process %d)", addr, cfg.RunningPID)}
 	}
-	return portTrouble(addr, key, "ss -ltnp", err)
+	return portTrouble(addr, key, tool, err)
 }
 
 func portTrouble(addr, key, who string, err error) Line {
@@ -266,7 +271,7 @@ func mediaPort(cfg Config, m Media, err error) Line {
 	case err == nil:
 		return Line{Status: OK, Found: port + " is free"}
 	case cfg.RunningPID != 0 && errors.Is(err, syscall.EADDRINUSE):
-		return Line{Status: OK, Found: fmt.Sprintf("%s is in use by the running appliance (process %d)", port, cfg.RunningPID)}
+		return Line{Status: OK, Found: fmt.Sprintf("%s is in use by the running server (process %d)", port, cfg.RunningPID)}
 	}
 	return portTrouble(port, "media.port", "ss -lunp", err)
 }
@@ -312,7 +317,8 @@ func offload(m Media) Line {
 	return Line{Status: Warn, Found: "no GSO", Do: "use Linux 4.18 or later: GSO lowers the CPU cost of sending"}
 }
 
-func addresses(cfg Config) []Line {
+// addresses warns if only the local network can connect. forwarding begins the remedy for that.
+func addresses(cfg Config, forwarding string) []Line {
 	all, err := cfg.Machine.Addresses()
 	if bound, _ := netip.ParseAddr(cfg.Config.Media.BindAddress); bound.IsValid() {
 		all = []netip.Addr{bound.Unmap()}
@@ -338,7 +344,7 @@ func addresses(cfg Config) []Line {
 	case len(public) == 0:
 		return []Line{{
 			Status: Warn, Found: strings.Join(offered, ", ") + ": private addresses only",
-			Do: "for participants outside this network, forward the media port and add the public address to media.public_addresses",
+			Do: forwarding + " and add the public address to media.public_addresses",
 		}}
 	}
 	return []Line{{Status: OK, Found: strings.Join(append(offered, cfg.Config.Media.PublicAddresses...), ", ")}}
@@ -362,11 +368,11 @@ func certificate(cfg Config, now time.Time) []Line {
 	case now.After(leaf.NotAfter) && !own:
 		lines = append(lines, Line{Status: OK, Found: "self-signed, expired on " + until + ", will be replaced at the next start"})
 	case now.After(leaf.NotAfter):
-		lines = append(lines, Line{Status: Fail, Found: "expired on " + until, Do: "renew it; the appliance reloads the files automatically"})
+		lines = append(lines, Line{Status: Fail, Found: "expired on " + until, Do: "renew it; the server reloads the files automatically"})
 	case now.Before(leaf.NotBefore):
 		lines = append(lines, Line{Status: Fail, Found: "not valid before " + leaf.NotBefore.UTC().Format("2006-01-02"), Do: "check the clock, or use another certificate"})
 	case own && now.After(leaf.NotAfter.Add(-14*24*time.Hour)):
-		lines = append(lines, Line{Status: Warn, Found: "expires on " + until, Do: "renew it; the appliance reloads the files automatically"})
+		lines = append(lines, Line{Status: Warn, Found: "expires on " + until, Do: "renew it; the server reloads the files automatically"})
 	case !own:
 		lines = append(lines, Line{Status: OK, Found: "self-signed, valid until " + until + "; browsers show a warning"})
 	default:
@@ -377,7 +383,7 @@ func certificate(cfg Config, now time.Time) []Line {
 		if err := leaf.VerifyHostname(u.Hostname()); err != nil {
 			do := "use a certificate for " + u.Hostname()
 			if !own {
-				do = "restart the appliance to replace it"
+				do = "restart the server to replace it"
 			}
 			lines = append(lines, Line{Status: Warn, Found: "does not match server.url: " + err.Error(), Do: do})
 		}
@@ -385,16 +391,15 @@ func certificate(cfg Config, now time.Time) []Line {
 	return lines
 }
 
-// openFiles wants a descriptor for the socket of each participant, and some
-// for everything else.
-func openFiles(cfg Config) Line {
+// checkOpenFiles wants the descriptors that a key needs, and some for everything else.
+func checkOpenFiles(cfg Config, needed int, key string) Line {
 	limit, err := cfg.Machine.Files().Limit()
-	want := uint64(cfg.Config.Media.MaxSessions) + 256
+	want := uint64(needed) + 256
 	switch {
 	case err != nil:
 		return Line{Status: OK, Found: "the system does not report the limit"}
 	case limit < want:
-		return Line{Status: Warn, Found: fmt.Sprintf("limit %d", limit), Do: fmt.Sprintf("raise it to %d (ulimit -n, or LimitNOFILE= in systemd), or lower media.max_sessions", want)}
+		return Line{Status: Warn, Found: fmt.Sprintf("limit %d", limit), Do: fmt.Sprintf("raise it to %d (ulimit -n, or LimitNOFILE= in systemd), or lower %s", want, key)}
 	}
 	return Line{Status: OK, Found: fmt.Sprintf("limit %d", limit)}
 }

@@ -9,6 +9,7 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"time"
 
@@ -29,7 +30,10 @@ type Files interface {
 }
 
 // Here is the machine that the program runs on.
-type Here struct{}
+type Here struct {
+	// ServerPID is the running server, whose limits may differ from this process's; 0: none.
+	ServerPID int
+}
 
 // ListenTCP implements Machine.
 func (Here) ListenTCP(addr string) error {
@@ -87,9 +91,9 @@ func (Here) Clock() (time.Time, bool, error) {
 }
 
 // Files implements Machine.
-func (Here) Files() Files { return localFiles{} }
+func (h Here) Files() Files { return localFiles{h.ServerPID} }
 
-type localFiles struct{}
+type localFiles struct{ serverPID int }
 
 func (localFiles) Mode(name string) (fs.FileMode, error) {
 	info, err := os.Stat(name)
@@ -131,4 +135,11 @@ func (localFiles) Certificate(files config.TLS, dataDir string) (*x509.Certifica
 	return x509.ParseCertificate(block.Bytes)
 }
 
-func (localFiles) Limit() (uint64, error) { return openFileLimit() }
+func (f localFiles) Limit() (uint64, error) {
+	limits, _ := os.ReadFile(fmt.Sprintf("/proc/%d/limits", f.serverPID)) // empty without a server
+	_, line, _ := strings.Cut(string(limits), "\nMax open files")
+	if fields := strings.Fields(line); len(fields) > 0 {
+		return strconv.ParseUint(fields[0], 10, 64)
+	}
+	return openFileLimit()
+}

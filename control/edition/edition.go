@@ -37,7 +37,7 @@ func (e Edition) RenameCommands(message string) string {
 		}
 	case TURN: // messages quote `sotto serve` where they need the admin listener
 		pairs = []string{
-			"`sotto serve", "`sotto-turn serve --admin", "`sotto turn", "`sotto-turn serve",
+			"`sotto serve", "`sotto-turn serve --admin", "`sotto turn", "`sotto-turn serve", "`sotto doctor", "`sotto-turn doctor",
 			"`sotto setup kernel-forwarding on`", "it as a service with `sotto-turn setup`", "core.kernelForwarding", "kernelForwarding",
 		}
 	}

@@ -13,6 +13,15 @@ import (
 // StartupGrace is how long a service may be unavailable before that is a fault.
 const StartupGrace = 15 * time.Second
 
+// WaitingPrefix begins the readiness error of a service that cannot start until the operator has acted.
+const WaitingPrefix = "waiting for the operator: "
+
+// DatabaseRemedy is the remedy for an unavailable database if the cause is not known.
+const DatabaseRemedy = "check that PostgreSQL runs, has a primary and accepts connections from this host; no restart is needed"
+
+// RelayDraining is the line of /readyz while TURN accepts no new allocations.
+const RelayDraining = "turn: draining"
+
 const remedyMark = "; remedy: "
 
 // Fault is a condition that needs the operator. Its Kind says whether it is only advice.

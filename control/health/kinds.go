@@ -27,6 +27,7 @@ const (
 	KMSDomainWrong       Kind = "kms_domain_wrong"
 	ClockWrong           Kind = "clock_wrong"
 	MediaAddressWrong    Kind = "media_address_wrong"
+	RelayAddressMissing  Kind = "relay_address_missing"
 	MailFailing          Kind = "mail_failing"
 	SettingsNotApplied   Kind = "settings_not_applied"
 	StorageFull          Kind = "storage_full"
@@ -55,7 +56,7 @@ var (
 		CrashLoop, ServiceNotReady, DatabaseUnavailable, DatabaseLost, DatabaseRewound, DiskFull, CertificateInvalid, Overloaded,
 		BackupMissing, ConnectorNotApproved, ServiceMissing, DLPWithoutProvider, KMSDomainWrong, MailFailing, SettingsNotApplied, ServiceFailing,
 		BackupLinesOverlap,
-		LocalCopyUnusable,
+		LocalCopyUnusable, RelayAddressMissing,
 		ClockWrong, MediaAddressWrong, StorageFull, DependencyFailing,
 	}
 	adviceKinds = []Kind{

@@ -92,6 +92,22 @@ func (m *Monitor) Faults() []Fault { return m.listFindings(false) }
 // Advice returns the current advice.
 func (m *Monitor) Advice() []Fault { return m.listFindings(true) }
 
+// DescribeFaults returns the lines of /readyz, and whether a fault makes the node unready.
+func (m *Monitor) DescribeFaults() (lines []string, unready bool) {
+	for _, fault := range m.Faults() {
+		lines, unready = append(lines, fault.String()), unready || fault.Unready
+	}
+	return lines, unready
+}
+
+// DescribeAdvice returns the further lines of /readyz?strict.
+func (m *Monitor) DescribeAdvice() (lines []string) {
+	for _, advice := range m.Advice() {
+		lines = append(lines, advice.String())
+	}
+	return lines
+}
+
 func (m *Monitor) listFindings(advice bool) (findings []Fault) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -170,6 +186,8 @@ func (s *source) selectDue(findings []Fault, now time.Time) (due []Fault) {
 
 func (m *Monitor) logChange(f Fault, active bool) {
 	switch advice := f.Kind.IsAdvice(); {
+	case f.Kind == CertificateWarning && active: // it becomes a fault unless someone acts
+		m.log.Warn("advice applies", "advice", f.Kind, "subject", f.Subject, "found", f.Found, "remedy", f.Remedy)
 	case advice && active:
 		m.log.Info("advice applies", "advice", f.Kind, "subject", f.Subject, "found", f.Found, "remedy", f.Remedy)
 	case advice:

@@ -72,7 +72,7 @@ func (all Descriptors) ListLosses(ctx context.Context) (faults []health.Fault) {
 			continue
 		}
 		if err := d.Data.LossMarker().Probe(ctx); errors.Is(err, lossmarker.ErrLost) {
-			faults = append(faults, *describeLoss(d.Name, errors.New(WaitingPrefix+err.Error())))
+			faults = append(faults, *describeLoss(d.Name, errors.New(health.WaitingPrefix+err.Error())))
 		}
 	}
 	return faults
@@ -83,7 +83,7 @@ func describeLoss(service string, readiness error) *health.Fault {
 	if readiness == nil {
 		return nil
 	}
-	found, lost := strings.CutPrefix(readiness.Error(), WaitingPrefix+lossmarker.ErrLost.Error()+": ")
+	found, lost := strings.CutPrefix(readiness.Error(), health.WaitingPrefix+lossmarker.ErrLost.Error()+": ")
 	if !lost {
 		return nil
 	}

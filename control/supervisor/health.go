@@ -11,15 +11,11 @@ import (
 	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
-// WaitingPrefix begins the readiness error of a service that cannot start until the operator has
-// followed the instruction in the rest of the error.
-const WaitingPrefix = "waiting for the operator: "
-
 var errNotStarted = errors.New("not started")
 
-// IsWaiting reports whether a readiness error has WaitingPrefix.
+// IsWaiting reports whether a readiness error has health.WaitingPrefix.
 func IsWaiting(readiness error) bool {
-	return readiness != nil && strings.HasPrefix(readiness.Error(), WaitingPrefix)
+	return readiness != nil && strings.HasPrefix(readiness.Error(), health.WaitingPrefix)
 }
 
 // readState returns the state of the service, and whether it should be running.

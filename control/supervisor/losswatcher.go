@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"sync/atomic"
 
+	"github.com/sotto-edge/sotto/control/health"
 	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/internal/storage/store/lossmarker"
 	"github.com/sotto-edge/sotto/internal/system/run"
@@ -52,7 +53,7 @@ func (w *LossWatcher) Start(group *run.Group, marker lossmarker.Marker, log *slo
 func (w *LossWatcher) Guard(ready func() error) func() error {
 	return func() error {
 		if loss := w.loss.Load(); loss != nil {
-			return fmt.Errorf("%s%w", WaitingPrefix, *loss)
+			return fmt.Errorf("%s%w", health.WaitingPrefix, *loss)
 		}
 		return ready()
 	}

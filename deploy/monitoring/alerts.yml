@@ -76,6 +76,20 @@ groups:
         annotations:
           summary: "Less than 2 GiB is free in the data directory."
           description: "Free space: backups stop at 512 MiB."
+      - alert: SottoMemoryHigh
+        expr: process_resident_memory_bytes / sotto_memory_limit_bytes > 0.8
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The server uses more than 80 % of its memory."
+          description: "Add memory or raise its limit, or lower media.max_sessions and turn.allocations."
+      - alert: SottoTURNDraining
+        expr: sotto_turn_draining == 1
+        for: 12h
+        labels: {severity: warning}
+        annotations:
+          summary: "TURN has accepted no new allocations for twelve hours."
+          description: "Finish the maintenance, or run ctl turn drain --cancel."
       - alert: SottoServiceRestarting
         expr: increase(sotto_service_starts_total[15m]) > 3
         labels: {severity: warning}
@@ -263,6 +277,13 @@ groups:
         annotations:
           summary: "The node does not offer a public address of its own for media."
           description: "/readyz and sotto doctor name the remedy."
+      - alert: SottoRelayAddressMissing
+        expr: sotto_fault{fault="relay_address_missing"} == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The machine lacks an address that TURN should relay from."
+          description: "Assign the address, or correct turn.relay_addresses."
       - alert: SottoMailFailing
         expr: sotto_fault{fault="mail_failing"} == 1
         for: 15m

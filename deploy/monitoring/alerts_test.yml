@@ -18,6 +18,59 @@ tests:
     alert_rule_test:
       - alertname: SottoDown
         eval_time: 30m
+  - name: SottoMemoryHigh
+    interval: 1m
+    input_series:
+      - {series: 'process_resident_memory_bytes', values: '900x40'}
+      - {series: 'sotto_memory_limit_bytes', values: '1000x40'}
+    alert_rule_test:
+      - alertname: SottoMemoryHigh
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations: {summary: "The server uses more than 80 % of its memory.", description: "Add memory or raise its limit, or lower media.max_sessions and turn.allocations."}
+  - name: SottoMemoryHigh is quiet
+    interval: 1m
+    input_series:
+      - {series: 'process_resident_memory_bytes', values: '700x40'}
+      - {series: 'sotto_memory_limit_bytes', values: '1000x40'}
+    alert_rule_test:
+      - alertname: SottoMemoryHigh
+        eval_time: 30m
+  - name: SottoTURNDraining
+    interval: 1m
+    input_series:
+      - {series: 'sotto_turn_draining', values: '1x800'}
+    alert_rule_test:
+      - alertname: SottoTURNDraining
+        eval_time: 13h
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations: {summary: "TURN has accepted no new allocations for twelve hours.", description: "Finish the maintenance, or run ctl turn drain --cancel."}
+  - name: SottoTURNDraining is quiet
+    interval: 1m
+    input_series:
+      - {series: 'sotto_turn_draining', values: '0x200 1x600'}
+    alert_rule_test:
+      - alertname: SottoTURNDraining
+        eval_time: 13h
+  - name: SottoRelayAddressMissing
+    interval: 1m
+    input_series:
+      - {series: 'sotto_fault{fault="relay_address_missing"}', values: '1x40'}
+    alert_rule_test:
+      - alertname: SottoRelayAddressMissing
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: critical, fault: "relay_address_missing"}
+            exp_annotations: {summary: "The machine lacks an address that TURN should relay from.", description: "Assign the address, or correct turn.relay_addresses."}
+  - name: SottoRelayAddressMissing is quiet
+    interval: 1m
+    input_series:
+      - {series: 'sotto_fault{fault="relay_address_missing"}', values: '0x40'}
+    alert_rule_test:
+      - alertname: SottoRelayAddressMissing
+        eval_time: 30m
   - name: SottoFault
     interval: 1m
     input_series:

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/sotto-edge/sotto/control/checkup"
 	"github.com/sotto-edge/sotto/control/doctor"
 	"github.com/sotto-edge/sotto/control/health"
 )
@@ -26,7 +27,7 @@ func examineConnectors(connectors []health.Connector) (lines []doctor.Line) {
 	checking.Wait()
 	for i, c := range connectors {
 		approval, err := approvals[i], errs[i]
-		line := formatFault(c.DescribeRefusal(approval))
+		line := checkup.FormatFault(c.DescribeRefusal(approval))
 		switch _, answered := errors.AsType[CertificationError](err); {
 		case answered:
 			line.Found, line.Do = err.Error(), "a connector is certified only with a running, unsealed KMS and an identity service"

@@ -97,7 +97,7 @@ func (d *diagnostics) RunDoctor() (findings []adminops.Finding) {
 func (d *diagnostics) readRunningConfig() config.Config {
 	cfg := d.cfg.Settings
 	if reloaded := d.cfg.Reloaded(); reloaded != nil {
-		cfg.Live, cfg.TURN.Users, cfg.TURN.Secrets = reloaded.Live, reloaded.TURN.Users, reloaded.TURN.Secrets
+		cfg.Live, cfg.Static = reloaded.Live, cfg.WithReloaded(reloaded.Static)
 	}
 	return cfg
 }

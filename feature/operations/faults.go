@@ -9,7 +9,6 @@ import (
 
 	"github.com/sotto-edge/sotto/control/adminops"
 	"github.com/sotto-edge/sotto/control/health"
-	"github.com/sotto-edge/sotto/control/tlscert"
 	"github.com/sotto-edge/sotto/feature/cluster/member"
 	"github.com/sotto-edge/sotto/internal/format/oneline"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
@@ -21,8 +20,6 @@ import (
 	"github.com/sotto-edge/sotto/sfu"
 )
 
-const databaseRemedy = "check that PostgreSQL runs, has a primary and accepts connections from this host; no restart is needed"
-
 // addHealthChecks adds the checks of the node itself. They must not run before the services are set up.
 func addHealthChecks(cfg *Config, monitor *health.Monitor) {
 	cfg.Metrics.GaugeFunc("sotto_disk_free_bytes", "Free space in the file system of the data directory.", func() float64 {
@@ -30,6 +27,7 @@ func addHealthChecks(cfg *Config, monitor *health.Monitor) {
 		return float64(free)
 	})
 	monitor.ExposeMetrics(cfg.Metrics)
+	monitor.WatchCertificate(cfg.Certificate, len(cfg.Settings.Server.TrustedProxies) == 0, cfg.Metrics) // a proxy shows clients its own
 	monitor.AddCheck(time.Second, func(context.Context) []health.Fault { return listFaults(cfg, time.Now()) })
 	var lastBackups atomic.Pointer[[]adminops.BackupStatus] // so that a hung share delays no other service's finding
 	lastBackups.Store(new([]adminops.BackupStatus))
@@ -66,7 +64,7 @@ func listFaults(cfg *Config, now time.Time) []health.Fault {
 		})
 	} else if !cfg.Database.Available() {
 		faults = append(faults, health.Fault{
-			Kind: health.DatabaseUnavailable, Subject: "database", Found: "store.database does not answer", Remedy: databaseRemedy,
+			Kind: health.DatabaseUnavailable, Subject: "database", Found: "store.database does not answer", Remedy: health.DatabaseRemedy,
 		})
 	} else if cfg.Database.Writes.Ready() != nil {
 		faults = append(faults, health.Fault{
@@ -79,16 +77,6 @@ func listFaults(cfg *Config, now time.Time) []health.Fault {
 	}
 	if _, fault := checkDataDisks(cfg.DataDir); fault != nil {
 		faults = append(faults, *fault)
-	}
-	status := cfg.Certificate.Status()
-	if problem := status.Check(now); problem != nil && problem.Fatal {
-		faults = append(faults, health.Fault{
-			Kind: health.CertificateInvalid, Subject: "certificate", Found: problem.Found, Remedy: problem.Remedy,
-			// An ACME challenge must still reach this node, and a proxy shows clients its own certificate.
-			Unready: status.Origin == tlscert.OriginFile && len(cfg.Settings.Server.TrustedProxies) == 0,
-		})
-	} else if problem != nil {
-		faults = append(faults, health.Fault{Kind: health.CertificateWarning, Subject: "certificate", Found: problem.Found, Remedy: problem.Remedy})
 	}
 	return append(faults, listOverloadFaults(cfg.Media.Load())...)
 }
@@ -145,14 +133,6 @@ func checkDataDisks(dir string) (least int64, _ *health.Fault) {
 		}
 	}
 	return least, nil
-}
-
-// describeFindings returns the lines of /readyz, and whether one of them makes the node unready.
-func describeFindings(findings []health.Fault) (lines []string, unready bool) {
-	for _, fault := range findings {
-		lines, unready = append(lines, fault.String()), unready || fault.Unready
-	}
-	return lines, unready
 }
 
 type databaseStats struct {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/control/adminops"
+	"github.com/sotto-edge/sotto/control/checkup"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/destination"
 	"github.com/sotto-edge/sotto/control/doctor"
@@ -28,7 +29,7 @@ func TestMissingBackupFailsDoctor(t *testing.T) {
 	}, config.Backup{EveryHours: 2}, now)
 	own := []doctor.Line{{Status: doctor.OK, Check: "kms"}, {Status: doctor.Warn, Check: "backup of kms"}, {Status: doctor.OK, Check: "sip approval"}}
 	var got string
-	for _, line := range mergeFindings(own, append(findings, health.Fault{Kind: health.ConnectorNotApproved, Subject: "sip"})) {
+	for _, line := range checkup.MergeFindings(own, append(findings, health.Fault{Kind: health.ConnectorNotApproved, Subject: "sip"})) {
 		got += string(line.Status) + " " + line.Check + "; "
 	}
 	if want := "ok kms; fail backup of kms; ok sip approval; warn backup of sip; fail backup of content; "; got != want {
@@ -56,10 +57,10 @@ func TestFailedDestinationIsReportedOnce(t *testing.T) {
 
 func TestDoctorFailsForAServiceThatIsDown(t *testing.T) {
 	for found, want := range map[string]doctor.Status{
-		"not responding": doctor.Fail, seal.ErrSealed.Error(): doctor.Warn, supervisor.WaitingPrefix + "join": doctor.Warn,
+		"not responding": doctor.Fail, seal.ErrSealed.Error(): doctor.Warn, health.WaitingPrefix + "join": doctor.Warn,
 	} {
 		own := []doctor.Line{{Status: doctor.Warn, Check: "kms"}}
-		if got := doctor.Worst(mergeFindings(own, []health.Fault{{Kind: health.ServiceNotReady, Subject: "kms", Found: found}})); got != want {
+		if got := doctor.Worst(checkup.MergeFindings(own, []health.Fault{{Kind: health.ServiceNotReady, Subject: "kms", Found: found}})); got != want {
 			t.Errorf("%s: %s, want %s", found, got, want)
 		}
 	}

@@ -3,10 +3,7 @@ package operations
 import (
 	"log/slog"
 	"net/netip"
-	"os"
 	"slices"
-	"strconv"
-	"strings"
 
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/doctor"
@@ -24,7 +21,6 @@ type MediaPort struct {
 // serverMachine shows doctor the machine as the server has it, which may have fewer privileges.
 type serverMachine struct {
 	doctor.Here
-	pid  int        // 0: the server is stopped
 	port *MediaPort // nil in another process than the server's
 }
 
@@ -52,23 +48,6 @@ func (m serverMachine) Addresses() (addrs []netip.Addr, _ error) {
 		}
 	}
 	return addrs, nil
-}
-
-// Files implements doctor.Machine.
-func (m serverMachine) Files() doctor.Files { return serverFiles{m.Here.Files(), m.pid} }
-
-type serverFiles struct {
-	doctor.Files
-	pid int
-}
-
-// Limit implements doctor.Files.
-func (f serverFiles) Limit() (uint64, error) {
-	limits := process{root: os.DirFS("/"), pid: f.pid}.readFile("limits")
-	if fields := strings.Fields(findValue(limits, "Max open files", "\n")); len(fields) > 0 {
-		return strconv.ParseUint(fields[0], 10, 64)
-	}
-	return f.Files.Limit()
 }
 
 // resolvePublicAddresses returns what media.public_addresses stands for, and a warning for each name that
@@ -101,7 +80,7 @@ func (m serverMachine) resolvePublicAddresses(entries []string) (addresses []str
 
 // examineMachine runs the checks of package doctor for the server.
 func examineMachine(cfg doctor.Config, port *MediaPort) []doctor.Line {
-	machine := serverMachine{pid: cfg.RunningPID, port: port}
+	machine := serverMachine{Here: doctor.Here{ServerPID: cfg.RunningPID}, port: port}
 	addresses, warnings := machine.resolvePublicAddresses(cfg.Config.Media.PublicAddresses)
 	cfg.Machine, cfg.Config.Media.PublicAddresses = machine, addresses
 	lines := doctor.Examine(cfg)

@@ -153,11 +153,7 @@ func (cfg *Config) recordAdminRequest(r adminaccess.Record) {
 func completeAPI(cfg *Config, faults *health.Monitor) admin.Config {
 	api, events := cfg.API, cfg.Events
 	api.Ready = cfg.Ready
-	api.Faults = func() ([]string, bool) { return describeFindings(faults.Faults()) }
-	api.Sources.ListAdvice = func() []string {
-		lines, _ := describeFindings(faults.Advice())
-		return lines
-	}
+	api.Faults, api.Sources.ListAdvice = faults.DescribeFaults, faults.DescribeAdvice
 	api.Services = func() []string {
 		return slices.Concat(cfg.Services.StatusLines(faults.Faults()), describeDatabase(cfg.Database, cfg.Routing))
 	}

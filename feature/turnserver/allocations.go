@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/sotto-edge/sotto/control/admin"
+	"github.com/sotto-edge/sotto/turn/auth"
 )
 
 // Allocations implements admin.Relay.
@@ -20,6 +21,9 @@ func (s *Server) Allocations(context.Context) ([]admin.Allocation, error) {
 			Relayed: a.Relayed.String(), Protocol: "udp", Mobile: a.Mobile, Created: a.Created.UTC(), Expires: a.Expires.UTC(),
 			OverBandwidth: a.DroppedPackets, NoPermission: a.RefusedByPolicy,
 			Relays: []admin.Relayed{{Engine: "server", UpPackets: a.Up.Packets, UpBytes: a.Up.Bytes, DownPackets: a.Down.Packets, DownBytes: a.Down.Bytes}},
+		}
+		if a.Credential != auth.JoinToken {
+			v.SecretFingerprint = string(a.Credential)
 		}
 		if a.TCP {
 			v.Protocol = "tcp"

@@ -2,14 +2,13 @@ package turnserver
 
 import (
 	"encoding/hex"
-	"fmt"
 	"strings"
 	"time"
 
+	"github.com/sotto-edge/sotto/control/admin"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/auth/token"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
-	"github.com/sotto-edge/sotto/turn"
 	"github.com/sotto-edge/sotto/turn/auth"
 )
 
@@ -20,46 +19,27 @@ func IssueCredentials(cfg config.TURN, dir, user string, expires time.Time) (aut
 	if err != nil {
 		return auth.Credentials{}, err
 	}
-	s := Server{cfg: cfg}
-	if err := s.loadCredentials(seed); err != nil {
+	authority, err := newDefaultAuthority(cfg, seed, false)
+	if err != nil {
 		return auth.Credentials{}, err
 	}
-	return s.authority.Issue(user, expires)
+	return authority.Issue(user, expires)
 }
 
-// loadCredentials builds the authenticator of each realm. Two secrets derive from the seed: one signs
-// what IssueCredentials returns, and the other the participants' credentials. Nodes of every release
+// newDefaultAuthority returns the credentials of the default realm. Two secrets derive from the seed: one
+// signs what IssueCredentials returns, and the other the participants' credentials. Nodes of every release
 // sign those with the same secret, so each node accepts them and confines them to the media ports.
-func (s *Server) loadCredentials(seed token.Seed) error {
+func newDefaultAuthority(settings config.TURN, seed token.Seed, alone bool) (*auth.Authority, error) {
 	cfg := auth.Config{
-		Realm: s.cfg.Realm, Secrets: []auth.Secret{deriveSecret(seed.Derive("turn operator"))},
+		Realm: settings.Realm, Secrets: []auth.Secret{deriveSecret(seed.Derive("turn operator"))},
 		Tokens: token.NewSigner(seed.Derive("tokens")), Audiences: []token.Audience{token.Join},
 	}
-	if secret := deriveSecret(seed.Derive("turn")); s.alone {
+	if secret := deriveSecret(seed.Derive("turn")); alone {
 		cfg.Secrets = append(cfg.Secrets, secret) // there it has signed only the operator's credentials
 	} else {
 		cfg.MediaSecret = secret
 	}
-	addCredentials(&cfg, s.cfg.Users, s.cfg.Secrets)
-	var err error
-	if s.authority, err = auth.New(cfg); err != nil {
-		return err
-	}
-	for _, x := range s.cfg.Realms {
-		cfg := auth.Config{Realm: x.Name}
-		addCredentials(&cfg, x.Users, x.Secrets)
-		authority, err := auth.New(cfg)
-		if err != nil {
-			return fmt.Errorf("turn.realms: %s: %w", x.Name, err)
-		}
-		s.realms = append(s.realms, turn.Realm{
-			Auth: authority, Peers: newPeerPolicy(s.cfg.TURNAccess, x.AllowPeers, x.DenyPeers), Serves: x.Serves,
-			Limits: turn.Limits{
-				Allocations: x.Allocations, UserAllocations: x.UserAllocations, UserBytes: float64(x.UserBytes), RealmBytes: float64(x.TotalBytes),
-			},
-		})
-	}
-	return nil
+	return newAuthority(cfg, seed, settings.Users, settings.Secrets)
 }
 
 func deriveSecret(seed token.Seed) auth.Secret {
@@ -67,8 +47,9 @@ func deriveSecret(seed token.Seed) auth.Secret {
 	return auth.NewSecret(hex.EncodeToString(key[:]))
 }
 
-// addCredentials adds users and secrets from a validated configuration.
-func addCredentials(cfg *auth.Config, users, secrets []string) {
+// newAuthority completes cfg with users and secrets from a validated configuration.
+func newAuthority(cfg auth.Config, seed token.Seed, users, secrets []string) (*auth.Authority, error) {
+	cfg.NonceSecret = deriveSecret(seed.Derive("turn nonces"))
 	for _, s := range secrets {
 		cfg.Secrets = append(cfg.Secrets, auth.NewSecret(s))
 	}
@@ -76,24 +57,26 @@ func addCredentials(cfg *auth.Config, users, secrets []string) {
 		name, password, _ := strings.Cut(u, ":")
 		cfg.Users = append(cfg.Users, auth.User{Name: name, Password: auth.NewSecret(password)})
 	}
+	return auth.New(cfg)
 }
 
-// PrepareCredentials loads the users and secrets of a reloaded configuration, and returns the
-// function that applies them. Realms that were added, removed or renamed need a restart.
-func (s *Server) PrepareCredentials(cfg config.TURN) (apply func(), err error) {
-	next := Server{cfg: cfg, alone: s.alone}
-	if err := next.loadCredentials(s.seed); err != nil {
-		return nil, err
-	}
-	return func() {
-		// Replace refuses the credentials of another realm, which selects the matching one.
-		_ = s.authority.Replace(next.authority)
-		for _, running := range s.realms {
-			for _, reloaded := range next.realms {
-				_ = running.Auth.Replace(reloaded.Auth)
-			}
+// ListSecrets implements admin.LocalRelay.
+func (s *Server) ListSecrets() (all []admin.RelaySecret) {
+	list := func(authority *auth.Authority, secrets []string) {
+		for i, secret := range secrets {
+			fingerprint := auth.NewSecret(secret).Fingerprint()
+			all = append(all, admin.RelaySecret{
+				Realm: authority.Realm(), Position: i + 1, Fingerprint: string(fingerprint), LastUsed: authority.GetLastUse(fingerprint).UTC(),
+			})
 		}
-	}, nil
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	list(s.rules.Auth, s.current.TURN.Secrets)
+	for i, realm := range s.rules.Realms {
+		list(realm.Auth, s.current.TURN.Realms[i].Secrets)
+	}
+	return all
 }
 
 // IssueMediaOnly returns a participant's time-limited credentials, which reach only media ports.

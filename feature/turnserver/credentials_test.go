@@ -25,8 +25,7 @@ func TestCredentialsOfReleasedNodes(t *testing.T) {
 	must.Succeed(t, request.Parse(signed))
 	for _, alone := range []bool{false, true} {
 		s := must.Get(Open(Config{Settings: cfg, Seed: seed, Alone: alone}))(t)
-		apply := must.Get(s.PrepareCredentials(cfg.TURN))(t)
-		apply() // a reload keeps the scope
+		must.Succeed(t, s.Reload(cfg.Static, func() error { return nil })) // a reload keeps the scope
 		var scopes []bool
 		for _, c := range must.Get(s.authority.Candidates(nil, issued.Username, auth.MD5, time.Now(), false))(t) {
 			if _, ok := c.Key.Opens(&request, signed); ok {

@@ -126,8 +126,10 @@ func (e *engine) openFilter(cfg config.Config, ports []netip.AddrPort, shared Me
 	if err != nil {
 		return err
 	}
+	// A reload can raise turn.allocations, but not the number of relayed ports of the two families.
+	clients := max(cfg.TURN.Allocations, 2*(cfg.TURN.LastPort-cfg.TURN.FirstPort+1))
 	c := bpf.GuardConfig{
-		Ports: len(ports) + len(local) + sparePorts, Sessions: cfg.TURN.Allocations + cfg.TURN.Allocations/8 + 1,
+		Ports: len(ports) + len(local) + sparePorts, Sessions: clients + clients/8 + 1,
 		Sources: filterSources, Rate: filterRate, Burst: filterBurst,
 		Allow: parsePrefixes(cfg.TURN.AllowSources), Deny: parsePrefixes(cfg.TURN.DenySources),
 	}

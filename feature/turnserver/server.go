@@ -15,6 +15,7 @@ import (
 
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/edition"
+	"github.com/sotto-edge/sotto/control/health"
 	"github.com/sotto-edge/sotto/control/tlscert"
 	"github.com/sotto-edge/sotto/control/upgrade"
 	"github.com/sotto-edge/sotto/internal/auth/token"
@@ -40,7 +41,9 @@ type Config struct {
 	// Sockets opens the TCP ports, or inherits them in an upgrade.
 	Sockets *upgrade.Sockets
 	// Budget has the connections that have no allocation yet.
-	Budget  *budget.Budget
+	Budget *budget.Budget
+	// Health gets the server's checks. The caller runs it.
+	Health  *health.Monitor
 	Log     *slog.Logger
 	Metrics *obs.Metrics
 }
@@ -87,8 +90,8 @@ type Server struct {
 	alone     bool
 	log       *slog.Logger
 	metrics   *obs.Metrics
-	authority *auth.Authority
-	realms    []turn.Realm // in addition to the default realm
+	health    *health.Monitor
+	authority *auth.Authority // of the default realm
 	engine    engine
 	public    *hostaddr.Public
 	server    atomic.Pointer[turn.Server] // nil: not started
@@ -97,17 +100,26 @@ type Server struct {
 	sockets   *upgrade.Sockets
 	budget    *budget.Budget
 	closing   sync.Once
+
+	mu      sync.Mutex    // serializes Start, Reload and Close
+	current config.Static // settings, with the keys of the last reload
+	rules   turn.Rules    // what the server starts with; its Authorities follow every reload
 }
 
 // Open loads the credentials. It opens no port.
 func Open(cfg Config) (*Server, error) {
-	s := &Server{settings: cfg.Settings, edition: cfg.Edition, cfg: cfg.Settings.TURN, seed: cfg.Seed, alone: cfg.Alone, log: cfg.Log, metrics: cfg.Metrics, public: cfg.Public, sockets: cfg.Sockets, budget: cfg.Budget}
-	return s, s.loadCredentials(cfg.Seed)
+	s := &Server{settings: cfg.Settings, edition: cfg.Edition, cfg: cfg.Settings.TURN, seed: cfg.Seed, alone: cfg.Alone, log: cfg.Log, metrics: cfg.Metrics, health: cfg.Health, public: cfg.Public, sockets: cfg.Sockets, budget: cfg.Budget}
+	rules, err := s.buildRules(s.cfg)
+	s.current, s.rules, s.authority = cfg.Settings.Static, rules, rules.Auth
+	return s, err
 }
 
 // Start opens the ports and relays, whatever turn.enabled says.
 func (s *Server) Start(at Attachment) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	cfg, cert, port, media, metrics := s.settings, at.Certificate, at.HTTPS, at.Media, s.metrics
+	cfg.Static = s.current
 	s.cfg.Listen, s.cfg.TLSListen = replacePort(s.cfg.Listen, at.PlainPort), replacePort(s.cfg.TLSListen, at.SecurePort)
 	local, err := hostaddr.ListUsable()
 	if err != nil {
@@ -127,7 +139,7 @@ func (s *Server) Start(at Attachment) error {
 	tc.Allocated = at.Allocated
 	listeners := &listenerSet{cfg: s.cfg, log: s.log, cert: cert, sockets: s.sockets, engine: &s.engine, tcpBudget: s.budget, dtlsBudget: s.budget.AddReserve(dtlsReserve)}
 	s.network = network{cfg: cfg, log: s.log, public: s.public, media: media, listeners: listeners, policies: []*policy.Peers{tc.Peers}}
-	for _, realm := range s.realms {
+	for _, realm := range s.rules.Realms {
 		s.network.policies = append(s.network.policies, realm.Peers)
 	}
 	s.network.updatePolicies(local)
@@ -166,6 +178,7 @@ func (s *Server) Start(at Attachment) error {
 	metrics.CounterFunc("sotto_turn_proxy_refused_total", "Connections from trusted proxies that had no valid PROXY protocol header.",
 		func() float64 { return float64(listeners.proxyRefused.Load()) })
 	s.engine.expose(metrics)
+	s.addHealthChecks()
 	s.log.Info("relaying", "urls", s.network.info.Load().ClientURLs, "engine", server.Engine(), "on", s.engine.Interfaces, "from4", tc.Relay4, "from6", tc.Relay6)
 	return nil
 }
@@ -197,6 +210,8 @@ func (s *Server) Stats() turn.Stats {
 
 // Close closes the ports and detaches the eBPF programs. It may be called more than once.
 func (s *Server) Close() error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	var errs []error
 	s.closing.Do(func() {
 		s.network.stop()
@@ -215,23 +230,11 @@ func (s *Server) Close() error {
 
 // newServerConfig returns the server's configuration, except for its addresses and sockets.
 func (s *Server) newServerConfig() turn.Config {
-	tc := turn.Config{
-		Auth: s.authority, Realms: s.realms, Peers: newPeerPolicy(s.cfg.TURNAccess, s.cfg.AllowPeers, s.cfg.DenyPeers),
-		Sources:   policy.NewSources(parsePrefixes(s.cfg.AllowSources), parsePrefixes(s.cfg.DenySources)),
-		FirstPort: uint16(s.cfg.FirstPort), LastPort: uint16(s.cfg.LastPort), DefaultFamily: chooseDefaultFamily(s.cfg.DefaultAddressFamily),
+	return turn.Config{
+		Rules: s.rules, FirstPort: uint16(s.cfg.FirstPort), LastPort: uint16(s.cfg.LastPort), DefaultFamily: chooseDefaultFamily(s.cfg.DefaultAddressFamily),
 		Offloader: s.engine.offloader, ListenPeers: s.engine.listenPeers(), Log: s.log.With("for", "turn"),
 		DisableTCPRelay: s.cfg.DisableTCPRelay,
-		Limits: turn.Limits{
-			Allocations: s.cfg.Allocations, UserAllocations: s.cfg.UserAllocations,
-			UserBytes: float64(s.cfg.UserBytes), RealmBytes: float64(s.cfg.TotalBytes),
-		},
 	}
-	for _, text := range s.cfg.Alternates {
-		if a, err := netip.ParseAddrPort(text); err == nil {
-			tc.Alternates = append(tc.Alternates, netip.AddrPortFrom(a.Addr().Unmap(), a.Port()))
-		}
-	}
-	return tc
 }
 
 // openFilter starts the eBPF packet filter if the kernel relays. Without it the server enforces the

@@ -2,13 +2,10 @@ package turntest
 
 import (
 	"cmp"
-	"context"
 	"crypto/tls"
 	"errors"
 	"fmt"
-	"io"
 	"net"
-	"net/http"
 	"net/netip"
 	"os"
 	"os/exec"
@@ -137,15 +134,8 @@ func (l *topology) listenUDP(host *netlab.Namespace, address string) (conn *net.
 
 func (l *topology) metrics() string {
 	l.t.Helper()
-	client := http.Client{Transport: &http.Transport{
-		TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, DisableKeepAlives: true,
-		DialContext: func(_ context.Context, network, address string) (net.Conn, error) {
-			return l.tryDial(l.server, network, address)
-		},
-	}}
-	response := must.Get(client.Get("https://127.0.0.1:8444/metrics"))(l.t)
-	defer response.Body.Close()
-	return string(must.Get(io.ReadAll(response.Body))(l.t))
+	_, body := l.fetchPage("/metrics")
+	return body
 }
 
 // runCoturnClient runs turnutils_uclient, which must lose nothing.

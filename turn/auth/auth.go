@@ -76,6 +76,8 @@ type Config struct {
 	Tokens *token.Signer
 	// Audiences are those whose tokens open the relay.
 	Audiences []token.Audience
+	// NonceSecret keys the nonces of challenges. It must be random. If it is zero, they end with the process.
+	NonceSecret Secret
 }
 
 // Authority holds the credentials of a realm. It is safe for concurrent use.
@@ -89,6 +91,8 @@ type credentialSet struct {
 	users  map[string]Secret
 	keys   map[string]Key // of hashed users
 	hashes map[[sha256.Size]byte]string
+
+	secrets []sharedSecret
 }
 
 // New checks the configuration.
@@ -120,17 +124,24 @@ func New(cfg Config) (*Authority, error) {
 			return nil, errors.New("auth: a shared secret must not be empty")
 		}
 	}
+	a.secrets = listSharedSecrets(cfg)
 	out := &Authority{current: new(atomic.Pointer[credentialSet])}
 	out.current.Store(a)
 	return out, nil
 }
 
-// Replace switches to the credentials of next, which must have the same realm.
+// Replace switches to the credentials of next, which must have the same realm and not be in use.
 func (a *Authority) Replace(next *Authority) error {
 	if next.Realm() != a.Realm() {
 		return fmt.Errorf("auth: replace credentials: realm %q is not %q", next.Realm(), a.Realm())
 	}
-	a.current.Store(next.current.Load())
+	set := next.current.Load()
+	for i, s := range set.secrets {
+		if kept := a.current.Load().findSecret(s.fingerprint); kept != nil {
+			set.secrets[i].lastUsed = kept.lastUsed
+		}
+	}
+	a.current.Store(set)
 	return nil
 }
 
@@ -172,6 +183,8 @@ type Candidate struct {
 	User string
 	// Key is what the user signs with.
 	Key Key
+	// Fingerprint identifies the shared secret from which the key derives.
+	Fingerprint Fingerprint
 	// MediaOnly reports whether the credential is a meeting's, which reaches only media ports.
 	MediaOnly bool
 	// Meeting is the same for all such credentials of one room. Those of version 1.2.0 name no room,
@@ -201,7 +214,7 @@ func (a *credentialSet) appendCandidates(dst []Candidate, username string, alg A
 	}
 	text, user := splitTimeLimited(username)
 	expires, err := strconv.ParseInt(text, 10, 64)
-	if err != nil || expires <= 0 || len(a.cfg.Secrets) == 0 && a.cfg.MediaSecret.IsZero() {
+	if err != nil || expires <= 0 || len(a.secrets) == 0 {
 		return dst, ErrUnknown
 	}
 	if expires <= now.Unix() && !holds {
@@ -210,12 +223,13 @@ func (a *credentialSet) appendCandidates(dst []Candidate, username string, alg A
 	if user == "" {
 		user = username
 	}
-	if s := a.cfg.MediaSecret; !s.IsZero() { // first, in case Secrets has it too
-		person, meeting, _ := strings.Cut(user, meetingSeparator)
-		dst = append(dst, Candidate{User: cmp.Or(person, user), Key: NewKey(username, a.cfg.Realm, s.password(username), alg), MediaOnly: true, Meeting: cmp.Or(meeting, user)})
-	}
-	for _, s := range a.cfg.Secrets {
-		dst = append(dst, Candidate{User: user, Key: NewKey(username, a.cfg.Realm, s.password(username), alg)})
+	for _, s := range a.secrets {
+		c := Candidate{User: user, Key: NewKey(username, a.cfg.Realm, s.password(username), alg), Fingerprint: s.fingerprint}
+		if s.mediaOnly {
+			person, meeting, _ := strings.Cut(user, meetingSeparator)
+			c.User, c.MediaOnly, c.Meeting = cmp.Or(person, user), true, cmp.Or(meeting, user)
+		}
+		dst = append(dst, c)
 	}
 	return dst, nil
 }
@@ -251,7 +265,7 @@ func (a *credentialSet) token(dst []Candidate, username string, alg Algorithm, n
 			if user == "" {
 				user = username
 			}
-			return append(dst, Candidate{User: user, Key: NewKey(username, a.cfg.Realm, password, alg), MediaOnly: true, Meeting: hashRoom(claims.Room)}), nil
+			return append(dst, Candidate{User: user, Key: NewKey(username, a.cfg.Realm, password, alg), Fingerprint: JoinToken, MediaOnly: true, Meeting: hashRoom(claims.Room)}), nil
 		}
 		if errors.Is(refused, token.ErrExpired) {
 			err = ErrExpired

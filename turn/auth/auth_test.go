@@ -281,7 +281,8 @@ func TestSignInToken(t *testing.T) {
 }
 
 func TestNonce(t *testing.T) {
-	n, other := auth.NewNonces(auth.PasswordAlgorithms), auth.NewNonces(auth.PasswordAlgorithms)
+	keyed := auth.Config{NonceSecret: auth.NewSecret("from the seed")}
+	n, restarted, other := authority(t, keyed).NewNonces(), authority(t, keyed).NewNonces(), authority(t, auth.Config{}).NewNonces()
 	nonce := n.New(now)
 	if !strings.HasPrefix(nonce, "obMatJos2AAAB") { // RFC 8489 §9.2, §18.1
 		t.Errorf("nonce %q does not carry the features", nonce)
@@ -296,6 +297,7 @@ func TestNonce(t *testing.T) {
 		{n, nonce, now.Add(auth.NonceLife), true},
 		{n, nonce, now.Add(auth.NonceLife + time.Second), false},
 		{n, nonce, now.Add(-time.Hour), false},
+		{restarted, nonce, now, true},
 		{other, nonce, now, false},
 		{n, "", now, false},
 		{n, nonce + "A", now, false},
@@ -315,6 +317,45 @@ func TestNonce(t *testing.T) {
 	}
 }
 
+func TestRedirectNonce(t *testing.T) {
+	nonces, key := authority(t, auth.Config{}).NewNonces(), auth.NewKey("u", realm, "password", auth.MD5)
+	nonce := nonces.NewRedirect(key, now)
+	for age, want := range map[time.Duration]bool{0: true, -time.Minute: true, -time.Hour: false, auth.NonceLife: true, auth.NonceLife + time.Second: false} {
+		if got := key.AcceptsRedirectNonce(nonce, now.Add(age)); got != want {
+			t.Errorf("at the age of %v: %t", age, got)
+		}
+	}
+	if auth.NewKey("u", realm, "another", auth.MD5).AcceptsRedirectNonce(nonce, now) || nonces.Fresh(nonce, now) {
+		t.Error("the nonce is valid for another key")
+	}
+	if key.AcceptsRedirectNonce(strings.Replace(nonce, "AAAB", "AAAA", 1), now) {
+		t.Error("the features may be changed")
+	}
+}
+
+// Fingerprints are stored, so their values must never change.
+func TestFingerprints(t *testing.T) {
+	old, current := auth.NewSecret("the-previous-secret"), auth.NewSecret("the-current-secret")
+	if got := old.Fingerprint(); got != "7857f45595029eb4" {
+		t.Errorf("fingerprint %q", got)
+	}
+	a := authority(t, auth.Config{Secrets: []auth.Secret{old, current}, Users: []auth.User{{Name: "u", Password: old}}})
+	candidates, err := a.Candidates(nil, "4000000000:ann", auth.MD5, now, false)
+	if err != nil || len(candidates) != 2 || candidates[0].Fingerprint != old.Fingerprint() || candidates[1].Fingerprint != current.Fingerprint() {
+		t.Fatalf("candidates %v, error %v", candidates, err)
+	}
+	if !a.HasCredential("ann", old.Fingerprint()) || !a.HasCredential("u", auth.StaticUser) || a.HasCredential("ann", auth.JoinToken) {
+		t.Error("wrong credentials before the reload")
+	}
+	a.RecordUse(current.Fingerprint(), now)
+	if err := a.Replace(authority(t, auth.Config{Secrets: []auth.Secret{current}})); err != nil {
+		t.Fatal(err)
+	}
+	if a.HasCredential("ann", old.Fingerprint()) || a.HasCredential("u", auth.StaticUser) || a.GetLastUse(current.Fingerprint()).Unix() != now.Unix() {
+		t.Error("the reload has kept a credential, or lost the last use")
+	}
+}
+
 func TestNothingIsPrinted(t *testing.T) {
 	const words = "correct horse"
 	a := authority(t, auth.Config{Users: []auth.User{{Name: "u", Password: auth.NewSecret(words)}}, Secrets: []auth.Secret{auth.NewSecret(words)}})
@@ -324,7 +365,7 @@ func TestNothingIsPrinted(t *testing.T) {
 		t.Fatal(err)
 	}
 	sum := fmt.Sprintf("%x", key.Seal(append([]byte(nil), vectorSHA1[:stun.HeaderLen]...), auth.SHA1Integrity))
-	for _, v := range []any{auth.NewSecret(words), key, &key, c, auth.NewNonces(0), a, *a, auth.User{Password: auth.NewSecret(words)}} {
+	for _, v := range []any{auth.NewSecret(words), key, &key, c, a.NewNonces(), a, *a, auth.User{Password: auth.NewSecret(words)}} {
 		for _, verb := range []string{"%v", "%+v", "%#v", "%s", "%x", "%d", "%q"} {
 			out := fmt.Sprintf(verb, v)
 			if strings.Contains(out, words) || strings.Contains(out, fmt.Sprintf("%x", words)) || strings.Contains(out, sum) {
@@ -368,12 +409,12 @@ func FuzzStranger(f *testing.F) {
 	if err != nil {
 		f.Fatal(err)
 	}
-	nonces := auth.NewNonces(auth.PasswordAlgorithms)
+	nonces := a.NewNonces()
 	f.Add("u", nonces.New(now.Add(-2*auth.NonceLife)), vectorSHA1)
 	f.Add("1900000000:u", "obMatJos2AAAB", vectorSHA1)
 	f.Add("st1.e30", "", []byte{})
 	f.Fuzz(func(t *testing.T, name, nonce string, request []byte) {
-		if nonces.Fresh(nonce, now) {
+		if nonces.Fresh(nonce, now) || auth.NewKey(name, realm, "password", auth.MD5).AcceptsRedirectNonce(nonce, now) {
 			t.Fatalf("nonce %q is fresh", nonce)
 		}
 		candidates, err := a.Candidates(nil, name, auth.MD5, now, false)

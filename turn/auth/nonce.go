@@ -12,10 +12,10 @@ import (
 	"github.com/sotto-edge/sotto/internal/telemetry/redact"
 )
 
-// NonceLife is how long a nonce is good for (RFC 8656 §5 wants an hour at most).
+// NonceLife is how long a nonce is valid (RFC 8656 §5 allows an hour at most).
 const NonceLife = time.Hour
 
-// Features are what a nonce says of the server (RFC 8489 §9.2).
+// Features are the security features that a nonce announces (RFC 8489 §9.2).
 type Features uint32
 
 // The features, by their bit (RFC 8489 §18.1).
@@ -27,69 +27,94 @@ const (
 // cookie begins a nonce that carries features (RFC 8489 §9.2).
 const cookie = "obMatJos2"
 
-// A nonce is short, because it is most of what strangers are answered: seconds since 1970 until the year 2106, and a MAC that is
-// guessed on line only, and is no credential.
+// A nonce is short, because it is most of a response to an unauthenticated request. After the cookie
+// and the features, it has its time in Unix seconds and a MAC that can only be guessed online.
 const (
-	nonceTime = 4
-	nonceMAC  = 8
+	noncePrefixLen = len(cookie) + 4
+	nonceTime      = 4
+	nonceMAC       = 8
+
+	// redirectMark ends the nonce of a redirect.
+	redirectMark = ".r"
+	// maxClockSkew is how far the clock of a redirecting server may be ahead.
+	maxClockSkew = 5 * time.Minute
 )
 
-// Nonces makes nonces and knows its own again. It keeps a key and nothing else, so that a flood of requests costs no memory, and a
-// stale nonce is told before any user is looked up. It may be used by many goroutines.
+// Nonces issues and verifies the nonces of a realm. It keeps no state per nonce, so a flood of requests
+// costs no memory. It is safe for concurrent use.
+//
+// The nonce of a challenge is keyed by the server, and never by a password or a shared secret: anyone
+// gets one, and could test guesses against it offline.
+//
+// The nonce of a redirect is keyed by the client's long-term key. Chromium sends it to the alternate
+// server, and gives up if that answers 438. Every server that accepts the credentials can verify it,
+// whichever other secrets and realms it has.
 type Nonces struct {
 	redact.Guard
-	key      *[32]byte
-	features Features
+	key    *[32]byte
+	prefix string // the cookie and the features
 }
 
-// NewNonces draws a key. Nonces of another are not known: a restart makes clients ask once more.
-func NewNonces(f Features) *Nonces {
-	n := &Nonces{key: new([32]byte), features: f}
-	_, _ = rand.Read(n.key[:]) // never fails; crypto/rand ends the program instead
+// NewNonces returns the nonces of the realm. They stay valid over a restart if Config.NonceSecret is set.
+func (a *Authority) NewNonces() *Nonces {
+	features := PasswordAlgorithms
+	if a.Anonymous() {
+		features |= UsernameAnonymity
+	}
+	bits := binary.BigEndian.AppendUint32(nil, uint32(features))
+	n := &Nonces{key: new([32]byte), prefix: cookie + base64.StdEncoding.EncodeToString(bits[1:])}
+	if cfg := a.current.Load().cfg; cfg.NonceSecret.IsZero() {
+		_, _ = rand.Read(n.key[:]) // never fails; crypto/rand ends the program instead
+	} else {
+		mac := hmac.New(sha256.New, []byte(*cfg.NonceSecret.text))
+		mac.Write([]byte(cfg.Realm))
+		mac.Sum(n.key[:0])
+	}
 	return n
 }
 
-// New returns a nonce of the time now.
-func (n *Nonces) New(now time.Time) string {
-	var b [nonceTime + nonceMAC]byte
-	binary.BigEndian.PutUint32(b[:], uint32(now.Unix()))
-	n.mac(b[:nonceTime], b[nonceTime:])
-	f := [4]byte{}
-	binary.BigEndian.PutUint32(f[:], uint32(n.features))
-	return cookie + base64.StdEncoding.EncodeToString(f[1:]) + base64.RawURLEncoding.EncodeToString(b[:])
-}
+// New returns a nonce for a challenge.
+func (n *Nonces) New(now time.Time) string { return formatNonce(n.key[:], n.prefix, now) }
 
-// Fresh says whether the nonce is one of these and not too old.
+// Fresh reports whether a nonce is from New and has not expired.
 func (n *Nonces) Fresh(nonce string, now time.Time) bool {
-	const features = 4 // characters
-	rest, ok := strings.CutPrefix(nonce, cookie)
-	if !ok || len(rest) < features {
-		return false
-	}
-	var b [nonceTime + nonceMAC]byte
-	encoded := rest[features:]
-	if len(encoded) != base64.RawURLEncoding.EncodedLen(len(b)) || strings.ContainsAny(encoded, "\r\n") {
-		return false
-	}
-	if _, err := base64.RawURLEncoding.Strict().Decode(b[:], []byte(encoded)); err != nil {
-		return false
-	}
-	var want [nonceMAC]byte
-	n.mac(b[:nonceTime], want[:])
-	if !hmac.Equal(want[:], b[nonceTime:]) {
-		return false
-	}
-	f := [4]byte{}
-	binary.BigEndian.PutUint32(f[:], uint32(n.features))
-	if rest[:features] != base64.StdEncoding.EncodeToString(f[1:]) {
-		return false // somebody between wants the client to do with less (RFC 8489 §9.2.4)
-	}
-	age := now.Sub(time.Unix(int64(binary.BigEndian.Uint32(b[:])), 0))
-	return age >= -time.Second && age <= NonceLife
+	return strings.HasPrefix(nonce, n.prefix) && verifyNonce(n.key[:], nonce, now, time.Second)
 }
 
-func (n *Nonces) mac(text, out []byte) {
-	mac := hmac.New(sha256.New, n.key[:])
-	mac.Write(text)
-	copy(out, mac.Sum(nil))
+// NewRedirect returns the nonce for a 300 response to a request that key has authenticated.
+func (n *Nonces) NewRedirect(key Key, now time.Time) string {
+	return formatNonce(key.secret.b, n.prefix, now) + redirectMark
+}
+
+// IsRedirectNonce reports whether a nonce has the form of [Nonces.NewRedirect]. Only
+// [Key.AcceptsRedirectNonce] can verify it.
+func IsRedirectNonce(nonce string) bool { return strings.HasSuffix(nonce, redirectMark) }
+
+// AcceptsRedirectNonce reports whether any server has issued a nonce for this key, and it has not expired.
+func (k Key) AcceptsRedirectNonce(nonce string, now time.Time) bool {
+	nonce, marked := strings.CutSuffix(nonce, redirectMark)
+	return marked && verifyNonce(k.secret.b, nonce, now, maxClockSkew)
+}
+
+// formatNonce authenticates the features too, which prevents a bid-down attack (RFC 8489 §9.2.4). The
+// MAC's input begins with the cookie, so it is never a STUN message that the same key might sign.
+func formatNonce(key []byte, prefix string, issued time.Time) string {
+	b := binary.BigEndian.AppendUint32(make([]byte, 0, nonceTime+sha256.Size), uint32(issued.Unix()))
+	mac := hmac.New(sha256.New, key)
+	mac.Write([]byte(prefix))
+	mac.Write(b)
+	return prefix + base64.RawURLEncoding.EncodeToString(mac.Sum(b)[:nonceTime+nonceMAC])
+}
+
+func verifyNonce(key []byte, nonce string, now time.Time, skew time.Duration) bool {
+	var b [nonceTime + nonceMAC]byte
+	if len(nonce) != noncePrefixLen+base64.RawURLEncoding.EncodedLen(len(b)) {
+		return false
+	}
+	if _, err := base64.RawURLEncoding.Decode(b[:], []byte(nonce[noncePrefixLen:])); err != nil {
+		return false
+	}
+	issued := time.Unix(int64(binary.BigEndian.Uint32(b[:])), 0)
+	age := now.Sub(issued)
+	return age >= -skew && age <= NonceLife && hmac.Equal([]byte(nonce), []byte(formatNonce(key, nonce[:noncePrefixLen], issued)))
 }

@@ -1,26 +1,43 @@
 package policy
 
 import (
+	"math"
 	"net/netip"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
 // Bucket is a token bucket. One of no rate refuses nothing. It may be used by many goroutines.
 type Bucket struct {
 	mu    sync.Mutex
-	rate  float64 // per second
+	rate  atomic.Uint64 // the bits of a float64, per second
 	burst float64
 	have  float64
 	at    time.Time
 }
 
 // NewBucket makes a bucket that fills at rate per second and holds burst. It begins full.
-func NewBucket(rate, burst float64) *Bucket { return &Bucket{rate: rate, burst: burst, have: burst} }
+func NewBucket(rate, burst float64) *Bucket {
+	b := new(Bucket)
+	b.SetRate(rate, burst)
+	return b
+}
+
+// SetRate changes the rate and the size. A bucket that had no rate begins full.
+func (b *Bucket) SetRate(rate, burst float64) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.Rate() <= 0 {
+		b.have = burst
+	}
+	b.rate.Store(math.Float64bits(rate))
+	b.burst, b.have = burst, min(max(b.have, -burst), burst)
+}
 
 // Take takes n if that much is there, and says whether it was.
 func (b *Bucket) Take(n float64, now time.Time) bool {
-	if b == nil || b.rate <= 0 {
+	if b == nil || b.Rate() <= 0 {
 		return true
 	}
 	b.mu.Lock()
@@ -35,7 +52,7 @@ func (b *Bucket) Take(n float64, now time.Time) bool {
 
 // Spend takes n though it may not be there, for what has happened already, and says whether it was.
 func (b *Bucket) Spend(n float64, now time.Time) bool {
-	if b == nil || b.rate <= 0 {
+	if b == nil || b.Rate() <= 0 {
 		return true
 	}
 	b.mu.Lock()
@@ -46,11 +63,11 @@ func (b *Bucket) Spend(n float64, now time.Time) bool {
 }
 
 // Rate returns how much comes back per second.
-func (b *Bucket) Rate() float64 { return b.rate }
+func (b *Bucket) Rate() float64 { return math.Float64frombits(b.rate.Load()) }
 
 func (b *Bucket) fill(now time.Time) {
 	if !b.at.IsZero() {
-		b.have = min(b.burst, b.have+b.rate*max(0, now.Sub(b.at).Seconds()))
+		b.have = min(b.burst, b.have+b.Rate()*max(0, now.Sub(b.at).Seconds()))
 	}
 	b.at = now
 }

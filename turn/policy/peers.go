@@ -15,10 +15,10 @@ import (
 type Peers struct {
 	allow, deny []netip.Prefix
 	overrides   bool // a longer prefix in allow overrides deny
-	machine     atomic.Pointer[machine]
+	machine     *atomic.Pointer[machine]
 	ports       []portRule
 	allocations bool // see AllowAllocations
-	nat         atomic.Pointer[map[netip.Addr]netip.Addr]
+	nat         *atomic.Pointer[map[netip.Addr]netip.Addr]
 }
 
 type machine struct {
@@ -28,7 +28,7 @@ type machine struct {
 
 // NewPeers makes a policy: what is in allow is reached although it would be refused, what is in deny is not although it would be.
 func NewPeers(allow, deny []netip.Prefix) *Peers {
-	p := &Peers{}
+	p := &Peers{machine: new(atomic.Pointer[machine]), nat: new(atomic.Pointer[map[netip.Addr]netip.Addr])}
 	for _, x := range allow {
 		p.allow = append(p.allow, plainPrefix(x))
 	}
@@ -59,6 +59,9 @@ func (p *Peers) Know(own []netip.Prefix, media []netip.AddrPort) {
 	}
 	p.machine.Store(m)
 }
+
+// ShareMachine makes Know and SetNAT of either policy apply to both. It must be called before p is used.
+func (p *Peers) ShareMachine(other *Peers) { p.machine, p.nat = other.machine, other.nat }
 
 // Addr says whether there is a port of that address that may be reached: permissions (RFC 8656 §9) are for addresses.
 func (p *Peers) Addr(a netip.Addr) bool {

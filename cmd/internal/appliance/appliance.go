@@ -12,6 +12,7 @@ import (
 
 	"github.com/sotto-edge/sotto/cmd/internal/daemon"
 	"github.com/sotto-edge/sotto/control/activity"
+	"github.com/sotto-edge/sotto/control/checkup"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/dirlock"
 	"github.com/sotto-edge/sotto/control/health"
@@ -91,7 +92,7 @@ func runOnce(ctx context.Context, opts Options) (err error) {
 	if err := opts.Edition.CheckDirectory(opts.DataDir); err != nil {
 		return err
 	}
-	if err := inplace.CheckPredecessor(ctx, opts.Process, func() string { return operations.ReadRunningVersion(opts.DataDir) }); err != nil {
+	if err := inplace.CheckPredecessor(ctx, opts.Process, func() string { return checkup.ReadRunningVersion(opts.DataDir) }); err != nil {
 		return err
 	}
 	deferral := deferDatabase(ctx, opts, log)
@@ -225,24 +226,13 @@ func (a *Appliance) serve() error {
 // reload applies the reloadable part of the configuration. An invalid file changes nothing.
 func (a *Appliance) reload() {
 	cfg, err := a.Options.Reload()
+	if err == nil {
+		err = a.turn.Reload(cfg.Static, func() error { return daemon.ApplyLive(cfg.Live, a.HTTPS.Certificate, a.logs) })
+	}
 	if err != nil {
 		a.Log.Error("configuration not reloaded", "err", err)
 		return
 	}
-	applyCredentials, err := a.turn.PrepareCredentials(cfg.TURN)
-	if err != nil {
-		a.Log.Error("configuration not reloaded", "err", err)
-		return
-	}
-	if err := a.HTTPS.Certificate.Reload(daemon.GetCertFiles(cfg.TLS)); err != nil {
-		a.Log.Error("configuration not reloaded", "err", err)
-		return
-	}
-	if err := a.logs.Set(cfg.Log.Format, cfg.Log.Level); err != nil {
-		a.Log.Error("configuration not reloaded", "err", err)
-		return
-	}
-	applyCredentials()
 	a.reloaded.Store(&cfg)
 	a.ingress.RetryIssuance()
 	a.Log.Info("configuration reloaded")

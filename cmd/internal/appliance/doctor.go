@@ -6,6 +6,7 @@ import (
 	"github.com/sotto-edge/sotto/cmd/internal/apiclient"
 	"github.com/sotto-edge/sotto/cmd/internal/cli"
 	"github.com/sotto-edge/sotto/control/adminops"
+	"github.com/sotto-edge/sotto/control/checkup"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/dirlock"
 	"github.com/sotto-edge/sotto/control/doctor"
@@ -23,12 +24,12 @@ import (
 // Examine runs the checks of `doctor`.
 func Examine(plugins Plugins, cfg config.Config, dir, version string) []doctor.Line {
 	e := operations.Examination{Engine: turnserver.ExamineEngine(cfg), Steering: meetings.ExamineSteering(cfg.Media)}
-	lines := operations.MatchRunningProcess(examineWith(plugins, cfg, dir, version, e, meetings.ExamineFanOut(cfg.Media)), dir)
+	lines := checkup.MatchRunningProcess(examineWith(plugins, cfg, dir, version, e, meetings.ExamineFanOut(cfg.Media)), dir)
 	var own adminops.FindingList
 	if _, running := dirlock.ReadInstance(dir); running {
 		_ = fetchAdmin(dir, "/admin/v1/doctor", &own) // a relay or a witness has none, and the readiness check reports other failures
 	}
-	return operations.AdoptFindings(lines, own.Findings)
+	return checkup.AdoptFindings(lines, own.Findings)
 }
 
 // examineWith runs the checks, given the state of the media port and the eBPF programs.

@@ -18,7 +18,7 @@ func (a *Appliance) openMeetings(context.Context) (err error) {
 	a.public = public
 	a.addAddressCheck(public)
 	if a.turn, err = turnserver.Open(turnserver.Config{
-		Settings: a.Settings, Seed: c.Seed, Public: public, Sockets: &a.Options.Process.Sockets, Budget: a.ingress.Budget, Log: a.Log, Metrics: a.Metrics,
+		Settings: a.Settings, Seed: c.Seed, Public: public, Sockets: &a.Options.Process.Sockets, Budget: a.ingress.Budget, Health: a.Health, Log: a.Log, Metrics: a.Metrics,
 	}); err != nil {
 		return err
 	}
@@ -55,6 +55,7 @@ func (a *Appliance) openMeetings(context.Context) (err error) {
 	}
 	a.Closers.Add(a.Meetings.EndSessions) // while TURN can still reach the clients
 	if a.Cluster != nil {
+		a.Meetings.MediaPlane.Relay = a.turn
 		return a.Cluster.Replicate(&a.Meetings.MediaPlane, c.Events.Activity)
 	}
 	return nil

@@ -85,7 +85,7 @@ func (c *Client) ConnectAdmin() (*apiclient.Client, error) {
 		return nil, err
 	}
 	base := dirlock.FormatAdminURL(cfg.Server.AdminListen)
-	if running, ok := dirlock.ReadInstance(dir); ok {
+	if running, ok := dirlock.ReadInstance(dir); ok && running.Admin != "" {
 		base = running.Admin
 	}
 	client, err := apiclient.Admin(cmp.Or(c.URL, base), cmp.Or(c.Token, datadir.AdminToken(dir)), cmp.Or(c.CA, tlscert.CertFile(datadir.Admin(dir))))

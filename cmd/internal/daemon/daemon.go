@@ -21,6 +21,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/net/httpserver"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/system/sdnotify"
+	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 )
 
 // drainTimeout is how long a stopping server waits for active requests.
@@ -44,6 +45,15 @@ type Options struct {
 
 // GetCertFiles returns the configured files of the HTTPS certificate.
 func GetCertFiles(t config.TLS) tlscert.Files { return tlscert.Files{Cert: t.CertFile, Key: t.KeyFile} }
+
+// ApplyLive reloads the certificate and the settings of the log. The configuration is valid, so only the
+// certificate can fail, and then nothing changes.
+func ApplyLive(cfg config.Live, cert *tlscert.Source, logs *obs.LogControl) error {
+	if err := cert.Reload(GetCertFiles(cfg.TLS)); err != nil {
+		return err
+	}
+	return logs.Set(cfg.Log.Format, cfg.Log.Level)
+}
 
 // CloseServer waits for the active requests of a server, which may be nil.
 func CloseServer(s *httpserver.Server) error {

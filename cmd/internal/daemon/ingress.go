@@ -14,6 +14,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/net/budget"
 	"github.com/sotto-edge/sotto/internal/net/httpserver"
 	"github.com/sotto-edge/sotto/internal/net/proxyproto"
+	"github.com/sotto-edge/sotto/internal/system/memquota"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 	"github.com/sotto-edge/sotto/internal/telemetry/tracing"
 )
@@ -27,11 +28,13 @@ const (
 	adminReserve    = 8 << 20
 )
 
-// NewBudget returns the memory budget of a process's listeners, and registers its metrics.
+// NewBudget returns the memory budget of a process's listeners, and registers the metrics of memory.
 func NewBudget(limit int, log *slog.Logger, metrics *obs.Metrics) *budget.Budget {
 	b := budget.New(limit, log)
 	obs.Expose(metrics, "sotto_unauthenticated", func() (budget.Stats, error) { return b.Stats(), nil })
 	obs.Expose(metrics, "sotto_backlog", func() (budget.BacklogStats, error) { return budget.GetBacklogStats(), nil })
+	metrics.GaugeFunc("sotto_memory_limit_bytes", "Memory of the machine, or the limit of the server's cgroup if that is less.",
+		func() float64 { return float64(memquota.ReadLimit()) })
 	return b
 }
 

@@ -16,7 +16,7 @@ func (p *turnProcess) formatBanner(adminURL string) string {
 		fmt.Fprintf(&text, "  Admin        %s, token in %s\n", adminURL, datadir.AdminToken(p.opts.DataDir))
 	}
 	fmt.Fprintf(&text, "  Data         %s\n", p.opts.DataDir)
-	if cfg := p.opts.Config.TURN; len(cfg.Secrets)+len(cfg.Users)+len(cfg.Realms) == 0 {
+	if !hasCredentials(p.opts.Config.TURN) {
 		text.WriteString("\n  Clients need credentials: set turn.secrets or turn.users in the file of --config.\n" +
 			"  With --admin, the command `ctl turn` can also issue them.\n")
 	}

@@ -3,6 +3,7 @@
 package turnonly
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,7 +15,9 @@ import (
 	"github.com/sotto-edge/sotto/cmd/internal/daemon"
 	"github.com/sotto-edge/sotto/control/admin"
 	"github.com/sotto-edge/sotto/control/adminaccess"
+	"github.com/sotto-edge/sotto/control/adminops"
 	"github.com/sotto-edge/sotto/control/dirlock"
+	"github.com/sotto-edge/sotto/control/health"
 	"github.com/sotto-edge/sotto/control/tlscert"
 	"github.com/sotto-edge/sotto/control/upgrade"
 	"github.com/sotto-edge/sotto/feature/operations/preflight"
@@ -35,6 +38,7 @@ type turnProcess struct {
 	log     *slog.Logger
 	logs    *obs.LogControl
 	group   *run.Group
+	health  *health.Monitor
 	cert    *tlscert.Source
 	relay   *turnserver.Server
 	ingress *daemon.Ingress
@@ -81,8 +85,10 @@ func (p *turnProcess) start(public *hostaddr.Public, withAdmin bool) error {
 		return err
 	}
 	metrics := obs.NewMetrics(p.opts.Version)
+	p.health = health.NewMonitor(p.log, p.opts.Edition)
+	p.health.ExposeMetrics(metrics)
 	p.ingress = daemon.NewIngress(cfg.Server, daemon.NewBudget(daemon.RelayBudget, p.log, metrics), p.log, metrics)
-	if p.relay, err = turnserver.Open(turnserver.Config{Settings: cfg, Edition: p.opts.Edition, Seed: seed, Public: public, Alone: true, Sockets: new(upgrade.Sockets), Budget: p.ingress.Budget, Log: p.log, Metrics: metrics}); err != nil {
+	if p.relay, err = turnserver.Open(turnserver.Config{Settings: cfg, Edition: p.opts.Edition, Seed: seed, Public: public, Alone: true, Sockets: new(upgrade.Sockets), Budget: p.ingress.Budget, Health: p.health, Log: p.log, Metrics: metrics}); err != nil {
 		return err
 	}
 	if p.cert, err = tlscert.New(tlscert.Config{Files: daemon.GetCertFiles(cfg.TLS), Dir: datadir.TLS(dir), Names: hostaddr.ListHosts(cfg.Media.PublicAddresses)}, p.log.With("for", "turn")); err != nil {
@@ -94,6 +100,10 @@ func (p *turnProcess) start(public *hostaddr.Public, withAdmin bool) error {
 	if err := p.startACME(); err != nil {
 		return err
 	}
+	if cfg.TURN.ServesTLS() {
+		p.health.WatchCertificate(p.cert, false, metrics) // most clients use UDP
+	}
+	p.group.Go("fault monitor", p.health.Run)
 	p.group.Go("certificate", p.cert.Watch)
 	p.group.Go("reload", run.OnHangup(p.reload))
 	if withAdmin {
@@ -116,10 +126,21 @@ func (p *turnProcess) startAdmin(metrics *obs.Metrics) error {
 	if err != nil {
 		return fmt.Errorf("server.admin_listen: %w", err)
 	}
-	handler := admin.New(admin.Config{Authorized: bearer.Matches, Metrics: metrics.Handler(), Relay: p.relay}, p.log)
+	handler := admin.New(admin.Config{
+		Authorized: bearer.Matches, Metrics: metrics.Handler(), Relay: p.relay, LocalRelay: p.relay, Ready: p.checkReady,
+		Faults: p.health.DescribeFaults, Sources: adminops.Sources{ListAdvice: p.health.DescribeAdvice},
+	}, p.log)
 	p.admin = p.ingress.NewAdminServer(l, cert, adminaccess.AdmitAdminToken(bearer, handler))
 	p.group.Go("admin certificate", cert.Watch)
 	p.group.Go("admin", p.admin.Serve)
+	return nil
+}
+
+// checkReady returns the reason why a load balancer should skip this relay, other than a fault.
+func (p *turnProcess) checkReady() error {
+	if p.relay.IsDraining() {
+		return errors.New("not ready")
+	}
 	return nil
 }
 
@@ -132,15 +153,17 @@ func (p *turnProcess) dropCapabilities() {
 	capability.Limit(use|capability.Files|capability.Network|capability.SelectForListening(addresses...), 0, p.log)
 }
 
-// announce tells `sotto ctl` where the admin interface is, if there is one.
+// announce tells `ctl` and `doctor` of the process, and where its admin interface is.
 func (p *turnProcess) announce(lock *dirlock.DirLock) error {
-	adminURL := "off"
+	instance := dirlock.Instance{PID: os.Getpid(), URL: p.opts.Config.TURN.Listen, RelayOnly: true}
 	if p.admin != nil {
-		adminURL = dirlock.FormatAdminURL(p.admin.Addr().String())
-		if err := lock.Announce(dirlock.Instance{PID: os.Getpid(), Admin: adminURL, URL: adminURL}); err != nil {
-			return err
-		}
+		instance.Admin = dirlock.FormatAdminURL(p.admin.Addr().String())
+		instance.URL = instance.Admin
 	}
+	if err := lock.Announce(instance); err != nil {
+		return err
+	}
+	adminURL := cmp.Or(instance.Admin, "off")
 	if p.opts.Config.Log.Format != "json" {
 		fmt.Fprint(p.opts.Stdout, p.formatBanner(adminURL))
 	}
@@ -148,24 +171,16 @@ func (p *turnProcess) announce(lock *dirlock.DirLock) error {
 	return nil
 }
 
-// reload applies the credentials, the certificate and the log settings.
+// reload applies the reloadable part of the configuration. An invalid file changes nothing.
 func (p *turnProcess) reload() {
 	cfg, err := p.opts.Reload()
-	var applyCredentials func()
 	if err == nil {
-		applyCredentials, err = p.relay.PrepareCredentials(cfg.TURN)
-	}
-	if err == nil {
-		err = p.cert.Reload(daemon.GetCertFiles(cfg.TLS))
-	}
-	if err == nil {
-		err = p.logs.Set(cfg.Log.Format, cfg.Log.Level)
+		err = p.relay.Reload(cfg.Static, func() error { return daemon.ApplyLive(cfg.Live, p.cert, p.logs) })
 	}
 	if err != nil {
 		p.log.Error("configuration not reloaded", "err", err)
 		return
 	}
-	applyCredentials()
 	p.ingress.RetryIssuance()
 	p.log.Info("configuration reloaded")
 	if keys := preflight.ListRestartKeys(p.opts.Config.Static, cfg.Static); len(keys) > 0 {

@@ -11,7 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/sotto-edge/sotto/control/supervisor"
+	"github.com/sotto-edge/sotto/control/health"
 	"github.com/sotto-edge/sotto/internal/auth/id"
 	"github.com/sotto-edge/sotto/internal/net/httpserver"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
@@ -52,7 +52,7 @@ func (in Instance) Await(ctx context.Context, readySocket string, log *slog.Logg
 	group := run.NewGroup(ctx)
 	defer func() { err = errors.Join(err, group.Stop()) }()
 	group.Go("readiness", httpserver.Service(listener, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		http.Error(w, fmt.Sprint(supervisor.WaitingPrefix, reason.Load()), http.StatusServiceUnavailable)
+		http.Error(w, fmt.Sprint(health.WaitingPrefix, reason.Load()), http.StatusServiceUnavailable)
 	}), log))
 	tick := time.NewTicker(retryInterval)
 	defer tick.Stop()

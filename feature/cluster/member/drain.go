@@ -31,7 +31,8 @@ const (
 type drains struct {
 	member  *Member
 	manager *replica.Manager
-	media   *sfu.Node // nil on a witness-only node
+	media   *sfu.Node // nil on a witness-only node, like relay
+	relay   admin.LocalRelay
 	log     *slog.Logger
 }
 
@@ -92,11 +93,15 @@ func (d *drains) apply(method string) admin.Drain {
 	if method == http.MethodPut || method == http.MethodDelete {
 		d.member.Members.SetDraining(method == http.MethodPut)
 		d.manager.SetDraining(method == http.MethodPut)
+		d.relay.SetDraining(method == http.MethodPut)
 	}
 	self, stats := d.member.Members.Self(), d.manager.Stats()
 	progress := admin.Drain{
 		Node: string(self.ID), Draining: self.State == node.Draining,
 		Meetings: stats.Owned, Immovable: stats.Immovable, Sessions: d.media.Load().Sessions, Standby: stats.Standby,
+	}
+	if relay, running := d.relay.DescribeDrain(); running {
+		progress.Allocations = relay.Allocations
 	}
 	progress.Done = progress.Draining && progress.Meetings+progress.Sessions+progress.Standby == 0
 	return progress

@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"time"
 
+	"github.com/sotto-edge/sotto/control/admin"
 	"github.com/sotto-edge/sotto/feature/cluster/cascade"
 	"github.com/sotto-edge/sotto/feature/cluster/node"
 	"github.com/sotto-edge/sotto/internal/net/uplink"
@@ -17,7 +18,8 @@ import (
 type MediaPlane struct {
 	Service     *signaling.Service
 	Node        *sfu.Node
-	Cascade     *cascade.Media // nil on a single node
+	Cascade     *cascade.Media   // nil on a single node
+	Relay       admin.LocalRelay // drains with the node
 	MaxSessions int
 	UplinkMbps  int // 0: that of the device
 }

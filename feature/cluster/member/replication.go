@@ -82,6 +82,7 @@ func (m *Member) Replicate(plane *MediaPlane, events *activity.Log) (err error) 
 	r.drains = &drains{member: m, manager: r.manager, log: m.log}
 	if plane != nil {
 		r.service, r.drains.media, r.routing.replicas, r.routing.plane, m.activity = plane.Service, plane.Node, r, plane, events
+		r.drains.relay = plane.Relay
 		r.routing.AdvertiseMedia()
 		m.Redundancy.AddCheck(r.rules.newCheck(r.routing.cfg.Settings))
 		signaling.NewHandovers(r.service).SetCluster(r)

@@ -89,11 +89,5 @@ func checkNewBackupDirectory(to, dataDir string) error {
 
 // ListRestartKeys returns the changed keys that a reload does not apply.
 func ListRestartKeys(running, wanted config.Static) []string {
-	for _, t := range []*config.TURN{&running.TURN, &wanted.TURN} {
-		t.Users, t.Secrets, t.Realms = nil, nil, slices.Clone(t.Realms)
-		for i := range t.Realms {
-			t.Realms[i].Users, t.Realms[i].Secrets = nil, nil
-		}
-	}
-	return config.NeedsRestart(running, wanted)
+	return config.NeedsRestart(running.WithReloaded(wanted), wanted)
 }

@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"slices"
 	"sync"
+	"syscall"
 	"time"
 )
 
@@ -20,7 +21,7 @@ var errTooManyPending = errors.New("too many connections are waiting for their P
 
 // NewListener returns a listener whose connections from the trusted networks report the address in
 // their header as RemoteAddr. Other connections pass unchanged. A trusted connection without a valid
-// header is closed and reported to refused, unless it ended without sending anything. Without
+// header is closed and reported to refused, unless it was reset, or ended without sending anything. Without
 // trusted networks, NewListener returns l.
 func NewListener(l net.Listener, trusted []netip.Prefix, refused func(proxy net.Addr, err error)) net.Listener {
 	if len(trusted) == 0 {
@@ -85,7 +86,7 @@ func (l *listener) readHeader(conn net.Conn) {
 		return
 	}
 	if err != nil {
-		if !errors.Is(err, io.EOF) { // a TCP health check
+		if !errors.Is(err, io.EOF) && !errors.Is(err, syscall.ECONNRESET) { // health checks end in either way
 			l.refused(conn.RemoteAddr(), err)
 		}
 		_ = conn.Close()

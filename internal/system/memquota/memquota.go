@@ -3,6 +3,7 @@ package memquota
 
 import (
 	"io/fs"
+	"math"
 	"os"
 	"path"
 	"runtime/debug"
@@ -15,7 +16,7 @@ import (
 const (
 	// MinBytes is the smallest machine that budgets are made for.
 	MinBytes = 512 << 20
-	// maxBytes is where budgets stop growing. It also stands for a limit that cannot be read.
+	// maxBytes is where budgets stop growing.
 	maxBytes = 8 << 30
 )
 
@@ -24,11 +25,15 @@ const (
 func Share(n int) int { return int(min(getLimit()/int64(n), 1<<31-1)) }
 
 var getLimit = sync.OnceValue(func() int64 {
-	return max(MinBytes, min(readLimit(os.DirFS("/")), debug.SetMemoryLimit(-1)))
+	return max(MinBytes, min(ReadLimit(), maxBytes, debug.SetMemoryLimit(-1)))
 })
 
+// ReadLimit returns the machine's memory or the limit of the process's cgroup, whichever is less. It
+// returns math.MaxInt64 if neither can be read.
+func ReadLimit() int64 { return readLimit(os.DirFS("/")) }
+
 func readLimit(root fs.FS) int64 {
-	limit := int64(maxBytes)
+	limit := int64(math.MaxInt64)
 	lower := func(number string, unit int64) {
 		if n, err := strconv.ParseInt(strings.TrimSpace(number), 10, 64); err == nil && n > 0 && n < limit/unit {
 			limit = n * unit

@@ -59,6 +59,8 @@ func describeDrain(d admin.Drain) string {
 	switch {
 	case !d.Draining:
 		return d.Node + " takes meetings"
+	case d.Done && d.Allocations > 0:
+		return fmt.Sprintf("%s has no meetings left and can be stopped; TURN allocations that remain: %d", d.Node, d.Allocations)
 	case d.Done:
 		return d.Node + " is empty and can be stopped"
 	}

@@ -19,6 +19,8 @@ type Commands struct {
 	List        turnList        `cmd:"" default:"1" help:"List TURN allocations."`
 	Get         turnGet         `cmd:"" help:"Show one allocation."`
 	End         turnEnd         `cmd:"" help:"Delete an allocation immediately. Its client may allocate again."`
+	Drain       turnDrain       `cmd:"" help:"Redirect or refuse new allocations until the server restarts, and show how many remain."`
+	Secrets     turnSecrets     `cmd:"" help:"Show how many allocations use each shared secret."`
 	Credentials turnCredentials `cmd:"" help:"Issue a time-limited username and password for this machine's TURN server."`
 }
 
@@ -83,6 +85,9 @@ func (v turnGet) Run(c *ctl.Client) error {
 func printAllocation(w io.Writer, a admin.Allocation) {
 	fmt.Fprintf(w, "user\t%q in realm %s\nclient\t%s over %s, to %s\nrelayed\t%s/%s\nmobile\t%t\ncreated\t%s\nexpires\t%s\n",
 		a.User, a.Realm, a.Client, a.Transport, a.Server, a.Relayed, a.Protocol, a.Mobile, a.Created.Local().Format(time.DateTime), a.Expires.Local().Format(time.DateTime))
+	if a.SecretFingerprint != "" {
+		fmt.Fprintf(w, "secret\t%s\n", a.SecretFingerprint)
+	}
 	for _, p := range a.Permissions {
 		fmt.Fprintf(w, "permission\t%s\n", p)
 	}

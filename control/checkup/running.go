@@ -1,17 +1,28 @@
-package operations
+package checkup
 
 import (
+	"crypto/tls"
+	"errors"
+	"io"
+	"net/http"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/sotto-edge/sotto/control/adminops"
 	"github.com/sotto-edge/sotto/control/dirlock"
 	"github.com/sotto-edge/sotto/control/doctor"
+	"github.com/sotto-edge/sotto/control/tlscert"
+	"github.com/sotto-edge/sotto/internal/auth/certfile"
+	"github.com/sotto-edge/sotto/internal/net/egress"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/system/capability"
 )
 
+const adminTimeout = 5 * time.Second
+
 // MatchRunningProcess corrects doctor's lines by the process that runs on a data directory, if any. That
-// process may have other privileges for eBPF than doctor, or be only a TURN relay.
+// process may have other privileges for eBPF than doctor.
 func MatchRunningProcess(lines []doctor.Line, dir string) []doctor.Line {
 	running, ok := dirlock.ReadInstance(dir)
 	if !ok {
@@ -61,12 +72,10 @@ func matchMetrics(lines []doctor.Line, metrics string) (out []doctor.Line) {
 	const reason = running + "; for eBPF, " + capability.KernelForwardingRemedy + ", and restart"
 	engine, steering := readLabel(metrics, "sotto_turn_engine{engine"), readLabel(metrics, "sotto_sfu_steering{by")
 	inUserSpace := engine == "batch" || engine == "off"
-	relayOnly := engine != "" && !strings.Contains(metrics, "\nsotto_sfu_")
-	relayChecks := []string{"clock", "data folder", "admin port", "addresses", "certificate", "open files", "turn engine", "turn firewall", "disk", "readiness", "capabilities"}
 	for _, l := range lines {
 		unprivileged := strings.Contains(l.Found, "not permitted to use eBPF")
 		switch {
-		case relayOnly && !slices.Contains(relayChecks, l.Check), l.Check == "turn firewall" && inUserSpace:
+		case l.Check == "turn firewall" && inUserSpace:
 			continue
 		case l.Check == "turn engine" && engine != "" && !inUserSpace && unprivileged:
 			l = doctor.Line{Status: doctor.OK, Check: l.Check, Found: engine + running}
@@ -85,4 +94,25 @@ func matchMetrics(lines []doctor.Line, metrics string) (out []doctor.Line) {
 		out = append(out, l)
 	}
 	return out
+}
+
+// fetchAdminPage reads a page of the admin listener that needs no token.
+func fetchAdminPage(running dirlock.Instance, dir, path string) (string, error) {
+	roots, err := certfile.LoadPool(tlscert.CertFile(datadir.Admin(dir)))
+	if err != nil {
+		return "", err
+	}
+	// The admin certificate always names localhost, whatever address the listener has.
+	transport := egress.NewDirectTransport(&tls.Config{RootCAs: roots, ServerName: "localhost"})
+	transport.DisableKeepAlives = true
+	resp, err := (&http.Client{Transport: transport, Timeout: adminTimeout}).Get(running.Admin + path)
+	if err != nil {
+		return "", err
+	}
+	defer resp.Body.Close()
+	if resp.StatusCode != http.StatusOK && resp.StatusCode != http.StatusServiceUnavailable {
+		return "", errors.New(path + ": " + resp.Status)
+	}
+	body, err := io.ReadAll(io.LimitReader(resp.Body, 1<<20))
+	return string(body), err
 }

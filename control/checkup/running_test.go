@@ -1,4 +1,4 @@
-package operations
+package checkup
 
 import (
 	"strings"
@@ -19,7 +19,6 @@ func TestDoctorDescribesTheRunningProcess(t *testing.T) {
 		{"", "ebpf tcx bypassed down kernel"},
 		{`;sotto_sfu_kernel_fan_out 1;sotto_sfu_steering{by="ebpf"} 1;sotto_turn_engine{engine="tcx"} 1`, "ebpf tcx bypassed down kernel"},
 		{`;sotto_sfu_kernel_fan_out 0;sotto_sfu_steering{by="cbpf"} 1;sotto_turn_engine{engine="batch"} 1`, "cbpf batch down sockets"},
-		{`;sotto_turn_engine{engine="tcx"} 1`, "tcx bypassed"},
 	} {
 		var words []string
 		for _, l := range matchMetrics(lines, strings.ReplaceAll(c.metrics, ";", "\n")) {

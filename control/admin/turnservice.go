@@ -1,0 +1,99 @@
+package admin
+
+import (
+	"context"
+	"net/http"
+	"time"
+
+	"github.com/danielgtaylor/huma/v2"
+
+	"github.com/sotto-edge/sotto/control/adminaccess"
+	"github.com/sotto-edge/sotto/control/problem"
+)
+
+// LocalRelay is the TURN server of the process that receives a request.
+type LocalRelay interface {
+	// DescribeDrain returns false if TURN is not running.
+	DescribeDrain() (RelayDrain, bool)
+	// IsDraining is cheaper than DescribeDrain.
+	IsDraining() bool
+	SetDraining(on bool)
+	// ListSecrets returns the configured shared secrets, without their numbers of allocations.
+	ListSecrets() []RelaySecret
+}
+
+// RelayDrain is the progress of emptying a TURN server.
+type RelayDrain struct {
+	Draining    bool `json:"draining" doc:"Whether the server redirects or refuses new allocations."`
+	Done        bool `json:"done" doc:"Whether the server is draining and has no allocation left."`
+	Allocations int  `json:"allocations" doc:"Allocations that the server still has."`
+	OverUDP     int  `json:"overUdp" doc:"Those of the allocations whose clients use plain UDP, not TCP, TLS or DTLS."`
+}
+
+// RelaySecret is the use of a shared secret.
+type RelaySecret struct {
+	Realm       string    `json:"realm"`
+	Position    int       `json:"position" doc:"Position in the realm's list of secrets, from 1."`
+	Fingerprint string    `json:"fingerprint" doc:"Identifies the secret without revealing it. It is the same on every server and after a restart."`
+	Allocations int       `json:"allocations" doc:"Allocations that could not be refreshed without the secret."`
+	LastUsed    time.Time `json:"lastUsed,omitzero" doc:"Last request that the secret authenticated at this node. Absent if there was none since the process started."`
+}
+
+type (
+	oneRelayDrain struct{ Body RelayDrain }
+
+	relaySecretList struct {
+		Body struct {
+			Secrets     []RelaySecret `json:"secrets" nullable:"false"`
+			Unreachable []string      `json:"unreachable,omitempty" nullable:"false" doc:"Nodes of the cluster that did not answer, and whose allocations are not counted."`
+		}
+	}
+)
+
+func (o operations) registerLocalRelay(api huma.API) {
+	register := func(permission adminaccess.Permission, id, method, summary string, on *bool) {
+		huma.Register(api, adminaccess.Require(permission, huma.Operation{
+			OperationID: id, Method: method, Path: "/admin/v1/turn/drain", Summary: summary, Errors: []int{http.StatusUnauthorized, http.StatusConflict},
+		}), func(context.Context, *nothing) (*oneRelayDrain, error) { return o.drainRelay(on) })
+	}
+	register(adminaccess.TURNRead, "get-turn-drain", http.MethodGet, "Get the progress of this node's TURN drain", nil)
+	register(adminaccess.TURNWrite, "start-turn-drain", http.MethodPut, "Redirect or refuse new TURN allocations at this node, until it restarts", new(true))
+	register(adminaccess.TURNWrite, "cancel-turn-drain", http.MethodDelete, "Let this node accept TURN allocations again", new(false))
+	huma.Register(api, adminaccess.Require(adminaccess.TURNRead, huma.Operation{
+		OperationID: "list-turn-secrets", Method: http.MethodGet, Path: "/admin/v1/turn/secrets",
+		Summary: "List the fingerprints of the shared secrets of TURN, and their use", Errors: []int{http.StatusUnauthorized},
+	}), o.listRelaySecrets)
+}
+
+// drainRelay reads the drain, after changing it unless on is nil.
+func (o operations) drainRelay(on *bool) (*oneRelayDrain, error) {
+	if relay := o.cfg.LocalRelay; relay != nil {
+		if on != nil {
+			relay.SetDraining(*on)
+		}
+		if progress, running := relay.DescribeDrain(); running {
+			return &oneRelayDrain{progress}, nil
+		}
+	}
+	return nil, problem.New(http.StatusConflict, "drain TURN: it is not running on this node", "check turn.enabled")
+}
+
+func (o operations) listRelaySecrets(ctx context.Context, _ *nothing) (*relaySecretList, error) {
+	allocations, err := o.cfg.Relay.Allocations(ctx)
+	out := &relaySecretList{}
+	if out.Body.Unreachable, err = splitPartial(err); err != nil {
+		return nil, o.refusal("list shared secrets", err)
+	}
+	counts := map[[2]string]int{}
+	for _, a := range allocations {
+		counts[[2]string{a.Realm, a.SecretFingerprint}]++
+	}
+	out.Body.Secrets = []RelaySecret{}
+	if o.cfg.LocalRelay != nil {
+		for _, s := range o.cfg.LocalRelay.ListSecrets() {
+			s.Allocations = counts[[2]string{s.Realm, s.Fingerprint}]
+			out.Body.Secrets = append(out.Body.Secrets, s)
+		}
+	}
+	return out, nil
+}

@@ -1,0 +1,82 @@
+package auth
+
+import (
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/hex"
+	"slices"
+	"sync/atomic"
+	"time"
+)
+
+// Fingerprint identifies what a credential derives from, without revealing it. That of a shared
+// secret has 16 hexadecimal digits and depends only on the secret, so it may be stored.
+type Fingerprint string
+
+// The fingerprints of credentials that derive from no shared secret.
+const (
+	StaticUser Fingerprint = ""
+	JoinToken  Fingerprint = "token"
+)
+
+// Fingerprint returns the fingerprint of a shared secret.
+func (s Secret) Fingerprint() Fingerprint {
+	mac := hmac.New(sha256.New, []byte(*s.text))
+	mac.Write([]byte("sotto turn secret fingerprint 1"))
+	return Fingerprint(hex.EncodeToString(mac.Sum(nil)[:8]))
+}
+
+// sharedSecret is a secret of a credentialSet.
+type sharedSecret struct {
+	Secret
+	fingerprint Fingerprint
+	mediaOnly   bool
+	lastUsed    *atomic.Int64 // in Unix seconds; the sets of successive reloads share it
+}
+
+// listSharedSecrets puts the media secret first, in case cfg.Secrets has it too.
+func listSharedSecrets(cfg Config) (all []sharedSecret) {
+	if s := cfg.MediaSecret; !s.IsZero() {
+		all = append(all, sharedSecret{s, s.Fingerprint(), true, new(atomic.Int64)})
+	}
+	for _, s := range cfg.Secrets {
+		all = append(all, sharedSecret{s, s.Fingerprint(), false, new(atomic.Int64)})
+	}
+	return all
+}
+
+func (a *credentialSet) findSecret(f Fingerprint) *sharedSecret {
+	if i := slices.IndexFunc(a.secrets, func(s sharedSecret) bool { return s.fingerprint == f }); i >= 0 {
+		return &a.secrets[i]
+	}
+	return nil
+}
+
+// HasCredential reports whether the static user, the shared secret or the token key of a [Candidate]
+// is still configured.
+func (a *Authority) HasCredential(user string, f Fingerprint) bool {
+	set := a.current.Load()
+	switch f {
+	case StaticUser:
+		_, ok := set.users[user]
+		return ok
+	case JoinToken:
+		return set.cfg.Tokens != nil
+	}
+	return set.findSecret(f) != nil
+}
+
+// RecordUse notes that a shared secret has authenticated a request.
+func (a *Authority) RecordUse(f Fingerprint, now time.Time) {
+	if s := a.current.Load().findSecret(f); s != nil {
+		s.lastUsed.Store(now.Unix())
+	}
+}
+
+// GetLastUse returns the time of the last [Authority.RecordUse] of a shared secret, or the zero time.
+func (a *Authority) GetLastUse(f Fingerprint) time.Time {
+	if s := a.current.Load().findSecret(f); s != nil && s.lastUsed.Load() != 0 {
+		return time.Unix(s.lastUsed.Load(), 0)
+	}
+	return time.Time{}
+}
