@@ -112,6 +112,7 @@ type settings struct {
 	listen, relay, private []netip.Addr // private: the local halves of external-ip
 	public                 []string
 	auxiliary, alternates  []string
+	tlsAlternates          []string
 	allow, deny            []netip.Prefix
 	users                  []option
 	secrets                []string

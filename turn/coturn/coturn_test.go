@@ -75,6 +75,7 @@ func TestOptions(t *testing.T) {
 	credentials := func(c config.Config) any { return []any{c.TURN.Users, c.TURN.Secrets} }
 	peers := func(c config.Config) any { return []any{c.TURN.AllowPeers, c.TURN.DenyPeers} }
 	limits := func(c config.Config) any { return []int{c.TURN.UserBytes, c.TURN.TotalBytes} }
+	alternates := func(c config.Config) any { return []any{c.TURN.Alternates, c.TURN.TLSAlternates} }
 	for _, c := range []struct {
 		in         string
 		show       func(config.Config) any
@@ -101,6 +102,9 @@ func TestOptions(t *testing.T) {
 		{"allowed-peer-ip=0.0.0.0-255.255.255.255", peers, "[[0.0.0.0/0] [127.0.0.0/8]]", "allow-loopback-peers"},
 		{"external-ip=198.19.0.9/10.0.0.5\ndenied-peer-ip=10.0.0.0/8", peers, "[[] [10.0.0.0/8]]", "pass its UDP ports as --media-ports"},
 		{"external-ip=198.19.0.9/10.0.0.5\ndenied-peer-ip=0.0.0.0/0", peers, "[[allocations] [0.0.0.0/0]]", ""},
+		{"total-quota=5", limits, "[0 0]", "in:1: total-quota: differs: one client address gets at most 3 of the 5"},
+		{tls + "alternate-server=198.19.0.7\ntls-alternate-server=198.19.0.8", alternates, "[[198.19.0.7:3478] [198.19.0.8:5349]]", "in:4: tls-alternate-server: differs"},
+		{tls + "alternate-server=198.19.0.7:443", alternates, "[[198.19.0.7:443] [198.19.0.7:443]]", "full or draining"},
 		{"max-bps=1000\nuser-quota=4\nbps-capacity=50000;", limits, "[8000 100000]", "in:1: max-bps: differs"},
 	} {
 		cfg, notes := convert(t, c.in)

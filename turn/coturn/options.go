@@ -22,7 +22,7 @@ var readers = map[string]func(*settings, option) error{
 
 	"realm": readRealm, "cert": readText, "pkey": readText, "user": readUser, "static-auth-secret": readSecret,
 	"listening-ip": readListenAddress, "relay-ip": readRelayAddress, "external-ip": readExternalAddress,
-	"aux-server": readServer, "alternate-server": readServer, "allocation-default-address-family": readFamily,
+	"aux-server": readServer, "alternate-server": readServer, "tls-alternate-server": readServer, "allocation-default-address-family": readFamily,
 	"allowed-peer-ip": readPeers, "denied-peer-ip": readPeers,
 }
 
@@ -77,7 +77,7 @@ var omissions = []struct {
 	{NotCarriedOver, "listening-device relay-device", "select addresses with turn.listen and turn.relay_addresses"},
 	{NotCarriedOver, "rfc5780 alt-listening-port alt-tls-listening-port", "for NAT behavior discovery (RFC 5780), set turn.nat_discovery_port"},
 	{NotCarriedOver, "tcp-proxy-port", "add the port to turn.additional_listen and the proxy's address to turn.trusted_proxies"},
-	{NotCarriedOver, "tls-alternate-server tcp-alternate-server udp-alternate-server", "turn.alternate_servers applies to all transports"},
+	{NotCarriedOver, "tcp-alternate-server udp-alternate-server", "turn.alternate_servers applies to both UDP and TCP"},
 	{
 		NotCarriedOver, "check-origin-consistency acme-redirect software-attribute stun-backward-compatibility rfc3489-compatibility sctp " +
 			"respond-http-unsupported include-reason-string multiplex-peer multiplex-peer-port multiplex-peer-max-peers " +
@@ -230,18 +230,22 @@ func readExternalAddress(s *settings, o option) error {
 // readServer reads ADDRESS:PORT. The port of an alternate server is optional.
 func readServer(s *settings, o option) error {
 	at, err := netip.ParseAddrPort(o.word())
-	if a, errAddr := parseAddress(o.word()); errAddr == nil && o.name == "alternate-server" {
-		at, err = netip.AddrPortFrom(a, 3478), nil
+	defaultPort := map[string]uint16{"alternate-server": 3478, "tls-alternate-server": 5349}[o.name]
+	if a, errAddr := parseAddress(o.word()); errAddr == nil {
+		at, err = netip.AddrPortFrom(a, defaultPort), nil
 	}
 	switch {
 	case err != nil || at.Port() == 0 || at.Addr().Zone() != "":
 		return fmt.Errorf("%q: want an address with a port, such as 198.51.100.7:3478", o.word())
 	case o.name == "aux-server":
 		s.auxiliary = appendNew(s.auxiliary, at.String())
+		return nil
+	case o.name == "tls-alternate-server":
+		s.tlsAlternates = appendNew(s.tlsAlternates, at.String())
 	default:
 		s.alternates = appendNew(s.alternates, at.String())
-		s.note(o.name, Differs, "clients are redirected only while this server is full")
 	}
+	s.note(o.name, Differs, "clients are redirected only while this server is full or draining, and Chromium follows only to another Sotto relay")
 	return nil
 }
 

@@ -113,6 +113,10 @@ func (s *settings) writeListeners(d *document) error {
 		s.note("no-tcp-relay", Differs, "TCP allocations (RFC 6062) are refused; WebRTC does not use them, and other clients need turn.disable_tcp_relay = false")
 	}
 	setList(d, "alternate_servers", s.alternates)
+	if len(s.tlsAlternates) == 0 && s.servesTLS() { // coturn then sends TLS clients to the same servers
+		s.tlsAlternates = s.alternates
+	}
+	setList(d, "tls_alternate_servers", s.tlsAlternates)
 	return nil
 }
 
@@ -183,6 +187,8 @@ func (s *settings) writeLimits(d *document) {
 	total := min(cmp.Or(s.numbers["total-quota"], defaultAllocations), maxAllocations)
 	if total != s.numbers["total-quota"] {
 		s.note("total-quota", Differs, "allocations cannot be unlimited; turn.allocations is %d", total)
+	} else if total > 1 {
+		s.note("total-quota", Differs, "one client address gets at most %d of the %d allocations; if most clients are behind one NAT, double turn.allocations", (total+1)/2, total)
 	}
 	perUser := min(s.numbers["user-quota"], total)
 	d.set("allocations", total)
