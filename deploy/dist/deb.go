@@ -49,13 +49,13 @@ func (r *release) writeApplianceDeb(t target, generated map[string][]byte) error
 		},
 		copied: map[string]string{"/etc/sotto/sotto.toml": "debian/sotto.toml"},
 	}
-	for _, name := range []string{"monitoring/alerts.yml", "monitoring/dashboard.json", "haproxy/haproxy.cfg", "haproxy/haproxy-tcp.cfg", "haproxy/keepalived.conf"} {
+	for _, name := range []string{"haproxy/haproxy.cfg", "haproxy/haproxy-tcp.cfg", "haproxy/keepalived.conf"} {
 		p.copied["/usr/share/sotto/"+name] = name
 	}
 	return r.writeDeb(t, p, "systemd")
 }
 
-// writeDeb adds the binary, the manual, and the units and users in a directory of deploy.
+// writeDeb adds the binary, the manual, the monitoring files, and the units and users in a directory of deploy.
 func (r *release) writeDeb(t target, p debPackage, unitDir string) error {
 	entries, err := r.readManual(t)
 	if err != nil {
@@ -94,6 +94,9 @@ func (r *release) writeDeb(t target, p debPackage, unitDir string) error {
 	add(source(unitDir+"/sysusers.conf"), "/usr/lib/sysusers.d/"+t.program+".conf", files.TypeFile, 0o644)
 	add(source("systemd/sysctl.conf"), "/usr/lib/sysctl.d/09-"+t.program+".conf", files.TypeFile, 0o644)
 	add(filepath.Join(r.root, "LICENSE"), "/usr/share/doc/"+t.program+"/copyright", files.TypeFile, 0o644)
+	for _, name := range []string{"monitoring/alerts.yml", "monitoring/dashboard.json"} {
+		add(source(name), "/usr/share/"+t.program+"/"+name, files.TypeFile, 0o644)
+	}
 	for _, destination := range slices.Sorted(maps.Keys(p.copied)) {
 		if strings.HasPrefix(destination, "/etc/") {
 			add(source(p.copied[destination]), destination, files.TypeConfigNoReplace, 0o640)

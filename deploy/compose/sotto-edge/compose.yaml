@@ -5,6 +5,8 @@ services:
     container_name: sotto-edge
     command: [serve]
     restart: unless-stopped
+    # The server sizes its budgets by this limit.
+    mem_limit: ${MEMORY_LIMIT:-8g}
     # Media avoids the engine's NAT, and the admin interface is on the host's loopback, port 8444.
     network_mode: host
     cap_drop: [ALL]
