@@ -85,15 +85,9 @@ func (w *legRewriter) startLayer(from *Layer, p *packet, stamp layer.Stamp, now 
 	w.seq.startLayer(from, p.ext, timestamp-p.h.Timestamp, stamp)
 }
 
-// assign returns the extended sequence number and the timestamp with which p is sent. It returns
-// false if p arrived out of order and no sequence number is reserved for it.
-func (w *legRewriter) assign(p *packet, stamp layer.Stamp, now mono.Time) (seq int64, timestamp uint32, ok bool) {
-	inOrder := p.ext > w.seq.seen
-	seq, offset, ok := w.seq.assign(p.ext, stamp)
-	if timestamp = p.h.Timestamp + offset; inOrder {
-		w.lastTimestamp, w.lastSentAt = timestamp, now
-	}
-	return seq, timestamp, ok
+// recordTimestamp records the rewritten timestamp of the newest packet.
+func (w *legRewriter) recordTimestamp(timestamp uint32, now mono.Time) {
+	w.lastTimestamp, w.lastSentAt = timestamp, now
 }
 
 // recordMarker records the marker bit of the newest packet.
@@ -150,10 +144,14 @@ func (l *Leg) sendPacket(p *packet, stamp layer.Stamp, now mono.Time) {
 		return
 	}
 	inOrder := p.ext > l.rewriter.seq.seen
-	seq, ts, ok := l.rewriter.assign(p, stamp, now)
+	seq, offset, ok := l.rewriter.seq.assign(p.ext, stamp)
 	if !ok {
 		r.Counters.Late++
 		return
+	}
+	ts := p.h.Timestamp + offset
+	if inOrder {
+		l.rewriter.recordTimestamp(ts, now)
 	}
 	if p.passThrough {
 		r.payload = appendPassThrough(r.payload[:0], p, codec.PayloadType, seq)

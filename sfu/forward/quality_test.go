@@ -256,7 +256,8 @@ func TestScreenDoesNotCompeteWithItself(t *testing.T) {
 
 // A browser delays speech to match the video of the same MediaStream, if both have sender reports with a time.
 func TestLateScreenIsNotSynchronized(t *testing.T) {
-	for rate, synchronized := range map[float64]bool{20_000: true, 400: false} {
+	for _, rate := range []float64{20_000, 400} {
+		synchronized := rate == 20_000
 		n := newNetwork(t, 1, 5*ms)
 		n.setLink(newBottleneck(rate, 300))
 		screen := n.addVideo(true, func(layer int, _ bool) int {
