@@ -213,6 +213,8 @@ type countingShard struct {
 }
 
 func (s *countingShard) HasPending(e Event) bool {
+	pause()
+	defer pause()
 	return e&LinkMessage != 0 && s.queued[LinkMessage].Load() > 0 || e&InboxDatagram != 0 && s.queued[InboxDatagram].Load() > 0
 }
 func (*countingShard) NextDeadline() mono.Time { return mono.Never }
@@ -240,7 +242,7 @@ func TestNoWakeUpIsLostUnderStress(t *testing.T) {
 					shard.queued[e].Store(0)
 				}
 			}
-			spin(rand.N(200))
+			pause()
 			s.EndRound(false)
 		}
 	})
@@ -252,16 +254,13 @@ func TestNoWakeUpIsLostUnderStress(t *testing.T) {
 
 	for i, end := 0, time.Now().Add(3*time.Second); i < 200_000 && time.Now().Before(end); i++ {
 		e := rand.N(InboxDatagram + 1)
-		spin(rand.N(400))
+		pause()
 		if shard.queued[e].Store(1); e == 0 {
 			s.Wake()
 		} else {
 			s.Notify(e)
 		}
-		for polls, start := 0, time.Now(); shard.queued[e].Load() > 0; polls++ {
-			if polls < 20_000 { // spinning keeps the two goroutines on different cores
-				continue
-			}
+		for start := time.Now(); shard.queued[e].Load() > 0; {
 			if runtime.Gosched(); time.Since(start) > 20*time.Second {
 				t.Fatalf("wake-up %d, for event %d, was lost", i, e)
 			}
@@ -269,11 +268,15 @@ func TestNoWakeUpIsLostUnderStress(t *testing.T) {
 	}
 }
 
-// spin delays the caller by a few nanoseconds for each of n steps.
-func spin(n int) {
+// pause delays the caller at random. It sometimes yields, so that the producer and the shard also
+// interleave on a machine that runs only one of them at a time.
+func pause() {
 	var sink atomic.Int64
-	for range n / 4 {
+	for range rand.N(50) {
 		sink.Add(1)
+	}
+	for rand.N(2) == 0 {
+		runtime.Gosched()
 	}
 }
 
