@@ -1,0 +1,90 @@
+package records
+
+import (
+	"context"
+	"time"
+)
+
+const (
+	// terminationRetention outlasts MaxLifetime, because a relay that is cut off may go on refreshing its copy.
+	terminationRetention = 24 * time.Hour
+	// maxEnds takes about 20 MB. Beyond it, some ends that are no terminations are forgotten early.
+	maxEnds = 1 << 18
+)
+
+// end is what remains of an allocation that has ended.
+type end struct {
+	state     State
+	keepUntil time.Time
+}
+
+// mergeEnd merges an end, or any record of an allocation that has ended. The lock is held.
+func (s *Store) mergeEnd(r *Record) bool {
+	old, known := s.ends[r.ID]
+	e := end{max(old.state, r.State), chooseLater(old.keepUntil, r.KeepUntil)}
+	if held := s.held[r.ID]; held != nil {
+		e.keepUntil = chooseLater(e.keepUntil, held.KeepUntil)
+		s.removeHeld(r.ID)
+	}
+	if !known && len(s.ends) >= maxEnds {
+		s.evictEnd()
+	}
+	s.ends[r.ID] = e
+	if known && e.state == old.state && r.State != Live { // a live record shows that its sender lacks the end
+		return false
+	}
+	if s.publish(r.ID); e.state == Terminated && old.state != Terminated {
+		s.terminatedAt = s.position
+	}
+	return true
+}
+
+// evictEnd forgets a random end, and prefers one that is no termination. The lock is held.
+func (s *Store) evictEnd() {
+	tries := 0
+	for id, e := range s.ends {
+		if tries++; e.state != Terminated || tries == 64 {
+			delete(s.ends, id)
+			return
+		}
+	}
+}
+
+// Terminate records that the operator has ended an allocation, live or held. [Store.Confirm] follows it.
+func (s *Store) Terminate(id string) {
+	s.Put(&Record{ID: id, State: Terminated, KeepUntil: time.Now().Add(terminationRetention)})
+}
+
+// AwaitStandbys returns when every standby has merged a [Batch] with at least the position, or when it has
+// given up on them. It returns the names of those that it did not reach.
+type AwaitStandbys func(ctx context.Context, position uint64) (unreached []string)
+
+// SetStandbyHook makes [Store.Confirm] wait for the standbys.
+func (s *Store) SetStandbyHook(await AwaitStandbys) { s.standbys.Store(&await) }
+
+// Confirm waits until the termination of an allocation is on the disk and at the standbys. It returns
+// at once if the allocation had no record. The error is that of [Store.Sync].
+func (s *Store) Confirm(ctx context.Context, id string) (unreached []string, err error) {
+	s.mu.Lock()
+	terminated, position := s.ends[id].state == Terminated, s.terminatedAt
+	s.mu.Unlock()
+	if !terminated {
+		return nil, nil
+	}
+	if await := s.standbys.Load(); await != nil {
+		unreached = (*await)(ctx, position) // the file is written meanwhile
+	}
+	return unreached, s.file.awaitTerminations(ctx, position)
+}
+
+// Sync waits until all terminations so far, also those of peers, are on the disk. If they cannot be
+// written, the error is an [*UnsavedError].
+func (s *Store) Sync(ctx context.Context) error {
+	return s.file.awaitTerminations(ctx, s.getLastTermination())
+}
+
+func (s *Store) getLastTermination() (position uint64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.terminatedAt
+}
