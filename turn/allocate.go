@@ -34,9 +34,6 @@ type allocateOptions struct {
 	reserveNext  bool // the R bit of EVEN-PORT
 	hasToken     bool
 	token        string // RESERVATION-TOKEN
-	// fixed are the local transport addresses to bind for IPv4 and IPv6, which must be on relay addresses
-	// and in the port range. The server chooses one that is invalid. No attribute sets them.
-	fixed [2]netip.AddrPort
 }
 
 // parseAllocate reads the attributes that only Allocate has (RFC 8656 §7.2), and returns an error code or 0.
@@ -66,6 +63,14 @@ func (r *request) parseAllocate(m *stun.Message) int {
 		return 0
 	}
 	return codeBadRequest
+}
+
+// getOrigin returns the address whose network an allocation counts for. A replayed client may have moved.
+func (r *request) getOrigin() netip.Addr {
+	if r.saved != nil {
+		return r.saved.Origin
+	}
+	return r.client.Addr()
 }
 
 // allocate executes an Allocate request. held is non-nil only for a retransmission.
@@ -123,7 +128,7 @@ func (s *Server) checkAllocate(r *request, t *topology) (ipv6 bool, code int) {
 		code = codeMobilityForbidden // its meeting is charged for the first transport only; ICE moves instead
 	case !r.hasToken && (ipv6 && !has6 || !ipv6 && !has4): // a reservation has its address, and already counts
 		code = codeFamilyNotSupported
-	case !r.hasToken && !s.table.hasRoom(r.realm, r.user, r.client.Addr(), limit), !s.table.hasMeetingRoom(r, limit):
+	case !r.hasToken && !s.table.hasRoom(r.realm, r.user, r.getOrigin(), limit), !s.table.hasMeetingRoom(r, limit):
 		code = codeQuotaReached
 	}
 	return ipv6, code
@@ -137,8 +142,11 @@ func (s *Server) createAllocation(r *request, t *topology, ipv6 bool) (_ *alloca
 	}
 	a := &allocation{
 		id: id.New("a_"), server: s, tx: r.tx, user: rel.user, rel: rel, created: time.Now(), mobile: r.mobile,
-		origin: ratelimit.SourceOfAddr(r.client.Addr()), charge: newMeetingCharge(r), expires: r.expires, credential: r.credential,
+		origin: ratelimit.SourceOfAddr(r.getOrigin()), charge: newMeetingCharge(r), expires: r.expires, credential: r.credential,
 		permissions: map[netip.Addr]time.Time{}, channels: map[uint16]*channel{},
+	}
+	if r.saved != nil {
+		a.restore(r.saved)
 	}
 	a.from.Store(new(r.source))
 	rel.alloc = a
@@ -191,5 +199,6 @@ func (s *Server) describeAllocation(r *request, a *allocation, t *topology) resp
 	if a.mobile {
 		res.ticket = s.table.issueTicket(a)
 	}
+	s.noteChange(a)
 	return res
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/net/stun"
 	"github.com/sotto-edge/sotto/turn/auth"
 	"github.com/sotto-edge/sotto/turn/internal/pionturn"
+	"github.com/sotto-edge/sotto/turn/records"
 )
 
 // allocation is the state of one relayed transport address (RFC 8656 §6). A dual-stack allocation is
@@ -33,12 +34,13 @@ type allocation struct {
 	from    atomic.Pointer[source]     // where the client is
 	next    atomic.Pointer[source]     // where it has announced to move; only in the allocation that table.get returns
 	other   atomic.Pointer[allocation] // of the other address family
-	tickets [2]string                  // the last two mobility tickets (RFC 8016)
+	tickets [2]records.TicketHash      // of the last two mobility tickets (RFC 8016)
 	known   []session                  // the 5-tuples that the guard admits
 
 	mu             sync.Mutex       // only the flow manager's queue is locked under it
 	credential     auth.Fingerprint // of the client's last request
 	expires        time.Time
+	shortenedBy    time.Duration            // how much later an earlier revision may expire
 	permissions    map[netip.Addr]time.Time // when each expires; see removeExpired for those in the past
 	channels       map[uint16]*channel
 	lastChannel    uint16 // the last result of findChannel
@@ -52,7 +54,8 @@ type allocation struct {
 	reviewAt  time.Time // zero: it has no deadline
 	heapIndex int
 
-	dormant          atomic.Bool // see dormantAfter
+	revision         atomic.Uint64 // of its record; 0: it has none
+	dormant          atomic.Bool   // see dormantAfter
 	up, down         traffic
 	dropped, refused atomic.Uint64
 }

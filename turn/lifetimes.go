@@ -6,12 +6,13 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/turn/internal/pionturn"
+	"github.com/sotto-edge/sotto/turn/records"
 )
 
 // The lifetimes of allocations, permissions and channels (RFC 8656 §§7.2, 9, 12).
 const (
 	defaultLifetime    = 10 * time.Minute
-	maxLifetime        = time.Hour
+	maxLifetime        = records.MaxLifetime
 	permissionLifetime = 5 * time.Minute
 	channelLifetime    = 10 * time.Minute
 )
@@ -83,7 +84,7 @@ func (a *allocation) extendLifetime(expires time.Time) bool {
 	if !a.isLive(time.Now()) {
 		return false
 	}
-	a.expires = expires
+	a.expires, a.shortenedBy = expires, max(a.expires.Add(a.shortenedBy).Sub(expires), 0)
 	a.advanceTimer(expires)
 	a.requestReview()
 	return true

@@ -91,20 +91,6 @@ func TestTableDecidesExpiry(t *testing.T) {
 	})
 }
 
-func TestAllocateAtFixedAddress(t *testing.T) {
-	_, execute := startWithoutSockets(t)
-	for _, c := range []struct {
-		address string
-		code    int
-	}{{"198.18.0.9:50000", codeInsufficient}, {"198.18.0.1:80", codeInsufficient}, {"198.18.0.1:50000", 0}} {
-		var r request
-		r.fixed[0] = netip.MustParseAddrPort(c.address)
-		if res := execute(methodAllocate, time.Minute, r); res.code != c.code || res.code == 0 && res.relayed[0] != r.fixed[0] {
-			t.Errorf("%s: code %d at %s, want %d", c.address, res.code, res.relayed[0], c.code)
-		}
-	}
-}
-
 // BenchmarkExecute measures the table and pion/turn, without sockets and authentication.
 func BenchmarkExecute(b *testing.B) {
 	_, execute := startWithoutSockets(b)

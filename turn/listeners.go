@@ -21,21 +21,25 @@ type listenerGroup struct {
 	err     error
 }
 
-// Attach serves more sockets and listeners, and closes them if it fails. Closing the result closes
-// them and ends their clients' allocations, except mobile ones. Closing the server closes it too.
+// Attach serves more sockets and listeners, and closes them if it fails. It replays their records before
+// it reads them. Closing the result closes them and removes their clients' allocations, except mobile
+// ones. Closing the server closes it too.
 func (s *Server) Attach(sockets []Socket, listeners []Listener) (io.Closer, error) {
 	g := &listenerGroup{server: s, listeners: listeners, closing: make(chan struct{})}
-	s.mu.Lock()
-	defer s.mu.Unlock()
+	s.replayLock.Lock() // which Close waits for
+	defer s.replayLock.Unlock()
 	if s.isClosing() {
 		_ = closeAll(sockets, listeners)
 		return nil, net.ErrClosed
 	}
+	s.mu.Lock()
 	s.groups[g] = struct{}{}
+	s.mu.Unlock()
 	for _, socket := range sockets {
 		g.sockets = append(g.sockets, newUDPListener(s, socket))
 	}
 	g.editSockets(func(all map[netip.AddrPort]*udpListener, l *udpListener) { all[l.at] = l })
+	s.replayHeld()
 	for _, l := range g.sockets {
 		g.running.Go(l.serve)
 	}

@@ -1,9 +1,11 @@
 package turn
 
 import (
+	"crypto/sha256"
 	"maps"
 
 	"github.com/sotto-edge/sotto/internal/auth/id"
+	"github.com/sotto-edge/sotto/turn/records"
 )
 
 // A mobile client announces a new 5-tuple with a Refresh request that has its ticket. Both 5-tuples
@@ -13,7 +15,25 @@ import (
 func (t *table) findByTicket(ticket string) *allocation {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.byTicket[ticket]
+	return t.byTicket[hashTicket(ticket)]
+}
+
+// hashTicket returns what the server keeps of a ticket.
+func hashTicket(ticket string) records.TicketHash {
+	sum := sha256.Sum256([]byte(ticket))
+	return records.TicketHash(sum[:])
+}
+
+// restoreTickets is called with Server.control.
+func (t *table) restoreTickets(a *allocation, tickets [2]records.TicketHash) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	a.tickets = tickets
+	for _, ticket := range tickets {
+		if ticket != (records.TicketHash{}) {
+			t.byTicket[ticket] = a
+		}
+	}
 }
 
 // issueTicket returns a new ticket. The previous one stays valid, because the response may be lost.
@@ -22,9 +42,10 @@ func (t *table) issueTicket(a *allocation) string {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	delete(t.byTicket, a.tickets[0])
-	a.tickets = [2]string{a.tickets[1], id.Secret()}
+	ticket := id.Secret()
+	a.tickets = [2]records.TicketHash{a.tickets[1], hashTicket(ticket)}
 	t.byTicket[a.tickets[1]] = a
-	return a.tickets[1]
+	return ticket
 }
 
 // announceMove adds a second 5-tuple to an allocation, unless that 5-tuple is in use.
@@ -100,6 +121,7 @@ func (s *Server) completeMove(first *allocation, to fiveTuple) {
 		s.flows.withdraw(a)
 		a.replaceFlows()
 	}
+	s.noteChange(first)
 	s.counters.moved.Add(1)
 	s.log.Debug("TURN allocation moved", "relayed", first.rel.public, "user", truncateText(first.user.name), "to", to.client, "over", string(first.at().transport))
 }

@@ -17,6 +17,8 @@ type Addresses struct {
 	// Additional are further local addresses to relay from. A client that calls one of them gets its
 	// relayed address of that family there. None may be behind a NAT.
 	Additional []netip.Addr
+	// Local are all addresses that the machine has; nil: any. See [Server.SetAddresses].
+	Local []netip.Addr
 	// Discovery enables NAT behavior discovery, for at most one pair per address family.
 	Discovery []DiscoveryPair
 }
@@ -45,10 +47,16 @@ func haveSameRoutes(n, other Node) bool {
 		n.FirstPort == other.FirstPort && n.LastPort == other.LastPort && n.SharesNAT == other.SharesNAT
 }
 
-// SetAddresses applies to new allocations; existing ones keep their relayed addresses.
+// SetAddresses applies to new allocations; existing ones keep their relayed addresses. With Config.Records,
+// losing a local address leaves its allocations over UDP to the store, and gaining one replays its records.
 func (s *Server) SetAddresses(a Addresses) {
+	s.replayLock.Lock()
+	defer s.replayLock.Unlock()
+	before := s.network.topology.Load()
 	s.network.update(func(t *topology) { t.Addresses = a })
 	s.flows.reviewAll()
+	s.dropLostAddresses(before, s.network.topology.Load())
+	s.replayHeld()
 }
 
 // SetNodes replaces the list of the other servers of a cluster.

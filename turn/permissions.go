@@ -27,6 +27,9 @@ func (s *Server) createPermission(r *request, held *allocation) int {
 			return code
 		}
 		a.installPermissions(peers, r.expires)
+		if r.saved == nil {
+			s.noteChange(a)
+		}
 	}
 	return 0
 }
@@ -52,6 +55,9 @@ func (s *Server) bindChannel(r *request, held *allocation) int {
 		return code
 	}
 	a.installChannel(r.channel, peer, r.expires)
+	if r.saved == nil {
+		s.noteChange(a)
+	}
 	return 0
 }
 
@@ -69,7 +75,7 @@ func (s *Server) checkPeers(r *request, held *allocation) int {
 			bound, _ := held.chooseByFamily(p.Addr()).peerOf(r.channel)
 			allowed = bound == p || s.network.permitsPeer(held.rel, p)
 		}
-		if !allowed {
+		if !allowed && (r.saved == nil || !held.rel.mayRestorePeer(p)) {
 			s.counters.forbidden.Add(1)
 			held.logForbiddenPeer(p)
 			return codeForbidden

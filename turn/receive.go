@@ -58,6 +58,9 @@ func (s *Server) receive(b []byte, from *source) []byte {
 
 // serveRequest rate-limits, authenticates and executes a request.
 func (s *Server) serveRequest(m *stun.Message, raw []byte, from *source) []byte {
+	if s.awaitsReplay(m.Type.Method(), from) {
+		return nil
+	}
 	held := s.table.get(from.fiveTuple)
 	if held == nil && s.isDenied(from) {
 		s.counters.denied.Add(1)

@@ -61,6 +61,9 @@ func (s *Server) refresh(r *request, held *allocation) response {
 
 	s.control.Lock()
 	defer s.control.Unlock()
+	if len(targets) > 0 {
+		defer s.noteChange(held)
+	}
 	for _, a := range targets {
 		if !a.extendLifetime(r.expires) {
 			return response{code: codeAllocationMismatch}
@@ -78,24 +81,29 @@ func (s *Server) refresh(r *request, held *allocation) response {
 	return response{}
 }
 
-// endAllocation is the only way in which an allocation ends: when its client releases it, when it
-// expires, when its connection or listener closes, and at the operator's command. It reports false if
-// the allocation has already ended. The caller holds no lock.
+// endAllocation is the only way in which an allocation leaves the server. The reason decides whether its
+// record lives on. It reports false if the allocation has already left. The caller holds no lock but
+// s.replayLock.
 func (s *Server) endAllocation(a *allocation, reason endReason) bool {
 	s.flows.withdraw(a) // may wait for the kernel, so other clients' requests must not wait for it
-	if !s.deleteAllocation(a) {
-		return false
+	if s.isClosing() && (reason == endDisconnected || reason == endSocketClosed) {
+		reason = endStopped
 	}
-	s.logUsage(a, reason)
-	return true
+	deleted, held := s.deleteAllocation(a, reason)
+	if deleted && !held {
+		s.logUsage(a.describeUsage(), a.at().transport, reason)
+	}
+	return deleted
 }
 
-func (s *Server) deleteAllocation(a *allocation) bool {
+func (s *Server) deleteAllocation(a *allocation, reason endReason) (deleted, held bool) {
 	s.control.Lock()
 	defer s.control.Unlock()
-	if a.rel.ended.Swap(true) {
-		return false
+	if a.rel.ended.Load() {
+		return false, false
 	}
+	held = s.handOverRecord(a, reason)
+	a.rel.ended.Store(true)
 	a.clear()
 	s.table.remove(a)
 	s.network.relays.remove(a.rel)
@@ -107,7 +115,7 @@ func (s *Server) deleteAllocation(a *allocation) bool {
 	a.pion.Delete()
 	s.table.releaseQuota(a.user)
 	s.counters.deleted.Add(1)
-	return true
+	return true, held
 }
 
 // endAllocations ends those that match. The caller has made allocate refuse further ones.

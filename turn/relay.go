@@ -41,9 +41,9 @@ type relayed struct {
 // returns nil if either fails.
 func (s *Server) openRelayed(r *request, t *topology, ipv6 bool) *relayed {
 	rel := &relayed{server: s, tcp: r.tcp, mediaOnly: r.mediaOnly, dontFragment: r.dontFragment}
-	fixed := r.fixed[0]
-	if ipv6 {
-		fixed = r.fixed[1]
+	var fixed netip.AddrPort
+	if r.saved != nil {
+		fixed = r.saved.Bound
 	}
 	bind, public := t.chooseRelayAddress(cmp.Or(fixed.Addr(), r.calledAddress()), ipv6)
 	if fixed.IsValid() && fixed.Addr() != bind {
@@ -111,7 +111,7 @@ func (r *relayed) receive(from netip.AddrPort, b []byte) { r.deliver(r.translate
 
 // readSocket runs until the socket is closed or fails, and then ends the allocation.
 func (r *relayed) readSocket() {
-	defer r.server.endAllocation(r.alloc, endSocketClosed)
+	defer r.server.endAllocation(r.alloc, endRelayFailed)
 	owner := new(*relayed)
 	defer runtime.KeepAlive(owner)
 	buffer := offheap.Bytes(owner, maxDatagram) // only the pages that datagrams reach take memory

@@ -8,6 +8,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/net/stun"
 	"github.com/sotto-edge/sotto/turn/auth"
+	"github.com/sotto-edge/sotto/turn/records"
 )
 
 // request is an authenticated request. It refers to no STUN message, so the server can also make one itself.
@@ -27,6 +28,8 @@ type request struct {
 	// It is zero in a Refresh request that deletes the allocation.
 	expires time.Time
 	invalid int // the error code for malformed attributes, which ranks after 437 and 441
+
+	saved *records.Record // what the request replays; nil for a client's
 
 	allocateOptions
 	family       byte             // REQUESTED-ADDRESS-FAMILY, or 0
@@ -58,8 +61,7 @@ type response struct {
 }
 
 // execute applies the policy and the quotas to a request, passes it to pion/turn, and updates the
-// table. It is the only way to create or extend an allocation, a permission or a channel. It sends
-// nothing to the client, and is safe for concurrent use.
+// table. It sends nothing to the client, and is safe for concurrent use.
 func (s *Server) execute(r *request) response {
 	held := s.table.get(r.fiveTuple)
 	otherUser := held != nil && !r.isFromOwner(held)

@@ -136,6 +136,9 @@ func (a *allocation) prepareRevocation() (revoke func()) {
 
 // removePeers removes the permissions of addresses, and the channels to those addresses and to peers.
 func (a *allocation) removePeers(addresses []netip.Addr, peers []netip.AddrPort) {
+	if len(addresses)+len(peers) > 0 {
+		defer a.server.noteChange(a)
+	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for _, addr := range addresses {

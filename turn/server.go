@@ -10,6 +10,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/net/ratelimit"
 	"github.com/sotto-edge/sotto/turn/internal/pionturn"
+	"github.com/sotto-edge/sotto/turn/records"
 )
 
 // Server is a TURN server.
@@ -32,7 +33,11 @@ type Server struct {
 	relayed   struct{ up, down, offloadedUp, offloadedDown traffic }
 	offloaded atomic.Int64
 
-	// control makes each change of pion/turn and the table one step. It is taken before any other lock,
+	// replayLock orders replays, terminations and changes of the addresses. It is taken before control.
+	replayLock sync.Mutex
+	replaying  atomic.Bool
+
+	// control makes each change of pion/turn and the table one step. It is taken before the locks below,
 	// and never to relay a datagram.
 	control      sync.Mutex
 	reservations map[string]*reservation // by token
@@ -74,6 +79,9 @@ func New(cfg Config) (*Server, error) {
 		s.realms = append(s.realms, newRealm(r, i))
 	}
 	go s.flows.run()
+	if cfg.Records != nil {
+		cfg.Records.SetServer(recordSource{s})
+	}
 	_, _ = s.Attach(cfg.Sockets, cfg.Listeners) // fails only after Close
 	return s, nil
 }
@@ -96,21 +104,33 @@ func (s *Server) Allocations() []Allocation {
 // HasAllocations reports whether any client has an allocation. Unlike Stats, it takes constant time.
 func (s *Server) HasAllocations() bool { return s.counters.created.Load() != s.counters.deleted.Load() }
 
-// End ends an allocation and closes its socket. It reports whether there was one with that ID.
+// End ends an allocation and closes its socket, or ends a held record. It reports whether there was one
+// with that ID. [records.Store.Confirm] waits until that lasts.
 func (s *Server) End(id string) bool {
-	a := s.table.findByID(id)
-	if a == nil || !s.endAllocation(a, endByOperator) {
-		return false
+	s.replayLock.Lock()
+	defer s.replayLock.Unlock()
+	if a := s.table.findByID(id); a == nil || !s.endAllocation(a, endByOperator) {
+		store := s.cfg.Records
+		if store == nil {
+			return false
+		}
+		if r := store.Find(id); r == nil || r.State != records.Live {
+			return false
+		}
+		store.Terminate(id)
 	}
 	s.counters.ended.Add(1)
 	s.flows.finishTasks()
 	return true
 }
 
-// Close ends all allocations and returns when their sockets are closed. The caller closes the Offloader.
+// Close ends all allocations, or leaves them to Config.Records, and returns when their sockets are closed.
+// The caller closes the Offloader.
 func (s *Server) Close() error {
 	s.once.Do(func() {
+		s.replayLock.Lock()
 		close(s.closing)
+		s.replayLock.Unlock()
 		s.mu.Lock()
 		groups := slices.Collect(maps.Keys(s.groups))
 		s.mu.Unlock()

@@ -8,6 +8,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/net/ratelimit"
 	"github.com/sotto-edge/sotto/turn/policy"
+	"github.com/sotto-edge/sotto/turn/records"
 )
 
 // user is what all allocations of a user share.
@@ -23,7 +24,7 @@ type table struct {
 	mu       sync.Mutex
 	byClient clientIndex // of a dual-stack allocation, the older half; changed under mu
 	byID     map[string]*allocation
-	byTicket map[string]*allocation
+	byTicket map[records.TicketHash]*allocation
 	users    map[string]*user // by realm.id
 	inUse    int              // allocations and reservations
 
@@ -31,7 +32,7 @@ type table struct {
 }
 
 func newTable() table {
-	return table{byID: map[string]*allocation{}, byTicket: map[string]*allocation{}, users: map[string]*user{}}
+	return table{byID: map[string]*allocation{}, byTicket: map[records.TicketHash]*allocation{}, users: map[string]*user{}}
 }
 
 func (t *table) get(k fiveTuple) *allocation { return t.byClient.get(k) }
@@ -54,6 +55,13 @@ func (t *table) hasRoom(r *realm, name string, from netip.Addr, limit int) bool 
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.isWithinQuotas(r, t.users[r.id(name)], limit) && !r.from.OverShare(ratelimit.SourceOfAddr(from), limit-t.inUse)
+}
+
+// hasQuota is hasRoom without the fair share.
+func (t *table) hasQuota(r *realm, name string, limit int) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.isWithinQuotas(r, t.users[r.id(name)], limit)
 }
 
 func (t *table) isFull(limit int) bool {
@@ -147,7 +155,7 @@ func (t *table) remove(a *allocation) {
 	}
 	for i, ticket := range a.tickets {
 		delete(t.byTicket, ticket)
-		if other != nil && ticket != "" {
+		if other != nil && ticket != (records.TicketHash{}) {
 			other.tickets[i] = ticket
 			t.byTicket[ticket] = other
 		}

@@ -23,6 +23,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/net/udp"
 	"github.com/sotto-edge/sotto/turn/auth"
+	"github.com/sotto-edge/sotto/turn/records"
 	"github.com/sotto-edge/sotto/turn/relay"
 )
 
@@ -134,6 +135,10 @@ type Config struct {
 	FirstPort, LastPort uint16
 	// ListenPeers opens the UDP socket of a relayed address; nil: the system's. A data plane that reads them itself gives its own.
 	ListenPeers func(netip.AddrPort) (net.PacketConn, error)
+
+	// Records keeps the allocations of UDP clients beyond the server; nil: they end with it. The server
+	// replays a record as soon as it has its socket and its addresses. The caller closes the store after the server.
+	Records *records.Store
 
 	Offloader Offloader    // NoOffloader
 	Guard     Guard        // none

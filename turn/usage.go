@@ -4,6 +4,8 @@ import (
 	"context"
 	"log/slog"
 	"time"
+
+	"github.com/sotto-edge/sotto/turn/records"
 )
 
 // endReason is why an allocation has ended, as the log says it.
@@ -17,28 +19,41 @@ const (
 	endSourceDenied endReason = "source denied"
 	endSocketClosed endReason = "socket closed"
 	endStopped      endReason = "server stopped"
+	endRelayFailed  endReason = "relayed socket failed"
+	endAddressLost  endReason = "address lost"
+	endSuperseded   endReason = "changed on another relay"
+	endByOtherRelay endReason = "ended on another relay"
+	endConflict     endReason = "replaced by a newer allocation"
 )
 
-// logUsage logs an allocation that has ended, after its flows have left the offloader. It names neither
-// the user nor the address of a participant, so that the log does not record who joined from where.
-func (s *Server) logUsage(a *allocation, reason endReason) {
-	if s.isClosing() { // which also closes the connections and the sockets
-		reason = endStopped
-	}
+// isInterruption reports whether an allocation over UDP goes on wherever its record is replayed.
+func (r endReason) isInterruption() bool {
+	return r == endStopped || r == endSocketClosed || r == endAddressLost || r == endSuperseded
+}
+
+// describeUsage returns what logUsage needs, after the allocation's flows have left the offloader.
+func (a *allocation) describeUsage() *records.Record {
 	a.mu.Lock()
-	offUp, offDown := a.offUp, a.offDown
-	a.mu.Unlock()
-	at, up, down := a.at(), a.up.read(), a.down.read()
-	attrs := append(make([]slog.Attr, 0, 12), slog.String("id", a.id), slog.String("realm", a.user.realm.name))
-	if a.rel.mediaOnly {
+	defer a.mu.Unlock()
+	return &records.Record{
+		ID: a.id, Realm: a.user.realm.name, User: a.user.name, MediaOnly: a.rel.mediaOnly, Path: records.Path{Client: a.at().client}, Relayed: a.rel.public,
+		Created: a.created, Up: addUsage(a.up.read(), a.offUp), Down: addUsage(a.down.read(), a.offDown),
+	}
+}
+
+// logUsage logs an allocation that has ended. It names neither the user nor the address of a participant,
+// so that the log does not record who joined from where.
+func (s *Server) logUsage(r *records.Record, over Transport, reason endReason) {
+	attrs := append(make([]slog.Attr, 0, 12), slog.String("id", r.ID), slog.String("realm", r.Realm))
+	if r.MediaOnly {
 		attrs = append(attrs, slog.Bool("participant", true))
 	} else {
-		attrs = append(attrs, slog.String("user", truncateText(a.user.name)), slog.String("client", at.client.String()))
+		attrs = append(attrs, slog.String("user", truncateText(r.User)), slog.String("client", r.Path.Client.String()))
 	}
 	s.log.LogAttrs(context.Background(), slog.LevelInfo, "TURN allocation ended", append(attrs,
-		slog.String("over", string(at.transport)), slog.String("relayed", a.rel.public.String()),
-		slog.Int64("seconds", int64(time.Since(a.created)/time.Second)),
-		slog.Uint64("up_bytes", up.Bytes+offUp.Bytes), slog.Uint64("up_packets", up.Packets+offUp.Packets),
-		slog.Uint64("down_bytes", down.Bytes+offDown.Bytes), slog.Uint64("down_packets", down.Packets+offDown.Packets),
+		slog.String("over", string(over)), slog.String("relayed", r.Relayed.String()),
+		slog.Int64("seconds", int64(max(time.Since(r.Created), 0)/time.Second)),
+		slog.Uint64("up_bytes", r.Up.Bytes), slog.Uint64("up_packets", r.Up.Packets),
+		slog.Uint64("down_bytes", r.Down.Bytes), slog.Uint64("down_packets", r.Down.Packets),
 		slog.String("reason", string(reason)))...)
 }

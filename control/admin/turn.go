@@ -14,6 +14,7 @@ import (
 // ErrNotFound tell that there is no such allocation.
 type Relay interface {
 	Allocations(ctx context.Context) ([]Allocation, error)
+	// EndAllocation returns a *PartialError if it has succeeded without reaching some standbys.
 	EndAllocation(ctx context.Context, id string) error
 }
 
@@ -71,6 +72,13 @@ type (
 			Unreachable []string     `json:"unreachable,omitempty" nullable:"false" doc:"Nodes of the cluster that did not answer, and whose allocations are missing."`
 		}
 	}
+	termination struct {
+		Status int
+		Body   *unreachedStandbys // nil with 204
+	}
+	unreachedStandbys struct {
+		Unreachable []string `json:"unreachable" nullable:"false" doc:"Standbys that did not confirm the deletion. One that takes over before it is reached may restore the allocation."`
+	}
 	inAllocation struct {
 		ID string `path:"id" maxLength:"64" doc:"Allocation ID."`
 	}
@@ -83,7 +91,9 @@ func (o operations) registerRelay(api huma.API) {
 	}), o.listAllocations)
 	huma.Register(api, adminaccess.Require(adminaccess.TURNWrite, huma.Operation{
 		OperationID: "end-allocation", Method: http.MethodDelete, Path: "/admin/v1/turn/allocations/{id}",
-		Summary: "Delete a TURN allocation; its client may allocate again", Errors: []int{http.StatusUnauthorized, http.StatusNotFound},
+		Summary: "Delete a TURN allocation; its client may allocate again", Errors: []int{http.StatusUnauthorized, http.StatusNotFound, http.StatusServiceUnavailable},
+		Description: "Responds when the deletion is on the disk: with 204, or with 200 if a standby was not reached. After 503, the detail says whether the allocation has ended.",
+		Responses:   map[string]*huma.Response{"204": {Description: "No Content"}},
 	}), o.endAllocation)
 }
 
@@ -103,10 +113,14 @@ func (o operations) listAllocations(ctx context.Context, _ *nothing) (*allocatio
 	return out, nil
 }
 
-func (o operations) endAllocation(ctx context.Context, in *inAllocation) (*nothing, error) {
-	if err := o.cfg.Relay.EndAllocation(ctx, in.ID); err != nil {
+func (o operations) endAllocation(ctx context.Context, in *inAllocation) (*termination, error) {
+	unreachable, err := splitPartial(o.cfg.Relay.EndAllocation(ctx, in.ID))
+	if err != nil {
 		return nil, o.refusal("delete allocation "+in.ID, err)
 	}
 	o.log.Info("admin deleted a TURN allocation", "allocation", in.ID)
-	return nil, nil
+	if len(unreachable) > 0 {
+		return &termination{http.StatusOK, &unreachedStandbys{unreachable}}, nil
+	}
+	return &termination{Status: http.StatusNoContent}, nil
 }

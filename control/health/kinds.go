@@ -28,6 +28,7 @@ const (
 	ClockWrong           Kind = "clock_wrong"
 	MediaAddressWrong    Kind = "media_address_wrong"
 	RelayAddressMissing  Kind = "relay_address_missing"
+	AllocationsNotSaved  Kind = "allocations_not_saved"
 	MailFailing          Kind = "mail_failing"
 	SettingsNotApplied   Kind = "settings_not_applied"
 	StorageFull          Kind = "storage_full"
@@ -56,7 +57,7 @@ var (
 		CrashLoop, ServiceNotReady, DatabaseUnavailable, DatabaseLost, DatabaseRewound, DiskFull, CertificateInvalid, Overloaded,
 		BackupMissing, ConnectorNotApproved, ServiceMissing, DLPWithoutProvider, KMSDomainWrong, MailFailing, SettingsNotApplied, ServiceFailing,
 		BackupLinesOverlap,
-		LocalCopyUnusable, RelayAddressMissing,
+		LocalCopyUnusable, RelayAddressMissing, AllocationsNotSaved,
 		ClockWrong, MediaAddressWrong, StorageFull, DependencyFailing,
 	}
 	adviceKinds = []Kind{

@@ -243,7 +243,7 @@ groups:
   - name: sotto-findings
     rules:
       - alert: SottoFeatureBroken
-        expr: sotto_fault{fault=~"connector_not_approved|service_missing|service_failing|dependency_failing|dlp_without_provider|kms_domain_wrong|settings_not_applied|local_copy_unusable|storage_full"} == 1
+        expr: sotto_fault{fault=~"connector_not_approved|service_missing|service_failing|dependency_failing|dlp_without_provider|kms_domain_wrong|settings_not_applied|local_copy_unusable|storage_full|allocations_not_saved"} == 1
         for: 5m
         labels: {severity: critical}
         annotations:

@@ -46,11 +46,11 @@ func (s *Server) Allocations(context.Context) ([]admin.Allocation, error) {
 }
 
 // EndAllocation implements admin.Relay.
-func (s *Server) EndAllocation(_ context.Context, id string) error {
+func (s *Server) EndAllocation(ctx context.Context, id string) error {
 	if server := s.server.Load(); server == nil || !server.End(id) {
 		return admin.ErrNotFound
 	}
-	return nil
+	return s.confirmTermination(ctx, id)
 }
 
 // HasAllocations reports whether any client has an allocation.

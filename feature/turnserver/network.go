@@ -53,6 +53,7 @@ func (n *network) chooseAddresses(local []netip.Prefix) (a turn.Addresses) {
 	a.Relay4, a.Relay6 = chooseRelayAddresses(n.cfg.TURN, n.public.List(), local)
 	hostaddr.Pick(&a.Public4, &a.Public6, n.public.List(), nil)
 	a.Additional = chooseAdditionalAddresses(a, parseAddrs(n.cfg.TURN.RelayAddresses), n.public.List(), local)
+	a.Local = listLocalAddresses(local)
 	a.Discovery = slices.DeleteFunc(n.listeners.findDiscoveryPairs(local), func(p turn.DiscoveryPair) bool {
 		public := a.Public4
 		if p.Primary.Addr().Is6() {
@@ -61,6 +62,20 @@ func (n *network) chooseAddresses(local []netip.Prefix) (a turn.Addresses) {
 		return public.IsValid() && !hostaddr.Contains(local, public) // responses would name addresses behind the NAT
 	})
 	return a
+}
+
+// listLocalAddresses adds a cluster's virtual address while the machine has it, because clients call the media port there.
+func listLocalAddresses(usable []netip.Prefix) []netip.Addr {
+	if virtual := hostaddr.ReadVirtual(); virtual.IsValid() {
+		if assigned, _ := hostaddr.ListAssigned(); hostaddr.Contains(assigned, virtual) {
+			usable = append(slices.Clone(usable), netip.PrefixFrom(virtual, virtual.BitLen()))
+		}
+	}
+	addrs := make([]netip.Addr, len(usable))
+	for i, p := range usable {
+		addrs[i] = p.Addr()
+	}
+	return addrs
 }
 
 // updatePolicies tells the peer policies which addresses are the machine's own, and reports whether
@@ -78,9 +93,8 @@ func (n *network) updatePolicies(local []netip.Prefix) (changed bool) {
 	return changed
 }
 
-// start applies the addresses of startup, and then follows changes until stop.
-func (n *network) start(server *turn.Server, local []netip.Prefix) {
-	n.apply(server, n.chooseAddresses(local), local)
+// start follows changes until stop.
+func (n *network) start(server *turn.Server) {
 	var ctx context.Context
 	ctx, n.cancel = context.WithCancel(context.Background())
 	n.running.Go(func() {

@@ -27,6 +27,7 @@ import (
 	"github.com/sotto-edge/sotto/turn"
 	"github.com/sotto-edge/sotto/turn/auth"
 	"github.com/sotto-edge/sotto/turn/policy"
+	"github.com/sotto-edge/sotto/turn/records"
 	"github.com/sotto-edge/sotto/turn/relay"
 )
 
@@ -35,6 +36,7 @@ type Config struct {
 	Settings config.Config
 	Edition  edition.Edition
 	Seed     token.Seed
+	DataDir  string
 	Public   *hostaddr.Public
 	// Alone reports whether the process is only a relay, and so has no meetings.
 	Alone bool
@@ -87,6 +89,7 @@ type Server struct {
 	edition   edition.Edition
 	cfg       config.TURN
 	seed      token.Seed
+	dataDir   string
 	alone     bool
 	log       *slog.Logger
 	metrics   *obs.Metrics
@@ -94,7 +97,8 @@ type Server struct {
 	authority *auth.Authority // of the default realm
 	engine    engine
 	public    *hostaddr.Public
-	server    atomic.Pointer[turn.Server] // nil: not started
+	server    atomic.Pointer[turn.Server]   // nil: not started
+	records   atomic.Pointer[records.Store] // likewise
 	network   network
 	ports     clientPorts
 	sockets   *upgrade.Sockets
@@ -108,7 +112,7 @@ type Server struct {
 
 // Open loads the credentials. It opens no port.
 func Open(cfg Config) (*Server, error) {
-	s := &Server{settings: cfg.Settings, edition: cfg.Edition, cfg: cfg.Settings.TURN, seed: cfg.Seed, alone: cfg.Alone, log: cfg.Log, metrics: cfg.Metrics, health: cfg.Health, public: cfg.Public, sockets: cfg.Sockets, budget: cfg.Budget}
+	s := &Server{settings: cfg.Settings, edition: cfg.Edition, cfg: cfg.Settings.TURN, seed: cfg.Seed, dataDir: cfg.DataDir, alone: cfg.Alone, log: cfg.Log, metrics: cfg.Metrics, health: cfg.Health, public: cfg.Public, sockets: cfg.Sockets, budget: cfg.Budget}
 	rules, err := s.buildRules(s.cfg)
 	s.current, s.rules, s.authority = cfg.Settings.Static, rules, rules.Auth
 	return s, err
@@ -154,21 +158,23 @@ func (s *Server) Start(at Attachment) error {
 		return err
 	}
 	tc.Relay4, tc.Relay6, tc.Public4, tc.Public6 = addrs.Relay4, addrs.Relay6, addrs.Public4, addrs.Public6
-	tc.Sockets, tc.Listeners = d.sockets, d.listeners
 	tc.Guard = s.openFilter(cfg, d.listUDPAddresses(), media)
 	if s.cfg.SharedPorts && media != nil && s.cfg.Serves("udp") {
-		tc.Sockets = append(tc.Sockets, s.engine.share(media.RelayPort()))
+		d.sockets = append(d.sockets, s.engine.share(media.RelayPort()))
 	}
 	if s.cfg.SharedPorts && port != nil {
 		listeners.ports.https = at.PublicHTTPSPort
-		tc.Listeners = append(tc.Listeners, listSharedListeners(s.cfg.TURNAccess, port)...)
+		d.listeners = append(d.listeners, listSharedListeners(s.cfg.TURNAccess, port)...)
 	}
-	tc.Media = media
+	tc.Media, tc.Records = media, s.openRecords() // only now, because a predecessor has the file as long as the ports
 	server, err := turn.New(tc)
 	if err != nil {
+		d.close()
 		return err
 	}
-	s.network.start(server, local)
+	s.network.apply(server, addrs, local)
+	_, _ = server.Attach(d.sockets, d.listeners) // fails only after Close
+	s.network.start(server)
 	s.ports = listeners.ports
 	s.server.Store(server)
 	if media != nil {
@@ -208,7 +214,7 @@ func (s *Server) Stats() turn.Stats {
 	return turn.Stats{}
 }
 
-// Close closes the ports and detaches the eBPF programs. It may be called more than once.
+// Close closes the ports, saves the allocations over UDP and detaches the eBPF programs. It may be called more than once.
 func (s *Server) Close() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -217,6 +223,9 @@ func (s *Server) Close() error {
 		s.network.stop()
 		if server := s.server.Load(); server != nil {
 			errs = append(errs, server.Close())
+		}
+		if store := s.records.Load(); store != nil {
+			store.Close()
 		}
 		if s.engine.offloader != nil {
 			errs = append(errs, s.engine.offloader.Close())

@@ -116,9 +116,8 @@ func awaitEchoes(t *testing.T, all []*echoClient) {
 	})
 }
 
-// Row A4: a restart under load loses only the allocations. TCP clients notice it when their
-// connections close, and UDP clients from the response to their next request. Both allocate again
-// at once with the same credentials.
+// Row A4: a restart under load loses only the allocations over TCP. Their clients notice it when their
+// connections close, and allocate again at once with the same credentials.
 func TestUpgradeUnderLoad(t *testing.T) {
 	suite.Require(t, suite.TURN)
 	t.Parallel()
@@ -164,22 +163,12 @@ func TestUpgradeUnderLoad(t *testing.T) {
 		}
 	}
 	b.start()
-	if left := b.listAllocations(); len(left) > 0 {
-		t.Errorf("%d allocations came over the upgrade", len(left))
+	if left := b.listAllocations(); len(left) != len(overUDP)+1 {
+		t.Errorf("%d allocations came over the upgrade, want %d", len(left), len(overUDP)+1)
 	}
-	for _, want := range []stun.ErrorCode{stun.CodeStaleNonce, stun.CodeAllocMismatch} {
-		var code stun.ErrorCodeAttribute
-		if err := code.GetFrom(old.request(stun.MethodRefresh)); err != nil || code.Code != want {
-			t.Errorf("a refresh is answered %v, %v; want %d", code, err, want)
-		}
-	}
-	old.allocate()
+	old.requestOK(stun.MethodRefresh)
 	for _, k := range overUDP {
-		if err := k.stop(); err != nil {
-			t.Errorf("over UDP: %v", err)
-		}
-		_ = k.relay.Close() // the server has lost the allocation
-		k.start()
+		k.heard.Store(0)
 	}
 	for i := range overTCP {
 		overTCP[i] = b.newEchoClient("tcp", issued.Username, issued.Credential, echo.LocalAddr())

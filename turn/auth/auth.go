@@ -262,8 +262,9 @@ func (a *credentialSet) token(dst []Candidate, username string, alg Algorithm, n
 		claims, refused := a.cfg.Tokens.Verifier().Verify(whole, audience, now)
 		if refused == nil || holds && errors.Is(refused, token.ErrExpired) {
 			user := claims.ID
-			if user == "" {
-				user = username
+			if user == "" { // the name is stored, and the token has the room's ID
+				sum := sha256.Sum256([]byte(username))
+				user = hex.EncodeToString(sum[:10])
 			}
 			return append(dst, Candidate{User: user, Key: NewKey(username, a.cfg.Realm, password, alg), Fingerprint: JoinToken, MediaOnly: true, Meeting: hashRoom(claims.Room)}), nil
 		}

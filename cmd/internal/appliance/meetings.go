@@ -18,7 +18,7 @@ func (a *Appliance) openMeetings(context.Context) (err error) {
 	a.public = public
 	a.addAddressCheck(public)
 	if a.turn, err = turnserver.Open(turnserver.Config{
-		Settings: a.Settings, Seed: c.Seed, Public: public, Sockets: &a.Options.Process.Sockets, Budget: a.ingress.Budget, Health: a.Health, Log: a.Log, Metrics: a.Metrics,
+		Settings: a.Settings, Seed: c.Seed, DataDir: a.DataDir, Public: public, Sockets: &a.Options.Process.Sockets, Budget: a.ingress.Budget, Health: a.Health, Log: a.Log, Metrics: a.Metrics,
 	}); err != nil {
 		return err
 	}

@@ -68,7 +68,7 @@ func (c *Client) Request(client *apiclient.Client, method, path string, body, ou
 		_, err := c.Stdout.Write(response)
 		return err
 	}
-	if out != nil {
+	if out != nil && len(response) > 0 {
 		if err := json.Unmarshal(response, out); err != nil {
 			return fmt.Errorf("ctl: cannot decode the response: %w", err)
 		}

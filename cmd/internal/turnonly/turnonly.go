@@ -88,7 +88,7 @@ func (p *turnProcess) start(public *hostaddr.Public, withAdmin bool) error {
 	p.health = health.NewMonitor(p.log, p.opts.Edition)
 	p.health.ExposeMetrics(metrics)
 	p.ingress = daemon.NewIngress(cfg.Server, daemon.NewBudget(daemon.RelayBudget, p.log, metrics), p.log, metrics)
-	if p.relay, err = turnserver.Open(turnserver.Config{Settings: cfg, Edition: p.opts.Edition, Seed: seed, Public: public, Alone: true, Sockets: new(upgrade.Sockets), Budget: p.ingress.Budget, Health: p.health, Log: p.log, Metrics: metrics}); err != nil {
+	if p.relay, err = turnserver.Open(turnserver.Config{Settings: cfg, Edition: p.opts.Edition, Seed: seed, DataDir: dir, Public: public, Alone: true, Sockets: new(upgrade.Sockets), Budget: p.ingress.Budget, Health: p.health, Log: p.log, Metrics: metrics}); err != nil {
 		return err
 	}
 	if p.cert, err = tlscert.New(tlscert.Config{Files: daemon.GetCertFiles(cfg.TLS), Dir: datadir.TLS(dir), Names: hostaddr.ListHosts(cfg.Media.PublicAddresses)}, p.log.With("for", "turn")); err != nil {

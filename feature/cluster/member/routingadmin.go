@@ -28,7 +28,7 @@ type clusterMeetings struct {
 	routing       *Routing
 	conferences   proxy.Procedure[struct{}, []admin.Conference]
 	allocations   proxy.Procedure[struct{}, []admin.Allocation]
-	endAllocation proxy.Procedure[string, bool]
+	endAllocation proxy.Procedure[string, any] // see endOwnAllocation
 }
 
 // localConferences names the embedded field, because Conferences is also a method.
@@ -39,9 +39,7 @@ func (r *Routing) NewAdminHandler(cfg admin.Config) adminaccess.API {
 	c := &clusterMeetings{localConferences: cfg.Conferences, relay: cfg.Relay, routing: r}
 	c.conferences = proxy.NewProcedure(r.Proxy, "conferences", c.listOwnConferences)
 	c.allocations = proxy.NewProcedure(r.Proxy, "allocations", c.listOwnAllocations)
-	c.endAllocation = proxy.NewProcedure(r.Proxy, "end-allocation", func(ctx context.Context, id string) (bool, error) {
-		return c.relay.EndAllocation(ctx, id) == nil, nil
-	})
+	c.endAllocation = proxy.NewProcedure(r.Proxy, "end-allocation", c.endOwnAllocation)
 	cfg.Conferences, cfg.Relay, cfg.Drains = c, c, r.replicas.drains
 	local := admin.New(cfg, r.log)
 	r.Proxy.Register(serviceAdmin, adminaccess.AcceptForwarded(local)) // the sender has authorized and audits the request
@@ -135,15 +133,29 @@ func (c *clusterMeetings) Allocations(ctx context.Context) ([]admin.Allocation, 
 	return all, err
 }
 
+// endOwnAllocation returns whether this node had the allocation, or a text that says why its end is not confirmed.
+func (c *clusterMeetings) endOwnAllocation(ctx context.Context, id string) (any, error) {
+	err := c.relay.EndAllocation(ctx, id)
+	if unconfirmed, ok := errors.AsType[*admin.UnavailableError](err); ok {
+		return unconfirmed.Reason, nil
+	}
+	return !errors.Is(err, admin.ErrNotFound), nil
+}
+
 // EndAllocation implements admin.Relay.
 func (c *clusterMeetings) EndAllocation(ctx context.Context, id string) error {
 	if err := c.relay.EndAllocation(ctx, id); !errors.Is(err, admin.ErrNotFound) {
 		return err
 	}
-	switch ended, err := Gather(ctx, c.routing, c.endAllocation, id); {
-	case slices.Contains(ended, true):
-		return nil
-	case err != nil:
+	results, err := Gather(ctx, c.routing, c.endAllocation, id)
+	for _, result := range results {
+		if reason, ok := result.(string); ok {
+			return &admin.UnavailableError{Reason: reason}
+		} else if result == true {
+			return nil
+		}
+	}
+	if err != nil {
 		return &admin.UnavailableError{Reason: fmt.Sprintf("not found, but there was %v", err), RetryAfter: GatherTimeout}
 	}
 	return admin.ErrNotFound

@@ -45,6 +45,10 @@ func RecorderSocket(recorderData string) string { return filepath.Join(recorderD
 // Seed returns the file with the secret from which the core or the identity service derives its keys.
 func Seed(data string) string { return filepath.Join(data, "seed") }
 
+// TURNAllocations returns the file with the records of the TURN allocations. No backup may have it, because
+// a restore would revive allocations that were terminated since.
+func TURNAllocations(data string) string { return filepath.Join(data, "turn-allocations") }
+
 // BackupState returns the directory in which a process keeps the state of its scheduled backups.
 func BackupState(data string) string { return filepath.Join(data, "backup") }
 

@@ -7,6 +7,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"strings"
 	"time"
 
 	"github.com/sotto-edge/sotto/cmd/internal/ctl"
@@ -102,7 +103,12 @@ func printAllocation(w io.Writer, a admin.Allocation) {
 
 // Run deletes an allocation.
 func (v turnEnd) Run(c *ctl.Client) error {
-	return c.Call(http.MethodDelete, "/turn/allocations/"+url.PathEscape(v.ID), nil, nil, func(w io.Writer) { fmt.Fprintln(w, "ended") })
+	var out struct{ Unreachable []string }
+	return c.Call(http.MethodDelete, "/turn/allocations/"+url.PathEscape(v.ID), nil, &out, func(w io.Writer) {
+		if fmt.Fprintln(w, "ended"); len(out.Unreachable) > 0 {
+			fmt.Fprintf(w, "no answer from %s; a standby that takes over before it is reached may restore the allocation\n", strings.Join(out.Unreachable, ", "))
+		}
+	})
 }
 
 // Run computes TURN credentials locally, without a request to the appliance.
