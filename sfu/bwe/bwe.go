@@ -1,9 +1,9 @@
 // Package bwe estimates the available bandwidth to one receiver and allocates it among the streams
-// sent to that receiver.
+// sent to that receiver. docs/design/congestion.md explains the design and its states.
 //
-// Each receiving session has an [Estimator]. It uses per-packet arrival feedback (transport-wide
-// feedback or RFC 8888), and falls back to REMB or the loss in receiver reports. [Allocate], a pure
-// function, turns an estimate into one choice per stream. Typical use:
+// Each receiving session has an [Estimator]. It uses per-packet feedback (transport-wide or RFC 8888), and
+// falls back to REMB or the loss in receiver reports. [Allocate], a pure function, turns the estimator's
+// target bitrate into one choice per stream. Typical use:
 //
 //	e := bwe.New(bwe.Config{})
 //	e.Sent(seq, size, bwe.NoProbe, now)     // for each packet sent
@@ -13,27 +13,22 @@
 //	for p, ok := e.Probe(now); ok; …        // each time the pacer runs, after the media
 //	bwe.Allocate(e.Target(), …)             // when Target has changed
 //
-// Guarantees:
-//   - A growing queue lowers Target within one feedback packet; a deep queue also sets Congested.
-//   - Random loss without added delay is not mistaken for congestion.
-//   - A receiver that briefly stops reading its socket keeps its target.
-//   - Unless the receiver stalls repeatedly, the target rises only after packets have arrived at
-//     that rate. Because layers are discrete steps, a node usually sends less than the path can
-//     carry. The target then stays at the acknowledged bitrate, and probes (Want, Probe) confirm
-//     more before a layer is switched up.
-//   - There is no I/O, clock access, locking or per-packet allocation. The table of packets in
-//     flight doubles as needed and never shrinks. Time is passed in as monotonic nanoseconds.
+// An Estimator only connects its parts, in processFeedback. The parts do not refer to each other:
 //
-// The estimator compares one-way delay with the minimum of the last few seconds, rather than using
-// only its gradient: the minimum over several packets is free of jitter, and a lost feedback packet
-// cannot hide a level. If backing off does not drain the queue, a competing flow is filling it; the
-// estimator then ignores delay and uses loss, so that the competing flow does not starve it.
+//	delayDetector    turns arrival times into a queuing delay and a usage signal
+//	rateController   owns the target, and moves it according to its state
+//	lossController   finds a limit that drops packets without queuing them
+//	probeController  tests bitrates above the target
+//	stallDetector    recognizes delay that a busy receiver causes
+//	feedbackMonitor  pauses video while feedback is incomplete or overdue
 //
-// The package neither paces nor generates probe packets; the sender does, using PacingRate and
-// Probe.
+// There is no I/O, clock access, locking or per-packet allocation. The sender paces, and generates the probe
+// packets. In comments, "GCC" is draft-ietf-rmcat-gcc-02, and a test's name marks a rule that the test needs.
+// A constant without a source was tuned on the simulated links in the tests of this package and sfu/forward.
 package bwe
 
 import (
+	"cmp"
 	"math"
 	"time"
 
@@ -42,250 +37,190 @@ import (
 )
 
 const (
-	millisecond time.Duration = 1e6
-	second      time.Duration = 1e9
-
-	never = mono.Never
+	// packetSize is the size of a full video packet, in bytes.
+	packetSize = 1200
+	// pacingFactor is the pacing rate as a multiple of the target (libwebrtc, goog_cc_network_control.cc).
+	pacingFactor = 2.5
+	// congestedPacingFactor replaces it after congestion, so that the pacer's backlog builds no new queue.
+	congestedPacingFactor = 1.2
+	// inheritedFeedbacks is how many feedback packets it takes to measure a bitrate: about half a second.
+	inheritedFeedbacks = 5
+	// feedbackLifetime is how long per-packet feedback, or a REMB, stays in force.
+	feedbackLifetime = 10 * time.Second
 )
 
-// reportCalm is how long nothing more is tried after a receiver report of a full path: there is no telling how much less it would take.
-const reportCalm = 10 * second
-
-// Config is what an estimator starts from. The zero value is ready to use.
+// Config has an estimator's initial values. The zero value is ready to use.
 type Config struct {
-	// Start is the estimate before anything is known, 300 kbit/s if zero; Min and Max bound it, 50 kbit/s and 30 Mbit/s.
+	// Start is the first target, and Min and Max bound it. The defaults are 300 kbit/s, 50 kbit/s and 30 Mbit/s.
 	Start, Min, Max Bitrate
-	// Inherited says that Start was measured for this receiver, by another node. The estimate then stays at or above it
-	// for the first feedbacks, which cover too few packets to measure a rate.
+	// Inherited means that another node measured Start for this receiver. The target then stays at or
+	// above it until there is enough feedback to measure a bitrate.
 	Inherited bool
 }
 
-// inheritedFeedbacks is about half a second of feedback.
-const inheritedFeedbacks = 5
-
-// Estimator follows the path to one receiver.
+// Estimator estimates the bandwidth of the path to one receiver.
 type Estimator struct {
-	// Every packet that is sent uses the fields up to probe.active, which are prefetched as one range.
-	started  bool
-	now      mono.Time     // newest time handed in
-	interval time.Duration // between feedbacks, smoothed
-	rtt      time.Duration // least age of the newest packet of a feedback, recent
-	flight   flight
-	sent     meter // what was sent, by our clock
-	probe    prober
+	// Every packet that is sent uses the fields up to probe.state, which are prefetched as one range.
+	started bool
+	now     mono.Time // the latest time that a caller has passed
+	timing  feedbackTiming
+	history sendHistory
+	sent    rateMeter
+	probe   probeController
 
-	cfg Config
-
-	target float64 // bit/s
-	cap    float64 // limit set by the receiver (REMB), +Inf if it sets none
-	capAt  mono.Time
-	floor  float64 // see SetFloor
-
-	keys []key // beside flight.ring, where packets are told by SentStream
-
-	acked       meter // what arrived, by the receiver's clock
-	delay       delay
-	loss        loss
-	lossControl lossControl
-	ctl         control
-	stall       stallDetector
-	local       localQueue
-	review      holdReview
-	share       shareReview
-
-	shaper shaperDetector
-
-	feedbacks  uint64
-	feedbackAt mono.Time // last
-	told       int64     // newest number that this feedback is the first to tell of, 0: none
-	reportAt   mono.Time // last receiver report that was acted on
-	fullAt     mono.Time // last that spoke of a full path
-	receiverClock
-
-	bursts dispersion.Meter // it has no effect on the target
+	cfg      Config
+	clock    receiverClock
+	acked    rateMeter // on the receiver's clock
+	lost     lossMeter
+	bursts   dispersion.Meter // has no effect on the target
+	delay    delayDetector
+	rate     rateController
+	loss     lossController
+	stall    stallDetector
+	pause    pauseDetector
+	monitor  feedbackMonitor
+	local    localCongestion
+	fallback fallbackState
 }
 
-// receiverClock is the time of the newest arrival.
-type receiverClock struct {
-	clock    int64 // in microseconds
-	ticks    int64 // in the feedback's units, unwrapped
-	clockSet bool
-}
-
-// New makes an estimator.
+// New returns an estimator.
 func New(cfg Config) *Estimator {
-	if cfg.Start == 0 {
-		cfg.Start = 300_000
-	}
-	if cfg.Min == 0 {
-		cfg.Min = 50_000
-	}
-	if cfg.Max == 0 {
-		cfg.Max = 30_000_000
-	}
-	cfg.Max = max(cfg.Max, cfg.Min)
-	cfg.Start = min(max(cfg.Start, cfg.Min), cfg.Max)
-	e := &Estimator{cfg: cfg, target: float64(cfg.Start), cap: math.Inf(1)}
+	cfg.Min = cmp.Or(cfg.Min, 50*Kbps)
+	cfg.Max = max(cmp.Or(cfg.Max, 30*Mbps), cfg.Min)
+	cfg.Start = min(max(cmp.Or(cfg.Start, 300*Kbps), cfg.Min), cfg.Max)
+	e := &Estimator{cfg: cfg, rate: newRateController(cfg), probe: newProbeController()}
 	e.delay.reset()
-	e.ctl.proven = e.target / 2
 	return e
 }
 
-// Sent notes a packet as it leaves: its transport-wide sequence number, its size with headers, and the probe that it is of, or
-// NoProbe. Numbers go up by one; a number that is left out never counts as lost. It returns the packet's id, see Missed.
+// Sent records a packet as it leaves: its transport-wide sequence number, its size with headers, and its probe
+// or NoProbe. A skipped number never counts as lost. Sent returns the packet's ID for Missed.
 func (e *Estimator) Sent(seq uint16, size int, probe ProbeID, now mono.Time) (id int64) {
-	e.start(now)
-	ext := e.flight.extend(seq)
-	e.put(ext, size, probe, now)
-	return ext
+	id = e.history.extend(seq)
+	e.recordPacket(id, size, now)
+	return id
 }
 
-// SentStream notes a packet as it leaves, for a receiver that names it by stream and sequence number (RFC 8888).
+// SentStream is Sent for a receiver that identifies packets by SSRC and RTP sequence number (RFC 8888).
 func (e *Estimator) SentStream(ssrc uint32, seq uint16, size int, probe ProbeID, now mono.Time) (id int64) {
-	e.start(now)
-	ext := e.flight.next
-	e.put(ext, size, probe, now)
-	if len(e.keys) != len(e.flight.ring) {
-		e.keys = regrow(e.keys, len(e.flight.ring), ext)
-	}
-	*at(e.keys, ext) = key{ssrc: ssrc, seq: seq}
-	return ext
+	id = e.history.next
+	e.recordPacket(id, size, now)
+	e.history.setKey(id, streamKey{ssrc, seq})
+	return id
 }
 
-// Missed says whether feedback has told that a packet has not come, and none since that it has.
-func (e *Estimator) Missed(id int64) bool {
-	r := e.flight.get(id)
-	return r != nil && r.state&(received|missed) == missed
+func (e *Estimator) recordPacket(id int64, size int, now mono.Time) {
+	e.start(now)
+	size = min(max(size, 0), math.MaxUint16)
+	// Media that leaves during a probe is part of it, because the probe tests the total bitrate.
+	e.history.add(id, size, e.probe.addSent(size, now), now, e.timing.recordLifetime())
+	e.sent.add(now, size)
 }
 
 func (e *Estimator) start(now mono.Time) {
 	if !e.started {
-		e.started = true
-		e.flight.epoch = int64(now)
-		e.probe.first(now)
+		e.started, e.history.epoch, e.probe.nextAt = true, now, now
 	}
 	e.now = max(e.now, now)
 }
 
-func (e *Estimator) put(ext int64, size int, probe ProbeID, now mono.Time) {
-	size = min(max(size, 0), math.MaxUint16)
-	// Media that leaves while a probe does is part of it: together they are the rate that is tried.
-	id := e.probe.send(probe, size, now)
-	e.flight.put(ext, size, id, now, e.lifetime())
-	e.sent.add(mono.Time(int64(now)/1000), size)
-}
-
-// lifetime is how long a packet's record is of use: a feedback may be late by a full queue.
-func (e *Estimator) lifetime() time.Duration { return 3*e.rtt + 2*e.interval + 500*millisecond }
-
-// REMB takes the receiver's own estimate. It bounds the target; and it is the target when there is no feedback on packets.
-func (e *Estimator) REMB(bps Bitrate, now mono.Time) {
+// advance moves the estimator's time forward, and updates the bounds of the target, which can expire.
+func (e *Estimator) advance(now mono.Time) {
 	e.now = max(e.now, now)
-	e.cap, e.capAt = float64(max(bps, e.cfg.Min)), now
-	calm := e.fullAt == 0 || now.Sub(e.fullAt) > reportCalm
-	if e.cap < e.target || calm && !e.hasFeedback(now) && e.sent.rate(int64(e.now)/1000, 500_000) > 0 {
-		e.set(e.cap)
+	e.rate.lower, e.rate.upper = e.cfg.Min, e.cfg.Max
+	if e.cfg.Inherited && e.timing.count <= inheritedFeedbacks {
+		e.rate.lower = e.cfg.Start
+	}
+	if f := &e.fallback; f.remb > 0 && e.now.Sub(f.rembAt) < feedbackLifetime {
+		e.rate.upper = min(f.remb, e.cfg.Max)
 	}
 }
 
-// ReceiverReport takes the share of packets that one stream lost, in 1/256 (RFC 3550 §6.4.1). It counts when nothing better
-// is known; full says that it does, and that the path carries less than what is sent.
-func (e *Estimator) ReceiverReport(fractionLost uint8, now mono.Time) (full bool) {
-	e.now = max(e.now, now)
-	if e.hasFeedback(now) || now.Sub(e.reportAt) < 500*millisecond && e.reportAt != 0 {
-		return false
+// Tick runs the timers, and returns when to call it next: mono.Never if none is running.
+func (e *Estimator) Tick(now mono.Time) (next mono.Time) {
+	if e.advance(now); !e.started {
+		return mono.Never
 	}
-	dt := float64(min(now.Sub(e.reportAt), 5*second)) / float64(second)
-	if e.reportAt == 0 {
-		dt = 0
+	next, blackout := e.monitor.checkTimeouts(&e.history, e.timing, e.delay.jitter, e.now)
+	if blackout {
+		e.rate.set(blackoutBackoff * e.rate.target)
 	}
-	e.reportAt = now
-	p, sent := float64(fractionLost)/256, e.sent.rate(int64(e.now)/1000, 500_000)
-	switch {
-	case p > 0.1 && e.fullAt != 0 && now.Sub(e.fullAt) < 1500*millisecond:
-		return true // some of it was lost before there was less
-	case p > 0.1:
-		if e.fullAt == 0 {
-			e.target = max(e.target, sent) // until now it was no limit
-		}
-		if e.fullAt = now; p < 0.3 {
-			p /= 2 // it may be chance
-		}
-		e.set(e.target * (1 - p))
-		return true
-	case p < 0.02 && (e.fullAt == 0 || now.Sub(e.fullAt) > reportCalm):
-		// Proof is what is sent without loss; a quarter more may be tried, or what the next step up needs.
-		if e.target < max(1.25*sent, e.probe.want) {
-			e.set(e.target * (1 + 0.08*dt))
+	if e.rate.state == stateDrain {
+		o := e.observe(e.now)
+		if next = min(next, e.rate.checkDrainTimers(&o)); e.rate.state != stateDrain {
+			e.delay.dropSamples()
 		}
 	}
-	return false
+	return min(next, e.probe.checkTimers(e.rate.target, e.rate.upper, e.timing, e.now))
+}
+
+// Want sets the total bitrate that the next layer needs, for which the estimator then probes. 0 stops that.
+func (e *Estimator) Want(rate Bitrate, now mono.Time) {
+	e.now, e.probe.wanted = max(e.now, now), min(rate, e.cfg.Max)
+}
+
+// Probe returns what to send now, in addition to the media. The sender calls it whenever its pacer has run,
+// and Tick asks for a run every 5 ms during a probe. It is only for receivers that send per-packet feedback.
+func (e *Estimator) Probe(now mono.Time) (Probe, bool) {
+	if e.start(now); e.probe.isDue(e.now) && e.isPathClear() {
+		e.advance(now)
+		e.probe.start(e.rate.target, e.rate.upper, e.sent.measure(e.now, sentWindow), e.delay.spread(), e.timing, e.now)
+	}
+	return e.probe.poll(e.monitor.timedOut, e.now)
+}
+
+// isPathClear reports whether no part sees congestion, so that a probe may start.
+func (e *Estimator) isPathClear() bool {
+	if e.timing.count > 0 && e.now.Sub(e.history.lastSentAt(e.now)) > idleTime {
+		return true // an idle path yields no feedback that could clear old signs of congestion
+	}
+	return !e.rate.isCongested() && !e.monitor.timedOut && e.delay.queue() < e.delay.threshold() &&
+		!e.loss.isOnTrial() && e.lost.measure(e.now) <= e.loss.tolerance()
 }
 
 // SetFloor sets the bitrate of the audio and the lowest video layers. The target stays at or above it
 // while another flow fills the queue, because sending less would not drain that queue.
-func (e *Estimator) SetFloor(bps Bitrate) { e.floor = float64(bps) }
+func (e *Estimator) SetFloor(rate Bitrate) { e.rate.floor = upMargin * rate }
 
-// Target is what may be sent, in bit/s, everything together.
-func (e *Estimator) Target() Bitrate { return Bitrate(e.target).Floor() }
+// Target returns the total bitrate that may be sent.
+func (e *Estimator) Target() Bitrate { return e.rate.target.Floor() }
 
-// PacingRate is how fast what waits may leave, in bit/s: a frame is spread over less than its interval, but not sent as one
-// burst. Audio need not wait.
+// PacingRate returns how fast queued video may leave. Audio need not wait.
 func (e *Estimator) PacingRate() Bitrate {
-	if p := &e.probe; e.shaper.isProbing(p) {
-		return Bitrate(max(2.5*e.target, 1.5*p.rate)).Floor() // the probe must leave room for media
+	switch target := e.rate.target; {
+	case e.probe.isLong():
+		return max(pacingFactor*target, 1.5*e.probe.cluster.rate).Floor() // the probe must leave room for media
+	case e.rate.isCongested() || e.rate.drain.isRecent(e.now):
+		return (congestedPacingFactor * target).Floor()
+	default:
+		return (pacingFactor * target).Floor()
 	}
-	if c := &e.ctl; c.held || c.rivalry || c.heldAt != 0 && e.now.Sub(c.heldAt) < afterHold {
-		return Bitrate(1.2 * e.target).Floor() // what has waited must not make the queue again
-	}
-	return Bitrate(2.5 * e.target).Floor()
 }
 
-// Congested says that a queue stands on the path, or that nothing is heard any more: what is not audio waits. It may be a doubt
-// that ends with the next feedback: what waits is sent then, unless Target says that another layer is to go down at once.
+// Congested reports whether video must wait: a queue is draining, or feedback is incomplete or overdue.
 func (e *Estimator) Congested() bool {
-	return e.ctl.held && e.now.Sub(e.ctl.heldAt) < pauseAtMost || e.ctl.doubt || e.ctl.stalled
+	return e.Draining() && e.now.Sub(e.rate.drain.startedAt) < maxDrainPause || e.monitor.paused || e.monitor.timedOut
 }
 
-// Draining says that a queue of ours is known to stand on the path, and that media waits until it is gone.
-func (e *Estimator) Draining() bool { return e.ctl.held }
+// Draining reports whether the path has a deep queue that this sender caused.
+func (e *Estimator) Draining() bool { return e.rate.state == stateDrain }
 
-// EstimateBurst returns the size of a burst that the path delivers within d nanoseconds. It returns
-// false if no burst was sent recently.
+// Starting reports whether the initial exponential probing is still going on.
+func (e *Estimator) Starting() bool { return e.started && e.probe.initial }
+
+// Missed reports whether feedback has reported a packet as lost, and not as received since.
+func (e *Estimator) Missed(id int64) bool {
+	r := e.history.get(id)
+	return r != nil && r.status == statusLost
+}
+
+// EstimateBurst returns the size of a burst that the path delivers within d. It returns false if no burst
+// was sent recently.
 func (e *Estimator) EstimateBurst(d time.Duration) (bytes int, known bool) {
-	return e.bursts.EstimateBytes(d / 1000)
+	return e.bursts.EstimateBytes(d)
 }
 
-// Loss is the share of packets lost in the last second, 0 to 1.
-func (e *Estimator) Loss() float64 { return e.loss.ratio(e.now) }
+// Loss returns the fraction of packets lost in the last second.
+func (e *Estimator) Loss() float64 { return e.lost.measure(e.now) }
 
-// hasFeedback says whether the receiver reports on packets. One that did so and fell silent does.
-func (e *Estimator) hasFeedback(now mono.Time) bool {
-	return e.feedbacks > 0 && now.Sub(e.feedbackAt) < 10*second
-}
-
-// set moves the target within its bounds.
-func (e *Estimator) set(v float64) {
-	if e.cfg.Inherited && e.feedbacks <= inheritedFeedbacks {
-		v = max(v, float64(e.cfg.Start))
-	}
-	e.target = min(max(min(v, e.bound()), float64(e.cfg.Min)), float64(e.cfg.Max))
-}
-
-// bound is what the receiver has said that it can take, while that is fresh.
-func (e *Estimator) bound() float64 {
-	if e.now.Sub(e.capAt) < 10*second {
-		return e.cap
-	}
-	return math.Inf(1)
-}
-
-// Tick does what time alone makes due and returns when to call it next: math.MaxInt64 while nothing is under way.
-func (e *Estimator) Tick(now mono.Time) (next mono.Time) {
-	e.now = max(e.now, now)
-	if !e.started {
-		return never
-	}
-	next = min(e.watch(e.now), e.foresee(e.now), e.await(e.now))
-	return min(next, e.schedule(e.now))
-}
+func micros(d time.Duration) time.Duration { return d.Truncate(time.Microsecond) }

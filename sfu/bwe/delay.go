@@ -2,169 +2,234 @@ package bwe
 
 import (
 	"math"
+	"slices"
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/system/mono"
 )
 
 const (
-	baseSlots = 8
-	baseSlot  = 3_000_000 // microseconds: the base is the least of 24 s, so that a drifting clock or another route is forgotten
+	// The baseline is the minimum delay of the last 24 s, so that clock drift is forgotten.
+	baselineSlots    = 8
+	baselineSlotTime = 3 * time.Second
 
-	steady      = 12_000 // microseconds that delays may lie apart that stay where they were
-	burst       = 5_000  // microseconds: packets that leave within are one sample
-	samples     = 16     // kept
-	lowWindow   = 60_000 // microseconds of samples whose least is the delay
-	lowAtLeast  = 5      // and how many, however far apart
-	tailSize    = 8
-	unknownBase = math.MaxInt64
+	// burstTime is the span of send times that make one packet group (GCC §5.2).
+	burstTime = 5 * time.Millisecond
+	// The queuing delay is the minimum over the groups of filterTime, and over at least minFilterGroups.
+	filterTime      = 60 * time.Millisecond
+	minFilterGroups = 5
+	keptGroups      = 16
+	keptPackets     = 8
+
+	// minThreshold is the overuse threshold on a path without jitter. A frame may queue for that long.
+	minThreshold = 25 * time.Millisecond
+	// deepQueue is the delay beyond the threshold from which overuse is severe.
+	deepQueue = 150 * time.Millisecond
+	// maxHostPause is how long a busy host is expected to leave packets in a socket.
+	maxHostPause = 60 * time.Millisecond
+	// maxCapacityDrop is the largest factor by which a path is expected to slow down between two packets.
+	maxCapacityDrop = 12
+	// minLateBytes is how much data must be late to show a queue: more than two packets.
+	minLateBytes = 3000
+
+	// A delay is level while it stays within levelRange, plus jitter. After routeSettleTime it is a new
+	// route. On a nearly full path a queue can stay level too, so that is assumed only once in routeInterval.
+	levelRange      = 12 * time.Millisecond
+	routeSettleTime = 150 * time.Millisecond
+	routeInterval   = 30 * time.Second
+
+	// maxDelayJump is the change of delay beyond which the receiver's clock must have been reset.
+	maxDelayJump = 10 * time.Second
+	unknownDelay = time.Duration(math.MaxInt64)
 )
 
-// delay follows how long packets are under way. Both clocks are in microseconds; the offset between them is unknown and cancels.
-type delay struct {
-	base     [baseSlots]time.Duration
-	baseSlot int64
-	lowest   time.Duration // of base
+// usage is the delay detector's signal to the rate controller.
+type usage uint8
 
-	groups [samples]group
-	n      int64
+const (
+	usageNormal   usage = iota // the queuing delay is at or below the threshold
+	usageElevated              // it is above, but for the first time, or small and not rising
+	usageOveruse               // it is above for the second time, and rising or twice the threshold
+	usageSevere                // the queue is deep, or the capacity has dropped sharply
+)
 
-	tail  [tailSize]packet // the last packets, each by itself
-	tailN uint64
+// delayDetector measures the queuing delay, as the one-way delay above its recent minimum (the baseline).
+// GCC uses the gradient of the delay instead. A level has two advantages: the minimum over several packets
+// is nearly free of jitter, and a lost feedback packet cannot hide it.
+type delayDetector struct {
+	minima   [baselineSlots]time.Duration
+	slot     int64 // number of the newest of minima
+	baseline time.Duration
 
-	step stair // where the delay has been of late
+	groups      [keptGroups]packetGroup
+	groupCount  int64
+	packets     [keptPackets]packetResult
+	packetCount int64
+	last        time.Duration // delay of the last packet
+	lastSent    mono.Time
 
-	last     time.Duration // delay of the packet before
-	lastSent mono.Time
-	jitter   float64 // mean fall between neighbours beyond what a queue can fall
+	jitter smoothedDelay // between packets
+	noise  smoothedDelay // between feedback packets: jitter that many packets share, as on Wi-Fi
+
+	level   delayLevel
+	routeAt mono.Time // when the baseline was last moved
+
+	// The results for the previous feedback packet.
+	lastQueue time.Duration
+	wasAbove  bool          // the queuing delay was above the threshold
+	slowDelay time.Duration // the latest delay, if packets were arriving too slowly; otherwise 0
 }
 
-type group struct {
-	sent  mono.Time
-	least time.Duration // delay
+type packetGroup struct {
+	sent  mono.Time     // of its first packet
+	delay time.Duration // the minimum of its packets
 }
 
-// stair is a time in which the delay stayed where it was.
-type stair struct {
-	lo, hi time.Duration // of its samples
-	rise   time.Duration // of the first against those before
-	since  mono.Time     // when that left
-	n      int           // samples
+// delayLevel is a run of packet groups with about the same delay.
+type delayLevel struct {
+	low, high time.Duration
+	rise      time.Duration // above the previous level
+	since     mono.Time     // send time of the first group
+	groups    int
 }
 
-type packet struct {
-	arrival mono.Time
-	owd     time.Duration
-	size    int
-}
-
-func (d *delay) reset() {
-	*d = delay{lowest: unknownBase, last: unknownBase}
-	for i := range d.base {
-		d.base[i] = unknownBase
+func (l *delayLevel) addGroup(g *packetGroup, tolerance time.Duration) {
+	if low, high := min(l.low, g.delay), max(l.high, g.delay); l.groups > 0 && high-low <= tolerance {
+		l.low, l.high, l.groups = low, high, l.groups+1
+	} else {
+		*l = delayLevel{low: g.delay, high: g.delay, rise: g.delay - l.low, since: g.sent, groups: 1}
 	}
 }
 
-// add takes one packet in.
-func (d *delay) add(sent, arrival mono.Time, size int) {
-	owd := arrival.Sub(sent)
-	if slot := int64(sent) / baseSlot; slot > d.baseSlot {
-		for i := int64(0); i < min(slot-d.baseSlot, baseSlots); i++ {
-			d.base[uint64(slot-i)%baseSlots] = unknownBase
+func (d *delayDetector) reset() {
+	*d = delayDetector{last: unknownDelay, noise: d.noise, routeAt: d.routeAt, lastQueue: d.lastQueue, wasAbove: d.wasAbove, slowDelay: d.slowDelay}
+	d.setBaseline(unknownDelay)
+}
+
+func (d *delayDetector) setBaseline(delay time.Duration) {
+	for i := range d.minima {
+		d.minima[i] = unknownDelay
+	}
+	d.baseline, *slot(d.minima[:], d.slot) = delay, delay
+}
+
+func (d *delayDetector) isClockJump(p packetResult) bool {
+	return d.last != unknownDelay && (p.delay()-d.last).Abs() > maxDelayJump
+}
+
+func (d *delayDetector) addPacket(p packetResult) {
+	delay := p.delay()
+	if n := int64(p.sent.SinceOrigin() / baselineSlotTime); n > d.slot {
+		for i := max(d.slot+1, n-baselineSlots+1); i <= n; i++ {
+			*slot(d.minima[:], i) = unknownDelay
 		}
-		d.baseSlot = slot
-		d.lowest = owd
-		for _, b := range d.base {
-			d.lowest = min(d.lowest, b)
-		}
+		d.slot, d.baseline = n, slices.Min(d.minima[:])
 	}
-	b := &d.base[uint64(d.baseSlot)%baseSlots]
-	*b = min(*b, owd)
-	d.lowest = min(d.lowest, owd)
+	minimum := slot(d.minima[:], d.slot)
+	*minimum, d.baseline = min(*minimum, delay), min(d.baseline, delay)
 
-	if d.last != unknownBase {
-		// A queue falls by no more than the time that has gone by.
-		fall := d.last - owd - max(sent.Sub(d.lastSent), 0)
-		d.jitter += (float64(min(max(fall, 0), 60_000)) - d.jitter) / 32
+	if d.last != unknownDelay { // a queue cannot shrink faster than time passes, so any further drop is jitter
+		d.jitter.add(min(max(d.last-delay-max(p.sent.Sub(d.lastSent), 0), 0), maxHostPause), 32)
 	}
-	d.last, d.lastSent = owd, sent
-	d.tail[d.tailN%tailSize] = packet{arrival: arrival, owd: owd, size: size}
-	d.tailN++
+	d.last, d.lastSent, *slot(d.packets[:], d.packetCount) = delay, p.sent, p
+	d.packetCount++
 
-	if g := d.at(0); d.n > 0 && sent.Sub(g.sent) < burst {
-		g.least = min(g.least, owd)
+	if g := d.group(0); d.groupCount > 0 && p.sent.Sub(g.sent) < burstTime {
+		g.delay = min(g.delay, delay)
 		return
+	} else if d.groupCount > 0 {
+		d.level.addGroup(g, levelRange+d.jitter.times(2))
 	}
-	if d.n > 0 {
-		d.step.add(d.at(0), steady+time.Duration(2*d.jitter))
-	}
-	d.n++
-	*d.at(0) = group{sent: sent, least: owd}
+	d.groupCount++
+	*d.group(0) = packetGroup{p.sent, delay}
 }
 
-// add takes a sample in that is complete; width is how far they may lie apart.
-func (s *stair) add(g *group, width time.Duration) {
-	lo, hi := min(s.lo, g.least), max(s.hi, g.least)
-	if s.n == 0 || hi-lo > width {
-		*s = stair{lo: g.least, hi: g.least, rise: g.least - s.lo, since: g.sent, n: 1}
-		return
-	}
-	s.lo, s.hi = lo, hi
-	s.n++
-}
+// group returns the newest group for 0, the one before it for 1, and so on.
+func (d *delayDetector) group(age int64) *packetGroup { return slot(d.groups[:], d.groupCount-1-age) }
 
-// settle takes the delay of now for that of an empty path.
-func (d *delay) settle() {
-	for i := range d.base {
-		d.base[i] = unknownBase
-	}
-	d.lowest = d.step.lo
-	d.base[uint64(d.baseSlot)%baseSlots] = d.lowest
-}
-
-// at returns the i-th newest sample.
-func (d *delay) at(i int64) *group { return &d.groups[uint64(d.n-1-i)%samples] }
-
-// low is the queueing delay in microseconds: the least of the last samples over the base.
-func (d *delay) low() time.Duration {
-	if d.n == 0 {
+// queue returns the queuing delay, filtered by taking the minimum of the latest groups.
+func (d *delayDetector) queue() time.Duration {
+	if d.groupCount == 0 {
 		return 0
 	}
-	least, newest := d.at(0).least, d.at(0).sent
-	for i := int64(1); i < min(d.n, samples); i++ {
-		g := d.at(i)
-		if i >= lowAtLeast && newest.Sub(g.sent) > lowWindow {
-			break
-		}
-		least = min(least, g.least)
+	newest := d.group(0)
+	delay := newest.delay
+	for i := int64(1); i < min(d.groupCount, keptGroups) && (i < minFilterGroups || newest.sent.Sub(d.group(i).sent) <= filterTime); i++ {
+		delay = min(delay, d.group(i).delay)
 	}
-	return least - d.lowest
+	return delay - d.baseline
 }
 
-// newest is the delay of the last packet over the base, in microseconds.
-func (d *delay) newest() time.Duration {
-	if d.last == unknownBase {
-		return 0
+// latest returns the queuing delay of the last packet, unfiltered.
+func (d *delayDetector) latest() time.Duration { return d.last - d.baseline }
+
+// spread returns how much the delay varies without a queue.
+func (d *delayDetector) spread() smoothedDelay { return max(4*d.jitter, 8*d.noise) }
+
+// threshold returns the queuing delay above which the path may be overused.
+func (d *delayDetector) threshold() time.Duration { return minThreshold + micros(d.spread().times(1)) }
+
+// detect classifies the queuing delay, once for each feedback packet. isSteady means that the sender has done
+// nothing to make a queue shrink, so that a drop of the delay is noise.
+func (d *delayDetector) detect(isSteady bool) usage {
+	queue, threshold, previous, wasAbove := d.queue(), d.threshold(), d.lastQueue, d.wasAbove
+	if d.lastQueue, d.wasAbove = queue, queue > threshold; isSteady {
+		d.noise.add(min(max(previous-queue, 0), maxHostPause), 64)
 	}
-	return d.last - d.lowest
+	switch {
+	case queue <= threshold:
+		return usageNormal
+	case queue > deepQueue+threshold:
+		return usageSevere
+	case wasAbove && (queue > previous+2*time.Millisecond || queue > 2*threshold):
+		return usageOveruse
+	}
+	return usageElevated
 }
 
-// trail is the rate in bit/s at which the last packets came, as far back as each was later than the one before; 0 if they were not.
-func (d *delay) trail() float64 {
-	bytes := 0
-	i := d.tailN - 1
-	for ; i > 0 && d.tailN-i < min(d.tailN, tailSize); i-- {
-		p, before := d.tail[i%tailSize], d.tail[(i-1)%tailSize]
-		if p.owd < before.owd+500 {
-			break
-		}
-		bytes += p.size
+// detectSlowdown reports whether the capacity has dropped sharply, which the filtered delay would show several
+// feedback packets later (TestBottleneckAppearsAndClears). Packets must arrive much more slowly than they were sent,
+// and a second sign must confirm it: a gap in the feedback, or the same again with a higher delay.
+func (d *delayDetector) detectSlowdown(o *observation, hasGap bool) bool {
+	previous := d.slowDelay
+	d.slowDelay = 0
+	switch {
+	case o.latest <= max(15*time.Millisecond, o.threshold/2) || RateOf(minLateBytes, o.latest) >= o.recentSent:
+		return false // too little data is late
+	case o.burstRate == 0 || o.burstRate >= 0.75*o.recentSent:
+		return false
+	case o.latest < maxHostPause && maxCapacityDrop*o.burstRate < o.recentSent:
+		return false // one of the hosts has paused
 	}
-	if bytes == 0 {
-		return 0
-	}
-	return float64(bytes) * 8e6 / float64(max(d.tail[(d.tailN-1)%tailSize].arrival.Sub(d.tail[i%tailSize].arrival), 1000))
+	d.slowDelay = o.latest
+	return hasGap || previous > 0 && o.latest > max(previous+o.threshold/2, 2*o.threshold)
 }
 
-// forget drops the samples, not what is known of the path.
-func (d *delay) forget() { d.n, d.tailN = 0, 0 }
+// measureBottleneck returns the bitrate at which the last packets arrived, going back as long as each had a higher
+// delay than the one before it. Such packets have queued back to back. It returns 0 if the last one has not.
+func (d *delayDetector) measureBottleneck() Bitrate {
+	bytes, last := 0, d.packetCount-1
+	i := last
+	for ; i > max(d.packetCount-keptPackets, 0) && slot(d.packets[:], i).delay() >= slot(d.packets[:], i-1).delay()+500*time.Microsecond; i-- {
+		bytes += slot(d.packets[:], i).size
+	}
+	return RateOf(bytes, max(slot(d.packets[:], last).arrival.Sub(slot(d.packets[:], i).arrival), time.Millisecond))
+}
+
+// findStep reports whether the delay rose at once and has been level since. A queue would keep changing.
+func (d *delayDetector) findStep(o *observation) (since mono.Time, ok bool) {
+	isAllowed := d.routeAt == 0 || o.now.Sub(d.routeAt) >= routeInterval
+	return d.level.since, isAllowed && d.level.groups >= 2 && d.level.rise >= o.threshold && o.queue > o.threshold
+}
+
+// moveBaseline makes the current level the delay of an empty path.
+func (d *delayDetector) moveBaseline(now mono.Time) {
+	d.setBaseline(d.level.low)
+	d.routeAt, d.lastQueue = now, 0
+}
+
+// clearOveruse forgets the results for the previous feedback packet.
+func (d *delayDetector) clearOveruse() { d.wasAbove, d.slowDelay = false, 0 }
+
+// dropSamples forgets the latest packets, but keeps the baseline and the jitter.
+func (d *delayDetector) dropSamples() { d.groupCount, d.packetCount = 0, 0 }

@@ -8,8 +8,9 @@ func TestInheritedEstimateOutlastsTheFirstFeedbacks(t *testing.T) {
 		if want == 0 {
 			continue
 		}
-		e.feedbacks = uint64(feedbacks)
-		if e.set(100_000); e.Target() != want {
+		e.timing.count = uint64(feedbacks)
+		e.advance(1)
+		if e.rate.set(100_000); e.Target() != want {
 			t.Errorf("after %d feedbacks the estimate is %.0f, want %.0f", feedbacks, e.Target(), want)
 		}
 	}

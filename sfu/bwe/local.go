@@ -1,45 +1,43 @@
 package bwe
 
-import "github.com/sotto-edge/sotto/internal/system/mono"
+import (
+	"time"
 
-const (
-	// localExcuse is how long the sender has to empty its own queue.
-	localExcuse = 700 * millisecond
-	// localLookback is at least how far before an excuse the congestion may have begun.
-	localLookback = second
+	"github.com/sotto-edge/sotto/internal/system/mono"
 )
 
-// localQueue undoes the effect of congestion on the sender's own link.
-type localQueue struct {
-	peaks        [2]float64 // of the target, in this period of localLookback and the last
-	period       int64
-	excusedUntil mono.Time
+const (
+	// localDrainTime is how long the sender has to empty the queue on its own link.
+	localDrainTime = 700 * time.Millisecond
+	// localLookback is at least how long before ExcuseCongestion the congestion may have begun.
+	localLookback = time.Second
+)
+
+// localCongestion keeps what is needed to undo the effect of congestion on the sender's own link.
+type localCongestion struct {
+	peaks       [2]Bitrate // of the target, in this period of localLookback and in the previous one
+	period      mono.Time  // the start of this period
+	ignoreUntil mono.Time
 }
 
-func (q *localQueue) noteTarget(target float64, now mono.Time) {
-	if period := int64(now) / int64(localLookback); period != q.period {
-		q.period, q.peaks = period, [2]float64{0, q.peaks[0]}
+func (l *localCongestion) recordTarget(target Bitrate, now mono.Time) {
+	if period := now.Truncate(localLookback); period != l.period {
+		l.period, l.peaks = period, [2]Bitrate{0, l.peaks[0]}
 	}
-	q.peaks[0] = max(q.peaks[0], target)
+	l.peaks[0] = max(l.peaks[0], target)
 }
 
 // ExcuseCongestion says that the current delay and loss arise on the sender's own link, which the sender
-// is relieving at the cost of other receivers. The target returns to its recent value, and briefly stays.
+// is relieving at the cost of other receivers. The target returns to its recent value, and briefly stays there.
 func (e *Estimator) ExcuseCongestion(now mono.Time) {
-	e.now, e.local.excusedUntil = max(e.now, now), now.Add(localExcuse)
-	if e.hasFeedback(now) {
-		e.set(max(e.target, e.local.peaks[0], e.local.peaks[1]))
+	e.advance(now)
+	if e.local.ignoreUntil = now.Add(localDrainTime); e.timing.isLive(now) {
+		e.rate.restore(max(e.local.peaks[0], e.local.peaks[1]))
 		e.forgetCongestion(now)
 	}
 }
 
 func (e *Estimator) forgetCongestion(now mono.Time) {
 	e.forgetQueue(now)
-	e.loss, e.lossControl = loss{}, lossControl{inherent: e.lossControl.inherent, after: now}
-}
-
-func (e *Estimator) forgetQueue(now mono.Time) {
-	c := &e.ctl
-	c.held, c.doubt, c.silent, c.over, c.rivalry = false, false, false, false, false
-	c.slow, c.heldAt, c.cutAt, c.clearAt = 0, 0, 0, now
+	e.lost, e.loss = lossMeter{}, lossController{inherent: e.loss.inherent, ignoreBefore: now}
 }

@@ -1,78 +1,153 @@
 package bwe
 
-import "github.com/sotto-edge/sotto/internal/system/mono"
+import (
+	"time"
 
-const (
-	lossSlots = 8
-	lossSlot  = 128 * millisecond
-
-	lossEnough = 20 // packets, before a ratio is worth anything
+	"github.com/sotto-edge/sotto/internal/system/mono"
 )
 
-// loss counts what arrived and what did not, over the last second, by the time of the feedback.
-type loss struct {
-	arrived, lost [lossSlots]uint16
-	head          int64
+const (
+	// minLimitLoss is the loss fraction up to which the target does not fall (GCC §6).
+	minLimitLoss = 0.10
+	// severeLoss is the fraction above which one sample is enough for a decrease.
+	severeLoss = 0.4
 
-	lastAt mono.Time // last loss
+	// maxInherentLoss is the highest fraction that is taken to be independent of the send rate. The estimate follows
+	// the samples with the time constant inherentMemory, but only up to lastingInherentLoss, so that higher
+	// loss is tested again.
+	maxInherentLoss     = 0.3
+	lastingInherentLoss = 0.15
+	inherentMemory      = 5 * time.Second
+
+	// A sample has at least this many packets, and lasts at least this long.
+	lossSamplePackets = 30
+	lossSampleTime    = 300 * time.Millisecond
+	// reorderWindow is how long a packet that was reported lost may still arrive.
+	reorderWindow = 70 * time.Millisecond
+	// A limit lets some packets through. If none arrives for outageTime, the path is interrupted instead.
+	outageTime = 70 * time.Millisecond
+	// trialTime is how long a decrease must keep the loss low to confirm a limit.
+	trialTime = 2 * time.Second
+)
+
+// lossVerdict is the loss controller's result for a sample. Each comes with a bitrate.
+type lossVerdict uint8
+
+const (
+	lossUnchanged lossVerdict = iota
+	lossSuspected             // the link may be limited to the bitrate: a trial begins
+	lossConfirmed             // the trial has ended the loss, so the bitrate is the limit
+	lossInherent              // the trial has not helped, so the target returns to the bitrate
+)
+
+// lossController finds a limit that drops packets without queuing them, such as a policer.
+//
+// A link also has an inherent loss that does not depend on the send rate, as on a radio. Loss beyond that takes
+// the target below the delivered bitrate, on trial. If the loss persists although less is sent than the link has
+// just delivered, it is inherent, and the target returns.
+type lossController struct {
+	inherent     float64   // fraction of the bytes
+	next         int64     // ID of the first packet that no sample has counted
+	ignoreBefore mono.Time // packets sent earlier do not count
+	deliveredAt  mono.Time // send time of the last packet that has arrived
+	sample       lossSample
+	wasHigh      bool // the previous sample exceeded the tolerance
+	trial        lossTrial
 }
 
-func (l *loss) advance(now mono.Time) int {
-	n := int64(now) / int64(lossSlot)
-	if n > l.head+lossSlots {
-		l.arrived, l.lost, l.head = [lossSlots]uint16{}, [lossSlots]uint16{}, n
-	}
-	for l.head < n {
-		l.head++
-		i := uint64(l.head) % lossSlots
-		l.arrived[i], l.lost[i] = 0, 0
-	}
-	return int(uint64(l.head) % lossSlots)
+type lossTrial struct {
+	targetBefore Bitrate // 0 if there is no trial
+	delivered    Bitrate
+	isSteady     bool    // delivered was measured after the loss began. Before that, a token bucket delivers more.
+	loss         float64 // the fraction that caused the trial
+	total        lossSample
 }
 
-func (l *loss) count(arrived bool, now mono.Time) {
-	i := l.advance(now)
-	if arrived {
-		l.arrived[i] += one(l.arrived[i])
-	} else {
-		l.lost[i] += one(l.lost[i])
-	}
+// lossSample counts bytes, because a policer drops large packets first.
+type lossSample struct {
+	first, last         mono.Time // send times
+	packets, sent, lost int
 }
 
-// one is 1 unless n is full.
-func one(n uint16) uint16 {
-	if n == 1<<16-1 {
-		return 0
+func (s *lossSample) fraction() float64       { return float64(s.lost) / float64(max(s.sent, 1)) }
+func (s *lossSample) duration() time.Duration { return s.last.Sub(s.first) }
+
+func (s *lossSample) add(other lossSample) {
+	if s.packets == 0 {
+		s.first = other.first
 	}
-	return 1
+	s.last, s.packets, s.sent, s.lost = other.last, s.packets+other.packets, s.sent+other.sent, s.lost+other.lost
 }
 
-// found takes back a loss: the packet was only late.
-func (l *loss) found(now mono.Time) {
-	l.advance(now)
-	for i := range l.lost {
-		if l.lost[i] > 0 {
-			l.lost[i]--
+func (c *lossController) isOnTrial() bool { return c.trial.targetBefore > 0 }
+
+// tolerance returns the highest loss fraction in a sample that the inherent loss explains.
+func (c *lossController) tolerance() float64 { return max(minLimitLoss, 1.5*c.inherent+0.06) }
+
+// suspend ends any trial, and ignores the packets sent so far.
+func (c *lossController) suspend(now mono.Time) {
+	c.ignoreBefore, c.trial.targetBefore, c.wasHigh = now, 0, false
+}
+
+// countPackets adds to the sample the packets that are certain to be received or lost.
+func (c *lossController) countPackets(h *sendHistory, o *observation) {
+	for c.next = max(c.next, h.next-int64(len(h.ring))); c.next < h.firstOpen; c.next++ {
+		p := h.get(c.next)
+		if p == nil || p.status == statusSent {
+			continue
+		}
+		at, lost := h.sentAt(p, o.now), int(p.size)
+		if at >= o.latestSentAt.Add(-reorderWindow) {
 			return
+		}
+		if p.status == statusReceived {
+			c.deliveredAt, lost = at, 0
+		}
+		// At the low bitrate of a trial, an ordinary burst of loss lasts as long as an outage.
+		isOutage := at.Sub(c.deliveredAt) > outageTime && !c.isOnTrial()
+		if p.probe != NoProbe || at < c.ignoreBefore || at.Sub(c.sample.last) > idleTime || isOutage {
+			c.sample = lossSample{last: at} // start a new sample
+		} else {
+			c.sample.add(lossSample{first: at, last: at, packets: 1, sent: int(p.size), lost: lost})
 		}
 	}
 }
 
-// ratio is the share of packets lost of those of the last second; 0 if there were few.
-func (l *loss) ratio(now mono.Time) float64 {
-	l.advance(now)
-	arrived, lost := 0, 0
-	for i := range l.lost {
-		arrived += int(l.arrived[i])
-		lost += int(l.lost[i])
+// update evaluates the sample if it is complete.
+func (c *lossController) update(target Bitrate, o *observation) (lossVerdict, Bitrate) {
+	s, t := c.sample, &c.trial
+	if s.packets < lossSamplePackets || s.duration() < lossSampleTime {
+		return lossUnchanged, 0
 	}
-	if arrived+lost < lossEnough {
-		return 0
+	loss, wasHigh := s.fraction(), c.wasHigh
+	isHigh := loss > c.tolerance()
+	c.sample, c.wasHigh = lossSample{last: s.last}, isHigh
+	isBelowLimit := t.isSteady && RateOf(s.sent, s.duration()) < t.delivered && loss < 2*maxInherentLoss
+	switch {
+	case c.isOnTrial() && (isBelowLimit || !isHigh):
+		return c.evaluateTrial(s)
+	case isHigh && (wasHigh || loss > severeLoss):
+		delivered := min(RateOf(s.sent-s.lost, s.duration()), o.recentAcked)
+		*t = lossTrial{targetBefore: max(t.targetBefore, target), delivered: delivered, isSteady: wasHigh, loss: loss}
+		c.ignoreBefore = o.now.Add(o.responseTime())
+		return lossSuspected, delivered
+	case !isHigh:
+		c.inherent += (min(loss, lastingInherentLoss) - c.inherent) * min(float64(s.duration())/float64(inherentMemory), 1)
 	}
-	return float64(lost) / float64(arrived+lost)
+	return lossUnchanged, 0
 }
 
-// recent says that a packet was lost just now.
-func (l *loss) recent(now mono.Time) bool {
-	return l.lastAt != 0 && now.Sub(l.lastAt) < 100*millisecond
+// evaluateTrial ends the trial if a good part of the loss has persisted, or if it has lasted for trialTime.
+func (c *lossController) evaluateTrial(s lossSample) (lossVerdict, Bitrate) {
+	c.trial.total.add(s)
+	t := c.trial
+	switch loss := t.total.fraction(); {
+	case loss > 0.4*min(t.loss, maxInherentLoss) && t.total.lost > 2*packetSize:
+		c.trial, c.wasHigh, c.inherent = lossTrial{}, false, min(max(loss, t.loss), maxInherentLoss)
+		return lossInherent, t.targetBefore
+	case t.total.duration() >= trialTime:
+		c.trial, c.inherent = lossTrial{}, loss
+		return lossConfirmed, t.delivered
+	}
+	return lossUnchanged, 0
 }

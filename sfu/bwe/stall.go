@@ -7,43 +7,46 @@ import (
 )
 
 const (
-	// A gap in the arrivals is a stall if the packets after it show that the path could have delivered
-	// so many large packets meanwhile.
+	// A gap between arrivals is a stall if the packets after it arrive so fast that the path could have delivered
+	// stallPackets full packets during the gap.
 	stallPackets = 8
+	// maxStall is the highest delay that is ignored while a stall lasts.
+	maxStall = 500 * time.Millisecond
 
-	// A receiver empties its socket when it runs. A backlog that outlasts so many gaps and so many
-	// microseconds is the queue of a link that delivers in bursts.
+	// A receiver empties its socket when it runs. A backlog that outlasts this many gaps and this much time is
+	// the queue of a link that delivers in bursts.
 	maxBacklogGaps = 3
-	maxBacklogTime = 300_000
+	maxBacklogTime = 300 * time.Millisecond
 
-	maxStall = 500_000 // microseconds
+	// A receiver that stalls twice within starvedTime is starved of CPU time. It gets back only starvedShare of
+	// its target, because the load may be the cause.
+	starvedTime  = 3 * time.Second
+	starvedShare = 0.7
 
-	// A receiver that stalls twice within starvedWithin is starved. It gets back only a share of a
-	// reduced target, because the load may be the cause.
-	starvedWithin = 3 * second
-	starvedShare  = 0.7
+	// Probes to a starved receiver cannot be measured. A low target is instead doubled, or raised to minTrialRate,
+	// at intervals that double while these trials cause congestion (TestStarvedReceiverGetsVideo).
+	minTrialInterval = time.Second
+	maxTrialInterval = 16 * time.Second
+	minTrialRate     = 600 * Kbps
 
-	// Probes to a starved receiver cannot be measured, so a low target is raised on trial, at intervals
-	// that double while the trials cause congestion.
-	minTrialInterval = second
-	maxTrialInterval = 16 * second
-	trialRate        = 600_000
+	// pauseMargin is how much later than the first the other packets behind a host's pause may be.
+	pauseMargin = 5 * time.Millisecond
 )
 
-// delayEpisode is a period in which packets arrive late. Times are microseconds of the receiver's clock.
+// delayEpisode is a period in which packets arrive late.
 type delayEpisode struct {
-	peak     time.Duration // queuing delay; 0: there is no episode
+	peak     time.Duration // of the queuing delay; 0 if there is no episode
 	duration time.Duration
-	stalls   time.Duration // sum of the gaps that a burst followed
+	stalls   time.Duration // sum of the gaps that a burst has followed
 	gaps     time.Duration // sum of the later gaps
 
 	lastGap    time.Duration
-	lastGapEnd mono.Time
-	burstBytes int64     // since lastGapEnd
-	batchSent  mono.Time // send time of the packet that ended the last gap
+	afterGap   packetResult // the packet that ended the last gap
+	burstBytes int          // received after that packet
 
-	backlogGaps int64
-	backlogTime time.Duration // since the receiver last caught up
+	// Since the receiver last caught up.
+	backlogGaps int
+	backlogTime time.Duration
 }
 
 // isQueue reports whether the backlog has lasted too long for a stall.
@@ -51,108 +54,129 @@ func (ep *delayEpisode) isQueue() bool {
 	return ep.backlogGaps > maxBacklogGaps && ep.backlogTime > maxBacklogTime
 }
 
-// trackBacklog takes a packet's queuing delay and the gap before its arrival.
-func (ep *delayEpisode) trackBacklog(queue, gap time.Duration) {
-	if queue-gap < moment && !ep.isQueue() { // less may be jitter
-		ep.backlogGaps, ep.backlogTime = 0, 0
-	} else if ep.backlogTime += gap; gap > quiet {
-		ep.backlogGaps++
-	}
-}
-
-// stallDetector distinguishes a receiver that does not read its socket from a queue on the path. A
-// bottleneck delivers late packets steadily; a stalled receiver reports none, and then a burst.
+// stallDetector distinguishes a receiver that does not read its socket from a queue on the path. A bottleneck
+// delivers late packets steadily, whereas a stalled receiver reports none and then a burst
+// (TestShortStallKeepsAllVideos).
 type stallDetector struct {
-	episode     delayEpisode
-	lastArrival mono.Time // microseconds of the receiver's clock
-	before      float64   // the target before the episode
+	episode      delayEpisode
+	lastArrival  mono.Time
+	targetBefore Bitrate // the target before the episode
 
-	ended              bool // a stall ended in the feedback at hand
-	lastAt, restoredAt mono.Time
+	ended               bool // the current feedback packet shows the end of a stall
+	endedAt, restoredAt mono.Time
 
 	trialAt       mono.Time
 	trialInterval time.Duration
-	trialFailed   bool
+	trialFailed   bool // a deep queue has formed since the last trial
 	trialPartial  bool // the last trial fell short of the next layer, and so tested nothing
 }
 
-// addPacket takes a send time, an arrival time and the queuing delay, in microseconds.
-func (s *stallDetector) addPacket(sent, arrival mono.Time, queue time.Duration, size int) {
-	ep, gap := &s.episode, min(max(arrival.Sub(s.lastArrival), 0), queue)
-	s.lastArrival = max(s.lastArrival, arrival)
-	if queue < quiet && ep.peak == 0 {
+// addPacket takes a packet that has arrived, and its queuing delay.
+func (s *stallDetector) addPacket(p packetResult, queue time.Duration) {
+	ep, gap := &s.episode, min(max(p.arrival.Sub(s.lastArrival), 0), queue)
+	s.lastArrival = max(s.lastArrival, p.arrival)
+	if queue < minThreshold && ep.peak == 0 {
 		return
 	}
 	ep.peak, ep.duration = max(ep.peak, queue), ep.duration+gap
-	ep.trackBacklog(queue, gap)
-	if gap > quiet {
-		ep.batchSent = sent
-		ep.gaps, ep.lastGap, ep.lastGapEnd, ep.burstBytes = ep.gaps+gap, gap, arrival, 0
-	} else if sent.Sub(ep.batchSent) >= burst { // a shaper releases a GSO batch whole, at any rate
-		if ep.burstBytes += int64(size); time.Duration(int64(ep.lastGap)*ep.burstBytes) >= stallPackets*packetSize*s.lastArrival.Sub(ep.lastGapEnd) {
+	if queue-gap < maxHostPause && !ep.isQueue() { // the receiver had caught up before this gap
+		ep.backlogGaps, ep.backlogTime = 0, 0
+	} else if ep.backlogTime += gap; gap > minThreshold {
+		ep.backlogGaps++
+	}
+	if gap > minThreshold {
+		ep.gaps, ep.lastGap, ep.afterGap, ep.burstBytes = ep.gaps+gap, gap, p, 0
+	} else if p.sent.Sub(ep.afterGap.sent) >= burstTime { // a shaper releases packets sent together (GSO) as a burst too
+		ep.burstBytes += p.size
+		if float64(ep.lastGap)*float64(ep.burstBytes) >= stallPackets*packetSize*float64(s.lastArrival.Sub(ep.afterGap.arrival)) {
 			ep.stalls, ep.gaps = ep.stalls+ep.gaps, 0
 		}
 	}
-	if queue < quiet {
+	if queue < minThreshold {
 		stalled := 2*ep.stalls > ep.duration && !ep.isQueue()
-		s.ended, s.trialFailed = s.ended || stalled, s.trialFailed || !stalled && ep.peak > deep
+		s.ended, s.trialFailed = s.ended || stalled, s.trialFailed || !stalled && ep.peak > deepQueue
 		*ep = delayEpisode{}
 	}
 }
 
-// excuseDelay reports whether a stall explains the delay in this feedback. When a stall has ended, it
-// undoes the reductions that the stall caused.
-func (s *stallDetector) excuseDelay(e *Estimator, now mono.Time) bool {
-	c, ep := &e.ctl, &s.episode
-	starved, stalls := s.lastAt != 0 && now.Sub(s.lastAt) < starvedWithin, ep.stalls
-	// The burst may be in the next feedback. A path hardly collapses so far between two packets.
-	if starved || ep.gaps == ep.lastGap && float64(ep.gaps)*e.sent.rate(int64(now)/1000, 300_000) > collapse*packetSize*8e6 {
+func (s *stallDetector) isStarved(now mono.Time) bool {
+	return s.endedAt != 0 && now.Sub(s.endedAt) < starvedTime
+}
+
+// isStalled reports whether stalls account for most of the current episode.
+func (s *stallDetector) isStalled(o *observation) bool {
+	ep := &s.episode
+	stalls := ep.stalls
+	// The burst may be in the next feedback packet. Assume so if the receiver has just stalled, or if a single gap is
+	// too long to be a drop in capacity.
+	if s.isStarved(o.now) || ep.gaps == ep.lastGap && maxCapacityDrop*RateOf(packetSize, ep.gaps) < o.recentSent {
 		stalls += ep.gaps
 	}
-	if s.ended {
-		s.ended, s.lastAt, c.held = false, now, false
-		s.restoreTarget(e, now)
-		if starved {
-			s.raiseOnTrial(e, now)
-		}
-		s.before = e.target
-	} else if c.held || 2*stalls <= ep.duration || ep.peak > maxStall || ep.isQueue() {
-		return false
-	}
-	c.doubt, c.silent, c.over, c.slow, c.clearAt = false, false, false, 0, now
-	return true
+	return 2*stalls > ep.duration && ep.peak <= maxStall && !ep.isQueue()
 }
 
-// noteTarget remembers the target after a feedback.
-func (s *stallDetector) noteTarget(target float64) {
+// recordTarget remembers the target while there is no episode.
+func (s *stallDetector) recordTarget(target Bitrate) {
 	if s.episode.peak == 0 {
-		s.before = target
+		s.targetBefore = target
 	}
 }
 
-func (s *stallDetector) restoreTarget(e *Estimator, now mono.Time) {
-	if e.target >= s.before {
-		return
+// finish handles the end of a stall. It returns the target to restore, or 0 if the target has not fallen.
+func (s *stallDetector) finish(target Bitrate, now mono.Time) Bitrate {
+	if s.ended, s.endedAt = false, now; target >= s.targetBefore {
+		return 0
 	}
-	if s.restoredAt != 0 && now.Sub(s.restoredAt) < starvedWithin {
-		s.before *= starvedShare
+	if s.restoredAt != 0 && now.Sub(s.restoredAt) < starvedTime {
+		s.targetBefore *= starvedShare
 	}
-	s.restoredAt, e.ctl.rivalry = now, false
-	e.set(max(e.target, s.before))
+	s.restoredAt = now
+	return s.targetBefore
 }
 
-// raiseOnTrial raises the target if it is too low for video: small, or mostly unused.
-func (s *stallDetector) raiseOnTrial(e *Estimator, now mono.Time) {
-	low := e.target < trialRate/2 || e.sent.rate(int64(now)/1000, 475_000) < e.target/3
+// tryIncrease returns a higher target for a starved receiver whose target is too low for video, or 0.
+func (s *stallDetector) tryIncrease(target Bitrate, o *observation) Bitrate {
 	interval := minTrialInterval
 	if s.trialFailed {
 		interval = min(2*s.trialInterval, maxTrialInterval)
 	}
-	if low && e.probe.want > e.target && e.loss.ratio(now) <= lossMinimum && now.Sub(s.trialAt) >= interval {
-		if s.trialFailed || !s.trialPartial {
-			s.trialInterval = max(interval, minTrialInterval)
-		}
-		e.set(min(1.1*e.probe.want, max(2*e.target, trialRate)))
-		s.trialAt, s.trialFailed, s.trialPartial = now, false, e.target < e.probe.want
+	isLow := target < minTrialRate/2 || o.sent < target/3
+	if !isLow || o.wanted <= target || o.loss > minLimitLoss || o.now.Sub(s.trialAt) < interval {
+		return 0
 	}
+	if s.trialFailed || !s.trialPartial {
+		s.trialInterval = max(interval, minTrialInterval)
+	}
+	target = min(1.1*o.wanted, max(2*target, minTrialRate))
+	s.trialAt, s.trialFailed, s.trialPartial = o.now, false, target < o.wanted
+	return target
+}
+
+// pauseDetector recognizes that one short pause of either host has caused stateDrain. Such a pause is too short
+// for stallDetector. Behind a bottleneck each packet waits longer than the last, but behind a pause they arrive together.
+type pauseDetector struct {
+	at       mono.Time     // when stateDrain began
+	target   Bitrate       // before that; 0 once a pause is ruled out
+	queue    time.Duration // of the packet that caused stateDrain
+	followed int           // bytes sent before stateDrain that have arrived since
+}
+
+func (d *pauseDetector) addPacket(p packetResult, queue time.Duration) {
+	if queue > d.queue+pauseMargin {
+		d.target = 0
+	}
+	if p.sent <= d.at {
+		d.followed += p.size
+	}
+}
+
+// check returns the target to restore, once, if there was a pause. Otherwise it returns 0.
+func (d *pauseDetector) check(o *observation, drainAt mono.Time) (target Bitrate) {
+	if o.now.Sub(drainAt) > drainCheckTime+o.rtt {
+		d.target = 0
+	}
+	if d.followed >= packetSize && d.queue <= maxHostPause && o.loss == 0 {
+		target, d.target = d.target, 0
+	}
+	return target
 }

@@ -1,8 +1,7 @@
 // Package dispersion measures how fast a path delivers a burst, from the spacing with which packets
 // arrive that were sent together (packet-pair dispersion).
 //
-// A bandwidth estimate cannot tell this, because it rises only as far as the media needs. Times are
-// microseconds.
+// A bandwidth estimate cannot tell this, because it rises only as far as the media needs.
 package dispersion
 
 import (
@@ -15,7 +14,7 @@ const (
 	// A smaller packet takes too little time on the link to be measured.
 	minSize = 400
 	// maxGap limits the effect of a receiver that pauses in the middle of a burst.
-	maxGap = 4000
+	maxGap = 4 * time.Millisecond
 	// window is the number of recent packets that the result covers. Feedback has a resolution of 250 µs
 	// or 1 ms, so only an average is meaningful.
 	window = 32
@@ -23,7 +22,7 @@ const (
 	// A slow result expires after this multiple of the mean gap, but not before minLifetime: a
 	// sender that avoids bursts would otherwise never learn that the path has improved.
 	lifetimeGaps = 15_000
-	minLifetime  = 2_000_000
+	minLifetime  = 2 * time.Second
 
 	maxBytes = 64 << 10
 )
@@ -44,7 +43,7 @@ func (m *Meter) AddPacket(sequence int64, sent, arrival mono.Time, size int) {
 		if sent >= m.expiresAt {
 			keep = 0
 		}
-		m.gaps = keep*m.gaps + float32(min(max(arrival.Sub(m.arrival), m.arrival.Sub(arrival)), maxGap))
+		m.gaps = keep*m.gaps + float32(min(arrival.Sub(m.arrival).Abs(), maxGap))
 		m.bytes, m.samples = keep*m.bytes+float32(size), keep*m.samples+1
 		m.expiresAt = sent.Add(max(minLifetime, time.Duration(lifetimeGaps*m.gaps/m.samples)))
 	}
@@ -57,5 +56,5 @@ func (m *Meter) EstimateBytes(d time.Duration) (bytes int, known bool) {
 	if m.sent >= m.expiresAt {
 		return 0, false
 	}
-	return int(min(float32(d)*m.bytes/max(m.gaps, 1), maxBytes)), true
+	return int(min(float32(d)*m.bytes/max(m.gaps, float32(time.Microsecond)), maxBytes)), true
 }

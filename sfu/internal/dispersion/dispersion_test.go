@@ -16,10 +16,10 @@ type link struct {
 
 func (l *link) sendFrames(frames, packets int, mbps int64) {
 	for range frames {
-		l.now = l.now.Add(33_333)
+		l.now = l.now.Add(time.Second / 30)
 		for i := range int64(packets) {
 			l.next++
-			l.AddPacket(l.next, l.now, mono.Time(int64(l.now.Add(time.Duration((i+1)*1200*8/mbps)))/250*250), 1200)
+			l.AddPacket(l.next, l.now, l.now.Add(time.Duration((i+1)*1200*8/mbps)*time.Microsecond).Truncate(250*time.Microsecond), 1200)
 		}
 	}
 }
@@ -28,7 +28,7 @@ func TestMeterFollowsTheLinkRate(t *testing.T) {
 	var l link
 	for _, mbps := range []int64{100, 5, 30} {
 		l.sendFrames(60, 4, mbps)
-		got, known := l.EstimateBytes(1000)
+		got, known := l.EstimateBytes(time.Millisecond)
 		if want := int(mbps) * 125; !known || got < want*8/10 || got > want*12/10 {
 			t.Errorf("%d Mbit/s: %d bytes per millisecond (known: %v), want %d", mbps, got, known, want)
 		}
@@ -39,15 +39,15 @@ func TestSlowResultExpires(t *testing.T) {
 	var l link
 	l.sendFrames(10, 4, 10)
 	l.sendFrames(300, 1, 100)
-	if got, known := l.EstimateBytes(1000); !known || got > 1500 {
+	if got, known := l.EstimateBytes(time.Millisecond); !known || got > 1500 {
 		t.Errorf("after 10 s without a burst: %d bytes (known: %v)", got, known)
 	}
 	l.sendFrames(300, 1, 100)
-	if _, known := l.EstimateBytes(1000); known {
+	if _, known := l.EstimateBytes(time.Millisecond); known {
 		t.Error("the result is still known after 20 s without a burst")
 	}
 	l.sendFrames(1, 4, 100)
-	if got, _ := l.EstimateBytes(1000); got < 7000 {
+	if got, _ := l.EstimateBytes(time.Millisecond); got < 7000 {
 		t.Errorf("%d bytes after one fast burst", got)
 	}
 }

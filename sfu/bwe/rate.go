@@ -1,0 +1,199 @@
+package bwe
+
+import (
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/system/mono"
+)
+
+const (
+	// beta is the target after a decrease, as a fraction of the received bitrate (GCC §5.5).
+	beta = 0.85
+	// increasePerSecond is the multiplicative increase far from the link's capacity (GCC §5.5).
+	increasePerSecond = 0.08
+	// The target grows to at most maxIncreaseRatio times the received bitrate (GCC §5.5), plus increaseSlack
+	// (libwebrtc, aimd_rate_control.cc).
+	maxIncreaseRatio = 1.5
+	increaseSlack    = 10 * Kbps
+	// maxIncreaseStep is the most time for which one feedback packet increases the target.
+	maxIncreaseStep = 250 * time.Millisecond
+	// minUtilization is the fraction of the target that must be in use. Below it the sender is
+	// application-limited, and the absence of a queue says nothing about the target.
+	minUtilization = 0.85
+
+	// capacityLifetime is how long a measured capacity counts, and capacityWeight the weight of a new sample.
+	capacityLifetime = 30 * time.Second
+	capacityWeight   = 0.2
+	// seriesGap is the longest time between two decreases of one series.
+	seriesGap = 4 * time.Second
+	// sustainedMemory is the time constant of rateController.sustained.
+	sustainedMemory = 2 * time.Second
+)
+
+// rateState is the state of the rate controller. The first three are those of GCC §5.5.
+type rateState uint8
+
+const (
+	stateHold     rateState = iota // the target stays
+	stateIncrease                  // there is no queue, and the target is in use
+	stateDecrease                  // a queue is growing
+	stateDrain                     // video pauses so that a deep queue can empty; see drain.go
+	stateCompete                   // another flow fills the queue, and only loss counts; see compete.go
+)
+
+// rateEvents says what an update has done, for the other parts to follow.
+type rateEvents uint8
+
+const (
+	eventDecreased rateEvents = 1 << iota
+	eventDrainStarted
+	eventDrainEnded
+	eventCompeteStarted
+)
+
+// rateController owns the target bitrate.
+type rateController struct {
+	state        rateState
+	target       Bitrate
+	lower, upper Bitrate // bounds of the target
+	floor        Bitrate // the target at which audio and the lowest video layers are sent
+
+	capacity    linkCapacity
+	sustained   Bitrate   // mean received bitrate, measured while no other flow competes
+	increasedAt mono.Time // the next increase is for the time since then
+	emptyAt     mono.Time // when the path last had no queue
+	decreases   decreaseSeries
+
+	drain   drainState
+	compete competeState
+	events  rateEvents
+}
+
+// linkCapacity is the bitrate at which the path was last full. The zero value means unknown.
+type linkCapacity struct {
+	rate Bitrate
+	at   mono.Time
+}
+
+// isWithin reports whether the capacity is known, and rate is between the given multiples of it.
+func (c linkCapacity) isWithin(rate, low, high Bitrate, now mono.Time) bool {
+	return now.Sub(c.at) < capacityLifetime && rate > low*c.rate && rate < high*c.rate
+}
+
+// decreaseSeries describes the latest decreases for delay that followed each other within seriesGap.
+type decreaseSeries struct {
+	firstAt, lastAt mono.Time
+	isRepeated      bool    // there is more than one
+	ackedBefore     Bitrate // the received bitrate at the first
+	targetBefore    Bitrate // the target before those of the last seconds
+}
+
+func newRateController(cfg Config) rateController {
+	return rateController{target: cfg.Start, lower: cfg.Min, upper: cfg.Max, sustained: cfg.Start / 2}
+}
+
+// set moves the target, within its bounds.
+func (c *rateController) set(target Bitrate) { c.target = min(max(target, c.lower), c.upper) }
+
+// restore raises the target after a delay that was not congestion.
+func (c *rateController) restore(target Bitrate) {
+	c.state = stateHold
+	c.set(max(c.target, target))
+}
+
+func (c *rateController) isCongested() bool { return c.state == stateDrain || c.state == stateCompete }
+
+// update chooses the next state after a feedback packet, and moves the target accordingly.
+func (c *rateController) update(u usage, o *observation) rateEvents {
+	c.events = 0
+	switch c.state {
+	case stateDrain:
+		c.updateDrain(o)
+		return c.events
+	case stateCompete:
+		c.checkCompeteEnd(o)
+	default:
+		c.checkStandingQueue(o)
+	}
+	switch {
+	case c.state == stateCompete:
+		c.updateCompete(o)
+	case u == usageSevere:
+		c.enterDrain(o)
+	case u == usageOveruse:
+		c.state = stateDecrease
+		c.updateDecrease(o)
+	case u == usageNormal && o.sent >= minUtilization*c.target:
+		c.state = stateIncrease
+		c.updateIncrease(o)
+	default:
+		c.state, c.increasedAt = stateHold, o.now
+	}
+	return c.events
+}
+
+// updateIncrease increases the target additively near the link's capacity, and otherwise multiplicatively.
+func (c *rateController) updateIncrease(o *observation) {
+	if elapsed := c.takeIncreaseTime(o.now); c.capacity.isWithin(c.target, 0.7, 1.2, o.now) {
+		c.increaseTo(c.target+computeAdditiveIncrease(o.responseTime()+50*time.Millisecond, elapsed), o)
+	} else {
+		c.increaseTo(c.target.Scale(1+increasePerSecond*elapsed.Seconds()), o)
+	}
+}
+
+// takeIncreaseTime returns the time that an increase now accounts for.
+func (c *rateController) takeIncreaseTime(now mono.Time) time.Duration {
+	elapsed := min(now.Sub(c.increasedAt), maxIncreaseStep)
+	c.increasedAt = now
+	return elapsed
+}
+
+// computeAdditiveIncrease returns the growth in elapsed of a flow that adds one packet to each round trip.
+func computeAdditiveIncrease(roundTrip, elapsed time.Duration) Bitrate {
+	return Bitrate(8 * packetSize / roundTrip.Seconds() / roundTrip.Seconds() * elapsed.Seconds())
+}
+
+func (c *rateController) increaseTo(target Bitrate, o *observation) {
+	if target = min(target, maxIncreaseRatio*min(o.acked, o.sent)+increaseSlack); target > c.target {
+		c.set(target)
+	}
+}
+
+// updateDecrease decreases the target, unless feedback cannot show the effect of the last decrease yet.
+func (c *rateController) updateDecrease(o *observation) {
+	if o.now.Sub(c.decreases.lastAt) < o.responseTime()+100*time.Millisecond {
+		return
+	}
+	acked := min(o.recentAcked, 1.1*o.sent+increaseSlack)
+	if old := c.capacity; o.now.Sub(old.at) > capacityLifetime || acked < old.rate/2 || acked > 2*old.rate {
+		c.capacity.rate = acked
+	}
+	c.capacity = linkCapacity{c.capacity.rate + capacityWeight*(acked-c.capacity.rate), o.now}
+	c.decrease(acked, o)
+}
+
+// decrease takes the target below the bitrate that the path delivers. If earlier decreases have only
+// made room for another flow, it enters stateCompete instead.
+func (c *rateController) decrease(delivered Bitrate, o *observation) {
+	s := &c.decreases
+	if s.isRepeated = s.lastAt != 0 && o.now.Sub(s.lastAt) < seriesGap; s.isRepeated && c.isDisplaced(displacedShare, o) {
+		c.enterCompete(o)
+		return
+	}
+	target := beta * delivered
+	if delivered > 0.9*o.recentSent { // all that is sent arrives, so other traffic has built the queue
+		target = max(target, beta*c.target)
+	}
+	if c.floor <= maxIncreaseRatio*c.sustained { // only a drained queue shows that the floor does not fit
+		target = max(target, c.floor)
+	}
+	if s.lastAt == 0 || o.now.Sub(s.lastAt) > seriesGap/2 {
+		s.targetBefore = c.target
+	}
+	if !s.isRepeated {
+		s.firstAt, s.ackedBefore = o.now, o.recentAcked
+	}
+	s.lastAt, c.increasedAt = o.now, o.now
+	c.set(min(c.target, target))
+	c.events |= eventDecreased
+}
