@@ -93,11 +93,14 @@ func TestRollingUpgradeDropsNoMeeting(t *testing.T) {
 
 func TestDrainIsRefusedOrCancelled(t *testing.T) {
 	suite.Require(t, suite.Cluster)
-	cluster := startCluster(t, lab.Config{Nodes: 2})
+	cluster := startCluster(t, lab.Config{Nodes: 2, TOML: "turn.enabled = true"})
 	m := startMeeting(t, cluster, 2)
 	first := m.findOwner()
 	second := cluster.Others(first)[0]
 	chatDuring(t, m, func() { ctl(t, first, "node", "drain") }) // two nodes need no witness for this
+	if readMetric(t, first, "sotto_turn_draining") != 1 || readMetric(t, second, "sotto_turn_draining") != 0 {
+		t.Error("the drain of a node must drain its relay, and no other")
+	}
 	for name, want := range map[string]string{second.Name: "no other node can take its meetings", "absent": "not_found"} {
 		if _, err := first.Ctl(must.Context(t), "node", "drain", name); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("drain %s: %v, want %q", name, err, want)
@@ -105,6 +108,9 @@ func TestDrainIsRefusedOrCancelled(t *testing.T) {
 	}
 	if out := ctl(t, second, "node", "drain", "--cancel", first.Name); out != first.Name+" takes meetings" {
 		t.Errorf("cancel printed %q", out)
+	}
+	if readMetric(t, first, "sotto_turn_draining") != 0 {
+		t.Error("the relay keeps draining")
 	}
 	must.Succeed(t, cluster.WaitForMembers(must.Context(t), cluster.Nodes...))
 	must.Succeed(t, second.Stop()) // moves the meeting back by itself

@@ -5,11 +5,13 @@ import (
 	"crypto/sha1"
 	"encoding/base64"
 	"errors"
+	"io"
 	"net"
 	"os"
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/pion/stun/v4"
 
@@ -77,6 +79,46 @@ func TestReloadOfAccessRules(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestReloadClosesConnectionsOfDeniedPeers(t *testing.T) {
+	base := openConfig + "disable_tcp_relay = false\n"
+	r := newTopology(t).operate("sotto-turn serve", base)
+	control := r.dial("tcp", server, "ann").Allocate(TCP)
+	control.Expect(0, stun.MethodCreatePermission, peerAt(5000))
+	var listener net.Listener
+	var incoming net.Conn
+	r.clients.Do(func() {
+		listener = must.GetOrPanic(net.Listen("tcp", peerAt(5000).String()))
+		dialer := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP(peerIP)}}
+		incoming = must.GetOrPanic(dialer.Dial("tcp", control.Relayed.String()))
+	})
+	defer listener.Close()
+	bind := func(m *stun.Message) *Client {
+		c := r.dial("tcp", server, "ann")
+		c.Expect(0, stun.MethodConnectionBind, stun.RawAttribute{Type: stun.AttrConnectionID, Value: must.Get(m.Get(stun.AttrConnectionID))(t)})
+		return c
+	}
+	peers := map[*Client]net.Conn{bind(must.Get(control.ReadMessage())(t)): incoming}
+	outgoing := bind(control.Expect(0, stun.MethodConnect, peerAt(5000)))
+	peers[outgoing] = must.Get(listener.Accept())(t)
+
+	r.reload(base+"deny_peers = ['198.19.0.0/16']\n", "configuration reloaded")
+	for c, peer := range peers {
+		must.Get(io.WriteString(peer, "x"))(t)
+		must.Get(io.ReadFull(c, make([]byte, 1)))(t)
+	}
+	r.reload(base+"deny_peers = ['"+peerIP+"/32']\n", "configuration reloaded")
+	for c, peer := range peers {
+		_ = peer.SetReadDeadline(time.Now().Add(Timeout))
+		for _, end := range []io.Reader{c, peer} {
+			if _, err := end.Read(make([]byte, 1)); !errors.Is(err, io.EOF) {
+				t.Errorf("the connection is not closed: %v", err)
+			}
+		}
+		_ = peer.Close()
+	}
+	control.Expect(0, stun.MethodRefresh)
 }
 
 func TestReloadOfLimits(t *testing.T) {

@@ -1,4 +1,4 @@
-// A draining relay redirects Chromium to another one (RFC 8489 §10), over each transport.
+// A draining relay redirects browsers to another one (RFC 8489 §10).
 import assert from 'node:assert/strict'
 import { execFileSync, spawn } from 'node:child_process'
 import { createHash, createHmac, X509Certificate } from 'node:crypto'
@@ -7,7 +7,8 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { networkInterfaces, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
-import { binary, chromium, until } from './lab.mjs'
+import { binary, chromium, firefox, until } from './lab.mjs'
+import { unless } from './suites.mjs'
 
 const [first, second] = ['198.18.9.1', '198.18.9.2'] // Chromium follows no redirect to a loopback address
 const secret = 'a-secret-for-this-case-only'
@@ -91,3 +92,13 @@ for (const [transport, urls] of Object.entries(transports)) {
     })
   }
 }
+
+test('Firefox follows a redirect over UDP', { skip: unless('browsers'), timeout: 180_000 }, async () => {
+  const other = await firefox()
+  try {
+    const page = await other.newPage()
+    assert.deepEqual(await page.evaluate(callThroughRelay, { urls: transports.UDP, ...credentials['a shared secret'] }), { message: 'hello', addresses: [second] })
+  } finally {
+    await other.close()
+  }
+})
