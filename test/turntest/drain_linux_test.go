@@ -11,6 +11,7 @@ import (
 
 	"github.com/sotto-edge/sotto/test/lab"
 	"github.com/sotto-edge/sotto/test/lab/must"
+	"github.com/sotto-edge/sotto/turn/auth"
 )
 
 const secureServer = serverIP + ":5349"
@@ -61,13 +62,15 @@ func TestDrain(t *testing.T) {
 
 func TestRestartEndsDrainAndKeepsNonces(t *testing.T) {
 	r := newTopology(t).operate("sotto turn --admin", openConfig)
-	r.dial("tcp", server, "ann").Allocate(UDP)
+	call := r.bindChannel("udp", server, 5000)
 	r.expectOutput("ctl turn drain", 0, "allocations 1")
 	c := r.dial("udp", server, "bob")
 	c.Expect(508, stun.MethodAllocate, UDP)
 	must.Succeed(t, r.process.Stop()) // without waiting for the allocation
 	r.start()
 	r.awaitPage("/readyz", 200, "ok")
+	call.exchange("after the restart")
+	r.expectOutput("ctl turn secrets", 0, string(auth.NewSecret(Secret).Fingerprint())+" 1 ")
 	c.Allocate(UDP) // this client does not recover from 438
 }
 
