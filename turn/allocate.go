@@ -157,7 +157,7 @@ func (s *Server) createAllocation(r *request, t *topology, ipv6 bool) (_ *alloca
 		}
 	}
 	switch {
-	case code != 0:
+	case code != 0, r.saved != nil: // see enterPion
 	case r.tcp:
 		a.pion, code = s.pion.AllocateTCP(r.realm.id(r.user), a.isIPv6(), rel.listener)
 	default:

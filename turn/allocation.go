@@ -22,8 +22,8 @@ type allocation struct {
 	server  *Server
 	user    *user
 	rel     *relayed
-	pion    pionturn.Allocation
-	tx      stun.TxID // of the Allocate request, to recognize its retransmissions
+	pion    pionturn.Allocation // zero until enterPion; changed under Server.control
+	tx      stun.TxID           // of the Allocate request, to recognize its retransmissions
 	mobile  bool
 	token   string // for the port that it has reserved
 	created time.Time

@@ -23,13 +23,14 @@ func (s *Server) createPermission(r *request, held *allocation) int {
 		if len(peers) == 0 {
 			continue
 		}
+		if code := a.enterPion(); code != 0 {
+			return code
+		}
 		if code := a.pion.CreatePermission(peers); code != 0 {
 			return code
 		}
 		a.installPermissions(peers, r.expires)
-		if r.saved == nil {
-			s.noteChange(a)
-		}
+		s.noteChange(a)
 	}
 	return 0
 }
@@ -50,14 +51,15 @@ func (s *Server) bindChannel(r *request, held *allocation) int {
 	if slices.ContainsFunc(held.listFamilies(), func(a *allocation) bool { return a.hasConflictingChannel(r.channel, peer) }) {
 		return codeBadRequest
 	}
+	if code := a.enterPion(); code != 0 {
+		return code
+	}
 	// The table has no conflict, so a 400 is about a binding that has expired before pion/turn's timer.
 	if code := a.pion.BindChannel(r.channel, peer); code != 0 && code != codeBadRequest {
 		return code
 	}
 	a.installChannel(r.channel, peer, r.expires)
-	if r.saved == nil {
-		s.noteChange(a)
-	}
+	s.noteChange(a)
 	return 0
 }
 

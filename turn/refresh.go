@@ -68,6 +68,9 @@ func (s *Server) refresh(r *request, held *allocation) response {
 		if !a.extendLifetime(r.expires) {
 			return response{code: codeAllocationMismatch}
 		}
+		if code := a.enterPion(); code != 0 {
+			return response{code: code}
+		}
 		if code := a.pion.Refresh(); code != 0 {
 			return response{code: code}
 		}
@@ -112,7 +115,9 @@ func (s *Server) deleteAllocation(a *allocation, reason endReason) (deleted, hel
 	} else {
 		s.flows.enqueue(flowTask{socket: a.rel}) // after its flows
 	}
-	a.pion.Delete()
+	if a.isInPion() && (a.rel.tcp || !s.isClosing()) { // closing pion/turn deletes the rest at once
+		a.pion.Delete()
+	}
 	s.table.releaseQuota(a.user)
 	s.counters.deleted.Add(1)
 	return true, held

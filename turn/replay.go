@@ -9,6 +9,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/net/stun"
 	"github.com/sotto-edge/sotto/internal/net/udp"
 	"github.com/sotto-edge/sotto/turn/auth"
+	"github.com/sotto-edge/sotto/turn/internal/pionturn"
 	"github.com/sotto-edge/sotto/turn/records"
 )
 
@@ -102,6 +103,7 @@ func (s *Server) replay(held []*records.Record) {
 			skip(r, reason)
 		}
 	}
+	s.flows.awaitAdmissions()
 	count := 0
 	for i, r := range winners {
 		if a := restored[i]; a != nil {
@@ -218,6 +220,21 @@ func (s *Server) replayAllocate(saved *records.Record) (*allocation, records.Rea
 	return a, ""
 }
 
+// enterPion creates a replayed allocation in pion/turn, at its client's next request. Relaying does not need
+// that, and it would make a replay several times as long. It returns an error code or 0. Server.control is held.
+func (a *allocation) enterPion() (code int) {
+	if a.isInPion() {
+		return 0
+	}
+	entered, code := a.server.pion.AllocateUDP(a.isIPv6())
+	if code == 0 {
+		a.pion = entered
+	}
+	return code
+}
+
+func (a *allocation) isInPion() bool { return a.pion != pionturn.Allocation{} }
+
 // restore gives a new allocation the identity and the usage of its record.
 func (a *allocation) restore(r *records.Record) {
 	a.id, a.created, a.shortenedBy = r.ID, r.Created, max(r.KeepUntil.Sub(r.Expires), 0)
@@ -228,42 +245,31 @@ func (a *allocation) restore(r *records.Record) {
 
 // replayPeers restores the permissions and channels that today's policy allows, and completes the replay.
 func (s *Server) replayPeers(saved *records.Record, a *allocation) {
-	now, refused := time.Now(), false
-	r := request{source: *a.at(), saved: saved, realm: a.user.realm, user: a.user.name, credential: auth.Fingerprint(saved.Credential), mediaOnly: a.rel.mediaOnly}
-	install := func(method stun.Method, peer netip.AddrPort, channel uint16, expires time.Time) bool {
-		if !expires.After(now) {
-			return false
-		}
-		r.method, r.peers, r.channel, r.expires = method, append(r.peers[:0], peer), channel, expires
-		ok := s.execute(&r).code == 0
-		refused = refused || !ok
-		return ok
-	}
-	var bound []records.Channel
-	for _, c := range saved.Channels {
-		if install(methodChannelBind, c.Peer, c.Number, c.Expires) {
-			bound = append(bound, c)
-		}
-	}
-	for _, p := range saved.Permissions {
-		// A permission lasts as long as a channel to its peer.
-		if !slices.ContainsFunc(bound, func(c records.Channel) bool { return c.Peer.Addr() == p.Peer && !c.Expires.Before(p.Expires) }) {
-			install(methodCreatePermission, netip.AddrPortFrom(p.Peer, 0), 0, p.Expires)
-		}
-	}
-	if next := s.network.topology.Load().findSource(saved.Next); next != nil {
-		s.control.Lock()
-		if !s.isDenied(next) {
-			s.table.announceMove(a, *next)
-		}
-		s.control.Unlock()
-	}
-
-	// Under the lock, the allocation cannot hand its record back to the store in between.
 	s.control.Lock()
 	defer s.control.Unlock()
 	if a.rel.ended.Load() {
 		return
+	}
+	now, refused := time.Now(), false
+	r := request{source: *a.at(), saved: saved, realm: a.user.realm}
+	admit := func(method stun.Method, peer netip.AddrPort, channel uint16) bool {
+		r.method, r.peers, r.channel = method, append(r.peers[:0], peer), channel
+		ok := peer.Addr().Is6() == a.isIPv6() && s.checkPeers(&r, a) == 0 && (channel == 0 || !a.hasConflictingChannel(channel, peer))
+		refused = refused || !ok
+		return ok
+	}
+	for _, c := range saved.Channels {
+		if c.Expires.After(now) && admit(methodChannelBind, c.Peer, c.Number) {
+			a.installChannel(c.Number, c.Peer, c.Expires)
+		}
+	}
+	for _, p := range saved.Permissions {
+		if p.Expires.After(now) && admit(methodCreatePermission, netip.AddrPortFrom(p.Peer, 0), 0) {
+			a.installPermissions(r.peers, p.Expires)
+		}
+	}
+	if next := s.network.topology.Load().findSource(saved.Next); next != nil && !s.isDenied(next) {
+		s.table.announceMove(a, *next)
 	}
 	if s.cfg.Records.Release(saved, true); refused {
 		a.revision.Add(1)

@@ -24,6 +24,7 @@ func (s *Server) openRecords() *records.Store {
 	key := s.seed.Derive("turn records").Key()
 	store := records.Open(records.Config{Path: datadir.TURNAllocations(s.dataDir), Owner: records.Owner(key[:])})
 	s.records.Store(store)
+	reserveDescriptors(store.Stats().Held)
 	if damaged, foreign := store.CountSkipped(records.Damaged), store.CountSkipped(records.Foreign); damaged+foreign > 0 {
 		s.log.Warn("TURN skipped records of allocations", "file", datadir.TURNAllocations(s.dataDir), "damaged", damaged, "foreign", foreign)
 	}

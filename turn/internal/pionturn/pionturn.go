@@ -90,7 +90,7 @@ func Start(lifetimes Lifetimes) (*Server, error) {
 	return s, nil
 }
 
-// Close stops the server. The caller deletes its allocations first.
+// Close stops the server. The caller deletes its TCP allocations first.
 func (s *Server) Close() error { return s.pion.Close() }
 
 // Allocation is an allocation in pion/turn.
