@@ -71,6 +71,14 @@ func TestRelayPackage(t *testing.T) {
 		t.Errorf("a failed run has left:\n%s", after)
 	}
 
+	// A crash is followed by a start at once, and only a further one by a pause.
+	const crash = "old=$(" + readPID + "); kill -KILL $old; until [ $(" + readPID + ") != $old ] && systemctl -q is-active sotto-turn; " +
+		"do systemctl status sotto-turn || true; sleep 0.05; done"
+	if out := m.run(crash + "; test -s /run/sotto-turn-restart/failed"); strings.Contains(out, " sleep 2\n") {
+		t.Errorf("the first restart has waited:\n%s", out)
+	}
+	must.Succeed(t, contains(m.run("echo 99999999999 > /run/sotto-turn-restart/failed; "+crash), " sleep 2\n"))
+
 	m.run("old=$(" + readPID + "); dpkg -i /mnt/test/*.deb; test $(" + readPID + ") != $old; systemctl is-enabled sotto-turn; sotto-turn ctl turn list")
 	if left := m.run("dpkg --purge sotto-turn &> /dev/null; find /etc /var/lib -name '*sotto*'; " + readPID); left != "0" {
 		t.Errorf("after the purge:\n%s", left)
