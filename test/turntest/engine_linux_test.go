@@ -419,6 +419,8 @@ func TestKernelOfAppliance(t *testing.T) {
 	}
 
 	b.start()
+	must.WaitFor(t, "the kernel to relay the restored call", func() bool { return relaysBothWays(client, peer) && b.countRelayed()[1] > 0 })
+	must.Get(b.Ctl(must.Context(t), "turn", "end", b.listAllocations()[0].ID))(t)
 	_ = peer.Close()
 	client, peer = b.bindChannel("3478")
 	b.awaitEngine("tcx", 0)

@@ -163,6 +163,19 @@ func TestReplayAppliesNewSettings(t *testing.T) {
 	}
 }
 
+func TestRestoredCallOutlastsItsCredentials(t *testing.T) {
+	r := newTopology(t).operate(standaloneRelay, openConfig)
+	c, expires := r.dial("udp", server, ""), time.Now().Add(5*time.Second)
+	c.Username = fmt.Sprint(expires.Unix(), ":ann")
+	c.Allocate(UDP)
+	must.Succeed(t, r.process.Stop())
+	must.WaitFor(t, "the expiry", func() bool { return time.Now().After(expires) })
+	r.start()
+	c.Expect(0, stun.MethodRefresh)
+	c.Expect(0, stun.MethodChannelBind, Channel(0x4000), peerAt(5000))
+	c.Expect(443, stun.MethodCreatePermission, Peer(netip.MustParseAddrPort("[2a00::1]:5000")))
+}
+
 func TestDamagedFileLosesOneCall(t *testing.T) {
 	r := newTopology(t).operate(standaloneRelay, openConfig)
 	first := r.bindChannel("udp", server, 5000)
@@ -219,8 +232,8 @@ func TestFullDiskStopsNoCall(t *testing.T) {
 	if os.WriteFile(data+"/filler", make([]byte, 2<<20), 0o600) == nil {
 		t.Fatal("the disk is not full")
 	}
-	for i := range 100 { // so that the removal of the file frees too little for the next one
-		r.dial("udp", server, strings.Repeat("x", 400)+fmt.Sprint(i)).Allocate(UDP)
+	for i := range 30 { // so that the removal of the file frees too little for the next one
+		r.dial("udp", server, strings.Repeat("x", 480)+fmt.Sprint(i)).Allocate(UDP)
 	}
 	r.awaitPage("/metrics", 200, `sotto_fault{fault="allocations_not_saved"} 1`)
 	r.awaitPage("/readyz", 200, "no space left")
