@@ -161,6 +161,9 @@ func (m *memory) Activity(_ context.Context, q ActivityQuery) ([]Deed, error) {
 func (m *memory) Allocations(context.Context) ([]Allocation, error) { return m.allocations, m.broken }
 
 func (m *memory) EndAllocation(_ context.Context, id string) error {
+	if id == "a_unreached" {
+		return &PartialError{Unreachable: []string{"standby"}}
+	}
 	for i, a := range m.allocations {
 		if a.ID == id {
 			m.allocations = append(m.allocations[:i:i], m.allocations[i+1:]...)
@@ -330,6 +333,7 @@ func TestAPI(t *testing.T) {
 			`{"id":"a_2","realm":"","user":"","transport":"","client":"","server":"","relayed":"","protocol":"","mobile":false,` +
 			`"created":"2030-01-01T12:00:00Z","expires":"2030-01-01T12:00:00Z","permissions":[],"channels":[],"relays":[],"overBandwidth":0,"noPermission":0}]}`},
 		{"DELETE", "/admin/v1/turn/allocations/a_1", "", 204, ""},
+		{"DELETE", "/admin/v1/turn/allocations/a_unreached", "", 200, `{"unreachable":["standby"]}`},
 		{"DELETE", "/admin/v1/turn/allocations/a_1", "", 404, `~/admin/v1/turn/allocations lists TURN allocations`},
 		{"GET", "/admin/v1/turn/allocations", "", 200, `~{"allocations":[{"id":"a_2"`},
 		{"GET", "/admin/v1/activity", "", 200, `{"activity":[]}`},
