@@ -12,11 +12,11 @@ import (
 	"github.com/sotto-edge/sotto/cmd/internal/sipserver"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/exposure"
-	"github.com/sotto-edge/sotto/control/supervisor"
 	"github.com/sotto-edge/sotto/feature/backups"
 	"github.com/sotto-edge/sotto/feature/sip/attach"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/storage/secretfile"
+	"github.com/sotto-edge/sotto/internal/system/dirowner"
 )
 
 type sipCommand struct {
@@ -108,7 +108,7 @@ func (c sipKey) Run(env environment) error {
 	}
 	key := []byte(cfg.SIP.SecretKey + "\n")
 	if cfg.SIP.SecretKey == "" {
-		if err := supervisor.AsOwner(dir, func() (err error) {
+		if err := dirowner.Run(dir, func() (err error) {
 			key, err = secretfile.Read(filepath.Join(dir, datadir.SIPSecretKey))
 			return err
 		}); err != nil {

@@ -21,6 +21,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/storage/store"
+	"github.com/sotto-edge/sotto/internal/system/dirowner"
 )
 
 // migration is the move of one SQLite database to PostgreSQL.
@@ -40,7 +41,7 @@ func (m migration) asOwner(work func() error) error {
 	if !m.isService() {
 		return work()
 	}
-	return supervisor.AsOwner(m.dir, work)
+	return dirowner.Run(m.dir, work)
 }
 
 // Destination is the appliance's PostgreSQL database.

@@ -17,9 +17,9 @@ import (
 	"filippo.io/age"
 
 	"github.com/sotto-edge/sotto/control/config"
-	"github.com/sotto-edge/sotto/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/format/recoverykit"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
+	"github.com/sotto-edge/sotto/internal/system/dirowner"
 )
 
 const fileName = "kit-record.json"
@@ -87,7 +87,7 @@ func SelectDestination(to []string) string {
 }
 
 // Write records a kit as the owner of the data directory, and whether it has been on the disk. It is
-// for commands; see supervisor.AsOwner. sealID is sealkey.Identify of the kit's seal key.
+// for commands; see dirowner.Run. sealID is sealkey.Identify of the kit's seal key.
 func Write(dataDir string, kit recoverykit.Kit, sealID string, exposed bool) error {
 	r := record{Destination: kit.Destination, Credentials: hashCredentials(kit.Credentials), Seal: NoSeal}
 	if kit.SealKey != "" {
@@ -102,7 +102,7 @@ func Write(dataDir string, kit recoverykit.Kit, sealID string, exposed bool) err
 		r.Exposed = append(r.Exposed[max(0, len(r.Exposed)+1-maxExposed):], r.Recipient)
 	}
 	text, _ := json.Marshal(r) // cannot fail
-	if err := supervisor.AsOwner(dataDir, func() error { return atomicfile.Put(filepath.Join(dataDir, fileName), text, 0o600) }); err != nil {
+	if err := dirowner.Run(dataDir, func() error { return atomicfile.Put(filepath.Join(dataDir, fileName), text, 0o600) }); err != nil {
 		return fmt.Errorf("an outdated recovery kit would go unnoticed: %w", err)
 	}
 	return nil

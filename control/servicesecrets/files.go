@@ -8,9 +8,9 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/sotto-edge/sotto/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/storage/secretfile"
+	"github.com/sotto-edge/sotto/internal/system/dirowner"
 )
 
 // maxSecretBytes allows for the state of a large full backup.
@@ -44,7 +44,7 @@ func readSecrets(dir string) (files []file, _ error) {
 
 // visitSecrets calls visit for each secret, with the privileges of the directory's owner.
 func visitSecrets(dir string, visit func(file) error) error {
-	return supervisor.AsOwner(dir, func() error {
+	return dirowner.Run(dir, func() error {
 		files, err := readSecrets(dir)
 		for _, f := range files {
 			err = errors.Join(err, visit(f))

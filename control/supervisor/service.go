@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"syscall"
 
 	"golang.org/x/sys/unix"
 
@@ -132,4 +133,12 @@ func chownAll(dir string, uid int) error {
 		}
 	}
 	return nil
+}
+
+// ownerOf returns the user ID of a file's owner, or -1 if the system does not report it.
+func ownerOf(info fs.FileInfo) int {
+	if s, ok := info.Sys().(*syscall.Stat_t); ok {
+		return int(s.Uid)
+	}
+	return -1
 }

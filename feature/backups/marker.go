@@ -20,6 +20,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/auth/id"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
+	"github.com/sotto-edge/sotto/internal/system/dirowner"
 	"github.com/sotto-edge/sotto/internal/system/mount"
 )
 
@@ -157,5 +158,5 @@ func (n Node) AcceptDestination(to string) (withdraw func(), _ error) {
 		return nil, fmt.Errorf("backup: %s is not among the destinations %q", to, n.Config.Backup.To)
 	}
 	file := locateState(datadir.BackupState(n.Core.Dir), n.Config.Backup.To[i], "accept")
-	return func() { _ = os.Remove(file) }, supervisor.AsOwner(n.Core.Dir, func() error { return atomicfile.Put(file, nil, 0o600) })
+	return func() { _ = os.Remove(file) }, dirowner.Run(n.Core.Dir, func() error { return atomicfile.Put(file, nil, 0o600) })
 }

@@ -14,11 +14,11 @@ import (
 
 	"github.com/sotto-edge/sotto/control/backup"
 	"github.com/sotto-edge/sotto/control/servicesecrets"
-	"github.com/sotto-edge/sotto/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/format/recoverykit"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/storage/store"
+	"github.com/sotto-edge/sotto/internal/system/dirowner"
 	"github.com/sotto-edge/sotto/kms/seal"
 	"github.com/sotto-edge/sotto/kms/sealkey"
 )
@@ -91,7 +91,7 @@ func installSealKey(file string, key []byte, protect bool, out io.Writer) error 
 			if p := sealkey.Describe(context.Background(), file); p.Remedy != "" {
 				fmt.Fprintf(out, "warning: the seal key is %s\n", p)
 			}
-			return supervisor.AsOwner(filepath.Dir(file), func() error { // the file would take precedence
+			return dirowner.Run(filepath.Dir(file), func() error { // the file would take precedence
 				if holdsOtherSealKey(file, key) {
 					return os.Rename(file, formatReplacedName(file))
 				}
@@ -145,7 +145,7 @@ func writeSealKey(file string, key []byte) error {
 	if err := atomicfile.Folder(dir); err != nil {
 		return err
 	}
-	return supervisor.AsOwner(dir, func() error {
+	return dirowner.Run(dir, func() error {
 		if holdsOtherSealKey(file, key) {
 			if err := os.Rename(file, formatReplacedName(file)); err != nil {
 				return err

@@ -17,6 +17,7 @@ import (
 	"github.com/sotto-edge/sotto/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/storage/store"
+	"github.com/sotto-edge/sotto/internal/system/dirowner"
 )
 
 // Target is the data of one trust domain.
@@ -135,5 +136,5 @@ func (t Target) asOwner(work func() error) error {
 	if !t.ownUser {
 		return work()
 	}
-	return supervisor.AsOwner(t.Dir, work)
+	return dirowner.Run(t.Dir, work)
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/storage/secretfile"
+	"github.com/sotto-edge/sotto/internal/system/dirowner"
 	"github.com/sotto-edge/sotto/internal/system/systemd"
 	"github.com/sotto-edge/sotto/kms/sealkey"
 )
@@ -86,9 +87,9 @@ func repairSealKey(file, kitFile string, protect bool) error {
 		if err := sealkey.Store(file, []byte(kit.SealKey+"\n")); err != nil {
 			return err
 		}
-		return supervisor.AsOwner(filepath.Dir(file), func() error { return os.RemoveAll(file) }) // it would take precedence
+		return dirowner.Run(filepath.Dir(file), func() error { return os.RemoveAll(file) }) // it would take precedence
 	case err != nil:
-		return supervisor.AsOwner(filepath.Dir(file), func() error { return atomicfile.Put(file, []byte(kit.SealKey+"\n"), 0o400) })
+		return dirowner.Run(filepath.Dir(file), func() error { return atomicfile.Put(file, []byte(kit.SealKey+"\n"), 0o400) })
 	case string(bytes.TrimSpace(current)) != kit.SealKey:
 		return fmt.Errorf("the recovery kit has another seal key than the installed one; to replace that, first move %s and %s away",
 			file, sealkey.LocateCredential(file).File)
@@ -184,7 +185,7 @@ func unprotectKeys(ctx context.Context, node Node, file string, key []byte, out 
 		return nil
 	}
 	if sealkey.IsProtected(file) {
-		if err := supervisor.AsOwner(filepath.Dir(file), func() error { return atomicfile.Put(file, key, 0o400) }); err != nil {
+		if err := dirowner.Run(filepath.Dir(file), func() error { return atomicfile.Put(file, key, 0o400) }); err != nil {
 			return err
 		}
 		// The unit must stop loading the credential before it is removed.

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/sotto-edge/sotto/control/supervisor"
+	"github.com/sotto-edge/sotto/internal/system/dirowner"
 	"github.com/sotto-edge/sotto/internal/system/mount"
 	"github.com/sotto-edge/sotto/test/lab"
 	"github.com/sotto-edge/sotto/test/lab/must"
@@ -57,7 +57,7 @@ func TestUserIsNotSwitchedWhileAThreadHangs(t *testing.T) {
 	must.Succeed(t, os.Chown(dir, 65534, 65534), mount.AwaitThreads(must.Timeout))
 	hang()
 	must.WaitFor(t, "a blocked thread", func() bool { return mount.Probe(share, time.Second) != nil })
-	if err := supervisor.AsOwner(dir, func() error { return nil }); !errors.Is(err, mount.ErrNoResponse) {
+	if err := dirowner.Run(dir, func() error { return nil }); !errors.Is(err, mount.ErrNoResponse) {
 		t.Errorf("got %v", err)
 	}
 }

@@ -7,7 +7,6 @@ import (
 	"github.com/sotto-edge/sotto/cmd/internal/service"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/doctor"
-	"github.com/sotto-edge/sotto/control/supervisor"
 	"github.com/sotto-edge/sotto/feature/cluster/enrollment"
 	"github.com/sotto-edge/sotto/feature/cluster/pki"
 	"github.com/sotto-edge/sotto/feature/operations"
@@ -16,6 +15,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/recording"
 	"github.com/sotto-edge/sotto/feature/recording/compose"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
+	"github.com/sotto-edge/sotto/internal/system/dirowner"
 )
 
 // Examine runs the checks of `sotto doctor`.
@@ -58,7 +58,7 @@ func (All) ListTests(ctx context.Context, cfg config.Config, dir string) (tests 
 		if name := string(in.Service); dir != "" && services.Runs(name) {
 			in.Dir, in.Supervised = datadir.OfService(dir, name), true
 			tests = append(tests, preflight.Test{Keys: []string{name + ".domain", name + ".database", "server.data_dir"}, Run: func() error {
-				return supervisor.AsOwner(in.Dir, func() error { return service.NewInstance(in).CheckDomain(ctx) })
+				return dirowner.Run(in.Dir, func() error { return service.NewInstance(in).CheckDomain(ctx) })
 			}})
 		}
 	}

@@ -11,12 +11,12 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sotto-edge/sotto/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/auth/id"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/storage/secretfile"
 	"github.com/sotto-edge/sotto/internal/storage/sharedstate"
 	"github.com/sotto-edge/sotto/internal/storage/store"
+	"github.com/sotto-edge/sotto/internal/system/dirowner"
 	"github.com/sotto-edge/sotto/kms/seal"
 	"github.com/sotto-edge/sotto/kms/sealkey"
 )
@@ -64,7 +64,7 @@ func (in Instance) Invite(ctx context.Context, lifetime time.Duration, out io.Wr
 	if in.protectedKey, err = readProtectedKey(in.SealKey); err != nil {
 		return err
 	}
-	return supervisor.AsOwner(in.Dir, func() (err error) {
+	return dirowner.Run(in.Dir, func() (err error) {
 		db, err := in.openRegistered(ctx)
 		if err != nil {
 			return err

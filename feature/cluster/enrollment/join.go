@@ -13,13 +13,13 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/control/dirlock"
-	"github.com/sotto-edge/sotto/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/auth/id"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/storage/secretfile"
 	"github.com/sotto-edge/sotto/internal/storage/sharedstate"
 	"github.com/sotto-edge/sotto/internal/storage/store"
+	"github.com/sotto-edge/sotto/internal/system/dirowner"
 	"github.com/sotto-edge/sotto/kms/sealkey"
 )
 
@@ -35,7 +35,7 @@ func (in Instance) Join(ctx context.Context, text string, force bool, out io.Wri
 	case b.domain != in.Domain:
 		return fmt.Errorf("the bundle is for the domain %s, but this node has %s: set %s.domain or pass -domain", b.domain, in.Domain, in.Service)
 	}
-	if err := supervisor.AsOwner(in.Dir, func() error { return in.installBundle(ctx, b, force, out) }); err != nil {
+	if err := dirowner.Run(in.Dir, func() error { return in.installBundle(ctx, b, force, out) }); err != nil {
 		return err
 	}
 	if in.protectedKey != nil {
@@ -158,7 +158,7 @@ func (in Instance) writeSecrets(files map[string][]byte, conflicts []string, out
 // ReplaceSecrets makes the secrets that this instance has, or generates at its next start, those of
 // the service. It is for secrets that were lost or stolen. All other nodes must join again.
 func (in Instance) ReplaceSecrets(ctx context.Context, out io.Writer) error {
-	return supervisor.AsOwner(in.Dir, func() (err error) {
+	return dirowner.Run(in.Dir, func() (err error) {
 		db, err := in.openRegistered(ctx)
 		if err != nil {
 			return err
@@ -188,7 +188,7 @@ func (in Instance) HasJoined(ctx context.Context) (joined bool) {
 	if in.protectedKey, err = readProtectedKey(in.SealKey); err != nil {
 		return false
 	}
-	err = supervisor.AsOwner(in.Dir, func() error {
+	err = dirowner.Run(in.Dir, func() error {
 		db, err := in.openRegistered(ctx)
 		if err != nil {
 			return err

@@ -8,7 +8,6 @@ import (
 	"slices"
 
 	"github.com/sotto-edge/sotto/control/dirlock"
-	"github.com/sotto-edge/sotto/control/supervisor"
 	"github.com/sotto-edge/sotto/feature/cluster/gossip"
 	"github.com/sotto-edge/sotto/feature/cluster/link"
 	"github.com/sotto-edge/sotto/feature/cluster/node"
@@ -17,6 +16,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/cluster/site"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/storage/store/pgconfig"
+	"github.com/sotto-edge/sotto/internal/system/dirowner"
 )
 
 // PromoteSite runs [site.Promote] for this node. It locks the data directory itself, unless the node
@@ -43,7 +43,7 @@ func (s Setup) PromoteSite(ctx context.Context, q site.Request) (report site.Rep
 		return err
 	}
 	if running {
-		err = supervisor.AsOwner(s.DataDir, promote)
+		err = dirowner.Run(s.DataDir, promote)
 	} else {
 		err = s.WhileStopped(promote)
 	}

@@ -16,7 +16,6 @@ import (
 	"github.com/sotto-edge/sotto/control/admin"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/dirlock"
-	"github.com/sotto-edge/sotto/control/supervisor"
 	"github.com/sotto-edge/sotto/control/webhook"
 	"github.com/sotto-edge/sotto/feature/cluster/dbclaim"
 	"github.com/sotto-edge/sotto/feature/cluster/gossip"
@@ -29,6 +28,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/internal/storage/store/lossmarker"
+	"github.com/sotto-edge/sotto/internal/system/dirowner"
 )
 
 // joiningKeyFile holds the seed of the node's key until its admission is saved.
@@ -48,7 +48,7 @@ func (s Setup) WhileStopped(work func() error) error {
 	if err := os.MkdirAll(s.DataDir, 0o700); err != nil {
 		return fmt.Errorf("data directory: %w", err)
 	}
-	return supervisor.AsOwner(s.DataDir, func() error {
+	return dirowner.Run(s.DataDir, func() error {
 		lock, err := dirlock.Lock(s.DataDir)
 		if err != nil {
 			return err
@@ -143,7 +143,7 @@ func (s Setup) CheckJoin(ctx context.Context, text string) error {
 	}
 	keyFile := filepath.Join(s.DataDir, joiningKeyFile)
 	if _, err := os.Lstat(keyFile); err == nil {
-		if err := supervisor.AsOwner(s.DataDir, func() error {
+		if err := dirowner.Run(s.DataDir, func() error {
 			seed, err := token.LoadSeed(keyFile)
 			if err == nil {
 				candidate.Key = pki.DeriveKey(seed.Key()).ID()

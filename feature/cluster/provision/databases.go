@@ -17,6 +17,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/format/tomledit"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/storage/secretfile"
+	"github.com/sotto-edge/sotto/internal/system/dirowner"
 )
 
 // database is that of the appliance or of one service.
@@ -70,7 +71,7 @@ func (n Node) PrepareDatabases(ctx context.Context, s *Server, migrate func(Layo
 		if secretfile.IsCredential(passfile) {
 			owned = datadir.OfService(l.DataDir, db.service)
 		}
-		if err := supervisor.AsOwner(owned, func() error { return Execute(ctx, target, "SELECT") }); err != nil {
+		if err := dirowner.Run(owned, func() error { return Execute(ctx, target, "SELECT") }); err != nil {
 			return fmt.Errorf("%s: the owner of %s must be able to read it and any sslrootcert: %w", db.key, passfile, err)
 		}
 		if db.url == "" {

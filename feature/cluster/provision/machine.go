@@ -9,7 +9,6 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/sotto-edge/sotto/control/supervisor"
 	"github.com/sotto-edge/sotto/feature/cluster/dbcluster"
 	"github.com/sotto-edge/sotto/feature/cluster/dbcluster/dbsetup"
 	"github.com/sotto-edge/sotto/feature/cluster/keepalived"
@@ -18,6 +17,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/format/tomledit"
 	"github.com/sotto-edge/sotto/internal/net/hostaddr"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
+	"github.com/sotto-edge/sotto/internal/system/dirowner"
 	"github.com/sotto-edge/sotto/internal/system/systemd"
 )
 
@@ -56,7 +56,7 @@ func (l Layout) isMember() bool { return pki.Exists(datadir.Cluster(l.DataDir)) 
 // readRoster returns the address of this member, and those that only removed members have had.
 func (l Layout) readRoster() (own netip.Addr, removed []netip.Addr, _ error) {
 	dir := datadir.Cluster(l.DataDir)
-	err := supervisor.AsOwner(l.DataDir, func() error {
+	err := dirowner.Run(l.DataDir, func() error {
 		identity, identityErr := pki.Load(dir)
 		file, err := roster.Open(dir)
 		if err := errors.Join(identityErr, err); err != nil {
@@ -79,7 +79,7 @@ func (l Layout) readRoster() (own netip.Addr, removed []netip.Addr, _ error) {
 // checkNotMember refuses a member's address as the virtual one. A probe would not do, because the first
 // node that is given a new virtual address takes it at once.
 func (l Layout) checkNotMember(virtual netip.Addr) error {
-	return supervisor.AsOwner(l.DataDir, func() error {
+	return dirowner.Run(l.DataDir, func() error {
 		file, err := roster.Open(datadir.Cluster(l.DataDir))
 		if err == nil && slices.ContainsFunc(file.State().Active(), func(m roster.Member) bool { return m.Addr.Addr() == virtual }) {
 			return fmt.Errorf("another machine has the address %s: the virtual address must be a spare one", virtual)

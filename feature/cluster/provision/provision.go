@@ -30,6 +30,7 @@ import (
 	"github.com/sotto-edge/sotto/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/format/tomledit"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
+	"github.com/sotto-edge/sotto/internal/system/dirowner"
 )
 
 // Node is the installation on this machine.
@@ -142,7 +143,7 @@ func (l Layout) accessPath(path string, work func() error) error {
 	}
 	for _, dir := range listParents(path) {
 		if uid := readOwner(dir); uid != 0 && slices.Contains(users, uid) {
-			return supervisor.AsOwner(dir, work)
+			return dirowner.Run(dir, work)
 		}
 	}
 	return work()

@@ -17,13 +17,13 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/control/servicesecrets"
-	"github.com/sotto-edge/sotto/control/supervisor"
 	"github.com/sotto-edge/sotto/feature/cluster/dbcluster"
 	"github.com/sotto-edge/sotto/feature/cluster/dbcluster/dbsetup"
 	"github.com/sotto-edge/sotto/feature/cluster/member"
 	"github.com/sotto-edge/sotto/feature/cluster/node"
 	"github.com/sotto-edge/sotto/feature/cluster/roster"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
+	"github.com/sotto-edge/sotto/internal/system/dirowner"
 	"github.com/sotto-edge/sotto/internal/system/systemd"
 )
 
@@ -122,7 +122,7 @@ func (n Node) loadRecovery(ctx context.Context, off []string) (_ *recovery, err 
 // readNodes names the nodes, and resolves those that are off.
 func (r *recovery) readNodes(off []string) error {
 	var state roster.State
-	if err := supervisor.AsOwner(r.layout.DataDir, func() error {
+	if err := dirowner.Run(r.layout.DataDir, func() error {
 		file, err := roster.Open(datadir.Cluster(r.layout.DataDir))
 		if err == nil {
 			state = file.State()

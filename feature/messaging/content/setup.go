@@ -6,20 +6,20 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/sotto-edge/sotto/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/auth/token"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/storage/secretfile"
+	"github.com/sotto-edge/sotto/internal/system/dirowner"
 )
 
 // AsOwner creates the directory of a content process if necessary, and runs work with the privileges
-// of its owner; see supervisor.AsOwner. It is for commands, which root may run.
+// of its owner; see dirowner.Run. It is for commands, which root may run.
 func AsOwner(dir string, work func() error) error {
-	if err := supervisor.AsOwner(filepath.Dir(dir), func() error { return atomicfile.Folder(dir) }); err != nil {
+	if err := dirowner.Run(filepath.Dir(dir), func() error { return atomicfile.Folder(dir) }); err != nil {
 		return err
 	}
-	return supervisor.AsOwner(dir, work)
+	return dirowner.Run(dir, work)
 }
 
 // LoadPublicKey returns the public key of a service's account, and creates the key if there is none.

@@ -1,4 +1,5 @@
-package supervisor
+// Package dirowner lets a command that runs as root work in a directory of another user. Call [Run].
+package dirowner
 
 import (
 	"errors"
@@ -12,18 +13,10 @@ import (
 	"github.com/sotto-edge/sotto/internal/system/mount"
 )
 
-// ownerOf returns the user ID of a file's owner, or -1 if the system does not report it.
-func ownerOf(info fs.FileInfo) int {
-	if s, ok := info.Sys().(*syscall.Stat_t); ok {
-		return int(s.Uid)
-	}
-	return -1
-}
-
-// AsOwner runs work with the user and group of the directory's owner if the process runs as root.
+// Run runs work with the user and group of the directory's owner if the process runs as root.
 // The owner could have planted links to mislead root, and must be able to open what work creates.
 // The whole process changes its user meanwhile, so use it only in commands that do nothing else.
-func AsOwner(dir string, work func() error) (err error) {
+func Run(dir string, work func() error) (err error) {
 	info, err := os.Stat(dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return work()

@@ -1,4 +1,4 @@
-package supervisor
+package dirowner
 
 import (
 	"os"
@@ -9,13 +9,13 @@ import (
 	"github.com/sotto-edge/sotto/test/lab/suite"
 )
 
-func TestAsOwnerExplainsAPrivateTempDir(t *testing.T) {
+func TestRunExplainsAPrivateTempDir(t *testing.T) {
 	suite.RequireRoot(t)
 	data, private := t.TempDir(), t.TempDir()
 	must.Succeed(t, os.Chown(data, 65534, 65534))
 	must.Succeed(t, os.Chmod(private, 0o700))
 	t.Setenv("TMPDIR", private)
-	err := AsOwner(data, func() error {
+	err := Run(data, func() error {
 		_, err := os.MkdirTemp("", "")
 		return err
 	})
