@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/sotto-edge/sotto/control/health"
-	"github.com/sotto-edge/sotto/feature/cluster/member"
+	"github.com/sotto-edge/sotto/feature/cluster/membership"
 	"github.com/sotto-edge/sotto/feature/cluster/redundancy"
 	"github.com/sotto-edge/sotto/internal/net/hostaddr"
 )
@@ -15,7 +15,7 @@ func (a *Appliance) addAddressCheck(public *hostaddr.Public) {
 		c.Redundancy.AddCheck(redundancy.NewAddressCheck(a.Settings, public, c.Members.Self, c.Members.List))
 	} else if public.AwaitsSTUN() { // an address that has been found is kept
 		a.Health.AddCheck(health.Interval, func(context.Context) []health.Fault {
-			if fault := redundancy.CheckSTUN(public, member.GetConfiguredName(a.Settings.Cluster)); fault != nil {
+			if fault := redundancy.CheckSTUN(public, membership.GetConfiguredName(a.Settings.Cluster)); fault != nil {
 				return []health.Fault{*fault}
 			}
 			return nil

@@ -11,13 +11,14 @@ import (
 	"github.com/sotto-edge/sotto/control/traceexport"
 	"github.com/sotto-edge/sotto/feature/cluster/dbcluster"
 	"github.com/sotto-edge/sotto/feature/cluster/member"
+	"github.com/sotto-edge/sotto/feature/cluster/membership"
 )
 
 func (a *Appliance) openTracing(context.Context) error {
 	if a.Settings.Tracing.Endpoint == "" {
 		return nil
 	}
-	tracer, flush, err := traceexport.Start(a.Settings.Tracing, a.Options.Version, string(member.GetConfiguredName(a.Settings.Cluster)), a.Dependencies, a.Log)
+	tracer, flush, err := traceexport.Start(a.Settings.Tracing, a.Options.Version, string(membership.GetConfiguredName(a.Settings.Cluster)), a.Dependencies, a.Log)
 	if err != nil {
 		return fmt.Errorf("tracing: %w", err)
 	}

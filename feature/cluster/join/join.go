@@ -24,8 +24,21 @@ import (
 	"github.com/sotto-edge/sotto/internal/auth/grant"
 )
 
-// Protocol is the link protocol of admission: one JSON request and one response.
-const Protocol = "join"
+// Kind says what the members of a cluster are. Each kind has a link protocol of its own for admission, which
+// is one JSON request and one response, so a token of one kind admits no node of the other.
+type Kind int
+
+// The kinds of clusters.
+const (
+	Appliances Kind = iota
+	Relays
+)
+
+// kinds has each kind's protocol, and the commands that its errors quote.
+var kinds = [...]struct{ protocol, issueToken, invite, remove, other string }{
+	Appliances: {"join", "sotto ctl cluster token", "sotto setup invite", "sotto ctl node remove", "relays, which only sotto-turn can join"},
+	Relays:     {"relay-join", "sotto-turn setup invite", "sotto-turn setup invite", "sotto-turn ctl turn remove-relay", "appliances, which a relay cannot join"},
+}
 
 const (
 	maxRequestSize = 4096
@@ -43,6 +56,7 @@ type Candidate struct {
 	Addr        netip.AddrPort `json:"addr"`
 	WitnessOnly bool           `json:"witnessOnly,omitempty"`
 	Database    string         `json:"database,omitempty"` // identifies its database
+	Kind        Kind           `json:"-"`
 }
 
 // Admission is what a new member receives. It holds secrets.
@@ -70,7 +84,7 @@ type response struct {
 
 // Redeem asks the issuer of a token to admit a node.
 func Redeem(ctx context.Context, t Token, c Candidate) (Admission, error) {
-	admission, err := askIssuer(ctx, t, envelope{request: request{c, t.secret[:]}})
+	admission, err := askIssuer(ctx, t, c.Kind, envelope{request: request{c, t.secret[:]}})
 	if err != nil {
 		return Admission{}, err
 	} else if admission == nil {
@@ -82,15 +96,17 @@ func Redeem(ctx context.Context, t Token, c Candidate) (Admission, error) {
 // Check returns the error that [Redeem] would return for the token or the candidate's name, and spends
 // nothing.
 func Check(ctx context.Context, t Token, c Candidate) error {
-	_, err := askIssuer(ctx, t, envelope{Check: &request{c, t.secret[:]}})
+	_, err := askIssuer(ctx, t, c.Kind, envelope{Check: &request{c, t.secret[:]}})
 	return err
 }
 
-func askIssuer(ctx context.Context, t Token, e envelope) (*Admission, error) {
+func askIssuer(ctx context.Context, t Token, kind Kind, e envelope) (*Admission, error) {
 	ctx, cancel := context.WithTimeout(ctx, redeemTimeout)
 	defer cancel()
-	conn, err := link.DialPinned(ctx, t.Addr.String(), t.Pin, Protocol)
-	if err != nil {
+	conn, err := link.DialPinned(ctx, t.Addr.String(), t.Pin, kinds[kind].protocol)
+	if refusal, ok := errors.AsType[*link.Refusal](err); ok && refusal.Reason == link.BadCertificate { // the protocol is not open to strangers
+		return nil, errors.New("the token is for a cluster of " + kinds[kind].other)
+	} else if err != nil {
 		return nil, fmt.Errorf("cannot use the node that issued the token, which must be running and reachable over TCP: %w", err)
 	}
 	defer conn.Close()
@@ -112,19 +128,20 @@ func askIssuer(ctx context.Context, t Token, e envelope) (*Admission, error) {
 
 // Config configures a Server.
 type Config struct {
+	Kind      Kind
 	Dir       string // the cluster directory, which holds the tokens
 	Authority *pki.Authority
 	Members   *gossip.Members
 	Roster    func() roster.State
-	// Database identifies this node's database; "" if it is unknown.
+	// Database identifies this node's database; "" if it is unknown. Nil: it has none.
 	Database func() string
 	// Secrets returns the secrets that a candidate needs, by name.
 	Secrets func(Candidate) (map[string]string, error)
-	// Grants returns the store of the tokens that have a lineage, or nil on a witness-only node.
+	// Grants returns the store of the tokens that have a lineage, or nil on a witness-only node. It may be nil.
 	Grants func() grant.Authority
 	// Expect, if not nil, is told of a candidate that has passed [Check], before the candidate learns that.
 	Expect func(ctx context.Context, c Candidate, source netip.Addr)
-	// Observe is told the outcome of each well-formed request, except for a check that passes.
+	// Observe, if not nil, is told the outcome of each well-formed request, except for a check that passes.
 	Observe func(c Candidate, remote string, err error)
 	Log     *slog.Logger
 }
@@ -149,10 +166,22 @@ type Server struct {
 
 // NewServer returns a server.
 func NewServer(cfg Config) *Server {
+	if cfg.Database == nil {
+		cfg.Database = func() string { return "" }
+	}
+	if cfg.Grants == nil {
+		cfg.Grants = func() grant.Authority { return nil }
+	}
+	if cfg.Observe == nil {
+		cfg.Observe = func(Candidate, string, error) {}
+	}
 	return &Server{cfg: cfg, logRate: rate.NewLimiter(rate.Every(10*time.Second), 10)}
 }
 
-// Serve answers the requests on an anonymous listener of [Protocol] until the context ends.
+// Protocol returns the link protocol of the server's kind.
+func (s *Server) Protocol() string { return kinds[s.cfg.Kind].protocol }
+
+// Serve answers the requests on an anonymous listener of [Server.Protocol] until the context ends.
 func (s *Server) Serve(ctx context.Context, l net.Listener) error {
 	defer l.Close()
 	defer context.AfterFunc(ctx, func() { l.Close() })()
@@ -197,9 +226,9 @@ func (s *Server) serveRequest(ctx context.Context, c net.Conn) {
 		return
 	}
 	var out response
-	command := "sotto setup invite"
+	command := kinds[s.cfg.Kind].invite
 	if e.Check == nil {
-		command = "sotto ctl cluster token"
+		command = kinds[s.cfg.Kind].issueToken
 		out.Admission, err = s.admit(ctx, r)
 	} else if err = s.checkRequest(ctx, r); err == nil {
 		if source, _ := netip.ParseAddrPort(c.RemoteAddr().String()); s.cfg.Expect != nil {
@@ -244,7 +273,7 @@ func (s *Server) checkRequest(ctx context.Context, r request) error {
 		return err
 	}
 	if known, taken := s.cfg.Roster().Named(r.Name); taken && !s.isRepeatedJoin(known, r.Candidate) {
-		return describeNameConflict(r.Name)
+		return s.describeNameConflict(r.Name)
 	}
 	return nil
 }
@@ -255,8 +284,8 @@ func (s *Server) isRepeatedJoin(known roster.Member, c Candidate) bool {
 		!slices.ContainsFunc(s.cfg.Members.List(), func(n node.Info) bool { return n.ID == c.Name && n.Reachable() })
 }
 
-func describeNameConflict(name node.ID) error {
-	return fmt.Errorf("the cluster already has a node named %s: set another cluster.name, or, if that node is gone for good, run `sotto ctl node remove %[1]s` on a member", name)
+func (s *Server) describeNameConflict(name node.ID) error {
+	return fmt.Errorf("the cluster already has a node named %s: set another cluster.name, or, if that node is gone for good, run `%s %[1]s` on a member", name, kinds[s.cfg.Kind].remove)
 }
 
 func (s *Server) admit(ctx context.Context, r request) (*Admission, error) {
@@ -282,7 +311,7 @@ func (s *Server) admit(ctx context.Context, r request) (*Admission, error) {
 		err = authorize()
 	}
 	if errors.Is(err, gossip.ErrNameTaken) {
-		return nil, describeNameConflict(r.Name)
+		return nil, s.describeNameConflict(r.Name)
 	}
 	if err != nil {
 		return nil, err

@@ -7,17 +7,19 @@ import (
 	"net"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/sotto-edge/sotto/feature/cluster/link"
 	"github.com/sotto-edge/sotto/feature/cluster/link/linktest"
 	"github.com/sotto-edge/sotto/feature/cluster/pki"
+	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 func TestMalformedRequestsAreRefused(t *testing.T) {
 	var pin pki.Pin
 	cluster := linktest.NewCluster(t)
-	l := cluster.Start("a", func(cfg *link.Config) { pin = cfg.Identity.Authority().Pin() }).ListenAnonymous(Protocol)
+	l := cluster.Start("a", func(cfg *link.Config) { pin = cfg.Identity.Authority().Pin() }).ListenAnonymous(kinds[Appliances].protocol)
 	addr, _ := cluster.Addr("a")
 	s := NewServer(Config{Dir: t.TempDir(), Observe: func(Candidate, string, error) {}, Log: slog.New(slog.DiscardHandler)})
 	ctx, cancel := context.WithCancel(t.Context())
@@ -36,7 +38,7 @@ func TestMalformedRequestsAreRefused(t *testing.T) {
 		`{"name":"b","key":"1"}`:              "malformed",
 		`{"name":"b","key":"` + key + `"}`:    "token is unknown",
 	} {
-		c, err := link.DialPinned(ctx, addr.String(), pin, Protocol)
+		c, err := link.DialPinned(ctx, addr.String(), pin, s.Protocol())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -68,5 +70,19 @@ func TestIdleLinksDoNotBlockRequests(t *testing.T) {
 	defer s.waiting.mu.Unlock()
 	if n := len(s.waiting.conns); n > maxWaiting {
 		t.Errorf("%d connections wait", n)
+	}
+}
+
+func TestTokenAdmitsOnlyItsKind(t *testing.T) {
+	for kind, want := range map[Kind]string{Appliances: "a cluster of appliances", Relays: "a cluster of relays"} {
+		var pin pki.Pin
+		cluster := linktest.NewCluster(t)
+		cluster.Start("a", func(cfg *link.Config) { pin = cfg.Identity.Authority().Pin() }).ListenAnonymous(kinds[kind].protocol)
+		addr, _ := cluster.Addr("a")
+		token := must.Get(Issue(t.TempDir(), addr, pin, time.Now().Add(time.Hour), grant.Lineage{}))(t)
+		_, err := Redeem(t.Context(), token, Candidate{Name: "b", Key: pki.NewKey().ID(), Kind: Appliances + Relays - kind})
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("error %v, want %q", err, want)
+		}
 	}
 }

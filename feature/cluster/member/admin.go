@@ -17,6 +17,7 @@ import (
 	"github.com/sotto-edge/sotto/control/problem"
 	"github.com/sotto-edge/sotto/feature/cluster/gossip"
 	"github.com/sotto-edge/sotto/feature/cluster/join"
+	"github.com/sotto-edge/sotto/feature/cluster/membership"
 	"github.com/sotto-edge/sotto/feature/cluster/node"
 	"github.com/sotto-edge/sotto/internal/auth/grant"
 )
@@ -54,9 +55,9 @@ func refuseClusterChange(err error) error {
 // GetNodeName returns the name of this node. m is nil if it is not a member of a cluster.
 func GetNodeName(m *Member, cfg config.Cluster) node.ID {
 	if m != nil {
-		return m.identity.Name()
+		return m.Identity.Name()
 	}
-	return GetConfiguredName(cfg)
+	return membership.GetConfiguredName(cfg)
 }
 
 // ClusterStatus implements admin.Cluster.
@@ -67,7 +68,7 @@ func (a *Admin) ClusterStatus() admin.ClusterStatus {
 	if c := a.Member; c != nil {
 		nodes = c.Members.List()
 		status.Redundant, status.Redundancy = c.replicas.assessCluster(c.witness)
-		status.Member, status.ID, status.KeyRevision, status.CertificateExpires = true, c.id(), c.Members.Stats().Keys, c.identity.Expiry()
+		status.Member, status.ID, status.KeyRevision, status.CertificateExpires = true, c.ClusterID(), c.Members.Stats().Keys, c.Identity.Expiry()
 	} else {
 		self := node.Info{ID: name, State: node.Alive, Version: a.Version, Region: a.Settings.Cluster.Region, Zone: a.Settings.Cluster.Zone, Media: ListMediaAddresses(a.Plane.Node)}
 		newLoadMeter(a.Plane).measure(&self.Load)
@@ -137,7 +138,7 @@ func (a *Admin) IssueJoinToken(ctx context.Context, caller grant.Caller, lifetim
 	if err != nil && caller.Lineage != (grant.Lineage{}) { // the unnamed admin token needs no database
 		return admin.ClusterToken{}, refuseClusterChange(err)
 	}
-	t, err := join.Issue(c.dir, c.Members.Self().Link, c.identity.Authority().Pin(), expires, grant.Lineage{Grant: g.ID})
+	t, err := join.Issue(c.Dir, c.Members.Self().Link, c.Identity.Authority().Pin(), expires, grant.Lineage{Grant: g.ID})
 	if err != nil {
 		return admin.ClusterToken{}, err
 	}
@@ -163,7 +164,7 @@ func (a *Admin) RemoveNode(ctx context.Context, name string, force bool) (admin.
 		return admin.ClusterChange{}, refuseClusterChange(errNotMember)
 	}
 	switch n, _ := c.Members.Get(node.ID(name)); {
-	case n.ID == c.identity.Name():
+	case n.ID == c.Identity.Name():
 		return admin.ClusterChange{}, refuseClusterChange(errors.New("a node cannot remove itself: run `sotto ctl cluster leave`"))
 	case n.Reachable() && !force:
 		return admin.ClusterChange{}, refuseClusterChange(fmt.Errorf("node %s is running: drain it and run `sotto ctl cluster leave` on it, or use -force, which stops it", name))
@@ -227,10 +228,10 @@ func (a *Admin) LeaveCluster(ctx context.Context, force bool) (change admin.Memb
 		return change, refuseClusterChange(errNotMember)
 	}
 	if n := a.countMeetings(); n > 0 && !force {
-		return change, refuseClusterChange(fmt.Errorf("node %s has %d meetings: run `sotto ctl node drain %[1]s` first, or use -force", c.identity.Name(), n))
+		return change, refuseClusterChange(fmt.Errorf("node %s has %d meetings: run `sotto ctl node drain %[1]s` first, or use -force", c.Identity.Name(), n))
 	}
 	if m := a.Plane; m != nil && m.Cascade.EdgeEndpoints() > 0 && !force {
-		return change, refuseClusterChange(fmt.Errorf("node %s serves participants of cascaded meetings: run `sotto ctl node drain %[1]s` first, or use -force", c.identity.Name()))
+		return change, refuseClusterChange(fmt.Errorf("node %s serves participants of cascaded meetings: run `sotto ctl node drain %[1]s` first, or use -force", c.Identity.Name()))
 	}
 	next := ErrLeft
 	if len(c.Members.List()) == 1 && !a.Settings.Cluster.WitnessOnly {

@@ -23,7 +23,7 @@ const (
 // openAllowlist lets the cluster's nodes reach this machine's server of the built-in database.
 func (m *Member) openAllowlist() {
 	m.allowlist = dbcluster.NewAllowlist(func() (nodes []dbcluster.Node) {
-		for _, n := range m.roster.State().Active() {
+		for _, n := range m.Roster.State().Active() {
 			if !n.WitnessOnly {
 				nodes = append(nodes, dbcluster.Node{Name: string(n.Name), Key: string(n.Key), Addr: n.Addr.Addr().Unmap().WithZone(""), Source: m.Links.FindSource(n.Key)})
 			}

@@ -141,7 +141,7 @@ func (m *Member) checkPeers(ctx context.Context) error {
 // findFirstNode returns the name of the node that created the cluster: a node can join only through a running
 // member, so that is the first to get here. Without the database, it returns the answer of the last start.
 func (m *Member) findFirstNode(ctx context.Context, db *store.Store) (string, error) {
-	file := filepath.Join(m.dir, firstNodeFile)
+	file := filepath.Join(m.Dir, firstNodeFile)
 	saved, _ := os.ReadFile(file) // without it, the node creates no service
 	first := string(saved)
 	err := db.RunStep(ctx, func(ctx context.Context, db *store.Store) (err error) {
@@ -175,7 +175,7 @@ func (d *DatabaseClaim) checkNewNode(ctx context.Context, m *Member) (err error)
 // members of a cluster, or the two processes of a single node during an in-place upgrade.
 func nameInstallation(m *Member, dataDir string) string {
 	if m != nil {
-		return "cluster " + m.id()
+		return "cluster " + m.ClusterID()
 	}
 	host, _ := os.Hostname()
 	return "node " + host + " " + dataDir

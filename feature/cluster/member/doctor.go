@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"math"
 	"slices"
 	"time"
@@ -15,6 +14,7 @@ import (
 	"github.com/sotto-edge/sotto/control/doctor"
 	"github.com/sotto-edge/sotto/feature/cluster/dbcluster"
 	"github.com/sotto-edge/sotto/feature/cluster/link"
+	"github.com/sotto-edge/sotto/feature/cluster/membership"
 	"github.com/sotto-edge/sotto/feature/cluster/node"
 	"github.com/sotto-edge/sotto/feature/cluster/pki"
 	"github.com/sotto-edge/sotto/feature/cluster/redundancy"
@@ -35,9 +35,9 @@ func AddChecks(lines []doctor.Line, cfg config.Config, dir, version string, get 
 	if cfg.Cluster.WitnessOnly {
 		lines = slices.DeleteFunc(lines, func(l doctor.Line) bool { return !slices.Contains(witnessChecks, l.Check) })
 	}
-	m := &Member{dir: datadir.Cluster(dir), log: slog.New(slog.DiscardHandler)}
-	if !pki.Exists(m.dir) {
-		if checkDeparture(m.dir, cfg) != nil {
+	clusterDir := datadir.Cluster(dir)
+	if !pki.Exists(clusterDir) {
+		if checkDeparture(clusterDir, cfg) != nil {
 			return append(lines, doctor.Line{Status: doctor.Fail, Check: "cluster", Found: departureCause, Do: departureRemedy})
 		}
 		if cfg.Cluster.WitnessOnly {
@@ -45,12 +45,13 @@ func AddChecks(lines []doctor.Line, cfg config.Config, dir, version string, get 
 		}
 		return lines
 	}
-	if err := m.loadMembership(cfg); err != nil {
+	m, err := loadMembership(clusterDir, cfg)
+	if err != nil {
 		return append(lines, doctor.Line{Status: doctor.Fail, Check: "cluster", Found: oneline.Format(err), Do: "correct this; the node does not start"})
 	}
-	lines = append(lines, doctor.Line{Status: doctor.OK, Check: "cluster", Found: fmt.Sprintf("node %s of cluster %s", m.identity.Name(), m.id())},
-		checkNodeCertificate(m.identity.Expiry(), time.Now()))
-	if fault := redundancy.CheckMediaName(cfg, m.identity.Name()); fault != nil {
+	lines = append(lines, doctor.Line{Status: doctor.OK, Check: "cluster", Found: fmt.Sprintf("node %s of cluster %s", m.Identity.Name(), m.ClusterID())},
+		checkNodeCertificate(m.Identity.Expiry(), time.Now()))
+	if fault := redundancy.CheckMediaName(cfg, m.Identity.Name()); fault != nil {
 		if i := slices.IndexFunc(lines, func(l doctor.Line) bool { return l.Check == fault.Subject }); i >= 0 {
 			lines[i] = doctor.Line{Status: doctor.Fail, Check: fault.Subject, Found: fault.Found, Do: fault.Remedy}
 		}
@@ -61,7 +62,7 @@ func AddChecks(lines []doctor.Line, cfg config.Config, dir, version string, get 
 	if _, ok := dirlock.ReadInstance(dir); ok {
 		return append(lines, examineRunningMember(get)...)
 	}
-	return m.examineStoppedMember(lines, cfg, version)
+	return examineStoppedMember(m, lines, cfg, version)
 }
 
 func checkNodeCertificate(expiry, now time.Time) doctor.Line {
@@ -97,16 +98,13 @@ func examineRunningMember(get func(path string, out any) error) (lines []doctor.
 }
 
 // examineStoppedMember adds the checks of the cluster port and the outbound links to lines.
-func (m *Member) examineStoppedMember(lines []doctor.Line, cfg config.Config, version string) []doctor.Line {
+func examineStoppedMember(m *membership.Node, lines []doctor.Line, cfg config.Config, version string) []doctor.Line {
 	port := doctor.Line{Status: doctor.OK, Check: "cluster port", Found: cfg.Cluster.Listen + " is free for TCP and UDP"}
-	if sockets, err := listenCluster(cfg.Cluster.Listen); err != nil {
+	if membership.CheckPort(cfg.Cluster.Listen) != nil {
 		port.Status, port.Found, port.Do = doctor.Fail, fmt.Sprintf("cannot listen on %s for TCP and UDP", cfg.Cluster.Listen), "stop the program that uses it, or change cluster.listen"
-	} else {
-		sockets.tcp.Close()
-		sockets.udp.Close()
 	}
 	lines = append(lines, port)
-	m.openOffline()
+	m.OpenOffline()
 	defer m.Links.Close()
 	reports := m.Members.Probe(context.Background())
 	for _, r := range reports {

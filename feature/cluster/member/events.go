@@ -24,7 +24,7 @@ func (m *Member) recordEvents(ctx context.Context) error {
 		for _, n := range now {
 			old, _ := findNode(before, n.ID)
 			switch {
-			case n.ID == m.identity.Name():
+			case n.ID == m.Identity.Name():
 			case n.Reachable() && (!old.Reachable() || n.Incarnation != old.Incarnation):
 				m.log.Info("cluster node joined", "node", n.ID, "address", n.Link.String(), "version", n.Version)
 				m.recordNodeEvent(now, activity.Entry{Kind: activity.Admin, Event: "node.joined", Object: string(n.ID)})
@@ -50,7 +50,7 @@ func (m *Member) recordEvents(ctx context.Context) error {
 // other node that is running and has a database writes the entry.
 func (m *Member) recordNodeEvent(nodes []node.Info, e activity.Entry) {
 	i := slices.IndexFunc(nodes, func(n node.Info) bool { return n.Reachable() && !n.WitnessOnly && string(n.ID) != e.Object })
-	if i >= 0 && nodes[i].ID == m.identity.Name() && m.activity != nil {
+	if i >= 0 && nodes[i].ID == m.Identity.Name() && m.activity != nil {
 		e.Reason = "seen by node " + string(nodes[i].ID)
 		m.activity.Add(e)
 	}

@@ -1,7 +1,6 @@
 package member
 
 import (
-	"net/netip"
 	"os"
 	"strings"
 	"testing"
@@ -60,25 +59,6 @@ func TestCheckNodeCertificate(t *testing.T) {
 	for left, want := range map[time.Duration]doctor.Status{pki.Lifetime: doctor.OK, pki.RenewBefore - time.Hour: doctor.OK, time.Hour: doctor.Warn, -time.Hour: doctor.Warn} {
 		if got := checkNodeCertificate(now.Add(left), now); got.Status != want {
 			t.Errorf("%s left: %+v", left, got)
-		}
-	}
-}
-
-func TestAdvertisedAddress(t *testing.T) {
-	for _, tt := range []struct {
-		listen, advertise string
-		port              uint16
-		want              string
-	}{
-		{":8445", "", 0, "127.0.0.1:8445"}, // the route to the peer
-		{"0.0.0.0:0", "", 7, "127.0.0.1:7"},
-		{"198.18.0.2:8445", "", 0, "198.18.0.2:8445"},
-		{":8445", "198.18.0.3", 0, "198.18.0.3:8445"},
-		{":8445", "[2001:db8::1]:9", 8445, "[2001:db8::1]:9"},
-	} {
-		got, err := advertisedAddress(config.Cluster{Listen: tt.listen, Advertise: tt.advertise}, tt.port, []netip.AddrPort{netip.MustParseAddrPort("127.0.0.1:1")})
-		if err != nil || got.String() != tt.want {
-			t.Errorf("%+v: got %s, %v", tt, got, err)
 		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/sotto-edge/sotto/control/dirlock"
 	"github.com/sotto-edge/sotto/feature/cluster/gossip"
 	"github.com/sotto-edge/sotto/feature/cluster/link"
+	"github.com/sotto-edge/sotto/feature/cluster/membership"
 	"github.com/sotto-edge/sotto/feature/cluster/node"
 	"github.com/sotto-edge/sotto/feature/cluster/pki"
 	"github.com/sotto-edge/sotto/feature/cluster/roster"
@@ -22,22 +23,23 @@ import (
 // PromoteSite runs [site.Promote] for this node. It locks the data directory itself, unless the node
 // is running.
 func (s Setup) PromoteSite(ctx context.Context, q site.Request) (report site.Report, err error) {
-	m := &Member{dir: datadir.Cluster(s.DataDir), log: slog.New(slog.DiscardHandler)}
-	if !pki.Exists(m.dir) {
+	dir := datadir.Cluster(s.DataDir)
+	if !pki.Exists(dir) {
 		return report, errNotMember
 	} else if s.Config.Cluster.WitnessOnly {
 		return report, errors.New("a witness-only node has no database: run this command on a node that serves meetings")
 	}
 	_, running := dirlock.ReadInstance(s.DataDir)
 	promote := func() (err error) {
-		if err := m.loadFiles(); err != nil {
+		m, err := membership.Load(dir)
+		if err != nil {
 			return err
 		}
-		m.openOffline()
+		m.OpenOffline()
 		defer m.Links.Close()
-		members := &siteMembers{gossip: m.Members, roster: m.roster, self: m.identity.Name(), running: running}
+		members := &siteMembers{gossip: m.Members, roster: m.Roster, self: m.Identity.Name(), running: running}
 		if err = members.checkNames(q.Lost); err == nil {
-			report, err = site.Promote(ctx, s.Config, m.dir, members, q)
+			report, err = site.Promote(ctx, s.Config, m.Dir, members, q)
 			report.Warnings = append(report.Warnings, describeSilentWitnesses(members.silent, q.Lost)...)
 		}
 		return err

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"log/slog"
 	"net/netip"
 	"os"
 	"path/filepath"
@@ -20,6 +19,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/cluster/dbclaim"
 	"github.com/sotto-edge/sotto/feature/cluster/gossip"
 	"github.com/sotto-edge/sotto/feature/cluster/join"
+	"github.com/sotto-edge/sotto/feature/cluster/membership"
 	"github.com/sotto-edge/sotto/feature/cluster/node"
 	"github.com/sotto-edge/sotto/feature/cluster/pki"
 	"github.com/sotto-edge/sotto/feature/cluster/roster"
@@ -30,9 +30,6 @@ import (
 	"github.com/sotto-edge/sotto/internal/storage/store/lossmarker"
 	"github.com/sotto-edge/sotto/internal/system/dirowner"
 )
-
-// joiningKeyFile holds the seed of the node's key until its admission is saved.
-const joiningKeyFile = "joining-key"
 
 var errNotMember = errors.New("this node is not a member of a cluster: run `sotto ctl cluster init` or `sotto ctl cluster join TOKEN`")
 
@@ -75,12 +72,13 @@ func (s Setup) Init() (change admin.MembershipChange, err error) {
 	// Create every shared secret now, so that no two nodes generate their own later.
 	_, seedErr := token.LoadSeed(datadir.Seed(s.DataDir))
 	_, webhookErr := token.LoadLine(datadir.WebhookSecret(s.DataDir), func() string { return webhook.NewSecret(token.NewSeed().Key()) })
-	ca, err := pki.NewAuthority()
-	if err := errors.Join(seedErr, webhookErr, err); err != nil {
+	if err := errors.Join(seedErr, webhookErr); err != nil {
 		return change, err
 	}
-	state := roster.NewState(roster.Member{Key: candidate.Key, Name: candidate.Name, Addr: candidate.Addr, Admitted: time.Now().UnixMilli()})
-	change, err = s.saveMembership(ca, candidate.Name, key, state)
+	change.Node = string(candidate.Name)
+	if change.Cluster, err = membership.Create(datadir.Cluster(s.DataDir), candidate, key); err == nil {
+		err = forgetDeparture(datadir.Cluster(s.DataDir))
+	}
 	change.Notes = s.warnAboutMediaName(candidate.Name)
 	return change, err
 }
@@ -101,11 +99,8 @@ func (s Setup) Join(ctx context.Context, text string) (change admin.MembershipCh
 			return change, fmt.Errorf("store.database: %w", err)
 		}
 	}
-	keyFile := filepath.Join(s.DataDir, joiningKeyFile)
-	admission, key, err := requestAdmission(ctx, t, candidate, keyFile)
-	if errors.Is(err, join.ErrKeyUsed) && os.Remove(keyFile) == nil {
-		admission, key, err = requestAdmission(ctx, t, candidate, keyFile)
-	}
+	keyFile := filepath.Join(s.DataDir, membership.JoiningKeyFile)
+	admission, key, err := membership.RequestAdmission(ctx, t, candidate, keyFile)
 	if err != nil {
 		return change, err
 	}
@@ -137,11 +132,11 @@ func (s Setup) CheckJoin(ctx context.Context, text string) error {
 	if err != nil {
 		return err
 	}
-	candidate, _, err := s.newCandidate([]netip.AddrPort{t.Addr})
+	candidate, _, err := membership.NewCandidate(s.Config.Cluster, []netip.AddrPort{t.Addr}, nil)
 	if err != nil {
 		return err
 	}
-	keyFile := filepath.Join(s.DataDir, joiningKeyFile)
+	keyFile := filepath.Join(s.DataDir, membership.JoiningKeyFile)
 	if _, err := os.Lstat(keyFile); err == nil {
 		if err := dirowner.Run(s.DataDir, func() error {
 			seed, err := token.LoadSeed(keyFile)
@@ -156,32 +151,22 @@ func (s Setup) CheckJoin(ctx context.Context, text string) error {
 	return join.Check(ctx, t, candidate)
 }
 
-// requestAdmission saves the node's key first, so that a repeated request is recognized as this node's.
-func requestAdmission(ctx context.Context, t join.Token, c join.Candidate, keyFile string) (join.Admission, pki.Key, error) {
-	seed, err := token.LoadSeed(keyFile)
-	if err != nil {
-		return join.Admission{}, pki.Key{}, err
-	}
-	key := pki.DeriveKey(seed.Key())
-	c.Key = key.ID()
-	admission, err := join.Redeem(ctx, t, c)
-	return admission, key, err
-}
-
 // Leave ends the membership of a stopped node. With force it does so even if no other node can be told.
 func (s Setup) Leave(ctx context.Context, force bool) (admin.MembershipChange, error) {
-	m := &Member{dir: datadir.Cluster(s.DataDir), log: slog.New(slog.DiscardHandler)}
-	if !pki.Exists(m.dir) {
+	dir := datadir.Cluster(s.DataDir)
+	if !pki.Exists(dir) {
 		return admin.MembershipChange{}, errNotMember
 	}
-	if err := m.loadFiles(); err != nil {
-		return admin.MembershipChange{}, fmt.Errorf("%w; to leave anyway, delete %s and run `sotto ctl node remove` on a member", err, m.dir)
+	n, err := membership.Load(dir)
+	if err != nil {
+		return admin.MembershipChange{}, fmt.Errorf("%w; to leave anyway, delete %s and run `sotto ctl node remove` on a member", err, dir)
 	}
-	m.openOffline()
+	m := &Member{Node: n}
+	m.OpenOffline()
 	defer m.Links.Close()
 	if errors.Is(m.Members.CheckPeers(ctx), gossip.ErrDuplicate) {
 		note := "This data directory was a copy. The original node is running and remains a member."
-		return admin.MembershipChange{Cluster: m.id(), Node: string(m.identity.Name()), Notes: []string{note}}, os.RemoveAll(m.dir)
+		return admin.MembershipChange{Cluster: m.ClusterID(), Node: string(m.Identity.Name()), Notes: []string{note}}, os.RemoveAll(m.Dir)
 	}
 	return m.leave(ctx, force)
 }
@@ -190,9 +175,8 @@ func (s Setup) Leave(ctx context.Context, force bool) (admin.MembershipChange, e
 // stopped, because a removed node does not keep running.
 func (s Setup) IsRemoved(ctx context.Context) (isRemoved bool) {
 	ask := func() error {
-		m := &Member{dir: datadir.Cluster(s.DataDir), log: slog.New(slog.DiscardHandler)}
-		if m.loadFiles() == nil {
-			m.openOffline()
+		if m, err := membership.Load(datadir.Cluster(s.DataDir)); err == nil {
+			m.OpenOffline()
 			defer m.Links.Close()
 			isRemoved = errors.Is(m.Members.CheckPeers(ctx), gossip.ErrRemoved)
 		}
@@ -206,10 +190,10 @@ func (s Setup) IsRemoved(ctx context.Context) (isRemoved bool) {
 
 // leave has this node removed from the roster, and deletes its certificate and the cluster CA.
 func (m *Member) leave(ctx context.Context, force bool) (admin.MembershipChange, error) {
-	change := admin.MembershipChange{Cluster: m.id(), Node: string(m.identity.Name())}
-	alone := len(m.Members.List()) == 1 && !m.roster.Removed(m.identity.KeyID())
+	change := admin.MembershipChange{Cluster: m.ClusterID(), Node: string(m.Identity.Name())}
+	alone := len(m.Members.List()) == 1 && !m.Roster.Removed(m.Identity.KeyID())
 	m.leaving.Store(true)
-	if !m.roster.Removed(m.identity.KeyID()) {
+	if !m.Roster.Removed(m.Identity.KeyID()) {
 		if err := m.Members.Resign(ctx); err != nil && !force {
 			m.leaving.Store(false)
 			return change, fmt.Errorf("%w; -force leaves without telling them", err)
@@ -222,13 +206,10 @@ func (m *Member) leave(ctx context.Context, force bool) (admin.MembershipChange,
 	} else {
 		change.Notes = append(change.Notes, "Its data directory still holds the cluster's seed and tokens: delete it, unless the node will join again.")
 	}
-	if err := recordDeparture(m.dir, alone); err != nil {
+	if err := recordDeparture(m.Dir, alone); err != nil {
 		return change, err
 	}
-	if err := os.Remove(filepath.Join(m.dir, pki.NodeFile)); err != nil {
-		return change, err
-	}
-	return change, os.RemoveAll(m.dir)
+	return change, membership.Delete(m.Dir)
 }
 
 // describeCandidate checks that this node can become a member, and generates its key.
@@ -239,38 +220,12 @@ func (s Setup) describeCandidate(peers []netip.AddrPort) (c join.Candidate, key 
 	if err := requireSharedDatabase(s.Config); err != nil {
 		return c, key, err
 	}
-	return s.newCandidate(peers)
+	return membership.NewCandidate(s.Config.Cluster, peers, nil)
 }
 
-func (s Setup) newCandidate(peers []netip.AddrPort) (c join.Candidate, key pki.Key, err error) {
-	key = pki.NewKey()
-	c = join.Candidate{Name: GetConfiguredName(s.Config.Cluster), Key: key.ID(), WitnessOnly: s.Config.Cluster.WitnessOnly}
-	if err := pki.CheckName(c.Name); err != nil {
-		return c, key, fmt.Errorf("set cluster.name, because the host name cannot be used: %w", err)
-	}
-	c.Addr, err = advertisedAddress(s.Config.Cluster, 0, peers)
-	return c, key, err
-}
-
-// GetConfiguredName returns cluster.name, or else the host name.
-func GetConfiguredName(cfg config.Cluster) node.ID {
-	if cfg.Name != "" {
-		return node.ID(cfg.Name)
-	}
-	host, _ := os.Hostname()
-	return node.ID(host)
-}
-
-// saveMembership writes the node certificate last, because it is what makes the node a member.
 func (s Setup) saveMembership(ca *pki.Authority, name node.ID, key pki.Key, state roster.State) (admin.MembershipChange, error) {
 	dir := datadir.Cluster(s.DataDir)
-	identity, err := pki.NewIdentity(ca, name, key)
-	if err == nil {
-		_, err = roster.Create(dir, state)
-	}
-	if err == nil {
-		err = identity.Save(dir)
-	}
+	err := membership.Save(dir, ca, name, key, state)
 	if err == nil {
 		err = forgetDeparture(dir)
 	}

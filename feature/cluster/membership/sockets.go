@@ -1,10 +1,11 @@
-package member
+package membership
 
 import (
 	"errors"
 	"fmt"
 	"net"
 	"net/netip"
+	"slices"
 	"syscall"
 
 	"github.com/sotto-edge/sotto/control/config"
@@ -19,6 +20,17 @@ type clusterSockets struct {
 }
 
 func (s clusterSockets) port() uint16 { return uint16(s.tcp.Addr().(*net.TCPAddr).Port) }
+
+func (s clusterSockets) close() error { return errors.Join(s.tcp.Close(), s.udp.Close()) }
+
+// CheckPort returns an error if cluster.listen cannot be opened.
+func CheckPort(listen string) error {
+	s, err := listenCluster(listen)
+	if err != nil {
+		return err
+	}
+	return s.close()
+}
 
 // listenCluster opens the sockets of cluster.listen.
 func listenCluster(listen string) (s clusterSockets, err error) {
@@ -38,9 +50,9 @@ func listenCluster(listen string) (s clusterSockets, err error) {
 	return clusterSockets{}, fmt.Errorf("cluster.listen: %w (run `sotto doctor` for details)", err)
 }
 
-// advertisedAddress returns the address at which other nodes reach cluster.listen. If port is 0, it
+// findAdvertisedAddress returns the address at which other nodes reach cluster.listen. If port is 0, it
 // is taken from the configuration.
-func advertisedAddress(cfg config.Cluster, port uint16, peers []netip.AddrPort) (netip.AddrPort, error) {
+func findAdvertisedAddress(cfg config.Cluster, port uint16, peers []netip.AddrPort, floating []netip.Addr) (netip.AddrPort, error) {
 	listen, err := net.ResolveTCPAddr("tcp", cfg.Listen)
 	if err != nil {
 		return netip.AddrPort{}, fmt.Errorf("cluster.listen: %w", err)
@@ -59,7 +71,7 @@ func advertisedAddress(cfg config.Cluster, port uint16, peers []netip.AddrPort) 
 		addr = bound
 	}
 	if !addr.IsValid() {
-		if addr, err = detectClusterAddress(peers); err != nil {
+		if addr, err = detectClusterAddress(peers, floating); err != nil {
 			return netip.AddrPort{}, fmt.Errorf("cannot detect this node's address; set cluster.advertise: %w", err)
 		}
 	}
@@ -67,12 +79,14 @@ func advertisedAddress(cfg config.Cluster, port uint16, peers []netip.AddrPort) 
 }
 
 // detectClusterAddress returns the source address of the route to a peer, or else the first local
-// address, preferring IPv4 and avoiding loopback.
-func detectClusterAddress(peers []netip.AddrPort) (netip.Addr, error) {
+// address, preferring IPv4 and avoiding loopback. It is never a floating one.
+func detectClusterAddress(peers []netip.AddrPort, floating []netip.Addr) (netip.Addr, error) {
 	for _, peer := range peers {
 		if c, err := net.DialUDP("udp", nil, net.UDPAddrFromAddrPort(peer)); err == nil { // sends nothing
-			defer c.Close()
-			return c.LocalAddr().(*net.UDPAddr).AddrPort().Addr(), nil
+			source := c.LocalAddr().(*net.UDPAddr).AddrPort().Addr()
+			if c.Close(); !slices.Contains(floating, source.Unmap()) {
+				return source, nil
+			}
 		}
 	}
 	local, err := hostaddr.ListUsable()
@@ -80,7 +94,7 @@ func detectClusterAddress(peers []netip.AddrPort) (netip.Addr, error) {
 		return netip.Addr{}, err
 	}
 	var v4, v6 netip.Addr
-	hostaddr.Pick(&v4, &v6, nil, local)
+	hostaddr.Pick(&v4, &v6, nil, slices.DeleteFunc(local, func(p netip.Prefix) bool { return slices.Contains(floating, p.Addr()) }))
 	switch {
 	case v6.IsValid() && (!v4.IsValid() || v4.IsLoopback() && !v6.IsLoopback()):
 		return v6, nil
@@ -115,6 +129,6 @@ func openClusterSockets(inherited *upgrade.Sockets, listen string) (s clusterSoc
 }
 
 // ListSockets returns the sockets that a successor inherits, by name.
-func (m *Member) ListSockets() map[string]syscall.Conn {
-	return map[string]syscall.Conn{inheritedClusterTCP: m.sockets.tcp, inheritedClusterUDP: m.sockets.udp}
+func (n *Node) ListSockets() map[string]syscall.Conn {
+	return map[string]syscall.Conn{inheritedClusterTCP: n.sockets.tcp, inheritedClusterUDP: n.sockets.udp}
 }
