@@ -1,0 +1,7 @@
+//go:build !linux
+
+package hostaddr
+
+import "context"
+
+func followNotifications(context.Context, func()) {}
