@@ -112,7 +112,7 @@ func (s *savingServer) sendSnapshot(to *savingServer) {
 	defer sub.Close()
 	for b := (records.Batch{}); !b.EndsSnapshot; {
 		b = must.Get(sub.Next(context.Background()))(s.t)
-		to.store.Merge(b.Frames)
+		to.store.Merge(b.Frames, b.Encoded, nil)
 	}
 }
 

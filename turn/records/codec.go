@@ -65,6 +65,14 @@ func decodeBody(body []byte, now stamp) (f *frame, ageKnown bool, err error) {
 	return f, ageKnown, c.End()
 }
 
+// decodePeerBody counts the deadlines from base, and ignores the stamp.
+func decodePeerBody(body []byte, base time.Time) (*Record, error) {
+	f, c := new(frame), plain.NewReader(body)
+	codeOrigin(c, &f.owner, &f.stamp)
+	codeRecord(c, &f.Record, base)
+	return &f.Record, c.End()
+}
+
 func codeOrigin(c *plain.Coder, owner *Owner, s *stamp) {
 	c.UseVarints()
 	codeArray(c, owner[:])

@@ -27,6 +27,7 @@ type State uint8
 // The states of a record.
 const (
 	Live       State = iota
+	Refused          // by this relay's replay, which says nothing about the allocation at another relay
 	Ended            // by its client or by the policy
 	Terminated       // by the operator
 )

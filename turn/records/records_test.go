@@ -14,6 +14,7 @@ import (
 	"path/filepath"
 	"reflect"
 	"slices"
+	"strconv"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -151,7 +152,7 @@ func TestMergeInAnyOrder(t *testing.T) {
 		for range 20 {
 			s := open(t, nil)
 			for _, i := range random.Perm(2 * len(all)) {
-				s.Merge(encode(now, all[i/2]))
+				s.Merge(encode(now, all[i/2]), now.wall, nil)
 			}
 			for _, r := range want {
 				if got := s.Find(r.ID); !bytes.Equal(encode(now, got), encode(now, r)) {
@@ -168,7 +169,7 @@ func TestSlowSubscriberGetsSnapshot(t *testing.T) {
 	defer sub.Close()
 	next := func() Batch {
 		b := must.Get(sub.Next(t.Context()))(t)
-		if peer.Merge(b.Frames); len(b.Frames) > MaxBatchSize {
+		if peer.Merge(b.Frames, b.Encoded, nil); len(b.Frames) > MaxBatchSize {
 			t.Fatalf("a batch of %d bytes", len(b.Frames))
 		}
 		return b
@@ -300,5 +301,30 @@ func BenchmarkEncode(b *testing.B) {
 	b.ReportAllocs()
 	for b.Loop() {
 		buffer = appendFrame(buffer[:0], Owner{}, now, r)
+	}
+}
+
+func TestMergeIgnoresThePeersClock(t *testing.T) {
+	for _, skew := range []time.Duration{-3 * time.Hour, 3 * time.Hour} {
+		s, here, there := open(t, nil), time.Now(), stamp{wall: time.Now().Add(skew)}
+		sent := makeRecord("a", 1, there.wall)
+		s.Merge(encode(there, sent), here, nil)
+		if got, want := s.Find("a"), here.Add(sent.Expires.Sub(there.wall)); got == nil || !got.Expires.Equal(want) {
+			t.Errorf("from a clock that is off by %s: %+v, want the expiry %s", skew, got, want)
+		}
+	}
+}
+
+func TestMergeCountsRecordsThatAreTooMany(t *testing.T) {
+	s, now := open(t, nil), stampEncoding()
+	s.Close() // the file would take most of the time
+	filler := makeRecord("", 1, now.wall)
+	for i := range maxHeld {
+		s.held[strconv.Itoa(i)] = filler
+	}
+	frames := slices.Concat(encode(now, makeRecord("new", 2, now.wall)), encode(now, makeRecord("0", 2, now.wall)),
+		encode(now, &Record{ID: "1", State: Terminated, KeepUntil: now.wall.Add(time.Hour)}))
+	if skipped := s.Merge(frames, now.wall, nil); skipped != 1 || s.CountSkipped(Overflow) != 1 || s.Find("0").Revision != 2 || s.Find("1").State != Terminated {
+		t.Errorf("a full store has skipped %d records, want only the new one", skipped)
 	}
 }

@@ -35,6 +35,7 @@ type Store struct {
 	file     *file
 	server   atomic.Pointer[Server]
 	standbys atomic.Pointer[AwaitStandbys]
+	expected atomic.Pointer[time.Time]
 	revision atomic.Uint64 // the highest that it has issued or seen
 
 	saved, replayed, writeErrors atomic.Uint64
@@ -100,27 +101,42 @@ func (s *Store) Put(r *Record) {
 // Merge accepts whole frames from a peer's [Subscription]. When it returns, the server has replayed those
 // whose addresses it has, and has removed the allocations that have ended. The caller authenticates the
 // peer, which may have another Owner.
-func (s *Store) Merge(frames []byte) {
+//
+// Lifetimes count from encoded, a time of this machine that is no later than the encoding, so the peer's
+// clock does not matter. Merge returns how many records were damaged, too many, or not taken by accept.
+func (s *Store) Merge(frames []byte, encoded time.Time, accept func(*Record) bool) (skipped int) {
 	var changed []string
-	server, now := s.server.Load(), stampDecoding()
-	for in := newScanner(bytes.NewReader(frames), s.noteSkipped); ; {
+	skip := func(reason Reason) {
+		skipped++
+		s.noteSkipped(reason)
+	}
+	server := s.server.Load()
+	for in := newScanner(bytes.NewReader(frames), skip); ; {
 		body, ok := in.readBody()
 		if !ok {
 			break
 		}
-		f, _, err := decodeBody(body, now) // the peer's clock may be ahead
+		r, err := decodePeerBody(body, encoded)
 		if err != nil {
-			s.noteSkipped(Damaged)
+			skip(Damaged)
+			continue
+		} else if accept != nil && !accept(r) {
+			skip(Foreign)
 			continue
 		}
-		if f.State == Live && server != nil {
-			if live := (*server).MakeRecord(f.ID); live != nil && live.Revision >= f.Revision {
+		if r.State == Live && server != nil {
+			if live := (*server).MakeRecord(r.ID); live != nil && live.Revision >= r.Revision {
 				continue
 			}
 		}
 		s.mu.Lock()
-		if s.merge(&f.Record) {
-			changed = append(changed, f.ID)
+		if r.State == Live && s.ends[r.ID].state == Refused { // this relay's settings may have changed since
+			delete(s.ends, r.ID)
+		}
+		if s.isFull(r) {
+			skip(Overflow)
+		} else if s.merge(r) {
+			changed = append(changed, r.ID)
 		}
 		s.mu.Unlock()
 	}
@@ -130,8 +146,24 @@ func (s *Store) Merge(frames []byte) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, id := range changed {
-		s.removeIfStale(id, now.wall)
+		s.removeIfStale(id, time.Now())
 	}
+	return skipped
+}
+
+// isFull reports whether a record would be one too many to hold. The lock is held.
+func (s *Store) isFull(r *Record) bool {
+	_, ended := s.ends[r.ID]
+	return r.State == Live && !ended && s.held[r.ID] == nil && len(s.held) >= maxHeld
+}
+
+// ExpectRecords says that records of other relays may be missing until a time, which replaces an earlier one.
+func (s *Store) ExpectRecords(until time.Time) { s.expected.Store(&until) }
+
+// IsExpecting reports whether the time of [Store.ExpectRecords] is still ahead.
+func (s *Store) IsExpecting() bool {
+	until := s.expected.Load()
+	return until != nil && time.Now().Before(*until)
 }
 
 // merge reports whether the record is news. The lock is held.
@@ -141,7 +173,7 @@ func (s *Store) merge(r *Record) bool {
 		return s.mergeEnd(r)
 	}
 	switch old := s.held[r.ID]; {
-	case old == nil && len(s.held) >= maxHeld:
+	case s.isFull(r):
 		s.noteSkipped(Overflow)
 		return false
 	case old != nil && !r.isNewer(old):
@@ -228,7 +260,7 @@ func (s *Store) Release(r *Record, replayed bool) {
 
 // Skip ends a held record that the server refuses to replay.
 func (s *Store) Skip(r *Record, reason Reason) {
-	s.Put(&Record{ID: r.ID, State: Ended, KeepUntil: r.KeepUntil})
+	s.Put(&Record{ID: r.ID, State: Refused, KeepUntil: r.KeepUntil})
 	s.noteSkipped(reason)
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"time"
 )
 
 const (
@@ -20,6 +21,8 @@ const MaxBatchSize = batchSize + maxFrameSize
 type Batch struct {
 	// Frames is for [Store.Merge]. It may be empty, and is valid until the next batch.
 	Frames []byte
+	// Encoded is a time at or before the encoding of the frames.
+	Encoded time.Time
 	// Position says that this batch and the earlier ones have all changes up to there.
 	Position uint64
 	// BeginsSnapshot and EndsSnapshot mark the first and the last batch of a snapshot.
@@ -115,6 +118,7 @@ func (sub *Subscription) takeBatch(allowSnapshot bool) (b Batch, ok bool) {
 		}
 		b.BeginsSnapshot = sub.inSnapshot
 	}
+	b.Encoded = time.Now()
 	s, now := sub.store, stampEncoding()
 	b.Frames = sub.buffer[:0]
 	for ; len(sub.queue) > 0 && len(b.Frames) < batchSize; sub.queue = sub.queue[1:] {
