@@ -6,6 +6,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/sotto-edge/sotto/internal/net/hostaddr"
 	"github.com/sotto-edge/sotto/turn/policy"
 )
 
@@ -17,6 +18,9 @@ type Addresses struct {
 	// Additional are further local addresses to relay from. A client that calls one of them gets its
 	// relayed address of that family there. None may be behind a NAT.
 	Additional []netip.Addr
+	// Floating are the addresses that the machine has for now. A client that calls one of them gets its relayed
+	// address of either family there, so that the whole allocation can move.
+	Floating []hostaddr.Floating
 	// Local are all addresses that the machine has; nil: any. See [Server.SetAddresses].
 	Local []netip.Addr
 	// Discovery enables NAT behavior discovery, for at most one pair per address family.
@@ -52,10 +56,13 @@ func haveSameRoutes(n, other Node) bool {
 func (s *Server) SetAddresses(a Addresses) {
 	s.replayLock.Lock()
 	defer s.replayLock.Unlock()
+	s.replaying.Store(true) // before a request can see the new addresses
+	defer s.replaying.Store(false)
 	before := s.network.topology.Load()
 	s.network.update(func(t *topology) { t.Addresses = a })
 	s.flows.reviewAll()
 	s.dropLostAddresses(before, s.network.topology.Load())
+	s.closeLostStreams(before, s.network.topology.Load())
 	s.replayHeld()
 }
 
@@ -77,6 +84,9 @@ type topology struct {
 
 // chooseRelayAddress is relayAddress for a client that has called one of the server's addresses.
 func (t *topology) chooseRelayAddress(called netip.Addr, ipv6 bool) (bind, public netip.Addr) {
+	if f, _ := t.findFloating(called); f.GetMapping(ipv6).Local.IsValid() {
+		return f.GetMapping(ipv6).Local, f.GetMapping(ipv6).Public
+	}
 	if called.Is6() == ipv6 && slices.Contains(t.Additional, called) {
 		return called, called
 	}
@@ -98,7 +108,7 @@ func (t *topology) relayAddress(ipv6 bool) (bind, public netip.Addr) {
 // isOwn reports whether new allocations get their relayed addresses on a.
 func (t *topology) isOwn(a netip.Addr) bool {
 	_, public := t.relayAddress(a.Is6())
-	return a == public || slices.Contains(t.Additional, a)
+	return a == public || slices.Contains(t.Additional, a) || slices.ContainsFunc(t.Floating, func(f hostaddr.Floating) bool { return f.HasPublic(a) })
 }
 
 // isNode reports whether a is an address of another node.

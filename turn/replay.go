@@ -67,6 +67,9 @@ func (s *Server) awaitsReplay(method stun.Method, from *source) bool {
 	if store == nil || from.transport != UDP || method == stun.MethodBinding {
 		return false
 	}
+	if method != methodAllocate && store.IsExpecting() && s.table.get(from.fiveTuple) == nil {
+		return true // the address may have arrived before the records
+	}
 	// A request may arrive at an address before SetAddresses has named it.
 	early := method != methodAllocate && !s.network.topology.Load().hasAddress(from.calledAddress()) && s.table.get(from.fiveTuple) == nil
 	return (early || s.replaying.Load()) && store.HoldsPath(from.describePath())

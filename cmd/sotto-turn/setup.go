@@ -14,10 +14,13 @@ import (
 	"github.com/sotto-edge/sotto/control/tlscert"
 	"github.com/sotto-edge/sotto/feature/turnserver"
 	"github.com/sotto-edge/sotto/feature/turnserver/relaysetup"
+	"github.com/sotto-edge/sotto/internal/net/hostaddr"
 )
 
 type setupCommand struct {
 	Start           setupStart           `cmd:"" default:"withargs" help:"Configure and start the relay. 'start' may be omitted; 'sotto-turn setup start --help' lists the flags."`
+	Invite          setupInvite          `cmd:"" help:"Print what another relay needs to take over this one's calls, with all secrets. Pipe it into 'setup join'."`
+	Join            setupJoin            `cmd:"" help:"Join the relays of the invitation on standard input. On a member, copy the credentials and rules again."`
 	Undo            setupUndo            `cmd:"" help:"Stop the relay, set its configuration aside, and go back to coturn if setup has replaced it."`
 	CopyCertificate setupCopyCertificate `cmd:"" hidden:"" help:"Update the relay's copy of a certificate, for sotto-turn-certificate.service."`
 }
@@ -30,6 +33,9 @@ type setupStart struct {
 	Key        string            `type:"path" and:"certificate" placeholder:"FILE" help:"Private key of --cert."`
 	MediaPorts []string          `placeholder:"PORTS" help:"UDP ports of media servers on this machine, such as 10000,20000-40000, or none (default: those of Janus and Jitsi Videobridge)."`
 	Set        map[string]string `mapsep:"none" placeholder:"KEY=VALUE" help:"Further configuration key, such as turn.tls_listen=:443. Repeat it for several."`
+
+	FloatingAddress hostaddr.Floating `placeholder:"ADDRESS" help:"Spare address in this machine's subnet that a standby can take over. Behind a 1:1 NAT, write PUBLIC/LOCAL."`
+	NoKeepalived    bool              `help:"Leave moving the floating address to the cloud."`
 }
 
 // Run sets the relay up.
@@ -37,10 +43,7 @@ func (c setupStart) Run(env cli.Environment) error {
 	cfg := relaysetup.Config{
 		Host: c.Host, Application: c.For, Coturn: c.Coturn, Certificate: tlscert.Files{Cert: c.Cert, Key: c.Key},
 		MediaPorts: c.MediaPorts, Set: c.Set, Stdout: env.Out, Stderr: env.Err,
-		CanStartEngine: func(relay config.Config) bool {
-			relay.TURN.Enabled = true // this program relays whatever the key says
-			return turnserver.ExamineEngine(relay).Name != ""
-		},
+		Floating: c.FloatingAddress, NoKeepalived: c.NoKeepalived, CanStartEngine: canStartEngine,
 	}
 	if in, ok := env.In.(*os.File); ok && term.IsTerminal(int(in.Fd())) {
 		cfg.Confirm = func(question string) bool {
@@ -50,6 +53,11 @@ func (c setupStart) Run(env cli.Environment) error {
 		}
 	}
 	return relaysetup.Run(context.Background(), cfg)
+}
+
+func canStartEngine(relay config.Config) bool {
+	relay.TURN.Enabled = true // this program relays whatever the key says
+	return turnserver.ExamineEngine(relay).Name != ""
 }
 
 type setupUndo struct{}

@@ -54,6 +54,8 @@ type Config struct {
 	Relay       Relay
 	// LocalRelay serves /admin/v1/turn/drain and /admin/v1/turn/secrets; nil has no TURN server.
 	LocalRelay LocalRelay
+	// RelayCluster serves the operations on standbys; nil unless the process is only a relay.
+	RelayCluster RelayCluster
 	// RecordingLibrary serves /admin/v1/recordings; nil has none.
 	RecordingLibrary RecordingLibrary
 	// LiveStreams serves /admin/v1/conferences/{room}/stream; nil finds no meeting.

@@ -115,6 +115,7 @@ func (o operations) register(api huma.API) {
 	o.registerRecordings(api)
 	o.registerRelay(api)
 	o.registerLocalRelay(api)
+	o.registerRelayCluster(api)
 	o.registerActivity(api)
 	o.registerDrains(api)
 	huma.Register(api, adminaccess.Require(adminaccess.MeetingsCreate, huma.Operation{

@@ -12,6 +12,9 @@ import (
 // status, because a load balancer would cut off their participants; ?strict asks for a 503 anyway,
 // and for the advice.
 func serveReadiness(w http.ResponseWriter, r *http.Request, cfg Config) {
+	if serveAddressProbe(w, r, cfg.RelayCluster) {
+		return
+	}
 	var faults []string
 	var unready bool
 	if cfg.Faults != nil {

@@ -2,9 +2,11 @@ package checkup
 
 import (
 	"crypto/tls"
+	"encoding/json"
 	"errors"
 	"io"
 	"net/http"
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -97,7 +99,30 @@ func matchMetrics(lines []doctor.Line, metrics string) (out []doctor.Line) {
 }
 
 // fetchAdminPage reads a page of the admin listener that needs no token.
+// ReadAdminAPI decodes the response of the process that runs on a data directory to a GET request.
+func ReadAdminAPI(dir, path string, out any) error {
+	running, _ := dirlock.ReadInstance(dir) // without it, the request fails
+	bearer, err := os.ReadFile(datadir.AdminToken(dir))
+	if err != nil {
+		return err
+	}
+	page, err := requestAdminPage(running, dir, path, http.Header{"Authorization": {"Bearer " + strings.TrimSpace(string(bearer))}})
+	if err != nil {
+		return err
+	}
+	return json.Unmarshal([]byte(page), out)
+}
+
 func fetchAdminPage(running dirlock.Instance, dir, path string) (string, error) {
+	return requestAdminPage(running, dir, path, http.Header{})
+}
+
+func requestAdminPage(running dirlock.Instance, dir, path string, header http.Header) (string, error) {
+	request, err := http.NewRequest(http.MethodGet, running.Admin+path, nil)
+	if err != nil {
+		return "", err
+	}
+	request.Header = header
 	roots, err := certfile.LoadPool(tlscert.CertFile(datadir.Admin(dir)))
 	if err != nil {
 		return "", err
@@ -105,7 +130,7 @@ func fetchAdminPage(running dirlock.Instance, dir, path string) (string, error) 
 	// The admin certificate always names localhost, whatever address the listener has.
 	transport := egress.NewDirectTransport(&tls.Config{RootCAs: roots, ServerName: "localhost"})
 	transport.DisableKeepAlives = true
-	resp, err := (&http.Client{Transport: transport, Timeout: adminTimeout}).Get(running.Admin + path)
+	resp, err := (&http.Client{Transport: transport, Timeout: adminTimeout}).Do(request)
 	if err != nil {
 		return "", err
 	}

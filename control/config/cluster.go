@@ -9,7 +9,7 @@ import (
 // `sotto ctl cluster init` or `join`, not through these settings.
 type Cluster struct {
 	Name        string `toml:"name" doc:"Name of this node, unique in its cluster. Empty selects the host name. It is fixed when the node creates or joins a cluster."`
-	Listen      string `toml:"listen" doc:"Listen address for the other nodes: mutual TLS over TCP, and encrypted gossip over UDP. Only a cluster member opens it."`
+	Listen      string `toml:"listen" doc:"Listen address for the other nodes: mutual TLS over TCP, and encrypted gossip over UDP. Only a member of a cluster, of appliances or of relays, opens it."`
 	Advertise   string `toml:"advertise" doc:"IP address, with an optional port, at which the other nodes reach listen. Empty selects the address in listen, or else the local address that routes to the other nodes."`
 	Region      string `toml:"region" doc:"Region of this node, such as \"eu-west\". A meeting's standby is chosen in the same region if possible."`
 	Zone        string `toml:"zone" doc:"Failure domain of this node, such as a rack or an availability zone. A meeting's standby is chosen in another zone if possible."`

@@ -76,6 +76,7 @@ type TURN struct {
 
 	// The keys of embedded structs belong to the same table.
 	TURNNetwork
+	TURNFloating
 	TURNAccess
 }
 
@@ -275,7 +276,7 @@ func Default() Config {
 				Listen: ":3478", TLSListen: ":5349", SharedPorts: true, Realm: "sotto", Users: []string{}, Secrets: []string{}, RelayAddresses: []string{},
 				FirstPort: 49152, LastPort: 65535, AllowPeers: []string{}, DenyPeers: []string{}, Allocations: 10000, UserAllocations: 20, Alternates: []string{}, TLSAlternates: []string{}, Engine: EngineAuto,
 				Guard: true, AllowSources: []string{}, DenySources: []string{}, Realms: []Realm{},
-				TURNNetwork: defaultTURNNetwork(), TURNAccess: TURNAccess{DisableTransports: []string{}, DisableTCPRelay: true},
+				TURNNetwork: defaultTURNNetwork(), TURNFloating: TURNFloating{StandbyFor: []string{}}, TURNAccess: TURNAccess{DisableTransports: []string{}, DisableTCPRelay: true},
 			},
 			Encryption: Encryption{Default: "preferred", Guard: true},
 			Cluster:    defaultCluster(),

@@ -103,6 +103,7 @@ func (c Config) validate() []Problem {
 	c.Cluster.validate(wrong)
 	c.TURN.validate(wrong)
 	c.TURN.validateNetwork(wrong)
+	c.TURN.validateFloating(wrong)
 	c.TURN.validateAccess(wrong)
 	if n := c.Activity.KeepDays; n < 0 || n > 36500 {
 		wrong("activity.keep_days", "%d: want 0 to 36500", n)

@@ -2,6 +2,7 @@ package doctor
 
 import (
 	"net"
+	"slices"
 	"time"
 )
 
@@ -22,6 +23,9 @@ func ExamineRelay(cfg Config) []Line {
 		{"turn.additional_tls_listen", "dtls", "tls", turn.AdditionalTLSListen},
 	} {
 		for _, address := range port.addresses {
+			if turn.ListensOnFloating(address) {
+				continue // another machine may have it
+			}
 			if address != "" && turn.Serves(port.datagram) {
 				lines.add(port.datagram+" port", describePort(cfg, address, port.key, "ss -lunp", tryListenUDP(address)))
 			}
@@ -36,6 +40,9 @@ func ExamineRelay(cfg Config) []Line {
 	}
 	lines.add("admin port", admin, adminScope(server))
 	cfg.Config.Media.BindAddress = "" // a relay has no media port
+	for _, f := range turn.ListFloating() {
+		cfg.Config.Media.PublicAddresses = slices.Concat(cfg.Config.Media.PublicAddresses, []string{f.String() + " (floating)"})
+	}
 	lines.add("addresses", addresses(cfg, "for clients outside this network, forward the TURN ports and the relayed ports")...)
 	if turn.ServesTLS() {
 		lines.add("certificate", checkRelayCertificate(cfg, now)...)

@@ -29,6 +29,7 @@ const (
 	MediaAddressWrong    Kind = "media_address_wrong"
 	RelayAddressMissing  Kind = "relay_address_missing"
 	AllocationsNotSaved  Kind = "allocations_not_saved"
+	StandbyUnavailable   Kind = "standby_unavailable"
 	MailFailing          Kind = "mail_failing"
 	SettingsNotApplied   Kind = "settings_not_applied"
 	StorageFull          Kind = "storage_full"
@@ -57,7 +58,7 @@ var (
 		CrashLoop, ServiceNotReady, DatabaseUnavailable, DatabaseLost, DatabaseRewound, DiskFull, CertificateInvalid, Overloaded,
 		BackupMissing, ConnectorNotApproved, ServiceMissing, DLPWithoutProvider, KMSDomainWrong, MailFailing, SettingsNotApplied, ServiceFailing,
 		BackupLinesOverlap,
-		LocalCopyUnusable, RelayAddressMissing, AllocationsNotSaved,
+		LocalCopyUnusable, RelayAddressMissing, StandbyUnavailable, AllocationsNotSaved,
 		ClockWrong, MediaAddressWrong, StorageFull, DependencyFailing,
 	}
 	adviceKinds = []Kind{

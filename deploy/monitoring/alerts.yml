@@ -284,6 +284,13 @@ groups:
         annotations:
           summary: "The machine lacks an address that TURN should relay from."
           description: "Assign the address, or correct turn.relay_addresses."
+      - alert: SottoStandbyUnavailable
+        expr: sotto_fault{fault="standby_unavailable"} == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A relay is unreachable, or not ready to take over calls."
+          description: "sotto-turn ctl turn status names the cause and the remedy."
       - alert: SottoMailFailing
         expr: sotto_fault{fault="mail_failing"} == 1
         for: 15m

@@ -71,6 +71,23 @@ tests:
     alert_rule_test:
       - alertname: SottoRelayAddressMissing
         eval_time: 30m
+  - name: SottoStandbyUnavailable
+    interval: 1m
+    input_series:
+      - {series: 'sotto_fault{fault="standby_unavailable"}', values: '1x40'}
+    alert_rule_test:
+      - alertname: SottoStandbyUnavailable
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: warning, fault: "standby_unavailable"}
+            exp_annotations: {summary: "A relay is unreachable, or not ready to take over calls.", description: "sotto-turn ctl turn status names the cause and the remedy."}
+  - name: SottoStandbyUnavailable is quiet
+    interval: 1m
+    input_series:
+      - {series: 'sotto_fault{fault="standby_unavailable"}', values: '1x3 0x37'}
+    alert_rule_test:
+      - alertname: SottoStandbyUnavailable
+        eval_time: 30m
   - name: SottoFault
     interval: 1m
     input_series:

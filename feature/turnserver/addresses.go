@@ -53,7 +53,11 @@ func relayAddresses(cfg config.TURN, public []netip.Addr) ([]netip.Addr, error) 
 	out := make([]netip.Addr, 2)
 	out[0], out[1] = chooseRelayAddresses(cfg, public, local)
 	out = append(out, parseAddrs(cfg.RelayAddresses)...)
-	for _, text := range append([]string{cfg.Listen}, cfg.AdditionalListen...) {
+	listen := append([]string{cfg.Listen}, cfg.AdditionalListen...)
+	if len(cfg.ListFloating()) > 0 {
+		listen = append(listen, ":0") // a floating address may appear on any interface
+	}
+	for _, text := range listen {
 		addrs, _ := expandListenAddress(text, local)
 		out = append(out, addrs...)
 	}
@@ -62,6 +66,7 @@ func relayAddresses(cfg config.TURN, public []netip.Addr) ([]netip.Addr, error) 
 
 // chooseRelayAddresses returns the local addresses to relay from.
 func chooseRelayAddresses(cfg config.TURN, public []netip.Addr, local []netip.Prefix) (v4, v6 netip.Addr) {
+	public, local = selectFixed(cfg, public, local)
 	hostaddr.Pick(&v4, &v6, parseAddrs(cfg.RelayAddresses), local)
 	if len(cfg.RelayAddresses) > 0 {
 		return v4, v6
@@ -69,6 +74,11 @@ func chooseRelayAddresses(cfg config.TURN, public []netip.Addr, local []netip.Pr
 	var public4, public6 netip.Addr
 	hostaddr.Pick(&public4, &public6, public, nil)
 	routed4, routed6 := hostaddr.FindDefaultSources()
+	for _, routed := range []*netip.Addr{&routed4, &routed6} {
+		if cfg.IsFloating(*routed) {
+			*routed = netip.Addr{}
+		}
+	}
 	return preferReachable(v4, routed4, public4, local), preferReachable(v6, routed6, public6, local)
 }
 

@@ -36,7 +36,7 @@ func openEngine(cfg config.TURN, local []netip.Addr) (engine, error) {
 	e := engine{offloader: turn.NoOffloader{}}
 	want := offload.Config{RequireKernel: cfg.Engine != config.EngineAuto, Allocations: cfg.Allocations, Addresses: local}
 	explicit, _ := parseListenAddress(cfg.Listen)
-	want.AwaitsAddress = !explicit.IsValid() && !slices.ContainsFunc(local, netip.Addr.IsGlobalUnicast)
+	want.AwaitsAddress = (!explicit.IsValid() || len(cfg.ListFloating()) > 0) && !slices.ContainsFunc(local, netip.Addr.IsGlobalUnicast)
 	switch cfg.Engine {
 	case config.EngineOff:
 		return e, nil

@@ -11,7 +11,7 @@ import (
 )
 
 // CheckRelayAddresses returns a fault if the machine lacks the first address of a family in
-// turn.relay_addresses. Further ones may be floating addresses that another machine has.
+// turn.relay_addresses, unless that is a floating address. Further ones may be floating too.
 func CheckRelayAddresses(cfg config.TURN) []health.Fault {
 	if len(cfg.RelayAddresses) == 0 {
 		return nil
@@ -25,7 +25,7 @@ func CheckRelayAddresses(cfg config.TURN) []health.Fault {
 	hostaddr.Pick(&v4, &v6, parseAddrs(cfg.RelayAddresses), nil)
 	for _, addr := range []netip.Addr{v4, v6} {
 		// All of 127.0.0.0/8 is local, although the interface lists one address.
-		if addr = addr.Unmap(); addr.IsValid() && !addr.IsLoopback() && !hostaddr.Contains(local, addr) {
+		if addr = addr.Unmap(); addr.IsValid() && !addr.IsLoopback() && !cfg.IsFloating(addr) && !hostaddr.Contains(local, addr) {
 			missing = append(missing, addr.String())
 		}
 	}
@@ -43,7 +43,7 @@ func CheckRelayAddresses(cfg config.TURN) []health.Fault {
 // work without TURN.
 func (s *Server) addHealthChecks() {
 	cfg := s.settings.TURN
-	s.health.AddCheck(addressPollInterval, func(context.Context) []health.Fault {
+	s.health.AddCheck(refreshInterval, func(context.Context) []health.Fault {
 		faults := CheckRelayAddresses(cfg)
 		for i := range faults {
 			faults[i].Unready = s.alone

@@ -17,6 +17,7 @@ import (
 	"github.com/sotto-edge/sotto/control/tlscert"
 	"github.com/sotto-edge/sotto/control/upgrade"
 	"github.com/sotto-edge/sotto/internal/net/budget"
+	"github.com/sotto-edge/sotto/internal/net/hostaddr"
 	"github.com/sotto-edge/sotto/internal/net/proxyproto"
 	"github.com/sotto-edge/sotto/internal/net/sendqueue"
 	"github.com/sotto-edge/sotto/turn"
@@ -102,7 +103,7 @@ func (s *listenerSet) openMain(local []netip.Prefix) (all listenerGroup, err err
 		if main.address == "" {
 			continue
 		}
-		addrs, port := expandListenAddress(main.address, local)
+		addrs, port := s.expandAddress(main.address, local)
 		d, port, err := listenOnAll(addrs, port, func(at netip.AddrPort, d *listenerGroup) (uint16, error) {
 			return s.open(listenTarget{at, main.kind}, d)
 		})
@@ -134,6 +135,18 @@ func (s *listenerSet) openAdditional(all *listenerGroup, local []netip.Prefix, d
 	return nil
 }
 
+// expandAddress is expandListenAddress, except that every port is open on exactly those floating addresses that
+// the machine has.
+func (s *listenerSet) expandAddress(text string, local []netip.Prefix) ([]netip.Addr, uint16) {
+	addrs, port := expandListenAddress(text, local)
+	floating := hostaddr.ListLocal(s.cfg.ListFloating())
+	addrs = slices.DeleteFunc(addrs, func(a netip.Addr) bool { return slices.Contains(floating, a) })
+	if explicit, _ := parseListenAddress(text); explicit.IsLoopback() {
+		return addrs, port
+	}
+	return append(addrs, hostaddr.ListLocal(listHeld(s.cfg, local))...), port
+}
+
 // listTargets returns what should be open, without duplicates.
 func (s *listenerSet) listTargets(local []netip.Prefix, discovery []turn.DiscoveryPair) (targets []listenTarget) {
 	seen := map[listenTarget]bool{}
@@ -144,7 +157,7 @@ func (s *listenerSet) listTargets(local []netip.Prefix, discovery []turn.Discove
 	}
 	expand := func(kind listenKind, chosenPort uint16, addresses ...string) {
 		for _, text := range addresses {
-			addrs, port := expandListenAddress(text, local)
+			addrs, port := s.expandAddress(text, local)
 			if port == 0 {
 				port = chosenPort
 			}

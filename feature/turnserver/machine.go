@@ -24,7 +24,9 @@ func ExamineMachine(cfg config.Config) (m Machine, err error) {
 	public := hostaddr.TrackPublic(cfg.Media.PublicAddresses, slog.New(slog.DiscardHandler))
 	defer public.Close()
 	m.Relay4, m.Relay6 = chooseRelayAddresses(cfg.TURN, public.List(), m.Local)
-	hostaddr.Pick(&m.Public4, &m.Public6, public.List(), nil)
+	fixed, _ := selectFixed(cfg.TURN, public.List(), nil)
+	hostaddr.Pick(&m.Public4, &m.Public6, fixed, nil)
+	addFloating(&m.Addresses, cfg.TURN, m.Local)
 	return m, nil
 }
 
@@ -32,6 +34,6 @@ func ExamineMachine(cfg config.Config) (m Machine, err error) {
 func (m Machine) BuildPolicy(cfg config.TURN) *policy.Peers {
 	p := newPeerPolicy(cfg.TURNAccess, cfg.AllowPeers, cfg.DenyPeers)
 	p.Know(m.Local, nil)
-	p.SetNAT(map[netip.Addr]netip.Addr{m.Public4: m.Relay4, m.Public6: m.Relay6})
+	p.SetNAT(mapPublicToLocal(m.Addresses))
 	return p
 }

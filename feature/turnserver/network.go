@@ -17,8 +17,9 @@ import (
 	"github.com/sotto-edge/sotto/turn/policy"
 )
 
-// addressPollInterval is how often the machine's addresses are listed.
-const addressPollInterval = 2 * time.Second
+// refreshInterval is how often the server looks for what the kernel does not announce: public addresses,
+// the media port's addresses and an issued certificate. It also retries listeners then.
+const refreshInterval = 2 * time.Second
 
 // Info is what clients and other nodes need to know about a TURN server.
 type Info struct {
@@ -27,7 +28,8 @@ type Info struct {
 	FirstPort, LastPort uint16
 	BehindNAT           bool
 
-	ClientURLs []string `json:"-"` // by host name, if there is one
+	ClientURLs []string            `json:"-"` // by host name, if there is one
+	Floating   []hostaddr.Floating `json:"-"` // that the machine has
 }
 
 // network keeps a TURN server in step with the machine's local and public addresses.
@@ -39,20 +41,23 @@ type network struct {
 	policies  []*policy.Peers
 	listeners *listenerSet
 
-	applied    turn.Addresses
-	local      []netip.Prefix // as the policies last got them, like mediaAddrs
-	mediaAddrs []netip.AddrPort
-	issued     bool // ClientURLs were built with an ACME certificate
-	info       atomic.Pointer[Info]
-	cancel     context.CancelFunc
-	running    sync.WaitGroup
+	applied     turn.Addresses
+	local       []netip.Prefix // as the policies last got them, like mediaAddrs
+	mediaAddrs  []netip.AddrPort
+	publicAddrs []netip.Addr // as of the last choice
+	issued      bool         // ClientURLs were built with an ACME certificate
+	info        atomic.Pointer[Info]
+	cancel      context.CancelFunc
+	running     sync.WaitGroup
 }
 
 // chooseAddresses returns the addresses for new allocations.
 func (n *network) chooseAddresses(local []netip.Prefix) (a turn.Addresses) {
 	a.Relay4, a.Relay6 = chooseRelayAddresses(n.cfg.TURN, n.public.List(), local)
-	hostaddr.Pick(&a.Public4, &a.Public6, n.public.List(), nil)
-	a.Additional = chooseAdditionalAddresses(a, parseAddrs(n.cfg.TURN.RelayAddresses), n.public.List(), local)
+	public, fixed := selectFixed(n.cfg.TURN, n.public.List(), local)
+	hostaddr.Pick(&a.Public4, &a.Public6, public, nil)
+	a.Additional = chooseAdditionalAddresses(a, parseAddrs(n.cfg.TURN.RelayAddresses), public, fixed)
+	addFloating(&a, n.cfg.TURN, local)
 	a.Local = listLocalAddresses(local)
 	a.Discovery = slices.DeleteFunc(n.listeners.findDiscoveryPairs(local), func(p turn.DiscoveryPair) bool {
 		public := a.Public4
@@ -97,14 +102,34 @@ func (n *network) updatePolicies(local []netip.Prefix) (changed bool) {
 func (n *network) start(server *turn.Server) {
 	var ctx context.Context
 	ctx, n.cancel = context.WithCancel(context.Background())
+	changed := make(chan struct{}, 1)
 	n.running.Go(func() {
-		for {
+		hostaddr.Watch(ctx, func() {
 			select {
-			case <-time.After(addressPollInterval):
-				n.refresh(server)
+			case changed <- struct{}{}:
+			default:
+			}
+		})
+	})
+	n.running.Go(func() {
+		for isStale := false; ; {
+			select {
+			case <-changed:
+				isStale = true
+			case <-time.After(refreshInterval):
 			case <-ctx.Done():
 				return
 			}
+			local := n.local
+			if isStale {
+				var err error
+				if local, err = hostaddr.ListUsable(); err != nil {
+					n.log.Debug("TURN keeps its addresses", "err", err)
+					continue
+				}
+			}
+			n.refresh(server, local, isStale)
+			isStale = false
 		}
 	})
 }
@@ -116,14 +141,19 @@ func (n *network) stop() {
 	}
 }
 
-func (n *network) refresh(server *turn.Server) {
-	local, err := hostaddr.ListUsable()
-	if err != nil {
-		n.log.Debug("TURN keeps its addresses", "err", err)
-		return
-	}
+// refresh applies the present addresses. It chooses anew only if the machine's or the public ones have changed.
+func (n *network) refresh(server *turn.Server, local []netip.Prefix, machineChanged bool) {
 	policiesChanged := n.updatePolicies(local)
-	a := n.chooseAddresses(local)
+	a := n.applied
+	if public := n.public.List(); machineChanged || !slices.Equal(public, n.publicAddrs) {
+		a, n.publicAddrs = n.chooseAddresses(local), public
+	}
+	if !slices.Equal(a.Floating, n.applied.Floating) {
+		n.log.Info("TURN floating addresses changed", "held", a.Floating)
+		if err := n.listeners.engine.AttachAt(hostaddr.ListLocal(a.Floating)); err != nil {
+			n.log.Warn("TURN kernel offload is unavailable on a floating address", "err", err)
+		}
+	}
 	if !reflect.DeepEqual(a, n.applied) || n.issued != n.hasIssuedCertificate() {
 		n.apply(server, a, local)
 		n.log.Info("TURN addresses changed", "urls", n.info.Load().ClientURLs, "from4", a.Relay4, "from6", a.Relay6)
@@ -139,7 +169,7 @@ func (n *network) hasIssuedCertificate() bool {
 
 func (n *network) apply(server *turn.Server, a turn.Addresses, local []netip.Prefix) {
 	for _, p := range n.policies {
-		p.SetNAT(map[netip.Addr]netip.Addr{a.Public4: a.Relay4, a.Public6: a.Relay6})
+		p.SetNAT(mapPublicToLocal(a))
 	}
 	server.SetAddresses(a)
 	n.applied, n.issued = a, n.hasIssuedCertificate()
@@ -149,7 +179,11 @@ func (n *network) apply(server *turn.Server, a turn.Addresses, local []netip.Pre
 		reachable.Relay4 = bound.Unmap() // the only address at which the media port serves TURN
 	}
 	host := chooseURLHost(cfg.Listen, reachable)
+	if floating := cfg.ListFloating(); len(floating) > 0 {
+		host = floating[0].ListMappings()[0].Public
+	}
 	info := &Info{
+		Floating:   a.Floating,
 		URLs:       dropDisabledURLs(cfg.TURNAccess, formatURLs(config.Config{}, host, clientPorts{plain: ports.plain}, false)),
 		ClientURLs: dropDisabledURLs(cfg.TURNAccess, formatURLs(n.cfg, host, ports, n.issued)),
 		FirstPort:  uint16(cfg.FirstPort), LastPort: uint16(cfg.LastPort),

@@ -33,7 +33,7 @@ func (s *Server) openRecords() *records.Store {
 		s.metrics.CounterFunc("sotto_turn_records_skipped_total", "Allocation records that were not restored, by reason.",
 			func() float64 { return float64(store.CountSkipped(reason)) }, obs.Label{Name: "reason", Value: string(reason)})
 	}
-	s.health.AddCheck(addressPollInterval, func(context.Context) []health.Fault {
+	s.health.AddCheck(refreshInterval, func(context.Context) []health.Fault {
 		if err := store.Err(); err != nil {
 			return []health.Fault{{
 				Kind: health.AllocationsNotSaved, Subject: "TURN allocations",

@@ -64,6 +64,7 @@ func (s *Server) Reload(cfg config.Static, applyRest func() error) error {
 		return errors.Join(err, s.filterSources(s.current.TURN))
 	}
 	s.current = next
+	s.profile.Store(digestSettings(next.TURN, s.seed))
 	if server := s.server.Load(); server != nil {
 		return server.Reload(rules) // WithReloaded has kept the realms, so it does not fail
 	}

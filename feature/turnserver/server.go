@@ -18,6 +18,7 @@ import (
 	"github.com/sotto-edge/sotto/control/health"
 	"github.com/sotto-edge/sotto/control/tlscert"
 	"github.com/sotto-edge/sotto/control/upgrade"
+	"github.com/sotto-edge/sotto/feature/turnserver/standby"
 	"github.com/sotto-edge/sotto/internal/auth/token"
 	"github.com/sotto-edge/sotto/internal/format/oneline"
 	"github.com/sotto-edge/sotto/internal/net/budget"
@@ -97,8 +98,9 @@ type Server struct {
 	authority *auth.Authority // of the default realm
 	engine    engine
 	public    *hostaddr.Public
-	server    atomic.Pointer[turn.Server]   // nil: not started
-	records   atomic.Pointer[records.Store] // likewise
+	server    atomic.Pointer[turn.Server]     // nil: not started
+	records   atomic.Pointer[records.Store]   // likewise
+	profile   atomic.Pointer[standby.Profile] // see digestSettings
 	network   network
 	ports     clientPorts
 	sockets   *upgrade.Sockets
@@ -115,6 +117,7 @@ func Open(cfg Config) (*Server, error) {
 	s := &Server{settings: cfg.Settings, edition: cfg.Edition, cfg: cfg.Settings.TURN, seed: cfg.Seed, dataDir: cfg.DataDir, alone: cfg.Alone, log: cfg.Log, metrics: cfg.Metrics, health: cfg.Health, public: cfg.Public, sockets: cfg.Sockets, budget: cfg.Budget}
 	rules, err := s.buildRules(s.cfg)
 	s.current, s.rules, s.authority = cfg.Settings.Static, rules, rules.Auth
+	s.profile.Store(digestSettings(s.cfg, s.seed))
 	return s, err
 }
 

@@ -6,9 +6,11 @@ import (
 	"fmt"
 	"go/ast"
 	"maps"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -117,6 +119,8 @@ func scrapeMetrics(t *testing.T, binary string) (all metrics, complete bool) {
 	})
 	all.add("streaming", s.streaming.get(t, "/metrics"))
 
+	all.add("turn", scrapeStandby(t, binary))
+
 	var clustered, offloaded bool
 	t.Run("cluster", func(t *testing.T) {
 		storetest.Need(t)
@@ -148,6 +152,15 @@ func scrapeMetrics(t *testing.T, binary string) (all metrics, complete bool) {
 		offloaded = true
 	})
 	return all, clustered && offloaded
+}
+
+// scrapeStandby returns the metrics that only a relay with a floating address has.
+func scrapeStandby(t *testing.T, binary string) string {
+	address := lab.ReserveAddress(t)
+	file := lab.WriteFile(t, "relay.toml", fmt.Sprintf("server.admin_listen = %q\nturn.floating_address = '198.18.0.100'\n", address)+turnConfig("off", "127.0.0.1"))
+	lab.StartProcess(t, nil, exec.Command(binary, "turn", "--admin", "--config", file, "--data", t.TempDir())).AwaitOutput(t, "msg=serving")
+	page := newEndpoint(t, "https://"+address, new(net.Dialer).DialContext).get(t, "/metrics")
+	return strings.Join(regexp.MustCompile(`(?m)^(# \w+ )?sotto_turn_(standby_|redundant).*$`).FindAllString(page, -1), "\n")
 }
 
 func TestMetrics(t *testing.T) {
@@ -218,6 +231,8 @@ var metricSections = []struct{ prefix, title, note string }{
 	{"serve sotto_sfu_data_", "Data channels", ""},
 	{"serve sotto_ice_tcp_", "ICE-TCP", "Present if `media.tcp` is set."},
 	{"serve sotto_turn_", "TURN", "Present if `turn.enabled` is set. The `batch`, `kernel` and `guard` metrics are present only while that component runs."},
+	{"turn sotto_", "TURN standbys", "Present on a relay that runs alone and has a [floating address](turn-standby.md). A member also has the gossip, link and\n" +
+		"join metrics of a cluster."},
 	{"serve sotto_webhooks_", "Webhooks", "Present if a receiver is configured."},
 	{"serve sotto_sip_", "SIP", "Those of the gateway are present if `sip.enabled` is set. A separate gateway serves them at `sip.metrics_listen`."},
 	{"serve sotto_recording", "Recordings", "Present if `recording.enabled` is set; those of the connector only if it is not turned off."},

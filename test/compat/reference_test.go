@@ -66,7 +66,7 @@ var portUses = []struct{ keys, protocols, traffic, peers string }{
 	{"media.port", "UDP", "Media of meetings", "All clients"},
 	{"server.http_listen", "TCP", "Redirects and ACME challenges; port 80 with ACME", "All clients"},
 	{"server.admin_listen", "TCP", "Console, admin API, health checks and metrics", "Operators only"},
-	{"cluster.listen", "TCP, UDP", "Links and gossip of a cluster", "The other nodes"},
+	{"cluster.listen", "TCP, UDP", "Links and gossip of a cluster", "The other nodes or relays"},
 	{"turn.listen", "TCP, UDP", "TURN", "TURN clients"},
 	{"turn.tls_listen", "TCP, UDP", "TURN over TLS and DTLS", "TURN clients"},
 	{"turn.additional_listen", "TCP, UDP", "TURN on further addresses", "TURN clients"},

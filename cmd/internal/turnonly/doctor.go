@@ -58,7 +58,7 @@ func Examine(cfg config.Config, dir string) []doctor.Line {
 			Status: doctor.Warn, Check: "readiness", Found: "not tested, because the relay has no admin interface", Do: "start it with --admin",
 		})
 	}
-	return checkup.MatchRunningProcess(checkup.AddReportedFindings(lines, dir), dir)
+	return checkup.MatchRunningProcess(describeStandby(checkup.AddReportedFindings(lines, dir), dir), dir)
 }
 
 func hasCredentials(cfg config.TURN) bool { return len(cfg.Secrets)+len(cfg.Users)+len(cfg.Realms) > 0 }

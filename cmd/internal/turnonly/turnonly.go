@@ -22,6 +22,7 @@ import (
 	"github.com/sotto-edge/sotto/control/upgrade"
 	"github.com/sotto-edge/sotto/feature/operations/preflight"
 	"github.com/sotto-edge/sotto/feature/turnserver"
+	"github.com/sotto-edge/sotto/feature/turnserver/relaycluster"
 	"github.com/sotto-edge/sotto/internal/auth/token"
 	"github.com/sotto-edge/sotto/internal/net/hostaddr"
 	"github.com/sotto-edge/sotto/internal/net/httpserver"
@@ -41,12 +42,14 @@ type turnProcess struct {
 	health  *health.Monitor
 	cert    *tlscert.Source
 	relay   *turnserver.Server
+	cluster *relaycluster.Cluster
 	ingress *daemon.Ingress
 	admin   *httpserver.Server // nil: the admin interface is off
 }
 
 // serve serves TURN alone, whatever turn.enabled says, until the context ends or a component
-// fails. It opens the admin interface only if withAdmin is set, and port 80 only for ACME.
+// fails. It opens the admin interface only if withAdmin is set, port 80 only for ACME, and the
+// cluster port only on a member.
 func serve(ctx context.Context, opts daemon.Options, withAdmin bool) (err error) {
 	p := &turnProcess{opts: opts}
 	p.log, p.logs = obs.NewLogger(opts.Stderr)
@@ -97,6 +100,10 @@ func (p *turnProcess) start(public *hostaddr.Public, withAdmin bool) error {
 	if err := p.relay.Start(turnserver.Attachment{Certificate: p.cert}); err != nil {
 		return err
 	}
+	p.cluster = relaycluster.Open(relaycluster.Config{
+		Settings: cfg, DataDir: dir, Version: p.opts.Version, Edition: p.opts.Edition, Relay: p.relay, Certificate: p.cert,
+		Budget: p.ingress.Budget, Health: p.health, Metrics: metrics, Log: p.log,
+	})
 	if err := p.startACME(); err != nil {
 		return err
 	}
@@ -127,7 +134,7 @@ func (p *turnProcess) startAdmin(metrics *obs.Metrics) error {
 		return fmt.Errorf("server.admin_listen: %w", err)
 	}
 	handler := admin.New(admin.Config{
-		Authorized: bearer.Matches, Metrics: metrics.Handler(), Relay: p.relay, LocalRelay: p.relay, Ready: p.checkReady,
+		Authorized: bearer.Matches, Metrics: metrics.Handler(), Relay: p.relay, LocalRelay: p.relay, RelayCluster: p.cluster, Ready: p.checkReady,
 		Faults: p.health.DescribeFaults, Sources: adminops.Sources{ListAdvice: p.health.DescribeAdvice},
 	}, p.log)
 	p.admin = p.ingress.NewAdminServer(l, cert, adminaccess.AdmitAdminToken(bearer, handler))
@@ -192,6 +199,9 @@ func (p *turnProcess) stop() (err error) {
 	p.log.Info("stopping")
 	if p.relay != nil {
 		err = p.relay.Close()
+	}
+	if p.cluster != nil {
+		err = errors.Join(err, p.cluster.Close())
 	}
 	return errors.Join(err, daemon.CloseServer(p.admin), p.group.Stop())
 }

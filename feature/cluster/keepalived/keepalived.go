@@ -1,5 +1,6 @@
 // Package keepalived runs the distribution's keepalived on a node, so that a virtual address is
-// always on a node that is ready (RFC 9568). Call [Check], and then [Install].
+// always on a node that is ready (RFC 9568). Call [Check], and then [Install]. [Relay] does the same for
+// the floating addresses of relays.
 package keepalived
 
 import (
@@ -41,14 +42,21 @@ var (
 
 // Check returns an error if this machine cannot hold a virtual address.
 func Check(addr netip.Addr) error {
+	if err := checkUnicast(addr); err != nil {
+		return err
+	}
+	_, err := findInterface(addr, hostaddr.ReadVirtual())
+	return err
+}
+
+func checkUnicast(addr netip.Addr) error {
 	if !addr.IsGlobalUnicast() || addr.Zone() != "" {
 		return fmt.Errorf("the virtual address %s is no unicast address: give an IPv4 or IPv6 address that is not link-local", addr)
 	}
 	if hostaddr.CheckNotBroadcast(addr) != nil {
 		return fmt.Errorf("%s is the broadcast address of its subnet: the virtual address must be a spare host address", addr)
 	}
-	_, err := findInterface(addr)
-	return err
+	return nil
 }
 
 // CheckPackages returns an error if there is a virtual address, and this machine lacks the programs for it.
@@ -65,8 +73,9 @@ func CheckPackages(addr netip.Addr) error {
 	return nil
 }
 
-// findInterface returns the name of the interface whose subnet has the address.
-func findInterface(addr netip.Addr) (string, error) {
+// findInterface returns the name of the interface whose subnet has the address. The machine may have the
+// address itself only if it is held, which is keepalived's.
+func findInterface(addr, held netip.Addr) (string, error) {
 	interfaces, err := net.Interfaces()
 	if err != nil {
 		return "", err
@@ -76,7 +85,7 @@ func findInterface(addr netip.Addr) (string, error) {
 		networks, _ := ifi.Addrs() // the interface may have just disappeared
 		for _, network := range networks {
 			switch own, _ := netip.ParsePrefix(network.String()); {
-			case own.Addr() == addr && addr != hostaddr.ReadVirtual():
+			case own.Addr() == addr && addr != held:
 				return "", fmt.Errorf("%s is this machine's own address: the virtual address must be a spare one", addr)
 			case own.Addr() != addr && own.Contains(addr) && own.Masked().Addr() != addr && name == "" && plainInterface().MatchString(ifi.Name):
 				name = ifi.Name
@@ -114,7 +123,7 @@ func IsRunning() bool {
 
 // Install writes the files and starts keepalived. dataDir is that of the appliance.
 func Install(ctx context.Context, addr netip.Addr, dataDir string) error {
-	name, err := findInterface(addr)
+	name, err := findInterface(addr, hostaddr.ReadVirtual())
 	if err != nil {
 		return err
 	}
@@ -131,14 +140,22 @@ func Install(ctx context.Context, addr netip.Addr, dataDir string) error {
 }
 
 func formatFiles(addr netip.Addr, ifName, dataDir string) []systemd.File {
-	// The ID must be unique on the link, and from 1 to 255. The last byte is so within a /24.
-	routerID := fmt.Sprint(max(addr.As16()[15], 1))
-	instanceFile := "'" + strings.ReplaceAll(filepath.Join(dataDir, "node.json"), "'", `'\''`) + "'"
 	dir := filepath.Dir(hostaddr.VirtualFile)
+	values := strings.NewReplacer("@INTERFACE@", ifName, "@ROUTER_ID@", fmt.Sprint(deriveRouterID(addr)), "@ADDRESS@", formatPrefix(addr))
 	return []systemd.File{
 		{Path: systemd.UnitDir + "/" + unit, Content: header + unitFile},
-		{Path: dir + "/check-ready", Content: strings.Replace(scriptTemplate, "@INSTANCE_FILE@", instanceFile, 1), Mode: 0o755},
-		{Path: dir + "/keepalived.conf", Content: header + strings.NewReplacer("@INTERFACE@", ifName, "@ROUTER_ID@", routerID, "@ADDRESS@", netip.PrefixFrom(addr, addr.BitLen()).String()).Replace(configTemplate)},
+		formatScript(dir, dataDir),
+		{Path: dir + "/keepalived.conf", Content: header + values.Replace(configTemplate)},
 		{Path: hostaddr.VirtualFile, Content: addr.String() + "\n"},
 	}
 }
+
+func formatScript(dir, dataDir string) systemd.File {
+	instanceFile := "'" + strings.ReplaceAll(filepath.Join(dataDir, "node.json"), "'", `'\''`) + "'"
+	return systemd.File{Path: dir + "/check-ready", Content: strings.Replace(scriptTemplate, "@INSTANCE_FILE@", instanceFile, 1), Mode: 0o755}
+}
+
+// deriveRouterID returns an ID from 1 to 255, which must be unique on the link. The last byte is so within a /24.
+func deriveRouterID(addr netip.Addr) int { return int(max(addr.As16()[15], 1)) }
+
+func formatPrefix(addr netip.Addr) string { return netip.PrefixFrom(addr, addr.BitLen()).String() }

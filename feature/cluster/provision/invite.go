@@ -1,14 +1,11 @@
 package provision
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"time"
 
@@ -19,19 +16,12 @@ import (
 	"github.com/sotto-edge/sotto/control/supervisor"
 	"github.com/sotto-edge/sotto/feature/cluster/join"
 	"github.com/sotto-edge/sotto/feature/cluster/pki"
-	"github.com/sotto-edge/sotto/internal/format/textfile"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
-const (
-	invitationFormat   = "sotto-invitation-1"
-	maxInvitationBytes = 16 << 20
-	// startTimeout limits the wait for services that have yet to create their keys.
-	startTimeout = 30 * time.Second
-)
-
-var invitationStart = regexp.MustCompile(`(?m)^[ \t]*\{`)
+// startTimeout limits the wait for services that have yet to create their keys.
+const startTimeout = 30 * time.Second
 
 // Invitation is everything that a new node needs. It holds the secrets of all trust domains.
 type Invitation struct {
@@ -50,19 +40,11 @@ type Invitation struct {
 	Machine *machineSetup `json:"machine,omitempty"`
 }
 
-// ReadInvitation parses the output of `sotto setup invite`. It accepts a byte order mark, and skips
-// lines around the invitation, such as a remote shell's greeting. The error never quotes the input.
+// ReadInvitation parses the output of `sotto setup invite`. The error never quotes the input.
 func ReadInvitation(r io.Reader) (in Invitation, _ error) {
-	text, err := io.ReadAll(textfile.NewReader(io.LimitReader(r, maxInvitationBytes)))
+	err := join.DecodeInvitation(r, join.Appliances, &in, func() bool { return in.Config.Mode != 0 })
 	if err != nil {
-		return in, fmt.Errorf("read the invitation: %w", err)
-	}
-	start := invitationStart.FindIndex(text)
-	if start == nil {
-		return in, errors.New("the input has no invitation: check that `sotto setup invite` succeeds on the other node")
-	}
-	if json.NewDecoder(bytes.NewReader(text[start[0]:])).Decode(&in) != nil || in.Format != invitationFormat || in.Config.Mode == 0 {
-		return in, fmt.Errorf("the input is not a complete invitation of at most %d MiB: pass the output of `sotto setup invite` unchanged", maxInvitationBytes>>20)
+		return in, err
 	}
 	_, err = join.ParseToken(in.Token)
 	return in, err
@@ -84,7 +66,7 @@ func (n Node) Invite(ctx context.Context, l Layout) (in Invitation, err error) {
 	if err != nil {
 		return in, err
 	}
-	in = Invitation{Format: invitationFormat, Edition: n.Edition, Bundles: map[string]string{}, Keys: map[string]map[string][]byte{}}
+	in = Invitation{Format: join.Appliances.InvitationFormat(), Edition: n.Edition, Bundles: map[string]string{}, Keys: map[string]map[string][]byte{}}
 	if in.Machine, err = describeMachine(ctx, l); err != nil {
 		return in, err
 	}

@@ -140,7 +140,7 @@ func TestCreateDatabaseWithoutSuperuser(t *testing.T) {
 
 func TestReadInvitationAsShellsPassIt(t *testing.T) {
 	token := must.Get(join.Issue(t.TempDir(), netip.MustParseAddrPort("127.0.0.1:1"), pki.Pin{}, time.Now(), grant.Lineage{}))(t).Expose()
-	text := fmt.Sprintf(`{"format": %q, "token": %q, "config": {"mode": 416}}`, invitationFormat, token)
+	text := fmt.Sprintf(`{"format": %q, "token": %q, "config": {"mode": 416}}`, join.Appliances.InvitationFormat(), token)
 	for name, input := range map[string]string{
 		"greeting": "Welcome to {node1}\r\n" + text + "\r\nConnection closed.\r\n",
 		"BOM":      "\ufeff" + text,
@@ -158,7 +158,7 @@ func TestReadInvitationAsShellsPassIt(t *testing.T) {
 
 func FuzzInvitation(f *testing.F) {
 	token := must.Get(join.Issue(f.TempDir(), netip.MustParseAddrPort("127.0.0.1:1"), pki.Pin{}, time.Now(), grant.Lineage{}))(f)
-	f.Add([]byte(`{"format": "`+invitationFormat+`", "config": {"mode": 416}, "token": "`+token.Expose()+`"}`), "cluster.name = 'a'\nkms.database_file = 'postgres://a,b/c?passfile=/p'")
+	f.Add([]byte(`{"format": "`+join.Appliances.InvitationFormat()+`", "config": {"mode": 416}, "token": "`+token.Expose()+`"}`), "cluster.name = 'a'\nkms.database_file = 'postgres://a,b/c?passfile=/p'")
 	f.Fuzz(func(t *testing.T, text []byte, settings string) {
 		if in, err := ReadInvitation(bytes.NewReader(text)); err == nil && in.Token == "" {
 			t.Error("accepted without a token")

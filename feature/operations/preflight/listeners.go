@@ -140,6 +140,9 @@ func (p preflight) checkAddresses(listeners []listenAddress) {
 		p.check(func() error { return errors.New(collision.What + "; change one of them") }, collision.Key)
 	}
 	for _, l := range listeners {
+		if strings.HasPrefix(l.key, "turn.") && p.cfg.TURN.ListensOnFloating(net.JoinHostPort(l.host, l.port)) {
+			continue
+		}
 		p.check(func() error {
 			if host, port, _ := net.SplitHostPort(p.cfg.Cluster.Listen); !p.isMember() && l.overlaps(listenAddress{"", l.network, host, port}) {
 				p.warn(l.key, "%s port %s is also that of cluster.listen; change one of them before this node joins a cluster", strings.ToUpper(l.network), port)

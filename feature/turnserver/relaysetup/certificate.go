@@ -14,6 +14,7 @@ import (
 
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/tlscert"
+	"github.com/sotto-edge/sotto/feature/turnserver/relaycluster"
 )
 
 // Another program's key is rarely readable by the relay's user. Two symbolic links name the originals, and
@@ -39,6 +40,8 @@ func (p *plan) selectCertificate(context.Context) error {
 		if t.TLSListen == "" && !t.DetectTLS {
 			p.setValue("turn.tls_listen", config.Default().TURN.TLSListen)
 		}
+	case p.relay.TLS.CertFile == relaycluster.CertificateFile(dataDir):
+		return nil
 	case p.relay.TLS.CertFile == certificateCopy:
 		p.Certificate = readLinks()
 	case p.relay.TLS.CertFile != "":
@@ -99,6 +102,10 @@ func encodeChain(cert *tls.Certificate) (text []byte) {
 func (p *plan) awaitCertificate(ctx context.Context) bool {
 	if usesACME(p.relay) && p.relay.ACMEName() == p.Host {
 		return p.awaitIssuance(ctx)
+	}
+	if p.relay.TLS.CertFile == relaycluster.CertificateFile(dataDir) {
+		p.report("Certificate", "that of another relay, whose renewals this one follows")
+		return true
 	}
 	if p.Certificate.Cert == "" {
 		p.report("Certificate", "none, so the settings below omit TLS; --cert and --key add one")

@@ -10,8 +10,10 @@ import (
 	"os/user"
 	"strconv"
 
+	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/dirlock"
 	"github.com/sotto-edge/sotto/control/tlscert"
+	"github.com/sotto-edge/sotto/feature/cluster/keepalived"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/internal/system/systemd"
@@ -36,7 +38,12 @@ func (p *plan) start(ctx context.Context) error {
 		return err
 	}
 	forgetIssuanceError()
-	if p.wasRunning && !p.replacesCoturn && bytes.Equal(p.previous, p.file.Bytes()) && !dirlock.IsEditedSinceStart(dataDir, systemd.RelayConfigFile) {
+	if p.canReload() {
+		if !bytes.Equal(p.previous, p.file.Bytes()) {
+			if err := writeForRelay(systemd.RelayConfigFile, p.file.Bytes()); err != nil {
+				return err
+			}
+		}
 		return systemd.Control(ctx, "reload", systemd.RelayUnit) // keeps the allocations, and retries ACME
 	}
 	if p.replacesCoturn {
@@ -53,6 +60,18 @@ func (p *plan) start(ctx context.Context) error {
 		}
 	}
 	return systemd.Relay.Restart(ctx)
+}
+
+// canReload reports whether the running relay can take the plan up without a restart. A member that only
+// copies credentials and rules must keep its calls over TCP too.
+func (p *plan) canReload() bool {
+	if !p.wasRunning || p.replacesCoturn || p.mustRestart {
+		return false
+	}
+	if p.isMember {
+		return len(config.NeedsRestart(p.readPrevious().WithReloaded(p.relay.Static), p.relay.Static)) == 0
+	}
+	return bytes.Equal(p.previous, p.file.Bytes()) && !dirlock.IsEditedSinceStart(dataDir, systemd.RelayConfigFile)
 }
 
 func (p *plan) rollBack(ctx context.Context, links tlscert.Files) error {
@@ -72,7 +91,7 @@ func (p *plan) rollBack(ctx context.Context, links tlscert.Files) error {
 	return nil
 }
 
-// Undo stops the relay, sets its configuration aside, and starts coturn if [Run] has stopped it.
+// Undo stops the relay, ends its membership, sets its configuration aside, and starts coturn if [Run] has stopped it.
 func Undo(ctx context.Context, out io.Writer) error {
 	if err := checkUnit(ctx); err != nil {
 		return err
@@ -80,14 +99,20 @@ func Undo(ctx context.Context, out io.Writer) error {
 	if !exists(systemd.RelayConfigFile) && !exists(coturnOverride) {
 		return errors.New("there is no setup to undo")
 	}
+	c := Config{Stderr: out}
+	if err := keepalived.RemoveForRelay(ctx); err != nil { // first, so that a standby takes the calls over
+		return err
+	}
 	if err := systemd.Control(ctx, "disable", "--now", systemd.RelayUnit); err != nil {
+		return err
+	}
+	if err := c.leaveCluster(ctx); err != nil {
 		return err
 	}
 	if err := os.RemoveAll(certificateCopy); err != nil {
 		return err
 	}
 	atomicfile.RemoveAbandoned(configDir)
-	c := Config{Stderr: out}
 	if exists(systemd.RelayConfigFile) {
 		const kept = systemd.RelayConfigFile + ".undone"
 		if err := os.Rename(systemd.RelayConfigFile, kept); err != nil {

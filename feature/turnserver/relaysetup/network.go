@@ -23,6 +23,10 @@ const (
 
 // selectAddress makes the host the public address of a new configuration if DNS shows a NAT.
 func (p *plan) selectAddress(ctx context.Context) error {
+	if len(p.relay.TURN.ListFloating()) > 0 {
+		p.checkFloatingName(ctx)
+		return nil
+	}
 	if public := p.relay.Media.PublicAddresses; len(public) > 0 {
 		p.report("Address", "%s, from media.public_addresses", strings.Join(public, ", "))
 		return nil

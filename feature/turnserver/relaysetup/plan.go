@@ -43,6 +43,9 @@ type plan struct {
 	isImported     bool
 	wasRunning     bool
 	replacesCoturn bool
+	usesKeepalived bool
+	isMember       bool // of the cluster that the plan joins
+	mustRestart    bool // the data directory has changed
 	hasShortSecret bool // coturn has a secret that the import left out
 }
 
@@ -52,7 +55,7 @@ func makePlan(ctx context.Context, cfg Config) (_ *plan, err error) {
 	if p.Host, err = normalizeHost(cfg.Host); err != nil {
 		return nil, err
 	}
-	for _, step := range []func(context.Context) error{p.readFile, p.selectAddress, p.allowMediaServers, p.selectCertificate, p.selectEngine} {
+	for _, step := range []func(context.Context) error{p.readFile, p.selectFloating, p.selectAddress, p.allowMediaServers, p.selectCertificate, p.selectEngine} {
 		if err := step(ctx); err != nil {
 			return nil, err
 		}
@@ -112,14 +115,18 @@ func (p *plan) readFile(ctx context.Context) (err error) {
 	if p.previous == nil {
 		p.setValue("server.admin_listen", findLoopbackAddress(8444))
 	}
-	for _, key := range slices.Sorted(maps.Keys(p.Set)) {
-		p.setValue(key, settings.ParseOverride(key, p.Set[key]))
-	}
+	p.applyOverrides()
 	if dir := p.file.Get("server.data_dir"); dir != nil && dir != dataDir {
 		return fmt.Errorf("server.data_dir: the unit keeps its data in %s; remove this key", dataDir)
 	}
 	p.setValue("server.data_dir", dataDir) // for `sotto-turn ctl`
 	return nil
+}
+
+func (p *plan) applyOverrides() {
+	for _, key := range slices.Sorted(maps.Keys(p.Set)) {
+		p.setValue(key, settings.ParseOverride(key, p.Set[key]))
+	}
 }
 
 func (p *plan) setValue(key string, value any) {

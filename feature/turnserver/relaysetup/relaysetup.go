@@ -1,7 +1,7 @@
 // Package relaysetup implements `sotto-turn setup`, which configures and starts the unit of the package
 // sotto-turn.
 //
-// Call [Run]. It guarantees that:
+// Call [Run], or [Join] on a further relay. It guarantees that:
 //   - nothing is changed until the configuration is valid;
 //   - if the relay does not start, the previous configuration, or coturn, runs again;
 //   - a further run keeps the secret and the operator's edits, and finishes a run that was killed;
@@ -18,6 +18,7 @@ import (
 
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/tlscert"
+	"github.com/sotto-edge/sotto/internal/net/hostaddr"
 	"github.com/sotto-edge/sotto/internal/system/systemd"
 )
 
@@ -40,6 +41,9 @@ type Config struct {
 	// MediaPorts are the UDP ports or ranges of media servers on this machine, or "none"; empty: detect them.
 	MediaPorts []string
 	Set        map[string]string
+	// Floating becomes the relay's floating address, unless it is zero. With NoKeepalived, the cloud moves it.
+	Floating     hostaddr.Floating
+	NoKeepalived bool
 	// CanStartEngine reports whether the engine of a configuration starts on this machine.
 	CanStartEngine func(config.Config) bool
 	// Confirm asks a question; nil: there is no terminal.
@@ -66,8 +70,18 @@ func Run(ctx context.Context, cfg Config) error {
 		return err
 	}
 	p.report("Relay", "running with %s; %s", systemd.RelayConfigFile, describeEngine(ctx))
+	if err := p.installKeepalived(ctx); err != nil {
+		return err
+	}
+	if err := p.awaitFloating(ctx); err != nil {
+		return err
+	}
 	endpoints := listEndpoints(p.relay.TURN, p.awaitCertificate(ctx))
 	p.report("Firewall", "open %s", describePorts(p.relay))
+	if p.Floating != (hostaddr.Floating{}) {
+		p.report("", "%s", p.describeClusterPorts())
+		p.report("Standby", "on another machine, run `ssh THIS-RELAY sotto-turn setup invite | sotto-turn setup join`")
+	}
 	if len(endpoints) > 0 {
 		p.report("Test", "from outside your network, run\n%s", formatTestCommand(p.Host, endpoints, len(p.relay.TURN.Secrets) > 0))
 	}

@@ -21,6 +21,8 @@ type Commands struct {
 	Get         turnGet         `cmd:"" help:"Show one allocation."`
 	End         turnEnd         `cmd:"" help:"Delete an allocation immediately. Its client may allocate again."`
 	Drain       turnDrain       `cmd:"" help:"Redirect or refuse new allocations until the server restarts, and show how many remain."`
+	Status      turnStatus      `cmd:"" help:"On a relay that runs alone: say whether its calls would survive its loss, and if not, why."`
+	RemoveRelay turnRemoveRelay `cmd:"" help:"Remove a lost relay from the cluster of a relay that runs alone."`
 	Secrets     turnSecrets     `cmd:"" help:"Show how many allocations use each shared secret."`
 	Credentials turnCredentials `cmd:"" help:"Issue a time-limited username and password for this machine's TURN server."`
 }

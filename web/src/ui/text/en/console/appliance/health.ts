@@ -11,6 +11,7 @@ export default {
   'kind.backup_failed': 'Backup failed',
   'kind.certificate_warning': 'Certificate',
   'kind.clock_wrong': 'Wrong clock',
+  'kind.standby_unavailable': 'TURN standby unavailable',
   'kind.allocations_not_saved': 'TURN allocations not saved',
   'kind.relay_address_missing': 'TURN relay address missing',
   'kind.media_address_wrong': 'Wrong media address',

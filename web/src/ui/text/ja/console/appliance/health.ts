@@ -13,6 +13,7 @@ export default {
   'kind.backup_failed': 'バックアップの失敗',
   'kind.certificate_warning': '証明書',
   'kind.clock_wrong': '時刻のずれ',
+  'kind.standby_unavailable': 'TURN のスタンバイを利用できません',
   'kind.allocations_not_saved': 'TURN のアロケーションを保存できません',
   'kind.relay_address_missing': 'TURN の中継用アドレスがありません',
   'kind.media_address_wrong': 'メディア用アドレスの誤り',

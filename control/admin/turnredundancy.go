@@ -1,0 +1,152 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net/http"
+	"net/netip"
+
+	"github.com/danielgtaylor/huma/v2"
+
+	"github.com/sotto-edge/sotto/control/adminaccess"
+	"github.com/sotto-edge/sotto/control/problem"
+)
+
+// RelayCluster is the cluster of a relay that runs alone.
+type RelayCluster interface {
+	DescribeRedundancy() RelayRedundancy
+	// IssueToken returns a join token for another relay. The first one makes this relay a member.
+	IssueToken() (string, error)
+	// RemoveRelay returns the members that it could not tell. An error that wraps ErrNotFound means
+	// that there is no such relay.
+	RemoveRelay(ctx context.Context, name string) (unreached []string, err error)
+	// CheckHold returns why this machine should not have a floating address, and CheckPreference why it
+	// should not take that from another machine.
+	CheckHold(local netip.Addr) error
+	CheckPreference(local netip.Addr) error
+}
+
+// RelayRedundancy says whether calls would survive the loss of a relay.
+type RelayRedundancy struct {
+	Survives  bool           `json:"survives" doc:"Whether the calls over UDP at every floating address of this relay would survive the loss of the machine that has the address."`
+	Problems  []RelayProblem `json:"problems" nullable:"false"`
+	Addresses []RelayAddress `json:"addresses" nullable:"false"`
+	Relays    []RelayMember  `json:"relays" nullable:"false" doc:"Members of the cluster. Empty before the first invitation."`
+}
+
+// RelayProblem is a reason why calls might not survive.
+type RelayProblem struct {
+	Code   string `json:"code" enum:"no_floating_address,fixed_address,no_standby,unreachable,not_caught_up,other_credentials,other_rules,too_little_capacity,keepalived_stopped,address_unheld,address_duplicated,removed"`
+	Found  string `json:"found"`
+	Remedy string `json:"remedy"`
+}
+
+// RelayAddress is the state of a floating address.
+type RelayAddress struct {
+	Address  string   `json:"address" example:"203.0.113.10"`
+	Holder   string   `json:"holder,omitempty" doc:"Relay that has the address. Absent if no reachable one does."`
+	Standbys []string `json:"standbys" nullable:"false" doc:"Relays that are ready to take its calls over."`
+	Movable  int      `json:"movable" doc:"Allocations that move with the address."`
+	Pinned   int      `json:"pinned" doc:"Allocations that end if the address moves, such as those over TCP, TLS and DTLS."`
+}
+
+// RelayMember is a relay of the cluster.
+type RelayMember struct {
+	Name      string `json:"name"`
+	Self      bool   `json:"self"`
+	Reachable bool   `json:"reachable"`
+}
+
+type (
+	oneRelayRedundancy struct{ Body RelayRedundancy }
+	newRelayToken      struct {
+		Body struct {
+			Token string `json:"token" doc:"Admits one relay within an hour. That relay receives the seed and the certificate's key."`
+		}
+	}
+	inRelay struct {
+		Name string `path:"name" maxLength:"63" doc:"Name of the relay."`
+	}
+	removedRelay struct {
+		Body struct {
+			Unreachable []string `json:"unreachable,omitempty" nullable:"false" doc:"Relays that learn of the removal when they are back."`
+		}
+	}
+)
+
+func (o operations) registerRelayCluster(api huma.API) {
+	failures := []int{http.StatusUnauthorized, http.StatusNotFound, http.StatusConflict}
+	huma.Register(api, adminaccess.Require(adminaccess.TURNRead, huma.Operation{
+		OperationID: "get-turn-redundancy", Method: http.MethodGet, Path: "/admin/v1/turn/redundancy",
+		Summary: "Say whether the calls of a relay that runs alone would survive its loss", Errors: failures,
+	}), o.getRelayRedundancy)
+	huma.Register(api, adminaccess.Require(adminaccess.TURNWrite, huma.Operation{
+		OperationID: "make-relay-token", Method: http.MethodPost, Path: "/admin/v1/turn/relay-tokens", DefaultStatus: http.StatusCreated,
+		Summary: "Create a token with which another relay joins one that runs alone", Errors: failures,
+	}), o.makeRelayToken)
+	huma.Register(api, adminaccess.Require(adminaccess.TURNWrite, huma.Operation{
+		OperationID: "remove-relay", Method: http.MethodDelete, Path: "/admin/v1/turn/relays/{name}",
+		Summary: "Remove another relay from the cluster of a relay that runs alone", Errors: failures,
+	}), o.removeRelay)
+}
+
+func refuseRelayCluster() error {
+	return problem.New(http.StatusConflict, "only a relay that runs alone has standbys", "for the nodes of an appliance, run `sotto ctl cluster status`")
+}
+
+func (o operations) getRelayRedundancy(context.Context, *nothing) (*oneRelayRedundancy, error) {
+	if o.cfg.RelayCluster == nil {
+		return nil, refuseRelayCluster()
+	}
+	return &oneRelayRedundancy{o.cfg.RelayCluster.DescribeRedundancy()}, nil
+}
+
+func (o operations) makeRelayToken(context.Context, *nothing) (_ *newRelayToken, err error) {
+	if o.cfg.RelayCluster == nil {
+		return nil, refuseRelayCluster()
+	}
+	out := &newRelayToken{}
+	if out.Body.Token, err = o.cfg.RelayCluster.IssueToken(); err != nil {
+		return nil, problem.New(http.StatusConflict, "invite a relay: "+err.Error(), "correct that, and invite again")
+	}
+	o.log.Info("admin created a join token for a relay")
+	return out, nil
+}
+
+func (o operations) removeRelay(ctx context.Context, in *inRelay) (_ *removedRelay, err error) {
+	if o.cfg.RelayCluster == nil {
+		return nil, refuseRelayCluster()
+	}
+	out := &removedRelay{}
+	if out.Body.Unreachable, err = o.cfg.RelayCluster.RemoveRelay(ctx, in.Name); err != nil {
+		status := http.StatusConflict
+		if errors.Is(err, ErrNotFound) {
+			status = http.StatusNotFound
+		}
+		return nil, problem.New(status, "remove relay "+in.Name+": "+err.Error(), "`ctl turn status` lists the relays")
+	}
+	o.log.Info("admin removed a relay", "relay", in.Name)
+	return out, nil
+}
+
+// serveAddressProbe answers GET /readyz?hold=ADDRESS and GET /readyz?prefer=ADDRESS for keepalived, and
+// reports whether the request was one of those. Faults do not count, because moving an address cures none.
+func serveAddressProbe(w http.ResponseWriter, r *http.Request, cluster RelayCluster) bool {
+	query := r.URL.Query()
+	if cluster == nil || !query.Has("hold") && !query.Has("prefer") {
+		return false
+	}
+	check := cluster.CheckHold
+	if !query.Has("hold") {
+		check = cluster.CheckPreference
+	}
+	if addr, err := netip.ParseAddr(cmp.Or(query.Get("hold"), query.Get("prefer"))); err != nil {
+		text(w, http.StatusBadRequest, "want the local side of a floating address")
+	} else if err := check(addr.Unmap()); err != nil {
+		text(w, http.StatusServiceUnavailable, err.Error())
+	} else {
+		text(w, http.StatusOK, "ok")
+	}
+	return true
+}

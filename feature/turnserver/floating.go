@@ -1,0 +1,111 @@
+package turnserver
+
+import (
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strconv"
+
+	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/feature/turnserver/standby"
+	"github.com/sotto-edge/sotto/internal/auth/token"
+	"github.com/sotto-edge/sotto/internal/net/hostaddr"
+	"github.com/sotto-edge/sotto/turn"
+)
+
+// selectFixed returns the addresses that stay with the machine. Only those can be its defaults.
+func selectFixed(cfg config.TURN, public []netip.Addr, local []netip.Prefix) ([]netip.Addr, []netip.Prefix) {
+	return slices.DeleteFunc(slices.Clone(public), cfg.IsFloating),
+		slices.DeleteFunc(slices.Clone(local), func(p netip.Prefix) bool { return cfg.IsFloating(p.Addr()) })
+}
+
+// listHeld returns the floating addresses that the machine has.
+func listHeld(cfg config.TURN, local []netip.Prefix) (held []hostaddr.Floating) {
+	for _, f := range cfg.ListFloating() {
+		if f = f.SelectAssigned(local); f != (hostaddr.Floating{}) {
+			held = append(held, f)
+		}
+	}
+	return held
+}
+
+// addFloating adds the floating addresses that the machine has. One of them becomes the default of a family
+// that has no other, or whose configured default is floating.
+func addFloating(a *turn.Addresses, cfg config.TURN, local []netip.Prefix) {
+	a.Floating = listHeld(cfg, local)
+	for _, f := range slices.Backward(a.Floating) {
+		if m := f.IPv4; m.Local.IsValid() && (!a.Relay4.IsValid() || a.Relay4.IsLoopback() || cfg.IsFloating(a.Relay4)) {
+			a.Relay4, a.Public4 = m.Local, m.Public
+		}
+		if m := f.IPv6; m.Local.IsValid() && (!a.Relay6.IsValid() || a.Relay6.IsLoopback() || cfg.IsFloating(a.Relay6)) {
+			a.Relay6, a.Public6 = m.Local, m.Public
+		}
+	}
+}
+
+// mapPublicToLocal returns the translations of the NAT in front of the machine.
+func mapPublicToLocal(a turn.Addresses) map[netip.Addr]netip.Addr {
+	nat := map[netip.Addr]netip.Addr{a.Public4: a.Relay4, a.Public6: a.Relay6}
+	for _, f := range a.Floating {
+		for _, m := range f.ListMappings() {
+			if m.Public != m.Local {
+				nat[m.Public] = m.Local
+			}
+		}
+	}
+	return nat
+}
+
+// DescribeProfile returns what other relays need to know of a started server.
+func (s *Server) DescribeProfile() standby.Profile {
+	server, held := s.server.Load(), s.network.info.Load().Floating
+	loads, total := server.CountFloating()
+	p := *s.profile.Load()
+	p.Allocations, p.Draining = total, server.IsDraining()
+	for _, f := range s.cfg.ListFloating() {
+		address := standby.Address{Floating: f}
+		for _, m := range f.ListMappings() {
+			address.Held = address.Held || slices.Contains(hostaddr.ListLocal(held), m.Local)
+			address.Movable += loads[m.Local].Movable
+			address.Pinned += loads[m.Local].Pinned
+		}
+		p.Addresses = append(p.Addresses, address)
+	}
+	return p
+}
+
+// CountReceived returns a number that grows while clients use the server.
+func (s *Server) CountReceived() uint64 {
+	stats := s.Stats()
+	return stats.Up.Packets + stats.OffloadedUp.Packets + stats.Auth.Authenticated
+}
+
+// digestSettings returns the part of a profile that follows from the settings. It covers whatever could make
+// another relay refuse an allocation of this one.
+func digestSettings(cfg config.TURN, seed token.Seed) *standby.Profile {
+	key := seed.Derive("turn standby").Key()
+	digest := func(values []any) string {
+		mac := hmac.New(sha256.New, key[:])
+		fmt.Fprintf(mac, "%#v", values)
+		return hex.EncodeToString(mac.Sum(nil)[:16])
+	}
+	sorted := func(list []string) string { return fmt.Sprintf("%q", slices.Sorted(slices.Values(list))) }
+	var ports []string
+	for _, address := range append([]string{cfg.Listen}, cfg.AdditionalListen...) {
+		_, port := parseListenAddress(address)
+		ports = append(ports, strconv.Itoa(int(port)))
+	}
+	credentials := []any{cfg.Realm, sorted(cfg.Users), sorted(cfg.Secrets)}
+	rules := []any{
+		sorted(ports), cfg.Serves("udp"), cfg.FirstPort, cfg.LastPort, cfg.UserAllocations,
+		sorted(cfg.AllowPeers), sorted(cfg.DenyPeers), cfg.AllowOverridesDeny, sorted(cfg.AllowSources), sorted(cfg.DenySources),
+	}
+	for _, r := range cfg.Realms {
+		credentials = append(credentials, r.Name, sorted(r.Users), sorted(r.Secrets))
+		rules = append(rules, sorted(r.Serves), sorted(r.AllowPeers), sorted(r.DenyPeers), r.Allocations, r.UserAllocations)
+	}
+	return &standby.Profile{Credentials: digest(credentials), Rules: digest(rules), Limit: cfg.Allocations}
+}

@@ -1,0 +1,125 @@
+package standby
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/sotto-edge/sotto/control/admin"
+)
+
+// The codes of admin.RelayProblem.
+const (
+	NoFloatingAddress = "no_floating_address"
+	FixedAddress      = "fixed_address"
+	NoStandby         = "no_standby"
+	Unreachable       = "unreachable"
+	NotCaughtUp       = "not_caught_up"
+	OtherCredentials  = "other_credentials"
+	OtherRules        = "other_rules"
+	TooLittleCapacity = "too_little_capacity"
+	KeepalivedStopped = "keepalived_stopped"
+	AddressUnheld     = "address_unheld"
+	AddressDuplicated = "address_duplicated"
+	Removed           = "removed"
+)
+
+func newProblem(code, remedy, format string, args ...any) admin.RelayProblem {
+	return admin.RelayProblem{Code: code, Found: fmt.Sprintf(format, args...), Remedy: remedy}
+}
+
+// Assess says whether the calls at this relay's floating addresses would survive the loss of the machine
+// that has them.
+func (r *Replicator) Assess() admin.RelayRedundancy {
+	self, connected, members := r.cfg.Describe(), r.listConnected(), r.cfg.ListPeers()
+	out := admin.RelayRedundancy{Survives: len(self.Addresses) > 0, Problems: []admin.RelayProblem{}, Addresses: []admin.RelayAddress{}, Relays: []admin.RelayMember{}}
+	add := func(problems ...admin.RelayProblem) {
+		for _, p := range problems {
+			if !slices.Contains(out.Problems, p) {
+				out.Problems = append(out.Problems, p)
+			}
+		}
+	}
+	if len(members) > 0 {
+		out.Relays = append(out.Relays, admin.RelayMember{Name: r.cfg.Name, Self: true, Reachable: true})
+	}
+	for _, name := range members {
+		reachable := slices.ContainsFunc(connected, func(p peerState) bool { return p.name == name })
+		if out.Relays = append(out.Relays, admin.RelayMember{Name: name, Reachable: reachable}); !reachable {
+			add(newProblem(Unreachable, "start it, and open the port of cluster.listen between the relays; if it is gone for good, run `sotto ctl turn remove-relay "+name+"`",
+				"relay %s is not reachable", name))
+		}
+	}
+	if len(self.Addresses) == 0 {
+		add(newProblem(NoFloatingAddress, "run `sotto-turn setup HOST --floating-address ADDRESS`, or give clients a URL for each relay", "this relay has no floating address"))
+		return out
+	}
+	fixed := self.Allocations
+	for _, own := range self.Addresses {
+		address, problems := r.assessAddress(own, self, connected)
+		if len(problems) == 0 && len(address.Standbys) == 0 && len(connected) == len(members) {
+			problems = append(problems, newProblem(NoStandby, "on another machine, run `ssh THIS-RELAY sotto-turn setup invite | sotto-turn setup join`", "%s has no standby", own.Floating))
+		}
+		add(problems...)
+		out.Addresses, out.Survives = append(out.Addresses, address), out.Survives && len(address.Standbys) > 0
+		fixed -= own.Movable + own.Pinned
+	}
+	if fixed > 0 {
+		out.Survives = false
+		add(newProblem(FixedAddress, "point the DNS name and the clients' URLs at the floating address", "%d allocations are at this machine's own address, which cannot move", fixed))
+	}
+	return out
+}
+
+// assessAddress considers the pairs of relays that include this one, because it knows only of those whether
+// they are caught up.
+func (r *Replicator) assessAddress(own Address, self Profile, connected []peerState) (out admin.RelayAddress, problems []admin.RelayProblem) {
+	out = admin.RelayAddress{Address: own.Floating.String(), Standbys: []string{}}
+	if own.Held {
+		out.Holder, out.Movable, out.Pinned = r.cfg.Name, own.Movable, own.Pinned
+	}
+	consider := func(candidate string, obstacles []admin.RelayProblem) {
+		if problems = append(problems, obstacles...); len(obstacles) == 0 {
+			out.Standbys = append(out.Standbys, candidate)
+		}
+	}
+	for _, peer := range connected {
+		switch theirs, isShared := peer.findAddress(own.Floating); {
+		case theirs.Held && out.Holder != "":
+			problems = append(problems, newProblem(AddressDuplicated, "let VRRP (IP protocol 112) pass between the relays, or remove the address from one",
+				"both %s and %s have %s", out.Holder, peer.name, own.Floating))
+		case theirs.Held:
+			out.Holder, out.Movable, out.Pinned = peer.name, theirs.Movable, theirs.Pinned
+			consider(r.cfg.Name, listObstacles(theirs, peer.Profile, self, peer.name, r.cfg.Name, peer.isFollowed))
+		case isShared && own.Held:
+			consider(peer.name, listObstacles(own, self, peer.Profile, r.cfg.Name, peer.name, peer.follows))
+		}
+	}
+	if out.Holder == "" {
+		problems = append(problems, newProblem(AddressUnheld, "see `journalctl -u sotto-turn-keepalived`, or have the cloud assign the address", "no reachable relay has %s", own.Floating))
+	}
+	return out, problems
+}
+
+// listObstacles returns why a relay could not take over the calls at an address of the holder.
+func listObstacles(address Address, holder, candidate Profile, holderName, name string, isCurrent bool) (problems []admin.RelayProblem) {
+	add := func(code, remedy, format string, args ...any) {
+		problems = append(problems, newProblem(code, remedy, format, args...))
+	}
+	const copySettings = "on the relay with the old settings, run `ssh OTHER-RELAY sotto-turn setup invite | sotto-turn setup join`"
+	if candidate.Credentials != holder.Credentials {
+		add(OtherCredentials, copySettings, "%s and %s have different secrets, users or realms", holderName, name)
+	}
+	if candidate.Rules != holder.Rules {
+		add(OtherRules, copySettings, "%s and %s have different ports, access rules or quotas", holderName, name)
+	}
+	if room := candidate.Limit - candidate.Allocations; room < address.Movable {
+		add(TooLittleCapacity, "raise turn.allocations on "+name, "%s has too little room for the allocations at %s", name, address.Floating)
+	}
+	if candidate.KeepalivedStopped {
+		add(KeepalivedStopped, "run `systemctl start sotto-turn-keepalived` on "+name, "keepalived is not running on %s", name)
+	}
+	if !isCurrent {
+		add(NotCaughtUp, "if this lasts, check the network between them, and the log of "+name, "%s has not caught up with the allocations of %s", name, holderName)
+	}
+	return problems
+}

@@ -1,0 +1,67 @@
+//go:build linux
+
+package installtest
+
+import (
+	"fmt"
+	"net"
+	"runtime"
+	"strings"
+	"testing"
+
+	"github.com/sotto-edge/sotto/test/lab/must"
+	"github.com/sotto-edge/sotto/test/turntest"
+)
+
+// TestRelayStandby follows the manual with two relays and their standby, under systemd and keepalived.
+func TestRelayStandby(t *testing.T) {
+	const first, second = "198.18.1.100", "198.18.1.101"
+	shared := createClusterBridge(t, "sotto-turn_*"+runtime.GOARCH+".deb")
+	var machines []*clusterMachine
+	for i, name := range []string{"relay1", "standby", "relay2"} {
+		m := bootClusterMachine(t, shared, "sotto-turn", name, fmt.Sprint("198.18.1.", i+2))
+		m.run("systemctl disable --now etcd postgresql; dpkg --force-unsafe-io -i /mnt/test/*.deb")
+		machines = append(machines, m)
+	}
+	relay, standby, other := machines[0], machines[1], machines[2]
+	const setup, status, survives = relaySetup + " --set acme.mode=off --floating-address ", "sotto-turn ctl turn status", "would survive"
+	join := func(from, to *clusterMachine, flags string) {
+		from.run("sotto-turn setup invite " + flags + " > /mnt/test/invitation")
+		t.Log(to.run("sotto-turn setup join < /mnt/test/invitation"))
+	}
+	relay.expectRefusal(setup+"198.18.1.2", "own address")
+	relay.expectRefusal(setup+"198.18.1.3", "another machine has")
+	relay.expectRefusal(setup+"198.18.9.1", "--no-keepalived")
+	t.Log(relay.run(setup + first + ` --set 'turn.secrets=["` + turntest.Secret + `"]' > /dev/null`))
+	join(relay, standby, "")
+	relay.await(status, survives)
+	join(standby, other, "--floating-address "+second)
+	other.await("ip address", second)
+	standby.await(status, survives)
+	standby.await("sotto-turn doctor || true", survives)
+
+	var clients []*turntest.Client
+	for _, address := range []string{first, second} {
+		clients = append(clients, turntest.NewClient(t, must.Get(net.Dial("udp", address+":3478"))(t), "ann").Allocate(turntest.UDP))
+	}
+	const readPID = "systemctl show --value -p MainPID sotto-turn"
+	pid := standby.run(readPID)
+	relay.run(`sed -i '/^\[turn\]/a deny_sources = ["198.19.0.0/16"]' ` + relayConfig + "; dpkg --force-unsafe-io -i /mnt/test/*.deb")
+	relay.await(status, "different ports, access rules or quotas")
+	join(relay, standby, "")
+	relay.await(status, survives)
+	if log := standby.run("journalctl -u sotto-turn | grep 'floating addresses changed' || true"); strings.Contains(log, first) || standby.run(readPID) != pid {
+		t.Errorf("an upgrade has moved the address, or copying the rules has restarted the standby:\n%s", log)
+	}
+
+	cutPower(relay)
+	standby.await("sotto-turn ctl turn list", clients[0].Relayed.String())
+	standby.run("sotto-turn ctl turn remove-relay relay1")
+	other.run("sotto-turn setup undo; test ! -e /etc/sotto-turn-keepalived")
+	standby.await("sotto-turn ctl turn list", clients[1].Relayed.String())
+	standby.await(status, first+" has no standby", second+" has no standby")
+	turntest.Exchange(clients[0], clients[1])
+	if left := standby.run("dpkg --purge sotto-turn &> /dev/null; find /etc /var/lib -name '*sotto*'; ip -o address | grep " + first + " || true"); left != "" {
+		t.Errorf("after the purge:\n%s", left)
+	}
+}
