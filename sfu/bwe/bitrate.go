@@ -10,10 +10,9 @@ type Bitrate float64
 
 // Common bitrates.
 const (
-	Kbps Bitrate = 1e3
-	Mbps Bitrate = 1e6
-	// Unlimited is the budget of a path of which nothing is known.
-	Unlimited Bitrate = math.MaxInt64
+	Kbps      Bitrate = 1e3
+	Mbps      Bitrate = 1e6
+	Unlimited Bitrate = math.MaxInt64 // the budget of a path of which nothing is known
 )
 
 // RateOf returns the bitrate at which bytes take d.

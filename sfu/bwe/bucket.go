@@ -10,12 +10,6 @@ const (
 	// A probe was misleading if severe congestion takes the target below misledShare of its bitrate within probation.
 	probation   = 5 * time.Second
 	misledShare = 0.7
-
-	// A probe was also misleading if it and the one before it, within pauseMemory, each led to stateDrain.
-	pauseMemory = 10 * time.Second
-	// idleShare is the fraction of the target below which the send rate suggests that all video is paused.
-	idleShare = 0.25
-
 	// The bounds of a long probe. A bucket of any size refills only between two probes, so twice that time empties it.
 	minLongProbe      = 500 * time.Millisecond
 	maxFirstLongProbe = 3 * time.Second
@@ -30,16 +24,12 @@ const (
 // bucketDetector recognizes a token bucket, which passes a short probe at any bitrate. Probes on such a path
 // last long enough to empty the bucket (TestOversizedVideoStaysPausedBehindShaper).
 type bucketDetector struct {
-	passedRate Bitrate // of the last probe that passed; 0 once it has proved misleading
-	passedAt   mono.Time
-	failedRate Bitrate // of the last misleading probe
-	failedAt   mono.Time
-	probeTime  time.Duration // of long probes; it doubles each time one is misleading too
-
-	drainedProbeAt mono.Time // passedAt of the last probe that led to stateDrain
-	wasIdle        bool      // the last probe started on a nearly idle path
-
-	received, lost int // bytes of the current probe as of the previous feedback packet
+	passedRate     Bitrate // of the last probe that passed; 0 once it has proved misleading
+	passedAt       mono.Time
+	failedRate     Bitrate // of the last misleading probe
+	failedAt       mono.Time
+	probeTime      time.Duration // of long probes; it doubles each time one is misleading too
+	received, lost int           // bytes of the current probe as of the previous feedback packet
 }
 
 // isSuspected reports whether a probe was misleading, and none has passed near its bitrate since.
@@ -52,11 +42,6 @@ func (b *bucketDetector) isOnProbation(now mono.Time) bool {
 	return b.passedRate > 0 && now.Sub(b.passedAt) < probation+b.probeTime
 }
 
-// isContradicted reports whether target is far below the bitrate of a recent probe.
-func (b *bucketDetector) isContradicted(target Bitrate, now mono.Time) bool {
-	return b.isOnProbation(now) && target < misledShare*b.passedRate
-}
-
 // checkOverload reviews the last probe if the target was just decreased for a queue that is deep or overflows.
 // Milder congestion does not count: it is how a flow gains its share of a shared link.
 func (b *bucketDetector) checkOverload(o *observation, target Bitrate, state rateState, decreasedAt mono.Time) {
@@ -64,19 +49,11 @@ func (b *bucketDetector) checkOverload(o *observation, target Bitrate, state rat
 	if decreased && (o.latest > deepQueue || o.hasFreshLoss() && o.loss > lossyFraction) {
 		b.reviewProbe(target, o.now)
 	}
-	// Pausing the only video keeps the queue shallow, however far that video exceeds the link.
-	if state == stateDrain && b.wasIdle && b.isContradicted(target, o.now) && b.drainedProbeAt != b.passedAt {
-		if b.probeTime > 0 || b.drainedProbeAt != 0 && b.passedAt.Sub(b.drainedProbeAt) < pauseMemory {
-			b.reviewProbe(target, o.now)
-			b.probeTime = max(b.probeTime, maxFirstLongProbe) // the bucket had little time to refill, so its size is unknown
-		}
-		b.drainedProbeAt = b.passedAt
-	}
 }
 
 // reviewProbe lengthens the probes if a decrease to target shows that the last one was misleading.
 func (b *bucketDetector) reviewProbe(target Bitrate, now mono.Time) {
-	if !b.isContradicted(target, now) {
+	if !b.isOnProbation(now) || target >= misledShare*b.passedRate {
 		return
 	}
 	limit := maxLongProbe
@@ -94,8 +71,8 @@ func (b *bucketDetector) recordPolicer(target, limit Bitrate, now mono.Time) {
 }
 
 // startProbe returns the minimum duration of a probe that starts now.
-func (b *bucketDetector) startProbe(isIdle bool, now mono.Time) time.Duration {
-	b.received, b.lost, b.wasIdle = 0, 0, isIdle
+func (b *bucketDetector) startProbe(now mono.Time) time.Duration {
+	b.received, b.lost = 0, 0
 	if !b.isSuspected() && !b.isOnProbation(now) || now.Sub(b.failedAt) > bucketMemory {
 		b.probeTime, b.failedRate = 0, 0
 	}

@@ -3,15 +3,7 @@
 //
 // Each receiving session has an [Estimator]. It uses per-packet feedback (transport-wide or RFC 8888), and
 // falls back to REMB or the loss in receiver reports. [Allocate], a pure function, turns the estimator's
-// target bitrate into one choice per stream. Typical use:
-//
-//	e := bwe.New(bwe.Config{})
-//	e.Sent(seq, size, bwe.NoProbe, now)     // for each packet sent
-//	e.TransportFeedback(twcc, now)          // for each feedback packet
-//	next := e.Tick(now)                     // at time next, and after feedback
-//	e.Want(upgrade, now)                    // the bitrate that Allocate needs for the next step
-//	for p, ok := e.Probe(now); ok; …        // each time the pacer runs, after the media
-//	bwe.Allocate(e.Target(), …)             // when Target has changed
+// target bitrate into one choice per stream.
 //
 // An Estimator only connects its parts, in processFeedback. The parts do not refer to each other:
 //
@@ -23,7 +15,7 @@
 //	feedbackMonitor  pauses video while feedback is incomplete or overdue
 //
 // There is no I/O, clock access, locking or per-packet allocation. The sender paces, and generates the probe
-// packets. In comments, "GCC" is draft-ietf-rmcat-gcc-02, and a test's name marks a rule that the test needs.
+// packets. In comments, "GCC" is draft-ietf-rmcat-gcc-02, and a test's name marks a rule without which that test fails.
 // A constant without a source was tuned on the simulated links in the tests of this package and sfu/forward.
 package bwe
 
@@ -33,6 +25,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/system/mono"
+	"github.com/sotto-edge/sotto/internal/system/prefetch"
 	"github.com/sotto-edge/sotto/sfu/internal/dispersion"
 )
 
@@ -41,7 +34,7 @@ const (
 	packetSize = 1200
 	// pacingFactor is the pacing rate as a multiple of the target (libwebrtc, goog_cc_network_control.cc).
 	pacingFactor = 2.5
-	// congestedPacingFactor replaces it after congestion, so that the pacer's backlog builds no new queue.
+	// congestedPacingFactor replaces it after congestion, so that the pacer's backlog builds no new queue (TestGreedyRival).
 	congestedPacingFactor = 1.2
 	// inheritedFeedbacks is how many feedback packets it takes to measure a bitrate: about half a second.
 	inheritedFeedbacks = 5
@@ -77,7 +70,6 @@ type Estimator struct {
 	rate     rateController
 	loss     lossController
 	stall    stallDetector
-	pause    pauseDetector
 	monitor  feedbackMonitor
 	local    localCongestion
 	fallback fallbackState
@@ -88,21 +80,21 @@ func New(cfg Config) *Estimator {
 	cfg.Min = cmp.Or(cfg.Min, 50*Kbps)
 	cfg.Max = max(cmp.Or(cfg.Max, 30*Mbps), cfg.Min)
 	cfg.Start = min(max(cmp.Or(cfg.Start, 300*Kbps), cfg.Min), cfg.Max)
-	e := &Estimator{cfg: cfg, rate: newRateController(cfg), probe: newProbeController()}
+	e := &Estimator{cfg: cfg, rate: newRateController(cfg), probe: probeController{initial: true, retry: minProbeRetry}}
 	e.delay.reset()
 	return e
 }
 
-// Sent records a packet as it leaves: its transport-wide sequence number, its size with headers, and its probe
-// or NoProbe. A skipped number never counts as lost. Sent returns the packet's ID for Missed.
-func (e *Estimator) Sent(seq uint16, size int, probe ProbeID, now mono.Time) (id int64) {
+// Sent records a packet as it leaves: its transport-wide sequence number, and its size with headers.
+// A skipped number never counts as lost. Sent returns the packet's ID for Missed.
+func (e *Estimator) Sent(seq uint16, size int, now mono.Time) (id int64) {
 	id = e.history.extend(seq)
 	e.recordPacket(id, size, now)
 	return id
 }
 
 // SentStream is Sent for a receiver that identifies packets by SSRC and RTP sequence number (RFC 8888).
-func (e *Estimator) SentStream(ssrc uint32, seq uint16, size int, probe ProbeID, now mono.Time) (id int64) {
+func (e *Estimator) SentStream(ssrc uint32, seq uint16, size int, now mono.Time) (id int64) {
 	id = e.history.next
 	e.recordPacket(id, size, now)
 	e.history.setKey(id, streamKey{ssrc, seq})
@@ -136,7 +128,7 @@ func (e *Estimator) advance(now mono.Time) {
 	}
 }
 
-// Tick runs the timers, and returns when to call it next: mono.Never if none is running.
+// Tick runs the timers, and returns when to call it next: mono.Never if none is running. Call it after feedback too.
 func (e *Estimator) Tick(now mono.Time) (next mono.Time) {
 	if e.advance(now); !e.started {
 		return mono.Never
@@ -147,7 +139,7 @@ func (e *Estimator) Tick(now mono.Time) (next mono.Time) {
 	}
 	if e.rate.state == stateDrain {
 		o := e.observe(e.now)
-		if next = min(next, e.rate.checkDrainTimers(&o)); e.rate.state != stateDrain {
+		if next = min(next, e.rate.checkDrainTimers(&o)); !e.Draining() {
 			e.delay.dropSamples()
 		}
 	}
@@ -159,20 +151,20 @@ func (e *Estimator) Want(rate Bitrate, now mono.Time) {
 	e.now, e.probe.wanted = max(e.now, now), min(rate, e.cfg.Max)
 }
 
-// Probe returns what to send now, in addition to the media. The sender calls it whenever its pacer has run,
-// and Tick asks for a run every 5 ms during a probe. It is only for receivers that send per-packet feedback.
-func (e *Estimator) Probe(now mono.Time) (Probe, bool) {
+// Probe returns how much to send now in addition to the media, as retransmissions or padding. The sender calls
+// it whenever its pacer has run, but only for a receiver that sends per-packet feedback.
+func (e *Estimator) Probe(now mono.Time) (bytes int) {
 	if e.start(now); e.probe.isDue(e.now) && e.isPathClear() {
 		e.advance(now)
 		e.probe.start(e.rate.target, e.rate.upper, e.sent.measure(e.now, sentWindow), e.delay.spread(), e.timing, e.now)
 	}
-	return e.probe.poll(e.monitor.timedOut, e.now)
+	return e.probe.poll(e.now)
 }
 
 // isPathClear reports whether no part sees congestion, so that a probe may start.
 func (e *Estimator) isPathClear() bool {
 	if e.timing.count > 0 && e.now.Sub(e.history.lastSentAt(e.now)) > idleTime {
-		return true // an idle path yields no feedback that could clear old signs of congestion
+		return true // an idle path yields no feedback that could clear old signs of congestion (TestOnlyVideoResumesAfterCongestion)
 	}
 	return !e.rate.isCongested() && !e.monitor.timedOut && e.delay.queue() < e.delay.threshold() &&
 		!e.loss.isOnTrial() && e.lost.measure(e.now) <= e.loss.tolerance()
@@ -189,8 +181,8 @@ func (e *Estimator) Target() Bitrate { return e.rate.target.Floor() }
 func (e *Estimator) PacingRate() Bitrate {
 	switch target := e.rate.target; {
 	case e.probe.isLong():
-		return max(pacingFactor*target, 1.5*e.probe.cluster.rate).Floor() // the probe must leave room for media
-	case e.rate.isCongested() || e.rate.drain.isRecent(e.now):
+		return max(pacingFactor*target, 1.5*e.probe.cluster.rate).Floor() // the probe must leave room for media (TestOversizedVideoStaysPausedBehindShaper)
+	case e.rate.isCongested() || e.rate.drain.startedAt != 0 && e.now.Sub(e.rate.drain.startedAt) < drainPacingTime:
 		return (congestedPacingFactor * target).Floor()
 	default:
 		return (pacingFactor * target).Floor()
@@ -214,13 +206,23 @@ func (e *Estimator) Missed(id int64) bool {
 	return r != nil && r.status == statusLost
 }
 
-// EstimateBurst returns the size of a burst that the path delivers within d. It returns false if no burst
+// EstimateBurst returns the bytes of a burst that the path delivers within d. It returns false if no burst
 // was sent recently.
-func (e *Estimator) EstimateBurst(d time.Duration) (bytes int, known bool) {
-	return e.bursts.EstimateBytes(d)
-}
+func (e *Estimator) EstimateBurst(d time.Duration) (int, bool) { return e.bursts.EstimateBytes(d) }
 
 // Loss returns the fraction of packets lost in the last second.
 func (e *Estimator) Loss() float64 { return e.lost.measure(e.now) }
 
-func micros(d time.Duration) time.Duration { return d.Truncate(time.Microsecond) }
+// ListMemory adds to a list the memory that e uses for every packet that is sent. e may be nil.
+func ListMemory(l *prefetch.List, e *Estimator) {
+	if e != nil {
+		prefetch.AddFields(l, &e.started, &e.probe.state)
+	}
+}
+
+// PrefetchRecord requests the record of the next packet that is sent. e may be nil.
+func PrefetchRecord(e *Estimator) {
+	if e != nil && e.history.ring != nil {
+		prefetch.Object(slot(e.history.ring, e.history.next))
+	}
+}

@@ -84,7 +84,7 @@ func (c *call) step() {
 	now := c.w.now
 	if now >= c.audioAt {
 		c.audioAt = c.audioAt.Add(20 * ms)
-		c.send(audioRate/8/50, bwe.NoProbe, true)
+		c.send(audioRate/8/50, true)
 	}
 	if now >= c.frameAt {
 		c.frameAt = c.frameAt.Add(33 * ms)
@@ -98,7 +98,6 @@ func (c *call) step() {
 	if now >= c.tickAt {
 		c.tickAt = min(c.est.Tick(now), now.Add(100*ms))
 		c.allocate()
-		c.w.digest.Add(uint64(c.tickAt), uint64(c.est.Target()), uint64(c.est.PacingRate()))
 	}
 	if now >= c.pacerAt {
 		c.pacerAt = now.Add(5 * ms)
@@ -110,7 +109,6 @@ func (c *call) step() {
 	}
 	if held := c.est.Congested(); held != c.wasHeld {
 		c.wasHeld = held
-		c.w.digest.Add(uint64(now))
 		if held {
 			c.heldSince = now
 		} else {
@@ -142,7 +140,7 @@ func (c *call) pace() {
 	c.budget = min(c.budget, 0) + float64(c.est.PacingRate())/8*0.005
 	if !c.est.Congested() {
 		for len(c.pacer) > 0 && c.budget > 0 {
-			c.send(c.pacer[0], bwe.NoProbe, true)
+			c.send(c.pacer[0], true)
 			c.budget -= float64(c.pacer[0])
 			c.pacer = c.pacer[1:]
 		}
@@ -150,21 +148,20 @@ func (c *call) pace() {
 	if c.noProbes {
 		return
 	}
-	for p, ok := c.est.Probe(c.w.now); ok; p, ok = c.est.Probe(c.w.now) {
-		size := min(max(p.Bytes, 60), 1100)
+	for due := c.est.Probe(c.w.now); due > 0; due = c.est.Probe(c.w.now) {
+		size := min(max(due, 60), 1100)
 		c.probeBytes += size
-		c.send(size, p.ID, false)
+		c.send(size, false)
 	}
 }
 
-func (c *call) send(size int, probe bwe.ProbeID, media bool) {
+func (c *call) send(size int, media bool) {
 	seq := c.seq
 	c.seq++
-	c.w.digest.Add(uint64(c.w.now), uint64(size), uint64(probe))
 	if c.ccfb {
-		c.est.SentStream(77, seq, size, probe, c.w.now)
+		c.est.SentStream(77, seq, size, c.w.now)
 	} else {
-		c.est.Sent(seq, size, probe, c.w.now)
+		c.est.Sent(seq, size, c.w.now)
 	}
 	c.l.send(size, func() {
 		c.delivered += size

@@ -13,8 +13,6 @@ const (
 	displacedShare     = 0.4
 	standingQueueShare = 0.75
 	standingQueueTime  = 1500 * time.Millisecond
-	// maxSharedQueue is the deepest buffer that another flow is expected to fill.
-	maxSharedQueue = 3 * time.Second
 	// competeEndTime is how long the queue must stay empty for the other flow to count as gone.
 	competeEndTime = 2 * time.Second
 	// competeBeta is the decrease for a loss. CUBIC's is 0.7 (RFC 9438).
@@ -23,7 +21,6 @@ const (
 	minShare = 200 * Kbps
 	// smallFlow is the bitrate below which a flow is not what fills a shared queue.
 	smallFlow = 600 * Kbps
-
 	// soleFlowWindow spans several cycles of the loss-based AIMD. The flow is alone if in that time its send rate
 	// has a standard deviation of minSentDeviation times the mean, and its received bitrate one of less than
 	// maxAckedDeviation times that of the send rate.
@@ -37,7 +34,6 @@ const (
 type competeState struct {
 	queuedAt    mono.Time // when the path last had a queue
 	decreasedAt mono.Time // the last decrease for loss
-
 	windowAt    mono.Time // start of the current soleFlowWindow
 	sent, acked moments
 }
@@ -45,10 +41,10 @@ type competeState struct {
 // isDisplaced reports whether the send rate has fallen below a share of the bitrate before the decreases,
 // although no queue of this sender is draining, which would make packets arrive faster than they are sent.
 func (c *rateController) isDisplaced(share Bitrate, o *observation) bool {
-	return o.queue < maxSharedQueue && o.sent < share*c.decreases.ackedBefore && o.acked <= 1.1*o.sent
+	return o.sent < share*c.decreases.ackedBefore && o.acked <= 1.1*o.sent
 }
 
-// checkStandingQueue enters stateCompete if a queue outlasts the decreases that should have drained it.
+// checkStandingQueue enters stateCompete if a queue outlasts the decreases that should have drained it (TestRateControllerTransitions).
 func (c *rateController) checkStandingQueue(o *observation) {
 	c.sustained += (o.acked - c.sustained).Scale(float64(o.interval) / float64(sustainedMemory))
 	if o.queue < o.threshold {
@@ -58,15 +54,15 @@ func (c *rateController) checkStandingQueue(o *observation) {
 	}
 }
 
-// enterCompete takes back some of the bitrate that the decreases have given up.
+// enterCompete takes back some of the bitrate that the decreases have given up (TestRateControllerSpecialCases).
 func (c *rateController) enterCompete(o *observation) {
 	c.state, c.increasedAt = stateCompete, o.now
 	c.compete = competeState{queuedAt: o.now, decreasedAt: o.now, windowAt: o.now}
 	c.set(max(c.target, min(0.6*c.decreases.ackedBefore, maxIncreaseRatio*o.acked+100*Kbps), c.findCompeteFloor(o)))
-	c.events |= eventCompeteStarted
 }
 
-// findCompeteFloor returns the lowest target in stateCompete. Heavy loss shows that even the floor does not fit.
+// findCompeteFloor returns the lowest target in stateCompete, since pausing video would not drain the queue. It stays
+// near what the path has sustained, and gives way to heavy loss, in case the floor does not fit (TestLinkBelowTheLowestLayer).
 func (c *rateController) findCompeteFloor(o *observation) Bitrate {
 	if o.loss > maxInherentLoss {
 		return 0
@@ -76,20 +72,17 @@ func (c *rateController) findCompeteFloor(o *observation) Bitrate {
 
 // updateCompete adds a packet for each round trip, and decreases at most once in a round trip for loss.
 func (c *rateController) updateCompete(o *observation) {
-	roundTrip, emptyFor := max(o.rtt, minRTT)+o.queue, o.now.Sub(c.compete.queuedAt)
-	switch {
-	case o.hasFreshLoss() && o.now.Sub(c.compete.decreasedAt) > roundTrip:
+	roundTrip := max(o.rtt, minRTT) + o.queue
+	if o.hasFreshLoss() && o.now.Sub(c.compete.decreasedAt) > roundTrip {
 		c.compete.decreasedAt, c.increasedAt = o.now, o.now
 		c.set(max(competeBeta*min(c.target, 1.1*o.acked), c.findCompeteFloor(o)))
 		return
-	case emptyFor > competeEndTime/2: // the other flow may have gone, so do not build a queue
-		c.increasedAt = o.now
-		return
-	case emptyFor > 0:
+	}
+	if c.compete.queuedAt < o.now { // the other flow may have gone, so do not build a queue (TestGreedyRival)
 		roundTrip = max(roundTrip, 150*time.Millisecond)
 	}
 	target := c.target + computeAdditiveIncrease(roundTrip, c.takeIncreaseTime(o.now))
-	// Probes cannot be measured in a shared queue, so the target may grow to the next layer without one.
+	// Probes cannot be measured in a shared queue, so the target may grow to the next layer without one (TestRateControllerSpecialCases).
 	c.set(max(c.target, min(target, o.wanted), c.findCompeteFloor(o)))
 	c.increaseTo(target, o)
 }
@@ -97,10 +90,10 @@ func (c *rateController) updateCompete(o *observation) {
 // checkCompeteEnd leaves stateCompete if the other flow has gone, or never existed.
 func (c *rateController) checkCompeteEnd(o *observation) {
 	s := &c.compete
-	if o.queue >= minThreshold+micros(o.jitter.times(4)) {
+	if o.queue >= minThreshold+o.jitter.times(4) {
 		s.queuedAt = o.now
 	}
-	if o.now.Sub(s.queuedAt) > competeEndTime || o.queue > maxSharedQueue {
+	if o.now.Sub(s.queuedAt) > competeEndTime {
 		c.state = stateHold
 	}
 	if s.isSoleFlow(o) {

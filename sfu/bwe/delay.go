@@ -12,7 +12,6 @@ const (
 	// The baseline is the minimum delay of the last 24 s, so that clock drift is forgotten.
 	baselineSlots    = 8
 	baselineSlotTime = 3 * time.Second
-
 	// burstTime is the span of send times that make one packet group (GCC §5.2).
 	burstTime = 5 * time.Millisecond
 	// The queuing delay is the minimum over the groups of filterTime, and over at least minFilterGroups.
@@ -20,7 +19,6 @@ const (
 	minFilterGroups = 5
 	keptGroups      = 16
 	keptPackets     = 8
-
 	// minThreshold is the overuse threshold on a path without jitter. A frame may queue for that long.
 	minThreshold = 25 * time.Millisecond
 	// deepQueue is the delay beyond the threshold from which overuse is severe.
@@ -31,13 +29,11 @@ const (
 	maxCapacityDrop = 12
 	// minLateBytes is how much data must be late to show a queue: more than two packets.
 	minLateBytes = 3000
-
 	// A delay is level while it stays within levelRange, plus jitter. After routeSettleTime it is a new
-	// route. On a nearly full path a queue can stay level too, so that is assumed only once in routeInterval.
+	// route. On a nearly full path a queue can stay level too, so that is assumed only once in routeInterval (TestPauses).
 	levelRange      = 12 * time.Millisecond
 	routeSettleTime = 150 * time.Millisecond
 	routeInterval   = 30 * time.Second
-
 	// maxDelayJump is the change of delay beyond which the receiver's clock must have been reset.
 	maxDelayJump = 10 * time.Second
 	unknownDelay = time.Duration(math.MaxInt64)
@@ -57,27 +53,22 @@ const (
 // GCC uses the gradient of the delay instead. A level has two advantages: the minimum over several packets
 // is nearly free of jitter, and a lost feedback packet cannot hide it.
 type delayDetector struct {
-	minima   [baselineSlots]time.Duration
-	slot     int64 // number of the newest of minima
-	baseline time.Duration
-
+	minima      [baselineSlots]time.Duration
+	slot        int64 // number of the newest of minima
+	baseline    time.Duration
 	groups      [keptGroups]packetGroup
 	groupCount  int64
 	packets     [keptPackets]packetResult
 	packetCount int64
 	last        time.Duration // delay of the last packet
 	lastSent    mono.Time
-
-	jitter smoothedDelay // between packets
-	noise  smoothedDelay // between feedback packets: jitter that many packets share, as on Wi-Fi
-
-	level   delayLevel
-	routeAt mono.Time // when the baseline was last moved
-
+	jitter      smoothedDelay // between packets
+	noise       smoothedDelay // between feedback packets: jitter that many packets share, as on Wi-Fi (TestJitter)
+	level       delayLevel
+	routeAt     mono.Time // when the baseline was last moved
 	// The results for the previous feedback packet.
 	lastQueue time.Duration
-	wasAbove  bool          // the queuing delay was above the threshold
-	slowDelay time.Duration // the latest delay, if packets were arriving too slowly; otherwise 0
+	wasAbove  bool // the queuing delay was above the threshold
 }
 
 type packetGroup struct {
@@ -102,7 +93,7 @@ func (l *delayLevel) addGroup(g *packetGroup, tolerance time.Duration) {
 }
 
 func (d *delayDetector) reset() {
-	*d = delayDetector{last: unknownDelay, noise: d.noise, routeAt: d.routeAt, lastQueue: d.lastQueue, wasAbove: d.wasAbove, slowDelay: d.slowDelay}
+	*d = delayDetector{last: unknownDelay}
 	d.setBaseline(unknownDelay)
 }
 
@@ -111,10 +102,6 @@ func (d *delayDetector) setBaseline(delay time.Duration) {
 		d.minima[i] = unknownDelay
 	}
 	d.baseline, *slot(d.minima[:], d.slot) = delay, delay
-}
-
-func (d *delayDetector) isClockJump(p packetResult) bool {
-	return d.last != unknownDelay && (p.delay()-d.last).Abs() > maxDelayJump
 }
 
 func (d *delayDetector) addPacket(p packetResult) {
@@ -167,7 +154,7 @@ func (d *delayDetector) latest() time.Duration { return d.last - d.baseline }
 func (d *delayDetector) spread() smoothedDelay { return max(4*d.jitter, 8*d.noise) }
 
 // threshold returns the queuing delay above which the path may be overused.
-func (d *delayDetector) threshold() time.Duration { return minThreshold + micros(d.spread().times(1)) }
+func (d *delayDetector) threshold() time.Duration { return minThreshold + d.spread().times(1) }
 
 // detect classifies the queuing delay, once for each feedback packet. isSteady means that the sender has done
 // nothing to make a queue shrink, so that a drop of the delay is noise.
@@ -187,22 +174,12 @@ func (d *delayDetector) detect(isSteady bool) usage {
 	return usageElevated
 }
 
-// detectSlowdown reports whether the capacity has dropped sharply, which the filtered delay would show several
-// feedback packets later (TestBottleneckAppearsAndClears). Packets must arrive much more slowly than they were sent,
-// and a second sign must confirm it: a gap in the feedback, or the same again with a higher delay.
-func (d *delayDetector) detectSlowdown(o *observation, hasGap bool) bool {
-	previous := d.slowDelay
-	d.slowDelay = 0
-	switch {
-	case o.latest <= max(15*time.Millisecond, o.threshold/2) || RateOf(minLateBytes, o.latest) >= o.recentSent:
-		return false // too little data is late
-	case o.burstRate == 0 || o.burstRate >= 0.75*o.recentSent:
-		return false
-	case o.latest < maxHostPause && maxCapacityDrop*o.burstRate < o.recentSent:
-		return false // one of the hosts has paused
-	}
-	d.slowDelay = o.latest
-	return hasGap || previous > 0 && o.latest > max(previous+o.threshold/2, 2*o.threshold)
+// isSlowdown reports whether enough late data arrives much more slowly than it was sent. Together with a gap in the
+// feedback, that shows a sharp drop in capacity sooner than the filtered delay does (TestBottleneckAppearsAndClears).
+func isSlowdown(o *observation) bool {
+	isLate := o.latest > max(15*time.Millisecond, o.threshold/2) && o.recentSent.BytesIn(o.latest) > minLateBytes
+	isHostPause := o.latest < maxHostPause && maxCapacityDrop*o.burstRate < o.recentSent // TestPausesLoseNoVideo
+	return isLate && !isHostPause && o.burstRate > 0 && o.burstRate < 0.75*o.recentSent
 }
 
 // measureBottleneck returns the bitrate at which the last packets arrived, going back as long as each had a higher
@@ -228,8 +205,5 @@ func (d *delayDetector) moveBaseline(now mono.Time) {
 	d.routeAt, d.lastQueue = now, 0
 }
 
-// clearOveruse forgets the results for the previous feedback packet.
-func (d *delayDetector) clearOveruse() { d.wasAbove, d.slowDelay = false, 0 }
-
-// dropSamples forgets the latest packets, but keeps the baseline and the jitter.
+// dropSamples forgets the latest packets, which show a queue that has drained since (TestFreezeAtBottleneck).
 func (d *delayDetector) dropSamples() { d.groupCount, d.packetCount = 0, 0 }

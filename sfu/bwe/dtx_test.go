@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/system/mono"
-	"github.com/sotto-edge/sotto/sfu/bwe"
 )
 
 // While all cameras are off and nobody speaks, a receiver gets two packets every 420 ms.
@@ -22,10 +21,10 @@ func TestEstimateOutlastsDTX(t *testing.T) {
 				for range 150 {
 					for _, pause := range []time.Duration{20 * ms, 400 * ms} {
 						if w.rng.Float64() < loss {
-							c.est.Sent(c.seq, 80, bwe.NoProbe, w.now)
+							c.est.Sent(c.seq, 80, w.now)
 							c.seq++
 						} else {
-							c.send(80, bwe.NoProbe, true)
+							c.send(80, true)
 						}
 						w.run(pause)
 						reported = max(reported, c.est.Loss())

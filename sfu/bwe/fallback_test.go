@@ -12,7 +12,7 @@ import (
 func media(e *bwe.Estimator, rate int, from mono.Time, d time.Duration, seq *uint16) mono.Time {
 	for now := from; now < from.Add(d); now = now.Add(20 * ms) {
 		*seq++
-		e.Sent(*seq, rate/8/50, bwe.NoProbe, now)
+		e.Sent(*seq, rate/8/50, now)
 	}
 	return from.Add(d)
 }
@@ -38,7 +38,7 @@ func TestREMB(t *testing.T) {
 
 // TestREMBBounds bounds what feedback on packets has found.
 func TestREMBBounds(t *testing.T) {
-	w := newWorld(t, 1)
+	w := newWorld(1)
 	l := w.newLink(20e6, 200*ms, 20*ms)
 	c := w.newCall(l, 20*ms)
 	w.run(3 * second)
@@ -93,7 +93,7 @@ func TestReceiverReports(t *testing.T) {
 
 // TestNobodyAnswers sends to a receiver that is silent from the start: no probe but the first two.
 func TestNobodyAnswers(t *testing.T) {
-	w := newWorld(t, 1)
+	w := newWorld(1)
 	c := w.newCall(w.newLink(20e6, 200*ms, 20*ms), 20*ms)
 	c.backLoss = func() bool { return true }
 	w.run(10 * second)
@@ -107,7 +107,7 @@ func TestNobodyAnswers(t *testing.T) {
 
 // TestSequenceWraps runs over the end of the numbers many times; there is no seam.
 func TestSequenceWraps(t *testing.T) {
-	w := newWorld(t, 3)
+	w := newWorld(3)
 	c := w.newCall(w.newLink(20e6, 200*ms, 20*ms), 20*ms)
 	w.run(3 * second)
 	c.minTarget, c.held = c.est.Target(), 0
@@ -119,7 +119,7 @@ func TestSequenceWraps(t *testing.T) {
 
 // TestGapInNumbers leaves numbers out, as when a packet could not be sent. They are no losses.
 func TestGapInNumbers(t *testing.T) {
-	w := newWorld(t, 3)
+	w := newWorld(3)
 	c := w.newCall(w.newLink(20e6, 200*ms, 20*ms), 20*ms)
 	c.onTick = func() {
 		if w.rng.IntN(20) == 0 {

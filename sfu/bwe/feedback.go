@@ -73,15 +73,14 @@ func (e *Estimator) markLost(id int64, now mono.Time) {
 // addArrival gives a packet's arrival time to every part that measures with it.
 func (e *Estimator) addArrival(id int64, arrival, now mono.Time) {
 	r := e.history.get(id)
-	p := packetResult{sent: e.history.sentAt(r, now).Truncate(time.Microsecond), arrival: arrival, size: int(r.size)}
-	if e.delay.isClockJump(p) {
+	p := packetResult{sent: e.history.sentAt(r, now), arrival: arrival, size: int(r.size)}
+	if last := e.delay.last; last != unknownDelay && (p.delay()-last).Abs() > maxDelayJump {
 		e.delay.reset()
 		e.acked, e.clock.latest, e.stall = rateMeter{}, arrival, stallDetector{}
 	}
 	e.delay.addPacket(p)
 	queue := e.delay.latest()
 	e.stall.addPacket(p, queue)
-	e.pause.addPacket(p, queue)
 	e.rate.addPacket(p, queue)
 	e.probe.cluster.addReceived(r.probe, p)
 	e.acked.add(arrival, p.size)
@@ -103,39 +102,41 @@ func (e *Estimator) processFeedback(newest int64, now mono.Time) {
 		e.forgetCongestion(now)
 		return
 	}
-	if paused := e.undoPause(&o); !e.ignoreStall(&o) && !paused {
+	if stalled := e.ignoreStall(&o); e.rate.drain.wasHostPause(&o) {
+		e.rate.restore(e.rate.drain.targetBefore)
+		e.forgetQueue(now)
+		e.probe.nextAt = min(e.probe.nextAt, now.Add(probeQuickRetry))
+	} else if !stalled {
 		e.applyDelay(&o)
 	}
 	o.feedbackTiming, o.queue, o.latest, o.threshold = e.timing, e.delay.queue(), e.delay.latest(), e.delay.threshold()
 	e.applyLoss(&o)
 	e.probe.bucket.checkOverload(&o, e.rate.target, e.rate.state, e.rate.decreases.lastAt)
-	e.stall.recordTarget(e.rate.target)
+	if e.stall.episode.peak == 0 {
+		e.stall.targetBefore = e.rate.target
+	}
 	e.monitor.learnLateness(&o)
 }
 
 // observation is a snapshot of the measurements, from which the parts decide.
 type observation struct {
 	feedbackTiming
-	now mono.Time
-
+	now                     mono.Time
 	sent, acked             Bitrate // over about half a second
 	recentSent, recentAcked Bitrate // over shortWindow
+	burstAcked              Bitrate // over half of shortWindow
 	wanted                  Bitrate // see Want
-
-	// The delays above the baseline, and the spread of the delay without a queue; see delayDetector.
+	// See the methods and fields of delayDetector with these names.
 	queue, latest, threshold time.Duration
 	jitter                   smoothedDelay
-	latestSentAt             mono.Time // send time of the last packet that has arrived
-	groupSentAt              mono.Time // send time of its group
-	burstRate                Bitrate   // see delayDetector.measureBottleneck
-	burstAcked               Bitrate
-
-	inFlight int           // bytes sent after the last packet that has arrived
-	lateness time.Duration // how long the first of those packets has been in flight, less the RTT
-	backlog  int           // in stateDrain, the part of inFlight that was sent before it
-
-	loss   float64   // fraction of the packets of the last second
-	lostAt mono.Time // see lossMeter.lastAt
+	latestSentAt             mono.Time     // send time of the last packet that has arrived
+	groupSentAt              mono.Time     // send time of its group
+	burstRate                Bitrate       // see delayDetector.measureBottleneck
+	inFlight                 int           // bytes sent after the last packet that has arrived
+	lateness                 time.Duration // how long the first of those packets has been in flight, less the RTT
+	backlog                  int64         // the bytes in flight that were sent before stateDrain began
+	loss                     float64       // fraction of the packets of the last second
+	lostAt                   mono.Time     // see lossMeter.lastAt
 }
 
 // hasFreshLoss reports whether one of the last few feedback packets has reported a loss.
@@ -150,14 +151,10 @@ func (e *Estimator) observe(now mono.Time) observation {
 		acked: e.acked.measure(e.clock.latest, ackedWindow), recentAcked: e.acked.measure(e.clock.latest, shortWindow),
 		queue: e.delay.queue(), latest: e.delay.latest(), threshold: e.delay.threshold(), jitter: e.delay.jitter,
 		latestSentAt: e.delay.lastSent, groupSentAt: e.delay.group(0).sent, burstRate: e.delay.measureBottleneck(),
-		inFlight: e.history.inFlight, loss: e.lost.measure(now), lostAt: e.lost.lastAt,
+		burstAcked: e.acked.measure(e.clock.latest, shortWindow/2), inFlight: e.history.inFlight, loss: e.lost.measure(now), lostAt: e.lost.lastAt,
 	}
-	o.burstAcked = e.acked.measure(e.clock.latest, shortWindow/2)
-	if at, ok := e.history.oldestInFlight(now); ok {
-		o.lateness = micros(now.Sub(at) - e.timing.rtt)
-	}
-	if e.rate.state == stateDrain {
-		o.backlog = e.history.countInFlight(e.rate.drain.startedAt, now)
+	if at, backlog := e.history.scanInFlight(e.rate.drain.startedAt, now); at != 0 {
+		o.lateness, o.backlog = now.Sub(at)-e.timing.rtt, backlog
 	}
 	return o
 }
@@ -170,27 +167,17 @@ func (e *Estimator) applyDelay(o *observation) {
 		return
 	}
 	if r.state != stateDrain {
-		// A small flow's packets are late because of the competing flow, and a pause would not help.
-		gap := e.monitor.checkGap(o, r.state == stateCompete && o.sent < max(2*r.floor/upMargin, smallFlow))
-		if e.delay.detectSlowdown(o, gap) {
+		// In a shared queue a small flow's packets are always late, and a pause would not help (TestCommonLinks).
+		if isSmall := r.state == stateCompete && o.sent < max(2*r.floor, smallFlow); e.monitor.checkGap(o, isSmall) && isSlowdown(o) {
 			usage = usageSevere
 		}
 		if probing && o.queue < deepQueue+o.threshold {
-			return // the probe's own result accounts for the queue that it has built
+			return // the probe's own result accounts for the queue that it has built (TestScreenDoesNotCompeteWithItself)
 		}
 	}
-	events := r.update(usage, o)
-	if events&eventDrainStarted != 0 {
-		e.monitor.hadGap = false
-		e.pause = pauseDetector{target: r.drain.targetBefore, queue: o.latest, at: o.now}
-	}
-	if events&eventDecreased != 0 {
+	if wasDraining := e.Draining(); r.update(usage, o) {
 		e.probe.backOff(r.target, o.now)
-	}
-	if events&eventCompeteStarted != 0 {
-		e.monitor.clearGap()
-	}
-	if events&eventDrainEnded != 0 {
+	} else if wasDraining && r.state == stateHold {
 		e.delay.dropSamples()
 	}
 }
@@ -208,8 +195,7 @@ func (e *Estimator) followRouteChange(o *observation) bool {
 	}
 	if o.recentSent > target {
 		return false // a key frame or a slide may have built a queue
-	}
-	if o.latestSentAt.Sub(since) < routeSettleTime {
+	} else if o.latestSentAt.Sub(since) < routeSettleTime {
 		return e.rate.state != stateDrain
 	}
 	e.delay.moveBaseline(o.now)
@@ -219,36 +205,15 @@ func (e *Estimator) followRouteChange(o *observation) bool {
 	return true
 }
 
-// undoPause reports whether a short pause of a host has caused stateDrain, and then restores the target.
-func (e *Estimator) undoPause(o *observation) bool {
-	target := e.pause.check(o, e.rate.drain.startedAt)
-	if target > 0 {
-		e.rate.restore(target)
-		e.forgetQueue(o.now)
-		e.probe.nextAt = min(e.probe.nextAt, o.now.Add(probeQuickRetry))
-	}
-	return target > 0
-}
-
 // ignoreStall reports whether a stalled receiver explains the delay. When a stall has ended, it undoes the
 // decreases that the stall has caused.
 func (e *Estimator) ignoreStall(o *observation) bool {
-	r := &e.rate
-	if e.stall.ended {
-		if r.state == stateDrain {
-			r.state = stateHold
+	if r, s := &e.rate, &e.stall; s.ended {
+		if r.state == stateDrain || r.target < s.targetBefore {
+			r.restore(s.targetBefore)
 		}
-		starved := e.stall.isStarved(o.now)
-		if target := e.stall.finish(r.target, o.now); target > 0 {
-			r.restore(target)
-		}
-		if starved {
-			if target := e.stall.tryIncrease(r.target, o); target > 0 {
-				r.set(target)
-			}
-		}
-		e.stall.targetBefore = r.target
-	} else if r.state == stateDrain || !e.stall.isStalled(o) {
+		r.set(s.finish(r.target, o))
+	} else if r.state == stateDrain || !s.isStalled(o) {
 		return false
 	}
 	e.dismissDelay(o.now)
@@ -257,15 +222,19 @@ func (e *Estimator) ignoreStall(o *observation) bool {
 
 // dismissDelay makes the parts forget a delay that was not congestion.
 func (e *Estimator) dismissDelay(now mono.Time) {
-	e.monitor.clearGap()
-	e.delay.clearOveruse()
-	e.rate.emptyAt = now
+	e.monitor.hadGap, e.monitor.paused, e.delay.wasAbove, e.rate.emptyAt = false, false, false, now
 }
 
 // forgetQueue is dismissDelay that also forgets the decreases for that delay.
 func (e *Estimator) forgetQueue(now mono.Time) {
 	e.dismissDelay(now)
 	e.rate.state, e.rate.drain.startedAt, e.rate.decreases.lastAt = stateHold, 0, 0
+}
+
+// forgetCongestion is forgetQueue that also forgets the loss.
+func (e *Estimator) forgetCongestion(now mono.Time) {
+	e.forgetQueue(now)
+	e.lost, e.loss = lossMeter{}, lossController{inherent: e.loss.inherent, ignoreBefore: now}
 }
 
 // applyLoss runs the loss-based control.
@@ -281,7 +250,6 @@ func (e *Estimator) applyLoss(o *observation) {
 		e.probe.bucket.recordPolicer(e.rate.target, rate, o.now)
 	case lossInherent:
 		e.rate.set(max(e.rate.target, rate))
-		e.probe.bucket = bucketDetector{}
 	case lossConfirmed:
 		e.rate.capacity = linkCapacity{rate, o.now}
 	}
@@ -299,5 +267,36 @@ func (e *Estimator) applyProbeResult(o *observation) {
 	case probeSaturated:
 		r.set(max(r.target, beta*rate))
 		r.capacity = linkCapacity{rate, o.now}
+	}
+}
+
+const (
+	// localDrainTime is how long the sender has to empty the queue on its own link.
+	localDrainTime = 700 * time.Millisecond
+	// localLookback is at least how long before ExcuseCongestion the congestion may have begun.
+	localLookback = time.Second
+)
+
+// localCongestion keeps what is needed to undo the effect of congestion on the sender's own link.
+type localCongestion struct {
+	peaks       [2]Bitrate // of the target, in this period of localLookback and in the previous one
+	period      mono.Time  // the start of this period
+	ignoreUntil mono.Time
+}
+
+func (l *localCongestion) recordTarget(target Bitrate, now mono.Time) {
+	if period := now.Truncate(localLookback); period != l.period {
+		l.period, l.peaks = period, [2]Bitrate{0, l.peaks[0]}
+	}
+	l.peaks[0] = max(l.peaks[0], target)
+}
+
+// ExcuseCongestion says that the current delay and loss arise on the sender's own link, which the sender
+// is relieving at the cost of other receivers. The target returns to its recent value, and briefly stays there (TestExcusedCongestionKeepsTheEstimate).
+func (e *Estimator) ExcuseCongestion(now mono.Time) {
+	e.advance(now)
+	if e.local.ignoreUntil = now.Add(localDrainTime); e.timing.isLive(now) {
+		e.rate.restore(max(e.local.peaks[0], e.local.peaks[1]))
+		e.forgetCongestion(now)
 	}
 }

@@ -42,7 +42,6 @@ func FuzzEstimator(f *testing.F) {
 			now   = mono.Time(second)
 			seq   = uint16(1)
 			start = e.Target()
-			probe bwe.ProbeID
 
 			isWanted bool
 		)
@@ -51,12 +50,12 @@ func FuzzEstimator(f *testing.F) {
 			switch script[0] % 10 {
 			case 0:
 				if send {
-					e.Sent(seq, int(arg)*10, probe, now)
+					e.Sent(seq, int(arg)*10, now)
 					seq++
 				}
 			case 1:
 				if send {
-					e.SentStream(77, uint16(arg), 1000, probe, now)
+					e.SentStream(77, uint16(arg), 1000, now)
 				}
 			case 2:
 				feed(e, feedback, now)
@@ -71,11 +70,8 @@ func FuzzEstimator(f *testing.F) {
 				e.Want(bwe.Bitrate(arg)*65536, now)
 				isWanted = arg > 0
 			case 6:
-				if p, ok := e.Probe(now); ok {
-					probe = p.ID
-					if p.Bytes <= 0 || p.Rate == 0 {
-						t.Fatalf("probe %+v", p)
-					}
+				if due := e.Probe(now); due < 0 {
+					t.Fatalf("%d bytes of a probe are due", due)
 				}
 			case 7:
 				if next := e.Tick(now); next <= now {
@@ -203,7 +199,7 @@ func (b *busy) send() {
 func (b *busy) one() {
 	b.now = b.now.Add(ms)
 	b.seq++
-	b.e.Sent(b.seq, 1000, bwe.NoProbe, b.now)
+	b.e.Sent(b.seq, 1000, b.now)
 	b.rec.Received(b.seq, b.now.Add(20*ms).Add(time.Duration(b.seq%3)*ms))
 }
 
@@ -243,7 +239,7 @@ func BenchmarkSent(b *testing.B) {
 	for b.Loop() {
 		x.now = x.now.Add(ms)
 		x.seq++
-		x.e.Sent(x.seq, 1000, bwe.NoProbe, x.now)
+		x.e.Sent(x.seq, 1000, x.now)
 	}
 }
 
@@ -269,7 +265,7 @@ func BenchmarkRecorder(b *testing.B) {
 func BenchmarkNew(b *testing.B) {
 	b.ReportAllocs()
 	for b.Loop() {
-		bwe.New(bwe.Config{}).Sent(1, 1000, bwe.NoProbe, mono.Time(second))
+		bwe.New(bwe.Config{}).Sent(1, 1000, mono.Time(second))
 	}
 }
 

@@ -1,6 +1,7 @@
 package bwe
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/system/mono"
@@ -11,6 +12,12 @@ import (
 const (
 	minHistory = 128
 	maxHistory = 2048
+)
+
+// The clock rates of arrival times in feedback, in Hz.
+const (
+	twccClockRate = 4000    // draft-holmer-rmcat-transport-wide-cc-extensions-01
+	ccfbClockRate = 1 << 16 // RFC 8888 §3.1
 )
 
 type packetStatus uint8
@@ -26,7 +33,7 @@ const (
 type sentPacket struct {
 	micros uint32 // send time since the history's epoch; wraps after 71 minutes
 	size   uint16
-	probe  ProbeID
+	probe  probeID
 	status packetStatus
 }
 
@@ -68,7 +75,7 @@ func (h *sendHistory) extend(seq uint16) int64 {
 }
 
 // add records a packet. The ring grows if it would otherwise overwrite a packet younger than lifetime.
-func (h *sendHistory) add(id int64, size int, probe ProbeID, now mono.Time, lifetime time.Duration) {
+func (h *sendHistory) add(id int64, size int, probe probeID, now mono.Time, lifetime time.Duration) {
 	switch {
 	case h.ring == nil:
 		h.ring = make([]sentPacket, minHistory)
@@ -130,24 +137,17 @@ func (h *sendHistory) acknowledge(id int64) {
 	}
 }
 
-// oldestInFlight returns the send time of the first packet in flight.
-func (h *sendHistory) oldestInFlight(now mono.Time) (at mono.Time, ok bool) {
+// scanInFlight returns the send time of the first packet in flight, or 0, and the bytes in flight sent before a time.
+func (h *sendHistory) scanInFlight(before, now mono.Time) (oldest mono.Time, bytes int64) {
 	for id := h.firstOpen; id < h.next; id++ {
 		if p := h.get(id); p != nil {
-			return h.sentAt(p, now), true
+			if oldest = cmp.Or(oldest, h.sentAt(p, now)); h.sentAt(p, now) >= before {
+				break
+			}
+			bytes += int64(p.size)
 		}
 	}
-	return 0, false
-}
-
-// countInFlight returns the bytes in flight that were sent before a time.
-func (h *sendHistory) countInFlight(before, now mono.Time) (bytes int) {
-	for id := h.firstOpen; id < h.next; id++ {
-		if p := h.get(id); p != nil && h.sentAt(p, now) < before {
-			bytes += int(p.size)
-		}
-	}
-	return bytes
+	return oldest, bytes
 }
 
 // lastSentAt returns the send time of the newest packet, or 0.
@@ -156,4 +156,30 @@ func (h *sendHistory) lastSentAt(now mono.Time) mono.Time {
 		return h.sentAt(p, now)
 	}
 	return 0
+}
+
+// packetResult is a packet that has arrived. The arrival time is on the receiver's clock.
+type packetResult struct {
+	sent, arrival mono.Time
+	size          int // bytes
+}
+
+// delay returns the one-way delay plus the offset between the two clocks, which is unknown but constant.
+func (p packetResult) delay() time.Duration { return p.arrival.Sub(p.sent) }
+
+// receiverClock unwraps the 32-bit arrival times in feedback.
+type receiverClock struct {
+	latest mono.Time
+	ticks  int64 // latest, in the unit of the feedback
+	known  bool
+}
+
+func (c *receiverClock) unwrap(ticks uint32, clockRate int64) mono.Time {
+	if !c.known {
+		c.known, c.ticks = true, int64(ticks)
+	}
+	unwrapped := c.ticks + int64(int32(ticks-uint32(c.ticks)))
+	at := mono.Time(0).Add(time.Duration(unwrapped*1e6/clockRate) * time.Microsecond)
+	c.ticks, c.latest = max(c.ticks, unwrapped), max(c.latest, at)
+	return at
 }

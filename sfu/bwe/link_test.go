@@ -3,11 +3,9 @@ package bwe_test
 import (
 	"container/heap"
 	"math/rand/v2"
-	"testing"
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/system/mono"
-	"github.com/sotto-edge/sotto/sfu/internal/digesttest"
 )
 
 const (
@@ -23,12 +21,10 @@ type world struct {
 	queue events
 	n     int
 	steps []func()
-
-	digest *digesttest.Digest
 }
 
-func newWorld(t testing.TB, seed uint64) *world {
-	return &world{now: mono.Time(second), rng: rand.New(rand.NewPCG(seed, 7)), digest: digesttest.Open(t)}
+func newWorld(seed uint64) *world {
+	return &world{now: mono.Time(second), rng: rand.New(rand.NewPCG(seed, 7))}
 }
 
 func (w *world) after(d time.Duration, f func()) {

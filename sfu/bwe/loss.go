@@ -9,22 +9,20 @@ import (
 const (
 	// minLimitLoss is the loss fraction up to which the target does not fall (GCC §6).
 	minLimitLoss = 0.10
-	// severeLoss is the fraction above which one sample is enough for a decrease.
+	// severeLoss is the fraction above which one sample is enough for a decrease (TestLossControllerSpecialCases).
 	severeLoss = 0.4
-
 	// maxInherentLoss is the highest fraction that is taken to be independent of the send rate. The estimate follows
 	// the samples with the time constant inherentMemory, but only up to lastingInherentLoss, so that higher
 	// loss is tested again.
 	maxInherentLoss     = 0.3
 	lastingInherentLoss = 0.15
 	inherentMemory      = 5 * time.Second
-
 	// A sample has at least this many packets, and lasts at least this long.
 	lossSamplePackets = 30
 	lossSampleTime    = 300 * time.Millisecond
 	// reorderWindow is how long a packet that was reported lost may still arrive.
 	reorderWindow = 70 * time.Millisecond
-	// A limit lets some packets through. If none arrives for outageTime, the path is interrupted instead.
+	// A limit lets some packets through. If none arrives for outageTime, the path is interrupted instead (TestVideoReturnsAfterAnOutage).
 	outageTime = 70 * time.Millisecond
 	// trialTime is how long a decrease must keep the loss low to confirm a limit.
 	trialTime = 2 * time.Second
@@ -58,7 +56,7 @@ type lossController struct {
 type lossTrial struct {
 	targetBefore Bitrate // 0 if there is no trial
 	delivered    Bitrate
-	isSteady     bool    // delivered was measured after the loss began. Before that, a token bucket delivers more.
+	isSteady     bool    // delivered was measured after the loss began. Before that, a token bucket delivers more (TestLossControllerSpecialCases).
 	loss         float64 // the fraction that caused the trial
 	total        lossSample
 }
@@ -81,7 +79,7 @@ func (s *lossSample) add(other lossSample) {
 
 func (c *lossController) isOnTrial() bool { return c.trial.targetBefore > 0 }
 
-// tolerance returns the highest loss fraction in a sample that the inherent loss explains.
+// tolerance returns the highest loss fraction in a sample that the inherent loss explains (TestLossIsNoLimit).
 func (c *lossController) tolerance() float64 { return max(minLimitLoss, 1.5*c.inherent+0.06) }
 
 // suspend ends any trial, and ignores the packets sent so far.
@@ -105,7 +103,7 @@ func (c *lossController) countPackets(h *sendHistory, o *observation) {
 		}
 		// At the low bitrate of a trial, an ordinary burst of loss lasts as long as an outage.
 		isOutage := at.Sub(c.deliveredAt) > outageTime && !c.isOnTrial()
-		if p.probe != NoProbe || at < c.ignoreBefore || at.Sub(c.sample.last) > idleTime || isOutage {
+		if p.probe != noProbe || at < c.ignoreBefore || at.Sub(c.sample.last) > idleTime || isOutage {
 			c.sample = lossSample{last: at} // start a new sample
 		} else {
 			c.sample.add(lossSample{first: at, last: at, packets: 1, sent: int(p.size), lost: lost})

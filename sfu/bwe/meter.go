@@ -10,7 +10,6 @@ import (
 const (
 	rateSlots    = 20
 	rateSlotTime = 25 * time.Millisecond
-
 	// GCC §5.5 measures the received bitrate over 0.5 to 1 s. A decrease uses shortWindow, to react sooner.
 	sentWindow  = 475 * time.Millisecond
 	ackedWindow = 450 * time.Millisecond
@@ -22,6 +21,8 @@ const (
 	lossSlotTime = 128 * time.Millisecond
 	// minLossPackets is the least number of packets from which a loss fraction is computed.
 	minLossPackets = 20
+	// minRTT is the lowest RTT that the controllers assume (libwebrtc, aimd_rate_control.cc).
+	minRTT = 10 * time.Millisecond
 )
 
 // rateMeter measures a bitrate over up to half a second.
@@ -47,7 +48,7 @@ func (m *rateMeter) add(at mono.Time, size int) {
 
 // measure returns the bitrate in the slot that contains at, and in the window before that slot.
 func (m *rateMeter) measure(at mono.Time, window time.Duration) Bitrate {
-	elapsed := micros(at.SinceOrigin())
+	elapsed := at.SinceOrigin()
 	n, bytes := int64(elapsed/rateSlotTime), int64(0)
 	for i := max(n-int64(window/rateSlotTime), m.head-rateSlots+1); i <= min(n, m.head); i++ {
 		bytes += int64(m.bytes[uint64(i)%rateSlots])
@@ -108,3 +109,51 @@ func (m *lossMeter) measure(now mono.Time) float64 {
 	}
 	return float64(lost) / float64(total)
 }
+
+// feedbackTiming measures how soon and how often feedback arrives.
+type feedbackTiming struct {
+	rtt      time.Duration // without queuing; 0 if unknown
+	interval time.Duration // smoothed time between feedback packets
+	count    uint64        // feedback packets so far
+	lastAt   mono.Time
+}
+
+// addFeedback takes the age of the newest packet that a feedback packet acknowledges. The RTT follows a
+// lower age at once, and a higher one so slowly that a queue hardly changes it.
+func (t *feedbackTiming) addFeedback(age time.Duration, now mono.Time) {
+	if t.rtt == 0 || age < t.rtt {
+		t.rtt = age
+	} else {
+		t.rtt += min((age-t.rtt)/512, 250*time.Microsecond)
+	}
+	if t.count == 0 {
+		t.interval = 100 * time.Millisecond
+	} else { // libwebrtc sends feedback at least every 250 ms, so a longer gap is a loss or silence
+		t.interval += (min(now.Sub(t.lastAt), 250*time.Millisecond) - t.interval) / 8
+	}
+	t.count++
+	t.lastAt = now
+}
+
+// responseTime returns how long it takes until feedback shows the effect of a change.
+func (t feedbackTiming) responseTime() time.Duration { return max(t.rtt, minRTT) + t.interval }
+
+// recordLifetime returns how long feedback on a packet can be expected, even behind a full queue.
+func (t feedbackTiming) recordLifetime() time.Duration {
+	return 3*t.rtt + 2*t.interval + 500*time.Millisecond
+}
+
+// isLive reports whether the receiver sends per-packet feedback.
+func (t feedbackTiming) isLive(now mono.Time) bool {
+	return t.count > 0 && now.Sub(t.lastAt) < feedbackLifetime
+}
+
+// smoothedDelay is an exponential moving average of durations.
+type smoothedDelay float64
+
+// add gives a sample the weight 1/n.
+func (s *smoothedDelay) add(sample time.Duration, n smoothedDelay) {
+	*s += (smoothedDelay(sample) - *s) / n
+}
+
+func (s smoothedDelay) times(factor smoothedDelay) time.Duration { return time.Duration(factor * s) }

@@ -11,7 +11,6 @@ const (
 	minGapLateness = 12 * time.Millisecond
 	// maxUsualLateness bounds the lateness that is learned as normal.
 	maxUsualLateness = 100 * time.Millisecond
-
 	// Feedback times out after the RTT, three feedback intervals and timeoutMargin.
 	timeoutMargin = 150 * time.Millisecond
 	// A path that loses more than lossyFraction of the packets loses feedback too, and gets lossyMargin in
@@ -24,26 +23,25 @@ const (
 )
 
 // feedbackMonitor pauses video in two cases. In a gap, feedback arrives but lacks packets that should have
-// arrived by then: the earliest sign of a fast-growing queue. In a timeout, no feedback arrives.
+// arrived by then: the earliest sign of a fast-growing queue (TestFreezeAtBottleneck). In a timeout, no feedback arrives.
 type feedbackMonitor struct {
 	hadGap        bool // the previous feedback packet began a gap
 	paused        bool // for a gap, until the next feedback packet
 	pausedAt      mono.Time
 	usualLateness smoothedDelay // the decaying maximum of observation.lateness without a queue
-
-	timedOut     bool
-	waitingSince mono.Time // since when feedback has been expected; 0 if not determined yet
-	isLossy      bool
-	backedOffAt  mono.Time
+	timedOut      bool
+	waitingSince  mono.Time // since when feedback has been expected; 0 if not determined yet
+	isLossy       bool
+	backedOffAt   mono.Time
 }
 
 func (m *feedbackMonitor) addFeedback(o *observation) {
 	m.timedOut, m.waitingSince, m.isLossy = false, 0, o.loss > lossyFraction && o.latest < o.threshold
 }
 
-// learnLateness follows how late the oldest packet in flight can be on a path without a queue.
+// learnLateness follows how late the oldest packet in flight can be on a path without a queue (TestJitter).
 func (m *feedbackMonitor) learnLateness(o *observation) {
-	if o.rtt > 0 && o.latest < micros(o.threshold/2) {
+	if o.rtt > 0 && o.latest < o.threshold/2 {
 		m.usualLateness = max(m.usualLateness-m.usualLateness/128, smoothedDelay(min(o.lateness, maxUsualLateness)))
 	}
 }
@@ -51,28 +49,25 @@ func (m *feedbackMonitor) learnLateness(o *observation) {
 // checkGap pauses video if this feedback packet has a gap, and reports whether it or the previous one has.
 // The feedback may merely have been delayed, so the next one always ends the pause.
 func (m *feedbackMonitor) checkGap(o *observation, ignore bool) bool {
-	hadGap := m.hadGap
 	hasGap := !ignore && o.lateness > minGapLateness+(2*m.usualLateness+4*o.jitter).times(1)
 	// A few missing packets may be a tail loss, and a pause would stop the packets that reveal it. And if a fast
 	// flow has nothing delivered for a short time, the receiver has paused (TestReceiverThatLooksAway).
 	mayBeQueue := o.inFlight >= minLateBytes && (o.lateness > maxHostPause || maxCapacityDrop*RateOf(packetSize, o.lateness) > o.recentSent)
+	hadGap := m.hadGap
 	m.hadGap, m.paused, m.pausedAt = hasGap && !hadGap, hasGap && mayBeQueue && !m.paused, o.now
 	return hasGap || hadGap
 }
-
-func (m *feedbackMonitor) clearGap() { m.hadGap, m.paused = false, false }
 
 // checkTimeouts returns when to call it next, and whether the target must fall for lack of feedback.
 func (m *feedbackMonitor) checkTimeouts(h *sendHistory, t feedbackTiming, jitter smoothedDelay, now mono.Time) (next mono.Time, backOff bool) {
 	next = mono.Never
 	// Without audio, nothing is sent during a pause, so no feedback may come to end it (TestNothingEndsIt).
-	if end := m.pausedAt.Add(t.responseTime() + t.interval); m.paused && now < end {
+	end := m.pausedAt.Add(t.responseTime() + t.interval)
+	if m.paused = m.paused && now < end; m.paused {
 		next = end
-	} else if m.paused {
-		m.clearGap()
 	}
-	oldest, ok := h.oldestInFlight(now)
-	if m.timedOut = false; !ok || t.count == 0 {
+	oldest, _ := h.scanInFlight(0, now)
+	if m.timedOut = false; oldest == 0 || t.count == 0 {
 		return next, false
 	}
 	if m.waitingSince == 0 { // determined once, because the history drops its oldest packets

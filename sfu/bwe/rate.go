@@ -18,12 +18,10 @@ const (
 	// maxIncreaseStep is the most time for which one feedback packet increases the target.
 	maxIncreaseStep = 250 * time.Millisecond
 	// minUtilization is the fraction of the target that must be in use. Below it the sender is
-	// application-limited, and the absence of a queue says nothing about the target.
+	// application-limited, and the absence of a queue says nothing about the target (TestDeepQueue).
 	minUtilization = 0.85
-
-	// capacityLifetime is how long a measured capacity counts, and capacityWeight the weight of a new sample.
+	// capacityLifetime is how long a measured capacity counts.
 	capacityLifetime = 30 * time.Second
-	capacityWeight   = 0.2
 	// seriesGap is the longest time between two decreases of one series.
 	seriesGap = 4 * time.Second
 	// sustainedMemory is the time constant of rateController.sustained.
@@ -41,32 +39,19 @@ const (
 	stateCompete                   // another flow fills the queue, and only loss counts; see compete.go
 )
 
-// rateEvents says what an update has done, for the other parts to follow.
-type rateEvents uint8
-
-const (
-	eventDecreased rateEvents = 1 << iota
-	eventDrainStarted
-	eventDrainEnded
-	eventCompeteStarted
-)
-
 // rateController owns the target bitrate.
 type rateController struct {
 	state        rateState
 	target       Bitrate
 	lower, upper Bitrate // bounds of the target
 	floor        Bitrate // the target at which audio and the lowest video layers are sent
-
-	capacity    linkCapacity
-	sustained   Bitrate   // mean received bitrate, measured while no other flow competes
-	increasedAt mono.Time // the next increase is for the time since then
-	emptyAt     mono.Time // when the path last had no queue
-	decreases   decreaseSeries
-
-	drain   drainState
-	compete competeState
-	events  rateEvents
+	capacity     linkCapacity
+	sustained    Bitrate   // mean received bitrate, measured while no other flow competes
+	increasedAt  mono.Time // the next increase is for the time since then
+	emptyAt      mono.Time // when the path last had no queue
+	decreases    decreaseSeries
+	drain        drainState
+	compete      competeState
 }
 
 // linkCapacity is the bitrate at which the path was last full. The zero value means unknown.
@@ -75,9 +60,9 @@ type linkCapacity struct {
 	at   mono.Time
 }
 
-// isWithin reports whether the capacity is known, and rate is between the given multiples of it.
-func (c linkCapacity) isWithin(rate, low, high Bitrate, now mono.Time) bool {
-	return now.Sub(c.at) < capacityLifetime && rate > low*c.rate && rate < high*c.rate
+// isNear reports whether rate is close to a capacity that was measured recently.
+func (c linkCapacity) isNear(rate Bitrate, now mono.Time) bool {
+	return now.Sub(c.at) < capacityLifetime && rate > 0.7*c.rate && rate < 1.2*c.rate
 }
 
 // decreaseSeries describes the latest decreases for delay that followed each other within seriesGap.
@@ -104,12 +89,13 @@ func (c *rateController) restore(target Bitrate) {
 func (c *rateController) isCongested() bool { return c.state == stateDrain || c.state == stateCompete }
 
 // update chooses the next state after a feedback packet, and moves the target accordingly.
-func (c *rateController) update(u usage, o *observation) rateEvents {
-	c.events = 0
+// It reports whether the target was decreased for delay.
+func (c *rateController) update(u usage, o *observation) (decreased bool) {
+	before := c.decreases.lastAt
 	switch c.state {
 	case stateDrain:
 		c.updateDrain(o)
-		return c.events
+		return false
 	case stateCompete:
 		c.checkCompeteEnd(o)
 	default:
@@ -129,12 +115,12 @@ func (c *rateController) update(u usage, o *observation) rateEvents {
 	default:
 		c.state, c.increasedAt = stateHold, o.now
 	}
-	return c.events
+	return c.decreases.lastAt != before
 }
 
-// updateIncrease increases the target additively near the link's capacity, and otherwise multiplicatively.
+// updateIncrease increases the target additively near the link's capacity, and otherwise multiplicatively (TestTwoCalls).
 func (c *rateController) updateIncrease(o *observation) {
-	if elapsed := c.takeIncreaseTime(o.now); c.capacity.isWithin(c.target, 0.7, 1.2, o.now) {
+	if elapsed := c.takeIncreaseTime(o.now); c.capacity.isNear(c.target, o.now) {
 		c.increaseTo(c.target+computeAdditiveIncrease(o.responseTime()+50*time.Millisecond, elapsed), o)
 	} else {
 		c.increaseTo(c.target.Scale(1+increasePerSecond*elapsed.Seconds()), o)
@@ -161,15 +147,11 @@ func (c *rateController) increaseTo(target Bitrate, o *observation) {
 
 // updateDecrease decreases the target, unless feedback cannot show the effect of the last decrease yet.
 func (c *rateController) updateDecrease(o *observation) {
-	if o.now.Sub(c.decreases.lastAt) < o.responseTime()+100*time.Millisecond {
-		return
+	if o.now.Sub(c.decreases.lastAt) >= o.responseTime()+100*time.Millisecond {
+		// A link that delivers in bursts can briefly deliver far more than is sent (TestOversizedVideoStaysPausedBehindShaper).
+		c.capacity = linkCapacity{min(o.recentAcked, 1.1*o.sent+increaseSlack), o.now}
+		c.decrease(c.capacity.rate, o)
 	}
-	acked := min(o.recentAcked, 1.1*o.sent+increaseSlack)
-	if old := c.capacity; o.now.Sub(old.at) > capacityLifetime || acked < old.rate/2 || acked > 2*old.rate {
-		c.capacity.rate = acked
-	}
-	c.capacity = linkCapacity{c.capacity.rate + capacityWeight*(acked-c.capacity.rate), o.now}
-	c.decrease(acked, o)
 }
 
 // decrease takes the target below the bitrate that the path delivers. If earlier decreases have only
@@ -181,10 +163,10 @@ func (c *rateController) decrease(delivered Bitrate, o *observation) {
 		return
 	}
 	target := beta * delivered
-	if delivered > 0.9*o.recentSent { // all that is sent arrives, so other traffic has built the queue
+	if delivered > 0.9*o.recentSent { // all that is sent arrives, so other traffic has built the queue (TestLinkBelowTheLowestLayer)
 		target = max(target, beta*c.target)
 	}
-	if c.floor <= maxIncreaseRatio*c.sustained { // only a drained queue shows that the floor does not fit
+	if c.floor <= maxIncreaseRatio*c.sustained { // only a drained queue shows that the floor does not fit (TestRateControllerSpecialCases)
 		target = max(target, c.floor)
 	}
 	if s.lastAt == 0 || o.now.Sub(s.lastAt) > seriesGap/2 {
@@ -195,5 +177,4 @@ func (c *rateController) decrease(delivered Bitrate, o *observation) {
 	}
 	s.lastAt, c.increasedAt = o.now, o.now
 	c.set(min(c.target, target))
-	c.events |= eventDecreased
 }

@@ -20,7 +20,7 @@ func holds(t *testing.T, want, runs uint64, scenario func(w *world) (figures str
 	t.Helper()
 	held := uint64(0)
 	for seed := uint64(1); seed <= runs; seed++ {
-		figures, ok := scenario(newWorld(t, seed))
+		figures, ok := scenario(newWorld(seed))
 		mark := "    "
 		if ok {
 			held++
@@ -300,8 +300,8 @@ func TestLostFeedback(t *testing.T) {
 	})
 }
 
-// TestTwoCalls lets two calls that want more than there is share a path; the second joins later. They do so within 2:1 with 341 of 400
-// seeds, and any change of the estimator draws anew with which: the bound is two standard deviations below that.
+// TestTwoCalls lets two calls that want more than there is share a path; the second joins later. They do so within 2:1 with 324 of 400
+// seeds, and any change of the estimator draws anew with which: the bound is one standard deviation below that.
 func TestTwoCalls(t *testing.T) {
 	suite.SkipIfShort(t)
 	steps := []bwe.Bitrate{100_000, 200_000, 300_000, 450_000, 600_000, 800_000, 1_000_000, 1_300_000, 1_600_000, 2_000_000, 2_500_000, 3_000_000}

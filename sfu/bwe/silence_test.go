@@ -25,7 +25,7 @@ func TestNothingEndsIt(t *testing.T) {
 			var rec rtcp.TWCCRecorder
 			now, seq := mono.Time(second), uint16(0)
 			send := func(way time.Duration) {
-				e.Sent(seq, 1200, bwe.NoProbe, now)
+				e.Sent(seq, 1200, now)
 				if way > 0 {
 					rec.Received(seq, now.Add(way))
 				}
@@ -75,7 +75,7 @@ func TestSilenceIsNoBlackout(t *testing.T) {
 	var rec rtcp.TWCCRecorder
 	now := mono.Time(second)
 	for seq := range uint16(1000) {
-		e.Sent(seq, 1200, bwe.NoProbe, now)
+		e.Sent(seq, 1200, now)
 		if seq < 999 {
 			rec.Received(seq, now.Add(10*ms))
 		}
@@ -120,7 +120,7 @@ func TestReceiverThatLooksAway(t *testing.T) {
 			now, seq := mono.Time(second), uint16(0)
 			run := func(until, seen mono.Time) {
 				for ; now < until; now = now.Add(c.every) {
-					if e.Sent(seq, 1200, bwe.NoProbe, now); now < seen {
+					if e.Sent(seq, 1200, now); now < seen {
 						rec.Received(seq, now.Add(5*ms))
 					}
 					seq++
@@ -163,7 +163,7 @@ func TestReportsAreLostAsWell(t *testing.T) {
 			var rec rtcp.TWCCRecorder
 			now, seq := mono.Time(second), uint16(0)
 			send := func() {
-				e.Sent(seq, 1200, bwe.NoProbe, now)
+				e.Sent(seq, 1200, now)
 				if c.lost == 0 || seq%c.lost != 0 {
 					rec.Received(seq, now.Add(10*ms))
 				}

@@ -12,38 +12,28 @@ const (
 	stallPackets = 8
 	// maxStall is the highest delay that is ignored while a stall lasts.
 	maxStall = 500 * time.Millisecond
-
 	// A receiver empties its socket when it runs. A backlog that outlasts this many gaps and this much time is
-	// the queue of a link that delivers in bursts.
+	// the queue of a link that delivers in bursts (TestOversizedVideoStaysPausedBehindShaper).
 	maxBacklogGaps = 3
 	maxBacklogTime = 300 * time.Millisecond
-
-	// A receiver that stalls twice within starvedTime is starved of CPU time. It gets back only starvedShare of
-	// its target, because the load may be the cause.
-	starvedTime  = 3 * time.Second
-	starvedShare = 0.7
-
+	// A receiver that stalls twice within starvedTime is starved of CPU time.
+	starvedTime = 3 * time.Second
 	// Probes to a starved receiver cannot be measured. A low target is instead doubled, or raised to minTrialRate,
 	// at intervals that double while these trials cause congestion (TestStarvedReceiverGetsVideo).
 	minTrialInterval = time.Second
 	maxTrialInterval = 16 * time.Second
 	minTrialRate     = 600 * Kbps
-
-	// pauseMargin is how much later than the first the other packets behind a host's pause may be.
-	pauseMargin = 5 * time.Millisecond
 )
 
 // delayEpisode is a period in which packets arrive late.
 type delayEpisode struct {
-	peak     time.Duration // of the queuing delay; 0 if there is no episode
-	duration time.Duration
-	stalls   time.Duration // sum of the gaps that a burst has followed
-	gaps     time.Duration // sum of the later gaps
-
+	peak       time.Duration // of the queuing delay; 0 if there is no episode
+	duration   time.Duration
+	stalls     time.Duration // sum of the gaps that a burst has followed
+	gaps       time.Duration // sum of the later gaps
 	lastGap    time.Duration
 	afterGap   packetResult // the packet that ended the last gap
 	burstBytes int          // received after that packet
-
 	// Since the receiver last caught up.
 	backlogGaps int
 	backlogTime time.Duration
@@ -58,13 +48,11 @@ func (ep *delayEpisode) isQueue() bool {
 // delivers late packets steadily, whereas a stalled receiver reports none and then a burst
 // (TestShortStallKeepsAllVideos).
 type stallDetector struct {
-	episode      delayEpisode
-	lastArrival  mono.Time
-	targetBefore Bitrate // the target before the episode
-
-	ended               bool // the current feedback packet shows the end of a stall
-	endedAt, restoredAt mono.Time
-
+	episode       delayEpisode
+	lastArrival   mono.Time
+	targetBefore  Bitrate // the target when there was last no episode
+	ended         bool    // the current feedback packet shows the end of a stall
+	endedAt       mono.Time
 	trialAt       mono.Time
 	trialInterval time.Duration
 	trialFailed   bool // a deep queue has formed since the last trial
@@ -108,75 +96,29 @@ func (s *stallDetector) isStalled(o *observation) bool {
 	ep := &s.episode
 	stalls := ep.stalls
 	// The burst may be in the next feedback packet. Assume so if the receiver has just stalled, or if a single gap is
-	// too long to be a drop in capacity.
+	// too long to be a drop in capacity (TestStallsDoNotHideABottleneck).
 	if s.isStarved(o.now) || ep.gaps == ep.lastGap && maxCapacityDrop*RateOf(packetSize, ep.gaps) < o.recentSent {
 		stalls += ep.gaps
 	}
 	return 2*stalls > ep.duration && ep.peak <= maxStall && !ep.isQueue()
 }
 
-// recordTarget remembers the target while there is no episode.
-func (s *stallDetector) recordTarget(target Bitrate) {
-	if s.episode.peak == 0 {
-		s.targetBefore = target
-	}
-}
-
-// finish handles the end of a stall. It returns the target to restore, or 0 if the target has not fallen.
-func (s *stallDetector) finish(target Bitrate, now mono.Time) Bitrate {
-	if s.ended, s.endedAt = false, now; target >= s.targetBefore {
-		return 0
-	}
-	if s.restoredAt != 0 && now.Sub(s.restoredAt) < starvedTime {
-		s.targetBefore *= starvedShare
-	}
-	s.restoredAt = now
-	return s.targetBefore
-}
-
-// tryIncrease returns a higher target for a starved receiver whose target is too low for video, or 0.
-func (s *stallDetector) tryIncrease(target Bitrate, o *observation) Bitrate {
+// finish handles the end of a stall, and returns the target, which it may raise on trial for a starved receiver.
+func (s *stallDetector) finish(target Bitrate, o *observation) Bitrate {
+	isStarved := s.isStarved(o.now)
+	s.ended, s.endedAt = false, o.now
 	interval := minTrialInterval
 	if s.trialFailed {
 		interval = min(2*s.trialInterval, maxTrialInterval)
 	}
 	isLow := target < minTrialRate/2 || o.sent < target/3
-	if !isLow || o.wanted <= target || o.loss > minLimitLoss || o.now.Sub(s.trialAt) < interval {
-		return 0
+	if !isStarved || !isLow || o.wanted <= target || o.loss > minLimitLoss || o.now.Sub(s.trialAt) < interval {
+		return target
 	}
 	if s.trialFailed || !s.trialPartial {
 		s.trialInterval = max(interval, minTrialInterval)
 	}
 	target = min(1.1*o.wanted, max(2*target, minTrialRate))
-	s.trialAt, s.trialFailed, s.trialPartial = o.now, false, target < o.wanted
-	return target
-}
-
-// pauseDetector recognizes that one short pause of either host has caused stateDrain. Such a pause is too short
-// for stallDetector. Behind a bottleneck each packet waits longer than the last, but behind a pause they arrive together.
-type pauseDetector struct {
-	at       mono.Time     // when stateDrain began
-	target   Bitrate       // before that; 0 once a pause is ruled out
-	queue    time.Duration // of the packet that caused stateDrain
-	followed int           // bytes sent before stateDrain that have arrived since
-}
-
-func (d *pauseDetector) addPacket(p packetResult, queue time.Duration) {
-	if queue > d.queue+pauseMargin {
-		d.target = 0
-	}
-	if p.sent <= d.at {
-		d.followed += p.size
-	}
-}
-
-// check returns the target to restore, once, if there was a pause. Otherwise it returns 0.
-func (d *pauseDetector) check(o *observation, drainAt mono.Time) (target Bitrate) {
-	if o.now.Sub(drainAt) > drainCheckTime+o.rtt {
-		d.target = 0
-	}
-	if d.followed >= packetSize && d.queue <= maxHostPause && o.loss == 0 {
-		target, d.target = d.target, 0
-	}
+	s.trialAt, s.trialFailed, s.trialPartial, s.targetBefore = o.now, false, target < o.wanted, target
 	return target
 }

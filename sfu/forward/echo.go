@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/system/mono"
-	"github.com/sotto-edge/sotto/sfu/bwe"
 )
 
 // On a link that loses much a repair is lost as often as anything else, and the receiver finds out only a round trip later, when the
@@ -50,7 +49,7 @@ func (p *Peer) sendEchoes(now mono.Time) {
 		if !p.ready() || !o.pace.hasRTXCredit(now) || !o.budget.allows(&o.budget.redundancy, now) {
 			continue
 		}
-		if size := e.leg.sendRTX(e.number, 0, bwe.NoProbe, now); size > 0 {
+		if size := e.leg.sendRTX(e.number, 0, false, now); size > 0 {
 			o.budget.redundancy.credit -= int64(size)
 			p.router.Counters.Echoed++
 		}

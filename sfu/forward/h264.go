@@ -7,7 +7,6 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/media/rtp"
 	"github.com/sotto-edge/sotto/internal/system/mono"
-	"github.com/sotto-edge/sotto/sfu/bwe"
 	"github.com/sotto-edge/sotto/sfu/layer"
 	"github.com/sotto-edge/sotto/sfu/tap"
 	"github.com/sotto-edge/sotto/sfu/transport"
@@ -180,7 +179,7 @@ func sendInserted(l *Leg, s *transport.Stream, payloadType uint8, index int64, t
 		l.peer.router.Counters.SendErrors++
 		return false
 	}
-	l.recordSent(s.SSRC(), index, len(header)+len(payload), bwe.NoProbe, now)
+	l.recordSent(s.SSRC(), index, len(header)+len(payload), now)
 	return true
 }
 

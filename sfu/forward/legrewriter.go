@@ -3,7 +3,6 @@ package forward
 import (
 	"github.com/sotto-edge/sotto/internal/media/rtp"
 	"github.com/sotto-edge/sotto/internal/system/mono"
-	"github.com/sotto-edge/sotto/sfu/bwe"
 	"github.com/sotto-edge/sotto/sfu/layer"
 	"github.com/sotto-edge/sotto/sfu/transport"
 )
@@ -177,7 +176,7 @@ func (l *Leg) sendPacket(p *packet, stamp layer.Stamp, now mono.Time) {
 	if l.track != nil {
 		l.track.forwarded++
 	}
-	id := l.recordSent(l.rewriter.ssrc, seq, len(hdr)+len(payload), bwe.NoProbe, now)
+	id := l.recordSent(l.rewriter.ssrc, seq, len(hdr)+len(payload), now)
 	if now < l.lossyUntil && l.kind == rtp.KindVideo {
 		// On a lossy link, retransmit the packet if feedback reports it lost, and protect it with FEC.
 		// Without FEC, send the last packet of a frame twice if the link has spare capacity.
@@ -217,5 +216,5 @@ func (l *Leg) skipPacket(p *packet, now mono.Time) {
 		return
 	}
 	r.Counters.Fillers++
-	l.recordSent(l.rewriter.ssrc, seq, len(hdr)+1, bwe.NoProbe, now)
+	l.recordSent(l.rewriter.ssrc, seq, len(hdr)+1, now)
 }

@@ -98,7 +98,7 @@ func (l *Leg) sendParity(now mono.Time) {
 		}
 		p.router.Counters.Parity++
 		p.out.budget.redundancy.credit -= int64(len(hdr) + len(payload))
-		l.recordSent(l.fecSSRC, l.fecSeq, len(hdr)+len(payload), bwe.NoProbe, now)
+		l.recordSent(l.fecSSRC, l.fecSeq, len(hdr)+len(payload), now)
 	}
 }
 

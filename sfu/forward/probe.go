@@ -3,7 +3,6 @@ package forward
 import (
 	"github.com/sotto-edge/sotto/internal/media/rtp"
 	"github.com/sotto-edge/sotto/internal/system/mono"
-	"github.com/sotto-edge/sotto/sfu/bwe"
 	"github.com/sotto-edge/sotto/sfu/layer"
 )
 
@@ -18,8 +17,7 @@ var maxPadding = [255]byte{254: 255}
 // empty queue would never be sent.
 func (p *Peer) sendProbes(now mono.Time) {
 	for range maxProbeBurst {
-		pr, ok := p.out.est.Probe(now)
-		if !ok {
+		if p.out.est.Probe(now) == 0 {
 			return
 		}
 		if queued, ok := p.out.pace.pop(); ok {
@@ -27,7 +25,7 @@ func (p *Peer) sendProbes(now mono.Time) {
 			continue
 		}
 		l := p.findProbeLeg()
-		if l == nil || !l.sendProbePacket(pr.ID, now) {
+		if l == nil || !l.sendProbePacket(now) {
 			return
 		}
 	}
@@ -52,21 +50,21 @@ func (p *Peer) findProbeLeg() *Leg {
 // sendProbePacket sends one probe packet, and reports whether that succeeded. It prefers to
 // retransmit a recent packet, which is as large as media and which the subscriber discards as a
 // duplicate. If none is available, it sends padding.
-func (l *Leg) sendProbePacket(id bwe.ProbeID, now mono.Time) bool {
+func (l *Leg) sendProbePacket(now mono.Time) bool {
 	l.peer.out.probeCount++
 	l.peer.router.Counters.Probes++
 	for i := range int64(4) { // skip small packets, which cost the subscriber much and add little bitrate
 		seq := l.rewriter.seq.highest - (int64(l.peer.out.probeCount)+i)%32
-		if l.sendRTX(seq, 2*len(maxPadding), id, now) > 0 {
+		if l.sendRTX(seq, 2*len(maxPadding), true, now) > 0 {
 			return true
 		}
 	}
-	return l.sendPaddingProbe(id, now)
+	return l.sendPaddingProbe(now)
 }
 
 // sendPaddingProbe sends a probe packet that contains only padding (RFC 3550 §5.1), on the RTX
 // stream if there is one.
-func (l *Leg) sendPaddingProbe(id bwe.ProbeID, now mono.Time) bool {
+func (l *Leg) sendPaddingProbe(now mono.Time) bool {
 	codec, stream, ssrc, seq := l.rewriter.codecs[0], l.rtxStream, l.rtxSSRC, int64(0)
 	payloadType := codec.RTX
 	if l.rewriter.stream.Spent() || payloadType != 0 && l.rtxStream.Spent() {
@@ -88,6 +86,6 @@ func (l *Leg) sendPaddingProbe(id bwe.ProbeID, now mono.Time) bool {
 		l.peer.router.Counters.SendErrors++
 		return false
 	}
-	l.recordSent(ssrc, seq, len(hdr)+len(maxPadding), id, now)
+	l.recordSent(ssrc, seq, len(hdr)+len(maxPadding), now)
 	return true
 }

@@ -3,7 +3,6 @@ package forward
 import (
 	"github.com/sotto-edge/sotto/internal/media/rtp"
 	"github.com/sotto-edge/sotto/internal/system/mono"
-	"github.com/sotto-edge/sotto/sfu/bwe"
 	"github.com/sotto-edge/sotto/sfu/transport"
 )
 
@@ -62,7 +61,7 @@ func (l *Leg) handleNACK(wireSeq uint16, now mono.Time) {
 // the packet was sent.
 func (l *Leg) retransmit(seq int64, now mono.Time) bool {
 	r := l.peer.router
-	size := l.sendRTX(seq, 0, bwe.NoProbe, now)
+	size := l.sendRTX(seq, 0, false, now)
 	if size == 0 {
 		r.Counters.RetransmitMissed++
 		if from := l.findUnrepairableLayer(seq); from != nil {
@@ -106,7 +105,7 @@ func (l *Leg) findUnrepairableLayer(seq int64) *Layer {
 //
 // Without RTX, nothing is retransmitted. The header extensions have changed since the first
 // transmission, and SRTP must not encrypt two different packets with one packet index.
-func (l *Leg) sendRTX(seq int64, minSize int, probe bwe.ProbeID, now mono.Time) int {
+func (l *Leg) sendRTX(seq int64, minSize int, isProbe bool, now mono.Time) int {
 	r := l.peer.router
 	span := l.rewriter.seq.findSpan(seq)
 	if span == nil || span.layer == nil || l.rtxStream == nil || span.layer.ring == nil || span.layer.id != span.id || l.track == nil || l.rtxStream.Spent() {
@@ -158,8 +157,8 @@ func (l *Leg) sendRTX(seq int64, minSize int, probe bwe.ProbeID, now mono.Time) 
 		r.Counters.SendErrors++
 		return 0
 	}
-	id := l.recordSent(l.rtxSSRC, l.rtxSeq, len(hdr)+len(b), probe, now)
-	if now < l.lossyUntil && probe == bwe.NoProbe {
+	id := l.recordSent(l.rtxSSRC, l.rtxSeq, len(hdr)+len(b), now)
+	if now < l.lossyUntil && !isProbe {
 		l.watchForLoss(id, seq, now)
 	}
 	return len(hdr) + len(b)

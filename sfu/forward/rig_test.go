@@ -15,7 +15,6 @@ import (
 	"github.com/sotto-edge/sotto/internal/net/udp"
 	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/forward"
-	"github.com/sotto-edge/sotto/sfu/internal/digesttest"
 	"github.com/sotto-edge/sotto/sfu/transport"
 	"github.com/sotto-edge/sotto/sfu/transport/transporttest"
 )
@@ -67,8 +66,6 @@ type rig struct {
 	live   []*forward.Track
 	states []transport.State
 	demand []int
-
-	digest *digesttest.Digest
 }
 
 type datagram struct {
@@ -85,10 +82,6 @@ func (r *rig) Reserve(n int) []byte {
 
 func (r *rig) Commit(n int, p udp.Path) {
 	r.n++
-	r.digest.Add(uint64(r.now), uint64(p.Remote.Port()), uint64(n))
-	if b := r.buf[:n]; n >= 12 && b[0]>>6 == 2 && !rtp.IsRTCP(b) { // the fixed RTP header
-		r.digest.Add(binary.BigEndian.Uint64(b), uint64(binary.BigEndian.Uint32(b[8:])))
-	}
 	if !r.null {
 		r.sent = append(r.sent, datagram{p.Remote, slices.Clone(r.buf[:n])})
 	}
@@ -104,7 +97,7 @@ func newRigWith(t testing.TB, buffers int) *rig { return newRigSharing(t, buffer
 
 func newRigSharing(t testing.TB, buffers, historyBuffers int) *rig {
 	t.Helper()
-	r := &rig{t: t, now: mono.Time(1000 * sec), pool: pktbuf.NewPool(buffers), clients: make(map[netip.AddrPort]*client), digest: digesttest.Open(t)}
+	r := &rig{t: t, now: mono.Time(1000 * sec), pool: pktbuf.NewPool(buffers), clients: make(map[netip.AddrPort]*client)}
 	r.router = forward.New(forward.Config{Observer: r, Pool: r.pool, HistoryBuffers: historyBuffers})
 	var err error
 	r.mux, err = transport.NewMux(transport.Config{

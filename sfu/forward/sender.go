@@ -68,7 +68,7 @@ func (p *Peer) Estimate() bwe.Bitrate {
 // identify it in RFC 8888 feedback; transport-wide feedback uses the peer's current transport-wide
 // sequence number. It returns the estimator's ID for the packet, or 0 if the estimator does not
 // track it.
-func (l *Leg) recordSent(ssrc uint32, seq int64, size int, probe bwe.ProbeID, now mono.Time) (id int64) {
+func (l *Leg) recordSent(ssrc uint32, seq int64, size int, now mono.Time) (id int64) {
 	p := l.peer
 	if p.out.est == nil || l.isUnreported() {
 		return 0
@@ -77,9 +77,9 @@ func (l *Leg) recordSent(ssrc uint32, seq int64, size int, probe bwe.ProbeID, no
 		p.out.firstSentAt = now
 	}
 	if p.usesCCFB {
-		id = p.out.est.SentStream(ssrc, uint16(seq), size, probe, now)
+		id = p.out.est.SentStream(ssrc, uint16(seq), size, now)
 	} else {
-		id = p.out.est.Sent(p.transportSeq, size, probe, now)
+		id = p.out.est.Sent(p.transportSeq, size, now)
 	}
 	p.out.pace.spend(size)
 	return id

@@ -6,7 +6,6 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/media/rtp"
 	"github.com/sotto-edge/sotto/internal/system/mono"
-	"github.com/sotto-edge/sotto/sfu/bwe"
 	"github.com/sotto-edge/sotto/sfu/layer"
 	"github.com/sotto-edge/sotto/sfu/transport"
 )
@@ -92,7 +91,7 @@ func sendPadding(l *Leg, s *transport.Stream, payloadType uint8, index int64, no
 		l.peer.router.Counters.SendErrors++
 		return
 	}
-	l.recordSent(s.SSRC(), index, len(hdr)+1, bwe.NoProbe, now)
+	l.recordSent(s.SSRC(), index, len(hdr)+1, now)
 }
 
 // RestoreView sets the view of a restored leg. Unlike SetView it leaves the choice of layers alone,
