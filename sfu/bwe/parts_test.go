@@ -75,8 +75,12 @@ func TestDelayDetectorSignals(t *testing.T) {
 		queue time.Duration
 		want  usage
 	}{
-		{0, usageNormal}, {20 * ms, usageNormal}, {30 * ms, usageElevated}, {31 * ms, usageElevated},
-		{40 * ms, usageOveruse}, {200 * ms, usageSevere},
+		{0, usageNormal},
+		{20 * ms, usageNormal},
+		{30 * ms, usageElevated},
+		{31 * ms, usageElevated},
+		{40 * ms, usageOveruse},
+		{200 * ms, usageSevere},
 	} {
 		for range 10 {
 			now = now.Add(10 * ms)

@@ -31,7 +31,8 @@ type tally struct {
 }
 
 func (h *tally) RTP(*transport.Session, *pktbuf.Buf, *rtp.Header, uint64, mono.Time) { h.rtp.Add(1) }
-func (*tally) ReceiveTrunk(*udp.Datagram, mono.Time) bool                            { return false }
+
+func (*tally) ReceiveTrunk(*udp.Datagram, mono.Time) bool { return false }
 
 func (h *tally) RTCP(*transport.Session, []byte, mono.Time) {}
 func (h *tally) State(_ *transport.Session, st transport.State, _ mono.Time) {
