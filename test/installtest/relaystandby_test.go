@@ -56,7 +56,11 @@ func TestRelayStandby(t *testing.T) {
 
 	cutPower(relay)
 	standby.await("sotto-turn ctl turn list", clients[0].Relayed.String())
-	standby.run("sotto-turn ctl turn remove-relay relay1")
+	standby.run("sotto-turn ctl turn remove-relay relay1; sotto-turn setup invite --floating-address 198.18.1.102 > /dev/null")
+	standby.await("ip address", "198.18.1.102")
+	if log := standby.run("journalctl -u sotto-turn-keepalived | grep 'relay_100) Entering'"); strings.Count(log, "MASTER") != 1 || !strings.HasSuffix(log, "MASTER STATE") {
+		t.Errorf("a further invitation has made the standby give up an address:\n%s", log)
+	}
 	other.run("sotto-turn setup undo; test ! -e /etc/sotto-turn-keepalived")
 	standby.await("sotto-turn ctl turn list", clients[1].Relayed.String())
 	standby.await(status, first+" has no standby", second+" has no standby")

@@ -366,10 +366,13 @@ func TestOneStandbyForTwoRelays(t *testing.T) {
 	Exchange(fresh, p.dial("udp", floating, "dan").Allocate(UDP))
 }
 
-// A browser that calls over IPv6 is relayed from IPv4, so both addresses must move.
-func TestTakeoverOfTwoFamilies(t *testing.T) {
+// A browser that calls over IPv6 is relayed from IPv4, so both addresses must move. The isolated relay keeps
+// them too, and must yield to the one that has served the clients.
+func TestKeepalivedAfterIsolationWithTwoFamilies(t *testing.T) {
+	suite.Require(t, suite.TURN)
 	const floatingIPv6 = "2001:db8::100"
-	p := newPair(t, "turn.floating_address", floatingIP+" "+floatingIPv6)
+	const address = "[" + floatingIPv6 + "]:3478"
+	p := newSingle(t, "turn.floating_address", floatingIP+" "+floatingIPv6)
 	p.Router.IP("addr add 2001:db8::1/64 dev inside nodad")
 	p.Router.IP("addr add 2001:db8:1::1/64 dev outside nodad")
 	p.Clients.IP("addr add 2001:db8:1::2/64 dev eth0 nodad")
@@ -378,15 +381,33 @@ func TestTakeoverOfTwoFamilies(t *testing.T) {
 		r.Namespace.IP(fmt.Sprintf("addr add 2001:db8::%d/64 dev eth0 nodad", i+2))
 		r.Namespace.IP("-6 route add default via 2001:db8::1")
 	}
-	p.active.TakeAddress(floatingIPv6)
-	p.active.Process.AwaitOutput(t, `address=[`+floatingIPv6+`]:3478`)
-	c := p.startCall("udp", "["+floatingIPv6+"]:3478", "ann")
-	expectRelayedAt(t, c.Client, floatingIP)
+	p.active.StartKeepalived()
+	p.active.Process.AwaitOutput(t, "address="+address)
+	p.standby.Join(p.active.Invite())
+	p.standby.Start()
+	p.standby.StartKeepalived()
+	p.active.AwaitProblems()
+	if route := p.Run(p.active.Namespace, "ip", "route", "get", "2001:db8::101"); strings.Contains(route, floatingIPv6) {
+		t.Errorf("the floating address is the machine's own source: %s", route)
+	}
+	early := p.startCall("udp", address, "ann")
+	expectRelayedAt(t, early.Client, floatingIP)
 	p.awaitSaved(p.active)
-	p.active.PowerOff()
-	p.standby.TakeAddress(floatingIP)
-	p.standby.TakeAddress(floatingIPv6)
-	c.awaitFlow()
+
+	p.active.SetConnected(false)
+	early.awaitFlow()
+	late := p.startCall("udp", address, "bob")
+	must.WaitFor(t, "the isolated relay to lower its priority", func() bool {
+		return strings.Contains(p.active.Keepalived.Output(), "from 150 to 50")
+	})
+	p.active.SetConnected(true)
+	must.WaitFor(t, "the isolated relay to yield", func() bool { return !p.active.HasAddress(floatingIP) })
+	p.active.AwaitAddress(floatingIPv6)
+	awaitUsers(t, p.standby)
+	for _, c := range []*call{early, late} {
+		c.awaitFlow()
+		c.Expect(0, stun.MethodRefresh)
+	}
 }
 
 func TestKernelEngineOnALaterInterface(t *testing.T) {

@@ -60,7 +60,7 @@ func (r *Replicator) CheckPreference(local netip.Addr) error {
 		holders++
 	}
 	switch {
-	case own.Held && sharers == 0 && !r.isActive():
+	case own.Held && sharers == 0 && len(r.cfg.ListPeers()) > 0 && !r.isActive():
 		// Both sides of a partition may have the address. When it heals, the side that clients reach must win.
 		return errors.New("neither clients nor another relay reach this one")
 	case own.Held:
