@@ -150,9 +150,6 @@ func (n *network) refresh(server *turn.Server, local []netip.Prefix, machineChan
 	}
 	if !slices.Equal(a.Floating, n.applied.Floating) {
 		n.log.Info("TURN floating addresses changed", "held", a.Floating)
-		if err := n.listeners.engine.AttachAt(hostaddr.ListLocal(a.Floating)); err != nil {
-			n.log.Warn("TURN kernel offload is unavailable on a floating address", "err", err)
-		}
 	}
 	if !reflect.DeepEqual(a, n.applied) || n.issued != n.hasIssuedCertificate() {
 		n.apply(server, a, local)

@@ -63,6 +63,15 @@ func newPair(t *testing.T, settings ...any) *pair {
 	return p
 }
 
+// newPairWithEngine sets the engine on both relays, because a join does not copy it.
+func newPairWithEngine(t *testing.T, engine string) *pair {
+	p := newPair(t, "turn.engine", engine)
+	p.standby.Process.Kill()
+	p.standby.Configure("turn.engine", engine)
+	p.standby.Start()
+	return p
+}
+
 func (p *pair) dial(network, address, user string) *Client {
 	var conn net.Conn
 	var err error
@@ -178,10 +187,7 @@ func TestTakeoverAndFailback(t *testing.T) {
 	t.Parallel()
 	for _, engine := range []string{"tcx", "batch", "off"} {
 		t.Run(engine, func(t *testing.T) {
-			p := newPair(t, "turn.engine", engine)
-			p.standby.Process.Kill()
-			p.standby.Configure("turn.engine", engine)
-			p.standby.Start()
+			p := newPairWithEngine(t, engine)
 			c, released := p.startCall("udp", floating, "ann"), p.startCall("udp", floating, "bob")
 			c.awaitFlow()
 			p.awaitSaved(p.active)
@@ -410,18 +416,22 @@ func TestKeepalivedAfterIsolationWithTwoFamilies(t *testing.T) {
 	}
 }
 
+// The address arrives on a new interface, and before the route to the clients.
 func TestKernelEngineOnALaterInterface(t *testing.T) {
 	suite.Require(t, suite.TURN)
-	const laterIP = "198.18.3.2"
-	p := newSingle(t, "turn.engine", "tcx", "turn.floating_address", laterIP)
-	netlab.Join(netlab.End{Namespace: p.active.Namespace, Device: "eth1", Addresses: []string{laterIP + "/24"}},
+	p := newPairWithEngine(t, "tcx")
+	c := p.startCall("udp", floating, "ann")
+	p.awaitSaved(p.active)
+	p.active.PowerOff()
+	p.standby.Namespace.IP("route del default")
+	netlab.Join(netlab.End{Namespace: p.standby.Namespace, Device: "eth1", Addresses: []string{"198.18.3.2/24", floatingIP + "/32"}},
 		netlab.End{Namespace: p.Router, Device: "later", Addresses: []string{"198.18.3.1/24"}})
-	p.active.Namespace.IP("route replace default via 198.18.3.1")
-	p.active.Process.AwaitOutput(t, "address="+laterIP+":3478")
-	c := p.startCall("udp", laterIP+":3478", "ann")
+	awaitMetric(t, p.standby, "sotto_turn_flows 1")
+	p.Router.IP("route add " + floatingIP + " via 198.18.3.2")
+	p.standby.Namespace.IP("route add default via 198.18.3.1")
 	must.WaitFor(t, "a packet in the kernel", func() bool {
 		c.awaitFlow()
-		_, page := p.active.FetchPage("/metrics")
+		_, page := p.standby.FetchPage("/metrics")
 		return regexp.MustCompile(`verdict="relayed-up"} [1-9]`).MatchString(page)
 	})
 }

@@ -75,25 +75,16 @@ func (s *Selection) openKernel(cfg Config) {
 		s.Degraded = capability.ExplainEBPFError(err)
 		return
 	}
-	if s.Interfaces, s.Degraded = attachByAddress(k, cfg, true); len(s.Interfaces) > 0 {
+	if s.Interfaces, s.Degraded = attachByAddress(k, cfg); len(s.Interfaces) > 0 {
 		s.Kernel = k
 		return
 	}
 	s.Degraded = errors.Join(s.Degraded, k.Close())
 }
 
-// AttachAt attaches the kernel engine, if there is one, to the interfaces of addresses that have appeared.
-func (s Selection) AttachAt(addresses []netip.Addr) error {
-	if s.Kernel == nil || len(addresses) == 0 {
-		return nil
-	}
-	_, err := attachByAddress(s.Kernel, Config{Addresses: addresses}, false)
-	return err
-}
-
 // attachByAddress attaches the kernel engine to the interfaces that have one of the addresses. It
 // returns their names, and the errors of those that failed.
-func attachByAddress(k *relay.Kernel, cfg Config, orLoopback bool) (attached []string, err error) {
+func attachByAddress(k *relay.Kernel, cfg Config) (attached []string, err error) {
 	all, err := net.Interfaces()
 	if err != nil {
 		return nil, fmt.Errorf("relay: list network interfaces: %w", err)
@@ -109,7 +100,7 @@ func attachByAddress(k *relay.Kernel, cfg Config, orLoopback bool) (attached []s
 		}) {
 			continue
 		}
-		if i.Flags&net.FlagLoopback != 0 && (len(attached) > 0 || !orLoopback) {
+		if i.Flags&net.FlagLoopback != 0 && len(attached) > 0 {
 			continue // loopback is used only if there is no other interface
 		}
 		if err := k.Attach(i.Index); err != nil {

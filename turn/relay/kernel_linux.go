@@ -134,7 +134,11 @@ func (e *Kernel) Add(f Flow) error {
 		return fmt.Errorf("%w: %w", ErrUnsupported, err)
 	}
 	p := &placed{slot: slot, unverified: nat != nil}
-	if err := e.place(f, p); err != nil {
+	if err := e.place(f, p); errors.Is(err, unix.ENETUNREACH) {
+		// A replay follows an address at once, and its routes may come later. A change of them places the flow.
+		p.stranded = true
+		e.stats.Losses++
+	} else if err != nil {
 		e.free = append(e.free, slot)
 		return fmt.Errorf("%w: %w", ErrUnsupported, err)
 	}

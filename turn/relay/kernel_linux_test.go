@@ -274,15 +274,13 @@ func TestTCXLeavesToTheServer(t *testing.T) { inKernel(t, testLeavesToTheServer)
 func testLeavesToTheServer(t *testing.T, l *lab) {
 	good := flow(false)
 	for name, change := range map[string]func(*Flow){
-		"peer of the other family":  func(f *Flow) { f.Relayed, f.Peer = flow(true).Relayed, flow(true).Peer },
-		"peer on this machine":      func(f *Flow) { f.Peer = netip.MustParseAddrPort("198.18.1.1:9") },
-		"peer nowhere":              func(f *Flow) { f.Peer = netip.MustParseAddrPort("198.19.0.1:9") },
-		"peer is a broadcast":       func(f *Flow) { f.Peer = netip.MustParseAddrPort("198.18.2.255:9") },
-		"peer is multicast":         func(f *Flow) { f.Peer = netip.MustParseAddrPort("224.0.0.5:9") },
-		"loopback":                  func(f *Flow) { f.Peer = netip.MustParseAddrPort("127.0.0.1:9") },
-		"relayed address elsewhere": func(f *Flow) { f.Relayed = netip.MustParseAddrPort("198.19.7.7:9") },
-		"server unspecified":        func(f *Flow) { f.Server = netip.MustParseAddrPort("0.0.0.0:3478") },
-		"nothing":                   func(f *Flow) { *f = Flow{} },
+		"peer of the other family": func(f *Flow) { f.Relayed, f.Peer = flow(true).Relayed, flow(true).Peer },
+		"peer on this machine":     func(f *Flow) { f.Peer = netip.MustParseAddrPort("198.18.1.1:9") },
+		"peer is a broadcast":      func(f *Flow) { f.Peer = netip.MustParseAddrPort("198.18.2.255:9") },
+		"peer is multicast":        func(f *Flow) { f.Peer = netip.MustParseAddrPort("224.0.0.5:9") },
+		"loopback":                 func(f *Flow) { f.Peer = netip.MustParseAddrPort("127.0.0.1:9") },
+		"server unspecified":       func(f *Flow) { f.Server = netip.MustParseAddrPort("0.0.0.0:3478") },
+		"nothing":                  func(f *Flow) { *f = Flow{} },
 	} {
 		f := good
 		change(&f)
@@ -290,6 +288,16 @@ func testLeavesToTheServer(t *testing.T, l *lab) {
 			if err := l.engine.Add(f); !errors.Is(err, ErrUnsupported) {
 				t.Errorf("%s: %v", name, err)
 			}
+		})
+	}
+	noRoute, noAddress := good, good
+	noRoute.Peer, noAddress.Relayed = netip.MustParseAddrPort("198.19.0.1:9"), netip.MustParseAddrPort("198.19.7.7:9")
+	for _, f := range []Flow{noRoute, noAddress} {
+		l.server.Do(func() {
+			if err := l.engine.Add(f); err != nil || l.engine.Stats().Stranded != 1 {
+				t.Errorf("%+v does not wait for its route: %v", f, err)
+			}
+			l.engine.Remove(f)
 		})
 	}
 	for i := range 9 {
