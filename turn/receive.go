@@ -89,6 +89,9 @@ func (s *Server) serveRequest(m *stun.Message, raw []byte, from *source) []byte 
 	}
 	r, challenge := s.authenticate(m, raw, *from, held)
 	if r == nil {
+		if s.wasInterrupted(m.Type.Method(), from, held) { // expired credentials need their allocation
+			return nil
+		}
 		return challenge
 	}
 	s.limiter.refund(*from, held)
@@ -98,6 +101,9 @@ func (s *Server) serveRequest(m *stun.Message, raw []byte, from *source) []byte 
 		res = s.execute(r)
 	}
 	if res.code != 0 {
+		if s.wasInterrupted(r.method, from, held) {
+			return nil
+		}
 		s.logErrorResponse(r, res.code)
 	}
 	out := r.encodeResponse(&res)

@@ -17,9 +17,24 @@ import (
 
 // replayHeld replays the held records whose addresses the server has.
 func (s *Server) replayHeld() {
-	if store := s.cfg.Records; store != nil {
-		s.replay(store.ListHeld())
+	store := s.cfg.Records
+	if store == nil {
+		return
 	}
+	s.replay(store.ListHeld())
+	if len(s.network.topology.Load().sockets) == 0 {
+		return // the server is starting
+	}
+	left := len(selectReplayable(store.ListHeld(), time.Now()))
+	if left > 0 && left != s.loggedHeld {
+		s.log.Info("TURN allocations wait for their addresses", "held", left)
+	}
+	s.loggedHeld = left
+}
+
+// selectReplayable removes the records that have expired, or whose clients do not use UDP.
+func selectReplayable(held []*records.Record, now time.Time) []*records.Record {
+	return slices.DeleteFunc(held, func(r *records.Record) bool { return !r.Expires.After(now) || !r.Path.Client.IsValid() })
 }
 
 // applyMerged follows the records of a peer. It takes the lock.
@@ -60,25 +75,37 @@ func (s *Server) dropLostAddresses(before, after *topology) {
 	s.flows.finishTasks()
 }
 
-// awaitsReplay reports whether a client's allocation is about to be replayed. Its request is then dropped,
+// awaitsReplay reports whether a client's allocation may still be replayed. Its request is then dropped,
 // because the client would retransmit that, but give up after an error. It needs no lock.
 func (s *Server) awaitsReplay(method stun.Method, from *source) bool {
 	store := s.cfg.Records
-	if store == nil || from.transport != UDP || method == stun.MethodBinding {
+	switch {
+	case store == nil || from.transport != UDP || method == stun.MethodBinding:
+		return false
+	case method != methodAllocate && s.table.get(from.fiveTuple) == nil:
+		return store.IsExpecting() || store.HoldsPath(from.describePath()) // an address may arrive before its records
+	}
+	return s.replaying.Load() && store.HoldsPath(from.describePath())
+}
+
+// wasInterrupted reports whether a request may have failed only because its allocation was handed to the
+// store, or replayed, after the request had found held. It needs no lock.
+func (s *Server) wasInterrupted(method stun.Method, from *source, held *allocation) bool {
+	store := s.cfg.Records
+	if store == nil || from.transport != UDP || method == methodAllocate {
 		return false
 	}
-	if method != methodAllocate && store.IsExpecting() && s.table.get(from.fiveTuple) == nil {
-		return true // the address may have arrived before the records
+	waiting := store.HoldsPath(from.describePath()) // first, because a record leaves the store after its replay
+	if now := s.table.get(from.fiveTuple); now != nil {
+		return now != held
 	}
-	// A request may arrive at an address before SetAddresses has named it.
-	early := method != methodAllocate && !s.network.topology.Load().hasAddress(from.calledAddress()) && s.table.get(from.fiveTuple) == nil
-	return (early || s.replaying.Load()) && store.HoldsPath(from.describePath())
+	return waiting
 }
 
 // replay rebuilds the allocations of those records whose addresses the server has, and leaves the others.
 func (s *Server) replay(held []*records.Record) {
 	start, t := time.Now(), s.network.topology.Load()
-	held = slices.DeleteFunc(held, func(r *records.Record) bool { return !r.Expires.After(start) || !r.Path.Client.IsValid() })
+	held = selectReplayable(held, start)
 	if s.isClosing() || !slices.ContainsFunc(held, t.canReplay) {
 		return
 	}

@@ -36,6 +36,7 @@ type Server struct {
 	// replayLock orders replays, terminations and changes of the addresses. It is taken before control.
 	replayLock sync.Mutex
 	replaying  atomic.Bool
+	loggedHeld int // how many records the last replayHeld has left
 
 	// control makes each change of pion/turn and the table one step. It is taken before the locks below,
 	// and never to relay a datagram.

@@ -43,7 +43,7 @@ type Store struct {
 
 	mu            sync.Mutex
 	held          map[string]*Record
-	heldPaths     map[Path]int
+	heldPaths     map[Path][]*Record
 	ends          map[string]end
 	position      uint64 // counts the changes
 	terminatedAt  uint64 // the position of the last termination
@@ -53,7 +53,7 @@ type Store struct {
 // Open loads the file, and keeps it up to date until [Store.Close]. It cannot fail: what it cannot read is
 // skipped, and [Store.Err] reports what it cannot write.
 func Open(cfg Config) *Store {
-	s := &Store{owner: cfg.Owner, skipped: map[Reason]*atomic.Uint64{}, held: map[string]*Record{}, heldPaths: map[Path]int{}, ends: map[string]end{}}
+	s := &Store{owner: cfg.Owner, skipped: map[Reason]*atomic.Uint64{}, held: map[string]*Record{}, heldPaths: map[Path][]*Record{}, ends: map[string]end{}}
 	for _, reason := range Reasons {
 		s.skipped[reason] = new(atomic.Uint64)
 	}
@@ -181,7 +181,11 @@ func (s *Store) merge(r *Record) bool {
 	}
 	s.removeHeld(r.ID)
 	s.held[r.ID] = r
-	s.heldPaths[r.Path]++
+	for _, p := range [...]Path{r.Path, r.Next} {
+		if p.Client.IsValid() {
+			s.heldPaths[p] = append(s.heldPaths[p], r)
+		}
+	}
 	s.publish(r.ID)
 	return true
 }
@@ -193,11 +197,15 @@ func (s *Store) removeHeld(id string) {
 		return
 	}
 	delete(s.held, id)
-	if s.heldPaths[r.Path]--; s.heldPaths[r.Path] == 0 {
-		delete(s.heldPaths, r.Path)
+	for _, p := range [...]Path{r.Path, r.Next} {
+		if rest := slices.DeleteFunc(s.heldPaths[p], func(other *Record) bool { return other == r }); len(rest) > 0 {
+			s.heldPaths[p] = rest
+		} else {
+			delete(s.heldPaths, p)
+		}
 	}
 	if len(s.held) == 0 { // a map does not shrink
-		s.held, s.heldPaths = map[string]*Record{}, map[Path]int{}
+		s.held, s.heldPaths = map[string]*Record{}, map[Path][]*Record{}
 	}
 }
 
@@ -239,11 +247,11 @@ func (s *Store) ListHeld() []*Record {
 	return slices.Collect(maps.Values(s.held))
 }
 
-// HoldsPath reports whether a held record has a 5-tuple.
+// HoldsPath reports whether a held record that has not expired has a 5-tuple, or is moving to it.
 func (s *Store) HoldsPath(p Path) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.heldPaths[p] > 0
+	return slices.ContainsFunc(s.heldPaths[p], func(r *Record) bool { return r.Expires.After(time.Now()) })
 }
 
 // Release stops holding a record, because the server has its allocation. A newer record stays.

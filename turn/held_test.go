@@ -1,0 +1,82 @@
+package turn
+
+import (
+	"log/slog"
+	"net/netip"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/net/stun"
+	"github.com/sotto-edge/sotto/turn/auth"
+)
+
+// sendRefresh returns the response to a Refresh request with valid credentials.
+func (s *savingServer) sendRefresh(from source) []byte {
+	realm := s.realms[0]
+	issued, _ := realm.Auth.Issue("alice", time.Now().Add(time.Hour))
+	m := newMessage(stun.NewType(methodRefresh, stun.ClassRequest), stun.TxID{1}).add(stun.AttrUsername, []byte(issued.Username))
+	m = m.add(stun.AttrRealm, []byte(realm.name)).add(stun.AttrNonce, []byte(realm.nonces.New(time.Now())))
+	return s.receive(auth.NewKey(issued.Username, realm.name, issued.Password, auth.MD5).Seal(m, auth.SHA1Integrity), &from)
+}
+
+func isErrorResponse(b []byte) bool {
+	var m stun.Message
+	return m.Parse(b) == nil && m.Type.Class() == stun.ClassError
+}
+
+func TestClientOfHeldRecordGetsNoError(t *testing.T) {
+	for title, lacking := range map[string]Addresses{
+		"relayed address": {Relay4: testListener.Addr(), Local: []netip.Addr{testListener.Addr()}},
+		"public address":  {Relay4: testListener.Addr(), Relay6: testRelay6, Public6: netip.MustParseAddr("2001:db8::2")},
+	} {
+		t.Run(title, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				var log strings.Builder
+				active, s := startSaving(t, "", false, nil), startSaving(t, "", true, func(c *Config) { c.Log = slog.New(slog.NewTextHandler(&log, nil)) })
+				active.expect(0, active.findClient(1, 1), methodAllocate, maxLifetime, request{family: familyIPv6})
+				active.expect(0, active.findClient(1, 1), methodRefresh, defaultLifetime, request{})
+				active.sendSnapshot(s)
+				s.SetAddresses(lacking)
+				if s.HasAllocations() || s.sendRefresh(s.findClient(1, 1)) != nil {
+					t.Error("the client of a held record gets a response")
+				}
+				if synctest.Wait(); !strings.Contains(log.String(), "held=1") {
+					t.Errorf("the log does not count the held record:\n%s", &log)
+				}
+				if !isErrorResponse(s.sendRefresh(s.findClient(1, 2))) {
+					t.Error("another client gets no error")
+				}
+				if time.Sleep(defaultLifetime); !isErrorResponse(s.sendRefresh(s.findClient(1, 1))) {
+					t.Error("the client of an expired record gets no error")
+				}
+			})
+		})
+	}
+}
+
+func TestSupersededAllocationGetsNoError(t *testing.T) {
+	s := startSaving(t, "", false, func(c *Config) { c.Limits.SourceRequests, c.Limits.Requests = 1e9, 1e9 })
+	c := s.findClient(1, 1)
+	s.expect(0, c, methodAllocate, defaultLifetime, request{})
+	id, done := s.Allocations()[0].ID, make(chan struct{})
+	go func() {
+		defer close(done)
+		for range 2000 {
+			newer := recordSource{s.Server}.MakeRecord(id)
+			newer.Revision = s.store.NextRevision() + uint64(time.Hour)
+			s.store.Put(newer)
+			s.applyMerged([]string{id})
+		}
+	}()
+	failed := 0
+	for !isDone(done) {
+		if isErrorResponse(s.sendRefresh(c)) {
+			failed++
+		}
+	}
+	if failed > 0 {
+		t.Errorf("%d requests have failed", failed)
+	}
+}
