@@ -63,8 +63,8 @@ const (
 	quotaPatience  = 4
 	urgentDemand   = 1.2 // needs none
 
-	// excuseInterval is the least number of samples between two excuses that no reduction accompanies.
-	excuseInterval = 25
+	// ignoreInterval is the least number of samples after which the estimators ignore the uplink's queue again, unless video is reduced.
+	ignoreInterval = 25
 
 	// frameOverhead is the size of the Ethernet, IPv4 and UDP headers.
 	frameOverhead = 42
@@ -104,7 +104,7 @@ type sharedResources struct {
 	processMeter  cpuquota.ProcessMeter
 	quotaMeter    cpuquota.Meter
 	uplinkMeter   *uplink.Meter
-	excuseIn      int // samples
+	ignoreIn      int // samples
 }
 
 func newSharedResources(uplinkRate int64, base governor) sharedResources {
@@ -158,16 +158,16 @@ func measureMediaShare(u cpuquota.Usage, shards []loadSample) (media float64, ov
 
 // governUplink reports whether the bandwidth estimators should ignore the uplink's queue. Otherwise they
 // would take video from all meetings alike, and hide the overload.
-func (r *sharedResources) governUplink(u uplink.Usage) (excuse bool) {
+func (r *sharedResources) governUplink(u uplink.Usage) (ignore bool) {
 	if u.Rate > 0 {
 		r.uplink.limit = fmt.Sprintf("%s, %g Mbit/s", u.Device, math.Round(u.Rate/1e5)/10)
 	}
 	r.uplink.addSample(u.Share, u.MediaShare, u.Full)
-	r.excuseIn = max(0, r.excuseIn-1)
-	if excuse = r.uplink.reduced || r.excuseIn == 0 && (u.Full || r.uplink.saturatedSamples == 1); excuse {
-		r.excuseIn = excuseInterval
+	r.ignoreIn = max(0, r.ignoreIn-1)
+	if ignore = r.uplink.reduced || r.ignoreIn == 0 && (u.Full || r.uplink.saturatedSamples == 1); ignore {
+		r.ignoreIn = ignoreInterval
 	}
-	return excuse
+	return ignore
 }
 
 // govern measures the resources, unless the node is idle. A standby is not: a takeover can fill its uplink at once.
@@ -181,7 +181,7 @@ func (r *sharedResources) govern(n *Node, shards []loadSample, idle bool) {
 	r.governQuota(r.quotaMeter.Measure(time.Now()), shards)
 	if r.governUplink(r.uplinkMeter.Measure(time.Now(), countOfferedMedia(n))) || r.quota.reduced || r.process.reduced {
 		for _, s := range n.shards {
-			s.post(s.router.ExcuseCongestion)
+			s.post(s.router.IgnoreLocalCongestion)
 		}
 	}
 }

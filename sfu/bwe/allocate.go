@@ -31,20 +31,20 @@ type Allocation struct {
 
 // The margins keep a fluctuating estimate from switching layers back and forth (TestNoFlapping).
 const (
-	upMargin   = 1.12 // an upgrade needs this multiple of the resulting bitrate
-	downMargin = 1.03 // a downgrade leaves this much headroom, so that the next one does not follow at once
-	keepMargin = 0.95 // the current choice stays while the budget covers this fraction of it
-	unfair     = 2    // a stream gives up bitrate only if it stays better off than the taker by this factor
-	bigEnough  = 0.7  // a candidate with this fraction of the displayed pixels makes larger ones useless
-	maxStreams = 512  // further video streams get nothing
+	upMargin     = 1.12 // an upgrade needs this multiple of the resulting bitrate
+	downMargin   = 1.03 // a downgrade leaves this much headroom, so that the next one does not follow at once
+	keepMargin   = 0.95 // the current choice stays while the budget covers this fraction of it
+	minRankRatio = 2    // a stream gives bitrate to another only if its rank stays this many times the other's
+	bigEnough    = 0.7  // a candidate with this fraction of the displayed pixels makes larger ones useless
+	maxStreams   = 512  // video at this index or beyond gets nothing; audio streams take up indices too
 )
 
 // Allocate chooses a candidate for each stream within the budget, or -1 for none, and writes the choices to out,
 // which is as long as streams. It is a pure function of its arguments.
 //
-// Audio comes first, whatever it costs. Then each visible video gets its lowest candidate, and a screen share its
-// best. The rest goes step by step to the video with the fewest bits per displayed pixel. The budget is divided
-// anew only if the current choice no longer fits or is very unfair. Otherwise there are only upgrades.
+// Audio comes first, whatever it costs. While the budget lasts, each visible video then gets its lowest candidate, and
+// a screen share its best. The rest goes step by step to the video with the fewest bits per displayed pixel. The budget is
+// divided anew only if the current choice no longer fits or isFairer prefers the new one. Otherwise there are only upgrades.
 func Allocate(budget Bitrate, streams []Stream, out []int) Allocation {
 	var audio, current Bitrate
 	for i := range streams {
@@ -111,9 +111,9 @@ func isFairer(streams []Stream, fresh, current []int) bool {
 		}
 	}
 	if giver < 0 { // the giver would get nothing, which only a much larger video without a picture justifies
-		return taker < unfair*giver
+		return taker < minRankRatio*giver
 	}
-	return !math.IsInf(giver, 1) && unfair*taker < giver
+	return !math.IsInf(giver, 1) && minRankRatio*taker < giver
 }
 
 func sumAllocation(audio Bitrate, streams []Stream, choice []int) Allocation {
@@ -150,7 +150,7 @@ func (s *Stream) computeRank(c int) float64 {
 		weight *= 4
 	}
 	if s.Screen {
-		weight *= 1e12
+		weight *= 1e12 // outweighs any difference in bitrate and size, so that screens precede cameras (TestAllocate)
 	}
 	if c < 0 {
 		return -weight

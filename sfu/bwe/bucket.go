@@ -7,10 +7,11 @@ import (
 )
 
 const (
-	// A probe was misleading if severe congestion takes the target below misledShare of its bitrate within probation.
-	probation   = 5 * time.Second
-	misledShare = 0.7
-	// The bounds of a long probe. A bucket of any size refills only between two probes, so twice that time empties it.
+	// A probe was misleading if severe congestion takes the target below misleadingTargetRatio times its bitrate within probation.
+	probation             = 5 * time.Second
+	misleadingTargetRatio = 0.7
+	// The bounds of a long probe. However large a bucket is, it regains only longProbeRetry of its rate between two
+	// probes. A probe at 1.5 times that rate or more uses those tokens up within twice that time.
 	minLongProbe      = 500 * time.Millisecond
 	maxFirstLongProbe = 3 * time.Second
 	maxLongProbe      = 2 * longProbeRetry
@@ -26,9 +27,9 @@ const (
 type bucketDetector struct {
 	passedRate     Bitrate // of the last probe that passed; 0 once it has proved misleading
 	passedAt       mono.Time
-	failedRate     Bitrate // of the last misleading probe
+	failedRate     Bitrate // of the last misleading probe; recordPolicer raises it to twice a policer's limit
 	failedAt       mono.Time
-	probeTime      time.Duration // of long probes; it doubles each time one is misleading too
+	probeTime      time.Duration // of long probes; it at least doubles each time one is misleading too
 	received, lost int           // bytes of the current probe as of the previous feedback packet
 }
 
@@ -42,18 +43,18 @@ func (b *bucketDetector) isOnProbation(now mono.Time) bool {
 	return b.passedRate > 0 && now.Sub(b.passedAt) < probation+b.probeTime
 }
 
-// checkOverload reviews the last probe if the target was just decreased for a queue that is deep or overflows.
+// checkOverload lengthens the probes if a deep or overflowing queue has just taken the target far below the last one.
 // Milder congestion does not count: it is how a flow gains its share of a shared link.
 func (b *bucketDetector) checkOverload(o *observation, target Bitrate, state rateState, decreasedAt mono.Time) {
 	decreased := state == stateDrain || state != stateCompete && o.now.Sub(decreasedAt) < 2*o.responseTime()
 	if decreased && (o.latest > deepQueue || o.hasFreshLoss() && o.loss > lossyFraction) {
-		b.reviewProbe(target, o.now)
+		b.lengthenProbesIfMisled(target, o.now)
 	}
 }
 
-// reviewProbe lengthens the probes if a decrease to target shows that the last one was misleading.
-func (b *bucketDetector) reviewProbe(target Bitrate, now mono.Time) {
-	if !b.isOnProbation(now) || target >= misledShare*b.passedRate {
+// lengthenProbesIfMisled marks the last probe as misleading if it is on probation and target is far below its bitrate.
+func (b *bucketDetector) lengthenProbesIfMisled(target Bitrate, now mono.Time) {
+	if !b.isOnProbation(now) || target >= misleadingTargetRatio*b.passedRate {
 		return
 	}
 	limit := maxLongProbe
@@ -64,9 +65,9 @@ func (b *bucketDetector) reviewProbe(target Bitrate, now mono.Time) {
 	b.probeTime = min(max(2*b.probeTime, b.probeTime+2*now.Sub(b.passedAt), minLongProbe), limit)
 }
 
-// recordPolicer takes a limit that drops packets without a queue, which only a token bucket does.
+// recordPolicer makes the probes long, because a limit that drops packets without queuing them is a token bucket.
 func (b *bucketDetector) recordPolicer(target, limit Bitrate, now mono.Time) {
-	b.reviewProbe(target, now)
+	b.lengthenProbesIfMisled(target, now)
 	b.passedRate, b.failedRate, b.failedAt, b.probeTime = 0, max(b.failedRate, 2*limit), now, max(b.probeTime, maxFirstLongProbe)
 }
 

@@ -34,7 +34,7 @@ const (
 	packetSize = 1200
 	// pacingFactor is the pacing rate as a multiple of the target (libwebrtc, goog_cc_network_control.cc).
 	pacingFactor = 2.5
-	// congestedPacingFactor replaces it after congestion, so that the pacer's backlog builds no new queue (TestGreedyRival).
+	// congestedPacingFactor replaces it in stateCompete and for drainPacingTime, so that the pacer's backlog builds no new queue (TestGreedyRival).
 	congestedPacingFactor = 1.2
 	// inheritedFeedbacks is how many feedback packets it takes to measure a bitrate: about half a second.
 	inheritedFeedbacks = 5
@@ -166,12 +166,12 @@ func (e *Estimator) isPathClear() bool {
 	if e.timing.count > 0 && e.now.Sub(e.history.lastSentAt(e.now)) > idleTime {
 		return true // an idle path yields no feedback that could clear old signs of congestion (TestOnlyVideoResumesAfterCongestion)
 	}
-	return !e.rate.isCongested() && !e.monitor.timedOut && e.delay.queue() < e.delay.threshold() &&
+	return !e.rate.isDrainingOrCompeting() && !e.monitor.timedOut && e.delay.queue() < e.delay.threshold() &&
 		!e.loss.isOnTrial() && e.lost.measure(e.now) <= e.loss.tolerance()
 }
 
-// SetFloor sets the bitrate of the audio and the lowest video layers. The target stays at or above it
-// while another flow fills the queue, because sending less would not drain that queue.
+// SetFloor sets the bitrate of the audio and the lowest video layers. Sending less would not drain another flow's queue, so
+// decreases stop there, unless it far exceeds what the path has sustained or, beside such a flow, loss is above 30 %.
 func (e *Estimator) SetFloor(rate Bitrate) { e.rate.floor = upMargin * rate }
 
 // Target returns the total bitrate that may be sent.
@@ -182,15 +182,15 @@ func (e *Estimator) PacingRate() Bitrate {
 	switch target := e.rate.target; {
 	case e.probe.isLong():
 		return max(pacingFactor*target, 1.5*e.probe.cluster.rate).Floor() // the probe must leave room for media (TestOversizedVideoStaysPausedBehindShaper)
-	case e.rate.isCongested() || e.rate.drain.startedAt != 0 && e.now.Sub(e.rate.drain.startedAt) < drainPacingTime:
+	case e.rate.isDrainingOrCompeting() || e.rate.drain.startedAt != 0 && e.now.Sub(e.rate.drain.startedAt) < drainPacingTime:
 		return (congestedPacingFactor * target).Floor()
 	default:
 		return (pacingFactor * target).Floor()
 	}
 }
 
-// Congested reports whether video must wait: a queue is draining, or feedback is incomplete or overdue.
-func (e *Estimator) Congested() bool {
+// ShouldPauseVideo reports whether video must wait: for the first maxDrainPause of a drain, or for incomplete or overdue feedback.
+func (e *Estimator) ShouldPauseVideo() bool {
 	return e.Draining() && e.now.Sub(e.rate.drain.startedAt) < maxDrainPause || e.monitor.paused || e.monitor.timedOut
 }
 

@@ -107,7 +107,7 @@ func (c *call) step() {
 		c.fbAt = c.fbAt.Add(c.interval)
 		c.feedback()
 	}
-	if held := c.est.Congested(); held != c.wasHeld {
+	if held := c.est.ShouldPauseVideo(); held != c.wasHeld {
 		c.wasHeld = held
 		if held {
 			c.heldSince = now
@@ -138,7 +138,7 @@ func (c *call) frame(times float64) {
 
 func (c *call) pace() {
 	c.budget = min(c.budget, 0) + float64(c.est.PacingRate())/8*0.005
-	if !c.est.Congested() {
+	if !c.est.ShouldPauseVideo() {
 		for len(c.pacer) > 0 && c.budget > 0 {
 			c.send(c.pacer[0], true)
 			c.budget -= float64(c.pacer[0])

@@ -8,11 +8,15 @@ import (
 )
 
 const (
-	// Another flow competes if repeated decreases have left less than displacedShare of the bitrate, or if a
-	// queue has stood for standingQueueTime at less than standingQueueShare of it.
+	// Another flow competes if overuse recurs although the send rate is below displacedShare of the bitrate before
+	// the decreases, or if a queue has stood for standingQueueTime and the send rate is below standingQueueShare of it.
 	displacedShare     = 0.4
 	standingQueueShare = 0.75
 	standingQueueTime  = 1500 * time.Millisecond
+	// reclaimedShare of that bitrate is then taken back, because the other flow would not return it. The result may
+	// exceed maxIncreaseRatio times the received bitrate by reclaimSlack, because little is received while video pauses.
+	reclaimedShare = 0.6
+	reclaimSlack   = 100 * Kbps
 	// competeEndTime is how long the queue must stay empty for the other flow to count as gone.
 	competeEndTime = 2 * time.Second
 	// competeBeta is the decrease for a loss. CUBIC's is 0.7 (RFC 9438).
@@ -41,7 +45,7 @@ type competeState struct {
 // isDisplaced reports whether the send rate has fallen below a share of the bitrate before the decreases,
 // although no queue of this sender is draining, which would make packets arrive faster than they are sent.
 func (c *rateController) isDisplaced(share Bitrate, o *observation) bool {
-	return o.sent < share*c.decreases.ackedBefore && o.acked <= 1.1*o.sent
+	return o.sent < share*c.decreases.ackedBefore && o.acked <= rateTolerance*o.sent
 }
 
 // checkStandingQueue enters stateCompete if a queue outlasts the decreases that should have drained it (TestRateControllerTransitions).
@@ -54,15 +58,15 @@ func (c *rateController) checkStandingQueue(o *observation) {
 	}
 }
 
-// enterCompete takes back some of the bitrate that the decreases have given up (TestRateControllerSpecialCases).
+// enterCompete enters stateCompete, and raises the target if it is below the reclaimed bitrate or the floor (TestRateControllerSpecialCases).
 func (c *rateController) enterCompete(o *observation) {
 	c.state, c.increasedAt = stateCompete, o.now
 	c.compete = competeState{queuedAt: o.now, decreasedAt: o.now, windowAt: o.now}
-	c.set(max(c.target, min(0.6*c.decreases.ackedBefore, maxIncreaseRatio*o.acked+100*Kbps), c.findCompeteFloor(o)))
+	c.set(max(c.target, min(reclaimedShare*c.decreases.ackedBefore, maxIncreaseRatio*o.acked+reclaimSlack), c.findCompeteFloor(o)))
 }
 
-// findCompeteFloor returns the lowest target in stateCompete, since pausing video would not drain the queue. It stays
-// near what the path has sustained, and gives way to heavy loss, in case the floor does not fit (TestLinkBelowTheLowestLayer).
+// findCompeteFloor returns the lowest target in stateCompete, since pausing video would not drain the queue. In case the
+// floor does not fit, it is capped near what the path has sustained, and is 0 under heavy loss (TestLinkBelowTheLowestLayer).
 func (c *rateController) findCompeteFloor(o *observation) Bitrate {
 	if o.loss > maxInherentLoss {
 		return 0
@@ -75,11 +79,11 @@ func (c *rateController) updateCompete(o *observation) {
 	roundTrip := max(o.rtt, minRTT) + o.queue
 	if o.hasFreshLoss() && o.now.Sub(c.compete.decreasedAt) > roundTrip {
 		c.compete.decreasedAt, c.increasedAt = o.now, o.now
-		c.set(max(competeBeta*min(c.target, 1.1*o.acked), c.findCompeteFloor(o)))
+		c.set(max(competeBeta*min(c.target, rateTolerance*o.acked), c.findCompeteFloor(o)))
 		return
 	}
-	if c.compete.queuedAt < o.now { // the other flow may have gone, so do not build a queue (TestGreedyRival)
-		roundTrip = max(roundTrip, 150*time.Millisecond)
+	if c.compete.queuedAt < o.now { // the queue is empty, so the other flow may have gone (TestGreedyRival)
+		roundTrip = max(roundTrip, 150*time.Millisecond) // grow as slowly as behind a queue, or this flow would build its own
 	}
 	target := c.target + computeAdditiveIncrease(roundTrip, c.takeIncreaseTime(o.now))
 	// Probes cannot be measured in a shared queue, so the target may grow to the next layer without one (TestRateControllerSpecialCases).

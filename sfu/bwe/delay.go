@@ -21,6 +21,8 @@ const (
 	keptPackets     = 8
 	// minThreshold is the overuse threshold on a path without jitter. A frame may queue for that long.
 	minThreshold = 25 * time.Millisecond
+	// The jitter and the noise are averaged over so many samples that one host pause adds under 8 ms to the threshold (TestJitter).
+	jitterSamples, noiseSamples = 32, 64
 	// deepQueue is the delay beyond the threshold from which overuse is severe.
 	deepQueue = 150 * time.Millisecond
 	// maxHostPause is how long a busy host is expected to leave packets in a socket.
@@ -29,7 +31,7 @@ const (
 	maxCapacityDrop = 12
 	// minLateBytes is how much data must be late to show a queue: more than two packets.
 	minLateBytes = 3000
-	// A delay is level while it stays within levelRange, plus jitter. After routeSettleTime it is a new
+	// A delay is level while it stays within levelRange plus twice the jitter. After routeSettleTime it is a new
 	// route. On a nearly full path a queue can stay level too, so that is assumed only once in routeInterval (TestPauses).
 	levelRange      = 12 * time.Millisecond
 	routeSettleTime = 150 * time.Millisecond
@@ -45,7 +47,7 @@ type usage uint8
 const (
 	usageNormal   usage = iota // the queuing delay is at or below the threshold
 	usageElevated              // it is above, but for the first time, or small and not rising
-	usageOveruse               // it is above for the second time, and rising or twice the threshold
+	usageOveruse               // it is above in two feedback packets in a row, and rising or twice the threshold
 	usageSevere                // the queue is deep, or the capacity has dropped sharply
 )
 
@@ -116,7 +118,7 @@ func (d *delayDetector) addPacket(p packetResult) {
 	*minimum, d.baseline = min(*minimum, delay), min(d.baseline, delay)
 
 	if d.last != unknownDelay { // a queue cannot shrink faster than time passes, so any further drop is jitter
-		d.jitter.add(min(max(d.last-delay-max(p.sent.Sub(d.lastSent), 0), 0), maxHostPause), 32)
+		d.jitter.add(min(max(d.last-delay-max(p.sent.Sub(d.lastSent), 0), 0), maxHostPause), jitterSamples)
 	}
 	d.last, d.lastSent, *slot(d.packets[:], d.packetCount) = delay, p.sent, p
 	d.packetCount++
@@ -150,10 +152,10 @@ func (d *delayDetector) queue() time.Duration {
 // latest returns the queuing delay of the last packet, unfiltered.
 func (d *delayDetector) latest() time.Duration { return d.last - d.baseline }
 
-// spread returns how much the delay varies without a queue.
+// spread returns how much the delay varies without a queue. Both averages count only drops of the delay, and so are a
+// fraction of its range. The factors scale them up to the delay that jitter alone can cause (TestJitter).
 func (d *delayDetector) spread() smoothedDelay { return max(4*d.jitter, 8*d.noise) }
 
-// threshold returns the queuing delay above which the path may be overused.
 func (d *delayDetector) threshold() time.Duration { return minThreshold + d.spread().times(1) }
 
 // detect classifies the queuing delay, once for each feedback packet. isSteady means that the sender has done
@@ -161,7 +163,7 @@ func (d *delayDetector) threshold() time.Duration { return minThreshold + d.spre
 func (d *delayDetector) detect(isSteady bool) usage {
 	queue, threshold, previous, wasAbove := d.queue(), d.threshold(), d.lastQueue, d.wasAbove
 	if d.lastQueue, d.wasAbove = queue, queue > threshold; isSteady {
-		d.noise.add(min(max(previous-queue, 0), maxHostPause), 64)
+		d.noise.add(min(max(previous-queue, 0), maxHostPause), noiseSamples)
 	}
 	switch {
 	case queue <= threshold:
@@ -174,20 +176,23 @@ func (d *delayDetector) detect(isSteady bool) usage {
 	return usageElevated
 }
 
-// isSlowdown reports whether enough late data arrives much more slowly than it was sent. Together with a gap in the
-// feedback, that shows a sharp drop in capacity sooner than the filtered delay does (TestBottleneckAppearsAndClears).
+// isSlowdown reports whether enough late data arrives much more slowly than it was sent. Together with a
+// feedback gap, that shows a sharp drop in capacity sooner than the filtered delay does (TestBottleneckAppearsAndClears).
 func isSlowdown(o *observation) bool {
-	isLate := o.latest > max(15*time.Millisecond, o.threshold/2) && o.recentSent.BytesIn(o.latest) > minLateBytes
+	const minDelay = 15 * time.Millisecond // one frame can cause this much on a path with enough capacity
+	const maxRateRatio = 0.75              // a rate measured on a few packets is too rough to show a smaller drop
+	isLate := o.latest > max(minDelay, o.threshold/2) && o.recentSent.BytesIn(o.latest) > minLateBytes
 	isHostPause := o.latest < maxHostPause && maxCapacityDrop*o.burstRate < o.recentSent // TestPausesLoseNoVideo
-	return isLate && !isHostPause && o.burstRate > 0 && o.burstRate < 0.75*o.recentSent
+	return isLate && !isHostPause && o.burstRate > 0 && o.burstRate < maxRateRatio*o.recentSent
 }
 
 // measureBottleneck returns the bitrate at which the last packets arrived, going back as long as each had a higher
 // delay than the one before it. Such packets have queued back to back. It returns 0 if the last one has not.
 func (d *delayDetector) measureBottleneck() Bitrate {
+	const minRise = 2 * time.Second / twccClockRate // two ticks of the feedback's clock, because rounding can cause one
 	bytes, last := 0, d.packetCount-1
 	i := last
-	for ; i > max(d.packetCount-keptPackets, 0) && slot(d.packets[:], i).delay() >= slot(d.packets[:], i-1).delay()+500*time.Microsecond; i-- {
+	for ; i > max(d.packetCount-keptPackets, 0) && slot(d.packets[:], i).delay() >= slot(d.packets[:], i-1).delay()+minRise; i-- {
 		bytes += slot(d.packets[:], i).size
 	}
 	return RateOf(bytes, max(slot(d.packets[:], last).arrival.Sub(slot(d.packets[:], i).arrival), time.Millisecond))

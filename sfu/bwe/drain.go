@@ -19,9 +19,9 @@ const (
 	minDrained     = 50 * time.Millisecond
 	// drainPacingTime is how long congestedPacingFactor applies, from the start of stateDrain.
 	drainPacingTime = 2 * time.Second
-	// minFirstRate bounds the first measurement, which may rest on one packet, as a fraction of the send rate (TestRateControllerSpecialCases).
+	// minFirstRate is the lower bound of drainState.firstRate, which may rest on one packet, as a fraction of the send rate (TestRateControllerSpecialCases).
 	minFirstRate = 0.18
-	// pauseMargin is how much later than the first the other packets behind a host's pause may be.
+	// pauseMargin is how far the delay of later packets may exceed drainState.firstQueue if a host has only paused.
 	pauseMargin = 5 * time.Millisecond
 	// The drain rate is measured over at least this time and this many bytes.
 	minDrainSample      = 60 * time.Millisecond
@@ -38,17 +38,16 @@ type drainState struct {
 	firstQueue   time.Duration // the queuing delay at startedAt
 	peak         time.Duration // of the queuing delay
 	hasGrown     bool          // a later packet had a higher delay than firstQueue
-	followed     int           // bytes of the backlog that have arrived, delayed or not
+	arrivedBytes int           // of the backlog since startedAt, delayed or not
 	// The delayed part of the backlog that has arrived.
 	first, last packetResult
 	bytes       int // after the first packet
 }
 
-// addPacket takes a packet that has arrived, and its queuing delay.
 func (c *rateController) addPacket(p packetResult, queue time.Duration) {
 	d := &c.drain
 	if d.hasGrown = d.hasGrown || queue > d.firstQueue+pauseMargin; p.sent <= d.startedAt {
-		d.followed += p.size
+		d.arrivedBytes += p.size
 	}
 	switch {
 	case c.state != stateDrain || p.sent >= d.startedAt || queue <= minThreshold:
@@ -59,10 +58,10 @@ func (c *rateController) addPacket(p packetResult, queue time.Duration) {
 	}
 }
 
-// wasHostPause reports whether the state was entered for one short pause of either host. Behind a bottleneck each
+// wasHostPause reports whether stateDrain was just entered for one short pause of either host. Behind a bottleneck each
 // packet waits longer than the last, but behind a pause they arrive together (TestPausesLoseNoVideo).
 func (d *drainState) wasHostPause(o *observation) bool {
-	return o.now.Sub(d.startedAt) <= drainCheckTime+o.rtt && d.firstQueue <= maxHostPause && !d.hasGrown && d.followed >= packetSize && o.loss == 0
+	return o.now.Sub(d.startedAt) <= drainCheckTime+o.rtt && d.firstQueue <= maxHostPause && !d.hasGrown && d.arrivedBytes >= packetSize && o.loss == 0
 }
 
 // measureRate returns the bitrate at which the backlog arrives. That is the capacity only if the backlog
@@ -75,13 +74,14 @@ func (d *drainState) measureRate() Bitrate {
 	return RateOf(d.bytes, took)
 }
 
+// enterDrain enters stateDrain with a decrease, which may enter stateCompete instead.
 func (c *rateController) enterDrain(o *observation) {
 	rate := max(cmp.Or(o.burstRate, o.burstAcked), minFirstRate*o.recentSent)
 	c.state, c.drain = stateDrain, drainState{startedAt: o.now, targetBefore: c.target, ackedBefore: o.acked, firstRate: rate, firstQueue: o.latest}
 	c.decrease(rate, o)
 }
 
-// updateDrain sets the target from the drain rate, and leaves stateDrain if the queue is gone or does not shrink.
+// updateDrain sets the target from the drain rate, and enters stateHold if the queue is short, or stateCompete if it does not shrink.
 func (c *rateController) updateDrain(o *observation) {
 	d := &c.drain
 	rate := d.measureRate()
@@ -102,7 +102,7 @@ func (c *rateController) updateDrain(o *observation) {
 		}
 		if o.latest < d.peak-minDrained && c.target <= c.floor { // the pause has helped, so the floor may be too high (TestRateControllerSpecialCases)
 			rate = cmp.Or(rate, max(d.firstRate, d.ackedBefore))
-			c.sustained = rate / 2
+			c.sustained = rate / 2 // times maxIncreaseRatio this is below beta*rate, so the floor cannot undo this decrease
 			c.set(min(c.target, beta*rate))
 		}
 		c.leaveDrain(o.now)
@@ -120,7 +120,7 @@ func (c *rateController) leaveDrain(now mono.Time) {
 	c.state, c.decreases.lastAt, c.increasedAt = stateHold, now, now
 }
 
-// checkDrainTimers leaves stateDrain without feedback, and returns when to call it next.
+// checkDrainTimers enters stateHold after maxDrainTime, or once the queue is predicted to be short. It returns when to call it next.
 func (c *rateController) checkDrainTimers(o *observation) (next mono.Time) {
 	d := &c.drain
 	end := d.startedAt.Add(maxDrainTime)

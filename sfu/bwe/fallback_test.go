@@ -117,8 +117,8 @@ func TestSequenceWraps(t *testing.T) {
 	}
 }
 
-// TestGapInNumbers leaves numbers out, as when a packet could not be sent. They are no losses.
-func TestGapInNumbers(t *testing.T) {
+// TestSkippedNumbers leaves numbers out, as when a packet could not be sent. They are no losses.
+func TestSkippedNumbers(t *testing.T) {
 	w := newWorld(3)
 	c := w.newCall(w.newLink(20e6, 200*ms, 20*ms), 20*ms)
 	c.onTick = func() {

@@ -70,7 +70,6 @@ func (e *Estimator) markLost(id int64, now mono.Time) {
 	}
 }
 
-// addArrival gives a packet's arrival time to every part that measures with it.
 func (e *Estimator) addArrival(id int64, arrival, now mono.Time) {
 	r := e.history.get(id)
 	p := packetResult{sent: e.history.sentAt(r, now), arrival: arrival, size: int(r.size)}
@@ -139,7 +138,7 @@ type observation struct {
 	lostAt                   mono.Time     // see lossMeter.lastAt
 }
 
-// hasFreshLoss reports whether one of the last few feedback packets has reported a loss.
+// hasFreshLoss reports whether a loss was reported in the last 100 ms, which is one or two feedback packets.
 func (o *observation) hasFreshLoss() bool {
 	return o.lostAt != 0 && o.now.Sub(o.lostAt) < 100*time.Millisecond
 }
@@ -159,7 +158,6 @@ func (e *Estimator) observe(now mono.Time) observation {
 	return o
 }
 
-// applyDelay runs the delay-based control.
 func (e *Estimator) applyDelay(o *observation) {
 	r, probing := &e.rate, e.probe.mayHaveQueued(o.now)
 	usage := e.delay.detect(o.now.Sub(r.decreases.lastAt) > time.Second && !probing && r.state != stateCompete)
@@ -205,8 +203,8 @@ func (e *Estimator) followRouteChange(o *observation) bool {
 	return true
 }
 
-// ignoreStall reports whether a stalled receiver explains the delay. When a stall has ended, it undoes the
-// decreases that the stall has caused.
+// ignoreStall reports whether a stalled receiver explains the delay. When a stall has ended in stateDrain or
+// after a decrease, it restores the target and enters stateHold. Otherwise the state stays.
 func (e *Estimator) ignoreStall(o *observation) bool {
 	if r, s := &e.rate, &e.stall; s.ended {
 		if r.state == stateDrain || r.target < s.targetBefore {
@@ -225,7 +223,7 @@ func (e *Estimator) dismissDelay(now mono.Time) {
 	e.monitor.hadGap, e.monitor.paused, e.delay.wasAbove, e.rate.emptyAt = false, false, false, now
 }
 
-// forgetQueue is dismissDelay that also forgets the decreases for that delay.
+// forgetQueue is dismissDelay that also enters stateHold, and forgets the decreases for that delay.
 func (e *Estimator) forgetQueue(now mono.Time) {
 	e.dismissDelay(now)
 	e.rate.state, e.rate.drain.startedAt, e.rate.decreases.lastAt = stateHold, 0, 0
@@ -237,7 +235,6 @@ func (e *Estimator) forgetCongestion(now mono.Time) {
 	e.lost, e.loss = lossMeter{}, lossController{inherent: e.loss.inherent, ignoreBefore: now}
 }
 
-// applyLoss runs the loss-based control.
 func (e *Estimator) applyLoss(o *observation) {
 	if o.queue > 2*o.threshold || e.rate.state == stateCompete {
 		e.loss.suspend(o.now) // a queue overflows, which the delay-based control handles
@@ -255,7 +252,6 @@ func (e *Estimator) applyLoss(o *observation) {
 	}
 }
 
-// applyProbeResult raises the target to what a finished probe has shown.
 func (e *Estimator) applyProbeResult(o *observation) {
 	r := &e.rate
 	switch result, rate := e.probe.evaluate(o, e.delay.spread(), e.loss.tolerance()); result {
@@ -273,11 +269,10 @@ func (e *Estimator) applyProbeResult(o *observation) {
 const (
 	// localDrainTime is how long the sender has to empty the queue on its own link.
 	localDrainTime = 700 * time.Millisecond
-	// localLookback is at least how long before ExcuseCongestion the congestion may have begun.
+	// IgnoreLocalCongestion restores the highest target of the last one to two periods of localLookback.
 	localLookback = time.Second
 )
 
-// localCongestion keeps what is needed to undo the effect of congestion on the sender's own link.
 type localCongestion struct {
 	peaks       [2]Bitrate // of the target, in this period of localLookback and in the previous one
 	period      mono.Time  // the start of this period
@@ -291,9 +286,9 @@ func (l *localCongestion) recordTarget(target Bitrate, now mono.Time) {
 	l.peaks[0] = max(l.peaks[0], target)
 }
 
-// ExcuseCongestion says that the current delay and loss arise on the sender's own link, which the sender
-// is relieving at the cost of other receivers. The target returns to its recent value, and briefly stays there (TestExcusedCongestionKeepsTheEstimate).
-func (e *Estimator) ExcuseCongestion(now mono.Time) {
+// IgnoreLocalCongestion discards the current delay and loss, because they arise on the sender's own link, which the sender
+// is relieving at the cost of other receivers. The target returns to its recent value, and briefly stays there (TestLocalCongestionKeepsTheEstimate).
+func (e *Estimator) IgnoreLocalCongestion(now mono.Time) {
 	e.advance(now)
 	if e.local.ignoreUntil = now.Add(localDrainTime); e.timing.isLive(now) {
 		e.rate.restore(max(e.local.peaks[0], e.local.peaks[1]))

@@ -54,7 +54,6 @@ type sendHistory struct {
 	keys      []streamKey // parallel to ring; only for RFC 8888
 }
 
-// slot returns the place of an ID in a ring.
 func slot[T any](ring []T, id int64) *T { return &ring[int(id)&(len(ring)-1)] }
 
 // growRing copies a ring, whose IDs are below next, into one of the given size.
@@ -150,7 +149,6 @@ func (h *sendHistory) scanInFlight(before, now mono.Time) (oldest mono.Time, byt
 	return oldest, bytes
 }
 
-// lastSentAt returns the send time of the newest packet, or 0.
 func (h *sendHistory) lastSentAt(now mono.Time) mono.Time {
 	if p := h.get(h.next - 1); p != nil {
 		return h.sentAt(p, now)

@@ -33,18 +33,14 @@ type lossVerdict uint8
 
 const (
 	lossUnchanged lossVerdict = iota
-	lossSuspected             // the link may be limited to the bitrate: a trial begins
+	lossSuspected             // the link may be limited to the bitrate, so the target goes below it on trial
 	lossConfirmed             // the trial has ended the loss, so the bitrate is the limit
 	lossInherent              // the trial has not helped, so the target returns to the bitrate
 )
 
 // lossController finds a limit that drops packets without queuing them, such as a policer.
-//
-// A link also has an inherent loss that does not depend on the send rate, as on a radio. Loss beyond that takes
-// the target below the delivered bitrate, on trial. If the loss persists although less is sent than the link has
-// just delivered, it is inherent, and the target returns.
 type lossController struct {
-	inherent     float64   // fraction of the bytes
+	inherent     float64   // fraction of the bytes that is lost at any send rate, as on a radio link
 	next         int64     // ID of the first packet that no sample has counted
 	ignoreBefore mono.Time // packets sent earlier do not count
 	deliveredAt  mono.Time // send time of the last packet that has arrived
@@ -80,6 +76,7 @@ func (s *lossSample) add(other lossSample) {
 func (c *lossController) isOnTrial() bool { return c.trial.targetBefore > 0 }
 
 // tolerance returns the highest loss fraction in a sample that the inherent loss explains (TestLossIsNoLimit).
+// A small sample scatters, so it may exceed the mean by half, and by 6 %: about two of lossSamplePackets.
 func (c *lossController) tolerance() float64 { return max(minLimitLoss, 1.5*c.inherent+0.06) }
 
 // suspend ends any trial, and ignores the packets sent so far.
@@ -111,7 +108,6 @@ func (c *lossController) countPackets(h *sendHistory, o *observation) {
 	}
 }
 
-// update evaluates the sample if it is complete.
 func (c *lossController) update(target Bitrate, o *observation) (lossVerdict, Bitrate) {
 	s, t := c.sample, &c.trial
 	if s.packets < lossSamplePackets || s.duration() < lossSampleTime {
@@ -135,12 +131,13 @@ func (c *lossController) update(target Bitrate, o *observation) (lossVerdict, Bi
 	return lossUnchanged, 0
 }
 
-// evaluateTrial ends the trial if a good part of the loss has persisted, or if it has lasted for trialTime.
+// evaluateTrial ends the trial after trialTime, or as soon as persistingShare of the loss that caused it remains.
 func (c *lossController) evaluateTrial(s lossSample) (lossVerdict, Bitrate) {
+	const persistingShare = 0.4 // far below 1, because the sample that began the trial tends to overstate random loss (TestBurstLoss)
 	c.trial.total.add(s)
 	t := c.trial
 	switch loss := t.total.fraction(); {
-	case loss > 0.4*min(t.loss, maxInherentLoss) && t.total.lost > 2*packetSize:
+	case loss > persistingShare*min(t.loss, maxInherentLoss) && t.total.lost > 2*packetSize:
 		c.trial, c.wasHigh, c.inherent = lossTrial{}, false, min(max(loss, t.loss), maxInherentLoss)
 		return lossInherent, t.targetBefore
 	case t.total.duration() >= trialTime:

@@ -25,7 +25,6 @@ const (
 	minRTT = 10 * time.Millisecond
 )
 
-// rateMeter measures a bitrate over up to half a second.
 type rateMeter struct {
 	bytes       [rateSlots]uint32
 	first, head int64 // numbers of the first slot ever and of the newest
@@ -110,7 +109,6 @@ func (m *lossMeter) measure(now mono.Time) float64 {
 	return float64(lost) / float64(total)
 }
 
-// feedbackTiming measures how soon and how often feedback arrives.
 type feedbackTiming struct {
 	rtt      time.Duration // without queuing; 0 if unknown
 	interval time.Duration // smoothed time between feedback packets
@@ -119,16 +117,16 @@ type feedbackTiming struct {
 }
 
 // addFeedback takes the age of the newest packet that a feedback packet acknowledges. The RTT follows a
-// lower age at once, and a higher one so slowly that a queue hardly changes it.
+// lower age at once, and a higher one so slowly that a queue hardly changes it: by 1/512 of the difference.
 func (t *feedbackTiming) addFeedback(age time.Duration, now mono.Time) {
 	if t.rtt == 0 || age < t.rtt {
 		t.rtt = age
 	} else {
-		t.rtt += min((age-t.rtt)/512, 250*time.Microsecond)
+		t.rtt += min((age-t.rtt)/512, 250*time.Microsecond) // at most 5 ms a second with feedback every 50 ms, however deep the queue (TestTwoCalls)
 	}
 	if t.count == 0 {
 		t.interval = 100 * time.Millisecond
-	} else { // libwebrtc sends feedback at least every 250 ms, so a longer gap is a loss or silence
+	} else { // libwebrtc sends feedback at least every 250 ms, so after a longer time it was lost or nothing was sent
 		t.interval += (min(now.Sub(t.lastAt), 250*time.Millisecond) - t.interval) / 8
 	}
 	t.count++

@@ -7,14 +7,14 @@ import (
 )
 
 const (
-	// minGapLateness is how late the oldest packet in flight must be, beyond the usual, for a gap.
+	// minGapLateness is how late the oldest packet in flight must be, beyond the usual, for a feedback gap.
 	minGapLateness = 12 * time.Millisecond
 	// maxUsualLateness bounds the lateness that is learned as normal.
 	maxUsualLateness = 100 * time.Millisecond
-	// Feedback times out after the RTT, three feedback intervals and timeoutMargin.
+	// Feedback times out after the RTT, three feedback intervals, eight times the jitter and timeoutMargin.
 	timeoutMargin = 150 * time.Millisecond
-	// A path that loses more than lossyFraction of the packets loses feedback too, and gets lossyMargin in
-	// addition (TestReportsAreLostAsWell).
+	// A path that loses more than lossyFraction of the packets without a queue loses feedback too, and gets
+	// lossyMargin in addition (TestReportsAreLostAsWell).
 	lossyFraction = 0.03
 	lossyMargin   = time.Second
 	// The target is multiplied by blackoutBackoff for each blackoutTime without feedback (TestLostFeedback).
@@ -22,7 +22,7 @@ const (
 	blackoutBackoff = 0.7
 )
 
-// feedbackMonitor pauses video in two cases. In a gap, feedback arrives but lacks packets that should have
+// feedbackMonitor can pause video in two cases. In a gap, feedback arrives but lacks packets that should have
 // arrived by then: the earliest sign of a fast-growing queue (TestFreezeAtBottleneck). In a timeout, no feedback arrives.
 type feedbackMonitor struct {
 	hadGap        bool // the previous feedback packet began a gap
@@ -46,7 +46,7 @@ func (m *feedbackMonitor) learnLateness(o *observation) {
 	}
 }
 
-// checkGap pauses video if this feedback packet has a gap, and reports whether it or the previous one has.
+// checkGap reports whether this feedback packet or the previous one has a gap, and pauses video if a queue may be the cause.
 // The feedback may merely have been delayed, so the next one always ends the pause.
 func (m *feedbackMonitor) checkGap(o *observation, ignore bool) bool {
 	hasGap := !ignore && o.lateness > minGapLateness+(2*m.usualLateness+4*o.jitter).times(1)

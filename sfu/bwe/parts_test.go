@@ -139,10 +139,10 @@ func TestProbeControllerMeasuresTheLink(t *testing.T) {
 
 func TestBucketDetectorLengthensProbes(t *testing.T) {
 	b := bucketDetector{passedRate: 2 * Mbps, passedAt: origin}
-	if b.reviewProbe(1800*Kbps, origin.Add(sec)); b.startProbe(origin.Add(sec)) != minProbeTime {
+	if b.lengthenProbesIfMisled(1800*Kbps, origin.Add(sec)); b.startProbe(origin.Add(sec)) != minProbeTime {
 		t.Error("a mild decrease makes probes long")
 	}
-	if b.reviewProbe(400*Kbps, origin.Add(sec)); b.startProbe(origin.Add(sec)) != 2*sec {
+	if b.lengthenProbesIfMisled(400*Kbps, origin.Add(sec)); b.startProbe(origin.Add(sec)) != 2*sec {
 		t.Error("a probe does not last twice as long as the bucket did")
 	}
 	if b.startProbe(origin.Add(2*bucketMemory)) != minProbeTime {

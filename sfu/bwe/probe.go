@@ -6,7 +6,6 @@ import (
 	"github.com/sotto-edge/sotto/internal/system/mono"
 )
 
-// probeID distinguishes the packets of one probe from all others.
 type probeID uint8
 
 const (
@@ -60,16 +59,16 @@ type probeController struct {
 	state       probeState
 	cluster     probeCluster
 	bucket      bucketDetector
-	wanted      Bitrate   // see Estimator.Want
-	initial     bool      // the exponential probing at the start has not ended
-	hasRetried  bool      // one initial probe has failed
-	unanswered  uint8     // probes before the first feedback
-	nextAt      mono.Time // no probe starts earlier
-	retry       time.Duration
+	wanted      Bitrate       // see Estimator.Want
+	initial     bool          // the exponential probing at the start has not ended
+	hasRetried  bool          // one initial probe has failed
+	unanswered  uint8         // probes before the first feedback
+	nextAt      mono.Time     // no probe starts earlier
+	retry       time.Duration // the wait after the next failure
 	passedAt    mono.Time
 	queuedUntil mono.Time // until then, feedback may show the queue of the last probe
 	polledAt    mono.Time
-	lead        time.Duration // how far ahead of its schedule the cluster is sent
+	sendAhead   time.Duration // how far ahead of its schedule the cluster is sent
 }
 
 func (c *probeController) isDue(now mono.Time) bool { return c.state == probeIdle && now >= c.nextAt }
@@ -95,7 +94,7 @@ func (c *probeController) chooseRate(target, upper Bitrate, t feedbackTiming) Bi
 	return min(initialProbeFactor*target, upper, max(initialProbeLimit, 2*c.wanted))
 }
 
-// start begins a probe if one is needed. sent is the current send rate, and spread that of the delay.
+// start begins a probe if one is needed. sent is the current send rate, and spread is delayDetector.spread.
 func (c *probeController) start(target, upper, sent Bitrate, spread smoothedDelay, t feedbackTiming, now mono.Time) {
 	if t.count == 0 {
 		if c.unanswered >= maxUnansweredProbes {
@@ -108,7 +107,7 @@ func (c *probeController) start(target, upper, sent Bitrate, spread smoothedDela
 		return
 	}
 	duration := c.bucket.startProbe(now) + spread.times(1.5) // jitter blurs a short probe (TestScreenDoesNotCompeteWithItself)
-	c.state, c.lead = probeSending, probeInterval
+	c.state, c.sendAhead = probeSending, probeInterval
 	c.cluster = probeCluster{id: max(c.cluster.id+1, 1), rate: rate, startedAt: now, size: max(minProbeBytes, int(rate.BytesIn(duration)))}
 	c.cluster.headDelay, c.cluster.tailDelay = unknownDelay, unknownDelay
 }
@@ -125,12 +124,11 @@ func (c *probeController) poll(now mono.Time) int {
 		return 0
 	}
 	if now > c.polledAt { // a sender that runs less often must send further ahead to reach the bitrate (TestProbesProveTheirRateUnderPolling)
-		c.lead, c.polledAt = min(max(now.Sub(max(c.polledAt, p.startedAt)), probeInterval), 3*probeInterval), now
+		c.sendAhead, c.polledAt = min(max(now.Sub(max(c.polledAt, p.startedAt)), probeInterval), 3*probeInterval), now
 	}
-	return max(min(int(p.rate.BytesIn(elapsed+c.lead)), p.size)-p.sent, 0)
+	return max(min(int(p.rate.BytesIn(elapsed+c.sendAhead)), p.size)-p.sent, 0)
 }
 
-// addSent counts a packet, and returns the probe that it belongs to.
 func (c *probeController) addSent(size int, now mono.Time) probeID {
 	if c.state != probeSending {
 		return noProbe

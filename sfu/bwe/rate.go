@@ -15,6 +15,8 @@ const (
 	// (libwebrtc, aimd_rate_control.cc).
 	maxIncreaseRatio = 1.5
 	increaseSlack    = 10 * Kbps
+	// rateTolerance is the factor by which the measured send and receive rates may differ although they are equal.
+	rateTolerance = 1.1
 	// maxIncreaseStep is the most time for which one feedback packet increases the target.
 	maxIncreaseStep = 250 * time.Millisecond
 	// minUtilization is the fraction of the target that must be in use. Below it the sender is
@@ -22,9 +24,9 @@ const (
 	minUtilization = 0.85
 	// capacityLifetime is how long a measured capacity counts.
 	capacityLifetime = 30 * time.Second
-	// seriesGap is the longest time between two decreases of one series.
-	seriesGap = 4 * time.Second
-	// sustainedMemory is the time constant of rateController.sustained.
+	// seriesTimeout is the time without a decrease that ends a series of decreases.
+	seriesTimeout = 4 * time.Second
+	// sustainedMemory is the time constant of the moving average of the received bitrate.
 	sustainedMemory = 2 * time.Second
 )
 
@@ -39,14 +41,13 @@ const (
 	stateCompete                   // another flow fills the queue, and only loss counts; see compete.go
 )
 
-// rateController owns the target bitrate.
 type rateController struct {
 	state        rateState
 	target       Bitrate
 	lower, upper Bitrate // bounds of the target
 	floor        Bitrate // the target at which audio and the lowest video layers are sent
 	capacity     linkCapacity
-	sustained    Bitrate   // mean received bitrate, measured while no other flow competes
+	sustained    Bitrate   // moving average of the received bitrate, outside stateDrain and stateCompete
 	increasedAt  mono.Time // the next increase is for the time since then
 	emptyAt      mono.Time // when the path last had no queue
 	decreases    decreaseSeries
@@ -60,36 +61,38 @@ type linkCapacity struct {
 	at   mono.Time
 }
 
-// isNear reports whether rate is close to a capacity that was measured recently.
+// isNear reports whether rate is close to a capacity that was measured recently. The range starts below beta, so that
+// it includes the target after a decrease (TestTwoCalls). A target above the range shows that the capacity has grown.
 func (c linkCapacity) isNear(rate Bitrate, now mono.Time) bool {
 	return now.Sub(c.at) < capacityLifetime && rate > 0.7*c.rate && rate < 1.2*c.rate
 }
 
-// decreaseSeries describes the latest decreases for delay that followed each other within seriesGap.
+// decreaseSeries describes the latest decreases for delay that followed each other within seriesTimeout.
 type decreaseSeries struct {
 	firstAt, lastAt mono.Time
-	isRepeated      bool    // there is more than one
-	ackedBefore     Bitrate // the received bitrate at the first
-	targetBefore    Bitrate // the target before those of the last seconds
+	isRepeated      bool    // the series has more than one decrease
+	ackedBefore     Bitrate // the received bitrate at the first decrease; a drop in capacity lowers it
+	targetBefore    Bitrate // the target to restore; a decrease saves it unless another came within seriesTimeout/2
 }
 
 func newRateController(cfg Config) rateController {
 	return rateController{target: cfg.Start, lower: cfg.Min, upper: cfg.Max, sustained: cfg.Start / 2}
 }
 
-// set moves the target, within its bounds.
 func (c *rateController) set(target Bitrate) { c.target = min(max(target, c.lower), c.upper) }
 
-// restore raises the target after a delay that was not congestion.
+// restore enters stateHold after a delay that was not congestion, and raises the target if it has fallen below target.
 func (c *rateController) restore(target Bitrate) {
 	c.state = stateHold
 	c.set(max(c.target, target))
 }
 
-func (c *rateController) isCongested() bool { return c.state == stateDrain || c.state == stateCompete }
+func (c *rateController) isDrainingOrCompeting() bool {
+	return c.state == stateDrain || c.state == stateCompete
+}
 
 // update chooses the next state after a feedback packet, and moves the target accordingly.
-// It reports whether the target was decreased for delay.
+// It reports whether the target was decreased for delay. If stateCompete ends, the same packet chooses the next state.
 func (c *rateController) update(u usage, o *observation) (decreased bool) {
 	before := c.decreases.lastAt
 	switch c.state {
@@ -121,7 +124,8 @@ func (c *rateController) update(u usage, o *observation) (decreased bool) {
 // updateIncrease increases the target additively near the link's capacity, and otherwise multiplicatively (TestTwoCalls).
 func (c *rateController) updateIncrease(o *observation) {
 	if elapsed := c.takeIncreaseTime(o.now); c.capacity.isNear(c.target, o.now) {
-		c.increaseTo(c.target+computeAdditiveIncrease(o.responseTime()+50*time.Millisecond, elapsed), o)
+		const margin = 50 * time.Millisecond // without it, a flow with a short RTT grows too fast (TestBottleneckAppearsAndClears)
+		c.increaseTo(c.target+computeAdditiveIncrease(o.responseTime()+margin, elapsed), o)
 	} else {
 		c.increaseTo(c.target.Scale(1+increasePerSecond*elapsed.Seconds()), o)
 	}
@@ -147,9 +151,10 @@ func (c *rateController) increaseTo(target Bitrate, o *observation) {
 
 // updateDecrease decreases the target, unless feedback cannot show the effect of the last decrease yet.
 func (c *rateController) updateDecrease(o *observation) {
-	if o.now.Sub(c.decreases.lastAt) >= o.responseTime()+100*time.Millisecond {
+	const shrinkTime = 100 * time.Millisecond // the queue needs time to shrink, or it would cause a second decrease
+	if o.now.Sub(c.decreases.lastAt) >= o.responseTime()+shrinkTime {
 		// A link that delivers in bursts can briefly deliver far more than is sent (TestOversizedVideoStaysPausedBehindShaper).
-		c.capacity = linkCapacity{min(o.recentAcked, 1.1*o.sent+increaseSlack), o.now}
+		c.capacity = linkCapacity{min(o.recentAcked, rateTolerance*o.sent+increaseSlack), o.now}
 		c.decrease(c.capacity.rate, o)
 	}
 }
@@ -158,18 +163,19 @@ func (c *rateController) updateDecrease(o *observation) {
 // made room for another flow, it enters stateCompete instead.
 func (c *rateController) decrease(delivered Bitrate, o *observation) {
 	s := &c.decreases
-	if s.isRepeated = s.lastAt != 0 && o.now.Sub(s.lastAt) < seriesGap; s.isRepeated && c.isDisplaced(displacedShare, o) {
+	if s.isRepeated = s.lastAt != 0 && o.now.Sub(s.lastAt) < seriesTimeout; s.isRepeated && c.isDisplaced(displacedShare, o) {
 		c.enterCompete(o)
 		return
 	}
 	target := beta * delivered
-	if delivered > 0.9*o.recentSent { // all that is sent arrives, so other traffic has built the queue (TestLinkBelowTheLowestLayer)
+	if delivered > 0.9*o.recentSent { // a shortfall under 10 % is measurement error, so other traffic has built the queue (TestLinkBelowTheLowestLayer)
 		target = max(target, beta*c.target)
 	}
-	if c.floor <= maxIncreaseRatio*c.sustained { // only a drained queue shows that the floor does not fit (TestRateControllerSpecialCases)
+	// Keep the floor if the path has carried nearly that much, because the queue may be another flow's (TestRateControllerSpecialCases).
+	if c.floor <= maxIncreaseRatio*c.sustained {
 		target = max(target, c.floor)
 	}
-	if s.lastAt == 0 || o.now.Sub(s.lastAt) > seriesGap/2 {
+	if s.lastAt == 0 || o.now.Sub(s.lastAt) > seriesTimeout/2 {
 		s.targetBefore = c.target
 	}
 	if !s.isRepeated {

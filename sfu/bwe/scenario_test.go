@@ -141,7 +141,7 @@ func TestBurstLoss(t *testing.T) {
 		w.run(4 * second)
 		least, layer := c.minTarget, c.layer
 		l.loss = nil
-		took, ok := w.until(10*second, func() bool { return c.layer == 2 && !c.est.Congested() })
+		took, ok := w.until(10*second, func() bool { return c.layer == 2 && !c.est.ShouldPauseVideo() })
 		return fmt.Sprintf("target %s before, least %s, layer %d at the end of it, at the top %d ms after", kbit(before), kbit(least), layer, took/ms),
 			ok && took < 2*second && least > audioRate+lowRate
 	})
@@ -292,9 +292,9 @@ func TestLostFeedback(t *testing.T) {
 		least, held := c.minTarget, c.held
 		share = 1
 		w.run(3 * second)
-		silent, congested := c.est.Target(), c.est.Congested()
+		silent, congested := c.est.Target(), c.est.ShouldPauseVideo()
 		share = 0
-		back, again := w.until(10*second, func() bool { return c.layer == 2 && !c.est.Congested() })
+		back, again := w.until(10*second, func() bool { return c.layer == 2 && !c.est.ShouldPauseVideo() })
 		return fmt.Sprintf("top layer after %d ms, target least %s, held %d ms of 30 s; %s after 3 s of silence, back after %d ms", up/ms, kbit(least), held/ms, kbit(silent), back/ms),
 			ok && least > audioRate+highRate && held < 3*second && congested && silent < least && again && back < 3*second
 	})

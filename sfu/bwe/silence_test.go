@@ -46,18 +46,18 @@ func TestNothingEndsIt(t *testing.T) {
 					report()
 				}
 			}
-			if e.Congested() {
+			if e.ShouldPauseVideo() {
 				t.Fatal("a path without a queue is full")
 			}
 			for i := range int64(40) {
 				send(c.waits(i))
 			}
 			report()
-			if !e.Congested() || e.Draining() != c.held {
-				t.Fatalf("congested %t, draining %t", e.Congested(), e.Draining())
+			if !e.ShouldPauseVideo() || e.Draining() != c.held {
+				t.Fatalf("congested %t, draining %t", e.ShouldPauseVideo(), e.Draining())
 			}
 			until := now
-			for e.Congested() && until.Sub(now) < 10*second {
+			for e.ShouldPauseVideo() && until.Sub(now) < 10*second {
 				until = until.Add(10 * ms)
 				e.Tick(until)
 			}
@@ -134,14 +134,14 @@ func TestReceiverThatLooksAway(t *testing.T) {
 			for range 50 {
 				run(now.Add(100*ms), now.Add(100*ms))
 			}
-			if e.Congested() {
+			if e.ShouldPauseVideo() {
 				t.Fatal("a path without a queue is full")
 			}
 			for _, away := range c.away {
 				run(now.Add(100*ms), now.Add(100*ms).Add(-away))
 			}
-			if e.Congested() != c.paused {
-				t.Errorf("media waits: %t", e.Congested())
+			if e.ShouldPauseVideo() != c.paused {
+				t.Errorf("media waits: %t", e.ShouldPauseVideo())
 			}
 		})
 	}
@@ -182,7 +182,7 @@ func TestReportsAreLostAsWell(t *testing.T) {
 				}
 			}
 			from := now
-			for !e.Congested() && now.Sub(from) < 5*second {
+			for !e.ShouldPauseVideo() && now.Sub(from) < 5*second {
 				send()
 				e.Tick(now)
 			}

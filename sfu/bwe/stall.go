@@ -7,15 +7,15 @@ import (
 )
 
 const (
-	// A gap between arrivals is a stall if the packets after it arrive so fast that the path could have delivered
-	// stallPackets full packets during the gap.
+	// A silence is the time between two arrivals. It is a stall if the packets after it arrive so fast that the path
+	// could have delivered stallPackets full packets during it.
 	stallPackets = 8
 	// maxStall is the highest delay that is ignored while a stall lasts.
 	maxStall = 500 * time.Millisecond
-	// A receiver empties its socket when it runs. A backlog that outlasts this many gaps and this much time is
+	// A receiver empties its socket when it runs. A backlog that outlasts this many silences and this much time is
 	// the queue of a link that delivers in bursts (TestOversizedVideoStaysPausedBehindShaper).
-	maxBacklogGaps = 3
-	maxBacklogTime = 300 * time.Millisecond
+	maxBacklogSilences = 3
+	maxBacklogTime     = 300 * time.Millisecond
 	// A receiver that stalls twice within starvedTime is starved of CPU time.
 	starvedTime = 3 * time.Second
 	// Probes to a starved receiver cannot be measured. A low target is instead doubled, or raised to minTrialRate,
@@ -27,21 +27,20 @@ const (
 
 // delayEpisode is a period in which packets arrive late.
 type delayEpisode struct {
-	peak       time.Duration // of the queuing delay; 0 if there is no episode
-	duration   time.Duration
-	stalls     time.Duration // sum of the gaps that a burst has followed
-	gaps       time.Duration // sum of the later gaps
-	lastGap    time.Duration
-	afterGap   packetResult // the packet that ended the last gap
-	burstBytes int          // received after that packet
+	peak         time.Duration // of the queuing delay; 0 if there is no episode
+	duration     time.Duration
+	stalls       time.Duration // sum of the silences that a burst has followed
+	silences     time.Duration // sum of the silences that no burst has followed yet
+	lastSilence  time.Duration
+	afterSilence packetResult // the packet that ended the last silence
+	burstBytes   int          // received after that packet
 	// Since the receiver last caught up.
-	backlogGaps int
-	backlogTime time.Duration
+	backlogSilences int
+	backlogTime     time.Duration
 }
 
-// isQueue reports whether the backlog has lasted too long for a stall.
 func (ep *delayEpisode) isQueue() bool {
-	return ep.backlogGaps > maxBacklogGaps && ep.backlogTime > maxBacklogTime
+	return ep.backlogSilences > maxBacklogSilences && ep.backlogTime > maxBacklogTime
 }
 
 // stallDetector distinguishes a receiver that does not read its socket from a queue on the path. A bottleneck
@@ -59,25 +58,24 @@ type stallDetector struct {
 	trialPartial  bool // the last trial fell short of the next layer, and so tested nothing
 }
 
-// addPacket takes a packet that has arrived, and its queuing delay.
 func (s *stallDetector) addPacket(p packetResult, queue time.Duration) {
-	ep, gap := &s.episode, min(max(p.arrival.Sub(s.lastArrival), 0), queue)
+	ep, silence := &s.episode, min(max(p.arrival.Sub(s.lastArrival), 0), queue)
 	s.lastArrival = max(s.lastArrival, p.arrival)
 	if queue < minThreshold && ep.peak == 0 {
 		return
 	}
-	ep.peak, ep.duration = max(ep.peak, queue), ep.duration+gap
-	if queue-gap < maxHostPause && !ep.isQueue() { // the receiver had caught up before this gap
-		ep.backlogGaps, ep.backlogTime = 0, 0
-	} else if ep.backlogTime += gap; gap > minThreshold {
-		ep.backlogGaps++
+	ep.peak, ep.duration = max(ep.peak, queue), ep.duration+silence
+	if queue-silence < maxHostPause && !ep.isQueue() { // the receiver had caught up before this silence
+		ep.backlogSilences, ep.backlogTime = 0, 0
+	} else if ep.backlogTime += silence; silence > minThreshold {
+		ep.backlogSilences++
 	}
-	if gap > minThreshold {
-		ep.gaps, ep.lastGap, ep.afterGap, ep.burstBytes = ep.gaps+gap, gap, p, 0
-	} else if p.sent.Sub(ep.afterGap.sent) >= burstTime { // a shaper releases packets sent together (GSO) as a burst too
+	if silence > minThreshold {
+		ep.silences, ep.lastSilence, ep.afterSilence, ep.burstBytes = ep.silences+silence, silence, p, 0
+	} else if p.sent.Sub(ep.afterSilence.sent) >= burstTime { // a shaper releases packets sent together (GSO) as a burst too
 		ep.burstBytes += p.size
-		if float64(ep.lastGap)*float64(ep.burstBytes) >= stallPackets*packetSize*float64(s.lastArrival.Sub(ep.afterGap.arrival)) {
-			ep.stalls, ep.gaps = ep.stalls+ep.gaps, 0
+		if float64(ep.lastSilence)*float64(ep.burstBytes) >= stallPackets*packetSize*float64(s.lastArrival.Sub(ep.afterSilence.arrival)) {
+			ep.stalls, ep.silences = ep.stalls+ep.silences, 0
 		}
 	}
 	if queue < minThreshold {
@@ -95,15 +93,15 @@ func (s *stallDetector) isStarved(now mono.Time) bool {
 func (s *stallDetector) isStalled(o *observation) bool {
 	ep := &s.episode
 	stalls := ep.stalls
-	// The burst may be in the next feedback packet. Assume so if the receiver has just stalled, or if a single gap is
+	// The burst may be in the next feedback packet. Assume so if the receiver has just stalled, or if a single silence is
 	// too long to be a drop in capacity (TestStallsDoNotHideABottleneck).
-	if s.isStarved(o.now) || ep.gaps == ep.lastGap && maxCapacityDrop*RateOf(packetSize, ep.gaps) < o.recentSent {
-		stalls += ep.gaps
+	if s.isStarved(o.now) || ep.silences == ep.lastSilence && maxCapacityDrop*RateOf(packetSize, ep.silences) < o.recentSent {
+		stalls += ep.silences
 	}
 	return 2*stalls > ep.duration && ep.peak <= maxStall && !ep.isQueue()
 }
 
-// finish handles the end of a stall, and returns the target, which it may raise on trial for a starved receiver.
+// finish records the end of a stall, and returns the target, which it may raise on trial for a starved receiver.
 func (s *stallDetector) finish(target Bitrate, o *observation) Bitrate {
 	isStarved := s.isStarved(o.now)
 	s.ended, s.endedAt = false, o.now

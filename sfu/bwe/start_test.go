@@ -15,7 +15,7 @@ func TestBounds(t *testing.T) {
 	if next := e.Tick(5); next != mono.Never {
 		t.Errorf("has something to do at %d, with nothing sent", next)
 	}
-	if e.Congested() {
+	if e.ShouldPauseVideo() {
 		t.Error("congested, with nothing sent")
 	}
 }

@@ -28,7 +28,7 @@ type echo struct {
 // lost for want of room: more of them would make it worse.
 func (l *Leg) scheduleDuplicate(number int64, now mono.Time) {
 	o := &l.peer.out
-	if now >= l.lossyUntil || o.est != nil && o.est.Congested() || len(o.duplicates) >= maxEchoes {
+	if now >= l.lossyUntil || o.est != nil && o.est.ShouldPauseVideo() || len(o.duplicates) >= maxEchoes {
 		return
 	}
 	if o.duplicates == nil {

@@ -38,7 +38,7 @@ func (p *Peer) applyFeedback(now mono.Time) {
 		p.out.drainingReports = 0
 	}
 	p.retransmitLost(now)
-	if at := p.out.nextAllocationAt; now >= at || p.out.est.Congested() && now >= at.Add(congestedAllocationInterval-allocationInterval) {
+	if at := p.out.nextAllocationAt; now >= at || p.out.est.ShouldPauseVideo() && now >= at.Add(congestedAllocationInterval-allocationInterval) {
 		p.allocateLayers(now)
 		for _, l := range p.legs {
 			if l.selection.Target() != layer.None {

@@ -85,7 +85,7 @@ func (l *Leg) protectWithFEC(header, payload []byte, now mono.Time) bool {
 func (l *Leg) sendParity(now mono.Time) {
 	p := l.peer
 	for payload := range l.parity.group.Drain {
-		if !p.ready() || l.parity.stream.Spent() || !l.needsParity(now) || p.out.est.Congested() || !p.out.budget.allows(&p.out.budget.redundancy, now) {
+		if !p.ready() || l.parity.stream.Spent() || !l.needsParity(now) || p.out.est.ShouldPauseVideo() || !p.out.budget.allows(&p.out.budget.redundancy, now) {
 			p.router.Counters.ParityDropped++
 			continue
 		}

@@ -101,19 +101,19 @@ func TestProbesProveTheirRateUnderPolling(t *testing.T) {
 	}
 }
 
-func TestExcusedCongestionKeepsTheEstimate(t *testing.T) {
-	for _, excused := range []bool{false, true} {
+func TestLocalCongestionKeepsTheEstimate(t *testing.T) {
+	for _, ignored := range []bool{false, true} {
 		k := newCall(t, 20e6, 1500e3)
 		k.run(4*sec, nil)
 		before := k.c.peer.Estimate()
 		k.p.rate, k.p.queue = 700e3, 100*ms
-		if k.run(600*ms, nil); excused {
-			k.router.ExcuseCongestion(k.now)
+		if k.run(600*ms, nil); ignored {
+			k.router.IgnoreLocalCongestion(k.now)
 		}
 		k.run(200*ms, nil)
 		k.p.rate = 20e6
-		if k.run(sec, nil); k.c.peer.Estimate() >= before != excused {
-			t.Errorf("excused: %t; the estimate went from %.0f to %.0f", excused, before, k.c.peer.Estimate())
+		if k.run(sec, nil); k.c.peer.Estimate() >= before != ignored {
+			t.Errorf("ignored: %t; the estimate went from %.0f to %.0f", ignored, before, k.c.peer.Estimate())
 		}
 	}
 }

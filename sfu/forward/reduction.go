@@ -45,12 +45,12 @@ func (p *Peer) ReduceVideo(share float64, now mono.Time) {
 	}
 }
 
-// ExcuseCongestion keeps a queue in the node or on its uplink from lowering the subscribers' estimates, while
+// IgnoreLocalCongestion keeps a queue in the node or on its uplink from lowering the subscribers' estimates, while
 // the caller removes it with ReduceVideo.
-func (r *Router) ExcuseCongestion(now mono.Time) {
+func (r *Router) IgnoreLocalCongestion(now mono.Time) {
 	for p := range r.peers {
 		if p.out.est != nil {
-			p.out.est.ExcuseCongestion(now)
+			p.out.est.IgnoreLocalCongestion(now)
 			p.out.nextAllocationAt = now
 			r.timers.sooner(p, now)
 		}

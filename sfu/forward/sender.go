@@ -112,7 +112,7 @@ func (p *Peer) runPacer(now mono.Time) mono.Time {
 		o.lastDrainingAt = now
 	}
 	// Pause while the path is congested, unless feedback has stopped: only feedback can end a pause.
-	o.pace.setRate(o.est.PacingRate(), o.est.Congested() && now.Sub(o.lastFeedbackAt) < startupPeriod, now)
+	o.pace.setRate(o.est.PacingRate(), o.est.ShouldPauseVideo() && now.Sub(o.lastFeedbackAt) < startupPeriod, now)
 	retransmitAt := p.sendDeferredRTX(now)
 	p.sendPaced(now)
 	if !o.pace.hasQueued() || o.est.Starting() && !o.pace.paused {

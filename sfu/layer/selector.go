@@ -18,8 +18,8 @@ const publisherMarker = 0xff
 // lowest layers of the lowest simulcast stream.
 //
 // A decode target is a combination of a spatial and a temporal layer. The Selector tracks which
-// decode targets are intact: since a switching point of that target, the receiver was sent every
-// frame that the target requires. It may switch to any intact target at a frame boundary.
+// decode targets are decodable: since a switching point of that target, the receiver was sent every
+// frame that the target requires. It may switch to any decodable target at a frame boundary.
 //
 // This is the rule for streams with a dependency descriptor (AV1 RTP specification, appendix A.7).
 // For VP9, the decode targets are derived from the layer indices. For VP8, temporal layers take
@@ -36,7 +36,7 @@ type Selector struct {
 	epoch          uint32 // its Info.epoch
 
 	current, previous choice     // late packets may still belong to the previous choice
-	intact            uint64     // the intact decode targets; for VP8, temporal layers
+	decodable         uint64     // the decode targets that the receiver can decode; for VP8, temporal layers
 	active            uint64     // the decode targets that the publisher was sending at the last frame
 	gen               uint32     // st.gen, or 0 without st
 	st                *structure // the dependency structure to which the sets refer
@@ -128,7 +128,7 @@ func (s *Selector) isStuck() bool {
 	}
 	best, current := s.layersOf(highestTarget(reachable)), s.layersOf(s.current.rank)
 	if best.Spatial != min(current.Spatial, s.topLayers.Spatial) {
-		return s.intact&reachable&^s.targetsBelow(best.Spatial) == 0
+		return s.decodable&reachable&^s.targetsBelow(best.Spatial) == 0
 	}
 	return s.framesWaited > maxFramesWaited
 }
@@ -207,9 +207,9 @@ func (s *Selector) startStream(stream int, in *Info) {
 	}
 	s.current = choice{since: in.frame, stamp: st}
 	s.adoptStructure(in)
-	s.intact, s.active = in.switchable, in.active
+	s.decodable, s.active = in.switchable, in.active
 	if s.source == sourceVP8 {
-		s.intact = ^uint64(0)
+		s.decodable = ^uint64(0)
 	}
 	s.selectFrame(in)
 	s.previous = choice{}
@@ -260,14 +260,14 @@ func (s *Selector) selectFrame(in *Info) bool {
 	if in.st != nil && in.st.gen != s.gen {
 		s.adoptStructure(in)
 		if !in.Key { // the key frame with this structure came late, and all frames were forwarded meanwhile
-			s.intact = uint64(in.st.all())
+			s.decodable = uint64(in.st.all())
 		}
 	}
 	if s.allowedStale {
 		s.allowed, s.allowedStale = s.targetsUpTo(s.target.Spatial, s.target.Temporal), false
 	}
 
-	candidates, switchable := s.intact, in.switchable
+	candidates, switchable := s.decodable, in.switchable
 	switch {
 	case in.Key:
 		candidates = switchable
@@ -284,10 +284,10 @@ func (s *Selector) selectFrame(in *Info) bool {
 		s.switchTo(rank, in)
 	}
 	if in.present>>s.current.rank&1 == 0 {
-		s.intact &^= in.required
+		s.decodable &^= in.required
 		return false
 	}
-	s.intact = candidates
+	s.decodable = candidates
 	s.countWaitedFrame()
 	return true
 }
@@ -338,27 +338,27 @@ func (s *Selector) switchTo(rank uint8, in *Info) {
 	}
 }
 
-// selectVP8Frame reports whether a VP8 frame is forwarded. A temporal layer becomes intact at a
-// frame that depends only on the base layer (the Y bit, RFC 7741 §4.2), and stays intact until a
+// selectVP8Frame reports whether a VP8 frame is forwarded. A temporal layer becomes decodable at a
+// frame that depends only on the base layer (the Y bit, RFC 7741 §4.2), and stays decodable until a
 // frame of that layer or a lower one is dropped.
 func (s *Selector) selectVP8Frame(in *Info) bool {
 	t := min(in.Temporal, Top)
 	required := uint64(2)<<t - 1 // this layer and all lower ones
 	if in.Key {
-		s.intact = ^uint64(0)
+		s.decodable = ^uint64(0)
 	}
-	intact := s.intact
+	decodable := s.decodable
 	if in.layerSync {
-		intact |= 1 << t
+		decodable |= 1 << t
 	}
-	send := t <= s.target.Temporal && intact>>t&1 != 0 && (in.layerSync || intact&required == required)
+	send := t <= s.target.Temporal && decodable>>t&1 != 0 && (in.layerSync || decodable&required == required)
 	if send || t == 0 {
-		s.intact = intact
+		s.decodable = decodable
 		send = true
 	} else {
-		s.intact &^= ^uint64(0) << t
+		s.decodable &^= ^uint64(0) << t
 	}
-	rank := min(uint8(bits.TrailingZeros64(^(s.intact|1)))-1, s.target.Temporal)
+	rank := min(uint8(bits.TrailingZeros64(^(s.decodable|1)))-1, s.target.Temporal)
 	if rank != s.current.rank || s.current.stamp.spatial != publisherMarker {
 		s.switchTo(rank, in)
 	}
@@ -421,9 +421,9 @@ func (s *Selector) selectLate(in *Info) (Verdict, Stamp) {
 	}
 	// The frame is not marked as seen, because the picture IDs of later frames have left a gap for it.
 	if s.source == sourceVP8 {
-		s.intact &^= ^uint64(0) << min(in.Temporal, Top)
+		s.decodable &^= ^uint64(0) << min(in.Temporal, Top)
 	} else if in.st == nil || in.st.gen == s.gen {
-		s.intact &^= in.required
+		s.decodable &^= in.required
 	}
 	return Drop, Stamp{}
 }

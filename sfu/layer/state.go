@@ -16,8 +16,8 @@ import (
 type State struct {
 	Stream int8 // the simulcast stream being forwarded, or -1
 
-	rank   uint8  // of the decode target being forwarded
-	intact uint64 // see Selector.intact
+	rank      uint8  // of the decode target being forwarded
+	decodable uint64 // see Selector.decodable
 
 	frame            uint16 // the low bits of the highest frame number
 	seen, sent       uint64 // the windows, for the last 64 frames
@@ -31,7 +31,7 @@ type State struct {
 // Code encodes or decodes the state.
 func (s *State) Code(c *plain.Coder) {
 	plain.Int(c, &s.Stream)
-	for _, v := range []*uint64{&s.intact, &s.seen, &s.sent} {
+	for _, v := range []*uint64{&s.decodable, &s.seen, &s.sent} {
 		plain.Int(c, v)
 	}
 	for _, v := range []*uint16{&s.frame, &s.picture, &s.number, &s.addPicture, &s.addNumber} {
@@ -54,7 +54,7 @@ func (s *Selector) State() State {
 	}
 	if s.sending && !s.missedKeyFrame {
 		n := s.current.stamp
-		st.Stream, st.rank, st.intact = s.stream, s.current.rank, s.intact
+		st.Stream, st.rank, st.decodable = s.stream, s.current.rank, s.decodable
 		st.frame, st.seen, st.sent = uint16(s.highest), s.seen[0], s.sent[0]
 		st.lastTL0, st.lastTID = s.lastTL0, s.lastTemporal
 		st.addPicture, st.addNumber, st.addTL0, st.addKeyIdx = n.picture, n.number, n.tl0, n.keyIdx
@@ -67,7 +67,7 @@ func (s *Selector) State() State {
 func (s *Selector) Restore(st State) Stamp {
 	s.lastSent = sentCounters{picture: st.picture, number: st.number, tl0: st.tl0, keyIdx: st.keyIdx}
 	s.hasPictureID, s.hasFrameNumber, s.hasTL0, s.hasKeyIdx = st.hasPicture, st.hasNumber, st.hasTL0, st.hasKeyIdx
-	s.stream, s.restored, s.intact, s.maskSent = st.Stream, st.Stream >= 0, st.intact, st.target > 0
+	s.stream, s.restored, s.decodable, s.maskSent = st.Stream, st.Stream >= 0, st.decodable, st.target > 0
 	s.highest, s.seen, s.sent = int64(st.frame), window{st.seen}, window{st.sent}
 	s.lastTL0, s.lastTemporal = st.lastTL0, st.lastTID
 	s.current = choice{rank: min(st.rank, 63), stamp: Stamp{
@@ -90,7 +90,7 @@ func (s *Selector) resumeStream(in *Info) {
 	s.adoptStructure(in)
 	s.current.since, s.current.gen = s.firstFrame, s.gen
 	if in.unknown {
-		s.intact = ^uint64(0)
+		s.decodable = ^uint64(0)
 	}
 }
 

@@ -21,10 +21,11 @@ const (
 	pollTuningWindow = 100 * time.Millisecond
 	pollSmoothing    = time.Second
 
-	// A round reads as many datagrams as cause about roundOutput packets, because those all get the same
+	// roundOutput is about how many datagrams a round may send. It is limited because they all get the same
 	// send time.
+	roundOutput = 2000
+	// A round reads as many packets as cause that output, but this input stays within these bounds.
 	minRoundSize, maxRoundSize = 32, 512
-	roundOutput                = 2000
 
 	// queuedDatagramSize is what the kernel typically charges to a receive buffer for one datagram.
 	queuedDatagramSize = 2304
