@@ -91,7 +91,7 @@ const (
 	EventSpeaker                        // Speaker, Circle: for all of that circle; Participant is empty
 	EventTrackLive                      // Track: the first packet of Participant's publication has arrived
 	EventQuality                        // Qualities: what has become better or worse for Participant
-	EventDemand                         // Track, Layers: how many layers of Participant's publication, from the lowest, are of use to anybody
+	EventDemand                         // Track, Layers, MaxBitrate: how many layers of Participant's publication, from the lowest, are of use to anybody
 	EventRecording                      // Recording: the conference is recorded from now on, or no more; Participant is empty
 	EventData                           // Data: a data channel of Participant was closed by the server
 	// EventExported is emitted by every successful Export: earlier events of the conference are
@@ -118,6 +118,7 @@ type Event struct {
 	Speaker     ParticipantID // empty: nobody speaks
 	Circle      string        // see Endpoint.SetCircle
 	Layers      int           // at least 1
+	MaxBitrate  int           // in bit/s, for each layer but the lowest; 0: no limit
 	Qualities   []Quality
 	Recording   *Recording
 	Unrecorded  []TrackID

@@ -223,12 +223,12 @@ func (c *conference) wentLive(p *publication) {
 	}
 }
 
-// demanded says which layers of p are of use.
-func (c *conference) demanded(p *publication, top int) {
+// demanded says which layers of p are of use, and their bitrate limit.
+func (c *conference) demanded(p *publication, top, maxBitrate int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.publications[p.id] == p {
-		c.emit(Event{Participant: p.owner.id, Type: EventDemand, Track: p.id, Layers: top + 1})
+		c.emit(Event{Participant: p.owner.id, Type: EventDemand, Track: p.id, Layers: top + 1, MaxBitrate: maxBitrate})
 	}
 }
 

@@ -22,7 +22,7 @@ func (p *publication) reach(s *shard) *mirrored {
 			forth, back := s.node.links.connectShards(at, s)
 			m.mirror = forward.NewMirror(p.media, s.router, forth, back, p.muted)
 			m.track = m.mirror.Track()
-			at.post(func(mono.Time) { m.origin.AddMirror(m.mirror) })
+			at.post(func(now mono.Time) { m.origin.AddMirror(m.mirror, now) })
 			p.owner.conf.legs.newMirrors[at] = true
 		}
 		if p.mirrors == nil {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/system/mono"
+	"github.com/sotto-edge/sotto/sfu/bwe"
 	"github.com/sotto-edge/sotto/sfu/forward"
 	"github.com/sotto-edge/sotto/sfu/speaker"
 	"github.com/sotto-edge/sotto/sfu/transport"
@@ -22,8 +23,9 @@ const (
 // notice is what a shard has to tell control: one of its fields is set.
 type notice struct {
 	live    *publication // its first packet has arrived
-	wanted  *publication // another layer than before is the highest that is of use: top
+	wanted  *publication // its highest useful layer or its bitrate limit has changed: top, limit
 	top     int
+	limit   bwe.Bitrate
 	moved   *endpoint // its transport is in another state: to
 	to      State
 	dirty   *conference  // it needs a new checkpoint
@@ -110,8 +112,8 @@ func (s *shard) tell(now mono.Time) {
 func (s *shard) Live(t *forward.Track) { s.node.notices.put(notice{live: t.User.(*publication)}) }
 
 // Demand implements forward.Observer.
-func (s *shard) Demand(t *forward.Track, top int) {
-	s.node.notices.put(notice{wanted: t.User.(*publication), top: top})
+func (s *shard) Demand(t *forward.Track, top int, limit bwe.Bitrate) {
+	s.node.notices.put(notice{wanted: t.User.(*publication), top: top, limit: limit})
 }
 
 // Warn implements forward.Warner.
@@ -167,7 +169,7 @@ func (n *Node) handle(x *notice, talking map[*conference]struct{}) {
 	case x.live != nil:
 		x.live.owner.conf.wentLive(x.live)
 	case x.wanted != nil:
-		x.wanted.owner.conf.demanded(x.wanted, x.top)
+		x.wanted.owner.conf.demanded(x.wanted, x.top, int(x.limit))
 	case x.warned != nil:
 		n.log.Warn("sfu: "+x.problem, slog.String("conference", x.warned.owner.conf.id), slog.String("participant", string(x.warned.owner.id)),
 			slog.String("track", string(x.warned.id)))

@@ -58,7 +58,7 @@ func (r *room) handleEvent(e sfu.Event) {
 	case sfu.EventSlots:
 		sess.sendEvent(describeSlots(e.Slots))
 	case sfu.EventDemand:
-		sess.sendEvent(&wire.Demand{Track: string(e.Track), Layers: e.Layers})
+		sess.sendEvent(&wire.Demand{Track: string(e.Track), Layers: e.Layers, MaxBitrate: e.MaxBitrate})
 	case sfu.EventQuality:
 		sess.sendEvent(describeQuality(e.Qualities))
 	case sfu.EventData:

@@ -50,8 +50,10 @@ func (p *Peer) allocateLayers(now mono.Time) {
 		findLimit(p).restrictStreams(r.streams)
 	}
 	p.out.est.SetFloor(sumLowestRates(r.streams))
-	a := bwe.Allocate(p.out.budget.reserveRetransmissions(budget, now), r.streams, r.choice[:len(r.streams)])
+	mediaBudget := p.out.budget.reserveRetransmissions(budget, now)
+	a := bwe.Allocate(mediaBudget, r.streams, r.choice[:len(r.streams)])
 	a.Used = p.applyChoices(a.Used, budget, settled, now)
+	a.Need = cmp.Or(a.Need, p.limitPublishers(mediaBudget, a.Used, settled && budget != bwe.Unlimited, now))
 	if p.out.budget.divide(budget, a.Used, settled); a.Need > 0 {
 		a.Need += p.out.budget.rate.Floor()
 	} else if screenFillsLink {

@@ -21,11 +21,19 @@ func (t *Track) updateDemand(now mono.Time) {
 	if t.kind != rtp.KindVideo || len(t.layers) == 1 {
 		return
 	}
-	top := 0
+	top, viewers := 0, 0
+	var viewer *Leg
 	for _, l := range t.legs {
 		limit := findLimit(l.peer)
 		top = max(top, l.useful(limit.capPixels(l.selection.view.Pixels, l.selection.view.Screen)))
+		if l.selection.view.Pixels > 0 {
+			viewer, viewers = l, viewers+1
+		}
 	}
+	if viewers > 1 || t.screen || t.tap != nil || len(t.mirrors) > 0 || t.peer.mirror != nil {
+		viewer = nil
+	}
+	changed := t.setSoleViewer(viewer, top, now)
 	for _, m := range t.mirrors {
 		top = max(top, m.demand)
 	}
@@ -41,14 +49,17 @@ func (t *Track) updateDemand(now mono.Time) {
 			t.look(now.Add(10 * time.Millisecond))
 			return
 		}
-		t.demand, t.lowerAt = top, 0
-		if m == nil {
-			t.peer.router.obs.Demand(t, top)
-		}
+		t.demand, t.lowerAt, changed = top, 0, m == nil
 	case t.lowerAt == 0:
 		t.look(now.Add(demandPatience))
 	}
+	if changed {
+		t.reportDemand()
+	}
 }
+
+// reportDemand tells the publisher which layers to send, and their bitrate limit.
+func (t *Track) reportDemand() { t.peer.router.obs.Demand(t, t.demand, t.limit.rate) }
 
 // look has the track reviewed again at a time.
 func (t *Track) look(at mono.Time) {
@@ -88,9 +99,10 @@ func (t *Track) pixelsOf(i int) uint32 {
 	return unknownPixels >> (2 * max(t.sizes-1-i, 0))
 }
 
-// measure takes the size of the layer's pictures from what a key frame has told.
+// measure takes the size of the layer's pictures from what a key frame has told. A layer that shrinks under a bitrate limit
+// keeps its former size, or its viewer would ask for the layer above.
 func (l *Layer) measure(now mono.Time) {
-	if n := l.parser.Size().Pixels(); n != 0 && n != l.pixels {
+	if n := l.parser.Size().Pixels(); n > l.pixels || n != 0 && n < l.pixels && l.track.limit.rate == 0 {
 		l.pixels = n
 		l.track.updateDemand(now)
 		for _, leg := range l.track.legs {

@@ -47,10 +47,9 @@ func (x *Trunks) handlePull(id uint64, r *plain.Reader, from trunk.Route, now mo
 	top = min(top, len(t.layers)-1)
 	if f == nil {
 		f = &feed{trunks: x, id: id, name: name, route: from}
-		f.mirror = Mirror{origin: t, feed: f}
+		f.mirror = Mirror{origin: t, feed: f, demand: top}
 		x.feeds[id] = f
-		t.AddMirror(&f.mirror)
-		f.mirror.demand = top
+		t.AddMirror(&f.mirror, now)
 		flags |= flagKeyFrame
 	}
 	f.route, f.expiresAt, f.speechOnly = from, now.Add(feedLifetime), flags&flagSpeechOnly != 0

@@ -64,6 +64,9 @@ func (m *meter) roll(now mono.Time) {
 // upTo is the rate of the stream with its spatial layers up to s and its temporal layers up to t.
 func (m *meter) upTo(s, t uint8) bwe.Bitrate { return upTo(&m.rate, s, t) }
 
+// total returns the bitrate of the whole stream.
+func (m *meter) total() bwe.Bitrate { return m.upTo(maxSpatial-1, maxTemporal-1) }
+
 // screenRate is upTo for a stream that comes in bursts.
 func (m *meter) screenRate(s, t uint8) bwe.Bitrate { return upTo(&m.mean, s, t) }
 

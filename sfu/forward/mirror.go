@@ -62,10 +62,12 @@ func (m *Mirror) Close(now mono.Time) {
 }
 
 // AddMirror sends the track's packets to m, too, from the next one on.
-func (t *Track) AddMirror(m *Mirror) {
+func (t *Track) AddMirror(m *Mirror, now mono.Time) {
 	t.mirrors = append(t.mirrors, m)
-	m.demand = len(t.layers) - 1
-	t.updatePull()
+	if m.feed == nil { // a feed has its demand from its first request
+		m.demand = len(t.layers) - 1
+	}
+	t.updateDemand(now)
 	for _, l := range t.layers {
 		m.report(l) // for lip sync from the first picture
 	}

@@ -28,7 +28,7 @@ func newPair(t testing.TB, slots int) *pair {
 // mirror makes the mirror of tr on the receivers' shard.
 func (p *pair) mirror(tr *forward.Track) *forward.Mirror {
 	m := forward.NewMirror(tr, p.b.router, p.down, p.up, false)
-	tr.AddMirror(m)
+	tr.AddMirror(m, p.a.now)
 	return m
 }
 

@@ -85,12 +85,14 @@ type encoder struct {
 	wantsKey  [forward.MaxLayers]bool
 	keyFrames [forward.MaxLayers]int
 	decoder   decoder
+	limits    []announcedLimit // every demand so far
 }
 
 func (n *network) addVideo(screen bool, frameSize func(layer int, key bool) int) *encoder {
 	id := uint32(len(n.videos) + 1)
 	e := &encoder{publisher: n.join(10+int(id), theirs), frameSize: frameSize, wantsKey: [...]bool{true, true, true}}
 	e.track, e.layers = e.publisher.publishSimulcast(id<<16, screen)
+	e.track.User = e
 	e.leg = n.receiver.slot(id, rtp.KindVideo, forward.CodecMap{Codec: rtp.VP8, PayloadType: 96, RTX: 97, FEC: 49})
 	e.leg.Bind(e.track, n.now)
 	if screen {

@@ -407,6 +407,20 @@ func TestMirroredViews(t *testing.T) {
 	}
 }
 
+// A new mirror needs all layers until it says otherwise, and says nothing if it does need them.
+func TestNewMirrorRaisesDemand(t *testing.T) {
+	p := newPair(t, 64)
+	track, _ := p.a.join(1, theirs).camera(cameraSSRC)
+	leg := p.a.join(2, unreporting).slot(1, rtp.KindVideo, vp8)
+	leg.Bind(track, p.a.now)
+	leg.SetView(forward.View{}, p.a.now)
+	p.run(3 * sec)
+	p.mirror(track)
+	if d := cmp.Diff([]int{0, 2}, p.a.demand); d != "" {
+		t.Error(d)
+	}
+}
+
 // A change of views for which there is no room on the way to the publisher's shard gets there a moment later.
 func TestMirroredViewsOnAFullLink(t *testing.T) {
 	p := newPair(t, 64)

@@ -253,7 +253,7 @@ func (t *Track) State(now mono.Time) TrackState {
 	for _, l := range t.layers {
 		s.Layers = append(s.Layers, LayerState{
 			Bound: l.bound, SSRC: l.ssrc, RTX: l.rtx, Reception: l.reception.AppendState(nil, now), Structure: l.parser.State(), Age: age(l.lastAt, now),
-			pixels: l.pixels, metered: l.meter.known, rate: l.meter.rate, mean: l.meter.mean,
+			pixels: l.pixels, metered: l.meter.known, rate: l.predictUnlimitedRates(), mean: l.meter.mean,
 		})
 		if t.h264 != nil {
 			s.parameterSets = append(s.parameterSets, t.h264.layers[l.index].sets.appendPayload(nil))

@@ -79,6 +79,7 @@ type Track struct {
 	lowerAt   mono.Time // when it is to be told that less will do; 0: it is not
 
 	listenerLoss listenerLoss
+	limit        bitrateLimit
 }
 
 // uplink is what the publisher's section promised.

@@ -60,8 +60,10 @@ type nodes struct {
 	pulls            uint64
 }
 
-func newNodes(t testing.TB) *nodes {
-	n := &nodes{origin: newRig(t), edge: newRig(t)}
+func newNodes(t testing.TB) *nodes { return connectNodes(newRig(t), newRig(t)) }
+
+func connectNodes(origin, edge *rig) *nodes {
+	n := &nodes{origin: origin, edge: edge}
 	n.edge.now = n.edge.now.Add(77 * sec) // the nodes' clocks are unrelated
 	n.origin.router.Trunks().Enable(0, &n.toEdge, nil)
 	n.edge.router.Trunks().Enable(0, &n.toOrigin, nil)

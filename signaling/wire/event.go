@@ -41,12 +41,15 @@ type Slot struct {
 }
 
 // Demand reports how many layers of a published track the subscribers can use. The client need not
-// encode the higher ones. Until the first such event, all layers are needed.
+// encode the higher ones. Until the first such event, all layers are needed, without a limit.
 type Demand struct {
 	// Id of one of the client's tracks.
 	Track string `json:"track"`
 	// Number of layers, counted from the lowest; at least 1.
 	Layers int `json:"layers"`
+	// The bit/s that suit the link of a camera's only viewer. Each layer but the lowest should stay
+	// within them. Absent if there is no limit.
+	MaxBitrate int `json:"maxBitrate,omitempty"`
 }
 
 // Quality reports changes in reception quality: at the server for the client's own tracks, at the

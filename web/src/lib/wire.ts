@@ -1656,7 +1656,7 @@ export interface Slot {
 
 /**
  * DemandEvent reports how many layers of a published track the subscribers can use. The client need not encode the
- * higher ones. Until the first such event, all layers are needed.
+ * higher ones. Until the first such event, all layers are needed, without a limit.
  */
 export interface DemandEvent {
   type: "demand";
@@ -1664,6 +1664,11 @@ export interface DemandEvent {
   track: string;
   /** Number of layers, counted from the lowest; at least 1. */
   layers: number;
+  /**
+   * The bit/s that suit the link of a camera's only viewer. Each layer but the lowest should stay within them. Absent
+   * if there is no limit.
+   */
+  maxBitrate?: number;
 }
 
 /**

@@ -13,6 +13,14 @@ test('the bits of a picture go with its size', () => {
   expect(layersFor('camera', 3, { width: 960, height: 540 }).map((l) => l.maxBitrate)).toEqual([80_000, 350_000, 1_000_000]);
 });
 
+test('the layers above the lowest follow the limit of a single viewer', () => {
+  const follow = (limit: number) => layersFor('camera', 3, { width: 960, height: 540 }, 3, Infinity, limit).map((l) => [540 / l.scaleResolutionDownBy, l.maxBitrate]);
+  expect(follow(5_000_000)).toEqual([[135, 80_000], [270, 350_000], [540, 1_000_000]]);
+  expect(follow(800_000)).toEqual([[135, 80_000], [270, 350_000], [540, 800_000]]);
+  expect(follow(500_000)).toEqual([[135, 80_000], [270, 350_000], [360, 500_000]]);
+  expect(follow(1)).toEqual([[135, 80_000], [180, 140_000], [360, 400_000]]);
+});
+
 test('a camera that is off counts as 720 lines', () => {
   expect(layersFor('camera', 3, { width: 0, height: 0 })).toEqual(layersFor('camera', 3, { width: 1280, height: 720 }));
 });

@@ -41,18 +41,24 @@ export function bitrateFor(lines: number): number {
  * capture has fewer: its full picture goes into a lower encoding, and those
  * above are off; the server forwards the highest that is there. Off are also
  * those beyond the first `wanted`, which nobody has a use for.
+ *
+ * `viewerLimit` is the bitrate that suits a camera's only viewer. The layers above the lowest follow it, down to
+ * 40 % of their bitrate, which keeps each above the layer below. Under 75 % they have two thirds of their lines.
+ * There is only this one step, because a new size costs a key frame and a new bitrate does not.
  */
-export function layersFor(source: Source, count: number, capture: Size, wanted = count, limit = Infinity): Layer[] {
+export function layersFor(source: Source, count: number, capture: Size, wanted = count, limit = Infinity, viewerLimit = Infinity): Layer[] {
   if (source === 'screen') return listScreenLayers(count, wanted, limit);
   const { width, height } = capture.width > 0 && capture.height > 0 ? capture : unknown;
   const used = Math.min(count, worth.find(([pixels]) => width * height >= pixels)![1]);
   const full = Math.min(width, height); // a phone held upright counts by its width
   return Array.from({ length: count }, (_, i) => {
     const scale = 2 ** Math.max(0, used - 1 - i);
+    const usual = bitrateFor(full / scale);
+    const bitrate = i > 0 ? Math.min(usual, Math.max(viewerLimit, 0.4 * usual)) : usual;
     return {
       active: i < Math.min(used, Math.max(wanted, 1)),
-      scaleResolutionDownBy: scale,
-      maxBitrate: Math.min(bitrateFor(full / scale), limit),
+      scaleResolutionDownBy: bitrate < 0.75 * usual ? 1.5 * scale : scale,
+      maxBitrate: Math.min(bitrate, limit),
       // With temporal layers some pictures are twice as large as others, and on a narrow line as late. Only the
       // lowest layer has a use for them: below it there is no smaller picture to go down to.
       ...(i > 0 && { scalabilityMode: 'L1T1' }),

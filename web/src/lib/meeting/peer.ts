@@ -11,7 +11,7 @@ import type { Size } from './encodings';
 import { ServerAddressWatch } from '../serveraddress';
 import { trace } from '../trace';
 import { AudioLimit } from './uplink';
-import type { ICEServer, OfferEvent, Source } from '../wire';
+import type { DemandEvent, ICEServer, OfferEvent, Source } from '../wire';
 
 export interface PeerHooks {
   /** The own track that belongs to a source now; null sends nothing until setTrack. */
@@ -37,7 +37,7 @@ export class Peer {
   private readonly hooks: PeerHooks;
   private readonly stream = new MediaStream(); // one stream for all: the browser keeps its tracks in sync
   private readonly sections = new Map<Source, { mid: string; track: string }>(); // what the server wants, by the source
-  private readonly wanted = new Map<string, number>(); // layers of an own track that are of use to anybody
+  private readonly wanted = new Map<string, DemandEvent>(); // the latest for each own track
   private readonly serverAddress: ServerAddressWatch;
   private readonly audioLimit = new AudioLimit();
   private reducedCamera: Size | undefined;
@@ -119,11 +119,11 @@ export class Peer {
     });
   }
 
-  /** How many layers of an own track are of use to anybody: the others are not sent. */
-  demand(track: string, layers: number): Promise<void> {
+  /** Sends only the layers of an own track that are needed, within their bitrate limit. */
+  demand(event: DemandEvent): Promise<void> {
     return this.after(async () => {
-      this.wanted.set(track, layers);
-      for (const [source, section] of this.sections) if (section.track === track) await this.tune(source);
+      this.wanted.set(event.track, event);
+      for (const [source, section] of this.sections) if (section.track === event.track) await this.tune(source);
     });
   }
 
@@ -194,7 +194,7 @@ export class Peer {
     if (encodings.length === 0) return;
     const { width = 0, height = 0 } = this.reducedCamera ?? sender.track?.getSettings() ?? {};
     const wanted = this.wanted.get(this.sections.get(source)?.track ?? '');
-    const layers = layersFor(source, encodings.length, { width, height }, wanted, bitrateLimits.get(sender.track!));
+    const layers = layersFor(source, encodings.length, { width, height }, wanted?.layers, bitrateLimits.get(sender.track!), wanted?.maxBitrate);
     // Without a track, Firefox goes on sending a frame a second, with padding up to its estimate.
     encodings.forEach((encoding, i) => Object.assign(encoding, layers[i], sender.track ? {} : { active: false }));
     const scalabilityMode = this.hooks.modeFor(source);

@@ -563,8 +563,8 @@ export class Room {
         this.playSound();
         return;
       case 'demand':
-        trace('demand', `${e.track} ${e.layers}`);
-        void this.peerNow?.demand(e.track, e.layers);
+        trace('demand', `${e.track} ${e.layers} ${e.maxBitrate ?? ''}`);
+        void this.peerNow?.demand(e);
         return;
       case 'joined':
         if (isPerson(e.participant) && !e.resumed) this.hooks.came(e.participant.name); // the others have an indicator
