@@ -25,7 +25,11 @@ const (
 	slackBytes = 1 << 20
 	// maxFileSize is how much of a file is read.
 	maxFileSize = 1 << 29
+	// closeTimeout is how long a disk that hangs can hold up the next process.
+	closeTimeout = 2 * time.Second
 )
+
+var errAbandoned = errors.New("the store is closing")
 
 // UnsavedError says that a termination is not on the disk.
 type UnsavedError struct {
@@ -43,17 +47,19 @@ func (e *UnsavedError) Unwrap() error { return e.Err }
 type file struct {
 	store  *Store
 	path   string
-	sub    *Subscription
+	sync   func(*os.File) error
 	result atomic.Pointer[writeResult]
 
 	// These belong to the goroutine of run.
-	out            *os.File // nil: there is nothing to append to
+	sub            *Subscription // of the changes that out lacks
+	out            *os.File      // nil: the file is out of date, and only a compaction helps
 	size, maxSize  int
 	timer          *time.Timer // for the next compaction
 	timerSet       bool
 	removedThrough uint64 // the position up to which no termination is undone by a file on the disk
 
 	stop, done chan struct{}
+	overdue    chan struct{} // close has returned, so the file may be another process's
 	once       sync.Once
 }
 
@@ -65,16 +71,26 @@ type writeResult struct {
 	superseded chan struct{}
 }
 
-func openFile(s *Store, path string) *file {
-	f := &file{store: s, path: path, timer: time.NewTimer(time.Hour), stop: make(chan struct{}), done: make(chan struct{})}
+func openFile(s *Store, cfg Config) *file {
+	f := &file{
+		store: s, path: cfg.Path, sync: cfg.sync, timer: time.NewTimer(time.Hour),
+		stop: make(chan struct{}), done: make(chan struct{}), overdue: make(chan struct{}),
+	}
+	if f.sync == nil {
+		f.sync = (*os.File).Sync
+	}
 	f.timer.Stop()
 	f.result.Store(&writeResult{superseded: make(chan struct{})})
-	if info, err := os.Lstat(path); err == nil && info.Mode().IsRegular() {
+	// The first compaction reports why the file cannot be opened.
+	if info, err := os.Lstat(f.path); err != nil {
+		f.out, _ = os.OpenFile(f.path, os.O_WRONLY|os.O_APPEND|os.O_CREATE|os.O_EXCL, 0o600)
+	} else if info.Mode().IsRegular() {
 		f.load()
-		f.out, _ = os.OpenFile(path, os.O_WRONLY|os.O_APPEND, 0) // the first compaction replaces it anyway
+		f.out, _ = os.OpenFile(f.path, os.O_WRONLY|os.O_APPEND, 0)
 	}
 	f.removedThrough = s.terminatedAt
 	f.sub = s.Subscribe(nil)
+	f.sub.needsSnapshot = false
 	go f.run()
 	return f
 }
@@ -108,20 +124,24 @@ func (f *file) load() {
 }
 
 func (f *file) close() {
-	f.once.Do(func() { close(f.stop) })
-	<-f.done
+	f.once.Do(func() {
+		close(f.stop)
+		select {
+		case <-f.done:
+		case <-time.After(closeTimeout):
+			close(f.overdue)
+		}
+	})
 }
 
 func (f *file) run() {
 	defer close(f.done)
-	defer f.sub.Close()
+	defer func() { f.sub.Close() }()
 	defer f.timer.Stop()
 	defer f.closeOutput()
-	for f.compact(); ; {
-		if f.getResult().err == nil {
-			f.appendChanges()
-		}
-		if f.getResult().position < f.store.getLastTermination() {
+	for f.compact(); !isDone(f.stop); {
+		f.appendChanges()
+		if last := f.getResult(); last.position < f.store.getLastTermination() || last.err == nil && (f.out == nil || f.size > f.maxSize) {
 			f.compact()
 			continue
 		}
@@ -131,37 +151,42 @@ func (f *file) run() {
 		case <-f.timer.C:
 			f.compact()
 		case <-f.stop:
-			if f.getResult().err == nil {
-				f.appendChanges()
-			}
-			if last := f.getResult(); last.err != nil || last.position < f.store.getLastTermination() {
-				f.compact()
-			}
-			return
 		}
+	}
+	f.compact() // which only appends, unless that is not enough
+}
+
+// appendChanges brings the file up to date, or closes it if it cannot be written.
+func (f *file) appendChanges() {
+	if f.out == nil {
+		return
+	}
+	n, err := f.writeChanges(f.out, f.sub)
+	if f.size += n; err != nil {
+		f.closeOutput()
+	} else if n > 0 && !f.timerSet {
+		f.setTimer(compactInterval)
 	}
 }
 
-// appendChanges returns when the file is up to date, or cannot be written.
-func (f *file) appendChanges() {
-	for {
-		b, ok := f.sub.takeBatch(true)
+// writeChanges writes the changes up to now. Later ones wait for writeDelay, so that a burst is not written
+// one request at a time.
+func (f *file) writeChanges(to *os.File, sub *Subscription) (size int, err error) {
+	for through := f.store.getPosition(); ; {
+		b, ok := sub.takeBatch()
 		if !ok {
-			return
+			return size, nil
 		}
-		if b.BeginsSnapshot || f.size > f.maxSize || f.write(f.out, b) != nil {
-			if f.compact(); f.getResult().err != nil {
-				return
-			}
-		} else if !f.timerSet {
-			f.setTimer(compactInterval)
+		size += len(b.Frames)
+		if err := f.write(to, b); err != nil || len(sub.queue) == 0 && b.Position >= through {
+			return size, err
 		}
 	}
 }
 
 func (f *file) write(to *os.File, b Batch) error {
-	n, err := to.Write(b.Frames)
-	if f.size += n; err == nil {
+	_, err := to.Write(b.Frames)
+	if err == nil {
 		f.store.saved.Add(uint64(b.count))
 	}
 	return err
@@ -169,9 +194,14 @@ func (f *file) write(to *os.File, b Batch) error {
 
 // compact replaces the file with a snapshot. If that fails, the old file stays unless it lacks a termination.
 func (f *file) compact() {
+	if f.appendOrAbandon() != nil {
+		return
+	}
 	f.store.removeExpired()
 	result := &writeResult{position: f.store.getLastTermination(), superseded: make(chan struct{})}
-	result.err = f.replace()
+	if result.err = f.replace(); errors.Is(result.err, errAbandoned) || isDone(f.overdue) {
+		return
+	}
 	if result.err != nil && result.position > f.removedThrough {
 		if result.mayReturn = f.remove() != nil; !result.mayReturn {
 			f.removedThrough, result.err = result.position, f.replace() // its space may suffice
@@ -180,7 +210,7 @@ func (f *file) compact() {
 	switch f.timerSet = false; {
 	case result.err != nil:
 		f.store.writeErrors.Add(1)
-		f.sub.restart()
+		f.closeOutput()
 		f.setTimer(retryInterval)
 	case f.size > 0:
 		f.setTimer(compactInterval)
@@ -191,53 +221,76 @@ func (f *file) compact() {
 	close(f.result.Swap(result).superseded)
 }
 
+// appendOrAbandon comes between the steps of a compaction, so that a kill during one loses nothing. It returns
+// errAbandoned if the store is closing, unless a termination or a failed write needs the compaction.
+func (f *file) appendOrAbandon() error {
+	stopping := isDone(f.stop) // first, so that the last changes are appended
+	f.appendChanges()
+	if isDone(f.overdue) || stopping && f.out != nil && f.removedThrough >= f.store.getLastTermination() {
+		return errAbandoned
+	}
+	return nil
+}
+
 func (f *file) setTimer(d time.Duration) {
 	f.timer.Reset(d)
 	f.timerSet = true
 }
 
+// replace writes the new file from a subscription of its own, which then becomes f.sub.
 func (f *file) replace() error {
 	staged, err := atomicfile.StageFile(filepath.Dir(f.path))
 	if err != nil {
 		return err
 	}
 	defer func() { _ = staged.Discard() }() // the next start removes what is left
-	f.sub.restart()
-	f.size = 0
-	for b := (Batch{}); !b.EndsSnapshot; {
-		b, _ = f.sub.takeBatch(true)
+	sub, size := f.store.Subscribe(nil), 0
+	defer func() { sub.Close() }()
+	for b := (Batch{}); !b.EndsSnapshot; size += len(b.Frames) {
+		if err := f.appendOrAbandon(); err != nil {
+			return err
+		}
+		b, _ = sub.takeBatch()
 		if err := f.write(staged.File, b); err != nil {
 			return err
 		}
 	}
-	f.maxSize = 2*f.size + slackBytes
-	if err := f.publish(staged); err != nil {
+	if err := f.awaitSync(func() error { return f.sync(staged.File) }); err != nil {
 		return err
 	}
+	later, err := f.writeChanges(staged.File, sub)
+	if err != nil {
+		return err
+	} else if isDone(f.overdue) {
+		return errAbandoned
+	}
 	f.closeOutput()
-	f.out, err = os.OpenFile(f.path, os.O_WRONLY|os.O_APPEND, 0)
-	return err
+	if err := staged.Rename(f.path); err != nil {
+		return err
+	}
+	f.sub, sub, f.size, f.maxSize = sub, f.sub, size+later, 2*size+slackBytes
+	if f.out, err = os.OpenFile(f.path, os.O_WRONLY|os.O_APPEND, 0); err != nil {
+		return err
+	}
+	return f.awaitSync(func() error { return atomicfile.Sync(filepath.Dir(f.path)) })
 }
 
-// publish gives the staged file its name. A busy disk may take seconds to sync it, so changes go to both
-// files meanwhile, and a kill loses none of them.
-func (f *file) publish(staged *atomicfile.Staging) error {
-	published := make(chan error, 1)
-	go func() { published <- staged.Replace(f.path) }()
-	for {
+// awaitSync goes on appending changes, because a busy disk may take seconds to sync.
+func (f *file) awaitSync(sync func() error) error {
+	synced := make(chan error, 1)
+	go func() { synced <- sync() }()
+	for stop := f.stop; ; {
 		select {
-		case err := <-published:
+		case err := <-synced:
 			return err
 		case <-f.sub.woken:
 			time.Sleep(writeDelay)
+		case <-stop:
+			stop = nil
+		case <-f.overdue:
 		}
-		for b, ok := f.sub.takeBatch(false); ok; b, ok = f.sub.takeBatch(false) {
-			if f.out != nil {
-				_, _ = f.out.Write(b.Frames) // it is about to be replaced
-			}
-			if err := f.write(staged.File, b); err != nil {
-				return errors.Join(err, <-published)
-			}
+		if err := f.appendOrAbandon(); err != nil {
+			return err
 		}
 	}
 }
@@ -281,5 +334,14 @@ func (f *file) awaitTerminations(ctx context.Context, position uint64) error {
 				return &UnsavedError{ctx.Err(), true}
 			}
 		}
+	}
+}
+
+func isDone(c <-chan struct{}) bool {
+	select {
+	case <-c:
+		return true
+	default:
+		return false
 	}
 }

@@ -3,6 +3,7 @@ package records
 import (
 	"bytes"
 	"maps"
+	"os"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -17,6 +18,8 @@ type Config struct {
 	// Path is the file. Only one store may have it open.
 	Path  string
 	Owner Owner
+
+	sync func(*os.File) error // lets a test slow the disk down
 }
 
 // Server is the TURN server of a store. The store calls it without holding a lock.
@@ -57,11 +60,12 @@ func Open(cfg Config) *Store {
 	for _, reason := range Reasons {
 		s.skipped[reason] = new(atomic.Uint64)
 	}
-	s.file = openFile(s, cfg.Path)
+	s.file = openFile(s, cfg)
 	return s
 }
 
-// Close writes the last changes. After it, another process may open the file. Close the server first.
+// Close appends the last changes, and waits two seconds at most for the disk. After it, another process may
+// open the file. Close the server first.
 func (s *Store) Close() { s.file.close() }
 
 // Err returns why the file is out of date, or nil. The store tries again every second.
@@ -81,6 +85,12 @@ func (s *Store) observeRevision(seen uint64) {
 	for last := s.revision.Load(); last < seen && !s.revision.CompareAndSwap(last, seen); {
 		last = s.revision.Load()
 	}
+}
+
+func (s *Store) getPosition() uint64 {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.position
 }
 
 // NoteChange says that a live allocation has a new revision.

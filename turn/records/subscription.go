@@ -88,7 +88,7 @@ func (s *Store) publish(id string) {
 // Next waits for a batch. It fails only when the context ends.
 func (sub *Subscription) Next(ctx context.Context) (Batch, error) {
 	for {
-		if b, ok := sub.takeBatch(true); ok {
+		if b, ok := sub.takeBatch(); ok {
 			return b, nil
 		}
 		select {
@@ -99,17 +99,10 @@ func (sub *Subscription) Next(ctx context.Context) (Batch, error) {
 	}
 }
 
-// restart makes the next batch begin a snapshot.
-func (sub *Subscription) restart() {
-	sub.store.mu.Lock()
-	defer sub.store.mu.Unlock()
-	sub.queue, sub.changed, sub.needsSnapshot = nil, nil, true
-}
-
-// takeBatch returns the next batch if there is one. It begins a snapshot only if that is allowed.
-func (sub *Subscription) takeBatch(allowSnapshot bool) (b Batch, ok bool) {
+// takeBatch returns the next batch if there is one.
+func (sub *Subscription) takeBatch() (b Batch, ok bool) {
 	if len(sub.queue) == 0 {
-		if !sub.fillQueue(allowSnapshot) {
+		if !sub.fillQueue() {
 			sub.queue = nil
 			if cap(sub.buffer) > 4096 { // an idle subscription keeps little memory
 				sub.buffer = nil
@@ -134,10 +127,10 @@ func (sub *Subscription) takeBatch(allowSnapshot bool) (b Batch, ok bool) {
 	return b, true
 }
 
-func (sub *Subscription) fillQueue(allowSnapshot bool) bool {
+func (sub *Subscription) fillQueue() bool {
 	s := sub.store
 	s.mu.Lock()
-	changed, snapshot := sub.changed, sub.needsSnapshot && allowSnapshot
+	changed, snapshot := sub.changed, sub.needsSnapshot
 	if !snapshot && len(changed) == 0 {
 		s.mu.Unlock()
 		return false

@@ -93,6 +93,14 @@ func (s *Staging) Replace(path string) error {
 	if err := s.Sync(); err != nil {
 		return err
 	}
+	if err := s.Rename(path); err != nil {
+		return err
+	}
+	return Sync(filepath.Dir(path))
+}
+
+// Rename is [Staging.Replace] for a caller that syncs the file before it, and the directory after it.
+func (s *Staging) Rename(path string) error {
 	if runtime.GOOS == "windows" { // it cannot rename an open file
 		_ = s.Close()
 	}
@@ -100,7 +108,7 @@ func (s *Staging) Replace(path string) error {
 		return err
 	}
 	s.renamed = true
-	return Sync(filepath.Dir(path))
+	return nil
 }
 
 // Create is [Staging.Replace] that fails with [fs.ErrExist] if the name is taken.
