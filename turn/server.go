@@ -8,6 +8,8 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"golang.org/x/time/rate"
+
 	"github.com/sotto-edge/sotto/internal/net/ratelimit"
 	"github.com/sotto-edge/sotto/turn/internal/pionturn"
 	"github.com/sotto-edge/sotto/turn/records"
@@ -28,10 +30,12 @@ type Server struct {
 	rules    atomic.Pointer[Rules]
 	draining atomic.Bool
 
-	refusals  refusalLog
-	counters  counters
-	relayed   struct{ up, down, offloadedUp, offloadedDown traffic }
-	offloaded atomic.Int64
+	logQueue   *logQueue
+	smallUsage *rate.Limiter // of the lines of allocations that relayed little
+	refusals   refusalLog
+	counters   counters
+	relayed    struct{ up, down, offloadedUp, offloadedDown traffic }
+	offloaded  atomic.Int64
 
 	// replayLock orders replays, terminations and changes of the addresses. It is taken before control.
 	replayLock sync.Mutex
@@ -65,8 +69,10 @@ func New(cfg Config) (*Server, error) {
 		_ = closeAll(cfg.Sockets, cfg.Listeners)
 		return nil, err
 	}
+	queue := new(logQueue)
+	cfg.Log = slog.New(queuingHandler{cfg.Log.Handler(), queue})
 	s := &Server{
-		cfg: cfg, log: cfg.Log, pion: engine, table: newTable(),
+		cfg: cfg, log: cfg.Log, logQueue: queue, smallUsage: rate.NewLimiter(smallUsageRate, smallUsageBurst), pion: engine, table: newTable(),
 		network:      newNetwork(Addresses{Relay4: cfg.Relay4, Relay6: cfg.Relay6, Public4: cfg.Public4, Public6: cfg.Public6}),
 		refusals:     refusalLog{log: cfg.Log, limits: map[string]*refusalLimit{}},
 		reservations: map[string]*reservation{},
@@ -147,6 +153,7 @@ func (s *Server) Close() error {
 		s.flows.close()
 		s.running.Wait()
 		s.err = errors.Join(s.err, s.pion.Close())
+		s.logQueue.flush()
 	})
 	return s.err
 }

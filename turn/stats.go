@@ -6,7 +6,7 @@ import "sync/atomic"
 type counters struct {
 	sentAway, connectsRefused                            atomic.Uint64
 	ended, moved, overflows                              atomic.Uint64
-	created, deleted                                     atomic.Uint64
+	created, deleted, usageOmitted                       atomic.Uint64
 	malformed, strayIndications, strayChannelData        atomic.Uint64
 	denied, rateLimited, bindings                        atomic.Uint64
 	unauthenticated, badCredentials, staleNonces         atomic.Uint64
@@ -32,6 +32,13 @@ type Stats struct {
 	Requests      RequestStats    `metric:"requests"`
 	Auth          AuthStats       `metric:"auth"`
 	Dropped       DropStats       `metric:"dropped"`
+	Log           LogStats        `metric:"log"`
+}
+
+// LogStats counts lines that are not in the log.
+type LogStats struct {
+	UsageOmitted uint64 `metric:"usage_omitted_total" help:"Lines of usage omitted because too many allocations ended that had relayed less than 64 KiB."`
+	Lost         uint64 `metric:"lost_total" help:"Lines of the TURN server lost because the log was not read or could not be written."`
 }
 
 // Traffic is payload.
@@ -113,6 +120,7 @@ func (s *Server) Stats() Stats {
 		OffloadedUp: traffic(&s.relayed.offloadedUp), OffloadedDown: traffic(&s.relayed.offloadedDown),
 		Allocations: AllocationStats{Created: c.created.Load(), Deleted: c.deleted.Load(), Ended: c.ended.Load(), Moved: c.moved.Load()},
 		Fallbacks:   FallbackStats{Full: c.full.Load(), NotTaken: c.notTaken.Load(), Lost: c.lost.Load(), GuardErrors: c.unguarded.Load()},
+		Log:         LogStats{UsageOmitted: c.usageOmitted.Load(), Lost: s.logQueue.lost.Load()},
 		Requests: RequestStats{
 			Bindings: c.bindings.Load(), ConnectionsBound: c.bound.Load(), QuotaRefused: c.quota.Load(), PeerForbidden: c.forbidden.Load(), SentAway: c.sentAway.Load(),
 			ConnectsRefused: c.connectsRefused.Load(),

@@ -8,6 +8,13 @@ import (
 	"github.com/sotto-edge/sotto/turn/records"
 )
 
+// An allocation costs a client almost nothing, so the lines of those that relayed less than smallUsageBytes
+// are limited. Any other line is about half a percent of the traffic that it reports, or less.
+const (
+	smallUsageBytes                 = 1 << 16
+	smallUsageRate, smallUsageBurst = 1, 1000 // lines per second, and at once
+)
+
 // endReason is why an allocation has ended, as the log says it.
 type endReason string
 
@@ -44,6 +51,13 @@ func (a *allocation) describeUsage() *records.Record {
 // logUsage logs an allocation that has ended. It names neither the user nor the address of a participant,
 // so that the log does not record who joined from where.
 func (s *Server) logUsage(r *records.Record, over Transport, reason endReason) {
+	if !s.log.Enabled(context.Background(), slog.LevelInfo) {
+		return
+	}
+	if r.Up.Bytes+r.Down.Bytes < smallUsageBytes && reason != endByOperator && !s.smallUsage.Allow() {
+		s.counters.usageOmitted.Add(1)
+		return
+	}
 	attrs := append(make([]slog.Attr, 0, 12), slog.String("id", r.ID), slog.String("realm", r.Realm))
 	if r.MediaOnly {
 		attrs = append(attrs, slog.Bool("participant", true))

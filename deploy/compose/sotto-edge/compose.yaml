@@ -24,6 +24,11 @@ services:
     volumes:
       - data:/var/lib/sotto
       - ./backups:/backups
+    logging:
+      driver: json-file
+      options:
+        max-size: 50m
+        max-file: "4"
     healthcheck:
       test: [CMD, sotto-edge, ctl, ready]
       start_period: 2m

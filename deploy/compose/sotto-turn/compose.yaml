@@ -22,6 +22,11 @@ services:
       SOTTO_TURN_USER_ALLOCATIONS: ${SOTTO_TURN_USER_ALLOCATIONS:-500}
     volumes:
       - data:/var/lib/sotto
+    logging:
+      driver: json-file
+      options:
+        max-size: 50m
+        max-file: "4"
     healthcheck:
       test: [CMD, sotto-turn, ctl, ready]
       start_period: 2m
