@@ -21,8 +21,8 @@ type loadMonitor struct {
 	governors []governor      // by shard
 	last      []shardCounters // by shard
 	shared    sharedResources
-	sheds     bool      // some endpoint may have its video reduced
-	balanceAt mono.Time // earliest time of the next move
+	sheds     bool // some endpoint may have its video reduced
+	balancer  balancer
 }
 
 // shardCounters are a shard's totals at the last sample.
@@ -58,7 +58,7 @@ func (m *loadMonitor) run() {
 		samples := m.sampleShards()
 		m.shared.govern(n, samples, before.Sessions+before.StandbySessions == 0)
 		m.governShards(samples)
-		m.balanceShards()
+		m.balancer.balanceShards(n, m.governors, n.now())
 		load := n.Load()
 		m.logChange(before, load)
 		if before, wait = load, governorInterval; load.Sessions+load.StandbySessions == 0 && isRelieved(load) && !m.isOverloaded() {
@@ -143,40 +143,4 @@ func (m *loadMonitor) logChange(before, load Load) {
 	default:
 		log.Info("sfu: overload eased", "resource", load.Budget.Resource, "effect", load.Overload.String(), "sessions", load.Sessions)
 	}
-}
-
-// unbalanced is the utilization from which whole conferences move, so that the shard never gets overloaded.
-const unbalanced = 0.6
-
-// balanceInterval lets the smoothed loads follow a move before the next one.
-const balanceInterval = 3 * time.Second
-
-func (m *loadMonitor) balanceShards() {
-	n := m.node
-	from, to, share := planBalance(m.governors)
-	if share == 0 || n.now() < m.balanceAt {
-		return
-	}
-	if moved := (migration{n.shards[from], n.shards[to]}).moveShare(share, m.governors[from].stage != OverloadNone); moved > 0 {
-		n.log.Info("sfu: sessions moved off a busy shard", "from", from, "to", to, "sessions", moved)
-	}
-	m.balanceAt = n.now().Add(balanceInterval)
-}
-
-// planBalance returns the share of one shard's load that should move to another, or 0. Packet rates
-// decide, because utilization jumps near the limit and would send sessions back and forth.
-func planBalance(governors []governor) (from, to int, share float64) {
-	from, to = -1, -1
-	for i, g := range governors {
-		if (g.stage != OverloadNone || g.utilization >= unbalanced) && (from < 0 || g.packetRate > governors[from].packetRate) {
-			from = i
-		}
-		if g.stage == OverloadNone && g.utilization < cool && (to < 0 || g.packetRate < governors[to].packetRate) {
-			to = i
-		}
-	}
-	if from < 0 || to < 0 || governors[to].packetRate >= 0.7*governors[from].packetRate {
-		return 0, 0, 0
-	}
-	return from, to, (1 - governors[to].packetRate/governors[from].packetRate) / 2
 }

@@ -46,6 +46,23 @@ func (m migration) moveShare(share float64, maySplit bool) (moved int) {
 	return moved
 }
 
+// moveWholeConferences moves the conferences that are entirely on the source shard, whose media therefore
+// continues without a key frame, and returns the number of moved sessions. A conference of one stays,
+// because its size is not known yet.
+func (m migration) moveWholeConferences() (moved int) {
+	count := 0
+	for _, c := range m.from.node.live() {
+		c.mu.Lock()
+		if endpoints, _ := m.listMovable(c); len(dropPartialTransports(endpoints)) == len(c.endpoints) && c.startingOn == nil && count < maxMovedConferences {
+			if k := m.moveEndpoints(c, endpoints); k > 0 {
+				moved, count = moved+k, count+1
+			}
+		}
+		c.mu.Unlock()
+	}
+	return moved
+}
+
 // listMovable returns the endpoints that can move, and the number of their tracks in both directions.
 // The conference's lock is held.
 func (m migration) listMovable(c *conference) (endpoints []*endpoint, tracks float64) {
@@ -73,7 +90,12 @@ func (m migration) moveConference(c *conference, share float64) (moved int) {
 	endpoints, _ := m.listMovable(c)
 	// Publishers last: moving one interrupts all subscribers that stay.
 	slices.SortFunc(endpoints, func(a, b *endpoint) int { return len(a.publications) - len(b.publications) })
-	if endpoints = dropPartialTransports(endpoints[:int(share*float64(len(endpoints)))]); len(endpoints) == 0 {
+	return m.moveEndpoints(c, endpoints[:int(share*float64(len(endpoints)))])
+}
+
+// moveEndpoints moves movable endpoints of a conference and returns their number. The conference's lock is held.
+func (m migration) moveEndpoints(c *conference, endpoints []*endpoint) (moved int) {
+	if endpoints = dropPartialTransports(endpoints); len(endpoints) == 0 {
 		return 0
 	}
 	c.node.links.connectMigration(m.from, m.to)

@@ -16,14 +16,15 @@ type Placement struct {
 	Spread   uint64 `metric:"spread_total" help:"Endpoints placed on a further shard because their conference is large or its shard is fuller than others."`
 	Packed   uint64 `metric:"packed_total" help:"Endpoints that were the first of their conference and went to a lightly loaded shard that was in use."`
 	Cooler   uint64 `metric:"cooler_total" help:"Endpoints placed on another shard because the preferred one was busy."`
-	Moved    uint64 `metric:"moved_total" help:"Endpoints moved from an overloaded shard to another one."`
+	Moved    uint64 `metric:"moved_total" help:"Endpoints moved off a busy shard, or from a light shard to a fuller one."`
 }
 
 // load is what a shard has to do.
 type load struct {
 	sessions int
-	busy     float64 // of its time, lately
-	starting int     // conferences whose only endpoint so far is here
+	busy     float64   // of its time, lately
+	starting int       // conferences whose only endpoint so far is here
+	grewAt   mono.Time // when a session last joined, or was promoted from standby
 
 	overload       Overload
 	videoReduction int
@@ -74,7 +75,7 @@ func choose(loads []load, on []int, together int, count *Placement) int {
 		}
 	}
 	hasRoom := func(i int) bool {
-		return on[i] > 0 && on[i] < together && loads[i].sessions-loads[any].sessions < 2*together
+		return on[i] > 0 && on[i] < together && loads[i].sessions-loads[any].sessions < maxSessionLead(together)
 	}
 	near := home >= 0 && hasRoom(home)
 	switch {
@@ -96,6 +97,10 @@ func choose(loads []load, on []int, together int, count *Placement) int {
 	}
 	return best
 }
+
+// maxSessionLead is how many sessions a shard may have more than the emptiest one, before even its
+// own conferences grow elsewhere.
+func maxSessionLead(together int) int { return 2 * together }
 
 // light is the utilization up to which a shard takes further conferences although others are idle.
 const light = 0.25
@@ -219,6 +224,7 @@ func releaseStandby(s *shard, id transport.SessionID, promoted bool) {
 	if promoted {
 		n.sessions++
 		n.loads[s.index].sessions++
+		n.loads[s.index].grewAt = n.now()
 	}
 }
 
@@ -248,6 +254,7 @@ func (n *Node) place(e *endpoint) error {
 	}
 	n.sessions++
 	n.loads[i].sessions++
+	n.loads[i].grewAt = now
 	e.shard = n.shards[i]
 	if n.endStart(e.conf); len(e.conf.endpoints) == 0 {
 		e.conf.startingOn = e.shard

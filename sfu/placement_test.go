@@ -62,11 +62,3 @@ func TestMeetingsThatStartTogetherAreSpread(t *testing.T) {
 		}
 	}
 }
-
-func TestBusyShardIsRelievedBeforeItIsOverloaded(t *testing.T) {
-	for utilization, moves := range map[float64]bool{0.5: false, 0.65: true} {
-		if _, _, share := planBalance([]governor{{utilization: utilization, packetRate: 80_000}, {}}); (share > 0) != moves {
-			t.Errorf("at a utilization of %v, a share of %v moves", utilization, share)
-		}
-	}
-}
