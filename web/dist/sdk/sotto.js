@@ -6152,7 +6152,7 @@ p2 = /* @__PURE__ */ new WeakMap(), m2 = {
 	[129600, 2],
 	[0, 1]
 ];
-function g2(e, t, n, r = t, i = 1e400) {
+function g2(e, t, n, r = t, i = 1e400, a = 1e400) {
 	if (e === "screen") return function(e, t, n) {
 		let r = {
 			active: !0,
@@ -6172,14 +6172,14 @@ function g2(e, t, n, r = t, i = 1e400) {
 			}
 		}));
 	}(t, r, i);
-	let { width: a, height: o } = n.width > 0 && n.height > 0 ? n : m2, s = Math.min(t, h2.find(([e]) => a * o >= e)[1]), c = Math.min(a, o);
+	let { width: o, height: s } = n.width > 0 && n.height > 0 ? n : m2, c = Math.min(t, h2.find(([e]) => o * s >= e)[1]), l = Math.min(o, s);
 	return Array.from({ length: t }, (e, t) => {
 		var n;
-		let a = 2 ** Math.max(0, s - 1 - t);
+		let o = 2 ** Math.max(0, c - 1 - t), s = (n = l / o) <= 150 ? 8e4 : n <= 200 ? 13e4 : n <= 300 ? 35e4 : n <= 400 ? 5e5 : n <= 600 ? 1e6 : n <= 800 ? 17e5 : 25e5, u = t > 0 ? Math.min(s, Math.max(a, .4 * s)) : s;
 		return {
-			active: t < Math.min(s, Math.max(r, 1)),
-			scaleResolutionDownBy: a,
-			maxBitrate: Math.min((n = c / a) <= 150 ? 8e4 : n <= 200 ? 13e4 : n <= 300 ? 35e4 : n <= 400 ? 5e5 : n <= 600 ? 1e6 : n <= 800 ? 17e5 : 25e5, i),
+			active: t < Math.min(c, Math.max(r, 1)),
+			scaleResolutionDownBy: u < .75 * s ? 1.5 * o : o,
+			maxBitrate: Math.min(u, i),
 			...t > 0 && { scalabilityMode: "L1T1" }
 		};
 	});
@@ -10274,10 +10274,10 @@ lw = 2e3, uw = class {
 			n && (await n.replaceTrack(t), await this.tune(e));
 		});
 	}
-	demand(e, t) {
+	demand(e) {
 		return this.after(async () => {
-			this.wanted.set(e, t);
-			for (let [t, n] of this.sections) n.track === e && await this.tune(t);
+			this.wanted.set(e.track, e);
+			for (let [t, n] of this.sections) n.track === e.track && await this.tune(t);
 		});
 	}
 	receiver(e) {
@@ -10323,7 +10323,7 @@ lw = 2e3, uw = class {
 		let { width: i = 0, height: a = 0 } = this.reducedCamera ?? t.track?.getSettings() ?? {}, o = this.wanted.get(this.sections.get(e)?.track ?? ""), s = g2(e, r.length, {
 			width: i,
 			height: a
-		}, o, p2.get(t.track));
+		}, o?.layers, p2.get(t.track), o?.maxBitrate);
 		r.forEach((e, n) => Object.assign(e, s[n], t.track ? {} : { active: !1 }));
 		let c = this.hooks.modeFor(e);
 		c && r.length === 1 && Object.assign(r[0], { scalabilityMode: c }), e === "screen" && (n.degradationPreference = "maintain-resolution");
@@ -11019,7 +11019,7 @@ var eT = {
 				this.playSound();
 				return;
 			case "demand":
-				k("demand", `${e.track} ${e.layers}`), this.peerNow?.demand(e.track, e.layers);
+				k("demand", `${e.track} ${e.layers} ${e.maxBitrate ?? ""}`), this.peerNow?.demand(e);
 				return;
 			case "joined":
 				u6(e.participant) && !e.resumed && this.hooks.came(e.participant.name);

@@ -1415,7 +1415,7 @@ export interface Slot {
 }
 /**
  * DemandEvent reports how many layers of a published track the subscribers can use. The client need not encode the
- * higher ones. Until the first such event, all layers are needed.
+ * higher ones. Until the first such event, all layers are needed, without a limit.
  */
 export interface DemandEvent {
     type: "demand";
@@ -1423,6 +1423,11 @@ export interface DemandEvent {
     track: string;
     /** Number of layers, counted from the lowest; at least 1. */
     layers: number;
+    /**
+     * The bit/s that suit the link of a camera's only viewer. Each layer but the lowest should stay within them. Absent
+     * if there is no limit.
+     */
+    maxBitrate?: number;
 }
 /**
  * QualityEvent reports changes in reception quality: at the server for the client's own tracks, at the client for

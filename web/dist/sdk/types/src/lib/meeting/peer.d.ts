@@ -1,5 +1,5 @@
 import type { FrameCrypto } from '../e2ee/frames.js';
-import type { ICEServer, OfferEvent, Source } from '../wire.js';
+import type { DemandEvent, ICEServer, OfferEvent, Source } from '../wire.js';
 export interface PeerHooks {
     /** The own track that belongs to a source now; null sends nothing until setTrack. */
     trackFor(source: Source): MediaStreamTrack | null;
@@ -33,8 +33,8 @@ export declare class Peer {
     answer(offer: OfferEvent): Promise<string>;
     /** Changes what a source sends, without an offer. Before its section exists, the answer will ask trackFor. */
     setTrack(source: Source, track: MediaStreamTrack | null): Promise<void>;
-    /** How many layers of an own track are of use to anybody: the others are not sent. */
-    demand(track: string, layers: number): Promise<void>;
+    /** Sends only the layers of an own track that are needed, within their bitrate limit. */
+    demand(event: DemandEvent): Promise<void>;
     /** What plays in a slot. The track stays the same however often the slot is bound anew. */
     receiver(mid: string): MediaStreamTrack | null;
     close(): void;
