@@ -63,7 +63,7 @@ func (s *Server) openRelayed(r *request, t *topology, ipv6 bool) *relayed {
 	}
 	if !r.hasToken {
 		search := portSearch{server: s, addr: bind, tcp: r.tcp, listen: rel.listen}
-		if search.open(fixed.Port(), r.evenPort) != nil {
+		if r.bindErr = search.open(fixed.Port(), r.evenPort); r.bindErr != nil {
 			s.table.releaseQuota(rel.user)
 			return nil
 		}

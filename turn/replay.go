@@ -2,8 +2,10 @@ package turn
 
 import (
 	"cmp"
+	"errors"
 	"net/netip"
 	"slices"
+	"syscall"
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/net/stun"
@@ -243,7 +245,9 @@ func (s *Server) replayAllocate(saved *records.Record) (*allocation, records.Rea
 		}
 	}
 	a, code := s.createAllocation(r, t, saved.Bound.Addr().Is6())
-	if code != 0 {
+	if errors.Is(r.bindErr, syscall.EADDRNOTAVAIL) { // the address has just left, and may return
+		return nil, ""
+	} else if code != 0 {
 		return nil, records.Port
 	}
 	s.table.restoreTickets(a, saved.Tickets)

@@ -29,7 +29,8 @@ type request struct {
 	expires time.Time
 	invalid int // the error code for malformed attributes, which ranks after 437 and 441
 
-	saved *records.Record // what the request replays; nil for a client's
+	saved   *records.Record // what the request replays; nil for a client's
+	bindErr error           // why no relay port could be bound for it
 
 	allocateOptions
 	family       byte             // REQUESTED-ADDRESS-FAMILY, or 0
