@@ -74,6 +74,7 @@ func (s *Server) dropLostAddresses(before, after *topology) {
 	s.endAllocations(endAddressLost, func(a *allocation) bool {
 		return a.at().transport == UDP && (slices.Contains(lost, a.at().calledAddress()) || slices.Contains(lost, a.rel.local.Addr()))
 	})
+	s.cfg.Records.RestoreRefused(lost)
 	s.flows.finishTasks()
 }
 

@@ -2,6 +2,8 @@ package records
 
 import (
 	"context"
+	"net/netip"
+	"slices"
 	"time"
 )
 
@@ -16,15 +18,18 @@ const (
 type end struct {
 	state     State
 	keepUntil time.Time
+	refused   *Record // for RestoreRefused, if this process has refused it
 }
 
 // mergeEnd merges an end, or any record of an allocation that has ended. The lock is held.
 func (s *Store) mergeEnd(r *Record) bool {
 	old, known := s.ends[r.ID]
-	e := end{max(old.state, r.State), chooseLater(old.keepUntil, r.KeepUntil)}
+	e := end{state: max(old.state, r.State), keepUntil: chooseLater(old.keepUntil, r.KeepUntil)}
 	if held := s.held[r.ID]; held != nil {
 		e.keepUntil = chooseLater(e.keepUntil, held.KeepUntil)
-		s.removeHeld(r.ID)
+		if s.removeHeld(r.ID); e.state == Refused {
+			e.refused = held
+		}
 	}
 	if !known && len(s.ends) >= maxEnds {
 		s.evictEnd()
@@ -37,6 +42,31 @@ func (s *Store) mergeEnd(r *Record) bool {
 		s.terminatedAt = s.position
 	}
 	return true
+}
+
+// forgetRefusal lets a live record replace a refusal, because this relay's settings may have changed since.
+// It reports whether there was one. The lock is held.
+func (s *Store) forgetRefusal(id string) bool {
+	e := s.ends[id]
+	if e.state != Refused {
+		return false
+	}
+	if delete(s.ends, id); e.refused != nil {
+		s.merge(e.refused) // it may be newer than the other relay's
+	}
+	return true
+}
+
+// RestoreRefused holds the refused records again whose relayed addresses the machine has lost. The relay that
+// has such an address may still serve them, and sends them only when they change.
+func (s *Store) RestoreRefused(lost []netip.Addr) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for id, e := range s.ends {
+		if e.refused != nil && slices.Contains(lost, e.refused.Bound.Addr()) {
+			s.forgetRefusal(id)
+		}
+	}
 }
 
 // evictEnd forgets a random end, and prefers one that is no termination. The lock is held.

@@ -117,7 +117,12 @@ func (f *file) load() {
 			if !ageKnown && read.State == Live { // it must still supersede its earlier revisions
 				read.Expires, read.KeepUntil = now.wall, now.wall
 			}
-			s.Put(&read.Record)
+			s.mu.Lock()
+			if read.State == Live { // it follows a refusal only if that was forgotten
+				s.forgetRefusal(read.ID)
+			}
+			s.merge(&read.Record)
+			s.mu.Unlock()
 		}
 	}
 	s.removeExpired()

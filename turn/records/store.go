@@ -140,12 +140,10 @@ func (s *Store) Merge(frames []byte, encoded time.Time, accept func(*Record) boo
 			}
 		}
 		s.mu.Lock()
-		if r.State == Live && s.ends[r.ID].state == Refused { // this relay's settings may have changed since
-			delete(s.ends, r.ID)
-		}
+		wasRefused := r.State == Live && s.forgetRefusal(r.ID)
 		if s.isFull(r) {
 			skip(Overflow)
-		} else if s.merge(r) {
+		} else if s.merge(r) || wasRefused {
 			changed = append(changed, r.ID)
 		}
 		s.mu.Unlock()
