@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -231,6 +232,44 @@ func TestAddressMovesBetweenServers(t *testing.T) {
 	}
 	if b.sendSnapshot(a); a.HasAllocations() {
 		t.Error("the termination has not arrived")
+	}
+}
+
+func TestRecordOutlastsAddressThatLeavesDuringReplay(t *testing.T) {
+	hasLeft := true
+	a, b := startSaving(t, "", false, nil), startSaving(t, "", true, func(c *Config) {
+		c.ListenPeers = func(at netip.AddrPort) (net.PacketConn, error) {
+			if hasLeft {
+				return nil, syscall.EADDRNOTAVAIL
+			}
+			return idleSocket{at: at}, nil
+		}
+	})
+	a.expect(0, a.findClient(1, 1), methodAllocate, defaultLifetime, request{})
+	a.sendSnapshot(b)
+	if b.setPresent(true); b.HasAllocations() || len(b.store.ListHeld()) != 1 {
+		t.Fatal("the record must stay in the store")
+	}
+	b.setPresent(false)
+	hasLeft = false
+	if b.setPresent(true); !b.HasAllocations() {
+		t.Error("the allocation has not returned with its address")
+	}
+}
+
+func TestRefusalEndsWithTheAddress(t *testing.T) {
+	a, b := startSaving(t, "", false, nil), startSaving(t, "", false, func(c *Config) { c.Limits.UserAllocations = 1 })
+	for port := range 2 {
+		a.expect(0, a.findClient(1, 1+port), methodAllocate, defaultLifetime, request{})
+	}
+	if a.sendSnapshot(b); len(b.Allocations()) != 1 || len(b.store.ListHeld()) != 0 {
+		t.Fatal("the quota must refuse one record")
+	}
+	if b.setPresent(false); len(b.store.ListHeld()) != 2 {
+		t.Error("a standby must hold all records that the other relay serves")
+	}
+	if len(b.restart(nil).Allocations()) != 2 {
+		t.Error("the refusal has returned from the file")
 	}
 }
 
