@@ -10,7 +10,7 @@ import (
 const (
 	// terminationRetention outlasts MaxLifetime, because a relay that is cut off may go on refreshing its copy.
 	terminationRetention = 24 * time.Hour
-	// maxEnds takes about 20 MB. Beyond it, some ends that are no terminations are forgotten early.
+	// maxEnds bounds the terminations and, apart from them, the other ends. It takes about 25 MB.
 	maxEnds = 1 << 18
 )
 
@@ -19,20 +19,27 @@ type end struct {
 	state     State
 	keepUntil time.Time
 	refused   *Record // for RestoreRefused, if this process has refused it
+	position  uint64  // of the store before its last change
 }
 
 // mergeEnd merges an end, or any record of an allocation that has ended. The lock is held.
 func (s *Store) mergeEnd(r *Record) bool {
 	old, known := s.ends[r.ID]
-	e := end{state: max(old.state, r.State), keepUntil: chooseLater(old.keepUntil, r.KeepUntil)}
+	e := end{state: max(old.state, r.State), keepUntil: chooseLater(old.keepUntil, r.KeepUntil), position: s.position}
 	if held := s.held[r.ID]; held != nil {
 		e.keepUntil = chooseLater(e.keepUntil, held.KeepUntil)
 		if s.removeHeld(r.ID); e.state == Refused {
 			e.refused = held
 		}
 	}
-	if !known && len(s.ends) >= maxEnds {
-		s.evictEnd()
+	switch {
+	case e.state == Terminated && old.state != Terminated:
+		if s.terminations >= maxEnds {
+			s.evictEnd(true)
+		}
+		s.terminations++
+	case !known && len(s.ends)-s.terminations >= maxEnds:
+		s.evictEnd(false)
 	}
 	s.ends[r.ID] = e
 	if known && e.state == old.state && r.State != Live { // a live record shows that its sender lacks the end
@@ -51,7 +58,7 @@ func (s *Store) forgetRefusal(id string) bool {
 	if e.state != Refused {
 		return false
 	}
-	if delete(s.ends, id); e.refused != nil {
+	if s.removeEnd(id); e.refused != nil {
 		s.merge(e.refused) // it may be newer than the other relay's
 	}
 	return true
@@ -69,15 +76,37 @@ func (s *Store) RestoreRefused(lost []netip.Addr) {
 	}
 }
 
-// evictEnd forgets a random end, and prefers one that is no termination. The lock is held.
-func (s *Store) evictEnd() {
-	tries := 0
+// evictEnd forgets a random termination, or a random other end. The lock is held.
+func (s *Store) evictEnd(termination bool) {
 	for id, e := range s.ends {
-		if tries++; e.state != Terminated || tries == 64 {
-			delete(s.ends, id)
+		if (e.state == Terminated) == termination {
+			s.removeEnd(id)
 			return
 		}
 	}
+}
+
+// removeEnd is called with the lock.
+func (s *Store) removeEnd(id string) {
+	if s.ends[id].state == Terminated {
+		s.terminations--
+	}
+	if delete(s.ends, id); len(s.ends) == 0 { // a map does not shrink
+		s.ends = map[string]end{}
+	}
+}
+
+// forgetReleases forgets the ends between two positions, except terminations, once the file has no live
+// record of them. Only another relay could still have one.
+func (s *Store) forgetReleases(from, to uint64) {
+	if s.shared.Load() {
+		return
+	}
+	scanInChunks(s, &s.ends, func(id string, e end) {
+		if e.state != Terminated && from <= e.position && e.position < to {
+			s.removeEnd(id)
+		}
+	})
 }
 
 // Terminate records that the operator has ended an allocation, live or held. [Store.Confirm] follows it.
@@ -90,7 +119,10 @@ func (s *Store) Terminate(id string) {
 type AwaitStandbys func(ctx context.Context, position uint64) (unreached []string)
 
 // SetStandbyHook makes [Store.Confirm] wait for the standbys.
-func (s *Store) SetStandbyHook(await AwaitStandbys) { s.standbys.Store(&await) }
+func (s *Store) SetStandbyHook(await AwaitStandbys) {
+	s.shared.Store(true)
+	s.standbys.Store(&await)
+}
 
 // Confirm waits until the termination of an allocation is on the disk and at the standbys. It returns
 // at once if the allocation had no record. The error is that of [Store.Sync].

@@ -47,6 +47,7 @@ func (e *UnsavedError) Unwrap() error { return e.Err }
 type file struct {
 	store  *Store
 	path   string
+	loaded uint64 // the position after loading; the standbys, which connect later, may need those ends
 	sync   func(*os.File) error
 	result atomic.Pointer[writeResult]
 
@@ -88,8 +89,8 @@ func openFile(s *Store, cfg Config) *file {
 		f.load()
 		f.out, _ = os.OpenFile(f.path, os.O_WRONLY|os.O_APPEND, 0)
 	}
-	f.removedThrough = s.terminatedAt
-	f.sub = s.Subscribe(nil)
+	f.loaded, f.removedThrough = s.position, s.terminatedAt
+	f.sub = s.addSubscription(nil)
 	f.sub.needsSnapshot = false
 	go f.run()
 	return f
@@ -203,6 +204,7 @@ func (f *file) compact() {
 		return
 	}
 	f.store.removeExpired()
+	start := f.store.getPosition()
 	result := &writeResult{position: f.store.getLastTermination(), superseded: make(chan struct{})}
 	if result.err = f.replace(); errors.Is(result.err, errAbandoned) || isDone(f.overdue) {
 		return
@@ -222,6 +224,7 @@ func (f *file) compact() {
 		fallthrough
 	default:
 		f.removedThrough = result.position
+		f.store.forgetReleases(f.loaded, start)
 	}
 	close(f.result.Swap(result).superseded)
 }
@@ -249,7 +252,7 @@ func (f *file) replace() error {
 		return err
 	}
 	defer func() { _ = staged.Discard() }() // the next start removes what is left
-	sub, size := f.store.Subscribe(nil), 0
+	sub, size := f.store.addSubscription(nil), 0
 	defer func() { sub.Close() }()
 	for b := (Batch{}); !b.EndsSnapshot; size += len(b.Frames) {
 		if err := f.appendOrAbandon(); err != nil {

@@ -53,7 +53,7 @@ type Record struct {
 	Origin netip.Addr
 
 	Realm, User string
-	Credential  string // the fingerprint of the shared secret
+	Credential  string // the fingerprint of the shared secret or of the static user
 	Meeting     string
 	MediaOnly   bool
 
@@ -100,6 +100,11 @@ func (r *Record) isNewer(than *Record) bool {
 		return r.Revision > than.Revision
 	}
 	return r.Up.Packets+r.Down.Packets > than.Up.Packets+than.Down.Packets
+}
+
+// removeClient returns what an expired record needs to supersede its earlier revisions.
+func (r *Record) removeClient() *Record {
+	return &Record{ID: r.ID, Revision: r.Revision, KeepUntil: r.KeepUntil, Bound: r.Bound, Relayed: r.Relayed, Created: r.Expires, Expires: r.Expires}
 }
 
 func chooseLater(a, b time.Time) time.Time {

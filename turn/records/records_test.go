@@ -147,13 +147,14 @@ func TestMergeInAnyOrder(t *testing.T) {
 			makeRecord("ended", 9, now.wall), {ID: "ended", State: Ended, KeepUntil: now.wall.Add(time.Minute)},
 			{ID: "terminated", State: Ended, KeepUntil: now.wall.Add(time.Minute)}, {ID: "terminated", State: Terminated, KeepUntil: now.wall.Add(2 * time.Hour)},
 		}
-		want := []*Record{used, shortened, {ID: "ended", State: Ended, KeepUntil: now.wall.Add(time.Hour)}, all[len(all)-1]}
+		want := []*Record{used, shortened.removeClient(), {ID: "ended", State: Ended, KeepUntil: now.wall.Add(time.Hour)}, all[len(all)-1]}
 		random := rand.New(rand.NewPCG(1, 2))
 		for range 20 {
 			s := open(t, nil)
 			for _, i := range random.Perm(2 * len(all)) {
 				s.Merge(encode(now, all[i/2]), now.wall, nil)
 			}
+			s.removeExpired()
 			for _, r := range want {
 				if got := s.Find(r.ID); !bytes.Equal(encode(now, got), encode(now, r)) {
 					t.Fatalf("got %+v, want %+v", got, r)

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"maps"
 	"os"
+	"runtime"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -38,6 +39,7 @@ type Store struct {
 	file     *file
 	server   atomic.Pointer[Server]
 	standbys atomic.Pointer[AwaitStandbys]
+	shared   atomic.Bool // other relays may have copies of its records
 	expected atomic.Pointer[time.Time]
 	revision atomic.Uint64 // the highest that it has issued or seen
 
@@ -48,6 +50,7 @@ type Store struct {
 	held          map[string]*Record
 	heldPaths     map[Path][]*Record
 	ends          map[string]end
+	terminations  int    // among the ends
 	position      uint64 // counts the changes
 	terminatedAt  uint64 // the position of the last termination
 	subscriptions []*Subscription
@@ -115,6 +118,7 @@ func (s *Store) Put(r *Record) {
 // Lifetimes count from encoded, a time of this machine that is no later than the encoding, so the peer's
 // clock does not matter. Merge returns how many records were damaged, too many, or not taken by accept.
 func (s *Store) Merge(frames []byte, encoded time.Time, accept func(*Record) bool) (skipped int) {
+	s.shared.Store(true)
 	var changed []string
 	skip := func(reason Reason) {
 		skipped++
@@ -187,15 +191,22 @@ func (s *Store) merge(r *Record) bool {
 	case old != nil && !r.isNewer(old):
 		return false
 	}
-	s.removeHeld(r.ID)
+	s.hold(r)
+	s.publish(r.ID)
+	return true
+}
+
+// hold adds or replaces a held record. The lock is held.
+func (s *Store) hold(r *Record) {
+	if old := s.held[r.ID]; old != nil { // in place, so that a scan does not miss it
+		s.removePaths(old)
+	}
 	s.held[r.ID] = r
 	for _, p := range [...]Path{r.Path, r.Next} {
 		if p.Client.IsValid() {
 			s.heldPaths[p] = append(s.heldPaths[p], r)
 		}
 	}
-	s.publish(r.ID)
-	return true
 }
 
 // removeHeld is called with the lock.
@@ -205,15 +216,19 @@ func (s *Store) removeHeld(id string) {
 		return
 	}
 	delete(s.held, id)
+	if s.removePaths(r); len(s.held) == 0 { // a map does not shrink
+		s.held, s.heldPaths = map[string]*Record{}, map[Path][]*Record{}
+	}
+}
+
+// removePaths is called with the lock.
+func (s *Store) removePaths(r *Record) {
 	for _, p := range [...]Path{r.Path, r.Next} {
 		if rest := slices.DeleteFunc(s.heldPaths[p], func(other *Record) bool { return other == r }); len(rest) > 0 {
 			s.heldPaths[p] = rest
 		} else {
 			delete(s.heldPaths, p)
 		}
-	}
-	if len(s.held) == 0 { // a map does not shrink
-		s.held, s.heldPaths = map[string]*Record{}, map[Path][]*Record{}
 	}
 }
 
@@ -225,16 +240,36 @@ func (s *Store) removeIfStale(id string, now time.Time) {
 	}
 }
 
-// removeExpired forgets the records of which no copy can be live.
+// removeExpired forgets the records of which no copy can be live, and the clients of other expired ones.
 func (s *Store) removeExpired() {
+	now := time.Now()
+	scanInChunks(s, &s.held, func(id string, r *Record) {
+		if !r.Expires.After(now) && r.Origin.IsValid() {
+			s.hold(r.removeClient())
+		}
+		s.removeIfStale(id, now)
+	})
+	scanInChunks(s, &s.ends, func(id string, e end) {
+		if !e.keepUntil.After(now) {
+			s.removeEnd(id)
+		}
+	})
+}
+
+// scanInChunks calls visit with the lock for the entries of one of the store's maps. It releases the lock
+// between chunks, because requests wait for it. It may miss the entries that are added meanwhile.
+func scanInChunks[V any](s *Store, entries *map[string]V, visit func(id string, v V)) {
+	const chunk = 1024
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	now := time.Now()
-	for id := range s.held {
-		s.removeIfStale(id, now)
-	}
-	if maps.DeleteFunc(s.ends, func(_ string, e end) bool { return !e.keepUntil.After(now) }); len(s.ends) == 0 {
-		s.ends = map[string]end{}
+	count := 0
+	for id, v := range *entries {
+		visit(id, v)
+		if count++; count%chunk == 0 {
+			s.mu.Unlock()
+			runtime.Gosched()
+			s.mu.Lock()
+		}
 	}
 }
 
@@ -301,14 +336,8 @@ func (s *Store) findCurrent(id string) *Record {
 func (s *Store) listIDs() []string {
 	ids := map[string]struct{}{}
 	addStored := func() {
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		for id := range s.held {
-			ids[id] = struct{}{}
-		}
-		for id := range s.ends {
-			ids[id] = struct{}{}
-		}
+		scanInChunks(s, &s.held, func(id string, _ *Record) { ids[id] = struct{}{} })
+		scanInChunks(s, &s.ends, func(id string, _ end) { ids[id] = struct{}{} })
 	}
 	addStored()
 	if server := s.server.Load(); server != nil {

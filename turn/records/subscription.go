@@ -50,6 +50,11 @@ type Subscription struct {
 
 // Subscribe returns a subscription to the records that include accepts; nil accepts all. The caller closes it.
 func (s *Store) Subscribe(include func(*Record) bool) *Subscription {
+	s.shared.Store(true)
+	return s.addSubscription(include)
+}
+
+func (s *Store) addSubscription(include func(*Record) bool) *Subscription {
 	sub := &Subscription{store: s, include: include, woken: make(chan struct{}, 1), needsSnapshot: true}
 	s.mu.Lock()
 	defer s.mu.Unlock()
