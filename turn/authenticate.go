@@ -13,9 +13,10 @@ import (
 // challenge asks for credentials (RFC 8489 §9.2.4). It has only the required attributes, because any
 // source gets one and it is longer than the request.
 func (s *Server) challenge(m *stun.Message, code int, of *realm) []byte {
+	nonces := of.nonces.Load()
 	a := newMessage(stun.NewType(m.Type.Method(), stun.ClassError), m.Tx).bareError(code)
-	a = a.add(stun.AttrRealm, []byte(of.name)).add(stun.AttrNonce, []byte(of.nonces.New(time.Now())))
-	return a.add(attrPasswordAlgorithms, of.listAlgorithms())
+	a = a.add(stun.AttrRealm, []byte(of.name)).add(stun.AttrNonce, []byte(nonces.New(time.Now())))
+	return a.add(attrPasswordAlgorithms, listAlgorithms(nonces))
 }
 
 // algorithms is the value of PASSWORD-ALGORITHMS, the better one first (RFC 8489 §14.11).
@@ -23,8 +24,8 @@ var algorithms = []byte{0, byte(auth.SHA256), 0, 0, 0, byte(auth.MD5), 0, 0}
 
 // listAlgorithms returns the realm's PASSWORD-ALGORITHMS. The challenge precedes the user name, so one
 // user with only an MD5 key limits the whole realm to MD5.
-func (r *realm) listAlgorithms() []byte {
-	if r.Auth.RequiresMD5() {
+func listAlgorithms(nonces *auth.Nonces) []byte {
+	if nonces.RequiresMD5() {
 		return algorithms[4:]
 	}
 	return algorithms
@@ -46,16 +47,19 @@ func (s *Server) authenticate(m *stun.Message, raw []byte, from source, held *al
 	user, named := m.Username()
 	hash, hashed := m.Attr(attrUserHash)
 	nonce, hasNonce := m.Attr(stun.AttrNonce)
-	algorithm, agreed := passwordAlgorithm(m, of.listAlgorithms())
-	if !named && !hashed || !hasRealm || !hasNonce || !agreed {
+	nonces := of.nonces.Load()
+	algorithm, agreed := passwordAlgorithm(m, listAlgorithms(nonces))
+	complete := (named || hashed) && hasRealm && hasNonce
+	now, redirected := time.Now(), auth.IsRedirectNonce(string(nonce))
+	// The client echoes the algorithms that came with its nonce, perhaps before a reload or from another server.
+	if complete && (redirected && !agreed || !redirected && !nonces.Fresh(string(nonce), now)) {
+		s.counters.staleNonces.Add(1)
+		return nil, s.challenge(m, codeStaleNonce, of)
+	}
+	if !complete || !agreed {
 		s.counters.badCredentials.Add(1)
 		s.refusals.record(&from, refusal{reason: reasonIncomplete, user: string(user)})
 		return nil, plain.bareError(codeBadRequest)
-	}
-	now, redirected := time.Now(), auth.IsRedirectNonce(string(nonce))
-	if !redirected && !of.nonces.Fresh(string(nonce), now) {
-		s.counters.staleNonces.Add(1)
-		return nil, s.challenge(m, codeStaleNonce, of)
 	}
 	username := string(user)
 	if !named && len(hash) == 32 {

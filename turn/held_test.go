@@ -17,7 +17,7 @@ func (s *savingServer) sendRefresh(from source) []byte {
 	realm := s.realms[0]
 	issued, _ := realm.Auth.Issue("alice", time.Now().Add(time.Hour))
 	m := newMessage(stun.NewType(methodRefresh, stun.ClassRequest), stun.TxID{1}).add(stun.AttrUsername, []byte(issued.Username))
-	m = m.add(stun.AttrRealm, []byte(realm.name)).add(stun.AttrNonce, []byte(realm.nonces.New(time.Now())))
+	m = m.add(stun.AttrRealm, []byte(realm.name)).add(stun.AttrNonce, []byte(realm.nonces.Load().New(time.Now())))
 	return s.receive(auth.NewKey(issued.Username, realm.name, issued.Password, auth.MD5).Seal(m, auth.SHA1Integrity), &from)
 }
 

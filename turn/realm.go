@@ -32,7 +32,7 @@ type realm struct {
 
 	name        string
 	index       int
-	nonces      *auth.Nonces
+	nonces      atomic.Pointer[auth.Nonces]
 	bytes       *policy.Bucket
 	allocations int              // under the table's lock
 	from        ratelimit.Shares // of them; the same
@@ -40,14 +40,16 @@ type realm struct {
 
 func newRealm(r Realm, index int) *realm {
 	rate := max(0, r.Limits.RealmBytes)
-	out := &realm{Auth: r.Auth, Serves: r.Serves, name: r.Auth.Realm(), index: index, nonces: r.Auth.NewNonces(), bytes: policy.NewBucket(rate, rate)}
+	out := &realm{Auth: r.Auth, Serves: r.Serves, name: r.Auth.Realm(), index: index, bytes: policy.NewBucket(rate, rate)}
 	out.rules.Store(&r)
+	out.nonces.Store(r.Auth.NewNonces())
 	return out
 }
 
 // replaceRules applies the credentials, the peer policy and the limits of a realm with the same name.
 func (r *realm) replaceRules(next Realm) {
 	_ = r.Auth.Replace(next.Auth) // fails only for another name
+	r.nonces.Store(r.Auth.NewNonces())
 	next.Peers.ShareMachine(r.getPeers())
 	r.rules.Store(&next)
 	rate := max(0, next.Limits.RealmBytes)

@@ -227,8 +227,8 @@ func TestAddressMovesBetweenServers(t *testing.T) {
 	if b.sendSnapshot(a); b.HasAllocations() || !a.HasAllocations() {
 		t.Error("losing an address must drop its allocations, and not end them")
 	}
-	if !b.End(all[0].ID) || b.End(all[0].ID) {
-		t.Error("a held record must end once")
+	if first, retry := b.End(all[0].ID), b.End(all[0].ID); !first || !retry || b.Stats().Allocations.Ended != 1 {
+		t.Error("a held record must end once, and its termination must accept a retry")
 	}
 	if b.sendSnapshot(a); a.HasAllocations() {
 		t.Error("the termination has not arrived")

@@ -159,7 +159,7 @@ func (r *request) encodeResponse(res *response) []byte {
 	}
 	if res.code == codeTryAlternate {
 		m = m.add(attrAlternateServer, plainAddress(res.alternate.Address))
-		m = m.add(stun.AttrNonce, []byte(r.realm.nonces.NewRedirect(r.key, time.Now())))
+		m = m.add(stun.AttrNonce, []byte(r.realm.nonces.Load().NewRedirect(r.key, time.Now())))
 	}
 	if res.alternate.Domain != "" {
 		m = m.add(attrAlternateDomain, []byte(res.alternate.Domain))

@@ -112,7 +112,7 @@ func (s *Server) Allocations() []Allocation {
 func (s *Server) HasAllocations() bool { return s.counters.created.Load() != s.counters.deleted.Load() }
 
 // End ends an allocation and closes its socket, or ends a held record. It reports whether there was one
-// with that ID. [records.Store.Confirm] waits until that lasts.
+// with that ID. [records.Store.Confirm] waits until that lasts. If that fails, both may be called again.
 func (s *Server) End(id string) bool {
 	s.replayLock.Lock()
 	defer s.replayLock.Unlock()
@@ -122,7 +122,7 @@ func (s *Server) End(id string) bool {
 			return false
 		}
 		if r := store.Find(id); r == nil || r.State != records.Live {
-			return false
+			return r != nil && r.State == records.Terminated
 		}
 		store.Terminate(id)
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"github.com/sotto-edge/sotto/control/admin"
-	"github.com/sotto-edge/sotto/turn/auth"
 )
 
 // Allocations implements admin.Relay.
@@ -22,7 +21,7 @@ func (s *Server) Allocations(context.Context) ([]admin.Allocation, error) {
 			OverBandwidth: a.DroppedPackets, NoPermission: a.RefusedByPolicy,
 			Relays: []admin.Relayed{{Engine: "server", UpPackets: a.Up.Packets, UpBytes: a.Up.Bytes, DownPackets: a.Down.Packets, DownBytes: a.Down.Bytes}},
 		}
-		if a.Credential != auth.JoinToken {
+		if a.Credential.IsSharedSecret() {
 			v.SecretFingerprint = string(a.Credential)
 		}
 		if a.TCP {

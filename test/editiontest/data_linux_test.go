@@ -12,6 +12,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/test/lab"
 	"github.com/sotto-edge/sotto/test/lab/appliancelab"
 	"github.com/sotto-edge/sotto/test/lab/must"
@@ -131,9 +132,13 @@ func TestEdgeServesItsRestoredBackup(t *testing.T) {
 			t.Fatalf("sotto %q: %v\n%s", args, err, out)
 		}
 	}
+	must.Get(os.Stat(datadir.TURNAllocations(a.DataDir)))(t)
 	runSotto("backup", "--output", file)
 	must.Succeed(t, a.Stop(), a.Start(ctx), a.Stop(), os.RemoveAll(a.DataDir))
 	runSotto("restore", "--from", file)
+	if _, err := os.Stat(datadir.TURNAllocations(a.DataDir)); err == nil {
+		t.Error("the backup has the TURN allocations, and would revive terminated ones")
+	}
 	must.Succeed(t, a.Start(ctx))
 	a.ExpectCtl(t, 0, "required", "encryption", "get", room)
 }

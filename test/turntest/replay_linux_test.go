@@ -246,6 +246,7 @@ func TestFullDiskStopsNoCall(t *testing.T) {
 	}
 	must.Succeed(t, os.Remove(data+"/filler"))
 	r.awaitPage("/metrics", 200, `sotto_fault{fault="allocations_not_saved"} 0`)
+	r.expectOutput("ctl turn end "+id, 0, "ended")
 	r.killAndStart()
 	kept.exchange("healed")
 	ended.Expect(437, stun.MethodRefresh)

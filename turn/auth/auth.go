@@ -76,7 +76,8 @@ type Config struct {
 	Tokens *token.Signer
 	// Audiences are those whose tokens open the relay.
 	Audiences []token.Audience
-	// NonceSecret keys the nonces of challenges. It must be random. If it is zero, they end with the process.
+	// NonceSecret keys the nonces of challenges and the fingerprints of static users. It must be random.
+	// If it is zero, they end with the process.
 	NonceSecret Secret
 }
 
@@ -87,10 +88,11 @@ type Authority struct {
 
 // credentialSet is immutable.
 type credentialSet struct {
-	cfg    Config
-	users  map[string]Secret
-	keys   map[string]Key // of hashed users
-	hashes map[[sha256.Size]byte]string
+	cfg          Config
+	users        map[string]Secret
+	keys         map[string]Key // of hashed users
+	hashes       map[[sha256.Size]byte]string
+	fingerprints map[string]Fingerprint
 
 	secrets []sharedSecret
 }
@@ -102,6 +104,7 @@ func New(cfg Config) (*Authority, error) {
 		return nil, errors.New("auth: the realm must be 1 to 127 bytes without quotes")
 	}
 	a := &credentialSet{cfg: cfg, users: make(map[string]Secret), keys: make(map[string]Key), hashes: make(map[[sha256.Size]byte]string)}
+	a.fingerprints = make(map[string]Fingerprint)
 	for _, u := range cfg.Users {
 		u.Name = prepared(u.Name)
 		if u.Name == "" || len(u.Name) > MaxUsername || strings.Contains(u.Name, ":") {
@@ -114,9 +117,13 @@ func New(cfg Config) (*Authority, error) {
 			return nil, fmt.Errorf("auth: user %q is defined twice", u.Name)
 		}
 		a.users[u.Name] = NewSecret(prepared(*u.Password.text))
-		if key, ok := parseHashedPassword(*u.Password.text); ok {
+		key, hashed := parseHashedPassword(*u.Password.text)
+		if hashed {
 			a.keys[u.Name] = key
+		} else {
+			key = NewKey(u.Name, cfg.Realm, *a.users[u.Name].text, MD5)
 		}
+		a.fingerprints[u.Name] = fingerprintUser(cfg, key)
 		a.hashes[UserHash(u.Name, cfg.Realm)] = u.Name
 	}
 	for _, s := range cfg.Secrets {
@@ -144,10 +151,6 @@ func (a *Authority) Replace(next *Authority) error {
 	a.current.Store(set)
 	return nil
 }
-
-// RequiresMD5 reports whether some user has only an MD5 key, so that clients must not be offered
-// another password algorithm.
-func (a *Authority) RequiresMD5() bool { return len(a.current.Load().keys) > 0 }
 
 func parseHashedPassword(password string) (Key, bool) {
 	digits, prefixed := strings.CutPrefix(password, "0x")
@@ -183,7 +186,7 @@ type Candidate struct {
 	User string
 	// Key is what the user signs with.
 	Key Key
-	// Fingerprint identifies the shared secret from which the key derives.
+	// Fingerprint identifies the password or the shared secret from which the key derives.
 	Fingerprint Fingerprint
 	// MediaOnly reports whether the credential is a meeting's, which reaches only media ports.
 	MediaOnly bool
@@ -202,9 +205,9 @@ func (a *Authority) Candidates(dst []Candidate, username string, alg Algorithm, 
 func (a *credentialSet) appendCandidates(dst []Candidate, username string, alg Algorithm, now time.Time, holds bool) ([]Candidate, error) {
 	if password, ok := a.users[username]; ok {
 		if key, hashed := a.keys[username]; hashed && alg == MD5 {
-			dst = append(dst, Candidate{User: username, Key: key})
+			dst = append(dst, Candidate{User: username, Key: key, Fingerprint: a.fingerprints[username]})
 		}
-		return append(dst, Candidate{User: username, Key: NewKey(username, a.cfg.Realm, *password.text, alg)}), nil
+		return append(dst, Candidate{User: username, Key: NewKey(username, a.cfg.Realm, *password.text, alg), Fingerprint: a.fingerprints[username]}), nil
 	}
 	if len(username) == 0 || len(username) > MaxUsername {
 		return dst, ErrUnknown

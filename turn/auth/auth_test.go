@@ -344,14 +344,23 @@ func TestFingerprints(t *testing.T) {
 	if err != nil || len(candidates) != 2 || candidates[0].Fingerprint != old.Fingerprint() || candidates[1].Fingerprint != current.Fingerprint() {
 		t.Fatalf("candidates %v, error %v", candidates, err)
 	}
-	if !a.HasCredential("ann", old.Fingerprint()) || !a.HasCredential("u", auth.StaticUser) || a.HasCredential("ann", auth.JoinToken) {
+	fingerprintUser := func(cfg auth.Config) auth.Fingerprint {
+		cfg.Users = []auth.User{{Name: "u", Password: old}}
+		candidates, _ := authority(t, cfg).Candidates(nil, "u", auth.MD5, now, false)
+		return candidates[0].Fingerprint
+	}
+	user := fingerprintUser(auth.Config{})
+	if user.IsSharedSecret() || user == fingerprintUser(auth.Config{NonceSecret: current}) {
+		t.Errorf("the fingerprint %q of a static user does not depend on the server's secret", user)
+	}
+	if !a.HasCredential("ann", old.Fingerprint()) || !a.HasCredential("u", user) || a.HasCredential("ann", auth.JoinToken) {
 		t.Error("wrong credentials before the reload")
 	}
 	a.RecordUse(current.Fingerprint(), now)
 	if err := a.Replace(authority(t, auth.Config{Secrets: []auth.Secret{current}})); err != nil {
 		t.Fatal(err)
 	}
-	if a.HasCredential("ann", old.Fingerprint()) || a.HasCredential("u", auth.StaticUser) || a.GetLastUse(current.Fingerprint()).Unix() != now.Unix() {
+	if a.HasCredential("ann", old.Fingerprint()) || a.HasCredential("u", user) || a.GetLastUse(current.Fingerprint()).Unix() != now.Unix() {
 		t.Error("the reload has kept a credential, or lost the last use")
 	}
 }

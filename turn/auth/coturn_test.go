@@ -25,7 +25,7 @@ func TestUserNameOrders(t *testing.T) {
 func TestHashedPassword(t *testing.T) {
 	const hashed = "0x67607241bd34847b2dda7a73e88beda0"
 	a, err := New(Config{Realm: "example.org", Users: []User{{Name: "ann", Password: NewSecret(hashed)}}})
-	if err != nil || !a.RequiresMD5() {
+	if err != nil || !a.NewNonces().RequiresMD5() {
 		t.Fatal(err)
 	}
 	found, _ := a.Candidates(nil, "ann", MD5, time.Now(), false)

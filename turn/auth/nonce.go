@@ -2,7 +2,6 @@ package auth
 
 import (
 	"crypto/hmac"
-	"crypto/rand"
 	"crypto/sha256"
 	"encoding/base64"
 	"encoding/binary"
@@ -51,11 +50,13 @@ const (
 // whichever other secrets and realms it has.
 type Nonces struct {
 	redact.Guard
-	key    *[32]byte
-	prefix string // the cookie and the features
+	key     *[32]byte
+	prefix  string // the cookie and the features
+	onlyMD5 bool
 }
 
-// NewNonces returns the nonces of the realm. They stay valid over a restart if Config.NonceSecret is set.
+// NewNonces returns the nonces of the realm's present credentials. Earlier ones stay valid unless the features
+// or the password algorithms have changed, also over a restart if Config.NonceSecret is set.
 func (a *Authority) NewNonces() *Nonces {
 	features := PasswordAlgorithms
 	if a.Anonymous() {
@@ -63,15 +64,19 @@ func (a *Authority) NewNonces() *Nonces {
 	}
 	bits := binary.BigEndian.AppendUint32(nil, uint32(features))
 	n := &Nonces{key: new([32]byte), prefix: cookie + base64.StdEncoding.EncodeToString(bits[1:])}
-	if cfg := a.current.Load().cfg; cfg.NonceSecret.IsZero() {
-		_, _ = rand.Read(n.key[:]) // never fails; crypto/rand ends the program instead
-	} else {
-		mac := hmac.New(sha256.New, []byte(*cfg.NonceSecret.text))
-		mac.Write([]byte(cfg.Realm))
-		mac.Sum(n.key[:0])
+	set := a.current.Load()
+	mac := hmac.New(sha256.New, set.cfg.getServerKey())
+	mac.Write([]byte(set.cfg.Realm))
+	if n.onlyMD5 = len(set.keys) > 0; n.onlyMD5 {
+		mac.Write([]byte(`"MD5`)) // no realm has a quote
 	}
+	mac.Sum(n.key[:0])
 	return n
 }
+
+// RequiresMD5 reports whether some user has only an MD5 key, so that a challenge with one of these nonces
+// must offer no other password algorithm.
+func (n *Nonces) RequiresMD5() bool { return n.onlyMD5 }
 
 // New returns a nonce for a challenge.
 func (n *Nonces) New(now time.Time) string { return formatNonce(n.key[:], n.prefix, now) }

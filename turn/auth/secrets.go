@@ -2,9 +2,12 @@ package auth
 
 import (
 	"crypto/hmac"
+	"crypto/rand"
 	"crypto/sha256"
 	"encoding/hex"
 	"slices"
+	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 )
@@ -13,11 +16,33 @@ import (
 // secret has 16 hexadecimal digits and depends only on the secret, so it may be stored.
 type Fingerprint string
 
-// The fingerprints of credentials that derive from no shared secret.
-const (
-	StaticUser Fingerprint = ""
-	JoinToken  Fingerprint = "token"
-)
+// JoinToken is the fingerprint of the appliance's tokens.
+const JoinToken Fingerprint = "token"
+
+const userPrefix = "user:"
+
+// IsSharedSecret reports whether the fingerprint is that of a shared secret.
+func (f Fingerprint) IsSharedSecret() bool {
+	return f != JoinToken && !strings.HasPrefix(string(f), userPrefix)
+}
+
+// fingerprintUser identifies a static user's MD5 key, which is the same for a password and its hashed form.
+// It is keyed, because a password may be weak enough to be guessed from a plain hash.
+func fingerprintUser(cfg Config, key Key) Fingerprint {
+	mac := hmac.New(sha256.New, cfg.getServerKey())
+	mac.Write([]byte("\"sotto turn user fingerprint 1")) // no realm has a quote, so this is never the key of nonces
+	mac.Write(key.secret.b)
+	return Fingerprint(userPrefix + hex.EncodeToString(mac.Sum(nil)[:8]))
+}
+
+var getProcessKey = sync.OnceValue(rand.Text)
+
+func (cfg Config) getServerKey() []byte {
+	if cfg.NonceSecret.IsZero() {
+		return []byte(getProcessKey())
+	}
+	return []byte(*cfg.NonceSecret.text)
+}
 
 // Fingerprint returns the fingerprint of a shared secret.
 func (s Secret) Fingerprint() Fingerprint {
@@ -52,18 +77,17 @@ func (a *credentialSet) findSecret(f Fingerprint) *sharedSecret {
 	return nil
 }
 
-// HasCredential reports whether the static user, the shared secret or the token key of a [Candidate]
+// HasCredential reports whether the password, the shared secret or the token key of a [Candidate]
 // is still configured.
 func (a *Authority) HasCredential(user string, f Fingerprint) bool {
 	set := a.current.Load()
-	switch f {
-	case StaticUser:
-		_, ok := set.users[user]
-		return ok
-	case JoinToken:
+	switch {
+	case f == JoinToken:
 		return set.cfg.Tokens != nil
+	case f.IsSharedSecret():
+		return set.findSecret(f) != nil
 	}
-	return set.findSecret(f) != nil
+	return set.fingerprints[user] == f
 }
 
 // RecordUse notes that a shared secret has authenticated a request.
