@@ -286,7 +286,7 @@ func (m *machine) startUnit(t *testing.T, name string) (err error) {
 		return nil
 	}
 	if strings.Contains(u.get("Wants"), "sotto-turn-certificate.service") && m.hasFile("/etc/sotto-turn/source.crt") {
-		_, _ = m.run(t, "sotto-turn setup copy-certificate") // a wanted unit may fail
+		defer m.run(t, "sotto-turn setup copy-certificate") // a wanted unit may fail
 	}
 	if state := u.get("StateDirectory"); state != "" {
 		dir := m.locate("var/lib/" + state)
