@@ -112,6 +112,13 @@ func (s *Source) TLSConfig() *tls.Config {
 // Leaf returns the certificate that clients of the public name receive.
 func (s *Source) Leaf() *x509.Certificate { return s.publicCertificate().Leaf }
 
+// GetFiles returns the files of the certificate in use, or the zero value if it has none.
+func (s *Source) GetFiles() Files {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.files
+}
+
 // Reload reads the files, or the self-signed certificate when none are named.
 // When they cannot be used the present certificate stays and the error says
 // why.

@@ -1,17 +1,22 @@
 package relaycluster
 
 import (
+	"bytes"
 	"context"
 	"crypto/tls"
 	"errors"
+	"fmt"
 	"io"
+	"net"
 	"net/http"
+	"os"
 	"path/filepath"
 	"slices"
 	"time"
 
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/tlscert"
+	"github.com/sotto-edge/sotto/feature/cluster/join"
 	"github.com/sotto-edge/sotto/feature/cluster/membership"
 	"github.com/sotto-edge/sotto/feature/cluster/node"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
@@ -20,11 +25,14 @@ import (
 )
 
 // A standby cannot renew a certificate, because the host name leads to another machine. It takes the
-// certificate of the relay that has one of its own instead.
+// certificate of the relay that has one of its own instead. The first line of the text, which PEM parsers
+// skip (RFC 7468 §2), names that relay.
 
 const (
 	certificatePath     = "/certificate"
+	sourcePrefix        = "Source: "
 	certificateInterval = time.Minute
+	fetchTimeout        = 10 * time.Second
 	maxCertificateSize  = 1 << 16
 )
 
@@ -37,7 +45,20 @@ func (c *Cluster) exposeCertificate() []byte {
 		return nil
 	}
 	text, _ := c.cfg.Certificate.PEM() // every key that can be loaded can be encoded
-	return text
+	source := c.node.Load().Identity.Name()
+	if file := CertificateFile(c.cfg.DataDir); c.cfg.Certificate.GetFiles().Cert == file {
+		saved, _ := os.ReadFile(file) // without a source, no relay follows the text
+		source = parseSource(saved)
+	}
+	return fmt.Appendf(nil, "%s%s\n%s", sourcePrefix, source, text)
+}
+
+func parseSource(text []byte) node.ID {
+	line, _, _ := bytes.Cut(text, []byte("\n"))
+	if name, ok := bytes.CutPrefix(line, []byte(sourcePrefix)); ok {
+		return node.ID(name)
+	}
+	return ""
 }
 
 func (c *Cluster) serveCertificate(w http.ResponseWriter, _ *http.Request) {
@@ -52,8 +73,8 @@ func (c *Cluster) followCertificate(ctx context.Context, n *membership.Node, pee
 	}
 	for ; ctx.Err() == nil; run.Sleep(ctx, certificateInterval) {
 		text, err := fetchCertificate(ctx, n.Links.Transport(peer))
-		if err == nil && len(text) > 0 {
-			err = saveCertificate(file, text)
+		if err == nil && parseSource(text) == peer { // the copy of another standby may be out of date
+			err = updateCertificate(file, text)
 		}
 		if err != nil && ctx.Err() == nil {
 			c.cfg.Log.Warn("certificate not taken from another relay", "relay", peer, "err", err)
@@ -74,17 +95,48 @@ func fetchCertificate(ctx context.Context, transport http.RoundTripper) ([]byte,
 	return io.ReadAll(io.LimitReader(response.Body, maxCertificateSize))
 }
 
-// saveCertificate replaces the file only by a certificate that was issued later, for at least one of its names.
-func saveCertificate(file string, text []byte) error {
+// TakeCertificate makes a member follow the certificate of the relay that issued a token, if that has one.
+func TakeCertificate(ctx context.Context, dataDir string, t join.Token) error {
+	n, err := membership.Load(datadir.RelayCluster(dataDir))
+	if err != nil {
+		return err
+	}
+	n.OpenOffline()
+	defer n.Links.Close()
+	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
+	defer cancel()
+	text, err := fetchCertificate(ctx, &http.Transport{DisableKeepAlives: true, DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
+		return n.Links.DialAddr(ctx, t.Addr, "", "http")
+	}})
+	if err != nil || len(text) == 0 {
+		return err
+	}
+	return saveCertificate(CertificateFile(dataDir), text)
+}
+
+// updateCertificate follows every change of the relay that the file came from. From any other, it takes only
+// a certificate that was issued later, for at least one of the same names.
+func updateCertificate(file string, text []byte) error {
 	offered, err := tls.X509KeyPair(text, text)
 	if err != nil {
 		return err
 	}
-	if old, err := tlscert.Load(tlscert.Files{Cert: file, Key: file}); err == nil {
+	saved, _ := os.ReadFile(file) // a missing or damaged file is replaced
+	if bytes.Equal(saved, text) {
+		return nil
+	}
+	if old, err := tls.X509KeyPair(saved, saved); err == nil && parseSource(saved) != parseSource(text) {
 		isRelated := slices.ContainsFunc(tlscert.Names(old.Leaf), func(name string) bool { return slices.Contains(tlscert.Names(offered.Leaf), name) })
 		if !isRelated || !offered.Leaf.NotBefore.After(old.Leaf.NotBefore) {
 			return nil
 		}
+	}
+	return saveCertificate(file, text)
+}
+
+func saveCertificate(file string, text []byte) error {
+	if _, err := tls.X509KeyPair(text, text); err != nil {
+		return err
 	}
 	return errors.Join(atomicfile.Folder(filepath.Dir(file)), atomicfile.Put(file, text, 0o600))
 }

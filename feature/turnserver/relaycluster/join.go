@@ -110,8 +110,8 @@ func installSecrets(dataDir string, secrets map[string]string) error {
 	return saveCertificate(CertificateFile(dataDir), []byte(secrets[certificateSecret]))
 }
 
-// Leave ends the membership of a stopped relay, if it has one. It returns the relay's name if no other member
-// could be told.
+// Leave ends the membership of a stopped relay, if it has one, and deletes the key of the cluster's certificate.
+// It returns the relay's name if no other member could be told.
 func Leave(ctx context.Context, dataDir string) (untold string, _ error) {
 	dir := datadir.RelayCluster(dataDir)
 	if n, err := membership.Load(dir); err == nil && !n.Roster.Removed(n.Identity.KeyID()) {
@@ -121,5 +121,5 @@ func Leave(ctx context.Context, dataDir string) (untold string, _ error) {
 			untold = string(n.Identity.Name())
 		}
 	}
-	return untold, membership.Delete(dir)
+	return untold, errors.Join(os.RemoveAll(CertificateFile(dataDir)), membership.Delete(dir))
 }
