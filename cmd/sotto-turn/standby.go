@@ -36,9 +36,10 @@ func (c setupInvite) Run(env cli.Environment) error {
 	case wanted == hostaddr.Floating{}:
 	case cfg.TURN.FloatingAddress != "" && cfg.TURN.ListFloating()[0] == wanted:
 		return errors.New("that is this relay's own floating address: to invite its standby, omit --floating-address")
-	case slices.Contains(cfg.TURN.ListFloating(), wanted):
 	case !systemd.Relay.Manages(c.Config):
-		return fmt.Errorf("add %q to turn.standby_for, restart the relay, and invite again", wanted)
+		if !slices.Contains(cfg.TURN.ListFloating(), wanted) {
+			return fmt.Errorf("add %q to turn.standby_for, restart the relay, and invite again", wanted)
+		}
 	default:
 		if err := relaysetup.StandBy(context.Background(), relaysetup.Config{Stderr: env.Err}, wanted); err != nil {
 			return err

@@ -9,6 +9,7 @@
 package config
 
 import (
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"path/filepath"
@@ -323,6 +324,16 @@ func ResolveDataDir(configured string, getenv func(string) string, uid int) (str
 		return "", fmt.Errorf("config: data_dir: %w", err)
 	}
 	return dir, nil
+}
+
+// DigestRestartKeys returns a digest of the settings of a relay that a reload does not apply.
+func DigestRestartKeys(s Static) string {
+	var blank Static
+	for _, realm := range s.TURN.Realms {
+		blank.TURN.Realms = append(blank.TURN.Realms, Realm{Name: realm.Name})
+	}
+	s = s.WithReloaded(blank)
+	return fmt.Sprintf("%x", sha256.Sum256(fmt.Appendf(nil, "%#v", []any{s.Server, s.ACME, s.Media, s.TURN, s.Cluster})))
 }
 
 // NeedsRestart returns the keys in which two static parts differ.

@@ -26,6 +26,8 @@ type Instance struct {
 	Media string `json:"media"` // address of the media port
 	// RelayOnly is set by a process that serves only TURN. Its Admin is empty without --admin.
 	RelayOnly bool `json:"relayOnly,omitempty"`
+	// Settings is a relay's config.DigestRestartKeys at its start.
+	Settings string `json:"settings,omitempty"`
 }
 
 func instanceFile(dir string) string { return filepath.Join(dir, "node.json") }

@@ -16,6 +16,7 @@ import (
 	"github.com/sotto-edge/sotto/control/admin"
 	"github.com/sotto-edge/sotto/control/adminaccess"
 	"github.com/sotto-edge/sotto/control/adminops"
+	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/dirlock"
 	"github.com/sotto-edge/sotto/control/health"
 	"github.com/sotto-edge/sotto/control/tlscert"
@@ -162,7 +163,7 @@ func (p *turnProcess) dropCapabilities() {
 
 // announce tells `ctl` and `doctor` of the process, and where its admin interface is.
 func (p *turnProcess) announce(lock *dirlock.DirLock) error {
-	instance := dirlock.Instance{PID: os.Getpid(), URL: p.opts.Config.TURN.Listen, RelayOnly: true}
+	instance := dirlock.Instance{PID: os.Getpid(), URL: p.opts.Config.TURN.Listen, RelayOnly: true, Settings: config.DigestRestartKeys(p.opts.Config.Static)}
 	if p.admin != nil {
 		instance.Admin = dirlock.FormatAdminURL(p.admin.Addr().String())
 		instance.URL = instance.Admin

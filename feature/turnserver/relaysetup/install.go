@@ -15,6 +15,7 @@ import (
 	"github.com/sotto-edge/sotto/control/tlscert"
 	"github.com/sotto-edge/sotto/feature/cluster/keepalived"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/internal/system/systemd"
 )
@@ -65,11 +66,15 @@ func (p *plan) start(ctx context.Context) error {
 // canReload reports whether the running relay can take the plan up without a restart. A member that only
 // copies credentials and rules must keep its calls over TCP too.
 func (p *plan) canReload() bool {
-	if !p.wasRunning || p.replacesCoturn || p.mustRestart {
+	// Joining a cluster rewrites the seed, so this also finds a join that was killed before its restart.
+	if !p.wasRunning || p.replacesCoturn || dirlock.IsEditedSinceStart(dataDir, datadir.Seed(dataDir)) {
 		return false
 	}
 	if p.isMember {
-		return len(config.NeedsRestart(p.readPrevious().WithReloaded(p.relay.Static), p.relay.Static)) == 0
+		// The age of the file cannot tell what the relay runs with, because an earlier join may have reloaded it.
+		running, _ := dirlock.ReadInstance(dataDir)
+		return running.Settings == config.DigestRestartKeys(p.relay.Static) &&
+			len(config.NeedsRestart(p.readPrevious().WithReloaded(p.relay.Static), p.relay.Static)) == 0
 	}
 	return bytes.Equal(p.previous, p.file.Bytes()) && !dirlock.IsEditedSinceStart(dataDir, systemd.RelayConfigFile)
 }

@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/user"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"syscall"
 
@@ -29,7 +30,8 @@ func Join(ctx context.Context, cfg Config, in Invitation) error {
 	if err := checkUnit(ctx); err != nil {
 		return fmt.Errorf("%w, after joining with --file and --data", err)
 	}
-	p := &plan{Config: cfg, wasRunning: isActive(ctx, systemd.RelayUnit), usesKeepalived: in.Keepalived}
+	// A join never removes keepalived: the inviting relay may lack it only because its own setup was interrupted.
+	p := &plan{Config: cfg, wasRunning: isActive(ctx, systemd.RelayUnit), usesKeepalived: in.Keepalived || keepalived.IsInstalledForRelay()}
 	if err := p.planJoin(ctx, in, systemd.RelayConfigFile, dataDir); err != nil {
 		return err
 	}
@@ -114,20 +116,25 @@ func (p *plan) planJoin(ctx context.Context, in Invitation, file, dir string) (e
 func (p *plan) joinCluster(ctx context.Context, in Invitation, dir string) error {
 	t, err := join.ParseToken(in.Token)
 	if err == nil && !p.isMember {
-		p.mustRestart = true
 		err = dirowner.Run(dir, func() error { return relaycluster.Join(ctx, p.relay, dir, t) })
 	}
 	if err != nil {
 		return err
 	}
 	shared := relaycluster.CertificateFile(dir)
-	switch own := p.relay.TLS.CertFile; {
-	case own != "" && own != shared || usesACME(p.relay):
-	case exists(shared):
+	if own := p.relay.TLS.CertFile; own != "" && own != shared || usesACME(p.relay) {
+		return p.validate()
+	}
+	if p.isMember {
+		if err := dirowner.Run(dir, func() error { return relaycluster.TakeCertificate(ctx, dir, t) }); err != nil {
+			return fmt.Errorf("copy the certificate: %w", err)
+		}
+	}
+	if exists(shared) {
 		p.setValue("tls.cert_file", shared)
 		p.setValue("tls.key_file", shared)
 		p.report("Certificate", "that of the other relay, whose renewals this one follows")
-	default:
+	} else {
 		p.setValue("tls.cert_file", nil)
 		p.setValue("tls.key_file", nil)
 		p.report("Certificate", "none, because the other relay has none; join again when it has one")
@@ -135,12 +142,12 @@ func (p *plan) joinCluster(ctx context.Context, in Invitation, dir string) error
 	return p.validate()
 }
 
-// StandBy makes the packaged relay the standby for a further floating address.
+// StandBy makes the packaged relay the standby for a floating address. It finishes a run that was killed.
 func StandBy(ctx context.Context, cfg Config, floating hostaddr.Floating) (err error) {
 	if err := checkUnit(ctx); err != nil {
 		return err
 	}
-	p := &plan{Config: cfg, wasRunning: isActive(ctx, systemd.RelayUnit), usesKeepalived: keepalived.IsInstalledForRelay()}
+	p := &plan{Config: cfg, wasRunning: isActive(ctx, systemd.RelayUnit), usesKeepalived: keepalived.IsInstalledForRelay(), isMember: true}
 	if p.previous, err = os.ReadFile(systemd.RelayConfigFile); err != nil {
 		return err
 	}
@@ -153,7 +160,9 @@ func StandBy(ctx context.Context, cfg Config, floating hostaddr.Floating) (err e
 	if len(p.relay.TURN.ListFloating()) == 0 {
 		return errors.New("this relay is no standby: first run `ssh RELAY sotto-turn setup invite | sotto-turn setup join` here")
 	}
-	p.setStandbyFor(append(config.TURNFloating{StandbyFor: p.relay.TURN.StandbyFor}.ListFloating(), floating))
+	if !slices.Contains(p.relay.TURN.ListFloating(), floating) {
+		p.setStandbyFor(append(config.TURNFloating{StandbyFor: p.relay.TURN.StandbyFor}.ListFloating(), floating))
+	}
 	if err := p.validate(); err != nil {
 		return err
 	}

@@ -44,8 +44,7 @@ type plan struct {
 	wasRunning     bool
 	replacesCoturn bool
 	usesKeepalived bool
-	isMember       bool // of the cluster that the plan joins
-	mustRestart    bool // the data directory has changed
+	isMember       bool // the plan changes a relay within its present cluster
 	hasShortSecret bool // coturn has a secret that the import left out
 }
 
