@@ -1,7 +1,6 @@
 package admin
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"net/http"
@@ -21,9 +20,10 @@ type RelayCluster interface {
 	// RemoveRelay returns the members that it could not tell. An error that wraps ErrNotFound means
 	// that there is no such relay.
 	RemoveRelay(ctx context.Context, name string) (unreached []string, err error)
-	// CheckHold returns why this machine should not have a floating address, and CheckPreference why it
-	// should not take that from another machine.
+	// CheckHold returns why this machine should not have a floating address, CheckReadiness why others
+	// should go first when that is free, and CheckPreference why it should not take it from another machine.
 	CheckHold(local netip.Addr) error
+	CheckReadiness(local netip.Addr) error
 	CheckPreference(local netip.Addr) error
 }
 
@@ -37,7 +37,7 @@ type RelayRedundancy struct {
 
 // RelayProblem is a reason why calls might not survive.
 type RelayProblem struct {
-	Code   string `json:"code" enum:"no_floating_address,fixed_address,no_standby,unreachable,not_caught_up,other_credentials,other_rules,too_little_capacity,keepalived_stopped,address_unheld,address_duplicated,removed"`
+	Code   string `json:"code" enum:"no_floating_address,fixed_address,no_standby,unreachable,not_caught_up,other_credentials,other_rules,other_certificate,too_little_capacity,keepalived_stopped,address_unheld,address_duplicated,removed"`
 	Found  string `json:"found"`
 	Remedy string `json:"remedy"`
 }
@@ -130,18 +130,24 @@ func (o operations) removeRelay(ctx context.Context, in *inRelay) (_ *removedRel
 	return out, nil
 }
 
-// serveAddressProbe answers GET /readyz?hold=ADDRESS and GET /readyz?prefer=ADDRESS for keepalived, and
+// serveAddressProbe answers GET /readyz?hold=ADDRESS, ?ready=ADDRESS and ?prefer=ADDRESS for keepalived, and
 // reports whether the request was one of those. Faults do not count, because moving an address cures none.
 func serveAddressProbe(w http.ResponseWriter, r *http.Request, cluster RelayCluster) bool {
-	query := r.URL.Query()
-	if cluster == nil || !query.Has("hold") && !query.Has("prefer") {
+	var check func(netip.Addr) error
+	var local string
+	switch query := r.URL.Query(); {
+	case cluster == nil:
+		return false
+	case query.Has("hold"):
+		check, local = cluster.CheckHold, query.Get("hold")
+	case query.Has("ready"):
+		check, local = cluster.CheckReadiness, query.Get("ready")
+	case query.Has("prefer"):
+		check, local = cluster.CheckPreference, query.Get("prefer")
+	default:
 		return false
 	}
-	check := cluster.CheckHold
-	if !query.Has("hold") {
-		check = cluster.CheckPreference
-	}
-	if addr, err := netip.ParseAddr(cmp.Or(query.Get("hold"), query.Get("prefer"))); err != nil {
+	if addr, err := netip.ParseAddr(local); err != nil {
 		text(w, http.StatusBadRequest, "want the local side of a floating address")
 	} else if err := check(addr.Unmap()); err != nil {
 		text(w, http.StatusServiceUnavailable, err.Error())

@@ -403,9 +403,7 @@ func TestKeepalivedAfterIsolationWithTwoFamilies(t *testing.T) {
 	p.active.SetConnected(false)
 	early.awaitFlow()
 	late := p.startCall("udp", address, "bob")
-	must.WaitFor(t, "the isolated relay to lower its priority", func() bool {
-		return strings.Contains(p.active.Keepalived.Output(), "from 150 to 50")
-	})
+	awaitPriority(t, p.active, "50")
 	p.active.SetConnected(true)
 	must.WaitFor(t, "the isolated relay to yield", func() bool { return !p.active.HasAddress(floatingIP) })
 	p.active.AwaitAddress(floatingIPv6)
@@ -497,17 +495,17 @@ func TestMembershipOfRelays(t *testing.T) {
 
 func TestStandbyFollowsTheCertificate(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "tls.pem")
-	issue := func(serial int64) {
+	issue := func(serial int64, name string) {
 		_, key, _ := ed25519.GenerateKey(nil)
 		template := &x509.Certificate{
-			SerialNumber: big.NewInt(serial), DNSNames: []string{"turn.example.org"},
+			SerialNumber: big.NewInt(serial), DNSNames: []string{name},
 			NotBefore: time.Now().Add(time.Duration(serial-10) * time.Hour), NotAfter: time.Now().AddDate(0, 3, 0),
 		}
 		must.Succeed(t, os.WriteFile(file, slices.Concat(
 			pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: must.Get(x509.CreateCertificate(rand.Reader, template, template, key.Public(), key))(t)}),
 			pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: must.Get(x509.MarshalPKCS8PrivateKey(key))(t)})), 0o600))
 	}
-	issue(1)
+	issue(1, "turn.example.org")
 	p := newPair(t, "tls.cert_file", file, "tls.key_file", file)
 	awaitSerial := func(want int64) {
 		must.WaitFor(t, fmt.Sprint("certificate ", want), func() bool {
@@ -517,21 +515,23 @@ func TestStandbyFollowsTheCertificate(t *testing.T) {
 		})
 	}
 	awaitSerial(1)
-	issue(2)
+	issue(3, "turn.example.org")
 	must.Succeed(t, p.active.Process.Stop())
 	p.active.Start()
+	awaitSerial(3)
+
+	// An older certificate with another name arrives by a repeated join, before the standby next asks.
+	issue(2, "relay.example.org")
+	p.active.Reload()
+	p.active.AwaitProblems("other_certificate")
+	p.standby.Join(p.active.Invite())
+	p.standby.Reload()
 	awaitSerial(2)
+	p.active.AwaitProblems()
 }
 
 func TestKeepalivedMovesTheAddress(t *testing.T) {
-	suite.Require(t, suite.TURN)
-	p := newSingle(t)
-	p.active.StartKeepalived()
-	p.active.AwaitAddress(floatingIP)
-	p.standby.Join(p.active.Invite())
-	p.standby.Start()
-	p.standby.StartKeepalived()
-	p.active.AwaitProblems()
+	p := newPairWithKeepalived(t)
 	c := p.startCall("udp", floating, "ann")
 	expectStay := func(holder, other *relaylab.Relay, why string) {
 		t.Helper()

@@ -50,9 +50,10 @@ const (
     vrrp_garp_master_refresh 30
 }
 `
+	// A check must end within its interval. Otherwise keepalived skips the next, and a hang is noticed late.
 	relayScript = `
 vrrp_script %[1]s_%[2]d {
-    script "%[3]s ?%[1]s=%[4]s"
+    script "%[3]s ?%[1]s=%[4]s 1.5"
     interval 2
     timeout 5
     fall %[5]d
@@ -76,17 +77,20 @@ vrrp_instance relay_%[1]d {
         %s dev %s preferred_lft 0
     }
 `
-	ownerRole = `    # The priority exceeds that of a standby only when this relay has the current allocations.
+	ownerRole = `    # The priority exceeds that of a standby with the address only when this relay should take that back.
     priority 50
     track_script {
         hold_%[1]d
+        ready_%[1]d weight 50
         prefer_%[1]d weight 100
     }
 `
-	standbyRole = `    priority 100
+	standbyRole = `    # A standby that can serve the calls takes a free address before one that cannot.
+    priority 60
     nopreempt
     track_script {
-        hold_%d
+        hold_%[1]d
+        ready_%[1]d weight 80
     }
 `
 )
@@ -133,14 +137,14 @@ func (r Relay) Install(ctx context.Context) error {
 	}
 	text := strings.NewReplacer("sotto-keepalived", "sotto-turn-keepalived", "sotto.service sotto-edge.service", systemd.RelayUnit,
 		"Sotto's virtual address", "the floating addresses of Sotto's relay", "Restart=always", "ExecReload=/bin/sh -c 'kill -HUP $MAINPID'\nRestart=always").Replace(unitFile)
-	changed, err := systemd.PutFiles(append(files, systemd.File{Path: systemd.UnitDir + "/" + relayUnit, Content: header + text})...)
-	if err != nil {
+	if _, err := systemd.PutFiles(append(files, systemd.File{Path: systemd.UnitDir + "/" + relayUnit, Content: header + text})...); err != nil {
 		return err
 	}
 	wasActive := systemd.Control(ctx, "is-active", relayUnit) == nil
-	if err := systemd.EnableUnit(ctx, relayUnit, false); err != nil || !changed || !wasActive {
+	if err := systemd.EnableUnit(ctx, relayUnit, false); err != nil || !wasActive {
 		return err
 	}
+	// Even unchanged files may be new to keepalived, if the setup that wrote them was killed.
 	return systemd.AddUnitLog(ctx, systemd.Control(ctx, "reload", relayUnit), relayUnit)
 }
 
@@ -176,6 +180,7 @@ func (r Relay) FormatFiles(dir string) ([]systemd.File, error) {
 		}
 		owners[id] = addrs[0]
 		text += fmt.Sprintf(relayScript, "hold", id, script.Path, addrs[0], holdFailures)
+		text += fmt.Sprintf(relayScript, "ready", id, script.Path, addrs[0], 1)
 		rest := fmt.Sprintf(standbyRole, id)
 		if f == r.Own {
 			text += fmt.Sprintf(relayScript, "prefer", id, script.Path, addrs[0], 1)

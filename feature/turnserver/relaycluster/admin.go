@@ -42,15 +42,22 @@ func (c *Cluster) DescribeRedundancy() admin.RelayRedundancy {
 // listFaults leaves out the problems that the operator has chosen, such as having no standby.
 func (c *Cluster) listFaults(context.Context) []health.Fault {
 	var found, remedies []string
+	grace := faultGrace
 	for _, p := range c.DescribeRedundancy().Problems {
-		if p.Code != standby.NoFloatingAddress && p.Code != standby.NoStandby && p.Code != standby.FixedAddress {
-			found, remedies = append(found, p.Found), append(remedies, p.Remedy)
+		switch p.Code {
+		case standby.NoFloatingAddress, standby.NoStandby, standby.FixedAddress:
+			continue
+		case standby.OtherCredentials, standby.OtherRules:
+			grace = 0 // only the operator can end this, and has just reloaded
+		}
+		if found = append(found, p.Found); !slices.Contains(remedies, p.Remedy) {
+			remedies = append(remedies, p.Remedy)
 		}
 	}
 	if len(found) == 0 {
 		return nil
 	}
-	return []health.Fault{{Kind: health.StandbyUnavailable, Subject: Subject, Found: strings.Join(found, "; "), Remedy: remedies[0], Grace: faultGrace}}
+	return []health.Fault{{Kind: health.StandbyUnavailable, Subject: Subject, Found: strings.Join(found, "; "), Remedy: strings.Join(remedies, "; "), Grace: grace}}
 }
 
 // Subject names the fault of a cluster, and its line in doctor.
@@ -62,6 +69,14 @@ func (c *Cluster) CheckHold(local netip.Addr) error {
 		return gossip.ErrRemoved
 	}
 	return c.replicator.CheckHold(local)
+}
+
+// CheckReadiness implements admin.RelayCluster.
+func (c *Cluster) CheckReadiness(local netip.Addr) error {
+	if c.isRemoved() {
+		return gossip.ErrRemoved
+	}
+	return c.replicator.CheckReadiness(local)
 }
 
 // CheckPreference implements admin.RelayCluster.

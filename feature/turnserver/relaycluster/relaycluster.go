@@ -11,6 +11,7 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"path/filepath"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -86,7 +87,8 @@ func Open(cfg Config) *Cluster {
 		}
 	}
 	c.replicator = standby.New(standby.Config{
-		Name: string(name), Store: cfg.Relay.GetRecords(), Describe: c.describeProfile, CountReceived: cfg.Relay.CountReceived, ListPeers: c.listPeers, Log: cfg.Log,
+		Name: string(name), Store: cfg.Relay.GetRecords(), Describe: c.describeProfile, CountReceived: cfg.Relay.CountReceived, ListPeers: c.listPeers,
+		AgreementFile: filepath.Join(c.dir, "agreed-settings.json"), Log: cfg.Log,
 	})
 	if n := c.node.Load(); n != nil {
 		if err := c.serve(n); err != nil {
@@ -207,6 +209,9 @@ func (c *Cluster) exchange(ctx context.Context, n *membership.Node, peer node.ID
 func (c *Cluster) describeProfile() standby.Profile {
 	p := c.cfg.Relay.DescribeProfile()
 	p.KeepalivedStopped = keepalived.IsStoppedForRelay()
+	if c.cfg.Settings.TURN.ServesTLS() && c.cfg.Certificate.Status().Origin != tlscert.OriginSelfSigned {
+		p.CertificateNames = tlscert.Names(c.cfg.Certificate.Leaf())
+	}
 	return p
 }
 

@@ -16,6 +16,7 @@ const (
 	NotCaughtUp       = "not_caught_up"
 	OtherCredentials  = "other_credentials"
 	OtherRules        = "other_rules"
+	OtherCertificate  = "other_certificate"
 	TooLittleCapacity = "too_little_capacity"
 	KeepalivedStopped = "keepalived_stopped"
 	AddressUnheld     = "address_unheld"
@@ -30,8 +31,8 @@ func newProblem(code, remedy, format string, args ...any) admin.RelayProblem {
 // Assess says whether the calls at this relay's floating addresses would survive the loss of the machine
 // that has them.
 func (r *Replicator) Assess() admin.RelayRedundancy {
-	self, connected, members := r.cfg.Describe(), r.listConnected(), r.cfg.ListPeers()
-	out := admin.RelayRedundancy{Survives: len(self.Addresses) > 0, Problems: []admin.RelayProblem{}, Addresses: []admin.RelayAddress{}, Relays: []admin.RelayMember{}}
+	self, connected, members := r.describe(), r.listConnected(), r.cfg.ListPeers()
+	out := admin.RelayRedundancy{Survives: len(self.Addresses) > 0 && !r.isRankingStale(), Problems: []admin.RelayProblem{}, Addresses: []admin.RelayAddress{}, Relays: []admin.RelayMember{}}
 	add := func(problems ...admin.RelayProblem) {
 		for _, p := range problems {
 			if !slices.Contains(out.Problems, p) {
@@ -56,7 +57,11 @@ func (r *Replicator) Assess() admin.RelayRedundancy {
 	fixed := self.Allocations
 	for _, own := range self.Addresses {
 		address, problems := r.assessAddress(own, self, connected)
-		if len(problems) == 0 && len(address.Standbys) == 0 && len(connected) == len(members) {
+		switch {
+		case len(problems) > 0 || len(address.Standbys) > 0 || len(connected) < len(members):
+		case self.Draining && !own.Held:
+			problems = append(problems, newProblem(NoStandby, "see the status on "+address.Holder, "this relay is draining, and so is no standby for %s", own.Floating))
+		default:
 			problems = append(problems, newProblem(NoStandby, "on another machine, run `ssh THIS-RELAY sotto-turn setup invite | sotto-turn setup join`", "%s has no standby", own.Floating))
 		}
 		add(problems...)
@@ -77,9 +82,19 @@ func (r *Replicator) assessAddress(own Address, self Profile, connected []peerSt
 	if own.Held {
 		out.Holder, out.Movable, out.Pinned = r.cfg.Name, own.Movable, own.Pinned
 	}
-	consider := func(candidate string, obstacles []admin.RelayProblem) {
-		if problems = append(problems, obstacles...); len(obstacles) == 0 {
-			out.Standbys = append(out.Standbys, candidate)
+	// A draining relay does not go first in an election, so it counts only if no unready one could win.
+	var draining []string
+	hasUnready := r.hasUnreachableSharer(connected)
+	consider := func(t takeover) {
+		obstacles := t.listObstacles()
+		problems = slices.Concat(problems, obstacles, t.compareCertificates())
+		switch {
+		case len(obstacles) > 0:
+			hasUnready = true
+		case t.candidate.Draining:
+			draining = append(draining, t.candidateName)
+		default:
+			out.Standbys = append(out.Standbys, t.candidateName)
 		}
 	}
 	for _, peer := range connected {
@@ -89,10 +104,15 @@ func (r *Replicator) assessAddress(own Address, self Profile, connected []peerSt
 				"both %s and %s have %s", out.Holder, peer.name, own.Floating))
 		case theirs.Held:
 			out.Holder, out.Movable, out.Pinned = peer.name, theirs.Movable, theirs.Pinned
-			consider(r.cfg.Name, listObstacles(theirs, peer.Profile, self, peer.name, r.cfg.Name, peer.isFollowed))
+			consider(r.compare(theirs, self, peer, otherRelay))
 		case isShared && own.Held:
-			consider(peer.name, listObstacles(own, self, peer.Profile, r.cfg.Name, peer.name, peer.follows))
+			consider(r.compare(own, self, peer, thisRelay))
+		case isShared && self.Draining:
+			hasUnready = true // for all that this relay knows
 		}
+	}
+	if !hasUnready {
+		out.Standbys = append(out.Standbys, draining...)
 	}
 	if out.Holder == "" {
 		problems = append(problems, newProblem(AddressUnheld, "see `journalctl -u sotto-turn-keepalived`, or have the cloud assign the address", "no reachable relay has %s", own.Floating))
@@ -100,26 +120,12 @@ func (r *Replicator) assessAddress(own Address, self Profile, connected []peerSt
 	return out, problems
 }
 
-// listObstacles returns why a relay could not take over the calls at an address of the holder.
-func listObstacles(address Address, holder, candidate Profile, holderName, name string, isCurrent bool) (problems []admin.RelayProblem) {
-	add := func(code, remedy, format string, args ...any) {
-		problems = append(problems, newProblem(code, remedy, format, args...))
-	}
-	const copySettings = "on the relay with the old settings, run `ssh OTHER-RELAY sotto-turn setup invite | sotto-turn setup join`"
-	if candidate.Credentials != holder.Credentials {
-		add(OtherCredentials, copySettings, "%s and %s have different secrets, users or realms", holderName, name)
-	}
-	if candidate.Rules != holder.Rules {
-		add(OtherRules, copySettings, "%s and %s have different ports, access rules or quotas", holderName, name)
-	}
-	if room := candidate.Limit - candidate.Allocations; room < address.Movable {
-		add(TooLittleCapacity, "raise turn.allocations on "+name, "%s has too little room for the allocations at %s", name, address.Floating)
-	}
-	if candidate.KeepalivedStopped {
-		add(KeepalivedStopped, "run `systemctl start sotto-turn-keepalived` on "+name, "keepalived is not running on %s", name)
-	}
-	if !isCurrent {
-		add(NotCaughtUp, "if this lasts, check the network between them, and the log of "+name, "%s has not caught up with the allocations of %s", name, holderName)
-	}
-	return problems
+// hasUnreachableSharer reports whether a member without a session may share an address with this relay.
+func (r *Replicator) hasUnreachableSharer(connected []peerState) bool {
+	members := r.cfg.ListPeers()
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return slices.ContainsFunc(members, func(name string) bool {
+		return !r.unrelated[name] && !slices.ContainsFunc(connected, func(p peerState) bool { return p.name == name })
+	})
 }

@@ -55,8 +55,11 @@ type session struct {
 
 // isCurrent reports whether this relay has the peer's records. The replicator's lock is held.
 func (s *session) isCurrent() bool {
-	return s.hasSnapshot && s.skippedAt.IsZero() && s.delay <= maxDelay && time.Since(s.lastAt) <= statusInterval+maxDelay
+	return s.hasSnapshot && s.skippedAt.IsZero() && s.delay <= maxDelay && !s.isSilent()
 }
+
+// isSilent reports whether the peer's status is overdue. The replicator's lock is held.
+func (s *session) isSilent() bool { return time.Since(s.lastAt) > statusInterval+maxDelay }
 
 // run returns when all tasks have ended, with the cause in the context. The task that reads never writes, so
 // two relays cannot block each other.
@@ -83,6 +86,7 @@ func (s *session) run(ctx context.Context) {
 		case <-ctx.Done():
 		}
 		start(func(ctx context.Context) error { return s.sendRecords(ctx, shared) })
+		start(s.trackAgreement)
 		return s.receive(in, shared)
 	})
 }
@@ -237,7 +241,7 @@ func (s *session) sendRecords(ctx context.Context, shared []hostaddr.Floating) e
 func (s *session) sendStatuses(ctx context.Context, sent func()) error {
 	r := s.replicator
 	for {
-		changed, out := s.statusBell.Wait(), &status{Profile: r.cfg.Describe()}
+		changed, out := s.statusBell.Wait(), &status{Profile: r.describe()}
 		r.mu.Lock()
 		out.Current, out.Stamp, out.After = s.isCurrent(), time.Since(s.start), s.convertTime(time.Now())
 		r.mu.Unlock()

@@ -37,6 +37,8 @@ type Profile struct {
 	// Credentials and Rules are digests of the settings on which the replay of a record depends.
 	Credentials string `json:"credentials"`
 	Rules       string `json:"rules"`
+	// CertificateNames is empty without TLS, and for a self-signed certificate.
+	CertificateNames []string `json:"certificateNames,omitempty"`
 
 	Allocations       int  `json:"allocations"`
 	Limit             int  `json:"limit"` // of allocations
@@ -50,6 +52,8 @@ type Address struct {
 	Held     bool              `json:"held,omitempty"`
 	Movable  int               `json:"movable,omitempty"`
 	Pinned   int               `json:"pinned,omitempty"`
+	// Probed says that keepalived or its like asks whether the relay may hold the address. The Replicator sets it.
+	Probed bool `json:"probed,omitempty"`
 }
 
 func (p Profile) findAddress(f hostaddr.Floating) (Address, bool) {
@@ -80,7 +84,9 @@ type Config struct {
 	CountReceived func() uint64
 	// ListPeers returns the names of the other members, reachable or not.
 	ListPeers func() []string
-	Log       *slog.Logger
+	// AgreementFile keeps the digests that this relay last had in common with each other one. It is optional.
+	AgreementFile string
+	Log           *slog.Logger
 }
 
 // Stats counts the exchanges with other relays.
@@ -92,13 +98,17 @@ type Stats struct {
 
 // Replicator is one relay's side of all exchanges. It is safe for concurrent use.
 type Replicator struct {
-	cfg     Config
-	changed run.Bell // a session has begun, ended or received an acknowledgment
+	cfg        Config
+	agreements *agreements
+	changed    run.Bell // a session has begun, ended or received an acknowledgment
 
 	mu        sync.Mutex
 	sessions  map[string]*session
-	unrelated map[string]bool      // relays that shared no address with this one in their last session
-	awaited   map[string]time.Time // until when the snapshot of a relay is expected
+	unrelated map[string]bool                 // relays that shared no address with this one in their last session
+	awaited   map[string]time.Time            // until when the snapshot of a relay is expected
+	lostAt    map[string]time.Time            // when the last session with a relay ended
+	probedAt  map[hostaddr.Floating]time.Time // the last call of CheckHold
+	readyAt   map[hostaddr.Floating]time.Time // when CheckReadiness last found no obstacle; absent if it has found one since
 	stats     Stats
 	received  uint64    // the last result of Config.CountReceived
 	activeAt  time.Time // when it last differed
@@ -106,9 +116,13 @@ type Replicator struct {
 
 // New returns a Replicator, and makes the store's terminations wait for it.
 func New(cfg Config) *Replicator {
-	r := &Replicator{cfg: cfg, sessions: map[string]*session{}, unrelated: map[string]bool{}, awaited: map[string]time.Time{}}
+	r := &Replicator{
+		cfg: cfg, agreements: loadAgreements(cfg.AgreementFile), sessions: map[string]*session{}, unrelated: map[string]bool{},
+		awaited: map[string]time.Time{}, lostAt: map[string]time.Time{}, probedAt: map[hostaddr.Floating]time.Time{}, readyAt: map[hostaddr.Floating]time.Time{},
+	}
 	for _, peer := range cfg.ListPeers() {
 		r.awaitSnapshot(peer, time.Now().Add(snapshotWait))
+		r.lostAt[peer] = time.Now() // an earlier process may have had a session until now
 	}
 	cfg.Store.SetStandbyHook(r.awaitStandbys)
 	return r
@@ -132,6 +146,9 @@ func (r *Replicator) Exchange(ctx context.Context, peer string, conn net.Conn) e
 	r.mu.Lock()
 	if r.sessions[peer] == s {
 		delete(r.sessions, peer)
+	}
+	if s.last != nil {
+		r.lostAt[peer] = time.Now()
 	}
 	if errors.Is(err, errMalformed) {
 		r.stats.Malformed++
@@ -187,6 +204,8 @@ type peerState struct {
 	name string
 	// follows says that it has this relay's current records, and isFollowed that this relay has its.
 	follows, isFollowed bool
+	isSilent            bool
+	agreed              agreement
 }
 
 // listConnected returns the relays that have described themselves in their present sessions, sorted by name.
@@ -195,7 +214,7 @@ func (r *Replicator) listConnected() (peers []peerState) {
 	defer r.mu.Unlock()
 	for _, name := range slices.Sorted(maps.Keys(r.sessions)) {
 		if s := r.sessions[name]; s.last != nil {
-			peers = append(peers, peerState{s.last.Profile, name, s.last.Current, s.isCurrent()})
+			peers = append(peers, peerState{s.last.Profile, name, s.last.Current && !s.isSilent(), s.isCurrent(), s.isSilent(), r.agreements.get(name)})
 		}
 	}
 	return peers

@@ -296,6 +296,8 @@ func TestDrainGivesUpAnAddressOnlyToAReadyRelay(t *testing.T) {
 		active, standby := newPair(t)
 		expect := func(holds bool, when string) {
 			t.Helper()
+			_ = standby.CheckHold(first.IPv4.Local) // as its keepalived does
+			time.Sleep(2 * statusInterval)
 			if err := active.CheckHold(first.IPv4.Local); (err == nil) != holds {
 				t.Errorf("%s: %v", when, err)
 			}
@@ -303,6 +305,10 @@ func TestDrainGivesUpAnAddressOnlyToAReadyRelay(t *testing.T) {
 		active.change(func(p *Profile) { p.Draining, p.Addresses[0].Movable = true, 3 })
 		expect(true, "without a standby")
 		connect(t, active, standby, 0, nil)
+		time.Sleep(probeWindow)
+		if err := active.CheckHold(first.IPv4.Local); err != nil {
+			t.Errorf("with a standby that nothing probes: %v", err)
+		}
 		expect(false, "with a standby")
 		for when, edit := range map[string]func(*Profile){
 			"draining":           func(p *Profile) { p.Draining = true },

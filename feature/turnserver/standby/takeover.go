@@ -1,0 +1,122 @@
+package standby
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/sotto-edge/sotto/control/admin"
+)
+
+// takeover is the move of an address between this relay and another, in either direction.
+type takeover struct {
+	address                   Address // as the holder describes it
+	holder, candidate         Profile
+	holderName, candidateName string
+	isCurrent                 bool // the candidate has the holder's records
+
+	ownName, peerName              string
+	credentialsEditor, rulesEditor side
+}
+
+// compare returns the takeover of an address from its holder, which is thisRelay or otherRelay.
+func (r *Replicator) compare(address Address, self Profile, peer peerState, holder side) takeover {
+	t := takeover{
+		address: address, holder: self, candidate: peer.Profile, holderName: r.cfg.Name, candidateName: peer.name, isCurrent: peer.follows,
+		ownName: r.cfg.Name, peerName: peer.name,
+		credentialsEditor: findEditor(peer.agreed.Credentials, self.Credentials, peer.Credentials),
+		rulesEditor:       findEditor(peer.agreed.Rules, self.Rules, peer.Rules),
+	}
+	if holder == otherRelay {
+		t.holder, t.candidate, t.holderName, t.candidateName, t.isCurrent = peer.Profile, self, peer.name, r.cfg.Name, peer.isFollowed
+	}
+	return t
+}
+
+// listObstacles returns why the calls at the address would not survive the loss of the holder.
+func (t takeover) listObstacles() []admin.RelayProblem {
+	problems := t.listCallObstacles()
+	if theirs, _ := t.candidate.findAddress(t.address.Floating); t.candidate.KeepalivedStopped {
+		problems = append(problems, newProblem(KeepalivedStopped, "run `systemctl start sotto-turn-keepalived` on "+t.candidateName,
+			"keepalived is not running on %s", t.candidateName))
+	} else if t.address.Probed && !theirs.Probed {
+		problems = append(problems, newProblem(KeepalivedStopped, formatJoin(t.holderName, t.candidateName),
+			"keepalived on %s does not watch %s", t.candidateName, t.address.Floating))
+	}
+	return problems
+}
+
+// listCallObstacles returns why the candidate could not serve the calls, if it had the address.
+func (t takeover) listCallObstacles() (problems []admin.RelayProblem) {
+	add := func(code, remedy, format string, args ...any) {
+		problems = append(problems, newProblem(code, remedy, format, args...))
+	}
+	name := t.candidateName
+	if t.credentialsEditor != neitherRelay {
+		add(OtherCredentials, t.formatCopy(t.credentialsEditor), "%s and %s have different secrets, users or realms", t.holderName, name)
+	}
+	if t.rulesEditor != neitherRelay {
+		add(OtherRules, t.formatCopy(t.rulesEditor), "%s and %s have different ports, access rules or quotas", t.holderName, name)
+	}
+	if room := t.candidate.Limit - t.candidate.Allocations; room < t.address.Movable {
+		add(TooLittleCapacity, "raise turn.allocations on "+name, "%s has too little room for the allocations at %s", name, t.address.Floating)
+	}
+	if !t.isCurrent {
+		add(NotCaughtUp, "if this lasts, check the network between them, and the log of "+name, "%s has not caught up with the allocations of %s", name, t.holderName)
+	}
+	return problems
+}
+
+// checkFailback returns why this relay, the candidate, should not take its address back. It stays away only to
+// protect calls or newer settings. A holder that has missed a change of the credentials may be refusing every
+// new client, which outweighs the calls that it has.
+func (t takeover) checkFailback() error {
+	isOutdated, isIdle := t.credentialsEditor == thisRelay, t.address.Movable+t.address.Pinned == 0
+	for _, p := range t.listCallObstacles() {
+		var isOutweighed bool
+		switch p.Code {
+		case OtherCredentials:
+			isOutweighed = isOutdated || t.credentialsEditor == bothRelays && isIdle
+		case OtherRules:
+			isOutweighed = isOutdated || t.rulesEditor == thisRelay || t.rulesEditor == bothRelays && isIdle
+		case TooLittleCapacity:
+			isOutweighed = isOutdated || isIdle
+		}
+		if !isOutweighed {
+			return errors.New(p.Found)
+		}
+	}
+	if t.address.Pinned > 0 && !isOutdated {
+		return fmt.Errorf("%s has %d allocations that cannot move", t.holderName, t.address.Pinned)
+	}
+	return nil
+}
+
+// compareCertificates returns a problem if the candidate would refuse new calls over TLS. That is no
+// obstacle, because the running ones end anyway.
+func (t takeover) compareCertificates() []admin.RelayProblem {
+	for _, name := range t.holder.CertificateNames {
+		_, parent, _ := strings.Cut(name, ".")
+		if names := t.candidate.CertificateNames; !slices.Contains(names, name) && !slices.Contains(names, "*."+parent) {
+			return []admin.RelayProblem{newProblem(OtherCertificate, formatJoin(t.holderName, t.candidateName)+", or give it a certificate with that name",
+				"the certificate of %s is for %s, but that of %s is not", t.holderName, name, t.candidateName)}
+		}
+	}
+	return nil
+}
+
+// formatCopy returns the remedy that copies settings from the relay that has changed them.
+func (t takeover) formatCopy(editor side) string {
+	switch editor {
+	case thisRelay:
+		return formatJoin(t.ownName, t.peerName)
+	case otherRelay:
+		return formatJoin(t.peerName, t.ownName)
+	}
+	return formatJoin("OTHER-RELAY", "the relay with the old settings")
+}
+
+func formatJoin(from, to string) string {
+	return fmt.Sprintf("on %s, run `ssh %s sotto-turn setup invite | sotto-turn setup join`", to, from)
+}
