@@ -19,6 +19,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/cluster/join"
 	"github.com/sotto-edge/sotto/feature/cluster/membership"
 	"github.com/sotto-edge/sotto/feature/cluster/node"
+	"github.com/sotto-edge/sotto/internal/net/egress"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/system/run"
@@ -105,9 +106,12 @@ func TakeCertificate(ctx context.Context, dataDir string, t join.Token) error {
 	defer n.Links.Close()
 	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
 	defer cancel()
-	text, err := fetchCertificate(ctx, &http.Transport{DisableKeepAlives: true, DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
+	transport := egress.NewDirectTransport(nil)
+	defer transport.CloseIdleConnections()
+	transport.DialContext = func(ctx context.Context, _, _ string) (net.Conn, error) {
 		return n.Links.DialAddr(ctx, t.Addr, "", "http")
-	}})
+	}
+	text, err := fetchCertificate(ctx, transport)
 	if err != nil || len(text) == 0 {
 		return err
 	}
