@@ -106,7 +106,7 @@ func TestReadyStandbyWinsTheElection(t *testing.T) {
 
 func TestReplayOfAFullRelayMovesNoAddress(t *testing.T) {
 	const count = 10_000
-	p := newPairWithKeepalived(t, "turn.allocations", 2*count, "turn.user_allocations", 2*count, "turn.allow_sources", []any{relaylab.ClientIP + "/32"})
+	p := newPairWithKeepalived(t, "turn.allocations", 4*count, "turn.user_allocations", 2*count, "turn.allow_sources", []any{relaylab.ClientIP + "/32"})
 	c := p.startCall("udp", floating, "ann")
 	for range count {
 		p.dial("udp", floating, "bob").Allocate(UDP)
