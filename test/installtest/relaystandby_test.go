@@ -69,3 +69,60 @@ func TestRelayStandby(t *testing.T) {
 		t.Errorf("after the purge:\n%s", left)
 	}
 }
+
+// TestRelayStandbyAfterInterruptions starts from the states that a killed join or invitation leaves.
+func TestRelayStandbyAfterInterruptions(t *testing.T) {
+	const first, second = "198.18.1.100", "198.18.1.101"
+	const status, survives = "sotto-turn ctl turn status", "would survive"
+	const readPID, sharedKey = "systemctl show --value -p MainPID sotto-turn", "/var/lib/sotto-turn/tls/shared.pem"
+	shared := createClusterBridge(t, "sotto-turn_*"+runtime.GOARCH+".deb")
+	relay, standby := selectSystem().bootWithPackage(t, shared, "sotto-turn", 1), selectSystem().bootWithPackage(t, shared, "sotto-turn", 2)
+	join := func(from, to *clusterMachine, flags string) {
+		from.run("sotto-turn setup invite > /mnt/test/invitation")
+		to.run("sotto-turn setup join " + flags + " < /mnt/test/invitation")
+	}
+	relayMachine{machine: relay.machine}.writeCertificate("/etc/site", "root")
+	relay.run(relaySetup + " --cert /etc/site/fullchain.pem --key /etc/site/privkey.pem --floating-address " + first)
+	join(relay, standby, "")
+	relay.await(status, survives)
+
+	t.Log("killed before keepalived was configured")
+	pids := relay.run(readPID) + standby.run(readPID)
+	standby.run("systemctl disable --now sotto-turn-keepalived; rm -r /etc/sotto-turn-keepalived /etc/systemd/system/sotto-turn-keepalived.service")
+	relay.await(status, "would end calls", "keepalived on node2 does not watch "+first)
+	join(standby, relay, "")
+	relay.run("systemctl is-active sotto-turn-keepalived; ip address | grep " + first)
+	join(relay, standby, "")
+	relay.await(status, survives)
+
+	t.Log("copying secrets needs no restart, however often")
+	for i := range 2 {
+		relay.run(fmt.Sprintf(`sed -i 's/^secrets = \[/&"a-further-secret-of-the-relay-%d", /' %s; systemctl reload sotto-turn`, i, relayConfig))
+		relay.await(status, "on node2, run `ssh node1 ")
+		join(relay, standby, "")
+		relay.await(status, survives)
+	}
+	if now := relay.run(readPID) + standby.run(readPID); now != pids {
+		t.Error("a repeated join has restarted a relay")
+	}
+
+	t.Log("killed between the admission and the restart")
+	relay.run("sotto-turn ctl turn remove-relay node2")
+	standby.await(status, "was removed")
+	join(relay, standby, "--file "+relayConfig+" --data /var/lib/sotto-turn")
+	join(relay, standby, "")
+	relay.await(status, survives)
+
+	t.Log("an invitation killed after it wrote the settings")
+	standby.run(`sed -i 's/^standby_for = \[/&"` + second + `", /' ` + relayConfig + "; grep " + second + " " + relayConfig)
+	standby.run("sotto-turn setup invite --floating-address " + second + " > /dev/null")
+	standby.await("ip address", second)
+
+	t.Log("a restart picks up a renewal, and the standby follows")
+	renewed := relayMachine{machine: relay.machine}.writeCertificate("/etc/site", "root")
+	relay.run("systemctl restart sotto-turn")
+	awaitRelayCertificate(t, renewed)
+	join(relay, standby, "")
+	standby.await("cat "+sharedKey, strings.TrimSpace(renewed))
+	standby.run("sotto-turn setup undo; test ! -e " + sharedKey)
+}
