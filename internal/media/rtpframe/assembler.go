@@ -65,6 +65,7 @@ type Assembler struct {
 	size         int          // of their payloads
 	skipping     bool         // partial was discarded, and its remaining packets are too
 	lost         bool
+	started      bool // a frame has started, so the packets before the next one are known
 
 	discarded, malformed uint64
 
@@ -177,11 +178,11 @@ func (a *Assembler) startFrame(p Packet) bool {
 			a.depacketizer = f.newDepacketizer()
 		}
 	}
-	if a.skipping || a.depacketizer == nil || a.lost && !a.depacketizer.startsFrame(p.Payload) {
+	if a.skipping || a.depacketizer == nil || (a.lost || !a.started) && !a.depacketizer.startsFrame(p.Payload) {
 		return false
 	}
 	a.depacketizer.reset()
-	a.partial, a.size = Frame{Codec: p.Codec, Timestamp: p.Timestamp}, 0
+	a.partial, a.size, a.started = Frame{Codec: p.Codec, Timestamp: p.Timestamp}, 0, true
 	return true
 }
 
@@ -208,6 +209,10 @@ func (a *Assembler) finishFrame(out []Frame, now time.Time) []Frame {
 	if !complete {
 		a.malformed++
 		a.MarkLoss()
+		return out
+	}
+	if len(data) == 0 && a.partial.Codec == rtp.H264 { // it had only units that are ignored
+		a.packets = 0
 		return out
 	}
 	f := a.partial

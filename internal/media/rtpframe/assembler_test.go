@@ -100,6 +100,15 @@ func TestFrameBoundaries(t *testing.T) {
 			packets: []packet{{}, {1, true, "\x65\x40"}, {2, true, "\x41\x80"}, {3, true, "\x65\x80"}}, want: []string{"000000016580 true"},
 		},
 		{
+			name: "nor does it start a stream", codec: rtp.H264,
+			packets: []packet{{1, true, "\x65\x40"}, {2, true, "\x65\x80"}}, want: []string{"000000016580 true"},
+		},
+		{
+			name: "reserved NAL unit types are ignored", codec: rtp.H264,
+			packets: []packet{{1, true, "\x65\x80"}, {2, false, "\x7e\x01"}, {2, true, "\x41\x80"}, {3, true, "\x00\x01"}},
+			want:    []string{"000000016580 false", "000000014180 false"},
+		},
+		{
 			name: "a frame does not restart after a gap", codec: rtp.H264,
 			packets: []packet{{1, false, "\x67\x42"}, {}, {1, true, "\x65\x80"}},
 		},
@@ -112,7 +121,7 @@ func TestFrameBoundaries(t *testing.T) {
 		},
 		{
 			name: "a fragmented OBU gets a size field", codec: rtp.AV1,
-			packets: []packet{{1, false, "\x50\x30\x01"}, {1, true, "\x90\x02"}}, want: []string{"32020102 false"},
+			packets: []packet{{1, false, "\x58\x30\x01"}, {1, true, "\x90\x02"}}, want: []string{"32020102 false"},
 		},
 	} {
 		a := Assembler{MarkerOptional: c.markerOptional}

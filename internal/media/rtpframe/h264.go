@@ -20,6 +20,8 @@ const (
 	nalSTAPA = 24
 	nalFUA   = 28
 
+	nalReserved = 30 // and 31
+
 	maxParameterSet = 1024
 	maxPPS          = 16
 
@@ -61,7 +63,9 @@ func (h *h264Depacketizer) add(b []byte) bool {
 	switch kind := b[0] & 0x1f; {
 	case kind == nalFUA:
 		return h.addFragment(b)
-	case h.fragmented || kind == 0 || kind > nalSTAPA:
+	case kind == 0 || kind >= nalReserved: // a receiver must ignore them (RFC 6184 §5.4)
+		return true
+	case h.fragmented || kind > nalSTAPA:
 		return false
 	case kind == nalSTAPA:
 		return h.addAggregate(b[1:])
