@@ -50,7 +50,7 @@ func (b *balancer) balanceShards(n *Node, governors []governor, now mono.Time) {
 		return
 	}
 	for from := range loads {
-		to := findPackingTarget(loads, governors, from, maxSessionLead(n.cfg.Together), now)
+		to := findPackingTarget(loads, governors, from, maxPackedSessions(n.cfg.Together), now)
 		if to < 0 {
 			continue
 		}
@@ -60,6 +60,9 @@ func (b *balancer) balanceShards(n *Node, governors []governor, now mono.Time) {
 		}
 	}
 }
+
+// maxPackedSessions leaves packed conferences room to grow on their shard.
+func maxPackedSessions(together int) int { return maxSessionLead(together) - together/4 }
 
 // findPackingTarget returns the fullest shard that can take all conferences of a light one, or -1.
 // Placement has to guess the size of a new conference, and two light shards wake up twice as often
@@ -73,7 +76,7 @@ func findPackingTarget(loads []load, governors []governor, from, maxSessions int
 	}
 	to := -1
 	for i, l := range loads {
-		fits := l.countExpected()+loads[from].sessions < maxSessions && governors[i].utilization+governors[from].utilization < maxPackedUtilization
+		fits := l.countExpected()+loads[from].sessions <= maxSessions && governors[i].utilization+governors[from].utilization < maxPackedUtilization
 		if i != from && isSettled(i) && fits && l.sessions >= loads[from].sessions && (to < 0 || l.sessions > loads[to].sessions) {
 			to = i
 		}

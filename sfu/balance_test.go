@@ -33,7 +33,7 @@ func TestFindPackingTarget(t *testing.T) {
 		"the target is recovering": {[]load{{sessions: 4}, {sessions: 8}}, []governor{{}, {stage: OverloadNone + 1}}, -1},
 		"nothing to move":          {[]load{{}, {sessions: 8}}, make([]governor, 2), -1},
 	} {
-		if got := findPackingTarget(c.loads, c.governors, 0, maxSessionLead(64), now); got != c.want {
+		if got := findPackingTarget(c.loads, c.governors, 0, maxPackedSessions(64), now); got != c.want {
 			t.Errorf("%s: shard %d, want %d", name, got, c.want)
 		}
 	}

@@ -46,14 +46,14 @@ func (m migration) moveShare(share float64, maySplit bool) (moved int) {
 	return moved
 }
 
-// moveWholeConferences moves the conferences that are entirely on the source shard, whose media therefore
-// continues without a key frame, and returns the number of moved sessions. A conference of one stays,
-// because its size is not known yet.
+// moveWholeConferences moves the conferences whose participants would not notice it, and returns the
+// number of moved sessions.
 func (m migration) moveWholeConferences() (moved int) {
 	count := 0
 	for _, c := range m.from.node.live() {
 		c.mu.Lock()
-		if endpoints, _ := m.listMovable(c); len(dropPartialTransports(endpoints)) == len(c.endpoints) && c.startingOn == nil && count < maxMovedConferences {
+		if count < maxMovedConferences && m.canMoveUnnoticed(c) {
+			endpoints, _ := m.listMovable(c)
 			if k := m.moveEndpoints(c, endpoints); k > 0 {
 				moved, count = moved+k, count+1
 			}
@@ -61,6 +61,20 @@ func (m migration) moveWholeConferences() (moved int) {
 		c.mu.Unlock()
 	}
 	return moved
+}
+
+// canMoveUnnoticed reports whether a conference is entirely on the source shard, so that its media
+// continues without a key frame, and has only clear links. The tracks of a cascade's other nodes would
+// stay behind. A conference of one stays too, because its size is not known yet. The conference's lock is held.
+func (m migration) canMoveUnnoticed(c *conference) (can bool) {
+	endpoints, _ := m.listMovable(c)
+	if len(endpoints) < 2 || len(dropPartialTransports(endpoints)) < len(c.endpoints) || c.bridge != nil {
+		return false
+	}
+	m.from.finish(func(now mono.Time) {
+		can = !slices.ContainsFunc(endpoints, func(e *endpoint) bool { return !e.peer.HasClearLink(now) })
+	})
+	return can
 }
 
 // listMovable returns the endpoints that can move, and the number of their tracks in both directions.

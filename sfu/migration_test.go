@@ -107,3 +107,41 @@ func TestMigrationInCascade(t *testing.T) {
 		}
 	}
 }
+
+func TestPackingLeavesLoneSplitAndCascadedConferences(t *testing.T) {
+	ctx, insecure := must.Context(t), &tls.Config{InsecureSkipVerify: true}
+	node, server := sfulab.Start(t, sfu.Config{Shards: 3})
+	room := must.Get(client.OpenUnguardedMeeting(ctx, server.URL, insecure, ""))(t).Room
+	join := func() *probe.Participant {
+		p := must.Get(probe.Join(ctx, probe.Config{NoVideo: true, Client: client.Config{URL: server.URL, Room: room, Name: "P", TLS: insecure}}))(t)
+		t.Cleanup(func() { _ = p.Close() })
+		return p
+	}
+	gather := func(shard, sessions int) {
+		must.WaitFor(t, "one shard", func() bool {
+			sfu.MoveShare(node, (shard+1)%3, shard, 1)
+			sfu.MoveShare(node, (shard+2)%3, shard, 1)
+			return must.Get(node.Stats(ctx))(t).Shards[shard].Sessions == sessions
+		})
+	}
+	expectStays := func(what string) {
+		if moved := sfu.MoveWholeConferences(node, 1, 2); moved != 0 {
+			t.Fatalf("%d sessions of a %s conference moved", moved, what)
+		}
+	}
+	join()
+	gather(1, 1)
+	expectStays("lone")
+
+	second := join()
+	must.Eventually(t, func() error { return second.CheckMedia(1, time.Time{}) })
+	gather(0, 2)
+	must.WaitFor(t, "the packing", func() bool { return sfu.MoveWholeConferences(node, 0, 1) == 2 })
+
+	must.WaitFor(t, "a split", func() bool { return sfu.MoveShare(node, 1, 0, 0.5) == 1 })
+	expectStays("split")
+
+	gather(1, 2)
+	must.Get(sfu.NewCascade(node, "a").OpenBridge(ctx, room))(t)
+	expectStays("cascaded")
+}

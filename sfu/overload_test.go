@@ -12,6 +12,11 @@ func MoveShare(n *Node, from, to int, share float64) int {
 	return migration{n.shards[from], n.shards[to]}.moveShare(share, true)
 }
 
+// MoveWholeConferences packs one shard's conferences onto another, and returns the number of moved sessions.
+func MoveWholeConferences(n *Node, from, to int) int {
+	return migration{n.shards[from], n.shards[to]}.moveWholeConferences()
+}
+
 // feed adds a sample repeatedly and returns the stages that the governor passes. A shard
 // with a utilization of 1 is behind.
 func (g *governor) feed(samples int, utilization, packetRate float64) (stages []Overload) {

@@ -37,6 +37,17 @@ func (r *Router) MovePeers(peers []*Peer, to *Router, newSpeakers func() Speaker
 	to.reviewDemand(now)
 }
 
+// HasClearLink reports whether the peer has neither queued packets nor recent loss. Otherwise MovePeers
+// could freeze its video, by a burst or by a retransmission that fails.
+func (p *Peer) HasClearLink(now mono.Time) bool {
+	for _, l := range p.legs {
+		if now < l.lossyUntil {
+			return false
+		}
+	}
+	return !p.out.pace.hasQueued()
+}
+
 // dropForeignSpans keeps a NACK for a leg's earlier track from reading another shard's history.
 func (r *Router) dropForeignSpans() {
 	for p := range r.peers {
