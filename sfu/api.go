@@ -118,7 +118,8 @@ type Event struct {
 	Speaker     ParticipantID // empty: nobody speaks
 	Circle      string        // see Endpoint.SetCircle
 	Layers      int           // at least 1
-	MaxBitrate  int           // in bit/s, for each layer but the lowest; 0: no limit
+	MaxBitrate  int           // in bit/s, for each layer above the FullLayers; 0: no limit
+	FullLayers  int           // how many layers, from the lowest, MaxBitrate leaves alone
 	Qualities   []Quality
 	Recording   *Recording
 	Unrecorded  []TrackID

@@ -11,6 +11,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/data"
+	"github.com/sotto-edge/sotto/sfu/forward"
 	"github.com/sotto-edge/sotto/sfu/record"
 )
 
@@ -224,11 +225,11 @@ func (c *conference) wentLive(p *publication) {
 }
 
 // demanded says which layers of p are of use, and their bitrate limit.
-func (c *conference) demanded(p *publication, top, maxBitrate int) {
+func (c *conference) demanded(p *publication, top int, limit forward.LayerLimit) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.publications[p.id] == p {
-		c.emit(Event{Participant: p.owner.id, Type: EventDemand, Track: p.id, Layers: top + 1, MaxBitrate: maxBitrate})
+		c.emit(Event{Participant: p.owner.id, Type: EventDemand, Track: p.id, Layers: top + 1, MaxBitrate: int(limit.Rate), FullLayers: limit.Layer})
 	}
 }
 

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/system/mono"
-	"github.com/sotto-edge/sotto/sfu/bwe"
 	"github.com/sotto-edge/sotto/sfu/forward"
 	"github.com/sotto-edge/sotto/sfu/speaker"
 	"github.com/sotto-edge/sotto/sfu/transport"
@@ -25,7 +24,7 @@ type notice struct {
 	live    *publication // its first packet has arrived
 	wanted  *publication // its highest useful layer or its bitrate limit has changed: top, limit
 	top     int
-	limit   bwe.Bitrate
+	limit   forward.LayerLimit
 	moved   *endpoint // its transport is in another state: to
 	to      State
 	dirty   *conference  // it needs a new checkpoint
@@ -112,7 +111,7 @@ func (s *shard) tell(now mono.Time) {
 func (s *shard) Live(t *forward.Track) { s.node.notices.put(notice{live: t.User.(*publication)}) }
 
 // Demand implements forward.Observer.
-func (s *shard) Demand(t *forward.Track, top int, limit bwe.Bitrate) {
+func (s *shard) Demand(t *forward.Track, top int, limit forward.LayerLimit) {
 	s.node.notices.put(notice{wanted: t.User.(*publication), top: top, limit: limit})
 }
 
@@ -169,7 +168,7 @@ func (n *Node) handle(x *notice, talking map[*conference]struct{}) {
 	case x.live != nil:
 		x.live.owner.conf.wentLive(x.live)
 	case x.wanted != nil:
-		x.wanted.owner.conf.demanded(x.wanted, x.top, int(x.limit))
+		x.wanted.owner.conf.demanded(x.wanted, x.top, x.limit)
 	case x.warned != nil:
 		n.log.Warn("sfu: "+x.problem, slog.String("conference", x.warned.owner.conf.id), slog.String("participant", string(x.warned.owner.id)),
 			slog.String("track", string(x.warned.id)))

@@ -58,7 +58,7 @@ func (r *room) handleEvent(e sfu.Event) {
 	case sfu.EventSlots:
 		sess.sendEvent(describeSlots(e.Slots))
 	case sfu.EventDemand:
-		sess.sendEvent(&wire.Demand{Track: string(e.Track), Layers: e.Layers, MaxBitrate: e.MaxBitrate})
+		sess.sendEvent(&wire.Demand{Track: string(e.Track), Layers: e.Layers, MaxBitrate: e.MaxBitrate, FullLayers: e.FullLayers})
 	case sfu.EventQuality:
 		sess.sendEvent(describeQuality(e.Qualities))
 	case sfu.EventData:

@@ -8,8 +8,8 @@ import (
 )
 
 // Simulcast layers are about a factor of three apart, so a slow link can be left two thirds empty. If a
-// camera has only one viewer, its publisher is therefore asked to limit the layers to what that viewer's
-// link carries.
+// camera has only one viewer, its publisher is therefore asked to limit the layers that do not fit that
+// viewer's link. The layers that fit stay as they are.
 //
 // The limit is only advice. Layers are still chosen by their measured bitrates, so a sudden drop in
 // capacity still selects a lower layer at once, and a publisher that ignores the limit loses nothing.
@@ -25,6 +25,9 @@ const (
 	// liftMargin is the multiple of the layer's unlimited bitrate that must be available to end the limit. It
 	// exceeds the margin of bwe.Allocate, so that the viewer keeps the layer.
 	liftMargin = 1.15
+	// middleLiftMargin replaces it below the highest useful layer. Such a layer is limited only if it is far
+	// from fitting, because an estimate that is a little low would shrink it (TestLimitKeepsMiddleLayer).
+	middleLiftMargin = 0.8
 
 	// limitPatience is how long the viewer must lack its layer before a limit begins. A stall is over sooner.
 	limitPatience = time.Second
@@ -34,17 +37,25 @@ const (
 	raisePatience = 3 * time.Second
 )
 
+// A LayerLimit asks a publisher to keep its higher simulcast layers within a bitrate. The zero value is no limit.
+type LayerLimit struct {
+	Rate  bwe.Bitrate
+	Layer int // the lowest layer that is limited, which is never the lowest of the track
+}
+
+func (l LayerLimit) appliesTo(layer int) bool { return l.Rate > 0 && layer >= l.Layer }
+
 // bitrateLimit is the part of a Track that follows the estimate of its only viewer.
 type bitrateLimit struct {
-	viewer *Leg        // nil unless the track may follow it; see Track.setSoleViewer
-	useful int         // the layer that the viewer's tile needs
-	rate   bwe.Bitrate // as the publisher was told; 0 means no limit
+	LayerLimit      // as the publisher was told
+	viewer     *Leg // nil unless the track may follow it; see Track.setSoleViewer
+	useful     int  // the layer that the viewer's tile needs
 
-	layer     int                    // the layer that did not fit
-	unlimited [MaxLayers]bwe.Bitrate // of each layer, when the limit began
-	changedAt mono.Time
-	dueSince  mono.Time   // since when the limit should begin or rise; 0 if it should not
-	least     bwe.Bitrate // that was available since then
+	unlimited  [MaxLayers]bwe.Bitrate // of each layer, when it last had no limit
+	changedAt  mono.Time
+	sufficedAt mono.Time   // when no lower layer than Layer last needed a limit
+	dueSince   mono.Time   // since when the limit should begin or rise; 0 if it should not
+	least      bwe.Bitrate // that was available since then
 }
 
 // setSoleViewer sets the leg whose estimate the track may follow, and the layer that it needs. viewer is nil
@@ -60,7 +71,7 @@ func (t *Track) setSoleViewer(viewer *Leg, useful int, now mono.Time) (lifted bo
 // liftLimit ends the limit, and reports whether there was one. The layers count with their unlimited
 // bitrates from now on, so that a slow viewer leaves its layer before that grows.
 func (t *Track) liftLimit(now mono.Time) bool {
-	if t.limit.dueSince = 0; t.limit.rate == 0 {
+	if t.limit.dueSince = 0; t.limit.Rate == 0 {
 		return false
 	}
 	for _, l := range t.layers {
@@ -69,14 +80,14 @@ func (t *Track) liftLimit(now mono.Time) bool {
 	for _, l := range t.legs {
 		l.selection.requestAllocation()
 	}
-	t.limit.rate = 0
+	t.limit.LayerLimit = LayerLimit{}
 	return true
 }
 
 // predictUnlimitedRates returns the bitrates that the layer's meter would have without a limit.
 func (l *Layer) predictUnlimitedRates() [maxSpatial][maxTemporal]uint32 {
 	rates := l.meter.rate
-	if limit := &l.track.limit; limit.rate > 0 && l.index > 0 {
+	if limit := &l.track.limit; limit.appliesTo(int(l.index)) {
 		rates[0][0] += uint32(max(limit.unlimited[l.index]-l.meter.total(), 0))
 	}
 	return rates
@@ -115,8 +126,8 @@ func (p *Peer) limitPublishers(budget, used bwe.Bitrate, mayLimit bool, now mono
 		if t.updateLimit(own+(budget-used)/followers, now) {
 			t.reportDemand()
 		}
-		if t.limit.rate > 0 {
-			if n := used + followers*(t.limit.findLiftRate()-own); need == 0 || n < need {
+		if t.limit.Rate > 0 {
+			if n := used + followers*(liftMargin*t.limit.unlimited[t.limit.Layer]-own); need == 0 || n < need {
 				need = n
 			}
 		}
@@ -124,12 +135,19 @@ func (p *Peer) limitPublishers(budget, used bwe.Bitrate, mayLimit bool, now mono
 	return need.Floor()
 }
 
-// needsLimit reports whether the leg's track follows it, and either has a limit or a useful layer above the
-// leg's target.
+// needsLimit reports whether the leg's track follows it, and has a useful layer that is limited or above
+// the leg's target.
 func (l *Leg) needsLimit(now mono.Time) bool {
 	t := l.track
-	return t.limit.viewer == l && (t.limit.rate > 0 || t.findUsefulLayer(now) > max(int(l.selection.Target().Stream), 0))
+	if t.limit.viewer != l {
+		return false
+	}
+	useful := t.findUsefulLayer(now)
+	return t.limit.appliesTo(useful) || useful >= l.findNextLayer()
 }
+
+// findNextLayer returns the layer above the leg's target, or above the lowest while the leg is paused.
+func (l *Leg) findNextLayer() int { return max(int(l.selection.Target().Stream), 0) + 1 }
 
 // findUsefulLayer returns the highest layer that is being received and that the only viewer can use.
 func (t *Track) findUsefulLayer(now mono.Time) int {
@@ -140,34 +158,56 @@ func (t *Track) findUsefulLayer(now mono.Time) int {
 	return i
 }
 
-func (b *bitrateLimit) findLiftRate() bwe.Bitrate { return liftMargin * b.unlimited[b.layer] }
+// findLayerToLimit returns the lowest useful layer, from the given one up, that needs a limit at the available
+// bitrate, or 0 if none does.
+func (t *Track) findLayerToLimit(from int, available bwe.Bitrate, now mono.Time) int {
+	for layer, top := from, t.findUsefulLayer(now); layer <= top; layer++ {
+		rate := t.limit.unlimited[layer]
+		if available < middleLiftMargin*rate || layer == top && available < liftMargin*rate {
+			return layer
+		}
+	}
+	return 0
+}
 
 // updateLimit takes the bitrate that is available to the track, and reports whether the limit has changed.
 func (t *Track) updateLimit(available bwe.Bitrate, now mono.Time) (changed bool) {
 	b := &t.limit
-	switch {
-	case b.rate == 0:
-		b.layer = t.findUsefulLayer(now)
-		for i, l := range t.layers {
-			b.unlimited[i] = l.meter.total()
+	for i, l := range t.layers {
+		// The viewer's change of layer causes a key frame, which must not count as the layer's bitrate.
+		if rate := l.meter.total(); !b.appliesTo(i) && (b.Rate > 0 || b.dueSince == 0 || rate < b.unlimited[i]) {
+			b.unlimited[i] = rate
 		}
-		if available >= b.findLiftRate() { // something other than the link keeps the layer from the viewer
+	}
+	from := b.viewer.findNextLayer()
+	if b.Rate > 0 {
+		from = min(from, b.Layer)
+	}
+	layer := t.findLayerToLimit(from, available, now)
+	if layer == 0 || layer >= b.Layer {
+		b.sufficedAt = now
+	}
+	switch {
+	case b.Rate == 0:
+		if layer == 0 { // something other than the link keeps the layer from the viewer
 			b.dueSince = 0
 		} else if b.waitFor(limitPatience, available, now) {
-			return b.set(available, now)
+			return b.set(layer, available, now)
 		}
-	case available >= b.findLiftRate() || computeLimit(available) > limitStep*b.rate:
+	case now.Sub(b.sufficedAt) >= limitPatience:
+		return b.set(layer, available, now)
+	case layer == 0 || layer > b.Layer || computeLimit(available) > limitStep*b.Rate:
 		if !b.waitFor(raisePatience, available, now) {
 			return false
 		}
-		if b.least >= b.findLiftRate() {
+		if layer = t.findLayerToLimit(b.Layer, b.least, now); layer == 0 {
 			return t.liftLimit(now)
 		}
-		return b.set(b.least, now)
+		return b.set(layer, b.least, now)
 	default:
 		b.dueSince = 0
-		if limitStep*computeLimit(available) < b.rate && now.Sub(b.changedAt) >= lowerInterval {
-			return b.set(available, now)
+		if limitStep*computeLimit(available) < b.Rate && now.Sub(b.changedAt) >= lowerInterval {
+			return b.set(b.Layer, available, now)
 		}
 	}
 	return false
@@ -182,11 +222,12 @@ func (b *bitrateLimit) waitFor(patience time.Duration, available bwe.Bitrate, no
 	return now.Sub(b.dueSince) >= patience
 }
 
-// set fits the limit to the available bitrate, and reports whether that has changed it.
-func (b *bitrateLimit) set(available bwe.Bitrate, now mono.Time) bool {
-	before := b.rate
-	b.rate, b.changedAt, b.dueSince = computeLimit(available), now, 0
-	return b.rate != before
+// set fits a layer and those above it to the available bitrate, and reports whether that has changed the limit.
+func (b *bitrateLimit) set(layer int, available bwe.Bitrate, now mono.Time) bool {
+	before := b.LayerLimit
+	b.LayerLimit = LayerLimit{Rate: computeLimit(available), Layer: layer}
+	b.changedAt, b.sufficedAt, b.dueSince = now, now, 0
+	return b.LayerLimit != before
 }
 
 func computeLimit(available bwe.Bitrate) bwe.Bitrate {

@@ -18,32 +18,45 @@ import (
 const demandDelay = 150 * ms
 
 type announcedLimit struct {
-	at   mono.Time
-	rate bwe.Bitrate
+	at    mono.Time
+	rate  bwe.Bitrate
+	layer int
 }
 
-// findLimit returns the last limit that was announced until the given time.
-func (e *encoder) findLimit(at mono.Time) (rate bwe.Bitrate) {
+// findAnnounced returns the last limit that was announced until the given time.
+func (e *encoder) findAnnounced(at mono.Time) (last announcedLimit) {
 	for _, l := range e.limits {
 		if l.at <= at {
-			rate = l.rate
+			last = l
 		}
 	}
-	return rate
+	return last
 }
 
-// addFollowingCamera adds a camera that follows its limit as the web client does. A change of size costs a
+func (e *encoder) findLimit(at mono.Time) bwe.Bitrate { return e.findAnnounced(at).rate }
+
+// findShare returns the part of its bitrate that the web client gives a layer at a time. Under smallShare,
+// the layer has two thirds of its lines.
+func (e *encoder) findShare(rates []int, layer int, at mono.Time) float64 {
+	if limit := e.findAnnounced(at.Add(-demandDelay)); limit.rate > 0 && layer >= limit.layer {
+		return min(max(float64(limit.rate)/float64(rates[layer]), 0.4), 1)
+	}
+	return 1
+}
+
+const smallShare = 0.75
+
+func (n *network) addFollowingCamera() *encoder { return n.addFollowingCameraWith(cameraLayers) }
+
+// addFollowingCameraWith adds a camera that follows its limit as the web client does. A change of size costs a
 // key frame on every layer.
-func (n *network) addFollowingCamera() *encoder {
-	e := n.addCamera()
+func (n *network) addFollowingCameraWith(rates []int) *encoder {
+	e := n.addCameraWith(rates)
 	unlimited := e.frameSize
 	var isSmall [3]bool
 	e.frameSize = func(layer int, key bool) int {
-		share := 1.0
-		if limit := e.findLimit(n.now.Add(-demandDelay)); limit > 0 && layer > 0 {
-			share = min(max(float64(limit)/float64(cameraLayers[layer]), 0.4), 1)
-		}
-		if small := share < 0.75; small != isSmall[layer] {
+		share := e.findShare(rates, layer, n.now)
+		if small := share < smallShare; small != isSmall[layer] {
 			isSmall[layer], e.wantsKey = small, [...]bool{true, true, true}
 		}
 		return int(share * float64(unlimited(layer, e.wantsKey[layer])))
@@ -108,6 +121,63 @@ func TestLimitRaisesLayerOnSlowLinks(t *testing.T) {
 				t.Errorf("want %v layers more, and about the same frozen time", c.gain)
 			}
 		})
+	}
+}
+
+// The middle layer just fits these links, and the top layer does not even with a limit. Each link is first
+// faster or slower, and each figure is the mean of the seeds. The viewer changes layers by chance, which moves
+// a figure by a tenth, whereas a limited middle layer loses a third.
+func TestLimitKeepsMiddleLayer(t *testing.T) {
+	for _, c := range []struct {
+		lines  float64
+		layers []int
+		links  []float64
+	}{{540, cameraLayers, []float64{500, 550, 600}}, {720, []int{130e3, 500e3, 1700e3}, []float64{700, 750, 850}}} {
+		const seeds = 8
+		measureHeight := func(rate float64, follows bool) (height float64) {
+			for seed := range uint64(seeds) {
+				n := newNetwork(t, seed, 25*ms)
+				add := n.addCameraWith
+				if follows {
+					add = n.addFollowingCameraWith
+				}
+				e := add(c.layers)
+				n.setLink(newBottleneck([]float64{5000, 300}[seed%2], 300))
+				n.play(6*sec + time.Duration(seed*35)*ms)
+				n.setLink(newBottleneck(rate, 300))
+				n.play(10 * sec)
+				n.measure(20 * sec)
+				for _, f := range e.decoder.shown {
+					shown := c.lines / float64(int(4)>>f.layer)
+					if follows && e.findShare(c.layers, f.layer, f.captured) < smallShare {
+						shown /= 1.5
+					}
+					height += shown / float64(len(e.decoder.shown)) / seeds
+				}
+			}
+			return height
+		}
+		for _, rate := range c.links[:max(limitRuns[int64](3), 1)] {
+			unlimited, limited := measureHeight(rate, false), measureHeight(rate, true)
+			if t.Logf("%vp at %v kbit/s: %.0f lines with a limit, %.0f without", c.lines, rate, limited, unlimited); limited < 0.85*unlimited {
+				t.Error("the limit lowers the height")
+			}
+		}
+	}
+}
+
+// The user changes to a smaller camera, or the browser lacks the CPU time for the top layer.
+func TestLimitEndsWithItsLayer(t *testing.T) {
+	n, e := newLimitedCall(t)
+	all := e.frameSize
+	e.frameSize = func(layer int, key bool) int {
+		if layer == 2 {
+			return 0
+		}
+		return all(layer, key)
+	}
+	if n.play(5 * sec); e.findLimit(n.now) != 0 {
+		t.Errorf("limits %v", e.limits)
 	}
 }
 

@@ -59,7 +59,7 @@ func (t *Track) updateDemand(now mono.Time) {
 }
 
 // reportDemand tells the publisher which layers to send, and their bitrate limit.
-func (t *Track) reportDemand() { t.peer.router.obs.Demand(t, t.demand, t.limit.rate) }
+func (t *Track) reportDemand() { t.peer.router.obs.Demand(t, t.demand, t.limit.LayerLimit) }
 
 // look has the track reviewed again at a time.
 func (t *Track) look(at mono.Time) {
@@ -102,7 +102,7 @@ func (t *Track) pixelsOf(i int) uint32 {
 // measure takes the size of the layer's pictures from what a key frame has told. A layer that shrinks under a bitrate limit
 // keeps its former size, or its viewer would ask for the layer above.
 func (l *Layer) measure(now mono.Time) {
-	if n := l.parser.Size().Pixels(); n > l.pixels || n != 0 && n < l.pixels && l.track.limit.rate == 0 {
+	if n := l.parser.Size().Pixels(); n > l.pixels || n != 0 && n < l.pixels && !l.track.limit.appliesTo(int(l.index)) {
 		l.pixels = n
 		l.track.updateDemand(now)
 		for _, leg := range l.track.legs {

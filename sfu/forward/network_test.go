@@ -103,9 +103,12 @@ func (n *network) addVideo(screen bool, frameSize func(layer int, key bool) int)
 	return e
 }
 
-func (n *network) addCamera() *encoder {
+func (n *network) addCamera() *encoder { return n.addCameraWith(cameraLayers) }
+
+// addCameraWith adds a camera whose layers have the given bitrates.
+func (n *network) addCameraWith(rates []int) *encoder {
 	return n.addVideo(false, func(layer int, key bool) int {
-		size := float64(cameraLayers[layer]) / 8 / (float64(sec) / float64(7*step)) * (0.7 + 0.6*n.random.Float64())
+		size := float64(rates[layer]) / 8 / (float64(sec) / float64(7*step)) * (0.7 + 0.6*n.random.Float64())
 		if key {
 			size *= 5
 		}

@@ -14,7 +14,6 @@ import (
 	"github.com/sotto-edge/sotto/internal/net/pktbuf"
 	"github.com/sotto-edge/sotto/internal/net/udp"
 	"github.com/sotto-edge/sotto/internal/system/mono"
-	"github.com/sotto-edge/sotto/sfu/bwe"
 	"github.com/sotto-edge/sotto/sfu/forward"
 	"github.com/sotto-edge/sotto/sfu/transport"
 	"github.com/sotto-edge/sotto/sfu/transport/transporttest"
@@ -91,9 +90,9 @@ func (r *rig) Commit(n int, p udp.Path) {
 func (r *rig) Live(t *forward.Track)                        { r.live = append(r.live, t) }
 func (r *rig) State(_ *forward.Peer, state transport.State) { r.states = append(r.states, state) }
 
-func (r *rig) Demand(t *forward.Track, top int, limit bwe.Bitrate) {
+func (r *rig) Demand(t *forward.Track, top int, limit forward.LayerLimit) {
 	if e, ok := t.User.(*encoder); ok {
-		e.limits = append(e.limits, announcedLimit{r.now, limit})
+		e.limits = append(e.limits, announcedLimit{r.now, limit.Rate, limit.Layer})
 	}
 	r.demand = append(r.demand, top)
 }

@@ -52,8 +52,8 @@ type Observer interface {
 	// Live is called when the first packet of a track has arrived.
 	Live(t *Track)
 	// Demand is called when the highest layer that any subscriber can use, or the bitrate limit of the layers,
-	// has changed. A limit of 0 means none.
-	Demand(t *Track, top int, limit bwe.Bitrate)
+	// has changed.
+	Demand(t *Track, top int, limit LayerLimit)
 	// State is called when a session's transport changes its state.
 	State(p *Peer, st transport.State)
 }

@@ -13,12 +13,23 @@ test('the bits of a picture go with its size', () => {
   expect(layersFor('camera', 3, { width: 960, height: 540 }).map((l) => l.maxBitrate)).toEqual([80_000, 350_000, 1_000_000]);
 });
 
-test('the layers above the lowest follow the limit of a single viewer', () => {
-  const follow = (limit: number) => layersFor('camera', 3, { width: 960, height: 540 }, 3, Infinity, limit).map((l) => [540 / l.scaleResolutionDownBy, l.maxBitrate]);
+test('the layers that do not fit follow the limit of a single viewer', () => {
+  const follow = (maxBitrate: number, fullLayers = 1) => layersFor('camera', 3, { width: 960, height: 540 }, 3, Infinity, { maxBitrate, fullLayers }).map((l) => [540 / l.scaleResolutionDownBy, l.maxBitrate]);
   expect(follow(5_000_000)).toEqual([[135, 80_000], [270, 350_000], [540, 1_000_000]]);
   expect(follow(800_000)).toEqual([[135, 80_000], [270, 350_000], [540, 800_000]]);
   expect(follow(500_000)).toEqual([[135, 80_000], [270, 350_000], [360, 500_000]]);
   expect(follow(1)).toEqual([[135, 80_000], [180, 140_000], [360, 400_000]]);
+  expect(follow(1, 2)).toEqual([[135, 80_000], [270, 350_000], [360, 400_000]]);
+});
+
+test.each([[1280, 720], [720, 1280], [1920, 1080], [1280, 960], [640, 480], [640, 360]])('limited layers of %i x %i have even sides', (width, height) => {
+  const usual = layersFor('camera', 3, { width, height });
+  const limited = layersFor('camera', 3, { width, height }, 3, Infinity, { maxBitrate: 1, fullLayers: 1 });
+  for (const [i, { active, scaleResolutionDownBy: scale }] of limited.entries()) {
+    if (i === 0 || !active) continue;
+    expect([Math.round(width / scale) % 2, Math.round(height / scale) % 2]).toEqual([0, 0]);
+    expect(scale / usual[i]!.scaleResolutionDownBy).toBeCloseTo(1.5, 1);
+  }
 });
 
 test('a camera that is off counts as 720 lines', () => {

@@ -5,7 +5,7 @@
 // scales count from the capture, and an encoding that is off keeps its place
 // among those that the browser would send.
 
-import type { Source } from '../wire';
+import type { DemandEvent, Source } from '../wire';
 
 export interface Layer { active: boolean; scaleResolutionDownBy: number; maxBitrate: number; maxFramerate?: number; scalabilityMode?: string }
 
@@ -36,17 +36,28 @@ export function bitrateFor(lines: number): number {
   return 2_500_000;
 }
 
+type ViewerLimit = Pick<DemandEvent, 'maxBitrate' | 'fullLayers'>;
+
+/** Returns a scale near the given one that leaves both sides even. Hardware encoders of H.264 refuse odd sizes. */
+function findEvenScale(width: number, height: number, scale: number): number {
+  for (let half = Math.round(width / scale / 2); half > width / scale / 2.2; half--) {
+    const halfHeight = (height * half) / width;
+    if (Math.abs(halfHeight - Math.round(halfHeight)) < 0.24) return width / half / 2;
+  }
+  return scale;
+}
+
 /**
  * The layers of a capture, halving downwards from the full picture. A small
  * capture has fewer: its full picture goes into a lower encoding, and those
  * above are off; the server forwards the highest that is there. Off are also
  * those beyond the first `wanted`, which nobody has a use for.
  *
- * `viewerLimit` is the bitrate that suits a camera's only viewer. The layers above the lowest follow it, down to
+ * `viewer` has the bitrate that suits a camera's only viewer. The layers above the full ones follow it, down to
  * 40 % of their bitrate, which keeps each above the layer below. Under 75 % they have two thirds of their lines.
  * There is only this one step, because a new size costs a key frame and a new bitrate does not.
  */
-export function layersFor(source: Source, count: number, capture: Size, wanted = count, limit = Infinity, viewerLimit = Infinity): Layer[] {
+export function layersFor(source: Source, count: number, capture: Size, wanted = count, limit = Infinity, viewer: ViewerLimit = {}): Layer[] {
   if (source === 'screen') return listScreenLayers(count, wanted, limit);
   const { width, height } = capture.width > 0 && capture.height > 0 ? capture : unknown;
   const used = Math.min(count, worth.find(([pixels]) => width * height >= pixels)![1]);
@@ -54,10 +65,10 @@ export function layersFor(source: Source, count: number, capture: Size, wanted =
   return Array.from({ length: count }, (_, i) => {
     const scale = 2 ** Math.max(0, used - 1 - i);
     const usual = bitrateFor(full / scale);
-    const bitrate = i > 0 ? Math.min(usual, Math.max(viewerLimit, 0.4 * usual)) : usual;
+    const bitrate = viewer.maxBitrate && i >= (viewer.fullLayers ?? 1) ? Math.min(usual, Math.max(viewer.maxBitrate, 0.4 * usual)) : usual;
     return {
       active: i < Math.min(used, Math.max(wanted, 1)),
-      scaleResolutionDownBy: bitrate < 0.75 * usual ? 1.5 * scale : scale,
+      scaleResolutionDownBy: bitrate < 0.75 * usual ? findEvenScale(width, height, 1.5 * scale) : scale,
       maxBitrate: Math.min(bitrate, limit),
       // With temporal layers some pictures are twice as large as others, and on a narrow line as late. Only the
       // lowest layer has a use for them: below it there is no smaller picture to go down to.

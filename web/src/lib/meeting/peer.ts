@@ -194,7 +194,7 @@ export class Peer {
     if (encodings.length === 0) return;
     const { width = 0, height = 0 } = this.reducedCamera ?? sender.track?.getSettings() ?? {};
     const wanted = this.wanted.get(this.sections.get(source)?.track ?? '');
-    const layers = layersFor(source, encodings.length, { width, height }, wanted?.layers, bitrateLimits.get(sender.track!), wanted?.maxBitrate);
+    const layers = layersFor(source, encodings.length, { width, height }, wanted?.layers, bitrateLimits.get(sender.track!), wanted);
     // Without a track, Firefox goes on sending a frame a second, with padding up to its estimate.
     encodings.forEach((encoding, i) => Object.assign(encoding, layers[i], sender.track ? {} : { active: false }));
     const scalabilityMode = this.hooks.modeFor(source);
