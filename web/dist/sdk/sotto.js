@@ -6152,7 +6152,7 @@ p2 = /* @__PURE__ */ new WeakMap(), m2 = {
 	[129600, 2],
 	[0, 1]
 ];
-function g2(e, t, n, r = t, i = 1e400, a = 1e400) {
+function g2(e, t, n, r = t, i = 1e400, a = {}) {
 	if (e === "screen") return function(e, t, n) {
 		let r = {
 			active: !0,
@@ -6175,11 +6175,17 @@ function g2(e, t, n, r = t, i = 1e400, a = 1e400) {
 	let { width: o, height: s } = n.width > 0 && n.height > 0 ? n : m2, c = Math.min(t, h2.find(([e]) => o * s >= e)[1]), l = Math.min(o, s);
 	return Array.from({ length: t }, (e, t) => {
 		var n;
-		let o = 2 ** Math.max(0, c - 1 - t), s = (n = l / o) <= 150 ? 8e4 : n <= 200 ? 13e4 : n <= 300 ? 35e4 : n <= 400 ? 5e5 : n <= 600 ? 1e6 : n <= 800 ? 17e5 : 25e5, u = t > 0 ? Math.min(s, Math.max(a, .4 * s)) : s;
+		let u = 2 ** Math.max(0, c - 1 - t), d = (n = l / u) <= 150 ? 8e4 : n <= 200 ? 13e4 : n <= 300 ? 35e4 : n <= 400 ? 5e5 : n <= 600 ? 1e6 : n <= 800 ? 17e5 : 25e5, f = a.maxBitrate && t >= (a.fullLayers ?? 1) ? Math.min(d, Math.max(a.maxBitrate, .4 * d)) : d;
 		return {
 			active: t < Math.min(c, Math.max(r, 1)),
-			scaleResolutionDownBy: u < .75 * s ? 1.5 * o : o,
-			maxBitrate: Math.min(u, i),
+			scaleResolutionDownBy: f < .75 * d ? function(e, t, n) {
+				for (let r = Math.round(e / n / 2); r > e / n / 2.2; r--) {
+					let n = t * r / e;
+					if (Math.abs(n - Math.round(n)) < .24) return e / r / 2;
+				}
+				return n;
+			}(o, s, 1.5 * u) : u,
+			maxBitrate: Math.min(f, i),
 			...t > 0 && { scalabilityMode: "L1T1" }
 		};
 	});
@@ -10323,7 +10329,7 @@ lw = 2e3, uw = class {
 		let { width: i = 0, height: a = 0 } = this.reducedCamera ?? t.track?.getSettings() ?? {}, o = this.wanted.get(this.sections.get(e)?.track ?? ""), s = g2(e, r.length, {
 			width: i,
 			height: a
-		}, o?.layers, p2.get(t.track), o?.maxBitrate);
+		}, o?.layers, p2.get(t.track), o);
 		r.forEach((e, n) => Object.assign(e, s[n], t.track ? {} : { active: !1 }));
 		let c = this.hooks.modeFor(e);
 		c && r.length === 1 && Object.assign(r[0], { scalabilityMode: c }), e === "screen" && (n.degradationPreference = "maintain-resolution");

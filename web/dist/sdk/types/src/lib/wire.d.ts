@@ -1424,10 +1424,15 @@ export interface DemandEvent {
     /** Number of layers, counted from the lowest; at least 1. */
     layers: number;
     /**
-     * The bit/s that suit the link of a camera's only viewer. Each layer but the lowest should stay within them. Absent
-     * if there is no limit.
+     * The bit/s that suit the link of a camera's only viewer. Each layer above the full ones should stay within them.
+     * Absent if there is no limit.
      */
     maxBitrate?: number;
+    /**
+     * Number of layers, counted from the lowest, that fit that link and keep their bitrate and size. It is at least 1 if
+     * there is a limit.
+     */
+    fullLayers?: number;
 }
 /**
  * QualityEvent reports changes in reception quality: at the server for the client's own tracks, at the client for

@@ -1,0 +1,1 @@
+export{n as playSound}from"./sounds-vl7OHCs8.js";

@@ -1,1 +1,0 @@
-export{r as StartScreen}from"./startscreen-B6eQK70g.js";
