@@ -2,6 +2,7 @@ package idlememory
 
 import (
 	"context"
+	"runtime"
 	"runtime/metrics"
 	"testing"
 	"testing/synctest"
@@ -11,11 +12,10 @@ import (
 var burst []byte
 
 func TestHeadroomFollowsAllocationRate(t *testing.T) {
-	t.Setenv("GOGC", "")
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
-		go LimitHeadroom(ctx)
+		go followAllocationRate(ctx, nil)
 		expectPercent := func(want uint64) {
 			t.Helper()
 			<-time.After(headroomInterval)
@@ -33,4 +33,35 @@ func TestHeadroomFollowsAllocationRate(t *testing.T) {
 		expectPercent(maxPercent)
 		expectPercent(minPercent)
 	})
+}
+
+func TestCollectionRaisesHeadroomWithinAnInterval(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		collected := make(chan struct{})
+		go followAllocationRate(t.Context(), collected)
+		synctest.Wait()
+		burst = make([]byte, 8<<20)
+		for _, when := range []string{"in a burst", "in a pause of the burst"} {
+			<-time.After(headroomInterval / 100)
+			collected <- struct{}{}
+			synctest.Wait()
+			sample := []metrics.Sample{{Name: "/gc/gogc:percent"}}
+			if metrics.Read(sample); sample[0].Value.Uint64() != maxPercent {
+				t.Errorf("GOGC is %d %s", sample[0].Value.Uint64(), when)
+			}
+		}
+	})
+}
+
+func TestCollectionsAreNotifiedRepeatedly(t *testing.T) {
+	collected := make(chan struct{}, 1)
+	notifyCollections(t.Context(), collected)
+	for range 3 {
+		runtime.GC()
+		select {
+		case <-collected:
+		case <-time.After(time.Minute):
+			t.Fatal("no signal after a collection")
+		}
+	}
 }

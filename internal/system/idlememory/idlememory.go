@@ -28,6 +28,9 @@ const (
 // mediaCheck is the argument of AllowUnmapping, or nil while unmapping is not allowed.
 var mediaCheck atomic.Pointer[func() bool]
 
+// lastRelease is how many bytes had been allocated when LimitHeadroom last released memory.
+var lastRelease atomic.Uint64
+
 // AllowUnmapping lets Watch also unmap the clean pages of the executable, until revoke is called.
 // They stay in the page cache, and their next use costs a page fault. Forwarding allocates nothing
 // and so looks idle: hasMedia must report it, and is nil in a process that never carries media.
@@ -47,6 +50,7 @@ func Watch() {
 	var d detector
 	for interval := firstInterval; ; interval = min(interval+firstInterval, maxInterval) {
 		time.Sleep(interval)
+		d.released = max(d.released, lastRelease.Load())
 		switch d.observe(readAllocated(), interval, canUnmap()) {
 		case releaseHeap:
 			debug.FreeOSMemory()
