@@ -166,7 +166,7 @@ func port(local netip.AddrPort) guardPort {
 
 // Admit lets everything through that a client sends to a guarded port; at that of media to whichever address, where server has none.
 func (g *Guard) Admit(client, server netip.AddrPort) error {
-	if err := g.objects.Sessions.Put(session(client, server), uint8(1)); err != nil {
+	if err := g.objects.Sessions.Put(new(session(client, server)), []byte{1}); err != nil {
 		return fmt.Errorf("bpf: add session to packet filter: %w", err)
 	}
 	return nil
@@ -174,7 +174,7 @@ func (g *Guard) Admit(client, server netip.AddrPort) error {
 
 // Forget makes a stranger of a client.
 func (g *Guard) Forget(client, server netip.AddrPort) error {
-	if err := g.objects.Sessions.Delete(session(client, server)); err != nil && !errors.Is(err, ebpf.ErrKeyNotExist) {
+	if err := g.objects.Sessions.Delete(new(session(client, server))); err != nil && !errors.Is(err, ebpf.ErrKeyNotExist) {
 		return fmt.Errorf("bpf: remove session from packet filter: %w", err)
 	}
 	return nil

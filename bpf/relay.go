@@ -154,7 +154,8 @@ func (r *Relay) Keys() ([]Key, error) {
 
 // Put enters a key or gives it another way.
 func (r *Relay) Put(k Key, w Way) error {
-	if err := r.objects.Flows.Put(k.wire(), w.wire()); err != nil {
+	// Package ebpf passes a pointer's memory to the kernel as it is, but encodes a value by reflection.
+	if err := r.objects.Flows.Put(new(k.wire()), new(w.wire())); err != nil {
 		return fmt.Errorf("bpf: add flow: %w", err)
 	}
 	return nil
@@ -162,7 +163,7 @@ func (r *Relay) Put(k Key, w Way) error {
 
 // Delete forgets a key: no packet is relayed by it that comes in later.
 func (r *Relay) Delete(k Key) error {
-	if err := r.objects.Flows.Delete(k.wire()); err != nil && !errors.Is(err, ebpf.ErrKeyNotExist) {
+	if err := r.objects.Flows.Delete(new(k.wire())); err != nil && !errors.Is(err, ebpf.ErrKeyNotExist) {
 		return fmt.Errorf("bpf: delete flow: %w", err)
 	}
 	return nil
@@ -170,7 +171,7 @@ func (r *Relay) Delete(k Key) error {
 
 // Clear sets what was counted in a slot to zero.
 func (r *Relay) Clear(slot uint32) error {
-	if err := r.objects.Traffic.Put(slot, relayTraffic{}); err != nil {
+	if err := r.objects.Traffic.Put(slot, &relayTraffic{}); err != nil {
 		return fmt.Errorf("bpf: reset flow counters: %w", err)
 	}
 	return nil

@@ -54,7 +54,7 @@ func Select(cfg Config) (Selection, error) {
 		}
 	}
 	var err error
-	if s.Batch, err = relay.NewBatch(relay.BatchConfig{Shards: runtime.NumCPU() / 2, Below: s.Kernel != nil}); err != nil {
+	if s.Batch, err = relay.NewBatch(relay.BatchConfig{Shards: runtime.NumCPU() / 2, Below: s.Kernel != nil, Sockets: cfg.Allocations}); err != nil {
 		s.Batch, s.Degraded = nil, errors.Join(s.Degraded, err)
 	}
 	switch {

@@ -130,7 +130,23 @@ func NewBatch(cfg BatchConfig) (*Batch, error) {
 		e.running.Add(1)
 		go s.run()
 	}
+	if cfg.Sockets > 0 {
+		e.running.Go(func() { growDescriptorTable(cfg.Sockets) })
+	}
 	return e, nil
+}
+
+// growDescriptorTable makes room for that many file descriptors. Linux otherwise doubles the table on demand,
+// and each time stalls the caller for an RCU grace period, which would add up during a replay or a burst.
+func growDescriptorTable(count int) {
+	fd, err := unix.Eventfd(0, unix.EFD_CLOEXEC)
+	if err != nil {
+		return
+	}
+	defer unix.Close(fd)
+	if high, err := unix.FcntlInt(uintptr(fd), unix.F_DUPFD_CLOEXEC, min(count, 1<<16-1)); err == nil { // fails above RLIMIT_NOFILE
+		_ = unix.Close(high)
+	}
 }
 
 // alone calls f while nobody relays. The caller has the engine's lock.

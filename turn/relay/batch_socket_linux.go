@@ -70,7 +70,7 @@ func (s *socket) bind(at netip.AddrPort, further, joined bool, buffer int) error
 			return fail("share", err)
 		}
 	}
-	var sa unix.Sockaddr = &unix.SockaddrInet4{Addr: [4]byte{}, Port: int(at.Port())}
+	var sa unix.Sockaddr
 	if addr.Is6() {
 		sa = &unix.SockaddrInet6{Addr: addr.As16(), Port: int(at.Port())}
 	} else {
@@ -79,15 +79,17 @@ func (s *socket) bind(at netip.AddrPort, further, joined bool, buffer int) error
 	if err := unix.Bind(fd, sa); err != nil {
 		return fail("bind", err)
 	}
-	bound, err := unix.Getsockname(fd)
-	if err != nil {
-		return fail("name", err)
-	}
-	switch b := bound.(type) {
-	case *unix.SockaddrInet4:
-		s.local = netip.AddrPortFrom(addr, uint16(b.Port))
-	case *unix.SockaddrInet6:
-		s.local = netip.AddrPortFrom(addr, uint16(b.Port))
+	if s.local = netip.AddrPortFrom(addr, at.Port()); at.Port() == 0 {
+		bound, err := unix.Getsockname(fd)
+		if err != nil {
+			return fail("name", err)
+		}
+		switch b := bound.(type) {
+		case *unix.SockaddrInet4:
+			s.local = netip.AddrPortFrom(addr, uint16(b.Port))
+		case *unix.SockaddrInet6:
+			s.local = netip.AddrPortFrom(addr, uint16(b.Port))
+		}
 	}
 	// As much as the system gives; and a kernel that joins nothing on the way in gives single datagrams.
 	if unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_RCVBUFFORCE, buffer) != nil {

@@ -28,9 +28,9 @@ const (
 	statusNAT = 1<<4 | 1<<5 // IPS_SRC_NAT, IPS_DST_NAT
 )
 
-// conntrackLoaded exists while the kernel can track connections. Without it there is no NAT, and a
-// query would make the kernel load the module.
-const conntrackLoaded = "/proc/sys/net/netfilter/nf_conntrack_max"
+// conntrackCount has the number of tracked connections. It exists while the kernel can track them. Without
+// it there is no NAT, and a query would make the kernel load the module.
+const conntrackCount = "/proc/sys/net/netfilter/nf_conntrack_count"
 
 // tracking is the state of a 5-tuple in the kernel's connection table.
 type tracking int
@@ -43,27 +43,45 @@ const (
 
 // conntrack reads the kernel's connection table. The eBPF programs run before netfilter, so they
 // must not relay a flow whose addresses or ports it translates.
-type conntrack struct{ netlink *netlink.Conn }
+type conntrack struct {
+	netlink *netlink.Conn
+	count   *os.File // nil: the module was not loaded at the start
+}
 
 // openConntrack does not fail: on a kernel without nfnetlink every 5-tuple is untracked.
 func openConntrack() conntrack {
 	conn, _ := netlink.Dial(unix.NETLINK_NETFILTER)
-	return conntrack{conn}
+	count, _ := os.Open(conntrackCount)
+	return conntrack{conn, count}
 }
 
-func (c conntrack) close() error {
-	if c.netlink == nil {
-		return nil
+func (c conntrack) close() (err error) {
+	if c.netlink != nil {
+		err = c.netlink.Close()
 	}
-	return c.netlink.Close()
+	if c.count != nil {
+		err = errors.Join(err, c.count.Close())
+	}
+	return err
+}
+
+// isEmpty reports whether no connection is tracked, which costs less than a lookup.
+func (c conntrack) isEmpty() bool {
+	if c.netlink == nil {
+		return true
+	}
+	if c.count != nil {
+		var text [2]byte
+		if n, _ := c.count.ReadAt(text[:], 0); n > 0 {
+			return text[0] == '0'
+		}
+	}
+	return unix.Access(conntrackCount, unix.F_OK) != nil
 }
 
 // lookUp finds the connection of the datagrams that a local socket sends to remote. The kernel
 // matches either direction of a connection.
 func (c conntrack) lookUp(local, remote netip.AddrPort) tracking {
-	if _, err := os.Stat(conntrackLoaded); err != nil || c.netlink == nil {
-		return untracked
-	}
 	source := uint16(ctaIPv4Src)
 	if local.Addr().Is6() {
 		source = ctaIPv6Src
@@ -100,6 +118,9 @@ func (e *Kernel) SetFallback(fallback Engine) {
 // packet, so one check is enough.
 func (e *Kernel) checkNAT(f Flow) error {
 	used := e.hasUsedFallback(f) // first, so that the packet is in the table by the time of the lookup
+	if e.conntrack.isEmpty() {
+		return nil
+	}
 	client, peer := e.conntrack.lookUp(f.Server, f.Client), e.conntrack.lookUp(f.Relayed, f.Peer)
 	switch {
 	case client == translated || peer == translated:

@@ -125,13 +125,9 @@ func (e *Kernel) Add(f Flow) error {
 		e.stats.Translated++
 		return fmt.Errorf("%w: %w", ErrUnsupported, nat)
 	}
-	slot, ok := e.take()
-	if !ok {
-		return fmt.Errorf("%w: %d flows in use", ErrFull, len(e.flows))
-	}
-	if err := errors.Join(e.kernel.Clear(slot), e.kernel.Clear(slot+1)); err != nil {
-		e.free = append(e.free, slot)
-		return fmt.Errorf("%w: %w", ErrUnsupported, err)
+	slot, err := e.takeSlots()
+	if err != nil {
+		return err
 	}
 	p := &placed{slot: slot, unverified: nat != nil}
 	if err := e.place(f, p); errors.Is(err, unix.ENETUNREACH) {
@@ -377,16 +373,21 @@ func (e *Kernel) again(f Flow) {
 	p.stranded = lost
 }
 
-func (e *Kernel) take() (slot uint32, ok bool) {
+// takeSlots returns the first of two free counters, both zero.
+func (e *Kernel) takeSlots() (uint32, error) {
 	if n := len(e.free); n > 0 {
-		slot, e.free = e.free[n-1], e.free[:n-1]
-		return slot, true
+		slot := e.free[n-1]
+		if err := errors.Join(e.kernel.Clear(slot), e.kernel.Clear(slot+1)); err != nil {
+			return 0, fmt.Errorf("%w: %w", ErrUnsupported, err)
+		}
+		e.free = e.free[:n-1]
+		return slot, nil
 	}
 	if e.next == e.limit {
-		return 0, false
+		return 0, fmt.Errorf("%w: %d flows in use", ErrFull, len(e.flows))
 	}
 	e.next += 2
-	return e.next - 2, true
+	return e.next - 2, nil
 }
 
 // place enters both directions, the one back first: a peer may answer the first packet.

@@ -26,7 +26,9 @@ type Flow struct {
 
 // BatchConfig is what a Batch is made of. The zero value is one shard.
 type BatchConfig struct {
-	Shards int
+	// Sockets is how many relayed sockets to expect. It is no limit.
+	Sockets int
+	Shards  int
 	// Below says that an engine in the kernel is above, by tcx. The kernel joins datagrams of a flow before that sees them, if their socket
 	// takes them so, and of such it takes none.
 	Below bool

@@ -21,10 +21,14 @@ var (
 // changes are the groups of rtnetlink that say so when a way may have changed.
 const changes = unix.RTMGRP_LINK | unix.RTMGRP_IPV4_ROUTE | unix.RTMGRP_IPV6_ROUTE | unix.RTMGRP_IPV4_IFADDR | unix.RTMGRP_IPV6_IFADDR
 
+// maxRecentRoutes bounds the cache of routes. It serves the peers that many flows share, such as media servers.
+const maxRecentRoutes = 256
+
 // routes asks the kernel for routes and interfaces (rtnetlink).
 type routes struct {
 	conn    *netlink.Conn
-	devices map[uint32]*device // asked for since forget
+	devices map[uint32]*device        // asked for since forget
+	recent  map[[2]netip.Addr]bpf.Way // likewise, by source and destination
 }
 
 // device is an Ethernet interface.
@@ -40,7 +44,7 @@ func newRoutes() (*routes, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &routes{conn: conn, devices: map[uint32]*device{}}, nil
+	return &routes{conn: conn, devices: map[uint32]*device{}, recent: map[[2]netip.Addr]bpf.Way{}}, nil
 }
 
 func (r *routes) close() error { return r.conn.Close() }
@@ -53,8 +57,11 @@ func parseUint32(b []byte) uint32 {
 	return binary.NativeEndian.Uint32(b)
 }
 
-// forget is called when interfaces may have changed.
-func (r *routes) forget() { clear(r.devices) }
+// forget is called when interfaces or routes may have changed.
+func (r *routes) forget() {
+	clear(r.devices)
+	clear(r.recent)
+}
 
 // familyOf is an address's.
 func familyOf(a netip.Addr) byte {
@@ -66,8 +73,22 @@ func familyOf(a netip.Addr) byte {
 
 // find returns the interface, the neighbour and the MTU of the way from an address of this machine to another machine.
 func (r *routes) find(from, to netip.Addr) (bpf.Way, error) {
+	if w, ok := r.recent[[2]netip.Addr{from, to}]; ok {
+		return w, nil
+	}
+	w, err := r.queryRoute(from, to)
+	if err == nil {
+		if len(r.recent) == maxRecentRoutes {
+			clear(r.recent)
+		}
+		r.recent[[2]netip.Addr{from, to}] = w
+	}
+	return w, err
+}
+
+func (r *routes) queryRoute(from, to netip.Addr) (bpf.Way, error) {
 	bits := byte(to.BitLen())
-	body := []byte{familyOf(to), bits, bits, 0, 0, 0, 0, 0, 0, 0, 0, 0} // struct rtmsg
+	body := append(make([]byte, 0, 64), familyOf(to), bits, bits, 0, 0, 0, 0, 0, 0, 0, 0, 0) // struct rtmsg
 	body = netlink.AppendAttribute(netlink.AppendAttribute(body, unix.RTA_DST, to.AsSlice()), unix.RTA_SRC, from.AsSlice())
 	m, err := r.conn.Get(unix.RTM_GETROUTE, body)
 	if err != nil {

@@ -62,8 +62,10 @@ func (c *Conn) exchange(request, flags uint16, body []byte) (bodies [][]byte, _ 
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.sequence++
-	header := unix.NlMsghdr{Len: uint32(unix.SizeofNlMsghdr + len(body)), Type: request, Flags: unix.NLM_F_REQUEST | flags, Seq: c.sequence}
-	b, _ := binary.Append(c.buf[:0], binary.NativeEndian, header) // cannot fail for this type
+	order := binary.NativeEndian // of struct nlmsghdr
+	b := order.AppendUint32(c.buf[:0], uint32(unix.SizeofNlMsghdr+len(body)))
+	b = order.AppendUint16(order.AppendUint16(b, request), unix.NLM_F_REQUEST|flags)
+	b = order.AppendUint32(order.AppendUint32(b, c.sequence), 0)
 	if _, err := unix.Write(c.fd, append(b, body...)); err != nil {
 		return nil, fmt.Errorf("netlink: send request: %w", err)
 	}
