@@ -1,13 +1,16 @@
 package auth_test
 
 import (
+	"bytes"
 	"crypto/hmac"
 	"crypto/sha1"
+	"crypto/sha256"
 	"encoding/base64"
 	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"hash"
 	"strings"
 	"testing"
 	"time"
@@ -440,4 +443,18 @@ func FuzzStranger(f *testing.F) {
 			}
 		}
 	})
+}
+
+func TestSealAgreesWithCryptoHMAC(t *testing.T) {
+	key, secret := auth.NewKey("user", "realm", "password", auth.SHA256), sha256.Sum256([]byte("user:realm:password"))
+	for integrity, newHash := range map[auth.Integrity]func() hash.Hash{auth.SHA1Integrity: sha1.New, auth.SHA256Integrity: sha256.New} {
+		for size := 20; size < 1500; size += 4 {
+			sealed := key.Seal(bytes.Repeat([]byte{byte(size)}, size), integrity)
+			mac := hmac.New(newHash, secret[:])
+			mac.Write(sealed[:size])
+			if !bytes.Equal(sealed[size+4:], mac.Sum(nil)) {
+				t.Fatalf("integrity %d differs for %d bytes", integrity, size)
+			}
+		}
+	}
 }

@@ -6,7 +6,6 @@ import (
 	"crypto/sha1"
 	"crypto/sha256"
 	"encoding/binary"
-	"hash"
 
 	"github.com/sotto-edge/sotto/internal/net/stun"
 	"github.com/sotto-edge/sotto/internal/telemetry/redact"
@@ -52,32 +51,53 @@ const (
 	SHA256Integrity
 )
 
-func (i Integrity) hash() (attr stun.AttrType, new func() hash.Hash, size int) {
+func (i Integrity) describe() (attr stun.AttrType, size int) {
 	if i == SHA256Integrity {
-		return stun.AttrMessageIntegritySHA256, sha256.New, sha256.Size
+		return stun.AttrMessageIntegritySHA256, sha256.Size
 	}
-	return stun.AttrMessageIntegrity, sha1.New, sha1.Size
+	return stun.AttrMessageIntegrity, sha1.Size
 }
 
-// sum computes the HMAC over a message that an integrity attribute of size bytes is to follow.
-func (k Key) sum(message []byte, i Integrity, size int) []byte {
-	_, h, _ := i.hash()
-	mac := hmac.New(h, k.secret.b)
-	var head [4]byte
-	copy(head[:2], message)
-	binary.BigEndian.PutUint16(head[2:], uint16(len(message)-stun.HeaderLen+4+size))
-	mac.Write(head[:])
-	mac.Write(message[4:])
-	return mac.Sum(nil)
+// blockSize is that of SHA-1 and SHA-256. No key is longer.
+const blockSize = 64
+
+// sum computes the HMAC (RFC 2104) over a message that an integrity attribute of size bytes is to follow.
+// A key serves only one request and its response, for which crypto/hmac would allocate twelve objects.
+func (k Key) sum(message []byte, i Integrity, size int) [sha256.Size]byte {
+	var buffer [blockSize + 448]byte
+	text := append(k.appendPadded(buffer[:0], 0x36), message...)
+	binary.BigEndian.PutUint16(text[blockSize+2:], uint16(len(message)-stun.HeaderLen+4+size))
+	inner, n := i.digest(text)
+	outer, _ := i.digest(append(k.appendPadded(buffer[:0], 0x5c), inner[:n]...))
+	return outer
+}
+
+func (k Key) appendPadded(b []byte, pad byte) []byte {
+	var block [blockSize]byte
+	copy(block[:], k.secret.b)
+	for i := range block {
+		block[i] ^= pad
+	}
+	return append(b, block[:]...)
+}
+
+// digest returns a hash in the first n bytes of sum.
+func (i Integrity) digest(text []byte) (sum [sha256.Size]byte, n int) {
+	if i == SHA256Integrity {
+		return sha256.Sum256(text), sha256.Size
+	}
+	short := sha1.Sum(text)
+	n = copy(sum[:], short[:])
+	return sum, n
 }
 
 // Seal appends the integrity attribute to a message and makes its length right.
 func (k Key) Seal(message []byte, i Integrity) []byte {
-	attr, _, size := i.hash()
+	attr, size := i.describe()
 	sum := k.sum(message, i, size)
 	message = binary.BigEndian.AppendUint16(message, uint16(attr))
 	message = binary.BigEndian.AppendUint16(message, uint16(size))
-	message = append(message, sum...)
+	message = append(message, sum[:size]...)
 	binary.BigEndian.PutUint16(message[2:], uint16(len(message)-stun.HeaderLen))
 	return message
 }
@@ -89,7 +109,7 @@ func (k Key) Opens(m *stun.Message, raw []byte) (Integrity, bool) {
 		return SHA1Integrity, false
 	}
 	for _, i := range []Integrity{SHA256Integrity, SHA1Integrity} {
-		attr, _, _ := i.hash()
+		attr, _ := i.describe()
 		got, ok := m.Attr(attr)
 		if !ok {
 			continue
@@ -99,7 +119,8 @@ func (k Key) Opens(m *stun.Message, raw []byte) (Integrity, bool) {
 			return i, false
 		}
 		// RFC 8489 §14.6: the longer hash may be cut to a multiple of four, 16 bytes at least, which internal/net/stun has checked.
-		return i, hmac.Equal(k.sum(raw[:at], i, len(got))[:len(got)], got)
+		sum := k.sum(raw[:at], i, len(got))
+		return i, hmac.Equal(sum[:len(got)], got)
 	}
 	return SHA1Integrity, false
 }

@@ -6,6 +6,7 @@ import (
 	"encoding/base64"
 	"encoding/binary"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/telemetry/redact"
@@ -53,6 +54,13 @@ type Nonces struct {
 	key     *[32]byte
 	prefix  string // the cookie and the features
 	onlyMD5 bool
+	latest  atomic.Pointer[issuedNonce]
+}
+
+// issuedNonce is the nonce of all challenges within one second.
+type issuedNonce struct {
+	second int64
+	text   string
 }
 
 // NewNonces returns the nonces of the realm's present credentials. Earlier ones stay valid unless the features
@@ -79,10 +87,20 @@ func (a *Authority) NewNonces() *Nonces {
 func (n *Nonces) RequiresMD5() bool { return n.onlyMD5 }
 
 // New returns a nonce for a challenge.
-func (n *Nonces) New(now time.Time) string { return formatNonce(n.key[:], n.prefix, now) }
+func (n *Nonces) New(now time.Time) string {
+	latest := n.latest.Load()
+	if latest == nil || latest.second != now.Unix() {
+		latest = &issuedNonce{now.Unix(), formatNonce(n.key[:], n.prefix, now)}
+		n.latest.Store(latest)
+	}
+	return latest.text
+}
 
 // Fresh reports whether a nonce is from New and has not expired.
 func (n *Nonces) Fresh(nonce string, now time.Time) bool {
+	if hmac.Equal([]byte(nonce), []byte(n.New(now))) {
+		return true
+	}
 	return strings.HasPrefix(nonce, n.prefix) && verifyNonce(n.key[:], nonce, now, time.Second)
 }
 
