@@ -22,7 +22,7 @@ const (
 	compactInterval = time.Minute
 	retryInterval   = time.Second
 	// The file is also compacted when it exceeds twice its snapshot by slackBytes.
-	slackBytes = 1 << 20
+	slackBytes = 4 << 20
 	// maxFileSize is how much of a file is read.
 	maxFileSize = 1 << 29
 	// closeTimeout is how long a disk that hangs can hold up the next process.

@@ -234,7 +234,7 @@ func TestFileIsBoundedAndForgets(t *testing.T) {
 			synctest.Wait()
 			return must.Get(os.Stat(s.file.path))(t).Size()
 		}
-		for revision := range uint64(60) {
+		for revision := range uint64(200) {
 			for i := range 200 {
 				s.Put(makeRecord(fmt.Sprint(i), 1+revision, time.Now()))
 			}
@@ -242,7 +242,7 @@ func TestFileIsBoundedAndForgets(t *testing.T) {
 				t.Fatalf("%d bytes", size)
 			}
 		}
-		if r := openCopy(t, s).Find("0"); r == nil || r.Revision != 60 {
+		if r := openCopy(t, s).Find("0"); r == nil || r.Revision != 200 {
 			t.Errorf("the file has %+v", r)
 		}
 		s.Skip(s.Find("0"), Quota)
