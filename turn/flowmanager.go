@@ -15,6 +15,8 @@ const (
 	maxReconcileInterval = 2 * time.Minute
 )
 
+const maxSpareTasks = 256
+
 // flowManager is the only caller of the Offloader and the Guard, which may have to wait for the kernel. It
 // acts on changes of the table, which are queued because they are made under its locks, and on each
 // allocation's next deadline. Between the two, an allocation costs nothing.
@@ -32,6 +34,7 @@ type flowManager struct {
 	timer       *time.Timer // for the first of deadlines
 	countAt     time.Time   // before which readAllCounters does nothing
 	reconcileAt time.Time   // the same for reconcile
+	spareTasks  []flowTask  // empty; saves growing the next queue
 
 	admissions atomic.Int64 // queued or under way
 
@@ -122,10 +125,13 @@ func (m *flowManager) lockWork() {
 	m.work.Lock()
 	m.mu.Lock()
 	tasks := m.tasks
-	m.tasks = nil
+	m.tasks, m.spareTasks = m.spareTasks, nil
 	m.mu.Unlock()
 	for _, t := range tasks {
 		m.doTask(t)
+	}
+	if clear(tasks); cap(tasks) <= maxSpareTasks {
+		m.spareTasks = tasks[:0]
 	}
 }
 

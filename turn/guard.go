@@ -23,6 +23,7 @@ func (m *flowManager) admit(of session, more int) {
 	m.sessions[of] = is
 	var err error
 	switch {
+	case m.server.isSuspending():
 	case was == 0:
 		err = m.guard.Admit(of.client, of.server)
 	case is == 0:

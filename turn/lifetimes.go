@@ -18,7 +18,7 @@ const (
 )
 
 // pionLifetimes end no earlier than those of the table, so pion/turn's timers only free its memory.
-var pionLifetimes = pionturn.Lifetimes{Allocation: 2 * maxLifetime, Permission: permissionLifetime, Channel: channelLifetime}
+var pionLifetimes = pionturn.Lifetimes{Allocation: 2 * maxLifetime, Permission: permissionLifetime}
 
 // startTimer starts the one timer of a new allocation.
 func (a *allocation) startTimer() {

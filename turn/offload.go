@@ -16,6 +16,8 @@ const (
 	// dormantAfter is how long an allocation with a bandwidth limit may be silent before its flows return to
 	// the server, where they need no metering. Its next packet offloads them again.
 	dormantAfter = 10 * time.Second
+	// longestShutdown is how long the offloader is assumed to outlive the server at most.
+	longestShutdown = 30 * time.Second
 )
 
 // Unless they say otherwise, the methods of this file are called with flowManager.work held.
@@ -93,6 +95,10 @@ func (m *flowManager) removeFlow(c *channel) {
 	}
 	m.readCounters(c, time.Now())
 	m.offloader.Remove(c.flow)
+	m.forgetFlow(c)
+}
+
+func (m *flowManager) forgetFlow(c *channel) {
 	m.server.offloaded.Add(-1)
 	delete(m.offloaded, c)
 	if m.toOwnHost[c.peer] = slices.DeleteFunc(m.toOwnHost[c.peer], func(other *channel) bool { return other == c }); len(m.toOwnHost[c.peer]) == 0 {
@@ -175,6 +181,34 @@ func (m *flowManager) withdraw(a *allocation) {
 		m.removeFlow(c)
 	}
 	m.scheduleReview(a)
+}
+
+// leaveFlows gives up the flows of an allocation that lives on in its record, but leaves them in the offloader.
+// The kernel then relays them until the offloader is closed. Those that might expire before that remain to be
+// withdrawn. It takes m.work.
+func (m *flowManager) leaveFlows(a *allocation) {
+	m.lockWork()
+	defer m.work.Unlock()
+	closed := time.Now().Add(longestShutdown)
+	for _, c := range a.listChannels() {
+		a.mu.Lock()
+		leave := c.offloaded && a.mayOffload(c, closed)
+		a.mu.Unlock()
+		if leave {
+			m.forgetFlow(c)
+		}
+	}
+}
+
+// readFinalCounters reads all counters before the sockets close, which drops those of the batch engine. It
+// takes m.work.
+func (m *flowManager) readFinalCounters() {
+	m.work.Lock()
+	defer m.work.Unlock()
+	now := time.Now()
+	for c := range m.offloaded {
+		m.readCounters(c, now)
+	}
 }
 
 // removeForbidden removes the flows that the peer policy no longer permits. It takes m.work.

@@ -23,11 +23,10 @@ func (s *Server) createPermission(r *request, held *allocation) int {
 		if len(peers) == 0 {
 			continue
 		}
-		if code := a.enterPion(); code != 0 {
-			return code
-		}
-		if code := a.pion.CreatePermission(peers); code != 0 {
-			return code
+		if a.rel.tcp { // pion/turn checks the permissions of peers that connect, but sees no datagram
+			if code := a.pion.CreatePermission(peers); code != 0 {
+				return code
+			}
 		}
 		a.installPermissions(peers, r.expires)
 		s.noteChange(a)
@@ -50,13 +49,6 @@ func (s *Server) bindChannel(r *request, held *allocation) int {
 	a := held.chooseByFamily(peer.Addr())
 	if slices.ContainsFunc(held.listFamilies(), func(a *allocation) bool { return a.hasConflictingChannel(r.channel, peer) }) {
 		return codeBadRequest
-	}
-	if code := a.enterPion(); code != 0 {
-		return code
-	}
-	// The table has no conflict, so a 400 is about a binding that has expired before pion/turn's timer.
-	if code := a.pion.BindChannel(r.channel, peer); code != 0 && code != codeBadRequest {
-		return code
 	}
 	a.installChannel(r.channel, peer, r.expires)
 	s.noteChange(a)
@@ -82,6 +74,9 @@ func (s *Server) checkPeers(r *request, held *allocation) int {
 			held.logForbiddenPeer(p)
 			return codeForbidden
 		}
+	}
+	if slices.ContainsFunc(r.peers, func(p netip.AddrPort) bool { return held.chooseByFamily(p.Addr()).isIPv6() != p.Addr().Is6() }) {
+		return codePeerFamilyMismatch
 	}
 	if slices.ContainsFunc(held.listFamilies(), func(a *allocation) bool { return a.exceeds(r.peers, r.channel, r.realm.getLimits().Permissions) }) {
 		s.counters.quota.Add(1)

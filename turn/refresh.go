@@ -88,10 +88,13 @@ func (s *Server) refresh(r *request, held *allocation) response {
 // record lives on. It reports false if the allocation has already left. The caller holds no lock but
 // s.replayLock.
 func (s *Server) endAllocation(a *allocation, reason endReason) bool {
-	s.flows.withdraw(a) // may wait for the kernel, so other clients' requests must not wait for it
 	if s.isClosing() && (reason == endDisconnected || reason == endSocketClosed) {
 		reason = endStopped
 	}
+	if reason == endStopped && s.isSuspending() {
+		s.flows.leaveFlows(a)
+	}
+	s.flows.withdraw(a) // may wait for the kernel, so other clients' requests must not wait for it
 	deleted, held := s.deleteAllocation(a, reason)
 	if deleted && !held {
 		s.logUsage(a.describeUsage(), a.at().transport, reason)

@@ -255,7 +255,7 @@ func (s *Server) replayAllocate(saved *records.Record) (*allocation, records.Rea
 	return a, ""
 }
 
-// enterPion creates a replayed allocation in pion/turn, at its client's next request. Relaying does not need
+// enterPion creates a replayed allocation in pion/turn, at its client's next Refresh. Relaying does not need
 // that, and it would make a replay several times as long. It returns an error code or 0. Server.control is held.
 func (a *allocation) enterPion() (code int) {
 	if a.isInPion() {

@@ -343,3 +343,40 @@ func BenchmarkRestart(b *testing.B) {
 		s = s.restart(nil)
 	}
 }
+
+// channelSet is an Offloader that only remembers its channels.
+type channelSet struct {
+	NoOffloader
+	channels sync.Map
+}
+
+func (*channelSet) Count(Flow) (up, down Counters, ok bool) {
+	return Counters{Packets: 1, Bytes: 100}, Counters{}, true
+}
+func (o *channelSet) Remove(f Flow) { o.channels.Delete(f.Channel) }
+func (o *channelSet) Add(f Flow) error {
+	o.channels.Store(f.Channel, true)
+	return nil
+}
+
+func TestStopLeavesLastingFlowsToTheOffloader(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const lasting, expiring = 0x4000, 0x4001
+		offloader := new(channelSet)
+		s := startSaving(t, "", false, func(c *Config) { c.Offloader = offloader })
+		client, peer := s.findClient(1, 1000), netip.MustParseAddr("198.18.0.9")
+		s.expect(0, client, methodAllocate, time.Hour, request{})
+		s.expect(0, client, methodChannelBind, channelLifetime, request{channel: lasting, peers: []netip.AddrPort{netip.AddrPortFrom(peer, 1)}})
+		s.expect(0, client, methodChannelBind, longestShutdown/2, request{channel: expiring, peers: []netip.AddrPort{netip.AddrPortFrom(peer, 2)}})
+		synctest.Wait()
+		next := s.restart(nil)
+		for channel, want := range map[uint16]bool{lasting: true, expiring: false} {
+			if _, has := offloader.channels.Load(channel); has != want {
+				t.Errorf("the offloader has channel %#x: %t", channel, has)
+			}
+		}
+		if all := next.Allocations(); len(all) != 1 || all[0].Up.Bytes != 200 {
+			t.Errorf("restored %+v, want the usage of both flows", all)
+		}
+	})
+}

@@ -132,12 +132,13 @@ func (s *Server) End(id string) bool {
 }
 
 // Close ends all allocations, or leaves them to Config.Records, and returns when their sockets are closed.
-// The caller closes the Offloader.
+// The caller then closes the Offloader and the Guard; see isSuspending.
 func (s *Server) Close() error {
 	s.once.Do(func() {
 		s.replayLock.Lock()
 		close(s.closing)
 		s.replayLock.Unlock()
+		s.flows.readFinalCounters()
 		s.mu.Lock()
 		groups := slices.Collect(maps.Keys(s.groups))
 		s.mu.Unlock()
@@ -159,3 +160,7 @@ func (s *Server) Close() error {
 }
 
 func (s *Server) isClosing() bool { return isDone(s.closing) }
+
+// isSuspending reports whether the server is closing and its allocations live on in their records. Their
+// entries then stay in the Offloader and the Guard, so that the kernel goes on relaying until those close.
+func (s *Server) isSuspending() bool { return s.cfg.Records != nil && s.isClosing() }

@@ -2,7 +2,7 @@
 // allocations (RFC 6062).
 //
 // Call [New] with open sockets and listeners; the package opens no listener itself. A front end
-// authenticates every request and checks every peer address before pion/turn sees the request. The
+// authenticates every request and checks every peer address. pion/turn sees only what has passed. The
 // server's table decides when allocations, permissions and channels expire. An [Offloader] relays the
 // packets of bound channels, and the front end relays the rest. The server
 // guarantees that:

@@ -30,11 +30,9 @@ const (
 	methodAllocate         stun.Method = 0x003
 	methodRefresh          stun.Method = 0x004
 	methodCreatePermission stun.Method = 0x008
-	methodChannelBind      stun.Method = 0x009
 	methodConnect          stun.Method = 0x00A
 	methodConnectionBind   stun.Method = 0x00B
 
-	attrChannelNumber          stun.AttrType = 0x000C
 	attrLifetime               stun.AttrType = 0x000D
 	attrXORPeerAddress         stun.AttrType = 0x0012
 	attrRequestedAddressFamily stun.AttrType = 0x0017
@@ -51,7 +49,7 @@ const MaxPeers = 128
 const maxRequestSize = 4096
 
 // Lifetimes are how long pion/turn keeps what is not refreshed. None may be shorter than the caller's own.
-type Lifetimes struct{ Allocation, Permission, Channel time.Duration }
+type Lifetimes struct{ Allocation, Permission time.Duration }
 
 // Server is a pion/turn server. It is safe for concurrent use.
 type Server struct {
@@ -82,7 +80,6 @@ func Start(lifetimes Lifetimes) (*Server, error) {
 		InboundMTU:          maxRequestSize,
 		AllocationLifetime:  lifetimes.Allocation,
 		PermissionTimeout:   lifetimes.Permission,
-		ChannelBindTimeout:  lifetimes.Channel,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("turn: %w", err)
@@ -138,15 +135,6 @@ func (a Allocation) CreatePermission(peers []netip.AddrPort) int {
 		for _, p := range peers {
 			b.XORAddress(attrXORPeerAddress, p)
 		}
-		return b
-	}).code
-}
-
-// BindChannel installs or refreshes a channel binding.
-func (a Allocation) BindChannel(number uint16, peer netip.AddrPort) int {
-	return a.send(methodChannelBind, func(b stun.Builder) stun.Builder {
-		b.Attr(attrChannelNumber, []byte{byte(number >> 8), byte(number), 0, 0})
-		b.XORAddress(attrXORPeerAddress, peer)
 		return b
 	}).code
 }
