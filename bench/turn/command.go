@@ -57,10 +57,11 @@ type Command struct {
 	Families    []string      `enum:"ipv4,ipv6" default:"ipv4,ipv6" help:"Address families to measure."`
 	Orders      []string      `enum:"interleaved,bursts" default:"interleaved" help:"Packet order: interleaved (one packet per client in turn) or bursts (eight per client)."`
 	Duration    time.Duration `default:"2s" help:"Measurement time for each combination."`
-	Beside      string        `placeholder:"NAME" help:"Baseline that alternates with the target under each load: coturn, sotto-turn, a sotto engine (tcx, xdp, batch, off), or the path of another sotto binary."`
-	Runs        int           `default:"1" help:"Runs per load; the medians are reported."`
-	Allocations int           `default:"1000" help:"Allocations to create for measuring memory per allocation and allocation rate; 0 skips this."`
-	Settle      time.Duration `default:"500ms" help:"Time between the last allocation and the reading of memory."`
+	Beside      string        `placeholder:"NAME" help:"Baseline that alternates with the target under each load: coturn, sotto-turn, a sotto engine (tcx, xdp, batch, off), or the path of another sotto or sotto-turn binary."`
+	Runs        int           `default:"1" help:"Runs of each measurement; the medians are reported."`
+	Allocations int           `default:"1000" help:"Allocations to create for measuring the CPU time and memory of each, and their rate; 0 skips this."`
+	Settle      time.Duration `default:"500ms" help:"Time between the last allocation and the reading of memory and CPU time. With 5s, the server has returned its free memory."`
+	Outages     bool          `help:"Also measure the audio gap of a restart and, for sotto-turn as root, of a standby's takeover: for one call, and among --allocations."`
 	Frames      int           `default:"1000000" help:"Frames that the kernel generates for XDP to drop or relay, which measures the relay without sockets; 0 skips this. Requires root."`
 	Loopback    bool          `help:"Measure on loopback even when running as root."`
 	Offloads    bool          `help:"Enable checksum and segmentation offloads on the devices between namespaces. The kernel engine does not relay such packets."`
@@ -92,6 +93,8 @@ func (c *Command) Validate() error {
 		return fmt.Errorf("--frames must be between 0 and %d", maxFrames)
 	case c.Runs < 1 || c.Runs > maxRuns:
 		return fmt.Errorf("--runs must be between 1 and %d", maxRuns)
+	case c.Outages && c.Target == Coturn:
+		return errors.New("--outages needs another --target, because a restart of coturn ends its calls")
 	case c.Duration < 100*time.Millisecond:
 		return errors.New("--duration must be at least 100ms")
 	case slices.ContainsFunc(c.Sizes, func(n int) bool { return n < minSize || n > maxSize }):
@@ -136,6 +139,9 @@ func (c *Command) subject(name string) (subject, error) {
 	case Sotto:
 	default:
 		s.name, s.binary = filepath.Base(name), name
+		if s.name == relayProgram {
+			s.name, s.target = name, relayProgram
+		}
 	}
 	return s, nil
 }
@@ -186,6 +192,12 @@ func (r *Result) Text() string {
 	}
 	_ = w.Flush() // into memory
 	b.WriteString(r.explainKernelTime())
+	for _, o := range r.Outages {
+		b.WriteString("\n" + o.format())
+	}
+	if len(r.Outages) > 0 {
+		b.WriteString("\n")
+	}
 	if f := r.Frames; f != nil {
 		fmt.Fprintf(&b, "\nframes without sockets: %.0f ns dropped on arrival, %.0f ns relayed by XDP and then dropped, ×%.2f\n", f.DropNS, f.RelayNS, f.Ratio)
 	}

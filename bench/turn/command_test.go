@@ -34,6 +34,7 @@ func TestValidate(t *testing.T) {
 		"fragments":          func(c *Command) { c.Sizes = []int{maxSize + 1} },
 		"no run":             func(c *Command) { c.Runs = 0 },
 		"frames without end": func(c *Command) { c.Frames = maxFrames + 1 },
+		"outages of coturn":  func(c *Command) { c.Target, c.Outages = Coturn, true },
 		"no number":          func(c *Command) { c.Allocations = -1 },
 		"all of memory":      func(c *Command) { c.Allocations = maxAllocations + 1 },
 	} {

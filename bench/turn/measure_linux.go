@@ -24,7 +24,7 @@ const (
 )
 
 // together is how many clients allocate at once.
-const together = 16
+const together = 32
 
 // run is one measure from its first process to its last.
 type run struct {
@@ -59,14 +59,19 @@ func measure(ctx context.Context, c *Command, subjects []subject, tell func(form
 	}
 	for i, s := range subjects {
 		r.result.Servers[i].Server = s.name
-		if c.Allocations > 0 {
-			if err := r.memory(ctx, i); err != nil {
-				return nil, err
-			}
+	}
+	if c.Allocations > 0 {
+		if err := r.measureAllocations(ctx); err != nil {
+			return nil, err
 		}
 	}
 	for _, family := range c.Families {
 		if err := r.relay(ctx, family); err != nil {
+			return nil, err
+		}
+	}
+	if c.Outages {
+		if err := r.measureOutages(ctx); err != nil {
 			return nil, err
 		}
 	}
@@ -81,7 +86,7 @@ func measure(ctx context.Context, c *Command, subjects []subject, tell func(form
 // start starts a server, over one family.
 func (r *run) start(ctx context.Context, family string, i int) (addresses, *server, error) {
 	a := r.place.addresses(family)
-	s, err := start(ctx, r.place, a, r.subjects[i], i, r.command.Allocations)
+	s, err := start(ctx, r.place, a, r.subjects[i], i, r.command.Allocations, "")
 	if err != nil {
 		return a, nil, err
 	}
@@ -154,8 +159,25 @@ func leave(seats []*seat) {
 	}
 }
 
-// memory makes many allocations, for what one takes.
-func (r *run) memory(ctx context.Context, i int) (err error) {
+// measureAllocations fills Result.Servers, with a new process for each run and the servers taking turns.
+func (r *run) measureAllocations(ctx context.Context) error {
+	runs := make([][]Server, len(r.subjects))
+	for range r.command.Runs {
+		for i := range r.subjects {
+			if err := r.measureBurst(ctx, i); err != nil {
+				return err
+			}
+			runs[i] = append(runs[i], r.result.Servers[i])
+		}
+	}
+	for i := range runs {
+		r.result.Servers[i] = summarizeServer(runs[i])
+	}
+	return nil
+}
+
+// measureBurst creates many allocations, and counts the server's CPU time until it has settled.
+func (r *run) measureBurst(ctx context.Context, i int) (err error) {
 	a, s, err := r.start(ctx, r.command.Families[0], i)
 	if err != nil {
 		return err
@@ -172,7 +194,11 @@ func (r *run) memory(ctx context.Context, i int) (err error) {
 		return err
 	}
 	defer leave(first)
-	before, ran, err := r.rest(ctx, s)
+	startup := settling
+	if r.subjects[i].target == Sotto { // the appliance releases the garbage of its start only once it is idle
+		startup = r.command.Settle
+	}
+	before, ran, err := r.rest(ctx, s, startup)
 	if err != nil {
 		return err
 	}
@@ -186,13 +212,22 @@ func (r *run) memory(ctx context.Context, i int) (err error) {
 	if err := r.sendIndications(ctx, a, seats); err != nil {
 		return err
 	}
-	after, ranThen, err := r.rest(ctx, s)
+	after, ranThen, err := r.rest(ctx, s, r.command.Settle)
 	if err != nil {
 		return err
 	}
 	memory, err := proc.ReadMemory(s.PID)
 	if err != nil {
 		return err
+	}
+	if s.sotto != nil {
+		metrics, err := s.sotto.Metrics(ctx)
+		if err != nil {
+			return err
+		}
+		if !s.hasFinished(metrics, len(first)+len(seats)) {
+			return errors.New("bench: the server has not saved and offloaded all allocations, so their cost is incomplete; raise --settle")
+		}
 	}
 	n := float64(r.command.Allocations)
 	out := &r.result.Servers[i]
@@ -229,8 +264,8 @@ func (r *run) sendIndications(ctx context.Context, a addresses, clients []*seat)
 }
 
 // rest lets the server come to rest and reads what it holds.
-func (r *run) rest(ctx context.Context, s *server) (proc.Usage, time.Duration, error) {
-	wait := time.NewTimer(max(settling, r.command.Settle))
+func (r *run) rest(ctx context.Context, s *server, d time.Duration) (proc.Usage, time.Duration, error) {
+	wait := time.NewTimer(max(settling, d))
 	defer wait.Stop()
 	select {
 	case <-wait.C:

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"strings"
 	"testing"
 	"time"
 
@@ -45,6 +46,14 @@ func whole(t *testing.T, c Command) {
 			t.Errorf("%+v", s)
 		}
 	}
+	if len(r.Outages) != 2 || r.Outages[0].Allocations != 1 || r.Outages[1].Allocations != c.Allocations {
+		t.Errorf("outages: %+v", r.Outages)
+	}
+	for _, o := range r.Outages {
+		if o.SIGTERMSeconds <= 0 || o.SIGKILLSeconds <= 0 || (o.TakeoverSeconds > 0) == c.Loopback || !strings.Contains(r.Text(), o.format()) {
+			t.Errorf("%+v", o)
+		}
+	}
 	if f := r.Frames; f != nil && (f.Frames != c.Frames || f.DropNS <= 0 || f.RelayNS <= 0 || f.Ratio <= 0) { // not every kernel makes them
 		t.Errorf("frames: %+v", f)
 	}
@@ -80,7 +89,7 @@ func TestRun(t *testing.T) {
 				suite.RequireKernel(t, "network namespaces", netns.Possible())
 			}
 			c := standard()
-			c.Loopback, c.Server = loopback, binary
+			c.Loopback, c.Server, c.Outages = loopback, binary, true
 			if loopback {
 				c.Orders = []string{Bursts}
 			} else {

@@ -12,6 +12,7 @@ import (
 // place is where client, server and peer are: three machines in namespaces, or loopback.
 type place struct {
 	client, server, peer *netns.Machine // nil on loopback
+	standby              *netns.Machine // nil until addStandby
 }
 
 // devices is what those between the machines do by themselves.
@@ -59,7 +60,7 @@ func (p *place) takeFrames() error {
 }
 
 func (p *place) close() {
-	for _, m := range []*netns.Machine{p.client, p.server, p.peer} {
+	for _, m := range []*netns.Machine{p.client, p.server, p.peer, p.standby} {
 		if m != nil {
 			m.Close()
 		}

@@ -2,6 +2,7 @@ package turn
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 
 	"github.com/sotto-edge/sotto/bench/internal/proc"
@@ -24,6 +25,67 @@ type Result struct {
 	Servers     []Server `json:"servers"`
 	Loads       []Load   `json:"loads"`
 	Frames      *Frames  `json:"frames,omitempty"`
+	Outages     []Outage `json:"outages,omitempty"`
+}
+
+// Outage has the longest gaps in the audio of the target's calls.
+type Outage struct {
+	Allocations    int     `json:"allocations"`
+	SIGTERMSeconds float64 `json:"restart_sigterm_gap_seconds"`
+	SIGKILLSeconds float64 `json:"restart_sigkill_gap_seconds"`
+	// TakeoverSeconds counts from the moment at which the standby gets the address; 0: not measured.
+	TakeoverSeconds float64 `json:"takeover_gap_seconds,omitempty"`
+}
+
+func (o Outage) describeLoad() string {
+	if o.Allocations == 1 {
+		return "one call"
+	}
+	return fmt.Sprintf("among %d allocations", o.Allocations)
+}
+
+func (o Outage) format() string {
+	return fmt.Sprintf("audio gap, %s: restart with SIGTERM %s, with SIGKILL %s; takeover %s",
+		o.describeLoad(), formatGap(o.SIGTERMSeconds), formatGap(o.SIGKILLSeconds), formatGap(o.TakeoverSeconds))
+}
+
+func formatGap(seconds float64) string {
+	if seconds == 0 {
+		return "not measured"
+	}
+	return fmt.Sprintf("%.0f ms", seconds*1e3)
+}
+
+// findMedian returns the median of one value of some runs.
+func findMedian[Run any, T int64 | float64](runs []Run, get func(Run) T) T {
+	values := make([]T, len(runs))
+	for i, run := range runs {
+		values[i] = get(run)
+	}
+	slices.Sort(values)
+	return (values[(len(runs)-1)/2] + values[len(runs)/2]) / 2
+}
+
+func summarizeOutages(runs []Outage) Outage {
+	return Outage{
+		Allocations:     runs[0].Allocations,
+		SIGTERMSeconds:  findMedian(runs, func(o Outage) float64 { return o.SIGTERMSeconds }),
+		SIGKILLSeconds:  findMedian(runs, func(o Outage) float64 { return o.SIGKILLSeconds }),
+		TakeoverSeconds: findMedian(runs, func(o Outage) float64 { return o.TakeoverSeconds }),
+	}
+}
+
+func summarizeServer(runs []Server) Server {
+	return Server{
+		Server: runs[0].Server, Engine: runs[0].Engine,
+		AllocationsPerSecond:     findMedian(runs, func(s Server) float64 { return s.AllocationsPerSecond }),
+		ServerCPUNSPerAllocation: findMedian(runs, func(s Server) float64 { return s.ServerCPUNSPerAllocation }),
+		RSSPerAllocation:         findMedian(runs, func(s Server) float64 { return s.RSSPerAllocation }),
+		RSS:                      findMedian(runs, func(s Server) int64 { return s.RSS }),
+		LoadedRSS:                findMedian(runs, func(s Server) int64 { return s.LoadedRSS }),
+		LoadedAnonymous:          findMedian(runs, func(s Server) int64 { return s.LoadedAnonymous }),
+		LoadedEBPF:               findMedian(runs, func(s Server) int64 { return s.LoadedEBPF }),
+	}
 }
 
 // Frames is what frames cost that the kernel makes for itself, one core's time for each that arrives.

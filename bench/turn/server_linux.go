@@ -38,12 +38,13 @@ user_allocations = %[3]d
 // server is a running one.
 type server struct {
 	*child.Process
+	sotto  *child.Server // nil for coturn
 	at     netip.AddrPort
 	engine string
 }
 
-// start runs a server on the machine that is meant for it.
-func start(ctx context.Context, p *place, a addresses, what subject, number, allocations int) (*server, error) {
+// start runs a server on the machine that is meant for it. extraConfig follows the keys of [turn].
+func start(ctx context.Context, p *place, a addresses, what subject, number, allocations int, extraConfig string) (*server, error) {
 	at := netip.AddrPortFrom(a.listen, uint16(standardPort+number))
 	if p.server == nil {
 		port, err := freePort(a.listen)
@@ -61,12 +62,12 @@ func start(ctx context.Context, p *place, a addresses, what subject, number, all
 		config += fmt.Sprintf("engine = %q\n", what.engine)
 	}
 	s, err := child.Start(ctx, child.Options{
-		Binary: what.binary, RelayOnly: what.target == relayProgram, Public: a.relay.String(), Config: config, Inside: func(f func()) { in(p.server, f) },
+		Binary: what.binary, RelayOnly: what.target == relayProgram, Public: a.relay.String(), Config: config + extraConfig, Inside: func(f func()) { in(p.server, f) },
 	})
 	if err != nil {
 		return nil, err
 	}
-	out := &server{Process: s.Process, at: at}
+	out := &server{Process: s.Process, sotto: s, at: at}
 	metrics, err := s.Metrics(ctx)
 	if err != nil {
 		return nil, errors.Join(err, s.Stop())
@@ -81,6 +82,15 @@ func start(ctx context.Context, p *place, a addresses, what subject, number, all
 		return nil, errors.Join(errors.New("bench: the server does not report its relay engine"), s.Stop())
 	}
 	return out, nil
+}
+
+const savedMetric = "sotto_turn_records_saved_total"
+
+// hasFinished reports whether Sotto has saved that many allocations and given their channels to its engine.
+// Release 1.2.0 saves nothing.
+func (s *server) hasFinished(metrics map[string]float64, channels int) bool {
+	saved, saves := metrics[savedMetric]
+	return (!saves || saved >= float64(channels)) && (s.engine == "none" || metrics["sotto_turn_flows"] >= float64(channels))
 }
 
 // startCoturn runs turnserver with one thread for everything: with more it takes more for each packet on two cores.

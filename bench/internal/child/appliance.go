@@ -25,8 +25,12 @@ type Server struct {
 	TLS   *tls.Config
 	Cert  string // file that TLS trusts
 	Token string // creates meetings, which a caller on loopback may do without it
-	admin *tls.Config
-	dial  func(context.Context, string, string) (net.Conn, error)
+
+	ConfigFile, DataDir string
+
+	options Options
+	admin   *tls.Config
+	dial    func(context.Context, string, string) (net.Conn, error)
 }
 
 // configuration puts everything on loopback, on ports that the system chooses. The media port is on all addresses, of which
@@ -75,6 +79,8 @@ type Options struct {
 	Unprivileged bool
 	// RelayOnly says that Binary is sotto-turn.
 	RelayOnly bool
+	// WriteConfig replaces the benchmark's configuration of sotto-turn. It runs where the server will.
+	WriteConfig func(file, dataDir string) error
 	// Env holds further environment variables, as "NAME=value".
 	Env []string
 	// Inside calls a function where the appliance is to run, in a namespace for instance; nil: here.
@@ -83,7 +89,6 @@ type Options struct {
 
 // Start runs `serve`, and returns when it serves.
 func Start(ctx context.Context, o Options) (*Server, error) {
-	var data string
 	s := &Server{dial: (&net.Dialer{}).DialContext}
 	if o.Inside == nil {
 		o.Inside = func(f func()) { f() }
@@ -93,6 +98,50 @@ func Start(ctx context.Context, o Options) (*Server, error) {
 			return c, err
 		}
 	}
+	s.options = o
+	var err error
+	o.Inside(func() {
+		s.Process, err = Run(func(dir string) (*exec.Cmd, error) {
+			s.ConfigFile, s.DataDir = filepath.Join(dir, "sotto.toml"), filepath.Join(dir, "data")
+			if err := s.writeConfig(); err != nil {
+				return nil, err
+			}
+			return s.buildCommand(dir)
+		})
+	})
+	if err != nil {
+		return nil, err
+	}
+	if err := s.awaitServing(ctx); err != nil {
+		return nil, errors.Join(err, s.Stop())
+	}
+	return s, nil
+}
+
+// Restart ends the process with a signal, replaces it as soon as it has exited, and returns when the new one
+// serves. The files stay.
+func (s *Server) Restart(ctx context.Context, signal os.Signal) error {
+	err := s.endBy(signal)
+	if err != nil {
+		return err
+	}
+	var next *Process
+	if s.options.Inside(func() { next, err = runIn(s.Dir, s.buildCommand) }); err != nil {
+		return err
+	}
+	s.Process = next
+	return s.awaitServing(ctx)
+}
+
+func (s *Server) writeConfig() error {
+	o := s.options
+	if o.WriteConfig != nil {
+		return o.WriteConfig(s.ConfigFile, s.DataDir)
+	}
+	public := cmp.Or(o.Public, "127.0.0.1")
+	if o.RelayOnly {
+		return os.WriteFile(s.ConfigFile, append(fmt.Appendf(nil, relayConfiguration, public), o.Config...), 0o600)
+	}
 	media := fmt.Sprint("loudest = ", max(100, o.People))
 	if o.DefaultLoudest {
 		media = ""
@@ -100,61 +149,50 @@ func Start(ctx context.Context, o Options) (*Server, error) {
 	if o.Viewers > 0 {
 		media += fmt.Sprintf("\nmax_viewers = %d\nmax_sessions = %d", o.Viewers, o.Viewers+max(100, o.People))
 	}
-	var err error
-	o.Inside(func() {
-		s.Process, err = Run(func(dir string) (*exec.Cmd, error) {
-			data = filepath.Join(dir, "data")
-			file := filepath.Join(dir, "sotto.toml")
-			args, public := []string{"serve", "-config", file, "-data", data}, cmp.Or(o.Public, "127.0.0.1")
-			if o.RelayOnly {
-				return exec.Command(o.Binary, append(args, "--admin")...), os.WriteFile(file, append(fmt.Appendf(nil, relayConfiguration, public), o.Config...), 0o600)
-			}
-			if err := os.WriteFile(file, append(fmt.Appendf(nil, configuration, cmp.Or(o.Listen, "127.0.0.1"), public, max(100, o.People), media), o.Config...), 0o600); err != nil {
-				return nil, err
-			}
-			if o.Profile != "" {
-				args = append(args, "-cpu-profile", o.Profile)
-			}
-			cmd := exec.Command(o.Binary, args...)
-			// A benchmark must get the load that it asks for. Older releases would refuse the key in the file.
-			cmd.Env = slices.Concat([]string{"SOTTO_MEDIA_SHED_LOAD=false"}, o.Env, os.Environ())
-			if public == "127.0.0.1" { // loopback needs no tc programs on the host's devices
-				cmd.Env = append(cmd.Env, "SOTTO_MEDIA_KERNEL_FAN_OUT=false")
-			}
-			if o.Unprivileged && os.Geteuid() == 0 {
-				return cmd, dropPrivileges(cmd, dir, file)
-			}
-			return cmd, nil
-		})
-	})
-	if err != nil {
-		return nil, err
+	return os.WriteFile(s.ConfigFile, append(fmt.Appendf(nil, configuration, cmp.Or(o.Listen, "127.0.0.1"), public, max(100, o.People), media), o.Config...), 0o600)
+}
+
+func (s *Server) buildCommand(dir string) (*exec.Cmd, error) {
+	o, args := s.options, []string{"serve", "-config", s.ConfigFile, "-data", s.DataDir}
+	if o.RelayOnly {
+		return exec.Command(o.Binary, append(args, "--admin")...), nil
 	}
-	p := s.Process
-	// By node.json the appliance tells the tools on its machine where it listens.
-	err = p.Await(ctx, func() (bool, error) {
+	if o.Profile != "" {
+		args = append(args, "-cpu-profile", o.Profile)
+	}
+	cmd := exec.Command(o.Binary, args...)
+	// A benchmark must get the load that it asks for. Older releases would refuse the key in the file.
+	cmd.Env = slices.Concat([]string{"SOTTO_MEDIA_SHED_LOAD=false"}, o.Env, os.Environ())
+	if cmp.Or(o.Public, "127.0.0.1") == "127.0.0.1" { // loopback needs no tc programs on the host's devices
+		cmd.Env = append(cmd.Env, "SOTTO_MEDIA_KERNEL_FAN_OUT=false")
+	}
+	if o.Unprivileged && os.Geteuid() == 0 {
+		return cmd, dropPrivileges(cmd, dir, s.ConfigFile)
+	}
+	return cmd, nil
+}
+
+// awaitServing waits for node.json, which tells the tools on a server's machine where it listens.
+func (s *Server) awaitServing(ctx context.Context) error {
+	return s.Await(ctx, func() (bool, error) {
 		var node struct {
 			PID               int
 			URL, Admin, Media string
 		}
-		text, err := os.ReadFile(filepath.Join(data, "node.json"))
-		if err != nil || json.Unmarshal(text, &node) != nil || node.PID != p.PID {
+		text, err := os.ReadFile(filepath.Join(s.DataDir, "node.json"))
+		if err != nil || json.Unmarshal(text, &node) != nil || node.PID != s.PID {
 			return false, nil
 		}
 		s.URL, s.Admin, s.Media = node.URL, node.Admin, node.Media
-		if token, err := os.ReadFile(filepath.Join(data, "owner-token")); err == nil && o.Listen != "" {
+		if token, err := os.ReadFile(filepath.Join(s.DataDir, "owner-token")); err == nil && s.options.Listen != "" {
 			s.Token = strings.TrimSpace(string(token))
 		}
-		s.Cert = filepath.Join(data, "tls", "cert.pem")
+		s.Cert = filepath.Join(s.DataDir, "tls", "cert.pem")
 		if s.TLS, err = Trust(s.Cert); err == nil {
-			s.admin, err = Trust(filepath.Join(data, "admin", "cert.pem"))
+			s.admin, err = Trust(filepath.Join(s.DataDir, "admin", "cert.pem"))
 		}
 		return true, err
 	})
-	if err != nil {
-		return nil, errors.Join(err, p.Stop())
-	}
-	return s, nil
 }
 
 // Trust takes the self-signed certificate that a server has made.

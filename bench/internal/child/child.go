@@ -44,9 +44,17 @@ func Run(command func(dir string) (*exec.Cmd, error)) (*Process, error) {
 	if err != nil {
 		return nil, fmt.Errorf("bench: %w", err)
 	}
+	p, err := runIn(dir, command)
+	if err != nil {
+		return nil, errors.Join(err, os.RemoveAll(dir))
+	}
+	return p, nil
+}
+
+func runIn(dir string, command func(dir string) (*exec.Cmd, error)) (_ *Process, err error) {
 	p := &Process{Dir: dir, gone: make(chan struct{})}
 	if p.cmd, err = command(dir); err != nil {
-		return nil, errors.Join(fmt.Errorf("bench: %w", err), os.RemoveAll(dir))
+		return nil, fmt.Errorf("bench: %w", err)
 	}
 	p.cmd.Stdout, p.cmd.Stderr = &p.output, &p.output
 	// A group of its own: an interrupt from the terminal is for the bench, which stops the server in its time.
@@ -56,7 +64,7 @@ func Run(command func(dir string) (*exec.Cmd, error)) (*Process, error) {
 		defer f.Close()
 	}
 	if err := p.cmd.Start(); err != nil {
-		return nil, errors.Join(fmt.Errorf("bench: start the server: %w", err), os.RemoveAll(dir))
+		return nil, fmt.Errorf("bench: start the server: %w", err)
 	}
 	p.PID = p.cmd.Process.Pid
 	go func() { // ends with the process, which Stop ends
@@ -115,6 +123,25 @@ func (p *Process) Signal(s os.Signal) error {
 		return fmt.Errorf("bench: the server: %w", err)
 	}
 	return nil
+}
+
+// Kill ends the process with SIGKILL. Stop must still follow.
+func (p *Process) Kill() error { return p.endBy(os.Kill) }
+
+// endBy sends a signal, and returns when the process has exited.
+func (p *Process) endBy(s os.Signal) error {
+	if err := p.Signal(s); err != nil {
+		return err
+	}
+	select {
+	case <-p.gone:
+	case <-time.After(stopLimit):
+		return fmt.Errorf("bench: the server does not exit: %s", p.Log())
+	}
+	if s == os.Kill {
+		p.err = nil
+	}
+	return p.err
 }
 
 // Stop ends the process, kindly at first, and removes its folder. It may be called twice.
