@@ -46,7 +46,7 @@ func TestCollectionRaisesHeadroomWithinAnInterval(t *testing.T) {
 			collected <- struct{}{}
 			synctest.Wait()
 			sample := []metrics.Sample{{Name: "/gc/gogc:percent"}}
-			if metrics.Read(sample); sample[0].Value.Uint64() != maxPercent {
+			if metrics.Read(sample); sample[0].Value.Uint64() < maxPercent {
 				t.Errorf("GOGC is %d %s", sample[0].Value.Uint64(), when)
 			}
 		}
@@ -62,6 +62,17 @@ func TestCollectionsAreNotifiedRepeatedly(t *testing.T) {
 		case <-collected:
 		case <-time.After(time.Minute):
 			t.Fatal("no signal after a collection")
+		}
+	}
+}
+
+func TestOnlyAGrowingHeapGetsMoreHeadroom(t *testing.T) {
+	for _, c := range []struct {
+		before, live uint64
+		want         int
+	}{{8, 8, maxPercent}, {8, 9, maxPercent}, {4, 8, growthPercent}, {16, 32, 200}, {64, 128, maxPercent}} {
+		if got := chooseLimit(c.before<<20, c.live<<20); got != c.want {
+			t.Errorf("from %d to %d MB: GOGC may be %d, want %d", c.before, c.live, got, c.want)
 		}
 	}
 }
