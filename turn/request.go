@@ -61,7 +61,7 @@ type response struct {
 	splice       func(client io.ReadWriteCloser) // must follow the response to ConnectionBind
 }
 
-// execute applies the policy and the quotas to a request, passes it to pion/turn, and updates the
+// execute applies the policy and the quotas to a request, involves pion/turn if needed, and updates the
 // table. It sends nothing to the client, and is safe for concurrent use.
 func (s *Server) execute(r *request) response {
 	held := s.table.get(r.fiveTuple)
