@@ -317,13 +317,29 @@ func (e *Kernel) release() error {
 	return errors.Join(errs...)
 }
 
-// moved finds all flows' ways again after a change of the routing table. What it was does not matter.
-func (e *Kernel) moved([]syscall.NetlinkMessage) {
+// moved looks up the routes of the flows again after a change of the links, addresses or routes.
+func (e *Kernel) moved(messages []syscall.NetlinkMessage) {
+	onlyIPv6 := concernsOnlyIPv6(messages)
 	for _, f := range e.changed() {
+		if onlyIPv6 && f.Client.Addr().Is4() && f.Peer.Addr().Is4() {
+			continue
+		}
 		e.mu.Lock() // one by one: Add and Remove do not wait for all of them
 		e.again(f)
 		e.mu.Unlock()
 	}
+}
+
+// concernsOnlyIPv6 reports whether all notifications are about IPv6 addresses and routes, which autoconfiguration
+// changes often. No messages mean that some were lost.
+func concernsOnlyIPv6(messages []syscall.NetlinkMessage) bool {
+	for _, m := range messages {
+		kinds := []uint16{unix.RTM_NEWADDR, unix.RTM_DELADDR, unix.RTM_NEWROUTE, unix.RTM_DELROUTE}
+		if !slices.Contains(kinds, m.Header.Type) || len(m.Data) == 0 || m.Data[0] != unix.AF_INET6 {
+			return false
+		}
+	}
+	return len(messages) > 0
 }
 
 // met looks at neighbours of which something has changed.
