@@ -112,6 +112,12 @@ func (m *machine) mustServe(a *allocation) bool {
 	return m.memory[a].hasRecord && !a.mayEnd && time.Now().Add(margin).Before(m.getBounds(a).least.allocation)
 }
 
+// mayWithhold reports whether the machine may have refused a record before it could pass that on.
+func (m *machine) mayWithhold(a *allocation) bool {
+	return m.hasAddress && time.Now().Before(a.mergeVersions(0).most.allocation) &&
+		!slices.ContainsFunc(m.server.Allocations(), func(shown turn.Allocation) bool { return shown.ID == a.id })
+}
+
 // checkMissing checks that a machine with the address has a reason to lack an allocation.
 func (m *machine) checkMissing(a *allocation) {
 	ofUser, ofClient := m.countServed(a.client)

@@ -140,6 +140,7 @@ func (sim *simulation) settle() {
 			for i, from := range l.ends {
 				for a, k := range from.memory {
 					if to := l.ends[1-i].memory; l.conn != nil {
+						k.hasRecord = k.hasRecord && !from.mayWithhold(a)
 						to[a] = to[a].learn(k, isNew[l])
 					}
 				}

@@ -152,9 +152,12 @@ func (sim *simulation) announceMove() {
 	}
 	// The relay drops requests from unknown sources while it expects records.
 	if response := m.request(a, to, m.store.IsExpecting(), stun.MethodRefresh, stun.RawAttribute{Type: attrMobilityTicket, Value: []byte(ticket)}); response != nil {
+		isContested := slices.ContainsFunc(sim.allocations, func(other *allocation) bool { return slices.Contains(other.sources, to) })
 		a.sources = append(a.sources, to)
 		m.addVersion(a, func(v *version) {
-			v.next = to
+			if v.next = to; isContested { // a replay gives the 5-tuple to an allocation that is already there
+				v.next = netip.AddrPort{}
+			}
 			v.setLifetime(10*time.Minute, response)
 		})
 		if sim.isChosen(2) {
