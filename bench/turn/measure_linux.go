@@ -350,9 +350,11 @@ func (r *run) turns(ctx context.Context, l *Load, stages []stage) error {
 	for _, runs := range figures {
 		l.Servers = append(l.Servers, summary(runs))
 	}
-	if len(stages) > 1 && l.Servers[1].ServerCPUNSPerPacket > 0 {
+	if len(stages) > 1 {
 		own, other := &l.Servers[0], &l.Servers[1]
-		l.Ratio = own.ServerCPUNSPerPacket / other.ServerCPUNSPerPacket
+		if other.ServerCPUNSPerPacket > 0 { // a server that relays in the kernel may not run at all
+			l.Ratio = own.ServerCPUNSPerPacket / other.ServerCPUNSPerPacket
+		}
 		l.WholeRatio = (own.ServerCPUNSPerPacket + own.EndsCPUNSPerPacket) / (other.ServerCPUNSPerPacket + other.EndsCPUNSPerPacket)
 	}
 	return nil
