@@ -199,7 +199,10 @@ func TestRelay(t *testing.T) {
 	if err := c.CreatePermission(net.UDPAddrFromAddrPort(to)); err == nil || !strings.Contains(err.Error(), "437") {
 		t.Errorf("a permission without an allocation: %v", err)
 	}
-	if exit, _, problem := r.RunCtl(t, "turn", "end", a.ID); exit == 0 || !strings.Contains(problem, "not_found") {
+	if exit, _, problem := r.RunCtl(t, "turn", "end", a.ID); exit != 0 {
+		t.Errorf("a repeated termination: %d %s", exit, problem)
+	}
+	if exit, _, problem := r.RunCtl(t, "turn", "end", "a_aaaaaaaaaaaaaaaa"); exit == 0 || !strings.Contains(problem, "not_found") {
 		t.Errorf("%d %s", exit, problem)
 	}
 	if exit, _, problem := r.RunCtl(t, "turn", "end", listed.Allocations[1].ID); exit != 0 {
