@@ -123,7 +123,7 @@ func TestEachProgramOpensTheDataOfTheSmallerOne(t *testing.T) {
 
 func TestEdgeServesItsRestoredBackup(t *testing.T) {
 	t.Parallel()
-	a, ctx := startEdge(t, lab.Config{}), must.Context(t)
+	a, ctx := startEdge(t, lab.Config{TOML: "turn = {enabled = true, guard = false}"}), must.Context(t)
 	room := appliancelab.FindRoom(t, a.ExpectCtl(t, 0, "", "conferences", "open", "--encryption", "required"))
 	_, key := appliancelab.NewBackupKey(t)
 	file := filepath.Join(t.TempDir(), "core.age")
