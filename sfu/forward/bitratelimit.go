@@ -189,7 +189,7 @@ func (t *Track) updateLimit(available bwe.Bitrate, now mono.Time) (changed bool)
 	}
 	switch {
 	case b.Rate == 0:
-		if layer == 0 { // something other than the link keeps the layer from the viewer
+		if layer == 0 || limitShare*available < minLimit { // no limit would get the viewer a higher layer
 			b.dueSince = 0
 		} else if b.waitFor(limitPatience, available, now) {
 			return b.set(layer, available, now)
