@@ -2,6 +2,7 @@ package forward_test
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"testing"
 	"time"
@@ -117,7 +118,7 @@ func TestLimitRaisesLayerOnSlowLinks(t *testing.T) {
 			frozenBefore, layerBefore := run((*network).addCamera)
 			frozen, layer := run((*network).addFollowingCamera)
 			t.Logf("%s: layer %.2f to %.2f, frozen %.1f to %.1f %%", name, layerBefore, layer, 100*frozenBefore, 100*frozen)
-			if layer < layerBefore+c.gain || frozen > frozenBefore+0.015 {
+			if layer < layerBefore+c.gain || frozen > frozenBefore+0.05/math.Sqrt(float64(seeds)) { // fewer seeds vary more
 				t.Errorf("want %v layers more, and about the same frozen time", c.gain)
 			}
 		})
