@@ -64,8 +64,11 @@ func (r *operatedRelay) countSkipped(reason string) int {
 
 func TestRestartKeepsCalls(t *testing.T) {
 	for _, c := range []struct{ command, engine, address string }{
-		{standaloneRelay, "tcx", server}, {standaloneRelay, "batch", server}, {standaloneRelay, "off", server},
-		{"sotto-edge serve", "tcx", serverIP + ":8443"}, {"sotto serve", "batch", server},
+		{standaloneRelay, "tcx", server},
+		{standaloneRelay, "batch", server},
+		{standaloneRelay, "off", server},
+		{"sotto-edge serve", "tcx", serverIP + ":8443"},
+		{"sotto serve", "batch", server},
 	} {
 		t.Run(c.command+" "+c.engine, func(t *testing.T) {
 			r := newTopology(t).operate(c.command, openConfig+"engine = '"+c.engine+"'\n")

@@ -144,8 +144,10 @@ func TestMergeInAnyOrder(t *testing.T) {
 		shortened.Expires = now.wall
 		all := []*Record{
 			makeRecord("live", 1, now.wall), makeRecord("live", 3, now.wall), used, makeRecord("shortened", 1, now.wall), shortened,
-			makeRecord("ended", 9, now.wall), {ID: "ended", State: Ended, KeepUntil: now.wall.Add(time.Minute)},
-			{ID: "terminated", State: Ended, KeepUntil: now.wall.Add(time.Minute)}, {ID: "terminated", State: Terminated, KeepUntil: now.wall.Add(2 * time.Hour)},
+			makeRecord("ended", 9, now.wall),
+			{ID: "ended", State: Ended, KeepUntil: now.wall.Add(time.Minute)},
+			{ID: "terminated", State: Ended, KeepUntil: now.wall.Add(time.Minute)},
+			{ID: "terminated", State: Terminated, KeepUntil: now.wall.Add(2 * time.Hour)},
 		}
 		want := []*Record{used, shortened.removeClient(), {ID: "ended", State: Ended, KeepUntil: now.wall.Add(time.Hour)}, all[len(all)-1]}
 		random := rand.New(rand.NewPCG(1, 2))
