@@ -90,6 +90,9 @@ func Lock(dir string) (*DirLock, error) {
 		return nil, fmt.Errorf("data directory: %w; this process runs as user %d, so run it as the directory's owner, "+
 			"or give that user the directory (chown -R %[2]d:%d)", err, os.Geteuid(), os.Getegid())
 	}
+	if errors.Is(err, unix.EROFS) {
+		return nil, fmt.Errorf("data directory: %w; mount it writable, or choose another directory with --data", err)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("data directory: %w", err)
 	}
@@ -97,9 +100,9 @@ func Lock(dir string) (*DirLock, error) {
 		_ = f.Close()
 		if errors.Is(err, unix.EWOULDBLOCK) {
 			if running, ok := ReadInstance(dir); ok {
-				return nil, fmt.Errorf("process %d already serves %s at %s; stop it, or choose another directory with -data", running.PID, dir, running.URL)
+				return nil, fmt.Errorf("process %d already serves %s at %s; stop it, or choose another directory with --data", running.PID, dir, running.URL)
 			}
-			return nil, fmt.Errorf("%s is locked by another process; stop it, or choose another directory with -data", dir)
+			return nil, fmt.Errorf("%s is locked by another process; stop it, or choose another directory with --data", dir)
 		}
 		return nil, fmt.Errorf("data directory: lock: %w", err)
 	}
@@ -119,13 +122,21 @@ func removeAbandoned(dir string) {
 	}
 }
 
-// Announce writes node.json.
+// Announce writes node.json. The lock file keeps a copy and thereby its disk block, so that a later process
+// can announce itself on a full disk: it overwrites the copy, and links node.json to it.
 func (l *DirLock) Announce(in Instance) error {
 	text, err := json.MarshalIndent(in, "", "  ")
 	if err != nil {
 		return fmt.Errorf("data directory: %w", err)
 	}
-	if err := atomicfile.Put(instanceFile(l.dir), append(text, '\n'), 0o600); err != nil {
+	text = append(text, '\n')
+	copyErr := atomicfile.Overwrite(l.file, text)
+	err = atomicfile.Put(instanceFile(l.dir), text, 0o600)
+	if atomicfile.IsDiskFull(err) && copyErr == nil {
+		_ = os.Remove(instanceFile(l.dir)) // that of an earlier process, if any
+		err = os.Link(filepath.Join(l.dir, "lock"), instanceFile(l.dir))
+	}
+	if err != nil {
 		return fmt.Errorf("data directory: %w", err)
 	}
 	return nil
@@ -134,7 +145,7 @@ func (l *DirLock) Announce(in Instance) error {
 // Release removes node.json and unlocks the directory.
 func (l *DirLock) Release() error {
 	err := os.Remove(instanceFile(l.dir))
-	if errors.Is(err, os.ErrNotExist) {
+	if errors.Is(err, os.ErrNotExist) || errors.Is(err, os.ErrPermission) { // readers check that the process exists
 		err = nil
 	}
 	return errors.Join(err, l.file.Close())

@@ -152,3 +152,16 @@ func writeFile(name string, text []byte, mode os.FileMode) error {
 	}
 	return nil
 }
+
+// saveCertificate overwrites the file on a full disk. If that is interrupted, the next start issues another.
+func saveCertificate(name string, text []byte) error {
+	err := writeFile(name, text, 0o644)
+	if !atomicfile.IsDiskFull(err) {
+		return err
+	}
+	f, openErr := os.OpenFile(name, os.O_WRONLY, 0)
+	if openErr != nil || errors.Join(atomicfile.Overwrite(f, text), f.Close()) != nil {
+		return err
+	}
+	return nil
+}

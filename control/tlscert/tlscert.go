@@ -247,10 +247,11 @@ func (s *Source) selfSigned() (*tls.Certificate, error) {
 	if err != nil {
 		return nil, err
 	}
-	if kept, err := os.ReadFile(CertFile(s.cfg.Dir)); err == nil {
-		cert, err := pair(kept, key)
-		if err == nil && !due(cert.Leaf, s.cfg.Now()) && covers(cert.Leaf, s.cfg.Names) {
-			return cert, nil
+	var kept *tls.Certificate
+	if text, err := os.ReadFile(CertFile(s.cfg.Dir)); err == nil {
+		kept, err = pair(text, key)
+		if err == nil && !due(kept.Leaf, s.cfg.Now()) && covers(kept.Leaf, s.cfg.Names) {
+			return kept, nil
 		}
 	} else if !errors.Is(err, os.ErrNotExist) {
 		return nil, fmt.Errorf("tlscert: %w", err)
@@ -260,7 +261,12 @@ func (s *Source) selfSigned() (*tls.Certificate, error) {
 		return nil, err
 	}
 	text := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})
-	if err := writeFile(CertFile(s.cfg.Dir), text, 0o644); err != nil {
+	err = saveCertificate(CertFile(s.cfg.Dir), text)
+	if err != nil && kept != nil && s.current.Load() == nil { // the start goes on, and Watch renews it later
+		s.log.Warn("self-signed certificate not renewed, keeping the old one", "err", err)
+		return kept, nil
+	}
+	if err != nil {
 		return nil, err
 	}
 	return pair(text, key)

@@ -6,7 +6,6 @@ import (
 	"log/slog"
 	"net/http"
 	"sync/atomic"
-	"syscall"
 	"time"
 
 	"github.com/sotto-edge/sotto/control/component"
@@ -14,6 +13,7 @@ import (
 	"github.com/sotto-edge/sotto/control/health"
 	"github.com/sotto-edge/sotto/control/trial"
 	"github.com/sotto-edge/sotto/feature/operations/reconfigure"
+	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/internal/telemetry/dependency"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
@@ -92,7 +92,7 @@ func (h *Host) Add(p component.Parts) {
 // WriteWhenPossible calls write. If the disk is full, it keeps trying in the background instead of failing.
 func (h *Host) WriteWhenPossible(write func() error) error {
 	err := write()
-	if !errors.Is(err, syscall.ENOSPC) && !errors.Is(err, syscall.EDQUOT) {
+	if !atomicfile.IsDiskFull(err) {
 		return err
 	}
 	h.Log.Warn("a file is written once the disk has space", "err", err)

@@ -11,6 +11,7 @@ import (
 	"net"
 	"os"
 	"slices"
+	"time"
 
 	"github.com/sotto-edge/sotto/cmd/internal/daemon"
 	"github.com/sotto-edge/sotto/control/admin"
@@ -72,9 +73,7 @@ func serve(ctx context.Context, opts daemon.Options, withAdmin bool) (err error)
 	if err = p.start(public, withAdmin); err == nil {
 		p.dropCapabilities()
 		idlememory.ReleaseStartup()
-		err = p.announce(lock)
-	}
-	if err == nil {
+		p.announce(lock)
 		daemon.NotifyReady(opts.Version, p.log)
 		idlememory.LimitHeadroom(p.group.Context())
 		<-p.group.Context().Done()
@@ -161,22 +160,29 @@ func (p *turnProcess) dropCapabilities() {
 	capability.Limit(use|capability.Files|capability.Network|capability.SelectForListening(addresses...), 0, p.log)
 }
 
-// announce tells `ctl` and `doctor` of the process, and where its admin interface is.
-func (p *turnProcess) announce(lock *dirlock.DirLock) error {
+// announce tells `ctl` and `doctor` of the process, and where its admin interface is. No call depends on
+// that, so it keeps trying after a failure.
+func (p *turnProcess) announce(lock *dirlock.DirLock) {
 	instance := dirlock.Instance{PID: os.Getpid(), URL: p.opts.Config.TURN.Listen, RelayOnly: true, Settings: config.DigestRestartKeys(p.opts.Config.Static)}
 	if p.admin != nil {
 		instance.Admin = dirlock.FormatAdminURL(p.admin.Addr().String())
 		instance.URL = instance.Admin
 	}
 	if err := lock.Announce(instance); err != nil {
-		return err
+		p.log.Warn("doctor, setup and keepalived may not find this relay until the data directory is writable; ctl uses server.admin_listen", "err", err)
+		p.group.Go("announcement", func(ctx context.Context) error {
+			for err != nil && run.Sleep(ctx, time.Second) {
+				err = lock.Announce(instance)
+			}
+			<-ctx.Done()
+			return nil
+		})
 	}
 	adminURL := cmp.Or(instance.Admin, "off")
 	if p.opts.Config.Log.Format != "json" {
 		fmt.Fprint(p.opts.Stdout, p.formatBanner(adminURL))
 	}
 	p.log.Info("serving", "version", p.opts.Version, "admin", adminURL, "turn_only", true)
-	return nil
 }
 
 // reload applies the reloadable part of the configuration. An invalid file changes nothing.

@@ -9,6 +9,7 @@ package membership
 import (
 	"context"
 	"errors"
+	"io/fs"
 	"log/slog"
 	"net/http"
 	"net/netip"
@@ -23,6 +24,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/cluster/pki"
 	"github.com/sotto-edge/sotto/feature/cluster/roster"
 	"github.com/sotto-edge/sotto/internal/net/budget"
+	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/system/periodic"
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
@@ -86,7 +88,9 @@ func (n *Node) ClusterID() string { return n.Identity.Authority().Pin().ClusterI
 func (n *Node) Open(cfg Config) error {
 	n.log = cfg.Log
 	err := n.renewCertificate()
-	if err != nil {
+	if atomicfile.IsDiskFull(err) || errors.Is(err, fs.ErrPermission) { // the next start renews it again
+		n.log.Warn("node certificate not saved", "err", err)
+	} else if err != nil {
 		return err
 	}
 	if n.sockets, err = openClusterSockets(cfg.Sockets, cfg.Settings.Listen); err != nil {
