@@ -221,7 +221,7 @@ func (a *allocation) spend(n int) bool {
 	}
 	a.dropped.Add(1)
 	a.server.counters.overBandwidth.Add(1)
-	a.server.refusals.record(a.at(), refusal{reason: reasonBandwidth, user: a.user.name})
+	a.server.refusals.record(a.at(), refusal{reason: reasonBandwidth, realm: a.user.realm.name, user: a.user.name})
 	return false
 }
 

@@ -33,8 +33,7 @@ func listAlgorithms(nonces *auth.Nonces) []byte {
 
 // authenticate checks a request's long-term credentials (RFC 8489 §9.2.4). If they fail, it returns the error response.
 func (s *Server) authenticate(m *stun.Message, raw []byte, from source, held *allocation) (*request, []byte) {
-	origin, _ := m.Attr(attrOrigin)
-	of := s.chooseRealm(from, string(origin))
+	of := s.chooseRealm(from, raw)
 	realmName, hasRealm := m.Attr(stun.AttrRealm)
 	if named := s.findRealm(string(realmName)); named != nil {
 		of = named
@@ -58,7 +57,7 @@ func (s *Server) authenticate(m *stun.Message, raw []byte, from source, held *al
 	}
 	if !complete || !agreed {
 		s.counters.badCredentials.Add(1)
-		s.refusals.record(&from, refusal{reason: reasonIncomplete, user: string(user)})
+		s.refusals.record(&from, refusal{reason: reasonIncomplete, realm: of.name, user: string(user)})
 		return nil, plain.bareError(codeBadRequest)
 	}
 	username := string(user)
@@ -69,11 +68,11 @@ func (s *Server) authenticate(m *stun.Message, raw []byte, from source, held *al
 	switch {
 	case errors.Is(err, auth.ErrExpired):
 		s.counters.expired.Add(1)
-		s.refusals.record(&from, refusal{reason: reasonExpired, user: username})
+		s.refusals.record(&from, refusal{reason: reasonExpired, realm: of.name, user: username})
 		return nil, s.challenge(m, codeUnauthorized, of)
 	case err != nil:
 		s.counters.unknownUsers.Add(1)
-		s.refusals.record(&from, refusal{reason: reasonUnknownUser, user: username})
+		s.refusals.record(&from, refusal{reason: reasonUnknownUser, realm: of.name, user: username})
 		return nil, s.challenge(m, codeUnauthorized, of)
 	}
 	for _, c := range candidates {
@@ -93,7 +92,7 @@ func (s *Server) authenticate(m *stun.Message, raw []byte, from source, held *al
 		}, nil
 	}
 	s.counters.wrongPasswords.Add(1)
-	s.refusals.record(&from, refusal{reason: reasonWrongPassword, user: username})
+	s.refusals.record(&from, refusal{reason: reasonWrongPassword, realm: of.name, user: username})
 	return nil, s.challenge(m, codeUnauthorized, of)
 }
 

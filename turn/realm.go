@@ -1,13 +1,16 @@
 package turn
 
 import (
+	"cmp"
 	"net/netip"
+	"slices"
 	"strconv"
 	"strings"
 	"sync/atomic"
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/net/ratelimit"
+	"github.com/sotto-edge/sotto/internal/net/stun"
 	"github.com/sotto-edge/sotto/turn/auth"
 	"github.com/sotto-edge/sotto/turn/policy"
 )
@@ -73,26 +76,39 @@ func (s *Server) findRealm(name string) *realm {
 	return nil
 }
 
-// chooseRealm returns the realm for a request that names none.
-func (s *Server) chooseRealm(from source, origin string) *realm {
+// chooseRealm returns the realm for a request that names none. Of several ORIGIN attributes, the first that
+// a realm serves counts.
+func (s *Server) chooseRealm(from source, raw []byte) *realm {
 	if len(s.realms) == 1 {
 		return s.realms[0]
 	}
-	_, host, _ := strings.Cut(origin, "://")
+	var byOrigin *realm
+	attributes(raw, func(t stun.AttrType, value []byte) {
+		if t != attrOrigin || byOrigin != nil {
+			return
+		}
+		origin := string(value)
+		_, host, _ := strings.Cut(origin, "://")
+		byOrigin = s.findServing(func(who string) bool { return strings.EqualFold(who, origin) || strings.EqualFold(who, host) })
+	})
+	byAddress := s.findServing(func(who string) bool {
+		a, err := netip.ParseAddr(who)
+		return strings.EqualFold(who, from.name) || err == nil && (a == from.server.Addr() || a == from.path.Local)
+	})
+	if byOrigin != nil && (byAddress == nil || byOrigin.index < byAddress.index) {
+		return byOrigin
+	}
+	return cmp.Or(byAddress, s.realms[0])
+}
+
+// findServing returns the first additional realm with a matching entry in Serves, or nil.
+func (s *Server) findServing(matches func(who string) bool) *realm {
 	for _, r := range s.realms[1:] {
-		for _, who := range r.Serves {
-			switch {
-			case who == "":
-			case strings.EqualFold(who, from.name), origin != "" && (strings.EqualFold(who, origin) || strings.EqualFold(who, host)):
-				return r
-			default:
-				if a, err := netip.ParseAddr(who); err == nil && (a == from.server.Addr() || a == from.path.Local) {
-					return r
-				}
-			}
+		if slices.ContainsFunc(r.Serves, func(who string) bool { return who != "" && matches(who) }) {
+			return r
 		}
 	}
-	return s.realms[0]
+	return nil
 }
 
 // limited says whether there is a limit to the user's bytes.

@@ -56,9 +56,11 @@ func TestRealms(t *testing.T) {
 		return c
 	}
 	for title, got := range map[string][2]string{
-		"nothing":          {asked(dial(t, s.udp, name)), realm},
-		"address":          {asked(dial(t, s.udp6, name)), "second.example"},
-		"origin":           {asked(dial(t, s.udp, name), attr(attrOrigin, []byte("https://second.example")...)), "second.example"},
+		"nothing": {asked(dial(t, s.udp, name)), realm},
+		"address": {asked(dial(t, s.udp6, name)), "second.example"},
+		"origin":  {asked(dial(t, s.udp, name), attr(attrOrigin, []byte("https://second.example")...)), "second.example"},
+		"later origin": {asked(dial(t, s.udp, name), attr(attrOrigin, []byte("https://third.example")...), attr(attrOrigin, []byte("https://second.example")...),
+			attr(attrOrigin, []byte("ftp://fourth.example")...)), "second.example"},
 		"unknown origin":   {asked(dial(t, s.udp, name), attr(attrOrigin, []byte("https://third.example")...)), realm},
 		"server name":      {asked(overTLS("turn.second.example")), "second.example"},
 		"strange name":     {asked(overTLS("x.example")), realm},

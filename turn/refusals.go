@@ -42,6 +42,7 @@ const (
 // refusal is one line of the log. Only the reason is required, and it never contains a client's text.
 type refusal struct {
 	reason string
+	realm  string
 	user   string
 	peer   netip.AddrPort // the port is 0 for a permission
 	err    error
@@ -68,6 +69,9 @@ func (l *refusalLog) record(from *source, r refusal) {
 		return
 	}
 	attrs := []any{"reason", r.reason, "client", from.client, "over", string(from.transport)}
+	if r.realm != "" {
+		attrs = append(attrs, "realm", r.realm)
+	}
 	if r.user != "" {
 		attrs = append(attrs, "user", truncateText(r.user))
 	}
@@ -119,7 +123,7 @@ func (s *Server) logErrorResponse(r *request, code int) {
 	if code == codeForbidden && len(r.peers) > 0 {
 		return // checkPeers has logged the peer
 	}
-	line := refusal{reason: strings.ToLower(reasons[code]), user: r.user}
+	line := refusal{reason: strings.ToLower(reasons[code]), realm: r.realm.name, user: r.user}
 	switch {
 	case code == codeInsufficient && r.method == methodAllocate && s.IsDraining():
 		line.reason = reasonDraining
@@ -147,5 +151,5 @@ func (a *allocation) logForbiddenPeer(peer netip.AddrPort) {
 	case a.user.realm.getPeers().Denied(peer.Addr()):
 		reason = reasonPeerDenied
 	}
-	a.server.refusals.record(a.at(), refusal{reason: reason, user: a.user.name, peer: peer})
+	a.server.refusals.record(a.at(), refusal{reason: reason, realm: a.user.realm.name, user: a.user.name, peer: peer})
 }

@@ -14,7 +14,7 @@ func TestRefusalsAreLogged(t *testing.T) {
 	l.startRelay(relayConfig + "users = ['bob:another']\ndeny_peers = ['198.19.7.0/24']\nuser_allocations = 1\nfirst_port = 50000\nlast_port = 50000\n")
 	expectLine := func(reason, rest string) {
 		t.Helper()
-		l.waitForLog(`msg="TURN request refused" for=turn reason="` + reason + `[^"]*" client=198.18.1.2:\d+ over=udp user=` + rest + "\n")
+		l.waitForLog(`msg="TURN request refused" for=turn reason="` + reason + `[^"]*" client=198.18.1.2:\d+ over=udp realm=sotto user=` + rest + "\n")
 	}
 	for username, line := range map[string][2]string{
 		"bob":   {"wrong password", "bob"},

@@ -81,7 +81,7 @@ func TestMediaServerOnSameHost(t *testing.T) {
 
 				closed := netip.MustParseAddrPort(host + ":10001")
 				c.Send(closed, "closed")
-				l.waitForLog(`TURN request refused.*port is not in allow_peers.*" client=198.18.1.2:\d+ over=udp user=ann peer=` + closed.String())
+				l.waitForLog(`TURN request refused.*port is not in allow_peers.*" client=198.18.1.2:\d+ over=udp realm=sotto user=ann peer=` + closed.String())
 				c.Expect(403, stun.MethodChannelBind, Channel(0x4001), Peer(closed))
 				c.Expect(403, stun.MethodCreatePermission, Peer(netip.MustParseAddrPort("127.0.0.1:10000")))
 				l.dial("tcp", host+":3478", "ann").Allocate(TCP).Expect(403, stun.MethodConnect, Peer(public))
