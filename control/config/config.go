@@ -317,7 +317,7 @@ func ResolveDataDir(configured string, getenv func(string) string, uid int) (str
 	case getenv("HOME") != "":
 		dir = filepath.Join(getenv("HOME"), ".local", "state", "sotto")
 	default:
-		return "", errors.New("config: no home directory: set server.data_dir or -data")
+		return "", errors.New("config: no home directory: set server.data_dir or --data")
 	}
 	dir, err := filepath.Abs(dir)
 	if err != nil {

@@ -141,7 +141,7 @@ func (d *decoder) resolve(from target, node *unstable.Node) (t target, line int,
 	for _, name := range names {
 		if t, ok = d.findChild(t, name); !ok {
 			key := strings.TrimPrefix(from.key+"."+strings.Join(names, "."), ".")
-			d.refuse(line, key, "unknown key"+suggestion(strings.ToLower(key)))
+			d.refuse(line, key, "unknown key"+suggestForLine(strings.ToLower(key)))
 			break
 		}
 	}

@@ -1,9 +1,32 @@
 package config
 
-import "strings"
+import (
+	"fmt"
+	"strings"
+)
 
 // suggestion returns the end of the message about an unknown key: the closest known key, if any.
 func suggestion(key string) string {
+	if best := findClosestKey(key); best != "" {
+		return "; did you mean " + best + "?"
+	}
+	return "; `sotto config` lists all keys"
+}
+
+// suggestForLine is suggestion for a line of a file, which may stand below the wrong header.
+func suggestForLine(key string) string {
+	table, name := splitLast(key)
+	switch section, known := splitLast(findClosestKey(key)); {
+	case known != name || section == "":
+		return suggestion(key)
+	case strings.HasPrefix(table, section+"."):
+		return fmt.Sprintf("; move the line into [%s]", section)
+	default:
+		return fmt.Sprintf("%s Then move the line into [%s]", suggestion(key), section)
+	}
+}
+
+func findClosestKey(key string) string {
 	best, distance := "", len(key)/3+1
 	consider := func(known string) {
 		if d := editDistance(key, known); d < distance {
@@ -16,15 +39,14 @@ func suggestion(key string) string {
 		for e := range s.entries() {
 			consider(e.key)
 			// The right key under the wrong section is a common slip too.
-			if _, name := splitLast(e.key); name == last && distance > 1 {
+			if _, name := splitLast(e.key); name == last && strings.HasPrefix(key, s.name+".") {
+				return e.key
+			} else if name == last && distance > 1 {
 				best, distance = e.key, 1
 			}
 		}
 	}
-	if best == "" {
-		return "; `sotto config` lists all keys"
-	}
-	return "; did you mean " + best + "?"
+	return best
 }
 
 func suggestForConsole(key string) string {

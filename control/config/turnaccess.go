@@ -69,6 +69,12 @@ func (t TURN) Warnings() []Problem {
 		for _, p := range t.checkPeerLists(r.AllowPeers, r.DenyPeers) {
 			out = append(out, Problem{Key: "turn.realms", What: fmt.Sprintf("%s: %s: %s", r.Name, p.Key, p.What)})
 		}
+		for _, who := range r.Serves {
+			if _, err := netip.ParseAddr(who); err != nil && !strings.Contains(who, "://") && strings.ContainsAny(who, ":/[*") {
+				out = append(out, Problem{Key: "turn.realms", What: fmt.Sprintf(
+					"%s: serves: %q matches no local address and no TLS server name; write one without a port, prefix length or wildcard, or an origin with its scheme", r.Name, who)})
+			}
+		}
 	}
 	return out
 }
