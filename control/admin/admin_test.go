@@ -334,7 +334,7 @@ func TestAPI(t *testing.T) {
 			`"created":"2030-01-01T12:00:00Z","expires":"2030-01-01T12:00:00Z","permissions":[],"channels":[],"relays":[],"overBandwidth":0,"noPermission":0}]}`},
 		{"DELETE", "/admin/v1/turn/allocations/a_1", "", 204, ""},
 		{"DELETE", "/admin/v1/turn/allocations/a_unreached", "", 200, `{"unreachable":["standby"]}`},
-		{"DELETE", "/admin/v1/turn/allocations/a_1", "", 404, `~/admin/v1/turn/allocations lists TURN allocations`},
+		{"DELETE", "/admin/v1/turn/allocations/a_1", "", 404, `~ctl turn list`},
 		{"GET", "/admin/v1/turn/allocations", "", 200, `~{"allocations":[{"id":"a_2"`},
 		{"GET", "/admin/v1/activity", "", 200, `{"activity":[]}`},
 		{"GET", "/admin/v1/activity?room=room-1&kind=meeting&since=2030-01-01T12:00:00Z&before=9-b-1&limit=7", "", 200, `{"activity":[` +

@@ -238,7 +238,7 @@ func (o operations) refusal(doing string, err error) error {
 		return described
 	}
 	if errors.Is(err, ErrNotFound) {
-		return problem.New(http.StatusNotFound, doing+": not found", "GET /admin/v1/conferences lists active meetings, and /admin/v1/turn/allocations lists TURN allocations")
+		return problem.New(http.StatusNotFound, doing+": not found", "`ctl conferences list` and GET /admin/v1/conferences list active meetings")
 	}
 	if errors.Is(err, ErrRefused) {
 		return problem.New(http.StatusConflict, doing+": "+err.Error(), "in a guarded room, ask a host, or create the room with `sotto ctl conferences open --unguarded`; otherwise check the [recording] section of the configuration, which enables recording and sets its directory and limits")

@@ -2,12 +2,14 @@ package admin
 
 import (
 	"context"
+	"errors"
 	"net/http"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/sotto-edge/sotto/control/adminaccess"
+	"github.com/sotto-edge/sotto/control/problem"
 )
 
 // Relay shows and ends what the node relays over TURN. Errors that wrap
@@ -115,6 +117,9 @@ func (o operations) listAllocations(ctx context.Context, _ *nothing) (*allocatio
 
 func (o operations) endAllocation(ctx context.Context, in *inAllocation) (*termination, error) {
 	unreachable, err := splitPartial(o.cfg.Relay.EndAllocation(ctx, in.ID))
+	if errors.Is(err, ErrNotFound) {
+		return nil, problem.New(http.StatusNotFound, "delete allocation "+in.ID+": not found", "`ctl turn list` and GET /admin/v1/turn/allocations list the allocations")
+	}
 	if err != nil {
 		return nil, o.refusal("delete allocation "+in.ID, err)
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/http"
 	"net/netip"
+	"strconv"
 
 	"github.com/danielgtaylor/huma/v2"
 
@@ -25,6 +26,10 @@ type RelayCluster interface {
 	CheckHold(local netip.Addr) error
 	CheckReadiness(local netip.Addr) error
 	CheckPreference(local netip.Addr) error
+	// Rank combines the three checks. The address belongs on the relay with the highest result.
+	Rank(local netip.Addr) int
+	// CountSecretUses counts the allocations of all relays, and returns the relays that did not answer.
+	CountSecretUses(ctx context.Context) (counts map[SecretID]int, unreached []string)
 }
 
 // RelayRedundancy says whether calls would survive the loss of a relay.
@@ -47,6 +52,7 @@ type RelayAddress struct {
 	Address  string   `json:"address" example:"203.0.113.10"`
 	Holder   string   `json:"holder,omitempty" doc:"Relay that has the address. Absent if no reachable one does."`
 	Standbys []string `json:"standbys" nullable:"false" doc:"Relays that are ready to take its calls over."`
+	Draining []string `json:"draining,omitempty" nullable:"false" doc:"Draining relays that would take its calls over if no standby is ready."`
 	Movable  int      `json:"movable" doc:"Allocations that move with the address."`
 	Pinned   int      `json:"pinned" doc:"Allocations that end if the address moves, such as those over TCP, TLS and DTLS."`
 }
@@ -131,7 +137,8 @@ func (o operations) removeRelay(ctx context.Context, in *inRelay) (_ *removedRel
 }
 
 // serveAddressProbe answers GET /readyz?hold=ADDRESS, ?ready=ADDRESS and ?prefer=ADDRESS for keepalived, and
-// reports whether the request was one of those. Faults do not count, because moving an address cures none.
+// ?rank=ADDRESS for other automation. It reports whether the request was one of those. Faults do not count,
+// because moving an address cures none.
 func serveAddressProbe(w http.ResponseWriter, r *http.Request, cluster RelayCluster) bool {
 	var check func(netip.Addr) error
 	var local string
@@ -144,11 +151,15 @@ func serveAddressProbe(w http.ResponseWriter, r *http.Request, cluster RelayClus
 		check, local = cluster.CheckReadiness, query.Get("ready")
 	case query.Has("prefer"):
 		check, local = cluster.CheckPreference, query.Get("prefer")
+	case query.Has("rank"):
+		local = query.Get("rank")
 	default:
 		return false
 	}
 	if addr, err := netip.ParseAddr(local); err != nil {
 		text(w, http.StatusBadRequest, "want the local side of a floating address")
+	} else if check == nil {
+		text(w, http.StatusOK, strconv.Itoa(cluster.Rank(addr.Unmap())))
 	} else if err := check(addr.Unmap()); err != nil {
 		text(w, http.StatusServiceUnavailable, err.Error())
 	} else {

@@ -39,6 +39,9 @@ type RelaySecret struct {
 	LastUsed    time.Time `json:"lastUsed,omitzero" doc:"Last request that the secret authenticated at this node. Absent if there was none since the process started."`
 }
 
+// SecretID identifies a shared secret on every server.
+type SecretID struct{ Realm, Fingerprint string }
+
 type (
 	oneRelayDrain struct{ Body RelayDrain }
 
@@ -79,21 +82,31 @@ func (o operations) drainRelay(on *bool) (*oneRelayDrain, error) {
 }
 
 func (o operations) listRelaySecrets(ctx context.Context, _ *nothing) (*relaySecretList, error) {
-	allocations, err := o.cfg.Relay.Allocations(ctx)
-	out := &relaySecretList{}
-	if out.Body.Unreachable, err = splitPartial(err); err != nil {
+	counts, unreachable, err := o.countSecretUses(ctx)
+	if err != nil {
 		return nil, o.refusal("list shared secrets", err)
 	}
-	counts := map[[2]string]int{}
-	for _, a := range allocations {
-		counts[[2]string{a.Realm, a.SecretFingerprint}]++
-	}
-	out.Body.Secrets = []RelaySecret{}
+	out := &relaySecretList{}
+	out.Body.Secrets, out.Body.Unreachable = []RelaySecret{}, unreachable
 	if o.cfg.LocalRelay != nil {
 		for _, s := range o.cfg.LocalRelay.ListSecrets() {
-			s.Allocations = counts[[2]string{s.Realm, s.Fingerprint}]
+			s.Allocations = counts[SecretID{s.Realm, s.Fingerprint}]
 			out.Body.Secrets = append(out.Body.Secrets, s)
 		}
 	}
 	return out, nil
+}
+
+func (o operations) countSecretUses(ctx context.Context) (counts map[SecretID]int, unreachable []string, err error) {
+	if o.cfg.RelayCluster != nil {
+		counts, unreachable = o.cfg.RelayCluster.CountSecretUses(ctx)
+		return counts, unreachable, nil
+	}
+	allocations, err := o.cfg.Relay.Allocations(ctx)
+	counts = map[SecretID]int{}
+	for _, a := range allocations {
+		counts[SecretID{a.Realm, a.SecretFingerprint}]++
+	}
+	unreachable, err = splitPartial(err)
+	return counts, unreachable, err
 }

@@ -79,6 +79,23 @@ func (s *Server) ListSecrets() (all []admin.RelaySecret) {
 	return all
 }
 
+// ListSecretUses returns the secret of each allocation by its ID, also of those that a started server only
+// holds as records.
+func (s *Server) ListSecretUses() map[string]admin.SecretID {
+	uses, now := map[string]admin.SecretID{}, time.Now()
+	for _, r := range s.GetRecords().ListHeld() { // first, so that a replay meanwhile hides none
+		if r.Expires.After(now) && auth.Fingerprint(r.Credential).IsSharedSecret() {
+			uses[r.ID] = admin.SecretID{Realm: r.Realm, Fingerprint: r.Credential}
+		}
+	}
+	for _, a := range s.server.Load().Allocations() {
+		if a.Credential.IsSharedSecret() {
+			uses[a.ID] = admin.SecretID{Realm: a.Realm, Fingerprint: string(a.Credential)}
+		}
+	}
+	return uses
+}
+
 // IssueMediaOnly returns a participant's time-limited credentials, which reach only media ports.
 func (s *Server) IssueMediaOnly(user string, expires time.Time) (auth.Credentials, error) {
 	return s.authority.IssueMediaOnly(user, expires)

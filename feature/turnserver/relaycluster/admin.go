@@ -3,6 +3,7 @@ package relaycluster
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net/netip"
 	"slices"
 	"strings"
@@ -65,7 +66,7 @@ const Subject = "standby"
 
 // CheckHold implements admin.RelayCluster. A removed relay keeps the addresses that it has, and takes no other.
 func (c *Cluster) CheckHold(local netip.Addr) error {
-	if c.isRemoved() && !slices.Contains(hostaddr.ListLocal(c.cfg.Relay.Describe().Floating), local) {
+	if c.isRemoved() && !c.hasAddress(local) {
 		return gossip.ErrRemoved
 	}
 	return c.replicator.CheckHold(local)
@@ -84,7 +85,41 @@ func (c *Cluster) CheckPreference(local netip.Addr) error {
 	if c.isRemoved() {
 		return gossip.ErrRemoved
 	}
+	settings := c.cfg.Settings.TURN
+	if settings.FloatingAddress == "" || !settings.ListFloating()[0].HasLocal(local) {
+		return fmt.Errorf("%s is not this relay's turn.floating_address", local)
+	}
 	return c.replicator.CheckPreference(local)
+}
+
+// The results of Rank, which the manual lists.
+const (
+	rankRefusing = iota
+	rankLastResort
+	rankReady
+	rankHolding
+	rankFailingBack
+)
+
+// Rank implements admin.RelayCluster. Only a failback outranks a holder that may keep the address, so a
+// partition between the relays moves nothing.
+func (c *Cluster) Rank(local netip.Addr) int {
+	holdErr, readinessErr := c.CheckHold(local), c.CheckReadiness(local) // both keep state, and need every call
+	switch {
+	case holdErr != nil:
+		return rankRefusing
+	case c.hasAddress(local):
+		return rankHolding
+	case c.CheckPreference(local) == nil:
+		return rankFailingBack
+	case readinessErr == nil:
+		return rankReady
+	}
+	return rankLastResort
+}
+
+func (c *Cluster) hasAddress(local netip.Addr) bool {
+	return slices.Contains(hostaddr.ListLocal(c.cfg.Relay.Describe().Floating), local)
 }
 
 // IssueToken implements admin.RelayCluster.

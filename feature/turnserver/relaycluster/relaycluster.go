@@ -123,6 +123,7 @@ func (c *Cluster) serve(n *membership.Node) error {
 	c.isOpen = true
 	sessions := n.Links.Listen(recordsProtocol)
 	n.Links.Handle("GET "+certificatePath, http.HandlerFunc(c.serveCertificate))
+	n.Links.Handle("GET "+secretUsesPath, http.HandlerFunc(c.serveSecretUses))
 	n.Serve(c.group, func(err error) {
 		c.failure.Store(&err)
 		_ = n.Links.Close() // ends the sessions

@@ -71,12 +71,17 @@ func (p *plan) canReload() bool {
 		return false
 	}
 	if p.isMember {
-		// The age of the file cannot tell what the relay runs with, because an earlier join may have reloaded it.
 		running, _ := dirlock.ReadInstance(dataDir)
-		return running.Settings == config.DigestRestartKeys(p.relay.Static) &&
-			len(config.NeedsRestart(p.readPrevious().WithReloaded(p.relay.Static), p.relay.Static)) == 0
+		return p.changesOnlyReloadedKeys(running)
 	}
 	return bytes.Equal(p.previous, p.file.Bytes()) && !dirlock.IsEditedSinceStart(dataDir, systemd.RelayConfigFile)
+}
+
+// changesOnlyReloadedKeys compares the plan with a running relay. The age of the file cannot tell what that
+// runs with, because an earlier join may have reloaded it.
+func (p *plan) changesOnlyReloadedKeys(running dirlock.Instance) bool {
+	return running.Settings == config.DigestRestartKeys(p.relay.Static) &&
+		len(config.NeedsRestart(p.readPrevious().WithReloaded(p.relay.Static), p.relay.Static)) == 0
 }
 
 func (p *plan) rollBack(ctx context.Context, links tlscert.Files) error {

@@ -13,6 +13,7 @@ import (
 	"syscall"
 
 	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/control/dirlock"
 	"github.com/sotto-edge/sotto/control/edition"
 	"github.com/sotto-edge/sotto/feature/cluster/join"
 	"github.com/sotto-edge/sotto/feature/cluster/keepalived"
@@ -20,6 +21,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/format/tomledit"
 	"github.com/sotto-edge/sotto/internal/net/hostaddr"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/system/dirowner"
 	"github.com/sotto-edge/sotto/internal/system/systemd"
 )
@@ -76,7 +78,14 @@ func JoinUnpackaged(ctx context.Context, cfg Config, in Invitation, file, dir st
 	if err != nil {
 		return err
 	}
-	p.report("Relay", "start or restart it with `sotto-turn serve --admin --config %s`", file)
+	switch running, isRunning := dirlock.ReadInstance(dir); {
+	case !isRunning:
+		p.report("Relay", "start it with `sotto-turn serve --admin --config %s`, or restart it if it is running", file)
+	case p.isMember && !dirlock.IsEditedSinceStart(dir, datadir.Seed(dir)) && p.changesOnlyReloadedKeys(running):
+		p.report("Relay", "reload it with `kill -HUP %d`, which keeps its calls", running.PID)
+	default:
+		p.report("Relay", "restart it with `sotto-turn serve --admin --config %s`", file)
+	}
 	p.report("Firewall", "open %s\n%s", describePorts(p.relay), p.describeClusterPorts())
 	return nil
 }

@@ -57,20 +57,21 @@ func (r *Replicator) Assess() admin.RelayRedundancy {
 	fixed := self.Allocations
 	for _, own := range self.Addresses {
 		address, problems := r.assessAddress(own, self, connected)
+		isCovered := len(address.Standbys)+len(address.Draining) > 0
 		switch {
-		case len(problems) > 0 || len(address.Standbys) > 0 || len(connected) < len(members):
+		case len(problems) > 0 || isCovered || len(connected) < len(members):
 		case self.Draining && !own.Held:
 			problems = append(problems, newProblem(NoStandby, "see the status on "+address.Holder, "this relay is draining, and so is no standby for %s", own.Floating))
 		default:
 			problems = append(problems, newProblem(NoStandby, "on another machine, run `ssh THIS-RELAY sotto-turn setup invite | sotto-turn setup join`", "%s has no standby", own.Floating))
 		}
 		add(problems...)
-		out.Addresses, out.Survives = append(out.Addresses, address), out.Survives && len(address.Standbys) > 0
+		out.Addresses, out.Survives = append(out.Addresses, address), out.Survives && isCovered
 		fixed -= own.Movable + own.Pinned
 	}
 	if fixed > 0 {
 		out.Survives = false
-		add(newProblem(FixedAddress, "point the DNS name and the clients' URLs at the floating address", "%d allocations are at this machine's own address, which cannot move", fixed))
+		add(newProblem(FixedAddress, "point the DNS name and the clients' URLs at the floating address", "this machine's own address, which cannot move, has %s", formatAllocations(fixed)))
 	}
 	return out
 }
@@ -112,7 +113,7 @@ func (r *Replicator) assessAddress(own Address, self Profile, connected []peerSt
 		}
 	}
 	if !hasUnready {
-		out.Standbys = append(out.Standbys, draining...)
+		out.Draining = draining
 	}
 	if out.Holder == "" {
 		problems = append(problems, newProblem(AddressUnheld, "see `journalctl -u sotto-turn-keepalived`, or have the cloud assign the address", "no reachable relay has %s", own.Floating))
@@ -128,4 +129,11 @@ func (r *Replicator) hasUnreachableSharer(connected []peerState) bool {
 	return slices.ContainsFunc(members, func(name string) bool {
 		return !r.unrelated[name] && !slices.ContainsFunc(connected, func(p peerState) bool { return p.name == name })
 	})
+}
+
+func formatAllocations(count int) string {
+	if count == 1 {
+		return "1 allocation"
+	}
+	return fmt.Sprint(count, " allocations")
 }

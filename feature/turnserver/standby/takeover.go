@@ -88,7 +88,7 @@ func (t takeover) checkFailback() error {
 		}
 	}
 	if t.address.Pinned > 0 && !isOutdated {
-		return fmt.Errorf("%s has %d allocations that cannot move", t.holderName, t.address.Pinned)
+		return fmt.Errorf("%s has %s that cannot move", t.holderName, formatAllocations(t.address.Pinned))
 	}
 	return nil
 }

@@ -30,7 +30,13 @@ func (turnSecrets) Run(c *ctl.Client) error {
 			if !s.LastUsed.IsZero() {
 				lastUsed = s.LastUsed.Local().Format(time.DateTime)
 			}
-			fmt.Fprintf(w, "%s\t%d\t%s\t%d\t%s\n", s.Realm, s.Position, s.Fingerprint, s.Allocations, lastUsed)
+			count := fmt.Sprint(s.Allocations)
+			if len(out.Unreachable) > 0 && s.Allocations == 0 {
+				count = "unknown"
+			} else if len(out.Unreachable) > 0 {
+				count += " or more"
+			}
+			fmt.Fprintf(w, "%s\t%d\t%s\t%s\t%s\n", s.Realm, s.Position, s.Fingerprint, count, lastUsed)
 		}
 	})
 }

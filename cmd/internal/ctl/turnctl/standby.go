@@ -32,6 +32,11 @@ func (turnStatus) Run(c *ctl.Client) error {
 		for _, a := range status.Addresses {
 			fmt.Fprintf(w, "%s\t%s\t%s\t%d\t%d\n", a.Address, cmp.Or(a.Holder, "-"), cmp.Or(strings.Join(a.Standbys, ", "), "-"), a.Movable, a.Pinned)
 		}
+		for _, a := range status.Addresses {
+			for _, name := range a.Draining {
+				fmt.Fprintf(w, "%s is draining, and takes %s only if no standby is ready.\n", name, a.Address)
+			}
+		}
 		if len(status.Relays) > 0 {
 			fmt.Fprintln(w, "\nRELAY\tSTATE")
 		}

@@ -80,7 +80,7 @@ func (v turnGet) Run(c *ctl.Client) error {
 		}
 	})
 	if err == nil && !found && !c.JSON {
-		return fmt.Errorf("ctl: allocation %s not found", v.ID)
+		return fmt.Errorf("ctl: allocation %s not found; `ctl turn list` lists the allocations", v.ID)
 	}
 	return err
 }
