@@ -63,7 +63,7 @@ func Migrate(ctx context.Context, dir string, core Destination, services supervi
 		}
 	}
 	if !slices.ContainsFunc(all, func(m migration) bool { return m.url != "" }) {
-		return errors.New("migrate: no destination: set store.database and the database of each service, and pass the file with -config")
+		return errors.New("migrate: no destination: set store.database and the database of each service, and pass the file with --config")
 	}
 	if datadir.Detect(dir) != datadir.KindCore {
 		return fmt.Errorf("migrate: %s is not the data directory of an appliance", dir)

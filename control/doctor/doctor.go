@@ -190,16 +190,16 @@ func dataFolder(cfg Config) Line {
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		if err := cfg.Machine.Files().Creatable(dir); err != nil {
-			return Line{Status: Fail, Found: dir + " cannot be created: " + err.Error(), Do: "create it, or choose another with -data or server.data_dir"}
+			return Line{Status: Fail, Found: dir + " cannot be created: " + err.Error(), Do: "create it, or choose another with --data or server.data_dir"}
 		}
 		return Line{Status: OK, Found: dir + ", will be created at the first start"}
 	case err != nil:
-		return Line{Status: Fail, Found: err.Error(), Do: "choose another directory with -data or server.data_dir"}
+		return Line{Status: Fail, Found: err.Error(), Do: "choose another directory with --data or server.data_dir"}
 	case !mode.IsDir():
-		return Line{Status: Fail, Found: dir + " is not a directory", Do: "choose another with -data or server.data_dir"}
+		return Line{Status: Fail, Found: dir + " is not a directory", Do: "choose another with --data or server.data_dir"}
 	}
 	if err := cfg.Machine.Files().Creatable(dir); err != nil {
-		return Line{Status: Fail, Found: dir + " is not writable: " + err.Error(), Do: "run as its owner, or choose another with -data or server.data_dir"}
+		return Line{Status: Fail, Found: dir + " is not writable: " + err.Error(), Do: "run as its owner, or choose another with --data or server.data_dir"}
 	}
 	// Services with users of their own pass through it (mode 0711) and see nothing.
 	if mode.Perm()&0o066 != 0 {

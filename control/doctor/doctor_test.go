@@ -104,10 +104,10 @@ func TestExamine(t *testing.T) {
 		{
 			"data folder cannot be made",
 			func(m *healthy, _ *Config) { m.modeErr, m.createErr = fs.ErrNotExist, syscall.EACCES },
-			[]string{"fail data folder: cannot be created → -data"},
+			[]string{"fail data folder: cannot be created → --data"},
 		},
 		{"data folder of another", func(m *healthy, _ *Config) { m.createErr = syscall.EACCES }, []string{"fail data folder: is not writable → owner"}},
-		{"data folder is a file", func(m *healthy, _ *Config) { m.mode = 0o600 }, []string{"fail data folder: is not a directory → -data"}},
+		{"data folder is a file", func(m *healthy, _ *Config) { m.mode = 0o600 }, []string{"fail data folder: is not a directory → --data"}},
 		{"data folder open to others", func(m *healthy, _ *Config) { m.mode = fs.ModeDir | 0o755 }, []string{"warn data folder: mode 0755 → chmod go-rw"}},
 		{"data folder that services pass through", func(m *healthy, _ *Config) { m.mode = fs.ModeDir | 0o711 }, nil},
 		{

@@ -16,7 +16,7 @@ import (
 )
 
 // ErrEncrypted means that an export needs keys.
-var ErrEncrypted = errors.New("the recording is encrypted with your organization's keys: pass -service and -key-file to decrypt it")
+var ErrEncrypted = errors.New("the recording is encrypted with your organization's keys: pass --service and --key-file to decrypt it")
 
 // ExportVideo makes the video of the recording that the directory src is a part of, and ignores
 // x.Parts. If keys is not nil, it decrypts the parts that were recorded through the connector into a

@@ -117,7 +117,7 @@ func (f *follower) catchUp(ctx context.Context) error {
 	switch {
 	case previous.Version == 0:
 	case root.Keeper != previous.Keeper:
-		f.seal("the seal was replaced on another node; unseal with the new shares, or copy the new key file with `sotto kms join -force`")
+		f.seal("the seal was replaced on another node; unseal with the new shares, or copy the new key file with `sotto kms join --force`")
 	case root.Version != previous.Version: // erase the old root key here too
 		if _, err := cfg.Barrier.ResumeRoot(ctx, cfg.Store); !errors.Is(err, seal.ErrSealed) {
 			return err

@@ -54,11 +54,11 @@ var omissions = []struct {
 	{NotCarriedOver, "daemon pidfile proc-user proc-group", "set this in the service manager"},
 	{
 		NotCarriedOver, "cli cli-ip cli-port cli-password cli-max-output-sessions web-admin web-admin-ip web-admin-port web-admin-listen-on-workers",
-		"run `sotto turn -admin` and use `sotto ctl turn`",
+		"run `sotto turn --admin` and use `sotto ctl turn`",
 	},
 	{
 		NotCarriedOver, "prometheus prometheus-port prometheus-address prometheus-path prometheus-username-labels prometheus-tls prometheus-cert prometheus-key redis-statsdb",
-		"run `sotto turn -admin`, which serves /metrics on server.admin_listen",
+		"run `sotto turn --admin`, which serves /metrics on server.admin_listen",
 	},
 	{
 		NotCarriedOver, "userdb db psql-userdb sql-userdb mysql-userdb mongo-userdb redis-userdb secret-key-file",

@@ -48,7 +48,7 @@ func (c configCheck) Run(env Environment, preflight Preflight) error {
 	}
 	env.Edition.Restrict(report)
 	if !c.Offline {
-		// Without a home directory there is no default; serve is then given -data.
+		// Without a home directory there is no default; serve is then given --data.
 		dir, _ := config.ResolveDataDir(cmp.Or(c.Data, report.Config.Server.DataDir), env.Getenv, env.UID)
 		report = loadStored(env, report, dir)
 		preflight(context.Background(), report, dir)

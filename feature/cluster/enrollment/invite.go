@@ -43,7 +43,7 @@ func (in Instance) pathOf(name string) string {
 // openRegistered returns the database of a service that has registered.
 func (in Instance) openRegistered(ctx context.Context) (database, error) {
 	if !store.Remote(in.Database) {
-		return database{}, fmt.Errorf("%s needs PostgreSQL to run on several nodes: set %s.database and pass the file with -config, or pass -database; `sotto migrate` moves existing data", in.title(), in.Service)
+		return database{}, fmt.Errorf("%s needs PostgreSQL to run on several nodes: set %s.database and pass the file with --config, or pass -database; `sotto migrate` moves existing data", in.title(), in.Service)
 	}
 	if err := in.Service.CheckDirectory(in.Dir, "join"); err != nil {
 		return database{}, err

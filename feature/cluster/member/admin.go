@@ -167,7 +167,7 @@ func (a *Admin) RemoveNode(ctx context.Context, name string, force bool) (admin.
 	case n.ID == c.Identity.Name():
 		return admin.ClusterChange{}, refuseClusterChange(errors.New("a node cannot remove itself: run `sotto ctl cluster leave`"))
 	case n.Reachable() && !force:
-		return admin.ClusterChange{}, refuseClusterChange(fmt.Errorf("node %s is running: drain it and run `sotto ctl cluster leave` on it, or use -force, which stops it", name))
+		return admin.ClusterChange{}, refuseClusterChange(fmt.Errorf("node %s is running: drain it and run `sotto ctl cluster leave` on it, or use --force, which stops it", name))
 	}
 	unreached, err := c.Members.Remove(context.WithoutCancel(ctx), node.ID(name))
 	if errors.Is(err, gossip.ErrNoMember) {
@@ -205,7 +205,7 @@ func (a *Admin) becomeMember(force bool, setUp func(Setup) (admin.MembershipChan
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if n := a.countMeetings(); n > 0 && !force && a.Member == nil {
-		return change, refuseClusterChange(fmt.Errorf("the node must restart, which ends its %d meetings: retry when they are over, or use -force", n))
+		return change, refuseClusterChange(fmt.Errorf("the node must restart, which ends its %d meetings: retry when they are over, or use --force", n))
 	}
 	cfg, err := a.Reload()
 	if err == nil {
@@ -228,10 +228,10 @@ func (a *Admin) LeaveCluster(ctx context.Context, force bool) (change admin.Memb
 		return change, refuseClusterChange(errNotMember)
 	}
 	if n := a.countMeetings(); n > 0 && !force {
-		return change, refuseClusterChange(fmt.Errorf("node %s has %d meetings: run `sotto ctl node drain %[1]s` first, or use -force", c.Identity.Name(), n))
+		return change, refuseClusterChange(fmt.Errorf("node %s has %d meetings: run `sotto ctl node drain %[1]s` first, or use --force", c.Identity.Name(), n))
 	}
 	if m := a.Plane; m != nil && m.Cascade.EdgeEndpoints() > 0 && !force {
-		return change, refuseClusterChange(fmt.Errorf("node %s serves participants of cascaded meetings: run `sotto ctl node drain %[1]s` first, or use -force", c.Identity.Name()))
+		return change, refuseClusterChange(fmt.Errorf("node %s serves participants of cascaded meetings: run `sotto ctl node drain %[1]s` first, or use --force", c.Identity.Name()))
 	}
 	next := ErrLeft
 	if len(c.Members.List()) == 1 && !a.Settings.Cluster.WitnessOnly {

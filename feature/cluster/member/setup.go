@@ -196,7 +196,7 @@ func (m *Member) leave(ctx context.Context, force bool) (admin.MembershipChange,
 	if !m.Roster.Removed(m.Identity.KeyID()) {
 		if err := m.Members.Resign(ctx); err != nil && !force {
 			m.leaving.Store(false)
-			return change, fmt.Errorf("%w; -force leaves without telling them", err)
+			return change, fmt.Errorf("%w; --force leaves without telling them", err)
 		} else if err != nil {
 			change.Notes = append(change.Notes, fmt.Sprintf("No other node was told. Run `sotto ctl node remove %s` on one of them.", change.Node))
 		}

@@ -27,7 +27,7 @@ To make one video, install ffmpeg and run, with any of the directories:
 Files that end in .rtp are end-to-end encrypted, and the meeting server cannot read them. The
 organization's key service releases their key to an approved account:
 
-    sotto recording export DIRECTORY meeting.mp4 -service NAME -key-file FILE
+    sotto recording export DIRECTORY meeting.mp4 --service NAME --key-file FILE
 `
 
 // OpenDownload implements admin.RecordingLibrary.

@@ -85,9 +85,9 @@ func (k Kind) CheckDirectory(dir, verb string) error {
 	if found == KindUnknown || found == k {
 		return nil
 	}
-	hint := fmt.Sprintf("pass the data directory of %s with -data", k.Title())
+	hint := fmt.Sprintf("pass the data directory of %s with --data", k.Title())
 	if found == KindCore {
-		hint = fmt.Sprintf("use `%s -data %s`", k.command(verb), filepath.Join(dir, string(k)))
+		hint = fmt.Sprintf("use `%s --data %s`", k.command(verb), filepath.Join(dir, string(k)))
 	}
 	return fmt.Errorf("%s is the data directory of %s, not of %s: %s", dir, found.Title(), k.Title(), hint)
 }
