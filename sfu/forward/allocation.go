@@ -207,7 +207,7 @@ func (l *Leg) appendCandidates(now mono.Time) {
 				from, first = 0, false
 			}
 			for k := from; k < temporal; k++ {
-				rate := source.meter.upTo(uint8(s), uint8(k))
+				rate := l.addHeadroom(i, source.meter.upTo(uint8(s), uint8(k)))
 				if l.selection.view.Screen {
 					rate = source.meter.screenRate(uint8(s), uint8(k))
 				}

@@ -8,8 +8,8 @@ import (
 )
 
 // Simulcast layers are about a factor of three apart, so a slow link can be left two thirds empty. If a
-// camera has only one viewer, its publisher is therefore asked to limit the layers that do not fit that
-// viewer's link. The layers that fit stay as they are.
+// camera has only one viewer, its publisher is therefore asked to limit the layer that the viewer's tile
+// needs to what the viewer's link carries. The layers below it stay as they are.
 //
 // The limit is only advice. Layers are still chosen by their measured bitrates, so a sudden drop in
 // capacity still selects a lower layer at once, and a publisher that ignores the limit loses nothing.
@@ -18,16 +18,16 @@ const (
 	// for redundancy below redundancyFill, and for an estimate that is too high, as it often is behind a policer
 	// (TestLimitIsStable). The layer also still fits after two decreases of the estimate.
 	limitShare = 0.6
-	// minLimit is the least limit. A viewer with less gets the lowest layer, which is never limited.
+	// minLimit is the least limit. A viewer with less gets a lower layer.
 	minLimit = 100 * bwe.Kbps
 	// limitStep is the least ratio between one limit and the next.
 	limitStep = 1.15
 	// liftMargin is the multiple of the layer's unlimited bitrate that must be available to end the limit. It
 	// exceeds the margin of bwe.Allocate, so that the viewer keeps the layer.
 	liftMargin = 1.15
-	// middleLiftMargin replaces it below the highest useful layer. Such a layer is limited only if it is far
-	// from fitting, because an estimate that is a little low would shrink it (TestLimitKeepsMiddleLayer).
-	middleLiftMargin = 0.8
+	// limitedHeadroom multiplies the bitrate that a limited layer needs for an upgrade. A publisher lowers a layer
+	// only so far, and one that barely fits would be tried and dropped again and again (TestLimitOnMarginalLinks).
+	limitedHeadroom = 1.25
 
 	// limitPatience is how long the viewer must lack its layer before a limit begins. A stall is over sooner.
 	limitPatience = time.Second
@@ -51,11 +51,10 @@ type bitrateLimit struct {
 	viewer     *Leg // nil unless the track may follow it; see Track.setSoleViewer
 	useful     int  // the layer that the viewer's tile needs
 
-	unlimited  [MaxLayers]bwe.Bitrate // of each layer, when it last had no limit
-	changedAt  mono.Time
-	sufficedAt mono.Time   // when no lower layer than Layer last needed a limit
-	dueSince   mono.Time   // since when the limit should begin or rise; 0 if it should not
-	least      bwe.Bitrate // that was available since then
+	unlimited bwe.Bitrate // of the layer, when the limit began
+	changedAt mono.Time
+	dueSince  mono.Time   // since when the limit should begin or rise; 0 if it should not
+	least     bwe.Bitrate // that was available since then
 }
 
 // setSoleViewer sets the leg whose estimate the track may follow, and the layer that it needs. viewer is nil
@@ -87,8 +86,8 @@ func (t *Track) liftLimit(now mono.Time) bool {
 // predictUnlimitedRates returns the bitrates that the layer's meter would have without a limit.
 func (l *Layer) predictUnlimitedRates() [maxSpatial][maxTemporal]uint32 {
 	rates := l.meter.rate
-	if limit := &l.track.limit; limit.appliesTo(int(l.index)) {
-		rates[0][0] += uint32(max(limit.unlimited[l.index]-l.meter.total(), 0))
+	if limit := &l.track.limit; limit.Rate > 0 && int(l.index) == limit.Layer {
+		rates[0][0] += uint32(max(limit.unlimited-l.meter.total(), 0))
 	}
 	return rates
 }
@@ -127,7 +126,7 @@ func (p *Peer) limitPublishers(budget, used bwe.Bitrate, mayLimit bool, now mono
 			t.reportDemand()
 		}
 		if t.limit.Rate > 0 {
-			if n := used + followers*(liftMargin*t.limit.unlimited[t.limit.Layer]-own); need == 0 || n < need {
+			if n := used + followers*(t.limit.findLiftRate()-own); need == 0 || n < need {
 				need = n
 			}
 		}
@@ -135,15 +134,18 @@ func (p *Peer) limitPublishers(budget, used bwe.Bitrate, mayLimit bool, now mono
 	return need.Floor()
 }
 
-// needsLimit reports whether the leg's track follows it, and has a useful layer that is limited or above
-// the leg's target.
+// needsLimit reports whether the leg's track follows it, and its highest useful layer is limited or
+// is the next above the leg's target.
 func (l *Leg) needsLimit(now mono.Time) bool {
 	t := l.track
 	if t.limit.viewer != l {
 		return false
 	}
 	useful := t.findUsefulLayer(now)
-	return t.limit.appliesTo(useful) || useful >= l.findNextLayer()
+	if t.limit.Rate > 0 {
+		return useful == t.limit.Layer
+	}
+	return useful == l.findNextLayer()
 }
 
 // findNextLayer returns the layer above the leg's target, or above the lowest while the leg is paused.
@@ -158,56 +160,45 @@ func (t *Track) findUsefulLayer(now mono.Time) int {
 	return i
 }
 
-// findLayerToLimit returns the lowest useful layer, from the given one up, that needs a limit at the available
-// bitrate, or 0 if none does.
-func (t *Track) findLayerToLimit(from int, available bwe.Bitrate, now mono.Time) int {
-	for layer, top := from, t.findUsefulLayer(now); layer <= top; layer++ {
-		rate := t.limit.unlimited[layer]
-		if available < middleLiftMargin*rate || layer == top && available < liftMargin*rate {
-			return layer
-		}
+func (b *bitrateLimit) findLiftRate() bwe.Bitrate { return liftMargin * b.unlimited }
+
+// addHeadroom returns the bitrate with which a layer is offered to a leg that does not have it yet. It is
+// no more than without a limit, in case the publisher ignores that.
+func (l *Leg) addHeadroom(layer int, rate bwe.Bitrate) bwe.Bitrate {
+	if b := &l.track.limit; b.appliesTo(layer) && layer >= l.findNextLayer() {
+		return max(rate, min(limitedHeadroom*rate, b.unlimited).Floor())
 	}
-	return 0
+	return rate
 }
 
 // updateLimit takes the bitrate that is available to the track, and reports whether the limit has changed.
 func (t *Track) updateLimit(available bwe.Bitrate, now mono.Time) (changed bool) {
 	b := &t.limit
-	for i, l := range t.layers {
-		// The viewer's change of layer causes a key frame, which must not count as the layer's bitrate.
-		if rate := l.meter.total(); !b.appliesTo(i) && (b.Rate > 0 || b.dueSince == 0 || rate < b.unlimited[i]) {
-			b.unlimited[i] = rate
-		}
-	}
-	from := b.viewer.findNextLayer()
-	if b.Rate > 0 {
-		from = min(from, b.Layer)
-	}
-	layer := t.findLayerToLimit(from, available, now)
-	if layer == 0 || layer >= b.Layer {
-		b.sufficedAt = now
-	}
 	switch {
 	case b.Rate == 0:
-		if layer == 0 || limitShare*available < minLimit { // no limit would get the viewer a higher layer
+		layer := t.findUsefulLayer(now)
+		// The viewer's change of layer causes a key frame, which must not count as the layer's bitrate.
+		if rate := t.layers[layer].meter.total(); b.dueSince == 0 || rate < b.unlimited {
+			b.unlimited = rate
+		}
+		if available >= b.findLiftRate() { // something other than the link keeps the layer from the viewer
 			b.dueSince = 0
 		} else if b.waitFor(limitPatience, available, now) {
-			return b.set(layer, available, now)
+			b.Layer = layer
+			return b.set(available, now)
 		}
-	case now.Sub(b.sufficedAt) >= limitPatience:
-		return b.set(layer, available, now)
-	case layer == 0 || layer > b.Layer || computeLimit(available) > limitStep*b.Rate:
+	case available >= b.findLiftRate() || computeLimit(available) > limitStep*b.Rate:
 		if !b.waitFor(raisePatience, available, now) {
 			return false
 		}
-		if layer = t.findLayerToLimit(b.Layer, b.least, now); layer == 0 {
+		if b.least >= b.findLiftRate() {
 			return t.liftLimit(now)
 		}
-		return b.set(layer, b.least, now)
+		return b.set(b.least, now)
 	default:
 		b.dueSince = 0
 		if limitStep*computeLimit(available) < b.Rate && now.Sub(b.changedAt) >= lowerInterval {
-			return b.set(b.Layer, available, now)
+			return b.set(available, now)
 		}
 	}
 	return false
@@ -222,12 +213,11 @@ func (b *bitrateLimit) waitFor(patience time.Duration, available bwe.Bitrate, no
 	return now.Sub(b.dueSince) >= patience
 }
 
-// set fits a layer and those above it to the available bitrate, and reports whether that has changed the limit.
-func (b *bitrateLimit) set(layer int, available bwe.Bitrate, now mono.Time) bool {
-	before := b.LayerLimit
-	b.LayerLimit = LayerLimit{Rate: computeLimit(available), Layer: layer}
-	b.changedAt, b.sufficedAt, b.dueSince = now, now, 0
-	return b.LayerLimit != before
+// set fits the limit to the available bitrate, and reports whether that has changed it.
+func (b *bitrateLimit) set(available bwe.Bitrate, now mono.Time) bool {
+	before := b.Rate
+	b.Rate, b.changedAt, b.dueSince = computeLimit(available), now, 0
+	return b.Rate != before
 }
 
 func computeLimit(available bwe.Bitrate) bwe.Bitrate {

@@ -94,7 +94,7 @@ func TestLimitRaisesLayerOnSlowLinks(t *testing.T) {
 		"download":     {link: newBottleneck(5000, 200), download: true, gain: 0.3},
 		"800 kbit/s":   {link: slowLink, gain: 0.7},
 		"with loss":    {link: accesslink.Profile{Rates: []float64{800}, Buffer: 30_000, Loss: 0.05}, gain: 0.5},
-		"350 kbit/s":   {link: newBottleneck(350, 300), gain: 0.5},
+		"350 kbit/s":   {link: newBottleneck(350, 300), gain: -0.01},
 		"150 kbit/s":   {link: newBottleneck(150, 300), gain: -0.01},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -125,17 +125,17 @@ func TestLimitRaisesLayerOnSlowLinks(t *testing.T) {
 	}
 }
 
-// The middle layer just fits these links, and the top layer does not even with a limit. Each link is first
+// The middle layer just fits these links, and the limited top layer barely does, if at all. Each link is first
 // faster or slower, and each figure is the mean of the seeds. The viewer changes layers by chance, which moves
 // a figure by a tenth, whereas a limited middle layer loses a third.
-func TestLimitKeepsMiddleLayer(t *testing.T) {
+func TestLimitOnMarginalLinks(t *testing.T) {
 	for _, c := range []struct {
 		lines  float64
 		layers []int
 		links  []float64
-	}{{540, cameraLayers, []float64{500, 550, 600}}, {720, []int{130e3, 500e3, 1700e3}, []float64{700, 750, 850}}} {
+	}{{540, cameraLayers, []float64{550, 500, 600}}, {720, []int{130e3, 500e3, 1700e3}, []float64{850, 750, 950}}} {
 		const seeds = 8
-		measureHeight := func(rate float64, follows bool) (height float64) {
+		measureHeight := func(rate float64, follows bool) (height, switches float64) {
 			for seed := range uint64(seeds) {
 				n := newNetwork(t, seed, 25*ms)
 				add := n.addCameraWith
@@ -148,7 +148,10 @@ func TestLimitKeepsMiddleLayer(t *testing.T) {
 				n.setLink(newBottleneck(rate, 300))
 				n.play(10 * sec)
 				n.measure(20 * sec)
-				for _, f := range e.decoder.shown {
+				for i, f := range e.decoder.shown {
+					if f.layer != e.decoder.shown[max(i-1, 0)].layer {
+						switches += 1.0 / seeds
+					}
 					shown := c.lines / float64(int(4)>>f.layer)
 					if follows && e.findShare(c.layers, f.layer, f.captured) < smallShare {
 						shown /= 1.5
@@ -156,12 +159,14 @@ func TestLimitKeepsMiddleLayer(t *testing.T) {
 					height += shown / float64(len(e.decoder.shown)) / seeds
 				}
 			}
-			return height
+			return height, switches
 		}
 		for _, rate := range c.links[:max(limitRuns[int64](3), 1)] {
-			unlimited, limited := measureHeight(rate, false), measureHeight(rate, true)
-			if t.Logf("%vp at %v kbit/s: %.0f lines with a limit, %.0f without", c.lines, rate, limited, unlimited); limited < 0.85*unlimited {
-				t.Error("the limit lowers the height")
+			unlimited, switchesBefore := measureHeight(rate, false)
+			limited, switches := measureHeight(rate, true)
+			t.Logf("%vp at %v kbit/s: %.0f to %.0f lines, %.1f to %.1f changes of layer", c.lines, rate, unlimited, limited, switchesBefore, switches)
+			if limited < 0.85*unlimited || switches > switchesBefore+3 {
+				t.Error("the limit makes the picture smaller or less steady")
 			}
 		}
 	}
