@@ -19,7 +19,3 @@ func (x *clientIndex) set(k fiveTuple, a *allocation) {
 		x.allocations.Store(k, a)
 	}
 }
-
-func (x *clientIndex) list(yield func(fiveTuple, *allocation) bool) {
-	x.allocations.Range(func(k, a any) bool { return yield(k.(fiveTuple), a.(*allocation)) })
-}

@@ -82,7 +82,7 @@ func TestTableDecidesExpiry(t *testing.T) {
 			expect(0, execute(methodRefresh, maxLifetime, request{}))
 			expectAfter(maxLifetime-1, 0, 0)
 		}
-		time.Sleep(1)
+		time.Sleep(time.Nanosecond)
 		if synctest.Wait(); s.HasAllocations() {
 			t.Fatal("the allocation outlives its lifetime")
 		}
