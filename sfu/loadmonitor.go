@@ -21,6 +21,7 @@ type loadMonitor struct {
 	governors []governor      // by shard
 	last      []shardCounters // by shard
 	shared    sharedResources
+	mayShed   bool
 	sheds     bool // some endpoint may have its video reduced
 	balancer  balancer
 }
@@ -35,11 +36,11 @@ type shardCounters struct {
 	packetsAt mono.Time // packets and behind are not read while the node is quiet
 }
 
-// StartLoadShedding turns on overload protection: the node moves sessions off a busy shard, reduces
-// video, and reports its stage in Load. Call it at most once, before Close.
-func (n *Node) StartLoadShedding() {
+// StartLoadMonitor makes the node move sessions between its shards. With shedLoad, an overloaded node
+// also reduces video, and reports its stage in Load. Call it at most once, before Close.
+func (n *Node) StartLoadMonitor(shedLoad bool) {
 	shared := newSharedResources(n.cfg.UplinkRate, newGovernor(n, allShards))
-	n.assessor.Go((&loadMonitor{node: n, shared: shared}).run)
+	n.assessor.Go((&loadMonitor{node: n, shared: shared, mayShed: shedLoad}).run)
 }
 
 // run samples until the node closes.
@@ -56,8 +57,13 @@ func (m *loadMonitor) run() {
 		case <-time.After(wait):
 		}
 		samples := m.sampleShards()
-		m.shared.govern(n, samples, before.Sessions+before.StandbySessions == 0)
-		m.governShards(samples)
+		for i, sample := range samples {
+			m.governors[i].addSample(sample)
+		}
+		if m.mayShed {
+			m.shared.govern(n, samples, before.Sessions+before.StandbySessions == 0)
+			m.governShards(samples)
+		}
 		m.balancer.balanceShards(n, m.governors, n.now())
 		load := n.Load()
 		m.logChange(before, load)
@@ -103,9 +109,6 @@ func (m *loadMonitor) sampleShards() []loadSample {
 func (m *loadMonitor) governShards(samples []loadSample) {
 	n, shared := m.node, max(m.shared.process.reduction, m.shared.quota.reduction, m.shared.uplink.reduction)
 	levels, used := make([]int, len(samples)), 0.0
-	for i, sample := range samples {
-		m.governors[i].addSample(sample) // may take n.mu
-	}
 	n.mu.Lock()
 	for i, g := range m.governors {
 		n.loads[i].overload, n.loads[i].videoReduction = g.stage, max(g.reduction, shared)

@@ -116,7 +116,7 @@ type Config struct {
 	ReceiveBuffer, SendBuffer int
 	// NoGSO and NoGRO turn segmentation offload off.
 	NoGSO, NoGRO bool
-	// UplinkRate is what the node can send, in bit/s; 0: the rate of its network device. See StartLoadShedding.
+	// UplinkRate is what the node can send, in bit/s; 0: the rate of its network device. See StartLoadMonitor.
 	UplinkRate int64
 
 	// PollInterval makes the shards poll at a fixed interval under any load, for tests.

@@ -157,7 +157,7 @@ type Load struct {
 	// StandbyConferences and StandbySessions count what it stands by for, with or without keys.
 	StandbyConferences, StandbySessions int
 	// Overload is the stage of the scarcest resource, which Budget describes. VideoReduction is that of the most
-	// overloaded shard, from 0 to 40 (audio only). They need StartLoadShedding.
+	// overloaded shard, from 0 to 40 (audio only). They need load shedding; see StartLoadMonitor.
 	Overload       Overload
 	VideoReduction int
 	Budget         Budget

@@ -67,9 +67,7 @@ func openMedia(cfg Config, service *signaling.Service, observer sfu.Observer, re
 		cfg.Log.Warn("UDP buffers are smaller than configured; raise net.core.rmem_max and net.core.wmem_max, and restart",
 			"receive", granted.ReceiveBuffer, "send", granted.SendBuffer, "receive_buffer", node.ReceiveBuffer, "send_buffer", node.SendBuffer)
 	}
-	if cfg.Settings.Media.ShedLoad {
-		m.Node.StartLoadShedding()
-	}
+	m.Node.StartLoadMonitor(cfg.Settings.Media.ShedLoad)
 	sfu.FollowPublicAddresses(m.Node, cfg.Public.ListForMedia)
 	m.steering.expose(m.metrics)
 	m.fanOut.report(cfg.Edition, cfg.Log, m.metrics)

@@ -12,10 +12,10 @@ import (
 )
 
 // Eight waiting hosts fill one shard's expected sessions, so the ninth meeting starts on the other.
-// All turn out to be calls of two.
+// All turn out to be calls of two. Moving them is no load shedding, and so does not depend on that setting.
 func TestSmallMeetingsThatStartTogetherEndOnOneShard(t *testing.T) {
 	suite.Require(t, suite.Media)
-	a := appliancelab.Start(t, lab.Config{TOML: "media = {shards = 2}"})
+	a := appliancelab.Start(t, lab.Config{TOML: "media = {shards = 2, shed_load = false}"})
 	n := &limitedNode{Node: a.Node, t: t, url: a.URL}
 	countSessions := func(shard string) float64 {
 		return n.readMetric(`sotto_sfu_shards_sessions{shard="` + shard + `"}`)
