@@ -11,6 +11,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/sotto-edge/sotto/internal/net/ratelimit"
+	"github.com/sotto-edge/sotto/internal/telemetry/logqueue"
 	"github.com/sotto-edge/sotto/turn/internal/pionturn"
 	"github.com/sotto-edge/sotto/turn/records"
 )
@@ -30,7 +31,7 @@ type Server struct {
 	rules    atomic.Pointer[Rules]
 	draining atomic.Bool
 
-	logQueue   *logQueue
+	flushLog   func()
 	smallUsage *rate.Limiter // of the lines of allocations that relayed little
 	refusals   refusalLog
 	counters   counters
@@ -69,10 +70,10 @@ func New(cfg Config) (*Server, error) {
 		_ = closeAll(cfg.Sockets, cfg.Listeners)
 		return nil, err
 	}
-	queue := new(logQueue)
-	cfg.Log = slog.New(queuingHandler{cfg.Log.Handler(), queue})
+	var flushLog func()
+	cfg.Log, flushLog = logqueue.Ensure(cfg.Log)
 	s := &Server{
-		cfg: cfg, log: cfg.Log, logQueue: queue, smallUsage: rate.NewLimiter(smallUsageRate, smallUsageBurst), pion: engine, table: newTable(),
+		cfg: cfg, log: cfg.Log, flushLog: flushLog, smallUsage: rate.NewLimiter(smallUsageRate, smallUsageBurst), pion: engine, table: newTable(),
 		network:      newNetwork(Addresses{Relay4: cfg.Relay4, Relay6: cfg.Relay6, Public4: cfg.Public4, Public6: cfg.Public6}),
 		refusals:     refusalLog{log: cfg.Log, limits: map[string]*refusalLimit{}},
 		reservations: map[string]*reservation{},
@@ -154,7 +155,7 @@ func (s *Server) Close() error {
 		s.flows.close()
 		s.running.Wait()
 		s.err = errors.Join(s.err, s.pion.Close())
-		s.logQueue.flush()
+		s.flushLog()
 	})
 	return s.err
 }

@@ -1,6 +1,10 @@
 package turn
 
-import "sync/atomic"
+import (
+	"sync/atomic"
+
+	"github.com/sotto-edge/sotto/internal/telemetry/logqueue"
+)
 
 // counters are counted by whoever is at work.
 type counters struct {
@@ -120,7 +124,7 @@ func (s *Server) Stats() Stats {
 		OffloadedUp: traffic(&s.relayed.offloadedUp), OffloadedDown: traffic(&s.relayed.offloadedDown),
 		Allocations: AllocationStats{Created: c.created.Load(), Deleted: c.deleted.Load(), Ended: c.ended.Load(), Moved: c.moved.Load()},
 		Fallbacks:   FallbackStats{Full: c.full.Load(), NotTaken: c.notTaken.Load(), Lost: c.lost.Load(), GuardErrors: c.unguarded.Load()},
-		Log:         LogStats{UsageOmitted: c.usageOmitted.Load(), Lost: s.logQueue.lost.Load()},
+		Log:         LogStats{UsageOmitted: c.usageOmitted.Load(), Lost: logqueue.CountLost(s.log)},
 		Requests: RequestStats{
 			Bindings: c.bindings.Load(), ConnectionsBound: c.bound.Load(), QuotaRefused: c.quota.Load(), PeerForbidden: c.forbidden.Load(), SentAway: c.sentAway.Load(),
 			ConnectsRefused: c.connectsRefused.Load(),

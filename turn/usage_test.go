@@ -6,6 +6,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/sotto-edge/sotto/internal/telemetry/logqueue"
 )
 
 // stalledLog accepts no line until resume is closed.
@@ -63,7 +65,7 @@ func TestStalledLogStopsNothing(t *testing.T) {
 			t.Error("a request gets no response")
 		}
 		synctest.Wait()
-		for range maxQueuedLines {
+		for range logqueue.MaxLines {
 			s.log.Info("filler")
 		}
 		if n := s.Stats().Log.Lost; n != 1 {

@@ -2,6 +2,7 @@ package turnserver
 
 import (
 	"encoding/hex"
+	"log/slog"
 	"testing"
 	"time"
 
@@ -24,7 +25,7 @@ func TestCredentialsOfReleasedNodes(t *testing.T) {
 	var request stun.Message
 	must.Succeed(t, request.Parse(signed))
 	for _, alone := range []bool{false, true} {
-		s := must.Get(Open(Config{Settings: cfg, Seed: seed, Alone: alone}))(t)
+		s := must.Get(Open(Config{Settings: cfg, Seed: seed, Alone: alone, Log: slog.New(slog.DiscardHandler)}))(t)
 		must.Succeed(t, s.Reload(cfg.Static, func() error { return nil })) // a reload keeps the scope
 		var scopes []bool
 		for _, c := range must.Get(s.authority.Candidates(nil, issued.Username, auth.MD5, time.Now(), false))(t) {

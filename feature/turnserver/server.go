@@ -24,6 +24,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/net/budget"
 	"github.com/sotto-edge/sotto/internal/net/hostaddr"
 	"github.com/sotto-edge/sotto/internal/net/tcpmux"
+	"github.com/sotto-edge/sotto/internal/telemetry/logqueue"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 	"github.com/sotto-edge/sotto/turn"
 	"github.com/sotto-edge/sotto/turn/auth"
@@ -93,6 +94,7 @@ type Server struct {
 	dataDir   string
 	alone     bool
 	log       *slog.Logger
+	flushLog  func()
 	metrics   *obs.Metrics
 	health    *health.Monitor
 	authority *auth.Authority // of the default realm
@@ -114,7 +116,8 @@ type Server struct {
 
 // Open loads the credentials. It opens no port.
 func Open(cfg Config) (*Server, error) {
-	s := &Server{settings: cfg.Settings, edition: cfg.Edition, cfg: cfg.Settings.TURN, seed: cfg.Seed, dataDir: cfg.DataDir, alone: cfg.Alone, log: cfg.Log, metrics: cfg.Metrics, health: cfg.Health, public: cfg.Public, sockets: cfg.Sockets, budget: cfg.Budget}
+	s := &Server{settings: cfg.Settings, edition: cfg.Edition, cfg: cfg.Settings.TURN, seed: cfg.Seed, dataDir: cfg.DataDir, alone: cfg.Alone, metrics: cfg.Metrics, health: cfg.Health, public: cfg.Public, sockets: cfg.Sockets, budget: cfg.Budget}
+	s.log, s.flushLog = logqueue.Ensure(cfg.Log)
 	rules, err := s.buildRules(s.cfg)
 	s.current, s.rules, s.authority = cfg.Settings.Static, rules, rules.Auth
 	s.profile.Store(digestSettings(s.cfg, s.seed))
@@ -236,6 +239,7 @@ func (s *Server) Close() error {
 		if s.engine.filter != nil {
 			errs = append(errs, s.engine.filter.Close())
 		}
+		s.flushLog()
 	})
 	return errors.Join(errs...)
 }

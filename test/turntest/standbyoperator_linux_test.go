@@ -175,3 +175,27 @@ func TestAutomationFollowsTheRank(t *testing.T) {
 	p.active.Ctl("turn", "drain", "--cancel")
 	expect(p.active, 4, "after the drain")
 }
+
+func TestStalledLogDelaysNeitherTakeoverNorExit(t *testing.T) {
+	p := newSingle(t)
+	r := p.standby
+	p.active.TakeAddress(floatingIP)
+	r.Join(p.active.Invite())
+
+	path := filepath.Join(t.TempDir(), "pipe")
+	must.Succeed(t, syscall.Mkfifo(path, 0o600))
+	pipe := must.Get(os.OpenFile(path, os.O_RDWR, 0))(t)
+	defer pipe.Close()
+	must.Succeed(t, pipe.SetWriteDeadline(time.Now().Add(time.Second)))
+	if n, err := pipe.Write(make([]byte, 4<<20)); n == 0 || !errors.Is(err, os.ErrDeadlineExceeded) {
+		t.Fatalf("the pipe is not full after %d bytes: %v", n, err)
+	}
+	r.Process = lab.StartProcess(t, r.Namespace, exec.Command("sh", "-c", `exec "$0" serve --admin --config "$1" >"$2" 2>&1`, lab.Program(t, "sotto-turn"), r.File, path))
+	p.active.AwaitProblems()
+	c := p.startCall("udp", floating, "ann")
+	p.awaitSaved(p.active)
+	p.active.PowerOff()
+	r.TakeAddress(floatingIP)
+	c.awaitFlow()
+	must.Succeed(t, r.Process.Signal(syscall.SIGHUP), r.Process.Stop())
+}

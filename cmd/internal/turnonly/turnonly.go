@@ -52,9 +52,8 @@ type turnProcess struct {
 // serve serves TURN alone, whatever turn.enabled says, until the context ends or a component
 // fails. It opens the admin interface only if withAdmin is set, port 80 only for ACME, and the
 // cluster port only on a member.
-func serve(ctx context.Context, opts daemon.Options, withAdmin bool) (err error) {
-	p := &turnProcess{opts: opts}
-	p.log, p.logs = obs.NewLogger(opts.Stderr)
+func (p *turnProcess) serve(ctx context.Context, withAdmin bool) (err error) {
+	opts := p.opts
 	if err := p.logs.Set(opts.Config.Log.Format, opts.Config.Log.Level); err != nil {
 		return err
 	}
