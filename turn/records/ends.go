@@ -119,10 +119,11 @@ func (s *Store) Terminate(id string) {
 type AwaitStandbys func(ctx context.Context, position uint64) (unreached []string)
 
 // SetStandbyHook makes [Store.Confirm] wait for the standbys.
-func (s *Store) SetStandbyHook(await AwaitStandbys) {
-	s.shared.Store(true)
-	s.standbys.Store(&await)
-}
+func (s *Store) SetStandbyHook(await AwaitStandbys) { s.standbys.Store(&await) }
+
+// MarkShared says that other relays may have copies of the records from an earlier process. The store then
+// keeps each end until those copies have expired. [Store.Subscribe] and [Store.Merge] imply it.
+func (s *Store) MarkShared() { s.shared.Store(true) }
 
 // Confirm waits until the termination of an allocation is on the disk and at the standbys. It returns
 // at once if the allocation had no record. The error is that of [Store.Sync].

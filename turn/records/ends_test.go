@@ -2,7 +2,6 @@ package records
 
 import (
 	"bytes"
-	"context"
 	"os"
 	"strconv"
 	"testing"
@@ -18,7 +17,7 @@ func TestOnlyStandbysNeedReleases(t *testing.T) {
 			now := stampEncoding()
 			s := open(t, encode(now, &Record{ID: "loaded", State: Ended, KeepUntil: now.wall.Add(time.Hour)}))
 			if synctest.Wait(); standbys {
-				s.SetStandbyHook(func(context.Context, uint64) []string { return nil })
+				s.MarkShared()
 			}
 			s.Put(makeRecord("released", 1, now.wall))
 			time.Sleep(time.Second)

@@ -81,6 +81,7 @@ func Open(cfg Config) *Cluster {
 	if pki.Exists(c.dir) {
 		if n, err := membership.Load(c.dir); err != nil {
 			c.failure.Store(&err)
+			cfg.Relay.GetRecords().MarkShared() // the unreadable roster may name other relays
 		} else {
 			c.node.Store(n)
 			name = n.Identity.Name()

@@ -123,8 +123,9 @@ func New(cfg Config) *Replicator {
 	for _, peer := range cfg.ListPeers() {
 		r.awaitSnapshot(peer, time.Now().Add(snapshotWait))
 		r.lostAt[peer] = time.Now() // an earlier process may have had a session until now
+		cfg.Store.MarkShared()
 	}
-	cfg.Store.SetStandbyHook(r.awaitStandbys)
+	cfg.Store.SetStandbyHook(r.awaitStandbys) // also without peers, because one may join
 	return r
 }
 

@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"reflect"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -38,11 +39,11 @@ type relay struct {
 	received uint64
 }
 
-func newRelay(t *testing.T, name, peer string, addresses ...Address) *relay {
+func newRelay(t *testing.T, name, peers string, addresses ...Address) *relay {
 	r := &relay{store: records.Open(records.Config{Path: filepath.Join(t.TempDir(), "records")}), profile: Profile{Addresses: addresses, Limit: 10}}
 	t.Cleanup(r.store.Close)
 	r.Replicator = New(Config{
-		Name: name, Store: r.store, ListPeers: func() []string { return []string{peer} }, Log: slog.New(slog.DiscardHandler),
+		Name: name, Store: r.store, ListPeers: func() []string { return strings.Fields(peers) }, Log: slog.New(slog.DiscardHandler),
 		Describe: func() Profile {
 			r.mu.Lock()
 			defer r.mu.Unlock()
@@ -205,6 +206,22 @@ func TestTerminationNamesUnreachedRelays(t *testing.T) {
 			t.Errorf("after the session: %q, %q", unreached, active.listCodes())
 		}
 	})
+}
+
+func TestOnlyARelayWithPeersKeepsReleases(t *testing.T) {
+	for _, peers := range []string{"", "unreachable"} {
+		synctest.Test(t, func(t *testing.T) {
+			r := newRelay(t, "active", peers, Address{Floating: first, Held: true})
+			synctest.Wait()
+			record := r.put("released", first)
+			time.Sleep(time.Second)
+			r.store.Put(&records.Record{ID: record.ID, State: records.Ended})
+			time.Sleep(time.Until(record.KeepUntil) - time.Minute)
+			if isKept := r.store.Find(record.ID) != nil; isKept != (peers != "") {
+				t.Errorf("with the peers %q, the release is kept: %t", peers, isKept)
+			}
+		})
+	}
 }
 
 func TestDamagedRecordsKeepARelayFromCountingAsCaughtUp(t *testing.T) {
