@@ -190,7 +190,7 @@ func TestBatchFollowsClient(t *testing.T) {
 		t.Errorf("%+v", got)
 	}
 	for _, a := range s.Allocations() {
-		s.End(a.ID)
+		_ = s.End(a.ID)
 	}
 	if got := s.Stats(); got.Flows != 0 || got.OffloadedUp.Packets < 150 || got.OffloadedUp.Packets+got.Up.Packets != 160 || got.OffloadedDown.Packets+got.Down.Packets != 160 {
 		t.Errorf("%+v", got)

@@ -63,7 +63,7 @@ func TestPendingConnectBlocksNoListener(t *testing.T) {
 	if len(answered) > 0 {
 		t.Fatal("the Connect ended before the other clients were served")
 	}
-	s.End(id)
+	_ = s.End(id)
 	if answer := <-answered; answer == nil || codeOf(answer) != 447 {
 		t.Errorf("after the allocation ended: got %v, want 447", answer)
 	}

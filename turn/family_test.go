@@ -354,7 +354,7 @@ func TestEnd(t *testing.T) {
 			t.Fatalf("%s: %+v", tt.title, all)
 		}
 		for _, a := range all {
-			if !s.End(a.ID) || s.End(a.ID) {
+			if s.End(a.ID) != nil || s.End(a.ID) == nil {
 				t.Errorf("%s: %s has not ended once", tt.title, a.ID)
 			}
 			if again, err := net.Listen("tcp", a.Relayed.String()); a.TCP && err != nil {
@@ -368,10 +368,10 @@ func TestEnd(t *testing.T) {
 		}
 		c.allocate() // its client may make another
 		for _, a := range s.Allocations() {
-			s.End(a.ID)
+			_ = s.End(a.ID)
 		}
 	}
-	if got := s.Stats().Allocations; got.Ended != 11 || got.Deleted != got.Created || s.End("a_nothing") {
+	if got := s.Stats().Allocations; got.Ended != 11 || got.Deleted != got.Created || s.End("a_nothing") == nil {
 		t.Errorf("%+v", got)
 	}
 }

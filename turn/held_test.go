@@ -1,6 +1,7 @@
 package turn
 
 import (
+	"errors"
 	"log/slog"
 	"net/netip"
 	"strings"
@@ -53,6 +54,21 @@ func TestClientOfHeldRecordGetsNoError(t *testing.T) {
 				}
 			})
 		})
+	}
+}
+
+func TestStoppingServerRefusesATermination(t *testing.T) {
+	s := startSaving(t, "", false, nil)
+	s.expect(0, s.findClient(1, 1), methodAllocate, defaultLifetime, request{})
+	id := s.Allocations()[0].ID
+	if err := s.Close(); err != nil { // the store and the offloader are still open
+		t.Fatal(err)
+	}
+	if known, unknown := s.End(id), s.End("a_nothing"); !errors.Is(known, ErrStopping) || !errors.Is(unknown, ErrNoAllocation) {
+		t.Errorf("a saved allocation: %v; an unknown one: %v", known, unknown)
+	}
+	if err := s.restart(nil).End(id); err != nil {
+		t.Errorf("after the restart: %v", err)
 	}
 }
 

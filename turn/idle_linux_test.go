@@ -37,7 +37,7 @@ func TestIdleAllocationKeepsNoGoroutine(t *testing.T) {
 				return !strings.Contains(string(buffer[:runtime.Stack(buffer, true)]), "packetConnHandler")
 			})
 		}
-		s.End(s.Allocations()[0].ID)
+		_ = s.End(s.Allocations()[0].ID)
 		if _, code := c.ask(stun.MethodRefresh); code != 437 || len(s.Allocations()) > 0 {
 			t.Fatalf("round %d: Refresh after End: %d", round, code)
 		}

@@ -515,7 +515,7 @@ func TestLives(t *testing.T) {
 		}},
 		{"ended by the operator", nil, func(l *life) {
 			l.is("engine")
-			if !l.server.End(l.server.Allocations()[0].ID) {
+			if l.server.End(l.server.Allocations()[0].ID) != nil {
 				l.t.Error("nothing was there to end")
 			}
 			l.is("nobody")

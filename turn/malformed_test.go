@@ -204,7 +204,7 @@ func TestMalformed(t *testing.T) {
 			if i%1000 == 0 {
 				for _, a := range m.Allocations() {
 					if a.Client != m.client {
-						m.End(a.ID)
+						_ = m.End(a.ID)
 					}
 				}
 			}

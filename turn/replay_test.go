@@ -212,7 +212,7 @@ func TestAddressMovesBetweenServers(t *testing.T) {
 	b.expect(0, b.findClient(1, 1), methodChannelBind, channelLifetime, request{channel: 0x4000, peers: []netip.AddrPort{testPeer}})
 	b.expect(0, b.findClient(1, 2), methodRefresh, defaultLifetime, request{})
 	b.expect(0, b.findClient(1, 3), methodRefresh, 0, request{})
-	if !a.End(all[1].ID) {
+	if a.End(all[1].ID) != nil {
 		t.Fatal("the allocation is not found")
 	}
 	a.sendSnapshot(b)
@@ -227,7 +227,7 @@ func TestAddressMovesBetweenServers(t *testing.T) {
 	if b.sendSnapshot(a); b.HasAllocations() || !a.HasAllocations() {
 		t.Error("losing an address must drop its allocations, and not end them")
 	}
-	if first, retry := b.End(all[0].ID), b.End(all[0].ID); !first || !retry || b.Stats().Allocations.Ended != 1 {
+	if first, retry := b.End(all[0].ID), b.End(all[0].ID); first != nil || retry != nil || b.Stats().Allocations.Ended != 1 {
 		t.Error("a held record must end once, and its termination must accept a retry")
 	}
 	if b.sendSnapshot(a); a.HasAllocations() {

@@ -112,25 +112,44 @@ func (s *Server) Allocations() []Allocation {
 // HasAllocations reports whether any client has an allocation. Unlike Stats, it takes constant time.
 func (s *Server) HasAllocations() bool { return s.counters.created.Load() != s.counters.deleted.Load() }
 
-// End ends an allocation and closes its socket, or ends a held record. It reports whether there was one
-// with that ID. [records.Store.Confirm] waits until that lasts. If that fails, both may be called again.
-func (s *Server) End(id string) bool {
+// The errors of [Server.End].
+var (
+	ErrNoAllocation = errors.New("turn: no such allocation")
+	ErrStopping     = errors.New("turn: the server is stopping")
+)
+
+// End ends an allocation and closes its socket, or ends a held record. [records.Store.Confirm] waits until
+// that lasts. If that fails, both may be called again. A server that is stopping refuses, because the kernel
+// may go on relaying the allocation.
+func (s *Server) End(id string) error {
 	s.replayLock.Lock()
 	defer s.replayLock.Unlock()
-	if a := s.table.findByID(id); a == nil || !s.endAllocation(a, endByOperator) {
-		store := s.cfg.Records
-		if store == nil {
-			return false
+	a, store := s.table.findByID(id), s.cfg.Records
+	if a != nil && s.IsStopping() {
+		return ErrStopping
+	}
+	if a == nil || !s.endAllocation(a, endByOperator) {
+		var r *records.Record
+		if store != nil {
+			r = store.Find(id)
 		}
-		if r := store.Find(id); r == nil || r.State != records.Live {
-			return r != nil && r.State == records.Terminated
+		switch {
+		case r == nil || r.State != records.Live && r.State != records.Terminated:
+			return ErrNoAllocation
+		case s.IsStopping():
+			return ErrStopping
+		case r.State == records.Terminated:
+			return nil
 		}
 		store.Terminate(id)
 	}
 	s.counters.ended.Add(1)
 	s.flows.finishTasks()
-	return true
+	return nil
 }
+
+// IsStopping reports whether [Server.Close] has begun.
+func (s *Server) IsStopping() bool { return s.isClosing() }
 
 // Close ends all allocations, or leaves them to Config.Records, and returns when their sockets are closed.
 // The caller then closes the Offloader and the Guard; see isSuspending.

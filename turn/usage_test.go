@@ -42,7 +42,7 @@ func TestUsageLogIsBounded(t *testing.T) {
 		}
 		s.allocateAndRelease(1 << 16)
 		s.expect(0, s.findClient(1, 1), methodAllocate, defaultLifetime, request{})
-		s.End(s.Allocations()[0].ID)
+		_ = s.End(s.Allocations()[0].ID)
 		time.Sleep(time.Second)
 		s.allocateAndRelease(2)
 		s.stop()

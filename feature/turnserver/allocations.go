@@ -2,8 +2,10 @@ package turnserver
 
 import (
 	"context"
+	"errors"
 
 	"github.com/sotto-edge/sotto/control/admin"
+	"github.com/sotto-edge/sotto/turn"
 )
 
 // Allocations implements admin.Relay.
@@ -46,7 +48,13 @@ func (s *Server) Allocations(context.Context) ([]admin.Allocation, error) {
 
 // EndAllocation implements admin.Relay.
 func (s *Server) EndAllocation(ctx context.Context, id string) error {
-	if server := s.server.Load(); server == nil || !server.End(id) {
+	server := s.server.Load()
+	if server == nil {
+		return admin.ErrNotFound
+	}
+	if err := server.End(id); errors.Is(err, turn.ErrStopping) {
+		return &admin.UnavailableError{Reason: "the TURN server is stopping and has not ended the allocation; repeat the command when it is back"}
+	} else if err != nil {
 		return admin.ErrNotFound
 	}
 	return s.confirmTermination(ctx, id)

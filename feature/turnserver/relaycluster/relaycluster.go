@@ -89,7 +89,7 @@ func Open(cfg Config) *Cluster {
 	}
 	c.replicator = standby.New(standby.Config{
 		Name: string(name), Store: cfg.Relay.GetRecords(), Describe: c.describeProfile, CountReceived: cfg.Relay.CountReceived, ListPeers: c.listPeers,
-		AgreementFile: filepath.Join(c.dir, "agreed-settings.json"), Log: cfg.Log,
+		IsStopping: cfg.Relay.GetRunning().IsStopping, AgreementFile: filepath.Join(c.dir, "agreed-settings.json"), Log: cfg.Log,
 	})
 	if n := c.node.Load(); n != nil {
 		if err := c.serve(n); err != nil {

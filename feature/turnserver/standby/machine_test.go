@@ -91,7 +91,8 @@ func (m *machine) start() {
 	}
 	p.replicator = standby.New(standby.Config{
 		Name: m.name, Store: p.store, ListPeers: func() []string { return peers }, Log: slog.New(slog.DiscardHandler),
-		Describe: func() standby.Profile { return standby.Profile{Addresses: []standby.Address{{Floating: floating}}} },
+		IsStopping: p.server.IsStopping,
+		Describe:   func() standby.Profile { return standby.Profile{Addresses: []standby.Address{{Floating: floating}}} },
 	})
 	m.process, m.served = p, nil
 	for a := range m.memory {

@@ -263,7 +263,7 @@ func (s *session) sendAcknowledgments(ctx context.Context) error {
 	for sent := uint64(0); ctx.Err() == nil; {
 		changed, position := s.mergedBell.Wait(), s.merged.Load()
 		switch {
-		case position == sent:
+		case position == sent || s.replicator.cfg.IsStopping():
 			select {
 			case <-changed:
 			case <-ctx.Done():

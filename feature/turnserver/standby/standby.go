@@ -82,6 +82,9 @@ type Config struct {
 	Describe func() Profile
 	// CountReceived returns a number that grows while clients use this relay.
 	CountReceived func() uint64
+	// IsStopping reports whether the TURN server has begun to stop. The kernel may then relay an allocation
+	// after its termination, so none is acknowledged.
+	IsStopping func() bool
 	// ListPeers returns the names of the other members, reachable or not.
 	ListPeers func() []string
 	// AgreementFile keeps the digests that this relay last had in common with each other one. It is optional.

@@ -15,6 +15,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -34,6 +35,8 @@ type relay struct {
 	*Replicator
 	store *records.Store
 
+	isStopping atomic.Bool
+
 	mu       sync.Mutex
 	profile  Profile
 	received uint64
@@ -52,6 +55,7 @@ func newRelay(t *testing.T, name, peers string, addresses ...Address) *relay {
 			return p
 		},
 		CountReceived: func() uint64 { return r.received },
+		IsStopping:    r.isStopping.Load,
 	})
 	return r
 }
@@ -200,6 +204,10 @@ func TestTerminationNamesUnreachedRelays(t *testing.T) {
 			if r := standby.store.Find(id); r == nil || r.State != records.Terminated {
 				t.Errorf("the standby has %+v", r)
 			}
+		}
+		standby.isStopping.Store(true)
+		if unreached := terminate("stopping"); !slices.Equal(unreached, []string{"standby"}) {
+			t.Errorf("while the other relay stops: %q", unreached)
 		}
 		_ = cut()
 		if unreached := terminate("after"); !slices.Equal(unreached, []string{"standby"}) || !slices.Equal(active.listCodes(), []string{Unreachable}) {

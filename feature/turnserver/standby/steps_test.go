@@ -198,7 +198,7 @@ func (sim *simulation) terminate() {
 	if sim.isChosen(3) {
 		m = pick(sim, sim.listRunning())
 	}
-	if _, served := m.served[a]; !m.server.End(a.id) {
+	if _, served := m.served[a]; m.server.End(a.id) != nil {
 		if served || m.mustServe(a) {
 			sim.t.Fatalf("%s cannot terminate %s", m.name, sim.nameAllocation(a))
 		}
@@ -382,7 +382,7 @@ func (m *machine) interruptReplay(replay func()) {
 			sim.log("%s loses the address during the replay", m.name)
 			m.setAddress(false)
 		case 3:
-			terminating.Go(func() { terminated = m.server.End(victim.id) })
+			terminating.Go(func() { terminated = m.server.End(victim.id) == nil })
 			runtime.Gosched()
 		}
 	}
