@@ -103,9 +103,20 @@ func digestSettings(cfg config.TURN, seed token.Seed) *standby.Profile {
 		sorted(ports), cfg.Serves("udp"), cfg.FirstPort, cfg.LastPort, cfg.UserAllocations,
 		sorted(cfg.AllowPeers), sorted(cfg.DenyPeers), cfg.AllowOverridesDeny, sorted(cfg.AllowSources), sorted(cfg.DenySources),
 	}
+	var members []string
+	addMembers := func(realm string, users, secrets []string) {
+		for kind, values := range map[string][]string{"realm": {realm}, "user": users, "secret": secrets} {
+			for _, value := range values {
+				members = append(members, digest([]any{realm, kind, value}))
+			}
+		}
+	}
+	addMembers(cfg.Realm, cfg.Users, cfg.Secrets)
 	for _, r := range cfg.Realms {
+		addMembers(r.Name, r.Users, r.Secrets)
 		credentials = append(credentials, r.Name, sorted(r.Users), sorted(r.Secrets))
 		rules = append(rules, sorted(r.Serves), sorted(r.AllowPeers), sorted(r.DenyPeers), r.Allocations, r.UserAllocations)
 	}
-	return &standby.Profile{Credentials: digest(credentials), Rules: digest(rules), Limit: cfg.Allocations}
+	slices.Sort(members)
+	return &standby.Profile{Credentials: digest(credentials), CredentialMembers: members, Rules: digest(rules), Limit: cfg.Allocations}
 }

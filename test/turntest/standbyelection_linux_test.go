@@ -65,6 +65,41 @@ func TestOwnerReturnsWithARotatedSecret(t *testing.T) {
 	p.startCall("udp", floating, "ann").awaitFlow()
 }
 
+func TestOwnerTakesNoCallThatItWouldRefuse(t *testing.T) {
+	const old = "the-secret-before-the-rotation"
+	p := newPair(t, "turn.secrets", []any{old})
+	p.active.Configure("turn.secrets", []any{Secret})
+	p.active.Reload()
+	p.standby.Configure("turn.secrets", []any{Secret})
+	p.standby.Reload()
+	c := p.startCall("udp", floating, "ann")
+	p.awaitSaved(p.active)
+	time.Sleep(3 * time.Second) // the relays compare their settings every second
+	p.active.PowerOff()
+	p.standby.TakeAddress(floatingIP)
+	c.awaitFlow()
+
+	p.active.Configure("turn.secrets", []any{old})
+	p.active.SetConnected(true)
+	p.active.Start()
+	for _, step := range []struct {
+		secrets      []any
+		rank, remedy string
+	}{
+		{[]any{old}, "1", "on the relay with the old settings"},
+		{[]any{"a-secret-that-is-new-to-both"}, "1", "on standby, run"},
+		{[]any{"a-secret-that-is-new-to-both", Secret}, "4", "on standby, run"},
+	} {
+		p.active.Configure("turn.secrets", step.secrets)
+		p.active.Reload()
+		p.active.AwaitProblems("other_credentials")
+		expectText(t, p.active.ReadStatus().Problems[0].Remedy, step.remedy)
+		if _, rank := p.active.FetchPage("/readyz?rank=" + floatingIP); strings.TrimSpace(rank) != step.rank {
+			t.Errorf("with the secrets %v, the rank is %s, want %s", step.secrets, rank, step.rank)
+		}
+	}
+}
+
 // The unready standby has the higher IP address, which wins a tie (RFC 9568 §6.4.3).
 func TestReadyStandbyWinsTheElection(t *testing.T) {
 	t.Parallel()

@@ -4,17 +4,50 @@ import (
 	"context"
 	"encoding/json"
 	"os"
+	"reflect"
+	"slices"
 	"sync"
 
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
-// agreement has the last digests that this relay had in common with another. If theirs differ now, it shows
+// maxEarlier is how many replaced digests an agreement keeps of each kind. A rotation replaces two.
+const maxEarlier = 8
+
+// agreement has the digests that this relay has had in common with another. If theirs differ now, it shows
 // which one has changed, without comparing clocks.
 type agreement struct {
-	Credentials string `json:"credentials"`
-	Rules       string `json:"rules"`
+	Credentials history `json:"credentials"`
+	Rules       history `json:"rules"`
+	// Members is the Profile.CredentialMembers that belongs to Credentials.Last.
+	Members []string `json:"members,omitempty"`
+}
+
+// history has the agreed digests of one kind.
+type history struct {
+	Last    string   `json:"last"`
+	Earlier []string `json:"earlier,omitempty"` // the oldest first, and without Last
+}
+
+// advance returns the history after an agreement on a digest.
+func (h history) advance(digest string) history {
+	if digest == h.Last {
+		return h
+	}
+	earlier := slices.DeleteFunc(append(slices.Clone(h.Earlier), h.Last), func(d string) bool { return d == digest || d == "" })
+	return history{digest, earlier[max(len(earlier)-maxEarlier, 0):]}
+}
+
+// isEarlier reports whether the relays had a digest in common, and have both replaced it.
+func (h history) isEarlier(digest string) bool { return slices.Contains(h.Earlier, digest) }
+
+// isExtendedBy reports whether a profile has every realm, secret and user of the last agreed credentials.
+func (a agreement) isExtendedBy(p Profile) bool {
+	return len(a.Members) > 0 && !slices.ContainsFunc(a.Members, func(member string) bool {
+		_, found := slices.BinarySearch(p.CredentialMembers, member)
+		return !found
+	})
 }
 
 // side selects from this relay and another one.
@@ -27,14 +60,15 @@ const (
 	bothRelays
 )
 
-// findEditor returns whose change has made two digests differ. If they have never agreed, that is both.
-func findEditor(agreed, own, theirs string) side {
+// findEditor returns which relay has the newer settings, or bothRelays if that is unknown. A return to earlier
+// settings may be a restored file or a deliberate change, so it leaves that unknown.
+func findEditor(agreed history, own, theirs string) side {
 	switch {
 	case own == theirs:
 		return neitherRelay
-	case theirs == agreed:
+	case theirs == agreed.Last && !agreed.isEarlier(own):
 		return thisRelay
-	case own == agreed:
+	case own == agreed.Last && !agreed.isEarlier(theirs):
 		return otherRelay
 	}
 	return bothRelays
@@ -43,8 +77,10 @@ func findEditor(agreed, own, theirs string) side {
 // agreements keeps an agreement for each other relay, across restarts.
 type agreements struct {
 	file   string
-	saving sync.Mutex // held during a whole update, so that readers never wait for the disk
 	byPeer sync.Map
+
+	saving    sync.Mutex // held during a whole update, so that readers never wait for the disk
+	isUnsaved bool
 }
 
 func loadAgreements(file string) *agreements {
@@ -64,17 +100,19 @@ func (a *agreements) get(peer string) agreement {
 	return agreed
 }
 
+// update notes what two profiles have in common. If that cannot be saved, it returns the error once, and each
+// later call tries again.
 func (a *agreements) update(peer string, own, theirs Profile) error {
 	a.saving.Lock()
 	defer a.saving.Unlock()
 	agreed := a.get(peer)
 	if own.Credentials == theirs.Credentials {
-		agreed.Credentials = own.Credentials
+		agreed.Credentials, agreed.Members = agreed.Credentials.advance(own.Credentials), own.CredentialMembers
 	}
 	if own.Rules == theirs.Rules {
-		agreed.Rules = own.Rules
+		agreed.Rules = agreed.Rules.advance(own.Rules)
 	}
-	if old, _ := a.byPeer.Swap(peer, agreed); old == agreed || a.file == "" {
+	if old, _ := a.byPeer.Swap(peer, agreed); reflect.DeepEqual(old, agreed) && !a.isUnsaved || a.file == "" {
 		return nil
 	}
 	all := map[string]any{}
@@ -82,7 +120,11 @@ func (a *agreements) update(peer string, own, theirs Profile) error {
 		all[name.(string)] = value
 	}
 	text, _ := json.Marshal(all) // cannot fail for these types
-	return atomicfile.Put(a.file, text, 0o600)
+	isRetry, err := a.isUnsaved, atomicfile.Put(a.file, text, 0o600)
+	if a.isUnsaved = err != nil; isRetry {
+		return nil
+	}
+	return err
 }
 
 // trackAgreement is a task of its own, so that a slow disk delays neither records nor statuses.
@@ -93,7 +135,7 @@ func (s *session) trackAgreement(ctx context.Context) error {
 		theirs := s.last.Profile
 		r.mu.Unlock()
 		if err := r.agreements.update(s.peer, r.cfg.Describe(), theirs); err != nil {
-			r.cfg.Log.Warn("the settings in common with another relay were not saved", "relay", s.peer, "err", err)
+			r.cfg.Log.Warn("the settings in common with another relay are not saved yet", "relay", s.peer, "err", err)
 		}
 	}
 	return ctx.Err()

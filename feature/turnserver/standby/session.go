@@ -51,6 +51,8 @@ type session struct {
 	hasSnapshot bool
 	skippedAt   time.Time // when the first record since the snapshot began was skipped, or zero
 	saved       uint64    // see kindSaved
+
+	matchedAt time.Duration // since start, when both relays last had the same credentials
 }
 
 // isCurrent reports whether this relay has the peer's records. The replicator's lock is held.
@@ -244,6 +246,9 @@ func (s *session) sendStatuses(ctx context.Context, sent func()) error {
 		changed, out := s.statusBell.Wait(), &status{Profile: r.describe()}
 		r.mu.Lock()
 		out.Current, out.Stamp, out.After = s.isCurrent(), time.Since(s.start), s.convertTime(time.Now())
+		if s.last != nil && s.last.Profile.Credentials == out.Profile.Credentials {
+			s.matchedAt = out.Stamp
+		}
 		r.mu.Unlock()
 		if err := s.write(message{status: out}); err != nil {
 			return err

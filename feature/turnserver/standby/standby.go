@@ -37,6 +37,8 @@ type Profile struct {
 	// Credentials and Rules are digests of the settings on which the replay of a record depends.
 	Credentials string `json:"credentials"`
 	Rules       string `json:"rules"`
+	// CredentialMembers has a digest of each realm, secret and user in Credentials, sorted. It is not sent.
+	CredentialMembers []string `json:"-"`
 	// CertificateNames is empty without TLS, and for a self-signed certificate.
 	CertificateNames []string `json:"certificateNames,omitempty"`
 
@@ -210,6 +212,8 @@ type peerState struct {
 	follows, isFollowed bool
 	isSilent            bool
 	agreed              agreement
+	// isMismatchOld says that its credentials have differed from this relay's for mismatchGrace.
+	isMismatchOld bool
 }
 
 // listConnected returns the relays that have described themselves in their present sessions, sorted by name.
@@ -218,7 +222,10 @@ func (r *Replicator) listConnected() (peers []peerState) {
 	defer r.mu.Unlock()
 	for _, name := range slices.Sorted(maps.Keys(r.sessions)) {
 		if s := r.sessions[name]; s.last != nil {
-			peers = append(peers, peerState{s.last.Profile, name, s.last.Current && !s.isSilent(), s.isCurrent(), s.isSilent(), r.agreements.get(name)})
+			peers = append(peers, peerState{
+				Profile: s.last.Profile, name: name, follows: s.last.Current && !s.isSilent(), isFollowed: s.isCurrent(), isSilent: s.isSilent(),
+				agreed: r.agreements.get(name), isMismatchOld: time.Since(s.start)-s.matchedAt >= mismatchGrace,
+			})
 		}
 	}
 	return peers

@@ -65,12 +65,13 @@ func newPair(t *testing.T) (active, standby *relay) {
 		newRelay(t, "standby", "active", Address{Floating: first}, Address{Floating: second, Held: true})
 }
 
-// change edits the profile, and waits until the other relay knows.
+// change edits the profile, and waits until the other relay knows and has compared it with its own.
 func (r *relay) change(edit func(*Profile)) {
 	r.mu.Lock()
 	edit(&r.profile)
 	r.mu.Unlock()
 	time.Sleep(2 * statusInterval)
+	synctest.Wait()
 }
 
 func (r *relay) put(id string, at hostaddr.Floating) *records.Record {

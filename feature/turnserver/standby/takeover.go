@@ -5,9 +5,14 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/sotto-edge/sotto/control/admin"
 )
+
+// mismatchGrace is the time that an operator has to copy added credentials to the holder of an address. After
+// it, clients may be using them, and the holder would refuse those.
+const mismatchGrace = 10 * time.Minute
 
 // takeover is the move of an address between this relay and another, in either direction.
 type takeover struct {
@@ -18,13 +23,16 @@ type takeover struct {
 
 	ownName, peerName              string
 	credentialsEditor, rulesEditor side
+
+	agreed        agreement
+	isMismatchOld bool
 }
 
 // compare returns the takeover of an address from its holder, which is thisRelay or otherRelay.
 func (r *Replicator) compare(address Address, self Profile, peer peerState, holder side) takeover {
 	t := takeover{
 		address: address, holder: self, candidate: peer.Profile, holderName: r.cfg.Name, candidateName: peer.name, isCurrent: peer.follows,
-		ownName: r.cfg.Name, peerName: peer.name,
+		ownName: r.cfg.Name, peerName: peer.name, agreed: peer.agreed, isMismatchOld: peer.isMismatchOld,
 		credentialsEditor: findEditor(peer.agreed.Credentials, self.Credentials, peer.Credentials),
 		rulesEditor:       findEditor(peer.agreed.Rules, self.Rules, peer.Rules),
 	}
@@ -68,26 +76,27 @@ func (t takeover) listCallObstacles() (problems []admin.RelayProblem) {
 	return problems
 }
 
-// checkFailback returns why this relay, the candidate, should not take its address back. It stays away only to
-// protect calls or newer settings. A holder that has missed a change of the credentials may be refusing every
-// new client, which outweighs the calls that it has.
+// checkFailback returns why this relay, the candidate, should not take its address back. It stays away to protect
+// newer settings, and calls that it might refuse. Pinned calls yield only to credentials that it has added, once
+// the holder has lacked those for mismatchGrace.
 func (t takeover) checkFailback() error {
-	isOutdated, isIdle := t.credentialsEditor == thisRelay, t.address.Movable+t.address.Pinned == 0
+	isIdle, hasNewerCredentials := t.address.Movable+t.address.Pinned == 0, t.credentialsEditor == thisRelay
+	hasOnlyAdded := hasNewerCredentials && t.agreed.isExtendedBy(t.candidate)
 	for _, p := range t.listCallObstacles() {
 		var isOutweighed bool
 		switch p.Code {
 		case OtherCredentials:
-			isOutweighed = isOutdated || t.credentialsEditor == bothRelays && isIdle
+			isOutweighed = hasOnlyAdded || isIdle && t.credentialsEditor != otherRelay && !t.agreed.Credentials.isEarlier(t.candidate.Credentials)
 		case OtherRules:
-			isOutweighed = isOutdated || t.rulesEditor == thisRelay || t.rulesEditor == bothRelays && isIdle
+			isOutweighed = isIdle && (hasNewerCredentials || t.rulesEditor != otherRelay && !t.agreed.Rules.isEarlier(t.candidate.Rules))
 		case TooLittleCapacity:
-			isOutweighed = isOutdated || isIdle
+			isOutweighed = isIdle
 		}
 		if !isOutweighed {
 			return errors.New(p.Found)
 		}
 	}
-	if t.address.Pinned > 0 && !isOutdated {
+	if t.address.Pinned > 0 && !(hasOnlyAdded && t.isMismatchOld) {
 		return fmt.Errorf("%s has %s that cannot move", t.holderName, formatAllocations(t.address.Pinned))
 	}
 	return nil

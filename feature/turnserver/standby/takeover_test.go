@@ -1,12 +1,15 @@
 package standby
 
 import (
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 func TestStandbyMustBeProbedLikeTheHolder(t *testing.T) {
@@ -33,42 +36,109 @@ func TestStandbyMustBeProbedLikeTheHolder(t *testing.T) {
 	})
 }
 
+// setSecrets returns an edit that gives a profile one secret for each letter.
+func setSecrets(letters string) func(*Profile) {
+	return func(p *Profile) { p.Credentials, p.CredentialMembers = letters, strings.Split(letters, "") }
+}
+
 func TestFailbackWithOtherSettings(t *testing.T) {
-	credentials := func(digest string) func(*Profile) { return func(p *Profile) { p.Credentials = digest } }
 	rules := func(digest string) func(*Profile) { return func(p *Profile) { p.Rules = digest } }
 	same := func(*Profile) {}
 	for _, c := range []struct {
 		name            string
 		owner, holder   func(*Profile)
 		movable, pinned int
-		want            bool
+		soon, later     bool // whether the owner takes the address before and after mismatchGrace
 	}{
-		{"the owner has new secrets", credentials("new"), same, 2, 1, true},
-		{"the holder has new secrets", same, credentials("new"), 0, 0, false},
-		{"both have new secrets, without calls", credentials("new"), credentials("other"), 0, 0, true},
-		{"both have new secrets, with a call", credentials("new"), credentials("other"), 1, 0, false},
-		{"the owner has new rules", rules("new"), same, 2, 0, true},
-		{"the owner has new rules, with a call over TCP", rules("new"), same, 0, 1, false},
-		{"the holder has new rules", same, rules("new"), 0, 0, false},
-		{"the owner is too small", same, same, 11, 0, false},
+		{"the owner has added a secret", setSecrets("BC"), same, 2, 0, true, true},
+		{"the owner has added a secret, with a call over TCP", setSecrets("BC"), same, 2, 1, false, true},
+		{"the owner has added a secret, and is too small", setSecrets("BC"), same, 11, 0, false, false},
+		{"the owner has added a secret and has new rules", func(p *Profile) { setSecrets("BC")(p); p.Rules = "new" }, same, 1, 0, false, false},
+		{"the owner has replaced the secret, without calls", setSecrets("C"), same, 0, 0, true, true},
+		{"the owner has replaced the secret, with a call", setSecrets("C"), same, 1, 0, false, false},
+		{"the owner has replaced the secret, with a call over TCP", setSecrets("C"), same, 0, 1, false, false},
+		{"the owner has the secret from before the rotation", setSecrets("A"), same, 0, 0, false, false},
+		{"the owner has the secrets from during the rotation", setSecrets("AB"), same, 1, 0, false, false},
+		{"the holder has an earlier secret, without calls", same, setSecrets("A"), 0, 0, true, true},
+		{"the holder has an earlier secret, with a call", same, setSecrets("A"), 1, 0, false, false},
+		{"the holder has new secrets", same, setSecrets("C"), 0, 0, false, false},
+		{"both have new secrets, without calls", setSecrets("BC"), setSecrets("D"), 0, 0, true, true},
+		{"both have new secrets, with a call", setSecrets("BC"), setSecrets("D"), 1, 0, false, false},
+		{"the owner has new rules, without calls", rules("new"), same, 0, 0, true, true},
+		{"the owner has new rules, with a call", rules("new"), same, 1, 0, false, false},
+		{"the owner has earlier rules", rules("A"), same, 0, 0, false, false},
+		{"the holder has new rules", same, rules("new"), 0, 0, false, false},
+		{"the owner is too small", same, same, 11, 0, false, false},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			owner := newRelay(t, "owner", "holder", Address{Floating: first})
 			holder := newRelay(t, "holder", "owner", Address{Floating: first, Held: true, Movable: c.movable, Pinned: c.pinned})
 			file := filepath.Join(t.TempDir(), "agreed")
 			owner.agreements = loadAgreements(file)
-			for _, r := range []*relay{owner, holder} {
-				r.change(func(p *Profile) { p.Credentials, p.Rules = "old", "old" })
+			cut := connect(t, owner, holder, 0, nil)
+			for _, letters := range []string{"A", "AB", "B"} {
+				for _, r := range []*relay{owner, holder} {
+					r.change(func(p *Profile) { setSecrets(letters)(p); p.Rules = letters })
+				}
 			}
-			_ = connect(t, owner, holder, 0, nil)()
+			_ = cut()
 			owner.change(c.owner)
 			holder.change(c.holder)
 			owner.agreements = loadAgreements(file) // as after a reboot
 			connect(t, owner, holder, 0, nil)
-			if err := owner.CheckPreference(first.IPv4.Local); (err == nil) != c.want {
-				t.Errorf("%s: %v", c.name, err)
+			soon := owner.CheckPreference(first.IPv4.Local)
+			time.Sleep(mismatchGrace)
+			if later := owner.CheckPreference(first.IPv4.Local); (soon == nil) != c.soon || (later == nil) != c.later {
+				t.Errorf("%s: %v, and later %v", c.name, soon, later)
 			}
 		})
+	}
+}
+
+func TestRotationEndsNoPinnedCall(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		owner := newRelay(t, "owner", "holder", Address{Floating: first})
+		holder := newRelay(t, "holder", "owner", Address{Floating: first, Held: true, Pinned: 1})
+		connect(t, owner, holder, 0, nil)
+		for _, letters := range []string{"A", "AB", "B", "BC"} {
+			owner.change(setSecrets(letters))
+			time.Sleep(mismatchGrace - time.Minute)
+			if owner.CheckPreference(first.IPv4.Local) == nil {
+				t.Errorf("the owner takes the address with the secrets %s", letters)
+			}
+			holder.change(setSecrets(letters))
+		}
+	})
+}
+
+func TestRemedyNamesNoRelayWithEarlierSettings(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		active, standby := newPair(t)
+		connect(t, active, standby, 0, nil)
+		for _, letters := range []string{"A", "B"} {
+			active.change(setSecrets(letters))
+			standby.change(setSecrets(letters))
+		}
+		standby.change(setSecrets("A"))
+		for _, r := range []*relay{active, standby} {
+			if remedy := r.Assess().Problems[0].Remedy; !strings.HasPrefix(remedy, "on the relay with the old settings") {
+				t.Errorf("%s: %s", r.cfg.Name, remedy)
+			}
+		}
+	})
+}
+
+func TestAgreementIsSavedAfterAFailure(t *testing.T) {
+	dir, p := filepath.Join(t.TempDir(), "cluster"), Profile{Credentials: "A"}
+	file := filepath.Join(dir, "agreed")
+	must.Succeed(t, os.WriteFile(dir, nil, 0o600)) // takes the place of the directory
+	a := loadAgreements(file)
+	if err, again := a.update("other", p, p), a.update("other", p, p); err == nil || again != nil {
+		t.Errorf("the failure is reported as %v, and then as %v", err, again)
+	}
+	must.Succeed(t, os.Remove(dir), os.Mkdir(dir, 0o700), a.update("other", p, p))
+	if saved := loadAgreements(file).get("other"); saved.Credentials.Last != "A" {
+		t.Errorf("the file has %+v", saved)
 	}
 }
 
