@@ -37,8 +37,9 @@ test('every phrase in the server’s redundancy checks has a translation', () =>
 }, 60_000);
 
 test('every literal subject, finding and remedy of the health checks has a translation', () => {
+  // Only a relay that runs alone has the findings of relaycluster, and it has no console.
   const sources = ['cmd', 'control', 'feature', 'internal', 'kms', 'signaling', 'turn'].map((name) => new URL(`../../../../../${name}/`, import.meta.url)).flatMap((root) =>
-    readdirSync(root, { recursive: true, encoding: 'utf8' }).filter((file) => /(?<!_test)\.go$/.test(file)).map((file) => readFileSync(new URL(file, root), 'utf8')));
+    readdirSync(root, { recursive: true, encoding: 'utf8' }).filter((file) => /(?<!_test)\.go$/.test(file) && !file.includes('/relaycluster/')).map((file) => readFileSync(new URL(file, root), 'utf8')));
   const phrases = sources.filter((source) => /\b(Fault|dependency\.Service)\{/.test(source))
     .flatMap((source) => [...source.replace(/^\/\/.*/gm, '').matchAll(/\b(?:Found|Remedy): +("(?:\\.|[^"\\\n])*")/g)].map((match) => JSON.parse(match[1]!) as string));
   const subjects = sources.flatMap((source) => [...source.matchAll(/Kind: [\w.]+, Subject: "([^"]+)",/g)].map((match) => match[1]!));
