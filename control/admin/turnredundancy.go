@@ -87,11 +87,11 @@ func (o operations) registerRelayCluster(api huma.API) {
 		OperationID: "get-turn-redundancy", Method: http.MethodGet, Path: "/admin/v1/turn/redundancy",
 		Summary: "Say whether the calls of a relay that runs alone would survive its loss", Errors: failures,
 	}), o.getRelayRedundancy)
-	huma.Register(api, adminaccess.Require(adminaccess.TURNWrite, huma.Operation{
+	huma.Register(api, adminaccess.Require(adminaccess.ClusterWrite, huma.Operation{
 		OperationID: "make-relay-token", Method: http.MethodPost, Path: "/admin/v1/turn/relay-tokens", DefaultStatus: http.StatusCreated,
 		Summary: "Create a token with which another relay joins one that runs alone", Errors: failures,
 	}), o.makeRelayToken)
-	huma.Register(api, adminaccess.Require(adminaccess.TURNWrite, huma.Operation{
+	huma.Register(api, adminaccess.Require(adminaccess.ClusterWrite, huma.Operation{
 		OperationID: "remove-relay", Method: http.MethodDelete, Path: "/admin/v1/turn/relays/{name}",
 		Summary: "Remove another relay from the cluster of a relay that runs alone", Errors: failures,
 	}), o.removeRelay)

@@ -60,8 +60,8 @@ func (o operations) registerLocalRelay(api huma.API) {
 		}), func(context.Context, *nothing) (*oneRelayDrain, error) { return o.drainRelay(on) })
 	}
 	register(adminaccess.TURNRead, "get-turn-drain", http.MethodGet, "Get the progress of this node's TURN drain", nil)
-	register(adminaccess.TURNWrite, "start-turn-drain", http.MethodPut, "Redirect or refuse new TURN allocations at this node, until it restarts", new(true))
-	register(adminaccess.TURNWrite, "cancel-turn-drain", http.MethodDelete, "Let this node accept TURN allocations again", new(false))
+	register(adminaccess.NodesWrite, "start-turn-drain", http.MethodPut, "Redirect or refuse new TURN allocations at this node, until it restarts", new(true))
+	register(adminaccess.NodesWrite, "cancel-turn-drain", http.MethodDelete, "Let this node accept TURN allocations again", new(false))
 	huma.Register(api, adminaccess.Require(adminaccess.TURNRead, huma.Operation{
 		OperationID: "list-turn-secrets", Method: http.MethodGet, Path: "/admin/v1/turn/secrets",
 		Summary: "List the fingerprints of the shared secrets of TURN, and their use", Errors: []int{http.StatusUnauthorized},
