@@ -48,7 +48,7 @@ export default defineConfig({
   },
   optimizeDeps: { exclude: ['ts-mls'] }, // so that the plugin sees it
   test: {
-    include: ['src/**/*.test.ts', 'sdk/src/**/*.test.ts', '*.test.ts'], environment: 'node', testTimeout: 30_000,
+    include: ['src/**/*.test.ts', 'sdk/src/**/*.test.ts', '*.test.ts', 'e2e/lab/*.test.ts'], environment: 'node', testTimeout: 30_000,
     setupFiles: ['src/ui/testing/setup.ts'],
     reporters: ['default', resultsReporter],
     server: { deps: { inline: ['ts-mls'] } },

@@ -51,7 +51,7 @@ var trustedIDPKey, otherIDPKey = sync.OnceValue(createIDPKey), sync.OnceValue(cr
 type idClaims = map[string]any
 
 // scriptedIDP is an identity provider that issues whatever a test asks for. The tests against
-// independent providers are in web/e2e/sso.test.mjs.
+// independent providers are in web/e2e/identity/sso.test.mjs.
 type scriptedIDP struct {
 	*rig
 	wire.Provider

@@ -26,7 +26,7 @@
 //
 //   - apidiff compares client and client/messaging with the last release.
 //   - The last release's Go client uses the current server, and shares an encrypted meeting with current
-//     clients. web/e2e/compat.test.mjs does the same with its SDK bundle and with
+//     clients. web/e2e/core/compat/compat.test.mjs does the same with its SDK bundle and with
 //     the browser profile of each release.
 //   - A cluster is upgraded from the last release while an encrypted meeting goes on.
 //

@@ -306,14 +306,14 @@ func (c *edgeCluster) expectClosedRooms() {
 	}
 }
 
-// browserPair is web/e2e/pair.mjs.
+// browserPair is web/e2e/core/cluster/pair.mjs.
 type browserPair struct {
 	*lab.Process
 	rejoins int // of the participant with UDP
 }
 
 func (c *edgeCluster) joinInBrowser(t *testing.T, room string) *browserPair {
-	p := &browserPair{Process: lab.StartProcess(t, nil, exec.Command(suite.RequireTool(t, "node"), checkout+"/web/e2e/pair.mjs", hostName, virtualAddress, room))}
+	p := &browserPair{Process: lab.StartProcess(t, nil, exec.Command(suite.RequireTool(t, "node"), checkout+"/web/e2e/core/cluster/pair.mjs", hostName, virtualAddress, room))}
 	p.awaitMedia(t, time.Now())
 	return p
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/sotto-edge/sotto/control/identity/wire"
 )
 
-// Row I1: a provider that ctl imports is offered for its mail domain. web/e2e/sso.test.mjs signs in.
+// Row I1: a provider that ctl imports is offered for its mail domain. web/e2e/identity/sso.test.mjs signs in.
 func TestSSOCommands(t *testing.T) {
 	t.Parallel()
 	l := startIdentity(t)

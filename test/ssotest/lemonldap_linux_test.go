@@ -96,7 +96,7 @@ var (
 )
 
 // signInAs submits forms as a browser would, and passes the provider's response to the program as the
-// callback page does. web/e2e/presets.test.mjs tests that page.
+// callback page does. web/e2e/identity/presets.test.mjs tests that page.
 func signInAs(t *testing.T, user, target string) {
 	t.Helper()
 	browser := &http.Client{Jar: must.Get(cookiejar.New(nil))(t), Transport: &http.Transport{TLSClientConfig: appliancelab.InsecureTLS(), DisableKeepAlives: true}}

@@ -1,9 +1,10 @@
-// Runs files of browser tests, one after the other. Each runs in its own anonymous network namespace: no traffic leaves the machine,
+// Runs files of browser tests, one after the other. A file is found by its base name. Each runs in its own anonymous network namespace: no traffic leaves the machine,
 // servers do not compete for ports, and the server has a non-loopback address, which Firefox needs. Needs root.
 //
 //     node run.mjs whip.test.mjs                        the tests of a file that belong to no suite
 //     SOTTO_SUITE=browsers node run.mjs whip.test.mjs   also those of a suite (see suites.mjs)
 import { spawnSync } from 'node:child_process'
+import { globSync } from 'node:fs'
 import { basename } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { fullChromium, selected } from './suites.mjs'
@@ -13,10 +14,12 @@ const reporters = ['spec', './reporter.mjs'].flatMap((name) => [`--test-reporter
 
 /** Runs one file and returns whether it passed. */
 function runFile(file) {
+  const [path] = globSync(`**/${file}`, { cwd: here, exclude: ['node_modules', 'testdata'] })
+  if (!path) throw new Error(`no directory of web/e2e has ${file}`)
   // Chromium's headless shell is the same engine without browser UI, at a fraction of the CPU time per page.
   const usesShell = !fullChromium.includes(file) && !selected('timing')
   const env = { ...usesShell && { SOTTO_CHROMIUM: '/usr/bin/chromium-headless-shell' }, ...process.env }
-  const { status, error } = spawnSync('../../scripts/isolate/run.sh', [process.execPath, '--test', ...reporters, file], { cwd: here, stdio: 'inherit', env })
+  const { status, error } = spawnSync('../../scripts/isolate/run.sh', [process.execPath, '--test', ...reporters, path], { cwd: here, stdio: 'inherit', env })
   if (error) throw error
   return status === 0
 }

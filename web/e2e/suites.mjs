@@ -1,4 +1,4 @@
-// The suites of the browser tests. Every *.test.mjs file belongs to at least one. A file in several suites can reserve a test for one of
+// The suites of the browser tests. Every test file belongs to at least one, by its base name. A file in several suites can reserve a test for one of
 // them with the option `skip: unless('name')`, and widen a matrix or guard an assertion with `selected('name')`.
 
 /** Files by suite. test/lab/testrun reads this table and the list `exclusive` as text. */

@@ -1,5 +1,5 @@
 // Command rig serves a meeting on several media nodes to real browsers and moves it between them on
-// request. web/e2e/handover.test.mjs drives it.
+// request. web/e2e/core/cluster/handover.test.mjs drives it.
 //
 //	GET  /                      the test page: ?room=ID&name=NAME
 //	POST /handover?mode=MODE    planned or crash; the response is a failover.Report

@@ -1,6 +1,6 @@
 //go:build linux
 
-// Command rig runs a cluster in network namespaces, and Go clients, for web/e2e/cluster.test.mjs. Its
+// Command rig runs a cluster in network namespaces, and Go clients, for web/e2e/core/cluster/cluster.test.mjs. Its
 // arguments are the sotto binary, TOML for all nodes, and whether they run services. It first prints a
 // description of the cluster, and then answers each JSON request on standard input with one line.
 package main

@@ -19,14 +19,14 @@ import (
 // BrowserTone is the frequency of a browser's microphone, in Hz.
 const BrowserTone = 1300
 
-// Browser is a Chromium page in a meeting, run by web/e2e/participant.mjs.
+// Browser is a Chromium page in a meeting, run by web/e2e/core/meetings/participant.mjs.
 type Browser struct{ *lab.Process }
 
 // JoinInBrowser opens a meeting in Chromium.
 func (a *Appliance) JoinInBrowser(t testing.TB, m Meeting) *Browser {
 	t.Helper()
 	node := suite.RequireTool(t, "node")
-	dir := filepath.Join(suite.Root(t), "web", "e2e")
+	dir := filepath.Join(suite.Root(t), "web", "e2e", "core", "meetings")
 	suite.RequireTool(t, "playwright-core")
 	b := &Browser{lab.StartProcess(t, nil, exec.Command(node, filepath.Join(dir, "participant.mjs"), a.URL, m.Room, strconv.Itoa(BrowserTone)))}
 	b.AwaitOutput(t, "tones ")

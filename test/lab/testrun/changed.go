@@ -6,35 +6,22 @@ import (
 	"strings"
 )
 
-// An area maps source directories to the end-to-end tests that use them. Those tests reach the
+// An area maps features to the end-to-end tests in Go that use them. Those tests reach the
 // sources through the binary, so no import shows the connection.
 type area struct {
 	dirs  []string
-	tests []string // suites, and patterns for the base names of packages and browser test files
+	tests []string // suites, and the base names of packages
 }
 
 // featureAreas are the features outside the core. A change to any other package
 // of a program selects every end-to-end test.
 var featureAreas = []area{
-	{[]string{"sip"}, []string{"sip", "bridgetest", "benchtest", "drill", "chaos", "console-telephony*"}},
-	{[]string{"messaging"}, []string{"messaging", "services", "integration", "access", "client", "console", "benchtest", "drill", "chaos", "cluster.*"}},
-	{[]string{"identity"}, []string{"identity", "access", "integration", "keys", "console", "operations", "chaos", "messaging.*", "workday.*"}},
-	{[]string{"recording"}, []string{"media", "encoders", "e2ee", "captionertest", "clustertest", "drill", "cluster.*", "workday.*", "call*", "captions*", "transcripts.*"}},
-	{[]string{"backups", "setup"}, []string{"appliance", "operations", "drill", "console", "killtest"}},
-	{[]string{"localclient"}, []string{"egresstest", "installtest", "localclient.*"}},
-}
-
-// webAreas are directories under web. The first match counts, and a change to any other part of the
-// web client selects every browser test.
-var webAreas = []area{
-	{[]string{"src/pages/console", "src/ui/text/en/console", "src/ui/text/ja/console"}, []string{"console", "console*", "confirmation.*", "grants.*", "sipaccounts.*"}},
-	{[]string{"src/pages/whiteboard", "src/lib/whiteboard", "src/pages/meeting/whiteboard", "src/pages/messages/whiteboard"}, []string{"whiteboard*", "screens"}},
-	{[]string{"src/pages/meeting/telephone", "src/pages/messages/telephone"}, []string{"sip", "screens"}},
-	{[]string{"src/pages/meeting/captions", "src/lib/captions"}, []string{"captions*", "transcripts.*", "screens"}},
-	{[]string{"src/pages/calendar"}, []string{"calendar.*", "screens"}},
-	{[]string{"src/pages/apps"}, []string{"integration", "access", "oauth.*", "bots.*", "screens"}},
-	{[]string{"src/pages/messages", "src/pages/offline"}, []string{"messaging", "client", "integration", "services", "access", "sip", "screens", "cluster.*"}},
-	{[]string{"sdk"}, []string{"sdk*", "origin.*", "apps.*", "compat"}},
+	{[]string{"sip"}, []string{"sip", "bridgetest", "benchtest", "drill", "chaos"}},
+	{[]string{"messaging"}, []string{"messaging", "services", "integration", "access", "benchtest", "drill", "chaos"}},
+	{[]string{"identity"}, []string{"identity", "access", "integration", "keys", "operations", "chaos"}},
+	{[]string{"recording"}, []string{"media", "encoders", "e2ee", "captionertest", "clustertest", "drill"}},
+	{[]string{"backups", "setup"}, []string{"appliance", "operations", "drill", "killtest"}},
+	{[]string{"localclient"}, []string{"egresstest", "installtest"}},
 }
 
 // toolingPaths decide how tests are run, and not what they find.
@@ -90,10 +77,13 @@ func (m impact) addFile(name string) {
 		})
 		m.affected["test/compat"] = m.affected["test/compat"] || isWithin(name, "docs/reference")
 	case isWithin(name, toolingPaths...) && (pkg == "" || pkg == "web"):
+	case isWithin(name, browserLab) && testFile.MatchString(name):
+		m.affected["make web"] = true
 	case isScript:
+		m.affected["make web"] = true // lints it and checks its types
 		m.imported[name] = true
 	case isWithin(name, "web/e2e"):
-		if !strings.HasSuffix(name, ".test.mjs") { // a deleted test affects no other
+		if !isBrowserTest(name) { // a deleted test affects no other
 			m.addUnits((*unit).isBrowserFile)
 		}
 	case isWithin(name, "web") && !strings.HasSuffix(name, ".go"):
@@ -131,8 +121,8 @@ func (m impact) addWebFile(name string) {
 	}
 	m.affected["test/compat"] = true // the names of the SDK
 	m.affected["web"] = true
-	a, isMapped := findArea(webAreas, "web", name)
-	m.addUnits(func(u *unit) bool { return u.isBrowserFile() && (!isMapped || a.includes(u)) })
+	features := m.findFeatures(strings.Split(path.Dir(name), "/")...)
+	m.addUnits(func(u *unit) bool { return u.isBrowserFile() && (u.isInSuite("screens") || m.usesAny(u, features)) })
 }
 
 // addLinkedPackage adds the tests that reach a package through a program.
@@ -140,9 +130,17 @@ func (m impact) addLinkedPackage(name string) {
 	m.affected["make cross"] = true
 	m.affected["test/compat"] = true
 	m.affected["test/smoketest"] = true
-	a, isMapped := findArea(featureAreas, "feature", name)
+	var feature string
+	if isWithin(name, "feature") {
+		feature = strings.Split(name, "/")[1]
+	}
+	features := m.findFeatures(feature)
+	a, isMapped := findArea(feature)
 	m.addUnits(func(u *unit) bool {
-		startsProgram := u.isBrowserFile() || u.isEndToEnd() || strings.Contains(u.source, `"os/exec"`) || m.findDependencies(u.imports...)["test/lab"]
+		if u.isBrowserFile() {
+			return m.usesAny(u, features)
+		}
+		startsProgram := u.isEndToEnd() || strings.Contains(u.source, `"os/exec"`) || m.findDependencies(u.imports...)["test/lab"]
 		return startsProgram && (!isMapped || a.includes(u))
 	})
 }
@@ -155,9 +153,9 @@ func (m impact) addUnits(isAffected func(*unit) bool) {
 	}
 }
 
-func findArea(areas []area, parent, name string) (_ area, found bool) {
-	for _, a := range areas {
-		if isWithin(strings.TrimPrefix(name, parent+"/"), a.dirs...) && isWithin(name, parent) {
+func findArea(feature string) (_ area, found bool) {
+	for _, a := range featureAreas {
+		if slices.Contains(a.dirs, feature) {
 			return a, true
 		}
 	}
@@ -165,10 +163,7 @@ func findArea(areas []area, parent, name string) (_ area, found bool) {
 }
 
 func (a area) includes(u *unit) bool {
-	return slices.ContainsFunc(a.tests, func(pattern string) bool {
-		matches, _ := path.Match(pattern, path.Base(u.name))
-		return matches || u.isInSuite(pattern)
-	})
+	return slices.ContainsFunc(a.tests, func(name string) bool { return name == path.Base(u.name) || u.isInSuite(name) })
 }
 
 // isWithin reports whether a path is one of the given ones, or lies below one.

@@ -84,10 +84,10 @@ func planCI(t *tree) plan {
 			testPackage("test/killtest", "TestTracerKillsAtExactlyItsPoint", "TestFirstStart", "TestFirstWrite", "TestBackup", "TestRestore"),
 		},
 		{
-			testBrowserFile("web/e2e/meeting.test.mjs", alone),
-			testBrowserFile("web/e2e/secrecy.test.mjs", alone),
-			testBrowserFile("web/e2e/workday.test.mjs", alone),
-			testBrowserFile("web/e2e/edge.test.mjs", alone), // a node's failure, through sotto-edge
+			testBrowserFile("web/e2e/core/meetings/meeting.test.mjs", alone),
+			testBrowserFile("web/e2e/core/e2ee/secrecy.test.mjs", alone),
+			testBrowserFile("web/e2e/messaging/workday.test.mjs", alone),
+			testBrowserFile("web/e2e/core/cluster/edge.test.mjs", alone), // a node's failure, through sotto-edge
 		},
 	}
 }

@@ -17,6 +17,7 @@ import (
 const (
 	modulePrefix     = "github.com/sotto-edge/sotto/"
 	browserDirectory = "web/e2e/"
+	browserLab       = browserDirectory + "lab"
 	suiteTable       = browserDirectory + "suites.mjs"
 )
 
@@ -29,21 +30,27 @@ type unit struct {
 	exclusive bool
 }
 
-func (u *unit) isBrowserFile() bool        { return strings.HasSuffix(u.name, ".mjs") }
+func (u *unit) isBrowserFile() bool        { return isBrowserTest(u.name) }
 func (u *unit) isEndToEnd() bool           { return isEndToEndPackage(u.name) }
 func (u *unit) isInSuite(name string) bool { return slices.Contains(u.suites, name) }
 
 func isEndToEndPackage(dir string) bool { return isWithin(dir, "test") && !isWithin(dir, "test/lab") }
 
+// isBrowserTest reports whether a path is a file of browser tests. Vitest runs the lab's own tests.
+func isBrowserTest(name string) bool {
+	return testFile.MatchString(name) && isWithin(name, path.Clean(browserDirectory)) && !isWithin(name, browserLab)
+}
+
 func isGoPackage(unit string) bool {
-	return !strings.HasSuffix(unit, ".mjs") && !strings.HasPrefix(unit, "make ")
+	return !isBrowserTest(unit) && !strings.HasPrefix(unit, "make ")
 }
 
 // tree describes the tests of the repository.
 type tree struct {
 	units    map[string]*unit
-	imports  map[string][]string // of each package without its tests, and of each file of web/e2e
-	programs []string            // the main packages
+	imports  map[string][]string   // of each package without its tests, and of each file of web/e2e
+	programs []string              // the main packages
+	features map[string]featureSet // of each file of web/e2e, without those of its imports
 }
 
 // listedPackage is a package in the output of `go list`.
@@ -53,14 +60,8 @@ type listedPackage struct {
 	TestGoFiles, XTestGoFiles          []string
 }
 
-var (
-	// suiteMention matches a constant of package suite, whose value is its name in lower case.
-	suiteMention = regexp.MustCompile(`\bsuite\.([A-Z]\w*)[,)}]`)
-	scriptImport = regexp.MustCompile(`['"]\./([\w-]+\.mjs)['"]`)
-	// fileList matches a list in suites.mjs: a suite, or the constant exclusive.
-	fileList = regexp.MustCompile(`(?m)^(?:  (\w+):|export const exclusive =) \[([^\]]*)\]`)
-	testFile = regexp.MustCompile(`[\w-]+\.test\.mjs`)
-)
+// suiteMention matches a constant of package suite, whose value is its name in lower case.
+var suiteMention = regexp.MustCompile(`\bsuite\.([A-Z]\w*)[,)}]`)
 
 func loadTree() (*tree, error) {
 	out, err := readOutput(goProgram, "list", "-e", "-json=ImportPath,Name,Imports,TestImports,XTestImports,TestGoFiles,XTestGoFiles", "./...")
@@ -79,7 +80,7 @@ func loadTree() (*tree, error) {
 }
 
 func newTree(root fs.FS, packages []listedPackage) (*tree, error) {
-	t := &tree{units: map[string]*unit{}, imports: map[string][]string{}}
+	t := &tree{units: map[string]*unit{}, imports: map[string][]string{}, features: map[string]featureSet{}}
 	for _, p := range packages {
 		if err := t.addPackage(root, p); err != nil {
 			return nil, err
@@ -122,53 +123,6 @@ func filterOwnPackages(imports []string) (dirs []string) {
 		}
 	}
 	return dirs
-}
-
-func (t *tree) addBrowserFiles(root fs.FS) error {
-	names, err := fs.Glob(root, browserDirectory+"*.mjs")
-	if err != nil {
-		return err
-	}
-	for _, name := range names {
-		text, err := fs.ReadFile(root, name)
-		if err != nil {
-			return err
-		}
-		t.imports[name] = nil
-		for _, match := range scriptImport.FindAllSubmatch(text, -1) {
-			t.imports[name] = append(t.imports[name], browserDirectory+string(match[1]))
-		}
-		if strings.HasSuffix(name, ".test.mjs") {
-			t.units[name] = &unit{name: name, source: string(text)}
-		}
-	}
-	return nil
-}
-
-// readSuiteTable reads suites.mjs as text, because Node.js may not be installed yet.
-func (t *tree) readSuiteTable(root fs.FS) error {
-	table, err := fs.ReadFile(root, suiteTable)
-	if err != nil {
-		return err
-	}
-	for _, list := range fileList.FindAllStringSubmatch(string(table), -1) {
-		for _, name := range testFile.FindAllString(list[2], -1) {
-			switch u := t.units[browserDirectory+name]; {
-			case u == nil:
-				return fmt.Errorf("%s lists %s, which does not exist", suiteTable, name)
-			case list[1] == "":
-				u.exclusive = true
-			default:
-				u.suites = append(u.suites, list[1])
-			}
-		}
-	}
-	for _, u := range t.units {
-		if u.isBrowserFile() && len(u.suites) == 0 {
-			return fmt.Errorf("add %s to a suite in %s", u.name, suiteTable)
-		}
-	}
-	return nil
 }
 
 // listUnits returns the longest units first. The size of their tests stands in for their duration.

@@ -22,11 +22,13 @@ func newExampleTree(t *testing.T) *tree {
     'console.test.mjs',
   ],
   browsers: ['meeting.test.mjs'],
-  timing: ['cpu.test.mjs', 'meeting.test.mjs'],
+  timing: ['cpu.test.ts', 'meeting.test.mjs'],
 }
 export const exclusive = ['meeting.test.mjs']`,
-		"web/e2e/dial.test.mjs": "import './phone.mjs'", "web/e2e/phone.mjs": "import './tones.mjs'", "web/e2e/tones.mjs": "",
-		"web/e2e/console.test.mjs": "", "web/e2e/meeting.test.mjs": "", "web/e2e/cpu.test.mjs": "",
+		"web/e2e/sip/dial.test.mjs": "import './phone.mjs'", "web/e2e/sip/phone.mjs": "import '../lab/tones.ts'",
+		"web/e2e/lab/tones.ts": "run('messaging')", "web/e2e/lab/lab.test.ts": "", "web/e2e/messaging/spaces.mjs": "",
+		"web/e2e/console/console.test.mjs": "import '../messaging/spaces.mjs'", "web/e2e/core/meetings/meeting.test.mjs": "",
+		"web/e2e/core/media/cpu.test.ts": "ctl('sip', 'trunks')",
 	} {
 		root[name] = &fstest.MapFile{Data: []byte(text)}
 	}
@@ -58,24 +60,28 @@ export const exclusive = ['meeting.test.mjs']`,
 }
 
 func TestFindAffected(t *testing.T) {
-	const browsers = "console.test.mjs cpu.test.mjs dial.test.mjs meeting.test.mjs"
+	const browsers = "console.test.mjs cpu.test.ts dial.test.mjs meeting.test.mjs"
 	example := newExampleTree(t)
 	for changed, want := range map[string]string{
-		"":                         "",
-		"Makefile":                 "",
-		"docs/operate/turn.md":     "turntest",
-		"sfu/a_test.go":            "sfu",
-		"sfu/testdata/a.bin":       "sfu",
-		"test/lab/tones/a.go":      "sip",
-		"feature/sip/a.go":         "dial.test.mjs phonetest sip",
-		"feature/sip/prompts/a.g":  "dial.test.mjs phonetest sip",
-		"internal/media/rtp/a.go":  browsers + " phonetest rtp sfu sip turntest",
-		"go.mod":                   browsers + " messaging phonetest rtp sfu sip turntest",
-		"web/e2e/tones.mjs":        "dial.test.mjs",
-		"web/e2e/meeting.test.mjs": "meeting.test.mjs",
-		"web/src/lib/a.test.ts":    "",
-		"web/src/lib/a.ts":         browsers,
-		"web/dist/a.js":            browsers,
+		"":                                          "",
+		"Makefile":                                  "",
+		"docs/operate/turn.md":                      "turntest",
+		"sfu/a_test.go":                             "sfu",
+		"sfu/testdata/a.bin":                        "sfu",
+		"test/lab/tones/a.go":                       "sip",
+		"feature/sip/a.go":                          "cpu.test.ts dial.test.mjs phonetest sip",
+		"feature/sip/prompts/a.g":                   "cpu.test.ts dial.test.mjs phonetest sip",
+		"internal/media/rtp/a.go":                   browsers + " phonetest rtp sfu sip turntest",
+		"go.mod":                                    browsers + " messaging phonetest rtp sfu sip turntest",
+		"feature/messaging/a.go":                    "console.test.mjs messaging",
+		"web/src/pages/messages/a.tsx":              "console.test.mjs",
+		"web/src/pages/meeting/telephone/a.tsx":     "cpu.test.ts dial.test.mjs",
+		"web/e2e/lab/lab.test.ts":                   "",
+		"web/e2e/lab/tones.ts":                      "dial.test.mjs",
+		"web/e2e/core/meetings/meeting.test.mjs":    "meeting.test.mjs",
+		"web/src/lib/a.test.ts":                     "",
+		"web/src/lib/a.ts":                          browsers,
+		"web/dist/a.js":                             browsers,
 		"web/src/pages/console/a.tsx web/dist/a.js": "console.test.mjs",
 	} {
 		var got []string
@@ -94,10 +100,10 @@ func TestPlanAll(t *testing.T) {
 	const all = "browsers,console,sip,turn"
 	example := newExampleTree(t)
 	for _, c := range []struct{ selection, suites, want string }{
-		{"", all, "messaging sip rtp sfu turntest phonetest dial.test.mjs console.test.mjs meeting.test.mjs"},
+		{"", all, "messaging sip rtp sfu turntest console.test.mjs phonetest dial.test.mjs meeting.test.mjs"},
 		{"sip", "sip", "phonetest dial.test.mjs"},
 		{"turn,browsers", "turn,browsers", "turntest meeting.test.mjs"},
-		{"timing", "timing", "cpu.test.mjs meeting.test.mjs"},
+		{"timing", "timing", "cpu.test.ts meeting.test.mjs"},
 	} {
 		var got []string
 		for _, j := range slices.Concat(must.Get(planAll(example, c.selection))(t)...) {
@@ -105,7 +111,7 @@ func TestPlanAll(t *testing.T) {
 				continue
 			}
 			got = append(got, path.Base(j.name))
-			if isAlone := c.selection == "timing" || j.name == "web/e2e/meeting.test.mjs"; j.suites != c.suites || (j.slots == alone) != isAlone {
+			if isAlone := c.selection == "timing" || j.name == "web/e2e/core/meetings/meeting.test.mjs"; j.suites != c.suites || (j.slots == alone) != isAlone {
 				t.Errorf("SUITE=%s: %+v", c.selection, j)
 			}
 		}
@@ -142,16 +148,36 @@ func TestListsOfRepository(t *testing.T) {
 			names = append(names, j.unit)
 		}
 	}
-	for parent, areas := range map[string][]area{"feature": featureAreas, "web": webAreas} {
-		for _, a := range areas {
-			for _, dir := range a.dirs {
-				names = append(names, path.Join(parent, dir))
-			}
+	for _, a := range featureAreas {
+		for _, dir := range a.dirs {
+			names = append(names, path.Join("feature", dir))
 		}
 	}
 	for _, name := range names {
 		if _, err := os.Stat(name); err != nil {
 			t.Error(err)
+		}
+	}
+}
+
+// A test that runs a feature's command is selected by that feature, wherever it lies.
+func TestSelectionInRepository(t *testing.T) {
+	t.Chdir("../../..")
+	repository := must.Get(newTree(os.DirFS("."), nil))(t)
+	for _, c := range []struct {
+		feature, test string
+		want          bool
+	}{
+		{"recording", "whiteboard/whiteboard-recording.test.mjs", true},
+		{"recording", "recording/dtx.test.mjs", true},
+		{"recording", "core/media/codecs.test.mjs", false},
+		{"identity", "messaging/files.test.mjs", true},
+		{"sip", "console/console-trunks.test.mjs", true},
+		{"sip", "messaging/files.test.mjs", false},
+		{"meetings", "messaging/files.test.mjs", true},
+	} {
+		if got := repository.usesAny(repository.units[browserDirectory+c.test], repository.findFeatures(c.feature)); got != c.want {
+			t.Errorf("feature/%s selects %s: %v", c.feature, c.test, got)
 		}
 	}
 }

@@ -1,8 +1,8 @@
 // A call from a sender beside the server to a viewer behind the shaped link: through Sotto, or directly.
 import { execFileSync } from 'node:child_process'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { chromium, firefox, link, Server, until } from '../lab.mjs'
-import { serverAddress, startShapedLink } from '../shapedlink.mjs'
+import { chromium, firefox, link, Server, until } from '../lab/index.ts'
+import { serverAddress, startShapedLink } from '../lab/shapedlink.mjs'
 import { describeDirectCall, installSources, readCpuLimit, startObserving } from './page.mjs'
 
 const sentence = 'The forecast for the next quarter depends on three contracts, which we will review one after the other before we decide about hiring'

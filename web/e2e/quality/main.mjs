@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
-import { root } from '../lab.mjs'
+import { root } from '../lab/index.ts'
 import { findMedian, observeCall, startLab } from './calls.mjs'
 import { drawChart } from './chart.mjs'
 
