@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/auth/id"
+	"github.com/sotto-edge/sotto/internal/format/causes"
 	"github.com/sotto-edge/sotto/signaling/apptoken"
 	"github.com/sotto-edge/sotto/signaling/credential"
 	"github.com/sotto-edge/sotto/signaling/internal/lobby"
@@ -14,13 +15,16 @@ import (
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
-// The web client selects its text by this message, and by the prefix in refuseApplicationToken.
 func refuseOutsider() *wire.Error {
-	return refuse(wire.Forbidden, "the room admits only the tokens of its application", "join through the application that created the room")
+	return refuse(wire.Forbidden, "the room admits only the tokens of its application", "join through the application that created the room").WithCause(causes.ApplicationOnly)
 }
 
 func refuseApplicationToken(code wire.Code, reason string) *wire.Error {
-	return refuse(code, "application token: "+reason, "get another token from the application")
+	cause := causes.ApplicationToken
+	if code == wire.Forbidden {
+		cause = causes.NotPermitted
+	}
+	return refuse(code, "application token: "+reason, "get another token from the application").WithCause(cause)
 }
 
 // verifyApplication returns the principal of an application's token, and checks its room unless

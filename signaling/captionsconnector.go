@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/sotto-edge/sotto/internal/auth/featureswitch"
+	"github.com/sotto-edge/sotto/internal/format/causes"
 	"github.com/sotto-edge/sotto/signaling/internal/group"
 	"github.com/sotto-edge/sotto/signaling/roomgate"
 	"github.com/sotto-edge/sotto/signaling/streamtoken"
@@ -107,7 +108,7 @@ func (c *roomCaptioner) checkStart(host *Session, q *wire.CaptionerStart) (spons
 func (c *roomCaptioner) checkPresence(sponsor string) *wire.Error {
 	switch g := c.room.encryption.group; {
 	case group.RefusesConnectors(g) || c.room.encryption.percMeeting() != "":
-		return refuse(wire.Forbidden, "the end-to-end encryption of this meeting admits no connector", "")
+		return refuse(wire.Forbidden, "the end-to-end encryption of this meeting admits no connector", "").WithCause(causes.E2EEZeroTrust)
 	case sponsor == "" && g.Policy().Level != wire.EncryptionOff:
 		return refuse(wire.Forbidden, "only a host with end-to-end encryption can add a connector to this meeting", "")
 	case c.room.people() == 0:

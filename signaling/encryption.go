@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/format/causes"
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/signaling/internal/group"
 	"github.com/sotto-edge/sotto/signaling/roomgate"
@@ -243,7 +244,7 @@ func (e *roomEncryption) validateMessage(sess *Session, text, sealed string) *wi
 	e.room.mu.Unlock()
 	switch {
 	case sealed == "" && required:
-		return refuse(wire.Forbidden, "this meeting requires end-to-end encryption", "send the field sealed")
+		return refuse(wire.Forbidden, "this meeting requires end-to-end encryption", "send the field sealed").WithCause(causes.E2EERequired)
 	case sealed == "":
 		return validateText(text)
 	case text != "":

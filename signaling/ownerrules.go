@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/auth/grant"
+	"github.com/sotto-edge/sotto/internal/format/causes"
 	"github.com/sotto-edge/sotto/signaling/credential"
 	"github.com/sotto-edge/sotto/signaling/internal/removal"
 	"github.com/sotto-edge/sotto/signaling/membership"
@@ -172,11 +173,11 @@ func (o *ownerRules) listSubstituteHosts() (moderators []*Session) {
 
 func (o *ownerRules) endMeeting(ctx context.Context, why *wire.Error) {
 	r, final := o.room, &wire.Removed{Reason: wire.RemovedClosed}
-	switch why.Message {
-	case errRoomSuspended.Message:
+	switch why.Cause {
+	case causes.RoomSuspended:
 		final = &wire.Removed{Reason: wire.RemovedByAdmin, Cause: string(grant.AccountEnded)}
-	case errLinkReplaced.Message:
-		final.Cause = "link-replaced"
+	case causes.LinkReplaced:
+		final.Cause = why.Cause
 	}
 	r.log.Info("signaling: ending a meeting whose room is closed or suspended", slog.String("room", r.id), slog.String("cause", why.Message))
 	r.admission.access.endMeeting(ctx, roomgate.NoOperation)

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/sotto-edge/sotto/internal/auth/grant"
+	"github.com/sotto-edge/sotto/internal/format/causes"
 	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/signaling/credential"
 	"github.com/sotto-edge/sotto/signaling/membership"
@@ -29,10 +30,9 @@ var (
 		ON CONFLICT (room) DO UPDATE SET space = excluded.space WHERE room_access.space = ''`)
 )
 
-// The web client selects its texts by the messages of the first two.
 var (
-	errLinkReplaced  = refuse(wire.RoomClosed, "the link was replaced", "ask the room's owner for the new link")
-	errRoomSuspended = refuse(wire.RoomClosed, "the room is suspended because its owner's account is disabled or deleted", "ask an administrator to transfer the room")
+	errLinkReplaced  = refuse(wire.RoomClosed, "the link was replaced", "ask the room's owner for the new link").WithCause(causes.LinkReplaced)
+	errRoomSuspended = refuse(wire.RoomClosed, "the room is suspended because its owner's account is disabled or deleted", "ask an administrator to transfer the room").WithCause(causes.RoomSuspended)
 	errRoomClosed    = refuse(wire.RoomClosed, "the room was closed", "create a new meeting")
 	errRoomNotFound  = refuse(wire.NotFound, "room not found on this server", "check the link, or create a new meeting")
 )

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/auth/id"
+	"github.com/sotto-edge/sotto/internal/format/causes"
 	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/signaling/roomcopy"
 	"github.com/sotto-edge/sotto/signaling/wire"
@@ -92,7 +93,8 @@ func (r *Rooms) SetEnvironment(env RoomEnvironment) {
 
 // ErrDatabaseUnavailable is the refusal of a request that needs the database while that is down.
 var ErrDatabaseUnavailable error = &wire.Error{
-	Code: wire.Unavailable, Message: "the server's database is unavailable", Hint: "try again later; running meetings continue", RetryAfterMs: 2000,
+	Code: wire.Unavailable, Cause: causes.DatabaseUnavailable, Message: "the server's database is unavailable",
+	Hint: "try again later; running meetings continue", RetryAfterMs: 2000,
 }
 
 // roomStore turns an outage of the database into a refusal that clients may see.

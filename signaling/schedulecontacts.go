@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/format/causes"
 	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
@@ -23,11 +24,11 @@ func (c *Config) listSeparated(ctx context.Context, caller Caller, others ...str
 	return subtractAccounts(others, allowed), err
 }
 
-// checkContacts names the separated accounts in its refusal, where the web client looks for them.
+// checkContacts names the separated accounts in its refusal.
 func (c *Config) checkContacts(ctx context.Context, caller Caller, others ...string) error {
 	separated, err := c.listSeparated(ctx, caller, others...)
 	if err == nil && len(separated) > 0 {
-		return refuse(wire.Forbidden, "the contact rules do not allow contact with "+strings.Join(separated, ", "), "")
+		return refuse(wire.Forbidden, "the contact rules do not allow contact with "+strings.Join(separated, ", "), "").WithCause(causes.ContactRule, separated...)
 	}
 	return err
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/auth/id"
 	"github.com/sotto-edge/sotto/internal/auth/token"
+	"github.com/sotto-edge/sotto/internal/format/causes"
 	"github.com/sotto-edge/sotto/signaling/apptoken"
 	"github.com/sotto-edge/sotto/signaling/credential"
 	"github.com/sotto-edge/sotto/signaling/internal/group"
@@ -423,7 +424,7 @@ func (s *Service) OpenMeeting(ctx context.Context, c Caller, q wire.MeetingReque
 		return wire.Meeting{}, s.public(err, "check the permission to create a meeting")
 	}
 	if key.RequiresEncryption() && q.Encryption != "" && q.Encryption != wire.EncryptionRequired {
-		return wire.Meeting{}, refuse(wire.Forbidden, "the API key requires end-to-end encryption", "omit the field encryption, or use a key without that setting")
+		return wire.Meeting{}, refuse(wire.Forbidden, "the API key requires end-to-end encryption", "omit the field encryption, or use a key without that setting").WithCause(causes.E2EERequired)
 	}
 	if err := (ownerStore{s}).checkCreation(ctx, c, q); err != nil {
 		return wire.Meeting{}, s.public(err, "read the members of the space")

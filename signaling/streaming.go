@@ -4,6 +4,7 @@ import (
 	"log/slog"
 	"strings"
 
+	"github.com/sotto-edge/sotto/internal/format/causes"
 	"github.com/sotto-edge/sotto/internal/version"
 	"github.com/sotto-edge/sotto/signaling/internal/group"
 	"github.com/sotto-edge/sotto/signaling/internal/lobby"
@@ -63,7 +64,7 @@ func (p Principal) checkStreaming(r *room) *wire.Error {
 	case p.isCaptionsConnector():
 		return r.broadcast.captioner.checkPresence(p.telephone.sponsor)
 	case group.RefusesConnectors(g) || r.encryption.percMeeting() != "":
-		return refuse(wire.Forbidden, "the end-to-end encryption of this meeting admits no connector", "")
+		return refuse(wire.Forbidden, "the end-to-end encryption of this meeting admits no connector", "").WithCause(causes.E2EEZeroTrust)
 	case sponsored:
 	case p.isStreamOut() && r.broadcast.state.Blocked():
 		return refuse(wire.RoomClosed, "a host has ended the broadcast", "")

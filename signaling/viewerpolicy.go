@@ -5,13 +5,13 @@ import (
 	"log/slog"
 
 	"github.com/sotto-edge/sotto/internal/auth/featureswitch"
+	"github.com/sotto-edge/sotto/internal/format/causes"
 	"github.com/sotto-edge/sotto/signaling/credential"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
-// The web client selects its text by the words "no guests".
 func refuseViewers() *wire.Error {
-	return refuse(wire.Forbidden, "this organization allows no guests, and so no viewers", "sign in and join the meeting instead")
+	return refuse(wire.Forbidden, "this organization allows no guests, and so no viewers", "sign in and join the meeting instead").WithCause(causes.NoViewers)
 }
 
 // authorizeViewerToken applies the organization's policy to a host who requests a viewer token.

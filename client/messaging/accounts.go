@@ -26,7 +26,7 @@ func resolveAccounts(ctx context.Context, search directorySearch, names []string
 		if address, isXMPP := strings.CutPrefix(name, "xmpp:"); isXMPP {
 			contact, _ := xmppaddr.Parse(address) // FormatAccount refuses the zero value
 			if name, err = xmppaddr.FormatAccount(contact); err != nil {
-				return nil, &Error{http.StatusBadRequest, wire.CodeBadRequest, fmt.Sprintf("%q: %v", address, err)}
+				return nil, &Error{Status: http.StatusBadRequest, Code: wire.CodeBadRequest, Detail: fmt.Sprintf("%q: %v", address, err)}
 			}
 		}
 		if leaver.HasGeneratedID(name) || xmppaddr.IsContact(name) || kmswire.IsSource(name) && wire.IsAccount(name) {
@@ -34,14 +34,14 @@ func resolveAccounts(ctx context.Context, search directorySearch, names []string
 			continue
 		}
 		if !strings.Contains(name, "@") {
-			return nil, &Error{http.StatusBadRequest, wire.CodeBadRequest, fmt.Sprintf("%q is neither USER@DOMAIN nor an email address", name)}
+			return nil, &Error{Status: http.StatusBadRequest, Code: wire.CodeBadRequest, Detail: fmt.Sprintf("%q is neither USER@DOMAIN nor an email address", name)}
 		}
 		people, err := search(ctx, name)
 		if err != nil {
 			return nil, err
 		}
 		if people = slices.DeleteFunc(people, func(p Person) bool { return !strings.EqualFold(p.Email, name) }); len(people) == 0 {
-			return nil, &Error{http.StatusBadRequest, wire.CodeUnknownAccount, fmt.Sprintf("no account has the address %q", name)}
+			return nil, &Error{Status: http.StatusBadRequest, Code: wire.CodeUnknownAccount, Detail: fmt.Sprintf("no account has the address %q", name)}
 		}
 		for _, p := range people {
 			accounts = append(accounts, p.Account)
@@ -57,7 +57,7 @@ func resolveAccount(ctx context.Context, search directorySearch, name string) (s
 		return "", err
 	}
 	if len(accounts) > 1 {
-		return "", &Error{http.StatusBadRequest, wire.CodeBadRequest, fmt.Sprintf("several accounts have the address %q: name one of %s", name, strings.Join(accounts, ", "))}
+		return "", &Error{Status: http.StatusBadRequest, Code: wire.CodeBadRequest, Detail: fmt.Sprintf("several accounts have the address %q: name one of %s", name, strings.Join(accounts, ", "))}
 	}
 	return accounts[0], nil
 }
@@ -77,7 +77,7 @@ func resolveMembers(ctx context.Context, search directorySearch, names []string)
 func convertAccountRefusal(err error) error {
 	if refusal, ok := errors.AsType[*kmswire.Error](err); ok {
 		if code, detail, _ := strings.Cut(refusal.Reason, ": "); code == wire.CodeUnknownAccount || code == wire.CodeAccountGone {
-			return &Error{refusal.Status, code, detail}
+			return &Error{Status: refusal.Status, Code: code, Detail: detail}
 		}
 	}
 	return err
@@ -93,7 +93,7 @@ func (r custodianResolver) findPeople(ctx context.Context, address string) ([]Pe
 	query := "?limit=100&search=" + url.QueryEscape(address)
 	people, err := r.readDirectory(ctx, http.MethodGet, "/v1/custodians"+query, nil)
 	if refusal, ok := errors.AsType[*identity.Error](err); ok && refusal.Status == http.StatusForbidden {
-		return nil, &Error{refusal.Status, wire.CodeForbidden, "only a compliance officer can do this"}
+		return nil, &Error{Status: refusal.Status, Code: wire.CodeForbidden, Detail: "only a compliance officer can do this"}
 	}
 	if err != nil || slices.ContainsFunc(people, func(p Person) bool { return strings.EqualFold(p.Email, address) }) {
 		return people, err

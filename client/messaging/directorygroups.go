@@ -25,7 +25,7 @@ func (m Members) FollowGroup(ctx context.Context, group string) error {
 	if i := slices.IndexFunc(found.Groups, func(g identitywire.Group) bool { return strings.EqualFold(g.Name, group) }); i >= 0 {
 		group = found.Groups[i].ID
 	} else if !strings.HasPrefix(group, "g_") {
-		return &Error{http.StatusNotFound, wire.CodeNotFound, fmt.Sprintf("no group has the name %q", group)}
+		return &Error{Status: http.StatusNotFound, Code: wire.CodeNotFound, Detail: fmt.Sprintf("no group has the name %q", group)}
 	}
 	return m.setGroup(ctx, group)
 }

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/sotto-edge/sotto/client/messaging/wire"
+	"github.com/sotto-edge/sotto/internal/format/causes"
 	kmswire "github.com/sotto-edge/sotto/kms/wire"
 )
 
@@ -172,6 +173,6 @@ func (m Members) settleDepartures(ctx context.Context) error {
 	return nil
 }
 
-var errTooManyMembers = &Error{http.StatusRequestEntityTooLarge, wire.CodeTooLarge, "a space has at most 10000 members"}
+var errTooManyMembers = &Error{Status: http.StatusRequestEntityTooLarge, Code: wire.CodeTooLarge, Detail: "a space has at most 10000 members", Cause: causes.TooManyMembers}
 
 var errLargeRecovery = errors.New("messaging: only a moderator can recreate a moderated space of over 1000 members")

@@ -66,7 +66,7 @@ func (c *sendChannel) send(ctx context.Context, space string, in wire.NewMessage
 			*out = *reply.Message
 			return true, nil
 		case e != nil && e.Status < http.StatusInternalServerError:
-			return true, &Error{e.Status, e.Code, e.Detail}
+			return true, convertProblem(e)
 		}
 		s.cancel() // another node may be able to serve
 	case <-s.done:

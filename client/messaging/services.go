@@ -120,7 +120,7 @@ func (s Services) attemptCall(ctx context.Context, service string, call wire.Cal
 		return nil, permanent{fmt.Errorf("messaging: response of %s: %w", service, err)}
 	}
 	if p := result.Error; p != nil {
-		return nil, &Error{p.Status, p.Code, p.Detail}
+		return nil, convertProblem(p)
 	}
 	return result.Output, nil
 }

@@ -40,7 +40,7 @@ func dialSocket(ctx context.Context, c *Client, path string) (*socket, error) {
 	conn, response, err := websocket.Dial(dialCtx, url, &websocket.DialOptions{HTTPClient: &http.Client{Transport: c.api.plain}, Subprotocols: []string{wire.Subprotocol}})
 	if err != nil {
 		if response != nil && response.StatusCode == http.StatusNotFound {
-			return nil, &Error{http.StatusNotFound, wire.CodeNotFound, "the appliance has no messaging"}
+			return nil, &Error{Status: http.StatusNotFound, Code: wire.CodeNotFound, Detail: "the appliance has no messaging"}
 		}
 		return nil, err
 	}

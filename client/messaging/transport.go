@@ -30,6 +30,13 @@ type Error struct {
 	Status int    // HTTP status code
 	Code   string // stable, such as "not_found" or "forbidden"
 	Detail string
+	// Cause tells apart refusals that share a code, and Subject is what it concerns. Both may be
+	// empty; see docs/reference/causes.md.
+	Cause, Subject string
+}
+
+func convertProblem(p *wire.Problem) *Error {
+	return &Error{Status: p.Status, Code: p.Code, Detail: p.Detail, Cause: p.Cause, Subject: p.Subject}
 }
 
 // Error implements error.
@@ -89,7 +96,8 @@ func parseRefusal(response *http.Response, body []byte) error {
 	}
 	problem := wire.Problem{Detail: response.Status}
 	_ = json.Unmarshal(body, &problem) // a proxy's error page has only its status
-	return &Error{response.StatusCode, problem.Code, problem.Detail}
+	problem.Status = response.StatusCode
+	return convertProblem(&problem)
 }
 
 // permanent marks an error of the client itself that no retry can remove.

@@ -21,6 +21,7 @@ import (
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
 	"github.com/sotto-edge/sotto/control/problem"
+	"github.com/sotto-edge/sotto/internal/format/causes"
 	"github.com/sotto-edge/sotto/internal/storage/store/outage"
 )
 
@@ -141,7 +142,7 @@ func (e Errors) Describe(operation string, err error) *problem.Problem {
 		}
 	}
 	if errors.Is(err, outage.ErrUnavailable) || errors.Is(err, outage.ErrUnknown) || errors.Is(err, context.Canceled) {
-		return problem.Coded(http.StatusServiceUnavailable, "unavailable", "the database is unavailable", "repeat the request")
+		return problem.Coded(http.StatusServiceUnavailable, "unavailable", "the database is unavailable", "repeat the request").WithCause(causes.DatabaseUnavailable)
 	}
 	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) {
 		return problem.Coded(http.StatusServiceUnavailable, "unavailable", "the "+e.Process+"'s disk is full", "free some space and repeat the request")

@@ -28,6 +28,15 @@ func (r result) describe() string {
 	return strings.ToValidUTF8(strings.ReplaceAll(fmt.Sprintf("%.300s", r.err), "\x00", ""), "")
 }
 
+// ClassifyLastError returns the HTTP status of the last failure, or 0 if there was no response, and
+// reports whether the receiver's certificate was refused. Only the error's text is stored.
+func (s Status) ClassifyLastError() (httpStatus int, badCertificate bool) {
+	if _, err := fmt.Sscanf(s.LastError, "status %d", &httpStatus); err == nil {
+		return httpStatus, false
+	}
+	return 0, strings.Contains(s.LastError, "certificate") || strings.Contains(s.LastError, "x509")
+}
+
 // isOverload reports whether the failure concerns the receiver rather than the event.
 func (r result) isOverload() bool {
 	switch r.status {

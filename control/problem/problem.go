@@ -7,6 +7,7 @@ package problem
 import (
 	"encoding/json"
 	"net/http"
+	"strings"
 
 	"github.com/danielgtaylor/huma/v2"
 )
@@ -16,6 +17,9 @@ type Problem struct {
 	huma.ErrorModel
 	Code string `json:"code"`
 	Hint string `json:"hint,omitempty"`
+	// Cause is a constant of package causes, and Subject is what it concerns.
+	Cause   string `json:"cause,omitempty"`
+	Subject string `json:"subject,omitempty"`
 }
 
 // New returns the problem of a status, with the code that goes with it.
@@ -27,6 +31,13 @@ func Coded(status int, code, detail, hint string) *Problem {
 		ErrorModel: huma.ErrorModel{Title: http.StatusText(status), Status: status, Detail: detail},
 		Code:       code, Hint: hint,
 	}
+}
+
+// WithCause returns a copy of the problem with a cause and, optionally, what it concerns.
+func (p *Problem) WithCause(cause string, subjects ...string) *Problem {
+	refined := *p
+	refined.Cause, refined.Subject = cause, strings.Join(subjects, ",")
+	return &refined
 }
 
 // code returns the stable name of a refusal: the same words as signaling's.
@@ -77,5 +88,7 @@ func Describe(api *huma.OpenAPI) {
 	model := api.Components.Schemas.Map()["ErrorModel"]
 	model.Properties["code"] = &huma.Schema{Type: huma.TypeString, Description: "Stable, machine-readable error code."}
 	model.Properties["hint"] = &huma.Schema{Type: huma.TypeString, Description: "How to resolve the error."}
+	model.Properties["cause"] = &huma.Schema{Type: huma.TypeString, Description: "Tells apart refusals that share a code; see docs/reference/causes.md."}
+	model.Properties["subject"] = &huma.Schema{Type: huma.TypeString, Description: "What the cause concerns."}
 	model.Required = append(model.Required, "code")
 }

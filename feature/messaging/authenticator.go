@@ -15,6 +15,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/auth/dpop"
 	"github.com/sotto-edge/sotto/internal/auth/issuer"
 	"github.com/sotto-edge/sotto/internal/auth/token"
+	"github.com/sotto-edge/sotto/internal/format/causes"
 )
 
 // authenticator has its own memory of proofs, so that a busy conversation cannot keep a
@@ -36,7 +37,7 @@ func (a authenticator) Authenticate(r *http.Request) (token.Claims, error) {
 	origin := cmp.Or(adminaccess.GetOrigin(r.Context()), a.url, "https://"+r.Host)
 	claims, err := a.visitors.Recognise(r, origin+r.URL.EscapedPath(), nil, time.Now())
 	if errors.Is(err, dpop.ErrTarget) && !strings.EqualFold("https://"+r.Host, origin) {
-		return claims, wire.Errorf(wire.CodeUnauthorized, "accounts are only valid at %s", origin)
+		return claims, wire.Errorf(wire.CodeUnauthorized, "accounts are only valid at %s", origin).WithCause(causes.Misdirected, origin)
 	}
 	return claims, err
 }

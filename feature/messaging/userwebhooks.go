@@ -71,6 +71,7 @@ type webhookQueue struct{ *outbox.Dispatcher }
 func (q webhookQueue) Describe(tx *store.Tx, w *wire.Webhook) error {
 	status, err := q.ReadStatus(tx, w.ID)
 	w.Queued, w.Disabled, w.LastError = status.Queued, status.Disabled, status.LastError
+	w.LastStatus, w.BadCertificate = status.ClassifyLastError()
 	return err
 }
 

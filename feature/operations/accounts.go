@@ -12,6 +12,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/auth/dpop"
 	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/auth/issuer"
+	"github.com/sotto-edge/sotto/internal/format/causes"
 )
 
 // adminAccounts authenticates accounts on the admin API by their cloud tokens, which open no keys.
@@ -45,7 +46,7 @@ func (a adminAccounts) authenticate(r *http.Request) (adminaccess.Principal, err
 		case errors.Is(err, dpop.ErrBusy):
 			refusal.Problem, refusal.Header = problem.New(http.StatusTooManyRequests, "too many requests", "reduce the request rate and retry later"), nil
 		case errors.Is(err, dpop.ErrTarget) && !strings.EqualFold("https://"+r.Host, origin):
-			refusal.Problem, refusal.Header = problem.Coded(http.StatusForbidden, "misdirected", "accounts are only valid at "+origin, "open that address"), nil
+			refusal.Problem, refusal.Header = problem.Coded(http.StatusForbidden, "misdirected", "accounts are only valid at "+origin, "open that address").WithCause(causes.Misdirected, origin), nil
 		}
 		return adminaccess.Principal{}, refusal
 	}

@@ -20,6 +20,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/auth/issuer"
 	"github.com/sotto-edge/sotto/internal/auth/token"
+	"github.com/sotto-edge/sotto/internal/format/causes"
 	"github.com/sotto-edge/sotto/internal/net/budget"
 	"github.com/sotto-edge/sotto/signaling"
 	"github.com/sotto-edge/sotto/signaling/credential"
@@ -200,7 +201,7 @@ func (a *Accounts) reject(w http.ResponseWriter, r *http.Request, claims token.C
 		status, reply = http.StatusTooManyRequests, wire.Error{Code: wire.RateLimited, Message: "too many requests", Hint: "reduce the request rate and retry later"}
 	default:
 		if errors.Is(err, dpop.ErrTarget) && a.url != "" && !strings.EqualFold("https://"+r.Host, a.url) { // a new session would not help either
-			status, reply = http.StatusForbidden, wire.Error{Code: wire.Misdirected, Message: "accounts are only valid at " + a.url, Hint: "open that address"}
+			status, reply = http.StatusForbidden, wire.Error{Code: wire.Misdirected, Cause: causes.Misdirected, Subject: a.url, Message: "accounts are only valid at " + a.url, Hint: "open that address"}
 		}
 		a.log.Warn("account authentication failed", slog.Any("cause", err), slog.String("user", claims.Subject), slog.String("device", claims.Device), slog.String("path", r.URL.Path))
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/auth/id"
 	"github.com/sotto-edge/sotto/internal/auth/token"
+	"github.com/sotto-edge/sotto/internal/format/causes"
 	"github.com/sotto-edge/sotto/signaling/credential"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
@@ -63,7 +64,7 @@ func Verify(ctx context.Context, signer *token.Signer, grants credential.Grants,
 	case errors.Is(err, grant.Revoked):
 		return c, "", &wire.Error{Code: wire.Unauthorized, Message: "the stream key was revoked", Hint: hint}
 	case err != nil:
-		return c, "", &wire.Error{Code: wire.Unavailable, Message: "the stream key cannot be verified while the database is unavailable", Hint: "try again later", RetryAfterMs: 2000}
+		return c, "", &wire.Error{Code: wire.Unavailable, Cause: causes.DatabaseUnavailable, Message: "the stream key cannot be verified while the database is unavailable", Hint: "try again later", RetryAfterMs: 2000}
 	case !g.ExpiresAt.IsZero() && !time.Now().Before(g.ExpiresAt):
 		return c, "", &wire.Error{Code: wire.TokenExpired, Message: "the stream key has expired with the admin token that created it", Hint: hint}
 	default:

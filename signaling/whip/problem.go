@@ -18,6 +18,7 @@ type Problem struct {
 	Detail string    `json:"detail"`
 	Code   wire.Code `json:"code"`
 	Hint   string    `json:"hint,omitempty"`
+	Cause  string    `json:"cause,omitempty"`
 
 	retryAfter time.Duration
 }
@@ -59,7 +60,7 @@ func fromService(err error) *Problem {
 		status = http.StatusNotFound
 	}
 	return &Problem{
-		Title: http.StatusText(status), Status: status, Detail: e.Message, Code: e.Code, Hint: e.Hint,
+		Title: http.StatusText(status), Status: status, Detail: e.Message, Code: e.Code, Hint: e.Hint, Cause: e.Cause,
 		retryAfter: time.Duration(e.RetryAfterMs) * time.Millisecond,
 	}
 }

@@ -1,5 +1,11 @@
 package wire
 
+import (
+	"strings"
+
+	"github.com/sotto-edge/sotto/internal/format/causes"
+)
+
 // Code is the stable identifier of an error. Programs should match the code, not the message or
 // hint.
 type Code string
@@ -31,7 +37,7 @@ const (
 )
 
 // CauseReplaced is the cause of a conflict for an automatic rejoin that another has overtaken.
-const CauseReplaced = "replaced"
+const CauseReplaced = causes.Replaced
 
 // Values returns the known codes.
 func (Code) Values() []string {
@@ -52,8 +58,17 @@ type Error struct {
 	Hint string `json:"hint"`
 	// Milliseconds to wait before retrying; 0 if a retry is pointless or needs no delay.
 	RetryAfterMs int `json:"retryAfterMs"`
-	// For an automatic rejoin: with the code removed, as in the removed event; with conflict, replaced.
+	// Tells apart refusals that share a code. If it is missing or unknown, go by the code.
 	Cause string `json:"cause,omitempty"`
+	// What the cause concerns, such as an address; see docs/reference/causes.md.
+	Subject string `json:"subject,omitempty"`
+}
+
+// WithCause returns a copy of the error with a cause and, optionally, what it concerns.
+func (e *Error) WithCause(cause string, subjects ...string) *Error {
+	refined := *e
+	refined.Cause, refined.Subject = cause, strings.Join(subjects, ",")
+	return &refined
 }
 
 // Error implements error.

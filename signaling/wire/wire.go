@@ -11,7 +11,7 @@
 //   - Unknown fields are ignored, so that a newer client works with an older server.
 package wire
 
-//go:generate go run ./tsgen -o ../../web/src/lib/wire.ts
+//go:generate go run ./tsgen -o ../../web/src/lib/wire.ts -causes ../../docs/reference/causes.md
 
 // Version is the protocol version that join and resume must specify.
 const Version = 1

@@ -239,16 +239,20 @@ func TestErrorMatchesByCode(t *testing.T) {
 
 // The web client's types are what the Go types say. Mend by: go generate ./signaling/wire
 func TestGeneratedTypes(t *testing.T) {
-	want, err := ts.Generate(".")
-	if err != nil {
-		t.Fatal(err)
-	}
-	got, err := os.ReadFile(filepath.Join("..", "..", "web", "src", "lib", "wire.ts"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if diff := cmp.Diff(string(want), string(got)); diff != "" {
-		t.Errorf("web/src/lib/wire.ts is not what the generator writes (-generator +file):\n%s", diff)
+	for name, generate := range map[string]func(string) ([]byte, error){
+		"web/src/lib/wire.ts": ts.Generate, "docs/reference/causes.md": ts.GenerateCauseReference,
+	} {
+		want, err := generate(".")
+		if err != nil {
+			t.Fatal(err)
+		}
+		got, err := os.ReadFile(filepath.Join("..", "..", name))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if diff := cmp.Diff(string(want), string(got)); diff != "" {
+			t.Errorf("%s is not what the generator writes (-generator +file):\n%s", name, diff)
+		}
 	}
 }
 

@@ -33,15 +33,17 @@ type NewWebhook struct {
 
 // Webhook is a registered receiver.
 type Webhook struct {
-	ID        string    `json:"id"`
-	URL       string    `json:"url"`
-	Events    []string  `json:"events,omitempty"`
-	Space     string    `json:"space,omitempty"`
-	Created   time.Time `json:"created"`
-	Secret    string    `json:"secret,omitempty" doc:"Signing secret. Only the response to the registration has it."`
-	Queued    int64     `json:"queued" doc:"Events that wait for delivery."`
-	Disabled  bool      `json:"disabled" doc:"The receiver has answered 410."`
-	LastError string    `json:"lastError,omitempty"`
+	ID             string    `json:"id"`
+	URL            string    `json:"url"`
+	Events         []string  `json:"events,omitempty"`
+	Space          string    `json:"space,omitempty"`
+	Created        time.Time `json:"created"`
+	Secret         string    `json:"secret,omitempty" doc:"Signing secret. Only the response to the registration has it."`
+	Queued         int64     `json:"queued" doc:"Events that wait for delivery."`
+	Disabled       bool      `json:"disabled" doc:"The receiver has answered 410."`
+	LastError      string    `json:"lastError,omitempty"`
+	LastStatus     int       `json:"lastStatus,omitempty" doc:"The HTTP status with which the receiver has refused the last delivery."`
+	BadCertificate bool      `json:"badCertificate,omitempty" doc:"The last delivery has failed because of the receiver's certificate."`
 }
 
 // Webhooks lists an account's webhooks.

@@ -3,6 +3,7 @@ package wire
 import (
 	"fmt"
 	"net/http"
+	"strings"
 )
 
 // Stable error codes.
@@ -49,16 +50,25 @@ var statusOfCode = map[string]int{
 
 // Problem is an error response (RFC 9457).
 type Problem struct {
-	Status int    `json:"status"`
-	Title  string `json:"title"`
-	Code   string `json:"code"`
-	Detail string `json:"detail"`
+	Status  int    `json:"status"`
+	Title   string `json:"title"`
+	Code    string `json:"code"`
+	Detail  string `json:"detail"`
+	Cause   string `json:"cause,omitempty" doc:"Tells apart refusals that share a code; see docs/reference/causes.md."`
+	Subject string `json:"subject,omitempty" doc:"What the cause concerns."`
 }
 
 // Errorf returns a Problem with one of the stable codes.
 func Errorf(code, format string, args ...any) *Problem {
 	status := statusOfCode[code]
 	return &Problem{Status: status, Title: http.StatusText(status), Code: code, Detail: fmt.Sprintf(format, args...)}
+}
+
+// WithCause returns a copy of the problem with a cause and, optionally, what it concerns.
+func (p *Problem) WithCause(cause string, subjects ...string) *Problem {
+	refined := *p
+	refined.Cause, refined.Subject = cause, strings.Join(subjects, ",")
+	return &refined
 }
 
 // Error implements error.

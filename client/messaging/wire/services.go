@@ -31,7 +31,7 @@ func NoConsent() *Problem {
 
 // StaleChannel returns the refusal that makes a client create a new request channel.
 func StaleChannel(cause string) *Problem {
-	return &Problem{http.StatusConflict, http.StatusText(http.StatusConflict), CodeStaleChannel, cause + "; create a new channel"}
+	return &Problem{Status: http.StatusConflict, Title: http.StatusText(http.StatusConflict), Code: CodeStaleChannel, Detail: cause + "; create a new channel"}
 }
 
 // Services lists the plaintext services that the organization has consented to.

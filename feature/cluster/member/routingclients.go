@@ -195,7 +195,7 @@ func (r *Routing) RouteStreams(streams http.Handler) http.Handler {
 			w.Header().Set("Access-Control-Expose-Headers", "Retry-After")
 			writeUnavailable(w, "application/problem+json", refusal, whip.Problem{
 				Title: http.StatusText(http.StatusServiceUnavailable), Status: http.StatusServiceUnavailable,
-				Detail: refusal.Message, Code: refusal.Code, Hint: refusal.Hint,
+				Detail: refusal.Message, Code: refusal.Code, Hint: refusal.Hint, Cause: refusal.Cause,
 			})
 		}
 	}))

@@ -25,6 +25,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/auth/dpop"
 	"github.com/sotto-edge/sotto/internal/auth/featureswitch"
 	"github.com/sotto-edge/sotto/internal/auth/token"
+	"github.com/sotto-edge/sotto/internal/format/causes"
 	"github.com/sotto-edge/sotto/internal/net/budget"
 	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/internal/system/gcdefer"
@@ -268,7 +269,7 @@ func (s *Server) toProblem(err error) *wire.Problem {
 	switch {
 	case ok:
 	case errors.Is(err, store.ErrUnavailable), errors.Is(err, store.ErrUnknown), errors.Is(err, store.ErrClosed), errors.Is(err, context.Canceled):
-		problem = wire.Errorf(wire.CodeUnavailable, "the database is unavailable; repeat the request")
+		problem = wire.Errorf(wire.CodeUnavailable, "the database is unavailable; repeat the request").WithCause(causes.DatabaseUnavailable)
 	default:
 		s.cfg.Log.Error("messaging request failed", "err", err)
 		problem = wire.Errorf(wire.CodeInternal, "internal error; repeat the request")

@@ -16,6 +16,7 @@ import (
 	"embed"
 
 	"github.com/sotto-edge/sotto/client/messaging/wire"
+	"github.com/sotto-edge/sotto/internal/format/causes"
 	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
@@ -100,8 +101,8 @@ func (c check) checkPair(a, b party) error {
 	}
 	for _, owner := range owners {
 		switch c.policies[owner].matchDenial(owner, a, b) {
-		case always: // the web client recognizes the start of this message
-			return wire.Errorf(wire.CodeForbidden, "a contact rule of %s separates %s and %s", owner, a.account, b.account)
+		case always:
+			return wire.Errorf(wire.CodeForbidden, "a contact rule of %s separates %s and %s", owner, a.account, b.account).WithCause(causes.ContactRule, a.account, b.account)
 		case possibly:
 			unknown := a
 			if a.known || wire.DomainOf(a.account) != owner {

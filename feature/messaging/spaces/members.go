@@ -8,6 +8,7 @@ import (
 
 	"github.com/sotto-edge/sotto/client/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/auth/membership"
+	"github.com/sotto-edge/sotto/internal/format/causes"
 	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
@@ -224,7 +225,7 @@ func (r *roster) add(members []wire.Member) (err error) {
 		}
 	}
 	if len(absent) > 0 && len(r.roles)+len(absent) > wire.MaxMembers { // returning leavers can exceed it
-		return wire.Errorf(wire.CodeTooLarge, "a space has at most %d members", wire.MaxMembers)
+		return wire.Errorf(wire.CodeTooLarge, "a space has at most %d members", wire.MaxMembers).WithCause(causes.TooManyMembers)
 	}
 	for _, m := range members {
 		switch role, present := r.roles[m.Account]; {

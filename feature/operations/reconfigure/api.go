@@ -19,6 +19,7 @@ import (
 	"github.com/sotto-edge/sotto/control/problem"
 	"github.com/sotto-edge/sotto/control/settings"
 	"github.com/sotto-edge/sotto/feature/cluster/member"
+	"github.com/sotto-edge/sotto/internal/format/causes"
 )
 
 const maxValuesBytes = 128 << 10
@@ -55,7 +56,7 @@ func (m *Manager) ListSettings(ctx context.Context) (adminops.SettingList, error
 func (m *Manager) loadState(ctx context.Context) (settings.State, error) {
 	stored, err := m.store.load(ctx)
 	if errors.Is(err, context.DeadlineExceeded) || err != nil && !m.cfg.Database.Available() {
-		err = problem.Coded(http.StatusServiceUnavailable, "unavailable", "the database is unavailable", "try again")
+		err = problem.Coded(http.StatusServiceUnavailable, "unavailable", "the database is unavailable", "try again").WithCause(causes.DatabaseUnavailable)
 	}
 	return stored, err
 }

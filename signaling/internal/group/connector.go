@@ -3,6 +3,7 @@ package group
 import (
 	"slices"
 
+	"github.com/sotto-edge/sotto/internal/format/causes"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -15,7 +16,7 @@ func (m *member) isConnector() bool { return m.sponsor != "" }
 func (g *Group) CheckConnector(sponsor string) *wire.Error {
 	switch {
 	case RefusesConnectors(g):
-		return &wire.Error{Code: wire.Forbidden, Message: "a Zero-Trust meeting admits no connector, so it cannot be recorded"}
+		return &wire.Error{Code: wire.Forbidden, Cause: causes.E2EEZeroTrust, Message: "a Zero-Trust meeting admits no connector, so it cannot be recorded"}
 	case g.hasRecorder():
 		return &wire.Error{Code: wire.Conflict, Message: "the meeting is already being recorded"}
 	case len(g.listCauses()) > 0 || g.reserved.Level == wire.EncryptionOff || g.find(sponsor) == nil:

@@ -14,6 +14,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/format/causes"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -132,13 +133,13 @@ func (g *Group) CheckCause(kind wire.FallbackKind) *wire.Error {
 	if !g.policy.Required() && !g.reserved.Required() {
 		if g.Link.id != "" {
 			return &wire.Error{
-				Code: wire.Forbidden, Message: "this meeting requires end-to-end encryption while it has an encrypted viewer link",
+				Code: wire.Forbidden, Cause: causes.E2EERequired, Message: "this meeting requires end-to-end encryption while it has an encrypted viewer link",
 				Hint: "use a client with end-to-end encryption, or ask a host to revoke the link",
 			}
 		}
 		if g.hasRecorder() {
 			return &wire.Error{
-				Code: wire.Forbidden, Message: "this meeting requires end-to-end encryption while it is being recorded",
+				Code: wire.Forbidden, Cause: causes.E2EERequired, Message: "this meeting requires end-to-end encryption while it is being recorded",
 				Hint: "use a client with end-to-end encryption, or try again after the recording",
 			}
 		}
@@ -150,7 +151,7 @@ func (g *Group) CheckCause(kind wire.FallbackKind) *wire.Error {
 		wire.FallbackWHEP:      "WHEP cannot decrypt end to end; broadcast a room whose policy is preferred or off",
 		wire.FallbackRecording: "the node cannot decrypt the media, so it cannot record it",
 	}[kind]
-	return &wire.Error{Code: wire.Forbidden, Message: "this meeting requires end-to-end encryption", Hint: hint}
+	return &wire.Error{Code: wire.Forbidden, Cause: causes.E2EERequired, Message: "this meeting requires end-to-end encryption", Hint: hint}
 }
 
 // RemoveCause withdraws a cause. Encryption returns when none is left.

@@ -1,8 +1,10 @@
-// Command tsgen generates the web client's message types, web/src/lib/wire.ts, from package wire. Run
-// it with "go generate ./signaling/wire". A test of package wire fails if the file is out of date.
+// Command tsgen generates the web client's message types, web/src/lib/wire.ts, from package wire, and
+// the reference of causes. Run it with "go generate ./signaling/wire". A test of package wire fails
+// if a file is out of date.
 package main
 
 import (
+	"errors"
 	"flag"
 	"fmt"
 	"os"
@@ -12,16 +14,17 @@ import (
 )
 
 func main() {
-	out := flag.String("o", "", "file to write")
+	out := flag.String("o", "", "file to write the types to")
+	reference := flag.String("causes", "", "file to write the reference of causes to")
 	flag.Parse()
-	if err := run(".", *out); err != nil {
+	if err := errors.Join(writeFile(*out, ts.Generate), writeFile(*reference, ts.GenerateCauseReference)); err != nil {
 		fmt.Fprintln(os.Stderr, "tsgen:", err)
 		os.Exit(1)
 	}
 }
 
-func run(source, out string) error {
-	text, err := ts.Generate(source)
+func writeFile(out string, generate func(source string) ([]byte, error)) error {
+	text, err := generate(".")
 	if err != nil {
 		return err
 	}

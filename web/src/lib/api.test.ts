@@ -1,5 +1,5 @@
 import { afterEach, expect, test, vi } from 'vitest';
-import { authorizeBy, call } from './api';
+import { Failure, authorizeBy, call, selectTextCode } from './api';
 
 afterEach(() => vi.unstubAllGlobals());
 
@@ -28,4 +28,19 @@ test('a site that cannot confirm the account is asked as a guest, and named as t
   await call('GET', '/');
   expect(sent).toEqual(['old', 'guest']);
   await expect(call('GET', '/')).rejects.toMatchObject({ code: 'site_cut_off' });
+});
+
+test('a refusal keeps its cause and its subject', async () => {
+  const error = { code: 'misdirected', message: 'reworded', cause: 'misdirected', subject: 'https://meet.example.org' };
+  vi.stubGlobal('fetch', () => Promise.resolve(Response.json({ error }, { status: 403 })));
+  await expect(call('GET', '/', undefined, 'token')).rejects.toMatchObject({ ...error, problem: 'misdirected https://meet.example.org' });
+});
+
+test.each([
+  ['contact-rule', 'contact_rule'],
+  ['e2ee-required', 'e2ee_required'],
+  ['of-a-later-version', 'forbidden'],
+  ['', 'forbidden'], // as from a node of 1.2.0
+])('the cause "%s" selects the text %s', (cause, code) => {
+  expect(selectTextCode(new Failure('forbidden', 'a contact rule of a separates b and c', 0, cause), (key) => key === 'contact_rule')).toBe(code);
 });

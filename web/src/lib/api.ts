@@ -1,7 +1,15 @@
 // The HTTP calls of the client: open a meeting, get a join token, get one to
 // watch. Those of WHEP are in whep.ts.
 
-import type { CodeReply, CodeRequest, DialIn, FindReply, FindRequest, HTTPError, Meeting, MeetingAccess, MeetingRequest, RoomEncryption, Schedule, ScheduleRequest, ScheduledMeeting, ShareAddress, TokenReply, TokenRequest, WatchReply, WatchRequest } from './wire';
+import type { Cause, CodeReply, CodeRequest, DialIn, FindReply, FindRequest, HTTPError, Meeting, MeetingAccess, MeetingRequest, RoomEncryption, Schedule, ScheduleRequest, ScheduledMeeting, ShareAddress, TokenReply, TokenRequest, WatchReply, WatchRequest } from './wire';
+
+/** A cause that a server sends, or one that the client finds itself. */
+export type FailureCause = Cause | 'timed-out' | 'too-many-mentions';
+
+/** The causes that `Failure.problem` reports in place of the code. */
+const problemCauses: readonly FailureCause[] = [
+  'e2ee-required', 'e2ee-zero-trust', 'link-replaced', 'room-suspended', 'application-only', 'application-token', 'not-permitted',
+];
 
 /** An error with a stable code, such as `room_full` or `network`. */
 export class Failure extends Error {
@@ -9,35 +17,56 @@ export class Failure extends Error {
   readonly code: string;
   /** How long to wait before retrying, in milliseconds; 0 if the server did not say. */
   readonly retryAfterMs: number;
-  /** The field `cause` of the server's error, if it has one. */
-  readonly detail?: string;
+  /** Tells apart failures that share a code. If it is missing or unknown, go by the code. */
+  declare readonly cause?: FailureCause;
+  /** What the cause concerns, such as an address. */
+  declare readonly subject?: string;
 
-  constructor(code: string, message = '', retryAfterMs = 0, detail = '') {
+  constructor(code: string, message = '', retryAfterMs = 0, cause = '', subject = '') {
     super(message || code);
     this.name = 'Failure';
     this.code = code;
     this.retryAfterMs = retryAfterMs;
-    if (detail) this.detail = detail;
+    if (cause) this.cause = cause as FailureCause;
+    if (subject) this.subject = subject;
   }
 
-  /**
-   * The error code, followed for `misdirected` by the address that the server's message names. The
-   * web client selects its error text by this value.
-   */
-  get problem(): string {
-    if (this.code === 'forbidden' && this.message.includes('requires end-to-end encryption')) return 'e2ee_required';
-    if (this.code === 'forbidden' && /admits no connector/.test(this.message)) return 'e2ee_zero_trust';
-    if (this.code === 'room_closed' && this.message.includes('link was replaced')) return 'link_replaced';
-    if (this.code === 'room_closed' && this.message.includes('room is suspended')) return 'room_suspended';
-    if (this.message.includes('admits only the tokens of its application')) return 'application_only';
-    if (this.message.startsWith('application token:')) return this.code === 'forbidden' ? 'not_permitted' : 'application_token';
-    const address = this.code === 'misdirected' && /https:\/\/\S+/.exec(this.message)?.[0];
-    return address ? `${this.code} ${address}` : this.code;
+  /** The same as `cause`. */
+  get detail(): string | undefined {
+    return this.cause;
   }
+
+  /** The code, or a more specific one for some refusals of a meeting. After `misdirected` follows the right address. */
+  get problem(): string {
+    const { code, cause, subject } = this;
+    if (cause === 'misdirected' && subject) return `misdirected ${subject}`;
+    return cause && problemCauses.includes(cause) ? cause.replaceAll('-', '_') : code;
+  }
+}
+
+/** The error of any API: signaling has `message`, and problem details (RFC 9457) have `detail`. */
+export interface Refusal {
+  readonly code?: string;
+  readonly message?: string;
+  readonly detail?: string;
+  readonly retryAfterMs?: number;
+  readonly cause?: string;
+  readonly subject?: string;
+}
+
+export function convertRefusal({ code = 'internal', message, detail, retryAfterMs, cause, subject }: Refusal): Failure {
+  return new Failure(code, message ?? detail, retryAfterMs, cause, subject);
 }
 
 export function failureOf(e: unknown): Failure {
   return e instanceof Failure ? e : new Failure('internal', String(e));
+}
+
+/** Selects the key of an error's text: its cause, with underscores, if a catalog has a text for that, and otherwise its `problem`. */
+export function selectTextCode(error: unknown, hasText: (code: string) => boolean): string {
+  const { cause, problem } = failureOf(error);
+  const code = cause?.replaceAll('-', '_');
+  return code && hasText(code) && !problem.startsWith(code) ? code : problem;
 }
 
 const timeoutMs = 10_000;
@@ -102,7 +131,7 @@ async function readReply<T>(response: Response): Promise<T> {
   if (response.ok && parsed !== null) return parsed as T;
   const error = (parsed as Partial<HTTPError> | null)?.error;
   const retryAfterMs = error?.retryAfterMs || Number(response.headers.get('retry-after')) * 1000 || 0;
-  if (error?.code) throw new Failure(error.code, error.message, retryAfterMs);
+  if (error?.code) throw convertRefusal({ ...error, retryAfterMs });
   if (response.status === 401) throw new Failure('unauthorized');
   if (response.status === 403) throw new Failure('forbidden');
   if (response.status === 404) throw new Failure('not_found');

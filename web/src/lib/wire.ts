@@ -1425,8 +1425,10 @@ export interface WireError {
   hint: string;
   /** Milliseconds to wait before retrying; 0 if a retry is pointless or needs no delay. */
   retryAfterMs: number;
-  /** For an automatic rejoin: with the code removed, as in the removed event; with conflict, replaced. */
+  /** Tells apart refusals that share a code. If it is missing or unknown, go by the code. */
   cause?: string;
+  /** What the cause concerns, such as an address; see docs/reference/causes.md. */
+  subject?: string;
 }
 
 /** Code is the stable identifier of an error. Programs should match the code, not the message or hint. */
@@ -2792,3 +2794,25 @@ export interface ReplyTo {
   "captioner.start": CaptionerStartOK;
   "captioner.report": CaptionerReportOK;
 }
+
+/** Tells apart refusals that share a code, in signaling and in the HTTP APIs. A server may send others, or none. */
+export type Cause =
+  | "link-replaced"
+  | "room-suspended"
+  | "replaced"
+  | "e2ee-required"
+  | "e2ee-zero-trust"
+  | "no-viewers"
+  | "application-only"
+  | "application-token"
+  | "not-permitted"
+  | "revoked"
+  | "account-ended"
+  | "device-wiped"
+  | "signed-out"
+  | "links-reset"
+  | "membership-ended"
+  | "contact-rule"
+  | "too-many-members"
+  | "misdirected"
+  | "database-unavailable";

@@ -24,7 +24,7 @@ test('a meeting of a whole day shows the date of its end', () => {
 });
 
 test('who came to the wrong address reads the right one', () => {
-  const refused = new Failure('misdirected', 'accounts count at https://meet.example.org only');
+  const refused = new Failure('misdirected', '', 0, 'misdirected', 'https://meet.example.org');
   for (const l of ['en', 'ja'] as const) {
     setLanguage(l);
     expect(errorText(refused.problem).message).toBe(t('error.misdirected'));

@@ -1,5 +1,6 @@
 // The texts that every page of the web client loads, and its formats for times and numbers.
 
+import { selectTextCode } from '../lib/api';
 import type { When } from '../lib/route';
 import type { Plan } from '../lib/meeting/state';
 import { remember } from '../lib/settings';
@@ -36,6 +37,11 @@ export function extendText<K extends string>(section: Translate<K>) {
 /** Text that comes from people or devices, not from us: a name, a message, a label. */
 export function raw(s: string): Text {
   return s as Text;
+}
+
+/** The argument of `errorText` for a thrown value: its cause if that has a text, and otherwise its code. */
+export function findProblem(error: unknown): string {
+  return selectTextCode(error, (code) => loadedSections.some(({ has }) => has(`error.${code}`)));
 }
 
 /** The message and hint of a problem: an error code, which may have an address to go to behind it. An unknown code reads as internal. */

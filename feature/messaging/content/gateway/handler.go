@@ -118,7 +118,7 @@ func describeError(err error) *problem.Problem {
 	if e, ok := errors.AsType[*wire.Problem](err); ok {
 		p = e
 	} else if e, ok := errors.AsType[*messaging.Error](err); ok && e.Status >= http.StatusBadRequest && e.Status <= 599 {
-		p = &wire.Problem{Status: e.Status, Code: e.Code, Detail: e.Detail}
+		p = &wire.Problem{Status: e.Status, Code: e.Code, Detail: e.Detail, Cause: e.Cause, Subject: e.Subject}
 	} else if e, ok := errors.AsType[*identity.Error](err); ok && e.Status >= http.StatusBadRequest && e.Status <= 599 {
 		p = &wire.Problem{Status: e.Status, Code: e.Code, Detail: e.Detail}
 	} else if e, ok := errors.AsType[*kmswire.Error](err); ok && e.Status >= http.StatusBadRequest && e.Status < kmswire.StatusReset {

@@ -23,9 +23,14 @@ func Generate(source string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+	causes, err := readCauses(source)
+	if err != nil {
+		return nil, err
+	}
 	g := &generator{docs: docs, seen: map[reflect.Type]bool{}}
 	g.constants()
 	g.messages()
+	g.writeCauses(causes)
 	return g.out.Bytes(), nil
 }
 

@@ -95,7 +95,7 @@ test('the original process stops the server and exits with its status', { timeou
 
 test('a server that has restarted without its database says so', { timeout }, async () => {
   const [ann] = people
-  const error = { code: 'unavailable', message: "the server's database is unavailable" }
+  const error = { code: 'unavailable', message: "the server's database is unavailable", cause: 'database-unavailable' }
   await ann.page.route('**/token', (route) => route.fulfill({ status: 503, headers: { 'retry-after': '5' }, json: { error } }))
   server.child.kill('SIGTERM')
   await ann.meets('body', 'database is failing over or restarting')

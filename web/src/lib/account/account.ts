@@ -2,7 +2,7 @@
 // of the worker as if they were here. No secret comes this far.
 
 import { remoteAppliance } from '../appliance';
-import { Failure } from '../api';
+import { Failure, convertRefusal } from '../api';
 import { createStore } from '../store';
 import type { Store } from '../store';
 import { nobody } from './accountstate';
@@ -113,6 +113,6 @@ export class Account {
     const waiting = this.waiting.get(said.id);
     this.waiting.delete(said.id);
     if ('result' in said) waiting?.resolve(said.result);
-    else waiting?.reject(new Failure(said.failure.code, said.failure.message, said.failure.retryAfterMs));
+    else waiting?.reject(convertRefusal(said.failure));
   }
 }

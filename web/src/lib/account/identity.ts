@@ -115,8 +115,8 @@ export class Identity {
 }
 
 function refusal({ headers, body }: { status: number; headers: Record<string, string>; body: unknown }): Failure {
-  const { type, code = 'internal', detail = '' } = (body ?? {}) as Problem;
+  const { type, code = 'internal', detail = '', cause, subject } = (body ?? {}) as Problem;
   if (type === '/problems/device-unmanaged') return new UnmanagedFailure(code, detail);
   if (type === '/problems/password-queue') return new QueueFailure(code, detail);
-  return new Failure(type === '/problems/sso-address-subject' ? 'sso_address_subject' : code, detail, 1000 * (Number(headers['retry-after']) || 0));
+  return new Failure(type === '/problems/sso-address-subject' ? 'sso_address_subject' : code, detail, 1000 * (Number(headers['retry-after']) || 0), cause, subject);
 }

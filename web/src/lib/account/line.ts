@@ -264,7 +264,7 @@ export async function fetchIdentityFrame(url: string, protocol: string, connect:
 async function within<T>(end: number, work: Promise<T>): Promise<T> {
   let timer: ReturnType<typeof setTimeout> | undefined;
   const late = new Promise<never>((_, reject) => {
-    timer = setTimeout(() => reject(new Failure('network', 'request timed out')), Math.max(0, end - Date.now()));
+    timer = setTimeout(() => reject(new Failure('network', 'request timed out', 0, 'timed-out')), Math.max(0, end - Date.now()));
   });
   try {
     return await Promise.race([work, late]);

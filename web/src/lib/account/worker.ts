@@ -3,6 +3,7 @@
 
 import { applianceOrigin } from '../appliance';
 import { Failure, failureOf } from '../api';
+import type { Refusal } from '../api';
 import { Keyring } from '../messaging/keyring';
 import { OutboxStore } from '../messaging/outboxstore';
 import { Agent, nobody } from './agent';
@@ -25,7 +26,7 @@ export type KmsCall = Exclude<Method<Kms>, 'derivationKey'>;
 export interface Question { id: number; of: 'agent' | 'lock' | 'kms' | 'keyring' | 'outbox' | 'cache' | 'callChats' | 'signIn' | 'sso' | 'confirmation'; method: string; args: readonly unknown[] }
 export type Said =
   | { id: number; result: unknown }
-  | { id: number; failure: { code: string; message: string; retryAfterMs: number } }
+  | { id: number; failure: Refusal }
   | { state: AccountState }
   | { erase: MessagePort } // the page erases its site data, and replies whether that succeeded
   | { refused: string } // an enrollment token
@@ -131,7 +132,7 @@ onmessage = async ({ data }: MessageEvent<Question | string>) => {
     const owner = await findService(data) as Record<string, (...a: readonly unknown[]) => Promise<unknown>>;
     say({ id, result: await owner[method]!(...args) });
   } catch (e) {
-    const { code, message, retryAfterMs } = failureOf(e);
-    say({ id, failure: { code, message, retryAfterMs } });
+    const { code, message, retryAfterMs, cause, subject } = failureOf(e);
+    say({ id, failure: { code, message, retryAfterMs, cause, subject } });
   }
 };

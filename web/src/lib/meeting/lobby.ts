@@ -1,7 +1,7 @@
 // The wait in the lobby: knocks, reports the state, and ends with a rejoin token or a Failure. It
 // knocks again after a lost connection.
 
-import { Failure, failureOf } from '../api';
+import { Failure, convertRefusal, failureOf } from '../api';
 import { isTemporary, reconnectDelay, slowLinkTimeoutMs } from './signaling';
 import type { UnencryptedWait } from './state';
 import { trace } from '../trace';
@@ -95,7 +95,7 @@ export class Lobby {
 
   private receive(frame: LobbyEvent | { type: 'error'; error: WireError } | KnockOK | { type: 'ping.ok' }): void {
     this.heard = true;
-    if (frame.type === 'error') return this.again(new Failure(frame.error.code, frame.error.message, frame.error.retryAfterMs));
+    if (frame.type === 'error') return this.again(convertRefusal(frame.error));
     this.tries = 0;
     if (frame.type === 'knock.ok') {
       this.resumeToken = frame.resumeToken;

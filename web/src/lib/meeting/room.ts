@@ -94,7 +94,7 @@ const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
 // A delay below one second means that the meeting is changing nodes.
 const isBrief = ({ code, retryAfterMs }: Failure) => retryAfterMs > 0 && retryAfterMs < 1000 && code !== 'rate_limited';
 const isOverload = ({ code, retryAfterMs }: Failure) => retryAfterMs >= 1000 && ['unavailable', 'too_many', 'network'].includes(code);
-const isDatabaseOutage = ({ message }: Failure): boolean => message.includes('database is unavailable');
+const isDatabaseOutage = ({ cause }: Failure): boolean => cause === 'database-unavailable';
 
 export class Room {
   readonly sendConsent: SendConsent;
@@ -751,8 +751,8 @@ export class Room {
         const failure = failureOf(e);
         trace('rejoin failed', failure.code);
         if (failure.code === 'room_closed' || failure.code === 'meeting_ended') return this.over('ended');
-        if (failure.code === 'removed') return this.removed('removed', failure.detail);
-        if (failure.detail === 'replaced') return this.over('replaced');
+        if (failure.code === 'removed') return this.removed('removed', failure.cause);
+        if (failure.cause === 'replaced') return this.over('replaced');
         if (final.has(failure.code) || failure.problem === 'application_token' || Date.now() > until) return this.over('failed', failure.problem);
         if (isDatabaseOutage(failure)) this.store.dispatch({ type: 'link', link: 'rejoining' }); // any restart is over
         // A restarting server is not overloaded, and the interface already says what it is doing.

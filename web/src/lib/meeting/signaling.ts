@@ -5,7 +5,7 @@
 // keeps its id, by which the server knows it. Does not rejoin: when the seat is
 // gone it says so and is done.
 
-import { Failure } from '../api';
+import { Failure, convertRefusal } from '../api';
 import { subprotocols, takeSocket } from './earlysocket';
 import { KeepaliveWatch } from './keepalive';
 import { trace } from '../trace';
@@ -442,8 +442,7 @@ export class Signaling {
     if (!pending) return;
     this.pending.delete(id);
     if (frame.type === 'error') {
-      const e = frame.error;
-      pending.reject(new Failure(e?.code ?? 'internal', e?.message, e?.retryAfterMs ?? 0, e?.cause));
+      pending.reject(convertRefusal(frame.error ?? {}));
     } else {
       pending.resolve(frame);
     }

@@ -7,7 +7,7 @@ import type { FrameCrypto, SlotReport } from '../e2ee/frames';
 import { createFrameCrypto, frameCryptoWorks } from '../e2ee/transform';
 import { ViewerAccess, readClaimedEpoch } from '../e2ee/viewersecret';
 import { trace } from '../trace';
-import type { ViewerKeys as KeysResponse } from '../wire';
+import type { Cause, ViewerKeys as KeysResponse } from '../wire';
 
 export type ViewerAlarm = 'key' | 'rollback' | 'tampered' | 'undecryptable';
 /**
@@ -85,8 +85,8 @@ export class ViewerKeys {
     this.entered = Math.max(0, recallEpoch(link.id) - 1);
     for (let failures = 0, unknown = 0, outageAt = -Infinity; !this.closing.signal.aborted;) {
       const [started, before, wasFailing] = [performance.now(), this.entered, this.failing >= failingReports];
-      const { keys, code, detail } = await this.fetchKeys(link.token);
-      if (code === 'forbidden') return detail?.includes('no guests') ? 'disallowed' : 'revoked';
+      const { keys, code, cause } = await this.fetchKeys(link.token);
+      if (code === 'forbidden') return cause === 'no-viewers' ? 'disallowed' : 'revoked';
       if (code === 'room_closed') return 'ended';
       unknown = code === 'not_found' ? unknown + 1 : 0;
       if (unknown > 0) this.after = 0; // the link may return in a new group
@@ -111,7 +111,7 @@ export class ViewerKeys {
     return 'ended';
   }
 
-  private async fetchKeys(token: string): Promise<{ keys: readonly string[]; code?: string; detail?: string }> {
+  private async fetchKeys(token: string): Promise<{ keys: readonly string[]; code?: string; cause?: Cause }> {
     const [kind] = this.unreported;
     const alarm = kind && this.unreported.delete(kind) ? `&alarm=${kind}` : '';
     try {
@@ -119,8 +119,8 @@ export class ViewerKeys {
         headers: { Authorization: `Bearer ${token}` }, credentials: 'omit', cache: 'no-store',
         signal: combineSignals([this.closing.signal, AbortSignal.timeout(pollTimeoutMs)]),
       });
-      const { keys, code = 'internal', detail = '' } = await response.json() as Partial<KeysResponse> & { code?: string; detail?: string };
-      return response.ok && Array.isArray(keys) ? { keys: keys.slice(0, 4) } : { keys: [], code, detail };
+      const { keys, code = 'internal', cause } = await response.json() as Partial<KeysResponse> & { code?: string; cause?: Cause };
+      return response.ok && Array.isArray(keys) ? { keys: keys.slice(0, 4) } : { keys: [], code, cause };
     } catch {
       return { keys: [], code: 'network' };
     }

@@ -169,7 +169,7 @@ export class MessagingClient {
 
   /** Creates a group space. Members beyond the first 1000 are added afterwards; if that fails, the space remains. */
   async createGroup({ title, members: all, moderated = false }: NewGroup): Promise<Space> {
-    if (all.length >= maxMembers) throw new Failure('too_large', `a space has at most ${maxMembers} members`);
+    if (all.length >= maxMembers) throw new Failure('too_large', `a space has at most ${maxMembers} members`, 0, 'too-many-members');
     const members = all.slice(0, maxListedMembers - 1);
     const { kms, keyring } = this.services.backend;
     const { uri, currentKeyUri = '' } = await retry(() => kms.createResource({ authIds: members, moderated, count: 1 }));

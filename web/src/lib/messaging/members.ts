@@ -311,7 +311,7 @@ export class Members {
     const { authorizations, memberCount = 0 } = await retry(() => this.prepareChange(accounts));
     const before = new Set(authorizations.map((a) => accountOf(a, this.space)));
     const added = accounts.length - before.size;
-    if (added > 0 && memberCount + added > maxMembers) throw new Failure('too_large', `a space has at most ${maxMembers} members`);
+    if (added > 0 && memberCount + added > maxMembers) throw new Failure('too_large', `a space has at most ${maxMembers} members`, 0, 'too-many-members');
     await retry(() => this.services.backend.kms.authorize(resourceOf(this.space), accounts, role));
     try {
       await this.change({ add: accounts.map((account) => ({ account, role })) });

@@ -98,7 +98,7 @@ function parseContent(plaintext: Plaintext | null): Content | null {
 export function checkContent(content: Content): void {
   if (measureSealed(content) > maxMessageBytes) throw new Failure('too_large', `a message has at most ${maxMessageBytes} bytes of ciphertext`);
   if ((content.files?.length ?? 0) > maxFiles) throw new Failure('too_large', `a message has at most ${maxFiles} files`);
-  if ((content.mentions?.length ?? 0) > maxMentions) throw new Failure('too_large', `a message has at most ${maxMentions} mentions`);
+  if ((content.mentions?.length ?? 0) > maxMentions) throw new Failure('too_large', `a message has at most ${maxMentions} mentions`, 0, 'too-many-mentions');
 }
 
 export function reactionsContext(target: Pick<Message, 'sender' | 'id'>): Pick<Context, 'purpose' | 'message'> {

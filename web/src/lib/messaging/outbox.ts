@@ -4,7 +4,6 @@
 import { Failure, failureOf } from '../api';
 import type { Backend } from './backend';
 import type { OutboxEntry } from './outboxstore';
-import { findRefusalReason } from './refusal';
 import { isTransient, retryDelayMs } from './transport';
 
 /** Errors of the session rather than of the message. */
@@ -106,7 +105,7 @@ export class Outbox {
     try {
       entries = await this.submit(entry).then(() => this.store.remove(id), (e: unknown) => {
         if (shouldResend(e)) throw e;
-        return this.store.setError(id, failureOf(e).code, findRefusalReason(e));
+        return this.store.setError(id, failureOf(e).code, failureOf(e).cause?.replaceAll('-', '_'));
       });
       this.backoffs.delete(space);
     } catch {

@@ -1,7 +1,7 @@
 // The encrypted request channel to plaintext services (docs/reference/messaging-services.md).
 
 import { random } from '../account/device';
-import { Failure } from '../api';
+import { Failure, convertRefusal } from '../api';
 import type { Messaging } from '../schema';
 import type { Services } from './services';
 import { hasCode, retry } from './transport';
@@ -58,7 +58,7 @@ export class ServiceChannel {
       const { data } = await transport.attempt<Messaging['ServiceResponse']>('POST', `/services/${encodeURIComponent(service)}/requests`, { id, content });
       const result = await keyring.open({ ...context, purpose: 'response' }, { key, data }) as { output?: T; error?: Problem } | null;
       if (!result) throw new Failure('sealed', `the response of ${service} fails authentication`);
-      if (result.error) throw new Failure(result.error.code ?? 'internal', result.error.detail);
+      if (result.error) throw convertRefusal(result.error);
       return result.output as T;
     } catch (e) {
       if (hasCode(e, 'stale_channel')) discard();

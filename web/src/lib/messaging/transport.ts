@@ -1,6 +1,6 @@
 // Authenticated requests to the messaging API, and the rules for repeating them.
 
-import { Failure, failureOf } from '../api';
+import { Failure, convertRefusal, failureOf } from '../api';
 import type { Refused } from '../api';
 import type { Backend } from './backend';
 import { basePath } from './wire';
@@ -78,7 +78,7 @@ export class Transport {
     if (response.status === 401) this.nonce = ''; // its issuer may be unreachable, and the next attempt may need none
     const problem = await response.json().catch(() => null) as Problem | null; // a proxy's error page has only its status
     const fallback = response.status === 404 ? 'no_messaging' : response.status === 413 ? 'too_large' : 'network';
-    throw new Failure(problem?.code ?? fallback, problem?.detail ?? `status ${response.status}`);
+    throw convertRefusal({ code: fallback, detail: `status ${response.status}`, ...problem });
   }
 
   /** Returns the authentication headers of a request. `refused` describes an attempt that got a 401. */

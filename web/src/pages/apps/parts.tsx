@@ -5,7 +5,6 @@ import type { ComponentChildren, VNode } from 'preact';
 import { useContext, useState } from 'preact/hooks';
 import { failureOf } from '../../lib/api';
 import type { MessagingClient } from '../../lib/messaging/client';
-import { findRefusalReason } from '../../lib/messaging/refusal';
 import { Avatar } from '../../ui/components/avatar';
 import { Button } from '../../ui/components/button';
 import { Dialog, FormDialog, openDialog, useCloseDialog } from '../../ui/components/dialog';
@@ -14,7 +13,7 @@ import { ErrorDescriber, Loaded, Notice } from '../../ui/components/feedback';
 import type { ErrorDescription } from '../../ui/components/feedback';
 import type { Query } from '../../ui/components/query';
 import { a } from '../../ui/text/apps';
-import { describeError } from '../../ui/text/messaging';
+import { describeError, findErrorCode } from '../../ui/text/messaging';
 import { describeScope } from '../account/oauth/api';
 import { saveFile } from '../messages/saving';
 import type { Shell } from '../messages/shell';
@@ -35,7 +34,7 @@ const generalCodes = new Set(['bad_request', 'conflict', 'forbidden']);
 
 function describeFailure(error: unknown): ErrorDescription {
   const failure = failureOf(error);
-  const code = findRefusalReason(error) ?? failure.code;
+  const code = findErrorCode(error, (cause) => a.has(`error.${cause}`));
   const key = `error.${code}`;
   return { summary: a.has(key) ? a(key) : describeError(code), detail: generalCodes.has(code) ? failure.message : '', detailLanguage: 'en' };
 }

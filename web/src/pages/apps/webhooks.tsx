@@ -42,11 +42,10 @@ export function Webhooks(): VNode {
   );
 }
 
-function explainFailure({ disabled, lastError = '' }: Webhook): string {
-  const status = /^status (\d+)/.exec(lastError)?.[1];
+function explainFailure({ disabled, lastStatus: status, badCertificate }: Webhook): string {
   if (disabled) return a('failure.gone');
-  if (status) return a(status.startsWith('3') ? 'failure.redirect' : 'failure.status', { status });
-  if (/certificate|x509/.test(lastError)) return a('failure.certificate');
+  if (status) return a(status >= 300 && status < 400 ? 'failure.redirect' : 'failure.status', { status });
+  if (badCertificate) return a('failure.certificate');
   return a('failure.connection');
 }
 

@@ -2,11 +2,9 @@
 
 import { createContext } from 'preact';
 import { useContext, useLayoutEffect, useRef } from 'preact/hooks';
-import { failureOf } from '../../lib/api';
 import type { MessagingClient } from '../../lib/messaging/client';
-import { findRefusalReason } from '../../lib/messaging/refusal';
 import { useStore } from '../../ui/hooks';
-import { describeError } from '../../ui/text/messaging';
+import { describeError, findErrorCode } from '../../ui/text/messaging';
 import type { ChangeFeed } from './changefeed';
 import { isEqual } from './memo';
 import type { Shell } from './shell';
@@ -51,7 +49,7 @@ export function useChangeEffect(effect: () => void, dependencies: readonly unkno
 /** Waits for a user's action, shows a notice if it fails, and reports whether it succeeded. */
 export function runAction({ app }: Messaging, action: Promise<unknown>): Promise<boolean> {
   return action.then(() => true, (e: unknown) => {
-    app.notice(describeError(findRefusalReason(e) ?? failureOf(e).code), 'warn');
+    app.notice(describeError(findErrorCode(e)), 'warn');
     return false;
   });
 }

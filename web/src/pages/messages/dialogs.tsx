@@ -2,9 +2,7 @@
 
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import { failureOf } from '../../lib/api';
 import type { Person } from '../../lib/messaging/directory';
-import { findRefusalReason } from '../../lib/messaging/refusal';
 import type { Space } from '../../lib/messaging/space';
 import { Dialog, FormDialog, closeDialog, openDialog, useCloseDialog } from '../../ui/components/dialog';
 import type { Confirmation } from '../../ui/components/dialog';
@@ -12,7 +10,7 @@ import { ErrorDescriber, ErrorNotice } from '../../ui/components/feedback';
 import { Checkbox, TextField } from '../../ui/components/fields';
 import { useForm } from '../../ui/components/form';
 import { useAction } from '../../ui/components/query';
-import { describeError, m } from '../../ui/text/messaging';
+import { describeError, findErrorCode, m } from '../../ui/text/messaging';
 import { s } from '../../ui/text/spaces';
 import { MessagingContext, useMessaging, useSelector } from './context';
 import type { Messaging } from './context';
@@ -23,7 +21,7 @@ import { XmppAddressForm } from './xmpp/addressform';
 
 export const maxTitleLength = 200;
 
-const describeFailure = (error: unknown) => ({ summary: describeError(findRefusalReason(error) ?? failureOf(error).code), detail: '' });
+const describeFailure = (error: unknown) => ({ summary: describeError(findErrorCode(error)), detail: '' });
 
 /** Opens a dialog with the page's context and error texts. Back and Forward close it. */
 export function showDialog(messaging: Messaging, dialog: VNode): void {

@@ -72,10 +72,9 @@ function useClient(app: Shell, enabled: boolean): { client?: MessagingClient; er
       if (active) setResult({ client });
       if (await refused && active) retry();
     }, (e: unknown) => {
-      const { code, message } = failureOf(e);
-      const origin = /only valid at (https:\S+)/.exec(message)?.[1];
-      setResult({ error: origin ? `misdirected ${origin}` : code });
-      if (origin || code === 'no_messaging') return;
+      const { code, cause, problem } = failureOf(e);
+      setResult({ error: problem });
+      if (cause === 'misdirected' || code === 'no_messaging') return;
       setTimeout(() => active && retry(), isTransient(e) ? reconnectMs : Math.min(1000 * 2 ** attempt, maxReconnectMs));
     });
     return () => { active = false; };

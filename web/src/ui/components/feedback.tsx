@@ -3,9 +3,8 @@
 import { createContext } from 'preact';
 import type { ComponentChildren, VNode } from 'preact';
 import { useContext } from 'preact/hooks';
-import { failureOf } from '../../lib/api';
 import { joinClasses } from '../classes';
-import { errorText, t } from '../i18n';
+import { errorText, findProblem, t } from '../i18n';
 import { TranslatedError } from '../translatederror';
 import { Icon } from './icon';
 import { reloadQueries } from './query';
@@ -25,7 +24,7 @@ export interface ErrorDescription {
 /** Turns an error code or a thrown value into text. A page with error codes of its own provides its own function. */
 export const ErrorDescriber = createContext((error: unknown): ErrorDescription => {
   if (error instanceof TranslatedError) return { summary: error.message, detail: '' };
-  const { message, hint } = errorText(typeof error === 'string' ? error : failureOf(error).code);
+  const { message, hint } = errorText(typeof error === 'string' ? error : findProblem(error));
   return { summary: message, detail: hint };
 });
 

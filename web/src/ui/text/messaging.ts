@@ -1,3 +1,4 @@
+import { selectTextCode } from '../../lib/api';
 import { errorText } from '../i18n';
 import type { Text } from '../i18n';
 import type english from './en/messaging';
@@ -5,6 +6,11 @@ import { defineText } from './translate';
 
 /** The texts of the messages page. */
 export const m = defineText<typeof english>(import.meta.glob('./*/messaging.ts', { eager: true, import: 'default' }));
+
+/** The argument of `describeError` for a thrown value: its cause if that has a text here or by `hasText`, and otherwise its code. */
+export function findErrorCode(error: unknown, hasText?: (code: string) => boolean): string {
+  return selectTextCode(error, (code) => m.has(`error_${code}`) || !!hasText?.(code));
+}
 
 /** The message for an error code. */
 export function describeError(code: string): Text {

@@ -21,9 +21,9 @@ export class ApiError extends Failure {
   readonly hint: string;
   readonly fields: NonNullable<Problem['errors']>;
 
-  constructor(status: number, { code = 'internal', detail = '', hint = '', errors }: Problem) {
+  constructor(status: number, { code = 'internal', detail = '', hint = '', errors, cause, subject }: Problem) {
     const fields = (errors ?? []).map(({ location, message }) => [location?.replace(/^(body|query|path)\.?/, ''), message].filter(Boolean).join(': '));
-    super(code, [detail, ...fields].filter(Boolean).join('\n') || `HTTP ${status}`);
+    super(code, [detail, ...fields].filter(Boolean).join('\n') || `HTTP ${status}`, 0, cause, subject);
     this.status = status;
     this.hint = hint;
     this.fields = errors ?? [];
@@ -34,6 +34,8 @@ interface Problem {
   readonly code?: string;
   readonly detail?: string;
   readonly hint?: string;
+  readonly cause?: string;
+  readonly subject?: string;
   readonly errors?: readonly { location?: string; message?: string }[] | null;
 }
 

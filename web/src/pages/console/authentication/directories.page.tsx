@@ -95,7 +95,7 @@ function NewDirectory({ type }: { type: Directory['type'] }): VNode {
 async function synchronize({ id }: Directory, body: Identity['SyncRequest']): Promise<void> {
   // The response to a long synchronization comes as late as the channel's timeout. The page polls for the result.
   const result: Pick<Directory, 'running' | 'lastSync' | 'lastDryRun'> = await api.post('/v1/directories/{directory}/sync', { path: { directory: id }, body })
-    .catch((error: unknown) => (failureOf(error).message === 'request timed out' ? { running: true } : Promise.reject(error)));
+    .catch((error: unknown) => (failureOf(error).cause === 'timed-out' ? { running: true } : Promise.reject(error)));
   const outcome = (body.dryRun ? result.lastDryRun : result.lastSync)?.outcome ?? 'succeeded';
   if (result.running) showToast(t('stillRunning'));
   else if (outcome === 'succeeded') showToast(t(body.dryRun ? 'dryRunDone' : 'syncDone'));

@@ -30,7 +30,7 @@ function rotateKek(): void {
     title: t('rotateKekTitle'), message: t('rotateKekMessage'), label: t('rotate'), danger: false,
     async run() {
       const { wrapped, damaged } = await runCommand(account, 'rotate-kek', {}).catch((error: unknown) => {
-        throw error instanceof Failure && error.message === 'request timed out' ? new Error(t('rotationContinues')) : error;
+        throw error instanceof Failure && error.cause === 'timed-out' ? new Error(t('rotationContinues')) : error;
       });
       if (damaged) showToast(t('damagedKeys', { count: formatNumber(damaged) }), 'danger');
       else showToast(t('kekRotated', { count: formatNumber(wrapped) }));

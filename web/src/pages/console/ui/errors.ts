@@ -1,4 +1,4 @@
-import { Failure } from '../../../lib/api';
+import { Failure, selectTextCode } from '../../../lib/api';
 import type { ErrorDescription } from '../../../ui/components/feedback';
 import { common } from '../../../ui/text/common';
 import { consoleText } from '../../../ui/text/console';
@@ -18,7 +18,9 @@ const accountCode = /^(code|device|enroll|factor|flow|passkey|password|reauthent
 /** Returns a translated summary of an error, and the server's explanation, which is in English. A plain Error is shown as it is, so a form can throw a translated message. */
 export function describeError(error: unknown): ErrorDescription {
   if (!(error instanceof Failure)) return { summary: error instanceof Error ? error.message : String(error), detail: '' };
-  const code = (error instanceof ApiError && error.code !== 'device_restricted' && codesByStatus[error.status]) || error.code;
+  const specific = selectTextCode(error, (cause) => shell.has(`error.${cause}`));
+  const code = error.cause && shell.has(`error.${specific}`) ? specific
+    : (error instanceof ApiError && error.code !== 'device_restricted' && codesByStatus[error.status]) || error.code;
   const accountText = accountCode.test(code) && t.has(`error.${code}`) ? errorText(code) : undefined;
   const summary = accountText?.message ?? (shell.has(`error.${code}`) ? shell : common).value('error', code);
   const lines = code === 'network' ? [] : [error.message, error instanceof ApiError ? error.hint : ''];

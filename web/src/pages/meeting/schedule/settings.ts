@@ -27,8 +27,8 @@ export async function loadSettings(account: Account, room: string): Promise<Meet
 
 /** Rethrows an error. A refusal by the contact rules has account IDs, which it replaces with names. */
 export function explainSeparation(e: unknown, people: readonly DirectoryEntry[]): never {
-  const { code, message } = failureOf(e);
-  const names = people.filter(({ id }) => code === 'forbidden' && message.includes(id)).map(({ name }) => name);
+  const { cause, subject = '' } = failureOf(e);
+  const names = people.filter(({ id }) => cause === 'contact-rule' && subject.includes(id)).map(({ name }) => name);
   throw names.length > 0 ? new TranslatedError(t('invitees.separated', { names: new Intl.ListFormat(language()).format(names) })) : e;
 }
 

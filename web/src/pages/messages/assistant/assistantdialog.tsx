@@ -2,15 +2,13 @@
 
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import { failureOf } from '../../../lib/api';
-import { findRefusalReason } from '../../../lib/messaging/refusal';
 import { Button } from '../../../ui/components/button';
 import { Dialog } from '../../../ui/components/dialog';
 import { ErrorDescriber, Loaded } from '../../../ui/components/feedback';
 import type { ErrorDescription } from '../../../ui/components/feedback';
 import { useQuery } from '../../../ui/components/query';
 import { t } from '../../../ui/text/assistant';
-import { describeError } from '../../../ui/text/messaging';
+import { describeError, findErrorCode } from '../../../ui/text/messaging';
 import { useMessaging } from '../context';
 import type { Messaging } from '../context';
 import { showDialog } from '../dialogs';
@@ -23,7 +21,7 @@ import type { AssistantInfo } from './service';
 import { SummaryForm } from './summaryform';
 
 function describeFailure(error: unknown): ErrorDescription {
-  const code = findRefusalReason(error) ?? failureOf(error).code;
+  const code = findErrorCode(error, (cause) => t.has(`error.${cause}`));
   const key = `error.${code}`;
   return { summary: t.has(key) ? t(key) : describeError(code), detail: '' };
 }

@@ -1,15 +1,14 @@
 // Starts, answers and declines the calls of the signed-in account.
 
 import { random } from '../../../lib/account/device';
-import { Failure, failureOf } from '../../../lib/api';
+import { Failure } from '../../../lib/api';
 import type { MessagingClient } from '../../../lib/messaging/client';
-import { findRefusalReason } from '../../../lib/messaging/refusal';
 import type { Space } from '../../../lib/messaging/space';
 import { hasCode, retry } from '../../../lib/messaging/transport';
 import { readTab, writeTab } from '../../../lib/settings';
 import { refreshShareOrigin } from '../../../lib/sharing';
 import { c } from '../../../ui/text/calls';
-import { describeError } from '../../../ui/text/messaging';
+import { describeError, findErrorCode } from '../../../ui/text/messaging';
 import { confirmLeaving } from '../../meeting/leave/confirmleaving';
 import { ownRecording } from '../../meeting/recordings/recorder';
 import { directCallTitle } from '../../meeting/screen/call';
@@ -154,7 +153,7 @@ export class Phone {
   }
 
   private reportFailure(error: unknown): void {
-    const code = findRefusalReason(error) ?? failureOf(error).code;
+    const code = findErrorCode(error, (cause) => c.has(`error_${cause}`));
     const key = `error_${code}`;
     this.app.notice(c.has(key) ? c(key) : describeError(code), 'warn');
   }

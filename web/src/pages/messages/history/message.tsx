@@ -102,7 +102,7 @@ export function PendingRow({ space, entry, continued }: { space: Space | null; e
       {space && content.quote && <QuotedMessage space={space} quote={content.quote} />}
       <MessageBody space={space} content={removeQuoteFallback(content, spaceId)} edited={false} stored={false} />
       <div class="msg-status" data-state={error ? 'failed' : progress}>
-        {error ? <span role="alert">{m('notSent', { reason: describeError(reason ?? error) })}</span> : <><Icon name="clock" />{m(progress)}</>}
+        {error ? <span role="alert">{m('notSent', { reason: describeError(reason && m.has(`error_${reason}`) ? reason : error) })}</span> : <><Icon name="clock" />{m(progress)}</>}
         {space && error === 'upload_missing' && content.text
           ? <Button small action="edit-unsent" onClick={() => void runAction(messaging, returnToDraft(messaging.client, space, entry))}>{m('edit')}</Button>
           : error !== '' && error !== 'upload_missing' && <Button small action="retry" onClick={() => void runAction(messaging, outbox.retry(id))}>{m('retry')}</Button>}

@@ -181,7 +181,6 @@ export default {
   error_no_messaging: 'Messaging is not enabled on this server.',
   error_not_found: 'The conversation or message is no longer available.',
   error_too_large: 'This exceeds the size limit.',
-  error_too_many_reactions: 'Until its server is updated, only 100 people can react to this message. You can reply instead.',
   error_too_many_members: 'A space can have up to 10,000 members.',
   error_too_many_mentions: 'A message can mention up to 100 people.',
   error_conflict: 'The message was edited or deleted elsewhere.',

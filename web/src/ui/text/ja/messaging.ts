@@ -183,7 +183,6 @@ export default {
   error_no_messaging: 'このサーバーではメッセージ機能が有効になっていません。',
   error_not_found: 'この会話またはメッセージは利用できなくなりました。',
   error_too_large: 'サイズの上限を超えています。',
-  error_too_many_reactions: 'サーバーが更新されるまで、このメッセージにリアクションできるのは 100 人までです。代わりに返信をご利用ください。',
   error_too_many_members: 'スペースのメンバーは 10,000 人までです。',
   error_too_many_mentions: '1 件のメッセージでメンションできるのは 100 人までです。',
   error_conflict: 'このメッセージは別の端末で編集されたか、削除されています。',

@@ -1,0 +1,49 @@
+// Package causes lists the values of the field cause in the errors of signaling and of the HTTP APIs.
+// A cause tells apart refusals that share a code, so that no client has to read the English message.
+//
+// To add one, declare it here with a comment that starts with its codes, and run
+// "go generate ./signaling/wire". That writes the type Cause of the web client and
+// docs/reference/causes.md. The web client shows the text whose key is the cause, with underscores.
+//
+// A cause is never renamed or reused. The constants are untyped, because the fields that carry them
+// are released as strings.
+package causes
+
+// Rooms and meetings.
+const (
+	LinkReplaced  = "link-replaced"   // room_closed: The room has a new link.
+	RoomSuspended = "room-suspended"  // room_closed: The account of the room's owner is disabled or deleted.
+	Replaced      = "replaced"        // conflict: A later automatic rejoin has used the same rejoin token.
+	E2EERequired  = "e2ee-required"   // forbidden: The meeting or the API key requires end-to-end encryption.
+	E2EEZeroTrust = "e2ee-zero-trust" // forbidden: The encryption of the meeting admits no connector.
+	NoViewers     = "no-viewers"      // forbidden: The organization allows no guests, and so no viewers.
+)
+
+// Rooms of applications.
+const (
+	ApplicationOnly  = "application-only"  // forbidden: The room admits only the tokens of its application.
+	ApplicationToken = "application-token" // unauthorized, token_expired: The application's token is not valid.
+	NotPermitted     = "not-permitted"     // forbidden: The application's token does not allow this.
+)
+
+// Credentials that have ended. The values are those of grant.Cause.
+const (
+	Revoked         = "revoked"          // removed: The credential, or one from which it derives, was revoked.
+	AccountEnded    = "account-ended"    // removed: The account was disabled or deleted.
+	DeviceWiped     = "device-wiped"     // removed: The device was wiped.
+	SignedOut       = "signed-out"       // removed: The device was signed out.
+	LinksReset      = "links-reset"      // removed: The room's links were reset.
+	MembershipEnded = "membership-ended" // removed: The user is no longer a member of the space that owns the room.
+)
+
+// Messaging.
+const (
+	ContactRule    = "contact-rule"     // forbidden: A contact rule separates users. The subject lists their accounts, with commas between them.
+	TooManyMembers = "too-many-members" // too_large: The space would have more members than its limit.
+)
+
+// The appliance.
+const (
+	Misdirected         = "misdirected"          // misdirected, unauthorized: Accounts are served at another address, which is the subject.
+	DatabaseUnavailable = "database-unavailable" // unavailable: The database cannot be reached.
+)
