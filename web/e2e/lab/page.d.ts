@@ -1,5 +1,5 @@
 // What the type-checked browser tests find in the page of a meeting.
-import type { TestHandle } from '../../src/pages/meeting/handle';
+import type { TestHandle } from '../../src/pages/handle';
 
 declare global {
   interface Window {

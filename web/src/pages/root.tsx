@@ -13,7 +13,7 @@ import { DialogHost, closeDialog } from '../ui/components/dialog';
 import { PageLoadError, lazy } from '../ui/components/lazy';
 import { ToastHost } from '../ui/components/toast';
 import { useStore } from '../ui/hooks';
-import type { App } from './meeting/app';
+import type { App } from './app';
 import { CurrentDialog } from './meeting/dialogs';
 import { ConsentDialog } from './meeting/encryption/consentdialog';
 import { EndedScreen } from './meeting/ended/endedscreen';
@@ -21,7 +21,7 @@ import { PreviewScreen } from './meeting/preview/previewscreen';
 import { RecordingsOverlay } from './meeting/recordings/recordingsoverlay';
 import { isArchived } from '../lib/meeting/archive';
 import { MeetingScreen } from './meeting/screen/screen';
-import type { ViewProps } from './meeting/viewprops';
+import type { ViewProps } from './viewprops';
 
 const StartScreen = lazy(() => import('./meeting/start/startscreen').then((module) => module.StartScreen));
 const AccountScreen = lazy(() => import('./account/screen').then((module) => module.AccountScreen));

@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { initialState, reduce } from '../meeting/state';
+import { reduce } from '../meeting/reducer';
+import { initialState } from '../meeting/state';
 import { createStore } from '../store';
 import type { EncryptionState } from '../wire';
 import type { SendMode } from './frames';

@@ -3,7 +3,8 @@ import { LocalMedia } from './media';
 import { Publishing } from './publishing';
 import type { PublishingSession } from './publishing';
 import { preference, remember } from '../settings';
-import { initialState, reduce } from './state';
+import { reduce } from './reducer';
+import { initialState } from './state';
 import type { Action, State } from './state';
 import { createStore } from '../store';
 

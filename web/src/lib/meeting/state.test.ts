@@ -1,5 +1,7 @@
 import { expect, test } from 'vitest';
-import { blame, hands, initialState, isOutside, largeTiles, reduce, seats, tiles, timeline, wantedTracks } from './state';
+import { reduce } from './reducer';
+import { hands, initialState, isOutside, seats, timeline, wantedTracks } from './state';
+import { blame, largeTiles, tiles } from './tiles';
 import type { Action, State } from './state';
 import type { JoinOK, Participant, ServerEvent, Track } from '../wire';
 

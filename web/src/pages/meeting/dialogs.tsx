@@ -11,7 +11,7 @@ import { ChatPanel } from './chat/lazy';
 import { ParticipantPanel } from './participants/lazy';
 import { EncryptionDialog, HostSettings } from './encryption/encryptiondialog';
 import { LeaveDialog } from './leave/leavedialog';
-import type { ViewProps } from './viewprops';
+import type { ViewProps } from '../viewprops';
 
 function LoadErrorDialog({ app }: ViewProps): VNode {
   return <Dialog name="load-error" title={t('app.name')} onClose={() => app.dialog('')}><LoadError /></Dialog>;

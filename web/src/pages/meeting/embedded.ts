@@ -3,7 +3,7 @@
 // if they want to, see who is in the meeting, and can turn own devices on and off.
 
 import { Failure, fetchRoomEncryption } from '../../lib/api';
-import type { App } from './app';
+import type { App } from '../app';
 import { pageEntry } from '../../lib/meeting/entry';
 import type { Entry } from '../../lib/meeting/entry';
 import { greeting } from '../../lib/meeting/frame';

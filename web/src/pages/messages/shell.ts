@@ -2,7 +2,7 @@ import type { Room } from '../../lib/meeting/room';
 import type { Action, State } from '../../lib/meeting/state';
 import type { Store } from '../../lib/store';
 import type { AccountHost } from '../account/host';
-import type { Navigation } from '../meeting/navigation';
+import type { Navigation } from '../navigation';
 
 /** What the messages page needs from the application around it. */
 export interface Shell extends Pick<AccountHost, 'account' | 'open' | 'visit' | 'goHome' | 'setLanguage' | 'notice' | 'copy'> {

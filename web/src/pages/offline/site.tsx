@@ -7,7 +7,7 @@ import { Icon } from '../../ui/components/icon';
 import { useStore } from '../../ui/hooks';
 import { Signal } from '../../ui/signal';
 import { t } from '../../ui/text/offline';
-import type { ViewProps } from '../meeting/viewprops';
+import type { ViewProps } from '../viewprops';
 import './banner.css';
 
 type Outage = 'cut-off' | 'autonomous';

@@ -13,7 +13,7 @@ import { t } from '../../ui/text/shell';
 import { askToLeave } from '../meeting/leave/asktoleave';
 import { SourceToggle } from '../meeting/preview/selfview';
 import { cornerOf } from '../meeting/stage/layout';
-import type { ViewProps } from '../meeting/viewprops';
+import type { ViewProps } from '../viewprops';
 
 /** The upper right corner leaves the composer and the newest messages visible. */
 const position = new Signal<Corner>(1);

@@ -6,7 +6,7 @@ import { useTitledMeetings } from '../calendar/upcoming';
 import { ScheduleDialog } from '../meeting/schedule/scheduledialog';
 import { UpcomingMeetings } from '../meeting/schedule/upcoming';
 import { JoinByLinkForm, NewMeetingForm } from '../meeting/start/startscreen';
-import type { ViewProps } from '../meeting/viewprops';
+import type { ViewProps } from '../viewprops';
 import { RecordingHint } from './setuphint';
 
 /** A signed-in user's home page: creating, joining and scheduling meetings. */

@@ -8,7 +8,7 @@ import { Icon } from '../../ui/components/icon';
 import type { IconName } from '../../ui/components/icon';
 import { t } from '../../ui/text/shell';
 import { Link } from '../account/link';
-import type { ViewProps } from '../meeting/viewprops';
+import type { ViewProps } from '../viewprops';
 import { getPhone } from '../messages/calls/phone';
 import { useSelector } from '../messages/context';
 import { pathOfSpace } from '../messages/route';

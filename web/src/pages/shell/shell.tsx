@@ -7,7 +7,7 @@ import { ErrorBoundary } from '../../ui/components/boundary';
 import { t } from '../../ui/text/shell';
 import type { ListModel } from '../meeting/recordings/listmodel';
 import { RecordingList, useRecordings } from '../meeting/recordings/recordinglist';
-import type { ViewProps } from '../meeting/viewprops';
+import type { ViewProps } from '../viewprops';
 import { MessagingContext } from '../messages/context';
 import { MessagesPage } from '../messages/page';
 import { registerForOffline, unregisterIfSignedOut } from '../offline/registration';

@@ -6,7 +6,7 @@ import { language, languages } from '../../ui/i18n';
 import type { Language } from '../../ui/i18n';
 import { t } from '../../ui/text/shell';
 import { UserAvatar } from '../account/photo';
-import type { App } from '../meeting/app';
+import type { App } from '../app';
 import type { Messaging } from '../messages/context';
 import { listInstallEntries } from '../offline/install';
 import { accountEntries, avatarMarks } from './slots';

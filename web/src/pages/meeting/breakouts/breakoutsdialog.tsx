@@ -8,8 +8,8 @@ import { Dialog } from '../../../ui/components/dialog';
 import type { Options } from '../../../ui/components/fields';
 import { t } from '../../../ui/text/dialogs';
 import { translateRoomName } from '../../../ui/text/roomname';
-import type { App } from '../app';
-import type { ViewProps } from '../viewprops';
+import type { App } from '../../app';
+import type { ViewProps } from '../../viewprops';
 import { PlacementList } from './placementlist';
 import type { Placement } from './placementlist';
 import { PlanForm } from './planform';
@@ -33,7 +33,7 @@ function OpenRooms({ app, state }: ViewProps): VNode {
   placements.delete(state.me);
   const closeRooms = (): void => {
     app.dialog('');
-    void app.closeBreakouts();
+    void app.requests.closeBreakouts();
   };
   return (
     <div class="stack">
@@ -45,16 +45,16 @@ function OpenRooms({ app, state }: ViewProps): VNode {
               <span class="person-notes">{members.length > 0 ? members.map((m) => m.name).join(', ') : t('breakout.empty')}</span>
             </div>
             {state.breakout === id
-              ? <Button small action="go-back" onClick={() => void app.move('')}>{t('breakout.back')}</Button>
-              : <Button small action="go-there" onClick={() => void app.move(id)}>{t('breakout.join')}</Button>}
+              ? <Button small action="go-back" onClick={() => void app.requests.move('')}>{t('breakout.back')}</Button>
+              : <Button small action="go-there" onClick={() => void app.requests.move(id)}>{t('breakout.join')}</Button>}
           </li>
         ))}
       </ul>
-      <PlacementList title={t('breakout.move')} placements={[...placements.values()]} choices={choices} onPlace={(id, room) => app.move(room, id)} />
+      <PlacementList title={t('breakout.move')} placements={[...placements.values()]} choices={choices} onPlace={(id, room) => app.requests.move(room, id)} />
       {state.breakout !== '' && <p class="help">{t('breakout.main.help')}</p>}
       <AnnouncementForm app={app} />
       <div class="row">
-        <Button action="end-soon" onClick={() => void app.closeBreakouts(warningSeconds)}>{t('breakout.end.soon')}</Button>
+        <Button action="end-soon" onClick={() => void app.requests.closeBreakouts(warningSeconds)}>{t('breakout.end.soon')}</Button>
         <Button variant="danger" action="end-now" onClick={closeRooms}>{t('breakout.end')}</Button>
       </div>
     </div>
@@ -65,7 +65,7 @@ function AnnouncementForm({ app }: { app: App }): VNode {
   const [text, setText] = useState('');
   const submit = (e: Event): void => {
     e.preventDefault();
-    if (text.trim()) void app.announce(text);
+    if (text.trim()) void app.requests.announce(text);
     setText('');
   };
   const label = t('breakout.announce');

@@ -7,7 +7,7 @@ import { Icon } from '../../../ui/components/icon';
 import { useInterval } from '../../../ui/hooks';
 import { duration, t } from '../../../ui/i18n';
 import { translateRoomName } from '../../../ui/text/roomname';
-import type { ViewProps } from '../viewprops';
+import type { ViewProps } from '../../viewprops';
 
 export function BreakoutStrip({ app, state: { breakout, breakouts: { rooms, endsAt }, role } }: ViewProps): VNode | null {
   const current = rooms.find((room) => room.id === breakout);
@@ -17,7 +17,7 @@ export function BreakoutStrip({ app, state: { breakout, breakouts: { rooms, ends
       <Icon name="tiles" />
       <span>{current ? translateRoomName(current.name) : t('breakout.open', { count: rooms.length })}</span>
       {endsAt > 0 && <Countdown key={endsAt} endsAt={endsAt} />}
-      {current && <Button small action="back" onClick={() => void app.move('')}>{t('breakout.back')}</Button>}
+      {current && <Button small action="back" onClick={() => void app.requests.move('')}>{t('breakout.back')}</Button>}
       {role === 'host' && <Button small action="breakouts" onClick={() => app.dialog('breakouts')}>{t('breakout.title')}</Button>}
     </div>
   );

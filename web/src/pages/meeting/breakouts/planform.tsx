@@ -11,7 +11,7 @@ import { Form, useForm } from '../../../ui/components/form';
 import { span } from '../../../ui/i18n';
 import { t } from '../../../ui/text/dialogs';
 import { formatRoomName } from '../../../ui/text/roomname';
-import type { ViewProps } from '../viewprops';
+import type { ViewProps } from '../../viewprops';
 import { PlacementList } from './placementlist';
 
 const maxRooms = 50;
@@ -46,7 +46,7 @@ export function PlanForm({ app, state }: ViewProps): VNode {
   const openRooms = async (): Promise<void> => {
     const plans = rooms.map(([number, name]) => ({ name, participants: placements.filter(({ room }) => room === number).map(({ id }) => id) }));
     if (plans.some(({ participants }) => participants.length > maxAssignedPerRoom)) throw new Failure('breakout_full');
-    await app.openBreakouts(plans, Number(values.minutes));
+    await app.requests.openBreakouts(plans, Number(values.minutes));
   };
   return (
     <Form

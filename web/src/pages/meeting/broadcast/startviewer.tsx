@@ -2,7 +2,7 @@
 
 import { render } from 'preact';
 import { language } from '../../../ui/language';
-import { watchHandle } from '../handle';
+import { watchHandle } from '../../handle';
 import { ViewerPage } from './viewerpage';
 import { Watching } from './watching';
 

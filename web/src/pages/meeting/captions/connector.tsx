@@ -14,7 +14,7 @@ import type { Text } from '../../../ui/i18n';
 import { language as readInterfaceLanguage } from '../../../ui/language';
 import { t } from '../../../ui/text/captionsconnector';
 import { TranslatedError } from '../../../ui/translatederror';
-import type { ViewProps } from '../viewprops';
+import type { ViewProps } from '../../viewprops';
 import { ConnectorKeeper, findConnector } from './connectorkeeper';
 
 let keeper: ConnectorKeeper | undefined; // outlives the dialog
@@ -61,7 +61,7 @@ function StartForm({ app, state }: ViewProps): VNode | null {
     await getKeeper(app).startConnector(language).catch((e: unknown) => {
       throw failureOf(e).code === 'unavailable' ? new TranslatedError(t('busy')) : e;
     });
-    if (app.state.captionsIn === '') await app.captions('*');
+    if (app.state.captionsIn === '') await app.requests.captions('*');
   };
   return (
     <section class="caption-settings" data-captioner="offered">

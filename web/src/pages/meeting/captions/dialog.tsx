@@ -5,7 +5,7 @@ import { Checkbox, SelectField } from '../../../ui/components/fields';
 import { useStore } from '../../../ui/hooks';
 import { languageName } from '../../../ui/i18n';
 import { t } from '../../../ui/text/captions';
-import type { ViewProps } from '../viewprops';
+import type { ViewProps } from '../../viewprops';
 import { ConnectorControls } from './connector';
 import { announceCaptions, captionSize } from './preferences';
 import { SpeechSettings } from './speechsettings';
@@ -26,7 +26,7 @@ function DisplaySettings({ app, state: { people, captionsIn } }: ViewProps): VNo
   const languages = [...new Set([captionsIn, ...people.flatMap((p) => p.captions ?? [])])].filter((tag) => !['', '*', 'und'].includes(tag)).sort();
   return (
     <div class="caption-settings">
-      <SelectField label={t('captions.show')} name="shown" value={captionsIn} onChange={(language) => void app.captions(language)}
+      <SelectField label={t('captions.show')} name="shown" value={captionsIn} onChange={(language) => void app.requests.captions(language)}
         options={[['', t('settings.off')], ['*', t('captions.all')], ...languages.map((tag) => [tag, languageName(tag)] as const)]} />
       <Checkbox label={t('captions.large')} name="large" value={size === 'large'} onChange={(on) => captionSize.set(on ? 'large' : '')} />
       <Checkbox label={t('captions.announce')} name="announce" value={announce !== ''} onChange={(on) => announceCaptions.set(on ? 'on' : '')} />

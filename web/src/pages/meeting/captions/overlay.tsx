@@ -9,7 +9,7 @@ import type { Caption, State } from '../../../lib/meeting/state';
 import { joinClasses } from '../../../ui/classes';
 import { useStore } from '../../../ui/hooks';
 import { nameSpeaker, t } from '../../../ui/text/captions';
-import type { ViewProps } from '../viewprops';
+import type { ViewProps } from '../../viewprops';
 import { announceCaptions, captionSize } from './preferences';
 
 const maxShown = 3;

@@ -9,7 +9,7 @@ import { useQuery } from '../../../ui/components/query';
 import { useStore } from '../../../ui/hooks';
 import { languageName } from '../../../ui/i18n';
 import { t } from '../../../ui/text/captions';
-import type { ViewProps } from '../viewprops';
+import type { ViewProps } from '../../viewprops';
 import { spokenLanguage } from './preferences';
 
 // The Web Speech API cannot list its languages.

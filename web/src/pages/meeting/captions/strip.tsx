@@ -10,7 +10,7 @@ import { Button, IconButton } from '../../../ui/components/button';
 import { Icon } from '../../../ui/components/icon';
 import { useStore } from '../../../ui/hooks';
 import { t } from '../../../ui/text/captions';
-import type { ViewProps } from '../viewprops';
+import type { ViewProps } from '../../viewprops';
 import { describeConnectorProblem } from './connector';
 import { findConnector } from './connectorkeeper';
 import { spokenLanguage } from './preferences';
@@ -42,7 +42,7 @@ export function CaptionStrip(props: ViewProps): VNode | null {
   const [dismissed, setDismissed] = useState<readonly string[]>([]);
   useOwnCaptions(props, language);
   useLayoutEffect(() => {
-    if (preference('captions') && !state.captionsIn && isAllowed(state, 'subscribe')) void app.captions('*');
+    if (preference('captions') && !state.captionsIn && isAllowed(state, 'subscribe')) void app.requests.captions('*');
   }, [app]);
   useLayoutEffect(() => { // a user who turns captions off needs no offer
     if (state.captionsIn) setDismissed((hints) => [...hints, 'captions.offered']);
@@ -55,7 +55,7 @@ export function CaptionStrip(props: ViewProps): VNode | null {
     <div class="strip" data-hint={hint}>
       <Icon name="captions" /><span role="status">{t(hint)}</span>
       {hint === 'captions.offered'
-        ? <Button small action="show-captions" onClick={() => app.captions('*')}>{t('captions.show')}</Button>
+        ? <Button small action="show-captions" onClick={() => app.requests.captions('*')}>{t('captions.show')}</Button>
         : <Button small action="set-up-captions" onClick={() => app.dialog('captions')}>{t('captions.setUp')}</Button>}
       <IconButton icon="close" label={t('captions.dismiss')} onClick={() => setDismissed([...dismissed, hint])} />
     </div>

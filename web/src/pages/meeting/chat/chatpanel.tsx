@@ -9,7 +9,7 @@ import { Icon } from '../../../ui/components/icon';
 import { t } from '../../../ui/text/dialogs';
 import { isArchived } from '../../../lib/meeting/archive';
 import { SidePanel } from '../screen/sidepanel';
-import type { ViewProps } from '../viewprops';
+import type { ViewProps } from '../../viewprops';
 import { Composer } from './composer';
 import { ChatMessage } from './message';
 import { useQualifiers } from './qualifiers';

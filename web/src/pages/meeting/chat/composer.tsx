@@ -8,7 +8,7 @@ import { Button, IconButton } from '../../../ui/components/button';
 import { useEventListener } from '../../../ui/hooks';
 import { t } from '../../../ui/text/dialogs';
 import { isComposing } from '../../../ui/keyboard';
-import type { ViewProps } from '../viewprops';
+import type { ViewProps } from '../../viewprops';
 
 const maxInputPixels = 140;
 const encoder = new TextEncoder();
@@ -35,11 +35,11 @@ export function Composer({ app, state }: ViewProps): VNode {
   const send = (e: Event): void => {
     e.preventDefault();
     input.current?.focus(); // the button is about to be disabled, and the user to type on
-    if (canSend) void app.sendChat(draft);
+    if (canSend) void app.requests.sendChat(draft);
   };
   const cancelEditing = (): void => {
     input.current?.focus();
-    app.editLine('');
+    app.requests.editLine('');
   };
   const handleKey = (e: KeyboardEvent): void => {
     if (isComposing(e)) return;

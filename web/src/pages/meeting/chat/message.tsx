@@ -7,7 +7,7 @@ import { MenuButton } from '../../../ui/components/menu';
 import type { MenuEntry } from '../../../ui/components/menu';
 import { clock } from '../../../ui/i18n';
 import { t } from '../../../ui/text/dialogs';
-import type { App } from '../app';
+import type { App } from '../../app';
 
 interface ChatMessageProps {
   readonly app: App;
@@ -23,8 +23,8 @@ interface ChatMessageProps {
 export const ChatMessage = memo(({ app, message, qualifier, isOwn, canModerate, isFirstUnread, continuesGroup, warnsOfPlaintext }: ChatMessageProps) => {
   const sentAt = new Date(message.at);
   const listActions = (): MenuEntry[] => {
-    const remove: MenuEntry = { action: 'delete', glyph: 'close', danger: true, label: t('chat.delete'), run: () => void app.deleteLine(message.id) };
-    return isOwn ? [{ action: 'edit', glyph: 'edit', label: t('chat.edit'), run: () => app.editLine(message.id) }, remove] : [remove];
+    const remove: MenuEntry = { action: 'delete', glyph: 'close', danger: true, label: t('chat.delete'), run: () => void app.requests.deleteLine(message.id) };
+    return isOwn ? [{ action: 'edit', glyph: 'edit', label: t('chat.edit'), run: () => app.requests.editLine(message.id) }, remove] : [remove];
   };
   return (
     <li class={isOwn ? 'line own' : 'line'} data-id={message.id}>

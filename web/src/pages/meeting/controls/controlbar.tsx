@@ -11,7 +11,7 @@ import { useEventListener, useInterval } from '../../../ui/hooks';
 import { clock, t } from '../../../ui/i18n';
 import { askToLeave } from '../leave/asktoleave';
 import { listLayoutChoices, listSelfViewChoices } from '../stage/layoutmenu';
-import type { ViewProps } from '../viewprops';
+import type { ViewProps } from '../../viewprops';
 import { Control } from './control';
 import { createItem, listDeviceChoices, listMoreActions, listReactions } from './menus';
 import { keys } from './shortcuts';
@@ -22,7 +22,7 @@ export function ControlBar({ app, state, onPictureInPicture }: ViewProps & { onP
   const count = countParticipants(state);
   const unreadBadge = unread > 99 ? '99+' : String(unread || '');
 
-  const hand = { action: 'hand', icon: 'hand', label: t(isHandRaised ? 'control.hand.lower' : 'control.hand.raise'), onClick: () => app.toggleHand() } as const;
+  const hand = { action: 'hand', icon: 'hand', label: t(isHandRaised ? 'control.hand.lower' : 'control.hand.raise'), onClick: () => app.requests.toggleHand() } as const;
   const share = { action: 'screen', icon: 'screen', label: t(screen.on ? 'control.share.stop' : 'control.share.start'), onClick: () => app.toggle('screen') } as const;
   const people = { action: 'people', icon: 'people', label: t('control.people'), onClick: () => app.panel('people') } as const;
   const chat = { action: 'chat', icon: 'chat', label: unread > 0 ? t('control.chat.unread', { count: unread }) : t('control.chat'), onClick: () => app.panel('chat') } as const;

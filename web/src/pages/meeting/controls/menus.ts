@@ -9,7 +9,7 @@ import type { State } from '../../../lib/meeting/state';
 import type { IconName } from '../../../ui/components/icon';
 import type { MenuEntry, MenuItem } from '../../../ui/components/menu';
 import { t } from '../../../ui/i18n';
-import type { App } from '../app';
+import type { App } from '../../app';
 import { isBoardOpen } from '../whiteboard/visibility';
 
 const emojis = ['\u{1f44d}', '\u{2764}\u{fe0f}', '\u{1f602}', '\u{1f62e}', '\u{1f44f}', '\u{1f389}'];
@@ -17,7 +17,7 @@ const emojis = ['\u{1f44d}', '\u{2764}\u{fe0f}', '\u{1f602}', '\u{1f62e}', '\u{1
 export const createItem = (action: string, glyph: IconName, label: string, run: () => void): MenuItem => ({ action, glyph, label, run });
 
 export function listReactions(app: App): MenuEntry[] {
-  return [{ row: emojis.map((emoji) => ({ action: 'emoji', label: emoji, run: () => void app.react(emoji) })) }];
+  return [{ row: emojis.map((emoji) => ({ action: 'emoji', label: emoji, run: () => void app.requests.react(emoji) })) }];
 }
 
 function listDevices(app: App, kind: keyof Devices): MenuEntry[] {
@@ -114,29 +114,29 @@ function listHostActions(app: App, { door, people, me }: State): MenuEntry[] {
   const waits = door.lobby || !!door.afterRemoval;
   const entries: MenuEntry[] = [
     { head: t('door.title') },
-    { action: 'lobby', glyph: 'people', label: t('door.lobby'), checked: waits, toggle: true, run: () => void app.setDoor(waits ? { lobby: false, afterRemoval: false } : { lobby: true }) },
-    { action: 'lock', glyph: 'lock', label: t('door.locked'), checked: door.locked, toggle: true, run: () => void app.setDoor({ locked: !door.locked }) },
-    { action: 'hide-history', glyph: 'chat', label: t('door.history'), checked: hidesHistory, toggle: true, run: () => void app.setDoor({ history: hidesHistory ? 'shown' : 'hidden' }) },
+    { action: 'lobby', glyph: 'people', label: t('door.lobby'), checked: waits, toggle: true, run: () => void app.requests.setDoor(waits ? { lobby: false, afterRemoval: false } : { lobby: true }) },
+    { action: 'lock', glyph: 'lock', label: t('door.locked'), checked: door.locked, toggle: true, run: () => void app.requests.setDoor({ locked: !door.locked }) },
+    { action: 'hide-history', glyph: 'chat', label: t('door.history'), checked: hidesHistory, toggle: true, run: () => void app.requests.setDoor({ history: hidesHistory ? 'shown' : 'hidden' }) },
   ];
   if (door.space) {
     entries.splice(1, 1); // the space's members decide who waits
   } else if (door.lobby && app.account.state.service === 'there') {
     const checked = door.colleagues === 'admit';
-    entries.splice(2, 0, { action: 'admit-colleagues', glyph: 'verified', label: t('door.colleagues'), checked, toggle: true, run: () => void app.setDoor({ colleagues: checked ? 'wait' : 'admit' }) });
+    entries.splice(2, 0, { action: 'admit-colleagues', glyph: 'verified', label: t('door.colleagues'), checked, toggle: true, run: () => void app.requests.setDoor({ colleagues: checked ? 'wait' : 'admit' }) });
   }
   if (others.length === 0) return entries;
-  entries.push(null, { action: 'mute-all', glyph: 'micOff', label: t('host.mute'), run: () => void app.moderate('mute') });
-  if (others.some((p) => p.hand)) entries.push({ action: 'lower-hands', glyph: 'hand', label: t('host.hands'), run: () => void app.moderate('lower-hand') });
+  entries.push(null, { action: 'mute-all', glyph: 'micOff', label: t('host.mute'), run: () => void app.requests.moderate('mute') });
+  if (others.some((p) => p.hand)) entries.push({ action: 'lower-hands', glyph: 'hand', label: t('host.hands'), run: () => void app.requests.moderate('lower-hand') });
   if (others.some((p) => p.tracks.some((track) => track.source === 'screen'))) {
-    entries.push({ action: 'stop-shares', glyph: 'screen', label: t('host.shares'), run: () => void app.moderate('stop-share') });
+    entries.push({ action: 'stop-shares', glyph: 'screen', label: t('host.shares'), run: () => void app.requests.moderate('stop-share') });
   }
   const quiet = others.some((p) => p.quiet);
-  entries.push({ action: 'quiet', glyph: 'chat', label: t(quiet ? 'host.unquiet' : 'host.quiet'), run: () => void app.moderate(quiet ? 'unquiet' : 'quiet') });
+  entries.push({ action: 'quiet', glyph: 'chat', label: t(quiet ? 'host.unquiet' : 'host.quiet'), run: () => void app.requests.moderate(quiet ? 'unquiet' : 'quiet') });
   return entries;
 }
 
 function listCaptionChoices(app: App, state: State): MenuEntry[] {
   const checked = state.captionsIn !== '';
-  const toggle = { ...createItem('captions', 'captions', t('captions.title'), () => void app.captions(checked ? '' : '*')), checked, toggle: true };
+  const toggle = { ...createItem('captions', 'captions', t('captions.title'), () => void app.requests.captions(checked ? '' : '*')), checked, toggle: true };
   return [null, ...isAllowed(state, 'subscribe') ? [toggle] : [], createItem('caption-settings', 'settings', t('captions.settings'), () => app.dialog('captions'))];
 }

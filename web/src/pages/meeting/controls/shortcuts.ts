@@ -4,7 +4,7 @@
 
 import { preference } from '../../../lib/settings';
 import { isComposing } from '../../../ui/keyboard';
-import type { App } from '../app';
+import type { App } from '../../app';
 import { isBoardOpen } from '../whiteboard/visibility';
 
 /** `Mod` is Command on Apple's systems, where Control edits text, and Control elsewhere. */
@@ -30,7 +30,7 @@ export function listenToKeys(app: App): void {
     [keys.mic]: () => app.toggle('microphone'),
     [keys.camera]: () => app.toggle('camera'),
     [keys.share]: () => app.toggle('screen'),
-    [keys.hand]: () => app.toggleHand(),
+    [keys.hand]: () => app.requests.toggleHand(),
     [keys.chat]: () => app.panel('chat'),
     [keys.people]: () => app.panel('people'),
     [keys.copy]: () => void app.meetings.copyLink(),
@@ -60,7 +60,7 @@ export function listenToKeys(app: App): void {
     if (screen !== 'meeting' || dialog || isComposing(e) || app.navigation.isFloating || document.querySelector('dialog[open]')) return;
     const shortcut = readShortcut(e);
     if (shortcut === 'Escape' && panel && !e.repeat) {
-      if (app.state.confirming) app.confirm('');
+      if (app.state.confirming) app.requests.confirm('');
       else app.panel(panel);
       return;
     }

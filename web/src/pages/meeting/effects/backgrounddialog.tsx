@@ -12,7 +12,7 @@ import { Icon } from '../../../ui/components/icon';
 import { t } from '../../../ui/text/dialogs';
 import type { Key } from '../../../ui/text/dialogs';
 import { CameraVideo, explainMissingVideo } from '../preview/selfview';
-import type { ViewProps } from '../viewprops';
+import type { ViewProps } from '../../viewprops';
 
 export function BackgroundDialog({ app, state }: ViewProps): VNode {
   const { effects, media } = app;

@@ -7,7 +7,7 @@ import { Button } from '../../../ui/components/button';
 import { Dialog } from '../../../ui/components/dialog';
 import { Icon } from '../../../ui/components/icon';
 import { t } from '../../../ui/i18n';
-import type { App } from '../app';
+import type { App } from '../../app';
 import { findQuestion } from './question';
 
 /** How long a question must have been on the screen before it can be agreed to. */

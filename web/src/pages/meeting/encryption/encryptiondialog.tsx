@@ -8,7 +8,7 @@ import { Dialog } from '../../../ui/components/dialog';
 import { Icon } from '../../../ui/components/icon';
 import { LoadError, lazy } from '../../../ui/components/lazy';
 import { t } from '../../../ui/i18n';
-import type { ViewProps } from '../viewprops';
+import type { ViewProps } from '../../viewprops';
 import { IdentityServiceNote } from './identity';
 import { KeyHolders, MembershipLog } from './keyholders';
 import { describeAlarms, describeCauses, explainProtection, summarizeProtection } from './protection';

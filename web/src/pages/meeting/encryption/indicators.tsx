@@ -5,7 +5,7 @@ import { useLayoutEffect, useState } from 'preact/hooks';
 import { Button, IconButton } from '../../../ui/components/button';
 import { Icon } from '../../../ui/components/icon';
 import { t } from '../../../ui/i18n';
-import type { ViewProps } from '../viewprops';
+import type { ViewProps } from '../../viewprops';
 import { describeAlarms, describeCauses, summarizeProtection } from './protection';
 
 export function LockButton({ app, state }: ViewProps): VNode {

@@ -8,10 +8,10 @@ import type { EncryptionStatus } from '../../../lib/e2ee/status';
 import type { Guard } from '../../../lib/wire';
 import { Button } from '../../../ui/components/button';
 import { t } from '../../../ui/text/dialogs';
-import type { App } from '../app';
+import type { App } from '../../app';
 import { allowUnencrypted, isGuarding, refuseUnencrypted } from '../guard';
 import { hasViewerLink } from '../viewerlink';
-import type { ViewProps } from '../viewprops';
+import type { ViewProps } from '../../viewprops';
 
 const choices = ['off', 'preferred', 'required', 'zero-trust'] as const;
 type Choice = (typeof choices)[number];

@@ -6,7 +6,7 @@ import { parseConnectorKind } from '../../../lib/e2ee/status';
 import type { State } from '../../../lib/meeting/state';
 import { raw, t } from '../../../ui/i18n';
 import type { Text } from '../../../ui/i18n';
-import type { App } from '../app';
+import type { App } from '../../app';
 import { describeCauses } from './protection';
 
 const maxCauses = 4;

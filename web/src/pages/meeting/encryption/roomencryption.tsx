@@ -14,7 +14,7 @@ import type { IconName } from '../../../ui/components/icon';
 import { useEventListener } from '../../../ui/hooks';
 import { t } from '../../../ui/i18n';
 import type { Key } from '../../../ui/i18n';
-import type { App } from '../app';
+import type { App } from '../../app';
 import { useFrameTest } from './useframetest';
 
 const refreshMs = 5000;

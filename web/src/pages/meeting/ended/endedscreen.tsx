@@ -10,7 +10,7 @@ import { errorText, t } from '../../../ui/i18n';
 import { useScreen } from '../../../ui/screen';
 import { AccountMenu } from '../../account/accountmenu';
 import { RecordingsButton } from '../recordings/recordingsbutton';
-import type { ViewProps } from '../viewprops';
+import type { ViewProps } from '../../viewprops';
 import { Outcome } from './outcome';
 
 const icons = { left: 'leave', removed: 'remove', ended: 'check', replaced: 'screen' } as const;
@@ -22,7 +22,7 @@ export function EndedScreen({ app, state }: ViewProps): VNode {
   useScreen(title);
   const buttons = (
     <>
-      {rejoinLabel && <Button variant="primary" action="again" onClick={() => void app.preview(state.room)}>{rejoinLabel}</Button>}
+      {rejoinLabel && <Button variant="primary" action="again" onClick={() => void app.entrance.preview(state.room)}>{rejoinLabel}</Button>}
       <RecordingsButton app={app} state={state} />
     </>
   );

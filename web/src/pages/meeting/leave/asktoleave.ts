@@ -1,4 +1,4 @@
-import type { App } from '../app';
+import type { App } from '../../app';
 
 /** Leaves at once, or opens the dialog for a host who would leave others behind. */
 export function askToLeave(app: App): void {

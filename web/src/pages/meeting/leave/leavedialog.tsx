@@ -10,7 +10,7 @@ import { Dialog } from '../../../ui/components/dialog';
 import { ErrorNotice } from '../../../ui/components/feedback';
 import { SelectField } from '../../../ui/components/fields';
 import { t } from '../../../ui/i18n';
-import type { ViewProps } from '../viewprops';
+import type { ViewProps } from '../../viewprops';
 import { describeAffiliation } from '../waitingroom/affiliation';
 
 export function LeaveDialog({ app, state }: ViewProps): VNode {

@@ -4,7 +4,7 @@ import { FormDialog } from '../../../ui/components/dialog';
 import { t } from '../../../ui/i18n';
 import { resetLinksText } from '../../../ui/text/resetlinks';
 import { TranslatedError } from '../../../ui/translatederror';
-import type { App } from '../app';
+import type { App } from '../../app';
 
 export function ResetLinksDialog({ app, room }: { app: App; room: string }): VNode {
   const resetLinks = (): Promise<void> => app.meetings.resetLinks(room).catch((e: unknown) => {

@@ -10,7 +10,7 @@ import { Icon } from '../../../ui/components/icon';
 import { useQuery } from '../../../ui/components/query';
 import { amount } from '../../../ui/i18n';
 import { t } from '../../../ui/text/dialogs';
-import type { ViewProps } from '../viewprops';
+import type { ViewProps } from '../../viewprops';
 
 const pollMs = 2000;
 const fair = { icon: 'signalFair', tone: 'fair' } as const;

@@ -6,7 +6,7 @@ import type { IconName } from '../../../ui/components/icon';
 import type { MenuEntry } from '../../../ui/components/menu';
 import { t } from '../../../ui/i18n';
 import type { Key } from '../../../ui/i18n';
-import type { App } from '../app';
+import type { App } from '../../app';
 import { listSelfViewChoices } from '../stage/layoutmenu';
 
 export function listParticipantActions(app: App, participant: string, kind: 'person' | 'screen' = 'person'): MenuEntry[] {
@@ -25,10 +25,10 @@ export function listParticipantActions(app: App, participant: string, kind: 'per
   const screen = track('screen');
   const camera = track('camera');
   entries.push(null);
-  if (track('microphone') && kind === 'person') entries.push({ action: 'mute', glyph: 'micOff', label: t('person.mute'), run: () => void app.muteOther(p.id) });
-  if (camera && kind === 'person') entries.push({ action: 'stop-camera', glyph: 'cameraOff', label: t('person.camera'), run: () => void app.muteOther(p.id, camera.id) });
-  if (screen) entries.push({ action: 'stop-screen', glyph: 'screen', label: t('person.screen'), run: () => void app.muteOther(p.id, screen.id) });
-  const host = (action: Parameters<App['moderate']>[0], glyph: IconName, label: Key): MenuEntry => ({ action, glyph, label: t(label), run: () => void app.moderate(action, p.id) });
+  if (track('microphone') && kind === 'person') entries.push({ action: 'mute', glyph: 'micOff', label: t('person.mute'), run: () => void app.requests.muteOther(p.id) });
+  if (camera && kind === 'person') entries.push({ action: 'stop-camera', glyph: 'cameraOff', label: t('person.camera'), run: () => void app.requests.muteOther(p.id, camera.id) });
+  if (screen) entries.push({ action: 'stop-screen', glyph: 'screen', label: t('person.screen'), run: () => void app.requests.muteOther(p.id, screen.id) });
+  const host = (action: Parameters<App['requests']['moderate']>[0], glyph: IconName, label: Key): MenuEntry => ({ action, glyph, label: t(label), run: () => void app.requests.moderate(action, p.id) });
   if (p.hand) entries.push(host('lower-hand', 'hand', 'person.hand'));
   entries.push(p.spotlight ? host('unspotlight', 'star', 'person.unspotlight') : host('spotlight', 'star', 'person.spotlight'));
   if (!p.telephone) {
@@ -40,7 +40,7 @@ export function listParticipantActions(app: App, participant: string, kind: 'per
 }
 
 const detailsEntry = (app: App): MenuEntry => ({ action: 'connector-details', glyph: 'lockConnector', label: t('e2ee.details'), run: () => app.dialog('encryption') });
-const removeEntry = (app: App, id: string): MenuEntry => ({ action: 'remove', glyph: 'remove', danger: true, label: t('person.remove'), run: () => app.askToRemove(id) });
+const removeEntry = (app: App, id: string): MenuEntry => ({ action: 'remove', glyph: 'remove', danger: true, label: t('person.remove'), run: () => app.requests.askToRemove(id) });
 
 function listRecorderActions(app: App, { role }: State): MenuEntry[] {
   const entries = [detailsEntry(app)];

@@ -2,7 +2,7 @@ import type { VNode } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
 import { Button } from '../../../ui/components/button';
 import { t } from '../../../ui/i18n';
-import type { App } from '../app';
+import type { App } from '../../app';
 
 interface InlineConfirmationProps {
   readonly app: App;
@@ -21,7 +21,7 @@ export function InlineConfirmation({ app, label, question, confirmLabel = label,
     <div class="confirm" role="alertdialog" aria-label={label}>
       <p>{question}</p>
       <div class="row end">
-        <Button ref={cancel} small onClick={() => app.confirm('')}>{t('people.remove.no')}</Button>
+        <Button ref={cancel} small onClick={() => app.requests.confirm('')}>{t('people.remove.no')}</Button>
         <Button small variant="danger" action={action} onClick={onConfirm}>{confirmLabel}</Button>
       </div>
     </div>

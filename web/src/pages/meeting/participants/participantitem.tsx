@@ -14,7 +14,7 @@ import type { IconName } from '../../../ui/components/icon';
 import { memo } from '../../../ui/components/memo';
 import { MenuButton } from '../../../ui/components/menu';
 import { t } from '../../../ui/text/dialogs';
-import type { App } from '../app';
+import type { App } from '../../app';
 import { summarizeCertification } from '../encryption/certification';
 import { IdentityBadge, describeIdentity } from '../encryption/identity';
 import type { IdentityLabel } from '../encryption/identity';
@@ -76,7 +76,7 @@ function Person(props: ItemProps): VNode {
         </div>
         {!!entry?.hand && <span class="person-hand" role="img" aria-label={t('meeting.hand')} title={t('meeting.hand')}><Icon name="hand" /></span>}
         {canModerate && !isSelf && !isMuted
-          ? <IconButton icon="mic" label={t('people.mute', { name })} action="mute" onClick={() => void app.muteOther(id)} />
+          ? <IconButton icon="mic" label={t('people.mute', { name })} action="mute" onClick={() => void app.requests.muteOther(id)} />
           : entry && <MicrophoneState isMuted={isMuted} />}
         <ParticipantMenu {...props} />
       </div>
@@ -138,10 +138,10 @@ function Broadcast({ app, participant, canModerate, isConfirming }: ItemProps): 
   return (
     <>
       <Service participant={participant} icon="broadcast" title={t('people.broadcast')} notes={notes}>
-        {canModerate && <IconButton icon="close" label={label} action="remove" onClick={() => app.confirm(participant.id)} />}
+        {canModerate && <IconButton icon="close" label={label} action="remove" onClick={() => app.requests.confirm(participant.id)} />}
       </Service>
       {isConfirming && (
-        <InlineConfirmation app={app} label={label} question={t(destination ? 'stream.end.ask' : 'people.broadcast.ask')} onConfirm={() => void app.remove(participant.id)} />
+        <InlineConfirmation app={app} label={label} question={t(destination ? 'stream.end.ask' : 'people.broadcast.ask')} onConfirm={() => void app.requests.remove(participant.id)} />
       )}
     </>
   );
@@ -154,7 +154,7 @@ function ViewerLink({ app, participant, canModerate, isConfirming }: ItemProps):
     <>
       <Service participant={participant} icon={glyph} title={t(title)} notes={t(note)}>
         {canModerate && <IconButton icon="link" label={t('people.watch')} action="copy-viewer-link" onClick={() => void app.meetings.copyWatchLink()} />}
-        {canModerate && <IconButton icon="close" label={label} action="revoke-viewer-link" onClick={() => app.confirm(participant.id)} />}
+        {canModerate && <IconButton icon="close" label={label} action="revoke-viewer-link" onClick={() => app.requests.confirm(participant.id)} />}
       </Service>
       {isConfirming && (
         <InlineConfirmation app={app} label={label} question={t('viewerLink.revoke.ask')} action="confirm-revoke" onConfirm={() => void revokeViewerLink(app, participant.id)} />
@@ -188,7 +188,7 @@ function RemovalConfirmation({ app, participant }: ItemProps): VNode {
   return (
     <InlineConfirmation
       app={app} label={t('person.remove')} question={t('people.remove.ask', { name: titleOfRow(participant) })}
-      confirmLabel={t('people.remove.yes')} onConfirm={() => void app.remove(participant.id)}
+      confirmLabel={t('people.remove.yes')} onConfirm={() => void app.requests.remove(participant.id)}
     />
   );
 }

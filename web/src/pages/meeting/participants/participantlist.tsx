@@ -12,7 +12,7 @@ import { Icon } from '../../../ui/components/icon';
 import { isShallowEqual } from '../../../ui/components/memo';
 import { useStore } from '../../../ui/hooks';
 import { t } from '../../../ui/text/dialogs';
-import type { ViewProps } from '../viewprops';
+import type { ViewProps } from '../../viewprops';
 import { titleOfRow } from './kinds';
 import { isNonMember, unlistedAccounts } from './membership';
 import { ParticipantItem } from './participantitem';

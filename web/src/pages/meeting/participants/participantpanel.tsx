@@ -9,14 +9,14 @@ import { MenuButton } from '../../../ui/components/menu';
 import type { MenuEntry } from '../../../ui/components/menu';
 import { countPeople } from '../../../ui/i18n';
 import { t } from '../../../ui/text/dialogs';
-import type { App } from '../app';
+import type { App } from '../../app';
 import { SidePanel } from '../screen/sidepanel';
 import { askToResetLinks } from '../links/asktoreset';
 import { openRoomsDialog } from '../rooms/open';
 import { PhoneButton } from '../telephone/buttons';
 import { CallList } from '../telephone/calllist';
 import { encryptsViewerLink } from '../viewerlink';
-import type { ViewProps } from '../viewprops';
+import type { ViewProps } from '../../viewprops';
 import { WaitingList } from '../waitingroom/waitinglist';
 import { ParticipantList } from './participantlist';
 

@@ -4,7 +4,7 @@ import type { VNode } from 'preact';
 import { LoadError, lazy } from '../../../ui/components/lazy';
 import { t } from '../../../ui/i18n';
 import { SidePanel } from '../screen/sidepanel';
-import type { ViewProps } from '../viewprops';
+import type { ViewProps } from '../../viewprops';
 
 function LoadErrorPanel({ app }: ViewProps): VNode {
   return <SidePanel app={app} name="polls" label={t('poll.title')}><LoadError /></SidePanel>;

@@ -10,7 +10,7 @@ import { Icon } from '../../../ui/components/icon';
 import { useStore } from '../../../ui/hooks';
 import { t } from '../../../ui/text/polls';
 import { SidePanel } from '../screen/sidepanel';
-import type { ViewProps } from '../viewprops';
+import type { ViewProps } from '../../viewprops';
 import { NewPollDialog } from './newpolldialog';
 import { PollCard } from './pollcard';
 import { currentSession } from './session';

@@ -7,7 +7,7 @@ import { Button, IconButton } from '../../../ui/components/button';
 import { Icon } from '../../../ui/components/icon';
 import { useStore } from '../../../ui/hooks';
 import { t } from '../../../ui/text/polls';
-import type { ViewProps } from '../viewprops';
+import type { ViewProps } from '../../viewprops';
 import { canVote, currentSession, usePollSession } from './session';
 
 export function PollStrip(props: ViewProps): VNode | null {

@@ -8,7 +8,7 @@ import type { Poll } from '../../../lib/meeting/polls';
 import type { State } from '../../../lib/meeting/state';
 import type { ServerEvent } from '../../../lib/wire';
 import { Signal } from '../../../ui/signal';
-import type { ViewProps } from '../viewprops';
+import type { ViewProps } from '../../viewprops';
 import { shareVotes } from './guestvotes';
 
 export const currentSession = new Signal<PollSession | null>(null);

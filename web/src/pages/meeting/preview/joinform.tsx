@@ -19,7 +19,7 @@ import { isOpenInOtherTab, moveCallOnJoin } from '../othertabs';
 import { openRoomsDialog } from '../rooms/open';
 import { NameField } from '../start/fields';
 import { DialInButton } from '../telephone/buttons';
-import type { ViewProps } from '../viewprops';
+import type { ViewProps } from '../../viewprops';
 import { describeWait } from '../waitingroom/status';
 import { UnencryptedWait } from '../waitingroom/unencryptedwait';
 
@@ -44,7 +44,7 @@ export function JoinForm({ app, state }: ViewProps): VNode {
   const nameInput = useRef<HTMLInputElement>(null);
   const joinMeeting = (movesCall: boolean, seenUnencrypted = encryption.wasSeenUnencrypted()): void => {
     moveCallOnJoin(movesCall ? state.linkedRoom : '');
-    void app.join(seenUnencrypted);
+    void app.entrance.join(seenUnencrypted);
     if (app.state.problem === 'name') nameInput.current?.focus();
   };
 
@@ -80,7 +80,7 @@ export function JoinForm({ app, state }: ViewProps): VNode {
         {t(isBusy ? 'pre.joining' : joinLabel)}
       </Button>
       {isInOtherTab && !isBusy && <Button action="join" onClick={() => joinMeeting(false)}>{t('tabs.both')}</Button>}
-      {isWaiting(state) && <Button action="stop-waiting" onClick={() => app.stopWaiting()}>{t('people.remove.no')}</Button>}
+      {isWaiting(state) && <Button action="stop-waiting" onClick={() => app.entrance.stopWaiting()}>{t('people.remove.no')}</Button>}
       {!state.application && <Button icon="link" action="copy" onClick={() => void app.meetings.copyLink()}>{t('people.invite')}</Button>}
       <ErrorBoundary><DialInButton app={app} state={state} /></ErrorBoundary>
       {!!hostToken(state.room) && state.room !== app.meetings.newRoom && <Button small action="reset-links" onClick={() => askToResetLinks(app)}>{t('links.reset')}</Button>}

@@ -14,7 +14,7 @@ import { useScreen } from '../../../ui/screen';
 import { AccountMenu } from '../../account/accountmenu';
 import { DeviceSelect, NoiseSwitch, SpeakerTest } from '../settings/devices';
 import { nameMeeting } from '../title';
-import type { ViewProps } from '../viewprops';
+import type { ViewProps } from '../../viewprops';
 import { JoinForm } from './joinform';
 import { SelfView } from './selfview';
 

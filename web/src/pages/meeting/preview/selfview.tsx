@@ -10,7 +10,7 @@ import { Avatar } from '../../../ui/components/avatar';
 import { IconButton } from '../../../ui/components/button';
 import { Icon } from '../../../ui/components/icon';
 import { t } from '../../../ui/i18n';
-import type { ViewProps } from '../viewprops';
+import type { ViewProps } from '../../viewprops';
 
 const toggles = {
   microphone: { on: ['mic', 'control.mic.mute'], off: ['micOff', 'control.mic.unmute'] },

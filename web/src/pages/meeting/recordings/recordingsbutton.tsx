@@ -4,7 +4,7 @@ import { Button } from '../../../ui/components/button';
 import { useQuery } from '../../../ui/components/query';
 import { useStore } from '../../../ui/hooks';
 import { t } from '../../../ui/i18n';
-import type { ViewProps } from '../viewprops';
+import type { ViewProps } from '../../viewprops';
 import { listEntries, listRecordings } from './api';
 
 /** Opens the recordings dialog outside a meeting. It appears once the server has listed a recording. */

@@ -2,7 +2,7 @@ import './recordings.css';
 import type { VNode } from 'preact';
 import { Dialog } from '../../../ui/components/dialog';
 import { t } from '../../../ui/i18n';
-import type { ViewProps } from '../viewprops';
+import type { ViewProps } from '../../viewprops';
 import { RecordingList, useRecordings } from './recordinglist';
 
 /** Lists the recordings of the current room, or on the start screen those of all rooms. */

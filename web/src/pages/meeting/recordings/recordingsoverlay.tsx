@@ -1,6 +1,6 @@
 import type { FunctionComponent, VNode } from 'preact';
 import { useLayoutEffect, useState } from 'preact/hooks';
-import type { ViewProps } from '../viewprops';
+import type { ViewProps } from '../../viewprops';
 
 /** Loads the recordings dialog when it first opens. It then stays mounted, because downloads continue while it is closed. */
 export function RecordingsOverlay({ app, state }: ViewProps): VNode | null {

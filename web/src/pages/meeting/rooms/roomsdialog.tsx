@@ -13,7 +13,7 @@ import { Loaded } from '../../../ui/components/feedback';
 import { useQuery } from '../../../ui/components/query';
 import { ago, t } from '../../../ui/i18n';
 import { roomsText } from '../../../ui/text/rooms';
-import type { App } from '../app';
+import type { App } from '../../app';
 
 async function loadRooms(room: string, offset: number): Promise<OwnedRooms> {
   if (!room) return listOwnedRooms(offset);

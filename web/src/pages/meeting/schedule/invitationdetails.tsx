@@ -8,7 +8,7 @@ import { Button } from '../../../ui/components/button';
 import { Notice } from '../../../ui/components/feedback';
 import { t } from '../../../ui/text/schedule';
 import { useInitialLoad } from '../../account/initialload';
-import type { ViewProps } from '../viewprops';
+import type { ViewProps } from '../../viewprops';
 import { MeetingCard } from './meetingdetails';
 
 /** A cancellation needs the account's token, which a link cannot send. */

@@ -13,7 +13,7 @@ import { useInitialLoad } from '../../account/initialload';
 import { askToResetLinks } from '../links/asktoreset';
 import { timeInLink } from '../meetings';
 import { describeDialIn } from '../telephone/dialing';
-import type { ViewProps } from '../viewprops';
+import type { ViewProps } from '../../viewprops';
 import { OrganizerActions } from './organizeractions';
 import { loadSettings } from './settings';
 import type { MeetingSettings } from './settings';

@@ -11,7 +11,7 @@ import { Form, useForm } from '../../../ui/components/form';
 import { t as scheduleText } from '../../../ui/text/schedule';
 import { t } from '../../../ui/text/start';
 import { TranslatedError } from '../../../ui/translatederror';
-import type { App } from '../app';
+import type { App } from '../../app';
 import { explainSeparation } from './settings';
 
 interface OrganizerProps { readonly app: App; readonly meeting: Plan }

@@ -4,7 +4,7 @@ import type { Plan } from '../../../lib/meeting/plan';
 import { Dialog } from '../../../ui/components/dialog';
 import { t as scheduleText } from '../../../ui/text/schedule';
 import { t } from '../../../ui/text/start';
-import type { ViewProps } from '../viewprops';
+import type { ViewProps } from '../../viewprops';
 import { InvitationDetails } from './invitationdetails';
 import { MeetingDetails } from './meetingdetails';
 import './schedule.css';

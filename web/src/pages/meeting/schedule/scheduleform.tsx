@@ -13,7 +13,7 @@ import { t as scheduleText } from '../../../ui/text/schedule';
 import { t } from '../../../ui/text/start';
 import { TranslatedError } from '../../../ui/translatederror';
 import { OwnerTokenField } from '../start/fields';
-import type { ViewProps } from '../viewprops';
+import type { ViewProps } from '../../viewprops';
 import { InviteeField } from './inviteefield';
 import { saveSettings } from './settings';
 import type { MeetingSettings } from './settings';

@@ -8,7 +8,7 @@ import { describeSeries, period } from '../../../ui/i18n';
 import { t as scheduleText } from '../../../ui/text/schedule';
 import { t } from '../../../ui/text/start';
 import { Link } from '../../account/link';
-import type { App } from '../app';
+import type { App } from '../../app';
 import { timeInLink } from '../meetings';
 import './schedule.css';
 

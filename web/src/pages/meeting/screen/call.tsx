@@ -6,7 +6,7 @@ import { Icon } from '../../../ui/components/icon';
 import { useStore } from '../../../ui/hooks';
 import { t } from '../../../ui/i18n';
 import { Signal } from '../../../ui/signal';
-import type { ViewProps } from '../viewprops';
+import type { ViewProps } from '../../viewprops';
 
 /** Names the members that are being rung, have declined or have not answered. */
 export const callProgress = new Signal('');

@@ -9,7 +9,7 @@ import { useStore } from '../../../ui/hooks';
 import { t } from '../../../ui/i18n';
 import { isNonMember, unlistedAccounts } from '../participants/membership';
 import { hasViewerLink } from '../viewerlink';
-import type { ViewProps } from '../viewprops';
+import type { ViewProps } from '../../viewprops';
 import { isArchived } from '../../../lib/meeting/archive';
 
 const hasViewers = (s: State): boolean => participantRows(s).some((row) => row.kind === 'viewers');

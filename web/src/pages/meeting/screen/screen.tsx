@@ -18,7 +18,7 @@ import { Reactions } from '../stage/overlays';
 import { PictureInPicture } from '../stage/pictureinpicture';
 import { Stage } from '../stage/stage';
 import { nameMeeting } from '../title';
-import type { ViewProps } from '../viewprops';
+import type { ViewProps } from '../../viewprops';
 import { WaitingStrip } from '../waitingroom/waitingstrip';
 import { WhiteboardSlot } from '../whiteboard/lazy';
 import { ArchiveMark, CallStrip, directCallTitle } from './call';

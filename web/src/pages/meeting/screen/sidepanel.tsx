@@ -2,7 +2,7 @@ import type { ComponentChildren, VNode } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import type { Panel } from '../../../lib/meeting/state';
 import { PanelHeader } from '../../../ui/components/header';
-import type { App } from '../app';
+import type { App } from '../../app';
 
 interface SidePanelProps {
   readonly app: App;

@@ -6,7 +6,7 @@ import { Button } from '../../../ui/components/button';
 import { Icon } from '../../../ui/components/icon';
 import { errorText, t } from '../../../ui/i18n';
 import type { Text } from '../../../ui/i18n';
-import type { ViewProps } from '../viewprops';
+import type { ViewProps } from '../../viewprops';
 import { describeWait } from '../waitingroom/status';
 import { describeUnencryptedWait } from '../waitingroom/unencryptedwait';
 import { isBoardShared } from '../whiteboard/visibility';

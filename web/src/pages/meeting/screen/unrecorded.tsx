@@ -6,7 +6,7 @@ import type { UnrecordedTrack } from '../../../lib/wire';
 import { Icon } from '../../../ui/components/icon';
 import { language, t } from '../../../ui/i18n';
 import { createMinimumDisplay } from '../../../ui/minimumdisplay';
-import type { ViewProps } from '../viewprops';
+import type { ViewProps } from '../../viewprops';
 
 const maxNames = 3;
 const recorderWarningMs = 4000;

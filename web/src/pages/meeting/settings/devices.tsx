@@ -8,8 +8,8 @@ import { preference } from '../../../lib/settings';
 import { Button } from '../../../ui/components/button';
 import { Checkbox, SelectField } from '../../../ui/components/fields';
 import { t } from '../../../ui/i18n';
-import type { App } from '../app';
-import type { ViewProps } from '../viewprops';
+import type { App } from '../../app';
+import type { ViewProps } from '../../viewprops';
 
 const icons = { microphone: 'mic', camera: 'camera', speaker: 'sound' } as const;
 

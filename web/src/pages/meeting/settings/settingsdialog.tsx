@@ -12,9 +12,9 @@ import { LanguageSelect } from '../../../ui/components/header';
 import { t } from '../../../ui/text/dialogs';
 import { setTheme, theme } from '../../../ui/theme';
 import type { Theme } from '../../../ui/theme';
-import type { App } from '../app';
+import type { App } from '../../app';
 import { formatShortcut, keys } from '../controls/shortcuts';
-import type { ViewProps } from '../viewprops';
+import type { ViewProps } from '../../viewprops';
 import { DeviceSelect, NoiseSwitch, SpeakerTest } from './devices';
 
 export function SettingsDialog({ app, state }: ViewProps): VNode {
@@ -34,7 +34,7 @@ function DisplayName({ app, state }: ViewProps): VNode {
     <Field id="settings-name" label={t('start.name')}>
       <input
         class="input" id="settings-name" autocomplete="name" maxLength={64} disabled={Boolean(state.application?.name)} defaultValue={state.name}
-        onChange={({ currentTarget: { value } }) => value.trim() && void app.rename(value)}
+        onChange={({ currentTarget: { value } }) => value.trim() && void app.requests.rename(value)}
       />
     </Field>
   );

@@ -3,7 +3,7 @@
 import type { State } from '../../../lib/meeting/state';
 import type { MenuEntry } from '../../../ui/components/menu';
 import { t } from '../../../ui/i18n';
-import type { App } from '../app';
+import type { App } from '../../app';
 
 const corners = 4;
 

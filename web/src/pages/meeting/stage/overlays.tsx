@@ -3,7 +3,7 @@
 import type { VNode } from 'preact';
 import { findParticipant } from '../../../lib/meeting/rows';
 import { t } from '../../../ui/i18n';
-import type { ViewProps } from '../viewprops';
+import type { ViewProps } from '../../viewprops';
 
 /** Hidden from screen readers, which would otherwise talk over the speaker. */
 export function Reactions({ state: { reactions, people, me } }: ViewProps): VNode {

@@ -1,7 +1,7 @@
 // The picture-in-picture window. It follows one tile, and shows its avatar while it has no video.
 
 import { showTrack } from '../../../lib/meeting/picture';
-import type { Tile } from '../../../lib/meeting/state';
+import type { Tile } from '../../../lib/meeting/tiles';
 import { trace } from '../../../lib/trace';
 import { hue, initials } from '../../../ui/components/avatar';
 import { t } from '../../../ui/i18n';

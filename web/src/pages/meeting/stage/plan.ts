@@ -1,8 +1,9 @@
 // Decides which tiles the stage shows, and where.
 
 import { countParticipants } from '../../../lib/meeting/rows';
-import { canBeMainView, largeTiles, tiles } from '../../../lib/meeting/state';
-import type { State, Tile } from '../../../lib/meeting/state';
+import { canBeMainView, largeTiles, tiles } from '../../../lib/meeting/tiles';
+import type { State } from '../../../lib/meeting/state';
+import type { Tile } from '../../../lib/meeting/tiles';
 import { arrange, floating, isSidewaysPhone, isUprightPhone, settled } from './layout';
 import type { Area, Stage } from './layout';
 

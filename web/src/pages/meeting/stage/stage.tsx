@@ -7,7 +7,7 @@ import { Button } from '../../../ui/components/button';
 import { useStore } from '../../../ui/hooks';
 import { t } from '../../../ui/i18n';
 import { callProgress, directCallTitle } from '../screen/call';
-import type { ViewProps } from '../viewprops';
+import type { ViewProps } from '../../viewprops';
 import type { Area, Stage as StageSize } from './layout';
 import type { PictureInPicture } from './pictureinpicture';
 import { planStage, reduceToFeatured, toStyle } from './plan';

@@ -2,7 +2,7 @@
 
 import type { VNode } from 'preact';
 import type { EncryptionMode, GroupMember } from '../../../lib/e2ee/status';
-import type { Blame, Tile } from '../../../lib/meeting/state';
+import type { Blame, Tile } from '../../../lib/meeting/tiles';
 import { Avatar } from '../../../ui/components/avatar';
 import { IconButton } from '../../../ui/components/button';
 import { Icon } from '../../../ui/components/icon';
@@ -10,7 +10,7 @@ import type { IconName } from '../../../ui/components/icon';
 import { memo } from '../../../ui/components/memo';
 import { MenuButton } from '../../../ui/components/menu';
 import { t } from '../../../ui/i18n';
-import type { App } from '../app';
+import type { App } from '../../app';
 import { IdentityBadge, describeIdentity } from '../encryption/identity';
 import { listParticipantActions } from '../participants/actions';
 import { connectorKinds, titleOfRow } from '../participants/kinds';

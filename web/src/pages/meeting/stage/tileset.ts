@@ -2,11 +2,12 @@
 // video element in the DOM can pause it.
 
 import { TileSizes } from '../../../lib/meeting/sizes';
-import { blame } from '../../../lib/meeting/state';
-import type { State, Tile } from '../../../lib/meeting/state';
+import { blame } from '../../../lib/meeting/tiles';
+import type { State } from '../../../lib/meeting/state';
+import type { Tile } from '../../../lib/meeting/tiles';
 import type { Shown } from '../../../lib/meeting/views';
 import { draggable } from '../../../ui/drag';
-import type { App } from '../app';
+import type { App } from '../../app';
 import { cornerOf } from './layout';
 import type { PictureInPicture } from './pictureinpicture';
 import type { StagePlan } from './plan';

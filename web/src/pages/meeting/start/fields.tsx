@@ -3,7 +3,7 @@
 import type { Ref, VNode } from 'preact';
 import { TextField } from '../../../ui/components/fields';
 import { t } from '../../../ui/i18n';
-import type { ViewProps } from '../viewprops';
+import type { ViewProps } from '../../viewprops';
 
 export function NameField({ app, state, inputRef }: ViewProps & { inputRef?: Ref<HTMLInputElement> }): VNode {
   return (

@@ -15,12 +15,12 @@ import { t } from '../../../ui/text/start';
 import { AccountMenu } from '../../account/accountmenu';
 import { useInitialLoad } from '../../account/initialload';
 import { Link } from '../../account/link';
-import type { App } from '../app';
+import type { App } from '../../app';
 import { RecordingsButton } from '../recordings/recordingsbutton';
 import { openRoomsDialog } from '../rooms/open';
 import { ScheduleDialog } from '../schedule/scheduledialog';
 import { UpcomingMeetings } from '../schedule/upcoming';
-import type { ViewProps } from '../viewprops';
+import type { ViewProps } from '../../viewprops';
 import { NameField, OwnerTokenField } from './fields';
 import { Illustration } from './illustration';
 

@@ -9,7 +9,7 @@ import { useQuery } from '../../../ui/components/query';
 import { useStore } from '../../../ui/hooks';
 import { t } from '../../../ui/text/dialogs';
 import type { Key } from '../../../ui/text/dialogs';
-import type { ViewProps } from '../viewprops';
+import type { ViewProps } from '../../viewprops';
 import type { StreamController } from './controller';
 import { findProtection, forbidsStream } from './protection';
 import type { Protection } from './protection';

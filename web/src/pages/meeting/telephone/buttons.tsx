@@ -4,7 +4,7 @@ import type { VNode } from 'preact';
 import { useEffect } from 'preact/hooks';
 import { Button, IconButton } from '../../../ui/components/button';
 import { t } from '../../../ui/i18n';
-import type { ViewProps } from '../viewprops';
+import type { ViewProps } from '../../viewprops';
 import { canDialIn, canDialOut, refreshDialIn } from './dialing';
 
 /** The button in the participant list. */

@@ -7,9 +7,9 @@ import type { OutgoingCall } from '../../../lib/calls';
 import { Button, IconButton } from '../../../ui/components/button';
 import { t as clientText } from '../../../ui/i18n';
 import { telephoneText as t } from '../../../ui/text/telephone';
-import type { App } from '../app';
+import type { App } from '../../app';
 import { PhoneAvatar } from '../participants/phoneavatar';
-import type { ViewProps } from '../viewprops';
+import type { ViewProps } from '../../viewprops';
 
 export function CallList({ app, state: { calls } }: ViewProps): VNode {
   return (

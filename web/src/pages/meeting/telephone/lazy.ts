@@ -1,5 +1,5 @@
 import type { Publishing } from '../../../lib/meeting/publishing';
-import type { App } from '../app';
+import type { App } from '../../app';
 
 /** Loads the support for room systems when the first one joins. */
 export function awaitRoomSystem(app: App, publishing: Publishing): void {

@@ -11,7 +11,7 @@ import { useAction } from '../../../ui/components/query';
 import { t } from '../../../ui/text/dialogs';
 import { telephoneText } from '../../../ui/text/telephone';
 import { TranslatedError } from '../../../ui/translatederror';
-import type { ViewProps } from '../viewprops';
+import type { ViewProps } from '../../viewprops';
 import { canDialIn, canDialOut, describeDialIn, labelNumber, refreshDialIn, sipAddressOf, telLinkOf } from './dialing';
 import { dialOut } from './dialout';
 import { HostPIN } from './hostpin';

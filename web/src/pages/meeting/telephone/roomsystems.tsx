@@ -7,7 +7,7 @@ import type { State } from '../../../lib/meeting/state';
 import type { CallerVideo } from '../../../lib/wire';
 import type { Text } from '../../../ui/i18n';
 import { telephoneText as t } from '../../../ui/text/telephone';
-import type { App } from '../app';
+import type { App } from '../../app';
 
 const problems = ['codec', 'encryption', 'transport', 'sender-codec', 'sender-limit', 'camera-limit'] as const;
 

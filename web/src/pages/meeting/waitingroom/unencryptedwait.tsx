@@ -5,7 +5,7 @@ import type { State } from '../../../lib/meeting/state';
 import { Button } from '../../../ui/components/button';
 import { t } from '../../../ui/i18n';
 import type { Text } from '../../../ui/i18n';
-import type { ViewProps } from '../viewprops';
+import type { ViewProps } from '../../viewprops';
 
 /** Why the user waits; null unless it is for lack of encryption. */
 export function describeUnencryptedWait({ lobby, unencryptedWait }: State): Text | null {

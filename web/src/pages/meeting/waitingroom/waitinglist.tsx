@@ -7,10 +7,10 @@ import { Avatar } from '../../../ui/components/avatar';
 import { Button, IconButton } from '../../../ui/components/button';
 import { memo } from '../../../ui/components/memo';
 import { t } from '../../../ui/text/dialogs';
-import type { App } from '../app';
+import type { App } from '../../app';
 import { admitUnencrypted, causesFallback } from '../guard';
 import { PhoneAvatar } from '../participants/phoneavatar';
-import type { ViewProps } from '../viewprops';
+import type { ViewProps } from '../../viewprops';
 import { AffiliationBadges } from './affiliation';
 
 export function WaitingList({ app, state }: ViewProps): VNode | null {
@@ -44,8 +44,8 @@ const WaitingRow = memo(({ app, client, unencrypted }: { app: App; client: Knock
       </div>
       {unencrypted
         ? <Button key="unencrypted" small action="admit-unencrypted" aria-label={t('guard.admit.one', { name })} onClick={admitAnyway}>{t('guard.admit')}</Button>
-        : <Button key="admit" small variant="primary" action="admit" aria-label={t('door.admit.one', { name })} onClick={() => void app.admit(knock)}>{t('door.admit')}</Button>}
-      <IconButton icon="close" label={t('door.away', { name })} action="turn-away" onClick={() => void app.turnAway(knock)} />
+        : <Button key="admit" small variant="primary" action="admit" aria-label={t('door.admit.one', { name })} onClick={() => void app.requests.admit(knock)}>{t('door.admit')}</Button>}
+      <IconButton icon="close" label={t('door.away', { name })} action="turn-away" onClick={() => void app.requests.turnAway(knock)} />
     </li>
   );
 });

@@ -7,7 +7,7 @@ import { Button } from '../../../ui/components/button';
 import { Icon } from '../../../ui/components/icon';
 import { t } from '../../../ui/i18n';
 import { causesFallback } from '../guard';
-import type { ViewProps } from '../viewprops';
+import type { ViewProps } from '../../viewprops';
 import { AffiliationBadges } from './affiliation';
 
 function describeWaiting({ knocks, panel, encryption }: State, unencrypted: number): string {
@@ -43,7 +43,7 @@ export function WaitingStrip({ app, state }: ViewProps): VNode {
       <Icon name="people" />
       <span role="status"><span class="affiliations"><AffiliationBadges clients={knocks} /></span><span>{describeWaiting(state, unencrypted)}</span></span>
       {admissible.length > 0 && (
-        <Button small variant="primary" action="admit" onClick={() => void app.admit(...admissible.map((k) => k.knock))}>
+        <Button small variant="primary" action="admit" onClick={() => void app.requests.admit(...admissible.map((k) => k.knock))}>
           {t(unencrypted > 0 ? 'guard.admit.others' : knocks.length === 1 ? 'door.admit' : 'door.admit.all')}
         </Button>
       )}

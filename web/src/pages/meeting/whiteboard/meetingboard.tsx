@@ -12,7 +12,7 @@ import { useStore } from '../../../ui/hooks';
 import { t } from '../../../ui/i18n';
 import { w } from '../../../ui/text/whiteboard';
 import { Board, listExports } from '../../whiteboard/board';
-import type { ViewProps } from '../viewprops';
+import type { ViewProps } from '../../viewprops';
 import type { Presentation } from './presentation';
 import { PresenterBar } from './presenterbar';
 import { isBoardOpen } from './visibility';

@@ -6,7 +6,7 @@ import { Button } from '../../../ui/components/button';
 import { useStore } from '../../../ui/hooks';
 import { t } from '../../../ui/text/whiteboardentry';
 import type { Editor } from '../../whiteboard/editor';
-import type { ViewProps } from '../viewprops';
+import type { ViewProps } from '../../viewprops';
 import type { Presentation } from './presentation';
 import { useRecordedBoard } from './recorded';
 import { isBoardShared } from './visibility';

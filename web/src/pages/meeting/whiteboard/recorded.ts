@@ -5,7 +5,7 @@ import { isAllowed } from '../../../lib/meeting/permissions';
 import { rasterizeImage } from '../../../lib/whiteboard/images';
 import type { Editor } from '../../whiteboard/editor';
 import { serializeBoard } from '../../whiteboard/export';
-import type { ViewProps } from '../viewprops';
+import type { ViewProps } from '../../viewprops';
 import type { Presentation } from './presentation';
 import { isBoardShared } from './visibility';
 

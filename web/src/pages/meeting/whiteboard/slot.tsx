@@ -11,7 +11,7 @@ import { Icon } from '../../../ui/components/icon';
 import { LoadError, lazy } from '../../../ui/components/lazy';
 import { useStore } from '../../../ui/hooks';
 import { t } from '../../../ui/text/whiteboardentry';
-import type { ViewProps } from '../viewprops';
+import type { ViewProps } from '../../viewprops';
 import { Presentation } from './presentation';
 import { isBoardOpen, isBoardShared } from './visibility';
 

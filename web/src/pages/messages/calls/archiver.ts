@@ -2,7 +2,7 @@
 
 import { base64url } from '../../../lib/account/bytes';
 import { Failure, post } from '../../../lib/api';
-import { chatKept } from '../../../lib/meeting/state';
+import { chatKept } from '../../../lib/meeting/reducer';
 import type { ChatLine, State } from '../../../lib/meeting/state';
 import type { MessagingClient } from '../../../lib/messaging/client';
 import { hasCode, retry } from '../../../lib/messaging/transport';

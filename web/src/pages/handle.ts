@@ -3,11 +3,11 @@
 // nothing that the page's own script could not reach.
 
 import type { App } from './app';
-import type { Language } from '../../ui/i18n';
-import type { State } from '../../lib/meeting/state';
-import { traced } from '../../lib/trace';
-import type { Watching } from './broadcast/watching';
-import type { EncryptionPolicy } from '../../lib/wire';
+import type { Language } from '../ui/i18n';
+import type { State } from '../lib/meeting/state';
+import { traced } from '../lib/trace';
+import type { Watching } from './meeting/broadcast/watching';
+import type { EncryptionPolicy } from '../lib/wire';
 
 export function testHandle(app: App) {
   const { store, media, room } = app;
@@ -41,33 +41,33 @@ export function testHandle(app: App) {
     schedule: (...what: Parameters<App['meetings']['schedule']>) => app.meetings.schedule(...what).then((plan) => plan && app.store.dispatch({ type: 'planned', plan })),
     newMeeting: (ownerToken?: string) => app.meetings.start(ownerToken),
     setName: (name: string) => app.setName(name),
-    join: () => app.join(),
+    join: () => app.entrance.join(),
     leave: () => app.leave(),
     microphone: (on: boolean) => app.set('microphone', on),
     camera: (on: boolean) => app.set('camera', on),
     screen: (on: boolean) => app.set('screen', on),
-    chat: (text: string) => app.sendChat(text),
-    mute: (participant: string, track?: string) => app.muteOther(participant, track),
-    moderate: (...what: Parameters<App['moderate']>) => app.moderate(...what),
-    openBreakouts: (...what: Parameters<App['openBreakouts']>) => app.openBreakouts(...what),
-    closeBreakouts: (seconds?: number) => app.closeBreakouts(seconds),
-    move: (room: string, participant?: string) => app.move(room, participant),
-    announce: (text: string) => app.announce(text),
-    raiseHand: (raised: boolean) => app.raiseHand(raised),
-    react: (emoji: string) => app.react(emoji),
-    rename: (name: string) => app.rename(name),
-    editLine: (line: string) => app.editLine(line),
-    deleteLine: (line: string) => app.deleteLine(line),
-    captions: (language: string) => app.captions(language),
-    admit: (...knocks: string[]) => app.admit(...knocks),
-    turnAway: (...knocks: string[]) => app.turnAway(...knocks),
-    setDoor: (door: { lobby?: boolean; locked?: boolean }) => app.setDoor(door),
+    chat: (text: string) => app.requests.sendChat(text),
+    mute: (participant: string, track?: string) => app.requests.muteOther(participant, track),
+    moderate: (...what: Parameters<App['requests']['moderate']>) => app.requests.moderate(...what),
+    openBreakouts: (...what: Parameters<App['requests']['openBreakouts']>) => app.requests.openBreakouts(...what),
+    closeBreakouts: (seconds?: number) => app.requests.closeBreakouts(seconds),
+    move: (room: string, participant?: string) => app.requests.move(room, participant),
+    announce: (text: string) => app.requests.announce(text),
+    raiseHand: (raised: boolean) => app.requests.raiseHand(raised),
+    react: (emoji: string) => app.requests.react(emoji),
+    rename: (name: string) => app.requests.rename(name),
+    editLine: (line: string) => app.requests.editLine(line),
+    deleteLine: (line: string) => app.requests.deleteLine(line),
+    captions: (language: string) => app.requests.captions(language),
+    admit: (...knocks: string[]) => app.requests.admit(...knocks),
+    turnAway: (...knocks: string[]) => app.requests.turnAway(...knocks),
+    setDoor: (door: { lobby?: boolean; locked?: boolean }) => app.requests.setDoor(door),
     /** Hosts only. */
     setEncryption: (policy: EncryptionPolicy, zeroTrust = false) => room.ask('encryption', { policy, zeroTrust }),
     /** Sends any request of the signaling protocol. */
     ask: ((type, fields) => room.ask(type, fields)) as App['room']['ask'],
-    stopWaiting: () => app.stopWaiting(),
-    remove: (participant: string) => app.remove(participant),
+    stopWaiting: () => app.entrance.stopWaiting(),
+    remove: (participant: string) => app.requests.remove(participant),
     /** Who is signed in, what one can do with an account, and the client of the key service. */
     account: app.account,
     chooseDevice: (kind: 'microphone' | 'camera' | 'speaker', id: string) => app.chooseDevice(kind, id),

@@ -1,4 +1,4 @@
-import type { State } from '../../lib/meeting/state';
+import type { State } from '../lib/meeting/state';
 import type { App } from './app';
 
 /** What the root passes to every screen and top-level dialog. */

@@ -1,28 +1,24 @@
 // Maps the URL to a screen, and keeps navigation from ending a meeting unless the user agrees.
 
-import { isWeaker } from '../../lib/e2ee/status';
-import type { LocalMedia } from '../../lib/meeting/media';
-import { fingerprintOfLink, fragmentOf, parseRoute, withFingerprint } from '../../lib/route';
-import type { Route, View } from '../../lib/route';
-import { preference } from '../../lib/settings';
-import { language, t } from '../../ui/i18n';
-import type { Text } from '../../ui/i18n';
-import { Signal } from '../../ui/signal';
-import { loadClientText } from '../../ui/text/client';
+import { isWeaker } from '../lib/e2ee/status';
+import type { LocalMedia } from '../lib/meeting/media';
+import { fingerprintOfLink, fragmentOf, parseRoute, withFingerprint } from '../lib/route';
+import type { Route, View } from '../lib/route';
+import { preference } from '../lib/settings';
+import { language, t } from '../ui/i18n';
+import type { Text } from '../ui/i18n';
+import { Signal } from '../ui/signal';
+import { loadClientText } from '../ui/text/client';
 import { BackGuard } from './backguard';
-import type { ControllerContext } from './context';
-import { confirmLeaving } from './leave/confirmleaving';
-import { isOpenInOtherTab } from './othertabs';
-
-/** Overrides the user's last choice of sources. */
-export interface JoinOptions { readonly camera?: boolean; readonly microphone?: boolean }
+import type { ControllerContext } from './meeting/context';
+import type { Entrance, JoinOptions } from './meeting/entrance';
+import { confirmLeaving } from './meeting/leave/confirmleaving';
+import { isOpenInOtherTab } from './meeting/othertabs';
 
 interface NavigationContext extends ControllerContext {
   readonly media: LocalMedia;
   readonly meetings: { refresh(): void };
-  note(): void;
-  preview(room: string, options?: JoinOptions): Promise<void>;
-  join(): Promise<void>;
+  readonly entrance: Entrance;
   leave(): void;
 }
 
@@ -101,7 +97,7 @@ export class Navigation {
       const needsChoice = !this.isInMeeting && await isOpenInOtherTab(room); // the preview offers to move the call
       if (app.state.linkedRoom !== room) return false;
       this.isCall = true;
-      if (!needsChoice) await app.join();
+      if (!needsChoice) await app.entrance.join();
       return this.isInMeeting && app.state.linkedRoom === room;
     } finally {
       if (this.connectingRoom.get() === room) this.connectingRoom.set('');
@@ -149,7 +145,7 @@ export class Navigation {
     const hasCredential = room !== '' && /[#&](host|token)=/.test(location.hash);
     if (this.isInMeeting && !this.endsMeeting(route) && !hasCredential) return this.showDuringMeeting(view);
     this.isCall = this.isOneToOne = false;
-    app.note();
+    app.entrance.noteInputs();
     app.room.leave(); // also cancels a pending join
     if (room) return this.showPreview(route, options);
     app.media.closeAll();
@@ -166,11 +162,11 @@ export class Navigation {
   }
 
   private async showPreview({ room, framed, options: { autojoin } }: Route, options?: JoinOptions): Promise<void> {
-    await this.app.preview(room, options);
+    await this.app.entrance.preview(room, options);
     // Elsewhere joining takes a click, or any site could put its visitors live into a meeting.
     if (!autojoin || (!framed && preference('kiosk') === '')) return;
     await loadClientText(language()).catch(() => undefined); // for the notices of the join
-    if (this.app.state.room === room) await this.app.join();
+    if (this.app.state.room === room) await this.app.entrance.join();
   }
 
   private findShownUrl(): string {

@@ -1,7 +1,7 @@
 // Keeps the document from being unloaded by accident during a meeting. `beforeunload` covers
 // reloading and closing. Back also needs a history entry, because iOS ignores that event.
 
-import { confirmUnload } from '../../lib/unload';
+import { confirmUnload } from '../lib/unload';
 
 const marker = 'before-meeting';
 
