@@ -25,6 +25,7 @@ type ctlCommand struct {
 	Encryption   meetingctl.Encryption   `cmd:"" help:"Manage the end-to-end encryption of rooms."`
 	Webhooks     operationsctl.Webhooks  `cmd:"" help:"Show and resume the receivers of webhooks."`
 	Tokens       meetingctl.Tokens       `cmd:"" help:"Issue meeting tokens."`
+	Grants       operationsctl.Grants    `cmd:"" help:"List and revoke tokens and keys."`
 	Turn         turnctl.Commands        `cmd:"" help:"Manage the TURN server."`
 	Ready        ctl.Ready               `cmd:"" help:"Fail unless the server is ready, as a health check."`
 	Cluster      clusterctl.Cluster      `cmd:"" help:"Form a cluster and show its status."`

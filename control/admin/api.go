@@ -65,7 +65,8 @@ type (
 	}
 	askOpenerToken struct {
 		Body struct {
-			LifetimeSeconds int `json:"lifetimeSeconds,omitempty" minimum:"1" maximum:"31536000" default:"86400"`
+			Name            string `json:"name,omitempty" maxLength:"64" doc:"Name of the token in the list of grants, such as that of its holder."`
+			LifetimeSeconds int    `json:"lifetimeSeconds,omitempty" minimum:"1" maximum:"31536000" default:"86400"`
 		}
 	}
 	newToken struct {
@@ -128,7 +129,7 @@ func (o operations) register(api huma.API) {
 	}), o.makeStreamToken)
 	huma.Register(api, adminaccess.Require(adminaccess.MeetingsCreate, huma.Operation{
 		OperationID: "make-opener-token", Method: http.MethodPost, Path: "/admin/v1/opener-tokens", DefaultStatus: http.StatusCreated,
-		Summary: "Create a token that allows creating meetings", Errors: []int{http.StatusUnauthorized},
+		Summary: "Create a token that allows creating meetings", Errors: []int{http.StatusUnauthorized, http.StatusServiceUnavailable},
 	}), o.makeOpenerToken)
 }
 
@@ -223,7 +224,9 @@ func (o operations) makeStreamToken(ctx context.Context, in *askStreamToken) (*n
 }
 
 func (o operations) makeOpenerToken(ctx context.Context, in *askOpenerToken) (*newToken, error) {
-	t, err := o.cfg.Tokens.OpenerToken(ctx, adminaccess.GetCaller(ctx), OpenerGrant{Lifetime: time.Duration(in.Body.LifetimeSeconds) * time.Second})
+	t, err := o.cfg.Tokens.OpenerToken(ctx, adminaccess.GetCaller(ctx), OpenerGrant{
+		Name: in.Body.Name, Lifetime: time.Duration(in.Body.LifetimeSeconds) * time.Second,
+	})
 	if err != nil {
 		return nil, o.refusal("create opener token", err)
 	}

@@ -103,6 +103,7 @@ type Grant struct {
 
 // OpenerGrant says what a token for opening meetings allows.
 type OpenerGrant struct {
+	Name     string // in the list of grants
 	Lifetime time.Duration
 }
 

@@ -184,7 +184,13 @@ func (a *Admin) ResetLinks(ctx context.Context, caller grant.Caller, room string
 func (a *Admin) OpenerToken(ctx context.Context, caller grant.Caller, g admin.OpenerGrant) (admin.Issued, error) {
 	lineage, expires := grant.Lineage{}, time.Now().Add(g.Lifetime)
 	if a.grants != nil {
-		lineage, expires = a.grants.Issue(ctx, caller, grant.Grant{Kind: grant.OpenerToken, ExpiresAt: expires})
+		lineage, expires = a.grants.Issue(ctx, caller, grant.Grant{Kind: grant.OpenerToken, Subject: g.Name, ExpiresAt: expires})
+	}
+	// A token is named so that it can be revoked alone, which takes a stored grant of its own.
+	if g.Name != "" && lineage.Grant == caller.Lineage.Grant {
+		return admin.Issued{}, &admin.UnavailableError{
+			Reason: "the token cannot be stored, because the database is unavailable or its issuer has too many", RetryAfter: 5 * time.Second,
+		}
 	}
 	expires = expires.Truncate(time.Second)
 	text, err := a.tokens.Signer.Sign(token.Claims{Audience: token.Open, ID: id.New("o_"), Expires: expires, Lineage: lineage})

@@ -67,6 +67,32 @@ func TestEdgeIsOneProcessWithoutFindingsOfMissingFeatures(t *testing.T) {
 	a.ExpectCtl(t, 0, "", "settings", "set", "history.keep_days=5", "--yes")
 }
 
+func TestEdgeRevokesANamedToken(t *testing.T) {
+	t.Parallel()
+	a := startEdge(t, lab.Config{})
+	issue := func(name string) string {
+		return strings.Fields(a.ExpectCtl(t, 0, "expires", "tokens", "opener", "--name", name, "--lifetime", "720h"))[0]
+	}
+	create := func(token string) int {
+		status, _ := a.Send(t, http.MethodPost, a.URL+"/api/v1/meetings", "{}", "Authorization", "Bearer "+token)
+		return status
+	}
+	ben, cleo := issue("Ben"), issue("伊藤 Cleo")
+	a.CreateAndJoin(t, a.URL, ben)
+	list := a.ExpectCtl(t, 0, `"伊藤 Cleo"`, "grants", "--kind", "opener-token")
+	row := regexp.MustCompile(`(?m)^(\S+) +opener-token .*"Ben"`).FindStringSubmatch(list)
+	if row == nil {
+		t.Fatalf("the token is not listed:\n%s", list)
+	}
+	a.ExpectCtl(t, 0, "revoked", "grants", "revoke", row[1])
+	if revoked, other := create(ben), create(cleo); revoked != http.StatusUnauthorized || other != http.StatusCreated {
+		t.Errorf("the revoked token gets status %d, and the other %d", revoked, other)
+	}
+	if list = a.ExpectCtl(t, 0, "Cleo", "grants"); strings.Contains(list, "Ben") {
+		t.Errorf("the revoked token is listed:\n%s", list)
+	}
+}
+
 func TestEdgeUpgradesInPlace(t *testing.T) {
 	t.Parallel()
 	a := startEdge(t, lab.Config{TOML: `cluster.name = "n1"`})

@@ -44,6 +44,10 @@ func TestMeetingsQuickStart(t *testing.T) {
 		t.Error("the journal has the owner token")
 	}
 
+	out = m.run(readBlock(t, "start/meetings.md", "tokens opener"))
+	must.Succeed(t, contains(out, `"Ben"`))
+	awaitCertificate(t, ca).holdMeeting(strings.Fields(out)[0]).leave()
+
 	report := m.run(readBlock(t, "start/meetings.md", "doctor"))
 	if t.Log(report); strings.Contains(report, "`sotto ") {
 		t.Error("the report advises a command of sotto")

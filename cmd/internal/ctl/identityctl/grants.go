@@ -1,19 +1,16 @@
 package identityctl
 
 import (
-	"cmp"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
 	"slices"
-	"strconv"
 	"strings"
-	"text/tabwriter"
 
 	"github.com/sotto-edge/sotto/cmd/internal/apiclient"
 	"github.com/sotto-edge/sotto/cmd/internal/ctl"
+	"github.com/sotto-edge/sotto/cmd/internal/ctl/operationsctl"
 	"github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/auth/issuer"
@@ -46,19 +43,6 @@ type (
 	}
 )
 
-// fetchGrants returns all pages of a list. path ends with the name of the cursor's parameter.
-func fetchGrants(connect func() (*apiclient.Client, error), path string) (all []grant.Grant, err error) {
-	service, err := connect()
-	for cursor := ""; err == nil; {
-		var page grant.GrantPage
-		err = service.Get(path+"="+url.QueryEscape(cursor), &page)
-		if all, cursor = append(all, page.Grants...), page.Next; cursor == "" {
-			break
-		}
-	}
-	return all, err
-}
-
 // Run lists the grants. The services may be on different machines, so one of them is enough.
 func (v grantsList) Run(c *Client) error {
 	account, err := userArg{v.User}.resolveID(c)
@@ -66,8 +50,8 @@ func (v grantsList) Run(c *Client) error {
 		return err
 	}
 	query := v.query("account", account, "kind", v.Kind)
-	ofAppliance, applianceErr := fetchGrants(c.ConnectAdmin, "/admin/v1/grants"+query+"&limit=1000&cursor")
-	ofIdentity, identityErr := fetchGrants(c.Connect, "/v1/grants"+query+"&all=true&after")
+	ofAppliance, applianceErr := operationsctl.FetchGrants(c.ConnectAdmin, "/admin/v1/grants"+query+"&limit=1000&cursor")
+	ofIdentity, identityErr := operationsctl.FetchGrants(c.Connect, "/v1/grants"+query+"&all=true&after")
 	ofKMS, kmsErr := v.listSources(c, account, grant.Kind(v.Kind))
 	if applianceErr != nil && identityErr != nil && len(ofKMS) == 0 {
 		return errors.Join(applianceErr, identityErr)
@@ -80,28 +64,18 @@ func (v grantsList) Run(c *Client) error {
 	reportGap("appliance", applianceErr)
 	reportGap("identity service", identityErr)
 	reportGap("KMS", kmsErr)
-	all := append([]grant.Grant{}, slices.Concat(ofAppliance, ofIdentity, ofKMS)...)
+	all := slices.Concat(ofAppliance, ofIdentity, ofKMS)
 	if account != "" && len(all) == 0 { // grants can outlast the identity service's record of their issuer
 		if _, err := c.FindOrganization(account); errors.Is(err, errUnknownID) {
 			return err
 		}
 	}
 	slices.SortStableFunc(all, func(a, b grant.Grant) int { return b.CreatedAt.Compare(a.CreatedAt) })
-	if c.JSON {
-		return json.NewEncoder(c.Stdout).Encode(grant.GrantPage{Grants: all})
-	}
-	table := tabwriter.NewWriter(c.Stdout, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(table, "ID\tKIND\tISSUER\tSUBJECT\tSCOPE\tEXPIRES\tSTATE\tISSUER NAME\tSUBJECT NAME")
 	names := grantNames{known: map[string]string{}}
 	if identityErr == nil {
 		names.identity, _ = c.Connect() // it has just succeeded
 	}
-	for _, g := range all {
-		fmt.Fprintf(table, "%s\t%s\t%s\t%q\t%s\t%s\t%s\t%s\t%s\n", g.ID, g.Kind, cmp.Or(g.Issuer.Account, g.Issuer.Parent, g.Issuer.Name, "-"), g.Subject,
-			cmp.Or(g.Scope, "-"), ctl.FormatTime(g.ExpiresAt), cmp.Or(string(g.Ended), "valid"),
-			quoteName(cmp.Or(names.findName(g.Issuer.Account), g.Issuer.Name)), quoteName(names.findName(g.Subject)))
-	}
-	return table.Flush()
+	return operationsctl.PrintGrants(c.Client, all, names.findName)
 }
 
 // grantNames looks up each account of a list once.
@@ -124,13 +98,6 @@ func (n grantNames) findName(account string) string {
 	}
 	n.known[account] = name
 	return name
-}
-
-func quoteName(name string) string {
-	if name == "" {
-		return "-"
-	}
-	return strconv.Quote(name)
 }
 
 // callGrant sends a request to the service that stores a grant, which the prefix of its ID shows.

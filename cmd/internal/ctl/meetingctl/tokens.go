@@ -29,6 +29,7 @@ type (
 		Metadata string `help:"Application-defined text about the participant, visible to the clients in the meeting."`
 	}
 	tokensOpener struct {
+		Name     string        `help:"Name of the token in the list of grants, such as that of its holder."`
 		Lifetime time.Duration `help:"Lifetime of the token." default:"24h"`
 	}
 	whipToken struct {
@@ -46,7 +47,11 @@ func (v tokensJoin) Run(c *ctl.Client) error {
 
 // Run issues a token for creating meetings.
 func (v tokensOpener) Run(c *ctl.Client) error {
-	return issueToken(c, "/opener-tokens", map[string]any{"lifetimeSeconds": int(v.Lifetime.Seconds())})
+	body := map[string]any{"lifetimeSeconds": int(v.Lifetime.Seconds())}
+	if v.Name != "" { // a node of 1.2.0 refuses the field
+		body["name"] = v.Name
+	}
+	return issueToken(c, "/opener-tokens", body)
 }
 
 // Run issues a WHIP or WHEP token.
