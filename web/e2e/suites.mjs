@@ -46,6 +46,7 @@ export const suites = {
     'shortcuts.test.mjs',
     'sidebar.test.mjs',
     'spaces.test.mjs',
+    'trusted.test.mjs',
     'unencrypted.test.mjs',
     'unload.test.mjs',
     'unread.test.mjs',

@@ -79,6 +79,8 @@ export async function chromium(options: ChromiumOptions = {}): Promise<ChromiumB
 interface FirefoxOptions {
   /** A profile's directory, such as one that trusts a CA. */
   readonly profile?: string;
+  /** Otherwise, Firefox accepts any certificate. */
+  readonly verifiesCertificates?: boolean;
   readonly debuggingPort?: number;
   readonly prefs?: Record<string, unknown>;
   readonly executable?: string;
@@ -106,10 +108,10 @@ const firefoxPreferences = {
 };
 
 export async function firefox(options: FirefoxOptions = {}): Promise<FirefoxBrowser> {
-  const { profile, debuggingPort, prefs, executable = process.env.SOTTO_FIREFOX ?? '/usr/bin/firefox-esr' } = options;
+  const { profile, verifiesCertificates, debuggingPort, prefs, executable = process.env.SOTTO_FIREFOX ?? '/usr/bin/firefox-esr' } = options;
   const { default: puppeteer } = await import('puppeteer-core');
   const browser = await puppeteer.launch({
-    browser: 'firefox', executablePath: executable, headless: true, acceptInsecureCerts: true, userDataDir: profile, debuggingPort,
+    browser: 'firefox', executablePath: executable, headless: true, acceptInsecureCerts: !verifiesCertificates, userDataDir: profile, debuggingPort,
     extraPrefsFirefox: { ...firefoxPreferences, ...prefs }, timeout: patience, protocolTimeout: patience,
   });
   return {
