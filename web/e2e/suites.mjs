@@ -109,6 +109,7 @@ export const suites = {
     'captions.test.mjs',
     'transcripts.test.mjs',
     'calendar.test.mjs',
+    'calendarfile.test.ts',
     'assistant.test.mjs',
     'xmpp.test.mjs',
     'captions-connector.test.mjs',
