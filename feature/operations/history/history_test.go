@@ -117,6 +117,35 @@ func TestATakeoverDuringAnOutageLeavesOneRecord(t *testing.T) {
 	})
 }
 
+func TestTheListAndTheReportRateTheWholeStay(t *testing.T) {
+	withNodes(t, func(t *testing.T, n1, n2 *History, _ *config.History) {
+		for _, c := range []struct {
+			limited, total [2]int // samples, before and after a restart
+			rating         string
+			affected       int
+		}{
+			{[2]int{4, 4}, [2]int{10, 10}, "fair", 1},
+			{[2]int{6, 0}, [2]int{6, 100}, "good", 0},
+		} {
+			room, start := rooms.New(), time.Now().Add(-time.Hour)
+			at := start
+			for i, node := range []*History{n1, n2} {
+				for sample := range c.total[i] {
+					at = at.Add(sampleInterval)
+					node.tracker.addSample(at, room, "", describe("ann", start), measure(sfu.PathQuality{DownlinkLimited: sample < c.limited[i]}))
+				}
+				flush(t, node)
+			}
+			meeting := must.Get(n1.ListMeetings(t.Context(), operator, adminops.HistoryQuery{Limit: 9, Search: room}))(t).Meetings[0]
+			withIssues := must.Get(n1.ListMeetings(t.Context(), operator, adminops.HistoryQuery{Limit: 9, Search: room, Issues: true}))(t).Meetings
+			rating := must.Get(n1.GetMeeting(t.Context(), operator, meeting.ID))(t).Participants[0].Rating
+			if rating != c.rating || meeting.Affected != c.affected || len(withIssues) != c.affected {
+				t.Errorf("%+v: rated %s, with %d affected and %d meetings with issues", c, rating, meeting.Affected, len(withIssues))
+			}
+		}
+	})
+}
+
 func TestSearchErasureAndRetention(t *testing.T) {
 	withNodes(t, func(t *testing.T, h, _ *History, settings *config.History) {
 		room, now := rooms.New(), time.Now()

@@ -26,6 +26,10 @@ var (
 	upsertSegment = Domain.Query(`INSERT INTO history_segment (id, meeting, participant, name, search, account, client, joined, seen, reason, affected, summary, series)
 		VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?) ON CONFLICT (id) DO UPDATE SET meeting = excluded.meeting, client = excluded.client,
 		seen = excluded.seen, reason = excluded.reason, affected = excluded.affected, summary = excluded.summary, series = excluded.series`)
+	// listSplitSegments finds the participants of a meeting that more than one process has seen.
+	listSplitSegments = Domain.Query(selectSegments + `AND participant IN
+		(SELECT participant FROM history_segment WHERE meeting = ? GROUP BY participant HAVING count(*) > 1) ORDER BY seen`)
+	updateAffected = Domain.Query(`UPDATE history_segment SET affected = ? WHERE meeting = ? AND participant = ? AND affected <> ?`)
 )
 
 // write stores segments. Those that it cannot store stay due.
@@ -69,12 +73,9 @@ func writeMeeting(tx *store.Tx, members []segment, export *export) error {
 		if err != nil {
 			return err
 		}
-		affected := 0
-		if rating, _ := s.summary.diagnose(); rating == "fair" || rating == "poor" {
-			affected = 1
-		}
+		rating, _ := s.summary.diagnose()
 		if _, err := tx.Exec(upsertSegment, s.id, meeting, s.participant, sanitizeText(s.name), normalizeText(s.name), s.account, sanitizeText(s.client),
-			store.Micros(s.joined), store.Micros(s.seen), s.reason, affected, string(summary), s.series.encode()); err != nil {
+			store.Micros(s.joined), store.Micros(s.seen), s.reason, countAffected(rating), string(summary), s.series.encode()); err != nil {
 			return err
 		}
 		if s.reason != "" {
@@ -83,7 +84,34 @@ func writeMeeting(tx *store.Tx, members []segment, export *export) error {
 			}
 		}
 	}
+	return rateWholeStays(tx, meeting, members)
+}
+
+// rateWholeStays gives all segments of a participant the rating of their sum, which the meeting's report shows.
+// A problem can be significant in the whole stay and in none of its segments, or the reverse.
+func rateWholeStays(tx *store.Tx, meeting string, written []segment) error {
+	participants, err := readParticipants(tx, listSplitSegments, meeting, meeting)
+	if err != nil {
+		return err
+	}
+	for _, p := range participants {
+		if !slices.ContainsFunc(written, func(s segment) bool { return s.participant == p.ID }) {
+			continue
+		}
+		affected := countAffected(p.Rating)
+		if _, err := tx.Exec(updateAffected, affected, meeting, p.ID, affected); err != nil {
+			return err
+		}
+	}
 	return nil
+}
+
+// countAffected returns the value of the column affected for a rating.
+func countAffected(rating string) int {
+	if rating == "fair" || rating == "poor" {
+		return 1
+	}
+	return 0
 }
 
 // upsertMeeting finds a room's meeting by its time, so the nodes that own it in turn agree on its ID.
