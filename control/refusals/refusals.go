@@ -17,7 +17,11 @@ const Interval = time.Minute
 
 // Record records an unauthorized attempt.
 func Record(log *activity.Log, event, reason, remote string) {
-	log.Often(activity.Entry{Kind: activity.Security, Event: event, Outcome: activity.Refused, Reason: reason, Source: FormatSource(remote)}, Interval)
+	recordActor(log, "", event, reason, remote)
+}
+
+func recordActor(log *activity.Log, actor, event, reason, remote string) {
+	log.Often(activity.Entry{Kind: activity.Security, Event: event, Outcome: activity.Refused, Reason: reason, Actor: actor, Source: FormatSource(remote)}, Interval)
 }
 
 // FormatSource returns the address or network of a client, without the ephemeral port.
@@ -53,16 +57,20 @@ func Wrap(next http.Handler, entries *activity.Log, log *slog.Logger) http.Handl
 			return
 		}
 		if recorder.status == http.StatusUnauthorized || recorder.status == http.StatusForbidden {
-			Record(entries, "call", path+": "+http.StatusText(recorder.status), r.RemoteAddr)
+			recordActor(entries, recorder.actor, "call", path+": "+http.StatusText(recorder.status), r.RemoteAddr)
 		}
 	})
 }
 
-// statusWriter remembers the response status.
+// statusWriter remembers the response status and the authenticated caller.
 type statusWriter struct {
 	http.ResponseWriter
 	status int
+	actor  string
 }
+
+// NoteActor names the account that has made the request. Authentication finds the method by a type assertion.
+func (w *statusWriter) NoteActor(account string) { w.actor = account }
 
 // WriteHeader implements http.ResponseWriter.
 func (w *statusWriter) WriteHeader(status int) {

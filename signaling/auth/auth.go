@@ -142,6 +142,9 @@ func (a *Accounts) guestsAllowed() bool {
 	return !ok || p.Guests
 }
 
+// actorLog is a ResponseWriter that records a refusal with the account that was refused.
+type actorLog interface{ NoteActor(account string) }
+
 // Middleware authenticates a request that carries a DPoP token before passing it to next, which
 // reads the result with GetCaller.
 func (a *Accounts) Middleware(next http.Handler) http.Handler {
@@ -151,6 +154,9 @@ func (a *Accounts) Middleware(next http.Handler) http.Handler {
 			if err != nil {
 				a.reject(w, r, claims, err)
 				return
+			}
+			if log, ok := w.(actorLog); ok {
+				log.NoteActor(claims.Subject)
 			}
 			if !claims.Allows(token.ScopeMeetings) {
 				rejectScope(w)
