@@ -152,6 +152,7 @@ func Open(cfg Config) (_ *Meetings, err error) {
 			return recordLeaversRooms(ctx, accounts.GetStatuses(), m.Service, cfg.Log)
 		})
 	}
+	m.AddTask("monthly series", func(ctx context.Context) error { return extendMonthlySeries(ctx, m.Schedule, cfg.Log) })
 	obs.Expose(cfg.Metrics, "sotto_signaling", func() (signaling.Stats, error) { return m.Service.Stats(), nil })
 	obs.Expose(cfg.Metrics, "sotto_signaling", func() (alarmStats, error) { return alarmStats{signaling.AlarmCounts(m.Service)}, nil })
 	return m, m.addRoutes(cfg)

@@ -9,7 +9,7 @@ const (
 	RepeatWeekdays Recurrence = "weekdays" // Monday to Friday
 	RepeatWeekly   Recurrence = "weekly"
 	RepeatBiweekly Recurrence = "biweekly" // every second week
-	RepeatMonthly  Recurrence = "monthly"  // on the same day of the month, in months that have it
+	RepeatMonthly  Recurrence = "monthly"  // on the same day of the month, or on the last day of a shorter month
 )
 
 // Values returns the known rules.

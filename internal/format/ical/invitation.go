@@ -29,7 +29,7 @@ type MeetingMail struct {
 	Minutes    int       `json:"minutes" minimum:"1" maximum:"1440"`
 	TimeZone   string    `json:"timeZone" pattern:"^[A-Za-z0-9_+/-]{1,64}$"`
 	Repeat     string    `json:"repeat,omitempty" enum:"daily,weekdays,weekly,biweekly,monthly"`
-	Rule       string    `json:"rule,omitempty" pattern:"^[A-Z0-9=;,]{1,128}$"`
+	Rule       string    `json:"rule,omitempty" pattern:"^[A-Z0-9=;,-]{1,128}$"`
 	FirstLocal time.Time `json:"firstLocal"`
 	Last       time.Time `json:"last"`
 }

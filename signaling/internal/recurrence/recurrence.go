@@ -22,6 +22,9 @@ const (
 	firstYear, lastYear = 2000, 2099
 )
 
+// ErrEmpty is the error of Expand for a series without an occurrence.
+var ErrEmpty = errors.New("field repeatUntil: the series ends before its first occurrence")
+
 // Series is a meeting's occurrences.
 type Series struct {
 	Zone *time.Location
@@ -45,8 +48,14 @@ var rules = map[wire.Recurrence]struct {
 	}},
 	wire.RepeatWeekly:   {"FREQ=WEEKLY", func(first, date time.Time) bool { return date.Sub(first)%(7*day) == 0 }},
 	wire.RepeatBiweekly: {"FREQ=WEEKLY;INTERVAL=2", func(first, date time.Time) bool { return date.Sub(first)%(14*day) == 0 }},
-	wire.RepeatMonthly:  {"FREQ=MONTHLY", func(first, date time.Time) bool { return date.Day() == first.Day() }},
+	wire.RepeatMonthly: {"FREQ=MONTHLY", func(first, date time.Time) bool {
+		return date.Day() == first.Day() || date.Day() < first.Day() && date.Add(day).Day() == 1
+	}},
 }
+
+// monthEnds has, by the day of the first occurrence, the rule parts that select the last day of a shorter
+// month. Without them, a calendar skips that month.
+var monthEnds = map[int]string{29: ";BYMONTHDAY=28,29;BYSETPOS=-1", 30: ";BYMONTHDAY=28,29,30;BYSETPOS=-1", 31: ";BYMONTHDAY=-1"}
 
 // Expand validates the time fields of a request and returns its occurrences. Errors name the field.
 func Expand(q wire.ScheduleRequest) (Series, error) {
@@ -69,6 +78,9 @@ func Expand(q wire.ScheduleRequest) (Series, error) {
 		return Series{}, errors.New("field repeat: unknown rule")
 	}
 	s := Series{Zone: zone, Rule: rule.text, IsEndless: q.RepeatUntil == "", matches: rule.matches}
+	if q.Repeat == wire.RepeatMonthly {
+		s.Rule += monthEnds[first.Day()]
+	}
 	until, err := time.Parse(time.DateOnly, cmp.Or(q.RepeatUntil, fmt.Sprint(lastYear, "-12-31")))
 	if err != nil || until.Year() > lastYear {
 		return Series{}, errors.New("field repeatUntil: want a date such as 2027-06-30, or none")
@@ -85,7 +97,7 @@ func Expand(q wire.ScheduleRequest) (Series, error) {
 		s.lastLocal = s.lastLocal.Add(-day)
 	}
 	if s.lastLocal.Before(s.FirstLocal) {
-		return Series{}, errors.New("field repeatUntil: the series ends before its first occurrence")
+		return Series{}, ErrEmpty
 	}
 	if !s.IsEndless {
 		count := 0

@@ -23,7 +23,11 @@ func TestExpand(t *testing.T) {
 		{"repeated time, east", "Europe/Berlin", "2027-10-31T02:30", "", "", "", "10-31T00:30"},
 		{"just after a change", "Europe/Berlin", "2027-03-28T03:00", "", "", "", "03-28T01:00"},
 		{"half an hour", "Australia/Lord_Howe", "2027-03-26T12:00", wire.RepeatBiweekly, "2027-04-22", "FREQ=WEEKLY;INTERVAL=2;COUNT=2", "03-26T01:00 04-09T01:30"},
-		{"short months", "UTC", "2027-01-31T10:00", wire.RepeatMonthly, "2027-05-30", "FREQ=MONTHLY;COUNT=2", "01-31T10:00 03-31T10:00"},
+		{"short months", "UTC", "2027-01-31T10:00", wire.RepeatMonthly, "2027-05-30", "FREQ=MONTHLY;BYMONTHDAY=-1;COUNT=4", "01-31T10:00 02-28T10:00 03-31T10:00 04-30T10:00"},
+		{"the 30th", "UTC", "2028-01-30T10:00", wire.RepeatMonthly, "2028-03-31", "FREQ=MONTHLY;BYMONTHDAY=28,29,30;BYSETPOS=-1;COUNT=3", "01-30T10:00 02-29T10:00 03-30T10:00"},
+		{"the 29th", "UTC", "2027-01-29T10:00", wire.RepeatMonthly, "2027-03-31", "FREQ=MONTHLY;BYMONTHDAY=28,29;BYSETPOS=-1;COUNT=3", "01-29T10:00 02-28T10:00 03-29T10:00"},
+		{"the 28th", "UTC", "2027-02-28T10:00", wire.RepeatMonthly, "2027-03-31", "FREQ=MONTHLY;COUNT=2", "02-28T10:00 03-28T10:00"},
+		{"skipped first time", "America/New_York", "2027-03-14T02:30", wire.RepeatWeekly, "2027-03-21", "FREQ=WEEKLY;COUNT=2", "03-14T07:30 03-21T06:30"},
 		{"local weekdays", "Pacific/Auckland", "2027-01-02T08:00", wire.RepeatWeekdays, "2027-01-05", "FREQ=WEEKLY;BYDAY=MO,TU,WE,TH,FR;COUNT=2", "01-03T19:00 01-04T19:00"},
 	} {
 		s, err := Expand(wire.ScheduleRequest{TimeZone: c.zone, Start: c.start, Repeat: c.repeat, RepeatUntil: c.until})

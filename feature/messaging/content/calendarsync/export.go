@@ -23,7 +23,7 @@ import (
 // ATTENDEE, to whom the server would mail the title.
 var (
 	uidPattern  = lazyregexp.New(`^m_[a-z0-9]{1,64}@sotto$`)
-	rulePattern = lazyregexp.New(`^[A-Z0-9=;,]*$`)
+	rulePattern = lazyregexp.New(`^[A-Z0-9=;,-]*$`)
 )
 
 // version has a digest of each part of an event. Only a part that changes in Sotto is written again.
