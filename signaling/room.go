@@ -272,12 +272,14 @@ func (r *room) clearSpeaker(breakoutID string, m *Session) {
 func (r *room) info() RoomInfo {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	info := RoomInfo{ID: r.id, Guarded: r.admission.guard.origin.guarded}
+	info := RoomInfo{ID: r.id, Guarded: r.admission.guard.origin.guarded, IsRecorded: r.recording.Active}
 	if g := r.encryption.group; g != nil {
 		info.Encryption = g.State()
 	}
 	for _, m := range r.seated {
-		info.Participants = append(info.Participants, ParticipantInfo{m.describe(), m.client, m.remote, m.since, m.principal.Account})
+		p := &m.principal
+		isGuest := p.isPerson() && p.Account == "" && p.application == nil
+		info.Participants = append(info.Participants, ParticipantInfo{m.describe(), m.client, m.remote, m.since, p.Account, isGuest})
 	}
 	return info
 }

@@ -313,6 +313,7 @@ type RoomInfo struct {
 	Participants []ParticipantInfo
 	Encryption   wire.EncryptionState
 	Guarded      bool // only a host can cause a fallback to plaintext
+	IsRecorded   bool
 }
 
 // ParticipantInfo describes a participant to operators.
@@ -323,6 +324,8 @@ type ParticipantInfo struct {
 	Joined time.Time
 	// Account is the opaque ID of the account; empty for a guest.
 	Account string
+	// IsGuest reports whether it is a person without an account or an application's token.
+	IsGuest bool
 }
 
 // Rooms describes every live room, in the order of their ids.

@@ -16,6 +16,8 @@ var ErrNotFound = errors.New("not found")
 type Conference struct {
 	Room         string            `json:"room" doc:"Room ID, as in the meeting link. A caller without meetings:create gets the reference instead." example:"k3j5d-aaq2w-m7x4c-pz6tn-bbhe2a"`
 	Reference    string            `json:"reference,omitempty" doc:"Names the room in logs, and does not admit to it. Every parameter room accepts it."`
+	Title        string            `json:"title,omitempty" doc:"Title of the meeting that is scheduled in the room; omitted while the database is unavailable."`
+	Recording    bool              `json:"recording,omitempty" doc:"The meeting is being recorded."`
 	Participants []Participant     `json:"participants" nullable:"false"`
 	Encryption   MeetingEncryption `json:"encryption,omitzero" required:"false"`
 	Node         string            `json:"node,omitempty" doc:"In a cluster, the node that owns the meeting."`
@@ -34,6 +36,8 @@ type Participant struct {
 	Tracks    []Track   `json:"tracks" nullable:"false"`
 	Media     Media     `json:"media"`
 	Telephone bool      `json:"telephone,omitempty" doc:"The participant is a caller of a SIP gateway."`
+	Account   string    `json:"account,omitempty" doc:"ID of the account with which the participant is signed in."`
+	Guest     bool      `json:"guest,omitempty" doc:"The participant is a person whom neither an account nor an application has identified."`
 }
 
 // Media is how a participant's one media session fares.

@@ -22,6 +22,8 @@ import (
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
+const titleTimeout = 500 * time.Millisecond
+
 // Admin implements the admin API's view of this node's meetings.
 type Admin struct {
 	service *signaling.Service
@@ -44,7 +46,23 @@ func (a *Admin) Conferences(ctx context.Context) ([]admin.Conference, error) {
 	for i, r := range rooms {
 		out[i] = toAdminConference(r, media[r.ID])
 	}
-	return out, nil
+	return a.addTitles(ctx, out...), nil
+}
+
+// addTitles leaves the titles out if the database does not answer at once, because meetings run without it.
+func (a *Admin) addTitles(ctx context.Context, conferences ...admin.Conference) []admin.Conference {
+	ctx, cancel := context.WithTimeout(ctx, titleTimeout)
+	defer cancel()
+	rooms := make([]string, len(conferences))
+	for i, c := range conferences {
+		rooms[i] = c.Room
+	}
+	if titles, err := a.rooms.ReadTitles(ctx, rooms); err == nil {
+		for i, room := range rooms {
+			conferences[i].Title = titles[room]
+		}
+	}
+	return conferences
 }
 
 // endpoints returns the media endpoints by conference and participant.
@@ -82,7 +100,7 @@ func (a *Admin) Conference(ctx context.Context, room string) (admin.Conference, 
 	if err != nil {
 		return admin.Conference{}, err
 	}
-	return toAdminConference(r, media[r.ID]), nil
+	return a.addTitles(ctx, toAdminConference(r, media[r.ID]))[0], nil
 }
 
 // CloseConference implements admin.Conferences.
@@ -200,7 +218,7 @@ func (a *Admin) OpenerToken(ctx context.Context, caller grant.Caller, g admin.Op
 // toAdminConference merges the signaling state and the media state of a room.
 func toAdminConference(r signaling.RoomInfo, media map[string]sfu.EndpointInfo) admin.Conference {
 	c := admin.Conference{Room: r.ID, Participants: make([]admin.Participant, len(r.Participants)), Encryption: toAdminEncryption(r.Encryption)}
-	c.Encryption.Guarded = r.Guarded
+	c.Encryption.Guarded, c.Recording = r.Guarded, r.IsRecorded
 	for i, p := range r.Participants {
 		e := media[p.ID]
 		tracks := make(map[string]sfu.TrackInfo, len(e.Tracks))
@@ -208,7 +226,7 @@ func toAdminConference(r signaling.RoomInfo, media map[string]sfu.EndpointInfo) 
 			tracks[string(t.ID)] = t
 		}
 		out := admin.Participant{
-			ID: p.ID, Name: p.Name, Role: string(p.Role), Connected: p.Connected, Telephone: p.Telephone,
+			ID: p.ID, Name: p.Name, Role: string(p.Role), Connected: p.Connected, Telephone: p.Telephone, Account: p.Account, Guest: p.IsGuest,
 			Client: p.Client, Remote: p.Remote, Joined: p.Joined.UTC(), Tracks: make([]admin.Track, len(p.Tracks)), Media: toAdminMedia(e),
 		}
 		for j, t := range p.Tracks {

@@ -1,0 +1,33 @@
+package signaling
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/sotto-edge/sotto/internal/storage/store"
+)
+
+var selectTitles = Domain.Query(`SELECT room, title FROM scheduled_meeting WHERE room IN (?` + strings.Repeat(`, ?`, roomsPerRead-1) + `)`)
+
+// ReadTitles returns the titles of the meetings that are scheduled in rooms, by canonical room ID.
+func (r *Rooms) ReadTitles(ctx context.Context, rooms []string) (map[string]string, error) {
+	titles := map[string]string{}
+	if r.db == nil || len(rooms) == 0 {
+		return titles, nil
+	}
+	scan := func(row store.Row) (room string, err error) {
+		var title string
+		err = row.Scan(&room, &title)
+		titles[room] = title
+		return room, err
+	}
+	return titles, r.db.View(ctx, func(tx *store.Tx) error {
+		for batch := range slices.Chunk(rooms, roomsPerRead) {
+			if _, err := store.All(tx, selectTitles, padBatch(batch), scan); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
