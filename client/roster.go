@@ -103,6 +103,10 @@ func (r *roster) apply(e wire.Event) {
 		r.mu.Lock()
 		r.beside = e.Breakouts
 		r.mu.Unlock()
+	case *wire.BreakoutMemberChanged:
+		r.mu.Lock()
+		r.beside = applyMemberChange(r.beside, e)
+		r.mu.Unlock()
 	case *wire.Moved:
 		r.mu.Lock()
 		r.people, r.fresh, r.in = nil, nil, e.Room
@@ -202,4 +206,20 @@ func (r *roster) takeFresh() []string {
 	fresh := r.fresh
 	r.fresh = nil
 	return fresh
+}
+
+// applyMemberChange returns a new state, because callers of Breakouts may hold the old one.
+func applyMemberChange(state wire.BreakoutState, e *wire.BreakoutMemberChanged) wire.BreakoutState {
+	update := func(room string, members []wire.BreakoutMember) []wire.BreakoutMember {
+		members = slices.DeleteFunc(slices.Clone(members), func(m wire.BreakoutMember) bool { return m.Participant == e.Member.Participant })
+		if room == e.Room && !e.Left {
+			members = append(members, e.Member)
+		}
+		return members
+	}
+	state.Main, state.Rooms = update("", state.Main), slices.Clone(state.Rooms)
+	for i, room := range state.Rooms {
+		state.Rooms[i].Members = update(room.ID, room.Members)
+	}
+	return state
 }

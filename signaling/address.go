@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/auth/id"
+	"github.com/sotto-edge/sotto/internal/format/causes"
 	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/signaling/roomcopy"
 	"github.com/sotto-edge/sotto/signaling/wire"
@@ -28,7 +29,7 @@ func scheduled(until int64) (time.Time, *wire.Error) {
 	}
 	t := time.UnixMilli(until)
 	if t.After(time.Now().Add(Farthest)) {
-		return t, refuse(wire.BadRequest, "field until is too far in the future", "schedule a meeting at most 400 days ahead")
+		return t, refuse(wire.BadRequest, "field until is too far in the future", "schedule a meeting at most 400 days ahead").WithCause(causes.MeetingTooFar)
 	}
 	return t, nil
 }

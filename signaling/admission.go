@@ -120,6 +120,7 @@ func (a *roomAdmission) applyPolicy(policy Door) {
 func (a *roomAdmission) describePolicy() wire.Door {
 	policy := a.policy.Door
 	policy.AfterRemoval = a.getRestrictions().screensNewcomers()
+	policy.LockedEarlier = policy.Locked && !a.getRestrictions().includesLock()
 	return policy
 }
 
@@ -186,6 +187,7 @@ func (a *roomAdmission) setPolicy(ctx context.Context, op *roomgate.Operation, s
 		q.Door.Lobby = true
 	}
 	if refusal := a.updatePolicy(ctx, op, func(d *Door) {
+		a.setLock(d, q.Door.Locked)
 		if d.Door = mergePolicy(d.Door, q.Door); q.Reopen {
 			d.changeRemovals(func(list *removal.List) {
 				list.Restrict(removal.Newcomers, removal.Restriction{Epoch: removal.Lifted, AtMs: list.GetNextTime("", time.Now())})

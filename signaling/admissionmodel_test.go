@@ -123,6 +123,7 @@ func (m *admissionModel) run(steps int) {
 			m.removeByHost(u)
 		case choice < 30:
 			m.note(side, "end")
+			side.rules.Locked = side.readPolicy().LockedEarlier // as its hosts are told; lock_test.go has the cases
 			m.endMeeting(side)
 			side.ended, side.host.connected, side.host.offline = m.step, false, false
 		case choice < 32:
@@ -168,6 +169,13 @@ func (side *modelSide) findEnd(a *modelAdmission) wire.Code {
 		return wire.MeetingEnded
 	}
 	return ""
+}
+
+func (side *modelSide) readPolicy() wire.Door {
+	r := side.svc.room(side.room)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.admission.describePolicy()
 }
 
 func (side *modelSide) admits(a *modelAdmission) bool {

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/format/causes"
 	"github.com/sotto-edge/sotto/signaling/internal/breakout"
 	"github.com/sotto-edge/sotto/signaling/roomgate"
 	"github.com/sotto-edge/sotto/signaling/wire"
@@ -55,7 +56,7 @@ func (b *roomBreakouts) open(ctx context.Context, op *roomgate.Operation, sess *
 	}
 	if b.set.Active() {
 		r.mu.Unlock()
-		return nil, refuse(wire.Conflict, "breakout rooms are already open", "close them first")
+		return nil, refuse(wire.Conflict, "breakout rooms are already open", "close them first").WithCause(causes.BreakoutsOpen)
 	}
 	ok := &wire.BreakoutOpenOK{}
 	moves := map[*Session]string{}
@@ -99,7 +100,7 @@ func (b *roomBreakouts) close(ctx context.Context, op *roomgate.Operation, sess 
 	}
 	r.mu.Unlock()
 	if !active {
-		return nil, refuse(wire.Conflict, "no breakout rooms are open", "")
+		return nil, refuse(wire.Conflict, "no breakout rooms are open", "").WithCause(causes.BreakoutClosed)
 	}
 	if q.Seconds == 0 {
 		if refusal := b.closeNow(ctx, op); refusal != nil {
@@ -127,6 +128,9 @@ func (b *roomBreakouts) move(ctx context.Context, op *roomgate.Operation, sess *
 	if target != sess && q.Room == mainRoom { // or a rejoin would undo the host's move
 		b.room.mu.Lock()
 		b.set.Unassign(target.principal.Person())
+		if !target.ended {
+			target.sendEvent(&wire.Breakouts{Breakouts: b.describeTo(target)})
+		}
 		b.room.mu.Unlock()
 	}
 	return &wire.BreakoutMoveOK{}, nil
@@ -142,9 +146,9 @@ func (b *roomBreakouts) checkMove(sess *Session, q *wire.BreakoutMove, moderator
 	}
 	switch {
 	case target == nil || isAudience(target.broadcast, target.principal) || b.room.admission.decide(b.room.admission.sweeper.newStayRequest(target)).refusal != nil:
-		return nil, refuse(wire.NotFound, "participant not found", "")
+		return nil, refuse(wire.NotFound, "participant not found", "").WithCause(causes.ParticipantGone)
 	case !b.set.Exists(q.Room):
-		return nil, refuse(wire.NotFound, "breakout room not found", "")
+		return nil, refuse(wire.NotFound, "breakout room not found", "").WithCause(causes.BreakoutClosed)
 	case moderator:
 	case target != sess || q.Room != mainRoom && q.Room != b.set.Assignment(sess.principal.Person()):
 		return nil, refuse(wire.Forbidden, "only a host may do that", "ask a host to move you")
@@ -231,7 +235,8 @@ func (b *roomBreakouts) commitMove(sess *Session, breakoutID string, rollback bo
 	sess.breakoutID = breakoutID
 	r.clearSpeaker(from, sess)
 	r.report(from, sess, &wire.Left{Participant: string(sess.participant), Reason: wire.LeftMoved})
-	sess.announceJoin()
+	r.report(breakoutID, sess, &wire.Joined{Participant: sess.describe(), Moved: true})
+	sess.media.announceTracks(sess.media.tracks)
 	sess.media.renewStanding()
 	sess.sendEvent(&wire.Moved{Room: breakoutID, Roster: r.roster(breakoutID)})
 	if speaker := r.speakers[breakoutID]; speaker != "" {
@@ -282,38 +287,4 @@ func (b *roomBreakouts) setDeadline(at time.Time) {
 			_ = b.closeNow(ctx, op) // failures are logged
 		}
 	})
-}
-
-// describe returns the breakouts; only hosts see the members. The room's lock is held.
-func (b *roomBreakouts) describe(forHost bool) wire.BreakoutState {
-	state := b.set.Describe()
-	if !forHost {
-		return state
-	}
-	for i := range state.Rooms {
-		for _, m := range b.room.seated {
-			if m.breakoutID == state.Rooms[i].ID {
-				state.Rooms[i].Members = append(state.Rooms[i].Members, wire.BreakoutMember{Participant: string(m.participant), Name: m.name})
-			}
-		}
-	}
-	return state
-}
-
-// notifyAll sends the state of the breakouts to all participants. The room's lock is held.
-func (b *roomBreakouts) notifyAll() {
-	b.notifyHosts()
-	body, ok := b.room.encode(&wire.Breakouts{Breakouts: b.describe(false)})
-	for _, m := range b.room.seated {
-		if ok && m.principal.Role != wire.RoleHost {
-			m.enqueueEvent(body, true)
-		}
-	}
-}
-
-// notifyHosts sends the state of the breakouts, with members, to the hosts. The room's lock is held.
-func (b *roomBreakouts) notifyHosts() {
-	if len(b.room.hosts()) > 0 {
-		b.room.sendToHosts(&wire.Breakouts{Breakouts: b.describe(true)})
-	}
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/format/causes"
 	"github.com/sotto-edge/sotto/signaling/internal/chat"
 	"github.com/sotto-edge/sotto/signaling/internal/text"
 	"github.com/sotto-edge/sotto/signaling/roomgate"
@@ -111,7 +112,7 @@ func (c *roomChat) listHistory(sess *Session) (wire.Reply, *wire.Error) {
 	if sess.ended { // the filter may have forgotten it
 		return nil, sessionGone()
 	}
-	lines, truncated := c.log.History(sess.breakoutID)
+	lines, truncated := c.log.History(sess.breakoutID, sess.principal.Person())
 	lines = slices.DeleteFunc(lines, func(l wire.ChatLine) bool {
 		return !c.history.showsMessage(sess, l.ID) || !c.room.encryption.canRead(sess, l.Sealed)
 	})
@@ -140,7 +141,7 @@ func (c *roomChat) checkSender(sess *Session) *wire.Error {
 	case sess.ended:
 		return sessionGone()
 	case c.disabledFor(sess):
-		return refuse(wire.Forbidden, "a host has disabled your chat and reactions", "raise your hand")
+		return refuse(wire.Forbidden, "a host has disabled your chat and reactions", "raise your hand").WithCause(causes.ChatDisabled)
 	}
 	return nil
 }
@@ -168,5 +169,5 @@ func chatError(err error) *wire.Error {
 	if errors.Is(err, chat.ErrNotAuthor) {
 		return refuse(wire.Forbidden, "the message belongs to another participant", "")
 	}
-	return refuse(wire.NotFound, "message not found", "")
+	return refuse(wire.NotFound, "message not found", "").WithCause(causes.ChatMessageGone)
 }

@@ -56,7 +56,12 @@ func TestHistory(t *testing.T) {
 	}
 	// A new seat of the same person is the same person.
 	must[*wire.LeaveOK](a, &wire.Leave{})
-	must[*wire.ChatEditOK](w.member2(a.join.Pass), &wire.ChatEdit{Line: one.ID, Text: "Uno"})
+	back := w.member2(a.join.Pass)
+	must[*wire.ChatEditOK](back, &wire.ChatEdit{Line: one.ID, Text: "Uno"})
+	b.write("four")
+	if lines := must[*wire.HistoryOK](back, &wire.History{}).Lines; len(lines) != 2 || !lines[0].Own || lines[1].Own {
+		t.Errorf("history after a reload: %+v", lines)
+	}
 }
 
 // What is remembered is bounded, by lines and by bytes.

@@ -83,7 +83,7 @@ func mergePolicy(current, requested wire.Door) wire.Door {
 	if requested.Colleagues = cmp.Or(requested.Colleagues, current.Colleagues); requested.Colleagues == wire.ColleaguesWait {
 		requested.Colleagues = ""
 	}
-	requested.Space, requested.AfterRemoval = current.Space, false
+	requested.Space, requested.AfterRemoval, requested.LockedEarlier = current.Space, false, false
 	if requested.History = cmp.Or(requested.History, current.History); requested.History == wire.HistoryShown {
 		requested.History = ""
 	}

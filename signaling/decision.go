@@ -93,7 +93,7 @@ func (a *roomAdmission) decide(q admissionRequest) verdict {
 	switch r := d.room; {
 	case r.departed.Load():
 		return verdict{refusal: refuseMoved()}
-	case r.closed:
+	case r.closed, a.isDismissing():
 		return verdict{refusal: refuseEnding()}
 	}
 	if refusal := d.checkToken(q.principal); refusal != nil {

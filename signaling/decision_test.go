@@ -117,18 +117,35 @@ func TestSubjectReturnsAfterARemovalFromTheFuture(t *testing.T) {
 	})
 }
 
-func TestHostsRemovalReachesTheUsersOtherTokens(t *testing.T) {
+func TestAHostRemovesOnlyTheChosenDeviceOfItsOwn(t *testing.T) {
+	withSites(t, false, func(t *testing.T, s *sites) {
+		laptop, phone, tablet := s.newHost("ann"), s.newVisitor("ann"), s.newVisitor("ann")
+		laptop.account, phone.account, tablet.account = "u_ann", "u_ann", "u_ann"
+		s.gather(s.center, laptop, phone, tablet)
+		laptop.remove(phone)
+		s.center.restart()
+		s.want(laptop.recover(s.center), entered)
+		s.want(tablet.recover(s.center), entered)
+		s.want(phone.recover(s.center), wire.ParticipantRemoved)
+	})
+}
+
+func TestHostsRemovalReachesTheUsersOtherDevices(t *testing.T) {
 	for _, ofApplication := range []bool{false, true} {
 		withSites(t, ofApplication, func(t *testing.T, s *sites) {
-			host := s.newHost("host")
-			left, stayed, removed := s.newVisitor("ann"), s.newVisitor("ann"), s.newVisitor("ann")
-			left.account, stayed.account, removed.account = "u_ann", "u_ann", "u_ann"
-			s.gather(s.center, host, left, stayed, removed)
+			host, bob := s.newHost("host"), s.newVisitor("bob")
+			left, phone, removed := s.newVisitor("ann"), s.newVisitor("ann"), s.newVisitor("ann")
+			left.account, phone.account, removed.account, bob.account = "u_ann", "u_ann", "u_ann", "u_bob"
+			s.gather(s.center, host, left, phone, removed, bob)
 			left.leave()
 			host.setDoor(false, true)
 			host.remove(removed)
+			if e := see[*wire.Removed](phone.client); e.Reason != wire.RemovedByHost {
+				t.Errorf("the second device: %+v", e)
+			}
 			s.center.restart()
-			s.want(stayed.recover(s.center), entered)
+			s.want(bob.recover(s.center), entered)
+			s.want(phone.recover(s.center), wire.ParticipantRemoved)
 			s.want(left.enter(s.center), wire.RoomLocked)
 			s.want(removed.recover(s.center), wire.ParticipantRemoved)
 		})

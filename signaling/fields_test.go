@@ -100,9 +100,9 @@ var checkpointFields = map[string]string{
 	"wire.Body":           "text |",
 	"wire.Track":          "ID Source Kind Codec Muted Simulcast Live Encrypted |",
 	"wire.RecordingState": "Active Since By Ended |",
-	"wire.Door":           "Lobby Locked Colleagues History Space | AfterRemoval",
+	"wire.Door":           "Lobby Locked Colleagues History Space | AfterRemoval LockedEarlier",
 	"wire.Knocker":        "Knock Name Since Telephone Unencrypted Connector Domain Colleague Subject Metadata | Authenticated", // derived from Knock
-	"wire.ChatLine":       "ID From Name Text At Edited Everywhere Sealed Archivable User |",
+	"wire.ChatLine":       "ID From Name Text At Edited Everywhere Sealed Archivable User | Own",
 	"wire.Breakout":       "ID Name | Members", // never stored
 	"wire.FallbackCause":  "Kind Name |",
 	"wire.E2EETask":       "Task Epoch Create Remove Keep Add Link | OmitChatKeys", // set when the task is sent

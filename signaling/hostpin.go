@@ -212,7 +212,7 @@ func (c telephoneCommand) muteOthers(ctx context.Context, op *roomgate.Operation
 
 func (c telephoneCommand) setLock(ctx context.Context, op *roomgate.Operation, locked bool) *wire.Error {
 	r := c.caller.room
-	if refusal := r.admission.updatePolicy(ctx, op, func(d *Door) { d.Locked = locked }); refusal != nil {
+	if refusal := r.admission.updatePolicy(ctx, op, func(d *Door) { r.admission.setLock(d, locked) }); refusal != nil {
 		return refusal
 	}
 	r.mu.Lock()

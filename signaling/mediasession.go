@@ -392,6 +392,7 @@ func (m *mediaSession) setMuted(ctx context.Context, op *roomgate.Operation, tra
 			t.Muted = muted
 			m.room.broadcast.refreshProgram()
 			m.room.sendToAll(m.session.breakoutID, &wire.TrackMuted{Participant: string(m.session.participant), Track: id, Muted: muted, By: by})
+			m.room.breakouts.reportMember(m.session, false)
 		}
 		m.room.mu.Unlock()
 	}

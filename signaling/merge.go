@@ -118,6 +118,8 @@ func (m *roomMerge) combine(stored Door) (_ Door, merged bool) {
 	})
 	if len(missing) > 0 {
 		policy.Door = selectStricter(policy.Door, stored.Door)
+	} else if theirs.EndsLaterThan(a.removals.List) { // the previous owner stored the end after its last checkpoint
+		policy.Locked = policy.Locked && stored.Locked
 	}
 	return policy, len(missing) > 0
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/auth/id"
+	"github.com/sotto-edge/sotto/internal/format/causes"
 	"github.com/sotto-edge/sotto/signaling/credential"
 	"github.com/sotto-edge/sotto/signaling/internal/removal"
 	"github.com/sotto-edge/sotto/signaling/roomgate"
@@ -73,7 +74,7 @@ func (m moderation) resolveTargets() ([]*Session, *wire.Error) {
 	}
 	switch {
 	case target == nil:
-		return nil, refuse(wire.NotFound, "participant not found", "")
+		return nil, refuse(wire.NotFound, "participant not found", "").WithCause(causes.ParticipantGone)
 	case target == m.host && m.Action != wire.ActionSpotlight && m.Action != wire.ActionUnlight:
 		return nil, refuse(wire.BadRequest, "you cannot moderate yourself", "use mute or leave")
 	case isAudience(target.broadcast, target.principal) && m.Action != wire.ActionRemove:
@@ -158,7 +159,7 @@ func (m moderation) changeRole(ctx context.Context, op *roomgate.Operation, targ
 	succession := removal.Succession{Oldest: target.tokens.oldest, Holder: pass.Holder, Role: string(role), RoleSince: r.admission.successions.takeSerial(), AtMs: nowMs}
 	r.mu.Unlock()
 	if v.refusal != nil {
-		return refuse(wire.NotFound, "participant not found", "")
+		return refuse(wire.NotFound, "participant not found", "").WithCause(causes.ParticipantGone)
 	}
 	if refusal := r.admission.updatePolicy(ctx, op, func(d *Door) {
 		d.changeRemovals(func(list *removal.List) {
@@ -180,7 +181,7 @@ func (m moderation) changeRole(ctx context.Context, op *roomgate.Operation, targ
 		r.chat.restrictions.SetDisabled(old.Person(), false)
 		r.chat.log.ReplaceAuthor(old.Person(), pass.Holder)
 		r.chat.polls.set.ReplaceAuthor(old.Person(), pass.Holder)
-		r.breakouts.set.Assign(pass.Holder, target.breakoutID)
+		r.breakouts.set.Assign(pass.Holder, r.breakouts.set.Assignment(old.Person()))
 		if old.Role == wire.RoleCaptioner {
 			target.captions.languages = nil
 		}
@@ -190,10 +191,10 @@ func (m moderation) changeRole(ctx context.Context, op *roomgate.Operation, targ
 			for _, k := range r.lobby.queue.Knockers() {
 				target.sendEvent(&wire.Knocked{Knocker: k})
 			}
-			if r.breakouts.set.Active() {
-				target.sendEvent(&wire.Breakouts{Breakouts: r.breakouts.describe(true)})
-			}
 			sendUnrecorded(target)
+		}
+		if r.breakouts.set.Active() {
+			target.sendEvent(&wire.Breakouts{Breakouts: r.breakouts.describeTo(target)})
 		}
 		r.lobby.updateHosted()
 		return true

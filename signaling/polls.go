@@ -8,6 +8,7 @@ import (
 	"strconv"
 
 	"github.com/sotto-edge/sotto/internal/auth/id"
+	"github.com/sotto-edge/sotto/internal/format/causes"
 	"github.com/sotto-edge/sotto/signaling/internal/poll"
 	"github.com/sotto-edge/sotto/signaling/roomgate"
 	"github.com/sotto-edge/sotto/signaling/wire"
@@ -133,7 +134,7 @@ func (rp *roomPolls) findPoll(sess *Session, pollID string) (*poll.Poll, *wire.E
 	if p := rp.set.Find(pollID, sess.breakoutID); p != nil && rp.room.chat.history.showsPoll(sess, pollID) {
 		return p, nil
 	}
-	return nil, refuse(wire.NotFound, "poll not found", "")
+	return nil, refuse(wire.NotFound, "poll not found", "").WithCause(causes.PollDeleted)
 }
 
 // deleteBreakoutPolls keeps only the polls of the main room. The room's lock is held.

@@ -21,6 +21,7 @@ type roomRemovals struct {
 	// requested counts the calls of saveLater, and stored those that a write to the database has served.
 	requested, stored int
 	saving            bool // a goroutine is in saveAll
+	isEnding          bool // recordEnd was called
 
 	// departed has the identities of the latest sessions that have ended, the oldest first.
 	departed []*Session
@@ -118,7 +119,7 @@ func listSessionRecords(sess *Session, cause removal.Cause, atMs int64) []remova
 }
 
 // listRemovalRecords adds the records that keep a removed participant from returning with another token, or
-// as a colleague. The user's other sessions stay. The room's lock is held.
+// as a colleague. They do not end the user's other present sessions. The room's lock is held.
 func (m *roomRemovals) listRemovalRecords(target *Session, cause removal.Cause) []removal.Record {
 	p := &target.principal
 	user := p.findUser()
@@ -170,17 +171,34 @@ func (m *roomRemovals) findTarget(participant string) *Session {
 	return m.room.find(participant)
 }
 
-// removeParticipant ends a person's session and admission, so that it can return only by a host's
-// decision. by is nil for an administrator or application. It disconnects the person even if it fails.
-// It takes the room's lock.
+// listDevices returns a participant and the other sessions of its account or subject. A host who removes
+// a device of its own means only that one. The room's lock is held.
+func (m *roomRemovals) listDevices(target, by *Session) []*Session {
+	devices, user := []*Session{target}, target.principal.findUser()
+	if user == "" || !target.principal.isPerson() || by != nil && by.principal.findUser() == user {
+		return devices
+	}
+	for _, sess := range m.room.members {
+		if sess != target && sess.principal.isPerson() && sess.principal.findUser() == user {
+			devices = append(devices, sess)
+		}
+	}
+	return devices
+}
+
+// removeParticipant ends the sessions and admissions of a person on all devices, so that it can return only
+// by a host's decision. by is nil for an administrator or application. It disconnects the person even if it
+// fails. It takes the room's lock.
 func (m *roomRemovals) removeParticipant(ctx context.Context, op *roomgate.Operation, target, by *Session) *wire.Error {
 	cause := removal.ByHost
 	if by == nil {
 		cause = removal.ByAdmin
 	}
 	m.room.mu.Lock()
-	m.record(m.listRemovalRecords(target, cause)...)
-	m.room.admission.restrictLinks(target, by)
+	for _, sess := range m.listDevices(target, by) {
+		m.record(m.listRemovalRecords(sess, cause)...)
+		m.room.admission.restrictLinks(sess, by)
+	}
 	m.room.mu.Unlock()
 	defer m.room.admission.sweeper.sweep(ctx, op)
 	return m.storeRecords(ctx, op)
@@ -217,8 +235,8 @@ func (m *roomRemovals) clearAccount(ctx context.Context, op *roomgate.Operation,
 	}
 }
 
-// recordEnd ends every admission so far, also on the other side of a partition. The tokens of an earlier
-// release need records of their own. It takes the room's lock.
+// recordEnd ends every admission so far, also on the other side of a partition, and clears a lock that was
+// set during the meeting. The tokens of an earlier release need records of their own. It takes the room's lock.
 func (m *roomRemovals) recordEnd(ctx context.Context, op *roomgate.Operation) *wire.Error {
 	r := m.room
 	r.mu.Lock()
@@ -228,6 +246,9 @@ func (m *roomRemovals) recordEnd(ctx context.Context, op *roomgate.Operation) *w
 		if at = max(at, sess.principal.credential.Admission.AtMs); !sess.direct && !hasResumeClaims(sess.id) {
 			records = append(records, listSessionRecords(sess, removal.Ended, at)...)
 		}
+	}
+	if m.isEnding = true; r.admission.getRestrictions().includesLock() {
+		r.admission.policy.Locked = false
 	}
 	m.record(append(records, removal.Record{Key: removal.EndKey, Cause: removal.Ended, AtMs: at})...)
 	r.mu.Unlock()

@@ -19,14 +19,22 @@ var (
 	moveInvitees = Domain.Query(`UPDATE scheduled_invitee SET room = ? WHERE room = ? AND NOT removed`)
 )
 
-// createSuccessor returns a new room with the settings of another. The caller stores its owner.
+// createSuccessor returns a new room with the settings of another, without a lock that was set during the
+// meeting that ends with that room. The caller stores its owner.
 func (r *Rooms) createSuccessor(ctx context.Context, room, account string) (string, error) {
 	origin, originErr := r.loadOrigin(ctx, room, nil)
 	admission, admissionErr := r.Door(ctx, room)
 	encryption, encryptionErr := r.EncryptionPolicy(ctx, room)
-	if err := errors.Join(originErr, admissionErr, encryptionErr); err != nil {
+	var access accessRecord
+	accessErr := r.db.View(ctx, func(tx *store.Tx) (err error) {
+		access, err = readAccess(tx, room)
+		return err
+	})
+	if err := errors.Join(originErr, admissionErr, encryptionErr, accessErr); err != nil {
 		return "", err
 	}
+	access.meeting.expire()
+	admission.Locked = admission.Locked && !restrictions{admission.parseRemovals(), &access.meeting}.includesLock()
 	successor, err := r.createWithOrigin(ctx, origin, admission.Lobby || encryption.Level == wire.EncryptionRequired)
 	if err == nil {
 		err = r.chargeRoom(ctx, account, successor)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/auth/id"
+	"github.com/sotto-edge/sotto/internal/format/causes"
 	"github.com/sotto-edge/sotto/internal/format/ical"
 	"github.com/sotto-edge/sotto/signaling/internal/recurrence"
 	"github.com/sotto-edge/sotto/signaling/internal/text"
@@ -72,16 +73,18 @@ func newScheduleEntry(q wire.ScheduleRequest, account string) (scheduleEntry, *w
 		return scheduleEntry{}, refuse(wire.BadRequest, fmt.Sprintf("field minutes: want 1 to %d", maxScheduledMinutes), "")
 	}
 	series, err := recurrence.Expand(q)
-	if err != nil {
+	if errors.Is(err, recurrence.ErrEmpty) {
+		return scheduleEntry{}, refuse(wire.BadRequest, err.Error(), "").WithCause(causes.SeriesEmpty)
+	} else if err != nil {
 		return scheduleEntry{}, refuse(wire.BadRequest, err.Error(), "")
 	}
 	e := scheduleEntry{ScheduleRequest: q, account: account, uid: id.New("m_") + "@sotto"}
 	e.ends = series.Last().Add(e.length())
 	switch now := time.Now(); {
 	case !e.ends.After(now):
-		return e, refuse(wire.BadRequest, "field start: the meeting is in the past", "")
+		return e, refuse(wire.BadRequest, "field start: the meeting is in the past", "").WithCause(causes.MeetingInPast)
 	case series.First().After(now.Add(Farthest)), !series.IsEndless && series.Last().After(now.Add(Farthest)):
-		return e, refuse(wire.BadRequest, "the last occurrence is too far in the future", "schedule a meeting at most 400 days ahead, or a series without an end")
+		return e, refuse(wire.BadRequest, "the last occurrence is too far in the future", "schedule a meeting at most 400 days ahead, or a series without an end").WithCause(causes.MeetingTooFar)
 	}
 	return e, nil
 }

@@ -2,11 +2,13 @@ package signaling
 
 import (
 	"context"
+	"errors"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/sotto-edge/sotto/internal/format/causes"
 	"github.com/sotto-edge/sotto/signaling/wire"
 	require "github.com/sotto-edge/sotto/test/lab/must"
 	"github.com/sotto-edge/sotto/test/lab/storetest"
@@ -62,12 +64,27 @@ func TestInviteesFollowEdits(t *testing.T) {
 		if got := require.Get(other.Settings(t.Context(), ada, room))(t); got.Meeting != requestInDays(90) || !slices.Equal(got.Invitees, []string{"bo"}) {
 			t.Errorf("settings: %+v", got)
 		}
+		wantAnnounced := func(caller Caller, want bool) {
+			t.Helper()
+			if got := require.Get(other.Invitations(t.Context(), caller))(t).Invitations[0]; got.Announced != want {
+				t.Errorf("%+v, want announced: %v", got, want)
+			}
+		}
+		wantAnnounced(cy, false)
+		for _, caller := range []Caller{bo, cy} {
+			require.Succeed(t, one.Reply(t.Context(), caller, room, wire.InvitationReply{Announced: true}))
+		}
+		wantAnnounced(cy, true)
 		require.Succeed(t, edit(ada, 90, "bo", "cy"))
 		expect(bo, "changed")
 		expect(cy, "invited")
 
 		require.Succeed(t, one.Cancel(t.Context(), ada, room))
 		expect(bo, "cancelled")
+		wantAnnounced(bo, false)
+		wantAnnounced(cy, false)
+		require.Succeed(t, one.Reply(t.Context(), bo, room, wire.InvitationReply{Announced: true}))
+		wantAnnounced(bo, true)
 		for caller, want := range map[Caller]wire.Code{{}: wire.Unauthorized, signIn("di"): wire.NotFound} {
 			if file, err := other.Cancellation(t.Context(), caller, room); code(err) != want {
 				t.Errorf("cancellation without an invitation: %q, %v, want %s", file, err, want)
@@ -85,4 +102,17 @@ func TestInviteesFollowEdits(t *testing.T) {
 		}
 		expect(cy, "cancelled")
 	})
+}
+
+func TestARefusedTimeHasItsCause(t *testing.T) {
+	s, ada := openSchedule(t, storetest.SQLite.Fresh(t)), signIn("ada")
+	room := require.Get(s.Create(t.Context(), ada, requestInDays(2)))(t).Room
+	empty := requestInDays(5)
+	empty.Repeat, empty.RepeatUntil = wire.RepeatDaily, requestInDays(3).Start[:10]
+	for want, q := range map[string]wire.ScheduleRequest{causes.MeetingInPast: requestInDays(-3), causes.MeetingTooFar: requestInDays(500), causes.SeriesEmpty: empty} {
+		_, err := s.Edit(t.Context(), ada, room, wire.ScheduleSettings{Meeting: q})
+		if refusal, ok := errors.AsType[*wire.Error](err); !ok || refusal.Cause != want {
+			t.Errorf("%v, want the cause %s", err, want)
+		}
+	}
 }

@@ -10,7 +10,12 @@ import (
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
-const maxListedInvitations = 200
+const (
+	maxListedInvitations = 200
+	// sawCancellation is the value of the column seen once the invitee has been told of the cancellation. A
+	// revision cannot say that, because a meeting's revisions go on after an invitee was removed.
+	sawCancellation = -2
+)
 
 var (
 	selectInvitations = Domain.Query(`SELECT ` + scheduleColumns + `, seen, removed OR NOT (` + roomIsOpen + `)
@@ -18,12 +23,15 @@ var (
 		WHERE invitee = ? AND account <> invitee AND ends > ? ORDER BY local_start, room LIMIT ?`)
 	acknowledgeInvitation = Domain.Query(`UPDATE scheduled_invitee SET seen = ? WHERE room = ? AND invitee = ?
 		AND ? = (SELECT revision FROM scheduled_meeting WHERE scheduled_meeting.room = scheduled_invitee.room)`)
+	acknowledgeCancellation = Domain.Query(`UPDATE scheduled_invitee SET seen = ? WHERE room = ? AND invitee = ?
+		AND (removed OR EXISTS (SELECT 1 FROM closed_room WHERE closed_room.room = scheduled_invitee.room))`)
 	deleteInvitation = Domain.Query(`DELETE FROM scheduled_invitee WHERE room = ? AND invitee = ?`)
 )
 
 type invitationRow struct {
-	meeting scheduleEntry
-	notice  string
+	meeting   scheduleEntry
+	notice    string
+	announced bool
 }
 
 func scanInvitation(row store.Row) (r invitationRow, err error) {
@@ -32,7 +40,7 @@ func scanInvitation(row store.Row) (r invitationRow, err error) {
 	r.meeting, err = scanScheduleColumns(row, &seen, &cancelled)
 	switch {
 	case cancelled:
-		r.notice = "cancelled"
+		r.notice, r.announced = "cancelled", seen == sawCancellation
 	case seen < 0:
 		r.notice = "invited"
 	case seen < r.meeting.revision:
@@ -73,7 +81,7 @@ func (s *Schedule) Invitations(ctx context.Context, caller Caller) (wire.Invitat
 	}
 	list := make([]wire.Invitation, len(rows))
 	for i, r := range rows {
-		list[i] = wire.Invitation{Organizer: r.meeting.account, Revision: r.meeting.revision, Notice: r.notice}
+		list[i] = wire.Invitation{Organizer: r.meeting.account, Revision: r.meeting.revision, Notice: r.notice, Announced: r.announced}
 		if list[i].Meeting, err = s.describe(ctx, caller, r.meeting); err != nil {
 			return wire.Invitations{}, err
 		}
@@ -96,9 +104,12 @@ func (s *Schedule) Reply(ctx context.Context, caller Caller, room string, q wire
 		return err
 	}
 	if err := s.store.rooms.db.Update(ctx, func(tx *store.Tx) (err error) {
-		if q.Remove {
+		switch {
+		case q.Remove:
 			_, err = tx.Exec(deleteInvitation, e.room, account)
-		} else {
+		case q.Announced:
+			_, err = tx.Exec(acknowledgeCancellation, int64(sawCancellation), e.room, account)
+		default:
 			_, err = tx.Exec(acknowledgeInvitation, q.Revision, e.room, account, q.Revision)
 		}
 		return err

@@ -326,7 +326,7 @@ func (sess *Session) sit(l *Link, reqID int64, endpoint Endpoint, publish []sfu.
 		Room: r.id, Limits: sess.svc.cfg.limits(), ICEServers: t.ice,
 		ResumeWindowMs: int(sess.svc.cfg.ResumeWindow / time.Millisecond), HeartbeatMs: int(sess.svc.cfg.Heartbeat / time.Millisecond),
 		Recording: r.recording, CanRecord: sess.svc.cfg.Recorder != nil, RecordingSpaceLow: sess.svc.cfg.Recorder != nil && sess.svc.recordingSpaceLow.Load(),
-		Pass: t.pass.text, Door: r.admission.describePolicy(), Breakouts: r.breakouts.describe(sess.principal.Role == wire.RoleHost), Metadata: r.metadata,
+		Pass: t.pass.text, Metadata: r.metadata,
 		Encryption: r.encryption.group.State(), PERC: r.encryption.percMeeting() != "", Guard: r.admission.guard.describe(),
 		AdmittedBy: sess.principal.telephone.sponsor, Admission: sess.principal.telephone.admission,
 	}
@@ -356,12 +356,13 @@ func (sess *Session) sit(l *Link, reqID int64, endpoint Endpoint, publish []sfu.
 	sess.arrived()
 	r.broadcast.refreshProgram()
 	r.lobby.updateHosted()
-	ok.Roster = r.roster(sess.breakoutID)
+	ok.Roster, ok.Door, ok.Breakouts = r.roster(sess.breakoutID), r.admission.describePolicy(), r.breakouts.describeTo(sess)
 	l.attach(r)
 	l.reply(reqID, ok)
 	early, _ := sess.events.after(0) // the first offer may have been quicker
 	l.replay(early)
 	r.report(sess.breakoutID, sess, &wire.Joined{Participant: sess.describe(), Resumed: sess.principal.resumption.replacing})
+	r.breakouts.reportMember(sess, false)
 	sess.media.announceTracks(sess.media.tracks)
 	if who := r.speakers[sess.breakoutID]; who != "" {
 		sess.sendEvent(&wire.Speaker{Participant: who})
@@ -471,12 +472,22 @@ func (sess *Session) end(how ending) {
 	close(sess.gone)
 }
 
-// report sends an event to the session's breakout, the session included. The room's lock is held.
-func (sess *Session) report(e wire.Event) { sess.room.report(sess.breakoutID, nil, e) }
+// report sends an event to the session's breakout, the session included, and keeps the hosts in other
+// breakouts informed. The room's lock is held.
+func (sess *Session) report(e wire.Event) {
+	sess.room.report(sess.breakoutID, nil, e)
+	switch e.(type) {
+	case *wire.Updated, *wire.TrackAdded, *wire.TrackRemoved:
+		sess.room.breakouts.reportMember(sess, false)
+	case *wire.Left:
+		sess.room.breakouts.reportMember(sess, true)
+	}
+}
 
 // announceJoin sends the joined event to the other participants. The room's lock is held.
 func (sess *Session) announceJoin() {
 	sess.room.report(sess.breakoutID, sess, &wire.Joined{Participant: sess.describe()})
+	sess.room.breakouts.reportMember(sess, false)
 	sess.media.announceTracks(sess.media.tracks)
 }
 

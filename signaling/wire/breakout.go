@@ -58,6 +58,10 @@ type BreakoutState struct {
 	Rooms []Breakout `json:"rooms"`
 	// Time at which they close, in Unix milliseconds; 0 if no timer is set.
 	EndsAt int64 `json:"endsAt"`
+	// Id of the breakout room to which the client may return by itself. Omitted for a host, who may enter any.
+	Assigned string `json:"assigned,omitempty"`
+	// For a host, while breakout rooms are open: the participants in the main room.
+	Main []BreakoutMember `json:"main,omitempty"`
 }
 
 // Breakout is a breakout room.
@@ -68,11 +72,25 @@ type Breakout struct {
 	Members []BreakoutMember `json:"members"`
 }
 
-// BreakoutMember is a participant in a breakout room.
+// BreakoutMember is a participant in a breakout room or in the main room, as the hosts in all rooms see it.
 type BreakoutMember struct {
 	// Participant id.
 	Participant string `json:"participant"`
 	Name        string `json:"name"`
+	// Time at which the participant raised the hand, in Unix milliseconds; omitted if it is lowered.
+	Hand int64 `json:"hand,omitempty"`
+	// Whether the participant has a microphone that is not muted.
+	Unmuted bool `json:"unmuted,omitempty"`
+}
+
+// BreakoutMemberChanged reports one change of the members in BreakoutState. Only hosts receive it.
+type BreakoutMemberChanged struct {
+	// Breakout room id; "" for the main room.
+	Room string `json:"room"`
+	// Replaces the entry with the same participant id, or is added.
+	Member BreakoutMember `json:"member"`
+	// The member has left the meeting.
+	Left bool `json:"left,omitempty"`
 }
 
 // Moved reports that the client is now in another breakout room or in the main room, and exchanges
@@ -107,10 +125,14 @@ func (*BreakoutMoveOK) Kind() string { return "breakout.move.ok" }
 func (*Breakouts) Kind() string { return "breakouts" }
 
 // Kind implements Event.
+func (*BreakoutMemberChanged) Kind() string { return "breakoutMember" }
+
+// Kind implements Event.
 func (*Moved) Kind() string { return "moved" }
 
-func (*BreakoutOpenOK) reply()  {}
-func (*BreakoutCloseOK) reply() {}
-func (*BreakoutMoveOK) reply()  {}
-func (*Breakouts) event()       {}
-func (*Moved) event()           {}
+func (*BreakoutOpenOK) reply()        {}
+func (*BreakoutCloseOK) reply()       {}
+func (*BreakoutMoveOK) reply()        {}
+func (*Breakouts) event()             {}
+func (*Moved) event()                 {}
+func (*BreakoutMemberChanged) event() {}

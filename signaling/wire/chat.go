@@ -76,6 +76,8 @@ type ChatLine struct {
 	Archivable bool `json:"archivable,omitempty"`
 	// With archivable: the user ID of the sender's account, or else its callMember.
 	User string `json:"user,omitempty"`
+	// Only in history: the receiver sent it, possibly under an earlier participant id, and may edit it.
+	Own bool `json:"own,omitempty"`
 }
 
 // ChatEdited reports that a message was edited.

@@ -94,6 +94,8 @@ type Joined struct {
 	Participant Participant `json:"participant"`
 	// Whether the participant is a telephone that continues its call under a new id.
 	Resumed bool `json:"resumed,omitempty"`
+	// Whether the participant comes from a breakout room or from the main room.
+	Moved bool `json:"moved,omitempty"`
 }
 
 // Left reports that a participant has left. All of the participant's tracks have ended.

@@ -15,8 +15,10 @@ type Invitation struct {
 	Organizer string `json:"organizer"`
 	// Increases when the meeting changes.
 	Revision int64 `json:"revision"`
-	// "invited", "changed" or "cancelled". Omitted once the invitee has acknowledged it.
+	// "invited" or "changed" until the invitee has acknowledged it, or "cancelled".
 	Notice string `json:"notice,omitempty"`
+	// With "cancelled": a client has told the invitee.
+	Announced bool `json:"announced,omitempty"`
 }
 
 // Invitations is the response to GET /api/v1/schedule/invitations.
@@ -30,4 +32,12 @@ type InvitationReply struct {
 	Revision int64 `json:"revision"`
 	// Decline the invitation, or dismiss a cancelled one.
 	Remove bool `json:"remove,omitempty"`
+	// The client has told the invitee of the cancellation. It has no effect on any other invitation.
+	Announced bool `json:"announced,omitempty"`
+}
+
+// CancelRequest is the body of DELETE /api/v1/meetings/{room}/schedule.
+type CancelRequest struct {
+	// For a room that was created without an account: its private host token.
+	HostToken string `json:"hostToken,omitempty" limit:"2048 bytes"`
 }

@@ -70,6 +70,9 @@ type Door struct {
 	Lobby bool `json:"lobby"`
 	// New participants can neither join nor knock.
 	Locked bool `json:"locked"`
+	// The lock was set during an earlier meeting, so ending this one does not clear it. The server ignores
+	// this field in a request.
+	LockedEarlier bool `json:"lockedEarlier,omitempty"`
 	// Whether colleagues skip the lobby. A request that omits it keeps the room's setting. The server
 	// omits it instead of sending "wait".
 	Colleagues ColleagueAdmission `json:"colleagues,omitempty"`

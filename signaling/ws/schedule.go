@@ -83,7 +83,12 @@ func (h *Handler) findScheduled(w http.ResponseWriter, r *http.Request) {
 }
 
 func (h *Handler) cancelScheduled(w http.ResponseWriter, r *http.Request) {
-	if h.body(w, r, &struct{}{}) {
+	var body wire.CancelRequest
+	switch {
+	case !h.body(w, r, &body):
+	case body.HostToken != "":
+		respondOrRefuse(w, http.StatusOK, struct{}{}, h.cfg.Schedule.CancelAsCreator(r.Context(), readCaller(r), r.PathValue("room"), body.HostToken))
+	default:
 		respondOrRefuse(w, http.StatusOK, struct{}{}, h.cfg.Schedule.Cancel(r.Context(), readCaller(r), r.PathValue("room")))
 	}
 }

@@ -19,6 +19,23 @@ const (
 	NoViewers     = "no-viewers"      // forbidden: The organization allows no guests, and so no viewers.
 )
 
+// Requests during a meeting.
+const (
+	ParticipantGone = "participant-gone"  // not_found: The participant is no longer in the meeting.
+	BreakoutClosed  = "breakout-closed"   // not_found, conflict: The breakout rooms have closed.
+	BreakoutsOpen   = "breakouts-open"    // conflict: Breakout rooms are open already.
+	ChatDisabled    = "chat-disabled"     // forbidden: A host has disabled the participant's chat, polls and reactions.
+	ChatMessageGone = "chat-message-gone" // not_found: The chat message was deleted.
+	PollDeleted     = "poll-deleted"      // not_found: The poll was deleted.
+)
+
+// Scheduled meetings.
+const (
+	MeetingInPast = "meeting-in-past" // bad_request: The meeting, or the last one of its series, would be over.
+	MeetingTooFar = "meeting-too-far" // bad_request: The meeting, or the end of its series, is more than 400 days ahead.
+	SeriesEmpty   = "series-empty"    // bad_request: The series would end before its first meeting.
+)
+
 // Rooms of applications.
 const (
 	ApplicationOnly  = "application-only"  // forbidden: The room admits only the tokens of its application.

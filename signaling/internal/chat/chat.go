@@ -105,12 +105,14 @@ func (l *Log) Delete(id string, by Editor) (Message, error) {
 	return m, nil
 }
 
-// History returns the messages visible in a breakout, oldest first, and reports whether the limits
-// have dropped any message.
-func (l *Log) History(breakout string) (lines []wire.ChatLine, truncated bool) {
+// History returns the messages visible in a breakout, oldest first, with those of one author marked as
+// own. It reports whether the limits have dropped any message.
+func (l *Log) History(breakout, author string) (lines []wire.ChatLine, truncated bool) {
 	for i := range l.messages {
 		if m := &l.messages[i]; m.visibleIn(breakout) {
-			lines = append(lines, m.ChatLine)
+			line := m.ChatLine
+			line.Own = m.Author == author
+			lines = append(lines, line)
 		}
 	}
 	return lines, l.truncated

@@ -16,7 +16,7 @@ func message(author, breakout, text string) Message {
 }
 
 func history(l *Log, breakout string) string {
-	lines, _ := l.History(breakout)
+	lines, _ := l.History(breakout, "")
 	var texts []string
 	for _, line := range lines {
 		texts = append(texts, line.ID+"="+line.Text)
@@ -64,13 +64,13 @@ func TestEditCountsTowardsMaxBytes(t *testing.T) {
 	var l Log
 	l.Append(message("ann", "", strings.Repeat("x", MaxBytes-1)), now)
 	id := l.Append(message("ann", "", "y"), now).ID
-	if lines, truncated := l.History(""); len(lines) != 2 || truncated {
+	if lines, truncated := l.History("", ""); len(lines) != 2 || truncated {
 		t.Fatalf("at the limit: %d messages, truncated %v", len(lines), truncated)
 	}
 	if _, err := l.Edit(id, "yy", "", Editor{Author: "ann"}, now); err != nil {
 		t.Fatal(err)
 	}
-	if lines, truncated := l.History(""); len(lines) != 1 || lines[0].ID != id || !truncated {
+	if lines, truncated := l.History("", ""); len(lines) != 1 || lines[0].ID != id || !truncated {
 		t.Errorf("above the limit: %d messages, truncated %v", len(lines), truncated)
 	}
 }

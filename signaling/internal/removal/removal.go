@@ -191,6 +191,11 @@ func (l List) EndsMeeting(sinceMs int64) bool {
 	return ok && sinceMs <= r.AtMs
 }
 
+// EndsLaterThan reports whether the list has an end of a meeting that another list lacks.
+func (l List) EndsLaterThan(other List) bool {
+	return l.records[EndKey].AtMs > other.records[EndKey].AtMs
+}
+
 // VoidsAdmission reports whether another session of a person's user was removed at or after a time,
 // while the person was not present.
 func (l List) VoidsAdmission(person, user string, sinceMs int64) bool {

@@ -23,8 +23,13 @@ const (
 	Lasting int64 = math.MaxInt64
 )
 
-// Newcomers is the name of the restriction that makes newcomers wait. Every other name is the ID of a host token.
-const Newcomers = "newcomers"
+// The names of restrictions. Every other name is the ID of a host token.
+const (
+	// Newcomers makes newcomers wait.
+	Newcomers = "newcomers"
+	// Lock names the meeting during which the room was last locked. It refuses nobody by itself.
+	Lock = "lock"
+)
 
 // Restriction is what a removal means for a link that others have too. It holds during the meeting
 // that includes its epoch.
@@ -70,7 +75,7 @@ func (l List) formatRestrictions(now time.Time) (entries []string) {
 	}) {
 		r := l.restrictions[name]
 		age := now.Sub(time.UnixMilli(r.AtMs))
-		if (age <= MaxAge || r.Epoch == Lasting && age <= lastingAge) && (len(entries) < maxRestrictions || name == Newcomers) {
+		if (age <= MaxAge || r.Epoch == Lasting && age <= lastingAge) && (len(entries) < maxRestrictions || name == Newcomers || name == Lock) {
 			entries = append(entries, detailPrefix+strconv.FormatInt(r.AtMs, 10)+":"+string(Stayed)+":"+restrictionPrefix+strconv.FormatInt(r.Epoch, 10)+":"+name)
 		}
 	}

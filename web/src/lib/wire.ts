@@ -331,6 +331,11 @@ export interface Door {
   /** New participants can neither join nor knock. */
   locked: boolean;
   /**
+   * The lock was set during an earlier meeting, so ending this one does not clear it. The server ignores this field in
+   * a request.
+   */
+  lockedEarlier?: boolean;
+  /**
    * Whether colleagues skip the lobby. A request that omits it keeps the room's setting. The server omits it instead of
    * sending "wait".
    */
@@ -1042,6 +1047,10 @@ export interface BreakoutState {
   rooms: Breakout[];
   /** Time at which they close, in Unix milliseconds; 0 if no timer is set. */
   endsAt: number;
+  /** Id of the breakout room to which the client may return by itself. Omitted for a host, who may enter any. */
+  assigned?: string;
+  /** For a host, while breakout rooms are open: the participants in the main room. */
+  main?: BreakoutMember[];
 }
 
 /** Knocker is a client that waits in the lobby. */
@@ -1134,6 +1143,17 @@ export interface Breakout {
   members: BreakoutMember[];
 }
 
+/** BreakoutMember is a participant in a breakout room or in the main room, as the hosts in all rooms see it. */
+export interface BreakoutMember {
+  /** Participant id. */
+  participant: string;
+  name: string;
+  /** Time at which the participant raised the hand, in Unix milliseconds; omitted if it is lowered. */
+  hand?: number;
+  /** Whether the participant has a microphone that is not muted. */
+  unmuted?: boolean;
+}
+
 /** EncryptionPhase is a step of a change of keys, or of a change between ciphertext and plaintext. */
 export type EncryptionPhase =
   | "prepare"
@@ -1150,13 +1170,6 @@ export interface FallbackCause {
 export type Kind =
   | "audio"
   | "video";
-
-/** BreakoutMember is a participant in a breakout room. */
-export interface BreakoutMember {
-  /** Participant id. */
-  participant: string;
-  name: string;
-}
 
 /** FallbackKind is the kind of thing that keeps a meeting from being end-to-end encrypted. */
 export type FallbackKind =
@@ -1353,6 +1366,8 @@ export interface ChatLine {
   archivable?: boolean;
   /** With archivable: the user ID of the sender's account, or else its callMember. */
   user?: string;
+  /** Only in history: the receiver sent it, possibly under an earlier participant id, and may edit it. */
+  own?: boolean;
 }
 
 /** HandOK confirms the request. */
@@ -1748,6 +1763,8 @@ export interface JoinedEvent {
   participant: Participant;
   /** Whether the participant is a telephone that continues its call under a new id. */
   resumed?: boolean;
+  /** Whether the participant comes from a breakout room or from the main room. */
+  moved?: boolean;
 }
 
 /** LeftEvent reports that a participant has left. All of the participant's tracks have ended. */
@@ -1876,6 +1893,8 @@ export interface ChatLineEvent {
   archivable?: boolean;
   /** With archivable: the user ID of the sender's account, or else its callMember. */
   user?: string;
+  /** Only in history: the receiver sent it, possibly under an earlier participant id, and may edit it. */
+  own?: boolean;
 }
 
 /** RemovedEvent reports that the client was removed from the meeting. The WebSocket then closes with code 4003. */
@@ -2025,6 +2044,17 @@ export interface CaptionLineEvent {
 export interface BreakoutsEvent {
   type: "breakouts";
   breakouts: BreakoutState;
+}
+
+/** BreakoutMemberChangedEvent reports one change of the members in BreakoutState. Only hosts receive it. */
+export interface BreakoutMemberChangedEvent {
+  type: "breakoutMember";
+  /** Breakout room id; "" for the main room. */
+  room: string;
+  /** Replaces the entry with the same participant id, or is added. */
+  member: BreakoutMember;
+  /** The member has left the meeting. */
+  left?: boolean;
 }
 
 /**
@@ -2448,8 +2478,10 @@ export interface Invitation {
   organizer: string;
   /** Increases when the meeting changes. */
   revision: number;
-  /** "invited", "changed" or "cancelled". Omitted once the invitee has acknowledged it. */
+  /** "invited" or "changed" until the invitee has acknowledged it, or "cancelled". */
   notice?: string;
+  /** With "cancelled": a client has told the invitee. */
+  announced?: boolean;
 }
 
 /** InvitationReply is the body of POST /api/v1/meetings/{room}/schedule/reply. */
@@ -2458,6 +2490,8 @@ export interface InvitationReply {
   revision: number;
   /** Decline the invitation, or dismiss a cancelled one. */
   remove?: boolean;
+  /** The client has told the invitee of the cancellation. It has no effect on any other invitation. */
+  announced?: boolean;
 }
 
 /** MeetingAccess is the response to GET /api/v1/access: what the caller may do without a bearer token. */
@@ -2715,6 +2749,7 @@ export type ServerEvent =
   | RoleChangedEvent
   | CaptionLineEvent
   | BreakoutsEvent
+  | BreakoutMemberChangedEvent
   | MovedEvent
   | EncryptionChangedEvent
   | E2EETaskEvent
@@ -2803,6 +2838,15 @@ export type Cause =
   | "e2ee-required"
   | "e2ee-zero-trust"
   | "no-viewers"
+  | "participant-gone"
+  | "breakout-closed"
+  | "breakouts-open"
+  | "chat-disabled"
+  | "chat-message-gone"
+  | "poll-deleted"
+  | "meeting-in-past"
+  | "meeting-too-far"
+  | "series-empty"
   | "application-only"
   | "application-token"
   | "not-permitted"
