@@ -8,12 +8,13 @@ import (
 	"strings"
 
 	"github.com/sotto-edge/sotto/control/adminaccess"
+	"github.com/sotto-edge/sotto/control/httpapi"
 )
 
 // Settings reads and changes the configuration keys that the console can store.
 type Settings interface {
 	ListSettings(context.Context) (SettingList, error)
-	ChangeSettings(ctx context.Context, actor string, change SettingsChange) (SettingsRevision, error)
+	ChangeSettings(ctx context.Context, actor string, change SettingsChange, condition httpapi.Precondition) (SettingsRevision, error)
 	PreviewSettings(context.Context, SettingsChange) (SettingsPreview, error)
 }
 
@@ -50,6 +51,15 @@ type SettingList struct {
 	Unreachable   []string       `json:"unreachable" nullable:"false" doc:"Nodes that apply the settings when they return or are upgraded."`
 }
 
+// SelectEditable implements httpapi.Editable. The revision is the same on every node, and also
+// covers the secrets.
+func (l SettingList) SelectEditable() any { return l.Revision }
+
+type settingsInput struct {
+	httpapi.Precondition
+	Body SettingsChange
+}
+
 // SettingsChange is the request of change-settings.
 type SettingsChange struct {
 	Values  map[string]any `json:"values,omitempty" maxProperties:"100" doc:"New values by key; null restores the default, and a masked secret stays as it is. Without values, the nodes try the stored settings again."`
@@ -80,15 +90,14 @@ func (h handlers) registerSettings() {
 		return &body[SettingsPreview]{result}, err
 	})
 	list := describe(adminaccess.ConfigRead, "list-settings", http.MethodGet, "/settings", "List the keys that the console can set, and the progress of each node")
-	register(h, h.Settings != nil, list, func(ctx context.Context, _ *noInput) (*body[SettingList], error) {
-		settings, err := h.Settings.ListSettings(ctx)
-		return &body[SettingList]{settings}, err
+	register(h, h.Settings != nil, list, func(ctx context.Context, _ *noInput) (*httpapi.Versioned[SettingList], error) {
+		return httpapi.AddVersion(h.Settings.ListSettings(ctx))
 	})
 	change := describe(adminaccess.ConfigWrite, "change-settings", http.MethodPatch, "/settings", "Validate and store settings, which the nodes then apply one at a time")
 	change.DefaultStatus = http.StatusAccepted
-	register(h, h.Settings != nil, change, func(ctx context.Context, in *body[SettingsChange]) (*body[SettingsRevision], error) {
+	register(h, h.Settings != nil, change, func(ctx context.Context, in *settingsInput) (*body[SettingsRevision], error) {
 		adminaccess.SetObject(ctx, strings.Join(slices.Sorted(maps.Keys(in.Body.Values)), " "))
-		revision, err := h.Settings.ChangeSettings(ctx, adminaccess.GetPrincipal(ctx).Actor, in.Body)
+		revision, err := h.Settings.ChangeSettings(ctx, adminaccess.GetPrincipal(ctx).Actor, in.Body, in.Precondition)
 		return &body[SettingsRevision]{revision}, err
 	})
 }

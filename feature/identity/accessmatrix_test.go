@@ -158,6 +158,7 @@ var accessRules = map[string]accessRule{
 	"get-bot-policy":              {path: "/v1/bot-policy", roles: allRoles},
 	"change-bot-policy":           {path: "/v1/bot-policy", body: `{"allowNew":false}`, roles: accountAdmins},
 	"list-apps":                   {path: "/v1/apps", roles: allRoles},
+	"get-app":                     {path: "/v1/apps/{bot}", roles: accountOfficers},
 	"change-app":                  {path: "/v1/apps/{bot}", body: `{"listed":false}`, roles: accountOfficers},
 	"list-bots":                   {path: "/v1/bots", roles: allRoles},
 	"create-bot":                  {path: "/v1/bots", body: `{"name":"Echo","thumbprint":"{thumbprint}"}`, roles: allRoles},

@@ -81,7 +81,10 @@ func TestStoredSettings(t *testing.T) {
 	effective := must.Get(lab.RunCombined(t, "config", "check", "--effective", a.ConfigFile))(t)
 	requireText(t, effective, "enabled = true # console")
 	audit := readFromNode(t, a.Node, "/admin/v1/activity?limit=200")
-	requireText(t, audit, "setting.changed", "sip.enabled = true", "turn.secrets = ")
+	requireText(t, audit, "setting.changed", "sip.enabled = true", "turn.secrets = ", "settings.applied")
+	if strings.Contains(audit, "server.upgraded") {
+		t.Error("applying settings is audited as an upgrade")
+	}
 	seen := map[string]string{"log": a.Log(), "audit": audit, "config check": effective, "API": readFromNode(t, a.Node, "/admin/v1/settings")}
 	for _, file := range must.Get(filepath.Glob(filepath.Join(a.DataDir, "core.db*")))(t) {
 		seen[file] = string(must.Get(os.ReadFile(file))(t))

@@ -30,6 +30,9 @@ const requestTimeout = 30 * time.Second
 type Client struct {
 	// Timeout limits one request; 0 selects 30 seconds.
 	Timeout time.Duration
+	// Versions, unless nil, records the ETag of each path that is read. The next PUT of that path
+	// sends it in If-Match, so that a command cannot undo a change that it has not seen.
+	Versions map[string]string
 
 	base, token string
 	http        *http.Client
@@ -103,6 +106,9 @@ func (c *Client) send(ctx context.Context, method, path string, body any) (*http
 	if body != nil {
 		r.Header.Set("Content-Type", "application/json")
 	}
+	if version := c.Versions[path]; version != "" && method == http.MethodPut {
+		r.Header.Set("If-Match", version)
+	}
 	resp, err := c.http.Do(r)
 	var unreachable *net.OpError
 	if errors.As(err, &unreachable) {
@@ -112,6 +118,11 @@ func (c *Client) send(ctx context.Context, method, path string, body any) (*http
 		return nil, fmt.Errorf("ctl: %w", err)
 	}
 	if resp.StatusCode < 400 {
+		if version := resp.Header.Get("ETag"); version != "" && c.Versions != nil {
+			c.Versions[path] = version
+		} else {
+			delete(c.Versions, path)
+		}
 		return resp, nil
 	}
 	defer resp.Body.Close()

@@ -46,6 +46,8 @@ type Client struct {
 	CheckData func(cfg config.Config, dir string) error
 	// Migrate moves the SQLite databases of a stopped appliance to PostgreSQL.
 	Migrate func(ctx context.Context, cfg config.Config, dir string, out io.Writer) error
+
+	versions map[string]string // see apiclient.Client.Versions
 }
 
 // Call sends one request to the admin API and prints the response.
@@ -92,7 +94,19 @@ func (c *Client) ConnectAdmin() (*apiclient.Client, error) {
 	if c.Edition == edition.TURN && errors.Is(err, fs.ErrNotExist) {
 		err = fmt.Errorf("%w; the relay has an admin interface only as `sotto-turn serve --admin`", err)
 	}
-	return client, err
+	if err != nil {
+		return nil, err
+	}
+	return c.ShareVersions(client), nil
+}
+
+// ShareVersions lets a client's changes depend on what the command has read through any client.
+func (c *Client) ShareVersions(client *apiclient.Client) *apiclient.Client {
+	if c.versions == nil {
+		c.versions = map[string]string{}
+	}
+	client.Versions = c.versions
+	return client
 }
 
 // Location selects the configuration and the data directory.

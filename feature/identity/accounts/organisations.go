@@ -8,6 +8,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/sotto-edge/sotto/control/httpapi"
 	"github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/control/policy"
 	"github.com/sotto-edge/sotto/control/problem"
@@ -42,10 +43,12 @@ type (
 		Body wire.NewOrganisation
 	}
 	organisationChange struct {
+		httpapi.Precondition
 		Domain string `path:"domain" maxLength:"253"`
 		Body   wire.OrganisationChange
 	}
 	policyIn struct {
+		httpapi.Precondition
 		Domain string `path:"domain" maxLength:"253"`
 		Body   policy.Policy
 	}
@@ -76,20 +79,20 @@ func (s *Organisations) Register(api huma.API) {
 			return route.Respond(s.create(ctx, core.CallerOf(ctx), o, in.Key))
 		})
 	huma.Register(api, route.Describe("get-organisation", http.MethodGet, "/v1/organisations/{domain}", "Get an organisation", all, 200, 404),
-		func(ctx context.Context, in *domainIn) (*route.Body[wire.Organisation], error) {
-			return route.Respond(s.get(ctx, core.CallerOf(ctx), in.Domain))
+		func(ctx context.Context, in *domainIn) (*httpapi.Versioned[wire.Organisation], error) {
+			return httpapi.AddVersion(s.get(ctx, core.CallerOf(ctx), in.Domain))
 		})
-	huma.Register(api, route.Describe("change-organisation", http.MethodPut, "/v1/organisations/{domain}", "Update an organisation", route.Needs{Level: route.SignedInOrOperator, Right: policy.Settings}, 200, 400, 404, 409),
+	huma.Register(api, route.Describe("change-organisation", http.MethodPut, "/v1/organisations/{domain}", "Update an organisation", route.Needs{Level: route.SignedInOrOperator, Right: policy.Settings}, 200, 400, 404, 409, 412),
 		func(ctx context.Context, in *organisationChange) (*route.Body[wire.Organisation], error) {
-			return route.Respond(s.update(ctx, core.CallerOf(ctx), in.Domain, in.Body.Name, in.Body.MailDomains))
+			return route.Respond(s.update(ctx, core.CallerOf(ctx), in.Domain, in.Body.Name, in.Body.MailDomains, in.Precondition))
 		})
 	huma.Register(api, route.Describe("get-policy", http.MethodGet, "/v1/policies/{domain}", "Get an organisation's policy", all, 200, 404),
-		func(ctx context.Context, in *domainIn) (*route.Body[policy.Policy], error) {
-			return route.Respond(s.getPolicy(ctx, core.CallerOf(ctx), in.Domain))
+		func(ctx context.Context, in *domainIn) (*httpapi.Versioned[policy.Policy], error) {
+			return httpapi.AddVersion(s.getPolicy(ctx, core.CallerOf(ctx), in.Domain))
 		})
-	huma.Register(api, route.Describe("change-policy", http.MethodPut, "/v1/policies/{domain}", "Update an organisation's policy", route.Needs{Level: route.SignedInOrOperator, Right: policy.Settings}, 200, 400, 404),
+	huma.Register(api, route.Describe("change-policy", http.MethodPut, "/v1/policies/{domain}", "Update an organisation's policy", route.Needs{Level: route.SignedInOrOperator, Right: policy.Settings}, 200, 400, 404, 412),
 		func(ctx context.Context, in *policyIn) (*route.Body[policy.Policy], error) {
-			return route.Respond(in.Body, s.updatePolicy(ctx, core.CallerOf(ctx), in.Domain, in.Body))
+			return route.Respond(in.Body, s.updatePolicy(ctx, core.CallerOf(ctx), in.Domain, in.Body, in.Precondition))
 		})
 }
 
@@ -216,7 +219,7 @@ func (s *Organisations) create(ctx context.Context, c *core.Caller, o wire.Organ
 	return s.get(ctx, c, o.Domain)
 }
 
-func (s *Organisations) update(ctx context.Context, c *core.Caller, domain, name string, mail []string) (wire.Organisation, error) {
+func (s *Organisations) update(ctx context.Context, c *core.Caller, domain, name string, mail []string, condition httpapi.Precondition) (wire.Organisation, error) {
 	name, err := input.ParseName(name)
 	if err != nil {
 		return wire.Organisation{}, core.BadRequest(errors.New("name: " + err.Error()))
@@ -227,6 +230,9 @@ func (s *Organisations) update(ctx context.Context, c *core.Caller, domain, name
 		}
 		row, err := findVisibleOrganisation(tx, c, domain)
 		if err != nil {
+			return err
+		}
+		if err := httpapi.CheckRead(condition, func() (wire.Organisation, error) { return s.describe(tx, c, row) }); err != nil {
 			return err
 		}
 		if _, err := tx.Exec(renameOrg, name, row.Domain); err != nil {
@@ -267,7 +273,7 @@ func (s *Organisations) getPolicy(ctx context.Context, c *core.Caller, domain st
 	return out, s.core.ReportError(ctx, err)
 }
 
-func (s *Organisations) updatePolicy(ctx context.Context, c *core.Caller, domain string, p policy.Policy) error {
+func (s *Organisations) updatePolicy(ctx context.Context, c *core.Caller, domain string, p policy.Policy, condition httpapi.Precondition) error {
 	if err := p.Check(); err != nil {
 		return core.BadRequest(err)
 	}
@@ -283,13 +289,20 @@ func (s *Organisations) updatePolicy(ctx context.Context, c *core.Caller, domain
 		if err != nil {
 			return err
 		}
+		was, err := core.ParsePolicy(row.Policy)
+		if err != nil {
+			return err
+		}
+		if err := condition.Check(was); err != nil {
+			return err
+		}
 		if _, err := tx.Exec(setPolicy, text, row.Domain); err != nil {
 			return err
 		}
 		if err := s.core.PublishChange(tx, "", ""); err != nil {
 			return err
 		}
-		return s.core.Record(tx, c.NewEntry("policy.change", row.Domain, text))
+		return s.core.Record(tx, c.NewEntry("policy.change", row.Domain, httpapi.DescribeChange(was, p)))
 	}))
 }
 

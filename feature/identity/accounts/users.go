@@ -9,6 +9,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/sotto-edge/sotto/control/httpapi"
 	"github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/control/policy"
 	"github.com/sotto-edge/sotto/control/problem"
@@ -36,6 +37,7 @@ type Provisioning interface {
 
 type (
 	userChange struct {
+		httpapi.Precondition
 		User string `path:"user" maxLength:"64"`
 		Body wire.UserChange
 	}
@@ -79,12 +81,12 @@ func (s *Users) Register(api huma.API) {
 			return route.Respond(s.listUsers(ctx, core.CallerOf(ctx), in))
 		})
 	huma.Register(api, route.Describe("get-user", http.MethodGet, "/v1/users/{user}", "Get an account", route.Needs{Level: route.SignedInOrOperator, Right: policy.SeeAccounts}, 200, 404),
-		func(ctx context.Context, in *route.UserPath) (*route.Body[wire.User], error) {
-			return route.Respond(s.getUser(ctx, core.CallerOf(ctx), in.User))
+		func(ctx context.Context, in *route.UserPath) (*httpapi.Versioned[wire.User], error) {
+			return httpapi.AddVersion(s.getUser(ctx, core.CallerOf(ctx), in.User))
 		})
-	huma.Register(api, route.Describe("change-user", http.MethodPut, "/v1/users/{user}", "Update the name, roles or state of an account", route.Needs{Level: route.SignedInOrOperator, Right: policy.SeeAccounts}, 200, 400, 404),
+	huma.Register(api, route.Describe("change-user", http.MethodPut, "/v1/users/{user}", "Update the name, roles or state of an account", route.Needs{Level: route.SignedInOrOperator, Right: policy.SeeAccounts}, 200, 400, 404, 412),
 		func(ctx context.Context, in *userChange) (*route.Body[wire.User], error) {
-			return route.Respond(s.updateUser(ctx, core.CallerOf(ctx), in.User, in.Body))
+			return route.Respond(s.updateUser(ctx, core.CallerOf(ctx), in.User, in.Body, in.Precondition))
 		})
 	huma.Register(api, route.Describe("delete-user", http.MethodDelete, "/v1/users/{user}", "Delete an account", route.Needs{Level: route.SignedInOrOperator, Right: policy.Accounts}, 204, 404, 409),
 		func(ctx context.Context, in *route.UserPath) (*route.Empty, error) {
@@ -145,13 +147,16 @@ func (s *Users) getUser(ctx context.Context, c *core.Caller, account string) (ou
 }
 
 // updateUser changes an account. Users cannot change their own roles or state.
-func (s *Users) updateUser(ctx context.Context, c *core.Caller, account string, to wire.UserChange) (out wire.User, err error) {
+func (s *Users) updateUser(ctx context.Context, c *core.Caller, account string, to wire.UserChange, condition httpapi.Precondition) (out wire.User, err error) {
 	err = s.core.Update(ctx, func(tx *store.Tx) error {
 		if err := c.Reauthorize(tx, policy.SeeAccounts); err != nil {
 			return err
 		}
 		a, err := c.FindAccount(tx, account)
 		if err != nil {
+			return err
+		}
+		if err := condition.Check(a.ToUser()); err != nil {
 			return err
 		}
 		was := a

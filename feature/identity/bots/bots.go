@@ -10,6 +10,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/sotto-edge/sotto/control/httpapi"
 	"github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/control/policy"
 	"github.com/sotto-edge/sotto/control/problem"
@@ -65,6 +66,7 @@ func New(core *core.Core, sessions *devices.Sessions) *Service {
 
 type (
 	botPolicyIn struct {
+		httpapi.Precondition
 		Organisation string `query:"organisation" maxLength:"253" doc:"Domain of the organisation. For operators; other users see their own organisation."`
 		Body         wire.BotPolicy
 	}
@@ -94,8 +96,8 @@ func (b *Service) Register(api huma.API) {
 			return nil, b.delete(ctx, core.CallerOf(ctx), in.ID)
 		})
 	huma.Register(api, route.Describe("get-bot-policy", http.MethodGet, "/v1/bot-policy", "Get the default for new bots and integrations", member, 200, 404),
-		func(ctx context.Context, in *route.OrganisationQuery) (*route.Body[wire.BotPolicy], error) {
-			return route.Respond(core.Read(ctx, b.core, func(tx *store.Tx) (wire.BotPolicy, error) {
+		func(ctx context.Context, in *route.OrganisationQuery) (*httpapi.Versioned[wire.BotPolicy], error) {
+			return httpapi.AddVersion(core.Read(ctx, b.core, func(tx *store.Tx) (wire.BotPolicy, error) {
 				organisation, err := core.CallerOf(ctx).ResolveOrganisation(tx, in.Organisation)
 				if err != nil {
 					return wire.BotPolicy{}, err
@@ -103,11 +105,14 @@ func (b *Service) Register(api huma.API) {
 				return ReadPolicy(tx, organisation)
 			}))
 		})
-	huma.Register(api, route.Describe("change-bot-policy", http.MethodPut, "/v1/bot-policy", "Set the default for new bots and integrations", route.Needs{Level: route.SignedInOrOperator, Right: policy.Settings}, 200, 404),
+	huma.Register(api, route.Describe("change-bot-policy", http.MethodPut, "/v1/bot-policy", "Set the default for new bots and integrations", route.Needs{Level: route.SignedInOrOperator, Right: policy.Settings}, 200, 404, 412),
 		func(ctx context.Context, in *botPolicyIn) (*route.Body[wire.BotPolicy], error) {
 			c := core.CallerOf(ctx)
 			return route.Respond(core.Write(ctx, b.core, c, "", nil, func(tx *store.Tx) (wire.BotPolicy, core.Entry, error) {
 				organisation, err := c.ResolveOrganisation(tx, in.Organisation)
+				if err == nil {
+					err = httpapi.CheckRead(in.Precondition, func() (wire.BotPolicy, error) { return ReadPolicy(tx, organisation) })
+				}
 				if err == nil {
 					_, err = tx.Exec(putBotPolicy, organisation, in.Body.AllowNew)
 				}

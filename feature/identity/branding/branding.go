@@ -11,6 +11,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/sotto-edge/sotto/control/httpapi"
 	"github.com/sotto-edge/sotto/control/policy"
 	"github.com/sotto-edge/sotto/feature/identity/core"
 	"github.com/sotto-edge/sotto/feature/identity/input"
@@ -33,13 +34,21 @@ type Branding struct {
 	Logo []byte `json:"logo,omitempty" doc:"A PNG image."`
 }
 
+// SelectEditable implements httpapi.Editable. The name belongs to the organization's version.
+func (b Branding) SelectEditable() any { return b.Logo }
+
 type (
 	logo struct {
 		Image []byte `json:"image" doc:"A PNG or JPEG image of at most 512 by 256 pixels."`
 	}
 	logoIn struct {
+		httpapi.Precondition
 		route.OrganisationQuery
 		Body logo
+	}
+	removeLogoIn struct {
+		httpapi.Precondition
+		route.OrganisationQuery
 	}
 	brandingIn struct {
 		Domain string `query:"domain" required:"true" maxLength:"253" doc:"Domain of the organization."`
@@ -70,26 +79,29 @@ func New(core *core.Core) *Service { return &Service{core} }
 func (s *Service) Register(api huma.API) {
 	admin := route.Needs{Level: route.SignedInOrOperator, Right: policy.Settings}
 	huma.Register(api, route.Describe("get-branding", http.MethodGet, Path, "Get the name and logo of an organization", route.Needs{}, 200),
-		func(ctx context.Context, in *brandingIn) (*route.Body[Branding], error) {
-			return route.Respond(core.Read(ctx, s.core, func(tx *store.Tx) (Branding, error) { return Read(tx, in.Domain) }))
+		func(ctx context.Context, in *brandingIn) (*httpapi.Versioned[Branding], error) {
+			return httpapi.AddVersion(core.Read(ctx, s.core, func(tx *store.Tx) (Branding, error) { return Read(tx, in.Domain) }))
 		})
-	huma.Register(api, route.Describe("set-logo", http.MethodPut, Path+"/logo", "Set the logo of an organization", admin, 204, 400, 404),
+	huma.Register(api, route.Describe("set-logo", http.MethodPut, Path+"/logo", "Set the logo of an organization", admin, 204, 400, 404, 412),
 		func(ctx context.Context, in *logoIn) (*route.Empty, error) {
 			image, err := reencodeLogo(in.Body.Image)
 			if err != nil {
 				return nil, core.BadRequest(err)
 			}
-			return nil, s.changeLogo(ctx, core.CallerOf(ctx), "logo.set", in.Organisation, putLogo, image)
+			return nil, s.changeLogo(ctx, core.CallerOf(ctx), "logo.set", in.Organisation, in.Precondition, putLogo, image)
 		})
-	huma.Register(api, route.Describe("remove-logo", http.MethodDelete, Path+"/logo", "Remove the logo of an organization", admin, 204, 404),
-		func(ctx context.Context, in *route.OrganisationQuery) (*route.Empty, error) {
-			return nil, s.changeLogo(ctx, core.CallerOf(ctx), "logo.remove", in.Organisation, dropLogo)
+	huma.Register(api, route.Describe("remove-logo", http.MethodDelete, Path+"/logo", "Remove the logo of an organization", admin, 204, 404, 412),
+		func(ctx context.Context, in *removeLogoIn) (*route.Empty, error) {
+			return nil, s.changeLogo(ctx, core.CallerOf(ctx), "logo.remove", in.Organisation, in.Precondition, dropLogo)
 		})
 }
 
-func (s *Service) changeLogo(ctx context.Context, c *core.Caller, event, named string, change store.Query, args ...any) error {
+func (s *Service) changeLogo(ctx context.Context, c *core.Caller, event, named string, condition httpapi.Precondition, change store.Query, args ...any) error {
 	return s.core.UpdateAsCaller(ctx, c, policy.Settings, func(tx *store.Tx) (core.Entry, error) {
 		organisation, err := c.ResolveOrganisation(tx, named)
+		if err == nil {
+			err = httpapi.CheckRead(condition, func() (Branding, error) { return Read(tx, organisation) })
+		}
 		if err == nil {
 			_, err = tx.Exec(change, append([]any{organisation}, args...)...)
 		}

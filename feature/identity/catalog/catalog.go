@@ -10,6 +10,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/sotto-edge/sotto/control/httpapi"
 	"github.com/sotto-edge/sotto/control/policy"
 	"github.com/sotto-edge/sotto/feature/identity/core"
 	"github.com/sotto-edge/sotto/feature/identity/route"
@@ -65,6 +66,9 @@ type App struct {
 	listing string
 }
 
+// SelectEditable implements httpapi.Editable.
+func (a App) SelectEditable() any { return []any{a.Name, a.Description, a.Listed, a.Withheld} }
+
 // Apps is a page of apps, ordered by ID.
 type Apps struct {
 	Apps []App `json:"apps" nullable:"false"`
@@ -88,11 +92,15 @@ func (s *Service) Register(api huma.API) {
 		func(ctx context.Context, in *listInput) (*route.Body[Apps], error) {
 			return route.Respond(core.Read(ctx, s.core, func(tx *store.Tx) (Apps, error) { return listApps(tx, core.CallerOf(ctx), in) }))
 		})
-	huma.Register(api, route.Describe("change-app", http.MethodPut, "/v1/apps/{id}", "Change the name, description or listing of a bot or integration", member, 200, 400, 403, 404),
-		func(ctx context.Context, in *route.IDPathWith[AppChange]) (*route.Body[App], error) {
+	huma.Register(api, route.Describe("get-app", http.MethodGet, "/v1/apps/{id}", "Get a bot or integration that you own or administer", member, 200, 404),
+		func(ctx context.Context, in *route.IDPath) (*httpapi.Versioned[App], error) {
+			return httpapi.AddVersion(core.Read(ctx, s.core, func(tx *store.Tx) (App, error) { return readApp(tx, core.CallerOf(ctx), in.ID) }))
+		})
+	huma.Register(api, route.Describe("change-app", http.MethodPut, "/v1/apps/{id}", "Change the name, description or listing of a bot or integration", member, 200, 400, 403, 404, 412),
+		func(ctx context.Context, in *route.IDChange[AppChange]) (*route.Body[App], error) {
 			c := core.CallerOf(ctx)
 			return route.Respond(core.Write(ctx, s.core, c, "", nil, func(tx *store.Tx) (App, core.Entry, error) {
-				return changeApp(tx, c, in.ID, in.Body)
+				return changeApp(tx, c, in.ID, in.Body, in.Precondition)
 			}))
 		})
 }
@@ -148,6 +156,16 @@ func listApps(tx *store.Tx, c *core.Caller, in *listInput) (Apps, error) {
 		out.Apps[i] = app.resolveListing(byDefault)
 	}
 	return out, err
+}
+
+// readApp is findApp with the listing resolved.
+func readApp(tx *store.Tx, c *core.Caller, id string) (App, error) {
+	app, err := findApp(tx, c, id)
+	if err != nil {
+		return app, err
+	}
+	byDefault, err := readDefaultListing(tx, app.Domain)
+	return app.resolveListing(byDefault), err
 }
 
 // findApp returns an app that the caller owns or administers.

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/sotto-edge/sotto/control/httpapi"
 	"github.com/sotto-edge/sotto/control/policy"
 	"github.com/sotto-edge/sotto/control/problem"
 	"github.com/sotto-edge/sotto/feature/identity/accounts"
@@ -27,8 +28,11 @@ type AppChange struct {
 	Listed      *bool   `json:"listed,omitempty"`
 }
 
-func changeApp(tx *store.Tx, c *core.Caller, id string, in AppChange) (App, core.Entry, error) {
-	app, err := findApp(tx, c, id)
+func changeApp(tx *store.Tx, c *core.Caller, id string, in AppChange, condition httpapi.Precondition) (App, core.Entry, error) {
+	app, err := readApp(tx, c, id)
+	if err == nil {
+		err = condition.Check(app)
+	}
 	e := c.NewEntry("app.change", app.Domain, id)
 	if err != nil {
 		return app, e, err

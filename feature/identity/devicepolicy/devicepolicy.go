@@ -12,6 +12,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/sotto-edge/sotto/control/httpapi"
 	"github.com/sotto-edge/sotto/control/policy"
 	"github.com/sotto-edge/sotto/control/problem"
 	"github.com/sotto-edge/sotto/feature/identity/core"
@@ -39,6 +40,7 @@ type ChangeQuery struct {
 }
 
 type policyIn struct {
+	httpapi.Precondition
 	ChangeQuery
 	Body core.DevicePolicy
 }
@@ -53,7 +55,7 @@ func NewSettings(core *core.Core) *Settings { return &Settings{core} }
 func (s *Settings) Register(api huma.API) {
 	read, write := route.Needs{Level: route.SignedInOrOperator}, route.Needs{Level: route.SignedInOrOperator, Right: policy.Settings}
 	huma.Register(api, route.Describe("get-device-policy", http.MethodGet, "/v1/device-policy", "Get the device policy", read, 200, 404), s.readPolicy)
-	huma.Register(api, route.Describe("change-device-policy", http.MethodPut, "/v1/device-policy", "Set the device policy", write, 200, 400, 404, 409), s.changePolicy)
+	huma.Register(api, route.Describe("change-device-policy", http.MethodPut, "/v1/device-policy", "Set the device policy", write, 200, 400, 404, 409, 412), s.changePolicy)
 	huma.Register(api, route.Describe("get-my-device-policy", http.MethodGet, "/v1/me/device-policy", "Get the device policy as it applies to this device",
 		route.Needs{Level: route.SignedIn}, 200), s.readOwnPolicy)
 }
@@ -65,8 +67,8 @@ func (s *Settings) readOwnPolicy(ctx context.Context, _ *route.Empty) (*route.Bo
 	}))
 }
 
-func (s *Settings) readPolicy(ctx context.Context, in *route.OrganisationQuery) (*route.Body[core.DevicePolicy], error) {
-	return route.Respond(core.Read(ctx, s.core, func(tx *store.Tx) (core.DevicePolicy, error) {
+func (s *Settings) readPolicy(ctx context.Context, in *route.OrganisationQuery) (*httpapi.Versioned[core.DevicePolicy], error) {
+	return httpapi.AddVersion(core.Read(ctx, s.core, func(tx *store.Tx) (core.DevicePolicy, error) {
 		organisation, err := core.CallerOf(ctx).ResolveOrganisation(tx, in.Organisation)
 		if err != nil {
 			return core.DevicePolicy{}, err
@@ -82,6 +84,9 @@ func (s *Settings) changePolicy(ctx context.Context, in *policyIn) (*route.Body[
 	}
 	object := fmt.Sprintf("lockSeconds: %d, unmanaged: %s", p.LockSeconds, p.Unmanaged)
 	return route.Respond(p, applyChange(ctx, core.CallerOf(ctx), s.core, in.ChangeQuery, "device.policy", object, func(tx *store.Tx, organisation string) error {
+		if err := httpapi.CheckRead(in.Precondition, func() (core.DevicePolicy, error) { return core.ReadDevicePolicy(tx, organisation) }); err != nil {
+			return err
+		}
 		_, err := tx.Exec(upsertPolicy, organisation, p.LockSeconds, p.Unmanaged)
 		return err
 	}))

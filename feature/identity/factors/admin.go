@@ -7,6 +7,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/sotto-edge/sotto/control/httpapi"
 	"github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/control/policy"
 	"github.com/sotto-edge/sotto/control/problem"
@@ -32,6 +33,7 @@ func NewAdmin(core *core.Core, sessions *devices.Sessions, store *Store) *Admin 
 }
 
 type factorPolicyIn struct {
+	httpapi.Precondition
 	Organisation string `query:"organisation" maxLength:"253" doc:"Domain of the organisation. For operators; other users see their own organisation."`
 	Body         wire.SecondFactorPolicy
 }
@@ -39,8 +41,8 @@ type factorPolicyIn struct {
 // Register adds the operations to the API.
 func (f *Admin) Register(api huma.API) {
 	huma.Register(api, route.Describe("get-second-factor-policy", http.MethodGet, "/v1/second-factor-policy", "Get the second-factor policy", route.Needs{Level: route.SignedInOrOperator}, 200, 404),
-		func(ctx context.Context, in *route.OrganisationQuery) (*route.Body[wire.SecondFactorPolicy], error) {
-			return route.Respond(core.Read(ctx, f.core, func(tx *store.Tx) (wire.SecondFactorPolicy, error) {
+		func(ctx context.Context, in *route.OrganisationQuery) (*httpapi.Versioned[wire.SecondFactorPolicy], error) {
+			return httpapi.AddVersion(core.Read(ctx, f.core, func(tx *store.Tx) (wire.SecondFactorPolicy, error) {
 				organisation, err := core.CallerOf(ctx).ResolveOrganisation(tx, in.Organisation)
 				if err != nil {
 					return wire.SecondFactorPolicy{}, err
@@ -48,7 +50,7 @@ func (f *Admin) Register(api huma.API) {
 				return core.ReadFactorPolicy(tx, organisation)
 			}))
 		})
-	huma.Register(api, route.Describe("change-second-factor-policy", http.MethodPut, "/v1/second-factor-policy", "Set the second-factor policy", route.Needs{Level: route.SignedInOrOperator, Right: policy.Settings}, 200, 404, 409),
+	huma.Register(api, route.Describe("change-second-factor-policy", http.MethodPut, "/v1/second-factor-policy", "Set the second-factor policy", route.Needs{Level: route.SignedInOrOperator, Right: policy.Settings}, 200, 404, 409, 412),
 		func(ctx context.Context, in *factorPolicyIn) (*route.Body[wire.SecondFactorPolicy], error) {
 			return route.Respond(in.Body, f.core.ReportError(ctx, f.core.Update(ctx, func(tx *store.Tx) error { return f.setPolicy(tx, core.CallerOf(ctx), in) })))
 		})
@@ -74,6 +76,9 @@ func (f *Admin) setPolicy(tx *store.Tx, c *core.Caller, in *factorPolicyIn) erro
 	}
 	organisation, err := c.ResolveOrganisation(tx, in.Organisation)
 	if err != nil {
+		return err
+	}
+	if err := httpapi.CheckRead(in.Precondition, func() (wire.SecondFactorPolicy, error) { return core.ReadFactorPolicy(tx, organisation) }); err != nil {
 		return err
 	}
 	if _, err := tx.Exec(upsertFactorPolicy, organisation, in.Body.Required); err != nil {

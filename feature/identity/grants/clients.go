@@ -11,6 +11,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/sotto-edge/sotto/control/httpapi"
 	"github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/control/policy"
 	"github.com/sotto-edge/sotto/control/problem"
@@ -117,12 +118,12 @@ func (o *oauthClients) register(api huma.API) {
 			return route.Respond(o.create(ctx, core.CallerOf(ctx), in.Organisation, in.Body, in.Key))
 		})
 	huma.Register(api, route.Describe("get-oauth-client", http.MethodGet, "/v1/oauth/clients/{id}", "Get an OAuth client", member, 200, 404),
-		func(ctx context.Context, in *route.IDPath) (*route.Body[wire.OAuthClient], error) {
-			return route.Respond(core.Read(ctx, o.core, func(tx *store.Tx) (wire.OAuthClient, error) { return o.describe(tx, core.CallerOf(ctx), in.ID) }))
+		func(ctx context.Context, in *route.IDPath) (*httpapi.Versioned[wire.OAuthClient], error) {
+			return httpapi.AddVersion(core.Read(ctx, o.core, func(tx *store.Tx) (wire.OAuthClient, error) { return o.describe(tx, core.CallerOf(ctx), in.ID) }))
 		})
-	huma.Register(api, route.Describe("change-oauth-client", http.MethodPut, "/v1/oauth/clients/{id}", "Replace the name, scopes and redirect URIs of an OAuth client", member, 200, 400, 403, 404),
-		func(ctx context.Context, in *route.IDPathWith[wire.OAuthClientSettings]) (*route.Body[wire.OAuthClient], error) {
-			return route.Respond(o.change(ctx, core.CallerOf(ctx), in.ID, in.Body))
+	huma.Register(api, route.Describe("change-oauth-client", http.MethodPut, "/v1/oauth/clients/{id}", "Replace the name, scopes and redirect URIs of an OAuth client", member, 200, 400, 403, 404, 412),
+		func(ctx context.Context, in *route.IDChange[wire.OAuthClientSettings]) (*route.Body[wire.OAuthClient], error) {
+			return route.Respond(o.change(ctx, core.CallerOf(ctx), in.ID, in.Body, in.Precondition))
 		})
 	huma.Register(api, route.Describe("replace-oauth-client-secret", http.MethodPost, "/v1/oauth/clients/{id}/secret", "Replace the secret of an OAuth client", withSecret, 200, 403, 404, 409),
 		func(ctx context.Context, in *route.IDPath) (*route.Body[wire.OAuthClient], error) {
@@ -320,11 +321,14 @@ func (o *oauthClients) findManaged(tx *store.Tx, c *core.Caller, clientID string
 	return client, nil
 }
 
-func (o *oauthClients) change(ctx context.Context, c *core.Caller, clientID string, in wire.OAuthClientSettings) (wire.OAuthClient, error) {
+func (o *oauthClients) change(ctx context.Context, c *core.Caller, clientID string, in wire.OAuthClientSettings, condition httpapi.Precondition) (wire.OAuthClient, error) {
 	return core.Write(ctx, o.core, c, "", nil, func(tx *store.Tx) (out wire.OAuthClient, e core.Entry, err error) {
 		e.Event = "oauth.client.change"
 		client, err := o.findManaged(tx, c, clientID, &e)
 		if err != nil {
+			return out, e, err
+		}
+		if err := httpapi.CheckRead(condition, func() (wire.OAuthClient, error) { return o.describe(tx, c, clientID) }); err != nil {
 			return out, e, err
 		}
 		before := client.scope

@@ -11,6 +11,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/sotto-edge/sotto/control/httpapi"
 	"github.com/sotto-edge/sotto/control/policy"
 	"github.com/sotto-edge/sotto/control/problem"
 	"github.com/sotto-edge/sotto/feature/identity/core"
@@ -37,6 +38,7 @@ type (
 		Failure       string        `json:"failure,omitempty" doc:"Why the last attempt failed."`
 	}
 	settingsIn struct {
+		httpapi.Precondition
 		route.OrganisationQuery
 		Body mailSettings
 	}
@@ -49,6 +51,9 @@ type (
 	}
 )
 
+// SelectEditable implements httpapi.Editable.
+func (s mailState) SelectEditable() any { return s.Settings }
+
 // administration serves the operations on mail settings.
 type administration struct {
 	core  *core.Core
@@ -59,16 +64,16 @@ func (s *administration) register(api huma.API) {
 	admin := route.Needs{Level: route.SignedInOrOperator, Right: policy.Settings}
 	secret := route.Needs{Level: route.SignedInOrOperator, Right: policy.Settings, Secret: true}
 	huma.Register(api, route.Describe("get-mail", http.MethodGet, "/v1/mail", "Get the mail settings and the state of delivery", admin, 200, 404),
-		func(ctx context.Context, in *route.OrganisationQuery) (*route.Body[mailState], error) {
-			return route.Respond(core.Read(ctx, s.core, func(tx *store.Tx) (mailState, error) { return s.readState(tx, core.CallerOf(ctx), in.Organisation) }))
+		func(ctx context.Context, in *route.OrganisationQuery) (*httpapi.Versioned[mailState], error) {
+			return httpapi.AddVersion(core.Read(ctx, s.core, func(tx *store.Tx) (mailState, error) { return s.readState(tx, core.CallerOf(ctx), in.Organisation) }))
 		})
-	huma.Register(api, route.Describe("set-mail", http.MethodPut, "/v1/mail", "Replace the mail settings", secret, 204, 400, 404, 409),
+	huma.Register(api, route.Describe("set-mail", http.MethodPut, "/v1/mail", "Replace the mail settings", secret, 204, 400, 404, 409, 412),
 		func(ctx context.Context, in *settingsIn) (*route.Empty, error) {
-			return nil, s.changeSettings(ctx, core.CallerOf(ctx), in.Organisation, &in.Body)
+			return nil, s.changeSettings(ctx, core.CallerOf(ctx), in.Organisation, &in.Body, in.Precondition)
 		})
 	huma.Register(api, route.Describe("delete-mail", http.MethodDelete, "/v1/mail", "Turn mail off, and empty the queue", admin, 204, 404, 409),
 		func(ctx context.Context, in *route.OrganisationQuery) (*route.Empty, error) {
-			return nil, s.changeSettings(ctx, core.CallerOf(ctx), in.Organisation, nil)
+			return nil, s.changeSettings(ctx, core.CallerOf(ctx), in.Organisation, nil, httpapi.Precondition{})
 		})
 	huma.Register(api, route.Describe("test-mail", http.MethodPost, "/v1/mail/test", "Send a test message, and wait for the SMTP server", admin, 204, 400, 404, 409, 429),
 		func(ctx context.Context, in *testIn) (*route.Empty, error) {
@@ -97,13 +102,16 @@ func (s *administration) readState(tx *store.Tx, c *core.Caller, named string) (
 }
 
 // changeSettings turns mail off if to is nil.
-func (s *administration) changeSettings(ctx context.Context, c *core.Caller, named string, to *mailSettings) error {
+func (s *administration) changeSettings(ctx context.Context, c *core.Caller, named string, to *mailSettings, condition httpapi.Precondition) error {
 	if s.queue.settings.isFromFile() {
 		return problem.New(http.StatusConflict, "the mail settings come from the configuration file", "change or remove [mail] there")
 	}
 	defer s.queue.changed.Ring()
 	return s.core.UpdateAsCaller(ctx, c, policy.Settings, func(tx *store.Tx) (core.Entry, error) {
 		organisation, err := c.ResolveOrganisation(tx, named)
+		if err == nil {
+			err = httpapi.CheckRead(condition, func() (mailState, error) { return s.readState(tx, c, named) })
+		}
 		e, steps := c.NewEntry("mail.settings", organisation, "off"), []store.Query{dropStatus, dropSettings, dropQueue, dropTracker}
 		if err == nil && to != nil {
 			e.Object = fmt.Sprintf("%s (%s), from %s, links to %s, self-service reset %t, alerts to %v",

@@ -10,6 +10,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/sotto-edge/sotto/control/httpapi"
 	"github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/control/policy"
 	"github.com/sotto-edge/sotto/control/problem"
@@ -30,6 +31,8 @@ const maxProviders = 16 // of an organisation
 
 var selectLinkedRoles = core.Domain.Query(`SELECT DISTINCT a.roles FROM id_link l JOIN id_account a ON a.id = l.account WHERE l.organisation = ? AND l.issuer = ?`)
 
+var errSuperseded = problem.New(http.StatusConflict, "the provider was changed or deleted meanwhile", "read it again")
+
 // registry administers the identity providers of organisations.
 type registry struct {
 	core       *core.Core
@@ -43,6 +46,7 @@ type (
 		Provider string `path:"provider" pattern:"^[A-Za-z0-9_-]{1,64}$"`
 	}
 	providerChange struct {
+		httpapi.Precondition
 		Provider string `path:"provider" pattern:"^[A-Za-z0-9_-]{1,64}$"`
 		Body     wire.ProviderSettings
 	}
@@ -64,13 +68,13 @@ func (p *registry) register(api huma.API) {
 			return route.Respond(p.create(ctx, core.CallerOf(ctx), in.Organisation, in.Body))
 		})
 	huma.Register(api, route.Describe("get-provider", http.MethodGet, path, "Get an identity provider, and what to register at it", read, 200, 404),
-		func(ctx context.Context, in *providerIn) (*route.Body[wire.Provider], error) {
+		func(ctx context.Context, in *providerIn) (*httpapi.Versioned[wire.Provider], error) {
 			row, err := p.load(ctx, core.CallerOf(ctx), in.Provider)
-			return route.Respond(row.describe(), err)
+			return httpapi.AddVersion(row.describe(), err)
 		})
-	huma.Register(api, route.Describe("change-provider", http.MethodPut, path, "Replace the settings of an identity provider", write, 200, 400, 404, 409),
+	huma.Register(api, route.Describe("change-provider", http.MethodPut, path, "Replace the settings of an identity provider", write, 200, 400, 404, 409, 412),
 		func(ctx context.Context, in *providerChange) (*route.Body[wire.Provider], error) {
-			return route.Respond(p.change(ctx, core.CallerOf(ctx), in.Provider, in.Body))
+			return route.Respond(p.change(ctx, core.CallerOf(ctx), in.Provider, in.Body, in.Precondition))
 		})
 	huma.Register(api, route.Describe("delete-provider", http.MethodDelete, path, "Delete an identity provider; its links remain", write, 204, 404),
 		func(ctx context.Context, in *providerIn) (*route.Empty, error) {
@@ -138,15 +142,22 @@ func (p *registry) create(ctx context.Context, c *core.Caller, organisation stri
 	return p.put(ctx, c, providerRow{id: id.New("p_"), organisation: organisation}, settings, "provider.create")
 }
 
-func (p *registry) change(ctx context.Context, c *core.Caller, provider string, settings wire.ProviderSettings) (wire.Provider, error) {
+func (p *registry) change(ctx context.Context, c *core.Caller, provider string, settings wire.ProviderSettings, condition httpapi.Precondition) (wire.Provider, error) {
 	old, err := p.load(ctx, c, provider)
+	if err == nil {
+		err = condition.Check(old.describe()) // put's transaction requires that old is still the stored revision
+	}
 	if err != nil {
 		return wire.Provider{}, err
 	}
 	if (old.settings.SAML == nil) != (settings.SAML == nil) {
 		return wire.Provider{}, problem.New(http.StatusBadRequest, "the protocol of a provider cannot change", "add another provider")
 	}
-	return p.put(ctx, c, old, settings, "provider.change")
+	out, err := p.put(ctx, c, old, settings, "provider.change")
+	if errors.Is(err, errSuperseded) && len(condition.IfMatch) > 0 {
+		err = httpapi.RefuseStale()
+	}
+	return out, err
 }
 
 // put stores the successor of old, whose revision is 0 for a new provider.
@@ -256,7 +267,7 @@ func checkProviderConflicts(tx *store.Tx, row providerRow) error {
 	}
 	switch {
 	case stored != row.revision-1:
-		return conflict("read it again", "the provider was changed or deleted meanwhile")
+		return errSuperseded
 	case stored == 0 && len(all) >= maxProviders:
 		return conflict("", "an organisation can have %d identity providers", maxProviders)
 	case row.settings.Enabled && row.settings.Required:

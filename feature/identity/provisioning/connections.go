@@ -11,6 +11,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/sotto-edge/sotto/control/httpapi"
 	"github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/control/policy"
 	"github.com/sotto-edge/sotto/control/problem"
@@ -82,6 +83,11 @@ type (
 		Directory string `path:"directory" pattern:"^[a-z0-9_]{1,64}$"`
 		Body      T
 	}
+	directoryChange struct {
+		httpapi.Precondition
+		Directory string `path:"directory" pattern:"^[a-z0-9_]{1,64}$"`
+		Body      wire.DirectorySettings
+	}
 	directoryUser struct {
 		Directory string `path:"directory" pattern:"^[a-z0-9_]{1,64}$"`
 		User      string `path:"user" pattern:"^[a-z0-9_]{1,64}$"`
@@ -106,13 +112,18 @@ func (dc *connections) register(api huma.API) {
 			return route.Respond(dc.create(ctx, core.CallerOf(ctx), in))
 		})
 	huma.Register(api, route.Describe("get-directory", http.MethodGet, path, "Get a directory and its status", read, 200, 404),
-		func(ctx context.Context, in *directoryIn) (*connection, error) {
-			return route.Respond(dc.get(ctx, core.CallerOf(ctx), in.Directory))
+		func(ctx context.Context, in *directoryIn) (*httpapi.Versioned[wire.DirectoryConnection], error) {
+			return httpapi.AddVersion(dc.get(ctx, core.CallerOf(ctx), in.Directory))
 		})
-	huma.Register(api, route.Describe("change-directory", http.MethodPut, path, "Replace the settings of a directory", secret, 200, 400, 404, 409),
-		func(ctx context.Context, in *directoryWith[wire.DirectorySettings]) (*connection, error) {
+	huma.Register(api, route.Describe("change-directory", http.MethodPut, path, "Replace the settings of a directory", secret, 200, 400, 404, 409, 412),
+		func(ctx context.Context, in *directoryChange) (*connection, error) {
 			c := core.CallerOf(ctx)
-			return route.Respond(dc.change(ctx, c, in.Directory, "directory.change", func(tx *store.Tx, d *directoryRow) error { return dc.save(tx, c, d, in.Body) }))
+			return route.Respond(dc.change(ctx, c, in.Directory, "directory.change", func(tx *store.Tx, d *directoryRow) error {
+				if err := httpapi.CheckRead(in.Precondition, func() (wire.DirectoryConnection, error) { return dc.describe(tx, *d) }); err != nil {
+					return err
+				}
+				return dc.save(tx, c, d, in.Body)
+			}))
 		})
 	huma.Register(api, route.Describe("delete-directory", http.MethodDelete, path, "Delete a directory and keep its accounts and groups", write, 204, 404),
 		func(ctx context.Context, in *directoryIn) (*route.Empty, error) {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/sotto-edge/sotto/control/httpapi"
 	"github.com/sotto-edge/sotto/control/policy"
 )
 
@@ -102,6 +103,11 @@ type (
 	}
 	IDPathWith[T any] struct {
 		ID   string `path:"id" pattern:"^[a-z0-9_]{1,64}$"`
+		Body T
+	}
+	IDChange[T any] struct {
+		httpapi.Precondition
+		IDPath
 		Body T
 	}
 	Creation[T any] struct {

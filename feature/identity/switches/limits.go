@@ -8,6 +8,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/sotto-edge/sotto/control/httpapi"
 	"github.com/sotto-edge/sotto/control/policy"
 	"github.com/sotto-edge/sotto/control/problem"
 	"github.com/sotto-edge/sotto/feature/identity/core"
@@ -50,6 +51,15 @@ type (
 	}
 )
 
+// SelectEditable implements httpapi.Editable.
+func (l FeatureLimits) SelectEditable() any {
+	users := map[string]int64{}
+	for feature, usage := range l.Limits {
+		users[feature] = usage.Users
+	}
+	return users
+}
+
 // FeaturePath names a feature in a request.
 type FeaturePath struct {
 	Feature string `path:"feature" pattern:"^[a-z]{1,32}$"`
@@ -57,10 +67,12 @@ type FeaturePath struct {
 
 type (
 	removeLimitIn struct {
+		httpapi.Precondition
 		route.OrganisationQuery
 		FeaturePath
 	}
 	setLimitIn struct {
+		httpapi.Precondition
 		route.OrganisationQuery
 		FeaturePath
 		Body FeatureLimit
@@ -82,20 +94,20 @@ func (s *Limits) Register(api huma.API) {
 	read, write := route.Needs{Level: route.SignedInOrOperator, Right: policy.SeeAccounts}, route.Needs{Level: route.SignedInOrOperator, Right: policy.Settings}
 	const all, one = "/v1/feature-limits", "/v1/feature-limits/{feature}"
 	huma.Register(api, route.Describe("list-feature-limits", http.MethodGet, all, "List the user limits of features, and their use", read, 200, 404),
-		func(ctx context.Context, in *route.OrganisationQuery) (*route.Body[FeatureLimits], error) {
-			return route.Respond(core.Read(ctx, s.core, func(tx *store.Tx) (FeatureLimits, error) { return readUsage(tx, core.CallerOf(ctx), in.Organisation) }))
+		func(ctx context.Context, in *route.OrganisationQuery) (*httpapi.Versioned[FeatureLimits], error) {
+			return httpapi.AddVersion(core.Read(ctx, s.core, func(tx *store.Tx) (FeatureLimits, error) { return readUsage(tx, core.CallerOf(ctx), in.Organisation) }))
 		})
 	huma.Register(api, route.Describe("list-feature-users", http.MethodGet, one+"/users", "List the users who have or await a limited feature", read, 200, 404),
 		func(ctx context.Context, in *featureUsersIn) (*route.Body[featureUsers], error) {
 			return route.Respond(core.Read(ctx, s.core, func(tx *store.Tx) (featureUsers, error) { return listUsers(tx, core.CallerOf(ctx), in) }))
 		})
-	huma.Register(api, route.Describe("set-feature-limit", http.MethodPut, one, "Limit a feature to a number of users", write, 204, 404),
+	huma.Register(api, route.Describe("set-feature-limit", http.MethodPut, one, "Limit a feature to a number of users", write, 204, 404, 412),
 		func(ctx context.Context, in *setLimitIn) (*route.Empty, error) {
-			return nil, s.changeLimit(ctx, core.CallerOf(ctx), in.Organisation, in.Feature, &in.Body)
+			return nil, s.changeLimit(ctx, core.CallerOf(ctx), in.Organisation, in.Feature, &in.Body, in.Precondition)
 		})
-	huma.Register(api, route.Describe("remove-feature-limit", http.MethodDelete, one, "Remove the user limit of a feature", write, 204, 404),
+	huma.Register(api, route.Describe("remove-feature-limit", http.MethodDelete, one, "Remove the user limit of a feature", write, 204, 404, 412),
 		func(ctx context.Context, in *removeLimitIn) (*route.Empty, error) {
-			return nil, s.changeLimit(ctx, core.CallerOf(ctx), in.Organisation, in.Feature, nil)
+			return nil, s.changeLimit(ctx, core.CallerOf(ctx), in.Organisation, in.Feature, nil, in.Precondition)
 		})
 }
 
@@ -133,13 +145,16 @@ func listUsers(tx *store.Tx, c *core.Caller, in *featureUsersIn) (out featureUse
 }
 
 // changeLimit removes the limit if to is nil.
-func (s *Limits) changeLimit(ctx context.Context, c *core.Caller, named, feature string, to *FeatureLimit) error {
+func (s *Limits) changeLimit(ctx context.Context, c *core.Caller, named, feature string, to *FeatureLimit, condition httpapi.Precondition) error {
 	if !slices.Contains(featureswitch.Names(), feature) {
 		return core.NotFound("feature")
 	}
 	return s.core.UpdateAsCaller(ctx, c, policy.Settings, func(tx *store.Tx) (e core.Entry, err error) {
 		organisation, err := c.ResolveOrganisation(tx, named)
 		if err != nil {
+			return e, err
+		}
+		if err := httpapi.CheckRead(condition, func() (FeatureLimits, error) { return readUsage(tx, c, named) }); err != nil {
 			return e, err
 		}
 		if e = c.NewEntry("features.limit", organisation, feature+": none"); to == nil {

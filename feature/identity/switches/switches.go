@@ -13,6 +13,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/sotto-edge/sotto/control/httpapi"
 	"github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/control/policy"
 	"github.com/sotto-edge/sotto/control/problem"
@@ -149,14 +150,17 @@ type findSubject func(*store.Tx, *core.Caller) (switchSubject, error)
 
 type (
 	organisationFeaturesIn struct {
+		httpapi.Precondition
 		Organisation string `query:"organisation" maxLength:"253" doc:"Domain of the organisation. For operators; other users see their own organisation."`
 		Body         wire.FeatureChange
 	}
 	groupFeaturesIn struct {
+		httpapi.Precondition
 		Group string `path:"group" pattern:"^[a-z0-9_]{1,64}$"`
 		Body  wire.FeatureChange
 	}
 	userFeaturesIn struct {
+		httpapi.Precondition
 		User string `path:"user" pattern:"^[a-z0-9_]{1,64}$"`
 		Body wire.FeatureChange
 	}
@@ -168,28 +172,28 @@ func (f *Service) Register(api huma.API) {
 	read, write := route.Needs{Level: route.SignedInOrOperator, Right: policy.SeeAccounts}, route.Needs{Level: route.SignedInOrOperator, Right: policy.Settings}
 	const organisation, group, user = "/v1/features", "/v1/groups/{group}/features", "/v1/users/{user}/features"
 	huma.Register(api, route.Describe("get-features", http.MethodGet, organisation, "Get the feature switches of an organisation", read, 200, 404),
-		func(ctx context.Context, in *route.OrganisationQuery) (*output, error) {
-			return route.Respond(f.get(ctx, core.CallerOf(ctx), selectOrganisationSubject(in.Organisation)))
+		func(ctx context.Context, in *route.OrganisationQuery) (*httpapi.Versioned[wire.Features], error) {
+			return httpapi.AddVersion(f.get(ctx, core.CallerOf(ctx), selectOrganisationSubject(in.Organisation)))
 		})
-	huma.Register(api, route.Describe("change-features", http.MethodPut, organisation, "Replace the feature switches of an organisation", write, 200, 400, 404),
+	huma.Register(api, route.Describe("change-features", http.MethodPut, organisation, "Replace the feature switches of an organisation", write, 200, 400, 404, 412),
 		func(ctx context.Context, in *organisationFeaturesIn) (*output, error) {
-			return route.Respond(f.replace(ctx, core.CallerOf(ctx), selectOrganisationSubject(in.Organisation), in.Body.Switches))
+			return route.Respond(f.replace(ctx, core.CallerOf(ctx), selectOrganisationSubject(in.Organisation), in.Body.Switches, in.Precondition))
 		})
 	huma.Register(api, route.Describe("get-group-features", http.MethodGet, group, "Get the feature switches of a group", read, 200, 404),
-		func(ctx context.Context, in *groups.Path) (*output, error) {
-			return route.Respond(f.get(ctx, core.CallerOf(ctx), selectGroupSubject(in.Group)))
+		func(ctx context.Context, in *groups.Path) (*httpapi.Versioned[wire.Features], error) {
+			return httpapi.AddVersion(f.get(ctx, core.CallerOf(ctx), selectGroupSubject(in.Group)))
 		})
-	huma.Register(api, route.Describe("change-group-features", http.MethodPut, group, "Replace the feature switches of a group", write, 200, 400, 404),
+	huma.Register(api, route.Describe("change-group-features", http.MethodPut, group, "Replace the feature switches of a group", write, 200, 400, 404, 412),
 		func(ctx context.Context, in *groupFeaturesIn) (*output, error) {
-			return route.Respond(f.replace(ctx, core.CallerOf(ctx), selectGroupSubject(in.Group), in.Body.Switches))
+			return route.Respond(f.replace(ctx, core.CallerOf(ctx), selectGroupSubject(in.Group), in.Body.Switches, in.Precondition))
 		})
 	huma.Register(api, route.Describe("get-user-features", http.MethodGet, user, "Get the feature switches of a user", read, 200, 404),
-		func(ctx context.Context, in *route.UserPath) (*output, error) {
-			return route.Respond(f.get(ctx, core.CallerOf(ctx), selectAccountSubject(in.User)))
+		func(ctx context.Context, in *route.UserPath) (*httpapi.Versioned[wire.Features], error) {
+			return httpapi.AddVersion(f.get(ctx, core.CallerOf(ctx), selectAccountSubject(in.User)))
 		})
-	huma.Register(api, route.Describe("change-user-features", http.MethodPut, user, "Replace the feature switches of a user", write, 200, 400, 404, 409),
+	huma.Register(api, route.Describe("change-user-features", http.MethodPut, user, "Replace the feature switches of a user", write, 200, 400, 404, 409, 412),
 		func(ctx context.Context, in *userFeaturesIn) (*output, error) {
-			return route.Respond(f.replace(ctx, core.CallerOf(ctx), selectAccountSubject(in.User), in.Body.Switches))
+			return route.Respond(f.replace(ctx, core.CallerOf(ctx), selectAccountSubject(in.User), in.Body.Switches, in.Precondition))
 		})
 }
 
@@ -243,7 +247,7 @@ func (f *Service) get(ctx context.Context, c *core.Caller, find findSubject) (wi
 	})
 }
 
-func (f *Service) replace(ctx context.Context, c *core.Caller, find findSubject, switches map[string]bool) (wire.Features, error) {
+func (f *Service) replace(ctx context.Context, c *core.Caller, find findSubject, switches map[string]bool, condition httpapi.Precondition) (wire.Features, error) {
 	known := append(featureswitch.Names(), featureswitch.ListOptIn()...)
 	for name := range switches {
 		if !slices.Contains(known, name) {
@@ -269,6 +273,9 @@ func (f *Service) replace(ctx context.Context, c *core.Caller, find findSubject,
 			}
 		}
 		before, err := subject.read(tx)
+		if err == nil {
+			err = condition.Check(before)
+		}
 		if err != nil {
 			return out, e, err
 		}

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/sotto-edge/sotto/control/adminaccess"
+	"github.com/sotto-edge/sotto/control/httpapi"
 	"github.com/sotto-edge/sotto/control/problem"
 	"github.com/sotto-edge/sotto/feature/messaging/settings"
 	"github.com/sotto-edge/sotto/internal/storage/store"
@@ -18,6 +19,7 @@ type InOrganization struct {
 }
 
 type organizationWith[T any] struct {
+	httpapi.Precondition
 	InOrganization
 	Body T
 }
@@ -34,21 +36,22 @@ func (a *API) ResolveOrganization(in InOrganization) (string, error) {
 }
 
 // RegisterSettings serves a section at /settings/NAME, and so in sotto ctl messaging settings. The
-// activity record of a change shows the new value, so a section must hold no secret.
+// activity record of a change shows the values, so a section must hold no secret.
 func RegisterSettings[T any](a *API, section settings.Section[T]) {
 	a.sections[section.Name] = func(tx *store.Tx, domain string) (any, error) { return section.Read(tx, domain) }
 	path := "/settings/" + section.Name
 	Register(a, adminaccess.MessagingRead, "get-messaging-"+section.Name, http.MethodGet, path, "Get "+section.Summary,
-		func(ctx context.Context, in *InOrganization) (*Body[T], error) {
+		func(ctx context.Context, in *InOrganization) (*httpapi.Versioned[T], error) {
 			domain, err := a.ResolveOrganization(*in)
 			if err != nil {
 				return nil, err
 			}
-			out := &Body[T]{}
-			return out, a.cfg.Database.View(ctx, func(tx *store.Tx) (err error) {
-				out.Body, err = section.Read(tx, domain)
+			var value T
+			err = a.cfg.Database.View(ctx, func(tx *store.Tx) (err error) {
+				value, err = section.Read(tx, domain)
 				return err
 			})
+			return httpapi.AddVersion(value, err)
 		})
 	Register(a, adminaccess.MessagingWrite, "set-messaging-"+section.Name, http.MethodPut, path, "Replace "+section.Summary,
 		func(ctx context.Context, in *organizationWith[T]) (*Body[T], error) {
@@ -62,9 +65,17 @@ func RegisterSettings[T any](a *API, section settings.Section[T]) {
 				return nil, err
 			}
 			out := &Body[T]{}
-			return out, a.cfg.Database.Update(ctx, func(tx *store.Tx) (err error) {
+			return out, a.cfg.Database.Update(ctx, func(tx *store.Tx) error {
+				was, err := section.Read(tx, domain)
+				if err == nil {
+					err = in.Check(was)
+				}
+				if err != nil {
+					return err
+				}
 				if err = section.Write(tx, domain, in.Body); err == nil {
 					out.Body, err = section.Read(tx, domain)
+					adminaccess.SetObject(ctx, domain+" "+httpapi.DescribeChange(was, out.Body))
 				}
 				return err
 			})

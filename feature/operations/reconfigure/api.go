@@ -16,6 +16,7 @@ import (
 	"github.com/sotto-edge/sotto/control/admin"
 	"github.com/sotto-edge/sotto/control/adminops"
 	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/control/httpapi"
 	"github.com/sotto-edge/sotto/control/problem"
 	"github.com/sotto-edge/sotto/control/settings"
 	"github.com/sotto-edge/sotto/feature/cluster/member"
@@ -62,7 +63,7 @@ func (m *Manager) loadState(ctx context.Context) (settings.State, error) {
 }
 
 // ChangeSettings implements adminops.Settings.
-func (m *Manager) ChangeSettings(ctx context.Context, actor string, change adminops.SettingsChange) (result adminops.SettingsRevision, _ error) {
+func (m *Manager) ChangeSettings(ctx context.Context, actor string, change adminops.SettingsChange, condition httpapi.Precondition) (result adminops.SettingsRevision, _ error) {
 	keys := slices.Sorted(maps.Keys(change.Values))
 	if i := slices.IndexFunc(keys, func(key string) bool { return !m.cfg.Edition.Reads(key) }); i >= 0 {
 		m.refused.Add(1)
@@ -71,6 +72,9 @@ func (m *Manager) ChangeSettings(ctx context.Context, actor string, change admin
 	m.changing.Lock()
 	defer m.changing.Unlock()
 	stored, err := m.loadState(ctx)
+	if err == nil {
+		err = condition.Check(adminops.SettingList{Revision: stored.Revision}) // replace requires the same revision
+	}
 	if err != nil {
 		return result, err
 	}
@@ -90,7 +94,11 @@ func (m *Manager) ChangeSettings(ctx context.Context, actor string, change admin
 	}
 	// A revision is a time, so that it is not used again after a restore.
 	result.Revision = max(stored.Revision+1, time.Now().UnixMilli())
-	if err := m.store.replace(ctx, stored.Revision, settings.State{Revision: result.Revision, Values: values, Restart: change.Restart}); err != nil {
+	err = m.store.replace(ctx, stored.Revision, settings.State{Revision: result.Revision, Values: values, Restart: change.Restart})
+	if errors.Is(err, errSuperseded) && len(condition.IfMatch) > 0 {
+		err = httpapi.RefuseStale()
+	}
+	if err != nil {
 		return result, err
 	}
 	for _, s := range m.cfg.Base().WithStored(values).ListSettings() {

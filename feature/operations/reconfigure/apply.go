@@ -120,7 +120,7 @@ func (m *Manager) applyState(ctx context.Context, state settings.State) (replace
 	case len(obstacles) > 0:
 		m.cfg.Stop(member.ErrRestart)
 	default:
-		if _, err := m.upgrader.UpgradeNode(ctx, "self", false); err != nil {
+		if err := m.upgrader.ApplySettings(); err != nil {
 			return false, describeFailure(err)
 		}
 	}

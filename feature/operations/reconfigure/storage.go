@@ -22,6 +22,8 @@ const (
 	leaseLifetime = 2 * time.Minute
 )
 
+var errSuperseded = problem.New(http.StatusConflict, "another administrator has just changed the settings", "try again")
+
 // storage keeps the settings in the database, encrypted under a key from the installation's seed.
 type storage struct {
 	database *store.Monitor
@@ -69,7 +71,7 @@ func (s *storage) replace(ctx context.Context, revision int64, next settings.Sta
 		if stored, err := s.read(tx); err != nil {
 			return err
 		} else if stored.Revision != revision {
-			return problem.New(http.StatusConflict, "another administrator has just changed the settings", "try again")
+			return errSuperseded
 		}
 		return sharedstate.Put(tx, stateName, s.aead.Seal(nil, nil, text, nil), time.Time{})
 	})

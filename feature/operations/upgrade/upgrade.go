@@ -153,7 +153,7 @@ func (u *Upgrader) UpgradeNode(ctx context.Context, name string, force bool) (ad
 // upgrade replaces this process. It continues if the operator disconnects. Unless respond is nil,
 // it gets the outcome before this process starts to stop.
 func (u *Upgrader) upgrade(force bool, respond func(admin.NodeUpgrade, error)) (admin.NodeUpgrade, error) {
-	result, err := u.tryUpgrade("", force)
+	result, err := u.tryUpgrade("", force, upgradedEvent)
 	if respond != nil {
 		respond(result, err)
 	}
@@ -165,14 +165,26 @@ func (u *Upgrader) upgrade(force bool, respond func(admin.NodeUpgrade, error)) (
 
 // UpgradeTo replaces this process with an executable, which need not be installed yet.
 func (u *Upgrader) UpgradeTo(executable string) error {
-	_, err := u.tryUpgrade(executable, false)
+	_, err := u.tryUpgrade(executable, false, upgradedEvent)
 	if err == nil {
 		u.cfg.Exit()
 	}
 	return err
 }
 
-func (u *Upgrader) tryUpgrade(executable string, force bool) (admin.NodeUpgrade, error) {
+// ApplySettings replaces this process with one that reads the stored settings.
+func (u *Upgrader) ApplySettings() error {
+	_, err := u.tryUpgrade("", false, "settings.applied")
+	if err == nil {
+		u.cfg.Exit()
+	}
+	return err
+}
+
+const upgradedEvent = "server.upgraded"
+
+// tryUpgrade audits a success as event, unless the version has changed.
+func (u *Upgrader) tryUpgrade(executable string, force bool, event string) (admin.NodeUpgrade, error) {
 	if !u.running.TryLock() {
 		return admin.NodeUpgrade{}, errors.New("the server is already being upgraded, or is stopping")
 	}
@@ -191,6 +203,10 @@ func (u *Upgrader) tryUpgrade(executable string, force bool) (admin.NodeUpgrade,
 		u.cfg.Log.Warn("upgrade needs attention", "reason", warning)
 	}
 	u.cfg.Log.Info("upgrade complete", "version", r.Version, "pid", r.PID, "meetings", r.Meetings, "sessions", r.Sessions, "pause_seconds", r.PauseSeconds)
-	u.cfg.Activity.Add(activity.Entry{Kind: activity.Admin, Event: "server.upgraded", Object: r.Version})
+	entry := activity.Entry{Kind: activity.Admin, Event: event}
+	if event == upgradedEvent || r.Version != r.PreviousVersion {
+		entry.Event, entry.Object = upgradedEvent, r.Version
+	}
+	u.cfg.Activity.Add(entry)
 	return r, nil
 }

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net/http"
 
-	"github.com/sotto-edge/sotto/control/adminaccess"
 	"github.com/sotto-edge/sotto/control/problem"
 	"github.com/sotto-edge/sotto/feature/sip/phonelink"
 	"github.com/sotto-edge/sotto/feature/sip/store"
@@ -25,19 +24,17 @@ type Users interface {
 }
 
 func (h handlers) registerAccess() {
-	get := func(ctx context.Context, _ *struct{}) (*body[store.Access], error) {
-		settings, err := h.readSettings(ctx)
-		return &body[store.Access]{settings.Access}, err
-	}
-	put := func(ctx context.Context, in *body[store.Access]) (*body[store.Access], error) {
-		return in, in.Body.Save(ctx, h.Store)
-	}
-	register(h, adminaccess.SIPRead, "get-sip-access", http.MethodGet, "/access", "Get the rules for accounts and direct callers", get)
-	register(h, adminaccess.SIPWrite, "put-sip-access", http.MethodPut, "/access", "Replace the rules for accounts and direct callers", put)
+	document[store.Access]{
+		name: "access", summary: "the rules for accounts and direct callers",
+		read: func(s *store.Snapshot) store.Access { return s.Access },
+		put: func(ctx context.Context, a store.Access, checks ...store.Check) error {
+			return a.Save(ctx, h.Store, checks...)
+		},
+	}.registerOperations(h)
 }
 
 // putAccount lets an account pass only to a user that the identity service confirms as active.
-func (h handlers) putAccount(ctx context.Context, a store.Account) error {
+func (h handlers) putAccount(ctx context.Context, a store.Account, checks ...store.Check) error {
 	settings, err := h.readSettings(ctx)
 	if err != nil {
 		return err
@@ -49,7 +46,7 @@ func (h handlers) putAccount(ctx context.Context, a store.Account) error {
 		}
 		a.UserState = store.UserActive
 	}
-	return h.Store.PutAccount(ctx, a)
+	return h.Store.PutAccount(ctx, a, checks...)
 }
 
 func (h handlers) checkActive(ctx context.Context, user string) error {

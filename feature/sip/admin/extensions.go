@@ -2,9 +2,7 @@ package admin
 
 import (
 	"context"
-	"net/http"
 
-	"github.com/sotto-edge/sotto/control/adminaccess"
 	"github.com/sotto-edge/sotto/feature/sip/store"
 )
 
@@ -25,22 +23,17 @@ func (h handlers) registerExtensions() {
 		wrap:   func(all []store.Extension) ExtensionList { return ExtensionList{all} },
 	}.registerOperations(h)
 
-	get := func(ctx context.Context, _ *struct{}) (*body[store.Calling], error) {
-		settings, err := h.readSettings(ctx)
-		return &body[store.Calling]{settings.Calling}, err
-	}
-	put := func(ctx context.Context, in *body[store.Calling]) (*body[store.Calling], error) {
-		if err := in.Body.Save(ctx, h.Store); err != nil {
-			return nil, err
-		}
-		return get(ctx, nil)
-	}
-	register(h, adminaccess.SIPRead, "get-sip-calling", http.MethodGet, "/calling", "Get the rules for calls between people and emergency calls", get)
-	register(h, adminaccess.SIPWrite, "put-sip-calling", http.MethodPut, "/calling", "Replace the rules for calls between people and emergency calls", put)
+	document[store.Calling]{
+		name: "calling", summary: "the rules for calls between people and emergency calls",
+		read: func(s *store.Snapshot) store.Calling { return s.Calling },
+		put: func(ctx context.Context, c store.Calling, checks ...store.Check) error {
+			return c.Save(ctx, h.Store, checks...)
+		},
+	}.registerOperations(h)
 }
 
 // putExtension lets an extension pass only to a user that the identity service confirms as active.
-func (h handlers) putExtension(ctx context.Context, e store.Extension) error {
+func (h handlers) putExtension(ctx context.Context, e store.Extension, checks ...store.Check) error {
 	settings, err := h.readSettings(ctx)
 	if err != nil {
 		return err
@@ -52,5 +45,5 @@ func (h handlers) putExtension(ctx context.Context, e store.Extension) error {
 		}
 		e.UserState = store.UserActive
 	}
-	return e.Save(ctx, h.Store)
+	return e.Save(ctx, h.Store, checks...)
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/control/adminaccess"
+	"github.com/sotto-edge/sotto/control/httpapi"
 	"github.com/sotto-edge/sotto/control/problem"
 	"github.com/sotto-edge/sotto/feature/sip/store"
 )
@@ -41,6 +42,7 @@ type byName struct {
 }
 
 type putByName[T any] struct {
+	httpapi.UpsertPrecondition
 	Name string `path:"name" maxLength:"64"`
 	Body T
 }
@@ -52,7 +54,7 @@ type collection[T, L any] struct {
 	name   func(*T) *string
 	redact func(*T)
 	wrap   func([]T) L
-	put    func(context.Context, T) error
+	put    func(context.Context, T, ...store.Check) error
 	remove func(context.Context, string) error
 }
 
@@ -60,6 +62,18 @@ type collection[T, L any] struct {
 func (h handlers) readSettings(ctx context.Context) (*store.Snapshot, error) {
 	err := h.Store.Refresh(ctx)
 	return h.Store.Snapshot(), err
+}
+
+// find returns an entry without its secrets.
+func (c collection[T, L]) find(settings *store.Snapshot, name string) (entry T, err error) {
+	all := c.all(settings)
+	i := slices.IndexFunc(all, func(v T) bool { return *c.name(&v) == name })
+	if i < 0 {
+		return entry, fmt.Errorf("%s %q %w", c.noun, name, store.ErrNotFound)
+	}
+	entry = all[i]
+	c.redact(&entry)
+	return entry, nil
 }
 
 func (c collection[T, L]) registerOperations(h handlers) {
@@ -71,35 +85,65 @@ func (c collection[T, L]) registerOperations(h handlers) {
 		}
 		return all, err
 	}
-	get := func(ctx context.Context, in *byName) (*body[T], error) {
-		all, err := list(ctx)
+	get := func(ctx context.Context, name string) (entry T, err error) {
+		settings, err := h.readSettings(ctx)
 		if err != nil {
-			return nil, err
+			return entry, err
 		}
-		i := slices.IndexFunc(all, func(v T) bool { return *c.name(&v) == in.Name })
-		if i < 0 {
-			return nil, fmt.Errorf("%s %q %w", c.noun, in.Name, store.ErrNotFound)
-		}
-		return &body[T]{all[i]}, nil
+		return c.find(settings, name)
 	}
 	path := "/" + c.noun + "s"
 	register(h, adminaccess.SIPRead, "list-sip-"+c.noun+"s", http.MethodGet, path, "List the "+c.noun+"s", func(ctx context.Context, _ *struct{}) (*body[L], error) {
 		all, err := list(ctx)
 		return &body[L]{c.wrap(all)}, err
 	})
-	register(h, adminaccess.SIPRead, "get-sip-"+c.noun, http.MethodGet, path+"/{name}", "Get one "+c.noun, get)
+	register(h, adminaccess.SIPRead, "get-sip-"+c.noun, http.MethodGet, path+"/{name}", "Get one "+c.noun, func(ctx context.Context, in *byName) (*httpapi.Versioned[T], error) {
+		return httpapi.AddVersion(get(ctx, in.Name))
+	})
 	register(h, adminaccess.SIPWrite, "put-sip-"+c.noun, http.MethodPut, path+"/{name}", "Create or replace one "+c.noun, func(ctx context.Context, in *putByName[T]) (*body[T], error) {
 		if name := *c.name(&in.Body); name != "" && name != in.Name {
 			return nil, problem.New(http.StatusUnprocessableEntity, "the name in the body differs from the one in the path", "")
 		}
 		*c.name(&in.Body) = in.Name
-		if err := c.put(ctx, in.Body); err != nil {
+		check := func(settings *store.Snapshot) error {
+			if current, err := c.find(settings, in.Name); err == nil {
+				return in.Check(current)
+			}
+			return in.Check(nil)
+		}
+		if err := c.put(ctx, in.Body, check); err != nil {
 			return nil, err
 		}
-		return get(ctx, &byName{in.Name})
+		stored, err := get(ctx, in.Name)
+		return &body[T]{stored}, err
 	})
 	register(h, adminaccess.SIPWrite, "delete-sip-"+c.noun, http.MethodDelete, path+"/{name}", "Delete one "+c.noun, func(ctx context.Context, in *byName) (*struct{}, error) {
 		return nil, c.remove(ctx, in.Name)
+	})
+}
+
+// document describes settings of type T that exist once.
+type document[T any] struct {
+	name, summary string
+	read          func(*store.Snapshot) T
+	put           func(context.Context, T, ...store.Check) error
+}
+
+type putDocument[T any] struct {
+	httpapi.Precondition
+	Body T
+}
+
+func (d document[T]) registerOperations(h handlers) {
+	register(h, adminaccess.SIPRead, "get-sip-"+d.name, http.MethodGet, "/"+d.name, "Get "+d.summary, func(ctx context.Context, _ *struct{}) (*httpapi.Versioned[T], error) {
+		settings, err := h.readSettings(ctx)
+		return httpapi.AddVersion(d.read(settings), err)
+	})
+	register(h, adminaccess.SIPWrite, "put-sip-"+d.name, http.MethodPut, "/"+d.name, "Replace "+d.summary, func(ctx context.Context, in *putDocument[T]) (*body[T], error) {
+		if err := d.put(ctx, in.Body, func(settings *store.Snapshot) error { return in.Check(d.read(settings)) }); err != nil {
+			return nil, err
+		}
+		return &body[T]{d.read(h.Store.Snapshot())}, nil
 	})
 }
 
@@ -159,19 +203,14 @@ type BlockTerms struct {
 }
 
 func (h handlers) registerPolicy() {
-	getPolicy := func(ctx context.Context, _ *struct{}) (*body[store.Policy], error) {
-		settings, err := h.readSettings(ctx)
-		p := settings.Policy
-		p.Countries, p.AllowPrefixes, p.DenyPrefixes = copyList(p.Countries), copyList(p.AllowPrefixes), copyList(p.DenyPrefixes)
-		return &body[store.Policy]{p}, err
-	}
-	register(h, adminaccess.SIPRead, "get-sip-policy", http.MethodGet, "/policy", "Get the dial-out policy", getPolicy)
-	register(h, adminaccess.SIPWrite, "put-sip-policy", http.MethodPut, "/policy", "Replace the dial-out policy", func(ctx context.Context, in *body[store.Policy]) (*body[store.Policy], error) {
-		if err := h.Store.PutPolicy(ctx, in.Body); err != nil {
-			return nil, err
-		}
-		return getPolicy(ctx, nil)
-	})
+	document[store.Policy]{
+		name: "policy", summary: "the dial-out policy", put: h.Store.PutPolicy,
+		read: func(s *store.Snapshot) store.Policy {
+			p := s.Policy
+			p.Countries, p.AllowPrefixes, p.DenyPrefixes = copyList(p.Countries), copyList(p.AllowPrefixes), copyList(p.DenyPrefixes)
+			return p
+		},
+	}.registerOperations(h)
 
 	register(h, adminaccess.SIPRead, "list-sip-blocks", http.MethodGet, "/blocks", "List the active blocks", func(ctx context.Context, _ *struct{}) (*body[BlockList], error) {
 		settings, err := h.readSettings(ctx)

@@ -171,7 +171,7 @@ func (s sipAdmin) forwardRequest(w http.ResponseWriter, r *http.Request, aboutCa
 		gateways = []http.RoundTripper{gateway}
 	}
 	for i, gateway := range gateways {
-		response, err := sendToGateway(r.Context(), gateway, r.Method, r.URL.RequestURI(), body)
+		response, err := sendToGateway(r.Context(), conditionalTransport{gateway, r.Header}, r.Method, r.URL.RequestURI(), body)
 		if err != nil {
 			return describeGatewayFailure(err)
 		}
@@ -184,9 +184,22 @@ func (s sipAdmin) forwardRequest(w http.ResponseWriter, r *http.Request, aboutCa
 	return nil
 }
 
+// conditionalTransport adds the preconditions of a client's request.
+type conditionalTransport struct {
+	next   http.RoundTripper
+	client http.Header
+}
+
+// RoundTrip implements http.RoundTripper.
+func (t conditionalTransport) RoundTrip(r *http.Request) (*http.Response, error) {
+	r = r.Clone(r.Context())
+	r.Header["If-Match"], r.Header["If-None-Match"] = t.client["If-Match"], t.client["If-None-Match"]
+	return t.next.RoundTrip(r)
+}
+
 func relayResponse(w http.ResponseWriter, response *http.Response) {
 	defer response.Body.Close()
-	for _, name := range []string{"Content-Type", "Content-Disposition"} {
+	for _, name := range []string{"Content-Type", "Content-Disposition", "ETag"} {
 		if value := response.Header.Get(name); value != "" {
 			w.Header().Set(name, value)
 		}

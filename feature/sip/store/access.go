@@ -33,8 +33,8 @@ func DefaultAccess() Access {
 }
 
 // Save replaces the store's rules. The admin API has checked their ranges.
-func (a Access) Save(ctx context.Context, s *Store) error {
+func (a Access) Save(ctx context.Context, s *Store, checks ...Check) error {
 	return s.changeSettings(ctx, func(tx *db.Tx, _ *Snapshot) error {
 		return s.writeSetting(tx, kindAccess, kindAccess, a, passwords{})
-	})
+	}, checks...)
 }

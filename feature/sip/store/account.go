@@ -37,6 +37,12 @@ type Account struct {
 	UserState string `json:"userState,omitempty" readOnly:"true" doc:"active, or why the account is suspended: disabled, deleted or unknown. Ignored in a request."`
 }
 
+// SelectEditable returns the account without its user's state, for its ETag.
+func (a Account) SelectEditable() any {
+	a.UserState = ""
+	return a
+}
+
 // IsEnabled reports whether the account is neither disabled nor suspended with its user.
 func (a Account) IsEnabled() bool { return !a.Disabled && (a.User == "" || a.UserState == UserActive) }
 
@@ -64,7 +70,7 @@ func (s *Snapshot) FindAccount(username string) (Account, bool) {
 
 // PutAccount creates or replaces a registrar account. An empty Password, RequireTLS or SRTP keeps the
 // stored one, and a new account requires TLS and SRTP. UserState is taken only with a new User.
-func (s *Store) PutAccount(ctx context.Context, account Account) error {
+func (s *Store) PutAccount(ctx context.Context, account Account, checks ...Check) error {
 	return s.changeSettings(ctx, func(tx *db.Tx, current *Snapshot) error {
 		a := account
 		stored, exists := current.FindAccount(a.Username)
@@ -80,7 +86,7 @@ func (s *Store) PutAccount(ctx context.Context, account Account) error {
 			return err
 		}
 		return a.write(s, tx)
-	})
+	}, checks...)
 }
 
 // UserStates holds the states of users, by ID.

@@ -65,7 +65,7 @@ func (s *Snapshot) EmergencyTrunks() []Trunk {
 }
 
 // Save replaces the store's rules. The admin API has checked the range of RingSeconds.
-func (c Calling) Save(ctx context.Context, s *Store) error {
+func (c Calling) Save(ctx context.Context, s *Store, checks ...Check) error {
 	return s.changeSettings(ctx, func(tx *db.Tx, current *Snapshot) error {
 		c.EmergencyCallback = current.Normalize("", c.EmergencyCallback)
 		if err := c.validate(current); err != nil {
@@ -77,7 +77,7 @@ func (c Calling) Save(ctx context.Context, s *Store) error {
 			return err
 		}
 		return s.writeSetting(tx, kindCalling, kindCalling, c, passwords{})
-	})
+	}, checks...)
 }
 
 func (c Calling) validate(current *Snapshot) error {

@@ -23,8 +23,11 @@ var (
 	deleteSetting = Domain.Query(`DELETE FROM sip_settings WHERE kind = ? AND name = ?`)
 )
 
+// Check can refuse a change. It gets the settings before the change, in the same transaction.
+type Check func(*Snapshot) error
+
 // PutTrunk creates or replaces a trunk. An empty password keeps the stored one.
-func (s *Store) PutTrunk(ctx context.Context, trunk Trunk) error {
+func (s *Store) PutTrunk(ctx context.Context, trunk Trunk, checks ...Check) error {
 	return s.changeSettings(ctx, func(tx *db.Tx, current *Snapshot) error {
 		t := trunk
 		if i := slices.IndexFunc(current.Trunks, func(o Trunk) bool { return o.Name == t.Name }); i >= 0 {
@@ -45,7 +48,7 @@ func (s *Store) PutTrunk(ctx context.Context, trunk Trunk) error {
 		secret := passwords{Password: t.Password, Inbound: t.InboundPassword, Headers: t.Headers}
 		t.Password, t.InboundPassword, t.Headers = "", "", nil
 		return s.writeSetting(tx, kindTrunk, t.Name, t, secret)
-	})
+	}, checks...)
 }
 
 // DeleteTrunk deletes a trunk that no route names.
@@ -64,7 +67,7 @@ func (s *Store) DeleteTrunk(ctx context.Context, name string) error {
 }
 
 // PutRoute creates or replaces a route.
-func (s *Store) PutRoute(ctx context.Context, route Route) error {
+func (s *Store) PutRoute(ctx context.Context, route Route, checks ...Check) error {
 	return s.changeSettings(ctx, func(tx *db.Tx, current *Snapshot) error {
 		r := route
 		if len(current.Routes) >= maxEntries && !slices.ContainsFunc(current.Routes, func(o Route) bool { return o.Name == r.Name }) {
@@ -74,7 +77,7 @@ func (s *Store) PutRoute(ctx context.Context, route Route) error {
 			return err
 		}
 		return s.writeSetting(tx, kindRoute, r.Name, r, passwords{})
-	})
+	}, checks...)
 }
 
 // DeleteRoute deletes a route.
@@ -88,7 +91,7 @@ func (s *Store) DeleteAccount(ctx context.Context, username string) error {
 }
 
 // PutPolicy replaces the dial-out policy.
-func (s *Store) PutPolicy(ctx context.Context, p Policy) error {
+func (s *Store) PutPolicy(ctx context.Context, p Policy, checks ...Check) error {
 	if err := preparePolicy(&p); err != nil {
 		return err
 	}
@@ -99,7 +102,7 @@ func (s *Store) PutPolicy(ctx context.Context, p Policy) error {
 			return err
 		}
 		return s.writeSetting(tx, kindPolicy, kindPolicy, p, passwords{})
-	})
+	}, checks...)
 }
 
 // PutBlock creates or replaces the block with the same kind and value.
@@ -144,11 +147,16 @@ func (s *Store) deleteExpiredBlocks(ctx context.Context, now time.Time) error {
 }
 
 // changeSettings runs change on the latest settings and publishes the result.
-func (s *Store) changeSettings(ctx context.Context, change func(*db.Tx, *Snapshot) error) error {
+func (s *Store) changeSettings(ctx context.Context, change func(*db.Tx, *Snapshot) error, checks ...Check) error {
 	err := s.db.Update(ctx, func(tx *db.Tx) error {
 		current, err := s.loadSnapshot(tx)
 		if err != nil {
 			return err
+		}
+		for _, check := range checks {
+			if err := check(current); err != nil {
+				return err
+			}
 		}
 		if err := change(tx, current); err != nil {
 			return err

@@ -19,6 +19,12 @@ type Extension struct {
 	UserState   string `json:"userState,omitempty" readOnly:"true" doc:"active, or why the extension is suspended: disabled, deleted or unknown. Ignored in a request."`
 }
 
+// SelectEditable returns the extension without its user's state, for its ETag.
+func (e Extension) SelectEditable() any {
+	e.UserState = ""
+	return e
+}
+
 // IsEnabled reports whether the user is active.
 func (e Extension) IsEnabled() bool { return e.UserState == UserActive }
 
@@ -48,7 +54,7 @@ func (s *Snapshot) findExtension(match func(Extension) bool) (Extension, bool) {
 }
 
 // Save creates or replaces an extension. UserState is taken only with a new User.
-func (e Extension) Save(ctx context.Context, s *Store) error {
+func (e Extension) Save(ctx context.Context, s *Store, checks ...Check) error {
 	return s.changeSettings(ctx, func(tx *db.Tx, current *Snapshot) error {
 		stored, exists := current.findExtension(func(o Extension) bool { return o.Extension == e.Extension })
 		if !exists && len(current.Extensions) >= maxEntries {
@@ -62,7 +68,7 @@ func (e Extension) Save(ctx context.Context, s *Store) error {
 			return err
 		}
 		return s.writeSetting(tx, kindExtension, e.Extension, e, passwords{})
-	})
+	}, checks...)
 }
 
 // Delete deletes the extension with the same digits.

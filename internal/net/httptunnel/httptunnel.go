@@ -27,7 +27,7 @@ const (
 )
 
 // headers are those of requests that are looked at.
-var headers = map[string]bool{"authorization": true, "dpop": true, "idempotency-key": true}
+var headers = map[string]bool{"authorization": true, "dpop": true, "idempotency-key": true, "if-match": true}
 
 // ErrMalformed is a text that is none.
 var ErrMalformed = errors.New("httptunnel: malformed")

@@ -164,7 +164,7 @@ func (c *Client) Connect() (*apiclient.Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	return apiclient.Identity(cmp.Or(c.Socket, filepath.Join(datadir.Identity(dir), datadir.IdentityAdminSocket))), nil
+	return c.ShareVersions(apiclient.Identity(cmp.Or(c.Socket, filepath.Join(datadir.Identity(dir), datadir.IdentityAdminSocket)))), nil
 }
 
 // Run lists organisations.

@@ -122,9 +122,12 @@ func (v messagingSettingsSet) Run(c *client) error {
 	if err != nil {
 		return err
 	}
-	section, ok := sections[v.Section]
-	if !ok {
+	if _, ok := sections[v.Section]; !ok {
 		return fmt.Errorf("ctl: unknown section %q; the sections are %s", v.Section, strings.Join(slices.Sorted(maps.Keys(sections)), ", "))
+	}
+	section, err := fetchMessaging[settingsSection](c, "/settings/"+v.Section) // with its version
+	if err != nil {
+		return err
 	}
 	for _, assignment := range v.Settings {
 		if err := section.assign(assignment); err != nil {

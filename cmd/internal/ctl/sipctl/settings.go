@@ -140,6 +140,10 @@ func changeSettings[L, T any](c *client, assignments []string, pick func(L) T, s
 	if err != nil {
 		return err
 	}
+	path := "/admin/v1" + c.buildPath(nil, segments...)
+	if len(segments) > 1 {
+		_, _ = client.Do(http.MethodGet, path, nil) // for the entry's version, which a new one lacks
+	}
 	var current L
 	if err := client.Get("/admin/v1"+c.buildPath(nil, segments[0]), &current); err != nil {
 		return err
@@ -149,7 +153,6 @@ func changeSettings[L, T any](c *client, assignments []string, pick func(L) T, s
 		return fmt.Errorf("ctl: %w", err)
 	}
 	var stored T
-	path := "/admin/v1" + c.buildPath(nil, segments...)
 	return c.Request(client, http.MethodPut, path, value, &stored, func(w io.Writer) { printSettings(w, stored) })
 }
 
