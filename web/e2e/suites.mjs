@@ -67,6 +67,7 @@ export const suites = {
     'console-messaging.test.mjs',
     'console-nodes.test.mjs',
     'console-settings.test.mjs',
+    'console-conflicts.test.ts',
     'console-signin.test.mjs',
     'console-telephony.test.mjs',
     'console-updates.test.mjs',

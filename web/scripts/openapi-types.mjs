@@ -45,6 +45,9 @@ function operationType(operation, scope) {
     const parameters = (operation.parameters ?? []).filter((parameter) => parameter.in === location)
     if (parameters.length > 0) request.push(`${location}${parameters.some((p) => p.required) ? '' : '?'}: ${objectType(parameters, scope)}`)
   }
+  const hasHeader = (name) => operation.parameters?.some((parameter) => parameter.in === 'header' && parameter.name === name)
+  if (hasHeader('If-Match')) request.push('version?: string')
+  if (hasHeader('If-None-Match')) request.push('create?: boolean')
   const { requestBody, responses = {} } = operation
   if (requestBody) request.push(`body${requestBody.required ? '' : '?'}: ${contentType(requestBody.content, scope)}`)
   const success = Object.entries(responses).find(([status]) => status.startsWith('2'))?.[1]

@@ -14,7 +14,7 @@ import type { ConfirmationHost } from './confirmationservice';
 import { newDevice, proof } from './device';
 import type { Device } from './device';
 import { Enrollment } from './enrollment';
-import { Identity, UnmanagedFailure, isBot } from './identity';
+import { Identity, UnmanagedFailure, isBot, explainProblem } from './identity';
 import type { DirectoryEntry, Feature, Grant, Organisation, Request, SignedIn } from './identity';
 import { warningLeadMs } from './idle';
 import { fetchIssuer, fingerprintOf } from './issuer';
@@ -205,6 +205,17 @@ export class Agent {
   /** Calls the identity API as the signed-in user, through the secure channel. */
   async callIdentity(method: string, path: string, body?: object): Promise<unknown> {
     return this.authorized<unknown>(method, path, body);
+  }
+
+  /** Like `callIdentity`, with If-Match, the response's ETag, and the whole explanation of a refusal. An empty version is none. */
+  async callIdentityVersioned(method: string, path: string, body?: object, ifMatch?: string): Promise<{ document: unknown; version: string }> {
+    let version = '';
+    let document: unknown;
+    await this.authorized(method, path, body, { version: ifMatch, onResponse: (headers, received) => { [version = '', document] = [headers['etag'], received]; } }).catch((error: unknown) => {
+      if (error instanceof Failure) error.message = [error.message, ...explainProblem(document)].join('\n');
+      throw error;
+    });
+    return { document, version };
   }
 
   async rename(name: string): Promise<void> {
@@ -421,8 +432,8 @@ export class Agent {
   }
 
   // As the user. A token that is refused before its time is tried to be replaced once: that says whether it is the sign-in that ended.
-  private async authorized<T = void>(method: string, path: string, body?: object): Promise<T> {
-    const ask = ({ grant, device }: Kept) => this.request<T>(method, path, { device, token: grant.cloudToken, ...(body ? { body } : {}) });
+  private async authorized<T = void>(method: string, path: string, body?: object, more?: Request): Promise<T> {
+    const ask = ({ grant, device }: Kept) => this.request<T>(method, path, { ...more, device, token: grant.cloudToken, ...(body ? { body } : {}) });
     const kept = await this.fresh();
     try {
       return await ask(kept);

@@ -37,6 +37,9 @@ export interface Request {
   body?: object;
   device?: Device;
   token?: string;
+  /** The ETag for If-Match. A service that has sent none refuses that header field. */
+  version?: string;
+  onResponse?: (headers: Record<string, string>, body: unknown) => void;
   once?: boolean; // not to be sent again when the answer is lost
 }
 
@@ -98,9 +101,10 @@ export class Identity {
     this.asking.disableKeepAlive();
   }
 
-  private async send(method: string, path: string, { body, device, token, once = false }: Request) {
+  private async send(method: string, path: string, { body, device, token, version, onResponse, once = false }: Request) {
     const same: Record<string, string> = {};
     if (token) same['authorization'] = `DPoP ${token}`;
+    if (version) same['if-match'] = version;
     if (token && method === 'POST') same['idempotency-key'] = random();
     const answer = await this.asking.ask(async () => {
       const dpop = device && await proof(device, {
@@ -108,10 +112,16 @@ export class Identity {
       });
       return { id: random(), method, path, headers: { ...same, ...(dpop ? { dpop } : {}) }, ...(body ? { body } : {}) };
     }, !once);
-    return {
-      status: Number(answer['status']), headers: (answer['headers'] ?? {}) as Record<string, string>, body: answer['body'],
-    };
+    const headers = (answer['headers'] ?? {}) as Record<string, string>;
+    onResponse?.(headers, answer['body']);
+    return { status: Number(answer['status']), headers, body: answer['body'] };
   }
+}
+
+/** Returns the lines of a problem that a Failure omits: the invalid members, and the hint. */
+export function explainProblem(body: unknown): string[] {
+  const { errors, hint } = (body ?? {}) as Problem;
+  return [...(errors ?? []).map(({ location = '', message = '' }) => `${location.replace(/^body\./, '')}: ${message}`), ...(hint ? [hint] : [])];
 }
 
 function refusal({ headers, body }: { status: number; headers: Record<string, string>; body: unknown }): Failure {

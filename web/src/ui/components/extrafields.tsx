@@ -39,7 +39,7 @@ export function FileField({ value: _value, onChange, ...props }: InputProps<File
 export function CheckboxGroup<T extends string>({ label, help, name, value, onChange, disabled, options }: FieldProps<readonly T[]> & { name: string; options: Options<NoInfer<T>> }): VNode {
   const toggle = (option: T, checked: boolean): void => onChange(checked ? [...value, option] : value.filter((other) => other !== option));
   return (
-    <fieldset class="field" disabled={disabled}>
+    <fieldset class="field" name={name} disabled={disabled}>
       <legend>{label}</legend>
       {options.map(([option, text]) => <Checkbox key={option} name={`${name}.${option}`} label={text} value={value.includes(option)} onChange={(checked) => toggle(option, checked)} />)}
       {help && <p class="help">{help}</p>}

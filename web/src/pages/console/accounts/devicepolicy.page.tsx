@@ -4,11 +4,11 @@ import { language } from '../../../ui/language';
 import { consoleText } from '../../../ui/text/console';
 import type { Identity } from '../api/schema';
 import {
-  Button, Card, CopyValue, DataTable, Dialog, Form, FormDialog, Loaded, Notice, PageHeader, SelectField, TextField, api, common, confirmAction,
-  definePage, formatDate, openDialog, useForm, useQuery,
+  Button, Card, CopyValue, DataTable, Dialog, DocumentForm, FormDialog, Loaded, Notice, PageHeader, SelectField, TextField, api, common, confirmAction,
+  confirmSave, definePage, formatDate, openDialog, useDocumentForm, useForm, useQuery,
 } from '../ui';
 import { readClientOrigin } from './names';
-import { administrators, announceSaved } from './parts';
+import { administrators } from './parts';
 
 const t = consoleText('accounts/devicepolicy');
 
@@ -23,22 +23,28 @@ function describeTimeout(seconds: number): string {
   return seconds === 0 ? t('lock.off') : t('lock.after', { time });
 }
 
-function PolicyForm({ lockSeconds, unmanaged }: Identity['DevicePolicy']): VNode {
-  const form = useForm({ lockSeconds: String(lockSeconds), unmanaged });
-  const body = { ...form.values, lockSeconds: Number(form.values.lockSeconds) };
-  const savePolicy = (signOut: boolean): Promise<void> => announceSaved(api.put('/v1/device-policy', { query: { signOut }, body })).catch(explainLockout);
-  const submit = (): Promise<void> => savePolicy(false).catch(async (error: unknown) => {
-    if (failureOf(error).code !== 'would_sign_out') throw error;
-    const { unmanaged: count } = await api.get('/v1/enrollment-tokens');
-    confirmAction({ title: t('blockTitle'), message: t('blockMessage', { count }), label: t('unmanaged.block'), run: () => savePolicy(true) });
+function PolicyForm({ policy }: { policy: Identity['DevicePolicy'] }): VNode {
+  const form = useDocumentForm({
+    name: 'device-policy', document: policy, read: () => api.read('/v1/device-policy'),
+    toValues: ({ lockSeconds, unmanaged }) => ({ lockSeconds: String(lockSeconds), unmanaged }),
+    fields: { lockSeconds: { format: (seconds) => describeTimeout(Number(seconds)) } },
+    save({ values, version }) {
+      const body = { ...values, lockSeconds: Number(values.lockSeconds) };
+      const savePolicy = (signOut: boolean): Promise<unknown> => api.put('/v1/device-policy', { query: { signOut }, body, version }).catch(explainLockout);
+      return savePolicy(false).catch(async (error: unknown) => {
+        if (failureOf(error).code !== 'would_sign_out') throw error;
+        const { unmanaged: count } = await api.get('/v1/enrollment-tokens');
+        return confirmSave({ title: t('blockTitle'), message: t('blockMessage', { count }), label: t('unmanaged.block'), run: () => savePolicy(true) });
+      });
+    },
   });
-  const timeouts = [...new Set([...lockTimeouts, lockSeconds])].sort((a, b) => a - b);
+  const timeouts = [...new Set([...lockTimeouts, policy.lockSeconds, Number(form.values.lockSeconds)])].sort((a, b) => a - b);
   return (
-    <Form write onSubmit={submit}>
+    <DocumentForm form={form}>
       <SelectField label={t('lock')} help={t('lockHelp')} options={timeouts.map((seconds) => [String(seconds), describeTimeout(seconds)])} {...form.bind('lockSeconds')} />
       <SelectField label={t('unmanaged')} help={t('unmanagedHelp')}
         options={(['allow', 'restrict', 'block'] as const).map((access) => [access, t(`unmanaged.${access}`)])} {...form.bind('unmanaged')} />
-    </Form>
+    </DocumentForm>
   );
 }
 
@@ -99,7 +105,7 @@ function DevicePolicy(): VNode {
   return (
     <>
       <PageHeader title={t('title')} description={t('description')} />
-      <Card title={t('rules')}><Loaded query={policy}>{(current) => <PolicyForm {...current} />}</Loaded></Card>
+      <Card title={t('rules')}><Loaded query={policy}>{(current) => <PolicyForm policy={current} />}</Loaded></Card>
       <Card title={t('tokens')} description={t('tokensHelp')}><Loaded query={tokens}>{(list) => <TokenList {...list} />}</Loaded></Card>
     </>
   );

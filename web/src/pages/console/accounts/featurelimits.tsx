@@ -2,23 +2,29 @@
 
 import type { VNode } from 'preact';
 import { consoleText } from '../../../ui/text/console';
-import { Badge, Button, Card, Checkbox, DataTable, Dialog, FormDialog, Loaded, NumberField, PagedTable, api, common, openDialog, useForm, useQuery } from '../ui';
+import type { Identity } from '../api/schema';
+import {
+  Badge, Button, Card, Checkbox, DataTable, Dialog, DocumentDialog, Loaded, NumberField, PagedTable, api, common, openDialog, useDocumentForm, useQuery,
+} from '../ui';
 import { featureOrder } from './features';
 import { NameCell } from './parts';
 
 const features = consoleText('accounts/features');
 const t = consoleText('accounts/featurelimits');
 
-function LimitDialog({ feature, users }: { feature: string; users: number | undefined }): VNode {
-  const form = useForm({ limited: true, users: users ?? 10 });
-  const submit = (): Promise<unknown> => (form.values.limited
-    ? api.put('/v1/feature-limits/{feature}', { path: { feature }, body: { users: form.values.users } })
-    : api.delete('/v1/feature-limits/{feature}', { path: { feature } }));
+function LimitDialog({ feature, limits }: { feature: string; limits: Identity['FeatureLimits']['limits'] }): VNode {
+  const form = useDocumentForm({
+    name: 'feature-limit', document: { limits }, read: () => api.read('/v1/feature-limits'), initialChanges: { limited: true },
+    toValues: (stored) => ({ limited: feature in stored.limits, users: stored.limits[feature]?.users ?? 10 }),
+    save: ({ values: { limited, users }, version }) => (limited
+      ? api.put('/v1/feature-limits/{feature}', { path: { feature }, body: { users }, version })
+      : api.delete('/v1/feature-limits/{feature}', { path: { feature }, version })),
+  });
   return (
-    <FormDialog title={features.value('feature', feature)} onSubmit={submit}>
+    <DocumentDialog form={form} title={features.value('feature', feature)}>
       <Checkbox label={t('limited')} {...form.bind('limited')} />
       {form.values.limited && <NumberField label={t('limit')} help={t('limitHelp')} required {...form.bind('users')} />}
-    </FormDialog>
+    </DocumentDialog>
   );
 }
 
@@ -55,7 +61,7 @@ export function FeatureLimits(): VNode {
           actions={({ feature, usage }) => (
             <>
               {usage && <Button small action="users" onClick={() => openDialog(<UsersDialog feature={feature} />)}>{t('users')}</Button>}
-              <Button small write action="limit" onClick={() => openDialog(<LimitDialog feature={feature} users={usage?.users} />)}>{t('setLimit')}</Button>
+              <Button small write action="limit" onClick={() => openDialog(<LimitDialog feature={feature} limits={limits} />)}>{t('setLimit')}</Button>
             </>
           )} />
       )}</Loaded>

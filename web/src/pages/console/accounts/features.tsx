@@ -4,9 +4,9 @@ import type { VNode } from 'preact';
 import { consoleText } from '../../../ui/text/console';
 import type { Identity } from '../api/schema';
 import { WriteAccess } from '../../../ui/components/access';
-import { Card, Form, Loaded, SelectField, api, useForm, useQuery } from '../ui';
+import { Card, DocumentForm, Loaded, SelectField, api, useDocumentForm, useQuery } from '../ui';
+import type { Versioned } from '../ui';
 import { isAdministrator } from './names';
-import { announceSaved } from './parts';
 
 const limits = consoleText('accounts/featurelimits');
 const t = consoleText('accounts/features');
@@ -18,28 +18,36 @@ interface Target { readonly scope: 'organization' | 'group' | 'user'; readonly i
 export const featureOrder = ['meetings', 'recording', 'captions', 'broadcasts', 'telephone', 'messaging', 'files', 'bots'];
 const organizationOnly = ['whiteboard'];
 
-function loadFeatures({ scope, id = '' }: Target): Promise<Features> {
-  if (scope === 'user') return api.get('/v1/users/{user}/features', { path: { user: id } });
-  return scope === 'group' ? api.get('/v1/groups/{group}/features', { path: { group: id } }) : api.get('/v1/features');
+function readFeatures({ scope, id = '' }: Target): Promise<Versioned<Features>> {
+  if (scope === 'user') return api.read('/v1/users/{user}/features', { path: { user: id } });
+  return scope === 'group' ? api.read('/v1/groups/{group}/features', { path: { group: id } }) : api.read('/v1/features');
 }
 
-function saveFeatures({ scope, id = '' }: Target, body: Identity['FeatureChange']): Promise<Features> {
-  if (scope === 'user') return api.put('/v1/users/{user}/features', { path: { user: id }, body });
-  return scope === 'group' ? api.put('/v1/groups/{group}/features', { path: { group: id }, body }) : api.put('/v1/features', { body });
+function saveFeatures({ scope, id = '' }: Target, body: Identity['FeatureChange'], version: string): Promise<Features> {
+  if (scope === 'user') return api.put('/v1/users/{user}/features', { path: { user: id }, body, version });
+  if (scope === 'group') return api.put('/v1/groups/{group}/features', { path: { group: id }, body, version });
+  return api.put('/v1/features', { body, version });
 }
 
-function FeatureForm({ target, features: { switches, effective } }: { target: Target; features: Features }): VNode {
+function FeatureForm({ target, features }: { target: Target; features: Features }): VNode {
+  const { switches, effective } = features;
   const isRoot = target.scope === 'organization';
   const names = [...new Set([...featureOrder, ...Object.keys(effective)])].filter((name) => name in effective && (isRoot || !organizationOnly.includes(name)));
-  const toSetting = (name: string): Setting => (switches[name] === undefined && !isRoot ? 'inherit' : switches[name] ?? effective[name] ? 'on' : 'off');
-  const form = useForm<Record<string, Setting>>(Object.fromEntries(names.map((name) => [name, toSetting(name)])));
-  const submit = (): Promise<void> => announceSaved(saveFeatures(target, {
-    switches: Object.fromEntries(Object.entries(form.values).filter(([, setting]) => setting !== 'inherit').map(([name, setting]) => [name, setting === 'on'])),
-  }));
+  const toSetting = (stored: Features, name: string): Setting =>
+    (stored.switches[name] === undefined && !isRoot ? 'inherit' : stored.switches[name] ?? stored.effective[name] ? 'on' : 'off');
+  const form = useDocumentForm({
+    name: 'features', document: features, read: () => readFeatures(target),
+    toValues: (stored): Record<string, Setting> => Object.fromEntries(names.map((name) => [name, toSetting(stored, name)])),
+    save({ document, changes, version }) {
+      const kept = Object.entries(document.switches).filter(([name]) => !(name in changes));
+      const changed = Object.entries(changes).filter(([, setting]) => setting !== 'inherit').map(([name, setting]) => [name, setting === 'on'] as const);
+      return saveFeatures(target, { switches: Object.fromEntries([...kept, ...changed]) }, version);
+    },
+  });
   // What would be inherited is known only while no switch is stored here.
   const describeInherited = (name: string): string => t(switches[name] !== undefined ? 'inherit' : effective[name] ? 'inheritOn' : 'inheritOff');
   return (
-    <Form write onSubmit={submit}>
+    <DocumentForm form={form}>
       <div class="switches">
         {names.map((name) => (
           <SelectField key={name} label={t.value('feature', name)} help={t.has(`help.${name}`) ? t.value('help', name) : undefined} {...form.bind(name)}
@@ -47,16 +55,16 @@ function FeatureForm({ target, features: { switches, effective } }: { target: Ta
             options={[...(isRoot ? [] : [['inherit', describeInherited(name)] as const]), ['on', t('on')], ['off', t('off')]]} />
         ))}
       </div>
-    </Form>
+    </DocumentForm>
   );
 }
 
 export function FeatureCard(target: Target): VNode {
-  const query = useQuery(() => loadFeatures(target), [target.scope, target.id]);
+  const query = useQuery(() => readFeatures(target), [target.scope, target.id]);
   return (
     <WriteAccess.Provider value={isAdministrator()}>
       <Card title={t('title')} description={t(`description.${target.scope}`)}>
-        <Loaded query={query}>{(features) => <FeatureForm target={target} features={features} />}</Loaded>
+        <Loaded query={query}>{({ document }) => <FeatureForm target={target} features={document} />}</Loaded>
       </Card>
     </WriteAccess.Provider>
   );

@@ -2,24 +2,34 @@ import type { ComponentChildren, VNode } from 'preact';
 import { consoleText } from '../../../ui/text/console';
 import type { Identity } from '../api/schema';
 import {
-  Card, Checkbox, Form, Loaded, Notice, NumberField, PageHeader, SelectField, TextArea, TextField, api, common, definePage, splitList, useForm, useQuery,
+  Card, Checkbox, DocumentForm, Loaded, Notice, NumberField, PageHeader, SelectField, TextArea, TextField, api, common, definePage, splitList, useDocumentForm,
+  useQuery,
 } from '../ui';
-import type { FormState, PageProps } from '../ui';
+import type { FormState, PageProps, Versioned } from '../ui';
 import { FeatureLimits } from './featurelimits';
 import { FeatureCard } from './features';
 import { readDomain } from './names';
-import { ViewTabs, administrators, announceSaved } from './parts';
+import { ViewTabs, administrators } from './parts';
 
 const features = consoleText('accounts/features');
 const t = consoleText('accounts/policies');
 
-type Policy = Required<Identity['Policy']>;
+type Policy = Identity['Policy'];
+type Values = ReturnType<typeof toValues>;
 
 const secondsPerHour = 3600;
 
-async function loadPolicy(): Promise<Policy> {
-  const policy = await api.get('/v1/policies/{domain}', { path: { domain: await readDomain() } });
-  return { inactiveDays: 0, fixedNames: false, minimumEncryption: 'off', supportAccess: 'off', region: '', ...policy };
+const readPolicy = async (): Promise<Versioned<Policy>> => api.read('/v1/policies/{domain}', { path: { domain: await readDomain() } });
+
+function toValues({ idleSeconds, sessionSeconds, inactiveDays = 0, fixedNames = false, minimumEncryption = 'off', supportAccess = 'off', region = '', ...rest }: Policy) {
+  const times = { idleMinutes: Math.ceil(idleSeconds / 60), sessionHours: Math.ceil(sessionSeconds / secondsPerHour) };
+  return { ...rest, ...times, inactiveDays, fixedNames, minimumEncryption, supportAccess, region };
+}
+
+function applyChanges(policy: Policy, { idleMinutes, sessionHours, ...changes }: Partial<Values>): Policy {
+  return {
+    ...policy, ...changes, ...(idleMinutes !== undefined && { idleSeconds: 60 * idleMinutes }), ...(sessionHours !== undefined && { sessionSeconds: secondsPerHour * sessionHours }),
+  };
 }
 
 /** A pin to a region without a node, such as a misspelled one, would stop the organization's meetings and keys. */
@@ -30,28 +40,41 @@ async function checkRegion(region: string): Promise<void> {
   if (!nodes.some((node) => node.region === region && node.state === 'alive' && !node.witnessOnly)) throw new Error(t('regionEmpty', { region }));
 }
 
-/** Saves only the members that were changed here, because several cards edit one policy. */
-function PolicyCard({ title, description, policy, children }: { title: string; description?: string; policy: Policy; children: (form: FormState<Policy>) => ComponentChildren }): VNode {
-  const changes = useForm<Partial<Policy>>({});
-  const values = { ...policy, ...changes.values };
-  const form: FormState<Policy> = { values, set: changes.set, bind: (name) => ({ name, value: values[name], onChange: (value) => changes.set({ [name]: value }) }) };
-  const submit = async (): Promise<void> => {
-    if (changes.values.region) await checkRegion(changes.values.region);
-    return announceSaved(api.put('/v1/policies/{domain}', { path: { domain: await readDomain() }, body: { ...await loadPolicy(), ...changes.values } }));
-  };
-  return <Card title={title} description={description}><Form write onSubmit={submit}>{children(form)}</Form></Card>;
+interface CardProps<Name extends keyof Values> {
+  readonly title: string;
+  readonly description?: string;
+  readonly policy: Policy;
+  /** The values that this card edits. Other cards have the rest of the policy. */
+  readonly names: readonly Name[];
+  readonly children: (form: FormState<Pick<Values, Name>>) => ComponentChildren;
 }
 
-function OrganizationForm({ organization: { domain, name, mailDomains } }: { organization: Identity['Organisation'] }): VNode {
-  const form = useForm({ name, mailDomains: mailDomains.join('\n') });
-  const submit = (): Promise<void> =>
-    announceSaved(api.put('/v1/organisations/{domain}', { path: { domain }, body: { name: form.values.name, mailDomains: splitList(form.values.mailDomains) } }));
+function PolicyCard<Name extends keyof Values>({ title, description, policy, names, children }: CardProps<Name>): VNode {
+  const form = useDocumentForm({
+    name: 'policy', document: policy, read: readPolicy,
+    toValues: (stored) => Object.fromEntries(names.map((name) => [name, toValues(stored)[name]])) as Pick<Values, Name>,
+    async save({ document, changes, version }) {
+      const body = applyChanges(document, changes);
+      if (body.region && body.region !== document.region) await checkRegion(body.region);
+      await api.put('/v1/policies/{domain}', { path: { domain: await readDomain() }, body, version });
+    },
+  });
+  return <Card title={title} description={description}><DocumentForm form={form}>{children(form)}</DocumentForm></Card>;
+}
+
+function OrganizationForm({ organization }: { organization: Identity['Organisation'] }): VNode {
+  const { domain } = organization;
+  const form = useDocumentForm({
+    name: 'organization', document: organization, read: () => api.read('/v1/organisations/{domain}', { path: { domain } }),
+    toValues: ({ name, mailDomains }) => ({ name, mailDomains: mailDomains.join('\n') }),
+    save: ({ values, version }) => api.put('/v1/organisations/{domain}', { path: { domain }, body: { name: values.name, mailDomains: splitList(values.mailDomains) }, version }),
+  });
   return (
     <Card title={t('organization')} description={domain}>
-      <Form write onSubmit={submit}>
+      <DocumentForm form={form}>
         <TextField label={common('name')} required maxLength={64} {...form.bind('name')} />
         <TextArea label={t('mailDomains')} help={t('mailDomainsHelp')} rows={3} required {...form.bind('mailDomains')} />
-      </Form>
+      </DocumentForm>
     </Card>
   );
 }
@@ -62,14 +85,14 @@ function General({ policy }: { policy: Policy }): VNode {
     <div class="columns">
       <div class="stack">
         <Loaded query={query}>{(organization) => <OrganizationForm organization={organization} />}</Loaded>
-        <PolicyCard title={t('residency')} description={t('residencyDescription')} policy={policy}>{(form) => (
+        <PolicyCard title={t('residency')} description={t('residencyDescription')} policy={policy} names={['region']}>{(form) => (
           <>
             <TextField label={t('region')} help={t('regionHelp')} maxLength={32} pattern="[A-Za-z0-9][A-Za-z0-9._\-]*" {...form.bind('region')} />
             {form.values.region !== '' && <Notice tone="warning">{t('regionWarning')}</Notice>}
           </>
         )}</PolicyCard>
       </div>
-      <PolicyCard title={t('access')} policy={policy}>{(form) => (
+      <PolicyCard title={t('access')} policy={policy} names={['signUp', 'meetings', 'minimumEncryption', 'guests', 'fixedNames']}>{(form) => (
         <>
           <SelectField label={t('signUp')} options={[['invitation', t('signUp.invitation')], ['open', t('signUp.open')]]} {...form.bind('signUp')} />
           {form.values.signUp === 'open' && <Notice tone="warning">{t('openWarning')}</Notice>}
@@ -85,11 +108,10 @@ function General({ policy }: { policy: Policy }): VNode {
 
 function Sessions({ policy }: { policy: Policy }): VNode {
   return (
-    <PolicyCard title={t('sessions')} description={t('sessionsDescription')} policy={policy}>{({ values, set, bind }) => (
+    <PolicyCard title={t('sessions')} description={t('sessionsDescription')} policy={policy} names={['idleMinutes', 'sessionHours', 'inactiveDays']}>{({ bind }) => (
       <>
-        <NumberField name="idleMinutes" label={t('idle')} help={t('idleHelp')} value={Math.ceil(values.idleSeconds / 60)} onChange={(minutes) => set({ idleSeconds: 60 * minutes })} />
-        <NumberField name="sessionHours" label={t('lifetime')} help={t('lifetimeHelp')} min={1} required value={Math.ceil(values.sessionSeconds / secondsPerHour)}
-          onChange={(hours) => set({ sessionSeconds: secondsPerHour * hours })} />
+        <NumberField label={t('idle')} help={t('idleHelp')} {...bind('idleMinutes')} />
+        <NumberField label={t('lifetime')} help={t('lifetimeHelp')} min={1} required {...bind('sessionHours')} />
         <NumberField label={t('inactive')} help={t('inactiveHelp')} {...bind('inactiveDays')} />
       </>
     )}</PolicyCard>
@@ -98,20 +120,20 @@ function Sessions({ policy }: { policy: Policy }): VNode {
 
 function Support({ policy }: { policy: Policy }): VNode {
   return (
-    <PolicyCard title={t('support')} description={t('supportDescription')} policy={policy}>{(form) => (
+    <PolicyCard title={t('support')} description={t('supportDescription')} policy={policy} names={['supportAccess']}>{(form) => (
       <SelectField label={t('supportAccess')} options={(['off', 'account', 'devices'] as const).map((level) => [level, t(`support.${level}`)])} {...form.bind('supportAccess')} />
     )}</PolicyCard>
   );
 }
 
 function Policies({ parameters: [view = ''] }: PageProps): VNode {
-  const query = useQuery(loadPolicy);
+  const query = useQuery(readPolicy);
   return (
     <>
       <PageHeader title={t('title')} description={t('description')} />
       <ViewTabs page="policies" label={t('title')} view={view} views={[['', t('general')], ['features', features('title')], ['devices', t('sessions')], ['support', t('support')]]} />
       {view === 'features' ? <><FeatureCard scope="organization" /><FeatureLimits /></> : (
-        <Loaded query={query}>{(policy) => (view === 'devices' ? <Sessions policy={policy} /> : view === 'support' ? <Support policy={policy} /> : <General policy={policy} />)}</Loaded>
+        <Loaded query={query}>{({ document: policy }) => (view === 'devices' ? <Sessions policy={policy} /> : view === 'support' ? <Support policy={policy} /> : <General policy={policy} />)}</Loaded>
       )}
     </>
   );

@@ -19,7 +19,7 @@ export function canGrant(role: string): boolean {
 
 export function RolesField({ value, onChange, disabled }: Binding<readonly string[]> & { disabled?: boolean }): VNode {
   return (
-    <fieldset class="field">
+    <fieldset class="field" name="roles">
       <legend>{shared('roles')}</legend>
       {roles.filter((role) => canGrant(role) || value.includes(role)).map((role) => (
         <Checkbox key={role} name={`roles.${role}`} label={shared(`role.${role}`)} help={t(`roleHelp.${role}`)} disabled={disabled || !canGrant(role)} value={value.includes(role)}

@@ -6,14 +6,14 @@ import type { Identity } from '../api/schema';
 import { HoldNotice } from '../messaging/holdnotice';
 import { account } from '../session';
 import {
-  Button, Card, DataTable, Details, FormDialog, Loaded, PageHeader, PagedTable, TextField, api, common, confirmAction, formatDateTime, navigate, openDialog,
-  pageLink, showSecret, useForm, useQuery,
+  Button, Card, DataTable, Details, DocumentDialog, FormDialog, Loaded, PageHeader, PagedTable, TextField, api, common, confirmAction, formatDateTime, navigate,
+  openDialog, pageLink, showSecret, useDocumentForm, useForm, useQuery,
 } from '../ui';
 import { DeviceActions, confirmWipe } from './deviceactions';
 import { FeatureCard } from './features';
 import { MailCodeForm } from './mailcode';
 import { groupChoices, isAdministrator, readShareOrigin, toPage } from './names';
-import { RoleBadges, StateBadge, announceSaved } from './parts';
+import { RoleBadges, StateBadge } from './parts';
 import { Picker } from './picker';
 import { RolesField } from './roles';
 import { SignInMethods } from './usersignin';
@@ -29,15 +29,16 @@ const isSelf = ({ id }: User): boolean => id === account.state.user?.id;
 const isBot = ({ id }: User): boolean => id.startsWith('b_');
 
 function EditDialog({ user }: { user: User }): VNode {
-  const form = useForm({ name: user.name, roles: user.roles });
-  const { name, roles } = form.values;
-  // Only what has changed is sent, so a stale page cannot undo another administrator's change.
-  const body = { ...(name === user.name ? {} : { name }), ...(roles === user.roles ? {} : { roles }) };
+  const path = { user: user.id };
+  const form = useDocumentForm({
+    name: 'user', document: user, read: () => api.read('/v1/users/{user}', { path }), toValues: ({ name, roles }) => ({ name, roles }),
+    save: ({ changes, version }) => api.put('/v1/users/{user}', { path, body: changes, version }),
+  });
   return (
-    <FormDialog title={t('editTitle')} onSubmit={() => announceSaved(api.put('/v1/users/{user}', { path: { user: user.id }, body }))}>
+    <DocumentDialog form={form} title={t('editTitle')}>
       <TextField label={common('name')} required maxLength={64} disabled={!isAdministrator()} {...form.bind('name')} />
       {isSelf(user) ? <p class="help">{t('ownRoles')}</p> : !isBot(user) && <RolesField {...form.bind('roles')} />}
-    </FormDialog>
+    </DocumentDialog>
   );
 }
 

@@ -13,7 +13,21 @@ type Method = keyof Routes;
 type Operation<M extends Method, P extends keyof Routes[M]> = Routes[M][P] & { request: unknown; response: unknown };
 type Arguments<Request> = object extends Request ? [request?: Request] : [request: Request];
 
-interface UntypedRequest extends UrlParameters { readonly body?: object }
+interface UntypedRequest extends UrlParameters {
+  readonly body?: object;
+  /** The server refuses the request unless the document has this version. */
+  readonly version?: string;
+  /** The server refuses the request if the document exists. */
+  readonly create?: boolean;
+}
+
+export interface Versioned<Document> {
+  readonly document: Document;
+  /** The ETag. It is empty if the service is too old to send one. */
+  readonly version: string;
+}
+
+type Fields = Readonly<Record<string, string>>;
 
 /** An RFC 9457 problem response. */
 export class ApiError extends Failure {
@@ -41,13 +55,13 @@ interface Problem {
 
 const timeoutMs = 60_000;
 
-async function fetchWithTimeout(method: string, url: string, credentials: Record<string, string> | null, body?: object): Promise<Response> {
+async function fetchWithTimeout(method: string, url: string, headers: Fields, body?: object): Promise<Response> {
   const timeout = new AbortController();
   const timer = setTimeout(() => timeout.abort(), timeoutMs); // covers the headers only: a download may take longer
   try {
     return await fetch(url, {
       method, credentials: 'omit', cache: 'no-store', signal: timeout.signal,
-      headers: { ...credentials, ...(body && !(body instanceof Blob) ? { 'content-type': 'application/json' } : {}) },
+      headers: { ...headers, ...(body && !(body instanceof Blob) ? { 'content-type': 'application/json' } : {}) },
       body: body instanceof Blob ? body : body && JSON.stringify(body),
     });
   } catch (error) {
@@ -58,11 +72,11 @@ async function fetchWithTimeout(method: string, url: string, credentials: Record
 }
 
 /** Sends a request as the account. After a 401 it retries with the server's DPoP nonce (RFC 9449 §9) or with a renewed access token. */
-async function fetchAsAccount(method: string, url: string, body?: object): Promise<Response> {
+async function fetchAsAccount(method: string, url: string, headers: Fields, body?: object): Promise<Response> {
   let refused = null as Refused | null;
   for (let attempt = 1; ; attempt++) {
     const credentials: Record<string, string> | null = await account.do.authorization(method, url.split('?')[0]!, refused);
-    const response = await fetchWithTimeout(method, url, credentials, body);
+    const response = await fetchWithTimeout(method, url, { ...headers, ...credentials }, body);
     if (response.status !== 401 || !credentials || attempt === 3) return response;
     const nonce: string = response.headers.get('dpop-nonce') ?? '';
     const nonceIsNew: boolean = nonce !== refused?.nonce;
@@ -71,29 +85,36 @@ async function fetchAsAccount(method: string, url: string, body?: object): Promi
 }
 
 /** Sends an authenticated HTTPS request, and throws ApiError for an error status. */
-export async function fetchAuthorized(method: string, url: string, body?: object): Promise<Response> {
+export async function fetchAuthorized(method: string, url: string, body?: object, headers: Fields = {}): Promise<Response> {
   const token = adminToken();
-  const response = await (token ? fetchWithTimeout(method, url, { authorization: `Bearer ${token}` }, body) : fetchAsAccount(method, url, body));
+  const response = await (token ? fetchWithTimeout(method, url, { ...headers, authorization: `Bearer ${token}` }, body) : fetchAsAccount(method, url, headers, body));
   if (response.status === 401 && token && token === adminToken()) tokenRefusals.set(tokenRefusals.get() + 1);
   if (!response.ok) throw new ApiError(response.status, await response.json().catch(() => ({})) as Problem);
   return response;
 }
 
-async function send(method: string, template: string, request: UntypedRequest = {}): Promise<unknown> {
+async function send(method: string, template: string, request: UntypedRequest = {}): Promise<Versioned<unknown>> {
   const url = buildUrl(template, request);
-  if (url.startsWith('/v1/')) return account.do.callIdentity(method, url, request.body);
-  const response = await fetchAuthorized(method, url, request.body);
-  if (response.status === 204) return undefined;
-  return response.headers.get('content-type')?.includes('json') ? response.json() : response.blob();
+  const { body, version, create } = request;
+  if (url.startsWith('/v1/')) return account.do.callIdentityVersioned(method, url, body, version);
+  const response = await fetchAuthorized(method, url, body, { ...(version && { 'if-match': version }), ...(create && { 'if-none-match': '*' }) });
+  const isJson = response.headers.get('content-type')?.includes('json');
+  const document: unknown = response.status === 204 ? undefined : await (isJson ? response.json() : response.blob());
+  return { document, version: response.headers.get('etag') ?? '' };
 }
 
 function bindMethod<M extends Method>(method: M) {
-  return <P extends keyof Routes[M] & string>(path: P, ...[request]: Arguments<Operation<M, P>['request']>): Promise<Operation<M, P>['response']> =>
-    send(method.toUpperCase(), path, request as UntypedRequest | undefined) as Promise<Operation<M, P>['response']>;
+  return async <P extends keyof Routes[M] & string>(path: P, ...[request]: Arguments<Operation<M, P>['request']>): Promise<Operation<M, P>['response']> =>
+    (await send(method.toUpperCase(), path, request as UntypedRequest | undefined)).document as Operation<M, P>['response'];
+}
+
+/** Gets a document with its version, which `put`, `patch` and `delete` accept. */
+function read<P extends keyof Routes['get'] & string>(path: P, ...[request]: Arguments<Operation<'get', P>['request']>): Promise<Versioned<Operation<'get', P>['response']>> {
+  return send('GET', path, request as UntypedRequest | undefined) as Promise<Versioned<Operation<'get', P>['response']>>;
 }
 
 /** For example `api.get('/admin/v1/nodes/{name}', { path: { name } })`. Empty query parameters are left out. */
-export const api = { get: bindMethod('get'), post: bindMethod('post'), put: bindMethod('put'), patch: bindMethod('patch'), delete: bindMethod('delete') };
+export const api = { read, get: bindMethod('get'), post: bindMethod('post'), put: bindMethod('put'), patch: bindMethod('patch'), delete: bindMethod('delete') };
 
 /** Offers data to the user as a file. */
 export function saveFile(name: string, data: Blob): void {

@@ -2,9 +2,8 @@
 
 import type { VNode } from 'preact';
 import { consoleText } from '../../../ui/text/console';
-import { announceSaved } from '../accounts/parts';
 import type { Identity } from '../api/schema';
-import { Checkbox, Form, Notice, NumberField, SelectField, TextArea, TextField, api, common, useForm, useQuery } from '../ui';
+import { Checkbox, DocumentForm, Notice, NumberField, SelectField, TextArea, TextField, api, common, useDocumentForm, useQuery } from '../ui';
 import type { FormState } from '../ui';
 
 const shared = consoleText('accounts/shared');
@@ -19,7 +18,17 @@ const ldapDefaults: Ldap = {
   fallbackUrls: '', pinnedCertificates: '', clientCertificate: '', clientKey: '', passwordSignIn: false,
 };
 
-function LdapFields({ form, isNew }: { form: FormState<Ldap>; isNew: boolean }): VNode {
+function toValues({ name, paused = false, ssoProvider = '', linkBy = 'externalId', adoptExisting = false, viaAppliance = false, ldap }: Settings) {
+  return { name, paused, ssoProvider, linkBy, adoptExisting, viaAppliance, ...ldapDefaults, ...ldap };
+}
+
+type Values = ReturnType<typeof toValues>;
+
+function toSettings(type: Settings['type'], { name, paused, ssoProvider, linkBy, adoptExisting, viaAppliance, ...ldap }: Values): Settings {
+  return { type, name, paused, ssoProvider, linkBy, adoptExisting, viaAppliance, ...(type === 'ldap' ? { ldap } : {}) };
+}
+
+function LdapFields({ form, isNew }: { form: FormState<Values>; isNew: boolean }): VNode {
   return (
     <>
       <div class="fields">
@@ -36,7 +45,7 @@ function LdapFields({ form, isNew }: { form: FormState<Ldap>; isNew: boolean }):
   );
 }
 
-function AdvancedLdapFields({ form }: { form: FormState<Ldap> }): VNode {
+function AdvancedLdapFields({ form }: { form: FormState<Values> }): VNode {
   const renderOptional = (name: 'userFilter' | 'groupFilter' | 'groupBaseDn' | `${'id' | 'userName' | 'email' | 'name'}Attribute`): VNode =>
     <TextField key={name} label={t(name)} placeholder={shared('default')} {...form.bind(name)} />;
   return (
@@ -68,20 +77,20 @@ function AdvancedLdapFields({ form }: { form: FormState<Ldap> }): VNode {
 
 /** Without `id`, it creates the directory. */
 export function DirectoryForm({ id, settings, onCreated }: { id?: string; settings: Settings; onCreated?: (directory: Identity['DirectoryConnection']) => void }): VNode {
-  const { name, type, paused = false, ssoProvider = '', linkBy = 'externalId', adoptExisting = false, viaAppliance = false } = settings;
-  const form = useForm({ name, paused, ssoProvider, linkBy, adoptExisting, viaAppliance });
-  const ldap = useForm<Ldap>({ ...ldapDefaults, ...settings.ldap });
+  const { type, viaAppliance = false } = settings;
+  const form = useDocumentForm({
+    name: 'directory', document: settings, read: id ? () => api.read('/v1/directories/{directory}', { path: { directory: id } }) : undefined, toValues,
+    async save({ values, version }) {
+      const body = toSettings(type, values);
+      if (id) await api.put('/v1/directories/{directory}', { path: { directory: id }, body, version });
+      else onCreated?.(await api.post('/v1/directories', { body }));
+    },
+  });
   const providers = useQuery(() => api.get('/v1/providers')).data?.providers ?? [];
-  const submit = async (): Promise<void> => {
-    const body = { ...form.values, type, ...(type === 'ldap' ? { ldap: ldap.values } : {}) };
-    if (id) await announceSaved(api.put('/v1/directories/{directory}', { path: { directory: id }, body }));
-    else onCreated?.(await api.post('/v1/directories', { body }));
-    ldap.set({ bindPassword: '', clientKey: '' });
-  };
   return (
-    <Form write onSubmit={submit} submitLabel={id ? common('save') : common('add')}>
+    <DocumentForm form={form} submitLabel={id ? common('save') : common('add')}>
       <TextField label={common('name')} required maxLength={64} {...form.bind('name')} />
-      {type === 'ldap' && <LdapFields form={ldap} isNew={!id} />}
+      {type === 'ldap' && <LdapFields form={form} isNew={!id} />}
       <div class="fields">
         <SelectField label={t('ssoProvider')} help={t('ssoProviderHelp')} options={[['', shared('none')], ...providers.map((p) => [p.id, p.name] as const)]} {...form.bind('ssoProvider')} />
         <SelectField label={t('linkBy')} help={t('linkByHelp')} disabled={Boolean(id) && viaAppliance} options={[['externalId', t('linkBy.externalId')], ['userName', t('linkBy.userName')]]} {...form.bind('linkBy')} />
@@ -89,7 +98,7 @@ export function DirectoryForm({ id, settings, onCreated }: { id?: string; settin
       {type === 'scim' && <Checkbox label={t('viaAppliance')} help={t('viaApplianceHelp')} disabled={Boolean(id)} {...form.bind('viaAppliance')} />}
       <Checkbox label={t('adoptExisting')} help={t('adoptExistingHelp')} {...form.bind('adoptExisting')} />
       {type !== 'csv' && <Checkbox label={t(`pause.${type}`)} help={type === 'ldap' ? t('pauseHelp') : undefined} {...form.bind('paused')} />}
-      {type === 'ldap' && <AdvancedLdapFields form={ldap} />}
-    </Form>
+      {type === 'ldap' && <AdvancedLdapFields form={form} />}
+    </DocumentForm>
   );
 }

@@ -1,21 +1,25 @@
 import type { VNode } from 'preact';
 import { consoleText } from '../../../ui/text/console';
 import { failureOf } from '../../../lib/api';
-import { administrators, announceSaved } from '../accounts/parts';
+import { administrators } from '../accounts/parts';
 import type { Identity } from '../api/schema';
-import { Card, Form, Loaded, PageHeader, SelectField, api, definePage, useForm, useQuery } from '../ui';
+import { Card, DocumentForm, Loaded, PageHeader, SelectField, api, definePage, useDocumentForm, useQuery } from '../ui';
 
 const t = consoleText('authentication/factors');
 
-function PolicyForm({ required }: Identity['SecondFactorPolicy']): VNode {
-  const form = useForm({ required });
-  const submit = (): Promise<void> => announceSaved(api.put('/v1/second-factor-policy', { body: form.values })).catch((error: unknown) => {
-    throw failureOf(error).code === 'enroll_first' ? new Error(t('enrollFirst')) : error;
+function explainRefusal(error: unknown): never {
+  throw failureOf(error).code === 'enroll_first' ? new Error(t('enrollFirst')) : error;
+}
+
+function PolicyForm({ policy }: { policy: Identity['SecondFactorPolicy'] }): VNode {
+  const form = useDocumentForm({
+    name: 'second-factor-policy', document: policy, read: () => api.read('/v1/second-factor-policy'), toValues: ({ required }) => ({ required }),
+    save: ({ values, version }) => api.put('/v1/second-factor-policy', { body: values, version }).catch(explainRefusal),
   });
   return (
-    <Form write onSubmit={submit}>
+    <DocumentForm form={form}>
       <SelectField label={t('required')} help={t('requiredHelp')} options={(['none', 'administrators', 'everyone'] as const).map((scope) => [scope, t(`required.${scope}`)])} {...form.bind('required')} />
-    </Form>
+    </DocumentForm>
   );
 }
 
@@ -24,7 +28,7 @@ function SecondFactors(): VNode {
   return (
     <>
       <PageHeader title={t('title')} description={t('description')} />
-      <Card title={t('policy')} description={t('resetHint')}><Loaded query={query}>{(policy) => <PolicyForm {...policy} />}</Loaded></Card>
+      <Card title={t('policy')} description={t('resetHint')}><Loaded query={query}>{(policy) => <PolicyForm policy={policy} />}</Loaded></Card>
     </>
   );
 }

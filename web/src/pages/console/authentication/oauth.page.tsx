@@ -1,12 +1,12 @@
 import type { VNode } from 'preact';
 import { consoleText } from '../../../ui/text/console';
 import { isAdministrator, toPage } from '../accounts/names';
-import { NameCell, accountManagers, announceSaved } from '../accounts/parts';
+import { NameCell, accountManagers } from '../accounts/parts';
 import type { Identity } from '../api/schema';
 import { AllowButton, AllowedBadge, ApprovalsDialog } from '../messaging/bots.page';
 import {
-  Button, Card, Checkbox, CheckboxGroup, CopyValue, Details, Dialog, FormDialog, Loaded, Notice, PageHeader, PagedTable, TextArea, TextField, api, common, confirmAction,
-  definePage, formatDateTime, formatNumber, navigate, openDialog, pageLink, useForm, useQuery,
+  Button, Card, Checkbox, CheckboxGroup, CopyValue, Details, Dialog, DocumentDialog, Loaded, Notice, PageHeader, PagedTable, TextArea, TextField, api, common,
+  confirmAction, definePage, formatDateTime, formatNumber, navigate, openDialog, pageLink, useDocumentForm, useQuery,
 } from '../ui';
 import type { PageProps } from '../ui';
 
@@ -29,23 +29,29 @@ function showCredentials({ id, name, secret }: Client): void {
   );
 }
 
+const toValues = (client: Client | undefined) => ({
+  name: client?.name ?? '', scopes: client?.scopes ?? ['profile' as Scope], redirectUris: client?.redirectUris.join('\n') ?? '',
+  grantTypes: client?.grantTypes ?? ['authorization_code' as Grant], confidential: true,
+});
+
+const requiresSecret = (grantTypes: readonly Grant[]): boolean => grantTypes.includes('client_credentials') || grantTypes.includes('signed_sign_in');
+
 /** Without `client`, it registers one. */
 function ClientDialog({ client }: { client?: Client }): VNode {
-  const form = useForm({
-    name: client?.name ?? '', scopes: client?.scopes ?? ['profile' as Scope], redirectUris: client?.redirectUris.join('\n') ?? '',
-    grantTypes: client?.grantTypes ?? ['authorization_code' as Grant], confidential: true,
+  const form = useDocumentForm({
+    name: 'oauth-client', document: client, read: client && (() => api.read('/v1/oauth/clients/{id}', { path: { id: client.id } })), toValues,
+    async save({ values: { name, scopes, grantTypes, confidential, redirectUris }, version }) {
+      const settings = { name, scopes, redirectUris: grantTypes.includes('authorization_code') ? redirectUris.split(/\s+/).filter(Boolean) : [] };
+      if (scopes.length === 0 || grantTypes.length === 0) throw new Error(t('selectOne'));
+      if (client) await api.put('/v1/oauth/clients/{id}', { path: { id: client.id }, body: settings, version });
+      else showCredentials(await api.post('/v1/oauth/clients', { body: { ...settings, grantTypes, confidential: confidential || requiresSecret(grantTypes) } }));
+    },
   });
-  const { name, grantTypes, confidential, redirectUris } = form.values;
-  const needsSecret = grantTypes.includes('client_credentials') || grantTypes.includes('signed_sign_in');
+  const { grantTypes, confidential } = form.values;
+  const needsSecret = requiresSecret(grantTypes);
   const redirects = grantTypes.includes('authorization_code');
-  const submit = async (): Promise<void> => {
-    const settings = { name, scopes: form.values.scopes, redirectUris: redirects ? redirectUris.split(/\s+/).filter(Boolean) : [] };
-    if (settings.scopes.length === 0 || grantTypes.length === 0) throw new Error(t('selectOne'));
-    if (client) await announceSaved(api.put('/v1/oauth/clients/{id}', { path: { id: client.id }, body: settings }));
-    else showCredentials(await api.post('/v1/oauth/clients', { body: { ...settings, grantTypes, confidential: confidential || needsSecret } }));
-  };
   return (
-    <FormDialog wide title={client?.name ?? t('register')} submitLabel={client ? common('save') : t('register')} onSubmit={submit}>
+    <DocumentDialog form={form} wide title={client?.name ?? t('register')} submitLabel={client ? common('save') : t('register')}>
       <TextField label={common('name')} help={t('nameHelp')} required maxLength={64} {...form.bind('name')} />
       <div class="fields">
         <CheckboxGroup label={t('grants')} disabled={Boolean(client)} options={grants.map((grant) => [grant, t(`grant.${grant}`)])} {...form.bind('grantTypes')} />
@@ -54,7 +60,7 @@ function ClientDialog({ client }: { client?: Client }): VNode {
       {grantTypes.includes('signed_sign_in') && <Notice tone="warning">{t('signedWarning')}</Notice>}
       {redirects && <TextArea label={t('redirectUris')} help={t('redirectUrisHelp')} rows={2} monospace required {...form.bind('redirectUris')} />}
       {!client && <Checkbox label={t('confidential')} help={t('confidentialHelp')} disabled={needsSecret} {...form.bind('confidential')} value={confidential || needsSecret} />}
-    </FormDialog>
+    </DocumentDialog>
   );
 }
 

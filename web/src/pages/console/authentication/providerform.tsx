@@ -4,14 +4,15 @@ import type { VNode } from 'preact';
 import { consoleText } from '../../../ui/text/console';
 import { encodeMetadata } from '../../../lib/account/sso';
 import { groupChoices, readClientOrigin, readDomain } from '../accounts/names';
-import { announceSaved } from '../accounts/parts';
 import { Picker } from '../accounts/picker';
 import { canGrant, roles } from '../accounts/roles';
 import type { Identity } from '../api/schema';
 import {
-  Button, Checkbox, CopyValue, Details, FileField, Form, Loaded, NumberField, SelectField, TextArea, TextField, api, common, navigate, splitList, useForm, useQuery,
+  Button, Checkbox, CopyValue, Details, DocumentForm, FileField, Loaded, NumberField, SelectField, TextArea, TextField, api, common, navigate, splitList,
+  useDocumentForm, useQuery,
 } from '../ui';
-import type { Binding, FormState } from '../ui';
+import type { Binding, FormState, Versioned } from '../ui';
+import { formatChoices } from '../ui/choices';
 import { PresetSteps, usePresets } from './providerhelp';
 import type { Preset } from './providerhelp';
 
@@ -49,6 +50,12 @@ async function toSettings(stored: Settings, values: Values): Promise<Settings> {
   if (stored.oidc) return { ...settings, oidc: { issuer: issuer.trim(), clientId: clientId.trim(), clientSecret, scopes: splitList(scopes), ...tolerances } };
   const source = metadataFile ? { metadata: await encodeMetadata(metadataFile) } : { ...stored.saml, metadataUrl: metadataUrl.trim() };
   return { ...settings, saml: { ...source, entityId, consumerBase, ...(nameIdFormat && { nameIdFormat }) } };
+}
+
+async function formatMappings(mappings: readonly Mapping[]): Promise<string> {
+  const formatTargets = async ({ group, role }: Mapping): Promise<string> =>
+    [await formatChoices(groupChoices, group ? [group] : []), role && shared.value('role', role)].filter(Boolean).join(', ');
+  return (await Promise.all(mappings.map(async (mapping) => `${mapping.value} (${await formatTargets(mapping)})`))).join(', ');
 }
 
 function Mappings({ value, onChange }: Binding<readonly Mapping[]>): VNode {
@@ -161,16 +168,23 @@ function AdvancedFields({ form, isSaml }: { form: FormState<Values>; isSaml: boo
 
 /** Without `id`, it creates the provider. */
 export function ProviderForm({ id, settings }: { id?: string; settings: Settings }): VNode {
-  const form = useForm(toValues(settings));
+  const read = async (provider: string): Promise<Versioned<Settings>> => {
+    const { document, version } = await api.read('/v1/providers/{provider}', { path: { provider } });
+    return { document: document.settings, version };
+  };
+  const form = useDocumentForm({
+    name: 'provider', document: settings, read: id ? () => read(id) : undefined, toValues,
+    fields: { claims: { label: t('claims') }, mappings: { label: t('mappings'), format: formatMappings }, nameIdFormat: { label: t('persistentNameId') }, preset: { label: t('preset') } },
+    async save({ document, values, version }) {
+      const body = await toSettings(document, values);
+      if (id) await api.put('/v1/providers/{provider}', { path: { provider: id }, body, version });
+      else navigate('providers', (await api.post('/v1/providers', { body })).id);
+    },
+  });
   const presets = usePresets(settings);
   const example = presets.find((preset) => preset.id === form.values.preset)?.location;
-  const submit = async (): Promise<void> => {
-    const body = await toSettings(settings, form.values);
-    if (id) await announceSaved(api.put('/v1/providers/{provider}', { path: { provider: id }, body }).then((saved) => form.set(toValues(saved.settings))));
-    else navigate('providers', (await api.post('/v1/providers', { body })).id);
-  };
   return (
-    <Form write onSubmit={submit} submitLabel={id ? common('save') : common('add')}>
+    <DocumentForm form={form} submitLabel={id ? common('save') : common('add')}>
       {!id && <PresetField form={form} presets={presets} />}
       <div class="fields">
         <TextField label={common('name')} help={t('nameHelp')} required maxLength={64} {...form.bind('name')} />
@@ -186,7 +200,7 @@ export function ProviderForm({ id, settings }: { id?: string; settings: Settings
       </div>
       <Mappings {...form.bind('mappings')} />
       <AdvancedFields form={form} isSaml={Boolean(settings.saml)} />
-    </Form>
+    </DocumentForm>
   );
 }
 

@@ -1,13 +1,14 @@
 import type { VNode } from 'preact';
+import { failureOf } from '../../../lib/api';
 import { consoleText } from '../../../ui/text/console';
 import { accountChoices, isAdministrator, lookUpNames, toPage } from '../accounts/names';
-import { NameCell, ViewTabs, accountManagers, announceSaved } from '../accounts/parts';
+import { NameCell, ViewTabs, accountManagers } from '../accounts/parts';
 import { Picker } from '../accounts/picker';
 import type { Identity } from '../api/schema';
 import { hasPermission } from '../session';
 import {
-  Badge, Button, Card, Checkbox, Dialog, Form, FormDialog, Loaded, PageHeader, PagedTable, TextArea, TextField,
-  api, common, confirmAction, definePage, formatDate, formatDateTime, formatNumber, openDialog, useForm, useQuery,
+  Badge, Button, Card, Checkbox, Dialog, DocumentDialog, DocumentForm, FormDialog, Loaded, PageHeader, PagedTable, TextArea, TextField, api, common,
+  confirmAction, definePage, formatDate, formatDateTime, formatNumber, openDialog, useDocumentForm, useForm, useQuery,
 } from '../ui';
 import type { PageProps, PageRequest } from '../ui';
 
@@ -117,15 +118,21 @@ function Integrations(): VNode {
 }
 
 function ListingDialog({ app }: { app: Identity['App'] }): VNode {
-  const form = useForm({ name: app.name, description: app.description, listed: app.listed });
-  const { listed, ...texts } = form.values;
-  const body = { ...isAdministrator() ? texts : {}, listed: listed === app.listed ? undefined : listed };
+  const path = { id: app.id };
+  const form = useDocumentForm({
+    name: 'app', document: app, toValues: ({ name, description, listed }) => ({ name, description, listed }),
+    read: () => api.read('/v1/apps/{id}', { path }).catch((error: unknown) => {
+      if (failureOf(error).code !== 'not_found') throw error;
+      return { document: app, version: '' }; // an identity service of 1.2.0 lacks this operation
+    }),
+    save: ({ changes, version }) => api.put('/v1/apps/{id}', { path, body: changes, version }),
+  });
   return (
-    <FormDialog title={app.name} onSubmit={() => announceSaved(api.put('/v1/apps/{id}', { path: { id: app.id }, body }))}>
+    <DocumentDialog form={form} title={app.name}>
       <TextField label={common('name')} required maxLength={64} disabled={!isAdministrator()} {...form.bind('name')} />
       <TextArea label={t('appDescription')} maxLength={500} disabled={!isAdministrator()} {...form.bind('description')} />
       <Checkbox label={t('listed')} help={t('listedHelp')} {...form.bind('listed')} />
-    </FormDialog>
+    </DocumentDialog>
   );
 }
 
@@ -153,18 +160,21 @@ function Catalog(): VNode {
   );
 }
 
-function PolicyForm({ allowNew }: Identity['BotPolicy']): VNode {
-  const form = useForm({ allowNew });
+function PolicyForm({ policy }: { policy: Identity['BotPolicy'] }): VNode {
+  const form = useDocumentForm({
+    name: 'bot-policy', document: policy, read: () => api.read('/v1/bot-policy'), toValues: ({ allowNew }) => ({ allowNew }),
+    save: ({ values, version }) => api.put('/v1/bot-policy', { body: values, version }),
+  });
   return (
-    <Form onSubmit={() => announceSaved(api.put('/v1/bot-policy', { body: form.values }))}>
+    <DocumentForm form={form}>
       <Checkbox label={t('allowNew')} help={t('allowNewHelp')} {...form.bind('allowNew')} />
-    </Form>
+    </DocumentForm>
   );
 }
 
 function Policy(): VNode {
   const query = useQuery(() => api.get('/v1/bot-policy'));
-  return <Card><Loaded query={query}>{(policy) => <PolicyForm {...policy} />}</Loaded></Card>;
+  return <Card><Loaded query={query}>{(policy) => <PolicyForm policy={policy} />}</Loaded></Card>;
 }
 
 function Programs({ parameters: [view = ''] }: PageProps): VNode {

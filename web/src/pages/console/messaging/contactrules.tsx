@@ -7,26 +7,35 @@ import { Picker } from '../accounts/picker';
 import type { Choice, ChoiceSource } from '../accounts/picker';
 import type { MessagingAdmin } from '../api/schema';
 import { language } from '../../../ui/language';
-import { Badge, Button, Card, DataTable, FormDialog, SelectField, api, common, confirmAction, openDialog, useForm, useQuery } from '../ui';
+import { Badge, Button, Card, DataTable, DocumentDialog, SelectField, api, common, confirmAction, openDialog, useDocumentForm, useQuery } from '../ui';
+import type { Versioned } from '../ui';
+import { formatChoices } from '../ui/choices';
+import { isEqual } from '../ui/draft';
 
 const t = consoleText('messaging/policy');
 
 type Policy = MessagingAdmin['ContactsPolicy'];
 type Rule = MessagingAdmin['ContactsRule'];
 
-export const loadContacts = (): Promise<Policy> => api.get('/admin/v1/messaging/settings/contacts');
+export const readContacts = (): Promise<Versioned<Policy>> => api.read('/admin/v1/messaging/settings/contacts');
 
-/** Applies a change to the stored policy, so that it keeps what another administrator has changed elsewhere in it. */
-export async function updateContacts(change: (current: Policy) => Partial<Policy>): Promise<void> {
-  const current = await loadContacts();
-  await api.put('/admin/v1/messaging/settings/contacts', { body: { ...current, ...change(current) } });
+function saveRules({ document, version }: Versioned<Policy>, rules: readonly Rule[]): Promise<unknown> {
+  return api.put('/admin/v1/messaging/settings/contacts', { body: { ...document, rules }, version });
 }
 
-function replaceRules(shown: readonly Rule[], rules: readonly Rule[]): Promise<void> {
-  return updateContacts((current) => {
-    if (JSON.stringify(current.rules) !== JSON.stringify(shown)) throw new Error(t('rulesChanged'));
-    return { rules };
-  });
+async function replaceRules(shown: readonly Rule[], rules: readonly Rule[]): Promise<void> {
+  const current = await readContacts();
+  if (!isEqual(current.document.rules, shown)) throw new Error(t('rulesChanged'));
+  await saveRules(current, rules);
+}
+
+/** Returns the position that a rule of `shown` has in `current`. A rule has no ID, so it is recognized by its content, or else by all the others. */
+function locateRule(shown: readonly Rule[], index: number, current: readonly Rule[]): number {
+  if (index >= shown.length) return current.length;
+  if (current.length === shown.length && isEqual(current.toSpliced(index, 1), shown.toSpliced(index, 1))) return index;
+  const found = current.findIndex((rule) => isEqual(rule, shown[index]));
+  if (found < 0) throw new Error(t('rulesChanged'));
+  return found;
 }
 
 const addKind = (kind: string, choices: readonly Choice[]): Choice[] =>
@@ -52,25 +61,31 @@ const selectorChoices: ChoiceSource = {
 };
 
 /** An index past the end adds a rule. */
-function RuleDialog({ rules, index }: { rules: readonly Rule[]; index: number }): VNode {
-  const form = useForm<Rule>(rules[index] ?? { action: 'deny', between: [], and: [] });
+function RuleDialog({ policy, index }: { policy: Policy; index: number }): VNode {
+  const side = { format: (selectors: readonly string[]) => formatChoices(selectorChoices, selectors) };
+  const form = useDocumentForm({
+    name: 'contact-rule', document: policy, read: readContacts, fields: { between: side, and: side },
+    toValues: ({ rules }): Rule => rules[locateRule(policy.rules, index, rules)] ?? { action: 'deny', between: [], and: [] },
+    save: (edit) => saveRules(edit, edit.document.rules.toSpliced(locateRule(policy.rules, index, edit.document.rules), 1, edit.values)),
+  });
   return (
-    <FormDialog title={t(rules[index] ? 'editRule' : 'addRule')} onSubmit={() => replaceRules(rules, rules.toSpliced(index, 1, form.values))}>
+    <DocumentDialog form={form} title={t(policy.rules[index] ? 'editRule' : 'addRule')}>
       <SelectField label={t('action')} options={[['deny', t('action.deny')], ['allow', t('action.allow')]]} {...form.bind('action')} />
       <Picker label={t('between')} help={t('selectorHelp')} required source={selectorChoices} {...form.bind('between')} />
       <Picker label={t('and')} required source={selectorChoices} {...form.bind('and')} />
-    </FormDialog>
+    </DocumentDialog>
   );
 }
 
-export function ContactRules({ rules }: { rules: readonly Rule[] }): VNode {
+export function ContactRules({ policy }: { policy: Policy }): VNode {
+  const { rules } = policy;
   const selectors = rules.flatMap((rule) => [...rule.between, ...rule.and]);
   const { data: choices } = useQuery(() => selectorChoices.describe(selectors), [selectors, language()]);
   const formatSide = (side: readonly string[]): string => side.map((selector) => choices?.find((choice) => choice.value === selector)?.label ?? selector).join(', ');
   const moveUp = (index: number): Promise<void> => replaceRules(rules, rules.toSpliced(index - 1, 2, rules[index]!, rules[index - 1]!));
   const remove = (index: number): void =>
     confirmAction({ title: t('deleteRuleTitle', { number: index + 1 }), message: t('deleteRuleMessage'), label: common('delete'), run: () => replaceRules(rules, rules.toSpliced(index, 1)) });
-  const edit = (index: number): void => openDialog(<RuleDialog rules={rules} index={index} />);
+  const edit = (index: number): void => openDialog(<RuleDialog policy={policy} index={index} />);
   return (
     <Card title={t('rules')} description={t('rulesDescription')} actions={<Button write action="add-rule" onClick={() => edit(rules.length)}>{t('addRule')}</Button>}>
       <DataTable label={t('rules')} rows={rules.map((rule, index) => ({ ...rule, index }))} rowKey={(row) => String(row.index)} pageSize={100} empty={t('noRules')} emptyHint={t('noRulesHint')}

@@ -1,13 +1,14 @@
 import type { VNode } from 'preact';
 import { consoleText } from '../../../ui/text/console';
 import { groupChoices } from '../accounts/names';
-import { ViewTabs, announceSaved } from '../accounts/parts';
+import { ViewTabs } from '../accounts/parts';
 import { Picker } from '../accounts/picker';
 import type { MessagingAdmin } from '../api/schema';
-import { Card, Checkbox, CheckboxGroup, Form, Loaded, PageHeader, SelectField, TextArea, api, definePage, splitList, useForm, useQuery } from '../ui';
+import { Card, Checkbox, CheckboxGroup, DocumentForm, Loaded, PageHeader, SelectField, TextArea, api, definePage, splitList, useDocumentForm, useQuery } from '../ui';
 import type { PageProps } from '../ui';
+import { formatChoices } from '../ui/choices';
 import { settingsAccess } from './access';
-import { ContactRules, loadContacts, updateContacts } from './contactrules';
+import { ContactRules, readContacts } from './contactrules';
 
 const shared = consoleText('accounts/shared');
 const t = consoleText('messaging/policy');
@@ -16,36 +17,44 @@ type FileRule = MessagingAdmin['FilesRule'];
 
 const clientTypes = ['browser', 'mobile', 'app', 'bot'] as const;
 
-function ExternalForm({ external }: { external: readonly string[] }): VNode {
-  const form = useForm({ mode: external.includes('*') ? 'all' : external.length > 0 ? 'listed' : 'none', domains: external.filter((domain) => domain !== '*').join('\n') });
-  const { mode, domains } = form.values;
-  const submit = (): Promise<void> => announceSaved(updateContacts(() => ({ external: mode === 'all' ? ['*'] : mode === 'listed' ? splitList(domains.toLowerCase()) : [] })));
+function ExternalForm({ policy }: { policy: MessagingAdmin['ContactsPolicy'] }): VNode {
+  const form = useDocumentForm({
+    name: 'external-contacts', document: policy, read: readContacts,
+    toValues: ({ external }) => ({ mode: external.includes('*') ? 'all' : external.length > 0 ? 'listed' : 'none', domains: external.filter((domain) => domain !== '*').join('\n') }),
+    save({ document, values: { mode, domains }, version }) {
+      const external = mode === 'all' ? ['*'] : mode === 'listed' ? splitList(domains.toLowerCase()) : [];
+      return api.put('/admin/v1/messaging/settings/contacts', { body: { ...document, external }, version });
+    },
+  });
   return (
-    <Form write onSubmit={submit}>
+    <DocumentForm form={form}>
       <SelectField label={t('externalMode')} options={[['none', t('external.none')], ['listed', t('external.listed')], ['all', t('external.all')]]} {...form.bind('mode')} />
-      {mode === 'listed' && <TextArea label={t('domains')} help={t('onePerLine')} rows={3} required placeholder="partner.example" {...form.bind('domains')} />}
-    </Form>
+      {form.values.mode === 'listed' && <TextArea label={t('domains')} help={t('onePerLine')} rows={3} required placeholder="partner.example" {...form.bind('domains')} />}
+    </DocumentForm>
   );
 }
 
 function Contacts(): VNode {
-  const query = useQuery(loadContacts);
+  const query = useQuery(readContacts);
   return (
-    <Loaded query={query}>{({ external, rules }) => (
+    <Loaded query={query}>{({ document: policy }) => (
       <>
-        <Card title={t('external')} description={t('externalDescription')}><ExternalForm external={external} /></Card>
-        <ContactRules rules={rules} />
+        <Card title={t('external')} description={t('externalDescription')}><ExternalForm policy={policy} /></Card>
+        <ContactRules policy={policy} />
       </>
     )}</Loaded>
   );
 }
 
 function FileRuleForm({ direction, rule }: { direction: 'uploads' | 'downloads'; rule: FileRule }): VNode {
-  const form = useForm({ allow: rule.allow, clients: rule.clients ?? [], networks: (rule.networks ?? []).join('\n'), groups: rule.groups ?? [] });
-  const submit = (): Promise<void> =>
-    announceSaved(api.put(`/admin/v1/messaging/settings/${direction}`, { body: { ...form.values, networks: splitList(form.values.networks) } }));
+  const form = useDocumentForm({
+    name: 'file-rule', document: rule, read: () => api.read(`/admin/v1/messaging/settings/${direction}`),
+    toValues: ({ allow, clients, networks, groups }) => ({ allow, clients: clients ?? [], networks: (networks ?? []).join('\n'), groups: groups ?? [] }),
+    fields: { groups: { format: (groups) => formatChoices(groupChoices, groups) } },
+    save: ({ values, version }) => api.put(`/admin/v1/messaging/settings/${direction}`, { body: { ...values, networks: splitList(values.networks) }, version }),
+  });
   return (
-    <Form write onSubmit={submit}>
+    <DocumentForm form={form}>
       <Checkbox label={t(`allow.${direction}`)} {...form.bind('allow')} />
       {form.values.allow && (
         <>
@@ -54,7 +63,7 @@ function FileRuleForm({ direction, rule }: { direction: 'uploads' | 'downloads';
           <Picker label={shared('groups')} help={t('groupsHelp')} source={groupChoices} {...form.bind('groups')} />
         </>
       )}
-    </Form>
+    </DocumentForm>
   );
 }
 
@@ -63,15 +72,17 @@ function FileRuleCard({ direction }: { direction: 'uploads' | 'downloads' }): VN
   return <Card title={t(direction)}><Loaded query={query}>{(rule) => <FileRuleForm direction={direction} rule={rule} />}</Loaded></Card>;
 }
 
-function WhiteboardForm({ uninspected }: { uninspected: boolean }): VNode {
-  const form = useForm({ uninspected });
-  const submit = (): Promise<void> => announceSaved(api.put('/admin/v1/messaging/settings/whiteboards', { body: form.values }));
-  return <Form write onSubmit={submit}><Checkbox label={t('uninspected')} {...form.bind('uninspected')} /></Form>;
+function WhiteboardForm({ settings }: { settings: MessagingAdmin['WhiteboardsInspection'] }): VNode {
+  const form = useDocumentForm({
+    name: 'whiteboards', document: settings, read: () => api.read('/admin/v1/messaging/settings/whiteboards'), toValues: (stored) => stored,
+    save: ({ values, version }) => api.put('/admin/v1/messaging/settings/whiteboards', { body: values, version }),
+  });
+  return <DocumentForm form={form}><Checkbox label={t('uninspected')} {...form.bind('uninspected')} /></DocumentForm>;
 }
 
 function WhiteboardCard(): VNode {
   const query = useQuery(() => api.get('/admin/v1/messaging/settings/whiteboards'));
-  return <Card title={t('whiteboards')} description={t('whiteboardsDescription')}><Loaded query={query}>{(settings) => <WhiteboardForm {...settings} />}</Loaded></Card>;
+  return <Card title={t('whiteboards')} description={t('whiteboardsDescription')}><Loaded query={query}>{(settings) => <WhiteboardForm settings={settings} />}</Loaded></Card>;
 }
 
 function Policies({ parameters: [view = ''] }: PageProps): VNode {

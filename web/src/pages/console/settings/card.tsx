@@ -5,7 +5,7 @@ import type { ComponentChildren, VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { consoleText } from '../../../ui/text/console';
 import type { Admin } from '../api/schema';
-import { ApiError, Button, Card, Form, Loaded, Notice, api, confirmAction, formatNumber, showToast, useQuery } from '../ui';
+import { ApiError, Button, Card, DocumentForm, Loaded, Notice, api, confirmSave, formatNumber, ignoreDeclined, showToast, useDocumentForm, useQuery } from '../ui';
 import { Problem, SettingControl } from './field';
 import type { SettingField } from './field';
 import { describeProblem } from './problems';
@@ -21,6 +21,11 @@ interface Props {
   /** Content above the card that depends on the stored values. */
   readonly above?: (list: SettingList) => ComponentChildren;
 }
+
+/** Stores values, asks before a restart, and reports whether every node has applied them. */
+type Apply = (list: SettingList, values: Values, version: string) => Promise<boolean>;
+
+const describeApplied = (applied: boolean): string => t(applied ? 'applied' : 'stored');
 
 function NodeNotices({ list: { nodes, unreachable }, onRetry }: { list: SettingList; onRetry: () => Promise<void> }): VNode {
   return (
@@ -46,61 +51,65 @@ function trimValue(value: unknown): unknown {
   return typeof value === 'string' ? value.trim() : value;
 }
 
-export function SettingsCard({ title, description, fields, above }: Props): VNode {
-  const [edits, setEdits] = useState<Values>({});
+function SettingsForm({ title, description, fields, list, saving, apply }: Props & { list: SettingList; saving: boolean; apply: Apply }): VNode {
   const [errors, setErrors] = useState<ApiError['fields']>([]);
-  const [saving, setSaving] = useState(false);
-  const query = useQuery(loadSettings, [], saving ? 1000 : 10_000);
-
-  const save = async (list: SettingList, values: Values, restart = false): Promise<void> => {
-    setSaving(true);
-    setErrors([]);
-    try {
-      showToast(t(await changeSettings(list, values, restart) ? 'applied' : 'stored'));
-      // What was typed in the meantime stays.
-      if (Object.keys(values).length > 0) setEdits((now) => Object.fromEntries(Object.entries(now).filter(([key, value]) => value !== edits[key])));
-    } catch (error) {
-      if (!(error instanceof ApiError)) throw error;
-      if (error.code === 'restart_required') {
-        const message = <><p>{t(list.nodes.length > 1 ? 'restart.cluster' : 'restart.single')}</p><p class="help" lang="en">{error.message}</p></>;
-        return confirmAction({ name: 'restart', title: t('restart.title'), message, label: t('restart.confirm'), run: () => save(list, values, true) });
-      }
-      if (error.code !== 'invalid_settings') throw error;
-      setErrors(error.fields);
-      const elsewhere = error.fields.filter(({ location }) => !fields.some(({ key }) => key === location));
-      throw new Error([t('invalid'), ...elsewhere.map(({ message }) => describeProblem(message ?? ''))].join(' '), { cause: error });
-    } finally {
-      setSaving(false);
-    }
+  const explainRefusal = (error: unknown): never => {
+    if (!(error instanceof ApiError) || error.code !== 'invalid_settings') throw error;
+    setErrors(error.fields);
+    const elsewhere = error.fields.filter(({ location }) => !fields.some(({ key }) => key === location));
+    throw new Error([t('invalid'), ...elsewhere.map(({ message }) => describeProblem(message ?? ''))].join(' '), { cause: error });
   };
-  const submit = async (list: SettingList): Promise<void> => {
-    const values = Object.fromEntries(Object.entries(edits).map(([key, value]) => [key, trimValue(value)]));
-    const run = (): Promise<void> => save(list, values);
-    if (!Object.keys(values).some((key) => key.endsWith('keep_days'))) return run();
-    const { deletions } = await api.post('/admin/v1/settings/preview', { body: { values } });
-    if (deletions.length === 0) return run();
-    return confirmAction({ name: 'deletion', title: t('deletion.title'), message: deletions.map(describeDeletion), label: t('deletion.confirm'), run });
-  };
-  const renderField = (list: SettingList, field: SettingField): VNode | undefined => {
+  const form = useDocumentForm({
+    name: 'settings', document: list, read: () => api.read('/admin/v1/settings'), describeSaved: describeApplied,
+    toValues: ({ settings }): Values => Object.fromEntries(settings.filter(({ key }) => fields.some((field) => field.key === key)).map(({ key, value }) => [key, value])),
+    fields: Object.fromEntries(fields.map(({ key, label, unit }) => [key, { label, format: unit ? (value: unknown) => formatNumber(Number(value) / unit, 2) : undefined }])),
+    async save({ document, changes, version }) {
+      setErrors([]);
+      const values = Object.fromEntries(Object.entries(changes).map(([key, value]) => [key, trimValue(value)]));
+      const run = (): Promise<boolean> => apply(document, values, version).catch(explainRefusal);
+      if (!Object.keys(values).some((key) => key.endsWith('keep_days'))) return run();
+      const { deletions } = await api.post('/admin/v1/settings/preview', { body: { values } });
+      if (deletions.length === 0) return run();
+      return confirmSave({ name: 'deletion', title: t('deletion.title'), message: deletions.map(describeDeletion), label: t('deletion.confirm'), run });
+    },
+  });
+  const renderField = (field: SettingField): VNode | undefined => {
     const setting = list.settings.find(({ key }) => key === field.key);
     return setting && (
-      <SettingControl key={field.key} field={field} setting={setting} file={list.file} value={edits[field.key] ?? setting.value}
-        errors={errors.filter(({ location }) => location === field.key).map(({ message }) => message ?? '')}
-        onChange={(value) => setEdits((previous) => ({ ...previous, [field.key]: value }))} />
+      <SettingControl key={field.key} field={field} setting={setting} file={list.file} value={form.values[field.key]}
+        errors={errors.filter(({ location }) => location === field.key).map(({ message }) => message ?? '')} onChange={(value) => form.set({ [field.key]: value })} />
     );
   };
+  return (
+    <Card title={title} description={description}>
+      <DocumentForm form={form} data-form="settings" submitLabel={t('save')}
+        footer={<p class="help" role="status">{(saving || list.nodes.some(({ state }) => state === 'applying')) && t('applying')}</p>}>
+        <div class="settings-fields">{fields.map(renderField)}</div>
+      </DocumentForm>
+    </Card>
+  );
+}
 
+export function SettingsCard(props: Props): VNode {
+  const [saving, setSaving] = useState(false);
+  const query = useQuery(loadSettings, [], saving ? 1000 : 10_000);
+  const apply: Apply = (list, values, version) => {
+    const change = (restart: boolean): Promise<boolean> => {
+      setSaving(true);
+      return changeSettings(list, values, restart, version).finally(() => setSaving(false));
+    };
+    return change(false).catch((error: unknown) => {
+      if (!(error instanceof ApiError) || error.code !== 'restart_required') throw error;
+      const message = <><p>{t(list.nodes.length > 1 ? 'restart.cluster' : 'restart.single')}</p><p class="help" lang="en">{error.message}</p></>;
+      return confirmSave({ name: 'restart', title: t('restart.title'), message, label: t('restart.confirm'), run: () => change(true) });
+    });
+  };
   return (
     <Loaded query={saving ? { ...query, error: undefined } : query}>{(list) => (
       <>
-        <NodeNotices list={list} onRetry={() => save(list, {})} />
-        {!saving && above?.(list)}
-        <Card title={title} description={description}>
-          <Form write data-form="settings" onSubmit={() => submit(list)} submitLabel={t('save')}
-            footer={<p class="help" role="status">{(saving || list.nodes.some(({ state }) => state === 'applying')) && t('applying')}</p>}>
-            <div class="settings-fields">{fields.map((field) => renderField(list, field))}</div>
-          </Form>
-        </Card>
+        <NodeNotices list={list} onRetry={() => apply(list, {}, '').then((applied) => showToast(describeApplied(applied)), ignoreDeclined)} />
+        {!saving && props.above?.(list)}
+        <SettingsForm {...props} {...{ list, saving, apply }} />
       </>
     )}</Loaded>
   );

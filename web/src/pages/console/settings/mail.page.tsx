@@ -5,12 +5,11 @@ import { WriteAccess } from '../../../ui/components/access';
 import { consoleText } from '../../../ui/text/console';
 import { languageOptions } from '../accounts/mailcode';
 import { readClientOrigin } from '../accounts/names';
-import { announceSaved } from '../accounts/parts';
 import type { Identity } from '../api/schema';
 import { account } from '../session';
 import {
-  Badge, Button, Card, Checkbox, Details, Form, Loaded, Notice, NumberField, PageHeader, SelectField, TextArea, TextField, accountRoles, api,
-  confirmAction, definePage, formatDateTime, showToast, splitList, useForm, useQuery,
+  Badge, Button, Card, Checkbox, Details, DocumentForm, Form, Loaded, Notice, NumberField, PageHeader, SelectField, TextArea, TextField, accountRoles, api,
+  confirmAction, definePage, formatDateTime, showToast, splitList, useDocumentForm, useForm, useQuery,
 } from '../ui';
 
 const t = consoleText('settings/mail');
@@ -21,28 +20,34 @@ type Security = Identity['SMTPServer']['security'];
 const usualPorts: Record<Security, number> = { starttls: 587, tls: 465, none: 25 };
 const pollMs = 10_000;
 
-function SettingsForm({ state: { settings, fromFile, fixedLinkUrl, alertsAllowed }, origin }: { state: State; origin: string }): VNode {
+function toValues({ settings, fixedLinkUrl }: State, origin: string) {
   const { address, ...server } = settings?.server ?? { address: ':587', security: 'starttls' as Security };
   const colon = address.lastIndexOf(':');
-  const form = useForm({
+  return {
     host: address.slice(0, colon), port: Number(address.slice(colon + 1)), username: '', password: '', roots: '', ...server,
     from: settings?.from ?? '', linkUrl: fixedLinkUrl ?? settings?.linkUrl ?? origin, language: settings?.language ?? 'en',
     selfServiceReset: settings?.selfServiceReset ?? false, alertsTo: settings?.alertsTo?.join('\n') ?? '',
-  });
-  const { host, port, security, username, password, roots, from, linkUrl, alertsTo, ...rest } = form.values;
-  const submit = async (): Promise<void> => {
-    const protection = security === 'none' ? {} : { username: username.trim(), password, roots };
-    await announceSaved(api.put('/v1/mail', {
-      body: {
-        ...rest, server: { address: `${host.trim()}:${port}`, security, ...protection },
-        from: from.trim(), linkUrl: linkUrl.trim().replace(/\/$/, ''), alertsTo: splitList(alertsTo),
-      },
-    }));
-    form.set({ password: '' });
   };
+}
+
+function toSettings({ host, port, security, username, password, roots, from, linkUrl, alertsTo, ...rest }: ReturnType<typeof toValues>): Identity['MailSettings'] {
+  const protection = security === 'none' ? {} : { username: username.trim(), password, roots };
+  return {
+    ...rest, server: { address: `${host.trim()}:${port}`, security, ...protection },
+    from: from.trim(), linkUrl: linkUrl.trim().replace(/\/$/, ''), alertsTo: splitList(alertsTo),
+  };
+}
+
+function SettingsForm({ state, origin }: { state: State; origin: string }): VNode {
+  const { settings, fromFile, fixedLinkUrl, alertsAllowed } = state;
+  const form = useDocumentForm({
+    name: 'mail', document: state, read: () => api.read('/v1/mail'), toValues: (stored) => toValues(stored, origin),
+    save: ({ values, version }) => api.put('/v1/mail', { body: toSettings(values), version }),
+  });
+  const { port, security, selfServiceReset } = form.values;
   const changeSecurity = (to: Security): void => form.set({ security: to, port: port === usualPorts[security] ? usualPorts[to] : port });
   return (
-    <Form write onSubmit={submit}>
+    <DocumentForm form={form}>
       <div class="fields">
         <TextField label={t('host')} required maxLength={253} {...form.bind('host')} />
         <NumberField label={t('port')} min={1} max={65535} required {...form.bind('port')} />
@@ -63,8 +68,8 @@ function SettingsForm({ state: { settings, fromFile, fixedLinkUrl, alertsAllowed
       {!fixedLinkUrl && <TextField label={t('linkUrl')} help={t('linkUrlHelp')} type="url" required {...form.bind('linkUrl')} />}
       {alertsAllowed && <TextArea label={t('alertsTo')} help={t('alertsToHelp')} rows={2} {...form.bind('alertsTo')} />}
       <Checkbox label={t('selfService')} help={t('selfServiceHelp')} {...form.bind('selfServiceReset')} />
-      {rest.selfServiceReset && <Notice tone="warning">{t('selfServiceWarning')}</Notice>}
-    </Form>
+      {selfServiceReset && <Notice tone="warning">{t('selfServiceWarning')}</Notice>}
+    </DocumentForm>
   );
 }
 

@@ -22,9 +22,9 @@ export function isOn({ settings }: SettingList, ...keys: string[]): boolean {
   return settings.some(({ key, value }) => keys.includes(key) && (Array.isArray(value) ? value.length > 0 : Boolean(value)));
 }
 
-/** Stores values and waits for the nodes. Returns whether they have all applied them. */
-export async function changeSettings(before: SettingList, values: Values, restart: boolean): Promise<boolean> {
-  await api.patch('/admin/v1/settings', { body: { values, restart } });
+/** Stores values, unless a version is given and out of date, and waits for the nodes. Returns whether they have all applied them. */
+export async function changeSettings(before: SettingList, values: Values, restart: boolean, version = ''): Promise<boolean> {
+  await api.patch('/admin/v1/settings', { body: { values, restart }, version });
   for (const deadline = Date.now() + patienceMs; Date.now() < deadline;) {
     await new Promise((resolve) => setTimeout(resolve, pollMs));
     const { nodes } = await loadSettings().catch(() => ({ nodes: [] })); // a node that restarts does not answer

@@ -1,7 +1,7 @@
 import type { VNode } from 'preact';
 import { consoleText } from '../../../ui/text/console';
 import type { Sip } from '../api/schema';
-import { Card, Checkbox, Form, Loaded, NumberField, api, common, showToast, useForm, useQuery } from '../ui';
+import { Card, Checkbox, DocumentForm, Loaded, NumberField, api, useDocumentForm, useQuery } from '../ui';
 
 const t = consoleText('telephony/accounts');
 
@@ -11,13 +11,12 @@ const numberGroups = {
 } as const;
 
 function AccessForm({ rules }: { rules: Sip['Access'] }): VNode {
-  const form = useForm(rules);
-  const save = async (): Promise<void> => {
-    await api.put('/admin/v1/sip/access', { body: form.values });
-    showToast(common('saved'));
-  };
+  const form = useDocumentForm({
+    name: 'sip-access', document: rules, read: () => api.read('/admin/v1/sip/access'), toValues: (stored) => stored,
+    save: ({ values, version }) => api.put('/admin/v1/sip/access', { body: values, version }),
+  });
   return (
-    <Form write onSubmit={save}>
+    <DocumentForm form={form}>
       <fieldset class="group two">
         <legend>{t('direct')}</legend>
         <Checkbox label={t('requireTls')} {...form.bind('directRequireTls')} />
@@ -29,7 +28,7 @@ function AccessForm({ rules }: { rules: Sip['Access'] }): VNode {
           {numberGroups[group].map((name) => <NumberField key={name} required min={1} label={t(name)} help={t(`help.${name}`)} {...form.bind(name)} />)}
         </fieldset>
       ))}
-    </Form>
+    </DocumentForm>
   );
 }
 

@@ -4,7 +4,8 @@ import { accountChoices } from '../accounts/names';
 import { Picker } from '../accounts/picker';
 import type { ChoiceSource } from '../accounts/picker';
 import type { Sip } from '../api/schema';
-import { Checkbox, FormDialog, NumberField, SelectField, TextField, api, showSecret, useForm } from '../ui';
+import { Checkbox, DocumentDialog, NumberField, SelectField, TextField, api, showSecret, useDocumentForm } from '../ui';
+import { formatChoices } from '../ui/choices';
 import { omitEmpty } from './fields';
 
 const t = consoleText('telephony/accounts');
@@ -19,24 +20,31 @@ export const userChoices: ChoiceSource = {
   describe: (ids) => accountChoices.describe(ids),
 };
 
+export const formatUser = (user: string): Promise<string> => formatChoices(userChoices, user ? [user] : []);
+
 /** Returns 96 random bits in characters that every phone accepts. */
 const generatePassword = (): string => Array.from(crypto.getRandomValues(new Uint8Array(12)), (byte) => byte.toString(16).padStart(2, '0')).join('');
 
 export function AccountDialog({ account = {} }: { account?: Sip['Account'] }): VNode {
   const isNew = !account.username;
-  const form = useForm({
-    username: '', password: '', displayName: '', language: '' as const, srtp: 'required' as const, user: '', maxCalls: 0,
-    requireTls: isNew, allowMd5: false, video: false, disabled: false, ...account,
+  const form = useDocumentForm({
+    name: 'sip-account', document: account, fields: { user: { format: formatUser } },
+    read: isNew ? undefined : () => api.read('/admin/v1/sip/accounts/{name}', { path: { name: account.username ?? '' } }),
+    toValues: ({ userState: _state, ...stored }) => ({
+      username: '', password: '', displayName: '', language: '' as const, srtp: 'required' as const, user: '', maxCalls: 0,
+      requireTls: isNew, allowMd5: false, video: false, disabled: false, ...stored,
+    }),
+    async save({ values, version }) {
+      const { username: name, password } = values;
+      if (isNew && (await api.get('/admin/v1/sip/accounts')).accounts.some(({ username }) => username === name)) throw new Error(shared('exists', { name }));
+      const generated = isNew && !password ? generatePassword() : '';
+      await api.put('/admin/v1/sip/accounts/{name}', { path: { name }, body: omitEmpty({ ...values, password: password || generated }), version, create: isNew });
+      if (generated) showSecret(t('passwordTitle', { name }), generated, t('passwordMessage', { name }));
+    },
   });
-  const { username: name, password, user } = form.values;
-  const save = async (): Promise<void> => {
-    if (isNew && (await api.get('/admin/v1/sip/accounts')).accounts.some(({ username }) => username === name)) throw new Error(shared('exists', { name }));
-    const generated = isNew && !password ? generatePassword() : '';
-    await api.put('/admin/v1/sip/accounts/{name}', { path: { name }, body: omitEmpty({ ...form.values, password: password || generated }) });
-    if (generated) showSecret(t('passwordTitle', { name }), generated, t('passwordMessage', { name }));
-  };
+  const { username: name, user } = form.values;
   return (
-    <FormDialog wide title={isNew ? t('add') : t('edit', { name })} onSubmit={save}>
+    <DocumentDialog form={form} wide title={isNew ? t('add') : t('edit', { name })}>
       <div class="fields">
         {isNew && <TextField label={shared('username')} help={t('usernameHelp')} required pattern={String.raw`[\w.+~\-]+`} {...form.bind('username')} />}
         <TextField label={shared('password')} help={t(isNew ? 'newPasswordHelp' : 'passwordHelp')} type="password" autocomplete="new-password" {...form.bind('password')} />
@@ -53,6 +61,6 @@ export function AccountDialog({ account = {} }: { account?: Sip['Account'] }): V
       <Checkbox label={t('allowMd5')} help={t('allowMd5Help')} {...form.bind('allowMd5')} />
       <Checkbox label={t('video')} help={t('videoHelp')} {...form.bind('video')} />
       <Checkbox label={t('disable')} {...form.bind('disabled')} />
-    </FormDialog>
+    </DocumentDialog>
   );
 }

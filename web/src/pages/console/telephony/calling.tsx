@@ -1,7 +1,7 @@
 import type { VNode } from 'preact';
 import { consoleText } from '../../../ui/text/console';
 import type { Sip } from '../api/schema';
-import { Card, Checkbox, Form, Loaded, Notice, NumberField, TextField, api, common, pageLink, showToast, splitList, useForm, useQuery } from '../ui';
+import { Card, Checkbox, DocumentForm, Loaded, Notice, NumberField, TextField, api, pageLink, splitList, useDocumentForm, useQuery } from '../ui';
 
 const t = consoleText('telephony/extensions');
 
@@ -24,18 +24,21 @@ export function EmergencyNotice(): VNode | null {
   );
 }
 
+const toValues = (rules: Sip['Calling']) => ({
+  callByName: false, outsidePrefix: '', emergencyCallback: '', ...rules,
+  emergencyTrunks: rules.emergencyTrunks?.join(', ') ?? '', emergencyNumbers: rules.emergencyNumbers?.join(', ') ?? '',
+});
+
 function CallingForm({ rules }: { rules: Sip['Calling'] }): VNode {
-  const form = useForm({
-    callByName: false, outsidePrefix: '', emergencyCallback: '', ...rules,
-    emergencyTrunks: rules.emergencyTrunks?.join(', ') ?? '', emergencyNumbers: rules.emergencyNumbers?.join(', ') ?? '',
+  const form = useDocumentForm({
+    name: 'sip-calling', document: rules, read: () => api.read('/admin/v1/sip/calling'), toValues,
+    save({ values, version }) {
+      const body = { ...values, emergencyTrunks: splitList(values.emergencyTrunks), emergencyNumbers: splitList(values.emergencyNumbers) };
+      return api.put('/admin/v1/sip/calling', { body, version });
+    },
   });
-  const lists = { emergencyTrunks: splitList(form.values.emergencyTrunks), emergencyNumbers: splitList(form.values.emergencyNumbers) };
-  const save = async (): Promise<void> => {
-    await api.put('/admin/v1/sip/calling', { body: { ...form.values, ...lists } });
-    showToast(common('saved'));
-  };
   return (
-    <Form write onSubmit={save}>
+    <DocumentForm form={form}>
       <fieldset class="group two">
         <legend>{t('calls')}</legend>
         <NumberField required min={1} max={120} label={t('ringSeconds')} help={t('ringSecondsHelp')} {...form.bind('ringSeconds')} />
@@ -46,10 +49,10 @@ function CallingForm({ rules }: { rules: Sip['Calling'] }): VNode {
       <fieldset class="group two">
         <legend>{t('emergency')}</legend>
         <TextField label={t('emergencyTrunks')} help={t('emergencyTrunksHelp')} {...form.bind('emergencyTrunks')} />
-        <TextField label={t('emergencyCallback')} help={t('emergencyCallbackHelp')} required={lists.emergencyTrunks.length > 0} {...form.bind('emergencyCallback')} />
+        <TextField label={t('emergencyCallback')} help={t('emergencyCallbackHelp')} required={splitList(form.values.emergencyTrunks).length > 0} {...form.bind('emergencyCallback')} />
         <TextField label={t('emergencyNumbers')} help={t('emergencyNumbersHelp')} {...form.bind('emergencyNumbers')} />
       </fieldset>
-    </Form>
+    </DocumentForm>
   );
 }
 

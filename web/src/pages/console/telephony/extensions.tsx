@@ -3,8 +3,8 @@ import { consoleText } from '../../../ui/text/console';
 import { lookUpNames, useNames } from '../accounts/names';
 import { Picker } from '../accounts/picker';
 import type { Sip } from '../api/schema';
-import { Badge, Button, DataTable, FormDialog, Loaded, TextField, api, common, confirmAction, missing, openDialog, useForm, useQuery } from '../ui';
-import { userChoices } from './accountdialog';
+import { Badge, Button, DataTable, DocumentDialog, Loaded, TextField, api, common, confirmAction, missing, openDialog, useDocumentForm, useQuery } from '../ui';
+import { formatUser, userChoices } from './accountdialog';
 
 const t = consoleText('telephony/extensions');
 const accountText = consoleText('telephony/accounts');
@@ -24,22 +24,27 @@ async function loadRows(): Promise<Row[]> {
 }
 
 export function ExtensionDialog({ entry }: { entry?: Sip['Extension'] }): VNode {
-  const form = useForm({ extension: '', user: '', number: '', displayName: '', ...entry });
+  const form = useDocumentForm({
+    name: 'sip-extension', document: entry ?? { user: '' }, fields: { user: { format: formatUser } },
+    read: entry && (() => api.read('/admin/v1/sip/extensions/{name}', { path: { name: entry.extension ?? '' } })),
+    toValues: ({ extension = '', user, number = '', displayName = '' }: Sip['Extension']) => ({ extension, user, number, displayName }),
+    async save({ values, version }) {
+      const { extension: name, user } = values;
+      const isTaken = !entry && (await api.get('/admin/v1/sip/extensions')).extensions.some(({ extension }) => extension === name);
+      if (isTaken) throw new Error(shared('exists', { name }));
+      const displayName = values.displayName || ((await lookUpNames([user])).get(user)?.label ?? '');
+      await api.put('/admin/v1/sip/extensions/{name}', { path: { name }, body: { ...values, displayName }, version, create: !entry });
+    },
+  });
   const { extension: name, user } = form.values;
-  const save = async (): Promise<void> => {
-    const isTaken = !entry && (await api.get('/admin/v1/sip/extensions')).extensions.some(({ extension }) => extension === name);
-    if (isTaken) throw new Error(shared('exists', { name }));
-    const displayName = form.values.displayName || ((await lookUpNames([user])).get(user)?.label ?? '');
-    await api.put('/admin/v1/sip/extensions/{name}', { path: { name }, body: { ...form.values, displayName } });
-  };
   return (
-    <FormDialog title={entry ? t('edit', { name }) : t('add')} onSubmit={save}>
+    <DocumentDialog form={form} title={entry ? t('edit', { name }) : t('add')}>
       {!entry && <TextField label={t('extension')} help={t('extensionHelp')} required pattern="[0-9]{2,6}" {...form.bind('extension')} />}
       <Picker label={accountText('user')} name="user" required source={userChoices} value={user ? [user] : []}
         onChange={(users) => form.bind('user').onChange(users.at(-1) ?? '')} />
       <TextField label={t('number')} help={t('numberHelp')} {...form.bind('number')} />
       <TextField label={accountText('displayName')} help={t('displayNameHelp')} {...form.bind('displayName')} />
-    </FormDialog>
+    </DocumentDialog>
   );
 }
 

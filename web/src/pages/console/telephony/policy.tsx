@@ -1,7 +1,7 @@
 import type { VNode } from 'preact';
 import { consoleText } from '../../../ui/text/console';
 import type { Sip } from '../api/schema';
-import { Card, Checkbox, Form, Loaded, NumberField, TextField, api, common, showToast, splitList, useForm, useQuery } from '../ui';
+import { Card, Checkbox, DocumentForm, Loaded, NumberField, TextField, api, splitList, useDocumentForm, useQuery } from '../ui';
 
 const t = consoleText('telephony/trunks');
 
@@ -12,22 +12,23 @@ const numberGroups = {
 
 const joinList = (list: readonly string[] | null | undefined): string => list?.join(', ') ?? '';
 
+const toValues = (policy: Sip['Policy']) => ({
+  denyPostDial: false, alwaysConfirm: false, ...policy, sipDomains: joinList(policy.sipDomains), sipNetworks: joinList(policy.sipNetworks),
+  countries: joinList(policy.countries), allowPrefixes: joinList(policy.allowPrefixes), denyPrefixes: joinList(policy.denyPrefixes),
+});
+
+const toPolicy = (values: ReturnType<typeof toValues>): Sip['Policy'] => ({
+  ...values, region: values.region.trim().toUpperCase(), countries: splitList(values.countries.toUpperCase()), allowPrefixes: splitList(values.allowPrefixes),
+  denyPrefixes: splitList(values.denyPrefixes), sipDomains: splitList(values.sipDomains), sipNetworks: splitList(values.sipNetworks),
+});
+
 function PolicyForm({ policy }: { policy: Sip['Policy'] }): VNode {
-  const form = useForm({
-    denyPostDial: false, alwaysConfirm: false, ...policy, sipDomains: joinList(policy.sipDomains), sipNetworks: joinList(policy.sipNetworks),
-    countries: joinList(policy.countries), allowPrefixes: joinList(policy.allowPrefixes), denyPrefixes: joinList(policy.denyPrefixes),
+  const form = useDocumentForm({
+    name: 'sip-policy', document: policy, read: () => api.read('/admin/v1/sip/policy'), toValues,
+    save: ({ values, version }) => api.put('/admin/v1/sip/policy', { body: toPolicy(values), version }),
   });
-  const save = async (): Promise<void> => {
-    const { countries, region, allowPrefixes, denyPrefixes, sipDomains, sipNetworks } = form.values;
-    const lists = {
-      countries: splitList(countries.toUpperCase()), allowPrefixes: splitList(allowPrefixes), denyPrefixes: splitList(denyPrefixes),
-      sipDomains: splitList(sipDomains), sipNetworks: splitList(sipNetworks),
-    };
-    await api.put('/admin/v1/sip/policy', { body: { ...form.values, ...lists, region: region.trim().toUpperCase() } });
-    showToast(common('saved'));
-  };
   return (
-    <Form write onSubmit={save}>
+    <DocumentForm form={form}>
       <fieldset class="group two">
         <legend>{t('destinations')}</legend>
         <TextField label={t('countries')} help={t('countriesHelp')} {...form.bind('countries')} />
@@ -45,7 +46,7 @@ function PolicyForm({ policy }: { policy: Sip['Policy'] }): VNode {
           {numberGroups[group].map((name) => <NumberField key={name} required label={t(name)} {...form.bind(name)} />)}
         </fieldset>
       ))}
-    </Form>
+    </DocumentForm>
   );
 }
 

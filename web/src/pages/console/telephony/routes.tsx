@@ -2,7 +2,8 @@ import type { VNode } from 'preact';
 import { consoleText } from '../../../ui/text/console';
 import type { Sip } from '../api/schema';
 import {
-  Button, Checkbox, DataTable, FormDialog, Loaded, SelectField, TextField, api, common, confirmAction, missing, openDialog, splitList, useForm, useQuery,
+  Button, Checkbox, DataTable, DocumentDialog, Loaded, SelectField, TextField, api, common, confirmAction, missing, openDialog, splitList, useDocumentForm,
+  useQuery,
 } from '../ui';
 import { namePattern, omitEmpty } from './fields';
 
@@ -11,15 +12,19 @@ const t = consoleText('telephony/trunks');
 type Route = Sip['Route'];
 
 export function RouteDialog({ route = { direction: 'inbound', number: '' } }: { route?: Route }): VNode {
-  const form = useForm({ name: '', label: '', meeting: '', language: '' as const, unlisted: false, ...route, trunks: route.trunks?.join(', ') ?? '' });
-  const { name, direction, number, trunks, ...inbound } = form.values;
-  const save = async (): Promise<void> => {
-    if (!route.name && (await api.get('/admin/v1/sip/routes')).routes?.some((other) => other.name === name)) throw new Error(t('exists', { name }));
-    const body = { direction, number, trunks: splitList(trunks), ...(direction === 'inbound' ? omitEmpty(inbound) : {}) };
-    await api.put('/admin/v1/sip/routes/{name}', { path: { name }, body });
-  };
+  const form = useDocumentForm({
+    name: 'sip-route', document: route,
+    read: route.name ? () => api.read('/admin/v1/sip/routes/{name}', { path: { name: route.name ?? '' } }) : undefined,
+    toValues: (stored) => ({ name: '', label: '', meeting: '', language: '' as const, unlisted: false, ...stored, trunks: stored.trunks?.join(', ') ?? '' }),
+    async save({ values: { name, direction, number, trunks, ...inbound }, version }) {
+      if (!route.name && (await api.get('/admin/v1/sip/routes')).routes?.some((other) => other.name === name)) throw new Error(t('exists', { name }));
+      const body = { direction, number, trunks: splitList(trunks), ...(direction === 'inbound' ? omitEmpty(inbound) : {}) };
+      await api.put('/admin/v1/sip/routes/{name}', { path: { name }, body, version, create: !route.name });
+    },
+  });
+  const { name, direction } = form.values;
   return (
-    <FormDialog title={route.name ? t('editRoute', { name }) : t('addRoute')} onSubmit={save}>
+    <DocumentDialog form={form} title={route.name ? t('editRoute', { name }) : t('addRoute')}>
       {!route.name && <TextField label={common('name')} help={t('nameHelp')} required pattern={namePattern} {...form.bind('name')} />}
       <SelectField label={t('direction')} options={[['inbound', t('direction.inbound')], ['outbound', t('direction.outbound')]]} {...form.bind('direction')} />
       <TextField label={t('number')} help={t(`numberHelp.${direction}`)} required {...form.bind('number')} />
@@ -34,7 +39,7 @@ export function RouteDialog({ route = { direction: 'inbound', number: '' } }: { 
           <Checkbox label={t('unlisted')} {...form.bind('unlisted')} />
         </>
       )}
-    </FormDialog>
+    </DocumentDialog>
   );
 }
 

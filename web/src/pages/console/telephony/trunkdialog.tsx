@@ -2,7 +2,7 @@ import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { consoleText } from '../../../ui/text/console';
 import type { Sip } from '../api/schema';
-import { Checkbox, FormDialog, Notice, NumberField, SelectField, TextArea, TextField, api, common, splitList, useForm, useQuery } from '../ui';
+import { Checkbox, DocumentDialog, Notice, NumberField, SelectField, TextArea, TextField, api, common, splitList, useDocumentForm, useQuery } from '../ui';
 import type { FormState } from '../ui';
 import { namePattern, omitEmpty } from './fields';
 
@@ -83,7 +83,15 @@ function AdvancedFields({ form, needsFromDomain }: { form: FormState<Values>; ne
 }
 
 export function TrunkDialog({ trunk = {} }: { trunk?: Trunk }): VNode {
-  const form = useForm(toValues(trunk));
+  const form = useDocumentForm({
+    name: 'sip-trunk', document: trunk, toValues,
+    read: trunk.name ? () => api.read('/admin/v1/sip/trunks/{name}', { path: { name: trunk.name ?? '' } }) : undefined,
+    async save({ document, values, version }) {
+      const { name } = values;
+      if (!trunk.name && (await api.get('/admin/v1/sip/trunks')).trunks?.some((other) => other.name === name)) throw new Error(t('exists', { name }));
+      await api.put('/admin/v1/sip/trunks/{name}', { path: { name }, body: toTrunk(values, document), version, create: !trunk.name });
+    },
+  });
   const [preset, setPreset] = useState<Preset>();
   const needs = (key: keyof Trunk): boolean => preset?.required?.includes(key) ?? false;
   const applyPreset = (next?: Preset): void => {
@@ -91,13 +99,8 @@ export function TrunkDialog({ trunk = {} }: { trunk?: Trunk }): VNode {
     setPreset(next);
     form.set({ ...toValues(next?.trunk ?? {}), name: name && name !== preset?.name ? name : next?.name ?? '', username, password, callerId });
   };
-  const save = async (): Promise<void> => {
-    const { name } = form.values;
-    if (!trunk.name && (await api.get('/admin/v1/sip/trunks')).trunks?.some((other) => other.name === name)) throw new Error(t('exists', { name }));
-    await api.put('/admin/v1/sip/trunks/{name}', { path: { name }, body: toTrunk(form.values, trunk) });
-  };
   return (
-    <FormDialog wide title={trunk.name ? t('editTrunk', { name: trunk.name }) : t('addTrunk')} onSubmit={save}>
+    <DocumentDialog form={form} wide title={trunk.name ? t('editTrunk', { name: trunk.name }) : t('addTrunk')}>
       {!trunk.name && <PresetField preset={preset} onChange={applyPreset} />}
       <div class="fields">
         {!trunk.name && <TextField label={common('name')} help={t('nameHelp')} required pattern={namePattern} {...form.bind('name')} />}
@@ -130,6 +133,6 @@ export function TrunkDialog({ trunk = {} }: { trunk?: Trunk }): VNode {
       </div>
       <AdvancedFields form={form} needsFromDomain={needs('fromDomain')} />
       <Checkbox label={t('disable')} {...form.bind('disabled')} />
-    </FormDialog>
+    </DocumentDialog>
   );
 }

@@ -5,7 +5,9 @@ import { consoleText } from '../../../ui/text/console';
 import { errorText } from '../../../ui/i18n';
 import { t } from '../../../ui/text/account';
 import { ApiError } from '../api/client';
+import { ConflictError } from './conflict';
 
+const conflict = consoleText('conflict');
 const shell = consoleText('shell');
 
 const codesByStatus: Readonly<Record<number, string>> = {
@@ -17,10 +19,11 @@ const accountCode = /^(code|device|enroll|factor|flow|passkey|password|reauthent
 
 /** Returns a translated summary of an error, and the server's explanation, which is in English. A plain Error is shown as it is, so a form can throw a translated message. */
 export function describeError(error: unknown): ErrorDescription {
+  if (error instanceof ConflictError) return { summary: conflict('title'), hint: conflict('hint'), detail: error.message };
   if (!(error instanceof Failure)) return { summary: error instanceof Error ? error.message : String(error), detail: '' };
   const specific = selectTextCode(error, (cause) => shell.has(`error.${cause}`));
   const code = error.cause && shell.has(`error.${specific}`) ? specific
-    : (error instanceof ApiError && error.code !== 'device_restricted' && codesByStatus[error.status]) || error.code;
+    : (error instanceof ApiError && error.code !== 'device_restricted' && codesByStatus[error.status]) || error.code.replace('precondition_failed', 'conflict');
   const accountText = accountCode.test(code) && t.has(`error.${code}`) ? errorText(code) : undefined;
   const summary = accountText?.message ?? (shell.has(`error.${code}`) ? shell : common).value('error', code);
   const lines = code === 'network' ? [] : [error.message, error instanceof ApiError ? error.hint : ''];
