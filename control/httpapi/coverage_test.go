@@ -13,13 +13,13 @@ import (
 var unversioned = map[string]string{
 	"It turns one state on, and carries nothing that was read.": `start-recording start-stream start-drain start-turn-drain archive-space
 		appoint-moderator add-group-member add-open-space pin-message add-favorite hide-space confirm-wipe enroll-device`,
-	"It sets only what the caller has chosen, and keeps the rest.": `set-encryption change-bot change-integration link-user put-sip-block
+	"It sets only what the caller has chosen, and keeps the rest.": `set-encryption change-bot change-integration put-sip-block
 		change-members change-call change-phone-call configure-space mark-thread follow-group set-space-retention set-title set-agenda`,
 	"It sets a value that belongs to the caller alone.": `rename-me set-my-photo set-device-nickname set-status set-reactions edit-message
 		connect-calendar subscribe-push set-xmpp-contact`,
-	"It sets a secret, which cannot be read.":               `change-password set-password set-pin`,
-	"It uploads a file or a part of one.":                   `start-upload put-chunk put-user-import-chunk`,
-	"It creates a document that can never be edited later.": `place-hold`,
+	"It sets a secret, which cannot be read.": `change-password set-password set-pin`,
+	"It uploads a file or a part of one.":     `start-upload put-chunk put-user-import-chunk`,
+	"It creates, and refuses to replace.":     `place-hold link-user`,
 }
 
 func TestEveryReplacementSupportsIfMatch(t *testing.T) {

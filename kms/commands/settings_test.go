@@ -55,7 +55,9 @@ func TestServiceSettingsNeedTwoOfficers(t *testing.T) {
 	}
 	set("pending", "olga", `"url":"http://b.example","key":"","allow-http":"true"`)
 	f.expectOutput("active", "", "remove-settings", selectPending())
-	set("pending", "olga", `"limit":"6"`)
+	change := `{"service":"chat","values":{"limit":"6"},"version":"` + must.Get(f.Settings.List(t.Context()))(t)[0].Version + `"}`
+	f.expectOutput("pending", "olga", "set-settings", change)
+	f.expectOutput("precondition_failed", "otto", "set-settings", change)
 	replaced := selectPending()
 	set("pending", "olga", `"limit":"7"`)
 	f.expectOutput("not_found", "otto", "approve-settings", replaced)

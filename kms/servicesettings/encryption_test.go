@@ -38,7 +38,7 @@ func TestSettingsAreSealed(t *testing.T) {
 		r := Registry{decision.Ledger{Host: host, Keyring: ring, Store: db}, barrier, []Schema{{Service: "chat", Type: keyring.Interop, Fields: []Field{{Name: "key", Kind: Secret}}}}}
 		setSecret := func() {
 			for _, officer := range []string{"olga", "otto"} {
-				must.Get(r.Set(ctx, officer, Change{"chat", Values{"key": secret}}))(t)
+				must.Get(r.Set(ctx, officer, Change{Service: "chat", Values: Values{"key": secret}}))(t)
 			}
 		}
 

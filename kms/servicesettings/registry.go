@@ -50,12 +50,26 @@ type State struct {
 	Active  *Entry `json:"active,omitempty"`
 	Pending *Entry `json:"pending,omitempty"`
 	Damaged bool   `json:"damaged,omitempty"` // the stored settings cannot be decrypted
+	Version string `json:"version"`
+}
+
+// deriveVersion identifies both entries.
+func (s *State) deriveVersion() string {
+	var active, pending string
+	if s.Active != nil {
+		active = s.Active.ID
+	}
+	if s.Pending != nil {
+		pending = s.Pending.ID
+	}
+	return active + "/" + pending
 }
 
 // Change is the input of SetCommand. Settings that it omits keep their approved values.
 type Change struct {
 	Service string `json:"service"`
 	Values  Values `json:"values"`
+	Version string `json:"version,omitempty"` // if set, the state must still have it
 }
 
 // Selection is the input of ApproveCommand and RemoveCommand.
@@ -79,7 +93,7 @@ func (r Registry) List(ctx context.Context) ([]State, error) {
 			if states[i], err = r.readState(tx, schema); err != nil {
 				return err
 			}
-			states[i].maskEntries()
+			states[i].prepareResponse()
 		}
 		return nil
 	})
@@ -106,6 +120,9 @@ func (r Registry) ReadApproved(ctx context.Context, kind keyring.Service) (value
 // Set requests a change, or approves the pending one if that has the same result.
 func (r Registry) Set(ctx context.Context, officer string, change Change) (State, error) {
 	return r.editState(ctx, change.Service, func(tx *store.Tx, s *State) (audit.Entry, error) {
+		if change.Version != "" && change.Version != s.deriveVersion() {
+			return audit.Entry{}, wire.Refuse(wire.StatusConflict, "precondition_failed: the settings have changed since they were read")
+		}
 		var current Values
 		if s.Active != nil {
 			current = s.Active.Values
@@ -174,7 +191,7 @@ func (r Registry) editState(ctx context.Context, service string, edit func(*stor
 		state.Damaged = false
 		return record, r.writeState(tx, state)
 	})
-	state.maskEntries()
+	state.prepareResponse()
 	return state, err
 }
 
@@ -233,7 +250,8 @@ func (s *State) listEntries() []*Entry {
 	return slices.DeleteFunc([]*Entry{s.Active, s.Pending}, func(e *Entry) bool { return e == nil })
 }
 
-func (s *State) maskEntries() {
+func (s *State) prepareResponse() {
+	s.Version = s.deriveVersion()
 	for _, e := range s.listEntries() {
 		e.Values = s.maskSecrets(e.Values)
 	}

@@ -16,7 +16,7 @@ export interface Provider extends ProviderSettings { id: string; asked: string; 
 
 export interface SettingField { name: string; kind: 'text' | 'url' | 'address' | 'secret' | 'roots' | 'number' | 'flag'; required?: boolean; default?: string }
 export interface SettingsEntry { id: string; values: Partial<Record<string, string>>; asked: string; agreed: string }
-export interface ServiceSettings { service: string; type: string; fields: SettingField[]; active?: SettingsEntry; pending?: SettingsEntry }
+export interface ServiceSettings { service: string; type: string; fields: SettingField[]; active?: SettingsEntry; pending?: SettingsEntry; version?: string }
 
 export interface KmsState {
   domain: string;
@@ -104,7 +104,7 @@ interface Commands {
   'approve-provider': [{ id: string }, Nothing];
   'remove-provider': [{ id: string }, Nothing];
   'list-settings': [Nothing, ServiceSettings[]];
-  'set-settings': [{ service: string; values: Record<string, string> }, ServiceSettings];
+  'set-settings': [{ service: string; values: Partial<Record<string, string>>; version?: string }, ServiceSettings];
   'approve-settings': [{ service: string; id: string }, ServiceSettings];
   'remove-settings': [{ service: string; id?: string }, ServiceSettings];
   'appoint-first-officer': [{ code: string; credential: string; services: string[] }, Nothing];

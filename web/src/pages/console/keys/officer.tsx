@@ -6,7 +6,7 @@ import { failureOf } from '../../../lib/api';
 import { hasRole } from '../accounts/names';
 import { account } from '../session';
 import { FormDialog, Notice, TextField, accountRoles, pageLink, useForm, useQuery } from '../ui';
-import type { Query } from '../ui';
+import type { DocumentFormState, Query } from '../ui';
 import { runCommand } from './commands';
 import type { KmsState } from './commands';
 import { extractCredential } from './credential';
@@ -35,7 +35,7 @@ export function QuorumNotice({ state }: { state: KmsState }): VNode | null {
   return hasOfficers(state) ? null : <Notice tone="warning"><a href={pageLink('officers')}>{t('needsOfficers')}</a></Notice>;
 }
 
-interface OfficerDialogProps {
+interface OfficerDialogProps extends Partial<Omit<DocumentFormState<object>['attributes'], 'onSubmit'>> {
   readonly title: string;
   readonly submitLabel: string;
   readonly danger?: boolean;

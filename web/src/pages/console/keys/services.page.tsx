@@ -1,15 +1,17 @@
 // The services that send plaintext to another system: their settings, consent and faults.
 
 import type { VNode } from 'preact';
+import { useRef } from 'preact/hooks';
+import { Failure } from '../../../lib/api';
 import { consoleText } from '../../../ui/text/console';
 import { fetchAlerts } from '../appliance/alerts';
 import type { Alert } from '../appliance/alerts';
 import { FindingText } from '../appliance/findingtext';
 import { account } from '../session';
 import {
-  Button, Card, Checkbox, Details, Loaded, Notice, PageHeader, TextArea, TextField,
-  common, confirmAction, definePage, openDialog, showToast, useForm, useQuery,
+  Button, Card, Checkbox, Details, Loaded, Notice, PageHeader, TextArea, TextField, common, confirmAction, definePage, openDialog, useDocumentForm, useQuery,
 } from '../ui';
+import type { Versioned } from '../ui';
 import { ApprovalRow } from './approval';
 import { runCommand } from './commands';
 import type { KmsState, ServiceSettings, SettingField, SettingsEntry } from './commands';
@@ -38,18 +40,44 @@ function SettingInput({ service, field, value, onChange }: { service: string; fi
   return <TextField {...shared} type={secret ? 'password' : 'text'} autocomplete={secret ? 'new-password' : 'off'} required={required} value={value} onChange={onChange} />;
 }
 
-function EditDialog({ settings: { service, type, fields, active } }: { settings: ServiceSettings }): VNode {
-  const initial = Object.fromEntries(fields.map((field) => [field.name, active?.values[field.name] ?? field.default ?? '']));
-  const form = useForm(initial);
-  const submit = async (credential: string): Promise<void> => {
-    const input = { service, values: Object.fromEntries(Object.entries(form.values).filter(([name, value]) => value !== initial[name])) };
-    if (new Blob([JSON.stringify(input)]).size > maxInputBytes) throw new Error(t('tooLong'));
-    const { pending } = await runCommand(account, 'set-settings', input, credential);
-    showToast(pending ? consent('requested') : t('saved'));
+async function readSettings(service: string): Promise<Versioned<ServiceSettings>> {
+  const document = (await runCommand(account, 'list-settings', {})).find((other) => other.service === service);
+  if (!document) throw new Failure('not_found');
+  return { document, version: document.version ?? '' };
+}
+
+/** The request is a value too, so that a new one is shown before it is discarded. No field has a space in its name. */
+const requestName = 'requested change';
+
+function toValues({ fields, active, pending }: ServiceSettings): Record<string, string> {
+  const requested = Object.entries(pending?.values ?? {}).filter(([name, value]) => value !== active?.values[name]).map((pair) => pair.join('='));
+  return {
+    ...Object.fromEntries(fields.map((field) => [field.name, active?.values[field.name] ?? field.default ?? ''])),
+    [requestName]: pending ? `${pending.asked}: ${requested.join(', ')}` : '',
   };
+}
+
+function EditDialog({ settings }: { settings: ServiceSettings }): VNode {
+  const { service, type, fields } = settings;
+  const credential = useRef('');
+  const form = useDocumentForm({
+    name: 'service-settings', document: settings, read: () => readSettings(service), toValues, fields: { [requestName]: { label: t('request') } },
+    save({ changes, version }) {
+      const input = { service, values: changes, ...(version && { version }) };
+      if (new Blob([JSON.stringify(input)]).size > maxInputBytes) throw new Error(t('tooLong'));
+      return runCommand(account, 'set-settings', input, credential.current);
+    },
+    describeSaved: ({ pending }) => (pending ? consent('requested') : t('saved')),
+  });
+  const submit = (entered: string): Promise<void> => {
+    credential.current = entered;
+    return form.attributes.onSubmit();
+  };
+  const requester = form.values[requestName]?.split(':')[0];
   return (
-    <OfficerDialog title={t('editTitle', { name: consent.value('type', type) })} submitLabel={t('save')} onSubmit={submit}>
+    <OfficerDialog title={t('editTitle', { name: consent.value('type', type) })} submitLabel={t('save')} {...form.attributes} onSubmit={submit}>
       <Notice tone="warning">{t('warning')}</Notice>
+      {requester && <Notice tone="warning">{t('replacesPending', { officer: requester })}</Notice>}
       {fields.map((field) => <SettingInput key={field.name} service={service} field={field} {...form.bind(field.name)} />)}
     </OfficerDialog>
   );
