@@ -1,6 +1,8 @@
 // Every form of the console that edits a document, while someone else changes that document.
 // src/pages/console/forms.test.ts fails if a form is missing here.
 import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { readTotpKey, totp } from '../identity/totp.mjs';
 import { until } from '../lab/index.ts';
@@ -80,7 +82,7 @@ const cases: readonly Case[] = [
   },
   {
     form: 'user', page: ['users', '{user}'], button: ['edit'], path: '/v1/users/{user}', input: { 'roles.moderator': true },
-    other: () => ({ roles: ['member'] }), shown: /Roles: .*Auditor.* → Member/, result: { roles: ['member', 'moderator'] },
+    other: () => ({ roles: ['member'] }), shown: /Roles: .*Support.* → Member/, result: { roles: ['member', 'moderator'] },
   },
   {
     form: 'mail', page: ['mail'], path: '/v1/mail', input: { from: 'noreply@example.org' },
@@ -175,7 +177,7 @@ const cases: readonly Case[] = [
 before(async () => {
   lab = await ConsoleLab.start({ config });
   await until('the gateway is ready', async () => (await lab.server.text('/readyz')).includes('sip: ready'));
-  await lab.addUser('Aiko Sato', ['auditor']);
+  await lab.addUser('Aiko Sato', ['support']);
   const create = async (path: string, body: Json): Promise<string> => String((await call('POST', path, body))['id']);
   Object.assign(ids, {
     user: ((await call('GET', '/v1/users?search=aiko'))['users'] as Json[])[0]?.['id'],
@@ -203,23 +205,28 @@ before(async () => {
 
 after(() => lab.stop());
 
+/** Fills in a form that is open, and returns it. */
+async function findForm({ form: name, input }: Pick<Case, 'form' | 'input'>) {
+  const form = await ui.see(`form[data-document="${name}"]:has([name="${Object.keys(input)[0]}"])`);
+  await ui.fill(input);
+  return form;
+}
+
 /** Opens a page afresh, fills in a form, and returns that form. */
-async function fillForm({ form: name, page: [id, ...parameters], button, input }: Pick<Case, 'form' | 'page' | 'button' | 'input'>) {
+async function fillForm({ page: [id, ...parameters], button, ...rest }: Pick<Case, 'form' | 'page' | 'button' | 'input'>) {
   await ui.page.keyboard.press('Escape');
   await ui.open('features');
   await ui.open(id, ...parameters.map(expand));
   if (button) await ui.action(button[0], button[1] ? await ui.row(button[1]) : ui.page).click();
-  const form = await ui.see(`form[data-document="${name}"]:has([name="${Object.keys(input)[0]}"])`);
-  await ui.fill(input);
-  return form;
+  return findForm(rest);
 }
 
 type Form = Awaited<ReturnType<typeof fillForm>>;
 
 const submit = (form: Form): Promise<void> => ui.action('submit', form).click();
 
-/** Waits until the form has been saved. */
-async function expectSaved(form: Form): Promise<void> {
+/** Waits until the form has been submitted without an error. */
+async function expectDone(form: Form): Promise<void> {
   await form.locator('.spinner').waitFor({ state: 'detached' });
   assert.deepEqual(await form.locator('[role=alert]').allInnerTexts(), []);
 }
@@ -234,7 +241,7 @@ test('a change of another card is kept without a question', options, async () =>
   const form = await fillForm({ form: 'policy', page: ['policies', 'support'], input: { supportAccess: 'account' } });
   await changeBehindPage(policyPath, { fixedNames: true });
   await submit(form);
-  await expectSaved(form);
+  await expectDone(form);
   assert.partialDeepStrictEqual(await call('GET', policyPath), { supportAccess: 'account', fixedNames: true });
 });
 
@@ -276,6 +283,40 @@ test('a SIP gateway refuses a stale version, so an entry that was deleted stays 
   await assert.rejects(call('GET', path));
 });
 
+test('the settings of a connected service keep another officer’s change', options, async () => {
+  const credential = (await lab.run('kms', 'officers', 'add', 'alice', '--single-administrator')).trim();
+  const file = join(lab.server.data, 'alice.officer');
+  writeFileSync(file, credential);
+  const setSettings = (...values: string[]): Promise<string> => lab.run('kms', 'settings', 'set', 'caldav', ...values, '--officer-file', file);
+  await setSettings('url=https://localhost:9443/', 'interval=60');
+  await ui.page.keyboard.press('Escape');
+  await ui.open('connected-services');
+  await ui.action('edit-settings', await ui.see('[data-service=caldav]')).click();
+  const form = await findForm({ form: 'service-settings', input: { url: 'https://localhost:9444/', credential } });
+  await setSettings('interval=90');
+  await submit(form);
+  await expectConflict(form, /60 → 90/);
+  await submit(form);
+  await expectDone(form);
+  assert.match(await lab.run('kms', 'settings', 'list'), /url=https:\/\/localhost:9444.*interval=90/s);
+});
+
+test('a new issuer is not saved without a warning, and the form keeps it', options, async () => {
+  const form = await fillForm({ form: 'provider', page: ['providers', '{provider}'], input: { issuer: 'https://localhost:9444' } });
+  await submit(form);
+  await ui.see('dialog[open]', 'can no longer sign in');
+  await ui.action('cancel').click();
+  await expectDone(form);
+  assert.equal(await form.locator('[name=issuer]').inputValue(), 'https://localhost:9444');
+  assert.partialDeepStrictEqual(await call('GET', '/v1/providers/{provider}'), { settings: { oidc: { issuer: 'https://localhost:9443' } } });
+});
+
+test('a form shows why the identity service refuses a value', options, async () => {
+  const form = await fillForm({ form: 'policy', page: ['policies', 'devices'], input: { inactiveDays: 9999 } });
+  await submit(form);
+  assert.match(await form.locator('[role=alert]').innerText(), /inactiveDays: .*3650/);
+});
+
 for (const { path, source = path, other, method = 'PUT', shown, warning, result, ...opening } of cases) {
   test(`the form ${opening.form} on ${opening.page.join('/')} undoes no other change`, options, async () => {
     const form = await fillForm(opening);
@@ -291,7 +332,7 @@ for (const { path, source = path, other, method = 'PUT', shown, warning, result,
       await ui.see('dialog[open]', warning);
       await ui.confirm();
     }
-    await expectSaved(form);
+    await expectDone(form);
     assert.partialDeepStrictEqual(await call('GET', source), result);
   });
 }

@@ -134,7 +134,8 @@ function Actions({ directory }: { directory: Directory }): VNode {
     run: async () => openDialog(<TokenDialog directory={await api.post('/v1/directories/{directory}/token', { path })} />),
   });
   const confirmDeletion = (): void => confirmAction({
-    title: t('deleteTitle', { name }), message: t('deleteMessage'), label: common('delete'), run: () => api.delete('/v1/directories/{directory}', { path }).then(() => navigate('directories')),
+    title: t('deleteTitle', { name }), message: <><p>{t('deleteMessage')}</p>{directory.ldap?.passwordSignIn && <p>{t('deletePasswords')}</p>}</>,
+    label: common('delete'), run: () => api.delete('/v1/directories/{directory}', { path }).then(() => navigate('directories')),
   });
   return (
     <>

@@ -8,8 +8,8 @@ import { Picker } from '../accounts/picker';
 import { canGrant, roles } from '../accounts/roles';
 import type { Identity } from '../api/schema';
 import {
-  Button, Checkbox, CopyValue, Details, DocumentForm, FileField, Loaded, NumberField, SelectField, TextArea, TextField, api, common, navigate, splitList,
-  useDocumentForm, useQuery,
+  Button, Checkbox, CopyValue, Details, DocumentForm, FileField, Loaded, NumberField, SelectField, TextArea, TextField, api, common, confirmSave, navigate,
+  splitList, useDocumentForm, useQuery,
 } from '../ui';
 import type { Binding, FormState, Versioned } from '../ui';
 import { formatChoices } from '../ui/choices';
@@ -177,8 +177,9 @@ export function ProviderForm({ id, settings }: { id?: string; settings: Settings
     fields: { claims: { label: t('claims') }, mappings: { label: t('mappings'), format: formatMappings }, nameIdFormat: { label: t('persistentNameId') }, preset: { label: t('preset') } },
     async save({ document, values, version }) {
       const body = await toSettings(document, values);
-      if (id) await api.put('/v1/providers/{provider}', { path: { provider: id }, body, version });
-      else navigate('providers', (await api.post('/v1/providers', { body })).id);
+      if (!id) return navigate('providers', (await api.post('/v1/providers', { body })).id);
+      const run = async (): Promise<void> => void await api.put('/v1/providers/{provider}', { path: { provider: id }, body, version });
+      return body.oidc?.issuer === document.oidc?.issuer ? run() : confirmSave({ title: t('issuerTitle'), message: t('issuerMessage'), label: common('save'), run });
     },
   });
   const presets = usePresets(settings);

@@ -28,7 +28,13 @@ const maxExportRows = 100_000;
 const csvColumns = ['at', 'kind', 'event', 'outcome', 'reason', 'actor', 'actorName', 'source', 'objects', 'times'] as const;
 
 const describeFailures = (logs: Iterable<string>): string => t('unavailable', { logs: [...logs].map((log) => t.value('log', log)).join(', ') });
-const shorten = (text = ''): string => text.replace(/^kms:\/\/[^/]+\//, '').replace(/^(.{160}).+$/su, '$1…');
+const stripKmsOrigin = (text = ''): string => text.replace(/^kms:\/\/[^/]+\//, '');
+
+/** Shows the start of a long text, and the rest on request. */
+function Excerpt({ text }: { text: string }): VNode {
+  const start = /^.{160}(?=.)/su.exec(text)?.[0];
+  return start ? <details><summary>{start}…</summary>…{text.slice(start.length)}</details> : <>{text}</>;
+}
 
 async function readRows(filter: AuditFilter, cursors: Cursors | undefined, limit: number, signal?: AbortSignal) {
   const { entries, ...page } = await readMerged(selectLogs({ ...filter, search: await resolveAccount(filter.search) }), cursors, limit, signal);
@@ -94,7 +100,10 @@ function Audit(): VNode {
           {
             header: t('object'),
             cell: ({ objectNames, reason }) => (
-              <span class="insight-text" title={reason}>{shorten(objectNames.map((name) => shorten(name)).join(' · ')) || missing}<span class="help" lang="en">{shorten(reason)}</span></span>
+              <div class="insight-text" title={reason}>
+                <Excerpt text={objectNames.map((name) => stripKmsOrigin(name)).join(' · ') || missing} />
+                <div class="help" lang="en"><Excerpt text={stripKmsOrigin(reason)} /></div>
+              </div>
             ),
           },
           { header: t('outcome'), cell: (row) => <Badge tone={tones[row.outcome]}>{t.value('outcome', row.outcome)}</Badge> },

@@ -11,6 +11,7 @@ import {
   Card, DataTable, Loaded, PageHeader, Stats, adminPermissions, api, definePage, formatBytes, formatDate, formatNumber, formatPercent, missing, useQuery,
 } from '../ui';
 
+const settings = consoleText('settings/features');
 const t = consoleText('insight/storage');
 const spaces = consoleText('messaging/spaces');
 
@@ -117,7 +118,7 @@ function Storage(): VNode {
         </>
       )}</Loaded>
       {hasFeature('accounts') && hasPermission('config:read') && (
-        <SettingsCard title={t('retention')} fields={[{ key: 'identity.audit_keep_days', label: t('audit'), hint: t('auditHint') }]} />
+        <SettingsCard title={t('retention')} description={settings('effect')} fields={[{ key: 'identity.audit_keep_days', label: t('audit'), hint: t('auditHint') }]} />
       )}
       {showsSpaces && <Loaded query={messaging}>{(storage) => storage && <LargestSpaces storage={storage} />}</Loaded>}
     </>

@@ -60,7 +60,7 @@ export function AccountDialog({ account = {} }: { account?: Sip['Account'] }): V
       <Checkbox label={t('requireTls')} {...form.bind('requireTls')} />
       <Checkbox label={t('allowMd5')} help={t('allowMd5Help')} {...form.bind('allowMd5')} />
       <Checkbox label={t('video')} help={t('videoHelp')} {...form.bind('video')} />
-      <Checkbox label={t('disable')} {...form.bind('disabled')} />
+      <Checkbox label={t('disable')} help={isNew ? undefined : t('disableHelp')} {...form.bind('disabled')} />
     </DocumentDialog>
   );
 }

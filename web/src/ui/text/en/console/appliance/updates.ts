@@ -6,7 +6,7 @@ export default {
   checked: 'The feed was checked',
   install: 'Upgrade now',
   confirmTitle: 'Upgrade to {version}?',
-  confirmText: 'Audio and video pause briefly, and sign-in is unavailable while the services restart. Read the changelog and make a backup first.',
+  confirmText: 'Audio, video, telephone calls and live streams pause briefly, and recordings can have a gap of a few seconds. Sign-in is unavailable while the services restart. Read the changelog and make a backup first.',
   available: 'Version {version} is available.',
   current: 'The feed has no newer version.',
   requested: 'The upgrade has been requested.',

@@ -41,6 +41,7 @@ export default {
   replaceMessage: 'Provisioning fails until you enter the new token at the identity provider.',
   deleteTitle: 'Delete {name}?',
   deleteMessage: 'Its accounts and groups stay, but users who leave are no longer disabled automatically.',
+  deletePasswords: 'Its users can no longer sign in with their directory passwords.',
   settings: 'Settings',
   url: 'Server URL',
   urlHelp: 'ldaps://, or ldap:// for StartTLS.',

@@ -37,7 +37,7 @@ export default {
   owner: 'Owner',
   replaceSecret: 'Replace secret',
   replaceTitle: 'Replace the client secret?',
-  replaceMessage: 'The current secret stops working at once.',
+  replaceMessage: 'The current secret stops working at once, and the sessions that the application has opened with it end.',
   deleteTitle: 'Delete {name}?',
   deleteMessage: 'All grants and tokens are revoked. This cannot be undone.',
 };

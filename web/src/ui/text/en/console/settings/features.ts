@@ -1,6 +1,6 @@
 export default {
   settings: 'Settings',
-  effect: 'Meetings continue while a change is applied. Sign-ins, calls and streams pause briefly. If a restart is needed, you are asked first.',
+  effect: 'Meetings continue while a change is applied, but recordings can have a gap of a few seconds. Sign-ins, telephone calls, live streams and connections over TCP pause briefly, and a video that is being prepared must be requested again. Turning a feature off ends its current use. If a restart is needed, you are asked first.',
   'list.title': 'Features',
   'list.description': 'Choose a feature to turn it on or off on this appliance. Its pages appear in the navigation while it is on.',
   'list.feature': 'Feature',

@@ -43,6 +43,7 @@ export default {
   replaceMessage: 'ID プロバイダーに新しいトークンを設定するまで、プロビジョニングは失敗します。',
   deleteTitle: '{name} を削除しますか？',
   deleteMessage: 'アカウントとグループは残りますが、退職者のアカウントは自動で無効になりません。',
+  deletePasswords: 'ユーザーは、ディレクトリのパスワードでサインインできなくなります。',
   settings: '設定',
   url: 'サーバー URL',
   urlHelp: 'ldaps://、または StartTLS の場合は ldap://',

@@ -39,7 +39,7 @@ export default {
   owner: '所有者',
   replaceSecret: 'シークレットを再発行',
   replaceTitle: 'クライアントシークレットを再発行しますか？',
-  replaceMessage: '現在のシークレットは直ちに使用できなくなります。',
+  replaceMessage: '現在のシークレットは直ちに使用できなくなり、アプリケーションがそのシークレットで開始したセッションも終了します。',
   deleteTitle: '{name} を削除しますか？',
   deleteMessage: 'すべての認可とトークンが取り消されます。この操作は元に戻せません。',
 } satisfies typeof english;
