@@ -145,6 +145,8 @@ func (s *Server) do(ctx context.Context, who wire.Caller, r *wire.Request, out *
 		*out.Authorization, out.Current, err = resources.Deauthorize(ctx, who, r.Object)
 	case wire.OpMarkResource, wire.OpResourceChanges, wire.OpResourceMembers:
 		err = s.handleMembership(ctx, who, r, out)
+	case wire.OpDemoteModerator, wire.OpCertifyRoles:
+		err = handleRoles(ctx, s.parts.Roles, who, r, out)
 	case wire.OpFollowGroup:
 		err = s.followGroup(ctx, who, r)
 	case wire.OpResourceTitle, wire.OpJoinResource:

@@ -144,6 +144,7 @@ type Parts struct {
 	Sources     Sources     // nil: all are refused
 
 	OpenResources OpenResources // nil: all are refused
+	Roles         Roles         // nil: all are refused
 
 	Router Router // nil: this is the only KMS of its domain
 	// Primary makes this a secondary KMS: it accepts only the KMS of its own domain that these roots

@@ -65,3 +65,23 @@ func (s *Server) followGroup(ctx context.Context, caller wire.Caller, r *wire.Re
 	}
 	return s.parts.Groups.FollowGroup(ctx, caller, r.Object, r.Group)
 }
+
+// Roles takes back the role of a moderator, and tells the appliance who has it.
+type Roles interface {
+	DemoteModerator(ctx context.Context, caller wire.Caller, authorization wire.URI) error
+	CertifyRoles(ctx context.Context, caller wire.Caller, resource wire.URI, challenge string) (ticket []byte, _ error)
+}
+
+func handleRoles(ctx context.Context, roles Roles, caller wire.Caller, r *wire.Request, out *wire.Response) (err error) {
+	switch {
+	case roles == nil:
+		err = wire.Refuse(wire.StatusBadRequest, "unknown operation")
+	case r.Op == wire.OpCertifyRoles:
+		out.Ticket, err = roles.CertifyRoles(ctx, caller, r.Object, r.Challenge)
+	case r.Role != wire.Participant:
+		err = wire.Refuse(wire.StatusBadRequest, "role: want participant; create an authorization to appoint a moderator")
+	default:
+		err = roles.DemoteModerator(ctx, caller, r.Object)
+	}
+	return err
+}

@@ -14,13 +14,13 @@ func listScopes(op wire.Op) []string {
 	switch op {
 	case wire.OpPing:
 		return []string{token.ScopeMessagesRead, token.ScopeMessagesWrite, token.ScopeMembers, confirmation.Scope}
-	case wire.OpResource, wire.OpResourceChanges, wire.OpResourceMembers:
+	case wire.OpResource, wire.OpResourceChanges, wire.OpResourceMembers, wire.OpCertifyRoles:
 		return []string{token.ScopeMessagesRead, token.ScopeMessagesWrite, token.ScopeMembers}
 	case wire.OpKey, wire.OpKeys, wire.OpResourceKeys: // a sender needs the current key too
 		return []string{token.ScopeMessagesRead, token.ScopeMessagesWrite}
 	case wire.OpCreateKeys, wire.OpBindKey, wire.OpCreateResource:
 		return []string{token.ScopeMessagesWrite}
-	case wire.OpCreateAuthorization:
+	case wire.OpCreateAuthorization, wire.OpDemoteModerator:
 		return []string{token.ScopeMembers}
 	case wire.OpDeleteAuthorization, wire.OpMarkResource, wire.OpMarkResources: // see wire.Caller.LeaveOnly
 		return []string{token.ScopeMembers, token.ScopeMessagesWrite}

@@ -46,3 +46,19 @@ func (c *Client) CheckLost(ctx context.Context, resource wire.URI) error {
 	_, err := c.do(ctx, &wire.Request{Op: wire.OpCheckLost, Object: resource})
 	return err
 }
+
+// DemoteModerator makes the moderator with an authorization a participant. The KMS refuses it for the last
+// one with wire.StatusConflict.
+func (c *Client) DemoteModerator(ctx context.Context, authorization wire.URI) error {
+	_, err := c.do(ctx, &wire.Request{Op: wire.OpDemoteModerator, Object: authorization, Role: wire.Participant})
+	return err
+}
+
+// CertifyRoles returns the ticket from which the appliance copies the moderators of a resource.
+func (c *Client) CertifyRoles(ctx context.Context, resource wire.URI, challenge string) ([]byte, error) {
+	r, err := c.do(ctx, &wire.Request{Op: wire.OpCertifyRoles, Object: resource, Challenge: challenge})
+	if err != nil {
+		return nil, err
+	}
+	return r.Ticket, nil
+}

@@ -96,10 +96,15 @@ func (m *Members) Authorize(ctx context.Context, caller wire.Caller, resource wi
 
 // Deauthorize catches up first, as the appliance does, so that both apply changes in one order.
 func (m *Members) Deauthorize(ctx context.Context, caller wire.Caller, authorization wire.URI) (wire.Authorization, wire.URI, error) {
-	if err := m.Reconciler.CatchUp(ctx, m.selectRoster(authorization)); err != nil {
-		return wire.Authorization{}, wire.URI{}, toRefusal(err)
+	if err := m.ApplyLeavers(ctx, authorization); err != nil {
+		return wire.Authorization{}, wire.URI{}, err
 	}
 	return m.Keyring.Deauthorize(ctx, caller, authorization)
+}
+
+// ApplyLeavers applies the state of accounts to the resource that a URI belongs to.
+func (m *Members) ApplyLeavers(ctx context.Context, scope wire.URI) error {
+	return toRefusal(m.Reconciler.CatchUp(ctx, m.selectRoster(scope)))
 }
 
 // GuardJoin is keyring.OpenResources.Guard.

@@ -1,5 +1,5 @@
-// Package jointicket implements the ticket with which a KMS tells the appliance that an account has
-// joined an open space (docs/reference/kms-protocol.md#25-open-resources).
+// Package jointicket implements the tickets with which a KMS tells the appliance that an account has
+// joined an open space (docs/reference/kms-protocol.md#25-open-resources), and who moderates a space.
 package jointicket
 
 import (

@@ -26,7 +26,7 @@ var (
 	listSuspended   = newRosterQuery(`SELECT DISTINCT m.subject`+suspendedMembers, ``)
 	listPresentOf   = newRosterQuery(`SELECT `+memberColumns+presentMembers, ` AND m.subject = ? LIMIT ?`)
 	listSuspendedOf = newRosterQuery(`SELECT `+memberColumns+suspendedMembers, ` AND m.subject = ? LIMIT ?`)
-	getRotationRow  = Domain.Query(`SELECT bound, fixed, moderated FROM kr_resource WHERE id = ?`)
+	getRotationRow  = Domain.Query(`SELECT bound, fixed FROM kr_resource WHERE id = ?`)
 	saveLeaver      = Domain.Query(`INSERT INTO kr_leaver (id, resource, subject, authid, role, created)
 		SELECT id, resource, subject, authid, CASE WHEN acting THEN 'participant' ELSE role END, created FROM kr_member WHERE id = ? ON CONFLICT DO NOTHING`)
 	dropLeaver    = Domain.Query(`DELETE FROM kr_leaver WHERE subject = ? AND resource = ?`)
@@ -125,7 +125,7 @@ func (o Roster) changeAll(ctx context.Context, query rosterQuery, account string
 			batch, err = queryRoster(tx, o, query, scanMember, account, rosterBatch)
 			for _, m := range batch {
 				r := resourceRow{id: m.Resource}
-				if err := tx.One(getRotationRow, []any{r.id}, &r.bound, &r.fixed, &r.moderated); err != nil {
+				if err := tx.One(getRotationRow, []any{r.id}, &r.bound, &r.fixed); err != nil {
 					return err
 				}
 				if err := change(tx, r, m); err != nil {
@@ -153,7 +153,6 @@ func (o Roster) suspendMember(tx *store.Tx, r resourceRow, m member) error {
 	if r.fixed {
 		return k.renew(tx, caller, &r)
 	}
-	r.moderated, r.open = false, false // putOut would appoint a permanent successor
 	if err := k.putOut(tx, caller, &r, m, o.newEntry("member.remove", r.id, m.Subject, "account not active")); err != nil {
 		return err
 	}

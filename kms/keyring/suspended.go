@@ -40,7 +40,7 @@ func (r resourceRow) refuseActing(tx *store.Tx, reason error, e audit.Entry) err
 // removeSuspended makes a suspension final. The suspension has already rotated the key.
 func (o Roster) removeSuspended(tx *store.Tx, r resourceRow, m member, e audit.Entry) error {
 	query := dropLeaver
-	if r.toSpace(e.Org).NeedsModerator() && m.Role == wire.Moderator {
+	if r.toSpace(e.Org).ProtectsModerators() && m.Role == wire.Moderator {
 		if err := r.refuseActing(tx, membership.ErrActing, e); err != nil {
 			return err
 		}

@@ -523,7 +523,7 @@ func (k *Keyring) Deauthorize(ctx context.Context, who wire.Caller, uri wire.URI
 		if suspended {
 			err = Roster{Keyring: k, Actor: nameActor(who, e)}.removeSuspended(tx, r, m, e)
 		} else if _, err = tx.Exec(dropLeaver, m.Subject, r.id); err == nil {
-			err = k.putOut(tx, who, &r, m, e)
+			err = k.removeMember(tx, who, &r, m, e)
 		}
 		if err == nil {
 			err = Roster{Keyring: k, Actor: e.Actor}.keepActingModerator(tx, r.id)
@@ -541,13 +541,30 @@ func readMember(tx *store.Tx, id string) (m member, err error) {
 	return m, err
 }
 
-// putOut removes a member, appoints a successor if one is needed, and rotates the key. A resource with
-// an acting moderator gets no permanent successor: the caller holds an election.
-func (k *Keyring) putOut(tx *store.Tx, who wire.Caller, r *resourceRow, m member, e audit.Entry) error {
+// removeMember removes a present member on a member's request, and appoints a successor if one is needed.
+// A resource with an acting moderator gets no permanent successor: the caller holds an election.
+func (k *Keyring) removeMember(tx *store.Tx, who wire.Caller, r *resourceRow, m member, e audit.Entry) error {
+	if m.Role == wire.Moderator && r.role != wire.Moderator {
+		members, err := readBySeniority(tx, r.id)
+		if err != nil {
+			return err
+		}
+		if r.toSpace(k.cfg.Host).LosesLastModerator(members, m.Subject) {
+			return refuse(e, wire.Refuse(wire.StatusForbidden, membership.ErrLastModerator.Error()), "the last moderator")
+		}
+	}
 	var hasActing bool
 	if err := tx.One(checkActing, []any{r.id}, &hasActing); err != nil {
 		return err
 	}
+	if err := k.putOut(tx, who, r, m, e); err != nil || hasActing {
+		return err
+	}
+	return k.appointSuccessor(tx, who, *r)
+}
+
+// putOut removes a member and rotates the key.
+func (k *Keyring) putOut(tx *store.Tx, who wire.Caller, r *resourceRow, m member, e audit.Entry) error {
 	if _, err := tx.Exec(dropMember, m.ID); err != nil {
 		return err
 	}
@@ -563,22 +580,6 @@ func (k *Keyring) putOut(tx *store.Tx, who wire.Caller, r *resourceRow, m member
 	}
 	if _, err := tx.Exec(retainKeys, r.bound, r.id, m.Subject); err != nil {
 		return err
-	}
-	if recording, err := isRecording(tx, r.id); err != nil {
-		return err
-	} else if r.toSpace(k.cfg.Host).NeedsModerator() && !recording && !hasActing {
-		members, err := store.All(tx, bySeniority, []any{r.id}, func(row store.Row) (m membership.Member, err error) {
-			err = row.Scan(&m.Account, &m.Moderator)
-			return m, err
-		})
-		if err != nil {
-			return err
-		}
-		if next := r.toSpace(k.cfg.Host).FindSuccessor(members); next != "" {
-			if _, err := k.letIn(tx, who, *r, []string{next}, wire.Moderator); err != nil {
-				return err
-			}
-		}
 	}
 	return k.renew(tx, who, r)
 }

@@ -23,6 +23,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/kms/decision"
 	"github.com/sotto-edge/sotto/kms/gatewaymark"
+	"github.com/sotto-edge/sotto/kms/jointicket"
 	"github.com/sotto-edge/sotto/kms/keyring"
 	"github.com/sotto-edge/sotto/kms/seal"
 	"github.com/sotto-edge/sotto/kms/wire"
@@ -58,6 +59,7 @@ type Primary struct {
 	PilotUsers []string
 	// IssueTicket is keyring.OpenResources.IssueTicket: the appliance trusts only the primary.
 	IssueTicket func(resource, account, challenge string) ([]byte, error)
+	IssueRoles  func(jointicket.Roles) ([]byte, error)
 	Log         *slog.Logger
 
 	requests, failures atomic.Int64
@@ -89,6 +91,11 @@ func (p *Primary) RouteRequest(ctx context.Context, caller wire.Caller, r *wire.
 		return runLocally() // this KMS may have lost it
 	case r.Op == wire.OpJoinResource && err == nil:
 		out.Ticket, err = p.IssueTicket(r.Object.String(), caller.User+"@"+caller.Domain, r.Challenge)
+	case r.Op == wire.OpCertifyRoles && err == nil:
+		roles := jointicket.Roles{Resource: r.Object.String(), Challenge: r.Challenge}
+		if roles.Moderators, err = jointicket.ReadModerators(out.Ticket); err == nil {
+			out.Ticket, err = p.IssueRoles(roles)
+		}
 	}
 	return err
 }

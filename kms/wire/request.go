@@ -47,6 +47,8 @@ const (
 	OpMarkResources          // mark several resources as direct spaces
 	OpIndexKey               // fetch the key that authenticates the search index
 	OpEnforceIndexKey        // the same, and record that the whole index is authenticated
+	OpDemoteModerator        // make a moderator a participant
+	OpCertifyRoles           // sign the moderators of a resource for the appliance
 )
 
 // op describes an operation: how it is written, and which members it has beyond method, uri and requestId.
@@ -76,6 +78,8 @@ var ops = [...]op{
 	OpResourceKeys:        {method: "retrieve", collection: "resources", object: true, part: "keys", allowed: []string{"boundAfter", "boundBefore", "count", "userId"}},
 	OpCreateAuthorization: {method: "create", collection: "authorizations", required: []string{"resourceUri", "authIds"}, allowed: []string{"role"}},
 	OpDeleteAuthorization: {method: "delete", collection: "authorizations", object: true},
+	OpDemoteModerator:     {method: "update", collection: "authorizations", object: true, required: []string{"role"}},
+	OpCertifyRoles:        {method: "retrieve", collection: "resources", object: true, part: "roles", required: []string{"challenge"}},
 	OpWithdrawals:         {method: "retrieve", collection: "withdrawals", allowed: []string{"after"}},
 	OpCreateDisclosure:    {method: "create", collection: "disclosures", required: []string{"disclosure"}},
 	OpCreateCommand:       {method: "create", collection: "commands", required: []string{"command"}},

@@ -31,7 +31,7 @@ type Response struct {
 	MailDomain string // of a list of mail sources; empty if mail is turned off
 
 	Title  string // of an open resource
-	Ticket []byte // proves to the appliance that the caller has joined
+	Ticket []byte // proves to the appliance that the caller has joined, or who moderates
 }
 
 // Refusal returns the response that refuses a request.

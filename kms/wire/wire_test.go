@@ -83,6 +83,8 @@ func requests() map[string]*Request {
 		"join":          {ID: "r20", Op: OpJoinResource, Object: uri(Resources, 1), Title: &EncryptedTitle{uri(Keys, 1), "u_bob@" + host, []byte{1}}, Challenge: "K5RW2"},
 		"member-digest": {ID: "r41", Op: OpResourceMembers, Object: uri(Resources, 1), Digest: true},
 		"member-page":   {ID: "r40", Op: OpResourceMembers, Object: uri(Resources, 1), After: 50, Count: 50},
+		"demote":        {ID: "r60", Op: OpDemoteModerator, Object: uri(Authorizations, 1), Role: Participant},
+		"roles":         {ID: "r61", Op: OpCertifyRoles, Object: uri(Resources, 1), Challenge: "K5RW2"},
 		"follow":        {ID: "r41", Op: OpFollowGroup, Object: uri(Resources, 1), Group: "g_sales"},
 		"certificate":   {ID: "r16", Op: OpCreateCertificate},
 		"sources":       {ID: "r30", Op: OpListSources, Object: uri(Resources, 1)},

@@ -64,7 +64,7 @@ func (c Config) openPilot(p *service.Process, ledger decision.Ledger, barrier *s
 		Forward: func(ctx context.Context, caller wire.Caller, r wire.Request) (*wire.Response, error) {
 			return client.ForwardRequest(ctx, secondary, caller, r)
 		},
-		IssueTicket: newOpenResources(ledger.Keyring, nil, certs).IssueTicket,
+		IssueTicket: newOpenResources(ledger.Keyring, nil, certs).IssueTicket, IssueRoles: newRoles(ledger.Keyring, nil, certs).IssueTicket,
 	}, nil, nil
 }
 

@@ -232,7 +232,7 @@ func (c Config) start(ctx context.Context, p *service.Process, instance enrollme
 	server, err = kms.New(kms.Config{Host: c.Domain}, kms.Parts{
 		Keys: resources, Resources: resources, Tokens: access.WithServices(users, keys, candidates.ListInbound), Gate: users, Consents: keyring.ConsentReader{Keyring: keys},
 		Journal: sessionJournal{auditLog, kms.LogJournal{Log: log}}, Peers: peerRoots, Abroad: peers.holder(), Log: log,
-		Memberships: keys.Memberships, Groups: groups, OpenResources: newOpenResources(keys, members, certs),
+		Memberships: keys.Memberships, Groups: groups, OpenResources: newOpenResources(keys, members, certs), Roles: newRoles(keys, members, certs),
 		Disclosures: keyring.DisclosureLog{Keyring: keys}, Sources: access.NewSources(keys, members, runner.Settings),
 		Certifier: keyring.Certifier{Keyring: keys, Certificate: loadCertificate},
 		SignIns:   signIns, Router: router, Primary: primaryRoots, Commands: runner,
@@ -247,6 +247,9 @@ func (c Config) start(ctx context.Context, p *service.Process, instance enrollme
 	group.Go("identity", known.Keeping(certs, identity, server.SetIdentities, log))
 	group.Go("users", users.Run)
 	metrics := c.newMetrics(server, keys.Quotas, router, ready)
+	moderators := newModeratorJob(keys, log)
+	metrics.ExposeJob(moderators)
+	group.Go("moderators", moderators.Run)
 	if members != nil {
 		group.Go("directory groups", members.Groups.Run)
 		obs.Expose(metrics, "sotto_kms_groups", members.Groups.Stats)

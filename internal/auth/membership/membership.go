@@ -22,6 +22,13 @@ var (
 	ErrRemoval   = errors.New("only a moderator can remove a moderator of an open space")
 	ErrPromotion = errors.New("only a moderator can appoint a moderator")
 
+	// ErrLastModerator keeps a participant from becoming the successor by removing others.
+	ErrLastModerator = errors.New("only a moderator can remove the last moderator")
+	// ErrNoOtherModerator refuses a demotion that would leave a space without a moderator.
+	ErrNoOtherModerator = errors.New("the space needs a moderator; appoint another one first")
+	// ErrActingDemotion keeps a temporary role from ending a permanent one.
+	ErrActingDemotion = errors.New("an acting moderator cannot change roles; ask an administrator")
+
 	// ErrActingPromotion keeps a temporary role from creating a permanent one.
 	ErrActingPromotion = errors.New("an acting moderator cannot appoint a moderator; ask an administrator")
 	// ErrActingFollowing keeps a temporary role from disclosing the history to a directory group.
@@ -41,7 +48,7 @@ type Change int
 const (
 	Leave           Change = iota // remove the actor
 	Manage                        // add a participant, or remove another member
-	Promote                       // appoint a moderator
+	Promote                       // appoint a moderator, or take the role back
 	RemoveModerator               // remove another member who is a moderator
 )
 
@@ -51,9 +58,8 @@ type Space struct {
 	Moderated, Fixed, Open bool
 }
 
-// NeedsModerator reports whether the space must keep a moderator. No other member could change the
-// members of a moderated space, or close an open one.
-func (s Space) NeedsModerator() bool { return s.Moderated || s.Open }
+// ProtectsModerators reports whether only a permanent moderator can remove a moderator.
+func (s Space) ProtectsModerators() bool { return s.Moderated || s.Open }
 
 // Member is an account in a space.
 type Member struct {
@@ -80,8 +86,8 @@ func (s Space) CheckChange(actor Member, change Change) error {
 	return nil
 }
 
-// FindSuccessor returns the member to promote after a removal, or "" if there is no need. A moderated
-// or open space keeps a moderator who can change its members, if it has such a member.
+// FindSuccessor returns the member to promote after a removal, or "" if there is no need. A space with
+// members keeps a moderator, and one who can change its members if it has such a member.
 func (s Space) FindSuccessor(bySeniority []Member) string {
 	candidates := slices.DeleteFunc(slices.Clone(bySeniority), func(m Member) bool {
 		return s.isInvitedBot(m) || !strings.HasSuffix(m.Account, "@"+s.Domain)
@@ -89,10 +95,29 @@ func (s Space) FindSuccessor(bySeniority []Member) string {
 	if len(candidates) == 0 {
 		candidates = bySeniority
 	}
-	if !s.NeedsModerator() || len(candidates) == 0 || slices.ContainsFunc(candidates, func(m Member) bool { return m.Moderator }) {
+	if len(candidates) == 0 || slices.ContainsFunc(candidates, func(m Member) bool { return m.Moderator }) {
 		return ""
 	}
 	return candidates[0].Account
+}
+
+// LosesLastModerator reports whether removing accounts would make a successor necessary.
+func (s Space) LosesLastModerator(members []Member, removed ...string) bool {
+	remaining := slices.DeleteFunc(slices.Clone(members), func(m Member) bool { return slices.Contains(removed, m.Account) })
+	return s.FindSuccessor(members) == "" && s.FindSuccessor(remaining) != ""
+}
+
+// CheckDemotion decides whether a moderator can become a participant. The members have their permanent
+// roles.
+func (s Space) CheckDemotion(members []Member, account string) error {
+	members = slices.Clone(members)
+	for i := range members {
+		members[i].Moderator = members[i].Moderator && members[i].Account != account
+	}
+	if s.FindSuccessor(members) != "" {
+		return ErrNoOtherModerator
+	}
+	return nil
 }
 
 func (s Space) isInvitedBot(m Member) bool { return IsBot(m.Account) && m.Account != s.Creator }
