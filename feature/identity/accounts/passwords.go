@@ -19,6 +19,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/identity/password"
 	"github.com/sotto-edge/sotto/feature/identity/provenance"
 	"github.com/sotto-edge/sotto/feature/identity/route"
+	"github.com/sotto-edge/sotto/internal/format/causes"
 	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
@@ -185,6 +186,9 @@ func (s *Passwords) change(ctx context.Context, c *core.Caller, current, chosen 
 	}
 	if err := s.Confirm(ctx, c, current, e); err != nil {
 		return err
+	}
+	if chosen == current {
+		return problem.Coded(http.StatusBadRequest, wire.CodeWeak, "the new password is the current one", "choose another one").WithCause(causes.PasswordUnchanged)
 	}
 	hash, err := s.HashNew(ctx, true, chosen, c.Account.Email, c.Account.Name)
 	if err != nil {

@@ -129,6 +129,9 @@ func (s *Users) renameSelf(ctx context.Context, c *core.Caller, to string) (wire
 		}
 		a.Name = name
 		out = a.ToPerson()
+		if err := s.core.PublishRename(tx, a); err != nil {
+			return err
+		}
 		if err := Update(tx, a); err != nil {
 			return err
 		}
@@ -175,6 +178,9 @@ func (s *Users) updateUser(ctx context.Context, c *core.Caller, account string, 
 			a.State = *to.State
 		}
 		if err := CheckChange(c, was, a, e); err != nil {
+			return err
+		}
+		if err := s.core.PublishRename(tx, a); err != nil {
 			return err
 		}
 		if err := Update(tx, a); err != nil {

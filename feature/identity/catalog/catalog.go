@@ -100,7 +100,7 @@ func (s *Service) Register(api huma.API) {
 		func(ctx context.Context, in *route.IDChange[AppChange]) (*route.Body[App], error) {
 			c := core.CallerOf(ctx)
 			return route.Respond(core.Write(ctx, s.core, c, "", nil, func(tx *store.Tx) (App, core.Entry, error) {
-				return changeApp(tx, c, in.ID, in.Body, in.Precondition)
+				return changeApp(tx, s.core, c, in.ID, in.Body, in.Precondition)
 			}))
 		})
 }

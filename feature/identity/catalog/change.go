@@ -28,7 +28,7 @@ type AppChange struct {
 	Listed      *bool   `json:"listed,omitempty"`
 }
 
-func changeApp(tx *store.Tx, c *core.Caller, id string, in AppChange, condition httpapi.Precondition) (App, core.Entry, error) {
+func changeApp(tx *store.Tx, service *core.Core, c *core.Caller, id string, in AppChange, condition httpapi.Precondition) (App, core.Entry, error) {
 	app, err := readApp(tx, c, id)
 	if err == nil {
 		err = condition.Check(app)
@@ -70,7 +70,7 @@ func changeApp(tx *store.Tx, c *core.Caller, id string, in AppChange, condition 
 	}
 	app = app.resolveListing(byDefault)
 	e.Object = fmt.Sprintf("%s: %q, listed: %t", id, app.Name, app.Listed)
-	return app, e, saveApp(tx, app)
+	return app, e, saveApp(tx, service, app)
 }
 
 // checkRename keeps the name under which an app was reviewed, because users grant access by it.
@@ -100,7 +100,7 @@ func (in AppChange) applyTexts(app *App) (err error) {
 	return nil
 }
 
-func saveApp(tx *store.Tx, app App) error {
+func saveApp(tx *store.Tx, service *core.Core, app App) error {
 	if !core.IsBot(app.ID) {
 		_, err := tx.Exec(updateIntegration, app.Name, app.Description, app.listing, app.ID)
 		return err
@@ -113,5 +113,8 @@ func saveApp(tx *store.Tx, app App) error {
 		return err
 	}
 	account.Name = app.Name
+	if err := service.PublishRename(tx, account); err != nil {
+		return err
+	}
 	return accounts.Update(tx, account)
 }

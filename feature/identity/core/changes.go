@@ -15,7 +15,7 @@ var (
 )
 
 // PublishChange announces to token verifiers that a device was signed out; without a device, that an
-// account's roles or state have changed; without either, that a policy or a key has changed.
+// account's name, roles or state have changed; without either, that a policy or a key has changed.
 func (s *Core) PublishChange(tx *store.Tx, account, device string) error {
 	number, err := IncrementCounter(tx, "notice")
 	if err != nil {
@@ -24,6 +24,15 @@ func (s *Core) PublishChange(tx *store.Tx, account, device string) error {
 	s.published = true
 	_, err = tx.Exec(addNotice, number, account, device, store.Micros(s.Now().Add(TokenLifetime+time.Second)))
 	return err
+}
+
+// PublishRename calls PublishChange if an account is about to get another name than the stored one.
+func (s *Core) PublishRename(tx *store.Tx, a Account) error {
+	stored, err := FindAccount(tx, a.ID)
+	if err != nil || stored.Name == a.Name {
+		return err
+	}
+	return s.PublishChange(tx, a.ID, "")
 }
 
 // SkipLostChanges continues beyond any number that a verifier has seen before a rewind of the database, so

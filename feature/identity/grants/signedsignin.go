@@ -134,7 +134,9 @@ func (o *signedSignIns) ensureAccount(tx *store.Tx, r *tokenRequest, subject oau
 	}
 	if a.Name != name {
 		a.Name = name
-		err = accounts.Update(tx, a)
+		if err = o.core.PublishRename(tx, a); err == nil {
+			err = accounts.Update(tx, a)
+		}
 	}
 	return account, err
 }

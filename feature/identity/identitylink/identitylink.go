@@ -66,6 +66,7 @@ type Link struct {
 	hasRegion    bool
 	isOutdated   atomic.Bool // see CheckVersion
 	signOutHooks []func(device string)
+	accountHooks []func(user string)
 }
 
 // Open returns the link to the configured identity service, or nil if there is none. dir is the
@@ -113,6 +114,11 @@ func Open(cfg config.Config, dir string, log *slog.Logger) (*Link, error) {
 			hook(device)
 		}
 	}
+	follow.AccountChanged = func(user string) {
+		for _, hook := range l.accountHooks {
+			hook(user)
+		}
+	}
 	l.Feed, l.Follower = follow.Client, issuer.Follow(follow)
 	l.Accounts = auth.New(idCfg.Domain, cfg.Server.URL, l.Follower, log)
 	return l, nil
@@ -137,6 +143,9 @@ func (t statusTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 // OnSignOut adds a function that is called when a device has signed out. Call it before the follower
 // runs. The function must not block.
 func (l *Link) OnSignOut(hook func(device string)) { l.signOutHooks = append(l.signOutHooks, hook) }
+
+// OnAccountChange is OnSignOut for a change of an account's name, roles or state.
+func (l *Link) OnAccountChange(hook func(user string)) { l.accountHooks = append(l.accountHooks, hook) }
 
 // CheckSigningKeys returns an error until the appliance can verify the service's tokens and documents.
 func (l *Link) CheckSigningKeys() error {

@@ -265,6 +265,9 @@ func (m accountMapper) updateProfile(a *core.Account) error {
 		}
 	}
 	a.Name, a.Email = name, email
+	if err := m.core.PublishRename(m.tx, *a); err != nil {
+		return err
+	}
 	if err := accounts.Update(m.tx, *a); err != nil {
 		return err
 	}

@@ -403,6 +403,7 @@ func (p *provisioner) saveAccount(tx *store.Tx, was, a core.Account) error {
 		needed bool
 		run    func() error
 	}{
+		{a.Name != was.Name, func() error { return p.core.PublishRename(tx, a) }},
 		{true, func() error { return accounts.Update(tx, a) }},
 		{a.Email != was.Email, func() error { return accounts.UpdateEmail(tx, a) }},
 		{a.Email != was.Email, func() error { return p.audit(tx, "account.email", a.ID+": "+was.Email+" to "+a.Email) }},

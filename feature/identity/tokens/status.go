@@ -11,6 +11,7 @@ import (
 
 	"github.com/sotto-edge/sotto/control/httpapi"
 	"github.com/sotto-edge/sotto/feature/identity/core"
+	"github.com/sotto-edge/sotto/feature/identity/groups"
 	"github.com/sotto-edge/sotto/feature/identity/route"
 	"github.com/sotto-edge/sotto/feature/identity/status"
 	"github.com/sotto-edge/sotto/internal/auth/issuer"
@@ -30,8 +31,9 @@ type (
 		Nonce        string `query:"nonce" pattern:"^[A-Za-z0-9_-]{0,64}$" doc:"Repeated in the signed response."`
 	}
 	statusLookupIn struct {
-		IDs   string `query:"ids" required:"true" maxLength:"2048" doc:"Up to 25 account IDs, separated by commas."`
-		Nonce string `query:"nonce" pattern:"^[A-Za-z0-9_-]{0,64}$" doc:"Repeated in the signed response."`
+		IDs    string `query:"ids" required:"true" maxLength:"2048" doc:"Up to 25 account IDs, separated by commas."`
+		Groups bool   `query:"groups" doc:"Adds the groups of each account, if the caller is the appliance."`
+		Nonce  string `query:"nonce" pattern:"^[A-Za-z0-9_-]{0,64}$" doc:"Repeated in the signed response."`
 	}
 )
 
@@ -78,6 +80,13 @@ func (s *Feed) signLookup(c *core.Caller, tx *store.Tx, in *statusLookupIn) (str
 	for i, id := range ids {
 		if out.Accounts[i], err = status.LookUp(tx, id); err != nil {
 			return "", err
+		}
+		if in.Groups && c.Transport.Appliance && out.Accounts[i].IsActive() {
+			claim, err := groups.ReadClaim(tx, id)
+			if err != nil {
+				return "", err
+			}
+			out.Accounts[i].Groups = &claim
 		}
 	}
 	redactRoles(c, out.Accounts)

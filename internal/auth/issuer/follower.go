@@ -37,6 +37,8 @@ type Config struct {
 	Keep string
 	// SignedOut, if set, is told of each device when the news comes, to end what it has open.
 	SignedOut func(user, device string)
+	// AccountChanged, if set, is told of each account whose name, roles or state have changed.
+	AccountChanged func(user string)
 	// Withdrawn, if set, is told when a key that counted does not any more, to look again at what its tokens have opened.
 	Withdrawn func()
 	// Now is the clock. [time.Now]
@@ -386,6 +388,8 @@ func (f *Follower) take(news News) {
 	for _, e := range news.Entries {
 		if e.Device != "" {
 			f.cfg.SignedOut(e.User, e.Device)
+		} else if e.User != "" && f.cfg.AccountChanged != nil {
+			f.cfg.AccountChanged(e.User)
 		}
 	}
 }

@@ -71,6 +71,8 @@ type AccountStatus struct {
 	// Only a lookup reports the account's roles, and the bots that it owns or has owned.
 	Roles []string `json:"roles,omitempty"`
 	Bots  []string `json:"bots,omitempty"`
+	// Groups is the claim that the account's tokens would have. Only LookUpGroups asks for it.
+	Groups *string `json:"groups,omitempty"`
 }
 
 // IsActive reports whether the account can sign in.

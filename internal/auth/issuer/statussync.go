@@ -173,6 +173,15 @@ func (s *statusSync) storeChanges(page StatusPage) error {
 
 // LookUp asks the issuer for the present status of accounts. The result has an entry for every ID.
 func (s *Statuses) LookUp(ctx context.Context, ids ...string) (map[string]AccountStatus, error) {
+	return s.lookUp(ctx, ids, "")
+}
+
+// LookUpGroups is LookUp with AccountStatus.Groups, which only the appliance gets, and not from version 1.2.0.
+func (s *Statuses) LookUpGroups(ctx context.Context, ids ...string) (map[string]AccountStatus, error) {
+	return s.lookUp(ctx, ids, "&groups=true")
+}
+
+func (s *Statuses) lookUp(ctx context.Context, ids []string, options string) (map[string]AccountStatus, error) {
 	if s.follower == nil || s.follower.status.unsupported.Load() {
 		return nil, ErrNoStatus
 	}
@@ -185,7 +194,7 @@ func (s *Statuses) LookUp(ctx context.Context, ids ...string) (map[string]Accoun
 		found[account] = AccountStatus{ID: account, State: AccountUnknown}
 	}
 	for batch := range slices.Chunk(wellFormed, MaxLookupIDs) {
-		accounts, err := s.fetchAccounts(ctx, batch)
+		accounts, err := s.fetchAccounts(ctx, batch, options)
 		if err != nil {
 			return nil, err
 		}
@@ -196,11 +205,11 @@ func (s *Statuses) LookUp(ctx context.Context, ids ...string) (map[string]Accoun
 	return found, nil
 }
 
-func (s *Statuses) fetchAccounts(ctx context.Context, ids []string) ([]AccountStatus, error) {
+func (s *Statuses) fetchAccounts(ctx context.Context, ids []string, options string) ([]AccountStatus, error) {
 	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
 	nonce := id.Secret()
-	document, err := s.follower.get(ctx, LookupPath+"?ids="+strings.Join(ids, ",")+"&nonce="+nonce)
+	document, err := s.follower.get(ctx, LookupPath+"?ids="+strings.Join(ids, ",")+"&nonce="+nonce+options)
 	if err != nil {
 		return nil, err
 	}

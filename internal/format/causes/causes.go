@@ -55,8 +55,17 @@ const (
 
 // Messaging.
 const (
-	ContactRule    = "contact-rule"     // forbidden: A contact rule separates users. The subject lists their accounts, with commas between them.
-	TooManyMembers = "too-many-members" // too_large: The space would have more members than its limit.
+	ContactRule     = "contact-rule"     // forbidden: A contact rule separates users. The subject lists their accounts, with commas between them.
+	GroupsUnknown   = "groups-unknown"   // forbidden: A contact rule depends on the groups of the subject, and the identity service has not named them.
+	ExternalBlocked = "external-blocked" // forbidden: The first organization of the subject allows no communication with the second.
+	ReturnDeferred  = "return-deferred"  // not_found: The account is active again, but a contact rule keeps it from returning to the space.
+	CallActive      = "call-active"      // conflict: The card of a call cannot be deleted during the call.
+	TooManyMembers  = "too-many-members" // too_large: The space would have more members than its limit.
+)
+
+// Accounts.
+const (
+	PasswordUnchanged = "password-unchanged" // password_weak: The new password is the current one.
 )
 
 // The appliance.

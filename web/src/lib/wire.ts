@@ -2857,6 +2857,11 @@ export type Cause =
   | "links-reset"
   | "membership-ended"
   | "contact-rule"
+  | "groups-unknown"
+  | "external-blocked"
+  | "return-deferred"
+  | "call-active"
   | "too-many-members"
+  | "password-unchanged"
   | "misdirected"
   | "database-unavailable";
