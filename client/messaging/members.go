@@ -76,18 +76,20 @@ func (m Members) List(ctx context.Context) ([]Member, error) {
 	}
 	slices.SortStableFunc(resource.Authorizations, func(a, b kmswire.Authorization) int { return a.Created.Compare(b.Created) })
 	var members []Member
-	repair := wire.MemberChange{Epoch: routed.Epoch, Remove: removed}
+	repair, rolesDiffer := wire.MemberChange{Epoch: routed.Epoch, Remove: removed}, false
 	for _, a := range resource.Authorizations {
 		account, moderator := accountOf(a), a.Role == kmswire.Moderator
 		known, ok := unmatched[account]
 		if !ok && !slices.Contains(departed, account) || ok && moderator && known.Role != wire.Moderator {
 			repair.Add = append(repair.Add, wire.Member{Account: account, Role: string(a.Role)})
 		}
+		rolesDiffer = rolesDiffer || moderator != (known.Role == wire.Moderator)
 		members = append(members, Member{account, moderator, known.Read, m.space.changes.findAdder(account)})
 		delete(unmatched, account)
 	}
-	for account := range unmatched {
+	for account, known := range unmatched {
 		repair.Remove = append(repair.Remove, account)
+		rolesDiffer = rolesDiffer || known.Role == wire.Moderator
 	}
 	if routed.Group != resource.Group.ID && !m.space.client.isForeign(m.space.domain) {
 		// The choice of a group was interrupted. Only a moderator succeeds, and the appliance then adds the members.
@@ -98,7 +100,11 @@ func (m Members) List(ctx context.Context) ([]Member, error) {
 	if added, dropped, err := m.space.Recovery().findDisputes(ctx, resource, routed); err == nil {
 		repair.Add = slices.DeleteFunc(repair.Add, func(member wire.Member) bool { return slices.Contains(dropped, member.Account) })
 		repair.Remove = slices.DeleteFunc(repair.Remove, func(account string) bool { return slices.Contains(added, account) })
-		m.repair(ctx, repair)
+		if rolesDiffer && len(added)+len(dropped) == 0 {
+			m.repairWithRoles(ctx, repair, routed.Members)
+		} else {
+			m.repair(ctx, repair)
+		}
 	}
 	return members, nil
 }
@@ -188,7 +194,16 @@ func (m Members) authorizeBatch(ctx context.Context, role kmswire.Role, accounts
 
 func (m Members) change(ctx context.Context, change wire.MemberChange) error {
 	m.space.setSendingKey(sendingKey{})
-	return m.space.client.api.call(ctx, http.MethodPatch, m.space.path()+"/members", change, nil)
+	submit := func() error {
+		return m.space.client.api.call(ctx, http.MethodPatch, m.space.path()+"/members", change, nil)
+	}
+	err := submit()
+	if hasCode(err, wire.CodeForbidden) { // the appliance may have appointed another successor than the KMS
+		if before, after, failure := m.copyRoles(ctx); failure == nil && after != before {
+			return submit()
+		}
+	}
+	return err
 }
 
 func (m Members) deauthorize(ctx context.Context, account string) error {
@@ -210,7 +225,8 @@ func (m Members) deauthorize(ctx context.Context, account string) error {
 // Remove removes a member, who can then fetch no key of the space. Later messages use a new key.
 // Removing the signed-in account leaves the space; if that is its last moderator, the
 // longest-standing member succeeds it. An account of another organization can only leave, and the
-// next member who lists the members or writes removes it at the KMS.
+// next member who lists the members or writes removes it at the KMS. Only a moderator can remove the
+// last moderator.
 func (m Members) Remove(ctx context.Context, account string) error {
 	if m.space.peer != "" {
 		return errDirectMembers
@@ -228,11 +244,6 @@ func (m Members) Remove(ctx context.Context, account string) error {
 	if guest && account != m.space.client.account {
 		return ErrGuest
 	}
-	if !guest && account == m.space.client.account {
-		if err := m.appointSuccessor(ctx); err != nil && !isForbidden(err) {
-			return err
-		}
-	}
 	if !guest {
 		if err := m.deauthorize(ctx, account); err != nil {
 			return err
@@ -243,27 +254,4 @@ func (m Members) Remove(ctx context.Context, account string) error {
 		return nil
 	}
 	return err
-}
-
-// appointSuccessor keeps the KMS and the appliance from choosing different moderators. The KMS
-// refuses it to an acting moderator, whose successor both servers elect.
-func (m Members) appointSuccessor(ctx context.Context) error {
-	members, err := m.ListPage(ctx, 0) // it has the moderators and the longest-standing members
-	if err == nil && len(members) < memberBatch {
-		members, err = m.List(ctx)
-	}
-	if err != nil {
-		return err
-	}
-	isModerator := func(member Member) bool { return member.Moderator }
-	if !slices.ContainsFunc(members, func(member Member) bool { return member.Moderator && member.Account == m.space.client.account }) {
-		return nil
-	}
-	others := slices.DeleteFunc(members, func(member Member) bool { // bots and foreign accounts cannot manage the members
-		return member.Account == m.space.client.account || IsBot(member.Account) || wire.DomainOf(member.Account) != m.space.domain
-	})
-	if len(others) == 0 || slices.ContainsFunc(others, isModerator) {
-		return nil
-	}
-	return m.Promote(ctx, others[0].Account)
 }

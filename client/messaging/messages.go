@@ -53,6 +53,8 @@ type Message struct {
 	Replies  int64
 	Revision int64 // number of edits
 	Deleted  bool
+	// DeletedByRule reports whether a rule of data loss prevention has deleted it.
+	DeletedByRule bool
 
 	Text      string
 	Meeting   string
@@ -124,7 +126,7 @@ func (d decrypter) decryptAll(ctx context.Context, stored []wire.Message) (messa
 func (d decrypter) openMessage(ctx context.Context, m wire.Message) (_ Message, err error) {
 	out := Message{
 		Space: d.id, Sequence: m.Sequence, Version: m.Version, ID: m.ID, Kind: Kind(m.Kind), Sender: m.Sender, Created: m.Created,
-		Thread: m.Thread, Replies: m.Replies, Revision: m.Revision, Deleted: m.DeletedBy != "",
+		Thread: m.Thread, Replies: m.Replies, Revision: m.Revision, Deleted: m.DeletedBy != "", DeletedByRule: m.DeletedByRule,
 	}
 	if m.Kind != wire.Text {
 		out.Accounts, out.OmittedAccounts = m.Accounts, m.Omitted

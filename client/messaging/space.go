@@ -131,6 +131,9 @@ func (s *Space) Info(ctx context.Context) (SpaceInfo, error) {
 
 // SetTitle replaces the title of a group.
 func (s *Space) SetTitle(ctx context.Context, title string) error {
+	if err := checkTitle(title); err != nil {
+		return err
+	}
 	return s.write(ctx, envelope.Context{Purpose: envelope.ForTitle}, envelope.Title{Text: title}, func(sealed wire.Sealed, epoch int64) error {
 		return s.client.api.do(ctx, http.MethodPut, s.path()+"/title", wire.Replacement{Epoch: epoch, Content: &sealed}, nil)
 	})

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/sotto-edge/sotto/client/messaging/envelope"
 	"github.com/sotto-edge/sotto/client/messaging/wire"
@@ -23,6 +24,9 @@ type Group struct {
 // CreateGroup creates a group space. Members beyond the first 1000 are added afterwards. If that fails, it
 // returns the space with the error, and Members.Add can continue.
 func (c *Client) CreateGroup(ctx context.Context, group Group) (_ *Space, err error) {
+	if err := checkTitle(group.Title); err != nil {
+		return nil, err
+	}
 	if len(group.Members) >= wire.MaxMembers {
 		return nil, errTooManyMembers
 	}
@@ -163,4 +167,12 @@ func (c *Client) listStates(ctx context.Context) (states []wire.Space, err error
 			return states, nil
 		}
 	}
+}
+
+// checkTitle refuses a title that consists of white space. The appliance cannot read it.
+func checkTitle(title string) error {
+	if title != "" && strings.TrimSpace(title) == "" {
+		return &Error{Status: http.StatusBadRequest, Code: wire.CodeBadRequest, Detail: "a title cannot consist of white space"}
+	}
+	return nil
 }

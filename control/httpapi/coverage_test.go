@@ -17,9 +17,10 @@ var unversioned = map[string]string{
 		change-members change-call change-phone-call configure-space mark-thread follow-group set-space-retention set-title set-agenda`,
 	"It sets a value that belongs to the caller alone.": `rename-me set-my-photo set-device-nickname set-status set-reactions edit-message
 		connect-calendar subscribe-push set-xmpp-contact`,
-	"It sets a secret, which cannot be read.": `change-password set-password set-pin`,
-	"It uploads a file or a part of one.":     `start-upload put-chunk put-user-import-chunk`,
-	"It creates, and refuses to replace.":     `place-hold link-user`,
+	"It sets a secret, which cannot be read.":   `change-password set-password set-pin`,
+	"It carries the epoch in which it applies.": `copy-roles`,
+	"It uploads a file or a part of one.":       `start-upload put-chunk put-user-import-chunk`,
+	"It creates, and refuses to replace.":       `place-hold link-user`,
 }
 
 func TestEveryReplacementSupportsIfMatch(t *testing.T) {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/sotto-edge/sotto/client/messaging/wire"
 	"github.com/sotto-edge/sotto/feature/messaging/admin"
+	"github.com/sotto-edge/sotto/feature/messaging/contacts"
 	"github.com/sotto-edge/sotto/feature/messaging/contentlink"
 	"github.com/sotto-edge/sotto/feature/messaging/federation"
 	"github.com/sotto-edge/sotto/feature/messaging/retention"
@@ -23,6 +24,7 @@ import (
 // accounts applies the state of accounts to spaces and holds, and validates the accounts that
 // requests name.
 type accounts struct {
+	learner   contacts.Learner
 	directory *leaver.Directory
 	peerURLs  map[string]string // by domain
 	holds     retention.Holds
@@ -91,6 +93,7 @@ func (a *accounts) guardMembers(ctx context.Context, actor, space string, added 
 		}
 	}
 	_ = a.guests.keepNames(ctx, names) // for a later hold; one that applies now has it repeated
+	_ = a.learner.Learn(ctx, names...) // the contact rules refuse what depends on unknown groups
 	if len(names) > 0 {
 		if err := a.coverNewBots(ctx, append(names, actor)); err != nil {
 			return err

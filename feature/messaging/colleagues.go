@@ -20,8 +20,9 @@ const photoLookupTimeout = 5 * time.Second
 // Colleagues offers the contact rules and the event sockets to features that name the accounts of
 // one organization by their IDs.
 type Colleagues struct {
-	groups *contacts.Groups
-	hub    *hub.Hub
+	groups  *contacts.Groups
+	learner contacts.Learner
+	hub     *hub.Hub
 }
 
 func nameAccounts(domain string, ids []string) (names []string) {
@@ -41,6 +42,7 @@ func (c Colleagues) FilterContacts(ctx context.Context, caller token.Claims, ids
 	if len(ids) == 0 {
 		return nil, nil
 	}
+	_ = c.learner.Learn(ctx, nameAccounts(caller.Domain, ids)...) // unknown groups count as a separation
 	var separated map[string]bool
 	if err := c.groups.Database.View(ctx, func(tx *store.Tx) (err error) {
 		separated, err = contacts.FindSeparated(tx, account, nameAccounts(caller.Domain, ids))

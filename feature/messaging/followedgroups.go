@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"slices"
 
 	"github.com/sotto-edge/sotto/client/messaging/wire"
 	"github.com/sotto-edge/sotto/feature/messaging/api"
+	"github.com/sotto-edge/sotto/feature/messaging/contacts"
 	"github.com/sotto-edge/sotto/feature/messaging/federation"
 	"github.com/sotto-edge/sotto/feature/messaging/spaces"
 	"github.com/sotto-edge/sotto/internal/auth/groupsync"
@@ -19,13 +21,14 @@ import (
 // followedGroups routes the messages of a space to the members of the directory group that it follows.
 // The KMS follows the group by itself.
 type followedGroups struct {
-	spaces spaces.Spaces
-	peers  *federation.Service // nil without federation
-	syncer *groupsync.Syncer
+	spaces  spaces.Spaces
+	peers   *federation.Service // nil without federation
+	syncer  *groupsync.Syncer
+	learner contacts.Learner
 }
 
 func registerFollowedGroups(m *Messaging, service spaces.Spaces) {
-	g := &followedGroups{spaces: service, peers: m.accounts.peers}
+	g := &followedGroups{spaces: service, peers: m.accounts.peers, learner: m.policy.learner}
 	g.syncer = groupsync.New(groupsync.Config{
 		Table: spaces.GroupTable, View: m.cfg.Database.View, Update: g.updateMembers, Delay: groupsync.Lead, Log: m.cfg.Log,
 		FetchGroup: m.cfg.Accounts.FetchGroup, Statuses: m.accounts.directory.Statuses, Leavers: m.accounts.reconciler,
@@ -67,6 +70,7 @@ func (g *followedGroups) followGroup(ctx context.Context, actor, id, groupID str
 
 // updateMembers is groupsync.Config.Update. Joiners wait while the installation of a member refuses them.
 func (g *followedGroups) updateMembers(ctx context.Context, id string, joiners []string, write func(*store.Tx, groupsync.ChangeFunc) error) error {
+	_ = g.learner.Learn(ctx, joiners...) // a joiner whose groups stay unknown waits
 	refused := g.peers != nil && g.peers.CheckJoin(ctx, id, joiners...) != nil
 	return spaces.FollowedGroups{Spaces: g.spaces}.UpdateMembers(ctx, id, func(tx *store.Tx, change groupsync.ChangeFunc) error {
 		return write(tx, func(add, remove []string) ([]string, error) {
@@ -80,6 +84,7 @@ func (g *followedGroups) updateMembers(ctx context.Context, id string, joiners [
 
 // listRefusedJoiners tells the KMS whom updateMembers would refuse.
 func (g *followedGroups) listRefusedJoiners(ctx context.Context, in joincheck.Request) ([]string, error) {
+	_ = g.learner.Learn(ctx, slices.Concat(in.Members, in.Joiners)...) // as in updateMembers
 	absent, refused, err := spaces.FollowedGroups{Spaces: g.spaces}.CheckJoiners(ctx, in.Space, in.Members, in.Joiners)
 	if err == nil && len(refused) < len(absent) && g.peers != nil && g.peers.CheckJoin(ctx, in.Space, absent...) != nil {
 		return absent, nil

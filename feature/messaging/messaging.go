@@ -60,9 +60,11 @@ type Config struct {
 	Replays        dpop.Cluster // nil on a single node
 	// OnSignOut registers a function that is called for each device that signs out.
 	OnSignOut func(func(device string))
-	KMS       *relay.Relay
-	Approvals *approvals.Reader
-	Pins      *residency.Pins
+	// OnAccountChange does the same for each account whose name, roles or state change.
+	OnAccountChange func(func(user string))
+	KMS             *relay.Relay
+	Approvals       *approvals.Reader
+	Pins            *residency.Pins
 	// Services runs the content process.
 	Services *supervisor.Set
 	Cluster  *member.Member // nil on a single node
@@ -114,8 +116,9 @@ func Open(cfg Config) (_ *Messaging, err error) {
 	service := spaces.Config{Database: cfg.Database, Publishers: []spaces.Publisher{m.hub, usageCounter{cfg.Usage}}}
 	service.Quotas = spaces.NewQuotas(cfg.Settings.Messaging.SpacesPerDay, cfg.Settings.Messaging.InvitationsPerDay)
 	service.IsPresent = m.hub.IsPresent
+	service.Observers = append(service.Observers, calls.ProtectCards(time.Now))
 	m.policy = newPolicy(m, &service)
-	m.Admin, m.Colleagues = m.policy.admin, Colleagues{m.policy.groups, m.hub}
+	m.Admin, m.Colleagues = m.policy.admin, Colleagues{m.policy.groups, m.policy.learner, m.hub}
 	if m.content, err = openContentLink(m, &service); err != nil {
 		return nil, err
 	}
@@ -140,6 +143,7 @@ func Open(cfg Config) (_ *Messaging, err error) {
 	m.policy.eraser.Hooks = append(m.policy.eraser.Hooks, status.Forget)
 	xmpp := openXMPPLink(m, &service)
 	operations := spaces.New(service)
+	m.accounts.learner = m.policy.learner
 	m.accounts.start(m, operations.Spaces, peers)
 	server := api.Config{
 		GuardMembers: m.accounts.guardMembers,
@@ -154,6 +158,8 @@ func Open(cfg Config) (_ *Messaging, err error) {
 		server.Federation = peers
 	}
 	m.server = api.New(server)
+	cfg.OnSignOut(m.server.NoteSignOut)
+	followNames(m, operations.Members)
 	m.content.Register(m.server)
 	hooks.Register(m.server)
 	xmpp.Register(&m.content.Core, m.server, operations)
@@ -164,6 +170,7 @@ func Open(cfg Config) (_ *Messaging, err error) {
 		return nil, err
 	}
 	registerOpenSpaces(m, operations.Spaces)
+	registerRoles(m, operations)
 	registerFollowedGroups(m, operations.Spaces)
 	m.policy.start(m, operations, m.server)
 	m.files.Register(m.server)

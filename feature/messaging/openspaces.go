@@ -25,7 +25,7 @@ type openSpaces struct {
 
 func registerOpenSpaces(m *Messaging, service spaces.Spaces) {
 	listings := spaces.Listings{Spaces: service}
-	o := openSpaces{listings, m.accounts, rpc.Client{Send: m.cfg.IdentityClient.Do, Timeout: 10 * time.Second, MaxResponseBytes: 1 << 20}}
+	o := openSpaces{listings, m.accounts, m.newIdentityClient()}
 	const item = "/open-spaces/{space}"
 	api.Register(m.server, api.Operation("list-open-spaces", http.MethodGet, "/open-spaces", "List the open spaces of your organization"),
 		func(ctx context.Context, actor string, in *struct {
@@ -62,7 +62,7 @@ func (o openSpaces) joinSpace(ctx context.Context, actor, id string, in wire.Joi
 		return err
 	}
 	space := wire.Space{ID: id, Domain: wire.DomainOf(actor)}
-	trust, err := o.fetchTrust(ctx, space.Domain)
+	trust, err := fetchTrust(ctx, o.identity, space.Domain)
 	if err != nil {
 		return err
 	}
@@ -80,12 +80,16 @@ func (o openSpaces) joinSpace(ctx context.Context, actor, id string, in wire.Joi
 	})
 }
 
+func (m *Messaging) newIdentityClient() rpc.Client {
+	return rpc.Client{Send: m.cfg.IdentityClient.Do, Timeout: 10 * time.Second, MaxResponseBytes: 1 << 20}
+}
+
 // fetchTrust returns the roots by which the organization's clients recognize its KMS.
-func (o openSpaces) fetchTrust(ctx context.Context, domain string) (channel.Trust, error) {
+func fetchTrust(ctx context.Context, identity rpc.Client, domain string) (channel.Trust, error) {
 	// The address of a bot names its organization, which need not have its own domain as a mail domain.
 	address := "appliance@" + domain + ".bot.invalid"
 	var organization identitywire.Bootstrap
-	err := o.identity.Call(ctx, http.MethodGet, "http://identity/v1/bootstrap?email="+url.QueryEscape(address), nil, &organization)
+	err := identity.Call(ctx, http.MethodGet, "http://identity/v1/bootstrap?email="+url.QueryEscape(address), nil, &organization)
 	if err != nil || organization.KMS == nil {
 		return channel.Trust{}, wire.Errorf(wire.CodeUnavailable, "the identity service has not named the KMS; repeat the request")
 	}

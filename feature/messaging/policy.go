@@ -14,6 +14,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/messaging/whiteboards"
 	"github.com/sotto-edge/sotto/internal/format/xmppaddr"
 	"github.com/sotto-edge/sotto/internal/storage/store"
+	"github.com/sotto-edge/sotto/internal/system/periodic"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 )
 
@@ -27,6 +28,7 @@ type policy struct {
 	eraser    retention.Eraser
 	contacts  contacts.Checker
 	groups    *contacts.Groups
+	learner   contacts.Learner
 }
 
 // newPolicy adds its hooks to the configuration of the spaces.
@@ -43,6 +45,8 @@ func newPolicy(m *Messaging, service *spaces.Config) *policy {
 	p.contacts.IsForeign = func(domain string) bool { return peers[domain] != "" || domain == xmppaddr.Organization }
 	service.CheckMember, service.CheckWrite = p.contacts.CheckMember, p.contacts.CheckWrite
 	service.NewMemberCheck = p.contacts.NewMemberCheck
+	p.learner = contacts.Learner{Database: service.Database, LookUp: m.cfg.Accounts.Statuses().LookUpGroups}
+	service.Database = p.learner.WrapDatabase()
 	admin.RegisterSettings(p.admin, contacts.Settings)
 	return p
 }
@@ -77,4 +81,10 @@ func (p *policy) start(m *Messaging, service *spaces.Service, server *api.Server
 	job := sweeper.NewJob()
 	m.cfg.Metrics.ExposeJob(job)
 	m.AddTask("message retention", job.Run)
+	// A token lasts five minutes too, so a change of groups applies as soon to accounts with and without one.
+	groups := &periodic.Job{Name: "contact_groups", Interval: 5 * time.Minute, FirstDelay: 10 * time.Second, Do: p.learner.Refresh, OnError: func(err error) {
+		m.cfg.Log.Warn("looking up groups for the contact rules failed", "err", err)
+	}}
+	m.cfg.Metrics.ExposeJob(groups)
+	m.AddTask("contact groups", groups.Run)
 }

@@ -59,11 +59,18 @@ func (s *modelSpace) allowsChange(actor, target *spaceUser, role string) bool {
 	if other := s.findMember(target); s.moderated && m.acting && other != nil && other.suspended && other.moderator {
 		return false
 	}
-	if m.acting && role == wire.Moderator {
+	if m.acting && role == wire.Moderator || role == roleRemoved && !m.isModerator() && s.isLastModerator(target) {
 		return false
 	}
 	return role == roleRemoved && actor == target ||
 		(m.isPerson() || actor == s.creator) && (m.isModerator() || !s.moderated && role != wire.Moderator)
+}
+
+// isLastModerator reports whether no other member who can manage the space moderates it.
+func (s *modelSpace) isLastModerator(user *spaceUser) bool {
+	managers := s.listPresent(func(m *modelMember) bool { return m.isPerson() || m.user == s.creator })
+	moderators := slices.DeleteFunc(managers, func(m *modelMember) bool { return !m.isModerator() })
+	return len(moderators) == 1 && moderators[0].user == user
 }
 
 func (s *modelSpace) applyChange(target *spaceUser, role string) {
@@ -74,7 +81,7 @@ func (s *modelSpace) applyChange(target *spaceUser, role string) {
 	case role == roleRemoved:
 		s.members, s.mustRotate = slices.DeleteFunc(s.members, func(other *modelMember) bool { return other == m }), true
 		candidates := s.listPresent(func(m *modelMember) bool { return m.isPerson() || m.user == s.creator })
-		if s.moderated && !hadActing && len(candidates) > 0 && !slices.ContainsFunc(candidates, (*modelMember).isModerator) {
+		if !hadActing && len(candidates) > 0 && !slices.ContainsFunc(candidates, (*modelMember).isModerator) {
 			candidates[0].moderator = true
 		}
 	case m == nil:
@@ -117,7 +124,7 @@ func (m *modelMember) isActing() bool    { return m.acting }
 func (s *modelSpace) findFirstInLine() *modelMember {
 	managers := s.listPresent(func(m *modelMember) bool { return m.isPerson() || m.user == s.creator })
 	needed := slices.ContainsFunc(s.members, func(m *modelMember) bool { return m.suspended && m.moderator }) ||
-		s.moderated && !slices.ContainsFunc(managers, (*modelMember).isPermanent)
+		!slices.ContainsFunc(managers, (*modelMember).isPermanent)
 	candidates := s.listPresent((*modelMember).isPerson)
 	if !needed || len(candidates) == 0 || slices.ContainsFunc(candidates, (*modelMember).isPermanent) {
 		return nil

@@ -118,7 +118,7 @@ func TestDataLossPrevention(t *testing.T) {
 	leak := sendFiles(t, space, uploadFile(t, space, "notes.txt", []byte("the vexmoor formula")))
 	want = append(want, fmt.Sprintf("strict delete %d.0 code-name", leak.Sequence))
 	awaitAlerts(t, carol, want...)
-	if m := must.Get(space.Message(must.Context(t), leak.Sequence))(t); !m.Deleted {
+	if m := must.Get(space.Message(must.Context(t), leak.Sequence))(t); !m.Deleted || !m.DeletedByRule {
 		t.Errorf("not deleted: %+v", m)
 	}
 	if metrics := must.Get(lab.Metrics(must.Context(t)))(t); !strings.Contains(metrics, "sotto_messaging_dlp_pending_changes ") || strings.Contains(metrics, "dlp_pending_changes 0") {

@@ -31,6 +31,7 @@ const (
 	TypeRead         = "read"
 	TypeResync       = "resync"
 	TypeInvitations  = "invitations"
+	TypePerson       = "person"
 )
 
 // Presence states.

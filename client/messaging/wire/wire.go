@@ -192,6 +192,8 @@ type Message struct {
 	Reactions []Reactions `json:"reactions,omitempty"`
 	DeletedBy string      `json:"deletedBy,omitempty"`
 
+	DeletedByRule bool `json:"deletedByRule,omitempty" doc:"A rule of data loss prevention has deleted the message. deletedBy is then policy."`
+
 	Omitted int `json:"omitted,omitempty" doc:"Number of further accounts that joined or left, in a space of over 1000 members."`
 
 	ReactionsVersion int64 `json:"reactionsVersion,omitempty" doc:"Set if the message does not carry all its reactions: the version of the last change of the further ones."`

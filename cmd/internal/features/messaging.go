@@ -16,7 +16,8 @@ func (a *installation) openMessaging() (err error) {
 	if a.messaging, err = messaging.Open(messaging.Config{
 		Settings: a.Settings, DataDir: a.DataDir, Seed: c.Seed, Store: c.Store, Database: c.Database, Grants: a.Access, Copies: c.Copies,
 		Accounts: a.identity.Follower, IdentityClient: a.identity.Feed, Replays: a.identity.Replays, OnSignOut: a.identity.OnSignOut,
-		KMS: a.kms, Approvals: a.approvals, Pins: a.Pins, Services: a.Services, Cluster: a.Cluster, Public: a.Mux, Lines: a.phones,
+		OnAccountChange: a.identity.OnAccountChange,
+		KMS:             a.kms, Approvals: a.approvals, Pins: a.Pins, Services: a.Services, Cluster: a.Cluster, Public: a.Mux, Lines: a.phones,
 		Activity: c.Events.Activity, Usage: c.Events.Usage, SendWebhook: c.Events.SendWebhook, Log: a.Log, Metrics: a.Metrics,
 		Dependencies: a.Dependencies,
 		URL:          a.HTTPS.URL, Certificate: a.HTTPS.Certificate,

@@ -92,6 +92,7 @@ type Server struct {
 	mu      sync.Mutex // orders sockets.Add before Close
 	closing chan struct{}
 	sockets sync.WaitGroup
+	devices deviceSockets
 }
 
 // New returns a Server with the operations on spaces and messages.

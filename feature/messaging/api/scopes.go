@@ -13,6 +13,8 @@ func listScopes(operationID string) []string {
 	switch operationID {
 	case "list-spaces", "get-space", "list-members", "list-member-times": // a sender needs them to find the key
 		return []string{token.ScopeMessagesRead, token.ScopeMessagesWrite, token.ScopeMembers}
+	case "get-role-challenge", "copy-roles": // they only bring the KMS's word to the appliance
+		return []string{token.ScopeMessagesRead, token.ScopeMessagesWrite, token.ScopeMembers}
 	case "change-members": // see checkMemberScope
 		return []string{token.ScopeMembers, token.ScopeMessagesWrite}
 	case "list-messages", "get-message", "list-changes", "list-history", "list-reactions", "get-chunk", "get-preview-page":

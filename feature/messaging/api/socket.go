@@ -36,6 +36,8 @@ type socket struct {
 	path    string
 	sender  *sender // nil on an event socket
 
+	signedOut chan struct{} // see Server.NoteSignOut
+
 	caller       Caller            // zero until the first authentication
 	subscription *hub.Subscription // of an authenticated event socket
 	expiry       *time.Timer
@@ -56,6 +58,7 @@ func (s *Server) serveSocket(w http.ResponseWriter, r *http.Request) {
 	}
 	conn.SetReadLimit(wire.MaxCommandBytes)
 	k := &socket{server: s, conn: conn, counted: budget.FromContext(r.Context()).Conn, host: r.Host, path: r.URL.Path, expiry: time.NewTimer(authenticationTimeout)}
+	k.signedOut = make(chan struct{}, 1)
 	go func() { // returning releases the request and the large stack of the HTTP server
 		defer s.sockets.Done()
 		k.run()
@@ -103,6 +106,7 @@ func (k *socket) run() {
 		}
 	}()
 	status, reason := k.serve(ctx, commands)
+	k.server.devices.move(k, k.caller.Claims.Device, "")
 	if k.subscription != nil {
 		k.subscription.Close()
 	}
@@ -145,6 +149,8 @@ func (k *socket) serve(ctx context.Context, commands <-chan []byte) (websocket.S
 			if err = k.write(ctx, frames...); err == nil {
 				err = k.reportStatusChanges(ctx)
 			}
+		case <-k.signedOut:
+			return statusUnauthorized, "signed out"
 		case <-pings.C:
 			go k.ping(ctx) // the pong needs the reader, which may be waiting for this loop
 		case <-k.expiry.C:
@@ -244,6 +250,7 @@ func (k *socket) authenticate(command wire.Command) (wire.Event, error) {
 	}
 	k.counted.Release()
 	remaining := time.Until(caller.Claims.Expires)
+	k.server.devices.move(k, k.caller.Claims.Device, caller.Claims.Device)
 	k.caller, k.failures = caller, 0
 	k.expiry.Reset(remaining)
 	return wire.Event{Type: wire.TypeReady, Account: caller.Account, ExpiresIn: int64(remaining.Seconds())}, nil

@@ -244,7 +244,7 @@ func (s *Service) List(ctx context.Context, actor, space string, limit int) (wir
 	return out, nil
 }
 
-// ReadParties returns the parties of a call without checking access. A deleted call has none.
+// ReadParties returns the parties of a call without checking access. A call that no longer exists has none.
 func ReadParties(tx *store.Tx, space string, sequence int64, now time.Time) ([]wire.CallParty, error) {
 	c, err := readCall(tx, space, sequence)
 	if _, deleted := errors.AsType[*wire.Problem](err); deleted {

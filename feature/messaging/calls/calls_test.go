@@ -39,7 +39,10 @@ func each(t *testing.T, test func(f *fixture)) {
 	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
 		f := &fixture{T: t, now: time.Now()}
 		db, now := storetest.Open(t, e.Fresh(t), spaces.Domain, Domain), func() time.Time { return f.now }
-		f.spaces = spaces.New(spaces.Config{Database: db, Now: now, CheckMember: func(*store.Tx, wire.Space, string, string) error { return nil }})
+		f.spaces = spaces.New(spaces.Config{
+			Database: db, Now: now, CheckMember: func(*store.Tx, wire.Space, string, string) error { return nil },
+			Observers: []func(*store.Tx, spaces.Change) error{ProtectCards(now)},
+		})
 		f.Service = New(Config{Database: db, Spaces: f.spaces.Spaces, Messages: f.spaces.Messages, Publishers: []spaces.Publisher{f}, Now: now})
 		members := []wire.Member{{Account: bob, Role: wire.Participant}, {Account: carol, Role: wire.Participant}}
 		must.Get(f.spaces.Spaces.Create(t.Context(), alice, wire.NewSpace{ID: spaceID, Kind: wire.Group, Members: members}))(t)
@@ -183,8 +186,18 @@ func TestCallsFollowMembersAndCards(t *testing.T) {
 		}
 		must.Succeed(f, f.cfg.Database.Update(f.Context(), func(tx *store.Tx) error { return Forget(tx, carol) }))
 		f.expectStates(c, "joined ringing")
+		_, err := f.spaces.Messages.Delete(f.Context(), alice, spaceID, c.Sequence)
+		f.expectCode(err, wire.CodeConflict)
+		card := f.newCard()
+		_, err = f.spaces.Messages.Edit(f.Context(), alice, spaceID, c.Sequence, wire.Edit{Revision: 1, Epoch: card.Epoch, Content: card.Content})
+		f.expectCode(err, wire.CodeForbidden)
+		must.Succeed(f, f.tryAction(c, alice, wire.CallLeave))
 		must.Get(f.spaces.Messages.Delete(f.Context(), alice, spaceID, c.Sequence))(f)
-		f.expectCode(f.tryAction(c, bob, wire.CallJoin), wire.CodeNotFound)
+		must.Succeed(f, f.cfg.Database.Update(f.Context(), func(tx *store.Tx) error { return Remove(tx, spaceID, c.Sequence) }))
+		if list := must.Get(f.List(f.Context(), bob, "", 10))(f).Calls; len(list) != 1 || !list[0].Unseen {
+			f.Errorf("after the caller has deleted the card, the missed calls are %+v", list)
+		}
+		f.expectCode(f.tryAction(c, bob, wire.CallJoin), wire.CodeConflict)
 		must.Succeed(f, f.spaces.Spaces.Maintain(f.Context(), spaceID, func(e spaces.Editor) error {
 			must.Succeed(f, e.Expire(c.Sequence))
 			rows, err := store.All(e.Tx(), listParties, []any{spaceID, c.Sequence}, func(store.Row) (bool, error) { return true, nil })
@@ -193,6 +206,33 @@ func TestCallsFollowMembersAndCards(t *testing.T) {
 			}
 			return err
 		}))
+	})
+}
+
+func TestErasureRemovesTheCallOfADeletedCard(t *testing.T) {
+	each(t, func(f *fixture) {
+		c := f.startCall()
+		must.Succeed(f, f.tryAction(c, alice, wire.CallLeave))
+		must.Get(f.spaces.Messages.Delete(f.Context(), alice, spaceID, c.Sequence))(f)
+		must.Succeed(f, f.cfg.Database.Update(f.Context(), func(tx *store.Tx) error { return Forget(tx, alice) }))
+		if list := must.Get(f.List(f.Context(), bob, "", 10))(f).Calls; len(list) > 0 {
+			f.Errorf("calls of an erased account: %+v", list)
+		}
+	})
+}
+
+func TestAnsweredCallAfterANoticeIsRead(t *testing.T) {
+	each(t, func(f *fixture) {
+		must.Succeed(f, f.spaces.Members.Change(f.Context(), alice, spaceID, wire.MemberChange{Remove: []string{carol}}))
+		expectAllRead := func() {
+			f.Helper()
+			if unread := must.Get(f.spaces.Spaces.Get(f.Context(), bob, spaceID))(f).Unread.Threads; len(unread) > 0 {
+				f.Errorf("unread: %+v", unread)
+			}
+		}
+		expectAllRead()
+		must.Succeed(f, f.tryAction(f.startCall(), bob, wire.CallJoin))
+		expectAllRead()
 	})
 }
 

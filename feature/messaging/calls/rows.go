@@ -16,26 +16,30 @@ var migrations embed.FS
 // Domain holds the tables of this package. It must be migrated after that of package spaces.
 var Domain = store.NewDomain("messaging_calls", migrations)
 
-// selectOfMembers selects the calls of parties that are still members. It skips deleted cards, whose
-// calls a legal hold keeps.
+// selectOfMembers selects the calls of parties that are still members. A call outlasts a member's
+// deletion of its card, and a legal hold keeps those that must not be shown.
 const selectOfMembers = `SELECT p.space, p.sequence FROM msg_call_party p
 	JOIN msg_member m ON m.space = p.space AND m.account = p.account
-	JOIN msg_message card ON card.space = p.space AND card.sequence = p.sequence AND card.deleted_by = '' `
+	JOIN msg_message card ON card.space = p.space AND card.sequence = p.sequence AND card.deleted_by <> '` + wire.DeletedByPolicy + `' `
 
 var (
 	getCall = Domain.Query(`SELECT card.sender, card.created, c.answered FROM msg_call c
 		JOIN msg_message card ON card.space = c.space AND card.sequence = c.sequence
-		WHERE c.space = ? AND c.sequence = ? AND card.deleted_by = ''`)
+		WHERE c.space = ? AND c.sequence = ? AND card.deleted_by <> '` + wire.DeletedByPolicy + `'`)
 	listParties = Domain.Query(`SELECT account, state, expires, attended FROM msg_call_party WHERE space = ? AND sequence = ? ORDER BY account`)
 	listRecent  = Domain.Query(selectOfMembers + `WHERE p.account = ? AND (? = '' OR p.space = ?) ORDER BY p.started DESC LIMIT ?`)
-	findActive  = Domain.Query(selectOfMembers + `WHERE p.space = ? AND p.state = 'joined' AND p.expires > ? ORDER BY p.sequence DESC LIMIT 1`)
+	findActive  = Domain.Query(selectOfMembers + `WHERE p.space = ? AND card.deleted_by = '' AND p.state = 'joined' AND p.expires > ? ORDER BY p.sequence DESC LIMIT 1`)
 	listMembers = Domain.Query(`SELECT account FROM msg_member WHERE space = ?`)
 	checkMember = Domain.Query(`SELECT EXISTS (SELECT 1 FROM msg_member WHERE space = ? AND account = ?)`)
 	insertCall  = Domain.Query(`INSERT INTO msg_call (space, sequence, answered) VALUES (?, ?, 0)`)
 	setAnswered = Domain.Query(`UPDATE msg_call SET answered = ? WHERE space = ? AND sequence = ?`)
 	upsertParty = Domain.Query(`INSERT INTO msg_call_party (space, sequence, account, started, state, expires, attended) VALUES (?, ?, ?, ?, ?, ?, ?)
 		ON CONFLICT (space, sequence, account) DO UPDATE SET state = excluded.state, expires = excluded.expires, attended = excluded.attended`)
-	deleteCall    = Domain.Query(`DELETE FROM msg_call WHERE space = ? AND sequence = ?`)
+	// deleteCall spares the call of a card that a member has deleted, until that card expires.
+	deleteCall = Domain.Query(`DELETE FROM msg_call WHERE space = ? AND sequence = ? AND NOT EXISTS (SELECT 1 FROM msg_message card JOIN msg_space s ON s.id = card.space
+		WHERE card.space = msg_call.space AND card.sequence = msg_call.sequence AND card.sequence > s.expired AND card.deleted_by NOT IN ('', '` + wire.DeletedByPolicy + `'))`)
+	deleteCallsOf = Domain.Query(`DELETE FROM msg_call WHERE (space, sequence) IN (SELECT p.space, p.sequence FROM msg_call_party p
+		JOIN msg_message card ON card.space = p.space AND card.sequence = p.sequence AND card.sender = p.account WHERE p.account = ?)`)
 	deleteAccount = Domain.Query(`DELETE FROM msg_call_party WHERE account = ?`)
 )
 
@@ -103,7 +107,8 @@ func (c *call) saveParties(tx *store.Tx, parties ...party) error {
 	return nil
 }
 
-// Remove deletes the calls and the authors of deleted or expired messages.
+// Remove deletes the authors of deleted or expired messages, and their calls unless a member has deleted
+// the card: one party must not take a call from the history of the others.
 func Remove(tx *store.Tx, space string, sequences ...int64) error {
 	for _, sequence := range sequences {
 		if _, err := tx.Exec(deleteAuthors, space, sequence); err != nil {
@@ -119,6 +124,9 @@ func Remove(tx *store.Tx, space string, sequences ...int64) error {
 // Forget removes an erased account from all calls.
 func Forget(tx *store.Tx, account string) error {
 	if _, err := tx.Exec(deleteAuthor, trimDomain(account)); err != nil {
+		return err
+	}
+	if _, err := tx.Exec(deleteCallsOf, account); err != nil {
 		return err
 	}
 	_, err := tx.Exec(deleteAccount, account)

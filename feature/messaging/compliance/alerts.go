@@ -132,7 +132,7 @@ func enforceVerdict(e spaces.Editor, v wire.Alert) (wire.Alert, error) {
 	case err != nil || m.Revision != v.Revision: // the later revision gets its own verdict
 		return v, err
 	default:
-		return v, e.Delete(m, wire.DeletedByPolicy)
+		return v, e.DeleteByRule(m)
 	}
 }
 

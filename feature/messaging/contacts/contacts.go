@@ -2,7 +2,7 @@
 // communication, and contact rules over organizations, groups and accounts.
 //
 // Set the methods of a [Checker] in spaces.Config, and pass each verified token to
-// [Groups.Record].
+// [Groups.Record]. A [Learner] finds the groups of accounts that have presented none.
 //
 // Guarantees:
 //   - An account joins a space only if it may have contact with every member.
@@ -81,7 +81,7 @@ func (c check) checkOrganizations(a, b string) error {
 			return err
 		}
 		if !policy.allowsOrganization(pair[0], pair[1]) {
-			return wire.Errorf(wire.CodeForbidden, "%s does not allow external communication with %s", pair[0], pair[1])
+			return wire.Errorf(wire.CodeForbidden, "%s does not allow external communication with %s", pair[0], pair[1]).WithCause(causes.ExternalBlocked, pair[0], pair[1])
 		}
 	}
 	return nil
@@ -108,7 +108,8 @@ func (c check) checkPair(a, b party) error {
 			if a.known || wire.DomainOf(a.account) != owner {
 				unknown = b
 			}
-			return wire.Errorf(wire.CodeForbidden, "the contact rules of %s depend on the groups of %s, who must open messaging once", owner, unknown.account)
+			return wire.Errorf(wire.CodeForbidden, "the contact rules of %s depend on the groups of %s, which are not known; repeat the request later", owner, unknown.account).
+				WithCause(causes.GroupsUnknown, unknown.account)
 		}
 	}
 	return nil

@@ -122,7 +122,7 @@ func TestRules(t *testing.T) {
 		}
 		record(alice, research, 1)
 		f.expect(f.write("a.example", contacts.Policy{Rules: []contacts.Rule{rule("deny", "group:"+research, "group:"+trading)}}), "")
-		f.create(bob+", who must open messaging", alice, bob)
+		f.create(bob+", which are not known", alice, bob)
 		record(bob, "", 1)
 		record(carol, "", 1)
 		shared := f.create("", carol, alice, bob)
@@ -153,7 +153,7 @@ func TestRulesOfAnAccountCoverItsBots(t *testing.T) {
 		const ofAlice, ofCarol, alsoOfCarol = "b_three@a.example", "b_one@a.example", "b_two@a.example"
 		expires := time.Now().Add(time.Minute)
 		f.expect(f.write("a.example", contacts.Policy{Rules: []contacts.Rule{rule("deny", "account:"+alice, "account:"+bob)}}), "")
-		f.create(ofAlice+", who must open messaging", bob, ofAlice)
+		f.create(ofAlice+", which are not known", bob, ofAlice)
 		f.record(ofAlice, token.Claims{Owner: "u_alice", Groups: research, Expires: expires})
 		f.record(ofCarol, token.Claims{Owner: "u_carol", Expires: expires})
 		f.record(alsoOfCarol, token.Claims{Owner: "u_carol", Expires: expires})

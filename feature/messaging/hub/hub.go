@@ -75,6 +75,13 @@ func (h *Hub) Publish(recipients []string, event wire.Event) {
 	h.publishDelivery(delivery{Recipients: recipients, Frame: encode(event)})
 }
 
+// PublishLocally is Publish for the sockets of this node only.
+func (h *Hub) PublishLocally(recipients []string, event wire.Event) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.deliver(delivery{Recipients: recipients, Frame: encode(event)})
+}
+
 func (h *Hub) publishDelivery(d delivery) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

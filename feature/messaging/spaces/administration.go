@@ -199,7 +199,7 @@ func (a Administration) Repair(ctx context.Context, id string, kms Roster) (out 
 		if out.Missing = append(out.Missing, slices.Sorted(maps.Keys(unmatched))...); len(out.Removed)+len(out.Changed) == 0 {
 			return nil
 		}
-		if _, err := saveIncumbency(t.Tx, id); err != nil {
+		if err := keepActingModerator(t.Tx, id); err != nil {
 			return err
 		}
 		if err := e.startEpoch(out.Removed...); err != nil {

@@ -16,7 +16,7 @@ func (r ContentRules) CheckContent(tx *store.Tx, space wire.Space, actor string,
 	case space.Archived:
 		return checkArchived(space)
 	case space.PeerGone:
-		return wire.Errorf(wire.CodeAccountGone, "the recipient's account is disabled or deleted")
+		return errPeerGone()
 	case len(content.Data) > maxBytes:
 		return wire.Errorf(wire.CodeTooLarge, "the content has %d bytes; the limit is %d", len(content.Data), maxBytes)
 	case len(content.Data) == 0 || !wire.IsKeyOf(content.Key, space.Domain):
@@ -27,4 +27,8 @@ func (r ContentRules) CheckContent(tx *store.Tx, space wire.Space, actor string,
 		return r.checkWrite(tx, space, actor)
 	}
 	return nil
+}
+
+func errPeerGone() error {
+	return wire.Errorf(wire.CodeAccountGone, "the recipient's account is disabled or deleted")
 }

@@ -39,20 +39,15 @@ func electActingModerator(tx *store.Tx, space string) error {
 
 // keepActingModerator follows any other change of the members or their roles.
 func keepActingModerator(tx *store.Tx, space string) error {
-	e, err := saveIncumbency(tx, space)
+	e, err := readElection(tx, space)
 	if err != nil {
 		return err
 	}
-	return applyElection(tx, space, e)
-}
-
-func saveIncumbency(tx *store.Tx, space string) (membership.Election, error) {
-	e, err := readElection(tx, space)
-	if err == nil {
-		e.KeepIncumbent()
-		_, err = tx.Exec(setIncumbency, e.Incumbency, space)
+	e.KeepIncumbent()
+	if _, err := tx.Exec(setIncumbency, e.Incumbency, space); err != nil {
+		return err
 	}
-	return e, err
+	return applyElection(tx, space, e)
 }
 
 func applyElection(tx *store.Tx, space string, e membership.Election) error {

@@ -101,6 +101,9 @@ func (l Leavers) RemoveGuest(ctx context.Context, account string) error {
 		if _, err := e.t.Exec(insertDeparture, e.t.space.ID, account); err != nil {
 			return err
 		}
+		if err := keepActingModerator(e.t.Tx, e.t.space.ID); err != nil {
+			return err
+		}
 		return e.announceMember(wire.Left, account)
 	})
 }

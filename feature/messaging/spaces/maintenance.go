@@ -77,10 +77,20 @@ func (e Editor) FindMessage(id string) (wire.Message, bool, error) {
 
 // Delete removes the content and the reactions of a text message, unless it is deleted already.
 func (e Editor) Delete(m wire.Message, deletedBy string) error {
+	return e.deleteMessage(m, deletedBy, false)
+}
+
+// DeleteByRule is Delete for a verdict of data loss prevention, of which the sender is told.
+func (e Editor) DeleteByRule(m wire.Message) error {
+	return e.deleteMessage(m, wire.DeletedByPolicy, true)
+}
+
+func (e Editor) deleteMessage(m wire.Message, deletedBy string, byRule bool) error {
 	if m.Kind != wire.Text || m.DeletedBy != "" {
 		return nil
 	}
 	deleted := m
+	deleted.DeletedByRule = byRule
 	deleted.Content, deleted.Accounts, deleted.Reactions, deleted.ReactionsVersion, deleted.DeletedBy = nil, keepBots(m.Accounts), nil, 0, deletedBy
 	_, err := e.t.replaceMessage(m, deleted)
 	return err

@@ -15,6 +15,7 @@ import (
 var (
 	listMembers  = Domain.Query(`SELECT account, role, last_read FROM msg_member WHERE space = ? ORDER BY joined_version, seniority, account`)
 	listAccounts = Domain.Query(`SELECT account FROM msg_member WHERE space = ?`)
+	listFellows  = Domain.Query(`SELECT DISTINCT o.account FROM msg_member m JOIN msg_member o ON o.space = m.space WHERE m.account = ?`)
 	insertMember = Domain.Query(`INSERT INTO msg_member (space, account, role, joined_version, joined_sequence, last_read, mentioned, notify, seniority) VALUES (?, ?, ?, ?, ?, ?, 0, 'all', ?)`)
 	setRole      = Domain.Query(`UPDATE msg_member SET role = ? WHERE space = ? AND account = ?`)
 	deleteMember = Domain.Query(`DELETE FROM msg_member WHERE space = ? AND account = ?`)
@@ -54,6 +55,11 @@ func (m Members) List(ctx context.Context, actor, id string) (out wire.Members, 
 		return err
 	})
 	return out, err
+}
+
+// ListFellows returns the members of all spaces of an account, including that account.
+func (m Members) ListFellows(ctx context.Context, account string) ([]string, error) {
+	return Leavers{Spaces{cfg: m.cfg}}.listTexts(ctx, listFellows, account)
 }
 
 // AnnounceTyping tells the other members that the actor is typing, unless CheckWrite would refuse
@@ -109,6 +115,9 @@ func (m Members) Change(ctx context.Context, actor, id string, in wire.MemberCha
 		}
 		r := newRoster(t, members)
 		r.acting = acting
+		if err := r.checkRemovals(members, in.Remove); err != nil {
+			return err
+		}
 		if err := r.remove(in.Remove); err != nil {
 			return err
 		}

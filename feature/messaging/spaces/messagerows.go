@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	messageColumns = `sequence, version, id, kind, sender, thread, replies, revision, created, key_uri, content, accounts, reactions, deleted_by, reactions_version`
+	messageColumns = `sequence, version, id, kind, sender, thread, replies, revision, created, key_uri, content, accounts, reactions, deleted_by, reactions_version, deleted_by_rule`
 	selectMessages = `SELECT ` + messageColumns + ` FROM msg_message WHERE space = ? AND `
 )
 
@@ -20,8 +20,8 @@ var (
 	listBefore    = newPageQuery(`thread = ? AND sequence < ? ORDER BY sequence DESC LIMIT ?`)
 	listAfter     = newPageQuery(`thread = ? AND sequence > ? ORDER BY sequence LIMIT ?`)
 	listChanges   = newPageQuery(`version > ? ORDER BY version LIMIT ?`)
-	insertMessage = Domain.Query(`INSERT INTO msg_message (space, ` + messageColumns + `) VALUES (?, ?, ?, ?, ?, ?, ?, 0, 0, ?, ?, ?, ?, '', '', 0)`)
-	updateMessage = Domain.Query(`UPDATE msg_message SET version = ?, replies = ?, revision = ?, key_uri = ?, content = ?, accounts = ?, reactions = ?, deleted_by = ?
+	insertMessage = Domain.Query(`INSERT INTO msg_message (space, ` + messageColumns + `) VALUES (?, ?, ?, ?, ?, ?, ?, 0, 0, ?, ?, ?, ?, '', '', 0, FALSE)`)
+	updateMessage = Domain.Query(`UPDATE msg_message SET version = ?, replies = ?, revision = ?, key_uri = ?, content = ?, accounts = ?, reactions = ?, deleted_by = ?, deleted_by_rule = ?
 		WHERE space = ? AND sequence = ?`)
 	setSequence = Domain.Query(`UPDATE msg_space SET sequence = ?, version = ?, updated = ? WHERE id = ?`)
 	setVersion  = Domain.Query(`UPDATE msg_space SET version = ? WHERE id = ?`)
@@ -35,7 +35,7 @@ func scanMessage(row store.Row) (m wire.Message, err error) {
 		accounts, reactions string
 	)
 	if err := row.Scan(&m.Sequence, &m.Version, &m.ID, &m.Kind, &m.Sender, &m.Thread, &m.Replies, &m.Revision, &created,
-		&content.Key, &content.Data, &accounts, &reactions, &m.DeletedBy, &m.ReactionsVersion); err != nil {
+		&content.Key, &content.Data, &accounts, &reactions, &m.DeletedBy, &m.ReactionsVersion, &m.DeletedByRule); err != nil {
 		return m, err
 	}
 	m.Created = store.Time(created)
@@ -120,7 +120,7 @@ func (t *transaction) replaceMessage(previous, m wire.Message) (_ wire.Message, 
 	}
 	content := contentOf(m)
 	if _, err := t.Exec(updateMessage, m.Version, m.Replies, m.Revision, content.Key, content.Data, strings.Join(m.Accounts, " "),
-		string(reactions), m.DeletedBy, t.space.ID, m.Sequence); err != nil {
+		string(reactions), m.DeletedBy, m.DeletedByRule, t.space.ID, m.Sequence); err != nil {
 		return m, err
 	}
 	if m.DeletedBy != previous.DeletedBy {

@@ -28,6 +28,9 @@ func (s Messages) SetPinned(ctx context.Context, actor, space string, sequence i
 		if pinned && m.DeletedBy != "" {
 			return false, errDeleted()
 		}
+		if t.space.PeerGone {
+			return false, errPeerGone()
+		}
 		if t.cfg.CheckWrite != nil {
 			if err := t.cfg.CheckWrite(t.Tx, t.space, actor); err != nil {
 				return false, err

@@ -5,9 +5,11 @@ import (
 	"context"
 	"database/sql"
 	"errors"
+	"slices"
 	"strings"
 
 	"github.com/sotto-edge/sotto/client/messaging/wire"
+	"github.com/sotto-edge/sotto/internal/format/causes"
 	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
@@ -78,6 +80,11 @@ func (s Spaces) Get(ctx context.Context, actor, id string) (out wire.Space, err 
 		out = space
 		return attachUnread(tx, &out, actor)
 	})
+	if refusal, ok := errors.AsType[*wire.Problem](err); ok && refusal.Code == wire.CodeNotFound && wire.IsSpaceID(id) {
+		if suspended, _ := (Leavers{s}).listTexts(ctx, listSuspendedIn, actor); slices.Contains(suspended, id) { // only an active account can ask
+			err = wire.Errorf(wire.CodeNotFound, "you have not yet returned to this space, because of a contact rule; ask an administrator").WithCause(causes.ReturnDeferred)
+		}
+	}
 	return out, err
 }
 

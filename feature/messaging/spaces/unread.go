@@ -7,7 +7,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
-const unreadInMain = ` FROM msg_message WHERE space = ? AND thread = 0 AND sequence > ? AND sender <> ? AND deleted_by = '' ORDER BY sequence`
+const unreadInMain = ` FROM msg_message WHERE space = ? AND thread = 0 AND sequence > ? AND sender <> ? AND kind = 'text' AND deleted_by = '' ORDER BY sequence`
 
 var (
 	hasPositions  = Domain.Query(`SELECT EXISTS (SELECT 1 FROM msg_read WHERE space = ? AND account = ?)`)
