@@ -86,6 +86,7 @@ export const suites = {
     'directory-passwords.test.mjs',
     'companyspaces.test.mjs',
     'memberchanges.test.mjs',
+    'consequences.test.ts',
     'reactions.test.mjs',
     'nicknames.test.mjs',
     'origin.test.mjs',

@@ -90,6 +90,7 @@ test('a message reaches the service worker of a user who is away, until the devi
   assert.equal(await phone.page.evaluate(() => window.subscribedScope), `${server.url}/assets/push/`)
   await phone.page.goto(`${server.url}/account`)
   await phone.click('sign-out-device')
+  await phone.click('sign-out-device-confirm')
   await until('the device is signed out', async () => await phone.page.locator('.devices li').count() === 1)
   await leaveApplication(phone)
   await alice.send('After the sign-out')

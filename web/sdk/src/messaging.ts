@@ -136,6 +136,8 @@ export async function startClient(origin: string, agent: Agent, vault: Vault, ou
       markResource: async (uri, mark) => (await agent.keys()).markResource(uri, mark),
       listChanges: async (uri, after) => (await agent.keys()).listChanges(uri, after),
       deauthorize: async (uri) => (await agent.keys()).deauthorize(uri),
+      demoteModerator: async (uri) => (await agent.keys()).demoteModerator(uri),
+      certifyRoles: async (uri, challenge) => (await agent.keys()).certifyRoles(uri, challenge),
     },
   });
 }

@@ -161,6 +161,16 @@ export class Kms {
     return String((await this.ask('delete', authorizationUri))['currentKeyUri']);
   }
 
+  /** Makes a moderator a participant. Fails with `conflict` for the last one. */
+  async demoteModerator(authorizationUri: string): Promise<void> {
+    await this.ask('update', authorizationUri, { role: 'participant' });
+  }
+
+  /** Returns the ticket from which the appliance copies the moderators, in base64url. */
+  async certifyRoles(uri: string, challenge: string): Promise<string> {
+    return String((await this.ask('retrieve', `${uri}/roles`, { challenge }))['ticket']);
+  }
+
   async markResource(uri: string, mark: Mark): Promise<void> {
     await (mark === 'direct' ? this.markDirect(uri) : this.ask('update', uri, { mark }));
   }

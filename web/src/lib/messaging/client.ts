@@ -11,7 +11,7 @@ import { Exporter } from './export';
 import type { ExportProgress } from './export';
 import { Follower } from './follower';
 import { markResource } from './marks';
-import { checkContent } from './message';
+import { checkContent, checkTitle } from './message';
 import type { Content, Message } from './message';
 import { Outbox } from './outbox';
 import { Push } from './push';
@@ -98,6 +98,7 @@ export class MessagingClient {
   private resyncTimer: ReturnType<typeof setTimeout> | undefined;
   private resyncFailures = 0;
   private changePending = false;
+  private wasConnected = false;
   private closed = false;
   private closing: Promise<void> | undefined;
 
@@ -112,7 +113,11 @@ export class MessagingClient {
     // A message may wait for the KMS before any request is made.
     this.outbox = new Outbox(backend.outbox, (entry) => this.services.transport.watchRequest(this.fetchSpace(entry.space).then((space) => space.submit(entry))), changed);
     this.socket = new EventSocket(backend.origin, this.services.transport, {
-      connected: () => this.resync(),
+      connected: () => {
+        if (this.wasConnected) this.directory.expire(); // events may have been lost
+        this.wasConnected = true;
+        this.resync();
+      },
       disconnected: () => {
         this.activity.reset();
         changed();
@@ -169,6 +174,7 @@ export class MessagingClient {
 
   /** Creates a group space. Members beyond the first 1000 are added afterwards; if that fails, the space remains. */
   async createGroup({ title, members: all, moderated = false }: NewGroup): Promise<Space> {
+    checkTitle(title);
     if (all.length >= maxMembers) throw new Failure('too_large', `a space has at most ${maxMembers} members`, 0, 'too-many-members');
     const members = all.slice(0, maxListedMembers - 1);
     const { kms, keyring } = this.services.backend;
@@ -378,6 +384,8 @@ export class MessagingClient {
       case 'resync':
         this.activity.refreshDetails();
         return this.resync();
+      case 'person':
+        return this.directory.expire(event.account);
       case 'presence':
         return this.activity.notePresence(event.account, event.state, event.activity);
       case 'status':

@@ -30,11 +30,15 @@ export interface Person {
 
 /** Finds the accounts of the own organization and of federated ones. */
 export class Directory {
+  /** @internal Increases when entries may have changed. */
+  revision = 0;
   private readonly services: Services;
   private readonly suffix: string;
   private readonly cache = new Map<string, Person | null>();
   private restored = new Map<string, Person>();
   private readonly requested = new Set<string>();
+  /** The cached accounts that `get` looks up again. */
+  private readonly expired = new Set<string>();
   private readonly namesakes = new Namesakes();
   private readonly withSharedName = new Set<string>();
   private batch: string[] = [];
@@ -70,11 +74,17 @@ export class Directory {
 
   /** Returns a cached entry, or null if none exists. Undefined starts a lookup, after which `change` fires. */
   get(account: string): Person | null | undefined {
-    if (!this.cache.has(account) && !this.requested.has(account)) {
+    if (this.expired.delete(account) || (!this.cache.has(account) && !this.requested.has(account))) {
       this.requested.add(account);
       if (this.batch.push(account) === 1) queueMicrotask(() => this.lookUpBatch());
     }
     return (this.cache.has(account) ? this.cache : this.restored).get(account);
+  }
+
+  /** @internal Makes `get` look up an account again, or all. Until then, it returns the known entry. */
+  expire(account?: string): void {
+    for (const known of account ? [account] : this.cache.keys()) if (this.cache.has(known) || this.requested.has(known)) this.expired.add(known);
+    if (this.expired.size > 0) this.services.changed();
   }
 
   /** @internal Returns the name that this device had stored for a colleague who has since been deleted, or ''. */
@@ -123,7 +133,10 @@ export class Directory {
     for (const group of new Set(batch.map(groupOf))) {
       const accounts = batch.filter((account) => groupOf(account) === group);
       this.lookUp(...accounts).catch(() => setTimeout(() => {
-        for (const account of accounts) this.requested.delete(account);
+        for (const account of accounts) {
+          this.requested.delete(account);
+          if (this.cache.has(account)) this.expired.add(account);
+        }
         this.services.changed();
       }, failedLookupMs));
     }
@@ -132,6 +145,7 @@ export class Directory {
   private remember(entries: readonly DirectoryEntry[]): Person[] {
     const people = entries.map(({ id, name, email, domain, organization }): Person =>
       (domain ? { account: `${id}@${domain}`, name, email, organization: organization ?? domain } : { account: id + this.suffix, name, email }));
+    this.revision++;
     for (const [i, person] of people.entries()) {
       this.cache.set(person.account, person);
       this.namesakes.add(person.account, person.name);

@@ -1,6 +1,5 @@
 // The members of a space. The KMS's list is authoritative; the appliance's only routes ciphertext.
 
-import { isBot } from '../account/identity';
 import type { Authorization, Resource } from '../account/kms';
 import { Failure } from '../api';
 import { ChangeLog } from './changelog';
@@ -9,6 +8,7 @@ import { markResource } from './marks';
 import { fetchDelta, memberBatch } from './memberdelta';
 import type { ListedMember } from './memberdelta';
 import { MemberPages } from './memberpages';
+import { copyRoles } from './roles';
 import type { Services } from './services';
 import { hasCode, isTransient, retry } from './transport';
 import { domainOf, maxListedMembers, maxMembers, resourceOf } from './wire';
@@ -172,20 +172,30 @@ export class Members {
     return this.authorize('moderator', accounts);
   }
 
+  /** Makes a moderator, who may be the own account, a participant. Fails with `last_moderator` unless another one remains. */
+  async demote(account: string): Promise<void> {
+    this.checkGroup();
+    this.checkHost();
+    const uri = (await retry(() => this.writer.access.queryResource({ authIds: [account] }))).authorizations[0]?.uri;
+    if (!uri) throw new Failure('not_found', `${account} is not a member of the space`);
+    await retry(() => this.services.backend.kms.demoteModerator(uri)).catch((e: unknown) => {
+      throw hasCode(e, 'conflict') ? new Failure('last_moderator', 'the space needs a moderator; appoint another one first') : e;
+    });
+    await retry(() => copyRoles(this.services, this.space));
+  }
+
   /**
    * Removes a member, who can then fetch no key of the space. Removing the own account leaves the
    * space; if that is its last moderator, the longest-standing member succeeds it. An account of
    * another organization can only leave, and the next member who lists or writes removes it at the KMS.
+   * Only a moderator can remove the last moderator.
    */
   async remove(account: string): Promise<void> {
     this.checkGroup();
     const leaving = account === this.services.backend.account;
     const tolerate = (code: string) => (e: unknown): void => { if (!leaving || !hasCode(e, code)) throw e; }; // an earlier attempt succeeded
     if (!leaving) this.checkHost();
-    if (!this.isGuest) {
-      if (leaving) await this.appointSuccessor().catch(tolerate('forbidden'));
-      await this.deauthorize(account).catch(tolerate('forbidden'));
-    }
+    if (!this.isGuest) await this.deauthorize(account).catch(tolerate('forbidden'));
     await this.change({ remove: [account] }).catch(tolerate('not_found'));
   }
 
@@ -273,7 +283,7 @@ export class Members {
   }
 
   // Refusals are ignored: another member may have the right, or have made a newer change.
-  private async repair({ epoch, members: routed, departed, group = '' }: wire.Members, members: wire.Member[], removed: string[]): Promise<void> {
+  private async repair({ epoch: listedEpoch, members: routed, departed, group = '' }: wire.Members, members: wire.Member[], removed: string[]): Promise<void> {
     const followed = this.writer.access.current?.group?.id ?? '';
     if (group !== followed) { // the choice of a group was interrupted; the appliance then adds the members
       await this.services.transport.attempt('PUT', `/spaces/${this.space.id}/group`, { group: followed }).catch(() => undefined);
@@ -283,7 +293,7 @@ export class Members {
     const accounts = new Set(members.map((m) => m.account));
     const { recovery } = this.writer.access;
     const disputes = !recovery ? noDisputes : await findDisputes(recovery, {
-      routed: { epoch, members: routed, departed }, authorized: [...accounts], changes: this.changes,
+      routed: { epoch: listedEpoch, members: routed, departed }, authorized: [...accounts], changes: this.changes,
       fetchTimes: () => this.services.transport.call('GET', `${this.path}/times`),
     }).catch(() => null);
     if (!disputes) return; // the difference may be one that a member must confirm
@@ -291,10 +301,18 @@ export class Members {
     this.disputes = disputes;
     const withheld = [...departed ?? [], ...disputes.removed];
     const remove = [...roles.keys()].filter((account) => !accounts.has(account) && !disputes.added.includes(account)).concat(removed);
-    const add = members.filter(({ account, role }) => (roles.has(account) ? role === 'moderator' && roles.get(account) !== role : !withheld.includes(account)));
+    let add = members.filter(({ account, role }) => (roles.has(account) ? role === 'moderator' && roles.get(account) !== role : !withheld.includes(account)));
+    // The roles come first, because they decide who may repair the rest. A server of 1.2.0 has no tickets, but accepts a moderator's promotions.
+    const listModerators = (list: readonly wire.Member[]): string => list.filter(({ role }) => role === 'moderator').map(({ account }) => account).sort().join();
+    const rolesDiffer = disputes.added.length + disputes.removed.length === 0 && listModerators(members) !== listModerators(routed);
+    const epochs = rolesDiffer ? await copyRoles(this.services, this.space).catch(() => null) : null;
+    if (epochs && epochs.before !== listedEpoch) return;
+    if (epochs) add = add.filter(({ account }) => !roles.has(account)).map(({ account }) => ({ account, role: 'participant' }));
+    const epoch = epochs?.after ?? listedEpoch;
     // Removals go alone, so that a refused addition cannot block them. The next call continues a long repair.
     if (remove.length > 0) await this.submitRepair({ epoch, remove: remove.slice(0, maxListedMembers) });
     if (add.length > 0) await this.submitRepair({ epoch, add: add.slice(0, maxListedMembers) });
+    if (epochs && add.length > 0) await copyRoles(this.services, this.space).catch(() => undefined);
   }
 
   private submitRepair(change: wire.MemberChange): Promise<unknown> {
@@ -330,17 +348,15 @@ export class Members {
     });
   }
 
-  private change(change: wire.MemberChange): Promise<void> {
+  private async change(change: wire.MemberChange): Promise<void> {
     this.writer.forgetKey();
-    return this.services.transport.call('PATCH', this.path, change);
-  }
-
-  // Keeps the KMS and the appliance from choosing different moderators. The KMS refuses it to an
-  // acting moderator, whose successor both servers elect.
-  private async appointSuccessor(): Promise<void> {
-    const members = await (this.isLarge ? this.pages.select({ count: memberBatch }) : this.list()); // moderators come first, then the oldest
-    const { account } = this.services.backend;
-    const others = members.filter((m) => m.account !== account && !isBot(m.account) && domainOf(m.account) === this.space.domain); // bots and foreign accounts cannot manage the members
-    if (others[0] && members.some((m) => m.moderator && m.account === account) && !others.some((m) => m.moderator)) await this.promote(others[0].account);
+    try {
+      await this.services.transport.call('PATCH', this.path, change);
+    } catch (e) {
+      // The appliance may have appointed another successor than the KMS.
+      const epochs = hasCode(e, 'forbidden') && !this.isGuest ? await copyRoles(this.services, this.space).catch(() => null) : null;
+      if (!epochs || epochs.after === epochs.before) throw e;
+      await this.services.transport.call('PATCH', this.path, change);
+    }
   }
 }

@@ -58,8 +58,10 @@ export interface Message {
   readonly replies: number;
   /** The number of edits. */
   readonly revision: number;
-  /** Whether the sender or a moderator has deleted it. */
+  /** Whether the sender, a moderator or a policy has deleted it. */
   readonly deleted: boolean;
+  /** Set if a rule of data loss prevention has deleted it. */
+  readonly deletedByRule?: boolean;
   /** Whether the content fails authentication, is malformed, or has a key that the KMS withholds. */
   readonly unreadable: boolean;
   /** Null for a notice, and for a deleted or unreadable message. */
@@ -126,9 +128,15 @@ export async function decryptMessage(keyring: Pick<Keyring, 'open'>, resource: s
   const deleted = Boolean(stored.deletedBy);
   return {
     sequence, version, id, kind, sender, thread, replies, revision, accounts: stored.accounts ?? [], content, reactions, deleted,
+    ...(stored.deletedByRule ? { deletedByRule: true } : {}),
     ...(stored.omitted ? { omitted: stored.omitted } : {}),
     ...(stored.reactionsVersion ? { reactionsVersion: stored.reactionsVersion } : {}),
     created: new Date(stored.created), unreadable: kind === 'text' && !deleted && !content,
     ...(plaintext && isSource(sender) && { webhook: plaintext['webhook'] as Message['webhook'] }), // the keyring has set it
   };
+}
+
+/** Fails with `bad_request` if a title consists of white space. The appliance cannot read it. */
+export function checkTitle(title: string): void {
+  if (title && !title.trim()) throw new Failure('bad_request', 'a title cannot consist of white space');
 }

@@ -105,7 +105,7 @@ export class Outbox {
     try {
       entries = await this.submit(entry).then(() => this.store.remove(id), (e: unknown) => {
         if (shouldResend(e)) throw e;
-        return this.store.setError(id, failureOf(e).code, failureOf(e).cause?.replaceAll('-', '_'));
+        return this.store.setError(id, failureOf(e).code, failureOf(e).cause?.replaceAll('-', '_'), failureOf(e).subject);
       });
       this.backoffs.delete(space);
     } catch {

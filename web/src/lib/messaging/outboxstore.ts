@@ -22,6 +22,8 @@ export interface OutboxEntry {
   readonly error: string;
   /** @internal A more specific code than `error`. */
   readonly reason?: string;
+  /** @internal What the reason concerns. */
+  readonly subject?: string;
 }
 
 /** Runs work while no other tab runs any under the same lock. */
@@ -49,8 +51,8 @@ export class OutboxStore {
     });
   }
 
-  setError(id: string, error: string, reason?: string): Promise<OutboxEntry[]> {
-    return this.modify((entries) => entries.map((entry) => (entry.id === id ? { ...entry, error, reason } : entry)));
+  setError(id: string, error: string, reason?: string, subject?: string): Promise<OutboxEntry[]> {
+    return this.modify((entries) => entries.map((entry) => (entry.id === id ? { ...entry, error, reason, subject } : entry)));
   }
 
   remove(id: string): Promise<OutboxEntry[]> {

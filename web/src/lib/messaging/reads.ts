@@ -148,7 +148,7 @@ export class Reads {
     if (version <= (this.arrivals.get(sequence)?.version ?? this.state.version) || sender === account) return;
     const mention = kind === 'text' && includesAccount(accounts ?? [], account);
     if (deletedBy && this.findThread(thread)) this.scheduleSync(); // the appliance's summary may count it
-    this.arrivals.set(sequence, { sequence, version, thread, mention, deleted: Boolean(deletedBy) });
+    this.arrivals.set(sequence, { sequence, version, thread, mention, deleted: Boolean(deletedBy) || kind !== 'text' });
     if (mention && revision && sequence <= this.state.sequence && this.findThread(thread)) this.scheduleSync(); // an edit may have added it
     this.invalidate();
   }

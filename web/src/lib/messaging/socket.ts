@@ -8,6 +8,7 @@ import { basePath } from './wire';
 import type { Command, Event } from './wire';
 
 const path = '/events';
+const statusUnauthorized = 4001;
 const replyTimeoutMs = 20_000;
 const probeTimeoutMs = 2500;
 // Shorter than the fifth of its lifetime that a token has left when it is refreshed. The exchange
@@ -55,7 +56,11 @@ export class EventSocket {
     this.lifetime = new AbortController();
     listenForReturn(() => this.checkConnection(), this.lifetime.signal);
     socket.onopen = () => void this.authenticate(null);
-    socket.onclose = () => this.reconnectLater();
+    socket.onclose = (event) => {
+      // Refreshing the token ends a session that has been signed out, which erases the messages.
+      if (event.code === statusUnauthorized && this.ready) this.transport.authorize('GET', path, { authorization: this.authorization, nonce: '' }).catch(() => undefined);
+      this.reconnectLater();
+    };
     socket.onmessage = ({ data }: MessageEvent<string>) => this.handleEvent(JSON.parse(data) as Event);
     this.schedule(replyTimeoutMs, () => this.reconnectLater());
   }

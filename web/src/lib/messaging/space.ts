@@ -7,7 +7,7 @@ import type { RecentHistory } from './fallback';
 import { Files } from './files';
 import { Members } from './members';
 import type { Member } from './members';
-import { checkContent, decryptMessage, reactionsContext } from './message';
+import { checkContent, checkTitle, decryptMessage, reactionsContext } from './message';
 import type { Content, Message } from './message';
 import type { OutboxEntry } from './outboxstore';
 import { removeQuoteFallback } from './quote';
@@ -180,7 +180,8 @@ export class Space {
   }
 
   /** Replaces the title of a group. */
-  setTitle(text: string): Promise<void> {
+  async setTitle(text: string): Promise<void> {
+    checkTitle(text);
     return retry(this.writer.prepare({ purpose: 'title' }, { text }, (content, epoch) => this.services.transport.attempt('PUT', `${this.path}/title`, { epoch, content })));
   }
 

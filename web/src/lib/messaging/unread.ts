@@ -8,6 +8,7 @@ export interface Arrival {
   readonly version: number;
   readonly thread: number;
   readonly mention: boolean;
+  /** Also set for a notice, which is never unread. */
   readonly deleted: boolean;
 }
 

@@ -65,6 +65,7 @@ export type Event =
   | { type: 'reactions'; space: string; sequence: number; reactions: ReactionEvent }
   | { type: 'space'; space: string }
   | { type: 'invitations' }
+  | { type: 'person'; account: string }
   | { type: 'xmpp' }
   | { type: 'phone' }
   | { type: 'call'; space: string; sequence: number }

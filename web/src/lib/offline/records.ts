@@ -14,6 +14,9 @@ export const maxPeople = 5000;
 export const maxDraftFileBytes = 25 << 20;
 export const maxTotalDraftFileBytes = 100 << 20;
 
+/** Begins the names of the records that hold drafts. */
+export const draftPrefix = 'draft/';
+
 /** Increase it with an incompatible change. Records of another format are fetched again. */
 const format = 1;
 

@@ -22,20 +22,23 @@ import { ProfilePage } from './profile/page';
 import { Fingerprints, OfferedFingerprints } from './signin/fingerprints';
 import type { ServiceChange } from './signin/fingerprints';
 import { SignInPage } from './signin/page';
+import { signOut } from './signout';
 
-type Content = AccountPage | 'loading' | 'unavailable' | 'changed' | 'verify';
+type Content = AccountPage | 'loading' | 'unavailable' | 'changed' | 'verify' | 'invited';
 
 const titles: Record<Exclude<Content, 'loading'>, Key> = {
   'mine': 'account.title', 'sign-in': 'account.signIn', 'sign-up': 'account.signUp', 'reset': 'account.reset.title',
   'consent': 'oauth.title', 'device': 'oauth.device.title', 'unavailable': 'account.signIn', 'changed': 'account.changed.title',
-  'verify': 'account.verify.title',
+  'verify': 'account.verify.title', 'invited': 'account.invited.title',
 };
 
 const isAuthorization = (content: Content): content is 'consent' | 'device' => content === 'consent' || content === 'device';
 
-function selectContent({ service, user, changed, unverifiedService }: AccountState, page: AccountPage): Content {
+function selectContent({ service, user, changed, unverifiedService }: AccountState, page: AccountPage, previous: Content): Content {
   if (changed) return 'changed';
   if (unverifiedService) return 'verify';
+  const hasInvitation = page === 'sign-up' && new URLSearchParams(location.hash.slice(1)).has('code');
+  if (user && hasInvitation && previous !== 'sign-up' && previous !== 'mine') return 'invited';
   if (user) return isAuthorization(page) ? page : 'mine';
   if (service !== 'there') return service === 'none' ? 'unavailable' : 'loading';
   return page === 'mine' ? 'sign-in' : page;
@@ -77,12 +80,28 @@ function VerifyServicePage({ app, lines }: HostProps<'account' | 'goHome'> & { l
   );
 }
 
+/** The invitation stays in the URL, so signing out leads to its form. */
+function InvitedPage({ app, current }: HostProps<'account' | 'goHome'> & { current: string }): VNode {
+  const email = new URLSearchParams(location.hash.slice(1)).get('email');
+  return (
+    <div class="card stack">
+      <h1>{t('account.invited.title')}</h1>
+      <p>{t('account.invited.text', { current })} {email && t('account.invited.for', { email })}</p>
+      <div class="row">
+        <Button variant="primary" action="accept-invitation" onClick={() => signOut(app.account)}>{t('account.invited.accept')}</Button>
+        <Button action="stay" onClick={() => app.goHome()}>{t('account.unsent.stay')}</Button>
+      </div>
+    </div>
+  );
+}
+
 function Page({ app, content, accountState: { user, changed, unverifiedService } }: { app: AccountHost; content: Content; accountState: AccountState }): VNode | null {
   switch (content) {
     case 'loading': return null;
     case 'unavailable': return <div class="card"><h1>{t('error.no_accounts')}</h1><p class="help">{t('hint.no_accounts')}</p></div>;
     case 'verify': return <VerifyServicePage app={app} lines={unverifiedService ?? []} />;
     case 'changed': return changed && <ChangedServicePage app={app} change={changed} />;
+    case 'invited': return user && <InvitedPage app={app} current={user.email} />;
     case 'mine': return user && <ProfilePage app={app} user={user} />;
     case 'consent':
     case 'device': return user && <AuthorizationPage account={app.account} flow={content} />;
@@ -92,8 +111,8 @@ function Page({ app, content, accountState: { user, changed, unverifiedService }
 
 export function AccountScreen({ app, page }: { app: AccountHost; page: AccountPage }): VNode {
   const accountState = useStore(app.account.store);
-  const content = selectContent(accountState, page);
   const previous = useRef<Content>('loading');
+  const content = selectContent(accountState, page, previous.current);
   // Another tab may have signed in while this one was at an identity provider.
   const hasDestination = page === 'sign-in' && new URLSearchParams(location.search).has('to');
   const hasJustSignedIn = content === 'mine' && page !== 'mine' && (hasDestination || (previous.current !== 'loading' && previous.current !== 'mine'));

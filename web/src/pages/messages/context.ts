@@ -4,9 +4,10 @@ import { createContext } from 'preact';
 import { useContext, useLayoutEffect, useRef } from 'preact/hooks';
 import type { MessagingClient } from '../../lib/messaging/client';
 import { useStore } from '../../ui/hooks';
-import { describeError, findErrorCode } from '../../ui/text/messaging';
+import type { Text } from '../../ui/i18n';
 import type { ChangeFeed } from './changefeed';
 import { isEqual } from './memo';
+import { describeFailure, loadNames } from './refusals';
 import type { Shell } from './shell';
 
 export interface Messaging {
@@ -47,9 +48,11 @@ export function useChangeEffect(effect: () => void, dependencies: readonly unkno
 }
 
 /** Waits for a user's action, shows a notice if it fails, and reports whether it succeeded. */
-export function runAction({ app }: Messaging, action: Promise<unknown>): Promise<boolean> {
-  return action.then(() => true, (e: unknown) => {
-    app.notice(describeError(findErrorCode(e)), 'warn');
+export function runAction({ app, client }: Messaging, action: Promise<unknown>): Promise<boolean> {
+  return action.then(() => true, async (e: unknown) => {
+    await loadNames(client, e);
+    const { summary, detail } = describeFailure(client, e);
+    app.notice((detail ? `${summary} (${detail})` : summary) as Text, 'warn');
     return false;
   });
 }

@@ -1,7 +1,7 @@
 // The dialogs that create spaces, add members and confirm actions.
 
 import type { VNode } from 'preact';
-import { useState } from 'preact/hooks';
+import { useMemo, useState } from 'preact/hooks';
 import type { Person } from '../../lib/messaging/directory';
 import type { Space } from '../../lib/messaging/space';
 import { Dialog, FormDialog, closeDialog, openDialog, useCloseDialog } from '../../ui/components/dialog';
@@ -10,24 +10,32 @@ import { ErrorDescriber, ErrorNotice } from '../../ui/components/feedback';
 import { Checkbox, TextField } from '../../ui/components/fields';
 import { useForm } from '../../ui/components/form';
 import { useAction } from '../../ui/components/query';
-import { describeError, findErrorCode, m } from '../../ui/text/messaging';
+import { m } from '../../ui/text/messaging';
 import { s } from '../../ui/text/spaces';
+import { TranslatedError } from '../../ui/translatederror';
 import { MessagingContext, useMessaging, useSelector } from './context';
 import type { Messaging } from './context';
 import { connectOpenSpaces } from './open/actions';
 import { PeopleField, PersonField } from './people/fields';
+import { describeFailure } from './refusals';
 import { pathOfSpace } from './route';
 import { XmppAddressForm } from './xmpp/addressform';
 
 export const maxTitleLength = 200;
 
-const describeFailure = (error: unknown) => ({ summary: describeError(findErrorCode(error)), detail: '' });
+/** Renders an error again when the names in it have loaded. */
+function RefusalDescriber({ children }: { children: VNode }): VNode {
+  const { client } = useMessaging();
+  const known = useSelector(() => client.directory.revision);
+  const describe = useMemo(() => (error: unknown) => describeFailure(client, error), [client, known]);
+  return <ErrorDescriber.Provider value={describe}>{children}</ErrorDescriber.Provider>;
+}
 
 /** Opens a dialog with the page's context and error texts. Back and Forward close it. */
 export function showDialog(messaging: Messaging, dialog: VNode): void {
   openDialog(
     <MessagingContext.Provider value={messaging}>
-      <ErrorDescriber.Provider value={describeFailure}><div class="msg-page">{dialog}</div></ErrorDescriber.Provider>
+      <RefusalDescriber><div class="msg-page">{dialog}</div></RefusalDescriber>
     </MessagingContext.Provider>,
     () => removeEventListener('popstate', closeDialog),
   );
@@ -74,6 +82,7 @@ export function NewGroupDialog(): VNode {
   const form = useForm({ title: '', people: [] as readonly Person[], moderated: false, open: false });
   const createGroup = async (): Promise<void> => {
     const { title, people, moderated, open } = form.values;
+    if (!title.trim()) throw new TranslatedError(m('titleMissing'));
     const space = await client.createGroup({ title: title.trim(), members: people.map(({ account }) => account), moderated });
     if (open) await connectOpenSpaces(messaging).setOpen(space, true).catch(() => app.notice(s('open.failed'), 'warn'));
     visitSpace(space);
@@ -94,7 +103,8 @@ export function AddMembersDialog({ space }: { space: Space }): VNode {
   const [people, setPeople] = useState<readonly Person[]>([]);
   const members = useSelector(() => space.members.current?.map(({ account }) => account) ?? []);
   const addMembers = async (): Promise<void> => {
-    if (people.length > 0) await space.members.add(...people.map(({ account }) => account));
+    if (people.length === 0) throw new TranslatedError(m('peopleMissing'));
+    await space.members.add(...people.map(({ account }) => account));
   };
   return (
     <FormDialog name="add-members" title={m('addMembers')} submitLabel={m('add')} submit={{ action: 'confirm' }} onSubmit={addMembers}>

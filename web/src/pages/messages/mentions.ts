@@ -24,6 +24,11 @@ export function findMentionQuery(text: string, caret: number): { start: number; 
   return match ? { start: match.index, query: match[1] ?? '' } : null;
 }
 
+/** Returns the offsets after the at signs that `Mentions.encode` has left as text. */
+export function listUnresolvedMentions(encoded: string): number[] {
+  return [...encoded.matchAll(candidateSyntax)].filter(([candidate]) => candidate.length === 1).map(({ index }) => index + 1);
+}
+
 /** The mentions of one draft. */
 export class Mentions {
   private readonly accounts: Map<string, string>;

@@ -13,9 +13,9 @@ import type { NotificationData } from './pushworker';
 import { replaceNotification } from './replacenotification';
 import type { Shell } from './shell';
 
-/** Whether a space's unread messages count in the page title. */
+/** Whether a space's unread messages count in the page title. Those of a hidden space do not, because the list cannot show them. */
 export function needsAttention(space: Space): boolean {
-  if (space.reads.countUnread() === 0) return false;
+  if (space.hidden || space.reads.countUnread() === 0) return false;
   const { notify } = space.info;
   return notify === 'all' || (notify === 'mentions' && space.reads.hasMention());
 }

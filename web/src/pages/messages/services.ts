@@ -3,6 +3,7 @@
 import type { MessagingClient } from '../../lib/messaging/client';
 import { refreshScheduleOnConnect } from '../offline/reconnection';
 import { startCalls } from './calls/alerts';
+import { announceRuleDeletions } from './history/deletion';
 import { followInvitations } from './invitations';
 import { notifyOfMessage } from './notifications';
 import { reportPresence } from './presence/reporter';
@@ -16,6 +17,7 @@ export type Service = (app: Shell, client: MessagingClient, signal: AbortSignal)
 
 export const services: readonly Service[] = [
   startCalls,
+  announceRuleDeletions,
   followInvitations,
   followPush,
   refreshScheduleOnConnect,

@@ -38,7 +38,7 @@ function Columns(): VNode {
   return (
     <div class={joinClasses('msg-columns', space && 'open')}>
       <ErrorBoundary><Navigation selected={route.space} /></ErrorBoundary>
-      {space ? <Conversation key={space.id} space={space} thread={route.thread} target={isCurrent || route.message <= space.info.sequence ? route.message : 0} /> : <Placeholder isMissing={isCurrent && route.space !== ''} />}
+      {space ? <Conversation key={space.id} space={space} thread={route.thread} target={isCurrent || route.message <= space.info.sequence ? route.message : 0} /> : <Placeholder missing={isCurrent ? route.space : ''} />}
     </div>
   );
 }

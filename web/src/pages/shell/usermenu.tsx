@@ -25,6 +25,7 @@ export function UserMenu({ app, messaging }: { app: App; messaging: Messaging | 
       (Object.keys(languages) as Language[]).filter((tag) => tag !== language()).map((tag) => (
         { label: languages[tag], action: `language-${tag}`, glyph: 'globe', run: () => void app.setLanguage(tag) }
       )),
+      [{ label: t('shell.signOut'), action: 'menu-sign-out', glyph: 'exit', run: () => void import('../account/signout').then(({ signOut }) => signOut(app.account)) }],
     ];
     return sections.filter((entries) => entries.length > 0).flatMap((entries) => [null, ...entries]).slice(1);
   };

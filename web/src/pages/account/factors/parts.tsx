@@ -4,6 +4,7 @@ import './factors.css';
 import type { ComponentChildren, VNode } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { TotpEnrollment } from '../../../lib/account/signinservice';
+import { Failure, failureOf } from '../../../lib/api';
 import { Button } from '../../../ui/components/button';
 import { Form } from '../../../ui/components/form';
 import type { FormProps } from '../../../ui/components/form';
@@ -43,7 +44,7 @@ export function CodeForm({ method, onCode, ...form }: CodeFormProps): VNode {
   const submitCode = (): Promise<void> => onCode(code.trim()).catch((error: unknown) => {
     input.current?.focus();
     input.current?.select();
-    throw error;
+    throw method === 'recovery' && failureOf(error).code === 'code_wrong' ? new Failure('recovery_code_wrong') : error;
   });
   return (
     <Form {...form} validate submitLabel={t('factor.verify')} onSubmit={submitCode}>

@@ -91,6 +91,7 @@ function FactorEditor({ api, email, initialList }: { api: OwnFactors; email: str
         )}
         {step?.kind === 'totp' && (
           <>
+            {list.factors.some((factor) => factor.kind === 'totp') && <p>{t('factor.totp.replace.text')}</p>}
             <TotpKey enrollment={step.enrollment} />
             <CodeForm method="totp" buttons={cancelButton} onCode={(code) => api.addTotp(step.enrollment, code).then(finishChange)} />
           </>

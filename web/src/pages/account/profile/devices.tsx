@@ -3,7 +3,7 @@
 import type { VNode } from 'preact';
 import type { SignedIn } from '../../../lib/account/identity';
 import { fetchNicknames, maxNicknameLength, saveNickname } from '../../../lib/account/nicknames';
-import { Button, IconButton } from '../../../ui/components/button';
+import { IconButton } from '../../../ui/components/button';
 import { FormDialog, openDialog } from '../../../ui/components/dialog';
 import { ErrorNotice } from '../../../ui/components/feedback';
 import { TextField } from '../../../ui/components/fields';
@@ -17,8 +17,8 @@ import { confirmSignOut } from '../signout';
 import { ConfirmedButton, Section, useRowActions } from './parts';
 
 /** The section of the applications lists these. */
-const isApplication = ({ id }: SignedIn): boolean => id.startsWith('di_');
-const describeDevice = ({ name }: SignedIn): string => name || t('account.device.unnamed');
+export const isApplication = ({ id }: SignedIn): boolean => id.startsWith('di_');
+export const describeDevice = ({ name }: SignedIn): string => name || t('account.device.unnamed');
 /** This device comes first, then the most recently used. */
 const compareDevices = (a: SignedIn, b: SignedIn): number => Number(b.current) - Number(a.current) || b.seen.localeCompare(a.seen);
 
@@ -51,7 +51,10 @@ function DeviceRow({ app, device, nickname, onSignOut }: DeviceRowProps): VNode 
       </div>
       <IconButton icon="edit" action="rename-device" label={t('account.device.rename', { name })}
         onClick={() => openDialog(<NicknameDialog app={app} device={device} nickname={nickname ?? ''} />)} />
-      {!device.current && <Button small action="sign-out-device" aria-label={t('account.device.end', { name })} onClick={onSignOut}>{t('account.signOut')}</Button>}
+      {!device.current && (
+        <ConfirmedButton action="sign-out-device" label={t('account.signOut')} accessibleName={t('account.device.end', { name })}
+          question={t('account.device.end.ask', { name })} confirmLabel={t('account.signOut')} onConfirm={onSignOut} />
+      )}
     </li>
   );
 }

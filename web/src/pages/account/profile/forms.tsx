@@ -2,11 +2,14 @@
 
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
+import type { SignedIn } from '../../../lib/account/identity';
 import { refreshShareOrigin, shareOrigin } from '../../../lib/sharing';
+import { FormDialog, openDialog } from '../../../ui/components/dialog';
 import { useForm } from '../../../ui/components/form';
 import { t } from '../../../ui/text/account';
 import { EmailField, HiddenUsername, NameField, NewPasswordField, RequiredField, SectionForm } from '../form';
 import type { HostProps } from '../host';
+import { describeDevice, isApplication } from './devices';
 import { Section } from './parts';
 
 export function InvitationSection({ app }: HostProps<'account' | 'copy'>): VNode {
@@ -39,9 +42,22 @@ export function NameSection({ app, initialName }: HostProps<'account' | 'notice'
 
 const emptyPasswords = { 'password': '', 'new-password': '' };
 
+/** Resolves to whether to go on. The form reports a refusal, because it has the fields to correct. */
+function confirmPasswordChange(others: readonly SignedIn[]): Promise<boolean> {
+  return new Promise((resolve) => openDialog(
+    <FormDialog name="change-password" title={t('account.password.ask')} submitLabel={t('account.password.change')} submit={{ action: 'confirm' }} onSubmit={() => resolve(true)}>
+      <p>{t('account.password.ask.text')}</p>
+      <ul>{others.map((device) => <li key={device.id}>{describeDevice(device)}</li>)}</ul>
+    </FormDialog>,
+    () => resolve(false),
+  ));
+}
+
 export function PasswordSection({ app, email }: HostProps<'account' | 'notice'> & { email: string }): VNode {
   const form = useForm(emptyPasswords);
   const changePassword = async (): Promise<void> => {
+    const others = (await app.account.do.devices()).filter((device) => !device.current && !isApplication(device));
+    if (others.length > 0 && !await confirmPasswordChange(others)) return;
     await app.account.do.changePassword(form.values.password, form.values['new-password']);
     form.set(emptyPasswords);
     app.notice(t('account.password.changed'));

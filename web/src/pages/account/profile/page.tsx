@@ -9,7 +9,7 @@ import { t } from '../../../ui/text/account';
 import { FactorSettings } from '../factors/settings';
 import type { HostProps } from '../host';
 import { UserAvatar } from '../photo';
-import { confirmSignOut } from '../signout';
+import { signOut } from '../signout';
 import { ApplicationsSection } from './applications';
 import { DevicesSection } from './devices';
 import { InvitationSection, NameSection } from './forms';
@@ -22,15 +22,12 @@ import { SingleSignOnSection, useProviderLink } from './sso';
 export function ProfilePage({ app, user }: HostProps<'account' | 'notice' | 'copy'> & { user: User }): VNode {
   const { account } = app;
   const link = useProviderLink(account, user.email);
-  const signOut = async (): Promise<void> => {
-    if (await confirmSignOut(account)) await account.do.signOut();
-  };
   return (
     <div class="mine">
       <header class="mine-head">
         <UserAvatar account={account} user={user} />
         <div><h1>{user.name}</h1><p class="help">{user.email}</p></div>
-        <Button action="sign-out" onClick={() => void signOut()}>{t('account.signOut')}</Button>
+        <Button action="sign-out" onClick={() => void signOut(account)}>{t('account.signOut')}</Button>
       </header>
       {user.roles.some((role) => role !== 'member' && role !== 'moderator') && (
         <Section title={t('account.console.title')} help={t('account.console.help')}>

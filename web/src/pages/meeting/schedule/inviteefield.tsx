@@ -5,10 +5,11 @@ import { useRef, useState } from 'preact/hooks';
 import type { Account } from '../../../lib/account/account';
 import type { DirectoryEntry } from '../../../lib/account/identity';
 import { Button } from '../../../ui/components/button';
-import { ErrorNotice } from '../../../ui/components/feedback';
+import { ErrorNotice, Notice } from '../../../ui/components/feedback';
 import { TextField } from '../../../ui/components/fields';
 import type { Binding } from '../../../ui/components/form';
 import { useDebounced, useQuery } from '../../../ui/components/query';
+import { useTypedPeople } from '../../../ui/components/typedpeople';
 import { t } from '../../../ui/text/schedule';
 import { isComposing } from '../../messages/keyboard';
 
@@ -28,6 +29,10 @@ export function InviteeField({ account, value, onChange }: Binding<readonly Dire
     setText('');
     input.current?.focus();
   };
+  const problem = useTypedPeople({
+    input, text, find: async (address) => (await account.do.findPeople(address)).filter(({ bot, domain }) => !bot && !domain),
+    onResolve: (people) => setInvitees([...value, ...people.filter(isInvitable)]),
+  });
   const handleKey = (e: KeyboardEvent): void => {
     if (e.key !== 'Enter' || isComposing(e) || !text) return;
     e.preventDefault(); // an unfinished search does not submit the form
@@ -38,12 +43,12 @@ export function InviteeField({ account, value, onChange }: Binding<readonly Dire
       <TextField ref={input} id="plan-invitees" label={t('invitees.label')} placeholder={t(isFull ? 'invitees.full' : 'invitees.placeholder', { count: maxInvitees })}
         readOnly={isFull} maxLength={100} value={text} onChange={setText} onKeyDown={handleKey} />
       <div class="invitee-matches" aria-live="polite">
-        {matches?.length === 0 && <p class="help">{t('invitees.none')}</p>}
+        {matches?.length === 0 && !problem && <p class="help">{t('invitees.none')}</p>}
         {matches?.map((person) => (
           <Button key={person.id} small action="add-invitee" onClick={() => setInvitees([...value, person])}>{person.name} <span class="help">{person.email}</span></Button>
         ))}
       </div>
-      <ErrorNotice error={error} />
+      {problem ? <Notice tone="danger" title={problem} /> : <ErrorNotice error={error} />}
       {value.length > 0 && (
         <div class="row">
           {value.map(({ id, name }) => (

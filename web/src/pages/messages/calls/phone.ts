@@ -1,7 +1,7 @@
 // Starts, answers and declines the calls of the signed-in account.
 
 import { random } from '../../../lib/account/device';
-import { Failure } from '../../../lib/api';
+import { Failure, failureOf } from '../../../lib/api';
 import type { MessagingClient } from '../../../lib/messaging/client';
 import type { Space } from '../../../lib/messaging/space';
 import { hasCode, retry } from '../../../lib/messaging/transport';
@@ -13,6 +13,7 @@ import { confirmLeaving } from '../../meeting/leave/confirmleaving';
 import { ownRecording } from '../../meeting/recordings/recorder';
 import { directCallTitle } from '../../meeting/screen/call';
 import type { Shell } from '../shell';
+import { describeCause } from '../refusals';
 import { Attendance } from './attendance';
 import type { Call, CallState } from './call';
 import { ChatQueue } from './chatqueue';
@@ -155,6 +156,7 @@ export class Phone {
   private reportFailure(error: unknown): void {
     const code = findErrorCode(error, (cause) => c.has(`error_${cause}`));
     const key = `error_${code}`;
-    this.app.notice(c.has(key) ? c(key) : describeError(code), 'warn');
+    const { cause, subject } = failureOf(error);
+    this.app.notice(describeCause(this.client, cause?.replaceAll('-', '_'), subject) ?? (c.has(key) ? c(key) : describeError(code)), 'warn');
   }
 }

@@ -38,6 +38,8 @@ export function openDraft(client: MessagingClient, space: Space, thread: number)
   return draft;
 }
 
+export const hasDrafts = (client: MessagingClient, space: Space): boolean => getStore(client).hasDraftIn(space.id);
+
 /** Moves the text and the quote of a refused message to the start of its draft, without the files. */
 export async function returnToDraft(client: MessagingClient, space: Space, { id, thread, content }: OutboxEntry): Promise<void> {
   const draft = openDraft(client, space, thread);

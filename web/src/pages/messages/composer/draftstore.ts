@@ -1,6 +1,7 @@
 // Keeps drafts in the offline cache, and equal in all tabs.
 
 import type { Quote } from '../../../lib/messaging/quote';
+import { draftPrefix as prefix } from '../../../lib/offline/records';
 import type { BlobRecords } from '../../../lib/offline/records';
 import { confirmUnload } from '../../../lib/unload';
 import { FileStore } from './filestore';
@@ -14,7 +15,6 @@ export interface StoredDraft {
   readonly mentions: readonly (readonly [label: string, account: string])[];
 }
 
-const prefix = 'draft/';
 const emptyDraft: StoredDraft = { text: '', mentions: [] };
 
 export const nameDraft = (space: string, thread: number): string => `${prefix}${space}/${thread}`;
@@ -55,6 +55,10 @@ export class DraftStore {
     if (encoded === (this.encoded.get(name) ?? '')) return;
     this.encoded.set(name, encoded);
     if (!this.writing.has(name)) void this.writeDraft(name);
+  }
+
+  hasDraftIn(space: string): boolean {
+    return [...this.encoded].some(([name, encoded]) => encoded && name.startsWith(`${prefix}${space}/`));
   }
 
   /** Sets the function that is called when another tab has changed a draft. */

@@ -12,6 +12,7 @@ import type { Messaging } from '../context';
 import { Mentions } from '../mentions';
 import { fetchMentionable, listMentionable } from '../people/mentionable';
 import { nameOf } from '../people/names';
+import { findMentionedNonMembers } from '../people/nonmembers';
 import { guardUnload } from '../unloadguard';
 import { DraftFile } from './draftfile';
 import { createFileHost, openDraft } from './drafts';
@@ -153,6 +154,14 @@ export class Editor {
     return true;
   }
 
+  private async reportNonMembers(encoded: string): Promise<void> {
+    const { messaging: { app, client }, space } = this;
+    if (!space.members.isListed) return;
+    const members = (space.members.current ?? []).map(({ account }) => ({ account, name: client.directory.get(account)?.name ?? '' }));
+    const found = await findMentionedNonMembers(encoded, members, (text) => client.directory.find(text));
+    for (const account of await space.members.selectUnlisted(found)) app.notice(m('mentionedNonMember', { name: nameOf(client, account) }), 'warn');
+  }
+
   private async sendDraft(): Promise<boolean> {
     const { messaging, space, thread } = this;
     const { text, mentions, uploads, quote } = this.draft.get();
@@ -163,6 +172,7 @@ export class Editor {
     const content = addQuoteFallback({ ...typed, quote }, space.id, shareOrigin());
     const sent = await runAction(messaging, messaging.client.send(space, { ...content, ...(files.length > 0 ? { files } : {}), thread }));
     if (sent) for (const upload of uploads) upload.release();
+    if (sent) this.reportNonMembers(typed.text).catch(() => undefined); // the message is on its way
     const next = this.draft.get();
     if (!sent) this.updateDraft({ text: text + next.text, quote: next.quote ?? quote, uploads: [...uploads, ...next.uploads] });
     else if (next.text === '') this.updateDraft({ mentions: new Mentions() });

@@ -6,6 +6,7 @@ import type { Space } from '../../../lib/messaging/space';
 import { joinClasses } from '../../../ui/classes';
 import { ErrorBoundary } from '../../../ui/components/boundary';
 import { IconButton } from '../../../ui/components/button';
+import { useEventListener } from '../../../ui/hooks';
 import { t } from '../../../ui/i18n';
 import { describeError, m } from '../../../ui/text/messaging';
 import { useCloseRequest } from '../closerequest';
@@ -48,6 +49,7 @@ export function Conversation({ space, thread, target }: ConversationProps): VNod
   const input = useRef<HTMLTextAreaElement>(null);
   const detailsButton = useRef<HTMLButtonElement>(null);
   const showedDetails = useRef(false);
+  const isSmallPhone = useSmallPhone();
   useMembers(space);
   useCloseRequest(showsDetails, () => setWantsDetails(false));
 
@@ -73,7 +75,7 @@ export function Conversation({ space, thread, target }: ConversationProps): VNod
         <ErrorBoundary>
           <ConversationHeader space={space}>
             <MeetingsButton space={space} inHeader />
-            <FavoriteButton space={space} />
+            {!isSmallPhone && <FavoriteButton space={space} />}
             <IconButton ref={detailsButton} icon="people" label={m('details')} action="details" aria-expanded={showsDetails} onClick={toggleDetails} />
           </ConversationHeader>
         </ErrorBoundary>
@@ -91,7 +93,7 @@ export function Conversation({ space, thread, target }: ConversationProps): VNod
       <Announcer space={space} />
       <ErrorBoundary>
         {thread > 0 && <ThreadPanel key={thread} space={space} thread={thread} target={target} onClose={() => threads.open(0)} />}
-        {showsDetails && <SidePanel title={m('details')} onClose={toggleDetails}><Details space={space} /></SidePanel>}
+        {showsDetails && <SidePanel title={m('details')} control={isSmallPhone ? <FavoriteButton space={space} /> : undefined} onClose={toggleDetails}><Details space={space} /></SidePanel>}
       </ErrorBoundary>
     </main>
   );
@@ -116,6 +118,14 @@ function SidePanel({ title, control, children, onClose }: { title: string; contr
       {children}
     </div>
   );
+}
+
+/** The header of such a screen needs the room for the title. */
+function useSmallPhone(): boolean {
+  const query = useMemo(() => matchMedia('(max-width: 400px)'), []);
+  const [matches, setMatches] = useState(query.matches);
+  useEventListener(query, 'change', () => setMatches(query.matches));
+  return matches;
 }
 
 function useViewport(space: Space, thread: number): Viewport {

@@ -2,13 +2,16 @@
 
 import type { VNode } from 'preact';
 import { useLayoutEffect, useState } from 'preact/hooks';
+import type { MessagingClient } from '../../../lib/messaging/client';
 import type { Space } from '../../../lib/messaging/space';
 import { isXmppContact } from '../../../lib/messaging/xmpp';
 import type { Notify } from '../../../lib/messaging/wire';
 import { Button } from '../../../ui/components/button';
+import { Notice } from '../../../ui/components/feedback';
 import { RadioGroup } from '../../../ui/components/fields';
 import { m } from '../../../ui/text/messaging';
 import { s } from '../../../ui/text/spaces';
+import { hasDrafts } from '../composer/drafts';
 import { runAction, useMessaging, useSelector } from '../context';
 import { AddMembersDialog, confirmRemoval, maxTitleLength, showDialog } from '../dialogs';
 import { MailAddresses } from '../incoming/mailsection';
@@ -18,7 +21,7 @@ import { GroupSetting } from '../members/group';
 import { MemberList } from '../members/list';
 import { canAskForNotifications } from '../notifications';
 import { AccessSetting } from '../open/access';
-import { canManageMembers, canRename } from '../permissions';
+import { canManageMembers, canRename, isOnlyModerator } from '../permissions';
 import { renewPush } from '../pushsetup';
 import { RetentionSetting } from '../retention/setting';
 import { HideButton } from '../sidebar/hidden';
@@ -28,7 +31,7 @@ export function Details({ space }: { space: Space }): VNode {
   const messaging = useMessaging();
   const { showsRename, showsAdd } = useSelector(() => ({ showsRename: canRename(space), showsAdd: canManageMembers(space) }));
   const confirmLeave = (): void => confirmRemoval(messaging, {
-    title: m('leaveTitle'), message: space.access.current?.open && !space.info.host && space.info.members > 1 ? s('open.leave') : m('leaveText'), label: m('leave'),
+    title: m('leaveTitle'), message: describeLeaving(messaging.client, space), label: m('leave'),
     async run() {
       await space.members.remove(messaging.client.account);
       messaging.app.visit('/messages');
@@ -55,14 +58,26 @@ export function Details({ space }: { space: Space }): VNode {
   );
 }
 
+function describeLeaving(client: MessagingClient, space: Space): string {
+  const { host, members } = space.info;
+  const isLast = members === 1;
+  return [
+    isLast ? m('leaveLast') : space.access.current?.open && !host ? s('open.leave') : m('leaveText'),
+    !isLast && isOnlyModerator(space, client.account) && m('leaveSuccessor'),
+    hasDrafts(client, space) && m('leaveDraft'),
+  ].filter(Boolean).join(' ');
+}
+
 function RenameForm({ space }: { space: Space }): VNode {
   const messaging = useMessaging();
   const stored = useSelector(() => space.info.title);
   const [title, setTitle] = useState(stored);
+  const [isBlank, setBlank] = useState(false);
   useLayoutEffect(() => setTitle(stored), [stored]);
   const saveTitle = (e: Event): void => {
     e.preventDefault();
-    void runAction(messaging, space.setTitle(title.trim()));
+    setBlank(!title.trim());
+    if (title.trim()) void runAction(messaging, space.setTitle(title.trim()));
   };
   return (
     <form class="field" onSubmit={saveTitle}>
@@ -71,6 +86,7 @@ function RenameForm({ space }: { space: Space }): VNode {
         <input class="input" id="msg-rename" autocomplete="off" maxLength={maxTitleLength} required value={title} onInput={(e) => setTitle(e.currentTarget.value)} />
         <Button type="submit" action="rename">{m('save')}</Button>
       </div>
+      {isBlank && !title.trim() && <Notice tone="danger" title={m('titleMissing')} />}
     </form>
   );
 }

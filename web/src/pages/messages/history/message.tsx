@@ -34,9 +34,11 @@ import { isReadOnly } from '../permissions';
 import { PinMark, listPinActions } from '../pins/actions';
 import { pathOfSpace } from '../route';
 import { UnreadableText } from '../repair/banner';
+import { describeCause } from '../refusals';
 import { BoardCard } from '../whiteboard/cards';
 import { UndeliveredNotice } from '../xmpp/contact';
 import { MessageBody, toTypedText } from './body';
+import { canDelete, describeDeletion, isOwnRuleDeletion } from './deletion';
 import { QuotedMessage } from './quote';
 import { Reactions, useReactionToggle } from './reactions';
 import { formatMessageTime } from './time';
@@ -72,7 +74,7 @@ export function MessageRow({ host, message, continued, highlighted }: { host: Ro
         : content?.whiteboard ? <BoardCard space={space} card={message} /> : content?.call ? <CallMessageBody space={space} message={message} /> : content ? <MessageBody space={space} content={content} edited={message.revision > 0} stored /> : (
         <div class="msg-body">
           <p class={joinClasses('msg-absent', unreadable && 'unreadable')}>
-            {unreadable && <Icon name="warning" />}{deleted ? m('deleted') : <UnreadableText space={space} message={message} />}
+            {unreadable && <Icon name="warning" />}{deleted ? m(isOwnRuleDeletion(messaging.client, message) ? 'deletedByRule' : 'deleted') : <UnreadableText space={space} message={message} />}
           </p>
         </div>
       )}
@@ -93,8 +95,9 @@ export function MessageRow({ host, message, continued, highlighted }: { host: Ro
 /** `space` is null if the account is not a member. */
 export function PendingRow({ space, entry, continued }: { space: Space | null; entry: OutboxEntry; continued: boolean }): VNode {
   const messaging = useMessaging();
-  const { id, space: spaceId, content, error, reason } = entry;
+  const { id, space: spaceId, content, error, reason, subject } = entry;
   const { account, outbox } = messaging.client;
+  const named = useSelector((client) => describeCause(client, reason, subject));
   const progress = useSelector((client) => (client.connected ? 'sending' : 'waiting'));
   return (
     <article class={joinClasses('msg-row pending', continued && 'continued')} tabIndex={-1}>
@@ -102,7 +105,7 @@ export function PendingRow({ space, entry, continued }: { space: Space | null; e
       {space && content.quote && <QuotedMessage space={space} quote={content.quote} />}
       <MessageBody space={space} content={removeQuoteFallback(content, spaceId)} edited={false} stored={false} />
       <div class="msg-status" data-state={error ? 'failed' : progress}>
-        {error ? <span role="alert">{m('notSent', { reason: describeError(reason && m.has(`error_${reason}`) ? reason : error) })}</span> : <><Icon name="clock" />{m(progress)}</>}
+        {error ? <span role="alert">{m('notSent', { reason: named ?? describeError(reason && m.has(`error_${reason}`) ? reason : error) })}</span> : <><Icon name="clock" />{m(progress)}</>}
         {space && error === 'upload_missing' && content.text
           ? <Button small action="edit-unsent" onClick={() => void runAction(messaging, returnToDraft(messaging.client, space, entry))}>{m('edit')}</Button>
           : error !== '' && error !== 'upload_missing' && <Button small action="retry" onClick={() => void runAction(messaging, outbox.retry(id))}>{m('retry')}</Button>}
@@ -143,7 +146,8 @@ function listActions(messaging: Messaging, { space, edit, quote }: RowHost, mess
   const { content } = message;
   const own = message.sender === client.account;
   const text = content ? content.meeting ?? toTypedText(client, content) : m('unreadable');
-  const confirmDelete = (): void => confirmRemoval(messaging, { title: m('deleteTitle'), message: m('deleteText'), label: m('delete'), run: () => space.delete(message) });
+  const confirmDelete = (): void => void describeDeletion(client, space, message)
+    .then((consequences) => confirmRemoval(messaging, { title: m('deleteTitle'), message: consequences, label: m('delete'), run: () => space.delete(message) }));
   const link = shareOrigin() + pathOfSpace(space.id, message.thread, message.sequence);
   const entries: MenuEntry[] = [];
   if (content && !isReadOnly(space)) entries.push({ label: historyText('quote.add'), action: 'quote', glyph: 'quote', run: () => quote(message) });
@@ -151,6 +155,6 @@ function listActions(messaging: Messaging, { space, edit, quote }: RowHost, mess
   entries.push({ label: historyText('link.copy'), action: 'copy-link', glyph: 'link', run: () => void app.copy(link, historyText('link.copied')) });
   entries.push(...listReadActions(messaging, space, message), ...listPinActions(messaging, space, message));
   if (own && !isReadOnly(space) && !content?.call && !content?.whiteboard && (content?.text || content?.files)) entries.push({ label: m('edit'), action: 'edit', glyph: 'edit', run: () => edit(message) });
-  if ((own || space.info.moderator) && !space.info.archived) entries.push({ label: m('delete'), action: 'delete', glyph: 'close', danger: true, run: confirmDelete });
+  if (canDelete(client, space, message)) entries.push({ label: m('delete'), action: 'delete', glyph: 'close', danger: true, run: confirmDelete });
   return entries;
 }

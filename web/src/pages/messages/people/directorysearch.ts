@@ -6,6 +6,7 @@ import { describeError, m } from '../../../ui/text/messaging';
 import { useMessaging } from '../context';
 
 const debounceMs = 150;
+const maxQueryLength = 100; // a longer text is a list of addresses
 
 interface DirectoryResult {
   readonly people: readonly Person[];
@@ -20,7 +21,7 @@ export function useDirectorySearch(text: string): DirectoryResult {
   const [result, setResult] = useState<DirectoryResult & { query: string }>();
   useLayoutEffect(() => {
     setResult(undefined);
-    if (!query) return;
+    if (!query || query.length > maxQueryLength) return;
     let active = true;
     const timer = setTimeout(async () => {
       try {

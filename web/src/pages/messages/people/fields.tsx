@@ -1,10 +1,12 @@
 // Fields that find people in the directory.
 
-import type { ComponentChildren, Ref, VNode } from 'preact';
+import type { ComponentChildren, RefObject, VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { Person } from '../../../lib/messaging/directory';
 import { omitMatches, rankName, ranks } from '../../../lib/namesearch';
+import { Notice } from '../../../ui/components/feedback';
 import { Icon } from '../../../ui/components/icon';
+import { useTypedPeople } from '../../../ui/components/typedpeople';
 import { m } from '../../../ui/text/messaging';
 import { useMessaging } from '../context';
 import { isComposing } from '../keyboard';
@@ -14,22 +16,28 @@ import { isExternal } from './names';
 import { SuggestionList, useSuggestions } from './suggestions';
 
 interface PersonFieldProps {
-  readonly input?: Ref<HTMLInputElement>;
+  readonly input?: RefObject<HTMLInputElement | null>;
   /** The accounts that are not offered. */
   readonly excluded: readonly string[];
   readonly children?: ComponentChildren;
-  onChoose(person: Person): void;
+  onChoose(...people: Person[]): void;
 }
 
-export function PersonField({ input, excluded, children, onChoose }: PersonFieldProps): VNode {
+export function PersonField({ input: givenInput, excluded, children, onChoose }: PersonFieldProps): VNode {
+  const { client } = useMessaging();
+  const ownInput = useRef<HTMLInputElement>(null);
+  const input = givenInput ?? ownInput;
   const [{ query, dismissed, entered }, setState] = useState<{ query: string; dismissed: boolean; entered?: boolean }>({ query: '', dismissed: false });
   const { people, status } = useDirectorySearch(query);
   const offered = omitMatches(people, query, ({ account }) => excluded.includes(account));
-  const choosePerson = (person: Person): void => {
+  const choosePerson = (...chosen: Person[]): void => {
     setState({ query: '', dismissed: false });
-    onChoose(person);
+    onChoose(...chosen);
   };
-  const suggestions = useSuggestions({ people: dismissed ? [] : offered, onDismiss: () => setState({ query, dismissed: true }), onChoose: choosePerson });
+  const problem = useTypedPeople({
+    input, text: query, find: (address) => client.directory.find(address), onResolve: (found) => choosePerson(...found.filter(({ account }) => account !== client.account)),
+  });
+  const suggestions = useSuggestions({ people: dismissed ? [] : offered, onDismiss: () => setState({ query, dismissed: true }), onChoose: (person) => choosePerson(person) });
   // Enter before the suggestions have arrived chooses only the owner of the typed address.
   const addressee = entered ? offered.find((person) => rankName(person, query) === ranks.address) : undefined;
   useEffect(() => {
@@ -45,11 +53,12 @@ export function PersonField({ input, excluded, children, onChoose }: PersonField
     <div class="field">
       <label for="msg-people">{m('people')}</label>
       {children}
-      <input ref={input} class="input" id="msg-people" type="text" role="combobox" autocomplete="off" placeholder={m('peoplePlaceholder')} maxLength={100}
+      <input ref={input} class="input" id="msg-people" type="text" role="combobox" autocomplete="off" placeholder={m('peoplePlaceholder')} maxLength={2000}
         aria-expanded={suggestions.items.length > 0} {...suggestions.inputAttributes}
         value={query} onInput={(e) => setState({ query: e.currentTarget.value, dismissed: false })} onKeyDown={handleKey} />
       <SuggestionList label={m('people')} suggestions={suggestions} />
-      <p class="help" role="status">{status}</p>
+      <p class="help" role="status">{problem ? '' : status}</p>
+      {problem && <Notice tone="danger" title={problem} />}
     </div>
   );
 }
@@ -68,7 +77,8 @@ export function PeopleField({ excluded, value, onChange }: PeopleFieldProps): VN
     input.current?.focus();
   };
   return (
-    <PersonField input={input} excluded={[...excluded, ...value.map(({ account }) => account)]} onChoose={(person) => onChange([...value, person])}>
+    <PersonField input={input} excluded={[...excluded, ...value.map(({ account }) => account)]}
+      onChoose={(...chosen) => onChange([...value, ...chosen.filter(({ account }) => !value.some((other) => other.account === account))])}>
       <div class="row" hidden={value.length === 0}>
         {value.map(({ account, name }) => (
           <button key={account} class="msg-chip" type="button" aria-label={m('deselect', { name })} onClick={() => removePerson(account)}>

@@ -8,6 +8,7 @@ export default {
   'shell.recordings': 'Recordings',
   'shell.lock': 'Lock now',
   'shell.account': 'Account settings',
+  'shell.signOut': 'Sign out',
   'shell.unread': '{count} unread',
   'shell.home.host': 'Host a meeting',
   'shell.home.join': 'Join a meeting',

@@ -10,6 +10,7 @@ export default {
   'shell.recordings': '録画',
   'shell.lock': '今すぐロック',
   'shell.account': 'アカウント設定',
+  'shell.signOut': 'サインアウト',
   'shell.unread': '未読 {count} 件',
   'shell.home.host': '会議を開く',
   'shell.home.join': '会議に参加',
