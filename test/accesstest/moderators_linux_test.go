@@ -33,7 +33,7 @@ var (
 // In each round, several members add, remove, promote, demote and leave at the same moment, from the Go
 // client and from the TypeScript client. Whatever the order, the KMS and the appliance each have a
 // moderator before any repair, and agree once the members have listed the space. The seed selects the
-// changes, and their order varies.
+// changes, and their order varies. Row X3.
 func TestSpacesKeepAModerator(t *testing.T) {
 	suite.SkipIfShort(t)
 	site := messaginglab.Start(t, "[messaging]\nwrites_per_second = 1000\n")
