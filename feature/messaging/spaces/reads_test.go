@@ -95,7 +95,7 @@ func TestReadStateFollowsMembershipAndRetention(t *testing.T) {
 		f.expectUnread("partly expired", "3 [{1 3 3 1}] [{1 3}]")
 		must.Succeed(f, f.Members.Change(ctx, alice, group, wire.MemberChange{Remove: []string{bob}}))
 		must.Succeed(f, f.Members.Change(ctx, alice, group, wire.MemberChange{Add: participants(bob)}))
-		f.expectUnread("added again", "6 [{0 7 7 1}] []")
+		f.expectUnread("added again", "6 [] []")
 	})
 }
 

@@ -137,6 +137,8 @@ test('an invited administrator enrolls a passkey, which also opens the console o
   await page.goto(`${origin}/reset-password`)
   await submit(page, { email, code: reset, 'new-password': password })
   await click(page, 'use-recovery')
+  await submit(page, { 'recovery-code': codes[0].replace(/\w/g, 'a') })
+  await see(page, '[role=alert]', '各コードは 1 回しか使えません')
   await submit(page, { 'recovery-code': codes[0] })
   await see(page, '.shell-user')
 
