@@ -187,8 +187,15 @@ func (a *roomAdmission) setPolicy(ctx context.Context, op *roomgate.Operation, s
 		q.Door.Lobby = true
 	}
 	if refusal := a.updatePolicy(ctx, op, func(d *Door) {
-		a.setLock(d, q.Door.Locked)
-		if d.Door = mergePolicy(d.Door, q.Door); q.Reopen {
+		requested := q.Door
+		if q.KeepLobby {
+			requested.Lobby = d.Lobby
+		}
+		if q.KeepLock {
+			requested.Locked = d.Locked
+		}
+		a.setLock(d, requested.Locked)
+		if d.Door = mergePolicy(d.Door, requested); q.Reopen {
 			d.changeRemovals(func(list *removal.List) {
 				list.Restrict(removal.Newcomers, removal.Restriction{Epoch: removal.Lifted, AtMs: list.GetNextTime("", time.Now())})
 			})
@@ -199,10 +206,10 @@ func (a *roomAdmission) setPolicy(ctx context.Context, op *roomgate.Operation, s
 	r := a.room
 	r.mu.Lock()
 	a.announcePolicy(string(sess.participant))
-	open := a.isOpen()
+	open, policy := a.isOpen(), a.policy
 	r.mu.Unlock()
 	sess.moderated("door", nil)
-	r.log.Info("signaling: admission policy changed", slog.String("room", r.id), slog.Bool("lobby", q.Door.Lobby), slog.Bool("locked", q.Door.Locked))
+	r.log.Info("signaling: admission policy changed", slog.String("room", r.id), slog.Bool("lobby", policy.Lobby), slog.Bool("locked", policy.Locked))
 	if open {
 		if _, refusal := r.lobby.resolveKnocks(ctx, op, nil, wire.LobbyAdmitted, decider{host: string(sess.participant)}); refusal != nil {
 			return nil, refusal

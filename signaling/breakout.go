@@ -172,6 +172,7 @@ func (b *roomBreakouts) closeNow(ctx context.Context, op *roomgate.Operation) *w
 	r.mu.Lock()
 	b.setTimer(0)
 	b.set.CloseAll()
+	r.chat.log.DeleteBreakouts()
 	r.chat.polls.deleteBreakoutPolls()
 	r.chat.whiteboards.deleteBreakoutLogs()
 	moves := map[*Session]string{}

@@ -1,8 +1,10 @@
 package signaling
 
 import (
+	"slices"
 	"testing"
 
+	"github.com/sotto-edge/sotto/signaling/internal/chat"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -67,4 +69,22 @@ func TestAHostFollowsAndModeratesOtherRooms(t *testing.T) {
 		t.Errorf("a removal: %+v", e)
 	}
 	unseen[*wire.BreakoutMemberChanged](bo)
+}
+
+func TestClosingBreakoutsDeletesTheirChat(t *testing.T) {
+	w := newWorld(t, nil)
+	host := w.member("Host", true)
+	host.write("in the main room")
+	must[*wire.BreakoutOpenOK](host, plan(0, []*client{host}))
+	host.write("in a breakout")
+	must[*wire.ChatOK](host, &wire.Chat{Text: "to all rooms", Everywhere: true})
+	must[*wire.BreakoutCloseOK](host, &wire.BreakoutClose{})
+	r := w.svc.room(host.join.Room)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	var kept []string
+	r.chat.log.Visit(func(_ string, m *chat.Message) { kept = append(kept, m.Text) })
+	if want := []string{"in the main room", "to all rooms"}; !slices.Equal(kept, want) {
+		t.Errorf("the server keeps %q, want %q", kept, want)
+	}
 }

@@ -131,3 +131,14 @@ func TestNobodyEntersWhileALockedMeetingEnds(t *testing.T) {
 		p.member("Ann", false)
 	})
 }
+
+func TestAHostsChangeKeepsThatOfAnother(t *testing.T) {
+	w := newWorld(t, nil)
+	ann, ben := w.member("Ann", true), w.member("Ben", true)
+	must[*wire.SetDoorOK](ann, &wire.SetDoor{Door: wire.Door{Locked: true}, KeepLobby: true})
+	must[*wire.SetDoorOK](ben, &wire.SetDoor{Door: wire.Door{Lobby: true}, KeepLock: true})
+	must[*wire.SetDoorOK](ann, &wire.SetDoor{Door: wire.Door{History: wire.HistoryHidden}, KeepLobby: true, KeepLock: true})
+	if door := w.member("Cy", true).join.Door; door != (wire.Door{Lobby: true, Locked: true, History: wire.HistoryHidden}) {
+		t.Errorf("%+v", door)
+	}
+}

@@ -116,3 +116,15 @@ func TestARefusedTimeHasItsCause(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyTheOwnOrganizationsTitlesAreRead(t *testing.T) {
+	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
+		s, ada, bo := openSchedule(t, e.Fresh(t)), signIn("ada"), signIn("bo")
+		s.store.rooms.SetAccountRules("example.org", 0)
+		ada.Account.Domain, bo.Account.Domain = "example.org", "other.example"
+		own, other := require.Get(s.Create(t.Context(), ada, requestInDays(2)))(t), require.Get(s.Create(t.Context(), bo, requestInDays(2)))(t)
+		if titles := require.Get(s.store.rooms.ReadTitles(t.Context(), []string{own.Room, other.Room}))(t); len(titles) != 1 || titles[own.Room] != own.Title {
+			t.Errorf("%v", titles)
+		}
+	})
+}

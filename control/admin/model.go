@@ -16,7 +16,7 @@ var ErrNotFound = errors.New("not found")
 type Conference struct {
 	Room         string            `json:"room" doc:"Room ID, as in the meeting link. A caller without meetings:create gets the reference instead." example:"k3j5d-aaq2w-m7x4c-pz6tn-bbhe2a"`
 	Reference    string            `json:"reference,omitempty" doc:"Names the room in logs, and does not admit to it. Every parameter room accepts it."`
-	Title        string            `json:"title,omitempty" doc:"Title of the meeting that is scheduled in the room; omitted while the database is unavailable."`
+	Title        string            `json:"title,omitempty" doc:"Title of the meeting that is scheduled in the room; omitted for the room of another organization, and while the database is unavailable."`
 	Recording    bool              `json:"recording,omitempty" doc:"The meeting is being recorded."`
 	Participants []Participant     `json:"participants" nullable:"false"`
 	Encryption   MeetingEncryption `json:"encryption,omitzero" required:"false"`

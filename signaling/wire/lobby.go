@@ -58,6 +58,10 @@ type SetDoor struct {
 	Door Door `json:"door"`
 	// End the policy's afterRemoval, so that those who were removed can return by the link.
 	Reopen bool `json:"reopen,omitempty"`
+	// Ignore the door's field lobby, which another host may have changed since the client has read it.
+	KeepLobby bool `json:"keepLobby,omitempty"`
+	// Likewise for the field locked.
+	KeepLock bool `json:"keepLock,omitempty"`
 }
 
 // SetDoorOK confirms the request.

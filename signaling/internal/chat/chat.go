@@ -129,6 +129,15 @@ func (l *Log) DeleteBefore(position int64) {
 	}
 }
 
+// DeleteBreakouts removes the messages that were visible only in a breakout.
+func (l *Log) DeleteBreakouts() {
+	for i := len(l.messages) - 1; i >= 0; i-- {
+		if !l.messages[i].visibleIn("") {
+			l.removeAt(i)
+		}
+	}
+}
+
 // ReplaceAuthor transfers all messages of one author to another.
 func (l *Log) ReplaceAuthor(from, to string) {
 	for i := range l.messages {

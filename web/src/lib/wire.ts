@@ -322,6 +322,10 @@ export interface SetDoorRequest {
   door: Door;
   /** End the policy's afterRemoval, so that those who were removed can return by the link. */
   reopen?: boolean;
+  /** Ignore the door's field lobby, which another host may have changed since the client has read it. */
+  keepLobby?: boolean;
+  /** Likewise for the field locked. */
+  keepLock?: boolean;
 }
 
 /** Door is the admission policy of a room. It does not apply to hosts or to participants with a valid rejoin token. */
