@@ -18,16 +18,21 @@ export function EncryptionBadge({ meeting }: { meeting: Admin['Conference'] }): 
   return meeting.encryption?.endToEnd ? <Badge tone="good">{t('endToEnd')}</Badge> : <Badge>{t('transportOnly')}</Badge>;
 }
 
+export function RecordingBadge({ meeting }: { meeting: Admin['Conference'] }): VNode | null {
+  return meeting.recording ? <Badge tone="danger">{t('recording')}</Badge> : null;
+}
+
 function describeTrack({ source, codec, muted, layers }: Admin['Track']): string {
   const resolutions = (layers ?? []).filter(({ width }) => width > 0).map(({ width, height }) => `${width}×${height}`);
   return `${t(`source.${source}`)}: ${[codec, ...resolutions, muted && t('muted')].filter(Boolean).join(', ')}`;
 }
 
-function ParticipantName({ participant: { name, role, telephone, connected } }: { participant: Participant }): VNode {
+function ParticipantName({ participant: { name, role, telephone, guest, connected } }: { participant: Participant }): VNode {
   return (
     <div class="row">
       <strong>{name}</strong>
       {role === 'host' && <Badge>{t('host')}</Badge>}
+      {guest && <Badge>{t('guest')}</Badge>}
       {telephone && <Badge>{t('telephone')}</Badge>}
       {!connected && <Badge tone="warning">{t('reconnecting')}</Badge>}
     </div>
@@ -97,8 +102,8 @@ export function Meeting({ room }: { room: string }): VNode {
   });
   return (
     <>
-      <PageHeader title={room} back={{ href: pageLink('meetings'), label: t('title') }}
-        description={meeting && <>{t('encryption')} <EncryptionBadge meeting={meeting} /> {meeting.node && <>{t('node')} <Badge>{meeting.node}</Badge></>}</>}>
+      <PageHeader title={meeting?.title || room} back={{ href: pageLink('meetings'), label: t('title') }}
+        description={meeting && <>{meeting.title && <code>{room}</code>} {t('encryption')} <EncryptionBadge meeting={meeting} /> <RecordingBadge meeting={meeting} /> {meeting.node && <>{t('node')} <Badge>{meeting.node}</Badge></>}</>}>
         {meeting && <Button write action="close-room" onClick={close}>{t('close')}</Button>}
         {meeting && <Button write variant="danger" action="end" onClick={end}>{t('end')}</Button>}
       </PageHeader>

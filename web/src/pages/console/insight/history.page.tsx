@@ -4,9 +4,10 @@ import { useState } from 'preact/hooks';
 import { consoleText } from '../../../ui/text/console';
 import { localPeriod } from '../appliance/period';
 import {
-  Badge, Notice, PageHeader, PagedTable, SelectField, TextField, adminPermissions, api, common, definePage, formatDateTime, formatNumber, pageLink, useForm,
+  Badge, Notice, PageHeader, PagedTable, SelectField, TextField, adminPermissions, api, common, definePage, formatDateTime, formatNumber, pageLink,
 } from '../ui';
 import type { PageProps, PageRequest } from '../ui';
+import { useListState } from '../ui/liststate';
 import { formatPeriod } from './diagnosis';
 import { MeetingReport, nameMeeting } from './report';
 import { resolveAccount } from './search';
@@ -14,9 +15,10 @@ import { resolveAccount } from './search';
 const t = consoleText('insight/history');
 
 function MeetingSearch(): VNode {
-  const form = useForm({ issues: '', from: '', to: '' });
+  const [values, setValues] = useListState('filters', { issues: '', from: '', to: '' });
+  const bind = (name: keyof typeof values) => ({ name, value: values[name], onChange: (value: string) => setValues({ ...values, [name]: value }) });
   const [isOff, setOff] = useState(false);
-  const filter = { issues: form.values.issues !== '', ...localPeriod(form.values.from, form.values.to) };
+  const filter = { issues: values.issues !== '', ...localPeriod(values.from, values.to) };
   const load = async ({ search, cursor, limit }: PageRequest) => {
     const query = { ...filter, search: search.includes('@') ? await resolveAccount(search) : search, cursor, limit };
     const { meetings, next, keepDays } = await api.get('/admin/v1/history', { query });
@@ -30,9 +32,9 @@ function MeetingSearch(): VNode {
       <PagedTable label={t('title')} load={load} dependencies={[filter]} searchLabel={t('search')} pageSize={25} pollMs={15_000} rowKey={({ id }) => id} empty={t('empty')}
         filters={(
           <>
-            <SelectField label={t('quality')} options={[['', common('all')], ['only', t('withIssues')]]} {...form.bind('issues')} />
-            <TextField type="date" label={common('from')} {...form.bind('from')} />
-            <TextField type="date" label={common('to')} {...form.bind('to')} />
+            <SelectField label={t('quality')} options={[['', common('all')], ['only', t('withIssues')]]} {...bind('issues')} />
+            <TextField type="date" label={common('from')} {...bind('from')} />
+            <TextField type="date" label={common('to')} {...bind('to')} />
           </>
         )}
         columns={[

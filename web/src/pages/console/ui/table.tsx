@@ -2,12 +2,12 @@
 
 import type { ComponentChildren, VNode } from 'preact';
 import { matchesQuery } from '../../../lib/namesearch';
-import { useState } from 'preact/hooks';
 import { formatNumber } from '../format';
 import { Button } from '../../../ui/components/button';
 import { EmptyState, Loaded } from '../../../ui/components/feedback';
 import { useDebounced, useQuery } from '../../../ui/components/query';
 import { common } from '../../../ui/text/common';
+import { useListState } from './liststate';
 
 export interface Column<Row> {
   readonly header: string;
@@ -91,8 +91,8 @@ interface DataTableProps<Row> extends TableProps<Row> {
 export function DataTable<Row>(props: DataTableProps<Row>): VNode {
   const { searchText, filters, pageSize = defaultPageSize } = props;
   const rows = props.rows ?? [];
-  const [search, setSearch] = useState('');
-  const [requestedPage, setPage] = useState(0);
+  const [search, setSearch] = useListState(`${props.label} search`, '');
+  const [requestedPage, setPage] = useListState(`${props.label} page`, 0);
   const needle = search.trim();
   const matches = searchText && needle ? rows.filter((row) => matchesQuery(searchText(row), needle)) : rows;
   const page = Math.min(requestedPage, Math.max(0, Math.ceil(matches.length / pageSize) - 1));
@@ -125,10 +125,10 @@ interface PagedTableProps<Row> extends TableProps<Row> {
 
 export function PagedTable<Row>(props: PagedTableProps<Row>): VNode {
   const { load, dependencies = [], searchLabel, filters, pollMs, pageSize = defaultPageSize } = props;
-  const [typed, setTyped] = useState('');
+  const [typed, setTyped] = useListState(`${props.label} search`, '');
   const search = useDebounced(typed.trim());
   const key = JSON.stringify([search, ...dependencies]);
-  const [history, setHistory] = useState({ key, cursors: [] as readonly string[] });
+  const [history, setHistory] = useListState(`${props.label} cursors`, { key, cursors: [] as readonly string[] });
   const cursors = history.key === key ? history.cursors : [];
   const cursor = cursors.at(-1) ?? '';
   const query = useQuery(() => load({ search, cursor, limit: pageSize }), [key, cursor], pollMs);
