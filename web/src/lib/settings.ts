@@ -117,7 +117,7 @@ export function plans(): Plan[] {
 }
 
 export function rememberPlan(plan: Plan): void {
-  write('plans', JSON.stringify([...plans(), plan].slice(-maxPlans)));
+  write('plans', JSON.stringify([...plans().filter((p) => p.room !== plan.room), plan].slice(-maxPlans)));
 }
 
 export function forgetPlan(room: string): void {

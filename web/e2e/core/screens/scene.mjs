@@ -153,7 +153,7 @@ function play({ people = [], me = {}, refuse = {}, account, ...joined }) {
     react({ emoji }) { scene.event('reaction', { participant: 'me', emoji }) },
     admit({ knocks }) { for (const knock of knocks) scene.event('knockOver', { knock }) },
     dial({ call, number }) { scene.event('call', { call, state: joined.calls?.[number] ?? 'ringing' }) },
-    door({ door }) { scene.event('door', { door }) },
+    door({ door }) { scene.event('door', { door: { ...window.sotto.state.door, ...door } }) },
     knock() { setTimeout(() => scene.socket.say({ type: 'lobby', state: 'waiting', hosted: joined.hosted ?? true })) },
   }
   window.WebSocket = class extends EventTarget {

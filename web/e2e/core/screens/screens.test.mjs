@@ -356,6 +356,7 @@ test('a meeting for later is scheduled by keyboard, sent to others and found aga
   await page.click('.plans .plan')
   await until('the page before the meeting, with its date', async () => /March\s20,\s2036/.test(await page.innerText('.when')))
   await page.goBack()
+  await page.click('[data-action=details]')
   await page.click('[data-action=forget]')
   assert.equal(await page.isVisible('.coming'), false)
   assert.deepEqual(page.errors, [])

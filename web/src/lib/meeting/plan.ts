@@ -7,6 +7,7 @@ export interface Plan extends When {
   title: string;
   code: string;
   stored?: boolean; // by the server, for an account; otherwise by this browser
+  hostUntil?: number; // unless stored: this browser's host token is valid until then at least
   series?: { repeat: Recurrence; lastAt: number; timeZone?: string };
   invitation?: Omit<Invitation, 'meeting'>; // another account is the organizer
 }

@@ -4,6 +4,7 @@ import { addCall, updateCall } from '../calls';
 import { initialEncryption, updateEncryption } from '../e2ee/status';
 import { isAllowed } from './permissions';
 import { isWellFormed, readRoster } from './rows';
+import { applyMemberChange } from './breakouts';
 import { initialState, isPerson, noBreakouts, noRecordingWarnings, notRecorded, openDoor, sourceOff } from './state';
 import type { Action, Caption, Notice, State } from './state';
 import type { BreakoutState, ChatLine, JoinOK, Participant, ServerEvent, Source, Track } from '../wire';
@@ -165,13 +166,13 @@ function event(s: State, e: ServerEvent): State {
   switch (e.type) {
     case 'joined':
       if (!isWellFormed(e.participant)) return s;
-      return passed({ ...s, people: [...s.people.filter((p) => p.id !== e.participant.id), e.participant] }, e.resumed ? undefined : e.participant, true);
+      return passed({ ...s, people: [...s.people.filter((p) => p.id !== e.participant.id), e.participant] }, e.resumed ? undefined : e.participant, true, e.moved ?? false);
     case 'updated':
       if (!isWellFormed(e.participant)) return s;
       return { ...s, people: s.people.map((p) => (p.id === e.participant.id ? e.participant : p)) };
     case 'left':
       return {
-        ...passed(s, e.resuming ? undefined : s.people.find((p) => p.id === e.participant), false),
+        ...passed(s, e.resuming ? undefined : s.people.find((p) => p.id === e.participant), false, e.reason === 'moved'),
         people: s.people.filter((p) => p.id !== e.participant),
         slots: s.slots.map((slot) => (slot.participant === e.participant ? { ...slot, track: '', participant: '' } : slot)),
         speaker: s.speaker === e.participant ? '' : s.speaker,
@@ -238,6 +239,8 @@ function event(s: State, e: ServerEvent): State {
     }
     case 'breakouts':
       return { ...s, breakouts: readBreakouts(e.breakouts) };
+    case 'breakoutMember':
+      return { ...s, breakouts: applyMemberChange(s.breakouts, e) };
     case 'moved': // the lines that are read there come with the history
       return {
         ...unedited(s), breakout: e.room, people: readRoster(e.roster), speaker: '', quality: {}, pinned: '', confirming: '', reactions: [], captions: [],
@@ -269,9 +272,9 @@ function merged(have: readonly ChatLine[], more: readonly ChatLine[]): readonly 
 
 const lineNumber = (id: string) => Number(id.slice(1));
 
-function passed(s: State, p: Participant | undefined, came: boolean): State {
+function passed(s: State, p: Participant | undefined, came: boolean, moved: boolean): State {
   if (!p || !isPerson(p)) return s;
-  const passage = { id: p.id, name: p.name, came, at: Date.now() };
+  const passage = { id: p.id, name: p.name, came, moved, at: Date.now() };
   return { ...s, passages: [...s.passages, passage].slice(-passagesKept) };
 }
 

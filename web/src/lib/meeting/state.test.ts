@@ -270,3 +270,8 @@ test('a call that moves to another gateway neither leaves nor joins in the chat'
   expect(s.people.map((p) => p.id).sort()).toEqual(['b', 'me']);
   expect(s.passages).toEqual([]);
 });
+
+test('a move between rooms is noted as a move', () => {
+  const s = run({ type: 'left', participant: 'a', reason: 'moved' }, { type: 'joined', participant: person('a'), moved: true }, { type: 'left', participant: 'a', reason: 'leave' });
+  expect(s.passages.map(({ came, moved }) => [came, moved])).toEqual([[false, true], [true, true], [false, false]]);
+});

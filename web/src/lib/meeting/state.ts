@@ -53,7 +53,7 @@ export type { ChatLine } from '../wire';
 export type { Corner, Layout, Look } from './look';
 export type { Plan };
 /** Somebody came or went, for the line in the chat that says so. */
-export interface Passage { id: string; name: string; came: boolean; at: number }
+export interface Passage { id: string; name: string; came: boolean; moved: boolean; at: number }
 /** An emoji that is in the air for a moment. */
 export interface Reaction { id: number; participant: string; emoji: string }
 /** The latest text of a passage. */

@@ -6,6 +6,7 @@ import { calendarService, loadConnection, saveConnection } from '../../lib/messa
 import type { Connection } from '../../lib/messaging/calendar';
 import { ServiceChannel } from '../../lib/messaging/servicechannel';
 import { Button } from '../../ui/components/button';
+import { confirmAction } from '../../ui/components/dialog';
 import { Loaded, Notice } from '../../ui/components/feedback';
 import { SelectField, TextField } from '../../ui/components/fields';
 import { Form, useForm } from '../../ui/components/form';
@@ -27,6 +28,10 @@ export function ConnectionSection(): VNode | null {
     connection: await loadConnection(services), isRunning: (await channel.list().catch((): string[] => [])).includes(calendarService),
   }), [], refreshMs);
   const openForm = async (): Promise<void> => setServer((await channel.call<{ server: string }>(calendarService, 'describe', {})).server);
+  const confirmDisconnection = (): void => confirmAction({
+    name: 'disconnect-calendar', title: t('connection.title'), message: t('connection.disconnect.warning'), label: t('connection.disconnect'),
+    run: () => services.transport.call('DELETE', '/calendar/connection'),
+  });
   return (
     <Loaded query={query}>
       {({ connection, isRunning }) => (connection || isRunning) && (
@@ -38,7 +43,7 @@ export function ConnectionSection(): VNode | null {
               {connection && <ConnectionReport {...connection} state={isRunning ? connection.state : 'off'} />}
               <div class="row">
                 {isRunning && <Button small variant={connection ? undefined : 'primary'} action="connect-calendar" onClick={openForm}>{t(connection ? 'connection.change' : 'connection.connect')}</Button>}
-                {connection && <Button small action="disconnect-calendar" onClick={() => services.transport.call('DELETE', '/calendar/connection')}>{t('connection.disconnect')}</Button>}
+                {connection && <Button small action="disconnect-calendar" onClick={confirmDisconnection}>{t('connection.disconnect')}</Button>}
               </div>
             </>
           )}

@@ -7,6 +7,7 @@ import { call } from '../../lib/api';
 import type { Identity } from '../../lib/schema';
 import { refreshShareOrigin, shareOrigin } from '../../lib/sharing';
 import { Button } from '../../ui/components/button';
+import { confirmAction } from '../../ui/components/dialog';
 import { Loaded, Notice } from '../../ui/components/feedback';
 import { useQuery } from '../../ui/components/query';
 import { t } from '../../ui/text/calendar';
@@ -23,6 +24,9 @@ export function FeedSection({ app }: { app: Shell }): VNode {
     await Promise.all(grants.map(({ id }) => call('DELETE', `/api/v1/grants/${id}`)));
     setUrl('');
   };
+  const confirmRevocation = (grants: readonly { id: string }[]): void => confirmAction({
+    name: 'revoke-feed', title: t('feed.revoke'), message: t('feed.revoke.warning'), label: t('feed.revoke'), run: () => revokeFeeds(grants),
+  });
   return (
     <section class="stack tight">
       <h3>{t('feed.title')}</h3>
@@ -36,7 +40,7 @@ export function FeedSection({ app }: { app: Shell }): VNode {
               {url
                 ? <Button small action="copy-feed" onClick={() => void app.copy(url, t('feed.copied'))}>{t('feed.copy')}</Button>
                 : <Button small action="create-feed" onClick={createFeed}>{t(grants.length > 0 ? 'feed.replace' : 'feed.create')}</Button>}
-              {grants.length > 0 && <Button small action="revoke-feed" onClick={() => revokeFeeds(grants)}>{t('feed.revoke')}</Button>}
+              {grants.length > 0 && <Button small action="revoke-feed" onClick={() => confirmRevocation(grants)}>{t('feed.revoke')}</Button>}
             </div>
           </>
         )}

@@ -7,7 +7,7 @@ import type { ControllerContext } from './context';
 import type { Pin } from '../../lib/e2ee/status';
 import { rememberedPin } from '../../lib/e2ee/roommemory';
 import { requestJoinToken, sendWithHostToken } from '../../lib/meeting/entry';
-import { describeSeries, period, t, zone } from '../../ui/i18n';
+import { describeSeries, findProblem, period, t, zone } from '../../ui/i18n';
 import type { Text } from '../../ui/i18n';
 import { calendarOf, codeOf, fingerprintOfLink, hostLinkOf, linkOf, pinOfLink, roomOf, withFingerprint } from '../../lib/route';
 import type { When } from '../../lib/route';
@@ -22,6 +22,11 @@ import { describeDialIn, refreshDialIn } from './telephone/dialing';
 import { trace } from '../../lib/trace';
 import { encryptsViewerLink, obtainViewerLink } from './viewerlink';
 import type { Meeting, MeetingRequest, ResetLinksReply, ResetLinksRequest, TokenReply } from '../../lib/wire';
+
+const dayMs = 86_400_000;
+/** How long the host token of a meeting without an account outlasts it, so that the meeting can be moved. */
+const postponementMs = 30 * dayMs;
+const farthestMs = 398 * dayMs; // the server's limit is 400 days
 
 interface MeetingsContext extends ControllerContext {
   readonly identity: PageIdentity;
@@ -133,13 +138,14 @@ export class Meetings {
 
   private async scheduleInBrowser(title: string, at: number, minutes: number, ownerToken: string): Promise<Plan | null> {
     const until = at + minutes * 60_000;
-    const meeting = await this.open({ lobby: true, until }, ownerToken);
+    const hostUntil = Math.max(until, Math.min(until + postponementMs, Date.now() + farthestMs));
+    const meeting = await this.open({ lobby: true, until: hostUntil }, ownerToken);
     if (!meeting) return null;
     const code = await roomCode(meeting.room, until).catch((e: unknown) => {
       trace('no code', failureOf(e).code); // the link does without
       return '';
     });
-    const plan = { room: meeting.room, title, at, minutes, code };
+    const plan = { room: meeting.room, title, at, minutes, code, hostUntil };
     rememberPlan(plan);
     return plan;
   }
@@ -163,8 +169,9 @@ export class Meetings {
   }
 
   async copyLink(): Promise<void> {
-    const { room, when, encryption } = this.app.state;
+    const { room, when, encryption, door } = this.app.state;
     await this.copyShared(() => this.addFingerprint(linkOf(room, when, encryption.pin)), t('notice.copied'));
+    if (door.locked) this.app.notice(t('meeting.locked.text'), 'warn');
   }
 
   async copyRoomLink(room: string): Promise<void> {
@@ -190,7 +197,7 @@ export class Meetings {
       if (!hostLink) throw new Failure('unavailable');
       await this.copyShared(() => this.addFingerprint(hostLinkOf(room, hostLink, rememberedPin(room))), t('notice.copied.host'));
     } catch (e) {
-      this.app.problem(failureOf(e).code);
+      this.app.problem(findProblem(e));
     }
   }
 
@@ -221,7 +228,7 @@ export class Meetings {
     } catch (e) {
       const { code } = failureOf(e);
       if (code === 'forbidden') this.app.notice(t('viewerLink.forbidden'), 'warn');
-      else this.app.problem(code);
+      else this.app.problem(findProblem(e));
     }
   }
 
@@ -253,11 +260,11 @@ export class Meetings {
     try {
       return await request();
     } catch (e) {
-      const { code, problem } = failureOf(e);
+      const { code } = failureOf(e);
       const { service, user } = app.account.state;
       const refused = code === 'unauthorized' || code === 'forbidden';
       if (refused && !user) app.store.dispatch({ type: 'needsOwner' });
-      const said = refused && user ? 'moderators_only' : refused && !ownerToken ? (service === 'there' ? 'members_open' : '') : code === 'too_many' ? 'meeting_limit' : problem;
+      const said = refused && user ? 'moderators_only' : refused && !ownerToken ? (service === 'there' ? 'members_open' : '') : code === 'too_many' ? 'meeting_limit' : findProblem(e);
       app.store.dispatch({ type: 'problem', code: said });
       return null;
     }

@@ -32,7 +32,10 @@ export class MeetingRequests {
 
   /** Host only: whether others have to knock, and whether anybody else may come. */
   async setDoor(change: Partial<Door>): Promise<void> {
-    await this.tell(this.app.room.setDoor({ ...this.app.state.door, ...change }));
+    const { lobby, locked } = this.app.state.door; // a node of release 1.2.0 keeps neither
+    await this.tell(this.app.room.ask('door', {
+      door: { lobby, locked, ...change }, keepLobby: change.lobby === undefined, keepLock: change.locked === undefined, reopen: change.afterRemoval === false,
+    }));
   }
 
   /** Sends a line, or puts it in place of the one that is being edited. */
@@ -49,7 +52,7 @@ export class MeetingRequests {
     } catch (e) {
       if (isDraft()) this.app.store.dispatch({ type: 'draft', text: this.app.state.draft, status: 'failed' });
       else if (this.app.state.screen === 'meeting' && failureOf(e).code === 'session_gone') this.app.notice(t('chat.unsent'), 'warn');
-      this.app.problem(failureOf(e).code);
+      this.app.problem(findProblem(e));
     }
   }
 
@@ -138,7 +141,7 @@ export class MeetingRequests {
   }
 
   // Waits for what was asked of the meeting, and says if it was refused.
-  private async tell(done: Promise<void>): Promise<void> {
+  private async tell(done: Promise<unknown>): Promise<void> {
     await done.catch((e: unknown) => this.app.problem(findProblem(e)));
   }
 }

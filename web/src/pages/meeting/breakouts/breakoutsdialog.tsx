@@ -5,7 +5,9 @@ import { useState } from 'preact/hooks';
 import { isPerson } from '../../../lib/meeting/state';
 import { Button } from '../../../ui/components/button';
 import { Dialog } from '../../../ui/components/dialog';
+import { ErrorNotice } from '../../../ui/components/feedback';
 import type { Options } from '../../../ui/components/fields';
+import { useAction } from '../../../ui/components/query';
 import { t } from '../../../ui/text/dialogs';
 import { translateRoomName } from '../../../ui/text/roomname';
 import type { App } from '../../app';
@@ -27,9 +29,8 @@ export function BreakoutsDialog({ app, state }: ViewProps): VNode {
 function OpenRooms({ app, state }: ViewProps): VNode {
   const rooms = state.breakouts.rooms.map((room) => ({ ...room, name: translateRoomName(room.name) }));
   const choices: Options<string> = [['', t('breakout.main')], ...rooms.map(({ id, name }) => [id, name] as const)];
-  // The roster covers only the host's own room.
   const placements = new Map<string, Placement>(state.people.filter(isPerson).map(({ id, name }) => [id, { id, name, room: state.breakout }]));
-  for (const room of rooms) for (const { participant: id, name } of room.members) placements.set(id, { id, name, room: room.id });
+  for (const room of [{ id: '', members: state.breakouts.main ?? [] }, ...rooms]) for (const { participant: id, name } of room.members) placements.set(id, { id, name, room: room.id });
   placements.delete(state.me);
   const closeRooms = (): void => {
     app.dialog('');
@@ -51,28 +52,35 @@ function OpenRooms({ app, state }: ViewProps): VNode {
         ))}
       </ul>
       <PlacementList title={t('breakout.move')} placements={[...placements.values()]} choices={choices} onPlace={(id, room) => app.requests.move(room, id)} />
-      {state.breakout !== '' && <p class="help">{t('breakout.main.help')}</p>}
       <AnnouncementForm app={app} />
       <div class="row">
         <Button action="end-soon" onClick={() => void app.requests.closeBreakouts(warningSeconds)}>{t('breakout.end.soon')}</Button>
         <Button variant="danger" action="end-now" onClick={closeRooms}>{t('breakout.end')}</Button>
       </div>
+      <p class="help">{t('breakout.end.help')}</p>
     </div>
   );
 }
 
 function AnnouncementForm({ app }: { app: App }): VNode {
   const [text, setText] = useState('');
+  const action = useAction();
   const submit = (e: Event): void => {
     e.preventDefault();
-    if (text.trim()) void app.requests.announce(text);
-    setText('');
+    if (!text.trim()) return;
+    void action.run(async () => {
+      await app.room.chat(text.trim(), true);
+      setText((latest) => (latest === text ? '' : latest));
+    });
   };
   const label = t('breakout.announce');
   return (
-    <form class="join-row" onSubmit={submit}>
-      <input class="input" aria-label={label} placeholder={label} autocomplete="off" value={text} onInput={(e) => setText(e.currentTarget.value)} />
-      <Button type="submit">{t('chat.send')}</Button>
-    </form>
+    <>
+      <form class="join-row" onSubmit={submit}>
+        <input class="input" aria-label={label} placeholder={label} autocomplete="off" value={text} onInput={(e) => setText(e.currentTarget.value)} />
+        <Button type="submit">{t('chat.send')}</Button>
+      </form>
+      <ErrorNotice error={action.error} />
+    </>
   );
 }

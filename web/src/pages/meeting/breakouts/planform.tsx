@@ -53,7 +53,7 @@ export function PlanForm({ app, state }: ViewProps): VNode {
       onSubmit={openRooms} submitLabel={t('breakout.start')} submit={{ action: 'open-breakouts' }}
       buttons={others.length > 1 && <Button action="shuffle" onClick={shufflePlacements}>{t('breakout.shuffle')}</Button>}
     >
-      <p class="help">{t('breakout.help')}</p>
+      <p class="help">{t('breakout.help')} {t('breakout.end.help')}</p>
       {state.recording.active && <p class="help warn">{t('breakout.recording')}</p>}
       <div class="device-row">
         <NumberField id="breakout-count" min={1} max={maxRooms} label={t('breakout.count')} {...bind('count')} />

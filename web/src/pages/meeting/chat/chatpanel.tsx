@@ -21,6 +21,11 @@ const followWithinPixels = 60;
 
 const isMessage = (entry: ChatLine | Passage | undefined): entry is ChatLine => entry !== undefined && 'text' in entry;
 
+function describePassage({ name, came, moved }: Passage): string {
+  if (moved) return t(came ? 'chat.movedHere' : 'chat.movedAway', { name });
+  return t(came ? 'notice.joined' : 'notice.left', { name });
+}
+
 export function ChatPanel({ app, state }: ViewProps): VNode {
   return (
     <SidePanel app={app} name="chat" label={t('chat.title')}>
@@ -41,12 +46,12 @@ function ChatLog({ app, state }: ViewProps): VNode {
     const all = timeline(state);
     const entries = chat.length > 0 ? all.slice(all.findIndex(isMessage)) : []; // without the joins before the first message
     const items = entries.map((entry, i) => {
-      if (!isMessage(entry)) return <li key={`${entry.id} ${entry.at}`} class="passage">{t(entry.came ? 'notice.joined' : 'notice.left', { name: entry.name })}</li>;
+      if (!isMessage(entry)) return <li key={`${entry.id} ${entry.at}`} class="passage">{describePassage(entry)}</li>;
       const previous = entries[i - 1];
       const continuesGroup = isMessage(previous) && previous.from === entry.from && entry.at - previous.at < groupWithinMs;
       return (
         <ChatMessage
-          key={entry.id} app={app} message={entry} qualifier={findQualifier(entry)} isOwn={mine.includes(entry.from)} canModerate={role === 'host'}
+          key={entry.id} app={app} message={entry} qualifier={findQualifier(entry)} isOwn={entry.own === true || mine.includes(entry.from)} canModerate={role === 'host'}
           isFirstUnread={entry.id === firstUnread} continuesGroup={continuesGroup} warnsOfPlaintext={mode === 'encrypted' && !entry.sealed}
         />
       );

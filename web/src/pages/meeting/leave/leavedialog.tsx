@@ -1,28 +1,30 @@
-// A host's choices when leaving while others are present: hand over the role, or end the meeting.
+// What leaving means for the lock, and a host's choices: hand over the role, or end the meeting.
 
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import { failureOf } from '../../../lib/api';
+import { isArchived } from '../../../lib/meeting/archive';
 import { seats } from '../../../lib/meeting/state';
 import type { State } from '../../../lib/meeting/state';
 import { Button } from '../../../ui/components/button';
 import { Dialog } from '../../../ui/components/dialog';
 import { ErrorNotice } from '../../../ui/components/feedback';
 import { SelectField } from '../../../ui/components/fields';
-import { t } from '../../../ui/i18n';
+import { findProblem, t } from '../../../ui/i18n';
 import type { ViewProps } from '../../viewprops';
 import { describeAffiliation } from '../waitingroom/affiliation';
 
 export function LeaveDialog({ app, state }: ViewProps): VNode {
   const [selected, setSelected] = useState<string | null>(null);
   const [error, setError] = useState('');
+  const { role, door } = state;
+  const isHost = role === 'host';
   const candidates = listSuccessors(state);
   // The default is the colleague who has been present longest.
   const successor = candidates.find((p) => (selected === null ? p.colleague : p.id === selected))?.id ?? '';
   // The affiliation comes first, where a long name cannot hide it.
   const options = candidates.map((p) => [p.id, t('leave.candidate', { kind: describeAffiliation(p), name: p.name })] as const);
   // The buttons are never busy: a request that the server does not answer must not prevent leaving.
-  const showError = (e: unknown): void => setError(failureOf(e).problem);
+  const showError = (e: unknown): void => setError(findProblem(e));
   const handOverAndLeave = async (): Promise<void> => {
     if (successor && app.state.link === 'open') await app.room.moderate('make-host', successor);
     app.leave();
@@ -33,12 +35,13 @@ export function LeaveDialog({ app, state }: ViewProps): VNode {
         {options.length > 0 && (
           <SelectField id="leave-successor" name="successor" label={t('leave.successor')} options={[...options, ['', t('leave.nobody')]]} value={successor} onChange={(id) => setSelected(id)} />
         )}
+        {door.locked && <p class="help warn">{t(!isHost ? 'leave.locked.guest' : door.lockedEarlier ? 'leave.locked.earlier' : 'leave.locked')}</p>}
         <ErrorNotice error={error} />
-        <div class="pair">
+        <div class={isHost ? 'pair' : 'stack'}>
           <Button variant="primary" action="leave-confirm" autofocus onClick={() => void handOverAndLeave().catch(showError)}>{t('leave.do')}</Button>
-          <Button variant="danger" action="end" disabled={state.role !== 'host'} onClick={() => void app.room.end().catch(showError)}>{t('leave.end')}</Button>
+          {isHost && <Button variant="danger" action="end" onClick={() => void app.room.end().catch(showError)}>{t('leave.end')}</Button>}
         </div>
-        <p class="help">{t('leave.end.help')}</p>
+        {isHost && <p class="help">{t('leave.end.help')} {isArchived(state) && t('archive.said')}</p>}
       </div>
     </Dialog>
   );

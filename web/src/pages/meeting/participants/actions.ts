@@ -1,5 +1,6 @@
 // The menu of a participant, on a tile and in the participant list.
 
+import { listMembersElsewhere } from '../../../lib/meeting/breakouts';
 import { isPersonRow, participantRows } from '../../../lib/meeting/rows';
 import type { State } from '../../../lib/meeting/state';
 import type { IconName } from '../../../ui/components/icon';
@@ -13,7 +14,7 @@ export function listParticipantActions(app: App, participant: string, kind: 'per
   const s = app.state;
   const row = participantRows(s).find(({ id }) => id === participant);
   const p = row?.entry;
-  if (!p) return row ? [detailsEntry(app)] : [];
+  if (!p) return [...(row ? [detailsEntry(app)] : []), ...listActionsElsewhere(app, participant)];
   if (p.id === s.me) return listSelfViewChoices(app, s);
   if (row.kind === 'recorder') return listRecorderActions(app, s);
   if (!isPersonRow(row)) return [detailsEntry(app), ...(s.role === 'host' ? [removeEntry(app, p.id)] : [])];
@@ -41,6 +42,16 @@ export function listParticipantActions(app: App, participant: string, kind: 'per
 
 const detailsEntry = (app: App): MenuEntry => ({ action: 'connector-details', glyph: 'lockConnector', label: t('e2ee.details'), run: () => app.dialog('encryption') });
 const removeEntry = (app: App, id: string): MenuEntry => ({ action: 'remove', glyph: 'remove', danger: true, label: t('person.remove'), run: () => app.requests.askToRemove(id) });
+
+/** What a host can do about a participant in another room. */
+function listActionsElsewhere(app: App, id: string): MenuEntry[] {
+  const member = listMembersElsewhere(app.state).find(({ participant }) => participant === id);
+  if (!member) return [];
+  const entries: MenuEntry[] = [];
+  if (member.unmuted) entries.push({ action: 'mute', glyph: 'micOff', label: t('person.mute'), run: () => void app.requests.muteOther(id) });
+  if (member.hand) entries.push({ action: 'lower-hand', glyph: 'hand', label: t('person.hand'), run: () => void app.requests.moderate('lower-hand', id) });
+  return [...entries, removeEntry(app, id)];
+}
 
 function listRecorderActions(app: App, { role }: State): MenuEntry[] {
   const entries = [detailsEntry(app)];

@@ -8,18 +8,21 @@ interface InlineConfirmationProps {
   readonly app: App;
   readonly label: string;
   readonly question: string;
+  /** The consequences. */
+  readonly help?: string;
   readonly confirmLabel?: string;
   readonly action?: string;
   onConfirm(): void;
 }
 
 /** Asks a host, below a row of the participant list, to confirm its removal. */
-export function InlineConfirmation({ app, label, question, confirmLabel = label, action = 'confirm', onConfirm }: InlineConfirmationProps): VNode {
+export function InlineConfirmation({ app, label, question, help, confirmLabel = label, action = 'confirm', onConfirm }: InlineConfirmationProps): VNode {
   const cancel = useRef<HTMLButtonElement>(null);
   useEffect(() => cancel.current?.focus(), []); // after the closing menu and the opening panel have moved the focus
   return (
     <div class="confirm" role="alertdialog" aria-label={label}>
       <p>{question}</p>
+      {help && <p class="help">{help}</p>}
       <div class="row end">
         <Button ref={cancel} small onClick={() => app.requests.confirm('')}>{t('people.remove.no')}</Button>
         <Button small variant="danger" action={action} onClick={onConfirm}>{confirmLabel}</Button>

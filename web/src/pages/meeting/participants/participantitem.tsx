@@ -4,7 +4,7 @@
 import type { ComponentChildren, VNode } from 'preact';
 import type { ConnectorKind, EncryptionMode, GroupMember } from '../../../lib/e2ee/status';
 import { isViewerLinkId } from '../../../lib/e2ee/viewersecret';
-import { chooseName, destinationOf, looksAlike } from '../../../lib/meeting/rows';
+import { chooseName, destinationOf, findParticipant, isPersonRow, looksAlike } from '../../../lib/meeting/rows';
 import type { ParticipantRow } from '../../../lib/meeting/rows';
 import { Avatar } from '../../../ui/components/avatar';
 import { ErrorBoundary } from '../../../ui/components/boundary';
@@ -36,6 +36,10 @@ export interface ListedParticipant extends ParticipantRow {
   readonly isExternal: boolean;
   readonly isNonMember: boolean;
   readonly isMuted: boolean;
+  /** When the hand was raised; 0 if it is lowered. */
+  readonly hand: number;
+  /** For a host: the name of the participant's room, unless it is the host's own. */
+  readonly otherRoom: string | undefined;
 }
 
 interface ItemProps {
@@ -74,10 +78,10 @@ function Person(props: ItemProps): VNode {
           {entry?.video && <VideoProblem video={entry.video} />}
           <Presence participant={participant} />
         </div>
-        {!!entry?.hand && <span class="person-hand" role="img" aria-label={t('meeting.hand')} title={t('meeting.hand')}><Icon name="hand" /></span>}
+        {participant.hand > 0 && <span class="person-hand" role="img" aria-label={t('meeting.hand')} title={t('meeting.hand')}><Icon name="hand" /></span>}
         {canModerate && !isSelf && !isMuted
           ? <IconButton icon="mic" label={t('people.mute', { name })} action="mute" onClick={() => void app.requests.muteOther(id)} />
-          : entry && <MicrophoneState isMuted={isMuted} />}
+          : (entry || participant.otherRoom) && <MicrophoneState isMuted={isMuted} />}
         <ParticipantMenu {...props} />
       </div>
       {isConfirming && <RemovalConfirmation {...props} />}
@@ -94,6 +98,7 @@ function PersonNotes({ participant, identity }: { participant: ListedParticipant
   const { entry, keyHolder, isSelf, isExternal } = participant;
   const isCaller = participant.kind === 'telephone';
   const notes = [
+    participant.otherRoom,
     identity?.mismatch,
     ...listNameWarnings(participant),
     entry?.role === 'host' && t('meeting.host'),
@@ -175,8 +180,8 @@ function Service({ participant, icon, title, notes, children }: ServiceProps): V
   );
 }
 
-function Presence({ participant: { presence } }: { participant: ParticipantRow }): VNode | null {
-  return presence === 'here' ? null : <span class="person-presence">{t(`holder.${presence}`)}</span>;
+function Presence({ participant: { presence, keyHolder } }: { participant: ParticipantRow }): VNode | null {
+  return presence === 'here' || !keyHolder ? null : <span class="person-presence">{t(`holder.${presence}`)}</span>;
 }
 
 function ParticipantMenu({ app, participant }: ItemProps): VNode {
@@ -184,10 +189,24 @@ function ParticipantMenu({ app, participant }: ItemProps): VNode {
   return <MenuButton label={t('person.more', { name })} menuLabel={name} action="person" entries={() => listParticipantActions(app, participant.id)} />;
 }
 
+/** Lists what a removal does besides disconnecting the participant. */
+function listRemovalEffects(app: App, participant: ListedParticipant): string[] {
+  if (!isPersonRow(participant)) return [];
+  const { entry, kind } = participant;
+  const own = findParticipant(app.state.people, app.state.me);
+  const isOwnDevice = !!entry && entry.domain === own?.domain && (entry.subject ?? entry.name) === (own?.subject ?? own?.name);
+  const usesLinks = !app.state.application;
+  return [
+    (!entry || !!(entry.domain ?? entry.subject)) && !isOwnDevice && t('people.remove.devices'),
+    usesLinks && t('people.remove.effect'),
+    usesLinks && kind === 'person' && (!entry || entry.role === 'host') && t('people.remove.hostLink'),
+  ].filter((effect) => effect !== false);
+}
+
 function RemovalConfirmation({ app, participant }: ItemProps): VNode {
   return (
     <InlineConfirmation
-      app={app} label={t('person.remove')} question={t('people.remove.ask', { name: titleOfRow(participant) })}
+      app={app} label={t('person.remove')} question={t('people.remove.ask', { name: titleOfRow(participant) })} help={listRemovalEffects(app, participant).join(' ')}
       confirmLabel={t('people.remove.yes')} onConfirm={() => void app.requests.remove(participant.id)}
     />
   );

@@ -4,7 +4,9 @@
 import type { VNode } from 'preact';
 import { useMemo, useRef, useState } from 'preact/hooks';
 import { memberOf } from '../../../lib/e2ee/status';
-import { findParticipant, isPersonRow, participantRows } from '../../../lib/meeting/rows';
+import { listMembersElsewhere } from '../../../lib/meeting/breakouts';
+import { chooseName, findParticipant, isPersonRow, participantRows } from '../../../lib/meeting/rows';
+import type { ParticipantRow } from '../../../lib/meeting/rows';
 import { isOutside } from '../../../lib/meeting/state';
 import type { State } from '../../../lib/meeting/state';
 import { matchesQuery } from '../../../lib/namesearch';
@@ -13,6 +15,7 @@ import { isShallowEqual } from '../../../ui/components/memo';
 import { useStore } from '../../../ui/hooks';
 import { t } from '../../../ui/text/dialogs';
 import type { ViewProps } from '../../viewprops';
+import { nameRoom } from '../breakoutnotice';
 import { titleOfRow } from './kinds';
 import { isNonMember, unlistedAccounts } from './membership';
 import { ParticipantItem } from './participantitem';
@@ -48,9 +51,14 @@ export function ParticipantList({ app, state }: ViewProps): VNode {
 /** Returns the sorted participants. An unchanged participant keeps its object. */
 function useListedParticipants(s: State): readonly ListedParticipant[] {
   const known = useRef(new Map<string, ListedParticipant>()).current; // in the order of arrival
-  const rows = participantRows(s);
+  const ownRows = participantRows(s);
   const unlisted = useStore(unlistedAccounts);
   return useMemo(() => {
+    const elsewhere = new Map(listMembersElsewhere(s).map((member) => [member.participant, member]));
+    // Without encryption, nothing else lists the participants of other rooms.
+    const ownIds = new Set(ownRows.map((row) => row.id));
+    const rows = [...ownRows, ...[...elsewhere.values()].filter(({ participant }) => !ownIds.has(participant))
+      .map(({ participant, name }): ParticipantRow => ({ id: participant, name: chooseName(name), kind: 'person', presence: 'elsewhere' }))];
     const ids = new Set(rows.map((row) => row.id));
     for (const id of known.keys()) if (!ids.has(id)) known.delete(id);
     const ownName = rows.find((row) => row.id === s.me)?.name ?? s.name;
@@ -58,23 +66,25 @@ function useListedParticipants(s: State): readonly ListedParticipant[] {
       const { id, entry } = row;
       const previous = known.get(id);
       const isSelf = id === s.me;
+      const away = row.presence === 'elsewhere' ? elsewhere.get(id) : undefined;
       // A row that is about to go keeps its appearance.
       const next = row.presence === 'leaving' && previous?.kind === row.kind ? { ...previous, presence: row.presence } : {
         ...row, isSelf, ownName, member: memberOf(s.encryption, id), rosterName: findParticipant(s.people, id)?.name,
         encryptionMode: s.encryption.mode, isExternal: !!entry && isOutside(s, entry), isNonMember: isNonMember(s, unlisted, id),
-        isMuted: isSelf ? !s.own.microphone.on : !!(entry?.tracks.find((track) => track.source === 'microphone')?.muted ?? true),
+        isMuted: isSelf ? !s.own.microphone.on : !!(entry?.tracks.find((track) => track.source === 'microphone')?.muted ?? !away?.unmuted),
+        hand: readHand(entry ?? away), otherRoom: away && nameRoom(away.room),
       };
       if (!previous || !isShallowEqual(previous, next)) known.set(id, next);
     }
-    return [...known.values()].sort((a, b) => rankParticipant(a) - rankParticipant(b) || readHand(a) - readHand(b));
-  }, [rows, unlisted, s.door.space, s.encryption.members, s.encryption.mode, s.me, s.name, s.own.microphone.on]);
+    return [...known.values()].sort((a, b) => rankParticipant(a) - rankParticipant(b) || a.hand - b.hand);
+  }, [ownRows, s.breakouts, s.breakout, s.language, unlisted, s.door.space, s.encryption.members, s.encryption.mode, s.me, s.name, s.own.microphone.on]);
 }
 
-const readHand = ({ entry }: ListedParticipant): number => (typeof entry?.hand === 'number' ? entry.hand : 0);
+const readHand = (entry: { hand?: number } | undefined): number => (typeof entry?.hand === 'number' ? entry.hand : 0);
 
 /** Raised hands come first, then the user, people, services, and other rooms. */
 function rankParticipant(p: ListedParticipant): number {
-  if (readHand(p)) return -1;
+  if (p.hand) return -1;
   if (p.isSelf) return 0;
   if (p.presence === 'elsewhere') return 3;
   return isPersonRow(p) ? 1 : 2;

@@ -27,6 +27,7 @@ export function ParticipantPanel(props: ViewProps): VNode {
       <ErrorBoundary><WaitingList {...props} /></ErrorBoundary>
       {state.calls.length > 0 && <ErrorBoundary><CallList app={app} state={state} /></ErrorBoundary>}
       <ErrorBoundary><ParticipantList {...props} /></ErrorBoundary>
+      {state.door.locked && <p class="help nobody">{t('meeting.locked.text')}</p>}
       <ErrorBoundary><InviteFooter {...props} /></ErrorBoundary>
     </SidePanel>
   );

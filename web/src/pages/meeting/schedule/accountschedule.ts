@@ -8,8 +8,11 @@ import type { Store } from '../../../lib/store';
 import { trace } from '../../../lib/trace';
 import type { Recurrence, ScheduledMeeting } from '../../../lib/wire';
 
-/** How a meeting repeats, and the last local date (YYYY-MM-DD) on which it may occur. */
-export interface Repetition { repeat: Recurrence; repeatUntil: string }
+/**
+ * How a meeting repeats, and the last local date (YYYY-MM-DD) on which it may occur. `start` is the wall-clock
+ * time as it was typed: an instant cannot stand for one that the clocks skip on the first day.
+ */
+export interface Repetition { start: string; repeat: Recurrence; repeatUntil: string }
 
 /** The wall-clock time of an instant in this browser's time zone, as YYYY-MM-DDTHH:MM. */
 export function formatLocalTime(at: number): string {

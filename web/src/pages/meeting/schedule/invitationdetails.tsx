@@ -41,6 +41,7 @@ export function InvitationDetails({ app, state, meeting }: ViewProps & { meeting
         </Button>
         <Button action="remove-invitation" onClick={removeInvitation}>{t(cancelled ? 'invitation.dismiss' : 'invitation.decline')}</Button>
       </div>
+      {!cancelled && <p class="help">{t('invitation.decline.help')}</p>}
     </div>
   );
 }

@@ -13,6 +13,8 @@ const pollMs = 60_000; // without messaging there are no events, and none report
 
 const identifyNotice = ({ meeting: { room, title, lastAt, minutes }, notice }: Invitation): string => [room, notice, title, lastAt, minutes].join();
 
+const sendReply = (room: string, reply: InvitationReply): Promise<unknown> => call('POST', `/api/v1/meetings/${room}/schedule/reply`, reply);
+
 export class InvitationList {
   plans: readonly Plan[] = [];
   private readonly app: ControllerContext;
@@ -40,14 +42,14 @@ export class InvitationList {
       if (generation !== this.generation || invitations.length + this.plans.length === 0) return;
       this.plans = invitations.map(({ meeting, ...invitation }) => ({ ...acceptMeeting(meeting), invitation }));
       this.app.store.dispatch({ type: 'invitations' });
-      if (!isCovered(this.app.account.state.lock)) this.announce(invitations.filter(({ notice }) => notice));
+      if (!isCovered(this.app.account.state.lock)) this.announce(invitations.filter(({ notice, announced }) => notice && !announced));
     } catch (e) {
       trace('invitations not loaded', failureOf(e).code);
     }
   }
 
   async reply(room: string, reply: InvitationReply): Promise<void> {
-    await call('POST', `/api/v1/meetings/${room}/schedule/reply`, reply);
+    await sendReply(room, reply);
     await this.refresh();
   }
 
@@ -57,5 +59,9 @@ export class InvitationList {
     this.announced = unseen.map(identifyNotice);
     const key = `invitation.notice.${others.length > 0 ? 'many' : first?.notice}`;
     if (first && t.has(key)) this.app.notice(t(key, { title: first.meeting.title, count: others.length + 1 }));
+    // The others are acknowledged by opening them. A cancellation stays in the list until it is removed.
+    for (const { meeting, revision } of unseen.filter(({ notice }) => notice === 'cancelled')) {
+      sendReply(meeting.room, { revision, announced: true }).catch((e: unknown) => trace('cancellation not acknowledged', failureOf(e).code));
+    }
   }
 }

@@ -14,6 +14,8 @@ import { askToResetLinks } from '../links/asktoreset';
 import { timeInLink } from '../meetings';
 import { describeDialIn } from '../telephone/dialing';
 import type { ViewProps } from '../../viewprops';
+import { BrowserActions } from './browseractions';
+import { describePlan } from './browserschedule';
 import { OrganizerActions } from './organizeractions';
 import { loadSettings } from './settings';
 import type { MeetingSettings } from './settings';
@@ -52,7 +54,9 @@ export function MeetingDetails({ app, state, meeting, onEdit }: ViewProps & { me
         <Button small action="copy-host-link" onClick={() => void app.meetings.copyHostLink(room)}>{t('people.hostLink')}</Button>
         <Button small action="reset-links" onClick={() => askToResetLinks(app, room)}>{t('links.reset')}</Button>
       </div>
-      {stored && <OrganizerActions key={room} app={app} meeting={meeting} onEdit={() => loadSettings(app.account, room).then(onEdit)} />}
+      {stored
+        ? <OrganizerActions key={room} app={app} meeting={meeting} onEdit={() => loadSettings(app.account, room).then(onEdit)} />
+        : <BrowserActions app={app} meeting={meeting} onEdit={() => onEdit(describePlan(meeting))} />}
     </div>
   );
 }

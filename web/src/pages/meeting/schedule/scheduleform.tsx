@@ -2,18 +2,18 @@
 
 import type { VNode } from 'preact';
 import { useLayoutEffect, useState } from 'preact/hooks';
-import { failureOf } from '../../../lib/api';
 import type { Plan } from '../../../lib/meeting/plan';
 import { ErrorNotice, Notice } from '../../../ui/components/feedback';
 import { Checkbox, SelectField, TextField } from '../../../ui/components/fields';
 import { Form, useForm } from '../../../ui/components/form';
 import { useStore } from '../../../ui/hooks';
-import { span } from '../../../ui/i18n';
+import { findProblem, span } from '../../../ui/i18n';
 import { t as scheduleText } from '../../../ui/text/schedule';
 import { t } from '../../../ui/text/start';
 import { TranslatedError } from '../../../ui/translatederror';
 import { OwnerTokenField } from '../start/fields';
 import type { ViewProps } from '../../viewprops';
+import { savePlan } from './browserschedule';
 import { InviteeField } from './inviteefield';
 import { saveSettings } from './settings';
 import type { MeetingSettings } from './settings';
@@ -27,7 +27,7 @@ const recurrences = ['', 'daily', 'weekdays', 'weekly', 'biweekly', 'monthly'] a
 export const specificErrors: Record<string, string> = { conflict: 'schedule_full', bad_request: 'schedule_invalid' };
 
 function explainRefusal(e: unknown): never {
-  throw failureOf(e).code === 'bad_request' ? new TranslatedError(scheduleText('edit.invalid')) : e;
+  throw findProblem(e) === 'bad_request' ? new TranslatedError(scheduleText('edit.invalid')) : e;
 }
 
 export function ScheduleForm({ app, state, initial, onSaved }: ViewProps & { initial?: MeetingSettings; onSaved: (plan: Plan) => void }): VNode {
@@ -37,13 +37,15 @@ export function ScheduleForm({ app, state, initial, onSaved }: ViewProps & { ini
   const form = useForm({ ...settings, admitColleagues: true, ownerToken: '' });
   const [invalid, setInvalid] = useState<TimingError | null>(null);
   const [existing, setExisting] = useState(state.planned);
+  const isStored = existing ? existing.stored === true : user !== null;
   useLayoutEffect(() => initial && document.getElementById('plan-title')?.focus(), []);
   const scheduleMeeting = async (): Promise<void> => {
-    const { title, minutes, repeat, until, admitColleagues, ownerToken, invitees } = form.values;
-    const error = validateTiming(form.values, user !== null, existing !== null);
+    const { title, day, time, minutes, repeat, until, admitColleagues, ownerToken, invitees } = form.values;
+    const error = validateTiming(form.values, isStored, existing !== null);
     setInvalid(error);
     if (error) return document.getElementById(`plan-${error.field}`)?.focus();
-    const repetition = user && repeat ? { repeat, repeatUntil: until } : null;
+    if (existing && !isStored) return onSaved(await savePlan(existing, form.values));
+    const repetition = user && repeat ? { start: `${day}T${time}`, repeat, repeatUntil: until } : null;
     const plan = existing ?? await app.meetings.schedule(title, parseStart(form.values), Number(minutes), user ? '' : ownerToken.trim(), repetition, admitColleagues);
     if (!plan) return;
     if (!existing && invitees.length === 0) return onSaved(plan);
@@ -57,14 +59,14 @@ export function ScheduleForm({ app, state, initial, onSaved }: ViewProps & { ini
   return (
     <Form
       noValidate onSubmit={scheduleMeeting} submitLabel={t(existing ? 'account.save' : state.busy ? 'start.creating' : 'plan.do')} submit={{ action: 'plan', disabled: state.busy !== '' }}
-      footer={<><p class="help">{existing ? scheduleText('edit.help') : t('plan.help')}</p>{!user && service === 'there' && <p class="help">{t('plan.help.account')}</p>}</>}
+      footer={<><p class="help">{existing ? scheduleText(isStored ? 'edit.help' : 'edit.help.browser') : t('plan.help')}</p>{!user && service === 'there' && <p class="help">{t('plan.help.account')}</p>}</>}
     >
       <TextField id="plan-title" label={t('plan.title')} placeholder={t('plan.title.placeholder')} maxLength={100} autofocus={hasKeyboard} {...form.bind('title')} />
       <TimeFields values={form.values} invalid={invalid} onChange={form.set} />
-      {user && <RecurrenceFields timing={form.values} invalid={invalid?.field === 'until'} onChange={form.set} />}
-      {user && <InviteeField account={app.account} {...form.bind('invitees')} />}
+      {isStored && <RecurrenceFields timing={form.values} invalid={invalid?.field === 'until'} onChange={form.set} />}
+      {isStored && <InviteeField account={app.account} {...form.bind('invitees')} />}
       {user && !existing && <Checkbox class="check-row" id="plan-colleagues" label={t('door.colleagues')} {...form.bind('admitColleagues')} />}
-      {state.needsOwner && <OwnerTokenField id="plan-owner" {...form.bind('ownerToken')} />}
+      {state.needsOwner && !existing && <OwnerTokenField id="plan-owner" {...form.bind('ownerToken')} />}
       {existing && !initial && <div role="status"><Notice title={scheduleText('invitees.unsent')} /></div>}
       {invalid ? <Notice tone="danger" title={t(invalid.message)} /> : <ErrorNotice error={specificErrors[state.problem] ?? state.problem} />}
     </Form>
@@ -91,17 +93,20 @@ export function TimeFields({ values, invalid, onChange }: { values: TimeValues; 
 
 export function RecurrenceFields({ timing, invalid, onChange }: { timing: Timing; invalid: boolean; onChange: (change: Partial<Timing>) => void }): VNode {
   return (
-    <div class="pair">
-      <SelectField
-        id="plan-repeat" name="repeat" label={t('plan.repeat')} options={recurrences.map((repeat) => [repeat, t(`plan.repeat.${repeat || 'never'}`)])}
-        value={timing.repeat} onChange={(repeat) => onChange({ repeat })}
-      />
-      {timing.repeat && (
-        <TextField
-          id="plan-until" name="until" type="date" label={t('plan.until')} max={findLastDay()} aria-invalid={invalid || undefined}
-          value={timing.until} onChange={(until) => onChange({ until })}
+    <>
+      <div class="pair">
+        <SelectField
+          id="plan-repeat" name="repeat" label={t('plan.repeat')} options={recurrences.map((repeat) => [repeat, t(`plan.repeat.${repeat || 'never'}`)])}
+          value={timing.repeat} onChange={(repeat) => onChange({ repeat })}
         />
-      )}
-    </div>
+        {timing.repeat && (
+          <TextField
+            id="plan-until" name="until" type="date" label={t('plan.until')} max={findLastDay()} aria-invalid={invalid || undefined}
+            value={timing.until} onChange={(until) => onChange({ until })}
+          />
+        )}
+      </div>
+      {timing.repeat === 'monthly' && timing.day.slice(8) > '28' && <p class="help">{t('plan.monthEnd')}</p>}
+    </>
   );
 }

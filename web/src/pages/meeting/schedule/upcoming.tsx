@@ -25,7 +25,7 @@ export function UpcomingMeetings({ app, meetings }: { app: App; meetings: readon
 }
 
 function MeetingRow({ app, meeting }: { app: App; meeting: ListedMeeting }): VNode {
-  const { room, label: title = meeting.title, series, stored, invitation } = meeting;
+  const { room, label: title = meeting.title, series, invitation } = meeting;
   const notice = `invitation.${invitation?.notice}`;
   const showDetails = (): void => {
     app.dialog('schedule');
@@ -42,9 +42,7 @@ function MeetingRow({ app, meeting }: { app: App; meeting: ListedMeeting }): VNo
   return (
     <li data-room={room} data-notice={invitation?.notice}>
       {invitation?.notice === 'cancelled' ? <div class="plan">{summary}</div> : <Link app={app} href={pathOf(room, timeInLink(meeting))} class="plan">{summary}</Link>}
-      {stored
-        ? <IconButton icon="more" label={t('plan.details', { title })} action="details" onClick={meeting.showDetails ?? showDetails} />
-        : <IconButton icon="close" label={t('plan.forget', { title })} action="forget" onClick={() => app.meetings.forget(room)} />}
+      <IconButton icon="more" label={t('plan.details', { title })} action="details" onClick={meeting.showDetails ?? showDetails} />
     </li>
   );
 }

@@ -60,6 +60,11 @@ export function ExternalMark({ state }: ViewProps): VNode | null {
   return <span class="recording-mark outside" aria-hidden="true"><Icon name="globe" /><span>{t('meeting.outside', { count })}</span></span>;
 }
 
+/** It has no icon, because a padlock stands for the encryption. */
+export function LockedMark({ state }: ViewProps): VNode | null {
+  return state.door.locked ? <span class="recording-mark outside" data-mark="locked" aria-hidden="true"><span>{t('meeting.locked')}</span></span> : null;
+}
+
 /** The marks as sentences, for screen readers. */
 export function MarkAnnouncement({ state }: ViewProps): VNode {
   const sentences = [
@@ -68,6 +73,7 @@ export function MarkAnnouncement({ state }: ViewProps): VNode {
     describeStreams(state),
     isArchived(state) && t('archive.said').replace(/\p{P}$/u, ''),
     countExternal(state) > 0 && t('meeting.outside.said'),
+    state.door.locked && t('error.room_locked').replace(/\p{P}$/u, ''),
   ];
   return <span class="said">{sentences.filter(Boolean).join(t('meeting.sentenceSeparator'))}</span>;
 }

@@ -22,11 +22,11 @@ import type { ViewProps } from '../../viewprops';
 import { WaitingStrip } from '../waitingroom/waitingstrip';
 import { WhiteboardSlot } from '../whiteboard/lazy';
 import { ArchiveMark, CallStrip, directCallTitle } from './call';
-import { BroadcastMark, ExternalMark, KeyHolderMarks, MarkAnnouncement, RecordingMark } from './marks';
+import { BroadcastMark, ExternalMark, KeyHolderMarks, LockedMark, MarkAnnouncement, RecordingMark } from './marks';
 import { BlockedAudioStrip, ConnectionBanner, InterruptionStrip, SharingStrip } from './strips';
 import { UnrecordedStrip } from './unrecorded';
 
-const marks = [LockButton, KeyHolderMarks, RecordingMark, BroadcastMark, ExternalMark, ArchiveMark];
+const marks = [LockButton, KeyHolderMarks, RecordingMark, BroadcastMark, ExternalMark, ArchiveMark, LockedMark];
 const strips = [ConnectionBanner, WaitingStrip, EncryptionStrip, WithheldStrip, UnrecordedStrip, BreakoutStrip, SharingStrip, InterruptionStrip, BlockedAudioStrip, PollStrip, CaptionStrip, CallStrip];
 const panels = { chat: ChatPanel, people: ParticipantPanel, polls: PollPanel };
 

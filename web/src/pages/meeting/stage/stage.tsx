@@ -67,6 +67,15 @@ function useStageSize(element: RefObject<HTMLElement | null>): StageSize | null 
 }
 
 function Invitation({ app, state, area }: ViewProps & { area: Area }): VNode {
+  if (state.door.locked) {
+    return (
+      <div class="invite" style={toStyle(area)}>
+        <h2>{t('error.room_locked')}</h2>
+        <p>{t('meeting.locked.text')}</p>
+        {state.role === 'host' && <Button variant="primary" action="unlock" onClick={() => void app.requests.setDoor({ locked: false })}>{t('meeting.unlock')}</Button>}
+      </div>
+    );
+  }
   return (
     <div class="invite" style={toStyle(area)}>
       <h2>{t('meeting.alone.title')}</h2>

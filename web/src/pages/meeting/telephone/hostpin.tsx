@@ -29,7 +29,7 @@ export function HostPIN({ room }: { room: string }): VNode {
         {pin && <dl class="dial-in-details"><dt>{t('pin.label')}</dt><dd>{pin.slice(0, 4)} {pin.slice(4)}</dd></dl>}
         <p class="help">{expiresAt ? t(pin ? 'pin.shownOnce' : 'pin.set', { date: formatDate(expiresAt) }) : t('pin.purpose')}</p>
       </div>
-      {!!expiresAt && <><p class="help">{t('pin.keys')}</p><p class="help">{t('pin.encrypted')}</p></>}
+      {!!expiresAt && <><p class="help">{t('pin.keys')}</p><p class="help">{t('pin.encrypted')}</p><p class="help">{t('pin.ends')}</p></>}
       <ErrorNotice error={action.error ?? (changed ? undefined : stored.error)} />
       <div class={expiresAt ? 'pair' : 'stack'}>
         <Button action="create-host-pin" onClick={() => changePIN({ create: true })}>{t(expiresAt ? 'pin.replace' : 'pin.create')}</Button>

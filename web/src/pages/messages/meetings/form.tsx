@@ -10,6 +10,7 @@ import { Button } from '../../../ui/components/button';
 import { TextArea } from '../../../ui/components/extrafields';
 import { TextField } from '../../../ui/components/fields';
 import { Form, useForm } from '../../../ui/components/form';
+import { findProblem } from '../../../ui/i18n';
 import { t as calendarText } from '../../../ui/text/calendar';
 import { t } from '../../../ui/text/start';
 import { TranslatedError } from '../../../ui/translatederror';
@@ -31,8 +32,8 @@ function listInitialValues(edited?: EditedMeeting): Agenda & Timing & { minutes:
 }
 
 function explainRefusal(e: unknown): never {
-  const code = specificErrors[failureOf(e).code];
-  throw code ? new Failure(code) : e;
+  const problem = findProblem(e);
+  throw specificErrors[failureOf(e).code] ? new Failure(specificErrors[problem] ?? problem) : e;
 }
 
 export function MeetingForm({ space, edited, onClose }: { space: Space; edited?: EditedMeeting; onClose: () => void }): VNode {

@@ -23,6 +23,7 @@ export default {
   'connection.connect': 'Connect',
   'connection.change': 'Connect again',
   'connection.disconnect': 'Disconnect',
+  'connection.disconnect.warning': 'Sotto deletes your calendar password and stops updating this calendar. The events that are in it stay, and no longer follow changes.',
   'state.ok': 'Connected.',
   'state.pending': 'Waiting for the first synchronization.',
   'state.off': 'The calendar sync service is not running, so your calendar is not updated.',
@@ -45,6 +46,7 @@ export default {
   'feed.create': 'Create URL',
   'feed.replace': 'Replace URL',
   'feed.revoke': 'Revoke URL',
+  'feed.revoke.warning': 'The URL stops working for good, and calendar apps that subscribe to it get no more updates.',
   'feed.copy': 'Copy URL',
   'feed.copied': 'URL copied',
 };

@@ -26,4 +26,6 @@ export default {
   'hint.poll_limit': 'Delete an earlier poll, or ask a host to.',
   'error.poll_closed': 'Your vote was not accepted.',
   'hint.poll_closed': 'The poll has ended, or you have already voted.',
+  'error.poll_deleted': 'This poll was deleted.',
+  'hint.poll_deleted': 'Its creator or a host has deleted it.',
 };

@@ -42,6 +42,7 @@ export default {
   'pin.create': 'Create a PIN',
   'pin.replace': 'Replace PIN',
   'pin.delete': 'Delete PIN',
+  'pin.ends': 'Replacing or deleting the PIN makes it stop working at once, also for a caller who has entered it.',
   'video.notice': '{name}: {problem}',
   'video.codec': 'Audio only: the device supports neither H.264 Baseline nor VP8.',
   'video.encryption': 'Audio only: the device’s video encryption does not match the call.',

@@ -25,6 +25,7 @@ export default {
   'connection.connect': '接続',
   'connection.change': '再接続',
   'connection.disconnect': '接続を解除',
+  'connection.disconnect.warning': '保存されているカレンダーのパスワードを削除し、このカレンダーの更新を停止します。登録済みの予定は残りますが、以後の変更は反映されません。',
   'state.ok': '接続済みです。',
   'state.pending': '最初の同期を待っています。',
   'state.off': 'カレンダー連携サービスが停止しているため、カレンダーは更新されません。',
@@ -47,6 +48,7 @@ export default {
   'feed.create': 'URL を発行',
   'feed.replace': 'URL を再発行',
   'feed.revoke': 'URL を無効化',
+  'feed.revoke.warning': 'この URL は今後使えなくなり、購読しているカレンダーアプリは更新されなくなります。',
   'feed.copy': 'URL をコピー',
   'feed.copied': 'URL をコピーしました',
 } satisfies typeof english;

@@ -28,4 +28,6 @@ export default {
   'hint.poll_limit': '以前の投票を削除するか、ホストに削除を依頼してください。',
   'error.poll_closed': '投票を受け付けられませんでした。',
   'hint.poll_closed': 'すでに締め切られているか、投票済みです。',
+  'error.poll_deleted': 'この投票は削除されています。',
+  'hint.poll_deleted': '作成者または主催者が削除しました。',
 } satisfies typeof english;

@@ -44,6 +44,7 @@ export default {
   'pin.create': '暗証番号を発行',
   'pin.replace': '再発行',
   'pin.delete': '削除',
+  'pin.ends': '再発行または削除すると、現在の暗証番号はすぐに使えなくなります。入力済みの通話にも適用されます。',
   'video.notice': '{name}：{problem}',
   'video.codec': '機器が H.264 Baseline にも VP8 にも対応していないため、音声のみです。',
   'video.encryption': '機器の映像の暗号化設定が通話と合わないため、音声のみです。',
