@@ -110,7 +110,7 @@ test('storage use is shown by kind and by space', options, async () => {
   await ui.row(/Data directory.*%/)
   await ui.row(/Meeting history.*30 days.*history\.keep_days/)
   await ui.row(/Usage reports.*Forever.*activity\.usage_keep_days/)
-  await ui.row(/Files of messages.*2\sGB.*files_total_quota_bytes.*%.*3,650 days/)
+  await ui.row(/Files of messages.*2\sGB.*files_total_quota_bytes.*%.*Forever/)
   await reviewOnBothScreens('storage')
 })
 

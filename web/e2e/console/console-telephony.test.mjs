@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { ConsoleLab } from './console.mjs'
+import { submitForm } from './consolesteps.mjs'
 import { until } from '../lab/index.ts'
 import { needsTool } from '../lab/require.mjs'
 
@@ -78,9 +79,7 @@ test('routes, the dial-out policy and blocks can be changed', options, async () 
   assert.deepEqual((await lab.admin('GET', '/admin/v1/sip/routes')).routes.map(({ name }) => name), ['washington'])
 
   await ui.open('sip', 'policy')
-  await ui.fill({ countries: 'us, jp', dailyCalls: 42, sipDomains: 'Example.com' })
-  await ui.press('submit')
-  await ui.see('.notice', 'Saved')
+  await submitForm(ui, { countries: 'us, jp', dailyCalls: 42, sipDomains: 'Example.com' })
   const { countries, dailyCalls, sipDomains } = await lab.admin('GET', '/admin/v1/sip/policy')
   assert.deepEqual({ countries: countries.toSorted(), dailyCalls, sipDomains }, { countries: ['JP', 'US'], dailyCalls: 42, sipDomains: ['example.com'] })
   await ui.review('dial-out-policy')

@@ -25,7 +25,7 @@ export async function closeDialog(ui) {
   await ui.page.locator('dialog').waitFor({ state: 'detached' })
 }
 
-/** Fills in and submits the form of the page that has the first of the fields, and waits for the result. */
+/** Fills in and submits the form of the page that has the first of the fields, and waits for the result or a question. */
 export async function submitForm(ui, values) {
   await ui.fill(values)
   const form = ui.page.locator(`main form:has([name="${Object.keys(values)[0]}"])`).first()
@@ -35,7 +35,7 @@ export async function submitForm(ui, values) {
     new MutationObserver(() => { element.settled = element.ariaBusy !== 'true' }).observe(element, { attributes: true })
   })
   await ui.press(button)
-  await until('the form is submitted', () => button.evaluate((element) => element.settled))
+  await until('the form is submitted', () => button.evaluate((element) => element.settled || document.querySelector('dialog[open]') !== null))
   assert.deepEqual(await form.locator('[role=alert]').allInnerTexts(), [])
 }
 
