@@ -92,6 +92,7 @@ test('a mention of a non-member gets a hint, and a new name follows', options, a
 });
 
 test('contact rules apply to people who have never signed in, and a notice is not unread', options, async () => {
+  await until('Bob has read everything', async () => (await callApi(bob, 'GET', `/spaces/${readSpaceId(bob)}`)).unread.threads.length === 0);
   await bob.page.goto(`${server.url}/messages`);
   await server.ctl('messaging', 'rules', 'add', 'deny', 'group:Research', 'group:Trading');
   await alice.click('details');
@@ -177,7 +178,7 @@ test('the sender learns that a rule has removed a message', options, async (t) =
   }).listen(0, '127.0.0.1');
   t.after(() => provider.close().closeAllConnections());
   await once(provider, 'listening');
-  await server.run('content', 'dlp', 'set', 'acme', `http://127.0.0.1:${(provider.address() as AddressInfo).port}/check`, '--may-delete');
+  await server.run('content', 'dlp', 'set', 'acme', `http://127.0.0.1:${(provider.address() as AddressInfo).port}/check`, '--may-delete', '--history'); // its feed may start after the message
   for (const officer of ['olga', 'otto']) {
     await writeFile(`${server.data}/${officer}`, await server.run('kms', 'officers', 'add', officer), { mode: 0o600 });
     await server.run('content', 'enable', 'dlp', '--officer-file', `${server.data}/${officer}`);
