@@ -5,8 +5,11 @@ import (
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
+	"crypto/sha256"
+	"crypto/tls"
 	"crypto/x509"
 	"crypto/x509/pkix"
+	"encoding/hex"
 	"encoding/pem"
 	"errors"
 	"fmt"
@@ -79,16 +82,34 @@ func makeKey(name string) (crypto.Signer, error) {
 	return key, nil
 }
 
+// chooseSubject returns a subject that differs for each key. OpenSSL finds a trusted certificate by its
+// subject, so of several with the same one it trusts only the first. previous may be nil.
+func chooseSubject(key crypto.Signer, previous *tls.Certificate) (pkix.Name, error) {
+	if previous != nil && previous.Leaf.IsCA { // clients that pin it accept a successor with its subject
+		return previous.Leaf.Subject, nil
+	}
+	der, err := x509.MarshalPKIXPublicKey(key.Public())
+	if err != nil {
+		return pkix.Name{}, fmt.Errorf("tlscert: %w", err)
+	}
+	digest := sha256.Sum256(der)
+	return pkix.Name{CommonName: "Sotto", Organization: []string{"Sotto, self-signed"}, OrganizationalUnit: []string{hex.EncodeToString(digest[:8])}}, nil
+}
+
 // issue signs a certificate for the names with the key itself. It is no CA, so a
 // client that trusts it trusts the key for these names only.
-func issue(key crypto.Signer, names []string, now time.Time) ([]byte, error) {
+func issue(key crypto.Signer, previous *tls.Certificate, names []string, now time.Time) ([]byte, error) {
+	subject, err := chooseSubject(key, previous)
+	if err != nil {
+		return nil, err
+	}
 	serial, err := rand.Int(rand.Reader, serialLimit)
 	if err != nil {
 		return nil, fmt.Errorf("tlscert: %w", err)
 	}
 	template := &x509.Certificate{
 		SerialNumber:          serial,
-		Subject:               pkix.Name{CommonName: "Sotto", Organization: []string{"Sotto, self-signed"}},
+		Subject:               subject,
 		NotBefore:             now.Add(-skew),
 		NotAfter:              now.Add(lifetime),
 		KeyUsage:              x509.KeyUsageDigitalSignature,

@@ -256,7 +256,7 @@ func (s *Source) selfSigned() (*tls.Certificate, error) {
 	} else if !errors.Is(err, os.ErrNotExist) {
 		return nil, fmt.Errorf("tlscert: %w", err)
 	}
-	der, err := issue(key, append(localNames(), s.cfg.Names...), s.cfg.Now())
+	der, err := issue(key, kept, append(localNames(), s.cfg.Names...), s.cfg.Now())
 	if err != nil {
 		return nil, err
 	}

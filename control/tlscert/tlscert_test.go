@@ -119,7 +119,7 @@ func own(t *testing.T, files Files, name string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	der, err := issue(key, []string{name}, time.Now())
+	der, err := issue(key, nil, []string{name}, time.Now())
 	if err != nil {
 		t.Fatal(err)
 	}
