@@ -62,6 +62,9 @@ type discoveryExporter struct {
 	people     map[string]Person // also those that the directory does not have
 	files      map[string]bool   // paths that have been written
 
+	last     Record // the states of a message follow each other
+	messages int
+
 	part  []Record // not written yet
 	parts int
 }
@@ -71,6 +74,8 @@ type ExportSummary struct {
 	Records, Files int
 	// Incomplete is the number of files that are no longer stored or cannot be decrypted.
 	Incomplete int
+	// Messages counts each message once, however many of its states are among the records.
+	Messages int
 }
 
 // Export writes all matches of a query with their files as a ZIP archive, in the format of
@@ -100,7 +105,7 @@ func (c Compliance) Export(ctx context.Context, query DiscoveryQuery, w io.Write
 			return ExportSummary{}, err
 		}
 	}
-	summary := ExportSummary{Records: e.manifest.Records, Files: len(e.files)}
+	summary := ExportSummary{Records: e.manifest.Records, Files: len(e.files), Messages: e.messages}
 	for _, entry := range e.manifest.Entries {
 		if entry.Error != "" {
 			summary.Incomplete++
@@ -118,7 +123,10 @@ func (e *discoveryExporter) addPage(ctx context.Context, page Records) error {
 		e.spaces[s.ID], accounts = s, slices.Concat(accounts, s.Members, s.FormerMembers)
 	}
 	for _, r := range page.Records {
-		accounts = append(accounts, r.Sender)
+		if !isSameMessage(e.last, r) {
+			e.messages++
+		}
+		e.last, accounts = r, append(accounts, r.Sender)
 		for _, f := range r.Files {
 			if err := e.writeFile(ctx, r, f); err != nil {
 				return err

@@ -216,3 +216,26 @@ func checkArchive(t *testing.T, lab *messaginglab.Lab, officer *messaging.Client
 		t.Errorf("feeds after the removal: %+v", feeds)
 	}
 }
+
+func TestDiscoveryCountsAHeldMessageOnce(t *testing.T) {
+	t.Parallel()
+	lab := messaginglab.Start(t, "")
+	carol := must.Get(lab.SignUp(must.Context(t), "Carol", "compliance"))(t)
+	group := must.Get(lab.Admin.CreateGroup(must.Context(t), messaging.Group{Title: "Deal"}))(t)
+	must.Succeed(t, carol.Holds().Place(must.Context(t), "case-1", messaging.HoldScope{Spaces: []string{group.ID()}}), lab.EnableService(must.Context(t), wire.DiscoveryService))
+	message := send(t, group, "merger draft")
+	must.Succeed(t, group.React(must.Context(t), message, "👍"), group.React(must.Context(t), message, "🎉"))
+	must.Get(group.Edit(must.Context(t), send(t, group, "merger on Monday"), messaging.Draft{Text: "merger on Friday"}))(t)
+
+	if output := must.Get(runAsOfficer(t, lab, "Carol", "search", "draft"))(t); strings.Count(output, "merger draft") != 1 || !strings.Contains(output, "🎉") {
+		t.Errorf("want the message once, with its present reaction:\n%s", output)
+	}
+	var paged []messaging.Record
+	for record, err := range carol.Compliance().SearchMessages(must.Context(t), messaging.DiscoveryQuery{Text: "merger", Limit: 1}) {
+		paged = append(paged, must.Get(record, err)(t))
+	}
+	if diff := cmp.Diff([]string{"merger draft", "merger on Monday (replaced)", "merger on Friday"}, describeRecords(paged)); diff != "" {
+		t.Errorf("in pages of one record (-want +got):\n%s", diff)
+	}
+	expectOutput(t, must.Get(runAsOfficer(t, lab, "Carol", "export", "merger", "-out", filepath.Join(t.TempDir(), "export.zip")))(t), "messages: 2, records: 4,")
+}

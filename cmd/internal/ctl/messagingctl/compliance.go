@@ -135,13 +135,18 @@ type complianceSearch struct{ discoveryFlags }
 func (c complianceSearch) Run(streams ctl.Streams) error {
 	return c.runSignedIn(func(ctx context.Context, client *messaging.Client) error {
 		query, err := c.buildQuery()
-		for more := true; more && err == nil; more = query.Cursor != "" {
-			var page messaging.Records
-			if page, err = client.Compliance().Search(ctx, query); err == nil {
-				query.Cursor, err = page.Cursor, printJSONLines(streams, page.Records)
+		if err != nil {
+			return err
+		}
+		for record, err := range client.Compliance().SearchMessages(ctx, query) {
+			if err == nil {
+				err = json.NewEncoder(streams.Stdout).Encode(record)
+			}
+			if err != nil {
+				return err
 			}
 		}
-		return err
+		return nil
 	})
 }
 
@@ -165,7 +170,7 @@ func (c complianceExport) Run(streams ctl.Streams) error {
 		if err := errors.Join(err, file.Sync(), file.Close()); err != nil {
 			return errors.Join(err, os.Remove(c.Out))
 		}
-		_, err = fmt.Fprintf(streams.Stdout, "records: %d, files: %d, incomplete files: %d\n", summary.Records, summary.Files, summary.Incomplete)
+		_, err = fmt.Fprintf(streams.Stdout, "messages: %d, records: %d, files: %d, incomplete files: %d\n", summary.Messages, summary.Records, summary.Files, summary.Incomplete)
 		return err
 	})
 }
