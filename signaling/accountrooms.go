@@ -11,6 +11,11 @@ import (
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
+const isTransferableRoom = `owner = ? AND space = '' AND NOT unlisted
+	AND NOT EXISTS (SELECT 1 FROM personal_room p WHERE p.room = room_access.room)
+	AND NOT EXISTS (SELECT 1 FROM closed_room c WHERE c.room = room_access.room)
+	AND NOT EXISTS (SELECT 1 FROM scheduled_meeting s WHERE s.room = room_access.room AND s.account <> room_access.owner)`
+
 var (
 	selectPersonal = Domain.Query(`SELECT room FROM personal_room WHERE account = ?`)
 	insertPersonal = Domain.Query(`INSERT INTO personal_room (account, room) VALUES (?, ?) ON CONFLICT DO NOTHING`)
@@ -18,10 +23,9 @@ var (
 	// A reset of the links may have been part of a transfer, so such a room does not go to its creator.
 	claimForCreator = Domain.Query(`INSERT INTO room_access (room, owner) VALUES (?, ?)
 		ON CONFLICT (room) DO UPDATE SET owner = excluded.owner WHERE room_access.owner = '' AND room_access.links = 0`)
-	transferRooms = Domain.Query(`UPDATE room_access SET owner = ?, links = ? WHERE owner = ? AND space = '' AND NOT unlisted
-		AND NOT EXISTS (SELECT 1 FROM personal_room p WHERE p.room = room_access.room)
-		AND NOT EXISTS (SELECT 1 FROM closed_room c WHERE c.room = room_access.room)
-		AND NOT EXISTS (SELECT 1 FROM scheduled_meeting s WHERE s.room = room_access.room AND s.account <> room_access.owner)`)
+	transferRooms     = Domain.Query(`UPDATE room_access SET owner = ?, links = ? WHERE ` + isTransferableRoom)
+	countFurtherRooms = Domain.Query(`SELECT count(*) FROM room_access WHERE ` + isTransferableRoom + `
+		AND NOT EXISTS (SELECT 1 FROM scheduled_meeting s WHERE s.room = room_access.room AND s.ends > ?)`)
 	transferPastMeetings = Domain.Query(`UPDATE scheduled_meeting SET account = ? WHERE account = ? AND ends <= ?`)
 )
 
@@ -111,6 +115,21 @@ func (s ownerStore) openPersonal(ctx context.Context, caller Caller, account str
 		return tx.One(selectPersonal, []any{account}, &canonical)
 	})
 	return canonical, err
+}
+
+// CountOwned returns how many meetings TransferAll, and how many rooms Service.TransferRooms, would
+// take from an account.
+func (s *Schedule) CountOwned(ctx context.Context, account string) (meetings, rooms int, err error) {
+	entries, err := s.store.listUpcoming(ctx, account)
+	if err == nil {
+		err = s.store.rooms.db.View(ctx, func(tx *store.Tx) error {
+			return tx.One(countFurtherRooms, []any{account, store.Micros(time.Now())}, &rooms)
+		})
+	}
+	if err != nil {
+		return 0, 0, s.svc.public(err, "count the rooms")
+	}
+	return len(entries), rooms, nil
 }
 
 // TransferRooms gives a leaver's rooms to another account, ends their tokens, and returns their

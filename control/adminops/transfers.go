@@ -9,8 +9,16 @@ import (
 
 // Transfers gives the meetings and recordings of a disabled or deleted account to another account.
 type Transfers interface {
+	CountOwned(ctx context.Context, account string) (OwnedCounts, error)
 	TransferMeetings(ctx context.Context, from, to string) (TransferredMeetings, error)
 	TransferRecordings(ctx context.Context, from, to string) (TransferredRecordings, error)
+}
+
+// OwnedCounts is what a transfer would give to a new owner.
+type OwnedCounts struct {
+	Meetings   int `json:"meetings" doc:"Upcoming scheduled meetings."`
+	Rooms      int `json:"rooms" doc:"Further rooms, without the personal room."`
+	Recordings int `json:"recordings"`
 }
 
 // NewOwner is the request of a transfer.
@@ -42,7 +50,16 @@ type ownerChange struct {
 	Body    NewOwner
 }
 
+type ownerPath struct {
+	Account string `path:"account" pattern:"^[A-Za-z0-9_-]{1,64}$" doc:"ID of an account."`
+}
+
 func (h handlers) registerTransfers() {
+	register(h, h.Transfers != nil, describe(adminaccess.MeetingsCreate, "count-owned", http.MethodGet, "/accounts/{account}/owned", "Count the meetings, rooms and recordings of an account"),
+		func(ctx context.Context, in *ownerPath) (*body[OwnedCounts], error) {
+			out, err := h.Transfers.CountOwned(ctx, in.Account)
+			return &body[OwnedCounts]{out}, err
+		})
 	register(h, h.Transfers != nil, describe(adminaccess.MeetingsCreate, "transfer-meetings", http.MethodPost, "/accounts/{account}/meetings/transfer", "Transfer a leaver's scheduled meetings"),
 		func(ctx context.Context, in *ownerChange) (*body[TransferredMeetings], error) {
 			out, err := h.Transfers.TransferMeetings(ctx, in.Account, in.Body.To)

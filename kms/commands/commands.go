@@ -94,6 +94,7 @@ func findDefinition(name string) definition {
 		"confirm-sign-in":  {viewers, true, withInput(confirmSignIn)},
 		"request-transfer": {administrators, false, withInput(requestTransfer)},
 		"approve-transfer": {viewers, true, withInput(approveTransfer)},
+		"verify-officer":   {viewers, true, withInput(verifyOfficer)},
 		"give-consent":     {viewers, true, withInput(giveConsent)},
 		"approve-service":  {viewers, true, withInput(approveService)},
 		"enable-service":   {viewers, true, withInput(enableService)},

@@ -23,6 +23,13 @@ type leaverTransfers struct {
 	library  *library.Library
 }
 
+func (t leaverTransfers) CountOwned(ctx context.Context, account string) (out adminops.OwnedCounts, err error) {
+	if out.Meetings, out.Rooms, err = t.schedule.CountOwned(ctx, account); err == nil {
+		out.Recordings, err = t.library.CountOwned(ctx, account)
+	}
+	return out, convertTransferError(err)
+}
+
 func (t leaverTransfers) TransferMeetings(ctx context.Context, from, to string) (out adminops.TransferredMeetings, err error) {
 	if err = t.accounts.CheckLeaverTransfer(ctx, from, to); err == nil {
 		out.Transferred, err = t.schedule.TransferAll(ctx, from, to)

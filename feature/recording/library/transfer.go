@@ -50,6 +50,16 @@ func getOwnedRecording(tx *store.Tx, c call) (catalog.Entry, error) {
 	return catalog.Entry{Room: d.Room, Recording: d.Recording}, err
 }
 
+// CountOwned returns the number of an account's recordings.
+func (l *Library) CountOwned(ctx context.Context, account string) (count int, err error) {
+	err = l.view(ctx, func(tx *store.Tx) error {
+		recordings, err := catalog.ListOwnedRecordings(tx, account)
+		count = len(recordings)
+		return err
+	})
+	return count, err
+}
+
 // TransferAll gives all recordings of an account to another, or none. The caller authorizes the
 // request and checks both accounts.
 func (l *Library) TransferAll(ctx context.Context, from, to string) (out adminops.TransferredRecordings, err error) {
