@@ -85,6 +85,8 @@ var accessRules = map[string]accessRule{
 	"sign-out-user":          {path: "/v1/users/{user}/devices", roles: accountOfficers},
 	"sign-out-user-device":   {path: "/v1/users/{user}/devices/{device}", roles: accountOfficers},
 	"list-signed-in-devices": {path: "/v1/signed-in-devices", roles: accountOfficers},
+	"get-wipe-scope":         {path: "/v1/users/{user}/wipe-scope", roles: accountOfficers},
+	"search-deleted-users":   {path: "/v1/deleted-users?search=a", roles: accountOfficers},
 	"request-wipe":           {path: "/v1/users/{user}/wipes", body: `{}`, roles: accountOfficers},
 	"list-wipes":             {path: "/v1/wipes", roles: accountOfficers},
 	"list-invitations":       {path: "/v1/invitations", roles: accountAdmins},
@@ -101,6 +103,7 @@ var accessRules = map[string]accessRule{
 	"forget-custodian":     {path: "/v1/custodians/{deletedUser}", roles: "compliance"},
 
 	"list-groups":         {path: "/v1/groups", roles: accountOfficers},
+	"look-up-groups":      {path: "/v1/group-names?ids={group}", roles: accountOfficers},
 	"create-group":        {path: "/v1/groups", body: `{"name":"Team {n}"}`, roles: accountAdmins},
 	"delete-group":        {path: "/v1/groups/{group}", roles: accountAdmins},
 	"list-group-members":  {path: "/v1/groups/{group}/members", roles: accountOfficers},

@@ -15,6 +15,7 @@ import (
 	"os/signal"
 	"strings"
 	"syscall"
+	"time"
 
 	"github.com/sotto-edge/sotto/client/identity"
 	"github.com/sotto-edge/sotto/client/messaging"
@@ -47,6 +48,7 @@ func run(ctx context.Context) error {
 		return err
 	}
 	defer c.Close()
+	awaitConfirmation(ctx, c)
 	watcher, err := c.Watch(ctx, nil) // a stored watcher.Cursor() would also report what the bot has missed
 	if err != nil {
 		return err
@@ -64,6 +66,20 @@ func run(ctx context.Context) error {
 			if _, err := e.Space.Send(ctx, messaging.Draft{Text: "You said: " + text, Thread: e.Message.Thread}); err != nil {
 				log.Print(err)
 			}
+		}
+	}
+}
+
+// awaitConfirmation waits for an officer if the bot's key was set by someone other than its first owner.
+func awaitConfirmation(ctx context.Context, c *messaging.Client) {
+	code, _ := c.KMS().ConfirmationCode(ctx) // a bot can start while the KMS is unreachable
+	if code != "" {
+		log.Printf("waiting for an officer to confirm the sign-in of %s with the code %s", c.Account(), code)
+	}
+	for code != "" && ctx.Err() == nil {
+		time.Sleep(time.Second)
+		if current, err := c.KMS().ConfirmationCode(ctx); err == nil {
+			code = current
 		}
 	}
 }

@@ -30,7 +30,7 @@ type Bot struct {
 	OwnerEmail string    `json:"ownerEmail" doc:"Empty if the owner has been deleted."`
 	Allowed    bool      `json:"allowed"`
 	Created    time.Time `json:"created"`
-	Seen       time.Time `json:"seen"`
+	Seen       time.Time `json:"seen" doc:"When it last got tokens; 0001-01-01T00:00:00Z if never."`
 
 	KeyEnded string `json:"keyEnded,omitempty" doc:"Why its key or client secret is refused; absent while it is valid."`
 }

@@ -12,7 +12,7 @@ type DirectoryEntry struct {
 
 	SharedName bool `json:"sharedName,omitempty" doc:"Another account of the organization has the same name, so show the address with it."`
 
-	Removed bool `json:"removed,omitempty" doc:"The account is deleted, and another may have its address. Only compliance officers get such entries."`
+	Removed bool `json:"removed,omitempty" doc:"The account is deleted, and another may have its address. The directory has such entries only for compliance officers."`
 
 	Domain       string `json:"domain,omitempty" doc:"Set for an account of a federated installation."`
 	Organization string `json:"organization,omitempty" doc:"Name that the organization of domain gives itself."`

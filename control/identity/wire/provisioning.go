@@ -127,6 +127,7 @@ type ProvisioningReport struct {
 	MembershipsAdded   int `json:"membershipsAdded"`
 	MembershipsRemoved int `json:"membershipsRemoved"`
 	ProblemCount       int `json:"problemCount"`
+	CodesRevoked       int `json:"codesRevoked,omitempty" doc:"Number of accounts whose unused password code ends, because their roles or address change or they are disabled."`
 
 	Changes  []ProvisioningChange  `json:"changes,omitempty" doc:"The first 100."`
 	Problems []ProvisioningProblem `json:"problems,omitempty" doc:"The first 50."`
@@ -134,9 +135,11 @@ type ProvisioningReport struct {
 
 // ProvisioningChange is one change to an account or a group.
 type ProvisioningChange struct {
-	Action  string `json:"action" enum:"create,adopt,update,disable,enable,createGroup,updateGroup"`
-	Subject string `json:"subject" doc:"Email address or group name."`
-	Roles   string `json:"roles,omitempty" doc:"The roles of a new account, or the new roles of an existing one, separated by spaces."`
+	Action      string `json:"action" enum:"create,adopt,update,disable,enable,createGroup,updateGroup"`
+	Subject     string `json:"subject" doc:"Email address or group name."`
+	Roles       string `json:"roles,omitempty" doc:"The roles of a new account, or the new roles of an existing one, separated by spaces."`
+	Name        string `json:"name,omitempty" doc:"Name of the account after the change."`
+	RevokesCode bool   `json:"revokesCode,omitempty" doc:"The change ends an unused password code."`
 }
 
 // ProvisioningProblem is an entry or a row that cannot be applied.

@@ -100,7 +100,7 @@ type User struct {
 	Person
 	State   string    `json:"state" enum:"active,disabled"`
 	Created time.Time `json:"created"`
-	Seen    time.Time `json:"seen" doc:"When tokens were last issued to one of the account's devices."`
+	Seen    time.Time `json:"seen" doc:"When tokens were last issued to one of the account's devices; 0001-01-01T00:00:00Z if never."`
 }
 
 // Organisation is an organisation.
@@ -215,6 +215,7 @@ const (
 	CodeNonce     = "use_dpop_nonce" // RFC 9449 §8
 	CodeSignIn    = "sign_in_failed"
 	CodeSpent     = "code_spent"
+	CodeDomain    = "code_other_domain"
 	CodeWeak      = "password_weak"
 	CodePassword  = "password_wrong"
 	CodeStrange   = "unauthorized"

@@ -14,7 +14,7 @@ import (
 )
 
 var (
-	addAccount        = core.Domain.Query(`INSERT INTO id_account (` + core.AccountColumns + `) VALUES (?, ?, ?, ?, ?, ?, ?, ?)`)
+	addAccount        = core.Domain.Query(`INSERT INTO id_account (` + core.AccountColumns + `, seen) VALUES (?, ?, ?, ?, ?, ?, ?, 0, ?)`)
 	setAccount        = core.Domain.Query(`UPDATE id_account SET name = ?, roles = ?, state = ? WHERE id = ?`)
 	setAccountEmail   = core.Domain.Query(`UPDATE id_account SET email = ? WHERE id = ?`)
 	setState          = core.Domain.Query(`UPDATE id_account SET state = ?, seen = ? WHERE id = ?`)
@@ -24,9 +24,9 @@ var (
 		WHERE p.hash <> '' AND a.organisation = ? AND a.state = 'active' AND a.roles LIKE '% admin %' LIMIT 2`)
 )
 
-// Insert stores a new account.
+// Insert stores a new account, whose period of inactivity begins at its creation.
 func Insert(tx *store.Tx, a core.Account) error {
-	_, err := tx.Exec(addAccount, a.ID, a.Organisation, a.Email, a.Name, encodeRoles(a.Roles), a.State, a.Created, a.Seen)
+	_, err := tx.Exec(addAccount, a.ID, a.Organisation, a.Email, a.Name, encodeRoles(a.Roles), a.State, a.Created, a.Created)
 	return err
 }
 

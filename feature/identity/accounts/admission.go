@@ -1,12 +1,21 @@
 package accounts
 
 import (
+	"cmp"
 	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
 
+	"github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/control/policy"
+	"github.com/sotto-edge/sotto/control/problem"
 	"github.com/sotto-edge/sotto/feature/identity/core"
 	"github.com/sotto-edge/sotto/internal/storage/store"
 )
+
+const causeOtherDomain core.Cause = "address is not in a mail domain of the organization"
 
 // Admission is the permission to create an account.
 type Admission struct {
@@ -18,8 +27,30 @@ type Admission struct {
 // CheckAdmission decides whether an address may sign up with a code, which may be empty. It sets
 // the organisation of e.
 func (s *Codes) CheckAdmission(tx *store.Tx, email, domain, code string, e *core.Entry) (Admission, error) {
-	var a Admission
-	var err error
+	a, err := s.findAdmission(tx, email, domain, code, e)
+	if _, refused := errors.AsType[*core.Refusal](err); refused && code != "" {
+		return a, cmp.Or(s.checkClaimDomain(tx, domain, code, *e), err)
+	}
+	return a, err
+}
+
+// checkClaimDomain refuses a valid claim code with its own cause. Only its holder learns the mail domains.
+func (s *Codes) checkClaimDomain(tx *store.Tx, domain, code string, e core.Entry) error {
+	all, err := core.ListOrganisations(tx)
+	i := slices.IndexFunc(all, func(o core.Organisation) bool { return s.verify(ClaimCode, o.Claim, code) })
+	if err != nil || i < 0 {
+		return err
+	}
+	e.Organisation = all[i].Domain
+	domains, err := store.All(tx, mailOf, []any{e.Organisation}, core.ScanText)
+	if err != nil {
+		return err
+	}
+	return core.Refuse(e, causeOtherDomain, problem.Coded(http.StatusBadRequest, wire.CodeDomain,
+		fmt.Sprintf("the code is for an address at %s, not at %s", strings.Join(domains, " or "), domain), "enter an address in that domain"))
+}
+
+func (s *Codes) findAdmission(tx *store.Tx, email, domain, code string, e *core.Entry) (a Admission, err error) {
 	if a.Organisation, err = core.FindOrganisationByMail(tx, domain); errors.Is(err, store.ErrNone) {
 		return a, core.Refuse(*e, core.CauseCode, errCodeSpent())
 	} else if err != nil {

@@ -142,6 +142,12 @@ func (s *Codes) findValid(tx *store.Tx, kind, email, typed string) (Code, error)
 	return Code{}, store.ErrNone
 }
 
+// HasResetCode reports whether an address has an unexpired password reset code.
+func (s *Codes) HasResetCode(tx *store.Tx, email string) (bool, error) {
+	all, err := store.All(tx, codesFor, []any{email, ResetCode, store.Micros(s.core.Now())}, scanCode)
+	return len(all) > 0, err
+}
+
 // RevokeResetCodes deletes the password reset codes of an address.
 func RevokeResetCodes(tx *store.Tx, email string) error {
 	_, err := tx.Exec(dropCodesOfKind, email, ResetCode)

@@ -15,7 +15,7 @@ var (
 	dropRemovedName = core.Domain.Query(`DELETE FROM id_removed_account WHERE id = ?`)
 )
 
-// RetainName keeps the name and address of an account for compliance officers. This service cannot
+// RetainName keeps the name and address of an account for officers and administrators. This service cannot
 // know whether a legal hold needs them, because holds are the appliance's.
 func RetainName(tx *store.Tx, account string) error {
 	_, err := tx.Exec(putRemovedName, account)

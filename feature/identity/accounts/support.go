@@ -93,7 +93,7 @@ func readSupportView(tx *store.Tx, a core.Account, withDevices bool) (wire.Suppo
 	if view.DisabledFeatures, err = switches.ReadDisabled(tx, a); err != nil || !withDevices {
 		return view, err
 	}
-	view.Seen = store.Time(a.Seen)
+	view.Seen = core.DecodeTime(a.LastActive)
 	open, err := devices.ListOpen(tx, a.ID)
 	for _, d := range open {
 		view.Devices = append(view.Devices, wire.Device{ID: d.ID, Name: d.Name, Created: store.Time(d.Created), Seen: store.Time(d.Seen)})

@@ -32,7 +32,7 @@ const (
 	// MaxOwned bounds the bots of a user, their integrations, and their approvals.
 	MaxOwned = 20
 
-	selectBots = `SELECT a.id, a.name, a.email, a.organisation, b.owner, coalesce(o.email, ''), a.state, a.created, a.seen,
+	selectBots = `SELECT a.id, a.name, a.email, a.organisation, b.owner, coalesce(o.email, ''), a.state, a.created, a.last_active,
 		CASE b.thumbprint WHEN '' THEN coalesce((SELECT max(ended) FROM id_oauth_client WHERE bot = a.id), '') ELSE b.ended END
 		FROM id_bot b JOIN id_account a ON a.id = b.account LEFT JOIN id_account o ON o.id = b.owner WHERE `
 )
@@ -133,7 +133,7 @@ func scanBot(row store.Row) (b wire.Bot, err error) {
 	var state string
 	var created, seen int64
 	err = row.Scan(&b.ID, &b.Name, &b.Email, &b.Domain, &b.Owner, &b.OwnerEmail, &state, &created, &seen, &b.KeyEnded)
-	b.Allowed, b.Created, b.Seen = state == core.Active, store.Time(created), store.Time(seen)
+	b.Allowed, b.Created, b.Seen = state == core.Active, store.Time(created), core.DecodeTime(seen)
 	return b, err
 }
 
@@ -209,7 +209,7 @@ func (b *Service) Insert(tx *store.Tx, owner core.Account, name, thumbprint stri
 	account, now := id.New(core.BotPrefix), store.Micros(b.core.Now())
 	if err := accounts.Insert(tx, core.Account{
 		ID: account, Organisation: owner.Organisation, Email: account + "@" + owner.Organisation + core.BotMailSuffix, Name: name,
-		Roles: policy.Roles{policy.Member}, State: toState(rules.AllowNew), Created: now, Seen: now,
+		Roles: policy.Roles{policy.Member}, State: toState(rules.AllowNew), Created: now,
 	}); err != nil {
 		return "", err
 	}

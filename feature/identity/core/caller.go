@@ -156,7 +156,9 @@ func (c *Caller) RequireRight(right policy.Right, e Entry) error {
 // CheckAuthority refuses control over an account that has a role which the caller cannot grant.
 func (c *Caller) CheckAuthority(a Account, e Entry) error {
 	if role := c.Roles().MayGive(a.Roles, nil); role != "" {
-		return Refuse(e, CauseRight+Cause(" change who is "+string(role)), Forbidden())
+		refusal := Forbidden()
+		refusal.Detail, refusal.Hint = "the account has the role "+string(role)+", which your roles cannot grant", "ask someone who can grant that role"
+		return Refuse(e, CauseRight+Cause(" change who is "+string(role)), refusal)
 	}
 	return nil
 }

@@ -13,7 +13,7 @@ import (
 // The columns that the scan functions read.
 const (
 	OrganisationColumns = `domain, name, created, claim, policy`
-	AccountColumns      = `id, organisation, email, name, roles, state, created, seen`
+	AccountColumns      = `id, organisation, email, name, roles, state, created, last_active`
 )
 
 var (
@@ -25,6 +25,7 @@ var (
 	accountByMail = Domain.Query(`SELECT ` + AccountColumns + ` FROM id_account WHERE email = ?`)
 	getBotOwner   = Domain.Query(`SELECT owner FROM id_bot WHERE account = ?`)
 	seenAccount   = Domain.Query(`UPDATE id_account SET seen = ? WHERE id = ?`)
+	setLastActive = Domain.Query(`UPDATE id_account SET seen = ?, last_active = ? WHERE id = ?`)
 )
 
 // Organisation is a row of id_organisation. Claim is the ID of the code for its first account, and
@@ -97,13 +98,14 @@ const (
 type Account struct {
 	ID, Organisation, Email, Name, State string
 	Roles                                policy.Roles
-	Created, Seen                        int64
+	Created                              int64
+	LastActive                           int64 // when tokens were last issued; 0: never
 }
 
 // ScanAccount reads AccountColumns.
 func ScanAccount(r store.Row) (a Account, err error) {
 	var roles string
-	err = r.Scan(&a.ID, &a.Organisation, &a.Email, &a.Name, &roles, &a.State, &a.Created, &a.Seen)
+	err = r.Scan(&a.ID, &a.Organisation, &a.Email, &a.Name, &roles, &a.State, &a.Created, &a.LastActive)
 	a.Roles = DecodeRoles(roles)
 	return a, err
 }
@@ -128,7 +130,7 @@ func (a Account) ToPerson() wire.Person {
 
 // ToUser returns the account as administrators see it.
 func (a Account) ToUser() wire.User {
-	return wire.User{Person: a.ToPerson(), State: a.State, Created: store.Time(a.Created), Seen: store.Time(a.Seen)}
+	return wire.User{Person: a.ToPerson(), State: a.State, Created: store.Time(a.Created), Seen: DecodeTime(a.LastActive)}
 }
 
 // IsBot reports whether an account ID is that of a bot.
@@ -151,5 +153,11 @@ func ResolvePrincipal(tx *store.Tx, account string) (string, error) {
 // RecordActivity restarts the period of inactivity after which an account is disabled.
 func RecordActivity(tx *store.Tx, account string, now int64) error {
 	_, err := tx.Exec(seenAccount, now, account)
+	return err
+}
+
+// RecordTokenIssue stores when an account was last active, and restarts its period of inactivity.
+func RecordTokenIssue(tx *store.Tx, account string, now int64) error {
+	_, err := tx.Exec(setLastActive, now, now, account)
 	return err
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/identity/grants"
 	"github.com/sotto-edge/sotto/feature/identity/issuance"
 	"github.com/sotto-edge/sotto/feature/identity/route"
+	"github.com/sotto-edge/sotto/feature/identity/search"
 	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/storage/store"
 )
@@ -28,6 +29,7 @@ type (
 		All     bool   `query:"all" doc:"List those of the whole organization, without devices unless kind asks for them."`
 		Account string `query:"account" pattern:"^[a-z0-9_]{0,64}$" doc:"List those of this issuer, which may have been deleted."`
 		Kind    string `query:"kind" pattern:"^[a-z-]{0,32}$"`
+		Subject string `query:"subject" maxLength:"254" doc:"Only those with this subject, such as the address of a reset code."`
 	}
 	grantPage struct {
 		Grants []grant.Grant `json:"grants" nullable:"false"`
@@ -51,7 +53,7 @@ func New(core *core.Core, sessions *devices.Sessions, users *accounts.Users, fac
 // Register adds the operations to the API.
 func (s *Service) Register(api huma.API) {
 	member := route.Needs{Level: route.SignedInOrOperator}
-	huma.Register(api, route.Describe("list-grants", http.MethodGet, "/v1/grants", "List the credentials that you or, for administrators, others have issued", member, 200, 403, 404),
+	huma.Register(api, route.Describe("list-grants", http.MethodGet, "/v1/grants", "List the credentials that you or, for administrators, others have issued", member, 200, 400, 403, 404),
 		func(ctx context.Context, in *listIn) (*route.Body[grantPage], error) {
 			return route.Respond(core.Read(ctx, s.core, func(tx *store.Tx) (grantPage, error) { return s.listGrants(tx, core.CallerOf(ctx), in) }))
 		})
@@ -69,7 +71,10 @@ func (s *Service) Register(api huma.API) {
 }
 
 func (s *Service) listGrants(tx *store.Tx, c *core.Caller, in *listIn) (out grantPage, err error) {
-	filter := issuance.Filter{Account: in.Account, Kind: in.Kind, After: in.After, Limit: in.Limit + 1}
+	if err := search.CheckText(in.Subject); err != nil {
+		return out, err
+	}
+	filter := issuance.Filter{Account: in.Account, Kind: in.Kind, Subject: in.Subject, After: in.After, Limit: in.Limit + 1}
 	if !in.All && in.Account == "" {
 		filter.Account = c.Account.ID
 	}

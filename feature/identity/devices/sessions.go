@@ -107,7 +107,7 @@ func (s *Sessions) Open(tx *store.Tx, a core.Account, thumbprint, name string, b
 // IssueTokens returns the tokens and the attestation of a device.
 func (s *Sessions) IssueTokens(tx *store.Tx, a core.Account, d core.Device, p policy.Policy) (*wire.Session, error) {
 	now := s.core.Now()
-	if err := core.RecordActivity(tx, a.ID, store.Micros(now)); err != nil {
+	if err := core.RecordTokenIssue(tx, a.ID, store.Micros(now)); err != nil {
 		return nil, err
 	}
 	keys, err := s.keys.Load(tx)

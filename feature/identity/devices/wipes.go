@@ -27,6 +27,7 @@ const (
 	wipeRetention = 2 * 365 * 24 * time.Hour
 	// maxWipesPerResponse keeps a response within the limit of the secure channel.
 	maxWipesPerResponse = 200
+	maxScopeDevices     = 2000
 
 	wipeColumns = `number, organisation, account, email, device, device_name, requester, requested, completed`
 )
@@ -73,6 +74,13 @@ type (
 		User string `path:"user" pattern:"^[a-z0-9_]{1,64}$"`
 		Body wire.NewWipe
 	}
+	wipeScopeIn struct {
+		User   string `path:"user" pattern:"^[a-z0-9_]{1,64}$"`
+		Device string `query:"device" pattern:"^[a-z0-9_]{0,64}$" doc:"Omitted: all devices of the user."`
+	}
+	wipeScope struct {
+		Devices []string `json:"devices" nullable:"false" doc:"IDs of the device and of its earlier sign-ins; at most the newest 2000. A wipe ends the grants that they have issued."`
+	}
 	wipePage struct {
 		Organisation string `query:"organisation" maxLength:"253" doc:"Domain of the organisation. For operators; other users see their own organisation."`
 		User         string `query:"user" maxLength:"254" doc:"ID or email address of an account, which may have been deleted."`
@@ -87,6 +95,10 @@ func (w *Wipes) Register(api huma.API) {
 	huma.Register(api, route.Describe("request-wipe", http.MethodPost, "/v1/users/{user}/wipes", "Sign out a user's devices and have them erase their local data", route.Needs{Level: route.SignedInOrOperator, Right: policy.ShutOut}, 201, 404),
 		func(ctx context.Context, in *newWipeIn) (*route.Body[wire.Wipes], error) {
 			return route.Respond(w.requestAsCaller(ctx, core.CallerOf(ctx), in.User, in.Body.Device))
+		})
+	huma.Register(api, route.Describe("get-wipe-scope", http.MethodGet, "/v1/users/{user}/wipe-scope", "List the sign-ins that a wipe would cover", route.Needs{Level: route.SignedInOrOperator, Right: policy.SeeAccounts}, 200, 404),
+		func(ctx context.Context, in *wipeScopeIn) (*route.Body[wipeScope], error) {
+			return route.Respond(core.Read(ctx, w.core, func(tx *store.Tx) (wipeScope, error) { return readWipeScope(tx, core.CallerOf(ctx), in) }))
 		})
 	huma.Register(api, route.Describe("list-wipes", http.MethodGet, "/v1/wipes", "List remote wipes, newest first", route.Needs{Level: route.SignedInOrOperator, Right: policy.SeeAccounts}, 200, 400, 404),
 		func(ctx context.Context, in *wipePage) (*route.Body[wire.Wipes], error) {
@@ -180,16 +192,9 @@ func (w *Wipes) confirm(ctx context.Context, c *core.Caller) error {
 // Request signs out one device of an account, or all if device is empty, and asks each to erase
 // its local data. Call it before the devices are deleted. The caller writes the audit record.
 func (w *Wipes) Request(tx *store.Tx, a core.Account, device, actor string) error {
-	known, err := store.All(tx, listKnownDevices, []any{a.ID}, core.ScanDevice)
+	known, sessions, err := selectWiped(tx, a.ID, device)
 	if err != nil {
 		return err
-	}
-	sessions := slices.Clone(known)
-	known = slices.DeleteFunc(known, func(d core.Device) bool { // programs have no browser storage
-		return core.IsBot(a.ID) || d.IsIntegration() || device != "" && d.ID != device
-	})
-	if device != "" && len(known) == 0 {
-		return core.NotFound("device")
 	}
 	for _, d := range known {
 		if d.Closed == 0 {
@@ -211,17 +216,43 @@ func (w *Wipes) Request(tx *store.Tx, a core.Account, device, actor string) erro
 	if err := status.RecordWipe(tx, a.ID, w.core.Now()); err != nil {
 		return err
 	}
-	return w.announceWipes(tx, known, sessions)
+	return w.announceWipes(tx, sessions)
 }
 
-// announceWipes lists the wiped devices with their earlier sessions: each sign-in with the same key
-// has another device ID, and may have issued credentials.
-func (w *Wipes) announceWipes(tx *store.Tx, wiped, sessions []core.Device) error {
+// selectWiped returns the devices that a wipe erases, and the sessions whose credentials it ends, oldest
+// first. Those include earlier ones, because each sign-in with the same key has another device ID.
+func selectWiped(tx *store.Tx, account, device string) (wiped, sessions []core.Device, err error) {
+	if sessions, err = store.All(tx, listKnownDevices, []any{account}, core.ScanDevice); err != nil {
+		return nil, nil, err
+	}
+	wiped = slices.DeleteFunc(slices.Clone(sessions), func(d core.Device) bool { // programs have no browser storage
+		return core.IsBot(account) || d.IsIntegration() || device != "" && d.ID != device
+	})
+	if device != "" && len(wiped) == 0 {
+		return nil, nil, core.NotFound("device")
+	}
+	return wiped, slices.DeleteFunc(sessions, func(d core.Device) bool {
+		return !slices.ContainsFunc(wiped, func(o core.Device) bool { return o.ID == d.ID || o.Thumbprint == d.Thumbprint && d.Closed != 0 })
+	}), nil
+}
+
+func readWipeScope(tx *store.Tx, c *core.Caller, in *wipeScopeIn) (wipeScope, error) {
+	a, err := c.FindAccount(tx, in.User)
+	if err != nil {
+		return wipeScope{}, err
+	}
+	_, sessions, err := selectWiped(tx, a.ID, in.Device)
+	out := wipeScope{Devices: []string{}}
+	for _, d := range sessions[max(0, len(sessions)-maxScopeDevices):] {
+		out.Devices = append(out.Devices, d.ID)
+	}
+	return out, err
+}
+
+// announceWipes lists sessions as wiped, and ends the credentials that they have issued.
+func (w *Wipes) announceWipes(tx *store.Tx, sessions []core.Device) error {
 	now := w.core.Now()
 	for _, d := range sessions {
-		if !slices.ContainsFunc(wiped, func(o core.Device) bool { return o.ID == d.ID || o.Thumbprint == d.Thumbprint && d.Closed != 0 }) {
-			continue
-		}
 		if err := status.RecordDevice(tx, issuer.DeviceStatus{ID: d.ID, Wiped: true, Until: now.Add(wipeRetention)}, now); err != nil {
 			return err
 		}

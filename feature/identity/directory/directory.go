@@ -55,6 +55,7 @@ func (d *Service) Register(api huma.API) {
 	member := route.Needs{Level: route.SignedIn}
 	d.registerPeerQuery(api)
 	d.registerCustodians(api)
+	d.registerDeleted(api)
 	d.registerHeldGuests(api)
 
 	huma.Register(api, route.Describe("search-directory", http.MethodGet, "/v1/directory", "Find active accounts of your organisation", member, 200),

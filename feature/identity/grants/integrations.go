@@ -75,6 +75,11 @@ type approvalPage struct {
 	Limit int    `query:"limit" minimum:"1" maximum:"100" default:"100"`
 }
 
+type revocationIn struct {
+	ID  string `path:"id" pattern:"^[a-z0-9_]{1,64}$"`
+	All bool   `query:"all" doc:"Also revoke the account's other approvals of the same integration or OAuth client."`
+}
+
 func scanIntegration(row store.Row) (i integrationRow, err error) {
 	var created int64
 	err = row.Scan(&i.ID, &i.Name, &i.Owner, &i.OwnerEmail, &i.Allowed, &created, &i.organisation, &i.Users, &i.OAuth)
@@ -138,8 +143,8 @@ func (g *integrations) register(api huma.API) {
 			return route.Respond(g.approve(ctx, core.CallerOf(ctx), in.Body, in.Key))
 		})
 	huma.Register(api, route.Describe("delete-approval", http.MethodDelete, "/v1/approvals/{id}", "Revoke an approval", member, 204, 404),
-		func(ctx context.Context, in *route.IDPath) (*route.Empty, error) {
-			return nil, g.revoke(ctx, core.CallerOf(ctx), in.ID)
+		func(ctx context.Context, in *revocationIn) (*route.Empty, error) {
+			return nil, g.revoke(ctx, core.CallerOf(ctx), in.ID, in.All)
 		})
 }
 
@@ -286,7 +291,7 @@ func (g *integrations) approve(ctx context.Context, c *core.Caller, in wire.NewA
 }
 
 // revoke is for the account that has approved, and for administrators.
-func (g *integrations) revoke(ctx context.Context, c *core.Caller, approval string) error {
+func (g *integrations) revoke(ctx context.Context, c *core.Caller, approval string, all bool) error {
 	_, err := core.Write(ctx, g.core, c, "", nil, func(tx *store.Tx) (_ route.Empty, e core.Entry, err error) {
 		a, err := core.QueryOne(tx, getApproval, scanApproval, approval)
 		if errors.Is(err, store.ErrNone) || err == nil && a.User != c.Account.ID && !c.Roles().May(policy.ShutOut) {
@@ -296,8 +301,14 @@ func (g *integrations) revoke(ctx context.Context, c *core.Caller, approval stri
 			return route.Empty{}, e, err
 		}
 		i, err := findIntegration(tx, c, a.Integration)
-		if err == nil {
-			err = RevokeApproval(tx, g.sessions, approval)
+		revoked := []approvalRow{a}
+		if err == nil && all {
+			revoked, err = store.All(tx, listApprovals, []any{a.User}, scanApproval)
+		}
+		for _, other := range revoked {
+			if err == nil && other.Integration == a.Integration {
+				err = RevokeApproval(tx, g.sessions, other.ID)
+			}
 		}
 		return route.Empty{}, c.NewEntry("approval.delete", i.organisation, i.ID+": "+a.User), err
 	})

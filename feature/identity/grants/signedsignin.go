@@ -145,7 +145,7 @@ func (o *signedSignIns) createAccount(tx *store.Tx, client oauthClient, subject,
 	account, now := id.New("u_"), store.Micros(o.core.Now())
 	email := account + "@" + client.organisation + core.ApplicationMailSuffix
 	if err := accounts.Insert(tx, core.Account{
-		ID: account, Organisation: client.organisation, Email: email, Name: name, Roles: policy.Roles{policy.Member}, State: core.Active, Created: now, Seen: now,
+		ID: account, Organisation: client.organisation, Email: email, Name: name, Roles: policy.Roles{policy.Member}, State: core.Active, Created: now,
 	}); err != nil {
 		return "", err
 	}

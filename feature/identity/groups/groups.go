@@ -1,4 +1,4 @@
-// Package groups manages groups and their members (id_group, id_group_member).
+// Package groups manages groups and their members (id_group, id_group_member, id_removed_group).
 package groups
 
 import (
@@ -49,6 +49,7 @@ type (
 func (g *Service) Register(api huma.API) {
 	g.registerLists(api)
 	g.registerDirectory(api)
+	g.registerNames(api)
 	write := route.Needs{Level: route.SignedInOrOperator, Right: policy.Accounts}
 	const member = "/v1/groups/{group}/members/{user}"
 	huma.Register(api, route.Describe("create-group", http.MethodPost, "/v1/groups", "Create a group", write, 201, 400, 404, 409),

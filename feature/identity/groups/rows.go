@@ -19,6 +19,8 @@ var (
 	addGroup     = core.Domain.Query(`INSERT INTO id_group (id, organisation, name) VALUES (?, ?, ?)`)
 	setGroupName = core.Domain.Query(`UPDATE id_group SET name = ? WHERE id = ?`)
 	dropGroup    = core.Domain.Query(`DELETE FROM id_group WHERE id = ?`)
+	retainName   = core.Domain.Query(`INSERT INTO id_removed_group (id, organisation, name) SELECT id, organisation, name FROM id_group WHERE id = ?
+		ON CONFLICT (id) DO UPDATE SET name = excluded.name`)
 
 	listGroupsOf    = core.Domain.Query(`SELECT group_id FROM id_group_member WHERE account = ? ORDER BY group_id`)
 	addGroupMember  = core.Domain.Query(`INSERT INTO id_group_member (group_id, account) VALUES (?, ?)`)
@@ -79,8 +81,11 @@ func Rename(tx *store.Tx, group, name string) error {
 	return err
 }
 
-// Delete deletes a group with its memberships.
+// Delete deletes a group with its memberships, and keeps its name.
 func Delete(tx *store.Tx, group string) error {
+	if _, err := tx.Exec(retainName, group); err != nil {
+		return err
+	}
 	_, err := tx.Exec(dropGroup, group)
 	return err
 }

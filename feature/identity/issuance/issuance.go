@@ -34,7 +34,7 @@ const (
 
 	selectFrom = `SELECT g.*, coalesce((SELECT email FROM id_account WHERE id = g.issued_by), '') FROM (`
 	selectAll  = selectFrom + durableCredentials + sessionCredentials + deviceCredentials + `) AS g WHERE `
-	matchPage  = ` AND ? IN ('', g.kind) AND g.id > ? AND (g.expires = 0 OR g.expires > ?) ORDER BY g.id LIMIT ?`
+	matchPage  = ` AND ? IN ('', g.kind) AND ? IN ('', g.subject) AND g.id > ? AND (g.expires = 0 OR g.expires > ?) ORDER BY g.id LIMIT ?`
 )
 
 var (
@@ -168,8 +168,8 @@ func ListDurable(tx *store.Tx, account string) ([]Credential, error) {
 // Filter selects a page of credentials. It needs an Account or an Organisation. Without an Account,
 // devices are listed only if Kind asks for them.
 type Filter struct {
-	Organisation, Account, Kind, After string
-	Limit                              int
+	Organisation, Account, Kind, Subject, After string
+	Limit                                       int
 }
 
 // List returns unexpired credentials, ordered by ID.
@@ -178,5 +178,5 @@ func List(tx *store.Tx, f Filter, now time.Time) ([]Credential, error) {
 	if f.Account != "" {
 		query, args = pageOfIssuer, []any{f.Account, f.Organisation}
 	}
-	return store.All(tx, query, append(args, f.Kind, f.After, store.Micros(now), f.Limit), scanCredential)
+	return store.All(tx, query, append(args, f.Kind, f.Subject, f.After, store.Micros(now), f.Limit), scanCredential)
 }

@@ -228,7 +228,7 @@ func (m accountMapper) record(event, object string) error {
 
 func (m accountMapper) createAccount(a *core.Account) error {
 	now := store.Micros(m.core.Now())
-	a.ID, a.Created, a.Seen = id.New("u_"), now, now
+	a.ID, a.Created = id.New("u_"), now
 	if err := accounts.Insert(m.tx, *a); err != nil {
 		return err
 	}

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/control/problem"
 	"github.com/sotto-edge/sotto/feature/identity/core"
 	"github.com/sotto-edge/sotto/feature/identity/groups"
@@ -70,7 +71,7 @@ func (p *provisioner) putGroup(tx *store.Tx, was provisionedGroup, externalID, n
 		}
 	}
 	if created == p.report.GroupsCreated {
-		p.noteChange(&p.report.GroupsUpdated, "updateGroup", cleanText(name, 64))
+		p.noteChange(&p.report.GroupsUpdated, "updateGroup", wire.ProvisioningChange{Subject: cleanText(name, 64)})
 	}
 	if err := p.exec(tx, putProvisionedGroup, g.id, p.directory.id, g.externalID, g.name, g.created, g.modified); err != nil {
 		return was, err
@@ -119,7 +120,7 @@ func (p *provisioner) createGroup(tx *store.Tx, name string) (string, error) {
 		return "", problem.New(http.StatusConflict, fmt.Sprintf("an organisation can have %d groups", groups.MaxPerOrganisation), "")
 	}
 	group := "g_" + strings.ToLower(rand.Text()[:8])
-	p.noteChange(&p.report.GroupsCreated, "createGroup", name)
+	p.noteChange(&p.report.GroupsCreated, "createGroup", wire.ProvisioningChange{Subject: name})
 	if err := p.write(func() error { return groups.Insert(tx, group, p.directory.organisation, name) }); err != nil {
 		return "", err
 	}

@@ -106,18 +106,24 @@ func (j *importJob) applyRow(tx *store.Tx, row usercsv.Row) error {
 	if record.directory == j.directory.id && replacesImmutableID(record, row.ExternalID) {
 		return refuseSuccessor(record)
 	}
+	revokedBefore := j.report.CodesRevoked
 	if err := j.saveAccount(tx, was, a); err != nil {
 		return err
 	}
+	// A replacement needs the same authority as a password reset.
+	needsCode := was.ID == "" || j.report.CodesRevoked > revokedBefore && j.caller.CheckAuthority(a, core.Entry{}) == nil
 	if j.directory.id != "" {
 		if err := j.recordInDirectory(tx, record, was, a, row); err != nil {
 			return err
 		}
 	}
-	if j.passwordCodes && was.ID == "" && a.State == core.Active && !j.dryRun {
+	if j.passwordCodes && needsCode && a.State == core.Active && !j.dryRun {
 		code, err := j.codes.Create(tx, j.caller, accounts.Code{Kind: accounts.ResetCode, Organisation: a.Organisation, Email: email}, accounts.InvitationLifetime)
 		if err == nil {
 			err = j.exec(tx, addUserImportCode, j.upload, email, code.ID)
+		}
+		if err == nil && was.ID != "" {
+			err = j.audit(tx, "password.reset.offer", a.ID)
 		}
 		if err != nil {
 			return err

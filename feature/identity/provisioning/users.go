@@ -128,9 +128,10 @@ func (p *provisioner) audit(tx *store.Tx, event, object string) error {
 	return p.core.Record(tx, e)
 }
 
-func (p *provisioner) noteChange(counter *int, action, subject string, roles ...string) {
+func (p *provisioner) noteChange(counter *int, action string, change wire.ProvisioningChange) {
+	change.Action = action
 	if *counter++; len(p.report.Changes) < maxReportedChanges {
-		p.report.Changes = append(p.report.Changes, wire.ProvisioningChange{Action: action, Subject: subject, Roles: strings.Join(roles, " ")})
+		p.report.Changes = append(p.report.Changes, change)
 	}
 }
 
@@ -347,7 +348,7 @@ func (p *provisioner) saveRecord(tx *store.Tx, was provisionedUser, u *provision
 		u.directory, u.linkable, u.created, event = p.directory.id, true, now, ""
 		if existed {
 			event = "directory.user.adopt"
-			p.noteChange(&p.report.Updated, "adopt", u.account.Email)
+			p.noteChange(&p.report.Updated, "adopt", wire.ProvisioningChange{Subject: u.account.Email, Name: u.account.Name})
 		}
 	} else if u.externalID == was.externalID && u.userName == was.userName && u.status == was.status && u.attributes == was.attributes && u.suspended == was.suspended {
 		return nil
@@ -366,13 +367,13 @@ func (p *provisioner) saveRecord(tx *store.Tx, was provisionedUser, u *provision
 // saveAccount creates an account if was is zero, and otherwise stores its changes.
 func (p *provisioner) saveAccount(tx *store.Tx, was, a core.Account) error {
 	now := store.Micros(p.core.Now())
-	var newRoles []string
+	change := wire.ProvisioningChange{Subject: a.Email, Name: a.Name}
 	if was.ID == "" || !slices.Equal(was.Roles, a.Roles) {
-		newRoles = a.Roles.Names()
+		change.Roles = strings.Join(a.Roles.Names(), " ")
 	}
 	if was.ID == "" {
-		p.noteChange(&p.report.Created, "create", a.Email, newRoles...)
-		a.Created, a.Seen = now, now
+		p.noteChange(&p.report.Created, "create", change)
+		a.Created = now
 		if err := p.write(func() error { return accounts.Insert(tx, a) }); err != nil {
 			return err
 		}
@@ -384,15 +385,23 @@ func (p *provisioner) saveAccount(tx *store.Tx, was, a core.Account) error {
 		return p.audit(tx, "account.create", a.ID+": "+a.Email+" "+a.Roles.String())
 	}
 	rolesChanged, event := !slices.Equal(was.Roles, a.Roles), "account.change"
+	if rolesChanged || a.Email != was.Email || a.State != was.State && a.State == core.Disabled {
+		var err error
+		if change.RevokesCode, err = p.codes.HasResetCode(tx, was.Email); err != nil {
+			return err
+		} else if change.RevokesCode {
+			p.report.CodesRevoked++
+		}
+	}
 	switch {
 	case a.State != was.State && a.State == core.Disabled:
 		event = "account.disable"
-		p.noteChange(&p.report.Disabled, "disable", a.Email, newRoles...)
+		p.noteChange(&p.report.Disabled, "disable", change)
 	case a.State != was.State:
 		event = "account.enable"
-		p.noteChange(&p.report.Enabled, "enable", a.Email, newRoles...)
+		p.noteChange(&p.report.Enabled, "enable", change)
 	case a.Email != was.Email || a.Name != was.Name || rolesChanged:
-		p.noteChange(&p.report.Updated, "update", a.Email, newRoles...)
+		p.noteChange(&p.report.Updated, "update", change)
 	default:
 		return nil
 	}

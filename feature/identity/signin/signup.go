@@ -91,7 +91,7 @@ func (s *Service) signUp(ctx context.Context, key token.ProofKey, in wire.SignUp
 			return err
 		}
 		now := store.Micros(s.core.Now())
-		a := core.Account{ID: id.New("u_"), Organisation: admitted.Organisation.Domain, Email: email, Name: name, Roles: admitted.Roles, State: core.Active, Created: now, Seen: now}
+		a := core.Account{ID: id.New("u_"), Organisation: admitted.Organisation.Domain, Email: email, Name: name, Roles: admitted.Roles, State: core.Active, Created: now}
 		if err := s.sso.CheckLocalSignIn(tx, a, e); err != nil {
 			return err
 		}

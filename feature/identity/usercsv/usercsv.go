@@ -198,7 +198,7 @@ func parseRow(record []string, columns map[string]int) Row {
 	row := Row{
 		Email: strings.TrimPrefix(norm.NFKC.String(cell("email")), "mailto:"), Name: collapseSpaces(cmp.Or(cell("name"), first+" "+last)),
 		ExternalID: cell("externalId"), UserName: cell("userName"),
-		Roles: splitList(strings.ToLower(norm.NFKC.String(cell("roles"))), ",;|、 \n"), Groups: splitList(cell("groups"), ",;|、，；\n"),
+		Roles: parseRoles(cell("roles")), Groups: splitList(cell("groups"), ",;|、，；\n"),
 	}
 	if isFormattedNumber(row.ExternalID) {
 		row.Problem = fmt.Sprintf("externalId: %.40q looks like a number that the spreadsheet has changed; format the column as text", row.ExternalID)

@@ -50,6 +50,7 @@ var Catalog = []Group{
 		id_group_member id_account_feature id_group_feature id_feature_assignment id_directory_user id_directory_group id_directory_email
 		id_integration id_oauth_client id_oauth_subject`, "deleted with their account, group or application"},
 	{"accounts", "id_account_status id_removed_account id_former_bot", "one row for each account that has existed, forever: they are its revocation"},
+	{"accounts", "id_removed_group", "one row for each deleted group, forever: rules and audit records name it by ID"},
 	{"accounts", "id_guest", "one row for each account of a peer that was looked up, until `sotto ctl users forget`"},
 	{"accounts", "id_guest_former", "at most 20 rows for each row of id_guest"},
 	{"accounts", `id_device id_device_assurance id_device_lock id_device_nickname id_device_status id_wipe id_enrollment id_code id_notice id_approval

@@ -34,7 +34,11 @@ func PrintBots(w io.Writer, list wire.Bots) {
 		if b.Allowed && b.KeyEnded != "" {
 			state = "stopped (" + b.KeyEnded + ")"
 		}
-		fmt.Fprintf(w, "%s\t%q\t%s\t%s\t%s\t%s\n", b.ID, b.Name, b.Email, b.OwnerEmail, state, b.Seen.Format(time.RFC3339))
+		seen := "never"
+		if !b.Seen.IsZero() {
+			seen = b.Seen.Format(time.RFC3339)
+		}
+		fmt.Fprintf(w, "%s\t%q\t%s\t%s\t%s\t%s\n", b.ID, b.Name, b.Email, b.OwnerEmail, state, seen)
 		PrintContinuation(w, i, b.ID)
 	}
 }

@@ -114,7 +114,8 @@ func (v botsKey) Run(c *Client) error {
 	if err != nil {
 		return err
 	}
-	return c.callIdentity(http.MethodPut, v.pathIn("bots"), wire.BotChange{Thumbprint: thumbprint}, nil, ctl.PrintLine("replaced"))
+	const result = "replaced; if the KMS has officers, the bot reads nothing until one has confirmed the code that it shows when it connects (sotto kms sign-ins)"
+	return c.callIdentity(http.MethodPut, v.pathIn("bots"), wire.BotChange{Thumbprint: thumbprint}, nil, ctl.PrintLine(result))
 }
 
 // Run transfers a bot.

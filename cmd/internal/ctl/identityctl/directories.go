@@ -176,6 +176,12 @@ func showProvisioningReport(w io.Writer, r wire.ProvisioningReport) {
 		if change.Roles != "" {
 			change.Subject += " (roles: " + change.Roles + ")"
 		}
+		if change.Name != "" {
+			change.Subject += fmt.Sprintf(" %q", change.Name)
+		}
+		if change.RevokesCode {
+			change.Subject += "; the unused password code ends"
+		}
 		fmt.Fprintf(w, "%s\t%s\n", change.Action, change.Subject)
 	}
 	if more := r.Created + r.Updated + r.Disabled + r.Enabled + r.GroupsCreated + r.GroupsUpdated - len(r.Changes); more > 0 {

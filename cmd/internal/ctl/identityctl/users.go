@@ -102,7 +102,11 @@ func (v usersList) Run(c *Client) error {
 	table := tabwriter.NewWriter(c.Stdout, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "ID\tEMAIL\tNAME\tROLES\tSTATE\tLAST SEEN")
 	for _, u := range all.Users {
-		fmt.Fprintf(table, "%s\t%s\t%q\t%s\t%s\t%s\n", u.ID, u.Email, u.Name, strings.Join(u.Roles, " "), u.State, u.Seen.Local().Format(time.DateTime))
+		seen := "never"
+		if !u.Seen.IsZero() {
+			seen = ctl.FormatTime(u.Seen)
+		}
+		fmt.Fprintf(table, "%s\t%s\t%q\t%s\t%s\t%s\n", u.ID, u.Email, u.Name, strings.Join(u.Roles, " "), u.State, seen)
 	}
 	return table.Flush()
 }
