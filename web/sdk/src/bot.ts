@@ -1,11 +1,12 @@
 // Signs a bot in with its key. Nothing is stored.
 
 import { Agent } from '../../src/lib/account/agent';
+import { ConfirmationService } from '../../src/lib/account/confirmationservice';
 import { importDevice } from '../../src/lib/account/device';
 import { memory } from '../../src/lib/account/vault';
 import type { MessagingClient } from '../../src/lib/messaging/client';
 import type { Lock } from '../../src/lib/messaging/outboxstore';
-import { pinIdentity, startClient } from './messaging';
+import { pinIdentity, pollUntilConfirmed, startClient } from './messaging';
 import { explainFailure } from './origin';
 
 /** The options of {@link connectBot}. */
@@ -18,6 +19,11 @@ export interface BotOptions {
   key: string;
   /** The fingerprint of the identity service. Without it, the bot trusts the service that the appliance names. */
   identityFingerprint?: string;
+  /**
+   * Called if the key awaits confirmation, as after a transfer of the bot. `connectBot` waits until an
+   * officer has confirmed the code. By default, the code is printed with `console.warn`.
+   */
+  showConfirmationCode?(code: string): void;
 }
 
 function newLock(): Lock {
@@ -30,8 +36,14 @@ function newLock(): Lock {
 }
 
 /** Resolves to a connected client of a bot. It closes when the bot is deleted or its key is replaced. */
-export async function connectBot({ server, id, key, identityFingerprint }: BotOptions): Promise<MessagingClient> {
-  return connectInMemory(server, identityFingerprint, async (agent) => agent.signInWithKey(id, await importDevice(key)));
+export async function connectBot({ server, id, key, identityFingerprint, showConfirmationCode }: BotOptions): Promise<MessagingClient> {
+  const printCode = (code: string): void => console.warn(`sotto: waiting for an officer to confirm the sign-in of ${id} with the code ${code}`);
+  return connectInMemory(server, identityFingerprint, async (agent) => {
+    await agent.signInWithKey(id, await importDevice(key));
+    const service = new ConfirmationService(agent.confirmationHost);
+    const waiting = await service.readOwn().catch(() => null); // a bot starts without the KMS
+    await pollUntilConfirmed(service, waiting, showConfirmationCode ?? printCode);
+  });
 }
 
 /** @internal */

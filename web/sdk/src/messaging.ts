@@ -3,6 +3,7 @@
 import { Agent, nobody } from '../../src/lib/account/agent';
 import type { AccountState } from '../../src/lib/account/agent';
 import { ConfirmationService } from '../../src/lib/account/confirmationservice';
+import type { Unconfirmed } from '../../src/lib/account/confirmationservice';
 import { onUserActivity } from '../../src/lib/account/idle';
 import { keepExpectedRoots } from '../../src/lib/account/issuer';
 import { deviceName } from '../../src/lib/account/name';
@@ -98,7 +99,11 @@ export async function connectMessaging({ server, credentials, secondFactorCode, 
 async function awaitConfirmation(agent: Agent, showCode?: (code: string) => void): Promise<void> {
   const service = new ConfirmationService(agent.confirmationHost);
   if (!showCode) return void await service.readOwn().catch(() => null); // a client starts without the KMS
-  const waiting = await service.readOwn();
+  await pollUntilConfirmed(service, await service.readOwn(), showCode);
+}
+
+/** @internal */
+export async function pollUntilConfirmed(service: ConfirmationService, waiting: Unconfirmed | null, showCode: (code: string) => void): Promise<void> {
   if (!waiting) return;
   showCode(waiting.code);
   do await new Promise((resolve) => setTimeout(resolve, confirmationPollMs));

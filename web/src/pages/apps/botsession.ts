@@ -12,8 +12,7 @@ export interface BotSession extends Actor {
   close(): void;
 }
 
-/** `fingerprint` is that of the identity service which the owner's browser trusts. */
-export async function openBotSession(bot: App, keyFile: Blob, fingerprint: string): Promise<BotSession> {
+function startWorker() {
   const worker = new Worker(new URL('./botworker.ts', import.meta.url), { type: 'module', name: remoteAppliance() });
   const bindMethod = <T>(method: Call['method']) => (...args: unknown[]) => new Promise<T>((resolve, reject) => {
     const { port1, port2 } = new MessageChannel();
@@ -25,6 +24,18 @@ export async function openBotSession(bot: App, keyFile: Blob, fingerprint: strin
     worker.onerror = () => reject(new Failure('network'));
     worker.postMessage({ method, args } satisfies Call, [port2]);
   });
+  return { worker, bindMethod };
+}
+
+/** Signs a bot in, which lists it for the officers, and returns the code that they must confirm, or '' if it needs none. */
+export function readConfirmationCode(id: string, keyFile: Blob, fingerprint: string): Promise<string> {
+  const { worker, bindMethod } = startWorker();
+  return bindMethod<string>('readConfirmationCode')(id, keyFile, fingerprint).finally(() => worker.terminate());
+}
+
+/** `fingerprint` is that of the identity service which the owner's browser trusts. */
+export async function openBotSession(bot: App, keyFile: Blob, fingerprint: string): Promise<BotSession> {
+  const { worker, bindMethod } = startWorker();
   try {
     await bindMethod('signIn')(bot.id, keyFile, fingerprint);
   } catch (e) {

@@ -2,8 +2,10 @@
 
 import { pinIdentity, startClient } from '../../../sdk/src/messaging';
 import { Agent } from '../../lib/account/agent';
+import { ConfirmationService } from '../../lib/account/confirmationservice';
 import { importDevice, random } from '../../lib/account/device';
 import { memory } from '../../lib/account/vault';
+import type { Vault } from '../../lib/account/vault';
 import { Failure, failureOf } from '../../lib/api';
 import { applianceOrigin } from '../../lib/appliance';
 import type { Lock } from '../../lib/messaging/outboxstore';
@@ -11,7 +13,7 @@ import { createActor } from './actor';
 import type { Actor } from './actor';
 
 /** The reply goes to the port that accompanies a call. */
-export interface Call { readonly method: 'signIn' | keyof Actor; readonly args: readonly unknown[] }
+export interface Call { readonly method: 'signIn' | 'readConfirmationCode' | keyof Actor; readonly args: readonly unknown[] }
 export type Reply = { readonly result: unknown } | { readonly code: string; readonly message: string };
 
 const maxKeyBytes = 16 << 10;
@@ -23,7 +25,7 @@ function createLock(): Lock {
   return async (work) => navigator.locks.request(name, work);
 }
 
-async function signIn(id: string, keyFile: Blob, fingerprint: string): Promise<void> {
+async function startAgent(id: string, keyFile: Blob, fingerprint: string): Promise<{ agent: Agent; vault: Vault }> {
   const wrongKey = new Failure('bot_key');
   const device = await importDevice(await keyFile.slice(0, maxKeyBytes).text()).catch(() => Promise.reject(wrongKey));
   const { origin } = location;
@@ -34,12 +36,22 @@ async function signIn(id: string, keyFile: Blob, fingerprint: string): Promise<v
   });
   await agent.start();
   await agent.signInWithKey(id, device).catch((e: unknown) => Promise.reject(failureOf(e).code === 'sign_in_failed' ? wrongKey : e));
-  actor = createActor(await startClient(origin, agent, vault, createLock()), agent);
+  return { agent, vault };
+}
+
+async function signIn(id: string, keyFile: Blob, fingerprint: string): Promise<void> {
+  const { agent, vault } = await startAgent(id, keyFile, fingerprint);
+  actor = createActor(await startClient(location.origin, agent, vault, createLock()), agent);
+}
+
+async function readConfirmationCode(id: string, keyFile: Blob, fingerprint: string): Promise<string> {
+  const { agent } = await startAgent(id, keyFile, fingerprint);
+  return (await new ConfirmationService(agent.confirmationHost).readOwn())?.code ?? '';
 }
 
 onmessage = async ({ data: { method, args }, ports: [port] }: MessageEvent<Call>) => {
   try {
-    const run = { signIn, ...actor }[method] as (...values: readonly unknown[]) => Promise<unknown>;
+    const run = { signIn, readConfirmationCode, ...actor }[method] as (...values: readonly unknown[]) => Promise<unknown>;
     port?.postMessage({ result: await run(...args) } satisfies Reply);
   } catch (e) {
     const { code, message } = failureOf(e);

@@ -6,14 +6,17 @@ import { Failure } from '../../lib/api';
 import type { Identity } from '../../lib/schema';
 import { FormDialog } from '../../ui/components/dialog';
 import { CheckboxGroup, TextArea } from '../../ui/components/extrafields';
+import { Loading, Notice } from '../../ui/components/feedback';
 import { Checkbox, TextField } from '../../ui/components/fields';
 import { useForm } from '../../ui/components/form';
 import type { FormState } from '../../ui/components/form';
+import { useQuery } from '../../ui/components/query';
 import { a } from '../../ui/text/apps';
 import type { Actor } from './actor';
 import { callIdentity } from './api';
 import type { App } from './api';
 import { generateBotKey } from './botkey';
+import { readConfirmationCode } from './botsession';
 import { CopyField, SecretDialog, usePage } from './parts';
 
 export type OAuthClient = Identity['OAuthClient'];
@@ -26,11 +29,21 @@ const allScopes = ['profile', 'directory', 'meetings', 'messages:read', 'message
 /** Administrators register signed_sign_in in the console. */
 const userGrantTypes = ['authorization_code', 'device_code', 'client_credentials'] as const;
 
-export function BotKeyDialog({ id, name, pem }: { id: string; name: string; pem: string }): VNode {
+/** Only the KMS knows whether a key awaits confirmation, so this asks it as the bot. */
+function KeyConfirmation({ id, pem }: { id: string; pem: string }): VNode | null {
+  const { shell } = usePage();
+  const { data: code, error } = useQuery(() => readConfirmationCode(id, new Blob([pem]), shell.account.state.fingerprint));
+  if (code === undefined) return error ? <Notice>{a('key.unchecked')}</Notice> : <Loading />;
+  if (!code) return null;
+  return <><Notice tone="warning">{a('key.unconfirmed')}</Notice><CopyField name="code" label={a('confirmationCode')} value={code} /></>;
+}
+
+export function BotKeyDialog({ id, name, pem, isReplacement }: { id: string; name: string; pem: string; isReplacement?: boolean }): VNode {
   return (
     <SecretDialog title={name} help={a('key.help')}>
       <CopyField name="id" label={a('botId')} value={id} />
       <CopyField name="key" label={a('key')} value={pem} fileName={`${id}.pem`} />
+      {isReplacement && <KeyConfirmation id={id} pem={pem} />}
     </SecretDialog>
   );
 }

@@ -49,7 +49,7 @@ function OwnedCard({ app, onActAs }: Props & { app: App }): VNode {
     requireExport();
     const { pem, thumbprint } = await generateBotKey();
     await callIdentity(actor, 'PUT', `/bots/${id}`, { thumbprint });
-    showDialog(<BotKeyDialog id={id} name={name} pem={pem} />);
+    showDialog(<BotKeyDialog id={id} name={name} pem={pem} isReplacement />);
   };
   const replaceSecret = async (): Promise<void> => {
     requireExport();
