@@ -10,6 +10,7 @@ export const suites = {
     'grants.test.mjs',
     'namesakes.test.mjs',
     'console-issuers.test.mjs',
+    'console-consequences.test.ts',
     'hostlinks.test.mjs',
     'removals.test.mjs',
     'confirmation.test.mjs',

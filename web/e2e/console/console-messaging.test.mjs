@@ -283,6 +283,7 @@ test('the console manages keys and messaging (E1, E2, H2)', { timeout: 600_000 }
     await ui.review('integrations')
     await ui.press('users')
     await ui.press('revoke')
+    await ui.confirm()
     await ui.see('dialog[open] .empty', 'No users')
     assert.deepEqual((await owner.account('callIdentity', 'GET', '/v1/approvals')).approvals, [])
   })

@@ -2,6 +2,7 @@
 
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
+import { groupApprovals } from '../../lib/account/approvals';
 import { requireExport } from '../../lib/account/restriction';
 import { Failure } from '../../lib/api';
 import type { Identity } from '../../lib/schema';
@@ -54,10 +55,14 @@ function LookupDialog(): VNode {
 
 export function Grants(): VNode {
   const { shell, actor, showDialog, confirm } = usePage();
-  const query = useQuery(async () => (await callIdentity<Identity['Approvals']>(actor, 'GET', '/approvals')).approvals);
-  const confirmRevocation = (id: string, name: string): void => confirm({
-    title: t('oauth.revoke.named', { name }), message: a('revoke.text'), label: t('oauth.revoke'),
-    run: () => callIdentity(actor, 'DELETE', `/approvals/${id}`),
+  // An OAuth application has one row. Each token of an integration has its own, with the ID that starts it, so that it can be replaced.
+  const query = useQuery(async () => {
+    const { approvals } = await callIdentity<Identity['Approvals']>(actor, 'GET', '/approvals');
+    return groupApprovals(approvals, ({ id, integration, scope }) => (scope ? integration : id));
+  });
+  const confirmRevocation = (id: string, name: string, isOAuth: boolean): void => confirm({
+    title: t('oauth.revoke.named', { name }), message: a(isOAuth ? 'revoke.text' : 'revoke.token'), label: t('oauth.revoke'),
+    run: () => callIdentity(actor, 'DELETE', `/approvals/${id}?all=${isOAuth}`),
   });
   return (
     <>
@@ -65,8 +70,8 @@ export function Grants(): VNode {
       {shell.account.allows('bots') && <div><Button small action="approve-id" onClick={() => showDialog(<LookupDialog />)}>{a('approve.byId')}</Button></div>}
       <CardList query={query} empty={a('grants.empty')}>
         {({ id, name, created, scope }) => (
-          <Card key={id} name={name} note={<>{t('oauth.list.since', { when: ago(new Date(created)) })} · <code>{id}</code></>}
-            actions={<Button small action="revoke" onClick={() => confirmRevocation(id, name)}>{t('oauth.revoke')}</Button>}>
+          <Card key={id} name={name} note={<>{t('oauth.list.since', { when: ago(new Date(created)) })}{!scope && <> · <code>{id}</code></>}</>}
+            actions={<Button small action="revoke" onClick={() => confirmRevocation(id, name, Boolean(scope))}>{t('oauth.revoke')}</Button>}>
             <AccessList kind={scope ? 'oauth' : 'integration'} scopes={scope?.split(' ')} />
           </Card>
         )}

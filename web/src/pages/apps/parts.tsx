@@ -11,6 +11,7 @@ import { Dialog, FormDialog, openDialog, useCloseDialog } from '../../ui/compone
 import type { Confirmation } from '../../ui/components/dialog';
 import { ErrorDescriber, Loaded, Notice } from '../../ui/components/feedback';
 import type { ErrorDescription } from '../../ui/components/feedback';
+import { useLeaveGuard } from '../../ui/components/leaveguard';
 import type { Query } from '../../ui/components/query';
 import { a } from '../../ui/text/apps';
 import { describeError, findErrorCode } from '../../ui/text/messaging';
@@ -115,6 +116,7 @@ export function CopyField({ name, label, value, fileName }: { name: string; labe
 /** Shows a credential that cannot be read again. */
 export function SecretDialog({ title, help, children }: { title: string; help: string; children: ComponentChildren }): VNode {
   const close = useCloseDialog();
+  useLeaveGuard(a('secretOnce'));
   return (
     <Dialog name="secret" title={title} lightDismiss={false}>
       <div class="stack">

@@ -1,5 +1,6 @@
 // Routing by URL fragment: `#/page/parameter/...`.
 
+import { confirmLeave } from '../../ui/components/leaveguard';
 import { Signal } from '../../ui/signal';
 
 function decodeSegment(segment: string): string {
@@ -14,7 +15,7 @@ const readRoute = (): readonly string[] => (location.hash.startsWith('#/') ? loc
 
 /** The page ID, followed by the page's parameters. */
 export const route = new Signal(readRoute());
-addEventListener('hashchange', () => route.set(readRoute()));
+addEventListener('hashchange', () => confirmLeave(() => route.set(readRoute()), () => history.pushState(null, '', `#/${route.get().map(encodeURIComponent).join('/')}`)));
 
 /** Returns the href of a page. */
 export function pageLink(page: string, ...parameters: string[]): string {

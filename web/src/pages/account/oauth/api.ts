@@ -4,6 +4,7 @@ import { raw } from '../../../ui/i18n';
 import { t } from '../../../ui/text/account';
 import type { Text } from '../../../ui/i18n';
 import type { Account } from '../../../lib/account/account';
+import { groupApprovals } from '../../../lib/account/approvals';
 import type { Identity } from '../../../lib/schema';
 
 /** The query of an authorization request, or the user code of a device. */
@@ -23,12 +24,15 @@ export async function sendDecision(account: Account, request: ConsentRequest, ap
   return (await account.do.callIdentity('POST', '/v1/oauth/consent', { ...request, approve }) as Identity['ConsentResult']).redirect;
 }
 
+/** Returns one approval for each application. */
 export async function listApprovals(account: Account): Promise<readonly Approval[]> {
-  return (await account.do.callIdentity('GET', '/v1/approvals') as Identity['Approvals']).approvals;
+  const { approvals } = await account.do.callIdentity('GET', '/v1/approvals') as Identity['Approvals'];
+  return groupApprovals(approvals, ({ integration }) => integration);
 }
 
+/** Also revokes the other approvals of the same application. */
 export async function revokeApproval(account: Account, id: string): Promise<void> {
-  await account.do.callIdentity('DELETE', `/v1/approvals/${encodeURIComponent(id)}`);
+  await account.do.callIdentity('DELETE', `/v1/approvals/${encodeURIComponent(id)}?all=true`);
 }
 
 /** A scope of a newer identity service is shown by its name. */

@@ -1,6 +1,7 @@
 // The devices on which the user is signed in.
 
 import type { VNode } from 'preact';
+import { labelDevice } from '../../../lib/account/devicelabel';
 import type { SignedIn } from '../../../lib/account/identity';
 import { fetchNicknames, maxNicknameLength, saveNickname } from '../../../lib/account/nicknames';
 import { IconButton } from '../../../ui/components/button';
@@ -18,7 +19,7 @@ import { ConfirmedButton, Section, useRowActions } from './parts';
 
 /** The section of the applications lists these. */
 export const isApplication = ({ id }: SignedIn): boolean => id.startsWith('di_');
-export const describeDevice = ({ name }: SignedIn): string => name || t('account.device.unnamed');
+export const describeDevice = ({ id, name }: SignedIn): string => labelDevice(id, name || t('account.device.unnamed'));
 /** This device comes first, then the most recently used. */
 const compareDevices = (a: SignedIn, b: SignedIn): number => Number(b.current) - Number(a.current) || b.seen.localeCompare(a.seen);
 

@@ -4,9 +4,10 @@ import { language } from '../../../ui/language';
 import { consoleText } from '../../../ui/text/console';
 import type { Identity } from '../api/schema';
 import {
-  Button, Card, CopyValue, DataTable, Dialog, DocumentForm, FormDialog, Loaded, Notice, PageHeader, SelectField, TextField, api, common, confirmAction,
+  Button, Card, CopyValue, DataTable, Dialog, DocumentForm, FormDialog, Loaded, PageHeader, SelectField, TextField, api, common, confirmAction,
   confirmSave, definePage, formatDate, openDialog, useDocumentForm, useForm, useQuery,
 } from '../ui';
+import { SecretNotice } from '../ui/secret';
 import { readClientOrigin } from './names';
 import { administrators } from './parts';
 
@@ -65,7 +66,7 @@ function CreateDialog(): VNode {
         <CopyValue value={formatBrowserPolicy(created, origin)} />
         <p>{t('link')}</p>
         <CopyValue value={`${origin}/#enroll=${created.token}`} />
-        <Notice tone="warning">{common('secretOnce')}</Notice>
+        <SecretNotice />
       </Dialog>,
     );
   };

@@ -3,7 +3,7 @@ import { consoleText } from '../../../ui/text/console';
 import type { Identity } from '../api/schema';
 import { Badge, PageHeader, PagedTable, SelectField, api, common, definePage, formatDateTime, pageLink, useForm } from '../ui';
 import type { PageProps, PageRequest } from '../ui';
-import { DeviceActions } from './deviceactions';
+import { DeviceActions, formatDevice } from './deviceactions';
 import { lookUpNames, toPage } from './names';
 import { NameCell, ViewTabs, accountManagers } from './parts';
 
@@ -20,11 +20,11 @@ function SignedIn(): VNode {
     <PagedTable label={t('signedIn')} load={loadDevices} searchLabel={shared('searchUsers')} rowKey={(row) => row.id} empty={t('empty')}
       columns={[
         { header: shared('user'), cell: (row) => <NameCell name={row.userName} detail={row.email} href={pageLink('users', row.user)} /> },
-        { header: shared('device'), cell: (row) => <>{row.name || row.id} {row.managed && <Badge tone="good">{t('managed')}</Badge>}</> },
+        { header: shared('device'), cell: (row) => <>{formatDevice(row)} {row.managed && <Badge tone="good">{t('managed')}</Badge>}</> },
         { header: t('signedInAt'), kind: 'nowrap', cell: (row) => formatDateTime(row.created) },
         { header: shared('lastActive'), kind: 'nowrap', cell: (row) => formatDateTime(row.seen) },
       ]}
-      actions={(row) => <DeviceActions user={row.user} device={row} />} />
+      actions={(row) => <DeviceActions user={{ id: row.user, name: row.userName }} device={row} />} />
   );
 }
 
@@ -40,7 +40,7 @@ function Wipes(): VNode {
       filters={<SelectField label={common('status')} options={[['', common('all')], ['pending', t('state.pending')], ['completed', t('state.completed')]]} {...filter.bind('state')} />}
       columns={[
         { header: shared('user'), cell: (row) => row.email },
-        { header: shared('device'), cell: (row) => row.device.name || row.device.id },
+        { header: shared('device'), cell: (row) => formatDevice(row.device) },
         { header: common('status'), cell: (row) => <Badge tone={row.state === 'pending' ? 'warning' : 'good'}>{t(`state.${row.state}`)}</Badge> },
         { header: t('requested'), kind: 'nowrap', cell: (row) => <NameCell name={formatDateTime(row.requested)} detail={row.requestedBy} /> },
         { header: t('completed'), kind: 'nowrap', cell: (row) => formatDateTime(row.completed) },

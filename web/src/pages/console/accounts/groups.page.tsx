@@ -6,7 +6,8 @@ import {
 } from '../ui';
 import type { PageProps } from '../ui';
 import { FeatureCard } from './features';
-import { accountChoices, groupChoices, toPage } from './names';
+import { confirmRemoval } from './groupmembers';
+import { accountChoices, toPage } from './names';
 import { NameCell, StateBadge, administrators } from './parts';
 import { Picker } from './picker';
 
@@ -45,7 +46,7 @@ function AddMembersDialog({ group }: { group: string }): VNode {
   return <FormDialog title={t('addMembers')} submitLabel={common('add')} onSubmit={submit}><Picker label={shared('users')} required source={accountChoices} {...form.bind('users')} /></FormDialog>;
 }
 
-function Members({ group }: { group: string }): VNode {
+function Members({ group, name }: { group: string; name: string }): VNode {
   return (
     <Card title={t('members')} actions={<Button write action="add-members" onClick={() => openDialog(<AddMembersDialog group={group} />)}>{t('addMembers')}</Button>}>
       <PagedTable label={t('members')} searchLabel={shared('searchUsers')} pageSize={20} empty={t('noMembers')}
@@ -56,13 +57,17 @@ function Members({ group }: { group: string }): VNode {
           { header: common('name'), cell: (row) => <NameCell name={row.name} detail={row.email} href={pageLink('users', row.id)} /> },
           { header: common('status'), cell: (row) => <StateBadge state={row.state} /> },
         ]}
-        actions={(row) => <Button small write action="remove" onClick={() => api.delete('/v1/groups/{group}/members/{user}', { path: { group, user: row.id } })}>{shared('removeMember')}</Button>} />
+        actions={(row) => <Button small write action="remove" onClick={() => confirmRemoval({ id: group, name }, row)}>{shared('removeMember')}</Button>} />
     </Card>
   );
 }
 
 function GroupDetails({ group }: { group: string }): VNode {
-  const query = useQuery(async () => (await groupChoices.describe([group]))[0]?.label ?? Promise.reject(new Failure('not_found', group)), [group]);
+  const query = useQuery(async () => {
+    const [found] = (await api.get('/v1/group-names', { query: { ids: [group] } })).groups;
+    if (!found || found.deleted) throw new Failure('not_found', group);
+    return found.name;
+  }, [group]);
   const confirmDeletion = (name: string): void => confirmAction({
     title: t('deleteTitle', { name }), message: t('deleteMessage'), label: common('delete'),
     run: () => api.delete('/v1/groups/{group}', { path: { group } }).then(() => navigate('groups')),
@@ -73,7 +78,7 @@ function GroupDetails({ group }: { group: string }): VNode {
         <PageHeader title={name} description={<code>{group}</code>} back={{ href: pageLink('groups'), label: t('title') }}>
           <Button write variant="danger" action="delete" onClick={() => confirmDeletion(name)}>{common('delete')}</Button>
         </PageHeader>
-        <Members group={group} />
+        <Members group={group} name={name} />
         <FeatureCard scope="group" id={group} />
       </>
     )}</Loaded>

@@ -45,7 +45,7 @@ export function MailCodeForm({ email, roles }: { email: string; roles: readonly 
 }
 
 /** Mails many codes. After an error, it continues where it stopped. */
-export function MailCodesButton({ listAddresses }: { listAddresses: () => Promise<readonly string[]> }): VNode | null {
+export function MailCodesButton({ listAddresses, onAllSent }: { listAddresses: () => Promise<readonly string[]>; onAllSent: () => void }): VNode | null {
   const sent = useRef(new Set<string>()).current;
   const mailAll = async (): Promise<void> => {
     const addresses = await listAddresses();
@@ -54,6 +54,7 @@ export function MailCodesButton({ listAddresses }: { listAddresses: () => Promis
         if (!(error instanceof Failure && ['mail_officer', 'not_found', 'bad_request'].includes(error.code))) throw error;
       });
     }
+    if (addresses.every((address) => sent.has(address))) onAllSent();
     showToast(t('codesQueued', { sent: addresses.filter((address) => sent.has(address)).length, total: addresses.length }));
   };
   return useMailSettings() ? <Button action="mail-codes" onClick={mailAll}>{t('sendCode')}</Button> : null;

@@ -3,12 +3,16 @@
 import { fetchShareAddress } from '../../../lib/api';
 import { isLoopbackHost } from '../../../lib/sharing';
 import { parseXmppAccount } from '../../../lib/messaging/xmpp';
+import { consoleText } from '../../../ui/text/console';
 import type { Identity } from '../api/schema';
 import { account, principal } from '../session';
 import { api, useQuery } from '../ui';
 import type { Choice, ChoiceSource } from './picker';
 
+const shared = consoleText('accounts/shared');
+
 const maxLookup = 200;
+const maxIdsInQuery = 40;
 
 /** Reports whether the console is signed in with an account that has one of the roles. */
 export function hasRole(...roles: string[]): boolean {
@@ -17,6 +21,7 @@ export function hasRole(...roles: string[]): boolean {
 }
 
 export const isAdministrator = (): boolean => hasRole('admin', 'operator');
+const canListAccounts = (): boolean => hasRole('admin', 'security', 'operator');
 
 /** Returns the origin of the web client, which differs from the console's. */
 export async function readClientOrigin(): Promise<string> {
@@ -35,8 +40,15 @@ export async function readDomain(): Promise<string> {
   return (await account.do.accountName()).split('@')[1] ?? '';
 }
 
-function toChoice({ id, name, email, domain }: Identity['DirectoryEntry'], ownDomain: string): Choice {
-  return { value: `${id}@${domain ?? ownDomain}`, label: name, detail: email };
+function toChoice({ id, name, email, domain, removed }: Identity['DirectoryEntry'], ownDomain: string): Choice {
+  return { value: `${id}@${domain ?? ownDomain}`, label: name || email, detail: email, isDeleted: removed };
+}
+
+/** Looks up IDs in parts that fit a query string. Without the role for it, it finds nothing. */
+async function lookUpInParts<T>(ids: readonly string[], lookUp: (part: string[]) => Promise<readonly T[]>): Promise<T[]> {
+  const found: T[] = [];
+  for (const rest = canListAccounts() ? [...new Set(ids)] : []; rest.length > 0;) found.push(...await lookUp(rest.splice(0, maxIdsInQuery)));
+  return found;
 }
 
 /** Resolves IDs, with or without `@DOMAIN`. The accounts of an unreachable organization keep their IDs. */
@@ -52,12 +64,23 @@ async function describeAccounts(names: readonly string[]): Promise<Choice[]> {
       for (const choice of entries.map((entry) => toChoice(entry, domain))) found.set(toId(choice.value), choice);
     }
   }
+  const unknown = ids.filter((id) => !id.includes('@') && !found.has(id));
+  const deleted = await lookUpInParts(unknown, async (part) => (await api.get('/v1/deleted-users', { query: { ids: part } })).entries).catch(() => []);
+  for (const entry of deleted) found.set(entry.id, toChoice(entry, domain));
   return names.flatMap((value) => (found.has(toId(value)) ? [{ ...found.get(toId(value))!, value }] : []));
 }
 
-/** Adds the names of the accounts that a list mentions, by the value as it is written there. */
+/** A deleted group has that in its label, because a rule that names it applies to nobody. */
+async function describeGroups(ids: readonly string[]): Promise<Choice[]> {
+  const groups = await lookUpInParts(ids.filter((id) => /^g_[a-z0-9]+$/.test(id)), async (part) => (await api.get('/v1/group-names', { query: { ids: part } })).groups);
+  return groups.map(({ id, name, deleted }) => ({ value: id, label: deleted ? shared('deletedName', { name }) : name }));
+}
+
+/** Adds the names of the accounts and groups that a list mentions, by the value as it is written there. */
 export async function lookUpNames(names: readonly (string | undefined)[]): Promise<Map<string, Choice>> {
-  return new Map((await describeAccounts([...new Set(names)].filter((name) => name !== undefined))).map((choice) => [choice.value, choice]));
+  const wanted = [...new Set(names)].filter((name) => name !== undefined);
+  const choices = await Promise.all([describeAccounts(wanted), describeGroups(wanted).catch(() => [])]);
+  return new Map(choices.flat().map((choice) => [choice.value, choice]));
 }
 
 /** Returns a function that maps an account to its name, or to itself until that is known. */
@@ -73,29 +96,30 @@ export const accountChoices: ChoiceSource = {
     if (principal.get()?.kind !== 'account') return [];
     const [domain, query] = [await readDomain(), { search, limit: 20 }];
     const entries = hasRole('compliance') ? (await api.get('/v1/custodians', { query })).entries
-      : hasRole('admin', 'security', 'operator') ? (await api.get('/v1/users', { query: { ...query, order: 'match' } })).users : (await api.get('/v1/directory', { query })).entries;
+      : canListAccounts() ? (await api.get('/v1/users', { query: { ...query, order: 'match' } })).users : (await api.get('/v1/directory', { query })).entries;
     return entries.map((entry) => toChoice(entry, domain));
   },
   describe: describeAccounts,
 };
 
-const canListGroups = (): boolean => hasRole('admin', 'security', 'operator');
+/** Also finds deleted accounts whose names have not been erased, as `accountChoices` does for compliance officers. */
+export const anyAccountChoices: ChoiceSource = {
+  async search(search) {
+    const existing = await accountChoices.search(search);
+    if (!canListAccounts() || hasRole('compliance')) return existing;
+    const [domain, { entries }] = await Promise.all([readDomain(), api.get('/v1/deleted-users', { query: { search, limit: 4 } })]);
+    return existing.toSpliced(4, 0, ...entries.map((entry) => toChoice(entry, domain))); // among the first, which a picker shows
+  },
+  describe: describeAccounts,
+};
 
 /** Groups by ID. With an admin token, which cannot list them, the ID is typed. */
 export const groupChoices: ChoiceSource = {
   async search(search) {
-    if (!canListGroups()) return /^g_[a-z0-9]+$/.test(search) ? [{ value: search, label: search }] : [];
+    if (!canListAccounts()) return /^g_[a-z0-9]+$/.test(search) ? [{ value: search, label: search }] : [];
     return (await api.get('/v1/groups', { query: { search, limit: 20 } })).groups.map(({ id, name }) => ({ value: id, label: name }));
   },
-  async describe(ids) {
-    const [missing, choices] = [new Set(canListGroups() ? ids : []), [] as Choice[]];
-    for (let after = '', more = true; more && missing.size > 0;) {
-      const { groups } = await api.get('/v1/groups', { query: { after, limit: 500 } });
-      for (const { id, name } of groups) if (missing.delete(id)) choices.push({ value: id, label: name });
-      [after, more] = [groups.at(-1)?.name ?? '', groups.length === 500];
-    }
-    return choices;
-  },
+  describe: describeGroups,
 };
 
 /** Returns a page of PagedTable for a list whose cursor is a member of its last row. `rows` was requested with `limit + 1`. */

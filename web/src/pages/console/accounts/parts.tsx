@@ -2,7 +2,7 @@
 
 import type { ComponentChildren, VNode } from 'preact';
 import { consoleText } from '../../../ui/text/console';
-import { Badge, Tabs, accountRoles, common, pageLink, showToast } from '../ui';
+import { Badge, Tabs, accountRoles, common, formatDateTime, pageLink, showToast } from '../ui';
 import './parts.css';
 
 const shared = consoleText('accounts/shared');
@@ -16,6 +16,15 @@ export const accountManagers = accountRoles({ write: ['admin', 'security', 'oper
 /** A table cell with a name and a second line. */
 export function NameCell({ name, detail, href }: { name: ComponentChildren; detail?: ComponentChildren; href?: string }): VNode {
   return <>{href ? <a href={href}>{name}</a> : name}{detail && <span class="help">{detail}</span>}</>;
+}
+
+/** The identity service gives Go's zero time for an account that has never signed in. */
+export const formatLastActive = (at: string | undefined): string => (Date.parse(at ?? '') > 0 ? formatDateTime(at) : shared('never'));
+
+/** Joins the first names of a list, and counts the others. */
+export function formatNames(names: readonly string[], shown = 3): string {
+  const first = names.slice(0, shown).join(', ');
+  return names.length > shown ? shared('andMore', { names: first, count: names.length - shown }) : first;
 }
 
 export function EnabledBadge({ enabled }: { enabled: boolean | undefined }): VNode {

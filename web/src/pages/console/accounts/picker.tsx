@@ -10,7 +10,7 @@ import './picker.css';
 
 const shared = consoleText('accounts/shared');
 
-export interface Choice { readonly value: string; readonly label: string; readonly detail?: string }
+export interface Choice { readonly value: string; readonly label: string; readonly detail?: string; readonly isDeleted?: boolean }
 
 export interface ChoiceSource {
   search(text: string): Promise<readonly Choice[]>;
@@ -26,6 +26,9 @@ interface PickerProps extends Binding<readonly string[]> {
 }
 
 const maxChoices = 8;
+
+/** Returns the label, and marks an account that no longer exists. */
+export const formatChoice = ({ label, isDeleted }: Choice): string => (isDeleted ? shared('deletedName', { name: label }) : label);
 
 export function Picker({ label, help, name, value, onChange, required, source }: PickerProps): VNode {
   const id = useId();
@@ -78,7 +81,7 @@ export function Picker({ label, help, name, value, onChange, required, source }:
         <ul id={`${id}-list`} role="listbox" aria-label={label} tabIndex={-1} hidden={choices.length === 0} onMouseDown={(event) => event.preventDefault()}>
           {choices.map((choice, index) => (
             <li key={choice.value} id={`${id}-${index}`} role="option" aria-selected={index === active} onClick={() => pick(choice)}>
-              {choice.label}<span class="help">{choice.detail}</span>
+              {formatChoice(choice)}<span class="help">{choice.detail}</span>
             </li>
           ))}
         </ul>
@@ -86,8 +89,9 @@ export function Picker({ label, help, name, value, onChange, required, source }:
       {value.length > 0 && (
         <ul class="chips">
           {value.map((item) => {
-            const { label: shown = item, detail } = picked.current.get(item) ?? {};
-            return <li key={item} title={detail}>{shown}<button type="button" aria-label={shared('removeItem', { name: shown })} onClick={() => remove(item)}>×</button></li>;
+            const choice = picked.current.get(item) ?? { value: item, label: item };
+            const shown = formatChoice(choice);
+            return <li key={item} title={choice.detail}>{shown}<button type="button" aria-label={shared('removeItem', { name: shown })} onClick={() => remove(item)}>×</button></li>;
           })}
         </ul>
       )}

@@ -3,6 +3,7 @@ import { useState } from 'preact/hooks';
 import { consoleText } from '../../../ui/text/console';
 import type { Identity } from '../api/schema';
 import { Card, DataTable, Details, Form, PageHeader, TextField, accountRoles, api, common, definePage, formatDateTime, useForm } from '../ui';
+import { formatDevice } from './deviceactions';
 import { RoleBadges, StateBadge } from './parts';
 
 const devices = consoleText('accounts/devices');
@@ -22,7 +23,7 @@ function Result({ view }: { view: Identity['SupportView'] }): VNode {
       {view.devices && (
         <DataTable label={devices('title')} rows={view.devices} rowKey={(row) => row.id} empty={devices('empty')}
           columns={[
-            { header: shared('device'), cell: (row) => row.name || row.id },
+            { header: shared('device'), cell: (row) => formatDevice(row) },
             { header: devices('signedInAt'), kind: 'nowrap', cell: (row) => formatDateTime(row.created) },
             { header: shared('lastActive'), kind: 'nowrap', cell: (row) => formatDateTime(row.seen) },
           ]} />

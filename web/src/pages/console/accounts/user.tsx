@@ -3,21 +3,24 @@
 import type { VNode } from 'preact';
 import { consoleText } from '../../../ui/text/console';
 import type { Identity } from '../api/schema';
-import { HoldNotice } from '../messaging/holdnotice';
 import { account } from '../session';
 import {
   Button, Card, DataTable, Details, DocumentDialog, FormDialog, Loaded, PageHeader, PagedTable, TextField, api, common, confirmAction, formatDateTime, navigate,
-  openDialog, pageLink, showSecret, useDocumentForm, useForm, useQuery,
+  openDialog, pageLink, useDocumentForm, useForm, useQuery,
 } from '../ui';
-import { DeviceActions, confirmWipe } from './deviceactions';
+import { DeviceActions, confirmWipe, formatDevice } from './deviceactions';
+import { EndingGrants, administratorKinds, signOutKinds } from './endinggrants';
 import { FeatureCard } from './features';
-import { MailCodeForm } from './mailcode';
-import { groupChoices, isAdministrator, readShareOrigin, toPage } from './names';
-import { RoleBadges, StateBadge } from './parts';
+import { confirmRemoval } from './groupmembers';
+import { groupChoices, isAdministrator, toPage } from './names';
+import { RoleBadges, StateBadge, formatLastActive } from './parts';
+import { PasswordCodeNotice, hasPasswordCode, offerNewCode, resetPassword } from './passwordcode';
 import { Picker } from './picker';
 import { RolesField } from './roles';
+import { DeletionDialog } from './userdeletion';
 import { SignInMethods } from './usersignin';
 
+const bots = consoleText('messaging/bots');
 const devices = consoleText('accounts/devices');
 const shared = consoleText('accounts/shared');
 const transfer = consoleText('accounts/transfer');
@@ -28,16 +31,36 @@ type User = Identity['User'];
 const isSelf = ({ id }: User): boolean => id === account.state.user?.id;
 const isBot = ({ id }: User): boolean => id.startsWith('b_');
 
+const hasOtherRoles = (user: User, roles: readonly string[]): boolean => String(roles.toSorted()) !== String(user.roles.toSorted());
+const administers = (roles: readonly string[]): boolean => roles.includes('admin') || roles.includes('operator');
+
+/** Says what stops working when a user gets other roles. */
+function RoleConsequences({ user, roles }: { user: User; roles: readonly string[] }): VNode {
+  const losesRole = user.roles.some((role) => ['admin', 'operator', 'security'].includes(role) && !roles.includes(role));
+  return (
+    <>
+      <PasswordCodeNotice user={user} />
+      {losesRole && <p>{t('roleLoss')}</p>}
+      {administers(user.roles) && !administers(roles) && <EndingGrants account={user.id} kinds={administratorKinds} />}
+    </>
+  );
+}
+
 function EditDialog({ user }: { user: User }): VNode {
   const path = { user: user.id };
   const form = useDocumentForm({
     name: 'user', document: user, read: () => api.read('/v1/users/{user}', { path }), toValues: ({ name, roles }) => ({ name, roles }),
-    save: ({ changes, version }) => api.put('/v1/users/{user}', { path, body: changes, version }),
+    async save({ document, changes, values, version }) {
+      const endsCode = hasOtherRoles(document, values.roles) && await hasPasswordCode(document);
+      const saved = await api.put('/v1/users/{user}', { path, body: changes, version });
+      if (endsCode) offerNewCode(saved);
+    },
   });
   return (
     <DocumentDialog form={form} title={t('editTitle')}>
       <TextField label={common('name')} required maxLength={64} disabled={!isAdministrator()} {...form.bind('name')} />
       {isSelf(user) ? <p class="help">{t('ownRoles')}</p> : !isBot(user) && <RolesField {...form.bind('roles')} />}
+      {hasOtherRoles(user, form.values.roles) && <RoleConsequences user={user} roles={form.values.roles} />}
     </DocumentDialog>
   );
 }
@@ -47,14 +70,10 @@ function setState({ id }: User, state: User['state']): Promise<unknown> {
 }
 
 function disableUser(user: User): void {
-  confirmAction({ title: t('disableTitle', { name: user.name }), message: t('disableMessage'), label: t('disable'), run: () => setState(user, 'disabled') });
-}
-
-function deleteUser({ id, name }: User): void {
-  confirmAction({
-    title: t('deleteTitle', { name }), message: <div class="stack tight"><p>{t('deleteMessage')}</p><HoldNotice id={id} /></div>, label: common('delete'), done: t('deleted'),
-    run: () => api.delete('/v1/users/{user}', { path: { user: id } }).then(() => navigate('users')),
-  });
+  const message = isBot(user)
+    ? bots('denyMessage.bots')
+    : <div class="stack tight"><p>{t('disableMessage')}</p><PasswordCodeNotice user={user} /><EndingGrants account={user.id} /></div>;
+  confirmAction({ title: t('disableTitle', { name: user.name }), message, label: t('disable'), run: () => setState(user, 'disabled') });
 }
 
 /** Says what becomes of the password and the second factors. */
@@ -65,21 +84,10 @@ function describeBlockedSignIn(user: User): string {
 
 function revokeAllGrants(user: User): void {
   const { id, name } = user;
-  const message = <div class="stack tight"><p>{t('revokeAllMessage')}</p>{!isBot(user) && <p>{describeBlockedSignIn(user)}</p>}</div>;
+  const message = <div class="stack tight"><p>{t('revokeAllMessage')}</p>{!isBot(user) && <p>{describeBlockedSignIn(user)}</p>}<EndingGrants account={id} /></div>;
   confirmAction({
     title: t('revokeAllTitle', { name }), message, label: t('revokeAll'), done: t('revokedAll'),
     run: () => api.delete('/v1/users/{user}/grants', { path: { user: id } }),
-  });
-}
-
-function resetPassword({ id, name, email, roles }: User): void {
-  confirmAction({
-    title: t('resetTitle', { name }), message: t('resetMessage'), label: t('createCode'), danger: false,
-    async run() {
-      const url = `${await readShareOrigin()}/reset-password`;
-      const { code, expires } = await api.post('/v1/users/{user}/reset', { path: { user: id } });
-      showSecret(t('resetCode'), code, t('resetHelp', { url, expires: formatDateTime(expires) }), <MailCodeForm email={email} roles={roles} />);
-    },
   });
 }
 
@@ -100,7 +108,7 @@ function Groups({ user }: { user: User }): VNode {
         rowKey={(row) => row.id}
         columns={[{ header: common('name'), cell: (row) => <a href={pageLink('groups', row.id)}>{row.name}</a> }]}
         actions={(row) => isAdministrator() && (
-          <Button small action="leave-group" onClick={() => api.delete('/v1/groups/{group}/members/{user}', { path: { ...path, group: row.id } })}>{shared('removeMember')}</Button>
+          <Button small action="leave-group" onClick={() => confirmRemoval(row, user)}>{shared('removeMember')}</Button>
         )} />
     </Card>
   );
@@ -110,23 +118,24 @@ function Devices({ user }: { user: User }): VNode {
   const path = { user: user.id };
   const query = useQuery(() => api.get('/v1/users/{user}/devices', { path }), [user.id]);
   const signOutAll = (): void => confirmAction({
-    title: devices('signOutAllTitle', { name: user.name }), message: devices('signOutMessage'), label: devices('signOut'), run: () => api.delete('/v1/users/{user}/devices', { path }),
+    title: devices('signOutAllTitle', { name: user.name }), label: devices('signOut'), run: () => api.delete('/v1/users/{user}/devices', { path }),
+    message: <div class="stack tight"><p>{devices('signOutAllMessage')}</p><EndingGrants account={user.id} kinds={signOutKinds} /></div>,
   });
   return (
     <Card title={devices('title')} actions={(
       <>
         {Boolean(query.data?.devices.length) && <Button small action="sign-out-all" onClick={signOutAll}>{devices('signOutAll')}</Button>}
-        <Button small variant="danger" action="wipe-all" onClick={() => confirmWipe(user.id, user.name)}>{devices('wipeAll')}</Button>
+        {!isBot(user) && <Button small variant="danger" action="wipe-all" onClick={() => confirmWipe(user)}>{devices('wipeAll')}</Button>}
       </>
     )}>
       <Loaded query={query}>{(data) => (
         <DataTable label={devices('title')} rows={data.devices} pageSize={10} rowKey={(row) => row.id} empty={devices('empty')}
           columns={[
-            { header: shared('device'), cell: (row) => row.name || row.id },
+            { header: shared('device'), cell: (row) => formatDevice(row) },
             { header: devices('signedInAt'), kind: 'nowrap', cell: (row) => formatDateTime(row.created) },
             { header: shared('lastActive'), kind: 'nowrap', cell: (row) => formatDateTime(row.seen) },
           ]}
-          actions={(row) => <DeviceActions user={user.id} device={row} />} />
+          actions={(row) => <DeviceActions user={user} device={row} />} />
       )}</Loaded>
     </Card>
   );
@@ -143,13 +152,13 @@ function Profile({ user }: { user: User }): VNode {
           : <Button action="enable" onClick={() => setState(user, 'active')}>{t('enable')}</Button>)}
         {isAdministrator() && !isBot(user) && user.state !== 'active' && <Button action="transfer" onClick={() => navigate('users', 'transfer', user.id)}>{transfer('title')}</Button>}
         <Button variant="danger" action="revoke-all" onClick={() => revokeAllGrants(user)}>{t('revokeAll')}</Button>
-        {isAdministrator() && !isSelf(user) && <Button variant="danger" action="delete" onClick={() => deleteUser(user)}>{common('delete')}</Button>}
+        {isAdministrator() && !isSelf(user) && <Button variant="danger" action="delete" onClick={() => openDialog(<DeletionDialog user={user} />)}>{common('delete')}</Button>}
       </PageHeader>
       <div class="columns">
         <Card title={t('account')}>
           <Details items={[
             [common('status'), <StateBadge state={user.state} />], [shared('roles'), <RoleBadges roles={isBot(user) ? ['bot'] : user.roles} />], [shared('id'), <code>{user.id}</code>],
-            [shared('created'), formatDateTime(user.created)], [shared('lastActive'), formatDateTime(user.seen)],
+            [shared('created'), formatDateTime(user.created)], [shared('lastActive'), formatLastActive(user.seen)],
           ]} />
         </Card>
         {!isBot(user) && <Groups user={user} />}

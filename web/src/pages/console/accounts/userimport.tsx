@@ -2,6 +2,7 @@
 
 import type { VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
+import { confirmLeave, useLeaveGuard } from '../../../ui/components/leaveguard';
 import { consoleText } from '../../../ui/text/console';
 import type { Identity } from '../api/schema';
 import { ProvisioningReport } from '../authentication/report';
@@ -58,19 +59,23 @@ async function saveCodes(id: string): Promise<void> {
 
 function Result({ upload: { id, request, report }, onApply }: { upload: Upload; onApply: () => Promise<void> }): VNode {
   const state = report.applied ? 'applied' : report.problemCount > 0 ? 'invalid' : 'valid';
+  const hasCodes = report.applied && Boolean(request.passwordCodes) && report.created + (report.codesRevoked ?? 0) > 0;
+  const [isDelivered, setDelivered] = useState(false);
+  useLeaveGuard(hasCodes && !isDelivered && t('codesLoss'));
   const encoding = encodings.find(([name]) => name === report.encoding)?.[1];
   return (
     <Card title={t(report.applied ? 'result' : 'dryRun')} description={encoding && t('readAs', { encoding })}
       actions={report.applied
-        ? request.passwordCodes && report.created > 0 && (
+        ? hasCodes && (
           <>
-            <MailCodesButton listAddresses={async () => (await listCodes(id)).map(([email]) => email)} />
-            <Button variant="primary" action="codes" onClick={() => saveCodes(id)}>{t('saveCodes')}</Button>
+            <MailCodesButton listAddresses={async () => (await listCodes(id)).map(([email]) => email)} onAllSent={() => setDelivered(true)} />
+            <Button variant="primary" action="codes" onClick={() => saveCodes(id).then(() => setDelivered(true))}>{t('saveCodes')}</Button>
           </>
         )
         : state === 'valid' && <Button variant="primary" action="apply" onClick={onApply}>{t('apply')}</Button>}>
       <Notice tone={state === 'invalid' ? 'danger' : state === 'applied' ? 'good' : 'neutral'} title={t(report.needsEncoding ? 'needsEncoding' : state)}>
-        {report.applied && request.passwordCodes && report.created > 0 && <p>{t('codesHelp')}</p>}
+        {hasCodes && <p>{t('codesHelp')}</p>}
+        {state !== 'invalid' && Boolean(report.codesRevoked) && <p>{t(request.passwordCodes ? 'codesReplaced' : 'codesRevoked', { count: report.codesRevoked ?? 0 })}</p>}
         {Boolean(report.ignoredColumns?.length) && <p>{t('ignored', { columns: report.ignoredColumns?.join(', ') ?? '' })}</p>}
       </Notice>
       <ProvisioningReport report={report} />
@@ -81,7 +86,7 @@ function Result({ upload: { id, request, report }, onApply }: { upload: Upload; 
 export function UserImport(): VNode {
   const form = useForm({ file: null as File | null, encoding: 'utf-8', directory: '', passwordCodes: true });
   const directories = useQuery(() => api.get('/v1/directories')).data?.directories.filter(({ type }) => type === 'csv') ?? [];
-  // A result belongs to the values that were checked, and disappears when they change.
+  // A dry run belongs to the values that were checked, and disappears when they change. An applied import stays, for its codes.
   const [checked, setChecked] = useState<{ values: object; upload: Upload }>();
   const result = useRef<HTMLDivElement>(null);
   useEffect(() => void (checked && result.current?.scrollIntoView({ block: 'nearest' })), [checked]);
@@ -91,6 +96,7 @@ export function UserImport(): VNode {
   };
   const check = async (): Promise<void> => {
     const { file, ...options } = form.values;
+    if (!await new Promise((resolve) => confirmLeave(() => resolve(true), () => resolve(false)))) return;
     setChecked(undefined);
     const { id, chunks } = await uploadFile(file!);
     await run(id, { ...options, chunks }, true);
@@ -112,7 +118,11 @@ export function UserImport(): VNode {
           <Checkbox label={t('passwordCodes')} help={t('passwordCodesHelp')} {...form.bind('passwordCodes')} />
         </Form>
       </Card>
-      <div ref={result} role="status">{checked?.values === form.values && <Result upload={checked.upload} onApply={() => run(checked.upload.id, checked.upload.request, false)} />}</div>
+      <div ref={result} role="status">
+        {checked && (checked.values === form.values || checked.upload.report.applied) && (
+          <Result key={checked.upload.id} upload={checked.upload} onApply={() => run(checked.upload.id, checked.upload.request, false)} />
+        )}
+      </div>
     </>
   );
 }

@@ -1,10 +1,10 @@
 import type { VNode } from 'preact';
 import { consoleText } from '../../../ui/text/console';
-import { PageHeader, PagedTable, SelectField, api, common, definePage, formatDateTime, pageLink, useForm } from '../ui';
+import { PageHeader, PagedTable, SelectField, api, common, definePage, pageLink, useForm } from '../ui';
 import type { PageProps } from '../ui';
 import { InviteButton, Invitations } from './invitations';
 import { isAdministrator, toPage } from './names';
-import { NameCell, RoleBadges, StateBadge, ViewTabs, accountManagers } from './parts';
+import { NameCell, RoleBadges, StateBadge, ViewTabs, accountManagers, formatLastActive } from './parts';
 import { roles } from './roles';
 import { OwnershipTransfer } from './transfer';
 import { UserDetails } from './user';
@@ -32,7 +32,7 @@ function UserList(): VNode {
         { header: common('name'), cell: (row) => <NameCell name={row.name} detail={row.email} href={pageLink('users', row.id)} /> },
         { header: shared('roles'), cell: (row) => <RoleBadges roles={row.id.startsWith('b_') ? ['bot'] : row.roles} /> },
         { header: common('status'), cell: (row) => <StateBadge state={row.state} /> },
-        { header: shared('lastActive'), kind: 'nowrap', cell: (row) => formatDateTime(row.seen) },
+        { header: shared('lastActive'), kind: 'nowrap', cell: (row) => formatLastActive(row.seen) },
       ]} />
   );
 }

@@ -1,55 +1,23 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { consoleText } from '../../../ui/text/console';
-import { accountChoices, isAdministrator, useNames } from '../accounts/names';
+import { accountChoices, anyAccountChoices, isAdministrator, useNames } from '../accounts/names';
 import { Picker } from '../accounts/picker';
-import type { Admin } from '../api/schema';
 import { runCommand } from '../keys/commands';
 import { account as session, hasFeature, hasPermission, principal } from '../session';
 import {
   Badge, Button, DataTable, ErrorNotice, FormDialog, Loaded, Notice, PageHeader, SelectField, adminPermissions, api, common, confirmAction, definePage,
   formatDate, formatDateTime, openDialog, showToast, useForm, useQuery,
 } from '../ui';
+import { fetchApplianceGrants, fetchIdentityGrants, fetchSources } from './grantlists';
+import type { Grant, ServedGrant } from './grantlists';
 
 const t = consoleText('appliance/grants');
 
-type ServedGrant = Admin['Grant'] & { readonly path: '/admin/v1/grants/{id}' | '/v1/grants/{id}' };
-/** The grants of the KMS belong to a resource, and have no REST path. */
-type Grant = ServedGrant | (Admin['Grant'] & { readonly resource: string });
-interface GrantList { readonly grants: readonly Grant[]; readonly truncated: boolean }
-
-/** The number of grants that are loaded from each service. */
-const maxLoaded = 1000;
 const kinds = t.keys.filter((key) => key.startsWith('kind.')).map((key) => key.slice('kind.'.length));
 
 const toAccountId = (picked: readonly string[]): string => picked[0]?.split('@')[0] ?? '';
 const describeGrant = ({ kind, subject }: Grant): string => [t.value('kind', kind), subject].filter(Boolean).join(' ');
-
-async function fetchGrants(path: ServedGrant['path'], fetchPage: (cursor: string) => Promise<Admin['GrantPage']>): Promise<GrantList> {
-  const grants: Grant[] = [];
-  let cursor = '';
-  do {
-    const page = await fetchPage(cursor);
-    grants.push(...page.grants.map((grant) => ({ ...grant, path })));
-    cursor = page.next ?? '';
-  } while (cursor && grants.length < maxLoaded);
-  return { grants, truncated: cursor !== '' };
-}
-
-async function fetchSources(filter: { kind: string; account: string }): Promise<GrantList> {
-  const grants: Grant[] = [];
-  let after = '';
-  do {
-    const page = await runCommand(session, 'list-sources', { after });
-    for (const { id, resource, name, mail, ownerId, createDate, ended } of page.sources) {
-      const [kind, account] = [mail ? 'space-address' : 'incoming-webhook', toAccountId([ownerId])];
-      if (ended || !['', kind].includes(filter.kind) || !['', account].includes(filter.account)) continue;
-      grants.push({ id, kind, resource, issuer: { account }, subject: name, scope: resource.split('/').at(-1) ?? '', createdAt: createDate });
-    }
-    after = page.next ?? '';
-  } while (after && grants.length < maxLoaded);
-  return { grants, truncated: after !== '' };
-}
 
 function TransferDialog({ grant }: { grant: ServedGrant }): VNode {
   const [recipient, setRecipient] = useState<readonly string[]>([]);
@@ -101,15 +69,15 @@ function Grants(): VNode {
   const [issuer, setIssuer] = useState<readonly string[]>([]);
   const filter = { kind: form.values.kind, account: toAccountId(issuer) };
   const isAccount = principal.get()?.kind === 'account';
-  const ofAppliance = useQuery(() => fetchGrants('/admin/v1/grants/{id}', (cursor) => api.get('/admin/v1/grants', { query: { ...filter, cursor, limit: maxLoaded } })), [filter]);
-  const ofIdentity = useQuery(async () => (isAccount ? fetchGrants('/v1/grants/{id}', (after) => api.get('/v1/grants', { query: { ...filter, after, all: true } })) : null), [filter]);
+  const ofAppliance = useQuery(() => fetchApplianceGrants(filter), [filter]);
+  const ofIdentity = useQuery(async () => (isAccount ? fetchIdentityGrants(filter) : null), [filter]);
   const ofKms = useQuery(async () => (isAccount && isAdministrator() && hasFeature('messaging') ? fetchSources(filter) : null), [filter]);
   return (
     <>
       <PageHeader title={t('title')} description={t('description')} />
       <div class="fields">
         <SelectField label={t('kind')} options={[['', common('all')], ...kinds.map((kind) => [kind, t.value('kind', kind)] as const)]} {...form.bind('kind')} />
-        {isAccount && <Picker label={t('issuer')} name="issuer" source={accountChoices} value={issuer} onChange={(picked) => setIssuer(picked.slice(-1))} />}
+        {isAccount && <Picker label={t('issuer')} name="issuer" source={anyAccountChoices} value={issuer} onChange={(picked) => setIssuer(picked.slice(-1))} />}
       </div>
       {!isAccount && hasFeature('accounts') && <Notice>{t('applianceOnly')}</Notice>}
       {[ofAppliance, ofIdentity, ofKms].some(({ data }) => data?.truncated) && <Notice>{t('truncated')}</Notice>}

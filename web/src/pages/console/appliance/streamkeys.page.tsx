@@ -6,6 +6,7 @@ import {
   Badge, Button, CopyValue, DataTable, Dialog, FormDialog, Loaded, Notice, PageHeader, TextField, adminPermissions, api, common, confirmAction, definePage,
   formatDate, formatDateTime, openDialog, useForm, useQuery,
 } from '../ui';
+import { SecretNotice } from '../ui/secret';
 
 const t = consoleText('appliance/streamkeys');
 
@@ -28,7 +29,7 @@ function ViewerSettings({ viewer: { link, url, expiresAt } }: { viewer: Admin['I
 function KeyDialog({ name, created }: { name: string; created: Admin['CreatedStreamKey'] }): VNode {
   return (
     <Dialog lightDismiss={false} title={t('keyTitle', { name })}>
-      <Notice tone="warning">{common('secretOnce')}</Notice>
+      <SecretNotice />
       <Setting label={t('key')} value={created.key} />
       <Setting label={t('rtmpUrl')} value={created.rtmpUrl} />
       <Setting label={t('whipUrl')} value={created.whipUrl} />

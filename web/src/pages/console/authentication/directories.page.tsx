@@ -9,6 +9,7 @@ import {
   Badge, Button, Card, CopyValue, DataTable, Dialog, Loaded, Notice, PageHeader, Stats, api, common, confirmAction, definePage, formatDateTime, formatNumber,
   navigate, openDialog, pageLink, showToast, useQuery,
 } from '../ui';
+import { SecretNotice } from '../ui/secret';
 import type { PageProps } from '../ui';
 import { DirectoryForm } from './directoryform';
 import { Findings } from './findings';
@@ -66,7 +67,7 @@ function TokenDialog({ directory: { name, token = '', viaAppliance } }: { direct
       <p>{t('scimHelp')}</p>
       <ScimUrl viaAppliance={viaAppliance} />
       <div class="field"><strong>{t('token')}</strong><CopyValue value={token} /></div>
-      <Notice tone="warning">{common('secretOnce')}</Notice>
+      <SecretNotice />
     </Dialog>
   );
 }

@@ -8,6 +8,7 @@ import {
   Button, Card, Checkbox, CheckboxGroup, CopyValue, Details, Dialog, DocumentDialog, Loaded, Notice, PageHeader, PagedTable, TextArea, TextField, api, common,
   confirmAction, definePage, formatDateTime, formatNumber, navigate, openDialog, pageLink, useDocumentForm, useQuery,
 } from '../ui';
+import { SecretNotice } from '../ui/secret';
 import type { PageProps } from '../ui';
 
 const shared = consoleText('accounts/shared');
@@ -24,7 +25,7 @@ function showCredentials({ id, name, secret }: Client): void {
   openDialog(
     <Dialog lightDismiss={false} title={name}>
       <div class="field"><strong>{t('clientId')}</strong><CopyValue value={id} /></div>
-      {secret && <><div class="field"><strong>{t('secret')}</strong><CopyValue value={secret} /></div><Notice tone="warning">{common('secretOnce')}</Notice></>}
+      {secret && <><div class="field"><strong>{t('secret')}</strong><CopyValue value={secret} /></div><SecretNotice /></>}
     </Dialog>,
   );
 }
@@ -88,7 +89,7 @@ function ClientList(): VNode {
           { header: common('status'), cell: (row) => <AllowedBadge allowed={row.allowed} /> },
           { header: shared('users'), kind: 'number', cell: (row) => formatNumber(row.users) },
         ]}
-        actions={(row) => <AllowButton kind="integrations" program={row} />} />
+        actions={(row) => <AllowButton kind="integrations" isOAuth program={row} />} />
     </>
   );
 }

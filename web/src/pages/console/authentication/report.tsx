@@ -2,6 +2,7 @@
 
 import type { VNode } from 'preact';
 import { consoleText } from '../../../ui/text/console';
+import { NameCell } from '../accounts/parts';
 import type { Identity } from '../api/schema';
 import { Badge, DataTable, Stats, formatNumber } from '../ui';
 
@@ -33,8 +34,11 @@ export function ProvisioningReport({ report }: { report: Report }): VNode {
       {changes.length > 0 && (
         <DataTable label={t('changes')} rows={changes} pageSize={10} rowKey={(row) => String(changes.indexOf(row))} empty=""
           columns={[
-            { header: t('entry'), cell: (row) => row.subject },
-            { header: t('change'), cell: (row) => <Badge tone={row.action === 'disable' ? 'warning' : 'neutral'}>{t.value('action', row.action)}</Badge> },
+            { header: t('entry'), cell: (row) => <NameCell name={row.name ?? row.subject} detail={row.name && row.subject} /> },
+            {
+              header: t('change'),
+              cell: (row) => <NameCell name={<Badge tone={row.action === 'disable' ? 'warning' : 'neutral'}>{t.value('action', row.action)}</Badge>} detail={row.revokesCode && t('revokesCode')} />,
+            },
             { header: shared('roles'), cell: (row) => row.roles?.split(' ').map((role) => shared.value('role', role)).join(', ') },
           ]} />
       )}

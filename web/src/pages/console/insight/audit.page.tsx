@@ -15,7 +15,7 @@ import { listKinds, selectLogs } from './auditlogs';
 import type { AuditEntry, AuditFilter } from './auditlogs';
 import { readMerged } from './merge';
 import type { Cursors } from './merge';
-import { resolveAccount } from './search';
+import { NamesakeNotice, resolveAccount } from './search';
 
 const t = consoleText('appliance/audit');
 
@@ -82,6 +82,7 @@ function Audit(): VNode {
       <PageHeader title={t('title')} description={t('description')}><Button action="export" onClick={() => exportCsv(filter)}>{common('exportCsv')}</Button></PageHeader>
       {hasFeature('accounts') && !listKinds().includes('identity') && <Notice>{t('needsAccount')}</Notice>}
       {failed.length > 0 && <Notice tone="warning">{describeFailures(failed)}</Notice>}
+      <NamesakeNotice search={filter.search} />
       <PagedTable label={t('title')} load={load} dependencies={[filter]} rowKey={(row) => row.kind + row.cursor} empty={t('empty')}
         filters={(
           <>

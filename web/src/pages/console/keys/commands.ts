@@ -53,7 +53,7 @@ export interface Resource {
 }
 
 export interface ResourceMember { account: string; role: 'participant' | 'moderator'; acting?: boolean }
-export interface SourceEntry extends Source { resource: string; ended?: string }
+export interface SourceEntry extends Source { resource: string; deviceId?: string; ended?: string }
 
 interface AuditQuery { before: number; limit: number; event: string; actor: string; outcome: string; search?: string; since?: string; until?: string; hideReads?: boolean }
 
@@ -96,6 +96,7 @@ interface Commands {
   'confirm-sign-in': [{ account: string; code: string }, { confirmed: boolean }];
   'request-transfer': [KeyTransfer, { approvalsNeeded: number }];
   'approve-transfer': [KeyTransfer, { approvalsNeeded: number }];
+  'verify-officer': [Nothing, Nothing];
   'give-consent': [{ type: string }, { allowed: boolean }];
   'approve-service': [{ name: string; key: string }, Nothing];
   'enable-service': [{ type: string; keys: string[] }, { allowed: boolean }];

@@ -1,17 +1,19 @@
 import type { VNode } from 'preact';
+import { groupApprovals } from '../../../lib/account/approvals';
 import { failureOf } from '../../../lib/api';
 import { consoleText } from '../../../ui/text/console';
 import { accountChoices, isAdministrator, lookUpNames, toPage } from '../accounts/names';
-import { NameCell, ViewTabs, accountManagers } from '../accounts/parts';
-import { Picker } from '../accounts/picker';
+import { NameCell, ViewTabs, accountManagers, formatLastActive } from '../accounts/parts';
+import { Picker, formatChoice } from '../accounts/picker';
 import type { Identity } from '../api/schema';
 import { hasPermission } from '../session';
 import {
   Badge, Button, Card, Checkbox, Dialog, DocumentDialog, DocumentForm, FormDialog, Loaded, PageHeader, PagedTable, TextArea, TextField, api, common,
-  confirmAction, definePage, formatDate, formatDateTime, formatNumber, openDialog, useDocumentForm, useForm, useQuery,
+  confirmAction, definePage, formatDate, formatNumber, openDialog, useDocumentForm, useForm, useQuery,
 } from '../ui';
 import type { PageProps, PageRequest } from '../ui';
 
+const grants = consoleText('appliance/grants');
 const shared = consoleText('accounts/shared');
 const t = consoleText('messaging/bots');
 
@@ -22,10 +24,22 @@ export function AllowedBadge({ allowed }: { allowed: boolean }): VNode {
   return <Badge tone={allowed ? 'good' : 'danger'}>{t(allowed ? 'allowed' : 'denied')}</Badge>;
 }
 
-export function AllowButton({ kind, program: { id, name, allowed } }: { kind: Kind; program: Program }): VNode {
+export function AllowButton({ kind, isOAuth, program: { id, name, allowed } }: { kind: Kind; isOAuth?: boolean; program: Program }): VNode {
   const change = (): Promise<unknown> => api.put(`/v1/${kind}/{id}`, { path: { id }, body: { allowed: !allowed } });
   if (!allowed) return <Button small action="allow" onClick={change}>{t('allow')}</Button>;
-  return <Button small action="deny" onClick={() => confirmAction({ title: t('denyTitle', { name }), message: t('denyMessage'), label: t('deny'), run: change })}>{t('deny')}</Button>;
+  const message = t(`denyMessage.${isOAuth ? 'oauth' : kind}`);
+  return <Button small action="deny" onClick={() => confirmAction({ title: t('denyTitle', { name }), message, label: t('deny'), run: change })}>{t('deny')}</Button>;
+}
+
+function OwnerCell({ owner = '', ownerEmail }: { owner?: string; ownerEmail: string }): VNode {
+  const { data: deleted } = useQuery(async () => (owner && !ownerEmail ? (await lookUpNames([owner])).get(owner) : undefined), [owner, ownerEmail]);
+  if (deleted) return <NameCell name={formatChoice(deleted)} detail={deleted.detail} />;
+  return <>{ownerEmail || (owner ? t('deletedOwner') : shared('none'))}</>;
+}
+
+function BotStatus({ bot: { allowed, keyEnded } }: { bot: Identity['Bot'] }): VNode {
+  if (!allowed || !keyEnded) return <AllowedBadge allowed={allowed} />;
+  return <NameCell name={<Badge tone="warning">{t('keyEnded')}</Badge>} detail={grants.value('ended', keyEnded)} />;
 }
 
 function DeleteButton({ kind, program: { id, name } }: { kind: Kind; program: Program }): VNode | null {
@@ -69,9 +83,9 @@ function Bots(): VNode {
       rowKey={(row) => row.id}
       columns={[
         { header: common('name'), cell: (row) => <NameCell name={row.name} detail={row.id} /> },
-        { header: t('owner'), cell: (row) => row.ownerEmail || t('deletedOwner') },
-        { header: common('status'), cell: (row) => (row.allowed && row.keyEnded ? <Badge tone="warning">{t('keyEnded')}</Badge> : <AllowedBadge allowed={row.allowed} />) },
-        { header: shared('lastActive'), kind: 'nowrap', cell: (row) => formatDateTime(row.seen) },
+        { header: t('owner'), cell: (row) => <OwnerCell {...row} /> },
+        { header: common('status'), cell: (row) => <BotStatus bot={row} /> },
+        { header: shared('lastActive'), kind: 'nowrap', cell: (row) => formatLastActive(row.seen) },
       ]}
       actions={(row) => (
         <>
@@ -85,13 +99,20 @@ function Bots(): VNode {
 }
 
 export function ApprovalsDialog({ id, name }: { id: string; name: string }): VNode {
+  const load = async ({ cursor, limit }: PageRequest) => {
+    const { approvals } = await api.get('/v1/integrations/{id}/approvals', { path: { id }, query: { after: cursor, limit: limit + 1 } });
+    const { rows, next } = toPage(approvals, limit, (row) => row.id);
+    return { rows: groupApprovals(rows, (row) => row.user), next };
+  };
+  const confirmRevocation = (approval: Identity['Approval']): void => confirmAction({
+    title: t('revokeTitle', { name, email: approval.email }), message: t('revokeMessage'), label: t('revoke'),
+    run: () => api.delete('/v1/approvals/{id}', { path: { id: approval.id }, query: { all: true } }).then(() => openDialog(<ApprovalsDialog id={id} name={name} />)),
+  });
   return (
     <Dialog wide title={t('usersOf', { name })}>
-      <PagedTable label={shared('users')} pageSize={10} empty={t('noUsers')}
-        load={async ({ cursor, limit }) => toPage((await api.get('/v1/integrations/{id}/approvals', { path: { id }, query: { after: cursor, limit: limit + 1 } })).approvals, limit, (row) => row.id)}
-        rowKey={(row) => row.id}
+      <PagedTable label={shared('users')} load={load} rowKey={(row) => row.id} empty={t('noUsers')}
         columns={[{ header: shared('user'), cell: (row) => row.email }, { header: t('approved'), kind: 'nowrap', cell: (row) => formatDate(row.created) }]}
-        actions={(row) => <Button small variant="danger" action="revoke" onClick={() => api.delete('/v1/approvals/{id}', { path: { id: row.id } })}>{t('revoke')}</Button>} />
+        actions={(row) => <Button small variant="danger" action="revoke" onClick={() => confirmRevocation(row)}>{t('revoke')}</Button>} />
     </Dialog>
   );
 }
@@ -103,14 +124,14 @@ function Integrations(): VNode {
       rowKey={(row) => row.id}
       columns={[
         { header: common('name'), cell: (row) => <NameCell name={row.name} detail={row.id} /> },
-        { header: t('owner'), cell: (row) => row.ownerEmail },
+        { header: t('owner'), cell: (row) => <OwnerCell {...row} /> },
         { header: common('status'), cell: (row) => <AllowedBadge allowed={row.allowed} /> },
         { header: shared('users'), kind: 'number', cell: (row) => formatNumber(row.users) },
       ]}
       actions={(row) => (
         <>
           <Button small action="users" onClick={() => openDialog(<ApprovalsDialog id={row.id} name={row.name} />)}>{shared('users')}</Button>
-          <AllowButton kind="integrations" program={row} />
+          <AllowButton kind="integrations" isOAuth={row.oauth} program={row} />
           <DeleteButton kind="integrations" program={row} />
         </>
       )} />
@@ -148,13 +169,13 @@ function Catalog(): VNode {
       columns={[
         { header: common('name'), cell: (row) => <NameCell name={row.name} detail={row.description} /> },
         { header: t('kind'), cell: (row) => t(`kind.${row.kind}`) },
-        { header: t('owner'), cell: (row) => row.ownerEmail },
+        { header: t('owner'), cell: (row) => <OwnerCell {...row} /> },
         { header: common('status'), cell: (row) => <ListingBadge app={row} /> },
       ]}
       actions={(row) => (
         <>
           <Button small action="edit" onClick={() => openDialog(<ListingDialog app={row} />)}>{common('edit')}</Button>
-          <AllowButton kind={row.kind === 'bot' ? 'bots' : 'integrations'} program={row} />
+          <AllowButton kind={row.kind === 'bot' ? 'bots' : 'integrations'} isOAuth={row.kind === 'oauth'} program={row} />
         </>
       )} />
   );

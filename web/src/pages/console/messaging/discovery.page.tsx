@@ -1,16 +1,16 @@
 import type { VNode } from 'preact';
-import { useState } from 'preact/hooks';
+import { useRef, useState } from 'preact/hooks';
 import { consoleText } from '../../../ui/text/console';
 import { accountChoices } from '../accounts/names';
 import { Picker } from '../accounts/picker';
-import { Card, CopyValue, Form, Loaded, Notice, PageHeader, TextField, common, definePage, pageLink, splitList, useForm, useQuery } from '../ui';
+import { Card, CopyValue, Form, Loaded, Notice, PageHeader, TextField, common, definePage, openDialog, pageLink, splitList, useForm, useQuery } from '../ui';
 import type { PageProps } from '../ui';
 import { complianceAccess } from './access';
 import { labelPattern } from './discovery';
 import type { DiscoveryQuery } from './discovery';
 import { connectDiscovery } from './discoveryclient';
 import type { DiscoveryClient } from './discoveryclient';
-import { Results } from './discoveryresults';
+import { ExportDialog, Results } from './discoveryresults';
 
 const t = consoleText('messaging/discovery');
 
@@ -18,6 +18,7 @@ const t = consoleText('messaging/discovery');
 function toInstant(date: string, offsetDays = 0): string | undefined {
   if (!date) return undefined;
   const start = new Date(`${date}T00:00`);
+  if (Number.isNaN(start.getTime())) return date; // a year of more than four digits, which the service refuses
   start.setDate(start.getDate() + offsetDays);
   return start.toISOString();
 }
@@ -27,17 +28,22 @@ const unlessEmpty = (list: readonly string[]): string[] | undefined => (list.len
 function Search({ client, space }: { client: DiscoveryClient; space: string }): VNode {
   const form = useForm({ matter: '', text: '', senders: [] as readonly string[], members: [] as readonly string[], spaces: space, from: '', until: '' });
   const [search, setSearch] = useState<{ number: number; query: DiscoveryQuery }>();
-  const submit = (): void => {
-    const { matter, text, senders, members, spaces, from, until } = form.values;
-    const query = {
-      matter: matter || undefined, text: text.trim() || undefined, senders: unlessEmpty(senders), members: unlessEmpty(members),
-      spaces: unlessEmpty(splitList(spaces.toLowerCase())), from: toInstant(from), until: toInstant(until, 1),
-    };
-    setSearch({ number: (search?.number ?? 0) + 1, query });
+  const card = useRef<HTMLDivElement>(null);
+  const { matter, text, senders, members, spaces, from, until } = form.values;
+  const query = {
+    matter: matter || undefined, text: text.trim() || undefined, senders: unlessEmpty(senders), members: unlessEmpty(members),
+    spaces: unlessEmpty(splitList(spaces.toLowerCase())), from: toInstant(from), until: toInstant(until, 1),
+  };
+  const isOutdated = JSON.stringify(query) !== JSON.stringify(search?.query);
+  const submit = (): void => setSearch({ number: (search?.number ?? 0) + 1, query });
+  const exportAll = (): void => {
+    if (!card.current?.querySelector('form')?.reportValidity()) return;
+    if (isOutdated) submit();
+    openDialog(<ExportDialog client={client} query={query} />);
   };
   return (
     <>
-      <div class="full-width">
+      <div ref={card} class="full-width">
         <Card>
           <Form onSubmit={submit} submitLabel={common('search')}>
             <div class="fields three">
@@ -54,7 +60,7 @@ function Search({ client, space }: { client: DiscoveryClient; space: string }): 
           </Form>
         </Card>
       </div>
-      {search && <Results key={search.number} client={client} query={search.query} />}
+      {search && <Results key={search.number} client={client} query={search.query} isOutdated={isOutdated} onExport={exportAll} />}
     </>
   );
 }

@@ -31,7 +31,7 @@ test('an export skips empty pages, marks a missing file, and holds no file key',
   }
   const paths = [`files/s/7-0-${'1'.repeat(32)}.txt`, `files/s/7-0-${'2'.repeat(32)}`, 'messages-0001.jsonl', 'messages-0001.csv'];
   expect([...archive.keys()]).toEqual([...paths, 'export.json']);
-  expect(exporter.summary).toEqual({ records: 2, files: 2, incomplete: 1 });
+  expect(exporter.summary).toEqual({ messages: 1, records: 2, files: 2, incomplete: 1 });
   expect([...archive.values()].join('')).not.toContain('SECRET');
   expect(String(archive.get('messages-0001.csv'))).toContain('\n2026-01-31T09:30:00.500000Z,s,Deal,7,9,0,0,text,u_1@example.org,Bob,bob@example.org,,,false,合併,');
   expect(JSON.parse(String(archive.get('export.json'))).entries).toEqual(paths.map((path, i) =>

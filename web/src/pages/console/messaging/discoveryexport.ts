@@ -8,6 +8,7 @@ import type { Directory, Person } from '../../../lib/messaging/directory';
 import { toStream, writeZip } from '../../../lib/messaging/zip';
 import type { ZipEntry } from '../../../lib/messaging/zip';
 import type { Discovery, DiscoveryQuery, MessageRecord, RecordFile, RecordPage, SpaceRecord } from './discovery';
+import { isSameMessage } from './discoverystates';
 
 const exportFormat = 1;
 const pageSize = 1000;
@@ -18,8 +19,8 @@ const csvColumns = [
   'replaced', 'deletedBy', 'unreadable', 'text', 'meeting', 'accounts', 'fileNames', 'filePaths',
 ];
 
-/** `incomplete` counts the files that are no longer stored or cannot be decrypted. */
-export interface ExportSummary { records: number; files: number; incomplete: number }
+/** `records` counts the states of the messages, and `incomplete` the files that are no longer stored or cannot be decrypted. */
+export interface ExportSummary { messages: number; records: number; files: number; incomplete: number }
 
 export interface ExportSource {
   readonly officer: string;
@@ -53,7 +54,7 @@ function* encodeLines(lines: readonly string[]): Generator<Bytes> {
 }
 
 export class DiscoveryExporter {
-  readonly summary: ExportSummary = { records: 0, files: 0, incomplete: 0 };
+  readonly summary: ExportSummary = { messages: 0, records: 0, files: 0, incomplete: 0 };
   private readonly source: ExportSource;
   private readonly started = new Date(Math.floor(Date.now() / 1000) * 1000);
   private readonly spaces = new Map<string, SpaceRecord>();
@@ -71,6 +72,7 @@ export class DiscoveryExporter {
 
   async* listEntries(query: DiscoveryQuery, report: () => void): AsyncGenerator<ZipEntry> {
     let [part, partBytes, partNumber, cursor] = [[] as MessageRecord[], 0, 0, ''];
+    let previous: MessageRecord | undefined;
     do {
       const page = await this.source.discovery.search(query, cursor, pageSize);
       await this.rememberNames(page);
@@ -85,6 +87,8 @@ export class DiscoveryExporter {
         part.push(record);
         partBytes += 2 * (record.text?.length ?? 0) + 512;
         this.summary.records++;
+        if (!isSameMessage(record, previous)) this.summary.messages++;
+        previous = record;
       }
       report();
       ({ cursor } = page);

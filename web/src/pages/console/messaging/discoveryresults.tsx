@@ -10,11 +10,12 @@ import { toStream } from '../../../lib/messaging/zip';
 import { lookUpNames, useNames } from '../accounts/names';
 import { NameCell } from '../accounts/parts';
 import type { Choice } from '../accounts/picker';
-import { Badge, Button, Card, DataTable, Details, Dialog, ErrorNotice, FormDialog, Notice, common, formatBytes, formatDateTime, formatNumber, openDialog, showToast } from '../ui';
+import { Badge, Button, Card, DataTable, Details, Dialog, ErrorNotice, FormDialog, Notice, common, formatBytes, formatDate, formatDateTime, formatNumber, openDialog, showToast } from '../ui';
 import type { DiscoveryQuery, MessageRecord, RecordFile, SpaceRecord } from './discovery';
 import type { DiscoveryClient } from './discoveryclient';
 import { DiscoveryExporter } from './discoveryexport';
 import type { ExportSummary } from './discoveryexport';
+import { countMessages, foldStates } from './discoverystates';
 
 const shared = consoleText('accounts/shared');
 const t = consoleText('messaging/discovery');
@@ -73,7 +74,17 @@ function useSearch({ client, query }: Props): { found: Found; busy: boolean; err
   return { found, busy: status.busy, error: status.error, loadMore };
 }
 
-function ExportDialog({ client, query }: Props): VNode {
+function QueryDetails({ query: { matter, text, senders, members, spaces, from, until } }: Pick<Props, 'query'>): VNode {
+  const nameOf = useNames([...senders ?? [], ...members ?? []]);
+  const filters = [
+    [t('words'), text], [t('senders'), senders?.map(nameOf).join(', ')], [t('members'), members?.map(nameOf).join(', ')], [t('spaces'), spaces?.join(', ')],
+    [t('from'), from && formatDate(from)], [t('until'), until && formatDate(Date.parse(until) - 1)],
+  ] as const;
+  const used = filters.filter(([, value]) => value);
+  return <><Details items={[[t('matter'), matter ?? shared('none')], ...used]} />{used.length === 0 && <Notice tone="warning">{t('exportEverything')}</Notice>}</>;
+}
+
+export function ExportDialog({ client, query }: Props): VNode {
   const [progress, setProgress] = useState<ExportSummary>();
   const signal = useLifetime();
   const submit = async (): Promise<void> => {
@@ -84,6 +95,7 @@ function ExportDialog({ client, query }: Props): VNode {
   };
   return (
     <FormDialog title={t('exportTitle')} submitLabel={t('export')} onSubmit={submit}>
+      <QueryDetails query={query} />
       <p>{t('exportMessage')}</p>
       <Notice tone="warning">{t('exportWarning')}</Notice>
       <p class="muted" role="status">{progress && t('exporting', { ...progress })}</p>
@@ -129,7 +141,8 @@ function Content({ record, nameOf, download }: { record: MessageRecord; nameOf: 
   );
 }
 
-export function Results({ client, query }: Props): VNode {
+/** `isOutdated` says that the form has another query by now. */
+export function Results({ client, query, isOutdated, onExport }: Props & { isOutdated: boolean; onExport: () => void }): VNode {
   const { found: { records, spaces, names, cursor }, busy, error, loadMore } = useSearch({ client, query });
   const signal = useLifetime();
   const nameOf = (account: string): string => names.get(account)?.label ?? account;
@@ -140,18 +153,19 @@ export function Results({ client, query }: Props): VNode {
     if (count > 0) showToast(t('whiteboardIncomplete', { count }), 'danger');
   };
   const describeSpace = (id: string): string => spaces.get(id)?.title || t(spaces.get(id)?.kind === 'direct' ? 'direct' : 'untitled');
-  const count = formatNumber(records.length);
+  const count = formatNumber(countMessages(records));
   return (
     <Card title={t('results')} description={<span role="status">{t(busy ? 'searching' : cursor || error ? 'partial' : 'complete', { count })}</span>}
       actions={(
         <>
           {Boolean(cursor || error) && <Button action="more" onClick={loadMore}>{error ? common('retry') : t('more')}</Button>}
-          {records.length > 0 && <Button variant="primary" action="export" onClick={() => openDialog(<ExportDialog client={client} query={query} />)}>{t('exportAll')}</Button>}
+          {records.length > 0 && <Button variant="primary" action="export" onClick={onExport}>{t('exportAll')}</Button>}
         </>
       )}>
+      {isOutdated && <Notice>{t('outdated')}</Notice>}
       <ErrorNotice error={error} />
       {(records.length > 0 || (!busy && !error)) && (
-        <DataTable label={t('results')} rows={records} rowKey={(row) => `${row.space}/${row.version}/${row.sequence}`} empty={common('noMatches')}
+        <DataTable label={t('results')} rows={foldStates(records)} rowKey={(row) => `${row.space}/${row.version}/${row.sequence}`} empty={common('noMatches')}
           columns={[
             { header: t('sent'), kind: 'nowrap', cell: (row) => formatDateTime(row.created) },
             { header: t('sender'), cell: (row) => <NameCell name={nameWebhook(row) ?? nameOf(row.sender)} detail={row.webhook?.username ?? names.get(row.sender)?.detail} /> },

@@ -4,13 +4,16 @@ import type { VNode } from 'preact';
 import { consoleText } from '../../../ui/text/console';
 import { lookUpNames } from '../accounts/names';
 import { NameCell } from '../accounts/parts';
+import { formatChoice } from '../accounts/picker';
 import { runCommand } from '../keys/commands';
 import type { SourceEntry } from '../keys/commands';
 import type { Page } from '../page';
 import { account } from '../session';
 import { Badge, Button, PageHeader, PagedTable, accountRoles, common, confirmAction, definePage, formatDateTime, missing } from '../ui';
 import type { PageRequest } from '../ui';
+import { SpaceName } from './spacename';
 
+const grants = consoleText('appliance/grants');
 const t = consoleText('messaging/incoming');
 
 const administrators = accountRoles({ write: ['admin', 'operator'] });
@@ -26,6 +29,11 @@ function confirmDeletion({ resource, id, name }: SourceEntry): void {
   confirmAction({ title: t('deleteTitle', { name }), message: t('deleteMessage'), label: t('delete'), run: () => runCommand(account, 'remove-source', { resource, id }) });
 }
 
+function SourceStatus({ paused, ended }: SourceEntry): VNode {
+  if (!paused) return <Badge tone="good">{t('active')}</Badge>;
+  return <NameCell name={<Badge tone="warning">{t('paused')}</Badge>} detail={ended ? grants.value('ended', ended) : t('ownerLeft')} />;
+}
+
 function IncomingWebhooks(): VNode {
   return (
     <>
@@ -34,10 +42,10 @@ function IncomingWebhooks(): VNode {
         columns={[
           { header: t('name'), cell: (row) => <NameCell name={row.name} detail={row.id} /> },
           { header: t('kind'), kind: 'nowrap', cell: (row) => t(row.mail ? 'mail' : 'webhook') },
-          { header: t('space'), cell: (row) => row.resource.split('/').at(-1) },
-          { header: t('owner'), cell: (row) => <NameCell name={row.owner?.label ?? row.ownerId} detail={row.owner?.detail} /> },
+          { header: t('space'), cell: (row) => <SpaceName id={row.resource.split('/').at(-1) ?? ''} /> },
+          { header: t('owner'), cell: (row) => <NameCell name={row.owner ? formatChoice(row.owner) : row.ownerId} detail={row.owner?.detail} /> },
           { header: t('used'), kind: 'nowrap', cell: (row) => (row.useDate ? formatDateTime(row.useDate) : missing) },
-          { header: common('status'), cell: (row) => <Badge tone={row.paused ? 'warning' : 'good'}>{t(row.paused ? 'paused' : 'active')}</Badge> },
+          { header: common('status'), cell: (row) => <SourceStatus {...row} /> },
         ]}
         actions={(row) => <Button small action="delete" onClick={() => confirmDeletion(row)}>{t('delete')}</Button>} />
     </>

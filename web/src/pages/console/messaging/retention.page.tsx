@@ -1,6 +1,6 @@
 import type { VNode } from 'preact';
 import { consoleText } from '../../../ui/text/console';
-import { accountChoices } from '../accounts/names';
+import { anyAccountChoices } from '../accounts/names';
 import { Picker } from '../accounts/picker';
 import type { MessagingAdmin } from '../api/schema';
 import {
@@ -70,7 +70,7 @@ function EraseDialog(): VNode {
   };
   return (
     <FormDialog title={t('erasure')} submitLabel={t('erase')} danger onSubmit={submit}>
-      <Picker label={shared('users')} help={t('accountHelp')} required source={accountChoices} {...form.bind('accounts')} />
+      <Picker label={shared('users')} help={t('accountHelp')} required source={anyAccountChoices} {...form.bind('accounts')} />
       <Notice tone="warning">{t('eraseWarning')}</Notice>
     </FormDialog>
   );

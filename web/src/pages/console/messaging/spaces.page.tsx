@@ -16,6 +16,7 @@ import {
 } from '../ui';
 import type { PageRequest } from '../ui';
 import { settingsAccess } from './access';
+import { SpaceName } from './spacename';
 
 const shared = consoleText('accounts/shared');
 const t = consoleText('messaging/spaces');
@@ -74,11 +75,16 @@ function MembersDialog({ space, writable }: { space: Space; writable: boolean })
   );
 }
 
+function SpaceMessage({ id, text }: { id: string; text: string }): VNode {
+  return <div class="stack tight"><p class="stack compact"><SpaceName id={id} /></p><p>{text}</p></div>;
+}
+
 function ArchiveButton({ space: { id, archived } }: { space: Space }): VNode {
   const path = { space: id };
   if (archived) return <Button small action="unarchive" onClick={() => api.delete('/admin/v1/messaging/spaces/{space}/archive', { path })}>{t('unarchive')}</Button>;
   const run = (): Promise<unknown> => api.put('/admin/v1/messaging/spaces/{space}/archive', { path });
-  return <Button small action="archive" onClick={() => confirmAction({ title: t('archiveTitle'), message: t('archiveMessage'), label: t('archive'), run })}>{t('archive')}</Button>;
+  const message = <SpaceMessage id={id} text={t('archiveMessage')} />;
+  return <Button small action="archive" onClick={() => confirmAction({ title: t('archiveTitle'), message, label: t('archive'), run })}>{t('archive')}</Button>;
 }
 
 function formatRetention({ days, custom }: { days: number; custom?: boolean }): string {
@@ -97,7 +103,8 @@ async function deleteSpace(space: Space): Promise<void> {
 
 function DeleteButton({ space }: { space: Space }): VNode {
   const run = (): Promise<unknown> => deleteSpace(space);
-  return <Button small action="delete" onClick={() => confirmAction({ title: t('deleteTitle'), message: t('deleteMessage'), label: t('delete'), run })}>{t('delete')}</Button>;
+  const message = <SpaceMessage id={space.id} text={t('deleteMessage')} />;
+  return <Button small action="delete" onClick={() => confirmAction({ title: t('deleteTitle'), message, label: t('delete'), run })}>{t('delete')}</Button>;
 }
 
 function Spaces(): VNode {

@@ -7,6 +7,7 @@ import { LockScreen } from '../../account/lock/screen';
 import { consoleText } from '../../../ui/text/console';
 import { useLanguage } from '../../../ui/language';
 import { WriteAccess } from '../../../ui/components/access';
+import { LeaveDialog, confirmLeave } from '../../../ui/components/leaveguard';
 import { sections } from '../page';
 import type { Page, PageProps } from '../page';
 import { pageLink, route } from '../router';
@@ -89,7 +90,7 @@ function Workspace({ user }: { user: Principal }): VNode {
         <Brand />
         <Preferences />
         <span class="principal">{user.name || t('adminToken')}</span>
-        <Button small action="sign-out" onClick={() => void signOut()}>{t('signOut')}</Button>
+        <Button small action="sign-out" onClick={() => confirmLeave(() => void signOut())}>{t('signOut')}</Button>
       </header>
       <IdleWarning />
       <div class={`sidebar ${menuOpen ? 'open' : ''}`}><Navigation listed={listed} current={page} /></div>
@@ -98,6 +99,7 @@ function Workspace({ user }: { user: Principal }): VNode {
           {page ? <PageBoundary key={location} page={page} parameters={parameters} /> : <EmptyState title={title}>{t('unavailableHint')}</EmptyState>}
         </main>
         <DialogHost />
+        <LeaveDialog />
       </WriteAccess.Provider>
     </div>
   );

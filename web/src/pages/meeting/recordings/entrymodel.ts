@@ -22,7 +22,7 @@ export interface ListContext {
 export interface EntryDetails {
   readonly title: string;
   readonly created: number;
-  /** The account that has encrypted the details, or null for the user. A deleted account has no name. */
+  /** The account that has encrypted the details, or null for the user. It has no name if the lookup has failed. */
   readonly author: { readonly name: string | undefined; readonly isOwner: boolean } | null;
 }
 

@@ -18,6 +18,7 @@ import { openDetails, sealDetails, stripDomain } from '../../../lib/recordings/d
 import type { Details } from '../../../lib/recordings/details';
 import { EncryptedVideo } from '../../../lib/recordings/video';
 import type { VideoSource } from '../../../lib/recordings/video';
+import { t } from '../../../ui/text/recordinglist';
 
 const rangeTimeoutMs = 120_000;
 
@@ -90,7 +91,7 @@ export class Library {
 
   /** Returns undefined for a deleted account. */
   findPerson(id: string): Promise<DirectoryEntry | undefined> {
-    const pending = this.people.get(id) ?? this.account.do.lookUpPeople([id]).then(([person]) => person, () => void this.people.delete(id));
+    const pending = this.people.get(id) ?? this.account.do.lookUpPeople([id]).then(([person]) => person ?? { id, name: t('library.deletedAccount'), email: id }, () => void this.people.delete(id));
     this.people.set(id, pending);
     return pending;
   }

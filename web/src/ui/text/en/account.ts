@@ -252,4 +252,6 @@ export default {
   'hint.sso_not_linked': 'Sign in with your password and link it on your account page, or ask an administrator.',
   'error.sso_link_refused': 'The accounts could not be linked.',
   'hint.sso_link_refused': 'Sign in to the identity provider with the same email address, or ask an administrator.',
+  'error.code_other_domain': 'This code is for another email domain.',
+  'hint.code_other_domain': 'The code is correct. Enter an address in the domain of your organization.',
 };

@@ -138,6 +138,6 @@ export default {
   'error.no_event': 'Select at least one event.',
   'error.bot_key': 'This file is not the bot’s current key.',
   'revoke.token': 'This token and its webhooks stop working. The integration keeps any other token, and what it has already read.',
-  'key.unconfirmed': 'The bot cannot read or send messages until an officer of the key service confirms this key. Give the officer the code below, to enter under “Waiting sign-ins” in the console.',
-  'key.unchecked': 'Whether an officer must confirm this key could not be checked. If so, the bot shows a confirmation code when it connects.',
+  'key.unconfirmed': 'The bot cannot read or send messages until one of your organization’s approvers confirms this key. Give them the code below, to enter under “Waiting sign-ins” in the console.',
+  'key.unchecked': 'This key may need confirmation, which could not be checked. If it does, the bot shows a code when it connects.',
 };

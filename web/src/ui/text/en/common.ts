@@ -42,4 +42,8 @@ export default {
   'error.other': 'The request failed.',
   'error.rate_limited': 'Too many attempts. Try again later.',
   'error.unauthorized': 'Authentication failed.',
+  leaveTitle: 'Continue without saving?',
+  leave: 'Continue',
+  stay: 'Go back',
+  secretLoss: 'The secret in the open dialog cannot be shown again.',
 };

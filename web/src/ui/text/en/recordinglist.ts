@@ -100,4 +100,5 @@ export default {
   'library.note.part_returned': 'The video lacks a part that is available again. The owner can choose Try again to add it.',
   'library.note.completing': 'This video lacks a part that is available again. A new video that includes it is being prepared.',
   'library.note.no_names': 'The video shows no names.',
+  'library.deletedAccount': 'Deleted account',
 };

@@ -254,4 +254,6 @@ export default {
   'hint.sso_not_linked': 'パスワードでサインインしてアカウントページで連携するか、管理者にお問い合わせください。',
   'error.sso_link_refused': 'アカウントを連携できませんでした。',
   'hint.sso_link_refused': 'ID プロバイダーに同じメールアドレスでサインインするか、管理者にお問い合わせください。',
+  'error.code_other_domain': 'このコードは別のメールドメイン用です。',
+  'hint.code_other_domain': 'コードは正しく入力されています。組織のドメインのメールアドレスを入力してください。',
 } satisfies typeof english;

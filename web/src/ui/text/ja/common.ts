@@ -44,4 +44,8 @@ export default {
   'error.other': 'リクエストに失敗しました。',
   'error.rate_limited': '試行回数が多すぎます。しばらくしてから再試行してください。',
   'error.unauthorized': '認証に失敗しました。',
+  leaveTitle: '保存せずに続けますか？',
+  leave: '続ける',
+  stay: '戻る',
+  secretLoss: '開いているダイアログの秘密情報は、再表示できません。',
 } satisfies typeof english;

@@ -102,4 +102,5 @@ export default {
   'library.note.part_returned': 'この動画に欠けている部分の録画データが復旧しました。所有者が再試行すると、動画に追加されます。',
   'library.note.completing': '欠けていた部分の録画データが復旧しました。その部分を含む動画を準備しています。',
   'library.note.no_names': 'この動画には参加者の名前が表示されません。',
+  'library.deletedAccount': '削除されたアカウント',
 } satisfies typeof english;

@@ -37,4 +37,7 @@ export default {
   'role.operator': 'Operator',
   'state.active': 'Active',
   'state.disabled': 'Disabled',
+  deletedName: '{name} (deleted)',
+  never: 'Never',
+  andMore: '{names} and {count} more',
 };

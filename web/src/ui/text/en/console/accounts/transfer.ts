@@ -1,7 +1,7 @@
 export default {
   title: 'Transfer ownership',
   from: 'Former owner',
-  fromHelp: 'A disabled account. For a deleted one, enter its ID from the audit log.',
+  fromHelp: 'A disabled or deleted account.',
   to: 'New owner',
   meetings: 'Scheduled meetings and rooms',
   recordings: 'Recordings',
@@ -14,4 +14,8 @@ export default {
   credentialHelp: 'If the KMS has officers, the keys of encrypted recordings need the approval of two. Each submits this form with their credential.',
   submit: 'Transfer',
   result: 'Transferred',
+  linksHelp: 'The meeting links stay. The host, viewer and encoder links stop working.',
+  noParts: 'Select what to transfer.',
+  partial: 'The transfer is incomplete',
+  partialHelp: 'Only these were moved. Correct the error and transfer again, which repeats nothing.',
 };

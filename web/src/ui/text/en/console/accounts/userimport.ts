@@ -21,5 +21,8 @@ export default {
   ignored: 'Ignored columns: {columns}',
   apply: 'Import users',
   saveCodes: 'Download password codes',
-  codesHelp: 'Download the codes before you leave this page. Each user enters a code on the password reset page.',
+  codesHelp: 'Download the codes within the hour, before you leave this page. Each user enters a code on the password reset page. A code stops working if its user’s roles change.',
+  codesLoss: 'You have not downloaded the password codes of this import. If you go on, each user needs a new code from “Reset password”.',
+  codesRevoked: 'Unused password codes that stop working, because the user’s roles or state change: {count}',
+  codesReplaced: 'Unused password codes that stop working, because the user’s roles or state change: {count}. The download has new ones for the active users whose passwords you can reset.',
 };

@@ -1,3 +1,4 @@
+const revocation = 'The user’s authorized applications and outgoing webhooks are revoked too.';
 const compromise = 'If the account was compromised, also choose “Revoke all access”.';
 const confirmation = 'If the key service has officers, the new sign-in reads no messages until one of the user’s devices or an officer confirms it.';
 
@@ -31,9 +32,9 @@ export default {
   enable: 'Enable',
   disable: 'Disable',
   disableTitle: 'Disable {name}?',
-  disableMessage: 'All devices are signed out at once. You can enable the account again later.',
+  disableMessage: 'All devices are signed out at once. The user leaves their meetings and spaces, their rooms are suspended, and their bots stop. You can enable the account again, but the links, tokens and codes that it has issued stay invalid.',
   deleteTitle: 'Delete {name}?',
-  deleteMessage: 'This cannot be undone. Messages stay, without the name. A new account with the same address cannot read them.',
+  deleteMessage: 'This cannot be undone. All devices are wiped. Messages stay, without the name. A new account with the same address cannot read them.',
   deleted: 'User deleted',
   revokeAll: 'Revoke all access',
   revokeAllTitle: 'Revoke everything that {name} has issued?',
@@ -44,7 +45,7 @@ export default {
   revokedAll: 'All access revoked',
   resetPassword: 'Reset password',
   resetTitle: 'Reset the password of {name}?',
-  resetMessage: `You get a code with which the user sets a new password. Using it signs out all devices. ${compromise} ${confirmation}`,
+  resetMessage: `You get a code with which the user sets a new password. Using it signs out all devices. ${revocation} ${compromise} ${confirmation}`,
   createCode: 'Create code',
   resetCode: 'Password reset code',
   resetHelp: 'The user enters it at {url}. It expires on {expires}.',
@@ -58,7 +59,7 @@ export default {
   subjectHelp: `The user’s permanent identifier at the provider: sub, or the SAML NameID. That user can then sign in to this account. ${confirmation}`,
   unlink: 'Unlink',
   unlinkTitle: 'Unlink {name}?',
-  unlinkMessage: 'All devices are signed out, and the user can no longer sign in through this provider.',
+  unlinkMessage: `All devices are signed out, and the user can no longer sign in through this provider. ${revocation}`,
   factors: 'Second factors',
   noFactors: 'No second factor',
   factorRequired: 'The user must set one up at the next sign-in.',
@@ -68,5 +69,15 @@ export default {
   recoveryCodes: 'Unused recovery codes: {count}',
   resetFactors: 'Reset',
   resetFactorsTitle: 'Reset the second factors of {name}?',
-  resetFactorsMessage: `Confirm the user’s identity first. All second factors and recovery codes are removed, and all devices are signed out. ${compromise} ${confirmation}`,
+  resetFactorsMessage: `Confirm the user’s identity first. All second factors and recovery codes are removed, and all devices are signed out. ${revocation} ${compromise} ${confirmation}`,
+  owns: '{name} owns:',
+  ownsHelp: 'Nobody can use the rooms and bots, or manage the recordings, until you transfer them.',
+  thenTransfer: 'Choose a new owner after deleting',
+  ending: 'These stop working:',
+  endingPartial: 'More may stop working. Not everything could be listed, or your role cannot see it.',
+  roleLoss: 'Tokens, invitations and codes that the user has issued with a removed role stop working for good.',
+  codeEnds: '{name} has an unused password code. It stops working with this change.',
+  codeEndedTitle: 'Create a new password code for {name}?',
+  codeEndedMessage: 'The roles are saved. The earlier code no longer works, because it was issued for the old roles.',
+  codeEndedAsk: 'The password code of {name} no longer works. Ask an administrator who can grant all of their roles for a new one.',
 };

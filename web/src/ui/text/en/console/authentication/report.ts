@@ -22,4 +22,5 @@ export default {
   'action.enable': 'Enable',
   'action.createGroup': 'Create group',
   'action.updateGroup': 'Update group',
+  revokesCode: 'The unused password code stops working.',
 };

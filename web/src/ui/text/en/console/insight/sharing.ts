@@ -13,7 +13,7 @@ export default {
   never: 'Names, accounts, IP addresses, titles, meeting links and content are never sent.',
   settings: 'Retention and sharing',
   keep_days: 'Days to keep the history',
-  'keep_days.hint': '0 records nothing, and deletes the existing history.',
+  'keep_days.hint': 'A shorter period deletes the older history. 0 records nothing, and deletes all of it.',
   share_quality: 'Share quality data with a partner',
   'share_quality.hint': 'Turning this off also discards reports that have not been delivered.',
   partner_url: 'Partner’s webhook URL',

@@ -29,7 +29,7 @@ export default {
   'by.moving': 'Until you move the files elsewhere',
   retention: 'Retention',
   audit: 'Days to keep the audit log of accounts',
-  auditHint: 'At least 90. 0 keeps it forever.',
+  auditHint: 'At least 90. 0 keeps it forever. A shorter period deletes the older records, unless a legal hold covers them. This cannot be undone.',
   'store.recordings': 'Recordings on this node',
   'store.files': 'Files of messages',
   'store.messages': 'Messages and spaces',

@@ -7,7 +7,7 @@ export default {
   'owner': 'Owner',
   'used': 'Last used',
   'active': 'Active',
-  'paused': 'Paused: the owner has left or lost access',
+  'paused': 'Paused',
   'delete': 'Delete',
   'deleteTitle': 'Delete {name}?',
   'deleteMessage': 'Its URL or address stops working at once. Its messages remain.',
@@ -16,4 +16,5 @@ export default {
   'kind': 'Kind',
   'webhook': 'Webhook',
   'mail': 'Email',
+  ownerLeft: 'Owner no longer in the space',
 };

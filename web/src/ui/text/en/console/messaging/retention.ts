@@ -14,7 +14,7 @@ export default {
   erasure: 'Erase a user’s content',
   erasureDescription: 'Deletes the messages, files and reactions of a user in all spaces, for example after a data protection request.',
   chooseUsers: 'Choose users…',
-  accountHelp: 'For a deleted account, enter ID@DOMAIN.',
+  accountHelp: 'If the name of a deleted account has been erased, enter ID@DOMAIN.',
   eraseWarning: 'This cannot be undone. A legal hold keeps a copy until it is released.',
   erase: 'Erase',
   erased: 'Messages erased: {count}',

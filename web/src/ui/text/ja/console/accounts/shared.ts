@@ -37,4 +37,7 @@ export default {
   'role.operator': 'オペレーター',
   'state.active': '有効',
   'state.disabled': '無効',
+  deletedName: '{name}（削除済み）',
+  never: 'なし',
+  andMore: '{names} ほか {count} 件',
 } satisfies typeof english;

@@ -1,5 +1,6 @@
 import type english from '../../../en/console/accounts/users';
 
+const revocation = '承認済みのアプリケーションと送信 Webhook も失効します。';
 const compromise = '不正アクセスを受けた場合は、「アクセス権をすべて失効」も実行してください。';
 const confirmation = '鍵管理サービスにオフィサーがいる場合、本人のデバイスまたはオフィサーが承認するまで、新しいサインインではメッセージを読めません。';
 
@@ -33,9 +34,9 @@ export default {
   enable: '有効にする',
   disable: '無効にする',
   disableTitle: '{name} を無効にしますか？',
-  disableMessage: 'すべてのデバイスが直ちにサインアウトされます。アカウントは後から再び有効にできます。',
+  disableMessage: 'すべてのデバイスが直ちにサインアウトされます。ユーザーは会議とスペースから外れ、ルームとボットは停止します。アカウントは再び有効にできますが、発行済みのリンク、トークン、コードは無効のままです。',
   deleteTitle: '{name} を削除しますか？',
-  deleteMessage: 'この操作は元に戻せません。メッセージは名前のない状態で残ります。同じアドレスでアカウントを作り直しても、以前のメッセージは読めません。',
+  deleteMessage: 'この操作は元に戻せません。すべてのデバイスがワイプされます。メッセージは名前のない状態で残ります。同じアドレスでアカウントを作り直しても、以前のメッセージは読めません。',
   deleted: 'ユーザーを削除しました',
   revokeAll: 'アクセス権をすべて失効',
   revokeAllTitle: '{name} が発行したアクセス権をすべて失効させますか？',
@@ -46,7 +47,7 @@ export default {
   revokedAll: 'アクセス権をすべて失効させました',
   resetPassword: 'パスワードをリセット',
   resetTitle: '{name} のパスワードをリセットしますか？',
-  resetMessage: `新しいパスワードを設定するためのコードを発行します。コードを使用すると、すべてのデバイスがサインアウトされます。${compromise}${confirmation}`,
+  resetMessage: `新しいパスワードを設定するためのコードを発行します。コードを使用すると、すべてのデバイスがサインアウトされます。${revocation}${compromise}${confirmation}`,
   createCode: 'コードを発行',
   resetCode: 'パスワードリセットコード',
   resetHelp: 'ユーザーは {url} でこのコードを入力します。有効期限は {expires} です。',
@@ -60,7 +61,7 @@ export default {
   subjectHelp: `プロバイダーでのユーザーの永続的な識別子（sub または SAML の NameID）です。そのユーザーがこのアカウントにサインインできるようになります。${confirmation}`,
   unlink: '連携を解除',
   unlinkTitle: '{name} の連携を解除しますか？',
-  unlinkMessage: 'すべてのデバイスがサインアウトされ、このプロバイダーではサインインできなくなります。',
+  unlinkMessage: `すべてのデバイスがサインアウトされ、このプロバイダーではサインインできなくなります。${revocation}`,
   factors: '2 段階認証',
   noFactors: '2 段階認証は未設定です',
   factorRequired: '次回のサインイン時に設定が必要です。',
@@ -70,5 +71,15 @@ export default {
   recoveryCodes: '未使用のリカバリーコード: {count} 個',
   resetFactors: 'リセット',
   resetFactorsTitle: '{name} の 2 段階認証をリセットしますか？',
-  resetFactorsMessage: `必ず先に本人確認を行ってください。すべての認証方法とリカバリーコードが削除され、すべてのデバイスがサインアウトされます。${compromise}${confirmation}`,
+  resetFactorsMessage: `必ず先に本人確認を行ってください。すべての認証方法とリカバリーコードが削除され、すべてのデバイスがサインアウトされます。${revocation}${compromise}${confirmation}`,
+  owns: '{name} が所有しているもの',
+  ownsHelp: '引き継ぐまで、ルームとボットは使用できず、録画は誰も管理できません。',
+  thenTransfer: '削除後に引き継ぎ先を選ぶ',
+  ending: '次のものが使えなくなります',
+  endingPartial: 'ほかにも使えなくなるものがある可能性があります。一部を取得できなかったか、お使いのロールでは参照できません。',
+  roleLoss: '外すロールの権限でこのユーザーが発行したトークン、招待、コードは失効し、元に戻せません。',
+  codeEnds: '{name} には未使用のパスワード設定用コードがあります。この変更により、そのコードは使えなくなります。',
+  codeEndedTitle: '{name} のパスワード設定用コードを再発行しますか？',
+  codeEndedMessage: 'ロールを保存しました。以前のコードは変更前のロールに対して発行されたため、使えなくなりました。',
+  codeEndedAsk: '{name} のパスワード設定用コードは使えなくなりました。このユーザーのすべてのロールを付与できる管理者に再発行を依頼してください。',
 } satisfies typeof english;

@@ -24,4 +24,5 @@ export default {
   'action.enable': '有効化',
   'action.createGroup': 'グループの作成',
   'action.updateGroup': 'グループの更新',
+  revokesCode: '未使用のパスワード設定用コードは使えなくなります。',
 } satisfies typeof english;

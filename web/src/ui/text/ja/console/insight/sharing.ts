@@ -15,7 +15,7 @@ export default {
   never: '名前、アカウント、IP アドレス、件名、会議リンク、会議の内容は送信されません。',
   settings: '保存と提供',
   keep_days: '履歴の保存日数',
-  'keep_days.hint': '0 にすると記録を停止し、既存の履歴も削除します。',
+  'keep_days.hint': '期間を短くすると、それより古い履歴は削除されます。0 にすると記録せず、既存の履歴もすべて削除します。',
   share_quality: '品質データをパートナーに提供する',
   'share_quality.hint': 'オフにすると、未送信のレポートも破棄されます。',
   partner_url: 'パートナーの Webhook URL',

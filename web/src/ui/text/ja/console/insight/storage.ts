@@ -31,7 +31,7 @@ export default {
   'by.moving': 'ファイルを別の場所に移動するまで',
   retention: '保持期間',
   audit: 'アカウントの監査ログの保存日数',
-  auditHint: '90 日以上を指定します。0 は無期限です。',
+  auditHint: '90 日以上を指定します。0 は無期限です。期間を短くすると、リーガルホールドの対象を除き、それより古い記録は削除され、元に戻せません。',
   'store.recordings': 'このノードの録画',
   'store.files': 'メッセージのファイル',
   'store.messages': 'メッセージとスペース',

@@ -9,7 +9,7 @@ export default {
   'owner': '所有者',
   'used': '最終使用',
   'active': '有効',
-  'paused': '停止中（所有者の退出または失効）',
+  'paused': '停止中',
   'delete': '削除',
   'deleteTitle': '{name} を削除しますか？',
   'deleteMessage': 'URL またはアドレスはすぐに使えなくなります。投稿済みのメッセージは残ります。',
@@ -18,4 +18,5 @@ export default {
   'kind': '種類',
   'webhook': 'Webhook',
   'mail': 'メール',
+  ownerLeft: '所有者がスペースにいません',
 } satisfies typeof english;
