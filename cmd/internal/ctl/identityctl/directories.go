@@ -222,8 +222,12 @@ func (v directoriesAdd) Run(c *Client) error {
 
 // Run changes a directory.
 func (v directoriesSet) Run(c *Client) error {
-	found, err := v.find(c)
+	listed, err := v.find(c)
 	if err != nil {
+		return err
+	}
+	var found wire.DirectoryConnection
+	if err := c.queryIdentity(http.MethodGet, "/directories/"+listed.ID, nil, &found); err != nil { // with its version
 		return err
 	}
 	assignIfSet(&found.Name, v.Name)

@@ -140,12 +140,21 @@ func changeSettings[L, T any](c *client, assignments []string, pick func(L) T, s
 	if err != nil {
 		return err
 	}
-	path := "/admin/v1" + c.buildPath(nil, segments...)
+	resource, path := "/admin/v1"+c.buildPath(nil, segments[0]), "/admin/v1"+c.buildPath(nil, segments...)
 	if len(segments) > 1 {
-		_, _ = client.Do(http.MethodGet, path, nil) // for the entry's version, which a new one lacks
+		// The entry's version must be read before its values. Asking for a new entry would be audited as a refusal.
+		type entry struct{ Name, Username, Extension string }
+		var lists map[string][]entry
+		err := client.Get(resource, &lists)
+		if slices.ContainsFunc(lists[segments[0]], func(e entry) bool { return cmp.Or(e.Name, e.Extension, e.Username) == segments[1] }) {
+			_, err = client.Do(http.MethodGet, path, nil)
+		}
+		if err != nil {
+			return err
+		}
 	}
 	var current L
-	if err := client.Get("/admin/v1"+c.buildPath(nil, segments[0]), &current); err != nil {
+	if err := client.Get(resource, &current); err != nil {
 		return err
 	}
 	value := pick(current)
