@@ -86,7 +86,7 @@ export class DataChannels {
       const affectsAll = reason === 'moved' || reason === 'evicted';
       if (affectsAll) this.interruptions++;
       if (affectsAll || label === this.channels.get(prefixes.reliable)?.label) this.noteLoss();
-      if (affectsAll && !restarted) queueMicrotask(() => void this.room.rejoin(0));
+      if (affectsAll && !restarted) queueMicrotask(() => this.room.rejoin(0));
       // Only a new channel reaches a receiver that was too slow.
       for (const channel of this.channels.values()) if (channel.label === label) channel.close();
     }

@@ -10,7 +10,9 @@
 
 export { SottoRoom } from './element';
 export { Meeting, join } from './meeting';
-export type { Connection, Events, JoinOptions, Picture } from './meeting';
+export type { Connection, Events } from './events';
+export type { JoinOptions } from './joinoptions';
+export type { Picture } from './pictures';
 export type { Captions } from './captions';
 export type { DataExchange, IncomingStream, RequestHandler, RequestOptions, SendOptions } from './data';
 export type { DataMessage } from './datachannels';

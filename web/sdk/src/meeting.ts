@@ -2,15 +2,16 @@
 
 import { Failure, failureOf } from '../../src/lib/api';
 import type { ConsentReason } from '../../src/lib/e2ee/sendconsent';
-import type { Alarm, EncryptionStatus, KeyHolder } from '../../src/lib/e2ee/status';
+import type { EncryptionStatus } from '../../src/lib/e2ee/status';
 import { findCapability } from '../../src/lib/e2ee/support';
 import { socketOf } from '../../src/lib/meeting/entry';
 import { listDevices } from '../../src/lib/meeting/media';
-import type { Device, Devices, MediaProblem } from '../../src/lib/meeting/media';
+import type { Device, Devices } from '../../src/lib/meeting/media';
 import { isAllowed } from '../../src/lib/meeting/permissions';
 import { Publishing } from '../../src/lib/meeting/publishing';
 import { adaptToRoomSystems } from '../../src/lib/meeting/roomsystems';
-import { Room, untold } from '../../src/lib/meeting/room';
+import { Room } from '../../src/lib/meeting/room';
+import { untold } from '../../src/lib/meeting/roomhooks';
 import type { RecoveryStats } from '../../src/lib/meeting/room';
 import { participantRows } from '../../src/lib/meeting/rows';
 import type { ParticipantRow } from '../../src/lib/meeting/rows';
@@ -18,139 +19,28 @@ import { scalabilityOf } from '../../src/lib/meeting/scalability';
 import type { Fields, RequestType } from '../../src/lib/meeting/signaling';
 import { reduce } from '../../src/lib/meeting/reducer';
 import { initialState, seats } from '../../src/lib/meeting/state';
-import { tiles } from '../../src/lib/meeting/tiles';
-import type { Action, Link, Lobby, Media, Over, Own, OwnSource, State } from '../../src/lib/meeting/state';
-import type { Tile } from '../../src/lib/meeting/tiles';
+import type { Action, Own, OwnSource, State } from '../../src/lib/meeting/state';
 import { listenForReturn } from '../../src/lib/pageevents';
 import { withinDeliveryTime } from '../../src/lib/delivery';
 import { createStore } from '../../src/lib/store';
 import type { Store } from '../../src/lib/store';
-import { Picture as Shown } from '../../src/lib/meeting/picture';
-import { TileSizes } from '../../src/lib/meeting/sizes';
 import { keepAwake } from '../../src/lib/meeting/wake';
-import type { ChatLine, Knocker, Participant, Permissions, ReplyTo, Role, ServerEvent } from '../../src/lib/wire';
+import type { ChatLine, Knocker, Participant, Permissions, ReplyTo, Role } from '../../src/lib/wire';
 import { Captions } from './captions';
-import { awaitsConsent, awaitsHost, cannotEncrypt, explainConsent } from './consent';
+import { awaitsHost, cannotEncrypt, explainConsent } from './consent';
 import { DataExchange } from './data';
 import { DataChannels } from './datachannels';
+import { Emitter, connectionOf, listPendingConsent } from './events';
+import type { Connection, Events } from './events';
 import { guestIdentity } from './identity';
+import type { JoinOptions } from './joinoptions';
 import { ApplicationMedia } from './media';
 import { explainFailure } from './origin';
+import { Pictures } from './pictures';
+import type { Picture } from './pictures';
 import { Playback } from './playback';
 import { Recording } from './recording';
 import { Tracks } from './tracks';
-
-/** Options for joining a meeting. */
-export interface JoinOptions {
-  /**
-   * URL of the Sotto server, such as `https://meet.example.org`. The server's `server.embedders`
-   * setting must list the origin of your page.
-   */
-  server: string;
-  /**
-   * A join token, which specifies the room, the participant's identity and the role. Your back end
-   * signs or requests it, and by default it lasts five minutes. Pass a function to supply a
-   * fresh token for every join, including the automatic rejoin after a long outage. If it throws
-   * during a rejoin, it is called again.
-   */
-  token: string | (() => string | Promise<string>);
-  /** Display name, used unless the token contains one. */
-  name: string;
-  /** Whether to join with the microphone on. Default: false. */
-  microphone?: boolean;
-  /** Whether to join with the camera on. Default: false. */
-  camera?: boolean;
-  /** Whether to exchange data messages, through `Meeting.data`. Default: false. */
-  data?: boolean;
-  /** Whether to receive the tracks that `tracks.setSubscribed` has not named. Default: true. */
-  autoSubscribe?: boolean;
-  /**
-   * Preferred codec for published video: `vp8`, `vp9`, `h264` or `av1`. Default: the server's
-   * choice.
-   */
-  codec?: string;
-  /**
-   * Refuses to join, with the code `e2ee_downgrade` or `e2ee_unsupported`, unless the room's
-   * encryption policy is at least this strict. Default: the room's policy is accepted.
-   */
-  encryption?: 'required' | 'zero-trust';
-  /**
-   * Allows the client to send what the server can read: it follows every fallback and accepts
-   * uncertified connectors without the event `consent`, and it joins from a browser that cannot
-   * encrypt. It still encrypts whenever the meeting does. Default: false.
-   */
-  plaintext?: boolean;
-  /**
-   * Fingerprint of the identity service, as the meeting room's encryption dialog shows it. Members
-   * are then verified by that service only. Default: the service that the server names.
-   */
-  identityFingerprint?: string;
-  /**
-   * The latest {@link Meeting.rejoinToken}, with which a user who was admitted passes the waiting room
-   * again after a reload.
-   */
-  rejoinToken?: string;
-}
-
-/** State of the signaling connection and of the media connection. */
-export interface Connection { readonly signaling: Link; readonly media: Media }
-
-/** Selects one of a participant's video sources. */
-export type Picture = 'camera' | 'screen';
-
-/**
- * The events of a {@link Meeting}, by name. Every signaling event (`joined`, `left`, `updated`,
- * `chat`, `speaker`, `reaction`, `role`, …) is also emitted under its own name, after the meeting's
- * properties have been updated.
- */
-export type Events = {
-  /** A property of the meeting changed; render again. Simultaneous changes emit one event. */
-  change: Meeting;
-  /** There is a new {@link Meeting.rejoinToken}, and the previous one has ended. Keep it in `sessionStorage`. */
-  rejoinToken: string;
-  /** The local participant entered or left the waiting room, or its state changed. */
-  lobby: Lobby;
-  /** The state of the signaling or media connection changed. */
-  connection: Connection;
-  /**
-   * A device could not be opened, or the user denied access to it. If `own[source].on` is still
-   * true, another device is in use.
-   */
-  problem: { source: OwnSource; problem: MediaProblem };
-  /** The meeting gained or lost end-to-end encryption. Tell the user of `fallback` and its causes. */
-  encryptionMode: EncryptionStatus;
-  /** The server or a participant does not follow the encryption protocol. Show it to the user. */
-  encryptionAlarm: Alarm;
-  /**
-   * A member can decrypt what the local participant sends from now on, and the earlier chat. Announce
-   * it: unlike `joined`, the server cannot withhold this event. After a join it is emitted for all members.
-   */
-  keyHolder: KeyHolder;
-  /**
-   * The recording has ended: by a host (`stopped`), for lack of space (`full`), with an error (`failed`), or while
-   * the connection was lost (`interrupted`). It never resumes: tell the host, or start another with a new key.
-   */
-  recordingEnded: { readonly reason: 'stopped' | 'full' | 'failed' | 'interrupted' };
-  /**
-   * The client sends nothing, because the meeting is not end-to-end encrypted or has an uncertified
-   * connector. Ask the user, and pass these reasons to `agree`. The list is empty when sending
-   * resumes. A new listener gets the reasons that are already pending.
-   */
-  consent: readonly ConsentReason[];
-  /**
-   * Whether the browser's autoplay policy blocks audio. If true, ask the user to click and call
-   * `soundOn` from the click handler.
-   */
-  soundBlocked: boolean;
-  /**
-   * The meeting ended for the local participant. If `over` is `failed`, `code` is the error code.
-   */
-  over: { over: Over; code: string };
-} & { [K in Exclude<ServerEvent['type'], 'lobby'>]: Extract<ServerEvent, { type: K }> };
-
-type Listener = (detail: never) => void;
-
-const warningDelayMs = 1000;
 
 /**
  * Joins a meeting. Resolves once joined; with a waiting room, that is when a host admits the
@@ -180,13 +70,12 @@ export class Meeting {
   private readonly sinks: Playback;
   private readonly stay: Room;
   private readonly speakers = document.createElement('div');
-  private sizes: TileSizes | null = null; // while there is a meeting
   private life = new AbortController(); // of what listens to the page
   private joining: Promise<void> | null = null;
   private leaving: Promise<void> | null = null; // while queued data is being delivered
-  private leaveCalls = 0;
-  private readonly listeners = new Map<string, Set<Listener>>();
-  private readonly pictures = new Map<string, Shown>(); // by the keys of tiles
+  private queuedJoins = new AbortController(); // of the calls of `join` that wait for `leaving`
+  private readonly events = new Emitter(() => this.store.get());
+  private readonly pictures: Pictures;
   private readonly wished: Pick<JoinOptions, 'microphone' | 'camera'>;
   private readonly server: string;
   private readonly allowsPlaintext: boolean;
@@ -209,8 +98,8 @@ export class Meeting {
     const capabilities = navigator.mediaCapabilities as MediaCapabilities | undefined;
     this.publishing = new Publishing(this.store, this.media, {
       codec, scalability: scalabilityOf(codec, capabilities?.encodingInfo.bind(capabilities)),
-      failed: (source, problem) => this.emit('problem', { source, problem }),
-      fellBack: (source, problem) => this.emit('problem', { source, problem }),
+      failed: (source, problem) => this.events.emit('problem', { source, problem }),
+      fellBack: (source, problem) => this.events.emit('problem', { source, problem }),
       refused: (failure) => reportError(failure),
     });
     adaptToRoomSystems(this.store, this.publishing);
@@ -220,20 +109,21 @@ export class Meeting {
       socket: socketOf(server), client: 'sdk/1', asksConsent: !plaintext, identity: guestIdentity(server, identityFingerprint),
       token: async () => (typeof token === 'function' ? token() : token),
       pass: () => this.pass,
-      keep: (_, pass) => { if (pass !== this.pass) this.emit('rejoinToken', this.pass = pass); },
+      keep: (_, pass) => { if (pass !== this.pass) this.events.emit('rejoinToken', this.pass = pass); },
       selectTracks: (state) => this.tracks.listSubscribed(state),
       wantsAllTracks: () => this.tracks.wantsAll(),
       ...(data && { data, observeEpochs: () => this.channels.startSession() }),
-    }, { ...untold, recordingOver: (reason) => this.emit('recordingEnded', { reason: reason || 'stopped' }) });
+    }, { ...untold, recordingOver: (reason) => this.events.emit('recordingEnded', { reason: reason || 'stopped' }) });
+    this.pictures = new Pictures(this.store, this.stay, this.media);
     this.tracks = new Tracks({ store: this.store, room: this.stay, media: this.media, publishing: this.publishing, playback: this.sinks, autoSubscribe });
     this.captions = new Captions({ store: this.store, room: this.stay, publishing: this.publishing });
     this.recorder = new Recording(this.store, this.stay);
     this.channels = new DataChannels(this.store, this.stay, data);
     this.data = new DataExchange(this.channels);
     subscribe((s) => {
-      this.draw(s);
+      this.pictures.draw();
       keepAwake(s.screen === 'meeting');
-      this.emit('change', this);
+      this.events.emit('change', this);
     });
   }
 
@@ -243,13 +133,13 @@ export class Meeting {
    * Without the option `plaintext`, it rejects with `e2ee_unsupported` if this page cannot encrypt.
    */
   join(): Promise<void> {
-    const { leaving, leaveCalls } = this;
-    if (leaving) return leaving.then(() => (leaveCalls === this.leaveCalls ? this.join() : Promise.reject(new Failure('interrupted'))));
+    const { signal } = this.queuedJoins;
+    if (this.leaving) return this.leaving.then(() => (signal.aborted ? Promise.reject(new Failure('interrupted')) : this.join()));
     return (this.joining ??= this.enter());
   }
 
   private async enter(): Promise<void> {
-    this.sizes = new TileSizes((sizes) => this.stay.showing(sizes));
+    this.pictures.start();
     this.life = new AbortController();
     const { signal } = this.life;
     listenForReturn(() => this.stay.checkConnection(), signal);
@@ -280,12 +170,14 @@ export class Meeting {
    * messages delay the event `over` by up to 5 seconds. To learn whether they arrive, await `data.flush` first.
    */
   leave(): void {
-    this.leaveCalls++;
-    if (!this.sizes) return this.releaseDevices(); // a preview may have opened some
+    this.queuedJoins.abort();
+    this.queuedJoins = new AbortController();
+    if (!this.joining) return this.releaseDevices(); // a preview may have opened some
     if (!this.leaving && !this.channels.hasUndelivered()) return this.disconnect();
     this.releaseDevices();
     this.captions.stop();
     this.speakers.remove();
+    this.stay.beginLeaving();
     this.leaving ??= this.deliverAndDisconnect();
   }
 
@@ -338,12 +230,7 @@ export class Meeting {
 
   /** Adds an event listener. Returns a function that removes it. */
   on<K extends keyof Events>(event: K, listener: (detail: Events[K]) => void): () => void {
-    const all = this.listeners.get(event) ?? new Set();
-    this.listeners.set(event, all.add(listener));
-    // `join` can resolve after the event.
-    const pending = this.pendingConsent;
-    if (event === 'consent' && pending.length > 0) queueMicrotask(() => all.has(listener) && listener(pending as Events[K]));
-    return () => all.delete(listener);
+    return this.events.addListener(event, listener);
   }
 
   /** ID of the local participant; '' before joining. */
@@ -378,10 +265,7 @@ export class Meeting {
   /** State of end-to-end encryption, with the security code and the key holders. */
   get encryption(): EncryptionStatus { return this.store.get().encryption; }
   /** The reasons for which nothing is sent, and an uncertified connector that waits for this host. */
-  get pendingConsent(): readonly ConsentReason[] {
-    const { pending, adding } = this.store.get().consent;
-    return adding ? [...pending, adding] : pending;
-  }
+  get pendingConsent(): readonly ConsentReason[] { return listPendingConsent(this.store.get()); }
   /** State of the local microphone, camera and screen share. */
   get own(): Readonly<Record<OwnSource, Own>> { return this.store.get().own; }
 
@@ -421,19 +305,7 @@ export class Meeting {
    * detaches it.
    */
   show(video: HTMLVideoElement, participant: string, picture: Picture = 'camera'): () => void {
-    const key = keyOf(participant, picture);
-    const shown = new Shown(video, (live) => { video.style.visibility = live ? '' : 'hidden'; });
-    video.style.visibility = 'hidden';
-    this.pictures.get(key)?.show('', null);
-    this.pictures.set(key, shown);
-    if (participant !== this.me) this.sizes?.watch(key, video, video, false);
-    this.draw(this.store.get());
-    return () => {
-      shown.show('', null);
-      if (this.pictures.get(key) !== shown) return;
-      this.pictures.delete(key);
-      this.sizes?.forget(key);
-    };
+    return this.pictures.attach(video, participant, picture);
   }
 
   /**
@@ -442,7 +314,7 @@ export class Meeting {
    * this again on every `change` event.
    */
   track(participant: string, picture: Picture = 'camera'): MediaStreamTrack | null {
-    return this.find(tiles(this.store.get()), keyOf(participant, picture))?.track ?? null;
+    return this.pictures.findTrack(participant, picture);
   }
 
   /**
@@ -500,66 +372,23 @@ export class Meeting {
     dispatch(action);
     const now = this.store.get();
     this.channels.handleAction(action);
-    if (action.type === 'event' && action.event.type !== 'lobby') this.emit(action.event.type, action.event as never);
-    if (before.lobby !== now.lobby) this.emit('lobby', now.lobby);
-    if (before.link !== now.link || before.media !== now.media) this.emit('connection', connectionOf(now));
-    if (before.soundBlocked !== now.soundBlocked) this.emit('soundBlocked', now.soundBlocked);
-    if (before.encryption.mode !== now.encryption.mode && now.screen === 'meeting') this.emit('encryptionMode', now.encryption);
-    for (const alarm of now.encryption.alarms) if (!before.encryption.alarms.includes(alarm)) this.emit('encryptionAlarm', alarm);
-    if (action.type === 'consent' && (before.consent.pending !== now.consent.pending || before.consent.adding !== now.consent.adding)) {
-      this.emit('consent', this.pendingConsent);
-      if (this.pendingConsent.length > 0) this.warnIfUnheard('consent', () => this.pendingConsent.length > 0, awaitsConsent);
-    }
+    this.events.emitChanges(action, before, now);
     if (this.allowsPlaintext && now.lobby && now.unencryptedWait !== before.unencryptedWait) {
       if (now.unencryptedWait === 'host') this.stay.joinUnencrypted();
-      if (now.unencryptedWait === 'guest') this.warnIfUnheard('lobby', () => this.store.get().lobby !== '', awaitsHost);
-    }
-    if (before.encryption.keyHolders !== now.encryption.keyHolders) {
-      const known = new Set(before.encryption.keyHolders.map((holder) => holder.participant));
-      for (const holder of now.encryption.keyHolders) if (!known.has(holder.participant) && holder.participant !== now.me) this.emit('keyHolder', holder);
+      if (now.unencryptedWait === 'guest') this.events.warnIfUnheard('lobby', () => this.store.get().lobby !== '', awaitsHost);
     }
     if (action.type === 'over') this.end(now);
-  }
-
-  // The delay lets a program add its listener after `join` has resolved.
-  private warnIfUnheard(event: keyof Events, isWaiting: () => boolean, message: string): void {
-    setTimeout(() => {
-      if (isWaiting() && !this.listeners.get(event)?.size) console.warn(`Sotto: ${message}`);
-    }, warningDelayMs);
   }
 
   private end({ over, problem }: State): void {
     this.tracks.reset();
     this.captions.stop();
     this.media.closeAll();
-    for (const shown of this.pictures.values()) shown.show('', null);
-    this.pictures.clear();
-    this.sizes?.close();
-    this.sizes = this.joining = null;
+    this.pictures.stop();
+    this.joining = null;
     this.life.abort();
     this.speakers.remove();
-    this.emit('over', { over, code: problem });
-  }
-
-  // Each listener runs in its own microtask, so an exception in one affects neither the other
-  // listeners nor the meeting.
-  private emit<K extends keyof Events>(event: K, detail: Events[K]): void {
-    for (const listener of this.listeners.get(event) ?? []) queueMicrotask(() => listener(detail as never));
-  }
-
-  private draw(s: State): void {
-    const all = tiles(s);
-    for (const [key, shown] of this.pictures) {
-      const found = this.find(all, key);
-      shown.show(found?.of ?? '', found?.track ?? null);
-    }
-  }
-
-  private find(all: readonly Tile[], key: string): { of: string; track: MediaStreamTrack | null } | null {
-    const tile = all.find((one) => one.key === key);
-    if (!tile?.video) return null;
-    const track = tile.self ? this.media.track('camera') : this.stay.findVideo(tile);
-    return { of: tile.video, track };
+    this.events.emit('over', { over, code: problem });
   }
 }
 
@@ -567,6 +396,3 @@ export class Meeting {
 for (const [value, { prototype }] of Object.entries({ Meeting, Tracks, DataExchange, Captions })) {
   Object.defineProperty(prototype, Symbol.toStringTag, { value });
 }
-
-const keyOf = (participant: string, picture: Picture) => (picture === 'screen' ? `${participant}/screen` : participant);
-const connectionOf = ({ link, media }: State): Connection => ({ signaling: link, media });

@@ -38,14 +38,15 @@ async function knocking() {
   const hosted: (boolean | 'disconnected')[] = [];
   let tokens = 0;
   const lobby = new Lobby('wss://x/ws', 'Ann', { token: async () => `t${++tokens}`, waiting: (is) => hosted.push(is), disconnected: () => hosted.push('disconnected') });
-  const over = lobby.wait().catch((e: unknown) => e as Failure);
+  const leaving = new AbortController();
+  const over = lobby.wait(leaving.signal).catch((e: unknown) => e as Failure);
   const next = async (ms = 0) => {
     await vi.advanceTimersByTimeAsync(ms);
     const socket = FakeSocket.all[FakeSocket.all.length - 1]!;
     socket.onopen?.();
     return socket;
   };
-  return { lobby, over, hosted, next };
+  return { lobby, leaving, over, hosted, next };
 }
 
 test('who knocks waits, through a lost connection, until a host opens', async () => {
@@ -66,30 +67,30 @@ test('who knocks waits, through a lost connection, until a host opens', async ()
 });
 
 test('a wait ends by the host, by a lock, or by giving up', async () => {
-  const by = async (act: (socket: FakeSocket, lobby: Lobby) => void) => {
-    const { lobby, over, next } = await knocking();
-    act(await next(), lobby);
+  const by = async (act: (socket: FakeSocket, leaving: AbortController) => void) => {
+    const { leaving, over, next } = await knocking();
+    act(await next(), leaving);
     return ((await over) as Failure).code;
   };
   expect(await by((s) => s.push({ type: 'lobby', state: 'refused' }))).toBe('turned_away');
   expect(await by((s) => s.push({ type: 'lobby', state: 'closed' }))).toBe('room_closed');
   expect(await by((s) => s.push({ type: 'error', error: { code: 'room_locked', message: '', retryAfterMs: 0 } }))).toBe('room_locked');
-  expect(await by((_, lobby) => lobby.leave())).toBe('interrupted');
+  expect(await by((_, leaving) => leaving.abort())).toBe('interrupted');
 });
 
 test('a socket that takes seven seconds to open is used on the second attempt', async () => {
-  const { next, lobby } = await knocking();
+  const { next, leaving } = await knocking();
   await next(4000 + 7000);
   expect(FakeSocket.all.map(({ sent }) => sent.length)).toEqual([0, 1]);
-  lobby.leave();
+  leaving.abort();
 });
 
 test('a connection that is dead without a word is noticed', async () => {
-  const { next, lobby } = await knocking();
+  const { next, leaving } = await knocking();
   const first = await next();
   await next(10_000); // a ping, and no answer
   expect(first.sent.map((f) => f.type)).toContain('ping');
   await next(12_000);
   expect(FakeSocket.all.length).toBe(2);
-  lobby.leave();
+  leaving.abort();
 });

@@ -2,7 +2,7 @@
 // knocks again after a lost connection.
 
 import { Failure, convertRefusal, failureOf } from '../api';
-import { isTemporary, reconnectDelay, slowLinkTimeoutMs } from './signaling';
+import { isTemporary, reconnectDelay, slowLinkTimeoutMs } from './retrypolicy';
 import type { UnencryptedWait } from './state';
 import { trace } from '../trace';
 import { protocolVersion, subprotocol } from '../wire';
@@ -46,8 +46,9 @@ export class Lobby {
     this.over = new Promise((resolve, reject) => { this.settle = { resolve, reject }; });
   }
 
-  /** Knocks. Resolves with the pass that lets one in. */
-  wait(): Promise<string> {
+  /** Knocks, and resolves to a rejoin token. The wait ends with `interrupted` when the signal is aborted. */
+  wait(signal: AbortSignal): Promise<string> {
+    signal.addEventListener('abort', () => this.end(new Failure('interrupted')));
     void this.knock();
     return this.over;
   }
@@ -55,11 +56,6 @@ export class Lobby {
   /** Ends the wait without an admission, so that the client joins again. */
   skip(): void {
     this.end('');
-  }
-
-  /** Gives up. May be called twice. */
-  leave(): void {
-    this.end(new Failure('interrupted'));
   }
 
   private async knock(): Promise<void> {

@@ -1,7 +1,8 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { Failure } from '../api';
 import { holdSocket } from './earlysocket';
-import { Signaling, backoff } from './signaling';
+import { backoff } from './retrypolicy';
+import { Signaling } from './signaling';
 import type { Lost } from './signaling';
 import type { JoinOK, ServerEvent } from '../wire';
 

@@ -1,13 +1,13 @@
-// The signaling session: one WebSocket after another that are one session to
-// everybody else. Owns request ids, the sequence of events, the heartbeat and
-// resuming. Promises: events reach the handler in order, each once; a request
-// survives a drop of the socket and is done once, however often it is sent: it
-// keeps its id, by which the server knows it. Does not rejoin: when the seat is
-// gone it says so and is done.
+// The signaling session: a series of WebSockets that the other participants see as one session.
+// Events reach the handler in order, each once. A request survives the loss of a socket, and the
+// server executes it once. It does not rejoin: when the session is lost, it says so and ends.
 
-import { Failure, convertRefusal } from '../api';
+import { Failure } from '../api';
 import { subprotocols, takeSocket } from './earlysocket';
+import { Heartbeat } from './heartbeat';
 import { KeepaliveWatch } from './keepalive';
+import { PendingRequests } from './pendingrequests';
+import { isTemporary, reconnectDelay, slowLinkTimeoutMs, takeoverRetriesMs } from './retrypolicy';
 import { trace } from '../trace';
 import { closeCodes, protocolVersion } from '../wire';
 import type { ClientRequest, JoinOK, JoinRequest, PingOK, ReplyTo, ResumeOK, ServerEvent, WireError } from '../wire';
@@ -30,12 +30,6 @@ export type RequestType = ClientRequest['type'];
 /** The fields of a signaling request, without its type. */
 export type Fields<T extends RequestType> = Omit<Extract<ClientRequest, { type: T }>, 'type'>;
 
-interface Pending {
-  body: object | null; // null for resume and ping: they belong to their socket
-  resolve(reply: unknown): void;
-  reject(failure: Failure): void;
-}
-
 interface Seat {
   session: string;
   resumeToken: string;
@@ -51,40 +45,16 @@ const terminal: ReadonlyMap<number, Lost> = new Map<number, Lost>([
   [closeCodes.goingAway, 'expired'],
 ]);
 const attemptTimeoutMs = 6000;
-/** The timeout for a lossy link, on which TCP retransmits several times in a row. */
-export const slowLinkTimeoutMs = 15_000;
-const timeoutRoundTrips = 10;
 const openRoundTrips = 3; // TCP, TLS and the upgrade
 // A resume gives up on a dead address quickly, but later attempts allow for a slow network.
 const resumeOpenTimeoutsMs = [1500, 3500];
 const networkProbeMs = 3000;
 const pathCheckMs = 200;
-const overdueMs = 2000;
 const overdueProbeMs = 2000;
 const stableMs = 1000; // a socket that fails sooner after a resume does not reset the backoff
-const takeoverRetriesMs = [0, 100];
 const longestSpreadMs = 5000;
 const queuedRequests = 64;
-const backoffMs = [300, 1000, 2000, 4000];
-const temporaryCodes: ReadonlySet<string> = new Set(['network', 'internal', 'rate_limited', 'too_many', 'unavailable']);
 const movingCloseCodes: readonly number[] = [1012, closeCodes.moved]; // the meeting is changing nodes
-
-/** The wait before attempt n (from 0): 0.3, 1, 2, 4, 4 … s, give or take a fifth, so that a room does not come back as one. */
-export function backoff(attempt: number, random: () => number): number {
-  const base = backoffMs[Math.min(attempt, backoffMs.length - 1)] ?? 0;
-  return Math.round(base * (0.8 + 0.4 * random()));
-}
-
-/** The wait before attempt n (from 0) to replace a socket: none, 0.1 s, then {@link backoff}. */
-export function reconnectDelay(attempt: number, random: () => number): number {
-  const quick = takeoverRetriesMs[attempt];
-  return quick === undefined ? backoff(attempt - takeoverRetriesMs.length, random) : Math.round(quick * (0.5 + random()));
-}
-
-/** Whether a refusal to resume or to knock may pass, as while another node takes the meeting over. */
-export function isTemporary(failure: Failure): boolean {
-  return failure.retryAfterMs > 0 || temporaryCodes.has(failure.code);
-}
 
 export class Signaling {
   private readonly url: string;
@@ -97,23 +67,16 @@ export class Signaling {
   private seat: Seat | null = null;
   private lastSeq = 0;
 
-  private nextId = 1;
-  private readonly pending = new Map<number, Pending>();
-
   private spreadMs = 0; // over which a busy node wants its clients to spread their resumes
   private awaitingTurn = false;
   private droppedAt = 0;
   private resumedAt = -Infinity;
   private attempt = 0;
   private timeouts = 0; // of attempts since the socket was dropped
-  private roundTripMs = 0; // the latest sample
-  private received = 0; // frames
-  private probeDeadline = 0; // 0 while no ping is outstanding
-  private failedProbes = 0; // in a row
-  private overdueTimer: Timer | undefined;
   private retryTimer: Timer | undefined;
   private attemptTimer: Timer | undefined;
-  private heartbeatTimer: Timer | undefined;
+  private readonly pending = new PendingRequests(() => this.probe(overdueProbeMs));
+  private readonly heartbeat = new Heartbeat({ sendPing: (answered) => this.sendPing(answered), silent: () => this.dropped(0) });
   private readonly keepalive = new KeepaliveWatch({
     open: () => new WebSocket(this.url, subprotocols),
     replace: (spare) => this.dropped(0, spare),
@@ -133,12 +96,14 @@ export class Signaling {
         reject(failure); // first: closing rejects what is pending with another code
         this.close();
       };
-      const id = this.nextId++;
-      const pending: Pending = {
-        body: { ...request, type: 'join', version: protocolVersion },
+      const body = { ...request, type: 'join', version: protocolVersion };
+      // It is pending before the socket opens, so that a leave until then ends it too.
+      const id = this.pending.add({
+        body,
         resolve: (reply) => {
           const ok = reply as JoinOK;
           this.seat = ok;
+          this.heartbeat.intervalMs = ok.heartbeatMs || this.heartbeat.intervalMs;
           this.enter();
           try {
             this.handler.joined(ok);
@@ -149,10 +114,9 @@ export class Signaling {
           resolve(ok);
         },
         reject: fail,
-      };
-      this.pending.set(id, pending); // before the socket opens: who leaves until then ends this, too
+      });
       this.connect(openTimeoutMs, {
-        opened: () => this.send(id, pending),
+        opened: () => this.send({ ...body, id }),
         failed: (code) => fail(new Failure('network', '', movingCloseCodes.includes(code) ? 100 : 0)),
       });
     });
@@ -169,16 +133,11 @@ export class Signaling {
         reject(new Failure('rate_limited'));
         return;
       }
-      const pending: Pending = {
-        body: { ...fields, type },
-        resolve: resolve as (reply: unknown) => void,
-        reject,
-      };
-      const id = this.nextId++;
-      this.pending.set(id, pending);
-      if (this.state === 'open') this.send(id, pending);
+      const body = { ...fields, type };
+      const id = this.pending.add({ body, resolve: resolve as (reply: unknown) => void, reject });
+      if (this.state === 'open') this.send({ ...body, id });
       this.hurry();
-      this.watchRequests();
+      this.pending.watch();
     });
   }
 
@@ -193,12 +152,9 @@ export class Signaling {
     }
   }
 
-  /**
-   * Resumes unless the socket shows life in time: a cut link closes no socket. Each failed probe in
-   * a row doubles the timeout, so that a slow link can deliver a large frame.
-   */
+  /** Resumes unless a frame arrives in time. */
   probe(timeoutMs = networkProbeMs): void {
-    this.ping(Math.min(this.extendTimeout(timeoutMs) * 2 ** this.failedProbes, this.heartbeatMs));
+    this.heartbeat.probe(timeoutMs);
   }
 
   /**
@@ -208,22 +164,13 @@ export class Signaling {
   checkPath(hasMediaReturned?: () => Promise<boolean>): void {
     if (this.state !== 'open') return;
     this.probe();
-    const roundTripMs = Math.min(this.roundTripMs, this.keepalive.openMs / openRoundTrips); // the latest sample may span an outage
+    const roundTripMs = Math.min(this.heartbeat.roundTripMs, this.keepalive.openMs / openRoundTrips); // the latest sample may span an outage
     this.keepalive.expectFrame(pathCheckMs + 2 * roundTripMs, hasMediaReturned && (async () => {
       if (!await hasMediaReturned()) return false;
-      this.probeDeadline = 0; // the timeout starts again, now that a reply can arrive
+      this.heartbeat.forgetDeadline(); // the timeout starts again, now that a reply can arrive
       this.probe();
       return true;
     }));
-  }
-
-  // On a slow link, replacing a socket takes longer than waiting for a retransmission.
-  private extendTimeout(timeoutMs: number): number {
-    return Math.max(timeoutMs, Math.min(timeoutRoundTrips * this.roundTripMs, slowLinkTimeoutMs));
-  }
-
-  private get heartbeatMs(): number {
-    return this.seat?.heartbeatMs || 10_000;
   }
 
   /** Ends the socket as a broken network would; the session resumes. For tests. */
@@ -233,9 +180,7 @@ export class Signaling {
 
   /** Leaves politely: tells the server, also right behind a join or resume without an answer yet, and is gone. */
   leave(returning = false): void {
-    if (this.socket?.readyState === WebSocket.OPEN) {
-      this.socket.send(JSON.stringify({ id: this.nextId++, type: 'leave', ...(returning && { returning }) }));
-    }
+    if (this.socket?.readyState === WebSocket.OPEN) this.send({ id: this.pending.takeId(), type: 'leave', ...(returning && { returning }) });
     this.close();
   }
 
@@ -244,15 +189,11 @@ export class Signaling {
     this.state = 'closed';
     this.detach(1000);
     clearTimeout(this.retryTimer);
-    clearTimeout(this.overdueTimer);
-    const failure = new Failure('session_gone');
-    const waiting = [...this.pending.values()];
-    this.pending.clear();
-    for (const p of waiting) p.reject(failure);
+    this.pending.rejectAll();
   }
 
   // A socket, until it fails or is replaced. `opened` sends the first request.
-  private connect(openTimeoutMs: number, on: { opened(socket: WebSocket): void; failed(code: number): void }, spare?: WebSocket): void {
+  private connect(openTimeoutMs: number, on: { opened(): void; failed(code: number): void }, spare?: WebSocket): void {
     if (!spare) this.detach(1000);
     const early = this.state === 'joining' ? takeSocket(this.url) : undefined;
     let socket: WebSocket;
@@ -277,8 +218,8 @@ export class Signaling {
       }, ms);
     };
     const opened = () => {
-      limit(this.state === 'joining' ? slowLinkTimeoutMs : this.extendTimeout(attemptTimeoutMs));
-      on.opened(socket);
+      limit(this.state === 'joining' ? slowLinkTimeoutMs : this.heartbeat.extendTimeout(attemptTimeoutMs));
+      on.opened();
     };
     socket.onmessage = (message) => {
       const why = this.receive(String(message.data));
@@ -289,7 +230,7 @@ export class Signaling {
     if (spare) return opened();
     const openedIn = (ms: number) => {
       this.keepalive.addOpenTime(ms);
-      this.roundTripMs = ms / openRoundTrips;
+      this.heartbeat.roundTripMs = ms / openRoundTrips;
       opened();
     };
     if (early && socket.readyState === WebSocket.OPEN) return openedIn(early.openMs);
@@ -299,9 +240,9 @@ export class Signaling {
   }
 
   private getResumeOpenTimeout(): number {
-    if (!this.keepalive.seen) return this.extendTimeout(resumeOpenTimeoutsMs[this.timeouts] ?? attemptTimeoutMs);
+    if (!this.keepalive.seen) return this.heartbeat.extendTimeout(resumeOpenTimeoutsMs[this.timeouts] ?? attemptTimeoutMs);
     const timeoutMs = this.keepalive.getOpenTimeout(this.timeouts);
-    return this.timeouts < takeoverRetriesMs.length ? timeoutMs : this.extendTimeout(timeoutMs); // one late reply must not delay a failover
+    return this.timeouts < takeoverRetriesMs.length ? timeoutMs : this.heartbeat.extendTimeout(timeoutMs); // one late reply must not delay a failover
   }
 
   private closeReplaced(): void {
@@ -314,23 +255,21 @@ export class Signaling {
     this.keepalive.intervalMs = 0;
     this.closeReplaced();
     clearTimeout(this.attemptTimer);
-    clearTimeout(this.heartbeatTimer);
+    this.heartbeat.stop();
     const socket = this.socket;
     this.socket = null;
     if (!socket) return;
     socket.onopen = socket.onmessage = socket.onclose = socket.onerror = null;
     if (keepOpen) this.replaced = socket;
     else socket.close(code);
-    for (const [id, p] of this.pending) {
-      if (p.body === null) this.pending.delete(id);
-    }
+    this.pending.dropUnrepeatable();
   }
 
   private enter(): void {
     clearTimeout(this.attemptTimer);
     this.closeReplaced();
     this.state = 'open';
-    this.beat();
+    this.heartbeat.start();
   }
 
   private dropped(code: number, spare?: WebSocket): void {
@@ -372,15 +311,14 @@ export class Signaling {
     const seat = this.seat;
     if (!seat || this.state !== 'resuming') return;
     this.connect(this.getResumeOpenTimeout(), {
-      opened: (socket) => {
-        const id = this.nextId++;
-        this.pending.set(id, {
+      opened: () => {
+        const id = this.pending.add({
           body: null,
           resolve: (reply) => {
             this.enter();
             this.resumedAt = Date.now();
             trace('signaling resumed', `${this.lastSeq} to ${(reply as ResumeOK).seq}`);
-            for (const [earlier, p] of this.pending) this.send(earlier, p);
+            for (const frame of this.pending.listFrames()) this.send(frame);
             this.handler.status('open');
             this.handler.resumed?.(reply as ResumeOK);
           },
@@ -393,9 +331,7 @@ export class Signaling {
             else this.end('expired');
           },
         });
-        socket.send(JSON.stringify({
-          id, type: 'resume', version: protocolVersion, session: seat.session, resumeToken: seat.resumeToken, lastSeq: this.lastSeq,
-        }));
+        this.send({ id, type: 'resume', version: protocolVersion, session: seat.session, resumeToken: seat.resumeToken, lastSeq: this.lastSeq });
       },
       failed: (code) => {
         const why = terminal.get(code);
@@ -423,9 +359,9 @@ export class Signaling {
       this.keepalive.intervalMs = Number(frame.nextMs) || 0;
       return '';
     }
-    this.received++;
+    this.heartbeat.noteFrame();
     if (frame.re !== undefined) {
-      this.reply(frame.re, frame);
+      this.pending.settle(frame.re, frame);
       return '';
     }
     if (frame.seq === undefined || this.state !== 'open') return 'unexpected frame';
@@ -437,68 +373,18 @@ export class Signaling {
     return '';
   }
 
-  private reply(id: number, frame: { type: string; error?: WireError }): void {
-    const pending = this.pending.get(id);
-    if (!pending) return;
-    this.pending.delete(id);
-    if (frame.type === 'error') {
-      pending.reject(convertRefusal(frame.error ?? {}));
-    } else {
-      pending.resolve(frame);
-    }
+  private send(frame: object): void {
+    this.socket?.send(JSON.stringify(frame));
   }
 
-  private send(id: number, pending: Pending): void {
-    this.socket?.send(JSON.stringify({ ...pending.body, id }));
-  }
-
-  private beat(): void {
-    clearTimeout(this.heartbeatTimer);
-    this.probeDeadline = 0;
-    this.heartbeatTimer = setTimeout(() => this.ping(this.heartbeatMs), this.heartbeatMs);
-  }
-
-  // Probes the socket while any request has been without a reply for overdueMs.
-  private watchRequests(): void {
-    if (this.overdueTimer !== undefined) return;
-    const sent = [...this.pending].filter(([, p]) => p.body !== null).map(([id]) => id);
-    if (sent.length === 0) return;
-    this.overdueTimer = setTimeout(() => {
-      this.overdueTimer = undefined;
-      if (sent.some((id) => this.pending.has(id))) this.probe(overdueProbeMs);
-      this.watchRequests();
-    }, overdueMs);
-  }
-
-  // Drops the socket if no frame at all follows a ping. A background tab's timers come late, so
-  // silence is counted from the ping and not from the last frame.
-  private ping(timeoutMs: number): void {
-    const socket = this.socket;
-    if (this.state !== 'open' || !socket) return;
-    if (this.probeDeadline !== 0 && this.probeDeadline <= Date.now() + timeoutMs) return;
-    const id = this.nextId++;
-    const sentAt = Date.now();
-    const answered = () => { // an error is a sign of life too
-      this.roundTripMs = Date.now() - sentAt;
-      this.failedProbes = 0;
-      this.beat();
-    };
-    const resolve = (reply: unknown) => {
+  private sendPing(answered: () => void): boolean {
+    if (this.state !== 'open' || !this.socket) return false;
+    const resolve = (reply: unknown): void => {
       this.spreadMs = (reply as PingOK).resumeSpreadMs ?? 0;
       answered();
     };
-    this.pending.set(id, { body: null, resolve, reject: answered });
-    socket.send(JSON.stringify({ id, type: 'ping', lastSeq: this.lastSeq }));
-    const wait = () => {
-      const received = this.received;
-      clearTimeout(this.heartbeatTimer);
-      this.probeDeadline = Date.now() + timeoutMs;
-      this.heartbeatTimer = setTimeout(() => {
-        if (this.received !== received) return wait();
-        this.failedProbes++;
-        this.dropped(0);
-      }, timeoutMs);
-    };
-    wait();
+    // An error shows too that the socket works.
+    this.send({ id: this.pending.add({ body: null, resolve, reject: answered }), type: 'ping', lastSeq: this.lastSeq });
+    return true;
   }
 }

@@ -1,6 +1,6 @@
 // Turns what happens in a meeting into notices.
 
-import type { RoomHooks } from '../../lib/meeting/room';
+import type { RoomHooks } from '../../lib/meeting/roomhooks';
 import type { OwnSource } from '../../lib/meeting/state';
 import type { Role } from '../../lib/wire';
 import { t } from '../../ui/i18n';
