@@ -1,10 +1,6 @@
 package wire
 
-import (
-	"strings"
-
-	"github.com/sotto-edge/sotto/internal/format/causes"
-)
+import "strings"
 
 // Code is the stable identifier of an error. Programs should match the code, not the message or
 // hint.
@@ -37,7 +33,8 @@ const (
 )
 
 // CauseReplaced is the cause of a conflict for an automatic rejoin that another has overtaken.
-const CauseReplaced = causes.Replaced
+// It is causes.Replaced, for programs outside this module.
+const CauseReplaced = "replaced"
 
 // Values returns the known codes.
 func (Code) Values() []string {
