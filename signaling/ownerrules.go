@@ -82,6 +82,9 @@ func (o *ownerRules) refresh(ctx context.Context, read *roomRead) *wire.Error {
 
 func (o *ownerRules) applyOwnership(current ownership) {
 	r, before := o.room, o.ownership
+	if current.canceled && !before.canceled {
+		r.sendToAll(everywhere, &wire.Canceled{})
+	}
 	if o.ownership = current; current.space == "" {
 		return
 	}
@@ -127,6 +130,9 @@ func (o *ownerRules) enforce(ctx context.Context) {
 	var refusal *wire.Error
 	if !isCurrent || last.closure != "" || (ownerStore{r.svc}).isSuspended(last) || !o.hasSameMembers(ctx, last) {
 		refusal = o.refresh(ctx, nil)
+	}
+	if !r.departed.Load() {
+		o.closeCanceledLobby(ctx)
 	}
 	switch {
 	case r.departed.Load():

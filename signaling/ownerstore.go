@@ -19,10 +19,15 @@ import (
 const (
 	reasonClosed   = "closed"
 	reasonReplaced = "replaced"
+	// reasonCanceled is stored as the empty string. Unlike the others, it ends no running meeting.
+	reasonCanceled = "canceled"
+
+	// closureColumn reads the reason of closed_room c, or the empty string if the room is open.
+	closureColumn = `CASE WHEN c.room IS NULL THEN '' WHEN c.reason = '' THEN '` + reasonCanceled + `' ELSE c.reason END`
 )
 
 var (
-	selectOwnership = Domain.Query(`SELECT COALESCE(s.account, a.owner, ''), COALESCE(a.space, ''), COALESCE(c.reason, '')
+	selectOwnership = Domain.Query(`SELECT COALESCE(s.account, a.owner, ''), COALESCE(a.space, ''), ` + closureColumn + `
 		FROM (SELECT CAST(? AS TEXT) AS room) r LEFT JOIN scheduled_meeting s ON s.room = r.room
 		LEFT JOIN room_access a ON a.room = r.room LEFT JOIN closed_room c ON c.room = r.room`)
 	insertOwnership = Domain.Query(`INSERT INTO room_access (room, owner, space, unlisted) VALUES (?, ?, ?, ?)`)
@@ -33,13 +38,17 @@ var (
 var (
 	errLinkReplaced  = refuse(wire.RoomClosed, "the link was replaced", "ask the room's owner for the new link").WithCause(causes.LinkReplaced)
 	errRoomSuspended = refuse(wire.RoomClosed, "the room is suspended because its owner's account is disabled or deleted", "ask an administrator to transfer the room").WithCause(causes.RoomSuspended)
+	errRoomCanceled  = refuse(wire.RoomClosed, "the meeting was canceled", "ask the organizer for a new link").WithCause(causes.RoomCanceled)
 	errRoomClosed    = refuse(wire.RoomClosed, "the room was closed", "create a new meeting")
 	errRoomNotFound  = refuse(wire.NotFound, "room not found on this server", "check the link, or create a new meeting")
 )
 
 func refuseClosed(reason string) *wire.Error {
-	if reason == reasonReplaced {
+	switch reason {
+	case reasonReplaced:
 		return errLinkReplaced
+	case reasonCanceled:
+		return errRoomCanceled
 	}
 	return errRoomClosed
 }
@@ -50,6 +59,16 @@ type ownership struct {
 	space   string
 	members membership.Members // of the space; nil if they have not been read
 	closure string             // reasonClosed or reasonReplaced; otherwise empty
+	// canceled is set if the room admits nobody, although a running meeting continues.
+	canceled bool
+}
+
+// separateCancellation moves reasonCanceled from closure to canceled.
+func (o ownership) separateCancellation() ownership {
+	if o.closure == reasonCanceled {
+		o.closure, o.canceled = "", true
+	}
+	return o
 }
 
 // excludes reports whether the room is that of a space in which the account is known not to be.
@@ -85,10 +104,7 @@ func (s ownerStore) read(ctx context.Context, room string, read *roomRead) (o ow
 		read = nil // it lacks the announcements of spaces
 	}
 	if c, ok := s.svc.cfg.Rooms.findRecord(room, read); ok {
-		if c.Closure == reasonCanceled {
-			c.Closure = ""
-		}
-		return ownership{account: c.Owner, space: c.Space, closure: c.Closure}, nil
+		return ownership{account: c.Owner, space: c.Space, closure: c.Closure}.separateCancellation(), nil
 	}
 	db, spaces := s.svc.access.findDatabase(), s.findSpaces()
 	if db == nil {
@@ -107,7 +123,7 @@ func (s ownerStore) read(ctx context.Context, room string, read *roomRead) (o ow
 		o.space = announcedIn
 		_ = s.svc.access.execute(ctx, claimForSpace, room, o.space) // the next read repeats it
 	}
-	return o, nil
+	return o.separateCancellation(), nil
 }
 
 // load returns the ownership with the members. The rooms of a space that has none, as after its

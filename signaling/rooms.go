@@ -28,7 +28,7 @@ var Domain = store.NewDomain("signaling", migrations)
 var (
 	closeRoom  = Domain.Query(`INSERT INTO closed_room (room, closed) VALUES (?, ?) ON CONFLICT (room) DO NOTHING`)
 	insertRoom = Domain.Query(`INSERT INTO room_origin (room, guarded, organization) VALUES (?, 0, '') ON CONFLICT (room) DO NOTHING`)
-	roomClosed = Domain.Query(`SELECT reason FROM closed_room WHERE room = ?`)
+	roomClosed = Domain.Query(`SELECT ` + closureColumn + ` FROM closed_room c WHERE c.room = ?`)
 	getDoor    = Domain.Query(`SELECT lobby, locked, barred, colleagues, history FROM door WHERE room = ?`)
 	setDoor    = Domain.Query(`INSERT INTO door (room, lobby, locked, barred, colleagues, history) VALUES (?, ?, ?, ?, ?, ?)
 		ON CONFLICT (room) DO UPDATE SET lobby = excluded.lobby, locked = excluded.locked, barred = excluded.barred, colleagues = excluded.colleagues, history = excluded.history`)

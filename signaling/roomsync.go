@@ -23,11 +23,9 @@ import (
 const (
 	roomsPerRead   = 50
 	maxCopiedRooms = 50000
-	// reasonCanceled stands for the empty closed_room.reason, which ends no running meeting.
-	reasonCanceled = "canceled"
 
 	recordColumns = ` SELECT r.room, COALESCE(d.lobby, 0), COALESCE(d.locked, 0), COALESCE(d.colleagues, ''), COALESCE(d.history, ''), COALESCE(d.barred, ''),
-		CASE WHEN c.room IS NULL THEN '' WHEN c.reason = '' THEN '` + reasonCanceled + `' ELSE c.reason END, COALESCE(e.policy, ''), COALESCE(e.zero_trust, 0),
+		` + closureColumn + `, COALESCE(e.policy, ''), COALESCE(e.zero_trust, 0),
 		COALESCE(o.guarded, 0), COALESCE(o.organization, ''), COALESCE(o.application, ''), COALESCE(s.account, a.owner, ''), COALESCE(a.space, ''),
 		COALESCE(a.links, 0), COALESCE(a.first_epoch, 0), COALESCE(a.last_epoch, 0), COALESCE(a.phase, 0), COALESCE(a.ends_ms, 0),
 		COALESCE(k.code, ''), COALESCE(k.expires, 0), COALESCE(p.account, ''), s.room IS NOT NULL, o.room IS NOT NULL

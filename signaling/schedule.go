@@ -117,7 +117,8 @@ func (s *Schedule) Find(ctx context.Context, caller Caller, room string) (wire.S
 	return s.describeAll(ctx, caller, e)
 }
 
-// Cancel cancels a meeting of the calling account and closes its room to further joins.
+// Cancel cancels a meeting of the calling account and closes its room to further joins. A
+// running meeting is told, and continues.
 func (s *Schedule) Cancel(ctx context.Context, caller Caller, room string) error {
 	account, err := requireAccount(caller)
 	if err != nil {
@@ -130,6 +131,7 @@ func (s *Schedule) Cancel(ctx context.Context, caller Caller, room string) error
 	if err != nil {
 		return s.svc.public(err, "cancel the meeting")
 	}
+	s.announceCancellation(ctx)
 	s.notifyInvitees(ctx, caller, e.room)
 	s.mailCancellation(ctx, caller, e)
 	return nil

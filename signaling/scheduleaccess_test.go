@@ -21,8 +21,9 @@ func TestScheduleAnswersStrangersAsForUnknownRooms(t *testing.T) {
 		callAll := func(caller Caller, room string) map[string]error {
 			_, read := s.Settings(t.Context(), caller, room)
 			_, edit := s.Edit(t.Context(), caller, room, settings)
+			_, progress := s.Progress(t.Context(), caller, room, "")
 			return map[string]error{
-				"read": read, "edit": edit, "cancel": s.Cancel(t.Context(), caller, room), "transfer": s.Transfer(t.Context(), caller, room, "di"),
+				"progress": progress, "read": read, "edit": edit, "cancel": s.Cancel(t.Context(), caller, room), "transfer": s.Transfer(t.Context(), caller, room, "di"),
 				"reply": s.Reply(t.Context(), caller, room, wire.InvitationReply{}),
 			}
 		}

@@ -2,6 +2,7 @@ package signaling
 
 import (
 	"context"
+	"log/slog"
 	"strings"
 
 	"github.com/sotto-edge/sotto/signaling/credential"
@@ -12,7 +13,7 @@ var errNotCreator = refuse(wire.Forbidden, "only the creator of a room without a
 
 // CancelAsCreator cancels a meeting that was scheduled without an account, of which the server has only the
 // room. Other host tokens than the private one may have been passed on, so they cannot.
-func (s *Schedule) CancelAsCreator(ctx context.Context, caller Caller, room, hostToken string) error {
+func (s *Schedule) CancelAsCreator(ctx context.Context, room, hostToken string) error {
 	room, err := s.authorizeCreator(ctx, room, hostToken)
 	if err == nil {
 		err = s.store.cancel(ctx, room)
@@ -20,7 +21,8 @@ func (s *Schedule) CancelAsCreator(ctx context.Context, caller Caller, room, hos
 	if err != nil {
 		return s.svc.public(err, "cancel the meeting")
 	}
-	managedRoom{svc: s.svc, rooms: s.store.rooms, id: room, caller: caller, account: caller.GetAccountID()}.announceClosure(ctx, "close-room")
+	s.announceCancellation(ctx)
+	s.svc.log.Info("signaling: meeting canceled by its creator", slog.String("room", room))
 	return nil
 }
 

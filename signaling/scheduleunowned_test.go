@@ -24,12 +24,16 @@ func TestOnlyItsCreatorCancelsAMeetingWithoutAnAccount(t *testing.T) {
 		"a shared token":       {shared.Room, shared.HostToken, wire.Forbidden},
 		"an account's room":    {owned.Room, owned.HostToken, wire.Forbidden},
 	} {
-		if err := s.CancelAsCreator(ctx, Caller{}, c.room, c.token); code(err) != c.want {
+		if err := s.CancelAsCreator(ctx, c.room, c.token); code(err) != c.want {
 			t.Errorf("%s: %v, want %s", name, err, c.want)
+		}
+		if _, err := s.Progress(ctx, Caller{}, c.room, c.token); code(err) != c.want {
+			t.Errorf("progress with %s: %v, want %s", name, err, c.want)
 		}
 		require.Get(s.store.rooms.Lookup(ctx, c.room))(t)
 	}
-	require.Succeed(t, s.CancelAsCreator(ctx, Caller{}, own.Room, own.HostToken))
+	require.Get(s.Progress(ctx, Caller{}, own.Room, own.HostToken))(t)
+	require.Succeed(t, s.CancelAsCreator(ctx, own.Room, own.HostToken))
 	if _, err := s.svc.JoinToken(ctx, Caller{}, own.Room, wire.TokenRequest{}); code(err) != wire.RoomClosed {
 		t.Errorf("after the cancellation: %v", err)
 	}

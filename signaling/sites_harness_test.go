@@ -44,6 +44,7 @@ func (*revocableTokens) LookUp(context.Context, string) (grant.Grant, error) {
 	return grant.Grant{}, grant.Revoked
 }
 func (*revocableTokens) RevokeRoom(context.Context, string, string) error { return nil }
+func (*revocableTokens) AdvanceRevision(context.Context) error            { return nil }
 func (*revocableTokens) GetRevision() int64                               { return 0 }
 
 // region is two nodes with a copy of the rooms. The meeting is on world.svc.

@@ -151,6 +151,11 @@ func (s *Grants) RevokeRoom(ctx context.Context, room, except string) error {
 	})
 }
 
+// AdvanceRevision changes no grant. The meetings of all nodes then read the rules of their rooms again.
+func (s *Grants) AdvanceRevision(ctx context.Context) error {
+	return s.commitChange(ctx, func(*store.Tx, int64) error { return nil })
+}
+
 // Transfer makes an account the issuer of a valid grant. The caller checks that the account may hold it.
 func (s *Grants) Transfer(ctx context.Context, id, account string) error {
 	g, err := s.Get(ctx, id)

@@ -18,7 +18,9 @@ type Grants interface {
 	LookUp(ctx context.Context, id string) (grant.Grant, error)
 	// RevokeRoom removes a room's tokens, except one, from the lists of valid grants, and revokes its stream keys.
 	RevokeRoom(ctx context.Context, room, except string) error
-	// GetRevision returns a number that changes after RevokeRoom on any node.
+	// AdvanceRevision changes the revision, and no grant.
+	AdvanceRevision(ctx context.Context) error
+	// GetRevision returns a number that changes after RevokeRoom or AdvanceRevision on any node.
 	GetRevision() int64
 }
 

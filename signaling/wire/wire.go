@@ -96,7 +96,7 @@ func Replies() []Reply {
 func Events() []Event {
 	return []Event{
 		&Offer{}, &Slots{}, &Demand{}, &Quality{}, &DataClosed{}, &Media{}, &Joined{}, &Left{}, &Updated{}, &TrackAdded{}, &TrackRemoved{}, &TrackMuted{},
-		&TrackLive{}, &Speaker{}, &Recording{}, &Unrecorded{}, &ChatLine{}, &Removed{}, &Closing{},
+		&TrackLive{}, &Speaker{}, &Recording{}, &Unrecorded{}, &ChatLine{}, &Removed{}, &Closing{}, &Canceled{},
 		&Lobby{}, &Knocked{}, &KnockOver{}, &DoorChanged{}, &GuardChanged{}, &MetadataChanged{}, &ChatEdited{}, &ChatDeleted{}, &Reaction{}, &RoleChanged{}, &CaptionLine{}, &Breakouts{}, &BreakoutMemberChanged{}, &Moved{},
 		&EncryptionChanged{}, &E2EETask{}, &E2EECommitted{}, &E2EEWelcome{}, &E2EEExcluded{}, &CallChanged{},
 		&PollCreated{}, &PollVoted{}, &PollEnded{}, &WhiteboardChanged{},

@@ -42,6 +42,14 @@ func mountInvitations(mux *http.ServeMux, schedule *signaling.Schedule, readBody
 		}
 	})
 	mux.HandleFunc("/api/v1/meetings/{room}/schedule/settings", wrongMethod("GET, PUT"))
+	mux.HandleFunc("POST /api/v1/meetings/{room}/schedule/progress", func(w http.ResponseWriter, r *http.Request) {
+		var body wire.CancelRequest
+		if readBody(w, r, &body) {
+			progress, err := schedule.Progress(r.Context(), readCaller(r), r.PathValue("room"), body.HostToken)
+			respondOrRefuse(w, http.StatusOK, progress, err)
+		}
+	})
+	mux.HandleFunc("/api/v1/meetings/{room}/schedule/progress", wrongMethod("POST"))
 	mux.HandleFunc("GET /api/v1/schedule/invitations", func(w http.ResponseWriter, r *http.Request) {
 		list, err := schedule.Invitations(r.Context(), readCaller(r))
 		respondOrRefuse(w, http.StatusOK, list, err)
@@ -87,7 +95,7 @@ func (h *Handler) cancelScheduled(w http.ResponseWriter, r *http.Request) {
 	switch {
 	case !h.body(w, r, &body):
 	case body.HostToken != "":
-		respondOrRefuse(w, http.StatusOK, struct{}{}, h.cfg.Schedule.CancelAsCreator(r.Context(), readCaller(r), r.PathValue("room"), body.HostToken))
+		respondOrRefuse(w, http.StatusOK, struct{}{}, h.cfg.Schedule.CancelAsCreator(r.Context(), r.PathValue("room"), body.HostToken))
 	default:
 		respondOrRefuse(w, http.StatusOK, struct{}{}, h.cfg.Schedule.Cancel(r.Context(), readCaller(r), r.PathValue("room")))
 	}

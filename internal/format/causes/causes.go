@@ -12,6 +12,7 @@ package causes
 // Rooms and meetings.
 const (
 	LinkReplaced  = "link-replaced"   // room_closed: The room has a new link.
+	RoomCanceled  = "room-canceled"   // room_closed: The organizer has canceled the scheduled meeting.
 	RoomSuspended = "room-suspended"  // room_closed: The account of the room's owner is disabled or deleted.
 	Replaced      = "replaced"        // conflict: A later automatic rejoin has used the same rejoin token.
 	E2EERequired  = "e2ee-required"   // forbidden: The meeting or the API key requires end-to-end encryption.

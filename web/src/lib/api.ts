@@ -8,7 +8,7 @@ export type FailureCause = Cause | 'timed-out' | 'too-many-mentions';
 
 /** The causes that `Failure.problem` reports in place of the code. */
 const problemCauses: readonly FailureCause[] = [
-  'e2ee-required', 'e2ee-zero-trust', 'link-replaced', 'room-suspended', 'application-only', 'application-token', 'not-permitted',
+  'e2ee-required', 'e2ee-zero-trust', 'link-replaced', 'room-canceled', 'room-suspended', 'application-only', 'application-token', 'not-permitted',
 ];
 
 /** An error with a stable code, such as `room_full` or `network`. */

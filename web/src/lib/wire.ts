@@ -1931,6 +1931,14 @@ export interface ClosingEvent {
   retryAfterMs: number;
 }
 
+/**
+ * CanceledEvent reports that the organizer has canceled the scheduled meeting. Those who are present can stay, but the
+ * room admits nobody any more, and its lobby is closed. It may be sent more than once.
+ */
+export interface CanceledEvent {
+  type: "canceled";
+}
+
 /** LobbyEvent reports the state of a knock to the waiting client. */
 export interface LobbyEvent {
   type: "lobby";
@@ -2470,6 +2478,12 @@ export interface ScheduleSettings {
   invitees: string[];
 }
 
+/** MeetingProgress is the response to POST /api/v1/meetings/{room}/schedule/progress. */
+export interface MeetingProgress {
+  /** Whether anyone is in the meeting or in its lobby. */
+  inProgress: boolean;
+}
+
 /** Invitations is the response to GET /api/v1/schedule/invitations. */
 export interface Invitations {
   invitations: Invitation[];
@@ -2741,6 +2755,7 @@ export type ServerEvent =
   | ChatLineEvent
   | RemovedEvent
   | ClosingEvent
+  | CanceledEvent
   | LobbyEvent
   | KnockedEvent
   | KnockOverEvent
@@ -2837,6 +2852,7 @@ export interface ReplyTo {
 /** Tells apart refusals that share a code, in signaling and in the HTTP APIs. A server may send others, or none. */
 export type Cause =
   | "link-replaced"
+  | "room-canceled"
   | "room-suspended"
   | "replaced"
   | "e2ee-required"

@@ -95,7 +95,7 @@ export class Navigation {
     try {
       if (!await this.visit(pathname + hash, options)) return false;
       const needsChoice = !this.isInMeeting && await isOpenInOtherTab(room); // the preview offers to move the call
-      if (app.state.linkedRoom !== room) return false;
+      if (app.state.linkedRoom !== room || app.state.screen === 'over') return false;
       this.isCall = true;
       if (!needsChoice) await app.entrance.join();
       return this.isInMeeting && app.state.linkedRoom === room;
@@ -166,7 +166,7 @@ export class Navigation {
     // Elsewhere joining takes a click, or any site could put its visitors live into a meeting.
     if (!autojoin || (!framed && preference('kiosk') === '')) return;
     await loadClientText(language()).catch(() => undefined); // for the notices of the join
-    if (this.app.state.room === room) await this.app.entrance.join();
+    if (this.app.state.room === room && this.app.state.screen === 'preview') await this.app.entrance.join();
   }
 
   private findShownUrl(): string {

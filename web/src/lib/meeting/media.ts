@@ -57,6 +57,7 @@ export class LocalMedia {
   private readonly effects: EffectHooks | undefined;
   /** How often all was given back: what was asked for before that comes too late. */
   closings = 0;
+  private hold: Promise<void> | undefined;
   /** The next `openScreen` takes this track instead of asking for a screen. */
   nextScreen: MediaStreamTrack | null = null;
   /** Called when `isInterrupted` changes. */
@@ -106,6 +107,8 @@ export class LocalMedia {
    */
   async open(source: Input, restart = false): Promise<MediaProblem | ''> {
     const signal = this.begin(source);
+    if (this.hold) await this.hold;
+    if (signal.aborted) return '';
     const { device, problem } = await this.acquireDevice(source, restart, signal);
     if (source === 'camera') await uncropPortrait(device);
     const opened = await this.applyEffects(source, device, signal);
@@ -115,6 +118,11 @@ export class LocalMedia {
       this.unwatch.set(source, watchInterruptions(device, () => this.onInterruption?.(source), () => this.onStall?.(source)));
     }
     return signal.aborted ? '' : problem;
+  }
+
+  /** Delays the opening of cameras and microphones until a check, which may call `closeAll`, has resolved. */
+  holdUntil(check: Promise<void>): void {
+    this.hold = check;
   }
 
   /** Asks for a screen; has its sound too where the browser can. After a `closeAll` meanwhile there is none. */

@@ -207,6 +207,8 @@ function event(s: State, e: ServerEvent): State {
       return { ...s, recording: e.recording, unrecorded: [], recorderLost: false };
     case 'unrecorded':
       return { ...s, unrecorded: e.tracks, recorderLost: e.connector ?? false };
+    case 'canceled':
+      return { ...s, isCanceled: true, knocks: [] };
     case 'guard':
       return { ...s, guard: e.guard };
     case 'door':

@@ -11,7 +11,7 @@ import { findCapability } from '../e2ee/support';
 import { fileKeyPurpose } from '../filekey';
 import type { Store } from '../store';
 import { limits } from '../wire';
-import type { Action as HostAction, BreakoutPlan, ClientRequest, Door, RecorderAbsence, ReplyTo, ServerEvent } from '../wire';
+import type { Action as HostAction, BreakoutPlan, ClientRequest, RecorderAbsence, ReplyTo, ServerEvent } from '../wire';
 import { findAdmissions } from './admissions';
 import { isArchived } from './archive';
 import type { AudioSinks } from './audio';
@@ -213,11 +213,6 @@ export class Room {
     for (let i = 0; i < knocks.length; i += limits.tracksPerRequest) {
       await this.ask('admit', { knocks: knocks.slice(i, i + limits.tracksPerRequest), refuse, ...(connectors && { connectors }) });
     }
-  }
-
-  /** Host only. `afterRemoval: false` lets those who were removed return by the link. */
-  async setDoor(door: Door): Promise<void> {
-    await this.request('door', door.afterRemoval === false ? { door, reopen: true } : { door });
   }
 
   /** Host only: makes breakout rooms and sends people there; after some seconds everybody is called back, 0: when a host does it. */

@@ -29,7 +29,7 @@ export const untold: RoomHooks = {
 export function announceEvent(hooks: RoomHooks, e: ServerEvent, before: State): void {
   switch (e.type) {
     case 'joined':
-      if (isPerson(e.participant) && !e.resumed) hooks.came(e.participant.name); // the others have an indicator
+      if (isPerson(e.participant) && !e.resumed && !e.moved) hooks.came(e.participant.name); // the others have an indicator
       break;
     case 'updated':
       if (e.participant.hand && e.participant.id !== before.me && !before.people.find((p) => p.id === e.participant.id)?.hand) hooks.raised(e.participant.name);

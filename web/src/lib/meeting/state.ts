@@ -96,6 +96,8 @@ export interface State {
   application: ApplicationClaims | null; // of the latest join token
   /** @internal */
   hasWhiteboard?: boolean;
+  /** The organizer has canceled the meeting. It continues, but nobody can join it. */
+  isCanceled?: boolean;
   /** @internal The mids of the slots whose frames arrive and cannot be decrypted. */
   droppedSlots?: readonly string[];
   canRecord: boolean; // this server does

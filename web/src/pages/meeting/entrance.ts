@@ -6,6 +6,7 @@ import { strongest } from '../../lib/e2ee/status';
 import { findCapability } from '../../lib/e2ee/support';
 import { hostTokens, loadHostTokens, offerHost } from '../../lib/hosttokens';
 import type { Entry } from '../../lib/meeting/entry';
+import type { LocalMedia } from '../../lib/meeting/media';
 import { isAllowed } from '../../lib/meeting/permissions';
 import type { Publishing } from '../../lib/meeting/publishing';
 import { fingerprintOfLink, fragmentOf, parseRoute, withFingerprint } from '../../lib/route';
@@ -14,12 +15,14 @@ import { remember, wasInputOff } from '../../lib/settings';
 import { trace } from '../../lib/trace';
 import { t } from '../../ui/i18n';
 import type { ControllerContext } from './context';
+import { findClosure } from './ended/closure';
 
 /** Overrides the user's last choice of sources. */
 export interface JoinOptions { readonly camera?: boolean; readonly microphone?: boolean }
 
 interface EntranceContext extends ControllerContext {
   readonly meetings: { refresh(): void };
+  readonly media: LocalMedia;
   readonly publishing: Publishing;
   refreshDevices(): Promise<void>;
   setName(name: string): void;
@@ -64,25 +67,41 @@ export class Entrance {
     const [token] = await Promise.all([this.entry.previewToken?.(room), this.app.account.unlocked()]); // no camera behind the lock screen
     if (this.app.state.linkedRoom !== room || this.app.state.screen === 'over') return;
     if (token) this.app.publishing.applyToken(token);
-    else if (token === '') void this.refuseUnusableLink(room);
+    this.app.media.holdUntil(this.checkRoom(room, token === ''));
     void this.app.publishing.set('screen', false); // nothing on this page shows or ends it
     const wasOn = (source: 'microphone' | 'camera'): boolean => this.before[source] && !wasInputOff(room, source);
     await Promise.all([this.app.publishing.set('microphone', options.microphone ?? wasOn('microphone')), this.app.publishing.set('camera', options.camera ?? wasOn('camera'))]);
     await this.app.refreshDevices();
   }
 
-  // Replaces the preview of a replaced link, or of a room that needs an application's token. Other rooms do not wait for the answer.
-  private async refuseUnusableLink(room: string): Promise<void> {
-    const code = await fetchRoomEncryption(room).then(({ applicationOnly }) => applicationOnly && 'application_only', (e: unknown) => failureOf(e).problem);
-    if (code !== 'application_only' && code !== 'link_replaced') return; // the join reports other failures
-    const { linkedRoom, screen, application, busy } = this.app.state;
-    if (linkedRoom !== room || screen !== 'preview' || application || busy) return;
+  /** Replaces the preview if a refusal says that its room is closed, canceled or unknown, and reports whether it has. */
+  showClosure(room: string, error: unknown): boolean {
+    const closure = findClosure(failureOf(error).problem);
+    return closure !== undefined && this.refuseRoom(room, closure);
+  }
+
+  // The join reports any other failure.
+  private async checkRoom(room: string, lacksToken: boolean): Promise<void> {
+    try {
+      const { applicationOnly } = await fetchRoomEncryption(room);
+      if (applicationOnly && lacksToken && !this.app.state.application && !this.app.state.busy) this.refuseRoom(room, 'application_only');
+    } catch (e) {
+      this.showClosure(room, e);
+    }
+  }
+
+  private refuseRoom(room: string, code: string): boolean {
+    const { linkedRoom, screen } = this.app.state;
+    if (linkedRoom !== room || screen !== 'preview') return false;
+    this.app.room.leave();
+    this.app.media.closeAll();
     this.app.store.dispatch({ type: 'over', over: 'failed', code });
+    return true;
   }
 
   /** `seenUnencrypted`: the user has seen that the room is not end-to-end encrypted, which is consent. */
   async join(seenUnencrypted = false): Promise<void> {
-    const { busy, name, screen } = this.app.state;
+    const { busy, name, screen, linkedRoom } = this.app.state;
     if (busy || screen === 'meeting') return;
     if (!name.trim()) {
       this.app.store.dispatch({ type: 'problem', code: 'name' });
@@ -96,9 +115,10 @@ export class Entrance {
       await this.app.room.enter(true);
       if (!isAllowed(this.app.state, 'subscribe')) this.app.notice(t('application.sendOnly'));
     } catch (e) {
-      trace('join failed', failureOf(e).code);
       const { code, problem } = failureOf(e);
       if (code === 'interrupted') return; // one has gone elsewhere, and may be joining there
+      if (problem === 'room_closed') await this.checkRoom(linkedRoom, false); // the lobby reports no cause
+      if (this.showClosure(linkedRoom, e) || this.app.state.linkedRoom !== linkedRoom) return;
       const stranger = problem === 'unauthorized' && this.app.account.state.service === 'there' && !this.app.account.state.user;
       const { framed } = parseRoute(new URL(location.href));
       const why = !stranger ? problem : framed ? 'no_guests_framed' : 'no_guests'; // in a frame there is no head of the page, where one signs in

@@ -63,6 +63,7 @@ function useVerdict(app: App): [Verdict, Key[]] {
       if (isFirst || document.visibilityState === 'visible') {
         const [offered, capability] = await Promise.all([fetchRoomEncryption(app.state.room).catch((e: unknown) => {
           trace('no encryption state', failureOf(e).code);
+          if (!closed) app.entrance.showClosure(app.state.linkedRoom, e);
           return null;
         }), findCapability()]);
         if (closed) return;

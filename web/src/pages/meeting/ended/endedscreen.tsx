@@ -11,6 +11,7 @@ import { useScreen } from '../../../ui/screen';
 import { AccountMenu } from '../../account/accountmenu';
 import { RecordingsButton } from '../recordings/recordingsbutton';
 import type { ViewProps } from '../../viewprops';
+import { findClosure } from './closure';
 import { Outcome } from './outcome';
 
 const icons = { left: 'leave', removed: 'remove', ended: 'check', replaced: 'screen' } as const;
@@ -35,7 +36,11 @@ export function EndedScreen({ app, state }: ViewProps): VNode {
 }
 
 function describeEnd(reason: State['over'], problem: string): { icon: IconName; title: string; text: ComponentChildren; rejoinLabel?: string } {
-  if (problem === 'link_replaced' || problem === 'link-replaced') return { icon: 'link', title: t('error.link_replaced'), text: t('hint.link_replaced') };
+  const closure = findClosure(problem);
+  if (closure) {
+    const { message, hint } = errorText(closure);
+    return { icon: 'link', title: message, text: hint };
+  }
   if (reason === 'failed') {
     const { message, hint } = errorText(problem);
     const text = <>{message}<br />{hint}</>;

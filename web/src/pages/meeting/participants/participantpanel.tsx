@@ -35,6 +35,7 @@ export function ParticipantPanel(props: ViewProps): VNode {
 
 function InviteFooter({ app, state }: ViewProps): VNode | null {
   if (state.application) return null; // only the application can invite
+  if (state.isCanceled) return null;
   return (
     <footer class="inviting">
       <Button wide icon="link" action="invite" onClick={() => void app.meetings.copyLink()}>{t('people.invite')}</Button>

@@ -1,6 +1,7 @@
 // The actions for a meeting that was scheduled without an account.
 
 import type { VNode } from 'preact';
+import { hostToken } from '../../../lib/hosttokens';
 import type { Plan } from '../../../lib/meeting/plan';
 import { Button } from '../../../ui/components/button';
 import { confirmAction } from '../../../ui/components/dialog';
@@ -8,14 +9,16 @@ import { t as scheduleText } from '../../../ui/text/schedule';
 import { t } from '../../../ui/text/start';
 import type { App } from '../../app';
 import { cancelPlan } from './browserschedule';
+import { ProgressWarning, isInProgress } from './progress';
 
 export function BrowserActions({ app, meeting, onEdit }: { app: App; meeting: Plan; onEdit: () => void }): VNode {
   const forgetMeeting = (): void => {
     app.dialog('');
     app.meetings.forget(meeting.room);
   };
-  const confirmCancellation = (): void => confirmAction({
-    name: 'cancel-meeting', title: t('plan.cancel'), message: scheduleText('browser.cancel', { title: meeting.title }), label: t('plan.cancel.confirm'),
+  const confirmCancellation = async (): Promise<void> => confirmAction({
+    name: 'cancel-meeting', title: t('plan.cancel'), label: t('plan.cancel.confirm'),
+    message: <div class="stack">{await isInProgress(meeting.room, hostToken(meeting.room)) && <ProgressWarning />}<p>{scheduleText('browser.cancel', { title: meeting.title })}</p></div>,
     done: t('plan.cancelled'), run: () => cancelPlan(meeting).then(forgetMeeting),
   });
   return (

@@ -12,31 +12,38 @@ import { t as scheduleText } from '../../../ui/text/schedule';
 import { t } from '../../../ui/text/start';
 import { TranslatedError } from '../../../ui/translatederror';
 import type { App } from '../../app';
+import { ProgressWarning, isInProgress } from './progress';
 import { explainSeparation } from './settings';
 
 interface OrganizerProps { readonly app: App; readonly meeting: Plan }
 
 export function OrganizerActions({ onEdit, ...props }: OrganizerProps & { onEdit: () => Promise<void> }): VNode {
   const [action, setAction] = useState<'transfer' | 'cancel' | null>(null);
+  const [inProgress, setInProgress] = useState(false);
+  const askToCancel = async (): Promise<void> => {
+    setInProgress(await isInProgress(props.meeting.room));
+    setAction('cancel');
+  };
   if (action === 'transfer') return <TransferForm {...props} />;
-  if (action === 'cancel') return <CancelConfirmation {...props} />;
+  if (action === 'cancel') return <CancelConfirmation {...props} inProgress={inProgress} />;
   return (
     <div class="host-link">
       <div class="row">
         {props.app.account.allows('meetings') && <Button small action="edit-meeting" onClick={onEdit}>{scheduleText('edit.title')}</Button>}
         <Button small action="transfer" onClick={() => setAction('transfer')}>{t('plan.transfer')}</Button>
-        <Button small action="cancel" onClick={() => setAction('cancel')}>{t('plan.cancel')}</Button>
+        <Button small action="cancel" onClick={askToCancel}>{t('plan.cancel')}</Button>
       </div>
     </div>
   );
 }
 
 // Cancelling closes the room permanently, so it takes a second click.
-function CancelConfirmation({ app, meeting }: OrganizerProps): VNode {
+function CancelConfirmation({ app, meeting, inProgress }: OrganizerProps & { inProgress: boolean }): VNode {
   const warning = useRef<HTMLParagraphElement>(null);
   useLayoutEffect(() => warning.current?.focus(), []);
   return (
     <div class="host-link">
+      {inProgress && <ProgressWarning />}
       <p ref={warning} class="help warn" role="alert" tabIndex={-1}>{t(meeting.series ? 'plan.cancel.series' : 'plan.cancel.single')}</p>
       <Button small variant="danger" action="cancel-confirm" onClick={() => app.meetings.cancel(meeting.room)}>{t('plan.cancel.confirm')}</Button>
     </div>

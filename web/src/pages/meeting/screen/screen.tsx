@@ -19,15 +19,14 @@ import { PictureInPicture } from '../stage/pictureinpicture';
 import { Stage } from '../stage/stage';
 import { nameMeeting } from '../title';
 import type { ViewProps } from '../../viewprops';
-import { WaitingStrip } from '../waitingroom/waitingstrip';
 import { WhiteboardSlot } from '../whiteboard/lazy';
 import { ArchiveMark, CallStrip, directCallTitle } from './call';
+import { UnrecordedStrip, WaitingStrip } from './hoststrips';
 import { BroadcastMark, ExternalMark, KeyHolderMarks, LockedMark, MarkAnnouncement, RecordingMark } from './marks';
-import { BlockedAudioStrip, ConnectionBanner, InterruptionStrip, SharingStrip } from './strips';
-import { UnrecordedStrip } from './unrecorded';
+import { BlockedAudioStrip, CanceledStrip, ConnectionBanner, InterruptionStrip, SharingStrip } from './strips';
 
 const marks = [LockButton, KeyHolderMarks, RecordingMark, BroadcastMark, ExternalMark, ArchiveMark, LockedMark];
-const strips = [ConnectionBanner, WaitingStrip, EncryptionStrip, WithheldStrip, UnrecordedStrip, BreakoutStrip, SharingStrip, InterruptionStrip, BlockedAudioStrip, PollStrip, CaptionStrip, CallStrip];
+const strips = [ConnectionBanner, CanceledStrip, WaitingStrip, EncryptionStrip, WithheldStrip, UnrecordedStrip, BreakoutStrip, SharingStrip, InterruptionStrip, BlockedAudioStrip, PollStrip, CaptionStrip, CallStrip];
 const panels = { chat: ChatPanel, people: ParticipantPanel, polls: PollPanel };
 
 /** With `floatingControls`, it is a small window above another page. */

@@ -34,6 +34,10 @@ export function ConnectionBanner({ state }: ViewProps): VNode {
   return <div class={isConnecting ? 'banner calm' : 'banner'} role="status" aria-live="polite" hidden={text === null}><i class="spinner" /><span>{text}</span></div>;
 }
 
+export function CanceledStrip({ state }: ViewProps): VNode | null {
+  return state.isCanceled ? <div class="strip canceled" role="alert"><Icon name="warning" /><span>{t('meeting.canceled')}</span></div> : null;
+}
+
 export function SharingStrip({ app, state: { own } }: ViewProps): VNode | null {
   if (!own.screen.on || own.screen.busy || isBoardShared.get()) return null;
   return (

@@ -4,8 +4,9 @@ import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import type { UnrecordedTrack } from '../../../lib/wire';
 import { Icon } from '../../../ui/components/icon';
-import { language, t } from '../../../ui/i18n';
+import { language } from '../../../ui/i18n';
 import { createMinimumDisplay } from '../../../ui/minimumdisplay';
+import { t } from '../../../ui/text/dialogs';
 import type { ViewProps } from '../../viewprops';
 
 const maxNames = 3;

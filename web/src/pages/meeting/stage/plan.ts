@@ -50,7 +50,7 @@ export function planStage(s: State, stage: Stage, previousOrder: readonly string
   const order = settled(previousOrder, small.filter((tile) => !tile.self).map((tile) => tile.key));
   const grid = order.map((key) => byKey.get(key)!);
   if (self && !floats && (isAlone || look.self !== 'hidden')) grid.unshift(self);
-  const { places, more, hidden, note } = arrange(large, grid, stage, { alone, thumbnails, note: invites && !isRow && isAlone && !s.application });
+  const { places, more, hidden, note } = arrange(large, grid, stage, { alone, thumbnails, note: invites && !isRow && isAlone && !s.application && !s.isCanceled });
 
   const placements = places.map((place): Placement => ({
     tile: byKey.get(place.key)!, area: place, isLarge: place.large, isFloating: false,

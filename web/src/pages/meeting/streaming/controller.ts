@@ -35,6 +35,8 @@ export class StreamController {
   readonly store = createStore<StreamingState, Partial<StreamingState>>(initialState, (state, change) => ({ ...state, ...change }));
   private readonly app: ControllerContext;
   private live: LiveStream | null = null; // from when the user is a host until the user leaves
+  /** Loads with the LiveStream, before there is a stream to describe. */
+  private t!: typeof import('../../../ui/text/dialogs').t;
   private watchTimer: ReturnType<typeof setInterval> | undefined;
   private participant = ''; // the session for which the status has been loaded
   private allowedViewers = false; // in a guarded room, for this stream
@@ -65,8 +67,8 @@ export class StreamController {
     const { stream } = this.store.get();
     if (!stream) return undefined;
     const { state, reason, destination: name } = stream;
-    if (state === 'failed' && reason === 'destination' && this.live?.wasLive) return t('stream.notResumed', { name });
-    return t(state === 'failed' ? `stream.reason.${reason ?? 'error'}` : `stream.${state}`, { name });
+    if (state === 'failed' && reason === 'destination' && this.live?.wasLive) return this.t('stream.notResumed', { name });
+    return this.t(state === 'failed' ? `stream.reason.${reason ?? 'error'}` : `stream.${state}`, { name });
   }
 
   async refreshStatus(): Promise<void> {
@@ -82,7 +84,7 @@ export class StreamController {
       await (this.active ? live.stop() : this.startStream(live));
     } catch (e) {
       const { code } = failureOf(e);
-      if (live === this.live) this.store.dispatch({ error: code === 'conflict' || code === 'unavailable' ? new TranslatedError(t(`stream.${code}`)) : code });
+      if (live === this.live) this.store.dispatch({ error: code === 'conflict' || code === 'unavailable' ? new TranslatedError(this.t(`stream.${code}`)) : code });
     }
     if (live === this.live) this.store.dispatch({ busy: false });
   }
@@ -95,7 +97,7 @@ export class StreamController {
     const choice = { destination, key: destination.needsKey ? key.trim() : '', layout, encrypted: protection === 'encrypted' };
     if (choice.encrypted) return live.start(choice);
     const { sendConsent } = app.room;
-    if (!await sendConsent.confirmFallback('whep', undefined, protection === 'fallback' ? t('stream.unapproved') : '')) return;
+    if (!await sendConsent.confirmFallback('whep', undefined, protection === 'fallback' ? this.t('stream.unapproved') : '')) return;
     try {
       const { guard } = app.state;
       if (guard && !guard.viewers) {
@@ -114,10 +116,11 @@ export class StreamController {
     if (state.screen !== 'meeting') return this.detachStream();
     if (this.participant === state.me || !mayControlStream(state)) return;
     this.participant = state.me;
-    const module = await import('./livestream').catch(() => null); // a guest's first load does not need it
+    const modules = await Promise.all([import('./livestream'), import('../../../ui/text/dialogs')]).catch(() => null); // a guest's first load needs neither
     if (this.participant !== state.me) return;
-    if (!module) return showToast(t('stream.notLoaded'), 'danger');
-    this.live ??= this.attachStream(module);
+    if (!modules) return showToast(t('stream.notLoaded'), 'danger');
+    this.t = modules[1].t;
+    this.live ??= this.attachStream(modules[0]);
     this.live.restore();
     void this.refreshStatus();
   }
@@ -167,7 +170,7 @@ export class StreamController {
   }
 
   private reportFailure(why: Parameters<StreamHooks['failed']>[0]): void {
-    const text = why === 'failed' ? this.describeStream() : t(`stream.${why}`);
+    const text = why === 'failed' ? this.describeStream() : this.t(`stream.${why}`);
     if (!text) return;
     if (this.app.state.dialog !== 'stream') this.app.notice(text, 'warn');
     else if (why !== 'failed') this.store.dispatch({ error: new TranslatedError(text) }); // the dialog shows a failed status already

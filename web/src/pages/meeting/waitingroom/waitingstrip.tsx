@@ -5,7 +5,7 @@ import { useLayoutEffect, useRef } from 'preact/hooks';
 import type { State } from '../../../lib/meeting/state';
 import { Button } from '../../../ui/components/button';
 import { Icon } from '../../../ui/components/icon';
-import { t } from '../../../ui/i18n';
+import { t } from '../../../ui/text/dialogs';
 import { causesFallback } from '../guard';
 import type { ViewProps } from '../../viewprops';
 import { AffiliationBadges } from './affiliation';

@@ -15,6 +15,7 @@ import { t } from '../../../ui/text/calendar';
 import { roomsText } from '../../../ui/text/rooms';
 import { t as scheduleText } from '../../../ui/text/schedule';
 import { t as startText } from '../../../ui/text/start';
+import { ProgressWarning, isInProgress } from '../../meeting/schedule/progress';
 import { useMessaging, useSelector } from '../context';
 import { nameOf } from '../people/names';
 import { isReadOnly } from '../permissions';
@@ -53,9 +54,9 @@ function MeetingItem({ space, meeting, onEdit }: { space: Space; meeting: Titled
     close();
     app.visit(pathOf(plan.room, null));
   };
-  const confirmCancellation = (): void => confirmAction({
+  const confirmCancellation = async (): Promise<void> => confirmAction({
     name: 'cancel-space-meeting', title: startText('plan.cancel'), label: startText('plan.cancel.confirm'),
-    message: t(plan.series ? 'meetings.cancel.series' : 'meetings.cancel.single', { title: plan.title }),
+    message: <div class="stack">{await isInProgress(plan.room) && <ProgressWarning />}<p>{t(plan.series ? 'meetings.cancel.series' : 'meetings.cancel.single', { title: plan.title })}</p></div>,
     run: () => cancelMeeting(space, plan).finally(() => app.meetings.refresh()),
   });
   const confirmReplacement = (): void => confirmAction({

@@ -1,4 +1,6 @@
 export default {
+  'cancel.inProgress': 'This meeting is in progress.',
+  'cancel.inProgress.help': 'Participants can stay, but cannot rejoin after they leave. Anyone in the waiting room is turned away.',
   'edit.title': 'Edit meeting',
   'edit.done': 'Meeting updated',
   'edit.help': 'The link stays the same, and invitees see the change. Add the meeting to your calendar again to update it there.',

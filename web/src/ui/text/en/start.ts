@@ -60,4 +60,8 @@ export default {
   'plan.transfer.help': 'The link and the code stay the same. Existing host links stop working.',
   'plan.transfer.unknown': 'No other user of your organization has this address.',
   'plan.transfer.full': 'This user has too many scheduled meetings.',
+  'error.schedule_full': 'You have too many scheduled meetings.',
+  'hint.schedule_full': 'Cancel one of them, then try again.',
+  'error.schedule_invalid': 'The meeting could not be scheduled.',
+  'hint.schedule_invalid': 'Check the title, the dates and this device’s time zone.',
 };

@@ -1,6 +1,8 @@
 import type english from '../en/schedule';
 
 export default {
+  'cancel.inProgress': 'この会議は開催中です。',
+  'cancel.inProgress.help': '参加中の人はそのまま続けられますが、退出すると再参加できません。待機中の人は参加できなくなります。',
   'edit.title': '会議を編集',
   'edit.done': '会議を更新しました',
   'edit.help': 'リンクは変わらず、招待した人には変更が通知されます。カレンダーに反映するには、もう一度カレンダーに追加してください。',

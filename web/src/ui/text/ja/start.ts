@@ -62,4 +62,8 @@ export default {
   'plan.transfer.help': '会議のリンクとコードは変わりません。これまでの主催者用リンクは使えなくなります。',
   'plan.transfer.unknown': 'このメールアドレスのユーザーは、組織内にほかにいません。',
   'plan.transfer.full': 'このユーザーは予約できる会議の上限に達しています。',
+  'error.schedule_full': '予約できる会議の上限に達しました。',
+  'hint.schedule_full': 'ほかの予約をキャンセルしてから、もう一度お試しください。',
+  'error.schedule_invalid': '会議を予約できませんでした。',
+  'hint.schedule_invalid': '件名、日付、デバイスのタイムゾーンを確認してください。',
 } satisfies typeof english;

@@ -17,7 +17,6 @@ export default {
   'consent.review': 'Review',
   'consent.withheld': 'Has not agreed to send',
   'consent.withheld.self': 'Not sending',
-  'consent.unrecorded': 'Not being recorded: {list}. They send nothing until they agree to the meeting’s reduced protection.',
   'consent.confirm.title': 'Turn off end-to-end encryption?',
   'consent.confirm.policy': 'This turns it off for this and later meetings in the room.',
   'consent.confirm.recording': 'No encrypted recorder is available, so end-to-end encryption is off while the server records.',

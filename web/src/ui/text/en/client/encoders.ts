@@ -2,6 +2,4 @@
 
 export default {
   'encoder.tile': '{name} ({title})',
-  'encoder.knocked': 'The encoder {name} wants to join',
-  'encoder.knocked.encrypted': '{text}. Admitting an encoder gives the stream relay the meeting’s keys.',
 };

@@ -4,7 +4,4 @@ export default {
   'guard.wait.guest': 'Your browser does not support end-to-end encryption, so a host must agree to turn it off for everyone. To join with encryption, use a current browser.',
   'guard.wait.host': 'Your browser does not support end-to-end encryption. You are a host, so you can turn it off for everyone while you are present. The server can then hear, see and record the meeting.',
   'guard.join': 'Turn off encryption and join',
-  'guard.knocked': '{name} wants to join, but cannot use end-to-end encryption',
-  'guard.knocked.many': '{count} people are waiting, {unencrypted} without end-to-end encryption',
-  'guard.admit.others': 'Admit the others',
 };

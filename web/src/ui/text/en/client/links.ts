@@ -14,6 +14,9 @@ export default {
   'space.nonMembers': 'Non-members: {count}',
   'error.link_replaced': 'This link has been replaced.',
   'hint.link_replaced': 'Ask the host for the new link.',
+  'error.room_canceled': 'This meeting was canceled.',
+  'hint.room_canceled': 'Contact the organizer if you need a new link.',
+  'meeting.canceled': 'This meeting was canceled. You can stay, but nobody can join or rejoin.',
   'error.room_suspended': 'This room is suspended.',
   'hint.room_suspended': 'Its owner’s account is no longer active. Ask your contact for another link.',
 };

@@ -7,8 +7,6 @@ export default {
   'recorder.absent.unencrypted': 'The encrypted recorder cannot join while end-to-end encryption is off.',
   'recorder.required': 'This meeting requires end-to-end encryption and cannot be recorded now. {reason}',
   'recorder.guest': 'You are not signed in, so this recording will have no video for you to play. Only your administrator can export it.',
-  'recorder.lost': 'The recorder is reconnecting. Until this warning disappears, the recording may have gaps.',
-  'recorder.novideo': 'Recording continues, but the recorder does not have the key for your video. Unless this warning disappears, only your administrator can export this part.',
   'recorder.failed': 'Recording stopped: the recorder failed or could not be reached. Anything recorded until now is kept.',
   'recorder.starterRemoved': 'Recording stopped: the host who started it no longer has access to this meeting.',
   'recorder.sponsorLeft': 'Recording stopped: it was interrupted, and the host who started it is no longer here to resume it. What was recorded is kept.',

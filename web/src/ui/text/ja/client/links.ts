@@ -14,6 +14,9 @@ export default {
   'space.nonMembers': 'メンバー以外 {count} 人',
   'error.link_replaced': 'このリンクは再発行により無効になりました。',
   'hint.link_replaced': '主催者に新しいリンクを確認してください。',
+  'error.room_canceled': 'この会議はキャンセルされました。',
+  'hint.room_canceled': '新しいリンクが必要な場合は主催者に連絡してください。',
+  'meeting.canceled': 'この会議はキャンセルされました。このまま続けられますが、新しい参加や再参加はできません。',
   'error.room_suspended': 'このルームは利用停止中です。',
   'hint.room_suspended': '所有者のアカウントが無効になっています。担当者に別のリンクを依頼してください。',
 } satisfies typeof english;

@@ -1,0 +1,6 @@
+// The strips that only hosts see load with the secondary dialogs.
+
+import { lazy } from '../../../ui/components/lazy';
+
+export const WaitingStrip = lazy(() => import('../secondarydialogs').then((module) => module.WaitingStrip), () => null);
+export const UnrecordedStrip = lazy(() => import('../secondarydialogs').then((module) => module.UnrecordedStrip), () => null);
