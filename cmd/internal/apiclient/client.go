@@ -26,12 +26,15 @@ import (
 // requestTimeout limits one request to the admin API or the identity service.
 const requestTimeout = 30 * time.Second
 
+// absent, in Client.Versions, stands for a document that did not exist.
+const absent = "*"
+
 // Client calls the admin API of an appliance or the operator API of an identity service.
 type Client struct {
 	// Timeout limits one request; 0 selects 30 seconds.
 	Timeout time.Duration
-	// Versions, unless nil, records the ETag of each path that is read. The next PUT of that path
-	// sends it in If-Match, so that a command cannot undo a change that it has not seen.
+	// Versions, unless nil, records the ETag of each path that is read. The next PUT of that path,
+	// with any query, sends it in If-Match, so that a command cannot undo a change that it has not seen.
 	Versions map[string]string
 
 	base, token string
@@ -58,6 +61,12 @@ func Admin(base, tokenFile, caFile string) (*Client, error) {
 // Identity returns a client of the identity service's operator socket.
 func Identity(socket string) *Client {
 	return &Client{base: "http://identity", http: &http.Client{Transport: unixsock.Transport(socket)}}
+}
+
+// ExpectAbsent makes the next PUT of a path fail if its document exists by then. It needs Versions.
+func (c *Client) ExpectAbsent(path string) {
+	path, _, _ = strings.Cut(path, "?")
+	c.Versions[path] = absent
 }
 
 // Get decodes the response to a GET request into out.
@@ -106,7 +115,12 @@ func (c *Client) send(ctx context.Context, method, path string, body any) (*http
 	if body != nil {
 		r.Header.Set("Content-Type", "application/json")
 	}
-	if version := c.Versions[path]; version != "" && method == http.MethodPut {
+	path, _, _ = strings.Cut(path, "?")
+	switch version := c.Versions[path]; {
+	case method != http.MethodPut || version == "":
+	case version == absent:
+		r.Header.Set("If-None-Match", "*")
+	default:
 		r.Header.Set("If-Match", version)
 	}
 	resp, err := c.http.Do(r)

@@ -148,6 +148,8 @@ func changeSettings[L, T any](c *client, assignments []string, pick func(L) T, s
 		err := client.Get(resource, &lists)
 		if slices.ContainsFunc(lists[segments[0]], func(e entry) bool { return cmp.Or(e.Name, e.Extension, e.Username) == segments[1] }) {
 			_, err = client.Do(http.MethodGet, path, nil)
+		} else {
+			client.ExpectAbsent(path)
 		}
 		if err != nil {
 			return err
