@@ -6,12 +6,13 @@
 // The server is bench/failover/rig. It and the browsers run in a network namespace of their own, because Firefox needs a server
 // address that is not loopback.
 import assert from 'node:assert/strict'
-import { spawn, spawnSync } from 'node:child_process'
+import { spawnSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { networkInterfaces, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { fileURLToPath } from 'node:url'
+import { spawnWatched } from '../../lab/index.ts'
 
 const self = fileURLToPath(import.meta.url)
 const root = fileURLToPath(new URL('../../../..', import.meta.url))
@@ -70,7 +71,7 @@ async function until(what, f, patience = 40_000) {
 
 /** Starts the rig; stop ends it. */
 async function startRig(binary, nodes = 2) {
-  const child = spawn(binary, ['-address', address, '-nodes', String(nodes)], { stdio: ['ignore', 'pipe', 'inherit'] })
+  const child = spawnWatched(binary, ['-address', address, '-nodes', String(nodes)], { stdio: ['ignore', 'pipe', 'inherit'] })
   const gone = new Promise((resolve) => child.once('exit', resolve))
   const info = await new Promise((resolve, reject) => {
     let text = ''
@@ -93,7 +94,7 @@ async function startRig(binary, nodes = 2) {
     },
     async stop() {
       child.kill('SIGTERM')
-      await gone
+      assert.equal(await gone, 0)
     },
   }
 }
