@@ -166,7 +166,17 @@ test('a user registers and edits an OAuth client, and replaces its secret', opti
   const secret = await takeSecret(olivia, 'secret')
   await useCard(olivia, 'Calendar', 'edit')
   await olivia.page.check('[name="scopes.meetings"]')
+  await olivia.page.fill('dialog [name=name]', 'Calendar 2')
+  // An administrator's change behind the open form is shown, and stays.
+  const findClient = async () => (await lab.identity('GET', '/v1/oauth/clients')).clients.find(({ name }) => name.startsWith('Calendar'))
+  const [{ id, name, scopes }, redirectUris] = [await findClient(), ['https://calendar.example/moved']]
+  await lab.identity('PUT', `/v1/oauth/clients/${id}`, { name, scopes, redirectUris })
   await olivia.click('submit')
+  await olivia.see('dialog [role=alert]', 'https://calendar.example/callback → https://calendar.example/moved')
+  await olivia.click('submit')
+  await olivia.page.locator('dialog[open]').waitFor({ state: 'detached' })
+  const saved = await findClient()
+  assert.deepEqual([saved.name, saved.redirectUris, saved.scopes.toSorted()], ['Calendar 2', redirectUris, ['meetings', 'profile']])
   await useCard(olivia, 'Calendar', 'app-menu', 'replaceSecret', 'submit')
   assert.notEqual(await takeSecret(olivia, 'secret'), secret)
   await inspectScreen(olivia, 'apps-owned')

@@ -4,11 +4,11 @@ import type { VNode } from 'preact';
 import { requireExport } from '../../lib/account/restriction';
 import { Failure } from '../../lib/api';
 import type { Identity } from '../../lib/schema';
-import { FormDialog } from '../../ui/components/dialog';
+import { DocumentDialog, useDocumentForm } from '../../ui/components/document';
+import type { Versioned } from '../../ui/components/document';
 import { CheckboxGroup, TextArea } from '../../ui/components/extrafields';
 import { Loading, Notice } from '../../ui/components/feedback';
 import { Checkbox, TextField } from '../../ui/components/fields';
-import { useForm } from '../../ui/components/form';
 import type { FormState } from '../../ui/components/form';
 import { useQuery } from '../../ui/components/query';
 import { a } from '../../ui/text/apps';
@@ -78,31 +78,51 @@ async function createApp(actor: Actor, kind: App['kind'], values: Values): Promi
   return { id: client.id, credential: confidential ? <ClientSecretDialog client={client} /> : undefined };
 }
 
+/** An app's listing and, for an OAuth client, its registration, which has a version of its own. */
+interface Documents {
+  readonly app?: App;
+  readonly client?: OAuthClient;
+  readonly clientVersion?: string;
+}
+
+function toValues({ app, client }: Documents): Values {
+  return {
+    name: app?.name ?? '', description: app?.description ?? '', listed: app?.listed ?? true, confidential: true,
+    scopes: client?.scopes ?? ['profile'], grantTypes: client?.grantTypes ?? ['authorization_code'], redirectUris: client?.redirectUris.join('\n') ?? '',
+  };
+}
+
 /** Without `app`, it creates one. `client` is the registration of an existing OAuth client. */
 export function EditorDialog({ kind, app, client }: { kind: App['kind']; app?: App; client?: OAuthClient }): VNode {
   const { shell, actor, showDialog } = usePage();
-  const form = useForm<Values>({
-    name: app?.name ?? '', description: app?.description ?? '', listed: app?.listed ?? true, confidential: true,
-    scopes: client?.scopes ?? ['profile'], grantTypes: client?.grantTypes ?? ['authorization_code'], redirectUris: client?.redirectUris.join('\n') ?? '',
-  });
-  const { name, description, listed } = form.values;
-  const saveListing = (id: string): Promise<void> =>
-    callIdentity(actor, 'PUT', `/apps/${id}`, { name, description, listed: listed === app?.listed ? undefined : listed });
-  const saveApp = async (): Promise<void> => {
-    if (client) await callIdentity(actor, 'PUT', `/oauth/clients/${client.id}`, buildClientSettings(form.values));
-    if (app) return saveListing(app.id);
-    const { id, credential } = await createApp(actor, kind, form.values);
-    await saveListing(id).catch(() => shell.notice(a('listing.failed'), 'warn')); // the credential must still be shown
-    if (credential) showDialog(credential);
+  const call = shell.account.do.callIdentityVersioned;
+  const readDocuments = async (id: string): Promise<Versioned<Documents>> => {
+    const [listing, registration] = await Promise.all([call('GET', `/v1/apps/${id}`), client && call('GET', `/v1/oauth/clients/${id}`)]);
+    const document = { app: listing.document as App, client: registration?.document as OAuthClient | undefined, clientVersion: registration?.version };
+    return { document, version: listing.version };
   };
+  const form = useDocumentForm<Documents, Values, unknown>({
+    name: 'app', document: { app, client }, read: app && (() => readDocuments(app.id)), toValues,
+    async save({ document, version, values, changes }) {
+      const { name, description, listed } = values;
+      if (document.client) { // under its present name, which is part of the listing's version too
+        await call('PUT', `/v1/oauth/clients/${document.client.id}`, buildClientSettings({ ...values, name: document.client.name }), document.clientVersion);
+      }
+      if (app) return call('PUT', `/v1/apps/${app.id}`, { name, description, listed: changes.listed }, version);
+      const { id, credential } = await createApp(actor, kind, values);
+      // The credential must be shown in any case.
+      await callIdentity(actor, 'PUT', `/apps/${id}`, { name, description, listed }).catch(() => shell.notice(a('listing.failed'), 'warn'));
+      return credential && showDialog(credential);
+    },
+  });
   return (
-    <FormDialog name="edit-app" title={app?.name ?? a(`create.${kind}`)} submitLabel={app ? undefined : a('create')} validate onSubmit={saveApp}>
+    <DocumentDialog form={form} name="edit-app" title={app?.name ?? a(`create.${kind}`)} submitLabel={app ? undefined : a('create')} validate>
       {!app && <p class="help">{a(`create.${kind}.help`)}</p>}
       <TextField label={a('name')} required maxLength={64} {...form.bind('name')} />
       <TextArea label={a('description')} rows={3} maxLength={500} {...form.bind('description')} />
       {kind === 'oauth' && <ClientFields form={form} isNew={!app} />}
       <Checkbox label={a('listed')} help={a(app?.withheld ? 'listed.withheld' : 'listed.help')} disabled={app?.withheld} {...form.bind('listed')} />
-    </FormDialog>
+    </DocumentDialog>
   );
 }
 

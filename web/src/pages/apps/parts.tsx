@@ -9,6 +9,7 @@ import { Avatar } from '../../ui/components/avatar';
 import { Button } from '../../ui/components/button';
 import { Dialog, FormDialog, openDialog, useCloseDialog } from '../../ui/components/dialog';
 import type { Confirmation } from '../../ui/components/dialog';
+import { ConflictError } from '../../ui/components/conflict';
 import { ErrorDescriber, Loaded, Notice } from '../../ui/components/feedback';
 import type { ErrorDescription } from '../../ui/components/feedback';
 import { useLeaveGuard } from '../../ui/components/leaveguard';
@@ -34,6 +35,7 @@ const PageContext = createContext<Page | null>(null);
 const generalCodes = new Set(['bad_request', 'conflict', 'forbidden']);
 
 function describeFailure(error: unknown): ErrorDescription {
+  if (error instanceof ConflictError) return error.describe();
   const failure = failureOf(error);
   const code = findErrorCode(error, (cause) => a.has(`error.${cause}`));
   const key = `error.${code}`;

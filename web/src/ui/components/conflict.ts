@@ -1,9 +1,8 @@
 // Describes another person's change of a document in the words of the form that edits it.
 
-import { consoleText } from '../../../ui/text/console';
-import { formatNumber } from '../format';
-
-const t = consoleText('conflict');
+import { language } from '../language';
+import { conflictText as t } from '../text/conflict';
+import type { ErrorDescription } from './feedback';
 
 /** Replaces what the form's control says about a value. */
 export interface FieldText<T> {
@@ -18,7 +17,11 @@ export interface ControlText {
 }
 
 /** Nothing was saved, because the document has changed. Each line of the message is one change. */
-export class ConflictError extends Error {}
+export class ConflictError extends Error {
+  describe(): ErrorDescription {
+    return { summary: t('title'), hint: t('hint'), detail: this.message };
+  }
+}
 
 const maxValueLength = 200;
 
@@ -39,7 +42,7 @@ export function collectControls(form: HTMLElement | null, known: Map<string, Con
 
 function formatValue(value: unknown, options?: ControlText['options']): string {
   if (typeof value === 'boolean') return t(value ? 'on' : 'off');
-  if (typeof value === 'number') return formatNumber(value);
+  if (typeof value === 'number') return value.toLocaleString(language());
   if (typeof value === 'string') return options?.get(value) ?? value.replaceAll('\n', ', ');
   return Object.values(value ?? {}).map((item) => formatValue(item, options)).filter(Boolean).join(', ');
 }

@@ -2,19 +2,24 @@
 
 import type { ComponentProps, VNode } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { failureOf } from '../../../lib/api';
-import { FormDialog, openDialog } from '../../../ui/components/dialog';
-import type { Confirmation } from '../../../ui/components/dialog';
-import { Form } from '../../../ui/components/form';
-import type { FormProps, FormState } from '../../../ui/components/form';
-import { showToast } from '../../../ui/components/toast';
-import { useUniqueId } from '../../../ui/hooks';
-import { common } from '../../../ui/text/common';
-import type { Versioned } from '../api/client';
+import { failureOf } from '../../lib/api';
+import { FormDialog, openDialog } from './dialog';
+import type { Confirmation } from './dialog';
+import { Form } from './form';
+import type { FormProps, FormState } from './form';
+import { showToast } from './toast';
+import { useUniqueId } from '../hooks';
+import { common } from '../text/common';
 import { ConflictError, collectControls, describeChange } from './conflict';
 import type { ControlText, FieldText } from './conflict';
-import { createDraft, listDifferences, rebaseDraft } from './draft';
+import { createDraft, isEqual, listDifferences, rebaseDraft } from './draft';
 import type { Draft } from './draft';
+
+export interface Versioned<Document> {
+  readonly document: Document;
+  /** The ETag. It is empty if the service is too old to send one. */
+  readonly version: string;
+}
 
 /** The current document and its version, with the user's input. */
 export interface Edit<Document, Values> extends Versioned<Document> {
@@ -66,7 +71,7 @@ export function useDocumentForm<Document, Values extends object, Result>(options
 
   const refuseConflict = async (current: Values): Promise<void> => {
     // A value that the user wants anyway may be from this form's own request, whose response was lost.
-    const names = listDifferences(draft.base, current).filter((name) => !(name in draft.changes) || current[name] !== draft.changes[name]);
+    const names = listDifferences(draft.base, current).filter((name) => !(name in draft.changes) || !isEqual(current[name], draft.changes[name]));
     if (names.length === 0) return;
     setDraft((now = draft) => rebaseDraft(now, current));
     await new Promise((resolve) => setTimeout(resolve)); // the other change may reveal fields

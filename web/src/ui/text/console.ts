@@ -39,7 +39,6 @@ interface Sections {
   'authentication/oauth': typeof import('./en/console/authentication/oauth');
   'authentication/providers': typeof import('./en/console/authentication/providers');
   'authentication/report': typeof import('./en/console/authentication/report');
-  'conflict': typeof import('./en/console/conflict');
   'insight/history': typeof import('./en/console/insight/history');
   'insight/logs': typeof import('./en/console/insight/logs');
   'insight/sharing': typeof import('./en/console/insight/sharing');

@@ -1,6 +1,7 @@
 // The page of one account.
 
 import type { VNode } from 'preact';
+import { useRef } from 'preact/hooks';
 import { consoleText } from '../../../ui/text/console';
 import type { Identity } from '../api/schema';
 import { account } from '../session';
@@ -48,12 +49,13 @@ function RoleConsequences({ user, roles }: { user: User; roles: readonly string[
 
 function EditDialog({ user }: { user: User }): VNode {
   const path = { user: user.id };
+  const endsCode = useRef(false); // an attempt whose response was lost may have ended it
   const form = useDocumentForm({
     name: 'user', document: user, read: () => api.read('/v1/users/{user}', { path }), toValues: ({ name, roles }) => ({ name, roles }),
     async save({ document, changes, values, version }) {
-      const endsCode = hasOtherRoles(document, values.roles) && await hasPasswordCode(document);
+      endsCode.current ||= hasOtherRoles(document, values.roles) && await hasPasswordCode(document);
       const saved = await api.put('/v1/users/{user}', { path, body: changes, version });
-      if (endsCode) offerNewCode(saved);
+      if (endsCode.current) offerNewCode(saved);
     },
   });
   return (

@@ -4,6 +4,7 @@
 import { requireExport } from '../../../lib/account/restriction';
 import { Failure } from '../../../lib/api';
 import type { Refused } from '../../../lib/api';
+import type { Versioned } from '../../../ui/components/document';
 import { account, adminToken, tokenRefusals } from './credentials';
 import type { Routes } from './schema';
 import { buildUrl } from './url';
@@ -19,12 +20,6 @@ interface UntypedRequest extends UrlParameters {
   readonly version?: string;
   /** The server refuses the request if the document exists. */
   readonly create?: boolean;
-}
-
-export interface Versioned<Document> {
-  readonly document: Document;
-  /** The ETag. It is empty if the service is too old to send one. */
-  readonly version: string;
 }
 
 type Fields = Readonly<Record<string, string>>;

@@ -10,7 +10,7 @@ import { language } from '../../../ui/language';
 import { Badge, Button, Card, DataTable, DocumentDialog, SelectField, api, common, confirmAction, openDialog, useDocumentForm, useQuery } from '../ui';
 import type { Versioned } from '../ui';
 import { formatChoices } from '../ui/choices';
-import { isEqual } from '../ui/draft';
+import { isEqual } from '../../../ui/components/draft';
 
 const t = consoleText('messaging/policy');
 
@@ -66,7 +66,11 @@ function RuleDialog({ policy, index }: { policy: Policy; index: number }): VNode
   const form = useDocumentForm({
     name: 'contact-rule', document: policy, read: readContacts, fields: { between: side, and: side },
     toValues: ({ rules }): Rule => rules[locateRule(policy.rules, index, rules)] ?? { action: 'deny', between: [], and: [] },
-    save: (edit) => saveRules(edit, edit.document.rules.toSpliced(locateRule(policy.rules, index, edit.document.rules), 1, edit.values)),
+    async save(edit) {
+      const { rules } = edit.document;
+      const isAdded = !policy.rules[index] && rules.some((rule) => isEqual(rule, edit.values)); // as by a request whose response was lost
+      if (!isAdded) await saveRules(edit, rules.toSpliced(locateRule(policy.rules, index, rules), 1, edit.values));
+    },
   });
   return (
     <DocumentDialog form={form} title={t(policy.rules[index] ? 'editRule' : 'addRule')}>

@@ -1,13 +1,12 @@
 import { Failure, selectTextCode } from '../../../lib/api';
+import { ConflictError } from '../../../ui/components/conflict';
 import type { ErrorDescription } from '../../../ui/components/feedback';
 import { common } from '../../../ui/text/common';
 import { consoleText } from '../../../ui/text/console';
 import { errorText } from '../../../ui/i18n';
 import { t } from '../../../ui/text/account';
 import { ApiError } from '../api/client';
-import { ConflictError } from './conflict';
 
-const conflict = consoleText('conflict');
 const shell = consoleText('shell');
 
 const codesByStatus: Readonly<Record<number, string>> = {
@@ -19,7 +18,7 @@ const accountCode = /^(code|device|enroll|factor|flow|passkey|password|reauthent
 
 /** Returns a translated summary of an error, and the server's explanation, which is in English. A plain Error is shown as it is, so a form can throw a translated message. */
 export function describeError(error: unknown): ErrorDescription {
-  if (error instanceof ConflictError) return { summary: conflict('title'), hint: conflict('hint'), detail: error.message };
+  if (error instanceof ConflictError) return error.describe();
   if (!(error instanceof Failure)) return { summary: error instanceof Error ? error.message : String(error), detail: '' };
   const specific = selectTextCode(error, (cause) => shell.has(`error.${cause}`));
   const code = error.cause && shell.has(`error.${specific}`) ? specific

@@ -1,7 +1,6 @@
 // Everything that a page needs. README.md in the parent directory shows an example.
 
 export { ApiError, api, download, saveFile } from '../api/client';
-export type { Versioned } from '../api/client';
 export * from '../format';
 export { accountRoles, adminPermissions, definePage } from '../page';
 export { useCanWrite } from '../../../ui/components/access';
@@ -15,7 +14,7 @@ export * from '../../../ui/components/form';
 export * from '../../../ui/components/extrafields';
 export * from '../../../ui/components/fields';
 export * from '../../../ui/components/toast';
-export * from './document';
+export * from '../../../ui/components/document';
 export * from './errors';
 export * from './layout';
 export * from './secret';

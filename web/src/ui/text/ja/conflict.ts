@@ -1,4 +1,4 @@
-import type english from '../../en/console/conflict';
+import type english from '../en/conflict';
 
 export default {
   title: 'ほかのユーザーがこの設定を変更したため、保存されませんでした。',
