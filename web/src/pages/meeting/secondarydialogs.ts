@@ -1,6 +1,7 @@
 // The dialogs and panels that load as one chunk, after the first render. Security warnings do not belong here.
 
 export { BreakoutsDialog } from './breakouts/breakoutsdialog';
+export { BreakoutStrip } from './breakouts/breakoutstrip';
 export { CaptionsDialog } from './captions/dialog';
 export { Captions } from './captions/overlay';
 export { CaptionStrip } from './captions/strip';

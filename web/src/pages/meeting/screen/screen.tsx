@@ -7,7 +7,6 @@ import { joinClasses } from '../../../ui/classes';
 import { ErrorBoundary } from '../../../ui/components/boundary';
 import { useStore } from '../../../ui/hooks';
 import { useScreen } from '../../../ui/screen';
-import { BreakoutStrip } from '../breakouts/breakoutstrip';
 import { CaptionStrip, Captions } from '../captions/lazy';
 import { ChatPanel } from '../chat/lazy';
 import { ControlBar } from '../controls/controlbar';
@@ -21,7 +20,7 @@ import { nameMeeting } from '../title';
 import type { ViewProps } from '../../viewprops';
 import { WhiteboardSlot } from '../whiteboard/lazy';
 import { ArchiveMark, CallStrip, directCallTitle } from './call';
-import { UnrecordedStrip, WaitingStrip } from './hoststrips';
+import { BreakoutStrip, UnrecordedStrip, WaitingStrip } from './lazystrips';
 import { BroadcastMark, ExternalMark, KeyHolderMarks, LockedMark, MarkAnnouncement, RecordingMark } from './marks';
 import { BlockedAudioStrip, CanceledStrip, ConnectionBanner, InterruptionStrip, SharingStrip } from './strips';
 
