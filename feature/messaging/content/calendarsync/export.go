@@ -39,6 +39,7 @@ type version struct {
 // written, so equal text from another source must not confirm a guess.
 func newVersion(e ical.Event, space string) version {
 	pattern, _, _ := strings.Cut(e.Recurrence.Rule, ";COUNT=")
+	pattern, _, _ = strings.Cut(pattern, ";BYMONTHDAY=") // follows from the start, and moves no instance
 	start := digestValues(e.Start, e.Recurrence.Zone.String(), pattern)
 	return version{start, digestValues(start, e.End, e.Recurrence.Rule), digestValues(space, e.Summary), digestValues(space, e.Description), digestValues(e.URL)}
 }

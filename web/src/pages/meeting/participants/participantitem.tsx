@@ -196,10 +196,11 @@ function listRemovalEffects(app: App, participant: ListedParticipant): string[] 
   const own = findParticipant(app.state.people, app.state.me);
   const isOwnDevice = !!entry && entry.domain === own?.domain && (entry.subject ?? entry.name) === (own?.subject ?? own?.name);
   const usesLinks = !app.state.application;
+  const hasOtherDevices = (!entry || !!(entry.domain ?? entry.subject)) && !isOwnDevice;
   return [
-    (!entry || !!(entry.domain ?? entry.subject)) && !isOwnDevice && t('people.remove.devices'),
+    hasOtherDevices && t('people.remove.devices'),
     usesLinks && t('people.remove.effect'),
-    usesLinks && kind === 'person' && (!entry || entry.role === 'host') && t('people.remove.hostLink'),
+    usesLinks && kind === 'person' && (hasOtherDevices || entry?.role === 'host') && t('people.remove.hostLink'),
   ].filter((effect) => effect !== false);
 }
 
