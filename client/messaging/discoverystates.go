@@ -3,7 +3,7 @@ package messaging
 import (
 	"context"
 	"iter"
-	"slices"
+	"reflect"
 )
 
 // SearchMessages yields the matches of all pages of a query. Unlike [Compliance.Search], it omits a
@@ -32,6 +32,6 @@ func (c Compliance) SearchMessages(ctx context.Context, query DiscoveryQuery) it
 func isSameMessage(a, b Record) bool { return a.Space == b.Space && a.Sequence == b.Sequence }
 
 func hasSameContent(a, b Record) bool {
-	return isSameMessage(a, b) && a.Revision == b.Revision && a.Text == b.Text && a.Meeting == b.Meeting && a.Unreadable == b.Unreadable &&
-		slices.EqualFunc(a.Files, b.Files, func(x, y File) bool { return x.ID == y.ID })
+	a.Version, a.Replaced, a.Reactions = b.Version, b.Replaced, b.Reactions
+	return reflect.DeepEqual(a, b)
 }

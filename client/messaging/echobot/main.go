@@ -78,9 +78,7 @@ func awaitConfirmation(ctx context.Context, c *messaging.Client) {
 	}
 	for code != "" && ctx.Err() == nil {
 		time.Sleep(time.Second)
-		if current, err := c.KMS().ConfirmationCode(ctx); err == nil {
-			code = current
-		}
+		code, _ = c.KMS().ConfirmationCode(ctx) // Watch reports a lasting error
 	}
 }
 

@@ -4,8 +4,7 @@ import type { MessageRecord } from './discovery';
 
 export const isSameMessage = (a: MessageRecord, b: MessageRecord | undefined): boolean => a.space === b?.space && a.sequence === b.sequence;
 
-const describeContent = ({ revision, text, meeting, unreadable, files = [] }: MessageRecord): string =>
-  JSON.stringify([revision, text, meeting, unreadable, files.map(({ id }) => id)]);
+const describeContent = (record: MessageRecord): string => JSON.stringify({ ...record, version: undefined, replaced: undefined, reactions: undefined });
 
 /** Omits each state that differs from the next one only in its reactions. */
 export function foldStates(records: readonly MessageRecord[]): MessageRecord[] {
