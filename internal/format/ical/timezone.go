@@ -21,11 +21,10 @@ func describeTimes(e Event) [][2]string {
 	if r.Rule == "" {
 		return [][2]string{{"DTSTART", utc(e.Start)}, {"DTEND", utc(e.End)}}
 	}
-	return [][2]string{
+	return append([][2]string{
 		{"DTSTART;TZID=" + r.Zone.String(), r.FirstLocal.Format(localLayout)},
 		{"DURATION", fmt.Sprintf("PT%dM", e.End.Sub(e.Start)/time.Minute)},
-		{"RRULE", r.Rule},
-	}
+	}, describeRule(e)...)
 }
 
 // describeZone returns the VTIMEZONE (RFC 5545 §3.6.5) that a recurring event refers to, with one

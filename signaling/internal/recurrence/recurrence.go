@@ -54,8 +54,8 @@ var rules = map[wire.Recurrence]struct {
 }
 
 // monthEnds has, by the day of the first occurrence, the rule parts that select the last day of a shorter
-// month. Without them, a calendar skips that month.
-var monthEnds = map[int]string{29: ";BYMONTHDAY=28,29;BYSETPOS=-1", 30: ";BYMONTHDAY=28,29,30;BYSETPOS=-1", 31: ";BYMONTHDAY=-1"}
+// month; for the first two, see ical.MissesFebruary. Without them, a calendar skips that month.
+var monthEnds = map[int]string{29: ";BYMONTHDAY=29", 30: ";BYMONTHDAY=30", 31: ";BYMONTHDAY=-1"}
 
 // Expand validates the time fields of a request and returns its occurrences. Errors name the field.
 func Expand(q wire.ScheduleRequest) (Series, error) {

@@ -54,10 +54,11 @@ describe('calendar files', { skip: needsTool('khal') }, () => {
     return file.path();
   }
 
-  async function schedule(title: string, day: string, time: string, repeat: string, invitee = ''): Promise<string> {
+  async function schedule(title: string, day: string, time: string, repeat: string, { invitee = '', until = '' } = {}): Promise<string> {
     await organizer.click('schedule');
     for (const [field, value] of Object.entries({ title, day, time })) await organizer.page.fill(`#plan-${field}`, value);
     await organizer.page.selectOption('#plan-repeat', repeat);
+    if (until) await organizer.page.fill('#plan-until', until);
     if (invitee) {
       await organizer.page.fill('#plan-invitees', invitee);
       await (await organizer.see('[data-action=add-invitee]', invitee)).click();
@@ -87,7 +88,7 @@ describe('calendar files', { skip: needsTool('khal') }, () => {
     };
     const [first, second] = [addDays(springDay, -6), addDays(springDay, 1)];
     const title = '予算; Q1, Q2 \\ and a title that is long enough to be folded 折り返される長い題名';
-    await schedule(title, first, '09:00', 'weekly', 'Bob');
+    await schedule(title, first, '09:00', 'weekly', { invitee: 'Bob' });
     await importNotice('invited');
     assert.deepEqual(calendar.list(first, 14, '{start} {title}'), [`${first} 17:00 ${title}`, `${second} 16:00 ${title}`]);
     assert.match(calendar.list(first, 1, '{location}').join(), /^https:\/\/\S+\/m\/\w+/);
@@ -110,6 +111,14 @@ describe('calendar files', { skip: needsTool('khal') }, () => {
     const calendar = createCalendar('Europe/Berlin');
     calendar.importFile(await schedule('Closing', first, '15:00', 'monthly'));
     assert.deepEqual(calendar.list(first, 155), [1, 2, 3, 4, 5, 6].map((month) => `${formatDay(Number(first.slice(0, 4)), month + 1, 0)} 15:00`));
+  });
+
+  test('a monthly series on the 30th meets once in February, and ends on its last day', options, async () => {
+    const first = findNext((year) => formatDay(year, 1, 30));
+    const year = Number(first.slice(0, 4));
+    const calendar = createCalendar('Europe/Berlin');
+    calendar.importFile(await schedule('Payroll', first, '15:00', 'monthly', { until: formatDay(year, 3, 31) }));
+    assert.deepEqual(calendar.list(first, 155), [first, formatDay(year, 3, 0), formatDay(year, 3, 30)].map((day) => `${day} 15:00`));
   });
 
   test('a series that starts in the skipped hour keeps its time in later weeks', options, async () => {

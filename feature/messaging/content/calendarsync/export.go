@@ -155,6 +155,9 @@ func mergeEvent(existing, wanted *ical.Component, previous, next version) {
 			existing.RemoveChildren(func(c *ical.Component) bool { return c.IsOverride() && c != master })
 			master.CopyProperties(source, "EXDATE", "RDATE", "RECURRENCE-ID")
 		}
+		if ical.MissesFebruary(source.GetText("RRULE")) {
+			master.CopyProperties(source, "RDATE")
+		}
 		master.CopyProperties(source, "DTSTART", "DTEND", "DURATION", "RRULE")
 		for _, zone := range wanted.ListChildren("VTIMEZONE") {
 			existing.RemoveChildren(func(c *ical.Component) bool { return c.GetText("TZID") == zone.GetText("TZID") })

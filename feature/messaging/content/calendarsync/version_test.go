@@ -29,18 +29,18 @@ func TestEventVersionIsStable(t *testing.T) {
 
 // 1.2.0 wrote a monthly series without the rule for shorter months.
 func TestRuleForShorterMonthsKeepsExceptions(t *testing.T) {
-	start := time.Date(2027, 1, 31, 9, 0, 0, 0, time.UTC)
+	start := time.Date(2027, 1, 30, 9, 0, 0, 0, time.UTC)
 	before := ical.Event{UID: "m_1@sotto", Start: start, End: start.Add(time.Hour), Recurrence: ical.Recurrence{Rule: "FREQ=MONTHLY", Zone: time.UTC}}
 	after := before
-	after.Recurrence.Rule += ";BYMONTHDAY=-1"
+	after.Recurrence.Rule += ";BYMONTHDAY=30"
 	parse := func(lines ...string) *ical.Component {
-		head := []string{"BEGIN:VCALENDAR", "BEGIN:VEVENT", "UID:m_1@sotto", "DTSTART:20270131T090000Z"}
+		head := []string{"BEGIN:VCALENDAR", "BEGIN:VEVENT", "UID:m_1@sotto", "DTSTART:20270130T090000Z"}
 		return must.Get(ical.Parse([]byte(strings.Join(slices.Concat(head, lines, []string{"END:VEVENT", "END:VCALENDAR"}), "\r\n"))))(t)
 	}
-	existing := parse("RRULE:FREQ=MONTHLY", "EXDATE:20270331T090000Z", "END:VEVENT",
-		"BEGIN:VEVENT", "UID:m_1@sotto", "RECURRENCE-ID:20270531T090000Z", "DTSTART:20270601T090000Z")
-	mergeEvent(existing, parse("RRULE:"+after.Recurrence.Rule), newVersion(before, ""), newVersion(after, ""))
-	for _, line := range []string{"RRULE:" + after.Recurrence.Rule, "EXDATE:20270331T090000Z", "RECURRENCE-ID:20270531T090000Z"} {
+	existing := parse("RRULE:FREQ=MONTHLY", "EXDATE:20270330T090000Z", "END:VEVENT",
+		"BEGIN:VEVENT", "UID:m_1@sotto", "RECURRENCE-ID:20270530T090000Z", "DTSTART:20270601T090000Z")
+	mergeEvent(existing, parse("RRULE:"+after.Recurrence.Rule, "RDATE:20270228T090000Z"), newVersion(before, ""), newVersion(after, ""))
+	for _, line := range []string{"RRULE:" + after.Recurrence.Rule, "RDATE:20270228T090000Z", "EXDATE:20270330T090000Z", "RECURRENCE-ID:20270530T090000Z"} {
 		if text := string(existing.Encode()); !strings.Contains(text, line) {
 			t.Errorf("no %s in\n%s", line, text)
 		}
