@@ -210,7 +210,7 @@ func guard(next http.Handler, cfg Config, log *slog.Logger) http.Handler {
 			return
 		}
 		budget.Release(r.Context())
-		w.Header().Set("Cache-Control", "no-store")
+		w.Header().Set("Cache-Control", "no-store, no-transform")
 		next.ServeHTTP(w, r)
 	})
 }

@@ -83,7 +83,7 @@ func (g *Gate) Wrap(next http.Handler, routes Routes) http.Handler {
 
 // serveRoute handles a request for a listed route or, if route is zero, for an unlisted one.
 func (g *Gate) serveRoute(w http.ResponseWriter, r *http.Request, route Route, next http.Handler) {
-	w.Header().Set("Cache-Control", "no-store")
+	w.Header().Set("Cache-Control", "no-store, no-transform") // a proxy that compresses would change the ETag
 	principal, err := g.authenticate(r)
 	if err != nil {
 		g.refuseCaller(w, r, err)

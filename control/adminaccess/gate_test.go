@@ -83,6 +83,9 @@ func (f *fixture) expect(t *testing.T, want int, method, path, bearer string) {
 	if w.Code != want {
 		t.Errorf("%s %s: %d %s, want %d", method, path, w.Code, w.Body, want)
 	}
+	if got := w.Header().Get("Cache-Control"); want == http.StatusOK && got != "no-store, no-transform" {
+		t.Errorf("%s %s: a proxy may store the response or change its ETag: %q", method, path, got)
+	}
 }
 
 func TestUnlistedRoutesAreDenied(t *testing.T) {
