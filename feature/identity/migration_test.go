@@ -15,7 +15,7 @@ import (
 	"github.com/sotto-edge/sotto/test/lab/storetest"
 )
 
-// The migrations recover leavers and issuers from the audit log.
+// The migrations recover leavers and issuers from the audit log, and tell who has never signed in.
 func TestMigrationFindsLeaversAndIssuers(t *testing.T) {
 	const versionWithoutStatus = 10
 	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
@@ -48,6 +48,12 @@ func TestMigrationFindsLeaversAndIssuers(t *testing.T) {
 		must.Get(schema.Up(t.Context()))(t)
 
 		r.expectLeavers(r.followStatus("", r.Open()), leaverStates{bob.User.ID: "disabled", bot: "disabled", dave.User.ID: "gone"})
+		for id, hasSignedIn := range map[string]bool{carol.User.ID: true, bot: false} {
+			var user wire.User
+			if r.do(alice, http.MethodGet, "/v1/users/"+id, nil, &user); user.Seen.IsZero() == hasSignedIn {
+				t.Errorf("%s was last active at %v", user.Name, user.Seen)
+			}
+		}
 		counts := map[string]int{}
 		for _, g := range r.listGrants(alice, "all=true") {
 			counts[g.Issuer.Name+" "+string(g.Ended)]++
