@@ -54,6 +54,13 @@ func (s *Schedule) announceCancellation(ctx context.Context) {
 	}
 }
 
+// isCanceled takes the room's lock.
+func (o *ownerRules) isCanceled() bool {
+	o.room.mu.Lock()
+	defer o.room.mu.Unlock()
+	return o.canceled
+}
+
 // closeCanceledLobby ends the knocks of a canceled meeting. It runs before each sweep, so it also
 // finds a knock that has raced the cancellation. It takes the room's lock.
 func (o *ownerRules) closeCanceledLobby(ctx context.Context) {

@@ -233,7 +233,9 @@ func (s *Service) authenticate(ctx context.Context, token, pass string, automati
 	if refusal != nil {
 		return p, nil, refusal
 	}
-	if refusal = r.admission.rejoins.applyRejoinToken(ctx, &p, pass, automatic); refusal == nil {
+	if r.admission.owner.isCanceled() { // Lookup cannot tell while the database is unavailable
+		refusal = errRoomCanceled
+	} else if refusal = r.admission.rejoins.applyRejoinToken(ctx, &p, pass, automatic); refusal == nil {
 		refusal = r.admission.admitApplication(ctx, &p)
 	}
 	if refusal == nil && p.telephone.is {
