@@ -4,7 +4,7 @@
 import type { Cause, CodeReply, CodeRequest, DialIn, FindReply, FindRequest, HTTPError, Meeting, MeetingAccess, MeetingRequest, RoomEncryption, Schedule, ScheduleRequest, ScheduledMeeting, ShareAddress, TokenReply, TokenRequest, WatchReply, WatchRequest } from './wire';
 
 /** A cause that a server sends, or one that the client finds itself. */
-export type FailureCause = Cause | 'timed-out' | 'too-many-mentions';
+export type FailureCause = Cause | 'no-route' | 'timed-out' | 'too-many-mentions';
 
 /** The causes that `Failure.problem` reports in place of the code. */
 const problemCauses: readonly FailureCause[] = [
@@ -134,7 +134,7 @@ async function readReply<T>(response: Response): Promise<T> {
   if (error?.code) throw convertRefusal({ ...error, retryAfterMs });
   if (response.status === 401) throw new Failure('unauthorized');
   if (response.status === 403) throw new Failure('forbidden');
-  if (response.status === 404) throw new Failure('not_found');
+  if (response.status === 404) throw new Failure('not_found', '', 0, 'no-route'); // such as a proxy's, while the server restarts
   if (response.status === 429) throw new Failure('rate_limited', '', retryAfterMs);
   // Nothing sensible behind the listener yet or any more: the same as no network.
   throw new Failure(response.status >= 502 ? 'network' : 'internal', `status ${response.status}`, retryAfterMs);

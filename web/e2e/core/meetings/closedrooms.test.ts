@@ -63,6 +63,11 @@ test('a cancellation warns the organizer, and reaches the meeting, the waiting r
   await previewing.guest.page.waitForFunction(() => window.sotto.own.camera);
   assert.ok(previewing.countRequests() > 0);
 
+  // A proxy without a route answers 404 too, which says nothing about the room.
+  await waiting.guest.page.route('**/encryption', (route) => route.fulfill({ status: 404, body: '404 page not found' }), { times: 1 });
+  await waiting.guest.page.waitForResponse((response) => response.status() === 404);
+  await waiting.guest.page.waitForResponse((response) => response.url().endsWith('/encryption') && response.ok());
+
   await home.click('[data-action=details]');
   await home.click('.host-link [data-action=cancel]');
   await home.getByText('This meeting is in progress.').waitFor();

@@ -1,6 +1,6 @@
 // Signs a bot in beside its owner, in a worker of its own.
 
-import { Failure } from '../../lib/api';
+import { Failure, convertRefusal } from '../../lib/api';
 import { remoteAppliance } from '../../lib/appliance';
 import type { Actor } from './actor';
 import type { App } from './api';
@@ -19,7 +19,7 @@ function startWorker() {
     port1.onmessage = ({ data }: MessageEvent<Reply>) => {
       port1.close();
       if ('result' in data) resolve(data.result as T);
-      else reject(new Failure(data.code, data.message));
+      else reject(convertRefusal(data));
     };
     worker.onerror = () => reject(new Failure('network'));
     worker.postMessage({ method, args } satisfies Call, [port2]);

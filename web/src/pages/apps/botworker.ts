@@ -7,6 +7,7 @@ import { importDevice, random } from '../../lib/account/device';
 import { memory } from '../../lib/account/vault';
 import type { Vault } from '../../lib/account/vault';
 import { Failure, failureOf } from '../../lib/api';
+import type { Refusal } from '../../lib/api';
 import { applianceOrigin } from '../../lib/appliance';
 import type { Lock } from '../../lib/messaging/outboxstore';
 import { createActor } from './actor';
@@ -14,7 +15,7 @@ import type { Actor } from './actor';
 
 /** The reply goes to the port that accompanies a call. */
 export interface Call { readonly method: 'signIn' | 'readConfirmationCode' | keyof Actor; readonly args: readonly unknown[] }
-export type Reply = { readonly result: unknown } | { readonly code: string; readonly message: string };
+export type Reply = { readonly result: unknown } | Refusal;
 
 const maxKeyBytes = 16 << 10;
 const fetchFromServer: typeof fetch = (path, init) => fetch(path, init);
@@ -54,7 +55,7 @@ onmessage = async ({ data: { method, args }, ports: [port] }: MessageEvent<Call>
     const run = { signIn, readConfirmationCode, ...actor }[method] as (...values: readonly unknown[]) => Promise<unknown>;
     port?.postMessage({ result: await run(...args) } satisfies Reply);
   } catch (e) {
-    const { code, message } = failureOf(e);
-    port?.postMessage({ code, message } satisfies Reply);
+    const { code, message, cause, subject } = failureOf(e);
+    port?.postMessage({ code, message, cause, subject } satisfies Reply);
   }
 };

@@ -15,7 +15,7 @@ const readRoute = (): readonly string[] => (location.hash.startsWith('#/') ? loc
 
 /** The page ID, followed by the page's parameters. */
 export const route = new Signal(readRoute());
-addEventListener('hashchange', () => confirmLeave(() => route.set(readRoute()), () => history.pushState(null, '', `#/${route.get().map(encodeURIComponent).join('/')}`)));
+addEventListener('hashchange', () => confirmLeave(() => route.set(readRoute()), () => history.pushState({}, '', `#/${route.get().map(encodeURIComponent).join('/')}`)));
 
 /** Returns the href of a page. */
 export function pageLink(page: string, ...parameters: string[]): string {

@@ -76,7 +76,8 @@ export class Entrance {
 
   /** Replaces the preview if a refusal says that its room is closed, canceled or unknown, and reports whether it has. */
   showClosure(room: string, error: unknown): boolean {
-    const closure = findClosure(failureOf(error).problem);
+    const { problem, cause } = failureOf(error);
+    const closure = cause === 'no-route' ? undefined : findClosure(problem);
     return closure !== undefined && this.refuseRoom(room, closure);
   }
 

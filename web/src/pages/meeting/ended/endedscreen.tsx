@@ -39,7 +39,8 @@ function describeEnd(reason: State['over'], problem: string): { icon: IconName; 
   const closure = findClosure(problem);
   if (closure) {
     const { message, hint } = errorText(closure);
-    return { icon: 'link', title: message, text: hint };
+    const mayReopen = closure === 'room_closed' || closure === 'room_suspended';
+    return { icon: 'link', title: message, text: hint, rejoinLabel: mayReopen ? t('over.retry') : undefined };
   }
   if (reason === 'failed') {
     const { message, hint } = errorText(problem);
