@@ -1,6 +1,7 @@
 package keyring_test
 
 import (
+	"errors"
 	"slices"
 	"testing"
 
@@ -13,6 +14,19 @@ import (
 )
 
 var dropRoles = keyring.Domain.Query(`UPDATE kr_member SET role = 'participant'`)
+
+// While a moderator is suspended, a bot's role does not prevent the election of an acting moderator.
+func TestParticipantCannotLeaveOnlyABotAsModerator(t *testing.T) {
+	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
+		r, ctx, bot := start(t, e.Fresh(t), nil), t.Context(), user("b_creator")
+		space := r.space(bot, wire.NewResource{AuthIDs: []string{"bob"}, ModeratorIDs: []string{"alice", "carol"}})
+		must.Succeed(t, keyring.Roster{Keyring: r.Keyring, Actor: "identity-service"}.SuspendAccount(ctx, "carol@"+host))
+		alice := space.Authorizations[slices.IndexFunc(space.Authorizations, func(a wire.Authorization) bool { return a.AuthID == "alice" })]
+		if _, _, err := r.Deauthorize(ctx, user("bob"), alice.URI); !errors.Is(err, wire.Refuse(wire.StatusForbidden, "")) {
+			t.Errorf("got %v; members: %v", err, must.Get(keyring.Roster{Keyring: r.Keyring}.ListMembers(ctx, space.URI))(t))
+		}
+	})
+}
 
 func TestResourcesWithoutAModeratorGetOne(t *testing.T) {
 	storetest.Each(t, func(t *testing.T, e storetest.Engine) {

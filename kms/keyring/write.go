@@ -549,8 +549,8 @@ func (k *Keyring) removeMember(tx *store.Tx, who wire.Caller, r *resourceRow, m 
 		if err != nil {
 			return err
 		}
-		if r.toSpace(k.cfg.Host).LosesLastModerator(members, m.Subject) {
-			return refuse(e, wire.Refuse(wire.StatusForbidden, membership.ErrLastModerator.Error()), "the last moderator")
+		if err := r.toSpace(k.cfg.Host).CheckModeratorRemoval(members, m.Subject); err != nil {
+			return refuse(e, wire.Refuse(wire.StatusForbidden, err.Error()), "the last moderator")
 		}
 	}
 	var hasActing bool

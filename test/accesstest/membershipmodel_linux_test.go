@@ -66,11 +66,10 @@ func (s *modelSpace) allowsChange(actor, target *spaceUser, role string) bool {
 		(m.isPerson() || actor == s.creator) && (m.isModerator() || !s.moderated && role != wire.Moderator)
 }
 
-// isLastModerator reports whether no other member who can manage the space moderates it.
+// isLastModerator reports whether a present member moderates the space, and no other person does.
 func (s *modelSpace) isLastModerator(user *spaceUser) bool {
-	managers := s.listPresent(func(m *modelMember) bool { return m.isPerson() || m.user == s.creator })
-	moderators := slices.DeleteFunc(managers, func(m *modelMember) bool { return !m.isModerator() })
-	return len(moderators) == 1 && moderators[0].user == user
+	return s.canRead(user) && s.findMember(user).isModerator() &&
+		!slices.ContainsFunc(s.listPresent(nil), func(m *modelMember) bool { return m.user != user && m.isPerson() && m.isModerator() })
 }
 
 func (s *modelSpace) applyChange(target *spaceUser, role string) {

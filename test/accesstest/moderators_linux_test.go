@@ -32,8 +32,8 @@ var (
 
 // In each round, several members add, remove, promote, demote and leave at the same moment, from the Go
 // client and from the TypeScript client. Whatever the order, the KMS and the appliance each have a
-// moderator before any repair, and agree once the members have listed the space. The seed selects the
-// changes, and their order varies. Row X3.
+// moderator before any repair, and agree once the members have listed the space. Between some rounds, a
+// participant tries to take the space over. The seed selects the changes, and their order varies. Row X3.
 func TestSpacesKeepAModerator(t *testing.T) {
 	suite.SkipIfShort(t)
 	site := messaginglab.Start(t, "[messaging]\nwrites_per_second = 1000\n")
@@ -54,7 +54,9 @@ func TestSpacesKeepAModerator(t *testing.T) {
 				t.Fatalf("round %d: no moderator among %v", round, members)
 			}
 		}
-		members = run.settle()
+		if members = run.settle(); round%3 == 2 {
+			members = run.attemptTakeover(members)
+		}
 	}
 	if t.Log(run.accepted); len(run.accepted) < 10 {
 		t.Error("a kind of change has never succeeded from one of the clients")
@@ -138,6 +140,50 @@ func (r *moderatorRun) act(usesScript bool, actor *spaceUser, action, target str
 	}
 }
 
+// attemptTakeover lets a participant send requests to one server at a time, and returns the members
+// after the repair. No request may create a moderator.
+func (r *moderatorRun) attemptTakeover(members map[string]bool) map[string]bool {
+	present := r.selectUsers(members)
+	participants := slices.DeleteFunc(slices.Clone(present), func(u *spaceUser) bool { return members[u.Account()] })
+	if len(participants) == 0 {
+		return members
+	}
+	actor := pickRandom(r.random, participants)
+	others := slices.DeleteFunc(present, func(u *spaceUser) bool { return u == actor })
+	check := func(request string, err error) {
+		r.t.Logf("%s: %s: %v", actor.name, request, err)
+		for server, now := range map[string]map[string]bool{"KMS": r.readKMS(), "appliance": r.readAppliance()} {
+			for account, moderates := range now {
+				if moderates && !members[account] {
+					r.t.Fatalf("%s has made %s a moderator at the %s", actor.name, account, server)
+				}
+			}
+		}
+	}
+	check("replace all members", r.replaceMembers(actor, pickRandom(r.random, r.users)))
+	for _, target := range others {
+		if r.random.IntN(2) == 0 {
+			check("remove "+target.name+" at the KMS", actor.changeAtKMS(r.resource, target, roleRemoved))
+		} else {
+			check("remove "+target.name+" at the appliance", actor.callAppliance(http.MethodPatch, r.getPath()+"/members", wire.MemberChange{Remove: []string{target.Account()}}, nil))
+		}
+	}
+	var challenge wire.RoleChallenge
+	must.Succeed(r.t, actor.callAppliance(http.MethodGet, r.getPath()+"/roles", nil, &challenge))
+	ticket := must.Get(actor.KMS().CertifyRoles(must.Context(r.t), r.resource.URI, challenge.Challenge))(r.t)
+	check("copy the roles", actor.callAppliance(http.MethodPut, r.getPath()+"/roles", wire.RoleTicket{Epoch: challenge.Epoch, Ticket: ticket}, nil))
+	return r.settle()
+}
+
+// replaceMembers asks the appliance to remove all members, including the actor, and to add one.
+func (r *moderatorRun) replaceMembers(actor, added *spaceUser) error {
+	return actor.callAppliance(http.MethodPatch, r.getPath()+"/members", wire.MemberChange{
+		Remove: slices.Sorted(maps.Keys(r.readAppliance())), Add: []wire.Member{{Account: added.Account(), Role: wire.Participant}},
+	}, nil)
+}
+
+func (r *moderatorRun) getPath() string { return "/spaces/" + r.resource.URI.ID.String() }
+
 // settle lets the members list the space until both servers agree. If no person is a member at both,
 // nobody can repair it, and settle returns no members.
 func (r *moderatorRun) settle() map[string]bool {
@@ -177,7 +223,7 @@ func (r *moderatorRun) readAppliance() map[string]bool {
 	members := map[string]bool{}
 	for _, user := range append(slices.Clone(r.users), r.bot) {
 		var routed wire.Members
-		if user.callAppliance(http.MethodGet, "/spaces/"+r.resource.URI.ID.String()+"/members", nil, &routed) == nil {
+		if user.callAppliance(http.MethodGet, r.getPath()+"/members", nil, &routed) == nil {
 			for _, m := range routed.Members {
 				members[m.Account] = m.Role == wire.Moderator
 			}
@@ -274,6 +320,7 @@ func TestModeratorRoles(t *testing.T) {
 	}
 
 	bob.expectBothRefuse(run.resource, admin, roleRemoved, "only a moderator can remove the last moderator")
+	expectErrorText(t, run.replaceMembers(bob, bob), "only a moderator can remove the last moderator")
 	expectErrorText(t, membersOf(bob).Demote(ctx, admin.Account()), "only a moderator")
 	if err := membersOf(admin).Demote(ctx, admin.Account()); !errors.Is(err, messaging.ErrLastModerator) {
 		t.Errorf("the last moderator gives up the role: %v", err)
@@ -281,7 +328,7 @@ func TestModeratorRoles(t *testing.T) {
 	must.Succeed(t, membersOf(admin).Promote(ctx, carol.Account(), dave.Account()))
 
 	// A moderator cannot keep a ticket for after a demotion.
-	path := "/spaces/" + run.resource.URI.ID.String() + "/roles"
+	path := run.getPath() + "/roles"
 	var challenge wire.RoleChallenge
 	must.Succeed(t, dave.callAppliance(http.MethodGet, path, nil, &challenge))
 	ticket := must.Get(dave.KMS().CertifyRoles(ctx, run.resource.URI, challenge.Challenge))(t)

@@ -28,15 +28,17 @@ func (r *roster) checkRemovals(members []wire.Member, removed []string) error {
 	if r.roles[r.t.actor] == wire.Moderator || !slices.ContainsFunc(removed, func(account string) bool { return r.roles[account] == wire.Moderator }) {
 		return nil
 	}
-	rules, err := r.t.readRules()
-	if err == nil && rules.LosesLastModerator(toMembership(members), removed...) {
-		return wire.Errorf(wire.CodeForbidden, "%v", membership.ErrLastModerator)
+	if err := (membership.Space{Domain: r.t.space.Domain}).CheckModeratorRemoval(toMembership(members), removed...); err != nil {
+		return wire.Errorf(wire.CodeForbidden, "%v", err)
 	}
-	return err
+	return nil
 }
 
 // CopyRoles gives the members of a group the roles that they have at the KMS, and returns the resulting
 // epoch. The caller must have verified that the KMS named the moderators during the epoch.
+//
+// It changes nothing if the copy would call for an election. A participant can cause one by removing
+// different moderators at the two servers, and could win it.
 func (m Members) CopyRoles(ctx context.Context, actor, id string, epoch int64, moderators []Assignment) (next int64, err error) {
 	err = m.cfg.update(ctx, actor, id, func(t *transaction) error {
 		switch next = t.space.Epoch; {
@@ -45,9 +47,12 @@ func (m Members) CopyRoles(ctx context.Context, actor, id string, epoch int64, m
 		case epoch != t.space.Epoch:
 			return wire.Errorf(wire.CodeStaleEpoch, "the members have changed: fetch a new challenge")
 		}
-		before, err := readAssignments(t.Tx, id)
-		if err != nil {
+		election, err := readElection(t.Tx, id)
+		if err != nil || !adoptModerators(&election, moderators) {
 			return err
+		}
+		if election.KeepIncumbent(); len(election.ListChanges()) > 0 {
+			return nil
 		}
 		if _, err := t.Exec(demoteModerators, id); err != nil {
 			return err
@@ -57,16 +62,28 @@ func (m Members) CopyRoles(ctx context.Context, actor, id string, epoch int64, m
 				return err
 			}
 		}
-		if err := keepActingModerator(t.Tx, id); err != nil { // the appliance may lack the KMS's moderators
-			return err
-		}
-		if after, err := readAssignments(t.Tx, id); err != nil || slices.Equal(before, after) {
+		if _, err := t.Exec(setIncumbency, election.Incumbency, id); err != nil {
 			return err
 		}
 		next++
 		return Editor{t}.startEpoch()
 	})
 	return next, err
+}
+
+// adoptModerators makes exactly the listed members the moderators, and reports whether that is a change.
+func adoptModerators(e *membership.Election, moderators []Assignment) (changed bool) {
+	isActing := map[string]bool{}
+	for _, m := range moderators {
+		isActing[m.Account] = m.Acting
+	}
+	members, wasActing := e.Members, e.Acting
+	e.Members, e.Acting = nil, nil
+	for _, m := range members {
+		acting, moderator := isActing[m.Account]
+		e.AddMember(m.Account, moderator, acting)
+	}
+	return !slices.Equal(members, e.Members) || !slices.Equal(wasActing, e.Acting)
 }
 
 // AppointMissingModerators gives a moderator to each group that has members but none, by the same rule as

@@ -74,14 +74,44 @@ func TestLastGuestsKeepAModerator(t *testing.T) {
 	})
 }
 
-// Clients repair after each new epoch, so a repair that changes nothing must not start one.
-func TestCopyingRolesEnds(t *testing.T) {
+func TestRemovalsMakeNobodyAModerator(t *testing.T) {
 	each(t, func(f fixture) {
-		absent := []spaces.Assignment{{Account: carol, Role: wire.Moderator}}
-		epoch := must.Get(f.Members.CopyRoles(f.Context(), bob, group, 1, absent))(f)
-		f.expectModeratorsOf(group, spaces.Assignment{Account: alice, Role: wire.Moderator, Acting: true})
-		if next := must.Get(f.Members.CopyRoles(f.Context(), bob, group, epoch, absent))(f); epoch != 2 || next != 2 {
-			f.Errorf("epochs %d and %d", epoch, next)
+		const bot = "b_echo@example.org"
+		members := append(participants(bob), wire.Member{Account: bot, Role: wire.Moderator})
+		must.Get(f.Spaces.Create(f.Context(), alice, wire.NewSpace{ID: unmoderated, Kind: wire.Group, Members: members}))(f)
+		for _, change := range []wire.MemberChange{
+			{Remove: []string{alice, bob, bot}, Add: participants(bob)},
+			{Remove: []string{alice, bob, bot}, Add: participants(carol)},
+			{Remove: []string{alice, bob}, Add: participants(bob)},
+			{Remove: []string{alice, bob, bot}}, // whoever returned first would moderate
+		} {
+			f.expect(f.Members.Change(f.Context(), bob, unmoderated, change), wire.CodeForbidden)
+		}
+		f.expect(f.Members.Change(f.Context(), bob, unmoderated, wire.MemberChange{Remove: []string{bot}}), "")
+		f.expectModeratorsOf(unmoderated, spaces.Assignment{Account: alice, Role: wire.Moderator})
+	})
+}
+
+// Clients repair after each new epoch, so a repair that changes nothing must not start one.
+func TestCopyingRolesElectsNobody(t *testing.T) {
+	each(t, func(f fixture) {
+		const bot = "b_echo@example.org"
+		moderator := func(account string) spaces.Assignment {
+			return spaces.Assignment{Account: account, Role: wire.Moderator}
+		}
+		epoch := must.Get(f.Spaces.Create(f.Context(), carol, wire.NewSpace{ID: unmoderated, Kind: wire.Group, Members: participants(bob, bot)}))(f).Epoch
+		for _, ticket := range [][]spaces.Assignment{nil, {moderator(alice)}, {moderator(alice), moderator(bot)}, {moderator(alice), moderator(carol)}} {
+			if next := must.Get(f.Members.CopyRoles(f.Context(), bob, unmoderated, epoch, ticket))(f); next != epoch {
+				f.Fatalf("the ticket %v has started epoch %d", ticket, next)
+			}
+			f.expectModeratorsOf(unmoderated, moderator(carol))
+		}
+		acting := spaces.Assignment{Account: bob, Role: wire.Moderator, Acting: true}
+		for _, current := range []int64{epoch, epoch + 1} {
+			if next := must.Get(f.Members.CopyRoles(f.Context(), bob, unmoderated, current, []spaces.Assignment{acting}))(f); next != epoch+1 {
+				f.Errorf("epoch %d follows %d", next, current)
+			}
+			f.expectModeratorsOf(unmoderated, acting)
 		}
 	})
 }

@@ -101,10 +101,16 @@ func (s Space) FindSuccessor(bySeniority []Member) string {
 	return candidates[0].Account
 }
 
-// LosesLastModerator reports whether removing accounts would make a successor necessary.
-func (s Space) LosesLastModerator(members []Member, removed ...string) bool {
-	remaining := slices.DeleteFunc(slices.Clone(members), func(m Member) bool { return slices.Contains(removed, m.Account) })
-	return s.FindSuccessor(members) == "" && s.FindSuccessor(remaining) != ""
+// CheckModeratorRemoval decides whether a participant can make a removal that includes a moderator. A
+// person of the organization must remain a moderator, because only then is there neither a successor
+// nor an election, whoever else leaves or joins.
+func (s Space) CheckModeratorRemoval(members []Member, removed ...string) error {
+	for _, m := range members {
+		if m.Moderator && !IsBot(m.Account) && strings.HasSuffix(m.Account, "@"+s.Domain) && !slices.Contains(removed, m.Account) {
+			return nil
+		}
+	}
+	return ErrLastModerator
 }
 
 // CheckDemotion decides whether a moderator can become a participant. The members have their permanent
