@@ -23,6 +23,7 @@ type call struct {
 	sequence          int64
 	started, answered int64
 	parties           []party
+	cardDeleted       bool
 }
 
 type party struct {
@@ -34,6 +35,15 @@ func (p party) is(state string, now int64) bool { return p.state == state && now
 
 func (c *call) hasParty(state string, now int64) bool {
 	return slices.ContainsFunc(c.parties, func(p party) bool { return p.is(state, now) })
+}
+
+// end makes everyone leave, which also stops the ringing.
+func (c *call) end(now int64) {
+	for i := range c.parties {
+		if p := &c.parties[i]; p.is(wire.PartyJoined, now) {
+			p.state, p.attended = wire.PartyLeft, now
+		}
+	}
 }
 
 func (c *call) selectLease(now int64) time.Duration {
@@ -90,7 +100,7 @@ func (c *call) applyChange(account string, in wire.CallChange, now int64) (party
 	active := c.hasParty(wire.PartyJoined, now)
 	i := slices.IndexFunc(c.parties, func(p party) bool { return p.account == account })
 	switch {
-	case in.Action == wire.CallJoin && !active:
+	case in.Action == wire.CallJoin && !active, in.Action == wire.CallRenew && c.cardDeleted:
 		return party{}, wire.Errorf(wire.CodeConflict, "the call has ended")
 	case in.Action == wire.CallJoin && i < 0:
 		i, c.parties = len(c.parties), append(c.parties, party{account: account})

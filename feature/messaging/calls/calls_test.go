@@ -209,6 +209,15 @@ func TestCallsFollowMembersAndCards(t *testing.T) {
 	})
 }
 
+func TestModeratorDeletesTheCardOfAnActiveCall(t *testing.T) {
+	each(t, func(f *fixture) {
+		c := must.Get(f.Start(f.Context(), bob, spaceID, f.newCard()))(f)
+		must.Get(f.spaces.Messages.Delete(f.Context(), alice, spaceID, c.Sequence))(f)
+		f.expectCode(f.tryAction(c, bob, wire.CallRenew), wire.CodeConflict)
+		f.expectStates(c, "missed left missed")
+	})
+}
+
 func TestErasureRemovesTheCallOfADeletedCard(t *testing.T) {
 	each(t, func(f *fixture) {
 		c := f.startCall()

@@ -11,7 +11,8 @@ import (
 )
 
 // ProtectCards returns an observer of spaces. It refuses any edit of a call's card, which has the link
-// that members join by, and a member's deletion of it during the call.
+// that members join by, and its sender's deletion of it during the call. A moderator's deletion of another
+// member's card ends the call, or that member could keep the message for as long as it renews.
 func ProtectCards(now func() time.Time) func(*store.Tx, spaces.Change) error {
 	return func(tx *store.Tx, change spaces.Change) error {
 		m, previous := change.Message, change.Previous
@@ -26,9 +27,12 @@ func ProtectCards(now func() time.Time) func(*store.Tx, spaces.Change) error {
 			return err
 		case m.Revision != previous.Revision:
 			return wire.Errorf(wire.CodeForbidden, "the card of a call cannot be edited")
-		case c.hasParty(wire.PartyJoined, now().UnixMicro()):
+		case !c.hasParty(wire.PartyJoined, now().UnixMicro()):
+			return nil
+		case m.DeletedBy == m.Sender:
 			return wire.Errorf(wire.CodeConflict, "the card of a call cannot be deleted until the call has ended").WithCause(causes.CallActive)
 		}
-		return nil
+		c.end(now().UnixMicro())
+		return c.saveParties(tx, c.parties...)
 	}
 }

@@ -23,7 +23,7 @@ const selectOfMembers = `SELECT p.space, p.sequence FROM msg_call_party p
 	JOIN msg_message card ON card.space = p.space AND card.sequence = p.sequence AND card.deleted_by <> '` + wire.DeletedByPolicy + `' `
 
 var (
-	getCall = Domain.Query(`SELECT card.sender, card.created, c.answered FROM msg_call c
+	getCall = Domain.Query(`SELECT card.sender, card.created, c.answered, card.deleted_by <> '' FROM msg_call c
 		JOIN msg_message card ON card.space = c.space AND card.sequence = c.sequence
 		WHERE c.space = ? AND c.sequence = ? AND card.deleted_by <> '` + wire.DeletedByPolicy + `'`)
 	listParties = Domain.Query(`SELECT account, state, expires, attended FROM msg_call_party WHERE space = ? AND sequence = ? ORDER BY account`)
@@ -45,7 +45,7 @@ var (
 
 func readCall(tx *store.Tx, space string, sequence int64) (*call, error) {
 	c, key := &call{space: space, sequence: sequence}, []any{space, sequence}
-	err := tx.One(getCall, key, &c.caller, &c.started, &c.answered)
+	err := tx.One(getCall, key, &c.caller, &c.started, &c.answered, &c.cardDeleted)
 	if errors.Is(err, store.ErrNone) {
 		return nil, wire.Errorf(wire.CodeNotFound, "no such call")
 	} else if err != nil {

@@ -60,7 +60,7 @@ const (
 	GroupsUnknown   = "groups-unknown"   // forbidden: A contact rule depends on the groups of the subject, and the identity service has not named them.
 	ExternalBlocked = "external-blocked" // forbidden: The first organization of the subject allows no communication with the second.
 	ReturnDeferred  = "return-deferred"  // not_found: The account is active again, but a contact rule keeps it from returning to the space.
-	CallActive      = "call-active"      // conflict: The card of a call cannot be deleted during the call.
+	CallActive      = "call-active"      // conflict: The caller cannot delete the card of a call during the call.
 	TooManyMembers  = "too-many-members" // too_large: The space would have more members than its limit.
 )
 

@@ -9,7 +9,7 @@ import { getPhone } from '../calls/phone';
 import type { Shell } from '../shell';
 
 export function canDelete(client: MessagingClient, space: Space, { sender, sequence, content }: Message): boolean {
-  if (content?.call?.kind === 'card' && getPhone(client).log.getCall(space.id, sequence).state?.active) return false;
+  if (content?.call?.kind === 'card' && sender === client.account && getPhone(client).log.getCall(space.id, sequence).state?.active) return false;
   return (sender === client.account || space.info.moderator) && !space.info.archived;
 }
 
