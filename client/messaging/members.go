@@ -100,9 +100,13 @@ func (m Members) List(ctx context.Context) ([]Member, error) {
 	if added, dropped, err := m.space.Recovery().findDisputes(ctx, resource, routed); err == nil {
 		repair.Add = slices.DeleteFunc(repair.Add, func(member wire.Member) bool { return slices.Contains(dropped, member.Account) })
 		repair.Remove = slices.DeleteFunc(repair.Remove, func(account string) bool { return slices.Contains(added, account) })
-		if rolesDiffer && len(added)+len(dropped) == 0 {
+		switch {
+		case isUnconfirmed(resource.Recovery) || len(added)+len(dropped) > 0: // the KMS's roles may be outdated
+			repair.Add = omitMembers(repair.Add, routed.Members)
+			m.repair(ctx, repair)
+		case rolesDiffer:
 			m.repairWithRoles(ctx, repair, routed.Members)
-		} else {
+		default:
 			m.repair(ctx, repair)
 		}
 	}
@@ -198,7 +202,7 @@ func (m Members) change(ctx context.Context, change wire.MemberChange) error {
 		return m.space.client.api.call(ctx, http.MethodPatch, m.space.path()+"/members", change, nil)
 	}
 	err := submit()
-	if hasCode(err, wire.CodeForbidden) { // the appliance may have appointed another successor than the KMS
+	if hasCode(err, wire.CodeForbidden) && m.space.Recovery().trustsRoles(ctx) { // the appliance may have appointed another successor than the KMS
 		if before, after, failure := m.copyRoles(ctx); failure == nil && after != before {
 			return submit()
 		}

@@ -86,6 +86,23 @@ func (r Recovery) reviewLost(ctx context.Context, routed wire.Members) (Review, 
 	return review, err
 }
 
+// isUnconfirmed reports whether the KMS may have forgotten changes that no member has reviewed.
+func isUnconfirmed(recovery kmswire.Recovery) bool {
+	return recovery.ConfirmedBy == "" && time.Since(recovery.Restored) < additionPeriod
+}
+
+// trustsRoles reports whether the KMS's roles may replace the appliance's without a person's request.
+func (r Recovery) trustsRoles(ctx context.Context) bool {
+	resource, err := r.space.Members().queryResource(ctx, kmswire.MemberQuery{AuthIDs: []string{r.space.client.account}})
+	if err != nil || isUnconfirmed(resource.Recovery) {
+		return false
+	} else if resource.Recovery.Restored.IsZero() {
+		return true
+	}
+	review, err := r.Review(ctx)
+	return err == nil && len(review.Added)+len(review.Removed) == 0
+}
+
 // findDisputes returns the differences between the two lists that must not be repaired in the KMS's
 // favor (docs/reference/messaging-api.md#after-a-restore). The change log must be current.
 func (r Recovery) findDisputes(ctx context.Context, resource kmswire.Resource, routed wire.Members) (added, removed []string, _ error) {
@@ -104,7 +121,7 @@ func (r Recovery) findDisputes(ctx context.Context, resource kmswire.Resource, r
 		}
 	}
 	for _, member := range routed.Members {
-		if !isAuthorized[member.Account] && recovery.ConfirmedBy == "" && time.Since(recovery.Restored) < additionPeriod {
+		if !isAuthorized[member.Account] && isUnconfirmed(recovery) {
 			added = append(added, member.Account)
 		}
 	}

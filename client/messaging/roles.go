@@ -71,13 +71,18 @@ func (m Members) repairWithRoles(ctx context.Context, change wire.MemberChange, 
 		return // the members have changed since they were listed
 	}
 	change.Epoch = after
-	change.Add = slices.DeleteFunc(change.Add, func(added wire.Member) bool {
-		return slices.ContainsFunc(routed, func(known wire.Member) bool { return known.Account == added.Account })
-	})
+	change.Add = omitMembers(change.Add, routed)
 	for i := range change.Add {
 		change.Add[i].Role = wire.Participant
 	}
 	if m.repair(ctx, change); len(change.Add) > 0 {
 		_, _, _ = m.copyRoles(ctx) // the next List tries again
 	}
+}
+
+// omitMembers drops the additions of present members, which are promotions.
+func omitMembers(additions, present []wire.Member) []wire.Member {
+	return slices.DeleteFunc(additions, func(added wire.Member) bool {
+		return slices.ContainsFunc(present, func(known wire.Member) bool { return known.Account == added.Account })
+	})
 }

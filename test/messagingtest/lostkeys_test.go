@@ -115,6 +115,39 @@ func TestLostDirectSpaceIsRepairedOnce(t *testing.T) {
 	}
 }
 
+func TestRestoreOfKMSLeavesTheRolesAtTheAppliance(t *testing.T) {
+	t.Parallel()
+	l, ctx := messaginglab.Start(t, ""), t.Context()
+	bob, carol := must.Get(l.SignUp(ctx, "Bob"))(t), must.Get(l.SignUp(ctx, "Carol"))(t)
+	space := must.Get(l.Admin.CreateGroup(ctx, messaging.Group{Moderated: true, Members: []string{bob.Account(), carol.Account()}}))(t)
+	must.Succeed(t, space.Members().Promote(ctx, bob.Account()))
+	restore := backUpKMS(t, l)
+	must.Succeed(t, space.Members().Promote(ctx, carol.Account()), space.Members().Demote(ctx, bob.Account()))
+	restore()
+
+	alice, bob, carol := must.Get(l.SignIn(ctx, "Admin"))(t), must.Get(l.SignIn(ctx, "Bob"))(t), must.Get(l.SignIn(ctx, "Carol"))(t)
+	expectRoles := func(after string) {
+		t.Helper()
+		var routed wire.Members
+		request(t, l, alice, http.MethodGet, "/spaces/"+space.ID()+"/members", nil, &routed)
+		for _, m := range routed.Members {
+			if (m.Role == wire.Moderator) == (m.Account == bob.Account()) {
+				t.Fatalf("after %s: %+v", after, routed.Members)
+			}
+		}
+	}
+	for _, c := range []*messaging.Client{carol, bob, alice} {
+		must.Get(reopenSpace(t, c, space).Members().List(ctx))(t)
+		expectRoles("listing")
+	}
+	expectCode(t, reopenSpace(t, bob, space).Members().Add(ctx, carol.Account()), wire.CodeForbidden)
+	expectRoles("a refused change")
+
+	members := reopenSpace(t, alice, space).Members()
+	must.Succeed(t, members.Promote(ctx, carol.Account()), members.Demote(ctx, bob.Account()))
+	expectRoles("repeating the changes")
+}
+
 // The same for groups, search and DLP.
 func TestGroupsAfterRestoreOfOlderKMS(t *testing.T) {
 	suite.Require(t, suite.Operations)

@@ -133,11 +133,12 @@ export class Members {
 
   /**
    * @internal Brings `current` up to date. Only a moderator lists a large space, once, if it needs a repair.
-   * `withReads` also fetches the read positions that no event reports.
+   * `isOpening` also fetches the read positions that no event reports, and copies the roles of a large space.
    */
-  async load(withReads = true): Promise<void> {
-    if (!this.isPaged) return void (await this.update(withReads) || await this.list());
+  async load(isOpening = true): Promise<void> {
+    if (!this.isPaged) return void (await this.update(isOpening) || await this.list());
     const { memberCount, group, recovery } = await this.pages.refresh();
+    if (isOpening) await this.repairRoles(); // a page of members cannot show whether they differ
     const { role, members } = this.readState();
     const restore = recovery?.restoreDate ?? '';
     if (this.disputes.added.length + this.disputes.removed.length > 0) return void await this.list();
@@ -246,6 +247,17 @@ export class Members {
     return this.space.domain !== domainOf(this.services.backend.account);
   }
 
+  // A restored KMS may have forgotten promotions and demotions.
+  private get trustsRoles(): boolean {
+    const { recovery } = this.writer.access;
+    return this.disputes.added.length + this.disputes.removed.length === 0 && !(recovery && isUnconfirmed(recovery));
+  }
+
+  // Copies the roles without a person's request. Returns null if it may not, or fails.
+  private async repairRoles(): Promise<{ before: number; after: number } | null> {
+    return this.isGuest || !this.trustsRoles ? null : copyRoles(this.services, this.space).catch(() => null);
+  }
+
   private checkHost(): void {
     if (this.isGuest) throw new Failure('forbidden', `only accounts of ${this.space.domain} can change the members of this space`);
   }
@@ -301,18 +313,17 @@ export class Members {
     this.disputes = disputes;
     const withheld = [...departed ?? [], ...disputes.removed];
     const remove = [...roles.keys()].filter((account) => !accounts.has(account) && !disputes.added.includes(account)).concat(removed);
-    let add = members.filter(({ account, role }) => (roles.has(account) ? role === 'moderator' && roles.get(account) !== role : !withheld.includes(account)));
+    let add = members.filter(({ account, role }) => (roles.has(account) ? this.trustsRoles && role === 'moderator' && roles.get(account) !== role : !withheld.includes(account)));
     // The roles come first, because they decide who may repair the rest. A server of 1.2.0 has no tickets, but accepts a moderator's promotions.
     const listModerators = (list: readonly wire.Member[]): string => list.filter(({ role }) => role === 'moderator').map(({ account }) => account).sort().join();
-    const rolesDiffer = disputes.added.length + disputes.removed.length === 0 && listModerators(members) !== listModerators(routed);
-    const epochs = rolesDiffer ? await copyRoles(this.services, this.space).catch(() => null) : null;
+    const epochs = listModerators(members) === listModerators(routed) ? null : await this.repairRoles();
     if (epochs && epochs.before !== listedEpoch) return;
     if (epochs) add = add.filter(({ account }) => !roles.has(account)).map(({ account }) => ({ account, role: 'participant' }));
     const epoch = epochs?.after ?? listedEpoch;
     // Removals go alone, so that a refused addition cannot block them. The next call continues a long repair.
     if (remove.length > 0) await this.submitRepair({ epoch, remove: remove.slice(0, maxListedMembers) });
     if (add.length > 0) await this.submitRepair({ epoch, add: add.slice(0, maxListedMembers) });
-    if (epochs && add.length > 0) await copyRoles(this.services, this.space).catch(() => undefined);
+    if (epochs && add.length > 0) await this.repairRoles();
   }
 
   private submitRepair(change: wire.MemberChange): Promise<unknown> {
@@ -354,7 +365,7 @@ export class Members {
       await this.services.transport.call('PATCH', this.path, change);
     } catch (e) {
       // The appliance may have appointed another successor than the KMS.
-      const epochs = hasCode(e, 'forbidden') && !this.isGuest ? await copyRoles(this.services, this.space).catch(() => null) : null;
+      const epochs = hasCode(e, 'forbidden') ? await this.repairRoles() : null;
       if (!epochs || epochs.after === epochs.before) throw e;
       await this.services.transport.call('PATCH', this.path, change);
     }
