@@ -252,6 +252,13 @@ func TestGroupsAfterRestoreOfOlderKMS(t *testing.T) {
 		if review.ConfirmedBy != dave.Account() || len(review.Removed) != 2 {
 			t.Fatalf("review: %+v", review)
 		}
+		// The KMS cannot tell Dave from a rightful moderator, so an administrator must appoint another.
+		if err := space.Recovery().Confirm(ctx, review); !errors.Is(err, kmswire.Refuse(kmswire.StatusForbidden, "")) {
+			t.Fatalf("a participant removes the only moderator: %v", err)
+		}
+		token := kmswire.NewBearer(must.Get(alice.Identity().Session(ctx))(t).CloudToken)
+		input := fmt.Sprintf(`{"resource":%q,"account":%q}`, uri, alice.Account())
+		must.Get(alice.KMS().RunCommand(ctx, kmswire.Command{Name: "appoint-moderator", Token: token, Input: input}))(t)
 		must.Succeed(t, space.Recovery().Confirm(ctx, review))
 		expectOutsider(t, dave, space)
 		expectOutsider(t, carol, space)
