@@ -71,7 +71,7 @@ const cases: readonly Case[] = [
   },
   {
     form: 'branding', page: ['branding'], path: '/v1/organisations/example.org', input: { name: 'Ours' },
-    other: ({ mailDomains }) => ({ name: 'Theirs', mailDomains }), shown: /→ Theirs \(you changed this too\)/, result: { name: 'Ours', mailDomains: ['example.net', 'example.org'] },
+    other: ({ mailDomains }) => ({ name: 'Theirs', mailDomains }), shown: /→ Theirs \(saving again replaces this with your value\)/, result: { name: 'Ours', mailDomains: ['example.net', 'example.org'] },
   },
   switchFeatures(['policies', 'features'], '/v1/features'),
   switchFeatures(['users', '{user}'], '/v1/users/{user}/features'),
@@ -110,7 +110,7 @@ const cases: readonly Case[] = [
   },
   {
     form: 'retention', page: ['retention'], path: retentionPath, input: { days: 30 },
-    other: change({ days: 3650 }), shown: /20 → 3,650/, warning: /older than 30 days/, result: { days: 30 },
+    other: change({ days: 3650 }), shown: /20 → 3650/, warning: /older than 30 days/, result: { days: 30 },
   },
   {
     form: 'space-retention', page: ['retention'], path: '/admin/v1/messaging/settings/space-retention', input: { longer: true, maxDays: 400 },
@@ -245,6 +245,18 @@ test('a change of another card is kept without a question', options, async () =>
   assert.partialDeepStrictEqual(await call('GET', policyPath), { supportAccess: 'account', fixedNames: true });
 });
 
+test('a list that is typed as text keeps another person’s entry', options, async () => {
+  const path = '/admin/v1/sip/policy';
+  const form = await fillForm({ form: 'sip-policy', page: ['sip', 'policy'], input: { denyPrefixes: '+44909' } });
+  await changeBehindPage(path, { denyPrefixes: ['+1900'] });
+  await submit(form);
+  await expectConflict(form, /→ \+1900 \(merged with your change\)/);
+  await submit(form);
+  await expectDone(form);
+  assert.deepEqual((await call('GET', path))['denyPrefixes'], ['+1900', '+44909']);
+  await changeBehindPage(path, { denyPrefixes: [] });
+});
+
 test('the appliance refuses a change whose warning was shown for an older version', options, async () => {
   const form = await fillForm({ form: 'retention', page: ['retention'], input: { days: 10 } });
   await submit(form);
@@ -309,6 +321,18 @@ test('a new issuer is not saved without a warning, and the form keeps it', optio
   await expectDone(form);
   assert.equal(await form.locator('[name=issuer]').inputValue(), 'https://localhost:9444');
   assert.partialDeepStrictEqual(await call('GET', '/v1/providers/{provider}'), { settings: { oidc: { issuer: 'https://localhost:9443' } } });
+});
+
+test('session limits are shown and saved exactly', options, async () => {
+  await changeBehindPage(policyPath, { sessionSeconds: 5400, idleSeconds: 630 });
+  const form = await fillForm({ form: 'policy', page: ['policies', 'devices'], input: { inactiveDays: 0 } });
+  assert.equal(await form.locator('[name=sessionHours]').inputValue(), '1.5');
+  assert.equal(await form.locator('[name=idleMinutes]').inputValue(), '10.5');
+  await ui.fill({ sessionHours: 2.5 });
+  await submit(form);
+  await expectDone(form);
+  assert.partialDeepStrictEqual(await call('GET', policyPath), { sessionSeconds: 9000, idleSeconds: 630 });
+  await changeBehindPage(policyPath, { sessionSeconds: 30 * 86_400, idleSeconds: 0 });
 });
 
 test('a form shows why the identity service refuses a value', options, async () => {

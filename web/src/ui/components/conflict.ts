@@ -1,6 +1,5 @@
 // Describes another person's change of a document in the words of the form that edits it.
 
-import { language } from '../language';
 import { conflictText as t } from '../text/conflict';
 import type { ErrorDescription } from './feedback';
 
@@ -18,10 +17,21 @@ export interface ControlText {
 
 /** Nothing was saved, because the document has changed. Each line of the message is one change. */
 export class ConflictError extends Error {
+  /** Saving again replaces one of the changes. */
+  private readonly replaces: boolean;
+
+  constructor(lines: readonly string[], replaces: boolean) {
+    super(lines.join('\n'));
+    this.replaces = replaces;
+  }
+
   describe(): ErrorDescription {
-    return { summary: t('title'), hint: t('hint'), detail: this.message };
+    return { summary: t('title'), hint: t(this.replaces ? 'replacingHint' : 'hint'), detail: this.message };
   }
 }
+
+/** What the form has done with another person's change of a value. */
+type Outcome = 'adopted' | 'merged' | 'replaced';
 
 const maxValueLength = 200;
 
@@ -42,16 +52,16 @@ export function collectControls(form: HTMLElement | null, known: Map<string, Con
 
 function formatValue(value: unknown, options?: ControlText['options']): string {
   if (typeof value === 'boolean') return t(value ? 'on' : 'off');
-  if (typeof value === 'number') return value.toLocaleString(language());
+  if (typeof value === 'number') return String(value); // as its field shows it
   if (typeof value === 'string') return options?.get(value) ?? value.replaceAll('\n', ', ');
   return Object.values(value ?? {}).map((item) => formatValue(item, options)).filter(Boolean).join(', ');
 }
 
 /** Returns one line of a ConflictError. */
-export async function describeChange<T>(name: string, values: readonly [before: T, after: T], isAlsoOurs: boolean, field: FieldText<T> = {}, control?: ControlText): Promise<string> {
+export async function describeChange<T>(name: string, values: readonly [before: T, after: T], outcome: Outcome, field: FieldText<T> = {}, control?: ControlText): Promise<string> {
   const [before = '', after = ''] = await Promise.all(values.map(async (value) => {
     const text = field.format ? await field.format(value) : formatValue(value, control?.options);
     return text.length > maxValueLength ? `${text.slice(0, maxValueLength)}…` : text || t('empty');
   }));
-  return t(isAlsoOurs ? 'sharedChange' : 'change', { label: field.label ?? (control?.label || name), before, after });
+  return t(outcome, { label: field.label ?? (control?.label || name), before, after });
 }

@@ -13,7 +13,7 @@ import { common } from '../text/common';
 import { ConflictError, collectControls, describeChange } from './conflict';
 import type { ControlText, FieldText } from './conflict';
 import { createDraft, isEqual, listDifferences, rebaseDraft } from './draft';
-import type { Draft } from './draft';
+import type { Draft, TextLists } from './draft';
 
 export interface Versioned<Document> {
   readonly document: Document;
@@ -40,6 +40,8 @@ interface Options<Document, Values, Result> {
   /** Writes with the edit's version. It is called again if the server refuses that version. */
   readonly save: (edit: Edit<Document, Values>) => Promise<Result>;
   readonly initialChanges?: Partial<NoInfer<Values>>;
+  /** Every list that is typed as text, so that it is merged by item. */
+  readonly lists?: TextLists<NoInfer<Values>>;
   /** For values that their controls do not explain. */
   readonly fields?: { readonly [Name in keyof NoInfer<Values>]?: FieldText<NoInfer<Values>[Name]> };
   /** Replaces the toast. */
@@ -60,7 +62,7 @@ export function ignoreDeclined(error: unknown): void {
 const maxAttempts = 3;
 
 export function useDocumentForm<Document, Values extends object, Result>(options: Options<Document, Values, Result>): DocumentFormState<Values> {
-  const { read, toValues, save, fields, describeSaved } = options;
+  const { read, toValues, save, lists, fields, describeSaved } = options;
   const id = useUniqueId();
   const loaded = toValues(options.document);
   const [own, setDraft] = useState<Draft<Values> | undefined>(options.initialChanges && createDraft(loaded, options.initialChanges));
@@ -73,10 +75,14 @@ export function useDocumentForm<Document, Values extends object, Result>(options
     // A value that the user wants anyway may be from this form's own request, whose response was lost.
     const names = listDifferences(draft.base, current).filter((name) => !(name in draft.changes) || !isEqual(current[name], draft.changes[name]));
     if (names.length === 0) return;
-    setDraft((now = draft) => rebaseDraft(now, current));
+    setDraft((now = draft) => rebaseDraft(now, current, lists).draft);
     await new Promise((resolve) => setTimeout(resolve)); // the other change may reveal fields
-    const lines = names.map((name) => describeChange(name, [draft.base[name], current[name]], name in draft.changes, fields?.[name], controls.get(name)));
-    throw new ConflictError((await Promise.all(lines)).join('\n'));
+    const { replaced } = rebaseDraft(draft, current, lists);
+    const lines = names.map((name) => {
+      const outcome = replaced.includes(name) ? 'replaced' : name in draft.changes ? 'merged' : 'adopted';
+      return describeChange(name, [draft.base[name], current[name]], outcome, fields?.[name], controls.get(name));
+    });
+    throw new ConflictError(await Promise.all(lines), replaced.length > 0);
   };
   const write = async (attempt: number): Promise<Result> => {
     const current = await read?.() ?? { document: options.document, version: '' };

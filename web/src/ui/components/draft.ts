@@ -1,5 +1,7 @@
 // A user's changes to the values of a document, and how they move to a newer version of it.
 
+import { splitList } from './fields';
+
 export interface Draft<Values> {
   /** The values that the user has seen. */
   readonly base: Values;
@@ -27,19 +29,68 @@ export function createDraft<Values extends object>(base: Values, changes: Partia
   return { base, changes: Object.fromEntries(listDifferences(base, values).map((name) => [name, values[name]])) as Partial<Values> };
 }
 
-/** Merges lists by item and objects by member. Where both sides have changed another value, `ours` wins. */
-function mergeValue(base: unknown, ours: unknown, theirs: unknown): unknown {
-  if (isEqual(base, ours)) return theirs;
-  if (isEqual(base, theirs)) return ours;
-  if (isList(base) && isList(ours) && isList(theirs)) {
-    const has = (list: readonly unknown[], item: unknown): boolean => list.some((other) => isEqual(item, other));
-    return [...theirs.filter((item) => has(ours, item) || !has(base, item)), ...ours.filter((item) => !has(base, item) && !has(theirs, item))];
-  }
-  if (!isRecord(base) || !isRecord(ours) || !isRecord(theirs)) return ours;
-  return Object.fromEntries(Object.keys({ ...ours, ...theirs }).map((name) => [name, mergeValue(base[name], ours[name], theirs[name])]));
+const splitAt = (boundary: RegExp) => (text: string): string[] => text.split(boundary).map((item) => item.trim()).filter(Boolean);
+
+/** The ways in which a field holds a list as text. */
+const listFormats = {
+  commas: { split: splitList, separator: ', ' },
+  spaces: { split: splitList, separator: ' ' },
+  words: { split: splitList, separator: '\n' },
+  lines: { split: splitAt(/\n/), separator: '\n' }, // an item can contain spaces and commas
+  uris: { split: splitAt(/\s/), separator: '\n' }, // an item can contain commas
+  pem: { split: splitAt(/(?=-----BEGIN )/), separator: '\n' },
+};
+
+/** The format of each value that is a list typed as text. */
+export type TextLists<Values> = { readonly [Name in keyof Values]?: keyof typeof listFormats };
+
+interface Merge {
+  readonly value: unknown;
+  /** The value lacks a change of theirs, because ours contradicts it. */
+  readonly replaces: boolean;
 }
 
-/** Returns the draft that makes the same changes to the current values. */
-export function rebaseDraft<Values extends object>({ base, changes }: Draft<Values>, current: Values): Draft<Values> {
-  return createDraft(current, mergeValue(base, { ...base, ...changes }, current) as Values);
+type List = readonly unknown[];
+
+const findItem = (list: List, item: unknown): number => list.findIndex((other) => isEqual(item, other));
+const hasItem = (list: List, item: unknown): boolean => findItem(list, item) >= 0;
+const isReordered = (a: List, b: List): boolean => !isEqual(a.filter((item) => hasItem(b, item)), b.filter((item) => hasItem(a, item)));
+
+/** Applies the additions and removals of both sides. It keeps positions, because some lists are in order of preference. */
+function mergeLists(base: List, ours: List, theirs: List): Merge {
+  const [first, second] = isReordered(base, ours) ? [ours, theirs] : [theirs, ours];
+  const value = first.filter((item) => hasItem(second, item) || !hasItem(base, item));
+  let position = value.length;
+  for (const item of second.toReversed()) {
+    if (hasItem(value, item)) position = findItem(value, item);
+    else if (!hasItem(base, item)) value.splice(position, 0, item);
+  }
+  return { value, replaces: isReordered(base, theirs) && isReordered(value, theirs) };
+}
+
+/** Merges lists by item and objects by member. Where both sides have changed another value, `ours` wins. */
+function mergeValue(base: unknown, ours: unknown, theirs: unknown, format?: keyof typeof listFormats): Merge {
+  if (isEqual(base, ours) || isEqual(ours, theirs)) return { value: theirs, replaces: false };
+  if (isEqual(base, theirs)) return { value: ours, replaces: false };
+  if (format) {
+    const { split, separator } = listFormats[format];
+    const parse = (text: unknown): string[] => (typeof text === 'string' ? split(text) : []);
+    const { value, replaces } = mergeLists(parse(base), parse(ours), parse(theirs));
+    return { value: (value as string[]).join(separator), replaces };
+  }
+  if (isList(base) && isList(ours) && isList(theirs)) return mergeLists(base, ours, theirs);
+  if (!isRecord(base) || !isRecord(ours) || !isRecord(theirs)) return { value: ours, replaces: true };
+  const { values, replaced } = mergeMembers(base, ours, theirs);
+  return { value: values, replaces: replaced.length > 0 };
+}
+
+function mergeMembers(base: Members, ours: Members, theirs: Members, lists: TextLists<Members> = {}): { values: Members; replaced: string[] } {
+  const merges = Object.keys({ ...ours, ...theirs }).map((name) => ({ name, ...mergeValue(base[name], ours[name], theirs[name], lists[name]) }));
+  return { values: Object.fromEntries(merges.map(({ name, value }) => [name, value])), replaced: merges.filter(({ replaces }) => replaces).map(({ name }) => name) };
+}
+
+/** Returns the draft that makes the same changes to the current values, and the names of the values in which it replaces another change. */
+export function rebaseDraft<Values extends object>({ base, changes }: Draft<Values>, current: Values, lists?: TextLists<Values>): { draft: Draft<Values>; replaced: string[] } {
+  const { values, replaced } = mergeMembers(base as Members, { ...base, ...changes } as Members, current as Members, lists);
+  return { draft: createDraft(current, values as Values), replaced };
 }

@@ -22,13 +22,15 @@ const secondsPerHour = 3600;
 const readPolicy = async (): Promise<Versioned<Policy>> => api.read('/v1/policies/{domain}', { path: { domain: await readDomain() } });
 
 function toValues({ idleSeconds, sessionSeconds, inactiveDays = 0, fixedNames = false, minimumEncryption = 'off', supportAccess = 'off', region = '', ...rest }: Policy) {
-  const times = { idleMinutes: Math.ceil(idleSeconds / 60), sessionHours: Math.ceil(sessionSeconds / secondsPerHour) };
+  // These numbers of decimal places are exact to the second.
+  const times = { idleMinutes: Number((idleSeconds / 60).toFixed(2)), sessionHours: Number((sessionSeconds / secondsPerHour).toFixed(4)) };
   return { ...rest, ...times, inactiveDays, fixedNames, minimumEncryption, supportAccess, region };
 }
 
 function applyChanges(policy: Policy, { idleMinutes, sessionHours, ...changes }: Partial<Values>): Policy {
   return {
-    ...policy, ...changes, ...(idleMinutes !== undefined && { idleSeconds: 60 * idleMinutes }), ...(sessionHours !== undefined && { sessionSeconds: secondsPerHour * sessionHours }),
+    ...policy, ...changes, ...(idleMinutes !== undefined && { idleSeconds: Math.round(60 * idleMinutes) }),
+    ...(sessionHours !== undefined && { sessionSeconds: Math.round(secondsPerHour * sessionHours) }),
   };
 }
 
@@ -66,6 +68,7 @@ function OrganizationForm({ organization }: { organization: Identity['Organisati
   const { domain } = organization;
   const form = useDocumentForm({
     name: 'organization', document: organization, read: () => api.read('/v1/organisations/{domain}', { path: { domain } }),
+    lists: { mailDomains: 'words' },
     toValues: ({ name, mailDomains }) => ({ name, mailDomains: mailDomains.join('\n') }),
     save: ({ values, version }) => api.put('/v1/organisations/{domain}', { path: { domain }, body: { name: values.name, mailDomains: splitList(values.mailDomains) }, version }),
   });
@@ -110,8 +113,8 @@ function Sessions({ policy }: { policy: Policy }): VNode {
   return (
     <PolicyCard title={t('sessions')} description={t('sessionsDescription')} policy={policy} names={['idleMinutes', 'sessionHours', 'inactiveDays']}>{({ bind }) => (
       <>
-        <NumberField label={t('idle')} help={t('idleHelp')} {...bind('idleMinutes')} />
-        <NumberField label={t('lifetime')} help={t('lifetimeHelp')} min={1} required {...bind('sessionHours')} />
+        <NumberField label={t('idle')} help={t('idleHelp')} step="any" {...bind('idleMinutes')} />
+        <NumberField label={t('lifetime')} help={t('lifetimeHelp')} step="any" required {...bind('sessionHours')} />
         <NumberField label={t('inactive')} help={t('inactiveHelp')} {...bind('inactiveDays')} />
       </>
     )}</PolicyCard>

@@ -80,6 +80,7 @@ export function DirectoryForm({ id, settings, onCreated }: { id?: string; settin
   const { type, viaAppliance = false } = settings;
   const form = useDocumentForm({
     name: 'directory', document: settings, read: id ? () => api.read('/v1/directories/{directory}', { path: { directory: id } }) : undefined, toValues,
+    lists: { fallbackUrls: 'spaces', pinnedCertificates: 'spaces', caCertificates: 'pem' },
     async save({ values, version }) {
       const body = toSettings(type, values);
       if (id) await api.put('/v1/directories/{directory}', { path: { directory: id }, body, version });

@@ -41,6 +41,7 @@ const requiresSecret = (grantTypes: readonly Grant[]): boolean => grantTypes.inc
 function ClientDialog({ client }: { client?: Client }): VNode {
   const form = useDocumentForm({
     name: 'oauth-client', document: client, read: client && (() => api.read('/v1/oauth/clients/{id}', { path: { id: client.id } })), toValues,
+    lists: { redirectUris: 'uris' },
     async save({ values: { name, scopes, grantTypes, confidential, redirectUris }, version }) {
       const settings = { name, scopes, redirectUris: grantTypes.includes('authorization_code') ? redirectUris.split(/\s+/).filter(Boolean) : [] };
       if (scopes.length === 0 || grantTypes.length === 0) throw new Error(t('selectOne'));

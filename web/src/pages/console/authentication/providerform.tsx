@@ -174,6 +174,7 @@ export function ProviderForm({ id, settings }: { id?: string; settings: Settings
   };
   const form = useDocumentForm({
     name: 'provider', document: settings, read: id ? () => read(id) : undefined, toValues,
+    lists: { mailDomains: 'commas', origins: 'words', allowedGroups: 'lines', scopes: 'spaces', caCertificates: 'pem' },
     fields: { claims: { label: t('claims') }, mappings: { label: t('mappings'), format: formatMappings }, nameIdFormat: { label: t('persistentNameId') }, preset: { label: t('preset') } },
     async save({ document, values, version }) {
       const body = await toSettings(document, values);

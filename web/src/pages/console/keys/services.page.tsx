@@ -62,6 +62,7 @@ function EditDialog({ settings }: { settings: ServiceSettings }): VNode {
   const credential = useRef('');
   const form = useDocumentForm({
     name: 'service-settings', document: settings, read: () => readSettings(service), toValues, fields: { [requestName]: { label: t('request') } },
+    lists: Object.fromEntries(fields.filter(({ kind }) => kind === 'roots').map(({ name }) => [name, 'pem' as const])),
     save({ changes, version }) {
       const input = { service, values: changes, ...(version && { version }) };
       if (new Blob([JSON.stringify(input)]).size > maxInputBytes) throw new Error(t('tooLong'));

@@ -20,6 +20,7 @@ const clientTypes = ['browser', 'mobile', 'app', 'bot'] as const;
 function ExternalForm({ policy }: { policy: MessagingAdmin['ContactsPolicy'] }): VNode {
   const form = useDocumentForm({
     name: 'external-contacts', document: policy, read: readContacts,
+    lists: { domains: 'words' },
     toValues: ({ external }) => ({ mode: external.includes('*') ? 'all' : external.length > 0 ? 'listed' : 'none', domains: external.filter((domain) => domain !== '*').join('\n') }),
     save({ document, values: { mode, domains }, version }) {
       const external = mode === 'all' ? ['*'] : mode === 'listed' ? splitList(domains.toLowerCase()) : [];
@@ -49,6 +50,7 @@ function Contacts(): VNode {
 function FileRuleForm({ direction, rule }: { direction: 'uploads' | 'downloads'; rule: FileRule }): VNode {
   const form = useDocumentForm({
     name: 'file-rule', document: rule, read: () => api.read(`/admin/v1/messaging/settings/${direction}`),
+    lists: { networks: 'words' },
     toValues: ({ allow, clients, networks, groups }) => ({ allow, clients: clients ?? [], networks: (networks ?? []).join('\n'), groups: groups ?? [] }),
     fields: { groups: { format: (groups) => formatChoices(groupChoices, groups) } },
     save: ({ values, version }) => api.put(`/admin/v1/messaging/settings/${direction}`, { body: { ...values, networks: splitList(values.networks) }, version }),

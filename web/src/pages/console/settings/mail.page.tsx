@@ -42,6 +42,7 @@ function SettingsForm({ state, origin }: { state: State; origin: string }): VNod
   const { settings, fromFile, fixedLinkUrl, alertsAllowed } = state;
   const form = useDocumentForm({
     name: 'mail', document: state, read: () => api.read('/v1/mail'), toValues: (stored) => toValues(stored, origin),
+    lists: { alertsTo: 'words', roots: 'pem' },
     save: ({ values, version }) => api.put('/v1/mail', { body: toSettings(values), version }),
   });
   const { port, security, selfServiceReset } = form.values;

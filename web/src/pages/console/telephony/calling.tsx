@@ -32,6 +32,7 @@ const toValues = (rules: Sip['Calling']) => ({
 function CallingForm({ rules }: { rules: Sip['Calling'] }): VNode {
   const form = useDocumentForm({
     name: 'sip-calling', document: rules, read: () => api.read('/admin/v1/sip/calling'), toValues,
+    lists: { emergencyTrunks: 'commas', emergencyNumbers: 'commas' },
     save({ values, version }) {
       const body = { ...values, emergencyTrunks: splitList(values.emergencyTrunks), emergencyNumbers: splitList(values.emergencyNumbers) };
       return api.put('/admin/v1/sip/calling', { body, version });

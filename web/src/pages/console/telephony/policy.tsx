@@ -25,6 +25,7 @@ const toPolicy = (values: ReturnType<typeof toValues>): Sip['Policy'] => ({
 function PolicyForm({ policy }: { policy: Sip['Policy'] }): VNode {
   const form = useDocumentForm({
     name: 'sip-policy', document: policy, read: () => api.read('/admin/v1/sip/policy'), toValues,
+    lists: { countries: 'commas', allowPrefixes: 'commas', denyPrefixes: 'commas', sipDomains: 'commas', sipNetworks: 'commas' },
     save: ({ values, version }) => api.put('/admin/v1/sip/policy', { body: toPolicy(values), version }),
   });
   return (

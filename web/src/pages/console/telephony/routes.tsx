@@ -14,6 +14,7 @@ type Route = Sip['Route'];
 export function RouteDialog({ route = { direction: 'inbound', number: '' } }: { route?: Route }): VNode {
   const form = useDocumentForm({
     name: 'sip-route', document: route,
+    lists: { trunks: 'commas' },
     read: route.name ? () => api.read('/admin/v1/sip/routes/{name}', { path: { name: route.name ?? '' } }) : undefined,
     toValues: (stored) => ({ name: '', label: '', meeting: '', language: '' as const, unlisted: false, ...stored, trunks: stored.trunks?.join(', ') ?? '' }),
     async save({ values: { name, direction, number, trunks, ...inbound }, version }) {

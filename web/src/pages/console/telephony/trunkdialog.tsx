@@ -85,6 +85,7 @@ function AdvancedFields({ form, needsFromDomain }: { form: FormState<Values>; ne
 export function TrunkDialog({ trunk = {} }: { trunk?: Trunk }): VNode {
   const form = useDocumentForm({
     name: 'sip-trunk', document: trunk, toValues,
+    lists: { networks: 'commas', mediaNetworks: 'commas', codecs: 'commas', backupAddresses: 'commas', headers: 'lines' },
     read: trunk.name ? () => api.read('/admin/v1/sip/trunks/{name}', { path: { name: trunk.name ?? '' } }) : undefined,
     async save({ document, values, version }) {
       const { name } = values;
