@@ -54,6 +54,9 @@ func TestGrantsReference(t *testing.T) {
 		"device that issued it is wiped. An administrator can give a transferable grant another issuer.\n\n" +
 		"| Kind | Credential | Also ends with | Transferable |\n|---|---|---|:-:|\n"
 	for _, c := range listConstants(t, "../../internal/auth/grant/kinds.go", "Kind") {
+		if err := grant.CheckKind(c.value); err != nil {
+			t.Error(err)
+		}
 		credential, ends, _ := strings.Cut(strings.TrimSuffix(c.comment, "."), ". Also ends with ")
 		page += fmt.Sprintf("| `%s` | %s | %s | %s |\n", c.value, credential, ends, checkMarks[grant.Kind(c.value).IsTransferable()])
 	}

@@ -1,5 +1,10 @@
 package grant
 
+import (
+	"fmt"
+	"slices"
+)
+
 // Kind is a type of credential. Its values are stored. Each needs a row in the table of
 // test/accesstest. The comments of the constants are the text of docs/reference/grants.md.
 type Kind string
@@ -39,6 +44,20 @@ const (
 	IncomingWebhook Kind = "incoming-webhook" // URL of an incoming webhook. Also ends with its regeneration.
 	SpaceAddress    Kind = "space-address"    // Mail address of a space. Also ends with its regeneration.
 )
+
+var kinds = []Kind{
+	AdminToken, OpenerToken, HostToken, JoinToken, RejoinToken, ViewerToken, IngestToken, StreamKey,
+	ClusterToken, ApplicationKey, ApplicationToken, ApplicationWebhook, Webhook, CalendarFeed, Device, Invitation,
+	ResetCode, BotKey, OAuthGrant, ClientSecret, SCIMToken, IncomingWebhook, SpaceAddress,
+}
+
+// CheckKind refuses the name of a kind that does not exist. The empty name, which selects all kinds, is valid.
+func CheckKind(name string) error {
+	if name == "" || slices.Contains(kinds, Kind(name)) {
+		return nil
+	}
+	return fmt.Errorf("unknown kind of grant %q; want one of %v", name, kinds)
+}
 
 // IsTransferable reports whether an administrator can give a grant of this kind another issuer.
 func (k Kind) IsTransferable() bool {

@@ -45,6 +45,9 @@ type (
 
 // Run lists the grants. The services may be on different machines, so one of them is enough.
 func (v grantsList) Run(c *Client) error {
+	if err := grant.CheckKind(v.Kind); err != nil {
+		return err
+	}
 	account, err := userArg{v.User}.resolveID(c)
 	if err != nil {
 		return err

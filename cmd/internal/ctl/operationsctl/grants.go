@@ -31,6 +31,9 @@ type (
 
 // Run lists the grants.
 func (v grantsList) Run(c *ctl.Client) error {
+	if err := grant.CheckKind(v.Kind); err != nil {
+		return err
+	}
 	all, err := FetchGrants(c.ConnectAdmin, "/admin/v1/grants?kind="+url.QueryEscape(v.Kind)+"&limit=1000&cursor")
 	if err != nil {
 		return err
