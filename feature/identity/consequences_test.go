@@ -100,6 +100,37 @@ func TestImportReportsAndReplacesRevokedCodes(t *testing.T) {
 	})
 }
 
+func TestImportAppliesOnlyItsPlan(t *testing.T) {
+	each(t, func(r *rig) {
+		alice := r.first()
+		importDan := func(cells string, request wire.UserImportRequest) wire.UserImportReport {
+			return r.importUsers(alice, "email,name,roles,state,groups\ndan@example.org,"+cells, request)
+		}
+		const checked = "Daniel,member;moderator,active,Sales"
+		importDan("Dan,member;moderator,active,", wire.UserImportRequest{})
+		plan := importDan(checked, wire.UserImportRequest{DryRun: true}).Plan
+		for _, other := range []string{",,disabled,", ",member,,", ",admin,,", "Danny,,,", ",,,Sales"} {
+			importDan(other, wire.UserImportRequest{})
+			before := r.findUser(alice, "dan@")
+			got := importDan(checked, wire.UserImportRequest{Plan: plan})
+			if got.Applied || !got.PlanChanged || got.Enabled != 1 {
+				r.Fatalf("after %q: %+v", other, got)
+			}
+			if now := r.findUser(alice, "dan@"); now.Name != before.Name || now.State != "disabled" || !slices.Equal(now.Roles, before.Roles) {
+				r.Fatalf("after %q: %+v has become %+v", other, before, now)
+			}
+			plan = got.Plan
+		}
+		r.join(alice, "bob") // not in the file
+		if got := importDan(checked, wire.UserImportRequest{Plan: plan}); !got.Applied || got.PlanChanged {
+			r.Errorf("the current plan: %+v", got)
+		}
+		if now := r.findUser(alice, "dan@"); now.Name != "Daniel" || now.State != "active" {
+			r.Errorf("after the import: %+v", now)
+		}
+	})
+}
+
 func TestClaimInAnotherDomain(t *testing.T) {
 	each(t, func(r *rig) {
 		request := wire.SignUp{Email: "alice@elsewhere.example", Name: "Alice", Password: secret, Code: "aaaaa-aaaaa-aaaaa-aaaaa"}

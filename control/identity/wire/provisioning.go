@@ -188,6 +188,7 @@ type UserImportRequest struct {
 	Encoding      string `json:"encoding,omitempty" maxLength:"40" doc:"Label of the WHATWG Encoding Standard, such as shift_jis. The default is utf-8. A byte order mark overrides it."`
 	Directory     string `json:"directory,omitempty" maxLength:"64" doc:"ID of a csv directory in which to record the users, for single sign-on."`
 	PasswordCodes bool   `json:"passwordCodes,omitempty" doc:"Issue a code to set a password for each new, active account."`
+	Plan          string `json:"plan,omitempty" maxLength:"64" doc:"The plan of a dry run. If the import would now make other changes, it makes none and reports them."`
 }
 
 // UserImportReport is the result of an import. If it has a problem, nothing was changed.
@@ -196,6 +197,8 @@ type UserImportReport struct {
 	Encoding       string   `json:"encoding,omitempty"`
 	NeedsEncoding  bool     `json:"needsEncoding,omitempty" doc:"The file cannot be decoded. Repeat the request with its encoding."`
 	IgnoredColumns []string `json:"ignoredColumns,omitempty"`
+	Plan           string   `json:"plan,omitempty" doc:"Digest of all changes, including those that the report does not list."`
+	PlanChanged    bool     `json:"planChanged,omitempty" doc:"Nothing was changed, because the plan differs from that of the request."`
 	ProvisioningReport
 }
 

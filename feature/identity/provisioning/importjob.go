@@ -2,8 +2,10 @@ package provisioning
 
 import (
 	"cmp"
+	"crypto/sha256"
 	"errors"
 	"fmt"
+	"hash"
 	"slices"
 	"strings"
 
@@ -27,10 +29,19 @@ type importJob struct {
 	lines    map[string]int      // the first line with each address and identifier
 	groupIDs map[string]string   // by name in lower case
 	added    map[string][]string // new members, by group ID
+	plan     hash.Hash           // of every change, with the values that it replaces
+}
+
+// addToPlan adds one change to the digest of the plan.
+func (j *importJob) addToPlan(values ...string) { fmt.Fprintf(j.plan, "%q", values) }
+
+// formatImported returns the values of an account that an import can change.
+func formatImported(a core.Account) string {
+	return fmt.Sprintf("%q %q %q", a.Name, a.Roles.Names(), a.State)
 }
 
 func (j *importJob) applyRows(tx *store.Tx, rows []usercsv.Row) error {
-	j.report.Users = len(rows)
+	j.report.Users, j.plan = len(rows), sha256.New()
 	j.lines, j.groupIDs, j.added = map[string]int{}, map[string]string{}, map[string][]string{}
 	existing, err := groups.List(tx, j.directory.organisation)
 	if err != nil {
@@ -110,6 +121,9 @@ func (j *importJob) applyRow(tx *store.Tx, row usercsv.Row) error {
 	if err := j.saveAccount(tx, was, a); err != nil {
 		return err
 	}
+	if before, after := formatImported(was), formatImported(a); before != after {
+		j.addToPlan("account", email, was.ID, before, after, fmt.Sprint(j.report.CodesRevoked > revokedBefore))
+	}
 	// A replacement needs the same authority as a password reset.
 	needsCode := was.ID == "" || j.report.CodesRevoked > revokedBefore && j.caller.CheckAuthority(a, core.Entry{}) == nil
 	if j.directory.id != "" {
@@ -129,7 +143,7 @@ func (j *importJob) applyRow(tx *store.Tx, row usercsv.Row) error {
 			return err
 		}
 	}
-	return j.joinGroups(tx, a.ID, memberOf, row.Groups)
+	return j.joinGroups(tx, a, memberOf, row.Groups)
 }
 
 // mergeRow returns the account that a row describes. Empty cells keep the values of was.
@@ -186,11 +200,14 @@ func (j *importJob) recordInDirectory(tx *store.Tx, record provisionedUser, was,
 	if err != nil {
 		return err
 	}
+	if record.directory == "" || u.externalID != record.externalID || u.userName != record.userName {
+		j.addToPlan("record", a.Email, record.directory, record.externalID, record.userName, u.externalID, u.userName)
+	}
 	return j.saveRecord(tx, record, &u, was.ID != "")
 }
 
 // joinGroups adds an account to groups by name, and creates those that do not exist.
-func (j *importJob) joinGroups(tx *store.Tx, account string, current, names []string) error {
+func (j *importJob) joinGroups(tx *store.Tx, a core.Account, current, names []string) error {
 	for _, text := range names {
 		name, err := input.ParseName(text)
 		if err != nil {
@@ -202,11 +219,13 @@ func (j *importJob) joinGroups(tx *store.Tx, account string, current, names []st
 				return err
 			}
 			j.groupIDs[strings.ToLower(name)] = group
+			j.addToPlan("group", name)
 		}
 		if !slices.Contains(current, group) {
-			current, j.added[group] = append(current, group), append(j.added[group], account)
+			current, j.added[group] = append(current, group), append(j.added[group], a.ID)
+			j.addToPlan("member", a.Email, name)
 			j.report.MembershipsAdded++
-			if err := j.write(func() error { return groups.AddMember(tx, group, account) }); err != nil {
+			if err := j.write(func() error { return groups.AddMember(tx, group, a.ID) }); err != nil {
 				return err
 			}
 		}

@@ -187,6 +187,9 @@ func (u *userImports) run(ctx context.Context, c *core.Caller, upload string, re
 			err = job.noteProblem(defect.Line, "", core.BadRequest(errors.New(defect.Message)))
 		} else {
 			err = job.applyRows(tx, file.Rows)
+			if dryRun {
+				report.Plan = base64.RawURLEncoding.EncodeToString(job.plan.Sum(nil))
+			}
 		}
 		report.ProvisioningReport = job.report
 		return err
@@ -199,6 +202,14 @@ func (u *userImports) run(ctx context.Context, c *core.Caller, upload string, re
 			if err := c.Reauthorize(tx, policy.Accounts); err != nil {
 				return err
 			}
+			if request.Plan != "" { // compared in this transaction, so that no change can come in between
+				if err := applyRows(tx, true); err != nil {
+					return err
+				}
+				if report.PlanChanged = report.Plan != request.Plan; report.PlanChanged {
+					return errImportRolledBack
+				}
+			}
 			if err := applyRows(tx, false); err != nil {
 				return err
 			}
@@ -206,6 +217,8 @@ func (u *userImports) run(ctx context.Context, c *core.Caller, upload string, re
 		})
 		if report.Applied = err == nil; !errors.Is(err, errImportRolledBack) {
 			return report, err
+		} else if report.PlanChanged {
+			return report, nil
 		}
 	}
 	e := c.NewEntry("users.import", organisation, upload)

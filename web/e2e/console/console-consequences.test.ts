@@ -243,3 +243,20 @@ test('an integration that was approved twice has one row, and revoking ends both
   await alice.page.locator('.applications [data-action=revoke]').click(); // fails if there are two
   await until('both are revoked', async () => (await alice.account('callIdentity', 'GET', '/v1/approvals')).approvals.length === 0);
 });
+
+test('an import shows its new plan if an account has changed since the check', options, async () => {
+  await ui.open('users', 'import');
+  await ui.fill({ passwordCodes: false });
+  await importUsers('email,name,state\nerin@example.org,Erin,active\n');
+  await ui.press('apply');
+  await ui.see('.callout', 'The users were imported');
+  await importUsers('email,name,state\nerin@example.org,Erin Mori,active\n');
+  await ui.see('.callout', 'The file is valid');
+  await lab.run('users', 'disable', 'erin@example.org');
+  await ui.press('apply');
+  await ui.see('.callout', 'have changed since the check');
+  assert.partialDeepStrictEqual(await listUsers('erin'), { users: [{ name: 'Erin', state: 'disabled' }] });
+  await ui.press('apply');
+  await ui.see('.callout', 'The users were imported');
+  assert.partialDeepStrictEqual(await listUsers('erin'), { users: [{ name: 'Erin Mori', state: 'active' }] });
+});

@@ -1,4 +1,4 @@
-// Imports users from a CSV file: a dry run first, then the same upload is applied.
+// Imports users from a CSV file: a dry run first, then the same upload is applied if its plan still holds.
 
 import type { VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
@@ -57,8 +57,10 @@ async function saveCodes(id: string): Promise<void> {
   saveCsv('password-codes.csv', [['email', 'code', 'expires'], ...await listCodes(id)]);
 }
 
+const tones = { valid: 'neutral', planChanged: 'warning', invalid: 'danger', applied: 'good' } as const;
+
 function Result({ upload: { id, request, report }, onApply }: { upload: Upload; onApply: () => Promise<void> }): VNode {
-  const state = report.applied ? 'applied' : report.problemCount > 0 ? 'invalid' : 'valid';
+  const state = report.applied ? 'applied' : report.problemCount > 0 ? 'invalid' : report.planChanged ? 'planChanged' : 'valid';
   const hasCodes = report.applied && Boolean(request.passwordCodes) && report.created + (report.codesRevoked ?? 0) > 0;
   const [isDelivered, setDelivered] = useState(false);
   useLeaveGuard(hasCodes && !isDelivered && t('codesLoss'));
@@ -72,8 +74,8 @@ function Result({ upload: { id, request, report }, onApply }: { upload: Upload; 
             <Button variant="primary" action="codes" onClick={() => saveCodes(id).then(() => setDelivered(true))}>{t('saveCodes')}</Button>
           </>
         )
-        : state === 'valid' && <Button variant="primary" action="apply" onClick={onApply}>{t('apply')}</Button>}>
-      <Notice tone={state === 'invalid' ? 'danger' : state === 'applied' ? 'good' : 'neutral'} title={t(report.needsEncoding ? 'needsEncoding' : state)}>
+        : state !== 'invalid' && <Button variant="primary" action="apply" onClick={onApply}>{t('apply')}</Button>}>
+      <Notice tone={tones[state]} title={t(report.needsEncoding ? 'needsEncoding' : state)}>
         {hasCodes && <p>{t('codesHelp')}</p>}
         {state !== 'invalid' && Boolean(report.codesRevoked) && <p>{t(request.passwordCodes ? 'codesReplaced' : 'codesRevoked', { count: report.codesRevoked ?? 0 })}</p>}
         {Boolean(report.ignoredColumns?.length) && <p>{t('ignored', { columns: report.ignoredColumns?.join(', ') ?? '' })}</p>}
@@ -120,7 +122,7 @@ export function UserImport(): VNode {
       </Card>
       <div ref={result} role="status">
         {checked && (checked.values === form.values || checked.upload.report.applied) && (
-          <Result key={checked.upload.id} upload={checked.upload} onApply={() => run(checked.upload.id, checked.upload.request, false)} />
+          <Result key={checked.upload.id} upload={checked.upload} onApply={() => run(checked.upload.id, { ...checked.upload.request, plan: checked.upload.report.plan }, false)} />
         )}
       </div>
     </>

@@ -16,6 +16,7 @@ export default {
   result: 'Result',
   readAs: 'Read as {encoding}',
   valid: 'The file is valid. Nothing has been changed yet.',
+  planChanged: 'Nothing was imported, because accounts or groups have changed since the check. Review what the import would change now, and import again.',
   invalid: 'Nothing was changed. Correct these lines, and check the file again.',
   applied: 'The users were imported.',
   ignored: 'Ignored columns: {columns}',
