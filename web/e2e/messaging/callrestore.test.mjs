@@ -68,8 +68,8 @@ test('a direct call shows no room ID and no invitation, and saves its chat', opt
 })
 
 test('signing out erases the tab’s room IDs and meeting tokens', options, async () => {
-  assert.match((await listTabKeys(bob)).join(), /sotto\.pass\./)
-  for (const action of ['account-menu', 'account', 'sign-out']) await bob.click(action)
-  await bob.page.locator('.shell-nav').waitFor({ state: 'detached' })
-  assert.deepEqual(await listTabKeys(bob), [])
+  assert.match((await listTabKeys(alice)).join(), /sotto\.pass\./)
+  for (const action of ['account-menu', 'account', 'sign-out']) await alice.click(action)
+  await alice.page.locator('.shell-nav').waitFor({ state: 'detached' })
+  assert.deepEqual(await listTabKeys(alice), [])
 })
