@@ -143,6 +143,9 @@ func includes(got, want any) bool {
 	case map[string]any:
 		fields, _ := got.(map[string]any)
 		for name, value := range want {
+			if name == "seen" && value == want["created"] { // how the releases reported an account that never signed in
+				value = "0001-01-01T00:00:00Z"
+			}
 			if !includes(fields[name], value) {
 				return false
 			}
