@@ -126,9 +126,11 @@ export class App {
   }
 
   leave(): void {
-    if (this.state.role !== 'host') this.room.keepPass(''); // a guest who returns is a newcomer
+    const { role, door, isCanceled } = this.state;
+    if (role !== 'host') this.room.keepPass(''); // a guest who returns is a newcomer
     this.room.leave();
-    this.store.dispatch({ type: 'over', over: 'left' });
+    // The code is the refusal that a rejoin would get.
+    this.store.dispatch({ type: 'over', over: 'left', code: isCanceled ? 'room_canceled' : door.locked && role !== 'host' ? 'room_locked' : '' });
   }
 
   setName(name: string): void {

@@ -50,6 +50,19 @@ test('a locked meeting says so, and its end clears the lock even if the server i
   await Promise.all([ann.close(), ben.close()]);
 });
 
+test('after leaving a locked meeting, only a host is offered to rejoin', options, async () => {
+  const ann = await enter('Ann', { off: ['camera'] });
+  const ben = await enter('Ben', { host: ann, off: ['camera'] });
+  await press(ann, 'more', 'lock');
+  await see(ben, '[data-mark=locked]', 'Meeting locked');
+  await press(ben, 'leave', 'leave-confirm');
+  await see(ben, '.over-body', 'The meeting is locked. You can rejoin with its link after a host unlocks it.');
+  assert.equal(await ben.page.locator('[data-action=again]').count(), 0);
+  await press(ann, 'leave', 'leave-confirm', 'again');
+  await joinMeeting(ann);
+  await Promise.all([ann.close(), ben.close()]);
+});
+
 test('a participant returns to a breakout room, where a host in the main room moderates', options, async () => {
   const ann = await enter('Ann');
   const ben = await enter('Ben', { host: ann, off: ['camera'] });

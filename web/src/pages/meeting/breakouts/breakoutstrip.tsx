@@ -6,7 +6,8 @@ import { listMembersElsewhere } from '../../../lib/meeting/breakouts';
 import { Button } from '../../../ui/components/button';
 import { Icon } from '../../../ui/components/icon';
 import { useInterval } from '../../../ui/hooks';
-import { duration, t } from '../../../ui/i18n';
+import { duration } from '../../../ui/i18n';
+import { t } from '../../../ui/text/dialogs';
 import { translateRoomName } from '../../../ui/text/roomname';
 import type { ViewProps } from '../../viewprops';
 

@@ -52,6 +52,7 @@ function describeEnd(reason: State['over'], problem: string): { icon: IconName; 
     const cause = revocationCauses.find((known) => known === problem) ?? 'revoked';
     return { icon: icons.removed, title: t('access.ended.title'), text: t(`access.ended.${cause}`) };
   }
+  if (reason === 'left' && problem === 'room_locked') return { icon: icons.left, title: t('over.left.title'), text: t('over.left.locked') };
   const mayRejoin = reason === 'left' || reason === 'replaced';
   return { icon: icons[reason], title: t(`over.${reason}.title`), text: t(`over.${reason}.text`), rejoinLabel: mayRejoin ? t('over.rejoin') : undefined };
 }

@@ -200,8 +200,6 @@ export default {
   'archive.mark.recording': 'Chat and recording are saved',
   'archive.said': 'The chat and recordings are saved to the space of this call, for all its members.',
   'chat.you': 'You',
-  'chat.edit': 'Edit',
-  'chat.delete': 'Delete for everyone',
   'chat.unsent': 'Your message may not have been sent.',
 
   'settings.title': 'Settings',
@@ -263,10 +261,6 @@ export default {
   'poll.title': 'Polls',
   'breakout.title': 'Breakout rooms',
   'breakout.main': 'Main room',
-  'breakout.open': '{count} rooms are open',
-  'breakout.back': 'Return to main room',
-  'breakout.rejoin': 'Return to {name}',
-  'breakout.hands': 'Raised hands in other rooms: {count}',
 
   'captions.title': 'Captions',
   'captions.settings': 'Caption settings',
@@ -405,6 +399,7 @@ export default {
   'tabs.both': 'Join in both tabs',
   'over.left.title': 'You left the meeting',
   'over.left.text': 'You can rejoin while the meeting is in progress.',
+  'over.left.locked': 'The meeting is locked. You can rejoin with its link after a host unlocks it.',
   'over.removed.title': 'You were removed from the meeting',
   'over.removed.text': 'A host removed you from this meeting.',
   'over.ended.title': 'The meeting has ended',

@@ -201,8 +201,6 @@ export default {
   'archive.mark.recording': 'チャットと録画を保存中',
   'archive.said': 'チャットと録画はこの通話のスペースに保存され、メンバー全員が閲覧できます。',
   'chat.you': '自分',
-  'chat.edit': '編集',
-  'chat.delete': '全員の画面から削除',
   'chat.unsent': 'メッセージを送信できなかった可能性があります。',
 
   'settings.title': '設定',
@@ -264,10 +262,6 @@ export default {
   'poll.title': '投票',
   'breakout.title': 'ブレイクアウトルーム',
   'breakout.main': 'メインルーム',
-  'breakout.open': '{count} 個のルームを開いています',
-  'breakout.back': 'メインルームに戻る',
-  'breakout.rejoin': '「{name}」に戻る',
-  'breakout.hands': 'ほかのルームで挙手中: {count} 人',
 
   'captions.title': '字幕',
   'captions.settings': '字幕の設定',
@@ -406,6 +400,7 @@ export default {
   'tabs.both': '両方のタブで参加',
   'over.left.title': '会議から退出しました',
   'over.left.text': '会議の開催中は、いつでも再参加できます。',
+  'over.left.locked': '会議はロックされています。主催者がロックを解除すると、会議のリンクから再参加できます。',
   'over.removed.title': '主催者により退出となりました',
   'over.removed.text': '主催者があなたをこの会議から退出させました。',
   'over.ended.title': '会議は終了しました',
