@@ -359,6 +359,7 @@ func (sess *Session) sit(l *Link, reqID int64, endpoint Endpoint, publish []sfu.
 	r.broadcast.refreshProgram()
 	r.lobby.updateHosted()
 	ok.Roster, ok.Door, ok.Breakouts = r.roster(sess.breakoutID), r.admission.describePolicy(), r.breakouts.describeTo(sess)
+	ok.Breakouts.Assigned = r.breakouts.set.Assignment(sess.principal.Person()) // a joining host also needs to know whether a move follows
 	l.attach(r)
 	l.reply(reqID, ok)
 	early, _ := sess.events.after(0) // the first offer may have been quicker

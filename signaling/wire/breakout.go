@@ -58,7 +58,7 @@ type BreakoutState struct {
 	Rooms []Breakout `json:"rooms"`
 	// Time at which they close, in Unix milliseconds; 0 if no timer is set.
 	EndsAt int64 `json:"endsAt"`
-	// Id of the breakout room to which the client may return by itself. Omitted for a host, who may enter any.
+	// Id of the breakout room to which the client may return by itself. A host gets it only in join.ok.
 	Assigned string `json:"assigned,omitempty"`
 	// For a host, while breakout rooms are open: the participants in the main room.
 	Main []BreakoutMember `json:"main,omitempty"`

@@ -1051,7 +1051,7 @@ export interface BreakoutState {
   rooms: Breakout[];
   /** Time at which they close, in Unix milliseconds; 0 if no timer is set. */
   endsAt: number;
-  /** Id of the breakout room to which the client may return by itself. Omitted for a host, who may enter any. */
+  /** Id of the breakout room to which the client may return by itself. A host gets it only in join.ok. */
   assigned?: string;
   /** For a host, while breakout rooms are open: the participants in the main room. */
   main?: BreakoutMember[];

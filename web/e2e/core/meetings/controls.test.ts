@@ -101,6 +101,49 @@ test('a participant returns to a breakout room, where a host in the main room mo
   await Promise.all([ann.close(), ben.close()]);
 });
 
+test('a restart that ends the breakout rooms says so, and mutes those who were in them', options, async () => {
+  const ann = await enter('Ann', { off: ['camera'] });
+  const ben = await enter('Ben', { host: ann, off: ['camera'] });
+  const readSources = (person: Person) => person.do(() => [window.sotto.own.microphone?.enabled, window.sotto.state.own.screen.on]);
+  await press(ann, 'more', 'breakouts', 'open-breakouts');
+  await see(ben, '.strip', 'Room 1');
+  await ann.page.keyboard.press('Escape');
+
+  // The reply to a host's join also names the room to return to, so that a rejoin does not mute the host.
+  await ann.do(() => window.sotto.move('b1'));
+  await ann.page.locator('[data-action=back]').waitFor();
+  await ann.page.reload();
+  await ann.do(() => {
+    const parse = JSON.parse;
+    JSON.parse = (text: string) => {
+      const frame = parse(text);
+      if (frame?.type === 'join.ok') document.body.dataset.assigned = frame.breakouts.assigned;
+      return frame;
+    };
+  });
+  await joinMeeting(ann);
+  assert.equal(await ann.page.locator('body').getAttribute('data-assigned'), 'b1');
+  await press(ann, 'back');
+  await see(ann, '.strip', 'are open');
+
+  await ben.do(() => {
+    const canvas = document.createElement('canvas'); // cheaper to encode than a screen
+    canvas.getContext('2d')?.fillRect(0, 0, 10, 10);
+    navigator.mediaDevices.getDisplayMedia = async () => canvas.captureStream(1);
+    return window.sotto.screen(true);
+  });
+  assert.deepEqual(await readSources(ben), [true, true]);
+  await server.restart();
+  await see(ben, '.breakout-loss', 'You were reconnected to the main room');
+  await see(ann, '.breakout-loss', 'The breakout rooms closed');
+  assert.deepEqual([await readSources(ann), await readSources(ben)], [[true, false], [false, false]]);
+  await ann.page.waitForFunction(() => window.sotto.roster.find(({ name }) => name === 'Ben')?.tracks.every(({ source, muted }) => muted && source !== 'screen'));
+  await checkScreen(ben, 'breakouts-lost');
+  await press(ben, 'dismiss-breakout-loss');
+  await ben.page.locator('.breakout-loss').waitFor({ state: 'detached' });
+  await Promise.all([ann.close(), ben.close()]);
+});
+
 test('a meeting that was scheduled without an account can be edited and canceled', options, async () => {
   const ann = await browser.person('Ann', `${server.url}/?lang=en`, { viewport: laptop });
   const { page } = ann;

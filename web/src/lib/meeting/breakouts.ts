@@ -1,6 +1,22 @@
-// What a host knows about the participants in the other rooms of a meeting.
+// What a host knows about the participants in the other rooms of a meeting, and what a rejoin does to the rooms.
 
 import type { BreakoutMember, BreakoutMemberChangedEvent, BreakoutState } from '../wire';
+
+export interface BreakoutLoss {
+  /** The user was in a breakout room, and the new session stays in the main room. */
+  readonly isDisplaced: boolean;
+  /** The user is a host, and the rooms have closed. */
+  readonly haveRoomsClosed: boolean;
+}
+
+interface Placement { readonly role: string; readonly breakout: string; readonly breakouts: BreakoutState }
+
+/** Compares the states before and after a join. The server moves a client that has an assignment back to its room. */
+export function findBreakoutLoss(before: Placement, { role, breakouts }: Placement): BreakoutLoss | undefined {
+  const isDisplaced = before.breakout !== '' && !breakouts.assigned;
+  const haveRoomsClosed = role === 'host' && before.breakouts.rooms.length > 0 && breakouts.rooms.length === 0;
+  return isDisplaced || haveRoomsClosed ? { isDisplaced, haveRoomsClosed } : undefined;
+}
 
 /** `room` is the name of the breakout room, or '' for the main room. */
 export interface MemberElsewhere extends BreakoutMember { readonly room: string }

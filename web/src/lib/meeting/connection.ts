@@ -10,6 +10,7 @@ import { isRecorder, isWeaker, pinOfPolicy } from '../e2ee/status';
 import { reportWithholding } from '../e2ee/withholding';
 import { trace } from '../trace';
 import type { JoinOK, JoinRequest, OfferEvent, Publication, ReplyTo, ServerEvent } from '../wire';
+import { findBreakoutLoss } from './breakouts';
 import type { ConnectionContext } from './connectioncontext';
 import { PacketWatch } from './packetwatch';
 import { Peer } from './peer';
@@ -141,6 +142,10 @@ export class Connection {
     if (!reply.roster.some((p) => p.role === 'host' && p.id !== reply.participant)) encryption?.chatKeys.restore(remainder.chatKeys, reply.encryption.epoch);
     if ((remainder.recorded || (before.screen === 'meeting' && before.recording.active)) && !reply.recording?.active) hooks.recordingOver('interrupted', false);
     store.dispatch({ type: 'joined', reply });
+    const loss = findBreakoutLoss(before, store.get());
+    if (loss) store.dispatch({ type: 'breakoutLoss', loss });
+    // What was meant for a breakout room must not reach the main room. No offer has been answered yet.
+    if (loss?.isDisplaced) for (const source of ['microphone', 'screen'] as const) void publishing.set(source, false);
     if (encryption) encryption.start(reply.encryption);
     else store.dispatch({ type: 'encryption', update: { set: { mode: 'unsupported', policy: reply.encryption.policy } } });
     plain?.start((source) => peer.setTrack(source, gate(publishing.trackFor(source))));

@@ -89,6 +89,8 @@ export function reduce(s: State, a: Action): State {
       return s.recordingLacksKey === a.lacks ? s : { ...s, recordingLacksKey: a.lacks };
     case 'recordingBusy':
       return { ...s, recordingBusy: a.busy };
+    case 'breakoutLoss':
+      return { ...s, breakoutLoss: a.loss };
     case 'receivers':
       return { ...s, receivers: s.receivers + 1 };
     case 'sound':
@@ -239,13 +241,15 @@ function event(s: State, e: ServerEvent): State {
       const id = (s.reactions[s.reactions.length - 1]?.id ?? 0) + 1;
       return { ...s, reactions: [...s.reactions, { id, participant: e.participant, emoji: e.emoji }].slice(-reactionsShown) };
     }
-    case 'breakouts':
-      return { ...s, breakouts: readBreakouts(e.breakouts) };
+    case 'breakouts': {
+      const breakouts = readBreakouts(e.breakouts);
+      return { ...s, breakouts, breakoutLoss: s.breakoutLoss?.haveRoomsClosed && breakouts.rooms.length > 0 ? undefined : s.breakoutLoss };
+    }
     case 'breakoutMember':
       return { ...s, breakouts: applyMemberChange(s.breakouts, e) };
     case 'moved': // the lines that are read there come with the history
       return {
-        ...unedited(s), breakout: e.room, people: readRoster(e.roster), speaker: '', quality: {}, pinned: '', confirming: '', reactions: [], captions: [],
+        ...unedited(s), breakout: e.room, breakoutLoss: undefined, people: readRoster(e.roster), speaker: '', quality: {}, pinned: '', confirming: '', reactions: [], captions: [],
         chat: [], passages: [], unread: 0, unreadFrom: '',
       };
     case 'role':

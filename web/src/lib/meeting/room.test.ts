@@ -52,11 +52,11 @@ class Socket {
     await elapse();
   }
 
-  admit(self: object = {}): Promise<void> {
+  admit(self: object = {}, reply: object = {}): Promise<void> {
     const roster = [{ id: 'p1', name: 'Ann', role: 'participant', tracks: [], connected: true, ...self }];
     return this.push({
       re: 1, type: 'join.ok', room: 'room', participant: 'p1', role: 'participant', pass: `pass${sockets.length}`, roster, tracks: [],
-      recording: { active: false }, encryption: { policy: 'preferred', epoch: 0 }, resumeWindowMs: 30_000,
+      recording: { active: false }, encryption: { policy: 'preferred', epoch: 0 }, resumeWindowMs: 30_000, ...reply,
     });
   }
 
@@ -87,7 +87,7 @@ afterEach(() => {
 async function startJoin(token = () => Promise.resolve('token')) {
   const store = createStore(initialState('Ann', 'en'), reduce);
   store.dispatch({ type: 'preview', room: 'room' });
-  const publishing = { applyToken: vi.fn(), publications: () => Promise.resolve([]), trackFor: () => null, attach() {}, detach() {} };
+  const publishing = { applyToken: vi.fn(), set: vi.fn(), publications: () => Promise.resolve([]), trackFor: () => null, attach() {}, detach() {} };
   const options = { socket: 'wss://example.org/ws', client: 'test', asksConsent: false, token, pass: () => '', keep() {} };
   const hooks = { ...untold, back: vi.fn(), accessEnded: vi.fn(), isRevoked: vi.fn(() => false) };
   const room = new Room(store, publishing as unknown as Publishing, { sync() {} } as unknown as AudioSinks, options as unknown as RoomOptions, hooks);
@@ -107,6 +107,26 @@ test('a lost session is replaced, with its rejoin token and its raised hand', as
   expect(sockets[1]!.sent[0]).toMatchObject({ type: 'join', rejoin: true, pass: 'pass1' });
   expect(sockets[1]!.sent).toContainEqual(expect.objectContaining({ type: 'hand', raised: true }));
   expect([room.phase, room.peer, room.stats.rejoins, hooks.back.mock.calls.length]).toEqual(['joined', peers[1], 1, 1]);
+});
+
+const openRooms = { rooms: [{ id: 'b1', name: 'Room 1', members: [] }], endsAt: 0 };
+
+test.each([
+  ['participant', 'b1', undefined, { isDisplaced: true, haveRoomsClosed: false }],
+  ['participant', 'b1', openRooms, { isDisplaced: true, haveRoomsClosed: false }],
+  ['participant', 'b1', { ...openRooms, assigned: 'b1' }, undefined],
+  ['participant', '', undefined, undefined],
+  ['host', 'b1', undefined, { isDisplaced: true, haveRoomsClosed: true }],
+  ['host', '', undefined, { isDisplaced: false, haveRoomsClosed: true }],
+  ['host', '', openRooms, undefined],
+])('a %s in the room "%s" who rejoins and finds %j has the loss %j', async (role, room, breakouts, loss) => {
+  const { store, publishing } = await startJoin();
+  await sockets[0]!.admit({}, { role, breakouts: openRooms });
+  await sockets[0]!.push({ seq: 1, type: 'moved', room, roster: [] });
+  await sockets[0]!.expire();
+  await sockets[1]!.admit({}, { role, breakouts });
+  expect(store.get().breakoutLoss).toEqual(loss);
+  expect(publishing.set.mock.calls).toEqual(loss?.isDisplaced ? [['microphone', false], ['screen', false]] : []);
 });
 
 test('a token that arrives after a leave is not used', async () => {

@@ -1,6 +1,7 @@
 // The state of a meeting's client as one value, the actions that change it, and selectors.
 // Only reducer.ts makes new states.
 
+import type { BreakoutLoss } from './breakouts';
 import type { OutgoingCall } from '../calls';
 import { initialConsent } from '../e2ee/sendconsent';
 import type { ConsentAction, ConsentState } from '../e2ee/sendconsent';
@@ -96,6 +97,8 @@ export interface State {
   application: ApplicationClaims | null; // of the latest join token
   /** @internal */
   hasWhiteboard?: boolean;
+  /** @internal What a rejoin did to the breakout rooms, until the user dismisses it or it is outdated. */
+  breakoutLoss?: BreakoutLoss;
   /** The organizer has canceled the meeting. It continues, but nobody can join it. */
   isCanceled?: boolean;
   /** @internal The mids of the slots whose frames arrive and cannot be decrypted. */
@@ -172,6 +175,7 @@ export type Action =
   | { type: 'media'; media: Media }
   | { type: 'recordingBusy'; busy: boolean }
   | { type: 'recordingLacksKey'; lacks: boolean }
+  | { type: 'breakoutLoss'; loss?: BreakoutLoss }
   | { type: 'receivers' }
   | { type: 'droppedSlots'; mids: readonly string[] }
   | { type: 'history'; lines: readonly ChatLine[] }

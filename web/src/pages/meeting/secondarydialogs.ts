@@ -2,6 +2,7 @@
 
 export { BreakoutsDialog } from './breakouts/breakoutsdialog';
 export { BreakoutStrip } from './breakouts/breakoutstrip';
+export { BreakoutLossStrip } from './breakouts/lossstrip';
 export { CaptionsDialog } from './captions/dialog';
 export { Captions } from './captions/overlay';
 export { CaptionStrip } from './captions/strip';

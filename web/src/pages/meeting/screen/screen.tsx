@@ -20,12 +20,12 @@ import { nameMeeting } from '../title';
 import type { ViewProps } from '../../viewprops';
 import { WhiteboardSlot } from '../whiteboard/lazy';
 import { ArchiveMark, CallStrip, directCallTitle } from './call';
-import { BreakoutStrip, UnrecordedStrip, WaitingStrip } from './lazystrips';
+import { BreakoutLossStrip, BreakoutStrip, UnrecordedStrip, WaitingStrip } from './lazystrips';
 import { BroadcastMark, ExternalMark, KeyHolderMarks, LockedMark, MarkAnnouncement, RecordingMark } from './marks';
 import { BlockedAudioStrip, CanceledStrip, ConnectionBanner, InterruptionStrip, SharingStrip } from './strips';
 
 const marks = [LockButton, KeyHolderMarks, RecordingMark, BroadcastMark, ExternalMark, ArchiveMark, LockedMark];
-const strips = [ConnectionBanner, CanceledStrip, WaitingStrip, EncryptionStrip, WithheldStrip, UnrecordedStrip, BreakoutStrip, SharingStrip, InterruptionStrip, BlockedAudioStrip, PollStrip, CaptionStrip, CallStrip];
+const strips = [ConnectionBanner, CanceledStrip, WaitingStrip, EncryptionStrip, WithheldStrip, UnrecordedStrip, BreakoutLossStrip, BreakoutStrip, SharingStrip, InterruptionStrip, BlockedAudioStrip, PollStrip, CaptionStrip, CallStrip];
 const panels = { chat: ChatPanel, people: ParticipantPanel, polls: PollPanel };
 
 /** With `floatingControls`, it is a small window above another page. */

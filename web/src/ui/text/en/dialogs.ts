@@ -39,6 +39,8 @@ export default {
   'breakout.announce': 'Message all rooms',
   'breakout.end.soon': 'Close in 1 minute',
   'breakout.end': 'Close rooms now',
+  'breakout.lost.rooms': 'The breakout rooms closed while you were disconnected. Everyone is in the main room.',
+  'breakout.lost.own': 'You were reconnected to the main room instead of your breakout room, so your microphone and screen sharing were turned off.',
   'breakout.hands': 'Raised hands in other rooms: {count}',
   'breakout.rejoin': 'Return to {name}',
   'breakout.back': 'Return to main room',

@@ -41,6 +41,8 @@ export default {
   'breakout.announce': '全ルームへのメッセージ',
   'breakout.end.soon': '1 分後に終了',
   'breakout.end': '今すぐ終了',
+  'breakout.lost.rooms': '接続が切れている間にブレイクアウトルームが終了しました。全員がメインルームにいます。',
+  'breakout.lost.own': 'ブレイクアウトルームではなくメインルームに再接続したため、マイクと画面共有をオフにしました。',
   'breakout.hands': 'ほかのルームで挙手中: {count} 人',
   'breakout.rejoin': '「{name}」に戻る',
   'breakout.back': 'メインルームに戻る',
