@@ -172,6 +172,7 @@ test('a meeting that was scheduled without an account can be edited and canceled
   const room = await page.locator('.plans li').getAttribute('data-room');
   await press(ann, 'cancel-meeting');
   await see(ann, '[data-dialog=cancel-meeting]', 'stop working for good');
+  await see(ann, '[data-dialog=cancel-meeting] [data-action=cancel]', 'Keep meeting');
   await press(ann, 'submit');
   await page.locator('.plans li').waitFor({ state: 'detached' });
   assert.equal(await page.evaluate(async (url) => (await fetch(url, { method: 'POST' })).status, `/api/v1/meetings/${room}/token`), 410);

@@ -112,7 +112,7 @@ export function Dialog({ name, title, wide, open = true, onClose, initialFocus =
 const formFocus = ['form :is(input, select, textarea):enabled', '[data-action="cancel"]'];
 
 /** A dialog that closes when its form has been submitted successfully. A click on the backdrop does not discard the input. */
-export function FormDialog({ name, title, wide, open, onClose, onSubmit, ...form }: CommonProps & Omit<FormProps, 'buttons'>): VNode {
+export function FormDialog({ name, title, wide, open, onClose, onSubmit, cancelLabel, ...form }: CommonProps & Omit<FormProps, 'buttons'> & Pick<Confirmation, 'cancelLabel'>): VNode {
   const closeInHost = useCloseDialog();
   const close = onClose ?? closeInHost;
   const submit = async (): Promise<void> => {
@@ -121,7 +121,7 @@ export function FormDialog({ name, title, wide, open, onClose, onSubmit, ...form
   };
   return (
     <Dialog {...{ name, title, wide, open }} onClose={close} initialFocus={formFocus} lightDismiss={false}>
-      <Form {...form} onSubmit={submit} buttons={<Button action="cancel" onClick={() => close()}>{t('control.cancel')}</Button>} />
+      <Form {...form} onSubmit={submit} buttons={<Button action="cancel" onClick={() => close()}>{cancelLabel ?? t('control.cancel')}</Button>} />
     </Dialog>
   );
 }
@@ -133,6 +133,8 @@ export interface Confirmation {
   readonly message: ComponentChildren;
   /** The verb on the confirming button. */
   readonly label: string;
+  /** Replaces Cancel where the action is itself a cancellation. */
+  readonly cancelLabel?: string;
   readonly danger?: boolean;
   readonly run: () => Promise<unknown>;
   /** A toast to show afterwards. */
@@ -140,10 +142,10 @@ export interface Confirmation {
 }
 
 /** Asks before running an action. The focus starts on Cancel. */
-export function confirmAction({ name, title, message, label, danger = true, run, done }: Confirmation): void {
+export function confirmAction({ name, title, message, label, cancelLabel, danger = true, run, done }: Confirmation): void {
   const submit = async (): Promise<void> => {
     await run();
     if (done) showToast(done);
   };
-  openDialog(<FormDialog name={name} title={title} submitLabel={label} danger={danger} onSubmit={submit}><div>{message}</div></FormDialog>);
+  openDialog(<FormDialog name={name} title={title} submitLabel={label} cancelLabel={cancelLabel} danger={danger} onSubmit={submit}><div>{message}</div></FormDialog>);
 }

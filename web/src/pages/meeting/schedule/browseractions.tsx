@@ -17,7 +17,7 @@ export function BrowserActions({ app, meeting, onEdit }: { app: App; meeting: Pl
     app.meetings.forget(meeting.room);
   };
   const confirmCancellation = async (): Promise<void> => confirmAction({
-    name: 'cancel-meeting', title: t('plan.cancel'), label: t('plan.cancel.confirm'),
+    name: 'cancel-meeting', title: t('plan.cancel'), label: t('plan.cancel.confirm'), cancelLabel: t('plan.cancel.keep'),
     message: <div class="stack">{await isInProgress(meeting.room, hostToken(meeting.room)) && <ProgressWarning />}<p>{scheduleText('browser.cancel', { title: meeting.title })}</p></div>,
     done: t('plan.cancelled'), run: () => cancelPlan(meeting).then(forgetMeeting),
   });

@@ -55,7 +55,7 @@ function MeetingItem({ space, meeting, onEdit }: { space: Space; meeting: Titled
     app.visit(pathOf(plan.room, null));
   };
   const confirmCancellation = async (): Promise<void> => confirmAction({
-    name: 'cancel-space-meeting', title: startText('plan.cancel'), label: startText('plan.cancel.confirm'),
+    name: 'cancel-space-meeting', title: startText('plan.cancel'), label: startText('plan.cancel.confirm'), cancelLabel: startText('plan.cancel.keep'),
     message: <div class="stack">{await isInProgress(plan.room) && <ProgressWarning />}<p>{t(plan.series ? 'meetings.cancel.series' : 'meetings.cancel.single', { title: plan.title })}</p></div>,
     run: () => cancelMeeting(space, plan).finally(() => app.meetings.refresh()),
   });

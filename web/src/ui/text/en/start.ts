@@ -53,6 +53,7 @@ export default {
   'plan.cancel.single': 'The link and the code will stop working. Only invitees are notified.',
   'plan.cancel.series': 'This cancels the whole series. The link and the code will stop working. Only invitees are notified.',
   'plan.cancel.confirm': 'Yes, cancel it',
+  'plan.cancel.keep': 'Keep meeting',
   'plan.transfer': 'Change organizer',
   'plan.coming': 'Upcoming meetings',
   'policy.noMeetings': 'Creating meetings is turned off for your account. You can still join meetings.',

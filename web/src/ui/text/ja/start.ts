@@ -55,6 +55,7 @@ export default {
   'plan.cancel.single': 'リンクとコードは使えなくなります。通知されるのは招待した人だけです。',
   'plan.cancel.series': 'すべての回がキャンセルされ、リンクとコードは使えなくなります。通知されるのは招待した人だけです。',
   'plan.cancel.confirm': 'キャンセルを確定',
+  'plan.cancel.keep': '戻る',
   'plan.transfer': '主催者を変更',
   'plan.coming': '今後の会議',
   'policy.noMeetings': 'このアカウントでは会議を作成できません。会議への参加は可能です。',
