@@ -101,6 +101,9 @@ test('contact rules apply to people who have never signed in, and a notice is no
   await alice.click('confirm');
   await alice.see('.msg-who', '3 members');
   await alice.click('add-members');
+  await alice.page.fill('#msg-people', 'carol@example.org');
+  await alice.click('confirm');
+  await alice.see('dialog [role=alert]', 'Already in this space: Carol Diaz');
   await alice.page.fill('#msg-people', 'dave@example.org');
   await alice.click('confirm');
   await alice.see('dialog [role=alert]', 'between Dave Kim and Carol Diaz');

@@ -104,6 +104,11 @@ export function AddMembersDialog({ space }: { space: Space }): VNode {
   const members = useSelector(() => space.members.current?.map(({ account }) => account) ?? []);
   const addMembers = async (): Promise<void> => {
     if (people.length === 0) throw new TranslatedError(m('peopleMissing'));
+    const present = people.filter(({ account }) => members.includes(account));
+    if (present.length > 0) {
+      setPeople(people.filter((person) => !present.includes(person)));
+      throw new TranslatedError(m('alreadyMembers', { names: present.map(({ name }) => name).join(', ') }));
+    }
     await space.members.add(...people.map(({ account }) => account));
   };
   return (

@@ -110,6 +110,7 @@ export default {
   members: 'Members',
   addMembers: 'Add people',
   addMembersHelp: 'New members can read the whole history.',
+  alreadyMembers: 'Already in this space: {names}. Nobody was added.',
   peopleMissing: 'Choose at least one person.',
   add: 'Add',
   moderator: 'Moderator',

@@ -112,6 +112,7 @@ export default {
   members: 'メンバー',
   addMembers: 'メンバーを追加',
   addMembersHelp: '追加したメンバーは過去のメッセージもすべて読めます。',
+  alreadyMembers: '{names} さんはすでにこのスペースのメンバーです。追加は行われませんでした。',
   peopleMissing: '追加する人を選んでください。',
   add: '追加',
   moderator: 'モデレーター',
