@@ -62,7 +62,7 @@ const cases: readonly Case[] = [
   },
   {
     form: 'policy', page: ['policies', 'devices'], path: policyPath, input: { inactiveDays: 90 },
-    other: change({ idleSeconds: 3601 }), shown: /0 → 61/, result: { idleSeconds: 3601, inactiveDays: 90 },
+    other: change({ idleSeconds: 3601 }), shown: /0 → 60\.02/, result: { idleSeconds: 3601, inactiveDays: 90 },
   },
   {
     form: 'organization', page: ['policies'], path: '/v1/organisations/example.org', input: { name: 'Example' },

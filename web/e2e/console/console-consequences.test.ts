@@ -252,7 +252,7 @@ test('an import shows its new plan if an account has changed since the check', o
   await ui.see('.callout', 'The users were imported');
   await importUsers('email,name,state\nerin@example.org,Erin Mori,active\n');
   await ui.see('.callout', 'The file is valid');
-  await lab.run('users', 'disable', 'erin@example.org');
+  await lab.run('ctl', 'users', 'disable', 'erin@example.org');
   await ui.press('apply');
   await ui.see('.callout', 'have changed since the check');
   assert.partialDeepStrictEqual(await listUsers('erin'), { users: [{ name: 'Erin', state: 'disabled' }] });
