@@ -4,7 +4,6 @@ import './confirmation.css';
 import type { VNode } from 'preact';
 import { useLayoutEffect, useState } from 'preact/hooks';
 import type { ConfirmationService, Unconfirmed } from '../../lib/account/confirmationservice';
-import { t } from '../../ui/i18n';
 import { confirmationText as c } from '../../ui/text/confirmation';
 import { RequiredField, SectionForm } from './form';
 import type { AccountHost, HostProps } from './host';
@@ -70,8 +69,8 @@ function OfferCard({ address, onConfirm }: { address: string; onConfirm: (code: 
     <section class="card stack confirmation" data-confirmation="offer">
       <h2>{c('offerTitle')}</h2>
       <p>{c('offer', { address })}</p>
-      <SectionForm submitLabel={t('confirmation.confirm')} onSubmit={() => onConfirm(code)}>
-        <RequiredField name="confirmation-code" label={t('confirmation.code')} value={code} onChange={setCode} />
+      <SectionForm submitLabel={c('confirmLabel')} onSubmit={() => onConfirm(code)}>
+        <RequiredField name="confirmation-code" label={c('codeLabel')} value={code} onChange={setCode} />
       </SectionForm>
     </section>
   );

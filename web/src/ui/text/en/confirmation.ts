@@ -9,4 +9,6 @@ export default {
   offerTitle: 'Confirm a new sign-in',
   offer: 'A new sign-in to {address} is waiting for access to your messages. If it is yours, enter the code from its screen. Never enter a code that someone else gives you, even an administrator.',
   confirmed: 'The sign-in is confirmed.',
+  codeLabel: 'Confirmation code',
+  confirmLabel: 'Confirm',
 };

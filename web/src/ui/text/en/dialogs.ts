@@ -219,4 +219,6 @@ export default {
   'stream.reason.ended': 'A host has ended the stream.',
   'stream.reason.no_ffmpeg': 'The stream relay cannot stream, because ffmpeg is not installed on its machine.',
   'stream.end.ask': 'End the live stream?',
+  'holder.sameName': 'Same name as you',
+  'consent.withheld.self': 'Not sending',
 };

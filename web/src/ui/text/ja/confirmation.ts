@@ -11,4 +11,6 @@ export default {
   offerTitle: '新しいサインインを承認',
   offer: '{address} への新しいサインインが、メッセージへのアクセスを待っています。ご自身のサインインであれば、その画面に表示されたコードを入力してください。管理者を含め、他の人から伝えられたコードは入力しないでください。',
   confirmed: 'サインインを承認しました。',
+  codeLabel: '承認コード',
+  confirmLabel: '承認',
 } satisfies typeof english;

@@ -221,4 +221,6 @@ export default {
   'stream.reason.ended': '主催者が配信を終了しました。',
   'stream.reason.no_ffmpeg': '配信中継サービスのマシンに ffmpeg がインストールされていないため、配信できません。',
   'stream.end.ask': 'ライブ配信を終了しますか？',
+  'holder.sameName': 'あなたと同じ名前です',
+  'consent.withheld.self': '送信していません',
 } satisfies typeof english;

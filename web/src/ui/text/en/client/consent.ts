@@ -16,7 +16,6 @@ export default {
   'consent.held': 'Your audio, video and chat are not sent until you agree.',
   'consent.review': 'Review',
   'consent.withheld': 'Has not agreed to send',
-  'consent.withheld.self': 'Not sending',
   'consent.confirm.title': 'Turn off end-to-end encryption?',
   'consent.confirm.policy': 'This turns it off for this and later meetings in the room.',
   'consent.confirm.recording': 'No encrypted recorder is available, so end-to-end encryption is off while the server records.',

@@ -2,7 +2,6 @@
 
 export default {
   'holder.unnamed': 'Unnamed participant',
-  'holder.sameName': 'Same name as you',
   'holder.elsewhere': 'In another room, can listen',
   'holder.leaving': 'Leaving, can still listen',
   'holder.unlisted': 'Hidden by the server, can listen',

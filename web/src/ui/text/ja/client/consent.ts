@@ -16,7 +16,6 @@ export default {
   'consent.held': '同意するまで、音声、映像、チャットは送信されません。',
   'consent.review': '確認する',
   'consent.withheld': '送信に未同意',
-  'consent.withheld.self': '送信していません',
   'consent.confirm.title': 'エンドツーエンド暗号化を無効にしますか？',
   'consent.confirm.policy': 'この会議と、このルームで今後開かれる会議で無効になります。',
   'consent.confirm.recording': '暗号化に対応したレコーダーを利用できないため、サーバーが録画している間は無効になります。',

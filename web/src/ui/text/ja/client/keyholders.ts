@@ -2,7 +2,6 @@ import type english from '../../en/client/keyholders';
 
 export default {
   'holder.unnamed': '名前のない参加者',
-  'holder.sameName': 'あなたと同じ名前です',
   'holder.elsewhere': '別のルームにいます（聞き取り可能）',
   'holder.leaving': '退出中（まだ聞き取り可能）',
   'holder.unlisted': 'サーバーが隠しています（聞き取り可能）',
