@@ -9,6 +9,11 @@ export interface BotOptions {
     key: string;
     /** The fingerprint of the identity service. Without it, the bot trusts the service that the appliance names. */
     identityFingerprint?: string;
+    /**
+     * Called if the key awaits confirmation, as after a transfer of the bot. `connectBot` waits until an
+     * officer has confirmed the code. By default, the code is printed with `console.warn`.
+     */
+    showConfirmationCode?(code: string): void;
 }
 /** Resolves to a connected client of a bot. It closes when the bot is deleted or its key is replaced. */
-export declare function connectBot({ server, id, key, identityFingerprint }: BotOptions): Promise<MessagingClient>;
+export declare function connectBot({ server, id, key, identityFingerprint, showConfirmationCode }: BotOptions): Promise<MessagingClient>;

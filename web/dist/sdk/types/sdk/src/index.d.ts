@@ -10,7 +10,9 @@
  */
 export { SottoRoom } from './element.js';
 export { Meeting, join } from './meeting.js';
-export type { Connection, Events, JoinOptions, Picture } from './meeting.js';
+export type { Connection, Events } from './events.js';
+export type { JoinOptions } from './joinoptions.js';
+export type { Picture } from './pictures.js';
 export type { Captions } from './captions.js';
 export type { DataExchange, IncomingStream, RequestHandler, RequestOptions, SendOptions } from './data.js';
 export type { DataMessage } from './datachannels.js';

@@ -1,133 +1,17 @@
 import type { ConsentReason } from '../../src/lib/e2ee/sendconsent.js';
-import type { Alarm, EncryptionStatus, KeyHolder } from '../../src/lib/e2ee/status.js';
-import type { Device, Devices, MediaProblem } from '../../src/lib/meeting/media.js';
+import type { EncryptionStatus } from '../../src/lib/e2ee/status.js';
+import type { Device, Devices } from '../../src/lib/meeting/media.js';
 import type { RecoveryStats } from '../../src/lib/meeting/room.js';
 import type { ParticipantRow } from '../../src/lib/meeting/rows.js';
 import type { Fields, RequestType } from '../../src/lib/meeting/signaling.js';
-import type { Link, Lobby, Media, Over, Own, OwnSource } from '../../src/lib/meeting/state.js';
-import type { ChatLine, Knocker, Participant, Permissions, ReplyTo, Role, ServerEvent } from '../../src/lib/wire.js';
+import type { Own, OwnSource } from '../../src/lib/meeting/state.js';
+import type { ChatLine, Knocker, Participant, Permissions, ReplyTo, Role } from '../../src/lib/wire.js';
 import { Captions } from './captions.js';
 import { DataExchange } from './data.js';
+import type { Connection, Events } from './events.js';
+import type { JoinOptions } from './joinoptions.js';
+import type { Picture } from './pictures.js';
 import { Tracks } from './tracks.js';
-/** Options for joining a meeting. */
-export interface JoinOptions {
-    /**
-     * URL of the Sotto server, such as `https://meet.example.org`. The server's `server.embedders`
-     * setting must list the origin of your page.
-     */
-    server: string;
-    /**
-     * A join token, which specifies the room, the participant's identity and the role. Your back end
-     * signs or requests it, and by default it lasts five minutes. Pass a function to supply a
-     * fresh token for every join, including the automatic rejoin after a long outage. If it throws
-     * during a rejoin, it is called again.
-     */
-    token: string | (() => string | Promise<string>);
-    /** Display name, used unless the token contains one. */
-    name: string;
-    /** Whether to join with the microphone on. Default: false. */
-    microphone?: boolean;
-    /** Whether to join with the camera on. Default: false. */
-    camera?: boolean;
-    /** Whether to exchange data messages, through `Meeting.data`. Default: false. */
-    data?: boolean;
-    /** Whether to receive the tracks that `tracks.setSubscribed` has not named. Default: true. */
-    autoSubscribe?: boolean;
-    /**
-     * Preferred codec for published video: `vp8`, `vp9`, `h264` or `av1`. Default: the server's
-     * choice.
-     */
-    codec?: string;
-    /**
-     * Refuses to join, with the code `e2ee_downgrade` or `e2ee_unsupported`, unless the room's
-     * encryption policy is at least this strict. Default: the room's policy is accepted.
-     */
-    encryption?: 'required' | 'zero-trust';
-    /**
-     * Allows the client to send what the server can read: it follows every fallback and accepts
-     * uncertified connectors without the event `consent`, and it joins from a browser that cannot
-     * encrypt. It still encrypts whenever the meeting does. Default: false.
-     */
-    plaintext?: boolean;
-    /**
-     * Fingerprint of the identity service, as the meeting room's encryption dialog shows it. Members
-     * are then verified by that service only. Default: the service that the server names.
-     */
-    identityFingerprint?: string;
-    /**
-     * The latest {@link Meeting.rejoinToken}, with which a user who was admitted passes the waiting room
-     * again after a reload.
-     */
-    rejoinToken?: string;
-}
-/** State of the signaling connection and of the media connection. */
-export interface Connection {
-    readonly signaling: Link;
-    readonly media: Media;
-}
-/** Selects one of a participant's video sources. */
-export type Picture = 'camera' | 'screen';
-/**
- * The events of a {@link Meeting}, by name. Every signaling event (`joined`, `left`, `updated`,
- * `chat`, `speaker`, `reaction`, `role`, …) is also emitted under its own name, after the meeting's
- * properties have been updated.
- */
-export type Events = {
-    /** A property of the meeting changed; render again. Simultaneous changes emit one event. */
-    change: Meeting;
-    /** There is a new {@link Meeting.rejoinToken}, and the previous one has ended. Keep it in `sessionStorage`. */
-    rejoinToken: string;
-    /** The local participant entered or left the waiting room, or its state changed. */
-    lobby: Lobby;
-    /** The state of the signaling or media connection changed. */
-    connection: Connection;
-    /**
-     * A device could not be opened, or the user denied access to it. If `own[source].on` is still
-     * true, another device is in use.
-     */
-    problem: {
-        source: OwnSource;
-        problem: MediaProblem;
-    };
-    /** The meeting gained or lost end-to-end encryption. Tell the user of `fallback` and its causes. */
-    encryptionMode: EncryptionStatus;
-    /** The server or a participant does not follow the encryption protocol. Show it to the user. */
-    encryptionAlarm: Alarm;
-    /**
-     * A member can decrypt what the local participant sends from now on, and the earlier chat. Announce
-     * it: unlike `joined`, the server cannot withhold this event. After a join it is emitted for all members.
-     */
-    keyHolder: KeyHolder;
-    /**
-     * The recording has ended: by a host (`stopped`), for lack of space (`full`), with an error (`failed`), or while
-     * the connection was lost (`interrupted`). It never resumes: tell the host, or start another with a new key.
-     */
-    recordingEnded: {
-        readonly reason: 'stopped' | 'full' | 'failed' | 'interrupted';
-    };
-    /**
-     * The client sends nothing, because the meeting is not end-to-end encrypted or has an uncertified
-     * connector. Ask the user, and pass these reasons to `agree`. The list is empty when sending
-     * resumes. A new listener gets the reasons that are already pending.
-     */
-    consent: readonly ConsentReason[];
-    /**
-     * Whether the browser's autoplay policy blocks audio. If true, ask the user to click and call
-     * `soundOn` from the click handler.
-     */
-    soundBlocked: boolean;
-    /**
-     * The meeting ended for the local participant. If `over` is `failed`, `code` is the error code.
-     */
-    over: {
-        over: Over;
-        code: string;
-    };
-} & {
-    [K in Exclude<ServerEvent['type'], 'lobby'>]: Extract<ServerEvent, {
-        type: K;
-    }>;
-};
 /**
  * Joins a meeting. Resolves once joined; with a waiting room, that is when a host admits the
  * participant.
@@ -151,12 +35,11 @@ export declare class Meeting {
     private readonly sinks;
     private readonly stay;
     private readonly speakers;
-    private sizes;
     private life;
     private joining;
     private leaving;
-    private leaveCalls;
-    private readonly listeners;
+    private queuedJoins;
+    private readonly events;
     private readonly pictures;
     private readonly wished;
     private readonly server;
@@ -295,9 +178,5 @@ export declare class Meeting {
     /** Hosts only: revokes the viewer link. Resolves when the meeting has keys that the link does not open. */
     revokeViewerLink(): Promise<void>;
     private act;
-    private warnIfUnheard;
     private end;
-    private emit;
-    private draw;
-    private find;
 }

@@ -1,20 +1,35 @@
-import type { DialIn, Meeting, MeetingAccess, MeetingRequest, RoomEncryption, ScheduleRequest, ScheduledMeeting, ShareAddress, TokenReply, WatchReply } from './wire.js';
+import type { Cause, DialIn, Meeting, MeetingAccess, MeetingRequest, RoomEncryption, ScheduleRequest, ScheduledMeeting, ShareAddress, TokenReply, WatchReply } from './wire.js';
+/** A cause that a server sends, or one that the client finds itself. */
+export type FailureCause = Cause | 'no-route' | 'timed-out' | 'too-many-mentions';
 /** An error with a stable code, such as `room_full` or `network`. */
 export declare class Failure extends Error {
     /** The stable error code. Match on this, not on the message. */
     readonly code: string;
     /** How long to wait before retrying, in milliseconds; 0 if the server did not say. */
     readonly retryAfterMs: number;
-    /** The field `cause` of the server's error, if it has one. */
-    readonly detail?: string;
-    constructor(code: string, message?: string, retryAfterMs?: number, detail?: string);
-    /**
-     * The error code, followed for `misdirected` by the address that the server's message names. The
-     * web client selects its error text by this value.
-     */
+    /** Tells apart failures that share a code. If it is missing or unknown, go by the code. */
+    readonly cause?: FailureCause;
+    /** What the cause concerns, such as an address. */
+    readonly subject?: string;
+    constructor(code: string, message?: string, retryAfterMs?: number, cause?: string, subject?: string);
+    /** The same as `cause`. */
+    get detail(): string | undefined;
+    /** The code, or a more specific one for some refusals of a meeting. After `misdirected` follows the right address. */
     get problem(): string;
 }
+/** The error of any API: signaling has `message`, and problem details (RFC 9457) have `detail`. */
+export interface Refusal {
+    readonly code?: string;
+    readonly message?: string;
+    readonly detail?: string;
+    readonly retryAfterMs?: number;
+    readonly cause?: string;
+    readonly subject?: string;
+}
+export declare function convertRefusal({ code, message, detail, retryAfterMs, cause, subject }: Refusal): Failure;
 export declare function failureOf(e: unknown): Failure;
+/** Selects the key of an error's text: its cause, with underscores, if a catalog has a text for that, and otherwise its `problem`. */
+export declare function selectTextCode(error: unknown, hasText: (code: string) => boolean): string;
 /** What the server has refused, and with which nonce it wants to see it again; '' if not at all. */
 export interface Refused {
     authorization: string;

@@ -247,12 +247,14 @@ export interface Identity {
         readonly "value"?: unknown;
     };
     "ErrorModel": {
+        readonly "cause"?: string;
         readonly "code": string;
         readonly "detail"?: string;
         readonly "errors"?: readonly (Identity["ErrorDetail"])[] | null;
         readonly "hint"?: string;
         readonly "instance"?: string;
         readonly "status"?: number;
+        readonly "subject"?: string;
         readonly "title"?: string;
         readonly "type"?: string;
     };
@@ -339,6 +341,14 @@ export interface Identity {
         readonly "group"?: string;
         readonly "role"?: string;
         readonly "value": string;
+    };
+    "GroupName": {
+        readonly "deleted"?: boolean;
+        readonly "id": string;
+        readonly "name": string;
+    };
+    "GroupNames": {
+        readonly "groups": readonly (Identity["GroupName"])[];
     };
     "Groups": {
         readonly "groups": readonly (Identity["Group"])[];
@@ -750,6 +760,8 @@ export interface Identity {
     };
     "ProvisioningChange": {
         readonly "action": "create" | "adopt" | "update" | "disable" | "enable" | "createGroup" | "updateGroup";
+        readonly "name"?: string;
+        readonly "revokesCode"?: boolean;
         readonly "roles"?: string;
         readonly "subject": string;
     };
@@ -941,6 +953,7 @@ export interface Identity {
     };
     "SyncReport": {
         readonly "changes"?: readonly (Identity["ProvisioningChange"])[] | null;
+        readonly "codesRevoked"?: number;
         readonly "created": number;
         readonly "disabled": number;
         readonly "enabled": number;
@@ -1024,6 +1037,7 @@ export interface Identity {
     "UserImportReport": {
         readonly "applied": boolean;
         readonly "changes"?: readonly (Identity["ProvisioningChange"])[] | null;
+        readonly "codesRevoked"?: number;
         readonly "created": number;
         readonly "disabled": number;
         readonly "enabled": number;
@@ -1034,6 +1048,8 @@ export interface Identity {
         readonly "membershipsAdded": number;
         readonly "membershipsRemoved": number;
         readonly "needsEncoding"?: boolean;
+        readonly "plan"?: string;
+        readonly "planChanged"?: boolean;
         readonly "problemCount": number;
         readonly "problems"?: readonly (Identity["ProvisioningProblem"])[] | null;
         readonly "updated": number;
@@ -1045,6 +1061,7 @@ export interface Identity {
         readonly "dryRun"?: boolean;
         readonly "encoding"?: string;
         readonly "passwordCodes"?: boolean;
+        readonly "plan"?: string;
     };
     "Users": {
         readonly "users": readonly (Identity["User"])[];
@@ -1058,6 +1075,9 @@ export interface Identity {
         readonly "requestedBy": string;
         readonly "state": "pending" | "completed";
         readonly "user": string;
+    };
+    "WipeScope": {
+        readonly "devices": readonly (string)[];
     };
     "WipeStatus": {
         readonly "pending": boolean;
@@ -1233,6 +1253,7 @@ export interface Messaging {
         readonly "content"?: Messaging["Sealed"];
         readonly "created": string;
         readonly "deletedBy"?: string;
+        readonly "deletedByRule"?: boolean;
         readonly "id": string;
         readonly "kind": "text" | "joined" | "left";
         readonly "omitted"?: number;
@@ -1311,9 +1332,11 @@ export interface Messaging {
         readonly "data"?: string;
     };
     "Problem": {
+        readonly "cause"?: string;
         readonly "code": string;
         readonly "detail": string;
         readonly "status": number;
+        readonly "subject"?: string;
         readonly "title": string;
     };
     "PushKeys": {
@@ -1364,6 +1387,14 @@ export interface Messaging {
     "RetentionChange": {
         readonly "confirmDeletion"?: boolean;
         readonly "days": number;
+    };
+    "RoleChallenge": {
+        readonly "challenge": string;
+        readonly "epoch": number;
+    };
+    "RoleTicket": {
+        readonly "epoch": number;
+        readonly "ticket": string;
     };
     "Sealed": {
         readonly "data": string;
@@ -1446,11 +1477,13 @@ export interface Messaging {
         readonly "received": number;
     };
     "Webhook": {
+        readonly "badCertificate"?: boolean;
         readonly "created": string;
         readonly "disabled": boolean;
         readonly "events"?: readonly (string)[] | null;
         readonly "id": string;
         readonly "lastError"?: string;
+        readonly "lastStatus"?: number;
         readonly "queued": number;
         readonly "secret"?: string;
         readonly "space"?: string;

@@ -279,6 +279,10 @@ export interface SetDoorRequest {
     door: Door;
     /** End the policy's afterRemoval, so that those who were removed can return by the link. */
     reopen?: boolean;
+    /** Ignore the door's field lobby, which another host may have changed since the client has read it. */
+    keepLobby?: boolean;
+    /** Likewise for the field locked. */
+    keepLock?: boolean;
 }
 /** Door is the admission policy of a room. It does not apply to hosts or to participants with a valid rejoin token. */
 export interface Door {
@@ -286,6 +290,11 @@ export interface Door {
     lobby: boolean;
     /** New participants can neither join nor knock. */
     locked: boolean;
+    /**
+     * The lock was set during an earlier meeting, so ending this one does not clear it. The server ignores this field in
+     * a request.
+     */
+    lockedEarlier?: boolean;
     /**
      * Whether colleagues skip the lobby. A request that omits it keeps the room's setting. The server omits it instead of
      * sending "wait".
@@ -926,6 +935,10 @@ export interface BreakoutState {
     rooms: Breakout[];
     /** Time at which they close, in Unix milliseconds; 0 if no timer is set. */
     endsAt: number;
+    /** Id of the breakout room to which the client may return by itself. A host gets it only in join.ok. */
+    assigned?: string;
+    /** For a host, while breakout rooms are open: the participants in the main room. */
+    main?: BreakoutMember[];
 }
 /** Knocker is a client that waits in the lobby. */
 export interface Knocker {
@@ -1005,6 +1018,16 @@ export interface Breakout {
     /** The current members. Empty unless the client is a host. */
     members: BreakoutMember[];
 }
+/** BreakoutMember is a participant in a breakout room or in the main room, as the hosts in all rooms see it. */
+export interface BreakoutMember {
+    /** Participant id. */
+    participant: string;
+    name: string;
+    /** Time at which the participant raised the hand, in Unix milliseconds; omitted if it is lowered. */
+    hand?: number;
+    /** Whether the participant has a microphone that is not muted. */
+    unmuted?: boolean;
+}
 /** EncryptionPhase is a step of a change of keys, or of a change between ciphertext and plaintext. */
 export type EncryptionPhase = "prepare" | "execute";
 /** FallbackCause is one reason why a meeting is encrypted hop by hop only. */
@@ -1015,12 +1038,6 @@ export interface FallbackCause {
 }
 /** Kind is the kind of media. */
 export type Kind = "audio" | "video";
-/** BreakoutMember is a participant in a breakout room. */
-export interface BreakoutMember {
-    /** Participant id. */
-    participant: string;
-    name: string;
-}
 /** FallbackKind is the kind of thing that keeps a meeting from being end-to-end encrypted. */
 export type FallbackKind = "policy" | "client" | "whip" | "whep" | "recording" | "telephone";
 /** ResumeOK confirms a resume. All events after the request's lastSeq follow. */
@@ -1179,6 +1196,8 @@ export interface ChatLine {
     archivable?: boolean;
     /** With archivable: the user ID of the sender's account, or else its callMember. */
     user?: string;
+    /** Only in history: the receiver sent it, possibly under an earlier participant id, and may edit it. */
+    own?: boolean;
 }
 /** HandOK confirms the request. */
 export interface HandOK {
@@ -1239,8 +1258,10 @@ export interface WireError {
     hint: string;
     /** Milliseconds to wait before retrying; 0 if a retry is pointless or needs no delay. */
     retryAfterMs: number;
-    /** For an automatic rejoin: with the code removed, as in the removed event; with conflict, replaced. */
+    /** Tells apart refusals that share a code. If it is missing or unknown, go by the code. */
     cause?: string;
+    /** What the cause concerns, such as an address; see docs/reference/causes.md. */
+    subject?: string;
 }
 /** Code is the stable identifier of an error. Programs should match the code, not the message or hint. */
 export type Code = "bad_request" | "unsupported_version" | "unauthorized" | "token_expired" | "forbidden" | "room_closed" | "room_full" | "not_found" | "too_large" | "rate_limited" | "too_many" | "conflict" | "stale_offer" | "session_gone" | "internal" | "unsupported_codec" | "lobby" | "room_locked" | "misdirected" | "unavailable" | "removed" | "meeting_ended";
@@ -1483,6 +1504,8 @@ export interface JoinedEvent {
     participant: Participant;
     /** Whether the participant is a telephone that continues its call under a new id. */
     resumed?: boolean;
+    /** Whether the participant comes from a breakout room or from the main room. */
+    moved?: boolean;
 }
 /** LeftEvent reports that a participant has left. All of the participant's tracks have ended. */
 export interface LeftEvent {
@@ -1594,6 +1617,8 @@ export interface ChatLineEvent {
     archivable?: boolean;
     /** With archivable: the user ID of the sender's account, or else its callMember. */
     user?: string;
+    /** Only in history: the receiver sent it, possibly under an earlier participant id, and may edit it. */
+    own?: boolean;
 }
 /** RemovedEvent reports that the client was removed from the meeting. The WebSocket then closes with code 4003. */
 export interface RemovedEvent {
@@ -1617,6 +1642,13 @@ export interface ClosingEvent {
     reason: string;
     /** Milliseconds to wait before reconnecting. */
     retryAfterMs: number;
+}
+/**
+ * CanceledEvent reports that the organizer has canceled the scheduled meeting. Those who are present can stay, but the
+ * room admits nobody any more, and its lobby is closed. It may be sent more than once.
+ */
+export interface CanceledEvent {
+    type: "canceled";
 }
 /** LobbyEvent reports the state of a knock to the waiting client. */
 export interface LobbyEvent {
@@ -1717,6 +1749,16 @@ export interface CaptionLineEvent {
 export interface BreakoutsEvent {
     type: "breakouts";
     breakouts: BreakoutState;
+}
+/** BreakoutMemberChangedEvent reports one change of the members in BreakoutState. Only hosts receive it. */
+export interface BreakoutMemberChangedEvent {
+    type: "breakoutMember";
+    /** Breakout room id; "" for the main room. */
+    room: string;
+    /** Replaces the entry with the same participant id, or is added. */
+    member: BreakoutMember;
+    /** The member has left the meeting. */
+    left?: boolean;
 }
 /**
  * MovedEvent reports that the client is now in another breakout room or in the main room, and exchanges media and chat
@@ -2067,6 +2109,11 @@ export interface ScheduleSettings {
     /** IDs of users of the organizer's organization. At most 100 items. */
     invitees: string[];
 }
+/** MeetingProgress is the response to POST /api/v1/meetings/{room}/schedule/progress. */
+export interface MeetingProgress {
+    /** Whether anyone is in the meeting or in its lobby. */
+    inProgress: boolean;
+}
 /** Invitations is the response to GET /api/v1/schedule/invitations. */
 export interface Invitations {
     invitations: Invitation[];
@@ -2078,8 +2125,10 @@ export interface Invitation {
     organizer: string;
     /** Increases when the meeting changes. */
     revision: number;
-    /** "invited", "changed" or "cancelled". Omitted once the invitee has acknowledged it. */
+    /** "invited" or "changed" until the invitee has acknowledged it, or "cancelled". */
     notice?: string;
+    /** With "cancelled": a client has told the invitee. */
+    announced?: boolean;
 }
 /** InvitationReply is the body of POST /api/v1/meetings/{room}/schedule/reply. */
 export interface InvitationReply {
@@ -2087,6 +2136,8 @@ export interface InvitationReply {
     revision: number;
     /** Decline the invitation, or dismiss a cancelled one. */
     remove?: boolean;
+    /** The client has told the invitee of the cancellation. It has no effect on any other invitation. */
+    announced?: boolean;
 }
 /** MeetingAccess is the response to GET /api/v1/access: what the caller may do without a bearer token. */
 export interface MeetingAccess {
@@ -2174,7 +2225,7 @@ export type ClientRequest = JoinRequest | ResumeRequest | KnockRequest | Publish
 /** Every reply. */
 export type ServerReply = JoinOK | ResumeOK | KnockOK | PublishOK | UnpublishOK | SubscribeOK | UnsubscribeOK | ViewOK | DataOK | AnswerOK | MuteOK | ModerateOK | AdmitOK | SetDoorOK | SetGuardOK | SetMetadataOK | BreakoutOpenOK | BreakoutCloseOK | BreakoutMoveOK | RecordStartOK | RecordStopOK | RecordKeyOK | ChatOK | ChatEditOK | ChatDeleteOK | HistoryOK | HandOK | ReactOK | RenameOK | CaptionOK | CaptionsOK | OwnCaptionsOK | RestartOK | LeaveOK | EndMeetingOK | PingOK | Failure | SetEncryptionOK | E2EEKeyOK | E2EECommitOK | E2EEReadyOK | E2EEResetOK | E2EEAlarmOK | WithholdOK | ArchiveOK | DialOK | CancelDialOK | ListenDialOK | TelephoneCommandOK | TelephoneVideoOK | ViewerLinkOK | PollCreateOK | PollVoteOK | PollEndOK | PollListOK | WhiteboardReadOK | WhiteboardWriteOK | CaptionerQueryOK | CaptionerStartOK | CaptionerReportOK;
 /** Every event. */
-export type ServerEvent = OfferEvent | SlotsEvent | DemandEvent | QualityEvent | DataClosedEvent | MediaEvent | JoinedEvent | LeftEvent | UpdatedEvent | TrackAddedEvent | TrackRemovedEvent | TrackMutedEvent | TrackLiveEvent | SpeakerEvent | RecordingEvent | UnrecordedEvent | ChatLineEvent | RemovedEvent | ClosingEvent | LobbyEvent | KnockedEvent | KnockOverEvent | DoorChangedEvent | GuardChangedEvent | MetadataChangedEvent | ChatEditedEvent | ChatDeletedEvent | ReactionEvent | RoleChangedEvent | CaptionLineEvent | BreakoutsEvent | MovedEvent | EncryptionChangedEvent | E2EETaskEvent | E2EECommittedEvent | E2EEWelcomeEvent | E2EEExcludedEvent | CallChangedEvent | PollCreatedEvent | PollVotedEvent | PollEndedEvent | WhiteboardChangedEvent;
+export type ServerEvent = OfferEvent | SlotsEvent | DemandEvent | QualityEvent | DataClosedEvent | MediaEvent | JoinedEvent | LeftEvent | UpdatedEvent | TrackAddedEvent | TrackRemovedEvent | TrackMutedEvent | TrackLiveEvent | SpeakerEvent | RecordingEvent | UnrecordedEvent | ChatLineEvent | RemovedEvent | ClosingEvent | CanceledEvent | LobbyEvent | KnockedEvent | KnockOverEvent | DoorChangedEvent | GuardChangedEvent | MetadataChangedEvent | ChatEditedEvent | ChatDeletedEvent | ReactionEvent | RoleChangedEvent | CaptionLineEvent | BreakoutsEvent | BreakoutMemberChangedEvent | MovedEvent | EncryptionChangedEvent | E2EETaskEvent | E2EECommittedEvent | E2EEWelcomeEvent | E2EEExcludedEvent | CallChangedEvent | PollCreatedEvent | PollVotedEvent | PollEndedEvent | WhiteboardChangedEvent;
 /** What the client sends: a request with an id that it has not used before in this session. */
 export type ClientFrame = ClientRequest & {
     id: number;
@@ -2247,3 +2298,5 @@ export interface ReplyTo {
     "captioner.start": CaptionerStartOK;
     "captioner.report": CaptionerReportOK;
 }
+/** Tells apart refusals that share a code, in signaling and in the HTTP APIs. A server may send others, or none. */
+export type Cause = "link-replaced" | "room-canceled" | "room-suspended" | "replaced" | "e2ee-required" | "e2ee-zero-trust" | "no-viewers" | "participant-gone" | "breakout-closed" | "breakouts-open" | "chat-disabled" | "chat-message-gone" | "poll-deleted" | "meeting-in-past" | "meeting-too-far" | "series-empty" | "application-only" | "application-token" | "not-permitted" | "revoked" | "account-ended" | "device-wiped" | "signed-out" | "links-reset" | "membership-ended" | "contact-rule" | "groups-unknown" | "external-blocked" | "return-deferred" | "call-active" | "too-many-members" | "password-unchanged" | "misdirected" | "database-unavailable";

@@ -91,6 +91,11 @@ export declare class Agent {
     lookUpPeople(ids: readonly string[]): Promise<readonly DirectoryEntry[]>;
     /** Calls the identity API as the signed-in user, through the secure channel. */
     callIdentity(method: string, path: string, body?: object): Promise<unknown>;
+    /** Like `callIdentity`, with If-Match, the response's ETag, and the whole explanation of a refusal. An empty version is none. */
+    callIdentityVersioned(method: string, path: string, body?: object, ifMatch?: string): Promise<{
+        document: unknown;
+        version: string;
+    }>;
     rename(name: string): Promise<void>;
     changePassword(password: string, newPassword: string): Promise<void>;
     /** With a code that an administrator has made. */

@@ -22,6 +22,9 @@ export interface Request {
     body?: object;
     device?: Device;
     token?: string;
+    /** The ETag for If-Match. A service that has sent none refuses that header field. */
+    version?: string;
+    onResponse?: (headers: Record<string, string>, body: unknown) => void;
     once?: boolean;
 }
 /** An `unauthorized` whose cause is that the organization admits only managed devices. */
@@ -39,4 +42,6 @@ export declare class Identity {
     disableKeepAlive(): void;
     private send;
 }
+/** Returns the lines of a problem that a Failure omits: the invalid members, and the hint. */
+export declare function explainProblem(body: unknown): string[];
 export {};

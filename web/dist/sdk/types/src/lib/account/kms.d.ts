@@ -147,6 +147,10 @@ export declare class Kms {
     authorize(resourceUri: string, authIds: readonly string[], role?: Role): Promise<readonly Authorization[]>;
     /** Lets a user fetch nothing more; returns the new current key. */
     deauthorize(authorizationUri: string): Promise<string>;
+    /** Makes a moderator a participant. Fails with `conflict` for the last one. */
+    demoteModerator(authorizationUri: string): Promise<void>;
+    /** Returns the ticket from which the appliance copies the moderators, in base64url. */
+    certifyRoles(uri: string, challenge: string): Promise<string>;
     markResource(uri: string, mark: Mark): Promise<void>;
     /** Has the KMS decrypt the title of an open resource. Fails with `forbidden` unless the user may join. */
     readTitle(uri: string, title: EncryptedTitle): Promise<string>;

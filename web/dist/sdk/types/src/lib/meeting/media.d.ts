@@ -48,6 +48,7 @@ export declare class LocalMedia {
     private readonly effects;
     /** How often all was given back: what was asked for before that comes too late. */
     closings: number;
+    private hold;
     /** The next `openScreen` takes this track instead of asking for a screen. */
     nextScreen: MediaStreamTrack | null;
     /** Called when `isInterrupted` changes. */
@@ -71,6 +72,8 @@ export declare class LocalMedia {
      * `restart`, a preferred device that is already open is closed first, or the browser would reuse its capture.
      */
     open(source: Input, restart?: boolean): Promise<MediaProblem | ''>;
+    /** Delays the opening of cameras and microphones until a check, which may call `closeAll`, has resolved. */
+    holdUntil(check: Promise<void>): void;
     /** Asks for a screen; has its sound too where the browser can. After a `closeAll` meanwhile there is none. */
     openScreen(): Promise<void>;
     /** Stops a track and gives its device back. */

@@ -6,6 +6,7 @@ export interface Plan extends When {
     title: string;
     code: string;
     stored?: boolean;
+    hostUntil?: number;
     series?: {
         repeat: Recurrence;
         lastAt: number;

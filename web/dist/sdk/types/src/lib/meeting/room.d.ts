@@ -1,34 +1,19 @@
-import type { AudioSinks } from './audio.js';
 import type { ObjectCipher } from '../e2ee/chatkeys.js';
 import { SendConsent } from '../e2ee/sendconsent.js';
-import { EncryptionSession } from '../e2ee/session.js';
-import { Peer } from './peer.js';
-import type { Publishing } from './publishing.js';
-import type { RoomOptions } from './roomoptions.js';
-import type { Fields, RequestType } from './signaling.js';
-import type { Action, OwnSource, State, Tile } from './state.js';
+import type { EncryptionSession } from '../e2ee/session.js';
 import type { Store } from '../store.js';
+import type { Action as HostAction, BreakoutPlan, RecorderAbsence, ReplyTo, ServerEvent } from '../wire.js';
+import type { AudioSinks } from './audio.js';
+import type { Peer } from './peer.js';
+import type { Publishing } from './publishing.js';
+import type { RoomHooks } from './roomhooks.js';
+import type { RoomOptions } from './roomoptions.js';
+import type { Phase } from './session.js';
+import type { Fields, RequestType } from './signaling.js';
+import type { Action, State } from './state.js';
+import type { Tile } from './tiles.js';
 import type { RecordingKey } from './vacancy.js';
 import type { Shown } from './views.js';
-import type { Action as HostAction, BreakoutPlan, Door, RecorderAbsence, RecordingEnd, ReplyTo, Role, ServerEvent } from '../wire.js';
-/** What the people in front of the page should hear of. */
-export interface RoomHooks {
-    came(name: string): void;
-    went(name: string, removed: boolean): void;
-    mutedByHost(source: OwnSource): void;
-    wrote(name: string, text: string): void;
-    back(): void;
-    /** `interrupted`: it was found stopped after a rejoin, as after a restart of the server. */
-    recordingOver(ended: RecordingEnd | 'interrupted' | '', starterRemoved: boolean): void;
-    raised(name: string): void;
-    role(role: Role): void;
-    linksReset?(): void;
-    accessEnded?(): void;
-    /** Reports whether the identity service has ended this browser's sign-in. */
-    isRevoked?(): boolean;
-}
-/** For who reads the state instead. */
-export declare const untold: RoomHooks;
 /** Counts of a client's negotiations and recoveries. */
 export interface RecoveryStats {
     /** SDP offers received, including the first of each session. */
@@ -41,56 +26,46 @@ export interface RecoveryStats {
 export declare class Room {
     readonly sendConsent: SendConsent;
     readonly eventListeners: Set<(e: ServerEvent) => void>;
-    /** The key of the recording that this client has started, once a recorder has it. It outlasts a reload. */
-    recordingKey: RecordingKey | null;
     private readonly store;
-    private readonly publishing;
-    private readonly sinks;
-    private readonly entry;
-    private readonly hooks;
-    private signaling;
+    private readonly context;
+    private readonly session;
+    private readonly continuity;
+    /** The latest one, which may be closed. */
+    private connection;
     private lobby;
     private encrypts;
     private acceptsFallback;
-    private peerNow;
-    private encryption;
-    private plain;
-    private stopReporting;
-    private recovery;
-    private packets;
-    private views;
-    private sizes;
-    private subscriptions;
-    private inVain;
-    private readonly counts;
-    private resumeGrace;
     private lastPass;
-    private resumedRecording;
     private spellings;
-    private automaticStay;
-    private accountRejoin;
-    private stay;
-    constructor(store: Store<State, Action>, publishing: Publishing, sinks: AudioSinks, entry: RoomOptions, hooks: RoomHooks);
+    private beforeRejoin;
+    constructor(store: Store<State, Action>, publishing: Publishing, sinks: AudioSinks, options: RoomOptions, hooks: RoomHooks);
+    get phase(): Phase;
     get peer(): Peer | null;
+    /** The key of the recording that this client has started, once a recorder has it. It outlasts a reload. */
+    get recordingKey(): RecordingKey | null;
+    set recordingKey(key: RecordingKey | null);
     /** The track that another participant's tile may show. With encryption, null until the frames in it are that participant's. */
     findVideo({ mid, participant, kind }: Tile): MediaStreamTrack | null;
     /** How many offers, resumes and rejoins this client has seen. */
     get stats(): RecoveryStats;
     /**
      * Joins, if necessary after a wait in the lobby. Rejects with a Failure if the server, a host or
-     * the network refuses, and with `interrupted` if the participant leaves meanwhile. A timeout and a
-     * refusal during a takeover are retried. With `awaitCapacity`, so is a refusal by an overloaded server
-     * or by one without its database.
+     * the network refuses, and with `interrupted` if the participant leaves meanwhile. With
+     * `awaitCapacity`, it waits for an overloaded server or for one without its database.
      */
     enter(awaitCapacity?: boolean): Promise<void>;
-    private countDown;
-    private endCountDown;
-    private knock;
     /** For a host that waits because it cannot encrypt: joins, which makes the meeting fall back. */
     joinUnencrypted(): void;
-    private openSession;
-    /** Ends the session. With `returning`, as when the page is unloaded, a meeting that it leaves empty waits. */
+    /** Replaces the connection with one that has a new token and peer connection. Does nothing unless joined. */
+    rejoin(delayMs: number, isRestarting?: boolean): void;
+    /** Stops rejoining, and keeps the connection until `leave`, so that queued data can arrive. */
+    beginLeaving(): void;
+    /** Cancels a join or leaves. With `returning`, as when the page is unloaded, a meeting that it leaves empty waits. */
     leave(returning?: boolean): void;
+    /** Stores the rejoin token under each name of the room. `room` is the node's name for it. */
+    keepPass(pass: string, room?: string): void;
+    /** Subscribes to the wanted tracks. */
+    subscribe(): void;
     /** Host only: ends the meeting for all participants. The `removed` event then ends this session too. */
     end(): Promise<void>;
     /** Asks anything that the protocol has. */
@@ -110,8 +85,6 @@ export declare class Room {
     }>;
     /** Host only: admits or denies the listed clients of the lobby; with an empty list, all of them. */
     admit(listed: string[], refuse: boolean): Promise<void>;
-    /** Host only. `afterRemoval: false` lets those who were removed return by the link. */
-    setDoor(door: Door): Promise<void>;
     /** Host only: makes breakout rooms and sends people there; after some seconds everybody is called back, 0: when a host does it. */
     openBreakouts(rooms: BreakoutPlan[], seconds: number): Promise<void>;
     /** Host only: calls everybody back, after some seconds or at once. */
@@ -131,7 +104,6 @@ export declare class Room {
     moderate(action: HostAction, participant?: string, track?: string): Promise<void>;
     /** Host only. With `connectorOnly` it causes no fallback, and resolves to a reason if nothing is recorded. */
     startRecording(connectorOnly: boolean): Promise<RecorderAbsence | undefined>;
-    private requestRecording;
     /** Gives the file key of a recording to the recorder that this client has added. */
     sendFileKey(connector: string, recording: string, fileKey: Uint8Array): Promise<void>;
     stopRecording(): Promise<void>;
@@ -144,25 +116,13 @@ export declare class Room {
     networkChanged(): void;
     /** Breaks the socket as a bad network would. For tests. */
     dropSocket(): void;
-    private need;
-    private joined;
-    keepPass(pass: string): void;
-    private keepForReturn;
-    private encrypt;
-    private event;
-    private readHistory;
-    private stopped;
-    private answer;
-    private show;
-    /** Subscribes to the wanted tracks, with one request for those of one turn of the event loop. */
-    subscribe(): void;
-    private selectTracks;
-    private receiversChanged;
-    private playSound;
-    private status;
-    private lost;
-    rejoin(waitMs: number): Promise<void>;
-    private removed;
-    private over;
-    private tearDown;
+    private get encryption();
+    private requireConnection;
+    /** Sends a request that needs no encryption. */
+    private request;
+    private connect;
+    private knock;
+    private restoreAfterRejoin;
+    private reportEnd;
+    private forgetStay;
 }

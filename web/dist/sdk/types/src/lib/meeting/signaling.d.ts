@@ -1,4 +1,3 @@
-import { Failure } from '../api.js';
 import type { ClientRequest, JoinOK, JoinRequest, ReplyTo, ResumeOK, ServerEvent } from '../wire.js';
 /** Why a session is over without our asking. */
 export type Lost = 'expired' | 'replaced' | 'removed' | 'refused';
@@ -16,14 +15,6 @@ export type RequestType = ClientRequest['type'];
 export type Fields<T extends RequestType> = Omit<Extract<ClientRequest, {
     type: T;
 }>, 'type'>;
-/** The timeout for a lossy link, on which TCP retransmits several times in a row. */
-export declare const slowLinkTimeoutMs = 15000;
-/** The wait before attempt n (from 0): 0.3, 1, 2, 4, 4 … s, give or take a fifth, so that a room does not come back as one. */
-export declare function backoff(attempt: number, random: () => number): number;
-/** The wait before attempt n (from 0) to replace a socket: none, 0.1 s, then {@link backoff}. */
-export declare function reconnectDelay(attempt: number, random: () => number): number;
-/** Whether a refusal to resume or to knock may pass, as while another node takes the meeting over. */
-export declare function isTemporary(failure: Failure): boolean;
 export declare class Signaling {
     private readonly url;
     private readonly handler;
@@ -33,22 +24,16 @@ export declare class Signaling {
     private replaced;
     private seat;
     private lastSeq;
-    private nextId;
-    private readonly pending;
     private spreadMs;
     private awaitingTurn;
     private droppedAt;
     private resumedAt;
     private attempt;
     private timeouts;
-    private roundTripMs;
-    private received;
-    private probeDeadline;
-    private failedProbes;
-    private overdueTimer;
     private retryTimer;
     private attemptTimer;
-    private heartbeatTimer;
+    private readonly pending;
+    private readonly heartbeat;
     private readonly keepalive;
     constructor(url: string, handler: SignalingHandler, random?: () => number);
     /** Opens the session. It does not retry. */
@@ -57,18 +42,13 @@ export declare class Signaling {
     request<T extends RequestType>(type: T, fields: Fields<T>): Promise<ReplyTo[T]>;
     /** The network may have changed: retry now, or see whether the socket still lives. */
     nudge(): void;
-    /**
-     * Resumes unless the socket shows life in time: a cut link closes no socket. Each failed probe in
-     * a row doubles the timeout, so that a slow link can deliver a large frame.
-     */
+    /** Resumes unless a frame arrives in time. */
     probe(timeoutMs?: number): void;
     /**
      * Media has stopped: unless a ping is answered soon, a spare socket races the current one. If media
      * has returned by then, it was an outage, and the current socket only waits for TCP to retransmit.
      */
     checkPath(hasMediaReturned?: () => Promise<boolean>): void;
-    private extendTimeout;
-    private get heartbeatMs();
     /** Ends the socket as a broken network would; the session resumes. For tests. */
     drop(): void;
     /** Leaves politely: tells the server, also right behind a join or resume without an answer yet, and is gone. */
@@ -87,9 +67,6 @@ export declare class Signaling {
     private resume;
     private end;
     private receive;
-    private reply;
     private send;
-    private beat;
-    private watchRequests;
-    private ping;
+    private sendPing;
 }

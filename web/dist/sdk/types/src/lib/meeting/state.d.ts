@@ -1,6 +1,7 @@
+import type { BreakoutLoss } from './breakouts.js';
 import type { OutgoingCall } from '../calls.js';
 import type { ConsentAction, ConsentState } from '../e2ee/sendconsent.js';
-import type { ConnectorKind, EncryptionStatus, EncryptionUpdate, Pin } from '../e2ee/status.js';
+import type { EncryptionStatus, EncryptionUpdate, Pin } from '../e2ee/status.js';
 import type { Look } from './look.js';
 import type { Devices, MediaProblem } from './media.js';
 import type { AccountPage, When } from '../route.js';
@@ -46,6 +47,7 @@ export interface Passage {
     id: string;
     name: string;
     came: boolean;
+    moved: boolean;
     at: number;
 }
 /** An emoji that is in the air for a moment. */
@@ -94,6 +96,8 @@ export interface State {
     recording: RecordingState;
     unrecorded: readonly UnrecordedTrack[];
     application: ApplicationClaims | null;
+    /** The organizer has canceled the meeting. It continues, but nobody can join it. */
+    isCanceled?: boolean;
     canRecord: boolean;
     recordingSpaceLow: boolean;
     guard: Guard | null;
@@ -225,6 +229,9 @@ export type Action = {
     type: 'recordingLacksKey';
     lacks: boolean;
 } | {
+    type: 'breakoutLoss';
+    loss?: BreakoutLoss;
+} | {
     type: 'receivers';
 } | {
     type: 'droppedSlots';
@@ -276,11 +283,18 @@ export type Action = {
     type: 'language';
     language: string;
 };
-export declare const chatKept = 500;
+export declare const sourceOff: Own;
+export declare const noRecordingWarnings: {
+    unrecorded: never[];
+    recorderLost: boolean;
+    recordingLacksKey: boolean;
+};
+export declare const notRecorded: RecordingState;
+export declare const openDoor: Door;
+export declare const noBreakouts: BreakoutState;
 /** The value of `devices` until the browser has listed them. */
 export declare const unlistedDevices: Devices;
 export declare function initialState(name: string, language: string, look?: Look): State;
-export declare function reduce(s: State, a: Action): State;
 /** Who wants to speak, in the order in which they raised their hands. */
 export declare function hands(s: State): readonly Participant[];
 /** Chat and comings and goings, in the order in which they happened. */
@@ -293,37 +307,3 @@ export declare const isPerson: (p: Participant) => boolean;
 export declare function seats(s: State): readonly Participant[];
 /** What is to be subscribed: every track of the others. */
 export declare function wantedTracks(s: State): string[];
-/** One picture on the stage. */
-export interface Tile {
-    key: string;
-    participant: string;
-    name: string;
-    kind: 'person' | 'screen';
-    self: boolean;
-    host: boolean;
-    connector?: ConnectorKind;
-    telephone?: boolean;
-    mid: string;
-    video: string;
-    muted: boolean;
-    speaking: boolean;
-    spoke: boolean;
-    pinned: boolean;
-    spotlight: boolean;
-    hand: boolean;
-    quality: Grade;
-    connected: boolean;
-}
-/** Reports whether a tile may become the main view by itself. A connector without video has nothing to show. */
-export declare const canBeMainView: (tile: Tile) => boolean;
-/**
- * The tiles that are shown large, beside or above the others: the pinned one, those
- * that a host has put into the light, all shared screens, or, where the person
- * wants it so, whoever spoke last.
- */
-export declare function largeTiles(s: State, all: readonly Tile[]): Tile[];
-/** Why a tile arrives badly: the way up or down of this browser's own link, or the other's. */
-export type Blame = 'up' | 'down' | 'theirs';
-export declare function blame(all: readonly Tile[], tile: Tile): Blame;
-/** The stage: shared screens of others first, then people in the order they came, oneself first. */
-export declare function tiles(s: State): Tile[];

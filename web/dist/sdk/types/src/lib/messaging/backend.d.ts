@@ -23,7 +23,7 @@ export interface Backend {
     /** The signed-in account, as USER@DOMAIN. */
     readonly account: string;
     readonly agent: Pick<Agent, 'authorization' | 'findPeople' | 'lookUpPeople' | 'signOut'>;
-    readonly kms: Pick<Kms, 'resource' | 'queryMembers' | 'createResource' | 'authorize' | 'deauthorize' | 'markResource' | 'listChanges'>;
+    readonly kms: Pick<Kms, 'resource' | 'queryMembers' | 'createResource' | 'authorize' | 'deauthorize' | 'demoteModerator' | 'certifyRoles' | 'markResource' | 'listChanges'>;
     readonly keyring: Pick<Keyring, 'seal' | 'open'>;
     readonly outbox: Pick<OutboxStore, 'list' | 'add' | 'setError' | 'remove'>;
 }

@@ -49,6 +49,7 @@ export declare class MessagingClient {
     private resyncTimer;
     private resyncFailures;
     private changePending;
+    private wasConnected;
     private closed;
     private closing;
     private constructor();

@@ -16,6 +16,8 @@ export declare class Directory {
     private readonly cache;
     private restored;
     private readonly requested;
+    /** The cached accounts that `get` looks up again. */
+    private readonly expired;
     private readonly namesakes;
     private readonly withSharedName;
     private batch;

@@ -34,16 +34,21 @@ export declare class Members {
     add(...accounts: string[]): Promise<void>;
     /** Makes accounts moderators, and adds those that are not members. */
     promote(...accounts: string[]): Promise<void>;
+    /** Makes a moderator, who may be the own account, a participant. Fails with `last_moderator` unless another one remains. */
+    demote(account: string): Promise<void>;
     /**
      * Removes a member, who can then fetch no key of the space. Removing the own account leaves the
      * space; if that is its last moderator, the longest-standing member succeeds it. An account of
      * another organization can only leave, and the next member who lists or writes removes it at the KMS.
+     * Only a moderator can remove the last moderator.
      */
     remove(account: string): Promise<void>;
     private update;
     private adoptList;
     private adoptPositions;
     private get isGuest();
+    private get trustsRoles();
+    private repairRoles;
     private checkHost;
     private confirmDepartures;
     private completeDepartures;
@@ -56,5 +61,4 @@ export declare class Members {
     private authorizeBatch;
     private deauthorize;
     private change;
-    private appointSuccessor;
 }

@@ -39,8 +39,10 @@ export interface Message {
     readonly replies: number;
     /** The number of edits. */
     readonly revision: number;
-    /** Whether the sender or a moderator has deleted it. */
+    /** Whether the sender, a moderator or a policy has deleted it. */
     readonly deleted: boolean;
+    /** Set if a rule of data loss prevention has deleted it. */
+    readonly deletedByRule?: boolean;
     /** Whether the content fails authentication, is malformed, or has a key that the KMS withholds. */
     readonly unreadable: boolean;
     /** Null for a notice, and for a deleted or unreadable message. */
@@ -61,3 +63,5 @@ export declare function reactionsContext(target: Pick<Message, 'sender' | 'id'>)
 export declare function decryptEmoji(keyring: Pick<Keyring, 'open'>, resource: string, target: Pick<Message, 'sender' | 'id'>, { sender, content }: wire.Reactions): Promise<string[]>;
 /** Fails only if the KMS cannot be asked. */
 export declare function decryptMessage(keyring: Pick<Keyring, 'open'>, resource: string, stored: wire.Message): Promise<Message>;
+/** Fails with `bad_request` if a title consists of white space. The appliance cannot read it. */
+export declare function checkTitle(title: string): void;

@@ -23,7 +23,7 @@ export declare class OutboxStore {
     constructor(vault: Vault, lock: Lock);
     list(): Promise<OutboxEntry[]>;
     add(entry: OutboxEntry): Promise<OutboxEntry[]>;
-    setError(id: string, error: string, reason?: string): Promise<OutboxEntry[]>;
+    setError(id: string, error: string, reason?: string, subject?: string): Promise<OutboxEntry[]>;
     remove(id: string): Promise<OutboxEntry[]>;
     private readDevice;
     private read;

@@ -5,6 +5,7 @@ export interface Arrival {
     readonly version: number;
     readonly thread: number;
     readonly mention: boolean;
+    /** Also set for a notice, which is never unread. */
     readonly deleted: boolean;
 }
 /** A change of a thread's read state. */

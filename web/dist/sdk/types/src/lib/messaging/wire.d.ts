@@ -78,6 +78,9 @@ export type Event = {
 } | {
     type: 'invitations';
 } | {
+    type: 'person';
+    account: string;
+} | {
     type: 'xmpp';
 } | {
     type: 'phone';

@@ -1,0 +1,1 @@
+export{t}from"./dialogs-BJEp_1UU.js";

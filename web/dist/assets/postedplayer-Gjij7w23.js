@@ -1,1 +1,0 @@
-import{_ as e,h as t,n}from"./playerdialog-De6zxhr3.js";import{Ar as r,cr as i,fr as a,jn as o}from"./index-z5DSxuwn.js";function s(s,c,l,u){a(r(i,{name:`recording-player`,title:s,children:r(n,{source:l?{id:c,openVideo:async n=>e.open(await t(c,!1),o(l),u,n),getFileKey:async()=>o(l)}:c,title:s})}))}export{s as playPostedRecording};

@@ -1,1 +1,0 @@
-import"./playerdialog-De6zxhr3.js";import{Ar as e,Jr as i,cr as r}from"./index-z5DSxuwn.js";import{n,t}from"./recordinglist-CJZE_1YB.js";function a({app:a,state:o}){let s=n(a,o.room);return o.dialog===`recordings`?e(r,{name:`recordings`,title:i(`recordings.title`),onClose:()=>a.dialog(``),children:e(t,{model:s})}):null}export{a as RecordingsDialog};

@@ -1,1 +1,0 @@
-function e(e){if(typeof AbortSignal.any==`function`)return AbortSignal.any(e);let t=new AbortController;for(let n of e)n.aborted&&t.abort(n.reason),n.addEventListener(`abort`,()=>t.abort(n.reason),{signal:t.signal});return t.signal}export{e as t};

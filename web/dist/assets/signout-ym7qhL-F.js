@@ -1,0 +1,1 @@
+export{n as signOut}from"./signout-9tlUaYhM.js";

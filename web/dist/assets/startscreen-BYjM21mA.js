@@ -1,0 +1,1 @@
+export{r as StartScreen}from"./startscreen-BAobS7ap.js";

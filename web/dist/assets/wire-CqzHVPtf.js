@@ -1,0 +1,1 @@
+var e=`/api/v1/messaging`,t=65536,n=`all@mention.invalid`,r=`here@mention.invalid`,i=1e4,a=1e3,o=e=>/^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(e),s=e=>e.slice(e.lastIndexOf(`@`)+1),c=({domain:e,id:t})=>`kms://${e}/resources/${t}`,l=(e,t)=>e.includes(t)||e.includes(`all@mention.invalid`);export{a,n as c,o as i,r as l,s as n,i as o,l as r,t as s,e as t,c as u};

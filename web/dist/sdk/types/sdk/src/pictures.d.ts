@@ -1,0 +1,2 @@
+/** Selects one of a participant's video sources. */
+export type Picture = 'camera' | 'screen';
