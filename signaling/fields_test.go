@@ -42,7 +42,7 @@ var checkpointFields = map[string]string{
 	"signaling.recordingStarter":     "principal | room removed",
 	"credential.Admission":           "Person User AtMs Region CutOff |",
 	"signaling.ownerRules":           "ownership | room readAt revision",
-	"signaling.ownership":            "account space | members closure", // read again at once
+	"signaling.ownership":            "account space | members closure canceled", // read again at once
 	"signaling.roomAccess":           "accessRecord loaded knocks | room timer revision",
 	"signaling.accessRecord":         "links meeting |",
 	"signaling.meetingRecord":        "firstEpoch lastEpoch phase endsAtMs | prevails",
