@@ -34,7 +34,7 @@ test('an owner replaces the link of the personal room, and closes the room', opt
   const first = await readRoom(bob)
   await visitRoom(alice, first)
   await alice.click('join')
-  await inCall(alice)
+  await alice.page.waitForFunction(() => window.sotto.state.lobby === 'waiting') // a new personal room has a waiting room
   await bob.click('replace-link')
   await confirmDialog(bob)
   await alice.see('h1', 'This link has been replaced')
