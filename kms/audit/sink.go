@@ -250,7 +250,7 @@ func (s *Sink) sendSome(ctx context.Context, conn net.Conn, org string, at map[s
 	if err := s.cfg.Store.Update(ctx, func(tx *store.Tx) error {
 		_, err := tx.Exec(putSent, org, last)
 		return err
-	}); err != nil && !errors.Is(err, store.ErrUnknown) {
+	}); err != nil && !errors.Is(err, store.ErrUnknown) { // a lost position only causes duplicates
 		return 0, err
 	}
 	at[org] = last

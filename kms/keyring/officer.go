@@ -295,10 +295,19 @@ func (k *Keyring) RotateKEK(ctx context.Context, officer string) (Rewrapped, err
 		_, err := k.log.Append(tx, k.official(officer, "kek.rotate", "", ""))
 		return err
 	})
-	if err != nil && !errors.Is(err, store.ErrUnknown) {
-		return Rewrapped{}, err
+	if err != nil {
+		return Rewrapped{}, explainRotationError(err)
 	}
-	return k.resumeKEK(ctx)
+	out, err := k.resumeKEK(ctx)
+	return out, explainRotationError(err)
+}
+
+// explainRotationError adds the remedy to the error of a rotation. It returns nil for nil.
+func explainRotationError(err error) error {
+	if errors.Is(err, store.ErrUnknown) {
+		return fmt.Errorf("keyring: the old key may still be in use, so repeat the rotation: %w", err)
+	}
+	return err
 }
 
 func (k *Keyring) resumeKEK(ctx context.Context) (out Rewrapped, err error) {
@@ -368,26 +377,31 @@ func (k *Keyring) rewrap(tx *store.Tx, r keyRow) error {
 	return err
 }
 
-// RotateRoot makes a new root key: seal.Barrier.RotateRoot, with a row in the audit.
+// RotateRoot creates a root key, rewraps every KEK and drops the older root keys. It returns the number
+// of KEKs. Resume or the next rotation finishes an interrupted one.
 func (k *Keyring) RotateRoot(ctx context.Context, officer string) (int, error) {
-	if err := k.update(ctx, func(tx *store.Tx) error {
-		_, err := k.log.Append(tx, k.official(officer, "root.rotate", "", ""))
-		return err
-	}); err != nil {
+	insert, err := k.cfg.Barrier.PrepareRoot()
+	if err != nil {
 		return 0, err
 	}
-	return k.cfg.Barrier.RotateRoot(ctx, k.cfg.Store)
+	if err := k.update(ctx, func(tx *store.Tx) error {
+		if _, err := k.log.Append(tx, k.official(officer, "root.rotate", "", "")); err != nil {
+			return err
+		}
+		return insert(tx)
+	}); err != nil {
+		return 0, explainRotationError(err)
+	}
+	n, err := k.cfg.Barrier.ResumeRoot(ctx, k.cfg.Store)
+	return n, explainRotationError(err)
 }
 
-// Reshare makes what opens the root key another one: seal.Barrier.Reshare, with a row in the audit.
+// Reshare replaces the seal, and audits that in the same transaction: see seal.Barrier.Reshare.
 func (k *Keyring) Reshare(ctx context.Context, officer string, keeper seal.Keeper) error {
-	if err := k.update(ctx, func(tx *store.Tx) error {
+	return k.cfg.Barrier.Reshare(ctx, k.cfg.Store, keeper, func(tx *store.Tx) error {
 		_, err := k.log.Append(tx, k.official(officer, "root.reshare", keeper.ID(), ""))
 		return err
-	}); err != nil {
-		return err
-	}
-	return k.cfg.Barrier.Reshare(ctx, k.cfg.Store, keeper)
+	})
 }
 
 // Seal forgets every key at once, with a row in the audit: nothing is released until somebody unseals.

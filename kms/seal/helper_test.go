@@ -101,7 +101,7 @@ func TestModule(t *testing.T) {
 		t.Fatal(err)
 	}
 	again := start()
-	if err := errors.Join(b.Reshare(t.Context(), s, shares), b.Reshare(t.Context(), s, again)); err != nil {
+	if err := errors.Join(b.Reshare(t.Context(), s, shares, seal.RecordNothing), b.Reshare(t.Context(), s, again, seal.RecordNothing)); err != nil {
 		t.Fatal(err)
 	}
 	if err := b.Seal(); err != nil {

@@ -8,10 +8,13 @@ import (
 	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
-// Reshare wraps the root keys by a new keeper and drops what the old one opened: old shares, an old file, an old module open nothing
-// more from here on. The root keys and everything below stay as they are. The old keeper is closed.
-func (b *Barrier) Reshare(ctx context.Context, s *store.Store, k Keeper) error {
+// Reshare wraps the root keys with a new keeper and closes the old one, which no longer opens them.
+// The root keys and everything below them are unchanged. record runs first, in the same transaction.
+func (b *Barrier) Reshare(ctx context.Context, s *store.Store, k Keeper, record func(*store.Tx) error) error {
 	err := s.Update(ctx, func(tx *store.Tx) error {
+		if err := record(tx); err != nil {
+			return err
+		}
 		rows, err := store.All(tx, allRoots, nil, scanRoot)
 		if err != nil {
 			return err
@@ -51,19 +54,6 @@ func (b *Barrier) Reshare(ctx context.Context, s *store.Store, k Keeper) error {
 	return nil
 }
 
-// RotateRoot creates a root key, rewraps every KEK and drops the older root keys, while all are in use.
-// It returns the number of KEKs. ResumeRoot or the next RotateRoot finishes an interrupted rotation.
-func (b *Barrier) RotateRoot(ctx context.Context, s *store.Store) (int, error) {
-	insert, err := b.PrepareRoot()
-	if err != nil {
-		return 0, err
-	}
-	if err := s.Update(ctx, insert); err != nil && !errors.Is(err, store.ErrUnknown) { // ResumeRoot handles either outcome
-		return 0, err
-	}
-	return b.ResumeRoot(ctx, s)
-}
-
 // PrepareRoot generates a root key under the current seal, and returns the function that stores it as
 // the newest. Call ResumeRoot after the commit.
 func (b *Barrier) PrepareRoot() (insert func(*store.Tx) error, _ error) {
@@ -91,7 +81,8 @@ func (b *Barrier) PrepareRoot() (insert func(*store.Tx) error, _ error) {
 	}, nil
 }
 
-// ResumeRoot finishes a RotateRoot that was broken off. It is for after each Unseal, and does nothing when there is nothing to do.
+// ResumeRoot rewraps every KEK with the newest root key and drops the older root keys, while all are
+// in use. It returns the number of KEKs. Call it after each Unseal too, to finish an interrupted rotation.
 func (b *Barrier) ResumeRoot(ctx context.Context, s *store.Store) (int, error) {
 	total := 0
 	for {

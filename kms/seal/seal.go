@@ -4,9 +4,9 @@
 // keys.
 //
 // Reshare replaces the seal key, so that old shares or an old key file become useless, and leaves
-// the keys below unchanged: use it if shares may have leaked. RotateRoot replaces the root key and
-// re-wraps every KEK, and keeps the shares: if the KMS's memory may have leaked, rotate the root
-// key and every KEK.
+// the keys below unchanged: use it if shares may have leaked. PrepareRoot and ResumeRoot replace
+// the root key and re-wrap every KEK, and keep the shares: if the KMS's memory may have leaked,
+// rotate the root key and every KEK.
 //
 // Access decisions and auditing are the caller's, in the same transaction.
 //

@@ -369,7 +369,7 @@ func TestReshare(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := b.Reshare(t.Context(), s, k); err != nil {
+		if err := b.Reshare(t.Context(), s, k, seal.RecordNothing); err != nil {
 			t.Fatal(err)
 		}
 		got, after, err := get(t.Context(), s, b, place)

@@ -60,9 +60,9 @@ func TestSettingsAreSealed(t *testing.T) {
 		setSecret()
 
 		must.Get(ring.RotateKEK(ctx, "olga"))(t)
-		must.Get(barrier.RotateRoot(ctx, db))(t)
+		must.Get(ring.RotateRoot(ctx, "olga"))(t)
 		keeper = newKeeper()
-		must.Succeed(t, barrier.Reshare(ctx, db, keeper), barrier.Unseal(ctx, db, keeper)) // Unseal discards cached keys
+		must.Succeed(t, ring.Reshare(ctx, "olga", keeper), barrier.Unseal(ctx, db, keeper)) // Unseal discards cached keys
 		if values := must.Get(r.ReadApproved(ctx, keyring.Interop))(t); values["key"] != secret {
 			t.Errorf("after the rotations: %v", values)
 		}
