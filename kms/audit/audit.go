@@ -223,20 +223,39 @@ func (l *Log) open(tx *store.Tx, org string, box seal.Box) (seal.Key, error) {
 	return key, nil
 }
 
-// Rewrap wraps the key of a chain by the organisation's newest KEK: a part of changing that.
-func (l *Log) Rewrap(tx *store.Tx, org string) error {
-	var box seal.Box
-	switch err := tx.One(getKey, []any{org}, &box.KEK, &box.Bytes); {
+// RotateKey replaces the MAC key of a chain, unless the organisation's newest KEK wraps it already.
+// Only the head has a MAC, and every node reads the key with the head, so nothing else changes.
+func (l *Log) RotateKey(tx *store.Tx, org string) error {
+	var old seal.Box
+	switch err := tx.One(getKey, []any{org}, &old.KEK, &old.Bytes); {
 	case errors.Is(err, store.ErrNone):
 		return nil
 	case err != nil:
 		return err
 	}
-	box, changed, err := l.barrier.Rewrap(tx, keyPlace(org), box)
-	if err != nil || !changed {
+	if newest, err := l.barrier.Newest(tx, org); err != nil || newest == old.KEK {
 		return err
 	}
-	_, err = tx.Exec(setKey, box.KEK, box.Bytes, org)
+	oldKey, err := l.open(tx, org, old)
+	if err != nil {
+		return err
+	}
+	key := seal.RandomKey()
+	defer key.Wipe()
+	var seq int64
+	var hash, mac []byte
+	switch err := tx.One(getHead, []any{org}, &seq, &hash, &mac, &old.KEK, &old.Bytes); {
+	case err != nil && !errors.Is(err, store.ErrNone):
+		return err
+	case err == nil && hmac.Equal(mac, headMAC(oldKey, org, seq, hash)): // an invalid MAC stays, for Append and Verify to find
+		if _, err := tx.Exec(putHead, org, seq, hash, headMAC(key, org, seq, hash)); err != nil {
+			return err
+		}
+	}
+	box, err := l.barrier.Wrap(tx, keyPlace(org), key)
+	if err == nil {
+		_, err = tx.Exec(setKey, box.KEK, box.Bytes, org)
+	}
 	return err
 }
 

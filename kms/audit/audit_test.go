@@ -322,7 +322,7 @@ func TestChainsUnderLoad(t *testing.T) {
 				if err := b.NewKEK(tx, "org1"); err != nil {
 					return err
 				}
-				if err := l.Rewrap(tx, "org1"); err != nil {
+				if err := l.RotateKey(tx, "org1"); err != nil {
 					return err
 				}
 				return b.DropKEKs(tx, "org1")

@@ -351,7 +351,7 @@ func (k *Keyring) resumeKEK(ctx context.Context) (out Rewrapped, err error) {
 // dropKEKs ends a change of key-encryption keys. The old ones of the organisation stay while a key is wrapped by one.
 func (k *Keyring) dropKEKs(tx *store.Tx, newest string) error {
 	for _, org := range []string{k.cfg.Host, ""} {
-		if err := k.log.Rewrap(tx, org); err != nil {
+		if err := k.log.RotateKey(tx, org); err != nil {
 			return err
 		}
 	}
