@@ -24,9 +24,11 @@ type Config struct {
 	DataDir     string // of the appliance
 	// Configure, if not nil, completes the arguments and the environment of a service before it starts.
 	Configure func(*Descriptor) error
-	Terminal  io.Writer // for services with Console
-	Log       *slog.Logger
-	Metrics   *obs.Metrics
+	// CurrentEnv is [run.ChildConfig.CurrentEnv] for every service.
+	CurrentEnv func() []string
+	Terminal   io.Writer // for services with Console
+	Log        *slog.Logger
+	Metrics    *obs.Metrics
 }
 
 // Set runs the services of an appliance as child processes, or watches them if systemd runs them.
@@ -164,7 +166,7 @@ func (s *Set) startMember(group *run.Group, m *member) (err error) {
 	}
 	cfg := run.ChildConfig{
 		Name: d.Name, Args: d.Args, Env: d.Env, User: uid, Ready: m.addRequirement(d.newProbe(s.cfg.DataDir).Check), Log: log,
-		Prepare: func() error { return errors.Join(d.RestoreLossMarker(s.cfg.DataDir), d.AdoptFiles(uid)) },
+		Prepare: func() error { return errors.Join(d.RestoreLossMarker(s.cfg.DataDir), d.AdoptFiles(uid)) }, CurrentEnv: s.cfg.CurrentEnv,
 	}
 	if uid == 0 || d.PrivilegedPort != 0 {
 		cfg.Capabilities = d.Capabilities

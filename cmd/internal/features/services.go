@@ -12,6 +12,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/messaging/retention"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/storage/secretfile"
+	"github.com/sotto-edge/sotto/internal/storage/store/pgconfig"
 	"github.com/sotto-edge/sotto/internal/system/systemd"
 	"github.com/sotto-edge/sotto/kms/sealkey"
 )
@@ -20,6 +21,7 @@ import (
 func newServices(a *installation) *supervisor.Set {
 	return supervisor.NewSet(supervisor.Config{
 		Descriptors: service.Describe(a.Settings, a.DataDir), DataDir: a.DataDir, Terminal: a.Options.Stdout, Log: a.Log, Metrics: a.Metrics,
+		CurrentEnv: func() []string { return pgconfig.GetAcceptedFence().FormatEnv() },
 		Configure: func(d *supervisor.Descriptor) error {
 			d.Env = append(d.Env, service.RoleVariable+"="+string(a.role))
 			if trial.IsCopy(a.DataDir) {

@@ -14,14 +14,19 @@ func (a *installation) announceToUnits() error {
 		return nil
 	}
 	a.Log.Info("services run in their own systemd units", "directory", datadir.SeparatedRoot(a.DataDir))
-	if a.Options.Process.Predecessor() == nil {
-		return a.WriteWhenPossible(func() error { return units.Announce(a.DataDir, a.role) })
+	isSuccessor := a.IsSuccessor()
+	if !isSuccessor {
+		if err := a.WriteWhenPossible(func() error { return units.Announce(a.DataDir, a.role) }); err != nil {
+			return err
+		}
 	}
 	a.Exclusive.Go("units", func(ctx context.Context) error {
-		if err := units.Announce(a.DataDir, a.role); err != nil {
-			a.Log.Error("the services were not restarted", "err", err)
+		if isSuccessor {
+			if err := units.Announce(a.DataDir, a.role); err != nil {
+				a.Log.Error("the services were not restarted", "err", err)
+			}
 		}
-		<-ctx.Done()
+		units.FollowFence(ctx, a.DataDir, a.Log)
 		return nil
 	})
 	return nil

@@ -40,9 +40,7 @@ func Describe(cfg config.Config, data string) (all supervisor.Descriptors) {
 		}
 		d.Env = append(d.Env, daemon.LogFormatVariable+"="+cfg.Log.Format, daemon.LogLevelVariable+"="+cfg.Log.Level)
 		d.Env = append(d.Env, applianceEnv...)
-		if fence.Promotion > 0 {
-			d.Env = append(d.Env, pgconfig.FenceVariable+"="+fence.String())
-		}
+		d.Env = append(d.Env, fence.FormatEnv()...)
 		d.Args, d.Env = slices.Clip(d.Args), slices.Clip(d.Env) // readers append to their copies
 		all = append(all, d)
 	}

@@ -14,6 +14,7 @@ package units
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -23,6 +24,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/cluster/enrollment"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
+	"github.com/sotto-edge/sotto/internal/storage/store/pgconfig"
 )
 
 // Spec tells a unit how to run its service. It may hold secrets.
@@ -53,7 +55,7 @@ func Announce(data string, role enrollment.Role) error {
 	stored, _ := settings.Read(data) // an unreadable copy counts as empty
 	text, err := json.Marshal(announcement{os.Getpid(), role, stored.Revision})
 	if err == nil {
-		err = putPublic(announcementFile(data), text)
+		err = errors.Join(publishFence(data, pgconfig.GetAcceptedFence()), putPublic(announcementFile(data), text))
 	}
 	if err != nil {
 		return fmt.Errorf("announce the appliance to its services: %w", err)

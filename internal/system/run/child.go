@@ -38,6 +38,8 @@ type ChildConfig struct {
 	Name string   // in the log
 	Args []string // command line of this same binary, without its name
 	Env  []string // NAME=VALUE, besides the few variables of this process that every child gets: for what others must not see in Args
+	// CurrentEnv, if not nil, returns further variables at each start. They override those of Env.
+	CurrentEnv func() []string
 	// User is the number of the user and group that it runs as. 0: as this process does; only root can choose.
 	User int
 	// Capabilities are passed to the child, as far as this process has them.
@@ -137,6 +139,9 @@ func (c *Child) live(ctx context.Context) error {
 	cmd := exec.CommandContext(ctx, Executable(), c.cfg.Args...)
 	cmd.Cancel, cmd.WaitDelay = held.Close, childStops
 	cmd.Env = append([]string{parentFD + "=3"}, c.cfg.Env...)
+	if c.cfg.CurrentEnv != nil {
+		cmd.Env = append(cmd.Env, c.cfg.CurrentEnv()...)
+	}
 	for _, name := range kept {
 		if value, ok := os.LookupEnv(name); ok {
 			cmd.Env = append(cmd.Env, name+"="+value)

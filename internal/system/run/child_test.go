@@ -114,6 +114,13 @@ func TestChild(t *testing.T) {
 	socket := filepath.Join(t.TempDir(), "s")
 	var said buffer
 	child := listening(socket, slog.New(slog.NewTextHandler(&said, nil)))
+	var starts int
+	child.cfg.CurrentEnv = func() []string {
+		if starts++; starts == 1 {
+			return nil
+		}
+		return []string{"SOTTO_TEST_WHO=another"}
+	}
 	if s := child.State(); s.Why == nil || s.PID != 0 {
 		t.Errorf("before the start: %+v", s)
 	}
@@ -121,6 +128,7 @@ func TestChild(t *testing.T) {
 	g.Go("child", child.Run)
 	first := connect(t, socket)
 	await(t, child, func(s ChildState) bool { return s.Why == nil })
+	await(t, child, func(ChildState) bool { return strings.Contains(said.String(), "who=you") })
 	if err := syscall.Kill(child.State().PID, syscall.SIGKILL); err != nil {
 		t.Fatal(err)
 	}
@@ -130,7 +138,7 @@ func TestChild(t *testing.T) {
 	}
 	second := connect(t, socket)
 	await(t, child, func(s ChildState) bool { return s.Why == nil && s.Starts > 1 })
-	await(t, child, func(ChildState) bool { return strings.Contains(said.String(), "somebody came") }) // it may have had no time to say so
+	await(t, child, func(ChildState) bool { return strings.Contains(said.String(), "who=another") }) // it may have had no time to say so
 	if err := g.Stop(); err != nil {
 		t.Error(err)
 	}

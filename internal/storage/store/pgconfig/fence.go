@@ -59,6 +59,14 @@ func ParseFence(text string) (Fence, bool) {
 // String returns SYSTEM/DATABASE/PROMOTION.
 func (f Fence) String() string { return f.formatScope() + "/" + strconv.Itoa(f.Promotion) }
 
+// FormatEnv returns the variable that passes f to another process, or nothing before the first promotion.
+func (f Fence) FormatEnv() []string {
+	if f.Promotion == 0 {
+		return nil
+	}
+	return []string{FenceVariable + "=" + f.String()}
+}
+
 func (f Fence) formatScope() string { return f.System + "/" + f.Database }
 
 // Supersedes reports whether f is a later promotion of the same database.
