@@ -151,26 +151,46 @@ func TestUpgradeToDebian13(t *testing.T) {
 // TestRecoveryFromLostUpgrade imitates the loss of an upgraded primary that no standby has followed: etcd
 // has a quorum, but names a database that no server has.
 func TestRecoveryFromLostUpgrade(t *testing.T) {
+	t.Run("before the standbys copy", func(t *testing.T) { recoverFromLostUpgrade(t, false) })
+	t.Run("while they copy", func(t *testing.T) { recoverFromLostUpgrade(t, true) })
+}
+
+func recoverFromLostUpgrade(t *testing.T, isCopying bool) {
 	d := startRecoveryDrill(t)
 	primary, standbys := d.splitRoles()
 	survivor, other := standbys[0], standbys[1]
+	other.run("systemctl stop sotto-patroni")
+	d.expectService(primary) // of the standbys, only the survivor has this closed room
 	const upgradedID = "7000000000000000001"
 	identifier := survivor.formatKeyRequest("initialize")
 	survivor.run(identifier + " -X PUT -d value=" + upgradedID)
 	for _, m := range d.nodes {
-		m.await("journalctl -u sotto-patroni | grep 'system ID mismatch'")
+		m.await("systemctl start sotto-patroni; journalctl -u sotto-patroni | grep 'system ID mismatch'")
+	}
+	const inData, versionFile = "cd /var/lib/sotto-postgres; ", "/etc/sotto-database/postgresql-version"
+	version, obstacle := survivor.run("cat "+versionFile), "the copy on node "+other.name+" cannot be read"
+	retired := "data.postgresql-" + version
+	if isCopying { // as `setup cluster` leaves a standby, whose first attempt to copy has failed
+		for _, m := range standbys {
+			m.run(inData + "systemctl stop sotto-patroni; mv data " + retired + "; echo 99 > " + versionFile + "; systemctl start sotto-patroni")
+			m.await(patronictl+"list | grep -F "+m.address, "stopped")
+		}
+		survivor.run(inData + "mkdir -p data; touch data/backup_label; echo 99 > data/PG_VERSION")
+		obstacle = "node " + other.name + " has no copy in use"
 	}
 	cutPower(primary)
 
 	command := recoverCommand + " --off " + primary.name
-	other.expectFailure(command+" --yes", "the copy on node "+survivor.name+" cannot be read")
+	survivor.expectFailure(command+" --yes", obstacle)
+	other.expectFailure(command+" --yes", "the newest copy is on node "+survivor.name)
 	out, _ := survivor.try(command)
-	if strings.Contains(out, "the newest copy is on node "+other.name) {
-		survivor, other = other, survivor
-		out, _ = survivor.try(command)
+	must.Succeed(t, contains(out, "WRITES MAY BE LOST", "This one ends at", "confirm with --yes"), contains(survivor.run(identifier), upgradedID))
+	if isCopying {
+		must.Succeed(t, contains(out, retired+", which is moved back"))
+		survivor.run(inData + "test -d " + retired)
 	}
-	must.Succeed(t, contains(out, "WRITES MAY BE LOST", "confirm with --yes"), contains(standbys[0].run(identifier), upgradedID))
 	t.Log(survivor.run(command + " --yes"))
+	survivor.run(inData + "test ! -e " + retired + "; grep -x " + version + " " + versionFile)
 	d.expectService(survivor)
 	d.acknowledgeLoss(survivor)
 
@@ -184,13 +204,29 @@ func TestRecoveryFromLostUpgrade(t *testing.T) {
 	cutPower(standbys...)
 }
 
-// TestInterruptedUpgradeIsUndone imitates a power cut after the switch of the directories, before etcd has
-// the new data. No other server can become the primary.
+// TestInterruptedUpgradeIsUndone imitates the end of the command after the switch of the directories, before
+// etcd has the new data. No other server can become the primary.
 func TestInterruptedUpgradeIsUndone(t *testing.T) {
 	m := debian13.bootWithPackage(t, createClusterBridge(t, "sotto-edge_*_"+runtime.GOARCH+".deb"), "sotto-edge", 1)
 	m.run(edgeSetup + " --set acme.mode=off; sotto-edge setup cluster; " + psql + "'CREATE TABLE kept ()'")
-	m.run("systemctl stop sotto-patroni; cd /var/lib/sotto-postgres; mv data{,.postgresql-17}; mkdir data; echo 18 | tee data/PG_VERSION /etc/sotto-database/postgresql-version")
-	must.Succeed(t, contains(m.run("sotto-edge setup cluster"), "returns to PostgreSQL 17"))
-	m.run(psql + "'INSERT INTO kept DEFAULT VALUES'")
+	const switchData = `systemctl stop sotto-patroni; cd /var/lib/sotto-postgres; mv data{,.postgresql-17}
+		runuser -u sotto-postgres -- /usr/lib/postgresql/17/bin/initdb --no-sync data
+		echo 18 | tee data/PG_VERSION /etc/sotto-database/postgresql-version`
+	expectOldData := func() {
+		t.Helper()
+		must.Succeed(t, contains(m.run("sotto-edge setup cluster"), "returns to PostgreSQL 17"))
+		m.run(psql + "'INSERT INTO kept DEFAULT VALUES'")
+	}
+
+	// etcd names the old data again.
+	m.run(switchData)
+	expectOldData()
+
+	// The suspension expires while Patroni runs on the new data.
+	identifier := m.formatKeyRequest("initialize")
+	m.run(switchData + "\n" + identifier + " -X PUT -d value=7000000000000000001 -d ttl=3; systemctl start sotto-patroni")
+	m.await("journalctl -u sotto-patroni | grep interrupted", "an upgrade of PostgreSQL was interrupted")
+	must.Succeed(t, contains(m.run(identifier), "Key not found"))
+	expectOldData()
 	cutPower(m)
 }

@@ -211,6 +211,9 @@ func (r *recovery) describePlan(isWorking bool) string {
 	if !isWorking {
 		fmt.Fprintf(&text, "Node %s has the newest copy that can be reached, and becomes the primary.\n", source)
 	}
+	if r.plan.FormerData != "" {
+		fmt.Fprintf(&text, "That copy is the former data in %s, which is moved back. If your last backup is newer, restore that instead.\n", r.plan.FormerData)
+	}
 	switch {
 	case !r.plan.MayLose:
 		text.WriteString("No acknowledged write is lost.\n")

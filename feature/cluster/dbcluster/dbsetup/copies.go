@@ -40,6 +40,8 @@ type position struct {
 	Recovery int64
 	Timeline uint32
 	LSN      uint64
+	// FormerData is the copy's directory if its server had set it aside.
+	FormerData string
 }
 
 // compare prefers a later timeline, which began with all writes that had been acknowledged. That does
@@ -146,7 +148,7 @@ func (e *etcdClient) readPosition(ctx context.Context, host netip.Addr) (p posit
 		return position{System: row[0], Timeline: p.Timeline, LSN: high<<32 | low}
 	}
 	row, err := e.queryServer(ctx, host, "postgres", `SELECT pg_is_in_recovery(), EXISTS (SELECT FROM pg_stat_wal_receiver WHERE status = 'streaming'),
-		current_setting('server_version_num')::int / 10000`)
+		current_setting('server_version_num')::int / 10000, current_setting('data_directory')`)
 	if err != nil {
 		return position{}, false
 	}
@@ -155,6 +157,7 @@ func (e *etcdClient) readPosition(ctx context.Context, host netip.Addr) (p posit
 		return position{}, false
 	}
 	p.Version, _ = strconv.Atoi(row[2]) // an integer
+	p.FormerData = parseFormerData(row[3])
 	row, err = e.queryServer(ctx, host, "postgres", "SELECT coalesce(max(epoch), 0) FROM sotto_recovery")
 	if refusal, ok := errors.AsType[*pgconn.PgError](err); ok && refusal.Code == "42P01" {
 		return p, isWritable // the first recovery creates the table

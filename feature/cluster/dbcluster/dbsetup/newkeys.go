@@ -103,6 +103,12 @@ func (m Machine) StartAlone(ctx context.Context, old Cluster, r Recovery, replac
 	if err := r.save(); err != nil {
 		return c, err
 	}
+	if r.FormerData != "" {
+		if err := m.restoreFormerData(ctx, r.FormerData); err != nil {
+			return c, err
+		}
+		c.Version = readDataVersion()
+	}
 	if err := replacePassfiles(); err != nil {
 		return c, err
 	}

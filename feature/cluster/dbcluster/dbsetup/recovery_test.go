@@ -26,11 +26,15 @@ func TestCopySelection(t *testing.T) {
 	lockedOut, followed, exiting := withoutPatroni, at(17, 2, 5), serverState{listens: true}
 	lockedOut.System, followed.System = "former", "other"
 	empty, unreadable := serverState{listens: true, hasPatroni: true, isEmpty: true}, serverState{listens: true, hasPatroni: true}
+	retired, recentRetired, stale := lockedOut, lockedOut, withoutPatroni
+	retired.FormerData, retired.LSN, recentRetired.FormerData, recentRetired.LSN = "data.postgresql-15", 15, "data.postgresql-15", 25
+	stale.FormerData, stale.System = "data.stale", "other"
 	for _, tt := range []struct {
 		name               string
 		quorum, stranded   bool
 		servers            [3]serverState
 		off, removed, want string
+		formerData         string
 	}{
 		{name: "primary", quorum: true, servers: [3]serverState{old, leader, silent}, off: "c", want: "still has a primary"},
 		{name: "primary without a quorum", servers: [3]serverState{leader, silent, silent}, off: "bc", want: "a alone=true loss=true"},
@@ -45,6 +49,15 @@ func TestCopySelection(t *testing.T) {
 		{name: "upgraded elsewhere", quorum: true, servers: [3]serverState{lockedOut, followed, silent}, off: "c", want: "newest copy is on node b"},
 		{name: "upgraded here", quorum: true, servers: [3]serverState{followed, lockedOut, silent}, off: "c", want: "a alone=false loss=true"},
 		{name: "upgrade never promoted", quorum: true, servers: [3]serverState{upgraded, lockedOut, silent}, off: "c", want: "newest copy is on node b"},
+		{name: "former data", quorum: true, servers: [3]serverState{recentRetired, retired, silent}, off: "c", want: "a alone=true loss=true data.postgresql-15"},
+		{name: "former data of this database", quorum: true, servers: [3]serverState{stale, stale, stale}, want: "a alone=true loss=true data.stale"},
+		{name: "newer former data", quorum: true, servers: [3]serverState{lockedOut, recentRetired, silent}, off: "c", want: "newest copy is on node b"},
+		{name: "older former data", quorum: true, servers: [3]serverState{retired, lockedOut, silent}, off: "c", want: "newest copy is on node b"},
+		{name: "former data elsewhere", quorum: true, servers: [3]serverState{empty, stale, silent}, off: "c", want: "newest copy is on node b"},
+		{name: "closed former data", quorum: true, servers: [3]serverState{lockedOut, empty, silent}, off: "c", want: "node b has no copy in use"},
+		{name: "damaged former data", quorum: true, servers: [3]serverState{empty, stale, silent}, formerData: "data.discarded", off: "c", want: "data.discarded cannot be read"},
+		{name: "needless former data", quorum: true, servers: [3]serverState{empty, old, silent}, formerData: "data.stale", off: "c", want: "b alone=false loss=true"},
+		{name: "all empty", quorum: true, servers: [3]serverState{empty, empty, silent}, off: "c", want: "run this command on each other server"},
 		{name: "given up before", servers: [3]serverState{recovered, at(15, 3, 99), old}, want: "a alone=true"},
 		{name: "equal copies", servers: [3]serverState{withoutPatroni, withoutPatroni, old}, want: "a alone=true loss=false"},
 		{name: "newer elsewhere", servers: [3]serverState{old, old, withoutPatroni}, want: "newest copy is on node c"},
@@ -72,11 +85,12 @@ func TestCopySelection(t *testing.T) {
 			}
 		}
 		s := survey{hasQuorum: tt.quorum, isStranded: tt.stranded, hasPeer: tt.servers[1].listens || tt.servers[2].listens, system: "other", servers: tt.servers[:]}
+		s.formerData = tt.formerData
 		for i, name := range "abc" {
 			s.servers[i].addr = findAddress(name)
 		}
 		r, err := selectCopy(s, findAddress('a'), request)
-		got := fmt.Sprintf("%s alone=%t loss=%t", request.GetName(r.Source), r.Alone, r.MayLose)
+		got := fmt.Sprintf("%s alone=%t loss=%t %s", request.GetName(r.Source), r.Alone, r.MayLose, r.FormerData)
 		if err != nil {
 			got = err.Error()
 		}

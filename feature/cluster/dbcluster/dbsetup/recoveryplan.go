@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/sotto-edge/sotto/feature/cluster/dbcluster"
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/internal/system/systemd"
 )
@@ -50,6 +51,8 @@ type Recovery struct {
 	Source  netip.Addr   // has the most advanced copy
 	System  string       // its system identifier
 	GivenUp []netip.Addr // the servers that are off
+	// FormerData is the directory of that copy if its server had set it aside. Such a recovery is Alone.
+	FormerData string
 	// Left are the other servers that were on when a recovery that is Alone began.
 	Left []netip.Addr
 	// MayLose means that a copy could not be compared, which may have writes after LastWrite.
@@ -61,7 +64,8 @@ type Recovery struct {
 
 // IsEquivalent reports whether consent to another plan also covers this one.
 func (r Recovery) IsEquivalent(other Recovery) bool {
-	return r.Alone == other.Alone && r.Source == other.Source && r.MayLose == other.MayLose && slices.Equal(r.GivenUp, other.GivenUp)
+	return r.Alone == other.Alone && r.Source == other.Source && r.FormerData == other.FormerData && r.MayLose == other.MayLose &&
+		slices.Equal(r.GivenUp, other.GivenUp)
 }
 
 // survey is the state of all servers.
@@ -73,13 +77,18 @@ type survey struct {
 	isStranded bool
 	system     string // the identifier of the database that etcd names, if that is known
 	servers    []serverState
-	formerData []formerData // of this machine
+	formerData string // the newest directory that this machine has set aside, if it has no other copy
 }
 
 // isLockedOut reports whether etcd names another database than a copy's, as it does between the upgrade
 // of the primary and that of a standby. Patroni exits on such a server.
 func (s survey) isLockedOut(system string) bool {
 	return s.system != "" && system != "" && system != s.system
+}
+
+// isIneligible reports whether Patroni cannot promote a copy within the present etcd.
+func (s survey) isIneligible(server serverState) bool {
+	return s.isLockedOut(server.System) || server.FormerData != ""
 }
 
 func (s survey) find(matches func(serverState) bool) (serverState, bool) {
@@ -97,8 +106,8 @@ func (s survey) findPrimary() (serverState, bool) {
 func (m Machine) surveyCluster(ctx context.Context, etcd *etcdClient) (s survey) {
 	hosts := append(slices.Clone(etcd.hosts), m.Addr)
 	if s.hasQuorum = etcd.checkQuorum(ctx) == nil; s.hasQuorum {
-		s.system = etcd.readLastingSystemID(ctx)
-		members, _ := etcd.listMembers(ctx) // the known hosts remain
+		s.system, _ = etcd.readLastingSystemID(ctx) // it stays unknown
+		members, _ := etcd.listMembers(ctx)         // the known hosts remain
 		for _, member := range members {
 			hosts = append(hosts, member.addr)
 		}
@@ -106,8 +115,9 @@ func (m Machine) surveyCluster(ctx context.Context, etcd *etcdClient) (s survey)
 	slices.SortFunc(hosts, netip.Addr.Compare)
 	s.servers = etcd.surveyServers(ctx, slices.Compact(hosts))
 	own := &s.servers[slices.IndexFunc(s.servers, func(server serverState) bool { return server.addr == m.Addr })]
-	own.listens, own.isEmpty = true, !hasPostgresData()
-	s.formerData = listFormerData(postgresDataDir)
+	if own.listens, own.isEmpty = true, !hasPostgresData() && !own.hasCopy(); own.isEmpty {
+		s.formerData = findFormerData(dbcluster.DataDir)
+	}
 	_, s.hasPeer = s.find(func(server serverState) bool { return server.listens && server.addr != m.Addr })
 	if s.hasQuorum && !s.hasPeer && own.isLeader && len(s.servers) > 1 {
 		row, err := etcd.queryServer(ctx, m.Addr, "postgres", "SHOW synchronous_standby_names")
@@ -133,15 +143,12 @@ func (m Machine) PlanRecovery(ctx context.Context, c Cluster, request Request) (
 	if err := m.startOwnServers(ctx, c, s); err != nil {
 		return r, err
 	}
-	// Machines that have just started get time to answer, and to form a quorum.
-	for began := time.Now(); ; {
-		s = m.surveyCluster(ctx, etcd)
-		r, err = selectCopy(s, m.Addr, request)
-		_, isPending := errors.AsType[pendingError](err)
-		mayFormQuorum := !s.hasQuorum && s.hasPeer && time.Since(began) < startTimeout/2
-		if !mayFormQuorum && (!isPending || time.Since(began) > startTimeout) || !run.Sleep(ctx, time.Second) {
-			break
+	s, r, err = m.compareCopies(ctx, etcd, request)
+	if _, isPending := errors.AsType[pendingError](err); isPending && s.needsFormerData() { // the other servers have had time to start
+		if err := m.openFormerData(ctx, c, s.formerData); err != nil {
+			return r, err
 		}
+		s, r, err = m.compareCopies(ctx, etcd, request)
 	}
 	if s.hasQuorum && !s.isStranded && !errors.Is(err, ErrHasPrimary) {
 		// The plan, and any demand to give a server up, are void if Patroni still elects a primary.
@@ -163,6 +170,19 @@ func (m Machine) PlanRecovery(ctx context.Context, c Cluster, request Request) (
 	return r, errors.Join(err, ctx.Err())
 }
 
+// compareCopies gives machines that have just started time to answer, and to form a quorum.
+func (m Machine) compareCopies(ctx context.Context, etcd *etcdClient, request Request) (survey, Recovery, error) {
+	for began := time.Now(); ; {
+		s := m.surveyCluster(ctx, etcd)
+		r, err := selectCopy(s, m.Addr, request)
+		_, isPending := errors.AsType[pendingError](err)
+		mayFormQuorum := !s.hasQuorum && s.hasPeer && time.Since(began) < startTimeout/2
+		if !mayFormQuorum && (!isPending || time.Since(began) > startTimeout) || !run.Sleep(ctx, time.Second) {
+			return s, r, err
+		}
+	}
+}
+
 // startOwnServers makes this machine's copy readable.
 func (m Machine) startOwnServers(ctx context.Context, c Cluster, s survey) error {
 	own, _ := s.find(func(server serverState) bool { return server.addr == m.Addr })
@@ -175,7 +195,7 @@ func (m Machine) startOwnServers(ctx context.Context, c Cluster, s survey) error
 		own.System, _ = readSystemID(ctx, c.Version, postgresDataDir) // the comparison reports data that cannot be read
 	}
 	switch {
-	case s.isLockedOut(own.System) && own.hasCopy():
+	case s.isIneligible(own) && own.hasCopy():
 	case s.isLockedOut(own.System):
 		return m.openCopy(ctx, c.Version, formatStartWithoutPatroni(c.Version))
 	case s.hasQuorum && !own.hasPatroni:
@@ -200,7 +220,7 @@ func selectCopy(s survey, self netip.Addr, request Request) (r Recovery, _ error
 		}
 	}
 	own, _ := s.find(func(server serverState) bool { return server.addr == self })
-	canElect := s.hasQuorum && !s.isLockedOut(own.System)
+	canElect := s.hasQuorum && !s.isIneligible(own)
 	var best serverState
 	var silent []string
 	var pending error
@@ -220,8 +240,13 @@ func selectCopy(s survey, self netip.Addr, request Request) (r Recovery, _ error
 			if command += " --off " + name; !isOff {
 				silent = append(silent, name)
 			}
-		case canElect && !server.hasPatroni && server.hasCopy() && !s.isLockedOut(server.System), server.isWritable && server.addr != self:
+		case canElect && !server.hasPatroni && server.hasCopy() && !s.isIneligible(server), server.isWritable && server.addr != self:
 			pending = fmt.Errorf("the server on node %s is not under the control of Patroni: run `systemctl restart sotto-patroni` there, or else `sotto setup cluster`", name)
+		case server.addr == self && s.needsFormerData():
+			pending = fmt.Errorf("the former data in %s cannot be read: see `journalctl -u sotto-patroni`; to give it up, move it out of %s", s.formerData, dbcluster.DataDir)
+		case server.isEmpty && s.isIneligible(own):
+			pending = fmt.Errorf("node %s has no copy in use, but may have newer former data: run this command there too; "+
+				"if you have already done so, switch that machine off, and name it with --off", name)
 		case server.isEmpty:
 			r.MayLose = true
 		case !server.hasCopy():
@@ -239,12 +264,12 @@ func selectCopy(s survey, self netip.Addr, request Request) (r Recovery, _ error
 			"Make sure that the others are off, and then run `%s`", strings.Join(silent, ", "), command)
 	case !best.hasCopy():
 		return r, explainMissingCopy(s)
-	case (!canElect || s.isLockedOut(best.System)) && best.addr != self:
+	case (!canElect || s.isIneligible(best)) && best.addr != self:
 		return r, fmt.Errorf("the newest copy is on node %s: run this command there", request.GetName(best.addr))
 	}
 	_, isForked := s.find(func(server serverState) bool { return server.hasCopy() && server.System != best.System })
-	r.MayLose = r.MayLose || isForked
-	r.Alone, r.Source, r.System = !canElect || !s.hasPeer, best.addr, best.System
+	r.MayLose = r.MayLose || isForked || best.FormerData != ""
+	r.Alone, r.Source, r.System, r.FormerData = !canElect || !s.hasPeer, best.addr, best.System, best.FormerData
 	for _, server := range s.servers {
 		if r.Alone && server.listens && server.addr != self {
 			r.Left = append(r.Left, server.addr)

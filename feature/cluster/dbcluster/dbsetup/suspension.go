@@ -2,6 +2,7 @@ package dbsetup
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -35,15 +36,16 @@ func (e *etcdClient) swapSystemID(ctx context.Context, old, next string, lifetim
 	return e.call(ctx, e.hosts[0], http.MethodPut, "/v2/keys/"+systemIDKey+"?"+query.Encode(), struct{}{}, new(struct{}))
 }
 
-// readLastingSystemID returns "" during a suspension, and after a failure.
-func (e *etcdClient) readLastingSystemID(ctx context.Context) string {
+// readLastingSystemID returns "" during a suspension, and after its expiry until a server has resumed.
+func (e *etcdClient) readLastingSystemID(ctx context.Context) (string, error) {
 	var response struct {
 		Node struct{ Value, Expiration string }
 	}
-	if e.call(ctx, e.hosts[0], http.MethodGet, "/v2/keys/"+systemIDKey+"?quorum=true", struct{}{}, &response) != nil || response.Node.Expiration != "" {
-		return ""
+	err := e.call(ctx, e.hosts[0], http.MethodGet, "/v2/keys/"+systemIDKey+"?quorum=true", struct{}{}, &response)
+	if errors.Is(err, errNotFound) || response.Node.Expiration != "" {
+		return "", nil
 	}
-	return response.Node.Value
+	return response.Node.Value, err
 }
 
 // suspendServers must be followed by commit or resume, unless it fails.

@@ -195,7 +195,8 @@ func (u *upgrade) forgetPositions(ctx context.Context) error {
 	return err
 }
 
-// switchData starts Patroni before the commit, so that nothing remains to be done after it.
+// switchData starts Patroni before the commit, so that nothing remains to be done after it. The script
+// run-patroni keeps the new data from taking effect without the commit.
 func (u *upgrade) switchData(ctx context.Context) error {
 	retired := locateRetiredData(u.from.Version)
 	if err := errors.Join(os.RemoveAll(retired), os.Rename(newDataDir, retired)); err != nil {
@@ -271,7 +272,7 @@ func restoreRetiredData(version int) error {
 }
 
 // findInterruptedUpgrade returns the old version if an upgrade has switched this machine's directories, but etcd
-// still names the old data. Otherwise it returns 0.
+// names the old data or none. Otherwise it returns 0.
 func (c Cluster) findInterruptedUpgrade(ctx context.Context) int {
 	for _, version := range listPostgresVersions() {
 		if version >= readDataVersion() || wasPromoted() || !exists(locateRetiredData(version)) {
@@ -282,7 +283,7 @@ func (c Cluster) findInterruptedUpgrade(ctx context.Context) int {
 		if idErr != nil || err != nil || etcd.checkQuorum(ctx) != nil {
 			continue
 		}
-		if current, _ := etcd.readKey(ctx, systemIDKey); current == old { // "" after a failure
+		if current, err := etcd.readLastingSystemID(ctx); err == nil && (current == old || current == "" && hasPostgresData()) {
 			return version
 		}
 	}

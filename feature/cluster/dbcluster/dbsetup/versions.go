@@ -164,8 +164,10 @@ func listPostgresVersions() (versions []int) {
 func findNewestPostgres() int { return slices.Max(append(listPostgresVersions(), 0)) }
 
 // readDataVersion returns the major version of this machine's copy of the database, or 0.
-func readDataVersion() int {
-	text, _ := os.ReadFile(postgresDataDir + "/PG_VERSION") // a machine may have no copy
+func readDataVersion() int { return readMajorVersion(postgresDataDir) }
+
+func readMajorVersion(dir string) int {
+	text, _ := os.ReadFile(dir + "/PG_VERSION") // a machine may have no copy
 	version, _ := strconv.Atoi(strings.TrimSpace(string(text)))
 	return version
 }
