@@ -68,7 +68,7 @@ func (s server) httpClient() *http.Client {
 	return &http.Client{Transport: &http.Transport{TLSClientConfig: s.tlsConfig(), DialContext: s.dial, DisableKeepAlives: true}}
 }
 
-// meeting is two participants who send each other audio and video, encrypted end to end.
+// meeting is participants who send each other audio and video, encrypted end to end.
 type meeting struct {
 	t            *testing.T
 	room         string
@@ -81,21 +81,27 @@ func (s server) holdMeeting(ownerToken string) meeting {
 	room := must.Get(client.OpenUnguardedMeeting(must.Context(t), "https://"+s.address, s.tlsConfig(), ownerToken))(t)
 	m := meeting{t: t, room: room.Room}
 	for _, name := range []string{"Alice", "Bob"} {
-		p := must.Get(probe.Join(must.Context(t), probe.Config{Client: client.Config{
-			URL: "https://" + hostName, TLS: s.tlsConfig(), Dial: s.dial, Room: room.Room, Name: name, E2EE: client.E2EEPreferred,
-		}}))(t)
-		t.Cleanup(func() { _ = p.Close() })
-		m.participants = append(m.participants, p)
+		m.join(s, name)
 	}
 	m.expectMedia()
 	return m
+}
+
+// join adds a participant who connects to s.
+func (m *meeting) join(s server, name string) {
+	m.t.Helper()
+	p := must.Get(probe.Join(must.Context(m.t), probe.Config{Client: client.Config{
+		URL: "https://" + hostName, TLS: s.tlsConfig(), Dial: s.dial, Room: m.room, Name: name, E2EE: client.E2EEPreferred,
+	}}))(m.t)
+	m.t.Cleanup(func() { _ = p.Close() })
+	m.participants = append(m.participants, p)
 }
 
 func (m meeting) expectMedia() {
 	m.t.Helper()
 	since := time.Now()
 	for _, p := range m.participants {
-		must.Eventually(m.t, func() error { return p.CheckMedia(2, since) })
+		must.Eventually(m.t, func() error { return p.CheckMedia(2*(len(m.participants)-1), since) })
 	}
 }
 

@@ -40,6 +40,8 @@ func locateEarlierEdge() string { return locateRelease(releaseWithPlainState) + 
 
 func locateEdgeWithoutStrictMode() string { return locateRelease(releaseWithoutStrictMode) + "-edge" }
 
+func locatePackageWithoutStrictMode() string { return locateRelease(releaseWithoutStrictMode) + ".deb" }
+
 func TestMain(m *testing.M) {
 	flag.Parse()
 	if netns.Inside() {
@@ -77,7 +79,28 @@ func buildAndRunInNamespace() error {
 			}
 		}
 	}
+	if _, err := os.Stat(locatePackageWithoutStrictMode()); err != nil && suite.Selected(suite.Operations) {
+		if err := buildEarlierPackage(locatePackageWithoutStrictMode()); err != nil {
+			fmt.Fprintln(os.Stderr, err) // only the test that needs it fails
+		}
+	}
 	_, err := netns.Enter()
+	return err
+}
+
+// buildEarlierPackage builds a package whose path ends in COMMIT/sotto.deb, with the units and scripts of that commit.
+func buildEarlierPackage(deb string) error {
+	binary, err := filepath.Abs(strings.TrimSuffix(deb, ".deb"))
+	if _, missing := os.Stat(binary); err == nil && missing != nil {
+		err = buildEarlierRelease(binary)
+	}
+	if err != nil {
+		return err
+	}
+	_, err = tryRun(exec.Command("sh", "-ec", `source=$(mktemp -d); trap 'rm -rf "$source"' EXIT
+		git clone --quiet --shared --no-checkout "$1" "$source"; git -C "$source" checkout --quiet "$2"
+		go run -C "$source/deploy/dist" . -binary "$3" -out "$source/dist"
+		cp "$source"/dist/sotto_*.deb "$3.deb.$$"; mv "$3.deb.$$" "$3.deb"`, "-", checkout, filepath.Base(filepath.Dir(binary)), binary))
 	return err
 }
 

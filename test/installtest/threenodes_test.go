@@ -82,12 +82,20 @@ func (s debianSystem) bootWithPackage(t *testing.T, shared, program string, n in
 
 // formCluster returns three nodes of sotto or sotto-edge on a new bridge, once N+1 holds. They have
 // self-signed certificates and no virtual address.
-func (s debianSystem) formCluster(t *testing.T, program string) (nodes []*clusterMachine) {
-	artifact, setup := "sotto-edge_*_"+runtime.GOARCH+".deb", edgeSetup+" --set acme.mode=off"
+func (s debianSystem) formCluster(t *testing.T, program string) []*clusterMachine {
+	artifact := "sotto-edge_*_" + runtime.GOARCH + ".deb"
 	if program == "sotto" {
-		artifact, setup = runtime.GOARCH+".deb", "echo "+password+" > /run/password; "+setupQuiet+" --password-file /run/password --kit-file /run/kit"
+		artifact = runtime.GOARCH + ".deb"
 	}
-	shared := createClusterBridge(t, artifact)
+	return s.formClusterFrom(t, createClusterBridge(t, artifact), program)
+}
+
+// formClusterFrom is formCluster with the package in a result of createClusterBridge.
+func (s debianSystem) formClusterFrom(t *testing.T, shared, program string) (nodes []*clusterMachine) {
+	setup := edgeSetup + " --set acme.mode=off"
+	if program == "sotto" {
+		setup = "echo " + password + " > /run/password; " + setupQuiet + " --password-file /run/password --kit-file /run/kit"
+	}
 	for n := range 3 {
 		nodes = append(nodes, s.bootWithPackage(t, shared, program, n+1))
 	}
