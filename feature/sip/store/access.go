@@ -2,8 +2,6 @@ package store
 
 import (
 	"context"
-
-	db "github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // Access holds the rules for peers that are not trunks. An address is an IPv4 address or an IPv6 /64,
@@ -34,7 +32,7 @@ func DefaultAccess() Access {
 
 // Save replaces the store's rules. The admin API has checked their ranges.
 func (a Access) Save(ctx context.Context, s *Store, checks ...Check) error {
-	return s.changeSettings(ctx, func(tx *db.Tx, _ *Snapshot) error {
+	return s.changeSettings(ctx, func(tx *settingsTx, _ *Snapshot) error {
 		return s.writeSetting(tx, kindAccess, kindAccess, a, passwords{})
 	}, checks...)
 }

@@ -6,8 +6,6 @@ import (
 	"slices"
 	"strings"
 	"unicode/utf8"
-
-	db "github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // SRTPPreferred is a value of Account.SRTP, besides SRTPOptional and SRTPRequired.
@@ -71,7 +69,7 @@ func (s *Snapshot) FindAccount(username string) (Account, bool) {
 // PutAccount creates or replaces a registrar account. An empty Password, RequireTLS or SRTP keeps the
 // stored one, and a new account requires TLS and SRTP. UserState is taken only with a new User.
 func (s *Store) PutAccount(ctx context.Context, account Account, checks ...Check) error {
-	return s.changeSettings(ctx, func(tx *db.Tx, current *Snapshot) error {
+	return s.changeSettings(ctx, func(tx *settingsTx, current *Snapshot) error {
 		a := account
 		stored, exists := current.FindAccount(a.Username)
 		if !exists && len(current.Accounts) >= maxEntries {
@@ -94,7 +92,7 @@ type UserStates map[string]string
 
 // Save stores the states in the users' accounts and extensions, and deletes those of users that are gone.
 func (states UserStates) Save(ctx context.Context, s *Store) error {
-	return s.changeSettings(ctx, func(tx *db.Tx, current *Snapshot) (err error) {
+	return s.changeSettings(ctx, func(tx *settingsTx, current *Snapshot) (err error) {
 		for _, a := range current.Accounts {
 			switch state := states[a.User]; {
 			case a.User == "" || state == "" || state == a.UserState:
@@ -112,7 +110,7 @@ func (states UserStates) Save(ctx context.Context, s *Store) error {
 	})
 }
 
-func (a Account) write(s *Store, tx *db.Tx) error {
+func (a Account) write(s *Store, tx *settingsTx) error {
 	secret := passwords{Password: a.Password}
 	a.Password = ""
 	return s.writeSetting(tx, kindAccount, a.Username, a, secret)

@@ -4,13 +4,12 @@ import (
 	"path/filepath"
 	"testing"
 
-	db "github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
 func TestOnlyNewAccountsRequireEncryption(t *testing.T) {
 	s, ctx := openStore(t, filepath.Join(t.TempDir(), "sip.db")), t.Context()
-	must.Succeed(t, s.changeSettings(ctx, func(tx *db.Tx, _ *Snapshot) error { return Account{Username: "old"}.write(s, tx) }))
+	must.Succeed(t, s.changeSettings(ctx, func(tx *settingsTx, _ *Snapshot) error { return Account{Username: "old"}.write(s, tx) }))
 	for _, c := range []struct {
 		put  Account
 		tls  bool

@@ -5,8 +5,6 @@ import (
 	"encoding/json"
 	"slices"
 	"strings"
-
-	db "github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 const (
@@ -69,7 +67,7 @@ func (l ApplicationLimits) Save(ctx context.Context, s *Store, checks ...Check) 
 	if err := p.err(); err != nil {
 		return err
 	}
-	return s.changeSettings(ctx, func(tx *db.Tx, current *Snapshot) error {
+	return s.changeSettings(ctx, func(tx *settingsTx, current *Snapshot) error {
 		if _, exists := current.FindApplicationLimits(l.Name); !exists && len(current.Applications) >= maxListEntries {
 			return conflictf("at most %d applications can have limits of their own", maxListEntries)
 		}
@@ -79,7 +77,7 @@ func (l ApplicationLimits) Save(ctx context.Context, s *Store, checks ...Check) 
 
 // DeleteApplicationLimits returns an application to the defaults of the policy.
 func (s *Store) DeleteApplicationLimits(ctx context.Context, name string) error {
-	return s.changeSettings(ctx, func(tx *db.Tx, _ *Snapshot) error { return removeSetting(tx, kindApplication, name) })
+	return s.changeSettings(ctx, func(tx *settingsTx, _ *Snapshot) error { return removeSetting(tx, kindApplication, name) })
 }
 
 func (p *problems) requireLimits(limits ...int) {

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/sotto-edge/sotto/feature/sip/dialplan"
-	db "github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 const (
@@ -66,7 +65,7 @@ func (s *Snapshot) EmergencyTrunks() []Trunk {
 
 // Save replaces the store's rules. The admin API has checked the range of RingSeconds.
 func (c Calling) Save(ctx context.Context, s *Store, checks ...Check) error {
-	return s.changeSettings(ctx, func(tx *db.Tx, current *Snapshot) error {
+	return s.changeSettings(ctx, func(tx *settingsTx, current *Snapshot) error {
 		c.EmergencyCallback = current.Normalize("", c.EmergencyCallback)
 		if err := c.validate(current); err != nil {
 			return err

@@ -3,12 +3,8 @@ package store
 import (
 	"cmp"
 	"context"
-	"encoding/json"
-	"fmt"
 	"slices"
 	"time"
-
-	db "github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // Limits on the number of settings, which every gateway holds in memory.
@@ -17,18 +13,12 @@ const (
 	maxEntries = 5000 // routes, accounts, extensions and blocks, each
 )
 
-var (
-	upsertSetting = Domain.Query(`INSERT INTO sip_settings (kind, name, body, secret) VALUES (?, ?, ?, ?)
-		ON CONFLICT (kind, name) DO UPDATE SET body = excluded.body, secret = excluded.secret`)
-	deleteSetting = Domain.Query(`DELETE FROM sip_settings WHERE kind = ? AND name = ?`)
-)
-
 // Check can refuse a change. It gets the settings before the change, in the same transaction.
 type Check func(*Snapshot) error
 
 // PutTrunk creates or replaces a trunk. An empty password keeps the stored one.
 func (s *Store) PutTrunk(ctx context.Context, trunk Trunk, checks ...Check) error {
-	return s.changeSettings(ctx, func(tx *db.Tx, current *Snapshot) error {
+	return s.changeSettings(ctx, func(tx *settingsTx, current *Snapshot) error {
 		t := trunk
 		if i := slices.IndexFunc(current.Trunks, func(o Trunk) bool { return o.Name == t.Name }); i >= 0 {
 			t.fillFrom(current.Trunks[i].TrunkBehavior)
@@ -53,7 +43,7 @@ func (s *Store) PutTrunk(ctx context.Context, trunk Trunk, checks ...Check) erro
 
 // DeleteTrunk deletes a trunk that no route names.
 func (s *Store) DeleteTrunk(ctx context.Context, name string) error {
-	return s.changeSettings(ctx, func(tx *db.Tx, current *Snapshot) error {
+	return s.changeSettings(ctx, func(tx *settingsTx, current *Snapshot) error {
 		for _, r := range current.Routes {
 			if slices.Contains(r.Trunks, name) {
 				return conflictf("route %q uses trunk %q", r.Name, name)
@@ -68,7 +58,7 @@ func (s *Store) DeleteTrunk(ctx context.Context, name string) error {
 
 // PutRoute creates or replaces a route.
 func (s *Store) PutRoute(ctx context.Context, route Route, checks ...Check) error {
-	return s.changeSettings(ctx, func(tx *db.Tx, current *Snapshot) error {
+	return s.changeSettings(ctx, func(tx *settingsTx, current *Snapshot) error {
 		r := route
 		if len(current.Routes) >= maxEntries && !slices.ContainsFunc(current.Routes, func(o Route) bool { return o.Name == r.Name }) {
 			return conflictf("there are already %d routes", maxEntries)
@@ -82,12 +72,12 @@ func (s *Store) PutRoute(ctx context.Context, route Route, checks ...Check) erro
 
 // DeleteRoute deletes a route.
 func (s *Store) DeleteRoute(ctx context.Context, name string) error {
-	return s.changeSettings(ctx, func(tx *db.Tx, _ *Snapshot) error { return removeSetting(tx, kindRoute, name) })
+	return s.changeSettings(ctx, func(tx *settingsTx, _ *Snapshot) error { return removeSetting(tx, kindRoute, name) })
 }
 
 // DeleteAccount deletes a registrar account.
 func (s *Store) DeleteAccount(ctx context.Context, username string) error {
-	return s.changeSettings(ctx, func(tx *db.Tx, _ *Snapshot) error { return removeSetting(tx, kindAccount, username) })
+	return s.changeSettings(ctx, func(tx *settingsTx, _ *Snapshot) error { return removeSetting(tx, kindAccount, username) })
 }
 
 // PutPolicy replaces the dial-out policy.
@@ -95,7 +85,7 @@ func (s *Store) PutPolicy(ctx context.Context, p Policy, checks ...Check) error 
 	if err := preparePolicy(&p); err != nil {
 		return err
 	}
-	return s.changeSettings(ctx, func(tx *db.Tx, current *Snapshot) error {
+	return s.changeSettings(ctx, func(tx *settingsTx, current *Snapshot) error {
 		next := *current
 		next.Policy = p
 		if err := next.checkEmergencyNumbers(); err != nil {
@@ -110,7 +100,7 @@ func (s *Store) PutBlock(ctx context.Context, b Block) error {
 	if err := validateBlock(b); err != nil {
 		return err
 	}
-	return s.changeSettings(ctx, func(tx *db.Tx, current *Snapshot) error {
+	return s.changeSettings(ctx, func(tx *settingsTx, current *Snapshot) error {
 		if len(current.Blocks) >= maxEntries && b.Rule == "" {
 			return conflictf("there are already %d blocks", maxEntries)
 		}
@@ -121,11 +111,11 @@ func (s *Store) PutBlock(ctx context.Context, b Block) error {
 // DeleteBlock deletes a block. The fraud rules then disregard the earlier attempts that it covered,
 // so that the next call does not restore it; those attempts still count towards the daily caps.
 func (s *Store) DeleteBlock(ctx context.Context, kind, value string) error {
-	return s.changeSettings(ctx, func(tx *db.Tx, _ *Snapshot) error {
+	return s.changeSettings(ctx, func(tx *settingsTx, _ *Snapshot) error {
 		if err := removeSetting(tx, kindBlock, kind+" "+value); err != nil {
 			return err
 		}
-		return pardonAttempts(tx, kind, value)
+		return pardonAttempts(tx.Tx, kind, value)
 	})
 }
 
@@ -134,7 +124,7 @@ func (s *Store) deleteExpiredBlocks(ctx context.Context, now time.Time) error {
 	if !slices.ContainsFunc(s.Snapshot().Blocks, expired) {
 		return nil
 	}
-	return s.changeSettings(ctx, func(tx *db.Tx, current *Snapshot) error {
+	return s.changeSettings(ctx, func(tx *settingsTx, current *Snapshot) error {
 		for _, b := range current.Blocks {
 			if expired(b) {
 				if err := removeSetting(tx, kindBlock, b.Kind+" "+b.Value); err != nil {
@@ -144,50 +134,4 @@ func (s *Store) deleteExpiredBlocks(ctx context.Context, now time.Time) error {
 		}
 		return nil
 	})
-}
-
-// changeSettings runs change on the latest settings and publishes the result.
-func (s *Store) changeSettings(ctx context.Context, change func(*db.Tx, *Snapshot) error, checks ...Check) error {
-	err := s.db.Update(ctx, func(tx *db.Tx) error {
-		current, err := s.loadSnapshot(tx)
-		if err != nil {
-			return err
-		}
-		for _, check := range checks {
-			if err := check(current); err != nil {
-				return err
-			}
-		}
-		if err := change(tx, current); err != nil {
-			return err
-		}
-		_, err = tx.Exec(bumpRevision)
-		return err
-	})
-	if err != nil {
-		return err
-	}
-	return s.Refresh(context.WithoutCancel(ctx))
-}
-
-func (s *Store) writeSetting(tx *db.Tx, kind, name string, value any, secret passwords) error {
-	body, err := json.Marshal(value)
-	if err != nil {
-		return err
-	}
-	plaintext, err := json.Marshal(secret)
-	if err != nil {
-		return err
-	}
-	row := settingRow{kind: kind, name: name, body: string(body)}
-	_, err = tx.Exec(upsertSetting, kind, name, row.body, s.aead.Seal(nil, nil, plaintext, row.additionalData()))
-	return err
-}
-
-func removeSetting(tx *db.Tx, kind, name string) error {
-	n, err := tx.Exec(deleteSetting, kind, cleanText(name))
-	if err == nil && n == 0 {
-		return fmt.Errorf("%s %q %w", kind, name, ErrNotFound)
-	}
-	return err
 }

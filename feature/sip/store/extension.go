@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/sotto-edge/sotto/feature/sip/dialplan"
-	db "github.com/sotto-edge/sotto/internal/storage/store"
 )
 
 // Extension makes a user of the identity service callable. A user has at most one.
@@ -55,7 +54,7 @@ func (s *Snapshot) findExtension(match func(Extension) bool) (Extension, bool) {
 
 // Save creates or replaces an extension. UserState is taken only with a new User.
 func (e Extension) Save(ctx context.Context, s *Store, checks ...Check) error {
-	return s.changeSettings(ctx, func(tx *db.Tx, current *Snapshot) error {
+	return s.changeSettings(ctx, func(tx *settingsTx, current *Snapshot) error {
 		stored, exists := current.findExtension(func(o Extension) bool { return o.Extension == e.Extension })
 		if !exists && len(current.Extensions) >= maxEntries {
 			return conflictf("there are already %d extensions", maxEntries)
@@ -73,7 +72,7 @@ func (e Extension) Save(ctx context.Context, s *Store, checks ...Check) error {
 
 // Delete deletes the extension with the same digits.
 func (e Extension) Delete(ctx context.Context, s *Store) error {
-	return s.changeSettings(ctx, func(tx *db.Tx, _ *Snapshot) error { return removeSetting(tx, kindExtension, e.Extension) })
+	return s.changeSettings(ctx, func(tx *settingsTx, _ *Snapshot) error { return removeSetting(tx, kindExtension, e.Extension) })
 }
 
 func (e Extension) validate(current *Snapshot) error {
@@ -145,7 +144,7 @@ func (s *Snapshot) checkExtensions(check func(Extension) error) error {
 }
 
 // saveExtensions is the part of Save for extensions.
-func (states UserStates) saveExtensions(s *Store, tx *db.Tx, current *Snapshot) error {
+func (states UserStates) saveExtensions(s *Store, tx *settingsTx, current *Snapshot) error {
 	return current.checkExtensions(func(e Extension) error {
 		switch state := states[e.User]; state {
 		case "", e.UserState:

@@ -150,9 +150,9 @@ func (f *Fallback) readCopy() (settings *Snapshot, saved savedSettings) {
 	if err != nil {
 		return nil, saved
 	}
-	var rows []settingRow
+	var rows []*settingRow
 	for _, r := range saved.Rows {
-		rows = append(rows, settingRow{r.Kind, r.Name, r.Body, r.Secret})
+		rows = append(rows, &settingRow{kind: r.Kind, name: r.Name, body: r.Body, secret: r.Secret})
 	}
 	if settings, err = decodeSettings(f.store.aead, localRevision, rows); err != nil {
 		f.store.log.Error("sip: a local copy is unusable", "err", err)

@@ -28,7 +28,7 @@ type Snapshot struct {
 	// Replaced is closed when Store.Snapshot returns a newer snapshot.
 	Replaced chan struct{}
 
-	rows []settingRow // for the local copies
+	rows []*settingRow // for the next change and the local copies
 }
 
 // Trunk returns the enabled trunk with the given name.

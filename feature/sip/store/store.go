@@ -21,7 +21,6 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -94,6 +93,8 @@ type Store struct {
 
 	publishMu sync.Mutex // orders replacements of snapshot
 	snapshot  atomic.Pointer[Snapshot]
+	// ahead is a snapshot whose revision the database has lost. That revision can recur with other settings.
+	ahead atomic.Pointer[Snapshot]
 }
 
 // Open opens or creates the database and loads the settings. If it starts from a local copy instead, it
@@ -197,39 +198,71 @@ func (s *Store) publishSnapshot(next *Snapshot) {
 func (s *Store) loadSnapshot(tx *db.Tx) (*Snapshot, error) {
 	var revision int64
 	var check []byte
+	current := s.snapshot.Load() // first, so that it is not newer than the transaction
 	if err := tx.One(selectState, nil, &revision, &check); err != nil {
 		return nil, err
 	}
-	if current := s.snapshot.Load(); current != nil && current.Revision == revision {
+	if current != nil && current.Revision > revision {
+		s.ahead.Store(current)
+	} else if current != nil && current.Revision == revision && current != s.ahead.Load() {
 		return current, nil
 	}
 	if _, err := s.aead.Open(nil, nil, check, []byte(keyCheckLabel)); err != nil {
 		return nil, ErrWrongKey
 	}
-	rows, err := db.All(tx, selectSettings, nil, func(r db.Row) (row settingRow, err error) {
-		err = r.Scan(&row.kind, &row.name, &row.body, &row.secret)
-		return row, err
+	rows, err := db.All(tx, selectSettings, nil, func(r db.Row) (*settingRow, error) {
+		row := new(settingRow)
+		return row, r.Scan(&row.kind, &row.name, &row.body, &row.secret)
 	})
 	if err != nil {
 		return nil, err
 	}
 	// PostgreSQL's ORDER BY depends on the collation.
-	slices.SortFunc(rows, func(a, b settingRow) int { return strings.Compare(a.name, b.name) })
+	slices.SortFunc(rows, compareRows)
 	return decodeSettings(s.aead, revision, rows)
 }
 
-func decodeSettings(aead cipher.AEAD, revision int64, rows []settingRow) (*Snapshot, error) {
-	next := &Snapshot{
-		Revision: revision, Policy: DefaultPolicy(), Access: DefaultAccess(), Calling: Calling{RingSeconds: defaultRingSeconds},
-		Replaced: make(chan struct{}), rows: rows,
-	}
+func decodeSettings(aead cipher.AEAD, revision int64, rows []*settingRow) (*Snapshot, error) {
 	for _, row := range rows {
-		if err := decodeSetting(aead, next, row); err != nil {
+		if err := row.decode(aead); err != nil {
 			return nil, fmt.Errorf("sip store: read %s %q: %w", row.kind, row.name, err)
 		}
 	}
-	return next, nil
+	return buildSnapshot(revision, rows), nil
 }
+
+// buildSnapshot takes decoded rows.
+func buildSnapshot(revision int64, rows []*settingRow) *Snapshot {
+	next := &Snapshot{
+		Revision: revision, Policy: DefaultPolicy(), Access: DefaultAccess(), Calling: defaultCalling,
+		Replaced: make(chan struct{}), rows: rows,
+	}
+	for _, row := range rows {
+		switch value := row.value.(type) {
+		case Trunk:
+			next.Trunks = append(next.Trunks, value)
+		case Route:
+			next.Routes = append(next.Routes, value)
+		case Account:
+			next.Accounts = append(next.Accounts, value)
+		case Block:
+			next.Blocks = append(next.Blocks, value)
+		case Extension:
+			next.Extensions = append(next.Extensions, value)
+		case ApplicationLimits:
+			next.Applications = append(next.Applications, value)
+		case Calling:
+			next.Calling = value
+		case Access:
+			next.Access = value
+		case Policy:
+			next.Policy = value
+		}
+	}
+	return next
+}
+
+var defaultCalling = Calling{RingSeconds: defaultRingSeconds}
 
 // Values of sip_settings.kind.
 const (
@@ -245,12 +278,14 @@ const (
 	kindApplication = "application"
 )
 
+// settingRow is immutable once it is decoded, and successive snapshots share it.
 type settingRow struct {
 	kind, name, body string
 	secret           []byte
+	value            any // set by decode; nil for a kind that this version does not know
 }
 
-func (r settingRow) additionalData() []byte {
+func (r *settingRow) additionalData() []byte {
 	return []byte(r.kind + "\x00" + r.name + "\x00" + r.body)
 }
 
@@ -261,8 +296,8 @@ type passwords struct {
 	Headers  []string `json:"headers,omitempty"`
 }
 
-func decodeSetting(aead cipher.AEAD, into *Snapshot, row settingRow) error {
-	plaintext, err := aead.Open(nil, nil, row.secret, row.additionalData())
+func (r *settingRow) decode(aead cipher.AEAD) error {
+	plaintext, err := aead.Open(nil, nil, r.secret, r.additionalData())
 	if err != nil {
 		return errors.New("the row was modified outside the gateway")
 	}
@@ -270,37 +305,35 @@ func decodeSetting(aead cipher.AEAD, into *Snapshot, row settingRow) error {
 	if err := json.Unmarshal(plaintext, &secret); err != nil {
 		return err
 	}
-	body := []byte(row.body)
-	switch row.kind {
+	switch r.kind {
 	case kindTrunk:
-		return appendDecoded(&into.Trunks, body, Trunk{
+		return decodeBody(r, Trunk{
 			Password: secret.Password, InboundPassword: secret.Inbound,
 			TrunkIdentity: TrunkIdentity{Headers: secret.Headers}, TrunkBehavior: legacyTrunkBehavior,
 		})
 	case kindRoute:
-		return appendDecoded(&into.Routes, body, Route{})
+		return decodeBody(r, Route{})
 	case kindAccount:
-		return appendDecoded(&into.Accounts, body, Account{Password: secret.Password, RequireTLS: new(false), SRTP: SRTPOptional})
+		return decodeBody(r, Account{Password: secret.Password, RequireTLS: new(false), SRTP: SRTPOptional})
 	case kindBlock:
-		return appendDecoded(&into.Blocks, body, Block{})
+		return decodeBody(r, Block{})
 	case kindExtension:
-		return appendDecoded(&into.Extensions, body, Extension{})
+		return decodeBody(r, Extension{})
 	case kindApplication:
-		return appendDecoded(&into.Applications, body, ApplicationLimits{})
+		return decodeBody(r, ApplicationLimits{})
 	case kindCalling:
-		return json.Unmarshal(body, &into.Calling)
+		return decodeBody(r, defaultCalling)
 	case kindAccess:
-		return json.Unmarshal(body, &into.Access)
+		return decodeBody(r, DefaultAccess())
 	case kindPolicy:
-		return json.Unmarshal(body, &into.Policy)
+		return decodeBody(r, DefaultPolicy())
 	}
 	return nil
 }
 
-func appendDecoded[T any](list *[]T, body []byte, value T) error {
-	if err := json.Unmarshal(body, &value); err != nil {
-		return err
-	}
-	*list = append(*list, value)
-	return nil
+// decodeBody takes a value with the defaults for members that the body lacks.
+func decodeBody[T any](r *settingRow, value T) error {
+	err := json.Unmarshal([]byte(r.body), &value)
+	r.value = value
+	return err
 }

@@ -9,7 +9,6 @@ import (
 	"slices"
 	"testing"
 
-	db "github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
@@ -17,7 +16,7 @@ import (
 func TestStoredTrunkKeepsItsBehavior(t *testing.T) {
 	s := must.Get(Open(t.Context(), Config{Database: filepath.Join(t.TempDir(), "sip.db")}))(t)
 	defer s.Close()
-	must.Succeed(t, s.changeSettings(t.Context(), func(tx *db.Tx, _ *Snapshot) error {
+	must.Succeed(t, s.changeSettings(t.Context(), func(tx *settingsTx, _ *Snapshot) error {
 		return s.writeSetting(tx, kindTrunk, "old", json.RawMessage(`{"name":"old","address":"a.test"}`), passwords{})
 	}))
 	for name, want := range map[string]TrunkBehavior{"old": {Rport: "force", Latching: "on"}, "new": {Rport: "standard", Latching: "off"}} {
