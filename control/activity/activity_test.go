@@ -114,6 +114,10 @@ func TestWhatWasDone(t *testing.T) {
 			"actor in a room": {activity.Query{Actor: "u_1", Room: "r2"}, want[2:3]},
 			"room":            {activity.Query{Room: "r1"}, want[4:]},
 			"time":            {activity.Query{Since: nine.Add(time.Minute), Until: nine.Add(3 * time.Minute)}, want[3:5]},
+			"rare event":      {activity.Query{Event: "close-conference"}, want[4:5]},
+			"frequent event":  {activity.Query{Event: "participant.joined"}, []string{want[2], want[5]}},
+			"outcome":         {activity.Query{Outcome: activity.Refused}, want[3:4]},
+			"event and kind":  {activity.Query{Event: "close-conference", Kind: activity.Meeting}, nil},
 			"nobody":          {activity.Query{Actor: "u_9"}, nil},
 		} {
 			if diff := cmp.Diff(q.want, read(t, l, q.Query)); diff != "" {

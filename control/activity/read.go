@@ -26,6 +26,9 @@ const (
 		THEN '' ELSE object || ' ' || reason END) LIKE lower(?) ESCAPE '\'`
 
 	selectKind = `SELECT ` + columns + ` FROM activity WHERE kind = ? AND` + newest
+	// The first conditions of these select a partial index.
+	selectEvent   = `SELECT ` + columns + ` FROM activity WHERE event <> 'participant.joined' AND event <> 'participant.left' AND event = ? AND` + newest
+	selectOutcome = `SELECT ` + columns + ` FROM activity WHERE outcome <> 'done' AND outcome = ? AND` + newest
 )
 
 // One for each index.
@@ -34,6 +37,9 @@ var (
 	rowsBy = Domain.Query(`SELECT ` + columns + ` FROM activity WHERE actor = ? AND (? = '' OR room = ?) AND` + newest)
 	rowsOf = Domain.Query(selectKind)
 	rowsIn = Domain.Query(`SELECT ` + columns + ` FROM activity WHERE room = ? AND` + newest)
+
+	rowsWithEvent   = Domain.Query(selectEvent)
+	rowsWithOutcome = Domain.Query(selectOutcome)
 )
 
 // Query says what is wanted. Fields left zero do not count.
@@ -87,6 +93,10 @@ func (l *Log) Rows(ctx context.Context, q Query) ([]Row, error) {
 		which, args = rowsBy, []any{q.Actor, q.Room, q.Room}
 	case q.Room != "":
 		which, args = rowsIn, []any{q.Room}
+	case q.Event != "" && q.Event != "participant.joined" && q.Event != "participant.left":
+		which, args = rowsWithEvent, []any{proper(q.Event)}
+	case q.Outcome != "" && q.Outcome != Done:
+		which, args = rowsWithOutcome, []any{string(q.Outcome)}
 	case q.Kind != "":
 		which, args = rowsOf, []any{string(q.Kind)}
 	}
