@@ -14,7 +14,7 @@ import (
 
 const botPrefix = "b_" // of the account ID of a bot
 
-// colleagueRules lets the signed-in users of a room's organization, or the members of its space, skip its
+// colleagueRules lets the signed-in users of a room's organization, or the persons in its space, skip its
 // lobby. It is valid while the room's lock is held.
 type colleagueRules struct {
 	organization string
@@ -44,7 +44,9 @@ func (c colleagueRules) admits(account, domain string) bool {
 func (c colleagueRules) admitsUnder(rules wire.Door, account, domain string) bool {
 	// Colleagues have more than the link, but one of them may have been a viewer who was never given it.
 	admitsColleagues := (rules.Colleagues == wire.ColleaguesAdmit || !rules.Lobby) && !rules.AfterStage
-	skipsLobby := c.owner.members.Includes(account) || admitsColleagues && c.includes(account, domain)
+	// A bot gets only some of a space's messages, so being a member does not give it the meetings.
+	isMember := c.owner.members.Includes(account) && !strings.HasPrefix(account, botPrefix)
+	skipsLobby := isMember || admitsColleagues && c.includes(account, domain)
 	return skipsLobby && !rules.Locked && !c.removals.MustKnock(account)
 }
 

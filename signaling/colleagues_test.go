@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/sotto-edge/sotto/signaling/internal/lobby"
+	"github.com/sotto-edge/sotto/signaling/membership"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -27,5 +28,16 @@ func TestColleaguesSurviveACheckpoint(t *testing.T) {
 	restored := after.admission.getColleagueRules()
 	if got := restored.listWaiting(); len(got) != 4 || !slices.Equal(got, before.admission.getColleagueRules().listWaiting()) || !restored.admits("u_1", "example.org") {
 		t.Errorf("restored %+v with the policy %+v", got, after.admission.policy)
+	}
+}
+
+func TestBotOfASpaceWaitsInTheLobby(t *testing.T) {
+	r := newRoom(&Service{cfg: Config{Rooms: NewRooms(nil, nil)}}, "room")
+	r.admission.owner.ownership = ownership{space: "space", members: membership.Members{"u_1": membership.Member, "b_2": membership.Member, "b_3": membership.Moderator}}
+	r.admission.owner.restrictPolicy()
+	for account, want := range map[string]bool{"u_1": true, "b_2": false, "b_3": false} {
+		if got := r.admission.getColleagueRules().admits(account, "example.org"); got != want {
+			t.Errorf("%s skips the lobby: %t, want %t", account, got, want)
+		}
 	}
 }
