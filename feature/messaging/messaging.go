@@ -115,7 +115,7 @@ func Open(cfg Config) (_ *Messaging, err error) {
 	m.AddTask("messaging resync", store.FollowEpochs(cfg.Store, m.hub.Resync))
 	service := spaces.Config{Database: cfg.Database, Publishers: []spaces.Publisher{m.hub, usageCounter{cfg.Usage}}}
 	service.Quotas = spaces.NewQuotas(cfg.Settings.Messaging.SpacesPerDay, cfg.Settings.Messaging.InvitationsPerDay)
-	service.IsPresent = m.hub.IsPresent
+	service.IsPresent, service.BotOwners = m.hub.IsPresent, m.accounts.directory
 	service.Observers = append(service.Observers, calls.ProtectCards(time.Now))
 	m.policy = newPolicy(m, &service)
 	m.Admin, m.Colleagues = m.policy.admin, Colleagues{m.policy.groups, m.policy.learner, m.hub}

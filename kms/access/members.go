@@ -52,6 +52,7 @@ func FollowMembers(cfg MembersConfig) *Members {
 		return nil
 	}
 	directory := leaver.NewDirectory(cfg.Follower)
+	cfg.Keyring.BotOwners = directory
 	roster := keyring.Roster{Keyring: cfg.Keyring, Actor: "identity-service"}
 	m := &Members{Keyring: cfg.Keyring, Reconciler: leaver.New(directory, roster, cfg.Log), cfg: cfg, directory: directory, roster: roster}
 	m.Groups, m.statuses = m.newGroupSyncer(cfg.Follower), cfg.Follower.Statuses()

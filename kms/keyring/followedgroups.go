@@ -75,6 +75,9 @@ func (r resourceRow) checkFollowing(tx *store.Tx, caller wire.Caller, e audit.En
 // an ID, rotates the key if it removes any, and returns the accounts for which there was room.
 func (g FollowedGroups) UpdateMembers(ctx context.Context, id string, write func(*store.Tx, func(add, remove []string) ([]string, error)) error) error {
 	k := g.Keyring
+	if err := k.refreshBotOwners(ctx, id); err != nil {
+		return err
+	}
 	defer k.taken(k.uri(wire.Resources, id))()
 	return k.update(ctx, func(tx *store.Tx) error {
 		return write(tx, func(add, remove []string) ([]string, error) { return g.changeMembers(tx, id, add, remove) })
@@ -89,16 +92,21 @@ func (g FollowedGroups) changeMembers(tx *store.Tx, id string, add, remove []str
 		return nil, groupTable.SaveLink(tx, groupsync.Link{Space: id})
 	}
 	roster, caller := Roster{Keyring: k, Actor: g.Actor}, wire.Caller{User: g.Actor, Domain: k.cfg.Host, Service: "identity"}
-	rotate := false
+	var left []string
 	for _, account := range remove {
 		removed, err := roster.removeGroupLeaver(tx, id, account)
 		if err != nil {
 			return nil, err
 		}
-		rotate = rotate || removed
+		if removed {
+			left = append(left, account)
+		}
 	}
-	if rotate {
+	if len(left) > 0 {
 		if err := k.renew(tx, caller, &r); err != nil {
+			return nil, err
+		}
+		if err := k.removeOwnedBots(tx, caller, &r, left...); err != nil {
 			return nil, err
 		}
 	}
@@ -106,7 +114,7 @@ func (g FollowedGroups) changeMembers(tx *store.Tx, id string, add, remove []str
 	if err := tx.One(countMembers, []any{id}, &members); err != nil {
 		return nil, err
 	}
-	if added = add[:min(len(add), max(0, membership.MaxMembers-members))]; len(added) == 0 && !rotate {
+	if added = add[:min(len(add), max(0, membership.MaxMembers-members))]; len(added)+len(left) == 0 {
 		return nil, nil
 	}
 	if _, err := k.letIn(tx, caller, r, added, wire.Participant); err != nil {

@@ -30,6 +30,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/auth/membership"
 	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/kms/audit"
@@ -84,6 +85,9 @@ type Keyring struct {
 	// Memberships and Quotas are set by Open.
 	Memberships *Memberships
 	Quotas      *Quotas
+	// BotOwners makes bots leave a resource with their owners. If there is an identity service, set it
+	// before the first request.
+	BotOwners membership.BotOwners
 
 	cfg   Config
 	log   *audit.Log

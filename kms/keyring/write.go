@@ -495,6 +495,9 @@ func (k *Keyring) Deauthorize(ctx context.Context, who wire.Caller, uri wire.URI
 		return wire.Authorization{}, wire.URI{}, k.answer(ctx, err)
 	}
 	if err == nil { // what is remembered goes before anything is written, and what others read meanwhile goes after it
+		if err := k.refreshBotOwners(ctx, m.Resource); err != nil {
+			return wire.Authorization{}, wire.URI{}, k.answer(ctx, err)
+		}
 		defer k.taken(k.uri(wire.Resources, m.Resource))()
 	}
 	out, _, err := k.once(ctx, who, []any{"deauthorize", uri.String()}, func(tx *store.Tx) (out result, err error) {
@@ -521,7 +524,9 @@ func (k *Keyring) Deauthorize(ctx context.Context, who wire.Caller, uri wire.URI
 			return out, err
 		}
 		if suspended {
-			err = Roster{Keyring: k, Actor: nameActor(who, e)}.removeSuspended(tx, r, m, e)
+			if err = (Roster{Keyring: k, Actor: nameActor(who, e)}).removeSuspended(tx, r, m, e); err == nil {
+				err = k.removeOwnedBots(tx, who, &r, m.Subject)
+			}
 		} else if _, err = tx.Exec(dropLeaver, m.Subject, r.id); err == nil {
 			err = k.removeMember(tx, who, &r, m, e)
 		}
@@ -541,8 +546,8 @@ func readMember(tx *store.Tx, id string) (m member, err error) {
 	return m, err
 }
 
-// removeMember removes a present member on a member's request, and appoints a successor if one is needed.
-// A resource with an acting moderator gets no permanent successor: the caller holds an election.
+// removeMember removes a present member and its bots on a member's request, and appoints a successor if one
+// is needed. A resource with an acting moderator gets no permanent successor: the caller holds an election.
 func (k *Keyring) removeMember(tx *store.Tx, who wire.Caller, r *resourceRow, m member, e audit.Entry) error {
 	if m.Role == wire.Moderator && r.role != wire.Moderator {
 		members, err := readBySeniority(tx, r.id)
@@ -557,7 +562,10 @@ func (k *Keyring) removeMember(tx *store.Tx, who wire.Caller, r *resourceRow, m 
 	if err := tx.One(checkActing, []any{r.id}, &hasActing); err != nil {
 		return err
 	}
-	if err := k.putOut(tx, who, r, m, e); err != nil || hasActing {
+	if err := k.putOut(tx, who, r, m, e); err != nil {
+		return err
+	}
+	if err := k.removeOwnedBots(tx, who, r, m.Subject); err != nil || hasActing {
 		return err
 	}
 	return k.appointSuccessor(tx, who, *r)

@@ -28,12 +28,28 @@ func TestMembershipRules(t *testing.T) {
 	bob, carol := alice.inviteColleague("Bob"), alice.inviteColleague("Carol")
 	bot := carol.createBot("Helper")
 	checkBotRules(t, alice, bot, carol)
+	checkBotLeavesWithItsOwner(t, alice, bob, bot, carol)
 	checkNewDirectSpace(t, alice, bob, carol)
 	checkUnmarkedDirectSpace(t, carol, bob)
 	checkDisputedDirectSpace(t, alice, carol)
 	checkFalseDirectSpace(t, bot, bob)
 	checkGroupIsNotFrozen(t, alice, bob, carol)
 	checkAttribution(t, alice, bob, carol, bob)
+}
+
+func checkBotLeavesWithItsOwner(t *testing.T, moderator, other, bot, owner *spaceUser) {
+	ctx := must.Context(t)
+	group := moderator.createUnmarked(wire.Group, false, owner, other, bot)
+	members, path := moderator.openSpace(group).Members(), "/spaces/"+group.URI.ID.String()
+	must.Succeed(t, members.Remove(ctx, owner.Account()))
+	expectErrorText(t, bot.fetchKey(group.Current), "403")
+	expectErrorText(t, bot.callAppliance(http.MethodGet, path, nil, nil), "not a member")
+
+	// A member can add it again, and it then stays without its owner.
+	must.Succeed(t, members.Add(ctx, bot.Account()))
+	must.Succeed(t, members.Remove(ctx, other.Account()))
+	must.Succeed(t, bot.fetchKey(group.Current))
+	must.Succeed(t, bot.callAppliance(http.MethodGet, path, nil, nil))
 }
 
 func checkBotRules(t *testing.T, moderator, bot, owner *spaceUser) {

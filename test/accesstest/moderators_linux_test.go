@@ -302,7 +302,7 @@ func TestModeratorRoles(t *testing.T) {
 	admin := wrapAdmin(t, messaginglab.Start(t, ""))
 	bob, carol, dave := admin.inviteColleague("Bob"), admin.inviteColleague("Carol"), admin.inviteColleague("Dave")
 	ctx := must.Context(t)
-	run := &moderatorRun{t: t, users: []*spaceUser{admin, bob, carol, dave}, bot: admin.createBot("Bot")}
+	run := &moderatorRun{t: t, users: []*spaceUser{admin, bob, carol, dave}, bot: admin.inviteColleague("Owner").createBot("Bot")}
 	run.resource = admin.createUnmarked(wire.Group, false, run.bot, bob, carol, dave)
 	membersOf := func(u *spaceUser) messaging.Members { return u.openSpace(run.resource).Members() }
 	expectModerators := func(members map[string]bool, want ...*spaceUser) {

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/client/messaging/wire"
+	"github.com/sotto-edge/sotto/internal/auth/membership"
 	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
@@ -64,6 +65,8 @@ type Config struct {
 	CheckWrite func(tx *store.Tx, space wire.Space, actor string) error
 	// IsPresent selects the members that wire.MentionHere reaches. If it is nil, all are.
 	IsPresent func(account string) bool
+	// BotOwners makes bots leave a space with their owners. It may be nil.
+	BotOwners membership.BotOwners
 	// Observers run in the transaction of each change. An error aborts it.
 	Observers []func(*store.Tx, Change) error
 	Quotas    *Quotas          // default: no limits

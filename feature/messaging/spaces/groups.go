@@ -51,6 +51,9 @@ func (g FollowedGroups) SetGroup(ctx context.Context, actor, id, group string, s
 
 // UpdateMembers runs write in a transaction on a space.
 func (g FollowedGroups) UpdateMembers(ctx context.Context, id string, write func(*store.Tx, groupsync.ChangeFunc) error) error {
+	if err := g.Spaces.cfg.refreshBotOwners(ctx, id); err != nil {
+		return err
+	}
 	return g.Spaces.Maintain(ctx, id, func(e Editor) error {
 		return write(e.Tx(), func(add, remove []string) ([]string, error) {
 			members, err := readMembers(e.Tx(), id)
@@ -121,16 +124,25 @@ func (r *roster) addRequested(members []wire.Member, isRepair bool) error {
 	return r.add(members)
 }
 
-func (r *roster) applyGroupChange(add, remove []string) (added []string, _ error) {
-	t := r.t
-	for _, account := range remove { // roster.remove would leave a departure for clients to repeat at the KMS
-		if found, err := t.Exec(deleteLeaver, t.space.ID, account); err != nil {
-			return nil, err
+// removeWithoutDeparture removes accounts that the KMS removes by itself. For a suspended one,
+// roster.remove would leave a departure for clients to repeat at the KMS.
+func (r *roster) removeWithoutDeparture(accounts []string) error {
+	for _, account := range accounts {
+		if found, err := r.t.Exec(deleteLeaver, r.t.space.ID, account); err != nil {
+			return err
 		} else if found > 0 {
 			r.removedLeavers, r.changed = append(r.removedLeavers, account), true
 		}
 	}
-	if err := r.remove(remove); err != nil {
+	return r.remove(accounts)
+}
+
+func (r *roster) applyGroupChange(add, remove []string) (added []string, _ error) {
+	t := r.t
+	if err := r.removeWithoutDeparture(remove); err != nil {
+		return nil, err
+	}
+	if err := r.removeOwnedBots(); err != nil {
 		return nil, err
 	}
 	joiners := make([]wire.Member, len(add))

@@ -94,6 +94,11 @@ func (m Members) Change(ctx context.Context, actor, id string, in wire.MemberCha
 	if err := checkMembers(in.Add); err != nil {
 		return err
 	}
+	if len(in.Remove) > 0 {
+		if err := m.cfg.refreshBotOwners(ctx, id); err != nil {
+			return err
+		}
+	}
 	return m.cfg.update(ctx, actor, id, func(t *transaction) error {
 		if err := t.checkMemberChange(in); err != nil {
 			return err
@@ -119,6 +124,9 @@ func (m Members) Change(ctx context.Context, actor, id string, in wire.MemberCha
 			return err
 		}
 		if err := r.remove(in.Remove); err != nil {
+			return err
+		}
+		if err := r.removeOwnedBots(); err != nil {
 			return err
 		}
 		if err := r.checkPromotions(added, in.IsRepair()); err != nil {
@@ -151,8 +159,14 @@ func (r *roster) appendNotices(in wire.MemberChange) error {
 	if in.IsRepair() && !in.IsLeave(t.actor) {
 		sender = wire.NameUnknownSender(t.space.Domain)
 	}
-	if err := t.appendNoticeFrom(sender, wire.Left, slices.Concat(r.left, r.removedLeavers)); err != nil {
+	requested := slices.DeleteFunc(slices.Concat(r.left, r.removedLeavers), func(account string) bool { return slices.Contains(r.ownedBots, account) })
+	if err := t.appendNoticeFrom(sender, wire.Left, requested); err != nil {
 		return err
+	}
+	for _, bot := range r.ownedBots {
+		if err := t.appendNoticeFrom(bot, wire.Left, []string{bot}); err != nil {
+			return err
+		}
 	}
 	return t.appendNoticeFrom(sender, wire.Joined, r.joined)
 }
@@ -216,6 +230,7 @@ type roster struct {
 	check          func(account string) error // from Config.NewMemberCheck
 	acting         []string                   // the acting moderators before the change
 	removedLeavers []string                   // suspended members, who get no event
+	ownedBots      []string                   // those of left and removedLeavers that follow their owners
 }
 
 func newRoster(t *transaction, members []wire.Member) *roster {

@@ -41,6 +41,7 @@ type Directory struct {
 	IsHosted func(domain string) bool
 
 	existing sync.Map // accounts that a lookup has found; they can be added during an outage
+	owners   sync.Map // the owner's account by bot, as of the last lookup
 }
 
 // NewDirectory returns the Directory of the identity service that a follower tracks.
@@ -77,6 +78,7 @@ func (d *Directory) LookUp(ctx context.Context, accounts []string) (map[string]i
 		if status := byID[ids[i]]; status.State != issuer.AccountUnknown && status.ID+"@"+status.Organization == account {
 			found[account] = status
 			d.existing.Store(account, nil)
+			d.rememberOwner(account, status)
 		} else {
 			found[account] = issuer.AccountStatus{State: issuer.AccountUnknown}
 			d.existing.Delete(account)
