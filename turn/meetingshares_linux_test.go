@@ -9,7 +9,6 @@ import (
 
 	"github.com/sotto-edge/sotto/test/lab/must"
 	"github.com/sotto-edge/sotto/turn"
-	"github.com/sotto-edge/sotto/turn/auth"
 )
 
 // Each join gives a guest a new user name, and loopback stands for any number of addresses.
@@ -19,7 +18,7 @@ func TestOneMeetingLeavesAllocationsToOthers(t *testing.T) {
 	guests := 0
 	join := func(room string) *client {
 		guests++
-		issued := must.Get(authority.IssueMediaOnly(auth.FormatParticipant(fmt.Sprint("h_", guests), room), time.Now().Add(time.Hour)))(t)
+		issued := must.Get(authority.IssueMediaOnly(authority.FormatParticipant(fmt.Sprint("h_", guests), room), time.Now().Add(time.Hour)))(t)
 		c := dial(t, s.udp, name)
 		c.name, c.key = issued.Username, stun.NewLongTermIntegrity(issued.Username, realm, issued.Password)
 		return c

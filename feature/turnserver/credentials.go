@@ -96,6 +96,11 @@ func (s *Server) ListSecretUses() map[string]admin.SecretID {
 	return uses
 }
 
+// FormatParticipant returns the user for IssueMediaOnly whose allocations count toward the share of a room.
+func (s *Server) FormatParticipant(person, room string) string {
+	return s.authority.FormatParticipant(person, room)
+}
+
 // IssueMediaOnly returns a participant's time-limited credentials, which reach only media ports.
 func (s *Server) IssueMediaOnly(user string, expires time.Time) (auth.Credentials, error) {
 	return s.authority.IssueMediaOnly(user, expires)

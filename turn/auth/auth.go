@@ -269,7 +269,7 @@ func (a *credentialSet) token(dst []Candidate, username string, alg Algorithm, n
 				sum := sha256.Sum256([]byte(username))
 				user = hex.EncodeToString(sum[:10])
 			}
-			return append(dst, Candidate{User: user, Key: NewKey(username, a.cfg.Realm, password, alg), Fingerprint: JoinToken, MediaOnly: true, Meeting: hashRoom(claims.Room)}), nil
+			return append(dst, Candidate{User: user, Key: NewKey(username, a.cfg.Realm, password, alg), Fingerprint: JoinToken, MediaOnly: true, Meeting: a.hashRoom(claims.Room)}), nil
 		}
 		if errors.Is(refused, token.ErrExpired) {
 			err = ErrExpired
@@ -318,12 +318,20 @@ func (a *Authority) Issue(user string, expires time.Time) (Credentials, error) {
 const meetingSeparator = "~"
 
 // FormatParticipant returns the user for IssueMediaOnly whose allocations count toward the share of a room.
-func FormatParticipant(person, room string) string { return person + meetingSeparator + hashRoom(room) }
+func (a *Authority) FormatParticipant(person, room string) string {
+	return person + meetingSeparator + a.current.Load().hashRoom(room)
+}
 
-// hashRoom hides a room's ID, which admits its holder, because user names are not encrypted.
-func hashRoom(room string) string {
-	sum := sha256.Sum256([]byte("sotto turn meeting 1 " + room))
-	return hex.EncodeToString(sum[:4])
+// hashRoom hides a room's ID, which admits its holder, because user names are not encrypted. The hash is
+// keyed, so that an observer who has the room's link cannot recognize it.
+func (a *credentialSet) hashRoom(room string) string {
+	var key []byte
+	if secret := a.cfg.MediaSecret; !secret.IsZero() {
+		key = []byte(*secret.text)
+	}
+	mac := hmac.New(sha256.New, key)
+	mac.Write([]byte("sotto turn meeting 1 " + room))
+	return hex.EncodeToString(mac.Sum(nil)[:4])
 }
 
 // IssueMediaOnly is Issue for the participant of a meeting. It fails without Config.MediaSecret.

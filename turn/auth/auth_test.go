@@ -458,3 +458,20 @@ func TestSealAgreesWithCryptoHMAC(t *testing.T) {
 		}
 	}
 }
+
+func TestRoomHashDependsOnTheMediaSecret(t *testing.T) {
+	format := func(secret, room string) string {
+		a, err := auth.New(auth.Config{Realm: realm, MediaSecret: auth.NewSecret(strings.Repeat(secret, 32))})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return a.FormatParticipant("h_1", room)
+	}
+	user := format("a", "room")
+	if otherNode := format("a", "room"); otherNode != user {
+		t.Errorf("the nodes of a cluster issue %q and %q", user, otherNode)
+	}
+	if user == format("b", "room") || user == format("a", "other") {
+		t.Errorf("%q does not depend on both the secret and the room", user)
+	}
+}

@@ -17,7 +17,6 @@ import (
 	"github.com/sotto-edge/sotto/signaling"
 	"github.com/sotto-edge/sotto/signaling/wire"
 	"github.com/sotto-edge/sotto/turn"
-	"github.com/sotto-edge/sotto/turn/auth"
 	"github.com/sotto-edge/sotto/turn/relay"
 )
 
@@ -45,7 +44,7 @@ func (l *Link) For(_ context.Context, p signaling.Principal) ([]wire.ICEServer, 
 	if l.Server.GetRunning() == nil {
 		return nil, nil
 	}
-	c, err := l.Server.IssueMediaOnly(auth.FormatParticipant(p.Person(), p.Room), time.Now().Add(credentialTTL))
+	c, err := l.Server.IssueMediaOnly(l.Server.FormatParticipant(p.Person(), p.Room), time.Now().Add(credentialTTL))
 	if err != nil {
 		return nil, err
 	}
