@@ -74,10 +74,11 @@ func (b *roomBreakouts) notifyHosts() {
 	}
 }
 
-// reportMember tells the hosts in all rooms that a participant has joined, changed or left. The whole state
-// would make a request such as muting everyone quadratic in size.
-func (b *roomBreakouts) reportMember(sess *Session, left bool) {
+// reportMember tells the hosts in all rooms that a participant has joined, changed or, with an event, left.
+// The whole state would make a request such as muting everyone quadratic in size.
+func (b *roomBreakouts) reportMember(sess *Session, left *wire.Left) {
 	if b.set.Active() && sess.seated && isBreakoutMember(sess) {
-		b.room.sendToHosts(&wire.BreakoutMemberChanged{Room: sess.breakoutID, Member: describeMember(sess), Left: left})
+		removed := left != nil && left.Reason == wire.LeftRemoved && !left.SentBack && !left.Resuming
+		b.room.sendToHosts(&wire.BreakoutMemberChanged{Room: sess.breakoutID, Member: describeMember(sess), Left: left != nil, Removed: removed})
 	}
 }

@@ -65,8 +65,12 @@ func TestAHostFollowsAndModeratesOtherRooms(t *testing.T) {
 		t.Errorf("a latecomer: %+v", e)
 	}
 	must[*wire.ModerateOK](host, &wire.Moderate{Action: wire.ActionRemove, Participant: late.join.Participant})
-	if e := see[*wire.BreakoutMemberChanged](host); e.Member.Participant != late.join.Participant || !e.Left {
+	if e := see[*wire.BreakoutMemberChanged](host); e.Member.Participant != late.join.Participant || !e.Left || !e.Removed {
 		t.Errorf("a removal: %+v", e)
+	}
+	must[*wire.LeaveOK](ada, &wire.Leave{})
+	if e := see[*wire.BreakoutMemberChanged](host); e.Member.Participant != ada.join.Participant || !e.Left || e.Removed {
+		t.Errorf("a departure: %+v", e)
 	}
 	unseen[*wire.BreakoutMemberChanged](bo)
 }

@@ -408,7 +408,7 @@ func (m *mediaSession) applyMuted(ctx context.Context, op *roomgate.Operation, e
 			}
 			m.room.broadcast.refreshProgram()
 			m.room.sendToAll(m.session.breakoutID, &wire.TrackMuted{Participant: string(m.session.participant), Track: id, Muted: muted, By: by})
-			m.room.breakouts.reportMember(m.session, false)
+			m.room.breakouts.reportMember(m.session, nil)
 		}
 		m.room.mu.Unlock()
 	}

@@ -384,7 +384,7 @@ func (sess *Session) sit(l *Link, reqID int64, endpoint Endpoint, publish []sfu.
 	early, _ := sess.events.after(0) // the first offer may have been quicker
 	l.replay(early)
 	r.report(sess.breakoutID, sess, &wire.Joined{Participant: sess.describe(), Resumed: sess.principal.resumption.replacing})
-	r.breakouts.reportMember(sess, false)
+	r.breakouts.reportMember(sess, nil)
 	sess.media.announceTracks(sess.media.tracks, true)
 	if who := r.speakers[sess.breakoutID]; who != "" {
 		sess.sendEvent(&wire.Speaker{Participant: who})
@@ -500,18 +500,18 @@ func (sess *Session) end(how ending) {
 // breakouts informed. The room's lock is held.
 func (sess *Session) report(e wire.Event) {
 	sess.room.report(sess.breakoutID, nil, e)
-	switch e.(type) {
+	switch e := e.(type) {
 	case *wire.Updated, *wire.TrackAdded, *wire.TrackRemoved:
-		sess.room.breakouts.reportMember(sess, false)
+		sess.room.breakouts.reportMember(sess, nil)
 	case *wire.Left:
-		sess.room.breakouts.reportMember(sess, true)
+		sess.room.breakouts.reportMember(sess, e)
 	}
 }
 
 // announceJoin sends the joined event to the other participants. The room's lock is held.
 func (sess *Session) announceJoin() {
 	sess.room.report(sess.breakoutID, sess, &wire.Joined{Participant: sess.describe()})
-	sess.room.breakouts.reportMember(sess, false)
+	sess.room.breakouts.reportMember(sess, nil)
 	sess.media.announceTracks(sess.media.tracks, false)
 }
 

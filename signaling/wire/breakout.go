@@ -91,6 +91,8 @@ type BreakoutMemberChanged struct {
 	Member BreakoutMember `json:"member"`
 	// The member has left the meeting.
 	Left bool `json:"left,omitempty"`
+	// With left: whether the member was removed, or has lost its access to the meeting.
+	Removed bool `json:"removed,omitempty"`
 }
 
 // Moved reports that the client is now in another breakout room or in the main room, and exchanges

@@ -399,7 +399,7 @@ type LeftReason string
 const (
 	LeftLeave   LeftReason = "leave"   // sent leave, or closed the peer connection
 	LeftExpired LeftReason = "expired" // disconnected and did not resume in time
-	LeftRemoved LeftReason = "removed" // removed by a host or an administrator
+	LeftRemoved LeftReason = "removed" // removed by a host or an administrator, or its access has ended
 	LeftError   LeftReason = "error"   // the server ended the session because of an error
 	LeftMoved   LeftReason = "moved"   // moved to another breakout room or to the main room
 )

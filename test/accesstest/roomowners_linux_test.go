@@ -58,6 +58,7 @@ func checkSpaceAdmission(t *testing.T, l ownerLab) {
 	earlier := bob.requestToken(m.Room, m.HostToken)
 	must.Succeed(t, space.Members().Remove(must.Context(t), bob.Account()))
 	member.expect("removed", "membership-ended")
+	host.expect("left", `"reason":"removed"`) // on which the web client advises revoking the viewer link
 	l.visitRoom(m.Room).joinWith(mustKnock, earlier, member.Pass)
 	guest.join(mustKnock, m.Room, "", member.Pass)
 	invited.request(2, "history", "")

@@ -2438,6 +2438,8 @@ export interface BreakoutMemberChangedEvent {
   member: BreakoutMember;
   /** The member has left the meeting. */
   left?: boolean;
+  /** With left: whether the member was removed, or has lost its access to the meeting. */
+  removed?: boolean;
 }
 
 /**

@@ -39,6 +39,9 @@ export function announceEvent(hooks: RoomHooks, e: ServerEvent, before: State): 
       if (who && isPerson(who) && e.reason !== 'moved' && !e.resuming && !e.sentBack) hooks.went(who.name, e.reason === 'removed');
       break;
     }
+    case 'breakoutMember': // `left` reports the client's own room
+      if (e.removed && e.room !== before.breakout) hooks.went(e.member.name, true);
+      break;
     case 'role':
       if (e.role === before.role) hooks.linksReset?.();
       else hooks.role(e.role);
