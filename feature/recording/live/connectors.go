@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/sotto-edge/sotto/control/admin"
@@ -19,6 +20,8 @@ import (
 type Query struct {
 	Room string
 	Stop bool // its stream
+	// Started announces a new stream, which supersedes an earlier stop.
+	Started *Mark
 }
 
 // Answer is what nodes know of a room.
@@ -27,6 +30,7 @@ type Answer struct {
 	HasParticipants bool
 	Epoch           int64 // of the meeting, or 0
 	Connectors      []streamlink.Connector
+	Marks           []Mark
 
 	partial bool // a node has not answered
 }
@@ -45,6 +49,22 @@ func (a *Answer) findRunning() *streamlink.Connector {
 		}
 	}
 	return nil
+}
+
+// isStopped reports whether the room's latest stream was stopped.
+func (a *Answer) isStopped() bool {
+	return slices.ContainsFunc(a.Marks, func(m Mark) bool { return m.Stopped })
+}
+
+// findAwaited returns the stream that has lost its connector and may still continue, or nil.
+func (a *Answer) findAwaited() *Mark {
+	onConnector := slices.ContainsFunc(a.Connectors, func(c streamlink.Connector) bool {
+		return c.Stream != nil && slices.ContainsFunc(a.Marks, func(m Mark) bool { return m.ID == c.Stream.ID })
+	})
+	if len(a.Marks) == 0 || !a.HasParticipants || a.Stream != nil || onConnector || a.isStopped() {
+		return nil
+	}
+	return &a.Marks[0]
 }
 
 // describeStream returns a connector's stream, or nil if it has none or that was stopped.
@@ -68,6 +88,7 @@ type Connectors struct {
 	links proxy.Procedure[string, *int64]
 
 	failover *failover
+	marks    marks
 }
 
 func newConnectors(hub *streamlink.Hub, cfg Config) *Connectors {
@@ -106,7 +127,8 @@ func (c *Connectors) readLinks(ctx context.Context, room string) (int64, error) 
 
 // answer answers a query for this node.
 func (c *Connectors) answer(ctx context.Context, q Query) Answer {
-	a := Answer{HasParticipants: q.Room != "" && c.cfg.HasParticipants(ctx, q.Room), Connectors: c.hub.List(ctx, streamlink.Query(q))}
+	a := Answer{Marks: c.marks.apply(q), HasParticipants: q.Room != "" && c.cfg.HasParticipants(ctx, q.Room)}
+	a.Connectors = c.hub.List(ctx, streamlink.Query{Room: q.Room, Stop: q.Stop})
 	if a.HasParticipants {
 		a.Epoch = signaling.GetMeetingEpoch(c.cfg.Service, q.Room)
 	}
@@ -120,8 +142,22 @@ func (c *Connectors) answer(ctx context.Context, q Query) Answer {
 	return a
 }
 
-// Ask merges the answers of all nodes, this one's first.
+// Ask merges the answers of all nodes, this one's first. It also stops a stream whose connector has
+// missed its stop.
 func (c *Connectors) Ask(ctx context.Context, q Query) Answer {
+	a := c.gatherAnswers(ctx, q)
+	switch running := a.findRunning(); {
+	case running == nil || q.Stop:
+	case slices.ContainsFunc(a.Marks, func(m Mark) bool { return m.Stopped && m.ID == running.Stream.ID }):
+		_ = c.Call(ctx, *running, streamlink.StatusPath, streamlink.Query{Room: q.Room, Stop: true}, nil) // the next query repeats it
+		return c.gatherAnswers(ctx, q)
+	default:
+		c.marks.recordStream(q.Room, running.Stream.ID, running.Stream.Destination)
+	}
+	return a
+}
+
+func (c *Connectors) gatherAnswers(ctx context.Context, q Query) Answer {
 	all := c.answer(ctx, q)
 	if c.cfg.Routing == nil {
 		return all
@@ -130,7 +166,7 @@ func (c *Connectors) Ask(ctx context.Context, q Query) Answer {
 	all.partial = err != nil
 	for _, a := range others {
 		all.HasParticipants, all.Connectors = all.HasParticipants || a.HasParticipants, append(all.Connectors, a.Connectors...)
-		all.Epoch = max(all.Epoch, a.Epoch)
+		all.Epoch, all.Marks = max(all.Epoch, a.Epoch), append(all.Marks, a.Marks...)
 		all.addStream(a.Stream)
 	}
 	return all

@@ -129,6 +129,7 @@ func (m *Manager) RunFailover(ctx context.Context) error {
 	})
 	for cadence.Await(ctx, announceInterval) {
 		f.announceJobs(ctx, m.Hub.ListJobs(ctx))
+		m.Connectors.marks.dropExpired()
 	}
 	return nil
 }

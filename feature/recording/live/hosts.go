@@ -58,6 +58,8 @@ func (in hostRequest) validate() error {
 type hostResponse struct {
 	Destinations []hostDestination `json:"destinations"`
 	Stream       *admin.LiveStream `json:"stream,omitempty"`
+	// Awaited is the destination of a stream that has lost its connector and may still continue.
+	Awaited string `json:"awaited,omitempty"`
 }
 
 type hostDestination struct {
@@ -119,13 +121,17 @@ func (m *Manager) serveHost(ctx context.Context, caller grant.Caller, action str
 			return out, err
 		}
 	}
-	a := m.Connectors.Ask(ctx, Query{Room: host.Room, Stop: action == "stop"})
+	if action == "stop" {
+		a, _ := m.stop(ctx, host.Room)
+		return hostResponse{Destinations: listDestinations(a.Connectors)}, nil
+	}
+	a := m.Connectors.Ask(ctx, Query{Room: host.Room})
 	out = hostResponse{Destinations: listDestinations(a.Connectors), Stream: a.Stream}
 	switch running := a.findRunning(); {
 	case action == "start" && out.Stream == nil:
 		out.Stream = &started
-	case action == "stop":
-		out.Stream = nil
+	case action == "status" && a.findAwaited() != nil:
+		out.Awaited = a.findAwaited().Destination
 	case action == "order" && running == nil:
 		return out, admin.ErrNotFound
 	case action == "order":

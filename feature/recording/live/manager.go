@@ -81,6 +81,9 @@ type request struct {
 }
 
 func (m *Manager) start(ctx context.Context, r request, actor string) (admin.LiveStream, error) {
+	if r.Resume { // first, so that a stop during this call knows the stream
+		m.Connectors.marks.recordStream(r.Room, r.ID, r.Destination)
+	}
 	a := m.awaitChild(ctx, r)
 	running := a.findRunning()
 	switch {
@@ -88,7 +91,8 @@ func (m *Manager) start(ctx context.Context, r request, actor string) (admin.Liv
 		return admin.LiveStream{}, admin.ErrNotFound
 	case running != nil && running.Stream.ID != r.ID, running == nil && a.Stream != nil && a.Stream.State != streamlink.Failed:
 		return admin.LiveStream{}, fmt.Errorf("%w: the meeting already has a stream", admin.ErrRefused)
-	case running == nil && slices.ContainsFunc(a.Connectors, func(c streamlink.Connector) bool { return c.Stream != nil && c.Stream.ID == r.ID }):
+	case running == nil && slices.ContainsFunc(a.Connectors, func(c streamlink.Connector) bool { return c.Stream != nil && c.Stream.ID == r.ID }),
+		running == nil && r.Resume && (a.isStopped() || a.Stream != nil): // stopped, or superseded by one that has failed
 		return admin.LiveStream{}, fmt.Errorf("%w: the stream has ended", admin.ErrRefused)
 	case running == nil && a.Stream != nil:
 		m.Connectors.Ask(ctx, Query{Room: r.Room, Stop: true}) // forgets the failure
@@ -118,9 +122,25 @@ func (m *Manager) start(ctx context.Context, r request, actor string) (admin.Liv
 		m.Connectors.failover.announceJobs(ctx, []streamlink.Job{{Checkpoint: start.Checkpoint}})
 	}
 	if !r.Resume {
+		m.Connectors.Ask(context.WithoutCancel(ctx), Query{Room: r.Room, Started: &Mark{ID: start.ID, Destination: r.Destination}})
 		m.cfg.Audit("stream.started", r.Room, r.Destination, actor, "")
+	} else if running == nil {
+		m.cfg.Audit("stream.started", r.Room, r.Destination, actor, "resumed")
 	}
 	return *describeStream(*connector), nil
+}
+
+// stop stops a room's stream and keeps it from being continued. It returns what the nodes knew before,
+// and reports whether they knew a stream.
+func (m *Manager) stop(ctx context.Context, room string) (a Answer, found bool) {
+	a = m.Connectors.Ask(ctx, Query{Room: room, Stop: true})
+	if awaited := a.findAwaited(); awaited != nil {
+		a.Stream = &admin.LiveStream{ID: awaited.ID, Destination: awaited.Destination, State: streamlink.Starting}
+	}
+	if a.Stream != nil && a.Stream.State != streamlink.Failed && a.findRunning() == nil { // no connector reports its end
+		m.cfg.Audit("stream.ended", room, a.Stream.Destination, "", streamlink.Stopped)
+	}
+	return a, a.Stream != nil
 }
 
 // awaitChild asks about a room, and waits for this node's connector if the request needs it.
@@ -128,7 +148,7 @@ func (m *Manager) awaitChild(ctx context.Context, r request) Answer {
 	isOwn := slices.ContainsFunc(m.cfg.Destinations, func(entry string) bool { return strings.HasPrefix(entry, r.Destination+"=") })
 	for deadline := time.Now().Add(childTimeout); ; {
 		a := m.Connectors.Ask(ctx, Query{Room: r.Room})
-		if !isOwn || slices.ContainsFunc(a.Connectors, offers(r.Destination)) || time.Now().After(deadline) || !run.Sleep(ctx, childTimeout/32) {
+		if !isOwn || r.Resume && a.isStopped() || slices.ContainsFunc(a.Connectors, offers(r.Destination)) || time.Now().After(deadline) || !run.Sleep(ctx, childTimeout/32) {
 			return a
 		}
 	}
@@ -174,7 +194,7 @@ func (m *Manager) StartLiveStream(ctx context.Context, room, destination, key st
 
 // StopLiveStream implements admin.LiveStreams.
 func (m *Manager) StopLiveStream(ctx context.Context, room string) error {
-	if m.Connectors.Ask(ctx, Query{Room: room, Stop: true}).Stream == nil {
+	if _, found := m.stop(ctx, room); !found {
 		return admin.ErrNotFound
 	}
 	return nil

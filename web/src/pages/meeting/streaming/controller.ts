@@ -17,6 +17,7 @@ import { findProtection } from './protection';
 interface StreamingState {
   /** The latest list that was not empty, so that the form survives a connector's restart. */
   readonly destinations: readonly Destination[];
+  /** A stream that is looking for a connector counts as starting. */
   readonly stream: StreamStatus['stream'];
   /** The form's values, which are kept until the user leaves the meeting. */
   readonly destinationName: string;
@@ -121,7 +122,7 @@ export class StreamController {
     if (!modules) return showToast(t('stream.notLoaded'), 'danger');
     this.t = modules[1].t;
     this.live ??= this.attachStream(modules[0]);
-    this.live.restore();
+    void this.live.restore();
     void this.refreshStatus();
   }
 
@@ -134,7 +135,8 @@ export class StreamController {
       seal: (participant, purpose, secret) => app.room.sealForConnector(participant, purpose, secret),
       changed: () => {
         if (live !== this.live) return;
-        const { stream, destinations } = live.status;
+        const { awaited, status: { destinations } } = live;
+        const stream = live.status.stream ?? (awaited ? { destination: awaited, state: 'starting' } : undefined);
         this.store.dispatch({ stream, ...(destinations.length > 0 && { destinations }) });
         this.reportInterruption(live);
       },
@@ -143,7 +145,7 @@ export class StreamController {
     });
     // Every host monitors the stream, not only the one who has started it.
     this.watchTimer = setInterval(() => {
-      const running = isStreamPresent(app.state) || live.status.stream?.state === 'starting';
+      const running = isStreamPresent(app.state) || live.awaited !== '';
       if (running && mayControlStream(app.state)) void this.refreshStatus();
       this.reportInterruption(live);
     }, watchMs);

@@ -26,6 +26,8 @@ export interface StreamStatus {
     readonly state: 'starting' | 'live' | 'failed';
     readonly reason?: 'refused' | 'destination' | 'ended' | 'no_ffmpeg' | 'error';
   };
+  /** The destination of a stream that has lost its connector and may still continue. */
+  readonly awaited?: string;
 }
 
 /** What the user has asked for. */
@@ -43,7 +45,7 @@ export interface StreamHooks {
   consent(granted: boolean): void;
   /** Encrypts a secret to a certified connector that this client has added; rejects for any other member. */
   seal(participant: string, purpose: string, secret: Uint8Array): Promise<Uint8Array>;
-  /** The status has changed. */
+  /** The status or the order has changed. */
   changed(): void;
   /** The user's stream has ended, for any reason. */
   ended(): void;
@@ -80,6 +82,7 @@ export class LiveStream {
   private restartAt = 0;
   private askedAt = 0;
   private liveId: string | undefined; // of the last stream that has reached its destination
+  private hasGivenUp = false; // on a stream that the server still awaits
   private notLiveSince: number | null = null;
   private readonly instructed = new Set<string>(); // the connectors that have the order
   private generation = 0; // of the latest request; older responses do not change the status
@@ -99,19 +102,23 @@ export class LiveStream {
   }
 
   /** The destination of a stream that should run but is not live, or ''. */
-  private get awaited(): string {
-    const { stream } = this.status;
-    return stream?.state === 'starting' ? stream.destination : stream ? '' : this.order?.destination.name ?? '';
+  get awaited(): string {
+    const { stream, awaited = '' } = this.status;
+    return stream?.state === 'starting' ? stream.destination : stream ? '' : this.order?.destination.name ?? (this.hasGivenUp ? '' : awaited);
   }
 
   /** Continues to look after the stream that this tab started before it was reloaded. */
-  restore(): void {
+  async restore(): Promise<void> {
     try {
       const saved = JSON.parse(sessionStorage.getItem(storageKey) ?? 'null') as Order | null;
-      if (!this.order && saved?.room === this.hooks.state().room && Date.now() - saved.seenAt < giveUpMs) {
-        this.liveId = saved.id;
-        this.setOrder(saved);
+      if (this.order || saved?.room !== this.hooks.state().room) return;
+      if (Date.now() - saved.seenAt >= giveUpMs) {
+        const { stream } = await this.refresh();
+        if (this.order || stream?.id !== saved.id || stream.state === 'failed') return;
+        saved.seenAt = Date.now();
       }
+      this.liveId = saved.id;
+      this.setOrder(saved);
     } catch {
       // The stream runs on without a takeover.
     }
@@ -144,6 +151,7 @@ export class LiveStream {
     if (order) this.timer = setInterval(() => void this.check(), checkIntervalMs);
     else this.hooks.ended();
     this.save();
+    this.hooks.changed();
   }
 
   private save(): void {
@@ -161,6 +169,7 @@ export class LiveStream {
     const status = await this.hooks.sendAsHost((hostToken) => post<StreamStatus>(`/api/v1/stream/${action}`, { hostToken, ...fields }));
     if (own === this.generation) {
       this.status = status;
+      if (!status.awaited) this.hasGivenUp = false;
       if (status.stream?.state === 'live') this.liveId = status.stream.id;
       this.notLiveSince = this.awaited ? this.notLiveSince ?? Date.now() : null;
       this.hooks.changed();
@@ -199,11 +208,12 @@ export class LiveStream {
     if (member) await this.instruct(order, member);
     if (this.order !== order) return;
     const isPresent = isStreamPresent(s);
-    if (isPresent && this.status.stream?.state === 'live' && Date.now() - this.askedAt < watchMs) return this.noteSeen(order);
+    if (isPresent && this.status.stream?.id === order.id && this.status.stream.state === 'live' && Date.now() - this.askedAt < watchMs) return this.noteSeen(order);
     const { stream } = await this.refresh();
     if (this.order !== order) return;
     const own = stream?.id === order.id ? stream : undefined;
     if (own?.state === 'failed') return this.end('failed');
+    if (stream?.id && !own && stream.state !== 'failed') return this.setOrder(null); // another stream has replaced it
     // The roster of a breakout room does not list the stream.
     if (isPresent || own && s.breakout !== '') return this.noteSeen(order);
     if (Date.now() - order.seenAt > giveUpMs) return this.end('lost');
@@ -223,7 +233,10 @@ export class LiveStream {
   private async instruct(order: Order, { participant, connector }: GroupMember): Promise<void> {
     const { id, destination: { label }, key, layout } = order;
     const secret = utf8(JSON.stringify({ stream: id, label, key, layout }));
-    const sealed = connector?.destination === label ? await this.hooks.seal(participant, orderPurpose, secret).catch(() => null) : null;
+    const sealed = connector?.destination === label ? await this.hooks.seal(participant, orderPurpose, secret).catch((e: unknown) => {
+      if (failureOf(e).code !== 'connector_uncertified') throw e; // for example, the group is restarting
+      return null;
+    }) : null;
     if (this.order !== order) return;
     if (sealed) {
       await this.call('order', { order: btoa(String.fromCharCode(...sealed)) });
@@ -235,6 +248,7 @@ export class LiveStream {
   }
 
   private end(why: Parameters<StreamHooks['failed']>[0]): void {
+    this.hasGivenUp = why === 'lost';
     this.setOrder(null);
     this.hooks.failed(why);
   }
