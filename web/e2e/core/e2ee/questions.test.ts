@@ -65,6 +65,10 @@ test('only hosts read a question until they publish it, through a reload, a late
 
   await press(ann, 'questions', 'allow-questions', 'questions');
   await see(vic, '[data-panel=questions]', 'Encrypted for the hosts: Ann.');
+  for (const [field, maxChars] of [['textarea[name=question]', 500], ['input[name=name]', 64]] as const) {
+    await vic.page.fill(field, '😀'.repeat(maxChars + 1));
+    await until(`${field} has ${maxChars} code points`, async () => await vic.page.inputValue(field) === '😀'.repeat(maxChars));
+  }
   await vic.page.fill('input[name=name]', '<i>Vic</i>');
   await vic.page.check('input[name=speak]');
   await ask(vic, markup);

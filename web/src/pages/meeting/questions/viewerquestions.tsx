@@ -41,6 +41,10 @@ function AskForm({ questions, state: { hosts }, form }: { questions: AudienceQue
     form.set({ text: '', speak: false });
     setSent(true);
   };
+  // The limits count code points, but maxLength would count UTF-16 code units.
+  const bindLimited = (field: 'text' | 'name', maxChars: number) => (
+    { ...form.bind(field), onChange: (value: string) => form.set({ [field]: [...value].slice(0, maxChars).join('') }) }
+  );
   const names = [...new Set(hosts.map(({ name }) => name))].join(t('questions.separator'));
   return (
     <Form
@@ -49,9 +53,9 @@ function AskForm({ questions, state: { hosts }, form }: { questions: AudienceQue
     >
       <TextArea
         label={t('questions.ask.text')} help={hosts.length > 0 ? t('questions.ask.readers', { name: names }) : t('questions.ask.noHost')}
-        rows={2} maxLength={maxQuestionChars} spellcheck dir="auto" {...form.bind('text')} name="question"
+        rows={2} spellcheck dir="auto" {...bindLimited('text', maxQuestionChars)} name="question"
       />
-      <TextField label={t('questions.ask.name')} maxLength={limits.nameChars} autocomplete="name" {...form.bind('name')} />
+      <TextField label={t('questions.ask.name')} autocomplete="name" {...bindLimited('name', limits.nameChars)} />
       <Checkbox label={t('questions.ask.speak')} {...form.bind('speak')} />
     </Form>
   );
