@@ -99,3 +99,44 @@ func TestVerdictFollowsADatabaseOnTheNodes(t *testing.T) {
 	wantText(t, awaitStatus(t, third, without(primary)+"the database runs there, and no Patroni would promote its standby"),
 		meetingsOnly, without(standby)+"every commit would wait for the synchronous standby")
 }
+
+// Two nodes are running, and the one that loses power also has the synchronous standby of their witness.
+func TestMeetingsOutliveANodeWithTheSynchronousStandby(t *testing.T) {
+	suite.Require(t, suite.Cluster)
+	needNamespaces(t)
+	cluster := startLab(t, lab.Config{Nodes: 3, Manual: true})
+	machines := []*lab.Machine{&cluster.Nodes[0].Machine, &cluster.Nodes[1].Machine, &cluster.Nodes[2].Machine}
+	database := patronitest.Start(t, patronitest.Config{
+		Servers: machines[:2], Etcd: machines,
+		Settings: "{ttl: 20, loop_wait: 2, retry_timeout: 9, synchronous_mode: true, postgresql: {parameters: {wal_sender_timeout: 10s}}}",
+	})
+	url := database.CreateDatabase("sotto")
+	for _, n := range cluster.Nodes {
+		must.Succeed(t, n.Configure(fmt.Sprintf("store.database = %q\ncluster = {name = %q, advertise = '%s:%d', placement = 'entry'}", url, n.Name, n.Addr, n.Ports.Cluster)))
+	}
+	must.Succeed(t, cluster.Form(must.Context(t)))
+	first, second := database.AwaitStandby()
+	lost, survivor := cluster.Nodes[slices.Index(machines, second)], cluster.Nodes[2]
+	must.Succeed(t, cluster.Nodes[slices.Index(machines, first)].Stop())
+	kept, moved := startMeeting(t, cluster, 2, through(survivor), withoutVideo), startMeeting(t, cluster, 1, through(lost), withoutVideo)
+	moved.join("p2", withoutVideo)
+	moved.join("p3", withoutVideo)
+	moved.leave(moved.participants[0]) // it has placed the meeting, and could not resume elsewhere
+	moved.waitForMedia()
+	for _, n := range []*lab.Node{lost, survivor} {
+		waitForDatabaseTerms(t, n, 1)
+		must.Succeed(t, n.WaitUntilProtected(must.Context(t), 1))
+	}
+	chatDuring(t, kept, func() {
+		must.Succeed(t, lost.PowerOff())
+		must.WaitFor(t, "the eviction and the takeover", func() bool {
+			log := survivor.Log()
+			if strings.Contains(log, "meeting given up") || strings.Contains(log, "meeting not taken over") {
+				t.Fatal("a meeting was lost")
+			}
+			return strings.Contains(log, "standby evicted") && strings.Contains(log, "meeting taken over")
+		})
+	})
+	kept.waitForMedia()
+	moved.waitForMedia()
+}

@@ -72,6 +72,7 @@ type Witness struct {
 	queued      chan struct{}
 	heartbeats  chan *heartbeatCall
 	isSuspended atomic.Bool
+	isReachable atomic.Bool // the result of the last attempt to connect
 
 	mu      sync.Mutex
 	nodes   map[node.ID]report // running nodes; nil while the database is unavailable
@@ -98,7 +99,7 @@ func (w *Witness) Run(ctx context.Context, h Handler) error {
 	for first := true; w.cfg.Database != "" && w.cfg.Deferral.Wait(ctx) && ctx.Err() == nil; first = false {
 		for w.isSuspended.Load() && run.Sleep(ctx, pollInterval) {
 		}
-		c, err := connect(ctx, w.cfg.Database)
+		c, err := w.reconnect(ctx)
 		if err == nil {
 			err = w.serveConnection(ctx, c, h)
 		}
@@ -114,6 +115,20 @@ func (w *Witness) Run(ctx context.Context, h Handler) error {
 	<-ctx.Done()
 	return nil
 }
+
+// reconnect first tries all hosts at once, so that the time to notice an unreachable database does not
+// grow with their number.
+func (w *Witness) reconnect(ctx context.Context) (c *connection, err error) {
+	if err = store.CheckReachable(ctx, w.cfg.Database); err == nil {
+		c, err = connect(ctx, w.cfg.Database)
+	}
+	w.isReachable.Store(err == nil)
+	return c, err
+}
+
+// IsReachable reports whether the primary accepted this node's last attempt to connect. It may do so
+// without committing anything, while it waits for a synchronous standby.
+func (w *Witness) IsReachable() bool { return w.isReachable.Load() && !w.isSuspended.Load() }
 
 // serveConnection executes statements until one fails.
 func (w *Witness) serveConnection(ctx context.Context, c *connection, h Handler) error {

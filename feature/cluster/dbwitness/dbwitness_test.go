@@ -207,3 +207,18 @@ func TestACanceledCommitIsNoGrant(t *testing.T) {
 		}
 	}
 }
+
+func TestAPrimaryWithBlockedCommitsIsReachable(t *testing.T) {
+	suite.SkipIfShort(t)
+	primary, standby := storetest.Pair(t)
+	a := startWitness(t, primary.DSN("postgres"), "a")
+	standby.Stop()
+	must.WaitFor(t, "a report to fail", func() bool { return !a.IsReachedBy("a") })
+	for end := time.Now().Add(statementTimeout + reportInterval); time.Now().Before(end); <-time.After(pollInterval) {
+		if !a.IsReachable() {
+			t.Fatal("the primary counts as unreachable")
+		}
+	}
+	primary.Stop()
+	must.WaitFor(t, "the primary to count as unreachable", func() bool { return !a.IsReachable() })
+}

@@ -63,8 +63,9 @@ func NewDatabaseCheck(cfg DatabaseConfig) Check {
 				r.AddSinglePoint(Database, found, remedy)
 			}
 			state.hasPatroni = state.hasPatroni || isBuiltin // it may be reconnecting
-			layout := databaseLayout{state, self, survey.listHosts(ctx, state, r.Interactive), cfg.HasPrimary}
-			for _, n := range cfg.ListNodes() {
+			nodes := cfg.ListNodes()
+			layout := databaseLayout{state, self, survey.listHosts(ctx, state, r.Interactive), cfg.HasPrimary, countRunningNodes(nodes) < 3}
+			for _, n := range nodes {
 				layout.checkMachineLoss(r, n)
 			}
 		}

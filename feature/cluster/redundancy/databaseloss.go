@@ -1,6 +1,7 @@
 package redundancy
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"strconv"
@@ -35,6 +36,8 @@ type databaseLayout struct {
 	hosts []databaseHost
 	// hasPrimary reports whether a node has found the primary at an address of its own machine.
 	hasPrimary func(node.ID) bool
+	// isWitness means that no third node is running, so that running meetings need the database too.
+	isWitness bool
 }
 
 // checkMachineLoss reports an obstacle if the database would stop with a node's machine, because no
@@ -68,9 +71,21 @@ func (l databaseLayout) checkMachineLoss(r *Report, n node.Info) {
 		found, remedy = describe("the database runs there, and no Patroni would promote its standby"), "run PostgreSQL under Patroni (docs/operate/storage.md#database-failover)"
 	case lostStandbys > 0 && !l.hasPatroni && max(l.synchronous-lostStandbys, 0) < l.countRequired():
 		found, remedy = describe("every commit would wait for the synchronous standby that runs there"), "add another standby to synchronous_standby_names, or run PostgreSQL under Patroni"
+		if l.isWitness {
+			r.Obstacle = cmp.Or(r.Obstacle, found)
+		}
 	default:
 		return
 	}
 	r.addStartObstacle(found)
 	r.AddSinglePoint(Database, found, remedy)
+}
+
+func countRunningNodes(nodes []node.Info) (count int) {
+	for _, n := range nodes {
+		if n.Reachable() {
+			count++
+		}
+	}
+	return count
 }

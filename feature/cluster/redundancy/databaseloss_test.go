@@ -31,10 +31,25 @@ func TestMachineLoss(t *testing.T) {
 		"an asynchronous one":    {replicationState{1, 0, "", false}, []databaseHost{primaryAt(external), standbyAt(lost)}, ""},
 	} {
 		var r Report
-		layout := databaseLayout{c.state, "n3", c.hosts, func(node.ID) bool { return false }}
+		layout := databaseLayout{c.state, "n3", c.hosts, func(node.ID) bool { return false }, false}
 		layout.checkMachineLoss(&r, node.Info{ID: "n1", Link: netip.AddrPortFrom(lost, 8445)})
 		if !strings.Contains(r.StartObstacle, c.want) || c.want == "" && r.StartObstacle != "" {
 			t.Errorf("%s: the obstacle is %q, want %q", name, r.StartObstacle, c.want)
+		}
+	}
+}
+
+func TestBlockedCommitsEndMeetingsOnlyWithoutAThirdNode(t *testing.T) {
+	lost, external := netip.MustParseAddr("198.18.0.1"), netip.MustParseAddr("198.18.0.9")
+	for _, isWitness := range []bool{false, true} {
+		var r Report
+		databaseLayout{
+			replicationState: replicationState{connected: 1, synchronous: 1, names: "db2"}, self: "n2", isWitness: isWitness,
+			hosts:      []databaseHost{{dialed: external, server: external}, {dialed: lost, server: lost, standby: true}},
+			hasPrimary: func(node.ID) bool { return false },
+		}.checkMachineLoss(&r, node.Info{ID: "n1", Link: netip.AddrPortFrom(lost, 8445)})
+		if (r.Obstacle != "") != isWitness {
+			t.Errorf("the database is the witness: %t, and the obstacle is %q", isWitness, r.Obstacle)
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/sotto-edge/sotto/feature/cluster/node"
 )
@@ -16,6 +17,7 @@ const databaseWitness node.ID = "(database)"
 // implements it and documents the methods.
 type Database interface {
 	GetEpoch(standby node.ID) uint64
+	IsReachable() bool
 	Register(ctx context.Context, term string) error
 	Claim(ctx context.Context, term string) (winner node.ID, err error)
 	Relay(to node.ID, request string) (answer string)
@@ -24,6 +26,7 @@ type Database interface {
 type noDatabase struct{}
 
 func (noDatabase) GetEpoch(node.ID) uint64                        { return 0 }
+func (noDatabase) IsReachable() bool                              { return false }
 func (noDatabase) Register(context.Context, string) error         { return errors.ErrUnsupported }
 func (noDatabase) Claim(context.Context, string) (node.ID, error) { return "", nil }
 func (noDatabase) Relay(node.ID, string) string                   { return "" }
@@ -50,6 +53,15 @@ func (m *Manager) requestGrant(ctx context.Context, from node.ID, request messag
 		return statusUnknown
 	}
 	return statusSuperseded
+}
+
+// chooseDecisionTimeout returns how long a node tries to end a term, given the witness's last answer.
+// Waiting is safe, because the owner stays within its leases and the standby sends nothing.
+func (m *Manager) chooseDecisionTimeout(witness node.ID, answer status) time.Duration {
+	if witness == databaseWitness && answer == statusRetry && m.cfg.Database.IsReachable() {
+		return commitTimeout
+	}
+	return decisionTimeout
 }
 
 // relayRequest sends a request through the database. The status is statusRetry until it is answered.

@@ -14,6 +14,7 @@ import (
 type fakeDatabase struct {
 	mu          sync.Mutex
 	up          bool
+	isBlocked   bool // it accepts connections, but commits wait for a synchronous standby
 	epoch       uint64
 	winners     map[string]node.ID
 	running     map[node.ID]*Manager
@@ -55,10 +56,16 @@ var errNoReply = errors.New("no reply from the database")
 func (c databaseClient) GetEpoch(node.ID) uint64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if !c.up {
+	if !c.up || c.isBlocked {
 		return 0
 	}
 	return c.epoch
+}
+
+func (c databaseClient) IsReachable() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.up
 }
 
 func (c databaseClient) Register(_ context.Context, term string) error {
@@ -71,7 +78,7 @@ func (c databaseClient) Register(_ context.Context, term string) error {
 func (c databaseClient) Claim(_ context.Context, term string) (node.ID, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if !c.up || c.running[c.self] == nil {
+	if !c.up || c.isBlocked || c.running[c.self] == nil {
 		return "", errNoReply
 	}
 	if winner, ok := c.winners[term]; ok && winner == "" {
@@ -104,6 +111,45 @@ func TestEitherOfTwoNodesSurvivesWithTheDatabase(t *testing.T) {
 			s.run(time.Minute)
 			s.want(survivor, "")
 		})
+	}
+}
+
+// The lost machine also had the database's synchronous standby.
+func TestEitherOfTwoNodesWaitsForBlockedCommits(t *testing.T) {
+	for victim, survivor := range map[node.ID]node.ID{"a": "b", "b": "a"} {
+		simulate(t, 2, func(s *simulation) {
+			s.connectDatabase(true)
+			s.want("a", "b")
+			s.db.change(func() { s.db.isBlocked = true })
+			s.kill(victim)
+			s.run(orphanTimeout + 5*time.Second)
+			s.db.change(func() { s.db.isBlocked = false })
+			s.want(survivor, "")
+		})
+	}
+}
+
+func TestTheWaitForTheDatabaseEnds(t *testing.T) {
+	for name, c := range map[string]struct {
+		fault func(*fakeDatabase)
+		limit time.Duration
+	}{
+		"unreachable": {func(d *fakeDatabase) { d.up = false }, decisionTimeout},
+		"void term":   {func(d *fakeDatabase) { clear(d.winners) }, decisionTimeout},
+		"blocked":     {func(d *fakeDatabase) { d.isBlocked = true }, commitTimeout},
+	} {
+		for _, victim := range []node.ID{"a", "b"} {
+			simulate(t, 2, func(s *simulation) {
+				s.connectDatabase(true)
+				s.want("a", "b")
+				s.db.change(func() { c.fault(s.db) })
+				s.kill(victim)
+				s.run(c.limit + time.Second)
+				if live := s.live(); len(live) != 0 || !s.nodes["b"].Prepare(testRoom) {
+					t.Errorf("%s, without %s: the room is not free, and the meeting runs on %v", name, victim, live)
+				}
+			})
+		}
 	}
 }
 

@@ -41,7 +41,10 @@ const (
 	// decisionTimeout is how long an owner or a standby tries to end a term before it gives up the
 	// meeting. Clients then rejoin.
 	decisionTimeout = 5 * time.Second
-	retryInterval   = 50 * time.Millisecond
+	// commitTimeout replaces decisionTimeout while the database is the witness and accepts connections,
+	// but does not commit. The lost machine may have had its synchronous standby too.
+	commitTimeout = 30 * time.Second
+	retryInterval = 50 * time.Millisecond
 	// orphanTimeout is how long a standby answers ICE checks for a meeting that has no owner, and
 	// how long a standby or a witness remembers a term without one.
 	orphanTimeout = 20 * time.Second

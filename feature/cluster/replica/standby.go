@@ -184,7 +184,7 @@ func (ss *standbys) awaitFailure(ctx context.Context, t *standbyTerm) {
 	failedAt := time.Now()
 	result := statusUnknown
 	if ss.mayTakeOver(t) {
-		result = ss.askWitness(ctx, t, failedAt.Add(decisionTimeout))
+		result = ss.askWitness(ctx, t, failedAt)
 	}
 	s := ss.lock(t.id.Room, false)
 	if s == nil {
@@ -218,10 +218,10 @@ func (ss *standbys) mayTakeOver(t *standbyTerm) bool {
 	return s.term == t && t.hot
 }
 
-func (ss *standbys) askWitness(ctx context.Context, t *standbyTerm, deadline time.Time) status {
+func (ss *standbys) askWitness(ctx context.Context, t *standbyTerm, failedAt time.Time) status {
 	for {
 		result := ss.m.requestGrant(ctx, t.witness, message{Kind: kindTakeover, Term: t.id})
-		if result != statusRetry || time.Now().After(deadline) || !run.Sleep(ctx, retryInterval) {
+		if result != statusRetry || time.Since(failedAt) > ss.m.chooseDecisionTimeout(t.witness, result) || !run.Sleep(ctx, retryInterval) {
 			return result
 		}
 		select {
@@ -294,8 +294,8 @@ func (ss *standbys) removeIf(room string, condition func(*standby) bool) {
 	}
 }
 
-// expire removes the copies that have had no checkpoint for orphanTimeout. A term lasts as long as
-// its owner's connection.
+// expire removes the copies that have had no checkpoint for orphanTimeout. The copy of a term stays
+// until its owner or awaitFailure has ended the term.
 func (ss *standbys) expire(now time.Time) {
 	for _, summary := range ss.list() {
 		if summary.hot && !summary.from.closed() {
@@ -308,7 +308,7 @@ func (ss *standbys) expire(now time.Time) {
 			if s.orphaned.IsZero() {
 				s.orphaned = now
 			}
-			return now.Sub(s.orphaned) >= orphanTimeout
+			return s.term == nil && now.Sub(s.orphaned) >= orphanTimeout
 		})
 	}
 }

@@ -151,7 +151,7 @@ func (o *owner) endTerm(ctx context.Context) error {
 			return nil
 		case result == statusSuperseded:
 			return errSuperseded
-		case time.Since(start) > decisionTimeout:
+		case time.Since(start) > o.m.chooseDecisionTimeout(witness, result):
 			return errIsolated
 		case !run.Sleep(ctx, retryInterval):
 			return ctx.Err()
