@@ -291,8 +291,17 @@ func (o *owner) send(ctx context.Context, i int, checkpoint Checkpoint) status {
 	return reply.Status
 }
 
-// finish releases the standbys of a meeting that has ended, and then its last output.
+// finish releases the standbys of a meeting that has ended, and then its last output. No checkpoint
+// covers that output, so it is discarded if the standby may continue the meeting.
 func (o *owner) finish(ctx context.Context) {
+	if o.term != nil && !o.abandoned.Load() {
+		if err := o.decideTerm(ctx); err != nil {
+			o.log.Warn("end of the meeting not confirmed", "reason", err)
+			o.abandoned.Store(true)
+			o.meeting.Abandon()
+			return
+		}
+	}
 	o.dropCopies(ctx, o.succession.followers)
 	if o.term != nil {
 		o.retireTerm(ctx)

@@ -262,6 +262,45 @@ func TestAnEndedMeetingLeavesNothing(t *testing.T) {
 	})
 }
 
+// The simulation fails if a new owner lacks an event that clients have seen.
+func TestAMeetingThatEndsDuringAPartitionHasOneOutcome(t *testing.T) {
+	for name, c := range map[string]struct {
+		nodes int
+		fault func(*simulation)
+		heir  node.ID // empty: the end takes effect
+	}{
+		"the owner is isolated": {3, func(s *simulation) { s.isolate("a", true) }, "b"},
+		"the standby is lost":   {3, func(s *simulation) { s.isolate("b", true) }, ""},
+		"the standby has won": {2, func(s *simulation) {
+			s.isolate("a", true)
+			s.db.change(func() {
+				for term := range s.db.winners {
+					s.db.winners[term] = "b"
+				}
+			})
+		}, "b"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			simulate(t, c.nodes, func(s *simulation) {
+				s.connectDatabase(c.nodes == 2)
+				s.want("a", "b")
+				m := s.live()[0]
+				c.fault(s)
+				m.locked(func() { m.Events += 1000; m.end() })
+				s.run(2 * decisionTimeout)
+				if isSent := s.seen >= m.Events; isSent != (c.heir == "") {
+					t.Errorf("the last output was sent: %t", isSent)
+				}
+				if c.heir != "" {
+					s.want(c.heir, "")
+				} else if live := s.live(); len(live) != 0 {
+					t.Errorf("the meeting runs on %v", live)
+				}
+			})
+		})
+	}
+}
+
 func TestASuspendedOwnerIsNotTakenOver(t *testing.T) {
 	simulate(t, 3, func(s *simulation) {
 		if err := s.nodes["a"].Suspend(context.Background()); err != nil {

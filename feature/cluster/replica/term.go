@@ -121,9 +121,19 @@ func (o *owner) appointStandby(ctx context.Context, t *ownerTerm) bool {
 	return true
 }
 
-// endTerm makes sure that the standby has not taken over and never will, by its own promise or by
-// the witness's decision, and then lifts the lease. After an error the meeting must be given up.
+// endTerm decides the term, and then lifts the lease. After an error the meeting must be given up.
 func (o *owner) endTerm(ctx context.Context) error {
+	if err := o.decideTerm(ctx); err != nil {
+		return err
+	}
+	o.release(ctx)
+	o.retireTerm(ctx)
+	return nil
+}
+
+// decideTerm returns nil once it is certain that the standby has not taken over and never will, by its
+// own promise or by the witness's decision.
+func (o *owner) decideTerm(ctx context.Context) error {
 	standby, witness := o.term.standby.info.ID, o.term.witness
 	o.term.failed = true
 	o.publish()
@@ -146,8 +156,6 @@ func (o *owner) endTerm(ctx context.Context) error {
 		}
 		switch {
 		case result == statusOK:
-			o.release(ctx)
-			o.retireTerm(ctx)
 			return nil
 		case result == statusSuperseded:
 			return errSuperseded
