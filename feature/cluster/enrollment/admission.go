@@ -71,11 +71,9 @@ func (in Instance) Await(ctx context.Context, readySocket string, log *slog.Logg
 	}
 }
 
-// awaitDatabase lets a supervised instance wait out an outage, and report it as a running one does.
+// awaitDatabase waits out an outage of a database that the instance has used before, and reports it as
+// a running instance does.
 func (in Instance) awaitDatabase(ctx context.Context, readySocket string, log *slog.Logger) error {
-	if !in.Supervised {
-		return nil
-	}
 	deferral := in.Schema.Describe(in.Dir, in.Database).LossMarker().Defer(ctx, log)
 	if deferral == nil {
 		return nil
