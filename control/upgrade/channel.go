@@ -35,6 +35,7 @@ type message struct {
 	Kind     string            `json:"kind"`
 	Text     string            `json:"text,omitempty"`
 	Settings map[string]string `json:"settings,omitempty"`
+	State    map[string]string `json:"state,omitempty"` // of a step
 	Warnings []string          `json:"warnings,omitempty"`
 
 	// ReadsTrailer, in a successor's first message, makes release 1.2.0 write the trailer of an sfu.Handover.

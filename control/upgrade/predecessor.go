@@ -18,6 +18,8 @@ const Concurrency = 16
 type Predecessor struct {
 	// Settings are those of the predecessor's Inheritance.
 	Settings map[string]string
+	// State is what can change during the hand-over, as of the latest step. Only Handler.Perform may read it.
+	State map[string]string
 
 	process *Process
 	channel *channel
@@ -76,6 +78,7 @@ func (p *Predecessor) loadCheckpoints(ctx context.Context, h Handler) (Step, err
 			return "", fmt.Errorf("read from the previous process: %w", err)
 		}
 		if m.Kind != kindCheckpoint {
+			p.State = m.State
 			return Step(m.Kind), loading.Wait()
 		}
 		loading.Go(func() error { return h.Load(ctx, Step(m.Text), m.payload) })

@@ -50,6 +50,8 @@ type Inheritance struct {
 	Conns map[string]syscall.Conn
 	// Settings become Predecessor.Settings.
 	Settings map[string]string
+	// DescribeState, if set, is called for each step. Its result becomes Predecessor.State.
+	DescribeState func() map[string]string
 }
 
 // Successor is a new process that is to replace this one. End it with Kill, or with
@@ -61,6 +63,8 @@ type Successor struct {
 	cmd     *exec.Cmd
 	channel *channel
 	serving bool // since HandOver: it has the meetings and is never killed
+
+	describeState func() map[string]string // may be nil
 }
 
 // StartSuccessor runs the file that is now at this process's path, with the same arguments and
@@ -87,7 +91,7 @@ func (p *Process) StartSuccessor(ctx context.Context, in Inheritance) (*Successo
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("start the new process: %w", err), conn.Close())
 	}
-	s := &Successor{cmd: cmd, channel: &channel{conn: conn}}
+	s := &Successor{cmd: cmd, channel: &channel{conn: conn}, describeState: in.DescribeState}
 	ready, err := s.exchange(ctx, func() error { return p.sendInheritance(s.channel, in) })
 	if err != nil {
 		return nil, err
@@ -165,7 +169,11 @@ func (s *Successor) Do(ctx context.Context, step Step, produce func(send func(ch
 				return err
 			}
 		}
-		return s.channel.send(message{Kind: string(step)}, nil)
+		request := message{Kind: string(step)}
+		if s.describeState != nil {
+			request.State = s.describeState()
+		}
+		return s.channel.send(request, nil)
 	})
 	return done.Warnings, err
 }

@@ -2,8 +2,9 @@ package turnserver
 
 import "github.com/sotto-edge/sotto/control/admin"
 
-// SetDraining implements admin.LocalRelay. It does nothing until Start.
+// SetDraining implements admin.LocalRelay. Before Start, it sets the state in which the server starts.
 func (s *Server) SetDraining(on bool) {
+	s.startsDraining.Store(on)
 	switch server := s.server.Load(); {
 	case server == nil || !server.SetDraining(on):
 	case on:

@@ -112,6 +112,8 @@ type Server struct {
 	mu      sync.Mutex    // serializes Start, Reload and Close
 	current config.Static // settings, with the keys of the last reload
 	rules   turn.Rules    // what the server starts with; its Authorities follow every reload
+
+	startsDraining atomic.Bool
 }
 
 // Open loads the credentials. It opens no port.
@@ -178,6 +180,7 @@ func (s *Server) Start(at Attachment) error {
 		d.close()
 		return err
 	}
+	server.SetDraining(s.startsDraining.Load())
 	s.network.apply(server, addrs, local)
 	_, _ = server.Attach(d.sockets, d.listeners) // fails only after Close
 	s.network.start(server)

@@ -5,6 +5,7 @@ package clustertest
 import (
 	"context"
 	"fmt"
+	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
@@ -65,4 +66,32 @@ func TestNoMeetingMovesToAFrozenNode(t *testing.T) {
 		return nil
 	})
 	m.waitForMedia()
+}
+
+func TestDrainsOutlastAnUpgradeInPlace(t *testing.T) {
+	suite.Require(t, suite.Cluster)
+	n := startInstallation(t, lab.Config{Cluster: true, Nodes: 2, TOML: "turn.enabled = true"})
+	upgradeAndCheck := func(wantStatus int, wantRelayDrain bool) {
+		t.Helper()
+		ctl(t, n.Node, "node", "upgrade")
+		status, body, err := n.Request(must.Context(t), http.MethodGet, "/readyz", nil)
+		if must.Succeed(t, err); status != wantStatus {
+			t.Errorf("/readyz has status %d, want %d: %s", status, wantStatus, body)
+		}
+		if got := readMetric(t, n.Node, "sotto_turn_draining") == 1; got != wantRelayDrain {
+			t.Errorf("TURN is draining: %t, want %t", got, wantRelayDrain)
+		}
+	}
+	ctl(t, n.Node, "turn", "drain")
+	upgradeAndCheck(http.StatusOK, true)
+
+	ctl(t, n.Node, "node", "drain")
+	if upgradeAndCheck(http.StatusServiceUnavailable, true); t.Failed() {
+		return
+	}
+	waitForStates(t, "n1=draining n2=alive", n.cluster.Nodes...)
+
+	ctl(t, n.Node, "node", "drain", "--cancel")
+	upgradeAndCheck(http.StatusOK, false)
+	waitForStates(t, "n1=alive n2=alive", n.cluster.Nodes...)
 }

@@ -36,6 +36,12 @@ type drains struct {
 	log     *slog.Logger
 }
 
+// IsDraining reports whether this node is being drained, or has been.
+func (m *Member) IsDraining() bool { return m.Members.Self().State == node.Draining }
+
+// StartDrain drains this node, even if no other can take its meetings yet. It may precede [Member.Start].
+func (m *Member) StartDrain() { m.replicas.drains.apply(http.MethodPut) }
+
 // serveLinks lets the other nodes read and change this node's drain.
 func (d *drains) serveLinks() {
 	d.member.Links.Handle(drainPath, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -28,6 +28,8 @@ const (
 	inheritedVersion     = "version"
 	inheritedTURNPort    = "port turn.listen"
 	inheritedTURNTLSPort = "port turn.tls_listen"
+	inheritedNodeDrain   = "node drain"
+	inheritedTURNDrain   = "turn drain"
 )
 
 // activationHeadStart is how long arriving media waits for the meetings to be activated. Packets of
@@ -57,6 +59,12 @@ func describeInheritance(cfg *Config) process.Inheritance {
 	}
 	plain, secure := cfg.Relay.Ports()
 	in.Settings[inheritedTURNPort], in.Settings[inheritedTURNTLSPort] = fmt.Sprint(plain), fmt.Sprint(secure)
+	in.DescribeState = func() map[string]string {
+		return map[string]string{
+			inheritedNodeDrain: strconv.FormatBool(cfg.Cluster != nil && cfg.Cluster.IsDraining()),
+			inheritedTURNDrain: strconv.FormatBool(cfg.Relay.IsDraining()),
+		}
+	}
 	return in
 }
 
@@ -123,6 +131,7 @@ func (s *succession) Perform(ctx context.Context, step process.Step) (warnings [
 	case process.Activate:
 		return s.activate(ctx), nil
 	case process.Serve:
+		s.continueDrains()
 		// The meetings are here, so nothing is worth exiting for.
 		for _, err := range []error{s.openTURN(), s.cfg.Announce()} {
 			if err != nil {
@@ -170,6 +179,16 @@ func (s *succession) activate(ctx context.Context) (warnings []string) {
 	}
 	_ = activations.Wait() // they return no error
 	return warnings
+}
+
+// continueDrains restores the predecessor's drains, before this process accepts anything. The relay's
+// comes last, because an operator can start and cancel it separately.
+func (s *succession) continueDrains() {
+	state := s.cfg.Process.Predecessor().State
+	if s.cfg.Cluster != nil && state[inheritedNodeDrain] == "true" {
+		s.cfg.Cluster.StartDrain()
+	}
+	s.cfg.Relay.SetDraining(state[inheritedTURNDrain] == "true")
 }
 
 // openTURN opens the TURN server on the predecessor's ports.

@@ -41,6 +41,8 @@ type Media interface {
 // Relay is the TURN server, which the old process closes before the new one opens its ports.
 type Relay interface {
 	Ports() (plain, secure uint16)
+	IsDraining() bool
+	SetDraining(bool)
 	SuspendMediaFilter()
 	ResumeMediaFilter()
 	Close() error
