@@ -12,12 +12,12 @@ import (
 
 const (
 	reservationTimeout = time.Second
-	// arrivalTime is how long a reservation delays an upgrade. A move takes milliseconds.
+	// arrivalTime is how long a reservation delays an upgrade or a shutdown. A move takes milliseconds.
 	arrivalTime = 2 * reservationTimeout
 )
 
-// arrivals keeps planned moves apart from an upgrade in place of their target, which hands its
-// successor only the meetings that it has when it freezes them.
+// arrivals keeps planned moves apart from an upgrade in place or a shutdown of their target. Either
+// passes on only the meetings that the target already has.
 type arrivals struct {
 	request proxy.Procedure[struct{}, bool]
 

@@ -109,10 +109,17 @@ func (m *Member) Drains() admin.Drains { return m.replicas.drains }
 // does not have.
 func (m *Member) Evacuate() {
 	if r := m.replicas; r != nil && r.running != nil {
-		r.drains.evacuate()
-		_ = r.running.Stop() // Run does not fail
+		r.stop()
 	}
 	m.Members.AnnounceShutdown()
+}
+
+// stop ends replication. The moves that this node has admitted arrive first, so that those meetings
+// move on with the others.
+func (r *replication) stop() {
+	r.arrivals.close(context.Background())
+	r.drains.evacuate()
+	_ = r.running.Stop() // Run does not fail
 }
 
 // SuspendReplication gives up the protection of this node's meetings, so that the end of this process

@@ -69,7 +69,7 @@ func (o *owner) tryMove(ctx context.Context) error {
 		return nil
 	}
 	if reserve := o.m.cfg.ReserveMove; reserve != nil && !reserve(ctx, target.info.ID) {
-		o.log.Info("move postponed: the standby is upgrading or does not answer", "to", target.info.ID)
+		o.log.Info("move postponed: the standby is upgrading, is stopping or does not answer", "to", target.info.ID)
 		return nil
 	}
 	if target.conn.closed() || !o.isLeaving() {
