@@ -330,18 +330,38 @@ func (e *sqliteEngine) view(ctx context.Context, f func(*Tx) error) (err error) 
 		_, end := conn.ExecContext(context.WithoutCancel(ctx), "ROLLBACK")
 		err = errors.Join(err, end)
 	}()
-	return f(&Tx{ctx: ctx, on: plainText{conn}, verdict: e.verdict})
+	reader := &sqliteReader{conn: conn, prepared: map[string]*sql.Stmt{}}
+	defer reader.closeStatements()
+	return f(&Tx{ctx: ctx, on: reader, verdict: e.verdict})
 }
 
-// plainText runs statements as they are written.
-type plainText struct{ conn *sql.Conn }
-
-func (p plainText) exec(ctx context.Context, q Query, args []any) (sql.Result, error) {
-	return p.conn.ExecContext(ctx, q.text, args...)
+// sqliteReader compiles each query once in a read transaction. A list runs the same short queries for
+// each of its items, and compiling one takes longer than running it.
+type sqliteReader struct {
+	conn     *sql.Conn
+	prepared map[string]*sql.Stmt
 }
 
-func (p plainText) query(ctx context.Context, q Query, args []any) (*sql.Rows, error) {
-	return p.conn.QueryContext(ctx, q.text, args...)
+func (r *sqliteReader) exec(ctx context.Context, q Query, args []any) (sql.Result, error) {
+	return r.conn.ExecContext(ctx, q.text, args...)
+}
+
+func (r *sqliteReader) query(ctx context.Context, q Query, args []any) (_ *sql.Rows, err error) {
+	statement := r.prepared[q.text]
+	if statement == nil {
+		if statement, err = r.conn.PrepareContext(ctx, q.text); err != nil {
+			return nil, err
+		}
+		r.prepared[q.text] = statement
+	}
+	return statement.QueryContext(ctx, args...)
+}
+
+// closeStatements keeps an idle connection from holding their memory.
+func (r *sqliteReader) closeStatements() {
+	for _, statement := range r.prepared {
+		_ = statement.Close() // it can only repeat the error of its last run
+	}
 }
 
 func (e *sqliteEngine) verdict(err error) verdict {
