@@ -45,9 +45,9 @@ func New(core *core.Core, peers Peers) *Service {
 }
 
 type directorySearch struct {
-	Search string `query:"search" maxLength:"254" doc:"Words of a name or email address, or parts of them. With open sign-up, and for an account of a federated installation, a whole address."`
+	Search string `query:"search" maxLength:"254" doc:"Words of a name or email address, or parts of them. The address of an account finds only that account. With open sign-up, and for an account of a federated installation, a whole address."`
 	Limit  int    `query:"limit" minimum:"1" maximum:"100" default:"20"`
-	Offset int    `query:"offset" minimum:"0" maximum:"1000000" doc:"The number of matches to skip. The best come first: an exact address, an exact name, whole words, and their beginnings."`
+	Offset int    `query:"offset" minimum:"0" maximum:"1000000" doc:"The number of matches to skip. The best come first: an exact name, whole words, and their beginnings."`
 }
 
 // Register adds the operations to the API.
@@ -82,14 +82,20 @@ func (d *Service) search(ctx context.Context, organisation, text string, limit, 
 		if err != nil {
 			return nil, err
 		}
-		var found []core.Account
-		if q := search.ParseQuery(text); rules.SignUp == policy.Open { // anyone can become a member, so members cannot list each other
-			found, err = store.All(tx, findByAddress, []any{organisation, q.Address()}, core.ScanAccount)
-		} else {
-			found, err = searchDirectory.ListBest(tx, q, offset+limit, organisation, q.Pattern, q.Pattern)
-		}
+		found, err := findAccounts(tx, organisation, rules, search.ParseQuery(text), offset+limit)
 		return found[min(offset, len(found)):], err
 	})
+}
+
+// findAccounts answers the address of an account from the index, because clients resolve each address
+// in a list of members with a search.
+func findAccounts(tx *store.Tx, organisation string, rules policy.Policy, q search.Query, limit int) ([]core.Account, error) {
+	found, err := store.All(tx, findByAddress, []any{organisation, q.Address()}, core.ScanAccount)
+	// With open sign-up, anyone can become a member, so members cannot list each other.
+	if err != nil || len(found) > 0 || rules.SignUp == policy.Open {
+		return found, err
+	}
+	return searchDirectory.ListBest(tx, q, limit, organisation, q.Pattern, q.Pattern)
 }
 
 // isOfficer reports whether the caller is a compliance officer in person.
