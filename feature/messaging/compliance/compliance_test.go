@@ -24,6 +24,7 @@ var (
 	sealed    = wire.Sealed{Key: "kms://example.org/keys/00000000-0000-4000-8000-00000000000f", Data: []byte("ciphertext")}
 	provider  = Subscription{Domain: domain, Service: wire.DLPService, Name: "acme", SkipHistory: true}
 	setCursor = Domain.Query(`UPDATE msg_cursor SET version = ?`)
+	setSender = Domain.Query(`UPDATE msg_message SET sender = ? WHERE sequence > ? AND sequence < ?`)
 )
 
 // fixture is a held space of an organization with one DLP provider.
@@ -84,6 +85,39 @@ func (f fixture) expectKept(now time.Time, want int64) {
 	if got, err := f.journal.Prune(f.Context(), now); got != want || err != nil {
 		f.Errorf("%d superseded states, want %d; %v", got, want, err)
 	}
+}
+
+// The messages of other senders take no pages, and a page full of preserved states hides no match.
+func TestScanBySender(t *testing.T) {
+	const bob = "u_bob@example.org"
+	runOnEachEngine(t, func(f fixture) {
+		want := slices.Concat(f.send(1), f.send(pageSize+20), f.send(2))
+		lastEdited := want[len(want)-1].Sequence
+		for range 3 * pageSize {
+			f.send(0)
+		}
+		want = append(want, f.send(0)...)
+		f.update(func(tx *store.Tx) error {
+			_, err := tx.Exec(setSender, bob, lastEdited, want[len(want)-1].Sequence)
+			return err
+		})
+
+		var scanned []wire.Message
+		pages := 0
+		for request := (ScanRequest{Domain: domain, Senders: []string{"u_carol@example.org", alice}}); ; pages++ {
+			page, err := contentlink.View(f.db, scan)(f.Context(), request)
+			if f.check(nil, err); page.Done {
+				break
+			}
+			for _, s := range page.States {
+				scanned = append(scanned, s.Message)
+			}
+			request.After = page.Next
+		}
+		if !slices.EqualFunc(scanned, want, func(a, b wire.Message) bool { return a.Version == b.Version }) || pages != 2 {
+			f.Errorf("%d pages have %+v, want 2 with %+v", pages, scanned, want)
+		}
+	})
 }
 
 // Both readers return every state once and in order, wherever a page ends.

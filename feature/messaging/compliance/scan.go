@@ -15,12 +15,16 @@ import (
 	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
+// selectInPeriod cannot bisect, because the clocks of nodes need not agree with the sequence numbers.
+const selectInPeriod = `SELECT sequence FROM msg_message WHERE space = ? AND created >= ? AND created < ? ORDER BY sequence`
+
 var (
 	listSpaces  = Domain.Query(`SELECT id FROM msg_space WHERE domain = ? AND id > ? ORDER BY id LIMIT ?`)
 	getSpace    = Domain.Query(`SELECT pair IS NOT NULL, title_sender, title_key, title FROM msg_space WHERE id = ?`)
 	listMembers = Domain.Query(`SELECT account FROM msg_member WHERE space = ? ORDER BY account`)
 	listLeft    = Domain.Query(`SELECT accounts FROM msg_message WHERE space = ? AND kind = 'left'`)
-	findRange   = Domain.Query(`SELECT COALESCE(MIN(sequence), 0), COALESCE(MAX(sequence), 0) FROM msg_message WHERE space = ? AND created >= ? AND created < ?`)
+	findFirst   = Domain.Query(selectInPeriod + ` LIMIT 1`)
+	findLast    = Domain.Query(selectInPeriod + ` DESC LIMIT 1`)
 )
 
 // Position is a point in the order of a scan: by space, sequence number and version.
@@ -55,7 +59,7 @@ type ScanPage struct {
 // SpaceRequest names a space to describe.
 type SpaceRequest struct {
 	Space         string
-	FormerMembers bool // finding them reads the whole space
+	FormerMembers bool
 }
 
 // StoredSpace is a space with its title still encrypted.
@@ -92,7 +96,7 @@ func scan(tx *store.Tx, r ScanRequest) (page ScanPage, err error) {
 			return page, err
 		}
 	}
-	states, more, err := readStates(tx, page.Next)
+	states, more, err := readStates(tx, page.Next, r.Senders)
 	if err != nil {
 		return page, err
 	}
@@ -138,9 +142,14 @@ func findNextSpace(tx *store.Tx, r ScanRequest) (page ScanPage, err error) {
 		case !selected:
 			continue
 		}
-		if err := tx.One(findRange, []any{id, from, until}, &page.Next.Sequence, &page.Next.Through); err != nil || page.Next.Through > 0 {
+		period := []any{id, from, until}
+		if err := tx.One(findFirst, period, &page.Next.Sequence); errors.Is(err, store.ErrNone) {
+			continue
+		} else if err != nil {
 			return page, err
 		}
+		err := tx.One(findLast, period, &page.Next.Through)
+		return page, err
 	}
 	page.Done = len(ids) < pageSize
 	return page, nil
@@ -159,18 +168,23 @@ func isSelected(tx *store.Tx, r ScanRequest, id string) (bool, error) {
 	}), err
 }
 
-// readStates merges the present and the preserved states that follow a position.
-func readStates(tx *store.Tx, after Position) (states []State, more bool, err error) {
-	messages, err := spaces.ReadRange(tx, after.Space, after.Sequence-1, after.Through, pageSize+2)
+// readStates merges the present and the preserved states that follow a position. The senders
+// select only among the present ones.
+func readStates(tx *store.Tx, after Position, senders []string) (states []State, more bool, err error) {
+	revisions, err := retention.ReadRevisions(tx, after.Space, after.Sequence, after.Version, pageSize+1)
 	if err != nil {
 		return nil, false, err
 	}
+	through := after.Through
+	if len(revisions) > pageSize { // they fill the page, so the next one would read any later message again
+		through = min(through, revisions[pageSize].Message.Sequence)
+	}
+	messages, err := spaces.ReadRangeBySender(tx, after.Space, senders, after.Sequence-1, through, pageSize+2)
 	for _, m := range messages {
 		if m.Sequence > after.Sequence || m.Version > after.Version {
 			states = append(states, State{Message: m, DeletedBy: m.DeletedBy})
 		}
 	}
-	revisions, err := retention.ReadRevisions(tx, after.Space, after.Sequence, after.Version, pageSize+1)
 	for _, r := range revisions {
 		if r.Message.Sequence <= after.Through {
 			states = append(states, State{Message: r.Message, Replaced: r.Replaced})

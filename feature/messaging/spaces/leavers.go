@@ -66,7 +66,7 @@ func (l Leavers) HasMembership(ctx context.Context, account string) (found bool,
 	return found, err
 }
 
-// HasLeft reports whether a notice says that an account has left a space. It reads all messages.
+// HasLeft reports whether a notice says that an account has left a space.
 func (l Leavers) HasLeft(ctx context.Context, account string) (found bool, err error) {
 	err = l.Spaces.cfg.Database.View(ctx, func(tx *store.Tx) error { return tx.One(checkNotices, []any{account + " "}, &found) })
 	return found, err

@@ -98,6 +98,9 @@ func (d discovery) search(ctx context.Context, q wire.DiscoveryQuery) (wire.Reco
 
 // addMatches returns the position up to which it has read.
 func (d discovery) addMatches(ctx context.Context, p *page, keywords terms.Expression, stored compliance.ScanPage) (compliance.Position, error) {
+	if len(stored.States) == 0 {
+		return stored.Next, nil
+	}
 	cards, err := whiteboards.ListCards.Call(ctx, d.env.Core, stored.Next.Space)
 	if err != nil {
 		return stored.Next, err
