@@ -12,7 +12,6 @@ import (
 	"github.com/sotto-edge/sotto/cmd/internal/cli"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/tlscert"
-	"github.com/sotto-edge/sotto/feature/operations/preflight"
 	"github.com/sotto-edge/sotto/feature/turnserver"
 	"github.com/sotto-edge/sotto/feature/turnserver/relaysetup"
 	"github.com/sotto-edge/sotto/internal/net/hostaddr"
@@ -44,7 +43,7 @@ func (c setupStart) Run(env cli.Environment) error {
 	cfg := relaysetup.Config{
 		Host: c.Host, Application: c.For, Coturn: c.Coturn, Certificate: tlscert.Files{Cert: c.Cert, Key: c.Key},
 		MediaPorts: c.MediaPorts, Set: c.Set, Stdout: env.Out, Stderr: env.Err,
-		Floating: c.FloatingAddress, NoKeepalived: c.NoKeepalived, CanStartEngine: canStartEngine, CheckRestart: preflight.CheckRelayRestart,
+		Floating: c.FloatingAddress, NoKeepalived: c.NoKeepalived, CanStartEngine: canStartEngine,
 	}
 	if in, ok := env.In.(*os.File); ok && term.IsTerminal(int(in.Fd())) {
 		cfg.Confirm = func(question string) bool {

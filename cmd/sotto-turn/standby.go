@@ -13,7 +13,6 @@ import (
 
 	"github.com/sotto-edge/sotto/cmd/internal/cli"
 	"github.com/sotto-edge/sotto/cmd/internal/ctl"
-	"github.com/sotto-edge/sotto/feature/operations/preflight"
 	"github.com/sotto-edge/sotto/feature/turnserver/relaysetup"
 	"github.com/sotto-edge/sotto/internal/net/hostaddr"
 	"github.com/sotto-edge/sotto/internal/system/systemd"
@@ -42,7 +41,7 @@ func (c setupInvite) Run(env cli.Environment) error {
 			return fmt.Errorf("add %q to turn.standby_for, restart the relay, and invite again", wanted)
 		}
 	default:
-		if err := relaysetup.StandBy(context.Background(), relaysetup.Config{Stderr: env.Err, CheckRestart: preflight.CheckRelayRestart}, wanted); err != nil {
+		if err := relaysetup.StandBy(context.Background(), relaysetup.Config{Stderr: env.Err}, wanted); err != nil {
 			return err
 		}
 		if cfg, _, err = c.Load(env); err != nil {
@@ -76,7 +75,7 @@ func (c setupJoin) Run(env cli.Environment) error {
 	if err != nil {
 		return err
 	}
-	cfg := relaysetup.Config{Set: c.Set, Stderr: env.Err, CanStartEngine: canStartEngine, CheckRestart: preflight.CheckRelayRestart}
+	cfg := relaysetup.Config{Set: c.Set, Stderr: env.Err, CanStartEngine: canStartEngine}
 	if c.File != "" {
 		return relaysetup.JoinUnpackaged(context.Background(), cfg, invitation, c.File, c.Data)
 	}

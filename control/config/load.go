@@ -54,8 +54,12 @@ type Report struct {
 	// to do what was intended. Both are in order of line.
 	Problems, Warnings []Problem
 
-	origins map[string]origin // by key, for the keys that were set
+	origins  map[string]origin // by key, for the keys that were set
+	document []byte
 }
+
+// Document returns the text of the file from which [Read] has made the report.
+func (r *Report) Document() []byte { return r.document }
 
 // origin says where a key was set.
 type origin struct {
@@ -97,7 +101,7 @@ func newReport(file string, document []byte, environ []string) *Report {
 }
 
 func newStagedReport(file string, document []byte, environ []string, staged map[string][]byte) *Report {
-	r := &Report{File: file, Config: Default(), origins: map[string]origin{}}
+	r := &Report{File: file, Config: Default(), origins: map[string]origin{}, document: document}
 	d := newDecoder(r)
 	d.staged = staged
 	d.decodeDocument(r.repairSyntax(string(textfile.Decode(document))))

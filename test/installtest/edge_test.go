@@ -95,6 +95,10 @@ func TestEdgeSetupRefusesBadInput(t *testing.T) {
 	if m.expectFailure(failing, "the changes were undone"); m.run("cat "+configFile) != text {
 		t.Error("the configuration was not restored")
 	}
+	edited := m.run("echo '# warn' >> " + configFile + "; cat " + configFile)
+	if m.expectFailure(edgeSetup, configFile+".edited"); m.run("cat "+configFile) != text || m.run("cat "+configFile+".edited") != edited {
+		t.Error("an edit that cannot start was not set aside")
+	}
 	m.connectSelfSigned(shared, "/var/lib/sotto").holdMeeting(ownerToken).leave()
 
 	must.Succeed(t, contains(m.run(edgeSetup+" --behind-proxy"), "proxy_pass https://127.0.0.1:8443"))

@@ -71,6 +71,30 @@ func TestRelayPackage(t *testing.T) {
 		t.Errorf("a failed run has left:\n%s", after)
 	}
 
+	// After an edit that cannot start, the relay runs as before, with the secret that it has reloaded since its start.
+	const rotated = "a-secret-that-was-reloaded"
+	m.run("sed -i 's/" + first.Secret + "/" + rotated + "/' " + relayConfig + "; systemctl reload sotto-turn")
+	m.await("cat /var/lib/sotto-turn/running.toml", rotated)
+	before = m.run("echo " + rotated + " > /mnt/test/secret.txt; install -m 600 /mnt/test/secret.txt /etc/sotto-turn/private; cat " + relayConfig)
+	const badAddress = `/^\[turn\]/a listen = "198.18.9.9:3478"`
+	for _, c := range []struct{ edit, then, key string }{
+		{`s|^secrets = .*|secrets_file = "/etc/sotto-turn/private"|`, "true", "turn.secrets_file"},
+		{badAddress, "! systemctl restart sotto-turn", "turn.listen"},
+		{badAddress, "systemctl reload sotto-turn; until journalctl -u sotto-turn | grep 'need a restart'; do sleep 0.1; done", "turn.listen"},
+	} {
+		edited := m.run("sed -i '" + c.edit + "' " + relayConfig + "; cat " + relayConfig)
+		m.run(c.then)
+		out, err := m.try(relaySetup)
+		if missing := contains(out, relayConfig+".edited, and differs in", c.key, "the changes were undone"); err == nil || missing != nil {
+			t.Fatalf("%+v: %v, %v", c, err, missing)
+		}
+		if after, aside := m.run("cat "+relayConfig), m.run("cat "+relayConfig+".edited"); after != before || aside != edited {
+			t.Errorf("%+v: setup has left\n%s\nand set aside\n%s", c, after, aside)
+		}
+		run(t, "nsenter", "--target", m.pid, "--mount", "--root", "env", "-i", "sh", "-ec", "sotto-turn test turn:"+hostName+" --secret-file /mnt/test/secret.txt")
+	}
+	m.expectDenied("nobody", "cat "+relayConfig+".edited")
+
 	// A crash is followed by a start at once, and only a further one by a pause.
 	const crash = "old=$(" + readPID + "); kill -KILL $old; until [ $(" + readPID + ") != $old ] && systemctl -q is-active sotto-turn; " +
 		"do systemctl status sotto-turn || true; sleep 0.05; done"

@@ -2,7 +2,7 @@
 //
 // Call [Run]. It guarantees that:
 //   - nothing is changed until the configuration, DNS and the ports have been checked;
-//   - if the server does not start, the previous configuration runs again;
+//   - if the server does not start, it is started with the settings that last ran;
 //   - a further run keeps the data and the operator's edits, and restarts the server only for a change.
 package edgesetup
 

@@ -9,6 +9,7 @@ import (
 
 	"github.com/sotto-edge/sotto/control/dirlock"
 	"github.com/sotto-edge/sotto/control/hostsetup"
+	"github.com/sotto-edge/sotto/control/runningconfig"
 	"github.com/sotto-edge/sotto/internal/system/systemd"
 )
 
@@ -21,10 +22,19 @@ func (p *plan) install(ctx context.Context) error {
 	if err := p.prepareBackups(); err != nil {
 		return err
 	}
+	isStarted, ran := unit.IsStarted(ctx), p.readRunningConfig()
 	if err := p.start(ctx, wasGranted); err != nil {
-		return errors.Join(err, p.rollBack(context.WithoutCancel(ctx), wasGranted))
+		return errors.Join(err, p.rollBack(context.WithoutCancel(ctx), wasGranted, isStarted, ran))
 	}
 	return systemd.Control(ctx, "enable", unit.Unit())
+}
+
+// readRunningConfig also looks in the unit's directory, because the operator may have edited server.data_dir.
+func (p *plan) readRunningConfig() []byte {
+	if text := runningconfig.Read(p.server.DataDir); text != nil {
+		return text
+	}
+	return runningconfig.Read(dataDir)
 }
 
 func (p *plan) changesForwarding(wasGranted bool) bool {
@@ -58,15 +68,22 @@ func (p *plan) start(ctx context.Context, wasGranted bool) error {
 	return nil
 }
 
-func (p *plan) rollBack(ctx context.Context, wasGranted bool) error {
+func (p *plan) rollBack(ctx context.Context, wasGranted, wasStarted bool, ran []byte) error {
 	err := systemd.Control(ctx, "stop", unit.Unit())
 	if p.changesForwarding(wasGranted) {
 		err = errors.Join(err, unit.SetKernelForwarding(ctx, wasGranted))
 	}
-	if !p.file.Exists {
+	switch {
+	case !p.file.Exists:
 		err = errors.Join(err, os.RemoveAll(systemd.ConfigFile))
-	} else if err = errors.Join(err, systemd.WriteConfig(systemd.ConfigFile, p.previous)); p.running != nil {
-		err = errors.Join(err, unit.Restart(ctx))
+	case !wasStarted:
+		err = errors.Join(err, systemd.WriteConfig(systemd.ConfigFile, p.previous))
+	default:
+		note, restoreErr := runningconfig.Restore(systemd.ConfigFile, p.previous, ran, systemd.WriteConfig)
+		if note != "" {
+			p.report("Server", "%s", note)
+		}
+		err = errors.Join(err, restoreErr, unit.Restart(ctx))
 	}
 	if err != nil {
 		return fmt.Errorf("restore the previous state: %w", err)

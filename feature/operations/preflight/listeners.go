@@ -87,14 +87,11 @@ func FindTakenPorts(cfg config.Config, running *config.Config, dir string) (prob
 	}
 	for _, l := range (preflight{cfg: cfg, dir: dir}).listListeners() {
 		if !slices.ContainsFunc(own, l.overlaps) && errors.Is(l.tryBind(l.port), unix.EADDRINUSE) {
-			problems = append(problems, config.Problem{Key: l.key, What: describeTakenPort(l)})
+			problems = append(problems, config.Problem{Key: l.key, What: fmt.Sprintf(
+				"another program uses %s port %s; `ss -lnp --%s` names it; stop it, or choose another port", strings.ToUpper(l.network), l.port, l.network)})
 		}
 	}
 	return problems
-}
-
-func describeTakenPort(l listenAddress) string {
-	return fmt.Sprintf("another program uses %s port %s; `ss -lnp --%s` names it; stop it, or choose another port", strings.ToUpper(l.network), l.port, l.network)
 }
 
 func findCollisions(all []listenAddress) (problems []config.Problem) {

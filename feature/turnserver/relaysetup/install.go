@@ -12,6 +12,7 @@ import (
 
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/dirlock"
+	"github.com/sotto-edge/sotto/control/runningconfig"
 	"github.com/sotto-edge/sotto/control/tlscert"
 	"github.com/sotto-edge/sotto/feature/cluster/keepalived"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
@@ -20,34 +21,25 @@ import (
 	"github.com/sotto-edge/sotto/internal/system/systemd"
 )
 
+// earlierState is what a rollback restores.
+type earlierState struct {
+	links     tlscert.Files
+	isStarted bool
+	config    []byte // read before the start, because an interrupted one may replace the copy
+}
+
 // install starts the relay with the plan, or restores what ran before.
 func (p *plan) install(ctx context.Context) error {
-	if err := p.checkRestart(dataDir); err != nil {
-		return err
-	}
 	ctx, stop := run.UntilSignal(ctx) // an interruption also rolls back
 	defer stop()
-	links := readLinks()
+	before := earlierState{links: readLinks(), isStarted: systemd.Relay.IsStarted(ctx), config: runningconfig.Read(dataDir)}
 	if err := p.start(ctx); err != nil {
-		return errors.Join(err, p.rollBack(context.WithoutCancel(ctx), links))
+		return errors.Join(err, p.rollBack(context.WithoutCancel(ctx), before))
 	}
 	if p.replacesCoturn {
 		p.report("coturn", "stopped; `sotto-turn setup undo` goes back to it")
 	}
 	return systemd.Control(ctx, "enable", systemd.RelayUnit)
-}
-
-// checkRestart keeps a working relay from being stopped for settings that cannot start. A rollback could not
-// help if the operator has written those into the file.
-func (p *plan) checkRestart(dir string) error {
-	running, isRunning := dirlock.ReadInstance(dir)
-	if !isRunning || p.replacesCoturn || p.canReload() {
-		return nil
-	}
-	if err := p.CheckRestart(p.relay, running.PID); err != nil {
-		return fmt.Errorf("%w\nThe relay keeps running with its earlier settings", err)
-	}
-	return nil
 }
 
 func (p *plan) start(ctx context.Context) error {
@@ -100,12 +92,19 @@ func (p *plan) changesOnlyReloadedKeys(running dirlock.Instance) bool {
 		len(config.NeedsRestart(p.readPrevious().WithReloaded(p.relay.Static), p.relay.Static)) == 0
 }
 
-func (p *plan) rollBack(ctx context.Context, links tlscert.Files) error {
-	err := errors.Join(systemd.Control(ctx, "stop", systemd.RelayUnit), linkCertificate(links))
-	if p.previous == nil {
+func (p *plan) rollBack(ctx context.Context, before earlierState) error {
+	err := errors.Join(systemd.Control(ctx, "stop", systemd.RelayUnit), linkCertificate(before.links))
+	switch {
+	case p.previous == nil:
 		err = errors.Join(err, os.RemoveAll(systemd.RelayConfigFile))
-	} else if err = errors.Join(err, writeForRelay(systemd.RelayConfigFile, p.previous)); p.wasRunning {
-		err = errors.Join(err, systemd.Relay.Restart(ctx))
+	case !before.isStarted:
+		err = errors.Join(err, writeForRelay(systemd.RelayConfigFile, p.previous))
+	default:
+		note, restoreErr := runningconfig.Restore(systemd.RelayConfigFile, p.previous, before.config, writeForRelay)
+		if note != "" {
+			p.report("Relay", "%s", note)
+		}
+		err = errors.Join(err, restoreErr, systemd.Relay.Restart(ctx))
 	}
 	if p.replacesCoturn {
 		err = errors.Join(err, p.resumeCoturn(ctx))
@@ -135,7 +134,7 @@ func Undo(ctx context.Context, out io.Writer) error {
 	if err := c.leaveCluster(ctx); err != nil {
 		return err
 	}
-	if err := os.RemoveAll(certificateCopy); err != nil {
+	if err := errors.Join(os.RemoveAll(certificateCopy), runningconfig.Remove(dataDir)); err != nil {
 		return err
 	}
 	atomicfile.RemoveAbandoned(configDir)

@@ -27,7 +27,7 @@ import (
 )
 
 // Join makes this machine a relay of an invitation's cluster, and starts it. On a member, it updates the
-// settings. It uses Set, CanStartEngine, CheckRestart and Stderr of the Config.
+// settings. It uses Set, CanStartEngine and Stderr of the Config.
 func Join(ctx context.Context, cfg Config, in Invitation) error {
 	if err := checkUnit(ctx); err != nil {
 		return fmt.Errorf("%w, after joining with --file and --data", err)

@@ -3,8 +3,7 @@
 //
 // Call [Run], or [Join] on a further relay. It guarantees that:
 //   - nothing is changed until the configuration is valid;
-//   - a running relay is not stopped for listen addresses that cannot be opened;
-//   - if the relay does not start, it is started with the previous file, or coturn runs again;
+//   - if the relay does not start, it is started with the settings that last ran, or coturn runs again;
 //   - a further run keeps the secret and the operator's edits, and finishes a run that was killed;
 //   - the configurations of coturn and of web servers are only read.
 package relaysetup
@@ -47,8 +46,6 @@ type Config struct {
 	NoKeepalived bool
 	// CanStartEngine reports whether the engine of a configuration starts on this machine.
 	CanStartEngine func(config.Config) bool
-	// CheckRestart returns why a configuration could not listen once the relay with that process ID has stopped.
-	CheckRestart func(cfg config.Config, pid int) error
 	// Confirm asks a question; nil: there is no terminal.
 	Confirm func(question string) bool
 	// Stdout receives the applications' settings, and Stderr the report.

@@ -1,14 +1,10 @@
 package relaysetup
 
 import (
-	"errors"
 	"fmt"
-	"os"
 	"strings"
 	"testing"
 
-	"github.com/sotto-edge/sotto/control/config"
-	"github.com/sotto-edge/sotto/control/dirlock"
 	"github.com/sotto-edge/sotto/feature/turnserver/relaycluster"
 	"github.com/sotto-edge/sotto/internal/format/tomledit"
 	"github.com/sotto-edge/sotto/test/lab/must"
@@ -42,22 +38,5 @@ func TestReplacementGetsItsOwnCertificate(t *testing.T) {
 		if !c.usesACME && (!p.awaitCertificate(t.Context()) || !strings.Contains(report.String(), "no relay renews")) {
 			t.Errorf("%+v: %s", c, &report)
 		}
-	}
-}
-
-func TestRunningRelayIsNotStoppedForABadEdit(t *testing.T) {
-	dir, p, obstacle := t.TempDir(), newPlan(t, "[turn]\nlisten = '198.18.9.9:3478'\n"), errors.New("no such address")
-	p.CheckRestart = func(cfg config.Config, pid int) error {
-		if cfg.TURN.Listen == "198.18.9.9:3478" && pid == os.Getpid() {
-			return obstacle
-		}
-		return nil
-	}
-	must.Succeed(t, p.checkRestart(dir)) // no relay runs
-	lock := must.Get(dirlock.Lock(dir))(t)
-	defer lock.Release()
-	must.Succeed(t, lock.Announce(dirlock.Instance{PID: os.Getpid()}))
-	if err := p.checkRestart(dir); !errors.Is(err, obstacle) {
-		t.Errorf("with a running relay: %v", err)
 	}
 }

@@ -39,6 +39,11 @@ func (s Service) IsActive(ctx context.Context) bool {
 	return Control(ctx, "is-active", s.Unit()) == nil
 }
 
+// IsStarted reports whether the server is running, or systemd is trying to start it again after a failure.
+func (s Service) IsStarted(ctx context.Context) bool {
+	return !slices.Contains([]string{"", "inactive", "failed"}, ReadProperty(ctx, s.Unit(), "ActiveState"))
+}
+
 // Restart starts or restarts the server. An error has the end of its log, because systemctl does not give
 // the cause.
 func (s Service) Restart(ctx context.Context) error {
