@@ -4,12 +4,13 @@ import (
 	"cmp"
 	"errors"
 	"net"
-	"net/netip"
 	"os"
 	"sync"
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/sotto-edge/sotto/internal/net/hostaddr"
 )
 
 // Sockets opens TCP listeners, or takes them from the predecessor, and keeps them for a successor.
@@ -33,7 +34,7 @@ func (s *Sockets) Listen(name, address string) (net.Listener, error) {
 		opened, err = net.FileListener(files[0])
 		_ = files[0].Close() // the listener has its own descriptor
 	} else {
-		opened, err = listenTCP(address)
+		opened, err = hostaddr.ListenTCP(address)
 	}
 	if err != nil {
 		return nil, err
@@ -50,17 +51,6 @@ func (s *Sockets) Listen(name, address string) (net.Listener, error) {
 	}
 	s.listeners[l] = true
 	return l, nil
-}
-
-// listenTCP listens on both families if the address has no host. For such an address, net.Listen
-// would choose IPv4 alone on a machine without 127.0.0.1.
-func listenTCP(address string) (net.Listener, error) {
-	if wildcard, err := netip.ParseAddrPort("[::]" + address); err == nil {
-		if l, err := net.ListenTCP("tcp", net.TCPAddrFromAddrPort(wildcard)); err == nil {
-			return l, nil
-		}
-	}
-	return net.Listen("tcp", address)
 }
 
 // Take returns the inherited files of a name, in the predecessor's order. The caller closes them.

@@ -3,7 +3,6 @@ package appliance
 import (
 	"context"
 	"fmt"
-	"net"
 
 	"github.com/sotto-edge/sotto/cmd/internal/daemon"
 	"github.com/sotto-edge/sotto/control/admin"
@@ -11,6 +10,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/operations/preflight"
 	inplace "github.com/sotto-edge/sotto/feature/operations/upgrade"
 	"github.com/sotto-edge/sotto/internal/auth/token"
+	"github.com/sotto-edge/sotto/internal/net/hostaddr"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/system/run"
 )
@@ -29,7 +29,7 @@ func (a *Appliance) openWitness(context.Context) error {
 		return err
 	}
 	a.Closers.AddFunc(a.Cluster.Evacuate)
-	adminPort, err := net.Listen("tcp", a.Settings.Server.AdminListen)
+	adminPort, err := hostaddr.ListenTCP(a.Settings.Server.AdminListen)
 	if err != nil {
 		return fmt.Errorf("server.admin_listen: %w (%s)", err, doctorHint)
 	}

@@ -6,13 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"net"
 	"net/http"
 	"net/url"
 	"path/filepath"
 
 	"github.com/sotto-edge/sotto/control/tlscert"
 	"github.com/sotto-edge/sotto/internal/net/budget"
+	"github.com/sotto-edge/sotto/internal/net/hostaddr"
 	"github.com/sotto-edge/sotto/internal/net/httpserver"
 	"github.com/sotto-edge/sotto/internal/system/run"
 )
@@ -49,13 +49,13 @@ func (c Config) serveHTTPS(group *run.Group, handler http.Handler, log *slog.Log
 	if err != nil {
 		return fmt.Errorf("identity: certificate of --listen: %w", err)
 	}
-	l, err := net.Listen("tcp", c.Listen)
+	tcp, err := hostaddr.ListenTCP(c.Listen)
 	if err != nil {
 		return err
 	}
 	tlsConfig := certificate.TLSConfig()
 	tlsConfig.NextProtos = []string{"h2", "http/1.1"}
-	l = budget.New(budget.ServiceLimit, log).Wrap(httpserver.NewLimiter(c.MaxConnectionsPerSource, log).Wrap(l))
+	l := budget.New(budget.ServiceLimit, log).Wrap(httpserver.NewLimiter(c.MaxConnectionsPerSource, log).Wrap(tcp))
 	l = tls.NewListener(httpserver.RefusePlainHTTP(l), tlsConfig)
 	group.Go("https certificate", certificate.Watch)
 	group.Go("https", httpserver.Service(l, handler, log))

@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"net"
 	"os"
 	"slices"
 	"time"
@@ -129,7 +128,7 @@ func (p *turnProcess) startAdmin(metrics *obs.Metrics) error {
 	if err != nil {
 		return err
 	}
-	l, err := net.Listen("tcp", server.AdminListen)
+	l, err := hostaddr.ListenTCP(server.AdminListen)
 	if err != nil {
 		return fmt.Errorf("server.admin_listen: %w", err)
 	}

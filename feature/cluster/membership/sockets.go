@@ -36,10 +36,10 @@ func CheckPort(listen string) error {
 func listenCluster(listen string) (s clusterSockets, err error) {
 	addr, err := net.ResolveTCPAddr("tcp", listen)
 	for try := 0; err == nil; try++ {
-		if s.tcp, err = net.ListenTCP("tcp", addr); err != nil {
+		if s.tcp, err = hostaddr.ListenTCP(listen); err != nil {
 			break
 		}
-		if s.udp, err = net.ListenUDP("udp", &net.UDPAddr{IP: addr.IP, Port: int(s.port())}); err == nil {
+		if s.udp, err = hostaddr.ListenUDPBeside(s.tcp); err == nil {
 			return s, nil
 		}
 		s.tcp.Close()

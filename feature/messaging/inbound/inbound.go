@@ -11,13 +11,13 @@ import (
 	"crypto/tls"
 	"fmt"
 	"log/slog"
-	"net"
 	"net/http"
 	"path/filepath"
 
 	"github.com/sotto-edge/sotto/control/tlscert"
 	"github.com/sotto-edge/sotto/feature/messaging/inboundlink"
 	"github.com/sotto-edge/sotto/internal/net/budget"
+	"github.com/sotto-edge/sotto/internal/net/hostaddr"
 	"github.com/sotto-edge/sotto/internal/net/httpserver"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/system/run"
@@ -64,12 +64,12 @@ func Start(group *run.Group, cfg Config) (ready func() error, _ error) {
 	if err := startMail(group, cfg, b, poster{account, appliance}, tlsConfig); err != nil || cfg.Listen == "" {
 		return account.checkReady, err
 	}
-	listener, err := net.Listen("tcp", cfg.Listen)
+	tcp, err := hostaddr.ListenTCP(cfg.Listen)
 	if err != nil {
 		return nil, fmt.Errorf("inbound: %w", err)
 	}
-	cfg.Log.Info("listening", "address", listener.Addr().String())
-	listener = tls.NewListener(httpserver.RefusePlainHTTP(b.Wrap(httpserver.NewLimiter(connectionsPerSource, cfg.Log).Wrap(listener))), tlsConfig)
+	cfg.Log.Info("listening", "address", tcp.Addr().String())
+	listener := tls.NewListener(httpserver.RefusePlainHTTP(b.Wrap(httpserver.NewLimiter(connectionsPerSource, cfg.Log).Wrap(tcp))), tlsConfig)
 	group.Go("https", httpserver.Service(listener, newHandler(poster{account, appliance}, cfg), cfg.Log))
 	return account.checkReady, nil
 }

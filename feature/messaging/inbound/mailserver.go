@@ -16,6 +16,7 @@ import (
 
 	"github.com/sotto-edge/sotto/feature/messaging/mailformat"
 	"github.com/sotto-edge/sotto/internal/net/budget"
+	"github.com/sotto-edge/sotto/internal/net/hostaddr"
 	"github.com/sotto-edge/sotto/internal/net/httpserver"
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
@@ -57,12 +58,12 @@ func startMail(group *run.Group, cfg Config, b *budget.Budget, p poster, tlsConf
 		if address == "" {
 			continue
 		}
-		listener, err := net.Listen("tcp", address)
+		tcp, err := hostaddr.ListenTCP(address)
 		if err != nil {
 			return fmt.Errorf("inbound: %s: %w (docs/operate/incoming-mail.md#receiving-the-mail)", protocol, err)
 		}
-		cfg.Log.Info("listening", "protocol", protocol, "address", listener.Addr().String())
-		listener = b.Wrap(httpserver.NewLimiter(mailConnectionsPerSource, cfg.Log).Wrap(listener))
+		cfg.Log.Info("listening", "protocol", protocol, "address", tcp.Addr().String())
+		listener := b.Wrap(httpserver.NewLimiter(mailConnectionsPerSource, cfg.Log).Wrap(tcp))
 		server := smtp.NewServer(nil)
 		server.LMTP, server.Domain, server.TLSConfig, server.EnableSMTPUTF8 = protocol == "lmtp", cfg.Domain, tlsConfig, true
 		server.MaxMessageBytes, server.MaxRecipients, server.MaxLineLength = mailformat.MaxBytes, maxRecipients, maxLineBytes

@@ -14,7 +14,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"net"
 	"net/http"
 	"net/netip"
 	"slices"
@@ -25,6 +24,7 @@ import (
 	"github.com/sotto-edge/sotto/client/connectorauth"
 	"github.com/sotto-edge/sotto/feature/recording/streamlink"
 	"github.com/sotto-edge/sotto/internal/net/budget"
+	"github.com/sotto-edge/sotto/internal/net/hostaddr"
 	"github.com/sotto-edge/sotto/internal/net/rpc"
 )
 
@@ -82,11 +82,11 @@ type Server struct {
 
 // Open binds the port. The caller must call Run.
 func Open(cfg Config) (*Server, error) {
-	tcp, err := net.Listen("tcp", cfg.Listen)
+	tcp, err := hostaddr.ListenTCP(cfg.Listen)
 	if err != nil {
 		return nil, fmt.Errorf("streaming.ingest_listen: %w", err)
 	}
-	udp, err := net.ListenUDP("udp", net.UDPAddrFromAddrPort(tcp.Addr().(*net.TCPAddr).AddrPort()))
+	udp, err := hostaddr.ListenUDPBeside(tcp)
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("streaming.ingest_listen: %w", err), tcp.Close())
 	}

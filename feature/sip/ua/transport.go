@@ -16,6 +16,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/sip/sipmsg"
 	"github.com/sotto-edge/sotto/feature/sip/trace"
 	"github.com/sotto-edge/sotto/internal/net/budget"
+	"github.com/sotto-edge/sotto/internal/net/hostaddr"
 )
 
 const connectTimeout = 10 * time.Second
@@ -73,12 +74,12 @@ func (t *transports) listen(cfg *Config) error {
 		}
 	}
 	if cfg.TLSListen != "" {
-		l, err := net.Listen("tcp", cfg.TLSListen)
+		l, err := hostaddr.ListenTCP(cfg.TLSListen)
 		if err != nil {
 			t.closeListeners()
 			return fmt.Errorf("ua: listen for SIP over TLS: %w", err)
 		}
-		t.tls = l.(*net.TCPListener)
+		t.tls = l
 	}
 	return nil
 }
@@ -90,11 +91,11 @@ func (t *transports) listenPlain(address string) error {
 		return err
 	}
 	for attempt := 0; ; attempt++ {
-		tcp, err := net.ListenTCP("tcp", want)
+		tcp, err := hostaddr.ListenTCP(address)
 		if err != nil {
 			return err
 		}
-		udp, err := net.ListenUDP("udp", &net.UDPAddr{IP: want.IP, Zone: want.Zone, Port: int(addrPort(tcp.Addr()).Port())})
+		udp, err := hostaddr.ListenUDPBeside(tcp)
 		if err == nil {
 			_ = udp.SetReadBuffer(1 << 20) // best effort, for bursts of calls
 			enablePacketInfo(udp)

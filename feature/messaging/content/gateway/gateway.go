@@ -29,6 +29,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/auth/id"
 	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
 	"github.com/sotto-edge/sotto/internal/net/budget"
+	"github.com/sotto-edge/sotto/internal/net/hostaddr"
 	"github.com/sotto-edge/sotto/internal/net/httpserver"
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/kms/keyring"
@@ -59,12 +60,12 @@ func NewDefinition(cfg Config) content.Definition {
 		if err != nil {
 			return content.Service{}, fmt.Errorf("gateway: %w", err)
 		}
-		listener, err := net.Listen("tcp", cfg.Listen)
+		tcp, err := hostaddr.ListenTCP(cfg.Listen)
 		if err != nil {
 			return content.Service{}, fmt.Errorf("gateway: %w", err)
 		}
-		env.Log.Info("listening", "address", listener.Addr().String())
-		listener = budget.New(budget.ServiceLimit, env.Log).Wrap(httpserver.NewLimiter(connectionsPerSource, env.Log).Wrap(listener))
+		env.Log.Info("listening", "address", tcp.Addr().String())
+		listener := budget.New(budget.ServiceLimit, env.Log).Wrap(httpserver.NewLimiter(connectionsPerSource, env.Log).Wrap(tcp))
 		listener = tls.NewListener(httpserver.RefusePlainHTTP(listener), certificate.TLSConfig())
 		pool := newSessionPool(env, cfg.IdentityRootsFile)
 		return content.Service{
