@@ -184,7 +184,7 @@ func (p *process) serve(ctx context.Context) (err error) {
 	})
 	cfg := p.describeGateway()
 	if p.settings.PublicAddress == "" {
-		public := hostaddr.TrackPublic(p.PublicAddresses, p.Log)
+		public := hostaddr.ResumePublic(p.PublicAddresses, datadir.PublicAddresses(p.Dir), p.Log)
 		defer public.Close()
 		cfg.Network.ListHostAddresses = public.List
 	}

@@ -151,7 +151,7 @@ func startStreaming(p *service.Process, cfg Config, account *connectorauth.Accou
 	p.Group.Go("streams", jobs.Run)
 	calls := jobs.Handler()
 	if s := cfg.Settings; s.IngestListen != "" {
-		public := hostaddr.TrackPublic(cfg.PublicAddresses, p.Log)
+		public := hostaddr.ResumePublic(cfg.PublicAddresses, datadir.PublicAddresses(cfg.Dir), p.Log)
 		b := budget.New(budget.ServiceLimit, p.Log)
 		obs.Expose(metrics, "sotto_streaming_unauthenticated", func() (budget.Stats, error) { return b.Stats(), nil })
 		encoders, err := ingest.Open(ingest.Config{
