@@ -30,6 +30,7 @@ type BackupStatus struct {
 	VerifiedAt    time.Time `json:"verifiedAt,omitzero" required:"false" doc:"Time of the last successful test restore."`
 	VerifyError   string    `json:"verifyError,omitempty"`
 	Overlap       string    `json:"overlap,omitempty" doc:"Describes another copy of this installation that backs up to the destination."`
+	Future        string    `json:"-"` // reported as a finding
 }
 
 // BackupStatusList is the response of list-backups.

@@ -91,7 +91,11 @@ type Backup struct {
 	Why    string    // another one could not be made since; empty: nothing has gone wrong
 	Proved time.Time // when one was last restored for trial; zero: not yet
 	Doubt  string    // the last trial went wrong; empty: it did not
+	Future string    // describes the backups that are dated in the future; empty: there are none
 }
+
+// FutureBackupRemedy is the remedy for Backup.Future.
+const FutureBackupRemedy = "if the clock is correct now, delete these backups; this clears after the next backup"
 
 // Steering is how datagrams of media find the thread that has their session.
 type Steering struct {
@@ -469,6 +473,8 @@ func regularBackup(b Backup, now time.Time, running bool) Line {
 		return Line{Status: Warn, Found: last, Do: "run `sotto backup`, which waits for a set; if a new version or configuration is not in use yet, first run `sotto ctl node upgrade`"}
 	case now.Sub(b.Made) > 3*b.Every:
 		return Line{Status: Warn, Found: last, Do: "start the appliance: backups are made only while it runs"}
+	case b.Future != "":
+		return Line{Status: Warn, Found: last + "; " + b.Future, Do: FutureBackupRemedy}
 	case b.Proved.IsZero():
 		return Line{Status: OK, Found: last}
 	}

@@ -111,6 +111,13 @@ func TestExamine(t *testing.T) {
 		{"data folder open to others", func(m *healthy, _ *Config) { m.mode = fs.ModeDir | 0o755 }, []string{"warn data folder: mode 0755 → chmod go-rw"}},
 		{"data folder that services pass through", func(m *healthy, _ *Config) { m.mode = fs.ModeDir | 0o711 }, nil},
 		{
+			"backups dated in the future",
+			func(_ *healthy, c *Config) {
+				c.Backups = []Backup{{Of: "core", To: "/a", Every: time.Hour, Made: noon, Future: "two are dated in the future"}}
+			},
+			[]string{"warn backup of core: two are dated in the future → delete these backups"},
+		},
+		{
 			"no backup of a running appliance",
 			func(_ *healthy, c *Config) {
 				c.RunningPID, c.Backups = 7, []Backup{{Of: "core", To: "/a", Every: time.Hour}}

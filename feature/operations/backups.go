@@ -60,7 +60,7 @@ func (b *backupAdmin) ListStatus() (list []adminops.BackupStatus) {
 			}
 			list = append(list, adminops.BackupStatus{
 				Service: process.Name, Destination: to, LastBackupAt: s.Made, LastAttemptAt: s.Tried, File: s.File, Bytes: s.Bytes,
-				Failures: s.Failures, Error: s.Why, VerifiedAt: s.Proved, VerifyError: s.Doubt, Overlap: s.Overlap,
+				Failures: s.Failures, Error: s.Why, VerifiedAt: s.Proved, VerifyError: s.Doubt, Overlap: s.Overlap, Future: s.Future,
 			})
 		}
 	}

@@ -91,6 +91,7 @@ func examineBackups(cfg config.Backup, processes []supervisor.BackupState) (out 
 			}
 			out = append(out, doctor.Backup{
 				Of: process.Name, To: to, Every: time.Duration(cfg.EveryHours) * time.Hour, Made: s.Made, Why: s.Why, Proved: s.Proved, Doubt: s.Doubt,
+				Future: s.Future,
 			})
 		}
 	}

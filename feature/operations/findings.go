@@ -14,6 +14,7 @@ import (
 	"github.com/sotto-edge/sotto/control/adminops"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/destination"
+	"github.com/sotto-edge/sotto/control/doctor"
 	"github.com/sotto-edge/sotto/control/health"
 	"github.com/sotto-edge/sotto/control/kitrecord"
 	"github.com/sotto-edge/sotto/control/kmsdomain"
@@ -77,8 +78,8 @@ func isSealKeyBesideData(kms string) bool {
 	return err == nil && unix.Stat(kms, &data) == nil && key.Dev == data.Dev
 }
 
-// listBackupFindings reports each failed backup, and each service that has missed three in a row or
-// whose destination lacks its marker or does not respond.
+// listBackupFindings reports failed backups, those dated in the future, and each service that has missed three
+// in a row or whose destination lacks its marker or does not respond.
 func listBackupFindings(backups []adminops.BackupStatus, cfg config.Backup, now time.Time) (findings []health.Fault) {
 	for _, b := range backups {
 		if strings.HasPrefix(b.Overlap, destination.ErrShared.Error()) {
@@ -115,6 +116,10 @@ func listBackupFindings(backups []adminops.BackupStatus, cfg config.Backup, now 
 			}
 			findings = append(findings, health.Fault{
 				Kind: health.BackupFailed, Subject: b.Service, Group: group, Found: b.Destination + ": " + failure, Remedy: remedy,
+			})
+		} else if b.Future != "" {
+			findings = append(findings, health.Fault{
+				Kind: health.BackupFailed, Subject: b.Service, Found: b.Destination + ": " + b.Future, Remedy: doctor.FutureBackupRemedy,
 			})
 		}
 		if hours := 3 * cfg.EveryHours; now.Sub(b.LastBackupAt) > time.Duration(hours)*time.Hour {

@@ -122,3 +122,15 @@ func TestTrialCopyGetsNoBackupAdvice(t *testing.T) {
 		}
 	}
 }
+
+func TestFutureBackupsAreAdvice(t *testing.T) {
+	now := time.Now()
+	status := adminops.BackupStatus{Service: "kms", Destination: "/mnt/nas", LastBackupAt: now, Future: "backups are dated in the future"}
+	findings := listBackupFindings([]adminops.BackupStatus{status}, config.Backup{EveryHours: 1}, now)
+	if len(findings) != 1 {
+		t.Fatalf("findings: %+v", findings)
+	}
+	if line := checkup.FormatFault(findings[0]); line.Status != doctor.Warn || line.Check != "backup of kms" || !strings.Contains(line.Found, status.Future) {
+		t.Errorf("doctor: %+v", line)
+	}
+}

@@ -2,6 +2,7 @@ package regular
 
 import (
 	"encoding/json"
+	"fmt"
 	"os"
 	"slices"
 	"time"
@@ -50,13 +51,18 @@ func (k *Keeper) inferRetentionTime(names []backup.Name, now time.Time) time.Tim
 	return now
 }
 
-// logFutureBackups reports the backups that are dated far ahead whenever their number changes.
-func (k *Keeper) logFutureBackups(names []backup.Name, now time.Time) {
+// recordFutureBackups describes the backups that are dated far ahead in the status, and logs each change.
+func (k *Keeper) recordFutureBackups(names []backup.Name, now time.Time) {
 	names = slices.DeleteFunc(names, func(n backup.Name) bool { return n.Made.Sub(now) <= retention.Tolerance })
-	if len(names) > 0 && len(names) != k.future {
-		first := slices.MinFunc(names, func(a, b backup.Name) int { return a.Made.Compare(b.Made) })
+	if len(names) == 0 {
+		k.status.Future = ""
+		return
+	}
+	first := slices.MinFunc(names, func(a, b backup.Name) int { return a.Made.Compare(b.Made) })
+	found := fmt.Sprintf("backups from %s on (%d in all) are dated in the future, so they do not expire", first.String(), len(names))
+	if found != k.status.Future {
 		k.log.Warn("backups dated in the future do not expire, and keep the copies of deleted files and recordings", "count", len(names),
 			"first", first.String(), "hint", "if the clock is correct now, delete these backups by hand")
 	}
-	k.future = len(names)
+	k.status.Future = found
 }

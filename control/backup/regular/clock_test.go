@@ -65,13 +65,18 @@ func TestClockFileOfAnEarlierReleaseIsRead(t *testing.T) {
 	}
 }
 
-func TestFutureBackupsAreLoggedOnce(t *testing.T) {
+func TestFutureBackupsAreReported(t *testing.T) {
 	s := newSite(t, place.Folder{In: t.TempDir(), Name: "core"})
 	s.pass(365 * day)
 	s.pass(-365 * day)
-	s.pass(time.Hour)
+	if found := s.pass(time.Hour).Future; !strings.Contains(found, "(1 in all)") {
+		t.Errorf("the status has %q", found)
+	}
 	if strings.Count(s.log.String(), "dated in the future") != 1 {
 		t.Errorf("want one warning:\n%s", &s.log)
+	}
+	if found := s.pass(366 * day).Future; found != "" {
+		t.Errorf("after that date, the status has %q", found)
 	}
 }
 

@@ -50,7 +50,7 @@ func (k *Keeper) prune(ctx context.Context, now, reading time.Time) error {
 		k.status.Clock.Time = k.inferRetentionTime(slices.Concat(incremental, full), now)
 		k.advanceClock(reading)
 	}
-	k.logFutureBackups(slices.Concat(incremental, full), now)
+	k.recordFutureBackups(slices.Concat(incremental, full), now)
 	cutoff := k.status.Clock.Time.Truncate(time.Second).Add(-k.cfg.Keep)
 	needed := map[backup.Name]bool{{Of: k.cfg.Of, Made: k.known.Made}: true, k.findRetained(slices.Concat(incremental, full)): true}
 	if last, ok := backup.ParseName(k.status.File); ok {

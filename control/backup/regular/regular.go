@@ -101,7 +101,6 @@ type Keeper struct {
 	installation string          // ID that this installation's backups carry
 	foreign      map[string]bool // backups known to carry another ID or none
 	retained     int             // number of expired foreign backups last logged
-	future       int             // number of backups dated in the future last logged
 
 	clock *retention.Clock // nil before the first backup
 	turns *rate.Limiter

@@ -37,6 +37,8 @@ type Status struct {
 	FullBytes  int64  `json:"full_bytes,omitempty"`
 	// Overlap describes another installation, or copy of this one, that backs up to the destination, if there is one.
 	Overlap string `json:"overlap,omitempty"`
+	// Future describes the backups that the last pruning found to be dated in the future, if there were any.
+	Future string `json:"future,omitempty"`
 	// Unusable is the name of the last full backup that was found missing or damaged.
 	Unusable string `json:"unusable,omitempty"`
 	// Checked is when the Keeper last looked for backups of its line that it has not made. Gaps has the
