@@ -7,6 +7,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/kms/audit"
 	"github.com/sotto-edge/sotto/kms/seal"
+	"github.com/sotto-edge/sotto/kms/wire"
 	"github.com/sotto-edge/sotto/test/lab/must"
 	"github.com/sotto-edge/sotto/test/lab/storetest"
 )
@@ -58,4 +59,28 @@ func TestUncommittedRotationIsNeitherReportedNorAudited(t *testing.T) {
 			r.whole(t.Context())
 		})
 	}
+}
+
+func TestRotateAllResources(t *testing.T) {
+	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
+		r := start(t, e.Fresh(t), nil)
+		spaces := make([]wire.Resource, 102) // more than a page
+		for i := range spaces {
+			spaces[i] = r.space(user("alice"), wire.NewResource{})
+		}
+		disabled := spaces[0].URI
+		must.Succeed(t, r.AskDeletion(t.Context(), "olga", disabled, 7))
+		must.Get(r.AgreeDeletion(t.Context(), "otto", disabled))(t)
+		if n := must.Get(r.RotateAllResources(t.Context(), "olga"))(t); n != len(spaces) {
+			t.Errorf("%d of %d resources were rotated", n, len(spaces))
+		}
+		must.Succeed(t, r.CancelDeletion(t.Context(), "olga", disabled))
+		for _, space := range spaces {
+			current := must.Get(r.Metadata(t.Context(), "olga", space.URI))(t).Current
+			if r.key(user("alice"), current).Material.Equal(r.key(user("alice"), space.Current).Material) {
+				t.Errorf("%s has its old key", space.URI)
+			}
+		}
+		r.whole(t.Context())
+	})
 }

@@ -57,6 +57,11 @@ type Rotated struct {
 	Current wire.URI `json:"current"`           // of a resource: its new current key
 }
 
+// RotatedAll counts the resources that got a new current key.
+type RotatedAll struct {
+	Resources int `json:"resources"`
+}
+
 // Deletion asks for one, or agrees to it.
 type Deletion struct {
 	Resource wire.URI `json:"resource"`
@@ -139,6 +144,10 @@ func (a *api) register() {
 	k := a.cfg.Keyring
 	handle(a, "GET /v1/state", anybody, func(ctx context.Context, _ string, _ struct{}) (keyring.State, error) { return k.State(ctx) })
 	handle(a, "POST /v1/rotate", anybody, a.rotate)
+	handle(a, "POST /v1/rotate/resources", anybody, func(ctx context.Context, who string, _ struct{}) (out RotatedAll, err error) {
+		out.Resources, err = k.RotateAllResources(ctx, who)
+		return out, err
+	})
 	handle(a, "POST /v1/unseal", anybody, a.unseal)
 	handle(a, "POST /v1/seal", anybody, func(ctx context.Context, who string, _ struct{}) (struct{}, error) {
 		defer a.cfg.Sealed() // afterwards nothing can be recorded, so nothing is kept any more

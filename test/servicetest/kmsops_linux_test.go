@@ -162,12 +162,14 @@ func TestOperatingAKMS(t *testing.T) {
 	l.expectOps(0, "is in use", "rotate", "root")
 	l.expectOps(0, "keys were re-wrapped", "rotate", "organisation")
 	l.expectOps(0, "current key", "rotate", "resource", space.URI.String())
+	l.expectOps(0, "resources have a new current key", "rotate", "resource", "--all")
 	l.expectOps(1, "requires a URI", "rotate", "resource")
+	l.expectOps(1, "take neither", "rotate", "root", "--all")
 	var state keyring.State
 	if err := json.Unmarshal([]byte(l.expectOps(0, "", "state")), &state); err != nil {
 		t.Fatal(err)
 	}
-	if state.Root.Version != 2 || state.KEK.Version != 2 || state.Keys != 4 || state.Resources != 1 || state.Sealed {
+	if state.Root.Version != 2 || state.KEK.Version != 2 || state.Keys != 5 || state.Resources != 1 || state.Sealed {
 		t.Errorf("%+v", state)
 	}
 	if again, err := fetchKey(t, alice, space.Keys[0]); err != nil || !again.Material.Equal(first.Material) {

@@ -61,13 +61,22 @@ type kmsRotate struct {
 	Flags
 	Level    string    `arg:"" enum:"root,organisation,resource" help:"Key to rotate: root (wraps the organization's key), organisation (the key-encryption key that wraps all content keys) or resource (the current key of one resource)."`
 	Resource *wire.URI `arg:"" optional:"" help:"Resource URI; only with the level resource."`
+	All      bool      `help:"With the level resource, rotate every resource instead of one."`
 }
 
-// Run rotates a key. An interrupted rotation resumes when the KMS next starts.
+// Run rotates a key. An interrupted rotation of a master key resumes when the KMS next starts.
 func (c kmsRotate) Run(env Environment) error {
 	r := ops.Rotation{Level: c.Level}
-	if (c.Resource != nil) != (c.Level == "resource") {
-		return errors.New("kms: the level resource requires a URI, and the other levels take none")
+	if (c.Resource != nil || c.All) != (c.Level == "resource") || c.Resource != nil && c.All {
+		return errors.New("kms: the level resource requires a URI or --all, and the other levels take neither")
+	}
+	if c.All {
+		var out ops.RotatedAll
+		if err := c.Call(env, "rotate/resources", empty{}, &out); err != nil {
+			return err
+		}
+		fmt.Fprintf(env.Stdout, "%d resources have a new current key; older keys remain readable\n", out.Resources)
+		return nil
 	}
 	if c.Resource != nil {
 		r.Resource = *c.Resource
