@@ -65,3 +65,13 @@ func AdviseRecovery(file string) string {
 	}
 	return "the credential needs the TPM and may be intact, so first " + repairTPM + "; only if that does not help, " + useKit
 }
+
+// AdviseAfterTheft tells an operator who has replaced the key if an earlier image of the disk still
+// opens the new one. Otherwise it returns "".
+func AdviseAfterTheft(file string) string {
+	if binding, err := LocateCredential(file).ReadBinding(); err != nil || binding != systemd.BoundToHostKey {
+		return ""
+	}
+	return "The new key is encrypted only with this machine's host key, which has not changed. If an image of the disk was stolen,\n" +
+		"restore a backup on a newly installed machine, and replace the seal there."
+}

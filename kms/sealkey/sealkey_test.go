@@ -36,3 +36,16 @@ func TestKeyFileOverridesCredential(t *testing.T) {
 		t.Error("the file must be used, and must survive a failure to encrypt it")
 	}
 }
+
+func TestAdviceAfterTheftDependsOnTheBinding(t *testing.T) {
+	for header, isExposed := range map[string]bool{
+		"Whxqht+dQJax1aZeCGLxmiAAAAABAAAADAAAABAAAAA91tg0B7r2v+XgaosAAAAA": true,  // --with-key=host
+		"k6iUCUh0RJCQyvL8k8q1UyAAAAABAAAADAAAABAAAAAbk4fps4I5uERYXdIAAAAA": false, // --with-key=host+tpm2
+	} {
+		dir := t.TempDir()
+		must.Succeed(t, os.WriteFile(dir+"/kms-seal.cred", []byte(header), 0o600))
+		if advice := AdviseAfterTheft(dir + "/kms-seal/key"); (advice != "") != isExposed {
+			t.Errorf("%s: got the advice %q", header, advice)
+		}
+	}
+}

@@ -171,6 +171,11 @@ func Reshare(ctx context.Context, c Location, from UnsealConfig, to NewSeal, out
 	fmt.Fprintf(out, "The root key is now wrapped by %s; %s no longer unseals it.\n", next.ID(), current.ID())
 	fmt.Fprintln(out, "If you have a recovery kit, print a new one with `sotto recovery-kit` once the KMS runs with the new seal: the old kit cannot restore later backups.")
 	fmt.Fprintln(out, "Older backups still need the old kit, seal key or shares.")
+	if protected != "" {
+		if advice := sealkey.AdviseAfterTheft(protected); advice != "" {
+			fmt.Fprintln(out, advice)
+		}
+	}
 	if secretfile.LocateCredential(c.Data).IsInstalled() {
 		fmt.Fprintln(out, "Run `sotto setup seal-key protect` now, which replaces the services' storage keys.")
 	}
