@@ -75,7 +75,8 @@ func TestRelayPackage(t *testing.T) {
 	const rotated = "a-secret-that-was-reloaded"
 	m.run("sed -i 's/" + first.Secret + "/" + rotated + "/' " + relayConfig + "; systemctl reload sotto-turn")
 	m.await("cat /var/lib/sotto-turn/running.toml", rotated)
-	before = m.run("echo " + rotated + " > /mnt/test/secret.txt; install -m 600 /mnt/test/secret.txt /etc/sotto-turn/private; cat " + relayConfig)
+	const readLines = "grep . " + relayConfig // a removed key leaves a blank line
+	before = m.run("echo " + rotated + " > /mnt/test/secret.txt; install -m 600 /mnt/test/secret.txt /etc/sotto-turn/private; " + readLines)
 	const badAddress = `/^\[turn\]/a listen = "198.18.9.9:3478"`
 	for _, c := range []struct{ edit, then, key string }{
 		{`s|^secrets = .*|secrets_file = "/etc/sotto-turn/private"|`, "true", "turn.secrets_file"},
@@ -88,7 +89,7 @@ func TestRelayPackage(t *testing.T) {
 		if missing := contains(out, relayConfig+".edited, and differs in", c.key, "the changes were undone"); err == nil || missing != nil {
 			t.Fatalf("%+v: %v, %v", c, err, missing)
 		}
-		if after, aside := m.run("cat "+relayConfig), m.run("cat "+relayConfig+".edited"); after != before || aside != edited {
+		if after, aside := m.run(readLines), m.run("cat "+relayConfig+".edited"); after != before || aside != edited {
 			t.Errorf("%+v: setup has left\n%s\nand set aside\n%s", c, after, aside)
 		}
 		run(t, "nsenter", "--target", m.pid, "--mount", "--root", "env", "-i", "sh", "-ec", "sotto-turn test turn:"+hostName+" --secret-file /mnt/test/secret.txt")
